@@ -31,6 +31,7 @@ if ! command -v promtool >/dev/null && [ ! -x .cache/prometheus/usr/bin/promtool
   echo "unpacking prometheus"
   package=$(mktemp -d)
   (cd "$package" && { apt-get download -q prometheus || { apt-get update -q && apt-get download -q prometheus; }; })
+  mkdir -p .cache
   dpkg -x "$package"/prometheus_*.deb .cache/prometheus
   rm -r "$package"
 fi
