@@ -85,6 +85,8 @@ type Config struct {
 	Health func() Health
 	// InQuorum gives the values of /in-quorum, from memory. Nil: the answer is no, as nothing is known.
 	InQuorum func() InQuorum
+	// Segments gives the values of /segments, from memory; false if the journal is not open or not formatted. Nil: it is not found.
+	Segments func(jid string) (Segments, bool)
 
 	// Page gives what the page at / shows, from memory. Nil: it shows only what /health and /in-quorum do.
 	Page func() Page

@@ -40,6 +40,7 @@ func NewHandler(conf Config) http.Handler {
 		"/stacks":           h.stackDump,
 		"/health":           h.health,
 		"/in-quorum":        h.inQuorum,
+		"/segments":         h.segments,
 		"/livez":            h.livez,
 		"/readyz":           h.readyz,
 		"/":                 h.page,

@@ -14,6 +14,8 @@ type Health struct {
 	// Ready: the node has started, takes calls and is not stopping.
 	Ready    bool            `json:"ready"`
 	Journals []JournalHealth `json:"journals"`
+	// Release is that of Hadoop whose rules the node follows (gojn.compat.release).
+	Release string `json:"release,omitempty"`
 	// Asked are the ids of journals that clients have asked for and that are not on this node. They do not make it degraded.
 	Asked []string `json:"asked,omitempty"`
 	// Downloads are the last attempts to fetch from the other nodes. They do not make the node degraded: the cause may be there.
@@ -94,10 +96,17 @@ type DamagedSegment struct {
 	Reason string `json:"reason"`
 }
 
-// OK reports whether the journal is in order.
-func (j JournalHealth) OK() bool {
-	return j.OpenError == "" && len(j.DamagedSegments) == 0 && j.VoteError == "" && j.SpaceError == "" && j.WriterError == ""
+// Problems are the reasons for which the journal is not in order.
+func (j JournalHealth) Problems() []string {
+	list := slices.DeleteFunc([]string{j.OpenError, j.VoteError, j.SpaceError, j.WriterError}, func(text string) bool { return text == "" })
+	for _, s := range j.DamagedSegments {
+		list = append(list, s.Name+": "+s.Reason)
+	}
+	return list
 }
+
+// OK reports whether the journal is in order.
+func (j JournalHealth) OK() bool { return len(j.Problems()) == 0 }
 
 // OK reports whether all journals of the node are in order.
 func (h Health) OK() bool {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"slices"
@@ -147,7 +148,7 @@ func (w *SyncDownload) Verify() error {
 	case w.file == nil:
 		return fmt.Errorf("%w %s: it is empty", ErrNotTheSegment, w.Name)
 	}
-	err := w.check()
+	_, err := CheckFinalized(w.Segment, w.file, w.off)
 	if err == nil {
 		err = w.file.Sync()
 	}
@@ -159,25 +160,38 @@ func (w *SyncDownload) Verify() error {
 	return err
 }
 
-func (w *SyncDownload) check() error {
-	scan, err := editlog.ScanSegment(w.file, w.off)
+// CheckFinalized scans a copy of a finalized segment. The error is that of reading, or wraps ErrNotTheSegment unless the copy has
+// each transaction of s once.
+func CheckFinalized(s Segment, r io.ReaderAt, size int64) (editlog.Scan, error) {
+	scan, err := editlog.ScanSegment(r, size)
 	switch {
 	case errors.Is(err, editlog.ErrFeatureFlags), errors.Is(err, editlog.ErrOldLayout):
-		return fmt.Errorf("%w %s: %w", ErrNotTheSegment, w.Name, err)
 	case err != nil:
-		return err
+		return scan, err
 	case !scan.HasTxns():
-		return fmt.Errorf("%w %s: it has no transaction: %s", ErrNotTheSegment, w.Name, scan.Reason)
+		err = fmt.Errorf("it has no transaction: %s", scan.Reason)
 	case scan.Tail == editlog.TailDamaged:
-		return fmt.Errorf("%w %s: it is damaged at offset %d, after txid %d: %s", ErrNotTheSegment, w.Name, scan.BadOffset,
-			scan.End, scan.Reason)
-	case scan.First != w.First || scan.End != w.Last:
-		return fmt.Errorf("%w %s: it holds txids %d to %d", ErrNotTheSegment, w.Name, scan.First, scan.End)
-	case scan.Txns != int64(w.Last-w.First)+1:
-		return fmt.Errorf("%w %s: it holds %d transactions", ErrNotTheSegment, w.Name, scan.Txns)
+		err = fmt.Errorf("it is damaged at offset %d, after txid %d: %s", scan.BadOffset, scan.End, scan.Reason)
+	case scan.First != s.First || scan.End != s.Last:
+		err = fmt.Errorf("it holds txids %d to %d", scan.First, scan.End)
+	case scan.Txns != int64(s.Last-s.First)+1:
+		err = fmt.Errorf("it holds %d transactions", scan.Txns)
+	default:
+		return scan, nil
 	}
-	return nil
+	return scan, &BadCopyError{Name: s.Name, Reason: err}
 }
+
+// BadCopyError is ErrNotTheSegment with what CheckFinalized has found.
+type BadCopyError struct {
+	Name   string
+	Reason error
+}
+
+func (e *BadCopyError) Error() string {
+	return fmt.Sprintf("%v %s: %v", ErrNotTheSegment, e.Name, e.Reason)
+}
+func (e *BadCopyError) Unwrap() []error { return []error{ErrNotTheSegment, e.Reason} }
 
 // Size is how many bytes were received.
 func (w *SyncDownload) Size() int64 { return w.off }

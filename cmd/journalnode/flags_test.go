@@ -125,7 +125,6 @@ func TestUnknownArguments(t *testing.T) {
 	for _, c := range []struct{ args, want string }{
 		{"stop", `"stop": SIGTERM stops the running node`},
 		{"journalnode stop", `"stop": SIGTERM stops the running node`},
-		{"status", `"status": 'journalnode health' asks`},
 		{"start", `"start": 'journalnode run' starts the node`},
 		{"--daemon stop", `"--daemon": the node runs in the foreground`},
 		{"--daemon start journalnode", `"--daemon": the node runs in the foreground`},
@@ -221,12 +220,16 @@ func TestHelpAndVersion(t *testing.T) {
 
 // TestCompletion: a shell gets the commands and their flags to complete a command line, whatever it begins with, and nothing is started.
 func TestCompletion(t *testing.T) {
+	var names []string
+	for _, c := range commands() {
+		names = append(names, c.Name)
+	}
 	conf := nodetest.ConfDir(t, nodetest.Loopback(t.TempDir()))
 	for _, c := range []struct {
 		args []string
 		want []string // lines
 	}{
-		{nil, []string{"run", "health", "allow-vote", "version", "help", "h"}},
+		{nil, append(names, "help", "h")},
 		{[]string{"--"}, []string{"--config", "--conf", "--print-client-config"}},
 		{[]string{"--p"}, []string{"--print-client-config"}},
 		{[]string{"--config", conf}, nil},

@@ -147,13 +147,8 @@ func askHealth(ctx context.Context, node nodeclient.Client) (string, error) {
 func problems(h servlet.Health) []string {
 	var list []string
 	for _, j := range h.Journals {
-		for _, text := range []string{j.OpenError, j.VoteError, j.SpaceError, j.WriterError} {
-			if text != "" {
-				list = append(list, j.JournalID+": "+text)
-			}
-		}
-		for _, s := range j.DamagedSegments {
-			list = append(list, j.JournalID+": "+s.Name+": "+s.Reason)
+		for _, text := range j.Problems() {
+			list = append(list, j.JournalID+": "+text)
 		}
 	}
 	return list

@@ -1,7 +1,7 @@
 // Command journalnode is a JournalNode for HDFS: it takes the place of `hdfs journalnode`.
 //
-// Each command has a file of its own, with its flags and help text: run.go, health.go, allowvote.go. To add one, write such a file
-// and a line in commands.
+// Each command has a file of its own, with its flags and help text. To add one, write such a file and a line in commands.
+// tool.go has what the commands for operators share.
 package main
 
 import (
@@ -23,6 +23,8 @@ func commands() []*cli.Command {
 	return []*cli.Command{
 		runCommand(),
 		healthCommand(),
+		statusCommand(),
+		safeToRestartCommand(),
 		allowVoteCommand(),
 		{Name: "version", Usage: "print the version", UsageText: "journalnode version", Action: printVersion},
 	}
@@ -65,12 +67,20 @@ func newApp(stdout, stderr io.Writer) *cli.App {
 		ErrWriter:                 stderr,
 		ExitErrHandler:            func(*cli.Context, error) {}, // execute prints errors
 	}
-	for _, c := range app.Commands {
+	for _, c := range withSubcommands(app.Commands) {
 		c.SkipFlagParsing = true // parseArguments does it
 		c.HideHelp = true        // withCommand finds --help; "help" after a command is an argument
 	}
 	app.Setup()
 	return app
+}
+
+func withSubcommands(list []*cli.Command) []*cli.Command {
+	var all []*cli.Command
+	for _, c := range list {
+		all = append(append(all, c), c.Subcommands...)
+	}
+	return all
 }
 
 // completionFlag is what the library's scripts for shells add to a command line to get its completions.
@@ -99,6 +109,7 @@ func withCommand(app *cli.App, args []string) []string {
 	case len(args) > 0 && args[len(args)-1] == completionFlag:
 		// The library completes nothing after "--", which is also the beginning of a flag.
 		args = slices.DeleteFunc(slices.Clone(args), func(arg string) bool { return arg == "--" })
+	case len(args) > 0 && app.Command(name).Command(args[0]) != nil: // a subcommand prints its own help
 	case name != "help" && slices.ContainsFunc(args, isHelp):
 		return []string{"help", name}
 	}

@@ -19,7 +19,6 @@ var adviceFor = map[string]string{
 	"start":                 "'journalnode run' starts the node, in the foreground",
 	"stop":                  "SIGTERM stops the running node; under systemd use 'systemctl stop'",
 	"restart":               "SIGTERM stops the running node; under systemd use 'systemctl restart'",
-	"status":                "'journalnode health' asks the running node",
 	"--daemon":              "the node runs in the foreground; a service manager such as systemd starts and stops it",
 	"--print-client-config": "it is an option of run",
 }
@@ -38,12 +37,15 @@ func unknownArgument(arg string) error {
 	first := []string{"help", "--version"}
 	known := []string{"--help", "-D", "-conf", "-fs", "-jt", "-files", "-libjars", "-archives", "-tokenCacheFile"}
 	for _, c := range commands() {
-		if findFlag(c, name) != nil {
-			return usageError(fmt.Sprintf("%s: it is an option of 'journalnode %s'", text, c.Name))
-		}
 		first = append(first, c.Name)
-		for _, f := range c.Flags {
-			known = append(known, hyphenated(f))
+		for _, sub := range withSubcommands([]*cli.Command{c}) {
+			if findFlag(sub, name) != nil {
+				words := slices.Compact([]string{c.Name, sub.Name})
+				return usageError(fmt.Sprintf("%s: it is an option of 'journalnode %s'", text, strings.Join(words, " ")))
+			}
+			for _, f := range sub.Flags {
+				known = append(known, hyphenated(f))
+			}
 		}
 	}
 	if slices.Contains(first, name) {

@@ -17,7 +17,7 @@ import (
 // allowed says which packages of this module a package may import. A package that is not listed, or an import that is not
 // allowed, fails the test: the order is one way, as docs/architecture.md draws it.
 var allowed = map[string][]string{
-	"gojn/cmd/journalnode":                {"gojn/internal/daemon", "gojn/internal/faultfs", "gojn/internal/hadoopconf", "gojn/internal/nodeclient", "gojn/internal/nodetls", "gojn/jnserver", "gojn/jnserver/journal", "gojn/servlet", "gojn/storage", "gojn/storage/vfs"},
+	"gojn/cmd/journalnode":                {"gojn/internal/admin", "gojn/internal/daemon", "gojn/internal/faultfs", "gojn/internal/hadoopconf", "gojn/internal/nodeclient", "gojn/internal/nodetls", "gojn/jnserver", "gojn/jnserver/journal", "gojn/servlet", "gojn/storage", "gojn/storage/vfs"},
 	"gojn/compat-tests/bench":             {"gojn/compat-tests/hadoop", "gojn/compat-tests/wire", "gojn/hadooprpc", "gojn/internal/kerberos"},
 	"gojn/compat-tests/demo":              {"gojn/compat-tests/hadoop", "gojn/compat-tests/oracle", "gojn/compat-tests/workload"},
 	"gojn/compat-tests/earlier":           {"gojn/compat-tests/wire"},
@@ -31,6 +31,7 @@ var allowed = map[string][]string{
 	"gojn/hadooprpc":                      {"gojn/hadooprpc/rpcpb", "gojn/internal/loglimit"},
 	"gojn/hadooprpc/rpcpb":                {},
 	"gojn/hadooprpc/rpctest":              {"gojn/hadooprpc"},
+	"gojn/internal/admin":                 {"gojn/hadooprpc", "gojn/internal/hadoopconf", "gojn/internal/kerberos", "gojn/internal/nodeclient", "gojn/internal/nodetls", "gojn/internal/peers", "gojn/internal/principals", "gojn/servlet", "gojn/storage", "gojn/storage/editlog"},
 	"gojn/internal/archtest":              {},
 	"gojn/internal/authorize":             {"gojn/internal/hadoopconf", "gojn/internal/hadoopconf/value", "gojn/internal/principals"},
 	"gojn/internal/credentials":           {"gojn/internal/keystore"},
@@ -47,7 +48,7 @@ var allowed = map[string][]string{
 	"gojn/internal/keystore":              {},
 	"gojn/internal/logging":               {"gojn/internal/loglimit"},
 	"gojn/internal/loglimit":              {},
-	"gojn/internal/nodeclient":            {"gojn/servlet", "gojn/storage"},
+	"gojn/internal/nodeclient":            {"gojn/hadooprpc", "gojn/internal/kerberos", "gojn/internal/peers", "gojn/internal/principals", "gojn/servlet", "gojn/storage"},
 	"gojn/internal/nodemetrics":           {"gojn/hadooprpc", "gojn/internal/javaerr", "gojn/jnserver/journal"},
 	"gojn/internal/nodetest":              {"gojn/hadooprpc", "gojn/internal/keystore", "gojn/internal/ports", "gojn/jnserver", "gojn/qjournalpb", "gojn/storage/editlog"},
 	"gojn/internal/nodetls":               {"gojn/internal/hadoopconf", "gojn/internal/ssl"},

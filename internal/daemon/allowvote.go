@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"net"
 	"net/url"
 	"strings"
 	"time"
@@ -31,7 +30,7 @@ func CheckAllowVote(s *hadoopconf.JournalNode, jid string) (atRisk []string, err
 	if err != nil {
 		return nil, err
 	}
-	others := newPeers(s, id, peers.NewProcess(), listenAddress(ctx, s.RPC.Listen()), nil, noLog)
+	others := newPeers(s, id, peers.NewProcess(), peers.ListenAddress(ctx, s.RPC.Listen()), nil, noLog)
 	defer others.Close()
 	clientTLS := nodetls.NewClient(s.HTTPSClient, noLog)
 	voters, err := others.Voters(ctx, jid, peers.Peer{Host: address.Host, Port: address.Port},
@@ -40,7 +39,7 @@ func CheckAllowVote(s *hadoopconf.JournalNode, jid string) (atRisk []string, err
 			if err != nil {
 				return 0, err
 			}
-			client := nodeclient.Client{URL: base, Identify: id.addTicket}
+			client := nodeclient.Client{URL: base, Identify: id.credentials().AddTicket}
 			if u.Scheme == "https" {
 				if client.TLS, err = clientTLS.Config(ctx, u.Hostname()); err != nil {
 					return 0, err
@@ -72,17 +71,4 @@ func CheckAllowVote(s *hadoopconf.JournalNode, jid string) (atRisk []string, err
 	}
 	return atRisk, fmt.Errorf("with the vote of this node a NameNode could become active without acknowledged edits, which are then "+
 		"lost (%s). Instead, %s", strings.Join(answers, "; "), help.Remedy(jid, silent))
-}
-
-// listenAddress is where the node listens when it runs; nil if the name does not resolve.
-func listenAddress(ctx context.Context, a hadoopconf.SocketAddress) func() net.Addr {
-	addr := &net.TCPAddr{Port: a.Port}
-	if a.Host != "" {
-		found, err := net.DefaultResolver.LookupNetIP(ctx, "ip", a.Host)
-		if err != nil || len(found) == 0 {
-			return nil
-		}
-		addr.IP = found[0].Unmap().AsSlice()
-	}
-	return func() net.Addr { return addr }
 }

@@ -38,6 +38,7 @@ type Daemon struct {
 	rpcAddr net.Addr
 	webURL  string
 	info    jnserver.NodeInfo
+	release hadoopconf.Release
 	began   time.Time
 
 	peers     *peers.Peers
@@ -66,7 +67,7 @@ type Daemon struct {
 
 // start starts everything in Java's order: directory, key stores, HTTP and HTTPS, RPC. After an error nothing is left running.
 func (o Options) start(s *hadoopconf.JournalNode, conf *hadoopconf.Configuration, fsys vfs.FS, log *slog.Logger) (*Daemon, error) {
-	d := &Daemon{began: time.Now(), failed: make(chan error, 3), grace: stopGrace, limit: stopLimit}
+	d := &Daemon{release: s.Release, began: time.Now(), failed: make(chan error, 3), grace: stopGrace, limit: stopLimit}
 	log.Info("STARTUP_MSG: Starting JournalNode", "version", o.Build, "pid", os.Getpid())
 	identity, err := newIdentity(s, log)
 	if err != nil {

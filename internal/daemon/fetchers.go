@@ -44,7 +44,7 @@ func newFetchers(s *hadoopconf.JournalNode, tls *nodetls.Client, id *identity, l
 // fetcher makes a client whose connect and read timeouts are both timeout; 0: none.
 func (f *fetchers) fetcher(timeout time.Duration) *servlet.Fetcher {
 	timeout = orForever(timeout)
-	return &servlet.Fetcher{ConnectTimeout: timeout, ReadTimeout: timeout, TLS: f.tls.Config, Plain: f.plain, Identify: f.identity.addTicket}
+	return &servlet.Fetcher{ConnectTimeout: timeout, ReadTimeout: timeout, TLS: f.tls.Config, Plain: f.plain, Identify: f.identity.credentials().AddTicket}
 }
 
 // newClientTLS checks the key stores at once if this node serves HTTPS, as the other nodes then do, too.

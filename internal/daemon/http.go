@@ -103,6 +103,7 @@ func (d *Daemon) handlerConfig(s *hadoopconf.JournalNode, conf *hadoopconf.Confi
 		Conf:         func() []servlet.Property { return properties(conf) },
 		Health:       d.health,
 		InQuorum:     d.writers.inQuorum,
+		Segments:     segments{d.node}.list,
 		Bandwidth:    s.ImageTransferBandwidth,
 		Release:      release,
 		FrameOptions: s.HTTP.FrameOptions,
@@ -149,4 +150,19 @@ func (s segments) OpenSegment(_ context.Context, jid string, first storage.TxID,
 		return nil, err
 	}
 	return journal.OpenSegment(first, inProgressOK)
+}
+
+// list is the answer of /segments. It opens no journal, which would wait for a disk.
+func (s segments) list(jid string) (servlet.Segments, bool) {
+	for _, j := range s.node.Journals() {
+		if snapshot := j.Snapshot(); j.ID() == jid && snapshot.Formatted() {
+			m, err := snapshot.Finalized()
+			list := servlet.Segments{Committed: m.Committed, Finalized: make([][2]storage.TxID, len(m.Logs))}
+			for i, l := range m.Logs {
+				list.Finalized[i] = [2]storage.TxID{l.First, l.Last}
+			}
+			return list, err == nil
+		}
+	}
+	return servlet.Segments{}, false
 }

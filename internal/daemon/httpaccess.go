@@ -41,7 +41,7 @@ var (
 	probePages = []string{"/livez", "/readyz"}
 	// openPages need no user: monitoring reads them, and they contain no edits.
 	openPages  = []string{"/livez", "/readyz", "/health", "/in-quorum", "/metrics"}
-	adminPages = []string{"/jmx", "/conf", "/stacks", "/prom", "/metrics"}
+	adminPages = []string{"/jmx", "/conf", "/stacks", "/prom", "/metrics", "/segments"}
 )
 
 type userKey struct{}

@@ -80,14 +80,14 @@ func signatureSecret(path string, log *slog.Logger) ([]byte, error) {
 func nameNodePrincipals(s hadoopconf.Security) []string {
 	names := make([]string, 0, len(s.NameNodes))
 	for _, node := range s.NameNodes {
-		names = append(names, principals.WithHost(node.Principal, ownName(node.Host)))
+		names = append(names, principals.WithHost(node.Principal, principals.OwnName(node.Host)))
 	}
 	return names
 }
 
 // acceptTickets opens the keytab of the HTTP port.
 func (a *httpAccess) acceptTickets(s *hadoopconf.JournalNode, id *identity, cookies *httpauth.Cookies) error {
-	web, host := s.Security.Web, ownName(s.HTTP.Listen().Host)
+	web, host := s.Security.Web, principals.OwnName(s.HTTP.Listen().Host)
 	own := web.Principal.Value
 	if own != "" && own != "*" && !strings.Contains(own, "@") {
 		own += "@" + id.conf.DefaultRealm()

@@ -89,7 +89,7 @@ func newPeers(
 		SharedEdits: s.SharedEdits,
 		Listen:      listen, Process: process, Nameservice: nameservice, Logger: log,
 	}
-	id.securePeers(&conf)
+	id.credentials().Secure(&conf)
 	return peers.New(conf)
 }
 

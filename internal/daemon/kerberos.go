@@ -2,13 +2,9 @@ package daemon
 
 import (
 	"context"
-	"encoding/base64"
 	"errors"
 	"fmt"
 	"log/slog"
-	"net"
-	"net/http"
-	"net/netip"
 	"os"
 	"slices"
 	"strings"
@@ -18,7 +14,7 @@ import (
 	"gojn/hadooprpc"
 	"gojn/internal/hadoopconf"
 	"gojn/internal/kerberos"
-	"gojn/internal/peers"
+	"gojn/internal/nodeclient"
 	"gojn/internal/principals"
 )
 
@@ -51,7 +47,7 @@ func newIdentity(s *hadoopconf.JournalNode, log *slog.Logger) (*identity, error)
 		return nil, err
 	}
 	id.settings = s.Security
-	id.principal = principals.WithHost(s.Security.Principal.Value, ownName(s.RPC.Address.Host))
+	id.principal = principals.WithHost(s.Security.Principal.Value, principals.OwnName(s.RPC.Address.Host))
 	if id.keytab, err = id.openKeytab(s.Security.Keytab, id.principal); err != nil {
 		return nil, err
 	}
@@ -180,62 +176,17 @@ func (id *identity) secure(server *hadooprpc.Server) {
 	}
 	server.ResolveUser = id.shortName
 	acceptor := id.acceptor(id.keytab, func(p string) bool { return p == id.principal })
-	server.Mechanisms = []hadooprpc.Mechanism{kerberos.NewMechanism(id.principal, acceptor, protection(id.settings.Protection...))}
+	server.Mechanisms = []hadooprpc.Mechanism{kerberos.NewMechanism(id.principal, acceptor, kerberos.ProtectionOf(id.settings.Protection...))}
 }
 
 func (id *identity) acceptor(keytab *kerberos.Keytab, serves func(string) bool) *kerberos.Acceptor {
 	return &kerberos.Acceptor{Keytab: keytab, Serves: serves, Skew: id.conf.Skew(), Replays: id.replays}
 }
 
-func protection(names ...string) (p kerberos.Protection) {
-	levels := map[string]kerberos.Protection{
-		"authentication": kerberos.Authentication, "integrity": kerberos.Integrity, "privacy": kerberos.Privacy,
-	}
-	for _, name := range names {
-		p |= levels[name]
-	}
-	return p
-}
-
-// securePeers adds a ticket to RPC connections to other nodes. All of them are for the protocol between JournalNodes, so that the
-// other node's principal is that of a JournalNode.
-func (id *identity) securePeers(c *peers.Config) {
-	if id == nil {
-		return
-	}
-	c.User = id.principal
-	c.Secure = func(ctx context.Context, nc net.Conn, host string) (net.Conn, error) {
-		if at, ok := nc.RemoteAddr().(*net.TCPAddr); ok && principals.NeedsHost(id.settings.Principal.Value) {
-			host = nameOf(ctx, at.AddrPort().Addr())
-		}
-		m := &kerberos.ClientMechanism{Login: id.login, Server: principals.WithHost(id.settings.Principal.Value, host)}
-		for _, name := range id.settings.Protection {
-			m.Wanted = append(m.Wanted, protection(name))
-		}
-		secure, err := hadooprpc.Authenticate(ctx, nc, m)
-		if err != nil {
-			id.login.Refresh()
-		}
-		return secure, err
-	}
-}
-
-// addTicket adds to an HTTP request to another node a ticket, and the user name in the URL, which is all that a node reads whose
-// hadoop.http.authentication.type is simple. After an error the request has no ticket.
-func (id *identity) addTicket(req *http.Request) error {
+// credentials are what the node shows to other nodes.
+func (id *identity) credentials() *nodeclient.Credentials {
 	if id == nil {
 		return nil
 	}
-	query := req.URL.Query()
-	query.Set("user.name", id.principal)
-	req.URL.RawQuery = query.Encode()
-	host := req.URL.Hostname()
-	if address, err := netip.ParseAddr(host); err == nil { // tickets are for names
-		host = nameOf(req.Context(), address)
-	}
-	i, err := id.login.Negotiate(req.Context(), strings.ToLower(host))
-	if err == nil {
-		req.Header.Set("Authorization", "Negotiate "+base64.StdEncoding.EncodeToString(i.Token))
-	}
-	return err
+	return &nodeclient.Credentials{Login: id.login, NodePrincipal: id.settings.Principal.Value, Protection: id.settings.Protection}
 }

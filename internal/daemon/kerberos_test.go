@@ -14,6 +14,7 @@ import (
 	"gojn/internal/kerberos"
 	"gojn/internal/kerberos/kerberostest"
 	"gojn/internal/nodetest"
+	"gojn/internal/principals"
 	"gojn/jnserver"
 	"gojn/storage/vfs"
 )
@@ -118,7 +119,7 @@ func wantSaid(t *testing.T, what string, err error, want string) {
 
 // TestSecureRPC: which principals may call, under which user name, and with which protection.
 func TestSecureRPC(t *testing.T) {
-	here := "jn/" + strings.ToLower(ownName("127.0.0.1"))
+	here := "jn/" + strings.ToLower(principals.OwnName("127.0.0.1"))
 	r := newRealm(t, here)
 	const (
 		rules     = "hadoop.security.auth_to_local"

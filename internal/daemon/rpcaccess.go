@@ -15,6 +15,7 @@ import (
 	"gojn/internal/hadoopconf"
 	"gojn/internal/logging"
 	"gojn/internal/loglimit"
+	"gojn/internal/principals"
 	"gojn/jnserver"
 )
 
@@ -65,7 +66,7 @@ func (a *rpcAccess) reload(s *hadoopconf.JournalNode) error {
 	groups := authorize.NewGroups(s.Authorization.Groups, a.ugi.timed(lookup), time.Now, func(user string, err error) {
 		a.limited.Log(slog.LevelWarn, "groups: "+err.Error(), "cannot look up the groups of a user", "user", user, "error", err)
 	})
-	directory := authorize.Directory{Groups: groups.Of, NameOf: nameOf,
+	directory := authorize.Directory{Groups: groups.Of, NameOf: principals.NameOf,
 		Resolve: func(host string) ([]netip.Addr, error) { return a.resolve(ctx, host) },
 		Unknown: func(list hadoopconf.Setting, host string, err error) {
 			a.log.Warn("cannot resolve a host in an access list: it is ignored until the lists are read again", "key", list.Key,

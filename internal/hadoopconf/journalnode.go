@@ -60,9 +60,35 @@ type Setting struct {
 // each value with which the node cannot start. Neither shows values that /conf hides.
 func ReadJournalNode(c *Configuration) (*JournalNode, []Warning, error) {
 	r := &reader{Configuration: c, warnings: c.Warnings()}
+	j := r.journalNode()
+	r.redact()
+	if len(r.errs) > 0 {
+		return nil, r.warnings, errors.Join(r.errs...)
+	}
+	return j, r.warnings, nil
+}
+
+// ReadClient is ReadJournalNode for a command that asks the nodes from any machine. What only a node needs, such as ssl-server.xml
+// or the name of its keytab, may be missing or wrong there.
+func ReadClient(c *Configuration) (*JournalNode, error) {
+	r := &reader{Configuration: c}
+	r.httpsClient(HTTPPolicy(httpPolicy.read(r)))
+	r.sharedEdits(r.nameservices())
+	r.httpServer()
+	if r.kerberos() {
+		rpcProtection.read(r)
+	}
+	r.redact()
+	if len(r.errs) > 0 {
+		return nil, errors.Join(r.errs...)
+	}
+	return r.journalNode(), nil
+}
+
+func (r *reader) journalNode() *JournalNode {
 	policy := HTTPPolicy(httpPolicy.read(r))
 	j := &JournalNode{
-		Release:                c.release,
+		Release:                r.release,
 		EditsDir:               editsDir.read(r),
 		EditsDirByNameservice:  r.editsDirs(),
 		Nameservices:           r.nameservices(),
@@ -88,9 +114,5 @@ func ReadJournalNode(c *Configuration) (*JournalNode, []Warning, error) {
 	}
 	r.checkDirs(j)
 	r.warnUnsupported(j.RPC.Address.Port)
-	r.redact()
-	if len(r.errs) > 0 {
-		return nil, r.warnings, errors.Join(r.errs...)
-	}
-	return j, r.warnings, nil
+	return j
 }

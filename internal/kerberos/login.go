@@ -27,6 +27,7 @@ type Login struct {
 
 	principal string
 	keytab    *Keytab
+	cache     string // in place of a keytab, see LoginFromCache
 	conf      *Config
 	end       ticketEnd
 
@@ -66,6 +67,9 @@ const inUse = time.Minute
 func (l *Login) Refresh() { l.stale.Store(true) }
 
 func (l *Login) current() (*client.Client, error) {
+	if l.cache != "" {
+		return l.cached()
+	}
 	keys, err := l.keytab.read()
 	if err != nil {
 		return nil, err

@@ -201,3 +201,12 @@ func (s *clientSession) Layer() (hadooprpc.Layer, error) {
 	}
 	return layer{s.context, s.chosen == Privacy}, nil
 }
+
+// ProtectionOf returns the levels with these names of hadoop.rpc.protection.
+func ProtectionOf(names ...string) (p Protection) {
+	levels := map[string]Protection{"authentication": Authentication, "integrity": Integrity, "privacy": Privacy}
+	for _, name := range names {
+		p |= levels[name]
+	}
+	return p
+}

@@ -1,4 +1,4 @@
-// Package nodeclient asks a running JournalNode over HTTP, as the commands health and allow-vote do.
+// Package nodeclient asks a running JournalNode over HTTP, and identifies those who ask on a secure cluster.
 package nodeclient
 
 import (
@@ -50,29 +50,43 @@ func (c Client) InQuorum(ctx context.Context) (servlet.InQuorum, error) {
 // LastWriterEpoch gets from /jmx the epoch of the last writer that has started a segment of a journal on the node, 0 if none has.
 // Java's node may answer with a value that is ten seconds old.
 func (c Client) LastWriterEpoch(ctx context.Context, jid string) (storage.Epoch, error) {
-	var answer struct {
-		Beans []struct{ LastWriterEpoch *int64 }
-	}
-	query := url.Values{"qry": {"Hadoop:service=JournalNode,name=Journal-" + jid}}.Encode()
-	_, err := c.getJSON(ctx, "/jmx?"+query, &answer, func() bool {
-		return len(answer.Beans) == 1 && answer.Beans[0].LastWriterEpoch != nil && *answer.Beans[0].LastWriterEpoch >= 0
-	})
-	if err != nil {
+	var bean struct{ LastWriterEpoch *storage.Epoch }
+	_, err := c.Bean(ctx, "Journal-"+jid, &bean)
+	switch {
+	case err != nil:
 		return 0, err
+	case bean.LastWriterEpoch == nil || *bean.LastWriterEpoch < 0:
+		return 0, fmt.Errorf("%s/jmx has no LastWriterEpoch of journal %s", c.URL, jid)
 	}
-	return storage.Epoch(*answer.Beans[0].LastWriterEpoch), nil
+	return *bean.LastWriterEpoch, nil
 }
 
-// getJSON decodes a page. An answer that is not valid afterwards is an error, and so is what is not JSON.
-func (c Client) getJSON(ctx context.Context, page string, answer any, valid func() bool) (status int, err error) {
+// Bean decodes the bean of /jmx with that name below Hadoop:service=JournalNode; false if there is none.
+func (c Client) Bean(ctx context.Context, name string, bean any) (found bool, err error) {
+	var answer struct{ Beans []json.RawMessage }
+	query := url.Values{"qry": {"Hadoop:service=JournalNode,name=" + name}}.Encode()
+	_, err = c.getJSON(ctx, "/jmx?"+query, &answer, func() bool {
+		return answer.Beans != nil && (len(answer.Beans) == 0 || len(answer.Beans) == 1 && json.Unmarshal(answer.Beans[0], bean) == nil)
+	})
+	return err == nil && len(answer.Beans) == 1, err
+}
+
+// Segments gets /segments, which only gojn has.
+func (c Client) Segments(ctx context.Context, jid string) (servlet.Segments, error) {
+	var answer servlet.Segments
+	_, err := c.getJSON(ctx, "/segments?jid="+url.QueryEscape(jid), &answer, func() bool { return answer.Finalized != nil })
+	return answer, err
+}
+
+// Get requests a page. The caller closes the body.
+func (c Client) Get(ctx context.Context, page string) (*http.Response, error) {
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, c.URL+page, nil)
 	if err != nil {
-		return 0, err
+		return nil, err
 	}
+	var identifyErr error // most pages need no ticket
 	if c.Identify != nil {
-		if err := c.Identify(req); err != nil {
-			return 0, err
-		}
+		identifyErr = c.Identify(req)
 	}
 	client := http.Client{
 		Transport:     &http.Transport{DisableKeepAlives: true, TLSClientConfig: c.TLS},
@@ -80,7 +94,20 @@ func (c Client) getJSON(ctx context.Context, page string, answer any, valid func
 	}
 	resp, err := client.Do(req)
 	if err != nil {
-		return 0, c.withHint(err)
+		return nil, c.withHint(err)
+	}
+	if identifyErr != nil && (resp.StatusCode == http.StatusUnauthorized || resp.StatusCode == http.StatusForbidden) {
+		_ = resp.Body.Close()
+		return nil, fmt.Errorf("%s%s needs a ticket: %w", c.URL, req.URL.Path, identifyErr)
+	}
+	return resp, nil
+}
+
+// getJSON decodes a page. An answer that is not valid afterwards is an error, and so is what is not JSON.
+func (c Client) getJSON(ctx context.Context, page string, answer any, valid func() bool) (status int, err error) {
+	resp, err := c.Get(ctx, page)
+	if err != nil {
+		return 0, err
 	}
 	defer resp.Body.Close()
 	body, err := io.ReadAll(io.LimitReader(resp.Body, maxAnswer))

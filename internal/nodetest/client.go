@@ -131,7 +131,18 @@ func (c *Client) StartSegment(first uint64) error {
 
 // Journal writes n transactions from first on, each with a body of size bytes.
 func (c *Client) Journal(segment, first uint64, n, size int) error {
-	return c.Call("journal", &pb.JournalRequestProto{ReqInfo: c.Info(), FirstTxnId: &first, NumTxns: proto.Uint32(uint32(n)),
+	return c.journal(c.Info(), segment, first, n, size)
+}
+
+// JournalCommitted is Journal by a writer that knows all earlier transactions to be committed.
+func (c *Client) JournalCommitted(segment, first uint64, n, size int) error {
+	info := c.Info()
+	info.CommittedTxId = proto.Uint64(first - 1)
+	return c.journal(info, segment, first, n, size)
+}
+
+func (c *Client) journal(info *pb.RequestInfoProto, segment, first uint64, n, size int) error {
+	return c.Call("journal", &pb.JournalRequestProto{ReqInfo: info, FirstTxnId: &first, NumTxns: proto.Uint32(uint32(n)),
 		Records: Frames(first, n, size), SegmentTxnId: &segment}, &pb.JournalResponseProto{})
 }
 

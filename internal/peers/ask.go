@@ -65,6 +65,15 @@ func (p *Peers) StorageInfo(ctx context.Context, peer Peer, j Journal) (storage.
 	}, nil
 }
 
+// CTime asks for the time of the namespace's last upgrade (getJournalCTime).
+func (p *Peers) CTime(ctx context.Context, peer Peer, j Journal) (int64, error) {
+	ctx, cancel := p.within(ctx, p.cfg.Timeout)
+	defer cancel()
+	var resp pb.GetJournalCTimeResponseProto
+	_, err := p.call(ctx, peer, qJournal, "getJournalCTime", &pb.GetJournalCTimeRequestProto{Jid: j.id(), NameServiceId: j.nameservice()}, &resp)
+	return resp.GetResultCTime(), err
+}
+
 // isUnknown reports whether a peer does not know a protocol or method. With service authorization a node of 2.x refuses the whole
 // connection.
 func isUnknown(err error) bool {

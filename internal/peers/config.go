@@ -111,3 +111,16 @@ func User() string {
 	}
 	return "gojn" // a container's user without a name, for which Java ends with an error
 }
+
+// ListenAddress is Config.Listen for a command: where the node listens when it runs. It is nil if the name does not resolve.
+func ListenAddress(ctx context.Context, a hadoopconf.SocketAddress) func() net.Addr {
+	addr := &net.TCPAddr{Port: a.Port}
+	if a.Host != "" {
+		found, err := net.DefaultResolver.LookupNetIP(ctx, "ip", a.Host)
+		if err != nil || len(found) == 0 {
+			return nil
+		}
+		addr.IP = found[0].Unmap().AsSlice()
+	}
+	return func() net.Addr { return addr }
+}

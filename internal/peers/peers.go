@@ -119,6 +119,20 @@ func (p *Peers) Of(ctx context.Context, j Journal) (List, error) {
 	return list, nil
 }
 
+// All returns all nodes of a journal in the order of the configuration, this one included.
+func (p *Peers) All(ctx context.Context, j Journal) ([]Peer, error) {
+	q, err := p.quorum(j)
+	if err != nil {
+		return nil, err
+	}
+	nodes, _ := p.resolveAll(ctx, q.nodes)
+	all := make([]Peer, len(nodes))
+	for i, n := range nodes {
+		all[i] = n.peer
+	}
+	return all, nil
+}
+
 // journal is a journal with the nameservice that its NameNodes named.
 func (p *Peers) journal(jid string) Journal {
 	j := Journal{ID: jid}

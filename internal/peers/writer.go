@@ -91,26 +91,25 @@ func (p *Peers) hasOpenSegment(ctx context.Context, a answer, j Journal) (bool, 
 	return endsInProgress(m), err
 }
 
-// lastSegments returns the end of a node's last finalized segment, 0 if there is none, and the manifest after it, with a segment in
-// progress. A Java node reads that segment to answer. The finalized ones are asked for from since on.
+// lastSegments returns a node's finalized segments from since on, at least the last one, and the manifest after them, with a
+// segment in progress. A Java node reads that segment to answer.
 func (p *Peers) lastSegments(ctx context.Context, peer Peer, j Journal, since storage.TxID) (
-	end storage.TxID, rest *pb.RemoteEditLogManifestProto, err error,
+	m Manifest, rest *pb.RemoteEditLogManifestProto, err error,
 ) {
-	m, err := p.manifest(ctx, peer, j, since)
+	m, err = p.manifest(ctx, peer, j, since)
 	if err == nil && len(m.Segments) == 0 && since > 0 {
 		m, err = p.manifest(ctx, peer, j, 0)
 	}
 	if err != nil {
-		return 0, nil, err
+		return m, nil, err
 	}
 	after := storage.TxID(0)
 	if n := len(m.Segments); n > 0 {
-		end = m.Segments[n-1].Last
-		after = end + 1 // Java answers an IllegalStateException if there is an older one in progress
+		after = m.Segments[n-1].Last + 1 // Java answers an IllegalStateException if there is an older one in progress
 	}
 	var resp pb.GetEditLogManifestResponseProto
 	_, err = p.call(ctx, peer, qJournal, "getEditLogManifest", j.manifestRequest(after, true), &resp)
-	return end, resp.GetManifest(), err
+	return m, resp.GetManifest(), err
 }
 
 // endsInProgress reports whether the last segment of a manifest is in progress. One before a finalized segment was left by an

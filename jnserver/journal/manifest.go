@@ -25,6 +25,9 @@ type ManifestLog struct {
 
 func (l ManifestLog) String() string { return fmt.Sprintf("[%d,%d]", l.First, l.Last) }
 
+// Finalized is the manifest of all finalized segments.
+func (s *Snapshot) Finalized() (Manifest, error) { return manifest(s, 0, false) }
+
 // manifest is Java's Journal.getEditLogManifest and FileJournalManager.getRemoteEditLogs over a snapshot: the finalized
 // segments by their names, but those that cannot be trusted, and at most one in-progress segment, the newest, if it lies
 // after all finalized ones and holds the highest transaction that readers may see. Java lists every in-progress file, fails

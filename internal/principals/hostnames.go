@@ -1,17 +1,18 @@
-package daemon
+package principals
 
 import (
 	"context"
 	"net"
 	"net/netip"
+	"os"
 	"strings"
 	"time"
 )
 
 const lookupTimeout = 5 * time.Second
 
-// nameOf is the host name of an address, the address if it has none (InetAddress.getCanonicalHostName).
-func nameOf(ctx context.Context, address netip.Addr) string {
+// NameOf is the host name of an address, the address if it has none (InetAddress.getCanonicalHostName).
+func NameOf(ctx context.Context, address netip.Addr) string {
 	ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
 	defer cancel()
 	address = address.Unmap()
@@ -21,22 +22,25 @@ func nameOf(ctx context.Context, address netip.Addr) string {
 	return address.String()
 }
 
-// ownName is what _HOST means in this node's principals: the configured host of its address, or the name of this machine as
+// OwnName is what _HOST means in this node's principals: the configured host of its address, or the name of this machine as
 // others see it (SecurityUtil.login with InetSocketAddress.getHostName).
-func ownName(host string) string {
+func OwnName(host string) string {
 	ctx := context.Background()
 	address, err := netip.ParseAddr(host)
 	switch {
 	case host != "" && err != nil:
 		return host
 	case err == nil && !address.IsUnspecified():
-		return nameOf(ctx, address)
+		return NameOf(ctx, address)
 	}
-	own := hostName()
+	own, err := os.Hostname()
+	if err != nil {
+		own = "localhost"
+	}
 	lookup, cancel := context.WithTimeout(ctx, lookupTimeout)
 	defer cancel()
 	if found, err := net.DefaultResolver.LookupNetIP(lookup, "ip", own); err == nil && len(found) > 0 {
-		if name := nameOf(ctx, found[0]); !strings.Contains(name, ":") && net.ParseIP(name) == nil {
+		if name := NameOf(ctx, found[0]); !strings.Contains(name, ":") && net.ParseIP(name) == nil {
 			return name
 		}
 	}

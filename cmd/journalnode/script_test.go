@@ -1,0 +1,90 @@
+package main
+
+import (
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strconv"
+	"testing"
+
+	"github.com/rogpeppe/go-internal/testscript"
+
+	"gojn/internal/nodetest"
+)
+
+type scriptCommand = func(ts *testscript.TestScript, neg bool, args []string)
+
+// TestScripts types the commands of testdata/script. $REPO is the repository. Besides testscript's own commands there are
+//
+//	exits CODE COMMAND...   exec, and want that exit code
+//	flip FILE OFFSET        invert a byte
+//	tree DIR                print name, time and hash of each file
+//
+// and those of scriptNodes.
+func TestScripts(t *testing.T) {
+	scripts, err := filepath.Glob("testdata/script/*.txtar")
+	nodetest.Must(t, err)
+	repo, err := filepath.Abs("../..")
+	nodetest.Must(t, err)
+	testscript.RunT(scriptT{t}, testscript.Params{
+		Files: scripts,
+		Setup: func(env *testscript.Env) error {
+			env.Setenv("PATH", filepath.Dir(executable)+":"+env.Getenv("PATH"))
+			env.Setenv("REPO", repo)
+			env.Values["nodes"] = &scriptNodes{t: env.T().(scriptT).T}
+			return nil
+		},
+		Cmds: map[string]scriptCommand{"exits": exits, "flip": flip, "tree": tree, "nodes": nodesCommand},
+	})
+}
+
+// scriptT gives a script's own *testing.T to the helpers that start nodes.
+type scriptT struct{ *testing.T }
+
+func (t scriptT) Run(name string, f func(testscript.T)) {
+	t.T.Run(name, func(t *testing.T) { f(scriptT{t}) })
+}
+
+func (scriptT) Verbose() bool { return testing.Verbose() }
+
+func number(ts *testscript.TestScript, text string) int {
+	n, err := strconv.Atoi(text)
+	ts.Check(err)
+	return n
+}
+
+func exits(ts *testscript.TestScript, _ bool, args []string) {
+	code := 0
+	var exit *exec.ExitError
+	if err := ts.Exec(args[1], args[2:]...); errors.As(err, &exit) {
+		code = exit.ExitCode()
+	} else {
+		ts.Check(err)
+	}
+	if code != number(ts, args[0]) {
+		ts.Fatalf("exit code %d, want %s", code, args[0])
+	}
+}
+
+func flip(ts *testscript.TestScript, _ bool, args []string) {
+	at := number(ts, args[1])
+	f, err := os.OpenFile(ts.MkAbs(args[0]), os.O_WRONLY, 0)
+	ts.Check(err)
+	_, err = f.WriteAt([]byte{^ts.ReadFile(args[0])[at]}, int64(at))
+	ts.Check(errors.Join(err, f.Close()))
+}
+
+func tree(ts *testscript.TestScript, _ bool, args []string) {
+	ts.Check(filepath.Walk(ts.MkAbs(args[0]), func(name string, info fs.FileInfo, err error) error {
+		if err == nil && info.IsDir() {
+			fmt.Fprintln(ts.Stdout(), name)
+		} else if err == nil {
+			fmt.Fprintf(ts.Stdout(), "%s %v %x\n", name, info.ModTime(), sha256.Sum256([]byte(ts.ReadFile(name))))
+		}
+		return err
+	}))
+}

@@ -1,0 +1,108 @@
+package main
+
+import (
+	"fmt"
+	"os"
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/rogpeppe/go-internal/testscript"
+
+	"gojn/internal/nodetest"
+)
+
+// scriptNodes are the JournalNodes of a script, and a writer of their journal ns1. Nodes are named by digits, as in 13.
+//
+//	nodes new N [KEY VALUE]...   configure N nodes: conf1/, jn1/, $JN1, $URL1 ...; HADOOP_CONF_DIR is conf1
+//	nodes start|stop|pause|resume NODES
+//	nodes format NODES           and promise epoch 1
+//	nodes roll NODES             finalize the segment where it is complete, and start one with a transaction
+//	nodes write NODES N          append N transactions of 27 bytes
+//	nodes finalize NODES
+//	nodes purge NODES TXID
+//	nodes logged NODES TEXT      wait for a line of the log
+type scriptNodes struct {
+	t           *testing.T
+	nodes       []*scriptNode
+	first, last uint64 // of the writer's segment
+}
+
+type scriptNode struct {
+	*process
+	conf   string
+	writer *nodetest.Client
+	has    uint64 // the last transaction of its open segment, 0 if there is none
+}
+
+func nodesCommand(ts *testscript.TestScript, _ bool, args []string) {
+	s := ts.Value("nodes").(*scriptNodes)
+	if args[0] == "new" {
+		s.configure(ts, number(ts, args[1]), args[2:])
+		return
+	}
+	first, last := s.first, s.last
+	for _, digit := range args[1] {
+		switch n := s.nodes[digit-'1']; args[0] {
+		case "start":
+			n.process, n.has = launch(s.t, nil, "--config", n.conf).up(), 0
+			n.writer = nodetest.Dial(s.t, n.rpc, "ns1")
+			n.writer.Epoch = 1
+			p := n.process
+			ts.Defer(func() { _ = p.cmd.Process.Kill(); <-p.done }) // before its directory is removed
+		case "stop":
+			ts.Check(n.cmd.Process.Signal(syscall.SIGTERM))
+			n.exit()
+		case "pause":
+			ts.Check(n.cmd.Process.Signal(syscall.SIGSTOP))
+		case "resume":
+			ts.Check(n.cmd.Process.Signal(syscall.SIGCONT))
+		case "format":
+			ts.Check(n.writer.FormatNew())
+			n.writer.NewEpoch()
+		case "finalize", "roll":
+			if n.has == last && last > 0 {
+				ts.Check(n.writer.Finalize(first, last))
+			}
+			if n.has = 0; args[0] == "roll" {
+				s.first, s.last, n.has = last+1, last+1, last+1
+				ts.Check(n.writer.StartSegment(s.first))
+				ts.Check(n.writer.JournalCommitted(s.first, s.first, 1, 10))
+			}
+		case "write":
+			count := number(ts, args[2])
+			s.last = last + uint64(count)
+			n.has = s.last
+			ts.Check(n.writer.JournalCommitted(first, last+1, count, 10))
+		case "purge":
+			ts.Check(n.writer.Purge(uint64(number(ts, args[2]))))
+		case "logged":
+			if n.log.Await(s.t, n.done, 1, args[2]) == nil {
+				ts.Fatalf("the node has ended:\n%s", n.log.Text())
+			}
+		default:
+			ts.Fatalf("nodes %s?", args[0])
+		}
+	}
+}
+
+func (s *scriptNodes) configure(ts *testscript.TestScript, count int, more []string) {
+	addresses := make([]string, count)
+	for i := range addresses {
+		addresses[i] = nodetest.FreePort(s.t)
+	}
+	for i, address := range addresses {
+		conf, web := ts.MkAbs(fmt.Sprint("conf", i+1)), nodetest.FreePort(s.t)
+		ts.Check(os.Mkdir(conf, 0o755))
+		nodetest.WriteFile(s.t, conf+"/hdfs-site.xml", nodetest.SiteXML(nodetest.With(map[string]string{
+			"dfs.journalnode.rpc-address":   address,
+			"dfs.journalnode.http-address":  web,
+			"dfs.journalnode.edits.dir":     ts.MkAbs(fmt.Sprint("jn", i+1)),
+			"dfs.namenode.shared.edits.dir": "qjournal://" + strings.Join(addresses, ";") + "/ns1",
+		}, more...)))
+		ts.Setenv(fmt.Sprint("JN", i+1), address)
+		ts.Setenv(fmt.Sprint("URL", i+1), "http://"+web)
+		s.nodes = append(s.nodes, &scriptNode{conf: conf})
+	}
+	ts.Setenv("HADOOP_CONF_DIR", s.nodes[0].conf)
+}

@@ -1,0 +1,154 @@
+package main
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"os/signal"
+	"slices"
+	"strings"
+	"syscall"
+	"text/tabwriter"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"gojn/internal/admin"
+)
+
+// The exit codes of the commands for operators, besides 0.
+const (
+	exitNo          = 1 // something is wrong, the answer is no, or the command refuses
+	exitFailed      = 2 // the command could not do its work
+	exitInterrupted = 130
+)
+
+// errNo ends a command with exitNo. It has printed the reason.
+var errNo = errors.New("no")
+
+// tool is one run of a command for operators. Its ctx ends with Ctrl-C or SIGTERM; a second signal ends the process.
+type tool struct {
+	*cli.Context
+	arguments
+	ctx context.Context
+}
+
+// toolAction makes the action of such a command, which takes at most maxWords arguments besides flags; -1: any number.
+func toolAction(maxWords int, do func(*tool) error) cli.ActionFunc {
+	return func(c *cli.Context) error {
+		if slices.ContainsFunc(c.Args().Slice(), isHelp) {
+			cli.HelpPrinter(c.App.Writer, cli.CommandHelpTemplate, c.Command)
+			return nil
+		}
+		ctx, stop := signal.NotifyContext(c.Context, os.Interrupt, syscall.SIGTERM)
+		defer stop()
+		context.AfterFunc(ctx, stop)
+		args, err := parseStrictly(c)
+		if err == nil && maxWords >= 0 && len(args.words) > maxWords {
+			err = fmt.Errorf("too many arguments: %q", args.words[maxWords])
+		}
+		if err == nil {
+			err = do(&tool{c, args, ctx})
+		}
+		switch {
+		case err == nil:
+			return nil
+		case ctx.Err() != nil:
+			return failure(c, "interrupted", exitInterrupted)
+		case errors.Is(err, errNo):
+			return cli.Exit("", exitNo)
+		}
+		return failure(c, err.Error(), exitFailed)
+	}
+}
+
+func failure(c *cli.Context, text string, code int) error {
+	fmt.Fprintf(c.App.ErrWriter, "%s: %s\n", c.Command.HelpName, printable(text))
+	return cli.Exit("", code)
+}
+
+// needsSubcommand is the action of a command that only has subcommands.
+func needsSubcommand(c *cli.Context) error {
+	var names []string
+	for _, sub := range c.Command.Subcommands {
+		names = append(names, sub.Name)
+	}
+	return failure(c, "one of these must follow: "+strings.Join(names, ", "), exitFailed)
+}
+
+// answer is the error of a command that has printed its result.
+func answer(yes bool) error {
+	if yes {
+		return nil
+	}
+	return errNo
+}
+
+func jsonFlag() cli.Flag { return &cli.BoolFlag{Name: "json", Usage: "print JSON"} }
+
+func journalFlag() cli.Flag {
+	return &cli.StringSliceFlag{Name: "journal", Usage: "only the journal `NAME`, not all"}
+}
+
+// clusterFlags are those of a command that calls tool.cluster, after its own.
+func clusterFlags(own ...cli.Flag) []cli.Flag {
+	return slices.Concat(own, []cli.Flag{journalFlag(), jsonFlag(),
+		&cli.DurationFlag{Name: "timeout", Value: 10 * time.Second, Usage: "a node must answer within `DURATION`"},
+		&cli.StringSliceFlag{Name: "url", Usage: "on a secure cluster: `URL` of a node that does not have the configured HTTP port"},
+	}, configFlags())
+}
+
+// cluster returns the configured JournalNodes.
+func (t *tool) cluster() (*admin.Cluster, error) {
+	o := admin.Options{Conf: t.conf, Journals: t.StringSlice("journal"), Timeout: t.Duration("timeout")}
+	if o.Timeout <= 0 {
+		return nil, errors.New("--timeout must be above 0, such as 5s")
+	}
+	for _, text := range t.StringSlice("url") {
+		base, err := checkURL(text)
+		if err != nil {
+			return nil, fmt.Errorf("--url %s: %w", text, err)
+		}
+		o.URLs = append(o.URLs, base)
+	}
+	return admin.Open(t.ctx, o)
+}
+
+// report prints the result: as JSON with --json, else by forPeople.
+func (t *tool) report(result any, forPeople func()) error {
+	if !t.Bool("json") {
+		forPeople()
+		return nil
+	}
+	out := json.NewEncoder(t.App.Writer)
+	out.SetIndent("", "  ")
+	out.SetEscapeHTML(false)
+	return out.Encode(result)
+}
+
+// linef prints a line of the result.
+func (t *tool) linef(format string, args ...any) {
+	fmt.Fprintln(t.App.Writer, printable(fmt.Sprintf(format, args...)))
+}
+
+// notef prints a line about the work in progress, which is no part of the result.
+func (t *tool) notef(format string, args ...any) {
+	fmt.Fprintln(t.App.ErrWriter, printable(fmt.Sprintf(format, args...)))
+}
+
+// table prints rows, of which the first is the head, in columns. An empty cell becomes "-".
+func (t *tool) table(rows [][]any) {
+	out := tabwriter.NewWriter(t.App.Writer, 0, 0, 2, ' ', 0)
+	for _, row := range rows {
+		cells := make([]string, len(row))
+		for i, cell := range row {
+			if cells[i] = printable(fmt.Sprint(cell)); cells[i] == "" {
+				cells[i] = "-"
+			}
+		}
+		fmt.Fprintln(out, strings.Join(cells, "\t"))
+	}
+	_ = out.Flush()
+}

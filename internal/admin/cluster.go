@@ -1,0 +1,111 @@
+// Package admin looks at a journal's nodes, gojn's and Java's, from any machine with the site files. It and the packages below it
+// do the work of the commands for operators and return values; cmd/journalnode prints them.
+//
+// A node is asked by RPC for its segments and by HTTP for the rest. On a secure cluster RPC is for NameNodes and JournalNodes:
+// without a JournalNode's keytab all comes by HTTP, where Java's node has no list of its segments.
+package admin
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"gojn/internal/hadoopconf"
+	"gojn/internal/nodeclient"
+	"gojn/internal/nodetls"
+	"gojn/internal/peers"
+	"gojn/servlet"
+)
+
+// Options say which nodes are asked, and how.
+type Options struct {
+	Conf hadoopconf.Options
+	// Journals limits the journals; none: all that the configuration names.
+	Journals []string
+	// URLs are those of nodes that cannot be asked by RPC and do not serve HTTP on the configured port.
+	URLs []string
+	// Timeout limits each node's answers by RPC, and again those by HTTP.
+	Timeout time.Duration
+}
+
+// Cluster is the JournalNodes of a configuration. Its methods may be called from any goroutine.
+type Cluster struct {
+	Conf     *hadoopconf.Configuration
+	Settings *hadoopconf.JournalNode
+	// Journals are those that Options chose, at least one.
+	Journals []peers.Journal
+
+	options Options
+	peers   *peers.Peers
+	tls     *nodetls.Client
+	logins
+}
+
+// Open reads the configuration. It asks no node yet.
+func Open(ctx context.Context, o Options) (*Cluster, error) {
+	conf, err := hadoopconf.Load(o.Conf)
+	if err != nil {
+		return nil, err
+	}
+	s, err := hadoopconf.ReadClient(conf)
+	if err != nil {
+		return nil, err
+	}
+	c := &Cluster{Conf: conf, Settings: s, options: o, logins: logIn(s), tls: nodetls.NewClient(s.HTTPSClient, slog.New(slog.DiscardHandler))}
+	config := peers.Config{SharedEdits: s.SharedEdits, Timeout: o.Timeout, SourceTimeout: o.Timeout, Listen: peers.ListenAddress(ctx, s.RPC.Listen())}
+	c.node.Secure(&config)
+	c.peers = peers.New(config)
+	configured, errs := c.peers.Journals()
+	c.Journals, err = chooseJournals(configured, errors.Join(errs...), o.Journals)
+	return c, err
+}
+
+// chooseJournals refuses to take some journals for all: badKeys may hide one.
+func chooseJournals(configured []peers.Journal, badKeys error, wanted []string) ([]peers.Journal, error) {
+	if len(configured) == 0 && badKeys == nil {
+		return nil, errors.New("dfs.namenode.shared.edits.dir is not set: name the directory of the site files with --config or HADOOP_CONF_DIR")
+	}
+	if len(wanted) == 0 || len(configured) == 0 {
+		return configured, badKeys
+	}
+	var names []string
+	for _, j := range configured {
+		names = append(names, j.ID)
+	}
+	for _, jid := range wanted {
+		if !slices.Contains(names, jid) {
+			return nil, errors.Join(fmt.Errorf("dfs.namenode.shared.edits.dir names no journal %s, only %s", jid, strings.Join(names, ", ")), badKeys)
+		}
+	}
+	return slices.DeleteFunc(configured, func(j peers.Journal) bool { return !slices.Contains(wanted, j.ID) }), nil
+}
+
+// HTTP returns a client of a JournalNode or a NameNode, such as https://jn1:8481, with the cluster's TLS and the user's ticket.
+func (c *Cluster) HTTP(ctx context.Context, base string) (nodeclient.Client, error) {
+	client := nodeclient.Client{URL: base, Identify: c.addTicket}
+	u, err := url.Parse(base)
+	if err == nil && u.Scheme == "https" {
+		client.TLS, err = c.tls.Config(ctx, u.Hostname())
+	}
+	return client, err
+}
+
+// Fetcher is the same for files: it checks their length and digest, and gives up after a minute without a byte.
+func (c *Cluster) Fetcher() *servlet.Fetcher {
+	return &servlet.Fetcher{ConnectTimeout: c.options.Timeout, Patient: true, TLS: c.tls.Config, Identify: c.addTicket}
+}
+
+// Sleep waits for d; the error is the cause of ctx if that ends before.
+func Sleep(ctx context.Context, d time.Duration) error {
+	select {
+	case <-time.After(d):
+		return nil
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	}
+}

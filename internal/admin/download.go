@@ -1,0 +1,48 @@
+package admin
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/url"
+	"os"
+
+	"gojn/storage"
+	"gojn/storage/editlog"
+)
+
+// Copy is a node's copy of a finalized segment, with all its transactions, in a temporary file without a name.
+type Copy struct {
+	// SectionReader has the header and the transactions, without the padding that Java's node may leave.
+	*io.SectionReader
+	Scan editlog.Scan
+	file *os.File
+}
+
+// Close frees the file.
+func (c *Copy) Close() error { return c.file.Close() }
+
+// Download fetches and checks a node's copy of a finalized segment. If the copy is damaged, the error is a *storage.BadCopyError.
+func (c *Cluster) Download(ctx context.Context, n Node, jid string, segment Range) (*Copy, error) {
+	file, err := os.CreateTemp("", "journalnode")
+	if err != nil {
+		return nil, fmt.Errorf("no place for a segment, set TMPDIR: %w", err)
+	}
+	if err := os.Remove(file.Name()); err != nil {
+		return nil, errors.Join(err, file.Close())
+	}
+	size, err := c.Fetcher().Fetch(ctx, n.URL+segmentPage(jid, segment.First)+"&inProgressOk=false", file)
+	if err != nil {
+		return nil, errors.Join(err, file.Close())
+	}
+	scan, err := storage.CheckFinalized(segment.Segment(), file, size)
+	if err != nil {
+		return nil, errors.Join(err, file.Close())
+	}
+	return &Copy{SectionReader: io.NewSectionReader(file, 0, scan.EndOffset), Scan: scan, file: file}, nil
+}
+
+func segmentPage(jid string, first storage.TxID) string {
+	return fmt.Sprintf("/getJournal?jid=%s&segmentTxId=%d", url.QueryEscape(jid), first)
+}

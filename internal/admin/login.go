@@ -1,0 +1,60 @@
+package admin
+
+import (
+	"fmt"
+	"net/http"
+	"os"
+	"slices"
+	"strings"
+
+	"gojn/internal/hadoopconf"
+	"gojn/internal/kerberos"
+	"gojn/internal/nodeclient"
+	"gojn/internal/principals"
+)
+
+// logins are who a command is on a secure cluster. All are nil without Kerberos.
+type logins struct {
+	node     *nodeclient.Credentials // of this machine's JournalNode, if its keytab can be read
+	user     *nodeclient.Credentials // of kinit, else node
+	noTicket error                   // why user is nil
+}
+
+// logIn does not fail: some pages need no ticket.
+func logIn(s *hadoopconf.JournalNode) (l logins) {
+	if !s.Security.Kerberos {
+		return l
+	}
+	conf, err := kerberos.LoadConfig(kerberos.ConfigFile(os.Getenv))
+	if err != nil {
+		return logins{noTicket: fmt.Errorf("krb5.conf cannot be read: %w", err)}
+	}
+	nodes := s.Security.Principal.Value
+	if !strings.Contains(nodes, "@") {
+		nodes += "@" + conf.DefaultRealm()
+	}
+	if keytab, err := kerberos.OpenKeytab(s.Security.Keytab.Value); err == nil {
+		if own := principals.WithHost(nodes, principals.OwnName(s.RPC.Address.Host)); slices.Contains(keytab.Principals(), own) {
+			l.node = &nodeclient.Credentials{Login: kerberos.NewLogin(own, keytab, conf), NodePrincipal: nodes, Protection: s.Security.Protection}
+		}
+	}
+	switch login, err := kerberos.LoginFromCache(os.Getenv, conf); {
+	case err == nil:
+		l.user = &nodeclient.Credentials{Login: login}
+	case l.node != nil:
+		l.user = l.node
+	default:
+		l.noTicket = err
+	}
+	return l
+}
+
+func (l logins) addTicket(req *http.Request) error {
+	if l.noTicket != nil {
+		return l.noTicket
+	}
+	return l.user.AddTicket(req)
+}
+
+// mayCall reports whether nodes can be asked by RPC.
+func (c *Cluster) mayCall() bool { return !c.Settings.Security.Kerberos || c.node != nil }

@@ -1,0 +1,240 @@
+package admin
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+
+	"gojn/hadooprpc"
+	"gojn/internal/nodeclient"
+	"gojn/internal/peers"
+	"gojn/servlet"
+	"gojn/storage"
+)
+
+// Kind is whose JournalNode a node is; "" if that is not known.
+type Kind string
+
+// The kinds.
+const (
+	Gojn Kind = "gojn"
+	Java Kind = "java"
+)
+
+// Writing is whether a node's process has a writer's segment open.
+type Writing string
+
+// WritingUnknown is that of a node which does not answer, and of a Java node that has written nothing since its start and may have
+// a segment in progress: its counters are up to ten seconds old.
+const (
+	WritingYes     Writing = "yes"
+	WritingNo      Writing = "no"
+	WritingUnknown Writing = "unknown"
+)
+
+// Node is what one node says of one journal. Numbers are 0 if they are not known.
+type Node struct {
+	Peer    peers.Peer `json:"-"`
+	Address string     `json:"node"` // as in dfs.namenode.shared.edits.dir
+	URL     string     `json:"url,omitempty"`
+	// Reachable: it has answered, if only with an error. Error is why its state is not known, or not all of it.
+	Reachable bool   `json:"reachable"`
+	Error     string `json:"error,omitempty"`
+
+	Kind    Kind   `json:"kind,omitempty"`
+	Release string `json:"release,omitempty"` // of Hadoop; older Java nodes do not report it
+	Version string `json:"version,omitempty"`
+
+	Formatted bool          `json:"formatted"`
+	Votes     bool          `json:"votes"`
+	Promised  storage.Epoch `json:"promisedEpoch"`
+	Writer    storage.Epoch `json:"writerEpoch"`
+	Writing   Writing       `json:"writing"`
+	// Segment is the first transaction of the segment in progress.
+	Segment   storage.TxID `json:"segment"`
+	Last      storage.TxID `json:"lastTxId"`
+	Committed storage.TxID `json:"-"`
+	// Segments are the finalized ones that the node sends, ascending, if they are Listed.
+	Segments []Range `json:"-"`
+	Listed   bool    `json:"listed"`
+	// Health is that of a gojn node.
+	Health *servlet.JournalHealth `json:"health,omitempty"`
+}
+
+// Standing is what the node counts for in an election.
+func (n Node) Standing() peers.Standing {
+	switch {
+	case n.Error != "" || !n.Formatted:
+		return peers.Silent
+	case !n.Votes:
+		return peers.Abstains
+	case n.Writer == 0:
+		return peers.Blank
+	}
+	return peers.Informed
+}
+
+// Has reports whether the node lists that very segment.
+func (n Node) Has(segment Range) bool {
+	_, found := slices.BinarySearchFunc(n.Segments, segment, compareRanges)
+	return found
+}
+
+// ask never fails: Node.Error has what went wrong.
+func (c *Cluster) ask(ctx context.Context, peer peers.Peer, j peers.Journal) Node {
+	n := Node{Peer: peer, Address: peer.String(), Writing: WritingUnknown}
+	var rpcErr error
+	if c.mayCall() {
+		var r peers.Report
+		r, rpcErr = c.peers.Report(ctx, peer, j, 0)
+		var remote *hadooprpc.RemoteError
+		answered := errors.As(rpcErr, &remote)
+		n.Reachable, n.URL = rpcErr == nil || answered || r.Formatted, r.URL
+		switch {
+		case rpcErr == nil:
+			n.takeReport(r)
+		case !answered || remote.Class != hadooprpc.ClassAuthorization:
+			n.Error = strings.TrimPrefix(strings.TrimPrefix(rpcErr.Error(), "JournalNode "+n.Address+": "), "getJournalState: ")
+			return n
+		}
+	}
+	ctx, cancel := context.WithTimeoutCause(ctx, c.options.Timeout, fmt.Errorf("no answer within %v", c.options.Timeout))
+	defer cancel()
+	// A node that is not formatted does not say where it serves HTTP, and has little to add there.
+	if err := c.askHTTP(ctx, &n, j.ID); err != nil && (n.Formatted || !n.Listed) {
+		n.Error = errors.Join(err, rpcErr).Error()
+	}
+	return n
+}
+
+func (n *Node) takeReport(r peers.Report) {
+	n.Listed, n.Writing = true, WritingNo
+	if !r.Formatted {
+		return
+	}
+	n.Kind, n.Formatted, n.Votes = Gojn, true, r.Standing != peers.Abstains
+	n.Promised, n.Segment, n.Last, n.Committed = r.Promised, r.InProgress, r.Last, max(r.Committed, 0)
+	for _, s := range r.Segments {
+		n.Segments = append(n.Segments, Range(s))
+	}
+	if r.Java {
+		n.Kind = Java
+	}
+	if r.Writing {
+		n.Writing = WritingYes
+	} else if r.Java && r.InProgress > 0 {
+		n.Writing = WritingUnknown
+	}
+}
+
+// askHTTP adds what RPC has not said.
+func (c *Cluster) askHTTP(ctx context.Context, n *Node, jid string) error {
+	client, err := c.findHTTP(ctx, *n)
+	if err != nil {
+		return err
+	}
+	n.URL, n.Reachable = client.URL, true
+	var info struct{ Version, JournalsStatus string }
+	if _, err := client.Bean(ctx, "JournalNodeInfo", &info); err != nil {
+		return err
+	}
+	var metrics struct {
+		BatchesWritten                     int64
+		LastPromisedEpoch, LastWriterEpoch storage.Epoch
+		LastWrittenTxID                    storage.TxID
+	}
+	if _, err := client.Bean(ctx, "Journal-"+jid, &metrics); err != nil {
+		return err
+	}
+	n.Version, n.Writer = info.Version, metrics.LastWriterEpoch
+	if !n.Listed {
+		var journals map[string]struct{ Formatted string }
+		if err := json.Unmarshal([]byte(info.JournalsStatus), &journals); err != nil {
+			return fmt.Errorf("%s/jmx: JournalsStatus: %w", n.URL, err)
+		}
+		n.Formatted, n.Promised, n.Last = journals[jid].Formatted == "true", metrics.LastPromisedEpoch, max(metrics.LastWrittenTxID, 0)
+	}
+	if n.Kind != Java {
+		switch health, status, err := client.Health(ctx); {
+		case err == nil:
+			return n.takeHealth(ctx, client, health, jid)
+		case n.Kind == Gojn || status == 0:
+			return err
+		}
+	}
+	n.Kind, n.Votes = Java, n.Formatted
+	n.Release, _, _ = strings.Cut(n.Version, ",")
+	switch {
+	case !n.Formatted:
+		n.Writing = WritingNo
+	case n.Writing == WritingUnknown && metrics.BatchesWritten > 0: // a restarted node takes no batch before a new segment
+		n.Writing = WritingYes
+	}
+	return nil
+}
+
+func (n *Node) takeHealth(ctx context.Context, client nodeclient.Client, health servlet.Health, jid string) error {
+	n.Kind, n.Release, n.Writing = Gojn, health.Release, WritingNo
+	if i := slices.IndexFunc(health.Journals, func(j servlet.JournalHealth) bool { return j.JournalID == jid }); i >= 0 {
+		n.Health = &health.Journals[i]
+		n.Votes = n.Formatted && n.Health.VoteError == ""
+		if first := n.Health.WritingSegment; n.Health.Writing && first != nil {
+			n.Writing, n.Segment = WritingYes, cmp.Or(n.Segment, storage.TxID(*first))
+		}
+	}
+	if !health.Ready {
+		return errors.New("the node is stopping")
+	}
+	if n.Listed || !n.Formatted {
+		return nil
+	}
+	if list, err := client.Segments(ctx, jid); err == nil { // else an older gojn, or one whose health has the reason
+		n.Listed, n.Committed = true, max(list.Committed, 0)
+		for _, s := range list.Finalized {
+			n.Segments = append(n.Segments, Range{s[0], s[1]})
+		}
+	}
+	return nil
+}
+
+// findHTTP returns the client of the URL that the node has named. Without one it tries those of Options with the node's host, or
+// else the configured port. A machine may run several nodes: the right one has the bean of the node's RPC port.
+func (c *Cluster) findHTTP(ctx context.Context, n Node) (nodeclient.Client, error) {
+	if n.URL != "" {
+		return c.HTTP(ctx, n.URL)
+	}
+	urls := slices.DeleteFunc(slices.Clone(c.options.URLs), func(text string) bool {
+		u, err := url.Parse(text)
+		return err != nil || !strings.EqualFold(u.Hostname(), n.Peer.Host)
+	})
+	if len(urls) == 0 {
+		scheme, port := "http://", c.Settings.HTTP.Address.Port
+		if !c.Settings.HTTPPolicy.HTTP() {
+			scheme, port = "https://", c.Settings.HTTPS.Address.Port
+		}
+		urls = []string{scheme + net.JoinHostPort(n.Peer.Host, strconv.Itoa(port))}
+	}
+	var failed error
+	for _, base := range urls {
+		client, err := c.HTTP(ctx, base)
+		if err == nil {
+			var found bool
+			if found, err = client.Bean(ctx, "RpcActivityForPort"+strconv.Itoa(n.Peer.Port), &struct{}{}); found {
+				return client, nil
+			}
+		}
+		failed = cmp.Or(failed, err)
+	}
+	var request *url.Error
+	if errors.As(failed, &request) {
+		failed = request.Err // without the long URL
+	}
+	return nodeclient.Client{}, cmp.Or(failed, fmt.Errorf("another node answers at %s: name this one's with --url", strings.Join(urls, ", ")))
+}

@@ -1,0 +1,110 @@
+package admin
+
+import (
+	"context"
+	"slices"
+	"sync"
+
+	"gojn/internal/peers"
+	"gojn/storage"
+)
+
+// Quorum is what the nodes of a journal have said at about the same time.
+type Quorum struct {
+	Journal peers.Journal
+	Nodes   []Node // in the order of the configuration
+}
+
+// Look asks all nodes of a journal. The error is why they are not known, or the cause of ctx.
+func (c *Cluster) Look(ctx context.Context, j peers.Journal) (Quorum, error) {
+	all, err := c.peers.All(ctx, j)
+	if err != nil {
+		return Quorum{}, err
+	}
+	q := Quorum{Journal: j, Nodes: make([]Node, len(all))}
+	var asking sync.WaitGroup
+	for i, peer := range all {
+		asking.Go(func() { q.Nodes[i] = c.ask(ctx, peer, j) })
+	}
+	asking.Wait()
+	return q, context.Cause(ctx)
+}
+
+// Majority is how many nodes a writer needs.
+func (q Quorum) Majority() int { return len(q.Nodes)/2 + 1 }
+
+// Count is the number of nodes for which is returns true.
+func (q Quorum) Count(is func(Node) bool) int {
+	count := 0
+	for _, n := range q.Nodes {
+		if is(n) {
+			count++
+		}
+	}
+	return count
+}
+
+// Segments are the finalized segments of all nodes, ascending, each once. They overlap if the nodes contradict each other.
+func (q Quorum) Segments() []Range {
+	var all []Range
+	for _, n := range q.Nodes {
+		all = append(all, n.Segments...)
+	}
+	slices.SortFunc(all, compareRanges)
+	return slices.Compact(all)
+}
+
+// Committed is the last transaction that is known to be committed: a node says so, which those of 2.x never do; or a writer has
+// started a segment after it; or most nodes that have had a writer have finalized it.
+func (q Quorum) Committed() storage.TxID {
+	committed := storage.TxID(0)
+	informed := q.Count(func(n Node) bool { return n.Standing() == peers.Informed })
+	for _, n := range q.Nodes {
+		committed = max(committed, n.Committed, n.Segment-1)
+		if len(n.Segments) > 0 {
+			last := n.Segments[len(n.Segments)-1]
+			if 2*q.Count(func(n Node) bool { return n.Has(last) }) > informed {
+				committed = max(committed, last.Last)
+			}
+		}
+	}
+	return committed
+}
+
+// First is where the log begins on at least half of the nodes that have finalized segments; 0 if none has. A node that was down
+// during a purge has older ones, which the others do not lack.
+func (q Quorum) First() storage.TxID {
+	var firsts []storage.TxID
+	for _, n := range q.Nodes {
+		if len(n.Segments) > 0 {
+			firsts = append(firsts, n.Segments[0].First)
+		}
+	}
+	if len(firsts) == 0 {
+		return 0
+	}
+	slices.Sort(firsts)
+	return firsts[(len(firsts)-1)/2]
+}
+
+// Gaps are the transactions that a node lacks before its newest segment. What it lacks after that is lag.
+func (q Quorum) Gaps(n Node) []Range {
+	first, newest := q.First(), n.Segment
+	if !n.Listed || first == 0 {
+		return nil
+	}
+	if len(n.Segments) > 0 {
+		newest = max(newest, n.Segments[len(n.Segments)-1].First)
+	}
+	return Range{first, newest - 1}.Without(n.Segments)
+}
+
+// Front is how far the newest writer has come on any node. Other nodes may have later transactions that were never committed.
+func (q Quorum) Front() (writer storage.Epoch, last storage.TxID) {
+	for _, n := range q.Nodes {
+		if n.Writer > writer || n.Writer == writer && n.Last > last {
+			writer, last = n.Writer, n.Last
+		}
+	}
+	return writer, last
+}

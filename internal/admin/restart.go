@@ -1,0 +1,65 @@
+package admin
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// Restart is whether a node may be restarted, as far as one journal is concerned.
+type Restart struct {
+	Journal string `json:"jid"`
+	Safe    bool   `json:"safe"`
+	Reason  string `json:"reason"`
+}
+
+// SafeToRestart decides for each journal that the node has. node is host:port, or a host for all nodes on it; "" stands for any
+// one node, and then all must be in the quorum. It is an error if no journal has the node.
+func SafeToRestart(journals []Status, node string) ([]Restart, error) {
+	var list []Restart
+	var names []string
+	for _, s := range journals {
+		others := slices.DeleteFunc(slices.Clone(s.Nodes), func(n NodeStatus) bool { return n.Is(node) })
+		if node == "" || len(others) < len(s.Nodes) {
+			list = append(list, s.restart(others))
+		}
+		for _, n := range s.Nodes {
+			names = append(names, n.Address)
+		}
+	}
+	if len(list) == 0 {
+		slices.Sort(names)
+		return nil, fmt.Errorf("%s is not one of the nodes: %s", node, strings.Join(slices.Compact(names), ", "))
+	}
+	slices.SortStableFunc(list, func(a, b Restart) int { return falseFirst(a.Safe, b.Safe) })
+	return list, nil
+}
+
+// Is reports whether name is the node's host:port or its host, as the configuration has them.
+func (n Node) Is(name string) bool {
+	return strings.EqualFold(name, n.Address) || strings.EqualFold(name, n.Peer.Host)
+}
+
+// restart decides by the nodes that stay up; by all if it is not known which one goes down.
+func (s Status) restart(others []NodeStatus) Restart {
+	var out []string
+	for _, n := range others {
+		if !n.InQuorum {
+			out = append(out, n.Address+": "+n.Problems[0])
+		}
+	}
+	named, left := len(others) < len(s.Nodes), len(others)-len(out)
+	if !named {
+		left--
+	}
+	r := Restart{Journal: s.Journal}
+	switch {
+	case len(out) > 0 && (!named || left < s.Majority):
+		r.Reason = strings.Join(out, "; ")
+	case s.Idle:
+		r.Safe, r.Reason = true, "there is no writer"
+	default:
+		r.Safe, r.Reason = left >= s.Majority, fmt.Sprintf("the writer keeps %d of %d nodes, and needs %d", left, len(s.Nodes), s.Majority)
+	}
+	return r
+}
