@@ -82,6 +82,9 @@ func ParseFrame(b []byte) (Frame, error) {
 	return f, nil
 }
 
+// Body returns the bytes between txid and CRC of the frame f, which is at the start of b.
+func (f Frame) Body(b []byte) []byte { return b[frameHeadLen : f.Length-crcLen] }
+
 // parseHead reads op, length and txid, and checks them; the rest of the frame need not be there.
 func parseHead(b []byte) (Frame, error) {
 	if len(b) > 0 && b[0] == OpInvalid {

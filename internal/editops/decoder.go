@@ -1,0 +1,175 @@
+package editops
+
+import (
+	"fmt"
+
+	"google.golang.org/protobuf/encoding/protowire"
+)
+
+// maxFields bounds the memory of one operation. A file with 2^20 blocks, the default limit of Hadoop 2, needs 5 for each.
+const maxFields = 6 << 20
+
+// A decoder reads Hadoop's encodings from a body and collects fields. After the first error all reads return zeros.
+type decoder struct {
+	Op
+	layout int32
+	rest   []byte
+}
+
+func (d *decoder) fail(format string, args ...any) {
+	if d.err == nil {
+		d.err = fmt.Errorf(format, args...)
+	}
+	d.rest = nil
+}
+
+func (d *decoder) take(n int64) []byte {
+	if n < 0 || n > int64(len(d.rest)) {
+		d.fail("a field at byte %d needs %d bytes, %d are left", d.length-len(d.rest), n, len(d.rest))
+		return nil
+	}
+	b := d.rest[:n]
+	d.rest = d.rest[n:]
+	return b
+}
+
+// unsigned reads a big-endian number of n bytes.
+func (d *decoder) unsigned(n int64) (v int64) {
+	for _, c := range d.take(n) {
+		v = v<<8 | int64(c)
+	}
+	return v
+}
+
+func (d *decoder) int8() int64  { return int64(int8(d.unsigned(1))) }
+func (d *decoder) int16() int64 { return int64(int16(d.unsigned(2))) }
+func (d *decoder) int32() int64 { return int64(int32(d.unsigned(4))) }
+func (d *decoder) int64() int64 { return d.unsigned(8) }
+
+// vlong reads a number whose first byte is the value, or its sign and length (WritableUtils.readVLong).
+func (d *decoder) vlong() int64 {
+	switch first := d.int8(); {
+	case first >= -112:
+		return first
+	case first >= -120:
+		return d.unsigned(-112 - first)
+	default:
+		return ^d.unsigned(-120 - first)
+	}
+}
+
+// utf8 reads a DeprecatedUTF8, text a Text.
+func (d *decoder) utf8() []byte { return d.take(d.unsigned(2)) }
+func (d *decoder) text() []byte { return d.take(d.vlong()) }
+
+// count checks the length of a list, whose elements have at least a byte each.
+func (d *decoder) count(n int64) int64 {
+	if n < 0 || n > min(int64(len(d.rest)), maxFields) {
+		d.fail("a list of %d elements in %d bytes", n, len(d.rest))
+		return 0
+	}
+	return n
+}
+
+// flags reads the bits that mark which of n optional fields follow.
+func (d *decoder) flags(n int) int64 {
+	flags := d.unsigned(4)
+	if flags>>n != 0 {
+		d.fail("unknown flags %#x", flags)
+	}
+	return flags
+}
+
+// message reads a protobuf message after its length.
+func (d *decoder) message() []byte {
+	b, n := protowire.ConsumeBytes(d.rest)
+	if n < 0 {
+		d.fail("protobuf message: %w", protowire.ParseError(n))
+		return nil
+	}
+	d.rest = d.rest[n:]
+	return b
+}
+
+// A protoValue is a field of a protobuf message. bytes is nil if the field is absent.
+type protoValue struct {
+	number int64
+	bytes  []byte
+}
+
+// eachProto calls f for each field of a message.
+func (d *decoder) eachProto(m []byte, f func(protowire.Number, protoValue)) {
+	for len(m) > 0 && d.err == nil {
+		num, typ, n := protowire.ConsumeField(m)
+		if n < 0 {
+			d.fail("protobuf message: %w", protowire.ParseError(n))
+			return
+		}
+		_, _, tag := protowire.ConsumeTag(m)
+		switch typ {
+		case protowire.VarintType:
+			v, _ := protowire.ConsumeVarint(m[tag:])
+			f(num, protoValue{number: int64(v)})
+		case protowire.BytesType:
+			b, _ := protowire.ConsumeBytes(m[tag:])
+			f(num, protoValue{bytes: b})
+		}
+		m = m[n:]
+	}
+}
+
+// proto returns the fields 1 to 4 of a message by their numbers.
+func (d *decoder) proto(m []byte) (values [5]protoValue) {
+	d.eachProto(m, func(num protowire.Number, v protoValue) {
+		if int(num) < len(values) {
+			values[num] = v
+		}
+	})
+	return values
+}
+
+func (d *decoder) add(f field) {
+	if len(d.fields) == maxFields {
+		d.fail("more than %d fields", maxFields)
+	}
+	if d.err == nil {
+		d.fields = append(d.fields, f)
+	}
+}
+
+func (d *decoder) number(name string, v int64)  { d.add(field{name: name, number: v}) }
+func (d *decoder) string(name string, b []byte) { d.add(field{name: name, kind: kindString, bytes: b}) }
+func (d *decoder) bracket(name string, k kind)  { d.add(field{name: name, kind: k}) }
+
+// optional adds a string unless it is empty.
+func (d *decoder) optional(name string, b []byte) {
+	if len(b) > 0 {
+		d.string(name, b)
+	}
+}
+
+func (d *decoder) enum(name string, values [][]byte, v int64) {
+	if v < 0 || v >= int64(len(values)) {
+		d.fail("unknown %s %d", name, v)
+		return
+	}
+	d.string(name, values[v])
+}
+
+// subject adds the path that the operation is about, and when its time. Text has columns for them.
+func (d *decoder) subject(name string, path []byte) {
+	d.path = path
+	d.add(field{name: name, kind: kindString, bytes: path, hidden: Text})
+}
+
+func (d *decoder) when(name string, millis int64) {
+	d.millis = millis
+	d.add(field{name: name, number: millis, hidden: Text})
+}
+
+// hide leaves the fields from index first on out of some formats.
+func (d *decoder) hide(first int, formats Format) {
+	for i := first; i < len(d.fields); i++ {
+		d.fields[i].hidden |= formats
+	}
+}

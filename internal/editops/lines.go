@@ -1,0 +1,159 @@
+package editops
+
+import (
+	"bytes"
+	"fmt"
+	"strconv"
+	"time"
+	"unicode"
+	"unicode/utf16"
+	"unicode/utf8"
+)
+
+func (o *Op) appendText(b []byte, txid int64) []byte {
+	b = append(strconv.AppendInt(b, txid, 10), ' ')
+	if t, ok := o.Time(); ok {
+		b = appendTime(b, t)
+	} else {
+		b = append(b, '-')
+	}
+	b = append(append(b, ' '), Name(o.opcode)...)
+	if o.err != nil {
+		return fmt.Appendf(b, " - bytes=%d error=%q\n", o.length, o.err)
+	}
+	if len(o.path) > 0 {
+		b = appendWord(append(b, ' '), o.path)
+	} else {
+		b = append(b, " -"...)
+	}
+	first := false // in a group
+	for i := range o.fields {
+		f := &o.fields[i]
+		if f.hidden&Text != 0 || f.kind == kindList || f.kind == kindListEnd {
+			continue
+		}
+		if f.kind != kindGroupEnd {
+			if !first {
+				b = append(b, ' ')
+			}
+			b = append(appendLower(b, f.name), '=')
+		}
+		switch f.kind {
+		case kindGroup:
+			b = append(b, '{')
+		case kindGroupEnd:
+			b = append(b, '}')
+		case kindString:
+			b = appendWord(b, f.bytes)
+		case kindMode:
+			b = strconv.AppendInt(append(b, '0'), f.number, 8)
+		default:
+			b = f.appendPlain(b)
+		}
+		first = f.kind == kindGroup
+	}
+	return append(b, '\n')
+}
+
+func (o *Op) appendJSON(b []byte, txid int64) []byte {
+	b = strconv.AppendInt(append(b, `{"txid":`...), txid, 10)
+	if t, ok := o.Time(); ok {
+		b = append(appendTime(append(b, `,"time":"`...), t), '"')
+	}
+	b = append(append(append(b, `,"op":"`...), Name(o.opcode)...), '"')
+	if o.err != nil {
+		return fmt.Appendf(b, `,"bytes":%d,"error":%s}`+"\n", o.length, appendQuoted(nil, []byte(o.err.Error())))
+	}
+	if len(o.path) > 0 {
+		b = appendQuoted(append(b, `,"path":`...), o.path)
+	}
+	b = append(b, `,"data":{`...)
+	inList := false // a list holds groups of values, and nothing deeper
+	for i := range o.fields {
+		f := &o.fields[i]
+		if f.hidden&JSON != 0 {
+			continue
+		}
+		if f.kind != kindGroupEnd && f.kind != kindListEnd {
+			if last := b[len(b)-1]; last != '{' && last != '[' {
+				b = append(b, ',')
+			}
+			if !inList || f.kind != kindGroup {
+				b = append(appendLower(append(b, '"'), f.name), `":`...)
+			}
+		}
+		switch f.kind {
+		case kindGroup:
+			b = append(b, '{')
+		case kindGroupEnd:
+			b = append(b, '}')
+		case kindList:
+			b, inList = append(b, '['), true
+		case kindListEnd:
+			b, inList = append(b, ']'), false
+		case kindString:
+			b = appendQuoted(b, f.bytes)
+		case kindNumber, kindMode, kindBool:
+			b = f.appendPlain(b)
+		default:
+			b = append(f.appendPlain(append(b, '"')), '"')
+		}
+	}
+	return append(b, "}}\n"...)
+}
+
+// appendTime appends a time in UTC with milliseconds. Package time has a fast path for RFC3339, but none for such a layout.
+func appendTime(b []byte, t time.Time) []byte {
+	b = t.AppendFormat(b, time.RFC3339)
+	ms := t.Nanosecond() / 1e6
+	return append(b[:len(b)-1], '.', byte('0'+ms/100), byte('0'+ms/10%10), byte('0'+ms%10), 'Z')
+}
+
+func appendLower(b []byte, name string) []byte {
+	b = append(b, name...)
+	added := b[len(b)-len(name):]
+	for i, c := range added {
+		if 'A' <= c && c <= 'Z' {
+			added[i] = c - 'A' + 'a'
+		}
+	}
+	return b
+}
+
+// appendWord appends s, in quotes if it is empty or has a space or an escape.
+func appendWord(b, s []byte) []byte {
+	if len(s) > 0 && isPlain(s) {
+		return append(b, s...)
+	}
+	quoted := appendQuoted(b, s)
+	if word := quoted[len(b)+1 : len(quoted)-1]; len(word) > 0 && !bytes.ContainsAny(word, ` \`) {
+		return append(b, word...)
+	}
+	return quoted
+}
+
+// appendQuoted appends s as a JSON string. It escapes all that is not printable: clients choose the names, and must not be able
+// to forge a line or to control the operator's terminal.
+func appendQuoted(b, s []byte) []byte {
+	b = append(b, '"')
+	if isPlain(s) {
+		return append(append(b, s...), '"')
+	}
+	for len(s) > 0 {
+		r, size := decodeRune(s)
+		s = s[size:]
+		switch {
+		case r == '"' || r == '\\':
+			b = append(b, '\\', byte(r))
+		case r == '\n':
+			b = append(b, `\n`...)
+		case unicode.IsPrint(r):
+			b = utf8.AppendRune(b, r)
+		default:
+			for _, unit := range utf16.AppendRune(nil, r) { // half a pair becomes U+FFFD, as strict parsers need it
+				b = fmt.Appendf(b, `\u%04x`, unit)
+			}
+		}
+	}
+	return append(b, '"')
+}

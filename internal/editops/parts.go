@@ -1,0 +1,249 @@
+package editops
+
+import (
+	"bytes"
+	"cmp"
+	"slices"
+	"unicode/utf16"
+
+	"google.golang.org/protobuf/encoding/protowire"
+)
+
+// Hadoop's enums, by their ordinals.
+var (
+	aclScopes     = bytes.Fields([]byte("ACCESS DEFAULT"))
+	aclTypes      = bytes.Fields([]byte("USER GROUP MASK OTHER"))
+	aclActions    = bytes.Fields([]byte("--- --x -w- -wx r-- r-x rw- rwx"))
+	namespaces    = bytes.Fields([]byte("USER TRUSTED SECURITY SYSTEM RAW"))
+	renameOptions = []string{"NONE", "OVERWRITE", "TO_TRASH"}
+)
+
+// rpcIDs reads the client and the call that the NameNode's retry cache keeps.
+func (d *decoder) rpcIDs() {
+	client, hidden := d.utf8(), Format(0)
+	if len(client) == 0 {
+		hidden = Text
+	} else if len(client) != 16 {
+		d.fail("a client id of %d bytes instead of 16", len(client))
+	}
+	d.add(field{name: "RPC_CLIENTID", kind: kindUUID, bytes: client, hidden: hidden})
+	d.add(field{name: "RPC_CALLID", number: d.int32(), hidden: hidden})
+}
+
+func (d *decoder) renameOptions() {
+	options := d.take(d.count(d.int32()))
+	for _, o := range options {
+		if int(o) >= len(renameOptions) {
+			d.fail("unknown rename option %d", o)
+		}
+	}
+	d.add(field{name: "OPTIONS", kind: kindOptions, bytes: options})
+}
+
+func (d *decoder) blocks() {
+	d.bracket("BLOCKS", kindList)
+	for range d.count(d.int32()) {
+		d.block(d.int64(), d.int64(), d.int64())
+	}
+	d.bracket("BLOCKS", kindListEnd)
+}
+
+// compactBlocks reads blocks whose sizes and generation stamps are differences from the previous block's.
+func (d *decoder) compactBlocks() {
+	d.bracket("BLOCKS", kindList)
+	var size, stamp int64
+	for range d.count(d.vlong()) {
+		id := d.int64()
+		size += d.vlong()
+		stamp += d.vlong()
+		d.block(id, size, stamp)
+	}
+	d.bracket("BLOCKS", kindListEnd)
+}
+
+func (d *decoder) block(id, size, stamp int64) {
+	d.bracket("BLOCK", kindGroup)
+	d.number("BLOCK_ID", id)
+	d.number("NUM_BYTES", size)
+	d.number("GENSTAMP", stamp)
+	d.bracket("BLOCK", kindGroupEnd)
+}
+
+// mode keeps the bits that FsPermission has.
+func (d *decoder) mode() { d.add(field{name: "MODE", kind: kindMode, number: d.int16() & 0o1777}) }
+
+func (d *decoder) permissionStatus() {
+	d.add(field{name: "PERMISSION_STATUS", kind: kindGroup, hidden: Text})
+	d.string("USERNAME", d.text())
+	d.string("GROUPNAME", d.text())
+	d.mode()
+	d.add(field{name: "PERMISSION_STATUS", kind: kindGroupEnd, hidden: Text})
+}
+
+// packedACL reads entries of one byte, 0nsttppp: whether a name follows, scope, type, permission (AclEditLogUtil).
+func (d *decoder) packedACL() {
+	d.bracket("ACL", kindList)
+	for range d.count(d.int32()) {
+		bits := d.unsigned(1)
+		var name []byte
+		if bits&0x40 != 0 {
+			name = d.utf8()
+		}
+		d.aclEntry(bits>>5&1, bits>>3&3, bits&7, name)
+	}
+	d.bracket("ACL", kindListEnd)
+}
+
+// protoACL adds the entries of an AclEditLogProto.
+func (d *decoder) protoACL(m []byte) {
+	d.bracket("ACL", kindList)
+	d.eachProto(m, func(num protowire.Number, v protoValue) {
+		if num == 2 {
+			e := d.proto(v.bytes)
+			d.aclEntry(e[2].number, e[1].number, e[3].number, e[4].bytes)
+		}
+	})
+	d.bracket("ACL", kindListEnd)
+}
+
+func (d *decoder) aclEntry(scope, typ, action int64, name []byte) {
+	d.bracket("ENTRY", kindGroup)
+	d.enum("SCOPE", aclScopes, scope)
+	d.enum("TYPE", aclTypes, typ)
+	d.optional("NAME", name)
+	d.enum("PERM", aclActions, action)
+	d.bracket("ENTRY", kindGroupEnd)
+}
+
+// xattrs adds the attributes of an XAttrEditLogProto.
+func (d *decoder) xattrs(m []byte) {
+	d.bracket("XATTRS", kindList)
+	d.eachProto(m, func(num protowire.Number, v protoValue) {
+		if num != 2 {
+			return
+		}
+		x := d.proto(v.bytes)
+		d.bracket("XATTR", kindGroup)
+		d.enum("NAMESPACE", namespaces, x[1].number)
+		d.string("NAME", x[2].bytes)
+		if x[3].bytes != nil {
+			d.add(field{name: "VALUE", kind: kindValue, bytes: x[3].bytes})
+		}
+		d.bracket("XATTR", kindGroupEnd)
+	})
+	d.bracket("XATTRS", kindListEnd)
+}
+
+// token reads a DelegationTokenIdentifier and returns when it was issued.
+func (d *decoder) token() int64 {
+	if version := d.int8(); version != 0 {
+		d.fail("unknown version %d of a delegation token", version)
+	}
+	owner, renewer, realUser := d.text(), d.text(), d.text()
+	issued, maxDate, sequence, key := d.vlong(), d.vlong(), d.vlong(), d.vlong()
+	d.bracket("DELEGATION_TOKEN_IDENTIFIER", kindGroup)
+	d.string("KIND", []byte("HDFS_DELEGATION_TOKEN"))
+	d.number("SEQUENCE_NUMBER", sequence)
+	d.string("OWNER", owner)
+	d.string("RENEWER", renewer)
+	d.string("REALUSER", realUser)
+	d.number("ISSUE_DATE", issued)
+	d.number("MAX_DATE", maxDate)
+	d.number("MASTER_KEY_ID", key)
+	d.bracket("DELEGATION_TOKEN_IDENTIFIER", kindGroupEnd)
+	return issued
+}
+
+func (d *decoder) masterKey() {
+	d.bracket("DELEGATION_KEY", kindGroup)
+	d.number("KEY_ID", d.vlong())
+	d.number("EXPIRY_DATE", d.vlong())
+	if n := d.vlong(); n != -1 {
+		// The key signs tokens, and dumps get pasted into tickets. XML needs it to be converted back.
+		d.add(field{name: "KEY", kind: kindKey, bytes: d.take(n), hidden: Text | JSON})
+	}
+	d.bracket("DELEGATION_KEY", kindGroupEnd)
+}
+
+func (d *decoder) cacheDirective() {
+	d.number("ID", d.int64())
+	has := d.flags(4)
+	if has&1 != 0 {
+		d.subject("PATH", d.utf8())
+	}
+	if has&2 != 0 {
+		d.number("REPLICATION", d.int16())
+	}
+	if has&4 != 0 {
+		d.string("POOL", d.utf8())
+	}
+	if has&8 != 0 {
+		d.number("EXPIRATION", d.int64())
+	}
+}
+
+func (d *decoder) cachePool() {
+	d.string("POOLNAME", d.utf8())
+	has := d.flags(6)
+	if has&1 != 0 {
+		d.string("OWNERNAME", d.utf8())
+	}
+	if has&2 != 0 {
+		d.string("GROUPNAME", d.utf8())
+	}
+	if has&4 != 0 {
+		d.mode()
+	}
+	if has&8 != 0 {
+		d.number("LIMIT", d.int64())
+	}
+	if has&16 != 0 {
+		d.number("MAXRELATIVEEXPIRY", d.int64())
+	}
+	if has&32 != 0 {
+		d.number("DEFAULTREPLICATION", d.int16())
+	}
+}
+
+func (d *decoder) erasureCodingPolicy() {
+	d.string("CODEC", d.utf8())
+	d.number("DATAUNITS", d.int32())
+	d.number("PARITYUNITS", d.int32())
+	d.number("CELLSIZE", d.int32())
+	type option struct {
+		key, value []byte
+		bucket     uint32
+	}
+	var options []option
+	for n := int(d.count(d.int32())); len(options) < n && d.err == nil; {
+		key := d.utf8()
+		options = append(options, option{key, d.utf8(), hashMapBucket(key, n)})
+	}
+	slices.SortStableFunc(options, func(a, b option) int { return cmp.Compare(a.bucket, b.bucket) })
+	d.add(field{name: "EXTRAOPTIONS", number: int64(len(options)), hidden: Text | JSON})
+	d.bracket("EXTRAOPTIONS", kindList)
+	for _, o := range options {
+		d.bracket("EXTRAOPTION", kindGroup)
+		d.string("KEY", o.key)
+		d.string("VALUE", o.value)
+		d.bracket("EXTRAOPTION", kindGroupEnd)
+	}
+	d.bracket("EXTRAOPTIONS", kindListEnd)
+}
+
+// hashMapBucket returns the place of a key in a Java HashMap that was made for its n keys: the order in which oev prints them.
+func hashMapBucket(key []byte, n int) uint32 {
+	var hash uint32
+	for len(key) > 0 {
+		r, size := decodeRune(key)
+		for _, unit := range utf16.AppendRune(nil, r) {
+			hash = 31*hash + uint32(unit)
+		}
+		key = key[size:]
+	}
+	buckets := 1
+	for buckets*3/4 < n {
+		buckets *= 2
+	}
+	return (hash ^ hash>>16) & uint32(buckets-1)
+}

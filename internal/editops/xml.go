@@ -1,0 +1,105 @@
+package editops
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+	"unicode/utf16"
+	"unicode/utf8"
+)
+
+// XMLEnd follows the last operation of a document.
+const XMLEnd = "</EDITS>\n"
+
+// XMLFor returns the XML of the major release that writes a layout version.
+func XMLFor(layout int32) Format {
+	if layout > erasureCodingLayout {
+		return XML2
+	}
+	return XML3
+}
+
+// AppendXMLStart appends what precedes the first operation of a document.
+func AppendXMLStart(b []byte, format Format, layout int32) []byte {
+	b = append(b, `<?xml version="1.0" encoding="UTF-8"`...)
+	if format == XML3 {
+		b = append(b, ` standalone="yes"`...)
+	}
+	return fmt.Appendf(b, "?>\n<EDITS>\n  <EDITS_VERSION>%d</EDITS_VERSION>\n", layout)
+}
+
+func (o *Op) appendXML(b []byte, format Format, txid int64) []byte {
+	b = append(append(b, "  <RECORD>\n    <OPCODE>"...), Name(o.opcode)...)
+	b = strconv.AppendInt(append(b, "</OPCODE>\n    <DATA>\n      <TXID>"...), txid, 10)
+	b = append(b, "</TXID>\n"...)
+	if o.err != nil {
+		b = fmt.Appendf(b, "      <UNDECODED_BYTES>%d</UNDECODED_BYTES>\n", o.length)
+	}
+	inGroup := false // groups do not nest
+	for i := range o.fields {
+		f := &o.fields[i]
+		if f.hidden&format != 0 || f.kind == kindList || f.kind == kindListEnd {
+			continue
+		}
+		if f.kind == kindGroupEnd {
+			if inGroup = false; o.fields[i-1].kind == kindGroup {
+				b = append(b[:len(b)-len(">\n")], "/>\n"...)
+			} else {
+				b = append(append(append(b, "      </"...), f.name...), ">\n"...)
+			}
+			continue
+		}
+		if inGroup {
+			b = append(b, "  "...)
+		}
+		b = append(append(append(b, "      <"...), f.name...), '>')
+		start := len(b)
+		switch {
+		case f.kind == kindGroup:
+			b, inGroup = append(b, '\n'), true
+			continue
+		case f.kind == kindString:
+			b = appendXMLText(b, f.bytes, format)
+		case f.kind == kindOptions && format == XML2:
+			// 2.7 also prints the spare capacity of the buffer that it has read the options into.
+			b = append(f.appendPlain(b), strings.Repeat("|NONE", len(f.bytes)/2)...)
+		default:
+			b = f.appendPlain(b)
+		}
+		if len(b) == start && format == XML3 {
+			b = append(b[:start-1], "/>\n"...)
+		} else {
+			b = append(append(append(b, "</"...), f.name...), ">\n"...)
+		}
+	}
+	return append(b, "    </DATA>\n  </RECORD>\n"...)
+}
+
+// appendXMLText escapes twice, as oev does: what XML cannot hold in Hadoop's own way (XMLUtils.mangleXmlString), the rest as the
+// serializer does, which is Xerces in 2.7 and the JDK's in 3.
+func appendXMLText(b, s []byte, format Format) []byte {
+	if isPlain(s) {
+		return append(b, s...)
+	}
+	for len(s) > 0 {
+		r, size := decodeRune(s)
+		s = s[size:]
+		switch {
+		case r < ' ' && r != '\t' && r != '\n' && r != '\r', r == '\\', utf16.IsSurrogate(r), r == 0xFFFE, r == 0xFFFF:
+			b = fmt.Appendf(b, `\%04x;`, r)
+		case r == '&':
+			b = append(b, "&amp;"...)
+		case r == '<':
+			b = append(b, "&lt;"...)
+		case r == '>':
+			b = append(b, "&gt;"...)
+		case format == XML2 && (r == '\r' || r > 0xFFFF):
+			b = fmt.Appendf(b, "&#x%x;", r)
+		case format == XML3 && (r == '\r' || r > 0xFFFF || 0x7F <= r && r <= 0x9F):
+			b = fmt.Appendf(b, "&#%d;", r)
+		default:
+			b = utf8.AppendRune(b, r)
+		}
+	}
+	return b
+}
