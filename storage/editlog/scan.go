@@ -88,25 +88,33 @@ func ScanSegment(r io.ReaderAt, size int64) (Scan, error) {
 		if err != nil {
 			return Scan{}, err
 		}
-		if bad == nil && s.repeats(f.TxID) {
-			bad = fmt.Errorf("%w: txid %d after %d", ErrRepeated, f.TxID, s.End)
+		if bad == nil {
+			bad = s.add(f)
 		}
 		if bad != nil {
 			s.BadOffset, s.Reason = s.EndOffset, bad.Error()
 			return scanTail(w, s, s.EndOffset+1)
 		}
-		if s.Txns == 0 {
-			s.First, s.End = f.TxID, f.TxID
-		}
-		s.Txns++
-		s.End = max(s.End, f.TxID)
-		s.EndOffset += int64(f.Length)
 	}
 }
 
+// add extends the prefix by a frame, unless it has that transaction already.
+func (s *Scan) add(f Frame) error {
+	if s.repeats(f.TxID) {
+		return fmt.Errorf("%w: txid %d after %d", ErrRepeated, f.TxID, s.End)
+	}
+	if s.Txns == 0 {
+		s.First, s.End = f.TxID, f.TxID
+	}
+	s.Txns++
+	s.End = max(s.End, f.TxID)
+	s.EndOffset += int64(f.Length)
+	return nil
+}
+
 // repeats reports whether the prefix has id already; false if the prefix has gaps.
-func (s Scan) repeats(id TxID) bool {
-	return s.HasTxns() && s.First <= id && id <= s.End && s.Txns == int64(s.End-s.First)+1
+func (s *Scan) repeats(id TxID) bool {
+	return s.Txns > 0 && s.First <= id && id <= s.End && s.Txns == int64(s.End-s.First)+1
 }
 
 func scanHeader(w *window) (Scan, error) {
@@ -167,17 +175,23 @@ func frameAt(w *window, off int64) (f Frame, bad, err error) {
 
 // scanTail finishes a scan that found no frame at s.EndOffset. It searches for a good frame from offset from on.
 func scanTail(w *window, s Scan, from int64) (Scan, error) {
+	s, _, err := searchTail(w, s, from)
+	return s, err
+}
+
+// searchTail is scanTail that also returns the offset of that frame, 0 if there is none.
+func searchTail(w *window, s Scan, from int64) (Scan, int64, error) {
 	data, err := skipPadding(w, s.EndOffset)
 	if err != nil {
-		return Scan{}, err
+		return Scan{}, 0, err
 	}
 	if data < 0 && !s.CorruptHeader {
 		s.Tail, s.BadOffset, s.Reason = TailClean, 0, ""
-		return s, nil
+		return s, 0, nil
 	}
 	s.Tail = TailTorn
 	if data < 0 {
-		return s, nil
+		return s, 0, nil
 	}
 	if s.Reason == ErrPadding.Error() {
 		s.BadOffset, s.Reason = data, "data after padding"
@@ -185,7 +199,7 @@ func scanTail(w *window, s Scan, from int64) (Scan, error) {
 	found, err := findFrame(w, from, s)
 	switch {
 	case err != nil:
-		return Scan{}, err
+		return Scan{}, 0, err
 	case found.gaveUp:
 		s.Tail = TailDamaged
 		s.Reason += "; the search for a good frame after it was given up"
@@ -194,7 +208,7 @@ func scanTail(w *window, s Scan, from int64) (Scan, error) {
 		s.BadOffset = min(s.BadOffset, found.at)
 		s.Reason += fmt.Sprintf("; a good frame with txid %d follows at offset %d", found.TxID, found.at)
 	}
-	return s, nil
+	return s, found.at, nil
 }
 
 // skipPadding returns the offset of the first byte from off on that is no padding, -1 if there is none.
