@@ -1,0 +1,103 @@
+// Package diskbench measures how long a disk takes to make a batch of edits durable.
+package diskbench
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"crypto/rand"
+	"fmt"
+	"os"
+	"path"
+	"slices"
+	"time"
+
+	"gojn/storage/editlog"
+	"gojn/storage/vfs"
+)
+
+const (
+	editSize = 150       // about that of a mkdir or a rename
+	growStep = 256 << 10 // as a segment's
+	maxFile  = 64 << 20
+)
+
+// Run is the latency of a write and its fdatasync, for a batch with one edit of each client.
+type Run struct {
+	Clients int           `json:"clients"`
+	Bytes   int           `json:"bytes"`
+	Syncs   int           `json:"syncs"`
+	P50     time.Duration `json:"p50Nanos"`
+	P99     time.Duration `json:"p99Nanos"`
+	Max     time.Duration `json:"maxNanos"`
+	// Changes is the most per second that the disk allows that many clients, of which each waits for its sync.
+	Changes int `json:"changesPerSecond"`
+}
+
+// Bench is a measurement.
+type Bench struct {
+	FS       vfs.FS
+	Dir      string
+	Duration time.Duration // of all runs together; a run also ends when its file has 64 MiB
+	Now      func() time.Time
+	Progress func(done, total int)
+}
+
+// Measure writes as a JournalNode does, to a file that it removes again. The first run is that of one client.
+func (b Bench) Measure(ctx context.Context) (runs []Run, err error) {
+	if info, err := b.FS.Statfs(b.Dir); err != nil {
+		return nil, err
+	} else if info.FreeBytes < 2*maxFile {
+		return nil, fmt.Errorf("%s has less than %d MiB free, which a running node may need", b.Dir, 2*maxFile>>20)
+	}
+	clients := []int{1, 32, 512}
+	defer b.Progress(len(clients), len(clients))
+	for i, n := range clients {
+		b.Progress(i, len(clients))
+		took, err := b.sample(ctx, n*editSize, b.Duration/time.Duration(len(clients)))
+		if err != nil {
+			return nil, err
+		}
+		runs = append(runs, summarize(n, took))
+	}
+	return runs, nil
+}
+
+func (b Bench) sample(ctx context.Context, size int, duration time.Duration) (took []time.Duration, err error) {
+	// The file keeps its name meanwhile: a file system need not sync one without.
+	name := path.Join(b.Dir, "journalnode-bench-"+rand.Text()[:8])
+	f, err := b.FS.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { err = cmp.Or(err, f.Close(), b.FS.Remove(name)) }()
+	batch, padding := make([]byte, size), bytes.Repeat([]byte{editlog.OpInvalid}, growStep)
+	rand.Read(batch)
+	began := b.Now()
+	for offset, padded, last := 0, 0, began; offset+size <= maxFile && last.Sub(began) <= duration; offset += size {
+		if offset+size > padded {
+			if _, err := vfs.Preallocate(f, padding, int64(padded)); err != nil {
+				return nil, err
+			}
+			padded += growStep
+		}
+		_, err := f.WriteAt(batch, int64(offset))
+		if err := cmp.Or(err, f.SyncData(), context.Cause(ctx)); err != nil {
+			return nil, err
+		}
+		now := b.Now()
+		took, last = append(took, now.Sub(last)), now
+	}
+	return took, nil
+}
+
+func summarize(clients int, took []time.Duration) Run {
+	slices.Sort(took)
+	var total time.Duration
+	for _, d := range took {
+		total += d
+	}
+	n := len(took)
+	return Run{Clients: clients, Bytes: clients * editSize, Syncs: n, P50: took[n/2], P99: took[n*99/100], Max: took[n-1],
+		Changes: int(float64(clients*n) / max(total, 1).Seconds())}
+}

@@ -1,0 +1,31 @@
+package diskbench
+
+import "time"
+
+// Verdict is whether a disk is good enough for edits.
+type Verdict struct {
+	OK     bool   `json:"ok"`
+	Word   string `json:"verdict"`
+	Reason string `json:"reason"`
+}
+
+// Judge takes the result of Measure, and what is wrong with the file system, "" if nothing is. Small syncs decide, and any stall.
+func Judge(runs []Run, caution string) Verdict {
+	small, longest := runs[0], time.Duration(0)
+	for _, r := range runs {
+		longest = max(longest, r.Max)
+	}
+	switch {
+	case caution != "":
+		return Verdict{false, "unsafe", caution}
+	case longest > time.Second: // Journal.WARN_SYNC_MILLIS_THRESHOLD
+		return Verdict{false, "too slow", "a sync took over a second, and a NameNode ends itself when its quorum takes 20; give the edits a disk of their own"}
+	case small.P50 > 20*time.Millisecond || small.P99 > 100*time.Millisecond:
+		return Verdict{false, "too slow", "small syncs take over 20 ms, or one in a hundred over 100 ms; use an SSD, or a disk without other work"}
+	case small.P50 > 2*time.Millisecond || small.P99 > 10*time.Millisecond:
+		return Verdict{true, "usable", "small syncs take over 2 ms, or one in a hundred over 10 ms; jobs with many small files will notice"}
+	case small.P50 < 20*time.Microsecond:
+		return Verdict{true, "good", "but few devices sync that fast: make sure that no cache ignores syncs"}
+	}
+	return Verdict{true, "good", "small syncs take at most 2 ms, and 99 of 100 at most 10 ms"}
+}
