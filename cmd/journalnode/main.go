@@ -25,6 +25,9 @@ func commands() []*cli.Command {
 		healthCommand(),
 		statusCommand(),
 		safeToRestartCommand(),
+		backupCommand(),
+		restoreCommand(),
+		benchCommand(),
 		allowVoteCommand(),
 		{Name: "version", Usage: "print the version", UsageText: "journalnode version", Action: printVersion},
 	}

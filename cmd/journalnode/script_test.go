@@ -38,7 +38,8 @@ func TestScripts(t *testing.T) {
 			env.Values["nodes"] = &scriptNodes{t: env.T().(scriptT).T}
 			return nil
 		},
-		Cmds: map[string]scriptCommand{"exits": exits, "flip": flip, "tree": tree, "nodes": nodesCommand},
+		Cmds: map[string]scriptCommand{"exits": exits, "flip": flip, "tree": tree, "nodes": nodesCommand,
+			"namenode": nameNodeCommand, "appears": appears},
 	})
 }
 

@@ -1,0 +1,91 @@
+package main
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"time"
+
+	"github.com/dustin/go-humanize"
+	"github.com/urfave/cli/v2"
+
+	"gojn/internal/admin/diskbench"
+	"gojn/internal/hadoopconf"
+	"gojn/storage/vfs"
+)
+
+func benchCommand() *cli.Command {
+	return &cli.Command{
+		Name:   "bench",
+		Usage:  "measure whether a disk is good enough for edits",
+		Action: needsSubcommand,
+		Subcommands: []*cli.Command{{
+			Name:  "disk",
+			Usage: "measure the latency of small syncs",
+			UsageText: `journalnode bench disk [--duration DURATION] [--json] [--config DIR] [DIR]
+
+It writes a file of up to 64 MiB in DIR, by default dfs.journalnode.edits.dir, and removes it. A node on that disk is slower meanwhile.
+The exit code is 0 for good or usable, 1 for too slow or unsafe, and 2 for a failure.`,
+			Args: true,
+			Flags: append([]cli.Flag{&cli.DurationFlag{Name: "duration", Value: 15 * time.Second, Usage: "measure for up to `DURATION`"}, jsonFlag()},
+				configFlags()...),
+			Action: toolAction(1, benchDisk),
+		}},
+	}
+}
+
+func benchDir(t *tool) (string, error) {
+	if len(t.words) > 0 {
+		return filepath.Abs(t.words[0])
+	}
+	if t.conf.ConfDir == "" && len(t.conf.Files)+len(t.conf.Defines) == 0 {
+		return "", errors.New("name a directory on the disk, or that of the site files with --config")
+	}
+	conf, err := hadoopconf.Load(t.conf)
+	if err != nil {
+		return "", err
+	}
+	s, err := hadoopconf.ReadClient(conf)
+	if err != nil {
+		return "", err
+	}
+	dir, ok := s.StartDir()
+	if !ok && len(s.EditsDirByNameservice) > 0 {
+		return "", errors.New("the nameservices have edits directories of their own: name one")
+	}
+	return filepath.Abs(cmp.Or(dir, s.EditsDir))
+}
+
+func benchDisk(t *tool) error {
+	dir, err := benchDir(t)
+	if err != nil {
+		return err
+	}
+	b := diskbench.Bench{FS: vfs.OS(), Dir: dir, Duration: t.Duration("duration"), Now: time.Now, Progress: t.progress("measuring")}
+	if b.Duration <= 0 {
+		return errors.New("--duration must be above 0, such as 15s")
+	}
+	info, err := b.FS.Statfs(dir)
+	if err != nil {
+		return err
+	}
+	runs, err := b.Measure(t.ctx)
+	if err != nil {
+		return err
+	}
+	v := diskbench.Judge(runs, cautions[info.Kind])
+	result := map[string]any{"ok": v.OK, "verdict": v.Word, "reason": v.Reason, "dir": dir, "filesystem": info.Kind, "runs": runs}
+	return cmp.Or(t.report(result, func() {
+		ms := func(d time.Duration) string { return fmt.Sprintf("%.3f ms", d.Seconds()*1000) }
+		t.linef("%s (%s): %s: %s", dir, info.Kind, v.Word, v.Reason)
+		rows := [][]any{{"CLIENTS", "BATCH", "SYNCS", "P50", "P99", "MAX", "CHANGES/S"}}
+		for _, r := range runs {
+			rows = append(rows, []any{r.Clients, humanize.IBytes(uint64(r.Bytes)), r.Syncs, ms(r.P50), ms(r.P99), ms(r.Max), r.Changes})
+		}
+		t.table(rows)
+		t.linef("With such disks a NameNode needs at least %s for a mkdir, rename or delete, and one client makes at most %d a second.",
+			ms(runs[0].P50), runs[0].Changes)
+		t.linef("Clients share syncs. CHANGES/S is the disk's limit; the network and the NameNode add their own time.")
+	}), answer(v.OK))
+}

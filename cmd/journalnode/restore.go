@@ -1,0 +1,149 @@
+package main
+
+import (
+	"bufio"
+	"cmp"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/urfave/cli/v2"
+
+	"gojn/internal/admin/backup"
+)
+
+func restoreCommand() *cli.Command {
+	return &cli.Command{
+		Name:  "restore",
+		Usage: "make a NameNode's directory from a backup, or verify the backup",
+		UsageText: `journalnode restore --to TXID|TIME|latest [--dry-run] [--yes] [--journal NAME] [--json] TARGET DIR
+journalnode restore --dry-run [--journal NAME]... [--json] TARGET
+
+The first form writes the new directory DIR and prints the Hadoop commands that follow; it does not touch the cluster. The second reads
+the whole backup and lists what it can restore. The exit code is 1 for damage, a gap or a refusal, and 2 for a failure.`,
+		Args: true,
+		Flags: append([]cli.Flag{
+			&cli.StringFlag{Name: "to", Usage: "the last `POINT` that is kept: a txid, a time such as 2026-03-01T14:05:00Z, or latest"},
+			&cli.BoolFlag{Name: "dry-run", Usage: "verify, and write nothing"},
+			&cli.BoolFlag{Name: "yes", Usage: "do not ask"},
+			journalFlag(), jsonFlag(), targetConfigFlag(),
+		}, configFlags()...),
+		Action: toolAction(2, func(t *tool) error {
+			err := restore(t)
+			if backup.Refused(err) {
+				return refuseRestore(t, err.Error())
+			}
+			return err
+		}),
+	}
+}
+
+func refuseRestore(t *tool, why string) error {
+	return cmp.Or(t.report(map[string]any{"ok": false, "error": why}, func() { t.linef("refused: %s", why) }), errNo)
+}
+
+func restore(t *tool) error {
+	conf, err := targetConf(t)
+	if err != nil {
+		return err
+	}
+	var to backup.Point
+	verify := t.Bool("dry-run") && !t.IsSet("to") && len(t.words) == 1
+	if !verify {
+		if !t.IsSet("to") || len(t.words) < 2 {
+			return errors.New("a restore needs --to and a new directory; restore --dry-run TARGET lists what can be restored")
+		}
+		if to, err = backup.ParsePoint(t.String("to")); err != nil {
+			return fmt.Errorf("--to: %w", err)
+		}
+	}
+	target, err := backup.Open(t.ctx, t.words[0], conf)
+	if err != nil {
+		return err
+	}
+	defer target.Close()
+	journals, err := target.Journals(t.StringSlice("journal"))
+	switch {
+	case err != nil:
+		return err
+	case verify:
+		return verifyBackup(t, target, journals)
+	case len(journals) > 1:
+		return fmt.Errorf("choose one of %s with --journal", strings.Join(journals, ", "))
+	}
+	plan, err := target.Plan(t.ctx, journals[0], to, t.words[1], t.progress("verifying"))
+	if err != nil {
+		return err
+	}
+	return writeRestore(t, plan)
+}
+
+func writeRestore(t *tool, plan *backup.Plan) error {
+	t.notef("%s: %v at txid %d, from the image at txid %d; segments: %d", plan.Journal, plan.Namespace, plan.TxID, plan.Image, plan.Segments)
+	for _, warning := range plan.Warnings {
+		t.notef("Warning: %s", warning)
+	}
+	write, did := !t.Bool("dry-run"), "Would write"
+	if write {
+		if !t.Bool("yes") && !confirmRestore(t, plan.Dir) {
+			return refuseRestore(t, "not confirmed: type yes, or use --yes")
+		}
+		if err := plan.Write(t.ctx, t.progress("writing")); err != nil {
+			return err
+		}
+		did = "Wrote"
+	}
+	return t.report(map[string]any{"ok": true, "written": write, "restore": plan}, func() {
+		t.linef("# %s %s. The cluster is unchanged.", did, plan.Dir)
+		t.linef("# To take it back to txid %d, run these commands as the HDFS user. Stop at the first that fails.", plan.TxID)
+		for _, step := range plan.Steps {
+			t.linef("")
+			t.linef("# On %s: %s.", step.Where, step.What)
+			for _, command := range step.Commands {
+				t.linef("%s", command)
+			}
+		}
+		t.linef("")
+		t.linef("# Then continue the backup with a new target.")
+	})
+}
+
+func confirmRestore(t *tool, dir string) bool {
+	t.notef("Type yes to write %s:", dir)
+	typed := make(chan string, 1)
+	go func() {
+		line, _ := bufio.NewReader(t.App.Reader).ReadString('\n')
+		typed <- line
+	}()
+	select {
+	case line := <-typed:
+		return strings.TrimSpace(line) == "yes"
+	case <-t.ctx.Done():
+		return false
+	}
+}
+
+func verifyBackup(t *tool, target *backup.Target, journals []string) error {
+	var all []backup.Contents
+	ok := true
+	for _, journal := range journals {
+		c, err := target.Verify(t.ctx, journal, t.progress(journal))
+		if err != nil {
+			return err
+		}
+		all, ok = append(all, c), ok && len(c.Problems) == 0
+	}
+	return cmp.Or(t.report(map[string]any{"ok": ok, "journals": all}, func() {
+		rows := [][]any{{"JOURNAL", "FROM TXID", "TO TXID", "FIRST IMAGE SAVED", "LATEST OPERATION"}}
+		for _, c := range all {
+			for _, problem := range c.Problems {
+				t.linef("%s: %s", c.Journal, problem)
+			}
+			t.linef("%s: %d entries read; the last has the hash %.16s", c.Journal, c.Entries, c.Hash)
+			for _, s := range c.Spans {
+				rows = append(rows, []any{c.Journal, s.First, s.Last, backupTime(s.Began), backupTime(s.Latest)})
+			}
+		}
+		t.table(rows)
+	}), answer(ok))
+}

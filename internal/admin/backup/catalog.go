@@ -1,0 +1,160 @@
+package backup
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"time"
+
+	"gojn/internal/admin"
+	"gojn/storage"
+)
+
+// catalog is the entries of a chain that can be read, without their content.
+type catalog struct {
+	*chain
+	// runs are the stretches, divided wherever the hash chain is broken.
+	runs     [][]*entry
+	good     map[*entry]bool // for those whose content has been checked
+	problems []string
+}
+
+func (t *Target) catalog(ctx context.Context, journal string) (*catalog, error) {
+	chain, err := t.chain(journal)
+	if err != nil {
+		return nil, err
+	}
+	c := &catalog{chain: chain, good: make(map[*entry]bool)}
+	before, next := new(entry), 1
+	for _, number := range c.numbers {
+		if err := context.Cause(ctx); err != nil {
+			return nil, err
+		}
+		if number != next {
+			c.problems = append(c.problems, fmt.Sprintf("entries %d-%d are missing", next, number-1))
+		}
+		next = number + 1
+		e, err := c.entry(number)
+		if err != nil {
+			c.problems = append(c.problems, err.Error())
+			continue
+		}
+		if e.Previous != before.hash && before.Number == number-1 {
+			c.problems = append(c.problems, brokenLink(e).Error())
+		}
+		if e.Previous != before.hash || e.Stretch != before.Stretch || len(c.runs) == 0 {
+			c.runs = append(c.runs, nil)
+		}
+		c.runs[len(c.runs)-1], before = append(c.runs[len(c.runs)-1], e), e
+	}
+	return c, nil
+}
+
+// check reads the entries that it has not read before, and reports whether all are good.
+func (c *catalog) check(ctx context.Context, entries []*entry, progress func(done, total int)) (bool, error) {
+	defer progress(len(entries), len(entries))
+	all := true
+	for i, e := range entries {
+		progress(i, len(entries))
+		if _, checked := c.good[e]; !checked {
+			err := c.unpack(ctx, e, io.Discard)
+			if ctx.Err() != nil {
+				return false, context.Cause(ctx)
+			}
+			if c.good[e] = err == nil; err != nil {
+				c.problems = append(c.problems, err.Error())
+			}
+		}
+		all = all && c.good[e]
+	}
+	return all, nil
+}
+
+// Span is transactions of which each can be restored.
+type Span struct {
+	admin.Range
+	// Began is when its first image was saved, Latest the time of its newest operation that has one.
+	Began  time.Time `json:"firstImageSaved"`
+	Latest time.Time `json:"latestOperation,omitzero"`
+
+	images, segments []*entry
+}
+
+// spans leaves out the entries that are known to be damaged.
+func (c *catalog) spans() []Span {
+	spans := []Span{}
+	for _, run := range c.runs {
+		var images, segments []*entry
+		for _, e := range run {
+			switch good, checked := c.good[e]; {
+			case checked && !good:
+			case e.isImage():
+				images = append(images, e)
+			default:
+				segments = append(segments, e)
+			}
+		}
+		for len(images) > 0 {
+			s := Span{Range: admin.Range{First: images[0].Last, Last: images[0].Last}, Began: images[0].Saved}
+			for ; len(segments) > 0 && segments[0].First <= s.Last+1; segments = segments[1:] {
+				if e := segments[0]; e.Last > s.Last {
+					s.segments, s.Last = append(s.segments, e), e.Last
+					if e.Latest.After(s.Latest) {
+						s.Latest = e.Latest
+					}
+				}
+			}
+			for ; len(images) > 0 && images[0].Last <= s.Last; images = images[1:] {
+				s.images = append(s.images, images[0])
+			}
+			spans = append(spans, s)
+		}
+	}
+	return spans
+}
+
+// last is the highest transaction of all entries.
+func (c *catalog) last() (txid storage.TxID) {
+	for _, run := range c.runs {
+		for _, e := range run {
+			txid = max(txid, e.Last)
+		}
+	}
+	return txid
+}
+
+// Contents is what a journal's backup can restore.
+type Contents struct {
+	Journal  string   `json:"journal"`
+	Entries  int      `json:"entries"`
+	Hash     string   `json:"hash"` // of the last entry
+	Spans    []Span   `json:"restorable"`
+	Problems []string `json:"problems,omitempty"`
+}
+
+// Verify reads all of a journal's backup and checks each hash.
+func (t *Target) Verify(ctx context.Context, journal string, progress func(done, total int)) (Contents, error) {
+	c, err := t.catalog(ctx, journal)
+	if err != nil {
+		return Contents{}, err
+	}
+	result := Contents{Journal: journal, Entries: len(c.numbers)}
+	for _, run := range c.runs {
+		if _, err := c.check(ctx, run, progress); err != nil {
+			return Contents{}, err
+		}
+		result.Hash = run[len(run)-1].hash
+	}
+	if result.Spans, result.Problems = c.spans(), c.problems; len(result.Spans) == 0 {
+		result.Problems = append(result.Problems, "there is no image: nothing can be restored")
+		return result, nil
+	}
+	var ranges []admin.Range
+	for _, s := range result.Spans {
+		ranges = append(ranges, s.Range)
+	}
+	for _, gap := range (admin.Range{First: ranges[0].First, Last: c.last()}).Without(ranges) {
+		result.Problems = append(result.Problems, fmt.Sprintf("gap: txids %v cannot be restored", gap))
+	}
+	return result, nil
+}

@@ -1,0 +1,171 @@
+package backup
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"hash"
+	"io"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/klauspost/compress/zstd"
+)
+
+// chain is the entries of a journal.
+type chain struct {
+	store
+	dir      string
+	numbers  []int // ascending
+	partials map[string]int
+	encoder  *zstd.Encoder
+}
+
+func (t *Target) chain(journal string) (*chain, error) {
+	c := &chain{store: t.store, dir: path.Join(t.root, journal), partials: make(map[string]int)}
+	names, err := t.list(c.dir)
+	if err != nil && !missing(err) {
+		return nil, err
+	}
+	for _, name := range names {
+		digits, _, isPartial := strings.Cut(name, partial)
+		switch n, _ := strconv.Atoi(digits); {
+		case n <= 0 || digits != path.Base(c.dirOf(n)):
+		case isPartial:
+			c.partials[name] = n
+		default:
+			c.numbers = append(c.numbers, n)
+		}
+	}
+	slices.Sort(c.numbers)
+	return c, nil
+}
+
+func (c *chain) dirOf(number int) string { return fmt.Sprintf("%s/%010d", c.dir, number) }
+
+func (c *chain) entry(number int) (*entry, error) {
+	e := new(entry)
+	err := c.read(path.Join(c.dirOf(number), entryFile), e.decode)
+	if err == nil && e.Number != number {
+		err = fmt.Errorf("it was saved as entry %d", e.Number)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("entry %d: %s: %w", number, entryFile, err)
+	}
+	return e, nil
+}
+
+// head returns the last entry, nil if there is none.
+func (c *chain) head() (*entry, error) {
+	if len(c.numbers) == 0 {
+		return nil, nil
+	}
+	return c.entry(c.numbers[len(c.numbers)-1])
+}
+
+// walkBack visits e and the earlier entries of its stretch until visit returns false.
+func (c *chain) walkBack(e *entry, visit func(*entry) bool) error {
+	for e != nil && visit(e) && (e.isImage() || e.First != e.Stretch) {
+		before, err := c.entry(e.Number - 1)
+		if err != nil {
+			return err
+		}
+		if before.hash != e.Previous {
+			return brokenLink(e)
+		}
+		e = before
+	}
+	return nil
+}
+
+func brokenLink(e *entry) error {
+	return refusef("entry %d does not follow entry %d: the hash chain is broken", e.Number, e.Number-1)
+}
+
+// append completes e and saves it after head, which may be nil, with what fill writes.
+func (c *chain) append(ctx context.Context, head, e *entry, fill func(io.Writer) error) error {
+	e.Format, e.Number, e.Saved = entryFormat, 1, time.Now().UTC()
+	if head != nil {
+		e.Number, e.Previous = head.Number+1, head.hash
+	}
+	err := makeDir(c.store, c.dirOf(e.Number), func(tmp string) error {
+		if err := c.write(path.Join(tmp, e.name()+".zst"), func(w io.Writer) error { return c.pack(ctx, e, w, fill) }); err != nil {
+			return err
+		}
+		text, err := e.seal()
+		if err != nil {
+			return err
+		}
+		return writeText(c.store, tmp, entryFile, text)
+	})
+	if err != nil {
+		if other, _ := c.entry(e.Number); other != nil && other.hash != e.hash {
+			return refusef("another backup has just written entry %d of %s: run only one for a target", e.Number, c.dir)
+		}
+		return fmt.Errorf("saving %s: %w", e.name(), err)
+	}
+	for name, number := range c.partials {
+		if number <= e.Number { // its number is taken, so no process can complete it
+			_ = c.removeAll(path.Join(c.dir, name)) // or the next backup does
+			delete(c.partials, name)
+		}
+	}
+	return nil
+}
+
+func (c *chain) pack(ctx context.Context, e *entry, w io.Writer, fill func(io.Writer) error) (err error) {
+	if c.encoder == nil {
+		if c.encoder, err = zstd.NewWriter(nil, zstd.WithEncoderConcurrency(1)); err != nil {
+			return err
+		}
+	}
+	c.encoder.Reset(w)
+	sum := newSummer(ctx)
+	err = cmp.Or(fill(io.MultiWriter(sum, c.encoder)), c.encoder.Close())
+	e.Size, e.SHA256 = sum.size, sum.hex()
+	return err
+}
+
+// unpack writes the content of e to w. Only at the end is it known to be right.
+func (c *chain) unpack(ctx context.Context, e *entry, w io.Writer) error {
+	err := c.read(path.Join(c.dirOf(e.Number), e.name()+".zst"), func(r io.Reader) error {
+		decoder, err := zstd.NewReader(r, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxWindow(64<<20))
+		if err != nil {
+			return err
+		}
+		defer decoder.Close()
+		sum := newSummer(ctx)
+		if _, err = io.Copy(io.MultiWriter(sum, w), io.LimitReader(decoder, e.Size+1)); err == nil && sum.hex() != e.SHA256 {
+			err = errors.New("its hash does not match")
+		}
+		return err
+	})
+	if err != nil {
+		return fmt.Errorf("entry %d: %s: %w", e.Number, e.name(), err)
+	}
+	return nil
+}
+
+// summer counts and hashes what is written. All content passes through one, so this is where a copy notices the end of ctx.
+type summer struct {
+	ctx  context.Context
+	hash hash.Hash
+	size int64
+}
+
+func newSummer(ctx context.Context) *summer { return &summer{ctx: ctx, hash: sha256.New()} }
+
+func (s *summer) Write(p []byte) (int, error) {
+	if err := context.Cause(s.ctx); err != nil {
+		return 0, err
+	}
+	s.size += int64(len(p))
+	return s.hash.Write(p)
+}
+
+func (s *summer) hex() string { return fmt.Sprintf("%x", s.hash.Sum(nil)) }

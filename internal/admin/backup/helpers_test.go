@@ -1,0 +1,181 @@
+package backup
+
+import (
+	"encoding/binary"
+	"fmt"
+	"hash/crc32"
+	"net/http"
+	"net/http/httptest"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"gojn/internal/admin"
+	"gojn/internal/hadoopconf"
+	"gojn/internal/nodetest"
+	"gojn/storage"
+	"gojn/storage/editlog"
+	"gojn/storage/vfs"
+)
+
+func noProgress(int, int) {}
+
+// segment has an operation for each character: a digit is a delete at that second of 1970, anything else has no time.
+func segment(first storage.TxID, operations string) []byte {
+	b := editlog.AppendHeader(nil, nodetest.LayoutVersion)
+	for i, c := range []byte(operations) {
+		op, body := byte(200), []byte{c}
+		if '0' <= c && c <= '9' {
+			op, body = 2, append(binary.BigEndian.AppendUint64([]byte("\x00\x02/d"), uint64(c-'0')*1000), 0, 0, 0, 0, 0, 0)
+		}
+		frame := binary.BigEndian.AppendUint32([]byte{op}, uint32(12+len(body)))
+		frame = append(binary.BigEndian.AppendUint64(frame, uint64(first)+uint64(i)), body...)
+		b = binary.BigEndian.AppendUint32(append(b, frame...), crc32.ChecksumIEEE(frame))
+	}
+	return b
+}
+
+// world is three JournalNodes, two NameNodes, and a target in memory.
+type world struct {
+	*testing.T
+	*Target
+	mem     *vfs.Mem
+	cluster *admin.Cluster
+
+	mu        sync.Mutex // the test holds it except during a backup
+	nodes     [3]fakeNode
+	nameNodes [2]nodetest.NameNode // down without a block pool
+}
+
+type fakeNode struct {
+	url                     string
+	segments                map[admin.Range][]byte
+	down, unlisted, foreign bool
+}
+
+func (n *fakeNode) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	if n.foreign && r.FormValue("storageInfo") != "" {
+		http.Error(w, "This node has namespaceId '5 and clusterId 'other' but the requesting node", http.StatusForbidden)
+		return
+	}
+	for s, data := range n.segments {
+		if s.First.String() == r.FormValue("segmentTxId") {
+			w.Header().Set("X-Image-Edits-Name", s.Segment().Name)
+			_, _ = w.Write(data)
+			return
+		}
+	}
+	w.WriteHeader(http.StatusNotFound)
+}
+
+func openCluster(t *testing.T, keys ...string) *admin.Cluster {
+	dir := nodetest.ConfDir(t, nodetest.With(map[string]string{"dfs.nameservices": "ns1", "dfs.ha.namenodes.ns1": "a, b",
+		"dfs.namenode.shared.edits.dir": "qjournal://" + nodetest.FreePort(t) + "/ns1"}, keys...))
+	c, err := admin.Open(t.Context(), admin.Options{Conf: hadoopconf.Options{ConfDir: dir}, Timeout: nodetest.Patience})
+	nodetest.Must(t, err)
+	return c
+}
+
+func inMemory(fs vfs.FS) *Target { return &Target{store: localStore{fs}, root: "/saved"} }
+
+func newWorld(t *testing.T) *world {
+	w := &world{T: t, mem: vfs.NewMem()}
+	w.Target = inMemory(w.mem)
+	serve := func(h http.Handler) string {
+		s := httptest.NewServer(http.HandlerFunc(func(out http.ResponseWriter, r *http.Request) {
+			w.mu.Lock()
+			defer w.mu.Unlock()
+			h.ServeHTTP(out, r)
+		}))
+		t.Cleanup(s.Close)
+		return s.URL
+	}
+	for i := range w.nodes {
+		w.nodes[i].url = serve(&w.nodes[i])
+	}
+	a, b := serve(&w.nameNodes[0]), serve(&w.nameNodes[1])
+	w.cluster = openCluster(t, "dfs.namenode.rpc-address", a, "dfs.namenode.http-address.ns1.a", a, "dfs.namenode.http-address.ns1.b", b)
+	w.cluster.Settings.Security.Kerberos = true // so that nothing is asked by RPC
+	w.mu.Lock()
+	t.Cleanup(w.mu.Unlock)
+	return w
+}
+
+// set gives the NameNodes an image, and the nodes a segment for each word of log. Words of _ are purged.
+func (w *world) set(image int64, log string) *world {
+	for i := range w.nameNodes {
+		w.nameNodes[i] = nodetest.NameNode{BlockPoolID: "BP-1", TxID: image, Image: fmt.Sprint("image ", image)}
+	}
+	for i := range w.nodes {
+		w.nodes[i].segments = make(map[admin.Range][]byte)
+		var r admin.Range
+		for word := range strings.FieldsSeq(log) {
+			if r = txids(r.Last+1, r.Last+storage.TxID(len(word))); word[0] != '_' {
+				w.nodes[i].segments[r] = segment(r.First, word)
+			}
+		}
+	}
+	return w
+}
+
+func txids(first, last storage.TxID) admin.Range { return admin.Range{First: first, Last: last} }
+
+func (w *world) look() (q admin.Quorum, err error) {
+	for i, fake := range w.nodes {
+		n := admin.Node{Address: fmt.Sprint("jn", i), URL: fake.url, Formatted: true, Votes: true, Writer: 1, Listed: !fake.unlisted}
+		for r := range fake.segments {
+			if n.Last = max(n.Last, r.Last); n.Listed {
+				at, _ := search(n.Segments, r.First)
+				n.Segments = slices.Insert(n.Segments, at, r)
+			}
+		}
+		if fake.down {
+			n = admin.Node{Address: n.Address, Error: "down"}
+		}
+		q.Nodes = append(q.Nodes, n)
+	}
+	return q, nil
+}
+
+// save returns "ok", or else the error or the problems.
+func (w *world) save() string {
+	w.mu.Unlock()
+	defer w.mu.Lock()
+	switch saved, err := w.Save(w.Context(), Source{w.cluster, w.cluster.Journals[0], w.look, time.Minute}, noProgress); {
+	case Refused(err):
+		return "refused: " + err.Error()
+	case err != nil:
+		return "failed: " + err.Error()
+	case len(saved.Problems) > 0:
+		return strings.Join(saved.Problems, "; ")
+	}
+	return "ok"
+}
+
+func (w *world) wantSave(prefix string) {
+	w.Helper()
+	if got := w.save(); !strings.HasPrefix(got, prefix) {
+		w.Errorf("backup: %s\nwant %s", got, prefix)
+	}
+}
+
+func verify(t *testing.T, target *Target) Contents {
+	c, err := target.Verify(t.Context(), "ns1", noProgress)
+	nodetest.Must(t, err)
+	return c
+}
+
+func (w *world) wantSpans(want string) {
+	w.Helper()
+	if c := verify(w.T, w.Target); fmt.Sprint(c.Spans) != want {
+		w.Errorf("restorable: %v, want %s; problems %q", c.Spans, want, c.Problems)
+	}
+}
+
+func (w *world) plan(to string) (*Plan, error) {
+	point, err := ParsePoint(to)
+	nodetest.Must(w.T, err)
+	return w.Plan(w.Context(), "ns1", point, w.TempDir()+"/name", noProgress)
+}

@@ -1,0 +1,27 @@
+package backup
+
+import "testing"
+
+func TestSameHistory(t *testing.T) {
+	for name, tt := range map[string]struct {
+		image            int64
+		log, want, spans string
+	}{
+		"same":                         {8, ".1. .2. .. .. .3.", "ok", "[3-13]"},
+		"shorter":                      {3, ".1. .2", "refused: the journal ends before txid 10", "[3-10]"},
+		"other boundaries":             {3, ".1. .2 .. .. .. ..", "refused: jn0 has segment 10-11 where 9-10", "[3-10]"},
+		"other transactions":           {3, ".1. .2. .. .x .3.", "refused: jn0 has other transactions in segment 9-10", "[3-10]"},
+		"other ones before idle ones":  {3, ".1. .7. .. .. .3.", "refused: jn0 has other transactions in segment 4-6", "[3-10]"},
+		"only an image of the other":   {10, ".1. .7. .. ..", "refused", "[3-10]"},
+		"purged, but the image proves": {8, "________ .. .3.", "ok", "[3-13]"},
+		"nothing proves":               {12, "________ .. .3.", "gap: the nodes no longer have", "[3-10 12-13]"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newWorld(t)
+			w.set(3, ".1. .2.").wantSave("ok")
+			w.set(8, ".1. .2. .. ..").wantSave("ok")
+			w.set(tt.image, tt.log).wantSave(tt.want)
+			w.wantSpans(tt.spans)
+		})
+	}
+}

@@ -1,0 +1,72 @@
+package backup
+
+import (
+	"cmp"
+	"errors"
+	"io"
+	"io/fs"
+	"math"
+	"os"
+	"path"
+
+	"gojn/storage/vfs"
+)
+
+type localStore struct{ fs vfs.FS }
+
+func (s localStore) list(dir string) (names []string, err error) {
+	entries, err := s.fs.ReadDir(dir)
+	for _, e := range entries {
+		if !e.Type().IsRegular() {
+			names = append(names, e.Name())
+		}
+	}
+	return names, err
+}
+
+func (s localStore) read(name string, use func(io.Reader) error) error {
+	f, err := s.fs.OpenFile(name, os.O_RDONLY, 0)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	return use(io.NewSectionReader(f, 0, math.MaxInt64))
+}
+
+func (s localStore) mkdirAll(dir string) error {
+	if _, err := s.fs.Stat(dir); !missing(err) {
+		return err
+	}
+	if err := s.mkdirAll(path.Dir(dir)); err != nil {
+		return err
+	}
+	if err := s.fs.Mkdir(dir, dirMode); err != nil && !errors.Is(err, fs.ErrExist) {
+		return err
+	}
+	return s.fs.SyncDir(path.Dir(dir))
+}
+
+func (s localStore) write(name string, fill func(io.Writer) error) error {
+	f, err := s.fs.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, fileMode)
+	if err != nil {
+		return err
+	}
+	if err = fill(io.NewOffsetWriter(f, 0)); err == nil {
+		err = f.Sync()
+	}
+	if err := cmp.Or(err, f.Close()); err != nil {
+		return err
+	}
+	return s.fs.SyncDir(path.Dir(name))
+}
+
+func (s localStore) renameDir(from, to string) error {
+	if err := s.fs.Rename(from, to); err != nil {
+		return err
+	}
+	return s.fs.SyncDir(path.Dir(to))
+}
+
+func (s localStore) removeAll(dir string) error { return s.fs.RemoveAll(dir) }
+
+func (localStore) close() error { return nil }

@@ -1,0 +1,139 @@
+package backup
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+
+	"gojn/internal/admin"
+	"gojn/internal/peers"
+	"gojn/storage"
+)
+
+// storageInfo is the parameter by which a server refuses a request that is meant for another namespace.
+func storageInfo(layout int32, id Identity) string {
+	return "&storageInfo=" + url.QueryEscape(fmt.Sprintf("%d:%d:%d:%s", layout, id.ID, id.CTime, id.ClusterID))
+}
+
+// segmentAt returns the name of a node's segment that begins with first, "" if it has none.
+func (s *saver) segmentAt(ctx context.Context, n admin.Node, first storage.TxID) (string, error) {
+	path := fmt.Sprintf("/getJournal?jid=%s&segmentTxId=%d", url.QueryEscape(s.Journal.ID), first)
+	p, err := get(ctx, s.Cluster, s.Timeout, n.URL, path+storageInfo(0, s.identity))
+	switch p.status {
+	case http.StatusOK, http.StatusNotFound:
+		return p.header.Get("X-Image-Edits-Name"), nil
+	case http.StatusForbidden:
+		if other, err := s.Cluster.Namespace(ctx, n, s.Journal); err == nil && other != s.identity.Namespace {
+			return "", refusef("it has %v, not %v", other, s.identity.Namespace)
+		}
+		err = errors.New("/getJournal is forbidden: on a secure cluster only the HDFS superuser may read edits")
+	}
+	return "", cmp.Or(err, fmt.Errorf("/getJournal answers %.200s", p.reason))
+}
+
+// drop leaves a node out for the rest of this backup.
+func (s *saver) drop(n *admin.Node, why error) {
+	s.notef("%s is left out: %v", n.Address, why)
+	*n = admin.Node{Address: n.Address, Error: why.Error()}
+}
+
+// checkNodes asks the nodes, and drops those that do not send this namespace's edits.
+func (s *saver) checkNodes(ctx context.Context) (err error) {
+	if s.quorum, err = s.Look(); err != nil {
+		return err
+	}
+	foreign := 0
+	for i, n := range s.quorum.Nodes {
+		err := errors.New(cmp.Or(n.Error, "not formatted"))
+		if n.Error == "" && n.Formatted {
+			_, err = s.segmentAt(ctx, n, 0)
+		}
+		if err != nil {
+			s.drop(&s.quorum.Nodes[i], err)
+		}
+		if Refused(err) {
+			foreign++
+		}
+	}
+	switch {
+	case foreign >= s.quorum.Majority():
+		return refusef("the JournalNodes have another namespace than %v", s.identity.Namespace)
+	case s.quorum.Count(func(n admin.Node) bool { return n.Formatted }) == 0:
+		return errors.New("no JournalNode can be read")
+	}
+	return nil
+}
+
+// probe adds the segment that begins with first to the nodes that have no list: Java's, if they cannot be asked by RPC.
+func (s *saver) probe(ctx context.Context, first storage.TxID) {
+	for i := range s.quorum.Nodes {
+		n := &s.quorum.Nodes[i]
+		at, known := search(n.Segments, first)
+		if n.Listed || !n.Formatted || known {
+			continue
+		}
+		var r admin.Range
+		if name, err := s.segmentAt(ctx, *n, first); err != nil {
+			s.drop(n, err)
+		} else if strings.HasPrefix(name, "edits_inprogress_") {
+			n.Segment = max(n.Segment, first)
+		} else if _, err := fmt.Sscanf(name, "edits_%d-%d", &r.First, &r.Last); err == nil && r.First == first && r.Last >= first {
+			n.Segments, n.Last = slices.Insert(n.Segments, at, r), max(n.Last, r.Last)
+		}
+	}
+}
+
+func search(segments []admin.Range, first storage.TxID) (int, bool) {
+	return slices.BinarySearchFunc(segments, first, func(r admin.Range, first storage.TxID) int { return cmp.Compare(r.First, first) })
+}
+
+// probeFrom follows the log from a transaction on, as far as each segment leads to the next.
+func (s *saver) probeFrom(ctx context.Context, next storage.TxID) {
+	for first := storage.TxID(0); next > first; {
+		first = next
+		s.probe(ctx, first)
+		for _, n := range s.quorum.Nodes {
+			if at, found := search(n.Segments, first); found {
+				next = n.Segments[at].Last + 1
+			}
+		}
+	}
+}
+
+// majorityAnswers reports whether what no answering node has is really not in the journal.
+func (s *saver) majorityAnswers() bool {
+	return s.quorum.Count(func(n admin.Node) bool { return n.Standing() == peers.Informed }) >= s.quorum.Majority()
+}
+
+// errNoCopy is for a segment that the nodes have lost. One that they fail to send may come next time.
+var errNoCopy = errors.New("no node has an undamaged copy")
+
+// copies calls use with at most limit good copies of a segment. It is an error if there is none.
+func (s *saver) copies(ctx context.Context, r admin.Range, limit int, use func(admin.Node, *admin.Copy) error) error {
+	failed, used := errNoCopy, 0
+	for _, n := range s.quorum.Nodes {
+		if !n.Has(r) || used == limit {
+			continue
+		}
+		c, err := s.Cluster.Download(ctx, n, s.Journal.ID, r)
+		if err != nil {
+			if s.notef("%s: %v", n.Address, err); !errors.Is(err, storage.ErrNotTheSegment) {
+				failed = err
+			}
+			continue
+		}
+		if err := cmp.Or(use(n, c), c.Close()); err != nil {
+			return err
+		}
+		used++
+	}
+	if used == 0 {
+		return fmt.Errorf("segment %v: %w", r, failed)
+	}
+	return nil
+}

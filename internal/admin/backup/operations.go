@@ -1,0 +1,65 @@
+package backup
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"time"
+
+	"gojn/internal/editops"
+	"gojn/storage/editlog"
+)
+
+// operation is a frame with its bytes, which are valid during a visit.
+type operation struct {
+	editlog.Frame
+	layout int32
+	bytes  []byte
+}
+
+func (o operation) time() (time.Time, bool) { return editops.Time(o.layout, o.Op, o.Body(o.bytes)) }
+
+// walk visits the operations of a segment until visit returns false.
+func walk(segment *io.SectionReader, visit func(operation) bool) error {
+	r, err := editlog.NewReader(segment, segment.Size())
+	if err != nil {
+		return err
+	}
+	for {
+		frame, bytes, err := r.Next()
+		if errors.Is(err, io.EOF) {
+			return nil
+		}
+		if err != nil || !visit(operation{frame, r.LayoutVersion(), bytes}) {
+			return err
+		}
+	}
+}
+
+func latestTime(segment *io.SectionReader) (latest time.Time, err error) {
+	err = walk(segment, func(o operation) bool {
+		if at, ok := o.time(); ok && at.After(latest) && at.Year() <= 9999 { // JSON has no later year
+			latest = at
+		}
+		return true
+	})
+	return latest, err
+}
+
+// walkSaved is walk for a saved segment, which it checks first.
+func (c *chain) walkSaved(ctx context.Context, e *entry, visit func(operation) bool) error {
+	file, err := os.CreateTemp("", "journalnode")
+	if err != nil {
+		return fmt.Errorf("no place for a segment, set TMPDIR: %w", err)
+	}
+	defer file.Close()
+	if err := os.Remove(file.Name()); err != nil {
+		return err
+	}
+	if err := c.unpack(ctx, e, file); err != nil {
+		return err
+	}
+	return walk(io.NewSectionReader(file, 0, e.Size), visit)
+}

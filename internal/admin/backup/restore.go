@@ -1,0 +1,154 @@
+package backup
+
+import (
+	"bufio"
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"gojn/internal/admin"
+	"gojn/storage"
+	"gojn/storage/editlog"
+	"gojn/storage/smallfile"
+	"gojn/storage/vfs"
+)
+
+// Plan is a restore whose files have been checked.
+type Plan struct {
+	Journal string `json:"journal"`
+	Identity
+	Dir      string       `json:"dir"`
+	TxID     storage.TxID `json:"txId"` // the last that is restored
+	Image    storage.TxID `json:"imageTxId"`
+	Segments int          `json:"segments"`
+	Warnings []string     `json:"warnings"`
+	Steps    []Step       `json:"steps"`
+
+	chain   *chain
+	entries []*entry // the image, then the segments
+}
+
+// Plan prepares the restore of a journal into dir, which must not exist. It writes nothing.
+func (t *Target) Plan(ctx context.Context, journal string, to Point, dir string, progress func(done, total int)) (*Plan, error) {
+	dir, err := filepath.Abs(dir)
+	if err != nil {
+		return nil, err
+	}
+	if _, err := os.Lstat(dir); !missing(err) {
+		return nil, cmp.Or(err, refusef("%s exists: name a new directory", dir))
+	}
+	c, err := t.catalog(ctx, journal)
+	if err != nil {
+		return nil, err
+	}
+	p := &Plan{Journal: journal, Dir: dir, chain: c.chain}
+	if p.TxID, err = c.resolve(ctx, to); err != nil {
+		return nil, err
+	}
+	for good := false; !good; { // an earlier image may replace a damaged one
+		if p.entries = c.needed(p.TxID); p.entries == nil {
+			return nil, refusef("the backup has no image at or below txid %d with all transactions up to it; %s", p.TxID, c.offer())
+		}
+		if good, err = c.check(ctx, p.entries, progress); err != nil {
+			return nil, err
+		}
+	}
+	image := p.entries[0]
+	p.Identity, p.Image, p.Segments = image.Identity, image.Last, len(p.entries)-1
+	p.Warnings, p.Steps = p.warnings(c.problems), steps(*image.Origin, dir, time.Now())
+	return p, nil
+}
+
+// needed returns the newest image that leads to txid and the segments after it, nil if there is none.
+func (c *catalog) needed(txid storage.TxID) []*entry {
+	for _, s := range c.spans() {
+		for _, image := range slices.Backward(s.images) {
+			if image.Last <= txid && txid <= s.Last {
+				unneeded := func(e *entry) bool { return max(e.First, image.Last+1) > min(e.Last, txid) }
+				return append([]*entry{image}, slices.DeleteFunc(s.segments, unneeded)...)
+			}
+		}
+	}
+	return nil
+}
+
+// offer says what can be restored instead, and what is damaged.
+func (c *catalog) offer() string {
+	var ranges []string
+	for _, s := range c.spans() {
+		ranges = append(ranges, "txids "+s.String())
+	}
+	offer := "it can restore " + cmp.Or(strings.Join(ranges, ", "), "nothing")
+	return strings.Join(append([]string{offer}, c.problems[:min(len(c.problems), 5)]...), "; ")
+}
+
+func (p *Plan) warnings(damage []string) []string {
+	list := []string{
+		"Blocks that were already deleted do not come back: their files will have missing blocks.",
+		fmt.Sprintf("DataNodes will delete the blocks written after txid %d. All later changes are lost, in the whole namespace.", p.TxID),
+	}
+	if slices.ContainsFunc(p.entries, func(e *entry) bool { return e.Layout != p.entries[0].Layout }) {
+		list = append(list, "Image and edits have different layout versions, as during a rolling upgrade: the NameNode may refuse them.")
+	}
+	for _, problem := range damage {
+		list = append(list, "The backup is damaged elsewhere: "+problem)
+	}
+	return list
+}
+
+// Write makes the NameNode's directory, whole or not at all.
+func (p *Plan) Write(ctx context.Context, progress func(done, total int)) error {
+	return p.write(ctx, localStore{vfs.OS()}, progress)
+}
+
+func (p *Plan) write(ctx context.Context, out store, progress func(done, total int)) error {
+	defer progress(len(p.entries), len(p.entries))
+	return makeDir(out, p.Dir, func(tmp string) error {
+		current, image := path.Join(tmp, "current"), p.entries[0]
+		if err := out.mkdirAll(current); err != nil {
+			return err
+		}
+		for i, e := range p.entries {
+			progress(i, len(p.entries))
+			name, fill := e.name(), func(w io.Writer) error { return p.chain.unpack(ctx, e, w) }
+			// A standby that tails the open segment makes images in the middle of one.
+			if part := (admin.Range{First: max(e.First, p.Image+1), Last: min(e.Last, p.TxID)}); e != image && part != e.Range {
+				name, fill = part.Segment().Name, func(w io.Writer) error { return p.cut(ctx, e, part, w) }
+			}
+			if err := out.write(path.Join(current, name), fill); err != nil {
+				return err
+			}
+		}
+		return cmp.Or(
+			writeText(out, current, image.name()+".md5", image.MD5+" *"+image.name()+"\n"),
+			writeText(out, current, "seen_txid", fmt.Sprintf("%d\n", p.TxID)),
+			writeText(out, current, "VERSION", versionFile(image)),
+			context.Cause(ctx))
+	})
+}
+
+func (p *Plan) cut(ctx context.Context, e *entry, part admin.Range, w io.Writer) error {
+	out := bufio.NewWriterSize(w, 256<<10) // Flush returns its first error
+	_, _ = out.Write(editlog.AppendHeader(nil, e.Layout))
+	err := p.chain.walkSaved(ctx, e, func(o operation) bool {
+		if o.TxID >= part.First {
+			_, _ = out.Write(o.bytes)
+		}
+		return o.TxID < part.Last
+	})
+	return cmp.Or(err, out.Flush())
+}
+
+// versionFile has the properties of NNStorage.setPropertiesFromFields.
+func versionFile(image *entry) string {
+	b := fmt.Appendf(nil, "storageType=NAME_NODE\nnamespaceID=%d\ncTime=%d\nlayoutVersion=%d\n", image.ID, image.CTime, image.Layout)
+	b = smallfile.AppendProperty(b, "clusterID", image.ClusterID)
+	return string(smallfile.AppendProperty(b, "blockpoolID", image.BlockPoolID))
+}

@@ -1,0 +1,79 @@
+package backup
+
+import (
+	"context"
+	"crypto/md5"
+	"fmt"
+	"os"
+	"path"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"gojn/internal/nodetest"
+	"gojn/storage/smallfile"
+	"gojn/storage/vfs"
+)
+
+func TestWriteIsAtomic(t *testing.T) {
+	p, err := twoImages(t).plan("8")
+	nodetest.Must(t, err)
+	const image = "fsimage_0000000000000000007"
+	want := map[string]string{
+		"VERSION":                  "storageType=NAME_NODE\nnamespaceID=4711\ncTime=0\nlayoutVersion=-66\nclusterID=CID-test\nblockpoolID=BP-1\n",
+		"seen_txid":                "8\n",
+		image:                      "image 7",
+		image + ".md5":             fmt.Sprintf("%x *%s\n", md5.Sum([]byte("image 7")), image),
+		txids(8, 8).Segment().Name: string(segment(8, "3")),
+	}
+	wantWhole := func(disk *vfs.Mem) {
+		got := make(map[string]string)
+		files, _ := disk.ReadDir(p.Dir + "/current")
+		for _, f := range files {
+			data, _ := smallfile.Read(disk, p.Dir+"/current/"+f.Name())
+			got[f.Name()] = string(data)
+		}
+		if diff := cmp.Diff(want, got); diff != "" {
+			t.Fatal(diff)
+		}
+	}
+	mem := vfs.NewMem()
+	nodetest.Must(t, p.write(t.Context(), localStore{vfs.Inject(mem, func(vfs.Op) error {
+		if _, err := mem.Stat(p.Dir); err == nil {
+			wantWhole(mem)
+		}
+		return nil
+	})}, noProgress))
+	wantWhole(mem.CrashClone(nil))
+}
+
+func TestWriteLeavesNothing(t *testing.T) {
+	p, err := twoImages(t).plan("5")
+	nodetest.Must(t, err)
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	err = p.Write(ctx, func(done, _ int) {
+		if done == 2 {
+			cancel()
+		}
+	})
+	if left, _ := os.ReadDir(path.Dir(p.Dir)); err == nil || len(left) > 0 {
+		t.Errorf("interrupted: %v, %v", err, left)
+	}
+	nodetest.Must(t, os.MkdirAll(p.Dir+"/current", 0o700))
+	err = p.Write(t.Context(), noProgress)
+	if left, _ := os.ReadDir(p.Dir + "/current"); err == nil || len(left) > 0 {
+		t.Errorf("the directory was made meanwhile: %v, %v", err, left)
+	}
+}
+
+func TestPlanChoosesImage(t *testing.T) {
+	w := twoImages(t)
+	if p, err := w.plan("7"); err != nil || p.Image != 7 || p.Segments != 0 {
+		t.Errorf("at an image: %+v, %v", p, err)
+	}
+	nodetest.Must(t, w.mem.Remove("/saved/ns1/0000000005/fsimage_0000000000000000007.zst"))
+	if p, err := w.plan("7"); err != nil || p.Image != 0 || p.Segments != 3 || len(p.Warnings) != 3 {
+		t.Errorf("without that image: %+v, %v", p, err)
+	}
+}

@@ -1,0 +1,116 @@
+package backup
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"path"
+	"path/filepath"
+	"regexp"
+	"slices"
+
+	"gojn/internal/hadoopconf"
+	"gojn/storage/vfs"
+)
+
+// Only the owner may read a backup: images and edits have the keys of delegation tokens.
+const (
+	dirMode  = 0o700
+	fileMode = 0o600
+)
+
+// store is a file system with absolute paths. What mkdirAll, write and renameDir have done is durable when they return.
+type store interface {
+	// list returns the directories in dir, sorted.
+	list(dir string) ([]string, error)
+	read(name string, use func(io.Reader) error) error
+	mkdirAll(dir string) error
+	write(name string, fill func(io.Writer) error) error
+	// renameDir fails if to has files.
+	renameDir(from, to string) error
+	removeAll(dir string) error
+	close() error
+}
+
+// Target is a place for backups. It is for one goroutine at a time.
+type Target struct {
+	store
+	root      string
+	nameNodes []string // the RPC addresses, of a target in HDFS
+}
+
+var scheme = regexp.MustCompile(`^([a-zA-Z][a-zA-Z0-9+.-]*):/`)
+
+// Open returns the target at a directory or an hdfs:// URL, which need not exist. conf is read only for the latter.
+func Open(ctx context.Context, place string, conf hadoopconf.Options) (*Target, error) {
+	switch m := scheme.FindStringSubmatch(place); {
+	case m == nil:
+		root, err := filepath.Abs(place)
+		return &Target{store: localStore{vfs.OS()}, root: root}, err
+	case m[1] == "hdfs":
+		return openHDFS(ctx, place, conf)
+	default:
+		return nil, refusef("%s:// is not supported: name a directory or hdfs://", m[1])
+	}
+}
+
+// Close ends the target's connections.
+func (t *Target) Close() error { return t.close() }
+
+// Journals returns the journals that have entries, at least one. wanted limits them unless it is empty.
+func (t *Target) Journals(wanted []string) ([]string, error) {
+	names, err := t.list(t.root)
+	if err != nil {
+		return nil, err
+	}
+	var found []string
+	for _, name := range names {
+		if name == "lost+found" || len(wanted) > 0 && !slices.Contains(wanted, name) {
+			continue
+		}
+		if c, err := t.chain(name); err != nil {
+			return nil, err
+		} else if len(c.numbers) > 0 {
+			found = append(found, name)
+		}
+	}
+	for _, name := range wanted {
+		if !slices.Contains(found, name) {
+			return nil, fmt.Errorf("%s has no backup of the journal %s", t.root, name)
+		}
+	}
+	if len(found) == 0 {
+		return nil, fmt.Errorf("%s has no backup", t.root)
+	}
+	return found, nil
+}
+
+// partial separates a directory's name from a random suffix while it is written.
+const partial = ".partial-"
+
+// makeDir creates dir with all that fill writes, or not at all.
+func makeDir(s store, dir string, fill func(tmp string) error) (err error) {
+	tmp := dir + partial + rand.Text()[:8]
+	if err = s.mkdirAll(tmp); err == nil {
+		err = fill(tmp)
+	}
+	if err == nil {
+		err = s.renameDir(tmp, dir)
+	}
+	if err != nil {
+		_ = s.removeAll(tmp) // if this fails too, nothing reads what is left
+	}
+	return err
+}
+
+func writeText(s store, dir, name, text string) error {
+	return s.write(path.Join(dir, name), func(w io.Writer) error {
+		_, err := io.WriteString(w, text)
+		return err
+	})
+}
+
+func missing(err error) bool { return errors.Is(err, fs.ErrNotExist) }

@@ -1,0 +1,42 @@
+package nodetest
+
+import (
+	"crypto/md5"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"strings"
+)
+
+// NameNode is the web server of a NameNode with one image, as far as a backup uses it.
+type NameNode struct {
+	BlockPoolID string
+	CTime       int64
+	TxID        int64 // of the image
+	Image       string
+	Damaged     bool // the image does not have its digest
+}
+
+func (n NameNode) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	own := fmt.Sprintf("%d:4711:%d:CID-test", LayoutVersion, n.CTime)
+	switch theirs := r.FormValue("storageInfo"); {
+	case r.URL.Path == "/jmx":
+		_, name, _ := strings.Cut(r.FormValue("get"), "::")
+		value := map[string]string{
+			"BlockPoolId":            n.BlockPoolID,
+			"SoftwareVersion":        "3.4.2",
+			"JournalTransactionInfo": fmt.Sprintf(`{"MostRecentCheckpointTxId":"%d"}`, n.TxID),
+			"NameDirStatuses":        `{"active":{"/data/name":"IMAGE_AND_EDITS"},"failed":{}}`,
+		}[name]
+		_ = json.NewEncoder(w).Encode(map[string]any{"beans": []any{map[string]string{name: value}}})
+	case theirs != "" && theirs != own:
+		http.Error(w, "This namenode has storage info "+own+" but the secondary expected "+theirs, http.StatusForbidden)
+	case r.FormValue("txid") != fmt.Sprint(n.TxID):
+		w.WriteHeader(http.StatusGone)
+	default:
+		w.Header().Set("X-MD5-Digest", fmt.Sprintf("%x", md5.Sum([]byte(n.Image))))
+		if fmt.Fprint(w, n.Image); n.Damaged {
+			fmt.Fprint(w, "!")
+		}
+	}
+}
