@@ -96,9 +96,10 @@ func (n *nameNode) askVersion(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	// 3.x has the text only in the status line.
 	m := storageInfoInRefusal.FindStringSubmatch(p.reason + "\n" + html.UnescapeString(string(p.body)))
 	if m == nil {
-		return fmt.Errorf("%s/imagetransfer answers %.200s: on a secure cluster only dfs.cluster.administrators may read images",
+		return fmt.Errorf("%s/imagetransfer answers %.200s: on a secure cluster run kinit as one of dfs.cluster.administrators",
 			n.url, p.reason)
 	}
 	layout, err1 := strconv.ParseInt(m[1], 10, 32)

@@ -76,7 +76,7 @@ func (s *saver) problemf(format string, args ...any) {
 
 func (s *saver) run(ctx context.Context, t *Target, progress func(done, total int)) error {
 	if err := s.readEnd(t); err != nil {
-		return err
+		return fmt.Errorf("reading the backup's end: %w; if it is damaged, continue with a new target", err)
 	}
 	if err := s.checkNameNodes(ctx, t); err != nil {
 		return err
@@ -100,8 +100,10 @@ func (s *saver) run(ctx context.Context, t *Target, progress func(done, total in
 		switch err := s.saveSegment(ctx, r, continues); {
 		case err == nil:
 			continues = true
-		case !errors.Is(err, errNoCopy) || len(s.nameNodes) == 0 || s.nameNodes[0].image < r.Last:
-			return err // later segments are of no use without a later image
+		case errors.Is(err, errNoCopy) && i < len(segments)-1 && len(s.nameNodes) > 0 && s.nameNodes[0].image >= r.Last:
+			// The next segment reports the gap. Without an image after it, waiting for a repair is better.
+		default:
+			return err
 		}
 	}
 	if continues {
