@@ -64,6 +64,9 @@ var releaseTable = func() map[string]in {
 		"TestKill_Quorum":          {only34, every},
 		"TestStream_SameBytes":     {only34, every},
 
+		"TestBackup_UndoDelete":   {nil, every},
+		"TestBackup_SecureToHDFS": {nil, every},
+
 		"TestHTTPS_Quorum":          {nil, every},
 		"TestSync_OursFromJava":     {only35, every},
 		"TestSync_JavaFromOurs":     {only34, since3},

@@ -15,6 +15,10 @@ var hdfsCommands = map[string]string{
 	"dfsadmin": "org.apache.hadoop.hdfs.tools.DFSAdmin",
 	"haadmin":  "org.apache.hadoop.hdfs.tools.DFSHAAdmin",
 	"getconf":  "org.apache.hadoop.hdfs.tools.GetConf",
+	"namenode": nameNodeClass,
+	"fsck":     "org.apache.hadoop.hdfs.tools.DFSck",
+	"dfs":      "org.apache.hadoop.fs.FsShell",
+	"ec":       "org.apache.hadoop.hdfs.tools.ECAdmin",
 }
 
 // WriteHDFS writes dir/hdfs: what Hadoop's script of that name does with the installation, which was fetched as jars and

@@ -1,0 +1,141 @@
+package compat_test
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"gojn/compat-tests/hadoop"
+	"gojn/compat-tests/workload"
+)
+
+// keepDeletedBlocks stands for the operator who stops the DataNodes in time.
+var keepDeletedBlocks = hadoop.Properties{"dfs.namenode.startup.delay.block.deletion.sec": "3600"}
+
+// typeOn runs a script in the site's directory, with journalnode, hdfs and a NameNode's site files, and returns its standard output.
+func (p *pair) typeOn(n *hadoop.NameNode, script string) string {
+	p.t.Helper()
+	bin := p.t.TempDir()
+	check(p.t, p.WriteHDFS(bin))
+	check(p.t, os.Symlink(journalnode(p.t), filepath.Join(bin, "journalnode")))
+	out := filepath.Join(bin, "out")
+	shell := must(p.Shell("typed", p.Dir, "{\n"+script+"\n} | tee "+out,
+		"PATH="+bin+":"+os.Getenv("PATH"), "HADOOP_CONF_DIR="+filepath.Join(p.Dir, n.ID, "conf")))(p.t)
+	must(shell.Result(p.ctx))(p.t)
+	return string(must(os.ReadFile(out))(p.t))
+}
+
+// restoreTo takes a running cluster without failover controllers back to a txid or time of a backup: it types journalnode restore and
+// each command that this prints. Afterwards one NameNode is active, the other standby, the DataNode runs, and no block is missing.
+func (p *pair) restoreTo(target, point string) {
+	p.t.Helper()
+	printed := p.typeOn(p.NameNodes[0], fmt.Sprintf("journalnode restore --yes --to %s %s %s/name", point, target, p.t.TempDir()))
+	p.t.Log(printed)
+	first, other := p.NameNodes[0], p.NameNodes[1]
+	if strings.Contains(printed, "# On "+other.ID) {
+		first, other = other, first
+	}
+	on := first
+	for line := range strings.SplitSeq(printed, "\n") {
+		switch { // Hadoop's scripts for daemons are not among the jars
+		case strings.HasPrefix(line, "# On each other NameNode"):
+			on = other
+		case line == "" || line[0] == '#':
+			on = first
+		case strings.HasSuffix(line, " stop datanode"):
+			check(p.t, p.DataNode.Stop())
+		case strings.HasSuffix(line, " stop namenode"):
+			check(p.t, other.Stop())
+			check(p.t, first.Stop())
+		case strings.HasSuffix(line, " start namenode"):
+			check(p.t, on.Start(p.ctx))
+		case strings.HasSuffix(line, " start datanode"):
+			check(p.t, p.StartDataNode(p.ctx, first, other))
+			for strings.Count(p.DataNode.FullLog(), "Successfully sent block report") < 2 && p.DataNode.Running() {
+				check(p.t, p.ctx.Err())
+				time.Sleep(50 * time.Millisecond)
+			}
+		default:
+			p.typeOn(on, strings.TrimSuffix(line, " && sync")) // which would stall the disks of other tests
+		}
+	}
+	check(p.t, first.WaitState(p.ctx, "active"))
+	check(p.t, other.WaitState(p.ctx, "standby"))
+}
+
+// TestBackup_UndoDelete: a restore to a time before rm -r -skipTrash, and the commands that it prints, bring the file back on a mixed
+// quorum. The old backup then refuses to continue.
+func TestBackup_UndoDelete(t *testing.T) {
+	if control() {
+		t.Skip("needs our commands")
+	}
+	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+		p := newPair(t, ctx, site, hadoop.ClusterOptions{Journals: []hadoop.Kind{hadoop.Java, hadoop.Ours, hadoop.Ours},
+			NameNodes: keepDeletedBlocks.With(hadoop.Properties{"dfs.namenode.checkpoint.txns": "6", "dfs.namenode.checkpoint.check.period": "1",
+				"dfs.ha.tail-edits.in-progress": "true"})})
+		for _, j := range p.Journals { // nodes that know each other must not take the new format for a lost disk
+			const shared = "dfs.namenode.shared.edits.dir"
+			check(t, j.Configure(hadoop.Properties{"dfs.ha.tail-edits.in-progress": "true", shared: p.Properties()[shared]}))
+		}
+		p.startByHand()
+		nn1 := p.NameNodes[0]
+		p.typeOn(nn1, `mkdir data; seq 300000 >data/file; hdfs dfs -put data /
+			hdfs dfsadmin -rollEdits; until journalnode backup saved; do test $? = 1; sleep 1; done`)
+		client := must(workload.Connect(nn1.RPC))(t)
+		check(t, client.Mkdir("/before", 0o755))
+		before := time.Now().Format(time.RFC3339Nano)
+		check(t, client.Close())
+		t.Log(p.typeOn(nn1, `hdfs dfs -rm -r -skipTrash /data; hdfs dfs -put data /after
+			hdfs dfsadmin -rollEdits; journalnode backup saved; journalnode restore --dry-run saved`))
+
+		p.restoreTo("saved", before)
+		active, _ := p.roles()
+		client = must(workload.Connect(active.RPC))(t)
+		defer client.Close()
+		if string(must(client.ReadFile("/data/file"))(t)) != string(must(os.ReadFile(filepath.Join(p.Dir, "data", "file")))(t)) {
+			t.Error("the file has other content")
+		}
+		must(client.Stat("/before"))(t)
+		check(t, client.Mkdir("/after", 0o755)) // fails if it is still there
+		p.rollAndFollow()
+		t.Log(p.typeOn(nn1, `(journalnode backup saved || test $? = 1) | grep 'was restored or rolled back'`))
+	}, releases(t)...)
+}
+
+// TestBackup_SecureToHDFS: the superuser's ticket is enough to save from Java's node, which then lists no segments, and from ours, to
+// a secure nameservice whose first NameNode is the standby. What comes back are the NameNode's own files.
+func TestBackup_SecureToHDFS(t *testing.T) {
+	if control() {
+		t.Skip("needs our commands")
+	}
+	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+		secure(t, ctx, site, hadoop.SecureRealm{Protection: "privacy", Web: "kerberos"})
+		p := newPair(t, ctx, site, hadoop.ClusterOptions{Journals: []hadoop.Kind{hadoop.Java, hadoop.Ours, hadoop.Ours},
+			NameNodes: hadoop.Properties{"dfs.cluster.administrators": "hdfs", "dfs.ha.allow.stale.reads": "false"}})
+		p.startByHand()
+		j := p.Journals
+		script := fmt.Sprintf("java='--url http://%s -D dfs.namenode.shared.edits.dir=qjournal://%s/ns1'\n", j[0].HTTP, j[0].RPC) +
+			fmt.Sprintf("all='--url http://%s --url http://%s --url http://%s'\n", j[0].HTTP, j[1].HTTP, j[2].HTTP) + `
+			target='-D dfs.ha.namenodes.ns1=nn2,nn1 hdfs://ns1/saved'
+			hdfs dfsadmin -rollEdits
+			journalnode backup $java $target
+			hdfs dfsadmin -rollEdits
+			for i in 1 2 3; do journalnode backup $all $target & done; wait
+			journalnode backup $all $target
+			HADOOP_CONF_DIR= journalnode restore --dry-run --target-config client-conf hdfs://ns1/saved
+			journalnode restore --yes --to latest $target restored >/dev/null
+			for f in restored/current/{edits,fsimage}_*; do cmp $f nn1/name/current/${f##*/}; done
+			diff <(sort restored/current/VERSION) <(grep -v '^#' nn1/name/current/VERSION | sort)
+			(KRB5CCNAME=FILE:none journalnode backup $all local || test $? = 2) | grep 'run kinit'`
+		if site.Install.Release.Version != hadoop.Hadoop277.Version {
+			script += `
+			hdfs ec -setPolicy -path /saved -policy RS-6-3-1024k
+			(journalnode backup $all $target/coded || test $? = 1) | grep 'erasure coding is not supported'`
+		}
+		t.Log(p.typeOn(p.NameNodes[0], script))
+	}, releases(t)...)
+}
