@@ -3,6 +3,7 @@ package storage
 import (
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"slices"
@@ -30,7 +31,41 @@ func (d *Dir) Inspect(s Segment) *Damage {
 		return nil // removed, or no descriptor is free: that says nothing of its content
 	}
 	defer func() { _ = f.Close() }()
-	scan, err := editlog.ScanSegment(f, info.Size())
+	return inspect(s, f, info)
+}
+
+// Scrub is Inspect of what the disk has, as far as the kernel drops its cached pages. pace is called with the size of each read; if
+// it returns false, Scrub ends and has found nothing.
+func (d *Dir) Scrub(s Segment, pace func(bytes int) bool) *Damage {
+	f, info, err := d.openToCompare(d.segmentPath(s.Name))
+	if err != nil {
+		return nil
+	}
+	defer func() { _ = f.Close() }()
+	vfs.DropCache(f)
+	defer vfs.DropCache(f)
+	r := &pacedReader{file: f, pace: pace}
+	if found := inspect(s, r, info); !r.stopped {
+		return found
+	}
+	return nil
+}
+
+type pacedReader struct {
+	file    vfs.File
+	pace    func(bytes int) bool
+	stopped bool
+}
+
+func (r *pacedReader) ReadAt(b []byte, off int64) (int, error) {
+	if r.stopped = r.stopped || !r.pace(len(b)); r.stopped {
+		return 0, fs.ErrClosed
+	}
+	return r.file.ReadAt(b, off)
+}
+
+func inspect(s Segment, r io.ReaderAt, info fs.FileInfo) *Damage {
+	scan, err := editlog.ScanSegment(r, info.Size())
 	found := &Damage{Segment: s, info: info}
 	switch {
 	case err != nil:

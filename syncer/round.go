@@ -152,7 +152,10 @@ func (s *journalSyncer) askAll(ctx context.Context) (sources []*source, offers [
 
 // nameFor is how a journal is named to other nodes: with the nameservice that calls have named, else that of the configuration.
 func (s *Syncer) nameFor(jid string, configured []peers.Journal) peers.Journal {
-	j := peers.Journal{ID: jid, Nameservice: s.cfg.Node.Nameservice(jid)}
+	j := peers.Journal{ID: jid}
+	if s.cfg.Node != nil {
+		j.Nameservice = s.cfg.Node.Nameservice(jid)
+	}
 	for _, c := range configured {
 		if c.ID == jid && j.Nameservice == "" {
 			j.Nameservice = c.Nameservice

@@ -12,6 +12,7 @@ package syncer
 
 import (
 	"context"
+	"errors"
 	"log/slog"
 	"sync"
 	"time"
@@ -38,7 +39,7 @@ var _ Peers = (*peers.Peers)(nil)
 
 // Config is what a Syncer works with.
 type Config struct {
-	Node  *jnserver.Node
+	Node  *jnserver.Node // Once needs none
 	Peers Peers
 	// Fetcher downloads; its timeouts are dfs.edit.log.transfer.timeout.
 	Fetcher journal.SegmentFetcher
@@ -113,6 +114,13 @@ func (s *Syncer) Run(ctx context.Context) {
 			}
 		}
 	})
+}
+
+// Once makes one round for a journal, in place of Run, for a command that works while the node is stopped. Status has what is left.
+func (s *Syncer) Once(ctx context.Context, j *journal.Journal) error {
+	configured, _ := s.cfg.Peers.Journals() // the round fails if the key of this journal is wrong
+	_, err := s.newJournal(j, configured).round(ctx)
+	return errors.Join(err, j.ClearSync())
 }
 
 // everySecond calls do at once and then every second until ctx ends.

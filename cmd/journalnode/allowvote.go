@@ -8,11 +8,11 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"syscall"
 	"time"
 
 	"github.com/urfave/cli/v2"
 
+	"gojn/internal/admin"
 	"gojn/internal/daemon"
 	"gojn/internal/hadoopconf"
 	"gojn/jnserver"
@@ -122,8 +122,7 @@ func lossWarning(refusal error, atRisk []string) string {
 	return ". A NameNode may now become active without " + others + ": edits that were acknowledged only there are then lost"
 }
 
-// journalDir finds the one directory that the configuration has for the journal. It must belong to this user, or the node might
-// not be able to open what the command writes.
+// journalDir finds the one directory that the configuration has for the journal.
 func journalDir(settings *hadoopconf.JournalNode, jid string) (string, error) {
 	bases := []string{settings.EditsDir}
 	for _, dir := range settings.EditsDirByNameservice {
@@ -132,12 +131,11 @@ func journalDir(settings *hadoopconf.JournalNode, jid string) (string, error) {
 	slices.Sort(bases)
 	bases = slices.Compact(bases)
 	var found []string
-	var info os.FileInfo
 	for _, base := range bases {
 		dir := filepath.Join(base, jid)
-		switch i, err := os.Stat(dir); {
+		switch _, err := os.Stat(dir); {
 		case err == nil:
-			found, info = append(found, dir), i
+			found = append(found, dir)
 		case !errors.Is(err, os.ErrNotExist):
 			return "", err
 		}
@@ -149,10 +147,7 @@ func journalDir(settings *hadoopconf.JournalNode, jid string) (string, error) {
 	default:
 		return "", fmt.Errorf("there are several journals %s: %s; choose with -D dfs.journalnode.edits.dir", jid, strings.Join(found, ", "))
 	}
-	if stat, ok := info.Sys().(*syscall.Stat_t); ok && int(stat.Uid) != os.Geteuid() {
-		return "", fmt.Errorf("%s belongs to user id %d: run the command as that user", found[0], stat.Uid)
-	}
-	return found[0], nil
+	return found[0], admin.CheckOwner(found[0])
 }
 
 // currentUser is the user that runs the command, and the machine.

@@ -25,7 +25,11 @@ func commands() []*cli.Command {
 		healthCommand(),
 		statusCommand(),
 		safeToRestartCommand(),
+		joinCommand(),
+		fsckCommand(),
 		allowVoteCommand(),
+		completionCommand(),
+		manCommand(),
 		{Name: "version", Usage: "print the version", UsageText: "journalnode version", Action: printVersion},
 	}
 }

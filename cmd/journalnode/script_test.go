@@ -14,6 +14,7 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"gojn/internal/nodetest"
+	"gojn/storage/editlog"
 )
 
 type scriptCommand = func(ts *testscript.TestScript, neg bool, args []string)
@@ -22,6 +23,7 @@ type scriptCommand = func(ts *testscript.TestScript, neg bool, args []string)
 //
 //	exits CODE COMMAND...   exec, and want that exit code
 //	flip FILE OFFSET        invert a byte
+//	forge FILE FIRST N      write a segment with N transactions that no node has
 //	tree DIR                print name, time and hash of each file
 //
 // and those of scriptNodes.
@@ -38,7 +40,7 @@ func TestScripts(t *testing.T) {
 			env.Values["nodes"] = &scriptNodes{t: env.T().(scriptT).T}
 			return nil
 		},
-		Cmds: map[string]scriptCommand{"exits": exits, "flip": flip, "tree": tree, "nodes": nodesCommand},
+		Cmds: map[string]scriptCommand{"exits": exits, "flip": flip, "forge": forge, "tree": tree, "nodes": nodesCommand},
 	})
 }
 
@@ -76,6 +78,11 @@ func flip(ts *testscript.TestScript, _ bool, args []string) {
 	ts.Check(err)
 	_, err = f.WriteAt([]byte{^ts.ReadFile(args[0])[at]}, int64(at))
 	ts.Check(errors.Join(err, f.Close()))
+}
+
+func forge(ts *testscript.TestScript, _ bool, args []string) {
+	frames := nodetest.Frames(uint64(number(ts, args[1])), number(ts, args[2]), 11)
+	ts.Check(os.WriteFile(ts.MkAbs(args[0]), append(editlog.AppendHeader(nil, nodetest.LayoutVersion), frames...), 0o644))
 }
 
 func tree(ts *testscript.TestScript, _ bool, args []string) {

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"log/slog"
 	"os"
 	"os/signal"
 	"slices"
@@ -151,4 +152,9 @@ func (t *tool) table(rows [][]any) {
 		fmt.Fprintln(out, strings.Join(cells, "\t"))
 	}
 	_ = out.Flush()
+}
+
+// warnings is a log on standard error, for code that a command shares with the node.
+func (t *tool) warnings() *slog.Logger {
+	return slog.New(slog.NewTextHandler(t.App.ErrWriter, &slog.HandlerOptions{Level: slog.LevelWarn}))
 }

@@ -68,6 +68,9 @@ type Node struct {
 	Health *servlet.JournalHealth `json:"health,omitempty"`
 }
 
+// ErrNotListed is why a formatted node that answers is not Listed.
+var ErrNotListed = errors.New("it lists its segments only by RPC, which on a secure cluster needs a JournalNode's keytab and, of Java's nodes, 3.x")
+
 // Standing is what the node counts for in an election.
 func (n Node) Standing() peers.Standing {
 	switch {
@@ -83,7 +86,7 @@ func (n Node) Standing() peers.Standing {
 
 // Has reports whether the node lists that very segment.
 func (n Node) Has(segment Range) bool {
-	_, found := slices.BinarySearchFunc(n.Segments, segment, compareRanges)
+	_, found := slices.BinarySearchFunc(n.Segments, segment, CompareRanges)
 	return found
 }
 

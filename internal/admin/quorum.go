@@ -30,6 +30,13 @@ func (c *Cluster) Look(ctx context.Context, j peers.Journal) (Quorum, error) {
 	return q, context.Cause(ctx)
 }
 
+// Self returns the nodes of a quorum that are at this machine's dfs.journalnode.rpc-address.
+func (c *Cluster) Self(ctx context.Context, q Quorum) ([]Node, error) {
+	others, err := c.peers.Of(ctx, q.Journal)
+	own := peers.Peer{Host: c.Settings.RPC.Address.Host, Port: c.Settings.RPC.Address.Port}
+	return slices.DeleteFunc(slices.Clone(q.Nodes), func(n Node) bool { return n.Peer != own && slices.Contains(others.Peers, n.Peer) }), err
+}
+
 // Majority is how many nodes a writer needs.
 func (q Quorum) Majority() int { return len(q.Nodes)/2 + 1 }
 
@@ -50,7 +57,7 @@ func (q Quorum) Segments() []Range {
 	for _, n := range q.Nodes {
 		all = append(all, n.Segments...)
 	}
-	slices.SortFunc(all, compareRanges)
+	slices.SortFunc(all, CompareRanges)
 	return slices.Compact(all)
 }
 

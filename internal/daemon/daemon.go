@@ -145,6 +145,9 @@ func (o Options) start(s *hadoopconf.JournalNode, conf *hadoopconf.Configuration
 	d.stopWatching = stopWatching
 	watchers := []func(context.Context){d.writers.run, d.downloads.run, d.progress.run, d.disks.run, d.calls.run, httpAccess.tryTicket,
 		identity.watchKeytabs, func(ctx context.Context) { d.restoreVotes(ctx, log) }}
+	if s.Scrub.Bandwidth > 0 {
+		watchers = append(watchers, func(ctx context.Context) { scrub(ctx, d.node.Journals, s.Scrub, log) })
+	}
 	if d.syncer != nil {
 		watchers = append(watchers, func(ctx context.Context) { d.syncer.Run(ctx) })
 	} else {

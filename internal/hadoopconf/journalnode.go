@@ -32,6 +32,7 @@ type JournalNode struct {
 
 	Cache       EditsCache
 	Sync        Sync
+	Scrub       Scrub
 	SharedEdits SharedEdits
 
 	RPC           RPCServer
@@ -98,6 +99,7 @@ func (r *reader) journalNode() *JournalNode {
 		ImageTransferTimeout:   imageTransferTimeout.read(r),
 		Cache:                  r.editsCache(),
 		Sync:                   r.sync(),
+		Scrub:                  r.scrub(),
 		RPC:                    r.rpcServer(),
 		HTTPHosts:              setting(r, httpHosts),
 		HTTPPolicy:             policy,

@@ -103,6 +103,21 @@ func (j *Journal) CheckServed(ctx context.Context) error {
 	if len(found) == 0 {
 		return nil
 	}
+	return j.markDamaged(found...)
+}
+
+// Scrub reads a finalized segment from the disk, see storage.Dir.Scrub, and takes note of damage. No call waits for the reading.
+func (j *Journal) Scrub(seg storage.Segment, pace func(bytes int) bool) error {
+	if _, known := j.Snapshot().notOffered(seg.First); known || seg.InProgress {
+		return nil
+	}
+	if damage := j.dir.Scrub(seg, pace); damage != nil {
+		return j.markDamaged(damage)
+	}
+	return nil
+}
+
+func (j *Journal) markDamaged(found ...*storage.Damage) error {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	return j.runLocked(opSync, func() error {

@@ -190,3 +190,10 @@ func Preallocate(f File, b []byte, off int64) (n int, err error) {
 	}
 	return n, err
 }
+
+// DropCache asks the kernel to forget the clean pages of a file, so that the next read goes to the disk. Nothing may rely on it.
+func DropCache(f File) {
+	if real, ok := f.(osFile); ok {
+		_ = real.control("fadvise", func(fd int) error { return unix.Fadvise(fd, 0, 0, unix.FADV_DONTNEED) })
+	}
+}

@@ -1,0 +1,49 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/urfave/cli/v2"
+)
+
+func completionCommand() *cli.Command {
+	return &cli.Command{
+		Name:      "completion",
+		Usage:     "print a script that lets a shell complete commands and flags",
+		UsageText: "journalnode completion bash|zsh|fish",
+		Args:      true,
+		Action:    toolAction(1, printCompletion),
+	}
+}
+
+// bashCompletion passes on only the command, the subcommand and the beginning of a flag, never a line that could be run.
+const bashCompletion = `_journalnode() {
+  local word=${COMP_WORDS[COMP_CWORD]} words=() i
+  for ((i = 1; i < COMP_CWORD && i < 3; i++)); do
+    [[ ${COMP_WORDS[i]} == -* ]] && break
+    words+=("${COMP_WORDS[i]}")
+  done
+  if [[ $word == -* ]]; then words+=("$word"); elif ((i < COMP_CWORD)); then return; fi
+  COMPREPLY=($(compgen -W "$(SHELL=bash "${COMP_WORDS[0]}" "${words[@]}" ` + completionFlag + ` 2>/dev/null)" -- "$word"))
+}
+complete -o default -F _journalnode journalnode
+`
+
+func printCompletion(t *tool) (err error) {
+	script := bashCompletion
+	switch strings.Join(t.words, "") {
+	case "bash":
+	case "zsh":
+		script = "autoload -Uz bashcompinit && bashcompinit\n" + script
+	case "fish":
+		script, err = t.App.ToFishCompletion()
+	default:
+		err = errors.New("name the shell: bash, zsh or fish")
+	}
+	if err == nil {
+		_, err = fmt.Fprint(t.App.Writer, script)
+	}
+	return err
+}

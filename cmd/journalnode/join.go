@@ -1,0 +1,96 @@
+package main
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/dustin/go-humanize/english"
+	"github.com/urfave/cli/v2"
+
+	"gojn/internal/admin/join"
+)
+
+func joinCommand() *cli.Command {
+	return &cli.Command{
+		Name:  "join",
+		Usage: "bring this machine's new, replaced or emptied node into the quorum",
+		UsageText: `journalnode join [--dry-run] [--no-wait] [--journal NAME]... [--json] [--config DIR]
+
+Run it on the node's machine as the node's user, before or after the node has started. It formats each journal like those of the other
+nodes, fetches their segments, and waits until a NameNode has started a segment here: only then does the node vote. It deletes nothing,
+and can be run again after Ctrl-C.
+
+The exit code is 0 if the node counts, or with --dry-run and --no-wait if nothing was refused; 1 if not; 2 after an error.`,
+		Flags: clusterFlags(&cli.BoolFlag{Name: "dry-run", Usage: "print what would be done"},
+			&cli.BoolFlag{Name: "no-wait", Usage: "end when the segments are here: for a node that the NameNodes do not know yet"},
+			maxWaitFlag(10*time.Minute)),
+		Action: toolAction(0, joinQuorum),
+	}
+}
+
+func joinQuorum(t *tool) error {
+	cluster, err := t.cluster()
+	if err != nil {
+		return err
+	}
+	plans, err := join.Plans(t.ctx, cluster)
+	if err != nil {
+		return err
+	}
+	ok := !slices.ContainsFunc(plans, func(p *join.Plan) bool { return p.Refused != "" })
+	dryRun := !ok || t.Bool("dry-run")
+	if !dryRun {
+		if err := carryOut(t, plans); err != nil {
+			return err
+		}
+		ok = t.Bool("no-wait") || !slices.ContainsFunc(plans, func(p *join.Plan) bool { return !p.Counts })
+	}
+	return cmp.Or(t.report(map[string]any{"ok": ok, "dryRun": dryRun, "journals": plans}, func() { printJoin(t, plans, dryRun) }), answer(ok))
+}
+
+func carryOut(t *tool, plans []*join.Plan) error {
+	for _, p := range plans {
+		t.notef("%s: to do: %s", p.Journal, steps(p))
+		if err := p.Fill(t.ctx, t.progress(p.Journal+": segments"), t.warnings()); err != nil {
+			return fmt.Errorf("%s: %w", p.Journal, err)
+		}
+	}
+	var deadline time.Time
+	if !t.Bool("no-wait") {
+		deadline = time.Now().Add(t.Duration("max-wait"))
+	}
+	for _, p := range plans {
+		if err := p.Wait(t.ctx, deadline, func(next string) { t.notef("%s: waiting: %s", p.Journal, next) }); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func steps(p *join.Plan) string {
+	fetch := "fetch " + english.Plural(p.Missing, "segment", "")
+	if p.Format {
+		return fmt.Sprintf("format %s for %s, and %s", p.Dir, p.Namespace, fetch)
+	}
+	return fetch + " into " + p.Dir
+}
+
+func printJoin(t *tool, plans []*join.Plan, dryRun bool) {
+	for _, p := range plans {
+		switch {
+		case p.Refused != "":
+			t.linef("%s: refused: %s", p.Journal, p.Refused)
+		case dryRun:
+			t.linef("%s: would %s", p.Journal, steps(p))
+		case p.Counts:
+			t.linef("%s: %s counts in the quorum", p.Journal, p.Node)
+		default:
+			t.linef("%s: %s does not count yet", p.Journal, p.Node)
+		}
+		if p.Next != "" {
+			t.linef("%s: next: %s", p.Journal, p.Next)
+		}
+	}
+}

@@ -1,0 +1,192 @@
+// Package join brings a new, replaced or emptied node into the quorum. It never gives the node a vote: as any journal that was not
+// formatted by a NameNode, it gets one when a writer starts a segment on it. So nodes that lack edits cannot form a majority.
+package join
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"gojn/internal/admin"
+	"gojn/internal/hadoopconf"
+	"gojn/internal/peers"
+	"gojn/storage"
+	"gojn/storage/vfs"
+)
+
+// Plan is what this machine's node needs for one journal, and how far it has come.
+type Plan struct {
+	Journal string `json:"jid"`
+	Node    string `json:"node"`
+	Dir     string `json:"dir"`
+	// Refused is why nothing is done; "" if the plan is safe.
+	Refused   string          `json:"refused,omitempty"`
+	Namespace admin.Namespace `json:"namespace,omitzero"`
+	Format    bool            `json:"format"`
+	// Missing is the number of committed segments that only other nodes had, Fetched how many the command has fetched.
+	Missing int   `json:"missingSegments"`
+	Fetched int64 `json:"fetchedSegments"`
+	// Counts: the node votes, and receives the edits if there is a writer. Next is what an operator has still to do.
+	Counts bool   `json:"counts"`
+	Next   string `json:"next,omitempty"`
+
+	cluster *admin.Cluster
+	quorum  admin.Quorum
+	self    admin.Node
+	info    storage.StorageInfo
+}
+
+// Plans looks at each journal that names this machine's node. It changes nothing.
+func Plans(ctx context.Context, c *admin.Cluster) ([]*Plan, error) {
+	var plans []*Plan
+	for _, j := range c.Journals {
+		q, err := c.Look(ctx, j)
+		if err != nil {
+			return nil, err
+		}
+		selves, err := c.Self(ctx, q)
+		switch {
+		case err != nil:
+			return nil, err
+		case len(selves) == 0:
+			continue
+		case len(selves) > 1:
+			return nil, fmt.Errorf("%s and %s are both this node: correct dfs.namenode.shared.edits.dir", selves[0].Address, selves[1].Address)
+		}
+		p := &Plan{Journal: j.ID, Node: selves[0].Address, Dir: filepath.Join(c.Settings.DirFor(j.Nameservice), j.ID),
+			cluster: c, quorum: q, self: selves[0]}
+		if err := p.decide(ctx); err != nil {
+			p.Refused = err.Error()
+		}
+		plans = append(plans, p)
+	}
+	if len(plans) == 0 {
+		return nil, fmt.Errorf("dfs.namenode.shared.edits.dir does not name this node, %s: run the command on the node's machine, with the new "+
+			"list; or name the node as the list does, with -D dfs.journalnode.rpc-address=HOST:PORT", c.Settings.RPC.Address)
+	}
+	return plans, nil
+}
+
+// decide returns the reason for a refusal.
+func (p *Plan) decide(ctx context.Context) error {
+	others := slices.DeleteFunc(slices.Clone(p.quorum.Nodes), func(n admin.Node) bool { return n.Peer == p.self.Peer })
+	if err := checkOthers(others, p.quorum); err != nil {
+		return err
+	}
+	if err := p.findNamespace(ctx, others); err != nil {
+		return err
+	}
+	if err := checkDir(p.Dir); err != nil {
+		return err
+	}
+	here := storage.Examine(vfs.OS(), p.Dir)
+	p.Format = here.Info.NamespaceID == 0
+	_, err := os.Stat(p.Dir)
+	switch {
+	case len(here.Problems) > 0:
+		return fmt.Errorf("%w; it may have edits that no other node has: repair it, or move it away", here.Problems[0])
+	case !p.Format && admin.NamespaceOf(here.Info) != p.Namespace:
+		return fmt.Errorf("%s has %s, the other nodes %s: correct the configuration, or move it away", p.Dir, admin.NamespaceOf(here.Info), p.Namespace)
+	case p.self.Kind == admin.Java && p.self.Standing() != peers.Informed:
+		return errors.New("this node is Java's, which would vote before it has the last edits: run gojn here until it counts")
+	case p.Format && p.self.Reachable && (err == nil || p.self.Formatted):
+		return fmt.Errorf("the running node has the emptied directory %s open: stop the node first", p.Dir)
+	}
+	local, committed := admin.Node{Segments: admin.Finalized(here.Segments)}, p.quorum.Committed()
+	for _, r := range p.quorum.Segments() {
+		if r.Last <= committed && !local.Has(r) {
+			p.Missing++
+		}
+	}
+	p.Next = next(p.self, p.quorum.Nodes, p.Journal)
+	return nil
+}
+
+// checkOthers refuses unless the nodes that answer have all edits that are left: they do if all answer, or if those that have had a
+// writer are a majority, which has a node in common with each majority that acknowledged an edit.
+func checkOthers(others []admin.Node, q admin.Quorum) error {
+	informed := 0
+	var unknown error
+	for _, n := range others {
+		switch {
+		case n.Error != "":
+			unknown = fmt.Errorf("%s may be the only node with some edits, and cannot be asked (%s): start it first, also if it is new", n.Address, n.Error)
+		case n.Formatted && !n.Listed:
+			unknown = fmt.Errorf("%s: %w", n.Address, admin.ErrNotListed)
+		case n.Standing() == peers.Informed:
+			informed++
+		}
+	}
+	if unknown != nil && informed < q.Majority() {
+		return unknown
+	}
+	if informed == 0 {
+		return errors.New("no other node has had a writer: their disks may not be mounted. In a new cluster run 'hdfs namenode -initializeSharedEdits'")
+	}
+	if a, b, found := admin.Overlap(q.Segments()); found {
+		return fmt.Errorf("the nodes contradict each other, with segments %s and %s: run 'journalnode fsck'", a, b)
+	}
+	return nil
+}
+
+// findNamespace takes VERSION from the nodes that have had a writer, which must agree.
+func (p *Plan) findNamespace(ctx context.Context, others []admin.Node) error {
+	from := ""
+	for _, n := range others {
+		if n.Standing() != peers.Informed || !n.Listed {
+			continue
+		}
+		info, err := p.cluster.StorageInfo(ctx, n, p.quorum.Journal)
+		switch {
+		case err != nil:
+			return fmt.Errorf("the namespace of %s is not known: %w", n.Address, err)
+		case from != "" && (admin.NamespaceOf(info) != p.Namespace || info.CTime != p.info.CTime):
+			return fmt.Errorf("the nodes contradict each other: %s has %s, %s has %s", from, p.info, n.Address, info)
+		}
+		from, p.info, p.Namespace = n.Address, info, admin.NamespaceOf(info)
+	}
+	return nil
+}
+
+// checkDir refuses to make files that the node could not open, or that would lie below the mount point of a missing disk.
+func checkDir(dir string) error {
+	if err := hadoopconf.CheckJournalDir(dir); err != nil {
+		return err
+	}
+	if err := admin.CheckOwner(dir); !errors.Is(err, os.ErrNotExist) {
+		return err
+	}
+	edits := filepath.Dir(dir)
+	switch err := admin.CheckOwner(edits); {
+	case errors.Is(err, os.ErrNotExist):
+		return fmt.Errorf("%s does not exist: mount its disk and make it for the node's user, or start the node, which makes it", edits)
+	case os.Geteuid() == 0:
+		return err
+	}
+	return vfs.OS().Access(edits) // a container's volume may belong to root and the node's group
+}
+
+// next is what makes a formatted node count.
+func next(self admin.Node, all []admin.Node, jid string) string {
+	var standings []peers.Standing
+	var silent []string
+	for _, n := range all {
+		if n.Peer != self.Peer {
+			if standings = append(standings, n.Standing()); n.Standing() == peers.Silent {
+				silent = append(silent, n.Address)
+			}
+		}
+	}
+	help := peers.HelpFor(standings)
+	if !self.Votes && help != peers.RollEdits {
+		return help.Remedy(jid, silent)
+	}
+	text := "a NameNode that has this node in its list must start a segment (hdfs dfsadmin -rollEdits)"
+	if !self.Reachable {
+		text = "start this node; then " + text
+	}
+	return text
+}

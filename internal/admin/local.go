@@ -1,0 +1,99 @@
+package admin
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"slices"
+	"syscall"
+	"time"
+
+	"gojn/internal/peers"
+	"gojn/jnserver"
+	"gojn/jnserver/journal"
+	"gojn/storage"
+	"gojn/storage/vfs"
+	"gojn/syncer"
+)
+
+// Progress is told how many of all segments are done. Its last call has done == total.
+type Progress func(done, total int)
+
+// Local is a journal's directory on this machine, locked and changed by the same code as in a running node.
+type Local struct {
+	*journal.Journal
+	cluster *Cluster
+}
+
+// CheckOwner returns an error unless dir belongs to this user: the node might not be able to open what another one writes.
+func CheckOwner(dir string) error {
+	info, err := os.Stat(dir)
+	if err != nil {
+		return err
+	}
+	if stat, ok := info.Sys().(*syscall.Stat_t); ok && int(stat.Uid) != os.Geteuid() {
+		return fmt.Errorf("%s belongs to user id %d: run the command as that user", dir, stat.Uid)
+	}
+	return nil
+}
+
+// OpenLocal opens the journal in root, an absolute path that need not exist. The error wraps vfs.ErrLocked if a node has it open.
+func (c *Cluster) OpenLocal(root string) (*Local, error) {
+	env := journal.Env{FS: vfs.OS(), Clock: clock{}, Fetcher: c.Fetcher(), CurrentPerm: c.Settings.EditsDirPerm, LockOwner: jnserver.LockOwner()}
+	j, err := journal.OpenJournal(env, filepath.Base(root), root)
+	return &Local{j, c}, err
+}
+
+type clock struct{}
+
+func (clock) Now() time.Time { return time.Now() }
+
+// Fetch gets the segments that are missing or known to be damaged here from the nodes of q. log gets what is wrong with copies.
+func (l *Local) Fetch(ctx context.Context, q Quorum, progress Progress, log *slog.Logger) (syncer.Status, error) {
+	s := syncer.New(syncer.Config{Peers: offers{l.cluster.peers, q}, Fetcher: l.cluster.Fetcher(),
+		Bandwidth: l.cluster.Settings.Sync.Bandwidth, Logger: log})
+	done := make(chan error)
+	go func() { done <- s.Once(ctx, l.Journal) }()
+	for {
+		select {
+		case err := <-done:
+			progress(0, 0)
+			return s.Status()[0], err
+		case <-time.After(100 * time.Millisecond):
+			for _, status := range s.Status() {
+				progress(int(status.Synced), int(status.Synced)+status.Missing)
+			}
+		}
+	}
+}
+
+// offers gives the syncer what the nodes have answered already, with a committed txid also for those of 2.x.
+type offers struct {
+	*peers.Peers
+	quorum Quorum
+}
+
+func (o offers) Of(context.Context, peers.Journal) (peers.List, error) {
+	list := peers.List{Nodes: len(o.quorum.Nodes)}
+	for _, n := range o.quorum.Nodes {
+		if n.Listed && n.Formatted {
+			list.Peers = append(list.Peers, n.Peer)
+		}
+	}
+	if len(list.Peers) == 0 {
+		return list, errors.New("no other node lists its segments: see 'journalnode status'")
+	}
+	return list, nil
+}
+
+func (o offers) Manifest(_ context.Context, peer peers.Peer, _ peers.Journal, _ storage.TxID) (peers.Manifest, error) {
+	n := o.quorum.Nodes[slices.IndexFunc(o.quorum.Nodes, func(n Node) bool { return n.Peer == peer })]
+	m := peers.Manifest{Committed: o.quorum.Committed(), URL: n.URL}
+	for _, r := range n.Segments {
+		m.Segments = append(m.Segments, peers.Segment(r))
+	}
+	return m, nil
+}
