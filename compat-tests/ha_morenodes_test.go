@@ -44,7 +44,7 @@ func oneToThree(t *testing.T, ctx context.Context, site *hadoop.Site) {
 	<-waited
 	check(t, next.WaitState(ctx, "active"))
 	g.moreDone(50)
-	t.Log(status(g.active.run("grown")))
+	g.active.run("grown")
 	check(t, g.NameNodes[0].WaitState(ctx, "standby"))
 
 	if long() {
@@ -76,9 +76,8 @@ func newGrowth(t *testing.T, ctx context.Context, site *hadoop.Site, book *runbo
 	p := newPair(t, ctx, site, hadoop.ClusterOptions{
 		Journals: slices.Repeat([]hadoop.Kind{hadoop.Ours}, after),
 		NameNodes: hadoop.Properties{
-			"dfs.journalnode.enable.sync.format": "true",
-			"dfs.journalnode.sync.interval":      "1000",
-			"dfs.ha.log-roll.period":             "-1", // the last edits stay in an open segment, which only the old nodes have
+			"dfs.journalnode.sync.interval": "1000",
+			"dfs.ha.log-roll.period":        "-1", // the last edits stay in an open segment, which only the old nodes have
 		},
 	})
 	check(t, p.ListJournals(before))
@@ -89,12 +88,21 @@ func newGrowth(t *testing.T, ctx context.Context, site *hadoop.Site, book *runbo
 	p.activateAndJoin()
 	p.startLoad(unhurried, p.Addresses()...)
 	p.moreDone(100)
-	check(t, p.ListJournals(after))
+	return p.addNodes(book, before)
+}
+
+// addNodes puts the nodes after the first ones into the list, starts them and lets them join.
+func (p *pair) addNodes(book *runbook, before int) *growth {
+	p.t.Helper()
+	check(p.t, p.ListJournals(len(p.Journals)))
 	g := &growth{pair: p}
 	for _, j := range p.Journals[before:] {
 		m := newMachine(p, book, j)
-		m.run("install", "new-node")
+		m.run("install", "start")
 		g.added = append(g.added, m)
+	}
+	for _, m := range g.added {
+		m.run("new-node")
 	}
 	g.active, g.standby = newNameNodeMachine(p, book, p.NameNodes[0]), newNameNodeMachine(p, book, p.NameNodes[1])
 	return g
@@ -132,7 +140,7 @@ func withoutAllowVote(before, after int) scenario {
 		g.active.run("old-list-ends", "take-over")
 		check(t, g.NameNodes[1].WaitState(ctx, "active"))
 		g.moreDone(50)
-		t.Log(status(g.active.run("grown")))
+		g.active.run("grown")
 		check(t, g.NameNodes[0].WaitState(ctx, "standby"))
 		for _, j := range g.Journals[:(after-1)/2] { // the rest is a majority, with all new nodes
 			j.Kill()

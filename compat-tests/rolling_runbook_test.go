@@ -1,6 +1,7 @@
 package compat_test
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"net/http"
@@ -25,6 +26,9 @@ const (
 
 // secureOnly are the blocks of commands for secure clusters.
 var secureOnly = []string{"login"}
+
+// ofTheDay are the blocks of commands that only TestHA_OperatorsDay runs.
+var ofTheDay = []string{"restart", "join"}
 
 // moreNodes are the blocks of commands that TestHA_MoreNodes runs.
 var moreNodes = []string{"new-node", "one-vote", "new-list", "old-list-ends", "take-over", "grown"}
@@ -136,7 +140,7 @@ func newMachineAt(p *pair, book *runbook, name string, node *hadoop.JournalNode)
 	for _, dir := range []string{m.tools, m.bin(), m.units(), filepath.Join(m.dir, "gojn", "bin")} {
 		check(p.t, os.MkdirAll(dir, 0o755))
 	}
-	check(p.t, os.Symlink(journalnode(p.t), filepath.Join(m.dir, "gojn", "bin", "journalnode")))
+	check(p.t, os.WriteFile(filepath.Join(m.dir, "gojn", "bin", "journalnode"), withURLs(p.t, p.Journals), 0o755))
 	check(p.t, os.Symlink(filepath.Join(book.root, "packaging"), filepath.Join(m.dir, "gojn", "packaging")))
 	check(p.t, p.WriteHDFS(m.tools))
 	m.server = httptest.NewServer(http.HandlerFunc(m.serveSystemctl))
@@ -147,7 +151,20 @@ func newMachineAt(p *pair, book *runbook, name string, node *hadoop.JournalNode)
 	}
 	script := fmt.Sprintf("#!/bin/sh\n# Stands in for systemd's.\nexec curl -q -sSf -m 120 \"%s/$1/${2:-}\"\n", m.server.URL)
 	check(p.t, os.WriteFile(filepath.Join(m.tools, "systemctl"), []byte(script), 0o755))
+	const ssh = "#!/bin/sh\n# Stands in for ssh HOST systemctl VERB UNIT.\nexec \"$2\" \"$3\" \"$4@$1\"\n"
+	check(p.t, os.WriteFile(filepath.Join(m.tools, "ssh"), []byte(ssh), 0o755))
 	return m
+}
+
+// withURLs is a script that runs our binary. In a real cluster all nodes have the configured HTTP port; here they share a host.
+func withURLs(t *testing.T, nodes []*hadoop.JournalNode) []byte {
+	t.Helper()
+	urls := ""
+	for _, j := range nodes {
+		urls += " --url http://" + j.HTTP
+	}
+	return fmt.Appendf(nil, "#!/bin/sh\ncase $1 in status | safe-to-restart | join | fsck) set -- \"$@\"%s ;; esac\nexec '%s' \"$@\"\n",
+		urls, journalnode(t))
 }
 
 func (m *machine) bin() string { return filepath.Join(m.dir, "usr-bin") }
@@ -156,11 +173,11 @@ func (m *machine) units() string { return filepath.Join(m.dir, "etc-systemd-syst
 
 // variables are this machine's values for those of the runbook's first block.
 func (m *machine) variables() map[string]string {
-	var nodes, others, from []string
+	var nodes, from []string
 	for _, j := range m.Journals {
-		nodes = append(nodes, j.HTTP)
+		nodes = append(nodes, j.RPC)
 		if j != m.node {
-			others, from = append(others, j.HTTP), append(from, filepath.Join(j.Edits, hadoop.JournalID))
+			from = append(from, filepath.Join(j.Edits, hadoop.JournalID))
 		}
 	}
 	var admin, keytabs string
@@ -170,7 +187,7 @@ func (m *machine) variables() map[string]string {
 	return map[string]string{
 		"ADMIN": "hdfs", "ADMIN_KEYTAB": admin, "KEYTABS": keytabs,
 		"HADOOP_CONF_DIR": m.node.ConfDir(), "NS": hadoop.JournalID, "NODES": strings.Join(nodes, " "),
-		"NODE": m.node.HTTP, "OTHERS": strings.Join(others, " "), "JN_DIR": m.node.Edits,
+		"NODE": m.node.RPC, "JN_DIR": m.node.Edits,
 		"JN_USER": superuser(m.t), "JN_GROUP": group(m.t), "BACKUP": filepath.Join(m.dir, "backup"),
 		"BIN": m.bin(), "UNITS": m.units(), "FROM": strings.Join(from, " "),
 		"ACTIVE": m.NameNodes[0].ID, "STANDBY": m.NameNodes[1].ID, "ACTIVE_WEB": m.NameNodes[0].HTTP, "STANDBY_WEB": m.NameNodes[1].HTTP,
@@ -195,6 +212,16 @@ func (m *machine) run(blocks ...string) string {
 
 func (m *machine) try(blocks ...string) (string, error) {
 	m.t.Helper()
+	commands := ""
+	for _, name := range blocks {
+		commands += m.book.block(name)
+	}
+	return m.shell(commands)
+}
+
+// shell runs commands with the runbook's variables.
+func (m *machine) shell(commands string) (string, error) {
+	m.t.Helper()
 	values := m.variables()
 	var script strings.Builder
 	names := runbookVariable.FindAllStringSubmatch(m.book.block("variables"), -1)
@@ -212,10 +239,8 @@ func (m *machine) try(blocks ...string) (string, error) {
 	if m.Realm != nil {
 		script.WriteString(m.book.block("login"))
 	}
-	for _, name := range blocks {
-		script.WriteString(m.book.block(name))
-	}
-	path := "PATH=" + strings.Join([]string{m.tools, m.bin(), os.Getenv("PATH")}, ":")
+	script.WriteString(commands)
+	path := "PATH=" + strings.Join([]string{m.tools, m.bin(), filepath.Join(m.dir, "gojn", "bin"), os.Getenv("PATH")}, ":")
 	shell, err := m.Shell("runbook-"+m.node.Name, filepath.Join(m.dir, "gojn"), script.String(), path, "TMPDIR="+m.dir,
 		"KRB5CCNAME=FILE:"+filepath.Join(m.dir, "krb5cc")) // without a ticket, until the runbook gets one
 	check(m.t, err)
@@ -226,7 +251,7 @@ func (m *machine) try(blocks ...string) (string, error) {
 		case <-shell.Done():
 			return shell.Result(m.ctx)
 		case <-time.After(3 * time.Minute):
-			m.t.Fatalf("the runbook's %v on %s do not end\n%s", blocks, m.node.Name, shell.Tail(30))
+			m.t.Fatalf("the commands on %s do not end\n%s", m.node.Name, shell.Tail(30))
 		}
 	}
 }
@@ -253,6 +278,11 @@ func (m *machine) systemctl(verb, unit string) error {
 	if unit == nameNodeService && m.name != nil {
 		return m.nameNode(verb)
 	}
+	for _, j := range m.Journals {
+		if verb == "restart" && unit == runbookService+"@"+j.RPC { // by ssh
+			return errors.Join(j.Stop(), j.Start(m.ctx))
+		}
+	}
 	if verb != "daemon-reload" && unit != runbookService {
 		return fmt.Errorf("no unit %q", unit)
 	}
@@ -261,11 +291,6 @@ func (m *machine) systemctl(verb, unit string) error {
 		return m.reload()
 	case "stop":
 		return m.node.Stop()
-	case "restart":
-		if err := m.node.Stop(); err != nil {
-			return err
-		}
-		return m.start()
 	case "start":
 		if m.node.Process != nil && m.node.Running() {
 			return nil

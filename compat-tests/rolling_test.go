@@ -2,7 +2,6 @@ package compat_test
 
 import (
 	"context"
-	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -60,7 +59,6 @@ func rollingReplacement(t *testing.T, ctx context.Context, site *hadoop.Site) {
 	p.checkNamespaces()
 	p.startLoad(unhurried, p.Addresses()...)
 
-	r.undisturbed("the second is restarted", func() { second.run("restart") })
 	r.undisturbed("a disk dies and is replaced", func() { r.loseDisk(third) })
 	r.undisturbed("the first goes back", func() { r.goBack(first) })
 	r.require(hadoop.Java, hadoop.Ours, hadoop.Ours)
@@ -75,7 +73,7 @@ func rollingReplacement(t *testing.T, ctx context.Context, site *hadoop.Site) {
 	p.moreDone(50)
 	p.stopLoad()
 	p.checkNothingLost()
-	book.requireAllRun(slices.Concat(moreNodes, secureOnly)...)
+	book.requireAllRun(slices.Concat(moreNodes, ofTheDay, secureOnly)...)
 }
 
 // unhurried is the clients' pause where most of the time goes by in waiting.
@@ -127,7 +125,7 @@ func (r *rolling) replace(m *machine, meanwhile func()) {
 	r.moreDone(30)
 	meanwhile()
 	m.run("keep", "install", "start")
-	r.t.Log(status(m.run("joined")))
+	m.run("joined")
 	if log := m.node.FullLog(); !strings.Contains(log, "gojn journalnode") {
 		r.t.Errorf("%s is not ours: %s", m.node.Name, m.node.Tail(5))
 	}
@@ -141,8 +139,7 @@ func (r *rolling) replace(m *machine, meanwhile func()) {
 // goBack puts Java's node into the place of ours.
 func (r *rolling) goBack(m *machine) {
 	r.t.Helper()
-	m.run("check")
-	r.t.Log(status(m.run("back", "joined")))
+	m.run("back")
 	if m.node.Kind != hadoop.Java {
 		r.t.Errorf("%s is %s", m.node.Name, m.node.Kind)
 	}
@@ -169,7 +166,7 @@ func (r *rolling) loseDisk(m *machine) {
 			r.t.Errorf("%s was not given %s", m.node.Name, name)
 		}
 	}
-	r.t.Log(status(m.run("rejoin")))
+	m.run("rejoin")
 	if text := m.node.FullLog(); !strings.Contains(text, withheld) {
 		r.t.Errorf("%s does not say that it has forgotten its promises", m.node.Name)
 	}
@@ -208,15 +205,4 @@ func (r *rolling) require(kinds ...hadoop.Kind) {
 	if !slices.Equal(got, kinds) {
 		r.t.Fatalf("the nodes are %v, want %v", got, kinds)
 	}
-}
-
-// status is what the runbook's status has printed at last: a line per node.
-func status(output string) string {
-	var lines []string
-	for line := range strings.Lines(output) {
-		if strings.Contains(line, " LastWrittenTxId=") && !strings.HasPrefix(line, "+") {
-			lines = append(lines, strings.TrimSpace(line))
-		}
-	}
-	return fmt.Sprintf("status:\n%s", strings.Join(lines[max(0, len(lines)-3):], "\n"))
 }

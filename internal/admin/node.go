@@ -90,8 +90,8 @@ func (n Node) Has(segment Range) bool {
 	return found
 }
 
-// ask never fails: Node.Error has what went wrong.
-func (c *Cluster) ask(ctx context.Context, peer peers.Peer, j peers.Journal) Node {
+// ask fails only for lack of a ticket, which says nothing of the node. Node.Error has all else that went wrong.
+func (c *Cluster) ask(ctx context.Context, peer peers.Peer, j peers.Journal) (Node, error) {
 	n := Node{Peer: peer, Address: peer.String(), Writing: WritingUnknown}
 	var rpcErr error
 	if c.mayCall() {
@@ -105,16 +105,19 @@ func (c *Cluster) ask(ctx context.Context, peer peers.Peer, j peers.Journal) Nod
 			n.takeReport(r)
 		case !answered || remote.Class != hadooprpc.ClassAuthorization:
 			n.Error = strings.TrimPrefix(strings.TrimPrefix(rpcErr.Error(), "JournalNode "+n.Address+": "), "getJournalState: ")
-			return n
+			return n, nil
 		}
 	}
 	ctx, cancel := context.WithTimeoutCause(ctx, c.options.Timeout, fmt.Errorf("no answer within %v", c.options.Timeout))
 	defer cancel()
-	// A node that is not formatted does not say where it serves HTTP, and has little to add there.
-	if err := c.askHTTP(ctx, &n, j.ID); err != nil && (n.Formatted || !n.Listed) {
+	switch err := c.askHTTP(ctx, &n, j.ID); {
+	case err == nil:
+	case errors.Is(err, c.noTicket):
+		return n, err
+	case n.Formatted || !n.Listed: // one that is not formatted does not say where it serves HTTP, and has little to add there
 		n.Error = errors.Join(err, rpcErr).Error()
 	}
-	return n
+	return n, nil
 }
 
 func (n *Node) takeReport(r peers.Report) {

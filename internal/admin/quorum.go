@@ -1,9 +1,11 @@
 package admin
 
 import (
+	"cmp"
 	"context"
 	"slices"
-	"sync"
+
+	"golang.org/x/sync/errgroup"
 
 	"gojn/internal/peers"
 	"gojn/storage"
@@ -15,19 +17,21 @@ type Quorum struct {
 	Nodes   []Node // in the order of the configuration
 }
 
-// Look asks all nodes of a journal. The error is why they are not known, or the cause of ctx.
+// Look asks all nodes of a journal. The error is why they are not known, that a ticket is needed, or the cause of ctx.
 func (c *Cluster) Look(ctx context.Context, j peers.Journal) (Quorum, error) {
 	all, err := c.peers.All(ctx, j)
 	if err != nil {
 		return Quorum{}, err
 	}
 	q := Quorum{Journal: j, Nodes: make([]Node, len(all))}
-	var asking sync.WaitGroup
+	var asking errgroup.Group
 	for i, peer := range all {
-		asking.Go(func() { q.Nodes[i] = c.ask(ctx, peer, j) })
+		asking.Go(func() (err error) {
+			q.Nodes[i], err = c.ask(ctx, peer, j)
+			return err
+		})
 	}
-	asking.Wait()
-	return q, context.Cause(ctx)
+	return q, cmp.Or(asking.Wait(), context.Cause(ctx))
 }
 
 // Self returns the nodes of a quorum that are at this machine's dfs.journalnode.rpc-address.
@@ -104,14 +108,4 @@ func (q Quorum) Gaps(n Node) []Range {
 		newest = max(newest, n.Segments[len(n.Segments)-1].First)
 	}
 	return Range{first, newest - 1}.Without(n.Segments)
-}
-
-// Front is how far the newest writer has come on any node. Other nodes may have later transactions that were never committed.
-func (q Quorum) Front() (writer storage.Epoch, last storage.TxID) {
-	for _, n := range q.Nodes {
-		if n.Writer > writer || n.Writer == writer && n.Last > last {
-			writer, last = n.Writer, n.Last
-		}
-	}
-	return writer, last
 }

@@ -104,7 +104,7 @@ func (s Status) mayCatchUp(waited time.Duration) bool {
 // has missed a batch, until the next roll.
 func judge(first, now Quorum) Status {
 	s := Status{Journal: now.Journal.ID, Idle: first.idle() && now.idle(), Majority: now.Majority()}
-	writer, last := first.Front()
+	writer, last := front(first, now)
 	for _, n := range now.Nodes {
 		node := NodeStatus{Node: n, Gaps: append([]Range{}, now.Gaps(n)...), Problems: []string{}}
 		if n.Formatted {
@@ -131,6 +131,21 @@ func judge(first, now Quorum) Status {
 	return s
 }
 
+// front is the newest writer, and how far it had come on any node at the first look. Nodes of earlier writers may have later
+// transactions that were never committed. A Java node may name its writer only at the second look.
+func front(first, now Quorum) (writer storage.Epoch, last storage.TxID) {
+	writers := map[peers.Peer]storage.Epoch{}
+	for _, n := range slices.Concat(first.Nodes, now.Nodes) {
+		writers[n.Peer], writer = max(writers[n.Peer], n.Writer), max(writer, n.Writer)
+	}
+	for _, n := range first.Nodes {
+		if writers[n.Peer] == writer {
+			last = max(last, n.Last)
+		}
+	}
+	return writer, last
+}
+
 func (q Quorum) idle() bool {
 	return q.Count(func(n Node) bool { return n.Writing == WritingNo }) >= q.Majority()
 }
@@ -151,7 +166,7 @@ func (n Node) unfit() string {
 func (n NodeStatus) withoutEdits(writer storage.Epoch) string {
 	const untilRoll = "; it receives edits from the next roll on (hdfs dfsadmin -rollEdits)"
 	switch {
-	case n.Promised > max(writer, n.Writer):
+	case n.Promised > writer:
 		return fmt.Sprintf("has promised epoch %d and refuses the writer of epoch %d, until a NameNode has become active", n.Promised, writer)
 	case n.Writing == WritingUnknown:
 		return "has written nothing since its start" + untilRoll

@@ -85,6 +85,8 @@ var effects = map[string]func(t *testing.T){
 
 	"dfs.journalnode.enable.sync":           TestKey_EnableSync,
 	"dfs.journalnode.enable.sync.format":    TestKey_EnableSyncFormat,
+	"gojn.scrub.bandwidthPerSec":            TestScrub,
+	"gojn.scrub.interval":                   TestScrub,
 	"dfs.journalnode.sync.interval":         TestKey_SyncInterval,
 	"dfs.edit.log.transfer.timeout":         TestKey_EditLogTransferTimeout,
 	"dfs.edit.log.transfer.bandwidthPerSec": TestKey_EditLogTransferBandwidth,

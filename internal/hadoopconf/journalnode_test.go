@@ -112,6 +112,8 @@ var samples = map[string]string{
 
 	"dfs.journalnode.enable.sync":           "false",
 	"dfs.journalnode.enable.sync.format":    "true",
+	"gojn.scrub.bandwidthPerSec":            "0",
+	"gojn.scrub.interval":                   "1",
 	"dfs.journalnode.sync.interval":         "1",
 	"dfs.edit.log.transfer.timeout":         "1",
 	"dfs.edit.log.transfer.bandwidthPerSec": "1m",
@@ -210,6 +212,23 @@ func TestKey_AllObeyed(t *testing.T) {
 	for _, name := range slices.Sorted(maps.Keys(samples)) {
 		if !seen[name] {
 			t.Errorf("%s is not an obeyed key", name)
+		}
+	}
+}
+
+// TestReadClient: a machine without a JournalNode needs neither its key store nor its keytab, but must know how to reach it.
+func TestReadClient(t *testing.T) {
+	for policy, valid := range map[string]bool{"HTTPS_ONLY": true, "SOMETIMES": false} {
+		o, _, _ := hadoopconf.ParseGenericOptions([]string{"-Ddfs.http.policy=" + policy, "-Dhadoop.security.authentication=kerberos"})
+		c, err := hadoopconf.Load(o)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if _, _, err := hadoopconf.ReadJournalNode(c); err == nil {
+			t.Errorf("%s: a node starts", policy)
+		}
+		if j, err := hadoopconf.ReadClient(c); (err == nil) != valid || valid && (j.HTTPPolicy.HTTP() || !j.Security.Kerberos) {
+			t.Errorf("%s: %+v, %v", policy, j, err)
 		}
 	}
 }

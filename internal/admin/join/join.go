@@ -75,7 +75,7 @@ func (p *Plan) update(status admin.Status) bool {
 		p.Next = next(self.Node, all, p.Journal)
 	case len(self.Gaps) == 0:
 		return true
-	case self.Health != nil && self.Health.Sync != nil:
+	case p.cluster.Settings.Sync.Enabled:
 		p.Next = "the node fetches txids " + admin.ListRanges(self.Gaps)
 	default:
 		p.Next = "txids " + admin.ListRanges(self.Gaps) + " stay on other nodes only, unless dfs.journalnode.enable.sync is true"

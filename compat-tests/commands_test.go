@@ -1,0 +1,145 @@
+package compat_test
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"gojn/compat-tests/hadoop"
+)
+
+// console is where an operator types commands about three nodes, which Hadoop's own client writes to.
+type console struct {
+	t      *testing.T
+	ctx    context.Context
+	site   *hadoop.Site
+	nodes  []*hadoop.JournalNode
+	writer *hadoop.Interactive
+}
+
+// newConsole leaves the segments 1-5 and 6-10 finalized, and 11 open with two transactions.
+func newConsole(t *testing.T, ctx context.Context, site *hadoop.Site, kinds ...hadoop.Kind) *console {
+	t.Helper()
+	if control() {
+		t.Skip("Java's node has no such commands")
+	}
+	c := &console{t: t, ctx: ctx, site: site}
+	var addresses []string
+	for i, kind := range kinds {
+		c.nodes = append(c.nodes, must(site.JournalNode(fmt.Sprint("jn", i+1), kind, journalnode(t), nil))(t))
+		addresses = append(addresses, c.nodes[i].RPC)
+	}
+	for _, j := range c.nodes {
+		check(t, j.Configure(hadoop.Properties{"dfs.namenode.shared.edits.dir": "qjournal://" + strings.Join(addresses, ";") + "/" + hadoop.JournalID}))
+		check(t, j.Start(ctx))
+	}
+	check(t, os.WriteFile(filepath.Join(site.Dir, "journalnode"), withURLs(t, c.nodes), 0o755))
+	c.writer = must(site.JournalWriter(ctx, "writer", c.nodes))(t)
+	c.write("format", "open", "start", "write 5", "finalize", "start", "write 5", "finalize", "start", "write 2")
+	c.want(0, "journalnode safe-to-restart --wait --max-wait 1m") // the writer waits only for a majority
+	return c
+}
+
+func (c *console) write(commands ...string) {
+	c.t.Helper()
+	for _, command := range commands {
+		must(c.writer.Do(c.ctx, command))(c.t)
+	}
+}
+
+// want types a line on the machine of the last node, and checks its exit code and that the output matches all patterns.
+func (c *console) want(code int, line string, patterns ...string) {
+	c.t.Helper()
+	shell := must(c.site.Shell("console", c.site.Dir, line, "PATH="+c.site.Dir+":"+os.Getenv("PATH"), "HADOOP_CONF_DIR="+c.nodes[2].ConfDir()))(c.t)
+	got := must(shell.ExitCode(c.ctx))(c.t)
+	c.t.Log(shell.FullLog())
+	if got != code {
+		c.t.Fatalf("%s: exit code %d, want %d", line, got, code)
+	}
+	for _, pattern := range patterns {
+		if !regexp.MustCompile(pattern).MatchString(shell.FullLog()) {
+			c.t.Errorf("%s: no %q", line, pattern)
+		}
+	}
+}
+
+// damage changes a byte of the segment 1-5.
+func (c *console) damage(j *hadoop.JournalNode) {
+	c.t.Helper()
+	name := filepath.Join(j.Current(hadoop.JournalID), fmt.Sprintf("edits_%019d-%019d", 1, 5))
+	data := must(os.ReadFile(name))(c.t)
+	data[30] ^= 1
+	check(c.t, os.WriteFile(name, data, 0o644))
+}
+
+// replaceLast takes the last node's disk away, and lets it join as ours.
+func (c *console) replaceLast() {
+	c.t.Helper()
+	j := c.nodes[2]
+	j.Kill()
+	check(c.t, os.RemoveAll(filepath.Join(j.Edits, hadoop.JournalID)))
+	if j.Kind == hadoop.Java {
+		check(c.t, j.Start(c.ctx))
+		c.want(1, "journalnode join", "refused: this node is Java's")
+		j.Kill()
+	}
+	j.Kind = hadoop.Ours
+	check(c.t, j.Start(c.ctx))
+	c.want(0, "journalnode join --no-wait", "does not count yet")
+	c.want(0, fmt.Sprintf("diff <(grep = %s/VERSION | sort) <(grep = %s/VERSION | sort)", c.nodes[0].Current(hadoop.JournalID), j.Current(hadoop.JournalID)))
+	c.write("finalize", "start", "write 2")
+	c.want(0, "journalnode join --max-wait 1m", "counts in the quorum")
+}
+
+// TestCommands_JavaNodes: status, safe-to-restart, fsck and join work where all other nodes are Java's. A Java node that was restarted
+// under an idle writer has every transaction and a segment in progress, and must not count.
+func TestCommands_JavaNodes(t *testing.T) {
+	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+		c := newConsole(t, ctx, site, hadoop.Java, hadoop.Java, hadoop.Java)
+		first, last := c.nodes[0], c.nodes[2]
+		c.want(0, "journalnode status", "3 of 3 nodes receive", first.RPC+` +ok +1 +11 +12 +0 +0 .* java`)
+		c.want(0, "journalnode fsck", "in order; 6 whole")
+
+		c.damage(last)
+		c.want(1, "journalnode fsck --repair", last.RPC+" +damaged +1-5", "Stop a node")
+		c.want(2, "journalnode fsck --repair "+last.Edits, "a node has .* open")
+		check(t, last.Stop())
+		c.want(0, "journalnode fsck --repair "+last.Edits, "repaired +1-5")
+		check(t, last.Start(ctx))
+		c.want(0, "journalnode fsck")
+		c.want(1, "journalnode safe-to-restart "+first.RPC, "no: ns1: "+last.RPC+": has (written nothing|no segment open)")
+		c.want(0, "journalnode safe-to-restart "+last.RPC)
+
+		c.replaceLast()
+		c.want(0, "journalnode fsck", "in order; 9 whole")
+	}, releases(t)...)
+}
+
+// TestSecure_Commands: on a secure cluster an operator's ticket is enough to see and check all nodes, and a node joins with its keytab.
+func TestSecure_Commands(t *testing.T) {
+	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+		secure(t, ctx, site, hadoop.SecureRealm{Protection: "privacy", Web: "kerberos"})
+		c := newConsole(t, ctx, site, hadoop.Java, hadoop.Ours, hadoop.Ours)
+		const noKeytab, noTicket = " -D dfs.journalnode.keytab.file=none", "KRB5CCNAME=none "
+		java, ours := c.nodes[0], c.nodes[1]
+		c.want(0, "journalnode safe-to-restart --wait --max-wait 1m"+noKeytab)
+		c.want(0, "journalnode status"+noKeytab, java.RPC+` +ok +1 +- +12 +0 +- .* java`, ours.RPC+` +ok +1 +11 +12 +0 +0 .* gojn`)
+		c.want(0, "journalnode fsck"+noKeytab, "in order; 6 whole")
+		c.want(0, noTicket+"journalnode fsck", "in order; 6 whole")
+		c.want(2, noTicket+"journalnode status"+noKeytab, "needs a ticket: .*run kinit")
+		c.want(2, "KRB5CCNAME=KEYRING:persistent:0 journalnode status"+noKeytab, "caches of type KEYRING are not supported")
+		c.want(0, "curl -sf --negotiate -u : "+ours.HTTP+"/ | grep -c 'Takes part in the quorum'")
+		c.want(22, "curl -sf "+ours.HTTP+"/segments?jid=ns1")
+		c.damage(java)
+		c.want(1, "journalnode fsck"+noKeytab, java.RPC+" +damaged +1-5")
+		if site.Install.Release.Version == hadoop.Hadoop277.Version {
+			c.want(1, "journalnode join", "refused: "+java.RPC+": it lists its segments only by RPC")
+			return
+		}
+		c.replaceLast()
+	}, releases(t)...)
+}

@@ -1,0 +1,64 @@
+package admin
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"gojn/internal/peers"
+	"gojn/servlet"
+)
+
+// working is a quorum of the nodes jn1:8485 and so on, which all have txids 1 to 15 of the writer of epoch 2.
+func working(nodes int) Quorum {
+	q := Quorum{Journal: peers.Journal{ID: "ns1"}}
+	for i := range nodes {
+		peer := peers.Peer{Host: fmt.Sprint("jn", i+1), Port: 8485}
+		q.Nodes = append(q.Nodes, Node{Peer: peer, Address: peer.String(), Reachable: true, Kind: Gojn, Formatted: true, Votes: true,
+			Promised: 2, Writer: 2, Writing: WritingYes, Segment: 11, Last: 15, Listed: true, Segments: []Range{{1, 5}, {6, 10}}})
+	}
+	return q
+}
+
+// TestJudge: a node is in the quorum if it has all edits of the newest writer and its segment open.
+func TestJudge(t *testing.T) {
+	for _, c := range []struct {
+		change   func(*Node)
+		inQuorum int
+		problem  string
+	}{
+		{func(n *Node) { n.Last = 14 }, 2, "is behind, at txid 14 of 15"},
+		{func(n *Node) { n.Writing = WritingUnknown }, 2, "has written nothing"},
+		{func(n *Node) { n.Writer, n.Last = 1, 99 }, 2, "an earlier writer"},
+		{func(n *Node) { n.Promised = 3 }, 2, "refuses the writer of epoch 2"},
+		{func(n *Node) { n.Error = "/jmx hangs" }, 2, "/jmx hangs"},
+		{func(n *Node) { n.Writing, n.Health = WritingNo, &servlet.JournalHealth{VoteError: "wiped"} }, 2, "wiped"},
+		{func(n *Node) { n.Health = &servlet.JournalHealth{SpaceError: "no reserve"} }, 3, "no reserve"},
+		{func(n *Node) { n.Segments = nil }, 3, "lacks txids 1-10"},
+	} {
+		q := working(3)
+		c.change(&q.Nodes[2])
+		s := judge(q, q)
+		if n := s.Nodes[0]; s.InQuorum() != c.inQuorum || !n.Is("jn3") || len(n.Problems) != 1 || !strings.Contains(n.Problems[0], c.problem) {
+			t.Errorf("%d in the quorum, first %s with %q; want %d, %q", s.InQuorum(), n.Address, n.Problems, c.inQuorum, c.problem)
+		}
+	}
+}
+
+// TestJudge_TwoLooks: a busy writer makes no node lag, and the moment between two segments is not the end of the writer.
+func TestJudge_TwoLooks(t *testing.T) {
+	later, rolling := working(3), working(3)
+	later.Nodes[0].Last = 500
+	if s := judge(working(3), later); !s.OK() {
+		t.Errorf("under load: %+v", s)
+	}
+	late := working(3)
+	late.Nodes[0].Writer, late.Nodes[0].Last = 1, 500
+	if s := judge(late, later); s.InQuorum() != 1 {
+		t.Errorf("behind a node whose metrics were old: %+v", s)
+	}
+	rolling.Nodes[0].Writing, rolling.Nodes[1].Writing = WritingNo, WritingNo
+	if judge(later, rolling).Idle || judge(rolling, later).Idle || !judge(rolling, rolling).Idle {
+		t.Error("there is no writer only if both looks find none")
+	}
+}
