@@ -25,10 +25,14 @@ func commands() []*cli.Command {
 		healthCommand(),
 		statusCommand(),
 		safeToRestartCommand(),
+		joinCommand(),
+		fsckCommand(),
 		backupCommand(),
 		restoreCommand(),
 		benchCommand(),
 		allowVoteCommand(),
+		completionCommand(),
+		manCommand(),
 		{Name: "version", Usage: "print the version", UsageText: "journalnode version", Action: printVersion},
 	}
 }
