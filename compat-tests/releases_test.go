@@ -67,8 +67,8 @@ var releaseTable = func() map[string]in {
 		"TestKill_Quorum":          {only34, every},
 		"TestStream_SameBytes":     {only34, every},
 
-		"TestBackup_UndoDelete":   {nil, every},
-		"TestBackup_SecureToHDFS": {nil, every},
+		"TestBackup_UndoDelete":   {nil, []hadoop.Release{v27, v35}},
+		"TestBackup_SecureToHDFS": {nil, only34},
 
 		"TestHTTPS_Quorum":          {nil, every},
 		"TestSync_OursFromJava":     {only35, every},

@@ -99,7 +99,7 @@ func (n *nameNode) askVersion(ctx context.Context) error {
 	// 3.x has the text only in the status line.
 	m := storageInfoInRefusal.FindStringSubmatch(p.reason + "\n" + html.UnescapeString(string(p.body)))
 	if m == nil {
-		return fmt.Errorf("%s/imagetransfer answers %.200s: on a secure cluster run kinit as one of dfs.cluster.administrators",
+		return fmt.Errorf("%s/imagetransfer answers %.60q: on a secure cluster run kinit as one of dfs.cluster.administrators",
 			n.url, p.reason)
 	}
 	layout, err1 := strconv.ParseInt(m[1], 10, 32)
