@@ -60,11 +60,13 @@ func (s *saver) checkNodes(ctx context.Context) (err error) {
 			foreign++
 		}
 	}
-	switch {
+	switch readable := s.quorum.Count(func(n admin.Node) bool { return n.Formatted }); {
 	case foreign >= s.quorum.Majority():
 		return refusef("the JournalNodes have another namespace than %v", s.identity.Namespace)
-	case s.quorum.Count(func(n admin.Node) bool { return n.Formatted }) == 0:
+	case readable == 0:
 		return errors.New("no JournalNode can be read")
+	case readable < s.quorum.Majority():
+		s.problemf("only %d of %d JournalNodes can be read: the others may have later segments", readable, len(s.quorum.Nodes))
 	}
 	return nil
 }

@@ -20,7 +20,7 @@ func TestSave(t *testing.T) {
 		"nodes contradict":     {func(w *world) { w.nodes[0].segments[txids(5, 6)] = segment(5, "..") }, "failed: the nodes have different", "[0-3]"},
 		"purged":               {func(w *world) { w.set(7, "______ .3.") }, "gap: txids 4-6", "[0-3 7-9]"},
 		"purged, image ahead":  {func(w *world) { w.set(10, "______ .3.") }, "gap: txids 4-6", "[0-3]"},
-		"one node left":        {func(w *world) { w.nodes[0].down, w.nodes[1].down = true, true }, "ok", "[0-9]"},
+		"one node left":        {func(w *world) { w.nodes[0].down, w.nodes[1].down = true, true }, "only 1 of 3", "[0-9]"},
 		"one left, with a gap": {func(w *world) { w.set(6, ".1. ___ .3.").nodes[0].down, w.nodes[1].down = true, true }, "failed: cannot continue", "[0-3]"},
 		"no NameNode":          {func(w *world) { clear(w.nameNodes[:]) }, "no NameNode can be read", "[0-9]"},
 		"one image damaged":    {func(w *world) { w.set(6, ".1. .2.").nameNodes[0].Damaged = true }, "ok", "[0-6]"},
