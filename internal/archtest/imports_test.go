@@ -40,6 +40,7 @@ var allowed = map[string][]string{
 	"gojn/internal/authorize":             {"gojn/internal/hadoopconf", "gojn/internal/hadoopconf/value", "gojn/internal/principals"},
 	"gojn/internal/credentials":           {"gojn/internal/keystore"},
 	"gojn/internal/daemon":                {"gojn/hadooprpc", "gojn/internal/authorize", "gojn/internal/hadoopconf", "gojn/internal/httpauth", "gojn/internal/javaerr", "gojn/internal/jmx", "gojn/internal/kerberos", "gojn/internal/logging", "gojn/internal/loglimit", "gojn/internal/nodeclient", "gojn/internal/nodemetrics", "gojn/internal/nodetls", "gojn/internal/peers", "gojn/internal/principals", "gojn/internal/rpcmetrics", "gojn/internal/sdnotify", "gojn/jnserver", "gojn/jnserver/journal", "gojn/servlet", "gojn/storage", "gojn/storage/vfs", "gojn/syncer"},
+	"gojn/internal/editops":               {},
 	"gojn/internal/faultfs":               {"gojn/storage/vfs"},
 	"gojn/internal/hadoopconf":            {"gojn/internal/credentials", "gojn/internal/hadoopconf/sitexml", "gojn/internal/hadoopconf/value", "gojn/internal/logging", "gojn/internal/redact"},
 	"gojn/internal/hadoopconf/sitexml":    {},
