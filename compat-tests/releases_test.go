@@ -71,6 +71,9 @@ var releaseTable = func() map[string]in {
 		"TestSync_ThousandSegments": {nil, only34},
 		"TestSync_DamagedSegments":  {only34, every},
 
+		"TestEdits_XMLAsViewer": {every, every},
+		"TestEdits_EveryOpcode": {nil, every},
+
 		"TestSwap_InPlace":          {only27, every},
 		"TestSwap_KilledUnderLoad":  {only34, every},
 		"TestSwap_Locked":           {both34, every},

@@ -25,6 +25,7 @@ func commands() []*cli.Command {
 		healthCommand(),
 		statusCommand(),
 		safeToRestartCommand(),
+		editsCommand(),
 		allowVoteCommand(),
 		{Name: "version", Usage: "print the version", UsageText: "journalnode version", Action: printVersion},
 	}

@@ -17,7 +17,7 @@ import (
 // allowed says which packages of this module a package may import. A package that is not listed, or an import that is not
 // allowed, fails the test: the order is one way, as docs/architecture.md draws it.
 var allowed = map[string][]string{
-	"gojn/cmd/journalnode":                {"gojn/internal/admin", "gojn/internal/daemon", "gojn/internal/faultfs", "gojn/internal/hadoopconf", "gojn/internal/nodeclient", "gojn/internal/nodetls", "gojn/jnserver", "gojn/jnserver/journal", "gojn/servlet", "gojn/storage", "gojn/storage/vfs"},
+	"gojn/cmd/journalnode":                {"gojn/internal/admin", "gojn/internal/admin/edits", "gojn/internal/daemon", "gojn/internal/editops", "gojn/internal/faultfs", "gojn/internal/hadoopconf", "gojn/internal/nodeclient", "gojn/internal/nodetls", "gojn/jnserver", "gojn/jnserver/journal", "gojn/servlet", "gojn/storage", "gojn/storage/editlog", "gojn/storage/vfs"},
 	"gojn/compat-tests/bench":             {"gojn/compat-tests/hadoop", "gojn/compat-tests/wire", "gojn/hadooprpc", "gojn/internal/kerberos"},
 	"gojn/compat-tests/demo":              {"gojn/compat-tests/hadoop", "gojn/compat-tests/oracle", "gojn/compat-tests/workload"},
 	"gojn/compat-tests/earlier":           {"gojn/compat-tests/wire"},
@@ -32,6 +32,7 @@ var allowed = map[string][]string{
 	"gojn/hadooprpc/rpcpb":                {},
 	"gojn/hadooprpc/rpctest":              {"gojn/hadooprpc"},
 	"gojn/internal/admin":                 {"gojn/hadooprpc", "gojn/internal/hadoopconf", "gojn/internal/kerberos", "gojn/internal/nodeclient", "gojn/internal/nodetls", "gojn/internal/peers", "gojn/internal/principals", "gojn/servlet", "gojn/storage", "gojn/storage/editlog"},
+	"gojn/internal/admin/edits":           {"gojn/internal/admin", "gojn/internal/editops", "gojn/storage", "gojn/storage/editlog", "gojn/storage/vfs"},
 	"gojn/internal/archtest":              {},
 	"gojn/internal/authorize":             {"gojn/internal/hadoopconf", "gojn/internal/hadoopconf/value", "gojn/internal/principals"},
 	"gojn/internal/credentials":           {"gojn/internal/keystore"},

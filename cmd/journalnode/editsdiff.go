@@ -1,0 +1,102 @@
+package main
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"slices"
+	"strings"
+
+	"github.com/urfave/cli/v2"
+
+	"gojn/internal/admin/edits"
+)
+
+func editsDiffCommand() *cli.Command {
+	return &cli.Command{
+		Name:  "diff",
+		Usage: "compare the transactions of two files, directories or nodes",
+		UsageText: `journalnode edits diff [--from TXID] [--to TXID] [--journal NAME]... [--json] A B
+
+A and B are paths as for "edits ls", or running nodes of dfs.namenode.shared.edits.dir: host, host:port or URL. With a node only
+finalized segments are compared. The exit code is 0 if both have the same transactions and no damage or gap, else 1.`,
+		Args:   true,
+		Flags:  clusterFlags(txidFlags()...),
+		Action: toolAction(2, diffEdits),
+	}
+}
+
+func diffEdits(t *tool) error {
+	if len(t.words) != 2 {
+		return errors.New("name two files, directories or nodes")
+	}
+	within, err := txidRange(t)
+	if err != nil {
+		return err
+	}
+	as, nodeA, err := diffSide(t, t.words[0])
+	if err != nil {
+		return err
+	}
+	bs, nodeB, err := diffSide(t, t.words[1])
+	if err != nil {
+		return err
+	}
+	if len(as)+len(bs) > 2 && !slices.EqualFunc(as, bs, func(a, b edits.Log) bool { return a.Journal == b.Journal }) {
+		return fmt.Errorf("%s has %s, but %s has %s; choose with --journal", t.words[0], logNames(as), t.words[1], logNames(bs))
+	}
+	results, ok := make([]edits.Comparison, len(as)), true
+	for i, a := range as {
+		b := bs[i]
+		if nodeA || nodeB {
+			a, b = a.Finalized(), b.Finalized()
+		}
+		r, err := edits.Diff(t.ctx, a, b, within, t.progress("segments"))
+		if err != nil {
+			return err
+		}
+		results[i], ok = r, ok && r.Equal && r.A.OK && r.B.OK
+	}
+	return cmp.Or(t.report(map[string]any{"ok": ok, "journals": results}, func() {
+		for _, r := range results {
+			printEditsComparison(t, r)
+		}
+	}), answer(ok))
+}
+
+// diffSide returns the logs at a path or, if there is no such path, on a node, in the order of their names.
+func diffSide(t *tool, name string) (logs []edits.Log, isNode bool, err error) {
+	logs, err = findLogs(t, name)
+	if !errors.Is(err, fs.ErrNotExist) || strings.Contains(name, "/") && !strings.Contains(name, "://") {
+		return logs, false, err
+	}
+	cluster, err := t.cluster()
+	if err != nil {
+		return nil, true, fmt.Errorf("%s is no file or directory, and the nodes are not known: %w", name, err)
+	}
+	if logs, err = edits.OnNode(t.ctx, cluster, strings.TrimSuffix(name, "/")); err == nil && len(logs) == 0 {
+		err = fmt.Errorf("%s is no file or directory, no node of dfs.namenode.shared.edits.dir, and no URL that one of them reports", name)
+	}
+	slices.SortFunc(logs, func(a, b edits.Log) int { return cmp.Compare(a.Journal, b.Journal) })
+	return logs, true, err
+}
+
+func printEditsComparison(t *tool, r edits.Comparison) {
+	t.linef("A: %s", r.A.Place)
+	printEditsProblems(r.A, "  ", t.linef)
+	t.linef("B: %s", r.B.Place)
+	printEditsProblems(r.B, "  ", t.linef)
+	for _, run := range r.Runs {
+		if t.linef("%s: %s", run.Range, run.Relation); run.Relation == edits.Different {
+			t.linef("  A: %s", run.A)
+			t.linef("  B: %s", run.B)
+		}
+	}
+	if len(r.Runs) == 0 {
+		t.linef("no transactions to compare")
+	}
+	if r.Unlisted > 0 {
+		t.linef("and %d more transactions that are not the same", r.Unlisted)
+	}
+}

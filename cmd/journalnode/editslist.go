@@ -1,0 +1,93 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	"github.com/dustin/go-humanize"
+	"github.com/urfave/cli/v2"
+
+	"gojn/internal/admin"
+	"gojn/internal/admin/edits"
+)
+
+func editsLsCommand() *cli.Command {
+	return &cli.Command{
+		Name:  "ls",
+		Usage: "list segments, and the gaps between them",
+		UsageText: `journalnode edits ls [--journal NAME]... [--json] [PATH]...
+
+Believes the names of finalized segments; verify reads them. The exit code is 1 if it finds something wrong.` + editsPathHelp,
+		Args:   true,
+		Flags:  editsFlags(),
+		Action: toolAction(-1, func(t *tool) error { return listEdits(t, edits.List, printEditsTable) }),
+	}
+}
+
+func editsVerifyCommand() *cli.Command {
+	return &cli.Command{
+		Name:  "verify",
+		Usage: "check the checksum and the order of every transaction",
+		UsageText: `journalnode edits verify [--journal NAME]... [--json] [PATH]...
+
+Names each damaged place and what can be saved. The exit code is 1 if it finds something wrong.` + editsPathHelp,
+		Args:   true,
+		Flags:  editsFlags(),
+		Action: toolAction(-1, func(t *tool) error { return listEdits(t, edits.Verify, printEditsVerdict) }),
+	}
+}
+
+func listEdits(t *tool, list func(context.Context, edits.Log, func(int, int)) (edits.Listing, error), show func(*tool, edits.Listing)) error {
+	logs, err := findLogs(t, t.words...)
+	if err != nil {
+		return err
+	}
+	var bad, good []edits.Listing
+	for _, l := range logs {
+		switch listing, err := list(t.ctx, l, t.progress("segments")); {
+		case err != nil:
+			return err
+		case listing.OK:
+			good = append(good, listing)
+		default:
+			bad = append(bad, listing)
+		}
+	}
+	all, ok := slices.Concat(bad, good), len(bad) == 0
+	return cmp.Or(t.report(map[string]any{"ok": ok, "journals": all}, func() {
+		for _, l := range all {
+			show(t, l)
+		}
+	}), answer(ok))
+}
+
+func printEditsTable(t *tool, l edits.Listing) {
+	t.linef("%s:", l.Place)
+	printEditsProblems(l.Findings, "  ", t.linef)
+	rows := [][]any{{"FILE", "TXIDS", "COUNT", "SIZE", "LAYOUT", "MODIFIED"}}
+	for _, s := range l.Segments {
+		rows = append(rows, []any{s.File, admin.ListRanges(s.Ranges), s.Txns, humanize.IBytes(uint64(s.Size)),
+			cellIf(s.Layout != 0, s.Layout), s.Modified.Format(time.RFC3339)})
+	}
+	t.table(rows)
+}
+
+func printEditsVerdict(t *tool, l edits.Listing) {
+	var txns, size int64
+	for _, s := range l.Segments {
+		txns, size = txns+s.Txns, size+s.Size
+	}
+	verdict := "ok"
+	if !l.OK {
+		verdict = "NOT OK"
+	}
+	t.linef("%s: %s; segments: %d, good transactions: %d, size: %s", l.Place, verdict, len(l.Segments), txns, humanize.IBytes(uint64(size)))
+	printEditsProblems(l.Findings, "  ", t.linef)
+	for _, s := range l.Segments {
+		if slices.ContainsFunc(l.Problems, func(p edits.Problem) bool { return p.File == s.File && p.Offset != nil && !p.Harmless }) {
+			t.linef("  %s: can be saved: %s", s.File, cmp.Or(admin.ListRanges(s.Ranges), "nothing"))
+		}
+	}
+}

@@ -1,0 +1,170 @@
+package compat_test
+
+import (
+	"bytes"
+	"compress/gzip"
+	"context"
+	bin "encoding/binary"
+	"flag"
+	"hash/crc32"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+	"unicode/utf16"
+
+	"github.com/google/go-cmp/cmp"
+
+	"gojn/compat-tests/hadoop"
+)
+
+var recordEdits = flag.Bool("edits.record", false, "replace the recordings of internal/editops")
+
+const recordedEdits = "../internal/editops/testdata"
+
+// "edits dump --format xml" prints the bytes that "hdfs oev" prints, for every opcode, layout and character.
+func TestEdits_XMLAsViewer(t *testing.T) {
+	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+		pattern := "layout-6?"
+		if major(site) == "2" {
+			pattern = "layout-63"
+		}
+		files := must(filepath.Glob(filepath.Join(must(filepath.Abs(recordedEdits))(t), pattern)))(t)
+		if len(files) == 0 {
+			t.Fatal("no recorded segments")
+		}
+		rare, characters := filepath.Join(site.Dir, "rare"), filepath.Join(site.Dir, "characters")
+		check(t, os.WriteFile(rare, rareOperations(), 0o644))
+		check(t, os.WriteFile(characters, everyCharacter(), 0o644))
+		files = append(files, rare, characters)
+		views := must(site.ViewEdits(ctx, files))(t)
+		for i, file := range files {
+			if *recordEdits && file != characters {
+				recordSegment(t, file)
+				recordView(t, filepath.Base(file)+".oev"+major(site)+".xml.gz", views[i])
+			}
+			sameXML(t, site, file, views[i])
+		}
+	}, releases(t)...)
+}
+
+// "edits dump --format xml" agrees with "hdfs oev" on a segment in which a NameNode has just logged every kind of operation.
+func TestEdits_EveryOpcode(t *testing.T) {
+	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+		release := site.Install.Release
+		site.Install = must(hadoop.ProvisionWith(ctx, release, "-edits", []string{
+			"org.apache.hadoop:hadoop-common:" + release.Version + ":tests",
+			"org.apache.hadoop:hadoop-hdfs:" + release.Version + ":tests",
+			"junit:junit:4.13.2", "org.junit.jupiter:junit-jupiter:5.13.4", "org.mockito:mockito-core:4.11.0",
+		}, nil))(t)
+		driver := must(site.Driver(ctx, "record", "org.apache.hadoop.hdfs.server.namenode.RecordEdits", os.DirFS("java/edits"),
+			[]string{"-Xmx1g", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"}, hadoop.Properties{
+				"dfs.namenode.fs-limits.min-block-size": "0",
+			}))(t)
+		must(driver.Do(ctx, site.Dir))(t)
+		files := must(filepath.Glob(filepath.Join(site.Dir, "layout-6?")))(t)
+		if len(files) == 0 {
+			t.Fatal("the driver wrote no segment")
+		}
+		for i, view := range must(site.ViewEdits(ctx, files))(t) {
+			if *recordEdits {
+				recordSegment(t, files[i])
+			}
+			sameXML(t, site, files[i], view)
+		}
+	}, releases(t)...)
+}
+
+func major(site *hadoop.Site) string { return site.Install.Release.Version[:1] }
+
+func sameXML(t *testing.T, site *hadoop.Site, segment, view string) {
+	t.Helper()
+	if control() {
+		t.Skip("Java's node has no such command")
+	}
+	got, err := exec.Command(journalnode(t), "edits", "dump", "--format", "xml", "--oev", major(site), segment).CombinedOutput()
+	if want := must(os.ReadFile(view))(t); err != nil || !bytes.Equal(got, want) {
+		t.Errorf("%s: error %v; -oev +dump:\n%.3000s", filepath.Base(segment), err,
+			cmp.Diff(strings.Split(string(want), "\n"), strings.Split(string(got), "\n")))
+	}
+}
+
+func recordSegment(t *testing.T, file string) {
+	check(t, os.WriteFile(filepath.Join(recordedEdits, filepath.Base(file)), must(os.ReadFile(file))(t), 0o644))
+}
+
+func recordView(t *testing.T, name, view string) {
+	var packed bytes.Buffer
+	w := gzip.NewWriter(&packed)
+	must(w.Write(must(os.ReadFile(view))(t)))(t)
+	check(t, w.Close())
+	check(t, os.WriteFile(filepath.Join(recordedEdits, name), packed.Bytes(), 0o644))
+}
+
+// rareOperations is a segment with what oev reads but the recorded NameNodes did not write.
+func rareOperations() []byte {
+	const (
+		number = "\x00\x00\x01\x80\x00\x00\x00\x07"
+		noCall = "\x00\x00\xff\xff\xff\xfe"
+		owner  = "\x01u\x01g\x01\xed"
+		noList = "\x00\x00\x00\x00"
+		xattrs = "\x0a\x12\x08\x08\x04\x12\x01k\x1a\x01v"
+	)
+	path := hadoopString("/p")
+	ops := []string{
+		"\x0a" + number, "\x0b" + path + number, "\x0c" + path, // obsolete opcodes
+		"\x0f" + path + path + number + "\x00\x00\x00\x02\x01\x00" + noCall, // two rename options
+		"\x0f" + path + path + number + noList + noCall,                     // none
+		"\x10" + path + noList + number + noCall,                            // concat of nothing
+		"\x15\x01\x02\xff",                                                  // a master key without bytes
+		"\x07" + path + "\xff\xff",                                          // all bits of a mode
+		"\x03" + number + path + number + number + owner + noList + xattrs,
+		"\x00" + number + path + "\x00\x03" + number + number + number + noList + owner + noList + xattrs + path + path + "\x01\x07" + noCall,
+		"\x19" + path + "\x02" + number + "\x8e\x10\x00\x05" + number + "\x86\x0f\x00\xff" + noCall, // a smaller block after a larger
+	}
+	for _, s := range []string{"", " ", "\n", "\n\n a \n", " a  b ", "\r\n", "\t", strings.Repeat("long line ", 30)} {
+		ops = append(ops, "\x0c"+hadoopString(s))
+	}
+	return segmentOfOps(append(ops, "\x0c"+hadoopUnits([]uint16{0, 0xDC00, 'a', 0xD800})))
+}
+
+// everyCharacter is a segment whose paths have all 65536 of Java's chars.
+func everyCharacter() []byte {
+	var ops []string
+	for first := 0; first < 1<<16; first += 32 {
+		units := make([]uint16, 32)
+		for i := range units {
+			units[i] = uint16(first + i)
+		}
+		ops = append(ops, "\x0c"+hadoopUnits(units))
+	}
+	return segmentOfOps(append(ops, "\x0c"+hadoopString("\U00010000\U0001FFFF\U0010FFFF")))
+}
+
+func hadoopString(s string) string { return hadoopUnits(utf16.Encode([]rune(s))) }
+
+// hadoopUnits encodes a DeprecatedUTF8.
+func hadoopUnits(units []uint16) string {
+	var b []byte
+	for _, u := range units {
+		if u < 0x800 {
+			b = append(b, string(rune(u))...)
+		} else {
+			b = append(b, 0xE0|byte(u>>12), 0x80|byte(u>>6)&0x3F, 0x80|byte(u)&0x3F)
+		}
+	}
+	return string(bin.BigEndian.AppendUint16(nil, uint16(len(b)))) + string(b)
+}
+
+// segmentOfOps frames operations, each an opcode and a body, in layout -63.
+func segmentOfOps(ops []string) []byte {
+	b := []byte("\xff\xff\xff\xc1\x00\x00\x00\x00")
+	for i, op := range ops {
+		start := len(b)
+		b = bin.BigEndian.AppendUint32(append(b, op[0]), uint32(len(op)+11))
+		b = append(bin.BigEndian.AppendUint64(b, uint64(i+1)), op[1:]...)
+		b = bin.BigEndian.AppendUint32(b, crc32.ChecksumIEEE(b[start:]))
+	}
+	return b
+}

@@ -1,0 +1,105 @@
+package edits
+
+import (
+	"bufio"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"gojn/internal/admin"
+	"gojn/storage"
+	"gojn/storage/editlog"
+	"gojn/storage/vfs"
+)
+
+// ErrRefused is wrapped by the errors of Cut and Dump if the output would be wrong or would do harm.
+var ErrRefused = errors.New("refused")
+
+func refusef(format string, args ...any) error {
+	return fmt.Errorf("%w: %s", ErrRefused, fmt.Sprintf(format, args...))
+}
+
+// A Piece is the file that Cut has written.
+type Piece struct {
+	File string `json:"file"`
+	admin.Range
+	Notes []Problem `json:"notes"` // all harmless
+}
+
+// Cut copies transactions, which must all be readable, to a new segment. If output is a directory, the file gets the name of a
+// finalized segment there. It appears complete and synced, or not at all.
+func Cut(ctx context.Context, s Selection, output string) (Piece, error) {
+	dir, name := filepath.Dir(output), filepath.Base(output)
+	if info, err := os.Stat(output); err == nil && info.IsDir() {
+		dir, name = output, ""
+	}
+	if _, err := os.Stat(filepath.Join(dir, "VERSION")); err == nil {
+		return Piece{}, refusef("%s is a node's directory; write elsewhere, and move the file there while the node is stopped", dir)
+	}
+	tmp, err := os.CreateTemp(dir, ".cut-")
+	if err != nil {
+		return Piece{}, err
+	}
+	defer func() { _ = os.Remove(tmp.Name()) }()
+	defer tmp.Close()
+	p, err := copyRange(ctx, tmp, s)
+	if err != nil {
+		return Piece{}, err
+	}
+	if named, ok := storage.ParseSegmentName(name); ok && (named.First != p.First || !named.InProgress && named.Last != p.Last) {
+		return Piece{}, refusef("the name %s does not fit the transactions %s", name, p.Range)
+	}
+	p.File = filepath.Join(dir, cmp.Or(name, p.Segment().Name))
+	if err := cmp.Or(tmp.Sync(), ctx.Err()); err != nil {
+		return Piece{}, err
+	}
+	// Unlike a rename, a link never replaces a file.
+	if err := os.Link(tmp.Name(), p.File); errors.Is(err, fs.ErrExist) {
+		return Piece{}, refusef("%s exists", p.File)
+	} else if err != nil {
+		return Piece{}, err
+	}
+	return p, vfs.OS().SyncDir(dir)
+}
+
+func copyRange(ctx context.Context, w io.Writer, s Selection) (p Piece, err error) {
+	c := newCursor(ctx, s.Log, s.Within)
+	defer c.closeSegment()
+	out := bufio.NewWriterSize(w, 256<<10)
+	var header int32
+	for c.next() && c.OK {
+		layout, err := c.layout(s.Layout)
+		switch {
+		case err != nil:
+			return p, err
+		case header == 0:
+			header, p.First = layout, c.TxID
+			_, _ = out.Write(editlog.AppendHeader(nil, layout)) // it fits into the buffer
+		case layout != header:
+			return p, layoutChange(c, header, layout)
+		case c.TxID != p.Last+1:
+			return p, refusef("txid %d follows %d in %s", c.TxID, p.Last, c.segment.Name)
+		}
+		p.Last = c.TxID
+		_, c.err = out.Write(c.bytes)
+	}
+	switch {
+	case c.err != nil:
+		return p, c.err
+	case !c.OK:
+		first := max(0, slices.IndexFunc(c.Problems, func(p Problem) bool { return !p.Harmless }))
+		return p, refusef("%s; \"edits verify\" shows the ranges that --from and --to can save", c.Problems[first])
+	case header == 0:
+		return p, refusef("%s has none of these transactions", s.Place)
+	case s.Within.First != All.First && p.First != s.Within.First, s.Within.Last != All.Last && p.Last != s.Within.Last:
+		return p, refusef("of these transactions %s has only %s", s.Place, p.Range)
+	}
+	p.Notes = c.Problems
+	return p, out.Flush()
+}

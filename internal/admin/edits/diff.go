@@ -1,0 +1,102 @@
+package edits
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"fmt"
+
+	"gojn/internal/admin"
+	"gojn/internal/editops"
+	"gojn/storage"
+)
+
+// A Relation is how two logs compare on some transactions.
+type Relation string
+
+// The relations.
+const (
+	Same      Relation = "same"
+	Different Relation = "different"
+	OnlyA     Relation = "only in A"
+	OnlyB     Relation = "only in B"
+)
+
+// A Run is consecutive transactions with one relation.
+type Run struct {
+	admin.Range
+	Relation Relation `json:"relation"`
+	// A and B are the first transaction of a Different run, as text.
+	A string `json:"a,omitempty"`
+	B string `json:"b,omitempty"`
+}
+
+// A Comparison is the result of Diff.
+type Comparison struct {
+	A        Findings `json:"a"`
+	B        Findings `json:"b"`
+	Equal    bool     `json:"equal"` // in all that is readable
+	Runs     []Run    `json:"runs"`
+	Unlisted int64    `json:"unlistedTransactions,omitempty"` // that follow the runs and are not the same
+}
+
+// Diff compares the readable transactions of two logs. Padding, file names and the borders of segments do not count.
+func Diff(ctx context.Context, logA, logB Log, within admin.Range, progress func(done, total int)) (Comparison, error) {
+	a, b := newCursor(ctx, logA, within), newCursor(ctx, logB, within)
+	defer a.closeSegment()
+	defer b.closeSegment()
+	opened, total := 0, len(a.segments)+len(b.segments)
+	defer progress(total, total)
+	result := Comparison{Equal: true, Runs: []Run{}}
+	for inA, inB := a.next(), b.next(); (inA || inB) && a.err == nil && b.err == nil; {
+		if opened < a.index+b.index {
+			opened = a.index + b.index
+			progress(opened-1, total)
+		}
+		switch {
+		case !inB || inA && a.TxID < b.TxID:
+			result.add(a.TxID, OnlyA)
+			inA = a.next()
+		case !inA || b.TxID < a.TxID:
+			result.add(b.TxID, OnlyB)
+			inB = b.next()
+		default:
+			result.compare(a, b)
+			inA, inB = a.next(), b.next()
+		}
+	}
+	result.A, result.B = a.Findings, b.Findings
+	return result, cmp.Or(a.err, b.err)
+}
+
+func (r *Comparison) compare(a, b *cursor) {
+	// The same bytes can mean something else in another layout. A damaged header is reported already.
+	layoutA := cmp.Or(a.reader.LayoutVersion(), b.reader.LayoutVersion())
+	layoutB := cmp.Or(b.reader.LayoutVersion(), layoutA)
+	if layoutA == layoutB && bytes.Equal(a.bytes, b.bytes) {
+		r.add(a.TxID, Same)
+	} else if run := r.add(a.TxID, Different); run != nil {
+		run.A, run.B = describe(a, layoutA), describe(b, layoutB)
+	}
+}
+
+// add records a transaction, and returns its run if it begins one.
+func (r *Comparison) add(id storage.TxID, relation Relation) *Run {
+	r.Equal = r.Equal && relation == Same
+	switch n := len(r.Runs); {
+	case n > 0 && r.Runs[n-1].Last+1 == id && r.Runs[n-1].Relation == relation:
+		r.Runs[n-1].Last++
+	case n < maxListed:
+		r.Runs = append(r.Runs, Run{Range: admin.Range{First: id, Last: id}, Relation: relation})
+		return &r.Runs[n]
+	case relation != Same:
+		r.Unlisted++
+	}
+	return nil
+}
+
+func describe(c *cursor, layout int32) string {
+	var op editops.Op
+	_ = op.Decode(layout, c.Op, c.Body(c.bytes)) // the text has the error
+	return fmt.Sprintf("%.2000s (%s, layout %d)", bytes.TrimSpace(op.Append(nil, editops.Text, int64(c.TxID))), c.segment.Name, layout)
+}

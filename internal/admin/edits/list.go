@@ -1,0 +1,64 @@
+package edits
+
+import (
+	"context"
+	"time"
+
+	"gojn/internal/admin"
+)
+
+// A Listing is the segments of a log, and what is wrong with them.
+type Listing struct {
+	Findings
+	Segments []Segment `json:"segments"`
+}
+
+// A Segment is a file of a Listing.
+type Segment struct {
+	File       string    `json:"file"`
+	InProgress bool      `json:"inProgress"`
+	Size       int64     `json:"size"`
+	Modified   time.Time `json:"modified"`
+	Layout     int32     `json:"layout"` // 0 if the header is damaged
+	// Txns and Ranges are the readable transactions, except those that another segment replaces.
+	Txns   int64         `json:"transactions"`
+	Ranges []admin.Range `json:"ranges"`
+}
+
+// List describes a log. It believes the names of finalized segments whose header is good, and reads the others.
+func List(ctx context.Context, l Log, progress func(done, total int)) (Listing, error) {
+	return list(ctx, l, false, progress)
+}
+
+// Verify is List that reads every transaction and checks its checksum and its txid.
+func Verify(ctx context.Context, l Log, progress func(done, total int)) (Listing, error) {
+	return list(ctx, l, true, progress)
+}
+
+func list(ctx context.Context, l Log, readAll bool, progress func(done, total int)) (Listing, error) {
+	defer progress(len(l.segments), len(l.segments))
+	c, segments := newCursor(ctx, l, All), []Segment{}
+	for c.nextSegment() {
+		progress(c.index-1, len(l.segments))
+		name := c.segment
+		s := Segment{File: name.Name, InProgress: name.InProgress, Size: c.file.size, Modified: c.file.modified.UTC(),
+			Layout: c.reader.LayoutVersion(), Ranges: []admin.Range{}}
+		if readAll || name.Last < max(name.First, 1) || s.Layout == 0 {
+			s.read(c)
+		} else {
+			s.Txns, s.Ranges = int64(name.Last-name.First)+1, []admin.Range{{First: name.First, Last: name.Last}}
+		}
+		segments = append(segments, s)
+	}
+	return Listing{c.Findings, segments}, c.err
+}
+
+func (s *Segment) read(c *cursor) {
+	for ; c.nextInSegment(); s.Txns++ {
+		if n := len(s.Ranges); n > 0 && s.Ranges[n-1].Last+1 == c.TxID {
+			s.Ranges[n-1].Last++
+		} else if n < maxListed {
+			s.Ranges = append(s.Ranges, admin.Range{First: c.TxID, Last: c.TxID})
+		}
+	}
+}

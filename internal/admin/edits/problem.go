@@ -1,0 +1,51 @@
+package edits
+
+import (
+	"fmt"
+
+	"gojn/internal/admin"
+)
+
+// maxListed bounds each list of problems or ranges in a result: a file can have millions.
+const maxListed = 1000
+
+// A Problem is something wrong in a log.
+type Problem struct {
+	File    string       `json:"file"`
+	Offset  *int64       `json:"offset,omitempty"`
+	Reason  string       `json:"reason"`
+	Missing *admin.Range `json:"missing,omitempty"`
+	// Harmless marks what normal operation or a crash leaves, and a node copes with.
+	Harmless bool `json:"harmless,omitempty"`
+}
+
+func (p Problem) String() string {
+	text := p.File + ": "
+	if p.Harmless {
+		text = "note: " + text
+	}
+	if p.Offset != nil {
+		text += fmt.Sprintf("at offset %d: ", *p.Offset)
+	}
+	if text += p.Reason; p.Missing != nil {
+		text += "; missing: " + p.Missing.String()
+	}
+	return text
+}
+
+// Findings are the problems of a log.
+type Findings struct {
+	Log
+	OK       bool      `json:"ok"` // all problems are harmless
+	Problems []Problem `json:"problems"`
+	Unlisted int       `json:"unlistedProblems,omitempty"`
+}
+
+func (f *Findings) add(p Problem) {
+	f.OK = f.OK && p.Harmless
+	if len(f.Problems) < maxListed {
+		f.Problems = append(f.Problems, p)
+	} else {
+		f.Unlisted++
+	}
+}
