@@ -64,11 +64,22 @@ func (d *decoder) text() []byte { return d.take(d.vlong()) }
 
 // count checks the length of a list, whose elements have at least a byte each.
 func (d *decoder) count(n int64) int64 {
-	if n < 0 || n > min(int64(len(d.rest)), maxFields) {
+	if n < 0 || n > int64(len(d.rest)) {
 		d.fail("a list of %d elements in %d bytes", n, len(d.rest))
 		return 0
 	}
+	if !d.room(n) {
+		return 0
+	}
 	return n
+}
+
+// room reports whether n more elements of a list stay within maxFields.
+func (d *decoder) room(n int64) bool {
+	if int64(len(d.fields))+5*n > maxFields {
+		d.fail("more than %d fields", maxFields)
+	}
+	return d.err == nil
 }
 
 // flags reads the bits that mark which of n optional fields follow.
@@ -99,7 +110,7 @@ type protoValue struct {
 
 // eachProto calls f for each field of a message.
 func (d *decoder) eachProto(m []byte, f func(protowire.Number, protoValue)) {
-	for len(m) > 0 && d.err == nil {
+	for len(m) > 0 && d.room(1) {
 		num, typ, n := protowire.ConsumeField(m)
 		if n < 0 {
 			d.fail("protobuf message: %w", protowire.ParseError(n))
@@ -128,18 +139,17 @@ func (d *decoder) proto(m []byte) (values [5]protoValue) {
 	return values
 }
 
-func (d *decoder) add(f field) {
-	if len(d.fields) == maxFields {
-		d.fail("more than %d fields", maxFields)
-	}
-	if d.err == nil {
-		d.fields = append(d.fields, f)
-	}
+// add appends a field for the caller to fill in.
+func (d *decoder) add(name string, k kind, hidden Format) *field {
+	d.fields = append(d.fields, field{})
+	f := &d.fields[len(d.fields)-1]
+	f.name, f.kind, f.hidden = name, k, hidden
+	return f
 }
 
-func (d *decoder) number(name string, v int64)  { d.add(field{name: name, number: v}) }
-func (d *decoder) string(name string, b []byte) { d.add(field{name: name, kind: kindString, bytes: b}) }
-func (d *decoder) bracket(name string, k kind)  { d.add(field{name: name, kind: k}) }
+func (d *decoder) number(name string, v int64)  { d.add(name, kindNumber, 0).number = v }
+func (d *decoder) string(name string, b []byte) { d.add(name, kindString, 0).bytes = b }
+func (d *decoder) bracket(name string, k kind)  { d.add(name, k, 0) }
 
 // optional adds a string unless it is empty.
 func (d *decoder) optional(name string, b []byte) {
@@ -159,12 +169,12 @@ func (d *decoder) enum(name string, values [][]byte, v int64) {
 // subject adds the path that the operation is about, and when its time. Text has columns for them.
 func (d *decoder) subject(name string, path []byte) {
 	d.path = path
-	d.add(field{name: name, kind: kindString, bytes: path, hidden: Text})
+	d.add(name, kindString, Text).bytes = path
 }
 
 func (d *decoder) when(name string, millis int64) {
 	d.millis = millis
-	d.add(field{name: name, number: millis, hidden: Text})
+	d.add(name, kindNumber, Text).number = millis
 }
 
 // hide leaves the fields from index first on out of some formats.

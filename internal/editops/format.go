@@ -59,6 +59,8 @@ func (f *field) appendPlain(b []byte) []byte {
 	return b
 }
 
+func appendHex4(b []byte, v uint16) []byte { return hex.AppendEncode(b, []byte{byte(v >> 8), byte(v)}) }
+
 // decodeRune is utf8.DecodeRune for Hadoop's DeprecatedUTF8, which encodes each half of a surrogate pair in three bytes.
 // A half without the other is returned as it is.
 func decodeRune(s []byte) (r rune, size int) {

@@ -151,7 +151,7 @@ func appendQuoted(b, s []byte) []byte {
 			b = utf8.AppendRune(b, r)
 		default:
 			for _, unit := range utf16.AppendRune(nil, r) { // half a pair becomes U+FFFD, as strict parsers need it
-				b = fmt.Appendf(b, `\u%04x`, unit)
+				b = appendHex4(append(b, `\u`...), unit)
 			}
 		}
 	}

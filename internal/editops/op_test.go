@@ -88,6 +88,14 @@ func TestDecodeRejectsOtherLengths(t *testing.T) {
 	}
 }
 
+func TestDecodeBoundsItsMemory(t *testing.T) {
+	body := append([]byte("\x00\x00\x00\x20\x00\x00"), make([]byte, 2<<21+14)...) // 2^21 empty sources
+	var o Op
+	if err := o.Decode(-67, opConcatDelete, body); err == nil || cap(o.fields) > 100 {
+		t.Errorf("room for %d fields, error %v", cap(o.fields), err)
+	}
+}
+
 // FuzzDecode checks that any bytes print as one line of text, as JSON and as XML.
 func FuzzDecode(f *testing.F) {
 	for _, r := range recorded(f, "layout-63", "layout-67", "rare") {

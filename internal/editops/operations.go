@@ -17,7 +17,7 @@ func (d *decoder) operation() {
 		d.subject("PATH", d.utf8())
 		d.string("CLIENT_NAME", d.utf8())
 		d.string("CLIENT_MACHINE", d.utf8())
-		d.add(field{name: "NEWBLOCK", kind: kindBool, number: d.int8()})
+		d.add("NEWBLOCK", kindBool, 0).number = d.int8()
 		d.rpcIDs()
 	case opMkdir:
 		d.legacyLength()
@@ -236,7 +236,7 @@ func (d *decoder) snapshot(names ...string) {
 }
 
 // legacyLength adds a field that Hadoop 1 stored and oev still prints.
-func (d *decoder) legacyLength() { d.add(field{name: "LENGTH", hidden: Text | JSON}) }
+func (d *decoder) legacyLength() { d.add("LENGTH", kindNumber, Text|JSON) }
 
 // absent adds a field of a later layout, which oev 3 prints as 0.
-func (d *decoder) absent(name string) { d.add(field{name: name, hidden: Text | JSON | XML2}) }
+func (d *decoder) absent(name string) { d.add(name, kindNumber, Text|JSON|XML2) }

@@ -26,8 +26,8 @@ func (d *decoder) rpcIDs() {
 	} else if len(client) != 16 {
 		d.fail("a client id of %d bytes instead of 16", len(client))
 	}
-	d.add(field{name: "RPC_CLIENTID", kind: kindUUID, bytes: client, hidden: hidden})
-	d.add(field{name: "RPC_CALLID", number: d.int32(), hidden: hidden})
+	d.add("RPC_CLIENTID", kindUUID, hidden).bytes = client
+	d.add("RPC_CALLID", kindNumber, hidden).number = d.int32()
 }
 
 func (d *decoder) renameOptions() {
@@ -37,7 +37,7 @@ func (d *decoder) renameOptions() {
 			d.fail("unknown rename option %d", o)
 		}
 	}
-	d.add(field{name: "OPTIONS", kind: kindOptions, bytes: options})
+	d.add("OPTIONS", kindOptions, 0).bytes = options
 }
 
 func (d *decoder) blocks() {
@@ -70,14 +70,14 @@ func (d *decoder) block(id, size, stamp int64) {
 }
 
 // mode keeps the bits that FsPermission has.
-func (d *decoder) mode() { d.add(field{name: "MODE", kind: kindMode, number: d.int16() & 0o1777}) }
+func (d *decoder) mode() { d.add("MODE", kindMode, 0).number = d.int16() & 0o1777 }
 
 func (d *decoder) permissionStatus() {
-	d.add(field{name: "PERMISSION_STATUS", kind: kindGroup, hidden: Text})
+	d.add("PERMISSION_STATUS", kindGroup, Text)
 	d.string("USERNAME", d.text())
 	d.string("GROUPNAME", d.text())
 	d.mode()
-	d.add(field{name: "PERMISSION_STATUS", kind: kindGroupEnd, hidden: Text})
+	d.add("PERMISSION_STATUS", kindGroupEnd, Text)
 }
 
 // packedACL reads entries of one byte, 0nsttppp: whether a name follows, scope, type, permission (AclEditLogUtil).
@@ -127,7 +127,7 @@ func (d *decoder) xattrs(m []byte) {
 		d.enum("NAMESPACE", namespaces, x[1].number)
 		d.string("NAME", x[2].bytes)
 		if x[3].bytes != nil {
-			d.add(field{name: "VALUE", kind: kindValue, bytes: x[3].bytes})
+			d.add("VALUE", kindValue, 0).bytes = x[3].bytes
 		}
 		d.bracket("XATTR", kindGroupEnd)
 	})
@@ -160,7 +160,7 @@ func (d *decoder) masterKey() {
 	d.number("EXPIRY_DATE", d.vlong())
 	if n := d.vlong(); n != -1 {
 		// The key signs tokens, and dumps get pasted into tickets. XML needs it to be converted back.
-		d.add(field{name: "KEY", kind: kindKey, bytes: d.take(n), hidden: Text | JSON})
+		d.add("KEY", kindKey, Text|JSON).bytes = d.take(n)
 	}
 	d.bracket("DELEGATION_KEY", kindGroupEnd)
 }
@@ -220,7 +220,7 @@ func (d *decoder) erasureCodingPolicy() {
 		options = append(options, option{key, d.utf8(), hashMapBucket(key, n)})
 	}
 	slices.SortStableFunc(options, func(a, b option) int { return cmp.Compare(a.bucket, b.bucket) })
-	d.add(field{name: "EXTRAOPTIONS", number: int64(len(options)), hidden: Text | JSON})
+	d.add("EXTRAOPTIONS", kindNumber, Text|JSON).number = int64(len(options))
 	d.bracket("EXTRAOPTIONS", kindList)
 	for _, o := range options {
 		d.bracket("EXTRAOPTION", kindGroup)

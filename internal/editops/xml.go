@@ -86,7 +86,7 @@ func appendXMLText(b, s []byte, format Format) []byte {
 		s = s[size:]
 		switch {
 		case r < ' ' && r != '\t' && r != '\n' && r != '\r', r == '\\', utf16.IsSurrogate(r), r == 0xFFFE, r == 0xFFFF:
-			b = fmt.Appendf(b, `\%04x;`, r)
+			b = append(appendHex4(append(b, '\\'), uint16(r)), ';')
 		case r == '&':
 			b = append(b, "&amp;"...)
 		case r == '<':
@@ -94,9 +94,9 @@ func appendXMLText(b, s []byte, format Format) []byte {
 		case r == '>':
 			b = append(b, "&gt;"...)
 		case format == XML2 && (r == '\r' || r > 0xFFFF):
-			b = fmt.Appendf(b, "&#x%x;", r)
+			b = append(strconv.AppendInt(append(b, "&#x"...), int64(r), 16), ';')
 		case format == XML3 && (r == '\r' || r > 0xFFFF || 0x7F <= r && r <= 0x9F):
-			b = fmt.Appendf(b, "&#%d;", r)
+			b = append(strconv.AppendInt(append(b, "&#"...), int64(r), 10), ';')
 		default:
 			b = utf8.AppendRune(b, r)
 		}

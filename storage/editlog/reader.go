@@ -54,6 +54,13 @@ func (r *Reader) Next() (Frame, []byte, error) {
 	case r.run.CorruptHeader:
 		return Frame{}, nil, r.skip(searchTail(r.w, r.run, HeaderLen))
 	}
+	// Most frames are good and in the window already.
+	if at := r.run.EndOffset - r.w.off; at >= 0 && at < int64(r.w.n) {
+		b := r.w.buf[at:r.w.n]
+		if f, bad := ParseFrame(b); bad == nil && r.run.add(f) == nil {
+			return f, b[:f.Length], nil
+		}
+	}
 	f, b, bad, err := r.frame()
 	if bad == nil {
 		return f, b, err
