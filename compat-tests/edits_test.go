@@ -23,7 +23,7 @@ var recordEdits = flag.Bool("edits.record", false, "replace the recordings of in
 
 const recordedEdits = "../internal/editops/testdata"
 
-// "edits dump --format xml" prints the bytes that "hdfs oev" prints, for every opcode, layout and character.
+// TestEdits_XMLAsViewer: "edits dump --format xml" prints the bytes that "hdfs oev" prints, for every opcode, layout and character.
 func TestEdits_XMLAsViewer(t *testing.T) {
 	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		pattern := "layout-6?"
@@ -49,7 +49,7 @@ func TestEdits_XMLAsViewer(t *testing.T) {
 	}, releases(t)...)
 }
 
-// "edits dump --format xml" agrees with "hdfs oev" on a segment in which a NameNode has just logged every kind of operation.
+// TestEdits_EveryOpcode: "edits dump" agrees with "hdfs oev" on a segment in which a NameNode has just logged every kind of operation.
 func TestEdits_EveryOpcode(t *testing.T) {
 	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		release := site.Install.Release
