@@ -25,8 +25,12 @@ func commands() []*cli.Command {
 		healthCommand(),
 		statusCommand(),
 		safeToRestartCommand(),
+		joinCommand(),
+		fsckCommand(),
 		editsCommand(),
 		allowVoteCommand(),
+		completionCommand(),
+		manCommand(),
 		{Name: "version", Usage: "print the version", UsageText: "journalnode version", Action: printVersion},
 	}
 }
