@@ -30,6 +30,7 @@ func commands() []*cli.Command {
 		backupCommand(),
 		restoreCommand(),
 		benchCommand(),
+		editsCommand(),
 		allowVoteCommand(),
 		completionCommand(),
 		manCommand(),
