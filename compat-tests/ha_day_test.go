@@ -1,0 +1,74 @@
+package compat_test
+
+import (
+	"context"
+	"os"
+	"strings"
+	"testing"
+
+	"gojn/compat-tests/hadoop"
+)
+
+// TestHA_OperatorsDay: with our commands and Hadoop's an operator restarts all nodes, replaces a dead one and grows to five under load,
+// finds out what a client deleted, and goes back to before it. No other acknowledged operation is lost.
+func TestHA_OperatorsDay(t *testing.T) {
+	if control() {
+		t.Skip("Java's node has no such commands")
+	}
+	onReleases(t, operatorsDay, releases(t)...)
+}
+
+func operatorsDay(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	book := readRunbook(t)
+	p := newPair(t, ctx, site, hadoop.ClusterOptions{
+		Journals:  []hadoop.Kind{hadoop.Java, hadoop.Ours, hadoop.Ours, hadoop.Ours, hadoop.Ours},
+		NameNodes: keepDeletedBlocks.With(hadoop.Properties{"dfs.journalnode.sync.interval": "1000", "dfs.ha.log-roll.period": "10"}),
+	})
+	five := p.Journals
+	p.Journals = five[:3]
+	check(t, p.ListJournals(3))
+	r := &rolling{pair: p}
+	for _, j := range p.Journals {
+		r.machines = append(r.machines, newMachine(p, book, j))
+	}
+	typed := func(script string) string {
+		t.Helper()
+		output := p.typeOn(p.NameNodes[0], script)
+		t.Log(output)
+		return strings.TrimSpace(output)
+	}
+	p.startByHand()
+	p.startLoad(unhurried, p.Addresses()...)
+	typed("mkdir data; seq 100000 >data/file; hdfs dfs -put data /; journalnode status")
+
+	r.undisturbed("all nodes are restarted", func() {
+		last := p.Journals[2].Process
+		if output := r.machines[1].run("restart"); last.Running() {
+			t.Fatalf("the loop has not come to the last node:\n%s", output)
+		}
+	})
+	typed("journalnode safe-to-restart --wait; journalnode backup saved")
+
+	r.undisturbed("a dead node is replaced", func() {
+		dead := r.machines[0]
+		dead.node.Kill()
+		check(t, os.RemoveAll(dead.node.Edits))
+		typed("(journalnode status || test $? = 1) | grep '" + dead.node.RPC + " *unreachable'")
+		dead.run("install", "join")
+	})
+
+	p.Journals = five
+	g := p.addNodes(book, 3)
+	g.standby.run("new-list")
+	g.active.run("old-list-ends", "take-over", "grown")
+	p.moreDone(50)
+	p.stopLoad()
+	typed("journalnode fsck --repair; journalnode status | grep '5 of 5 nodes receive'")
+
+	typed("hdfs dfs -rm -r -skipTrash /data; hdfs dfsadmin -rollEdits; journalnode safe-to-restart --wait; journalnode backup saved")
+	deleted := typed("journalnode edits dump " + five[4].Edits + " | grep ' OP_DELETE /data '")
+	p.restoreTo("saved", "$(("+strings.Fields(deleted)[0]+" - 1))")
+	typed("hdfs dfs -get /data back; cmp back/file data/file; journalnode safe-to-restart --wait")
+	p.rollAndFollow()
+	p.checkNamespaces()
+}
