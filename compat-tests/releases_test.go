@@ -67,6 +67,9 @@ var releaseTable = func() map[string]in {
 		"TestKill_Quorum":          {only34, every},
 		"TestStream_SameBytes":     {only34, every},
 
+		"TestBackup_UndoDelete":   {nil, []hadoop.Release{v27, v35}},
+		"TestBackup_SecureToHDFS": {nil, only34},
+
 		"TestHTTPS_Quorum":          {nil, every},
 		"TestSync_OursFromJava":     {only35, every},
 		"TestSync_JavaFromOurs":     {only34, since3},
