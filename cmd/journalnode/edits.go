@@ -25,8 +25,14 @@ func editsCommand() *cli.Command {
 		UsageText:   "journalnode edits ls|verify|dump|diff|cut [PATH]..." + editsPathHelp,
 		Subcommands: []*cli.Command{editsLsCommand(), editsVerifyCommand(), editsDumpCommand(), editsDiffCommand(), editsCutCommand()},
 		Action:      needsSubcommand,
+
+		CustomHelpTemplate: subcommandsHelp,
 	}
 }
+
+// subcommandsHelp replaces the library's template, which lists no subcommands here.
+const subcommandsHelp = "NAME:\n   {{.HelpName}} - {{.Usage}}\n\nUSAGE:\n   {{wrap .UsageText 3}}\n\nCOMMANDS:\n" +
+	"{{range .Subcommands}}{{if ne .Name `help`}}   {{.Name}}\t{{.Usage}}\n{{end}}{{end}}"
 
 const editsPathHelp = `
 
