@@ -95,7 +95,7 @@ func newTrio(t *testing.T, release hadoop.Release) *trio {
 	t.Cleanup(func() { check(t, q.l.file.Close()) })
 	sources := must(fs.Sub(loadSources, "java"))(t)
 	q.java = must(site.Driver(q.ctx, "load", "org.apache.hadoop.hdfs.server.namenode.QuorumLoad", sources,
-		[]string{"-Xmx192m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData", "-Xshare:auto"},
+		site.Install.QuickJVM("192m"),
 		hadoop.Properties{"ipc.client.connect.max.retries": "1", "ipc.client.connect.retry.interval": "20"},
 		fmt.Sprintf("qjournal://%s/%s", strings.Join(addresses, ";"), hadoop.JournalID), history))(t)
 	q.do("format")

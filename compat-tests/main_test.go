@@ -102,6 +102,7 @@ func newSite(t *testing.T, ctx context.Context, release hadoop.Release) *hadoop.
 		t.Skip(err)
 	}
 	check(t, err)
+	install = must(install.WithArchive(ctx))(t)
 	dir, err := os.MkdirTemp(keepDir(t), "site-")
 	check(t, err)
 	site, err := hadoop.NewSite(dir, install)

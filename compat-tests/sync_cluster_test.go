@@ -50,7 +50,7 @@ func newSyncTrio(t *testing.T, ctx context.Context, site *hadoop.Site, more hado
 	}
 	sources := must(fs.Sub(loadSources, "java"))(t)
 	s.writer = must(site.Driver(ctx, "writer", "org.apache.hadoop.hdfs.server.namenode.QuorumLoad", sources,
-		[]string{"-Xmx192m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData", "-Xshare:auto"},
+		site.Install.QuickJVM("192m"),
 		hadoop.Properties{"ipc.client.connect.max.retries": "1", "ipc.client.connect.retry.interval": "20"},
 		uri, filepath.Join(site.Dir, "history")))(t)
 	s.do("format")

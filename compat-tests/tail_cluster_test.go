@@ -82,7 +82,7 @@ func (c *tailing) start() {
 	if c.Observer != nil {
 		sources := must(fs.Sub(observerSources, "java"))(c.t)
 		c.clients = must(c.Driver(c.ctx, "clients", "org.apache.hadoop.hdfs.server.namenode.ha.ObserverClient", sources,
-			[]string{"-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"}, c.Properties(),
+			c.Install.QuickJVM("256m"), c.Properties(),
 			hadoop.NameService, c.Observer.RPC))(c.t)
 	}
 }

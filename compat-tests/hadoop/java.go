@@ -22,34 +22,37 @@ var driverSources embed.FS
 
 // javaCommand describes one JVM to start.
 type javaCommand struct {
-	conf  string   // configuration directory, first on the class path
+	conf  string   // configuration directory
 	heap  string   // -Xmx
 	flags []string // of the JVM; nil: small and quick to start, as the tests want it
 	class string
 	args  []string
 }
 
-// classPath is the configuration directory, the installation (web applications, log4j.properties), then the jars.
-func (i *Installation) classPath(conf string, more ...string) string {
-	path := append([]string{}, more...)
-	if conf != "" {
-		path = append(path, conf)
-	}
-	return strings.Join(append(path, i.dir, filepath.Join(i.dir, "lib", "*")), ":")
-}
-
-// argv returns the command line. tmp is the JVM's temporary directory.
+// argv returns the command line. tmp is the JVM's temporary directory. The jars come first on the class path, as the archive of
+// their classes requires.
 func (i *Installation) argv(c javaCommand, tmp string, more ...string) []string {
 	flags := c.flags
 	if flags == nil {
-		flags = []string{"-Xmx" + c.heap, "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData", "-Xshare:auto"}
+		flags = i.QuickJVM(c.heap)
 	}
 	argv := append([]string{"java"}, flags...)
 	argv = append(argv, "-Djava.net.preferIPv4Stack=true", "-Djava.io.tmpdir="+tmp)
 	argv = append(argv, i.Release.jvm...)
-	argv = append(argv, "-cp", i.classPath(c.conf, more...), c.class)
+	path := append([]string{i.jars()}, more...)
+	if c.conf != "" {
+		path = append(path, c.conf)
+	}
+	argv = append(argv, "-cp", strings.Join(append(path, i.dir), ":"), c.class)
 	return append(argv, c.args...)
 }
+
+// QuickJVM returns the flags of a JVM that is small and starts quickly. Benchmarks do not use them.
+func (i *Installation) QuickJVM(heap string) []string {
+	return append([]string{"-Xmx" + heap, "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData"}, i.sharing...)
+}
+
+func (i *Installation) jars() string { return filepath.Join(i.dir, "lib", "*") }
 
 // drivers compiles this package's Java drivers against the release's jars and returns their class directory.
 func (i *Installation) drivers(ctx context.Context) (string, error) {
@@ -110,7 +113,9 @@ func (i *Installation) Compile(ctx context.Context, name string, sources map[str
 }
 
 // ClassPath is more, the installation, then its jars.
-func (i *Installation) ClassPath(more ...string) string { return i.classPath("", more...) }
+func (i *Installation) ClassPath(more ...string) string {
+	return strings.Join(append(slices.Clone(more), i.dir, i.jars()), ":")
+}
 
 // JVM returns the flags without which the release does not run on JDK 17.
 func (r Release) JVM() []string { return slices.Clone(r.jvm) }

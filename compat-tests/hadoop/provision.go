@@ -26,6 +26,7 @@ type Installation struct {
 	Release Release
 	dir     string
 	cache   string
+	sharing []string // flags of the JVM, see WithArchive
 }
 
 // Dir is the directory with lib/ (the jars), webapps/ and log4j.properties, for containers to mount.
