@@ -103,6 +103,7 @@ func TestCommands_JavaNodes(t *testing.T) {
 		first, last := c.nodes[0], c.nodes[2]
 		c.want(0, "journalnode status", "3 of 3 nodes receive", first.RPC+` +ok +1 +11 +12 +0 +0 .* java`)
 		c.want(0, "journalnode fsck", "in order; 6 whole")
+		c.want(0, "journalnode edits diff "+first.RPC+" "+last.RPC, "1-10: same")
 
 		c.damage(last)
 		c.want(1, "journalnode fsck --repair", last.RPC+" +damaged +1-5", "Stop a node")
@@ -134,6 +135,7 @@ func TestSecure_Commands(t *testing.T) {
 		c.want(2, "KRB5CCNAME=KEYRING:persistent:0 journalnode status"+noKeytab, "caches of type KEYRING are not supported")
 		c.want(0, "curl -sf --negotiate -u : "+ours.HTTP+"/ | grep -c 'Takes part in the quorum'")
 		c.want(22, "curl -sf "+ours.HTTP+"/segments?jid=ns1")
+		c.want(0, "journalnode edits diff "+ours.RPC+" "+c.nodes[2].RPC+noKeytab, "1-10: same")
 		c.damage(java)
 		c.want(1, "journalnode fsck"+noKeytab, java.RPC+" +damaged +1-5")
 		if site.Install.Release.Version == hadoop.Hadoop277.Version {

@@ -2,6 +2,7 @@ package compat_test
 
 import (
 	"context"
+	"fmt"
 	"os"
 	"strings"
 	"testing"
@@ -67,7 +68,11 @@ func operatorsDay(t *testing.T, ctx context.Context, site *hadoop.Site) {
 
 	typed("hdfs dfs -rm -r -skipTrash /data; hdfs dfsadmin -rollEdits; journalnode safe-to-restart --wait; journalnode backup saved")
 	deleted := typed("journalnode edits dump " + five[4].Edits + " | grep ' OP_DELETE /data '")
-	p.restoreTo("saved", "$(("+strings.Fields(deleted)[0]+" - 1))")
+	txid := strings.Fields(deleted)[0]
+	typed(fmt.Sprintf(`journalnode edits ls %[1]s; journalnode edits verify %[1]s; journalnode edits diff --to %[2]s %[3]s %[1]s
+		journalnode edits cut --from %[2]s --to %[2]s --output delete %[1]s; journalnode edits dump delete | grep OP_DELETE
+		journalnode bench disk --duration 300ms %[1]s || test $? = 1`, five[4].Edits, txid, five[0].RPC))
+	p.restoreTo("saved", "$(("+txid+" - 1))")
 	typed("hdfs dfs -get /data back; cmp back/file data/file; journalnode safe-to-restart --wait")
 	p.rollAndFollow()
 	p.checkNamespaces()

@@ -17,9 +17,12 @@ import (
 
 func benchCommand() *cli.Command {
 	return &cli.Command{
-		Name:   "bench",
-		Usage:  "measure whether a disk is good enough for edits",
-		Action: needsSubcommand,
+		Name:      "bench",
+		Usage:     "measure whether a disk is good enough for edits",
+		UsageText: "journalnode bench disk [DIR]",
+		Action:    needsSubcommand,
+
+		CustomHelpTemplate: subcommandsHelp,
 		Subcommands: []*cli.Command{{
 			Name:  "disk",
 			Usage: "measure the latency of small syncs",

@@ -30,10 +30,6 @@ func editsCommand() *cli.Command {
 	}
 }
 
-// subcommandsHelp replaces the library's template, which lists no subcommands here.
-const subcommandsHelp = "NAME:\n   {{.HelpName}} - {{.Usage}}\n\nUSAGE:\n   {{wrap .UsageText 3}}\n\nCOMMANDS:\n" +
-	"{{range .Subcommands}}{{if ne .Name `help`}}   {{.Name}}\t{{.Usage}}\n{{end}}{{end}}"
-
 const editsPathHelp = `
 
 PATH is a segment, a directory with segments, a journal's or NameNode's directory, or a directory with journals; by default

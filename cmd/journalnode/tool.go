@@ -79,6 +79,10 @@ func needsSubcommand(c *cli.Context) error {
 	return failure(c, "one of these must follow: "+strings.Join(names, ", "), exitFailed)
 }
 
+// subcommandsHelp replaces the library's template, which lists no subcommands here.
+const subcommandsHelp = "NAME:\n   {{.HelpName}} - {{.Usage}}\n\nUSAGE:\n   {{wrap .UsageText 3}}\n\nCOMMANDS:\n" +
+	"{{range .Subcommands}}{{if ne .Name `help`}}   {{.Name}}\t{{.Usage}}\n{{end}}{{end}}"
+
 // answer is the error of a command that has printed its result.
 func answer(yes bool) error {
 	if yes {
