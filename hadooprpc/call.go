@@ -84,8 +84,21 @@ func (c *conn) decode(k *call, payload []byte) (err error) {
 	return nil
 }
 
+// target is a RequestHeaderProto and what it names. A writer sends the same one with each batch.
+type target struct {
+	header, protocol, name string
+	method                 *Method
+}
+
+// maxTarget bounds the header that a connection remembers.
+const maxTarget = 256
+
 // resolve finds the method that a RequestHeaderProto names.
 func (c *conn) resolve(k *call, header []byte) error {
+	if c.last.method != nil && c.last.header == string(header) {
+		k.Protocol, k.Method, k.method = c.last.protocol, c.last.name, c.last.method
+		return nil
+	}
 	var h rpcpb.RequestHeaderProto
 	if err := unmarshal(header, &h); err != nil {
 		return unreadable(err)
@@ -103,7 +116,9 @@ func (c *conn) resolve(k *call, header []byte) error {
 	if err != nil {
 		return err
 	}
-	k.method = m
+	if k.method = m; len(header) <= maxTarget {
+		c.last = target{string(header), k.Protocol, k.Method, m}
+	}
 	return nil
 }
 

@@ -32,9 +32,10 @@ type conn struct {
 	in        *bufio.Reader
 	unwrapper *unwrapper // what in reads from; nil without a security layer
 	inFrame   bool       // a frame has begun: the client must go on sending
-	limited   bool       // a read deadline is set
+	limited   bool       // the read deadline is that of this frame
 	gained    int        // bytes that have come since
 	parallel  int        // that many calls more get a goroutine each
+	last      target
 	sasl      saslState
 	greeted   bool // the connection context has been read
 
@@ -95,7 +96,7 @@ func (c *conn) serve() {
 func (c *conn) readCalls() {
 	tasks := &c.srv.tasks
 	defer tasks.Done()
-	var nextReader *time.Timer
+	nextReader := callTimer{late: c.readCalls}
 	for {
 		k, err := c.next()
 		switch {
@@ -108,13 +109,9 @@ func (c *conn) readCalls() {
 			tasks.Go(k.run)
 		default:
 			tasks.Add(1)
-			if nextReader == nil {
-				nextReader = time.AfterFunc(longCall, c.readCalls)
-			} else {
-				nextReader.Reset(longCall)
-			}
+			nextReader.start(k.arrived)
 			k.run()
-			if !nextReader.Stop() { // it reads
+			if !nextReader.stop() { // it reads
 				return
 			}
 			tasks.Done()

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"os"
 	"time"
 )
 
@@ -55,10 +56,7 @@ func (c *conn) readFrame(in *bufio.Reader, size, copies int) (f frame, err error
 	}
 	if !c.inFrame { // else this is a packet with a part of a frame
 		c.inFrame = true
-		defer func() {
-			c.inFrame = false
-			c.setDeadline(0)
-		}()
+		defer func() { c.inFrame, c.limited = false, false }()
 	}
 	f.buf = getBuffer(min(size, firstPart))
 	if err = fill(in, f.buf, min(size, firstPart)); err == nil && size > firstPart {
@@ -111,12 +109,8 @@ func (c *conn) stallLimit() time.Duration {
 
 // setDeadline limits the wait for the next bytes, 0 for ever.
 func (c *conn) setDeadline(limit time.Duration) {
-	if limit == 0 && !c.limited {
-		return
-	}
-	c.limited = limit > 0
 	var end time.Time
-	if c.limited {
+	if limit > 0 {
 		end = time.Now().Add(limit)
 	}
 	_ = c.nc.SetReadDeadline(end)
@@ -127,10 +121,15 @@ type counted struct{ *conn }
 
 func (c counted) Read(p []byte) (int, error) {
 	if c.inFrame && (!c.limited || c.gained >= progressBytes) {
-		c.gained = 0
+		c.gained, c.limited = 0, true
 		c.setDeadline(c.stallLimit())
 	}
 	n, err := c.nc.Read(p)
+	// The last frame has left its deadline: moving one is cheap, while setting a new one may wake a thread.
+	if n == 0 && !c.inFrame && errors.Is(err, os.ErrDeadlineExceeded) {
+		c.setDeadline(0)
+		n, err = c.nc.Read(p)
+	}
 	c.gained += n
 	if n > 0 {
 		c.srv.cfg.Observer.Received(n)

@@ -96,6 +96,9 @@ func TestStalledFrame(t *testing.T) {
 		if d := time.Since(began); d > time.Minute {
 			t.Errorf("cut after %v", d)
 		}
+		time.Sleep(time.Hour) // the limit ends with the frame
+		slow.send(callFrame(2, "echo", "x"))
+		slow.answer()
 	})
 }
 

@@ -1,0 +1,26 @@
+package hadooprpc
+
+import (
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+// TestCallTimer: only a call that takes longCall by itself is late, after other calls as after a pause.
+func TestCallTimer(t *testing.T) {
+	for _, pause := range []time.Duration{0, 3 * longCall} {
+		synctest.Test(t, func(t *testing.T) {
+			var late atomic.Int32
+			timer := callTimer{late: func() { late.Add(1) }}
+			for i, took := range []time.Duration{longCall / 2, longCall - 1, longCall / 3, longCall + 1} {
+				time.Sleep(pause)
+				timer.start(time.Now())
+				time.Sleep(took)
+				if inTime := timer.stop(); inTime != (took < longCall) || inTime != (late.Load() == 0) {
+					t.Fatalf("call %d of %v: in time: %t, late: %d", i, took, inTime, late.Load())
+				}
+			}
+		})
+	}
+}
