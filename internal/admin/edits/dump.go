@@ -34,6 +34,7 @@ func Dump(ctx context.Context, w io.Writer, s Selection, format editops.Format) 
 		for c.nextInSegment() {
 			c.err = d.print(c, s.Layout)
 		}
+		c.err = cmp.Or(c.err, d.drain(c))
 	}
 	// After an error the document stays open, so that no parser takes it for complete.
 	if format&XML != 0 && c.err == nil {
@@ -49,8 +50,9 @@ func Dump(ctx context.Context, w io.Writer, s Selection, format editops.Format) 
 type dumper struct {
 	out      *bufio.Writer
 	format   editops.Format
-	layout   int32 // of the XML document, once it has begun
-	op       editops.Op
+	layout   int32    // of the XML document, once it has begun
+	batches  [8]batch // a ring: one is filled while the others are formatted
+	filling  int
 	reported [256]bool // the opcodes that could not be decoded
 }
 
@@ -59,21 +61,47 @@ func (d *dumper) print(c *cursor, fallback int32) error {
 	if err != nil {
 		return err
 	}
-	isXML := d.format&XML != 0
-	if isXML {
+	if d.format&XML != 0 {
 		if d.startXML(layout); layout != d.layout {
 			return layoutChange(c, d.layout, layout)
 		}
 	}
-	if err := d.op.Decode(layout, c.Op, c.Body(c.bytes)); err != nil && !d.reported[c.Op] {
-		d.reported[c.Op] = true
-		c.report(Problem{
-			Offset:   new(c.reader.Offset() - int64(c.Length)),
-			Reason:   fmt.Sprintf("txid %d is the first %s that cannot be decoded: %v", c.TxID, editops.Name(c.Op), err),
-			Harmless: errors.Is(err, editops.ErrUnknown) && !isXML, // oev could not convert such XML back
-		})
+	b := &d.batches[d.filling]
+	switch b.add(c, layout); {
+	case len(b.bytes) >= hugeBatch:
+		return d.drain(c)
+	case len(b.bytes) >= fullBatch:
+		return d.advance(c)
 	}
-	_, err = d.out.Write(d.op.Append(d.out.AvailableBuffer(), d.format, int64(c.TxID)))
+	return nil
+}
+
+// advance starts to format the batch that was filled, and writes the oldest one.
+func (d *dumper) advance(c *cursor) error {
+	d.batches[d.filling].start(d.format)
+	d.filling = (d.filling + 1) % len(d.batches)
+	b := &d.batches[d.filling]
+	b.formatting.Wait()
+	defer b.reset()
+	for _, f := range b.frames {
+		if f.err != nil && !d.reported[f.Op] {
+			d.reported[f.Op] = true
+			c.add(Problem{
+				File: c.segment.Name, Offset: new(f.offset),
+				Reason:   fmt.Sprintf("txid %d is the first %s that cannot be decoded: %v", f.TxID, editops.Name(f.Op), f.err),
+				Harmless: errors.Is(f.err, editops.ErrUnknown) && d.format&XML == 0, // oev could not convert such XML back
+			})
+		}
+	}
+	_, err := d.out.Write(b.text)
+	return err
+}
+
+// drain writes all batches.
+func (d *dumper) drain(c *cursor) (err error) {
+	for range d.batches {
+		err = cmp.Or(err, d.advance(c))
+	}
 	return err
 }
 
