@@ -13,6 +13,7 @@ RELEASED     := 36cef15aa5ebcc9ba526a5d238b209373d85395b# its exported API must 
 FUZZTIME     ?= 30s
 ROUNDS       ?= 1
 CRASH        ?= .
+TESTS        ?= .
 SIDE_BY_SIDE ?= 4# compat scenarios at a time: they wait more than they compute
 DATA         ?= $(CURDIR)/data
 BIN          := bin/journalnode
@@ -23,7 +24,7 @@ COMPOSE       = $$(docker compose version >/dev/null 2>&1 && echo docker compose
   -f docker/compose.yaml
 
 .PHONY: docker-image docker-prepare docker-up docker-down docker-test
-.PHONY: hadoop-suites hadoop-suites-ci
+.PHONY: hadoop-suites hadoop-suites-ci long-compat long-rest
 .PHONY: help build run test test-unit test-race crash crash-long kill-long compat lint fmt vet api vuln generate verify-generate tidy-check fuzz bench bench-java long soak demo systemd-test clean
 
 help: ## list the targets
@@ -113,10 +114,17 @@ bench: ## the benchmarks
 bench-java: ## ours beside Java's node, and under NameNodes, into docs/internals/performance.md (20 min; BENCH=quick: 6 min, only printed)
 	@./scripts/bench-java.sh '$(BENCH)'
 
-long: ## what does not fit into CI: everything on every release, containers, systemd, fuzz targets (root; 40 min, ROUNDS=n for more)
+long: ## what does not fit into CI: the two below (root; 3 h on a machine with no other work)
+	$(MAKE) long-compat
+	$(MAKE) long-rest
+
+# One package at a time: of several, go test prints nothing before the end.
+long-compat: build ## the tests against real Hadoop on every release (2 h; TESTS=regexp, ROUNDS=n)
+	for package in $$(go list ./compat-tests/...); do \
+	  COMPAT=required COMPAT_LONG=1 go test -v -timeout $$((4 * $(ROUNDS)))h -parallel $(SIDE_BY_SIDE) -count $(ROUNDS) -run '$(TESTS)' $$package; done
+
+long-rest: build ## unit and crash tests, containers, systemd, Hadoop's own tests, fuzz targets (root; 1 h)
 	$(MAKE) test-unit
-	$(MAKE) build
-	COMPAT=required COMPAT_LONG=1 go test -v -timeout 4h -parallel $(SIDE_BY_SIDE) -count $(ROUNDS) ./compat-tests/...
 	COMPAT=required ./scripts/docker-test.sh 3.4.2
 	COMPAT=required ./scripts/docker-test.sh 2.7.7
 	COMPAT=required ./scripts/docker-test.sh 3.5.0

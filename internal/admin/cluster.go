@@ -85,6 +85,9 @@ func chooseJournals(configured []peers.Journal, badKeys error, wanted []string) 
 	return slices.DeleteFunc(configured, func(j peers.Journal) bool { return !slices.Contains(wanted, j.ID) }), nil
 }
 
+// mayCall reports whether nodes can be asked by RPC.
+func (c *Cluster) mayCall() bool { return !c.Settings.Security.Kerberos || c.node != nil }
+
 // HTTP returns a client of a JournalNode or a NameNode, such as https://jn1:8481, with the cluster's TLS and the user's ticket.
 func (c *Cluster) HTTP(ctx context.Context, base string) (nodeclient.Client, error) {
 	client := nodeclient.Client{URL: base, Identify: c.addTicket}

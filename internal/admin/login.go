@@ -55,6 +55,3 @@ func (l logins) addTicket(req *http.Request) error {
 	}
 	return l.user.AddTicket(req)
 }
-
-// mayCall reports whether nodes can be asked by RPC.
-func (c *Cluster) mayCall() bool { return !c.Settings.Security.Kerberos || c.node != nil }

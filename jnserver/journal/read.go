@@ -94,7 +94,7 @@ func (j *Journal) CheckServed(ctx context.Context) error {
 			continue
 		}
 		if ctx.Err() != nil {
-			return nil
+			return nil //nolint:nilerr // the node stops
 		}
 		if damage := j.dir.Inspect(seg); damage != nil {
 			found = append(found, damage)
