@@ -135,7 +135,7 @@ func TestSecure_Commands(t *testing.T) {
 		c.want(2, "KRB5CCNAME=KEYRING:persistent:0 journalnode status"+noKeytab, "caches of type KEYRING are not supported")
 		c.want(0, "curl -sf --negotiate -u : "+ours.HTTP+"/ | grep -c 'Takes part in the quorum'")
 		c.want(22, "curl -sf "+ours.HTTP+"/segments?jid=ns1")
-		c.want(0, "journalnode edits diff "+ours.RPC+" "+c.nodes[2].RPC+noKeytab, "1-10: same")
+		c.want(0, "journalnode edits diff --url http://"+ours.HTTP+" "+ours.RPC+" "+java.Edits+noKeytab, "1-10: same")
 		c.damage(java)
 		c.want(1, "journalnode fsck"+noKeytab, java.RPC+" +damaged +1-5")
 		if site.Install.Release.Version == hadoop.Hadoop277.Version {

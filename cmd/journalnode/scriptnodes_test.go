@@ -21,6 +21,7 @@ import (
 //	nodes write NODES N          append N transactions of 27 bytes
 //	nodes finalize NODES
 //	nodes purge NODES TXID
+//	nodes poll NODES             ask for the journal until it is formatted, as a standby does
 //	nodes logged NODES TEXT      wait for a line of the log
 type scriptNodes struct {
 	t           *testing.T
@@ -76,6 +77,13 @@ func nodesCommand(ts *testscript.TestScript, _ bool, args []string) {
 			ts.Check(n.writer.JournalCommitted(first, last+1, count, 10))
 		case "purge":
 			ts.Check(n.writer.Purge(uint64(number(ts, args[2]))))
+		case "poll":
+			reader := nodetest.Dial(s.t, n.rpc, "ns1")
+			go func() {
+				for formatted, err := false, error(nil); !formatted && err == nil; {
+					formatted, err = reader.IsFormatted()
+				}
+			}()
 		case "logged":
 			if n.log.Await(s.t, n.done, 1, args[2]) == nil {
 				ts.Fatalf("the node has ended:\n%s", n.log.Text())

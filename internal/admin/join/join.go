@@ -5,23 +5,45 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"os"
+	"path/filepath"
 	"time"
 
 	"gojn/internal/admin"
+	"gojn/storage/vfs"
 )
 
 // Fill formats the directory and fetches the segments, unless the running node has it open and does that itself. Each step is whole
 // or not made, so that the node can start, or Fill go on, after an interruption.
-func (p *Plan) Fill(ctx context.Context, progress admin.Progress, log *slog.Logger) (err error) {
+func (p *Plan) Fill(ctx context.Context, progress admin.Progress, log *slog.Logger) error {
 	if p.self.Formatted {
 		return nil
 	}
-	local, err := p.cluster.OpenLocal(p.Dir)
+	// A running node locks a new directory as soon as a client asks for the journal, so that one is made out of its sight.
+	edits, root := filepath.Dir(p.Dir), p.Dir
+	if _, err := os.Stat(p.Dir); errors.Is(err, os.ErrNotExist) {
+		root = filepath.Join(edits, ".joining", p.Journal)
+	}
+	local, err := p.cluster.OpenLocal(root)
 	if err != nil {
 		return err
 	}
+	err = p.fill(ctx, local, progress, log)
+	if root == p.Dir || errors.Is(err, vfs.ErrLocked) { // by another join
+		return err
+	}
+	if local.Snapshot().Info == p.info {
+		err = errors.Join(err, os.Rename(root, p.Dir), vfs.OS().SyncDir(edits))
+	}
+	err = errors.Join(err, os.RemoveAll(root))
+	_ = os.Remove(filepath.Dir(root)) // unless another journal is in it
+	return err
+}
+
+// fill closes local.
+func (p *Plan) fill(ctx context.Context, local *admin.Local, progress admin.Progress, log *slog.Logger) (err error) {
 	defer func() { err = errors.Join(err, local.Close()) }()
-	if p.Format {
+	if p.Format && local.Snapshot().Info != p.info { // a join that was killed may have done it
 		if err := local.FormatLikePeer(p.info); err != nil {
 			return err
 		}
