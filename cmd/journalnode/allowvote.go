@@ -68,7 +68,7 @@ func grantVote(c *cli.Context) (result string, err error) {
 	case len(args.words) == 0 || reason == "":
 		return "", errors.New("--reason TEXT and the journal's name are needed; see 'journalnode allow-vote --help'")
 	case len(args.words) > 1:
-		return "", unknownArgument(args.words[1])
+		return "", unknownArgument(c.Command, args.words[1])
 	}
 	jid := args.words[0]
 	if err := journal.CheckJournalID(jid); err != nil {

@@ -61,7 +61,7 @@ func parseArguments(c *cli.Context) (a arguments, err error) {
 		flag := findFlag(c.Command, name)
 		switch {
 		case flag == nil:
-			return a, unknownArgument(arg)
+			return a, unknownArgument(c.Command, arg)
 		case hasValue:
 		case !flag.TakesValue():
 			value = "true"
@@ -77,7 +77,7 @@ func parseArguments(c *cli.Context) (a arguments, err error) {
 	}
 	conf, rest, warnings := hadoopconf.ParseGenericOptions(generic)
 	if len(rest) > 0 {
-		return a, unknownArgument(rest[0])
+		return a, unknownArgument(c.Command, rest[0])
 	}
 	for _, w := range warnings {
 		a.warnings = append(a.warnings, w.String())

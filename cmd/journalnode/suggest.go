@@ -28,7 +28,7 @@ const minSimilarity = 0.8
 
 // unknownArgument is the error for an argument that has no meaning, with the most similar one that has. The library's suggestions
 // have no least similarity.
-func unknownArgument(arg string) error {
+func unknownArgument(command *cli.Command, arg string) error {
 	name, _, _ := strings.Cut(arg, "=")
 	text := fmt.Sprintf("unknown argument %q", arg)
 	if advice := adviceFor[name]; advice != "" {
@@ -36,15 +36,15 @@ func unknownArgument(arg string) error {
 	}
 	first := []string{"help", "--version"}
 	known := []string{"--help", "-D", "-conf", "-fs", "-jt", "-files", "-libjars", "-archives", "-tokenCacheFile"}
+	for _, f := range command.Flags {
+		known = append(known, hyphenated(f))
+	}
 	for _, c := range commands() {
 		first = append(first, c.Name)
 		for _, sub := range withSubcommands([]*cli.Command{c}) {
 			if findFlag(sub, name) != nil {
 				words := slices.Compact([]string{c.Name, sub.Name})
 				return usageError(fmt.Sprintf("%s: it is an option of 'journalnode %s'", text, strings.Join(words, " ")))
-			}
-			for _, f := range sub.Flags {
-				known = append(known, hyphenated(f))
 			}
 		}
 	}
