@@ -111,6 +111,18 @@ func TestNohup(t *testing.T) {
 	}
 }
 
+// TestDaemonOutlivesTerminal: SIGHUP does not stop a node that was started in a terminal with its standard streams redirected.
+func TestDaemonOutlivesTerminal(t *testing.T) {
+	args := append([]string{"-c", `exec "$0" "$@" </dev/null`, executable}, nodetest.Defines(nodetest.Loopback(t.TempDir()))...)
+	cmd := exec.Command("/bin/sh", args...)
+	hangUp := terminal(t, cmd)
+	p := launchBy(t, nil, cmd).up()
+	hangUp()
+	if p.log.Await(t, p.done, 1, "SIGHUP: ", "up to date") == nil {
+		t.Errorf("it ended:\n%s", p.log.Text())
+	}
+}
+
 // TestQuit: SIGQUIT writes the stacks of all goroutines to the log, and the node runs on.
 func TestQuit(t *testing.T) {
 	p := launch(t, nil, nodetest.Defines(nodetest.Loopback(t.TempDir()))...).up()

@@ -8,8 +8,11 @@ import (
 	"os/signal"
 	"runtime"
 	"runtime/pprof"
+	"slices"
 	"syscall"
 	"time"
+
+	"golang.org/x/sys/unix"
 )
 
 // signals are those that the process handles:
@@ -60,14 +63,13 @@ func (s *signals) close() {
 	close(s.quit)
 }
 
-// hasTerminal reports whether the process has a controlling terminal.
+// hasTerminal reports whether a standard stream is the controlling terminal. Having one is not enough: 'hdfs --daemon start'
+// redirects all three, but leaves the node in the session of the operator's terminal.
 func hasTerminal() bool {
-	tty, err := os.OpenFile("/dev/tty", os.O_RDONLY|syscall.O_NOCTTY, 0)
-	if err != nil {
-		return false
-	}
-	_ = tty.Close()
-	return true
+	return slices.ContainsFunc([]int{unix.Stdin, unix.Stdout, unix.Stderr}, func(fd int) bool {
+		_, err := unix.IoctlGetInt(fd, unix.TIOCGPGRP)
+		return err == nil
+	})
 }
 
 // dumpStacks writes the stacks of all goroutines after the first lines of a JVM's thread dump.
