@@ -24,6 +24,7 @@ func configFlags() []cli.Flag {
 type arguments struct {
 	conf     hadoopconf.Options
 	words    []string // that are not flags, for a command with Args
+	maxHeap  string   // the last option such as -Xmx1g, as in a JVM
 	warnings []string
 }
 
@@ -41,6 +42,9 @@ func parseArguments(c *cli.Context) (a arguments, err error) {
 			continue
 		}
 		if rest, ok := skipJVMOption(arg, args); ok {
+			if maxHeapOption.MatchString(arg) {
+				a.maxHeap = arg
+			}
 			args = rest
 			continue
 		}
@@ -83,6 +87,7 @@ func parseArguments(c *cli.Context) (a arguments, err error) {
 		a.warnings = append(a.warnings, w.String())
 	}
 	a.conf = conf
+	a.conf.System = systemProperties(conf.Defines)
 	a.conf.ConfDir = c.String("config") // or of HADOOP_CONF_DIR
 	if hasConfig {
 		err = checkConfDir(a.conf.ConfDir)

@@ -72,6 +72,7 @@ func TestAsTyped(t *testing.T) {
 			return nil, slices.Concat(strings.Fields(`-Dproc_journalnode -Djava.net.preferIPv4Stack=true -Dcom.sun.management.jmxremote
 				-Xmx1g -XX:+UseG1GC -Xlog:gc*:file=/var/log/gc.log -javaagent:/opt/jmx.jar=17108:/etc/jmx.yaml
 				--add-opens=java.base/java.lang=ALL-UNNAMED --add-exports java.base/sun.net=ALL-UNNAMED
+				-verbosegc -noverify -enableassertions:org.apache... --module-path /opt/fips --sun-misc-unsafe-memory-access=allow
 				-Dyarn.log.dir=/var/log/hadoop -Dhadoop.log.dir=/var/log/hadoop -Dhadoop.log.file=jn.log -Dhadoop.home.dir=/opt/hadoop
 				-Dhadoop.id.str=hdfs -Dhadoop.root.logger=INFO,console -Dhadoop.policy.file=hadoop-policy.xml
 				-Dhadoop.security.logger=INFO,NullAppender org.apache.hadoop.hdfs.qjournal.server.JournalNode`),

@@ -6,6 +6,7 @@ import (
 	"net"
 	"net/url"
 	"os"
+	"slices"
 
 	"github.com/urfave/cli/v2"
 
@@ -19,7 +20,7 @@ func runCommand() *cli.Command {
 		UsageText: `journalnode [run] [--config DIR] [-D key=value]... [-conf FILE]...
 
 A command line that was written for Java's node also works: Hadoop's generic options (-fs, -libjars ...), JVM options (-Xmx1g ...) and
-the class name are accepted. With any other argument the node does not start.`,
+the class name are accepted. -Xmx sets a soft memory limit. With any other argument the node does not start.`,
 		Flags: append(configFlags(), &cli.BoolFlag{Name: "print-client-config",
 			Usage: "once the node serves, print the lines that the NameNodes' hdfs-site.xml needs"}),
 		Action: run,
@@ -33,7 +34,8 @@ func run(c *cli.Context) error {
 		daemon.ReportStartFailure(err)
 		return err
 	}
-	o := daemon.Options{Conf: args.conf, Warnings: args.warnings, OpenFileSystem: fileSystem, CheckFileSystem: nameFileSystem,
+	warnings := slices.Concat(args.warnings, limitMemory(args.maxHeap, args.conf), useJavaKrb5Conf(args.conf.System))
+	o := daemon.Options{Conf: args.conf, Warnings: warnings, OpenFileSystem: fileSystem, CheckFileSystem: nameFileSystem,
 		Version: version, Build: versionText()}
 	if c.Bool("print-client-config") {
 		o.Started = func(rpc net.Addr, webURL string) { printClientConfig(c.App.Writer, rpc, webURL) }
