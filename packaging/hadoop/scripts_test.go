@@ -1,0 +1,188 @@
+package hadoop_test
+
+import (
+	"fmt"
+	"os"
+	"strings"
+	"syscall"
+	"testing"
+
+	"gojn/internal/nodetest"
+)
+
+// TestThereAndBack: the manual replaces Java's node with gojn and gojn with Java's, under the same pid file.
+func TestThereAndBack(t *testing.T) {
+	eachRelease(t, func(t *testing.T, m *machine) {
+		m.export("HADOOP_HEAPSIZE=700")
+		m.run(m.daemon + " start journalnode")
+		java := m.awaitJava("journalnode")
+
+		m.manual("enable" + m.suffix)
+		m.manual("restart" + m.suffix)
+		m.awaitEnd(java)
+		gojn := m.awaitGojn(1)
+		m.manual("check")
+		m.wantMemoryLimit(700 << 20)
+		nodetest.Dial(t, m.rpc, "ns1").Write(3, 10)
+		m.exits(1, m.daemon+" start journalnode")
+		nodetest.Must(t, syscall.Kill(gojn, syscall.SIGQUIT))
+		nodetest.Poll(t, "the .out file has the stacks", func() bool { return strings.Contains(m.log(".out"), "gojn/hadooprpc") })
+
+		m.manual("disable" + m.suffix)
+		m.manual("restart" + m.suffix)
+		m.awaitEnd(gojn)
+		m.contains(m.log(".log"), "SHUTDOWN_MSG")
+		m.awaitJava("journalnode")
+	})
+}
+
+// TestStatus: hdfs --daemon status tells a running node from a stopped and a crashed one, which starts again.
+func TestStatus(t *testing.T) {
+	const status = "hdfs --daemon status journalnode"
+	m := newMachine(t, hadoop3)
+	m.manual("enable-three")
+	m.run("hdfs --daemon start journalnode")
+	pid := m.awaitGojn(1)
+	m.exits(0, status)
+	nodetest.Must(t, syscall.Kill(pid, syscall.SIGKILL))
+	m.awaitEnd(pid)
+	m.exits(1, status)
+	m.run("hdfs --daemon start journalnode")
+	m.awaitGojn(2)
+	m.run("hdfs --daemon stop journalnode")
+	m.exits(3, status)
+}
+
+// TestStartDFS: start-dfs.sh and stop-dfs.sh run gojn as the JournalNode. Every other daemon and command gets Java.
+func TestStartDFS(t *testing.T) {
+	eachRelease(t, func(t *testing.T, m *machine) {
+		if _, err := os.Stat("/usr/bin/pdsh"); err == nil && read(m.dir+"/hadoop/libexec/hadoop-functions.sh") != "" {
+			t.Skip("Hadoop would use pdsh, not the stand-in for ssh")
+		}
+		m.manual("enable" + m.suffix)
+		m.run("start-dfs.sh")
+		pids := []int{m.awaitGojn(1), m.awaitJava("namenode"), m.awaitJava("datanode")}
+		m.contains(m.run("hdfs getconf -namenodes"), "localhost")
+		m.contains(m.run("hdfs dfsadmin -rollEdits"), "jvm -Dproc_dfsadmin")
+		m.contains(m.run("hdfs dfs -ls journalnode"), "jvm -Dproc_dfs")
+		m.run("stop-dfs.sh")
+		for _, pid := range pids {
+			m.awaitEnd(pid)
+		}
+	})
+}
+
+// TestOptions: of the options that sites give their JournalNodes, -D and -Xmx are obeyed and the others are taken quietly. All
+// threads have the niceness.
+func TestOptions(t *testing.T) {
+	eachRelease(t, func(t *testing.T, m *machine) {
+		m.export("HADOOP_HEAPSIZE=700 HADOOP_NICENESS=19 " + m.options + `="-server -Xms512m -Xmx512m -XX:+UseConcMarkSweepGC
+			-XX:ErrorFile=/opt/hs_err_pid%p.log -XX:OnOutOfMemoryError=/opt/killparent.sh -verbose:gc -Xloggc:/opt/gc.log
+			-Xlog:gc*:/opt/gc.log:uptime,level:filecount=10 -javaagent:/opt/exporter.jar=30006:/opt/journalnode.yaml
+			-Dcom.sun.management.jmxremote -Dcom.sun.management.jmxremote.ssl=false -Dhdp.version= -Djava.security.krb5.conf=
+			-Dhadoop.security.logger=INFO,DRFAS --add-opens java.base/java.net=ALL-UNNAMED -Da.key=from-options"`)
+		m.manual("enable" + m.suffix)
+		m.run(m.daemon + " start journalnode")
+		pid := m.awaitGojn(1)
+		m.wantMemoryLimit(512 << 20)
+		_, conf := nodetest.Get(t, m.web+"/conf?name=a.key")
+		m.contains(conf, "from-options")
+		if strings.Contains(m.log(".log")+m.log(".out"), "ignored") {
+			t.Error("an option drew a warning")
+		}
+		if got := strings.TrimSpace(m.run(fmt.Sprintf("ps -L -o ni= -p %d | sort -u", pid))); got != "19" {
+			t.Errorf("the threads' niceness is %q", got)
+		}
+	})
+}
+
+// foreground starts a command and returns its standard error, and a function that stops it as a supervisor does.
+func (m *machine) foreground(command string) (stderr *nodetest.Log, stop func()) {
+	cmd := m.command("exec " + command)
+	stderr = nodetest.NewLog()
+	cmd.Stderr = stderr
+	nodetest.Must(m.t, cmd.Start())
+	return stderr, func() {
+		nodetest.Must(m.t, cmd.Process.Signal(syscall.SIGTERM))
+		if err := cmd.Wait(); cmd.ProcessState.ExitCode() != 143 {
+			m.t.Errorf("%v, want exit code 143:\n%s", err, stderr.Text())
+		}
+	}
+}
+
+// TestForeground: hdfs journalnode becomes gojn, which logs to standard error at the level of --loglevel. HDP renames the script.
+func TestForeground(t *testing.T) {
+	eachRelease(t, func(t *testing.T, m *machine) {
+		m.manual("enable" + m.suffix)
+		m.run("mv ~/hadoop/bin/hdfs{,.distro}")
+		stderr, stop := m.foreground("hdfs.distro --loglevel WARN journalnode --print-client-config >&2")
+		stderr.Await(t, nil, 1, "qjournal://"+m.rpc)
+		stop()
+		if len(stderr.Matching("level=INFO")) > 0 || len(stderr.Matching("level=ERROR", "SIGTERM")) != 1 {
+			t.Error(stderr.Text())
+		}
+	})
+}
+
+// TestFailedStart: the .out file has the reason why the node did not start.
+func TestFailedStart(t *testing.T) {
+	eachRelease(t, func(t *testing.T, m *machine) {
+		m.manual("enable" + m.suffix)
+		for _, c := range []struct{ mistake, want string }{
+			{"touch ~/edits", "Failed to start journalnode"},
+			{"export " + m.options + "=@options", `unknown argument "@options"`},
+			{`rm "$PREFIX/bin/journalnode"`, "any prefix/bin/journalnode: gojn must be installed"},
+		} {
+			m.run(c.mistake + "; rm -f ~/pids/*; " + m.daemon + " start journalnode || true") // the exit code depends on time
+			m.awaitEnd(m.pid("journalnode"))
+			m.contains(m.log(".out"), c.want)
+		}
+	})
+}
+
+// TestCopiedProfile: a copy of the profile refuses to start a node and says why. It still stops one.
+func TestCopiedProfile(t *testing.T) {
+	m := newMachine(t, hadoop3)
+	m.run("hdfs --daemon start journalnode")
+	pid := m.awaitJava("journalnode")
+	m.run("mkdir ~/conf/shellprofile.d; cp hadoop3-profile.sh ~/conf/shellprofile.d")
+	m.run("hdfs --daemon status journalnode; hdfs --daemon stop journalnode")
+	m.awaitEnd(pid)
+	m.contains(m.exits(1, "hdfs --daemon start journalnode"), "must be a link")
+}
+
+// TestWithoutGojn: a machine that has the cluster's configuration, but not gojn, starts Java's node without a complaint.
+func TestWithoutGojn(t *testing.T) {
+	eachRelease(t, func(t *testing.T, m *machine) {
+		m.manual("enable" + m.suffix)
+		if out := m.run(`rm -r "$PREFIX"; ` + m.daemon + " start journalnode"); strings.Contains(out, "gojn") {
+			t.Error(out)
+		}
+		m.awaitJava("journalnode")
+	})
+}
+
+// TestAmbari: the commands of Ambari's agent start, find and stop gojn.
+func TestAmbari(t *testing.T) {
+	eachRelease(t, func(_ *testing.T, m *machine) {
+		m.env = append(m.env, "HADOOP_LIBEXEC_DIR="+m.dir+"/hadoop/libexec", "HADOOP_PID_DIR="+m.dir+"/pids")
+		m.manual("enable" + m.suffix)
+		m.manual("ambari")
+		pid := m.awaitGojn(1)
+		m.run("hadoop-daemon.sh --config ~/conf stop journalnode")
+		m.awaitEnd(pid)
+	})
+}
+
+// TestCloudera: with the profile beside Hadoop's own, gojn runs in the foreground on a new configuration directory, and logs where
+// the environment says.
+func TestCloudera(t *testing.T) {
+	m := newMachine(t, hadoop3)
+	m.manual("cloudera")
+	m.run("cp -r ~/conf ~/process; echo '<' > ~/conf/hdfs-site.xml")
+	m.env = append(m.env, "HADOOP_ROOT_LOGGER=INFO,RFA", "HADOOP_LOGFILE=JOURNALNODE.log.out", "HADOOP_JOURNALNODE_OPTS=-Xmx536870912")
+	_, stop := m.foreground("hdfs --config ~/process journalnode")
+	nodetest.Poll(t, "gojn is up", func() bool { return strings.Contains(read(m.dir+"/logs/JOURNALNODE.log.out"), "JournalNode is up") })
+	m.wantMemoryLimit(512 << 20)
+	stop()
+}

@@ -1,0 +1,18 @@
+# What each script of Hadoop 3 does first. A script that another one calls reads the profiles again, but not hadoop-env.sh.
+top=$(cd "$(dirname "$0")/.." && pwd)
+HADOOP_DAEMON_MODE=default level=INFO
+while [[ $1 == --* ]]; do
+  case $1 in
+    --config) export HADOOP_CONF_DIR=$2 ;;
+    --daemon) HADOOP_DAEMON_MODE=$2 ;;
+    --loglevel) level=$2 ;;
+    --workers) HADOOP_WORKER_MODE=true; shift; continue ;;
+  esac
+  shift 2
+done
+[[ $HADOOP_ENV_PROCESSED ]] || . "$HADOOP_CONF_DIR/hadoop-env.sh" ""
+export HADOOP_ENV_PROCESSED=true
+for profile in {"$top/libexec","$HADOOP_CONF_DIR"}/shellprofile.d/*.sh; do
+  [[ -f $profile ]] && . "$profile"
+done
+JAVA=$JAVA_HOME/bin/java

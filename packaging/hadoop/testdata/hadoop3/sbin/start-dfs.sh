@@ -1,0 +1,5 @@
+#!/usr/bin/env bash
+. "$(dirname "$0")/../libexec/settings.sh"
+for name in namenode datanode journalnode; do
+  "$top/bin/hdfs" --workers --daemon start $name
+done
