@@ -45,7 +45,7 @@ func targetConf(t *tool) (hadoopconf.Options, error) {
 	if checkConfDir(dir) != nil {
 		return t.conf, fmt.Errorf("--target-config %s is not a directory", dir)
 	}
-	return hadoopconf.Options{ConfDir: dir}, nil
+	return hadoopconf.Options{ConfDir: dir, Environ: []string{}}, nil // the keys in the environment are not that cluster's
 }
 
 // savedJournal is the result for one journal.

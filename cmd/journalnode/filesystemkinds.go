@@ -30,6 +30,7 @@ var cautions = map[string]string{
 
 // nameFileSystem warns of a file system that may not keep what was synced.
 func nameFileSystem(fsys vfs.FS, dir string, log *slog.Logger) {
+	warnOfUnusedVolume(dir, log)
 	info, err := fsys.Statfs(dir)
 	if err != nil {
 		log.Warn("cannot tell the file system of the edits directory", "dir", dir, "error", err)

@@ -42,7 +42,12 @@ const exitStartFailed = daemon.ExitStartFailed
 
 func main() {
 	tuneGo(os.LookupEnv)
-	os.Exit(execute(os.Args[1:], os.Stdout, os.Stderr))
+	args, err := ownArguments(os.Args, os.Getenv)
+	if err != nil {
+		fmt.Fprintln(os.Stderr, "journalnode:", err)
+		os.Exit(exitStartFailed)
+	}
+	os.Exit(execute(args, os.Stdout, os.Stderr))
 }
 
 // execute runs a command and returns the exit code of the process.

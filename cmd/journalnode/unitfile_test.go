@@ -10,7 +10,7 @@ import (
 	"gojn/internal/nodetest"
 )
 
-// unitFile is installed by docs/systemd.md. scripts/systemd-test.sh starts it in a booted system.
+// unitFile is installed by docs/install.md. scripts/systemd-test.sh starts it in a booted system.
 const unitFile = "../../packaging/systemd/hadoop-hdfs-journalnode.service"
 
 // verifyUnit is what systemd-analyze says of the unit file, changed by edits (old, new, ...), with the command as it is built.

@@ -57,17 +57,15 @@ func up(t *testing.T) *cluster {
 	c.site = must(hadoop.NewSite(t.TempDir(), install))(t)
 	t.Cleanup(c.site.Close)
 
-	root := must(hadoop.RepositoryRoot())(t)
-	env := []string{"HADOOP_JARS=" + filepath.Dir(install.Dir())}
 	t.Cleanup(func() {
 		if t.Failed() {
 			for _, s := range c.service {
 				t.Log(s.logs(30))
 			}
 		}
-		check(t, compose(context.WithoutCancel(ctx), root, project, release, env, "down", "-v", "-t", "2"))
+		must(manual(context.WithoutCancel(ctx), "down", "COMPOSE_PROJECT_NAME="+project))(t)
 	})
-	check(t, compose(ctx, root, project, release, env, "up", "-d"))
+	must(manual(ctx, "up", "COMPOSE_PROJECT_NAME="+project, "RELEASE="+release))(t)
 	for _, name := range []string{"jn1", "jn2", "jn3", "nn1", "nn2", "zk", "zkfc1", "zkfc2", "dn"} {
 		service := name
 		if !strings.HasPrefix(name, "jn") { // the JournalNodes serve any release

@@ -4,18 +4,15 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
-	"os"
 	"os/exec"
 	"strings"
 	"testing"
 )
 
 // run runs a program and returns what it printed; on failure the error holds what it complained of.
-func run(ctx context.Context, env []string, name string, args ...string) (string, error) {
+func run(ctx context.Context, name string, args ...string) (string, error) {
 	cmd := exec.CommandContext(ctx, name, args...)
-	cmd.Env = append(os.Environ(), env...)
 	var out, complaint bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &out, &complaint
 	if err := cmd.Run(); err != nil {
@@ -26,7 +23,7 @@ func run(ctx context.Context, env []string, name string, args ...string) (string
 
 // docker runs a command of the engine's client.
 func docker(ctx context.Context, args ...string) (string, error) {
-	return run(ctx, nil, "docker", args...)
+	return run(ctx, "docker", args...)
 }
 
 // container is one container; it may run or not.
@@ -101,11 +98,16 @@ func (c *container) waitHealth(want string) {
 	})
 }
 
-// stop stops the container as an operator does and checks that it ended by itself: 143 is a JVM's exit code after
-// SIGTERM, 137 would say that the engine lost patience.
+// stop stops the container as an operator does.
 func (c *container) stop() {
 	c.t.Helper()
 	c.do("stop", "-t", "10")
+	c.wantStopped()
+}
+
+// wantStopped checks that it ended by itself: 143 is a JVM's exit code after SIGTERM, 137 would say that the engine lost patience.
+func (c *container) wantStopped() {
+	c.t.Helper()
 	if code := c.inspect().State.ExitCode; code != 143 {
 		c.t.Errorf("%s stopped with exit code %d, want 143\n%s", c.name, code, c.logs(20))
 	}
@@ -121,6 +123,17 @@ func (c *container) logs(lines int) string {
 	return fmt.Sprintf("--- %s, last lines of its log:\n%s", c.name, text)
 }
 
+// wantLogged checks the last lines of its log.
+func (c *container) wantLogged(words ...string) {
+	c.t.Helper()
+	log := c.logs(50)
+	for _, word := range words {
+		if !strings.Contains(log, word) {
+			c.t.Errorf("%s has not logged %s", c.name, word)
+		}
+	}
+}
+
 // lone starts a container of the image by itself, without a network, as hardened as in docker/compose.yaml. It is removed
 // with its volume when the test ends.
 func lone(t *testing.T, ctx context.Context, name string, options, command []string) *container {
@@ -128,8 +141,12 @@ func lone(t *testing.T, ctx context.Context, name string, options, command []str
 	args := []string{"run", "-d", "--network=none", "--read-only", "--cap-drop=ALL", "--security-opt=no-new-privileges",
 		"--label=com.docker.compose.project=" + setting(t, "COMPOSE_PROJECT")} // the script removes what a killed test leaves
 	args = append(append(args, options...), setting(t, "JOURNALNODE_IMAGE"))
-	c := &container{t: t, ctx: ctx, name: name}
-	c.id = must(docker(ctx, append(args, command...)...))(t)
+	return adopt(t, ctx, name, must(docker(ctx, append(args, command...)...))(t))
+}
+
+// adopt returns a container that is removed, with its anonymous volumes, when the test ends.
+func adopt(t *testing.T, ctx context.Context, name, id string) *container {
+	c := &container{t: t, ctx: ctx, name: name, id: id}
 	t.Cleanup(func() {
 		if t.Failed() {
 			t.Log(c.logs(40))
@@ -139,19 +156,4 @@ func lone(t *testing.T, ctx context.Context, name string, options, command []str
 		}
 	})
 	return c
-}
-
-// compose runs a command of docker compose, the plugin or else the program of its own, on the release's profile of
-// docker/compose.yaml.
-func compose(ctx context.Context, root, project, release string, env []string, args ...string) error {
-	program := []string{"docker", "compose"}
-	if _, err := docker(ctx, "compose", "version"); err != nil {
-		program = []string{"docker-compose"}
-	}
-	argv := append(program, "-p", project, "-f", root+"/docker/compose.yaml", "--profile", release)
-	_, err := run(ctx, env, argv[0], append(argv[1:], args...)...)
-	if errors.Is(err, exec.ErrNotFound) {
-		return errors.New("neither `docker compose` nor docker-compose is here")
-	}
-	return err
 }

@@ -54,9 +54,7 @@ func TestImageAlone(t *testing.T) {
 	t.Parallel()
 	c := lone(t, deadline(t), "alone", []string{"--health-interval=500ms"}, nil)
 	c.waitHealth("healthy")
-	if !strings.Contains(c.logs(50), "edits_dir=/data") {
-		t.Errorf("it does not use its volume:\n%s", c.logs(50))
-	}
+	c.wantLogged("edits_dir=/data")
 	c.stop()
 	c.do("start")
 	c.waitHealth("healthy")
@@ -90,5 +88,30 @@ func TestImageForeignVolume(t *testing.T) {
 	if code, log := c.inspect().State.ExitCode, c.logs(50); code != 255 ||
 		!strings.Contains(log, "dfs.journalnode.edits.dir = '/data'") || !strings.Contains(log, "permission denied") {
 		t.Errorf("exit code %d\n%s", code, log)
+	}
+}
+
+// TestImageInPlaceOfHadoop: the image runs with the commands, variables and mounts of Hadoop's images, and its health check sees the
+// variables.
+func TestImageInPlaceOfHadoop(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct{ options, command, logged string }{
+		"apache": {"-v " + siteDir(t) + ":/opt/hadoop/etc/hadoop:ro -v /hadoop/dfs/journalnode " +
+			"-e HDFS-SITE.XML_dfs.journalnode.edits.dir=/hadoop/dfs/journalnode -e HDFS-SITE.XML_dfs.journalnode.http-address=127.0.0.1:9480",
+			"hdfs journalnode", "rpc=127.0.0.1:9485 http=127.0.0.1:9480 edits_dir=/hadoop/dfs/journalnode"},
+		"bde2020": {"--entrypoint hdfs -v /hadoop/dfs/journal -e HDFS_CONF_dfs_journalnode_edits_dir=/hadoop/dfs/journal " +
+			"-e HDFS_CONF_dfs_journalnode_http___address=127.0.0.1:9480 -e HDFS_JOURNALNODE_OPTS=-Ddfs.journalnode.rpc-address=127.0.0.1:7485",
+			"--config /etc/hadoop journalnode", "rpc=127.0.0.1:7485 http=127.0.0.1:9480 edits_dir=/hadoop/dfs/journal"},
+		"unused volume": {"--entrypoint /opt/hadoop/bin/hdfs -v /hadoop/dfs/journal", "journalnode", "volume=/hadoop/dfs/journal edits_dir=/data"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			node := lone(t, deadline(t), "node", strings.Fields("--health-interval=500ms "+c.options), strings.Fields(c.command))
+			node.waitHealth("healthy")
+			node.wantLogged(strings.Fields(c.logged)...)
+			if got, want := strings.Count(node.logs(50), "volume="), strings.Count(c.logged, "volume="); got != want {
+				t.Errorf("%d warnings of unused volumes, want %d", got, want)
+			}
+			node.stop()
+		})
 	}
 }

@@ -15,6 +15,11 @@ func TestCluster(t *testing.T) {
 	t.Parallel()
 	c := up(t)
 	c.step("format, bootstrapStandby, the controllers choose", func() { c.waitPair() })
+	c.step("the manual's question", func() {
+		if state := must(manual(c.ctx, "state", "NAMENODE="+c.service["nn1"].id))(t); state != "active" && state != "standby" {
+			t.Errorf("nn1 is %q", state)
+		}
+	})
 	c.step("JournalNodes are confined", c.confined)
 	c.step("files are written", func() {
 		c.startLoad()
@@ -24,10 +29,8 @@ func TestCluster(t *testing.T) {
 		}
 		c.stopLoad()
 	})
+	c.step("jn1 is stopped", c.stopUnnoticed)
 	c.step("the active is killed", c.killActive)
-	c.step("jn1 is stopped", func() {
-		c.absent("jn1", c.service["jn1"].stop, func() { c.service["jn1"].do("start") })
-	})
 	c.step("jn2 is paused", func() {
 		c.absent("jn2", func() { c.service["jn2"].do("pause") }, func() { c.service["jn2"].do("unpause") })
 	})
@@ -56,6 +59,22 @@ func (c *cluster) confined() {
 				c.t.Errorf("%s: no %s in\n%s", name, want, text)
 			}
 		}
+	}
+}
+
+// stopUnnoticed stops a JournalNode as the manual says: no operation fails, and the active NameNode stays.
+func (c *cluster) stopUnnoticed() {
+	node := c.service["jn1"]
+	active, _ := c.waitPair()
+	doneBefore, failedBefore := c.history.Counts()
+	c.absent("jn1", func() {
+		must(manual(c.ctx, "stop", "CONTAINER="+node.id, "NODE=jn1"))(c.t)
+		node.wantStopped()
+	}, func() { node.do("start") })
+	done, failed := c.history.Counts()
+	c.t.Logf("%d edits acknowledged meanwhile", done-doneBefore)
+	if now, _ := c.waitPair(); failed != failedBefore || now != active {
+		c.t.Errorf("%d operations failed; %s is active, was %s", failed-failedBefore, now, active)
 	}
 }
 

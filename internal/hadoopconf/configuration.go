@@ -14,7 +14,7 @@ type Property struct {
 	// Sources are what <source> elements say, and then where the value is from, by Hadoop's names: core-default.xml, hdfs-site.xml,
 	// the path of a -conf file, "from command line".
 	Sources []string
-	Origin  string // file:line of the element, empty for defaults and -D
+	Origin  string // file:line of the element, or the environment variable; empty for defaults and -D
 	Final   bool
 }
 

@@ -35,6 +35,8 @@ type Options struct {
 	Release Release
 	// Env looks up an environment variable; nil: os.LookupEnv.
 	Env func(string) (string, bool)
+	// Environ is searched for variables that set keys, such as HDFS_CONF_key=value; nil: os.Environ().
+	Environ []string
 	// System replaces Java system properties, which ${var} finds before any key. See systemProperties for their defaults.
 	System map[string]string
 	// ReadFile reads a whole file; nil: from disk, up to 16 MiB. Its errors satisfy fs.ErrNotExist for a missing file.
@@ -47,6 +49,9 @@ type Options struct {
 func Load(o Options) (*Configuration, error) {
 	if o.Env == nil {
 		o.Env = os.LookupEnv
+	}
+	if o.Environ == nil {
+		o.Environ = os.Environ()
 	}
 	if o.ReadFile == nil {
 		o.ReadFile = readFile
@@ -163,12 +168,13 @@ func (c *Configuration) addDefaults(file DefaultFile, overridden map[string]Prop
 	}
 }
 
-// addSiteFile adds a file of the configuration directory; found is false if there is none.
+// addSiteFile adds a file of the configuration directory and the environment's variables for it; found is false if there is
+// neither.
 func (c *Configuration) addSiteFile(name string) (found bool, err error) {
-	if c.options.ConfDir == "" {
-		return false, nil
+	if c.options.ConfDir != "" {
+		found, err = c.addFile(filepath.Join(c.options.ConfDir, name), name)
 	}
-	return c.addFile(filepath.Join(c.options.ConfDir, name), name)
+	return c.addEnvironment(name) || found, err
 }
 
 func (c *Configuration) addFile(path, name string) (found bool, err error) {

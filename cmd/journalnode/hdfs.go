@@ -1,0 +1,37 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+)
+
+// ownArguments returns the arguments of a command line. It translates `hdfs [OPTION]... journalnode [ARGUMENT]...`, the command of
+// Hadoop's container images: there hdfs is a link to this program, or the first argument of the entry point.
+func ownArguments(line []string, getenv func(string) string) ([]string, error) {
+	at := slices.IndexFunc(line[:min(2, len(line))], func(word string) bool { return filepath.Base(word) == "hdfs" })
+	if at < 0 {
+		return line[1:], nil
+	}
+	args := append([]string{"run"}, strings.Fields(getenv("HADOOP_OPTS")+" "+getenv("HADOOP_JOURNALNODE_OPTS")+" "+
+		getenv("HDFS_JOURNALNODE_OPTS"))...)
+	for rest := line[at+1:]; len(rest) > 0; rest = rest[2:] {
+		switch word := rest[0]; {
+		case word == "journalnode":
+			return append(args, rest[1:]...), nil
+		case word != "--config" && word != "--loglevel":
+			return nil, fmt.Errorf("hdfs %s: %w", word, errOnlyJournalNode)
+		case len(rest) == 1:
+			return nil, fmt.Errorf("hdfs %s needs a value", word)
+		case word == "--config":
+			args = append(args, word, rest[1])
+		default:
+			args = append(args, "-Dhadoop.root.logger="+rest[1]+",console")
+		}
+	}
+	return nil, errOnlyJournalNode
+}
+
+var errOnlyJournalNode = errors.New("this hdfs is gojn, which has only 'hdfs [--config DIR] [--loglevel LEVEL] journalnode'")
