@@ -36,6 +36,7 @@ var withoutRow = map[string][2]string{
 	"TestHA_Upgrade":       {"2.7.7 to 3.5.0", "all"},
 	"TestSecure_Quorum":    {"3.4.2", "all"},
 	"TestSecure_Downloads": {"2.7.7, 3.4.2", "all"},
+	"TestUpgradeAndBack":   {"36cef15", "all"},
 	"TestCluster":          {"3.4.2", "all"},
 }
 
@@ -44,7 +45,8 @@ func TestRulesDocument(t *testing.T) {
 	var b strings.Builder
 	b.WriteString(rulesIntro)
 	for _, part := range []struct{ title, dir string }{
-		{"Against real Hadoop", "."}, {"In containers", "docker"}, {"Power cuts and broken disks", "../crash-tests"},
+		{"Against real Hadoop", "."}, {"In containers", "docker"}, {"Earlier versions of gojn", "earlier"},
+		{"Power cuts and broken disks", "../crash-tests"},
 	} {
 		fmt.Fprintf(&b, "\n## %s\n\n| rule | test | CI | make long |\n| --- | --- | --- | --- |\n", part.title)
 		for _, row := range must(rulesIn(part.dir))(t) {

@@ -17,18 +17,20 @@ import (
 type node struct {
 	cmd  *exec.Cmd
 	rpc  string
+	http string
 	done chan struct{} // closed when its output has ended
 	// calls are the calls that hang and the peers that it downloads from; kill waits for them.
 	calls sync.WaitGroup
 	peers []*http.Server
 }
 
-var upLine = regexp.MustCompile(`JournalNode is up.* rpc=(\S+)`)
+var upLine = regexp.MustCompile(`JournalNode is up.* rpc=(\S+).* http=(\S+)`)
 
 // start runs command on free ports of the loopback with its journals below edits.
-func start(command, edits string) (*node, error) {
+func start(command, edits string, args ...string) (*node, error) {
 	cmd := exec.Command(command, "-Ddfs.journalnode.rpc-address=127.0.0.1:0", "-Ddfs.journalnode.http-address=127.0.0.1:0",
 		"-Ddfs.journalnode.edits.dir="+edits)
+	cmd.Args = append(cmd.Args, args...)
 	stderr, err := cmd.StderrPipe()
 	if err != nil {
 		return nil, err
@@ -43,7 +45,7 @@ func start(command, edits string) (*node, error) {
 		line, err := lines.ReadString('\n')
 		said += line
 		if m := upLine.FindStringSubmatch(line); m != nil {
-			n.rpc = m[1]
+			n.rpc, n.http = m[1], m[2]
 			break
 		}
 		if err != nil {

@@ -1,0 +1,151 @@
+package main
+
+import (
+	"bytes"
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"gojn/compat-tests/hadoop"
+	"gojn/compat-tests/wire"
+)
+
+// versions are the first release, and main as it stood at each later milestone.
+var versions = []string{"36cef15", "01e5d33", "ac85e2b", "2e918cf", "5a716ba", "a2374a4"}
+
+// TestUpgradeAndBack: this version and an earlier one take over each other's directories after a kill -9, with all edits, promises and
+// withheld votes, and a writer goes on there.
+func TestUpgradeAndBack(t *testing.T) {
+	today := build(t, "../..")
+	for i, commit := range versions {
+		if i > 0 && os.Getenv("COMPAT_LONG") == "" {
+			break
+		}
+		t.Run(commit, func(t *testing.T) {
+			earlier := build(t, checkOut(t, commit))
+			t.Run("upgrade", func(t *testing.T) { handOver(t, earlier, today) })
+			t.Run("back", func(t *testing.T) { handOver(t, today, earlier) })
+			if i == 0 {
+				refusesKerberos(t, earlier)
+			}
+		})
+	}
+}
+
+func refusesKerberos(t *testing.T, command string) {
+	const key = "hadoop.security.authentication"
+	n, err := start(command, t.TempDir(), "-D"+key+"=kerberos")
+	if err == nil {
+		check(t, n.kill())
+	}
+	if !strings.Contains(fmt.Sprint(err), key) {
+		t.Errorf("no refusal that names %s: %v", key, err)
+	}
+}
+
+// handOver lets one binary leave a journal in each state of scripts. The other goes on there, and then the first again.
+func handOver(t *testing.T, from, to string) {
+	edits := filepath.Join(t.TempDir(), "edits")
+	journals, err := write(t.Context(), from, edits)
+	check(t, err)
+	check(t, halfway(edits))
+	formatted := os.DirFS(filepath.Join(edits, "formatted"))
+	check(t, os.CopyFS(filepath.Join(edits, ".joining", "new"), formatted)) // as a killed join leaves it
+	check(t, os.CopyFS(filepath.Join(edits, "wiped"), formatted))
+	check(t, os.WriteFile(filepath.Join(edits, "wiped", "gojn.vote"), []byte("withheld\n"), 0o644))
+	takeOver(t, to, edits, journals)
+	takeOver(t, from, edits, journals)
+}
+
+func takeOver(t *testing.T, command, edits string, journals map[string]*journal) {
+	n, err := start(command, edits)
+	check(t, err)
+	defer func() { check(t, n.kill()) }()
+	wiped, err := dial(t.Context(), n, "wiped", "")
+	check(t, err)
+	defer wiped.c.Close()
+	if wiped.newEpoch(); !strings.Contains(fmt.Sprint(wiped.err), "takes no part in elections") {
+		t.Errorf("newEpoch on a wiped journal: %v", wiped.err)
+	}
+	for jid, j := range journals {
+		t.Run(jid, func(t *testing.T) {
+			j.n, j.c = n, wiped.c
+			check(t, j.check())
+			j.newEpoch()
+			last := recoverLast(t, j)
+			for _, s := range j.Segments {
+				wantSegment(t, j, s.First)
+			}
+			j.start(last + 1)
+			j.write(last+1, last+1, last+4)
+			check(t, j.err)
+		})
+	}
+}
+
+// recoverLast does what a new writer does with the last segment, and returns its end.
+func recoverLast(t *testing.T, j *journal) int64 {
+	if len(j.Segments) == 0 {
+		return 0
+	}
+	s := j.Segments[len(j.Segments)-1]
+	answer, err := wire.Parse(j.call("prepareRecovery", j.info().Int(2, s.First)))
+	check(t, j.err)
+	check(t, err)
+	state, err := wire.Parse([]byte(answer.Text(1)))
+	check(t, err)
+	end, _ := state.Int(2)
+	_, accepted := answer.Int(2)
+	if writer, _ := answer.Int(3); end != s.Last || writer != j.Writer || accepted != (len(j.Paxos) > 0) {
+		t.Fatalf("end %d, writer %d, accepted %t; want %d, %d, %v", end, writer, accepted, s.Last, j.Writer, j.Paxos)
+	}
+	if s.InProgress {
+		j.accept(s.First, s.Last, "http://"+j.n.http+"/unused")
+		j.finalize(s.First)
+	}
+	return s.Last
+}
+
+func wantSegment(t *testing.T, j *journal, first int64) {
+	response, err := http.Get(fmt.Sprintf("http://%s/getJournal?jid=%s&segmentTxId=%d", j.n.http, j.jid, first))
+	check(t, err)
+	defer response.Body.Close()
+	data, err := io.ReadAll(response.Body)
+	check(t, err)
+	const header = 8
+	if len(data) < header || !bytes.HasPrefix(data[header:], j.records[first]) {
+		t.Errorf("segment %d: %s, %d bytes that are not the acknowledged ones", first, response.Status, len(data))
+	}
+}
+
+func checkOut(t *testing.T, commit string) (dir string) {
+	dir = t.TempDir()
+	cmd := exec.Command("bash", "-o", "pipefail", "-c", `git -C ../.. archive "$0" | tar -x -C "$1"`, commit, dir)
+	if out, err := cmd.CombinedOutput(); err != nil && hadoop.Required() {
+		t.Fatalf("%v: %s", err, out)
+	} else if err != nil {
+		t.Skipf("the history of the repository is needed: %s", out)
+	}
+	return dir
+}
+
+func build(t *testing.T, source string) (command string) {
+	command = filepath.Join(t.TempDir(), "journalnode")
+	cmd := exec.Command("go", "build", "-C", source, "-trimpath", "-buildvcs=false", "-o", command, "./cmd/journalnode")
+	if out, err := cmd.CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+	return command
+}
+
+func check(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
