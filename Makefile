@@ -5,10 +5,11 @@ SHELL := /bin/bash
 
 export CGO_ENABLED := 0
 
-VERSION      ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo devel)
+VERSION      ?= $(shell ./scripts/version.sh)
 LDFLAGS      := -s -w -X main.version=$(VERSION)
 GOLANGCI     := github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.15.0
 GOVULNCHECK  := golang.org/x/vuln/cmd/govulncheck@v1.8.0
+export NFPM  := github.com/goreleaser/nfpm/v2/cmd/nfpm@v2.48.0
 RELEASED     := 36cef15aa5ebcc9ba526a5d238b209373d85395b# its exported API must go on compiling
 FUZZTIME     ?= 30s
 ROUNDS       ?= 1
@@ -17,6 +18,9 @@ TESTS        ?= .
 SIDE_BY_SIDE ?= 4# compat scenarios at a time: they wait more than they compute
 DATA         ?= $(CURDIR)/data
 BIN          := bin/journalnode
+PREFIX       ?= /usr/local
+ARCHES       ?= amd64 arm64
+DEBIAN       ?= bookworm
 
 IMAGE        ?= gojn/journalnode
 RELEASE      ?= 3.4.2
@@ -24,15 +28,26 @@ COMPOSE       = $$(docker compose version >/dev/null 2>&1 && echo docker compose
   -f docker/compose.yaml
 
 .PHONY: docker-image docker-prepare docker-up docker-down docker-test
-.PHONY: hadoop-suites hadoop-suites-ci long-compat long-rest
+.PHONY: install package package-test fresh-machine-test
+.PHONY: hadoop-suites hadoop-suites-ci long-compat long-install long-rest
 .PHONY: help build run test test-unit test-race crash crash-long kill-long compat lint fmt vet api vuln generate verify-generate tidy-check fuzz bench bench-java long soak demo systemd-test clean
 
 help: ## list the targets
 	@echo 'Times are those of two cores with warm caches.'
-	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 18
+	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 20
 
 build: ## build the binary, bin/journalnode
 	go build -trimpath -ldflags '$(LDFLAGS)' -o $(BIN) ./cmd/journalnode
+
+# Only if a source is newer: after `make build`, `sudo make install` needs no Go.
+$(BIN): go.mod go.sum $(shell find cmd hadooprpc internal jnserver qjournalpb servlet storage syncer -name testdata -prune -o -type f -print)
+	$(MAKE) build
+
+install: $(BIN) ## install the binary, the unit, the manual and the files for Hadoop's scripts (PREFIX=/usr/local, DESTDIR=)
+	./scripts/install.sh '$(DESTDIR)' '$(PREFIX)'
+
+package: build ## deb, rpm and tarball with checksums, into dist/ (1 min; ARCHES='amd64 arm64', VERSION=)
+	./scripts/package.sh '$(VERSION)' '$(LDFLAGS)' $(ARCHES)
 
 run: build ## build and start a JournalNode for this machine alone: data under ./data, RPC 127.0.0.1:8485, HTTP 127.0.0.1:8480
 	@mkdir -p '$(DATA)'
@@ -114,8 +129,9 @@ bench: ## the benchmarks
 bench-java: ## ours beside Java's node, and under NameNodes, into docs/internals/performance.md (20 min; BENCH=quick: 6 min, only printed)
 	@./scripts/bench-java.sh '$(BENCH)'
 
-long: ## what does not fit into CI: the two below (root; 3 h on a machine with no other work)
+long: ## what does not fit into CI: the three below (root; 3 h on a machine with no other work)
 	$(MAKE) long-compat
+	$(MAKE) long-install
 	$(MAKE) long-rest
 
 # One package at a time: of several, go test prints nothing before the end.
@@ -123,12 +139,14 @@ long-compat: build ## the tests against real Hadoop on every release (2 h; TESTS
 	for package in $$(go list ./compat-tests/...); do \
 	  COMPAT=required COMPAT_LONG=1 go test -v -timeout $$((4 * $(ROUNDS)))h -parallel $(SIDE_BY_SIDE) -count $(ROUNDS) -run '$(TESTS)' $$package; done
 
-long-rest: build ## unit and crash tests, containers, systemd, Hadoop's own tests, fuzz targets (root; 1 h)
+long-install: ## each way of installing, from an empty root (root; 20 min)
+	COMPAT=required $(MAKE) systemd-test package-test fresh-machine-test DEBIAN='bullseye bookworm trixie'
+
+long-rest: build ## unit and crash tests, containers, Hadoop's own tests, fuzz targets (root; 1 h)
 	$(MAKE) test-unit
 	COMPAT=required ./scripts/docker-test.sh 3.4.2
 	COMPAT=required ./scripts/docker-test.sh 2.7.7
 	COMPAT=required ./scripts/docker-test.sh 3.5.0
-	COMPAT=required ./scripts/systemd-test.sh
 	COMPAT=required $(MAKE) hadoop-suites NEGATIVE=too
 	go test -run '^$$' -bench WriterUnderIdleFlood -count 3 ./hadooprpc
 	$(MAKE) crash
@@ -150,7 +168,7 @@ docker-up: docker-prepare ## start docker/compose.yaml with Hadoop RELEASE (2.7.
 	  $(COMPOSE) --profile '$(RELEASE)' up -d
 
 docker-down: ## stop it and remove its containers and volumes, of any release
-	$(COMPOSE) --profile 2.7.7 --profile 3.4.2 --profile 3.5.0 down -v
+	$(COMPOSE) --profile 2.7.7 --profile 3.4.2 --profile 3.5.0 down -v -t 2
 
 docker-test: ## test the image and a cluster of containers with Hadoop RELEASE; starts an engine if there is none (3 min; root)
 	@./scripts/docker-test.sh '$(RELEASE)'
@@ -159,8 +177,14 @@ demo: build ## real NameNodes on three nodes, a kill -9 of the active, and a pro
 	@go build -trimpath -o bin/demo ./compat-tests/demo
 	@GOJN_JOURNALNODE='$(CURDIR)/$(BIN)' ./bin/demo
 
-systemd-test: ## the unit file in a booted Debian (root; systemd-nspawn and debootstrap)
-	./scripts/systemd-test.sh
+systemd-test: ## the unit file in a booted Debian (1 min; root; DEBIAN='bullseye bookworm trixie')
+	./scripts/systemd-test.sh $(DEBIAN)
+
+package-test: ## deb, rpm and tarball of the last commit, installed, upgraded and removed there (2 min; root; DEBIAN=, ARCHES=)
+	ARCHES='$(ARCHES)' ./scripts/package-test.sh $(DEBIAN)
+
+fresh-machine-test: ## the README's commands on the last commit, in a new Debian with git, make and Go (8 min; root)
+	./scripts/fresh-machine-test.sh
 
 clean: ## remove what was built (not ./data)
-	rm -rf bin
+	rm -rf bin dist

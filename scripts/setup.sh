@@ -16,7 +16,7 @@ missing=()
 has_jdk || missing+=(openjdk-17-jdk-headless)
 for pair in mvn:maven gcc:gcc git:git make:make curl:curl scp:openssh-client systemd-analyze:systemd \
   krb5kdc:krb5-kdc kadmin.local:krb5-admin-server kinit:krb5-user mkfs.ext4:e2fsprogs mkfs.xfs:xfsprogs mkfs.btrfs:btrfs-progs mkfs.f2fs:f2fs-tools \
-  chromium:chromium; do
+  chromium:chromium pgrep:procps; do
   command -v "${pair%%:*}" >/dev/null || missing+=("${pair#*:}")
 done
 [ -e /usr/include/stdlib.h ] || missing+=(libc6-dev)

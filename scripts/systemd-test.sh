@@ -1,137 +1,9 @@
 #!/usr/bin/env bash
-# Boots a Debian (systemd-nspawn, its own network and cgroup name space), installs the JournalNode as docs/install.md says, and
-# looks at what systemd makes of it: ready, stopped, killed, badly configured, hung. Arguments: Debian releases, by default
-# bookworm. Needs root; the roots are made once, by debootstrap, in .cache/debian (GOJN_DEBIAN_CACHE). All that it starts ends
-# with it, and nothing of the machine is changed except for packages that are missing.
+# Boots a Debian, installs the JournalNode as docs/install.md says, and looks at what systemd makes of it: ready, stopped, killed,
+# badly configured, hung. Arguments: Debian releases, by default bookworm.
 set -euo pipefail
 cd "$(dirname "$0")/.."
-
-unit=hadoop-hdfs-journalnode
-patience=60 # seconds that something which must come may take
-
-lacking() { # what is missing is a failure only where it may not be
-  echo "SKIPPED the test under systemd: $1"
-  [ "${COMPAT:-}" != required ] || exit 1
-  exit 0
-}
-fail() { echo "FAILED: $1"; failed=$((failed + 1)); }
-passed=0 failed=0
-
-# inside runs a command in the booted system; in_net one of this machine's programs in its network.
-inside() { nsenter -t "$leader" -m -u -i -n -p -C -- env -i PATH=/usr/sbin:/usr/bin:/sbin:/bin LC_ALL=C.UTF-8 "$@"; }
-in_net() { nsenter -t "$leader" -n -- "$@"; }
-
-# steps runs a block of commands of docs/install.md, as root in the directory with bin and packaging.
-steps() {
-  local block
-  block=$(awk -v mark="<!-- systemd-test: $1 -->" '$0 == mark {found = 1; next} found && /^```sh$/ {on = 1; next}
-    on && /^```$/ {exit} on' docs/install.md)
-  [ -n "$block" ] || { echo "docs/install.md has no block \"$1\""; exit 1; }
-  inside bash -euc "cd /root/gojn; $block"
-}
-
-shows() { inside systemctl show -P "$1" "$unit"; } # one property of the unit
-pid() { shows MainPID; }
-log() { inside journalctl --no-pager -o cat -u "$unit"; }
-
-# ask sends a request to a port of the node and prints the answer; the RPC port has one for HTTP, too.
-ask() { # ask <port> <path>
-  in_net timeout 10 bash -c 'exec 3<>/dev/tcp/127.0.0.1/$0; printf "GET %s HTTP/1.0\r\nHost: localhost\r\n\r\n" "$1" >&3; cat <&3' \
-    "$1" "$2" 2>/dev/null || true
-}
-
-# expect <what> <pattern> <command...>: the command's output matches (bash's [[ == ]]).
-expect() {
-  local what=$1 pattern=$2 got
-  shift 2
-  got=$("$@" 2>&1) || true
-  # shellcheck disable=SC2053 # it is a pattern
-  if [[ $got == $pattern ]]; then
-    passed=$((passed + 1))
-    echo "ok: $what"
-  else
-    fail "$what: want $pattern, got: $got"
-  fi
-}
-
-# await is expect, once it comes true.
-await() {
-  local what=$1 pattern=$2 end=$((SECONDS + patience))
-  # shellcheck disable=SC2053
-  until [[ $("${@:3}" 2>&1 || true) == $pattern ]] || [ $SECONDS -ge $end ]; do sleep 0.1; done
-  expect "$@"
-}
-
-# sysd is what systemctl says in one line, also where it ends with an error.
-sysd() { inside systemctl "$@" 2>&1 | tr '\n' ' '; }
-
-# debian makes the root of a release, once.
-debian() {
-  local root=$cache/$1
-  [ ! -d "$root" ] || return 0
-  local mirror
-  mirror=${DEBIAN_MIRROR:-$(apt-get indextargets --format '$(REPO_URI) $(COMPONENT) $(CREATED_BY)' |
-    awk '$2 == "main" && $3 == "Packages" {print $1; exit}')}
-  [ -n "$mirror" ] || lacking "no Debian mirror is known; name one in DEBIAN_MIRROR"
-  echo "making a root of Debian $1 in $root"
-  mkdir -p "$cache"
-  rm -rf "$root.tmp"
-  debootstrap --variant=minbase --include=systemd,systemd-sysv "$1" "$root.tmp" "$mirror" >"$root.log" 2>&1 ||
-    { tail -n 20 "$root.log"; exit 1; }
-  chroot "$root.tmp" apt-get clean
-  mv "$root.tmp" "$root"
-}
-
-# boot starts the release's copy in $work and waits until it is up.
-boot() {
-  cp -a "$cache/$1" "$work/root"
-  mkdir -p "$work/root/root/gojn"
-  cp -r bin packaging "$work/root/root/gojn/"
-  # Our own view of the cgroups, in a group of our own: the machine may have none, or those of version 1.
-  # shellcheck disable=SC2016
-  unshare -m --propagation private bash -euc '
-    umount -R /sys/fs/cgroup 2>/dev/null || true
-    mount -t cgroup2 cgroup2 /sys/fs/cgroup
-    mkdir "/sys/fs/cgroup/$1"
-    echo $$ >"/sys/fs/cgroup/$1/cgroup.procs"
-    exec setpriv --pdeathsig KILL systemd-nspawn --quiet --directory="$0/root" --boot --register=no --keep-unit \
-      --private-network --link-journal=no --console=pipe --machine="$1"' "$work" "$name" </dev/null >"$work/console" 2>&1 &
-  nspawn=$!
-  local end=$((SECONDS + patience)) state=none
-  leader=
-  until [[ $state == running || $state == degraded ]]; do
-    if ! kill -0 "$nspawn" 2>/dev/null || [ $SECONDS -ge $end ]; then
-      cat "$work/console"
-      fail "Debian $1 does not boot (state $state)"
-      return 1
-    fi
-    sleep 0.2
-    # shellcheck disable=SC2009
-    leader=$(ps -o pid= --ppid "$nspawn" | head -n 1 | tr -d ' ')
-    [ -z "$leader" ] || state=$(inside systemctl is-system-running 2>/dev/null || true)
-  done
-  echo "Debian $1 is up: $(inside systemctl --version | head -n 1)"
-}
-
-# halt ends what boot started and takes its traces away.
-halt() {
-  if [ -n "${nspawn:-}" ]; then
-    # TERM is an orderly poweroff to nspawn, KILL the end of all that is in it.
-    kill -TERM "$nspawn" 2>/dev/null || true
-    local end=$((SECONDS + 20))
-    while kill -0 "$nspawn" 2>/dev/null && [ $SECONDS -lt $end ]; do sleep 0.1; done
-    kill -KILL "$nspawn" 2>/dev/null || true
-    wait "$nspawn" 2>/dev/null || true
-    nspawn=
-    # shellcheck disable=SC2016
-    unshare -m --propagation private bash -c '
-      umount -R /sys/fs/cgroup 2>/dev/null
-      mount -t cgroup2 cgroup2 /sys/fs/cgroup || exit 0
-      [ ! -d "/sys/fs/cgroup/$0" ] || find "/sys/fs/cgroup/$0" -depth -type d -exec rmdir {} + 2>/dev/null' "$name" || true
-  fi
-  [ -z "${work:-}" ] || rm -rf --one-file-system "$work"
-  work=
-}
+. scripts/booted-debian.sh
 
 site_xml() { # site_xml <key> <value> ...: the node's hdfs-site.xml
   {
@@ -145,7 +17,7 @@ site_xml() { # site_xml <key> <value> ...: the node's hdfs-site.xml
 }
 
 comes_up() {
-  steps install
+  steps user
   steps configure
   steps start
   expect "it is active" "active running" sysd_state
@@ -164,7 +36,6 @@ comes_up() {
   expect "the command finds it well" "*in order*" inside journalnode health --config /etc/hadoop/conf
 }
 may_raise_limits() { (($((16#$(awk '/^CapBnd/ {print $2}' /proc/self/status))) >> 24 & 1)); }
-sysd_state() { echo "$(shows ActiveState) $(shows SubState)"; }
 
 stops() {
   local before
@@ -179,7 +50,6 @@ stops() {
   await "ended by a signal, and well" "inactive success 143" state_result
   expect "it was not restarted" 0 shows NRestarts
 }
-running_pid() { echo "$(sysd_state) $(pid)"; }
 state_result() { echo "$(shows ActiveState) $(shows Result) $(shows ExecMainStatus)"; }
 
 # waits_for_journals: a journal whose segment does not open (a pipe without a writer) keeps it from being ready for a while,
@@ -288,30 +158,15 @@ secure() { # Kerberos under the documented drop-in; no KDC is needed to start
 }
 
 goes() {
-  steps remove
+  steps remove-files
   expect "it is gone" "not-found" shows LoadState
   expect "the edits stay" "/data/1/journal/below" inside ls -d /data/1/journal/below
 }
 
-[ "$(id -u)" = 0 ] || lacking "it needs root"
-missing=()
-for pair in systemd-nspawn:systemd-container debootstrap:debootstrap ps:procps; do
-  command -v "${pair%%:*}" >/dev/null || missing+=("${pair#*:}")
-done
-if [ ${#missing[@]} -gt 0 ]; then
-  command -v apt-get >/dev/null || lacking "there is no ${missing[*]}"
-  echo "installing ${missing[*]}"
-  apt-get update -q && DEBIAN_FRONTEND=noninteractive apt-get install -yq --no-install-recommends "${missing[@]}"
-fi
-
-cache=${GOJN_DEBIAN_CACHE:-$PWD/.cache/debian}
-name=gojn-systemd-$$
-trap halt EXIT
-trap 'exit 130' INT TERM HUP
 make build
 for release in "${@:-bookworm}"; do
-  debian "$release"
-  work=$(mktemp -d)
+  new_root "$release"
+  make install DESTDIR="$work/root"
   began=$SECONDS
   if boot "$release"; then
     comes_up
@@ -327,5 +182,4 @@ for release in "${@:-bookworm}"; do
   halt
   echo "Debian $release took $((SECONDS - began)) s"
 done
-echo "$passed passed, $failed failed"
-[ "$failed" = 0 ]
+verdict

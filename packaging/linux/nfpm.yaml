@@ -1,0 +1,42 @@
+# The deb and the rpm. scripts/package.sh runs nfpm in a copy of this directory, with an installation in usr/.
+name: gojn # under Bigtop's name, the next upgrade from its repository would put Java's node back
+arch: ${ARCH}
+version: ${VERSION}
+version_schema: none
+release: "1"
+section: net
+priority: optional
+maintainer: The gojn authors
+license: Apache-2.0
+description: |-
+  JournalNode for HDFS
+  Takes the place of Hadoop's Java JournalNode, with the same configuration,
+  ports and files on disk.
+provides: [hadoop-hdfs-journalnode]
+conflicts: [hadoop-hdfs-journalnode]
+replaces: [hadoop-hdfs-journalnode]
+
+contents:
+  - {src: usr/bin/journalnode, dst: /usr/bin/}
+  - {src: usr/lib/systemd/system/*, dst: /usr/lib/systemd/system/}
+  - {src: usr/share/man/man8/*, dst: /usr/share/man/man8/}
+  - {src: usr/share/bash-completion/completions/*, dst: /usr/share/bash-completion/completions/}
+  - {src: usr/share/fish/vendor_completions.d/*, dst: /usr/share/fish/vendor_completions.d/}
+  - {src: usr/share/gojn, dst: /usr/share/gojn, type: tree}
+  - {src: usr/share/doc/gojn, dst: /usr/share/doc/gojn, type: tree}
+  - {src: needrestart.conf, dst: /etc/needrestart/conf.d/gojn.conf, type: config|noreplace, file_info: {mode: 0644}}
+
+scripts:
+  postinstall: postinstall.sh
+  preremove: preremove.sh
+  postremove: postremove.sh
+
+rpm:
+  buildhost: localhost
+overrides:
+  deb:
+    depends: [passwd]
+  rpm:
+    depends: [/usr/sbin/useradd]
+    scripts:
+      preinstall: preinstall-rpm.sh

@@ -1,0 +1,16 @@
+# Stands in for Bigtop's package of that name: its files, and a removal that stops and disables the service.
+name: hadoop-hdfs-journalnode
+arch: all
+version: 3.3.6
+maintainer: The gojn authors
+depends: [hadoop-hdfs]
+contents:
+  - {src: java.service, dst: /lib/systemd/system/hadoop-hdfs-journalnode.service, packager: deb}
+  - {src: java.service, dst: /usr/lib/systemd/system/hadoop-hdfs-journalnode.service, packager: rpm}
+  - {src: default, dst: /etc/default/hadoop-hdfs-journalnode, type: config|noreplace}
+scripts:
+  preremove: stop.sh
+overrides:
+  deb:
+    scripts:
+      postremove: mask.sh

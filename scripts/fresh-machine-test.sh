@@ -1,0 +1,61 @@
+#!/usr/bin/env bash
+# Types the README's commands as an ordinary user of a new Debian that has git, make, sudo and this machine's Go, in a clone of the
+# last commit. That system has no network: this machine's downloads stand in for the module proxy, and go.sum checks them.
+set -euo pipefail
+cd "$(dirname "$0")/.."
+. scripts/booted-debian.sh
+
+as_user() {
+  inside runuser -u user -- env HOME=/home/user PATH=/opt/go/bin:/usr/local/bin:/usr/bin:/bin GOPROXY=file:///opt/modules \
+    bash -euc "cd; [ ! -d gojn ] || cd gojn; $1" </dev/null
+}
+
+# readme <command> types a command that the README must have.
+readme() {
+  grep -qE "^    $1( +#.*)?\$" README.md || { echo "README.md has no command \"$1\""; return 1; }
+  as_user "$1"
+}
+
+# serves <command> types one that runs a node, and ends the node.
+serves() {
+  local job node
+  readme "$1" >"$scratch/output" 2>&1 &
+  job=$!
+  while kill -0 $job 2>/dev/null && ! grep -q 'JournalNode is up' "$scratch/output"; do sleep 1; done # it may compile for minutes
+  cat "$scratch/output"
+  await "$1 starts a node" "HTTP/1.? 200*" ask 8480 /health
+  node=$(inside pidof journalnode)
+  inside sh -c "kill $node"
+  wait $job || [ $? = 143 ]
+}
+
+# All modules that the tests compile, those of the first release included.
+git show 36cef15:go.mod >"$scratch/go.mod"
+git show 36cef15:go.sum >"$scratch/go.sum"
+for module in $(git ls-files '*go.mod') "$scratch/go.mod"; do go mod download -C "$(dirname "$module")"; done
+
+new_root trixie git make sudo
+git clone -q --bare --no-hardlinks . "$work/root/srv/gojn.git"
+boot trixie --bind-ro="$(go env GOROOT):/opt/go" --bind-ro="$(go env GOMODCACHE)/cache/download:/opt/modules"
+printf '127.0.0.1 localhost\n127.0.1.1 %s\n' "$(inside hostname)" | inside tee /etc/hosts >/dev/null # as Debian's installer does
+inside useradd --create-home user
+inside chown -R user /srv/gojn.git
+echo 'user ALL=NOPASSWD: ALL' | inside tee /etc/sudoers.d/user >/dev/null
+expect "there is no compiler for C or Java" "" inside bash -c 'command -v cc gcc java mvn'
+as_user 'git clone -q file:///srv/gojn.git'
+version="gojn journalnode $(as_user scripts/version.sh), revision $(git rev-parse HEAD), *"
+
+serves 'make run'
+as_user 'make clean && make install PREFIX=/opt/gojn DESTDIR="$HOME/staged files"'
+expect "make install builds a binary that knows its version" "$version" as_user '~/"staged files"/opt/gojn/bin/journalnode version'
+expect "its unit names PREFIX alone" "ExecStart=/opt/gojn/bin/journalnode *" as_user 'grep -rh ^ExecStart ~/"staged files"/opt/gojn/lib'
+
+readme 'make build'
+readme 'sudo make install'
+inside mkdir -p /etc/hadoop/conf
+serves 'journalnode --config /etc/hadoop/conf'
+expect "the manual's installation from source" "*$version" as_user "$(block source)"
+expect "leaves nothing of root's in the clone" "" as_user 'find . -user root'
+
+readme 'make test' || fail "make test"
+verdict

@@ -1,0 +1,34 @@
+#!/usr/bin/env bash
+# install.sh DESTDIR PREFIX [BINARY] copies the files of an installation, for `make install` and for the packages. BINARY may be for
+# another processor: bin/journalnode writes the manual page.
+set -euo pipefail
+cd "$(dirname "$0")/.."
+prefix=${2%/} binary=${3:-bin/journalnode}
+if [[ ! $prefix =~ ^(/[[:alnum:]._+-]+)*$ ]]; then # it goes into the unit's command line
+  echo "PREFIX is '$2'; it must be an absolute path of letters, digits and ._+-" >&2
+  exit 2
+fi
+to=$1$prefix
+umask 022
+
+# put MODE NAME writes standard input. A node that runs keeps its binary, and one that starts finds a whole one.
+put() {
+  mkdir -p "$(dirname "$to/$2")"
+  cat >"$to/$2.new"
+  chmod "$1" "$to/$2.new"
+  mv -f "$to/$2.new" "$to/$2"
+}
+
+unit=hadoop-hdfs-journalnode.service
+put 755 bin/journalnode <"$binary"
+sed "s|=/usr/bin/journalnode |=$prefix/bin/journalnode |" packaging/systemd/$unit | put 644 lib/systemd/system/$unit
+bin/journalnode man | gzip -9n | put 644 share/man/man8/journalnode.8.gz
+bin/journalnode completion bash | put 644 share/bash-completion/completions/journalnode
+bin/journalnode completion fish | put 644 share/fish/vendor_completions.d/journalnode.fish
+put 755 share/gojn/hadoop/bin/java <packaging/hadoop/bin/java
+for file in packaging/hadoop/*.sh monitoring/{alerts.yml,dashboard.json,prometheus.yml}; do
+  put 644 "share/gojn/${file#packaging/}" <"$file"
+done
+for file in LICENSE {README,CHANGELOG,CONTRIBUTING}.md docs/*.md docs/internals/*.md; do
+  put 644 "share/doc/gojn/$file" <"$file"
+done
