@@ -53,7 +53,7 @@ contents() {
   done
 }
 
-files() { inside find /usr /etc/systemd /etc/needrestart \( -name '*journalnode*' -o -path '*gojn*' \) "$@"; }
+files() { inside find /usr /etc \( -name '*journalnode*' -o -path '*gojn*' \) "$@"; }
 modes() { files -printf '%u:%g %m %y\n' | sort -u | xargs; }
 data() { inside find /data /etc/hadoop -type f -printf '%p %u %m ' -exec sha256sum {} \; | sort; }
 running_version() { inside "/proc/$(pid)/exe" version; }
