@@ -2,6 +2,7 @@ package main
 
 import (
 	"cmp"
+	"errors"
 	"strings"
 	"time"
 
@@ -14,12 +15,13 @@ func safeToRestartCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "safe-to-restart",
 		Usage: "say whether the NameNodes keep their quorum while a node restarts",
-		UsageText: `journalnode safe-to-restart [--wait] [--journal NAME]... [--json] [--config DIR] [NODE]
+		UsageText: `journalnode safe-to-restart [--wait] [--journal NAME]... [--json] [--config DIR] [NODE | --self]
 
 NODE is a host or host:port of dfs.namenode.shared.edits.dir. The answer is yes if a majority receives the writer's edits without it.
 Without NODE all nodes must receive them. What is not known is a no. The exit code is 0 for yes, 1 for no, and 2 for a wrong argument.`,
-		Args:   true,
-		Flags:  clusterFlags(&cli.BoolFlag{Name: "wait", Usage: "ask again until the answer is yes"}, maxWaitFlag(10*time.Minute)),
+		Args: true,
+		Flags: clusterFlags(&cli.BoolFlag{Name: "wait", Usage: "ask again until the answer is yes"}, maxWaitFlag(10*time.Minute),
+			&cli.BoolFlag{Name: "self", Usage: "NODE is the one at this machine's dfs.journalnode.rpc-address"}),
 		Action: toolAction(1, safeToRestart),
 	}
 }
@@ -29,17 +31,16 @@ func maxWaitFlag(byDefault time.Duration) cli.Flag {
 }
 
 func safeToRestart(t *tool) error {
+	if t.Bool("self") && len(t.words) > 0 {
+		return errors.New("give either --self or a node")
+	}
 	cluster, err := t.cluster()
 	if err != nil {
 		return err
 	}
-	node, deadline := strings.Join(t.words, ""), time.Now().Add(t.Duration("max-wait"))
+	deadline := time.Now().Add(t.Duration("max-wait"))
 	for noted := (time.Time{}); ; {
-		journals, err := cluster.Status(t.ctx)
-		if err != nil {
-			return err
-		}
-		list, err := admin.SafeToRestart(journals, node)
+		list, err := askRestart(t, cluster)
 		if err != nil {
 			return err
 		}
@@ -55,6 +56,17 @@ func safeToRestart(t *tool) error {
 			return err
 		}
 	}
+}
+
+func askRestart(t *tool, cluster *admin.Cluster) ([]admin.Restart, error) {
+	journals, err := cluster.Status(t.ctx)
+	switch {
+	case err != nil:
+		return nil, err
+	case t.Bool("self"):
+		return cluster.SafeToRestartSelf(t.ctx, journals)
+	}
+	return admin.SafeToRestart(journals, strings.Join(t.words, ""))
 }
 
 // printRestart prints the journals that decide the answer.

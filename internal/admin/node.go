@@ -66,6 +66,8 @@ type Node struct {
 	Listed   bool    `json:"listed"`
 	// Health is that of a gojn node.
 	Health *servlet.JournalHealth `json:"health,omitempty"`
+
+	noSuchHost bool // the name server has answered that its name does not exist
 }
 
 // ErrNotListed is why a formatted node that answers is not Listed.
@@ -105,6 +107,8 @@ func (c *Cluster) ask(ctx context.Context, peer peers.Peer, j peers.Journal) (No
 			n.takeReport(r)
 		case !answered || remote.Class != hadooprpc.ClassAuthorization:
 			n.Error = strings.TrimPrefix(strings.TrimPrefix(rpcErr.Error(), "JournalNode "+n.Address+": "), "getJournalState: ")
+			lookup, failed := errors.AsType[*net.DNSError](rpcErr)
+			n.noSuchHost = failed && lookup.IsNotFound
 			return n, nil
 		}
 	}

@@ -1,9 +1,12 @@
 package admin
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"strings"
+
+	"gojn/internal/peers"
 )
 
 // Restart is whether a node may be restarted, as far as one journal is concerned.
@@ -16,10 +19,47 @@ type Restart struct {
 // SafeToRestart decides for each journal that the node has. node is host:port, or a host for all nodes on it; "" stands for any
 // one node, and then all must be in the quorum. It is an error if no journal has the node.
 func SafeToRestart(journals []Status, node string) ([]Restart, error) {
+	return safeWithout(journals, node, func(n NodeStatus) bool { return n.Is(node) })
+}
+
+// SafeToRestartSelf is SafeToRestart for this machine's node, which a hook is about to stop.
+func (c *Cluster) SafeToRestartSelf(ctx context.Context, journals []Status) ([]Restart, error) {
+	var nodes []Node
+	for _, s := range journals {
+		q := Quorum{Journal: c.Journals[slices.IndexFunc(c.Journals, func(j peers.Journal) bool { return j.ID == s.Journal })]}
+		for _, n := range s.Nodes {
+			q.Nodes = append(q.Nodes, n.Node)
+		}
+		self, err := c.Self(ctx, q)
+		if err != nil {
+			return nil, err
+		}
+		nodes = append(nodes, self...)
+	}
+	list, err := safeWithout(journals, fmt.Sprintf("this node, %s,", c.Settings.RPC.Address), func(n NodeStatus) bool {
+		return slices.ContainsFunc(nodes, func(self Node) bool { return self.Peer == n.Peer })
+	})
+	if removed(journals) {
+		for i := range list {
+			list[i].Safe, list[i].Reason = true, "no node's name exists any more"
+		}
+	}
+	return list, err
+}
+
+// removed reports whether the name server denies the names of all nodes, as when their Services in Kubernetes are deleted with
+// the pods. There is no quorum left to wait for.
+func removed(journals []Status) bool {
+	return !slices.ContainsFunc(journals, func(s Status) bool {
+		return slices.ContainsFunc(s.Nodes, func(n NodeStatus) bool { return !n.noSuchHost })
+	})
+}
+
+func safeWithout(journals []Status, node string, goesDown func(NodeStatus) bool) ([]Restart, error) {
 	var list []Restart
 	var names []string
 	for _, s := range journals {
-		others := slices.DeleteFunc(slices.Clone(s.Nodes), func(n NodeStatus) bool { return n.Is(node) })
+		others := slices.DeleteFunc(slices.Clone(s.Nodes), goesDown)
 		if node == "" || len(others) < len(s.Nodes) {
 			list = append(list, s.restart(others))
 		}
