@@ -1,0 +1,122 @@
+package test
+
+import (
+	"fmt"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	policyv1 "k8s.io/api/policy/v1"
+	"k8s.io/apimachinery/pkg/labels"
+)
+
+func selects(selector, of map[string]string) bool {
+	return len(selector) > 0 && labels.SelectorFromSet(selector).Matches(labels.Set(of))
+}
+
+func holds(t *testing.T, rules map[string]bool) {
+	t.Helper()
+	for rule, ok := range rules {
+		if !ok {
+			t.Errorf("not true: %s", rule)
+		}
+	}
+}
+
+// TestDefaults: the objects protect the quorum of their own release, and select no other's pods.
+func TestDefaults(t *testing.T) {
+	t.Parallel()
+	o, other := render(t), decode(t, must(template(t, strings.Repeat("n", 47)))(t))
+	own := func(selector map[string]string) bool {
+		return selects(selector, podOf(&o.set, 0).Labels) && !selects(selector, podOf(&other.set, 0).Labels)
+	}
+	pod, hook, budget := o.set.Spec.Template.Spec, o.container().Lifecycle.PreStop.Exec.Command, o.budget.Spec
+	wait := must(time.ParseDuration(hook[len(hook)-1]))(t)
+	apart, headless := pod.Affinity.PodAntiAffinity.RequiredDuringSchedulingIgnoredDuringExecution[0], o.services[0]
+	holds(t, map[string]bool{
+		"pods start together":             o.set.Spec.PodManagementPolicy == appsv1.ParallelPodManagement,
+		"the grace period covers a wait":  *pod.TerminationGracePeriodSeconds > int64(wait.Seconds())+45,
+		"ready means in the quorum":       o.container().ReadinessProbe.HTTPGet.Path == "/in-quorum",
+		"a bad disk restarts no node":     o.container().LivenessProbe.HTTPGet.Path == "/livez",
+		"one pod is evicted at a time":    budget.MaxUnavailable.String() == "1" && own(budget.Selector.MatchLabels),
+		"an unready pod blocks no drain":  *budget.UnhealthyPodEvictionPolicy == policyv1.AlwaysAllow,
+		"pods do not share a machine":     apart.TopologyKey == corev1.LabelHostname && own(apart.LabelSelector.MatchLabels),
+		"the set's Service is headless":   headless.Name == o.set.Spec.ServiceName && headless.Spec.ClusterIP == corev1.ClusterIPNone,
+		"it has pods that are not ready":  headless.Spec.PublishNotReadyAddresses && own(headless.Spec.Selector),
+		"claims are of the default class": o.set.Spec.VolumeClaimTemplates[0].Spec.StorageClassName == nil,
+		"no operator is needed":           o.monitor == nil,
+	})
+}
+
+// TestEveryValue: each value reaches the objects, and keys reach the site files as they were written.
+func TestEveryValue(t *testing.T) {
+	t.Parallel()
+	values := string(must(os.ReadFile("testdata/all.yaml"))(t))
+	text := must(template(t, "gojn", values))(t)
+	must(output("helm", "lint", "--strict", "../gojn", "-f", "testdata/all.yaml"))(t)
+	for _, word := range regexp.MustCompile(`my-\w+|sha256:\w+|1Ti|ReadWriteOncePod|2000000`).FindAllString(values, -1) {
+		holds(t, map[string]bool{"the objects have " + word: strings.Contains(text, word)})
+	}
+	o := decode(t, text)
+	file := func(name string) map[string]string { return siteKeys(t, o.set.Spec.Template.Annotations["gojn/"+name]) }
+	core, hdfs := file("core-site.xml"), file("hdfs-site.xml")
+	holds(t, map[string]bool{
+		"false replaces the chart's true": core["hadoop.security.authorization"] == "false",
+		"a number has no exponent":        core["ipc.maximum.data.length"] == "268435456",
+		"text is escaped":                 core["odd"] == "<a> & 'b'\n  \"c\"",
+		"the release is set":              hdfs["gojn.compat.release"] == "2.7",
+		"a key store replaces PEM":        len(file("ssl-server.xml")) == 2 && len(file("ssl-client.xml")) == 1,
+		"there are five nodes":            strings.Count(hdfs["dfs.namenode.shared.edits.dir.my-second"], ":8485") == 5 && len(o.services) == 6,
+		"podLabels leave the selector":    selects(o.set.Spec.Selector.MatchLabels, o.set.Spec.Template.Labels),
+	})
+}
+
+// TestServiceMonitor: each pod is scraped once, on a port that it has, with the labels of the alerts.
+func TestServiceMonitor(t *testing.T) {
+	t.Parallel()
+	for _, values := range []string{"", manual(t)["secure.yaml"]} {
+		o := render(t, values, "serviceMonitor: {enabled: true}")
+		found := slices.DeleteFunc(o.services, func(s corev1.Service) bool { return !selects(o.monitor.Spec.Selector.MatchLabels, s.Labels) })
+		endpoint, web, set := o.monitor.Spec.Endpoints[0], o.container().Ports[1], map[string]string{}
+		for _, r := range endpoint.RelabelConfigs {
+			if r.Replacement != nil {
+				set[r.TargetLabel] = *r.Replacement
+			}
+		}
+		holds(t, map[string]bool{
+			"only the headless Service": len(found) == 1 && found[0].Name == o.set.Spec.ServiceName,
+			"the pod's port":            slices.Contains(found[0].Spec.Ports, corev1.ServicePort{Name: endpoint.Port, Port: web.ContainerPort}),
+			"job and cluster":           fmt.Sprint(set) == "map[cluster:hdfs/gojn job:journalnode]",
+		})
+	}
+}
+
+// TestRefusals: values that would not work, or not safely, are refused by name.
+func TestRefusals(t *testing.T) {
+	t.Parallel()
+	for values, want := range map[string]string{
+		`image: {repository: null}`:                          "no image is published",
+		`image: {tag: ""}`:                                   "image.tag",
+		`image: {tag: 1.10}`:                                 "tag",
+		`replicas: 4`:                                        "replicas",
+		`replicaCount: 3`:                                    "replicaCount",
+		`nameservices: [a/b]`:                                "nameservices",
+		`fullnameOverride: 1st`:                              "begin with a letter",
+		`fullnameOverride: ` + strings.Repeat("n", 53):       "at most 52",
+		`tls: {enabled: true}`:                               "needs tls.secretName",
+		`kerberos: {enabled: true, realm: R, secretName: s}`: "needs kerberos.nameNodePrincipal",
+		`kerberos: {principal: jn/_HOST@R}`:                  "cannot have _HOST",
+		`hdfsSite: {dfs.journalnode.edits.dir.ns1: /tmp}`:    "must be on the volume",
+		`hdfsSite: {dfs.namenode.shared.edits.dir: x}`:       "set nameservices",
+		`sslServer: {ssl.server.keystore.keypassword: 1234}`: "extraEnv",
+	} {
+		if _, err := template(t, "gojn", values); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: got %v, want %q", values, err, want)
+		}
+	}
+}

@@ -1,0 +1,140 @@
+package test
+
+import (
+	"fmt"
+	"maps"
+	"reflect"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+
+	"gojn/compat-tests/hadoop"
+)
+
+// cluster stands in for Kubernetes. It acts only within until, in the test's goroutine.
+type cluster struct {
+	t       *testing.T
+	site    *hadoop.Site
+	network *network
+	writer  *writer
+
+	*objects
+	secrets map[string]map[string]string
+	claims  map[string]string // the volume of each; "" for its first
+	pods    map[string]*pod
+	pending string // a pod for which there is no machine
+	control func() // creates and deletes pods
+}
+
+func newCluster(t *testing.T, install *hadoop.Installation) *cluster {
+	syscall.Umask(0o022)
+	c := &cluster{t: t, site: must(hadoop.NewSite(scratch, install))(t), network: newNetwork(t), objects: &objects{},
+		secrets: map[string]map[string]string{}, claims: map[string]string{}, pods: map[string]*pod{}}
+	c.control = c.controlSet
+	t.Cleanup(func() {
+		if t.Failed() {
+			t.Log(strings.Join(c.site.Logs(12), "\n"))
+		}
+		c.site.Close()
+	})
+	return c
+}
+
+// until lets the cluster work until done. The test fails if the writer loses its quorum before.
+func (c *cluster) until(what string, done func() bool) {
+	c.t.Helper()
+	for deadline := time.Now().Add(3 * time.Minute); ; time.Sleep(100 * time.Millisecond) {
+		for _, p := range c.pods {
+			p.step()
+		}
+		c.control()
+		c.network.route(c.services, c.pods)
+		c.writer.rollIfStalled(c.all(func(p *pod) bool { return p.started && !p.stopping }))
+		lost := c.writer.lost()
+		if done() {
+			return
+		}
+		if lost != nil || time.Now().After(deadline) {
+			c.t.Fatalf("waiting until %s; the writer's error: %v", what, lost)
+		}
+	}
+}
+
+func (c *cluster) all(is func(*pod) bool) bool {
+	return !slices.ContainsFunc(slices.Collect(maps.Values(c.pods)), func(p *pod) bool { return !is(p) })
+}
+
+// apply installs or upgrades, and waits for the end of the rollout.
+func (c *cluster) apply(o *objects) {
+	c.t.Helper()
+	c.objects = o
+	c.until("all pods are new and ready", c.rolledOut)
+}
+
+func (c *cluster) rolledOut() bool {
+	return len(c.pods) == int(*c.set.Spec.Replicas) && c.all(func(p *pod) bool { return p.available() && c.current(p) })
+}
+
+func (c *cluster) current(p *pod) bool {
+	want := podOf(&c.set, 0)
+	return maps.Equal(p.Annotations, want.Annotations) && reflect.DeepEqual(p.Spec.Containers, want.Spec.Containers)
+}
+
+// controlSet is the StatefulSet controller: it creates pods from the first on, and replaces them from the last on.
+func (c *cluster) controlSet() {
+	if c.set.Name == "" {
+		return
+	}
+	var pods []*pod
+	for i := range int(*c.set.Spec.Replicas) {
+		want := podOf(&c.set, i)
+		if want.Name == c.pending {
+			continue
+		}
+		if c.pods[want.Name] == nil {
+			c.start(want)
+		}
+		pods = append(pods, c.pods[want.Name])
+		if c.set.Spec.PodManagementPolicy != appsv1.ParallelPodManagement && !c.pods[want.Name].available() {
+			return
+		}
+	}
+	for _, p := range slices.Backward(pods) {
+		if !c.current(p) {
+			p.delete()
+		}
+		if !p.available() {
+			return
+		}
+	}
+}
+
+func podOf(set *appsv1.StatefulSet, ordinal int) *corev1.Pod {
+	from := set.Spec.Template.DeepCopy()
+	p := &corev1.Pod{ObjectMeta: from.ObjectMeta, Spec: from.Spec}
+	p.Name, p.Spec.Subdomain = fmt.Sprint(set.Name, "-", ordinal), set.Spec.ServiceName
+	p.Labels[appsv1.StatefulSetPodNameLabel] = p.Name
+	for _, claim := range set.Spec.VolumeClaimTemplates {
+		p.Spec.Volumes = append(p.Spec.Volumes, corev1.Volume{Name: claim.Name, VolumeSource: corev1.VolumeSource{
+			PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: claim.Name + "-" + p.Name}}})
+	}
+	return p
+}
+
+// wait returns the output of a process.
+func (c *cluster) wait(p *hadoop.Process) (string, error) {
+	c.t.Helper()
+	c.until(p.Name+" has ended", func() bool { return !p.Running() })
+	return p.Result(c.t.Context())
+}
+
+// command runs one of journalnode's in a pod.
+func (c *cluster) command(pod string, args ...string) (string, error) {
+	c.t.Helper()
+	return c.wait(c.pods[pod].exec(args[0], append([]string{"/journalnode"}, args...)))
+}

@@ -1,0 +1,93 @@
+package test
+
+import (
+	"os"
+	"strings"
+	"testing"
+
+	"gojn/compat-tests/hadoop"
+	"gojn/internal/nodetest"
+)
+
+// TestManual: the commands of the manual work with Kubernetes's own control plane, while a writer keeps its quorum.
+func TestManual(t *testing.T) {
+	long(t)
+	needs(t, append([]string{"openssl", "etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler", "kubectl"}, hadoop.KDCTools...)...)
+	c := isolated(t, hadoop.Hadoop342)
+	if c == nil {
+		return
+	}
+	blocks, left := manual(t), manual(t)
+	site := blocks["site.yaml"] + c.secure()
+	values := func(more string) { nodetest.WriteFile(t, scratch+"/site.yaml", site+more) }
+	run := func(name string) string {
+		t.Helper()
+		delete(left, name)
+		return must(c.typed(name, blocks[name]))(t)
+	}
+	do := func(script string) { t.Helper(); must(c.typed("script", script))(t) }
+	refused := func(script, want string) {
+		t.Helper()
+		if out, err := c.typed("refused", script); err == nil || !strings.Contains(out, want) {
+			t.Fatalf("want a refusal with %q:\n%s", want, out)
+		}
+	}
+	settled := func(pods int) {
+		t.Helper()
+		c.until("the pods are started", func() bool { return c.network.pods >= pods && c.all((*pod).available) })
+		do("kubectl -n hdfs rollout status statefulset gojn")
+		if c.network.pods != pods {
+			t.Fatalf("%d pods were started, want %d", c.network.pods, pods)
+		}
+	}
+	const upgrade = "helm upgrade gojn packaging/helm/gojn -n hdfs -f site.yaml "
+	check(t, os.Symlink(repository+"/packaging", scratch+"/packaging"))
+	c.startControlPlane()
+
+	values("")
+	run("secrets")
+	do("kubectl label namespace hdfs pod-security.kubernetes.io/enforce=restricted")
+	holds(t, map[string]bool{"notes and ConfigMap name the nodes": strings.Count(run("install"), "qjournal://gojn-0"+domain) == 2})
+	w := c.startWriter()
+	run("status")
+	values(quickSync)
+	run("upgrade")
+	settled(6)
+
+	do(upgrade + `--set 'hdfsSite.dfs\.journalnode\.keytab\.file=/missing'`)
+	c.until("the new pod has failed", func() bool { return c.network.pods == 7 && !c.pods["gojn-2"].node.Running() })
+	drain := func(pod string) string {
+		return "kubectl drain --dry-run=server --delete-emptydir-data --timeout 4s " + c.pods[pod].Spec.NodeName
+	}
+	refused(drain("gojn-0"), "disruption budget")
+	do(`kubectl create --raw '/api/v1/namespaces/hdfs/pods/gojn-2/eviction?dryRun=All' -f - \
+		<<<'{"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": "gojn-2"}}'`)
+	run("rollback")
+	settled(8)
+
+	blocks["drain"] = "for MACHINE in " + c.pods["gojn-0"].Spec.NodeName + " " + c.pods["gojn-1"].Spec.NodeName + "; do\n" + blocks["drain"] + "done"
+	run("drain")
+	settled(10)
+	holds(t, map[string]bool{"join found a new volume": strings.Contains(run("volume"), "to do: format")})
+	settled(11)
+	w.verify()
+
+	refused(upgrade+"--set replicas=5", "growFrom=3")
+	refused(upgrade+"--set replicas=7,growFrom=3", "cannot go from 3 to 7")
+	values(quickSync + "replicas: 5")
+	run("grow")
+	w.stop()
+	w = c.startWriter()
+	settled(16)
+	w.verify()
+	refused(upgrade+"--set replicas=3", "cannot go from 5 to 3")
+
+	w.stop()
+	run("remove")
+	holds(t, map[string]bool{"the pods are gone": len(c.pods) == 0})
+	run("install")
+	c.startWriter()
+	for name, text := range left {
+		holds(t, map[string]bool{"the block " + name + " was run": !strings.Contains(text, "kubectl") && !strings.Contains(text, "helm")})
+	}
+}

@@ -1,0 +1,94 @@
+package test
+
+import (
+	"os"
+	"regexp"
+	"strings"
+	"testing"
+
+	"gojn/compat-tests/hadoop"
+)
+
+// quickSync is a change of the configuration alone. Only after it do nodes fill their gaps before a test gives up.
+const quickSync = "hdfsSite: {dfs.journalnode.sync.interval: 500}\n"
+
+func (c *cluster) render(values ...string) *objects {
+	return render(c.t, append(values, "hadoopRelease: "+c.site.Install.Release.Version[:3])...)
+}
+
+func (c *cluster) awaitLostQuorum() {
+	c.t.Helper()
+	c.until("the writer fails", func() bool { return c.writer.lost() != nil })
+	if c.t.Logf("%.200v", c.writer.lost()); !strings.Contains(c.writer.lost().Error(), "quorum") {
+		c.t.Error("that is not the loss of the quorum")
+	}
+}
+
+// TestRollout: new pods are ready without a NameNode, and a changed key replaces them all while the writer keeps its quorum.
+func TestRollout(t *testing.T) {
+	onReleases(t, hadoop.Hadoop277, func(t *testing.T, c *cluster) {
+		c.apply(c.render())
+		w := c.startWriter()
+		c.apply(c.render(quickSync))
+		holds(t, map[string]bool{"each node has had two addresses": c.network.pods == 6})
+		w.idle()
+		w.verify()
+	})
+}
+
+// TestRolloutWithoutGuards: without the hook and the readiness probe the same rollout stops the writer; the probe alone is enough.
+func TestRolloutWithoutGuards(t *testing.T) {
+	c := isolated(t, hadoop.Hadoop277)
+	if c == nil {
+		return
+	}
+	withoutHook := func(values string) *objects {
+		o := c.render(values)
+		o.container().Lifecycle = nil
+		return o
+	}
+	c.apply(withoutHook(""))
+	w := c.startWriter()
+	c.apply(withoutHook(quickSync))
+	w.progress()
+	c.container().ReadinessProbe = nil
+	c.awaitLostQuorum()
+}
+
+// TestRolloutWithPodAddresses: a writer of 2.7 that names pods in place of their Services fails at its first edit after a pause.
+func TestRolloutWithPodAddresses(t *testing.T) {
+	long(t)
+	c := isolated(t, hadoop.Hadoop277)
+	if c == nil {
+		return
+	}
+	c.apply(c.render())
+	c.config.Data["hdfs-site.xml"] = regexp.MustCompile(`gojn-\d`).ReplaceAllString(c.config.Data["hdfs-site.xml"], "$0.gojn")
+	w := c.startWriter()
+	c.apply(c.render(quickSync))
+	w.idle()
+	c.awaitLostQuorum()
+}
+
+// TestOtherCharts: with the manual's settings the pods of other charts run, and the hook alone paces their rollout.
+func TestOtherCharts(t *testing.T) {
+	long(t)
+	t.Parallel()
+	for _, name := range []string{"stackable", "kubernetes-hdfs"} {
+		t.Run(name, func(t *testing.T) {
+			c := isolated(t, hadoop.Hadoop342)
+			if c == nil {
+				return
+			}
+			o := decode(t, string(must(os.ReadFile("testdata/"+name+".yaml"))(t)))
+			decodeStrictly(t, manual(t)[name], &o.set.Spec.Template)
+			c.apply(o)
+			w := c.startWriter()
+			o.container().Image += ".1"
+			c.apply(o)
+			w.progress()
+			w.stop()
+			c.startWriter()
+		})
+	}
+}

@@ -1,0 +1,36 @@
+# What matters to a node in the objects of kubernetes-HDFS.
+apiVersion: v1
+kind: Service
+metadata: {name: jn}
+spec: {clusterIP: None, publishNotReadyAddresses: false, selector: {app: jn}}
+---
+apiVersion: v1
+kind: ConfigMap
+metadata: {name: conf}
+data:
+  hdfs-site.xml: |
+    <configuration>
+      <property><name>dfs.nameservices</name><value>ns1</value></property>
+      <property><name>dfs.journalnode.edits.dir</name><value>/hadoop/dfs/journal</value></property>
+      <property>
+        <name>dfs.namenode.shared.edits.dir</name>
+        <value>qjournal://jn-0.jn.hdfs.svc.cluster.local:8485;jn-1.jn.hdfs.svc.cluster.local:8485;jn-2.jn.hdfs.svc.cluster.local:8485/ns1</value>
+      </property>
+    </configuration>
+---
+apiVersion: apps/v1
+kind: StatefulSet
+metadata: {name: jn}
+spec:
+  replicas: 3
+  serviceName: jn
+  volumeClaimTemplates: [{metadata: {name: data}}]
+  template:
+    metadata: {labels: {app: jn}}
+    spec:
+      volumes: [{name: conf, configMap: {name: conf}}]
+      containers:
+        - command: [/entrypoint.sh]
+          volumeMounts:
+            - {name: data, mountPath: /hadoop/dfs/journal, subPath: journal}
+            - {name: conf, mountPath: /etc/hadoop-custom-conf}

@@ -1,0 +1,173 @@
+package test
+
+import (
+	"encoding/xml"
+	"fmt"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"gojn/compat-tests/hadoop"
+	"gojn/internal/nodetest"
+)
+
+// writer is Hadoop's quorum client with Hadoop's timeouts. Between resume and pause it writes in a goroutine of its own.
+type writer struct {
+	c      *cluster
+	driver *hadoop.Interactive
+
+	acknowledged  atomic.Int64 // the ledger: the last txid, whose bytes follow from it
+	failure       atomic.Pointer[error]
+	roll, writing atomic.Bool
+	paused        chan struct{}
+
+	holdRolls bool
+	stalled   int // steps of the cluster
+}
+
+func siteKeys(t *testing.T, text string) map[string]string {
+	var file struct {
+		Properties []struct {
+			Name  string `xml:"name"`
+			Value string `xml:"value"`
+		} `xml:"property"`
+	}
+	check(t, xml.Unmarshal([]byte(text), &file))
+	keys := map[string]string{}
+	for _, p := range file.Properties {
+		keys[p.Name] = p.Value
+	}
+	return keys
+}
+
+// startWriter starts a writer with the keys of the ConfigMap. The first one formats the journal, a later one takes over.
+func (c *cluster) startWriter() *writer {
+	keys := siteKeys(c.t, c.config.Data["hdfs-site.xml"])
+	var nodes []*hadoop.JournalNode
+	uri := keys["dfs.namenode.shared.edits.dir"] + keys["dfs.namenode.shared.edits.dir."+hadoop.JournalID]
+	for address := range strings.SplitSeq(strings.Split(uri, "/")[2], ";") {
+		nodes = append(nodes, &hadoop.JournalNode{RPC: address})
+	}
+	keys["ipc.client.connection.maxidletime"] = "500" // for idle
+	files := map[string]string{}
+	if c.site.Realm != nil {
+		keys = nodetest.With(keys, "hadoop.security.authentication", "kerberos", "hadoop.rpc.protection", "privacy")
+		files["ssl-client.xml"] = nodetest.SiteXML(nodetest.With(nil,
+			"ssl.client.truststore.location", scratch+"/trust.p12", "ssl.client.truststore.password", "only-for-tests"))
+	}
+	files["core-site.xml"], files["hdfs-site.xml"] = nodetest.SiteXML(keys), nodetest.SiteXML(keys)
+	w := &writer{c: c, driver: must(c.site.JournalWriter(c.t.Context(), "writer", nodes, files))(c.t)}
+	if c.writer == nil {
+		w.do("format")
+	} else {
+		c.writer.driver.Kill()
+		w.acknowledged.Store(c.writer.acknowledged.Load())
+	}
+	c.writer = w
+	w.takeOver()
+	return w
+}
+
+func (w *writer) do(command string) string {
+	w.c.t.Helper()
+	return must(w.driver.Do(w.c.t.Context(), command))(w.c.t)
+}
+
+// takeOver recovers as a NameNode that becomes active, must read exactly what was acknowledged, and writes on.
+func (w *writer) takeOver() {
+	w.c.t.Helper()
+	w.do("open")
+	last := w.acknowledged.Load()
+	if got := w.do("read 1"); got != fmt.Sprint(last) {
+		w.c.t.Fatalf("%d transactions were acknowledged, and %s are read", last, got)
+	}
+	w.c.t.Logf("%d transactions acknowledged and read, after %d pods", last, w.c.network.pods)
+	w.do(fmt.Sprint("next ", last+1))
+	w.do("start")
+	w.resume()
+	w.progress()
+}
+
+func (w *writer) resume() {
+	w.paused = make(chan struct{})
+	w.writing.Store(true)
+	go func() {
+		defer close(w.paused)
+		for commands := []string{"write 5"}; w.writing.Load(); time.Sleep(50 * time.Millisecond) {
+			for _, command := range commands {
+				if _, err := w.driver.Do(w.c.t.Context(), command); err != nil {
+					w.failure.Store(&err)
+					return
+				}
+			}
+			w.acknowledged.Add(5)
+			if commands = []string{"write 5"}; w.roll.Swap(false) {
+				commands = []string{"finalize", "start", "write 5"}
+			}
+		}
+	}()
+}
+
+func (w *writer) pause() {
+	w.c.t.Helper()
+	w.writing.Store(false)
+	<-w.paused
+	check(w.c.t, w.lost())
+}
+
+// stop leaves the segment open, as a NameNode does.
+func (w *writer) stop() {
+	w.c.t.Helper()
+	w.pause()
+	w.do("abandon")
+}
+
+// idle writes nothing until the client has closed its connections, so that it must find the nodes again.
+func (w *writer) idle() {
+	w.pause()
+	w.c.until("the connections are closed", func() bool { return shell(w.c.t, "ss -Htn state established dport 8485") == "" })
+	w.resume()
+}
+
+func (w *writer) progress() {
+	w.c.t.Helper()
+	from := w.acknowledged.Load()
+	w.c.until("more edits are acknowledged", func() bool { return w.acknowledged.Load() > from+10 })
+}
+
+// lost returns the error that would have stopped a NameNode.
+func (w *writer) lost() error {
+	if w == nil || w.failure.Load() == nil {
+		return nil
+	}
+	return *w.failure.Load()
+}
+
+// rollIfStalled stands in for the standby's roll every two minutes: it comes only when all pods have been up for many steps, so
+// never in time for a rollout that does not wait for it.
+func (w *writer) rollIfStalled(up bool) {
+	if w == nil {
+		return
+	}
+	if w.stalled++; !up || w.holdRolls {
+		w.stalled = 0
+		w.roll.Store(false)
+	} else if w.stalled%20 == 0 {
+		w.roll.Store(true)
+	}
+}
+
+// verify checks the ledger, and that every node has fetched what it missed.
+func (w *writer) verify() {
+	w.c.t.Helper()
+	w.progress()
+	w.stop()
+	w.takeOver()
+	w.pause()
+	w.c.until("fsck finds nothing", func() bool {
+		_, err := w.c.command("gojn-0", "fsck")
+		return err == nil
+	})
+	w.resume()
+}
