@@ -144,9 +144,9 @@ func (r *reader) services() []Service {
 		return s
 	}
 	services := []Service{service("QJournalProtocol", qjournalLists, nameNodePrincipal)}
-	if r.release != Hadoop27 {
+	if r.release != Hadoop27 || r.secure { // with Kerberos gojn's nodes ask each other only by this protocol
 		services = append([]Service{service("InterQJournalProtocol", interQJournalLists, journalNodePrincipal)}, services...)
-	} else if !r.secure && nameNode != "" {
+	} else if nameNode != "" {
 		// SecurityUtil.getKerberosInfo of 2.7 also reads it without Kerberos, and then no user has that name.
 		r.refuse(nameNodePrincipal.Name, "with "+authorizationEnabled.Name+", 2.7 compares users with it, and without Kerberos no user has such a name",
 			"remove it from this node's files")
