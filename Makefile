@@ -28,7 +28,7 @@ COMPOSE       = $$(docker compose version >/dev/null 2>&1 && echo docker compose
   -f docker/compose.yaml
 
 .PHONY: docker-image docker-prepare docker-up docker-down docker-test
-.PHONY: install package package-test fresh-machine-test
+.PHONY: install package package-test kubernetes-test fresh-machine-test
 .PHONY: hadoop-suites hadoop-suites-ci long-compat long-install long-rest
 .PHONY: help build run test test-unit test-race crash crash-long kill-long compat lint fmt vet api vuln generate verify-generate tidy-check fuzz bench bench-java long soak demo systemd-test clean
 
@@ -54,7 +54,7 @@ run: build ## build and start a JournalNode for this machine alone: data under .
 	./$(BIN) --print-client-config -D dfs.journalnode.edits.dir='$(DATA)' -D dfs.journalnode.rpc-address=127.0.0.1:8485 \
 	  -D dfs.journalnode.http-address=127.0.0.1:8480 || [ $$? -gt 128 ] # stopped by a signal
 
-test: test-unit compat ## every test that this machine can run (20 min; COMPAT=required: none may be skipped because something is missing)
+test: test-unit compat ## the unit tests, and those against real Hadoop (20 min; COMPAT=required: none may be skipped because something is missing)
 
 test-unit: ## the tests that need only Go (2 min)
 	go test $$(go list ./... | grep -v -e /compat-tests -e /crash-tests)
@@ -96,12 +96,14 @@ hadoop-suites-ci: ## the part of it that fits into CI: the core classes of 3.4.2
 
 lint: ## golangci-lint, pinned (2 min)
 	go run $(GOLANGCI) run ./...
+	cd packaging/helm/test && go run $(GOLANGCI) run ./...
 
 fmt: ## fail if gofmt would change a file
 	@out=$$(gofmt -l $$(git ls-files '*.go')); if [ -n "$$out" ]; then echo "gofmt would change:"; echo "$$out"; exit 1; fi
 
 vet: ## go vet
 	go vet ./...
+	cd packaging/helm/test && go vet ./...
 
 api: ## fail if code written against the exported API of the release does not compile (10 s)
 	@go run -C internal/tools ./apicheck $(RELEASED)
@@ -119,6 +121,7 @@ verify-generate: generate ## fail if the generated code differs from what is com
 tidy-check: ## fail if go.mod is not tidy
 	go mod tidy -diff
 	cd internal/tools && go mod tidy -diff
+	cd packaging/helm/test && go mod tidy -diff
 
 fuzz: ## run every fuzz target for FUZZTIME (30s) each
 	@./scripts/fuzz.sh '$(FUZZTIME)'
@@ -141,6 +144,7 @@ long-compat: build ## the tests against real Hadoop on every release (2 h; TESTS
 
 long-install: ## each way of installing, from an empty root (root; 20 min)
 	COMPAT=required $(MAKE) systemd-test package-test fresh-machine-test DEBIAN='bullseye bookworm trixie'
+	COMPAT=required COMPAT_LONG=1 $(MAKE) kubernetes-test
 
 long-rest: build ## unit and crash tests, containers, Hadoop's own tests, fuzz targets (root; 1 h)
 	$(MAKE) test-unit
@@ -182,6 +186,9 @@ systemd-test: ## the unit file in a booted Debian (1 min; root; DEBIAN='bullseye
 
 package-test: ## deb, rpm and tarball of the last commit, installed, upgraded and removed there (2 min; root; DEBIAN=, ARCHES=)
 	ARCHES='$(ARCHES)' ./scripts/package-test.sh $(DEBIAN)
+
+kubernetes-test: ## the Helm chart, and rollouts of real nodes under a writer (1 min; root, JDK 17, Maven)
+	./scripts/kubernetes-test.sh
 
 fresh-machine-test: ## the README's commands on the last commit, in a new Debian with git, make and Go (8 min; root)
 	./scripts/fresh-machine-test.sh

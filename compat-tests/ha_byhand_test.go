@@ -36,8 +36,7 @@ func byHand(t *testing.T, ctx context.Context, site *hadoop.Site) {
 	if _, unknown := p.history.Counts(); unknown != 0 {
 		t.Errorf("%d operations failed although nothing was killed", unknown)
 	}
-	t.Logf("resident memory of a %s JournalNode: %d KiB idle, %d KiB under load", subject(), idle>>10,
-		p.residentBytes()>>10)
+	t.Logf("resident memory of the largest JournalNode: %d KiB idle, %d KiB under load", idle>>10, p.residentBytes()>>10)
 	p.rollAndFollow()
 
 	p.startLoad(gentle, p.Addresses()...)
