@@ -237,7 +237,13 @@ func (u *purging) requireClean(j *hadoop.JournalNode) {
 		}
 	}
 	slices.Sort(want)
-	if got := readDirectory(u.t, j).others; !slices.Equal(got, want) {
+	// A node that missed the end of a segment sets it aside, and has it until a later purge.
+	got := slices.DeleteFunc(readDirectory(u.t, j).others, func(name string) bool {
+		var first int64
+		_, err := fmt.Sscanf(name, "edits_inprogress_%d.stale", &first)
+		return err == nil && first >= u.purged && !slices.Contains(want, name)
+	})
+	if !slices.Equal(got, want) {
 		u.t.Errorf("beside its edits %s has\n%v\nwant\n%v", j.Name, got, want)
 	}
 }
