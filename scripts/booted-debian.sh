@@ -74,13 +74,11 @@ debian() {
   local root=$cache/$1
   [ ! -d "$root" ] || return 0
   local mirror
-  mirror=${DEBIAN_MIRROR:-$(apt-get indextargets --format '$(REPO_URI) $(COMPONENT) $(CREATED_BY)' |
-    awk '$2 == "main" && $3 == "Packages" {print $1; exit}')}
-  [ -n "$mirror" ] || lacking "no Debian mirror is known; name one in DEBIAN_MIRROR"
+  mirror=${DEBIAN_MIRROR:-$(apt-get indextargets --format '$(REPO_URI)' 'Label: Debian' | sed -n 1p)} # or else debootstrap's own
   echo "making a root of Debian $1 in $root"
   mkdir -p "$cache"
   rm -rf "$root.tmp"
-  debootstrap --variant=minbase --include=systemd,systemd-sysv "$1" "$root.tmp" "$mirror" >"$root.log" 2>&1 ||
+  debootstrap --variant=minbase --include=systemd,systemd-sysv "$1" "$root.tmp" ${mirror:+"$mirror"} >"$root.log" 2>&1 ||
     { tail -n 20 "$root.log"; exit 1; }
   chroot "$root.tmp" apt-get clean
   mv "$root.tmp" "$root"
@@ -120,7 +118,7 @@ boot() {
     fi
     sleep 0.2
     # shellcheck disable=SC2009
-    leader=$(ps -o pid= --ppid "$nspawn" | head -n 1 | tr -d ' ')
+    leader=$(ps -o pid= --ppid "$nspawn" | head -n 1 | tr -d ' ') || true # it may have no child yet
     [ -z "$leader" ] || state=$(inside systemctl is-system-running 2>/dev/null || true)
   done
   echo "Debian $1 is up: $(inside systemctl --version | head -n 1)"
