@@ -27,6 +27,7 @@ import org.apache.hadoop.hdfs.protocol.ClientProtocol;
 import org.apache.hadoop.hdfs.protocol.DirectoryListing;
 import org.apache.hadoop.hdfs.protocol.HdfsFileStatus;
 import org.apache.hadoop.hdfs.protocol.LocatedBlock;
+import org.apache.hadoop.hdfs.protocol.LocatedBlocks;
 import org.apache.hadoop.io.retry.RetryInvocationHandler;
 import org.apache.hadoop.security.UserGroupInformation;
 
@@ -367,10 +368,13 @@ public class ObserverClient {
 
     private void show(String path, HdfsFileStatus s) throws IOException {
       paths++;
-      out.print(path + " " + s.getFileId() + " " + s.getPermission() + " " + s.getOwner() + " " + s.getLen() + " "
+      out.print(path + " " + s.getFileId() + " " + s.getPermission() + " " + s.getOwner() + " "
           + s.getReplication() + " " + s.getModificationTime());
       if (!s.isDirectory()) {
-        for (LocatedBlock block : nameNode.getBlockLocations(path, 0, Long.MAX_VALUE).getLocatedBlocks()) {
+        LocatedBlocks blocks = nameNode.getBlockLocations(path, 0, Long.MAX_VALUE);
+        // No edit has the length of an open file. A NameNode that was active when a client began to close it knows it alone.
+        out.print(blocks.isUnderConstruction() ? " open" : " " + s.getLen());
+        for (LocatedBlock block : blocks.getLocatedBlocks()) {
           out.print(" " + block.getBlock());
         }
       }
