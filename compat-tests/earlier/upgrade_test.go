@@ -69,7 +69,7 @@ func takeOver(t *testing.T, command, edits string, journals map[string]*journal)
 	wiped, err := dial(t.Context(), n, "wiped", "")
 	check(t, err)
 	defer wiped.c.Close()
-	if wiped.newEpoch(); !strings.Contains(fmt.Sprint(wiped.err), "takes no part in elections") {
+	if wiped.newEpoch(); !strings.Contains(fmt.Sprint(wiped.err), "does not know what it has promised") {
 		t.Errorf("newEpoch on a wiped journal: %v", wiped.err)
 	}
 	for jid, j := range journals {
