@@ -59,6 +59,9 @@ func (s *slowSource) serve(raw net.Conn) {
 		return
 	}
 	_ = req.Body.Close()
+	// A socket would buffer the alert with which TLS closes. Into a pipe that nobody reads, net/http writes it for ever: it holds a
+	// mutex meanwhile, and the bubble's clock stands still while a goroutine waits for one.
+	go func() { _, _ = io.Copy(io.Discard, raw) }()
 	_, err = io.WriteString(conn, "HTTP/1.1 200 OK\r\n")
 	if wire.on = s.drips == "head"; err == nil {
 		_, err = fmt.Fprintf(conn, "Content-Length: %d\r\n\r\n", s.size)
