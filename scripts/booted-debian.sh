@@ -19,10 +19,11 @@ passed=0 failed=0
 inside() { nsenter -t "$leader" -m -u -i -n -p -C -- env -i PATH=/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin LC_ALL=C.UTF-8 "$@"; }
 in_net() { nsenter -t "$leader" -n -- "$@"; }
 
-# block prints a block of commands of docs/install.md.
+# block <name> [page] prints a block of commands of the manual.
 block() {
-  awk -v mark="<!-- run: $1 -->" '$0 == mark {found = 1; next} found && /^```sh$/ {on = 1; next} on && /^```$/ {exit} on' docs/install.md |
-    grep . || { echo "docs/install.md has no block \"$1\"" >&2; return 1; }
+  local page=docs/${2:-install}.md
+  awk -v mark="<!-- run: $1 -->" '$0 == mark {found = 1; next} found && /^```sh$/ {on = 1; next} on && /^```$/ {exit} on' "$page" |
+    grep . || { echo "$page has no block \"$1\"" >&2; return 1; }
 }
 
 # steps <block> [directory] runs one as root.

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Builds the packages of the last commit. In a booted Debian it installs, upgrades and removes the deb, the rpm and the tarball as
-# docs/install.md says, also in place of a stand-in for Bigtop's package. Arguments: Debian releases. `make package-test` runs it.
+# docs/install.md says, also in place of a stand-in for Bigtop's package, and walks docs/hadoop-scripts.md with the deb's files.
+# Arguments: Debian releases. `make package-test` runs it.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 . scripts/booted-debian.sh
@@ -161,6 +162,43 @@ walk() { # walk <format> [Debian package]...
   halt
 }
 
+# hadoop_steps <user> <block> runs a block of docs/hadoop-scripts.md, with the stand-in for the scripts of $hadoop in PATH.
+hadoop_steps() {
+  local commands
+  commands=$(block variables hadoop-scripts && block "$2" hadoop-scripts)
+  inside runuser -u "$1" -- env PATH="/opt/$hadoop/bin:/opt/$hadoop/sbin:/usr/bin:/bin" bash -euc "cd /; $commands" </dev/null
+}
+
+daemon() { inside sh -c 'ps -o user=,args= -p "$(cat /run/hadoop/hadoop-hdfs-journalnode.pid)"'; }
+checked() { hadoop_steps hdfs check && echo passes; }
+
+under_scripts() { # under_scripts <stand-in> <the suffix of its blocks>
+  hadoop=$1
+  hadoop_steps root "enable-$2"
+  hadoop_steps hdfs "restart-$2"
+  await "$hadoop: its scripts start gojn" "hdfs */usr/bin/journalnode -Dproc_journalnode *" daemon
+  await "the manual's check" "*passes" checked
+  hadoop_steps root "disable-$2"
+  hadoop_steps hdfs "restart-$2"
+  await "and Java's node again" "hdfs *jvm -Dproc_journalnode*" daemon
+  expect "the .log file has gojn's start and stop" "*JournalNode is up*SHUTDOWN_MSG*" \
+    inside sh -c 'cd /var/log/hadoop && cat "hadoop-hdfs-journalnode-$(hostname).log" && rm ./*.log'
+}
+
+walk_hadoop_scripts() {
+  new_root "$release" procps
+  boot "$release" --bind-ro="$packages:/mnt"
+  tar -c -C packaging/hadoop/testdata --mode=a+rX . | inside tar -x -C /opt
+  steps deb /mnt/old
+  steps configure
+  inside install -d -o hdfs /run/hadoop /var/log/hadoop
+  echo 'export JAVA_HOME=/opt/fakes HADOOP_PID_DIR=/run/hadoop HADOOP_LOG_DIR=/var/log/hadoop HADOOP_IDENT_STRING=hdfs HADOOP_NICENESS=0' |
+    inside tee /etc/hadoop/conf/hadoop-env.sh >/dev/null
+  under_scripts hadoop2 two
+  under_scripts hadoop3 three
+  halt
+}
+
 [ "$(uname -m)" = x86_64 ] || lacking "it installs the packages for amd64"
 manual_is_tested
 build
@@ -169,5 +207,6 @@ for release in "$@"; do
   walk deb needrestart
   walk rpm rpm
   walk tarball
+  walk_hadoop_scripts
 done
 verdict
