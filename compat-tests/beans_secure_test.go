@@ -14,13 +14,17 @@ import (
 )
 
 // checkCountedClients wants the same numbers of clients, by their success, in /jmx of both nodes. Java's page may be ten seconds old. Java
-// does not count the one that came without Kerberos.
-func checkCountedClients(t *testing.T, ctx context.Context, ours, java *hadoop.JournalNode, reader *kerberos.Login) {
+// does not count the one that came without Kerberos. oneMore says that ours authorized a client that Java refused.
+func checkCountedClients(t *testing.T, ctx context.Context, ours, java *hadoop.JournalNode, reader *kerberos.Login, oneMore bool) {
 	t.Helper()
 	for deadline := time.Now().Add(time.Minute); ; wait(t, ctx, time.Second) {
 		got, want := clientsCounted(t, ctx, ours, reader), clientsCounted(t, ctx, java, reader)
 		if !control() {
 			want.unauthenticated++
+		}
+		if oneMore {
+			want.authorized++
+			want.unauthorized--
 		}
 		switch {
 		case got == want:

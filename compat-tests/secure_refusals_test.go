@@ -27,7 +27,7 @@ const (
 )
 
 // TestSecure_Refusals: a secure node refuses the same clients as a Java node, in its words. Where Java says less, our message begins with
-// its words.
+// its words. Unlike Java's 2.7 it admits JournalNodes, and only them, to InterQJournalProtocol.
 func TestSecure_Refusals(t *testing.T) {
 	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		secure(t, ctx, site, hadoop.SecureRealm{Protection: "integrity", Web: "kerberos"})
@@ -41,6 +41,7 @@ func TestSecure_Refusals(t *testing.T) {
 		elsewhere := must(site.Realm.KDC.Keytab(ctx, "nn2.keytab", "nn/other.example.com"))(t)
 		name, journal := login(t, site, "nn/localhost", site.Realm.Keytab("nn")), login(t, site, "jn/localhost", site.Realm.Keytab("jn"))
 		user, other := login(t, site, "alice", alice), login(t, site, "nn/other.example.com", elsewhere)
+		oursAlone := site.Install.Release.Version == hadoop.Hadoop277.Version && !control() // has InterQJournalProtocol
 		for _, c := range []struct {
 			name     string
 			who      *kerberos.Login // nil: without Kerberos
@@ -62,10 +63,19 @@ func TestSecure_Refusals(t *testing.T) {
 			for kind, node := range nodes {
 				said[kind] = strings.ReplaceAll(ask(ctx, node.RPC, c.who, c.as, c.protocol, c.wanted), node.Edits, "EDITS")
 			}
-			if ours, java := said[subject()], said[hadoop.Java]; ours != java {
-				t.Errorf("%s:\n ours %s\n Java %s", c.name, ours, java)
-			} else {
+			ours, java := said[subject()], said[hadoop.Java]
+			expected := ours == java
+			if oursAlone && c.protocol == interQJournal {
+				want := "expected client Kerberos principal is jn/localhost@" + hadoop.Realm
+				if c.who == journal {
+					want = "not formatted ; journal id: asked"
+				}
+				expected = strings.HasSuffix(ours, want) && strings.HasSuffix(java, "Unknown protocol: "+interQJournal)
+			}
+			if expected {
 				t.Logf("%s: %s", c.name, ours)
+			} else {
+				t.Errorf("%s:\n ours %s\n Java %s", c.name, ours, java)
 			}
 		}
 		if end := name.TicketEnd(); !end.After(time.Now()) {
@@ -92,7 +102,7 @@ func TestSecure_Refusals(t *testing.T) {
 				t.Logf("%s, %s: %s", c.page, c.name, ours)
 			}
 		}
-		checkCountedClients(t, ctx, nodes[subject()], nodes[hadoop.Java], user)
+		checkCountedClients(t, ctx, nodes[subject()], nodes[hadoop.Java], user, oursAlone)
 	}, releases(t)...)
 }
 
