@@ -184,7 +184,7 @@ demo: build ## real NameNodes on three nodes, a kill -9 of the active, and a pro
 systemd-test: ## the unit file in a booted Debian (1 min; root; DEBIAN='bullseye bookworm trixie')
 	./scripts/systemd-test.sh $(DEBIAN)
 
-package-test: ## deb, rpm and tarball of the last commit, installed, upgraded and removed there (2 min; root; DEBIAN=, ARCHES=)
+package-test: ## deb, rpm and tarball of the last commit, installed, upgraded and removed there (3 min; root; DEBIAN=, ARCHES=)
 	ARCHES='$(ARCHES)' ./scripts/package-test.sh $(DEBIAN)
 
 kubernetes-test: ## the Helm chart, and rollouts of real nodes under a writer (1 min; root, JDK 17, Maven)

@@ -15,7 +15,7 @@ import (
 )
 
 // allowed says which packages of this module a package may import. A package that is not listed, or an import that is not
-// allowed, fails the test: the order is one way, as docs/architecture.md draws it.
+// allowed, fails the test: the order is one way, as docs/internals/architecture.md draws it.
 var allowed = map[string][]string{
 	"gojn/cmd/journalnode":                {"gojn/internal/admin", "gojn/internal/admin/backup", "gojn/internal/admin/diskbench", "gojn/internal/admin/edits", "gojn/internal/admin/fsck", "gojn/internal/admin/join", "gojn/internal/daemon", "gojn/internal/editops", "gojn/internal/faultfs", "gojn/internal/hadoopconf", "gojn/internal/nodeclient", "gojn/internal/nodetls", "gojn/internal/peers", "gojn/jnserver", "gojn/jnserver/journal", "gojn/servlet", "gojn/storage", "gojn/storage/editlog", "gojn/storage/vfs"},
 	"gojn/compat-tests/bench":             {"gojn/compat-tests/hadoop", "gojn/compat-tests/wire", "gojn/hadooprpc", "gojn/internal/kerberos"},
