@@ -92,27 +92,6 @@ func TestCheckAccept(t *testing.T) {
 	}
 }
 
-// TestCommittedBehind: a recovery gets what is left of a damaged segment only if more is known to be committed.
-func TestCommittedBehind(t *testing.T) {
-	committed := func(c storage.TxID) fence { return fence{committed: c, committedKnown: true} }
-	damage := scanTo(4, 6, editlog.TailDamaged)
-	for _, c := range []struct {
-		f    fence
-		scan editlog.Scan
-		want bool
-	}{
-		{committed(7), damage, true},
-		{committed(6), damage, false},
-		{fence{}, damage, false},
-		{committed(4), editlog.Scan{}, true},
-		{committed(3), editlog.Scan{}, false},
-	} {
-		if got := committedBehind(c.f, 4, c.scan); got != c.want {
-			t.Errorf("%+v, end %s: %t", c.f, scanEnd(c.scan), got)
-		}
-	}
-}
-
 // TestCheckStartOver: startLogSegment replaces an existing file only if it is in progress with one transaction, as in Java's
 // Journal.startLogSegment.
 func TestCheckStartOver(t *testing.T) {

@@ -185,13 +185,11 @@ func (c *damageCase) run(damage func(b []byte) []byte) {
 		if !maps.Equal(before, c.files()) {
 			t.Error("prepareRecovery changed files")
 		}
-		// With less than is known to be committed it need not abstain: the answer has the committed txid too.
-		abstains := found && (c.stage != damagedLeft || headerErr != nil || end >= 6)
 		answered := storage.TxID(3)
 		if answer.Segment != nil {
 			answered = answer.Segment.End
 		}
-		if (err != nil) != abstains || err == nil && answered != end {
+		if (err != nil) != found || err == nil && answered != end {
 			t.Errorf("prepareRecovery answers up to txid %d, %v; a reader gets up to txid %d, more %t", answered, err, end, more)
 		}
 	}
@@ -363,7 +361,7 @@ func TestDamageTakesNoMemory(t *testing.T) {
 	j := openJournal(t, c.env)
 	answer, err := j.PrepareRecovery(newWriter(t, j, 2).Info(), 4)
 	runtime.ReadMemStats(&after)
-	if err != nil || answer.Segment == nil || answer.Segment.End != 4 {
+	if err == nil {
 		t.Errorf("prepareRecovery answers %v, %v", answer.Segment, err)
 	}
 	if took := after.TotalAlloc - before.TotalAlloc; took > 16<<20 {

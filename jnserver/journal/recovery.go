@@ -90,31 +90,19 @@ func (j *Journal) paxos(first storage.TxID) (storage.PaxosRecord, bool, error) {
 }
 
 // stateForRecovery is what this node has of a segment, nil for nothing. It is an error where the node must abstain, as the segment
-// cannot be trusted here (see Trust). Of a damaged one that ends below the committed txid what is left is returned: the answer's
-// lastCommittedTxId keeps the NameNode from choosing it.
+// cannot be trusted here (see Trust). What is left of a damaged one is no answer, not even with a committed txid after it: that
+// trails the last acknowledged batch, so a node that has just reached it would win the recovery, and the batch be lost.
 func (j *Journal) stateForRecovery(first storage.TxID) (*SegmentState, error) {
 	f, err := j.examine(first)
 	bad, isBad := j.trust.of(first)
 	if !isBad {
 		return f.state, err
 	}
-	if f.scan.Tail == editlog.TailDamaged && committedBehind(j.fence, first, f.scan) && !j.trust.lost(first, scanEnd(f.scan)) {
-		return f.state, nil
-	}
 	if err != nil { // what fails now, not what has failed first
 		bad.Reason = err.Error()
 	}
 	return nil, refuse(javaerr.IOException, "Log segment %s/%s is %s here (%s): this node takes no part in the recovery",
 		j.dir.CurrentDir(), bad.Name, bad.Trust, bad.Reason)
-}
-
-// committedBehind reports whether more is committed than a scan of the segment at first has found.
-func committedBehind(f fence, first storage.TxID, scan editlog.Scan) bool {
-	end := first - 1
-	if scan.HasTxns() {
-		end = scan.End
-	}
-	return f.committedKnown && end < f.committed
 }
 
 // found is what a segment is here: state is nil if there is no file or no transaction in it.

@@ -21,7 +21,7 @@ import (
 //	Missing     | nothing            |                  | the file, when it is back, or another node's copy
 //
 // A recovery that gets nothing gets an error: this node abstains, so that a recovery chooses among those that have the
-// transactions. The one exception is damage after which nothing is committed, see Journal.stateForRecovery.
+// transactions.
 type Trust int
 
 const (
