@@ -10,7 +10,7 @@ LDFLAGS      := -s -w -X main.version=$(VERSION)
 GOLANGCI     := github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.15.0
 GOVULNCHECK  := golang.org/x/vuln/cmd/govulncheck@v1.8.0
 export NFPM  := github.com/goreleaser/nfpm/v2/cmd/nfpm@v2.48.0
-RELEASED     := 36cef15aa5ebcc9ba526a5d238b209373d85395b# its exported API must go on compiling
+RELEASED     := 36cef15aa5ebcc9ba526a5d238b209373d85395b 4046bf5d9802e8c05c119afd55f54b30796edcd2# their exported APIs must go on compiling
 FUZZTIME     ?= 30s
 ROUNDS       ?= 1
 CRASH        ?= .
@@ -105,8 +105,8 @@ vet: ## go vet
 	go vet ./...
 	cd packaging/helm/test && go vet ./...
 
-api: ## fail if code written against the exported API of the release does not compile (10 s)
-	@go run -C internal/tools ./apicheck $(RELEASED)
+api: ## fail if code written against the exported API of a release does not compile (20 s)
+	@for commit in $(RELEASED); do go run -C internal/tools ./apicheck $$commit; done
 
 vuln: ## govulncheck, pinned; skipped with the reason where its database cannot be reached (1 min)
 	@./scripts/vuln.sh $(GOVULNCHECK)
