@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"slices"
+	"strings"
 
 	"gojn/storage/editlog"
 	"gojn/storage/vfs"
@@ -65,23 +66,23 @@ func (r *pacedReader) ReadAt(b []byte, off int64) (int, error) {
 }
 
 func inspect(s Segment, r io.ReaderAt, info fs.FileInfo) *Damage {
-	scan, err := editlog.ScanSegment(r, info.Size())
-	found := &Damage{Segment: s, info: info}
-	switch {
-	case err != nil:
-		found.Reason = fmt.Sprintf("the finalized file %s cannot be read: %v", s.Name, err)
-		return found
-	case !scan.HasTxns():
-		found.Reason = fmt.Sprintf("the finalized file %s does not begin with a transaction", s.Name)
-	case scan.First == s.First && scan.End == s.Last:
+	_, err := CheckFinalized(s, r, info.Size())
+	if err == nil {
 		return nil
-	default:
-		found.Reason = fmt.Sprintf("the finalized file %s ends at txid %d", s.Name, scan.End)
 	}
-	if scan.Reason != "" {
-		found.Reason += fmt.Sprintf(": at offset %d: %s", scan.BadOffset, scan.Reason)
+	if bad, ok := errors.AsType[*BadCopyError](err); ok {
+		return &Damage{Segment: s, info: info, Reason: s.NotWhole(bad.Reason)}
 	}
-	return found
+	return &Damage{Segment: s, info: info, Reason: fmt.Sprintf("the finalized file %s cannot be read: %v", s.Name, err)}
+}
+
+// NotWhole says of a segment's file what editlog.Scan.Holds or Covers says of "it".
+func (s Segment) NotWhole(why error) string {
+	text := s.Name + strings.TrimPrefix(why.Error(), "it")
+	if s.InProgress {
+		return text
+	}
+	return "the finalized file " + text
 }
 
 // Stands reports whether the file in which Inspect has found damage is still there, unchanged.

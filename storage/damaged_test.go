@@ -61,7 +61,7 @@ func TestReplace(t *testing.T) {
 	seg, _, err := d.Find(4)
 	must(t, err)
 	found := d.Inspect(seg)
-	if found == nil || !strings.Contains(found.Reason, "ends at txid 4: at offset 29: checksum does not match") {
+	if found == nil || !strings.Contains(found.Reason, "at offset 29, after txid 4: checksum does not match") {
 		t.Fatalf("found %+v", found)
 	}
 	reader, err := d.OpenSegment(seg)

@@ -206,7 +206,7 @@ func (d *Dir) rewrite(s Segment) (editlog.Scan, error) {
 }
 
 // holds reports whether a finalized segment has all that its name says.
-func (s Segment) holds(scan editlog.Scan) bool { return scan.HasTxns() && scan.End == s.Last }
+func (s Segment) holds(scan editlog.Scan) bool { return scan.Holds(s.First, s.Last) == nil }
 
 const (
 	// renewedSuffix ends the name of the copy that replaceByCopy makes. Purge removes a forgotten one, and so does Java's.

@@ -168,16 +168,10 @@ func CheckFinalized(s Segment, r io.ReaderAt, size int64) (editlog.Scan, error) 
 	case errors.Is(err, editlog.ErrFeatureFlags), errors.Is(err, editlog.ErrOldLayout):
 	case err != nil:
 		return scan, err
-	case !scan.HasTxns():
-		err = fmt.Errorf("it has no transaction: %s", scan.Reason)
-	case scan.Tail == editlog.TailDamaged:
-		err = fmt.Errorf("it is damaged at offset %d, after txid %d: %s", scan.BadOffset, scan.End, scan.Reason)
-	case scan.First != s.First || scan.End != s.Last:
-		err = fmt.Errorf("it holds txids %d to %d", scan.First, scan.End)
-	case scan.Txns != int64(s.Last-s.First)+1:
-		err = fmt.Errorf("it holds %d transactions", scan.Txns)
 	default:
-		return scan, nil
+		if err = scan.Holds(s.First, s.Last); err == nil {
+			return scan, nil
+		}
 	}
 	return scan, &BadCopyError{Name: s.Name, Reason: err}
 }

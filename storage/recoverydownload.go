@@ -187,9 +187,7 @@ func (d *Dir) CompleteAccept(r PaxosRecord) (renamed bool, err error) {
 }
 
 // holds reports whether a download has what was accepted.
-func holds(scan editlog.Scan, r PaxosRecord) bool {
-	return scan.HasTxns() && scan.First == r.Start && scan.End == r.End && scan.Tail != editlog.TailDamaged
-}
+func holds(scan editlog.Scan, r PaxosRecord) bool { return scan.Holds(r.Start, r.End) == nil }
 
 // promote makes the download at tmp the segment in progress at r.Start. While the record is there a crash costs nothing, so
 // the rename is synced by whatever changes or decides next.

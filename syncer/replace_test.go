@@ -98,7 +98,7 @@ func TestReplace_Disputed(t *testing.T) {
 		b.hurt(4, 9)
 		damaged := b.content(4, 9)
 		passes(30 * time.Minute)
-		b.wantHas("[[1,3]]")
+		b.wantHas("[[1,3] [4,9]]")
 		if !bytes.Equal(b.content(4, 9), damaged) {
 			t.Error("it was replaced")
 		}
@@ -141,23 +141,6 @@ func TestReplace_Disputed(t *testing.T) {
 	})
 }
 
-// TestReplace_Recovery: nothing is replaced between a writer's newEpoch and its first segment, and soon after that.
-func TestReplace_Recovery(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		c := &cluster{}
-		c.node(90).add(1, 3, 4, 9)
-		b := newBench(t, c, func(cfg *syncer.Config) { cfg.Interval = time.Hour }).format().start()
-		passes(time.Minute)
-		b.heartbeat(2, 9)
-		b.hurt(4, 9)
-		passes(2 * time.Hour)
-		b.wantHas("[[1,3]]")
-		b.must(b.j.StartLogSegment(b.info(2, 9), 10, -67))
-		passes(10 * time.Second)
-		b.wantHas("[[1,3] [4,9]]")
-	})
-}
-
 // TestReplace_UnreadableDisk: a file that the disk cannot read is replaced like a damaged one, also after a time without space for it.
 func TestReplace_UnreadableDisk(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
@@ -177,7 +160,7 @@ func TestReplace_UnreadableDisk(t *testing.T) {
 		unreadable.Store(true)
 		b.hurt(4, 9)
 		passes(30 * time.Minute)
-		b.wantHas("[[1,3]]")
+		b.wantHas("[[1,3] [4,9]]")
 		if n := b.log.count("because of an error on this node"); n != 1 || b.log.count("too little space") != 1 {
 			t.Errorf("%d lines:\n%s", n, b.log.text.String())
 		}

@@ -88,7 +88,7 @@ func TestWatch(t *testing.T) {
 		b.must(b.j.FinalizeLogSegment(b.info(1, 3), 1, 3))
 		b.hurt(1, 3)
 		passes(30 * time.Minute)
-		b.wantHas("[]")
+		b.wantHas("[[1,3]]")
 		if n := b.log.count("copy the file from another"); n != 1 || !strings.Contains(b.log.text.String(), storage.FinalizedName(1, 3)) {
 			t.Errorf("%d lines:\n%s", n, b.log.text.String())
 		}

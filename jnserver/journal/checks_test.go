@@ -80,7 +80,7 @@ func TestCheckAccept(t *testing.T) {
 		{"finalized, other end", committed(5), SegmentState{4, 9, true}, finalized, false, 8, acceptPlan{}, assertE,
 			"Should never be asked to synchronize a different log on top of an already-finalized segment"},
 		{"finalized, same end", committed(5), SegmentState{4, 8, true}, finalized, false, 8, acceptPlan{false, 8}, "", ""},
-		{"finalized, same end, bad", committed(5), SegmentState{4, 8, true}, finalized, true, 8, acceptPlan{}, ioe, "damaged"},
+		{"finalized, same end, bad", committed(5), SegmentState{4, 8, true}, finalized, true, 8, acceptPlan{false, 8}, "", ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			plan, err := acceptRules(c.f, c.accept, c.current, c.bad, c.highest)

@@ -165,8 +165,10 @@ func (c *damageCase) run(damage func(b []byte) []byte) {
 	lost := end != 8 || more
 	found := lost
 	switch c.stage {
-	case damagedLeft: // whatever ends early may be all that was written
-		found = more || headerErr != nil
+	case damagedLeft: // what was cut short may be all that was written
+		kept := bytes.TrimRight(content[:min(len(content), len(c.good))], "\x00\xff")
+		found = more || headerErr != nil || lost && !bytes.HasPrefix(c.good, kept) ||
+			lost && len(content) >= len(c.good) && len(kept) > len(c.good)-4 // the last checksum has a wrong bit
 	case damagedOld: // nothing reads it
 		found = false
 	}
@@ -189,7 +191,11 @@ func (c *damageCase) run(damage func(b []byte) []byte) {
 		if answer.Segment != nil {
 			answered = answer.Segment.End
 		}
-		if (err != nil) != found || err == nil && answered != end {
+		abstains, want := found, end
+		if c.stage == damagedLast { // its name is the answer
+			abstains, want = false, 8
+		}
+		if (err != nil) != abstains || err == nil && answered != want {
 			t.Errorf("prepareRecovery answers up to txid %d, %v; a reader gets up to txid %d, more %t", answered, err, end, more)
 		}
 	}
@@ -200,27 +206,27 @@ func (c *damageCase) run(damage func(b []byte) []byte) {
 		}
 		must(t, c.j.AcceptRecovery(t.Context(), w.Info(), journal.SegmentState{Start: 4, End: 8, InProgress: true}, "x"))
 	case damagedLast:
-		err := c.j.AcceptRecovery(t.Context(), w.Info(), journal.SegmentState{Start: 4, End: 8}, "x")
-		if (err != nil) != lost {
-			t.Errorf("acceptRecovery: %v", err)
-		}
+		must(t, c.j.AcceptRecovery(t.Context(), w.Info(), journal.SegmentState{Start: 4, End: 8}, "x"))
 	}
 	must(t, c.j.FinalizeLogSegment(w.Info(), 4, 8))
 	c.repair(w, lost && (c.stage == damagedLast || c.stage == damagedOld))
 }
 
-// wantListedReadable checks that readers get all that the manifest lists, except in an old segment that nothing has read.
+// wantListedReadable checks that readers get all that the manifest lists in progress, and that a finalized segment is sent as it is.
 func (c *damageCase) wantListedReadable() {
 	t := c.t
 	t.Helper()
 	m, err := c.j.EditLogManifest(1, true)
 	must(t, err)
+	if c.file == finalizedPath && (len(m.Logs) == 0 || m.Logs[0].First != 4) {
+		t.Errorf("the finalized segment is not listed: %s", m)
+	}
 	for _, log := range m.Logs {
 		r, err := c.j.OpenSegment(log.First, true)
 		must(t, err)
 		body := readFrom(t, c.mem, journalRoot+"/current/"+r.Name)
 		must(t, r.File.Close())
-		if end, _ := readable(body, log.First); end < log.Last && c.stage != damagedOld {
+		if end, _ := readable(body, log.First); end < log.Last && log.InProgress {
 			t.Errorf("of %s a reader gets up to txid %d", log, end)
 		}
 	}
@@ -316,7 +322,7 @@ func notForRaces(t *testing.T) {
 	}
 }
 
-// TestDamagedSegments: a recovery and readers get of a damaged segment nothing that is wrong, the damage is never finalized, and another
+// TestDamagedSegments: a recovery and readers get a damaged segment only if it is finalized, the damage is never finalized, and another
 // node's copy repairs it.
 func TestDamagedSegments(t *testing.T) {
 	notForRaces(t)

@@ -44,7 +44,7 @@ type SyncPlan struct {
 
 // planSync compares what is here with all offers at once, by ranges; Java's JournalNodeSyncer.getMissingLogList compares the first
 // txids with those of one peer. Not missing is what overlaps a finalized segment here, what lies wholly below what this process was
-// peersCommitted to purge, and what reaches the segment that is being written: that one the writer brings. A damaged segment is
+// told to purge, and what reaches the segment that is being written: that one the writer brings. A damaged segment is
 // missing as far as others have it with the same first and last transaction.
 func planSync(s *Snapshot, offers []SyncOffer) SyncPlan {
 	here := make([]SegmentRange, 0, len(s.Segments))
@@ -96,16 +96,15 @@ func planSync(s *Snapshot, offers []SyncOffer) SyncPlan {
 	return plan
 }
 
-// Damaged are the finalized segments, ascending, whose files are known to be damaged and may give way to another node's copy.
-// While a recovery may be under way there are none: a writer was promised an epoch and has not started a segment here yet.
+// Damaged are the finalized segments, ascending, whose files are known to be damaged.
 func (s *Snapshot) Damaged() []SegmentRange {
-	if len(s.Bad) == 0 || s.EpochErr != nil || s.Promised != s.Writer {
+	if len(s.Bad) == 0 {
 		return nil
 	}
 	var list []SegmentRange
 	for _, seg := range s.Segments {
 		// Java may have left a name without the zeros, which no copy would replace.
-		if _, bad := s.notOffered(seg.First); bad && !seg.InProgress && seg.Name == storage.FinalizedName(seg.First, seg.Last) {
+		if s.isDamaged(seg.First) && !seg.InProgress && seg.Name == storage.FinalizedName(seg.First, seg.Last) {
 			list = append(list, SegmentRange{seg.First, seg.Last})
 		}
 	}

@@ -44,7 +44,7 @@ func TestPlanSync(t *testing.T) {
 	purged.KeepFrom = 15
 	hurt := func(s Snapshot, firsts ...storage.TxID) Snapshot {
 		for _, first := range firsts {
-			s.Bad = append(s.Bad, BadSegment{First: first})
+			s.Bad = append(s.Bad, BadSegment{First: first, Trust: Damaged})
 		}
 		return s
 	}
@@ -93,7 +93,7 @@ func TestPlanSync(t *testing.T) {
 		{"a damaged one that is not known to be committed", hurt(known(8, fin(1, 3), fin(4, 9)), 4), []SyncOffer{offer(90, 4, 9)},
 			"[] [{{4 9} [0]}] [] 8"},
 		{"an unverified one", unverified, []SyncOffer{offer(30, 1, 3)}, "[] [] [] 30"},
-		{"a damaged one in a recovery", recovering, []SyncOffer{offer(30, 1, 3)}, "[] [] [] 30"},
+		{"a damaged one in a recovery", recovering, []SyncOffer{offer(30, 1, 3)}, "[] [] [] 30 replace [{{1 3} [0]}]"},
 		{"a damaged one in progress", hurt(known(30, prog(4)), 4), []SyncOffer{offer(30, 1, 3)}, "[{{1 3} [0]}] [] [] 30"},
 		{"a damaged one that no other node has", hurt(known(30, fin(1, 3)), 1), []SyncOffer{offer(30, 4, 6)}, "[{{4 6} [0]}] [] [] 30"},
 		{"a damaged one below what was purged", hurt(purged, 21), []SyncOffer{offer(30, 10, 14, 21, 30)},

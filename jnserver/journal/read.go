@@ -51,7 +51,7 @@ func (j *Journal) readable() (*Snapshot, error) {
 }
 
 // OpenSegment opens the segment that begins exactly at first, for /getJournal. The error is fs.ErrNotExist if there is
-// none, or only one in progress and inProgressOK is false. A segment that cannot be trusted is no source.
+// none, or only one in progress and inProgressOK is false. One in progress that cannot be trusted is no source.
 func (j *Journal) OpenSegment(first storage.TxID, inProgressOK bool) (*storage.SegmentReader, error) {
 	s := j.Snapshot()
 	if !s.Formatted() {
@@ -90,7 +90,7 @@ func (j *Journal) CheckServed(ctx context.Context) error {
 	s := j.Snapshot()
 	var found []*storage.Damage
 	for _, seg := range s.Segments {
-		if _, known := s.notOffered(seg.First); known || seg.InProgress || !firsts[seg.First] {
+		if s.isDamaged(seg.First) || seg.InProgress || !firsts[seg.First] {
 			continue
 		}
 		if ctx.Err() != nil {
@@ -108,7 +108,7 @@ func (j *Journal) CheckServed(ctx context.Context) error {
 
 // Scrub reads a finalized segment from the disk, see storage.Dir.Scrub, and takes note of damage. No call waits for the reading.
 func (j *Journal) Scrub(seg storage.Segment, pace func(bytes int) bool) error {
-	if _, known := j.Snapshot().notOffered(seg.First); known || seg.InProgress {
+	if j.Snapshot().isDamaged(seg.First) || seg.InProgress {
 		return nil
 	}
 	if damage := j.dir.Scrub(seg, pace); damage != nil {

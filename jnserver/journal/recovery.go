@@ -7,7 +7,6 @@ import (
 
 	"gojn/internal/javaerr"
 	"gojn/storage"
-	"gojn/storage/editlog"
 )
 
 // RecoveryAnswer is the answer to prepareRecovery.
@@ -90,13 +89,16 @@ func (j *Journal) paxos(first storage.TxID) (storage.PaxosRecord, bool, error) {
 }
 
 // stateForRecovery is what this node has of a segment, nil for nothing. It is an error where the node must abstain, as the segment
-// cannot be trusted here (see Trust). What is left of a damaged one is no answer, not even with a committed txid after it: that
+// cannot be trusted here (see Trust). What is left of a damaged one in progress is no answer, not even with a committed txid after it: that
 // trails the last acknowledged batch, so a node that has just reached it would win the recovery, and the batch be lost.
 func (j *Journal) stateForRecovery(first storage.TxID) (*SegmentState, error) {
-	f, err := j.examine(first)
+	state, err := j.examine(first)
 	bad, isBad := j.trust.of(first)
 	if !isBad {
-		return f.state, err
+		return state, err
+	}
+	if bad.offered && state != nil && !state.InProgress {
+		return state, nil
 	}
 	if err != nil { // what fails now, not what has failed first
 		bad.Reason = err.Error()
@@ -105,47 +107,42 @@ func (j *Journal) stateForRecovery(first storage.TxID) (*SegmentState, error) {
 		j.dir.CurrentDir(), bad.Name, bad.Trust, bad.Reason)
 }
 
-// found is what a segment is here: state is nil if there is no file or no transaction in it.
-type found struct {
-	state *SegmentState
-	scan  editlog.Scan // of one in progress
-}
-
 // examine reads a segment and decides whether it can be trusted (Java Journal.getSegmentInfo). What it finds is on the disk, and
-// readers are shown nothing else. An empty file is set aside, unless this process has written more.
-func (j *Journal) examine(first storage.TxID) (found, error) {
+// readers are shown nothing else. It is nil if there is no file or no transaction in it. An empty file is set aside, unless this process has written more.
+func (j *Journal) examine(first storage.TxID) (*SegmentState, error) {
 	seg, exists, err := j.find(first)
 	if err != nil {
-		return found{}, err
+		return nil, err
 	}
 	_, had := j.trust.written[first]
 	if !exists {
 		if had {
 			j.markMissing(first)
 		}
-		return found{}, nil
+		return nil, nil
 	}
 	if !seg.InProgress && j.dir.Sound(seg) {
 		j.verified(first, seg.Last)
-		return found{state: &SegmentState{Start: first, End: seg.Last}}, nil
+		return &SegmentState{Start: first, End: seg.Last}, nil
 	}
 	scan, err := j.scan(seg)
 	switch {
 	case !seg.InProgress:
-		return found{state: &SegmentState{Start: first, End: seg.Last}}, err
+		return &SegmentState{Start: first, End: seg.Last}, err
 	case err != nil:
-		return found{}, err
+		return nil, err
 	case scan.HasTxns():
-		return found{&SegmentState{Start: first, End: scan.End, InProgress: true}, scan}, nil
-	case scan.Tail == editlog.TailDamaged, had:
-		return found{scan: scan}, nil
+		return &SegmentState{Start: first, End: scan.End, InProgress: true}, nil
+	}
+	if bad, _ := j.trust.of(first); had || bad.Trust == Damaged {
+		return nil, nil
 	}
 	if err := j.dir.SetAside(seg, storage.SuffixEmpty); err != nil {
-		return found{}, err
+		return nil, err
 	}
 	j.trust.forget(first) // what was unverified was never acknowledged
 	j.emit(SegmentSetAside{Name: seg.Name, Suffix: storage.SuffixEmpty})
-	return found{}, nil
+	return nil, nil
 }
 
 // AcceptRecovery brings a segment to the state that the recovering writer has chosen (Java Journal.acceptRecovery),
@@ -225,16 +222,16 @@ func (j *Journal) planAccept(r RequestInfo, accept SegmentState) (acceptPlan, er
 			return acceptPlan{}, err
 		}
 	}
-	f, err := j.examine(accept.Start)
+	state, err := j.examine(accept.Start)
 	_, bad := j.trust.of(accept.Start)
 	if err != nil && !bad { // of a segment known to be bad nothing is needed: a copy replaces it
 		return acceptPlan{}, err
 	}
-	if f.state == nil && bad {
+	if state == nil && bad {
 		// Nothing can be read of what was here. It still held something, which must not be cut off below the committed txid.
-		f.state = &SegmentState{Start: accept.Start, End: accept.Start - 1, InProgress: true}
+		state = &SegmentState{Start: accept.Start, End: accept.Start - 1, InProgress: true}
 	}
-	return acceptRules(j.fence, accept, f.state, bad, j.highest)
+	return acceptRules(j.fence, accept, state, bad, j.highest)
 }
 
 func describe(s *SegmentState) string {
@@ -282,8 +279,8 @@ func checkPaxosOrder(previous storage.PaxosRecord, accept SegmentState, epoch st
 }
 
 // acceptRules are the remaining rules of Java's Journal.acceptRecovery. current is the segment as it is on disk, nil if there is
-// none; bad: it cannot be trusted, so that a copy is fetched even if the end is the same. The new highest txid is for after
-// success; Java takes it before the download and keeps it if that fails.
+// none; bad: it cannot be trusted, so that a copy replaces one in progress even if the end is the same. The new highest txid is
+// for after success; Java takes it before the download and keeps it if that fails.
 func acceptRules(f fence, accept SegmentState, current *SegmentState, bad bool, highest storage.TxID) (acceptPlan, error) {
 	plan := acceptPlan{highest: highest}
 	if current == nil {
@@ -291,7 +288,7 @@ func acceptRules(f fence, accept SegmentState, current *SegmentState, bad bool, 
 		plan.highest = max(highest, accept.End)
 		return plan, nil
 	}
-	if current.End == accept.End && !bad {
+	if current.End == accept.End && (!bad || !current.InProgress) {
 		return plan, nil
 	}
 	plan.download = true
@@ -303,10 +300,6 @@ func acceptRules(f fence, accept SegmentState, current *SegmentState, bad bool, 
 			*current, accept, committed)
 	}
 	if !current.InProgress {
-		if bad && current.End == accept.End {
-			return plan, refuse(javaerr.IOException, "The finalized segment %d-%d is damaged here: this node takes no part in its recovery",
-				current.Start, current.End)
-		}
 		return plan, refuse(javaerr.Assertion, "Should never be asked to synchronize a different log on top of an already-finalized segment")
 	}
 	if current.contains(highest) || bad && highest >= current.Start {

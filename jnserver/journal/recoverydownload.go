@@ -8,7 +8,6 @@ import (
 
 	"gojn/internal/javaerr"
 	"gojn/storage"
-	"gojn/storage/editlog"
 )
 
 // download fetches a segment beside the log and makes it durable, from where the writer says, or, if that fails, from another
@@ -80,9 +79,9 @@ func (j *Journal) downloadFrom(ctx context.Context, accept SegmentState, epoch s
 		if err != nil {
 			return err
 		}
-		if !scan.HasTxns() || scan.First != accept.Start || scan.End != accept.End || scan.Tail == editlog.TailDamaged {
-			return &fetchError{refuse(javaerr.IOException, "The segment downloaded from %s holds txids %s to %s where %s to %s were expected",
-				url, scan.First, scanEnd(scan), accept.Start, accept.End)}
+		if why := scan.Holds(accept.Start, accept.End); why != nil {
+			return &fetchError{refuse(javaerr.IOException, "The segment downloaded from %s cannot be used where txids %s to %s were expected: %v",
+				url, accept.Start, accept.End, why)}
 		}
 		return d.Finish()
 	}()

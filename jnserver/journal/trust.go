@@ -14,14 +14,15 @@ import (
 // Trust is what this node knows of the file of a segment. Recoveries, the manifest, /getJournal, the filling of gaps and health go
 // by it, and only assess, distrust and markMissing decide it.
 //
-//	            | a recovery gets    | readers get it   | it ends with
-//	OK          | all                | all              |
-//	Unverified  | nothing            | if finalized     | a sync that works: prepareRecovery writes the file again first
-//	Damaged     | nothing            | nothing          | another node's copy
-//	Missing     | nothing            |                  | the file, when it is back, or another node's copy
+//	            | recoveries and readers get it | it ends with
+//	OK          | yes                           |
+//	Unverified  | if finalized                  | a sync that works: prepareRecovery writes the file again first
+//	Damaged     | if finalized                  | a repair, or the copy of a recovery
+//	Missing     | no                            | the same, or the file when it is back
 //
 // A recovery that gets nothing gets an error: this node abstains, so that a recovery chooses among those that have the
-// transactions.
+// transactions. The name of a finalized file says where it ends, whatever is left of it, and a NameNode checks what it reads: if
+// no node sent it, "namenode -recover" would lose all of it.
 type Trust int
 
 const (
@@ -44,8 +45,16 @@ type BadSegment struct {
 	Name   string // file name inside current/
 	Reason string
 	Trust  Trust
-	// offered: readers get it all the same, as all of it is known to be committed, and they check what they read.
+	// NotRepaired is why the last repair has failed, nil before the first. It wraps storage.ErrDisputed if another node's copy
+	// contradicts this one.
+	NotRepaired error
+	// offered: it is finalized and has a file, so that recoveries and readers get it all the same.
 	offered bool
+}
+
+// isDamaged reports whether the segment at first is known to be Damaged.
+func (s *Snapshot) isDamaged(first storage.TxID) bool {
+	return slices.ContainsFunc(s.Bad, func(b BadSegment) bool { return b.First == first && b.Trust == Damaged })
 }
 
 // notOffered returns the reason if readers do not get the segment at first.
@@ -89,7 +98,9 @@ func (t *segmentTrust) lost(first, end storage.TxID) bool {
 
 // finalized takes note of a segment that is complete here. Earlier ones that are unverified are forgotten: no recovery will ask.
 func (t *segmentTrust) finalized(first, last storage.TxID) {
-	t.bad = slices.DeleteFunc(slices.Clone(t.bad), func(b BadSegment) bool { return b.First == first || b.offered && b.First < first })
+	t.bad = slices.DeleteFunc(slices.Clone(t.bad), func(b BadSegment) bool {
+		return b.First == first || b.offered && b.Trust == Unverified && b.First < first
+	})
 	delete(t.written, first)
 	for later := range t.written {
 		if later > first {
@@ -123,18 +134,41 @@ func (j *Journal) forgetRemoved(onPurpose func(first storage.TxID, had written) 
 // assess decides the Trust of a segment by what reading it from the disk has shown, a scan or an error. What is Damaged does not
 // become OK again: it may be read well the next time, but something else may have changed.
 func (j *Journal) assess(seg storage.Segment, scan editlog.Scan, err error) {
-	switch end := scanEnd(scan); {
+	switch {
 	case err != nil:
 		j.distrust(seg.First, err)
-	case !seg.InProgress && end != seg.Last:
-		j.mark(seg.First, Damaged, fmt.Sprintf("the finalized file %s ends at txid %s", seg.Name, end))
-	case scan.Tail == editlog.TailDamaged:
-		j.mark(seg.First, Damaged, fmt.Sprintf("%s is damaged at offset %d, after txid %s: %s", seg.Name, scan.BadOffset, end, scan.Reason))
+	case seg.InProgress:
+		j.assessInProgress(seg, scan)
+	default:
+		if why := scan.Holds(seg.First, seg.Last); why != nil {
+			j.mark(seg.First, Damaged, seg.NotWhole(why))
+		} else {
+			j.verified(seg.First, seg.Last)
+		}
+	}
+}
+
+func (j *Journal) assessInProgress(seg storage.Segment, scan editlog.Scan) {
+	end := scanEnd(scan)
+	scan.Garbled = scan.Garbled && !j.knowsEnd(seg.First, end)
+	switch why := scan.Covers(seg.First); {
+	case why != nil:
+		j.mark(seg.First, Damaged, seg.NotWhole(why))
 	case j.trust.lost(seg.First, end):
 		j.mark(seg.First, Damaged, fmt.Sprintf("%s ends at txid %s on disk but this node has acknowledged txid %s", seg.Name, end, j.trust.written[seg.First].last))
 	case scan.HasTxns():
 		j.verified(seg.First, end)
 	}
+}
+
+// knowsEnd reports whether it is known apart from the file where a segment in progress must end: this process has written it, or
+// a recovery has ended it at end.
+func (j *Journal) knowsEnd(first, end storage.TxID) bool {
+	if _, had := j.trust.written[first]; had {
+		return true
+	}
+	record, accepted, err := j.dir.Paxos(first)
+	return err == nil && (accepted && record.End == end || !accepted && j.lastOpened == first)
 }
 
 // distrust takes note of what an error of writing, syncing or reading says of a segment. Most say nothing of it.
@@ -165,7 +199,7 @@ func (j *Journal) mark(first storage.TxID, trust Trust, reason string) {
 	}
 	seg, here, err := j.dir.Find(first)
 	bad := BadSegment{First: first, Name: j.fileName(first), Reason: reason, Trust: trust}
-	bad.offered = trust == Unverified && here && err == nil && !seg.InProgress
+	bad.offered = trust != Missing && here && err == nil && !seg.InProgress
 	j.trust.bad = append(slices.DeleteFunc(slices.Clone(j.trust.bad), func(b BadSegment) bool { return b.First == first }), bad)
 	j.emit(SegmentBad{First: first, Reason: reason})
 }

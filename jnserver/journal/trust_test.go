@@ -23,18 +23,15 @@ func TestLostTransactions(t *testing.T) {
 	for _, c := range []struct {
 		name      string
 		finalized bool
-		restart   bool // the node is stopped while it happens
 		lose      func(mem vfs.FS, file string)
 		trust     journal.Trust
 	}{
-		{"cut in the header", false, false, cutTo(3), journal.Damaged},
-		{"without a transaction", false, false, cutTo(8), journal.Damaged},
-		{"with the first transaction", false, false, cutTo(8 + frameLen), journal.Damaged},
-		{"without the last transactions", false, false, cutTo(8 + 3*frameLen), journal.Damaged},
-		{"removed", false, false, remove, journal.Missing},
-		{"finalized, without a transaction", true, true, cutTo(8), journal.Damaged},
-		{"finalized, without the last transaction", true, true, cutTo(8 + 4*frameLen), journal.Damaged},
-		{"finalized, removed", true, false, remove, journal.Missing},
+		{"cut in the header", false, cutTo(3), journal.Damaged},
+		{"without a transaction", false, cutTo(8), journal.Damaged},
+		{"with the first transaction", false, cutTo(8 + frameLen), journal.Damaged},
+		{"without the last transactions", false, cutTo(8 + 3*frameLen), journal.Damaged},
+		{"removed", false, remove, journal.Missing},
+		{"finalized, removed", true, remove, journal.Missing},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			mem := vfs.NewMem()
@@ -45,21 +42,10 @@ func TestLostTransactions(t *testing.T) {
 				must(t, j.FinalizeLogSegment(w.Info(), 4, 8))
 				file = finalizedPath
 			}
-			if c.restart {
-				must(t, j.Close())
-			}
 			c.lose(mem, file)
-			if c.restart {
-				j = openJournal(t, env)
-			}
 			w = wantAbstains(t, j, c.trust)
 			accept := journal.SegmentState{Start: 4, End: 8, InProgress: !c.finalized}
-			err := j.AcceptRecovery(t.Context(), w.Info(), accept, "x")
-			if c.finalized && c.trust == journal.Damaged { // a finalized file is replaced by ReplaceDamaged alone
-				wantError(t, err, javaerr.IOException, "takes no part")
-				return
-			}
-			must(t, err)
+			must(t, j.AcceptRecovery(t.Context(), w.Info(), accept, "x"))
 			wantPrepared(t, j, w, accept)
 			must(t, j.FinalizeLogSegment(w.Info(), 4, 8))
 		})
@@ -188,8 +174,8 @@ func TestLostUnsyncedBatch(t *testing.T) {
 	wantPrepared(t, j, w, accept)
 }
 
-// TestUnreadableFinalizedSegment: a finalized segment that cannot be read at the start goes to readers but not to a recovery, until it
-// is read or the writer has finalized the next one.
+// TestUnreadableFinalizedSegment: a finalized segment that cannot be read at the start goes to readers and recoveries, and is reported
+// until it is read or the writer has finalized the next one.
 func TestUnreadableFinalizedSegment(t *testing.T) {
 	for _, recovery := range []bool{true, false} {
 		t.Run(fmt.Sprintf("recovery %t", recovery), func(t *testing.T) {
@@ -208,8 +194,8 @@ func TestUnreadableFinalizedSegment(t *testing.T) {
 			}
 			if recovery {
 				w = newWriter(t, j, 2)
-				if _, err := j.PrepareRecovery(w.Info(), 4); err == nil {
-					t.Error("a recovery got what could not be read")
+				if answer, err := j.PrepareRecovery(w.Info(), 4); err != nil || answer.Segment.End != 8 {
+					t.Errorf("prepareRecovery: %v, %v", answer.Segment, err)
 				}
 				failing = false
 				wantPrepared(t, j, w, journal.SegmentState{Start: 4, End: 8})

@@ -22,7 +22,7 @@ func batch(first editlog.TxID, count int) []byte {
 // TestCheckBatch: a batch must have exactly the announced number of whole frames with consecutive txids.
 func TestCheckBatch(t *testing.T) {
 	long := batch(5, 1)
-	binary.BigEndian.PutUint32(long[1:], editlog.MaxOpSize)
+	binary.BigEndian.PutUint32(long[1:], 0x7FFFFFFF)
 	badSum := batch(5, 2)
 	badSum[len(badSum)-1] ^= 1
 	for name, tc := range map[string]struct {
@@ -43,7 +43,7 @@ func TestCheckBatch(t *testing.T) {
 		"the same txid again":    {slices.Concat(batch(5, 1), batch(5, 1)), 2, editlog.ErrBatch},
 		"padding":                {padding(100), 1, editlog.ErrPadding},
 		"padding after":          {slices.Concat(batch(5, 1), padding(10)), 1, editlog.ErrBatch},
-		"a length beyond 50 MiB": {long, 1, editlog.ErrLength},
+		"a length beyond 2 GiB":  {long, 1, editlog.ErrLength},
 		"a negative length":      {append([]byte{1}, bytes.Repeat([]byte{0xf0}, 30)...), 1, editlog.ErrLength},
 		"a length of 0":          {make([]byte, 30), 1, editlog.ErrLength},
 	} {

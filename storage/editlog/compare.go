@@ -4,171 +4,88 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
-	"io"
 )
 
-// ErrDiffers is wrapped by the error of Compare if the damaged segment has a transaction that the copy lacks or has differently.
+// ErrDiffers is wrapped by the error of Copy.Compare if two copies contradict each other.
 var ErrDiffers = errors.New("the copy does not have what can still be read here")
 
-// ErrUnclear is wrapped by the error of Compare if it cannot find out what the damaged segment still has.
-var ErrUnclear = errors.New("it is not clear what can still be read here")
+// Likeness is what two copies that do not contradict each other have in common.
+type Likeness struct {
+	// Frames is the number of transactions that both can read.
+	Frames int64
+	// Telling: one of them has a body and is not the first of the segment. Each writer begins and ends a segment with the same
+	// bytes.
+	Telling bool
+}
 
-const (
-	// unreadablePiece is skipped around a place that cannot be read: a page, which the kernel reads as a whole.
-	unreadablePiece = 4 << 10
-	// mostUnreadable is how many of these are tried: a disk may take seconds for each.
-	mostUnreadable = 1 << 10
-	// mostRewinds is how often the txids of a damaged segment may go back, as after a block that is there twice.
-	mostRewinds = 100
-)
-
-// Compare looks up each transaction that can still be read in a damaged segment, before and after the damage, in whole, a copy in
-// which ScanSegment has found no damage. It compares the frames, wherever they lie in the file, and the header if there is one.
-// same is the number of equal frames, perhaps 0. What the disk cannot read counts as damage. The error is that of reading whole, or
-// wraps ErrDiffers or ErrUnclear.
-//
-// It holds at most 1 MiB of the two files.
-func Compare(damaged io.ReaderAt, size int64, whole io.ReaderAt, wholeSize int64) (same int64, err error) {
-	here := newWindow(&patchy{r: damaged, bad: make(map[int64]bool)}, size)
-	there := &finder{w: newWindow(whole, wholeSize), at: HeaderLen}
-	if err := compareHeaders(here, there.w); err != nil {
-		return 0, err
+// Compare compares the headers of two copies of the segment at first, and each transaction that both can read, wherever it lies in
+// the files. The error wraps ErrDiffers, or is that of reading.
+func (c *Copy) Compare(o *Copy, first TxID) (Likeness, error) {
+	var like Likeness
+	if c.layout != 0 && o.layout != 0 && c.layout != o.layout {
+		return like, fmt.Errorf("%w: the header has layout version %d here and %d there", ErrDiffers, c.layout, o.layout)
 	}
-	for off := int64(HeaderLen); ; {
-		f, bad, err := frameAt(here, off)
-		if err != nil {
-			return same, unclear(err)
-		}
-		if bad != nil {
-			next, err := findFrame(here, off+1, Scan{})
-			switch {
-			case err != nil:
-				return same, unclear(err)
-			case next.gaveUp:
-				return same, fmt.Errorf("%w: the search for good frames from offset %d on was given up", ErrUnclear, off)
-			case !next.ok:
-				return same, nil
+	here, there := &cursor{w: c.window()}, &cursor{w: o.window()}
+	for _, mine := range c.runs {
+		for _, theirs := range o.runs {
+			for id := max(mine.first, theirs.first); id <= min(mine.last, theirs.last) && id >= mine.first; id++ {
+				if err := errors.Join(here.seek(mine, id), there.seek(theirs, id)); err != nil {
+					return like, err
+				}
+				equal, err := sameBytes(here.w, here.at, there.w, there.at, here.Length)
+				if err != nil {
+					return like, err
+				}
+				if !equal {
+					return like, fmt.Errorf("%w: txid %d at offset %d is another operation there", ErrDiffers, id, here.at)
+				}
+				like.Frames++
+				like.Telling = like.Telling || id > first && here.Length > MinFrameLen
 			}
-			off, f = next.at, next.Frame
 		}
-		if err := there.compare(here, off, f); err != nil {
-			return same, err
-		}
-		same++
-		off += int64(f.Length)
 	}
+	return like, nil
 }
 
-func unclear(err error) error { return fmt.Errorf("%w: %w", ErrUnclear, err) }
-
-// compareHeaders returns an error if both files have a header and the layout versions differ.
-func compareHeaders(here, there *window) error {
-	mine, err := scanHeader(here)
-	if errors.Is(err, ErrFeatureFlags) || errors.Is(err, ErrOldLayout) || err == nil && mine.CorruptHeader {
-		return nil // damaged
-	}
-	if err != nil {
-		return unclear(err)
-	}
-	its, err := scanHeader(there)
-	if err == nil && its.LayoutVersion != mine.LayoutVersion {
-		err = fmt.Errorf("%w: the header has layout version %d here and %d there", ErrDiffers, mine.LayoutVersion, its.LayoutVersion)
-	}
-	return err
+// cursor is at a frame of a run. It is fast if it goes forward.
+type cursor struct {
+	w  *window
+	in run
+	at int64
+	Frame
 }
 
-// finder finds the frames of a good segment by their txids. It is fast if they are looked up in their order.
-type finder struct {
-	w       *window
-	at      int64 // of a frame, or the end of the last one
-	rewinds int
-}
-
-// find moves at to the frame of a transaction; false if there is none.
-func (c *finder) find(id TxID) (f Frame, ok bool, err error) {
-	for from := c.at; ; {
+// seek moves to a transaction of a run.
+func (c *cursor) seek(r run, id TxID) error {
+	if c.in != r || c.TxID > id {
+		c.in, c.at, c.Frame = r, r.start, Frame{}
+	}
+	for c.Length == 0 || c.TxID != id {
+		c.at += int64(c.Length)
 		head, err := c.w.at(c.at, frameHeadLen)
+		if err == nil {
+			c.Frame, err = parseHead(head)
+		}
 		if err != nil {
-			return Frame{}, false, err
+			return fmt.Errorf("reading the frame at offset %d again: %w", c.at, err)
 		}
-		f, bad := parseHead(head)
-		switch {
-		case bad == nil && f.TxID == id:
-			return f, true, nil
-		case bad == nil && f.TxID < id:
-			c.at += int64(f.Length)
-		case from == HeaderLen:
-			return Frame{}, false, nil
-		case c.rewinds == mostRewinds:
-			return Frame{}, false, fmt.Errorf("%w: its transactions are not in order, txid %d follows later ones", ErrUnclear, id)
-		default: // it may have been passed
-			c.rewinds++
-			c.at, from = HeaderLen, HeaderLen
-		}
-	}
-}
-
-// compare returns an error unless the copy has the frame f, which is at off in here.
-func (c *finder) compare(here *window, off int64, f Frame) error {
-	its, ok, err := c.find(f.TxID)
-	if err != nil {
-		return err
-	}
-	if !ok {
-		return fmt.Errorf("%w: txid %d at offset %d is missing there", ErrDiffers, f.TxID, off)
-	}
-	equal := its.Length == f.Length
-	for done := 0; equal && done < f.Length; {
-		n := min(f.Length-done, windowSize)
-		mine, err := here.at(off+int64(done), n)
-		if err != nil {
-			return unclear(err)
-		}
-		theirs, err := c.w.at(c.at+int64(done), n)
-		if err != nil {
-			return err
-		}
-		equal = len(mine) == n && bytes.Equal(mine, theirs)
-		done += n
-	}
-	if !equal {
-		return fmt.Errorf("%w: txid %d at offset %d is another operation there", ErrDiffers, f.TxID, off)
 	}
 	return nil
 }
 
-// patchy reads zeros, which no frame begins with, where a file cannot be read.
-type patchy struct {
-	r   io.ReaderAt
-	bad map[int64]bool // pieces that cannot be read, by number; none is tried twice
-}
-
-func (p *patchy) ReadAt(b []byte, off int64) (int, error) {
-	n, err := 0, error(nil)
-	if len(p.bad) == 0 {
-		if n, err = p.r.ReadAt(b, off); err == nil || errors.Is(err, io.EOF) {
-			return n, err
+// sameBytes reports whether two files have the same n bytes, each at its offset.
+func sameBytes(a *window, aOff int64, b *window, bOff int64, n int) (bool, error) {
+	for done := 0; done < n; {
+		part := min(n-done, windowSize)
+		mine, err := a.at(aOff+int64(done), part)
+		if err != nil {
+			return false, err
 		}
-	}
-	for n < len(b) {
-		at := off + int64(n)
-		piece := at / unreadablePiece
-		part := b[n:min(len(b), n+int((piece+1)*unreadablePiece-at))]
-		if !p.bad[piece] {
-			got, err := p.r.ReadAt(part, at)
-			switch {
-			case err == nil:
-				n += len(part)
-				continue
-			case errors.Is(err, io.EOF):
-				return n + got, err
-			case len(p.bad) == mostUnreadable:
-				return n, err
-			}
-			p.bad[piece] = true
+		theirs, err := b.at(bOff+int64(done), part)
+		if err != nil || len(mine) != part || !bytes.Equal(mine, theirs) {
+			return false, err
 		}
-		clear(part)
-		n += len(part)
+		done += part
 	}
-	return n, nil
+	return true, nil
 }

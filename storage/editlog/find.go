@@ -82,7 +82,7 @@ func plausible(head []byte, remaining int64, after, upTo TxID) bool {
 		return false
 	}
 	length := int64(binary.BigEndian.Uint32(head[1:])) + lengthEnd
-	if length < MinFrameLen || length > min(MaxOpSize, remaining) {
+	if length < MinFrameLen || length > min(maxFrameLen, remaining) {
 		return false
 	}
 	txid := TxID(binary.BigEndian.Uint64(head[lengthEnd:]))

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"hash/crc32"
+	"math"
 	"strconv"
 )
 
@@ -30,13 +31,16 @@ const (
 	HeaderLen = 8
 	// MinFrameLen is the length of a frame without body.
 	MinFrameLen = frameHeadLen + crcLen
-	// MaxOpSize is the length of the longest frame that is read: the default of dfs.namenode.max.op.size, which a Java
-	// JournalNode uses whatever is configured.
+	// MaxOpSize is the default of dfs.namenode.max.op.size. A site may raise that, so longer frames are read too.
 	MaxOpSize = 50 << 20
 	// OpInvalid is the opcode that ends the log: the first byte of the padding (FSEditLogOpCodes.OP_INVALID).
 	OpInvalid = 0xFF
 	// PreallocateSize is the size of the blocks of 0xFF by which a file grows (EditLogFileOutputStream.MIN_PREALLOCATION_LENGTH).
 	PreallocateSize = 1 << 20
+
+	// maxFrameLen is the most that ipc.maximum.data.length can be. What a node has acknowledged it must read, also after that
+	// key was lowered, and so must commands that do not know the key.
+	maxFrameLen = math.MaxInt32
 
 	frameHeadLen = 13 // op, length, txid
 	crcLen       = 4
@@ -56,7 +60,7 @@ var (
 type Frame struct {
 	Op     byte
 	TxID   TxID
-	Length int // of the whole frame in bytes, MinFrameLen..MaxOpSize
+	Length int // of the whole frame in bytes, at least MinFrameLen
 }
 
 // AppendHeader appends the header of a segment to b. The layout version is the NameNode's, whichever that is.
@@ -94,8 +98,8 @@ func parseHead(b []byte) (Frame, error) {
 		return Frame{}, fmt.Errorf("%w: %d bytes are there", ErrTooShort, len(b))
 	}
 	length := int64(int32(binary.BigEndian.Uint32(b[1:]))) + lengthEnd
-	if length < MinFrameLen || length > MaxOpSize {
-		return Frame{}, fmt.Errorf("%w: %d is not within %d..%d", ErrLength, length, MinFrameLen, MaxOpSize)
+	if length < MinFrameLen || length > maxFrameLen {
+		return Frame{}, fmt.Errorf("%w: %d is not within %d..%d", ErrLength, length, MinFrameLen, maxFrameLen)
 	}
 	if len(b) < frameHeadLen {
 		return Frame{}, fmt.Errorf("%w: it has %d bytes, %d are there", ErrTooShort, length, len(b))

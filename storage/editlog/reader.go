@@ -1,9 +1,11 @@
 package editlog
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
+	"math"
 )
 
 // A DamageError is a stretch of a segment that is neither frames nor final padding.
@@ -104,10 +106,8 @@ func (r *Reader) skip(tail Scan, next int64, err error) error {
 		return err
 	}
 	r.ended = next == 0
-	for piece := range r.disk.bad {
-		if piece >= tail.EndOffset/unreadablePiece && (r.ended || piece*unreadablePiece < next) {
-			tail.Tail, tail.BadOffset, tail.Reason = TailDamaged, tail.EndOffset, "the disk cannot read this place"
-		}
+	if r.disk.failed(tail.EndOffset, cmp.Or(next, math.MaxInt64)) {
+		tail.Tail, tail.BadOffset, tail.Reason = TailDamaged, tail.EndOffset, "the disk cannot read this place"
 	}
 	if !r.ended {
 		r.run = Scan{LayoutVersion: tail.LayoutVersion, EndOffset: next}

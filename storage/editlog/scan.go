@@ -14,7 +14,8 @@ type Tail int
 const (
 	// TailClean is the end of the file, or nothing but padding (0xFF, 0x00) up to it.
 	TailClean Tail = iota
-	// TailTorn is bytes that are no frame, and no good frame after them: the last write reached the disk only in part.
+	// TailTorn is bytes that are no frame, and no good frame after them: the last write reached the disk only in part, or, if
+	// Scan.Garbled, the last frames are damaged.
 	TailTorn
 	// TailDamaged is bytes that are no frame, and a good frame after them: operations are lost.
 	TailDamaged
@@ -59,6 +60,44 @@ type Scan struct {
 	Tail      Tail
 	BadOffset int64  // first byte that is neither frame nor padding, unless TailClean
 	Reason    string // what is wrong at BadOffset
+	// Garbled is set for a TailTorn that does not look unwritten: a whole frame with a wrong bit, or zeros with data after them.
+	Garbled bool
+	// Skip is the offset of the first frame of the prefix whose txid does not follow that before it, 0 if there is none.
+	Skip int64
+}
+
+// Holds returns why the segment is not whole, nil if it is: it has each transaction from first to last, in order, and no other.
+// Bytes that are no frame may follow, as where a writer died before a recovery ended the segment.
+func (s Scan) Holds(first, last TxID) error {
+	switch {
+	case s.Tail == TailDamaged && s.HasTxns():
+		return fmt.Errorf("it is damaged at offset %d, after txid %d: %s", s.BadOffset, s.End, s.Reason)
+	case s.Tail == TailDamaged:
+		return fmt.Errorf("it is damaged at offset %d, before its first transaction: %s", s.BadOffset, s.Reason)
+	case !s.HasTxns() && s.Reason != "":
+		return fmt.Errorf("it has no transaction: %s", s.Reason)
+	case !s.HasTxns():
+		return errors.New("it has no transaction")
+	case s.End < last && s.Reason != "":
+		return fmt.Errorf("it holds txids %d to %d: at offset %d: %s", s.First, s.End, s.BadOffset, s.Reason)
+	case s.First != first || s.End != last:
+		return fmt.Errorf("it holds txids %d to %d", s.First, s.End)
+	case s.Skip != 0:
+		return fmt.Errorf("it holds %d transactions, and at offset %d one is left out", s.Txns, s.Skip)
+	}
+	return nil
+}
+
+// Covers returns why the prefix of a segment in progress that begins at first may lack a transaction that was written to it, nil
+// if the rest of the file looks unwritten.
+func (s Scan) Covers(first TxID) error {
+	switch {
+	case s.Garbled && s.HasTxns():
+		return fmt.Errorf("it is damaged at offset %d, after txid %d: %s", s.BadOffset, s.End, s.Reason)
+	case s.Garbled || s.HasTxns() || s.Tail == TailDamaged:
+		return s.Holds(first, s.End)
+	}
+	return nil
 }
 
 // HasTxns reports whether the segment has a transaction.
@@ -105,6 +144,8 @@ func (s *Scan) add(f Frame) error {
 	}
 	if s.Txns == 0 {
 		s.First, s.End = f.TxID, f.TxID
+	} else if s.Skip == 0 && f.TxID != s.End+1 {
+		s.Skip = s.EndOffset
 	}
 	s.Txns++
 	s.End = max(s.End, f.TxID)
@@ -159,7 +200,7 @@ func frameAt(w *window, off int64) (f Frame, bad, err error) {
 		f, bad = ParseFrame(b)
 		return f, bad, nil
 	}
-	sum, ok, err := w.checksum(off, f.Length-crcLen)
+	sum, ok, err := w.checksum(0, off, f.Length-crcLen)
 	if err != nil {
 		return Frame{}, nil, err
 	}
@@ -176,6 +217,15 @@ func frameAt(w *window, off int64) (f Frame, bad, err error) {
 // scanTail finishes a scan that found no frame at s.EndOffset. It searches for a good frame from offset from on.
 func scanTail(w *window, s Scan, from int64) (Scan, error) {
 	s, _, err := searchTail(w, s, from)
+	if err != nil || s.Tail != TailTorn {
+		return s, err
+	}
+	next := InvalidTxID
+	if s.HasTxns() {
+		next = s.End + 1
+	}
+	rest, err := endingAt(w, next, max(s.EndOffset, HeaderLen), !s.CorruptHeader)
+	s.Garbled = rest != unwritten
 	return s, err
 }
 
@@ -225,7 +275,7 @@ func skipPadding(w *window, off int64) (int64, error) {
 					continue
 				}
 			}
-			if b[i] != 0x00 && b[i] != 0xFF {
+			if !isPadding(b[i]) {
 				return off + int64(i), nil
 			}
 			i++

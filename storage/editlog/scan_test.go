@@ -273,7 +273,7 @@ func FuzzScanSegment(f *testing.F) {
 		}
 		prefix := b[:s.EndOffset:s.EndOffset]
 		want := s
-		want.Tail, want.BadOffset, want.Reason = editlog.TailClean, 0, ""
+		want.Tail, want.BadOffset, want.Reason, want.Garbled = editlog.TailClean, 0, "", false
 		if got := scan(t, prefix); got != want {
 			t.Fatalf("prefix alone:\n got %+v\nwant %+v", got, want)
 		}

@@ -62,8 +62,8 @@ func (w *window) fill(off int64) error {
 	return err
 }
 
-// checksum returns the CRC of the n bytes from off; ok is false if the file ends earlier.
-func (w *window) checksum(off int64, n int) (sum uint32, ok bool, err error) {
+// checksum adds the n bytes from off to the CRC sum; ok is false if the file ends earlier.
+func (w *window) checksum(sum uint32, off int64, n int) (_ uint32, ok bool, err error) {
 	for n > 0 {
 		b, err := w.rest(off)
 		if len(b) == 0 || err != nil {

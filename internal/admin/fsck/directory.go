@@ -130,13 +130,11 @@ func checkFile(root string, s storage.Segment) (int64, error) {
 		return scan.EndOffset, err
 	}
 	scan, err := editlog.ScanSegment(f, info.Size())
-	switch {
-	case err != nil:
+	if err == nil {
+		err = scan.Covers(s.First)
+	}
+	if err != nil {
 		err = fmt.Errorf("%s: %w", s.Name, err)
-	case scan.Tail == editlog.TailDamaged:
-		err = fmt.Errorf("%s is damaged at offset %d: %s", s.Name, scan.BadOffset, scan.Reason)
-	case scan.HasTxns() && scan.First != s.First:
-		err = fmt.Errorf("%s begins with txid %d", s.Name, scan.First)
 	}
 	return scan.EndOffset, err
 }
@@ -176,9 +174,6 @@ func replace(ctx context.Context, c *admin.Cluster, root string, found Report, p
 				return err
 			}
 		}
-	}
-	if s := local.Snapshot(); len(s.Bad) > 0 && s.Promised != s.Writer {
-		log.Warn("damaged segments stay, as a recovery may be under way: start the node and roll the edits first", "jid", found.Journal)
 	}
 	q, err := c.Look(ctx, c.Journals[i])
 	if err == nil {

@@ -1,0 +1,31 @@
+package editlog
+
+import (
+	"fmt"
+	"io"
+)
+
+// Compare looks up each transaction that can still be read in a damaged segment in whole, a copy without damage, and returns the
+// number of equal frames. The error is that of reading, or wraps ErrDiffers or ErrUnclear.
+//
+// Deprecated: use ReadCopy and Copy.Compare.
+func Compare(damaged io.ReaderAt, size int64, whole io.ReaderAt, wholeSize int64) (same int64, err error) {
+	here, err := ReadCopy(damaged, size, 0)
+	if err != nil {
+		return 0, err
+	}
+	there, err := ReadCopy(whole, wholeSize, 0)
+	if err != nil {
+		return 0, err
+	}
+	like, err := here.Compare(there, 0)
+	for _, r := range here.runs {
+		at := cursor{w: here.window()}
+		for id := r.first; err == nil && id <= r.last && id >= r.first; id++ {
+			if !there.Has(id) && at.seek(r, id) == nil {
+				err = fmt.Errorf("%w: txid %d at offset %d is missing there", ErrDiffers, id, at.at)
+			}
+		}
+	}
+	return like.Frames, err
+}
