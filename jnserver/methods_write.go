@@ -51,7 +51,9 @@ func (n *Node) heartbeat(_ context.Context, c call, _ *pb.HeartbeatRequestProto)
 }
 
 func (n *Node) startLogSegment(ctx context.Context, c call, r *pb.StartLogSegmentRequestProto) (*pb.StartLogSegmentResponseProto, error) {
-	c.journal.ClaimVote(ctx) // a wiped node must not take a segment from a writer that the others have fenced
+	if err := c.journal.AdmitWriter(ctx, c.writer); err != nil {
+		return nil, err
+	}
 	err := c.journal.StartLogSegment(c.writer, storage.TxID(r.GetTxid()), r.GetLayoutVersion())
 	if err == nil {
 		c.MarkWriter(c.journal.ID())
@@ -94,7 +96,9 @@ func (n *Node) prepareRecovery(_ context.Context, c call, r *pb.PrepareRecoveryR
 func (n *Node) acceptRecovery(ctx context.Context, c call, r *pb.AcceptRecoveryRequestProto) (*pb.AcceptRecoveryResponseProto, error) {
 	s := r.GetStateToAccept()
 	state := journal.SegmentState{Start: storage.TxID(s.GetStartTxId()), End: storage.TxID(s.GetEndTxId()), InProgress: s.GetIsInProgress()}
-	c.journal.ClaimVote(ctx) // as in startLogSegment
+	if err := c.journal.AdmitWriter(ctx, c.writer); err != nil {
+		return nil, err
+	}
 	err := n.audit(c, "accept", fmt.Sprintf("epoch %d, %s, from %s", c.writer.Epoch, state, r.GetFromURL()), func() error {
 		return c.journal.AcceptRecovery(ctx, c.writer, state, r.GetFromURL())
 	})

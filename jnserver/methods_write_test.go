@@ -134,3 +134,36 @@ func TestFencedWriterAtWipedNode(t *testing.T) {
 	}
 	wantWithheld(t, j, false)
 }
+
+// TestWriterAtWipedNode: both calls that let a writer in ask the other nodes each time. What they have promised survives a power cut,
+// also if too few have answered.
+func TestWriterAtWipedNode(t *testing.T) {
+	for name, call := range map[string]func(c *rpcClient, epoch uint64) string{
+		"startLogSegment": func(c *rpcClient, epoch uint64) string { return c.start(epoch, 4) },
+		"acceptRecovery":  func(c *rpcClient, epoch uint64) string { return c.accept(c.info(epoch, 0), 1, 4, true, "http://jn2/x") },
+	} {
+		peers := &fakePeers{Highest: 3, Unheard: errors.New("jn3 is silent")}
+		_, mem, env := wipedJournal(t, peers)
+		var disk *vfs.Mem
+		connect := func(on *vfs.Mem) *rpcClient {
+			cfg := newConfig(on, fetchBytes(segmentFile(1, 4)))
+			disk, cfg.Peers, cfg.LockOwner = on, peers, env.LockOwner
+			return nameNode(t, newClient(t, newNode(t, cfg)), "ns1")
+		}
+		client := connect(everything(mem))
+		want := func(epoch uint64, part string) {
+			t.Helper()
+			if got := call(client, epoch); !strings.Contains(got, part) {
+				t.Errorf("%s of epoch %d: %s, want %s", name, epoch, got, part)
+			}
+		}
+		want(2, "less than the last promised epoch 3")
+		client, peers.Highest = connect(disk.CrashClone(func() bool { return false })), 0
+		want(2, "less than the last promised epoch 3")
+		want(3, "jn3 is silent")
+		peers.Highest, peers.Unheard = 1<<60, nil // which is not recorded
+		want(3, "less than the last promised epoch")
+		peers.Highest = 3
+		want(3, "OK")
+	}
+}

@@ -15,6 +15,7 @@ import (
 	"gojn/internal/admin"
 	"gojn/internal/daemon"
 	"gojn/internal/hadoopconf"
+	"gojn/internal/quorum"
 	"gojn/jnserver"
 	"gojn/jnserver/journal"
 	"gojn/storage"
@@ -93,7 +94,7 @@ func grantVote(c *cli.Context) (result string, err error) {
 	case !d.Vote().Withheld:
 		return "nothing to do: the journal in " + root + " votes", nil
 	}
-	atRisk, refusal := daemon.CheckAllowVote(settings, jid)
+	atRisk, promised, refusal := daemon.CheckAllowVote(settings, jid)
 	if refusal != nil && !c.Bool("accept-loss") {
 		return "", fmt.Errorf("%w. If the other nodes are gone for good: --accept-loss", refusal)
 	}
@@ -104,10 +105,22 @@ func grantVote(c *cli.Context) (result string, err error) {
 		log.Warn("edits may be lost", "reason", refusal)
 	}
 	log.Warn("the journal is allowed to vote, although it does not know what it has promised", "dir", root, "note", note)
+	if err := keepFenced(d, promised); err != nil {
+		return "", err
+	}
 	if err := d.GrantVote(note); err != nil {
 		return "", err
 	}
 	return "the journal in " + root + " votes from now on; start the node" + lossWarning(refusal, atRisk), nil
+}
+
+// keepFenced records what other nodes have promised. A journal that votes asks nobody, and would accept a writer that they have fenced.
+func keepFenced(d *storage.Dir, promised storage.Epoch) error {
+	own, err := d.PromisedEpoch()
+	if err != nil || promised <= own || promised > quorum.MaxLearned {
+		return err
+	}
+	return d.SetPromisedEpoch(promised)
 }
 
 // lossWarning is what --accept-loss may cost.

@@ -107,9 +107,10 @@ func TestAllowVoteRefuses(t *testing.T) {
 
 // member is one node of a cluster, with a configuration that names all of them.
 type member struct {
-	t    *testing.T
-	rpc  string
-	conf string
+	t       *testing.T
+	rpc     string
+	conf    string
+	journal string // its directory
 	*process
 }
 
@@ -123,7 +124,9 @@ func members(t *testing.T, n int) []*member {
 		addresses[i] = list[i].rpc
 	}
 	for _, m := range list {
-		m.conf = nodetest.ConfDir(t, nodetest.With(nodetest.Loopback(t.TempDir()), "dfs.journalnode.rpc-address", m.rpc,
+		keys := nodetest.Loopback(t.TempDir())
+		m.journal = filepath.Join(keys["dfs.journalnode.edits.dir"], "ns1")
+		m.conf = nodetest.ConfDir(t, nodetest.With(keys, "dfs.journalnode.rpc-address", m.rpc,
 			"dfs.namenode.shared.edits.dir", "qjournal://"+strings.Join(addresses, ";")+"/ns1",
 			"dfs.journalnode.enable.sync.format", "true", "dfs.journalnode.sync.interval", "1000"))
 	}
@@ -205,6 +208,31 @@ func TestAllowVoteOneToThree(t *testing.T) {
 	}
 }
 
+// TestAllowVoteKeepsWriterFenced: a journal that allow-vote lets vote has promised what the others have, although it has never run
+// beside them.
+func TestAllowVoteKeepsWriterFenced(t *testing.T) {
+	nodes := members(t, 2)
+	for _, m := range nodes {
+		m.start()
+		nodetest.Must(t, nodetest.Dial(t, m.process.rpc, "ns1").FormatNew())
+	}
+	emptied, writer := nodes[0], nodetest.Dial(t, nodes[1].process.rpc, "ns1")
+	emptied.stop()
+	nodetest.Must(t, os.Remove(filepath.Join(emptied.journal, "current", "last-promised-epoch")))
+	writer.NewEpoch()
+	nodetest.Must(t, writer.StartSegment(1))
+	writer.NewEpoch()
+	if code, output := allowVoteOf(t, "--config", emptied.conf, "--reason", "one of two", "ns1"); code != 0 {
+		t.Fatal(output)
+	}
+	emptied.start()
+	fenced := nodetest.Dial(t, emptied.process.rpc, "ns1")
+	fenced.Epoch = 1
+	if err := fenced.StartSegment(2); err == nil || !strings.Contains(err.Error(), "less than the last promised epoch 2") {
+		t.Error(err)
+	}
+}
+
 // TestAllowVoteRefusedForOneOfThree: allow-vote refuses for one emptied node of three, as the others are a majority without it.
 func TestAllowVoteRefusedForOneOfThree(t *testing.T) {
 	nodes := members(t, 3)
@@ -219,11 +247,7 @@ func TestAllowVoteRefusedForOneOfThree(t *testing.T) {
 	}
 	emptied := nodes[0]
 	emptied.stop()
-	conf, err := os.ReadFile(filepath.Join(emptied.conf, "hdfs-site.xml"))
-	nodetest.Must(t, err)
-	_, dir, _ := strings.Cut(string(conf), "dfs.journalnode.edits.dir</name><value>")
-	dir, _, _ = strings.Cut(dir, "<")
-	nodetest.Must(t, os.RemoveAll(filepath.Join(dir, "ns1")))
+	nodetest.Must(t, os.RemoveAll(emptied.journal))
 	emptied.start()
 	emptied.log.Await(t, emptied.done, 1, "the journal does not vote", "remedy=", "roll the edits")
 	if code, output := emptied.allow(); code != 1 || !strings.Contains(output, "roll the edits") {

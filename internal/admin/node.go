@@ -15,6 +15,7 @@ import (
 	"gojn/hadooprpc"
 	"gojn/internal/nodeclient"
 	"gojn/internal/peers"
+	"gojn/internal/quorum"
 	"gojn/servlet"
 	"gojn/storage"
 )
@@ -74,16 +75,16 @@ type Node struct {
 var ErrNotListed = errors.New("it lists its segments only by RPC, which on a secure cluster needs a JournalNode's keytab and, of Java's nodes, 3.x")
 
 // Standing is what the node counts for in an election.
-func (n Node) Standing() peers.Standing {
+func (n Node) Standing() quorum.Standing {
 	switch {
 	case n.Error != "" || !n.Formatted:
-		return peers.Silent
+		return quorum.Silent
 	case !n.Votes:
-		return peers.Abstains
+		return quorum.Abstains
 	case n.Writer == 0:
-		return peers.Blank
+		return quorum.Blank
 	}
-	return peers.Informed
+	return quorum.Informed
 }
 
 // Has reports whether the node lists that very segment.
@@ -129,7 +130,7 @@ func (n *Node) takeReport(r peers.Report) {
 	if !r.Formatted {
 		return
 	}
-	n.Kind, n.Formatted, n.Votes = Gojn, true, r.Standing != peers.Abstains
+	n.Kind, n.Formatted, n.Votes = Gojn, true, r.Standing != quorum.Abstains
 	n.Promised, n.Segment, n.Last, n.Committed = r.Promised, r.InProgress, r.Last, max(r.Committed, 0)
 	for _, s := range r.Segments {
 		n.Segments = append(n.Segments, Range(s))

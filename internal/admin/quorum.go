@@ -8,6 +8,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"gojn/internal/peers"
+	"gojn/internal/quorum"
 	"gojn/storage"
 )
 
@@ -69,7 +70,7 @@ func (q Quorum) Segments() []Range {
 // started a segment after it; or most nodes that have had a writer have finalized it.
 func (q Quorum) Committed() storage.TxID {
 	committed := storage.TxID(0)
-	informed := q.Count(func(n Node) bool { return n.Standing() == peers.Informed })
+	informed := q.Count(func(n Node) bool { return n.Standing() == quorum.Informed })
 	for _, n := range q.Nodes {
 		committed = max(committed, n.Committed, n.Segment-1)
 		if len(n.Segments) > 0 {

@@ -17,7 +17,7 @@ import (
 // allowed says which packages of this module a package may import. A package that is not listed, or an import that is not
 // allowed, fails the test: the order is one way, as docs/internals/architecture.md draws it.
 var allowed = map[string][]string{
-	"gojn/cmd/journalnode":                {"gojn/internal/admin", "gojn/internal/admin/backup", "gojn/internal/admin/diskbench", "gojn/internal/admin/edits", "gojn/internal/admin/fsck", "gojn/internal/admin/join", "gojn/internal/daemon", "gojn/internal/editops", "gojn/internal/faultfs", "gojn/internal/hadoopconf", "gojn/internal/nodeclient", "gojn/internal/nodetls", "gojn/internal/peers", "gojn/jnserver", "gojn/jnserver/journal", "gojn/servlet", "gojn/storage", "gojn/storage/editlog", "gojn/storage/vfs"},
+	"gojn/cmd/journalnode":                {"gojn/internal/admin", "gojn/internal/admin/backup", "gojn/internal/admin/diskbench", "gojn/internal/admin/edits", "gojn/internal/admin/fsck", "gojn/internal/admin/join", "gojn/internal/daemon", "gojn/internal/editops", "gojn/internal/faultfs", "gojn/internal/hadoopconf", "gojn/internal/nodeclient", "gojn/internal/nodetls", "gojn/internal/peers", "gojn/internal/quorum", "gojn/jnserver", "gojn/jnserver/journal", "gojn/servlet", "gojn/storage", "gojn/storage/editlog", "gojn/storage/vfs"},
 	"gojn/compat-tests/bench":             {"gojn/compat-tests/hadoop", "gojn/compat-tests/wire", "gojn/hadooprpc", "gojn/internal/kerberos"},
 	"gojn/compat-tests/demo":              {"gojn/compat-tests/hadoop", "gojn/compat-tests/oracle", "gojn/compat-tests/workload"},
 	"gojn/compat-tests/earlier":           {"gojn/compat-tests/wire"},
@@ -32,15 +32,15 @@ var allowed = map[string][]string{
 	"gojn/hadooprpc/rpcpb":                {},
 	"gojn/hadooprpc/rpctest":              {"gojn/hadooprpc"},
 	"gojn/internal/admin":                 {"gojn/hadooprpc", "gojn/internal/hadoopconf", "gojn/internal/kerberos", "gojn/internal/nodeclient", "gojn/internal/nodetls", "gojn/internal/peers", "gojn/internal/principals", "gojn/internal/quorum", "gojn/jnserver", "gojn/jnserver/journal", "gojn/servlet", "gojn/storage", "gojn/storage/editlog", "gojn/storage/vfs", "gojn/syncer"},
-	"gojn/internal/admin/backup":          {"gojn/internal/admin", "gojn/internal/editops", "gojn/internal/hadoopconf", "gojn/internal/kerberos", "gojn/internal/peers", "gojn/storage", "gojn/storage/editlog", "gojn/storage/smallfile", "gojn/storage/vfs"},
+	"gojn/internal/admin/backup":          {"gojn/internal/admin", "gojn/internal/editops", "gojn/internal/hadoopconf", "gojn/internal/kerberos", "gojn/internal/peers", "gojn/internal/quorum", "gojn/storage", "gojn/storage/editlog", "gojn/storage/smallfile", "gojn/storage/vfs"},
 	"gojn/internal/admin/diskbench":       {"gojn/storage/editlog", "gojn/storage/vfs"},
 	"gojn/internal/admin/edits":           {"gojn/internal/admin", "gojn/internal/editops", "gojn/storage", "gojn/storage/editlog", "gojn/storage/vfs"},
 	"gojn/internal/admin/fsck":            {"gojn/internal/admin", "gojn/internal/peers", "gojn/storage", "gojn/storage/editlog", "gojn/storage/vfs"},
-	"gojn/internal/admin/join":            {"gojn/internal/admin", "gojn/internal/hadoopconf", "gojn/internal/peers", "gojn/storage", "gojn/storage/vfs"},
+	"gojn/internal/admin/join":            {"gojn/internal/admin", "gojn/internal/hadoopconf", "gojn/internal/peers", "gojn/internal/quorum", "gojn/storage", "gojn/storage/vfs"},
 	"gojn/internal/archtest":              {},
 	"gojn/internal/authorize":             {"gojn/internal/hadoopconf", "gojn/internal/hadoopconf/value", "gojn/internal/principals"},
 	"gojn/internal/credentials":           {"gojn/internal/keystore"},
-	"gojn/internal/daemon":                {"gojn/hadooprpc", "gojn/internal/authorize", "gojn/internal/hadoopconf", "gojn/internal/httpauth", "gojn/internal/javaerr", "gojn/internal/jmx", "gojn/internal/kerberos", "gojn/internal/logging", "gojn/internal/loglimit", "gojn/internal/nodeclient", "gojn/internal/nodemetrics", "gojn/internal/nodetls", "gojn/internal/peers", "gojn/internal/principals", "gojn/internal/rpcmetrics", "gojn/internal/sdnotify", "gojn/jnserver", "gojn/jnserver/journal", "gojn/servlet", "gojn/storage", "gojn/storage/vfs", "gojn/syncer"},
+	"gojn/internal/daemon":                {"gojn/hadooprpc", "gojn/internal/authorize", "gojn/internal/hadoopconf", "gojn/internal/httpauth", "gojn/internal/javaerr", "gojn/internal/jmx", "gojn/internal/kerberos", "gojn/internal/logging", "gojn/internal/loglimit", "gojn/internal/nodeclient", "gojn/internal/nodemetrics", "gojn/internal/nodetls", "gojn/internal/peers", "gojn/internal/principals", "gojn/internal/quorum", "gojn/internal/rpcmetrics", "gojn/internal/sdnotify", "gojn/jnserver", "gojn/jnserver/journal", "gojn/servlet", "gojn/storage", "gojn/storage/vfs", "gojn/syncer"},
 	"gojn/internal/editops":               {},
 	"gojn/internal/faultfs":               {"gojn/storage/vfs"},
 	"gojn/internal/hadoopconf":            {"gojn/internal/credentials", "gojn/internal/hadoopconf/sitexml", "gojn/internal/hadoopconf/value", "gojn/internal/logging", "gojn/internal/redact"},

@@ -1,6 +1,7 @@
 package daemon
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -13,6 +14,7 @@ import (
 	"gojn/internal/nodeclient"
 	"gojn/internal/nodetls"
 	"gojn/internal/peers"
+	"gojn/internal/quorum"
 	"gojn/storage"
 )
 
@@ -21,14 +23,14 @@ const askVotersTimeout = 15 * time.Second
 
 // CheckAllowVote asks the other nodes whether this one, which is stopped, may vote for a journal without the risk that a NameNode
 // becomes active without acknowledged edits. An error is why not, and what to do. atRisk are the nodes that a NameNode would no
-// longer need.
-func CheckAllowVote(s *hadoopconf.JournalNode, jid string) (atRisk []string, err error) {
+// longer need, promised the highest epoch that one of those that answered has promised.
+func CheckAllowVote(s *hadoopconf.JournalNode, jid string) (atRisk []string, promised storage.Epoch, err error) {
 	ctx, cancel := context.WithTimeout(context.Background(), askVotersTimeout)
 	defer cancel()
 	address, noLog := s.RPC.Address, slog.New(slog.DiscardHandler)
 	id, err := newIdentity(s, noLog)
 	if err != nil {
-		return nil, err
+		return nil, 0, err
 	}
 	others := newPeers(s, id, peers.NewProcess(), peers.ListenAddress(ctx, s.RPC.Listen()), nil, noLog)
 	defer others.Close()
@@ -52,23 +54,19 @@ func CheckAllowVote(s *hadoopconf.JournalNode, jid string) (atRisk []string, err
 		if errors.As(err, &known) {
 			err = fmt.Errorf("%w; %s", err, known.Remedy())
 		}
-		return nil, fmt.Errorf("cannot find out what the other nodes know: %w", err)
+		return nil, 0, fmt.Errorf("cannot find out what the other nodes know: %w", err)
 	}
-	var standings []peers.Standing
-	var answers, silent []string
-	for _, v := range voters {
-		standings, answers = append(standings, v.Standing), append(answers, v.Said)
-		switch v.Standing {
-		case peers.Silent:
-			silent, atRisk = append(silent, v.Peer.String()), append(atRisk, v.Peer.String())
-		case peers.Informed:
-			atRisk = append(atRisk, v.Peer.String())
+	help, remedy := voters.Help(jid)
+	if help == quorum.AllowVote {
+		return nil, voters.Highest(), nil
+	}
+	var answers []string
+	for _, n := range voters.Answers {
+		answers = append(answers, n.Name+": "+cmp.Or(n.Error, n.Standing.String()))
+		if n.Standing == quorum.Silent || n.Standing == quorum.Informed {
+			atRisk = append(atRisk, n.Name)
 		}
 	}
-	help := peers.HelpFor(standings)
-	if help == peers.AllowVote {
-		return nil, nil
-	}
-	return atRisk, fmt.Errorf("with the vote of this node a NameNode could become active without acknowledged edits, which are then "+
-		"lost (%s). Instead, %s", strings.Join(answers, "; "), help.Remedy(jid, silent))
+	return atRisk, voters.Highest(), fmt.Errorf("with the vote of this node a NameNode could become active without acknowledged edits, "+
+		"which are then lost (%s). Instead, %s", strings.Join(answers, "; "), remedy)
 }

@@ -8,18 +8,20 @@ import (
 	"gojn/storage/vfs"
 )
 
-// trio is three nodes that know each other, and a writer.
-type trio struct {
+// cluster is nodes that know each other, and a writer.
+type cluster struct {
 	t     *testing.T
-	keys  [3]map[string]string
-	nodes [3]*node
-	names [3]*nodetest.Client
+	keys  []map[string]string
+	nodes []*node
+	names []*nodetest.Client
 	epoch uint64
 }
 
-func newTrio(t *testing.T) *trio {
+func newTrio(t *testing.T) *cluster { return newCluster(t, 3) }
+
+func newCluster(t *testing.T, n int) *cluster {
 	t.Helper()
-	q := &trio{t: t}
+	q := &cluster{t: t, keys: make([]map[string]string, n), nodes: make([]*node, n), names: make([]*nodetest.Client, n)}
 	var at []string
 	for range q.nodes {
 		at = append(at, nodetest.FreePort(t))
@@ -32,22 +34,22 @@ func newTrio(t *testing.T) *trio {
 	return q
 }
 
-func (q *trio) start(i int) {
+func (q *cluster) start(i int) {
 	q.t.Helper()
 	q.nodes[i] = startHere(q.t, vfs.OS(), q.keys[i])
 	q.names[i] = nodetest.Dial(q.t, q.nodes[i].addr(), "ns1")
 	q.names[i].Epoch = q.epoch
 }
 
-func (q *trio) restart(i int) {
+func (q *cluster) restart(i int) {
 	q.t.Helper()
 	q.names[i].Close()
 	q.nodes[i].end()
 	q.start(i)
 }
 
-// writer makes the three clients one NameNode's.
-func (q *trio) writer() {
+// writer makes the clients one NameNode's.
+func (q *cluster) writer() {
 	q.t.Helper()
 	for _, c := range q.names {
 		c.NewEpoch()
@@ -55,7 +57,7 @@ func (q *trio) writer() {
 	}
 }
 
-func (q *trio) segment(first uint64) {
+func (q *cluster) segment(first uint64) {
 	q.t.Helper()
 	for _, c := range q.names {
 		nodetest.Must(q.t, c.StartSegment(first))
@@ -63,7 +65,7 @@ func (q *trio) segment(first uint64) {
 	}
 }
 
-func (q *trio) await(i int, part string) {
+func (q *cluster) await(i int, part string) {
 	q.t.Helper()
 	nodetest.Poll(q.t, "in the quorum: "+part, func() bool {
 		yes, reason := saysInQuorum(q.t, q.nodes[i].webURL)

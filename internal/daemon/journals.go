@@ -80,6 +80,8 @@ func syncMode(s *hadoopconf.JournalNode) string {
 	return "fdatasync"
 }
 
+var _ journal.PromisePeers = (*peers.Peers)(nil) // a journal finds that out at run time
+
 // newPeers makes the client of the other nodes. listen and nameservice are called when they are needed: the node is created
 // later.
 func newPeers(

@@ -7,18 +7,14 @@ import (
 	"time"
 
 	"gojn/internal/loglimit"
+	"gojn/internal/peers"
 	"gojn/jnserver/journal"
 )
-
-// voteInterval is how often the other nodes are asked whether a journal may vote again. It must be shorter than the pause that
-// peers.NothingPromised makes: when several nodes of a cluster that has never had a writer start, the last one must have seen
-// that nothing was promised before the first one may vote.
-const voteInterval = time.Second
 
 // restoreVotes asks the other nodes whether journals that do not vote may do so again, until ctx ends. One whose disk hangs does
 // not delay others.
 func (d *Daemon) restoreVotes(ctx context.Context, log *slog.Logger) {
-	tick := time.NewTicker(voteInterval)
+	tick := time.NewTicker(peers.VoteInterval)
 	defer tick.Stop()
 	remedies := loglimit.New(log, 10*time.Minute, 64, time.Now)
 	var asking sync.Map // journals

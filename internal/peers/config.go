@@ -32,10 +32,10 @@ type Config struct {
 	Timeout time.Duration
 	// LookupTimeout limits each look-up of a name, default 5 s.
 	LookupTimeout time.Duration
-	// VoteTimeout limits each question of NothingPromised, default 3 s; SourceTimeout each of Sources and Writer, default 5 s.
+	// VoteTimeout limits each question of NothingPromised and HighestPromise, default 3 s; SourceTimeout each of Sources and Writer, default 5 s.
 	VoteTimeout, SourceTimeout time.Duration
-	// VotePause is how long NothingPromised waits before it returns without an error, default 1.5 s; negative: not at all. Nodes
-	// that all ask at the same moment so all see each other's answers before the first of them promises something.
+	// VotePause is how long NothingPromised waits before it returns without an error, negative: not at all. The default is
+	// longer than VoteInterval: each node of a new cluster must hear that nothing was promised before the first one promises something.
 	VotePause time.Duration
 	// MaxAnswer is the longest answer in bytes, default 4 MiB: a manifest of 100,000 segments has at most 2.6 MB.
 	MaxAnswer int
@@ -61,7 +61,7 @@ func (c Config) ensureDefaults() Config {
 	def(&c.LookupTimeout, 5*time.Second)
 	def(&c.VoteTimeout, 3*time.Second)
 	def(&c.SourceTimeout, 5*time.Second)
-	def(&c.VotePause, 1500*time.Millisecond)
+	def(&c.VotePause, VoteInterval*3/2)
 	def(&c.MaxAnswer, 4<<20)
 	if c.Resolver == nil {
 		c.Resolver = net.DefaultResolver

@@ -8,7 +8,7 @@
 // A node leaves itself out by address: its own and the port that it listens on. A port mapping defeats that, so calls also carry
 // the random id of the process as their client id, and a server that receives its own id answers with javaerr.SameNode.
 //
-// A wiped node does not vote. NothingPromised (vote.go) decides when it may again, Voters and HelpFor what an operator can do.
+// What follows from the answers is decided in package quorum.
 package peers
 
 import (
@@ -142,7 +142,7 @@ func (p *Peers) journal(jid string) Journal {
 	return j
 }
 
-func (p *Peers) quorum(j Journal) (quorum, error) {
+func (p *Peers) quorum(j Journal) (nodeList, error) {
 	q, err := quorumOf(p.cfg.SharedEdits, j)
 	if err == nil {
 		err = p.checkResolver()

@@ -3,6 +3,7 @@ package peers
 import (
 	"context"
 
+	"gojn/internal/quorum"
 	pb "gojn/qjournalpb"
 	"gojn/storage"
 )
@@ -25,7 +26,7 @@ type Report struct {
 	InProgress storage.TxID
 	// Writing: a gojn node has a writer's segment open in its process.
 	Writing  bool
-	Standing Standing
+	Standing quorum.Standing
 }
 
 // Progress asks a node how far it is. The answer is shorter the nearer since is to the end of the log.

@@ -12,8 +12,8 @@ import (
 
 const keySharedEdits = "dfs.namenode.shared.edits.dir"
 
-// quorum is the nodes that a property names, and of which journal.
-type quorum struct {
+// nodeList is the nodes that a property names, and of which journal.
+type nodeList struct {
 	key, value  string
 	nameservice string // whose key it is; "" for that without suffix, unless there is one nameservice only
 	nodes       []Peer // as written, never none
@@ -23,7 +23,7 @@ type quorum struct {
 // quorumOf finds the nodes of a journal in Java's order (JournalNodeSyncer.getOtherJournalNodeAddrs): the key without suffix,
 // whatever its path, that of the nameservice, those of the nameservice's NameNodes. Where Java gives up because no NameNode has
 // named the nameservice, as those of 2.x never do, the path of the URI decides.
-func quorumOf(s hadoopconf.SharedEdits, j Journal) (quorum, error) {
+func quorumOf(s hadoopconf.SharedEdits, j Journal) (nodeList, error) {
 	if s.Base != "" {
 		return parseQuorum(keySharedEdits, s.Base)
 	}
@@ -33,7 +33,7 @@ func quorumOf(s hadoopconf.SharedEdits, j Journal) (quorum, error) {
 		}
 	}
 	all, errs := allQuorums(s)
-	var found []quorum
+	var found []nodeList
 	for _, q := range all {
 		if q.journalID == j.ID && (len(found) == 0 || found[0].value != q.value) {
 			found = append(found, q)
@@ -44,14 +44,14 @@ func quorumOf(s hadoopconf.SharedEdits, j Journal) (quorum, error) {
 		return found[0], nil
 	case 0:
 		err := fmt.Errorf("%w %s (%s)", ErrNotConfigured, j.ID, keySharedEdits)
-		return quorum{}, errors.Join(append([]error{err}, errs...)...)
+		return nodeList{}, errors.Join(append([]error{err}, errs...)...)
 	}
-	return quorum{}, fmt.Errorf("%s and %s name different nodes of journal %s, and no NameNode has named its nameservice",
+	return nodeList{}, fmt.Errorf("%s and %s name different nodes of journal %s, and no NameNode has named its nameservice",
 		found[0].key, found[1].key, j.ID)
 }
 
 // allQuorums are those that the keys name, and what is wrong with the keys.
-func allQuorums(s hadoopconf.SharedEdits) (list []quorum, errs []error) {
+func allQuorums(s hadoopconf.SharedEdits) (list []nodeList, errs []error) {
 	if s.Base != "" {
 		q, err := parseQuorum(keySharedEdits, s.Base)
 		if err != nil {
@@ -60,7 +60,7 @@ func allQuorums(s hadoopconf.SharedEdits) (list []quorum, errs []error) {
 		if len(s.Nameservices) == 1 {
 			q.nameservice = s.Nameservices[0]
 		}
-		return []quorum{q}, nil
+		return []nodeList{q}, nil
 	}
 	// A suffix with a dot is a NameNode's, of a nameservice that is listed or has NameNodes; else it has no meaning, as in Java.
 	names := slices.Concat(s.Nameservices, slices.Collect(maps.Keys(s.NameNodes)))
@@ -82,7 +82,7 @@ func allQuorums(s hadoopconf.SharedEdits) (list []quorum, errs []error) {
 }
 
 // nameserviceQuorum is what the key of a nameservice names, or those of its NameNodes, which have to be one and the same.
-func nameserviceQuorum(s hadoopconf.SharedEdits, ns string) (quorum, error) {
+func nameserviceQuorum(s hadoopconf.SharedEdits, ns string) (nodeList, error) {
 	suffixes := []string{ns}
 	if s.BySuffix[ns] == "" {
 		suffixes = nil
@@ -92,12 +92,12 @@ func nameserviceQuorum(s hadoopconf.SharedEdits, ns string) (quorum, error) {
 	}
 	for _, suffix := range suffixes {
 		if s.BySuffix[suffix] != s.BySuffix[suffixes[0]] {
-			return quorum{}, fmt.Errorf("the NameNodes of nameservice %s name different JournalNodes: %s.%s, %s.%s",
+			return nodeList{}, fmt.Errorf("the NameNodes of nameservice %s name different JournalNodes: %s.%s, %s.%s",
 				ns, keySharedEdits, suffixes[0], keySharedEdits, suffix)
 		}
 	}
 	if len(suffixes) == 0 || s.BySuffix[suffixes[0]] == "" {
-		return quorum{}, ErrNotConfigured
+		return nodeList{}, ErrNotConfigured
 	}
 	q, err := parseQuorum(keySharedEdits+"."+suffixes[0], s.BySuffix[suffixes[0]])
 	q.nameservice = ns

@@ -16,10 +16,10 @@ const scheme = "qjournal://"
 
 // parseQuorum reads qjournal://host[:port][;host[:port]].../journalId (Java server.common.Util.getAddressesList and
 // QuorumJournalManager.parseJournalId). Blanks around hosts are ignored, as Java means to.
-func parseQuorum(key, value string) (quorum, error) {
-	q := quorum{key: key, value: value}
-	fail := func(format string, args ...any) (quorum, error) {
-		return quorum{}, fmt.Errorf("%s: '%s'"+format, append([]any{key, value}, args...)...)
+func parseQuorum(key, value string) (nodeList, error) {
+	q := nodeList{key: key, value: value}
+	fail := func(format string, args ...any) (nodeList, error) {
+		return nodeList{}, fmt.Errorf("%s: '%s'"+format, append([]any{key, value}, args...)...)
 	}
 	rest, ok := strings.CutPrefix(value, scheme)
 	if !ok {

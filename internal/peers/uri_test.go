@@ -58,7 +58,7 @@ func TestParseQuorum(t *testing.T) {
 	}
 }
 
-func shown(q quorum, err error) string {
+func shown(q nodeList, err error) string {
 	if err != nil {
 		return "error"
 	}

@@ -12,9 +12,11 @@ import (
 	"testing"
 	"time"
 
+	"gojn/hadooprpc"
 	"gojn/internal/hadoopconf"
 	"gojn/internal/javaerr"
 	pb "gojn/qjournalpb"
+	"gojn/storage"
 )
 
 // said is how a node answers.
@@ -26,6 +28,8 @@ const (
 	unformatted             // JournalNotFormattedException
 	silent                  // nothing
 	down                    // refuses connections
+	denies                  // by service authorization
+	abstains                // a gojn node that does not vote
 	itself                  // this node, at a port mapping
 )
 
@@ -44,6 +48,10 @@ func voters(t *testing.T, process []byte, list ...said) []Peer {
 			n.hang = make(chan struct{})
 		case down:
 			n.srv.Close()
+		case denies:
+			n.refusal = javaerr.New(hadooprpc.ClassAuthorization, "Protocol is not known")
+		case abstains:
+			n.vote = pb.VoteWithheld
 		case itself:
 			n.process = process
 		}
@@ -78,8 +86,8 @@ func TestNothingPromised(t *testing.T) {
 		{"two of four are half", []said{zero, zero, down}, "at least 3 others"},
 		{"the only node", nil, "of 1 JournalNodes at least 1 others"},
 		{"one of two", []said{zero}, "at least 2 others"},
-		{"itself at another address is not another", []said{zero, itself}, "the asking node itself"},
-		{"itself twice in five", []said{itself, itself, zero, zero}, "the asking node itself"},
+		{"itself at another address is not another", []said{zero, itself}, "2 others must confirm that nothing was ever promised, 1 did"},
+		{"itself twice in five", []said{itself, itself, zero, zero}, "3 others must confirm that nothing was ever promised, 2 did"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
@@ -95,8 +103,8 @@ func TestNothingPromised(t *testing.T) {
 			if err == nil || !strings.Contains(err.Error(), c.wrong) {
 				t.Fatalf("%v, want %s", err, c.wrong)
 			}
-			for _, n := range nodes {
-				if !strings.Contains(err.Error(), n.String()) {
+			for i, n := range nodes[1:] {
+				if c.said[i] != itself && !strings.Contains(err.Error(), n.String()) {
 					t.Errorf("%s is not named: %v", n, err)
 				}
 			}
@@ -195,6 +203,73 @@ func TestVotePause(t *testing.T) {
 		end.by(p, cancel)
 		if err := <-done; !errors.Is(err, end.with) {
 			t.Errorf("%v, want %v", err, end.with)
+		}
+	}
+}
+
+// TestVotePauseOutlastsInterval: every node of a new cluster asks again before the first one that has heard enough may promise.
+func TestVotePauseOutlastsInterval(t *testing.T) {
+	if pause := (Config{}).ensureDefaults().VotePause; pause <= VoteInterval {
+		t.Errorf("a pause of %v, a question each %v", pause, VoteInterval)
+	}
+}
+
+// TestHighestPromise: a wiped node waits for nodes that are silent, unless enough have answered, and not for those that deny it.
+func TestHighestPromise(t *testing.T) {
+	for _, c := range []struct {
+		name    string
+		said    []said
+		highest storage.Epoch
+		wrong   string
+	}{
+		{"both of three", []said{zero, promised}, 5, ""},
+		{"one is down", []said{promised, down}, 5, "refused"},
+		{"one is not formatted", []said{zero, unformatted}, 0, "not formatted"},
+		{"one does not vote", []said{zero, abstains}, 0, "does not vote"},
+		{"one is this node", []said{zero, itself}, 0, "1 did"},
+		{"three of five, and one hangs for ever", []said{silent, zero, promised, zero}, 5, ""},
+		{"both deny", []said{denies, denies}, 0, ""},
+		{"one denies", []said{denies, promised}, 5, ""},
+		{"one denies, one is down", []said{denies, down}, 0, "refused"},
+	} {
+		process := NewProcess()
+		p := client(t, Config{Process: process, Listen: listening("192.0.2.1:8485"), VoteTimeout: time.Hour}, voters(t, process, c.said...)...)
+		highest, err := p.HighestPromise(ctx, "ns1")
+		if highest != c.highest || (err == nil) != (c.wrong == "") || err != nil && !strings.Contains(err.Error(), c.wrong) {
+			t.Errorf("%s: %d, %v", c.name, highest, err)
+		}
+	}
+}
+
+// TestHighestPromise_Lists: a list that is missing or of other nodes keeps no writer out. An old list counts as it is, a node in it
+// once, and a name for all nodes stands for at least three.
+func TestHighestPromise_Lists(t *testing.T) {
+	n := voters(t, nil, promised, zero, down, unformatted, unformatted)
+	self, a, b, gone := n[0], n[1], n[2], n[3]
+	list := func(nodes ...Peer) hadoopconf.SharedEdits {
+		return hadoopconf.SharedEdits{Base: uriOf("ns1", nodes...)}
+	}
+	byName := func(name string) hadoopconf.SharedEdits {
+		return hadoopconf.SharedEdits{Base: uriOf("ns1", Peer{name, a.Port}), ResolveNames: true}
+	}
+	for _, c := range []struct {
+		name  string
+		conf  hadoopconf.SharedEdits
+		wrong string
+	}{
+		{"none", hadoopconf.SharedEdits{}, ""},
+		{"of another journal", hadoopconf.SharedEdits{Base: uriOf("other", self, gone, gone)}, ""},
+		{"of nodes that do not have the journal", list(n[4], n[5]), ""},
+		{"from before 1 to 3", list(a), ""},
+		{"from before this node replaced one", list(a, b, gone), ""},
+		{"where this node may be a silent one", list(gone, a, gone), "has not found itself"},
+		{"with one node twice", list(self, a, a), "1 did"},
+		{"a name that leaves out a node that is down", byName("all"), "of 3 JournalNodes"},
+		{"a name that does not resolve now", byName("gone"), "gone does not resolve"},
+	} {
+		_, err := votingClient(t, Config{SharedEdits: c.conf, Resolver: newNames("all", a.Host)}).HighestPromise(ctx, "ns1")
+		if (err == nil) != (c.wrong == "") || err != nil && !strings.Contains(err.Error(), c.wrong) {
+			t.Errorf("%s: %v", c.name, err)
 		}
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"gojn/internal/hadoopconf"
+	"gojn/internal/quorum"
 	pb "gojn/qjournalpb"
 	"gojn/storage"
 )
@@ -28,14 +29,15 @@ func TestVoters(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	want := []Standing{Abstains, Blank, Informed, Informed, Blank, Silent, Silent, Silent}
-	for i, v := range found {
-		if v.Peer != nodes[i+1] || v.Standing != want[i] || !strings.Contains(v.Said, v.Peer.String()) {
+	want := []quorum.Standing{quorum.Abstains, quorum.Blank, quorum.Informed, quorum.Informed, quorum.Blank, quorum.Silent, quorum.Silent,
+		quorum.Silent}
+	for i, v := range found.Answers {
+		if v.Name != nodes[i+1].String() || v.Standing != want[i] {
 			t.Errorf("%d: %+v, want %s %v", i, v, nodes[i+1], want[i])
 		}
 	}
-	if len(found) != len(want) || asked != 3 {
-		t.Errorf("%d voters, %d of them asked for a writer's epoch", len(found), asked)
+	if len(found.Answers) != len(want) || asked != 3 {
+		t.Errorf("%d voters, %d of them asked for a writer's epoch", len(found.Answers), asked)
 	}
 }
 
@@ -58,7 +60,7 @@ func TestVotersNeedToKnowWho(t *testing.T) {
 		p := client(t, Config{SharedEdits: c.conf, Resolver: newNames()})
 		found, err := p.Voters(ctx, "ns1", self, nil)
 		if c.want == "" {
-			if err != nil || len(found) != 1 || found[0].Standing != Informed {
+			if err != nil || len(found.Answers) != 1 || found.Answers[0].Standing != quorum.Informed {
 				t.Errorf("%s: %+v, %v", c.name, found, err)
 			}
 		} else if err == nil || !strings.Contains(err.Error(), c.want) {

@@ -16,3 +16,12 @@ type Peers interface {
 	// Sources are the addresses where other nodes serve the finalized segment of exactly that range; none if no node has it.
 	Sources(ctx context.Context, jid string, info storage.StorageInfo, first, last storage.TxID) []string
 }
+
+// PromisePeers are Peers that can rule out a higher promise. With other Peers, a journal that does not vote accepts a writer
+// however few nodes have answered.
+type PromisePeers interface {
+	Peers
+	// HighestPromise asks now, and returns the highest epoch that another node has promised. An error means that too few have
+	// answered to rule out a higher one; highest is that of those that did.
+	HighestPromise(ctx context.Context, jid string) (highest storage.Epoch, err error)
+}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"gojn/internal/javaerr"
+	"gojn/internal/quorum"
 	"gojn/storage"
 )
 
@@ -22,7 +23,7 @@ func (j *Journal) checkVote() error {
 // voteWithheld names what helps in the case at hand, as far as noClaim, the answer of the other nodes, knows it.
 func voteWithheld(root string, noClaim error) error {
 	text := "This node does not know what it has promised and acknowledged, and takes no part in elections and recoveries: " + root +
-		" was emptied, or was not formatted by a NameNode. To mend it, " + voteRemedy(noClaim)
+		" was emptied, or was not formatted by a NameNode. To fix it, " + voteRemedy(noClaim)
 	if noClaim == nil {
 		return refuse(javaerr.IOException, "%s", text)
 	}
@@ -55,9 +56,6 @@ func (j *Journal) VoteRemedy() string {
 	return voteRemedy(j.NoClaim())
 }
 
-// maxLearned bounds what is promised because other nodes report it: after the largest number no epoch is left.
-const maxLearned = storage.Epoch(1) << 48
-
 // ClaimVote gives a withheld vote back if the other nodes say that nothing was ever promised, as in a cluster that has
 // never had a writer. If one of them has promised something, it is promised here too: a fenced writer stays so, and the next
 // NameNode that asks this node first does not propose an epoch that is taken. The question goes out without the journal's
@@ -67,7 +65,7 @@ func (j *Journal) ClaimVote(ctx context.Context) {
 		return
 	}
 	highest, noClaim := j.env.Peers.NothingPromised(ctx, j.jid)
-	if highest > maxLearned {
+	if highest > quorum.MaxLearned {
 		noClaim = fmt.Errorf("a node says that it has promised epoch %d, which no NameNode gets to", highest)
 		highest = 0
 	}
@@ -93,10 +91,68 @@ func (j *Journal) ClaimVote(ctx context.Context) {
 	}
 }
 
+// AdmitWriter must succeed before StartLogSegment and AcceptRecovery.
+func (j *Journal) AdmitWriter(ctx context.Context, r RequestInfo) error {
+	heard := j.askPromises(ctx)
+	if !heard.asked {
+		return nil
+	}
+	return j.withLockSilent("vote", func() error { return j.checkPromises(r, heard) })
+}
+
+// promises is what the other nodes have answered for one call of a writer.
+type promises struct {
+	asked   bool
+	highest storage.Epoch
+	err     error // too few have answered
+}
+
+// askPromises asks the other nodes what they have promised, if this journal has forgotten its own promises. mu is not held.
+func (j *Journal) askPromises(ctx context.Context) promises {
+	if !j.Snapshot().Vote.Withheld || j.env.Peers == nil {
+		return promises{}
+	}
+	heard := promises{asked: true}
+	if peers, ok := j.env.Peers.(PromisePeers); ok {
+		heard.highest, heard.err = peers.HighestPromise(ctx, j.jid)
+	} else {
+		heard.highest, _ = j.env.Peers.NothingPromised(ctx, j.jid)
+	}
+	return heard
+}
+
+// checkPromises refuses a writer that may have been fenced by a promise which this journal has forgotten. Java accepts it: with
+// one more node that missed the election, it acknowledges txids a second time. mu is held.
+func (j *Journal) checkPromises(r RequestInfo, heard promises) error {
+	if !j.dir.Vote().Withheld || j.env.Peers == nil {
+		return nil
+	}
+	if err := j.checkEpochs(); err != nil {
+		return err
+	}
+	// A promise would undo an upgrade between its halves, which a fenced writer must not cause.
+	if heard.highest > j.fence.promised && heard.highest <= quorum.MaxLearned && !j.dir.MidUpgrade() {
+		if err := j.raisePromise(heard.highest, "other JournalNodes"); err != nil {
+			return err
+		}
+	}
+	if highest := max(heard.highest, j.fence.promised); r.Epoch < highest {
+		return admit(fence{promised: highest}, r).err
+	}
+	if heard.err == nil {
+		return nil
+	}
+	if err := j.begin(r); err != nil { // as any refused call, it raises the promise
+		return err
+	}
+	return refuse(javaerr.IOException, "This node does not know what it has promised, and cannot rule out that the writer of epoch %d "+
+		"is fenced. To fix it, %s (%w)", r.Epoch, voteRemedy(heard.err), heard.err)
+}
+
 // LearnPromise promises what other nodes have promised, if this journal does not vote and has promised less.
 func (j *Journal) LearnPromise(e storage.Epoch) error {
 	return j.withLockSilent("vote", func() error {
-		if !j.dir.Vote().Withheld || j.epochErr != nil || e <= j.fence.promised || e > maxLearned {
+		if !j.dir.Vote().Withheld || j.epochErr != nil || e <= j.fence.promised || e > quorum.MaxLearned {
 			return j.epochErr
 		}
 		return j.raisePromise(e, "other JournalNodes")

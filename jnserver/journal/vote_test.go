@@ -254,7 +254,7 @@ func TestRefusalNamesWhatHelps(t *testing.T) {
 		peers.Promised = c.answer
 		j.ClaimVote(t.Context())
 		_, _, err := j.NewEpoch(j.Snapshot().Info, 9, "")
-		if err == nil || !strings.Contains(err.Error(), "To mend it, "+c.want) || !strings.Contains(err.Error(), silent.Error()) {
+		if err == nil || !strings.Contains(err.Error(), "To fix it, "+c.want) || !strings.Contains(err.Error(), silent.Error()) {
 			t.Errorf("newEpoch: %v, want %s", err, c.want)
 		}
 		if got := j.VoteRemedy(); !strings.HasPrefix(got, c.want) {

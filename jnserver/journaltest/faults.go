@@ -44,6 +44,7 @@ func (f *Fault) Hook(op vfs.Op) error {
 // Peers are the other nodes.
 type Peers struct {
 	Promised error // what NothingPromised answers
+	Unheard  error // what HighestPromise answers
 	Highest  storage.Epoch
 	Asked    int
 	URLs     []string
@@ -57,6 +58,12 @@ func (p *Peers) NothingPromised(context.Context, string) (storage.Epoch, error) 
 		p.Meantime()
 	}
 	return p.Highest, p.Promised
+}
+
+// HighestPromise returns Highest and Unheard.
+func (p *Peers) HighestPromise(ctx context.Context, jid string) (storage.Epoch, error) {
+	highest, _ := p.NothingPromised(ctx, jid)
+	return highest, p.Unheard
 }
 
 // Sources returns URLs.

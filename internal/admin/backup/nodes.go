@@ -11,7 +11,7 @@ import (
 	"strings"
 
 	"gojn/internal/admin"
-	"gojn/internal/peers"
+	"gojn/internal/quorum"
 	"gojn/storage"
 )
 
@@ -109,7 +109,7 @@ func (s *saver) probeFrom(ctx context.Context, next storage.TxID) {
 
 // majorityAnswers reports whether what no answering node has is really not in the journal.
 func (s *saver) majorityAnswers() bool {
-	return s.quorum.Count(func(n admin.Node) bool { return n.Standing() == peers.Informed }) >= s.quorum.Majority()
+	return s.quorum.Count(func(n admin.Node) bool { return n.Standing() == quorum.Informed }) >= s.quorum.Majority()
 }
 
 // errNoCopy is for a segment that the nodes have lost. One that they fail to send may come next time.

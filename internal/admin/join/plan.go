@@ -12,7 +12,7 @@ import (
 
 	"gojn/internal/admin"
 	"gojn/internal/hadoopconf"
-	"gojn/internal/peers"
+	"gojn/internal/quorum"
 	"gojn/storage"
 	"gojn/storage/vfs"
 )
@@ -90,7 +90,7 @@ func (p *Plan) decide(ctx context.Context) error {
 		return fmt.Errorf("%w; it may have edits that no other node has: repair it, or move it away", here.Problems[0])
 	case !p.Format && admin.NamespaceOf(here.Info) != p.Namespace:
 		return fmt.Errorf("%s has %s, the other nodes %s: correct the configuration, or move it away", p.Dir, admin.NamespaceOf(here.Info), p.Namespace)
-	case p.self.Kind == admin.Java && p.self.Standing() != peers.Informed:
+	case p.self.Kind == admin.Java && p.self.Standing() != quorum.Informed:
 		return errors.New("this node is Java's, which would vote before it has the last edits: run gojn here until it counts")
 	case p.Format && p.self.Reachable && (err == nil || p.self.Formatted):
 		return fmt.Errorf("the running node has the emptied directory %s open: stop the node first", p.Dir)
@@ -116,7 +116,7 @@ func checkOthers(others []admin.Node, q admin.Quorum) error {
 			unknown = fmt.Errorf("%s may be the only node with some edits, and cannot be asked (%s): start it first, also if it is new", n.Address, n.Error)
 		case n.Formatted && !n.Listed:
 			unknown = fmt.Errorf("%s: %w", n.Address, admin.ErrNotListed)
-		case n.Standing() == peers.Informed:
+		case n.Standing() == quorum.Informed:
 			informed++
 		}
 	}
@@ -136,7 +136,7 @@ func checkOthers(others []admin.Node, q admin.Quorum) error {
 func (p *Plan) findNamespace(ctx context.Context, others []admin.Node) error {
 	from := ""
 	for _, n := range others {
-		if n.Standing() != peers.Informed || !n.Listed {
+		if n.Standing() != quorum.Informed || !n.Listed {
 			continue
 		}
 		info, err := p.cluster.StorageInfo(ctx, n, p.quorum.Journal)
@@ -171,18 +171,14 @@ func checkDir(dir string) error {
 
 // next is what makes a formatted node count.
 func next(self admin.Node, all []admin.Node, jid string) string {
-	var standings []peers.Standing
-	var silent []string
+	others := quorum.Others{Nodes: len(all)}
 	for _, n := range all {
 		if n.Peer != self.Peer {
-			if standings = append(standings, n.Standing()); n.Standing() == peers.Silent {
-				silent = append(silent, n.Address)
-			}
+			others.Answers = append(others.Answers, quorum.Node{Name: n.Address, Standing: n.Standing()})
 		}
 	}
-	help := peers.HelpFor(standings)
-	if !self.Votes && help != peers.RollEdits {
-		return help.Remedy(jid, silent)
+	if help, remedy := others.Help(jid); !self.Votes && help != quorum.RollEdits {
+		return remedy
 	}
 	text := "a NameNode that has this node in its list must start a segment (hdfs dfsadmin -rollEdits)"
 	if !self.Reachable {

@@ -1,4 +1,4 @@
-package peers
+package quorum
 
 import "strings"
 
@@ -47,7 +47,7 @@ func HelpFor(others []Standing) Help {
 	for _, s := range others {
 		count[s]++
 	}
-	majority := (len(others)+1)/2 + 1
+	majority := Majority(len(others) + 1)
 	switch voters := count[Blank] + count[Informed]; {
 	case voters >= majority:
 		return RollEdits
@@ -59,17 +59,17 @@ func HelpFor(others []Standing) Help {
 	return AllowVote
 }
 
-// rollEdits ends a sentence.
-const rollEdits = "roll the edits while this node runs (hdfs dfsadmin -rollEdits)"
+// Roll ends the sentence of a remedy.
+const Roll = "roll the edits while this node runs (hdfs dfsadmin -rollEdits)"
 
-// Remedy is what an operator can do, as a sentence without its first capital. silent are the nodes that do not answer.
-func (h Help) Remedy(jid string, silent []string) string {
+// remedy is what an operator can do, as a sentence without its first capital. silent are the nodes that do not answer.
+func (h Help) remedy(jid string, silent []string) string {
 	command := "stop this node and run 'journalnode allow-vote"
 	switch h {
 	case RollEdits:
-		return rollEdits + ", or start a NameNode if none is active: the other nodes are a majority without this one"
+		return Roll + ", or start a NameNode if none is active: the other nodes are a majority without this one"
 	case StartOthers:
-		return "start " + strings.Join(silent, " and ") + ", with the journal formatted; then " + rollEdits
+		return "start " + strings.Join(silent, " and ") + ", with the journal formatted; then " + Roll
 	case AllowVote:
 		return command + " --reason TEXT " + jid + "': the nodes that know the edits are no majority"
 	}
@@ -77,32 +77,18 @@ func (h Help) Remedy(jid string, silent []string) string {
 		"new, or they are lost for good, " + command + " --accept-loss --reason TEXT " + jid + "'"
 }
 
-// remediedError is an error about a vote that is withheld, with what helps.
-type remediedError struct {
-	error
-	remedy string
-}
-
-func (e remediedError) Unwrap() error { return e.error }
-
-// Remedy is what an operator can do.
-func (e remediedError) Remedy() string { return e.remedy }
-
-// remedy is what helps this node, by the answers of the journal's nodes, all in number.
-func remedy(jid string, all int, answers []answer) string {
+// Help is HelpFor by the others' answers, with the remedy in words.
+func (o Others) Help(jid string) (Help, string) {
 	var others []Standing
 	var silent []string
-	for _, a := range answers {
-		if a.isSelf() {
-			continue
-		}
-		others = append(others, a.standing())
-		if a.err != nil {
-			silent = append(silent, a.peer.String())
+	for _, n := range o.Answers {
+		if others = append(others, n.Standing); n.Standing == Silent {
+			silent = append(silent, n.Name)
 		}
 	}
-	for len(others) < all-1 { // a name of several nodes may leave out those that are down
+	for len(others) < o.Nodes-1 { // a name of several nodes may leave out those that are down
 		others, silent = append(others, Silent), append(silent, "the nodes that no name resolves to")
 	}
-	return HelpFor(others).Remedy(jid, silent)
+	help := HelpFor(others)
+	return help, help.remedy(jid, silent)
 }

@@ -1,0 +1,74 @@
+package quorum
+
+import (
+	"fmt"
+	"strings"
+
+	"gojn/storage"
+)
+
+// Node is what one node has answered about a journal. Numbers are 0 if they are not known.
+type Node struct {
+	Name string
+	// Error is why its state is not known, or not all of it.
+	Error string
+	// Denies: it is up and does not let this node ask, as Java's 2.7 with Kerberos. Waiting will not change that.
+	Denies   bool
+	Standing Standing
+	// Java: it does not say whether it votes or has had a writer, so Standing is a guess from Promised.
+	Java     bool
+	Promised storage.Epoch
+}
+
+func (n Node) String() string {
+	if n.Error != "" {
+		return n.Error
+	}
+	text := fmt.Sprintf("%s: last promised epoch %d", n.Name, n.Promised)
+	switch {
+	case n.Standing == Abstains:
+		text += ", does not vote"
+	case n.hadWriter():
+		text += ", a writer has been there"
+	}
+	return text
+}
+
+func (n Node) votes() bool { return n.Standing == Blank || n.Standing == Informed }
+
+func (n Node) hadWriter() bool { return n.Standing == Informed && !n.Java }
+
+// Others is what the other nodes of a journal have answered to one of them.
+type Others struct {
+	// Nodes is the number of all nodes, the asking one included.
+	Nodes int
+	// Answers has each other node at most once. A node without an entry is silent.
+	Answers []Node
+	// Elsewhere: each node of the list has answered, and none of them is the asking one.
+	Elsewhere bool
+}
+
+func (o Others) String() string {
+	texts := make([]string, len(o.Answers))
+	for i, n := range o.Answers {
+		texts[i] = n.String()
+	}
+	return strings.Join(texts, "; ")
+}
+
+// Highest is the highest epoch that one of the others has promised.
+func (o Others) Highest() (highest storage.Epoch) {
+	for _, n := range o.Answers {
+		highest = max(highest, n.Promised)
+	}
+	return highest
+}
+
+func count(nodes []Node, is func(Node) bool) (found int) {
+	for _, n := range nodes {
+		if is(n) {
+			found++
+		}
+	}
+	return found
+}

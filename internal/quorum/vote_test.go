@@ -1,0 +1,109 @@
+package quorum
+
+import (
+	"fmt"
+	"math/bits"
+	"strings"
+	"testing"
+)
+
+// others makes the answers of all nodes but the asking one, a letter for each.
+func others(letters string) Others {
+	kinds := map[rune]Node{
+		'i': {Standing: Informed, Promised: 2},
+		'j': {Standing: Informed, Promised: 2, Java: true},
+		'b': {Standing: Blank, Promised: 2},
+		'0': {Standing: Blank},
+		'a': {Standing: Abstains, Promised: 2},
+		'n': {Standing: Abstains}, // new, or wiped and has heard nothing yet
+		'-': {Error: "down"},
+		'd': {Error: "not authorized", Denies: true},
+	}
+	o := Others{Nodes: len(letters) + 1}
+	for i, letter := range letters {
+		n := kinds[letter]
+		n.Name = fmt.Sprint("jn", i+2)
+		o.Answers = append(o.Answers, n)
+	}
+	return o
+}
+
+// TestNothingPromised: a cluster is new if a majority, the asking node not counted, never promised anything, and no node has had a
+// writer.
+func TestNothingPromised(t *testing.T) {
+	for letters, want := range map[string]Verdict{
+		"nn": Yes, "n0": Yes, "n-": Unknown, "nd": Unknown, "nb": No, "na": No, "nj": No,
+		"nnn-": Yes, "nnnb": Yes, "nnnj": Yes, "nnni": No, "nn--": Unknown, "nnbb": No,
+		"nnn": Yes, "nn-": Unknown, "n": No, "": No,
+	} {
+		if got, why := NothingPromised(others(letters)); got != want || (why == "") != (want == Yes) {
+			t.Errorf("beside %q: %v, want %v: %s", letters, got, want, why)
+		}
+	}
+}
+
+// TestHeardEnough: a wiped node accepts a writer after both others of three nodes, or three of five, have said what they promised.
+// Nodes that do not vote do not count, and it does not wait for nodes that will never let it ask.
+func TestHeardEnough(t *testing.T) {
+	for letters, want := range map[string]Verdict{
+		"ii": Yes, "ij": Yes, "i-": Unknown, "--": Unknown,
+		"ia": No, "in": No, "ib": Yes, "i0": Yes, // two were wiped, or 1 to 3: before and after allow-vote
+		"iii-": Yes, "iiia": Yes, "ii--": Unknown, "iia-": Unknown, "iiaa": No,
+		"iii": Yes, "iia": Yes, "ii-": Unknown, "iaa": No,
+		"i": Yes, "-": Unknown, "a": No, "": Yes,
+		"dd": Yes, "di": Yes, "d-": Unknown, "da": No, "ddda": Yes, "ddi-": Unknown, "diii": Yes,
+	} {
+		if got, why := HeardEnough(others(letters)); got != want || (why == "") != (want == Yes) {
+			t.Errorf("beside %q: %v, want %v: %s", letters, got, want, why)
+		}
+	}
+	short := others("i")
+	short.Nodes = 3
+	if got, why := HeardEnough(short); got != Unknown || !strings.Contains(why, "of 3 JournalNodes 2 others") {
+		t.Errorf("a node without an entry: %v, %s", got, why)
+	}
+	foreign := others("---")
+	foreign.Nodes, foreign.Elsewhere = 3, true
+	if got, _ := HeardEnough(foreign); got != Yes {
+		t.Errorf("the nodes of another cluster, which do not have the journal: %v", got)
+	}
+}
+
+// TestHeardEnough_AllHistories: a wiped node never completes the majority of a fenced writer. It tries up to six nodes with each
+// majority that fenced the writer, and each other node up, silent, wiped, or wiped and voting, as Java's or after allow-vote. If a
+// node that is not wiped remembers the promise, the writer must be refused, or have a majority without this node anyway.
+func TestHeardEnough_AllHistories(t *testing.T) {
+	const up, down, wiped, wipedVotes = 0, 1, 2, 3
+	for n := 2; n <= 6; n++ {
+		accepted := 0
+		for fencing := range uint(1) << (n - 1) { // beside this node
+			if bits.OnesCount(fencing)+1 < Majority(n) {
+				continue
+			}
+			for code := range 1 << (2 * (n - 1)) {
+				o, remembered, without := Others{Nodes: n}, false, 0
+				for i := range n - 1 {
+					state, fenced := code>>(2*i)&3, fencing>>i&1 == 1
+					node := [...]Node{up: {Standing: Informed, Promised: 1}, down: {Error: "down"}, wiped: {Standing: Abstains},
+						wipedVotes: {Standing: Blank}}[state]
+					remembered = remembered || fenced && state <= down
+					if fenced && state == up {
+						node.Promised = 2
+					} else if node.votes() {
+						without++
+					}
+					o.Answers = append(o.Answers, node)
+				}
+				if verdict, _ := HeardEnough(o); verdict == Yes {
+					accepted++
+					if remembered && o.Highest() < 2 && without < Majority(n) {
+						t.Fatalf("%d nodes, fenced by %b: accepted after %s", n, fencing, o)
+					}
+				}
+			}
+		}
+		if accepted == 0 {
+			t.Errorf("%d nodes: never accepted, this shows nothing", n)
+		}
+	}
+}
