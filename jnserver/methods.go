@@ -36,7 +36,7 @@ func (n *Node) Protocols() []*hadooprpc.Protocol {
 		Version: 1,
 		Methods: map[string]hadooprpc.Method{
 			"isFormatted":        withQueue(memoryQueue, method(n, n.isFormatted)),
-			"getJournalState":    withQueue(memoryQueue, method(n, n.getJournalState)),
+			"getJournalState":    n.journalStateMethod(),
 			"getEditLogManifest": withQueue(memoryQueue, method(n, n.getEditLogManifest)),
 			"getJournaledEdits":  withQueue(memoryQueue, method(n, n.getJournaledEdits)),
 			"getJournalCTime":    withQueue(diskQueue, method(n, n.getJournalCTime)),

@@ -75,8 +75,8 @@ func (n *Node) purgeLogs(_ context.Context, c call, r *pb.PurgeLogsRequestProto)
 	return &pb.PurgeLogsResponseProto{}, err
 }
 
-func (n *Node) prepareRecovery(_ context.Context, c call, r *pb.PrepareRecoveryRequestProto) (*pb.PrepareRecoveryResponseProto, error) {
-	answer, err := c.journal.PrepareRecovery(c.writer, storage.TxID(r.GetSegmentTxId()))
+func (n *Node) prepareRecovery(ctx context.Context, c call, r *pb.PrepareRecoveryRequestProto) (*pb.PrepareRecoveryResponseProto, error) {
+	answer, err := c.journal.PrepareRecoveryContext(ctx, c.writer, storage.TxID(r.GetSegmentTxId()))
 	if err != nil {
 		return nil, err
 	}

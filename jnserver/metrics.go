@@ -41,7 +41,7 @@ func (m *metrics) listen(jid string, e journal.Event) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	switch e := e.(type) {
-	case journal.SegmentSynced:
+	case journal.SegmentSynced, journal.SegmentRepaired:
 		m.of(jid, now).syncedSegments++
 	case journal.EditsWritten:
 		jm := m.of(jid, now)

@@ -30,6 +30,12 @@ type Journals interface {
 	OpenSegment(ctx context.Context, jid string, first storage.TxID, inProgressOk bool) (*storage.SegmentReader, error)
 }
 
+// Copies are Journals that answer /getJournal with damagedOk=true, which a gojn node sends that repairs a segment.
+type Copies interface {
+	// OpenCopy is OpenSegment with inProgressOk, also of a segment that cannot be trusted.
+	OpenCopy(ctx context.Context, jid string, first storage.TxID) (*storage.SegmentReader, error)
+}
+
 // Access authenticates and authorizes clients. Its methods are called by many goroutines at once.
 type Access interface {
 	// Admit identifies the client of a request and decides whether it may see the page. It may set headers of the answer. The

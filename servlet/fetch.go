@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"hash"
 	"io"
+	"io/fs"
 	"net"
 	"net/http"
 	"net/url"
@@ -142,14 +143,18 @@ func (f *Fetcher) get(ctx context.Context, rawURL string) (*http.Response, error
 	return resp, nil
 }
 
-// refusal is the error of an answer other than 200.
+// refusal is the error of an answer other than 200. That of 404 wraps fs.ErrNotExist.
 func refusal(rawURL string, resp *http.Response) error {
 	if resp.StatusCode == http.StatusOK {
 		return nil
 	}
 	_, reason, _ := strings.Cut(resp.Status, " ")
-	return javaerr.New(javaerr.HTTPGetFailed,
+	err := javaerr.New(javaerr.HTTPGetFailed,
 		"Image transfer servlet at %s failed with status code %d\nResponse message:\n%s", rawURL, resp.StatusCode, reason)
+	if resp.StatusCode == http.StatusNotFound {
+		err.Cause = fs.ErrNotExist
+	}
+	return err
 }
 
 // copyBody copies a body and checks its length and digest.

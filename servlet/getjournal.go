@@ -65,7 +65,12 @@ func (h *handler) getJournal(w http.ResponseWriter, r *http.Request) {
 		h.failed(w, r, jid, err)
 		return
 	}
-	segment, err := h.conf.Journals.OpenSegment(r.Context(), jid, first, parseInProgressOk(p))
+	var segment *storage.SegmentReader
+	if copies, ok := h.conf.Journals.(Copies); ok && p["damagedOk"] == "true" {
+		segment, err = copies.OpenCopy(r.Context(), jid, first)
+	} else {
+		segment, err = h.conf.Journals.OpenSegment(r.Context(), jid, first, parseInProgressOk(p))
+	}
 	if err != nil {
 		if notFound(err) {
 			h.sendError(w, r, http.StatusNotFound, fmt.Sprintf("No edit log found starting at txid %d", first))

@@ -86,7 +86,7 @@ type Dir struct {
 	lastFinal string                    // the finalized segment that has one
 	// paxosUnsynced: a record was written or removed, but the sync of paxos/ failed.
 	paxosUnsynced bool
-	syncing       map[string]*SyncDownload // by name; nil until this process has emptied edits.sync/
+	syncing       map[string]*SyncDownload // by path; nil until this process has emptied edits.sync/
 	purges        []*Purging               // under way, the earliest first
 }
 

@@ -11,7 +11,7 @@
 //	previous/, previous.tmp/, finalized.tmp/                        upgrade.go
 //	removed.tmp/                                                    rollback.go
 //	formatted.tmp/, current.tmp/                                    formatjournal.go
-//	edits.sync/                                                     peerfetch.go, damaged.go
+//	edits.sync/                                                     peerfetch.go, repair.go
 //	gojn.vote                                                       vote.go
 //	gojn.reserve                                                    package reserve
 //

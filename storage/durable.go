@@ -220,7 +220,7 @@ func (d *Dir) replaceByCopy(s Segment) (scanned, error) {
 	name := d.segmentPath(s.Name)
 	tmp := name + renewedSuffix
 	found, err := d.copyDurably(name, tmp)
-	if err != nil || !s.InProgress && !s.holds(found.Scan) { // what is damaged stays as it is: ReplaceDamaged finds its link in previous/
+	if err != nil || !s.InProgress && !s.holds(found.Scan) { // what is damaged stays as it is: a Repair finds its link in previous/
 		_ = d.fs.Remove(tmp) // garbage, and the next attempt truncates it
 		return found, err
 	}

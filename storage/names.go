@@ -14,6 +14,7 @@ const (
 	SuffixEmpty   = ".empty"   // a segment in progress without any transaction
 	SuffixTrash   = ".trash"   // cut off by discardSegments
 	SuffixStale   = ".stale"   // left open by a writer that has moved on; set aside by purgeLogs
+	SuffixTorn    = ".torn"    // as it was before a recovery cut off a batch that a power cut had torn
 	SuffixCorrupt = ".corrupt" // written by NameNodes only; ignored and purged here
 )
 

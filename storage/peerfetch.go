@@ -40,7 +40,8 @@ type SyncDownload struct {
 	Segment
 	d          *Dir
 	generation uint64
-	path       string
+	path       string   // in edits.sync/
+	urgent     bool     // it may take the space that is left to writers: none can begin without it
 	file       vfs.File // nil before the first Write, and once it is verified or ended
 	off        int64
 	looked     int64 // off, when it was looked for room last
@@ -53,22 +54,29 @@ type SyncDownload struct {
 // edits.sync/. It is refused where little space is left (ErrNoRoomToSync), with an IllegalStateException if the journal is
 // not formatted, and if that segment is being fetched already (ErrSyncSkipped).
 func (d *Dir) BeginSync(first, last TxID) (*SyncDownload, error) {
+	name := FinalizedName(first, last)
+	if last < first || first < 0 {
+		return nil, illegalState("There is no segment %s", name)
+	}
+	return d.beginDownload(Segment{First: first, Last: last, Name: name}, name, false)
+}
+
+// beginDownload begins a download into the file of that name in edits.sync/.
+func (d *Dir) beginDownload(s Segment, name string, urgent bool) (*SyncDownload, error) {
 	if err := d.keepLock(); err != nil {
 		return nil, err
 	}
-	name := FinalizedName(first, last)
+	w := &SyncDownload{Segment: s, d: d, generation: d.generation, path: d.path(syncDirName) + "/" + name, urgent: urgent}
 	switch {
 	case d.state != Normal:
 		return nil, illegalState("Journal %s is not formatted", d.o.Root)
-	case last < first || first < 0:
-		return nil, illegalState("There is no segment %s", name)
-	case d.syncing[name] != nil:
+	case d.syncing[w.path] != nil:
 		return nil, fmt.Errorf("%w: %s is being fetched already", ErrSyncSkipped, name)
 	}
 	if err := d.reserve.FillForPromises(); err != nil {
 		return nil, err
 	}
-	if err := d.roomToSync(); err != nil {
+	if err := w.checkRoom(); err != nil {
 		return nil, err
 	}
 	if d.syncing == nil {
@@ -80,19 +88,19 @@ func (d *Dir) BeginSync(first, last TxID) (*SyncDownload, error) {
 		}
 		d.syncing = make(map[string]*SyncDownload)
 	}
-	w := &SyncDownload{
-		Segment: Segment{First: first, Last: last, Name: name},
-		d:       d, generation: d.generation, path: d.path(syncDirName) + "/" + name,
-	}
 	if err := d.removeIfThere(w.path); err != nil {
 		return nil, err
 	}
-	d.syncing[name] = w
+	d.syncing[w.path] = w
 	return w, nil
 }
 
-// roomToSync may be called from any goroutine.
-func (d *Dir) roomToSync() error {
+// checkRoom may be called from any goroutine.
+func (w *SyncDownload) checkRoom() error {
+	if w.urgent {
+		return nil
+	}
+	d := w.d
 	info, err := d.data.Statfs(d.o.Root)
 	if err != nil {
 		return err
@@ -123,7 +131,7 @@ func (w *SyncDownload) write(p []byte) (n int, err error) {
 			return 0, err
 		}
 	case w.off-w.looked >= syncRoomStep:
-		if err := w.d.roomToSync(); err != nil {
+		if err := w.checkRoom(); err != nil {
 			return 0, err
 		}
 		w.looked = w.off
@@ -193,8 +201,8 @@ func (w *SyncDownload) Size() int64 { return w.off }
 // EndSync ends a download that will not be promoted, or that was: its file in edits.sync/ is removed, if it is still there.
 // The goroutine that writes to it has ended.
 func (d *Dir) EndSync(w *SyncDownload) error {
-	if d.syncing[w.Name] == w {
-		delete(d.syncing, w.Name)
+	if d.syncing[w.path] == w {
+		delete(d.syncing, w.path)
 	}
 	var err error
 	if w.file != nil {

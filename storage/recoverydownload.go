@@ -2,6 +2,7 @@ package storage
 
 import (
 	"errors"
+	"io"
 	"io/fs"
 	"os"
 
@@ -71,6 +72,19 @@ func (w *Download) Scan() (editlog.Scan, error) {
 	}
 	w.scan = &scan
 	return scan, nil
+}
+
+// MoveTo writes what was received to dst and empties the download.
+func (w *Download) MoveTo(dst io.Writer) error {
+	if w.file == nil {
+		return fs.ErrClosed
+	}
+	if _, err := io.Copy(dst, io.NewSectionReader(w.file, 0, w.off)); err != nil {
+		return err
+	}
+	w.off, w.scan = 0, nil
+	w.err = w.file.Truncate(0)
+	return w.err
 }
 
 // Finish makes the file and its name durable and closes it. The recovery record may be written then, not before. After an

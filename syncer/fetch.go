@@ -29,17 +29,6 @@ type copyID struct {
 	journal.SegmentRange
 }
 
-type badCopy struct {
-	at       time.Time
-	disputed bool // it is good, and contradicts what can still be read of the damaged one here
-}
-
-// wanted is a segment to fetch.
-type wanted struct {
-	journal.MissingSegment
-	damaged bool // it is here, and the copy replaces it
-}
-
 // fetchRound is what the downloads of one round have in common.
 type fetchRound struct {
 	*journalSyncer
@@ -51,25 +40,20 @@ type fetchRound struct {
 	segments  atomic.Int64
 }
 
-// fetchAll fetches what plan has in Replace and Fetch, the newest first. The error is one of this node, after which no other
+// fetchAll fetches what plan has in Fetch, the newest first. The error is one of this node, after which no other
 // segment would do better.
 func (s *journalSyncer) fetchAll(outer context.Context, base journal.SyncBase, plan journal.SyncPlan, sources []*source) error {
-	segments := make(chan wanted, len(plan.Replace)+len(plan.Fetch))
-	for _, m := range plan.Replace {
-		segments <- wanted{m, true}
-	}
+	segments := make(chan journal.MissingSegment, len(plan.Fetch))
 	for _, m := range slices.Backward(plan.Fetch) {
-		segments <- wanted{m, false}
+		segments <- m
 	}
 	close(segments)
 	if len(segments) == 0 {
 		return nil
 	}
-	if n := len(plan.Fetch); n > 0 {
-		first, last := plan.Fetch[0].First, plan.Fetch[n-1].Last
-		s.repeated.LogCause(slog.LevelInfo, "missing", storage.FinalizedName(first, last),
-			"segments are missing here, fetching them from other nodes", "segments", n, "first", first, "last", last)
-	}
+	first, last := plan.Fetch[0].First, plan.Fetch[len(plan.Fetch)-1].Last
+	s.repeated.LogCause(slog.LevelInfo, "missing", storage.FinalizedName(first, last),
+		"segments are missing here, fetching them from other nodes", "segments", len(plan.Fetch), "first", first, "last", last)
 	began := time.Now()
 	ctx, stop := context.WithCancelCause(outer)
 	defer stop(nil)
@@ -94,17 +78,13 @@ func (s *journalSyncer) fetchAll(outer context.Context, base journal.SyncBase, p
 }
 
 // fetch takes the first good copy of a segment.
-func (r *fetchRound) fetch(ctx context.Context, m wanted) {
-	name, disputed := storage.FinalizedName(m.First, m.Last), false
+func (r *fetchRound) fetch(ctx context.Context, m journal.MissingSegment) {
+	name := storage.FinalizedName(m.First, m.Last)
 	for i := range m.From { // each segment starts with another node
 		from := r.sources[m.From[(i+int(m.First))%len(m.From)]]
 		id := copyID{from.peer, m.SegmentRange}
 		known, _ := r.badCopies.Load(id)
-		if bad, _ := known.(badCopy); time.Since(bad.at) < badCopyTime && (m.damaged || !bad.disputed) {
-			disputed = disputed || bad.disputed
-			continue
-		}
-		if from.failures.Load() >= maxFailures {
+		if foundBad, _ := known.(time.Time); time.Since(foundBad) < badCopyTime || from.failures.Load() >= maxFailures {
 			continue
 		}
 		err := r.fetchFrom(ctx, m, from)
@@ -118,14 +98,8 @@ func (r *fetchRound) fetch(ctx context.Context, m wanted) {
 		case errors.Is(err, storage.ErrSyncSkipped), errors.Is(err, journal.ErrNotCommitted):
 			r.update(func(st *Status) { st.Missing-- }) // it came by other means, or the next round decides again
 			return
-		case errors.Is(err, storage.ErrDisputed):
-			disputed = true
-			r.badCopies.Store(id, badCopy{time.Now(), true})
-			r.repeated.Log(slog.LevelError, "disputed "+from.peer.String()+name,
-				"a damaged segment is not replaced: another node's copy contradicts it. Compare the files of all nodes; if the copy is right, "+
-					"move the damaged file out of current/, and the copy is fetched", args...)
 		case errors.Is(err, storage.ErrNotTheSegment):
-			r.badCopies.Store(id, badCopy{time.Now(), false})
+			r.badCopies.Store(id, time.Now())
 			r.repeated.Log(slog.LevelError, "bad "+from.peer.String()+name,
 				"another node's copy of a segment is bad: trying the other nodes; look at that node's disk", args...)
 		default:
@@ -134,18 +108,11 @@ func (r *fetchRound) fetch(ctx context.Context, m wanted) {
 				"a segment cannot be fetched from this node: trying the other nodes", args...)
 		}
 	}
-	r.update(func(st *Status) {
-		if disputed {
-			st.Missing--
-			st.Disputed++
-		} else {
-			st.Failed++
-		}
-	})
+	r.update(func(st *Status) { st.Failed++ })
 }
 
 // fetchFrom downloads a copy, checks it and moves it in.
-func (r *fetchRound) fetchFrom(ctx context.Context, m wanted, from *source) error {
+func (r *fetchRound) fetchFrom(ctx context.Context, m journal.MissingSegment, from *source) error {
 	w, err := r.journal.BeginSync(r.base, m.SegmentRange)
 	if err != nil {
 		return r.checkLocal(err)
@@ -167,7 +134,7 @@ func (r *fetchRound) fetchFrom(ctx context.Context, m wanted, from *source) erro
 	}
 	err = w.Verify()
 	if err == nil {
-		err = r.moveIn(w, m, from)
+		err = r.moveIn(w)
 	}
 	if err != nil {
 		return r.checkLocal(err)
@@ -182,30 +149,19 @@ func (r *fetchRound) fetchFrom(ctx context.Context, m wanted, from *source) erro
 	return nil
 }
 
-func (r *fetchRound) moveIn(w *storage.SyncDownload, m wanted, from *source) error {
-	if !m.damaged {
-		r.promoting.Lock()
-		defer r.promoting.Unlock()
-		refused, err := r.journal.PromoteSynced([]*storage.SyncDownload{w}, r.committed)
-		if err != nil {
-			return err
-		}
-		return refused[0]
+func (r *fetchRound) moveIn(w *storage.SyncDownload) error {
+	r.promoting.Lock()
+	defer r.promoting.Unlock()
+	refused, err := r.journal.PromoteSynced([]*storage.SyncDownload{w}, r.committed)
+	if err != nil {
+		return err
 	}
-	same, err := w.Compare()
-	if err == nil {
-		err = r.journal.ReplaceDamaged(w, r.committed)
-	}
-	if err == nil {
-		r.log.Info("a damaged segment was replaced by another node's copy", "name", w.Name, "peer", from.peer, "bytes", w.Size(),
-			"transactions", w.Last-w.First+1, "still_read_here", same)
-	}
-	return err
+	return refused[0]
 }
 
 // checkLocal ends the round for an error of this node. One that is about the copy, or a segment that is not needed, is none.
 func (r *fetchRound) checkLocal(err error) error {
-	for _, other := range []error{storage.ErrSyncSkipped, storage.ErrNotTheSegment, storage.ErrDisputed, journal.ErrNotCommitted} {
+	for _, other := range []error{storage.ErrSyncSkipped, storage.ErrNotTheSegment, journal.ErrNotCommitted} {
 		if errors.Is(err, other) {
 			return err
 		}

@@ -20,6 +20,7 @@ import (
 
 	"gojn/internal/javaerr"
 	"gojn/internal/peers"
+	"gojn/internal/quorum"
 	"gojn/jnserver"
 	"gojn/jnserver/journal"
 	"gojn/storage"
@@ -161,6 +162,24 @@ func (c *cluster) StorageInfo(_ context.Context, p peers.Peer, _ peers.Journal) 
 	return o.info, nil
 }
 
+func (c *cluster) Holders(ctx context.Context, jid string, info storage.StorageInfo, first storage.TxID) (list []quorum.Holder, _ int, _ error) {
+	if c.none {
+		return nil, 0, peers.ErrNotConfigured
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, o := range c.others {
+		if last, has := o.ends[first]; has && !o.down {
+			list = append(list, quorum.Holder{Node: o.Host, URL: peers.CopyURL("http://"+o.Host, jid, first, info), Finalized: true, Last: last})
+		}
+	}
+	return list, len(c.others) + 1, ctx.Err()
+}
+
+func (c *cluster) Holder(context.Context, string, string, storage.TxID) (quorum.Holder, error) {
+	return quorum.Holder{}, errors.New("a finalized copy does not change")
+}
+
 func (c *cluster) CheckURL(string) error { return nil }
 
 func (c *cluster) Fetch(ctx context.Context, raw string, dst io.Writer) (int64, error) {
@@ -264,7 +283,7 @@ func newBenchOn(t testing.TB, mem *vfs.Mem, c *cluster, configure func(*syncer.C
 		return b.hook(op)
 	}
 	b.node = jnserver.NewNode(jnserver.Config{
-		Env:      journal.Env{FS: vfs.Inject(b.mem, operation), Clock: realClock{}, Fetcher: c, CurrentPerm: 0o700, LockOwner: "1@here"},
+		Env:      journal.Env{FS: vfs.Inject(b.mem, operation), Clock: realClock{}, Fetcher: c, Holders: c, CurrentPerm: 0o700, LockOwner: "1@here"},
 		EditsDir: "/data/jn",
 	})
 	b.must(b.mem.MkdirAll("/data/jn/ns1", 0o755))

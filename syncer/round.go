@@ -23,26 +23,22 @@ type journalSyncer struct {
 	configured []peers.Journal
 	log        *slog.Logger
 	repeated   *loglimit.Logger
-	badCopies  sync.Map   // copyID to badCopy
+	badCopies  sync.Map   // copyID to the time when it was found bad
 	promoting  sync.Mutex // held while a segment is moved in: two at once would sync the directory under the journal's lock
 }
 
 func (s *Syncer) newJournal(j *journal.Journal, configured []peers.Journal) *journalSyncer {
-	s.updateStatus(j.ID(), func(*Status) {}) // from now on it is shown
+	s.updateStatus(j, func(*Status) {}) // from now on it is shown
 	log := s.cfg.Logger.With("jid", j.ID())
 	return &journalSyncer{Syncer: s, journal: j, configured: configured, log: log, repeated: repeated(log)}
 }
 
-func (s *journalSyncer) update(do func(*Status)) { s.updateStatus(s.journal.ID(), do) }
+func (s *journalSyncer) update(do func(*Status)) { s.updateStatus(s.journal, do) }
 
 // run makes rounds until ctx ends.
 func (s *journalSyncer) run(ctx context.Context) {
 	var next schedule
 	everySecond(ctx, func() {
-		if err := s.journal.CheckServed(ctx); err != nil && ctx.Err() == nil {
-			s.repeated.LogCause(slog.LevelWarn, "checking", err.Error(),
-				"a finalized segment is damaged, which cannot be recorded: trying again when it is read next", "error", err)
-		}
 		if !next.due(time.Now(), s.journal.Snapshot()) {
 			return
 		}
@@ -90,7 +86,7 @@ func (s *journalSyncer) round(ctx context.Context) (waitingFor storage.TxID, err
 		return storage.InvalidTxID, err
 	}
 	s.update(func(st *Status) {
-		st.Missing, st.Waiting, st.Disputed = len(plan.Fetch)+len(plan.Replace), len(plan.Waiting), len(plan.Disputed)
+		st.Missing, st.Waiting, st.Disputed = len(plan.Fetch), len(plan.Waiting), len(plan.Disputed)
 	})
 	s.logUnfetched(plan, sources)
 	waitingFor = storage.InvalidTxID

@@ -22,9 +22,8 @@ type schedule struct {
 	// waitingFor is the end of the first segment that was not known to be committed in the last round, InvalidTxID if there was
 	// none.
 	waitingFor storage.TxID
-	// damaged and gap are what the last call of due has seen.
-	damaged int
-	gap     storage.TxID
+	// gap is what the last call of due has seen.
+	gap storage.TxID
 }
 
 // due reports whether it is time for a round. All that it looks at is in memory.
@@ -32,14 +31,14 @@ func (s *schedule) due(now time.Time, journal *journal.Snapshot) bool {
 	if !journal.Formatted() {
 		return false
 	}
-	damaged, gap := len(journal.Damaged()), gapBeforeOpen(journal)
+	gap := gapBeforeOpen(journal)
 	committed := s.waitingFor > 0 && journal.CommittedKnown && journal.Committed >= s.waitingFor
-	if damaged > s.damaged || gap > s.gap || committed {
+	if gap > s.gap || committed {
 		if soon := now.Add(newGapPause); s.at.After(soon) {
 			s.at = soon
 		}
 	}
-	s.damaged, s.gap = damaged, max(gap, s.gap)
+	s.gap = max(gap, s.gap)
 	return !now.Before(s.at)
 }
 

@@ -1,19 +1,21 @@
 package syncer
 
 import (
+	"errors"
 	"maps"
 	"slices"
 	"time"
 
 	"gojn/internal/jmx"
+	"gojn/jnserver/journal"
+	"gojn/storage"
 )
 
 // Status is which segments a journal lacks, and how fetching them goes.
 type Status struct {
 	JournalID string
-	// Missing segments, damaged ones here included, are known to be committed, Waiting ones are not, and Disputed ones contradict
-	// each other, or what can still be read of a damaged one: as of the last round that another node answered in, less what has
-	// come since.
+	// Missing segments are known to be committed, Waiting ones are not, and Disputed ones contradict each other, or what can still
+	// be read of a damaged one: as of the last round that another node answered in, less what has come since.
 	Missing, Waiting, Disputed int
 	Fetching                   int // downloads under way
 	// Synced and SyncedBytes are what was fetched since the start. Failed counts each time that no node gave a good copy of a
@@ -30,13 +32,14 @@ type Status struct {
 }
 
 // updateStatus changes the Status of a journal.
-func (s *Syncer) updateStatus(jid string, do func(*Status)) {
+func (s *Syncer) updateStatus(j *journal.Journal, do func(*Status)) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.status[jid] == nil {
-		s.status[jid] = &Status{JournalID: jid}
+	if s.status[j.ID()] == nil {
+		s.status[j.ID()] = &Status{JournalID: j.ID()}
 	}
-	do(s.status[jid])
+	s.journals[j.ID()] = j
+	do(s.status[j.ID()])
 }
 
 // Status returns the Status of each open journal, by id. It waits for no disk and no node.
@@ -46,6 +49,11 @@ func (s *Syncer) Status() []Status {
 	list := make([]Status, 0, len(s.status))
 	for _, jid := range slices.Sorted(maps.Keys(s.status)) {
 		list = append(list, *s.status[jid])
+		for _, bad := range s.journals[jid].Snapshot().Bad {
+			if errors.Is(bad.NotRepaired, storage.ErrDisputed) {
+				list[len(list)-1].Disputed++
+			}
+		}
 	}
 	return list
 }

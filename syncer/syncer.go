@@ -1,5 +1,5 @@
-// Package syncer fetches finalized segments that this node's journals lack, or that are damaged here, from the other JournalNodes,
-// as Java's JournalNodeSyncer does in 3.x. What is missing and what may be moved in is decided in jnserver.
+// Package syncer fetches finalized segments that this node's journals lack from the other JournalNodes, as Java's
+// JournalNodeSyncer does in 3.x, and has damaged ones repaired (repair.go). What is missing and what may be moved in is decided in jnserver.
 //
 // Each journal has a goroutine that makes rounds (round.go): one as soon as the journal is formatted and open, then one every
 // dfs.journalnode.sync.interval, and sooner after a failure or when something new is missing (schedule.go). A round asks all other
@@ -70,8 +70,9 @@ type Syncer struct {
 	cfg     Config
 	limiter *rate.Limiter
 
-	mu     sync.Mutex         // held for a few additions only
-	status map[string]*Status // by journal id
+	mu       sync.Mutex                  // held for a few additions only
+	status   map[string]*Status          // by journal id
+	journals map[string]*journal.Journal // of these
 }
 
 // New returns a Syncer that does nothing before Run.
@@ -82,7 +83,7 @@ func New(cfg Config) *Syncer {
 	if cfg.Logger == nil {
 		cfg.Logger = slog.New(slog.DiscardHandler)
 	}
-	return &Syncer{cfg: cfg, limiter: newLimiter(cfg.Bandwidth), status: make(map[string]*Status)}
+	return &Syncer{cfg: cfg, limiter: newLimiter(cfg.Bandwidth), status: make(map[string]*Status), journals: make(map[string]*journal.Journal)}
 }
 
 // Run fetches segments until ctx ends, and returns when all that it started has ended: a disk that hangs delays it. It is called
@@ -105,20 +106,23 @@ func (s *Syncer) Run(ctx context.Context) {
 			running.Go(func() { s.formatMissing(ctx, c) })
 		}
 	}
-	known := make(map[*journal.Journal]bool)
-	everySecond(ctx, func() {
-		for _, j := range s.cfg.Node.Journals() {
-			if !known[j] {
-				known[j] = true
-				running.Go(func() { s.newJournal(j, configured).run(ctx) })
-			}
-		}
+	eachJournal(ctx, s.cfg.Node, func(j *journal.Journal) {
+		js := s.newJournal(j, configured)
+		var watching sync.WaitGroup
+		watching.Go(func() { watch(ctx, j, limitedFetcher{s.cfg.Fetcher, s.limiter}, js.log) })
+		js.run(ctx)
+		watching.Wait()
 	})
 }
 
-// Once makes one round for a journal, in place of Run, for a command that works while the node is stopped. Status has what is left.
+// Once makes one attempt at each repair and one round for a journal, in place of Run, for a command that works while the node is stopped. Status has what is left.
 func (s *Syncer) Once(ctx context.Context, j *journal.Journal) error {
 	configured, _ := s.cfg.Peers.Journals() // the round fails if the key of this journal is wrong
+	for _, bad := range j.Snapshot().Bad {
+		if err := j.Repair(ctx, bad.First, limitedFetcher{s.cfg.Fetcher, s.limiter}); err != nil {
+			s.cfg.Logger.Error("a damaged segment cannot be repaired", "jid", j.ID(), "name", bad.Name, "error", err)
+		}
+	}
 	_, err := s.newJournal(j, configured).round(ctx)
 	return errors.Join(err, j.ClearSync())
 }
@@ -140,21 +144,4 @@ func everySecond(ctx context.Context, do func()) {
 // repeated returns a logger for problems that last.
 func repeated(log *slog.Logger) *loglimit.Logger {
 	return loglimit.New(log, repeatInterval, maxRepeated, time.Now)
-}
-
-// Watch is for a node that does not ask others for segments. Until ctx ends it looks for damage where a reader was given a
-// finalized segment, and logs for each that is damaged how to repair it by hand.
-func Watch(ctx context.Context, node *jnserver.Node, log *slog.Logger) {
-	limited := repeated(log)
-	everySecond(ctx, func() {
-		for _, j := range node.Journals() {
-			_ = j.CheckServed(ctx) // the journal is closed, or its next call returns the error
-			for _, r := range j.Snapshot().Damaged() {
-				name := storage.FinalizedName(r.First, r.Last)
-				limited.Log(slog.LevelError, j.ID()+"/"+name, "a finalized segment is damaged, and no other node is asked for a copy: "+
-					"stop this node, copy the file from another one and start it again, or let it ask "+
-					"(dfs.journalnode.enable.sync, dfs.namenode.shared.edits.dir)", "jid", j.ID(), "name", name)
-			}
-		}
-	})
 }

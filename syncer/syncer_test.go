@@ -79,7 +79,7 @@ func TestKilled(t *testing.T) {
 	})
 }
 
-// TestWatch: damage is found also if no other node is asked for copies, and the log says how to repair it by hand.
+// TestWatch: damage is found also if no other node is asked for copies, and the journal says why it stays.
 func TestWatch(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newBench(t, &cluster{none: true}, nil).format().start()
@@ -89,9 +89,7 @@ func TestWatch(t *testing.T) {
 		b.hurt(1, 3)
 		passes(30 * time.Minute)
 		b.wantHas("[[1,3]]")
-		if n := b.log.count("copy the file from another"); n != 1 || !strings.Contains(b.log.text.String(), storage.FinalizedName(1, 3)) {
-			t.Errorf("%d lines:\n%s", n, b.log.text.String())
-		}
+		b.wantNotRepaired("no key names the nodes")
 	})
 }
 

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"gojn/internal/peers"
+	"gojn/internal/quorum"
 	"gojn/jnserver"
 	"gojn/jnserver/journal"
 	"gojn/storage"
@@ -26,6 +27,7 @@ type Progress func(done, total int)
 type Local struct {
 	*journal.Journal
 	cluster *Cluster
+	offers  *offers
 }
 
 // CheckOwner returns an error unless dir belongs to this user: the node might not be able to open what another one writes.
@@ -42,9 +44,11 @@ func CheckOwner(dir string) error {
 
 // OpenLocal opens the journal in root, an absolute path that need not exist. The error wraps vfs.ErrLocked if a node has it open.
 func (c *Cluster) OpenLocal(root string) (*Local, error) {
-	env := journal.Env{FS: vfs.OS(), Clock: clock{}, Fetcher: c.Fetcher(), CurrentPerm: c.Settings.EditsDirPerm, LockOwner: jnserver.LockOwner()}
+	others := &offers{Peers: c.peers}
+	env := journal.Env{FS: vfs.OS(), Clock: clock{}, Fetcher: c.Fetcher(), Holders: others, CurrentPerm: c.Settings.EditsDirPerm,
+		LockOwner: jnserver.LockOwner()}
 	j, err := journal.OpenJournal(env, filepath.Base(root), root)
-	return &Local{j, c}, err
+	return &Local{j, c, others}, err
 }
 
 type clock struct{}
@@ -53,7 +57,8 @@ func (clock) Now() time.Time { return time.Now() }
 
 // Fetch gets the segments that are missing or known to be damaged here from the nodes of q. log gets what is wrong with copies.
 func (l *Local) Fetch(ctx context.Context, q Quorum, progress Progress, log *slog.Logger) (syncer.Status, error) {
-	s := syncer.New(syncer.Config{Peers: offers{l.cluster.peers, q}, Fetcher: l.cluster.Fetcher(),
+	l.offers.quorum = q
+	s := syncer.New(syncer.Config{Peers: l.offers, Fetcher: l.cluster.Fetcher(),
 		Bandwidth: l.cluster.Settings.Sync.Bandwidth, Logger: log})
 	done := make(chan error)
 	go func() { done <- s.Once(ctx, l.Journal) }()
@@ -70,13 +75,13 @@ func (l *Local) Fetch(ctx context.Context, q Quorum, progress Progress, log *slo
 	}
 }
 
-// offers gives the syncer what the nodes have answered already, with a committed txid also for those of 2.x.
+// offers gives the syncer and repairs what the nodes have answered already, with a committed txid also for those of 2.x.
 type offers struct {
 	*peers.Peers
 	quorum Quorum
 }
 
-func (o offers) Of(context.Context, peers.Journal) (peers.List, error) {
+func (o *offers) Of(context.Context, peers.Journal) (peers.List, error) {
 	list := peers.List{Nodes: len(o.quorum.Nodes)}
 	for _, n := range o.quorum.Nodes {
 		if n.Listed && n.Formatted {
@@ -89,11 +94,26 @@ func (o offers) Of(context.Context, peers.Journal) (peers.List, error) {
 	return list, nil
 }
 
-func (o offers) Manifest(_ context.Context, peer peers.Peer, _ peers.Journal, _ storage.TxID) (peers.Manifest, error) {
+func (o *offers) Manifest(_ context.Context, peer peers.Peer, _ peers.Journal, _ storage.TxID) (peers.Manifest, error) {
 	n := o.quorum.Nodes[slices.IndexFunc(o.quorum.Nodes, func(n Node) bool { return n.Peer == peer })]
 	m := peers.Manifest{Committed: o.quorum.Committed(), URL: n.URL}
 	for _, r := range n.Segments {
 		m.Segments = append(m.Segments, peers.Segment(r))
 	}
 	return m, nil
+}
+
+// Holders needs no RPC, which a secure cluster refuses to an operator.
+func (o *offers) Holders(_ context.Context, jid string, info storage.StorageInfo, first storage.TxID) (list []quorum.Holder, _ int, _ error) {
+	for _, n := range o.quorum.Nodes {
+		if !n.Listed || !n.Formatted {
+			continue
+		}
+		h := quorum.Holder{Node: n.Address, URL: peers.CopyURL(n.URL, jid, first, info)}
+		if i := slices.IndexFunc(n.Segments, func(r Range) bool { return r.First == first }); i >= 0 {
+			h.Finalized, h.Last = true, n.Segments[i].Last
+		}
+		list = append(list, h)
+	}
+	return list, 0, nil
 }

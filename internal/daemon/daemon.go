@@ -110,7 +110,7 @@ func (o Options) start(s *hadoopconf.JournalNode, conf *hadoopconf.Configuration
 	config.Background = d.running.Go
 	config.Process = peers.NewProcess()
 	d.peers = newPeers(s, identity, config.Process, rpc.Addr, func(jid string) string { return d.node.Nameservice(jid) }, log)
-	config.Peers = d.peers
+	config.Peers, config.Holders = d.peers, d.peers
 	configured, _ := d.peers.Journals() // the syncer logs what is wrong with the keys
 	for _, j := range configured {
 		config.Named = append(config.Named, j.ID)

@@ -21,7 +21,7 @@ const slowSync = time.Second
 // logEvents returns the listener that logs the events of journals. A batch of edits is logged if it was slow, or at DEBUG.
 func logEvents(log *slog.Logger) journal.Listener {
 	log = logging.Named(log, logging.Journal)
-	refusals := loglimit.New(log, time.Hour, 500, time.Now)
+	refusals, repairs := loglimit.New(log, time.Hour, 500, time.Now), loglimit.New(log, time.Hour, 500, time.Now)
 	return func(jid string, event journal.Event) {
 		if e, ok := event.(journal.EditsWritten); ok && e.Took <= slowSync && !log.Enabled(context.Background(), slog.LevelDebug) {
 			return // before anything is allocated
@@ -49,7 +49,15 @@ func logEvents(log *slog.Logger) journal.Listener {
 		case journal.SegmentSetAside:
 			log.Warn("log segment set aside", "name", e.Name, "suffix", e.Suffix)
 		case journal.SegmentBad:
-			log.Error("log segment is damaged: it is neither finalized nor served to other nodes", "first", e.First, "reason", e.Reason)
+			log.Error("log segment is damaged: it will be repaired from other nodes", "first", e.First, "reason", e.Reason)
+		case journal.SegmentRepaired:
+			log.Info("a damaged segment was repaired", "name", e.Name, "last", e.Last, "filled", e.Filled, "peers", e.From)
+		case journal.SegmentCut:
+			log.Warn("the end of a damaged segment was cut off: it was never acknowledged", "name", e.Name, "last", e.Last,
+				"kept", e.Kept, "reason", e.Reason)
+		case journal.RepairFailed:
+			repairs.LogCause(slog.LevelError, jid+"/"+e.Name, e.Err.Error(), "a damaged segment cannot be repaired: trying again",
+				"jid", jid, "name", e.Name, "error", e.Err)
 		case journal.SegmentTrusted:
 			log.Info("log segment is complete again: all its acknowledged edits are on the disk", "first", e.First, "end", e.End)
 		case journal.RecoveryPrepared:

@@ -3,6 +3,7 @@ package daemon
 import (
 	"path"
 	"slices"
+	"strings"
 
 	"gojn/jnserver"
 	"gojn/servlet"
@@ -62,6 +63,9 @@ func journalHealth(j jnserver.JournalHealth) servlet.JournalHealth {
 			FreeInodes: j.Space.Free.FreeInodes, ReserveBytes: j.Space.Reserve.Left, AsOf: j.Space.AsOf.UTC()}
 	}
 	for _, b := range j.Bad {
+		if b.NotRepaired != nil {
+			b.Reason += "; not repaired: " + strings.Join(strings.Fields(b.NotRepaired.Error()), " ")
+		}
 		h.DamagedSegments = append(h.DamagedSegments, servlet.DamagedSegment{Name: b.Name, Reason: b.Reason})
 	}
 	return h

@@ -152,6 +152,14 @@ func (s segments) OpenSegment(_ context.Context, jid string, first storage.TxID,
 	return journal.OpenSegment(first, inProgressOK)
 }
 
+func (s segments) OpenCopy(_ context.Context, jid string, first storage.TxID) (*storage.SegmentReader, error) {
+	journal, err := s.node.Journal(jid, "")
+	if err != nil {
+		return nil, err
+	}
+	return journal.OpenCopy(first)
+}
+
 // list is the answer of /segments. It opens no journal, which would wait for a disk.
 func (s segments) list(jid string) (servlet.Segments, bool) {
 	for _, j := range s.node.Journals() {

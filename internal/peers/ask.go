@@ -113,7 +113,11 @@ func baseURL(peer Peer, from string, port uint32) (string, error) {
 
 // SegmentURL is where a node whose Manifest has URL base serves a finalized segment (Java GetJournalEditServlet.buildPath).
 func SegmentURL(base, jid string, first storage.TxID, info storage.StorageInfo) string {
+	return segmentURL(base, jid, first, info) + "&inProgressOk=false"
+}
+
+func segmentURL(base, jid string, first storage.TxID, info storage.StorageInfo) string {
 	namespace := fmt.Sprintf("%d:%d:%d:%s", info.LayoutVersion, info.NamespaceID, info.CTime, info.ClusterID)
-	return fmt.Sprintf("%s/getJournal?jid=%s&segmentTxId=%d&storageInfo=%s&inProgressOk=false",
+	return fmt.Sprintf("%s/getJournal?jid=%s&segmentTxId=%d&storageInfo=%s",
 		base, url.QueryEscape(jid), first, url.QueryEscape(namespace))
 }

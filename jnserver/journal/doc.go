@@ -10,7 +10,7 @@
 //  3. Write: the batch is in the segment file and synced, unless its last transaction was already known to be committed
 //     when it arrived; then it may be only written.
 //  4. FinalizeLogSegment: every byte of the segment is synced, then the rename is durable.
-//  5. PrepareRecovery: what it reports is synced; of a segment that cannot be trusted it reports nothing.
+//  5. PrepareRecovery: what it reports of a segment in progress is synced, and covers all that may have been acknowledged.
 //  6. AcceptRecovery: the downloaded copy is complete, scanned and durable, then the recovery record, then the rename.
 //
 // # Where to find what
@@ -20,6 +20,7 @@
 //	recovery.go, recoverydownload.go PrepareRecovery, AcceptRecovery
 //	trust.go                         can this segment be trusted? Everything that gives edits away asks here
 //	read.go, manifest.go, edits.go   what NameNodes read: /getJournal, getEditLogManifest, getJournaledEdits
+//	repair.go, repaircopies.go       segments that cannot be trusted, repaired from other nodes' copies
 //	peerfetch.go, fetchplan.go       segments that other nodes have and this one lacks
 //	purge.go, discard.go, format.go, upgrade.go, vote.go, space.go
 //	calls.go                         how a changing call runs: under the lock, with the directory in order, published at its end

@@ -31,7 +31,7 @@ type MissingSegment struct {
 type SyncPlan struct {
 	// Fetch is known to be committed.
 	Fetch []MissingSegment
-	// Replace is known to be committed and damaged here: a copy takes the place of what is here, see Journal.ReplaceDamaged.
+	// Replace is known to be committed and damaged here: that is the business of Journal.Repair.
 	Replace []MissingSegment
 	// Waiting is not known to be committed: a writer, or another node, has to say so first.
 	Waiting []MissingSegment

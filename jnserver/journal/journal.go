@@ -23,7 +23,8 @@ type Clock interface{ Now() time.Time }
 type SegmentFetcher interface {
 	// CheckURL refuses an address that Fetch could never use (java.net.MalformedURLException).
 	CheckURL(url string) error
-	// Fetch writes the whole body to dst and returns its length; a body that is not as long as announced is an error.
+	// Fetch writes the whole body to dst and returns its length; a body that is not as long as announced is an error. If
+	// the node has no such segment, the error wraps fs.ErrNotExist.
 	Fetch(ctx context.Context, url string, dst io.Writer) (int64, error)
 }
 
@@ -34,6 +35,8 @@ type Env struct {
 	Fetcher SegmentFetcher
 	// Peers are the other nodes; nil: none are known.
 	Peers Peers
+	// Holders are the same nodes, for repairs; nil: nothing is repaired.
+	Holders Holders
 	// Within bounds what is asked of them (context.WithTimeout); nil: not at all.
 	Within func(context.Context, time.Duration) (context.Context, context.CancelFunc)
 	Events Listener

@@ -141,10 +141,7 @@ func (j *Journal) PromoteSynced(downloads []*storage.SyncDownload, peersCommitte
 		promotion.MakeDurable()
 		err = j.withLockSilent(opSync, func() error {
 			later, aside, err := j.dir.EndPromotion(promotion)
-			for _, s := range aside {
-				j.edits.DropFrom(s.First) // what it held was decided elsewhere
-				j.emit(SegmentSetAside{Name: s.Name, Suffix: storage.SuffixStale})
-			}
+			j.setAside(aside)
 			for n, i := range places {
 				if err == nil {
 					refused[i] = later[n]
@@ -207,28 +204,10 @@ func (j *Journal) fetched(first, last storage.TxID) {
 	}
 }
 
-// ReplaceDamaged puts a verified download in the place of the damaged segment that storage.SyncDownload.Compare has compared it
-// with; peersCommitted is as for PromoteSynced. nil means that the copy is durable and trusted. The error wraps ErrNotCommitted, or
-// storage.ErrSyncSkipped if the segment is not damaged here any more or a recovery may be under way; otherwise it is this node's.
-func (j *Journal) ReplaceDamaged(w *storage.SyncDownload, peersCommitted storage.TxID) error {
-	j.mu.Lock()
-	defer j.mu.Unlock()
-	return j.runLocked(opSync, func() error {
-		if err := j.checkUsable(); err != nil {
-			return err
-		}
-		if !slices.Contains(j.Snapshot().Damaged(), SegmentRange{w.First, w.Last}) {
-			return fmt.Errorf("%w: %s is not damaged any more, or a recovery may be under way", storage.ErrSyncSkipped, w.Name)
-		}
-		if err := j.mayPromote(w, j.committedFor(peersCommitted)); err != nil {
-			return err
-		}
-		if err := j.dir.ReplaceDamaged(w); err != nil {
-			return javaerr.New(javaerr.ClassOf(err), "replacing the damaged segment %s: %w", j.path(w.Segment), err)
-		}
-		j.fetched(w.First, w.Last)
-		j.emit(SegmentSynced{First: w.First, Last: w.Last, Bytes: w.Size()})
-		j.emit(SegmentTrusted{First: w.First, End: w.Last})
-		return nil
-	})
+// setAside records segments in progress that finalized ones have replaced.
+func (j *Journal) setAside(aside []storage.Segment) {
+	for _, s := range aside {
+		j.edits.DropFrom(s.First) // what it held was decided elsewhere
+		j.emit(SegmentSetAside{Name: s.Name, Suffix: storage.SuffixStale})
+	}
 }

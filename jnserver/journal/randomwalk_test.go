@@ -351,8 +351,12 @@ func (w *walk) step() {
 // check compares the published state with the model, and the manifest with the files.
 func (w *walk) check() {
 	s, m := w.j.Snapshot(), w.m
+	unexplained := func(b journal.BadSegment) bool { // a purge may take the file of a recovery record away
+		_, accepted := m.paxos[b.First]
+		return !accepted || m.segments[b.First] != nil
+	}
 	if s.Promised != m.promised || s.Writer != m.writer || s.CommittedTxID() != m.committed || s.IsWriting != (m.open != 0) ||
-		s.IsWriting && s.Writing != m.open || len(s.Bad) != 0 {
+		s.IsWriting && s.Writing != m.open || slices.ContainsFunc(s.Bad, unexplained) {
 		w.t.Errorf("snapshot %+v\nmodel %+v", *s, *m)
 	}
 	var want []string

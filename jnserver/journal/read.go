@@ -57,27 +57,28 @@ func (j *Journal) OpenSegment(first storage.TxID, inProgressOK bool) (*storage.S
 	if !s.Formatted() {
 		return nil, javaerr.New(javaerr.IOException, "Invalid directory or I/O error occurred for dir: %s/current", s.Root)
 	}
-	var match *storage.Segment
-	for i := range s.Segments {
-		seg := &s.Segments[i]
-		if seg.First != first || seg.InProgress && !inProgressOK {
-			continue
-		}
-		if match == nil || !seg.InProgress { // a finalized segment beats one in progress
-			match = seg
-		}
-	}
-	if match == nil {
+	match, ok := s.segmentAt(first, inProgressOK)
+	if !ok {
 		return nil, fmt.Errorf("no edit log found starting at txid %d: %w", first, fs.ErrNotExist)
 	}
 	if reason, bad := s.notOffered(first); bad {
 		return nil, javaerr.New(javaerr.IOException, "log segment %s cannot be trusted here: %s", match.Name, reason)
 	}
-	r, err := j.dir.OpenSegment(*match)
+	r, err := j.dir.OpenSegment(match)
 	if err == nil && !match.InProgress {
 		j.served.add(first)
 	}
 	return r, err
+}
+
+// segmentAt is the segment that begins at first. A finalized one beats one in progress.
+func (s *Snapshot) segmentAt(first storage.TxID, inProgressOK bool) (match storage.Segment, ok bool) {
+	for _, seg := range s.Segments {
+		if seg.First == first && (!seg.InProgress || inProgressOK && !ok) {
+			match, ok = seg, true
+		}
+	}
+	return match, ok
 }
 
 // CheckServed reads the finalized segments again that readers were given since the last call, so that damage is known here as

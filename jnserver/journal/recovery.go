@@ -22,11 +22,18 @@ type RecoveryAnswer struct {
 	HasCommitted bool
 }
 
-// PrepareRecovery returns what this node has of a segment (Java Journal.prepareRecovery). If what it has cannot be trusted it
-// answers an IOException and so takes no part. What it reports is durable.
+// PrepareRecovery is PrepareRecoveryContext without a context.
 func (j *Journal) PrepareRecovery(r RequestInfo, first storage.TxID) (RecoveryAnswer, error) {
-	var answer RecoveryAnswer
-	err := j.withLock("prepareRecovery", func() error {
+	return j.PrepareRecoveryContext(context.Background(), r, first)
+}
+
+// PrepareRecoveryContext returns what this node has of a segment (Java Journal.prepareRecovery). One that cannot be trusted is
+// repaired first. If that fails and it is in progress, the answer is an IOException, and so the node takes no part. What it
+// reports of a segment in progress is durable.
+func (j *Journal) PrepareRecoveryContext(ctx context.Context, r RequestInfo, first storage.TxID) (answer RecoveryAnswer, err error) {
+	const op = "prepareRecovery"
+	repair := false
+	err = j.withLock(op, func() (err error) {
 		if err := j.begin(r); err != nil {
 			return err
 		}
@@ -39,43 +46,74 @@ func (j *Journal) PrepareRecovery(r RequestInfo, first storage.TxID) (RecoveryAn
 		if err := j.abandonUpgrade(reason); err != nil {
 			return err
 		}
-		record, accepted, err := j.paxos(first)
-		if err != nil {
-			return err
+		answer, err = j.recoveryAnswer(first)
+		if _, bad := j.trust.of(first); bad && j.env.Holders != nil {
+			repair = true
+			return nil
 		}
-		if accepted {
-			replaced, err := j.dir.CompleteAccept(record)
-			if err != nil {
-				return err
-			}
-			if replaced {
-				j.replaced(record)
-			}
-		}
-		state, err := j.stateForRecovery(first)
-		if err != nil {
-			return err
-		}
-		answer = RecoveryAnswer{
-			LastWriter: j.fence.writer,
-			Committed:  j.fence.committed, HasCommitted: j.fence.committedKnown,
-			Segment: state,
-		}
-		if accepted && (state == nil || state.InProgress) {
-			if state == nil || state.End != record.End {
-				return refuse(javaerr.IOException,
-					"Segment %d was accepted up to txid %d in epoch %d but what is on disk is %s: this node takes no part in the recovery",
-					first, record.End, record.AcceptedIn, describe(state))
-			}
-			answer.Segment = &SegmentState{Start: record.Start, End: record.End, InProgress: record.InProgress}
-			answer.AcceptedIn, answer.HasAccepted = record.AcceptedIn, true
-		}
-		j.emit(RecoveryPrepared{First: first, Answer: answer})
-		return nil
+		return j.prepared(first, answer, err)
 	})
+	if repair && err == nil {
+		j.repairForRecovery(ctx, first, r.Epoch)
+		err = j.withLock(op, func() (err error) {
+			if j.fence.promised != r.Epoch || j.fence.serial != r.Serial {
+				return refuse(javaerr.IOException, "The recovery of segment %d in epoch %d went on while this node repaired it", first, r.Epoch)
+			}
+			answer, err = j.recoveryAnswer(first)
+			return j.prepared(first, answer, err)
+		})
+	}
 	if err != nil {
 		return RecoveryAnswer{}, err
 	}
+	return answer, nil
+}
+
+// prepared reports an answer, unless there is an error instead.
+func (j *Journal) prepared(first storage.TxID, answer RecoveryAnswer, err error) error {
+	if err == nil {
+		j.emit(RecoveryPrepared{First: first, Answer: answer})
+	}
+	return err
+}
+
+// recoveryAnswer completes an accept that was interrupted, and looks at the segment.
+func (j *Journal) recoveryAnswer(first storage.TxID) (answer RecoveryAnswer, err error) {
+	record, accepted, err := j.paxos(first)
+	if err != nil {
+		return answer, err
+	}
+	if accepted {
+		replaced, err := j.dir.CompleteAccept(record)
+		if err != nil {
+			return answer, err
+		}
+		if replaced {
+			j.replaced(record)
+		}
+	}
+	state, err := j.stateForRecovery(first)
+	if err != nil {
+		return answer, err
+	}
+	answer = RecoveryAnswer{
+		LastWriter: j.fence.writer,
+		Committed:  j.fence.committed, HasCommitted: j.fence.committedKnown,
+		Segment: state,
+	}
+	if !accepted || state != nil && !state.InProgress {
+		return answer, nil
+	}
+	if state == nil || state.End != record.End {
+		reason := fmt.Sprintf("Segment %d was accepted up to txid %d in epoch %d but what is on disk is %s",
+			first, record.End, record.AcceptedIn, describe(state))
+		if state == nil || state.End < record.End {
+			j.mark(first, Damaged, reason)
+		}
+		return answer, refuse(javaerr.IOException, "%s: this node takes no part in the recovery", reason)
+	}
+	answer.Segment = &SegmentState{Start: record.Start, End: record.End, InProgress: record.InProgress}
+	answer.AcceptedIn, answer.HasAccepted = record.AcceptedIn, true
 	return answer, nil
 }
 
@@ -102,6 +140,9 @@ func (j *Journal) stateForRecovery(first storage.TxID) (*SegmentState, error) {
 	}
 	if err != nil { // what fails now, not what has failed first
 		bad.Reason = err.Error()
+	}
+	if bad.NotRepaired != nil {
+		bad.Reason += "; not repaired: " + bad.NotRepaired.Error()
 	}
 	return nil, refuse(javaerr.IOException, "Log segment %s/%s is %s here (%s): this node takes no part in the recovery",
 		j.dir.CurrentDir(), bad.Name, bad.Trust, bad.Reason)

@@ -1,13 +1,17 @@
 package journal
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"time"
 
 	"gojn/internal/javaerr"
+	"gojn/internal/quorum"
 	"gojn/storage"
+	"gojn/storage/editlog"
 )
 
 // download fetches a segment beside the log and makes it durable, from where the writer says, or, if that fails, from another
@@ -20,11 +24,8 @@ func (j *Journal) download(ctx context.Context, accept SegmentState, epoch stora
 	if !errors.As(err, &failed) || j.env.Peers == nil {
 		return d, fromURL, err
 	}
-	if j.env.Within != nil {
-		var cancel context.CancelFunc
-		ctx, cancel = j.env.Within(ctx, otherSources)
-		defer cancel()
-	}
+	ctx, cancel := j.within(ctx, otherSources)
+	defer cancel()
 	sources := j.env.Peers.Sources(ctx, j.jid, j.dir.Info(), accept.Start, accept.End)
 	if len(sources) > 0 {
 		j.emit(SourceFailed{State: accept, From: fromURL, Err: err})
@@ -61,35 +62,92 @@ func (w *localWriter) Write(p []byte) (n int, err error) {
 	return n, err
 }
 
-// downloadFrom fetches a segment from one source. Its content must end exactly where the accepted state does: Java does not
-// look.
+// downloadFrom fetches a segment from one source. Its content must be whole and end exactly where the accepted state does: Java
+// does not look.
 func (j *Journal) downloadFrom(ctx context.Context, accept SegmentState, epoch storage.Epoch, url string) (*storage.Download, error) {
 	d, err := j.dir.CreateDownload(accept.Start, epoch)
 	if err != nil {
 		return nil, err
 	}
-	err = func() error {
-		local := &localWriter{Writer: d}
-		if _, err := j.env.Fetcher.Fetch(ctx, url, local); err != nil && local.err == nil {
-			return &fetchError{err}
-		} else if err != nil {
-			return err
-		}
-		scan, err := d.Scan()
-		if err != nil {
-			return err
-		}
-		if why := scan.Holds(accept.Start, accept.End); why != nil {
-			return &fetchError{refuse(javaerr.IOException, "The segment downloaded from %s cannot be used where txids %s to %s were expected: %v",
-				url, accept.Start, accept.End, why)}
-		}
-		return d.Finish()
-	}()
+	local := &localWriter{Writer: d}
+	if _, err = j.env.Fetcher.Fetch(ctx, url, local); err != nil && local.err == nil {
+		err = &fetchError{err}
+	}
+	if err == nil {
+		err = j.checkDownload(ctx, d, accept, url)
+	}
+	if err == nil {
+		err = d.Finish()
+	}
 	if err != nil {
 		_ = d.Abandon() // err is what the caller must see
 		return nil, err
 	}
 	return d, nil
+}
+
+// checkDownload checks a download, and fills its holes from this node's copy and from those of the others. The source may be
+// Java's node, which does not look for damage, or one that has not met it yet.
+func (j *Journal) checkDownload(ctx context.Context, d *storage.Download, accept SegmentState, url string) error {
+	scan, err := d.Scan()
+	if err != nil {
+		return err
+	}
+	why := scan.Holds(accept.Start, accept.End)
+	if why != nil && j.env.Holders != nil && scan.End <= accept.End {
+		if err = j.refill(ctx, d, accept, url); err != nil {
+			why = fmt.Errorf("%w; %w", why, err)
+		} else if scan, err = d.Scan(); err != nil {
+			return err
+		} else {
+			why = scan.Holds(accept.Start, accept.End)
+		}
+	}
+	if why != nil {
+		return &fetchError{refuse(javaerr.IOException, "The segment downloaded from %s cannot be used where txids %s to %s were expected: %v",
+			url, accept.Start, accept.End, why)}
+	}
+	return nil
+}
+
+// refill writes a damaged download again, without its holes.
+func (j *Journal) refill(ctx context.Context, d *storage.Download, accept SegmentState, url string) error {
+	seg, here, err := j.dir.Find(accept.Start)
+	if !here {
+		seg = storage.Segment{First: accept.Start, InProgress: true, Name: storage.InProgressName(accept.Start)}
+	}
+	if err != nil {
+		return err
+	}
+	files, err := storage.NewRepair(j.dir, seg, true)
+	if err != nil {
+		return err
+	}
+	defer j.endRepair(files)
+	g, err := j.newGathering(files, accept.Start, j.Holder(accept.Start), j.env.Fetcher)
+	if err != nil {
+		return err
+	}
+	var failed error
+	content, err := files.Receive(func(w io.Writer) { failed = d.MoveTo(w) })
+	if err = cmp.Or(err, failed); err != nil {
+		return err
+	}
+	base := g.add(quorum.Holder{Node: url, Finalized: !accept.InProgress, Last: accept.End}, content)
+	var merge editlog.Merge
+	var merged editlog.Merged
+	ctx, cancel := j.within(ctx, otherSources)
+	defer cancel()
+	filled, err := g.gather(ctx, j.dir.Info(), otherSources, func() (_ bool, err error) {
+		merge, merged, err = g.merge(base, accept.End)
+		return merged.Complete, err
+	})
+	if !filled {
+		return cmp.Or(err, g.failure(merged.Last+1))
+	}
+	j.emit(SourceFailed{State: accept, From: url, Err: fmt.Errorf("it is damaged: %d transactions come from other copies", merged.Filled)})
+	_, err = merge.To(d)
+	return err
 }
 
 // otherSources is how long other sources are tried: by then the writer has given up, and its successor waits for the journal.

@@ -41,7 +41,7 @@ func (m Merge) To(dst io.Writer) (Merged, error) {
 		sources = append(sources, &source{Copy: c, w: c.window(), at: HeaderLen, after: HeaderLen})
 	}
 	base, same := sources[0], sources[:1+len(m.Same)]
-	out, done, readable := bufio.NewWriterSize(dst, windowSize), Merged{Last: m.First - 1}, m.Base.Last()
+	out, done, readable := bufio.NewWriterSize(dst, 32<<10), Merged{Last: m.First - 1}, m.Base.Last()
 	for ; m.Last == InvalidTxID && (done.Last < readable || base.at < base.end) || done.Last < m.Last; done.Last++ {
 		from, err := choose(sources, len(same), done.Last+1)
 		if err != nil {

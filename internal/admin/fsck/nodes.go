@@ -47,8 +47,9 @@ func Nodes(ctx context.Context, c *admin.Cluster, j peers.Journal, wait time.Dur
 // repairsItself reports whether a node will replace something that was found.
 func repairsItself(q admin.Quorum, r Report) bool {
 	return slices.ContainsFunc(q.Nodes, func(n admin.Node) bool {
-		return n.Health != nil && n.Health.Sync != nil &&
-			slices.ContainsFunc(r.Findings, func(f Finding) bool { return f.Where == n.Address && f.Repairable() })
+		return n.Health != nil && slices.ContainsFunc(r.Findings, func(f Finding) bool {
+			return f.Where == n.Address && f.Repairable() && (f.Problem == Damaged || n.Health.Sync != nil)
+		})
 	})
 }
 

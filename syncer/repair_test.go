@@ -3,8 +3,10 @@ package syncer_test
 import (
 	"bytes"
 	"errors"
+	"fmt"
 	"os"
 	"slices"
+	"strings"
 	"sync/atomic"
 	"syscall"
 	"testing"
@@ -52,8 +54,16 @@ func (b *bench) content(first, last storage.TxID) []byte {
 	return data
 }
 
-// TestReplace: a finalized segment that was damaged while the node runs is replaced by a good copy soon after a reader has read it.
-func TestReplace(t *testing.T) {
+// wantNotRepaired checks that one segment is damaged, and why it stays so.
+func (b *bench) wantNotRepaired(part string) {
+	b.t.Helper()
+	if bad := b.j.Snapshot().Bad; len(bad) != 1 || !strings.Contains(fmt.Sprint(bad[0].NotRepaired), part) {
+		b.t.Errorf("bad segments %+v, want one with %q", bad, part)
+	}
+}
+
+// TestRepair: a finalized segment that was damaged while the node runs is replaced by a good copy soon after a reader has read it.
+func TestRepair(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := &cluster{}
 		bad, good := c.node(90).add(1, 3, 4, 9, 10, 12), c.node(90).add(1, 3, 4, 9, 10, 12)
@@ -63,7 +73,7 @@ func TestReplace(t *testing.T) {
 		c.change(func() {
 			c.fetched = nil
 			bad.segments[4] = bytes.Clone(bad.segments[4])
-			bad.segments[4][80] ^= 1
+			bad.segments[4][8+21+15] ^= 1
 		})
 		b.hurt(4, 9)
 		passes(10 * time.Second)
@@ -74,17 +84,15 @@ func TestReplace(t *testing.T) {
 		if got := c.downloads(); len(got) > 2 || !slices.Contains(got, good.Host+" 4") {
 			t.Errorf("fetched %v", got)
 		}
-		if b.log.count("a damaged segment was replaced by another node's copy") != 1 || b.log.count("still_read_here=5") != 1 {
-			t.Error(b.log.text.String())
-		}
-		if st := b.s.Status()[0]; st.Missing != 0 || st.Disputed != 0 || st.Synced != 4 || len(b.j.Snapshot().Bad) > 0 {
+		if st := b.s.Status()[0]; st.Missing != 0 || st.Disputed != 0 || st.Synced != 3 || len(b.j.Snapshot().Bad) > 0 {
 			t.Errorf("%+v, bad %v", st, b.j.Snapshot().Bad)
 		}
 	})
 }
 
-// TestReplace_Disputed: a copy that contradicts what can still be read changes nothing and is logged once an hour; another node's copy that agrees is taken. An operator who moves the damaged file away gets the others'.
-func TestReplace_Disputed(t *testing.T) {
+// TestRepair_Disputed: a copy that contradicts what can still be read changes nothing and is fetched less and less often; another
+// node's copy that agrees is taken. An operator who moves the damaged file away gets the others'.
+func TestRepair_Disputed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := &cluster{}
 		first, second := c.node(90).add(1, 3, 4, 9), c.node(90).add(1, 3, 4, 9)
@@ -102,12 +110,10 @@ func TestReplace_Disputed(t *testing.T) {
 		if !bytes.Equal(b.content(4, 9), damaged) {
 			t.Error("it was replaced")
 		}
-		if st := b.s.Status()[0]; st.Disputed != 1 || st.Missing != 0 || len(c.downloads()) != 2 {
+		if st := b.s.Status()[0]; st.Disputed != 1 || st.Missing != 0 || len(c.downloads()) > 2*15 {
 			t.Errorf("%+v after %v", st, c.downloads())
 		}
-		if b.log.count("another node's copy contradicts it") != 2 || b.log.count("txid 7 at offset 71 is another operation there") != 2 {
-			t.Error(b.log.text.String())
-		}
+		b.wantNotRepaired("txid 7 at offset 71 is another operation there")
 		b.must(b.mem.Rename(file(4, 9), "/data/kept"))
 		passes(3 * time.Minute)
 		if !bytes.Equal(b.content(4, 9), other) {
@@ -134,15 +140,15 @@ func TestReplace_Disputed(t *testing.T) {
 			t.Errorf("%+v", st)
 		}
 		c.change(func() { good.down = false })
-		passes(3 * time.Minute)
+		passes(5 * time.Minute)
 		if st := b.s.Status()[0]; st.Disputed != 0 || !bytes.Equal(b.content(4, 9), segmentFile(4, 9)) {
 			t.Errorf("%+v\n%s", st, b.log.text.String())
 		}
 	})
 }
 
-// TestReplace_UnreadableDisk: a file that the disk cannot read is replaced like a damaged one, also after a time without space for it.
-func TestReplace_UnreadableDisk(t *testing.T) {
+// TestRepair_UnreadableDisk: a file that the disk cannot read is replaced like a damaged one, also after a time without space for it.
+func TestRepair_UnreadableDisk(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := &cluster{}
 		c.node(90).add(1, 3, 4, 9)
@@ -161,12 +167,11 @@ func TestReplace_UnreadableDisk(t *testing.T) {
 		b.hurt(4, 9)
 		passes(30 * time.Minute)
 		b.wantHas("[[1,3] [4,9]]")
-		if n := b.log.count("because of an error on this node"); n != 1 || b.log.count("too little space") != 1 {
-			t.Errorf("%d lines:\n%s", n, b.log.text.String())
-		}
+		b.wantNotRepaired("too little space")
 		b.mem.SetInfo(vfs.FSInfo{Kind: "mem", TotalBytes: 1 << 30, FreeBytes: 1 << 29, FreeInodes: 1 << 20})
-		passes(3 * time.Minute)
-		unreadable.Store(false)
-		b.wantHas("[[1,3] [4,9]]")
+		passes(5 * time.Minute)
+		if bad := b.j.Snapshot().Bad; len(bad) > 0 {
+			t.Errorf("%+v", bad)
+		}
 	})
 }

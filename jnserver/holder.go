@@ -1,0 +1,45 @@
+package jnserver
+
+import (
+	"context"
+
+	"gojn/hadooprpc"
+	"gojn/internal/quorum"
+	pb "gojn/qjournalpb"
+	"gojn/storage"
+)
+
+// journalStateMethod is getJournalState. Another gojn node that repairs a segment asks for that in the same call, which then reads
+// the disk.
+func (n *Node) journalStateMethod() hadooprpc.Method {
+	m := method(n, func(ctx context.Context, c call, r *pb.GetJournalStateRequestProto) (*pb.GetJournalStateResponseProto, error) {
+		answer, err := n.getJournalState(ctx, c, r)
+		if first, asked := pb.AskedSegment(r); asked && err == nil {
+			pb.SetHolder(answer, holderMessage(c.journal.Holder(storage.TxID(first))))
+		}
+		return answer, err
+	})
+	id := m.Key
+	m.Key = func(req any) string {
+		if _, asked := pb.AskedSegment(req.(*pb.GetJournalStateRequestProto)); asked {
+			return diskQueue + id(req)
+		}
+		return memoryQueue + id(req)
+	}
+	return m
+}
+
+func holderMessage(h quorum.Holder) pb.Holder {
+	m := pb.Holder{Had: int64(h.Had), Last: int64(h.Last)}
+	for flag, set := range map[int64]bool{
+		pb.HolderVotes: h.Votes, pb.HolderFinalized: h.Finalized, pb.HolderMovedOn: h.MovedOn, pb.HolderOrigin: h.Origin != nil,
+	} {
+		if set {
+			m.Flags |= flag
+		}
+	}
+	if o := h.Origin; o != nil {
+		m.Writer, m.AcceptedIn, m.AcceptedEnd = int64(o.Writer), int64(o.AcceptedIn), int64(o.AcceptedEnd)
+	}
+	return m
+}

@@ -1,0 +1,286 @@
+package journal_test
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+
+	"gojn/internal/quorum"
+	"gojn/jnserver/journal"
+	"gojn/storage"
+	"gojn/storage/vfs"
+)
+
+// nodes are journals in memory that can ask each other, with a writer that recovers segment 1 as QuorumJournalManager does.
+type nodes struct {
+	t     testing.TB
+	all   []*node
+	epoch storage.Epoch
+	// during is called in each download of a repair, before it.
+	during func(from *node)
+}
+
+type node struct {
+	*journal.Journal
+	nodes  *nodes
+	name   string
+	mem    *vfs.Mem
+	hook   func(vfs.Op) error
+	down   bool
+	java   bool // it tells other nodes no more than Java's does
+	serial int64
+}
+
+// disk is what a node has when it starts.
+type disk struct {
+	file      []byte       // of segment 1; nil: none
+	finalized storage.TxID // its last txid by its name
+	writer    storage.Epoch
+	promised  storage.Epoch // 0: the writer's
+	committed storage.TxID
+	accepted  storage.PaxosRecord
+	later     bool // it has segment 100, too
+	wiped     bool
+	java      bool
+	down      bool
+}
+
+const currentDir = journalRoot + "/current/"
+
+var openFile = currentDir + storage.InProgressName(1)
+
+func newNodes(t testing.TB, disks ...disk) *nodes {
+	t.Helper()
+	c := &nodes{t: t, epoch: 10}
+	for i, d := range disks {
+		n := &node{nodes: c, name: string(rune('A' + i)), mem: vfs.NewMem(), java: d.java, down: d.down}
+		c.all = append(c.all, n)
+		if !d.down || d.file != nil {
+			n.fill(d)
+			n.start()
+		}
+	}
+	return c
+}
+
+func (n *node) fill(d disk) {
+	t := n.nodes.t
+	defer func() { n.mem = everything(n.mem) }()
+	put := func(name string, data []byte) { writeTo(t, n.mem, currentDir+name, data) }
+	put("VERSION", fmt.Appendf(nil, "namespaceID=%d\nstorageType=JOURNAL_NODE\ncTime=1\nclusterID=%s\nlayoutVersion=%d\n",
+		fixtureInfo.NamespaceID, fixtureInfo.ClusterID, layout))
+	if d.wiped {
+		return
+	}
+	writer := cmp.Or(d.writer, 1)
+	put("last-promised-epoch", fmt.Appendln(nil, max(d.promised, writer, d.accepted.AcceptedIn)))
+	put("last-writer-epoch", fmt.Appendln(nil, writer))
+	if d.committed > 0 {
+		put("committed-txid", binary.BigEndian.AppendUint64(nil, uint64(d.committed)))
+	}
+	switch {
+	case d.finalized > 0:
+		put(storage.FinalizedName(1, d.finalized), d.file)
+	case d.file != nil:
+		put(storage.InProgressName(1), d.file)
+	}
+	if d.later {
+		put(storage.InProgressName(100), segmentFile(100, 100))
+	}
+	if d.accepted.AcceptedIn > 0 {
+		dir, err := storage.Open(storage.Options{FS: n.mem, Root: journalRoot})
+		must(t, err)
+		must(t, errors.Join(dir.SetPaxos(d.accepted), dir.Close()))
+	}
+}
+
+func (n *node) start() {
+	env := newEnv(vfs.Inject(n.mem, func(op vfs.Op) error {
+		if n.hook == nil {
+			return nil
+		}
+		return n.hook(op)
+	}), fetchFunc(n.nodes.fetch))
+	env.Holders, env.Within = n, context.WithTimeout
+	var err error
+	n.Journal, err = journal.OpenJournal(env, "ns1", journalRoot)
+	must(n.nodes.t, err)
+}
+
+func (c *nodes) named(name string) *node { return c.all[name[0]-'A'] }
+
+func (n *node) Holders(ctx context.Context, jid string, _ storage.StorageInfo, first storage.TxID) (list []quorum.Holder, _ int, err error) {
+	for _, o := range n.nodes.all {
+		if o == n {
+			continue
+		}
+		h, silent := n.Holder(ctx, jid, o.name, first)
+		if err = errors.Join(err, silent); silent == nil {
+			list = append(list, h)
+		}
+	}
+	return list, len(n.nodes.all), err
+}
+
+func (n *node) Holder(_ context.Context, _, name string, first storage.TxID) (quorum.Holder, error) {
+	o := n.nodes.named(name)
+	if o.down {
+		return quorum.Holder{}, errors.New(name + " is down")
+	}
+	h := o.Journal.Holder(first)
+	if h.Node, h.URL = name, name+" copy "+first.String(); o.java {
+		h.Origin, h.Votes, h.Had = nil, true, o.Snapshot().CommittedTxID()
+	}
+	return h, nil
+}
+
+// fetch takes "<node> copy <txid>" from a repair and "<node> segment <txid>" from a writer.
+func (c *nodes) fetch(_ context.Context, url string, dst io.Writer) (int64, error) {
+	words := strings.Fields(url)
+	from := c.named(words[0])
+	first, _ := strconv.Atoi(words[2])
+	open := func(first storage.TxID) (*storage.SegmentReader, error) { return from.OpenSegment(first, true) }
+	if words[1] == "copy" || from.java {
+		open = from.OpenCopy
+	}
+	if c.during != nil && words[1] == "copy" {
+		c.during(from)
+	}
+	r, err := open(storage.TxID(first))
+	if err != nil {
+		return 0, err
+	}
+	defer r.File.Close()
+	return io.Copy(dst, io.NewSectionReader(r.File, 0, r.Visible))
+}
+
+func (n *node) info() journal.RequestInfo {
+	n.serial++
+	return journal.RequestInfo{JournalID: "ns1", Epoch: n.nodes.epoch, Serial: n.serial}
+}
+
+// promise begins a recovery on the nodes that are up.
+func (c *nodes) promise() {
+	c.epoch++
+	for _, n := range c.all {
+		if !n.down {
+			_, _, _ = n.NewEpoch(fixtureInfo, c.epoch, "") // a wiped one refuses
+		}
+	}
+}
+
+type vote struct {
+	journal.RecoveryAnswer
+	from *node
+}
+
+// prepare returns the answers of those that take part, in the order of the nodes from the one at first on.
+func (c *nodes) prepare(first int) (votes []vote) {
+	for i := range c.all {
+		if n := c.all[(first+i)%len(c.all)]; !n.down {
+			if answer, err := n.PrepareRecovery(n.info(), 1); err == nil {
+				votes = append(votes, vote{answer, n})
+			}
+		}
+	}
+	return votes
+}
+
+// best is SegmentRecoveryComparator.
+func best(votes []vote) vote {
+	rank := func(v vote) []int64 {
+		switch {
+		case v.Segment == nil:
+			return []int64{0}
+		case !v.Segment.InProgress:
+			return []int64{2}
+		}
+		return []int64{1, int64(max(v.LastWriter, v.AcceptedIn)), int64(v.Segment.End)}
+	}
+	return slices.MaxFunc(votes, func(a, b vote) int { return slices.Compare(rank(a), rank(b)) })
+}
+
+func (v vote) end() storage.TxID {
+	if v.Segment == nil {
+		return 0
+	}
+	return v.Segment.End
+}
+
+// decide ends a recovery with the first majority of the votes. It returns the end of the segment, or -1 if no writer becomes active.
+func (c *nodes) decide(votes []vote) storage.TxID {
+	majority := quorum.Majority(len(c.all))
+	if len(votes) < majority {
+		return -1
+	}
+	votes = votes[:majority]
+	chosen := best(votes)
+	if chosen.Segment == nil {
+		return 0
+	}
+	if slices.ContainsFunc(votes, func(v vote) bool { return v.HasCommitted && v.Committed > chosen.end() }) {
+		return -1
+	}
+	for _, call := range []func(*node) error{
+		func(n *node) error {
+			return n.AcceptRecovery(context.Background(), n.info(), *chosen.Segment, chosen.from.name+" segment 1")
+		},
+		func(n *node) error { return n.FinalizeLogSegment(n.info(), 1, chosen.end()) },
+	} {
+		done := 0
+		for _, n := range c.all {
+			if !n.down && call(n) == nil {
+				done++
+			}
+		}
+		if done < majority {
+			return -1
+		}
+	}
+	return chosen.end()
+}
+
+func (c *nodes) recover() storage.TxID {
+	c.promise()
+	return c.decide(c.prepare(0))
+}
+
+// has reports whether the node has finalized segment 1 with just these bytes, or with padding after them.
+func (n *node) has(file []byte, last storage.TxID) bool {
+	name := currentDir + storage.FinalizedName(1, last)
+	if _, err := n.mem.Stat(name); err != nil {
+		return false
+	}
+	return bytes.HasPrefix(readFrom(n.nodes.t, n.mem, name), file)
+}
+
+// why is what stands in the way of the node's repair.
+func (n *node) why() string {
+	var text []string
+	for _, b := range n.Snapshot().Bad {
+		text = append(text, fmt.Sprintf("%s: %s; %v", n.name, b.Reason, b.NotRepaired))
+	}
+	return strings.Join(text, "\n")
+}
+
+func (c *nodes) why() (text string) {
+	for _, n := range c.all {
+		if n.Journal != nil {
+			text += "\n" + n.why()
+		}
+	}
+	return text
+}
+
+// padded is the file of a segment in progress.
+func padded(file []byte) []byte {
+	return slices.Concat(file, bytes.Repeat([]byte{0xFF}, 1024-len(file)%512))
+}

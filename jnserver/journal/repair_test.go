@@ -1,0 +1,463 @@
+package journal_test
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"sync"
+	"syscall"
+	"testing"
+
+	"gojn/jnserver/journal"
+	"gojn/storage"
+	"gojn/storage/editlog"
+	"gojn/storage/vfs"
+)
+
+// placeOf is where a transaction lies in history.
+func placeOf(tx storage.TxID) (from, to int) {
+	return len(history(tx-1, "one")), len(history(tx, "one"))
+}
+
+// edited is a file of history in which change has got the frames of some transactions.
+func edited(file []byte, change func(frame []byte), txs ...storage.TxID) []byte {
+	file = bytes.Clone(file)
+	for _, tx := range txs {
+		from, to := placeOf(tx)
+		change(file[from:to])
+	}
+	return file
+}
+
+// wrongBit leaves a frame that can be recognized, and overwritten none.
+func wrongBit(file []byte, txs ...storage.TxID) []byte {
+	return edited(file, func(frame []byte) { frame[12] ^= 0x40 }, txs...)
+}
+
+func overwritten(file []byte, txs ...storage.TxID) []byte {
+	return edited(file, func(frame []byte) { copy(frame, bytes.Repeat([]byte{0xA5}, len(frame))) }, txs...)
+}
+
+// torn is the history up to txid 40, of which the batch from 11 on has lost its first sector.
+func torn(fill byte) []byte {
+	file := padded(history(40, "one"))
+	from, _ := placeOf(11)
+	copy(file[from:512], bytes.Repeat([]byte{fill}, 512))
+	return file
+}
+
+func one(last storage.TxID) []byte { return padded(history(last, "one")) }
+func two(last storage.TxID) []byte { return padded(history(last, "two")) }
+
+func accepted(end storage.TxID, in storage.Epoch) storage.PaxosRecord {
+	return storage.PaxosRecord{Start: 1, End: end, InProgress: true, AcceptedIn: in}
+}
+
+var off = disk{down: true}
+
+// abstains is the end of a node that takes no part.
+const abstains = -1
+
+// TestRepairInRecovery: what the first node answers to a recovery, after it has asked the others for their copies.
+func TestRepairInRecovery(t *testing.T) {
+	cutOut := func(file []byte, tx storage.TxID) []byte {
+		from, to := placeOf(tx)
+		return slices.Concat(file[:from], file[to:])
+	}
+	noHeader := func(file []byte) []byte { return slices.Concat([]byte{0x7F}, file[1:]) }
+	// Two writers have begun and ended the segment alike, with other operations between.
+	ended := func(writer string) []byte { return padded(append(history(2, writer), frameWith(3, "")...)) }
+	for _, c := range []struct {
+		name  string
+		disks []disk
+		end   storage.TxID
+		why   string // it abstains
+		kept  string // the suffix of the old file
+	}{
+		{"a wrong bit, and a node that lags", []disk{{file: wrongBit(one(20), 5), committed: 10}, off, {file: one(10)}}, 20, "", ""},
+		{"a wrong bit beyond the one that lags", []disk{{file: wrongBit(one(20), 15), committed: 10}, off, {file: one(10)}},
+			abstains, "has txid 15", ""},
+		{"a wrong bit in the last frame", []disk{{file: wrongBit(one(20), 20)}, {file: one(20)}, off}, 20, "", ""},
+		{"the same, and no other node has it", []disk{{file: wrongBit(one(20), 20)}, {file: one(19)}, {file: one(19)}},
+			abstains, "this node has damage that no power cut leaves", ""},
+		{"a longer copy is not taken over", []disk{{file: wrongBit(one(10), 5)}, {file: one(20)}, off}, 10, "", ""},
+		{"pieces of two copies", []disk{{file: overwritten(one(20), 5, 6)}, {file: overwritten(one(20), 5)}, {file: overwritten(one(9), 6)}},
+			20, "", ""},
+		{"a transaction cut out", []disk{{file: cutOut(one(20), 5)}, {file: cutOut(one(20), 9)}, off}, 20, "", ""},
+		{"the header", []disk{{file: noHeader(one(20))}, {file: one(3)}, off}, 20, "", ""},
+		{"the header on all", []disk{{file: noHeader(one(20))}, {file: noHeader(one(20))}, off}, abstains, "has txid 1", ""},
+		{"from Java's node", []disk{{file: overwritten(one(20), 5)}, {file: one(10), java: true}, off}, 20, "", ""},
+		{"five nodes", []disk{{file: overwritten(one(3), 2, 3)}, {file: one(3)}, {}, off, off}, 3, "", ""},
+
+		{"an earlier writer's copy", []disk{{file: overwritten(two(3), 2, 3), writer: 2}, off, {file: one(3)}}, abstains, "has txid 2", ""},
+		{"the same on Java's node", []disk{{file: overwritten(two(3), 2, 3), writer: 2}, off, {file: one(3), java: true}},
+			abstains, "has txid 2", ""},
+		{"equal ends of the segment", []disk{{file: overwritten(ended("two"), 2), writer: 2}, off, {file: ended("one"), java: true}},
+			abstains, "has txid 2", ""},
+		{"a copy that contradicts", []disk{{file: overwritten(two(3), 2), writer: 2}, off, {file: one(3), java: true}},
+			abstains, "txid 3 at offset 54 is another operation there", ""},
+		{"an older file on a node of the same writer", []disk{{file: overwritten(two(3), 2, 3), writer: 2}, off, {file: one(3), writer: 2, later: true}},
+			abstains, "has txid 2", ""},
+		{"the same writer, and too few nodes to know that it has not moved on",
+			[]disk{{file: overwritten(two(3), 2, 3), writer: 2}, {file: one(3), writer: 2}, off, off, off}, abstains, "has txid 2", ""},
+		{"the same writer, and a copy from a recovery", []disk{{file: overwritten(two(3), 2, 3), writer: 4, accepted: accepted(3, 5)}, off,
+			{file: one(3), writer: 4}}, abstains, "has txid 2", ""},
+		{"two copies of one recovery", []disk{{file: overwritten(two(3), 2, 3), accepted: accepted(3, 5)}, off,
+			{file: two(3), writer: 2, accepted: accepted(3, 5)}}, 3, "", ""},
+		{"an accepted copy that was cut short", []disk{{file: history(2, "one"), accepted: accepted(4, 5)}, off, {file: one(9)}}, 4, "", ""},
+		{"garbage after an accepted copy", []disk{{file: wrongBit(one(5), 5), accepted: accepted(4, 5)}, off, off}, 4, "", ""},
+
+		{"the others have finalized less", []disk{{file: overwritten(one(9), 8)}, {file: history(6, "one"), finalized: 6}, off}, 6, "", ".stale"},
+		{"the others have finalized another history", []disk{{file: overwritten(two(4), 3)}, {file: history(6, "one"), finalized: 6}, off},
+			6, "", ".stale"},
+		{"a later recovery has chosen less", []disk{{file: overwritten(one(9), 8)}, {file: one(6), accepted: accepted(6, 5)}, off}, 6, "", ".stale"},
+		{"an earlier recovery has chosen less", []disk{{file: overwritten(one(9), 8), writer: 6}, {file: one(6), accepted: accepted(6, 5)}, off},
+			abstains, "has txid 8", ""},
+		{"a later recovery has chosen another history", []disk{{file: overwritten(one(4), 3)}, {file: two(6), accepted: accepted(6, 5)}, off},
+			2, "", ".stale"},
+		{"a later writer has started the segment again", []disk{{file: overwritten(one(4), 3)}, {file: two(2), writer: 2}, off}, 2, "", ".stale"},
+		{"a later writer, on a node that lacks the segment", []disk{{file: overwritten(one(4), 3)}, {writer: 2}, off}, abstains, "has txid 3", ""},
+
+		{"torn, whole, off", []disk{{file: torn(0xFF), committed: 10}, {file: one(40)}, off}, 40, "", ""},
+		{"torn, torn, whole", []disk{{file: torn(0xFF)}, {file: torn(0)}, {file: one(40), java: true}}, 40, "", ""},
+		{"torn on all", []disk{{file: torn(0xFF), committed: 10}, {file: torn(0)}, {file: torn(0xFF), java: true}}, 10, "", ".torn"},
+		{"torn, torn, without the batch", []disk{{file: torn(0xFF)}, {file: torn(0xFF)}, {file: one(10)}}, 10, "", ".torn"},
+		{"torn, and another node has its beginning", []disk{{file: torn(0xFF)}, {file: one(12)}, {}}, 12, "", ".torn"},
+		{"torn on the only node", []disk{{file: torn(0xFF)}}, 10, "", ".torn"},
+		{"torn, torn, off", []disk{{file: torn(0xFF)}, {file: torn(0xFF)}, off}, abstains, "not all nodes have answered", ""},
+		{"torn, without the batch, off", []disk{{file: torn(0xFF)}, {file: one(10)}, off}, abstains, "not all nodes have answered", ""},
+		{"torn, torn, wiped", []disk{{file: torn(0xFF)}, {file: torn(0xFF)}, {wiped: true}}, abstains, "C was wiped", ""},
+		{"torn, torn, an empty Java node", []disk{{file: torn(0xFF)}, {file: torn(0xFF)}, {java: true}}, abstains, "C may have been wiped", ""},
+		{"torn, but committed", []disk{{file: torn(0xFF)}, {file: torn(0xFF)}, {file: one(10), committed: 11}}, abstains, "C knows that it was written", ""},
+		{"torn, but accepted", []disk{{file: torn(0xFF), writer: 6}, {file: torn(0xFF), accepted: accepted(40, 5)}, {file: one(10)}},
+			abstains, "B has accepted it", ""},
+		{"torn, but finalized", []disk{{file: torn(0xFF)}, {file: torn(0xFF), finalized: 40}, {file: one(10)}}, abstains, "B has finalized", ""},
+		{"torn, and damaged there on another node", []disk{{file: torn(0xFF)}, {file: wrongBit(one(40), 11)}, {file: one(10)}},
+			abstains, "B has damage that no power cut leaves", ""},
+		{"torn, and damaged further on", []disk{{file: wrongBit(torn(0xFF), 30)}, {file: one(10)}, {file: one(10)}},
+			abstains, "this node has damage that no power cut leaves", ""},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			all := newNodes(t, c.disks...)
+			a, before := all.all[0], all.smallFiles()
+			all.promise()
+			answer, err := a.PrepareRecovery(a.info(), 1)
+			if c.end == abstains {
+				if err == nil || !strings.Contains(err.Error(), c.why) {
+					t.Errorf("it answers %v, %v; want %q", answer.Segment, err, c.why)
+				}
+				if !bytes.Equal(readFrom(t, a.mem, openFile), c.disks[0].file) {
+					t.Error("the file has changed")
+				}
+				return
+			}
+			if end := (vote{answer, a}).end(); err != nil || end != c.end {
+				t.Fatalf("it answers txid %d, %v; want %d", end, err, c.end)
+			}
+			if scan, err := readSegment(t, a.Journal, 1); err != nil || scan.Holds(1, c.end) != nil || a.Snapshot().Highest != c.end {
+				t.Errorf("readers get %+v, %v, up to txid %d", scan, err, a.Snapshot().Highest)
+			}
+			var kept []string
+			for _, name := range names(t, a.mem, currentDir) {
+				if suffix, ok := strings.CutPrefix(currentDir+name, openFile); ok && suffix != "" {
+					if kept = append(kept, suffix); !bytes.Equal(readFrom(t, a.mem, openFile+suffix), c.disks[0].file) {
+						t.Errorf("%s is not the old file", name)
+					}
+				}
+			}
+			if got := strings.Join(kept, ""); got != c.kept {
+				t.Errorf("the old file is kept as %q, want %q", got, c.kept)
+			}
+			if after := all.smallFiles(); after != before {
+				t.Errorf("epochs and records were\n%s\nand are\n%s", before, after)
+			}
+			if slices.Contains(names(t, a.mem, journalRoot), "edits.sync") {
+				t.Errorf("left over: %v", names(t, a.mem, journalRoot+"/edits.sync"))
+			}
+		})
+	}
+}
+
+// smallFiles is what no repair may change on any node.
+func (c *nodes) smallFiles() (text string) {
+	for _, n := range c.all {
+		if n.Journal != nil {
+			text += fmt.Sprintln(n.name, *n.Journal.Holder(1).Origin, n.Snapshot().CommittedTxID())
+		}
+	}
+	return text
+}
+
+// TestRepairWithoutWriter: a repair without a recovery fills holes, and gives up nothing that is not known to be decided.
+func TestRepairWithoutWriter(t *testing.T) {
+	finalized := func(file []byte) disk { return disk{file: file, finalized: 6} }
+	whole := history(6, "one")
+	for _, c := range []struct {
+		name  string
+		disks []disk
+		want  []byte // nil: it stays
+		why   string
+	}{
+		{"in progress", []disk{{file: wrongBit(one(6), 2)}, {file: one(3)}, off}, whole, ""},
+		{"finalized", []disk{finalized(overwritten(whole, 1, 2, 3, 4, 5, 6)), finalized(whole), off}, whole, ""},
+		{"finalized, and empty", []disk{finalized([]byte{}), finalized(whole), off}, whole, ""},
+		{"finalized, from a copy in progress", []disk{finalized(overwritten(whole, 2)), {file: one(3)}, off}, whole, ""},
+		{"finalized, from an older copy in progress", []disk{finalized(overwritten(whole, 2)), {file: one(3), later: true}, off}, whole, ""},
+		{"finalized, and nothing to compare", []disk{finalized(overwritten(whole, 2, 3)), {file: two(3)}, off}, nil, "has txid 2"},
+		{"finalized with another end", []disk{finalized(overwritten(whole, 2)), {file: history(7, "one"), finalized: 7}, off}, nil, "has txid 2"},
+		{"finalized, with more than its name says", []disk{finalized(history(7, "one")), finalized(whole), off}, nil, "has txid 7"},
+		{"torn on all", []disk{{file: torn(0xFF)}, {file: torn(0xFF)}, {file: torn(0xFF)}}, nil, "has txid 11"},
+		{"the others have finalized less", []disk{{file: overwritten(one(9), 8), committed: 5}, finalized(whole), off}, nil, "has txid 8"},
+		{"and a writer says so", []disk{{file: overwritten(one(9), 8), committed: 6}, finalized(whole), off}, whole, ""},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			a := newNodes(t, c.disks...).all[0]
+			if len(a.Snapshot().Bad) != 1 {
+				t.Fatal("the start has not found it")
+			}
+			err := a.Repair(t.Context(), 1, nil)
+			got := readFrom(t, a.mem, currentDir+a.Snapshot().Segments[0].Name)
+			if c.want == nil {
+				if err == nil || !strings.Contains(a.why(), c.why) || !bytes.Equal(got, c.disks[0].file) {
+					t.Errorf("%v, want %q and the old file; %s", err, c.why, a.why())
+				}
+			} else if err != nil || !bytes.Equal(got, c.want) || len(a.Snapshot().Bad) > 0 {
+				t.Errorf("%v, %q; %s", err, got, a.why())
+			}
+		})
+	}
+}
+
+// TestCutWaitsForPromises: a batch may still arrive at a node that has not promised the recovery's epoch. The cut waits for that
+// promise, and does not happen if the batch has come.
+func TestCutWaitsForPromises(t *testing.T) {
+	for _, arrives := range []bool{false, true} {
+		c := newNodes(t, disk{file: torn(0xFF)}, disk{file: torn(0xFF)}, disk{})
+		a, late := c.all[0], c.all[2]
+		w := &writer{Epoch: 1}
+		must(t, late.StartLogSegment(w.Info(), 1, layout))
+		write := func(first, last storage.TxID) {
+			from, _ := placeOf(first)
+			must(t, late.Write(w.Info(), journal.Batch{Segment: 1, First: first, Count: int64(last - first + 1), Records: history(last, "one")[from:]}))
+		}
+		write(1, 10)
+		late.down = true
+		c.promise()
+		late.down = false
+		asked := 0
+		c.during = func(from *node) { // after its first answer and its file, before the second answer
+			if from != late {
+				if asked++; asked == 2 {
+					if arrives {
+						write(11, 40)
+					}
+					_, _, err := late.NewEpoch(fixtureInfo, c.epoch, "")
+					must(t, err)
+				}
+			}
+		}
+		answer, err := a.PrepareRecovery(a.info(), 1)
+		if end, want := (vote{answer, a}).end(), map[bool]storage.TxID{false: 10, true: 40}[arrives]; err != nil || end != want {
+			t.Errorf("the batch arrives: %t; the answer is txid %d, %v", arrives, end, err)
+		}
+	}
+}
+
+// TestRepairChecksAgain: nothing is installed if a writer has changed the segment, here or at the source, while it was downloaded.
+func TestRepairChecksAgain(t *testing.T) {
+	t.Run("here", func(t *testing.T) {
+		c := newNodes(t, disk{file: wrongBit(one(9), 2)}, disk{file: one(9)}, disk{file: one(6)})
+		a := c.all[0]
+		c.during = func(*node) {
+			c.during = nil
+			c.promise()
+			must(t, a.AcceptRecovery(t.Context(), a.info(), journal.SegmentState{Start: 1, End: 6, InProgress: true}, "C segment 1"))
+		}
+		must(t, a.Repair(t.Context(), 1, nil))
+		if !bytes.Equal(readFrom(t, a.mem, openFile), one(6)) {
+			t.Error("the repair has replaced what a recovery accepted")
+		}
+	})
+	t.Run("a later recovery", func(t *testing.T) {
+		c := newNodes(t, disk{file: torn(0xFF)}, disk{file: one(10)})
+		a := c.all[0]
+		c.promise()
+		c.during = func(*node) { must(t, a.Heartbeat(journal.RequestInfo{Epoch: c.epoch + 1})) }
+		if _, err := a.PrepareRecovery(a.info(), 1); err == nil || !bytes.Equal(readFrom(t, a.mem, openFile), torn(0xFF)) {
+			t.Errorf("it was cut for a recovery that is over: %v", err)
+		}
+	})
+	t.Run("at the source", func(t *testing.T) {
+		c := newNodes(t, disk{file: overwritten(one(3), 2, 3)}, disk{file: one(1)}, off)
+		a, b := c.all[0], c.all[1]
+		c.during = func(*node) {
+			w := &writer{Epoch: 2}
+			must(t, b.StartLogSegment(w.Info(), 1, layout))
+			must(t, b.Write(w.Info(), journal.Batch{Segment: 1, First: 1, Count: 3, Records: history(3, "two")[editlog.HeaderLen:]}))
+		}
+		if a.Repair(t.Context(), 1, nil) == nil {
+			t.Errorf("it has taken the next writer's transactions: %q", readFrom(t, a.mem, openFile))
+		}
+	})
+}
+
+// TestRepairWhileRunning: a file that is removed, cut short or cannot be read under the running node is repaired up to what the node
+// has acknowledged.
+func TestRepairWhileRunning(t *testing.T) {
+	for name, lose := range map[string]func(n *node, file string){
+		"removed":   func(n *node, file string) { must(t, n.mem.Remove(file)) },
+		"cut short": func(n *node, file string) { cut(t, n.mem, file, 30) },
+		"unreadable": func(n *node, file string) {
+			n.hook = func(op vfs.Op) error {
+				if op.Kind == "rename" && op.To == file {
+					n.hook = nil
+				} else if op.Kind == "readat" && op.Path == file {
+					return syscall.EIO
+				}
+				return nil
+			}
+		},
+	} {
+		for _, finalize := range []bool{false, true} {
+			t.Run(fmt.Sprint(name, ", finalized ", finalize), func(t *testing.T) {
+				c := newNodes(t, disk{}, disk{}, off)
+				file := openFile
+				for _, n := range c.all[:2] {
+					w := &writer{Epoch: 1}
+					must(t, n.StartLogSegment(w.Info(), 1, layout))
+					must(t, n.Write(w.Info(), journal.Batch{Segment: 1, First: 1, Count: 6, Records: history(6, "one")[editlog.HeaderLen:]}))
+					if finalize {
+						must(t, n.FinalizeLogSegment(w.Info(), 1, 6))
+						file = currentDir + storage.FinalizedName(1, 6)
+					}
+				}
+				lose(c.all[0], file)
+				if end := c.recover(); end != 6 || !c.all[0].has(history(6, "one"), 6) {
+					t.Errorf("the recovery ends at txid %d%s", end, c.why())
+				}
+			})
+		}
+	}
+}
+
+// TestDamagedDownloadIsFilled: Java's node offers a damaged copy to a recovery. It is installed only with its holes filled, from this
+// node's shorter copy or from other nodes.
+func TestDamagedDownloadIsFilled(t *testing.T) {
+	source := disk{file: overwritten(one(20), 5), java: true}
+	for name, c := range map[string]struct {
+		own, third disk
+		filled     bool
+	}{
+		"from here":          {disk{file: one(10)}, off, true},
+		"from a third node":  {disk{}, disk{file: one(10)}, true},
+		"from nowhere":       {disk{file: one(3)}, disk{file: one(4)}, false},
+		"of another history": {disk{file: two(10)}, off, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			all := newNodes(t, c.own, source, c.third)
+			a := all.all[0]
+			all.promise()
+			err := a.AcceptRecovery(t.Context(), a.info(), journal.SegmentState{Start: 1, End: 20, InProgress: true}, "B segment 1")
+			want := c.own.file
+			if c.filled {
+				want = history(20, "one")
+			}
+			if got := readFrom(t, a.mem, openFile); (err == nil) != c.filled || !bytes.Equal(got, want) {
+				t.Errorf("%v, %q", err, got)
+			}
+		})
+	}
+}
+
+// TestRepairTakesTheLastRoom: a repair leaves the writers their room, unless a recovery waits for it.
+func TestRepairTakesTheLastRoom(t *testing.T) {
+	c := newNodes(t, disk{file: wrongBit(one(6), 2)}, disk{file: one(6)}, off)
+	c.all[0].mem.SetInfo(vfs.FSInfo{Kind: "mem", TotalBytes: 1 << 30, FreeBytes: 20 << 20, FreeInodes: 1 << 20})
+	if err := c.all[0].Repair(t.Context(), 1, nil); !errors.Is(err, storage.ErrNoRoomToSync) {
+		t.Errorf("without a recovery: %v", err)
+	}
+	if end := c.recover(); end != 6 {
+		t.Errorf("the recovery ends at txid %d%s", end, c.why())
+	}
+}
+
+// TestNodesRepairEachOther: repairs that run at the same time, on one node and on several, do not wait for each other.
+func TestNodesRepairEachOther(t *testing.T) {
+	c := newNodes(t, disk{file: wrongBit(one(9), 2)}, disk{file: wrongBit(one(9), 3)}, off)
+	var repairing sync.WaitGroup
+	for i := range 6 {
+		repairing.Go(func() { _ = c.all[i%2].Repair(t.Context(), 1, nil) })
+	}
+	repairing.Wait()
+	for _, n := range c.all[:2] {
+		if !bytes.Equal(readFrom(t, n.mem, openFile), history(9, "one")) {
+			t.Error(n.why())
+		}
+	}
+}
+
+// TestRepairAndPowerCut: a power cut or an error at any operation of a repair leaves the old file or the new one, what the node has
+// answered stays, the old file of a cut is kept, and the next recovery succeeds.
+func TestRepairAndPowerCut(t *testing.T) {
+	for name, c := range map[string]struct {
+		disks []disk
+		end   storage.TxID
+		kept  string
+	}{
+		"in progress": {[]disk{{file: wrongBit(one(9), 2)}, {file: one(6)}, off}, 9, ""},
+		"finalized":   {[]disk{{file: wrongBit(history(9, "one"), 2), finalized: 9}, {file: one(6)}, off}, 9, ""},
+		"decided":     {[]disk{{file: overwritten(one(9), 8)}, {file: history(6, "one"), finalized: 6}, off}, 6, ""},
+		"torn":        {[]disk{{file: torn(0xFF)}, {file: one(10)}}, 10, ".torn"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			random := rand.New(rand.NewPCG(1, 2))
+			for at, reached := 0, true; reached; at++ {
+				all := newNodes(t, c.disks...)
+				a, ops := all.all[0], 0
+				all.promise()
+				var disks []*vfs.Mem
+				powerCut := func() {
+					for _, keep := range []int{0, 1, 1, 1, 2} {
+						disks = append(disks, a.mem.CrashClone(func() bool { return random.IntN(2) < keep }))
+					}
+				}
+				reached, a.hook = false, func(vfs.Op) error {
+					if ops++; ops != at+1 {
+						return nil
+					}
+					reached = true
+					powerCut()
+					return syscall.EIO
+				}
+				answer, err := a.PrepareRecovery(a.info(), 1)
+				a.hook = nil
+				if end := (vote{answer, a}).end(); err == nil && end != c.end {
+					t.Fatalf("an error at operation %d: the answer is txid %d", at, end)
+				}
+				durable := len(disks)
+				powerCut()
+				for i, mem := range append(disks, nil) { // at last without a restart
+					again := all
+					if mem != nil {
+						again = newNodes(t, c.disks...)
+						again.epoch = all.epoch
+						again.all[0].mem = mem
+						again.all[0].start()
+						if bad := again.all[0].Snapshot().Bad; !reached && i >= durable && len(bad) > 0 {
+							t.Fatalf("a power cut after the answer: %+v", bad)
+						}
+					}
+					if end := again.recover(); end != c.end || !again.all[0].has(history(end, "one"), end) {
+						t.Fatalf("operation %d, disk %d: the next recovery ends at txid %d%s", at, i, end, again.why())
+					}
+					if c.kept != "" && !bytes.Equal(readFrom(t, again.all[0].mem, openFile+c.kept), c.disks[0].file) {
+						t.Fatalf("operation %d, disk %d: the old file is not kept", at, i)
+					}
+				}
+			}
+		})
+	}
+}

@@ -1,0 +1,195 @@
+package journal_test
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+
+	"gojn/storage"
+	"gojn/storage/editlog"
+)
+
+const tableTxns = 4
+
+// copyState is a node's copy of the transactions 1 to 4. It has received the first length of them.
+type copyState struct {
+	length    storage.TxID
+	damaged   uint // a bit for each
+	finalized bool
+}
+
+func (s copyState) good(tx storage.TxID) bool { return tx <= s.length && s.damaged&(1<<(tx-1)) == 0 }
+
+func (s copyState) String() string {
+	text := []byte(strings.Repeat("-", tableTxns))
+	for tx := range s.length {
+		text[tx] = map[bool]byte{true: 'g', false: 'D'}[s.good(tx+1)]
+	}
+	if s.finalized {
+		return string(text) + " finalized"
+	}
+	return string(text)
+}
+
+func copyStates() (all []copyState) {
+	for length := range storage.TxID(tableTxns + 1) {
+		for damaged := range uint(1) << length {
+			if all = append(all, copyState{length, damaged, false}); length == tableTxns {
+				all = append(all, copyState{length, damaged, true})
+			}
+		}
+	}
+	return all
+}
+
+// history is a segment of one writer. As a NameNode's, it begins with an operation that has no body.
+func history(last storage.TxID, writer string) []byte {
+	file := editlog.AppendHeader(nil, layout)
+	for tx := storage.TxID(1); tx <= last; tx++ {
+		body := fmt.Sprintf("%s writes %d", writer, tx)
+		if tx == 1 {
+			body = ""
+		}
+		file = append(file, frameWith(tx, body)...)
+	}
+	return file
+}
+
+// tableRow is three copies, of which the last may be on a node that is down.
+type tableRow struct {
+	copies [3]copyState
+	down   bool
+	// java: the nodes learn of each other what they would of Java's. overwritten: nothing is left of a damaged frame.
+	java, overwritten bool
+}
+
+// acknowledged is the last transaction that a majority has received.
+func (r tableRow) acknowledged() storage.TxID {
+	lengths := []storage.TxID{r.copies[0].length, r.copies[1].length, r.copies[2].length}
+	slices.Sort(lengths)
+	return lengths[1]
+}
+
+func (r tableRow) finalized() bool {
+	return slices.ContainsFunc(r.copies[:], func(s copyState) bool { return s.finalized })
+}
+
+func (r tableRow) disks(random *rand.Rand) (disks []disk) {
+	for i, s := range r.copies {
+		if r.down && i == 2 {
+			return append(disks, disk{down: true})
+		}
+		d := disk{file: history(s.length, "one"), committed: min(s.length-1, r.acknowledged()), java: r.java}
+		for tx := storage.TxID(1); tx <= s.length; tx++ {
+			frame := d.file[len(history(tx-1, "one")):len(history(tx, "one"))]
+			switch {
+			case s.good(tx):
+			case r.overwritten:
+				for i := range frame {
+					frame[i] = byte(1 + random.IntN(254))
+				}
+			default:
+				frame[random.IntN(len(frame))] ^= 1 << random.IntN(8)
+			}
+		}
+		if s.finalized {
+			d.finalized = s.length
+		} else {
+			d.file = padded(d.file)
+		}
+		disks = append(disks, d)
+	}
+	return disks
+}
+
+// check runs a recovery, and reports whether a writer became active.
+func (r tableRow) check(t *testing.T, random *rand.Rand) bool {
+	c := newNodes(t, r.disks(random)...)
+	up, acknowledged := r.copies[:], r.acknowledged()
+	if r.down {
+		up = up[:2]
+	}
+	reachable := true
+	for tx := storage.TxID(1); tx <= acknowledged; tx++ {
+		reachable = reachable && slices.ContainsFunc(up, func(s copyState) bool { return s.good(tx) })
+	}
+	c.promise()
+	votes := c.prepare(random.IntN(3))
+	for i, a := range votes {
+		for _, b := range votes[:i] {
+			if end := best([]vote{a, b}).end(); end < acknowledged {
+				t.Errorf("%+v: %s and %s end the log at txid %d, and %d was acknowledged", r, a.from.name, b.from.name, end, acknowledged)
+			}
+		}
+	}
+	end := c.decide(votes)
+	// Nothing shows which writer's a copy is, if neither epochs nor bytes are left to compare.
+	provable := !r.overwritten || !r.finalized() && !r.java
+	if reachable && provable {
+		if end < 0 {
+			t.Errorf("%+v: no writer becomes active%s", r, c.why())
+		}
+		for _, n := range c.all[:len(up)] {
+			if end > 0 && !n.has(history(end, "one"), end) {
+				t.Errorf("%+v: %s lacks transactions up to %d%s", r, n.name, end, c.why())
+			}
+		}
+	}
+	for i, n := range c.all[:len(up)] {
+		was := up[i].finalized && up[i].damaged != 0
+		if m, _ := n.EditLogManifest(1, false); len(m.Logs) > 0 && !was && !n.has(history(m.Logs[0].Last, "one"), m.Logs[0].Last) {
+			t.Errorf("%+v: %s has finalized a damaged file", r, n.name)
+		} else if up[i].finalized && len(m.Logs) != 1 {
+			t.Errorf("%+v: %s hides a finalized segment", r, n.name)
+		}
+	}
+	return end >= 0
+}
+
+// TestRepairTable: whatever three nodes have of four transactions, good, damaged or absent, in progress or finalized, with all up or
+// any one down: no recovery drops what may have been acknowledged, and if a good copy of each such transaction is on a node that
+// is up, a writer becomes active and all those nodes have it.
+//
+// The nodes are alike, so the order of the copies does not matter. What a node has that is down, nobody can know: it has all.
+func TestRepairTable(t *testing.T) {
+	notForRaces(t)
+	states := copyStates()
+	var oneDown, allUp []tableRow
+	for i, a := range states {
+		for j, b := range states[:i+1] {
+			oneDown = append(oneDown, tableRow{copies: [3]copyState{a, b, {length: tableTxns}}, down: true})
+			for _, c := range states[:j+1] {
+				// No writer finalizes a segment before a majority has all of it.
+				if r := (tableRow{copies: [3]copyState{a, b, c}}); !r.finalized() || r.acknowledged() == tableTxns {
+					allUp = append(allUp, r)
+				}
+			}
+		}
+	}
+	for name, part := range map[string]struct {
+		rows              []tableRow
+		java, overwritten bool
+	}{
+		"all up, first half":    {rows: allUp[:len(allUp)/2]},
+		"all up, second half":   {rows: allUp[len(allUp)/2:]},
+		"one down":              {rows: oneDown},
+		"one down, Java":        {rows: oneDown, java: true},
+		"one down, overwritten": {rows: oneDown, overwritten: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			random, active := rand.New(rand.NewPCG(14, uint64(len(name)))), 0
+			for _, r := range part.rows {
+				if r.java, r.overwritten = part.java, part.overwritten; r.check(t, random) {
+					active++
+				}
+				if t.Failed() {
+					return
+				}
+			}
+			t.Logf("%d rows; a writer becomes active in %d", len(part.rows), active)
+		})
+	}
+}

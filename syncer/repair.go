@@ -1,0 +1,90 @@
+package syncer
+
+import (
+	"context"
+	"io"
+	"log/slog"
+	"sync"
+	"time"
+
+	"golang.org/x/time/rate"
+
+	"gojn/jnserver"
+	"gojn/jnserver/journal"
+	"gojn/storage"
+)
+
+// A repair that has failed is tried again after a pause that doubles between these two: it may download each node's copy. A
+// recovery does not wait for the pause.
+const firstRepairPause, lastRepairPause = time.Second, 5 * time.Minute
+
+// Watch is Run for a node that does not fetch what it lacks. Until ctx ends it looks for damage where a reader was given a
+// finalized segment, and repairs what is damaged.
+func Watch(ctx context.Context, node *jnserver.Node, log *slog.Logger) {
+	eachJournal(ctx, node, func(j *journal.Journal) { watch(ctx, j, nil, log.With("jid", j.ID())) })
+}
+
+// eachJournal calls do for each journal that is or gets open, on a goroutine of its own, until ctx ends and all have returned.
+func eachJournal(ctx context.Context, node *jnserver.Node, do func(*journal.Journal)) {
+	var running sync.WaitGroup
+	defer running.Wait()
+	known := make(map[*journal.Journal]bool)
+	everySecond(ctx, func() {
+		for _, j := range node.Journals() {
+			if !known[j] {
+				known[j] = true
+				running.Go(func() { do(j) })
+			}
+		}
+	})
+}
+
+// watch finds and repairs the damage of one journal until ctx ends.
+func watch(ctx context.Context, j *journal.Journal, fetcher journal.SegmentFetcher, log *slog.Logger) {
+	var repairing sync.WaitGroup
+	repairing.Go(func() { repair(ctx, j, fetcher) })
+	limited := repeated(log)
+	everySecond(ctx, func() {
+		if err := j.CheckServed(ctx); err != nil && ctx.Err() == nil {
+			limited.LogCause(slog.LevelWarn, "checking", err.Error(),
+				"a finalized segment is damaged, which cannot be recorded: trying again when it is read next", "error", err)
+		}
+	})
+	repairing.Wait()
+}
+
+// repair repairs the segments of a journal that cannot be trusted, the newest first, until ctx ends.
+func repair(ctx context.Context, j *journal.Journal, fetcher journal.SegmentFetcher) {
+	type retry struct {
+		at    time.Time
+		pause time.Duration
+	}
+	failed := make(map[storage.TxID]retry)
+	everySecond(ctx, func() {
+		bad, before := j.Snapshot().Bad, failed
+		if len(bad) == 0 && len(failed) == 0 {
+			return
+		}
+		failed = make(map[storage.TxID]retry)
+		for i := len(bad) - 1; i >= 0 && ctx.Err() == nil; i-- {
+			first := bad[i].First
+			r := before[first]
+			if !time.Now().Before(r.at) {
+				_ = j.Repair(ctx, first, fetcher) // the journal reports it
+				r.pause = min(max(2*r.pause, firstRepairPause), lastRepairPause)
+				r.at = time.Now().Add(r.pause)
+			}
+			failed[first] = r
+		}
+	})
+}
+
+// limitedFetcher downloads no faster than the limiter allows.
+type limitedFetcher struct {
+	journal.SegmentFetcher
+	limiter *rate.Limiter
+}
+
+func (f limitedFetcher) Fetch(ctx context.Context, url string, dst io.Writer) (int64, error) {
+	return f.SegmentFetcher.Fetch(ctx, url, &limitedWriter{ctx: ctx, w: dst, limiter: f.limiter})
+}
