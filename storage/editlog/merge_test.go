@@ -1,0 +1,75 @@
+package editlog_test
+
+import (
+	"bytes"
+	"errors"
+	"slices"
+	"testing"
+
+	"gojn/storage/editlog"
+)
+
+// TestMerge: a hole is filled from a copy of the same history, and from any other only with a frame that is recognized in it.
+func TestMerge(t *testing.T) {
+	list := ops(1, 4)
+	list[2] = frame(3, 3, bytes.Repeat([]byte("large"), 200_000))
+	whole := segment(list...)
+	with := func(i int, change func(frame []byte) []byte) []byte {
+		changed := slices.Clone(list)
+		changed[i] = change(bytes.Clone(list[i]))
+		return segment(changed...)
+	}
+	body := func(f []byte) []byte { f[14] ^= 1; return f }
+	sum := func(f []byte) []byte { f[len(f)-1] ^= 1; return f }
+	both := func(f []byte) []byte { return body(sum(f)) }
+	// A client's data may look like a frame.
+	forged := frame(3, 2, frame(3, 2, []byte("forged")))
+	forged[0]++
+	for name, c := range map[string]struct {
+		base, same, other []byte
+		last, want        editlog.TxID
+		complete          bool
+	}{
+		"of the same history":      {base: with(2, both), same: whole, last: 4, want: 4, complete: true},
+		"in progress":              {base: with(3, both), same: whole, last: editlog.InvalidTxID, want: 4, complete: true},
+		"known by its checksum":    {base: with(2, body), other: whole, last: 4, want: 4, complete: true},
+		"known by all other bytes": {base: with(2, sum), other: whole, last: 4, want: 4, complete: true},
+		"not known":                {base: with(2, both), other: whole, last: 4, want: 2},
+		"the end is not covered":   {base: with(3, both), same: segment(list[:3]...), last: editlog.InvalidTxID, want: 3},
+		"a frame within a frame":   {base: segment(list[0], forged, list[2], list[3]), last: 4, want: 1},
+	} {
+		m := editlog.Merge{Base: readCopy(t, c.base, 1), First: 1, Last: c.last}
+		m.Same, m.Others = []*editlog.Copy{readCopy(t, c.same, 1)}, []*editlog.Copy{readCopy(t, c.other, 1)}
+		var out bytes.Buffer
+		got, err := m.To(&out)
+		if err != nil || got.Last != c.want || got.Complete != c.complete || !bytes.Equal(out.Bytes(), segment(list[:c.want]...)) {
+			t.Errorf("%s: %+v, %v, %d bytes", name, got, err, out.Len())
+		}
+	}
+}
+
+// FuzzMerge: whatever two files hold, a merge writes a segment that is whole as far as it says.
+func FuzzMerge(f *testing.F) {
+	whole := segment(ops(1, 4)...)
+	f.Add(whole, whole[:40])
+	f.Add(slices.Concat(whole[:30], padding(20), whole[50:]), whole)
+	f.Add(slices.Concat(whole[:32], whole[56:]), whole[3:])
+	f.Fuzz(func(t *testing.T, a, b []byte) {
+		base, errA := editlog.ReadCopy(bytes.NewReader(a), int64(len(a)), 1)
+		other, errB := editlog.ReadCopy(bytes.NewReader(b), int64(len(b)), 1)
+		if errA != nil || errB != nil {
+			return
+		}
+		if _, err := base.Compare(other, 1); err != nil && !errors.Is(err, editlog.ErrDiffers) {
+			t.Fatal(err)
+		}
+		var out bytes.Buffer
+		got, err := editlog.Merge{Base: base, Same: []*editlog.Copy{other}, First: 1, Last: editlog.InvalidTxID}.To(&out)
+		if errors.Is(err, editlog.ErrNoHeader) || err == nil && got.Last == 0 && out.Len() == 0 {
+			return
+		}
+		if why := scan(t, out.Bytes()).Holds(1, got.Last); err != nil || why != nil || got.Complete && got.Last < base.Last() {
+			t.Fatalf("%+v, %v: %v", got, err, why)
+		}
+	})
+}
