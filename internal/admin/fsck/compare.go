@@ -45,7 +45,7 @@ func checkEpochs(r *Report, q admin.Quorum, n admin.Node) {
 	}
 }
 
-// checkRanges reports what a node does not list up to end. gojn leaves out what it knows to be damaged.
+// checkRanges reports what a node does not list up to end, and what it knows to be damaged.
 func checkRanges(r *Report, q admin.Quorum, n admin.Node, end storage.TxID) {
 	var damaged []admin.Range
 	if n.Health != nil {

@@ -1,5 +1,5 @@
 // Package fsck checks a journal's directory, or the copies of all its nodes. What it repairs, it repairs as a running node does: a
-// committed segment that is missing or damaged is replaced by a checked copy that agrees with all that can still be read of it.
+// committed segment that is missing is fetched, and the holes of a damaged one are filled.
 package fsck
 
 import (

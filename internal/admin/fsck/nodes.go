@@ -110,7 +110,10 @@ func (c *nodeCheck) checkNamespaces(ctx context.Context, r *Report, q admin.Quor
 
 // readCopies returns the whole copies of a segment by node, and reports the others.
 func (c *nodeCheck) readCopies(ctx context.Context, r *Report, nodes []admin.Node, segment admin.Range) map[string]content {
-	nodes = slices.DeleteFunc(slices.Clone(nodes), func(n admin.Node) bool { return n.Listed && !n.Has(segment) })
+	nodes = slices.DeleteFunc(slices.Clone(nodes), func(n admin.Node) bool {
+		reported := func(f Finding) bool { return f.Where == n.Address && f.Problem == Damaged && f.Range == segment }
+		return n.Listed && !n.Has(segment) || slices.ContainsFunc(r.Findings, reported)
+	})
 	contents, errs := make([]content, len(nodes)), make([]error, len(nodes))
 	var reading sync.WaitGroup
 	for i, n := range nodes {
