@@ -25,8 +25,10 @@ func (n *Node) getJournalState(_ context.Context, c call, _ *pb.GetJournalStateR
 		FromURL:           proto.String(n.cfg.HTTPURL),
 	}
 	if pb.IsProcessID(c.ClientID) {
-		pb.SetVote(answer, vote(c.journal.Snapshot()))
-		pb.SetWriting(answer, c.journal.Snapshot().IsWriting)
+		s := c.journal.Snapshot()
+		pb.SetVote(answer, vote(s))
+		pb.SetWriting(answer, s.IsWriting)
+		pb.SetProgress(answer, uint64(s.Writer), uint64(s.Highest))
 	}
 	return answer, err
 }

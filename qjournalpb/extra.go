@@ -11,6 +11,8 @@ const (
 	processField protowire.Number = 7_470_000 + iota
 	voteField
 	writingField
+	writerField
+	lastField
 )
 
 // addExtra adds a field with its value as protowire encodes it.

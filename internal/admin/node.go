@@ -87,6 +87,25 @@ func (n Node) Standing() quorum.Standing {
 	return quorum.Informed
 }
 
+// Answer is the node as the rules of package quorum take it.
+func (n Node) Answer() quorum.Node {
+	a := quorum.Node{Name: n.Address, Error: n.Error, Standing: n.Standing(), Promised: n.Promised, Writer: n.Writer,
+		Segment: n.Segment, Last: n.Last, Committed: n.Committed}
+	if n.Writing != WritingUnknown {
+		a.Writing = quorum.Is(n.Writing == WritingYes)
+	}
+	if h := n.Health; h != nil {
+		a.Unfit = cmp.Or(h.OpenError, h.WriterError, h.VoteError)
+	}
+	if !n.Formatted {
+		a.Unfit = cmp.Or(a.Unfit, "not formatted: run 'journalnode join' on its machine")
+	}
+	for _, s := range n.Segments {
+		a.Ends = append(a.Ends, s.Last)
+	}
+	return a
+}
+
 // Has reports whether the node lists that very segment.
 func (n Node) Has(segment Range) bool {
 	_, found := slices.BinarySearchFunc(n.Segments, segment, CompareRanges)

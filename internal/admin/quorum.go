@@ -43,7 +43,15 @@ func (c *Cluster) Self(ctx context.Context, q Quorum) ([]Node, error) {
 }
 
 // Majority is how many nodes a writer needs.
-func (q Quorum) Majority() int { return len(q.Nodes)/2 + 1 }
+func (q Quorum) Majority() int { return quorum.Majority(len(q.Nodes)) }
+
+func (q Quorum) answers() []quorum.Node {
+	answers := make([]quorum.Node, len(q.Nodes))
+	for i, n := range q.Nodes {
+		answers[i] = n.Answer()
+	}
+	return answers
+}
 
 // Count is the number of nodes for which is returns true.
 func (q Quorum) Count(is func(Node) bool) int {
@@ -66,22 +74,8 @@ func (q Quorum) Segments() []Range {
 	return slices.Compact(all)
 }
 
-// Committed is the last transaction that is known to be committed: a node says so, which those of 2.x never do; or a writer has
-// started a segment after it; or most nodes that have had a writer have finalized it.
-func (q Quorum) Committed() storage.TxID {
-	committed := storage.TxID(0)
-	informed := q.Count(func(n Node) bool { return n.Standing() == quorum.Informed })
-	for _, n := range q.Nodes {
-		committed = max(committed, n.Committed, n.Segment-1)
-		if len(n.Segments) > 0 {
-			last := n.Segments[len(n.Segments)-1]
-			if 2*q.Count(func(n Node) bool { return n.Has(last) }) > informed {
-				committed = max(committed, last.Last)
-			}
-		}
-	}
-	return committed
-}
+// Committed is the last transaction that is known to be committed.
+func (q Quorum) Committed() storage.TxID { return quorum.Committed(q.answers()) }
 
 // First is where the log begins on at least half of the nodes that have finalized segments; 0 if none has. A node that was down
 // during a purge has older ones, which the others do not lack.

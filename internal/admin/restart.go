@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"gojn/internal/peers"
+	"gojn/internal/quorum"
 )
 
 // Restart is whether a node may be restarted, as far as one journal is concerned.
@@ -83,23 +84,20 @@ func (n Node) Is(name string) bool {
 // restart decides by the nodes that stay up; by all if it is not known which one goes down.
 func (s Status) restart(others []NodeStatus) Restart {
 	var out []string
+	var staying []bool
 	for _, n := range others {
-		if !n.InQuorum {
+		if staying = append(staying, n.InQuorum); !n.InQuorum {
 			out = append(out, n.Address+": "+n.Problems[0])
 		}
 	}
-	named, left := len(others) < len(s.Nodes), len(others)-len(out)
-	if !named {
-		left--
-	}
-	r := Restart{Journal: s.Journal}
+	r := Restart{Journal: s.Journal, Safe: quorum.MayStop(len(s.Nodes), staying, s.Idle)}
 	switch {
-	case len(out) > 0 && (!named || left < s.Majority):
+	case len(out) > 0 && !r.Safe:
 		r.Reason = strings.Join(out, "; ")
 	case s.Idle:
-		r.Safe, r.Reason = true, "there is no writer"
+		r.Reason = "there is no writer"
 	default:
-		r.Safe, r.Reason = left >= s.Majority, fmt.Sprintf("the writer keeps %d of %d nodes, and needs %d", left, len(s.Nodes), s.Majority)
+		r.Reason = fmt.Sprintf("the writer keeps %d of %d nodes, and needs %d", min(len(others), len(s.Nodes)-1)-len(out), len(s.Nodes), s.Majority)
 	}
 	return r
 }

@@ -11,7 +11,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"gojn/internal/peers"
-	"gojn/storage"
+	"gojn/internal/quorum"
 )
 
 // Status is a journal's nodes, and what is wrong with them.
@@ -100,21 +100,18 @@ func (s Status) mayCatchUp(waited time.Duration) bool {
 	})
 }
 
-// judge applies the rules of /in-quorum to each node. An open segment is not enough: a writer sends nothing more to a node that
-// has missed a batch, until the next roll.
+// judge applies the rule of /in-quorum to each node.
 func judge(first, now Quorum) Status {
-	s := Status{Journal: now.Journal.ID, Idle: first.idle() && now.idle(), Majority: now.Majority()}
-	writer, last := front(first, now)
-	for _, n := range now.Nodes {
-		node := NodeStatus{Node: n, Gaps: append([]Range{}, now.Gaps(n)...), Problems: []string{}}
+	answers := now.answers()
+	writer := quorum.FindWriter(len(answers), first.answers(), answers)
+	s := Status{Journal: now.Journal.ID, Idle: writer.None, Majority: now.Majority()}
+	for i, n := range now.Nodes {
+		verdict, reason := writer.InQuorum(answers[i])
+		node := NodeStatus{Node: n, InQuorum: verdict == quorum.Yes, Gaps: append([]Range{}, now.Gaps(n)...), Problems: []string{}}
 		if n.Formatted {
-			node.Lag = max(int64(last-n.Last), 0)
+			node.Lag = max(int64(writer.Last-n.Last), 0)
 		}
-		reason := n.unfit()
-		if reason == "" && !s.Idle {
-			reason = node.withoutEdits(writer)
-		}
-		if node.InQuorum = reason == ""; !node.InQuorum {
+		if !node.InQuorum {
 			node.Problems = append(node.Problems, reason)
 		}
 		if n.Health != nil {
@@ -129,55 +126,6 @@ func judge(first, now Quorum) Status {
 		return cmp.Or(falseFirst(a.InQuorum, b.InQuorum), falseFirst(len(a.Problems) == 0, len(b.Problems) == 0))
 	})
 	return s
-}
-
-// front is the newest writer, and how far it had come on any node at the first look. Nodes of earlier writers may have later
-// transactions that were never committed. A Java node may name its writer only at the second look.
-func front(first, now Quorum) (writer storage.Epoch, last storage.TxID) {
-	writers := map[peers.Peer]storage.Epoch{}
-	for _, n := range slices.Concat(first.Nodes, now.Nodes) {
-		writers[n.Peer], writer = max(writers[n.Peer], n.Writer), max(writer, n.Writer)
-	}
-	for _, n := range first.Nodes {
-		if writers[n.Peer] == writer {
-			last = max(last, n.Last)
-		}
-	}
-	return writer, last
-}
-
-func (q Quorum) idle() bool {
-	return q.Count(func(n Node) bool { return n.Writing == WritingNo }) >= q.Majority()
-}
-
-// unfit is why no writer can count on the node; "" if one can.
-func (n Node) unfit() string {
-	reason := n.Error
-	if h := n.Health; h != nil && n.Writing != WritingYes {
-		reason = cmp.Or(reason, h.OpenError, h.WriterError, h.VoteError)
-	}
-	if !n.Formatted {
-		reason = cmp.Or(reason, "not formatted: run 'journalnode join' on its machine")
-	}
-	return reason
-}
-
-// withoutEdits is why the node does not receive the edits of the writer with that epoch; "" if it does.
-func (n NodeStatus) withoutEdits(writer storage.Epoch) string {
-	const untilRoll = "; it receives edits from the next roll on (hdfs dfsadmin -rollEdits)"
-	switch {
-	case n.Promised > writer:
-		return fmt.Sprintf("has promised epoch %d and refuses the writer of epoch %d, until a NameNode has become active", n.Promised, writer)
-	case n.Writing == WritingUnknown:
-		return "has written nothing since its start" + untilRoll
-	case n.Writing == WritingNo:
-		return "has no segment open" + untilRoll
-	case n.Writer < writer:
-		return fmt.Sprintf("has the segment of an earlier writer open, epoch %d", n.Writer) + untilRoll
-	case n.Lag > 0:
-		return fmt.Sprintf("is behind, at txid %d of %d", n.Last, int64(n.Last)+n.Lag) + untilRoll
-	}
-	return ""
 }
 
 // ListRanges names the first few ranges.

@@ -16,8 +16,10 @@ import (
 	"gojn/internal/hadoopconf"
 	"gojn/internal/nodetls"
 	"gojn/internal/peers"
+	"gojn/internal/peerwatch"
 	"gojn/internal/rpcmetrics"
 	"gojn/jnserver"
+	"gojn/jnserver/journal"
 	"gojn/servlet"
 	"gojn/storage/vfs"
 	"gojn/syncer"
@@ -44,14 +46,12 @@ type Daemon struct {
 	peers     *peers.Peers
 	syncer    *syncer.Syncer // nil: dfs.journalnode.enable.sync is off
 	opener    *journalOpener
-	writers   *writerCheck
+	watch     *peerwatch.Watch
 	downloads *downloadCheck
 	systemd   *systemd // nil: not started by a service manager
 
 	monitoring
-	// These are for the page at /.
-	progress *peerProgress
-	warnings []string
+	warnings []string // for the page at /
 
 	// These are read again while the node runs.
 	rpcAccess *rpcAccess
@@ -106,7 +106,11 @@ func (o Options) start(s *hadoopconf.JournalNode, conf *hadoopconf.Configuration
 	var webAddr net.Addr
 	webAddr, d.webURL = web.advertised(s)
 	config := nodeConfig(s, fsys, fetchers, log, d.webURL, webAddr)
-	config.Events = d.countEvents(o.Version, config.Events)
+	counted := d.countEvents(o.Version, config.Events)
+	config.Events = func(jid string, e journal.Event) {
+		d.watch.Listen(jid, e)
+		counted(jid, e)
+	}
 	config.Background = d.running.Go
 	config.Process = peers.NewProcess()
 	d.peers = newPeers(s, identity, config.Process, rpc.Addr, func(jid string) string { return d.node.Nameservice(jid) }, log)
@@ -116,14 +120,13 @@ func (o Options) start(s *hadoopconf.JournalNode, conf *hadoopconf.Configuration
 		config.Named = append(config.Named, j.ID)
 	}
 	d.node = jnserver.NewNode(config)
+	d.watch = peerwatch.New(peerwatch.Config{Node: d.node, Look: d.peers.Look, Now: time.Now, Tick: time.Tick, Logger: log})
 	if s.Sync.Enabled {
 		d.syncer = syncer.New(syncerConfig(s, d.node, d.peers, fetchers, log))
 	}
 	d.opener = newJournalOpener(d.node, configured, d.stopping.Load, log)
-	d.writers = newWriterCheck(d.node, d.peers, d.opener.pending)
 	d.downloads = newDownloadCheck(d.peers, fetchers.fetcher(downloadTimeout), log)
 	d.disks, d.calls = newDiskWatch(fsys, editsDirs(s, d.node), log), newCallWatch(d.node.Journals, log)
-	d.progress = newPeerProgress(d.node, d.peers)
 	d.warnings = o.configWarnings
 	d.opener.start(listTimeout, &d.running, o.checkOtherDir(s, fsys, log))
 	d.info = jnserver.NodeInfo{
@@ -143,8 +146,7 @@ func (o Options) start(s *hadoopconf.JournalNode, conf *hadoopconf.Configuration
 
 	watching, stopWatching := context.WithCancel(context.Background())
 	d.stopWatching = stopWatching
-	watchers := []func(context.Context){d.writers.run, d.downloads.run, d.progress.run, d.disks.run, d.calls.run, httpAccess.tryTicket,
-		identity.watchKeytabs, func(ctx context.Context) { d.restoreVotes(ctx, log) }}
+	watchers := []func(context.Context){d.watch.Run, d.downloads.run, d.disks.run, d.calls.run, httpAccess.tryTicket, identity.watchKeytabs}
 	if s.Scrub.Bandwidth > 0 {
 		watchers = append(watchers, func(ctx context.Context) { scrub(ctx, d.node.Journals, s.Scrub, log) })
 	}

@@ -40,7 +40,7 @@ func (d *Daemon) health() servlet.Health {
 
 // journalsHealth leaves out the journals of other nodes that the configuration also names.
 func (d *Daemon) journalsHealth() []jnserver.JournalHealth {
-	return slices.DeleteFunc(d.node.Health(), d.writers.onOtherNodes)
+	return slices.DeleteFunc(d.node.Health(), d.watch.Elsewhere)
 }
 
 func journalHealth(j jnserver.JournalHealth) servlet.JournalHealth {

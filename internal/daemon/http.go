@@ -102,7 +102,7 @@ func (d *Daemon) handlerConfig(s *hadoopconf.JournalNode, conf *hadoopconf.Confi
 		Page:         func() servlet.Page { return d.page(s.Security.AdminsOnly) },
 		Conf:         func() []servlet.Property { return properties(conf) },
 		Health:       d.health,
-		InQuorum:     d.writers.inQuorum,
+		InQuorum:     d.inQuorum,
 		Segments:     segments{d.node}.list,
 		Bandwidth:    s.ImageTransferBandwidth,
 		Release:      release,

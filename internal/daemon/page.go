@@ -12,7 +12,7 @@ import (
 // page is what the page at / shows, from memory. Where only administrators see /jmx and /conf, it has no more than /health and
 // /in-quorum, which are for all.
 func (d *Daemon) page(adminsOnly bool) servlet.Page {
-	p := servlet.Page{Address: d.info.HostAndPort, Version: d.info.Version, Started: d.began, Health: d.health(), InQuorum: d.writers.inQuorum(),
+	p := servlet.Page{Address: d.info.HostAndPort, Version: d.info.Version, Started: d.began, Health: d.health(), InQuorum: d.inQuorum(),
 		DiskFullSoon: slices.ContainsFunc(d.disks.metrics(), func(m nodemetrics.Disk) bool { return m.FullSoon })}
 	if adminsOnly {
 		return p
@@ -29,7 +29,7 @@ func (d *Daemon) page(adminsOnly bool) servlet.Page {
 		shown := pageJournal(j.Snapshot())
 		shown.Writer = addresses[j.ID()]
 		shown.Syncs = syncMinutes(d.node.SyncHistory(j.ID()))
-		shown.Peers = d.progress.of(j.ID())
+		shown.Peers = d.watch.Progress(j.ID())
 		p.Journals[j.ID()] = shown
 	}
 	return p

@@ -11,7 +11,6 @@ import (
 
 	"gojn/internal/nodetest"
 	"gojn/servlet"
-	"gojn/storage"
 	"gojn/storage/vfs"
 )
 
@@ -29,7 +28,6 @@ func TestPage(t *testing.T) {
 	var page servlet.Page
 	var j servlet.PageJournal
 	nodetest.Poll(t, "the answers of the others", func() bool { // an earlier question may end later
-		n.progress.ask(t.Context(), n.node.Journals()[0])
 		page = n.page(false)
 		j = page.Journals["ns1"]
 		return len(j.Peers) == 2 && j.Peers[0].LastTxID == 1 && j.Peers[1].Error != ""
@@ -76,15 +74,6 @@ func TestPage_Hangs(t *testing.T) {
 	hangs.Store(false)
 	g.letGo()
 	nodetest.Must(t, <-written)
-}
-
-// TestLagOf: what was written here while the other node answered is no lag.
-func TestLagOf(t *testing.T) {
-	for _, c := range [][4]int64{{5, 5, 5, 0}, {5, 9, 5, 0}, {5, 9, 7, 0}, {5, 9, 9, 0}, {5, 9, 3, 2}, {5, 9, 12, -3}} {
-		if got := lagOf(storage.TxID(c[0]), storage.TxID(c[1]), storage.TxID(c[2])); got != c[3] {
-			t.Errorf("%v: %d", c, got)
-		}
-	}
 }
 
 // TestPage_Certificate: the page has the end of the certificate that the HTTPS port shows.

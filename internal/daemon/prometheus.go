@@ -33,7 +33,7 @@ func (d *Daemon) countEvents(version string, log journal.Listener) journal.Liste
 
 // metricsState is what /metrics shows besides what was counted. It is made from memory.
 func (d *Daemon) metricsState() nodemetrics.State {
-	health, inQuorum := d.health(), d.writers.inQuorum()
+	health, inQuorum := d.health(), d.inQuorum()
 	s := nodemetrics.State{
 		Ready: health.Ready, InQuorum: inQuorum.InQuorum, Disks: d.disks.metrics(), RPC: d.rpc.Stats(),
 		ClientCertificateEnd: d.clientTLS.NotAfter(), TicketEnd: d.identity.ticketEnd(),

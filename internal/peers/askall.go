@@ -124,10 +124,16 @@ func (p *Peers) others(jid string, answers []answer) quorum.Others {
 func (a answer) said() quorum.Node {
 	n := quorum.Node{Name: a.peer.String(), Standing: a.standing(), Promised: a.promised(), Denies: isUnknown(a.err)}
 	if a.err != nil {
-		n.Error = a.err.Error()
+		if n.Error, n.Unformatted = a.err.Error(), a.notFormatted(); n.Unformatted {
+			n.Writing = quorum.No
+		}
 		return n
 	}
-	n.Java = a.vote() == pb.VoteUnknown
+	writer, last, _ := pb.Progress(a.state)
+	n.Java, n.Writer, n.Last = a.vote() == pb.VoteUnknown, storage.Epoch(writer), storage.TxID(last)
+	if writing, known := pb.Writing(a.state); known || n.Promised == 0 { // without a promise there has never been a writer
+		n.Writing = quorum.Is(writing)
+	}
 	return n
 }
 

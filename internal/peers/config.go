@@ -32,7 +32,8 @@ type Config struct {
 	Timeout time.Duration
 	// LookupTimeout limits each look-up of a name, default 5 s.
 	LookupTimeout time.Duration
-	// VoteTimeout limits each question of NothingPromised and HighestPromise, default 3 s; SourceTimeout each of Sources and Writer, default 5 s.
+	// VoteTimeout limits each question of NothingPromised and HighestPromise, default 3 s; SourceTimeout each of Sources and Look,
+	// default 5 s.
 	VoteTimeout, SourceTimeout time.Duration
 	// VotePause is how long NothingPromised waits before it returns without an error, negative: not at all. The default is
 	// longer than VoteInterval: each node of a new cluster must hear that nothing was promised before the first one promises something.

@@ -13,11 +13,22 @@ type Node struct {
 	// Error is why its state is not known, or not all of it.
 	Error string
 	// Denies: it is up and does not let this node ask, as Java's 2.7 with Kerberos. Waiting will not change that.
-	Denies   bool
+	Denies bool
+	// Unformatted: that is the Error.
+	Unformatted bool
+	// Unfit is why no writer could use it, if it has answered.
+	Unfit    string
 	Standing Standing
 	// Java: it does not say whether it votes or has had a writer, so Standing is a guess from Promised.
-	Java     bool
-	Promised storage.Epoch
+	Java bool
+	// Writer is the epoch of the last writer that has started a segment on it.
+	Promised, Writer storage.Epoch
+	// Writing is whether its process has a writer's segment open. A file in progress may be what a dead process has left.
+	Writing Verdict
+	// Segment is the first transaction of its segment in progress, Last its last one, Committed what a writer has told it.
+	Segment, Last, Committed storage.TxID
+	// Ends are the last transactions of its finalized segments, or of the newest of them, ascending.
+	Ends []storage.TxID
 }
 
 func (n Node) String() string {
@@ -36,7 +47,16 @@ func (n Node) String() string {
 
 func (n Node) votes() bool { return n.Standing == Blank || n.Standing == Informed }
 
-func (n Node) hadWriter() bool { return n.Standing == Informed && !n.Java }
+func (n Node) informed() bool { return n.Standing == Informed }
+
+func (n Node) hadWriter() bool { return n.informed() && !n.Java }
+
+func (n Node) finalized() storage.TxID {
+	if len(n.Ends) == 0 {
+		return 0
+	}
+	return n.Ends[len(n.Ends)-1]
+}
 
 // Others is what the other nodes of a journal have answered to one of them.
 type Others struct {

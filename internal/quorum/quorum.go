@@ -19,3 +19,11 @@ const (
 )
 
 func (v Verdict) String() string { return [...]string{"not known yet", "yes", "no"}[v] }
+
+// Is is the verdict on what is known.
+func Is(yes bool) Verdict {
+	if yes {
+		return Yes
+	}
+	return No
+}

@@ -105,10 +105,9 @@ func (p *Plan) decide(ctx context.Context) error {
 	return nil
 }
 
-// checkOthers refuses unless the nodes that answer have all edits that are left: they do if all answer, or if those that have had a
-// writer are a majority, which has a node in common with each majority that acknowledged an edit.
+// checkOthers refuses unless the nodes that answer have all edits that are left, and agree on them.
 func checkOthers(others []admin.Node, q admin.Quorum) error {
-	informed := 0
+	heard := quorum.Others{Nodes: len(q.Nodes)}
 	var unknown error
 	for _, n := range others {
 		switch {
@@ -116,14 +115,14 @@ func checkOthers(others []admin.Node, q admin.Quorum) error {
 			unknown = fmt.Errorf("%s may be the only node with some edits, and cannot be asked (%s): start it first, also if it is new", n.Address, n.Error)
 		case n.Formatted && !n.Listed:
 			unknown = fmt.Errorf("%s: %w", n.Address, admin.ErrNotListed)
-		case n.Standing() == quorum.Informed:
-			informed++
+		default:
+			heard.Answers = append(heard.Answers, n.Answer())
 		}
 	}
-	if unknown != nil && informed < q.Majority() {
-		return unknown
-	}
-	if informed == 0 {
+	if verdict := quorum.HaveAllEdits(heard); verdict != quorum.Yes {
+		if unknown != nil {
+			return unknown
+		}
 		return errors.New("no other node has had a writer: their disks may not be mounted. In a new cluster run 'hdfs namenode -initializeSharedEdits'")
 	}
 	if a, b, found := admin.Overlap(q.Segments()); found {
@@ -174,7 +173,7 @@ func next(self admin.Node, all []admin.Node, jid string) string {
 	others := quorum.Others{Nodes: len(all)}
 	for _, n := range all {
 		if n.Peer != self.Peer {
-			others.Answers = append(others.Answers, quorum.Node{Name: n.Address, Standing: n.Standing()})
+			others.Answers = append(others.Answers, n.Answer())
 		}
 	}
 	if help, remedy := others.Help(jid); !self.Votes && help != quorum.RollEdits {

@@ -118,6 +118,33 @@ func TestInQuorum_Nodes(t *testing.T) {
 	})
 }
 
+// TestInQuorum_LeftBehind: a node that the writer no longer reaches is not in the quorum for /in-quorum, the page and the metrics,
+// although its segment is open.
+func TestInQuorum_LeftBehind(t *testing.T) {
+	q := newTrio(t)
+	for _, c := range q.names {
+		nodetest.Must(t, c.FormatNew())
+	}
+	q.writer()
+	q.segment(1)
+	for _, c := range q.names[1:] {
+		nodetest.Must(t, c.Journal(1, 2, 599, 10))
+	}
+	web := q.nodes[0].webURL
+	nodetest.Poll(t, "that it is behind", func() bool {
+		yes, reason := saysInQuorum(t, web)
+		return !yes && strings.Contains(reason, "is behind, at txid 1 of 600")
+	})
+	for path, want := range map[string]string{"/": "is behind, at txid 1 of 600", "/metrics": `gojn_journal_in_quorum{journal="ns1"} 0`} {
+		if _, body := nodetest.Get(t, web+path); !strings.Contains(body, want) {
+			t.Errorf("%s lacks %s", path, want)
+		}
+	}
+	q.await(1, "segment 1 is open here")
+	q.segment(601)
+	q.await(0, "segment 601 is open here")
+}
+
 // TestInQuorum_Elsewhere: a journal that only other nodes have does not count for /in-quorum and /health.
 func TestInQuorum_Elsewhere(t *testing.T) {
 	other := startHere(t, vfs.OS(), nodetest.Loopback(t.TempDir()))

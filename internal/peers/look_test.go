@@ -10,11 +10,11 @@ import (
 
 	"gojn/internal/hadoopconf"
 	"gojn/internal/javaerr"
-	pb "gojn/qjournalpb"
+	"gojn/internal/quorum"
 )
 
-// TestWriter: only a node that is known to have no segment open counts as such, and each counts once.
-func TestWriter(t *testing.T) {
+// TestLook: only a node that is known to have no segment open counts as such, and each counts once.
+func TestLook(t *testing.T) {
 	type answers = []func(n *jn)
 	process := NewProcess()
 	none := func(n *jn) { n.process = process }
@@ -53,43 +53,63 @@ func TestWriter(t *testing.T) {
 				set(n)
 				nodes = append(nodes, n.peer())
 			}
-			v, err := client(t, Config{SourceTimeout: 3 * time.Second}, nodes...).Writer(t.Context(), "ns1")
-			if err != nil || v.Nodes != c.all || v.None != c.none || len(v.Open) != c.open || len(v.Silent) != c.bad || v.Elsewhere != c.elsewhere {
+			v, err := client(t, Config{SourceTimeout: 3 * time.Second}, nodes...).Look(t.Context(), "ns1", 0, nil)
+			var none, open, bad int
+			for _, n := range v.Answers {
+				switch {
+				case n.Writing == quorum.No:
+					none++
+				case n.Error == "":
+					open++
+				default:
+					bad++
+				}
+			}
+			if err != nil || v.Nodes != c.all || none != c.none || open != c.open || bad != c.bad || v.Elsewhere != c.elsewhere {
 				t.Errorf("%+v, %v", v, err)
 			}
 		})
 	}
 }
 
-// TestWriter_NotConfigured: without a configuration no node is asked, and the error is ErrNotConfigured.
-func TestWriter_NotConfigured(t *testing.T) {
+// TestLook_NotConfigured: without a configuration no node is asked, and the error is ErrNotConfigured.
+func TestLook_NotConfigured(t *testing.T) {
 	dialled := func(context.Context, string, string) (net.Conn, error) {
 		t.Error("a node was asked")
 		return nil, errors.New("no")
 	}
-	if _, err := client(t, Config{Dial: dialled}).Writer(t.Context(), "ns1"); !errors.Is(err, ErrNotConfigured) {
+	if _, err := client(t, Config{Dial: dialled}).Look(t.Context(), "ns1", 0, nil); !errors.Is(err, ErrNotConfigured) {
 		t.Error(err)
 	}
 	p := client(t, Config{Dial: dialled, SharedEdits: hadoopconf.SharedEdits{Base: "file:///mnt/edits"}})
-	if _, err := p.Writer(t.Context(), "ns1"); err == nil || errors.Is(err, ErrNotConfigured) || !strings.Contains(err.Error(), keySharedEdits) {
+	if _, err := p.Look(t.Context(), "ns1", 0, nil); err == nil || errors.Is(err, ErrNotConfigured) || !strings.Contains(err.Error(), keySharedEdits) {
 		t.Error(err)
 	}
 }
 
-// TestEndsInProgress: only the last segment can be the writer's.
-func TestEndsInProgress(t *testing.T) {
-	for _, c := range []struct {
-		logs []*pb.RemoteEditLogProto
-		want bool
+// TestLook_SparesJava: a Java node reads its segment in progress once, and again after a roll, a promise, or if no earlier answer is given.
+func TestLook_SparesJava(t *testing.T) {
+	n := serve(t, hadoop34)
+	n.epoch, n.segments, n.inProgress = 3, []Segment{{1, 3}}, true
+	p := client(t, Config{}, n.peer())
+	var earlier []quorum.Node
+	for i, c := range []struct {
+		change func()
+		scans  int
 	}{
-		{nil, false},
-		{[]*pb.RemoteEditLogProto{log(1, 3, false)}, false},
-		{[]*pb.RemoteEditLogProto{log(1, 3, false), log(4, 3, true)}, true},
-		{[]*pb.RemoteEditLogProto{log(1, 3, false), log(7, 9, false), log(4, 9, true)}, false}, // Java puts it at the end
-		{[]*pb.RemoteEditLogProto{log(1, 3, false), log(10, 9, true), log(4, 9, true)}, true},
+		{func() {}, 1},
+		{func() {}, 1},
+		{func() {}, 1},
+		{func() { n.segments = append(n.segments, Segment{4, 9}) }, 2},
+		{func() { n.epoch++ }, 3},
+		{func() {}, 3},
+		{func() { earlier = nil }, 4},
 	} {
-		if got := endsInProgress(&pb.RemoteEditLogManifestProto{Logs: c.logs}); got != c.want {
-			t.Errorf("%v: %t", c.logs, got)
+		n.set(c.change)
+		o, err := p.Look(t.Context(), "ns1", 0, earlier)
+		if earlier = o.Answers; err != nil || n.called("getEditLogManifest") != c.scans || earlier[0].Writing != quorum.Unknown ||
+			earlier[0].Committed != 7 || earlier[0].Last != n.segments[len(n.segments)-1].Last {
+			t.Fatalf("look %d: %+v, %v, %d scans", i, earlier, err, n.called("getEditLogManifest"))
 		}
 	}
 }

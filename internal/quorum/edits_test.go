@@ -1,0 +1,42 @@
+package quorum
+
+import (
+	"testing"
+
+	"gojn/storage"
+)
+
+// TestCommitted: a transaction is committed if a node says so, a segment follows it, or most nodes that have had a writer have
+// finalized it.
+func TestCommitted(t *testing.T) {
+	finalize := func(n *Node) { n.Ends, n.Segment = append(n.Ends, 15), 0 }
+	for _, c := range []struct {
+		name   string
+		change func(n []Node)
+		want   storage.TxID
+	}{
+		{"a segment follows", func(n []Node) { n[0].Ends, n[1].Ends = nil, nil }, 10},
+		{"a node says so", func(n []Node) { n[2].Committed = 14 }, 14},
+		{"finalized on one", func(n []Node) { finalize(&n[0]) }, 10},
+		{"finalized on two", func(n []Node) { finalize(&n[0]); finalize(&n[1]) }, 15},
+		{"finalized on the only old node", func(n []Node) { finalize(&n[0]); n[1], n[2] = Node{Standing: Abstains}, Node{Standing: Blank} }, 15},
+		{"nothing", func(n []Node) { clear(n) }, 0},
+	} {
+		nodes := working("www")
+		c.change(nodes)
+		if got := Committed(nodes); got != c.want {
+			t.Errorf("%s: %d, want %d", c.name, got, c.want)
+		}
+	}
+}
+
+// TestHaveAllEdits: a node may join if all others answer, or a majority that has had a writer does.
+func TestHaveAllEdits(t *testing.T) {
+	for letters, want := range map[string]Verdict{
+		"ii": Yes, "in": Yes, "i-": Unknown, "n-": Unknown, "nb": No, "": No, "iii-": Yes, "ii-n": Unknown, "iib-": Unknown,
+	} {
+		if got := HaveAllEdits(others(letters)); got != want {
+			t.Errorf("beside %q: %v, want %v", letters, got, want)
+		}
+	}
+}

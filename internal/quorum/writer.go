@@ -1,0 +1,92 @@
+package quorum
+
+import (
+	"fmt"
+	"slices"
+
+	"gojn/storage"
+)
+
+// NoWriter decides whether no writer can write at this moment: a majority has no segment open. An idle NameNode is a writer too: it
+// sends nothing, and its next edit needs a majority of the nodes that have its segment open.
+func NoWriter(nodes int, answers []Node) Verdict {
+	switch {
+	case count(answers, func(n Node) bool { return n.Writing == No }) >= Majority(nodes):
+		return Yes
+	case count(answers, func(n Node) bool { return n.Writing == Yes }) > nodes-Majority(nodes):
+		return No
+	}
+	return Unknown
+}
+
+// Writer is what two looks at the nodes prove of their writer. One look proves little: nodes answer at different moments, and during
+// each roll none has a segment open.
+type Writer struct {
+	// None: there was no writer at either look.
+	None bool
+	// Epoch is that of the newest writer that a node names, Last how far it had come at the first look.
+	Epoch storage.Epoch
+	Last  storage.TxID
+	// Promised is the highest epoch that a majority has promised. No writer before it can write.
+	Promised storage.Epoch
+}
+
+// FindWriter takes two looks at all of so many nodes, about a second or more apart. first is empty if there was only one.
+func FindWriter(nodes int, first, now []Node) Writer {
+	w := Writer{None: NoWriter(nodes, first) == Yes && NoWriter(nodes, now) == Yes}
+	epochs := map[string]storage.Epoch{} // a Java node may name its writer only at the second look, or never
+	for _, n := range slices.Concat(first, now) {
+		epochs[n.Name], w.Epoch = max(epochs[n.Name], n.Writer), max(w.Epoch, n.Writer)
+	}
+	for _, n := range first {
+		if epochs[n.Name] == w.Epoch { // nodes of earlier writers may have later transactions that were never committed
+			w.Last = max(w.Last, n.Last)
+		}
+		if n.Promised >= w.Epoch { // one that missed this writer's election may have missed a rollback too
+			w.Last = max(w.Last, n.Committed, n.finalized())
+		}
+	}
+	for _, n := range now {
+		if count(now, func(o Node) bool { return o.Promised >= n.Promised }) >= Majority(nodes) {
+			w.Promised = max(w.Promised, n.Promised)
+		}
+	}
+	return w
+}
+
+// InQuorum decides whether a node, as it is at the second look or later, receives the writer's edits, or could vote for a writer if
+// there is none. The text is why not. An open segment is not enough: a writer sends nothing more to a node that has missed a batch,
+// until the next roll.
+func (w Writer) InQuorum(n Node) (Verdict, string) {
+	const untilRoll = "; it receives edits from the next roll on (hdfs dfsadmin -rollEdits)"
+	switch epoch := max(w.Epoch, n.Writer); {
+	case n.Error != "":
+		return Unknown, n.Error
+	case n.Unfit != "" && n.Writing != Yes:
+		return No, n.Unfit
+	case w.None:
+		return Yes, ""
+	case n.Promised > epoch:
+		return No, fmt.Sprintf("has promised epoch %d and refuses the writer of epoch %d, until a NameNode has become active", n.Promised, epoch)
+	case n.Writing == Unknown:
+		return Unknown, "has written nothing since its start" + untilRoll
+	case n.Writing == No:
+		return No, "has no segment open" + untilRoll
+	case n.Writer < max(epoch, w.Promised):
+		return No, fmt.Sprintf("has the segment of an earlier writer open, epoch %d", n.Writer) + untilRoll
+	case n.Last < w.Last:
+		return No, fmt.Sprintf("is behind, at txid %d of %d", n.Last, w.Last) + untilRoll
+	}
+	return Yes, ""
+}
+
+// MayStop reports whether nodes may be stopped. staying has for each of the others whether it is in the quorum. If it has all nodes,
+// it is not known which one goes down, and all must be. Without a writer nobody needs a majority, but the next one must find no node out.
+func MayStop(nodes int, staying []bool, noWriter bool) bool {
+	in := len(slices.DeleteFunc(slices.Clone(staying), func(in bool) bool { return !in }))
+	allIn := in == len(staying)
+	if len(staying) == nodes {
+		return allIn && (noWriter || in-1 >= Majority(nodes))
+	}
+	return allIn && noWriter || in >= Majority(nodes)
+}

@@ -1,0 +1,106 @@
+package quorum
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"gojn/storage"
+)
+
+// working is nodes that all have txids 1 to 15 of the writer of epoch 2, a letter for each. w: its segment is open, i: none is,
+// ?: one may be, -: it does not answer.
+func working(letters string) (nodes []Node) {
+	for i, letter := range letters {
+		n := Node{Standing: Informed, Promised: 2, Writer: 2, Segment: 11, Last: 15, Ends: []storage.TxID{5, 10},
+			Writing: map[rune]Verdict{'w': Yes, 'i': No}[letter]}
+		if letter == '-' {
+			n = Node{Error: "down"}
+		}
+		n.Name = fmt.Sprint("jn", i+1)
+		nodes = append(nodes, n)
+	}
+	return nodes
+}
+
+// TestNoWriter: there is no writer if a majority is known to have no segment open.
+func TestNoWriter(t *testing.T) {
+	for letters, want := range map[string]Verdict{
+		"iii": Yes, "ii-": Yes, "iiw": Yes, "i--": Unknown, "i??": Unknown, "iw-": Unknown, "iww": No,
+		"i": Yes, "w": No, "ii--": Unknown, "iiww": No, "iii--": Yes, "ii---": Unknown,
+	} {
+		if got := NoWriter(len(letters), working(letters)); got != want {
+			t.Errorf("%s: %v, want %v", letters, got, want)
+		}
+	}
+	busy, rolling := working("www"), working("iiw")
+	if FindWriter(3, busy, rolling).None || FindWriter(3, rolling, busy).None || FindWriter(3, nil, rolling).None ||
+		!FindWriter(3, rolling, rolling).None {
+		t.Error("a roll is not the end of the writer: both looks must find none")
+	}
+}
+
+// TestInQuorum: a node with the writer's segment open is in the quorum, unless the answers prove that the writer went on without it.
+func TestInQuorum(t *testing.T) {
+	java := func(n []Node) {
+		for i := range n[1:] {
+			n[i+1].Writer, n[i+1].Writing, n[i+1].Java = 0, Unknown, true
+		}
+	}
+	for _, c := range []struct {
+		name, nodes string
+		change      func(n []Node)
+		want        Verdict
+		why         string
+	}{
+		{"all have the same", "www", func([]Node) {}, Yes, ""},
+		{"the others are silent", "w--", func([]Node) {}, Yes, ""},
+		{"one has more", "ww-", func(n []Node) { n[1].Last = 600 }, No, "at txid 15 of 600"},
+		{"one has more of an earlier writer", "www", func(n []Node) { n[1].Writer, n[1].Last = 1, 99 }, Yes, ""},
+		{"one has a later writer", "www", func(n []Node) { n[1].Promised, n[1].Writer = 3, 3 }, No, "an earlier writer"},
+		{"one has promised to another NameNode", "www", func(n []Node) { n[1].Promised = 3 }, Yes, ""},
+		{"a majority has", "www", func(n []Node) { java(n); n[1].Promised, n[2].Promised = 3, 4 }, No, "an earlier writer"},
+		{"this one has", "www", func(n []Node) { n[0].Promised = 3 }, No, "refuses the writer of epoch 2"},
+		{"Java has more, of whichever writer", "www", func(n []Node) { java(n); n[1].Last = 99 }, Yes, ""},
+		{"Java knows more to be committed", "www", func(n []Node) { java(n); n[1].Committed = 16 }, No, "15 of 16"},
+		{"Java has finalized more", "www", func(n []Node) { java(n); n[1].Ends = []storage.TxID{20} }, No, "15 of 20"},
+		{"but before this writer's time", "www", func(n []Node) { java(n); n[1].Promised, n[1].Committed = 1, 99 }, Yes, ""},
+		{"no segment open", "iww", func([]Node) {}, No, "has no segment open"},
+		{"not known whether", "?ww", func([]Node) {}, Unknown, "has written nothing"},
+		{"no answer", "-ii", func([]Node) {}, Unknown, "down"},
+		{"no writer", "iiw", func(n []Node) { n[1].Last = 99 }, Yes, ""},
+		{"no writer, and it could not vote for one", "iii", func(n []Node) { n[0].Unfit = "wiped" }, No, "wiped"},
+	} {
+		nodes := working(c.nodes)
+		c.change(nodes)
+		if got, why := FindWriter(len(nodes), nodes, nodes).InQuorum(nodes[0]); got != c.want || !strings.Contains(why, c.why) {
+			t.Errorf("%s: %v, %s", c.name, got, why)
+		}
+	}
+	later := working("www")
+	later[1].Last, later[1].Committed = 500, 499
+	if got, why := FindWriter(3, working("www"), later).InQuorum(later[0]); got != Yes {
+		t.Errorf("under load it need only reach what the others had at the first look: %s", why)
+	}
+}
+
+// TestMayStop: a writer must keep a majority; if it is not known which node stops, all must be in the quorum.
+func TestMayStop(t *testing.T) {
+	for _, c := range []struct {
+		nodes          string // y: in the quorum, n: not, x: is to be stopped
+		noWriter, want bool
+	}{
+		{"yyy", false, true}, {"xyy", false, true}, {"xyn", false, false}, {"xxy", false, false},
+		{"xyyyn", false, true}, {"yyyyn", false, false}, {"xyynn", false, false},
+		{"y", false, false}, {"x", false, false}, {"xy", false, false}, {"yy", false, false},
+		{"y", true, true}, {"x", true, true}, {"xy", true, true}, {"xyn", true, false}, {"yyn", true, false}, {"xyyyn", true, true},
+	} {
+		var staying []bool
+		for _, letter := range strings.ReplaceAll(c.nodes, "x", "") {
+			staying = append(staying, letter == 'y')
+		}
+		if got := MayStop(len(c.nodes), staying, c.noWriter); got != c.want {
+			t.Errorf("%+v: %t", c, got)
+		}
+	}
+}
