@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"net/http"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -22,8 +23,7 @@ type Health struct {
 	Downloads []Download `json:"downloads,omitempty"`
 }
 
-// JournalHealth is the state of one journal. It is degraded if any of the errors, except LastError of Sync, is set or a segment
-// is damaged.
+// JournalHealth is the state of one journal. It is degraded if it has Problems.
 type JournalHealth struct {
 	JournalID string `json:"jid"`
 	// Status is "ok" or "degraded". The handler sets it.
@@ -96,17 +96,40 @@ type DamagedSegment struct {
 	Reason string `json:"reason"`
 }
 
-// Problems are the reasons for which the journal is not in order.
-func (j JournalHealth) Problems() []string {
-	list := slices.DeleteFunc([]string{j.OpenError, j.VoteError, j.SpaceError, j.WriterError}, func(text string) bool { return text == "" })
+// problem is a reason for which a journal is degraded: in a few words, and as /health has it.
+type problem struct{ word, text string }
+
+// problems is the one list of what makes a journal degraded, the worst first.
+func (j JournalHealth) problems() []problem {
+	list := slices.DeleteFunc([]problem{
+		{"cannot be read", j.OpenError}, {"its writer was refused", j.WriterError}, {"disk space", j.SpaceError}, {"does not vote", j.VoteError},
+	}, func(p problem) bool { return p.text == "" })
 	for _, s := range j.DamagedSegments {
-		list = append(list, s.Name+": "+s.Reason)
+		list = append(list, problem{"damaged segment", s.Name + ": " + s.Reason})
 	}
 	return list
 }
 
+// Problems are the reasons for which the journal is degraded, the worst first.
+func (j JournalHealth) Problems() []string {
+	list := []string{}
+	for _, p := range j.problems() {
+		list = append(list, p.text)
+	}
+	return list
+}
+
+// Summary names the kinds of the Problems in a few words; "" if there are none.
+func (j JournalHealth) Summary() string {
+	var words []string
+	for _, p := range j.problems() {
+		words = append(words, p.word)
+	}
+	return strings.Join(slices.Compact(words), ", ")
+}
+
 // OK reports whether the journal is in order.
-func (j JournalHealth) OK() bool { return len(j.Problems()) == 0 }
+func (j JournalHealth) OK() bool { return len(j.problems()) == 0 }
 
 // OK reports whether all journals of the node are in order.
 func (h Health) OK() bool {

@@ -34,7 +34,7 @@ func stateOf(p Page, h JournalHealth) journalState {
 		takesPart, s.reason = p.InQuorum.Journals[i].InQuorum, p.InQuorum.Journals[i].Reason
 	}
 	missing := slices.ContainsFunc(s.details.Segments, func(r SegmentRange) bool { return r.State == Missing })
-	problems := problemsOf(h)
+	problems := h.problems()
 	switch {
 	case len(problems) > 0:
 		s.word, s.urgency = "degraded: "+problems[0].word, broken
@@ -54,26 +54,19 @@ func stateOf(p Page, h JournalHealth) journalState {
 	return s
 }
 
-// problem is a reason for which /health calls a journal degraded, in a few words and as it says it.
-type problem struct{ word, text string }
-
+// problemsOf is the journal's problems as the page has them.
 func problemsOf(h JournalHealth) []problem {
-	var list []problem
-	add := func(word, before, text string) {
-		if text != "" {
-			list = append(list, problem{word, sentence(before + text)})
+	h.DamagedSegments = h.DamagedSegments[:min(len(h.DamagedSegments), maxProblems)]
+	list := h.problems()
+	for i, p := range list {
+		name, reason, _ := strings.Cut(p.text, ": ")
+		switch {
+		case p.text == h.OpenError, p.text == h.VoteError: // these do not say what follows from them
+			p.text = p.word + ": " + p.text
+		case i >= len(list)-len(h.DamagedSegments) && strings.Contains(reason, name):
+			p.text = reason
 		}
-	}
-	add("cannot be read", "cannot be read: ", h.OpenError)
-	add("its writer was refused", "", h.WriterError)
-	add("disk space", "", h.SpaceError)
-	add("does not vote", "does not vote: ", h.VoteError)
-	for _, d := range h.DamagedSegments[:min(len(h.DamagedSegments), maxProblems)] {
-		name := d.Name + ": "
-		if strings.Contains(d.Reason, d.Name) {
-			name = ""
-		}
-		add("damaged segment", name, d.Reason)
+		list[i].text = sentence(p.text)
 	}
 	return list
 }

@@ -10,10 +10,6 @@ import (
 	"gojn/syncer"
 )
 
-// A node is degraded, and /health answers 503, if one of its journals cannot be opened, has a damaged segment, does not vote,
-// lacks disk space, or has refused a writer for something that an operator must correct. Everything else in /health is only for
-// information.
-
 // health is the answer of /health.
 func (d *Daemon) health() servlet.Health {
 	h := servlet.Health{Ready: !d.stopping.Load(), Release: d.release.String(), Asked: d.node.Asked(), Downloads: d.downloads.results()}

@@ -30,17 +30,9 @@ func journalsText(health []jnserver.JournalHealth) string {
 	}
 	var bad, good, notWriting []string
 	for _, j := range health {
-		switch {
-		case j.OpenError != nil:
-			bad = append(bad, j.JournalID+" (cannot be read)")
-		case j.WriterError != nil:
-			bad = append(bad, j.JournalID+" (its writer was refused)")
-		case j.Space.Problem != nil:
-			bad = append(bad, j.JournalID+" (the disk is full)")
-		case len(j.Bad) > 0:
-			bad = append(bad, fmt.Sprintf("%s (damaged segments: %d)", j.JournalID, len(j.Bad)))
-		case j.VoteError != nil:
-			bad = append(bad, j.JournalID+" (does not vote)")
+		switch problems := journalHealth(j).Summary(); {
+		case problems != "":
+			bad = append(bad, j.JournalID+" ("+problems+")")
 		case !j.Formatted:
 			good = append(good, j.JournalID+" (not formatted)")
 		default:
