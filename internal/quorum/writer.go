@@ -39,7 +39,9 @@ func FindWriter(nodes int, first, now []Node) Writer {
 		epochs[n.Name], w.Epoch = max(epochs[n.Name], n.Writer), max(w.Epoch, n.Writer)
 	}
 	for _, n := range first {
-		if epochs[n.Name] == w.Epoch { // nodes of earlier writers may have later transactions that were never committed
+		// Nodes of earlier writers may have later transactions that were never committed, but no majority has.
+		reached := count(first, func(o Node) bool { return o.Promised >= w.Epoch && o.Last >= n.Last })
+		if epochs[n.Name] == w.Epoch || reached >= Majority(nodes) {
 			w.Last = max(w.Last, n.Last)
 		}
 		if n.Promised >= w.Epoch { // one that missed this writer's election may have missed a rollback too

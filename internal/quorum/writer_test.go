@@ -62,6 +62,7 @@ func TestInQuorum(t *testing.T) {
 		{"a majority has", "www", func(n []Node) { java(n); n[1].Promised, n[2].Promised = 3, 4 }, No, "an earlier writer"},
 		{"this one has", "www", func(n []Node) { n[0].Promised = 3 }, No, "refuses the writer of epoch 2"},
 		{"Java has more, of whichever writer", "www", func(n []Node) { java(n); n[1].Last = 99 }, Yes, ""},
+		{"a majority of Java's has more", "www", func(n []Node) { java(n); n[1].Last, n[2].Last = 99, 50 }, No, "15 of 50"},
 		{"Java knows more to be committed", "www", func(n []Node) { java(n); n[1].Committed = 16 }, No, "15 of 16"},
 		{"Java has finalized more", "www", func(n []Node) { java(n); n[1].Ends = []storage.TxID{20} }, No, "15 of 20"},
 		{"but before this writer's time", "www", func(n []Node) { java(n); n[1].Promised, n[1].Committed = 1, 99 }, Yes, ""},
