@@ -3,8 +3,8 @@
 groups:
   - name: journalnodes
     rules:
-      # How many JournalNodes each cluster has, and how many of them take the edits of each journal: those in which the writer's log
-      # segment is open, or that has no writer, and whose disk does not hang.
+      # How many JournalNodes each cluster has, and how many of them take the edits of each journal: those that the writer has
+      # not left out, or all if it has no writer, and whose disk does not hang.
       - record: cluster:journalnodes:count
         expr: count by (cluster) (up{job="journalnode"})
       - record: cluster_journal:receiving_journalnodes:sum
