@@ -5,7 +5,7 @@
 //	rpcaccess.go     which clients may open RPC connections; httpaccess.go, httptickets.go: which may see which page
 //	kerberos.go      this node's principal, keytabs and rules for user names
 //	health.go        /health; status.go: the line of systemctl status
-//	inquorum.go      /in-quorum; askwriters.go asks the other nodes for it
+//	inquorum.go      /in-quorum, from what internal/peerwatch says of each journal
 //	events.go        the log lines of the journals
 //	reload.go        SIGHUP and changed configuration files
 package daemon
