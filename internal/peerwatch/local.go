@@ -32,8 +32,11 @@ func (w *Watch) journals() []local {
 	}
 	var list []local
 	for _, h := range w.cfg.Node.Health() {
-		_, receives := w.receives.Load(h.JournalID)
-		l := local{id: h.JournalID, health: h, journal: open[h.JournalID], receives: receives || h.Participation.Writing}
+		_, rolls := w.receives.Load(h.JournalID)
+		if n := len(h.Refused); rolls && n > 0 && h.Refused[n-1].Call == "startLogSegment" {
+			rolls = w.cfg.Now().Sub(h.Refused[n-1].Last) > rollTime // else the roll has failed here
+		}
+		l := local{id: h.JournalID, health: h, journal: open[h.JournalID], receives: rolls || h.Participation.Writing}
 		l.snapshot = l.now()
 		list = append(list, l)
 	}
