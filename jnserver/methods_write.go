@@ -50,10 +50,7 @@ func (n *Node) heartbeat(_ context.Context, c call, _ *pb.HeartbeatRequestProto)
 	return &pb.HeartbeatResponseProto{}, err
 }
 
-func (n *Node) startLogSegment(ctx context.Context, c call, r *pb.StartLogSegmentRequestProto) (*pb.StartLogSegmentResponseProto, error) {
-	if err := c.journal.AdmitWriter(ctx, c.writer); err != nil {
-		return nil, err
-	}
+func (n *Node) startLogSegment(_ context.Context, c call, r *pb.StartLogSegmentRequestProto) (*pb.StartLogSegmentResponseProto, error) {
 	err := c.journal.StartLogSegment(c.writer, storage.TxID(r.GetTxid()), r.GetLayoutVersion())
 	if err == nil {
 		c.MarkWriter(c.journal.ID())
@@ -96,9 +93,6 @@ func (n *Node) prepareRecovery(ctx context.Context, c call, r *pb.PrepareRecover
 func (n *Node) acceptRecovery(ctx context.Context, c call, r *pb.AcceptRecoveryRequestProto) (*pb.AcceptRecoveryResponseProto, error) {
 	s := r.GetStateToAccept()
 	state := journal.SegmentState{Start: storage.TxID(s.GetStartTxId()), End: storage.TxID(s.GetEndTxId()), InProgress: s.GetIsInProgress()}
-	if err := c.journal.AdmitWriter(ctx, c.writer); err != nil {
-		return nil, err
-	}
 	err := n.audit(c, "accept", fmt.Sprintf("epoch %d, %s, from %s", c.writer.Epoch, state, r.GetFromURL()), func() error {
 		return c.journal.AcceptRecovery(ctx, c.writer, state, r.GetFromURL())
 	})

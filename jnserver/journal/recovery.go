@@ -194,7 +194,7 @@ func (j *Journal) AcceptRecovery(ctx context.Context, r RequestInfo, accept Segm
 	if err := j.env.Fetcher.CheckURL(fromURL); err != nil {
 		return err
 	}
-	return j.withLock("acceptRecovery", func() error {
+	return j.withWriter(ctx, "acceptRecovery", r, func() error {
 		if err := j.begin(r); err != nil {
 			return err
 		}

@@ -1,6 +1,8 @@
 package journal
 
 import (
+	"context"
+
 	"gojn/internal/javaerr"
 	"gojn/storage"
 	"gojn/storage/editlog"
@@ -10,7 +12,7 @@ import (
 // so that a crash never shows the new file with the old epoch. layout is what the file's header says; 0 means that the
 // request had none, and the VERSION's is used.
 func (j *Journal) StartLogSegment(r RequestInfo, first storage.TxID, layout int32) error {
-	return j.withLock(opStart, func() error {
+	return j.withWriter(context.Background(), opStart, r, func() error {
 		if err := j.begin(r); err != nil {
 			return err
 		}

@@ -91,28 +91,32 @@ func (j *Journal) ClaimVote(ctx context.Context) {
 	}
 }
 
-// AdmitWriter must succeed before StartLogSegment and AcceptRecovery.
-func (j *Journal) AdmitWriter(ctx context.Context, r RequestInfo) error {
+// withWriter is withLock for the calls that let a writer in. Its other calls need a segment that one of these has put here, or
+// acknowledge nothing new.
+func (j *Journal) withWriter(ctx context.Context, op string, r RequestInfo, call func() error) error {
 	heard := j.askPromises(ctx)
-	if !heard.asked {
-		return nil
-	}
-	return j.withLockSilent("vote", func() error { return j.checkPromises(r, heard) })
+	return j.withLock(op, func() error {
+		if err := j.checkPromises(r, heard); err != nil {
+			return err
+		}
+		return call()
+	})
 }
 
 // promises is what the other nodes have answered for one call of a writer.
 type promises struct {
-	asked   bool
 	highest storage.Epoch
 	err     error // too few have answered
 }
 
+var errNotAsked = errors.New("the other nodes were not asked yet")
+
 // askPromises asks the other nodes what they have promised, if this journal has forgotten its own promises. mu is not held.
 func (j *Journal) askPromises(ctx context.Context) promises {
 	if !j.Snapshot().Vote.Withheld || j.env.Peers == nil {
-		return promises{}
+		return promises{err: errNotAsked} // it counts if a rollback or a format takes the vote before the call has the lock
 	}
-	heard := promises{asked: true}
+	var heard promises
 	if peers, ok := j.env.Peers.(PromisePeers); ok {
 		heard.highest, heard.err = peers.HighestPromise(ctx, j.jid)
 	} else {

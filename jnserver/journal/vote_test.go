@@ -267,3 +267,23 @@ func TestRefusalNamesWhatHelps(t *testing.T) {
 		t.Errorf("a journal that votes: %q", got)
 	}
 }
+
+// TestWipedJournalAsksItself: the journal asks the other nodes itself, and without its lock, before it lets a writer in. With Peers
+// that cannot rule out a promise it accepts any writer that is not known to be fenced.
+func TestWipedJournalAsksItself(t *testing.T) {
+	peers := &fakePeers{Highest: 2, Unheard: errors.New("jn3 is silent")}
+	j, _, _ := wipedJournal(t, peers)
+	w := &writer{Epoch: 2}
+	peers.Meantime = func() { must(t, j.LearnPromise(1)) } // takes the lock
+	for _, err := range []error{j.StartLogSegment(w.Info(), 1, layout), j.AcceptRecovery(t.Context(), w.Info(), journal.SegmentState{Start: 1, End: 4}, "x")} {
+		if !errors.Is(err, peers.Unheard) {
+			t.Error(err)
+		}
+	}
+	peers.Meantime = nil
+	j, _, _ = wipedJournal(t, struct{ journal.Peers }{peers})
+	if err := j.StartLogSegment((&writer{Epoch: 1}).Info(), 1, layout); err == nil {
+		t.Error("a fenced writer started a segment")
+	}
+	must(t, j.StartLogSegment(w.Info(), 1, layout))
+}
