@@ -130,13 +130,13 @@ func checkFile(root string, s storage.Segment) (int64, error) {
 		return scan.EndOffset, err
 	}
 	scan, err := editlog.ScanSegment(f, info.Size())
-	if err == nil {
-		err = scan.Covers(s.First)
-	}
 	if err != nil {
-		err = fmt.Errorf("%s: %w", s.Name, err)
+		return 0, fmt.Errorf("%s: %w", s.Name, err)
 	}
-	return scan.EndOffset, err
+	if why := scan.Covers(s.First); why != nil {
+		return 0, errors.New(s.NotWhole(why))
+	}
+	return scan.EndOffset, nil
 }
 
 // RepairDirectory replaces what Directory has found damaged or missing, and checks again. The node, of either kind, must be stopped.

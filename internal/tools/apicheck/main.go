@@ -97,7 +97,7 @@ func load(dir string) ([]*types.Package, error) {
 	for line := range strings.Lines(list) {
 		f := strings.Split(strings.TrimSuffix(line, "\n"), "\t")
 		exports[f[0]] = f[1]
-		if len(f) == 3 && f[2] == "true" && !private.MatchString(f[0]) {
+		if len(f) == 3 && f[2] == "true" && f[1] != "" && !private.MatchString(f[0]) { // a package of tests alone has no export data
 			public = append(public, f[0])
 		}
 	}
