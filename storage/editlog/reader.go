@@ -13,6 +13,8 @@ type DamageError struct {
 	Tail   Tail // TailTorn or TailDamaged
 	Offset int64
 	Reason string
+	// Garbled is as in a Scan.
+	Garbled bool
 }
 
 func (e *DamageError) Error() string { return fmt.Sprintf("at offset %d: %s", e.Offset, e.Reason) }
@@ -115,5 +117,5 @@ func (r *Reader) skip(tail Scan, next int64, err error) error {
 	if tail.Tail == TailClean {
 		return io.EOF
 	}
-	return &DamageError{Tail: tail.Tail, Offset: tail.BadOffset, Reason: tail.Reason}
+	return &DamageError{Tail: tail.Tail, Offset: tail.BadOffset, Reason: tail.Reason, Garbled: tail.Garbled}
 }

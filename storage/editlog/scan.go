@@ -217,15 +217,6 @@ func frameAt(w *window, off int64) (f Frame, bad, err error) {
 // scanTail finishes a scan that found no frame at s.EndOffset. It searches for a good frame from offset from on.
 func scanTail(w *window, s Scan, from int64) (Scan, error) {
 	s, _, err := searchTail(w, s, from)
-	if err != nil || s.Tail != TailTorn {
-		return s, err
-	}
-	next := InvalidTxID
-	if s.HasTxns() {
-		next = s.End + 1
-	}
-	rest, err := endingAt(w, next, max(s.EndOffset, HeaderLen), !s.CorruptHeader)
-	s.Garbled = rest != unwritten
 	return s, err
 }
 
@@ -257,6 +248,16 @@ func searchTail(w *window, s Scan, from int64) (Scan, int64, error) {
 		s.Tail = TailDamaged
 		s.BadOffset = min(s.BadOffset, found.at)
 		s.Reason += fmt.Sprintf("; a good frame with txid %d follows at offset %d", found.TxID, found.at)
+	default:
+		next := InvalidTxID
+		if s.HasTxns() {
+			next = s.End + 1
+		}
+		rest, err := endingAt(w, next, max(s.EndOffset, HeaderLen), !s.CorruptHeader)
+		if err != nil {
+			return Scan{}, 0, err
+		}
+		s.Garbled = rest != unwritten
 	}
 	return s, found.at, nil
 }

@@ -182,7 +182,7 @@ func (c *cursor) checkEnd(damage *editlog.DamageError) {
 	}
 	if damage != nil {
 		p.Offset, p.Reason = &damage.Offset, damage.Reason
-		if p.Harmless = s.InProgress && damage.Tail == editlog.TailTorn; p.Harmless {
+		if p.Harmless = s.InProgress && damage.Tail == editlog.TailTorn && !damage.Garbled; p.Harmless {
 			p.Reason = "the last write is incomplete: " + p.Reason
 		}
 	}

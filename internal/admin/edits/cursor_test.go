@@ -87,6 +87,7 @@ func TestCursor(t *testing.T) {
 		{"overlap", files{"edits_1-3": segment(1, 3), "edits_2-4": segment(2, 4)}, All, "1234 bad"},
 		{"torn and finalized", files{"edits_1-2": segment(1, 2)[:40]}, All, "1 bad@29:2-2"},
 		{"torn in progress", files{"edits_inprogress_1": segment(1, 2)[:40]}, All, "1 note@29"},
+		{"a wrong bit in the last frame", files{"edits_inprogress_1": flipped(segment(1, 2), 45)}, All, "1 bad@29"},
 		{"damaged in progress", files{"edits_inprogress_1": flipped(segment(1, 3), 45)}, All, "13 bad@29:2-2"},
 		{"stale", files{"edits_inprogress_1": segment(1, 4), "edits_3-5": segment(3, 5)}, All, "12345 note"},
 		{"stale and short", files{"edits_inprogress_1": segment(1, 1), "edits_3-3": segment(3, 3)}, All, "13 bad:2-2"},
