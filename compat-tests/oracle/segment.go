@@ -140,6 +140,16 @@ func ReadOpen(current string) ([]Segment, error) {
 	return open, nil
 }
 
+// ReadSegment reads one edits file.
+func ReadSegment(path string) (Segment, error) {
+	s, ok := named(filepath.Split(path))
+	if !ok {
+		return s, fmt.Errorf("%s is not the name of a segment", path)
+	}
+	err := s.read()
+	return s, err
+}
+
 // named is the segment of that file name, not read; false if no segment is called so.
 func named(current, name string) (s Segment, ok bool) {
 	s = Segment{Name: name, Path: filepath.Join(current, name)}

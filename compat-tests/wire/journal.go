@@ -39,14 +39,24 @@ func RequestInfo(jid string, epoch, serial, committed int64) Message {
 // Mkdir returns the frame of an OP_MKDIR transaction as the fixtures hold it (journal.md 2.2). Only frame and checksum
 // matter to a JournalNode.
 func Mkdir(txid int64, path string) []byte {
-	op := []byte{3, 0, 0, 0, 0}
-	op = binary.BigEndian.AppendUint64(op, uint64(txid))
-	op = binary.BigEndian.AppendUint32(op, 0)
-	op = binary.BigEndian.AppendUint64(op, 0)
-	op = binary.BigEndian.AppendUint16(op, uint16(len(path)))
-	op = append(op, path...)
-	op = append(op, make([]byte, 16)...)
-	op = append(op, "\x08testuser\x09testgroup\x01\xff\x00\x00\x00\x00\x00"...)
-	binary.BigEndian.PutUint32(op[1:], uint32(len(op)-5+4))
+	body := binary.BigEndian.AppendUint32(nil, 0)
+	body = binary.BigEndian.AppendUint64(body, 0)
+	body = binary.BigEndian.AppendUint16(body, uint16(len(path)))
+	body = append(body, path...)
+	body = append(body, make([]byte, 16)...)
+	body = append(body, "\x08testuser\x09testgroup\x01\xff\x00\x00\x00\x00\x00"...)
+	return Op(3, txid, body)
+}
+
+// The opcodes of the first and the last transaction of a segment, which have no body.
+const (
+	OpEndLogSegment   = 23
+	OpStartLogSegment = 24
+)
+
+// Op returns the frame of a transaction: opcode, length, txid, body and checksum.
+func Op(opcode byte, txid int64, body []byte) []byte {
+	op := binary.BigEndian.AppendUint32([]byte{opcode}, uint32(8+len(body)+4))
+	op = append(binary.BigEndian.AppendUint64(op, uint64(txid)), body...)
 	return binary.BigEndian.AppendUint32(op, crc32.ChecksumIEEE(op))
 }

@@ -1,0 +1,369 @@
+package compat_test
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"gojn/compat-tests/hadoop"
+	"gojn/compat-tests/oracle"
+	"gojn/compat-tests/wire"
+)
+
+// The three nodes of a history.
+const (
+	nodeA = iota
+	nodeB
+	nodeC
+)
+
+const (
+	// pageSize is what a power cut keeps or loses as a whole.
+	pageSize = 4096
+	// repairPatience bounds the wait for what a node does in the background. It is below the default time between two rounds of sync.
+	repairPatience = 30 * time.Second
+)
+
+// journalSet is the nodes of one journal, with the means to damage their files.
+type journalSet struct {
+	t     *testing.T
+	ctx   context.Context
+	nodes []*hadoop.JournalNode
+}
+
+func (s journalSet) start(nodes ...int) {
+	s.t.Helper()
+	for _, n := range nodes {
+		check(s.t, s.nodes[n].Launch())
+	}
+	for _, n := range nodes {
+		check(s.t, s.nodes[n].WaitServing(s.ctx))
+	}
+}
+
+func (s journalSet) kill(nodes ...int) {
+	for _, n := range nodes {
+		s.nodes[n].Kill()
+	}
+}
+
+// all returns the numbers of the nodes.
+func (s journalSet) all() []int { return []int{nodeA, nodeB, nodeC}[:len(s.nodes)] }
+
+// file is the path of a name in a node's current/.
+func (s journalSet) file(node int, name string) string {
+	return filepath.Join(s.nodes[node].Current(hadoop.JournalID), name)
+}
+
+func (s journalSet) openFile(node int, first int64) string {
+	return s.file(node, fmt.Sprintf("edits_inprogress_%019d", first))
+}
+
+func (s journalSet) finalFile(node int, first, last int64) string {
+	return s.file(node, fmt.Sprintf("edits_%019d-%019d", first, last))
+}
+
+// change edits a whole segment in place, as a disk does, and returns the new content. edit gets the old one and where the frame
+// of txid begins and ends.
+func (s journalSet) change(path string, txid int64, edit func(data []byte, from, to int) []byte) []byte {
+	s.t.Helper()
+	segment := must(oracle.ReadSegment(path))(s.t)
+	from := len(segment.Header)
+	for _, frame := range segment.Frames {
+		if frame.TxID == txid {
+			data := edit(must(os.ReadFile(path))(s.t), from, from+len(frame.Bytes))
+			f := must(os.OpenFile(path, os.O_WRONLY, 0))(s.t)
+			must(f.Write(data))(s.t)
+			check(s.t, errors.Join(f.Truncate(int64(len(data))), f.Close()))
+			return data
+		}
+		from += len(frame.Bytes)
+	}
+	s.t.Fatalf("%s lacks txid %d", path, txid)
+	return nil
+}
+
+// flipBit changes one bit in the body of a transaction.
+func (s journalSet) flipBit(path string, txid int64) []byte {
+	s.t.Helper()
+	return s.change(path, txid, func(data []byte, from, to int) []byte {
+		data[(from+to)/2] ^= 1
+		return data
+	})
+}
+
+// batchState is what a power cut has left of the last batch.
+type batchState int
+
+const (
+	batchWhole  batchState = iota
+	batchTorn              // the page in which it begins was not written, the later ones were
+	batchAbsent            // nothing of it was written
+)
+
+// cutPower leaves the batch that begins with txid in that state, and returns the file's content.
+func (s journalSet) cutPower(path string, txid int64, state batchState) []byte {
+	s.t.Helper()
+	frames := must(oracle.ReadSegment(path))(s.t).Frames
+	return s.change(path, txid, func(data []byte, from, _ int) []byte {
+		to := map[batchState]int{batchWhole: from, batchTorn: (from/pageSize + 1) * pageSize, batchAbsent: len(data)}[state]
+		copy(data[from:to], bytes.Repeat([]byte{0xff}, to-from))
+		if state == batchTorn && !bytes.Contains(data, frames[len(frames)-2].Bytes) {
+			s.t.Fatalf("%s: no two whole frames follow the page border", path)
+		}
+		return data
+	})
+}
+
+// get asks a node's HTTP port.
+func (s journalSet) get(node int, path string) (code int, body []byte, err error) {
+	req, err := http.NewRequestWithContext(s.ctx, http.MethodGet, "http://"+s.nodes[node].HTTP+path, nil)
+	if err != nil {
+		return 0, nil, err
+	}
+	resp, err := http.DefaultClient.Do(req)
+	if err != nil {
+		return 0, nil, err
+	}
+	defer resp.Body.Close()
+	body, err = io.ReadAll(resp.Body)
+	return resp.StatusCode, body, err
+}
+
+// health returns an error unless /health answers with the code.
+func (s journalSet) health(node, want int) error {
+	code, body, err := s.get(node, "/health")
+	if err == nil && code != want {
+		return fmt.Errorf("/health of %s is %d, want %d: %s", s.nodes[node].Name, code, want, bytes.Join(bytes.Fields(body), []byte(" ")))
+	}
+	return err
+}
+
+// eventually waits until done returns nil.
+func (s journalSet) eventually(done func() error) {
+	s.t.Helper()
+	for end := time.Now().Add(repairPatience); ; time.Sleep(50 * time.Millisecond) {
+		err := done()
+		if err == nil {
+			return
+		}
+		if time.Now().After(end) || s.ctx.Err() != nil {
+			s.t.Fatalf("after %v: %v", repairPatience, err)
+		}
+	}
+}
+
+// bareQuorum is our nodes without any JVM: writers in Go stand in for NameNodes.
+type bareQuorum struct {
+	journalSet
+	frames map[int64][]byte // the transactions that a majority has acknowledged, by txid
+	serial int              // makes each transaction differ from another writer's with the same txid
+}
+
+// bareCase runs a history as a parallel subtest.
+func bareCase(t *testing.T, name string, history func(t *testing.T)) {
+	t.Run(name, func(t *testing.T) {
+		t.Parallel()
+		history(t)
+	})
+}
+
+// newBareQuorum starts and formats three nodes that know each other.
+func newBareQuorum(t *testing.T, keys hadoop.Properties) *bareQuorum {
+	t.Helper()
+	return newBareQuorumIn(t, keys, "", "", "")
+}
+
+// newBareQuorumIn does so with a node for each edits directory; "" is one in the test's directory.
+func newBareQuorumIn(t *testing.T, keys hadoop.Properties, dirs ...string) *bareQuorum {
+	t.Helper()
+	if control() {
+		t.Skip("Java's nodes are the control of TestQuorumDamage_NameNode*")
+	}
+	site := must(hadoop.NewSite(must(os.MkdirTemp(keepDir(t), "site-"))(t), nil))(t)
+	t.Cleanup(func() {
+		site.Close()
+		if t.Failed() {
+			t.Log(strings.Join(site.Logs(15), "\n"))
+		}
+	})
+	q := &bareQuorum{journalSet: journalSet{t: t, ctx: deadline(t)}, frames: make(map[int64][]byte)}
+	for i, dir := range dirs {
+		j := must(site.JournalNode(string(rune('A'+i)), hadoop.Ours, journalnode(t), nil))(t)
+		if dir != "" {
+			j.Edits = dir
+		}
+		q.nodes = append(q.nodes, j)
+	}
+	for _, j := range q.nodes {
+		check(t, j.Configure(keys.With(sharedEditsAt(q.addresses()...))))
+	}
+	q.start(q.all()...)
+	check(t, q.writer().Format(q.ctx))
+	return q
+}
+
+// sharedEditsAt is the key that names the nodes of the journal.
+func sharedEditsAt(addresses ...string) hadoop.Properties {
+	return hadoop.Properties{"dfs.namenode.shared.edits.dir": "qjournal://" + strings.Join(addresses, ";") + "/" + hadoop.JournalID}
+}
+
+func (s journalSet) addresses() []string {
+	var all []string
+	for _, j := range s.nodes {
+		all = append(all, j.RPC)
+	}
+	return all
+}
+
+// writer returns a new writer that reaches these nodes and hears them in this order; without any, all.
+func (q *bareQuorum) writer(reach ...int) *wire.Writer {
+	if len(reach) == 0 {
+		reach = q.all()
+	}
+	return &wire.Writer{Journal: hadoop.JournalID, Namespace: namespace, Nodes: q.addresses(), Reach: reach}
+}
+
+// takeOver returns a new writer whose first recovery has ended the journal at last.
+func (q *bareQuorum) takeOver(last int64, reach ...int) *wire.Writer {
+	q.t.Helper()
+	w := q.writer(reach...)
+	recovery, err := w.Recover(q.ctx)
+	if err != nil {
+		q.t.Fatalf("no writer becomes active: %v", err)
+	}
+	if recovery.Last != last {
+		q.t.Fatalf("the recovery ends the journal at txid %d, want %d", recovery.Last, last)
+	}
+	return w
+}
+
+// send writes one batch and records it if it is acknowledged.
+func (q *bareQuorum) send(w *wire.Writer, first int64, frames ...[]byte) error {
+	if err := w.Write(q.ctx, first, frames...); err != nil {
+		return err
+	}
+	for i, frame := range frames {
+		q.frames[first+int64(i)] = frame
+	}
+	return nil
+}
+
+// begin starts a segment and writes its first transaction, as a NameNode does.
+func (q *bareQuorum) begin(w *wire.Writer, first int64) error {
+	if err := w.Start(q.ctx, first); err != nil {
+		return err
+	}
+	return q.send(w, first, wire.Op(wire.OpStartLogSegment, first, nil))
+}
+
+// batch writes transactions of some 350 bytes: in a segment from txid 1 on, 11-20 cross the first page border.
+func (q *bareQuorum) batch(w *wire.Writer, first, last int64) error {
+	var frames [][]byte
+	for txid := first; txid <= last; txid++ {
+		q.serial++
+		frames = append(frames, wire.Mkdir(txid, fmt.Sprintf("/%0280d", q.serial)))
+	}
+	return q.send(w, first, frames...)
+}
+
+// end writes the last transaction of a segment and finalizes it.
+func (q *bareQuorum) end(w *wire.Writer, last int64) error {
+	if err := q.send(w, last, wire.Op(wire.OpEndLogSegment, last, nil)); err != nil {
+		return err
+	}
+	return w.Finalize(q.ctx, last)
+}
+
+// openSegment writes a segment and leaves it open.
+func (q *bareQuorum) openSegment(w *wire.Writer, first, last int64) error {
+	if err := q.begin(w, first); err != nil {
+		return err
+	}
+	return q.batch(w, first+1, last)
+}
+
+// segment writes and finalizes a segment.
+func (q *bareQuorum) segment(w *wire.Writer, first, last int64) error {
+	if err := q.openSegment(w, first, last-1); err != nil {
+		return err
+	}
+	return q.end(w, last)
+}
+
+// goesOn checks that a writer that has recovered first-last can write, and that the nodes send both segments as they were written.
+func (q *bareQuorum) goesOn(w *wire.Writer, first, last int64, nodes ...int) {
+	q.t.Helper()
+	check(q.t, q.segment(w, last+1, last+5))
+	for _, n := range nodes {
+		check(q.t, q.sends(n, first, q.content(first, last)))
+		check(q.t, q.sends(n, last+1, q.content(last+1, last+5)))
+	}
+}
+
+// content is the file of a segment with the acknowledged transactions.
+func (q *bareQuorum) content(first, last int64) []byte {
+	data := []byte("\xff\xff\xff\xc1\x00\x00\x00\x00") // layout -63, no flags
+	for txid := first; txid <= last; txid++ {
+		data = append(data, q.frames[txid]...)
+	}
+	return data
+}
+
+// sends returns an error unless the node lists a finalized segment that begins with first, and sends it with this content.
+func (q *bareQuorum) sends(node int, first int64, want []byte) error {
+	name := q.nodes[node].Name
+	listed, err := q.writer().Manifest(q.ctx, node)
+	if err != nil {
+		return err
+	}
+	if !slices.ContainsFunc(listed, func(r [2]int64) bool { return r[0] == first }) {
+		return fmt.Errorf("%s lists %v, without segment %d", name, listed, first)
+	}
+	code, body, err := q.get(node, fmt.Sprintf("/getJournal?jid=%s&segmentTxId=%d", hadoop.JournalID, first))
+	if err != nil {
+		return err
+	}
+	if code != http.StatusOK {
+		return fmt.Errorf("%s answers %d for segment %d: %s", name, code, first, body)
+	}
+	return sameSegment(fmt.Sprintf("segment %d from %s", first, name), body, want)
+}
+
+// stores returns an error unless the file has this content. It asks no node, since a read makes one check its file.
+func stores(path string, want []byte) error {
+	data, err := os.ReadFile(path)
+	if err != nil {
+		return err
+	}
+	return sameSegment(path, data, want)
+}
+
+// sameSegment compares the bytes of two segments up to their padding, which a recovery may leave.
+func sameSegment(what string, got, want []byte) error {
+	got, want = unpadded(got), unpadded(want)
+	if bytes.Equal(got, want) {
+		return nil
+	}
+	at := 0
+	for at < min(len(got), len(want)) && got[at] == want[at] {
+		at++
+	}
+	return fmt.Errorf("%s has %d bytes, want %d; they differ from byte %d on", what, len(got), len(want), at)
+}
+
+func unpadded(data []byte) []byte {
+	for len(data) > 0 && data[len(data)-1] == 0xff {
+		data = data[:len(data)-1]
+	}
+	return data
+}

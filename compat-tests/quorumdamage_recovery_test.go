@@ -1,0 +1,259 @@
+package compat_test
+
+import (
+	"errors"
+	"net/http"
+	"os"
+	"path/filepath"
+	"slices"
+	"testing"
+
+	"gojn/compat-tests/hadoop"
+	"gojn/compat-tests/wire"
+)
+
+// withAndWithoutSync runs a history with the defaults of 3.4 and of 2.7, where dfs.journalnode.enable.sync is off.
+func withAndWithoutSync(t *testing.T, name string, history func(t *testing.T, q *bareQuorum)) {
+	for _, release := range []string{"3.4", "2.7"} {
+		bareCase(t, name+"/"+release, func(t *testing.T) {
+			history(t, newBareQuorum(t, hadoop.Properties{"gojn.compat.release": release}))
+		})
+	}
+}
+
+// lastBatchOn leaves the open segment 1-10 on all nodes and the batch 11-20 on these, and kills the nodes. None knows that the batch is
+// committed.
+func (q *bareQuorum) lastBatchOn(nodes ...int) {
+	q.t.Helper()
+	w := q.takeOver(0)
+	check(q.t, q.openSegment(w, 1, 10))
+	w.Reach = nodes
+	check(q.t, q.batch(w, 11, 20))
+	q.kill(q.all()...)
+}
+
+// TestQuorumDamage_WrongBitBeforeAcknowledgedBatch: a batch that two nodes have acknowledged survives a wrong bit on one of them,
+// whichever two nodes answer the recovery first. A and B have 1-20, C has 1-10.
+func TestQuorumDamage_WrongBitBeforeAcknowledgedBatch(t *testing.T) {
+	t.Parallel()
+	for _, tt := range []struct {
+		name  string
+		bits  map[int]int64 // the damaged txid of a node
+		reach []int
+	}{
+		{"A and C first", map[int]int64{nodeA: 5}, []int{nodeA, nodeC, nodeB}},
+		{"A and B first", map[int]int64{nodeA: 5}, []int{nodeA, nodeB, nodeC}},
+		{"B and C first", map[int]int64{nodeA: 5}, []int{nodeC, nodeB, nodeA}},
+		{"only A and C", map[int]int64{nodeA: 5}, []int{nodeA, nodeC}},
+		{"only A and B", map[int]int64{nodeA: 5}, []int{nodeA, nodeB}},
+		{"bit in the batch", map[int]int64{nodeA: 15}, []int{nodeA, nodeC}},
+		{"bit in the last frame", map[int]int64{nodeA: 20}, []int{nodeA, nodeC}},
+		{"B is damaged elsewhere", map[int]int64{nodeA: 5, nodeB: 15}, []int{nodeA, nodeC, nodeB}},
+	} {
+		withAndWithoutSync(t, tt.name, func(t *testing.T, q *bareQuorum) {
+			q.lastBatchOn(nodeA, nodeB)
+			for node, txid := range tt.bits {
+				q.flipBit(q.openFile(node, 1), txid)
+			}
+			q.start(q.all()...)
+			q.goesOn(q.takeOver(20, tt.reach...), 1, 20, tt.reach...)
+		})
+	}
+}
+
+// TestQuorumDamage_OnlyGoodCopyIsDown: no writer becomes active while the only good copy of an acknowledged transaction is on a node
+// that is down, and one does when that node is back. C's 1-10 could fill A's hole at txid 5, but not one in the batch 11-20.
+func TestQuorumDamage_OnlyGoodCopyIsDown(t *testing.T) {
+	t.Parallel()
+	for name, txid := range map[string]int64{"bit in the batch": 15, "bit in the last frame": 20} {
+		bareCase(t, name, func(t *testing.T) {
+			q := newBareQuorum(t, nil)
+			q.lastBatchOn(nodeA, nodeB)
+			q.flipBit(q.openFile(nodeA, 1), txid)
+			q.start(nodeA, nodeC)
+			q.staysDown(nodeA, nodeC)
+			q.start(nodeB)
+			q.goesOn(q.takeOver(20, nodeA, nodeC, nodeB), 1, 20, q.all()...)
+		})
+	}
+}
+
+// staysDown checks that a recovery finds no majority, and that it changes the open segment 1 on none of the nodes.
+func (q *bareQuorum) staysDown(nodes ...int) {
+	q.t.Helper()
+	before := make(map[string][]byte)
+	for _, n := range nodes {
+		before[q.openFile(n, 1)] = must(os.ReadFile(q.openFile(n, 1)))(q.t)
+	}
+	if recovery, err := q.writer().Recover(q.ctx); !errors.Is(err, wire.ErrNoMajority) {
+		q.t.Fatalf("the recovery ends the journal at txid %d (%v), want no majority", recovery.Last, err)
+	}
+	for path, content := range before {
+		check(q.t, stores(path, content))
+	}
+}
+
+// TestQuorumDamage_WrongBitInLastFinalizedSegment: with one node down, a wrong bit in the last finalized segment of another is repaired
+// from the third without a writer, and does not keep a writer from becoming active.
+func TestQuorumDamage_WrongBitInLastFinalizedSegment(t *testing.T) {
+	t.Parallel()
+	damaged := func(t *testing.T, q *bareQuorum) {
+		w := q.takeOver(0)
+		check(t, q.segment(w, 1, 10))
+		check(t, q.segment(w, 11, 20))
+		q.kill(q.all()...)
+		q.flipBit(q.finalFile(nodeA, 11, 20), 15)
+	}
+	withAndWithoutSync(t, "a writer comes", func(t *testing.T, q *bareQuorum) {
+		damaged(t, q)
+		q.start(nodeA, nodeB)
+		w := q.takeOver(20)
+		q.goesOn(w, 11, 20, nodeA, nodeB)
+	})
+	withAndWithoutSync(t, "no writer comes", func(t *testing.T, q *bareQuorum) {
+		damaged(t, q)
+		q.start(nodeB)
+		q.start(nodeA)
+		q.eventually(func() error { return stores(q.finalFile(nodeA, 11, 20), q.content(11, 20)) })
+		q.eventually(func() error { return q.health(nodeA, http.StatusOK) })
+	})
+}
+
+// powerCut writes the batch 11-20 and leaves it in a state on each node. It returns the content of their files.
+func (q *bareQuorum) powerCut(states [3]batchState) (files [3][]byte) {
+	q.t.Helper()
+	q.lastBatchOn(q.all()...)
+	for n, state := range states {
+		files[n] = q.cutPower(q.openFile(n, 1), 11, state)
+	}
+	return files
+}
+
+// TestQuorumDamage_TornBatchWithWholeCopy: after a power cut that tore a batch on some nodes, a writer becomes active with the batch if a
+// node that is up has it whole.
+func TestQuorumDamage_TornBatchWithWholeCopy(t *testing.T) {
+	t.Parallel()
+	for _, tt := range []struct {
+		name   string
+		states [3]batchState
+		up     []int
+	}{
+		{"torn, whole, off", [3]batchState{batchTorn, batchWhole, batchWhole}, []int{nodeA, nodeB}},
+		{"torn, torn, whole", [3]batchState{batchTorn, batchTorn, batchWhole}, []int{nodeA, nodeB, nodeC}},
+	} {
+		bareCase(t, tt.name, func(t *testing.T) {
+			q := newBareQuorum(t, nil)
+			q.powerCut(tt.states)
+			q.start(tt.up...)
+			q.goesOn(q.takeOver(20), 1, 20, tt.up...)
+		})
+	}
+}
+
+// TestQuorumDamage_TornBatchWithoutWholeCopy: a torn batch that no node has whole is cut in a recovery that all nodes answer, and each node
+// that cuts keeps its old file.
+func TestQuorumDamage_TornBatchWithoutWholeCopy(t *testing.T) {
+	t.Parallel()
+	for name, states := range map[string][3]batchState{
+		"torn, torn, torn":   {batchTorn, batchTorn, batchTorn},
+		"torn, torn, absent": {batchTorn, batchTorn, batchAbsent},
+	} {
+		bareCase(t, name, func(t *testing.T) {
+			q := newBareQuorum(t, nil)
+			files := q.powerCut(states)
+			q.start(q.all()...)
+			q.cutsBatch(states, files)
+		})
+	}
+}
+
+// TestQuorumDamage_TornBatchWhileNodeIsOff: a torn batch is not cut while a node is off, which may have it whole; when that node is back, a
+// writer becomes active.
+func TestQuorumDamage_TornBatchWhileNodeIsOff(t *testing.T) {
+	t.Parallel()
+	for name, states := range map[string][3]batchState{
+		"torn, torn, off and torn":    {batchTorn, batchTorn, batchTorn},
+		"torn, torn, off and whole":   {batchTorn, batchTorn, batchWhole},
+		"torn, absent, off and torn":  {batchTorn, batchAbsent, batchTorn},
+		"torn, absent, off and whole": {batchTorn, batchAbsent, batchWhole},
+	} {
+		bareCase(t, name, func(t *testing.T) {
+			q := newBareQuorum(t, nil)
+			files := q.powerCut(states)
+			q.start(nodeA, nodeB)
+			q.staysDown(nodeA, nodeB)
+			q.start(nodeC)
+			if states[nodeC] == batchWhole {
+				q.goesOn(q.takeOver(20), 1, 20, q.all()...)
+				return
+			}
+			q.cutsBatch(states, files)
+		})
+	}
+}
+
+// cutsBatch checks that the first or the second recovery succeeds without the batch, and that the torn nodes in it keep their files.
+func (q *bareQuorum) cutsBatch(states [3]batchState, files [3][]byte) {
+	q.t.Helper()
+	w := q.writer()
+	recovery, err := w.Recover(q.ctx)
+	if errors.Is(err, wire.ErrNoMajority) {
+		q.t.Logf("first recovery: %v", err)
+		w = q.writer()
+		recovery, err = w.Recover(q.ctx)
+	}
+	if err != nil {
+		q.t.Fatalf("no writer becomes active: %v", err)
+	}
+	if recovery.Last != 10 {
+		q.t.Fatalf("the recovery ends the journal at txid %d, want 10", recovery.Last)
+	}
+	for n, state := range states {
+		kept := must(filepath.Glob(q.file(n, "*.torn")))(q.t)
+		switch {
+		case state != batchTorn && len(kept) > 0:
+			q.t.Errorf("%s had nothing to cut, and keeps %v", q.nodes[n].Name, kept)
+		case state == batchTorn && slices.Contains(recovery.Prepared, n):
+			if len(kept) != 1 {
+				q.t.Fatalf("%s has cut its file and keeps %v, want one *.torn", q.nodes[n].Name, kept)
+			}
+			check(q.t, stores(kept[0], files[n]))
+		}
+	}
+	q.goesOn(w, 1, 10, q.all()...)
+}
+
+// TestQuorumDamage_FencedWriterAtWipedNode: a node that has lost its disk refuses a writer while a node that may have fenced that writer is
+// down. The old writer pauses between two segments, and A and C acknowledge 11-20 to a new one.
+func TestQuorumDamage_FencedWriterAtWipedNode(t *testing.T) {
+	t.Parallel()
+	q := newBareQuorum(t, nil)
+	old := q.takeOver(0)
+	check(t, q.segment(old, 1, 10))
+	check(t, q.openSegment(q.takeOver(10, nodeA, nodeC), 11, 20))
+	q.kill(nodeA, nodeC)
+	check(t, os.RemoveAll(filepath.Join(q.nodes[nodeA].Edits, hadoop.JournalID)))
+	check(t, os.MkdirAll(q.file(nodeA, "paxos"), 0o755))
+	check(t, os.WriteFile(q.file(nodeA, "VERSION"), must(os.ReadFile(q.file(nodeB, "VERSION")))(t), 0o644))
+	q.start(nodeA)
+
+	old.Reach = []int{nodeA, nodeB}
+	var refused *wire.RemoteError
+	if err := old.Start(q.ctx, 11); err == nil {
+		t.Fatalf("the fenced writer has started a segment on A and B; error of writing 11-15 a second time: %v", q.batch(old, 11, 15))
+	} else if !errors.As(err, &refused) {
+		t.Fatalf("A has not refused: %v", err)
+	}
+
+	q.start(nodeC)
+	w := q.takeOver(20)
+	q.goesOn(w, 11, 20, nodeB, nodeC)
+	last := int64(25)
+	q.eventually(func() error { // A rejoins at a roll, once it has heard both others
+		last += 5
+		check(t, q.segment(w, last-4, last))
+		return q.sends(nodeA, last-4, q.content(last-4, last))
+	})
+	q.kill(nodeC)
+	q.goesOn(q.takeOver(last), last-4, last, nodeA, nodeB)
+}

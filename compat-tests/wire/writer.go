@@ -1,0 +1,252 @@
+package wire
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/url"
+	"slices"
+	"sync"
+)
+
+// ErrNoMajority says that too few nodes have answered a call without an error.
+var ErrNoMajority = errors.New("no majority")
+
+// Writer makes the calls of one NameNode to the nodes of a journal, as QuorumJournalManager does. Time decides nothing:
+// it waits for all nodes that it reaches, and acts on the answers of those that come first in Reach.
+type Writer struct {
+	Journal   string
+	Namespace Namespace
+	Nodes     []string // RPC addresses
+	Reach     []int    // the nodes that get its calls, in the order in which they are heard
+
+	epoch, serial int64
+	committed     int64 // 0: it has written nothing yet
+	segment       int64
+}
+
+// Recovery is the result of [Writer.Recover].
+type Recovery struct {
+	Last     int64 // the last txid of the journal
+	Prepared []int // the nodes that answered prepareRecovery, in time or not
+}
+
+// reply is one node's answer.
+type reply struct {
+	node int
+	Fields
+}
+
+// int returns a field's value, 0 if it is absent.
+func (r reply) int(number int) int64 {
+	v, _ := r.Int(number)
+	return v
+}
+
+// Format formats the journal.
+func (w *Writer) Format(ctx context.Context) error {
+	_, err := w.call(ctx, "format", w.id().Bytes(2, w.Namespace.Message()))
+	return err
+}
+
+// Recover fences other writers and finalizes the newest segment (recoverUnfinalizedSegments).
+func (w *Writer) Recover(ctx context.Context) (Recovery, error) {
+	states, err := w.call(ctx, "getJournalState", w.id())
+	if err != nil {
+		return Recovery{}, err
+	}
+	w.epoch = highest(states[:w.majority()], 1) + 1
+	promises, err := w.call(ctx, "newEpoch", w.id().Bytes(2, w.Namespace.Message()).Int(3, w.epoch))
+	if err != nil {
+		return Recovery{}, err
+	}
+	first := highest(promises[:w.majority()], 1)
+	if first == 0 {
+		return Recovery{}, nil
+	}
+	return w.recoverSegment(ctx, first, states)
+}
+
+// recoverSegment is recoverUnclosedSegment. states are the answers to getJournalState, which have the nodes' URLs.
+func (w *Writer) recoverSegment(ctx context.Context, first int64, states []reply) (Recovery, error) {
+	result := Recovery{Last: first - 1}
+	replies, err := w.call(ctx, "prepareRecovery", w.info().Int(2, first))
+	if err != nil {
+		return result, err
+	}
+	var copies []segmentCopy
+	for _, r := range replies {
+		c, err := copyOf(r)
+		if err != nil {
+			return result, err
+		}
+		copies, result.Prepared = append(copies, c), append(result.Prepared, r.node)
+	}
+	copies = copies[:w.majority()]
+	best := slices.MaxFunc(copies, compareCopies)
+	if best.state == nil {
+		return result, nil
+	}
+	for _, c := range copies {
+		if c.finalized && c.last != best.last {
+			return result, fmt.Errorf("segment %d is finalized at %d and at %d", first, c.last, best.last)
+		}
+		if c.committed > best.last {
+			return result, fmt.Errorf("the best copy ends at %d, but node %d has seen txid %d committed", best.last, c.node, c.committed)
+		}
+	}
+	source := slices.IndexFunc(states, func(r reply) bool { return r.node == best.node })
+	if source < 0 {
+		return result, fmt.Errorf("node %d has not named its URL", best.node)
+	}
+	n := w.Namespace
+	from := fmt.Sprintf("%s/getJournal?jid=%s&segmentTxId=%d&storageInfo=%s&inProgressOk=true", states[source].Text(3), w.Journal, first,
+		url.QueryEscape(fmt.Sprintf("%d:%d:%d:%s", n.LayoutVersion, n.NamespaceID, n.CTime, n.ClusterID)))
+	if _, err := w.call(ctx, "acceptRecovery", w.info().Bytes(2, best.state).String(3, from)); err != nil {
+		return result, err
+	}
+	w.segment, result.Last = first, best.last
+	return result, w.Finalize(ctx, best.last)
+}
+
+// segmentCopy is an answer to prepareRecovery.
+type segmentCopy struct {
+	node                   int
+	state                  []byte // SegmentStateProto; nil: the node lacks the segment
+	finalized              bool
+	epoch, last, committed int64
+}
+
+func copyOf(r reply) (segmentCopy, error) {
+	c := segmentCopy{node: r.node, epoch: max(r.int(2), r.int(3)), committed: r.int(4)}
+	if len(r.Bytes[1]) == 0 {
+		return c, nil
+	}
+	c.state = r.Bytes[1][0]
+	state, err := Parse(c.state)
+	open, _ := state.Int(3)
+	c.last, _ = state.Int(2)
+	c.finalized = open == 0
+	return c, err
+}
+
+// compareCopies is SegmentRecoveryComparator.
+func compareCopies(a, b segmentCopy) int {
+	rank := func(c segmentCopy) int {
+		switch {
+		case c.state == nil:
+			return 0
+		case c.finalized:
+			return 2
+		}
+		return 1
+	}
+	return cmp.Or(cmp.Compare(rank(a), rank(b)), cmp.Compare(a.epoch, b.epoch), cmp.Compare(a.last, b.last))
+}
+
+// Start starts a segment.
+func (w *Writer) Start(ctx context.Context, first int64) error {
+	w.segment = first
+	_, err := w.call(ctx, "startLogSegment", w.info().Int(2, first).Sint(3, int64(w.Namespace.LayoutVersion)))
+	return err
+}
+
+// Write sends the frames as one batch. The nodes learn with the next call that it is committed.
+func (w *Writer) Write(ctx context.Context, first int64, frames ...[]byte) error {
+	count := int64(len(frames))
+	if _, err := w.call(ctx, "journal", w.info().Int(2, first).Int(3, count).Bytes(4, slices.Concat(frames...)).Int(5, w.segment)); err != nil {
+		return err
+	}
+	w.committed = first + count - 1
+	return nil
+}
+
+// Finalize finalizes the segment that was started last.
+func (w *Writer) Finalize(ctx context.Context, last int64) error {
+	_, err := w.call(ctx, "finalizeLogSegment", w.info().Int(2, w.segment).Int(3, last))
+	return err
+}
+
+// Purge removes the segments that end before keep.
+func (w *Writer) Purge(ctx context.Context, keep int64) error {
+	_, err := w.call(ctx, "purgeLogs", w.info().Int(2, keep))
+	return err
+}
+
+// Manifest returns the first and last txid of each finalized segment that one node lists.
+func (w *Writer) Manifest(ctx context.Context, node int) ([][2]int64, error) {
+	answer, err := w.callNode(ctx, node, "getEditLogManifest", w.id().Int(2, 1))
+	if err != nil {
+		return nil, err
+	}
+	manifest, err := Parse([]byte(answer.Text(1)))
+	if err != nil {
+		return nil, err
+	}
+	var ranges [][2]int64
+	for _, entry := range manifest.Bytes[1] {
+		log, err := Parse(entry)
+		if err != nil {
+			return nil, err
+		}
+		first, _ := log.Int(1)
+		last, _ := log.Int(2)
+		ranges = append(ranges, [2]int64{first, last})
+	}
+	return ranges, nil
+}
+
+func (w *Writer) majority() int { return len(w.Nodes)/2 + 1 }
+
+// id begins a request with the journal's id, info one with the next RequestInfo.
+func (w *Writer) id() Message { return Message{}.Bytes(1, JournalID(w.Journal)) }
+
+func (w *Writer) info() Message {
+	w.serial++
+	return Message{}.Bytes(1, RequestInfo(w.Journal, w.epoch, w.serial, cmp.Or(w.committed, -1)))
+}
+
+// call calls the nodes at the same time and returns the answers without an error, of a majority at least, in the order of Reach.
+func (w *Writer) call(ctx context.Context, method string, request Message) ([]reply, error) {
+	answers, errs := make([]Fields, len(w.Reach)), make([]error, len(w.Reach))
+	var all sync.WaitGroup
+	for i, node := range w.Reach {
+		all.Go(func() { answers[i], errs[i] = w.callNode(ctx, node, method, request) })
+	}
+	all.Wait()
+	var replies []reply
+	for i, node := range w.Reach {
+		if errs[i] != nil {
+			errs[i] = fmt.Errorf("node %d: %w", node, errs[i])
+			continue
+		}
+		replies = append(replies, reply{node, answers[i]})
+	}
+	if len(replies) < w.majority() {
+		return nil, errors.Join(fmt.Errorf("%s: %w", method, ErrNoMajority), errors.Join(errs...))
+	}
+	return replies, nil
+}
+
+// callNode connects for each call, since tests restart nodes between calls.
+func (w *Writer) callNode(ctx context.Context, node int, method string, request Message) (Fields, error) {
+	conn, err := Dial(ctx, w.Nodes[node], QJournalProtocol, "hdfs")
+	if err != nil {
+		return Fields{}, err
+	}
+	defer conn.Close()
+	answer, err := conn.Call(method, request)
+	if err != nil {
+		return Fields{}, err
+	}
+	return Parse(answer)
+}
+
+// highest returns the highest value of a field.
+func highest(replies []reply, number int) (value int64) {
+	for _, r := range replies {
+		value = max(value, r.int(number))
+	}
+	return value
+}
