@@ -41,7 +41,7 @@ func TestQuorumDamage_NoGoodCopyOfFinalizedSegment(t *testing.T) {
 		{"older, the only node", 1, 1, 11},
 		{"newest, the only node", 1, 1, 21},
 	} {
-		bareCase(t, tt.name, func(t *testing.T) {
+		parallelCase(t, tt.name, func(t *testing.T) {
 			q := newBareQuorumIn(t, nil, make([]string, tt.nodes)...)
 			q.threeSegments()
 			q.kill(q.all()...)
@@ -140,7 +140,7 @@ func TestQuorumDamage_LargeOperation(t *testing.T) {
 	t.Parallel()
 	const opSetXAttr = 43
 	for name, last := range map[string]int64{"finalized": 3, "open": 2} {
-		bareCase(t, name, func(t *testing.T) {
+		parallelCase(t, name, func(t *testing.T) {
 			q := newBareQuorum(t, hadoop.Properties{"gojn.compat.release": "2.7"})
 			w := q.takeOver(0)
 			check(t, q.begin(w, 1))
@@ -253,7 +253,7 @@ func TestQuorumDamage_TransactionCutOut(t *testing.T) {
 			q.start(nodeA)
 		}},
 	} {
-		bareCase(t, tt.name, func(t *testing.T) {
+		parallelCase(t, tt.name, func(t *testing.T) {
 			q := newBareQuorum(t, tt.keys)
 			check(t, q.openSegment(q.threeSegments(), 31, 35))
 			path := q.finalFile(nodeA, 11, 20)

@@ -169,8 +169,8 @@ type bareQuorum struct {
 	serial int              // makes each transaction differ from another writer's with the same txid
 }
 
-// bareCase runs a history as a parallel subtest.
-func bareCase(t *testing.T, name string, history func(t *testing.T)) {
+// parallelCase runs a history as a parallel subtest.
+func parallelCase(t *testing.T, name string, history func(t *testing.T)) {
 	t.Run(name, func(t *testing.T) {
 		t.Parallel()
 		history(t)

@@ -15,7 +15,7 @@ import (
 // withAndWithoutSync runs a history with the defaults of 3.4 and of 2.7, where dfs.journalnode.enable.sync is off.
 func withAndWithoutSync(t *testing.T, name string, history func(t *testing.T, q *bareQuorum)) {
 	for _, release := range []string{"3.4", "2.7"} {
-		bareCase(t, name+"/"+release, func(t *testing.T) {
+		parallelCase(t, name+"/"+release, func(t *testing.T) {
 			history(t, newBareQuorum(t, hadoop.Properties{"gojn.compat.release": release}))
 		})
 	}
@@ -66,7 +66,7 @@ func TestQuorumDamage_WrongBitBeforeAcknowledgedBatch(t *testing.T) {
 func TestQuorumDamage_OnlyGoodCopyIsDown(t *testing.T) {
 	t.Parallel()
 	for name, txid := range map[string]int64{"bit in the batch": 15, "bit in the last frame": 20} {
-		bareCase(t, name, func(t *testing.T) {
+		parallelCase(t, name, func(t *testing.T) {
 			q := newBareQuorum(t, nil)
 			q.lastBatchOn(nodeA, nodeB)
 			q.flipBit(q.openFile(nodeA, 1), txid)
@@ -97,24 +97,24 @@ func (q *bareQuorum) staysDown(nodes ...int) {
 // from the third without a writer, and does not keep a writer from becoming active.
 func TestQuorumDamage_WrongBitInLastFinalizedSegment(t *testing.T) {
 	t.Parallel()
-	damaged := func(t *testing.T, q *bareQuorum) {
-		w := q.takeOver(0)
-		check(t, q.segment(w, 1, 10))
-		check(t, q.segment(w, 11, 20))
+	damage := func(q *bareQuorum) {
 		q.kill(q.all()...)
-		q.flipBit(q.finalFile(nodeA, 11, 20), 15)
+		q.flipBit(q.finalFile(nodeA, 21, 30), 25)
 	}
 	withAndWithoutSync(t, "a writer comes", func(t *testing.T, q *bareQuorum) {
-		damaged(t, q)
-		q.start(nodeA, nodeB)
-		w := q.takeOver(20)
-		q.goesOn(w, 11, 20, nodeA, nodeB)
+		q.threeSegments()
+		damage(q)
+		q.start(nodeA) // finds no peer at its start
+		q.start(nodeB)
+		q.goesOn(q.takeOver(30), 21, 30, nodeA, nodeB)
 	})
-	withAndWithoutSync(t, "no writer comes", func(t *testing.T, q *bareQuorum) {
-		damaged(t, q)
+	withAndWithoutSync(t, "no writer comes", func(_ *testing.T, q *bareQuorum) {
+		q.threeSegments()
+		q.takeOver(30) // and is killed before it starts a segment
+		damage(q)
 		q.start(nodeB)
 		q.start(nodeA)
-		q.eventually(func() error { return stores(q.finalFile(nodeA, 11, 20), q.content(11, 20)) })
+		q.eventually(func() error { return stores(q.finalFile(nodeA, 21, 30), q.content(21, 30)) })
 		q.eventually(func() error { return q.health(nodeA, http.StatusOK) })
 	})
 }
@@ -141,7 +141,7 @@ func TestQuorumDamage_TornBatchWithWholeCopy(t *testing.T) {
 		{"torn, whole, off", [3]batchState{batchTorn, batchWhole, batchWhole}, []int{nodeA, nodeB}},
 		{"torn, torn, whole", [3]batchState{batchTorn, batchTorn, batchWhole}, []int{nodeA, nodeB, nodeC}},
 	} {
-		bareCase(t, tt.name, func(t *testing.T) {
+		parallelCase(t, tt.name, func(t *testing.T) {
 			q := newBareQuorum(t, nil)
 			q.powerCut(tt.states)
 			q.start(tt.up...)
@@ -158,7 +158,7 @@ func TestQuorumDamage_TornBatchWithoutWholeCopy(t *testing.T) {
 		"torn, torn, torn":   {batchTorn, batchTorn, batchTorn},
 		"torn, torn, absent": {batchTorn, batchTorn, batchAbsent},
 	} {
-		bareCase(t, name, func(t *testing.T) {
+		parallelCase(t, name, func(t *testing.T) {
 			q := newBareQuorum(t, nil)
 			files := q.powerCut(states)
 			q.start(q.all()...)
@@ -177,7 +177,7 @@ func TestQuorumDamage_TornBatchWhileNodeIsOff(t *testing.T) {
 		"torn, absent, off and torn":  {batchTorn, batchAbsent, batchTorn},
 		"torn, absent, off and whole": {batchTorn, batchAbsent, batchWhole},
 	} {
-		bareCase(t, name, func(t *testing.T) {
+		parallelCase(t, name, func(t *testing.T) {
 			q := newBareQuorum(t, nil)
 			files := q.powerCut(states)
 			q.start(nodeA, nodeB)

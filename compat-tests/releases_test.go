@@ -67,6 +67,17 @@ var releaseTable = func() map[string]in {
 		"TestKill_Quorum":          {only34, every},
 		"TestStream_SameBytes":     {only34, every},
 
+		"TestQuorumDamage_NameNodeAfterWrongBit":            {only34, every},
+		"TestQuorumDamage_NameNodeAfterWrongBitBesideJava":  {nil, every},
+		"TestQuorumDamage_NameNodeAfterWrongBitInFinalized": {nil, every},
+		"TestQuorumDamage_NameNodeAfterTornBatch":           {only35, every},
+		"TestQuorumDamage_NameNodeAfterTornBatchBesideJava": {nil, every},
+		"TestQuorumDamage_NameNodeAfterBatchTornTwice":      {nil, only34},
+		"TestQuorumDamage_NameNodeAfterBatchTornOnAll":      {nil, only34},
+		"TestQuorumDamage_NameNodeRecover":                  {nil, both34},
+		"TestQuorumDamage_NameNodeRecoverOneNode":           {nil, only34},
+		"TestQuorumDamage_NameNodeLargeOperation":           {nil, only27},
+
 		"TestBackup_UndoDelete":   {nil, []hadoop.Release{v27, v35}},
 		"TestBackup_SecureToHDFS": {nil, only34},
 

@@ -168,12 +168,20 @@ func (n *NameNode) configure(properties Properties) error {
 }
 
 // Rollback runs "namenode -rollback" and says yes to its question.
-func (n *NameNode) Rollback(ctx context.Context) (string, error) {
+func (n *NameNode) Rollback(ctx context.Context) (string, error) { return n.confirm(ctx, "-rollback") }
+
+// Recover runs "namenode -recover -force" and says yes to its question.
+func (n *NameNode) Recover(ctx context.Context) (string, error) {
+	return n.confirm(ctx, "-recover", "-force")
+}
+
+// confirm is Run for a command that asks once whether to proceed.
+func (n *NameNode) confirm(ctx context.Context, args ...string) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, commandTimeout)
 	defer cancel()
-	argv := n.site.Install.argv(javaCommand{conf: n.conf, heap: "320m", class: nameNodeClass, args: []string{"-rollback"}},
+	argv := n.site.Install.argv(javaCommand{conf: n.conf, heap: "320m", class: nameNodeClass, args: args},
 		filepath.Join(n.site.Dir, "tmp"))
-	p, err := n.site.launcher.start(n.ID+"-rollback", n.site.Dir, argv, func(cmd *exec.Cmd) {
+	p, err := n.site.launcher.start(n.ID+args[0], n.site.Dir, argv, func(cmd *exec.Cmd) {
 		cmd.Stdin = strings.NewReader("Y\n")
 	})
 	if err != nil {

@@ -1,0 +1,297 @@
+package compat_test
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"net"
+	"os"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+
+	"gojn/compat-tests/hadoop"
+	"gojn/compat-tests/oracle"
+	"gojn/compat-tests/wire"
+	"gojn/compat-tests/workload"
+)
+
+// damagedCluster is a pair of NameNodes without a DataNode. One writes and is killed. The next has never run, so it has no edits of its
+// own and knows only what the JournalNodes give it.
+type damagedCluster struct {
+	journalSet
+	cluster      *hadoop.Cluster
+	writer, next *hadoop.NameNode
+	made         []string // the directories that were acknowledged
+}
+
+// nameNodeHistory is a test with real NameNodes.
+type nameNodeHistory struct {
+	kinds   []hadoop.Kind   // of the JournalNodes; nil: three of ours
+	control *hadoop.Release // on which make long runs it with Java's nodes too
+	keys    hadoop.Properties
+	heap    string // of each JVM, if the usual one is too small
+	run     func(t *testing.T, c *damagedCluster)
+}
+
+// on runs the history on the test's releases, each with its control, as parallel subtests.
+func (h nameNodeHistory) on(t *testing.T, releases []hadoop.Release) {
+	t.Helper()
+	if len(releases) == 0 {
+		t.Skip("COMPAT_LONG=1 runs it: see releaseTable")
+	}
+	t.Parallel()
+	if h.kinds == nil {
+		h.kinds = []hadoop.Kind{hadoop.Ours, hadoop.Ours, hadoop.Ours}
+	}
+	for _, release := range releases {
+		if !control() {
+			parallelCase(t, release.Version, func(t *testing.T) { h.run(t, h.start(t, release, h.kinds)) })
+		}
+		if (long() || control()) && h.control != nil && h.control.Version == release.Version {
+			java := slices.Repeat([]hadoop.Kind{hadoop.Java}, len(h.kinds))
+			parallelCase(t, release.Version+" Java", func(t *testing.T) { h.run(t, h.start(t, release, java)) })
+		}
+	}
+}
+
+// start starts the JournalNodes, formats, and makes the writer active.
+func (h nameNodeHistory) start(t *testing.T, release hadoop.Release, kinds []hadoop.Kind) *damagedCluster {
+	t.Helper()
+	ctx := deadline(t)
+	site := newSite(t, ctx, release)
+	cluster := must(site.Cluster(hadoop.ClusterOptions{Journals: kinds, Binary: journalnode(t), NameNodes: h.keys.With(hadoop.Properties{
+		"dfs.ha.log-roll.period":          "-1",    // only the test ends a segment
+		"dfs.namenode.edits.asynclogging": "false", // the transactions of one call are one batch
+	})}))(t)
+	c := &damagedCluster{
+		journalSet: journalSet{t: t, ctx: ctx, nodes: cluster.Journals},
+		cluster:    cluster, writer: cluster.NameNodes[0], next: cluster.NameNodes[1],
+	}
+	var jvm []string
+	if h.heap != "" {
+		jvm = site.Install.QuickJVM(h.heap)
+	}
+	c.writer.JVM, c.next.JVM = jvm, jvm
+	for _, j := range c.nodes {
+		j.JVM = jvm
+		check(t, j.Configure(h.keys.With(sharedEditsAt(c.addresses()...), hadoop.Properties{"gojn.compat.release": release.Version[:3]})))
+	}
+	c.start(c.all()...)
+	must(c.writer.Run(ctx, "-format", "-nonInteractive", "-clusterId", hadoop.ClusterID))(t)
+	check(t, os.CopyFS(c.next.Directory(), os.DirFS(c.writer.Directory())))
+	check(t, c.startActive(c.writer))
+	return c
+}
+
+// java reports whether this is the control.
+func (c *damagedCluster) java() bool { return c.nodes[nodeA].Kind == hadoop.Java }
+
+// call makes one call to a NameNode, which saves the JVM of an admin command.
+func (c *damagedCluster) call(n *hadoop.NameNode, protocol, method string, request wire.Message) ([]byte, error) {
+	conn, err := wire.Dial(c.ctx, n.RPC, "org.apache.hadoop."+protocol, superuser(c.t))
+	if err != nil {
+		return nil, err
+	}
+	defer conn.Close()
+	return conn.Call(method, request)
+}
+
+const clientProtocol = "hdfs.protocol.ClientProtocol"
+
+// transition makes a NameNode "Active" or "Standby".
+func (c *damagedCluster) transition(n *hadoop.NameNode, state string) error {
+	const byUser = 0 // HARequestSource
+	_, err := c.call(n, "ha.HAServiceProtocol", "transitionTo"+state, wire.Message{}.Bytes(1, wire.Message{}.Int(1, byUser)))
+	if err != nil {
+		return fmt.Errorf("%s does not become %s: %w; %s", n.ID, strings.ToLower(state), err, lastError(n.Process))
+	}
+	return nil
+}
+
+// lastError is the end of a log from its last FATAL or ERROR on, without stacks.
+func lastError(p *hadoop.Process) string {
+	log := p.FullLog()
+	var lines []string
+	for line := range strings.Lines(log[max(0, strings.LastIndex(log, "FATAL"), strings.LastIndex(log, "ERROR")):]) {
+		if !strings.HasPrefix(line, "\t") && len(lines) < 4 {
+			lines = append(lines, line)
+		}
+	}
+	return strings.Join(lines, "")
+}
+
+func (c *damagedCluster) startActive(n *hadoop.NameNode) error {
+	if err := n.Start(c.ctx); err != nil {
+		return err
+	}
+	if err := n.WaitState(c.ctx, "standby"); err != nil {
+		return err
+	}
+	return c.transition(n, "Active")
+}
+
+// mkdirs makes so many directories, each with a batch of its own, and returns the last txid.
+func (c *damagedCluster) mkdirs(count int) int64 {
+	c.t.Helper()
+	client := must(workload.Connect(c.writer.RPC))(c.t)
+	defer client.Close()
+	for range count {
+		dir := fmt.Sprintf("/directory-%040d", len(c.made))
+		check(c.t, client.Mkdir(dir, 0o755))
+		c.made = append(c.made, dir)
+	}
+	return must(c.writer.LastTxID())(c.t)
+}
+
+// oneBatch makes ten directories with one call: a batch of more than two pages. It returns the last txid.
+func (c *damagedCluster) oneBatch() int64 {
+	c.t.Helper()
+	client := must(workload.Connect(c.writer.RPC))(c.t)
+	defer client.Close()
+	dir := ""
+	for range 10 {
+		dir += "/" + strings.Repeat("d", 200)
+		c.made = append(c.made, dir)
+	}
+	check(c.t, client.MkdirAll(dir, 0o755))
+	return must(c.writer.LastTxID())(c.t)
+}
+
+func (c *damagedCluster) roll() {
+	c.t.Helper()
+	must(c.call(c.writer, clientProtocol, "rollEdits", nil))(c.t)
+}
+
+// written waits until the nodes have the txid on their disks: a NameNode waits only for a majority.
+func (c *damagedCluster) written(txid int64, nodes ...int) {
+	c.t.Helper()
+	for _, n := range nodes {
+		c.eventually(func() error {
+			segments, err := oracle.ReadJournal(c.nodes[n].Current(hadoop.JournalID))
+			if err == nil && (len(segments) == 0 || segments[len(segments)-1].Last < txid) {
+				return fmt.Errorf("%s lacks txid %d", c.nodes[n].Name, txid)
+			}
+			return err
+		})
+	}
+}
+
+// finalized waits until all nodes have finalized a segment.
+func (c *damagedCluster) finalized(first, last int64) {
+	c.t.Helper()
+	for _, n := range c.all() {
+		c.eventually(func() error {
+			_, err := os.Stat(c.finalFile(n, first, last))
+			return err
+		})
+	}
+}
+
+// scrubbed waits until each node has read all that is finalized now.
+func (c *damagedCluster) scrubbed() {
+	c.t.Helper()
+	var before []int
+	scrubs := func(j *hadoop.JournalNode) int { return strings.Count(j.FullLog(), "the scrub has read all") }
+	for _, j := range c.nodes {
+		before = append(before, scrubs(j))
+	}
+	for i, j := range c.nodes {
+		c.eventually(func() error {
+			if scrubs(j) < before[i]+2 { // the first may have begun earlier
+				return fmt.Errorf("%s does not scrub", j.Name)
+			}
+			return nil
+		})
+	}
+}
+
+// abandonedFailover does what a NameNode does that is killed between its recovery and its first segment.
+func (c *damagedCluster) abandonedFailover() {
+	c.t.Helper()
+	var n wire.Namespace
+	fields := map[string]any{"layoutVersion": &n.LayoutVersion, "namespaceID": &n.NamespaceID, "clusterID": &n.ClusterID, "cTime": &n.CTime}
+	for line := range strings.Lines(string(must(os.ReadFile(c.file(nodeA, "VERSION")))(c.t))) {
+		if key, value, _ := strings.Cut(line, "="); fields[key] != nil {
+			must(fmt.Sscan(value, fields[key]))(c.t)
+		}
+	}
+	w := wire.Writer{Journal: hadoop.JournalID, Namespace: n, Nodes: c.addresses(), Reach: c.all()}
+	must(w.Recover(c.ctx))(c.t)
+}
+
+// killAll ends the writer and the JournalNodes.
+func (c *damagedCluster) killAll() {
+	c.writer.Kill()
+	c.kill(c.all()...)
+}
+
+// nextHas checks that the next NameNode has so many of the acknowledged directories, and that it can write.
+func (c *damagedCluster) nextHas(want int) {
+	c.t.Helper()
+	client := must(workload.Connect(c.next.RPC))(c.t)
+	defer client.Close()
+	found := 0
+	for _, dir := range c.made {
+		if _, err := client.Stat(dir); err == nil {
+			found++
+		} else if !errors.Is(err, fs.ErrNotExist) {
+			c.t.Fatal(err)
+		}
+	}
+	if found != want {
+		c.t.Fatalf("%s has %d of %d directories, want %d", c.next.ID, found, len(c.made), want)
+	}
+	check(c.t, client.Mkdir("/afterwards", 0o755))
+}
+
+// loseCall puts a relay between the NameNodes that start from now on and one node, which drops the connection in place of each call of
+// this method. So the other two answer it first. It returns the count of the dropped calls.
+func (c *damagedCluster) loseCall(node int, method string) *atomic.Int64 {
+	c.t.Helper()
+	listener := must(net.Listen("tcp", "127.0.0.1:0"))(c.t)
+	addresses, dropped := c.addresses(), new(atomic.Int64)
+	var relays sync.WaitGroup
+	relay := func(client net.Conn) {
+		defer client.Close()
+		server, err := net.Dial("tcp", c.nodes[node].RPC)
+		if err != nil {
+			return
+		}
+		defer server.Close()
+		relays.Go(func() {
+			defer client.Close()
+			_, _ = io.Copy(client, server) // the NameNode sees any error as the end of its connection
+		})
+		for buf := make([]byte, 64<<10); ; { // a short call is written, and read, in one piece
+			n, err := client.Read(buf)
+			if err != nil {
+				return
+			}
+			if bytes.Contains(buf[:n], []byte(method)) {
+				dropped.Add(1)
+				return
+			}
+			if _, err := server.Write(buf[:n]); err != nil {
+				return
+			}
+		}
+	}
+	relays.Go(func() {
+		for client, err := listener.Accept(); err == nil; client, err = listener.Accept() {
+			relays.Go(func() { relay(client) })
+		}
+	})
+	c.t.Cleanup(func() {
+		check(c.t, listener.Close())
+		c.kill(node) // ends the connections
+		relays.Wait()
+	})
+	addresses[node] = listener.Addr().String()
+	check(c.t, c.cluster.Reconfigure(sharedEditsAt(addresses...)))
+	return dropped
+}

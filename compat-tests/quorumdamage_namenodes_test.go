@@ -1,0 +1,211 @@
+package compat_test
+
+import (
+	"bytes"
+	"errors"
+	"net/http"
+	"os"
+	"slices"
+	"testing"
+
+	"gojn/compat-tests/hadoop"
+	"gojn/compat-tests/wire"
+)
+
+// oursAndJava has the damaged node of ours, and Java's for the good copy and the third.
+var oursAndJava = []hadoop.Kind{hadoop.Ours, hadoop.Java, hadoop.Java}
+
+// wrongBitBeforeBatch lets A and B acknowledge the last batch while C is down, kills all, and flips a bit of A's txid 5.
+func (c *damagedCluster) wrongBitBeforeBatch() (last int64) {
+	c.t.Helper()
+	c.written(c.mkdirs(9), nodeC)
+	c.kill(nodeC)
+	last = c.oneBatch()
+	c.killAll()
+	c.flipBit(c.openFile(nodeA, 1), 5)
+	return last
+}
+
+// TestQuorumDamage_NameNodeAfterWrongBit: a NameNode has a batch that A and B have acknowledged, although A has a wrong bit before it and
+// only A and C answer the recovery. Java's nodes lose nothing either, but C takes A's damaged copy, and a NameNode that reads from these two
+// ends itself.
+func TestQuorumDamage_NameNodeAfterWrongBit(t *testing.T) {
+	nameNodeHistory{control: &hadoop.Hadoop342, run: func(t *testing.T, c *damagedCluster) {
+		last := c.wrongBitBeforeBatch()
+		c.start(c.all()...)
+		dropped := c.loseCall(nodeB, "prepareRecovery")
+		err := c.startActive(c.next)
+		if err != nil && c.java() {
+			t.Logf("first attempt: %v", err)
+			c.finalized(1, last)
+			c.next.Kill()
+			c.kill(nodeA) // so that B's copy is among those that are read
+			err = c.startActive(c.next)
+		}
+		check(t, err)
+		c.eventually(func() error { // B may be asked after the others have answered
+			if dropped.Load() == 0 {
+				return errors.New("B may have answered the recovery: this shows nothing")
+			}
+			return nil
+		})
+		c.nextHas(len(c.made))
+	}}.on(t, releases(t))
+}
+
+// TestQuorumDamage_NameNodeAfterWrongBitBesideJava: with one node off, a wrong bit in the open segment is repaired from a Java node, and a
+// NameNode becomes active with everything.
+func TestQuorumDamage_NameNodeAfterWrongBitBesideJava(t *testing.T) {
+	nameNodeHistory{kinds: oursAndJava, run: func(t *testing.T, c *damagedCluster) {
+		last := c.wrongBitBeforeBatch()
+		c.start(nodeA, nodeB)
+		check(t, c.startActive(c.next))
+		c.nextHas(len(c.made))
+		c.sameAsB(1, last)
+	}}.on(t, releases(t))
+}
+
+// sameAsB checks that A's copy of a finalized segment is B's.
+func (c *damagedCluster) sameAsB(first, last int64) {
+	c.t.Helper()
+	check(c.t, stores(c.finalFile(nodeA, first, last), must(os.ReadFile(c.finalFile(nodeB, first, last)))(c.t)))
+}
+
+// TestQuorumDamage_NameNodeAfterWrongBitInFinalized: with one node down, a NameNode becomes active although another has a wrong bit in
+// the last finalized segment, as with Java's nodes. An earlier failover got as far as its recovery, so a repair that waits for a writer
+// cannot come first by luck.
+func TestQuorumDamage_NameNodeAfterWrongBitInFinalized(t *testing.T) {
+	nameNodeHistory{control: &hadoop.Hadoop342, run: func(t *testing.T, c *damagedCluster) {
+		last := c.mkdirs(18) + 1
+		check(t, c.transition(c.writer, "Standby"))
+		c.finalized(1, last)
+		c.abandonedFailover()
+		c.killAll()
+		c.flipBit(c.finalFile(nodeA, 1, last), 5)
+		c.start(nodeA)
+		c.start(nodeB)
+		check(t, c.startActive(c.next))
+		c.nextHas(len(c.made))
+		if !c.java() {
+			c.sameAsB(1, last)
+		}
+	}}.on(t, releases(t))
+}
+
+// afterPowerCut is the history in which a power cut leaves the last batch in these states, these nodes come back, and a NameNode becomes
+// active: with the batch if one of them has it whole.
+func afterPowerCut(states [3]batchState, up ...int) func(t *testing.T, c *damagedCluster) {
+	return func(t *testing.T, c *damagedCluster) {
+		first := c.mkdirs(9) + 1
+		want := len(c.made)
+		c.written(c.oneBatch(), c.all()...)
+		c.killAll()
+		for n, state := range states {
+			c.cutPower(c.openFile(n, 1), first, state)
+			if state == batchWhole && slices.Contains(up, n) {
+				want = len(c.made)
+			}
+		}
+		c.start(up...)
+		check(t, c.startActive(c.next))
+		c.nextHas(want)
+	}
+}
+
+// TestQuorumDamage_NameNodeAfterTornBatch: a NameNode becomes active with a batch that is torn on one node and whole on another, while the
+// third is off, as with Java's nodes.
+func TestQuorumDamage_NameNodeAfterTornBatch(t *testing.T) {
+	nameNodeHistory{
+		control: &hadoop.Hadoop342, run: afterPowerCut([3]batchState{batchTorn, batchWhole, batchWhole}, nodeA, nodeB),
+	}.on(t, releases(t))
+}
+
+// TestQuorumDamage_NameNodeAfterTornBatchBesideJava: with one node off, a torn batch is repaired from a Java node, and a NameNode becomes
+// active with it.
+func TestQuorumDamage_NameNodeAfterTornBatchBesideJava(t *testing.T) {
+	nameNodeHistory{
+		kinds: oursAndJava, run: afterPowerCut([3]batchState{batchTorn, batchWhole, batchWhole}, nodeA, nodeB),
+	}.on(t, releases(t))
+}
+
+// TestQuorumDamage_NameNodeAfterBatchTornTwice: a NameNode becomes active with a batch that is torn on two nodes and whole on the third.
+func TestQuorumDamage_NameNodeAfterBatchTornTwice(t *testing.T) {
+	nameNodeHistory{
+		control: &hadoop.Hadoop342, run: afterPowerCut([3]batchState{batchTorn, batchTorn, batchWhole}, nodeA, nodeB, nodeC),
+	}.on(t, releases(t))
+}
+
+// TestQuorumDamage_NameNodeAfterBatchTornOnAll: a NameNode becomes active without a batch that is torn on all nodes.
+func TestQuorumDamage_NameNodeAfterBatchTornOnAll(t *testing.T) {
+	nameNodeHistory{run: afterPowerCut([3]batchState{batchTorn, batchTorn, batchTorn}, nodeA, nodeB, nodeC)}.on(t, releases(t))
+}
+
+// TestQuorumDamage_NameNodeRecover: with one wrong bit in a finalized segment on every node, namenode -recover loses only that
+// transaction, as with Java's nodes.
+func TestQuorumDamage_NameNodeRecover(t *testing.T) {
+	nameNodeHistory{control: &hadoop.Hadoop342, run: recoverByForce}.on(t, releases(t))
+}
+
+// TestQuorumDamage_NameNodeRecoverOneNode: with one wrong bit in a finalized segment of the only node, namenode -recover loses only that
+// transaction, as with Java's node.
+func TestQuorumDamage_NameNodeRecoverOneNode(t *testing.T) {
+	nameNodeHistory{kinds: []hadoop.Kind{hadoop.Ours}, control: &hadoop.Hadoop342, run: recoverByForce}.on(t, releases(t))
+}
+
+// recoverByForce writes three segments of 100 directories and damages the second.
+func recoverByForce(t *testing.T, c *damagedCluster) {
+	first := c.mkdirs(100) + 2
+	c.roll()
+	last := c.mkdirs(100) + 1
+	c.roll()
+	end := c.mkdirs(100) + 1
+	check(t, c.transition(c.writer, "Standby"))
+	c.finalized(last+1, end)
+	c.killAll()
+	for _, n := range c.all() {
+		c.flipBit(c.finalFile(n, first, last), first+50)
+	}
+	c.start(c.all()...)
+	if err := c.next.Start(c.ctx); err == nil || c.next.Running() {
+		t.Fatalf("%s has not ended over the damaged segment: %v", c.next.ID, err)
+	}
+	if !c.java() { // a node may take a second to check what it has sent
+		for _, n := range c.all() {
+			c.eventually(func() error { return c.health(n, http.StatusServiceUnavailable) })
+		}
+	}
+	must(c.next.Recover(c.ctx))(t)
+	check(t, c.startActive(c.next))
+	c.nextHas(299)
+}
+
+// TestQuorumDamage_NameNodeLargeOperation: with dfs.namenode.max.op.size raised, a NameNode takes over after an operation of 53 MB and a
+// roll, as with Java's nodes. Ours have checked the segment by then.
+func TestQuorumDamage_NameNodeLargeOperation(t *testing.T) {
+	keys := hadoop.Properties{
+		"dfs.namenode.max.op.size": "62914560", "dfs.namenode.fs-limits.max-xattr-size": "0", // no limit, in 2.7
+		"gojn.scrub.interval": "1000", "gojn.scrub.bandwidthPerSec": "1073741824",
+	}
+	nameNodeHistory{control: &hadoop.Hadoop277, keys: keys, heap: "1500m", run: func(t *testing.T, c *damagedCluster) {
+		const userNamespace, create = 0, 1
+		value := bytes.Repeat([]byte("0123456789"), largeOperation/10)
+		name := wire.Message{}.Int(1, userNamespace).String(2, "large")
+		c.mkdirs(1)
+		request := wire.Message{}.String(1, c.made[0]).Bytes(2, slices.Clone(name).Bytes(3, value)).Int(3, create)
+		must(c.call(c.writer, clientProtocol, "setXAttr", request))(t)
+		last := c.mkdirs(1) + 1
+		c.roll()
+		c.finalized(1, last)
+		c.mkdirs(1)
+		c.writer.Kill()
+		if !c.java() {
+			c.scrubbed()
+		}
+		check(t, c.startActive(c.next))
+		c.nextHas(len(c.made))
+		answer := must(c.call(c.next, clientProtocol, "getXAttrs", wire.Message{}.String(1, c.made[0]).Bytes(2, name)))(t)
+		if !bytes.Contains(answer, value) {
+			t.Errorf("%s answers with %d bytes that lack the value", c.next.ID, len(answer))
+		}
+	}}.on(t, releases(t))
+}
