@@ -42,7 +42,7 @@ func TestQuorumDamage_NoGoodCopyOfFinalizedSegment(t *testing.T) {
 		{"newest, the only node", 1, 1, 21},
 	} {
 		parallelCase(t, tt.name, func(t *testing.T) {
-			q := newBareQuorumIn(t, nil, make([]string, tt.nodes)...)
+			q := newBareQuorumIn(t, hadoop.Properties{"dfs.journalnode.sync.interval": "1000"}, make([]string, tt.nodes)...)
 			q.threeSegments()
 			q.kill(q.all()...)
 			first, last := tt.first, tt.first+9
@@ -102,8 +102,8 @@ func TestQuorumDamage_SegmentCopiedIn(t *testing.T) {
 	q.start(q.all()...)
 	check(t, q.openSegment(q.takeOver(30), 31, 35))
 	for _, n := range q.all() {
-		if listed := must(q.writer().Manifest(q.ctx, n))(t); n == nodeA && len(listed) != 2 {
-			t.Fatalf("A lists %v: there is no gap", listed)
+		if listed := must(q.writer().Manifest(q.ctx, n))(t); len(listed) != 2 {
+			t.Fatalf("%s lists %v: there is no gap", q.nodes[n].Name, listed)
 		}
 		check(t, os.WriteFile(q.finalFile(n, 11, 20), q.content(11, 20), 0o644))
 		check(t, q.sends(n, 11, q.content(11, 20)))

@@ -26,23 +26,29 @@ func (c *damagedCluster) wrongBitBeforeBatch() (last int64) {
 	return last
 }
 
+// nextTakesOver makes the next NameNode active. Java's nodes may finalize the segment 1-last with damage on A and one other, and a NameNode
+// that hears these two first when it reads ends itself. The control then gets a second attempt without A.
+func (c *damagedCluster) nextTakesOver(last int64) {
+	c.t.Helper()
+	err := c.startActive(c.next)
+	if err != nil && c.java() && c.nodes[nodeC].Running() {
+		c.t.Logf("first attempt: %v", err)
+		c.finalized(1, last)
+		c.next.Kill()
+		c.kill(nodeA)
+		err = c.startActive(c.next)
+	}
+	check(c.t, err)
+}
+
 // TestQuorumDamage_NameNodeAfterWrongBit: a NameNode has a batch that A and B have acknowledged, although A has a wrong bit before it and
-// only A and C answer the recovery. Java's nodes lose nothing either, but C takes A's damaged copy, and a NameNode that reads from these two
-// ends itself.
+// only A and C answer the recovery. Java's nodes lose nothing either.
 func TestQuorumDamage_NameNodeAfterWrongBit(t *testing.T) {
 	nameNodeHistory{control: &hadoop.Hadoop342, run: func(t *testing.T, c *damagedCluster) {
 		last := c.wrongBitBeforeBatch()
 		c.start(c.all()...)
 		dropped := c.loseCall(nodeB, "prepareRecovery")
-		err := c.startActive(c.next)
-		if err != nil && c.java() {
-			t.Logf("first attempt: %v", err)
-			c.finalized(1, last)
-			c.next.Kill()
-			c.kill(nodeA) // so that B's copy is among those that are read
-			err = c.startActive(c.next)
-		}
-		check(t, err)
+		c.nextTakesOver(last)
 		c.eventually(func() error { // B may be asked after the others have answered
 			if dropped.Load() == 0 {
 				return errors.New("B may have answered the recovery: this shows nothing")
@@ -95,10 +101,11 @@ func TestQuorumDamage_NameNodeAfterWrongBitInFinalized(t *testing.T) {
 // afterPowerCut is the history in which a power cut leaves the last batch in these states, these nodes come back, and a NameNode becomes
 // active: with the batch if one of them has it whole.
 func afterPowerCut(states [3]batchState, up ...int) func(t *testing.T, c *damagedCluster) {
-	return func(t *testing.T, c *damagedCluster) {
+	return func(_ *testing.T, c *damagedCluster) {
 		first := c.mkdirs(9) + 1
 		want := len(c.made)
-		c.written(c.oneBatch(), c.all()...)
+		last := c.oneBatch()
+		c.written(last, c.all()...)
 		c.killAll()
 		for n, state := range states {
 			c.cutPower(c.openFile(n, 1), first, state)
@@ -107,7 +114,7 @@ func afterPowerCut(states [3]batchState, up ...int) func(t *testing.T, c *damage
 			}
 		}
 		c.start(up...)
-		check(t, c.startActive(c.next))
+		c.nextTakesOver(last)
 		c.nextHas(want)
 	}
 }

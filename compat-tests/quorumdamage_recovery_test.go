@@ -246,7 +246,7 @@ func TestQuorumDamage_FencedWriterAtWipedNode(t *testing.T) {
 	}
 
 	q.start(nodeC)
-	w := q.takeOver(20)
+	w := q.takeOver(20, nodeB, nodeC, nodeA) // from A and B it would learn too low an epoch, and have to try again
 	q.goesOn(w, 11, 20, nodeB, nodeC)
 	last := int64(25)
 	q.eventually(func() error { // A rejoins at a roll, once it has heard both others
