@@ -36,6 +36,7 @@ func (c *damagedCluster) nextTakesOver(last int64) {
 		c.finalized(1, last)
 		c.next.Kill()
 		c.kill(nodeA)
+		check(c.t, c.cluster.Reconfigure(sharedEditsAt(c.addresses()...))) // no call is lost any more
 		err = c.startActive(c.next)
 	}
 	check(c.t, err)
