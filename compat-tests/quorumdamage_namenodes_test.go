@@ -15,14 +15,15 @@ import (
 // oursAndJava has the damaged node of ours, and Java's for the good copy and the third.
 var oursAndJava = []hadoop.Kind{hadoop.Ours, hadoop.Java, hadoop.Java}
 
-// wrongBitBeforeBatch lets A and B acknowledge the last batch while C is down, kills all, and flips a bit of A's txid 5.
-func (c *damagedCluster) wrongBitBeforeBatch() (last int64) {
+// wrongBitOnA lets A and B acknowledge the last batch while C is down, kills all, and flips a bit of a txid on A. The batch
+// is 11-20.
+func (c *damagedCluster) wrongBitOnA(txid int64) (last int64) {
 	c.t.Helper()
 	c.written(c.mkdirs(9), nodeC)
 	c.kill(nodeC)
 	last = c.oneBatch()
 	c.killAll()
-	c.flipBit(c.openFile(nodeA, 1), 5)
+	c.flipBit(c.openFile(nodeA, 1), txid)
 	return last
 }
 
@@ -45,8 +46,8 @@ func (c *damagedCluster) nextTakesOver(last int64) {
 // TestQuorumDamage_NameNodeAfterWrongBit: a NameNode has a batch that A and B have acknowledged, although A has a wrong bit before it and
 // only A and C answer the recovery. Java's nodes lose nothing either.
 func TestQuorumDamage_NameNodeAfterWrongBit(t *testing.T) {
-	nameNodeHistory{control: &hadoop.Hadoop342, run: func(t *testing.T, c *damagedCluster) {
-		last := c.wrongBitBeforeBatch()
+	nameNodeHistory{control: &hadoop.Hadoop342, run: func(_ *testing.T, c *damagedCluster) {
+		last := c.wrongBitOnA(5)
 		c.start(c.all()...)
 		dropped := c.loseCall(nodeB, "prepareRecovery")
 		c.nextTakesOver(last)
@@ -63,13 +64,19 @@ func TestQuorumDamage_NameNodeAfterWrongBit(t *testing.T) {
 // TestQuorumDamage_NameNodeAfterWrongBitBesideJava: with one node off, a wrong bit in the open segment is repaired from a Java node, and a
 // NameNode becomes active with everything.
 func TestQuorumDamage_NameNodeAfterWrongBitBesideJava(t *testing.T) {
-	nameNodeHistory{kinds: oursAndJava, run: func(t *testing.T, c *damagedCluster) {
-		last := c.wrongBitBeforeBatch()
-		c.start(nodeA, nodeB)
-		check(t, c.startActive(c.next))
-		c.nextHas(len(c.made))
-		c.sameAsB(1, last)
-	}}.on(t, releases(t))
+	t.Parallel()
+	on := releases(t)
+	for name, txid := range map[string]int64{"before the batch": 5, "in the batch": 15} {
+		t.Run(name, func(t *testing.T) {
+			nameNodeHistory{kinds: oursAndJava, run: func(t *testing.T, c *damagedCluster) {
+				last := c.wrongBitOnA(txid)
+				c.start(nodeA, nodeB)
+				check(t, c.startActive(c.next))
+				c.nextHas(len(c.made))
+				c.sameAsB(1, last)
+			}}.on(t, on)
+		})
+	}
 }
 
 // sameAsB checks that A's copy of a finalized segment is B's.
