@@ -155,7 +155,8 @@ func (w *Writer) Start(ctx context.Context, first int64) error {
 // Write sends the frames as one batch. The nodes learn with the next call that it is committed.
 func (w *Writer) Write(ctx context.Context, first int64, frames ...[]byte) error {
 	count := int64(len(frames))
-	if _, err := w.call(ctx, "journal", w.info().Int(2, first).Int(3, count).Bytes(4, slices.Concat(frames...)).Int(5, w.segment)); err != nil {
+	request := w.info().Int(2, first).Int(3, count).Bytes(4, slices.Concat(frames...)).Int(5, w.segment)
+	if _, err := w.call(ctx, "journal", request); err != nil {
 		return err
 	}
 	w.committed = first + count - 1
