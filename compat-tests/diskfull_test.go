@@ -157,6 +157,22 @@ func (p *pair) push() error {
 	return nil
 }
 
+// mkdirs makes directories through one NameNode.
+func (p *pair) mkdirs(n *hadoop.NameNode, paths ...string) error {
+	p.t.Helper()
+	conn, err := wire.Dial(p.ctx, n.RPC, "org.apache.hadoop.hdfs.protocol.ClientProtocol", superuser(p.t))
+	if err != nil {
+		return err
+	}
+	defer conn.Close()
+	for _, path := range paths {
+		if _, err := conn.Call("mkdirs", wire.Message{}.String(1, path).Bytes(2, wire.Message{}.Int(1, 0o755)).Bool(3, true)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // until polls.
 func (n *fullNode) until(what string, done func() bool) {
 	n.t.Helper()
@@ -326,7 +342,7 @@ func (n *fullNode) takesPartAgain() {
 func (p *pair) bothFull(nodes []*fullNode) {
 	p.t.Helper()
 	p.t.Log("--- two of three on full disks")
-	p.stopLoad() // a segment that ends elsewhere on each node wants copies, for which no space is kept
+	p.stopLoad() // a segment that ends elsewhere on each node wants copies, and those of long ones do not fit
 	dead, next := p.roles()
 	last := must(dead.LastTxID())(p.t)
 	for _, j := range p.Journals {
@@ -349,12 +365,11 @@ func (p *pair) bothFull(nodes []*fullNode) {
 	}
 	check(p.t, err)
 	check(p.t, next.WaitState(p.ctx, "active"))
-	p.startLoad(gentle, p.Addresses()...)
-	p.moreDone(20)
+	check(p.t, p.mkdirs(next, "/on-full-disks")) // a segment on the reserve has room for a few
+	acknowledged := must(next.LastTxID())(p.t)
 	check(p.t, dead.Start(p.ctx))
 
 	p.t.Log("--- until no edits fit")
-	acknowledged := p.acknowledged(next)
 	if err := p.push(); err == nil {
 		p.t.Error("edits were acknowledged without a quorum")
 	}
@@ -367,6 +382,7 @@ func (p *pair) bothFull(nodes []*fullNode) {
 	if last := must(dead.LastTxID())(p.t); last <= acknowledged {
 		p.t.Errorf("it goes on behind %d, acknowledged was %d", last, acknowledged)
 	}
+	p.startLoad(gentle, p.Addresses()...)
 	for _, n := range nodes {
 		n.takesPartAgain()
 		n.otherGoesOn()

@@ -24,13 +24,18 @@ type smallDisk struct {
 // newSmallDisk mounts one, "tmpfs" or "ext4" on a loop device. It skips the test where nothing can be mounted.
 func newSmallDisk(t *testing.T, kind string) *smallDisk {
 	t.Helper()
+	return newDiskOfSize(t, kind, smallDiskSize)
+}
+
+func newDiskOfSize(t *testing.T, kind, size string) *smallDisk {
+	t.Helper()
 	if os.Geteuid() != 0 {
 		t.Skip("no file system can be mounted here: that needs root")
 	}
 	top := t.TempDir()
 	d := &smallDisk{t: t, dir: filepath.Join(top, "disk")}
 	check(t, os.Mkdir(d.dir, 0o755))
-	args := []string{"-t", "tmpfs", "-o", "size=" + smallDiskSize, "gojn", d.dir}
+	args := []string{"-t", "tmpfs", "-o", "size=" + size, "gojn", d.dir}
 	if kind == "ext4" {
 		if _, err := exec.LookPath("mkfs.ext4"); err != nil {
 			if hadoop.Required() {
@@ -39,7 +44,7 @@ func newSmallDisk(t *testing.T, kind string) *smallDisk {
 			t.Skip(err)
 		}
 		image := filepath.Join(top, "image")
-		run(t, "mkfs.ext4", "-q", "-F", "-m", "0", "-b", "4096", image, smallDiskSize)
+		run(t, "mkfs.ext4", "-q", "-F", "-m", "0", "-b", "4096", image, size)
 		args = []string{"-o", "loop", image, d.dir}
 	}
 	if out, err := exec.Command("mount", args...).CombinedOutput(); err != nil {

@@ -59,7 +59,7 @@ func (s State) String() string {
 type Dir struct {
 	o       Options
 	fs      vfs.FS // for all but the edits' own bytes: may draw on the reserve
-	data    vfs.FS // for those: never from the reserve
+	data    vfs.FS // for those: never from the reserve by itself
 	reserve reserve.File
 	lock    vfs.File // in_use.lock; nil while the root does not exist, while it is lost, and after Close
 	state   State
@@ -88,6 +88,7 @@ type Dir struct {
 	paxosUnsynced bool
 	syncing       map[string]*SyncDownload // by path; nil until this process has emptied edits.sync/
 	purges        []*Purging               // under way, the earliest first
+	urgent        bool                     // the next segment may use the reserve, see fulldisk.go
 }
 
 // Names in a journal's directory besides those of current/'s segments (names.go).
@@ -231,6 +232,7 @@ func (d *Dir) epoch(f *smallfile.PersistentLong, old func(*epochFiles) int64) (E
 func (d *Dir) SetWriterEpoch(e Epoch) error {
 	err := d.setEpoch(&d.writer, e)
 	if err == nil && e > 0 {
+		d.urgent = true
 		d.writerCame()
 	}
 	return err

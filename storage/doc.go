@@ -13,7 +13,7 @@
 //	formatted.tmp/, current.tmp/                                    formatjournal.go
 //	edits.sync/                                                     peerfetch.go, repair.go
 //	gojn.vote                                                       vote.go
-//	gojn.reserve                                                    package reserve
+//	gojn.reserve                                                    fulldisk.go, package reserve
 //
 // startup.go completes or undoes what a crash interrupted.
 //

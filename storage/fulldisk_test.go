@@ -122,7 +122,7 @@ func TestSegmentOnAFullDisk(t *testing.T) {
 	must(t, d.SetPromisedEpoch(6))
 	must(t, d.SetWriterEpoch(6))
 	w := startSegment(t, d, 20)
-	wantLeft(t, "the first block", d, 3<<19, true) // 1 MiB for it, the promise within
+	wantLeft(t, "the first block", d, 5<<19-portion, true) // a small one, in the portion that the promises took
 	must(t, w.Append(edits(20, 29)))
 	must(t, w.Sync())
 	err := w.Append(make([]byte, 1<<20)) // a second block

@@ -85,6 +85,9 @@ func (d *Dir) BeginPurge(keep, open TxID) (*Purging, error) {
 	if err := errors.Join(d.checkLocked(), d.settle()); err != nil {
 		return nil, err
 	}
+	if segs := d.Segments(); len(segs) > 0 && !segs[len(segs)-1].InProgress { // saveNamespace purges between two segments
+		d.urgent = true
+	}
 	p := &Purging{d: d, keep: keep}
 	d.purgeInProgress(p, open)
 	if err := d.purgePaxos(&p.result, keep); err != nil {

@@ -35,6 +35,9 @@ func (d *Dir) LatestSegment(keep ...TxID) (seg Segment, scan editlog.Scan, ok bo
 		if scan.HasTxns() || scan.Covers(last.First) != nil || !last.InProgress || slices.Contains(keep, last.First) {
 			return last, scan, true, nil
 		}
+		if d.nearlyFull() {
+			d.cutPadding(last, scan)
+		}
 		// Not synced: an empty one that comes back is set aside again.
 		if err := d.SetAside(last, SuffixEmpty); err != nil {
 			return Segment{}, editlog.Scan{}, false, err
@@ -43,13 +46,12 @@ func (d *Dir) LatestSegment(keep ...TxID) (seg Segment, scan editlog.Scan, ok bo
 }
 
 // StartSegment creates edits_inprogress_<first>, or empties the one that is there, and puts it in the index. Whether that
-// may be done is the caller's decision. layout is the value for the header. The reserve is made whole before, and it is
-// refused if there is no space for what promises need of it; on a full disk the rest of the reserve may go into the segment.
+// may be done is the caller's decision. layout is the value for the header. For a disk that is full, see fulldisk.go.
 func (d *Dir) StartSegment(first TxID, layout int32) (*SegmentWriter, error) {
 	if err := errors.Join(d.keepLock(), d.settle(), d.finishPurges(first)); err != nil {
 		return nil, err
 	}
-	if err := d.reserve.Fill(); err != nil {
+	if err := d.roomForSegment(); err != nil {
 		return nil, err
 	}
 	name := InProgressName(first)
@@ -59,10 +61,8 @@ func (d *Dir) StartSegment(first TxID, layout int32) (*SegmentWriter, error) {
 	var w *SegmentWriter
 	create := func() (err error) {
 		d.statusOf(name).replaced()
-		for more := true; more; more = d.reserve.FreeSpaceForSegment(err) {
-			w, err = CreateSegment(d.data, d.CurrentDir(), first, layout, d.o.SyncedWrites)
-		}
-		if err == nil {
+		if w, err = d.createInRoom(first, layout); err == nil {
+			d.urgent = false
 			w.room = d.reserve.FillForPromises
 			d.statuses.Store(name, w.status) // before the index has it
 		}
@@ -110,6 +110,13 @@ func (d *Dir) Finalize(s Segment, last TxID) error {
 		if _, err := d.Scan(s); err != nil {
 			return err
 		}
+	}
+	if status := d.statusOf(s.Name); status != nil && status.scanned != nil && d.nearlyFull() { // its writer did not close it
+		scan, err := d.Scan(s)
+		if err != nil {
+			return err
+		}
+		d.cutPadding(s, scan)
 	}
 	rename := func() error {
 		if err := d.fs.Rename(from, to); err != nil {

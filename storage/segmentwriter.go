@@ -50,7 +50,7 @@ var ErrSegmentFailed = errors.New("an earlier operation on this segment failed")
 var ErrSyncFailed = errors.New("the segment could not be synced")
 
 // SegmentWriter appends to the segment in progress (Java namenode.EditLogFileOutputStream). Its file has what Java's has at each
-// moment, header, records and 0xFF, but grows from 1 MiB on in smaller steps.
+// moment, header, records and 0xFF, but grows from 1 MiB on in smaller steps, and begins with less on a full disk.
 //
 // After an error of Append or Sync the writer is failed for good: what the kernel could not write once it may report as
 // written by a repeated fsync, and after a torn batch nothing can be read. Only Close and Abort still do something: after
@@ -78,6 +78,10 @@ type SegmentWriter struct {
 // With syncedWrites (Hadoop's dfs.namenode.edits.noeditlogchannelflush) each Append is durable when it returns and Sync
 // does nothing.
 func CreateSegment(fsys vfs.FS, dir string, first TxID, layout int32, syncedWrites bool) (*SegmentWriter, error) {
+	return createSegment(fsys, dir, first, firstBlock(layout), syncedWrites)
+}
+
+func createSegment(fsys vfs.FS, dir string, first TxID, block []byte, syncedWrites bool) (*SegmentWriter, error) {
 	path := dir + "/" + InProgressName(first)
 	flag := os.O_RDWR | os.O_CREATE | os.O_EXCL
 	if syncedWrites {
@@ -96,14 +100,13 @@ func CreateSegment(fsys vfs.FS, dir string, first TxID, layout int32, syncedWrit
 	w := &SegmentWriter{file: file, first: first, syncless: syncedWrites, status: new(fileStatus)}
 	w.status.verified.Store(true)
 	w.status.visible.Store(editlog.HeaderLen)
-	if err := w.begin(fsys, dir, layout); err != nil {
+	if err := w.begin(fsys, dir, block); err != nil {
 		return nil, errors.Join(err, file.Close(), fsys.Remove(path))
 	}
 	return w, nil
 }
 
-func (w *SegmentWriter) begin(fsys vfs.FS, dir string, layout int32) error {
-	block := firstBlock(layout)
+func (w *SegmentWriter) begin(fsys vfs.FS, dir string, block []byte) error {
 	if _, err := vfs.Preallocate(w.file, block, 0); err != nil {
 		return err
 	}
@@ -143,9 +146,12 @@ func (w *SegmentWriter) Append(records []byte) error {
 				return w.fail(err)
 			}
 		}
-		missing := (end - w.size + growStep - 1) / growStep * growStep
+		missing := roundUp(end, growStep) - w.size
 		block := padding[:min(missing, int64(len(padding)))]
 		if _, err := vfs.Preallocate(w.file, block, w.size); err != nil {
+			if vfs.NoSpace(err) {
+				_ = w.file.Truncate(w.size) // the part that fitted would keep the disk's last blocks from the next writer
+			}
 			return w.fail(err)
 		}
 		w.size += int64(len(block))
@@ -159,6 +165,8 @@ func (w *SegmentWriter) Append(records []byte) error {
 	}
 	return nil
 }
+
+func roundUp(n, unit int64) int64 { return (n + unit - 1) / unit * unit }
 
 // Publish lets readers of the file see what was appended (SegmentReader.Visible). Before it they cannot, so that the caller
 // decides when a batch is durable, or else known to be committed. Java has no such thing: HDFS-17710.

@@ -99,10 +99,10 @@ func TestFailoverOnAFullDisk(t *testing.T) {
 	if answer.Segment == nil || answer.Segment.End != 8 {
 		t.Fatalf("%+v", answer)
 	}
-	err = j.AcceptRecovery(t.Context(), w.Info(), journal.SegmentState{Start: 4, End: 9, InProgress: true}, "copy")
-	wantError(t, err, javaerr.IOException, syscall.ENOSPC.Error()) // the reserve is not for copies
 	must(t, j.AcceptRecovery(t.Context(), w.Info(), journal.SegmentState{Start: 4, End: 8, InProgress: true}, "none"))
 	must(t, j.FinalizeLogSegment(w.Info(), 4, 8))
+	used, inodes := mem.Used() // another program takes the padding's blocks
+	mem.SetSpace(used, inodes+10, syscall.ENOSPC)
 	must(t, j.StartLogSegment(w.Info(), 9, layout))
 	must(t, j.Write(w.Info(), writes(9, 9, 20)))
 	wantSpace(t, j, "the disk is full", "gojn.reserve has ")

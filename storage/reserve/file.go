@@ -27,12 +27,11 @@ const portion = 64 << 10
 type Size struct {
 	// Promises is for small files: epochs, recovery records, VERSION. While less is there, edits get no space.
 	Promises int64
-	// Segment may also be used for the first block of a new segment.
+	// Segment may also be used for what else a NameNode needs to become active: a copy in its recovery, and a segment's first block.
 	Segment int64
 }
 
-// DefaultSize is for 16 small files in the worst case, and before that for the first MiB of a new writer's segment with its
-// epochs and recovery records.
+// DefaultSize is for 16 small files in the worst case, and before that for the first segments of some 190 new writers.
 var DefaultSize = Size{Promises: 1 << 20, Segment: 3 << 19}
 
 func (s Size) total() int64 { return s.Promises + s.Segment }
@@ -104,6 +103,13 @@ func (r *File) FreeSpace(err error) bool { return r.freeSpace(err, 0) }
 // FreeSpaceForSegment is FreeSpace for the first block of a new segment: it leaves what is for promises.
 func (r *File) FreeSpaceForSegment(err error) bool { return r.freeSpace(err, r.Size.Promises) }
 
+// ForCopy returns FreeSpace for one file of unknown length. It leaves what is for promises, and a quarter of the rest for the
+// segments that follow.
+func (r *File) ForCopy() func(err error) bool {
+	keep := r.Size.Promises + max(r.left-r.Size.Promises, 0)/4
+	return func(err error) bool { return r.freeSpace(err, keep) }
+}
+
 func (r *File) freeSpace(err error, keep int64) bool {
 	if !vfs.NoSpace(err) || r.Size.total() == 0 || !r.Locked() {
 		return false
@@ -161,19 +167,17 @@ func (r *File) truncate(size int64) (err error) {
 	return nil
 }
 
-// Fill makes the file full before a new segment takes any space, see FillForPromises. It looks at the disk first, as an
-// operator may have removed the file to make room.
+// Fill is FillForPromises before a new segment. It looks at the disk first, as an operator may have removed the file to make room.
 func (r *File) Fill() error {
 	r.known = false
-	return r.fillTo(r.Size.total())
+	return r.FillForPromises()
 }
 
-// FillForPromises is called before edits take any space. It fills the file up to Size.Promises, and returns an error if there
-// is no space for that. If the file cannot be written for another reason, only State shows it: edits are still taken.
-func (r *File) FillForPromises() error { return r.fillTo(r.Size.Promises) }
-
-func (r *File) fillTo(want int64) error {
-	if r.Size.total() == 0 || r.known && r.verified && r.left >= want {
+// FillForPromises is called before edits take any space. It fills the file as far as there is room, and returns an error
+// if that is less than Size.Promises. If the file cannot be written for another reason, only State shows it: edits are still taken.
+func (r *File) FillForPromises() error {
+	want := r.Size.total()
+	if want == 0 || r.known && r.verified && r.left >= want {
 		return nil
 	}
 	err := r.stat()

@@ -1,0 +1,110 @@
+package compat_test
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"gojn/compat-tests/hadoop"
+)
+
+// TestHA_FullNight: on disks that edits and rolls have filled a NameNode becomes active again and again, and its saveNamespace
+// makes room. Two small disks fill up at different moments; the third node has room, and so holds batches that the others refused.
+func TestHA_FullNight(t *testing.T) {
+	if !long() {
+		t.Skip("COMPAT_LONG=1 runs it: TestHA_DiskFull fills disks in CI")
+	}
+	onReleases(t, fullNight, releases(t)...)
+}
+
+func fullNight(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	p := newPair(t, ctx, site, hadoop.ClusterOptions{NameNodes: hadoop.Properties{"dfs.namenode.num.extra.edits.retained": "0"}})
+	nodes := []*fullNode{
+		p.onDisk(p.Journals[0], newDiskOfSize(t, "tmpfs", "6m")),
+		p.onDisk(p.Journals[1], newDiskOfSize(t, "ext4", "12m")), // half of it is the file system's own
+	}
+	nn := p.NameNodes[0]
+	check(t, p.StartJournals(ctx))
+	must(nn.Run(ctx, "-format", "-nonInteractive", "-clusterId", hadoop.ClusterID))(t)
+	admin := func(args ...string) error {
+		_, err := p.DFSAdmin(ctx, append([]string{"-fs", "hdfs://" + nn.RPC}, args...)...)
+		return err
+	}
+	reserves := func() (left []int64) {
+		for _, n := range nodes {
+			left = append(left, must(os.Stat(filepath.Join(n.j.Edits, "ns1", "gojn.reserve")))(t).Size())
+		}
+		return left
+	}
+	acknowledged := int64(0)
+	activate := func() {
+		t.Helper()
+		check(t, nn.Start(ctx))
+		must(p.HAAdmin(ctx, "-transitionToActive", "--forceactive", nn.ID))(t)
+		if last := must(nn.LastTxID())(t); last <= acknowledged {
+			t.Fatalf("it goes on after txid %d, acknowledged was %d", last, acknowledged)
+		}
+		t.Logf("active; the reserves have %d bytes", reserves())
+	}
+	// write makes some 120 KiB of edits.
+	write := func() error {
+		path := fmt.Sprintf("/%d", time.Now().UnixNano()) + strings.Repeat("/"+strings.Repeat("x", 250), 30)
+		if err := p.mkdirs(nn, path); err != nil {
+			return err
+		}
+		acknowledged = must(nn.LastTxID())(t)
+		return nil
+	}
+	untilDead := func(do func() error) {
+		t.Helper()
+		for i := 0; do() == nil; i++ {
+			if i == 100 {
+				t.Fatal("the disks never fill up")
+			}
+		}
+		p.endsItself(nn)
+	}
+	roll := func() error { return admin("-rollEdits") }
+
+	activate()
+	untilDead(func() error {
+		for range 5 {
+			if err := write(); err != nil {
+				return err
+			}
+		}
+		return roll()
+	})
+	for i, left := range reserves() {
+		if left != 5<<19 {
+			t.Errorf("the rolls have left %d bytes of the reserve of %s", left, nodes[i].j.Name)
+		}
+	}
+	for i, die := range []func() error{write, write, roll, write} {
+		if i == 2 {
+			nodes[1].j.Kill()
+			check(t, nodes[1].j.Start(ctx))
+		}
+		activate()
+		untilDead(die)
+	}
+
+	activate()
+	check(t, admin("-safemode", "enter"))
+	check(t, admin("-saveNamespace"))
+	check(t, admin("-saveNamespace")) // two images are kept, with the edits after the older one
+	check(t, admin("-safemode", "leave"))
+	for range 10 {
+		check(t, write())
+	}
+	check(t, roll())
+	for _, n := range nodes {
+		n.until("healthy", func() bool { return n.health().code == http.StatusOK })
+	}
+	t.Logf("in the end the reserves have %d bytes", reserves())
+}

@@ -1,0 +1,219 @@
+package journal_test
+
+import (
+	"fmt"
+	"strings"
+	"syscall"
+	"testing"
+
+	"gojn/jnserver/journal"
+	"gojn/storage"
+	"gojn/storage/reserve"
+	"gojn/storage/vfs"
+)
+
+// night is a journal on a disk of 6 MiB with the NameNodes that write to it, one after the other.
+type night struct {
+	t     *testing.T
+	mem   *vfs.Mem
+	env   journal.Env
+	j     *journal.Journal
+	w     *writer
+	first storage.TxID // of the open segment
+	last  storage.TxID // acknowledged
+}
+
+func newNight(t *testing.T, short error) *night {
+	t.Helper()
+	n := &night{t: t, mem: vfs.NewMem()}
+	must(t, n.mem.MkdirAll(editsDir, 0o755))
+	n.mem.SetSpace(6<<20, 10_000, short)
+	n.env = newEnv(n.mem, noFetch)
+	n.env.Reserve = reserve.DefaultSize
+	n.env.Background = func(func()) {} // purges are answered, and their files stay as long as they may
+	n.j = openJournal(t, n.env)
+	must(t, n.j.Format(formatRequest()))
+	n.w = &writer{}
+	must(t, n.failover())
+	return n
+}
+
+func (n *night) write(size int) error {
+	next := n.last + 1
+	err := n.j.Write(n.w.Info(), journal.Batch{Segment: n.first, First: next, Count: 1, Records: frameWith(next, strings.Repeat("x", size))})
+	if err == nil {
+		n.last = next
+	}
+	return err
+}
+
+func (n *night) start() error {
+	if err := n.j.StartLogSegment(n.w.Info(), n.last+1, layout); err != nil {
+		return err
+	}
+	n.first = n.last + 1
+	return n.write(0)
+}
+
+func (n *night) end() { must(n.t, n.j.FinalizeLogSegment(n.w.Info(), n.first, n.last)) }
+
+func (n *night) roll() error {
+	n.end()
+	return n.start()
+}
+
+// failover makes a new NameNode active.
+func (n *night) failover() error {
+	n.w = &writer{Epoch: n.w.Epoch + 1}
+	first, ok, err := n.j.NewEpoch(fixtureInfo, n.w.Epoch, "10.0.0.1")
+	must(n.t, err)
+	if ok {
+		answer, err := n.j.PrepareRecovery(n.w.Info(), first)
+		must(n.t, err)
+		if answer.Segment.End != n.last {
+			n.t.Fatalf("%v is recovered, txid %d was acknowledged", answer.Segment, n.last)
+		}
+		must(n.t, n.j.AcceptRecovery(n.t.Context(), n.w.Info(), *answer.Segment, "none"))
+		n.end()
+	}
+	return n.start()
+}
+
+// untilRefused repeats what a NameNode does until the disk refuses it.
+func (n *night) untilRefused(do func() error) {
+	n.t.Helper()
+	for range 10_000 {
+		if err := do(); vfs.NoSpace(err) {
+			return
+		} else if err != nil {
+			n.t.Fatal(err)
+		}
+	}
+	n.t.Fatal("it is never refused")
+}
+
+// fillByRolls writes segments of size bytes until the disk refuses one.
+func (n *night) fillByRolls(size int) {
+	n.untilRefused(func() error {
+		if err := n.write(size); err != nil {
+			return err
+		}
+		return n.roll()
+	})
+}
+
+func (n *night) reserveLeft() int64 { return n.j.Snapshot().Space.Reserve.Left }
+
+// saveNamespace ends the segment, purges and starts another.
+func (n *night) saveNamespace(keep storage.TxID) error {
+	n.end()
+	must(n.t, n.j.PurgeLogsOlderThan(n.w.Info(), keep))
+	return n.start()
+}
+
+// goesOn requires that the journal works as on an empty disk.
+func (n *night) goesOn() {
+	n.t.Helper()
+	must(n.t, n.write(1<<20))
+	must(n.t, n.roll())
+	wantSpace(n.t, n.j)
+	if left := n.reserveLeft(); left != 5<<19 {
+		n.t.Errorf("the reserve has %d bytes", left)
+	}
+}
+
+// TestNightOnAFullDisk: rolls and batches never use the reserve. On a disk that they have filled 150 NameNodes in turn become active
+// and die, at a batch or at a roll, with restarts of the node in between; the next one can save its namespace twice, and after
+// its purge everything goes on.
+func TestNightOnAFullDisk(t *testing.T) {
+	for _, size := range []int{50_000, 1_200_000} {
+		for death, die := range map[string]func(n *night) error{
+			"batch": func(n *night) error { return n.write(1000) },
+			"roll":  (*night).roll,
+		} {
+			t.Run(fmt.Sprintf("segments of %d bytes, deaths at a %s", size, death), func(t *testing.T) {
+				n := newNight(t, syscall.ENOSPC)
+				n.fillByRolls(size)
+				if left := n.reserveLeft(); left != 5<<19 {
+					t.Fatalf("the rolls have left %d bytes of the reserve", left)
+				}
+				for i := range 150 {
+					if i%40 == 1 {
+						must(t, n.j.Close())
+						n.j = openJournal(t, n.env)
+					}
+					if err := n.failover(); err != nil {
+						t.Fatalf("failover %d: %v", i+1, err)
+					}
+					left := n.reserveLeft()
+					n.untilRefused(func() error { return die(n) })
+					if now := n.reserveLeft(); now < left {
+						t.Fatalf("after failover %d the reserve fell from %d to %d bytes", i+1, left, now)
+					}
+				}
+				must(t, n.failover())
+				must(t, n.saveNamespace(0)) // two images are kept
+				must(t, n.saveNamespace(n.last))
+				n.goesOn()
+			})
+		}
+	}
+}
+
+// TestCheckpointOnAFullDisk: a purge beside the open segment, as after a standby's checkpoint, lets the next roll succeed, also if
+// that comes before the files are removed. One that frees nothing does not give the roll the reserve.
+func TestCheckpointOnAFullDisk(t *testing.T) {
+	n := newNight(t, syscall.EDQUOT)
+	n.fillByRolls(50_000)
+	must(t, n.failover())
+	n.untilRefused(n.roll) // the last blocks
+	must(t, n.failover())
+	must(t, n.j.PurgeLogsOlderThan(n.w.Info(), 0))
+	if err := n.roll(); !vfs.NoSpace(err) {
+		t.Fatalf("a roll: %v", err)
+	}
+	must(t, n.failover())
+	must(t, n.j.PurgeLogsOlderThan(n.w.Info(), n.first))
+	must(t, n.roll())
+	n.goesOn()
+}
+
+// TestNightEnds: when the part for segments is used up, promises are still written, and removing one old segment by hand lets a
+// NameNode become active.
+func TestNightEnds(t *testing.T) {
+	n := newNight(t, syscall.ENOSPC)
+	n.fillByRolls(100_000)
+	failovers := 0
+	for ; n.failover() == nil; failovers++ {
+		n.untilRefused(func() error { return n.write(1000) })
+	}
+	t.Logf("%d failovers", failovers)
+	if failovers < 190 || n.reserveLeft() < 1<<20-64<<10 {
+		t.Errorf("%d failovers have left %d bytes", failovers, n.reserveLeft())
+	}
+	must(t, n.mem.Remove(journalRoot+"/current/"+storage.FinalizedName(1, 2)))
+	must(t, n.failover())
+	must(t, n.saveNamespace(n.last))
+	n.goesOn()
+}
+
+// TestPaddingOnAFullDisk: a segment that a recovery finalizes or sets aside keeps its padding, as in Java, unless the disk is
+// nearly full.
+func TestPaddingOnAFullDisk(t *testing.T) {
+	for _, free := range []int64{0, 10 << 20} {
+		for _, name := range []string{storage.FinalizedName(1, 1), storage.InProgressName(2) + storage.SuffixEmpty} {
+			n := newNight(t, syscall.ENOSPC)
+			if strings.HasSuffix(name, storage.SuffixEmpty) {
+				n.end()
+				must(t, n.j.StartLogSegment(n.w.Info(), 2, layout))
+			}
+			used, inodes := n.mem.Used()
+			n.mem.SetSpace(used+free, inodes+10, syscall.ENOSPC)
+			must(t, n.failover())
+			want := map[bool]int{true: 4096, false: 1 << 20}[free == 0]
+			if got := len(readFrom(t, n.mem, journalRoot+"/current/"+name)); got != want {
+				t.Errorf("%d bytes free: %s has %d bytes, want %d", free, name, got, want)
+			}
+		}
+	}
+}
