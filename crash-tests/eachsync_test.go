@@ -96,7 +96,9 @@ var knownHarmless = func() map[string]string {
 	const copied = "syncdir Dir.syncCurrent < Dir.change < Dir.changeSynced < Dir.change < Dir.replaceByCopy < Dir.rewrite < Dir.Scan < "
 	const download = "sync writeDurably < Dir.rewriteInPlace < Dir.CompleteAccept < "
 	return map[string]string{
-		copied + "Dir.supersede":             ours,
+		copied + "Dir.supersede": ours,
+		"sync Intake.read < Intake.Check < Journal.look": "the scenarios' operator syncs, as the model knows no file that is torn before " +
+			"the node has seen it; journal has TestAdoptedFileIsDurable",
 		download + "Dir.completeAccepts":     "a download of ours is durable before it has its name; for Java's, storage has TestFoundDownloadIsDurable",
 		download + "Journal.PrepareRecovery": "the same",
 		"syncdir smallfile.Replace < smallfile.PersistentLong.Write < Dir.raisePromise < Dir.undoPreUpgrade < Dir.recover < Dir.reload < Dir.load": "doRollback " +

@@ -82,6 +82,8 @@ type Dir struct {
 	unsettled bool                      // current/ may have changed in a way that segments does not show, or not durably
 	unsynced  bool                      // segments is right, but a rename in current/ may not last
 	arrived   []Segment                 // files of current/ that are no part of segments before their names are durable, see peerfetch.go
+	unlisted  []Segment                 // not in segments, but this process's if they have a file, see relist
+	vanished  []Segment                 // finalized ones that left segments as their files were removed, see intakerule.go
 	statuses  sync.Map                  // file name in current/ to *fileStatus, see durable.go
 	lastFinal string                    // the finalized segment that has one
 	// paxosUnsynced: a record was written or removed, but the sync of paxos/ failed.

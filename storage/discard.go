@@ -33,6 +33,7 @@ func (d *Dir) Discard(start TxID) (aside []string, err error) {
 		}
 	}
 	d.generation++ // what is on its way here may be of the discarded history
+	d.vanished = nil
 	if err := d.lowerCommitted(start - 1); err != nil {
 		return nil, err
 	}

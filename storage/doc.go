@@ -7,6 +7,7 @@
 //	current/last-promised-epoch, last-writer-epoch, committed-txid  epochs.go, package smallfile
 //	current/edits_*                                                 index.go, segments.go, segmentwriter.go, package editlog
 //	current/edits_inprogress_N.epoch=E                              recoverydownload.go
+//	current/edits_*, put in by an operator; edits_*.rejected        intake.go, intakerule.go
 //	current/paxos/                                                  paxos.go
 //	previous/, previous.tmp/, finalized.tmp/                        upgrade.go
 //	removed.tmp/                                                    rollback.go

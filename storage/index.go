@@ -73,6 +73,7 @@ func (d *Dir) changeSynced(do func() error, update func([]Segment) []Segment) er
 	}
 	if err := do(); err != nil {
 		d.unsettled = true
+		d.unlisted = with(d.unlisted, without(update(d.Segments()), d.Segments())...)
 		_ = d.settle() // err is what the caller must see; settle is tried again before the next use
 		return err
 	}
@@ -115,7 +116,8 @@ func (d *Dir) settle() error {
 	return nil
 }
 
-// relist takes the index from the directory, unless another volume lies over it.
+// relist takes the index from the directory, unless another volume lies over it. Files that this process cannot have
+// made stay out: they are for the Intake, or the next start.
 func (d *Dir) relist() error {
 	if d.state == Normal && d.before == nil { // else VERSION is elsewhere
 		if err := d.checkSameDir(); err != nil {
@@ -129,10 +131,19 @@ func (d *Dir) relist() error {
 	for _, p := range d.purges { // their files may be there still
 		segs = without(segs, p.segments)
 	}
+	segs = withoutFunc(segs, func(s Segment) bool { return !d.owns(s) && d.syncing[s.Name] == nil })
 	d.forgetFiles(finalizedNotIn(d.Segments(), segs))
+	// One in progress that was removed may be put back, and nothing else could stand for it.
+	d.unlisted = with(beside(segs, segs), withoutFunc(without(d.Segments(), segs), func(s Segment) bool { return !s.InProgress })...)
 	d.arrived = without(d.arrived, without(d.arrived, segs)) // those that are there still
 	d.publish(without(without(segs, d.arrived), beside(segs, segs)))
 	return nil
+}
+
+// owns reports whether a file with the name of s is this process's, or was there when the directory was read.
+func (d *Dir) owns(s Segment) bool {
+	return has(d.Segments(), s) || has(d.arrived, s) || has(d.unlisted, s) ||
+		slices.ContainsFunc(d.purges, func(p *Purging) bool { return has(p.segments, s) })
 }
 
 func (d *Dir) syncCurrent() error { return d.fs.SyncDir(d.CurrentDir()) }

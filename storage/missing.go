@@ -29,10 +29,10 @@ func (d *Dir) DropMissing(missing []Segment) ([]Segment, error) {
 		return nil, err
 	}
 	gone := slices.DeleteFunc(slices.Clone(missing), func(s Segment) bool {
-		_, here := slices.BinarySearchFunc(d.Segments(), s, compareSegments)
-		return !here || !errors.Is(d.Present(s), fs.ErrNotExist)
+		return !has(d.Segments(), s) || !errors.Is(d.Present(s), fs.ErrNotExist)
 	})
 	if len(gone) > 0 {
+		slices.SortFunc(gone, compareSegments)
 		d.forgetFiles(gone)
 		d.publish(without(d.Segments(), gone))
 	}
@@ -44,6 +44,7 @@ func (d *Dir) forgetFiles(gone []Segment) {
 	for _, s := range gone {
 		d.statuses.Delete(s.Name)
 	}
+	d.vanished, d.unlisted = with(d.vanished, gone...), without(d.unlisted, gone)
 }
 
 // checkSameDir returns an error if the root or current/ is not this journal's any more: in_use.lock is not the file that was

@@ -16,6 +16,8 @@ const (
 	SuffixStale   = ".stale"   // left open by a writer that has moved on; set aside by purgeLogs
 	SuffixTorn    = ".torn"    // as it was before a recovery cut off a batch that a power cut had torn
 	SuffixCorrupt = ".corrupt" // written by NameNodes only; ignored and purged here
+	// SuffixRejected marks a file that an operator put in and that must not count, see Intake.
+	SuffixRejected = ".rejected"
 )
 
 const (

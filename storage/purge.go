@@ -101,6 +101,7 @@ func (d *Dir) BeginPurge(keep, open TxID) (*Purging, error) {
 		return purged
 	}))
 	p.left = p.segments
+	d.vanished = withoutFunc(d.vanished, func(s Segment) bool { return s.Last < keep })
 	if n := len(d.purges); n > 0 {
 		p.earlier = d.purges[n-1]
 	}

@@ -40,6 +40,11 @@ func withoutFunc(segs []Segment, gone func(Segment) bool) []Segment {
 	return out
 }
 
+func has(segs []Segment, s Segment) bool {
+	_, found := slices.BinarySearchFunc(segs, s, compareSegments)
+	return found
+}
+
 func named(name string) func(Segment) bool { return func(s Segment) bool { return s.Name == name } }
 
 // with is segs and more, each once.

@@ -143,7 +143,7 @@ func (d *Dir) reload() error {
 	d.resetNumbers()
 	d.unsettled, d.unsynced, d.paxosUnsynced, d.before, d.suspicion = false, false, false, nil, nil
 	d.state, d.info, d.vote = NotFormatted, StorageInfo{}, Vote{}
-	d.arrived = nil
+	d.arrived, d.unlisted, d.vanished = nil, nil, nil
 
 	if err := d.syncVisible(); err != nil {
 		return err
@@ -232,6 +232,7 @@ func (d *Dir) loadNormal() (err error) {
 	twins := beside(segs, segs)
 	d.publish(without(segs, twins))
 	_, _ = d.supersede(twins) // until that works, those in progress count
+	d.unlisted = without(twins, d.Segments())
 	d.completeAccepts(entries)
 	d.state = Normal
 	return nil

@@ -48,6 +48,11 @@ func logEvents(log *slog.Logger) journal.Listener {
 				"first", e.Segments[0].Name, "last", e.Segments[len(e.Segments)-1].Name)
 		case journal.SegmentSetAside:
 			log.Warn("log segment set aside", "name", e.Name, "suffix", e.Suffix)
+		case journal.FileAdopted:
+			log.Info("a file that was put in is a log segment now", "name", e.Name)
+		case journal.FileRejected:
+			log.Error("a file that was put in is rejected and renamed: remove it; if it must count, put it in while the node is stopped",
+				"name", e.Name, "suffix", storage.SuffixRejected, "reason", e.Reason)
 		case journal.SegmentBad:
 			log.Error("log segment is damaged: it will be repaired from other nodes", "first", e.First, "reason", e.Reason)
 		case journal.SegmentRepaired:

@@ -34,6 +34,7 @@ func nodeConfig(
 			CurrentPerm:  s.EditsDirPerm, // 0 unless set: the umask decides
 			LockOwner:    jnserver.LockOwner(),
 			SyncedWrites: s.NoEditLogChannelFlush,
+			WatchFiles:   true,
 			Reserve:      storage.DefaultReserve,
 		},
 		EditsDir:              s.EditsDir,

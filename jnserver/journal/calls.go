@@ -17,6 +17,7 @@ const (
 // withLock runs one call that changes something: alone, with its result published before it returns, and with Java's
 // suffix on its refusals.
 func (j *Journal) withLock(op string, call func() error) error {
+	j.lookBefore(op)
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	err := j.runLocked(op, call)

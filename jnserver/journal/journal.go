@@ -50,6 +50,9 @@ type Env struct {
 	Background func(task func())
 	// Reserve is the space that each journal keeps for what must be written to a full disk; the zero value is none.
 	Reserve storage.Reserve
+	// WatchFiles is for a running node: files that an operator puts in are adopted or rejected, see CheckFiles. Otherwise they are
+	// left alone and count from the next start on.
+	WatchFiles bool
 	// Edits is the memory for getJournaledEdits, which all journals of the process share; nil: none, the call is refused.
 	Edits *editscache.Cache
 }
@@ -69,6 +72,7 @@ type Journal struct {
 	noClaim  atomic.Pointer[error] // see NoClaim
 	served   served                // see CheckServed
 	running  running               // see Running
+	intake   intake                // see CheckFiles
 
 	mu     sync.Mutex // guards all below
 	loaded bool       // all below was taken from dir; false while the directory cannot be served
@@ -110,6 +114,7 @@ func OpenJournal(env Env, jid, root string) (*Journal, error) {
 		return nil, err
 	}
 	j := &Journal{jid: jid, env: env, dir: dir, edits: env.Edits.Journal()}
+	j.intake.Intake, j.intake.turn = storage.NewIntake(dir), make(chan struct{}, 1)
 	if err := j.reload(); err != nil {
 		_ = dir.Close() // the reason why the journal cannot be used is err
 		return nil, err
@@ -129,6 +134,7 @@ func (j *Journal) Snapshot() *Snapshot { return j.snapshot.Load() }
 // Close gives the open segment up and releases the directory's lock. It waits for the call in flight; later ones that need
 // the directory for themselves are refused, as another process may have it by then. A second Close does nothing.
 func (j *Journal) Close() error {
+	j.lookBeforeClose()
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	j.closed.Store(true)

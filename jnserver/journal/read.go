@@ -19,8 +19,10 @@ func (j *Journal) LastPromisedEpoch() (storage.Epoch, error) {
 	return s.Promised, s.EpochErr
 }
 
-// EditLogManifest is what can be read here from since on (Java Journal.getEditLogManifest), from the snapshot.
+// EditLogManifest is what can be read here from since on (Java Journal.getEditLogManifest), from the snapshot. Only if that has
+// a gap is the directory looked at first, for a file that an operator has put in.
 func (j *Journal) EditLogManifest(since storage.TxID, inProgressOK bool) (Manifest, error) {
+	j.lookForGap(since)
 	s, err := j.readable()
 	if err != nil {
 		return Manifest{}, err

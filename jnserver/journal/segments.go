@@ -13,6 +13,7 @@ import (
 // request had none, and the VERSION's is used.
 func (j *Journal) StartLogSegment(r RequestInfo, first storage.TxID, layout int32) error {
 	return j.withWriter(context.Background(), opStart, r, func() error {
+		defer j.rolling()()
 		if err := j.begin(r); err != nil {
 			return err
 		}
@@ -84,6 +85,7 @@ func (j *Journal) checkStart(first storage.TxID) error {
 // rename, which Java does not do. Repeating it is fine.
 func (j *Journal) FinalizeLogSegment(r RequestInfo, first, last storage.TxID) error {
 	return j.withLock("finalizeLogSegment", func() error {
+		defer j.rolling()()
 		if err := j.begin(r); err != nil {
 			return err
 		}

@@ -6,10 +6,11 @@ import (
 	"strings"
 	"sync"
 	"syscall"
+	"time"
 )
 
 // Mem is a file system in memory, for tests. It behaves like OS for root on Linux, with a umask of 022, no symbolic links, and
-// modification times of zero. Several "processes" may use one Mem; a lock belongs to the File that took it. The same calls always
+// modification times of zero unless it has a clock. Several "processes" may use one Mem; a lock belongs to the File that took it. The same calls always
 // have the same results.
 //
 // What was synced is kept apart: CrashClone returns the disk that a power cut would leave.
@@ -19,7 +20,8 @@ type Mem struct {
 	pending []dirOp // directory changes that are not on disk, oldest first
 	info    FSInfo  // result of Statfs
 	space   memSpace
-	evict   func() bool // see SetEviction
+	evict   func() bool      // see SetEviction
+	now     func() time.Time // see SetClock
 }
 
 // node is a file or a directory; names are its directory's.
@@ -29,6 +31,7 @@ type node struct {
 	entries map[string]*node // of a directory, as processes see it
 	onDisk  map[string]*node // of a directory, as a crash leaves it
 	locked  *memFile         // the file that holds the lock
+	changed time.Time
 }
 
 func (n *node) isDir() bool { return n.mode.IsDir() }
@@ -58,6 +61,19 @@ func (m *Mem) SetEviction(evict func() bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.evict = evict
+}
+
+// SetClock gives files and directories that change from now on a modification time. A crash forgets the clock and the times.
+func (m *Mem) SetClock(now func() time.Time) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.now = now
+}
+
+func (m *Mem) touch(n *node) {
+	if m.now != nil {
+		n.changed = m.now()
+	}
 }
 
 // walk finds the node at name.

@@ -18,6 +18,9 @@ type dirChange struct {
 func (m *Mem) change(op dirOp) {
 	apply(op, func(d *node) map[string]*node { return d.entries })
 	m.pending = append(m.pending, op)
+	for _, c := range op {
+		m.touch(c.dir)
+	}
 }
 
 func apply(op dirOp, entries func(*node) map[string]*node) {

@@ -79,6 +79,7 @@ func (f *memFile) WriteAt(b []byte, off int64) (n int, err error) {
 		}
 		f.node.evict(off, n, f.mem.evict) // a block that is written in part is read before
 		f.node.writeAt(b[:n], off)
+		f.mem.touch(f.node)
 		if f.flag&ODSync == ODSync {
 			f.node.syncRange(off, n)
 		}
@@ -111,6 +112,7 @@ func (f *memFile) Truncate(size int64) error {
 			return syscall.EINVAL
 		}
 		f.node.truncate(size)
+		f.mem.touch(f.node)
 		return nil
 	})
 }

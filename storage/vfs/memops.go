@@ -62,6 +62,7 @@ func (m *Mem) open(name string, flag int, perm fs.FileMode) (*node, error) {
 				return nil, err
 			}
 			n := &node{mode: perm.Perm() &^ memUmask, content: newContent()}
+			m.touch(n)
 			m.change(dirOp{{dir, base, n}})
 			return n, nil
 		}
@@ -75,6 +76,7 @@ func (m *Mem) open(name string, flag int, perm fs.FileMode) (*node, error) {
 	}
 	if flag&os.O_TRUNC != 0 {
 		n.truncate(0)
+		m.touch(n)
 	}
 	return n, nil
 }
@@ -288,18 +290,19 @@ func (m *Mem) Access(name string) error {
 
 // memInfo is a node as it was when Stat returned it.
 type memInfo struct {
-	name string
-	size int64
-	mode fs.FileMode
-	node *node
+	name    string
+	size    int64
+	mode    fs.FileMode
+	node    *node
+	changed time.Time
 }
 
-func (n *node) info(name string) memInfo { return memInfo{name, n.size, n.mode, n} }
+func (n *node) info(name string) memInfo { return memInfo{name, n.size, n.mode, n, n.changed} }
 
 func (i memInfo) Name() string       { return i.name }
 func (i memInfo) Size() int64        { return i.size }
 func (i memInfo) Mode() fs.FileMode  { return i.mode }
-func (i memInfo) ModTime() time.Time { return time.Time{} }
+func (i memInfo) ModTime() time.Time { return i.changed }
 func (i memInfo) IsDir() bool        { return i.mode.IsDir() }
 func (i memInfo) Sys() any           { return i.node }
 

@@ -1,0 +1,516 @@
+package journal_test
+
+import (
+	"context"
+	"encoding/binary"
+	"fmt"
+	"hash/crc32"
+	"path"
+	"slices"
+	"strings"
+	"sync"
+	"syscall"
+	"testing"
+	"time"
+
+	"gojn/jnserver/journal"
+	"gojn/jnserver/journaltest"
+	"gojn/storage"
+	"gojn/storage/vfs"
+)
+
+const currentDir = journalRoot + "/current"
+
+// watched is a running node's journal with 1-3, 4-6 and 7-9 finalized, and an operator at its directory.
+type watched struct {
+	t     *testing.T
+	mem   *vfs.Mem
+	clock *journaltest.Clock
+	env   journal.Env
+	j     *journal.Journal
+	w     *writer
+	hook  func(vfs.Op) error
+	told  []string // events about files
+}
+
+func newWatched(t *testing.T) *watched {
+	t.Helper()
+	n := &watched{t: t, mem: vfs.NewMem(), clock: journaltest.NewClock()}
+	n.mem.SetClock(n.clock.Now)
+	n.env = newEnv(vfs.Inject(n.mem, func(op vfs.Op) error {
+		if n.hook == nil {
+			return nil
+		}
+		return n.hook(op)
+	}), noFetch)
+	n.env.Clock, n.env.WatchFiles = n.clock, true
+	n.env.Events = func(_ string, e journal.Event) {
+		switch e := e.(type) {
+		case journal.FileAdopted:
+			n.told = append(n.told, "adopted "+journaltest.ShortNames(e.Name))
+		case journal.FileRejected:
+			n.told = append(n.told, "rejected "+journaltest.ShortNames(e.Name+": "+e.Reason))
+		}
+	}
+	n.j = openJournal(t, n.env)
+	must(t, n.j.Format(formatRequest()))
+	n.w = newWriter(t, n.j, 1)
+	for first := storage.TxID(1); first < 9; first += 3 {
+		n.open(first, first+2)
+		n.finalize(first, first+2)
+	}
+	n.clock.Advance(time.Second)
+	return n
+}
+
+func (n *watched) open(first, last storage.TxID) {
+	must(n.t, n.j.StartLogSegment(n.w.Info(), first, layout))
+	must(n.t, n.j.Write(n.w.Info(), writes(first, first, last)))
+	n.w.Committed = last
+}
+
+func (n *watched) finalize(first, last storage.TxID) {
+	must(n.t, n.j.FinalizeLogSegment(n.w.Info(), first, last))
+}
+
+func (n *watched) restart() {
+	must(n.t, n.j.Close())
+	n.j = openJournal(n.t, n.env)
+}
+
+func finalPath(first, last storage.TxID) string {
+	return currentDir + "/" + storage.FinalizedName(first, last)
+}
+
+func (n *watched) put(first, last storage.TxID) {
+	writeTo(n.t, n.mem, finalPath(first, last), segmentFile(first, last))
+}
+
+// putEnded puts in a segment that its writer has ended with OP_END_LOG_SEGMENT.
+func (n *watched) putEnded(first, last storage.TxID) {
+	end := binary.BigEndian.AppendUint64([]byte{23, 0, 0, 0, 12}, uint64(last))
+	end = binary.BigEndian.AppendUint32(end, crc32.ChecksumIEEE(end))
+	writeTo(n.t, n.mem, finalPath(first, last), append(segmentFile(first, last-1), end...))
+}
+
+func (n *watched) remove(first, last storage.TxID) { must(n.t, n.mem.Remove(finalPath(first, last))) }
+
+// tick is so many seconds of a running node.
+func (n *watched) tick(seconds int) {
+	n.t.Helper()
+	for range seconds {
+		n.clock.Advance(time.Second)
+		must(n.t, n.j.CheckFiles(n.t.Context()))
+	}
+}
+
+func (n *watched) wantManifest(want string) {
+	n.t.Helper()
+	m, err := n.j.EditLogManifest(1, true)
+	must(n.t, err)
+	if got := fmt.Sprint(m.Logs); got != "["+want+"]" {
+		n.t.Errorf("the manifest is %s, want [%s]; events %q", got, want, n.told)
+	}
+}
+
+// wantTold compares the beginnings of the events since the last call.
+func (n *watched) wantTold(want ...string) {
+	n.t.Helper()
+	if !slices.EqualFunc(n.told, want, strings.HasPrefix) {
+		n.t.Errorf("events %q, want %q", n.told, want)
+	}
+	n.told = nil
+}
+
+// TestFileIsPutBack: a whole file that fills a gap is in the next manifest, whether the node has seen the gap arise or not.
+func TestFileIsPutBack(t *testing.T) {
+	for name, afterRemoval := range map[string]func(n *watched){
+		"not noticed": func(*watched) {},
+		"noticed":     func(n *watched) { n.tick(5) },
+		"restarted":   (*watched).restart,
+	} {
+		for _, first := range []storage.TxID{1, 4} {
+			t.Run(fmt.Sprint(name, "/", first), func(t *testing.T) {
+				n := newWatched(t)
+				n.remove(first, first+2)
+				afterRemoval(n)
+				_, _ = n.j.EditLogManifest(1, true) // at the same time by the directory's clock
+				n.put(first, first+2)
+				n.wantManifest("[1,3] [4,6] [7,9]")
+				if scan, err := readSegment(t, n.j, first); err != nil || scan.End != first+2 {
+					t.Errorf("it ends at %d, %v", scan.End, err)
+				}
+			})
+		}
+	}
+}
+
+// TestWhichFilesAreAdopted: a file that is put in counts if a later segment is here, if the node has had its range, or if it is
+// committed and its writer has ended it. Any other is renamed, so that the next start does not count it either.
+func TestWhichFilesAreAdopted(t *testing.T) {
+	const three = "[1,3] [4,6] [7,9]"
+	lose := func(n *watched, firsts ...storage.TxID) {
+		for _, first := range firsts {
+			n.remove(first, first+2)
+		}
+		n.restart()
+	}
+	stale := func(n *watched) { n.open(10, 11); n.open(20, 20) }
+	for name, tt := range map[string]struct {
+		do       func(n *watched)
+		manifest string
+		told     []string
+	}{
+		"shorter than the open one": {func(n *watched) { n.open(10, 20); n.put(10, 19) },
+			three + " [10,20]", []string{"rejected edits_10-19: a NameNode is writing"}},
+		"shorter than one in progress": {func(n *watched) { n.open(10, 20); n.restart(); n.put(10, 19) },
+			three + " [10,20]", []string{"rejected edits_10-19: only a recovery"}},
+		"after one in progress": {func(n *watched) { n.open(10, 11); n.restart(); n.putEnded(12, 14) },
+			three + " [10,11]", []string{"rejected edits_12-14: only a recovery"}},
+		"beyond the newest": {func(n *watched) { n.putEnded(10, 12) }, three, []string{"rejected edits_10-12: no later segment is here, and txid 12"}},
+		"committed, but others may have more": {func(n *watched) {
+			n.w.Committed = 20
+			must(n.t, n.j.Heartbeat(n.w.Info()))
+			n.put(10, 19)
+		}, three, []string{"rejected edits_10-19: no later segment is here and it does not end"}},
+		"overlapping": {func(n *watched) { lose(n, 4); n.put(4, 7); n.put(3, 6) }, "[1,3] [7,9]",
+			[]string{"rejected edits_4-7: it overlaps edits_7-9", "rejected edits_3-6: it overlaps edits_1-3"}},
+		"two for one gap": {func(n *watched) { lose(n, 4); n.put(4, 5); n.put(4, 6) }, three,
+			[]string{"rejected edits_4-5: it overlaps edits_4-6", "adopted edits_4-6"}},
+		"in progress": {func(n *watched) { writeTo(n.t, n.mem, currentDir+"/"+storage.InProgressName(10), segmentFile(10, 12)) },
+			three, []string{"rejected edits_inprogress_10: it is not finalized"}},
+		"other ranges for a removed one": {func(n *watched) { n.remove(4, 6); n.put(4, 4); n.put(5, 6) }, "[1,3] [4,4] [5,6] [7,9]",
+			[]string{"adopted edits_4-4", "adopted edits_5-6"}},
+		"the newest, which was here": {func(n *watched) { n.remove(7, 9); n.tick(1); n.put(7, 9) }, three, []string{"adopted edits_7-9"}},
+		"the newest, which was discarded": {func(n *watched) {
+			n.remove(7, 9)
+			n.tick(1)
+			must(n.t, n.j.DiscardSegments(7))
+			n.put(7, 9)
+		}, "[1,3] [4,6]", []string{"rejected edits_7-9"}},
+		"the newest, ended": {func(n *watched) { lose(n, 7); n.putEnded(7, 9) }, three, []string{"adopted edits_7-9"}},
+		"all, one after the other": {func(n *watched) { lose(n, 1, 4, 7); n.put(1, 3); n.tick(5); n.put(4, 6); n.putEnded(7, 9) }, three,
+			[]string{"adopted edits_1-3", "adopted edits_4-6", "adopted edits_7-9"}},
+		"for a stale one": {func(n *watched) { stale(n); n.put(10, 19) }, three + " [10,19] [20,20]", []string{"adopted edits_10-19"}},
+		"for a stale one that was removed": {func(n *watched) {
+			stale(n)
+			must(n.t, n.mem.Remove(currentDir+"/"+storage.InProgressName(10)))
+			n.put(10, 19)
+		}, three + " [10,19] [20,20]", []string{"adopted edits_10-19"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			n := newWatched(t)
+			tt.do(n)
+			n.tick(31)
+			n.wantManifest(tt.manifest)
+			for _, text := range tt.told {
+				if name, ok := strings.CutPrefix(text, "rejected "); ok {
+					name, _, _ = strings.Cut(name, ":")
+					if all := journaltest.ShortNames(strings.Join(names(t, n.mem, currentDir), " ")); !strings.Contains(all, name+".rejected") {
+						t.Errorf("%s is not kept: %s", name, all)
+					}
+				}
+			}
+			n.wantTold(tt.told...)
+			n.mem = n.mem.CrashClone(nil)
+			n.j = openJournal(t, newEnv(n.mem, noFetch))
+			n.wantManifest(tt.manifest)
+		})
+	}
+}
+
+// TestAdoptedFileIsDurable: a file is shown only when it is on the disk with its name, and never after its sync has failed.
+func TestAdoptedFileIsDurable(t *testing.T) {
+	for _, fails := range []string{"", "sync", "syncdir"} {
+		n := newWatched(t)
+		n.remove(4, 6)
+		n.restart()
+		n.put(4, 6)
+		if fails != "" {
+			n.hook = func(op vfs.Op) error {
+				if op.Kind == fails {
+					return &vfs.Lost{Err: errDisk}
+				}
+				return nil
+			}
+			n.wantManifest("[1,3] [7,9]")
+			n.hook = nil
+		}
+		if fails == "sync" {
+			n.tick(31)
+			n.wantTold("rejected edits_4-6: it cannot be synced")
+			continue
+		}
+		n.wantManifest("[1,3] [4,6] [7,9]")
+		if got := readFrom(t, n.mem.CrashClone(nil), finalPath(4, 6)); !slices.Equal(got, segmentFile(4, 6)) {
+			t.Errorf("after a power cut it has %q", got)
+		}
+	}
+}
+
+// TestUnfinishedCopy: a file that grows is neither adopted nor rejected, however long that takes. One that stays incomplete or
+// unreadable for 30 seconds is rejected.
+func TestUnfinishedCopy(t *testing.T) {
+	for _, end := range []string{"whole", "stalls", "unreadable", "chown"} {
+		n := newWatched(t)
+		n.remove(4, 6)
+		n.tick(1)
+		data := segmentFile(4, 6)
+		for _, size := range []int{0, 5, 8 + frameLen, len(data) - 1} {
+			writeTo(t, n.mem, finalPath(4, 6), data[:size])
+			n.tick(25)
+			n.wantManifest("[1,3] [7,9]")
+		}
+		if end != "stalls" {
+			n.put(4, 6)
+		}
+		if end == "unreadable" || end == "chown" {
+			n.hook = func(op vfs.Op) error {
+				if op.Kind == "open" && op.Path == finalPath(4, 6) {
+					return syscall.EACCES
+				}
+				return nil
+			}
+			n.tick(10)
+		}
+		n.wantTold()
+		if end == "chown" {
+			n.hook = nil
+		}
+		n.tick(25)
+		n.wantTold(map[string]string{"whole": "adopted", "chown": "adopted", "stalls": "rejected edits_4-6: it ",
+			"unreadable": "rejected edits_4-6: open " + journaltest.ShortNames(finalPath(4, 6)) + ": permission denied"}[end])
+	}
+}
+
+// TestFileOverADamagedOne: a whole file under the name of a damaged segment ends the damage, and is durable then. The damaged one
+// is never rejected, and not read again while it is unchanged.
+func TestFileOverADamagedOne(t *testing.T) {
+	for name, replace := range map[string]func(n *watched){
+		"in place": func(n *watched) { n.put(7, 9) },
+		"by rename": func(n *watched) {
+			writeTo(n.t, n.mem, journalRoot+"/copy", segmentFile(7, 9))
+			must(n.t, n.mem.Rename(journalRoot+"/copy", finalPath(7, 9)))
+		},
+		"after its removal": func(n *watched) { n.remove(7, 9); n.tick(1); n.put(7, 9) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			n := newWatched(t)
+			flip(t, n.mem, finalPath(7, 9), 20)
+			n.restart()
+			n.tick(5)
+			n.hook = func(op vfs.Op) error {
+				if op.Kind != "stat" {
+					t.Errorf("nothing has changed: %+v", op)
+				}
+				return nil
+			}
+			n.tick(60)
+			n.hook = nil
+			if len(n.j.Snapshot().Bad) != 1 {
+				t.Fatalf("bad are %v", n.j.Snapshot().Bad)
+			}
+			replace(n)
+			n.tick(1)
+			n.wantTold("adopted edits_7-9")
+			if got := readFrom(t, n.mem.CrashClone(nil), finalPath(7, 9)); !slices.Equal(got, segmentFile(7, 9)) {
+				t.Errorf("after a power cut it has %q", got)
+			}
+			answer, err := n.j.PrepareRecovery(newWriter(t, n.j, 2).Info(), 7)
+			if bad := n.j.Snapshot().Bad; err != nil || answer.Segment.End != 9 || len(bad) > 0 {
+				t.Errorf("%+v, %v; bad are %v", answer, err, bad)
+			}
+		})
+	}
+}
+
+// TestFileRightBefore: a NameNode's shorter file does not count although a stop, a recovery, an upgrade, a discard or a listing after
+// a fault comes before the next look.
+func TestFileRightBefore(t *testing.T) {
+	for name, then := range map[string]func(n *watched){
+		"stop":     func(n *watched) { must(n.t, n.j.Close()) },
+		"recovery": func(n *watched) { n.w = newWriter(n.t, n.j, 2); n.finalize(10, 20) },
+		"upgrade":  func(n *watched) { must(n.t, n.j.DoPreUpgrade()); must(n.t, n.j.DoUpgrade(upgradedInfo)) },
+		"discard":  func(n *watched) { must(n.t, n.j.DiscardSegments(21)) },
+		"fault": func(n *watched) {
+			n.hook = (&failing{Armed: true, Match: func(op vfs.Op) bool { return op.Kind == "rename" }}).Hook
+			if n.j.FinalizeLogSegment(n.w.Info(), 10, 20) == nil {
+				n.t.Error("no fault")
+			}
+			n.hook = nil
+			n.wantManifest("[1,3] [4,6] [7,9] [10,20]")
+			n.tick(1)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			n := newWatched(t)
+			n.open(10, 20)
+			n.tick(5)
+			n.put(10, 19)
+			then(n)
+			n.j = openJournal(t, newEnv(everything(n.mem), noFetch))
+			n.wantManifest("[1,3] [4,6] [7,9] [10,20]")
+		})
+	}
+}
+
+// TestFilesOfACommand: a journal that a command has opened leaves the files alone that the command puts in.
+func TestFilesOfACommand(t *testing.T) {
+	n := newWatched(t)
+	n.env.WatchFiles = false
+	n.restart()
+	n.put(10, 12)
+	n.tick(31)
+	n.restart()
+	n.wantManifest("[1,3] [4,6] [7,9] [10,12]")
+}
+
+// TestOwnFilesAreNoStrangers: the node's own files are neither adopted nor rejected, also if it rolls or purges during a look, or
+// is in the middle of an upgrade.
+func TestOwnFilesAreNoStrangers(t *testing.T) {
+	n := newWatched(t)
+	var later []func()
+	n.env.Background = func(task func()) { later = append(later, task) }
+	n.restart()
+	must(t, n.j.PurgeLogsOlderThan(n.w.Info(), 7))
+	n.tick(31)
+	later[0]()
+	n.env.Background = nil
+	n.restart()
+
+	// A look lists the directory after each operation of a roll, and decides when that is over.
+	first := storage.TxID(10)
+	for at := 1; at < 25; at++ {
+		n.clock.Advance(time.Minute)
+		var looking sync.WaitGroup
+		var mu sync.Mutex
+		listed, ops := make(chan struct{}), 0
+		var once sync.Once
+		n.hook = func(op vfs.Op) error {
+			if op.Kind == "stat" && strings.HasPrefix(path.Base(op.Path), "edits_") {
+				mu.Lock()
+				if ops >= at {
+					once.Do(func() { close(listed) })
+				}
+				mu.Unlock()
+				return nil
+			}
+			mu.Lock()
+			ops++
+			now := ops == at
+			mu.Unlock()
+			if now {
+				looking.Go(func() {
+					defer once.Do(func() { close(listed) })
+					if err := n.j.CheckFiles(t.Context()); err != nil {
+						t.Error(err)
+					}
+				})
+				select {
+				case <-listed:
+				case <-time.After(time.Second): // it waits for the lock already
+				}
+			}
+			return nil
+		}
+		n.open(first, first)
+		n.finalize(first, first)
+		looking.Wait()
+		first++
+	}
+	n.hook = nil
+	must(t, n.j.DoPreUpgrade())
+	n.tick(31)
+	must(t, n.j.DoUpgrade(upgradedInfo))
+	n.tick(31)
+	n.wantTold()
+	if got := len(n.j.Snapshot().Segments); got != 25 {
+		t.Errorf("%d segments", got)
+	}
+}
+
+// TestUnchangedDirectoryCostsAStat: a look at an unchanged directory is one Stat, and a manifest without a gap touches no disk. Among
+// many files a roll causes no listing; a file that was put in during the roll is found later.
+func TestUnchangedDirectoryCostsAStat(t *testing.T) {
+	n := newWatched(t)
+	must(t, n.j.Close())
+	for tx := storage.TxID(10); tx < 1100; tx++ {
+		n.put(tx, tx)
+	}
+	n.restart()
+	n.tick(3)
+	ops := map[string]int{}
+	n.hook = func(op vfs.Op) error { ops[op.Kind]++; return nil }
+	n.tick(10)
+	_, err := n.j.EditLogManifest(1, true)
+	if err != nil || len(ops) != 1 || ops["stat"] != 10 {
+		t.Errorf("%v, %v", ops, err)
+	}
+	for tx := storage.TxID(1100); tx < 1103; tx++ {
+		n.open(tx, tx)
+		n.tick(60)
+		n.finalize(tx, tx)
+		n.tick(60)
+	}
+	if ops["readdir"] != 0 {
+		t.Errorf("rolls: %v", ops)
+	}
+	n.hook = func(op vfs.Op) error {
+		if op.Kind == "syncdata" {
+			n.put(2000, 2001)
+		}
+		return nil
+	}
+	n.open(1103, 1103)
+	n.tick(300)
+	n.wantTold("rejected edits_2000-2001")
+	n.put(3000, 3001) // before a roll
+	n.clock.Advance(time.Second)
+	n.finalize(1103, 1103)
+	n.tick(1)
+	n.wantTold("rejected edits_3000-3001")
+}
+
+// TestManifestBesideAHangingDisk: a manifest with a gap waits neither for a writer's sync nor, beyond its limit, for a disk that
+// hangs; the following ones do not wait at all.
+func TestManifestBesideAHangingDisk(t *testing.T) {
+	n := newWatched(t)
+	n.remove(4, 6)
+	var running sync.WaitGroup
+	gate, hangs, waits := newGate(), "syncdata", 0
+	n.env.Background = running.Go
+	n.env.Within = func(ctx context.Context, _ time.Duration) (context.Context, context.CancelFunc) {
+		waits++
+		ctx, cancel := context.WithCancel(ctx)
+		if arrived := gate.Arrived; hangs == "stat" {
+			running.Go(func() { <-arrived; cancel() })
+		}
+		return ctx, cancel
+	}
+	n.restart()
+	n.open(10, 10)
+	n.hook = func(op vfs.Op) error {
+		if op.Kind == hangs {
+			gate.Pass()
+		}
+		return nil
+	}
+	gate.Armed.Store(true)
+	running.Go(func() { _ = n.j.Write(n.w.Info(), writes(10, 11, 11)) })
+	<-gate.Arrived
+	n.wantManifest("[1,3] [7,9] [10,10]")
+	close(gate.Open)
+	running.Wait()
+
+	gate, hangs, waits = newGate(), "stat", 0
+	gate.Armed.Store(true)
+	n.put(4, 6)
+	n.wantManifest("[1,3] [7,9] [10,11]")
+	n.wantManifest("[1,3] [7,9] [10,11]")
+	if waits != 1 {
+		t.Errorf("%d manifests have waited", waits)
+	}
+	close(gate.Open)
+	running.Wait()
+	n.wantManifest("[1,3] [4,6] [7,9] [10,11]")
+}
