@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"math"
 	"slices"
 )
 
@@ -83,6 +84,9 @@ func (in *Intake) Decide(files []*Newcomer, b Bounds) (done Decided, err error) 
 	}
 	if err := errors.Join(d.settle(), d.checkSameDir()); err != nil {
 		return done, err
+	}
+	if d.vote.Withheld && b.Committed == InvalidTxID { // a wiped node, whose files count in no recovery
+		b.Committed = math.MaxInt64
 	}
 	var fit []Segment
 	for _, f := range files {

@@ -191,6 +191,17 @@ func TestWhichFilesAreAdopted(t *testing.T) {
 		"the newest, ended": {func(n *watched) { lose(n, 7); n.putEnded(7, 9) }, three, []string{"adopted edits_7-9"}},
 		"all, one after the other": {func(n *watched) { lose(n, 1, 4, 7); n.put(1, 3); n.tick(5); n.put(4, 6); n.putEnded(7, 9) }, three,
 			[]string{"adopted edits_1-3", "adopted edits_4-6", "adopted edits_7-9"}},
+		"all, into a wiped node": {func(n *watched) {
+			lose(n, 1, 4, 7)
+			must(n.t, n.j.Close())
+			for _, name := range []string{"last-promised-epoch", "last-writer-epoch", "committed-txid"} {
+				must(n.t, n.mem.Remove(currentDir+"/"+name))
+			}
+			n.restart()
+			n.put(1, 3)
+			n.putEnded(4, 6)
+			n.put(7, 9)
+		}, "[1,3] [4,6]", []string{"adopted edits_1-3", "adopted edits_4-6", "rejected edits_7-9"}},
 		"for a stale one": {func(n *watched) { stale(n); n.put(10, 19) }, three + " [10,19] [20,20]", []string{"adopted edits_10-19"}},
 		"for a stale one that was removed": {func(n *watched) {
 			stale(n)
