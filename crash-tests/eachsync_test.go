@@ -61,7 +61,7 @@ type skippedSync struct {
 func checkComplete(t *testing.T, tr trace, all []*skippedSync) {
 	t.Helper()
 	for _, line := range syncCalls() {
-		if !tr.lines[line] {
+		if !tr.lines[line] && !strings.HasPrefix(line, intakeFiles) {
 			t.Errorf("no scenario runs the sync at %s", line)
 		}
 	}
@@ -96,9 +96,7 @@ var knownHarmless = func() map[string]string {
 	const copied = "syncdir Dir.syncCurrent < Dir.change < Dir.changeSynced < Dir.change < Dir.replaceByCopy < Dir.rewrite < Dir.Scan < "
 	const download = "sync writeDurably < Dir.rewriteInPlace < Dir.CompleteAccept < "
 	return map[string]string{
-		copied + "Dir.supersede": ours,
-		"sync Intake.read < Intake.Check < Journal.look": "the scenarios' operator syncs, as the model knows no file that is torn before " +
-			"the node has seen it; journal has TestAdoptedFileIsDurable",
+		copied + "Dir.supersede":             ours,
 		download + "Dir.completeAccepts":     "a download of ours is durable before it has its name; for Java's, storage has TestFoundDownloadIsDurable",
 		download + "Journal.PrepareRecovery": "the same",
 		"syncdir smallfile.Replace < smallfile.PersistentLong.Write < Dir.raisePromise < Dir.undoPreUpgrade < Dir.recover < Dir.reload < Dir.load": "doRollback " +

@@ -1,67 +1,126 @@
 package crashtests
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"os"
 	"slices"
+	"strings"
+	"syscall"
+	"testing"
 
 	"gojn/jnserver/journal"
 	"gojn/storage"
+	"gojn/storage/vfs"
 )
 
-// watch restarts the node as one that looks for files that are put in.
-func watch() step {
-	return step{"watch", func(w *world) error {
-		w.watch = true
-		return w.restart()
-	}}
+// intakeFiles begins the names of the files whose syncs TestFilesThatArePutIn answers for. The model has no place for them: it
+// takes a file that the journal does not show for a broken promise.
+const intakeFiles = "storage/intake"
+
+// putIn is a finalized segment that an operator copies in, without a sync, while segment 4 is in progress with 4-6 and 20 with 20-21.
+type putIn struct {
+	first, last storage.TxID
+	adopted     bool
 }
 
-func putInCall(first, last storage.TxID) call {
-	return call{op: opSync, group: []synced{{first, last, frames(first, last, 30)}}}
-}
-
-// putIn is an operator who copies a finalized segment in and does not sync the directory. A start may find it from now on.
-func putIn(first, last storage.TxID) step {
-	return step{fmt.Sprintf("%d-%d is put in", first, last), func(w *world) error {
-		c := putInCall(first, last)
-		w.model.ask(c)
-		w.model.answeredEarly()
-		f, err := w.fs.OpenFile(journalRoot+"/current/"+storage.FinalizedName(first, last), os.O_RDWR|os.O_CREATE, 0o644)
-		if err != nil {
-			return err
+// run lets a node decide on the file through wrap, and returns an error if a power cut takes back what the node has reported.
+func (p putIn) run(t *testing.T, wrap func(vfs.FS) vfs.FS) error {
+	t.Helper()
+	mem := vfs.NewMem()
+	w, err := newWorld(mem)
+	need(t, err)
+	need(t, w.run(steps(oneFinal(), []step{tell(19), start(20), write(20, 20, 21, small)})))
+	need(t, w.j.Close())
+	env, told := w.env(), false
+	env.WatchFiles = true
+	env.Events = func(_ string, e journal.Event) {
+		_, adopted := e.(journal.FileAdopted)
+		_, rejected := e.(journal.FileRejected)
+		if told = told || adopted || rejected; adopted && !p.adopted {
+			t.Errorf("%+v is adopted", p)
 		}
-		_, err = f.WriteAt(append(header(layout), c.group[0].frames...), 0)
-		return errors.Join(err, f.Sync(), f.Close())
-	}}
+	}
+	disk := &struct{ vfs.FS }{mem}
+	env.FS = disk
+	j, err := journal.OpenJournal(env, "ns1", journalRoot)
+	need(t, err)
+	defer func() { _ = j.Close() }()
+
+	name, data := journalRoot+"/current/"+storage.FinalizedName(p.first, p.last), segmentBytes(p.first, p.last, 30)
+	f, err := mem.OpenFile(name, os.O_RDWR|os.O_CREATE, 0o644)
+	need(t, err)
+	_, err = f.WriteAt(data, 0)
+	need(t, errors.Join(err, f.Close()))
+	if !p.adopted { // the worst case for one that must not count
+		need(t, mem.SyncDir(journalRoot+"/current"))
+	}
+
+	disk.FS = wrap(mem)
+	failed := j.CheckFiles(t.Context())
+	disk.FS = mem
+	if failed != nil { // the next look, or the next call, makes up for it
+		need(t, j.CheckFiles(t.Context()))
+		need(t, j.Heartbeat(w.info()))
+	}
+	shown := slices.ContainsFunc(j.Snapshot().Segments, func(s storage.Segment) bool { return s.First == p.first && s.Last == p.last })
+	left := mem.CrashClone(nil)
+	kept, err := left.OpenFile(name, os.O_RDONLY, 0)
+	got := make([]byte, len(data))
+	if err == nil {
+		_, _ = kept.ReadAt(got, 0)
+	}
+	switch {
+	case shown && !slices.Equal(got, data):
+		return fmt.Errorf("%s was shown, and a power cut has taken it", name)
+	case !p.adopted && (shown || err == nil):
+		return fmt.Errorf("%s is there after a power cut", name)
+	case !shown && !told:
+		return errUndecided
+	}
+	return nil
 }
 
-// checkFiles lets the node decide on what putIn has copied. What it reports is promised.
-func checkFiles(first, last storage.TxID) step {
-	return step{fmt.Sprintf("%s of the file %d-%d", opSync, first, last), func(w *world) error {
-		w.decided = nil
-		if err := w.j.CheckFiles(context.Background()); err != nil {
-			w.model.faulted = true
-			return err
-		}
-		switch w.decided.(type) {
-		case journal.FileAdopted:
-			return w.call(putInCall(first, last), func() error { return nil })
-		case journal.FileRejected:
-			w.model.states = slices.DeleteFunc(slices.Clone(w.model.states), func(s state) bool { return s.segments[first].final })
-		}
-		return nil
-	}}
-}
+var errUndecided = errors.New("the file is neither adopted nor rejected")
 
-func takingIn() []scenario {
-	// Segment 4 was left open with 4-6 when the node was away; 20 is open.
-	away := steps([]step{watch()}, oneFinal(), []step{tell(19), start(20), write(20, 20, 21, small)})
-	return []scenario{
-		{"a file that fills a gap", steps(away, []step{putIn(13, 19)}), []step{checkFiles(13, 19)}},
-		{"a file for what was left in progress", steps(away, []step{putIn(4, 12)}), []step{checkFiles(4, 12)}},
-		{"a file beside the open segment", steps([]step{watch()}, oneFinal(), []step{putIn(4, 5)}), []step{checkFiles(4, 5)}},
+// TestFilesThatArePutIn: a file that was shown survives a power cut, and a rejected one does not come back, whichever operation
+// fails. Each sync is needed for that.
+func TestFilesThatArePutIn(t *testing.T) {
+	lines := map[string]bool{}
+	for _, p := range []putIn{{13, 19, true}, {4, 12, true}, {20, 20, false}} {
+		all := newSyncSkipper(site{})
+		need(t, p.run(t, all.wrap))
+		for line := range all.lines {
+			lines[line] = true
+		}
+		for s := range all.sites {
+			if err := p.run(t, newSyncSkipper(s).wrap); err == nil {
+				t.Errorf("%+v: no power cut shows that %s is needed", p, s)
+			} else {
+				t.Logf("%s\n    without it: %v", s, err)
+			}
+		}
+		for n, reached := 1, true; reached; n++ {
+			var failed vfs.Op
+			err := p.run(t, func(fsys vfs.FS) vfs.FS {
+				return vfs.Inject(fsys, func(op vfs.Op) error {
+					if op.N != n {
+						return nil
+					}
+					failed = op
+					return &vfs.Lost{Err: syscall.EIO}
+				})
+			})
+			reached = failed.Kind != ""
+			unfit := errors.Is(err, errUndecided) && strings.Contains(failed.Path, "/edits_0") // it is read again, or rejected later
+			if err != nil && !unfit {
+				t.Errorf("%+v, %s fails: %v", p, describe(failed), err)
+			}
+		}
+	}
+	for _, line := range syncCalls() {
+		if strings.HasPrefix(line, intakeFiles) && !lines[line] {
+			t.Errorf("nothing runs the sync at %s", line)
+		}
 	}
 }

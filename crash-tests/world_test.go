@@ -34,14 +34,12 @@ type world struct {
 	reserve storage.Reserve
 	epoch   storage.Epoch
 	serial  int64
-	tell    storage.TxID  // the committed txid that the next requests carry; 0: none
-	peer    []byte        // the segment that another node offers in acceptRecovery
-	purgeOK bool          // the last purge could remove all that it wanted to
-	watch   bool          // journal.Env.WatchFiles
-	decided journal.Event // the last one about a file that was put in
-	later   bool          // what belongs into the background waits
-	waiting []func()      // that
-	purges  []call        // whose files it removes
+	tell    storage.TxID // the committed txid that the next requests carry; 0: none
+	peer    []byte       // the segment that another node offers in acceptRecovery
+	purgeOK bool         // the last purge could remove all that it wanted to
+	later   bool         // what belongs into the background waits
+	waiting []func()     // that
+	purges  []call       // whose files it removes
 }
 
 // newWorld opens a journal that was never formatted, on a file system where only "/" and what fsys brings exists.
@@ -75,13 +73,10 @@ func (w *world) open() error {
 func (w *world) env() journal.Env {
 	return journal.Env{
 		FS: w.fs, Clock: stillClock{}, Fetcher: peer{w}, CurrentPerm: 0o700, LockOwner: "4711@jn1.example.com",
-		SyncedWrites: w.synced, Reserve: w.reserve, Background: w.background, WatchFiles: w.watch,
+		SyncedWrites: w.synced, Reserve: w.reserve, Background: w.background,
 		Events: func(_ string, e journal.Event) {
-			switch e := e.(type) {
-			case journal.Purged:
-				w.purgeOK = len(e.Result.Failed) == 0
-			case journal.FileAdopted, journal.FileRejected:
-				w.decided = e
+			if p, ok := e.(journal.Purged); ok {
+				w.purgeOK = len(p.Result.Failed) == 0
 			}
 		},
 	}

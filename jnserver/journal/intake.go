@@ -195,6 +195,9 @@ func (j *Journal) decide(files []*storage.Newcomer, closing bool) (waiting []*st
 		}
 		for _, s := range slices.Concat(done.Adopted, done.Replaced) {
 			_, wasBad := j.trust.of(s.First)
+			if !wasBad && slices.Contains(done.Replaced, s) {
+				continue // a repair was quicker
+			}
 			j.fetched(s.First, s.Last)
 			j.emit(FileAdopted{Name: s.Name})
 			if wasBad {

@@ -19,8 +19,6 @@ import (
 	"gojn/storage/vfs"
 )
 
-const currentDir = journalRoot + "/current"
-
 // watched is a running node's journal with 1-3, 4-6 and 7-9 finalized, and an operator at its directory.
 type watched struct {
 	t     *testing.T
@@ -79,7 +77,7 @@ func (n *watched) restart() {
 }
 
 func finalPath(first, last storage.TxID) string {
-	return currentDir + "/" + storage.FinalizedName(first, last)
+	return currentDir + storage.FinalizedName(first, last)
 }
 
 func (n *watched) put(first, last storage.TxID) {
@@ -177,7 +175,7 @@ func TestWhichFilesAreAdopted(t *testing.T) {
 			[]string{"rejected edits_4-7: it overlaps edits_7-9", "rejected edits_3-6: it overlaps edits_1-3"}},
 		"two for one gap": {func(n *watched) { lose(n, 4); n.put(4, 5); n.put(4, 6) }, three,
 			[]string{"rejected edits_4-5: it overlaps edits_4-6", "adopted edits_4-6"}},
-		"in progress": {func(n *watched) { writeTo(n.t, n.mem, currentDir+"/"+storage.InProgressName(10), segmentFile(10, 12)) },
+		"in progress": {func(n *watched) { writeTo(n.t, n.mem, currentDir+storage.InProgressName(10), segmentFile(10, 12)) },
 			three, []string{"rejected edits_inprogress_10: it is not finalized"}},
 		"other ranges for a removed one": {func(n *watched) { n.remove(4, 6); n.put(4, 4); n.put(5, 6) }, "[1,3] [4,4] [5,6] [7,9]",
 			[]string{"adopted edits_4-4", "adopted edits_5-6"}},
@@ -195,7 +193,7 @@ func TestWhichFilesAreAdopted(t *testing.T) {
 			lose(n, 1, 4, 7)
 			must(n.t, n.j.Close())
 			for _, name := range []string{"last-promised-epoch", "last-writer-epoch", "committed-txid"} {
-				must(n.t, n.mem.Remove(currentDir+"/"+name))
+				must(n.t, n.mem.Remove(currentDir+name))
 			}
 			n.restart()
 			n.put(1, 3)
@@ -205,7 +203,7 @@ func TestWhichFilesAreAdopted(t *testing.T) {
 		"for a stale one": {func(n *watched) { stale(n); n.put(10, 19) }, three + " [10,19] [20,20]", []string{"adopted edits_10-19"}},
 		"for a stale one that was removed": {func(n *watched) {
 			stale(n)
-			must(n.t, n.mem.Remove(currentDir+"/"+storage.InProgressName(10)))
+			must(n.t, n.mem.Remove(currentDir+storage.InProgressName(10)))
 			n.put(10, 19)
 		}, three + " [10,19] [20,20]", []string{"adopted edits_10-19"}},
 	} {

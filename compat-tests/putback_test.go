@@ -1,0 +1,64 @@
+package compat_test
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"gojn/compat-tests/hadoop"
+)
+
+// TestHA_FilePutBack: a finalized segment that all nodes have lost is copied in from the NameNode that wrote it, while they run. The
+// other NameNode, which could not become active without it, does so at once.
+func TestHA_FilePutBack(t *testing.T) {
+	if !long() {
+		t.Skip("COMPAT_LONG=1 runs it")
+	}
+	onReleases(t, filePutBack, releases(t)...)
+}
+
+func filePutBack(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	p := newPair(t, ctx, site, hadoop.ClusterOptions{})
+	writer, next := p.NameNodes[0], p.NameNodes[1]
+	check(t, p.StartJournals(ctx))
+	must(writer.Run(ctx, "-format", "-nonInteractive", "-clusterId", hadoop.ClusterID))(t)
+	check(t, writer.Start(ctx))
+	must(p.HAAdmin(ctx, "-transitionToActive", "--forceactive", writer.ID))(t)
+	must(next.Run(ctx, "-bootstrapStandby", "-nonInteractive"))(t)
+	for i := range 3 {
+		check(t, p.mkdirs(writer, fmt.Sprint("/d", i)))
+		must(p.DFSAdmin(ctx, "-fs", "hdfs://"+writer.RPC, "-rollEdits"))(t)
+	}
+	acknowledged := must(writer.LastTxID())(t)
+	writer.Kill()
+
+	own := must(filepath.Glob(filepath.Join(writer.Directory(), "current", "edits_0*")))(t)[1]
+	lost := func(j *hadoop.JournalNode) string {
+		return filepath.Join(j.Current(hadoop.JournalID), filepath.Base(own))
+	}
+	for _, j := range p.Journals {
+		check(t, j.Stop())
+		check(t, os.Remove(lost(j)))
+		check(t, j.Start(ctx))
+	}
+	activate := func() error {
+		if err := next.Start(ctx); err != nil {
+			return err
+		}
+		_, err := p.HAAdmin(ctx, "-transitionToActive", "--forceactive", next.ID)
+		return err
+	}
+	if activate() == nil {
+		t.Fatal("it is active without the segment")
+	}
+	next.Kill()
+	for _, j := range p.Journals {
+		check(t, os.WriteFile(lost(j), must(os.ReadFile(own))(t), 0o644))
+	}
+	check(t, activate())
+	if last := must(next.LastTxID())(t); last <= acknowledged {
+		t.Errorf("it goes on after txid %d, acknowledged was %d", last, acknowledged)
+	}
+}
