@@ -109,6 +109,11 @@ func (d *Dir) createCopy(name string) (vfs.File, error) {
 	}
 }
 
+func (c *recoveryCopy) Truncate(size int64) error {
+	c.stored, c.dataEnd = min(c.stored, size), min(c.dataEnd, size)
+	return c.File.Truncate(c.stored)
+}
+
 func (c *recoveryCopy) WriteAt(p []byte, off int64) (int, error) {
 	data := len(p)
 	for data > 0 && p[data-1] == editlog.OpInvalid {
