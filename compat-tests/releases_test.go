@@ -33,6 +33,8 @@ var releaseTable = func() map[string]in {
 		"TestHA_SplitBrainByController": {nil, every},
 		"TestHA_Checkpoints":            {nil, every},
 		"TestHA_DiskFull":               {only34, every},
+		"TestHA_FullNight":              {nil, only34},
+		"TestHA_FilePutBack":            {nil, only34},
 		"TestHA_InProgressTailing":      {nil, since3},
 		"TestHA_RollingReplacement":     {only35, every},
 		"TestHA_MoreNodes":              {only34, every},

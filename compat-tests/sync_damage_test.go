@@ -67,11 +67,11 @@ func TestSync_DamagedSegments(t *testing.T) {
 			}
 		}
 		s.write(2, true)
-		s.until("the damaged segment is replaced", logged("a damaged segment was replaced by another node's copy", plain))
+		s.until("the damaged segment is replaced", logged("a damaged segment was repaired", plain))
 		if unchanged(plain) {
 			t.Error("it is as it was")
 		}
-		s.until("the other one is disputed", logged("another node's copy contradicts it", disputed, "is another operation there"))
+		s.until("the other one is disputed", logged("a damaged segment cannot be repaired", disputed, "is another operation there"))
 		s.until("health reports it", func() string {
 			_, health := s.get(hurt, "/health")
 			if !strings.Contains(string(health), `"disputedSegments": 1`) || strings.Contains(string(health), plain) {

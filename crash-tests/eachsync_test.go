@@ -96,9 +96,9 @@ var knownHarmless = func() map[string]string {
 	const copied = "syncdir Dir.syncCurrent < Dir.change < Dir.changeSynced < Dir.change < Dir.replaceByCopy < Dir.rewrite < Dir.Scan < "
 	const download = "sync writeDurably < Dir.rewriteInPlace < Dir.CompleteAccept < "
 	return map[string]string{
-		copied + "Dir.supersede":             ours,
-		download + "Dir.completeAccepts":     "a download of ours is durable before it has its name; for Java's, storage has TestFoundDownloadIsDurable",
-		download + "Journal.PrepareRecovery": "the same",
+		copied + "Dir.supersede":            ours,
+		download + "Dir.completeAccepts":    "a download of ours is durable before it has its name; for Java's, storage has TestFoundDownloadIsDurable",
+		download + "Journal.recoveryAnswer": "the same",
 		"syncdir smallfile.Replace < smallfile.PersistentLong.Write < Dir.raisePromise < Dir.undoPreUpgrade < Dir.recover < Dir.reload < Dir.load": "doRollback " +
 			"needs it; here the directory becomes current/, which the start syncs before it is over (Dir.syncVisible)",
 	}

@@ -8,7 +8,9 @@ import (
 	"os"
 	"slices"
 
+	"gojn/internal/quorum"
 	"gojn/jnserver/journal"
+	"gojn/jnserver/journaltest"
 	"gojn/storage"
 )
 
@@ -58,7 +60,7 @@ func (s state) rewritten(first storage.TxID, bytes []byte) state {
 	return s
 }
 
-// replace lets a reader meet the damage, and then does what the syncer does with another node's copy. In the model it is a segment
+// replace lets a reader meet the damage, and then repairs it from another node's copy. In the model it is a segment
 // that comes in.
 func replace(first, last storage.TxID) step {
 	return step{fmt.Sprintf("%s of the damaged %d-%d", opSync, first, last), func(w *world) error {
@@ -89,30 +91,24 @@ func (w *world) replaceDamaged(good synced) (replaced bool, err error) {
 	if err := w.j.CheckServed(context.Background()); err != nil {
 		return false, err
 	}
-	base, err := w.j.SyncBase()
-	if err != nil {
-		return false, err
+	if !slices.ContainsFunc(w.j.Snapshot().Bad, func(b journal.BadSegment) bool { return b.First == good.first }) {
+		return false, nil
 	}
-	r := journal.SegmentRange{First: good.first, Last: good.last}
-	plan, err := w.j.PlanSync([]journal.SyncOffer{{Segments: []journal.SegmentRange{r}, Committed: good.last}})
-	if err != nil || len(plan.Replace) == 0 {
-		return false, err
+	w.holder = &quorum.Holder{Finalized: true, Last: good.last}
+	defer func() { w.holder = nil }()
+	return true, w.j.Repair(context.Background(), good.first, journaltest.FetchBytes(append(header(layout), good.frames...)))
+}
+
+// Holders is the other node, while it has a copy for a repair.
+func (p peer) Holders(context.Context, string, storage.StorageInfo, storage.TxID) ([]quorum.Holder, int, error) {
+	if p.w.holder == nil {
+		return nil, 0, errors.New("no other node answers")
 	}
-	d, err := w.j.BeginSync(base, r)
-	if err != nil {
-		return false, err
-	}
-	defer func() { _ = w.j.EndSync(d) }() // what stays is garbage
-	if _, err := d.Write(append(header(layout), good.frames...)); err != nil {
-		return false, err
-	}
-	if err := d.Verify(); err != nil {
-		return false, err
-	}
-	if _, err := d.Compare(); err != nil {
-		return false, err
-	}
-	return true, w.j.ReplaceDamaged(d, plan.Committed)
+	return []quorum.Holder{*p.w.holder}, 0, nil
+}
+
+func (peer) Holder(context.Context, string, string, storage.TxID) (quorum.Holder, error) {
+	return quorum.Holder{}, errors.New("a finalized copy does not change")
 }
 
 // repairing replaces segments that were damaged after they were finalized. None is the last one, which a start would find damaged.

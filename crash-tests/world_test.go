@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"gojn/internal/quorum"
 	"gojn/jnserver/journal"
 	"gojn/storage"
 	"gojn/storage/vfs"
@@ -27,7 +28,8 @@ var nsInfo = storage.StorageInfo{
 // answered. Each of its methods makes one RPC, tells the model what is asked before and what was answered after, and
 // returns the answer's error. A world belongs to one goroutine.
 type world struct {
-	fs      *process // around what newWorld was given
+	holder  *quorum.Holder // the other node's copy for a repair
+	fs      *process       // around what newWorld was given
 	j       *journal.Journal
 	model   *model
 	synced  bool // dfs.namenode.edits.noeditlogchannelflush
@@ -72,7 +74,7 @@ func (w *world) open() error {
 
 func (w *world) env() journal.Env {
 	return journal.Env{
-		FS: w.fs, Clock: stillClock{}, Fetcher: peer{w}, CurrentPerm: 0o700, LockOwner: "4711@jn1.example.com",
+		FS: w.fs, Clock: stillClock{}, Fetcher: peer{w}, Holders: peer{w}, CurrentPerm: 0o700, LockOwner: "4711@jn1.example.com",
 		SyncedWrites: w.synced, Reserve: w.reserve, Background: w.background,
 		Events: func(_ string, e journal.Event) {
 			if p, ok := e.(journal.Purged); ok {

@@ -31,8 +31,7 @@ type JournalHealth struct {
 	Formatted bool   `json:"formatted"`
 	// OpenError is why the journal, or one of its small files, could not be read.
 	OpenError string `json:"openError,omitempty"`
-	// DamagedSegments are kept, but neither finalized nor served to others: their bytes are damaged or lost, or a write to them
-	// failed.
+	// DamagedSegments are not repaired yet: their bytes are damaged or lost, or a write to them failed.
 	DamagedSegments []DamagedSegment `json:"damagedSegments,omitempty"`
 	// VoteError is why the journal does not vote in elections and recoveries.
 	VoteError string `json:"voteError,omitempty"`

@@ -106,4 +106,3 @@ func (d *Dir) openToCompare(path string) (vfs.File, fs.FileInfo, error) {
 	}
 	return f, info, nil
 }
-

@@ -3,6 +3,7 @@ package storage
 import (
 	"errors"
 	"io/fs"
+	"maps"
 	"slices"
 	"strings"
 
@@ -131,7 +132,7 @@ func (d *Dir) relist() error {
 	for _, p := range d.purges { // their files may be there still
 		segs = without(segs, p.segments)
 	}
-	segs = withoutFunc(segs, func(s Segment) bool { return !d.owns(s) && d.syncing[s.Name] == nil })
+	segs = withoutFunc(segs, func(s Segment) bool { return !d.owns(s) && !d.fetches(s) })
 	d.forgetFiles(finalizedNotIn(d.Segments(), segs))
 	// One in progress that was removed may be put back, and nothing else could stand for it.
 	d.unlisted = with(beside(segs, segs), withoutFunc(without(d.Segments(), segs), func(s Segment) bool { return !s.InProgress })...)
@@ -144,6 +145,11 @@ func (d *Dir) relist() error {
 func (d *Dir) owns(s Segment) bool {
 	return has(d.Segments(), s) || has(d.arrived, s) || has(d.unlisted, s) ||
 		slices.ContainsFunc(d.purges, func(p *Purging) bool { return has(p.segments, s) })
+}
+
+// fetches reports whether a download will get the name of s, or has just got it.
+func (d *Dir) fetches(s Segment) bool {
+	return slices.ContainsFunc(slices.Collect(maps.Values(d.syncing)), func(w *SyncDownload) bool { return w.Name == s.Name })
 }
 
 func (d *Dir) syncCurrent() error { return d.fs.SyncDir(d.CurrentDir()) }

@@ -217,7 +217,7 @@ func (in *Intake) read(f *Newcomer) error {
 
 // endsSegment reports whether the last transaction of a file is OP_END_LOG_SEGMENT, which has no body.
 func endsSegment(file vfs.File, scan editlog.Scan) bool {
-	const opEndLogSegment, length = 23, 17
+	const opEndLogSegment, length = 23, editlog.MinFrameLen
 	b := make([]byte, length)
 	if n, _ := file.ReadAt(b, scan.EndOffset-length); n < length {
 		return false

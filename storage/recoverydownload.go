@@ -4,7 +4,6 @@ import (
 	"errors"
 	"io"
 	"io/fs"
-	"os"
 
 	"gojn/storage/editlog"
 	"gojn/storage/vfs"
@@ -39,7 +38,7 @@ func (d *Dir) CreateDownload(first TxID, e Epoch) (*Download, error) {
 		return nil, err
 	}
 	name := d.segmentPath(DownloadName(first, e))
-	f, err := d.data.OpenFile(name+partSuffix, os.O_RDWR|os.O_CREATE|os.O_TRUNC, 0o666)
+	f, err := d.createCopy(name + partSuffix)
 	if err != nil {
 		return nil, err
 	}

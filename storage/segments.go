@@ -15,9 +15,9 @@ func (d *Dir) segmentPath(name string) string { return d.CurrentDir() + "/" + na
 
 // LatestSegment finds the last segment that has transactions (Journal.scanStorageForLatestEdits). From the last segment
 // down, finalized ones too, it scans; one in progress without transactions is renamed to .empty, and the next is
-// tried. One that begins with damage is not set aside, nor is a finalized one that has lost what its
-// name promises, as Java would, nor are those that begin at one of keep: it is the answer, with a scan that says so. If the
-// last one cannot be scanned it is returned with the error.
+// tried. One that begins with damage is not set aside, nor is a finalized one that has lost what its name promises, as Java would,
+// nor are those that begin at one of keep: it is the answer, with a scan that says so. If the last one cannot be scanned it is
+// returned with the error.
 func (d *Dir) LatestSegment(keep ...TxID) (seg Segment, scan editlog.Scan, ok bool, err error) {
 	if err := d.settle(); err != nil {
 		return Segment{}, editlog.Scan{}, false, err
@@ -32,7 +32,8 @@ func (d *Dir) LatestSegment(keep ...TxID) (seg Segment, scan editlog.Scan, ok bo
 		if err != nil {
 			return last, editlog.Scan{}, true, err
 		}
-		if scan.HasTxns() || scan.Covers(last.First) != nil || !last.InProgress || slices.Contains(keep, last.First) {
+		damaged := scan.Covers(last.First) != nil
+		if scan.HasTxns() || damaged || !last.InProgress || slices.Contains(keep, last.First) {
 			return last, scan, true, nil
 		}
 		if d.nearlyFull() {

@@ -45,6 +45,10 @@ func watch(ctx context.Context, j *journal.Journal, fetcher journal.SegmentFetch
 	repairing.Go(func() { repair(ctx, j, fetcher) })
 	limited := repeated(log)
 	everySecond(ctx, func() {
+		if err := j.CheckFiles(ctx); err != nil {
+			limited.LogCause(slog.LevelWarn, "files", err.Error(),
+				"cannot check the directory for files that were put in: trying again", "error", err)
+		}
 		if err := j.CheckServed(ctx); err != nil && ctx.Err() == nil {
 			limited.LogCause(slog.LevelWarn, "checking", err.Error(),
 				"a finalized segment is damaged, which cannot be recorded: trying again when it is read next", "error", err)
@@ -53,7 +57,8 @@ func watch(ctx context.Context, j *journal.Journal, fetcher journal.SegmentFetch
 	repairing.Wait()
 }
 
-// repair repairs the segments of a journal that cannot be trusted, the newest first, until ctx ends.
+// repair repairs the damaged and missing segments of a journal until ctx ends. One that is only unverified is left to its recovery:
+// until then it shows that the disk has refused a write.
 func repair(ctx context.Context, j *journal.Journal, fetcher journal.SegmentFetcher) {
 	type retry struct {
 		at    time.Time
@@ -69,7 +74,7 @@ func repair(ctx context.Context, j *journal.Journal, fetcher journal.SegmentFetc
 		for i := len(bad) - 1; i >= 0 && ctx.Err() == nil; i-- {
 			first := bad[i].First
 			r := before[first]
-			if !time.Now().Before(r.at) {
+			if bad[i].Trust != journal.Unverified && !time.Now().Before(r.at) {
 				_ = j.Repair(ctx, first, fetcher) // the journal reports it
 				r.pause = min(max(2*r.pause, firstRepairPause), lastRepairPause)
 				r.at = time.Now().Add(r.pause)

@@ -29,8 +29,8 @@ func damageServed(t *testing.T, n *node, path, first string) (good []byte) {
 	return good
 }
 
-// TestDamagedSegment: a finalized segment that is damaged while the node runs is replaced by another node's copy. Without
-// dfs.journalnode.enable.sync the log says what to do.
+// TestDamagedSegment: a finalized segment that is damaged while the node runs is repaired from another node's copy. If that
+// fails, log and health say why.
 func TestDamagedSegment(t *testing.T) {
 	t.Run("replaced", func(t *testing.T) {
 		n, current := behind(t, complete(t, 10).addr())
@@ -38,7 +38,7 @@ func TestDamagedSegment(t *testing.T) {
 		n.log.Await(t, nil, 1, "gaps are filled")
 		good := damageServed(t, n, path, "1")
 		n.log.Await(t, nil, 1, "log segment is damaged", "checksum does not match")
-		n.log.Await(t, nil, 1, "a damaged segment was replaced by another node's copy", firstSegment)
+		n.log.Await(t, nil, 1, "a damaged segment was repaired", firstSegment, "filled=1")
 		if now, err := os.ReadFile(path); err != nil || !bytes.Equal(now, good) {
 			t.Errorf("the file is not the copy: %v", err)
 		}
@@ -46,12 +46,12 @@ func TestDamagedSegment(t *testing.T) {
 			t.Errorf("%d %s", answer.StatusCode, health)
 		}
 	})
-	t.Run("by hand", func(t *testing.T) {
+	t.Run("no other node answers", func(t *testing.T) {
 		n, current := behind(t, "127.0.0.1:1", "dfs.journalnode.enable.sync", "false")
 		path := filepath.Join(current, "edits_0000000000000000005-0000000000000000008")
 		damageServed(t, n, path, "5")
-		n.log.Await(t, nil, 1, "a finalized segment is damaged, and no other node is asked for a copy", filepath.Base(path))
-		if answer, health := nodetest.Get(t, n.webURL+"/health"); answer.StatusCode != http.StatusServiceUnavailable || !strings.Contains(health, "damagedSegments") {
+		n.log.Await(t, nil, 1, "a damaged segment cannot be repaired", filepath.Base(path), "127.0.0.1:1")
+		if answer, health := nodetest.Get(t, n.webURL+"/health"); answer.StatusCode != http.StatusServiceUnavailable || !strings.Contains(health, "not repaired: no copy") {
 			t.Errorf("%d %s", answer.StatusCode, health)
 		}
 	})

@@ -189,10 +189,7 @@ func (j *Journal) decide(files []*storage.Newcomer, closing bool) (waiting []*st
 		for _, r := range done.Rejected {
 			j.emit(FileRejected{Name: r.Name, Reason: r.Reason.Error()})
 		}
-		for _, s := range done.Stale {
-			j.edits.DropFrom(s.First) // what it held was decided elsewhere
-			j.emit(SegmentSetAside{Name: s.Name, Suffix: storage.SuffixStale})
-		}
+		j.setAside(done.Stale)
 		for _, s := range slices.Concat(done.Adopted, done.Replaced) {
 			_, wasBad := j.trust.of(s.First)
 			if !wasBad && slices.Contains(done.Replaced, s) {
