@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 
-	"gojn/jnserver/journal"
 	"gojn/storage"
 	"gojn/storage/editlog"
 	"gojn/storage/vfs"
@@ -43,12 +42,12 @@ func (r *faultRun) shown() error {
 }
 
 // bad reports whether the node has said of a segment that it cannot be trusted here; then it must not offer it, unless it is
-// finalized and so committed, and what it offers is all that the name says.
+// finalized and so committed, and what it offers is all that the name says or was damaged on purpose.
 func (r *faultRun) bad() (bool, error) {
 	s := r.w.j.Snapshot()
 	for _, b := range s.Bad {
 		if reader, err := r.w.j.OpenSegment(b.First, true); err == nil {
-			if scan, err := scanAll(reader); err == nil && !reader.InProgress && scan.End == reader.Last {
+			if scan, err := scanAll(reader); err == nil && !reader.InProgress && (scan.End == reader.Last || r.w.damaged == b.First) {
 				continue
 			}
 			return true, fmt.Errorf("%s is sent to readers, and is %s", b.Name, b.Reason)
@@ -121,7 +120,7 @@ func (r *faultRun) agrees() error {
 	case s.CommittedTxID() > d.CommittedTxID() && !r.hint(): // less is fine: the write may have failed at its end
 		return fmt.Errorf("committed %d, for another process %d", s.CommittedTxID(), d.CommittedTxID())
 	}
-	return readable(r.w.j)
+	return readable(r.w)
 }
 
 // hint reports whether it was the committed txid that could not be written or synced: memory may know more then.
@@ -129,8 +128,9 @@ func (r *faultRun) hint() bool {
 	return slices.ContainsFunc(r.disk.hit, func(op vfs.Op) bool { return path.Base(op.Path) == "committed-txid" })
 }
 
-// readable reads what the manifest promises of the segment in progress.
-func readable(j *journal.Journal) error {
+// readable reads what the manifest promises of each segment that was not damaged on purpose.
+func readable(w *world) error {
+	j := w.j
 	m, err := j.EditLogManifest(0, true)
 	if err != nil {
 		return nil //nolint:nilerr // an answer with a reason
@@ -144,7 +144,7 @@ func readable(j *journal.Journal) error {
 		if err != nil {
 			return fmt.Errorf("the manifest promises %s: %w", log, err)
 		}
-		if !scan.HasTxns() || scan.End < log.Last {
+		if log.First != w.damaged && (!scan.HasTxns() || scan.End < log.Last) {
 			return fmt.Errorf("the manifest promises %s, the file has %d-%d", log, scan.First, scan.End)
 		}
 	}

@@ -15,7 +15,7 @@ import (
 )
 
 // damage changes a bit of the last transaction of a finalized segment, durably, in all its names. From then on that is what was
-// written there, until it is replaced; and readers need not be shown it.
+// written there, until it is replaced.
 func damage(first, last storage.TxID) step {
 	return step{fmt.Sprintf("damage in %d-%d", first, last), func(w *world) error {
 		name := journalRoot + "/current/" + storage.FinalizedName(first, last)
@@ -27,7 +27,7 @@ func damage(first, last storage.TxID) step {
 		bad[len(bad)-5] ^= 1
 		_, err = f.WriteAt(bad, headerLen)
 		w.model.rewrite(first, bad)
-		w.model.faulted = true
+		w.damaged = first
 		if err := errors.Join(err, f.Sync(), f.Close()); err != nil {
 			return err
 		}
@@ -74,7 +74,6 @@ func replace(first, last storage.TxID) step {
 		w.model.answered(err)
 		if err == nil {
 			w.model.rewrite(first, good.frames)
-			w.model.faulted = false
 			return nil
 		}
 		before := w.model.states

@@ -28,6 +28,7 @@ var nsInfo = storage.StorageInfo{
 // answered. Each of its methods makes one RPC, tells the model what is asked before and what was answered after, and
 // returns the answer's error. A world belongs to one goroutine.
 type world struct {
+	damaged storage.TxID   // the finalized segment in which a step has changed a bit
 	holder  *quorum.Holder // the other node's copy for a repair
 	fs      *process       // around what newWorld was given
 	j       *journal.Journal

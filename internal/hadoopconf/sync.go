@@ -30,7 +30,7 @@ var (
 			"by this time. 0 or less: no limit."}, value.Milliseconds)
 
 	enableSync = newKey(copies, Key{Name: "dfs.journalnode.enable.sync", Default: "true", File: HDFSDefault, In27: NotIn27, Default27: "false",
-		ByRelease: true, Doc: "The node fetches finalized segments that it lacks from the other JournalNodes."}, value.Boolean)
+		ByRelease: true, Doc: "The node fetches finalized segments that it lacks from the other JournalNodes. Damaged ones are repaired in any case."}, value.Boolean)
 	syncFormat = newKey(copies, Key{Name: "dfs.journalnode.enable.sync.format", Default: "false", In27: NotIn27,
 		Doc: "A journal that is not formatted is formatted like that of a node that has edits. It has no vote then. Hadoop 3.5 has this key."}, value.Boolean)
 	syncInterval = newKey(copies, Key{Name: "dfs.journalnode.sync.interval", Default: "120000", File: HDFSDefault, In27: NotIn27, ReadLater: true,
