@@ -16,9 +16,6 @@ import (
 // TestHA_FullNight: on disks that edits and rolls have filled a NameNode becomes active again and again, and its saveNamespace
 // makes room. Two small disks fill up at different moments; the third node has room, and so holds batches that the others refused.
 func TestHA_FullNight(t *testing.T) {
-	if !long() {
-		t.Skip("COMPAT_LONG=1 runs it: TestHA_DiskFull fills disks in CI")
-	}
 	onReleases(t, fullNight, releases(t)...)
 }
 
@@ -94,8 +91,10 @@ func fullNight(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		untilDead(die)
 	}
 
-	activate()
+	// The steps of "spaceError" in docs/monitoring.md.
+	check(t, nn.Start(ctx))
 	check(t, admin("-safemode", "enter"))
+	must(p.HAAdmin(ctx, "-transitionToActive", "--forceactive", nn.ID))(t)
 	check(t, admin("-saveNamespace"))
 	check(t, admin("-saveNamespace")) // two images are kept, with the edits after the older one
 	check(t, admin("-safemode", "leave"))

@@ -224,3 +224,31 @@ func TestQuorumDamage_NameNodeLargeOperation(t *testing.T) {
 		}
 	}}.on(t, releases(t))
 }
+
+// TestQuorumDamage_NameNodeAfterOperator: with one wrong bit in the open segment of every node no NameNode becomes active, and the steps
+// of docs/monitoring.md lose only that transaction.
+func TestQuorumDamage_NameNodeAfterOperator(t *testing.T) {
+	nameNodeHistory{run: func(t *testing.T, c *damagedCluster) {
+		last := c.mkdirs(19)
+		c.written(last, c.all()...)
+		c.killAll()
+		for _, n := range c.all() {
+			c.flipBit(c.openFile(n, 1), 5)
+		}
+		c.start(c.all()...)
+		if c.startActive(c.next) == nil {
+			t.Fatalf("%s is active without txid 5", c.next.ID)
+		}
+		c.next.Kill()
+		c.killAll()
+		longest := must(os.ReadFile(c.openFile(nodeA, 1)))(t)
+		for _, n := range c.all() {
+			check(t, os.Remove(c.openFile(n, 1)))
+			check(t, os.WriteFile(c.finalFile(n, 1, last), longest, 0o644))
+		}
+		c.start(c.all()...)
+		must(c.next.Recover(c.ctx))(t)
+		check(t, c.startActive(c.next))
+		c.nextHas(18)
+	}}.on(t, releases(t))
+}

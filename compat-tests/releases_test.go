@@ -78,6 +78,7 @@ var releaseTable = func() map[string]in {
 		"TestQuorumDamage_NameNodeAfterBatchTornOnAll":      {nil, only34},
 		"TestQuorumDamage_NameNodeRecover":                  {nil, both34},
 		"TestQuorumDamage_NameNodeRecoverOneNode":           {nil, only34},
+		"TestQuorumDamage_NameNodeAfterOperator":            {nil, both34},
 		"TestQuorumDamage_NameNodeLargeOperation":           {nil, only27},
 
 		"TestBackup_UndoDelete":   {nil, []hadoop.Release{v27, v35}},

@@ -21,6 +21,7 @@
 //	trust.go                         can this segment be trusted? Everything that gives edits away asks here
 //	read.go, manifest.go, edits.go   what NameNodes read: /getJournal, getEditLogManifest, getJournaledEdits
 //	repair.go, repaircopies.go       segments that cannot be trusted, repaired from other nodes' copies
+//	intake.go                        files that an operator puts in
 //	peerfetch.go, fetchplan.go       segments that other nodes have and this one lacks
 //	purge.go, discard.go, format.go, upgrade.go, vote.go, space.go
 //	calls.go                         how a changing call runs: under the lock, with the directory in order, published at its end
@@ -30,5 +31,5 @@
 //
 // A Journal is deterministic: it starts no goroutine and reads no clock but the one it is given, and each call runs to completion
 // on its caller's goroutine. Calls that change something hold Journal.mu; those that only ask load a published Snapshot and wait
-// for nothing. The rules are functions on values, beside the calls that apply them.
+// for nothing, except a manifest with a gap. The rules are functions on values, beside the calls that apply them.
 package journal

@@ -143,7 +143,7 @@ func (j *Journal) refill(ctx context.Context, d *storage.Download, accept Segmen
 		return merged.Complete, err
 	})
 	if !filled {
-		return cmp.Or(err, g.failure(merged.Last+1))
+		return g.explain(cmp.Or(err, lacks(merged.Last+1)))
 	}
 	j.emit(SourceFailed{State: accept, From: url, Err: fmt.Errorf("it is damaged: %d transactions come from other copies", merged.Filled)})
 	_, err = merge.To(d)

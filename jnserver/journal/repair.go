@@ -154,7 +154,7 @@ func (j *Journal) repair(ctx context.Context, first storage.TxID, epoch storage.
 		err = files.Build(with.merge, with.Last)
 	}
 	if err != nil {
-		return err
+		return r.explain(err)
 	}
 	return j.withLockSilent(opSync, func() error { return j.install(r, with) })
 }
@@ -204,7 +204,7 @@ func (j *Journal) ownCopy(r *repairing) quorum.Holder {
 	return own
 }
 
-// find gathers copies until there is a replacement. The error says why there is none.
+// find gathers copies until there is a replacement.
 func (r *repairing) find(ctx context.Context, info storage.StorageInfo) (with replacement, err error) {
 	if r.All[0].End() != storage.InvalidTxID && r.contents[0].Has(r.end+1) {
 		return with, fmt.Errorf("%w: %s has txid %d, although it ends at %d", storage.ErrDisputed, r.segment.Name, r.end+1, r.end)
@@ -236,7 +236,7 @@ func (r *repairing) find(ctx context.Context, info storage.StorageInfo) (with re
 	if r.epoch != 0 && r.segment.InProgress {
 		r.problems = append(r.problems, errors.New("it is not cut off: "+with.cut.Reason))
 	}
-	return with, r.failure(with.Last + 1)
+	return with, lacks(with.Last + 1)
 }
 
 // install puts the replacement in place, unless something that it was decided by has changed meanwhile.

@@ -158,8 +158,11 @@ func (g *gathering) compare(i, j int) quorum.Likeness {
 	like := quorum.Unrelated
 	switch common, err := g.contents[pair[0]].Compare(g.contents[pair[1]], g.First); {
 	case err != nil: // also what cannot be compared is not used
-		like = quorum.Different
-		g.problems = append(g.problems, fmt.Errorf("%w: %s and %s: %w", storage.ErrDisputed, g.All[pair[0]].Node, g.All[pair[1]].Node, err))
+		like, err = quorum.Different, fmt.Errorf("%s and %s: %w", g.All[pair[0]].Node, g.All[pair[1]].Node, err)
+		if errors.Is(err, editlog.ErrDiffers) {
+			err = fmt.Errorf("%w: %w", storage.ErrDisputed, err)
+		}
+		g.problems = append(g.problems, err)
 	case common.Telling:
 		like = quorum.Alike
 	}
@@ -196,11 +199,18 @@ func (g *gathering) sources() string {
 	return strings.Join(nodes, ", ")
 }
 
-// failure is the error for a transaction that cannot be had, with all that stands in the way.
-func (g *gathering) failure(lacking storage.TxID) error {
-	err := fmt.Errorf("no copy of the same history has txid %d", lacking)
+// lacks is the error for a transaction that cannot be had.
+func lacks(id storage.TxID) error { return fmt.Errorf("no copy of the same history has txid %d", id) }
+
+// explain adds to the error of a repair all that has stood in its way.
+func (g *gathering) explain(err error) error {
 	for _, problem := range g.problems {
 		err = fmt.Errorf("%w; %w", err, problem)
+	}
+	for _, content := range g.contents {
+		if content != nil && content.Unreadable() != nil {
+			err = fmt.Errorf("%w; %w", err, content.Unreadable())
+		}
 	}
 	return err
 }

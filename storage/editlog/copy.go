@@ -115,6 +115,9 @@ func (c *Copy) endingAt(w *window, next TxID, off int64) (ending, error) {
 	return rest, err
 }
 
+// Unreadable returns the first error of the disk so far, nil if there was none.
+func (c *Copy) Unreadable() error { return c.disk.err }
+
 // Has reports whether a transaction can be read.
 func (c *Copy) Has(id TxID) bool {
 	return slices.ContainsFunc(c.runs, func(r run) bool { return r.first <= id && id <= r.last })

@@ -1,6 +1,7 @@
 package editlog
 
 import (
+	"cmp"
 	"errors"
 	"io"
 )
@@ -16,6 +17,7 @@ const (
 type patchy struct {
 	r   io.ReaderAt
 	bad map[int64]bool // pieces that cannot be read, by number; none is tried twice
+	err error          // of the first of them
 }
 
 func (p *patchy) ReadAt(b []byte, off int64) (int, error) {
@@ -40,7 +42,7 @@ func (p *patchy) ReadAt(b []byte, off int64) (int, error) {
 			case len(p.bad) == mostUnreadable:
 				return n, err
 			}
-			p.bad[piece] = true
+			p.bad[piece], p.err = true, cmp.Or(p.err, err)
 		}
 		clear(part)
 		n += len(part)
