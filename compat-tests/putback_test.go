@@ -13,9 +13,6 @@ import (
 // TestHA_FilePutBack: a finalized segment that all nodes have lost is copied in from the NameNode that wrote it, while they run. The
 // other NameNode, which could not become active without it, does so at once.
 func TestHA_FilePutBack(t *testing.T) {
-	if !long() {
-		t.Skip("COMPAT_LONG=1 runs it")
-	}
 	onReleases(t, filePutBack, releases(t)...)
 }
 

@@ -32,8 +32,8 @@ func (d *Dir) LatestSegment(keep ...TxID) (seg Segment, scan editlog.Scan, ok bo
 		if err != nil {
 			return last, editlog.Scan{}, true, err
 		}
-		damaged := scan.Covers(last.First) != nil
-		if scan.HasTxns() || damaged || !last.InProgress || slices.Contains(keep, last.First) {
+		empty := last.InProgress && !scan.HasTxns() && scan.Covers(last.First) == nil
+		if !empty || slices.Contains(keep, last.First) {
 			return last, scan, true, nil
 		}
 		if d.nearlyFull() {

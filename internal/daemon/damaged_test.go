@@ -42,9 +42,10 @@ func TestDamagedSegment(t *testing.T) {
 		if now, err := os.ReadFile(path); err != nil || !bytes.Equal(now, good) {
 			t.Errorf("the file is not the copy: %v", err)
 		}
-		if answer, health := nodetest.Get(t, n.webURL+"/health"); answer.StatusCode != http.StatusOK {
-			t.Errorf("%d %s", answer.StatusCode, health)
-		}
+		nodetest.Poll(t, "the node is healthy", func() bool { // the log is ahead of the snapshot
+			answer, _ := nodetest.Get(t, n.webURL+"/health")
+			return answer.StatusCode == http.StatusOK
+		})
 	})
 	t.Run("no other node answers", func(t *testing.T) {
 		n, current := behind(t, "127.0.0.1:1", "dfs.journalnode.enable.sync", "false")

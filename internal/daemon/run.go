@@ -91,6 +91,7 @@ func (o Options) run(conf *hadoopconf.Configuration, manager *systemd, signals *
 // runUntilSignal starts the node, calls started, waits for a signal or the failure of a server, and stops the node. A signal also
 // ends a start that waits for a disk or a name server.
 func runUntilSignal(start func() (*Daemon, error), started func(*Daemon), signals <-chan os.Signal, log *slog.Logger) (exitCode int, err error) {
+	const shutdownMessage = "SHUTDOWN_MSG: Shutting down JournalNode"
 	type result struct {
 		d   *Daemon
 		err error
@@ -113,6 +114,7 @@ func runUntilSignal(start func() (*Daemon, error), started func(*Daemon), signal
 		case r := <-results:
 			if r.d != nil {
 				r.d.stop(log, signals)
+				log.Info(shutdownMessage)
 			}
 		case <-signals:
 		case <-time.After(stopGrace):
@@ -129,7 +131,7 @@ func runUntilSignal(start func() (*Daemon, error), started func(*Daemon), signal
 	case s := <-signals:
 		exitCode = logSignal(s, log)
 		d.stop(log, signals)
-		log.Info("SHUTDOWN_MSG: Shutting down JournalNode")
+		log.Info(shutdownMessage)
 		return exitCode, nil
 	}
 }
