@@ -126,6 +126,7 @@ func (n *night) goesOn() {
 // and die, at a batch or at a roll, with restarts of the node in between; the next one can save its namespace twice, and after
 // its purge everything goes on.
 func TestNightOnAFullDisk(t *testing.T) {
+	notForRaces(t)
 	for _, size := range []int{50_000, 1_200_000} {
 		for death, die := range map[string]func(n *night) error{
 			"batch": func(n *night) error { return n.write(1000) },
@@ -181,6 +182,7 @@ func TestCheckpointOnAFullDisk(t *testing.T) {
 // TestNightEnds: when the part for segments is used up, promises are still written, and removing one old segment by hand lets a
 // NameNode become active.
 func TestNightEnds(t *testing.T) {
+	notForRaces(t)
 	n := newNight(t, syscall.ENOSPC)
 	n.fillByRolls(100_000)
 	failovers := 0

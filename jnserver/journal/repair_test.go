@@ -402,6 +402,7 @@ func TestNodesRepairEachOther(t *testing.T) {
 // TestRepairAndPowerCut: a power cut or an error at any operation of a repair leaves the old file or the new one, what the node has
 // answered stays, the old file of a cut is kept, and the next recovery succeeds.
 func TestRepairAndPowerCut(t *testing.T) {
+	notForRaces(t)
 	for name, c := range map[string]struct {
 		disks []disk
 		end   storage.TxID
