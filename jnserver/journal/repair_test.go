@@ -424,6 +424,11 @@ func TestRepairAndPowerCut(t *testing.T) {
 					for _, keep := range []int{0, 1, 1, 1, 2} {
 						disks = append(disks, a.mem.CrashClone(func() bool { return random.IntN(2) < keep }))
 					}
+					if c.kept != "" { // the second name must not rely on the order of a directory's changes
+						for range 8 {
+							disks = append(disks, a.mem.CrashReordered(func() bool { return random.IntN(2) == 0 }))
+						}
+					}
 				}
 				reached, a.hook = false, func(vfs.Op) error {
 					if ops++; ops != at+1 {
