@@ -127,8 +127,8 @@ func (j *Journal) paxos(first storage.TxID) (storage.PaxosRecord, bool, error) {
 }
 
 // stateForRecovery is what this node has of a segment, nil for nothing. It is an error where the node must abstain, as the segment
-// cannot be trusted here (see Trust). What is left of a damaged one in progress is no answer, not even with a committed txid after it: that
-// trails the last acknowledged batch, so a node that has just reached it would win the recovery, and the batch be lost.
+// cannot be trusted here (see Trust). What is left of a damaged one in progress is no answer, not even with a committed txid after
+// it: that trails the last acknowledged batch, so a node that has just reached it would win the recovery, and the batch be lost.
 func (j *Journal) stateForRecovery(first storage.TxID) (*SegmentState, error) {
 	state, err := j.examine(first)
 	bad, isBad := j.trust.of(first)
@@ -149,7 +149,8 @@ func (j *Journal) stateForRecovery(first storage.TxID) (*SegmentState, error) {
 }
 
 // examine reads a segment and decides whether it can be trusted (Java Journal.getSegmentInfo). What it finds is on the disk, and
-// readers are shown nothing else. It is nil if there is no file or no transaction in it. An empty file is set aside, unless this process has written more.
+// readers are shown nothing else. It is nil if there is no file or no transaction in it. An empty file is set aside, unless this
+// process has written more.
 func (j *Journal) examine(first storage.TxID) (*SegmentState, error) {
 	seg, exists, err := j.find(first)
 	if err != nil {
