@@ -241,7 +241,7 @@ func classOf(t *testing.T, err error) string {
 var damageCases = []damageCase{
 	{
 		base: "left", file: damagedSegment, name: "header layout, sign", hurt: flipped(0, 0x80),
-		ours: "newEpoch 9, prepare nothing",
+		ours: "newEpoch 9, prepare IOException",
 		java: "newEpoch 4, prepare nothing, +edits_inprogress_9.empty",
 	},
 	{
@@ -251,25 +251,25 @@ var damageCases = []damageCase{
 	},
 	{
 		base: "left", file: damagedSegment, name: "first frame, body", hurt: flipped(frameAt(9)+20, 1),
-		ours:   "newEpoch 9, prepare nothing",
+		ours:   "newEpoch 9, prepare IOException",
 		java:   "newEpoch 4, prepare nothing, +edits_inprogress_9.empty",
 		java27: "newEpoch 9, prepare 9-14",
 	},
 	{
 		base: "left", file: damagedSegment, name: "middle frame, length", hurt: flipped(frameAt(10)+3, 1),
-		ours:   "newEpoch 9, prepare 9-9, finalize IOException",
+		ours:   "newEpoch 9, prepare IOException",
 		java:   "newEpoch 9, prepare 9-9, finalize ok, +edits_9-9",
 		java27: "newEpoch 9, prepare 9-10, finalize ok, +edits_9-10",
 	},
 	{
 		base: "left", file: damagedSegment, name: "middle frame, opcode as padding",
 		hurt: func(b []byte) []byte { b[frameAt(10)] = 0xff; return b },
-		ours: "newEpoch 9, prepare 9-9, finalize IOException",
+		ours: "newEpoch 9, prepare IOException",
 		java: "newEpoch 9, prepare 9-9, finalize ok, +edits_9-9",
 	},
 	{
 		base: "left", file: damagedSegment, name: "middle frame, body", hurt: flipped(frameAt(10)+20, 1),
-		ours:   "newEpoch 9, prepare 9-9, finalize IOException",
+		ours:   "newEpoch 9, prepare IOException",
 		java:   "newEpoch 9, prepare 9-9, finalize ok, +edits_9-9",
 		java27: "newEpoch 9, prepare 9-14",
 	},
@@ -281,7 +281,7 @@ var damageCases = []damageCase{
 	},
 	{
 		base: "left", file: damagedSegment, name: "last frame, body", hurt: flipped(frameAt(14)+20, 1),
-		ours:   "newEpoch 9, prepare 9-13, finalize ok, +edits_9-13",
+		ours:   "newEpoch 9, prepare IOException",
 		java:   "newEpoch 9, prepare 9-13, finalize ok, +edits_9-13",
 		java27: "newEpoch 9, prepare 9-14",
 	},
@@ -321,7 +321,7 @@ var damageCases = []damageCase{
 			copy(b[frameAt(11):frameAt(13)], b[frameAt(9):frameAt(11)])
 			return b
 		},
-		ours: "newEpoch 9, prepare 9-10, finalize IOException",
+		ours: "newEpoch 9, prepare IOException",
 		java: "newEpoch 9, prepare 9-14",
 	},
 	{
@@ -336,22 +336,22 @@ var damageCases = []damageCase{
 	},
 	{
 		base: "final", file: damagedFinal, name: "header flags", hurt: flipped(7, 1),
-		ours: "newEpoch 9, prepare IOException",
+		ours: "newEpoch 9, prepare 9-14",
 		java: `newEpoch IOException, promised "12\n"`,
 	},
 	{
 		base: "final", file: damagedFinal, name: "middle frame, body", hurt: flipped(frameAt(10)+20, 1),
-		ours: "newEpoch 9, prepare IOException",
+		ours: "newEpoch 9, prepare 9-14",
 		java: "newEpoch 9, prepare 9-14",
 	},
 	{
 		base: "final", file: damagedFinal, name: "cut before the last frame", hurt: shortened(frameAt(14)),
-		ours: "newEpoch 9, prepare IOException",
+		ours: "newEpoch 9, prepare 9-14",
 		java: "newEpoch 9, prepare 9-14",
 	},
 	{
 		base: "final", file: damagedFinal, name: "cut to nothing", hurt: shortened(0),
-		ours: "newEpoch 9, prepare IOException",
+		ours: "newEpoch 9, prepare 9-14",
 		java: "newEpoch 4, prepare nothing, +edits_9-14.empty",
 	},
 	{

@@ -79,6 +79,8 @@ func addLeftovers(root string, _ *swapJournal) error {
 			errs = append(errs, os.WriteFile(filepath.Join(path, file), []byte(leftoverText), 0o644))
 		}
 	}
+	// A short one would tell our node of a full disk, where it cuts padding off, and the lives would differ.
+	errs = append(errs, os.Truncate(filepath.Join(root, "gojn.reserve"), 5<<19))
 	return errors.Join(errs...)
 }
 

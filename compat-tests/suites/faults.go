@@ -54,8 +54,8 @@ var faults = []fault{
 	{
 		name: "paxos-record-not-sent", // prepareRecovery does not report what was accepted earlier
 		replacements: []replacement{{
-			old: "		if accepted && (state == nil || state.InProgress) {\n",
-			new: "		if false {\n",
+			old: "	if !accepted || state != nil && !state.InProgress {\n",
+			new: "	if true {\n",
 		}},
 		fails: []failure{
 			{"TestJournalNode", "testAcceptRecoveryBehavior", "<0>"},
