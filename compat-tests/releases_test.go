@@ -72,7 +72,7 @@ var releaseTable = func() map[string]in {
 		"TestQuorumDamage_NameNodeAfterWrongBit":            {only34, every},
 		"TestQuorumDamage_NameNodeAfterWrongBitBesideJava":  {nil, every},
 		"TestQuorumDamage_NameNodeAfterWrongBitInFinalized": {nil, every},
-		"TestQuorumDamage_NameNodeAfterTornBatch":           {only35, every},
+		"TestQuorumDamage_NameNodeAfterTornBatch":           {nil, every},
 		"TestQuorumDamage_NameNodeAfterTornBatchBesideJava": {nil, every},
 		"TestQuorumDamage_NameNodeAfterBatchTornTwice":      {nil, only34},
 		"TestQuorumDamage_NameNodeAfterBatchTornOnAll":      {nil, only34},
