@@ -2,6 +2,7 @@ package hadoopconf_test
 
 import (
 	"errors"
+	"flag"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -15,9 +16,8 @@ import (
 	"gojn/internal/hadoopconf"
 )
 
-// siteConf holds configuration directories as people really have them, beside the repository and not in it: conf/ of each is
-// read where it lies. expected.tsv is what Hadoop 3.4.2 made of it, java-start.txt whether a Java JournalNode started.
-const siteConf = "../shared/siteconf"
+// siteConf holds whole configuration directories, each with what Hadoop 3.4.2 made of it: see testdata/sites/README.md.
+var siteConf = flag.String("siteconf", "testdata/sites", "the directory of cases that TestSiteConf reads")
 
 // kerberosSaid are Java's words when it tried to log in, which it cannot do without the cluster's KDC.
 var kerberosSaid = regexp.MustCompile(`failure to login: for principal: (\S+) from keytab (\S+)`)
@@ -27,14 +27,14 @@ var kerberosSaid = regexp.MustCompile(`failure to login: for principal: (\S+) fr
 var defaultsOfOthers = map[string]bool{"dfs.encrypt.data.transfer": true, "dfs.namenode.checkpoint.period": true,
 	"dfs.namenode.support.allow.format": true, "dfs.replication": true}
 
-// TestSiteConf: configuration directories of real clusters mean the same as for Hadoop 3.4.2, and a node starts where Java's does.
+// TestSiteConf: whole configuration directories mean the same as for Hadoop 3.4.2, and a node starts where Java's does.
 func TestSiteConf(t *testing.T) {
-	cases, err := filepath.Glob(filepath.Join(moduleRoot(t), siteConf, "*", "expected.tsv"))
+	cases, err := filepath.Glob(filepath.Join(*siteConf, "*", "expected.tsv"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	if len(cases) == 0 {
-		t.Skipf("there is no %s beside the repository; TestJava reads samples of the same kinds", siteConf)
+		t.Fatalf("there is no case in %s", *siteConf)
 	}
 	for _, expected := range cases {
 		dir := filepath.Dir(expected)

@@ -1,0 +1,10 @@
+<configuration>
+<property><name>dfs.nameservices</name><value>box</value></property>
+<property><name>dfs.ha.namenodes.box</name><value>nn1,nn2</value></property>
+<property><name>dfs.namenode.rpc-address.box.nn1</name><value>127.0.0.21:8020</value></property>
+<property><name>dfs.namenode.rpc-address.box.nn2</name><value>127.0.0.22:8020</value></property>
+<property><name>dfs.namenode.shared.edits.dir</name><value>qjournal://127.0.0.11:8485;127.0.0.12:8485;127.0.0.13:8485/box</value></property>
+<property><name>dfs.namenode.rpc-bind-host</name><value>0.0.0.0</value></property>
+<property><name>dfs.webhdfs.enabled</name><value>true</value></property>
+<property><name>dfs.hosts.exclude</name><value></value></property>
+</configuration>

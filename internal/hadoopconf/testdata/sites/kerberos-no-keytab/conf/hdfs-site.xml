@@ -1,0 +1,43 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<configuration>
+  <property>
+    <name>dfs.nameservices</name>
+    <value>vault</value>
+  </property>
+  <property>
+    <name>dfs.ha.namenodes.vault</name>
+    <value>nn1,nn2</value>
+  </property>
+  <property>
+    <name>dfs.namenode.rpc-address.vault.nn1</name>
+    <value>127.0.0.21:8020</value>
+  </property>
+  <property>
+    <name>dfs.namenode.rpc-address.vault.nn2</name>
+    <value>127.0.0.22:8020</value>
+  </property>
+  <property>
+    <name>dfs.namenode.shared.edits.dir</name>
+    <value>qjournal://127.0.0.11:8485;127.0.0.12:8485;127.0.0.13:8485/vault</value>
+  </property>
+  <property>
+    <name>dfs.namenode.kerberos.principal</name>
+    <value>nn/_HOST@EXAMPLE.COM</value>
+  </property>
+  <property>
+    <name>dfs.web.authentication.kerberos.principal</name>
+    <value>HTTP/_HOST@EXAMPLE.COM</value>
+  </property>
+  <property>
+    <name>dfs.web.authentication.kerberos.keytab</name>
+    <value>/nonexistent/spnego.keytab</value>
+  </property>
+  <property>
+    <name>dfs.journalnode.kerberos.internal.spnego.principal</name>
+    <value>${dfs.web.authentication.kerberos.principal}</value>
+  </property>
+  <property>
+    <name>dfs.journalnode.kerberos.principal</name>
+    <value>jn/_HOST@EXAMPLE.COM</value>
+  </property>
+</configuration>
