@@ -18,6 +18,7 @@ import (
 // allowed, fails the test: the order is one way, as docs/internals/architecture.md draws it.
 var allowed = map[string][]string{
 	"gojn/cmd/journalnode":                {"gojn/internal/admin", "gojn/internal/admin/backup", "gojn/internal/admin/diskbench", "gojn/internal/admin/edits", "gojn/internal/admin/fsck", "gojn/internal/admin/join", "gojn/internal/daemon", "gojn/internal/editops", "gojn/internal/faultfs", "gojn/internal/hadoopconf", "gojn/internal/nodeclient", "gojn/internal/nodetls", "gojn/internal/peers", "gojn/internal/quorum", "gojn/jnserver", "gojn/jnserver/journal", "gojn/servlet", "gojn/storage", "gojn/storage/editlog", "gojn/storage/vfs"},
+	"gojn/compat-tests":                   {},
 	"gojn/compat-tests/bench":             {"gojn/compat-tests/hadoop", "gojn/compat-tests/wire", "gojn/hadooprpc", "gojn/internal/kerberos"},
 	"gojn/compat-tests/demo":              {"gojn/compat-tests/hadoop", "gojn/compat-tests/oracle", "gojn/compat-tests/workload"},
 	"gojn/compat-tests/earlier":           {"gojn/compat-tests/wire"},
@@ -74,6 +75,7 @@ var allowed = map[string][]string{
 	"gojn/monitoring":                     {},
 	"gojn/qjournalpb":                     {},
 	"gojn/servlet":                        {"gojn/internal/javaerr", "gojn/internal/jmx", "gojn/internal/logging", "gojn/internal/loglimit", "gojn/internal/redact", "gojn/storage", "gojn/storage/vfs"},
+	"gojn/sim-tests/history":              {},
 	"gojn/storage":                        {"gojn/internal/javaerr", "gojn/qjournalpb", "gojn/storage/editlog", "gojn/storage/reserve", "gojn/storage/smallfile", "gojn/storage/vfs"},
 	"gojn/storage/editlog":                {},
 	"gojn/storage/reserve":                {"gojn/storage/vfs"},

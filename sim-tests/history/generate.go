@@ -1,0 +1,328 @@
+package history
+
+import (
+	"math/rand/v2"
+	"slices"
+	"time"
+)
+
+// Generate returns the history of a seed.
+//
+// Each seed has its own mix: about half of all faults never occur in it, so that the others meet often enough. And it favours near
+// ties, which plain chance hardly ever makes: a call reaches a bare majority, or one node less; what it left there is then
+// harmed; and the next NameNode hears of as few of those nodes as a majority allows.
+func Generate(seed uint64) History {
+	g := &generator{Rand: rand.New(rand.NewPCG(seed, 0x6a6f75726e616c))}
+	g.chooseMix()
+	h := History{Seed: seed, Site: g.site()}
+	g.nodes = h.Nodes
+	g.add(g.nameNodeStep(Activate, 0))
+	for length := 8 + g.IntN(32); len(g.steps) < length; {
+		switch n := g.IntN(100); {
+		case n < g.ties:
+			g.nearTie()
+		case n < g.ties+(100-g.ties)/2:
+			g.work()
+		default:
+			g.anyFault()
+		}
+	}
+	h.Steps = g.steps
+	return h
+}
+
+// generator keeps a guess of what the steps so far have done.
+type generator struct {
+	*rand.Rand
+	steps []Step
+
+	faults  []Kind // of this seed, each as often as it is likely
+	harms   []Kind // those of them that hit what one node has
+	fates   []Fate
+	ties    int // in percent: how often the next steps are a near tie
+	mishaps int // and how often any other step of a NameNode has a mishap
+	body    int // the longest operation
+
+	nodes  int
+	active int
+	down   [MaxNodes]bool
+	held   [NameNodes]bool
+}
+
+func oneOf[T any](g *generator, list ...T) T { return list[g.IntN(len(list))] }
+
+func (g *generator) chance(percent int) bool { return g.IntN(100) < percent }
+
+func (g *generator) site() Site {
+	s := Site{
+		Nodes: oneOf(g, 1, 3, 3, 3, 3, 3, 3, 3, 5, 5), SyncEvery: oneOf(g, 0, 0, 3*time.Second, 10*time.Second, 2*time.Minute),
+		Tailing: g.chance(50), SyncedWrites: g.chance(15), ScrubEvery: oneOf(g, 4*time.Second, 10*time.Second, time.Minute),
+		FullSize: g.chance(1), StaysDown: -1,
+	}
+	s.SyncFormat = s.SyncEvery > 0 && g.chance(50)
+	if s.Nodes > 1 && g.chance(25) {
+		s.StaysDown = g.IntN(s.Nodes)
+	}
+	return s
+}
+
+func (g *generator) chooseMix() {
+	for _, fault := range []struct {
+		Kind
+		percent int // of the seeds that have it
+		harms   bool
+	}{
+		{Stop, 50, true}, {Kill, 60, true}, {PowerCut, 60, true}, {Pause, 20, false}, {Wipe, 35, true}, {Grow, 8, false},
+		{WrongBit, 45, true}, {WrongPlace, 25, true}, {LostWrite, 15, true}, {LostFile, 15, true},
+		{FailDisk, 25, false}, {SlowDisk, 15, false}, {FillDisk, 20, false}, {JumpClock, 15, false}, {Cut, 35, false},
+		{Upgrade, 15, false}, {Discard, 12, false}, {Format, 8, false}, {Die, 40, false}, {Shutdown, 30, false},
+		{Sleep, 60, false}, {Probe, 20, false},
+	} {
+		if !g.chance(fault.percent) {
+			continue
+		}
+		for range 1 + g.IntN(3) {
+			if g.faults = append(g.faults, fault.Kind); fault.harms {
+				g.harms = append(g.harms, fault.Kind)
+			}
+		}
+	}
+	g.fates = []Fate{Lost, Lost}
+	for fate := AnswerLost; fate < Fates; fate++ {
+		if g.chance(45) {
+			g.fates = append(g.fates, fate)
+		}
+	}
+	g.ties, g.mishaps, g.body = oneOf(g, 5, 20, 40), oneOf(g, 0, 15, 40), oneOf(g, 20, 200, 900, 3000)
+}
+
+func (g *generator) add(s Step) {
+	g.steps = append(g.steps, s)
+	for _, m := range s.Mishaps {
+		g.held[s.NameNode] = g.held[s.NameNode] || m.Fate == Held || m.Fate == AnswerHeld
+		g.down[m.Node] = g.down[m.Node] || m.Fate == Killed || m.Fate == PowerOff
+	}
+}
+
+// callsOf are the calls of the steps of a NameNode.
+var callsOf = map[Kind][]Call{
+	Activate: {First, NewEpoch, PrepareRecovery, AcceptRecovery, AcceptRecovery, Finalize, Finalize, Manifest, StartSegment, Begin},
+	Write:    {Journal}, Roll: {Journal, Finalize, StartSegment, Begin}, Shutdown: {Journal, Finalize},
+	Purge: {First}, Tail: {First}, Upgrade: {PreUpgrade, DoUpgrade, StartSegment}, FinalizeUpgrade: {First},
+	Rollback: {DoRollback}, Discard: {Finalize, DoDiscard}, Format: {First},
+}
+
+// nameNodeStep is a step without mishaps.
+func (g *generator) nameNodeStep(kind Kind, nameNode int) Step {
+	s := Step{Kind: kind, NameNode: nameNode, Order: [MaxNodes]int(g.Perm(MaxNodes)), Patient: g.chance(25)}
+	switch kind {
+	case Activate:
+		s.N, g.active = g.IntN(2), nameNode
+	case Upgrade:
+		g.active = nameNode
+	case Write:
+		s.N, s.Pick = oneOf(g, 1, 1, 1, 2, 3, 6), uint64(1+g.IntN(g.body))
+	case Purge, Discard:
+		s.N = g.IntN(3)
+	}
+	return s
+}
+
+// act adds a step of a NameNode, now and then with mishaps.
+func (g *generator) act(kind Kind, nameNode int) {
+	s := g.nameNodeStep(kind, nameNode)
+	for calls := callsOf[kind]; len(calls) > 0 && len(s.Mishaps) < g.nodes && g.chance(g.mishaps); {
+		s.Mishaps = append(s.Mishaps, g.mishap(g.IntN(g.nodes), oneOf(g, calls...)))
+	}
+	g.add(s)
+}
+
+func (g *generator) mishap(node int, call Call) Mishap {
+	m := Mishap{Node: node, Call: call, Fate: oneOf(g, g.fates...), Onward: g.chance(50)}
+	if m.Fate >= Killed {
+		m.Op = 1 + g.IntN(oneOf(g, 2, 6, 14))
+		if call == Journal || call == Begin {
+			m.Op = 1 + g.IntN(3)
+		}
+	}
+	return m
+}
+
+// work adds what a cluster does all day, and what its operator does about a fault.
+func (g *generator) work() {
+	if node := g.IntN(g.nodes); g.down[node] {
+		g.start(node)
+	}
+	if nameNode := g.IntN(NameNodes); g.held[nameNode] {
+		g.resume(nameNode)
+	}
+	switch kind := oneOf(g, Write, Write, Write, Write, Roll, Roll, Roll, Activate, Activate, Tail, Tail, Purge); kind {
+	case Activate, Tail:
+		g.act(kind, g.IntN(NameNodes))
+	case Write, Roll:
+		if g.chance(10) { // one that has not noticed its successor
+			g.act(kind, g.IntN(NameNodes))
+			return
+		}
+		fallthrough
+	default:
+		g.act(kind, g.active)
+	}
+}
+
+func (g *generator) start(node int) {
+	g.down[node] = false
+	g.add(Step{Kind: Start, Node: node})
+}
+
+func (g *generator) resume(nameNode int) {
+	g.held[nameNode] = false
+	g.add(Step{Kind: Resume, NameNode: nameNode})
+}
+
+func (g *generator) startAll() {
+	for node := range g.nodes {
+		if g.down[node] {
+			g.start(node)
+		}
+	}
+}
+
+func (g *generator) anyFault() {
+	if len(g.faults) > 0 {
+		g.fault(oneOf(g, g.faults...), g.IntN(g.nodes))
+	}
+}
+
+// fault adds a fault, and often what follows it.
+func (g *generator) fault(kind Kind, node int) {
+	s := Step{Kind: kind, Node: node, Pick: g.Uint64()}
+	switch kind {
+	case Die, Shutdown:
+		g.act(kind, g.active)
+		g.act(Activate, g.IntN(NameNodes))
+	case Upgrade, Discard, Format:
+		g.administer(kind)
+	case Grow:
+		g.startAll()
+		g.add(s)
+		g.nodes = min(g.nodes+2, MaxNodes)
+	case Stop, Kill, PowerCut:
+		if kind != Stop && g.chance(25) {
+			s.N = 1 + g.IntN(12)
+		}
+		g.add(s)
+		if g.down[node] = true; g.chance(60) {
+			g.start(node)
+		}
+	case Wipe:
+		g.add(s)
+		if g.start(node); g.chance(85) {
+			g.add(Step{Kind: Join, Node: node, N: g.IntN(2)})
+		}
+	case WrongBit, WrongPlace, LostWrite, LostFile:
+		s.N = oneOf(g, 0, 0, 0, 0, 1, 1, 2, 3)
+		if g.add(s); g.chance(60) { // a process remembers what it has written
+			g.add(Step{Kind: oneOf(g, Stop, Kill), Node: node})
+			g.start(node)
+		}
+	case FailDisk, SlowDisk, FillDisk:
+		s.N, s.For = g.IntN(oneOf(g, 3, 12, 40))+1, oneOf(g, 30*time.Millisecond, time.Second, 25*time.Second)
+		g.lasting(s, Step{Kind: Mend, Node: node})
+	case Cut:
+		s.N = (node + 1 + g.IntN(g.nodes)) % (g.nodes + 1)
+		if s.N == g.nodes {
+			s.N = MaxNodes + g.active
+		}
+		if g.chance(50) {
+			s.Node, s.N = s.N, s.Node
+		}
+		g.lasting(s, Step{Kind: Heal})
+	case JumpClock:
+		s.N, s.For = g.IntN(2), oneOf(g, time.Second, time.Minute, 48*time.Hour)
+		g.add(s)
+	default:
+		s.For = oneOf(g, 1100*time.Millisecond, 1100*time.Millisecond, 3*time.Second, 7*time.Second, 21*time.Second)
+		g.add(s)
+	}
+}
+
+// lasting adds a fault, some work, and mostly its end.
+func (g *generator) lasting(fault, end Step) {
+	g.add(fault)
+	for range 1 + g.IntN(3) {
+		g.work()
+	}
+	if g.chance(75) {
+		g.add(end)
+	}
+}
+
+// administer adds an operation that needs all nodes, and what an administrator does after it.
+func (g *generator) administer(kind Kind) {
+	g.startAll()
+	g.act(kind, g.IntN(NameNodes))
+	if kind == Upgrade {
+		for range g.IntN(4) {
+			g.work()
+		}
+		if g.chance(40) {
+			g.nearTie()
+		}
+		g.startAll()
+		g.act(oneOf(g, Rollback, Rollback, FinalizeUpgrade), g.IntN(NameNodes))
+	}
+	g.act(Activate, g.IntN(NameNodes))
+}
+
+// nearTie adds a call that reaches a bare majority or just fails to, harm to nodes that it has reached, and a NameNode that takes
+// over without some of them.
+func (g *generator) nearTie() {
+	if g.chance(70) {
+		g.startAll()
+	}
+	nodes, majority := g.Perm(g.nodes), Majority(g.nodes)
+	old := g.active
+	kind := oneOf(g, Write, Write, Write, Roll, Roll, Activate, Activate)
+	if kind == Activate {
+		g.active = g.IntN(NameNodes)
+	}
+	s, call := g.nameNodeStep(kind, g.active), oneOf(g, callsOf[kind]...)
+	reached := nodes[:oneOf(g, majority, majority, majority, majority-1, majority-1, 0)]
+	for _, node := range nodes[len(reached):] {
+		m := g.mishap(node, call)
+		m.Onward = g.chance(80)
+		s.Mishaps = append(s.Mishaps, m)
+	}
+	if g.add(s); g.chance(25) {
+		g.act(oneOf(g, Write, Roll, Tail), g.active)
+	}
+
+	for n := oneOf(g, 0, 1, 1, 1, 2); n > 0 && len(g.harms) > 0; n-- {
+		g.fault(oneOf(g, g.harms...), nodes[g.IntN(max(len(reached), oneOf(g, 1, g.nodes)))])
+	}
+	if g.chance(80) {
+		g.startAll()
+	}
+	if g.chance(25) { // the old writer goes on first
+		g.without(oneOf(g, Write, Roll, Roll), oneOf(g, old, g.active), nodes)
+	}
+	g.without(Activate, g.IntN(NameNodes), nodes)
+	if g.chance(40) { // or after its successor
+		if g.held[old] {
+			g.resume(old)
+		}
+		g.without(oneOf(g, Write, Roll), old, nodes)
+	}
+}
+
+// without adds a step that does not reach a minority, mostly of the first of the nodes.
+func (g *generator) without(kind Kind, nameNode int, nodes []int) {
+	s, majority := g.nameNodeStep(kind, nameNode), Majority(g.nodes)
+	left := slices.Clone(nodes[:oneOf(g, majority, majority, g.nodes)])
+	g.Shuffle(len(left), func(i, j int) { left[i], left[j] = left[j], left[i] })
+	for _, node := range left[:oneOf(g, g.nodes-majority, g.nodes-majority, g.nodes-majority, 0)] {
+		s.Mishaps = append(s.Mishaps, Mishap{Node: node, Call: First, Fate: Lost, Onward: true})
+	}
+	g.add(s)
+}

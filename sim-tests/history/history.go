@@ -1,0 +1,208 @@
+// Package history has what happens to a quorum of JournalNodes, as data that follows from a seed. The simulation runs it on nodes in
+// memory, and compat-tests/judge on processes under Hadoop's client.
+//
+// A history is made before it runs, so a step may find nothing to do, as a write by a NameNode that is not active. It is then
+// skipped. That is why any part of a history is one too.
+package history
+
+import "time"
+
+const (
+	// NameNodes is how many NameNodes a history has, MaxNodes how many JournalNodes at most. Both count from 0.
+	NameNodes, MaxNodes = 3, 5
+)
+
+// History begins with JournalNodes that run and were just formatted by a NameNode. None is active.
+type History struct {
+	Seed uint64
+	Site
+	Steps []Step
+}
+
+// Site is the configuration.
+type Site struct {
+	// Nodes is 1, 3 or 5, until a Grow.
+	Nodes int
+	// SyncEvery is dfs.journalnode.sync.interval; 0: dfs.journalnode.enable.sync is false.
+	SyncEvery time.Duration
+	// SyncFormat is dfs.journalnode.enable.sync.format, Tailing dfs.ha.tail-edits.in-progress, SyncedWrites
+	// dfs.namenode.edits.noeditlogchannelflush.
+	SyncFormat, Tailing, SyncedWrites bool
+	// ScrubEvery is the pause between two scrubs.
+	ScrubEvery time.Duration
+	// FullSize: segments are padded and space is reserved as in production. Otherwise both are small, which is much faster.
+	FullSize bool
+	// StaysDown is a node that is not started again when the faults stop, -1 if none is.
+	StaysDown int
+}
+
+// Step is one thing that happens. Its Kind says which fields count.
+type Step struct {
+	Kind     Kind
+	NameNode int
+	Node     int
+	N        int
+	For      time.Duration
+	// Pick decides what is left to chance, as which bit or which sectors.
+	Pick uint64
+
+	// Of a NameNode's step: the answers to each call come in this Order of nodes, and it goes on with the first majority, or with
+	// all that answer soon if it is Patient.
+	Order   [MaxNodes]int
+	Patient bool
+	Mishaps []Mishap
+}
+
+// Kind is what a step does.
+type Kind int
+
+// What a NameNode does. It dies of a call that no majority answers, as a real one does.
+const (
+	// Activate ends the NameNode's process, if it has one, and lets a new one become active: an epoch, the recovery, the log read
+	// from the last image (N is 0) or from where this NameNode had read it (N is 1), a segment and its first transaction.
+	Activate Kind = iota
+	// Write writes one batch of N transactions, of which each has a body of Pick bytes.
+	Write
+	// Roll writes the segment's last transaction, finalizes it and begins the next one.
+	Roll
+	// Purge takes an image at the end of the finalized segment that has N more after it, and purges the log up to there.
+	Purge
+	// Shutdown is the first half of Roll, and the end of the process.
+	Shutdown
+	// Die ends the process. A call that is Held is on its way already, and still arrives at the next Resume.
+	Die
+	// Resume lets the calls and answers go on that are held.
+	Resume
+	// Tail reads what is new, as a standby does. It needs no active NameNode.
+	Tail
+
+	// What an administrator does through a NameNode, when all others are ended and none of their calls is on its way. These
+	// calls need every node. A Rollback, Discard or Format that fails is repeated before a NameNode becomes active again.
+
+	// Upgrade is Activate with doPreUpgrade and doUpgrade before the segment.
+	Upgrade
+	// FinalizeUpgrade is doFinalize.
+	FinalizeUpgrade
+	// Rollback is doRollback, if all nodes say that they can.
+	Rollback
+	// Discard is an epoch, the recovery, and discardSegments from the segment on that has N more after it.
+	Discard
+	// Format formats all nodes by force for a new namespace.
+	Format
+
+	// What happens to a Node.
+
+	// Stop is SIGTERM.
+	Stop
+	// Kill is SIGKILL: at once if N is 0, else before the Nth change on its disk from now on.
+	Kill
+	// PowerCut is Kill that also loses what was not synced, in whole or in part.
+	PowerCut
+	// Start starts it, if it does not run.
+	Start
+	// Pause stops the process For a time, in which the next steps go on.
+	Pause
+	// Wipe kills it and gives it an empty disk. It is skipped if a majority would then have forgotten its promises. Calls that
+	// are held are lost: see "One history is left" in docs/internals/durability.md.
+	Wipe
+	// Join formats a wiped node like the others: by the command (N is 0), or by a NameNode's format without force (N is 1).
+	Join
+	// Grow adds two nodes, by the steps in docs/operations.md.
+	Grow
+
+	// What happens to a Node's disk. N is which segment is hit, counted from the newest, see Spoil.
+
+	// WrongBit changes one bit of a transaction.
+	WrongBit
+	// WrongPlace is a write to the wrong place: it replaces a sector by other transactions.
+	WrongPlace
+	// LostWrite makes a sector padding again. That may be undetectable, so it is skipped unless each majority has a good copy.
+	LostWrite
+	// LostFile removes a finalized segment, on the same condition.
+	LostFile
+	// FailDisk lets the Nth operation from now on fail, and if Pick is odd all after it, until Mend. A failed sync loses pages.
+	FailDisk
+	// SlowDisk lets each sync take For so long, until Mend.
+	SlowDisk
+	// FillDisk leaves N blocks of 4 KiB free, until Mend.
+	FillDisk
+	// Mend ends those three.
+	Mend
+	// JumpClock sets the clock by which files are dated For so much forward, or back if N is 1.
+	JumpClock
+
+	// Cut loses what host Node sends to host N, until Heal: without a word if Pick is odd, else connections are refused. Hosts
+	// from MaxNodes on are NameNodes.
+	Cut
+	// Heal ends all cuts.
+	Heal
+	// Sleep lets time pass.
+	Sleep
+	// Probe ends the faults of disks and network, and checks /in-quorum, and safe-to-restart of Node, against the writer.
+	Probe
+
+	// Kinds is the number of kinds.
+	Kinds
+)
+
+// Mishap is what happens to one call of a NameNode's step on its way to one node.
+type Mishap struct {
+	Node int
+	// Call is which one. The first such call of the step is meant.
+	Call Call
+	Fate Fate
+	// Op is before which change of the disk the node is hit, from 1 on, for Killed, PowerOff and DiskError.
+	Op int
+	// Onward: all later calls of the step to that node are Lost.
+	Onward bool
+}
+
+// Call is a method of QJournalProtocol, or one of the names below.
+type Call string
+
+// The calls that mishaps name.
+const (
+	// First is the first call of the step, whichever that is.
+	First           Call = "the first call"
+	NewEpoch        Call = "newEpoch"
+	PrepareRecovery Call = "prepareRecovery"
+	AcceptRecovery  Call = "acceptRecovery"
+	Finalize        Call = "finalizeLogSegment"
+	Manifest        Call = "getEditLogManifest"
+	StartSegment    Call = "startLogSegment"
+	// Begin is the journal call with the first transaction of a segment, Journal any other.
+	Begin      Call = "the segment's first batch"
+	Journal    Call = "journal"
+	PreUpgrade Call = "doPreUpgrade"
+	DoUpgrade  Call = "doUpgrade"
+	DoRollback Call = "doRollback"
+	DoDiscard  Call = "discardSegments"
+)
+
+// Fate is what becomes of a call.
+type Fate int
+
+const (
+	// Lost does not arrive, and fails at once.
+	Lost Fate = iota
+	// AnswerLost arrives, and fails.
+	AnswerLost
+	// Held arrives after the NameNode's next Resume, and its later calls to that node wait behind it. A NameNode that needs the
+	// answer waits as long, as in a garbage collection, while the history goes on; its other steps are skipped meanwhile.
+	Held
+	// AnswerHeld is the same for the answer of a call that has arrived.
+	AnswerHeld
+	// Killed, PowerOff and DiskError are Kill, PowerCut and FailDisk in the middle of the call.
+	Killed
+	PowerOff
+	DiskError
+
+	// Fates is the number of fates.
+	Fates
+)
+
+// ByNameNode reports whether NameNode, Order, Patient and Mishaps count for a step of this kind.
+func (k Kind) ByNameNode() bool { return k <= Format }
+
+// Majority is how many of so many nodes a writer needs.
+func Majority(nodes int) int { return nodes/2 + 1 }

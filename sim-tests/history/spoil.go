@@ -1,0 +1,83 @@
+package history
+
+import (
+	"bytes"
+	"encoding/binary"
+	"hash/crc32"
+	"math/rand/v2"
+)
+
+const (
+	headerLen = 8
+	sector    = 512
+	// A frame is an opcode, the length of what follows, a txid, the body and a checksum.
+	txidAt, bodyAt, checksumLen = 5, 13, 4
+)
+
+// Frame is a transaction in a segment's file.
+type Frame struct {
+	TxID  int64
+	At    int
+	Bytes []byte
+}
+
+// AppendFrame appends a transaction to b.
+func AppendFrame(b []byte, op byte, txid int64, body []byte) []byte {
+	at := len(b)
+	b = binary.BigEndian.AppendUint32(append(b, op), uint32(bodyAt-txidAt+len(body)+checksumLen))
+	b = append(binary.BigEndian.AppendUint64(b, uint64(txid)), body...)
+	return binary.BigEndian.AppendUint32(b, crc32.ChecksumIEEE(b[at:]))
+}
+
+// FrameAt returns the frame that begins at an offset, if it is there with a good checksum. It shares no code with the product.
+func FrameAt(file []byte, at int) (Frame, bool) {
+	if len(file)-at < bodyAt+checksumLen || file[at] == 0xFF {
+		return Frame{}, false
+	}
+	sum := at + txidAt + int(binary.BigEndian.Uint32(file[at+1:])) - checksumLen
+	if sum < at+bodyAt || sum+checksumLen > len(file) || crc32.ChecksumIEEE(file[at:sum]) != binary.BigEndian.Uint32(file[sum:]) {
+		return Frame{}, false
+	}
+	return Frame{TxID: int64(binary.BigEndian.Uint64(file[at+txidAt:])), At: at, Bytes: file[at : sum+checksumLen]}, true
+}
+
+// Frames returns the good frames of a segment's file, also those after damage.
+func Frames(file []byte) (frames []Frame) {
+	end := len(bytes.TrimRight(file, "\xff"))
+	for at := headerLen; at < end; {
+		f, ok := FrameAt(file, at)
+		if ok {
+			frames = append(frames, f)
+		}
+		at += max(len(f.Bytes), 1)
+	}
+	return frames
+}
+
+// Spoil returns the bytes that a WrongBit, WrongPlace or LostWrite puts into a segment's file, and where; nil if it has no
+// transaction. Half of the time the last one is hit.
+func (s Step) Spoil(file []byte) (wrong []byte, at int) {
+	frames, r := Frames(file), rand.New(rand.NewPCG(s.Pick, 0))
+	if len(frames) == 0 {
+		return nil, 0
+	}
+	hit := frames[len(frames)-1-r.IntN(2)*r.IntN(len(frames))]
+	at = hit.At + r.IntN(len(hit.Bytes))
+	if r.IntN(3) == 0 { // few of a frame's bytes say where it ends
+		at = hit.At + r.IntN(bodyAt)
+	}
+	if s.Kind == WrongBit {
+		return []byte{file[at] ^ 1<<r.IntN(8)}, at
+	}
+	at -= at % sector
+	size := min(sector, len(file)-at)
+	if s.Kind == LostWrite {
+		start := max(at, headerLen) // the header was synced before the first transaction was written
+		return bytes.Repeat([]byte{0xFF}, at+size-start), start
+	}
+	var other []byte // of another journal, from any offset on
+	for txid := 1000 + r.Int64N(1000); len(other) < 2*sector; txid++ {
+		other = AppendFrame(other, 3, txid, bytes.Repeat([]byte{byte('a' + r.IntN(26))}, r.IntN(200)))
+	}
+	return other[r.IntN(sector):][:size], at
+}
