@@ -37,8 +37,8 @@ type Fetcher struct {
 	Identify func(req *http.Request) error
 	// Plain, if not nil, is called for each fetch without TLS.
 	Plain func(host string)
-
-	dial func(ctx context.Context, network, addr string) (net.Conn, error) // nil: a net.Dialer
+	// Dial opens the connections; nil: a net.Dialer does.
+	Dial func(ctx context.Context, network, addr string) (net.Conn, error)
 }
 
 // CheckURL returns a java.net.MalformedURLException for what new java.net.URL refuses, and for URLs of HTTP that Fetch would
@@ -221,13 +221,15 @@ func (f *Fetcher) client(secure *tls.Config) *http.Client {
 	connect, read := f.ConnectTimeout, f.ReadTimeout
 	setDefault(&connect, 60*time.Second)
 	setDefault(&read, 60*time.Second)
-	dial := f.dial
+	dial := f.Dial
 	if dial == nil {
-		dial = (&net.Dialer{Timeout: connect}).DialContext
+		dial = new(net.Dialer).DialContext
 	}
 	return &http.Client{
 		Transport: &http.Transport{
 			DialContext: func(ctx context.Context, network, addr string) (net.Conn, error) {
+				ctx, cancel := context.WithTimeout(ctx, connect)
+				defer cancel()
 				conn, err := dial(ctx, network, addr)
 				if err != nil {
 					return nil, err

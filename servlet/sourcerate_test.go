@@ -85,7 +85,7 @@ func fetchFrom(t *testing.T, s *slowSource, trust *tls.Config, dst io.Writer) (n
 	f := Fetcher{
 		Patient: s.borne,
 		TLS:     func(context.Context, string) (*tls.Config, error) { return trust, nil },
-		dial:    func(context.Context, string, string) (net.Conn, error) { return here, nil },
+		Dial:    func(context.Context, string, string) (net.Conn, error) { return here, nil },
 	}
 	url := "http://example.com/getJournal"
 	if s.keys != nil {

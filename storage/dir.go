@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"gojn/storage/editlog"
 	"gojn/storage/reserve"
 	"gojn/storage/smallfile"
 	"gojn/storage/vfs"
@@ -24,6 +25,16 @@ type Options struct {
 	SyncedWrites bool
 	// Reserve is the space to keep for what must be written to a full disk. It is made with the first segment.
 	Reserve reserve.Size
+	// Padding is the size with which a segment begins, and a bound on the steps by which it grows. 0 or more than Java's 1 MiB means
+	// that; the simulation takes less, to be fast.
+	Padding int
+}
+
+func (o Options) padding() int {
+	if o.Padding <= 0 {
+		return editlog.PreallocateSize
+	}
+	return min(max(o.Padding, smallBlock), editlog.PreallocateSize)
 }
 
 // State is what a journal's directory is to this process (Java Storage.StorageState, after recovery).

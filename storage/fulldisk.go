@@ -44,7 +44,7 @@ func (d *Dir) roomForSegment() error {
 
 // createInRoom is CreateSegment with as much padding as there is room for.
 func (d *Dir) createInRoom(first TxID, layout int32) (*SegmentWriter, error) {
-	block := firstBlock(layout)
+	block := firstBlock(layout)[:d.o.padding()]
 	for {
 		w, err := createSegment(d.data, d.CurrentDir(), first, block, d.o.SyncedWrites)
 		switch {
@@ -63,7 +63,7 @@ func (d *Dir) nearlyFull() bool {
 		return false
 	}
 	info, err := d.data.Statfs(d.o.Root)
-	return s.Short() || err == nil && info.FreeBytes < editlog.PreallocateSize
+	return s.Short() || err == nil && info.FreeBytes < uint64(d.o.padding())
 }
 
 // cutPadding frees the blocks of a segment that hold nothing but padding; with room on the disk they stay, as in Java. No block

@@ -5,9 +5,9 @@ import (
 	"io/fs"
 	"slices"
 	"strings"
-	"sync"
 
 	"gojn/internal/javaerr"
+	"gojn/internal/longlock"
 	"gojn/storage/smallfile"
 	"gojn/storage/vfs"
 )
@@ -65,10 +65,10 @@ type Purging struct {
 	segments []Segment // all that left the index to be removed, sorted
 	asides   []string  // files that are no segments any more
 
-	mu     sync.Mutex // held for each operation in current/, and guards what is below
-	over   bool       // nothing is changed in current/ any more
-	left   []Segment  // of segments
-	stuck  []stuck    // of segments
+	mu     longlock.Mutex // held for each operation in current/, and guards what is below
+	over   bool           // nothing is changed in current/ any more
+	left   []Segment      // of segments
+	stuck  []stuck        // of segments
 	result PurgeResult
 	err    error // of listing or syncing current/
 }

@@ -64,7 +64,7 @@ func (d *Dir) StartSegment(first TxID, layout int32) (*SegmentWriter, error) {
 		d.statusOf(name).replaced()
 		if w, err = d.createInRoom(first, layout); err == nil {
 			d.urgent = false
-			w.room = d.reserve.FillForPromises
+			w.room, w.step = d.reserve.FillForPromises, min(growStep, int64(d.o.padding()))
 			d.statuses.Store(name, w.status) // before the index has it
 		}
 		return err

@@ -62,6 +62,7 @@ type SegmentWriter struct {
 	first    TxID
 	syncless bool  // the file is open with O_DSYNC
 	size     int64 // of the file, padding included
+	step     int64 // by which it grows
 	failed   error // first error of Append or Sync
 	unsynced bool  // that was, or since then there was, a failed sync
 	closed   bool
@@ -97,7 +98,7 @@ func createSegment(fsys vfs.FS, dir string, first TxID, block []byte, syncedWrit
 	if err != nil {
 		return nil, err
 	}
-	w := &SegmentWriter{file: file, first: first, syncless: syncedWrites, status: new(fileStatus)}
+	w := &SegmentWriter{file: file, first: first, syncless: syncedWrites, step: growStep, status: new(fileStatus)}
 	w.status.verified.Store(true)
 	w.status.visible.Store(editlog.HeaderLen)
 	if err := w.begin(fsys, dir, block); err != nil {
@@ -146,7 +147,7 @@ func (w *SegmentWriter) Append(records []byte) error {
 				return w.fail(err)
 			}
 		}
-		missing := roundUp(end, growStep) - w.size
+		missing := roundUp(end, w.step) - w.size
 		block := padding[:min(missing, int64(len(padding)))]
 		if _, err := vfs.Preallocate(w.file, block, w.size); err != nil {
 			if vfs.NoSpace(err) {

@@ -11,6 +11,7 @@ import (
 
 	"gojn/internal/javaerr"
 	"gojn/internal/loglimit"
+	"gojn/internal/longlock"
 	"gojn/internal/peers"
 	"gojn/jnserver/journal"
 	"gojn/storage"
@@ -23,8 +24,8 @@ type journalSyncer struct {
 	configured []peers.Journal
 	log        *slog.Logger
 	repeated   *loglimit.Logger
-	badCopies  sync.Map   // copyID to the time when it was found bad
-	promoting  sync.Mutex // held while a segment is moved in: two at once would sync the directory under the journal's lock
+	badCopies  sync.Map       // copyID to the time when it was found bad
+	promoting  longlock.Mutex // held while a segment is moved in: two at once would sync the directory under the journal's lock
 }
 
 func (s *Syncer) newJournal(j *journal.Journal, configured []peers.Journal) *journalSyncer {

@@ -15,10 +15,7 @@ import (
 	"gojn/internal/admin"
 	"gojn/internal/daemon"
 	"gojn/internal/hadoopconf"
-	"gojn/internal/quorum"
-	"gojn/jnserver"
 	"gojn/jnserver/journal"
-	"gojn/storage"
 	"gojn/storage/vfs"
 )
 
@@ -60,7 +57,7 @@ func allowVote(c *cli.Context) error {
 	return nil
 }
 
-func grantVote(c *cli.Context) (result string, err error) {
+func grantVote(c *cli.Context) (string, error) {
 	args, err := parseStrictly(c)
 	reason := strings.TrimSpace(c.String("reason"))
 	switch {
@@ -83,56 +80,9 @@ func grantVote(c *cli.Context) (result string, err error) {
 	if err != nil {
 		return "", err
 	}
-	d, err := storage.Open(storage.Options{FS: vfs.OS(), Root: root, LockOwner: jnserver.LockOwner(), Now: time.Now})
-	if err != nil {
-		return "", fmt.Errorf("%w; is the node stopped?", err)
-	}
-	defer func() { err = errors.Join(err, d.Close()) }()
-	switch {
-	case d.State() != storage.Normal:
-		return "", errors.Join(fmt.Errorf("%s is not formatted", root), d.Problem())
-	case !d.Vote().Withheld:
-		return "nothing to do: the journal in " + root + " votes", nil
-	}
-	atRisk, promised, refusal := daemon.CheckAllowVote(settings, jid)
-	if refusal != nil && !c.Bool("accept-loss") {
-		return "", fmt.Errorf("%w. If the other nodes are gone for good: --accept-loss", refusal)
-	}
 	note := fmt.Sprintf("%s %s: %s", time.Now().UTC().Format(time.RFC3339), currentUser(), reason)
-	log := daemon.NewLogger(c.App.ErrWriter)
-	if refusal != nil {
-		note += " (--accept-loss)"
-		log.Warn("edits may be lost", "reason", refusal)
-	}
-	log.Warn("the journal is allowed to vote, although it does not know what it has promised", "dir", root, "note", note)
-	if err := keepFenced(d, promised); err != nil {
-		return "", err
-	}
-	if err := d.GrantVote(note); err != nil {
-		return "", err
-	}
-	return "the journal in " + root + " votes from now on; start the node" + lossWarning(refusal, atRisk), nil
-}
-
-// keepFenced records what other nodes have promised. A journal that votes asks nobody, and would accept a writer that they have fenced.
-func keepFenced(d *storage.Dir, promised storage.Epoch) error {
-	own, err := d.PromisedEpoch()
-	if err != nil || promised <= own || promised > quorum.MaxLearned {
-		return err
-	}
-	return d.SetPromisedEpoch(promised)
-}
-
-// lossWarning is what --accept-loss may cost.
-func lossWarning(refusal error, atRisk []string) string {
-	if refusal == nil {
-		return ""
-	}
-	others := "other nodes"
-	if len(atRisk) > 0 {
-		others = strings.Join(atRisk, ", ")
-	}
-	return ". A NameNode may now become active without " + others + ": edits that were acknowledged only there are then lost"
+	request := daemon.VoteRequest{FS: vfs.OS(), Root: root, Note: note, AcceptLoss: c.Bool("accept-loss")}
+	return daemon.Options{}.AllowVote(settings, request, daemon.NewLogger(c.App.ErrWriter))
 }
 
 // journalDir finds the one directory that the configuration has for the journal.
@@ -160,7 +110,7 @@ func journalDir(settings *hadoopconf.JournalNode, jid string) (string, error) {
 	default:
 		return "", fmt.Errorf("there are several journals %s: %s; choose with -D dfs.journalnode.edits.dir", jid, strings.Join(found, ", "))
 	}
-	return found[0], admin.CheckOwner(found[0])
+	return found[0], admin.CheckOwner(vfs.OS(), found[0])
 }
 
 // currentUser is the user that runs the command, and the machine.

@@ -6,10 +6,12 @@
 package admin
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"log/slog"
+	"net"
 	"net/url"
 	"slices"
 	"strings"
@@ -20,6 +22,7 @@ import (
 	"gojn/internal/nodetls"
 	"gojn/internal/peers"
 	"gojn/servlet"
+	"gojn/storage/vfs"
 )
 
 // Options say which nodes are asked, and how.
@@ -31,6 +34,9 @@ type Options struct {
 	URLs []string
 	// Timeout limits each node's answers by RPC, and again those by HTTP.
 	Timeout time.Duration
+	// FS has this machine's journals, and Dial opens the connections; nil: the operating system.
+	FS   vfs.FS
+	Dial func(ctx context.Context, network, address string) (net.Conn, error)
 }
 
 // Cluster is the JournalNodes of a configuration. Its methods may be called from any goroutine.
@@ -39,6 +45,7 @@ type Cluster struct {
 	Settings *hadoopconf.JournalNode
 	// Journals are those that Options chose, at least one.
 	Journals []peers.Journal
+	FS       vfs.FS
 
 	options Options
 	peers   *peers.Peers
@@ -56,8 +63,10 @@ func Open(ctx context.Context, o Options) (*Cluster, error) {
 	if err != nil {
 		return nil, err
 	}
-	c := &Cluster{Conf: conf, Settings: s, options: o, logins: logIn(s), tls: nodetls.NewClient(s.HTTPSClient, slog.New(slog.DiscardHandler))}
-	config := peers.Config{SharedEdits: s.SharedEdits, Timeout: o.Timeout, SourceTimeout: o.Timeout, Listen: peers.ListenAddress(ctx, s.RPC.Listen())}
+	c := &Cluster{Conf: conf, Settings: s, FS: cmp.Or(o.FS, vfs.OS()), options: o, logins: logIn(s),
+		tls: nodetls.NewClient(s.HTTPSClient, slog.New(slog.DiscardHandler))}
+	config := peers.Config{SharedEdits: s.SharedEdits, Timeout: o.Timeout, SourceTimeout: o.Timeout, Dial: o.Dial,
+		Listen: peers.ListenAddress(ctx, s.RPC.Listen())}
 	c.node.Secure(&config)
 	c.peers = peers.New(config)
 	configured, errs := c.peers.Journals()
@@ -90,7 +99,7 @@ func (c *Cluster) mayCall() bool { return !c.Settings.Security.Kerberos || c.nod
 
 // HTTP returns a client of a JournalNode or a NameNode, such as https://jn1:8481, with the cluster's TLS and the user's ticket.
 func (c *Cluster) HTTP(ctx context.Context, base string) (nodeclient.Client, error) {
-	client := nodeclient.Client{URL: base, Identify: c.addTicket}
+	client := nodeclient.Client{URL: base, Identify: c.addTicket, Dial: c.options.Dial}
 	u, err := url.Parse(base)
 	if err == nil && u.Scheme == "https" {
 		client.TLS, err = c.tls.Config(ctx, u.Hostname())
@@ -100,7 +109,7 @@ func (c *Cluster) HTTP(ctx context.Context, base string) (nodeclient.Client, err
 
 // Fetcher is the same for files: it checks their length and digest, and gives up after a minute without a byte.
 func (c *Cluster) Fetcher() *servlet.Fetcher {
-	return &servlet.Fetcher{ConnectTimeout: c.options.Timeout, Patient: true, TLS: c.tls.Config, Identify: c.addTicket}
+	return &servlet.Fetcher{ConnectTimeout: c.options.Timeout, Patient: true, TLS: c.tls.Config, Identify: c.addTicket, Dial: c.options.Dial}
 }
 
 // Sleep waits for d; the error is the cause of ctx if that ends before.

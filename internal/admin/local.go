@@ -31,8 +31,8 @@ type Local struct {
 }
 
 // CheckOwner returns an error unless dir belongs to this user: the node might not be able to open what another one writes.
-func CheckOwner(dir string) error {
-	info, err := os.Stat(dir)
+func CheckOwner(fsys vfs.FS, dir string) error {
+	info, err := fsys.Stat(dir)
 	if err != nil {
 		return err
 	}
@@ -45,7 +45,7 @@ func CheckOwner(dir string) error {
 // OpenLocal opens the journal in root, an absolute path that need not exist. The error wraps vfs.ErrLocked if a node has it open.
 func (c *Cluster) OpenLocal(root string) (*Local, error) {
 	others := &offers{Peers: c.peers}
-	env := journal.Env{FS: vfs.OS(), Clock: clock{}, Fetcher: c.Fetcher(), Holders: others, CurrentPerm: c.Settings.EditsDirPerm,
+	env := journal.Env{FS: c.FS, Clock: clock{}, Fetcher: c.Fetcher(), Holders: others, CurrentPerm: c.Settings.EditsDirPerm,
 		LockOwner: jnserver.LockOwner()}
 	j, err := journal.OpenJournal(env, filepath.Base(root), root)
 	return &Local{j, c, others}, err

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net/url"
+	"path"
 	"strings"
 	"time"
 
@@ -15,16 +16,79 @@ import (
 	"gojn/internal/nodetls"
 	"gojn/internal/peers"
 	"gojn/internal/quorum"
+	"gojn/jnserver"
 	"gojn/storage"
+	"gojn/storage/vfs"
 )
 
 // askVotersTimeout is how long the other nodes may take, all together.
 const askVotersTimeout = 15 * time.Second
 
-// CheckAllowVote asks the other nodes whether this one, which is stopped, may vote for a journal without the risk that a NameNode
+// VoteRequest is what the command allow-vote is told.
+type VoteRequest struct {
+	FS   vfs.FS
+	Root string // the journal's directory
+	// Note is who wants it, when and why.
+	Note       string
+	AcceptLoss bool
+}
+
+// AllowVote lets a journal of a stopped node vote, and returns what it did, for the operator.
+func (o Options) AllowVote(s *hadoopconf.JournalNode, r VoteRequest, log *slog.Logger) (result string, err error) {
+	d, err := storage.Open(storage.Options{FS: r.FS, Root: r.Root, LockOwner: jnserver.LockOwner(), Now: time.Now})
+	if err != nil {
+		return "", fmt.Errorf("%w; is the node stopped?", err)
+	}
+	defer func() { err = errors.Join(err, d.Close()) }()
+	switch {
+	case d.State() != storage.Normal:
+		return "", errors.Join(fmt.Errorf("%s is not formatted", r.Root), d.Problem())
+	case !d.Vote().Withheld:
+		return "nothing to do: the journal in " + r.Root + " votes", nil
+	}
+	atRisk, promised, refusal := o.checkAllowVote(s, path.Base(r.Root))
+	if refusal != nil && !r.AcceptLoss {
+		return "", fmt.Errorf("%w. If the other nodes are gone for good: --accept-loss", refusal)
+	}
+	if refusal != nil {
+		r.Note += " (--accept-loss)"
+		log.Warn("edits may be lost", "reason", refusal)
+	}
+	log.Warn("the journal is allowed to vote, although it does not know what it has promised", "dir", r.Root, "note", r.Note)
+	if err := keepFenced(d, promised); err != nil {
+		return "", err
+	}
+	if err := d.GrantVote(r.Note); err != nil {
+		return "", err
+	}
+	return "the journal in " + r.Root + " votes from now on; start the node" + lossWarning(refusal, atRisk), nil
+}
+
+// keepFenced records what other nodes have promised. A journal that votes asks nobody, and would accept a writer that they have fenced.
+func keepFenced(d *storage.Dir, promised storage.Epoch) error {
+	own, err := d.PromisedEpoch()
+	if err != nil || promised <= own || promised > quorum.MaxLearned {
+		return err
+	}
+	return d.SetPromisedEpoch(promised)
+}
+
+// lossWarning is what --accept-loss may cost.
+func lossWarning(refusal error, atRisk []string) string {
+	if refusal == nil {
+		return ""
+	}
+	others := "other nodes"
+	if len(atRisk) > 0 {
+		others = strings.Join(atRisk, ", ")
+	}
+	return ". A NameNode may now become active without " + others + ": edits that were acknowledged only there are then lost"
+}
+
+// checkAllowVote asks the other nodes whether this one, which is stopped, may vote for a journal without the risk that a NameNode
 // becomes active without acknowledged edits. An error is why not, and what to do. atRisk are the nodes that a NameNode would no
 // longer need, promised the highest epoch that one of those that answered has promised.
-func CheckAllowVote(s *hadoopconf.JournalNode, jid string) (atRisk []string, promised storage.Epoch, err error) {
+func (o Options) checkAllowVote(s *hadoopconf.JournalNode, jid string) (atRisk []string, promised storage.Epoch, err error) {
 	ctx, cancel := context.WithTimeout(context.Background(), askVotersTimeout)
 	defer cancel()
 	address, noLog := s.RPC.Address, slog.New(slog.DiscardHandler)
@@ -32,7 +96,7 @@ func CheckAllowVote(s *hadoopconf.JournalNode, jid string) (atRisk []string, pro
 	if err != nil {
 		return nil, 0, err
 	}
-	others := newPeers(s, id, peers.NewProcess(), peers.ListenAddress(ctx, s.RPC.Listen()), nil, noLog)
+	others := o.newPeers(s, id, peers.NewProcess(), peers.ListenAddress(ctx, s.RPC.Listen()), nil, noLog)
 	defer others.Close()
 	clientTLS := nodetls.NewClient(s.HTTPSClient, noLog)
 	voters, err := others.Voters(ctx, jid, peers.Peer{Host: address.Host, Port: address.Port},
@@ -41,7 +105,7 @@ func CheckAllowVote(s *hadoopconf.JournalNode, jid string) (atRisk []string, pro
 			if err != nil {
 				return 0, err
 			}
-			client := nodeclient.Client{URL: base, Identify: id.credentials().AddTicket}
+			client := nodeclient.Client{URL: base, Identify: id.credentials().AddTicket, Dial: o.Dial}
 			if u.Scheme == "https" {
 				if client.TLS, err = clientTLS.Config(ctx, u.Hostname()); err != nil {
 					return 0, err

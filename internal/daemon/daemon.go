@@ -93,19 +93,19 @@ func (o Options) start(s *hadoopconf.JournalNode, conf *hadoopconf.Configuration
 	if d.clientTLS, err = newClientTLS(s, log); err != nil {
 		return nil, err
 	}
-	fetchers := newFetchers(s, d.clientTLS, identity, log)
-	web, err := listenHTTP(s)
+	fetchers := o.newFetchers(s, d.clientTLS, identity, log)
+	web, err := o.listenHTTP(s)
 	if err != nil {
 		return nil, err
 	}
-	rpc, err := listen(s.RPC.Listen(), s.RPC.ListenQueue, addressKeys("rpc", s.RPC.BindHost), rpcInUse)
+	rpc, err := o.listen(s.RPC.Listen(), s.RPC.ListenQueue, addressKeys("rpc", s.RPC.BindHost), rpcInUse)
 	if err != nil {
 		return nil, errors.Join(err, web.close())
 	}
 	d.rpcAddr = rpc.Addr()
 	var webAddr net.Addr
 	webAddr, d.webURL = web.advertised(s)
-	config := nodeConfig(s, fsys, fetchers, log, d.webURL, webAddr)
+	config := o.nodeConfig(s, fsys, fetchers, log, d.webURL, webAddr)
 	counted := d.countEvents(o.Version, config.Events)
 	config.Events = func(jid string, e journal.Event) {
 		d.watch.Listen(jid, e)
@@ -113,7 +113,7 @@ func (o Options) start(s *hadoopconf.JournalNode, conf *hadoopconf.Configuration
 	}
 	config.Background = d.running.Go
 	config.Process = peers.NewProcess()
-	d.peers = newPeers(s, identity, config.Process, rpc.Addr, func(jid string) string { return d.node.Nameservice(jid) }, log)
+	d.peers = o.newPeers(s, identity, config.Process, rpc.Addr, func(jid string) string { return d.node.Nameservice(jid) }, log)
 	config.Peers, config.Holders = d.peers, d.peers
 	configured, _ := d.peers.Journals() // the syncer logs what is wrong with the keys
 	for _, j := range configured {

@@ -1,7 +1,9 @@
 package daemon
 
 import (
+	"context"
 	"log/slog"
+	"net"
 	"time"
 
 	"gojn/internal/hadoopconf"
@@ -25,11 +27,12 @@ func orForever(d time.Duration) time.Duration {
 type fetchers struct {
 	tls      *nodetls.Client
 	identity *identity
+	dial     func(ctx context.Context, network, address string) (net.Conn, error)
 	plain    func(host string) // called for each download without TLS
 }
 
-func newFetchers(s *hadoopconf.JournalNode, tls *nodetls.Client, id *identity, log *slog.Logger) *fetchers {
-	f := &fetchers{tls: tls, identity: id}
+func (o Options) newFetchers(s *hadoopconf.JournalNode, tls *nodetls.Client, id *identity, log *slog.Logger) *fetchers {
+	f := &fetchers{tls: tls, identity: id, dial: o.Dial}
 	if !s.HTTPPolicy.HTTP() {
 		// As in Java it is fetched all the same: nodes are changed to HTTPS one after the other.
 		once := loglimit.New(log, 24*time.Hour, 100, time.Now)
@@ -44,7 +47,8 @@ func newFetchers(s *hadoopconf.JournalNode, tls *nodetls.Client, id *identity, l
 // fetcher makes a client whose connect and read timeouts are both timeout; 0: none.
 func (f *fetchers) fetcher(timeout time.Duration) *servlet.Fetcher {
 	timeout = orForever(timeout)
-	return &servlet.Fetcher{ConnectTimeout: timeout, ReadTimeout: timeout, TLS: f.tls.Config, Plain: f.plain, Identify: f.identity.credentials().AddTicket}
+	return &servlet.Fetcher{ConnectTimeout: timeout, ReadTimeout: timeout, TLS: f.tls.Config, Plain: f.plain, Dial: f.dial,
+		Identify: f.identity.credentials().AddTicket}
 }
 
 // newClientTLS checks the key stores at once if this node serves HTTPS, as the other nodes then do, too.

@@ -24,16 +24,16 @@ type httpPorts struct {
 	plain, secure net.Listener // nil: not served
 }
 
-func listenHTTP(s *hadoopconf.JournalNode) (*httpPorts, error) {
+func (o Options) listenHTTP(s *hadoopconf.JournalNode) (*httpPorts, error) {
 	p := &httpPorts{}
 	var err error
 	if s.HTTPPolicy.HTTP() {
-		if p.plain, err = listen(s.HTTP.Listen(), s.HTTP.SocketBacklog, addressKeys("http", s.HTTP.BindHost), httpInUse); err != nil {
+		if p.plain, err = o.listen(s.HTTP.Listen(), s.HTTP.SocketBacklog, addressKeys("http", s.HTTP.BindHost), httpInUse); err != nil {
 			return nil, err
 		}
 	}
 	if s.HTTPPolicy.HTTPS() {
-		if p.secure, err = listen(s.HTTPS.Listen(), s.HTTP.SocketBacklog, addressKeys("https", s.HTTPS.BindHost), httpInUse); err != nil {
+		if p.secure, err = o.listen(s.HTTPS.Listen(), s.HTTP.SocketBacklog, addressKeys("https", s.HTTPS.BindHost), httpInUse); err != nil {
 			return nil, errors.Join(err, p.close())
 		}
 	}

@@ -1,6 +1,7 @@
 package daemon
 
 import (
+	"cmp"
 	"context"
 	"log/slog"
 	"net"
@@ -11,13 +12,13 @@ import (
 	"gojn/internal/peers"
 	"gojn/jnserver"
 	"gojn/jnserver/journal"
-	"gojn/storage"
+	"gojn/storage/reserve"
 	"gojn/storage/vfs"
 	"gojn/syncer"
 )
 
 // nodeConfig is the configuration of the journals.
-func nodeConfig(
+func (o Options) nodeConfig(
 	s *hadoopconf.JournalNode, fsys vfs.FS, fetchers *fetchers, log *slog.Logger, webURL string, web net.Addr,
 ) jnserver.Config {
 	port := uint32(0)
@@ -35,7 +36,8 @@ func nodeConfig(
 			LockOwner:    jnserver.LockOwner(),
 			SyncedWrites: s.NoEditLogChannelFlush,
 			WatchFiles:   true,
-			Reserve:      storage.DefaultReserve,
+			Reserve:      cmp.Or(o.Reserve, reserve.DefaultSize),
+			Padding:      o.Padding,
 		},
 		EditsDir:              s.EditsDir,
 		EditsDirByNameservice: s.EditsDirByNameservice,
@@ -85,12 +87,12 @@ var _ journal.PromisePeers = (*peers.Peers)(nil) // a journal finds that out at 
 
 // newPeers makes the client of the other nodes. listen and nameservice are called when they are needed: the node is created
 // later.
-func newPeers(
+func (o Options) newPeers(
 	s *hadoopconf.JournalNode, id *identity, process []byte, listen func() net.Addr, nameservice func(jid string) string, log *slog.Logger,
 ) *peers.Peers {
 	conf := peers.Config{
 		SharedEdits: s.SharedEdits,
-		Listen:      listen, Process: process, Nameservice: nameservice, Logger: log,
+		Listen:      listen, Process: process, Nameservice: nameservice, Dial: o.Dial, Logger: log,
 	}
 	id.credentials().Secure(&conf)
 	return peers.New(conf)

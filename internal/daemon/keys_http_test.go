@@ -54,7 +54,7 @@ func effectTransferTimeout(t *testing.T) {
 	}
 	for value, want := range map[string]time.Duration{"50": 50 * time.Millisecond, "0": forever, "-1": forever} {
 		settings, _ := configure(t, nodetest.With(nodetest.Loopback(t.TempDir()), "dfs.image.transfer.timeout", value))
-		config := nodeConfig(settings, vfs.OS(), &fetchers{}, NewLogger(io.Discard), "", n.rpcAddr)
+		config := testOptions.nodeConfig(settings, vfs.OS(), &fetchers{}, NewLogger(io.Discard), "", n.rpcAddr)
 		f, ok := config.Fetcher.(*servlet.Fetcher)
 		if !ok || f.ConnectTimeout != want || f.ReadTimeout != want {
 			t.Errorf("%s: %+v", value, config.Fetcher)

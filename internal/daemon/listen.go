@@ -22,10 +22,13 @@ const (
 // listen opens a port. keys are the configuration keys of its address, for errors, and inUse is Hadoop's message if it is taken.
 // 0.0.0.0 is IPv4 only, as under Hadoop's java.net.preferIPv4Stack: Go would also listen on IPv6, where firewall rules for IPv4
 // do not hold.
-func listen(a hadoopconf.SocketAddress, backlog int, keys, inUse string) (net.Listener, error) {
+func (o Options) listen(a hadoopconf.SocketAddress, backlog int, keys, inUse string) (net.Listener, error) {
 	network := "tcp"
 	if ip, err := netip.ParseAddr(a.Host); err == nil && ip.Is4() {
 		network = "tcp4"
+	}
+	if o.Listen != nil {
+		return o.Listen(network, a.String())
 	}
 	l, err := net.Listen(network, a.String())
 	switch {

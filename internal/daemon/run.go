@@ -1,6 +1,7 @@
 package daemon
 
 import (
+	"context"
 	"fmt"
 	"io"
 	"log/slog"
@@ -11,6 +12,7 @@ import (
 
 	"gojn/internal/hadoopconf"
 	"gojn/internal/logging"
+	"gojn/storage/reserve"
 	"gojn/storage/vfs"
 )
 
@@ -24,6 +26,12 @@ type Options struct {
 	OpenFileSystem func(*slog.Logger) (vfs.FS, error)
 	// CheckFileSystem logs a warning if the file system of an edits directory may lose acknowledged edits.
 	CheckFileSystem func(fsys vfs.FS, dir string, log *slog.Logger)
+	// Listen and Dial are the network; nil: this machine's.
+	Listen func(network, address string) (net.Listener, error)
+	Dial   func(ctx context.Context, network, address string) (net.Conn, error)
+	// Padding and Reserve are those of storage.Options; zero: what a node in production has.
+	Padding int
+	Reserve reserve.Size
 
 	Version string // such as 1.2
 	Build   string // the same with details, for the log
@@ -86,6 +94,27 @@ func (o Options) run(conf *hadoopconf.Configuration, manager *systemd, signals *
 		}
 	}
 	return runUntilSignal(start, started, signals.stop, log)
+}
+
+// Start starts a node inside another program, without signals, service manager and reloads. stop is what SIGTERM does.
+func Start(o Options, log *slog.Logger) (stop func(), err error) {
+	conf, err := hadoopconf.Load(o.Conf)
+	if err != nil {
+		return nil, err
+	}
+	settings, _, err := hadoopconf.ReadJournalNode(conf)
+	if err != nil {
+		return nil, err
+	}
+	fsys, err := o.OpenFileSystem(log)
+	if err != nil {
+		return nil, err
+	}
+	d, err := o.start(settings, conf, fsys, log)
+	if err != nil {
+		return nil, err
+	}
+	return func() { d.stop(log, nil) }, nil
 }
 
 // runUntilSignal starts the node, calls started, waits for a signal or the failure of a server, and stops the node. A signal also

@@ -28,6 +28,8 @@ type Client struct {
 	TLSHint string
 	// Identify, if not nil, adds to a request what a secure cluster needs to know the client.
 	Identify func(*http.Request) error
+	// Dial opens the connections; nil: a net.Dialer does.
+	Dial func(ctx context.Context, network, address string) (net.Conn, error)
 }
 
 // Health gets /health, whose status is 503 if the node is degraded. Errors are those of a node that does not answer.
@@ -89,7 +91,7 @@ func (c Client) Get(ctx context.Context, page string) (*http.Response, error) {
 		identifyErr = c.Identify(req)
 	}
 	client := http.Client{
-		Transport:     &http.Transport{DisableKeepAlives: true, TLSClientConfig: c.TLS},
+		Transport:     &http.Transport{DisableKeepAlives: true, TLSClientConfig: c.TLS, DialContext: c.Dial},
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}
 	resp, err := client.Do(req)

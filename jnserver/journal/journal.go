@@ -6,11 +6,11 @@ import (
 	"io"
 	"io/fs"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"time"
 
 	"gojn/internal/javaerr"
+	"gojn/internal/longlock"
 	"gojn/jnserver/editscache"
 	"gojn/storage"
 	"gojn/storage/vfs"
@@ -50,6 +50,8 @@ type Env struct {
 	Background func(task func())
 	// Reserve is the space that each journal keeps for what must be written to a full disk; the zero value is none.
 	Reserve storage.Reserve
+	// Padding is storage.Options.Padding.
+	Padding int
 	// WatchFiles is for a running node: files that an operator puts in are adopted or rejected, see CheckFiles. Otherwise they are
 	// left alone and count from the next start on.
 	WatchFiles bool
@@ -74,8 +76,8 @@ type Journal struct {
 	running  running               // see Running
 	intake   intake                // see CheckFiles
 
-	mu     sync.Mutex // guards all below
-	loaded bool       // all below was taken from dir; false while the directory cannot be served
+	mu     longlock.Mutex // guards all below
+	loaded bool           // all below was taken from dir; false while the directory cannot be served
 	dir    *storage.Dir
 	fence  fence
 	// epochErr and committedErr are why a file could not be read; every call that needs the value fails with it, as in
@@ -108,7 +110,7 @@ type openSegment struct {
 func OpenJournal(env Env, jid, root string) (*Journal, error) {
 	dir, err := storage.Open(storage.Options{
 		FS: env.FS, Root: root, CurrentPerm: env.CurrentPerm, LockOwner: env.LockOwner,
-		Now: env.Clock.Now, SyncedWrites: env.SyncedWrites, Reserve: env.Reserve,
+		Now: env.Clock.Now, SyncedWrites: env.SyncedWrites, Reserve: env.Reserve, Padding: env.Padding,
 	})
 	if err != nil {
 		return nil, err

@@ -158,7 +158,7 @@ func replace(ctx context.Context, c *admin.Cluster, root string, found Report, p
 	if i < 0 {
 		return fmt.Errorf("dfs.namenode.shared.edits.dir names no nodes of journal %s", found.Journal)
 	}
-	if err := admin.CheckOwner(root); err != nil {
+	if err := admin.CheckOwner(vfs.OS(), root); err != nil {
 		return err
 	}
 	local, err := c.OpenLocal(root)

@@ -20,8 +20,8 @@ func (p *Plan) Fill(ctx context.Context, progress admin.Progress, log *slog.Logg
 		return nil
 	}
 	// A running node locks a new directory as soon as a client asks for the journal, so that one is made out of its sight.
-	edits, root := filepath.Dir(p.Dir), p.Dir
-	if _, err := os.Stat(p.Dir); errors.Is(err, os.ErrNotExist) {
+	fsys, edits, root := p.cluster.FS, filepath.Dir(p.Dir), p.Dir
+	if _, err := fsys.Stat(p.Dir); errors.Is(err, os.ErrNotExist) {
 		root = filepath.Join(edits, ".joining", p.Journal)
 	}
 	local, err := p.cluster.OpenLocal(root)
@@ -33,10 +33,10 @@ func (p *Plan) Fill(ctx context.Context, progress admin.Progress, log *slog.Logg
 		return err
 	}
 	if local.Snapshot().Info == p.info {
-		err = errors.Join(err, os.Rename(root, p.Dir), vfs.OS().SyncDir(edits))
+		err = errors.Join(err, fsys.Rename(root, p.Dir), fsys.SyncDir(edits))
 	}
-	err = errors.Join(err, os.RemoveAll(root))
-	_ = os.Remove(filepath.Dir(root)) // unless another journal is in it
+	err = errors.Join(err, fsys.RemoveAll(root))
+	_ = fsys.Remove(filepath.Dir(root)) // unless another journal is in it
 	return err
 }
 

@@ -79,12 +79,12 @@ func (p *Plan) decide(ctx context.Context) error {
 	if err := p.findNamespace(ctx, others); err != nil {
 		return err
 	}
-	if err := checkDir(p.Dir); err != nil {
+	if err := checkDir(p.cluster.FS, p.Dir); err != nil {
 		return err
 	}
-	here := storage.Examine(vfs.OS(), p.Dir)
+	here := storage.Examine(p.cluster.FS, p.Dir)
 	p.Format = here.Info.NamespaceID == 0
-	_, err := os.Stat(p.Dir)
+	_, err := p.cluster.FS.Stat(p.Dir)
 	switch {
 	case len(here.Problems) > 0:
 		return fmt.Errorf("%w; it may have edits that no other node has: repair it, or move it away", here.Problems[0])
@@ -151,21 +151,21 @@ func (p *Plan) findNamespace(ctx context.Context, others []admin.Node) error {
 }
 
 // checkDir refuses to make files that the node could not open, or that would lie below the mount point of a missing disk.
-func checkDir(dir string) error {
+func checkDir(fsys vfs.FS, dir string) error {
 	if err := hadoopconf.CheckJournalDir(dir); err != nil {
 		return err
 	}
-	if err := admin.CheckOwner(dir); !errors.Is(err, os.ErrNotExist) {
+	if err := admin.CheckOwner(fsys, dir); !errors.Is(err, os.ErrNotExist) {
 		return err
 	}
 	edits := filepath.Dir(dir)
-	switch err := admin.CheckOwner(edits); {
+	switch err := admin.CheckOwner(fsys, edits); {
 	case errors.Is(err, os.ErrNotExist):
 		return fmt.Errorf("%s does not exist: mount its disk and make it for the node's user, or start the node, which makes it", edits)
 	case os.Geteuid() == 0:
 		return err
 	}
-	return vfs.OS().Access(edits) // a container's volume may belong to root and the node's group
+	return fsys.Access(edits) // a container's volume may belong to root and the node's group
 }
 
 // next is what makes a formatted node count.
