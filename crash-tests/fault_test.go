@@ -58,11 +58,8 @@ func failEach(t *testing.T, s scenario, same *sameDisks) (count faultCount) {
 	if err := dry.do(); err != nil {
 		t.Fatalf("without a fault: %v", err)
 	}
-	step := 1
-	if testing.Short() && *crashAt == 0 {
-		step = 7
-	}
-	for n := 1; n <= len(dry.disk.seen); n += step {
+	first, step := sample(s.name, 11)
+	for n := first; n <= len(dry.disk.seen); n += step {
 		if *crashAt != 0 && n != *crashAt {
 			continue
 		}

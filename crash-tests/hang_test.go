@@ -27,14 +27,8 @@ func TestEachHang(t *testing.T) {
 	for _, c := range hangCases() {
 		t.Run(c.name, func(t *testing.T) {
 			before := goleak.IgnoreCurrent()
-			first, step := 1, 1
-			switch {
-			case *crashAt != 0:
-				first = *crashAt
-			case testing.Short():
-				step = 5
-			}
-			for n := first; ; n += step {
+			first, step := sample(c.name, 3)
+			for n := max(first, *crashAt); ; n += step {
 				var hung vfs.Op
 				if !t.Run(fmt.Sprint(n), func(t *testing.T) { hangAt(t, c, n, watch, &hung) }) {
 					t.Fatalf("at operation %d of the call, %s\nreplay: %s", n, describe(hung),

@@ -22,7 +22,7 @@ func TestRandomHistories(t *testing.T) {
 		first = *crashSeed
 	}
 	if testing.Short() {
-		count = min(count, 100)
+		count = min(count, 500)
 	}
 	var mu sync.Mutex
 	var all historyCounts

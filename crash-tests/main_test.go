@@ -38,6 +38,15 @@ func each[T any](list []T, do func(T)) {
 	wg.Wait()
 }
 
+// sample returns the first operation to try in a scenario and the step to the next: all of them, or with -short one in oneIn. Scenarios
+// begin at different operations, so that together they reach each of the operations that they share.
+func sample(scenario string, oneIn uint64) (first, step int) {
+	if testing.Short() && *crashAt == 0 {
+		return 1 + int((seedOf(scenario)+*crashSeed)%oneIn), int(oneIn)
+	}
+	return 1, 1
+}
+
 var (
 	crashSeed = flag.Uint64("crash.seed", 0,
 		"the first seed of TestRandomHistories, if not 1; in the other tests it changes what a power cut leaves")
@@ -55,6 +64,9 @@ func replay(t *testing.T, flags ...string) string {
 	command := fmt.Sprintf("go test ./crash-tests -run '%s'", strings.Join(parts, "/"))
 	if *crashSeed != 0 && !strings.HasPrefix(t.Name(), "TestRandomHistories") {
 		flags = append(flags, fmt.Sprintf("-crash.seed=%d", *crashSeed))
+	}
+	if testing.Short() { // what a cut leaves depends on the cuts before it
+		flags = append(flags, "-short")
 	}
 	return strings.Join(append([]string{command}, flags...), " ")
 }

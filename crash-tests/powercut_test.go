@@ -21,7 +21,7 @@ func TestPowerCutAtEachOperation(t *testing.T) {
 		for _, s := range scenarios() {
 			t.Run(s.name, func(t *testing.T) {
 				t.Parallel()
-				r, err := (&explorer{same: same, parts: 3, kills: true}).run(s)
+				r, err := (&explorer{same: same, parts: 3, kills: true, someKills: true}).run(s)
 				if err != nil {
 					t.Errorf("%v\nreplay: %s", err, replay(t))
 				}
@@ -60,6 +60,7 @@ type explorer struct {
 	stopAtFirst bool
 	parts       int  // how many seeded parts of what is not synced are tried at each point, besides none and all
 	kills       bool // besides, kill the process at each operation, start it again, and cut the power then
+	someKills   bool // with -short, only at a sample of the operations
 	random      *rand.Rand
 	report      report
 	errs        []error
@@ -222,7 +223,11 @@ var errDead = errors.New("the process was killed")
 // killAtEach kills the process before each operation of a scenario: what it wrote stays in the cache, unsynced. It is
 // started again, and the power is cut before each operation of that start and after it.
 func (e *explorer) killAtEach(s scenario) {
-	for n := 1; !e.stopped(); n++ {
+	first, step := 1, 1
+	if e.someKills {
+		first, step = sample(s.name, 7)
+	}
+	for n := first; !e.stopped(); n += step {
 		mem, w, hook, err := e.stage(s)
 		if err != nil {
 			return // cuts has told

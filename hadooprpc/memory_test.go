@@ -226,8 +226,6 @@ func needFlood(t testing.TB) {
 		t.Skip("resident memory is read from /proc")
 	case raceDetector():
 		t.Skip("the race detector's own memory would be measured")
-	case testing.Short():
-		t.Skip("opens 20,000 descriptors")
 	}
 	if n := openFiles(t); n < floodConns+200 {
 		reason := fmt.Sprintf("the hard limit of descriptors is %d, the test needs %d", n, floodConns+200)

@@ -168,6 +168,10 @@ func TestRepairTable(t *testing.T) {
 			}
 		}
 	}
+	if testing.Short() { // a tenth of the rows, always the same
+		random := rand.New(rand.NewPCG(14, 0))
+		allUp = slices.DeleteFunc(allUp, func(tableRow) bool { return random.IntN(10) > 0 })
+	}
 	for name, part := range map[string]struct {
 		rows              []tableRow
 		java, overwritten bool
