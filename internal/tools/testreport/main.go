@@ -1,0 +1,138 @@
+// Command testreport prints what go test prints without -v, and then the tests that were skipped, with their reasons: go test alone
+// says "ok" of a package whose tests did not run.
+//
+//	go test -json ./... | go run -C internal/tools ./testreport
+//
+// Whether tests failed is in the exit status of go test, not in this command's.
+package main
+
+import (
+	"bufio"
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+func main() {
+	if err := report(os.Stdin, os.Stdout); err != nil {
+		fmt.Fprintln(os.Stderr, "testreport:", err)
+		os.Exit(2)
+	}
+}
+
+// test names a test, or a package if Test is empty.
+type test struct{ Package, Test string }
+
+// event is a line of go test -json.
+type event struct {
+	test
+	Action, Output string
+}
+
+// reporter keeps what tests print until it is known how they end.
+type reporter struct {
+	out            io.Writer
+	printed        map[test][]string
+	skipped        map[string][]string // names of tests, by the reason
+	passed, failed int
+}
+
+func report(in io.Reader, out io.Writer) error {
+	r := reporter{out: out, printed: map[test][]string{}, skipped: map[string][]string{}}
+	lines := bufio.NewReader(in)
+	for {
+		line, err := lines.ReadString('\n')
+		var e event
+		if json.Unmarshal([]byte(line), &e) == nil {
+			r.take(e)
+		} else {
+			fmt.Fprint(out, line)
+		}
+		if errors.Is(err, io.EOF) {
+			r.summary()
+			return nil
+		} else if err != nil {
+			return err
+		}
+	}
+}
+
+func (r *reporter) take(e event) {
+	lines := r.printed[e.test]
+	switch e.Action {
+	case "build-output":
+		fmt.Fprint(r.out, e.Output)
+	case "output":
+		if !strings.HasPrefix(e.Output, "=== ") {
+			r.printed[e.test] = append(lines, e.Output)
+		}
+	case "fail":
+		if e.Test == "" {
+			r.printUnfinished(e.Package)
+		} else {
+			r.failed++
+		}
+		r.print(e.test)
+	case "pass":
+		if e.Test != "" {
+			r.passed++
+		} else if len(lines) > 0 {
+			fmt.Fprint(r.out, lines[len(lines)-1]) // ok, with the time
+		}
+		delete(r.printed, e.test)
+	case "skip":
+		if e.Test != "" { // a package without tests is no skipped test
+			why := reason(lines)
+			r.skipped[why] = append(r.skipped[why], e.Test)
+		}
+		delete(r.printed, e.test)
+	}
+}
+
+func (r *reporter) print(t test) {
+	fmt.Fprint(r.out, strings.Join(r.printed[t], ""))
+	delete(r.printed, t)
+}
+
+// printUnfinished prints the output of the tests that a panic or a timeout has ended.
+func (r *reporter) printUnfinished(pkg string) {
+	for _, t := range slices.SortedFunc(maps.Keys(r.printed), func(a, b test) int { return cmp.Compare(a.Test, b.Test) }) {
+		if t.Package == pkg && t.Test != "" {
+			r.print(t)
+		}
+	}
+}
+
+var logged = regexp.MustCompile(`^\s+\S+\.go:\d+: (.+)`)
+
+// reason is the first line of the last message of a test.
+func reason(lines []string) string {
+	for _, line := range slices.Backward(lines) {
+		if m := logged.FindStringSubmatch(line); m != nil {
+			return m[1]
+		}
+	}
+	return "no reason is given"
+}
+
+func (r *reporter) summary() {
+	const named = 3
+	skipped := 0
+	for _, why := range slices.Sorted(maps.Keys(r.skipped)) {
+		tests := r.skipped[why]
+		skipped += len(tests)
+		names := strings.Join(tests[:min(named, len(tests))], ", ")
+		if len(tests) > named {
+			names += fmt.Sprintf(" and %d more", len(tests)-named)
+		}
+		fmt.Fprintf(r.out, "SKIPPED %s: %s\n", names, why)
+	}
+	fmt.Fprintf(r.out, "%d tests and subtests passed, %d failed, %d skipped\n", r.passed, r.failed, skipped)
+}
