@@ -12,7 +12,7 @@ import (
 
 // TestHA_MoreNodes: the commands of "More nodes" in docs/operations.md turn one JournalNode into three under load. The old node stalls
 // while the other NameNode takes over: that one must wait for it, since no other node has the last edits. The NameNode that had the old
-// list has the new one when it comes back; with COMPAT_LONG=1 it takes over without the old node.
+// list has the new one when it comes back, and takes over without the old node.
 func TestHA_MoreNodes(t *testing.T) {
 	if control() {
 		t.Skip("Java's nodes vote whatever they know")
@@ -47,13 +47,11 @@ func oneToThree(t *testing.T, ctx context.Context, site *hadoop.Site) {
 	g.active.run("grown")
 	check(t, g.NameNodes[0].WaitState(ctx, "standby"))
 
-	if long() {
-		old.Kill()
-		must(g.HAAdmin(ctx, "-failover", next.ID, g.NameNodes[0].ID))(t)
-		check(t, g.NameNodes[0].WaitState(ctx, "active"))
-		g.moreDone(50)
-		g.rejoin(old)
-	}
+	old.Kill()
+	must(g.HAAdmin(ctx, "-failover", next.ID, g.NameNodes[0].ID))(t)
+	check(t, g.NameNodes[0].WaitState(ctx, "active"))
+	g.moreDone(50)
+	g.rejoin(old)
 	g.stopLoad()
 	g.checkNothingLost()
 	for _, name := range moreNodes {

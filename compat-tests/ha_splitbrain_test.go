@@ -42,9 +42,6 @@ func splitBrain(t *testing.T, ctx context.Context, site *hadoop.Site) {
 // TestHA_SplitBrainByController: a failover controller takes over from a machine that stands still. The active NameNode and its controller
 // are stopped under load.
 func TestHA_SplitBrainByController(t *testing.T) {
-	if !long() {
-		t.Skip("COMPAT_LONG=1 runs it: four more JVMs, and TestHA_SplitBrain shows the same without them")
-	}
 	onReleases(t, splitBrainByController, releases(t)...)
 }
 

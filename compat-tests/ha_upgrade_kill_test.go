@@ -16,7 +16,7 @@ import (
 )
 
 // cuts are the operations, as faultfs.KillBefore reads them, before which the third node is killed. All of a group leave the
-// pair in the same state; CI takes the last of each.
+// pair in the same state.
 var cuts = map[string][]string{
 	// In doPreUpgrade: its first change, between its changes, and when all are done and nothing was answered.
 	"pre-upgrade": {"rename /previous.tmp", "mkdir /current", "link ", "syncdir /current"},
@@ -80,11 +80,7 @@ type upgradeKills struct {
 // each does something with each cut of a group, or with the last alone.
 func (k *upgradeKills) each(group string, do func()) {
 	k.t.Helper()
-	all := cuts[group]
-	if !long() {
-		all = all[len(all)-1:]
-	}
-	for _, cut := range all {
+	for _, cut := range cuts[group] {
 		check(k.t, os.WriteFile(k.plan, []byte(cut), 0o644))
 		do()
 		k.t.Logf("%s: killed before %q", group, cut)

@@ -20,6 +20,7 @@ import (
 // TestHA_Upgrade: -upgrade, -rollback and -finalizeUpgrade leave the same directories on our nodes as on Java's. Real NameNodes go the way
 // of an operator over two of our nodes and one of Java's. From 2.7.7 to 3.x the layout changes, from -63 to -67.
 func TestHA_Upgrade(t *testing.T) {
+	onlyLong(t)
 	t.Parallel()
 	for _, way := range upgradeWays() {
 		t.Run(way[0].Version+"-"+way[1].Version, func(t *testing.T) {

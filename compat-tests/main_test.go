@@ -1,12 +1,3 @@
-// Package compat runs real Hadoop processes against our JournalNode. docs/internals/rules.md lists what each test shows.
-//
-// The names of files and tests begin with what they are about: ha (a pair of NameNodes), tail (a standby or observer that reads the open
-// segment), secure (Kerberos), kill (kill -9 at any moment), recovery, sync (gaps), swap (a directory that goes from one kind of node to the
-// other), wiped (a lost disk). The package hadoop starts the processes, workload has clients that write, oracle checks that nothing is lost.
-//
-// Environment: COMPAT=required makes a missing JVM a failure; COMPAT_LONG=1 runs on every release what CI runs on some (releaseTable);
-// CONTROL=java runs the same tests on Java's JournalNodes; GOJN_JOURNALNODE names a binary to test instead of building one; COMPAT_KEEP names
-// a directory that keeps configurations and logs.
 package compat_test
 
 import (
@@ -68,9 +59,6 @@ func subject() hadoop.Kind {
 // onReleases runs a scenario as a subtest per release, at the same time as each other and as other scenarios.
 func onReleases(t *testing.T, scenario scenario, releases ...hadoop.Release) {
 	t.Helper()
-	if len(releases) == 0 {
-		t.Skip("COMPAT_LONG=1 runs it: see releaseTable")
-	}
 	t.Parallel()
 	for _, release := range releases {
 		t.Run(release.Version, func(t *testing.T) {

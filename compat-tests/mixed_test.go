@@ -60,41 +60,33 @@ func mixedScenarios() []mixedScenario {
 	}
 }
 
-// TestHA_MixedQuorum: quorums of our nodes and Java's work like quorums of one kind. The scenarios are those of other tests.
-func TestHA_MixedQuorum(t *testing.T) {
+// TestHA_MixedQuorum: two of our nodes and one of Java's work like a quorum of one kind. The scenarios are those of other tests.
+func TestHA_MixedQuorum(t *testing.T) { runMixed(t, "2+1") }
+
+// TestHA_MixedMinority: one of our nodes and two of Java's work like a quorum of one kind.
+func TestHA_MixedMinority(t *testing.T) { runMixed(t, "1+2") }
+
+// runMixed runs each scenario on its quorum of this name.
+func runMixed(t *testing.T, name string) {
+	onlyLong(t)
 	t.Parallel()
-	brief := slices.Clone(mixedInCI)
 	for _, s := range mixedScenarios() {
-		for _, m := range s.mixes {
-			for _, release := range s.releases {
-				name := strings.Join([]string{s.name, m.name, release.Version}, "/")
-				listed := slices.Index(brief, name)
-				if listed >= 0 {
-					brief = slices.Delete(brief, listed, listed+1)
-				}
-				if listed < 0 && !long() {
-					continue
-				}
-				t.Run(name, func(t *testing.T) {
-					t.Parallel()
-					ctx := deadline(t)
-					site := newSite(t, ctx, release)
-					site.Journals = m.journals
-					s.run(t, ctx, site)
-				})
-			}
+		m := s.mixes[slices.IndexFunc(s.mixes, func(m mix) bool { return m.name == name })]
+		for _, release := range s.releases {
+			t.Run(strings.Join([]string{s.name, m.name, release.Version}, "/"), func(t *testing.T) {
+				t.Parallel()
+				ctx := deadline(t)
+				site := newSite(t, ctx, release)
+				site.Journals = m.journals
+				s.run(t, ctx, site)
+			})
 		}
-	}
-	if len(brief) > 0 {
-		t.Errorf("there are no scenarios %v", brief)
 	}
 }
 
 // TestHA_MixedUpgrade: an upgrade succeeds over one of our nodes and two of Java's. It is TestHA_Upgrade with another quorum.
 func TestHA_MixedUpgrade(t *testing.T) {
-	if !long() {
-		t.Skip("COMPAT_LONG=1 runs it: TestHA_Upgrade is of two of our nodes and one of Java's")
-	}
+	onlyLong(t)
 	t.Parallel()
 	for _, way := range upgradeWays() {
 		t.Run(way[0].Version+"-"+way[1].Version, func(t *testing.T) {
@@ -137,9 +129,7 @@ func sameBytes(t *testing.T, ctx context.Context, site *hadoop.Site) {
 // TestTail_MixedQuorum: tailing of the open segment works over quorums of our nodes and Java's. In TestTail_Nodes the first node is
 // behind, the second slow and the third stands still: each is ours in one quorum and Java's in the other.
 func TestTail_MixedQuorum(t *testing.T) {
-	if !long() {
-		t.Skip("COMPAT_LONG=1 runs it: TestHA_MixedQuorum runs some in CI")
-	}
+	onlyLong(t)
 	t.Parallel()
 	scenarios := map[string]scenario{"Observer": tailObserver, "Nodes": tailNodes, "CutOff": tailCutOff}
 	for name, run := range scenarios {

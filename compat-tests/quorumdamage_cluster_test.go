@@ -41,9 +41,6 @@ type nameNodeHistory struct {
 // on runs the history on the test's releases, each with its control, as parallel subtests.
 func (h nameNodeHistory) on(t *testing.T, releases []hadoop.Release) {
 	t.Helper()
-	if len(releases) == 0 {
-		t.Skip("COMPAT_LONG=1 runs it: see releaseTable")
-	}
 	t.Parallel()
 	if h.kinds == nil {
 		h.kinds = []hadoop.Kind{hadoop.Ours, hadoop.Ours, hadoop.Ours}

@@ -10,9 +10,8 @@ import (
 // in is where a test runs: in CI, and under COMPAT_LONG=1, which has time for every release that it makes sense on.
 type in struct{ ci, long []hadoop.Release }
 
-// releaseTable is the rule for all tests that run on releases. In CI most run on one of the two 3.x, and on 2.7.7 too
-// where there is time for it; 3.4.2 and 3.5.0 take turns, so that each kind of test sees both of them: pairs and failovers,
-// recoveries, directories handed over, upgrades, calls beside a Java node. mixedInCI and upgradeWays go on with it.
+// releaseTable is the rule for all tests that run on releases. CI, which is make compat, has time for a failover on 2.7.7 and on 3.4.2,
+// and for the tests that compare a node with Java's. It does not fetch 3.5.0. What faults do to a quorum it leaves to sim-tests.
 var releaseTable = func() map[string]in {
 	var (
 		v27, v34, v35 = hadoop.Hadoop277, hadoop.Hadoop342, hadoop.Hadoop350
@@ -26,50 +25,50 @@ var releaseTable = func() map[string]in {
 	return map[string]in{
 		"TestHA_ByHand":                 {only27, every},
 		"TestHA_ByController":           {only34, every},
-		"TestHA_QuorumLost":             {only35, every},
+		"TestHA_QuorumLost":             {nil, every},
 		"TestHA_JournalsKilled":         {nil, every},
-		"TestHA_InQuorum":               {only34, every},
-		"TestHA_SplitBrain":             {only35, every},
+		"TestHA_InQuorum":               {nil, every},
+		"TestHA_SplitBrain":             {nil, every},
 		"TestHA_SplitBrainByController": {nil, every},
 		"TestHA_Checkpoints":            {nil, every},
-		"TestHA_DiskFull":               {only34, every},
+		"TestHA_DiskFull":               {nil, every},
 		"TestHA_FullNight":              {nil, only34},
 		"TestHA_FilePutBack":            {nil, only34},
 		"TestHA_InProgressTailing":      {nil, since3},
-		"TestHA_RollingReplacement":     {only35, every},
-		"TestHA_MoreNodes":              {only34, every},
+		"TestHA_RollingReplacement":     {nil, every},
+		"TestHA_MoreNodes":              {nil, every},
 		"TestHA_MoreNodesTwoToThree":    {nil, only34},
 		"TestHA_MoreNodesThreeToFive":   {nil, only34},
 		"TestHA_MoreNodesBothVote":      {nil, only34},
 		"TestHA_MoreNodesOldList":       {nil, only34},
-		"TestHA_OperatorsDay":           {only34, every},
-		"TestCommands_JavaNodes":        {only27, every},
-		"TestSecure_Commands":           {only35, every},
-		"TestTail_Observer":             {only34, since3},
-		"TestTail_Nodes":                {only35, since3},
+		"TestHA_OperatorsDay":           {nil, every},
+		"TestCommands_JavaNodes":        {nil, every},
+		"TestSecure_Commands":           {nil, every},
+		"TestTail_Observer":             {nil, since3},
+		"TestTail_Nodes":                {nil, since3},
 		"TestTail_CutOff":               {nil, since3},
 		"TestTail_Latency":              {nil, only34},
 		"TestTail_FullDisk":             {nil, since3},
 		"TestTail_MixedQuorum":          {nil, since3},
-		"TestSecure_Refusals":           {both34, every},
-		"TestSecure_TicketsEnd":         {only34, every},
-		"TestSecure_ByAddress":          {only34, since3}, // 2.7 asks for tickets of addresses, with Java's nodes too
+		"TestSecure_Refusals":           {only34, every},
+		"TestSecure_TicketsEnd":         {nil, every},
+		"TestSecure_ByAddress":          {nil, since3}, // 2.7 asks for tickets of addresses, with Java's nodes too
 		"TestSecure_RollingReplacement": {nil, every},
 		"TestLostWritesAreFound":        {nil, every},
 		"TestFigures_TenJournals":       {nil, only34},
-		"TestWiped_NodeDoesNotVote":     {only35, every},
+		"TestWiped_NodeDoesNotVote":     {nil, every},
 		"TestWiped_JavaLosesEdits":      {nil, every},
 		"TestWiped_SyncFormat":          {nil, only35},
 		"TestWiped_FreshCluster":        {nil, every},
 		"TestWiped_Alone":               {nil, every},
 
 		"TestHA_Recovery":          {nil, every},
-		"TestRecovery_Downloads":   {only35, every},
-		"TestRecovery_OtherSource": {only27, every},
-		"TestKill_Quorum":          {only34, every},
-		"TestStream_SameBytes":     {only34, every},
+		"TestRecovery_Downloads":   {nil, every},
+		"TestRecovery_OtherSource": {nil, every},
+		"TestKill_Quorum":          {nil, every},
+		"TestStream_SameBytes":     {nil, every},
 
-		"TestQuorumDamage_NameNodeAfterWrongBit":            {only34, every},
+		"TestQuorumDamage_NameNodeAfterWrongBit":            {nil, every},
 		"TestQuorumDamage_NameNodeAfterWrongBitBesideJava":  {nil, every},
 		"TestQuorumDamage_NameNodeAfterWrongBitInFinalized": {nil, every},
 		"TestQuorumDamage_NameNodeAfterTornBatch":           {nil, every},
@@ -85,40 +84,34 @@ var releaseTable = func() map[string]in {
 		"TestBackup_SecureToHDFS": {nil, only34},
 
 		"TestHTTPS_Quorum":          {nil, every},
-		"TestSync_OursFromJava":     {only35, every},
-		"TestSync_JavaFromOurs":     {only34, since3},
-		"TestSync_OursFromOurs":     {only35, only35},
+		"TestSync_OursFromJava":     {nil, every},
+		"TestSync_JavaFromOurs":     {nil, since3},
+		"TestSync_OursFromOurs":     {nil, only35},
 		"TestSync_ThousandSegments": {nil, only34},
-		"TestSync_DamagedSegments":  {only34, every},
+		"TestSync_DamagedSegments":  {nil, every},
 
-		"TestEdits_XMLAsViewer": {every, every},
+		"TestEdits_XMLAsViewer": {only34, every},
 		"TestEdits_EveryOpcode": {nil, every},
 
 		"TestSwap_InPlace":          {only27, every},
-		"TestSwap_KilledUnderLoad":  {only34, every},
-		"TestSwap_Locked":           {both34, every},
-		"TestReserve_JavaIgnoresIt": {both34, every},
-		"TestDamage_BesideJava":     {both34, every},
+		"TestSwap_KilledUnderLoad":  {nil, every},
+		"TestSwap_Locked":           {nil, every},
+		"TestReserve_JavaIgnoresIt": {nil, every},
+		"TestDamage_BesideJava":     {only34, every},
 		"TestHA_UpgradeKills":       {nil, every},
-		"TestUpgrade_SameTrees":     {only27, every},
-		"TestHTTP_GetJournal":       {every, every},
-		"TestLogLevel":              {only34, every},
-		"TestRPC_ErrorMatrix":       {since3, since3},
-		"TestRPC_EditsCache":        {only35, since3},
-		"TestBeans_MoveAsJavas":     {both34, every},
+		"TestUpgrade_SameTrees":     {nil, every},
+		"TestHTTP_GetJournal":       {both34, every},
+		"TestLogLevel":              {nil, every},
+		"TestRPC_ErrorMatrix":       {only34, since3},
+		"TestRPC_EditsCache":        {only34, since3},
+		"TestBeans_MoveAsJavas":     {nil, every},
 		"TestProm_NamesOfJava":      {only34, since3},
 	}
 }()
 
-// mixedInCI are the scenarios of TestHA_MixedQuorum for which there is time in CI; COMPAT_LONG=1 runs them all.
-var mixedInCI = []string{"SameBytes/2+1/2.7.7", "Downloads/2+1/3.5.0"}
-
 // upgradeWays are from which release to which TestHA_Upgrade and TestHA_MixedUpgrade go. Within one, and from 3.4.2 to
 // 3.5.0, the layout stays what it is.
 func upgradeWays() [][2]hadoop.Release {
-	if !long() {
-		return [][2]hadoop.Release{{hadoop.Hadoop277, hadoop.Hadoop350}}
-	}
 	var ways [][2]hadoop.Release
 	for i, before := range hadoop.Releases() {
 		for _, after := range hadoop.Releases()[i:] {
@@ -128,17 +121,28 @@ func upgradeWays() [][2]hadoop.Release {
 	return ways
 }
 
-// releases are where the test runs, by its row in releaseTable.
+// releases are where the test runs, by its row in releaseTable. If that is nowhere, the test is skipped.
 func releases(t *testing.T) []hadoop.Release {
 	t.Helper()
 	row, ok := releaseTable[t.Name()]
 	if !ok {
 		t.Fatalf("%s has no row in releaseTable", t.Name())
 	}
+	if len(row.ci) == 0 {
+		onlyLong(t)
+	}
 	if long() {
 		return row.long
 	}
 	return row.ci
+}
+
+// onlyLong skips a test for which CI has no time.
+func onlyLong(t *testing.T) {
+	t.Helper()
+	if !long() {
+		t.Skip("only with COMPAT_LONG=1, as in make long")
+	}
 }
 
 // long reports whether there is time for everything (make long).

@@ -14,8 +14,7 @@ import (
 
 // TestHA_RollingReplacement: the commands of docs/operations.md replace three Java nodes by ours, and back, under load. While the second
 // one is down the active NameNode is killed. Then a node of ours loses its disk and is replaced. All go back to Java with an orderly
-// failover in the middle (COMPAT_LONG=1; otherwise only the first does). Whenever no NameNode is killed, the writer stays the same and no
-// operation fails.
+// failover in the middle. Whenever no NameNode is killed, the writer stays the same and no operation fails.
 func TestHA_RollingReplacement(t *testing.T) {
 	if control() {
 		t.Skip("it replaces Java's nodes by ours; there is nothing to control")
@@ -65,11 +64,9 @@ func rollingReplacement(t *testing.T, ctx context.Context, site *hadoop.Site) {
 	active, standby := p.roles()
 	must(p.HAAdmin(ctx, "-failover", active.ID, standby.ID))(t)
 	r.calmDown()
-	if long() {
-		r.undisturbed("the second goes back", func() { r.goBack(second) })
-		r.undisturbed("the third goes back", func() { r.goBack(third) })
-		r.require(hadoop.Java, hadoop.Java, hadoop.Java)
-	}
+	r.undisturbed("the second goes back", func() { r.goBack(second) })
+	r.undisturbed("the third goes back", func() { r.goBack(third) })
+	r.require(hadoop.Java, hadoop.Java, hadoop.Java)
 	p.moreDone(50)
 	p.stopLoad()
 	p.checkNothingLost()

@@ -26,18 +26,19 @@ const rulesIntro = `# What the tests guarantee
 
 Each row is the first sentence of a test's comment. The tests against real Hadoop run on some releases in CI and on more with ` +
 	"`make long`" + `.
-A test that cannot run fails there.
+[Testing](testing.md#what-runs-where) says which samples CI takes, and what happens to a test that cannot run.
 `
 
 // withoutRow are the tests that choose releases by themselves: what runs in CI, and with make long.
 var withoutRow = map[string][2]string{
-	"TestHA_MixedQuorum":   {"some scenarios", "all"},
+	"TestHA_MixedQuorum":   {"–", "all"},
+	"TestHA_MixedMinority": {"–", "all"},
 	"TestHA_MixedUpgrade":  {"–", "all"},
-	"TestHA_Upgrade":       {"2.7.7 to 3.5.0", "all"},
+	"TestHA_Upgrade":       {"–", "all"},
 	"TestSecure_Quorum":    {"3.4.2", "all"},
-	"TestSecure_Downloads": {"2.7.7, 3.4.2", "all"},
+	"TestSecure_Downloads": {"–", "all"},
 	"TestUpgradeAndBack":   {"36cef15", "all"},
-	"TestCluster":          {"3.4.2", "all"},
+	"TestSecure_Manual":    {"3.4.2", "3.4.2"},
 }
 
 // TestRulesDocument: docs/internals/rules.md lists the rule of every compatibility and crash test.
@@ -83,7 +84,7 @@ func rulesIn(dir string) ([]string, error) {
 			if !found {
 				return nil, fmt.Errorf("%s: the comment of %s must begin with \"%s: \" and its rule in one sentence", name, f.Name.Name, f.Name.Name)
 			}
-			ci, long := runsOn(f.Name.Name)
+			ci, long := runsOn(dir, f.Name.Name)
 			rows = append(rows, fmt.Sprintf("| %s | `%s` | %s | %s |\n", strings.TrimSuffix(rule, "."), f.Name.Name, ci, long))
 		}
 	}
@@ -91,7 +92,10 @@ func rulesIn(dir string) ([]string, error) {
 }
 
 // runsOn returns the releases on which a test runs in CI and with make long.
-func runsOn(test string) (ci, long string) {
+func runsOn(dir, test string) (ci, long string) {
+	if dir == "docker" {
+		return "–", "all"
+	}
 	if columns, ok := withoutRow[test]; ok {
 		return columns[0], columns[1]
 	}

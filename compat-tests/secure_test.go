@@ -95,6 +95,7 @@ func TestSecure_ByAddress(t *testing.T) {
 
 // TestSecure_Downloads: secure nodes of both kinds fetch segments from each other, for recoveries and for gaps.
 func TestSecure_Downloads(t *testing.T) {
+	onlyLong(t)
 	t.Parallel()
 	o, j := subject(), hadoop.Java
 	for _, c := range []struct {
@@ -103,18 +104,14 @@ func TestSecure_Downloads(t *testing.T) {
 		realm    hadoop.SecureRealm
 		scenario scenario
 		journals []hadoop.Kind
-		ci       bool
 	}{
-		{"recovery, ours from Java", hadoop.Hadoop277, hadoop.SecureRealm{Protection: "authentication"}, downloads, []hadoop.Kind{j, o, o}, true},
-		{"recovery, Java from ours", hadoop.Hadoop342, hadoop.SecureRealm{Protection: "integrity", Web: "kerberos"}, downloads, []hadoop.Kind{o, o, j}, false},
-		{"recovery, ours from Java", hadoop.Hadoop350, hadoop.SecureRealm{Protection: "privacy", Web: "simple"}, downloads, []hadoop.Kind{j, o, o}, false},
-		{"gaps, ours from Java", hadoop.Hadoop342, hadoop.SecureRealm{Protection: "privacy", Web: "simple"}, gapsOf(j, j, o), nil, true},
-		{"gaps, Java from ours", hadoop.Hadoop350, hadoop.SecureRealm{Protection: "integrity", Web: "kerberos"}, gapsOf(o, o, j), nil, false},
-		{"gaps, ours from ours", hadoop.Hadoop342, hadoop.SecureRealm{Protection: "privacy", Web: "kerberos"}, gapsOf(o, o, o), nil, false},
+		{"recovery, ours from Java", hadoop.Hadoop277, hadoop.SecureRealm{Protection: "authentication"}, downloads, []hadoop.Kind{j, o, o}},
+		{"recovery, Java from ours", hadoop.Hadoop342, hadoop.SecureRealm{Protection: "integrity", Web: "kerberos"}, downloads, []hadoop.Kind{o, o, j}},
+		{"recovery, ours from Java", hadoop.Hadoop350, hadoop.SecureRealm{Protection: "privacy", Web: "simple"}, downloads, []hadoop.Kind{j, o, o}},
+		{"gaps, ours from Java", hadoop.Hadoop342, hadoop.SecureRealm{Protection: "privacy", Web: "simple"}, gapsOf(j, j, o), nil},
+		{"gaps, Java from ours", hadoop.Hadoop350, hadoop.SecureRealm{Protection: "integrity", Web: "kerberos"}, gapsOf(o, o, j), nil},
+		{"gaps, ours from ours", hadoop.Hadoop342, hadoop.SecureRealm{Protection: "privacy", Web: "kerberos"}, gapsOf(o, o, o), nil},
 	} {
-		if !c.ci && !long() {
-			continue
-		}
 		t.Run(c.name+"/"+c.release.Version, func(t *testing.T) {
 			t.Parallel()
 			ctx := deadline(t)

@@ -12,10 +12,7 @@ import (
 // TestSwap_KilledUnderLoad: after a kill -9 under load the other kind of node takes the directory over with every acknowledged edit. Again
 // and again, in turns; each time it answers as a node of the killed kind does on a copy.
 func TestSwap_KilledUnderLoad(t *testing.T) {
-	kills := 1 // the other way round: TestSwap_InPlace
-	if long() {
-		kills = 20
-	}
+	const kills = 20
 	state := swapState{name: "busy", why: "a busy writer", load: true}
 	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		j := &swapJournal{ctx: ctx, jid: state.name, ns: state.namespace(site.Install.Release)}

@@ -12,9 +12,6 @@ import (
 // TestTail_CutOff: a standby or observer never applies a transaction that a recovery has cut off. One node alone gets it and has it in its
 // cache, and both ask for it all the time.
 func TestTail_CutOff(t *testing.T) {
-	if !long() {
-		t.Skip("COMPAT_LONG=1 runs it: TestTail_Observer has a takeover")
-	}
 	onReleases(t, tailCutOff, releases(t)...)
 }
 

@@ -12,9 +12,6 @@ import (
 // TestTail_FullDisk: a node with a full disk does not serve edits that it could not write. The standby reads them from the two others.
 // Java's node serves them, since it fills its cache before it writes.
 func TestTail_FullDisk(t *testing.T) {
-	if !long() {
-		t.Skip("COMPAT_LONG=1 runs it: TestHA_DiskFull fills disks in CI")
-	}
 	onReleases(t, tailFullDisk, releases(t)...)
 }
 

@@ -25,8 +25,8 @@ const (
 // TestTail_Latency: prints how long an acknowledged write takes to be visible on the standby and through the observer; no figure fails it.
 // Two clusters of the same release, one over our JournalNodes and one over Java's, are measured in turn.
 func TestTail_Latency(t *testing.T) {
-	if !long() || control() {
-		t.Skip("COMPAT_LONG=1 runs it, on our nodes and Java's")
+	if control() {
+		t.Skip("it runs on our nodes and Java's by itself")
 	}
 	// Not parallel: others would be measured along.
 	for _, release := range releases(t) {

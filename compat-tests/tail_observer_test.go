@@ -35,7 +35,7 @@ func tailObserver(t *testing.T, ctx context.Context, site *hadoop.Site) {
 	}
 	quiet.end(c.served(2)...)
 
-	for round := range takeovers() {
+	for round := range takeovers {
 		if round%2 == 0 {
 			c.killActive(func(dead, next *hadoop.NameNode) { must(c.HAAdmin(ctx, "-failover", dead.ID, next.ID))(t) })
 		} else {
@@ -54,12 +54,7 @@ func tailObserver(t *testing.T, ctx context.Context, site *hadoop.Site) {
 }
 
 // takeovers is how often another NameNode becomes active: every second time in an orderly way, else after a kill -9.
-func takeovers() int {
-	if long() {
-		return 6
-	}
-	return 1
-}
+const takeovers = 6
 
 // served waits until at least n nodes have answered transactions by RPC and returns them.
 func (c *tailing) served(n int) (nodes []*hadoop.JournalNode) {

@@ -21,6 +21,7 @@ var versions = []string{"36cef15", "01e5d33", "ac85e2b", "2e918cf", "5a716ba", "
 // TestUpgradeAndBack: this version and an earlier one take over each other's directories after a kill -9, with all edits, promises and
 // withheld votes, and a writer goes on there.
 func TestUpgradeAndBack(t *testing.T) {
+	needHistory(t)
 	today := build(t, "../..")
 	for i, commit := range versions {
 		if i > 0 && os.Getenv("COMPAT_LONG") == "" {
@@ -123,13 +124,30 @@ func wantSegment(t *testing.T, j *journal, first int64) {
 	}
 }
 
+// needHistory skips the test in a tarball or a shallow clone. CI may have such a tree, and no installation changes that, so
+// COMPAT=required makes it a failure only together with COMPAT_LONG=1.
+func needHistory(t *testing.T) {
+	if _, err := os.Stat("../../.git"); err == nil {
+		out, err := exec.Command("git", "-C", "../..", "rev-parse", "--is-shallow-repository").CombinedOutput()
+		if err != nil {
+			t.Fatalf("git: %v: %s", err, out)
+		}
+		if strings.TrimSpace(string(out)) == "false" {
+			return
+		}
+	}
+	const reason = "earlier versions are built from the history, which this tree lacks: use a full clone, or git fetch --unshallow"
+	if hadoop.Required() && os.Getenv("COMPAT_LONG") == "1" {
+		t.Fatal(reason)
+	}
+	t.Skip(reason)
+}
+
 func checkOut(t *testing.T, commit string) (dir string) {
 	dir = t.TempDir()
 	cmd := exec.Command("bash", "-o", "pipefail", "-c", `git -C ../.. archive "$0" | tar -x -C "$1"`, commit, dir)
-	if out, err := cmd.CombinedOutput(); err != nil && hadoop.Required() {
+	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
-	} else if err != nil {
-		t.Skipf("the history of the repository is needed: %s", out)
 	}
 	return dir
 }

@@ -69,7 +69,7 @@ func parseOptions(args []string) (options, error) {
 	flags := flag.NewFlagSet("suites", flag.ContinueOnError)
 	versions := flags.String("release", "", "Hadoop releases, separated by commas (default all)")
 	classes := flags.String("classes", ".*", "run the classes whose simple names match this regular expression")
-	flags.BoolVar(&o.core, "core", false, "run only the classes that CI runs")
+	flags.BoolVar(&o.core, "core", false, "run only the most important classes")
 	flags.BoolVar(&o.java, "java", false, "run Java's JournalNode instead of ours")
 	flags.StringVar(&o.faults, "faults", "", "check that the tests find planted faults: too, after the classes, or only")
 	flags.Func("D", "system property NAME=value of the tests' JVMs; TestQJMWithFaults.random-seed=N repeats a run", func(s string) error {

@@ -27,7 +27,7 @@ func TestMain(m *testing.M) {
 func shell(t *testing.T, keep, script string, during func(*exec.Cmd)) (string, int) {
 	t.Helper()
 	if err := canIsolate(); err != nil {
-		if hadoop.Required() {
+		if hadoop.Required() && os.Geteuid() == 0 { // make compat does not need root
 			t.Fatal(err)
 		}
 		t.Skip(err)

@@ -18,7 +18,7 @@ var testFiles embed.FS
 // testClass is a class of Hadoop's tests that is run.
 type testClass struct {
 	name   string // with its package
-	core   bool   // CI runs it
+	core   bool   // -core runs it
 	kill   bool   // its nodes are ended by SIGKILL
 	budget time.Duration
 	// skip are methods that are not run, and flaky those that get a second attempt, each with the reason.

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// TestLists: the list of each release can be read, has classes for CI, and no class twice.
+// TestLists: the list of each release can be read, has core classes, and no class twice.
 func TestLists(t *testing.T) {
 	for _, r := range releases {
 		classes, err := testsOf(r.Version)
@@ -23,7 +23,7 @@ func TestLists(t *testing.T) {
 			}
 		}
 		if core == 0 {
-			t.Errorf("%s: CI runs no class", r.Version)
+			t.Errorf("%s: no class is core", r.Version)
 		}
 	}
 }
