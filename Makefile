@@ -14,6 +14,8 @@ RELEASED     := 36cef15aa5ebcc9ba526a5d238b209373d85395b 4046bf5d9802e8c05c119af
 FUZZTIME     ?= 30s
 ROUNDS       ?= 1
 CRASH        ?= .
+SEED         ?= 1
+HISTORIES    ?= 2000
 TESTS        ?= .
 SIDE_BY_SIDE ?= 4# compat scenarios at a time: they wait more than they compute
 DATA         ?= $(CURDIR)/data
@@ -27,14 +29,30 @@ RELEASE      ?= 3.4.2
 COMPOSE       = $$(docker compose version >/dev/null 2>&1 && echo docker compose || echo docker-compose) \
   -f docker/compose.yaml
 
-.PHONY: docker-image docker-prepare docker-up docker-down docker-test
-.PHONY: install package package-test kubernetes-test fresh-machine-test
-.PHONY: hadoop-suites hadoop-suites-ci long-compat long-install long-rest
-.PHONY: help build run test test-unit test-race crash crash-long kill-long compat lint fmt vet api vuln generate verify-generate tidy-check fuzz bench bench-java long soak demo systemd-test clean
+# go test says "ok" of a package whose tests were skipped; this adds what was skipped, and why.
+REPORT        = go run -C internal/tools ./testreport
+UNIT          = $$(go list ./... | grep -v -e /compat-tests -e /crash-tests -e /sim-tests)
+# The packages whose tests run several goroutines at once.
+CONCURRENT   := ./hadooprpc/... ./jnserver/... ./servlet ./syncer \
+  $(addprefix ./internal/,authorize daemon kerberos logging loglimit nodeclient nodemetrics peers peerwatch rpcmetrics ssl)
 
-help: ## list the targets
+# The parts of `make long`. None takes more than 45 minutes.
+LONG_HADOOP  := long-ha long-mixed long-minority long-upgrade long-swap long-secure long-tail long-damage long-other
+LONG_REST    := long-go long-fuzz long-docker long-suites-3.4 long-suites-other
+LONG         := long-sim long-judge $(LONG_HADOOP) long-install $(LONG_REST)
+
+.PHONY: help build run demo clean install package docker-image docker-prepare docker-up docker-down
+.PHONY: test test-unit test-race test-race-short crash sim sim-faults fuzz crash-long
+.PHONY: compat hadoop-tools kill-long hadoop-suites hadoop-suites-ci
+.PHONY: docker-test systemd-test package-test kubernetes-test fresh-machine-test
+.PHONY: fmt vet lint api vuln generate verify-generate tidy-check bench bench-java
+.PHONY: long $(LONG) long-compat long-rest soak
+
+help:
 	@echo 'Times are those of two cores with warm caches.'
-	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 20
+	@grep -hE '^(##@|[a-z0-9.-]+:.*##)' $(MAKEFILE_LIST) | sed -E 's/^([^#]+):.*## /  \1\t/; s/^##@ /\n/' | expand -t 22
+
+##@ Build and run
 
 build: ## build the binary, bin/journalnode
 	go build -trimpath -ldflags '$(LDFLAGS)' -o $(BIN) ./cmd/journalnode
@@ -43,122 +61,20 @@ build: ## build the binary, bin/journalnode
 $(BIN): go.mod go.sum $(shell find cmd hadooprpc internal jnserver qjournalpb servlet storage syncer -name testdata -prune -o -type f -print)
 	$(MAKE) build
 
-install: $(BIN) ## install the binary, the unit, the manual and the files for Hadoop's scripts (PREFIX=/usr/local, DESTDIR=)
-	./scripts/install.sh '$(DESTDIR)' '$(PREFIX)'
-
-package: build ## deb, rpm and tarball with checksums, into dist/ (1 min; ARCHES='amd64 arm64', VERSION=)
-	./scripts/package.sh '$(VERSION)' '$(LDFLAGS)' $(ARCHES)
-
 run: build ## build and start a JournalNode for this machine alone: data under ./data, RPC 127.0.0.1:8485, HTTP 127.0.0.1:8480
 	@mkdir -p '$(DATA)'
 	./$(BIN) --print-client-config -D dfs.journalnode.edits.dir='$(DATA)' -D dfs.journalnode.rpc-address=127.0.0.1:8485 \
 	  -D dfs.journalnode.http-address=127.0.0.1:8480 || [ $$? -gt 128 ] # stopped by a signal
 
-test: test-unit compat ## the unit tests, and those against real Hadoop (20 min; COMPAT=required: none may be skipped because something is missing)
+demo: build ## real NameNodes on three nodes, a kill -9 of the active, and a proof that nothing is lost (JDK 17, Maven)
+	@go build -trimpath -o bin/demo ./compat-tests/demo
+	@GOJN_JOURNALNODE='$(CURDIR)/$(BIN)' ./bin/demo
 
-test-unit: ## the tests that need only Go (2 min)
-	go test $$(go list ./... | grep -v -e /compat-tests -e /crash-tests)
-	cd internal/tools && go test ./...
+install: $(BIN) ## install the binary, the unit, the manual and the files for Hadoop's scripts (PREFIX=/usr/local, DESTDIR=)
+	./scripts/install.sh '$(DESTDIR)' '$(PREFIX)'
 
-test-race: ## the same under the race detector (4 min; needs a C compiler)
-	CGO_ENABLED=1 go test -race $$(go list ./... | grep -v -e /compat-tests -e /crash-tests)
-
-crash: ## power cuts, failing and hanging disks, each sync taken away (2 min; CRASH=regexp)
-	go test -v -timeout 20m -run '$(CRASH)' ./crash-tests | grep -vE '^=== |^ +--- PASS'
-
-crash-long: ## histories, power cuts and faults, seed after seed, until one fails or Ctrl-C (SEED=n: from there on)
-	@go test -c -o bin/crash-tests ./crash-tests
-	@seed=$${SEED:-1}; while true; do \
-	  (cd crash-tests && ../bin/crash-tests -test.run '^(TestRandomHistories|TestPowerCutAtEachOperation|TestEachFault)$$' \
-	    -test.v -test.timeout 0 -crash.seed=$$seed -crash.histories=1000 | grep -vE '^=== |^ +--- PASS') || exit 1; \
-	  seed=$$((seed + 1000)); done
-
-kill-long: build ## kill -9 of nodes under Hadoop's client, all releases, seed after seed until one fails or Ctrl-C (SEED=n: from there on)
-	@go test -c -o bin/kill-tests ./compat-tests
-	@export TMPDIR=$$(mktemp -d); trap 'rm -rf "$$TMPDIR"' EXIT; seed=$${SEED:-1}; while true; do \
-	  (cd compat-tests && COMPAT=required COMPAT_LONG=1 GOJN_JOURNALNODE=../bin/journalnode \
-	    ../bin/kill-tests -test.run '^TestKill_' -test.v -test.timeout 0 -test.parallel 4 -kill.seed=$$seed \
-	    -kill.rounds=200 | grep --line-buffered -vE '^=== ') || exit 1; \
-	  seed=$$((seed + 1)); done
-
-compat: build ## the tests against real Hadoop processes (15 min; need a JDK 17 and Maven)
-	@for tool in java javac mvn; do command -v $$tool >/dev/null || \
-	  echo "SKIPPED, as there is no $$tool: the tests against real Hadoop (they need a JDK 17 and Maven)"; done
-	go test -timeout 60m -parallel $(SIDE_BY_SIDE) ./compat-tests/...
-
-SUITES = go build -buildvcs=false -o bin/hadoop-suites ./compat-tests/suites && bin/hadoop-suites -side-by-side $(SIDE_BY_SIDE)
-hadoop-suites: ## Hadoop's own tests over our binary (20 min; root, JDK 17, Maven; RELEASE=, CLASSES=regexp, CORE=1, NEGATIVE=too|only: planted faults, CONTROL=1: Java's node, 1 h)
-	@$(SUITES) $(if $(filter file,$(origin RELEASE)),,-release '$(RELEASE)') $(if $(CLASSES),-classes '$(CLASSES)') $(if $(CORE),-core) \
-	  $(if $(CONTROL),-java) $(if $(NEGATIVE),-faults '$(NEGATIVE)')
-
-hadoop-suites-ci: ## the part of it that fits into CI: the core classes of 3.4.2 and 2.7.7, and planted faults (4 min)
-	@$(SUITES) -release 3.4.2,2.7.7 -core -faults too -dir .cache/hadoop-suites
-
-lint: ## golangci-lint, pinned (2 min)
-	go run $(GOLANGCI) run ./...
-	cd packaging/helm/test && go run $(GOLANGCI) run ./...
-
-fmt: ## fail if gofmt would change a file
-	@out=$$(gofmt -l $$(git ls-files '*.go')); if [ -n "$$out" ]; then echo "gofmt would change:"; echo "$$out"; exit 1; fi
-
-vet: ## go vet
-	go vet ./...
-	cd packaging/helm/test && go vet ./...
-
-api: ## fail if code written against the exported API of a release does not compile (20 s)
-	@for commit in $(RELEASED); do go run -C internal/tools ./apicheck $$commit; done
-
-vuln: ## govulncheck, pinned; skipped with the reason where its database cannot be reached (1 min)
-	@./scripts/vuln.sh $(GOVULNCHECK)
-
-generate: ## write the generated files again: protobuf messages, tables and pages of docs (10 s)
-	go generate ./...
-
-verify-generate: generate ## fail if the generated code differs from what is committed
-	@changed=$$(git status --porcelain -- '*.pb.go' docs); \
-	  if [ -n "$$changed" ]; then echo "make generate changes files:"; echo "$$changed"; exit 1; fi
-
-tidy-check: ## fail if go.mod is not tidy
-	go mod tidy -diff
-	cd internal/tools && go mod tidy -diff
-	cd packaging/helm/test && go mod tidy -diff
-
-fuzz: ## run every fuzz target for FUZZTIME (30s) each
-	@./scripts/fuzz.sh '$(FUZZTIME)'
-
-bench: ## the benchmarks
-	go test -run '^$$' -bench . -benchmem $$(go list ./... | grep -v /compat-tests)
-
-bench-java: ## ours beside Java's node, and under NameNodes, into docs/internals/performance.md (20 min; BENCH=quick: 6 min, only printed)
-	@./scripts/bench-java.sh '$(BENCH)'
-
-long: ## what does not fit into CI: the three below (root; 3 h on a machine with no other work)
-	$(MAKE) long-compat
-	$(MAKE) long-install
-	$(MAKE) long-rest
-
-# One package at a time: of several, go test prints nothing before the end.
-long-compat: build ## the tests against real Hadoop on every release (2 h; TESTS=regexp, ROUNDS=n)
-	for package in $$(go list ./compat-tests/...); do \
-	  COMPAT=required COMPAT_LONG=1 go test -v -timeout $$((4 * $(ROUNDS)))h -parallel $(SIDE_BY_SIDE) -count $(ROUNDS) -run '$(TESTS)' $$package; done
-
-long-install: ## each way of installing, from an empty root (root; 20 min)
-	COMPAT=required $(MAKE) systemd-test package-test fresh-machine-test DEBIAN='bullseye bookworm trixie'
-	COMPAT=required COMPAT_LONG=1 $(MAKE) kubernetes-test
-
-long-rest: build ## unit and crash tests, containers, Hadoop's own tests, fuzz targets (root; 1 h)
-	$(MAKE) test-unit
-	COMPAT=required ./scripts/docker-test.sh 3.4.2
-	COMPAT=required ./scripts/docker-test.sh 2.7.7
-	COMPAT=required ./scripts/docker-test.sh 3.5.0
-	COMPAT=required $(MAKE) hadoop-suites NEGATIVE=too
-	go test -run '^$$' -bench WriterUnderIdleFlood -count 3 ./hadooprpc
-	$(MAKE) crash
-	$(MAKE) fuzz
-
-soak: ## hours: the fuzz targets for 5 minutes each, the compat tests five times, and under the race detector
-	$(MAKE) long FUZZTIME=5m ROUNDS=5
-	COMPAT=required CGO_ENABLED=1 go test -race -timeout 2h ./compat-tests/...
+package: build ## deb, rpm and tarball with checksums, into dist/ (1 min; ARCHES='amd64 arm64', VERSION=)
+	./scripts/package.sh '$(VERSION)' '$(LDFLAGS)' $(ARCHES)
 
 docker-image: build ## build the container image, gojn/journalnode (IMAGE=...)
 	@./scripts/docker-image.sh '$(IMAGE)' '$(VERSION)' "$$(git rev-parse HEAD 2>/dev/null || echo unknown)"
@@ -174,12 +90,107 @@ docker-up: docker-prepare ## start docker/compose.yaml with Hadoop RELEASE (2.7.
 docker-down: ## stop it and remove its containers and volumes, of any release
 	$(COMPOSE) --profile 2.7.7 --profile 3.4.2 --profile 3.5.0 down -v -t 2
 
+clean: ## remove what was built (not ./data)
+	rm -rf bin dist
+
+##@ Tests that need only Go
+
+# Four packages at a time: many of the unit tests wait more than they compute.
+test: ## unit tests, crash tests and the simulation's fixed seeds; the longest tables as a sample (5 min)
+	go test -json -short -p 4 $(UNIT) | $(REPORT)
+	go test -C internal/tools -json ./... | $(REPORT)
+	go test -json -short ./crash-tests | $(REPORT)
+	go test -json ./sim-tests/... | $(REPORT)
+
+test-unit: ## the unit tests, with all of each table (3 min)
+	go test -json -p 4 $(UNIT) | $(REPORT)
+	go test -C internal/tools -json ./... | $(REPORT)
+
+test-race: ## the same under the race detector (7 min; needs a C compiler)
+	CGO_ENABLED=1 go test -json -race $(UNIT) | $(REPORT)
+
+test-race-short: ## only the packages whose tests run goroutines side by side (3 min; needs a C compiler)
+	CGO_ENABLED=1 go test -json -race -short -p 3 $(CONCURRENT) | $(REPORT)
+
+crash: ## power cuts, failing and hanging disks, each sync taken away: all of them (5 min; CRASH=regexp)
+	go test -v -timeout 20m -run '$(CRASH)' ./crash-tests | grep -vE '^=== |^ +--- PASS'
+
+crash-long: ## histories, power cuts and faults, seed after seed, until one fails or Ctrl-C (SEED=n: from there on)
+	@go test -c -o bin/crash-tests ./crash-tests
+	@seed=$(SEED); while true; do \
+	  (cd crash-tests && ../bin/crash-tests -test.run '^(TestRandomHistories|TestPowerCutAtEachOperation|TestEachFault)$$' \
+	    -test.v -test.timeout 0 -crash.seed=$$seed -crash.histories=1000 | grep -vE '^=== |^ +--- PASS') || exit 1; \
+	  seed=$$((seed + 1000)); done
+
+sim: ## seeded histories of whole quorums, on all cores (SEED=1: the first; HISTORIES=2000)
+	go test ./sim-tests -run '^TestHistories$$' -v -timeout 0 -sim.seed=$(SEED) -sim.histories=$(HISTORIES)
+
+sim-faults: ## plant faults in the product: the simulation must find each
+	SIM_FAULTS=1 go test ./sim-tests -run '^TestPlantedFaults$$' -v -timeout 40m
+
+fuzz: ## run every fuzz target for FUZZTIME (30s) each
+	@./scripts/fuzz.sh '$(FUZZTIME)'
+
+##@ Checks of the source
+
+fmt: ## fail if gofmt would change a file
+	@out=$$(gofmt -l */); if [ -n "$$out" ]; then echo "gofmt would change:"; echo "$$out"; exit 1; fi
+
+vet: ## go vet
+	go vet ./...
+	cd packaging/helm/test && go vet ./...
+
+lint: ## golangci-lint, pinned (2 min)
+	go run $(GOLANGCI) run ./...
+	cd packaging/helm/test && go run $(GOLANGCI) run ./...
+
+api: ## fail if code written against the exported API of a release does not compile (20 s)
+	@./scripts/api.sh $(RELEASED)
+
+vuln: ## govulncheck, pinned; skipped with the reason where its database cannot be reached (1 min)
+	@./scripts/vuln.sh $(GOVULNCHECK)
+
+generate: ## write the generated files again: protobuf messages, tables and pages of docs (10 s)
+	go generate ./...
+
+verify-generate: ## fail if make generate changes a file
+	@sums() { find */ -type f \( -name '*.pb.go' -o -path 'docs/*' \) -exec cksum {} + | sort -k 3; }; \
+	  before=$$(sums); go generate ./...; \
+	  changed=$$(diff <(echo "$$before") <(sums)) || { echo "make generate changes files:"; echo "$$changed"; exit 1; }
+
+tidy-check: ## fail if go.mod is not tidy
+	go mod tidy -diff
+	cd internal/tools && go mod tidy -diff
+	cd packaging/helm/test && go mod tidy -diff
+
+##@ Tests against real Hadoop (JDK 17, Maven, a KDC)
+
+hadoop-tools:
+	@./scripts/hadoop-tools.sh
+
+compat: hadoop-tools build ## failovers on 2.7.7 and 3.4.2, and our node beside Java's (6 min)
+	COMPAT=required go test -json -timeout 60m -parallel $(SIDE_BY_SIDE) ./compat-tests/... | $(REPORT)
+
+kill-long: hadoop-tools build ## kill -9 of nodes under Hadoop's client, all releases, seed after seed until one fails or Ctrl-C (SEED=n: from there on)
+	@go test -c -o bin/kill-tests ./compat-tests
+	@export TMPDIR=$$(mktemp -d); trap 'rm -rf "$$TMPDIR"' EXIT; seed=$(SEED); while true; do \
+	  (cd compat-tests && COMPAT=required COMPAT_LONG=1 GOJN_JOURNALNODE=../bin/journalnode \
+	    ../bin/kill-tests -test.run '^TestKill_' -test.v -test.timeout 0 -test.parallel 4 -kill.seed=$$seed \
+	    -kill.rounds=200 | grep --line-buffered -vE '^=== ') || exit 1; \
+	  seed=$$((seed + 1)); done
+
+SUITES = go build -buildvcs=false -o bin/hadoop-suites ./compat-tests/suites && bin/hadoop-suites -side-by-side $(SIDE_BY_SIDE)
+hadoop-suites: ## Hadoop's own tests over our binary (20 min; root; RELEASE=, CLASSES=regexp, CORE=1, NEGATIVE=too|only: planted faults, CONTROL=1: Java's node, 1 h)
+	@$(SUITES) $(if $(filter file,$(origin RELEASE)),,-release '$(RELEASE)') $(if $(CLASSES),-classes '$(CLASSES)') $(if $(CORE),-core) \
+	  $(if $(CONTROL),-java) $(if $(NEGATIVE),-faults '$(NEGATIVE)')
+
+hadoop-suites-ci: ## a quick part of it: the core classes of 3.4.2 and 2.7.7, and planted faults (4 min)
+	@$(SUITES) -release 3.4.2,2.7.7 -core -faults too -dir .cache/hadoop-suites
+
+##@ Tests of the ways to install
+
 docker-test: ## test the image and a cluster of containers with Hadoop RELEASE; starts an engine if there is none (3 min; root)
 	@./scripts/docker-test.sh '$(RELEASE)'
-
-demo: build ## real NameNodes on three nodes, a kill -9 of the active, and a proof that nothing is lost (JDK 17, Maven)
-	@go build -trimpath -o bin/demo ./compat-tests/demo
-	@GOJN_JOURNALNODE='$(CURDIR)/$(BIN)' ./bin/demo
 
 systemd-test: ## the unit file in a booted Debian (1 min; root; DEBIAN='bullseye bookworm trixie')
 	./scripts/systemd-test.sh $(DEBIAN)
@@ -193,5 +204,68 @@ kubernetes-test: ## the Helm chart, and rollouts of real nodes under a writer (1
 fresh-machine-test: ## the README's commands on the last commit, in a new Debian with git, make and Go (8 min; root)
 	./scripts/fresh-machine-test.sh
 
-clean: ## remove what was built (not ./data)
-	rm -rf bin dist
+##@ Speed
+
+bench: ## the benchmarks
+	go test -run '^$$' -bench . -benchmem $$(go list ./... | grep -v /compat-tests)
+
+bench-java: ## ours beside Java's node, and under NameNodes, into docs/internals/performance.md (20 min; BENCH=quick: 6 min, only printed)
+	@./scripts/bench-java.sh '$(BENCH)'
+
+##@ What does not fit into CI, in parts of at most 45 minutes (root; scripts/setup.sh installs what they need)
+
+long: ## all the parts below, one after the other; the end lists their results and times (5 h)
+	@./scripts/long.sh $(LONG)
+
+long-sim: ## 30,000 histories of the simulation, and its planted faults
+	$(MAKE) sim HISTORIES=30000
+	$(MAKE) sim-faults
+
+long-judge: hadoop-tools ## 200 of those histories on Java's nodes and on ours, by Hadoop's client
+	COMPAT=required COMPAT_LONG=1 go test ./compat-tests/judge/... -v -timeout 45m -count 1
+
+# scripts/long-compat.sh says which test is in which part.
+long-ha: ## pairs of NameNodes: failovers, kills, split brain, full disks, more nodes
+long-mixed: ## those scenarios on two of our nodes and one of Java's
+long-minority: ## and on one of ours and two of Java's
+long-upgrade: ## upgrades and rollbacks
+long-swap: ## the change from Java's nodes to ours and back
+long-secure: ## Kerberos and HTTPS
+long-tail: ## standbys and observers that read the open segment
+long-damage: ## damaged files, lost disks, recoveries, missing segments, kills
+long-other: ## each test of compat-tests that is in no other part
+$(LONG_HADOOP): hadoop-tools
+	@./scripts/long-compat.sh $(@:long-%=%) '$(TESTS)' -timeout $$((90 * $(ROUNDS)))m -parallel $(SIDE_BY_SIDE) -count $(ROUNDS)
+
+long-install: ## each way of installing, from an empty root
+	COMPAT=required $(MAKE) systemd-test package-test fresh-machine-test DEBIAN='bullseye bookworm trixie'
+	COMPAT=required COMPAT_LONG=1 $(MAKE) kubernetes-test
+
+long-go: ## the unit tests, also under the race detector, and the crash tests, all at full size
+	COMPAT=required $(MAKE) test-unit test-race crash
+	go test -run '^$$' -bench WriterUnderIdleFlood -count 3 ./hadooprpc
+
+long-fuzz: fuzz ## the fuzz targets
+
+long-docker: build ## the image, and a cluster of containers with each release
+	for release in 3.4.2 2.7.7 3.5.0; do COMPAT=required ./scripts/docker-test.sh $$release; done
+
+long-suites-3.4: ## Hadoop's own tests of 3.4.2, and planted faults
+	COMPAT=required $(MAKE) hadoop-suites RELEASE=3.4.2 NEGATIVE=too
+
+long-suites-other: ## those of 2.7.7 and 3.5.0
+	COMPAT=required $(MAKE) hadoop-suites RELEASE=2.7.7,3.5.0
+
+##@ Several of those parts at once
+
+# One package at a time: of several, go test prints nothing before the end.
+long-compat: hadoop-tools ## all tests against real Hadoop on every release (3 h; TESTS=regexp, ROUNDS=n)
+	for package in $$(go list ./compat-tests/...); do \
+	  COMPAT=required COMPAT_LONG=1 go test -v -timeout $$((4 * $(ROUNDS)))h -parallel $(SIDE_BY_SIDE) -count $(ROUNDS) -run '$(TESTS)' $$package; done
+
+long-rest: ## long-go, long-fuzz, long-docker and long-suites-*
+	@./scripts/long.sh $(LONG_REST)
+
+soak: ## a day: the fuzz targets for 5 minutes each, the compat tests five times, and under the race detector
+	$(MAKE) long FUZZTIME=5m ROUNDS=5
+	COMPAT=required CGO_ENABLED=1 go test -race -timeout 2h ./compat-tests/...

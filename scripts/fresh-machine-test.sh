@@ -29,10 +29,8 @@ serves() {
   wait $job || [ $? = 143 ]
 }
 
-# All modules that the tests compile, those of the first release included.
-git show 36cef15:go.mod >"$scratch/go.mod"
-git show 36cef15:go.sum >"$scratch/go.sum"
-for module in . internal/tools "$scratch"; do go -C "$module" mod download; done
+# All modules that the tests compile.
+for module in . internal/tools; do go -C "$module" mod download; done
 
 new_root trixie git make sudo
 git clone -q --bare --no-hardlinks . "$work/root/srv/gojn.git"
