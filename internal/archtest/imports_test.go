@@ -19,7 +19,6 @@ import (
 var allowed = map[string][]string{
 	"gojn/cmd/journalnode":                {"gojn/internal/admin", "gojn/internal/admin/backup", "gojn/internal/admin/diskbench", "gojn/internal/admin/edits", "gojn/internal/admin/fsck", "gojn/internal/admin/join", "gojn/internal/daemon", "gojn/internal/editops", "gojn/internal/faultfs", "gojn/internal/hadoopconf", "gojn/internal/nodeclient", "gojn/internal/nodetls", "gojn/internal/peers", "gojn/internal/quorum", "gojn/jnserver", "gojn/jnserver/journal", "gojn/servlet", "gojn/storage", "gojn/storage/editlog", "gojn/storage/vfs"},
 	"gojn/compat-tests":                   {},
-	"gojn/compat-tests":                   {},
 	"gojn/compat-tests/bench":             {"gojn/compat-tests/hadoop", "gojn/compat-tests/wire", "gojn/hadooprpc", "gojn/internal/kerberos"},
 	"gojn/compat-tests/demo":              {"gojn/compat-tests/hadoop", "gojn/compat-tests/oracle", "gojn/compat-tests/workload"},
 	"gojn/compat-tests/earlier":           {"gojn/compat-tests/wire"},
