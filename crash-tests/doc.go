@@ -1,6 +1,6 @@
 // Package crashtests runs journals on a simulated disk that loses what was not synced, fails or hangs, and compares what is left
 // with what was promised. It has no code except its tests. `make crash` runs all; `make test` runs it with -short, which leaves out
-// no sync and no power cut in a call, but takes a sample of the kills, faults, hangs and histories.
+// no sync and no power cut in a call, but takes a sample of the kills, faults, hangs and histories, and pads segments less.
 //
 //   - scenarios_test.go lists short histories of RPCs; world_test.go makes the calls on a journal.
 //   - model_test.go knows what was asked and answered, and so what must be there; state_test.go and effects_test.go belong to it.

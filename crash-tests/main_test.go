@@ -10,6 +10,8 @@ import (
 	"strings"
 	"sync"
 	"testing"
+
+	"gojn/storage/editlog"
 )
 
 // The heap is small and the garbage are disks of megabytes: at the default the collector is what runs most.
@@ -36,6 +38,14 @@ func each[T any](list []T, do func(T)) {
 	}
 	close(work)
 	wg.Wait()
+}
+
+// padding is the size with which a segment begins. Most of the tests' time goes into copying and reading it, so -short takes less.
+func padding() int {
+	if testing.Short() {
+		return 16 << 10
+	}
+	return editlog.PreallocateSize
 }
 
 // sample returns the first operation to try in a scenario and the step to the next: all of them, or with -short one in oneIn. Scenarios

@@ -54,7 +54,7 @@ func writing() []scenario {
 			[]step{write(1, 2, 4, 400_000), write(1, 5, 5, small), write(1, 6, 6, 2_200_000), write(1, 7, 7, small),
 				finalize(1, 7)}},
 		{"journal, up to the last byte of the preallocation", steps(formatted(), []step{start(1)}),
-			[]step{write(1, 1, 1, 1<<20-headerLen-frameHead-4), write(1, 2, 2, small), finalize(1, 2)}},
+			[]step{write(1, 1, 1, padding()-headerLen-frameHead-4), write(1, 2, 2, small), finalize(1, 2)}},
 		{"journal, lagging", oneFinal(),
 			[]step{tell(8), write(4, 7, 8, small), tell(9), write(4, 9, 9, 600), write(4, 10, 11, small), tell(20),
 				write(4, 12, 14, small), finalize(4, 14)}},

@@ -76,7 +76,7 @@ func (w *world) open() error {
 func (w *world) env() journal.Env {
 	return journal.Env{
 		FS: w.fs, Clock: stillClock{}, Fetcher: peer{w}, Holders: peer{w}, CurrentPerm: 0o700, LockOwner: "4711@jn1.example.com",
-		SyncedWrites: w.synced, Reserve: w.reserve, Background: w.background,
+		SyncedWrites: w.synced, Reserve: w.reserve, Background: w.background, Padding: padding(),
 		Events: func(_ string, e journal.Event) {
 			if p, ok := e.(journal.Purged); ok {
 				w.purgeOK = len(p.Result.Failed) == 0
