@@ -76,6 +76,7 @@ var allowed = map[string][]string{
 	"gojn/monitoring":                     {},
 	"gojn/qjournalpb":                     {},
 	"gojn/servlet":                        {"gojn/internal/javaerr", "gojn/internal/jmx", "gojn/internal/logging", "gojn/internal/loglimit", "gojn/internal/redact", "gojn/storage", "gojn/storage/vfs"},
+	"gojn/sim-tests":                      {},
 	"gojn/sim-tests/history":              {},
 	"gojn/storage":                        {"gojn/internal/javaerr", "gojn/internal/longlock", "gojn/qjournalpb", "gojn/storage/editlog", "gojn/storage/reserve", "gojn/storage/smallfile", "gojn/storage/vfs"},
 	"gojn/storage/editlog":                {},

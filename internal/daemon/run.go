@@ -96,16 +96,8 @@ func (o Options) run(conf *hadoopconf.Configuration, manager *systemd, signals *
 	return runUntilSignal(start, started, signals.stop, log)
 }
 
-// Start starts a node inside another program, without signals, service manager and reloads. stop is what SIGTERM does.
-func Start(o Options, log *slog.Logger) (stop func(), err error) {
-	conf, err := hadoopconf.Load(o.Conf)
-	if err != nil {
-		return nil, err
-	}
-	settings, _, err := hadoopconf.ReadJournalNode(conf)
-	if err != nil {
-		return nil, err
-	}
+// Start starts a node inside another program, without signals, service manager and reloads: o.Conf is not read. stop is what SIGTERM does.
+func Start(o Options, settings *hadoopconf.JournalNode, conf *hadoopconf.Configuration, log *slog.Logger) (stop func(), err error) {
 	fsys, err := o.OpenFileSystem(log)
 	if err != nil {
 		return nil, err

@@ -107,5 +107,10 @@ func (k Key) Matches(key, port string) bool {
 
 // isKnown reports whether a key of the site files is declared.
 func isKnown(key, port string) bool {
-	return slices.ContainsFunc(Keys(), func(k Key) bool { return k.Matches(key, port) })
+	for _, s := range sections {
+		if slices.ContainsFunc(s.keys, func(k Key) bool { return k.Matches(key, port) }) {
+			return true
+		}
+	}
+	return false
 }

@@ -17,7 +17,7 @@ func Generate(seed uint64) History {
 	h := History{Seed: seed, Site: g.site()}
 	g.nodes = h.Nodes
 	g.add(g.nameNodeStep(Activate, 0))
-	for length := 8 + g.IntN(32); len(g.steps) < length; {
+	for length := 5 + g.IntN(oneOf(g, 8, 12, 12, 16, 48)); len(g.steps) < length; {
 		switch n := g.IntN(100); {
 		case n < g.ties:
 			g.nearTie()

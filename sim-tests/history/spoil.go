@@ -43,7 +43,10 @@ func FrameAt(file []byte, at int) (Frame, bool) {
 
 // Frames returns the good frames of a segment's file, also those after damage.
 func Frames(file []byte) (frames []Frame) {
-	end := len(bytes.TrimRight(file, "\xff"))
+	end := len(file)
+	for end > 0 && file[end-1] == 0xFF {
+		end--
+	}
 	for at := headerLen; at < end; {
 		f, ok := FrameAt(file, at)
 		if ok {

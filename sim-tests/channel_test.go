@@ -1,0 +1,264 @@
+package simtests
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"gojn/hadooprpc"
+	pb "gojn/qjournalpb"
+	"gojn/sim-tests/history"
+)
+
+const qJournalProtocol = "org.apache.hadoop.hdfs.qjournal.protocol.QJournalProtocol"
+
+var (
+	errLost      = errors.New("lost on the way")
+	errOutOfSync = errors.New("left out until the next roll")
+)
+
+// channel is a NameNode's connection to one node, as IPCLoggerChannel: one call at a time, in order, except for reads.
+type channel struct {
+	writer *writer
+	node   *node
+	queue  chan func()
+
+	// The calls of the queue have these to themselves.
+	serial    uint64
+	outOfSync bool
+	lastBeat  time.Time
+
+	mu     sync.Mutex
+	client *hadooprpc.Client
+	asked  bool  // getJournalState was answered: the client knows the HTTP port
+	acked  int64 // the last transaction that the node has acknowledged
+}
+
+// plan is the mishaps of one step, as far as they have not happened.
+type plan struct {
+	history.Step
+	mu      sync.Mutex
+	mishaps []history.Mishap
+	lost    [history.MaxNodes]bool // see Mishap.Onward
+}
+
+func newPlan(s history.Step) *plan { return &plan{Step: s, mishaps: slices.Clone(s.Mishaps)} }
+
+// next returns what happens to a call.
+func (p *plan) next(node int, call history.Call) (m history.Mishap, ok bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.lost[node] {
+		return history.Mishap{Fate: history.Lost}, true
+	}
+	i := slices.IndexFunc(p.mishaps, func(m history.Mishap) bool { return m.Node == node && (m.Call == call || m.Call == history.First) })
+	if i < 0 {
+		return m, false
+	}
+	m, p.mishaps = p.mishaps[i], append(p.mishaps[:i:i], p.mishaps[i+1:]...)
+	p.lost[node] = m.Onward
+	return m, true
+}
+
+// call makes a call, with what the plan has for it.
+func (c *channel) call(p *plan, name history.Call, req, resp proto.Message) (err error) {
+	w, ctx, method := c.writer, c.writer.ctx, string(name)
+	if name == history.Begin {
+		method = string(history.Journal)
+	}
+	if w.world.traces != nil {
+		defer func() {
+			w.world.trace(" %s > %s: %s %s", w.nameNode.name(), history.Host(c.node.id), method, outcome(req, resp, err))
+		}()
+	}
+	m, unlucky := p.next(c.node.id, name)
+	if unlucky && m.Call != "" {
+		w.world.count("fault: " + m.Fate.String())
+	}
+	switch d := c.node.disk; {
+	case !unlucky:
+	case m.Fate == history.Lost, m.Fate == history.Held && !w.nameNode.hold():
+		return errLost
+	case m.Fate == history.Held: // it arrives even if its NameNode has died
+		ctx = w.world.ctx
+	case m.Fate == history.DiskError:
+		d.change(func() { d.failIn, d.onlyChanges, d.lasts = m.Op, true, false })
+	case m.Fate == history.Killed:
+		d.change(func() { d.crashIn, d.crash = m.Op, history.Kill })
+	case m.Fate == history.PowerOff:
+		d.change(func() { d.crashIn, d.crash = m.Op, history.PowerCut })
+	}
+	err = c.send(ctx, method, req, resp)
+	if unlucky && (m.Fate == history.AnswerLost || m.Fate == history.AnswerHeld && !w.nameNode.hold()) {
+		return errLost
+	}
+	time.Sleep(time.Duration(slices.Index(p.Order[:], c.node.id)+1) * time.Millisecond)
+	return err
+}
+
+func (c *channel) send(ctx context.Context, method string, req, resp proto.Message) error {
+	c.mu.Lock()
+	client := c.client
+	c.mu.Unlock()
+	if client == nil || client.Err() != nil {
+		dialing, cancel := context.WithTimeout(ctx, 20*time.Second) // ipc.client.connect.timeout
+		defer cancel()
+		var err error
+		conf := hadooprpc.ClientConfig{Protocol: qJournalProtocol, User: "hdfs", PingInterval: -1, Dialer: c.writer.process.dial}
+		if client, err = hadooprpc.Dial(dialing, address(c.node.id, rpcPort).String(), conf); err != nil {
+			return err
+		}
+		context.AfterFunc(ctx, func() { _ = client.Close() })
+		c.mu.Lock()
+		c.client = client
+		c.mu.Unlock()
+	}
+	return client.Call(ctx, method, req, resp)
+}
+
+// outcome is a call and its answer for the trace.
+func outcome(req, resp proto.Message, err error) string {
+	text := ""
+	switch r := req.(type) {
+	case *pb.JournalRequestProto:
+		text = fmt.Sprintf("%d+%d ", r.GetFirstTxnId(), r.GetNumTxns())
+	case *pb.StartLogSegmentRequestProto:
+		text = fmt.Sprintf("%d ", r.GetTxid())
+	case *pb.NewEpochRequestProto:
+		text = fmt.Sprintf("%d ", r.GetEpoch())
+	}
+	if err != nil {
+		return text + "fails: " + err.Error()
+	}
+	if edits, ok := resp.(*pb.GetJournaledEditsResponseProto); ok {
+		return fmt.Sprint(text, "ok ", edits.GetTxnCount())
+	}
+	return fmt.Sprint(text, "ok ", resp)
+}
+
+// request is the RequestInfo of the next call.
+func (c *channel) request() *pb.RequestInfoProto {
+	c.serial++
+	return &pb.RequestInfoProto{JournalId: journalID, Epoch: new(c.writer.epoch.Load()), IpcSerialNumber: new(c.serial),
+		CommittedTxId: c.writer.committed.Load()}
+}
+
+var journalID = &pb.JournalIdProto{Identifier: new(jid)}
+
+// inSync fails for a node that has missed a batch, which gets a heartbeat in place of the call.
+func (c *channel) inSync(p *plan) error {
+	if !c.outOfSync {
+		return nil
+	}
+	if time.Since(c.lastBeat) > time.Second {
+		_ = c.call(p, "heartbeat", &pb.HeartbeatRequestProto{ReqInfo: c.request()}, &pb.HeartbeatResponseProto{}) // it fails either way
+		c.lastBeat = time.Now()
+	}
+	return errOutOfSync
+}
+
+func (c *channel) journalState(p *plan) (*pb.GetJournalStateResponseProto, error) {
+	resp := &pb.GetJournalStateResponseProto{}
+	err := c.call(p, "getJournalState", &pb.GetJournalStateRequestProto{Jid: journalID}, resp)
+	c.asked = c.asked || err == nil
+	return resp, err
+}
+
+func (c *channel) sendEdits(p *plan, segment int64, frames []history.Frame) error {
+	if err := c.inSync(p); err != nil {
+		return err
+	}
+	first, name := frames[0].TxID, history.Journal
+	if first == segment {
+		name = history.Begin
+	}
+	req := &pb.JournalRequestProto{ReqInfo: c.request(), SegmentTxnId: new(uint64(segment)), FirstTxnId: new(uint64(first)),
+		NumTxns: new(uint32(len(frames)))}
+	for _, f := range frames {
+		req.Records = append(req.Records, f.Bytes...)
+	}
+	err := c.call(p, name, req, &pb.JournalResponseProto{})
+	if c.outOfSync = err != nil; err == nil {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		c.acked = frames[len(frames)-1].TxID
+	}
+	return err
+}
+
+// answer is what one node has answered.
+type answer[T any] struct {
+	node  int
+	value T
+	err   error
+}
+
+// need is whose answers a call needs, and how it is sent.
+type need struct {
+	all, beside bool // all nodes, not a majority; beside the queue
+	timeout     time.Duration
+}
+
+// Hadoop's timeouts.
+var (
+	toWrite      = need{timeout: 20 * time.Second}
+	toRead       = need{timeout: 20 * time.Second, beside: true}
+	toRecover    = need{timeout: 2 * time.Minute}
+	toAdminister = need{timeout: time.Minute, all: true}
+)
+
+// quorumCall sends a call to all nodes and returns the good answers in the order in which they came (QuorumCall.waitFor).
+func quorumCall[T any](w *writer, p *plan, name string, need need, call func(*channel) (T, error)) (good []answer[T], err error) {
+	answers, wanted := make(chan answer[T], len(w.channels)), history.Majority(len(w.channels))
+	if need.all {
+		wanted = len(w.channels)
+	}
+	for _, c := range w.channels {
+		w.submit(c, need.beside, func() {
+			value, err := call(c)
+			answers <- answer[T]{c.node.id, value, err}
+		})
+	}
+	var failed []error
+	timeout := time.NewTimer(need.timeout)
+	defer timeout.Stop()
+	for len(good)+len(failed) < len(w.channels) && len(failed) < history.Majority(len(w.channels)) {
+		select {
+		case <-w.ctx.Done():
+			return nil, errors.New("the NameNode has ended")
+		case <-timeout.C:
+			if len(good) >= wanted {
+				return good, nil
+			}
+			if !w.nameNode.isHeld() { // else it is the NameNode that pauses
+				return nil, fmt.Errorf("%s has timed out: %w", name, errors.Join(append(failed, context.DeadlineExceeded)...))
+			}
+			timeout.Reset(need.timeout)
+		case a := <-answers:
+			if a.err != nil {
+				failed = append(failed, fmt.Errorf("%s: %w", history.Host(a.node), a.err))
+				continue
+			}
+			if good = append(good, a); len(good) == wanted && !p.Patient {
+				return good, nil
+			} else if len(good) == wanted {
+				timeout.Reset(20 * time.Millisecond)
+			}
+		}
+	}
+	if len(good) < wanted {
+		return nil, fmt.Errorf("%s: %w", name, errors.Join(failed...))
+	}
+	return good, nil
+}
+
+// tell is quorumCall for calls whose answers say nothing.
+func tell(w *writer, p *plan, name string, need need, call func(*channel) error) error {
+	_, err := quorumCall(w, p, name, need, func(c *channel) (struct{}, error) { return struct{}{}, call(c) })
+	return err
+}

@@ -1,0 +1,108 @@
+package simtests
+
+import (
+	"bytes"
+	"cmp"
+	"os"
+	"slices"
+
+	"gojn/sim-tests/history"
+	"gojn/storage"
+)
+
+func sortSegments(list []storage.Segment) {
+	slices.SortFunc(list, func(a, b storage.Segment) int {
+		return cmp.Or(cmp.Compare(a.First, b.First), cmp.Compare(a.Name, b.Name))
+	})
+}
+
+// damage does a WrongBit, WrongPlace, LostWrite or LostFile, and reports whether it could.
+func (w *world) damage(s history.Step) bool {
+	n := w.nodes[s.Node]
+	segments := n.disk.segments()
+	if len(segments) == 0 {
+		return false
+	}
+	segment := segments[max(len(segments)-1-s.N, 0)]
+	file := n.disk.read(segment.Name)
+	if s.Kind == history.LostFile {
+		if segment.InProgress || !w.mayVanish(n, history.Frames(file)) {
+			return false
+		}
+		w.trace("  %s is removed", segment.Name)
+		return n.disk.content().Remove(currentDir+segment.Name) == nil
+	}
+	wrong, at := s.Spoil(file)
+	hit := slices.DeleteFunc(history.Frames(file), func(f history.Frame) bool { return f.At+len(f.Bytes) <= at || f.At >= at+len(wrong) })
+	if len(hit) == 0 || s.Kind == history.LostWrite && segment.InProgress && !w.mayVanish(n, hit) {
+		return false
+	}
+	f, err := n.disk.content().OpenFile(currentDir+segment.Name, os.O_RDWR, 0)
+	if err != nil {
+		return false
+	}
+	defer func() { _ = f.Close() }()
+	if _, err := f.WriteAt(wrong, int64(at)); err != nil || f.Sync() != nil {
+		return false
+	}
+	w.trace("  %s: %d bytes at %d change, in txids %d to %d", segment.Name, len(wrong), at, hit[0].TxID, hit[len(hit)-1].TxID)
+	last := hit[len(hit)-1]
+	w.ledger.damaged(n.id, segment.First)
+	w.spoiled = append(w.spoiled, spoiled{n, hit, s.Kind == history.WrongPlace && last.At+len(last.Bytes) < at+len(wrong)})
+	return true
+}
+
+// spoiled is transactions that a node has lost by damage.
+type spoiled struct {
+	node   *node
+	frames []history.Frame
+	// hidesEnd: padding was overwritten too, so that the file may have had more.
+	hidesEnd bool
+}
+
+// mayVanish reports whether each majority has a good copy of the frames if a node loses them without a trace. Otherwise that is
+// the damage which the manual lists as undetectable.
+func (w *world) mayVanish(from *node, frames []history.Frame) bool {
+	if slices.ContainsFunc(w.nameNodes[:], (*nameNode).isBusy) { // an acknowledgement may be on its way
+		return false
+	}
+	var others []map[int64][][]byte
+	for _, n := range w.nodes[:w.size] {
+		if n != from && n.remembers() {
+			others = append(others, n.goodFrames())
+		}
+	}
+	for _, f := range frames {
+		copies := 0
+		for _, good := range others {
+			if hasFrame(good, f) {
+				copies++
+			}
+		}
+		if w.ledger.has(f) && copies <= w.size-history.Majority(w.size) {
+			return false
+		}
+	}
+	return true
+}
+
+// goodFrames are the transactions that can be read in a node's segments, by txid.
+func (n *node) goodFrames() map[int64][][]byte {
+	good := map[int64][][]byte{}
+	for _, s := range n.disk.segments() {
+		for _, f := range history.Frames(n.disk.read(s.Name)) {
+			good[f.TxID] = append(good[f.TxID], f.Bytes)
+		}
+	}
+	return good
+}
+
+func hasFrame(good map[int64][][]byte, f history.Frame) bool {
+	return slices.ContainsFunc(good[f.TxID], func(b []byte) bool { return bytes.Equal(b, f.Bytes) })
+}
+
+// whole reports whether the file of a finalized segment has its transactions, one after the other.
+func whole(file []byte, s storage.Segment) bool {
+	frames, err := readFrames(file, int64(s.First), int64(s.Last))
+	return err == nil && len(frames) == int(s.Last-s.First+1)
+}

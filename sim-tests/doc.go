@@ -1,0 +1,16 @@
+// Package simtests runs seeded histories on whole JournalNodes in one process: the product's own code from the ports down, on disks
+// and a network in memory, under the clock of testing/synctest. docs/internals/testing.md has what it checks and how to use it.
+//
+//	history/           the histories, as data: what a seed makes, in words, and shrunk
+//	main, report       seeds shared among processes; what was reached, and failures
+//	world              one history, step by step
+//	network, disk      what is simulated
+//	node, damage       a JournalNode's process, and what is done to its files
+//	channel, writer,   a NameNode, after Hadoop's IPCLoggerChannel, QuorumJournalManager
+//	reader               and RedundantEditLogInputStream
+//	operator           upgrades, formats, joins and growth, as the manual has them
+//	ledger             safety
+//	settle, probe      liveness, and the truth of /in-quorum and safe-to-restart
+//	found              histories in which it has found bugs
+//	planted            faults that it must find
+package simtests

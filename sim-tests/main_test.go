@@ -1,0 +1,178 @@
+package simtests
+
+import (
+	"bufio"
+	"bytes"
+	"context"
+	"encoding/json"
+	"flag"
+	"fmt"
+	"os"
+	"os/exec"
+	"runtime"
+	"runtime/debug"
+	"sync"
+	"testing"
+	"time"
+
+	"gojn/sim-tests/history"
+)
+
+var (
+	firstSeed = flag.Uint64("sim.seed", 1, "the first seed")
+	histories = flag.Int("sim.histories", 2000, "how many seeds to run")
+	keepGoing = flag.Bool("sim.all", false, "go on after a failure, and do not shrink it")
+	tracing   = flag.Bool("sim.trace", false, "print the calls and the nodes' logs of one seed, shrunk if it fails")
+	stride    = flag.Int("sim.stride", 0, "for TestWorker: the distance between its seeds")
+)
+
+// TestMain: on one processor goroutines run in nearly the same order each time, and hand over faster. Other processes use the
+// other processors.
+func TestMain(m *testing.M) {
+	runtime.GOMAXPROCS(1)
+	debug.SetGCPercent(600)
+	os.Exit(m.Run())
+}
+
+// TestHistories: in each seeded history the quorum is safe after every step, says the truth, and recovers when the faults stop.
+func TestHistories(t *testing.T) {
+	if *tracing {
+		h := history.Generate(*firstSeed)
+		if r := run(t, h, nil); r.Rule != "" {
+			h = shrink(t, h, r.Rule)
+		}
+		if r := run(t, h, os.Stdout); r.Rule != "" {
+			t.Fatal(describe(h, r))
+		}
+		return
+	}
+	self, err := os.Executable()
+	if err != nil {
+		t.Fatal(err)
+	}
+	began, total := time.Now(), newReport()
+	runSeeds(t.Context(), self, *firstSeed, *histories, func(f finding) bool {
+		total.add(f)
+		switch {
+		case f.Rule == "":
+			return true
+		case *keepGoing || f.Rule == ruleNoCrash:
+			t.Errorf("seed %d: %s: %s", f.Seed, f.Rule, f.Why)
+		default:
+			t.Error(explain(t, history.Generate(f.Seed), f.result))
+		}
+		return *keepGoing
+	})
+	t.Log(total.text(time.Since(began)))
+	if !t.Failed() && *histories >= 2000 {
+		total.checkReached(t)
+	}
+}
+
+// TestSeedsRepeat: a seed goes the same way each time. Goroutines that wake at the same instant may rarely change that.
+func TestSeedsRepeat(t *testing.T) {
+	const seeds = 60
+	var differ []uint64
+	for seed := range uint64(seeds) {
+		if h := history.Generate(seed); run(t, h, nil).digest() != run(t, h, nil).digest() {
+			differ = append(differ, seed)
+		}
+	}
+	if t.Logf("of %d seeds these went differently: %v", seeds, differ); len(differ) > seeds/10 {
+		t.Fail()
+	}
+}
+
+// ruleNoCrash is broken by a panic, and by goroutines that wait for each other or never end.
+const ruleNoCrash = "the process goes on"
+
+// finding is what a worker writes for a seed.
+type finding struct {
+	Seed uint64
+	result
+}
+
+// TestWorker runs seeds for runSeeds.
+func TestWorker(t *testing.T) {
+	if *stride == 0 {
+		t.Skip("TestHistories starts it")
+	}
+	debug.SetTraceback("all")
+	deepStacks(t.Context())
+	out := json.NewEncoder(os.NewFile(3, "findings"))
+	for i := 0; i < *histories; i += *stride {
+		seed := *firstSeed + uint64(i)
+		watchdog := time.AfterFunc(2*time.Minute, func() { panic("the history does not end") })
+		r := run(t, history.Generate(seed), nil)
+		watchdog.Stop()
+		if err := out.Encode(finding{seed, r}); err != nil {
+			return // no more are wanted
+		}
+	}
+}
+
+// deepStacks lets goroutines begin with the stack that most of them need, which saves a tenth of the time: the runtime gives a new
+// one the average of all.
+func deepStacks(ctx context.Context) {
+	for range 300 {
+		go func() {
+			var stack [12 << 10]byte
+			<-ctx.Done()
+			runtime.KeepAlive(&stack)
+		}()
+	}
+}
+
+// runSeeds shares seeds among processes of a test binary, one for each processor, until report returns false.
+func runSeeds(ctx context.Context, binary string, first uint64, count int, report func(finding) bool) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	findings, workers := make(chan finding), min(runtime.NumCPU(), count)
+	var running sync.WaitGroup
+	for i := range workers {
+		running.Go(func() {
+			for seed, end := first+uint64(i), first+uint64(count); seed < end && ctx.Err() == nil; {
+				seed = work(ctx, binary, seed, end, workers, findings)
+			}
+		})
+	}
+	go func() {
+		running.Wait()
+		close(findings)
+	}()
+	for f := range findings {
+		if ctx.Err() == nil && !report(f) {
+			cancel()
+		}
+	}
+}
+
+// work runs one process, and returns the seed after its last one.
+func work(ctx context.Context, binary string, seed, end uint64, stride int, findings chan<- finding) uint64 {
+	cmd := exec.CommandContext(ctx, binary, "-test.run=^TestWorker$", "-test.timeout=0",
+		fmt.Sprint("-sim.seed=", seed), fmt.Sprint("-sim.histories=", end-seed), fmt.Sprint("-sim.stride=", stride))
+	var output bytes.Buffer
+	cmd.Stdout, cmd.Stderr = &output, &output
+	r, w, err := os.Pipe()
+	if err == nil {
+		defer r.Close()
+		cmd.ExtraFiles = []*os.File{w}
+		err = cmd.Start()
+		_ = w.Close()
+	}
+	if err == nil {
+		for lines := json.NewDecoder(bufio.NewReader(r)); ; seed += uint64(stride) {
+			var f finding
+			if lines.Decode(&f) != nil {
+				break
+			}
+			findings <- f
+		}
+		err = cmd.Wait()
+	}
+	if err == nil && seed >= end {
+		return seed
+	}
+	findings <- finding{seed, result{Rule: ruleNoCrash, Why: fmt.Sprintf("%v\n%s\n%.6000s", err, history.Generate(seed), &output)}}
+	return seed + uint64(stride)
+}

@@ -1,0 +1,347 @@
+package simtests
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"net"
+	"net/netip"
+	"os"
+	"sync"
+	"syscall"
+	"time"
+
+	"gojn/sim-tests/history"
+)
+
+const (
+	// operatorHost follows the JournalNodes and the NameNodes. No cut hits it.
+	operatorHost = history.MaxNodes + history.NameNodes
+	hosts        = operatorHost + 1
+
+	rpcPort, httpPort = 8485, 8480
+)
+
+func address(host, port int) netip.AddrPort {
+	return netip.AddrPortFrom(netip.AddrFrom4([4]byte{10, 0, 0, byte(host + 1)}), uint16(port))
+}
+
+// cut is what becomes of that which one host sends to another.
+type cut int
+
+const (
+	open cut = iota
+	// refused: a firewall resets the connections that the host has made, and refuses new ones.
+	refused
+	// silent: its bytes arrive when the cut ends, as TCP sends them again.
+	silent
+)
+
+// network has TCP connections between the processes of hosts.
+type network struct {
+	seed uint64
+
+	mu        sync.Mutex // guards all below, and all of its processes and connections
+	listeners map[netip.AddrPort]*listener
+	cuts      [hosts][hosts]cut
+	conns     []*conn       // the ends that have dialed, and are not closed on both sides
+	changed   chan struct{} // closed and replaced when a cut or a pause ends
+}
+
+func newNetwork(seed uint64) *network {
+	return &network{seed: seed, listeners: map[netip.AddrPort]*listener{}, changed: make(chan struct{})}
+}
+
+// latency depends on nothing that goroutines may do in another order at the same instant, so that a seed is repeated alike.
+func (n *network) latency(from, to int) time.Duration {
+	x := n.seed ^ uint64(time.Now().UnixNano())*0x9e3779b97f4a7c15 ^ uint64(from*hosts+to)*0xbf58476d1ce4e5b9
+	x = (x ^ x>>31) * 0x94d049bb133111eb
+	return 50*time.Microsecond + time.Duration(x>>40)%(200*time.Microsecond)
+}
+
+// setCut changes what becomes of that which from sends to to.
+func (n *network) setCut(from, to int, c cut) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if n.cuts[from][to] == c {
+		return
+	}
+	if n.cuts[from][to] = c; c == refused {
+		n.reset(func(c *conn) bool { return c.process.host == from && c.peer.process.host == to })
+	}
+	n.wakeAll()
+}
+
+// heal ends all cuts but those to keep.
+func (n *network) heal(keep func(from int, c cut) bool) {
+	for from := range hosts {
+		for to := range hosts {
+			if keep == nil || !keep(from, n.cuts[from][to]) {
+				n.setCut(from, to, open)
+			}
+		}
+	}
+}
+
+// reset breaks the connections for whose dialing end hit returns true. mu is held.
+func (n *network) reset(hit func(*conn) bool) {
+	kept := n.conns[:0]
+	for _, c := range n.conns {
+		if hit(c) {
+			c.broken, c.peer.broken = true, true
+			c.wake()
+			c.peer.wake()
+		} else if !c.closed || !c.peer.closed {
+			kept = append(kept, c)
+		}
+	}
+	n.conns = kept
+}
+
+// wakeAll lets all that wait look again. mu is held.
+func (n *network) wakeAll() {
+	close(n.changed)
+	n.changed = make(chan struct{})
+	n.reset(func(c *conn) bool {
+		c.wake()
+		c.peer.wake()
+		return false
+	})
+}
+
+// process is one run of a program on a host.
+type process struct {
+	net          *network
+	host         int
+	dead, paused bool
+}
+
+// kill ends all that the process does on the network. Its goroutines cannot be ended: whatever they try fails from now on.
+func (p *process) kill() {
+	n := p.net
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	p.dead, p.paused = true, false
+	for at, l := range n.listeners {
+		if l.process == p {
+			delete(n.listeners, at)
+		}
+	}
+	n.reset(func(c *conn) bool { return c.process == p || c.peer.process == p })
+	n.wakeAll()
+}
+
+func (p *process) setPaused(paused bool) {
+	p.net.mu.Lock()
+	defer p.net.mu.Unlock()
+	if p.paused != paused && !p.dead {
+		p.paused = paused
+		p.net.wakeAll()
+	}
+}
+
+// runs waits while the process is paused, and reports whether it is alive.
+func (p *process) runs() bool {
+	p.net.mu.Lock()
+	defer p.net.mu.Unlock()
+	for p.paused {
+		changed := p.net.changed
+		p.net.mu.Unlock()
+		<-changed
+		p.net.mu.Lock()
+	}
+	return !p.dead
+}
+
+func (p *process) dial(ctx context.Context, _, to string) (net.Conn, error) {
+	at, err := netip.ParseAddrPort(to)
+	if err != nil {
+		return nil, fmt.Errorf("the simulation has no names: %w", err)
+	}
+	n, host := p.net, int(at.Addr().As4()[3])-1
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	for !p.dead && (p.paused || n.cuts[p.host][host] == silent) {
+		changed := n.changed
+		n.mu.Unlock()
+		select {
+		case <-changed:
+		case <-ctx.Done():
+		}
+		if n.mu.Lock(); ctx.Err() != nil {
+			return nil, &net.OpError{Op: "dial", Net: "tcp", Err: ctx.Err()}
+		}
+	}
+	l := n.listeners[at]
+	if p.dead || l == nil || n.cuts[p.host][host] == refused || len(l.queue) == cap(l.queue) {
+		return nil, &net.OpError{Op: "dial", Net: "tcp", Addr: net.TCPAddrFromAddrPort(at), Err: syscall.ECONNREFUSED}
+	}
+	client := &conn{process: p, local: address(p.host, 40000), woken: make(chan struct{}, 1)}
+	client.peer = &conn{process: l.process, local: at, peer: client, woken: make(chan struct{}, 1)}
+	n.conns = append(n.conns, client)
+	l.queue <- client.peer
+	return client, nil
+}
+
+func (p *process) listen(_, on string) (net.Listener, error) {
+	at, err := netip.ParseAddrPort(on)
+	if err != nil {
+		return nil, err
+	}
+	l := &listener{process: p, at: address(p.host, int(at.Port())), queue: make(chan *conn, 64), closed: make(chan struct{})}
+	p.net.mu.Lock()
+	defer p.net.mu.Unlock()
+	if !p.dead {
+		p.net.listeners[l.at] = l
+	}
+	return l, nil
+}
+
+type listener struct {
+	process *process
+	at      netip.AddrPort
+	queue   chan *conn
+	closed  chan struct{}
+	once    sync.Once
+}
+
+func (l *listener) Accept() (net.Conn, error) {
+	select {
+	case c := <-l.queue:
+		return c, nil
+	case <-l.closed:
+		return nil, net.ErrClosed
+	}
+}
+
+func (l *listener) Close() error {
+	l.once.Do(func() {
+		n := l.process.net
+		n.mu.Lock()
+		defer n.mu.Unlock()
+		if n.listeners[l.at] == l {
+			delete(n.listeners, l.at)
+		}
+		close(l.closed)
+	})
+	return nil
+}
+
+func (l *listener) Addr() net.Addr { return net.TCPAddrFromAddrPort(l.at) }
+
+// conn is one end of a connection. A write never waits.
+type conn struct {
+	process        *process
+	local          netip.AddrPort
+	peer           *conn
+	in             []packet
+	closed, broken bool
+	deadline       time.Time
+	woken          chan struct{}
+}
+
+// packet is what one write has sent; without bytes, the end.
+type packet struct {
+	arrives time.Time
+	bytes   []byte
+}
+
+func (c *conn) wake() {
+	select {
+	case c.woken <- struct{}{}:
+	default:
+	}
+}
+
+func (c *conn) Read(b []byte) (int, error) {
+	for {
+		n, until, err := c.tryRead(b)
+		if n > 0 || err != nil || len(b) == 0 {
+			return n, err
+		}
+		if until.IsZero() {
+			<-c.woken
+			continue
+		}
+		timer := time.NewTimer(time.Until(until))
+		select {
+		case <-c.woken:
+			timer.Stop()
+		case <-timer.C:
+		}
+	}
+}
+
+// tryRead returns what has arrived, or else until when nothing will happen by itself.
+func (c *conn) tryRead(b []byte) (n int, until time.Time, err error) {
+	c.process.net.mu.Lock()
+	defer c.process.net.mu.Unlock()
+	switch now := time.Now(); {
+	case c.closed:
+		return 0, until, net.ErrClosed
+	case c.broken:
+		return 0, until, &net.OpError{Op: "read", Net: "tcp", Err: syscall.ECONNRESET}
+	case c.process.paused:
+		return 0, until, nil
+	case !c.deadline.IsZero() && !now.Before(c.deadline):
+		return 0, until, &net.OpError{Op: "read", Net: "tcp", Err: os.ErrDeadlineExceeded}
+	case len(c.in) == 0 || c.process.net.cuts[c.peer.process.host][c.process.host] == silent:
+		return 0, c.deadline, nil
+	case now.Before(c.in[0].arrives):
+		return 0, c.in[0].arrives, nil
+	case c.in[0].bytes == nil:
+		return 0, until, io.EOF
+	}
+	n = copy(b, c.in[0].bytes)
+	if c.in[0].bytes = c.in[0].bytes[n:]; len(c.in[0].bytes) == 0 {
+		c.in = c.in[1:]
+	}
+	return n, until, nil
+}
+
+func (c *conn) Write(b []byte) (int, error) {
+	c.process.runs()
+	c.process.net.mu.Lock()
+	defer c.process.net.mu.Unlock()
+	switch {
+	case c.closed:
+		return 0, net.ErrClosed
+	case c.broken:
+		return 0, &net.OpError{Op: "write", Net: "tcp", Err: syscall.EPIPE}
+	case len(b) > 0:
+		c.send(append([]byte(nil), b...))
+	}
+	return len(b), nil
+}
+
+func (c *conn) send(b []byte) {
+	c.peer.in = append(c.peer.in, packet{time.Now().Add(c.process.net.latency(c.process.host, c.peer.process.host)), b})
+	if len(c.peer.in) == 1 {
+		c.peer.wake()
+	}
+}
+
+// Close leaves what was written on its way.
+func (c *conn) Close() error {
+	c.process.net.mu.Lock()
+	defer c.process.net.mu.Unlock()
+	if !c.closed {
+		c.closed = true
+		c.send(nil)
+		c.wake()
+	}
+	return nil
+}
+
+func (c *conn) SetReadDeadline(t time.Time) error {
+	c.process.net.mu.Lock()
+	defer c.process.net.mu.Unlock()
+	c.deadline = t
+	c.wake()
+	return nil
+}
+
+func (c *conn) SetDeadline(t time.Time) error    { return c.SetReadDeadline(t) }
+func (c *conn) SetWriteDeadline(time.Time) error { return nil }
+func (c *conn) LocalAddr() net.Addr              { return net.TCPAddrFromAddrPort(c.local) }
+func (c *conn) RemoteAddr() net.Addr             { return net.TCPAddrFromAddrPort(c.peer.local) }

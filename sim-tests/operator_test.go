@@ -1,0 +1,309 @@
+package simtests
+
+import (
+	"errors"
+	"fmt"
+	"log/slog"
+	"math"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"gojn/internal/admin"
+	"gojn/internal/admin/join"
+	"gojn/internal/daemon"
+	pb "gojn/qjournalpb"
+	"gojn/sim-tests/history"
+)
+
+// administration is what the administrator remembers.
+type administration struct {
+	formats, upgrades int
+	// beforeUpgrade is the log that a rollback brings back, nil if there is none.
+	beforeUpgrade *decided
+	// rivals counts the NameNodes that have tried to become active. If one does during an upgrade, nobody rolls that back.
+	rivals int
+	// unfinished is the call of a rollback, discard or format that has not succeeded on all nodes.
+	unfinished func(*writer, *plan) error
+}
+
+func (w *world) namespace() *pb.NamespaceInfoProto {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return &pb.NamespaceInfoProto{BuildVersion: new("simulated"), Unused: new(uint32(0)), BlockPoolID: new("BP"), SoftwareVersion: new("3.4.2"),
+		StorageInfo: &pb.StorageInfoProto{LayoutVersion: new(uint32(math.MaxUint32 + 1 + layoutVersion)), NamespceID: new(uint32(w.formats)),
+			ClusterID: new("CID"), CTime: new(uint64(w.upgrades))}}
+}
+
+// endNameNodes ends all NameNodes, and waits until none of their calls is on its way.
+func (w *world) endNameNodes() {
+	for _, n := range w.nameNodes {
+		n.die()
+		n.release(false)
+	}
+	for _, a := range w.writers {
+		a.end()
+		a.process.kill()
+	}
+	for _, n := range w.nodes {
+		if p := n.running(); p != nil {
+			p.setPaused(false)
+		}
+	}
+	time.Sleep(10 * time.Millisecond)
+}
+
+// onAll makes a call that needs every node.
+func onAll(a *writer, p *plan, name history.Call, req, resp proto.Message) error {
+	return tell(a, p, string(name), toAdminister, func(c *channel) error { return c.call(p, name, req, resp.ProtoReflect().New().Interface()) })
+}
+
+// administer does the steps from Upgrade to Format.
+func (w *world) administer(s history.Step) string {
+	if !w.finishAdministration() || s.Kind == history.Rollback && w.beforeUpgrade == nil {
+		return skipped
+	}
+	w.endNameNodes()
+	n, p := w.nameNodes[s.NameNode], newPlan(s)
+	n.writer = n.newWriter()
+	rivals := w.rivals
+	outcome := w.await(n, n.writer, func(a *writer) error {
+		if s.Kind == history.Upgrade {
+			return a.activate(p, func() error { return w.upgrade(a, p, rivals) })
+		}
+		defer a.end()
+		switch s.Kind {
+		case history.FinalizeUpgrade:
+			w.beforeUpgrade = nil
+			return onAll(a, p, "doFinalize", &pb.DoFinalizeRequestProto{Jid: journalID}, &pb.DoFinalizeResponseProto{})
+		case history.Rollback:
+			return w.rollback(a, p)
+		case history.Discard:
+			return w.discard(a, p, s.N)
+		}
+		return w.format(a, p)
+	})
+	if outcome == waits && s.Kind != history.Upgrade { // an administrator does one thing at a time
+		w.endNameNodes()
+	}
+	return outcome
+}
+
+// insist makes a call after which the log is another one. If it fails, it is repeated before anything else is done.
+func (w *world) insist(a *writer, p *plan, log decided, name history.Call, req, resp proto.Message) error {
+	w.unfinished = func(a *writer, p *plan) error {
+		if err := onAll(a, p, name, req, resp); err != nil {
+			return err
+		}
+		w.ledger.replace(log)
+		for _, n := range w.nameNodes {
+			n.applied = 0
+		}
+		w.unfinished = nil
+		return nil
+	}
+	return w.unfinished(a, p)
+}
+
+// finishAdministration reports whether nothing is left unfinished.
+func (w *world) finishAdministration() bool {
+	if again := w.unfinished; again != nil {
+		w.endNameNodes()
+		n := w.nameNodes[0]
+		n.writer = n.newWriter()
+		w.await(n, n.writer, func(a *writer) error { return again(a, newPlan(plain(history.Format))) })
+		w.endNameNodes()
+	}
+	return w.unfinished == nil
+}
+
+func (w *world) upgrade(a *writer, p *plan, rivals int) error {
+	if err := onAll(a, p, history.PreUpgrade, &pb.DoPreUpgradeRequestProto{Jid: journalID}, &pb.DoPreUpgradeResponseProto{}); err != nil {
+		return err
+	}
+	w.mu.Lock()
+	w.upgrades++
+	w.mu.Unlock()
+	log := w.ledger.before(math.MaxInt64)
+	err := onAll(a, p, history.DoUpgrade, &pb.DoUpgradeRequestProto{Jid: journalID, SInfo: w.namespace().GetStorageInfo()}, &pb.DoUpgradeResponseProto{})
+	if w.beforeUpgrade = &log; w.rivals != rivals || a.nameNode.isHeld() {
+		w.beforeUpgrade = nil
+	}
+	return err
+}
+
+func (w *world) rollback(a *writer, p *plan) error {
+	info := w.namespace().GetStorageInfo()
+	err := tell(a, p, "canRollBack", toAdminister, func(c *channel) error {
+		req := &pb.CanRollBackRequestProto{Jid: journalID, Storage: info, PrevStorage: info, TargetLayoutVersion: new(int32(layoutVersion))}
+		resp := &pb.CanRollBackResponseProto{}
+		if err := c.call(p, "canRollBack", req, resp); err != nil || resp.GetCanRollBack() {
+			return err
+		}
+		return errors.New("it cannot")
+	})
+	if err != nil {
+		return err
+	}
+	log := *w.beforeUpgrade
+	w.beforeUpgrade = nil
+	return w.insist(a, p, log, history.DoRollback, &pb.DoRollbackRequestProto{Jid: journalID}, &pb.DoRollbackResponseProto{})
+}
+
+func (w *world) discard(a *writer, p *plan, more int) error {
+	if err := a.recover(p); err != nil {
+		return err
+	}
+	w.checkFiles()
+	first, _, ok := w.ledger.segmentBefore(math.MaxInt64, more)
+	if !ok {
+		return nil
+	}
+	req := &pb.DiscardSegmentsRequestProto{Jid: journalID, StartTxId: new(uint64(first))}
+	return w.insist(a, p, w.ledger.before(first), history.DoDiscard, req, &pb.DiscardSegmentsResponseProto{})
+}
+
+// allAnswer is hasSomeData, which a NameNode asks before any format.
+func allAnswer(a *writer, p *plan) error {
+	return onAll(a, p, "isFormatted", &pb.IsFormattedRequestProto{Jid: journalID}, &pb.IsFormattedResponseProto{})
+}
+
+func (w *world) format(a *writer, p *plan) error {
+	if err := allAnswer(a, newPlan(plain(history.Format))); err != nil {
+		return err
+	}
+	w.mu.Lock()
+	w.formats++
+	w.mu.Unlock()
+	w.beforeUpgrade, w.spoiled = nil, nil
+	return w.insist(a, p, decided{}, "format", &pb.FormatRequestProto{Jid: journalID, NsInfo: w.namespace(), Force: new(true)}, &pb.FormatResponseProto{})
+}
+
+// wipe reports whether a majority is left that remembers.
+func (w *world) wipe(n *node) bool {
+	left := 0
+	for _, other := range w.nodes[:w.size] {
+		if other != n && other.remembers() {
+			left++
+		}
+	}
+	if left < history.Majority(w.size) || w.unfinished != nil {
+		return false
+	}
+	for _, nameNode := range w.nameNodes {
+		if nameNode.release(false); nameNode.isBusy() && nameNode.writer.epoch.Load() == 0 { // in an election
+			nameNode.die()
+		}
+	}
+	n.crash(history.Kill)
+	n.disk.wipe()
+	return true
+}
+
+func (n *node) formatted() bool {
+	return n.disk.has(currentDir+"VERSION") || n.disk.has(journalDir+"/previous.tmp") || n.disk.has(journalDir+"/removed.tmp")
+}
+
+// join formats a wiped node.
+func (w *world) join(n *node, byNameNode bool) string {
+	if n.formatted() {
+		return skipped
+	}
+	if byNameNode { // namenode -initializeSharedEdits, which fails on the other nodes
+		a, p := (&nameNode{world: w}).newWriter(), newPlan(plain(history.Format))
+		defer a.end()
+		err := allAnswer(a, p)
+		if err == nil {
+			p.Patient = true
+			err = onAll(a, p, "format", &pb.FormatRequestProto{Jid: journalID, NsInfo: w.namespace(), Force: new(false)}, &pb.FormatResponseProto{})
+			time.Sleep(50 * time.Millisecond)
+		}
+		if !n.formatted() && err != nil {
+			return err.Error()
+		}
+		return done
+	}
+	err := w.runJoin(n)
+	if err != nil && !n.formatted() && n.crash(history.Stop) { // it may ask for that
+		err = w.runJoin(n)
+		n.start()
+	}
+	if err != nil {
+		return err.Error()
+	}
+	return done
+}
+
+// command is one of an operator on a node's machine, or on the operator's own if n is nil.
+func (w *world) command(n *node) (*admin.Cluster, error) {
+	o := admin.Options{Conf: w.conf(operatorHost), Timeout: 3 * time.Second, Dial: w.operator.dial}
+	if n != nil {
+		p := &process{net: w.net, host: n.id}
+		o.Conf, o.Dial, o.FS = w.conf(n.id), p.dial, n.disk.content()
+	}
+	return admin.Open(w.ctx, o)
+}
+
+// runJoin is journalnode join --no-wait.
+func (w *world) runJoin(n *node) error {
+	if err := n.disk.content().MkdirAll(editsDir, 0o700); err != nil {
+		return err
+	}
+	c, err := w.command(n)
+	if err != nil {
+		return err
+	}
+	plans, err := join.Plans(w.ctx, c)
+	switch {
+	case err != nil:
+		return err
+	case plans[0].Refused != "":
+		return errors.New(plans[0].Refused)
+	}
+	return plans[0].Fill(w.ctx, func(int, int) {}, slog.New(slog.DiscardHandler))
+}
+
+// grow is "Add nodes" in docs/operations.md, up to the failover. The old nodes keep their list until they are next started.
+func (w *world) grow() string {
+	old := w.nodes[:w.size]
+	for _, n := range old {
+		if n.running() == nil || !n.remembers() {
+			return skipped
+		}
+	}
+	if w.size+2 > history.MaxNodes || w.unfinished != nil {
+		return skipped
+	}
+	w.size += 2
+	added := w.nodes[len(old):w.size]
+	for _, n := range added {
+		n.start()
+	}
+	err := errors.Join(w.runJoin(added[0]), w.runJoin(added[1]))
+	if err == nil && len(old) == 1 {
+		err = w.allowVote(added[0])
+	}
+	if err != nil {
+		for _, n := range added {
+			n.crash(history.Kill)
+			n.disk.wipe()
+		}
+		w.size = len(old)
+		return err.Error()
+	}
+	w.endNameNodes()
+	return done
+}
+
+// allowVote is journalnode allow-vote.
+func (w *world) allowVote(n *node) error {
+	n.crash(history.Stop)
+	defer n.start()
+	settings, _ := w.settings(n.id)
+	request := daemon.VoteRequest{FS: n.disk.content(), Root: journalDir, Note: "the manual says so"}
+	_, err := daemon.Options{Dial: (&process{net: w.net, host: n.id}).dial}.AllowVote(settings, request, slog.New(slog.DiscardHandler))
+	if err != nil {
+		return fmt.Errorf("allow-vote: %w", err)
+	}
+	return nil
+}

@@ -1,0 +1,192 @@
+package simtests
+
+import (
+	"bufio"
+	"cmp"
+	"context"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"slices"
+	"time"
+
+	pb "gojn/qjournalpb"
+	"gojn/sim-tests/history"
+)
+
+// stream is a range of the log as one node offers it.
+type stream struct {
+	node        int
+	first, last int64
+	inProgress  bool
+	edits       []byte // if they came by RPC
+}
+
+// tail reads what follows that which the NameNode has, as EditLogTailer, and returns how many transactions that were.
+func (w *writer) tail(p *plan) (read int, err error) {
+	n := w.nameNode
+	n.applied = max(n.applied, w.world.ledger.imageTxID())
+	segments, err := w.selectStreams(p, n.applied+1, w.world.Tailing, true)
+	for _, copies := range segments {
+		if copies[0].first > n.applied+1 {
+			return read, fmt.Errorf("there is a gap in the edit log: expected txid %d, got %d", n.applied+1, copies[0].first)
+		}
+		for i, s := range copies { // RedundantEditLogInputStream
+			var frames []history.Frame
+			frames, err = w.read(p, s)
+			for _, f := range frames {
+				if f.TxID == n.applied+1 {
+					w.world.ledger.seen(w, s, f)
+					n.applied, read = f.TxID, read+1
+				}
+			}
+			if err == nil || i+1 == len(copies) || copies[i+1].last < s.last {
+				break
+			}
+		}
+		if err != nil {
+			break
+		}
+	}
+	return read, err
+}
+
+// selectStreams is selectInputStreams: for each segment its copies, the longest first.
+func (w *writer) selectStreams(p *plan, from int64, inProgressOK, onlyDurable bool) ([][]stream, error) {
+	var streams []stream
+	err := errors.ErrUnsupported
+	if inProgressOK && w.world.Tailing {
+		streams, err = w.streamsByRPC(p, from, onlyDurable)
+	}
+	if err != nil {
+		streams, err = w.streamsByHTTP(p, from, inProgressOK, onlyDurable)
+	}
+	// JournalSet.chainAndMakeRedundantStreams: where a segment is finalized, copies in progress do not count.
+	slices.SortStableFunc(streams, func(a, b stream) int { return cmp.Or(cmp.Compare(a.first, b.first), cmp.Compare(b.last, a.last)) })
+	var segments [][]stream
+	for _, s := range streams {
+		if s.inProgress && slices.ContainsFunc(streams, func(o stream) bool { return o.first == s.first && !o.inProgress }) {
+			continue
+		}
+		if last := len(segments) - 1; last >= 0 && segments[last][0].first == s.first {
+			segments[last] = append(segments[last], s)
+		} else {
+			segments = append(segments, []stream{s})
+		}
+	}
+	return segments, err
+}
+
+func (w *writer) streamsByRPC(p *plan, from int64, onlyDurable bool) (streams []stream, err error) {
+	answers, err := quorumCall(w, p, "getJournaledEdits", toRead, func(c *channel) (*pb.GetJournaledEditsResponseProto, error) {
+		req := &pb.GetJournaledEditsRequestProto{Jid: journalID, SinceTxId: new(uint64(from)), MaxTxns: new(uint32(5000))}
+		resp := &pb.GetJournaledEditsResponseProto{}
+		return resp, c.call(p, "getJournaledEdits", req, resp)
+	})
+	if err != nil {
+		return nil, err
+	}
+	var counts []uint32
+	for _, a := range answers {
+		counts = append(counts, a.value.GetTxnCount())
+	}
+	slices.Sort(counts)
+	most := counts[len(counts)-1]
+	if onlyDurable {
+		most = counts[len(counts)-history.Majority(len(w.channels))]
+	}
+	for _, a := range answers {
+		if count := min(most, a.value.GetTxnCount()); count > 0 {
+			streams = append(streams, stream{node: a.node, first: from, last: from + int64(count) - 1, inProgress: true, edits: a.value.GetEditLog()})
+		}
+	}
+	return streams, nil
+}
+
+func (w *writer) streamsByHTTP(p *plan, from int64, inProgressOK, onlyDurable bool) (streams []stream, err error) {
+	answers, err := quorumCall(w, p, "getEditLogManifest", toRead, func(c *channel) (*pb.RemoteEditLogManifestProto, error) {
+		req := &pb.GetEditLogManifestRequestProto{Jid: journalID, SinceTxId: new(uint64(from)), InProgressOk: &inProgressOK}
+		resp := &pb.GetEditLogManifestResponseProto{}
+		err := c.call(p, history.Manifest, req, resp)
+		return resp.GetManifest(), err
+	})
+	for _, a := range answers {
+		for _, l := range a.value.GetLogs() {
+			s := stream{node: a.node, first: int64(l.GetStartTxId()), last: int64(l.GetEndTxId()), inProgress: l.GetIsInProgress()}
+			if s.inProgress && onlyDurable {
+				// Hadoop's client reads a segment's first transaction even if it is not committed. No node can help that.
+				if s.last = min(s.last, int64(a.value.GetCommittedTxnId())); s.last < s.first {
+					continue
+				}
+			}
+			streams = append(streams, s)
+		}
+	}
+	return streams, err
+}
+
+func (w *writer) segmentPage(first int64) string {
+	info := w.world.namespace().GetStorageInfo()
+	namespace := fmt.Sprintf("%d:%d:%d:%s", layoutVersion, info.GetNamespceID(), info.GetCTime(), info.GetClusterID())
+	return fmt.Sprintf("/getJournal?jid=%s&segmentTxId=%d&storageInfo=%s&inProgressOk=true", jid, first, url.QueryEscape(namespace))
+}
+
+// read returns the transactions of a stream, and why they end too early.
+func (w *writer) read(p *plan, s stream) (frames []history.Frame, err error) {
+	file := s.edits
+	if file == nil {
+		if m, unlucky := p.next(s.node, "getJournal"); unlucky && m.Fate == history.Lost {
+			return nil, errLost
+		}
+		file, err = get(w.ctx, w.process, s.node, w.segmentPage(s.first))
+	}
+	if err == nil {
+		frames, err = readFrames(file, s.first, s.last)
+	}
+	if err != nil {
+		err = fmt.Errorf("reading txids %d to %d from %s: %w", s.first, s.last, history.Host(s.node), err)
+	}
+	return frames, err
+}
+
+// readFrames reads a segment's file up to last, and stops at the first error, as a NameNode.
+func readFrames(file []byte, first, last int64) (frames []history.Frame, err error) {
+	if len(file) < 8 || int32(binary.BigEndian.Uint32(file)) != layoutVersion || binary.BigEndian.Uint32(file[4:]) != 0 {
+		return nil, errors.New("the header is wrong")
+	}
+	for at, txid := 8, first; txid <= last; txid++ {
+		f, ok := history.FrameAt(file, at)
+		if !ok || f.TxID != txid {
+			return frames, fmt.Errorf("txid %d is not at offset %d", txid, at)
+		}
+		frames, at = append(frames, f), at+len(f.Bytes)
+	}
+	return frames, nil
+}
+
+// get requests a page of a node. The body is also returned beside the error for a status other than 200.
+func get(ctx context.Context, from *process, node int, page string) ([]byte, error) {
+	ctx, cancel := context.WithTimeout(ctx, time.Minute)
+	defer cancel()
+	c, err := from.dial(ctx, "tcp", address(node, httpPort).String())
+	if err != nil {
+		return nil, err
+	}
+	context.AfterFunc(ctx, func() { _ = c.Close() })
+	if _, err := fmt.Fprintf(c, "GET %s HTTP/1.1\r\nHost: %s\r\nConnection: close\r\n\r\n", page, c.RemoteAddr()); err != nil {
+		return nil, err
+	}
+	resp, err := http.ReadResponse(bufio.NewReader(c), nil)
+	if err != nil {
+		return nil, err
+	}
+	defer resp.Body.Close()
+	body, err := io.ReadAll(resp.Body)
+	if resp.StatusCode != http.StatusOK {
+		err = errors.New(resp.Status)
+	}
+	return body, err
+}

@@ -1,0 +1,81 @@
+package simtests
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"gojn/sim-tests/history"
+)
+
+// report adds up how often each fault and each repair was reached.
+type report struct {
+	histories int
+	counts    map[string]int
+}
+
+func newReport() *report { return &report{counts: map[string]int{}} }
+
+func (r *report) add(f finding) {
+	r.histories++
+	for what, n := range f.Counts {
+		r.counts[what] += n
+	}
+}
+
+func (r *report) text(took time.Duration) string {
+	lines := []string{fmt.Sprintf("%d histories in %v, %.0f a minute", r.histories, took.Round(time.Second), float64(r.histories)/took.Minutes())}
+	for _, what := range slices.Sorted(maps.Keys(r.counts)) {
+		lines = append(lines, fmt.Sprintf("%10d  %s", r.counts[what], what))
+	}
+	return strings.Join(lines, "\n")
+}
+
+// checkReached fails for a step, a fate or a repair that no history has: the seeds then pass for the wrong reason.
+func (r *report) checkReached(t *testing.T) {
+	t.Helper()
+	var all []string
+	for kind := range history.Kinds {
+		all = append(all, "step: "+kind.String())
+	}
+	for fate := range history.Fates {
+		all = append(all, "fault: "+fate.String())
+	}
+	for _, path := range repairPaths {
+		all = append(all, "repair: "+path.name)
+	}
+	for _, what := range all {
+		if r.counts[what] == 0 {
+			t.Errorf("never reached: %s", what)
+		}
+	}
+}
+
+// shrink returns the least of a history that breaks the same rule.
+func shrink(t *testing.T, h history.History, rule string) history.History {
+	return history.Shrink(h, func(h history.History) bool { return run(t, h, nil).Rule == rule })
+}
+
+// explain is the message for a history that has failed.
+func explain(t *testing.T, h history.History, r result) string {
+	shrunk := shrink(t, h, r.Rule)
+	if again := run(t, shrunk, nil); again.Rule == r.Rule {
+		h, r = shrunk, again
+	}
+	return fmt.Sprintf("%s\nTo see its calls and the nodes' logs: go test ./sim-tests -run TestHistories -sim.seed=%d -sim.trace", describe(h, r), h.Seed)
+}
+
+// describe is a history in words, with what came of each step.
+func describe(h history.History, r result) string {
+	lines := strings.Split(h.String(), "\n")
+	lines = append(lines, "     the faults stop")[:min(len(r.Outcomes), len(h.Steps)+1)+1]
+	for i, outcome := range r.Outcomes {
+		if outcome != done {
+			lines[i+1] += fmt.Sprintf("\n       -> %.400s", strings.ReplaceAll(outcome, "\n", "; "))
+		}
+	}
+	return fmt.Sprintf("broken: %s\n%s\n%s", r.Rule, r.Why, strings.Join(lines, "\n"))
+}

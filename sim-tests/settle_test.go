@@ -1,0 +1,182 @@
+package simtests
+
+import (
+	"encoding/json"
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+	"time"
+
+	"gojn/servlet"
+	"gojn/sim-tests/history"
+	"gojn/storage"
+)
+
+// The rules of liveness.
+const (
+	ruleActive = "a NameNode becomes active when the faults stop"
+	ruleSynced = "with sync on, every node ends with every segment"
+)
+
+// stopFaults ends the faults of disks and processes, and the cuts but those to keep. It waits for the NameNodes' steps.
+func (w *world) stopFaults(keep func(from int, c cut) bool) {
+	w.net.heal(keep)
+	for _, n := range w.nodes {
+		n.disk.mend()
+		if p := n.running(); p != nil {
+			p.setPaused(false)
+		}
+	}
+	for _, n := range w.nameNodes {
+		for n.release(true) || n.isBusy() {
+			w.wait(n)
+		}
+	}
+	time.Sleep(20 * time.Millisecond)
+}
+
+// settle stops all faults, and checks that the cluster recovers. Its operator starts the nodes, joins those that were wiped, and
+// does nothing else.
+func (w *world) settle() string {
+	w.stopFaults(nil)
+	nodes := w.nodes[:w.size]
+	for _, n := range nodes {
+		n.start()
+	}
+	w.finishAdministration()
+	for _, n := range nodes {
+		w.join(n, false)
+	}
+	if !w.finishAdministration() {
+		w.fail(ruleActive, "a rollback, discard or format cannot be finished")
+		return "unfinished"
+	}
+	if w.StaysDown >= 0 {
+		nodes[w.StaysDown].crash(history.Kill)
+	}
+	outcome := w.becomeActive()
+	if outcome != done {
+		return outcome
+	}
+	if w.StaysDown >= 0 {
+		nodes[w.StaysDown].start()
+	}
+	for _, n := range nodes {
+		w.join(n, false)
+	}
+	for _, kind := range []history.Kind{history.Write, history.Roll, history.Write} {
+		if outcome := w.finish(plain(kind)); outcome != done {
+			w.fail(ruleActive, "the NameNode has become active, but then: %s", outcome)
+			return outcome
+		}
+	}
+	if w.SyncEvery > 0 {
+		w.awaitSync()
+	}
+	w.checkFiles()
+	return done
+}
+
+// finish does a step of a NameNode to its end.
+func (w *world) finish(s history.Step) string {
+	outcome := w.nameNodeStep(s)
+	if n := w.nameNodes[s.NameNode]; outcome == waits {
+		if <-n.busy; n.active() != nil {
+			return done
+		}
+		return "it has failed after a long wait"
+	}
+	return outcome
+}
+
+// becomeActive starts a NameNode from the image, again and again, as systemd would.
+func (w *world) becomeActive() (outcome string) {
+	s := plain(history.Activate)
+	s.N = 0
+	for attempt, pause := range []time.Duration{0, 2 * time.Second, 7 * time.Second, 30 * time.Second, 3 * time.Minute, 6 * time.Minute} {
+		time.Sleep(pause)
+		if outcome = w.finish(s); outcome == done {
+			w.count(fmt.Sprintf("end: active at attempt %d", attempt+1))
+			return done
+		}
+		w.checkFiles()
+		if why := w.needsOperator(); why != "" && attempt > 0 || w.failed() {
+			w.count("end: not active, as " + why)
+			return "not active, as " + why
+		}
+		s.Order = [history.MaxNodes]int(append(s.Order[1:], s.Order[0]))
+	}
+	w.fail(ruleActive, "%s", outcome)
+	return outcome
+}
+
+// health is what a node says of the journal, nil if it does not answer.
+func (w *world) health(n *node) *servlet.JournalHealth {
+	var h servlet.Health
+	if body, _ := get(w.ctx, w.operator, n.id, "/health"); json.Unmarshal(body, &h) != nil || len(h.Journals) != 1 {
+		return nil
+	}
+	return &h.Journals[0]
+}
+
+// needsOperator returns why docs/internals/durability.md does not promise an active NameNode, "" if it does.
+func (w *world) needsOperator() string {
+	var voters []*node
+	good := map[int64][][]byte{}
+	for _, n := range w.nodes[:w.size] {
+		if n.running() == nil {
+			continue
+		}
+		if h := w.health(n); h != nil && h.Formatted && h.VoteError == "" {
+			voters = append(voters, n)
+		}
+		for txid, frames := range n.goodFrames() {
+			good[txid] = append(good[txid], frames...)
+		}
+	}
+	if len(voters) < history.Majority(w.size) {
+		return "no majority of voting nodes is up"
+	}
+	log := w.ledger.before(math.MaxInt64)
+	for txid, e := range log.entries {
+		if txid > log.image && !hasFrame(good, history.Frame{TxID: txid, Bytes: e.bytes}) {
+			return "no node that is up has a good copy of a transaction"
+		}
+	}
+	// Of a transaction that cannot be read nobody knows whether it was acknowledged, unless all nodes show that it is torn.
+	sure := slices.DeleteFunc(slices.Clone(voters), func(n *node) bool {
+		return len(w.health(n).DamagedSegments) > 0 && (len(voters) < w.size || slices.ContainsFunc(w.spoiled, func(s spoiled) bool {
+			return s.node == n && (s.hidesEnd || slices.ContainsFunc(s.frames, func(f history.Frame) bool { return !hasFrame(good, f) }))
+		}))
+	})
+	if len(sure) < history.Majority(w.size) {
+		return "what is damaged may have been acknowledged"
+	}
+	return ""
+}
+
+// awaitSync waits until every node has each finalized segment whole that one has and that is not purged.
+func (w *world) awaitSync() {
+	log := w.ledger.before(math.MaxInt64)
+	lacks := func() string {
+		for _, first := range slices.Sorted(maps.Keys(log.segments)) {
+			s := storage.Segment{First: storage.TxID(first), Last: storage.TxID(log.segments[first])}
+			name := storage.FinalizedName(s.First, s.Last)
+			lacking := slices.DeleteFunc(slices.Clone(w.nodes[:w.size]), func(n *node) bool { return whole(n.disk.read(name), s) })
+			if first > log.image && len(lacking) > 0 && len(lacking) < w.size {
+				return fmt.Sprintf("%s lacks %s, or has it damaged", history.Host(lacking[0].id), name)
+			}
+		}
+		return ""
+	}
+	// A copy that was bad is not fetched again for an hour.
+	for pause, waited := time.Second, time.Duration(0); lacks() != ""; pause, waited = min(pause+pause/4, 5*time.Minute), waited+pause {
+		if waited > 75*time.Minute {
+			w.fail(ruleSynced, "%s", lacks())
+			return
+		}
+		time.Sleep(pause)
+	}
+	w.count("end: all nodes have all segments")
+}

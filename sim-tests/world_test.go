@@ -1,0 +1,315 @@
+package simtests
+
+import (
+	"context"
+	"fmt"
+	"hash/fnv"
+	"io"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"gojn/sim-tests/history"
+)
+
+// world is the machines of one history. Its steps run one after the other, but one of a NameNode that waits goes on beside the
+// next ones.
+type world struct {
+	history.Site
+	ctx   context.Context
+	tasks sync.WaitGroup
+	began time.Time
+
+	net       *network
+	operator  *process
+	size      int // the number of nodes that NameNodes know
+	nodes     [history.MaxNodes]*node
+	nameNodes [history.NameNodes]*nameNode
+	writers   []*writer // all that there were
+	ledger    *ledger
+	spoiled   []spoiled
+	administration
+
+	traces io.Writer // gets all that happens; may be nil
+	mu     sync.Mutex
+	result
+}
+
+// result is what became of a history.
+type result struct {
+	// Rule is the first one that was broken, "" if none was.
+	Rule, Why string
+	// Outcomes has for each step that has run what came of it, and then the same for the end.
+	Outcomes []string
+	Counts   map[string]int
+}
+
+// digest tells two runs apart that went differently.
+func (r result) digest() uint64 {
+	h := fnv.New64a()
+	fmt.Fprint(h, r.Rule, r.Outcomes)
+	return h.Sum64()
+}
+
+// run runs a history, and then lets the faults stop.
+func run(t *testing.T, h history.History, traces io.Writer) (r result) {
+	synctest.Test(t, func(*testing.T) {
+		ctx, cancel := context.WithCancel(context.Background())
+		w := newWorld(ctx, h, traces)
+		for i := 0; i < len(h.Steps) && !w.failed(); i++ {
+			w.trace("%d. %s", i+1, h.Steps[i])
+			w.Outcomes = append(w.Outcomes, w.step(h.Steps[i]))
+			w.checkFiles()
+		}
+		if !w.failed() {
+			w.trace("the faults stop")
+			w.Outcomes = append(w.Outcomes, w.settle())
+		}
+		w.traces = nil
+		w.mu.Lock()
+		r, w.result = w.result, result{Counts: map[string]int{}}
+		w.mu.Unlock()
+		r.Counts["seconds"] = int(time.Since(w.began).Seconds())
+		cancel()
+		for _, n := range w.nodes {
+			n.crash(history.Kill)
+		}
+		w.tasks.Wait()
+		time.Sleep(time.Minute) // for what the product has left to its timeouts
+	})
+	return r
+}
+
+func newWorld(ctx context.Context, h history.History, traces io.Writer) *world {
+	w := &world{Site: h.Site, ctx: ctx, began: time.Now(), net: newNetwork(h.Seed), size: h.Nodes, traces: traces}
+	w.operator, w.ledger, w.Counts = &process{net: w.net, host: operatorHost}, newLedger(w.fail), map[string]int{}
+	for id := range w.nameNodes {
+		w.nameNodes[id] = &nameNode{world: w, id: id}
+	}
+	for id := range w.nodes {
+		if w.nodes[id] = (&node{world: w, id: id, disk: newDisk(h.Seed + uint64(id))}); id < w.size {
+			w.nodes[id].start()
+		}
+	}
+	if outcome := w.administer(plain(history.Format)); outcome != done {
+		w.fail(ruleActive, "the first format: %s", outcome)
+	}
+	return w
+}
+
+// fail records a broken rule, if it is the first.
+func (w *world) fail(rule, format string, args ...any) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.Rule == "" {
+		w.Rule, w.Why = rule, fmt.Sprintf(format, args...)
+	}
+}
+
+func (w *world) failed() bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.Rule != ""
+}
+
+func (w *world) count(what string) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.Counts[what]++
+}
+
+func (w *world) trace(format string, args ...any) {
+	if to := w.traces; to != nil {
+		fmt.Fprintf(to, "%9.4f %s\n", time.Since(w.began).Seconds(), fmt.Sprintf(format, args...))
+	}
+}
+
+// checkFiles does not look while a rollback, discard or format has reached only some nodes.
+func (w *world) checkFiles() {
+	for _, n := range w.nodes[:w.size] {
+		if w.unfinished == nil {
+			w.ledger.checkFiles(n)
+		}
+	}
+}
+
+// The outcomes of a step, besides an error.
+const done, skipped, waits = "", "skipped", "waits"
+
+func doneIf(did bool) string {
+	if did {
+		return done
+	}
+	return skipped
+}
+
+// plain is a step of the first NameNode without mishaps.
+func plain(kind history.Kind) history.Step {
+	return history.Step{Kind: kind, N: 1, Pick: 30, Order: [history.MaxNodes]int{0, 1, 2, 3, 4}}
+}
+
+// step returns what came of a step.
+func (w *world) step(s history.Step) (outcome string) {
+	switch {
+	case s.Kind >= history.Upgrade && s.Kind.ByNameNode():
+		outcome = w.administer(s)
+	case s.Kind.ByNameNode():
+		outcome = w.nameNodeStep(s)
+	case s.Node < w.size || s.Kind >= history.Cut:
+		outcome = w.fault(s)
+	default:
+		outcome = skipped
+	}
+	if outcome != skipped {
+		w.count("step: " + s.Kind.String())
+	}
+	return outcome
+}
+
+func (w *world) nameNodeStep(s history.Step) string {
+	n, p := w.nameNodes[s.NameNode], newPlan(s)
+	switch s.Kind {
+	case history.Activate:
+		if !w.finishAdministration() {
+			return skipped
+		}
+		if n.die(); s.N == 0 {
+			n.applied = 0
+		}
+		w.rivals++
+		n.writer = n.newWriter()
+		return w.await(n, n.writer, func(a *writer) error { return a.activate(p, func() error { return nil }) })
+	case history.Die:
+		return doneIf(n.die())
+	case history.Resume:
+		if !n.release(true) {
+			return skipped
+		}
+		w.wait(n)
+		return done
+	case history.Tail:
+		if n.isBusy() || w.unfinished != nil {
+			return skipped
+		}
+		n.die() // a standby writes nothing
+		n.writer = n.newWriter()
+		return w.await(n, n.writer, func(a *writer) error {
+			defer time.AfterFunc(10*time.Millisecond, a.end)
+			_, err := a.tail(p)
+			return err
+		})
+	}
+	if n.active() == nil {
+		return skipped
+	}
+	return w.await(n, n.writer, func(a *writer) error {
+		switch s.Kind {
+		case history.Write:
+			return a.write(p, opMkdir, s.N, int(s.Pick))
+		case history.Roll:
+			return a.roll(p)
+		case history.Shutdown:
+			defer time.AfterFunc(10*time.Millisecond, a.end)
+			return a.endSegment(p)
+		}
+		if _, last, ok := w.ledger.segmentBefore(a.segment, s.N); ok {
+			w.ledger.takeImage(last)
+			a.purge(p, last+1)
+		}
+		return nil
+	})
+}
+
+// await lets a NameNode do something, and returns when that has ended or waits. A NameNode dies of an error, a moment later: the
+// calls that it has made go on until then.
+func (w *world) await(n *nameNode, a *writer, do func(*writer) error) string {
+	busy := make(chan struct{})
+	n.busy = busy
+	var err error
+	w.tasks.Go(func() {
+		defer close(busy)
+		if err = do(a); err != nil {
+			w.trace(" %s fails: %v", n.name(), err)
+			time.Sleep(10 * time.Millisecond)
+			a.end()
+		}
+	})
+	switch {
+	case !w.wait(n):
+		return waits
+	case err != nil:
+		return err.Error()
+	}
+	return done
+}
+
+// wait reports whether a NameNode's step has ended. It waits longer than a recovery does for promises, but not for held calls.
+func (w *world) wait(n *nameNode) bool {
+	for pause, waited := 20*time.Millisecond, time.Duration(0); n.isBusy(); pause, waited = min(2*pause, time.Second), waited+pause {
+		if waited > 6*time.Second || waited > 100*time.Millisecond && n.isHeld() {
+			return false
+		}
+		select {
+		case <-n.busy:
+		case <-time.After(pause):
+		}
+	}
+	for range 10 { // for the nodes outside the majority
+		if time.Sleep(4 * time.Millisecond); n.writer == nil || n.writer.calls.Load() == 0 {
+			break
+		}
+	}
+	return true
+}
+
+// fault does a step that is none of a NameNode.
+func (w *world) fault(s history.Step) string {
+	n := w.nodes[s.Node%history.MaxNodes]
+	d := n.disk
+	switch s.Kind {
+	case history.Stop, history.Kill, history.PowerCut:
+		if s.N == 0 {
+			return doneIf(n.crash(s.Kind))
+		}
+		d.change(func() { d.crashIn, d.crash = s.N, s.Kind })
+	case history.Start:
+		return doneIf(n.start())
+	case history.Pause:
+		p := n.running()
+		if p == nil {
+			return skipped
+		}
+		p.setPaused(true)
+		time.AfterFunc(s.For, func() { p.setPaused(false) })
+	case history.Wipe:
+		return doneIf(w.wipe(n))
+	case history.Join:
+		return w.join(n, s.N == 1)
+	case history.Grow:
+		return w.grow()
+	case history.WrongBit, history.WrongPlace, history.LostWrite, history.LostFile:
+		return doneIf(w.damage(s))
+	case history.FailDisk:
+		d.change(func() { d.failIn, d.onlyChanges, d.lasts = s.N, false, s.Pick%2 == 1 })
+	case history.SlowDisk:
+		d.change(func() { d.syncTakes = s.For })
+	case history.FillDisk:
+		d.fill(s.N)
+	case history.Mend:
+		d.mend()
+	case history.JumpClock:
+		d.clockOffset.Add(int64(s.For) * int64(1-2*s.N))
+	case history.Cut:
+		w.net.setCut(s.Node, s.N, refused+cut(s.Pick%2))
+	case history.Heal:
+		w.net.heal(nil)
+	case history.Sleep:
+		time.Sleep(s.For)
+	case history.Probe:
+		return w.probe(s)
+	default:
+		panic(fmt.Sprint("no such step: ", s.Kind))
+	}
+	return done
+}

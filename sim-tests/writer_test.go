@@ -1,0 +1,341 @@
+package simtests
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"sync"
+	"sync/atomic"
+
+	pb "gojn/qjournalpb"
+	"gojn/sim-tests/history"
+)
+
+// The layout version of Hadoop 3.4, and the opcodes.
+const (
+	layoutVersion           = -67
+	opMkdir, opEnd, opStart = 3, 23, 24
+)
+
+// nameNode is a NameNode's machine.
+type nameNode struct {
+	world *world
+	id    int
+
+	mu      sync.Mutex
+	writer  *writer       // its process, nil if it has none
+	applied int64         // up to which it has read or written the log
+	busy    chan struct{} // closed when its last step has ended
+	held    []chan bool   // calls and answers; each is told whether it goes on
+}
+
+func (n *nameNode) name() string { return history.Host(history.MaxNodes + n.id) }
+
+// hold waits for the next release, and reports whether the call goes on.
+func (n *nameNode) hold() bool {
+	goesOn := make(chan bool, 1)
+	n.mu.Lock()
+	n.held = append(n.held, goesOn)
+	n.mu.Unlock()
+	select {
+	case ok := <-goesOn:
+		return ok
+	case <-n.world.ctx.Done():
+		return false
+	}
+}
+
+// release lets what is held go on or be lost, and reports whether there was any.
+func (n *nameNode) release(goesOn bool) bool {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	for _, call := range n.held {
+		call <- goesOn
+	}
+	defer func() { n.held = nil }()
+	return len(n.held) > 0
+}
+
+func (n *nameNode) isHeld() bool {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return len(n.held) > 0
+}
+
+func (n *nameNode) isBusy() bool {
+	select {
+	case <-n.busy:
+		return false
+	default:
+		return n.busy != nil
+	}
+}
+
+// active returns its process if that has a segment open and waits for nothing.
+func (n *nameNode) active() *writer {
+	if w := n.writer; w != nil && !n.isBusy() && w.ctx.Err() == nil && w.segment > 0 {
+		return w
+	}
+	return nil
+}
+
+// die ends its process, and reports whether there was one.
+func (n *nameNode) die() bool {
+	w := n.writer
+	if n.writer = nil; w == nil {
+		return false
+	}
+	alive := w.ctx.Err() == nil
+	if w.end(); n.busy != nil {
+		<-n.busy
+	}
+	return alive
+}
+
+// writer is a NameNode's process with its QuorumJournalManager.
+type writer struct {
+	world    *world
+	nameNode *nameNode
+	process  *process
+	ctx      context.Context
+	end      context.CancelFunc
+	channels []*channel
+	calls    atomic.Int64 // that have not ended
+
+	epoch     atomic.Uint64
+	committed atomic.Pointer[uint64] // nil before the first batch
+	// segment is the first transaction of the open segment, 0 if there is none.
+	segment, next int64
+}
+
+func (n *nameNode) newWriter() *writer {
+	world := n.world
+	w := &writer{world: world, nameNode: n, process: &process{net: world.net, host: history.MaxNodes + n.id}}
+	w.ctx, w.end = context.WithCancel(world.ctx)
+	world.writers = append(world.writers, w)
+	for _, node := range world.nodes[:world.size] {
+		c := &channel{writer: w, node: node, queue: make(chan func(), 256)}
+		w.channels = append(w.channels, c)
+		world.tasks.Go(func() {
+			for w.ctx.Err() == nil {
+				select {
+				case call := <-c.queue:
+					if w.ctx.Err() == nil {
+						call()
+					}
+				case <-w.ctx.Done():
+				}
+			}
+		})
+	}
+	return w
+}
+
+// submit runs a call after the channel's earlier ones, or beside them.
+func (w *writer) submit(c *channel, beside bool, call func()) {
+	w.calls.Add(1)
+	counted := func() {
+		defer w.calls.Add(-1)
+		call()
+	}
+	if beside {
+		w.world.tasks.Go(counted)
+	} else {
+		c.queue <- counted
+	}
+}
+
+// activate makes the NameNode active. before comes between the reading of the log and the first segment.
+func (w *writer) activate(p *plan, before func() error) error {
+	if err := w.recover(p); err != nil {
+		return err
+	}
+	for read := 1; read > 0; {
+		var err error
+		if read, err = w.tail(p); err != nil {
+			return err
+		}
+	}
+	if err := before(); err != nil {
+		return err
+	}
+	// FSEditLog.openForWrite. A NameNode goes on if no majority answers this; the model does not, as no node can help that.
+	w.next = w.nameNode.applied + 1
+	if streams, err := w.selectStreams(p, w.next, true, false); err != nil {
+		return err
+	} else if len(streams) > 0 {
+		return fmt.Errorf("cannot start writing at txid %d: there is more to read", w.next)
+	}
+	return w.begin(p)
+}
+
+// recover is recoverUnfinalizedSegments.
+func (w *writer) recover(p *plan) error {
+	states, err := quorumCall(w, p, "getJournalState", toRecover, func(c *channel) (*pb.GetJournalStateResponseProto, error) {
+		return c.journalState(p)
+	})
+	if err != nil {
+		return err
+	}
+	epoch, namespace := uint64(0), w.world.namespace()
+	for _, a := range states {
+		epoch = max(epoch, a.value.GetLastPromisedEpoch()+1)
+	}
+	promises, err := quorumCall(w, p, "newEpoch", toRecover, func(c *channel) (*pb.NewEpochResponseProto, error) {
+		resp := &pb.NewEpochResponseProto{}
+		return resp, c.call(p, history.NewEpoch, &pb.NewEpochRequestProto{Jid: journalID, NsInfo: namespace, Epoch: &epoch}, resp)
+	})
+	if err != nil {
+		return err
+	}
+	w.epoch.Store(epoch)
+	w.world.ledger.elected(w)
+	last := uint64(0)
+	for _, a := range promises {
+		last = max(last, a.value.GetLastSegmentTxId())
+	}
+	if last == 0 {
+		return nil
+	}
+	return w.recoverSegment(p, last)
+}
+
+type recoveryAnswer = answer[*pb.PrepareRecoveryResponseProto]
+
+// recoverSegment is recoverUnclosedSegment.
+func (w *writer) recoverSegment(p *plan, first uint64) error {
+	prepared, err := quorumCall(w, p, "prepareRecovery", toRecover, func(c *channel) (*pb.PrepareRecoveryResponseProto, error) {
+		resp := &pb.PrepareRecoveryResponseProto{}
+		if !c.asked {
+			if _, err := c.journalState(p); err != nil {
+				return nil, err
+			}
+		}
+		return resp, c.call(p, history.PrepareRecovery, &pb.PrepareRecoveryRequestProto{ReqInfo: c.request(), SegmentTxId: &first}, resp)
+	})
+	if err != nil {
+		return err
+	}
+	best := slices.MaxFunc(prepared, compareForRecovery)
+	state := best.value.GetSegmentState()
+	if state == nil {
+		return nil
+	}
+	for _, a := range prepared {
+		if committed := a.value.LastCommittedTxId; committed != nil && int64(*committed) > int64(state.GetEndTxId()) {
+			return fmt.Errorf("the recovery would end at txid %d, but %s has seen %d committed", state.GetEndTxId(), history.Host(a.node), *committed)
+		}
+	}
+	from := "http://" + address(best.node, httpPort).String() + w.segmentPage(int64(first))
+	err = tell(w, p, "acceptRecovery", toRecover, func(c *channel) error {
+		req := &pb.AcceptRecoveryRequestProto{ReqInfo: c.request(), StateToAccept: state, FromURL: &from}
+		return c.call(p, history.AcceptRecovery, req, &pb.AcceptRecoveryResponseProto{})
+	})
+	if err != nil {
+		return err
+	}
+	return w.finalize(p, int64(first), int64(state.GetEndTxId()), toRecover)
+}
+
+// compareForRecovery is SegmentRecoveryComparator. Its assertion that finalized copies end alike is the ledger's.
+func compareForRecovery(a, b recoveryAnswer) int {
+	rank := func(r *pb.PrepareRecoveryResponseProto) []uint64 {
+		switch s := r.GetSegmentState(); {
+		case s == nil:
+			return []uint64{0}
+		case s.GetIsInProgress():
+			return []uint64{1, max(r.GetAcceptedInEpoch(), r.GetLastWriterEpoch()), s.GetEndTxId()}
+		}
+		return []uint64{2}
+	}
+	return slices.Compare(rank(a.value), rank(b.value))
+}
+
+func (w *writer) finalize(p *plan, first, last int64, need need) error {
+	return tell(w, p, "finalizeLogSegment", need, func(c *channel) error {
+		if err := c.inSync(p); err != nil {
+			return err
+		}
+		req := &pb.FinalizeLogSegmentRequestProto{ReqInfo: c.request(), StartTxId: new(uint64(first)), EndTxId: new(uint64(last))}
+		return c.call(p, history.Finalize, req, &pb.FinalizeLogSegmentResponseProto{})
+	})
+}
+
+// begin starts a segment and writes its first transaction.
+func (w *writer) begin(p *plan) error {
+	first := w.next
+	err := tell(w, p, "startLogSegment", toWrite, func(c *channel) error {
+		req := &pb.StartLogSegmentRequestProto{ReqInfo: c.request(), Txid: new(uint64(first)), LayoutVersion: new(int32(layoutVersion))}
+		err := c.call(p, history.StartSegment, req, &pb.StartLogSegmentResponseProto{})
+		c.outOfSync = c.outOfSync && err != nil
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	w.segment = first
+	w.world.ledger.began(w)
+	return w.write(p, opStart, 1, 0)
+}
+
+// endSegment writes the last transaction of the segment and finalizes it.
+func (w *writer) endSegment(p *plan) error {
+	if err := w.write(p, opEnd, 1, 0); err != nil {
+		return err
+	}
+	first := w.segment
+	w.segment = 0
+	return w.finalize(p, first, w.next-1, toRecover)
+}
+
+func (w *writer) roll(p *plan) error {
+	if err := w.endSegment(p); err != nil {
+		return err
+	}
+	return w.begin(p)
+}
+
+// write sends a batch. An operation's body names its writer, so that no two writers send the same.
+func (w *writer) write(p *plan, op byte, count, size int) error {
+	frames, segment := make([]history.Frame, count), w.segment
+	for i := range frames {
+		var body []byte
+		for txid := w.next + int64(i); len(body) < size; {
+			body = fmt.Appendf(body, "%d of epoch %d, process %d. ", txid, w.epoch.Load(), slices.Index(w.world.writers, w))
+		}
+		frames[i] = history.Frame{TxID: w.next + int64(i), Bytes: history.AppendFrame(nil, op, w.next+int64(i), body)}
+	}
+	if err := tell(w, p, "journal", toWrite, func(c *channel) error { return c.sendEdits(p, segment, frames) }); err != nil {
+		return err
+	}
+	w.next += int64(count)
+	w.committed.Store(new(uint64(w.next - 1)))
+	w.nameNode.applied = w.next - 1
+	w.world.ledger.acknowledged(w, frames)
+	return nil
+}
+
+// purge waits for no answer, as Hadoop's client.
+func (w *writer) purge(p *plan, keep int64) {
+	for _, c := range w.channels {
+		w.submit(c, false, func() {
+			req := &pb.PurgeLogsRequestProto{ReqInfo: c.request(), MinTxIdToKeep: new(uint64(keep))}
+			_ = c.call(p, "purgeLogs", req, &pb.PurgeLogsResponseProto{})
+		})
+	}
+}
+
+// newestWriter is the active NameNode that no other has followed, nil if there is none.
+func (w *world) newestWriter() *writer {
+	var active []*writer
+	for _, n := range w.nameNodes {
+		if a := n.active(); a != nil {
+			active = append(active, a)
+		}
+	}
+	if len(active) == 0 {
+		return nil
+	}
+	return slices.MaxFunc(active, func(a, b *writer) int { return cmp.Compare(a.epoch.Load(), b.epoch.Load()) })
+}
