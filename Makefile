@@ -23,18 +23,21 @@ BIN          := bin/journalnode
 PREFIX       ?= /usr/local
 ARCHES       ?= amd64 arm64
 DEBIAN       ?= bookworm
+MODULES      ?= . packaging/helm/test# that vet and lint look at
 
 IMAGE        ?= gojn/journalnode
 RELEASE      ?= 3.4.2
 COMPOSE       = $$(docker compose version >/dev/null 2>&1 && echo docker compose || echo docker-compose) \
   -f docker/compose.yaml
 
+# With -trimpath, tests share compiled packages with the binary; make vet does the vetting.
+TEST          = go test -json -trimpath -vet=off
 # go test says "ok" of a package whose tests were skipped; this adds what was skipped, and why.
 REPORT        = go run -C internal/tools ./testreport
 UNIT          = $$(go list ./... | grep -v -e /compat-tests -e /crash-tests -e /sim-tests)
 # The packages whose tests run several goroutines at once.
 CONCURRENT   := ./hadooprpc/... ./jnserver/... ./servlet ./syncer \
-  $(addprefix ./internal/,authorize daemon kerberos logging loglimit nodeclient nodemetrics peers peerwatch rpcmetrics ssl)
+  $(addprefix ./internal/,authorize daemon kerberos logging loglimit longlock nodeclient nodemetrics peers peerwatch rpcmetrics ssl)
 
 # The parts of `make long`. None takes more than 45 minutes.
 LONG_HADOOP  := long-ha long-mixed long-minority long-upgrade long-swap long-secure long-tail long-damage long-other
@@ -97,20 +100,20 @@ clean: ## remove what was built (not ./data)
 
 # Four packages at a time: many of the unit tests wait more than they compute.
 test: ## unit tests, crash tests and the simulation's fixed seeds; the longest tables as a sample (5 min)
-	go test -json -short -p 4 $(UNIT) | $(REPORT)
-	go test -C internal/tools -json ./... | $(REPORT)
-	go test -json -short ./crash-tests | $(REPORT)
-	go test -json ./sim-tests/... | $(REPORT)
+	$(TEST) -short -p 4 $(UNIT) | $(REPORT)
+	cd internal/tools && $(TEST) ./... | go run ./testreport
+	$(TEST) -short ./crash-tests | $(REPORT)
+	$(TEST) ./sim-tests/... | $(REPORT)
 
 test-unit: ## the unit tests, with all of each table (3 min)
-	go test -json -p 4 $(UNIT) | $(REPORT)
-	go test -C internal/tools -json ./... | $(REPORT)
+	$(TEST) -p 4 $(UNIT) | $(REPORT)
+	cd internal/tools && $(TEST) ./... | go run ./testreport
 
 test-race: ## the same under the race detector (7 min; needs a C compiler)
-	CGO_ENABLED=1 go test -json -race $(UNIT) | $(REPORT)
+	CGO_ENABLED=1 $(TEST) -race $(UNIT) | $(REPORT)
 
 test-race-short: ## only the packages whose tests run goroutines side by side (3 min; needs a C compiler)
-	CGO_ENABLED=1 go test -json -race -short -p 3 $(CONCURRENT) | $(REPORT)
+	CGO_ENABLED=1 $(TEST) -race -short -p 3 $(CONCURRENT) | $(REPORT)
 
 crash: ## power cuts, failing and hanging disks, each sync taken away: all of them (5 min; CRASH=regexp)
 	go test -v -timeout 20m -run '$(CRASH)' ./crash-tests | grep -vE '^=== |^ +--- PASS'
@@ -137,12 +140,10 @@ fmt: ## fail if gofmt would change a file
 	@out=$$(gofmt -l */); if [ -n "$$out" ]; then echo "gofmt would change:"; echo "$$out"; exit 1; fi
 
 vet: ## go vet
-	go vet ./...
-	cd packaging/helm/test && go vet ./...
+	for module in $(MODULES); do go vet -C $$module ./...; done
 
 lint: ## golangci-lint, pinned (2 min)
-	go run $(GOLANGCI) run ./...
-	cd packaging/helm/test && go run $(GOLANGCI) run ./...
+	for module in $(MODULES); do go run -C $$module $(GOLANGCI) run ./...; done
 
 api: ## fail if code written against the exported API of a release does not compile (20 s)
 	@./scripts/api.sh $(RELEASED)
@@ -169,7 +170,7 @@ hadoop-tools:
 	@./scripts/hadoop-tools.sh
 
 compat: hadoop-tools build ## failovers on 2.7.7 and 3.4.2, and our node beside Java's (6 min)
-	COMPAT=required go test -json -timeout 60m -parallel $(SIDE_BY_SIDE) ./compat-tests/... | $(REPORT)
+	COMPAT=required $(TEST) -timeout 60m -parallel $(SIDE_BY_SIDE) ./compat-tests/... | $(REPORT)
 
 kill-long: hadoop-tools build ## kill -9 of nodes under Hadoop's client, all releases, seed after seed until one fails or Ctrl-C (SEED=n: from there on)
 	@go test -c -o bin/kill-tests ./compat-tests
@@ -240,6 +241,7 @@ $(LONG_HADOOP): hadoop-tools
 long-install: ## each way of installing, from an empty root
 	COMPAT=required $(MAKE) systemd-test package-test fresh-machine-test DEBIAN='bullseye bookworm trixie'
 	COMPAT=required COMPAT_LONG=1 $(MAKE) kubernetes-test
+	$(MAKE) vet lint MODULES=packaging/helm/test
 
 long-go: ## the unit tests, also under the race detector, and the crash tests, all at full size
 	COMPAT=required $(MAKE) test-unit test-race crash
