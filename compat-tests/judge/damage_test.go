@@ -1,0 +1,168 @@
+package judge_test
+
+import (
+	"bytes"
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+
+	"gojn/sim-tests/history"
+)
+
+var segmentName = regexp.MustCompile(`^edits_(?:inprogress_(\d+)|(\d+)-\d+)$`)
+
+// segment is a file of one node.
+type segment struct {
+	name      string
+	first     int64
+	finalized bool
+	content   []byte
+	frames    []history.Frame
+}
+
+func (s segment) has(f history.Frame) bool {
+	return slices.ContainsFunc(s.frames, func(own history.Frame) bool { return bytes.Equal(own.Bytes, f.Bytes) })
+}
+
+// wound is a transaction that the history has taken from a node.
+type wound struct {
+	node    int
+	segment int64
+	history.Frame
+}
+
+// segments returns those of a node that have a transaction, the newest first.
+func (s *side) segments(node int) (all []segment) {
+	dir := s.nodes[node].Current(journalID)
+	entries, err := os.ReadDir(dir)
+	if !errors.Is(err, fs.ErrNotExist) {
+		check(s.t, err)
+	}
+	for _, entry := range entries {
+		match := segmentName.FindStringSubmatch(entry.Name())
+		if match == nil {
+			continue
+		}
+		content, err := os.ReadFile(filepath.Join(dir, entry.Name()))
+		if errors.Is(err, fs.ErrNotExist) { // the node is at work
+			continue
+		}
+		check(s.t, err)
+		first, err := strconv.ParseInt(match[1]+match[2], 10, 64)
+		check(s.t, err)
+		if frames := history.Frames(content); len(frames) > 0 {
+			all = append(all, segment{entry.Name(), first, match[2] != "", content, frames})
+		}
+	}
+	slices.SortFunc(all, func(a, b segment) int { return int(b.first - a.first) })
+	return all
+}
+
+// elsewhere returns the segments of the two other nodes.
+func (s *side) elsewhere(node int) [][]segment {
+	return [][]segment{s.segments((node + 1) % nodeCount), s.segments((node + 2) % nodeCount)}
+}
+
+// holds reports whether one of the segments has a frame, if need be in a finalized one.
+func holds(segments []segment, f history.Frame, finalized bool) bool {
+	return slices.ContainsFunc(segments, func(s segment) bool { return (s.finalized || !finalized) && s.has(f) })
+}
+
+// spare reports whether both other nodes have all that is in a node's segment.
+func (s *side) spare(node int, file segment) bool {
+	for _, other := range s.elsewhere(node) {
+		if slices.ContainsFunc(file.frames, func(f history.Frame) bool { return !holds(other, f, file.finalized) }) {
+			return false
+		}
+	}
+	return true
+}
+
+// wounded notes what a node's segment loses if only the frames of left remain.
+func (s *side) wounded(node int, file, left segment) {
+	others := slices.Concat(s.elsewhere(node)...)
+	for _, f := range file.frames {
+		if left.has(f) {
+			continue
+		}
+		s.wounds = append(s.wounds, wound{node, file.first, f})
+		if !holds(others, f, file.finalized) {
+			s.destroyed[f.TxID] = true
+		}
+	}
+}
+
+// beyondRepair reports for each node whether the history has taken a transaction of a segment from it that no running node has.
+func (s *side) beyondRepair(first int64) (nodes [nodeCount]bool) {
+	if !slices.ContainsFunc(s.wounds, func(w wound) bool { return w.segment == first }) {
+		return nodes
+	}
+	var reachable []segment
+	for node, up := range s.up {
+		if up {
+			reachable = append(reachable, s.segments(node)...)
+		}
+	}
+	for _, w := range s.wounds {
+		nodes[w.node] = nodes[w.node] || w.segment == first && !holds(reachable, w.Frame, false)
+	}
+	return nodes
+}
+
+// damage does the same harm to the same file on all the sides, and reports whether it has found one to harm.
+func damage(step history.Step, sides ...*side) bool {
+	files := make([][]segment, len(sides))
+	for i, s := range sides {
+		files[i] = s.segments(step.Node)
+	}
+	var targets [][]segment // of each file, its copy on each side
+	for _, file := range files[0] {
+		var copies []segment
+		for _, list := range files {
+			if at := slices.IndexFunc(list, func(s segment) bool { return s.name == file.name }); at >= 0 {
+				copies = append(copies, list[at])
+			}
+		}
+		if len(copies) == len(sides) && (file.finalized || step.Kind != history.LostFile) {
+			targets = append(targets, copies)
+		}
+	}
+	if len(targets) == 0 {
+		return false
+	}
+	copies := targets[min(step.N, len(targets)-1)]
+	for i, s := range sides {
+		if (step.Kind == history.LostFile || step.Kind == history.LostWrite) && !s.spare(step.Node, copies[i]) {
+			return false
+		}
+	}
+	wrong, at := step.Spoil(copies[0].content)
+	for i, s := range sides {
+		file := copies[i]
+		path := filepath.Join(s.nodes[step.Node].Current(journalID), file.name)
+		if step.Kind == history.LostFile {
+			s.wounded(step.Node, file, segment{})
+			check(s.t, os.RemoveAll(path))
+			continue
+		}
+		spoiled := slices.Clone(file.content)
+		copy(spoiled[min(at, len(spoiled)):], wrong)
+		s.wounded(step.Node, file, segment{frames: history.Frames(spoiled)})
+		last := file.frames[len(file.frames)-1]
+		if step.Kind == history.WrongPlace && !file.finalized && at+len(wrong) > last.At+len(last.Bytes) {
+			s.overwritten[step.Node] = append(s.overwritten[step.Node], file.first)
+		}
+		f, err := os.OpenFile(path, os.O_WRONLY, 0)
+		if errors.Is(err, fs.ErrNotExist) { // a purge has come to it
+			continue
+		}
+		check(s.t, err)
+		_, err = f.WriteAt(spoiled[min(at, len(spoiled)):min(at+len(wrong), len(spoiled))], int64(at))
+		check(s.t, errors.Join(err, f.Close()))
+	}
+	return true
+}

@@ -1,0 +1,126 @@
+package judge_test
+
+import (
+	"embed"
+	"encoding/json"
+	"io/fs"
+	"testing"
+
+	"gojn/compat-tests/hadoop"
+	"gojn/sim-tests/history"
+)
+
+//go:embed java/*.java
+var driverSources embed.FS
+
+// request is a line to the driver, java/Driver.java.
+type request struct {
+	Action   string            `json:"action"`
+	NameNode int               `json:"nameNode"`
+	Node     int               `json:"node"`
+	Conf     hadoop.Properties `json:"conf,omitempty"`
+
+	Namespace int   `json:"namespace"`
+	CTime     int64 `json:"ctime"`
+	// TxID is the first transaction to read, to keep in a purge, or to discard.
+	TxID int64 `json:"txid"`
+	// Count transactions of Size bytes are written. They name the Writer that its activation gave.
+	Count  int `json:"count"`
+	Size   int `json:"size"`
+	Writer int `json:"writer"`
+
+	Order   []int    `json:"order,omitempty"`
+	Patient bool     `json:"patient"`
+	Mishaps []mishap `json:"mishaps,omitempty"`
+}
+
+// mishap loses or holds a call or, if that Arrives, its answer. Kill: the node is killed then.
+type mishap struct {
+	Node    int    `json:"node"`
+	Call    string `json:"call"`
+	Arrives bool   `json:"arrives"`
+	Held    bool   `json:"held"`
+	Kill    bool   `json:"kill"`
+	Onward  bool   `json:"onward"`
+}
+
+// mishapOf maps a mishap to what a process can suffer: a fault in the middle of a call comes before it or after it.
+func mishapOf(m history.Mishap, mayHold bool) mishap {
+	name := string(m.Call)
+	switch m.Call {
+	case history.First:
+		name = "first"
+	case history.Begin:
+		name = "begin"
+	}
+	return mishap{
+		Node: m.Node, Call: name, Onward: m.Onward,
+		Arrives: m.Fate == history.AnswerLost || m.Fate == history.AnswerHeld || m.Fate >= history.Killed && m.Op%2 == 0,
+		Held:    mayHold && (m.Fate == history.Held || m.Fate == history.AnswerHeld),
+		Kill:    m.Fate == history.Killed || m.Fate == history.PowerOff,
+	}
+}
+
+// state is how far a step has come.
+type state string
+
+const (
+	done    state = "done"
+	waiting state = "waiting" // for a call that is held
+	failed  state = "failed"
+	skipped state = "skipped"
+	kill    state = "kill" // the driver goes on when report.Node is killed
+)
+
+// report is the driver's answer.
+type report struct {
+	State state
+	Error string
+	Node  int
+	// Round is the one that has failed or is waited for, Unread the txid that could not be read.
+	Round  int
+	Unread int64
+
+	Calls              []call
+	Read, Acknowledged []edit
+}
+
+// call is one of a NameNode to one node. A round is the same call to all nodes.
+type call struct {
+	Round, Node    int
+	Method         string
+	Epoch, Segment int64
+	// Served: the node has done it. Lost: a mishap has taken the call or its answer.
+	Served, Lost bool
+	Error        string
+}
+
+type edit struct {
+	TxID int64
+	Text string
+}
+
+// driver is a JVM with Hadoop's client, and with Java's JournalNodes if it is told to start them.
+type driver struct {
+	t   *testing.T
+	jvm *hadoop.Interactive
+}
+
+func startDriver(t *testing.T, site *hadoop.Site, name string) driver {
+	sources, err := fs.Sub(driverSources, "java")
+	check(t, err)
+	jvm, err := site.Driver(t.Context(), name, "org.apache.hadoop.hdfs.qjournal.client.Driver", sources,
+		append(site.Install.QuickJVM("1g"), "-Dhttp.keepAlive=false"),
+		hadoop.Properties{"ipc.client.connect.max.retries": "0"})
+	check(t, err)
+	return driver{t, jvm}
+}
+
+func (d driver) do(r request) (answer report) {
+	line, err := json.Marshal(r)
+	check(d.t, err)
+	text, err := d.jvm.Do(d.t.Context(), string(line))
+	check(d.t, err)
+	check(d.t, json.Unmarshal([]byte(text), &answer))
+	return answer
+}

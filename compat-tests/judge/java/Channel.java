@@ -1,0 +1,96 @@
+package org.apache.hadoop.hdfs.qjournal.client;
+
+import java.io.Closeable;
+import java.io.IOException;
+import java.lang.reflect.Field;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
+import java.lang.reflect.Proxy;
+import java.net.InetSocketAddress;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Future;
+import org.apache.hadoop.conf.Configuration;
+import org.apache.hadoop.hdfs.qjournal.protocol.QJournalProtocol;
+import org.apache.hadoop.hdfs.qjournal.protocol.RequestInfo;
+import org.apache.hadoop.hdfs.server.protocol.NamespaceInfo;
+import org.apache.hadoop.thirdparty.com.google.common.util.concurrent.MoreExecutors;
+import org.apache.hadoop.util.StopWatch;
+
+/** Hadoop's channel to one node. It calls in the caller's thread, and can lose a call or its answer. */
+final class Channel extends IPCLoggerChannel {
+  private static final Map<InetSocketAddress, QJournalProtocol> nodes = new HashMap<>();
+  private static int idleMillis = 2000;
+
+  private final Configuration conf;
+  private Report.Call call;
+  private boolean arrives;
+
+  Channel(Configuration conf, NamespaceInfo namespace, String journal, String nameService, InetSocketAddress address) {
+    super(conf, namespace, journal, nameService, address);
+    this.conf = conf;
+  }
+
+  /** Calls a method of AsyncLogger, and notes in call what the node did. The result is complete. */
+  Future<?> send(Method method, Object[] args, Report.Call call, boolean arrives) throws ReflectiveOperationException {
+    this.call = call;
+    this.arrives = arrives;
+    // A node that is out of sync gets a heartbeat each second. Here it gets one each time, so that no clock decides.
+    Field sinceHeartbeat = IPCLoggerChannel.class.getDeclaredField("lastHeartbeatStopwatch");
+    sinceHeartbeat.setAccessible(true);
+    ((StopWatch) sinceHeartbeat.get(this)).reset();
+    return (Future<?>) method.invoke(this, args);
+  }
+
+  @Override
+  protected ExecutorService createSingleThreadExecutor() {
+    return MoreExecutors.newDirectExecutorService();
+  }
+
+  @Override
+  protected ExecutorService createParallelExecutor() {
+    return MoreExecutors.newDirectExecutorService();
+  }
+
+  @Override
+  protected QJournalProtocol createProxy() {
+    Class<?>[] interfaces = {QJournalProtocol.class, Closeable.class};
+    return (QJournalProtocol) Proxy.newProxyInstance(getClass().getClassLoader(), interfaces, (proxy, method, args) -> {
+      try {
+        return method.getDeclaringClass() == Closeable.class ? null : transmit(method, args);
+      } catch (InvocationTargetException e) {
+        throw e.getCause();
+      }
+    });
+  }
+
+  /** Makes all later calls use new connections. One to a node that has ended would fail the first call after its restart. */
+  static void reconnect() {
+    nodes.clear();
+    idleMillis++;
+  }
+
+  private QJournalProtocol node() throws IOException {
+    if (!nodes.containsKey(addr)) {
+      conf.setInt("ipc.client.connection.maxidletime", idleMillis); // Hadoop shares a connection only if this is the same
+      nodes.put(addr, super.createProxy());
+    }
+    return nodes.get(addr);
+  }
+
+  private Object transmit(Method method, Object[] args) throws IOException, ReflectiveOperationException {
+    if (!arrives) {
+      throw new IOException("the call is lost");
+    }
+    if (args[0] instanceof RequestInfo info) {
+      call.epoch = info.getEpoch();
+    }
+    Object answer = method.invoke(node(), args);
+    call.served = method.getName().equals(call.method);
+    if (call.lost) {
+      throw new IOException("the answer is lost");
+    }
+    return answer;
+  }
+}

@@ -1,0 +1,83 @@
+package org.apache.hadoop.hdfs.qjournal.client;
+
+import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.BufferedReader;
+import java.io.InputStreamReader;
+import java.lang.reflect.Field;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.apache.hadoop.conf.Configuration;
+import org.apache.hadoop.hdfs.HdfsConfiguration;
+import org.apache.hadoop.metrics2.lib.DefaultMetricsSystem;
+import org.apache.log4j.Level;
+import org.apache.log4j.LogManager;
+
+/** Answers each Request on standard input with a Report on standard output, both as JSON. */
+public final class Driver {
+  private final Configuration defaults;
+  private final Map<Integer, Host> hosts = new HashMap<>();
+  private final Nodes nodes = new Nodes();
+  private Configuration conf;
+  private Turn turn;
+
+  /** Reads the configuration files once. Each channel and each node would parse them again, only for its metrics. */
+  private Driver() throws ReflectiveOperationException {
+    defaults = new Configuration(false);
+    new HdfsConfiguration().forEach(entry -> defaults.set(entry.getKey(), entry.getValue()));
+    Field files = Configuration.class.getDeclaredField("defaultResources");
+    files.setAccessible(true);
+    ((List<?>) files.get(null)).clear();
+  }
+
+  public static void main(String[] args) throws Exception {
+    LogManager.getRootLogger().setLevel(Level.ERROR);
+    DefaultMetricsSystem.setMiniClusterMode(true);
+    ObjectMapper json = new ObjectMapper();
+    Driver driver = new Driver();
+    BufferedReader in = new BufferedReader(new InputStreamReader(System.in));
+    for (String line = in.readLine(); line != null; line = in.readLine()) {
+      try {
+        Turn.report = new Report();
+        driver.execute(json.readValue(line, Request.class));
+        System.out.println("ok " + json.writeValueAsString(Turn.report));
+      } catch (Exception e) {
+        e.printStackTrace();
+        System.out.println("failed " + e.toString().replace('\n', ' '));
+      }
+    }
+    System.exit(0);
+  }
+
+  private void execute(Request r) throws Exception {
+    Host host = hosts.computeIfAbsent(r.nameNode, number -> new Host());
+    switch (r.action) {
+      case "configure" -> conf = with(defaults, r.conf);
+      case "start" -> nodes.start(r.node, with(conf, r.conf));
+      case "kill" -> nodes.kill(r.node);
+      case "reconnect" -> Channel.reconnect();
+      case "killed" -> turn.proceed();
+      case "die" -> host.die();
+      case "loseHeld" -> hosts.values().forEach(Host::loseHeld);
+      case "endAll" -> {
+        for (Host each : hosts.values()) {
+          each.vanish();
+        }
+      }
+      default -> {
+        turn = host.begin(conf, r);
+        if (turn == null) {
+          Turn.report.state = "skipped";
+        } else {
+          turn.proceed();
+        }
+      }
+    }
+  }
+
+  private static Configuration with(Configuration base, Map<String, String> more) {
+    Configuration conf = new Configuration(base);
+    more.forEach(conf::set);
+    return conf;
+  }
+}

@@ -1,0 +1,97 @@
+package org.apache.hadoop.hdfs.qjournal.client;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import org.apache.hadoop.conf.Configuration;
+
+/** A NameNode through all its processes. One that has ended is kept while a call of it is held. */
+final class Host {
+  private static final Set<String> BECOME_WRITER = Set.of("activate", "upgrade");
+  private static final Set<String> NEED_WRITER = Set.of("write", "roll", "shutdown", "purge");
+
+  private final List<Client> clients = new ArrayList<>();
+  private Client writer;
+  private Turn waiting;
+
+  /** Returns the turn that performs a request, null if there is nothing to do. */
+  Turn begin(Configuration conf, Request r) throws IOException {
+    if (r.action.equals("resume")) {
+      Turn turn = waiting != null ? waiting : new Turn(this::resume);
+      waiting = null;
+      return turn;
+    }
+    if (BECOME_WRITER.contains(r.action)) {
+      die();
+    }
+    if (waiting != null || NEED_WRITER.contains(r.action) && writer == null) {
+      return null;
+    }
+    Client client = NEED_WRITER.contains(r.action) ? writer : new Client(conf, r, new Network(r, this::awaitResume));
+    if (client != writer) {
+      clients.add(client);
+    }
+    if (BECOME_WRITER.contains(r.action)) {
+      writer = client;
+    }
+    client.network.follow(r);
+    return new Turn(() -> {
+      boolean lives = false;
+      try {
+        client.perform(r);
+        lives = client == writer && !r.action.equals("shutdown");
+      } finally {
+        if (!lives) {
+          end(client);
+        }
+      }
+    });
+  }
+
+  private void awaitResume() {
+    waiting = Turn.current();
+    waiting.pause("waiting");
+    resume();
+  }
+
+  private void resume() {
+    for (Client client : clients) {
+      client.network.resume();
+    }
+  }
+
+  private void end(Client client) throws IOException {
+    if (client == writer) {
+      writer = null;
+    }
+    client.network.dropUnsent();
+    if (client.network.idle()) {
+      clients.remove(client);
+      client.manager.close();
+    }
+  }
+
+  void die() throws IOException {
+    if (waiting != null) {
+      waiting.end();
+      waiting = null;
+    }
+    if (writer != null) {
+      end(writer);
+    }
+  }
+
+  void loseHeld() {
+    clients.forEach(client -> client.network.loseHeld());
+  }
+
+  /** Ends it so that none of its calls arrives any more. */
+  void vanish() throws IOException {
+    die();
+    for (Client client : clients) {
+      client.manager.close();
+    }
+    clients.clear();
+  }
+}

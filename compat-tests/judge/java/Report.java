@@ -1,0 +1,37 @@
+package org.apache.hadoop.hdfs.qjournal.client;
+
+import java.util.ArrayList;
+import java.util.List;
+
+/** One line of the driver's output. driver_test.go explains the fields. */
+final class Report {
+  public String state = "done";
+  public String error;
+  public int node;
+  public int round;
+  public long unread;
+  public final List<Call> calls = new ArrayList<>();
+  public final List<Edit> read = new ArrayList<>();
+  public final List<Edit> acknowledged = new ArrayList<>();
+
+  static final class Call {
+    public int round;
+    public int node;
+    public String method;
+    public long epoch;
+    public long segment;
+    public boolean served;
+    public boolean lost;
+    public String error;
+  }
+
+  static final class Edit {
+    public final long txid;
+    public final String text;
+
+    Edit(long txid, String text) {
+      this.txid = txid;
+      this.text = text;
+    }
+  }
+}

@@ -1,0 +1,240 @@
+package judge_test
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"gojn/sim-tests/history"
+)
+
+const (
+	// settle is enough for a node of ours to notice a change of its files or its peers, which it looks at once a second.
+	settle = 1300 * time.Millisecond
+	// lastAttempts is how often a NameNode tries to become active at the end.
+	lastAttempts = 3
+
+	historiesJavaLost = "histories in which Java's lost an edit"
+)
+
+// trial is one history on both sides, step by step.
+type trial struct {
+	java, ours *side
+	// unhurried: after a change to a node, the next NameNode waits for what the nodes do in the background.
+	unhurried, unsettled bool
+	cuts                 [history.NameNodes][nodeCount]bool
+
+	// verdicts has the one with which the sides parted, and any later ones. The last of them may have ended the trial.
+	verdicts []verdict
+	figures  figures
+	protocol strings.Builder
+}
+
+func try(h history.History, java, ours *quorum, unhurried bool) *trial {
+	tr := &trial{java: newSide(java, h.Site), ours: newSide(ours, h.Site), unhurried: unhurried, figures: figures{}}
+	fmt.Fprintf(&tr.protocol, "seed %d: %s\n", h.Seed, h.Site)
+	broken := true
+	defer func() {
+		if broken {
+			ours.t.Logf("the test has ended in\n%s", &tr.protocol)
+		}
+	}()
+	tr.conduct(h.Steps)
+	broken = false
+	return tr
+}
+
+func (tr *trial) conduct(steps []history.Step) {
+	for i, step := range steps {
+		fmt.Fprintf(&tr.protocol, "%3d. %s\n", i+1, step)
+		if tr.take(i+1, step); tr.over() {
+			return
+		}
+	}
+	tr.finish(len(steps) + 1)
+}
+
+func (tr *trial) parted() bool { return len(tr.verdicts) > 0 }
+
+// conviction returns the verdict against ours, if there is one.
+func (tr *trial) conviction() verdict {
+	if tr.parted() && tr.verdicts[len(tr.verdicts)-1].guilty {
+		return tr.verdicts[len(tr.verdicts)-1]
+	}
+	return verdict{}
+}
+
+func (tr *trial) over() bool { return tr.conviction().guilty || slices.Contains(tr.verdicts, bothLost) }
+
+func (tr *trial) both(do func(*side)) {
+	do(tr.java)
+	do(tr.ours)
+}
+
+func (tr *trial) take(number int, step history.Step) {
+	count := "steps: run while the sides were alike"
+	if tr.parted() {
+		count = "steps: run after they had parted"
+	}
+	if !possible(step) {
+		count = "steps: not possible with processes: " + step.Kind.String()
+	} else if !tr.run(number, step) {
+		count = "steps: found nothing to do"
+		fmt.Fprintln(&tr.protocol, "       nothing to do")
+	} else if mapped(step) {
+		tr.figures["steps: of those run, mapped to what processes can do"]++
+	}
+	tr.figures[count]++
+	if log := tr.ours.ended(); log != "" {
+		fmt.Fprintln(&tr.protocol, log)
+		tr.rule(oursEnded)
+	}
+}
+
+// possible reports whether processes can do a step, or something like it.
+func possible(step history.Step) bool {
+	switch step.Kind {
+	case history.Pause, history.Grow, history.FailDisk, history.SlowDisk, history.FillDisk, history.Mend, history.JumpClock:
+		return false
+	case history.Cut:
+		return max(step.Node, step.N) >= history.MaxNodes && min(step.Node, step.N) < nodeCount
+	}
+	return step.Kind.ByNameNode() || step.Node < nodeCount
+}
+
+// mapped reports whether they do something like it.
+func mapped(step history.Step) bool {
+	return slices.Contains([]history.Kind{history.PowerCut, history.Cut, history.Sleep, history.Probe}, step.Kind) ||
+		step.Kind == history.Kill && step.N > 0 || step.Kind == history.Join && step.N == 0 ||
+		slices.ContainsFunc(step.Mishaps, func(m history.Mishap) bool { return m.Fate >= history.Killed })
+}
+
+// run reports whether the step has found something to do.
+func (tr *trial) run(number int, step history.Step) bool {
+	if step.Kind.ByNameNode() {
+		if tr.unhurried && tr.unsettled {
+			time.Sleep(settle)
+		}
+		r := tr.request(number, step)
+		java, ours := tr.java.perform(step, r), tr.ours.perform(step, r)
+		tr.unsettled = java.State == failed || ours.State == failed || len(r.Mishaps) > 0
+		return tr.compare(java, ours, false)
+	}
+	tr.unsettled = true
+	switch step.Kind {
+	case history.Stop:
+		tr.both(func(s *side) { s.stop(step.Node) })
+	case history.Kill, history.PowerCut:
+		tr.both(func(s *side) { s.kill(step.Node) })
+	case history.Start:
+		tr.both(func(s *side) { s.start(step.Node) })
+	case history.Wipe:
+		if !tr.java.mayWipe(step.Node) || !tr.ours.mayWipe(step.Node) {
+			return false
+		}
+		tr.both(func(s *side) { s.loseDisk(step.Node) })
+	case history.Join:
+		return tr.compare(tr.java.join(step.Node), tr.ours.join(step.Node), false)
+	case history.WrongBit, history.WrongPlace, history.LostWrite, history.LostFile:
+		if tr.parted() {
+			java, ours := damage(step, tr.java), damage(step, tr.ours)
+			return java || ours
+		}
+		return damage(step, tr.ours, tr.java)
+	case history.Cut:
+		tr.cuts[max(step.Node, step.N)-history.MaxNodes][min(step.Node, step.N)] = true
+	case history.Heal, history.Probe:
+		clear(tr.cuts[:])
+	case history.Sleep:
+		time.Sleep(step.For / faster)
+	default:
+		tr.ours.t.Fatalf("the judge does not know the step %q", step.Kind)
+	}
+	return true
+}
+
+// request has what happens to the calls of a step.
+func (tr *trial) request(number int, step history.Step) request {
+	r := request{NameNode: step.NameNode, Writer: number, Patient: step.Patient}
+	r.Order = slices.DeleteFunc(step.Order[:], func(node int) bool { return node >= nodeCount })
+	for node, cut := range tr.cuts[step.NameNode] {
+		if cut {
+			r.Mishaps = append(r.Mishaps, mishap{Node: node, Call: "first", Onward: true})
+		}
+	}
+	for _, m := range step.Mishaps {
+		r.Mishaps = append(r.Mishaps, mishapOf(m, step.Kind < history.Upgrade))
+	}
+	return r
+}
+
+// finish ends the faults, and lets a NameNode become active that reads the whole log.
+func (tr *trial) finish(number int) {
+	fmt.Fprintln(&tr.protocol, "end. all nodes run and have joined, and nn1 becomes active, from the image")
+	activate := func(s *side) (o outcome) {
+		s.do(request{Action: "endAll"})
+		for node := range nodeCount {
+			s.start(node)
+		}
+		for node := range nodeCount {
+			s.join(node)
+		}
+		for attempt := range lastAttempts {
+			time.Sleep(time.Duration(min(attempt, 1)) * settle)
+			r := request{Writer: number, Patient: true, Order: slices.Concat(inOrder[attempt:], inOrder[:attempt])}
+			if o = s.perform(history.Step{Kind: history.Activate}, r); o.State == done || o.Loss != "" {
+				break
+			}
+		}
+		return o
+	}
+	java, ours := activate(tr.java), activate(tr.ours)
+	tr.compare(java, ours, true)
+	tr.figures["a writer at the end: "+map[[2]bool]string{
+		{true, true}: "both", {true, false}: "only Java's", {false, true}: "only ours", {false, false}: "neither",
+	}[[2]bool{java.State == done, ours.State == done}]]++
+}
+
+// compare judges two outcomes, and reports whether either side has done something.
+func (tr *trial) compare(java, ours outcome, last bool) bool {
+	if java.State == skipped && ours.State == skipped {
+		return false
+	}
+	if java.String() == ours.String() {
+		fmt.Fprintf(&tr.protocol, "       both: %s\n", ours)
+	} else {
+		fmt.Fprintf(&tr.protocol, "       Java: %s\n       ours: %s\n", java, ours)
+	}
+	if java.Loss != "" {
+		tr.figures[historiesJavaLost] = 1
+	}
+	if tr.parted() {
+		tr.rule(judgeApart(java, ours, last))
+		return true
+	}
+	tr.rule(judge(java, ours))
+	if ours.Action == "tail" && java.reach() != ours.reach() {
+		tr.figures["tailing: "+map[bool]string{true: "Java's", false: "ours"}[java.reach() > ours.reach()]+" gave more"]++
+	}
+	if !tr.parted() { // the next activation must have to read the same
+		for i := range tr.ours.known {
+			known := min(tr.java.known[i], tr.ours.known[i])
+			tr.java.known[i], tr.ours.known[i] = known, known
+		}
+	}
+	return true
+}
+
+func (tr *trial) rule(v verdict) {
+	if v == (verdict{}) {
+		return
+	}
+	when := "the sides parted: "
+	if tr.parted() {
+		when = "after they had parted: "
+	}
+	tr.figures[when+v.finding]++
+	tr.verdicts = append(tr.verdicts, v)
+	fmt.Fprintf(&tr.protocol, "    => %s\n", v.finding)
+}

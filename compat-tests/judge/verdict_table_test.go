@@ -1,0 +1,136 @@
+package judge_test
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"gojn/compat-tests/hadoop"
+)
+
+func TestVerdicts(t *testing.T) {
+	var (
+		served   = answer{call: call{Served: true}}
+		lost     = answer{call: call{Lost: true, Error: "the call is lost"}}
+		refused  = answer{call: call{Error: "no"}}
+		abstains = answer{call{Method: "prepareRecovery", Error: "no"}, noVote}
+	)
+	active := func(txid int64, answers ...answer) outcome {
+		return outcome{Action: "activate", State: done, Acknowledged: []edit{{TxID: txid}}, Answers: answers}
+	}
+	stuck := func(s state, deciding ...answer) outcome {
+		return outcome{Action: "activate", State: s, Answers: deciding, Deciding: deciding}
+	}
+	losing := active(3)
+	losing.Loss = "txid 3"
+	unread, destroyed := stuck(failed), stuck(failed)
+	unread.Answers, destroyed.Destroyed = []answer{abstains}, true
+
+	for _, c := range []struct {
+		name         string
+		java, ours   outcome
+		alike, apart verdict
+	}{
+		{"the same writer", active(5), active(5), verdict{}, verdict{}},
+		{"no writer", stuck(failed), stuck(failed), verdict{}, verdict{}},
+		{"ours lose", active(5), losing, oursLost, oursLost},
+		{"ours lose where Java's give no writer", stuck(failed), losing, oursLost, oursLost},
+		{"both lose", losing, losing, bothLost, oursLost},
+		{"Java's lose", losing, active(5), javaLost, verdict{}},
+		{"only ours give a writer", stuck(failed), active(5), javaNoWriter, verdict{}},
+		{"a refusal", active(5), stuck(failed, served, lost, refused), oursRefused, oursRefused},
+		{"a refusal, and a wait for the third node", active(5), stuck(waiting, served, refused), oursRefused, oursRefused},
+		{"an excuse", active(5), stuck(failed, served, lost, abstains), excused(noVote), excused(noVote)},
+		{"an excuse that has not decided", active(5), stuck(failed, refused, lost, abstains), oursRefused, oursRefused},
+		{"an excuse before a read that fails", active(5), unread, oursRefused, oursRefused},
+		{"no copy is left", active(5), destroyed, oursRefused, noCopyLeft},
+		{"ours recover less", active(5), active(4), oursShorter, verdict{}},
+		{"another majority recovers less", active(5), active(4, abstains), excused(noVote), verdict{}},
+		{"ours recover more", active(4), active(5), javaShorter, verdict{}},
+	} {
+		if got := judge(c.java, c.ours); got != c.alike {
+			t.Errorf("%s: %+v, want %+v", c.name, got, c.alike)
+		}
+		if got := judgeApart(c.java, c.ours, true); got != c.apart {
+			t.Errorf("%s, at the end and apart: %+v, want %+v", c.name, got, c.apart)
+		}
+	}
+}
+
+func TestWordsAloneExcuseNothing(t *testing.T) {
+	hurt := [nodeCount]bool{true}
+	for _, c := range []struct {
+		method, words string
+		at, without   circumstances
+		want          excuse
+	}{
+		{"newEpoch", "takes no part in elections and recoveries", circumstances{forgot: true}, circumstances{}, noVote},
+		{
+			"startLogSegment", "cannot rule out that the writer",
+			circumstances{forgot: true, otherSilent: true}, circumstances{forgot: true}, cannotAsk,
+		},
+		{
+			"startLogSegment", "is less than the last promised epoch",
+			circumstances{forgot: true, fenced: true}, circumstances{fenced: true}, fencedElsewhere,
+		},
+		{
+			"prepareRecovery", "takes no part in the recovery",
+			circumstances{beyondRepair: hurt}, circumstances{beyondRepair: [nodeCount]bool{1: true}}, damagedCopy,
+		},
+		{
+			"prepareRecovery", "no copy of the same history has txid",
+			circumstances{overwritten: true, otherUnfenced: true}, circumstances{overwritten: true}, unknownEnd,
+		},
+		{"acceptRecovery", "cannot be used where txids", circumstances{beyondRepair: hurt}, circumstances{}, damagedDownload},
+		{"journal", "JournalOutOfSyncException", circumstances{leftOut: cannotAsk}, circumstances{forgot: true}, cannotAsk},
+	} {
+		refusal := call{Method: c.method, Error: c.words}
+		if got := excuseOf(refusal, c.at); got != c.want {
+			t.Errorf("%s: %q, want %q", c.words, got, c.want)
+		}
+		for _, got := range []excuse{
+			excuseOf(refusal, c.without),
+			excuseOf(call{Method: c.method, Error: "something else"}, c.at),
+			excuseOf(call{Method: "getEditLogManifest", Error: c.words}, c.at),
+		} {
+			if got != "" {
+				t.Errorf("%s: %q excuses too much", c.words, got)
+			}
+		}
+	}
+}
+
+func TestLedgerFindsLosses(t *testing.T) {
+	l := newLedger()
+	edits := []edit{{1, "first"}, {2, "second"}}
+	if loss := l.enter(0, edits) + l.enter(1, edits) + l.begin(3, 2); loss != "" {
+		t.Errorf("nothing is lost, but: %s", loss)
+	}
+	if l.compare([]edit{{2, "another"}}) == "" {
+		t.Error("an edit was replaced, and that is no loss")
+	}
+	if l.begin(2, 2) == "" {
+		t.Error("a writer begins below the end of the log, and that is no loss")
+	}
+}
+
+func TestExcusesAreListed(t *testing.T) {
+	root, err := hadoop.RepositoryRoot()
+	check(t, err)
+	page, err := os.ReadFile(filepath.Join(root, "docs", "internals", "differences.md"))
+	check(t, err)
+	_, section, _ := strings.Cut(string(page), "\n## Refusals that prevent a loss\n")
+	section, _, _ = strings.Cut(section, "\n## ")
+	_, rows, _ := strings.Cut(section, "--- |\n")
+	var listed []excuse
+	for row := range strings.Lines(rows) {
+		if cells := strings.Split(row, "|"); len(cells) > 1 {
+			listed = append(listed, excuse(strings.TrimSpace(cells[1])))
+		}
+	}
+	if !slices.Equal(listed, excuses) {
+		t.Errorf("differences.md lists %q, and the judge excuses %q", listed, excuses)
+	}
+}

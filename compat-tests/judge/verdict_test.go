@@ -1,0 +1,93 @@
+package judge_test
+
+import (
+	"slices"
+
+	"gojn/sim-tests/history"
+)
+
+// verdict is what two outcomes of a step say about our nodes. The zero value: the sides are alike.
+type verdict struct {
+	finding string
+	// guilty fails the test.
+	guilty bool
+}
+
+var (
+	oursLost    = verdict{"ours lost an edit", true}
+	oursRefused = verdict{"Java's went on and ours did not, without an excuse", true}
+	oursShorter = verdict{"Java's recovered an edit that ours did not, without an excuse", true}
+	oursEnded   = verdict{"a node of ours ended by itself", true}
+
+	bothLost     = verdict{finding: "both lost the edit, to damage that cannot be detected"}
+	javaLost     = verdict{finding: "Java's lost an edit"}
+	javaNoWriter = verdict{finding: "ours gave a writer and Java's did not"}
+	javaRefused  = verdict{finding: "ours went on and Java's did not"}
+	javaShorter  = verdict{finding: "ours recovered an unacknowledged edit that Java's did not"}
+	noCopyLeft   = verdict{finding: "not comparable: only on our side the history took the last copy of an edit"}
+)
+
+func excused(e excuse) verdict { return verdict{finding: "excused: " + string(e)} }
+
+// judge compares the outcomes of a step on sides that were alike until then.
+func judge(java, ours outcome) verdict {
+	progress := func(o outcome) int { return slices.Index([]state{failed, skipped, waiting, done}, o.State) }
+	switch {
+	case ours.Loss != "" && java.Loss != "":
+		return bothLost
+	case ours.Loss != "":
+		return oursLost
+	case ours.Action == "tail" && (java.State == waiting) == (ours.State == waiting) && java.Loss == "":
+		return verdict{} // a standby tries again
+	case progress(ours) < progress(java) || len(ours.Acknowledged) < len(java.Acknowledged):
+		return refusal(ours)
+	case java.Loss != "":
+		return javaLost
+	case progress(ours) > progress(java) && ours.elects() && ours.State == done:
+		return javaNoWriter
+	case progress(ours) > progress(java) || len(ours.Acknowledged) > len(java.Acknowledged):
+		return javaRefused
+	case ours.State != done || ours.reach() == java.reach():
+		return verdict{}
+	case ours.reach() > java.reach():
+		return javaShorter
+	}
+	for _, a := range ours.Answers { // another majority has decided
+		if a.Excuse != "" && a.Method == "prepareRecovery" {
+			return excused(a.Excuse)
+		}
+	}
+	return oursShorter
+}
+
+// judgeApart is for sides that have parted, and so have had different writers, logs and damage. Only the last activation is compared,
+// for which all nodes run and no call is lost.
+func judgeApart(java, ours outcome, last bool) verdict {
+	switch {
+	case ours.Loss != "":
+		return oursLost
+	case !last || java.State != done || ours.State == done:
+		return verdict{}
+	case ours.Destroyed:
+		return noCopyLeft
+	}
+	return refusal(ours)
+}
+
+// refusal judges a step in which ours did not get as far as Java's. It is excused if the deciding round would not have failed
+// without the refusals that have an excuse.
+func refusal(ours outcome) verdict {
+	var found excuse
+	others := 0
+	for _, a := range ours.Deciding {
+		if a.Excuse != "" {
+			found = a.Excuse
+		} else if a.Error != "" || a.Lost {
+			others++
+		}
+	}
+	if found == "" || others > nodeCount-history.Majority(nodeCount) {
+		return oursRefused
+	}
+	return excused(found)
+}
