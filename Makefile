@@ -31,13 +31,15 @@ COMPOSE       = $$(docker compose version >/dev/null 2>&1 && echo docker compose
   -f docker/compose.yaml
 
 # With -trimpath, tests share compiled packages with the binary; make vet does the vetting.
-TEST          = go test -json -trimpath -vet=off
+TEST          = go test -json -trimpath -vet=off -timeout 60m
 # go test says "ok" of a package whose tests were skipped; this adds what was skipped, and why.
 REPORT        = go run -C internal/tools ./testreport
 UNIT          = $$(go list ./... | grep -v -e /compat-tests -e /crash-tests -e /sim-tests)
 # The packages whose tests run several goroutines at once.
-CONCURRENT   := ./hadooprpc/... ./jnserver/... ./servlet ./syncer \
-  $(addprefix ./internal/,authorize daemon kerberos logging loglimit longlock nodeclient nodemetrics peers peerwatch rpcmetrics ssl)
+CONCURRENT   := ./hadooprpc/... ./jnserver ./jnserver/editscache ./servlet ./syncer \
+  $(addprefix ./internal/,authorize daemon logging loglimit longlock nodeclient nodemetrics peers peerwatch rpcmetrics ssl)
+# And the tests of jnserver/journal that do; the others there take minutes under the race detector.
+CONCURRENT_JOURNAL := Unanswered|OwnFiles|HangingDisk|Sync_WriterGoesOn|PurgeIsAnsweredFirst|NodesRepairEachOther|TestRunning
 
 # The parts of `make long`. None takes more than 45 minutes.
 LONG_HADOOP  := long-ha long-mixed long-minority long-upgrade long-swap long-secure long-tail long-damage long-other
@@ -114,6 +116,7 @@ test-race: ## the same under the race detector (7 min; needs a C compiler)
 
 test-race-short: ## only the packages whose tests run goroutines side by side (3 min; needs a C compiler)
 	CGO_ENABLED=1 $(TEST) -race -short -p 3 $(CONCURRENT) | $(REPORT)
+	CGO_ENABLED=1 $(TEST) -race -run '$(CONCURRENT_JOURNAL)' ./jnserver/journal | $(REPORT)
 
 crash: ## power cuts, failing and hanging disks, each sync taken away: all of them (5 min; CRASH=regexp)
 	go test -v -timeout 20m -run '$(CRASH)' ./crash-tests | grep -vE '^=== |^ +--- PASS'
@@ -170,7 +173,7 @@ hadoop-tools:
 	@./scripts/hadoop-tools.sh
 
 compat: hadoop-tools build ## failovers on 2.7.7 and 3.4.2, and our node beside Java's (6 min)
-	COMPAT=required $(TEST) -timeout 60m -parallel $(SIDE_BY_SIDE) ./compat-tests/... | $(REPORT)
+	COMPAT=required $(TEST) -parallel $(SIDE_BY_SIDE) ./compat-tests/... | $(REPORT)
 
 kill-long: hadoop-tools build ## kill -9 of nodes under Hadoop's client, all releases, seed after seed until one fails or Ctrl-C (SEED=n: from there on)
 	@go test -c -o bin/kill-tests ./compat-tests
