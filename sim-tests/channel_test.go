@@ -47,7 +47,24 @@ type plan struct {
 	lost    [history.MaxNodes]bool // see Mishap.Onward
 }
 
-func newPlan(s history.Step) *plan { return &plan{Step: s, mishaps: slices.Clone(s.Mishaps)} }
+func (w *world) newPlan(s history.Step) *plan {
+	p := &plan{Step: s, mishaps: slices.Clone(s.Mishaps)}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.plans = append(w.plans, p)
+	return p
+}
+
+// callOffMishaps spares the calls that are still queued.
+func (w *world) callOffMishaps() {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for _, p := range w.plans {
+		p.mu.Lock()
+		p.mishaps = nil
+		p.mu.Unlock()
+	}
+}
 
 // next returns what happens to a call.
 func (p *plan) next(node int, call history.Call) (m history.Mishap, ok bool) {

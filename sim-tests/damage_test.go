@@ -32,9 +32,14 @@ func (w *world) damage(s history.Step) bool {
 		w.trace("  %s is removed", segment.Name)
 		return n.disk.content().Remove(currentDir+segment.Name) == nil
 	}
-	wrong, at := s.Spoil(file)
-	hit := slices.DeleteFunc(history.Frames(file), func(f history.Frame) bool { return f.At+len(f.Bytes) <= at || f.At >= at+len(wrong) })
-	if len(hit) == 0 || s.Kind == history.LostWrite && segment.InProgress && !w.mayVanish(n, hit) {
+	var others [][]byte
+	for _, other := range segments[max(len(segments)-3, 0):] {
+		others = append(others, n.disk.read(other.Name))
+	}
+	wrong, at := s.Spoil(file, others...)
+	frames := history.Frames(file)
+	hit := slices.DeleteFunc(slices.Clone(frames), func(f history.Frame) bool { return f.At+len(f.Bytes) <= at || f.At > max(at+len(wrong)-1, headerLen) })
+	if wrong == nil || s.Kind == history.LostWrite && segment.InProgress && !w.mayVanish(n, hit) {
 		return false
 	}
 	f, err := n.disk.content().OpenFile(currentDir+segment.Name, os.O_RDWR, 0)
@@ -45,10 +50,10 @@ func (w *world) damage(s history.Step) bool {
 	if _, err := f.WriteAt(wrong, int64(at)); err != nil || f.Sync() != nil {
 		return false
 	}
-	w.trace("  %s: %d bytes at %d change, in txids %d to %d", segment.Name, len(wrong), at, hit[0].TxID, hit[len(hit)-1].TxID)
-	last := hit[len(hit)-1]
+	w.trace("  %s: %d bytes at %d change, in %d transactions", segment.Name, len(wrong), at, len(hit))
+	last := frames[len(frames)-1]
 	w.ledger.damaged(n.id, segment.First)
-	w.spoiled = append(w.spoiled, spoiled{n, hit, s.Kind == history.WrongPlace && last.At+len(last.Bytes) < at+len(wrong)})
+	w.spoiled = append(w.spoiled, spoiled{n, hit, s.Kind != history.WrongBit, s.Kind == history.WrongPlace && last.At+len(last.Bytes) < at+len(wrong)})
 	return true
 }
 
@@ -56,8 +61,8 @@ func (w *world) damage(s history.Step) bool {
 type spoiled struct {
 	node   *node
 	frames []history.Frame
-	// hidesEnd: padding was overwritten too, so that the file may have had more.
-	hidesEnd bool
+	// overwritten: by more than a bit. hidesEnd: padding too, so that the file may have had more.
+	overwritten, hidesEnd bool
 }
 
 // mayVanish reports whether each majority has a good copy of the frames if a node loses them without a trace. Otherwise that is
@@ -65,6 +70,11 @@ type spoiled struct {
 func (w *world) mayVanish(from *node, frames []history.Frame) bool {
 	if slices.ContainsFunc(w.nameNodes[:], (*nameNode).isBusy) { // an acknowledgement may be on its way
 		return false
+	}
+	for _, s := range w.spoiled { // the traces of these may go too
+		if s.node == from {
+			frames = slices.Concat(frames, s.frames)
+		}
 	}
 	var others []map[int64][][]byte
 	for _, n := range w.nodes[:w.size] {
@@ -90,11 +100,18 @@ func (w *world) mayVanish(from *node, frames []history.Frame) bool {
 func (n *node) goodFrames() map[int64][][]byte {
 	good := map[int64][][]byte{}
 	for _, s := range n.disk.segments() {
-		for _, f := range history.Frames(n.disk.read(s.Name)) {
+		addFrames(good, n.disk.read(s.Name))
+	}
+	return good
+}
+
+// addFrames adds those of a file. The first one stands for the header too.
+func addFrames(good map[int64][][]byte, file []byte) {
+	for _, f := range history.Frames(file) {
+		if f.At > headerLen || hasHeader(file) {
 			good[f.TxID] = append(good[f.TxID], f.Bytes)
 		}
 	}
-	return good
 }
 
 func hasFrame(good map[int64][][]byte, f history.Frame) bool {

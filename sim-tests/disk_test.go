@@ -1,6 +1,7 @@
 package simtests
 
 import (
+	"io/fs"
 	"math/rand/v2"
 	"os"
 	"strings"
@@ -97,8 +98,8 @@ func (d *disk) wipe() {
 }
 
 // mount is the disk as a process has it. crash ends that process in the middle of what it does.
-func (d *disk) mount(p *process, crash func(history.Kind), count func(string)) vfs.FS {
-	return vfs.Inject(d.content(), func(op vfs.Op) error {
+func (d *disk) mount(p *process, crash func(history.Kind), count func(string)) *mounted {
+	return &mounted{FS: vfs.Inject(d.content(), func(op vfs.Op) error {
 		if !p.runs() {
 			return syscall.EIO
 		}
@@ -118,7 +119,33 @@ func (d *disk) mount(p *process, crash func(history.Kind), count func(string)) v
 			return syscall.EIO
 		}
 		return err
-	})
+	})}
+}
+
+// mounted remembers the files by which a process locks.
+type mounted struct {
+	vfs.FS
+	mu    sync.Mutex
+	locks []vfs.File
+}
+
+func (m *mounted) OpenFile(name string, flag int, perm fs.FileMode) (vfs.File, error) {
+	f, err := m.FS.OpenFile(name, flag, perm)
+	if err == nil && strings.HasSuffix(name, "/in_use.lock") {
+		m.mu.Lock()
+		defer m.mu.Unlock()
+		m.locks = append(m.locks, f)
+	}
+	return f, err
+}
+
+// unlock is what the kernel does for a process that has ended.
+func (m *mounted) unlock() {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	for _, f := range m.locks {
+		_ = f.Close()
+	}
 }
 
 func (d *disk) slow() bool {

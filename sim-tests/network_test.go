@@ -39,7 +39,8 @@ const (
 
 // network has TCP connections between the processes of hosts.
 type network struct {
-	seed uint64
+	seed      uint64
+	peerDelay time.Duration
 
 	mu        sync.Mutex // guards all below, and all of its processes and connections
 	listeners map[netip.AddrPort]*listener
@@ -48,15 +49,19 @@ type network struct {
 	changed   chan struct{} // closed and replaced when a cut or a pause ends
 }
 
-func newNetwork(seed uint64) *network {
-	return &network{seed: seed, listeners: map[netip.AddrPort]*listener{}, changed: make(chan struct{})}
+func newNetwork(seed uint64, peerDelay time.Duration) *network {
+	return &network{seed: seed, peerDelay: peerDelay, listeners: map[netip.AddrPort]*listener{}, changed: make(chan struct{})}
 }
 
 // latency depends on nothing that goroutines may do in another order at the same instant, so that a seed is repeated alike.
 func (n *network) latency(from, to int) time.Duration {
 	x := n.seed ^ uint64(time.Now().UnixNano())*0x9e3779b97f4a7c15 ^ uint64(from*hosts+to)*0xbf58476d1ce4e5b9
 	x = (x ^ x>>31) * 0x94d049bb133111eb
-	return 50*time.Microsecond + time.Duration(x>>40)%(200*time.Microsecond)
+	latency := 50*time.Microsecond + time.Duration(x>>32)%(200*time.Microsecond)
+	if from < history.MaxNodes && to < history.MaxNodes && n.peerDelay > 0 {
+		latency += time.Duration(x>>32) % n.peerDelay
+	}
+	return latency
 }
 
 // setCut changes what becomes of that which from sends to to.

@@ -109,6 +109,7 @@ func (n *node) start() bool {
 			stop()
 		}
 		p.kill()
+		fsys.unlock()
 		n.mu.Lock()
 		defer n.mu.Unlock()
 		if n.process == p {

@@ -64,7 +64,7 @@ func (w *world) administer(s history.Step) string {
 		return skipped
 	}
 	w.endNameNodes()
-	n, p := w.nameNodes[s.NameNode], newPlan(s)
+	n, p := w.nameNodes[s.NameNode], w.newPlan(s)
 	n.writer = n.newWriter()
 	rivals := w.rivals
 	outcome := w.await(n, n.writer, func(a *writer) error {
@@ -111,7 +111,7 @@ func (w *world) finishAdministration() bool {
 		w.endNameNodes()
 		n := w.nameNodes[0]
 		n.writer = n.newWriter()
-		w.await(n, n.writer, func(a *writer) error { return again(a, newPlan(plain(history.Format))) })
+		w.await(n, n.writer, func(a *writer) error { return again(a, w.newPlan(plain(history.Format))) })
 		w.endNameNodes()
 	}
 	return w.unfinished == nil
@@ -156,7 +156,7 @@ func (w *world) discard(a *writer, p *plan, more int) error {
 	}
 	w.checkFiles()
 	first, _, ok := w.ledger.segmentBefore(math.MaxInt64, more)
-	if !ok {
+	if !ok || first > 1 && first == w.ledger.imageTxID()+1 { // NameNodes keep a million transactions before their image
 		return nil
 	}
 	req := &pb.DiscardSegmentsRequestProto{Jid: journalID, StartTxId: new(uint64(first))}
@@ -169,7 +169,7 @@ func allAnswer(a *writer, p *plan) error {
 }
 
 func (w *world) format(a *writer, p *plan) error {
-	if err := allAnswer(a, newPlan(plain(history.Format))); err != nil {
+	if err := allAnswer(a, w.newPlan(plain(history.Format))); err != nil {
 		return err
 	}
 	w.mu.Lock()
@@ -191,7 +191,7 @@ func (w *world) wipe(n *node) bool {
 		return false
 	}
 	for _, nameNode := range w.nameNodes {
-		if nameNode.release(false); nameNode.isBusy() && nameNode.writer.epoch.Load() == 0 { // in an election
+		if nameNode.isBusy() && nameNode.writer.epoch.Load() == 0 { // in an election
 			nameNode.die()
 		}
 	}
@@ -210,7 +210,7 @@ func (w *world) join(n *node, byNameNode bool) string {
 		return skipped
 	}
 	if byNameNode { // namenode -initializeSharedEdits, which fails on the other nodes
-		a, p := (&nameNode{world: w}).newWriter(), newPlan(plain(history.Format))
+		a, p := (&nameNode{world: w}).newWriter(), w.newPlan(plain(history.Format))
 		defer a.end()
 		err := allAnswer(a, p)
 		if err == nil {

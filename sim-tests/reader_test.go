@@ -152,12 +152,18 @@ func (w *writer) read(p *plan, s stream) (frames []history.Frame, err error) {
 	return frames, err
 }
 
+const headerLen = 8
+
+func hasHeader(file []byte) bool {
+	return len(file) >= headerLen && int32(binary.BigEndian.Uint32(file)) == layoutVersion && binary.BigEndian.Uint32(file[4:]) == 0
+}
+
 // readFrames reads a segment's file up to last, and stops at the first error, as a NameNode.
 func readFrames(file []byte, first, last int64) (frames []history.Frame, err error) {
-	if len(file) < 8 || int32(binary.BigEndian.Uint32(file)) != layoutVersion || binary.BigEndian.Uint32(file[4:]) != 0 {
+	if !hasHeader(file) {
 		return nil, errors.New("the header is wrong")
 	}
-	for at, txid := 8, first; txid <= last; txid++ {
+	for at, txid := headerLen, first; txid <= last; txid++ {
 		f, ok := history.FrameAt(file, at)
 		if !ok || f.TxID != txid {
 			return frames, fmt.Errorf("txid %d is not at offset %d", txid, at)

@@ -21,6 +21,7 @@ const (
 
 // stopFaults ends the faults of disks and processes, and the cuts but those to keep. It waits for the NameNodes' steps.
 func (w *world) stopFaults(keep func(from int, c cut) bool) {
+	w.callOffMishaps()
 	w.net.heal(keep)
 	for _, n := range w.nodes {
 		n.disk.mend()
@@ -123,7 +124,7 @@ func (w *world) health(n *node) *servlet.JournalHealth {
 // needsOperator returns why docs/internals/durability.md does not promise an active NameNode, "" if it does.
 func (w *world) needsOperator() string {
 	var voters []*node
-	good := map[int64][][]byte{}
+	good, finalized := map[int64][][]byte{}, map[int64]bool{}
 	for _, n := range w.nodes[:w.size] {
 		if n.running() == nil {
 			continue
@@ -133,6 +134,9 @@ func (w *world) needsOperator() string {
 		}
 		for txid, frames := range n.goodFrames() {
 			good[txid] = append(good[txid], frames...)
+		}
+		for _, s := range n.disk.segments() {
+			finalized[int64(s.First)] = finalized[int64(s.First)] || !s.InProgress
 		}
 	}
 	if len(voters) < history.Majority(w.size) {
@@ -144,6 +148,14 @@ func (w *world) needsOperator() string {
 			return "no node that is up has a good copy of a transaction"
 		}
 	}
+	for first, last := range log.segments {
+		if later := slices.Max(append(slices.Collect(maps.Keys(finalized)), 0)) > last; first > log.image && later && !finalized[first] {
+			return "no node that is up has finalized an older segment"
+		}
+	}
+	if w.noProofLeft() {
+		return "no proof is left that a good copy is of the same history"
+	}
 	// Of a transaction that cannot be read nobody knows whether it was acknowledged, unless all nodes show that it is torn.
 	sure := slices.DeleteFunc(slices.Clone(voters), func(n *node) bool {
 		return len(w.health(n).DamagedSegments) > 0 && (len(voters) < w.size || slices.ContainsFunc(w.spoiled, func(s spoiled) bool {
@@ -154,6 +166,34 @@ func (w *world) needsOperator() string {
 		return "what is damaged may have been acknowledged"
 	}
 	return ""
+}
+
+// noProofLeft reports whether a finalized segment was overwritten so that only a copy in progress could fill it, and the two have no
+// transaction with a body in common.
+func (w *world) noProofLeft() bool {
+	if !slices.ContainsFunc(w.spoiled, func(s spoiled) bool { return s.overwritten }) {
+		return false
+	}
+	log := w.ledger.before(math.MaxInt64)
+	for first, last := range log.segments {
+		inFinalized, inProgress := map[int64][][]byte{}, map[int64][][]byte{}
+		for _, n := range w.nodes[:w.size] {
+			if n.running() != nil {
+				addFrames(inFinalized, n.disk.read(storage.FinalizedName(storage.TxID(first), storage.TxID(last))))
+				addFrames(inProgress, n.disk.read(storage.InProgressName(storage.TxID(first))))
+			}
+		}
+		lacks, proved := false, false
+		for txid := first; txid <= last; txid++ {
+			f := history.Frame{TxID: txid, Bytes: log.entries[txid].bytes}
+			lacks = lacks || !hasFrame(inFinalized, f)
+			proved = proved || hasFrame(inFinalized, f) && hasFrame(inProgress, f) && f.Bytes[0] == opMkdir
+		}
+		if first > log.image && lacks && !proved {
+			return true
+		}
+	}
+	return false
 }
 
 // awaitSync waits until every node has each finalized segment whole that one has and that is not purged.

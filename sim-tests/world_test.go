@@ -33,6 +33,7 @@ type world struct {
 
 	traces io.Writer // gets all that happens; may be nil
 	mu     sync.Mutex
+	plans  []*plan
 	result
 }
 
@@ -82,7 +83,7 @@ func run(t *testing.T, h history.History, traces io.Writer) (r result) {
 }
 
 func newWorld(ctx context.Context, h history.History, traces io.Writer) *world {
-	w := &world{Site: h.Site, ctx: ctx, began: time.Now(), net: newNetwork(h.Seed), size: h.Nodes, traces: traces}
+	w := &world{Site: h.Site, ctx: ctx, began: time.Now(), net: newNetwork(h.Seed, h.PeerDelay), size: h.Nodes, traces: traces}
 	w.operator, w.ledger, w.Counts = &process{net: w.net, host: operatorHost}, newLedger(w.fail), map[string]int{}
 	for id := range w.nameNodes {
 		w.nameNodes[id] = &nameNode{world: w, id: id}
@@ -168,7 +169,7 @@ func (w *world) step(s history.Step) (outcome string) {
 }
 
 func (w *world) nameNodeStep(s history.Step) string {
-	n, p := w.nameNodes[s.NameNode], newPlan(s)
+	n, p := w.nameNodes[s.NameNode], w.newPlan(s)
 	switch s.Kind {
 	case history.Activate:
 		if !w.finishAdministration() {

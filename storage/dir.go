@@ -241,8 +241,16 @@ func (d *Dir) epoch(f *smallfile.PersistentLong, old func(*epochFiles) int64) (E
 }
 
 // SetWriterEpoch is SetPromisedEpoch for the writer's epoch. A withheld vote is given back with it: the writer has a majority
-// that knows what this journal may have lost.
+// that knows what this journal may have lost. The committed txid, which says how much that is, is made durable before.
 func (d *Dir) SetWriterEpoch(e Epoch) error {
+	if d.vote.Withheld {
+		if err := d.committed.Persist(); err != nil {
+			return err
+		}
+		if err := d.fs.SyncDir(d.CurrentDir()); err != nil {
+			return err
+		}
+	}
 	err := d.setEpoch(&d.writer, e)
 	if err == nil && e > 0 {
 		d.urgent = true

@@ -19,6 +19,10 @@ import (
 // A new epoch drops what is not committed, and a recovery that finalizes it does not put it back. An answer that ended there would
 // look like the end of the log, so that it is a CacheMissException too; the NameNode then reads the segment by HTTP. Java's cache
 // still has it (TestQuorumJournalManager.testInProgressRecovery).
+//
+// A NameNode counts the answers and reads any one of them. A node that has missed an election may have a last batch that no majority
+// got, at the txids with which the next writer has begun. It must never be counted together with that writer's nodes: so these do not
+// keep the first batch of a new writer, and no answer begins inside a last batch that is not known to be committed.
 func (j *Journal) JournaledEdits(since storage.TxID, most int32) (editscache.Edits, error) {
 	if j.edits == nil {
 		return editscache.Edits{}, javaerr.New(javaerr.IOException, "The journal edits cache is not enabled, which is a requirement "+
@@ -34,9 +38,15 @@ func (j *Journal) JournaledEdits(since storage.TxID, most int32) (editscache.Edi
 		return editscache.Edits{}, s.checkEnd()
 	}
 	last := min(s.Highest, since+storage.TxID(most)-1)
+	if s.CommittedTxID() < s.Highest && s.lastBatch > 0 && last >= max(since, s.lastBatch) {
+		if since > s.lastBatch {
+			return editscache.Edits{}, editscache.NewMiss(0, "Txn ID %d lies inside a batch that is not known to be committed.", since)
+		}
+		last = s.Highest // or the next question would begin inside it
+	}
 	edits, err := j.edits.Retrieve(since, last)
-	if end := since + storage.TxID(edits.Count) - 1; edits.Newest && end < last && s.finalized(end+1) {
-		return editscache.Edits{}, editscache.NewMiss(0, "Newest txn ID available in the cache is %d, and a recovery has finalized more.", end)
+	if end := since + storage.TxID(edits.Count) - 1; edits.Newest && end < last && (s.finalized(end+1) || s.HighestIn > end+1) {
+		return editscache.Edits{}, editscache.NewMiss(0, "Newest txn ID available in the cache is %d, and more is finalized.", end)
 	}
 	return edits, err
 }
@@ -48,9 +58,12 @@ func (s *Snapshot) finalized(tx storage.TxID) bool {
 	})
 }
 
-// checkEnd returns an error if the highest transaction may not be the end of the log here: a later segment is in progress that
-// this process does not write.
+// checkEnd returns an error if the highest transaction may not be the end of the log here: the node was wiped, or a later segment
+// is in progress that this process does not write.
 func (s *Snapshot) checkEnd() error {
+	if s.Vote.Withheld {
+		return editscache.NewMiss(0, "Highest txn ID available in the cache is %d, and this node may have lost later ones.", s.Highest)
+	}
 	for _, seg := range s.Segments {
 		if seg.InProgress && seg.First > s.Highest && (!s.IsWriting || s.Writing != seg.First) {
 			return editscache.NewMiss(0, "Highest txn ID available in the cache is %d, and it is not known what %s holds after it.",
@@ -62,6 +75,10 @@ func (s *Snapshot) checkEnd() error {
 
 // keepEdits caches a batch, once it is as durable as its answer needs and before readers see it. mu is held.
 func (j *Journal) keepEdits(b batch, records []byte) {
+	if j.lastBatch = b.first; j.open.byNewWriter && b.first == j.open.first && b.first > 1 {
+		j.edits.Clear() // see JournaledEdits
+		return
+	}
 	if lost := j.edits.Store(j.open.layout, b.first, b.count, records); lost != "" {
 		j.emit(EditsCacheLost{Reason: lost})
 	}
@@ -70,6 +87,7 @@ func (j *Journal) keepEdits(b batch, records []byte) {
 // forgetUncommitted drops edits that are not known to be committed, as a new epoch begins: its writer decides which of them are
 // part of the log, maybe without this node.
 func (j *Journal) forgetUncommitted() {
+	j.lastBatch = 0
 	if !j.fence.committedKnown {
 		j.edits.Clear()
 		return

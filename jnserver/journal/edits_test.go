@@ -51,6 +51,7 @@ func wantNoEdits(t *testing.T, j *journal.Journal, since storage.TxID, class jav
 // Journal.getJournaledEdits).
 func TestJournaledEdits(t *testing.T) {
 	j, w := written(t, withEdits(newEnv(vfs.NewMem(), noFetch), 1<<20))
+	must(t, j.Heartbeat(committing(w.Info(), 8)))
 	for since := storage.TxID(1); since <= 8; since++ {
 		for most := int32(1); most < 12; most++ {
 			wantEdits(t, j, since, most, min(since+storage.TxID(most)-1, 8))
@@ -163,7 +164,7 @@ func TestEditsAfter(t *testing.T) {
 		"all committed, no copy":      {[]change{commit(8), accept(8)}, 8},
 		"the segment finalized":       {[]change{func(t *testing.T, j *journal.Journal, w *writer) { must(t, j.FinalizeLogSegment(w.Info(), 4, 8)) }}, 8},
 		"the next segment":            {[]change{func(t *testing.T, j *journal.Journal, w *writer) { must(t, j.StartLogSegment(w.Info(), 9, layout)) }}, 8},
-		"a segment that begins below": {[]change{func(t *testing.T, j *journal.Journal, w *writer) { must(t, j.StartLogSegment(w.Info(), 5, layout)) }}, 4},
+		"a segment that begins below": {[]change{func(t *testing.T, j *journal.Journal, w *writer) { must(t, j.StartLogSegment(w.Info(), 7, layout)) }}, 6},
 		"purged":                      {[]change{func(t *testing.T, j *journal.Journal, w *writer) { must(t, j.PurgeLogsOlderThan(w.Info(), 4)) }}, 8},
 		"discarded":                   {[]change{func(t *testing.T, j *journal.Journal, _ *writer) { must(t, j.DiscardSegments(4)) }}, 0},
 		"formatted": {[]change{func(t *testing.T, j *journal.Journal, _ *writer) {
@@ -220,7 +221,67 @@ func TestRecoveredEditsAreMissed(t *testing.T) {
 	wantEdits(t, j, 1, 6, 6)
 	must(t, j.StartLogSegment(w.Info(), 9, layout))
 	must(t, j.Write(w.Info(), writes(9, 9, 9)))
-	wantEdits(t, j, 9, 100, 9)
+	must(t, j.Write(w.Info(), writes(9, 10, 10)))
+	wantEdits(t, j, 10, 100, 10)
+}
+
+func committing(r journal.RequestInfo, txid storage.TxID) journal.RequestInfo {
+	r.Committed, r.HasCommitted = txid, true
+	return r
+}
+
+// TestStaleBatchIsNeverCounted: a NameNode reads any one of the answers that it has counted. So a node that has missed an election,
+// with a last batch that no majority got, and a node of the next writer never both answer for the same txid.
+func TestStaleBatchIsNeverCounted(t *testing.T) {
+	stale, _ := written(t, withEdits(newEnv(vfs.NewMem(), noFetch), 1<<20))
+	wantEdits(t, stale, 7, 100, 8)
+	wantEdits(t, stale, 5, 3, 8) // the next question would begin inside the batch
+	wantEdits(t, stale, 5, 2, 6)
+	wantNoEdits(t, stale, 8, javaerr.CacheMiss, "lies inside a batch that is not known to be committed")
+
+	fresh, _ := written(t, withEdits(newEnv(vfs.NewMem(), noFetch), 1<<20))
+	w := newWriter(t, fresh, 2)
+	must(t, fresh.StartLogSegment(w.Info(), 7, layout))
+	must(t, fresh.Write(w.Info(), writes(7, 7, 7)))
+	must(t, fresh.Write(w.Info(), writes(7, 8, 8)))
+	wantNoEdits(t, fresh, 5, javaerr.CacheMiss, "Cache started at txn ID 8")
+	wantNoEdits(t, fresh, 7, javaerr.CacheMiss, "Cache started at txn ID 8")
+	wantEdits(t, fresh, 8, 100, 8)
+
+	must(t, fresh.FinalizeLogSegment(w.Info(), 7, 8))
+	must(t, fresh.StartLogSegment(w.Info(), 9, layout))
+	must(t, fresh.Write(w.Info(), writes(9, 9, 9)))
+	wantEdits(t, fresh, 8, 100, 9) // a roll is no break
+}
+
+// TestStaleSegmentIsNotCommitted: a standby reads a segment in progress up to the manifest's committed txid. So that counts only
+// while the segment's own writer is the one that sets it: a later one may have written other transactions at those txids.
+func TestStaleSegmentIsNotCommitted(t *testing.T) {
+	j, _ := written(t, newEnv(vfs.NewMem(), noFetch))
+	want := func(inProgressOK bool, committed storage.TxID) {
+		t.Helper()
+		if m, err := j.EditLogManifest(1, inProgressOK); err != nil || m.Committed != committed {
+			t.Errorf("%v, %v: want txid %d as committed", m, err, committed)
+		}
+	}
+	want(true, 6)
+	must(t, j.Heartbeat(committing(journal.RequestInfo{Epoch: 2}, 8)))
+	want(true, 4)
+	want(false, 8)
+}
+
+// TestAnswerThatIsNotTheEnd: a NameNode takes a short answer for the end of the log. So a cache that ends before a later segment
+// answers a CacheMissException, and so does a wiped node in place of "nothing new".
+func TestAnswerThatIsNotTheEnd(t *testing.T) {
+	j, _ := written(t, withEdits(newEnv(vfs.NewMem(), fetchBytes(segmentFile(20, 21))), 1<<20))
+	w := newWriter(t, j, 2)
+	must(t, j.AcceptRecovery(t.Context(), w.Info(), journal.SegmentState{Start: 20, End: 21, InProgress: true}, "x"))
+	must(t, j.FinalizeLogSegment(w.Info(), 20, 21))
+	wantNoEdits(t, j, 1, javaerr.CacheMiss, "Newest txn ID available in the cache is 6")
+
+	wiped := openJournal(t, withEdits(newEnv(vfs.NewMem(), noFetch), 1<<20))
+	must(t, wiped.FormatLikePeer(j.Snapshot().Info))
+	wantNoEdits(t, wiped, 1, javaerr.CacheMiss, "may have lost later ones")
 }
 
 // TestEditsAfterARestart: after a restart the cache is empty, and a segment whose end is not known is not the end of the log.

@@ -88,7 +88,9 @@ type Journal struct {
 	lastOpened storage.TxID
 	// highest is the last transaction that readers may see; highestIn is the first one of the segment that holds it.
 	highest, highestIn storage.TxID
-	trust              segmentTrust
+	// lastBatch is the first transaction of the last batch that was written since the last promise, 0 if none was.
+	lastBatch storage.TxID
+	trust     segmentTrust
 	// keepFrom is the highest minTxIdToKeep that a writer has purged up to.
 	keepFrom  storage.TxID
 	lastWrite time.Time
@@ -101,6 +103,7 @@ type Journal struct {
 type openSegment struct {
 	first, next storage.TxID
 	layout      int32
+	byNewWriter bool // it is the first that its writer has started here
 	w           *storage.SegmentWriter
 }
 

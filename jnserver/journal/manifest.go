@@ -58,6 +58,10 @@ func manifest(s *Snapshot, since storage.TxID, inProgressOK bool) (Manifest, err
 	if inProgressOK && newest != nil && newest.First > last && s.HighestIn == newest.First && s.Highest >= newest.First && s.Highest >= since {
 		if _, bad := s.notOffered(newest.First); !bad {
 			m.Logs = append(m.Logs, ManifestLog{First: newest.First, Last: s.Highest, InProgress: true})
+			if !s.IsWriting || s.Writing != newest.First || s.Promised != s.Writer {
+				// A standby reads it up to the committed txid. That may come from a later writer, and be of other transactions.
+				m.Committed = min(m.Committed, newest.First)
+			}
 		}
 	}
 	return m, m.checkOverlap()

@@ -27,7 +27,11 @@ func (j *Journal) StartLogSegment(r RequestInfo, first storage.TxID, layout int3
 		if err := j.checkStart(first); err != nil {
 			return err
 		}
-		if j.fence.writer != r.Epoch {
+		if err := j.noteCommittedBefore(first); err != nil {
+			return err
+		}
+		newWriter := j.fence.writer != r.Epoch
+		if newWriter {
 			if err := j.dir.SetWriterEpoch(r.Epoch); err != nil {
 				return err
 			}
@@ -49,11 +53,29 @@ func (j *Journal) StartLogSegment(r RequestInfo, first storage.TxID, layout int3
 		if err != nil {
 			return err
 		}
-		j.open = &openSegment{first: first, next: first, layout: layout, w: w}
+		j.open = &openSegment{first: first, next: first, layout: layout, byNewWriter: newWriter, w: w}
 		j.lastOpened = first
 		j.emit(SegmentStarted{First: first, LayoutVersion: layout, Epoch: r.Epoch, Client: r.Client})
 		return nil
 	})
+}
+
+// noteCommittedBefore is for a segment that a writer may start. All before it is committed. A journal that gets its vote back by the
+// segment records that, since it may be all that it can show a recovery of what it has lost: the segment does not count while it is
+// empty. A NameNode ends a recovery that stops below a node's committed txid, but checks nothing if no node has a segment. So this
+// refuses a segment that begins there. Java accepts it, and refuses the writer's second batch.
+func (j *Journal) noteCommittedBefore(first storage.TxID) error {
+	switch committed := j.fence.committedTxID(); {
+	case first <= committed && first > 0:
+		return refuse(javaerr.IllegalState, "Can't start a log segment at txid %d: txid %d is committed", first, committed)
+	case !j.dir.Vote().Withheld || first <= max(committed+1, 1):
+		return nil
+	}
+	if err := j.dir.SetCommitted(first - 1); err != nil {
+		return err
+	}
+	j.fence.committed, j.fence.committedKnown = first-1, true
+	return nil
 }
 
 func (j *Journal) checkStart(first storage.TxID) error {

@@ -46,6 +46,8 @@ type Snapshot struct {
 	Space Space
 	// generation changes when the directory's content is replaced (storage.Dir.Generation).
 	generation uint64
+	// lastBatch is that of the Journal.
+	lastBatch storage.TxID
 }
 
 // Formatted reports whether the journal can be used (Java JNStorage.isFormatted).
@@ -102,6 +104,7 @@ func (j *Journal) publish() {
 		LastWrite:      j.lastWrite,
 		Space:          j.space,
 		generation:     j.dir.Generation(),
+		lastBatch:      j.lastBatch,
 	}
 	if j.open != nil {
 		s.Writing, s.IsWriting = j.open.first, true

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"gojn/jnserver"
+	"gojn/internal/javaerr"
 	"gojn/jnserver/journal"
 	"gojn/storage"
 	"gojn/storage/vfs"
@@ -286,4 +287,22 @@ func TestWipedJournalAsksItself(t *testing.T) {
 		t.Error("a fenced writer started a segment")
 	}
 	must(t, j.StartLogSegment(w.Info(), 1, layout))
+}
+
+// TestVoteComesWithWhatIsCommitted: an empty segment does not count in a recovery. So a wiped node that gets its vote by one has on
+// its disk that all before it is committed, and starts no segment there.
+func TestVoteComesWithWhatIsCommitted(t *testing.T) {
+	other, _ := written(t, newEnv(vfs.NewMem(), noFetch))
+	mem := vfs.NewMem()
+	j := openJournal(t, newEnv(mem, noFetch))
+	must(t, j.FormatLikePeer(other.Snapshot().Info))
+	must(t, j.StartLogSegment(journal.RequestInfo{Epoch: 1}, 9, layout))
+
+	j = openJournal(t, newEnv(mem.CrashClone(nil), noFetch))
+	w := newWriter(t, j, 2)
+	if answer, err := j.PrepareRecovery(w.Info(), 4); err != nil || !answer.HasCommitted || answer.Committed != 8 {
+		t.Errorf("a recovery hears %+v, %v: want txid 8 as committed", answer, err)
+	}
+	wantError(t, j.StartLogSegment(w.Info(), 8, layout), javaerr.IllegalState, "txid 8 is committed")
+	must(t, j.StartLogSegment(w.Info(), 9, layout))
 }

@@ -41,6 +41,7 @@ type generator struct {
 	fates   []Fate
 	ties    int // in percent: how often the next steps are a near tie
 	mishaps int // and how often any other step of a NameNode has a mishap
+	pauses  int // and how often the NameNode of a near tie pauses at its call
 	body    int // the longest operation
 
 	nodes  int
@@ -57,7 +58,7 @@ func (g *generator) site() Site {
 	s := Site{
 		Nodes: oneOf(g, 1, 3, 3, 3, 3, 3, 3, 3, 5, 5), SyncEvery: oneOf(g, 0, 0, 3*time.Second, 10*time.Second, 2*time.Minute),
 		Tailing: g.chance(50), SyncedWrites: g.chance(15), ScrubEvery: oneOf(g, 4*time.Second, 10*time.Second, time.Minute),
-		FullSize: g.chance(1), StaysDown: -1,
+		FullSize: g.chance(1), StaysDown: -1, PeerDelay: oneOf(g, 0, 0, 3*time.Millisecond, 20*time.Millisecond, 200*time.Millisecond),
 	}
 	s.SyncFormat = s.SyncEvery > 0 && g.chance(50)
 	if s.Nodes > 1 && g.chance(25) {
@@ -93,7 +94,7 @@ func (g *generator) chooseMix() {
 			g.fates = append(g.fates, fate)
 		}
 	}
-	g.ties, g.mishaps, g.body = oneOf(g, 5, 20, 40), oneOf(g, 0, 15, 40), oneOf(g, 20, 200, 900, 3000)
+	g.ties, g.mishaps, g.pauses, g.body = oneOf(g, 10, 25, 50), oneOf(g, 0, 15, 40), oneOf(g, 0, 20, 60), oneOf(g, 20, 200, 900, 3000)
 }
 
 func (g *generator) add(s Step) {
@@ -208,6 +209,10 @@ func (g *generator) fault(kind Kind, node int) {
 		g.add(s)
 		g.nodes = min(g.nodes+2, MaxNodes)
 	case Stop, Kill, PowerCut:
+		if kind == PowerCut && g.chance(30) {
+			g.blackout()
+			return
+		}
 		if kind != Stop && g.chance(25) {
 			s.N = 1 + g.IntN(12)
 		}
@@ -234,7 +239,13 @@ func (g *generator) fault(kind Kind, node int) {
 		if s.N == g.nodes {
 			s.N = MaxNodes + g.active
 		}
-		if g.chance(50) {
+		if g.chance(25) { // it reaches no other node
+			for other := range g.nodes {
+				if other != node && other != s.N {
+					g.add(Step{Kind: Cut, Node: node, N: other, Pick: s.Pick})
+				}
+			}
+		} else if g.chance(60) {
 			s.Node, s.N = s.N, s.Node
 		}
 		g.lasting(s, Step{Kind: Heal})
@@ -242,9 +253,21 @@ func (g *generator) fault(kind Kind, node int) {
 		s.N, s.For = g.IntN(2), oneOf(g, time.Second, time.Minute, 48*time.Hour)
 		g.add(s)
 	default:
-		s.For = oneOf(g, 1100*time.Millisecond, 1100*time.Millisecond, 3*time.Second, 7*time.Second, 21*time.Second)
+		s.For = time.Duration(oneOf(g, 0, 700, 700, 2700, 6700, 20700)+g.IntN(600)) * time.Millisecond
 		g.add(s)
 	}
+}
+
+// blackout adds a batch of several sectors, and a power cut between its write and its sync on most nodes or all.
+func (g *generator) blackout() {
+	s := g.nameNodeStep(Write, g.active)
+	s.N, s.Pick = 1+g.IntN(4), uint64(300+g.IntN(1500))
+	for _, node := range g.Perm(g.nodes)[:oneOf(g, g.nodes, g.nodes, Majority(g.nodes))] {
+		s.Mishaps = append(s.Mishaps, Mishap{Node: node, Call: Journal, Fate: PowerOff, Op: oneOf(g, 1, 2, 2, 2, 2)})
+	}
+	g.add(s)
+	g.startAll()
+	g.without(Activate, g.IntN(NameNodes), g.Perm(g.nodes))
 }
 
 // lasting adds a fault, some work, and mostly its end.
@@ -289,30 +312,48 @@ func (g *generator) nearTie() {
 	}
 	s, call := g.nameNodeStep(kind, g.active), oneOf(g, callsOf[kind]...)
 	reached := nodes[:oneOf(g, majority, majority, majority, majority-1, majority-1, 0)]
+	pauses := g.chance(g.pauses)
 	for _, node := range nodes[len(reached):] {
 		m := g.mishap(node, call)
-		m.Onward = g.chance(80)
+		if m.Onward = g.chance(80); pauses {
+			m.Fate, m.Onward = Held, g.chance(20)
+		}
 		s.Mishaps = append(s.Mishaps, m)
 	}
+	if kind == Roll && g.chance(50) { // the segment has ended with a bare majority
+		s.Mishaps = append(s.Mishaps, Mishap{Node: nodes[g.nodes-1], Call: Journal, Fate: Lost})
+	}
+	tied := s.NameNode
 	if g.add(s); g.chance(25) {
 		g.act(oneOf(g, Write, Roll, Tail), g.active)
 	}
 
-	for n := oneOf(g, 0, 1, 1, 1, 2); n > 0 && len(g.harms) > 0; n-- {
-		g.fault(oneOf(g, g.harms...), nodes[g.IntN(max(len(reached), oneOf(g, 1, g.nodes)))])
+	harm := func(times int) {
+		for ; times > 0 && len(g.harms) > 0; times-- {
+			g.fault(oneOf(g, g.harms...), nodes[g.IntN(max(len(reached), oneOf(g, 1, majority, g.nodes)))])
+		}
 	}
+	goOn := func() {
+		if g.held[tied] {
+			g.resume(tied)
+		}
+		g.without(oneOf(g, Write, Roll), oneOf(g, old, tied), nodes)
+	}
+	harm(oneOf(g, 0, 1, 1, 1, 2))
 	if g.chance(80) {
 		g.startAll()
 	}
 	if g.chance(25) { // the old writer goes on first
-		g.without(oneOf(g, Write, Roll, Roll), oneOf(g, old, g.active), nodes)
+		goOn()
+		harm(g.IntN(2))
 	}
-	g.without(Activate, g.IntN(NameNodes), nodes)
-	if g.chance(40) { // or after its successor
-		if g.held[old] {
-			g.resume(old)
-		}
-		g.without(oneOf(g, Write, Roll), old, nodes)
+	g.without(Activate, (tied+1+g.IntN(NameNodes-1))%NameNodes, nodes)
+	if g.chance(30) {
+		g.act(Tail, g.IntN(NameNodes))
+	}
+	if g.chance(40) || pauses { // or after its successor
+		harm(g.IntN(2))
+		goOn()
 	}
 }
 

@@ -30,6 +30,9 @@ type Site struct {
 	SyncFormat, Tailing, SyncedWrites bool
 	// ScrubEvery is the pause between two scrubs.
 	ScrubEvery time.Duration
+	// PeerDelay is how much longer than to a NameNode a packet takes between JournalNodes, so that what they do by themselves
+	// overlaps with the steps.
+	PeerDelay time.Duration
 	// FullSize: segments are padded and space is reserved as in production. Otherwise both are small, which is much faster.
 	FullSize bool
 	// StaysDown is a node that is not started again when the faults stop, -1 if none is.
@@ -102,8 +105,8 @@ const (
 	Start
 	// Pause stops the process For a time, in which the next steps go on.
 	Pause
-	// Wipe kills it and gives it an empty disk. It is skipped if a majority would then have forgotten its promises. Calls that
-	// are held are lost: see "One history is left" in docs/internals/durability.md.
+	// Wipe kills it and gives it an empty disk. It is skipped if a majority would then have forgotten its promises. A NameNode
+	// that waits for its epoch dies: see "One history is left" in docs/internals/durability.md.
 	Wipe
 	// Join formats a wiped node like the others: by the command (N is 0), or by a NameNode's format without force (N is 1).
 	Join
@@ -112,7 +115,7 @@ const (
 
 	// What happens to a Node's disk. N is which segment is hit, counted from the newest, see Spoil.
 
-	// WrongBit changes one bit of a transaction.
+	// WrongBit changes one bit, mostly of a transaction.
 	WrongBit
 	// WrongPlace is a write to the wrong place: it replaces a sector by other transactions.
 	WrongPlace

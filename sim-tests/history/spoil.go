@@ -43,11 +43,7 @@ func FrameAt(file []byte, at int) (Frame, bool) {
 
 // Frames returns the good frames of a segment's file, also those after damage.
 func Frames(file []byte) (frames []Frame) {
-	end := len(file)
-	for end > 0 && file[end-1] == 0xFF {
-		end--
-	}
-	for at := headerLen; at < end; {
+	for at, end := headerLen, dataEnd(file); at < end; {
 		f, ok := FrameAt(file, at)
 		if ok {
 			frames = append(frames, f)
@@ -57,9 +53,18 @@ func Frames(file []byte) (frames []Frame) {
 	return frames
 }
 
+// dataEnd is where the padding begins.
+func dataEnd(file []byte) int {
+	end := len(file)
+	for end > 0 && file[end-1] == 0xFF {
+		end--
+	}
+	return end
+}
+
 // Spoil returns the bytes that a WrongBit, WrongPlace or LostWrite puts into a segment's file, and where; nil if it has no
-// transaction. Half of the time the last one is hit.
-func (s Step) Spoil(file []byte) (wrong []byte, at int) {
+// transaction. Half of the time the last one is hit. What goes to the wrong place may be of that file or of one of the others.
+func (s Step) Spoil(file []byte, others ...[]byte) (wrong []byte, at int) {
 	frames, r := Frames(file), rand.New(rand.NewPCG(s.Pick, 0))
 	if len(frames) == 0 {
 		return nil, 0
@@ -69,7 +74,14 @@ func (s Step) Spoil(file []byte) (wrong []byte, at int) {
 	if r.IntN(3) == 0 { // few of a frame's bytes say where it ends
 		at = hit.At + r.IntN(bodyAt)
 	}
+	end := frames[len(frames)-1].At + len(frames[len(frames)-1].Bytes)
 	if s.Kind == WrongBit {
+		switch n := r.IntN(20); {
+		case n == 0: // not the layout version: another one may be valid
+			at = headerLen - 1 - r.IntN(4)
+		case n == 1 && end < len(file):
+			at = end + r.IntN(1+r.IntN(min(len(file)-end, 2*sector)))
+		}
 		return []byte{file[at] ^ 1<<r.IntN(8)}, at
 	}
 	at -= at % sector
@@ -77,6 +89,10 @@ func (s Step) Spoil(file []byte) (wrong []byte, at int) {
 	if s.Kind == LostWrite {
 		start := max(at, headerLen) // the header was synced before the first transaction was written
 		return bytes.Repeat([]byte{0xFF}, at+size-start), start
+	}
+	source := append(others, file)[r.IntN(len(others)+1)]
+	if from := sector * r.IntN(dataEnd(source)/sector+1); from+sector <= dataEnd(source) && r.IntN(3) > 0 {
+		return bytes.Clone(source[from:][:size]), at
 	}
 	var other []byte // of another journal, from any offset on
 	for txid := 1000 + r.Int64N(1000); len(other) < 2*sector; txid++ {

@@ -99,6 +99,7 @@ func (s Site) String() string {
 	}{
 		{s.SyncEvery > 0, fmt.Sprintf("sync every %v", s.SyncEvery)}, {s.SyncFormat, "wiped nodes format themselves"},
 		{s.Tailing, "tailing in progress"}, {s.SyncedWrites, "O_DSYNC"}, {s.FullSize, "files of full size"},
+		{s.PeerDelay > 0, fmt.Sprintf("%v between nodes", s.PeerDelay)},
 		{s.StaysDown >= 0, Host(max(s.StaysDown, 0)) + " stays down at the end"},
 	} {
 		if option.on {

@@ -41,8 +41,8 @@ func (m Merge) To(dst io.Writer) (Merged, error) {
 		sources = append(sources, &source{Copy: c, w: c.window(), at: HeaderLen, after: HeaderLen})
 	}
 	base, same := sources[0], sources[:1+len(m.Same)]
-	out, done, readable := bufio.NewWriterSize(dst, 32<<10), Merged{Last: m.First - 1}, m.Base.Last()
-	for ; m.Last == InvalidTxID && (done.Last < readable || base.at < base.end) || done.Last < m.Last; done.Last++ {
+	out, done := bufio.NewWriterSize(dst, 32<<10), Merged{Last: m.First - 1}
+	for ; m.Last == InvalidTxID && (base.at < base.end || base.goesOn(done.Last)) || done.Last < m.Last; done.Last++ {
 		from, err := choose(sources, len(same), done.Last+1)
 		if err != nil {
 			return done, err
@@ -69,7 +69,7 @@ func (m Merge) To(dst io.Writer) (Merged, error) {
 		}
 	}
 	var err error
-	if done.Complete = done.Last == m.Last; m.Last == InvalidTxID && done.Last >= readable {
+	if done.Complete = done.Last == m.Last; m.Last == InvalidTxID && !base.goesOn(done.Last) {
 		var rest ending
 		rest, err = base.endingAt(base.w, done.Last+1, base.at)
 		done.Complete = rest == unwritten
@@ -85,6 +85,12 @@ type source struct {
 	// transaction that was cut out of the file.
 	at, after int64
 	Frame     // the next one, at at; zero if the copy lacks it
+}
+
+// goesOn reports whether the copy has a transaction after last. Good frames within a hole that was filled do not count: they are
+// a client's data, or a write that was meant for another place.
+func (s *source) goesOn(last TxID) bool {
+	return slices.ContainsFunc(s.runs, func(r run) bool { return r.last > last && (r.end > s.at || r.start <= s.after && r.end > s.after) })
 }
 
 // choose returns the first of the sources that has a transaction and may give it, nil if none. The first same may always.

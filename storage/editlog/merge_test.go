@@ -25,6 +25,7 @@ func TestMerge(t *testing.T) {
 	// A client's data may look like a frame.
 	forged := frame(3, 2, frame(3, 2, []byte("forged")))
 	forged[0]++
+	misdirected := func(f []byte) []byte { copy(f[100:], frame(3, 900, []byte("of another file"))); return f }
 	for name, c := range map[string]struct {
 		base, same, other []byte
 		last, want        editlog.TxID
@@ -36,6 +37,8 @@ func TestMerge(t *testing.T) {
 		"known by all other bytes": {base: with(2, sum), other: whole, last: 4, want: 4, complete: true},
 		"not known":                {base: with(2, both), other: whole, last: 4, want: 2},
 		"the end is not covered":   {base: with(3, both), same: segment(list[:3]...), last: editlog.InvalidTxID, want: 3},
+		"a later txid in a hole":   {base: with(2, misdirected), same: whole, last: editlog.InvalidTxID, want: 4, complete: true},
+		"a later txid after a cut": {base: segment(list[0], frame(3, 9, nil)), same: whole, last: editlog.InvalidTxID, want: 4},
 		"a frame within a frame":   {base: segment(list[0], forged, list[2], list[3]), last: 4, want: 1},
 	} {
 		m := editlog.Merge{Base: readCopy(t, c.base, 1), First: 1, Last: c.last}

@@ -1,0 +1,69 @@
+package simtests
+
+import (
+	"os"
+	"testing"
+	"time"
+
+	. "gojn/sim-tests/history" //nolint:revive,staticcheck // the histories read as sentences
+)
+
+const nodeA, nodeB, nodeC = 0, 1, 2
+
+// by is a step of a NameNode whose answers come from C first.
+func by(nameNode int, kind Kind, mishaps ...Mishap) Step {
+	return Step{Kind: kind, NameNode: nameNode, N: 1, Pick: 40, Order: [MaxNodes]int{2, 1, 0, 3, 4}, Mishaps: mishaps}
+}
+
+func on(node int, kind Kind) Step { return Step{Kind: kind, Node: node} }
+
+func lost(node int, from Call) Mishap {
+	return Mishap{Node: node, Call: from, Fate: Lost, Onward: true}
+}
+
+// TestFoundBugs: histories on which the product has failed go on passing, whatever the seeds make.
+func TestFoundBugs(t *testing.T) {
+	three := Site{Nodes: 3, ScrubEvery: 10 * time.Second, StaysDown: -1}
+	tailing := three
+	tailing.Tailing = true
+	for name, h := range map[string]History{
+		"a standby read the last batch of a node that had missed the election": {Site: tailing, Steps: []Step{
+			by(0, Activate), by(2, Tail), by(0, Write, lost(nodeA, First), lost(nodeB, First)),
+			by(1, Activate, lost(nodeC, First)), by(2, Tail),
+		}},
+		"a standby read the rest of that batch": {Site: tailing, Steps: []Step{
+			by(0, Activate), {Kind: Write, N: 3, Pick: 40, Mishaps: []Mishap{lost(nodeA, First), lost(nodeB, First)}},
+			by(1, Activate, lost(nodeC, First)), by(1, Write, lost(nodeC, First)), by(2, Tail, lost(nodeC, First)),
+			by(1, Write, lost(nodeC, First)), by(2, Tail),
+		}},
+		"a standby read a stale segment up to the committed txid of the next writer": {Site: tailing, Steps: []Step{
+			by(0, Activate), by(0, Write, lost(nodeA, First), lost(nodeB, First)), by(1, Activate, lost(nodeC, First)), by(1, Write),
+			by(2, Tail),
+		}},
+		"a wiped node voted as soon as a writer had started an empty segment": {Site: three, Steps: []Step{
+			by(0, Activate), on(nodeC, Kill), by(0, Roll), by(0, Write), on(nodeC, Start),
+			by(0, Roll, Mishap{Node: nodeA, Call: StartSegment, Fate: Held, Onward: true}, Mishap{Node: nodeB, Call: StartSegment, Fate: Held, Onward: true},
+				lost(nodeC, First)),
+			on(nodeA, Wipe), on(nodeA, Start), {Kind: Join, Node: nodeA, N: 1}, by(0, Resume),
+			on(nodeA, PowerCut), on(nodeA, Start), by(1, Activate, lost(nodeB, First)),
+		}},
+		"and a writer began at txid 1 with it and a node that had no segment": {Site: three, Steps: []Step{
+			on(nodeC, Kill), by(0, Activate), by(0, Write), on(nodeC, Start),
+			by(0, Roll, Mishap{Node: nodeA, Call: StartSegment, Fate: Held, Onward: true}, Mishap{Node: nodeB, Call: StartSegment, Fate: Held, Onward: true},
+				lost(nodeC, First)),
+			on(nodeA, Wipe), on(nodeA, Start), {Kind: Join, Node: nodeA, N: 1}, by(0, Resume), by(1, Activate, lost(nodeB, First)),
+		}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			for h.Seed = range 5 { // what a power cut leaves
+				r := run(t, h, nil)
+				if *tracing {
+					r = run(t, h, os.Stdout)
+				}
+				if r.Rule != "" {
+					t.Fatal(describe(h, r))
+				}
+			}
+		})
+	}
+}
