@@ -82,11 +82,15 @@ func (d *disk) fill(blocks int) {
 	mem.SetSpace(used+int64(blocks-1)*4096, 1<<20, syscall.ENOSPC)
 }
 
-// cutPower keeps none, half, most or all of what was not synced. Directories change in order, as on journaling file systems.
+// cutPower keeps none, half, most or all of what was not synced, or all but the first sectors. Directories change in order, as on
+// journaling file systems.
 func (d *disk) cutPower() {
 	d.change(func() {
-		percent := []int{0, 50, 50, 80, 100}[d.rand.IntN(5)]
-		d.insert(d.mem.CrashClone(func() bool { return d.rand.IntN(100) < percent }))
+		percent, first := []int{0, 50, 50, 80, 100, 100, 100}[d.rand.IntN(7)], d.rand.IntN(5)
+		d.insert(d.mem.CrashClone(func() bool {
+			first--
+			return d.rand.IntN(100) < percent && (percent < 100 || first < 0)
+		}))
 	})
 }
 

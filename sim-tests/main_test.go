@@ -23,7 +23,7 @@ var (
 	histories = flag.Int("sim.histories", 2000, "how many seeds to run")
 	keepGoing = flag.Bool("sim.all", false, "go on after a failure, and do not shrink it")
 	tracing   = flag.Bool("sim.trace", false, "print the calls and the nodes' logs of one seed, shrunk if it fails")
-	stride    = flag.Int("sim.stride", 0, "for TestWorker: the distance between its seeds")
+	stride    = flag.Int("sim.stride", 0, "run as one of the processes that share the seeds, with this distance between them")
 )
 
 // TestMain: on one processor goroutines run in nearly the same order each time, and hand over faster. Other processes use the
@@ -36,6 +36,10 @@ func TestMain(m *testing.M) {
 
 // TestHistories: in each seeded history the quorum is safe after every step, says the truth, and recovers when the faults stop.
 func TestHistories(t *testing.T) {
+	if *stride > 0 {
+		runShare(t)
+		return
+	}
 	if *tracing {
 		h := history.Generate(*firstSeed)
 		if r := run(t, h, nil); r.Rule != "" {
@@ -92,11 +96,8 @@ type finding struct {
 	result
 }
 
-// TestWorker runs seeds for runSeeds.
-func TestWorker(t *testing.T) {
-	if *stride == 0 {
-		t.Skip("TestHistories starts it")
-	}
+// runShare runs the seeds of one process of runSeeds.
+func runShare(t *testing.T) {
 	debug.SetTraceback("all")
 	deepStacks(t.Context())
 	out := json.NewEncoder(os.NewFile(3, "findings"))
@@ -149,7 +150,7 @@ func runSeeds(ctx context.Context, binary string, first uint64, count int, repor
 
 // work runs one process, and returns the seed after its last one.
 func work(ctx context.Context, binary string, seed, end uint64, stride int, findings chan<- finding) uint64 {
-	cmd := exec.CommandContext(ctx, binary, "-test.run=^TestWorker$", "-test.timeout=0",
+	cmd := exec.CommandContext(ctx, binary, "-test.run=^TestHistories$", "-test.timeout=0",
 		fmt.Sprint("-sim.seed=", seed), fmt.Sprint("-sim.histories=", end-seed), fmt.Sprint("-sim.stride=", stride))
 	var output bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &output, &output

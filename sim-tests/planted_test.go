@@ -4,9 +4,11 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -57,15 +59,21 @@ var plantedFaults = map[string][]edit{
 		{"internal/quorum/writer.go", "|| in >= Majority(nodes)", "|| in+1 >= Majority(nodes)"}},
 }
 
-// TestPlantedFaults: the seeds find each planted fault within two minutes. Without SIM_FAULTS=1 it only checks that they can be
-// planted.
+// TestFaultsCanBePlanted: each planted fault fits the source as it is now.
+func TestFaultsCanBePlanted(t *testing.T) {
+	for _, edits := range plantedFaults {
+		plant(t, edits)
+	}
+}
+
+// TestPlantedFaults: the seeds find each planted fault within two minutes.
 func TestPlantedFaults(t *testing.T) {
-	for name, edits := range plantedFaults {
+	if os.Getenv("SIM_FAULTS") != "1" {
+		t.Skip("it takes a quarter of an hour: make sim-faults")
+	}
+	for _, name := range slices.Sorted(maps.Keys(plantedFaults)) {
 		t.Run(name, func(t *testing.T) {
-			overlay := plant(t, edits)
-			if os.Getenv("SIM_FAULTS") != "1" {
-				t.Skip("it fits the source; make sim-faults looks for it")
-			}
+			overlay := plant(t, plantedFaults[name])
 			binary := filepath.Join(t.TempDir(), "sim")
 			if out, err := exec.CommandContext(t.Context(), "go", "test", "-c", "-vet=off", "-overlay", overlay, "-o", binary).CombinedOutput(); err != nil {
 				t.Fatalf("%v\n%s", err, out)

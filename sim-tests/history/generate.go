@@ -88,6 +88,9 @@ func (g *generator) chooseMix() {
 			}
 		}
 	}
+	if len(g.harms) > 0 && g.chance(50) { // one harm, so that it comes at each point of a near tie
+		g.harms = []Kind{oneOf(g, Wipe, oneOf(g, g.harms...), oneOf(g, g.harms...))}
+	}
 	g.fates = []Fate{Lost, Lost}
 	for fate := AnswerLost; fate < Fates; fate++ {
 		if g.chance(45) {
@@ -249,6 +252,12 @@ func (g *generator) fault(kind Kind, node int) {
 			s.Node, s.N = s.N, s.Node
 		}
 		g.lasting(s, Step{Kind: Heal})
+	case Probe:
+		if g.chance(50) { // the writer has left a node, which does not hear of that
+			g.add(Step{Kind: Cut, Node: MaxNodes + g.active, N: g.IntN(g.nodes)})
+			g.act(oneOf(g, Write, Roll), g.active)
+		}
+		g.add(s)
 	case JumpClock:
 		s.N, s.For = g.IntN(2), oneOf(g, time.Second, time.Minute, 48*time.Hour)
 		g.add(s)
@@ -261,7 +270,7 @@ func (g *generator) fault(kind Kind, node int) {
 // blackout adds a batch of several sectors, and a power cut between its write and its sync on most nodes or all.
 func (g *generator) blackout() {
 	s := g.nameNodeStep(Write, g.active)
-	s.N, s.Pick = 1+g.IntN(4), uint64(300+g.IntN(1500))
+	s.N, s.Pick = 2+g.IntN(8), uint64(100+g.IntN(500))
 	for _, node := range g.Perm(g.nodes)[:oneOf(g, g.nodes, g.nodes, Majority(g.nodes))] {
 		s.Mishaps = append(s.Mishaps, Mishap{Node: node, Call: Journal, Fate: PowerOff, Op: oneOf(g, 1, 2, 2, 2, 2)})
 	}
@@ -311,8 +320,11 @@ func (g *generator) nearTie() {
 		g.active = g.IntN(NameNodes)
 	}
 	s, call := g.nameNodeStep(kind, g.active), oneOf(g, callsOf[kind]...)
-	reached := nodes[:oneOf(g, majority, majority, majority, majority-1, majority-1, 0)]
-	pauses := g.chance(g.pauses)
+	reached, pauses := nodes[:oneOf(g, majority, majority, majority, majority-1, majority-1, 0)], g.chance(g.pauses)
+	if pauses && g.chance(40) { // as it does for minutes in saveNamespace
+		g.active = old
+		kind, s, call, reached = Roll, g.nameNodeStep(Roll, old), StartSegment, nil
+	}
 	for _, node := range nodes[len(reached):] {
 		m := g.mishap(node, call)
 		if m.Onward = g.chance(80); pauses {
@@ -339,7 +351,9 @@ func (g *generator) nearTie() {
 		}
 		g.without(oneOf(g, Write, Roll), oneOf(g, old, tied), nodes)
 	}
-	harm(oneOf(g, 0, 1, 1, 1, 2))
+	if !pauses || g.chance(50) {
+		harm(oneOf(g, 0, 1, 1, 1, 2))
+	}
 	if g.chance(80) {
 		g.startAll()
 	}
@@ -352,7 +366,7 @@ func (g *generator) nearTie() {
 		g.act(Tail, g.IntN(NameNodes))
 	}
 	if g.chance(40) || pauses { // or after its successor
-		harm(g.IntN(2))
+		harm(oneOf(g, 0, 1, 1))
 		goOn()
 	}
 }
