@@ -153,7 +153,7 @@ func damage(step history.Step, sides ...*side) bool {
 		copy(spoiled[min(at, len(spoiled)):], wrong)
 		s.wounded(step.Node, file, segment{frames: history.Frames(spoiled)})
 		last := file.frames[len(file.frames)-1]
-		if step.Kind == history.WrongPlace && !file.finalized && at+len(wrong) > last.At+len(last.Bytes) {
+		if step.Kind != history.LostWrite && !file.finalized && at+len(wrong) > last.At+len(last.Bytes) {
 			s.overwritten[step.Node] = append(s.overwritten[step.Node], file.first)
 		}
 		f, err := os.OpenFile(path, os.O_WRONLY, 0)

@@ -38,7 +38,8 @@ func TestEachExcuse(t *testing.T) {
 			by(0, history.Roll, hit(a, history.StartSegment, history.Held), hit(c, history.StartSegment, history.Lost)),
 			by(1, history.Activate, without(a), hit(b, history.NewEpoch, history.Lost)), by(0, history.Resume),
 		})},
-		damagedCopy: {true, slices.Concat(steps{by(0, history.Write, without(c)), at(b, history.Kill)}, overwriteA, steps{by(1, history.Activate)})},
+		damagedCopy: {true, slices.Concat(
+			steps{by(0, history.Write, without(c)), at(b, history.Kill)}, overwriteA, steps{by(1, history.Activate)})},
 		unknownEnd: {true, slices.Concat(
 			steps{by(0, history.Write, without(c), hit(b, history.Journal, history.AnswerHeld))}, overwriteA,
 			steps{by(1, history.Activate, without(b)), by(0, history.Resume)})},

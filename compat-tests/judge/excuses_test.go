@@ -27,9 +27,9 @@ type circumstances struct {
 	otherSilent, fenced bool
 	// beyondRepair are the nodes whose copy of the call's segment has lost a transaction that no running node has.
 	beyondRepair [nodeCount]bool
-	// overwritten: the history has written over what follows the last transaction of its copy. otherUnfenced: another node has not
-	// promised the call's epoch.
-	overwritten, otherUnfenced bool
+	// overwritten: the history has written over what follows the last transaction of its copy. otherInDoubt: another node has not
+	// promised the call's epoch, or is overwritten too.
+	overwritten, otherInDoubt bool
 	// leftOut is the excuse with which it has refused the last startLogSegment or acceptRecovery.
 	leftOut excuse
 }
@@ -48,7 +48,7 @@ func excuseOf(c call, at circumstances) excuse {
 		return fencedElsewhere
 	case at.beyondRepair[c.Node] && (is("takes no part in the recovery", "prepareRecovery") || is("damaged", "finalizeLogSegment")):
 		return damagedCopy
-	case at.overwritten && at.otherUnfenced && is("no copy of the same history has txid", "prepareRecovery"):
+	case at.overwritten && at.otherInDoubt && is("no copy of the same history has txid", "prepareRecovery"):
 		return unknownEnd
 	case slices.Contains(at.beyondRepair[:], true) && is("cannot be used where txids", "acceptRecovery"):
 		return damagedDownload

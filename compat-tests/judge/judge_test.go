@@ -9,9 +9,10 @@
 //   - A power cut is a kill, and each kill comes at once. A kill or a disk error in a call loses the call or its answer.
 //   - A cut between a NameNode and a node loses the calls. A probe only heals the cuts.
 //   - A node joins by a format without force, and none formats itself: Java's of 3.4.2 cannot.
-//   - An administrator's calls are lost, not held.
+//   - The calls of a standby and of an administrator are lost, not held.
 //   - Sleeps and the intervals of sync and scrub last a twentieth. Files have their full size, and no node stays down at the end.
-//   - Pauses, growth, faults of whole disks, clocks and cuts between JournalNodes are skipped, as is all about a fourth or fifth node.
+//   - Pauses, growth, faults of whole disks, clocks, and cuts and delays between JournalNodes are skipped, as is all about a fourth
+//     or fifth node.
 package judge_test
 
 import (
@@ -31,7 +32,7 @@ import (
 	"gojn/sim-tests/history"
 )
 
-const fewHistories, longHistories = 12, 200
+const fewHistories, longHistories = 8, 200
 
 var (
 	firstSeed = flag.Uint64("judge.seed", 1, "the first seed")

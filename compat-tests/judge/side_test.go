@@ -220,14 +220,15 @@ func (s *side) note(c call, action string) answer {
 	a := answer{call: c}
 	if c.Error != "" && !c.Lost {
 		others := []int{(c.Node + 1) % nodeCount, (c.Node + 2) % nodeCount}
+		overwritten := func(node int) bool { return slices.Contains(s.overwritten[node], c.Segment) }
 		a.Excuse = excuseOf(c, circumstances{
-			forgot:        s.forgot[c.Node],
-			otherSilent:   slices.ContainsFunc(others, func(node int) bool { return !s.up[node] }),
-			fenced:        c.Epoch < slices.Max(s.promised[:]),
-			overwritten:   slices.Contains(s.overwritten[c.Node], c.Segment),
-			otherUnfenced: slices.ContainsFunc(others, func(node int) bool { return s.promised[node] < c.Epoch }),
-			beyondRepair:  s.beyondRepair(c.Segment),
-			leftOut:       s.leftOut[c.Node],
+			forgot:       s.forgot[c.Node],
+			otherSilent:  slices.ContainsFunc(others, func(node int) bool { return !s.up[node] }),
+			fenced:       c.Epoch < slices.Max(s.promised[:]),
+			overwritten:  overwritten(c.Node),
+			otherInDoubt: slices.ContainsFunc(others, func(node int) bool { return s.promised[node] < c.Epoch || overwritten(node) }),
+			beyondRepair: s.beyondRepair(c.Segment),
+			leftOut:      s.leftOut[c.Node],
 		})
 	}
 	s.rounds[c.Round] = append(s.rounds[c.Round], a)

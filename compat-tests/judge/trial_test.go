@@ -164,7 +164,7 @@ func (tr *trial) request(number int, step history.Step) request {
 		}
 	}
 	for _, m := range step.Mishaps {
-		r.Mishaps = append(r.Mishaps, mishapOf(m, step.Kind < history.Upgrade))
+		r.Mishaps = append(r.Mishaps, mishapOf(m, step.Kind < history.Tail))
 	}
 	return r
 }

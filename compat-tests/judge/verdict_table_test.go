@@ -81,7 +81,7 @@ func TestWordsAloneExcuseNothing(t *testing.T) {
 		},
 		{
 			"prepareRecovery", "no copy of the same history has txid",
-			circumstances{overwritten: true, otherUnfenced: true}, circumstances{overwritten: true}, unknownEnd,
+			circumstances{overwritten: true, otherInDoubt: true}, circumstances{overwritten: true}, unknownEnd,
 		},
 		{"acceptRecovery", "cannot be used where txids", circumstances{beyondRepair: hurt}, circumstances{}, damagedDownload},
 		{"journal", "JournalOutOfSyncException", circumstances{leftOut: cannotAsk}, circumstances{forgot: true}, cannotAsk},

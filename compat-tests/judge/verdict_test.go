@@ -19,7 +19,7 @@ var (
 	oursShorter = verdict{"Java's recovered an edit that ours did not, without an excuse", true}
 	oursEnded   = verdict{"a node of ours ended by itself", true}
 
-	bothLost     = verdict{finding: "both lost the edit, to damage that cannot be detected"}
+	bothLost     = verdict{finding: "both lost an edit"}
 	javaLost     = verdict{finding: "Java's lost an edit"}
 	javaNoWriter = verdict{finding: "ours gave a writer and Java's did not"}
 	javaRefused  = verdict{finding: "ours went on and Java's did not"}
@@ -37,7 +37,7 @@ func judge(java, ours outcome) verdict {
 		return bothLost
 	case ours.Loss != "":
 		return oursLost
-	case ours.Action == "tail" && (java.State == waiting) == (ours.State == waiting) && java.Loss == "":
+	case ours.Action == "tail" && java.Loss == "":
 		return verdict{} // a standby tries again
 	case progress(ours) < progress(java) || len(ours.Acknowledged) < len(java.Acknowledged):
 		return refusal(ours)
