@@ -174,7 +174,11 @@ func (l *ledger) checkFiles(n *node) {
 			l.segments[first] = last
 			l.checkAllKept()
 		}
-		frames, err := readFrames(n.disk.read(s.Name), first, last)
+		file := n.disk.read(s.Name)
+		frames, err := readFrames(file, first, last)
+		if err == nil && len(history.Frames(file)) > len(frames) {
+			err = fmt.Errorf("transactions follow txid %d", last)
+		}
 		if err != nil && !l.harmed[key] {
 			l.fail(ruleFinalized, "%v %s, which no fault has hit", err, why)
 		}

@@ -88,6 +88,18 @@ func (n *network) heal(keep func(from int, c cut) bool) {
 	}
 }
 
+// isCut reports whether any cut is to or from a host.
+func (n *network) isCut(host int) bool {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	for other := range hosts {
+		if n.cuts[host][other] != open || n.cuts[other][host] != open {
+			return true
+		}
+	}
+	return false
+}
+
 // reset breaks the connections for whose dialing end hit returns true. mu is held.
 func (n *network) reset(hit func(*conn) bool) {
 	kept := n.conns[:0]

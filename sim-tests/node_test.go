@@ -80,6 +80,13 @@ func (n *node) running() *process {
 	return n.process
 }
 
+func (n *node) paused() bool {
+	p := n.running()
+	n.world.net.mu.Lock()
+	defer n.world.net.mu.Unlock()
+	return p != nil && p.paused
+}
+
 // start reports whether it had to.
 func (n *node) start() bool {
 	if n.running() != nil {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"log/slog"
 	"math"
+	"slices"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -14,6 +15,7 @@ import (
 	"gojn/internal/daemon"
 	pb "gojn/qjournalpb"
 	"gojn/sim-tests/history"
+	"gojn/storage/smallfile"
 )
 
 // administration is what the administrator remembers.
@@ -204,34 +206,56 @@ func (n *node) formatted() bool {
 	return n.disk.has(currentDir+"VERSION") || n.disk.has(journalDir+"/previous.tmp") || n.disk.has(journalDir+"/removed.tmp")
 }
 
-// join formats a wiped node.
-func (w *world) join(n *node, byNameNode bool) string {
+// join formats a wiped node in the way of Step.N.
+func (w *world) join(n *node, way int) string {
 	if n.formatted() {
 		return skipped
 	}
-	if byNameNode { // namenode -initializeSharedEdits, which fails on the other nodes
-		a, p := (&nameNode{world: w}).newWriter(), w.newPlan(plain(history.Format))
-		defer a.end()
-		err := allAnswer(a, p)
-		if err == nil {
-			p.Patient = true
-			err = onAll(a, p, "format", &pb.FormatRequestProto{Jid: journalID, NsInfo: w.namespace(), Force: new(false)}, &pb.FormatResponseProto{})
-			time.Sleep(50 * time.Millisecond)
-		}
-		if !n.formatted() && err != nil {
-			return err.Error()
-		}
-		return done
+	if err := []func(*node) error{w.joinByCommand, w.joinByFormat, w.joinByHand}[way](n); err != nil && !n.formatted() {
+		return err.Error()
 	}
+	return done
+}
+
+// joinByFormat is namenode -initializeSharedEdits, which fails on the other nodes. A node that cannot ask them takes it for the
+// format of a new cluster, and the manual warns of that.
+func (w *world) joinByFormat(n *node) error {
+	if w.net.isCut(n.id) || slices.ContainsFunc(w.nodes[:w.size], (*node).paused) {
+		return errors.New("the node cannot ask the others")
+	}
+	a, p := (&nameNode{world: w}).newWriter(), w.newPlan(plain(history.Format))
+	defer a.end()
+	if err := allAnswer(a, p); err != nil {
+		return err
+	}
+	req := &pb.FormatRequestProto{Jid: journalID, NsInfo: w.namespace(), Force: new(false)}
+	return a.channels[n.id].call(p, "format", req, &pb.FormatResponseProto{})
+}
+
+// joinByHand copies VERSION from another node while this one is stopped.
+func (w *world) joinByHand(n *node) error {
+	from := slices.IndexFunc(w.nodes[:w.size], (*node).remembers)
+	if from < 0 || w.unfinished != nil {
+		return errors.New("no node has a VERSION to copy")
+	}
+	if n.crash(history.Stop) {
+		defer n.start()
+	}
+	mem := n.disk.content()
+	err := mem.MkdirAll(currentDir+"paxos", 0o700)
+	if err == nil {
+		_, err = smallfile.Replace(mem, currentDir+"VERSION", w.nodes[from].disk.read("VERSION"))
+	}
+	return errors.Join(err, mem.SyncDir(journalDir), mem.SyncDir(editsDir), mem.SyncDir("/"))
+}
+
+func (w *world) joinByCommand(n *node) error {
 	err := w.runJoin(n)
 	if err != nil && !n.formatted() && n.crash(history.Stop) { // it may ask for that
 		err = w.runJoin(n)
 		n.start()
 	}
-	if err != nil {
-		return err.Error()
-	}
-	return done
+	return err
 }
 
 // command is one of an operator on a node's machine, or on the operator's own if n is nil.

@@ -47,7 +47,7 @@ func (w *world) settle() string {
 	}
 	w.finishAdministration()
 	for _, n := range nodes {
-		w.join(n, false)
+		w.join(n, 0)
 	}
 	if !w.finishAdministration() {
 		w.fail(ruleActive, "a rollback, discard or format cannot be finished")
@@ -64,7 +64,7 @@ func (w *world) settle() string {
 		nodes[w.StaysDown].start()
 	}
 	for _, n := range nodes {
-		w.join(n, false)
+		w.join(n, 0)
 	}
 	for _, kind := range []history.Kind{history.Write, history.Roll, history.Write} {
 		if outcome := w.finish(plain(kind)); outcome != done {

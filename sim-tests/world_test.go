@@ -286,7 +286,7 @@ func (w *world) fault(s history.Step) string {
 	case history.Wipe:
 		return doneIf(w.wipe(n))
 	case history.Join:
-		return w.join(n, s.N == 1)
+		return w.join(n, s.N)
 	case history.Grow:
 		return w.grow()
 	case history.WrongBit, history.WrongPlace, history.LostWrite, history.LostFile:

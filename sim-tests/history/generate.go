@@ -2,7 +2,6 @@ package history
 
 import (
 	"math/rand/v2"
-	"slices"
 	"time"
 )
 
@@ -212,7 +211,7 @@ func (g *generator) fault(kind Kind, node int) {
 		g.add(s)
 		g.nodes = min(g.nodes+2, MaxNodes)
 	case Stop, Kill, PowerCut:
-		if kind == PowerCut && g.chance(30) {
+		if kind == PowerCut && g.chance(40) {
 			g.blackout()
 			return
 		}
@@ -226,7 +225,7 @@ func (g *generator) fault(kind Kind, node int) {
 	case Wipe:
 		g.add(s)
 		if g.start(node); g.chance(85) {
-			g.add(Step{Kind: Join, Node: node, N: g.IntN(2)})
+			g.add(Step{Kind: Join, Node: node, N: g.IntN(3)})
 		}
 	case WrongBit, WrongPlace, LostWrite, LostFile:
 		s.N = oneOf(g, 0, 0, 0, 0, 1, 1, 2, 3)
@@ -267,18 +266,6 @@ func (g *generator) fault(kind Kind, node int) {
 	}
 }
 
-// blackout adds a batch of several sectors, and a power cut between its write and its sync on most nodes or all.
-func (g *generator) blackout() {
-	s := g.nameNodeStep(Write, g.active)
-	s.N, s.Pick = 2+g.IntN(8), uint64(100+g.IntN(500))
-	for _, node := range g.Perm(g.nodes)[:oneOf(g, g.nodes, g.nodes, Majority(g.nodes))] {
-		s.Mishaps = append(s.Mishaps, Mishap{Node: node, Call: Journal, Fate: PowerOff, Op: oneOf(g, 1, 2, 2, 2, 2)})
-	}
-	g.add(s)
-	g.startAll()
-	g.without(Activate, g.IntN(NameNodes), g.Perm(g.nodes))
-}
-
 // lasting adds a fault, some work, and mostly its end.
 func (g *generator) lasting(fault, end Step) {
 	g.add(fault)
@@ -305,79 +292,4 @@ func (g *generator) administer(kind Kind) {
 		g.act(oneOf(g, Rollback, Rollback, FinalizeUpgrade), g.IntN(NameNodes))
 	}
 	g.act(Activate, g.IntN(NameNodes))
-}
-
-// nearTie adds a call that reaches a bare majority or just fails to, harm to nodes that it has reached, and a NameNode that takes
-// over without some of them.
-func (g *generator) nearTie() {
-	if g.chance(70) {
-		g.startAll()
-	}
-	nodes, majority := g.Perm(g.nodes), Majority(g.nodes)
-	old := g.active
-	kind := oneOf(g, Write, Write, Write, Roll, Roll, Activate, Activate)
-	if kind == Activate {
-		g.active = g.IntN(NameNodes)
-	}
-	s, call := g.nameNodeStep(kind, g.active), oneOf(g, callsOf[kind]...)
-	reached, pauses := nodes[:oneOf(g, majority, majority, majority, majority-1, majority-1, 0)], g.chance(g.pauses)
-	if pauses && g.chance(40) { // as it does for minutes in saveNamespace
-		g.active = old
-		kind, s, call, reached = Roll, g.nameNodeStep(Roll, old), StartSegment, nil
-	}
-	for _, node := range nodes[len(reached):] {
-		m := g.mishap(node, call)
-		if m.Onward = g.chance(80); pauses {
-			m.Fate, m.Onward = Held, g.chance(20)
-		}
-		s.Mishaps = append(s.Mishaps, m)
-	}
-	if kind == Roll && g.chance(50) { // the segment has ended with a bare majority
-		s.Mishaps = append(s.Mishaps, Mishap{Node: nodes[g.nodes-1], Call: Journal, Fate: Lost})
-	}
-	tied := s.NameNode
-	if g.add(s); g.chance(25) {
-		g.act(oneOf(g, Write, Roll, Tail), g.active)
-	}
-
-	harm := func(times int) {
-		for ; times > 0 && len(g.harms) > 0; times-- {
-			g.fault(oneOf(g, g.harms...), nodes[g.IntN(max(len(reached), oneOf(g, 1, majority, g.nodes)))])
-		}
-	}
-	goOn := func() {
-		if g.held[tied] {
-			g.resume(tied)
-		}
-		g.without(oneOf(g, Write, Roll), oneOf(g, old, tied), nodes)
-	}
-	if !pauses || g.chance(50) {
-		harm(oneOf(g, 0, 1, 1, 1, 2))
-	}
-	if g.chance(80) {
-		g.startAll()
-	}
-	if g.chance(25) { // the old writer goes on first
-		goOn()
-		harm(g.IntN(2))
-	}
-	g.without(Activate, (tied+1+g.IntN(NameNodes-1))%NameNodes, nodes)
-	if g.chance(30) {
-		g.act(Tail, g.IntN(NameNodes))
-	}
-	if g.chance(40) || pauses { // or after its successor
-		harm(oneOf(g, 0, 1, 1))
-		goOn()
-	}
-}
-
-// without adds a step that does not reach a minority, mostly of the first of the nodes.
-func (g *generator) without(kind Kind, nameNode int, nodes []int) {
-	s, majority := g.nameNodeStep(kind, nameNode), Majority(g.nodes)
-	left := slices.Clone(nodes[:oneOf(g, majority, majority, g.nodes)])
-	g.Shuffle(len(left), func(i, j int) { left[i], left[j] = left[j], left[i] })
-	for _, node := range left[:oneOf(g, g.nodes-majority, g.nodes-majority, g.nodes-majority, 0)] {
-		s.Mishaps = append(s.Mishaps, Mishap{Node: node, Call: First, Fate: Lost, Onward: true})
-	}
-	g.add(s)
 }

@@ -108,7 +108,8 @@ const (
 	// Wipe kills it and gives it an empty disk. It is skipped if a majority would then have forgotten its promises. A NameNode
 	// that waits for its epoch dies: see "One history is left" in docs/internals/durability.md.
 	Wipe
-	// Join formats a wiped node like the others: by the command (N is 0), or by a NameNode's format without force (N is 1).
+	// Join formats a wiped node like the others: by the command (N is 0), by a NameNode's format without force (1), or by a copy of
+	// VERSION (2).
 	Join
 	// Grow adds two nodes, by the steps in docs/operations.md.
 	Grow

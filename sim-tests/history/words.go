@@ -78,6 +78,8 @@ func (s Step) String() string {
 		text += fmt.Sprintf(" before change %d from now", s.N)
 	case s.Kind == Join && s.N == 1:
 		text += " by a format without force"
+	case s.Kind == Join && s.N == 2:
+		text += " by a copy of VERSION"
 	case s.Kind == FailDisk && s.Pick%2 == 1:
 		text += ", and from then on"
 	case s.Kind == JumpClock && s.N == 1:
