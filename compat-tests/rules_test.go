@@ -48,6 +48,7 @@ func TestRulesDocument(t *testing.T) {
 	for _, part := range []struct{ title, dir string }{
 		{"Against real Hadoop", "."}, {"In containers", "docker"}, {"Earlier versions of gojn", "earlier"},
 		{"Power cuts and broken disks", "../crash-tests"},
+		{"A whole quorum", "../sim-tests"},
 	} {
 		fmt.Fprintf(&b, "\n## %s\n\n| rule | test | CI | make long |\n| --- | --- | --- | --- |\n", part.title)
 		for _, row := range must(rulesIn(part.dir))(t) {

@@ -53,7 +53,8 @@ func (w *world) damage(s history.Step) bool {
 	w.trace("  %s: %d bytes at %d change, in %d transactions", segment.Name, len(wrong), at, len(hit))
 	last := frames[len(frames)-1]
 	w.ledger.damaged(n.id, segment.First)
-	w.spoiled = append(w.spoiled, spoiled{n, hit, s.Kind != history.WrongBit, s.Kind == history.WrongPlace && last.At+len(last.Bytes) < at+len(wrong)})
+	w.spoiled = append(w.spoiled, spoiled{node: n, frames: hit, overwritten: s.Kind != history.WrongBit || at < headerLen,
+		hidesEnd: s.Kind == history.WrongPlace && last.At+len(last.Bytes) < at+len(wrong)})
 	return true
 }
 
@@ -61,7 +62,7 @@ func (w *world) damage(s history.Step) bool {
 type spoiled struct {
 	node   *node
 	frames []history.Frame
-	// overwritten: by more than a bit. hidesEnd: padding too, so that the file may have had more.
+	// overwritten: by more than a bit, or in the header. hidesEnd: padding too, so that the file may have had more.
 	overwritten, hidesEnd bool
 }
 

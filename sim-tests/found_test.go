@@ -24,8 +24,8 @@ func lost(node int, from Call) Mishap {
 // TestFoundBugs: histories on which the product has failed go on passing, whatever the seeds make.
 func TestFoundBugs(t *testing.T) {
 	three := Site{Nodes: 3, ScrubEvery: 10 * time.Second, StaysDown: -1}
-	tailing := three
-	tailing.Tailing = true
+	tailing, syncing := three, three
+	tailing.Tailing, syncing.SyncEvery = true, 10*time.Second
 	for name, h := range map[string]History{
 		"a standby read the last batch of a node that had missed the election": {Site: tailing, Steps: []Step{
 			by(0, Activate), by(2, Tail), by(0, Write, lost(nodeA, First), lost(nodeB, First)),
@@ -52,6 +52,9 @@ func TestFoundBugs(t *testing.T) {
 			by(0, Roll, Mishap{Node: nodeA, Call: StartSegment, Fate: Held, Onward: true}, Mishap{Node: nodeB, Call: StartSegment, Fate: Held, Onward: true},
 				lost(nodeC, First)),
 			on(nodeA, Wipe), on(nodeA, Start), {Kind: Join, Node: nodeA, N: 1}, by(0, Resume), by(1, Activate, lost(nodeB, First)),
+		}},
+		"a sector of the next segment in a finalized one kept that from being repaired": {Site: syncing, Steps: []Step{
+			by(0, Activate), by(0, Activate), {Kind: Write, N: 3, Pick: 2227}, {Kind: WrongPlace, Node: nodeB, N: 1, Pick: 11372217529002443304},
 		}},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -206,7 +206,7 @@ func (j *Journal) ownCopy(r *repairing) quorum.Holder {
 
 // find gathers copies until there is a replacement.
 func (r *repairing) find(ctx context.Context, info storage.StorageInfo) (with replacement, err error) {
-	if r.All[0].End() != storage.InvalidTxID && r.contents[0].Has(r.end+1) {
+	if r.All[0].End() != storage.InvalidTxID && r.contents[0].GoesOnAfter(r.end) {
 		return with, fmt.Errorf("%w: %s has txid %d, although it ends at %d", storage.ErrDisputed, r.segment.Name, r.end+1, r.end)
 	}
 	limit := idleRepair

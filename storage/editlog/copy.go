@@ -123,6 +123,12 @@ func (c *Copy) Has(id TxID) bool {
 	return slices.ContainsFunc(c.runs, func(r run) bool { return r.first <= id && id <= r.last })
 }
 
+// GoesOnAfter reports whether the next transaction follows that one at once. Elsewhere in the file it may be a write that was meant
+// for another.
+func (c *Copy) GoesOnAfter(id TxID) bool {
+	return slices.ContainsFunc(c.runs, func(r run) bool { return r.first <= id && id < r.last })
+}
+
 // Last returns the highest transaction that can be read, InvalidTxID if there is none.
 func (c *Copy) Last() TxID {
 	last := InvalidTxID
@@ -132,7 +138,16 @@ func (c *Copy) Last() TxID {
 	return last
 }
 
-// TornAfter reports whether each hole after a transaction looks as a power cut leaves it: unwritten.
+// TornAfter reports whether each hole after a transaction looks as a power cut leaves it: unwritten. A hole lies before it only if
+// the file then goes on with transactions that it has not had yet: those that come again are a write to the wrong place.
 func (c *Copy) TornAfter(id TxID) bool {
-	return c.ending != garbled && !slices.ContainsFunc(c.runs, func(r run) bool { return r.garbled && r.first > id+1 })
+	torn, had := true, InvalidTxID
+	for _, r := range c.runs {
+		if had < r.first && r.first <= id+1 {
+			torn, had = true, r.last
+		} else if r.garbled {
+			torn = false
+		}
+	}
+	return torn && c.ending != garbled
 }

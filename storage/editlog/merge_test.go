@@ -76,3 +76,14 @@ func FuzzMerge(f *testing.F) {
 		}
 	})
 }
+
+// TestEarlierSectorIsNotTorn: a copy of the file's first sector in its last transaction is no torn batch, although the frame that
+// begins in that sector looks cut short.
+func TestEarlierSectorIsNotTorn(t *testing.T) {
+	large := bytes.Repeat([]byte("large"), 400)
+	file := segment(frame(24, 1, nil), frame(3, 2, large), frame(3, 3, large), padding(4096))
+	copy(file[3072:], file[:512])
+	if c := readCopy(t, file, 1); c.Has(3) || c.TornAfter(2) {
+		t.Errorf("txid 3 can be read: %t; it looks torn: %t", c.Has(3), c.TornAfter(2))
+	}
+}
