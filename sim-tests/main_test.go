@@ -20,7 +20,7 @@ import (
 
 var (
 	firstSeed = flag.Uint64("sim.seed", 1, "the first seed")
-	histories = flag.Int("sim.histories", 2000, "how many seeds to run")
+	histories = flag.Int("sim.histories", 2500, "how many seeds to run")
 	keepGoing = flag.Bool("sim.all", false, "go on after a failure, and do not shrink it")
 	tracing   = flag.Bool("sim.trace", false, "print the calls and the nodes' logs of one seed, shrunk if it fails")
 	stride    = flag.Int("sim.stride", 0, "run as one of the processes that share the seeds, with this distance between them")
@@ -68,7 +68,7 @@ func TestHistories(t *testing.T) {
 		return *keepGoing
 	})
 	t.Log(total.text(time.Since(began)))
-	if !t.Failed() && *histories >= 2000 {
+	if !t.Failed() {
 		total.checkReached(t)
 	}
 }

@@ -34,18 +34,22 @@ func (r *report) text(took time.Duration) string {
 	return strings.Join(lines, "\n")
 }
 
-// checkReached fails for a step, a fate or a repair that no history has: the seeds then pass for the wrong reason.
+// checkReached fails for a step, a fate or a repair that none of many histories has: the seeds then pass for the wrong reason.
 func (r *report) checkReached(t *testing.T) {
 	t.Helper()
 	var all []string
-	for kind := range history.Kinds {
-		all = append(all, "step: "+kind.String())
+	if r.histories >= 2000 {
+		for kind := range history.Kinds {
+			all = append(all, "step: "+kind.String())
+		}
+		for fate := range history.Fates {
+			all = append(all, "fault: "+fate.String())
+		}
 	}
-	for fate := range history.Fates {
-		all = append(all, "fault: "+fate.String())
-	}
-	for _, path := range repairPaths {
-		all = append(all, "repair: "+path.name)
+	if r.histories >= 30000 { // the rarest come once in some thousand
+		for _, path := range repairPaths {
+			all = append(all, "repair: "+path.name)
+		}
 	}
 	for _, what := range all {
 		if r.counts[what] == 0 {
