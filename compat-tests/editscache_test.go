@@ -30,12 +30,13 @@ func TestRPC_EditsCache(t *testing.T) {
 const smallEditsCache = 1000
 
 var cacheDifferences = map[string]difference{
-	"1 max 0":       {"java.io.IOException: at least one transaction must be asked for", "6: an IndexOutOfBoundsException of Java's"},
-	"1 max -1":      {"java.io.IOException: at least one transaction must be asked for", "6: an IndexOutOfBoundsException of Java's"},
-	"61 of epoch 3": {"CacheMissException: Newest txn ID available in the cache is 60", "what is not known to be committed goes with a new epoch"},
-	"61 accepted": {"CacheMissException: Newest txn ID available in the cache is 60",
-		"what is not known to be committed goes with a new epoch"},
-	"60 discarded": {"NewerTxnIdException: Highest txn ID available in the journal is 48", "Java serves what was discarded"},
+	"1 max 0":          {"java.io.IOException: at least one transaction must be asked for", "6: an IndexOutOfBoundsException of Java's"},
+	"1 max -1":         {"java.io.IOException: at least one transaction must be asked for", "6: an IndexOutOfBoundsException of Java's"},
+	"not committed, 3": {"CacheMissException: Txn ID 3 lies inside a batch", "no NameNode asks so, unless that batch is stale"},
+	"60 over epochs":   {"CacheMissException: Cache is empty", "a new writer's first batch is not kept"},
+	"61 of epoch 3":    {"CacheMissException: Cache is empty", "the same"},
+	"61 accepted":      {"CacheMissException: Cache is empty", "the same"},
+	"60 discarded":     {"NewerTxnIdException: Highest txn ID available in the journal is 48", "Java serves what was discarded"},
 	"64 committed elsewhere": {"NewerTxnIdException: Highest txn ID available in the journal is 63",
 		"a node that knows that it lags does not say that nothing is new"},
 }
@@ -58,6 +59,8 @@ func cacheMatrix(*hadoop.JournalNode) []step {
 	s.start("start 1", s.info(1, -1), 1)
 	s.edits("started, 1", 1, 10)
 	write(1, 1, 5)
+	s.edits("not committed, 3", 3, 2)
+	s.add("commit 5", "heartbeat", s.info(1, 5))
 	for _, ask := range [][2]int64{
 		{1, 100}, {1, 1}, {3, 2}, {5, 1}, {5, 100}, {6, 1}, {7, 1}, {0, 1}, {-1, 1}, {1, 0}, {1, -1}, {6, 0}, {1, 1<<31 - 1},
 	} {
@@ -75,6 +78,7 @@ func cacheMatrix(*hadoop.JournalNode) []step {
 		s.edits(fmt.Sprintf("evicted, %d", since), since, 3)
 	}
 	write(1, 31, 15)
+	s.add("commit 45", "heartbeat", s.info(1, 45))
 	s.edits("too large, 18", 18, 10)
 	s.edits("too large, 45", 45, 10)
 	s.edits("too large, 46", 46, 10)
@@ -112,9 +116,10 @@ func cacheMatrix(*hadoop.JournalNode) []step {
 	s.edits("64 committed elsewhere", 64, 10)
 	s.edits("65 committed elsewhere", 65, 10)
 	s.finalize("finalize 61-63", s.info(3, -1), 61, 63)
-	s.start("start 64", s.info(3, -1), 64)
-	s.journal("journal 64-65", s.info(3, -1), 64, 64, 2)
-	s.edits("64 after the recovery", 64, 10)
+	s.start("start 64", s.info(3, 70), 64)
+	s.journal("journal 64", s.info(3, 70), 64, 64, 1)
+	s.journal("journal 65-66", s.info(3, 70), 64, 65, 2)
+	s.edits("65 after the recovery", 65, 10)
 	s.add("discard 49", "discardSegments", s.id().Int(2, 49))
 	s.edits("60 discarded", 60, 10)
 	s.add("bad id", "getJournaledEdits", wire.Message{}.Bytes(1, wire.JournalID(".x")).Int(2, 1).Int(3, 1))

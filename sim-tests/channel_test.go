@@ -208,6 +208,13 @@ func (c *channel) sendEdits(p *plan, segment int64, frames []history.Frame) erro
 	return err
 }
 
+// isUsed reports whether the node has acknowledged the last batch of a writer that waits for nothing.
+func (c *channel) isUsed() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.acked == c.writer.next-1
+}
+
 // answer is what one node has answered.
 type answer[T any] struct {
 	node  int

@@ -78,7 +78,8 @@ func TestSeedsRepeat(t *testing.T) {
 	const seeds = 60
 	var differ []uint64
 	for seed := range uint64(seeds) {
-		if h := history.Generate(seed); run(t, h, nil).digest() != run(t, h, nil).digest() {
+		first := run(t, history.Generate(seed), nil)
+		if second := run(t, history.Generate(seed), nil); first.digest() != second.digest() {
 			differ = append(differ, seed)
 		}
 	}

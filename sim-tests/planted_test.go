@@ -47,6 +47,8 @@ var plantedFaults = map[string][]edit{
 	"a recovery keeps a longer copy": {
 		{"jnserver/journal/recovery.go", "if current.End == accept.End &&", "if current.End >= accept.End &&"},
 		{"jnserver/journal/segments.go", "if got := scanEnd(scan); got != end {", "if got := scanEnd(scan); got < end {"}},
+	"a node that lags refuses the next segment": {
+		{"jnserver/journal/segments.go", "case !r.HasCommitted && first <= committed", "case first <= committed"}},
 	"a standby reads a stale batch": {
 		{"jnserver/journal/edits.go", "&& b.first > 1 {", "&& b.first < 0 {"}},
 	"a removed segment is not fetched again": {

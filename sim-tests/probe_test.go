@@ -45,10 +45,7 @@ func (w *world) probe(s history.Step) string {
 	stopped := w.safeToRestart(n) && n.crash(history.Stop)
 	outcome := step(history.Write)
 	for id, c := range a.channels {
-		c.mu.Lock()
-		used := c.acked == a.next-1
-		c.mu.Unlock()
-		switch {
+		switch used := c.isUsed(); {
 		case outcome != done || stopped && id == n.id:
 		case answers[id] == nil && !used:
 			w.fail(ruleInQuorum, "%s is left out, and has said %s", history.Host(id), reasons[id])

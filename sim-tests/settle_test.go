@@ -16,6 +16,7 @@ import (
 // The rules of liveness.
 const (
 	ruleActive = "a NameNode becomes active when the faults stop"
+	ruleStays  = "a node that is only slow stays with the writer"
 	ruleSynced = "with sync on, every node ends with every segment"
 )
 
@@ -66,17 +67,41 @@ func (w *world) settle() string {
 	for _, n := range nodes {
 		w.join(n, 0)
 	}
-	for _, kind := range []history.Kind{history.Write, history.Roll, history.Write} {
-		if outcome := w.finish(plain(kind)); outcome != done {
-			w.fail(ruleActive, "the NameNode has become active, but then: %s", outcome)
-			return outcome
-		}
+	if outcome := w.rollBesideSlowNode(); outcome != done {
+		w.fail(ruleActive, "the NameNode has become active, but then: %s", outcome)
+		return outcome
 	}
 	if w.SyncEvery > 0 {
 		w.awaitSync()
 	}
 	w.checkFiles()
 	return done
+}
+
+// rollBesideSlowNode writes, rolls and writes. The last node gets each call when the others have long answered the next ones.
+func (w *world) rollBesideSlowNode() string {
+	outcome := w.finish(plain(history.Write))
+	if outcome != done {
+		return outcome
+	}
+	a, slow := w.nameNodes[0].writer, w.nodes[w.size-1]
+	used := slices.DeleteFunc(slices.Clone(a.channels), func(c *channel) bool { return !c.isUsed() })
+	slow.disk.change(func() { slow.disk.syncTakes = 20 * time.Millisecond })
+	if outcome = w.finish(plain(history.Roll)); outcome == done {
+		outcome = w.finish(plain(history.Write))
+	}
+	for range 100 {
+		if a.calls.Load() > 0 {
+			time.Sleep(30 * time.Millisecond)
+		}
+	}
+	slow.disk.mend()
+	for _, c := range used {
+		if outcome == done && !c.isUsed() {
+			w.fail(ruleStays, "%s has dropped out in a roll", history.Host(c.node.id))
+		}
+	}
+	return outcome
 }
 
 // finish does a step of a NameNode to its end.

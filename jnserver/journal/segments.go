@@ -27,7 +27,7 @@ func (j *Journal) StartLogSegment(r RequestInfo, first storage.TxID, layout int3
 		if err := j.checkStart(first); err != nil {
 			return err
 		}
-		if err := j.noteCommittedBefore(first); err != nil {
+		if err := j.noteCommittedBefore(r, first); err != nil {
 			return err
 		}
 		newWriter := j.fence.writer != r.Epoch
@@ -63,10 +63,10 @@ func (j *Journal) StartLogSegment(r RequestInfo, first storage.TxID, layout int3
 // noteCommittedBefore is for a segment that a writer may start. All before it is committed. A journal that gets its vote back by the
 // segment records that, since it may be all that it can show a recovery of what it has lost: the segment does not count while it is
 // empty. A NameNode ends a recovery that stops below a node's committed txid, but checks nothing if no node has a segment. So this
-// refuses a segment that begins there. Java accepts it, and refuses the writer's second batch.
-func (j *Journal) noteCommittedBefore(first storage.TxID) error {
+// refuses a new writer that begins there. Java accepts it, and refuses the writer's second batch.
+func (j *Journal) noteCommittedBefore(r RequestInfo, first storage.TxID) error {
 	switch committed := j.fence.committedTxID(); {
-	case first <= committed && first > 0:
+	case !r.HasCommitted && first <= committed && first > 0: // else this node lags behind the writer
 		return refuse(javaerr.IllegalState, "Can't start a log segment at txid %d: txid %d is committed", first, committed)
 	case !j.dir.Vote().Withheld || first <= max(committed+1, 1):
 		return nil

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"gojn/jnserver"
 	"gojn/internal/javaerr"
+	"gojn/jnserver"
 	"gojn/jnserver/journal"
 	"gojn/storage"
 	"gojn/storage/vfs"
@@ -304,5 +304,5 @@ func TestVoteComesWithWhatIsCommitted(t *testing.T) {
 		t.Errorf("a recovery hears %+v, %v: want txid 8 as committed", answer, err)
 	}
 	wantError(t, j.StartLogSegment(w.Info(), 8, layout), javaerr.IllegalState, "txid 8 is committed")
-	must(t, j.StartLogSegment(w.Info(), 9, layout))
+	must(t, j.StartLogSegment(committing(w.Info(), 20), 9, layout)) // a node that lags hears what is committed by now
 }

@@ -8,8 +8,10 @@ package history
 import "time"
 
 const (
-	// NameNodes is how many NameNodes a history has, MaxNodes how many JournalNodes at most. Both count from 0.
-	NameNodes, MaxNodes = 3, 5
+	// NameNodes is how many NameNodes a history has. They count from 0, as the JournalNodes do.
+	NameNodes = 3
+	// MaxNodes is how many JournalNodes it has at most.
+	MaxNodes = 5
 )
 
 // History begins with JournalNodes that run and were just formatted by a NameNode. None is active.
@@ -196,9 +198,11 @@ const (
 	Held
 	// AnswerHeld is the same for the answer of a call that has arrived.
 	AnswerHeld
-	// Killed, PowerOff and DiskError are Kill, PowerCut and FailDisk in the middle of the call.
+	// Killed is a Kill in the middle of the call.
 	Killed
+	// PowerOff is a PowerCut there.
 	PowerOff
+	// DiskError is a FailDisk there.
 	DiskError
 
 	// Fates is the number of fates.
