@@ -129,15 +129,6 @@ func (c *Copy) GoesOnAfter(id TxID) bool {
 	return slices.ContainsFunc(c.runs, func(r run) bool { return r.first <= id && id < r.last })
 }
 
-// Last returns the highest transaction that can be read, InvalidTxID if there is none.
-func (c *Copy) Last() TxID {
-	last := InvalidTxID
-	for _, r := range c.runs {
-		last = max(last, r.last)
-	}
-	return last
-}
-
 // TornAfter reports whether each hole after a transaction looks as a power cut leaves it: unwritten. A hole lies before it only if
 // the file then goes on with transactions that it has not had yet: those that come again are a write to the wrong place.
 func (c *Copy) TornAfter(id TxID) bool {

@@ -88,9 +88,12 @@ type source struct {
 }
 
 // goesOn reports whether the copy has a transaction after last. Good frames within a hole that was filled do not count: they are
-// a client's data, or a write that was meant for another place.
+// a client's data, or a write that was meant for another place. But where bytes were cut out, its own have moved there: those
+// follow its last good frame, or end its data.
 func (s *source) goesOn(last TxID) bool {
-	return slices.ContainsFunc(s.runs, func(r run) bool { return r.last > last && (r.end > s.at || r.start <= s.after && r.end > s.after) })
+	return slices.ContainsFunc(s.runs, func(r run) bool {
+		return r.last > last && (r.end > s.at || r.start <= s.after && s.after < r.end || r.end >= s.end)
+	})
 }
 
 // choose returns the first of the sources that has a transaction and may give it, nil if none. The first same may always.

@@ -39,7 +39,9 @@ func TestMerge(t *testing.T) {
 		"the end is not covered":   {base: with(3, both), same: segment(list[:3]...), last: editlog.InvalidTxID, want: 3},
 		"a later txid in a hole":   {base: with(2, misdirected), same: whole, last: editlog.InvalidTxID, want: 4, complete: true},
 		"a later txid after a cut": {base: segment(list[0], frame(3, 9, nil)), same: whole, last: editlog.InvalidTxID, want: 4},
-		"a frame within a frame":   {base: segment(list[0], forged, list[2], list[3]), last: 4, want: 1},
+		"a later txid that moved into a hole": {base: segment(list[0], list[1], list[2][:50], list[3]), same: segment(list[:3]...),
+			last: editlog.InvalidTxID, want: 3},
+		"a frame within a frame": {base: segment(list[0], forged, list[2], list[3]), last: 4, want: 1},
 	} {
 		m := editlog.Merge{Base: readCopy(t, c.base, 1), First: 1, Last: c.last}
 		m.Same, m.Others = []*editlog.Copy{readCopy(t, c.same, 1)}, []*editlog.Copy{readCopy(t, c.other, 1)}
@@ -71,7 +73,7 @@ func FuzzMerge(f *testing.F) {
 		if errors.Is(err, editlog.ErrNoHeader) || err == nil && got.Last == 0 && out.Len() == 0 {
 			return
 		}
-		if why := scan(t, out.Bytes()).Holds(1, got.Last); err != nil || why != nil || got.Complete && got.Last < base.Last() {
+		if why := scan(t, out.Bytes()).Holds(1, got.Last); err != nil || why != nil || got.Complete && (base.Has(got.Last+1) || base.Has(got.Last+2)) {
 			t.Fatalf("%+v, %v: %v", got, err, why)
 		}
 	})
