@@ -26,7 +26,7 @@ func (w *world) damage(s history.Step) bool {
 	segment := segments[max(len(segments)-1-s.N, 0)]
 	file := n.disk.read(segment.Name)
 	if s.Kind == history.LostFile {
-		if segment.InProgress || !w.mayVanish(n, history.Frames(file)) {
+		if segment.InProgress || !w.mayVanish(n, history.Frames(file)) || segment == segments[len(segments)-1] && !w.decidedElsewhere(n, segment) {
 			return false
 		}
 		w.trace("  %s is removed", segment.Name)
@@ -95,6 +95,15 @@ func (w *world) mayVanish(from *node, frames []history.Frame) bool {
 		}
 	}
 	return true
+}
+
+// decidedElsewhere reports whether each majority has a finalized segment without one node. That file is also its record of what a
+// recovery has decided.
+func (w *world) decidedElsewhere(without *node, s storage.Segment) bool {
+	have := slices.DeleteFunc(slices.Clone(w.nodes[:w.size]), func(n *node) bool {
+		return n == without || !n.remembers() || !n.disk.has(currentDir+s.Name)
+	})
+	return len(have) > w.size-history.Majority(w.size)
 }
 
 // goodFrames are the transactions that can be read in a node's segments, by txid.

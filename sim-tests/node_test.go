@@ -21,6 +21,8 @@ type node struct {
 	world *world
 	id    int
 	disk  *disk
+	// listed is the number of nodes in the configuration with which it was last started.
+	listed int
 
 	mu      sync.Mutex
 	process *process      // nil if none runs
@@ -96,6 +98,7 @@ func (n *node) start() bool {
 		<-n.ended
 	}
 	w := n.world
+	n.listed = w.size
 	p, crashed, ended := &process{net: w.net, host: n.id}, make(chan struct{}), make(chan struct{})
 	n.mu.Lock()
 	n.process, n.crashed, n.ended = p, crashed, ended

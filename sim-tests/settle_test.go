@@ -44,6 +44,9 @@ func (w *world) settle() string {
 	w.stopFaults(nil)
 	nodes := w.nodes[:w.size]
 	for _, n := range nodes {
+		if n.listed != w.size { // the last step of a growth
+			n.crash(history.Stop)
+		}
 		n.start()
 	}
 	w.finishAdministration()
@@ -122,6 +125,7 @@ func (w *world) becomeActive() (outcome string) {
 	s.N = 0
 	for attempt, pause := range []time.Duration{0, 2 * time.Second, 7 * time.Second, 30 * time.Second, 3 * time.Minute, 6 * time.Minute} {
 		time.Sleep(pause)
+		s.Patient = attempt > 3 // without sync a segment may be left on one node, which the first majority need not include
 		if outcome = w.finish(s); outcome == done {
 			w.count(fmt.Sprintf("end: active at attempt %d", attempt+1))
 			return done
@@ -182,12 +186,12 @@ func (w *world) needsOperator() string {
 		return "no proof is left that a good copy is of the same history"
 	}
 	// Of a transaction that cannot be read nobody knows whether it was acknowledged, unless all nodes show that it is torn.
-	sure := slices.DeleteFunc(slices.Clone(voters), func(n *node) bool {
-		return len(w.health(n).DamagedSegments) > 0 && (len(voters) < w.size || slices.ContainsFunc(w.spoiled, func(s spoiled) bool {
-			return s.node == n && (s.hidesEnd || slices.ContainsFunc(s.frames, func(f history.Frame) bool { return !hasFrame(good, f) }))
-		}))
+	damaged := slices.DeleteFunc(slices.Clone(voters), func(n *node) bool { return len(w.health(n).DamagedSegments) == 0 })
+	unclear := len(voters) < w.size || slices.ContainsFunc(w.spoiled, func(s spoiled) bool {
+		return slices.Contains(damaged, s.node) &&
+			(s.hidesEnd || slices.ContainsFunc(s.frames, func(f history.Frame) bool { return !hasFrame(good, f) }))
 	})
-	if len(sure) < history.Majority(w.size) {
+	if unclear && len(voters)-len(damaged) < history.Majority(w.size) {
 		return "what is damaged may have been acknowledged"
 	}
 	return ""

@@ -129,7 +129,7 @@ func TestWritesGoOn(t *testing.T) {
 		began := time.Now()
 		b.must(b.j.StartLogSegment(b.info(1, 0), 1000, -67))
 		for tx := storage.TxID(1000); tx < 1100; tx++ {
-			b.must(b.j.Write(b.info(1, 900), journal.Batch{Segment: 1000, First: tx, Count: 1, Records: segmentFile(tx, tx)[8:]}))
+			b.must(b.j.Write(b.info(1, 999), journal.Batch{Segment: 1000, First: tx, Count: 1, Records: segmentFile(tx, tx)[8:]}))
 			time.Sleep(5 * time.Second)
 		}
 		if waited := time.Since(began) - 500*time.Second; waited > time.Second {

@@ -118,9 +118,10 @@ func makeOtherCalls(t *testing.T, c *nodetest.Client, addr string, next uint64) 
 	_, err := c.IsFormatted()
 	nodetest.Must(t, err)
 	nodetest.Must(t, c.StartSegment(next))
-	nodetest.Must(t, c.Journal(next, next, 2, 100))
+	nodetest.Must(t, c.Journal(next, next, 1, 100))
+	nodetest.Must(t, c.Journal(next, next+1, 1, 100))
 	call(c, "heartbeat", &pb.HeartbeatRequestProto{ReqInfo: c.Info()}, &pb.HeartbeatResponseProto{})
-	call(c, "getJournaledEdits", &pb.GetJournaledEditsRequestProto{Jid: jid, SinceTxId: &next, MaxTxns: proto.Uint32(9)},
+	call(c, "getJournaledEdits", &pb.GetJournaledEditsRequestProto{Jid: jid, SinceTxId: new(next + 1), MaxTxns: proto.Uint32(9)},
 		&pb.GetJournaledEditsResponseProto{})
 	nodetest.Must(t, c.Finalize(next, next+1))
 	nodetest.Must(t, c.Purge(2))

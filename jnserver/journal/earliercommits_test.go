@@ -191,6 +191,7 @@ func goOnEarlier(t *testing.T, j *journal.Journal, want earlierJournal) (last st
 		must(t, j.AcceptRecovery(t.Context(), w.Info(), state, "http://127.0.0.1:1/getJournal"))
 		must(t, j.FinalizeLogSegment(w.Info(), state.Start, state.End))
 	}
+	last = max(last, j.Snapshot().CommittedTxID()) // other nodes have the rest
 	must(t, j.StartLogSegment(w.Info(), last+1, layout))
 	must(t, j.Write(w.Info(), writes(last+1, last+1, last+4)))
 	must(t, j.FinalizeLogSegment(w.Info(), last+1, last+4))

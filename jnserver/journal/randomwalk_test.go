@@ -159,7 +159,7 @@ var walkOps = []struct {
 		}
 		return want, err
 	}},
-	{"heartbeat", 3, true, func(w *walk) (javaerr.Class, error) {
+	{"heartbeat", 6, true, func(w *walk) (javaerr.Class, error) {
 		w.note("heartbeat")
 		r, want := w.info()
 		return want, w.j.Heartbeat(r)
@@ -191,7 +191,7 @@ var walkOps = []struct {
 		w.note("start %d", first)
 		r, want := w.info()
 		if want == "" {
-			want = w.m.start(r.Epoch, first)
+			want = w.m.start(r.Epoch, first, r.HasCommitted)
 		}
 		return want, w.j.StartLogSegment(r, first, layout)
 	}},

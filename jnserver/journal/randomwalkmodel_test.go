@@ -108,9 +108,9 @@ func (m *walkModel) write(e storage.Epoch, segment, first storage.TxID, count in
 	return ""
 }
 
-func (m *walkModel) start(e storage.Epoch, first storage.TxID) javaerr.Class {
+func (m *walkModel) start(e storage.Epoch, first storage.TxID, hasCommitted bool) javaerr.Class {
 	m.open = 0
-	if s := m.segments[first]; s != nil && (s.finalized || s.end != first) {
+	if s := m.segments[first]; s != nil && (s.finalized || s.end != first) || !hasCommitted && 0 < first && first <= m.committed {
 		return javaerr.IllegalState
 	}
 	m.writer = e
