@@ -164,6 +164,9 @@ func (h *history) behind() storage.TxID {
 }
 
 func (h *history) startNext() error {
+	if h.w.tell == 0 && h.next <= h.w.j.Snapshot().CommittedTxID() { // a new writer has read all that is committed
+		h.next = h.behind()
+	}
 	h.note("startLogSegment %d", h.next)
 	if err := h.w.start(h.next); err != nil {
 		return h.failed("startLogSegment", err)

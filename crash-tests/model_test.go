@@ -266,10 +266,11 @@ func (l *model) settle(j *journal.Journal) error {
 	return l.broken
 }
 
-// free is a txid after everything that may be there: where a new writer starts.
+// free is a txid after everything that may be there or is committed: where a new writer starts.
 func (l *model) free() storage.TxID {
 	next := storage.TxID(1)
 	for _, s := range l.states {
+		next = max(next, s.committedMost+1)
 		for _, seg := range s.segments {
 			next = max(next, seg.most+1, seg.first+1)
 		}

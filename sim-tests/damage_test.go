@@ -3,6 +3,7 @@ package simtests
 import (
 	"bytes"
 	"cmp"
+	"encoding/binary"
 	"os"
 	"slices"
 
@@ -126,6 +127,21 @@ func addFrames(good map[int64][][]byte, file []byte) {
 
 func hasFrame(good map[int64][][]byte, f history.Frame) bool {
 	return slices.ContainsFunc(good[f.TxID], func(b []byte) bool { return bytes.Equal(b, f.Bytes) })
+}
+
+// endsInChecksum reports whether a write that failed has left a frame with only a part of its checksum, as a wrong bit might.
+func (n *node) endsInChecksum() bool {
+	return slices.ContainsFunc(n.disk.segments(), func(s storage.Segment) bool {
+		file, at := n.disk.read(s.Name), headerLen
+		for f, ok := history.FrameAt(file, at); ok; f, ok = history.FrameAt(file, at) {
+			at += len(f.Bytes)
+		}
+		if len(file) < at+5 {
+			return false
+		}
+		end := at + 5 + int(binary.BigEndian.Uint32(file[at+1:]))
+		return s.InProgress && end <= len(file) && file[end-1] == 0xFF && file[end-4] != 0xFF
+	})
 }
 
 // whole reports whether the file of a finalized segment has its transactions, one after the other.

@@ -109,7 +109,7 @@ func (d *disk) mount(p *process, crash func(history.Kind), count func(string)) *
 		}
 		ends, wait, err := d.before(op)
 		if ends != 0 {
-			count("fault: " + ends.String() + " between two changes of the disk")
+			count(crashedWithin(ends))
 			crash(ends)
 			return syscall.EIO
 		}
@@ -124,6 +124,10 @@ func (d *disk) mount(p *process, crash func(history.Kind), count func(string)) *
 		}
 		return err
 	})}
+}
+
+func crashedWithin(how history.Kind) string {
+	return "fault: " + how.String() + " between two changes of the disk"
 }
 
 // mounted remembers the files by which a process locks.

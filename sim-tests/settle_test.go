@@ -187,9 +187,12 @@ func (w *world) needsOperator() string {
 	}
 	// Of a transaction that cannot be read nobody knows whether it was acknowledged, unless all nodes show that it is torn.
 	damaged := slices.DeleteFunc(slices.Clone(voters), func(n *node) bool { return len(w.health(n).DamagedSegments) == 0 })
-	unclear := len(voters) < w.size || slices.ContainsFunc(w.spoiled, func(s spoiled) bool {
+	w.mu.Lock()
+	torn := w.Counts[crashedWithin(history.PowerCut)] > 0
+	w.mu.Unlock()
+	unclear := len(voters) < w.size || slices.ContainsFunc(damaged, (*node).endsInChecksum) || slices.ContainsFunc(w.spoiled, func(s spoiled) bool {
 		return slices.Contains(damaged, s.node) &&
-			(s.hidesEnd || slices.ContainsFunc(s.frames, func(f history.Frame) bool { return !hasFrame(good, f) }))
+			(s.hidesEnd || torn || slices.ContainsFunc(s.frames, func(f history.Frame) bool { return !hasFrame(good, f) }))
 	})
 	if unclear && len(voters)-len(damaged) < history.Majority(w.size) {
 		return "what is damaged may have been acknowledged"

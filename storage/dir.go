@@ -247,7 +247,7 @@ func (d *Dir) SetWriterEpoch(e Epoch) error {
 		if err := d.committed.Persist(); err != nil {
 			return err
 		}
-		if err := d.fs.SyncDir(d.CurrentDir()); err != nil {
+		if err := d.syncCurrent(); err != nil {
 			return err
 		}
 	}
