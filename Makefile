@@ -131,7 +131,7 @@ crash-long: ## histories, power cuts and faults, seed after seed, until one fail
 sim: ## seeded histories of whole quorums, on all cores (SEED=1: the first; HISTORIES=2000)
 	go test ./sim-tests -run '^TestHistories$$' -v -timeout 0 -sim.seed=$(SEED) -sim.histories=$(HISTORIES)
 
-sim-faults: ## plant faults in the product: the simulation must find each
+sim-faults: ## plant faults in the product: the simulation must find each (5 min)
 	SIM_FAULTS=1 go test ./sim-tests -run '^TestPlantedFaults$$' -v -timeout 40m
 
 fuzz: ## run every fuzz target for FUZZTIME (30s) each

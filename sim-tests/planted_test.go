@@ -71,7 +71,7 @@ func TestFaultsCanBePlanted(t *testing.T) {
 // TestPlantedFaults: the seeds find each planted fault within two minutes.
 func TestPlantedFaults(t *testing.T) {
 	if os.Getenv("SIM_FAULTS") != "1" {
-		t.Skip("it takes a quarter of an hour: make sim-faults")
+		t.Skip("it takes five minutes: make sim-faults")
 	}
 	for _, name := range slices.Sorted(maps.Keys(plantedFaults)) {
 		t.Run(name, func(t *testing.T) {
