@@ -68,8 +68,8 @@ func (d *disk) change(do func()) {
 	do()
 }
 
-// mend ends all faults, and calls off those that have not happened yet.
-func (d *disk) mend() {
+// fix ends all faults, and calls off those that have not happened yet.
+func (d *disk) fix() {
 	d.change(func() {
 		d.diskFaults = diskFaults{}
 		d.mem.SetSpace(0, 0, nil)

@@ -195,7 +195,7 @@ func attributes(r slog.Record) (text string) {
 	return text
 }
 
-// repairPaths are the ways in which a node mends something, by its line in the log.
+// repairPaths are the ways in which a node repairs something, by its line in the log.
 var repairPaths = []struct{ name, message, detail string }{
 	{"holes filled from other nodes", "a damaged segment was repaired", "peers=10."},
 	{"a decided copy replaces one in progress", "the end of a damaged segment was cut off", "has decided on"},

@@ -25,7 +25,7 @@ func (w *world) stopFaults(keep func(from int, c cut) bool) {
 	w.callOffMishaps()
 	w.net.heal(keep)
 	for _, n := range w.nodes {
-		n.disk.mend()
+		n.disk.fix()
 		if p := n.running(); p != nil {
 			p.setPaused(false)
 		}
@@ -98,7 +98,7 @@ func (w *world) rollBesideSlowNode() string {
 			time.Sleep(30 * time.Millisecond)
 		}
 	}
-	slow.disk.mend()
+	slow.disk.fix()
 	for _, c := range used {
 		if outcome == done && !c.isUsed() {
 			w.fail(ruleStays, "%s has dropped out in a roll", history.Host(c.node.id))

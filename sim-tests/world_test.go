@@ -297,8 +297,8 @@ func (w *world) fault(s history.Step) string {
 		d.change(func() { d.syncTakes = s.For })
 	case history.FillDisk:
 		d.fill(s.N)
-	case history.Mend:
-		d.mend()
+	case history.FixDisk:
+		d.fix()
 	case history.JumpClock:
 		d.clockOffset.Add(int64(s.For) * int64(1-2*s.N))
 	case history.Cut:

@@ -235,7 +235,7 @@ func (g *generator) fault(kind Kind, node int) {
 		}
 	case FailDisk, SlowDisk, FillDisk:
 		s.N, s.For = g.IntN(oneOf(g, 3, 12, 40))+1, oneOf(g, 30*time.Millisecond, time.Second, 25*time.Second)
-		g.lasting(s, Step{Kind: Mend, Node: node})
+		g.lasting(s, Step{Kind: FixDisk, Node: node})
 	case Cut:
 		s.N = (node + 1 + g.IntN(g.nodes)) % (g.nodes + 1)
 		if s.N == g.nodes {

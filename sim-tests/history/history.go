@@ -126,14 +126,14 @@ const (
 	LostWrite
 	// LostFile removes a finalized segment, on the same condition.
 	LostFile
-	// FailDisk lets the Nth operation from now on fail, and if Pick is odd all after it, until Mend. A failed sync loses pages.
+	// FailDisk lets the Nth operation from now on fail, and if Pick is odd all after it, until FixDisk. A failed sync loses pages.
 	FailDisk
-	// SlowDisk lets each sync take For so long, until Mend.
+	// SlowDisk lets each sync take For so long, until FixDisk.
 	SlowDisk
-	// FillDisk leaves N blocks of 4 KiB free, until Mend.
+	// FillDisk leaves N blocks of 4 KiB free, until FixDisk.
 	FillDisk
-	// Mend ends those three.
-	Mend
+	// FixDisk ends those three.
+	FixDisk
 	// JumpClock sets the clock by which files are dated For so much forward, or back if N is 1.
 	JumpClock
 

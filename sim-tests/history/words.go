@@ -43,7 +43,7 @@ var kindWords = [Kinds][2]string{
 	FailDisk:        {"failing disk", "the disk of {node} will fail at operation {n}"},
 	SlowDisk:        {"slow disk", "each sync of {node} takes {for}"},
 	FillDisk:        {"full disk", "the disk of {node} has {n} blocks left"},
-	Mend:            {"disk mended", "the disk of {node} is mended"},
+	FixDisk:         {"disk fixed", "the disk of {node} is fixed"},
 	JumpClock:       {"clock jumps", "the clock of {node} jumps by {for}"},
 	Cut:             {"one-way cut", "nothing gets from {node} to {to}"},
 	Heal:            {"network healed", "the network is healed"},
