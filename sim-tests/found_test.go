@@ -56,6 +56,11 @@ func TestFoundBugs(t *testing.T) {
 		"a sector of the next segment in a finalized one kept that from being repaired": {Site: syncing, Steps: []Step{
 			by(0, Activate), by(0, Activate), {Kind: Write, N: 3, Pick: 2227}, {Kind: WrongPlace, Node: nodeB, N: 1, Pick: 11372217529002443304},
 		}},
+		"a node that had promised more than the writer's epoch fetched nothing": {Site: syncing, Steps: []Step{
+			by(0, Activate), by(0, Roll, lost(nodeC, First)), by(0, Write),
+			by(1, Activate, lost(nodeA, NewEpoch), lost(nodeB, NewEpoch)), by(1, Activate, lost(nodeA, NewEpoch), lost(nodeB, NewEpoch)),
+			by(1, Activate, lost(nodeA, NewEpoch), lost(nodeB, NewEpoch)), on(nodeC, Kill), by(0, Activate), on(nodeC, Start),
+		}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			for h.Seed = range 5 { // what a power cut leaves

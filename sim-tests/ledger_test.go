@@ -176,7 +176,7 @@ func (l *ledger) checkFiles(n *node) {
 		}
 		file := n.disk.read(s.Name)
 		frames, err := readFrames(file, first, last)
-		if err == nil && len(history.Frames(file)) > len(frames) {
+		if err == nil && slices.ContainsFunc(history.Frames(file), func(f history.Frame) bool { return f.TxID > last }) {
 			err = fmt.Errorf("transactions follow txid %d", last)
 		}
 		if err != nil && !l.harmed[key] {

@@ -192,7 +192,7 @@ func (w *world) needsOperator() string {
 	w.mu.Unlock()
 	unclear := len(voters) < w.size || slices.ContainsFunc(damaged, (*node).endsInChecksum) || slices.ContainsFunc(w.spoiled, func(s spoiled) bool {
 		return slices.Contains(damaged, s.node) &&
-			(s.hidesEnd || torn || slices.ContainsFunc(s.frames, func(f history.Frame) bool { return !hasFrame(good, f) }))
+			(s.hidesEnd || slices.ContainsFunc(s.frames, func(f history.Frame) bool { return !hasFrame(good, f) || torn && !w.ledger.has(f) }))
 	})
 	if unclear && len(voters)-len(damaged) < history.Majority(w.size) {
 		return "what is damaged may have been acknowledged"

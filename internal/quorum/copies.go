@@ -35,6 +35,7 @@ type Origin struct {
 type Content interface {
 	Has(storage.TxID) bool
 	TornAfter(storage.TxID) bool
+	TornAt(storage.TxID, int64) bool
 }
 
 // Copy is a node's answer with its file.

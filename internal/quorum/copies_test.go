@@ -14,8 +14,14 @@ type file struct {
 	garbled bool
 }
 
-func (f file) Has(id storage.TxID) bool    { return id <= f.last }
-func (f file) TornAfter(storage.TxID) bool { return !f.garbled }
+func (f file) Has(id storage.TxID) bool        { return id <= f.last }
+func (f file) TornAfter(storage.TxID) bool     { return !f.garbled }
+func (f file) TornAt(storage.TxID, int64) bool { return false }
+
+// damagedBefore is a file whose hole begins with damage to txid 4, and looks unwritten from offset 100 on.
+type damagedBefore struct{ file }
+
+func (damagedBefore) TornAt(id storage.TxID, off int64) bool { return id == 4 && off == 100 }
 
 // written is the copy of a gojn node that has promised epoch 9, with txids 1 to 4 of a writer, changed by the options.
 func written(writer storage.Epoch, options ...func(*quorum.Copy)) quorum.Copy {
@@ -103,6 +109,7 @@ func TestMayCut(t *testing.T) {
 		"committed":               {Copies: with(func(c *quorum.Copy) { c.Had = 5 }), want: quorum.No},
 		"readable":                {Copies: with(func(c *quorum.Copy) { c.Content = file{last: 5} }), want: quorum.No},
 		"garbled":                 {Copies: with(func(c *quorum.Copy) { c.Content = file{4, true} }), want: quorum.No},
+		"damaged before it":       {Copies: with(func(c *quorum.Copy) { c.Content = damagedBefore{file{3, true}} }), want: quorum.Yes},
 		"accepted":                {Copies: with(acceptedIn(1, 5)), want: quorum.No},
 		"finalized":               {Copies: with(finalizedAt(5)), want: quorum.No},
 		"a later segment":         {Copies: with(movedOn), want: quorum.No},
@@ -115,10 +122,10 @@ func TestMayCut(t *testing.T) {
 		"an unknown number":       {Copies: copies(0, quorum.Alike, written(1)), want: quorum.Unknown},
 		"started again elsewhere": {Copies: copies(3, quorum.Unrelated, written(1), written(2)), want: quorum.Yes},
 	} {
-		if got := c.MayCut(4, 9); got.Verdict != c.want || got.Soon != c.soon {
+		if got := c.MayCut(4, 100, 9); got.Verdict != c.want || got.Soon != c.soon {
 			t.Errorf("%s: %+v", name, got)
 		}
-		if got := c.MayCut(4, 0); got.Verdict != quorum.No {
+		if got := c.MayCut(4, 100, 0); got.Verdict != quorum.No {
 			t.Errorf("%s, without a recovery: %+v", name, got)
 		}
 	}

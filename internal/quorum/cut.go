@@ -17,9 +17,9 @@ type Cut struct {
 	Soon bool
 }
 
-// MayCut decides whether the transactions after last, the end of what could be repaired, were never acknowledged. epoch is that of
-// the recovery that waits for this node, 0 if there is none.
-func (c Copies) MayCut(last storage.TxID, epoch storage.Epoch) Cut {
+// MayCut decides whether the transactions after last, the end of what could be repaired, were never acknowledged. It ends at the
+// offset end. epoch is that of the recovery that waits for this node, 0 if there is none.
+func (c Copies) MayCut(last storage.TxID, end int64, epoch storage.Epoch) Cut {
 	own := c.All[0]
 	switch {
 	case epoch == 0:
@@ -34,13 +34,18 @@ func (c Copies) MayCut(last storage.TxID, epoch storage.Epoch) Cut {
 			return Cut{Verdict: Yes, Reason: peer.Node + " has the segment from a later writer"}
 		}
 	}
-	return c.tornOnAll(last, epoch)
+	return c.tornOnAll(last, end, epoch)
 }
 
 // tornOnAll is the rule for a batch that a power cut has torn. Had it been acknowledged, a majority would have synced it, and each
 // of those would have had to lose just that place, in a way that looks unwritten.
-func (c Copies) tornOnAll(last storage.TxID, epoch storage.Epoch) Cut {
-	next := last + 1
+func (c Copies) tornOnAll(last storage.TxID, end int64, epoch storage.Epoch) Cut {
+	next, same := last+1, append(c.SameHistory(0), 0)
+	// What is damaged up to last was repaired, and says nothing of what follows it in the same hole.
+	torn := func(n Copy) bool {
+		return n.Content.TornAfter(last) || last >= c.First && !n.Content.Has(last) &&
+			slices.ContainsFunc(same, func(i int) bool { return c.All[i].Node == n.Node }) && n.Content.TornAt(last, end)
+	}
 	for _, rule := range []struct {
 		against func(Copy) bool
 		Cut
@@ -49,7 +54,7 @@ func (c Copies) tornOnAll(last storage.TxID, epoch storage.Epoch) Cut {
 		{func(n Copy) bool { return n.End() >= next }, Cut{Verdict: No, Reason: "has accepted it in a recovery"}},
 		{func(n Copy) bool { return n.Had >= next }, Cut{Verdict: No, Reason: "knows that it was written"}},
 		{func(n Copy) bool { return n.Content != nil && n.Content.Has(next) }, Cut{Verdict: No, Reason: "has it, perhaps from another writer"}},
-		{func(n Copy) bool { return n.Complete && !n.Content.TornAfter(last) }, Cut{Verdict: No, Reason: "has damage that no power cut leaves"}},
+		{func(n Copy) bool { return n.Complete && !torn(n) }, Cut{Verdict: No, Reason: "has damage that no power cut leaves"}},
 		{func(n Copy) bool { return n.Promised > epoch }, Cut{Verdict: No, Reason: "has promised a later epoch"}},
 		{func(n Copy) bool { return !n.Votes }, Cut{Verdict: Unknown, Reason: "was wiped, and may have had it"}},
 		{func(n Copy) bool { return !n.Complete }, Cut{Verdict: Unknown, Reason: "has not sent its file"}},

@@ -33,6 +33,10 @@ type fence struct {
 	serial         int64
 	committed      storage.TxID
 	committedKnown bool
+	// overheard is the most that a writer with too low an epoch has called committed, 0 if none. That is true whoever says it, but
+	// the writer may be one from before a rollback. So it stays in memory, and only lets finalized segments of other nodes in: a node
+	// that has promised more than the active writer hears nothing else.
+	overheard storage.TxID
 }
 
 // committedTxID is the committed transaction with Hadoop's sentinel for "unknown".
@@ -121,7 +125,7 @@ func storageDirectory(root string) string {
 // readFence loads the two epochs and the committed txid. Errors are kept, not returned: they belong to the calls that need
 // the value.
 func (j *Journal) readFence() {
-	j.epochErr, j.committedErr = nil, nil
+	j.epochErr, j.committedErr, j.fence.overheard = nil, nil, 0
 	if j.dir.State() != storage.Normal {
 		return
 	}
@@ -144,6 +148,9 @@ func (j *Journal) begin(r RequestInfo) error {
 		return err
 	}
 	a := admit(j.fence, r)
+	if r.Epoch < j.fence.promised && r.HasCommitted {
+		j.fence.overheard = max(j.fence.overheard, r.Committed)
+	}
 	if a.raisePromise {
 		if err := j.raisePromise(r.Epoch, r.Client); err != nil {
 			return err

@@ -73,7 +73,7 @@ func planSync(s *Snapshot, offers []SyncOffer) SyncPlan {
 	if s.Vote != (storage.Vote{}) {
 		peersCommitted = mostCommitted(offers)
 	}
-	plan := SyncPlan{Committed: knownCommitted(s.Committed, s.CommittedKnown, s.CommittedErr, peersCommitted)}
+	plan := SyncPlan{Committed: knownCommitted(s.CommittedTxID(), s.overheard, s.CommittedErr, peersCommitted)}
 	for _, m := range from.sorted() {
 		switch {
 		case m.Last > plan.Committed:
@@ -192,11 +192,13 @@ func mostCommitted(offers []SyncOffer) storage.TxID {
 // knownCommitted decides up to where a segment may be moved in (Java Journal.moveTmpSegmentToCurrent: what this node knows itself).
 // A node that knows nothing, as it was wiped, takes what the others know, peersCommitted; Java's waits for a writer. A journal that
 // a NameNode has formatted does not: the others may be about to be formatted, too.
-func knownCommitted(own storage.TxID, known bool, unreadable error, peersCommitted storage.TxID) storage.TxID {
+func knownCommitted(own, overheard storage.TxID, unreadable error, peersCommitted storage.TxID) storage.TxID {
 	switch {
 	case unreadable != nil:
 		return storage.InvalidTxID
-	case known:
+	case overheard > max(own, 0):
+		return overheard
+	case own != storage.InvalidTxID:
 		return own
 	}
 	return peersCommitted

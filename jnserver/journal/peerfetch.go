@@ -163,7 +163,7 @@ func (j *Journal) committedFor(peersCommitted storage.TxID) storage.TxID {
 	if j.dir.Vote() == (storage.Vote{}) {
 		peersCommitted = storage.InvalidTxID
 	}
-	return knownCommitted(j.fence.committed, j.fence.committedKnown, j.committedErr, peersCommitted)
+	return knownCommitted(j.fence.committedTxID(), j.fence.overheard, j.committedErr, peersCommitted)
 }
 
 // mayPromote is the rule for one segment, once more under the lock.

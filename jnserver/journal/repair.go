@@ -227,7 +227,7 @@ func (r *repairing) find(ctx context.Context, info storage.StorageInfo) (with re
 			return replacement{merge: merge, Merged: merged, finalize: r.All[i].Finalized, cut: decided}, err
 		}
 	}
-	if with.cut = r.MayCut(with.Last, r.epoch); with.cut.Verdict == quorum.Yes {
+	if with.cut = r.MayCut(with.Last, with.End, r.epoch); with.cut.Verdict == quorum.Yes {
 		return with, nil
 	}
 	if with.cut.Soon {

@@ -46,8 +46,8 @@ type Snapshot struct {
 	Space Space
 	// generation changes when the directory's content is replaced (storage.Dir.Generation).
 	generation uint64
-	// lastBatch is that of the Journal.
-	lastBatch storage.TxID
+	// lastBatch is that of the Journal, overheard that of its fence.
+	lastBatch, overheard storage.TxID
 }
 
 // Formatted reports whether the journal can be used (Java JNStorage.isFormatted).
@@ -105,6 +105,7 @@ func (j *Journal) publish() {
 		Space:          j.space,
 		generation:     j.dir.Generation(),
 		lastBatch:      j.lastBatch,
+		overheard:      j.fence.overheard,
 	}
 	if j.open != nil {
 		s.Writing, s.IsWriting = j.open.first, true

@@ -18,6 +18,7 @@ const mostRuns = 4096
 type Copy struct {
 	disk   *patchy
 	size   int64
+	first  TxID
 	layout int32 // 0: the header is damaged
 	runs   []run // in the order of the file
 	end    int64 // after the last byte that is no padding
@@ -34,8 +35,8 @@ type run struct {
 
 // ReadCopy reads a file of size bytes of the segment that begins at first. The error wraps ErrUnclear.
 func ReadCopy(r io.ReaderAt, size int64, first TxID) (*Copy, error) {
-	c := &Copy{disk: &patchy{r: r, bad: make(map[int64]bool)}, size: size}
-	if err := c.read(first); err != nil {
+	c := &Copy{disk: &patchy{r: r, bad: make(map[int64]bool)}, size: size, first: first}
+	if err := c.read(); err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrUnclear, err)
 	}
 	return c, nil
@@ -43,8 +44,8 @@ func ReadCopy(r io.ReaderAt, size int64, first TxID) (*Copy, error) {
 
 func (c *Copy) window() *window { return newWindow(c.disk, c.size) }
 
-func (c *Copy) read(next TxID) error {
-	w := c.window()
+func (c *Copy) read() error {
+	w, next := c.window(), c.first
 	header, err := scanHeader(w)
 	if err != nil && !errors.Is(err, ErrFeatureFlags) && !errors.Is(err, ErrOldLayout) {
 		return err
@@ -85,17 +86,19 @@ func (c *Copy) beginRun(w *window, next TxID, off int64, r run) error {
 	if len(c.runs) == mostRuns {
 		return fmt.Errorf("it is damaged in more than %d places", mostRuns)
 	}
-	r.garbled = r.first != next
-	if r.start > off {
-		at, err := unwrittenSector(w, next, off, r.start)
-		if err != nil {
-			return err
-		}
-		r.garbled = at < 0 || r.first <= next || c.disk.failed(off, r.start)
-	}
-	r.garbled = r.garbled || c.layout == 0 && len(c.runs) == 0
+	garbles, err := c.garbles(w, next, off, r)
+	r.garbled = garbles || c.layout == 0 && len(c.runs) == 0
 	c.runs = append(c.runs, r)
-	return nil
+	return err
+}
+
+// garbles reports whether no power cut leaves what lies from off, where the frame of txid next should be, up to a run.
+func (c *Copy) garbles(w *window, next TxID, off int64, r run) (bool, error) {
+	if r.start <= off {
+		return r.first != next, nil
+	}
+	at, err := unwrittenSector(w, next, off, r.start)
+	return at < 0 || r.first <= next || c.disk.failed(off, r.start), err
 }
 
 func (c *Copy) readEnd(w *window, next TxID, off int64) (err error) {
@@ -130,9 +133,10 @@ func (c *Copy) GoesOnAfter(id TxID) bool {
 }
 
 // TornAfter reports whether each hole after a transaction looks as a power cut leaves it: unwritten. A hole lies before it only if
-// the file then goes on with transactions that it has not had yet: those that come again are a write to the wrong place.
+// the file then goes on with transactions that it has not had yet: those that come again, or lie below the segment, are a write to
+// the wrong place.
 func (c *Copy) TornAfter(id TxID) bool {
-	torn, had := true, InvalidTxID
+	torn, had := true, c.first-1
 	for _, r := range c.runs {
 		if had < r.first && r.first <= id+1 {
 			torn, had = true, r.last
@@ -141,4 +145,17 @@ func (c *Copy) TornAfter(id TxID) bool {
 		}
 	}
 	return torn && c.ending != garbled
+}
+
+// TornAt is TornAfter for a transaction that is lost in a hole here, and that by another copy of the same history ends at an offset.
+// The damage before that does not count.
+func (c *Copy) TornAt(id TxID, off int64) bool {
+	i := slices.IndexFunc(c.runs, func(r run) bool { return r.end > off })
+	if i < 0 {
+		rest, err := c.endingAt(c.window(), id+1, off)
+		return err == nil && rest != garbled
+	}
+	garbles, err := c.garbles(c.window(), id+1, off, c.runs[i])
+	return err == nil && c.runs[i].start > off && !garbles && c.ending != garbled &&
+		!slices.ContainsFunc(c.runs[i+1:], func(r run) bool { return r.garbled })
 }

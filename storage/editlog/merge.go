@@ -24,6 +24,8 @@ type Merge struct {
 type Merged struct {
 	// Last is the last transaction, the one before the first if there is none.
 	Last TxID
+	// End is the offset after it.
+	End int64
 	// Filled is the number of transactions that came from other copies.
 	Filled int64
 	// Complete: it ends at Merge.Last or, without one, has all that Base can read, and the rest of Base looks unwritten.
@@ -41,7 +43,7 @@ func (m Merge) To(dst io.Writer) (Merged, error) {
 		sources = append(sources, &source{Copy: c, w: c.window(), at: HeaderLen, after: HeaderLen})
 	}
 	base, same := sources[0], sources[:1+len(m.Same)]
-	out, done := bufio.NewWriterSize(dst, 32<<10), Merged{Last: m.First - 1}
+	out, done := bufio.NewWriterSize(dst, 32<<10), Merged{Last: m.First - 1, End: HeaderLen}
 	for ; m.Last == InvalidTxID && (base.at < base.end || base.goesOn(done.Last)) || done.Last < m.Last; done.Last++ {
 		from, err := choose(sources, len(same), done.Last+1)
 		if err != nil {
@@ -64,6 +66,7 @@ func (m Merge) To(dst io.Writer) (Merged, error) {
 			done.Filled++
 		}
 		length := from.Length
+		done.End += int64(length)
 		for _, s := range sources {
 			s.advance(length)
 		}

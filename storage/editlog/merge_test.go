@@ -89,3 +89,38 @@ func TestEarlierSectorIsNotTorn(t *testing.T) {
 		t.Errorf("txid 3 can be read: %t; it looks torn: %t", c.Has(3), c.TornAfter(2))
 	}
 }
+
+// The first sector of an older segment, with a transaction that goes on in the next one, is not this segment's torn batch.
+func TestOlderSegmentIsNotTorn(t *testing.T) {
+	older := segment(frame(24, 1, nil), frame(3, 2, bytes.Repeat([]byte("large"), 200)))
+	file := segment(frame(24, 3, nil), padding(4096))
+	copy(file, older[:512])
+	if readCopy(t, file, 3).TornAfter(2) {
+		t.Error("it looks torn")
+	}
+}
+
+// One hole has a wrong bit in txid 2, which another copy has, and then txid 3.
+func TestTornAt(t *testing.T) {
+	large := bytes.Repeat([]byte("large"), 200)
+	end := len(segment(frame(24, 1, nil), frame(3, 2, []byte("small"))))
+	for name, c := range map[string]struct {
+		spoil func(file []byte)
+		want  bool
+	}{
+		"torn":                 {func(file []byte) { copy(file[512:], padding(512)) }, true},
+		"torn, and the last":   {func(file []byte) { copy(file[512:], padding(2048)) }, true},
+		"with a wrong bit":     {func(file []byte) { file[600] ^= 1 }, false},
+		"torn, then wrong bit": {func(file []byte) { copy(file[512:], padding(512)); file[2600] ^= 1 }, false},
+	} {
+		file := segment(frame(24, 1, nil), frame(3, 2, []byte("small")), frame(3, 3, large), frame(3, 4, large), frame(3, 5, large), padding(4096))
+		if name == "torn, and the last" {
+			file = append(file[:2560], padding(1024)...)
+		}
+		file[end-6] ^= 1
+		c.spoil(file)
+		if got := readCopy(t, file, 1); got.TornAfter(2) || got.TornAt(2, int64(end)) != c.want {
+			t.Errorf("%s: TornAfter is %t, TornAt %t", name, got.TornAfter(2), got.TornAt(2, int64(end)))
+		}
+	}
+}
