@@ -37,7 +37,8 @@ REPORT        = go run -C internal/tools ./testreport
 UNIT          = $$(go list ./... | grep -v -e /compat-tests -e /crash-tests -e /sim-tests)
 # The packages whose tests run several goroutines at once.
 CONCURRENT   := ./hadooprpc/... ./jnserver ./jnserver/editscache ./servlet ./syncer \
-  $(addprefix ./internal/,authorize daemon logging loglimit longlock nodeclient nodemetrics peers peerwatch rpcmetrics ssl)
+  $(addprefix ./internal/,daemon logging loglimit longlock nodeclient nodemetrics peers peerwatch rpcmetrics) \
+  $(addprefix ./internal/security/,access authorize kerberos ssl)
 # And the tests of jnserver/journal that do; the others there take minutes under the race detector.
 CONCURRENT_JOURNAL := Unanswered|OwnFiles|HangingDisk|Sync_WriterGoesOn|PurgeIsAnsweredFirst|NodesRepairEachOther|TestRunning
 

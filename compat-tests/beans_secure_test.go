@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"gojn/compat-tests/hadoop"
-	"gojn/internal/kerberos"
+	"gojn/internal/security/kerberos"
 )
 
 // checkCountedClients wants the same numbers of clients, by their success, in /jmx of both nodes. Java's page may be ten seconds old. Java

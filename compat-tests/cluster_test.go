@@ -13,7 +13,7 @@ import (
 	"gojn/compat-tests/oracle"
 	"gojn/compat-tests/wire"
 	"gojn/compat-tests/workload"
-	"gojn/internal/kerberos"
+	"gojn/internal/security/kerberos"
 )
 
 // clients is the number of concurrent HDFS clients of every load.

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"gojn/compat-tests/hadoop"
-	"gojn/internal/kerberos"
+	"gojn/internal/security/kerberos"
 )
 
 var (

@@ -17,7 +17,7 @@ import (
 
 	"gojn/compat-tests/hadoop"
 	"gojn/hadooprpc"
-	"gojn/internal/kerberos"
+	"gojn/internal/security/kerberos"
 	pb "gojn/qjournalpb"
 )
 

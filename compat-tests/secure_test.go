@@ -10,7 +10,8 @@ import (
 	"time"
 
 	"gojn/compat-tests/hadoop"
-	"gojn/internal/kerberos"
+	"gojn/internal/security/kerberos"
+	"gojn/internal/security/krb5conf"
 )
 
 // secured is a secure cluster: its release, protection and quorum.
@@ -194,5 +195,5 @@ func clientLogin(t *testing.T, site *hadoop.Site) *kerberos.Login {
 // login is that of a principal with its keytab.
 func login(t *testing.T, site *hadoop.Site, principal, path string) *kerberos.Login {
 	t.Helper()
-	return kerberos.NewLogin(principal+"@"+hadoop.Realm, must(kerberos.OpenKeytab(path))(t), must(kerberos.LoadConfig(site.Realm.Config))(t))
+	return kerberos.NewLogin(principal+"@"+hadoop.Realm, must(kerberos.OpenKeytab(path))(t), must(krb5conf.Load(site.Realm.Config, krb5conf.Options{}))(t))
 }

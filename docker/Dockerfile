@@ -21,5 +21,5 @@ EXPOSE 8485 8480
 
 # After SIGTERM the node ends within 5 s, with code 143 as a JVM; the engine's 10 s before SIGKILL are enough.
 STOPSIGNAL SIGTERM
-HEALTHCHECK --interval=10s --timeout=6s --start-period=30s --retries=3 CMD ["/journalnode", "health", "--timeout", "5s"]
+HEALTHCHECK --interval=10s --timeout=6s --start-period=30s --retries=3 CMD ["/journalnode", "health", "--journals", "--timeout", "5s"]
 ENTRYPOINT ["/journalnode"]

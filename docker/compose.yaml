@@ -14,7 +14,7 @@ x-journalnode: &journalnode
   <<: *hardened
   image: "${JOURNALNODE_IMAGE:-gojn/journalnode}"
   # The image's check, more often, so that who waits for it need not wait long.
-  healthcheck: {test: ["CMD", "/journalnode", "health"], interval: 1s, timeout: 6s, start_period: 30s, retries: 3}
+  healthcheck: {test: ["CMD", "/journalnode", "health", "--journals"], interval: 1s, timeout: 6s, start_period: 30s, retries: 3}
 
 x-hadoop: &hadoop
   <<: *hardened

@@ -110,3 +110,21 @@ groups:
           summary: 'The certificate or the Kerberos ticket of JournalNode {{ $labels.instance }} ends'
           description: '{{ if $labels.use }}Its {{ $labels.use }} certificate ends in {{ $value | humanizeDuration }}.{{ else }}It has not got a new ticket from the KDC.{{ end }}'
           runbook: docs/monitoring.md#journalnodecredentialsend
+      - alert: JournalNodeLoginFails
+        expr: gojn_login_failing == 1
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'JournalNode {{ $labels.instance }} cannot log in to Kerberos'
+          description: 'It serves the NameNodes, but cannot ask other nodes, as a failover may need. /health has the reason.'
+          runbook: docs/monitoring.md#journalnodeloginfails
+      - alert: JournalDownloadsFail
+        expr: gojn_downloads_failing > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'JournalNode {{ $labels.instance }} cannot download segments'
+          description: '{{ $value }} other nodes are up and send it no segments, as a failover may need. /health has the reason.'
+          runbook: docs/monitoring.md#journaldownloadsfail

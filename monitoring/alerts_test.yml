@@ -154,3 +154,23 @@ tests:
             value: 1
           - labels: '{alertname="JournalNodeCredentialsEnd", instance="c"}'
             value: 1
+
+  - name: a login and downloads that fail for more than a moment
+    interval: 1m
+    input_series:
+      - series: 'gojn_login_failing{instance="a"}'
+        values: '1x20'
+      - series: 'gojn_downloads_failing{instance="b"}'
+        values: '2x20'
+      - series: 'gojn_login_failing{instance="c"}'
+        values: '0x8 1x2'
+      - series: 'gojn_downloads_failing{instance="c"}'
+        values: '0x8 1x2'
+    promql_expr_test:
+      - expr: 'count by (alertname, instance) (ALERTS{alertstate="firing"})'
+        eval_time: 10m
+        exp_samples:
+          - labels: '{alertname="JournalNodeLoginFails", instance="a"}'
+            value: 1
+          - labels: '{alertname="JournalDownloadsFail", instance="b"}'
+            value: 1

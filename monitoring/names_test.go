@@ -21,7 +21,7 @@ func TestNames(t *testing.T) {
 	for _, file := range []string{"alerts.yml", "alerts_test.yml", "../docs/monitoring.md"} {
 		for _, name := range regexp.MustCompile(`\bgojn_\w+`).FindAllString(read(t, file), -1) {
 			name = strings.TrimSuffix(name, "_bucket")
-			secure := name == "gojn_certificate_end_timestamp_seconds" || name == "gojn_ticket_end_timestamp_seconds"
+			secure := name == "gojn_certificate_end_timestamp_seconds" || name == "gojn_ticket_end_timestamp_seconds" || name == "gojn_login_failing"
 			if !secure && !strings.Contains(page, "# HELP "+name+" ") {
 				t.Errorf("%s names %s, which a node does not have", file, name)
 			}

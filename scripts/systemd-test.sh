@@ -140,7 +140,7 @@ restarted() { echo "$(sysd_state) $(shows NRestarts)"; }
 
 secure() { # Kerberos under the documented drop-in; no KDC is needed to start
   inside mkdir -p /etc/security/keytabs
-  inside tee /etc/security/keytabs/jn.service.keytab <internal/kerberos/testdata/jn.keytab >/dev/null
+  inside tee /etc/security/keytabs/jn.service.keytab <internal/security/kerberos/testdata/jn.keytab >/dev/null
   printf '[libdefaults]\n default_realm = EXAMPLE.COM\n[realms]\n EXAMPLE.COM = {\n  kdc = 127.0.0.1\n }\n' |
     inside tee /etc/hadoop/conf/krb5.conf >/dev/null
   inside chmod 600 /etc/security/keytabs/jn.service.keytab

@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"gojn/internal/redact"
+	"gojn/internal/security/redact"
 )
 
 // configuration answers /conf (Java org.apache.hadoop.conf.ConfServlet). 3.x takes the form from the Accept header and

@@ -10,7 +10,7 @@ import (
 
 // Health is the answer of /health. It is made from memory: nothing that can block.
 type Health struct {
-	// Status is "ok", or "degraded" if a journal is. The handler sets it.
+	// Status is "ok", or "degraded" if a journal is or the node has Problems. The handler sets it.
 	Status string `json:"status"`
 	// Ready: the node has started, takes calls and is not stopping.
 	Ready    bool            `json:"ready"`
@@ -19,8 +19,10 @@ type Health struct {
 	Release string `json:"release,omitempty"`
 	// Asked are the ids of journals that clients have asked for and that are not on this node. They do not make it degraded.
 	Asked []string `json:"asked,omitempty"`
-	// Downloads are the last attempts to fetch from the other nodes. They do not make the node degraded: the cause may be there.
+	// Downloads are the last attempts to fetch from the other nodes.
 	Downloads []Download `json:"downloads,omitempty"`
+	// LoginError is why the node gets no Kerberos ticket of its own.
+	LoginError string `json:"loginError,omitempty"`
 }
 
 // JournalHealth is the state of one journal. It is degraded if it has Problems.
@@ -57,6 +59,8 @@ type Download struct {
 	Node  string    `json:"node"` // its RPC address
 	At    time.Time `json:"at"`
 	Error string    `json:"error,omitempty"`
+	// Reachable: the node answers by RPC. Only then does an Error make this node degraded.
+	Reachable bool `json:"reachable"`
 }
 
 // Sync is how far a journal's gaps are filled from other nodes.
@@ -130,12 +134,33 @@ func (j JournalHealth) Summary() string {
 // OK reports whether the journal is in order.
 func (j JournalHealth) OK() bool { return len(j.problems()) == 0 }
 
-// OK reports whether all journals of the node are in order.
-func (h Health) OK() bool {
+// FailedDownloads are those from nodes that are up.
+func (h Health) FailedDownloads() []Download {
+	return slices.DeleteFunc(slices.Clone(h.Downloads), func(d Download) bool { return d.Error == "" || !d.Reachable })
+}
+
+// Problems are the reasons for which the node is degraded whatever its journals are. It serves its writers all the same, and a
+// restart does not help: it may fail when a recovery needs another node's segment.
+func (h Health) Problems() []string {
+	var list []string
+	if h.LoginError != "" {
+		list = append(list, "no Kerberos ticket: "+h.LoginError)
+	}
+	for _, d := range h.FailedDownloads() {
+		list = append(list, "no downloads from "+d.Node+": "+d.Error)
+	}
+	return list
+}
+
+// JournalsOK reports whether all journals of the node are in order.
+func (h Health) JournalsOK() bool {
 	return !slices.ContainsFunc(h.Journals, func(j JournalHealth) bool { return !j.OK() })
 }
 
-// health answers /health: 200 if all journals are in order, else 503.
+// OK reports whether the node and all its journals are in order.
+func (h Health) OK() bool { return h.JournalsOK() && len(h.Problems()) == 0 }
+
+// health answers /health: 200 if all is in order, else 503.
 func (h *handler) health(w http.ResponseWriter, r *http.Request) {
 	state := h.conf.Health()
 	state.Status = statusWord(state.OK())

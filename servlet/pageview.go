@@ -95,6 +95,9 @@ func viewOf(p Page, jid string, now time.Time) pageView {
 	case degraded > 0:
 		v.Degraded = fmt.Sprintf("Degraded: %d of %d journals", degraded, len(states))
 	}
+	if problems := p.Health.Problems(); len(problems) > 0 {
+		v.Degraded = cmp.Or(v.Degraded, "Degraded") + "; " + shown(problems[0])
+	}
 	slices.SortStableFunc(states, func(a, b journalState) int {
 		return cmp.Or(cmp.Compare(b.urgency, a.urgency), cmp.Compare(a.health.JournalID, b.health.JournalID))
 	})

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"os/user"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -15,6 +14,7 @@ import (
 	"gojn/internal/admin"
 	"gojn/internal/daemon"
 	"gojn/internal/hadoopconf"
+	"gojn/internal/osuser"
 	"gojn/jnserver/journal"
 	"gojn/storage/vfs"
 )
@@ -116,8 +116,8 @@ func journalDir(settings *hadoopconf.JournalNode, jid string) (string, error) {
 // currentUser is the user that runs the command, and the machine.
 func currentUser() string {
 	name := fmt.Sprintf("user id %d", os.Getuid())
-	if u, err := user.Current(); err == nil {
-		name = u.Username
+	if u, err := osuser.Current(); err == nil {
+		name = u.Name
 	}
 	if sudo := os.Getenv("SUDO_USER"); sudo != "" {
 		name += " (" + sudo + ")"

@@ -21,7 +21,7 @@ import (
 	"gojn/internal/daemon"
 	"gojn/internal/hadoopconf"
 	"gojn/internal/nodeclient"
-	"gojn/internal/nodetls"
+	"gojn/internal/security/ssl"
 	"gojn/servlet"
 )
 
@@ -29,7 +29,7 @@ func healthCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "health",
 		Usage: "ask the running node whether all is well: exit code 0 or 1",
-		UsageText: `journalnode health [--in-quorum] [--config DIR] [-D key=value]... [-conf FILE]... [--url URL]... [--timeout DURATION]
+		UsageText: `journalnode health [--in-quorum | --journals] [--config DIR] [-D key=value]... [-conf FILE]... [--url URL]... [--timeout DURATION]
 
 Asks the running node for /health and prints one line. The exit code is 0 if all is well; it is 1 if not, if the node does not answer, and
 if an argument is wrong. For health checks of containers: no shell is needed.
@@ -43,6 +43,8 @@ ssl-client.xml says.`,
 		Flags: append(configFlags(),
 			&cli.BoolFlag{Name: "in-quorum",
 				Usage: "ask for /in-quorum instead, for rolling restarts: exit code 0 if the next node may be restarted, 1 if not or not known"},
+			&cli.BoolFlag{Name: "journals",
+				Usage: "let only the journals decide the exit code, not the login or downloads: for checks that restart the node"},
 			&cli.StringSliceFlag{Name: "url", Usage: "ask the node at `URL`, for example http://jn1:8480"},
 			&cli.StringFlag{Name: "timeout", Value: "5s", Usage: "answer within `DURATION`, for example 500ms"}),
 		Action: health,
@@ -56,7 +58,10 @@ const exitUnhealthy = 1
 func health(c *cli.Context) error {
 	stdout := c.App.Writer
 	nodes, timeout, err := healthArguments(c)
-	ask, good, bad := askHealth, "healthy: ", "unhealthy: "
+	ask := func(ctx context.Context, node nodeclient.Client) (string, error) {
+		return askHealth(ctx, node, c.Bool("journals"))
+	}
+	good, bad := "healthy: ", "unhealthy: "
 	if c.Bool("in-quorum") {
 		ask, good, bad = askInQuorum, "in quorum: ", "not in quorum: "
 	}
@@ -110,12 +115,14 @@ func healthArguments(c *cli.Context) (nodes []nodeclient.Client, timeout time.Du
 }
 
 // askHealth describes a healthy node; the error describes any other.
-func askHealth(ctx context.Context, node nodeclient.Client) (string, error) {
+func askHealth(ctx context.Context, node nodeclient.Client, onlyJournals bool) (string, error) {
 	h, status, err := node.Health(ctx)
 	if err != nil {
 		return "", err
 	}
 	text, ok := "", status == http.StatusOK && h.Status == "ok"
+	excused := onlyJournals && h.JournalsOK() && len(h.Problems()) > 0
+	ok = ok || excused
 	switch {
 	case !ok:
 		text = fmt.Sprintf("%s (%d %s): %s", h.Status, status, http.StatusText(status), joinReasons(problems(h)))
@@ -125,6 +132,9 @@ func askHealth(ctx context.Context, node nodeclient.Client) (string, error) {
 		text = "1 journal in order"
 	default:
 		text = fmt.Sprintf("%d journals in order", len(h.Journals))
+	}
+	if excused {
+		text += "; " + joinReasons(h.Problems())
 	}
 	var notWriting []string
 	for _, j := range h.Journals {
@@ -151,7 +161,7 @@ func problems(h servlet.Health) []string {
 			list = append(list, j.JournalID+": "+text)
 		}
 	}
-	return list
+	return append(list, h.Problems()...)
 }
 
 // joinReasons bounds what is printed.
@@ -205,12 +215,12 @@ func healthNodes(urls []string, o hadoopconf.Options) ([]nodeclient.Client, erro
 		}
 		var own nodeclient.Client
 		if own.URL, err = configuredURL(settings); err == nil && strings.HasPrefix(own.URL, "https:") {
-			own.TLS, own.TLSHint, err = nodetls.ForLocalNode(settings)
+			own.TLS, own.TLSHint, err = ssl.ForLocalNode(settings)
 		}
 		return []nodeclient.Client{own}, err
 	}
 	var nodes []nodeclient.Client
-	var client *nodetls.Client
+	var client *ssl.NodeClient
 	for _, text := range urls {
 		base, err := checkURL(text)
 		if err != nil {
@@ -223,7 +233,7 @@ func healthNodes(urls []string, o hadoopconf.Options) ([]nodeclient.Client, erro
 				if err != nil {
 					return nil, err
 				}
-				client = nodetls.NewClient(settings.HTTPSClient, slog.New(slog.DiscardHandler))
+				client = ssl.NewNodeClient(settings.HTTPSClient, slog.New(slog.DiscardHandler))
 			}
 			if node.TLS, err = client.Config(context.Background(), u.Hostname()); err != nil {
 				return nil, err

@@ -95,7 +95,7 @@ func TestStartFailures(t *testing.T) {
 				return []string{"hadoop.security.authorization", "true",
 					"hadoop.security.group.mapping", "org.apache.hadoop.security.LdapGroupsMapping"}
 			},
-			want: words("hadoop.security.group.mapping = 'org.apache.hadoop.security.LdapGroupsMapping'", "not supported yet", "name users")},
+			want: words("hadoop.security.group.mapping = 'org.apache.hadoop.security.LdapGroupsMapping'", "not supported", "name users")},
 		{name: "HTTPS without ssl-server.xml",
 			keys: func(*testing.T) []string { return []string{"dfs.http.policy", "HTTPS_ONLY"} },
 			want: words("dfs.https.server.keystore.resource = 'ssl-server.xml'", "no such file: no configuration directory is given")},

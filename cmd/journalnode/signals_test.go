@@ -18,8 +18,8 @@ import (
 	"golang.org/x/sys/unix"
 
 	"gojn/hadooprpc"
-	"gojn/internal/keystore"
 	"gojn/internal/nodetest"
+	"gojn/internal/security/keystore"
 	"gojn/jnserver"
 )
 

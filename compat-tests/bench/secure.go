@@ -9,7 +9,8 @@ import (
 	"gojn/compat-tests/hadoop"
 	"gojn/compat-tests/wire"
 	"gojn/hadooprpc"
-	"gojn/internal/kerberos"
+	"gojn/internal/security/kerberos"
+	"gojn/internal/security/krb5conf"
 )
 
 // secureName begins the names of the scenarios on secure nodes.
@@ -85,7 +86,7 @@ func (b *bench) startRealm(ctx context.Context) (*kerberos.Login, error) {
 			return nil, err
 		}
 	}
-	conf, err := kerberos.LoadConfig(b.realm.Realm.Config)
+	conf, err := krb5conf.Load(b.realm.Realm.Config, krb5conf.Options{})
 	if err != nil {
 		return nil, err
 	}

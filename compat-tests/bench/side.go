@@ -9,7 +9,7 @@ import (
 	"sync"
 
 	"gojn/compat-tests/hadoop"
-	"gojn/internal/kerberos"
+	"gojn/internal/security/kerberos"
 )
 
 // side is one implementation with its nodes, all on one file system.

@@ -19,30 +19,40 @@ type Release struct {
 	jvm []string
 }
 
+// openJDK gives releases from before Java's modules what they take from inside the JDK.
+var openJDK = []string{
+	"--add-exports=java.security.jgss/sun.security.krb5=ALL-UNNAMED",
+	"--add-opens=java.security.jgss/sun.security.krb5=ALL-UNNAMED",
+	"--add-opens=java.base/java.lang=ALL-UNNAMED",
+	"--add-opens=java.base/java.nio=ALL-UNNAMED",
+	"--add-opens=java.base/java.util=ALL-UNNAMED",
+	"--add-opens=java.base/java.io=ALL-UNNAMED",
+	"--add-opens=java.base/java.net=ALL-UNNAMED",
+	"--add-opens=java.base/sun.nio.ch=ALL-UNNAMED",
+}
+
+var (
+	withClient = []string{"hadoop-common", "hadoop-hdfs", "hadoop-hdfs-client"}
+	openLang   = []string{"--add-opens=java.base/java.lang=ALL-UNNAMED"}
+	activation = []string{"com.sun.activation:javax.activation:1.2.0"} // which left the JDK in 11
+)
+
 // The releases that are supported.
 var (
 	Hadoop277 = Release{Version: "2.7.7", artifacts: []string{"hadoop-common", "hadoop-hdfs"}, pinned: []string{
 		"org.apache.httpcomponents:httpclient:4.2.5", // a standby's upload of an image needs its URIBuilder
 		"org.apache.httpcomponents:httpcore:4.2.5",
-	}, jvm: []string{
-		"--add-exports=java.security.jgss/sun.security.krb5=ALL-UNNAMED",
-		"--add-opens=java.security.jgss/sun.security.krb5=ALL-UNNAMED",
-		"--add-opens=java.base/java.lang=ALL-UNNAMED",
-		"--add-opens=java.base/java.nio=ALL-UNNAMED",
-		"--add-opens=java.base/java.util=ALL-UNNAMED",
-		"--add-opens=java.base/java.io=ALL-UNNAMED",
-		"--add-opens=java.base/java.net=ALL-UNNAMED",
-		"--add-opens=java.base/sun.nio.ch=ALL-UNNAMED",
-	}}
-	Hadoop342 = Release{
-		Version: "3.4.2", artifacts: []string{"hadoop-common", "hadoop-hdfs", "hadoop-hdfs-client"},
-		jvm: []string{"--add-opens=java.base/java.lang=ALL-UNNAMED"},
-	}
-	Hadoop350 = Release{
-		Version: "3.5.0", artifacts: []string{"hadoop-common", "hadoop-hdfs", "hadoop-hdfs-client"},
-		jvm: []string{"--add-opens=java.base/java.lang=ALL-UNNAMED"},
-	}
+	}, jvm: openJDK}
+	Hadoop2102 = Release{Version: "2.10.2", artifacts: withClient, jvm: openJDK}
+	Hadoop314  = Release{Version: "3.1.4", artifacts: withClient, pinned: activation, jvm: openJDK}
+	Hadoop324  = Release{Version: "3.2.4", artifacts: withClient, jvm: openJDK}
+	Hadoop336  = Release{Version: "3.3.6", artifacts: withClient, jvm: openLang}
+	Hadoop342  = Release{Version: "3.4.2", artifacts: withClient, jvm: openLang}
+	Hadoop350  = Release{Version: "3.5.0", artifacts: withClient, jvm: openLang}
 )
 
-// Releases returns every release, oldest first.
+// Releases returns those that most scenarios run on, oldest first: the oldest and the two newest.
 func Releases() []Release { return []Release{Hadoop277, Hadoop342, Hadoop350} }
+
+// Between returns the releases between those that people run, oldest first.
+func Between() []Release { return []Release{Hadoop2102, Hadoop314, Hadoop336} }

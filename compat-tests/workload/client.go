@@ -14,7 +14,7 @@ import (
 
 	"github.com/colinmarc/hdfs/v2"
 
-	"gojn/internal/kerberos"
+	"gojn/internal/security/kerberos"
 )
 
 // callTimeout bounds one exchange with a NameNode or DataNode. It is longer than a NameNode waits for its quorum.
@@ -53,7 +53,12 @@ func Connect(addresses ...string) (*hdfs.Client, error) { return ConnectAs(nil, 
 // ConnectAs is Connect to a secure cluster, whose NameNodes are nn/_HOST, if login is not nil.
 func ConnectAs(login *kerberos.Login, addresses ...string) (*hdfs.Client, error) {
 	if login != nil {
-		client, err := login.Client()
+		var services []string
+		for _, address := range addresses {
+			host, _, _ := net.SplitHostPort(address)
+			services = append(services, "nn/"+host)
+		}
+		client, err := login.Client(context.Background(), services...)
 		if err != nil {
 			return nil, err
 		}

@@ -14,7 +14,7 @@ import (
 	"github.com/colinmarc/hdfs/v2"
 
 	"gojn/compat-tests/oracle"
-	"gojn/internal/kerberos"
+	"gojn/internal/security/kerberos"
 )
 
 // folders is how many directories a client spreads its objects over.

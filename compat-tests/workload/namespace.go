@@ -9,7 +9,7 @@ import (
 	"github.com/colinmarc/hdfs/v2"
 
 	"gojn/compat-tests/oracle"
-	"gojn/internal/kerberos"
+	"gojn/internal/security/kerberos"
 )
 
 const (

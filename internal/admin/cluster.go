@@ -19,8 +19,8 @@ import (
 
 	"gojn/internal/hadoopconf"
 	"gojn/internal/nodeclient"
-	"gojn/internal/nodetls"
 	"gojn/internal/peers"
+	"gojn/internal/security/ssl"
 	"gojn/servlet"
 	"gojn/storage/vfs"
 )
@@ -49,7 +49,7 @@ type Cluster struct {
 
 	options Options
 	peers   *peers.Peers
-	tls     *nodetls.Client
+	tls     *ssl.NodeClient
 	logins
 }
 
@@ -64,7 +64,7 @@ func Open(ctx context.Context, o Options) (*Cluster, error) {
 		return nil, err
 	}
 	c := &Cluster{Conf: conf, Settings: s, FS: cmp.Or(o.FS, vfs.OS()), options: o, logins: logIn(s),
-		tls: nodetls.NewClient(s.HTTPSClient, slog.New(slog.DiscardHandler))}
+		tls: ssl.NewNodeClient(s.HTTPSClient, slog.New(slog.DiscardHandler))}
 	config := peers.Config{SharedEdits: s.SharedEdits, Timeout: o.Timeout, SourceTimeout: o.Timeout, Dial: o.Dial,
 		Listen: peers.ListenAddress(ctx, s.RPC.Listen())}
 	c.node.Secure(&config)

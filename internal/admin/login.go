@@ -4,13 +4,12 @@ import (
 	"fmt"
 	"net/http"
 	"os"
-	"slices"
 	"strings"
 
 	"gojn/internal/hadoopconf"
-	"gojn/internal/kerberos"
 	"gojn/internal/nodeclient"
-	"gojn/internal/principals"
+	"gojn/internal/security/kerberos"
+	"gojn/internal/security/principals"
 )
 
 // logins are who a command is on a secure cluster. All are nil without Kerberos.
@@ -25,7 +24,7 @@ func logIn(s *hadoopconf.JournalNode) (l logins) {
 	if !s.Security.Kerberos {
 		return l
 	}
-	conf, err := kerberos.LoadConfig(kerberos.ConfigFile(os.Getenv))
+	conf, err := s.Security.LoadKrb5Conf()
 	if err != nil {
 		return logins{noTicket: fmt.Errorf("krb5.conf cannot be read: %w", err)}
 	}
@@ -34,7 +33,7 @@ func logIn(s *hadoopconf.JournalNode) (l logins) {
 		nodes += "@" + conf.DefaultRealm()
 	}
 	if keytab, err := kerberos.OpenKeytab(s.Security.Keytab.Value); err == nil {
-		if own := principals.WithHost(nodes, principals.OwnName(s.RPC.Address.Host)); slices.Contains(keytab.Principals(), own) {
+		if own := principals.WithHost(nodes, principals.OwnName(s.RPC.Address.Host)); keytab.Has(own) {
 			l.node = &nodeclient.Credentials{Login: kerberos.NewLogin(own, keytab, conf), NodePrincipal: nodes, Protection: s.Security.Protection}
 		}
 	}

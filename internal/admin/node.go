@@ -68,7 +68,8 @@ type Node struct {
 	// Health is that of a gojn node.
 	Health *servlet.JournalHealth `json:"health,omitempty"`
 
-	noSuchHost bool // the name server has answered that its name does not exist
+	degraded   []string // why a gojn node is, besides its journals
+	noSuchHost bool     // the name server has answered that its name does not exist
 }
 
 // ErrNotListed is why a formatted node that answers is not Listed.
@@ -211,7 +212,7 @@ func (c *Cluster) askHTTP(ctx context.Context, n *Node, jid string) error {
 }
 
 func (n *Node) takeHealth(ctx context.Context, client nodeclient.Client, health servlet.Health, jid string) error {
-	n.Kind, n.Release, n.Writing = Gojn, health.Release, WritingNo
+	n.Kind, n.Release, n.Writing, n.degraded = Gojn, health.Release, WritingNo, health.Problems()
 	if i := slices.IndexFunc(health.Journals, func(j servlet.JournalHealth) bool { return j.JournalID == jid }); i >= 0 {
 		n.Health = &health.Journals[i]
 		n.Votes = n.Formatted && n.Health.VoteError == ""

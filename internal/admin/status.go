@@ -117,6 +117,7 @@ func judge(first, now Quorum) Status {
 		if n.Health != nil {
 			node.Problems = append(node.Problems, slices.DeleteFunc(n.Health.Problems(), func(p string) bool { return p == reason })...)
 		}
+		node.Problems = append(node.Problems, n.degraded...)
 		if len(node.Gaps) > 0 {
 			node.Problems = append(node.Problems, "lacks txids "+ListRanges(node.Gaps))
 		}

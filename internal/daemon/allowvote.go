@@ -13,9 +13,10 @@ import (
 
 	"gojn/internal/hadoopconf"
 	"gojn/internal/nodeclient"
-	"gojn/internal/nodetls"
 	"gojn/internal/peers"
 	"gojn/internal/quorum"
+	"gojn/internal/security/access"
+	"gojn/internal/security/ssl"
 	"gojn/jnserver"
 	"gojn/storage"
 	"gojn/storage/vfs"
@@ -92,20 +93,20 @@ func (o Options) checkAllowVote(s *hadoopconf.JournalNode, jid string) (atRisk [
 	ctx, cancel := context.WithTimeout(context.Background(), askVotersTimeout)
 	defer cancel()
 	address, noLog := s.RPC.Address, slog.New(slog.DiscardHandler)
-	id, err := newIdentity(s, noLog)
+	as, err := access.Credentials(s)
 	if err != nil {
 		return nil, 0, err
 	}
-	others := o.newPeers(s, id, peers.NewProcess(), peers.ListenAddress(ctx, s.RPC.Listen()), nil, noLog)
+	others := o.newPeers(s, as, peers.NewProcess(), peers.ListenAddress(ctx, s.RPC.Listen()), nil, noLog)
 	defer others.Close()
-	clientTLS := nodetls.NewClient(s.HTTPSClient, noLog)
+	clientTLS := ssl.NewNodeClient(s.HTTPSClient, noLog)
 	voters, err := others.Voters(ctx, jid, peers.Peer{Host: address.Host, Port: address.Port},
 		func(ctx context.Context, base string) (storage.Epoch, error) {
 			u, err := url.Parse(base)
 			if err != nil {
 				return 0, err
 			}
-			client := nodeclient.Client{URL: base, Identify: id.credentials().AddTicket, Dial: o.Dial}
+			client := nodeclient.Client{URL: base, Identify: as.AddTicket, Dial: o.Dial}
 			if u.Scheme == "https" {
 				if client.TLS, err = clientTLS.Config(ctx, u.Hostname()); err != nil {
 					return 0, err

@@ -16,7 +16,7 @@ func (d *Daemon) beans(process *jmx.Process, conf hadoopconf.HTTPServer) []jmx.B
 	if d.syncer != nil {
 		beans = append(beans, d.syncer.Beans()...)
 	}
-	beans = slices.Concat(beans, d.rpcBeans(), []jmx.Bean{d.rpcAccess.ugi.bean(d.info.HostName)}, process.Beans(time.Now()))
+	beans = slices.Concat(beans, d.rpcBeans(), []jmx.Bean{d.access.Bean(d.info.HostName)}, process.Beans(time.Now()))
 	if conf.Metrics {
 		beans = append(beans, d.http.Bean(process.Name, process.Hostname, d.webPort()))
 	}

@@ -14,10 +14,11 @@ import (
 
 	"gojn/hadooprpc"
 	"gojn/internal/hadoopconf"
-	"gojn/internal/nodetls"
 	"gojn/internal/peers"
 	"gojn/internal/peerwatch"
 	"gojn/internal/rpcmetrics"
+	"gojn/internal/security/access"
+	"gojn/internal/security/ssl"
 	"gojn/jnserver"
 	"gojn/jnserver/journal"
 	"gojn/servlet"
@@ -54,9 +55,9 @@ type Daemon struct {
 	warnings []string // for the page at /
 
 	// These are read again while the node runs.
-	rpcAccess *rpcAccess
-	serverTLS *nodetls.Server // nil: no HTTPS
-	clientTLS *nodetls.Client
+	access    *access.Rules
+	serverTLS *ssl.NodeServer // nil: no HTTPS
+	clientTLS *ssl.NodeClient
 
 	failed       chan error // gets one error of each server that ends by itself
 	running      sync.WaitGroup
@@ -69,16 +70,8 @@ type Daemon struct {
 func (o Options) start(s *hadoopconf.JournalNode, conf *hadoopconf.Configuration, fsys vfs.FS, log *slog.Logger) (*Daemon, error) {
 	d := &Daemon{release: s.Release, began: time.Now(), failed: make(chan error, 3), grace: stopGrace, limit: stopLimit}
 	log.Info("STARTUP_MSG: Starting JournalNode", "version", o.Build, "pid", os.Getpid())
-	identity, err := newIdentity(s, log)
-	if err != nil {
-		return nil, err
-	}
-	d.identity = identity
-	if d.rpcAccess, err = newRPCAccess(s, identity, log); err != nil {
-		return nil, err
-	}
-	httpAccess, err := newHTTPAccess(s, identity, d.rpcAccess, log)
-	if err != nil {
+	var err error
+	if d.access, err = access.New(s, log); err != nil {
 		return nil, err
 	}
 	logDescriptors(s, log)
@@ -86,14 +79,14 @@ func (o Options) start(s *hadoopconf.JournalNode, conf *hadoopconf.Configuration
 		return nil, err
 	}
 	if s.HTTPPolicy.HTTPS() {
-		if d.serverTLS, err = nodetls.NewServer(s.HTTPS, log); err != nil {
+		if d.serverTLS, err = ssl.NewNodeServer(s.HTTPS, log); err != nil {
 			return nil, err
 		}
 	}
 	if d.clientTLS, err = newClientTLS(s, log); err != nil {
 		return nil, err
 	}
-	fetchers := o.newFetchers(s, d.clientTLS, identity, log)
+	fetchers := o.newFetchers(s, d.clientTLS, d.access.Credentials(), log)
 	web, err := o.listenHTTP(s)
 	if err != nil {
 		return nil, err
@@ -113,7 +106,7 @@ func (o Options) start(s *hadoopconf.JournalNode, conf *hadoopconf.Configuration
 	}
 	config.Background = d.running.Go
 	config.Process = peers.NewProcess()
-	d.peers = o.newPeers(s, identity, config.Process, rpc.Addr, func(jid string) string { return d.node.Nameservice(jid) }, log)
+	d.peers = o.newPeers(s, d.access.Credentials(), config.Process, rpc.Addr, func(jid string) string { return d.node.Nameservice(jid) }, log)
 	config.Peers, config.Holders = d.peers, d.peers
 	configured, _ := d.peers.Journals() // the syncer logs what is wrong with the keys
 	for _, j := range configured {
@@ -133,7 +126,7 @@ func (o Options) start(s *hadoopconf.JournalNode, conf *hadoopconf.Configuration
 		HostName: hostName(), HostAndPort: net.JoinHostPort(s.RPC.Address.Host, portOf(rpc.Addr())), Version: o.Version,
 	}
 	pages := d.handlerConfig(s, conf, log)
-	pages.Access = httpAccess
+	pages.Access = d.access.HTTP()
 	d.http = newHTTPServer(s, pages, log)
 	d.metrics = newRPCMetrics(s, d.node, d.info.HostName, d.began)
 	d.rpc = newRPCServer(s, d.node, d.metrics, log)
@@ -141,12 +134,12 @@ func (o Options) start(s *hadoopconf.JournalNode, conf *hadoopconf.Configuration
 		d.metrics.CallSent(c)
 		d.nodeMetrics.CallSent(c)
 	}
-	identity.secure(d.rpc)
-	d.rpcAccess.install(d.rpc)
+	d.access.Secure(d.rpc)
 
 	watching, stopWatching := context.WithCancel(context.Background())
 	d.stopWatching = stopWatching
-	watchers := []func(context.Context){d.watch.Run, d.downloads.run, d.disks.run, d.calls.run, httpAccess.tryTicket, identity.watchKeytabs}
+	watchers := []func(context.Context){d.watch.Run, d.downloads.run, d.disks.run, d.calls.run,
+		func(ctx context.Context) { d.access.Run(ctx, d.peers.Dialed) }}
 	if s.Scrub.Bandwidth > 0 {
 		watchers = append(watchers, func(ctx context.Context) { scrub(ctx, d.node.Journals, s.Scrub, log) })
 	}

@@ -2,8 +2,6 @@
 //
 //	daemon.go        starts and stops everything
 //	rpc.go, http.go  the two servers; listen.go opens their ports
-//	rpcaccess.go     which clients may open RPC connections; httpaccess.go, httptickets.go: which may see which page
-//	kerberos.go      this node's principal, keytabs and rules for user names
 //	health.go        /health; status.go: the line of systemctl status
 //	inquorum.go      /in-quorum, from what internal/peerwatch says of each journal
 //	events.go        the log lines of the journals

@@ -10,6 +10,7 @@ import (
 	"math"
 	"net/url"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -21,8 +22,8 @@ import (
 
 const (
 	downloadCheckDelay    = 10 * time.Second // so that the other nodes have time to start
-	downloadCheckInterval = 10 * time.Minute
-	downloadCheckRetry    = time.Minute      // after a failure
+	downloadCheckInterval = time.Minute
+	downloadCheckRetry    = 10 * time.Second // after a failure that makes this node degraded
 	downloadTimeout       = 20 * time.Second // for one node
 )
 
@@ -55,7 +56,7 @@ func (c *downloadCheck) run(ctx context.Context) {
 	}
 }
 
-// checkAll checks each node once, for its first journal, and reports whether all succeeded.
+// checkAll checks each node once, for its first journal, and reports whether all that are up have served.
 func (c *downloadCheck) checkAll(ctx context.Context) bool {
 	journals, _ := c.peers.Journals() // the syncer logs what is wrong with the keys
 	results := map[peers.Peer]servlet.Download{}
@@ -69,16 +70,15 @@ func (c *downloadCheck) checkAll(ctx context.Context) bool {
 			if _, checked := results[peer]; checked {
 				continue
 			}
-			err := c.check(ctx, peer, j)
+			reachable, err := c.check(ctx, peer, j)
 			if ctx.Err() != nil {
 				return false
 			}
 			if remote := (*hadooprpc.RemoteError)(nil); errors.As(err, &remote) && remote.Class == string(javaerr.JournalNotFormatted) {
-				ok = false // only then does it say where it serves HTTP
-				continue
+				continue // it does not say where it serves HTTP
 			}
-			result := servlet.Download{Node: peer.String(), At: time.Now(), Error: errorText(err)}
-			ok = ok && err == nil
+			result := servlet.Download{Node: peer.String(), At: time.Now(), Error: strings.Join(strings.Fields(errorText(err)), " "), Reachable: reachable}
+			ok = ok && (err == nil || !reachable)
 			results[peer] = result
 		}
 	}
@@ -88,7 +88,7 @@ func (c *downloadCheck) checkAll(ctx context.Context) bool {
 	c.mu.Unlock()
 	for peer, now := range results {
 		switch last := before[peer]; {
-		case now.Error != "" && now.Error != last.Error:
+		case now.Error != "" && (last.Error == "" || now.Reachable != last.Reachable): // the text may have a port or a time in it
 			c.log.Warn("segments cannot be downloaded from another node, which a recovery may need", "peer", peer, "error", now.Error)
 		case now.Error == "" && last.Error != "":
 			c.log.Info("segments can be downloaded from the other node again", "peer", peer)
@@ -97,14 +97,24 @@ func (c *downloadCheck) checkAll(ctx context.Context) bool {
 	return ok
 }
 
-func (c *downloadCheck) check(ctx context.Context, peer peers.Peer, j peers.Journal) error {
-	ctx, cancel := context.WithTimeout(ctx, downloadTimeout)
-	defer cancel()
-	state, err := c.peers.JournalState(ctx, peer, j)
-	if err != nil {
-		return err
+// check asks a node again after a failure: it may just have stopped.
+func (c *downloadCheck) check(ctx context.Context, peer peers.Peer, j peers.Journal) (reachable bool, err error) {
+	ask := func() (peers.State, error) {
+		ctx, cancel := context.WithTimeout(ctx, downloadTimeout)
+		defer cancel()
+		return c.peers.JournalState(ctx, peer, j)
 	}
-	return c.fetcher.Try(ctx, fmt.Sprintf("%s/getJournal?jid=%s&segmentTxId=%d", state.URL, url.QueryEscape(j.ID), math.MaxInt64))
+	state, err := ask()
+	if err != nil {
+		return false, err
+	}
+	trying, cancel := context.WithTimeout(ctx, downloadTimeout)
+	defer cancel()
+	if err = c.fetcher.Try(trying, fmt.Sprintf("%s/getJournal?jid=%s&segmentTxId=%d", state.URL, url.QueryEscape(j.ID), math.MaxInt64)); err == nil {
+		return true, nil
+	}
+	_, down := ask()
+	return down == nil, err
 }
 
 // results are for /health.

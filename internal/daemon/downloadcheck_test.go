@@ -39,4 +39,11 @@ func TestDownloads(t *testing.T) {
 		t.Errorf("from a node without HTTP: %q", reason)
 	}
 	n.log.Await(t, nil, 1, "segments cannot be downloaded from another node", closed.addr())
+	if _, page := nodetest.Get(t, n.webURL+"/metrics"); !strings.Contains(page, "gojn_downloads_failing 1") || len(n.health().Problems()) != 1 {
+		t.Errorf("the node is not degraded: %q", n.health().Problems())
+	}
+	closed.end()
+	if !n.downloads.checkAll(t.Context()) || len(n.health().Problems()) != 0 {
+		t.Errorf("a node that is down makes this one degraded: %q", n.health().Problems())
+	}
 }

@@ -113,11 +113,14 @@ func recoveryText(a journal.RecoveryAnswer) string {
 	return a.Segment.String()
 }
 
+// auditedRefusals is how many refused calls have a log line of their own in a minute.
+const auditedRefusals = 1000
+
 // logAudit returns what logs one line for each call that removes or replaces edits or a promise. Those that are refused change
 // nothing: they are logged once a minute for each client and cause.
 func logAudit(log *slog.Logger) func(jnserver.AuditRecord) {
 	log = logging.Named(log, logging.Audit)
-	refusals := loglimit.New(log, time.Minute, refusalKeys, time.Now)
+	refusals := loglimit.New(log, time.Minute, auditedRefusals, time.Now)
 	return func(r jnserver.AuditRecord) {
 		attrs := func(result string) []any {
 			return []any{"op", r.Op, "jid", r.JournalID, "user", r.User, "from", r.Client,

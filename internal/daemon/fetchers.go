@@ -8,7 +8,8 @@ import (
 
 	"gojn/internal/hadoopconf"
 	"gojn/internal/loglimit"
-	"gojn/internal/nodetls"
+	"gojn/internal/nodeclient"
+	"gojn/internal/security/ssl"
 	"gojn/servlet"
 )
 
@@ -25,14 +26,14 @@ func orForever(d time.Duration) time.Duration {
 
 // fetchers make the clients that download segments from other nodes.
 type fetchers struct {
-	tls      *nodetls.Client
-	identity *identity
-	dial     func(ctx context.Context, network, address string) (net.Conn, error)
-	plain    func(host string) // called for each download without TLS
+	tls   *ssl.NodeClient
+	as    *nodeclient.Credentials
+	dial  func(ctx context.Context, network, address string) (net.Conn, error)
+	plain func(host string) // called for each download without TLS
 }
 
-func (o Options) newFetchers(s *hadoopconf.JournalNode, tls *nodetls.Client, id *identity, log *slog.Logger) *fetchers {
-	f := &fetchers{tls: tls, identity: id, dial: o.Dial}
+func (o Options) newFetchers(s *hadoopconf.JournalNode, tls *ssl.NodeClient, as *nodeclient.Credentials, log *slog.Logger) *fetchers {
+	f := &fetchers{tls: tls, as: as, dial: o.Dial}
 	if !s.HTTPPolicy.HTTP() {
 		// As in Java it is fetched all the same: nodes are changed to HTTPS one after the other.
 		once := loglimit.New(log, 24*time.Hour, 100, time.Now)
@@ -48,12 +49,12 @@ func (o Options) newFetchers(s *hadoopconf.JournalNode, tls *nodetls.Client, id 
 func (f *fetchers) fetcher(timeout time.Duration) *servlet.Fetcher {
 	timeout = orForever(timeout)
 	return &servlet.Fetcher{ConnectTimeout: timeout, ReadTimeout: timeout, TLS: f.tls.Config, Plain: f.plain, Dial: f.dial,
-		Identify: f.identity.credentials().AddTicket}
+		Identify: f.as.AddTicket}
 }
 
 // newClientTLS checks the key stores at once if this node serves HTTPS, as the other nodes then do, too.
-func newClientTLS(s *hadoopconf.JournalNode, log *slog.Logger) (*nodetls.Client, error) {
-	c := nodetls.NewClient(s.HTTPSClient, log)
+func newClientTLS(s *hadoopconf.JournalNode, log *slog.Logger) (*ssl.NodeClient, error) {
+	c := ssl.NewNodeClient(s.HTTPSClient, log)
 	if !s.HTTPPolicy.HTTPS() {
 		return c, nil
 	}

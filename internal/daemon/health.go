@@ -12,7 +12,8 @@ import (
 
 // health is the answer of /health.
 func (d *Daemon) health() servlet.Health {
-	h := servlet.Health{Ready: !d.stopping.Load(), Release: d.release.String(), Asked: d.node.Asked(), Downloads: d.downloads.results()}
+	h := servlet.Health{Ready: !d.stopping.Load(), Release: d.release.String(), Asked: d.node.Asked(), Downloads: d.downloads.results(),
+		LoginError: errorText(d.access.Login().Problem)}
 	for _, j := range d.journalsHealth() {
 		h.Journals = append(h.Journals, journalHealth(j))
 	}

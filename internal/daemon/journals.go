@@ -9,6 +9,7 @@ import (
 
 	"gojn/internal/hadoopconf"
 	"gojn/internal/logging"
+	"gojn/internal/nodeclient"
 	"gojn/internal/peers"
 	"gojn/jnserver"
 	"gojn/jnserver/journal"
@@ -88,13 +89,14 @@ var _ journal.PromisePeers = (*peers.Peers)(nil) // a journal finds that out at 
 // newPeers makes the client of the other nodes. listen and nameservice are called when they are needed: the node is created
 // later.
 func (o Options) newPeers(
-	s *hadoopconf.JournalNode, id *identity, process []byte, listen func() net.Addr, nameservice func(jid string) string, log *slog.Logger,
+	s *hadoopconf.JournalNode, as *nodeclient.Credentials, process []byte, listen func() net.Addr, nameservice func(jid string) string,
+	log *slog.Logger,
 ) *peers.Peers {
 	conf := peers.Config{
 		SharedEdits: s.SharedEdits,
 		Listen:      listen, Process: process, Nameservice: nameservice, Dial: o.Dial, Logger: log,
 	}
-	id.credentials().Secure(&conf)
+	as.Secure(&conf)
 	return peers.New(conf)
 }
 

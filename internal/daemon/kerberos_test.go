@@ -4,17 +4,16 @@ import (
 	"context"
 	"errors"
 	"net"
-	"os"
 	"slices"
 	"strings"
 	"testing"
 
 	"gojn/hadooprpc"
 	"gojn/internal/hadoopconf"
-	"gojn/internal/kerberos"
-	"gojn/internal/kerberos/kerberostest"
 	"gojn/internal/nodetest"
-	"gojn/internal/principals"
+	"gojn/internal/security/kerberos"
+	"gojn/internal/security/kerberos/kerberostest"
+	"gojn/internal/security/principals"
 	"gojn/jnserver"
 	"gojn/storage/vfs"
 )
@@ -227,25 +226,34 @@ func TestSecureFetchers(t *testing.T) {
 	}
 }
 
-// TestKeytabs_Watched: a keytab that cannot be read is logged once, and so is its return.
-func TestKeytabs_Watched(t *testing.T) {
-	k := kerberostest.New(t, "jn/h1")
-	log := nodetest.NewLog()
-	s := &identity{log: NewLogger(log)}
-	path := k.Keytab()
-	_, err := s.openKeytab(hadoopconf.Setting{Value: path}, "jn/h1@EXAMPLE.COM")
-	nodetest.Must(t, err)
-	problems := map[*kerberos.Keytab]string{}
-	s.checkKeytabs(problems)
-	nodetest.Must(t, os.Remove(path))
-	s.checkKeytabs(problems)
-	s.checkKeytabs(problems)
-	if got := log.Matching("level=ERROR", "a keytab cannot be read", path); len(got) != 1 {
-		t.Errorf("log:\n%s", log.Text())
-	}
-	k.WriteKeytab(path)
-	s.checkKeytabs(problems)
-	if got := log.Matching("the keytab can be read again", path); len(got) != 1 {
-		t.Errorf("log:\n%s", log.Text())
+// TestSecureFixedRealm: the JVM's properties name the realm and its KDCs, and krb5.conf may then be missing.
+func TestSecureFixedRealm(t *testing.T) {
+	r := newRealm(t)
+	t.Setenv("KRB5_CONFIG", t.TempDir()+"/none")
+	wantSaid(t, "without them", r.refusal(), "krb5.conf cannot be read")
+	n := r.node(principal, "jn/h1", "java.security.krb5.realm", "EXAMPLE.COM", "java.security.krb5.kdc", "a..b:c..d") // no names to ask for
+	wantSaid(t, "call", r.call(n, caller{}), "")
+	n.log.Await(t, nil, 1, "the node cannot log in", "a..b:88", "c..d:88")
+}
+
+// TestSecureLoginFails: a node that cannot log in says so everywhere, also without a list of nodes. It serves its writer, keeps its
+// edits to itself, and its probes pass.
+func TestSecureLoginFails(t *testing.T) {
+	r := newRealm(t)
+	n := r.writes(r.node("dfs.journalnode.rpc-address", "h1:0", "dfs.journalnode.rpc-bind-host", "127.0.0.1"))
+	n.log.Await(t, nil, 1, "level=ERROR", "the node cannot log in", "names no KDC")
+	for page, want := range map[string]struct {
+		status int
+		text   string
+	}{
+		"/health":  {503, `"loginError": "jn/h1@EXAMPLE.COM cannot log in`},
+		"/":        {200, "no Kerberos ticket"},
+		"/metrics": {200, "gojn_login_failing 1"},
+		"/livez":   {200, ""}, "/readyz": {200, ""}, "/in-quorum": {200, ""},
+		segment + "&user.name=jn": {401, ""},
+	} {
+		if got, body := nodetest.Get(t, n.webURL+page); got.StatusCode != want.status || !strings.Contains(body, want.text) {
+			t.Errorf("%s: %d, want %d with %q:\n%.500s", page, got.StatusCode, want.status, want.text, body)
+		}
 	}
 }

@@ -49,7 +49,7 @@ var effects = map[string]func(t *testing.T){
 	"dfs.xframe.enabled":                          effectXFrame,
 	"dfs.xframe.value":                            effectXFrame,
 	"gojn.http.hosts":                             TestHTTPHosts,
-	"gojn.getjournal.needs-ticket":                TestWebAccess,
+	"gojn.getjournal.needs-ticket":                inAccess,
 	"ipc.maximum.data.length":                     effectDataLength,
 	"ipc.server.max.response.size":                effectResponseSize,
 	"ipc.server.listen.queue.size":                effectListenQueues,
@@ -110,21 +110,21 @@ var effects = map[string]func(t *testing.T){
 	"hadoop.user.group.static.mapping.overrides":            TestAuthorizationGroups,
 	"hadoop.proxyuser.<user>.*":                             TestProxyUsers,
 
-	"hadoop.security.instrumentation.requires.admin":           TestKey_Administrators,
-	"dfs.cluster.administrators":                               TestKey_Administrators,
-	"dfs.namenode.kerberos.principal":                          TestWebAccess,
-	"hadoop.security.auth_to_local":                            TestWebAccess_RecordedClients,
-	"hadoop.http.authentication.type":                          TestWebAccess,
-	"hadoop.http.authentication.simple.anonymous.allowed":      TestKey_HTTPAuthentication,
-	"hadoop.http.authentication.signature.secret.file":         TestKey_HTTPAuthentication,
-	"hadoop.http.authentication.token.validity":                TestKey_HTTPAuthentication,
-	"hadoop.http.authentication.cookie.domain":                 TestKey_HTTPAuthentication,
-	"hadoop.http.authentication.cookie.persistent":             TestKey_HTTPAuthentication,
-	"hadoop.http.authentication.kerberos.principal":            TestKey_HTTPPrincipal,
-	"hadoop.http.authentication.kerberos.keytab":               TestKey_HTTPPrincipal,
-	"dfs.journalnode.kerberos.internal.spnego.principal":       TestKey_HTTPPrincipal,
-	"dfs.web.authentication.kerberos.principal":                TestKey_HTTPPrincipal,
-	"dfs.web.authentication.kerberos.keytab":                   TestKey_HTTPPrincipal,
+	"hadoop.security.instrumentation.requires.admin":           inAccess,
+	"dfs.cluster.administrators":                               inAccess,
+	"dfs.namenode.kerberos.principal":                          inAccess,
+	"hadoop.security.auth_to_local":                            inAccess,
+	"hadoop.http.authentication.type":                          inAccess,
+	"hadoop.http.authentication.simple.anonymous.allowed":      inAccess,
+	"hadoop.http.authentication.signature.secret.file":         inAccess,
+	"hadoop.http.authentication.token.validity":                inAccess,
+	"hadoop.http.authentication.cookie.domain":                 inAccess,
+	"hadoop.http.authentication.cookie.persistent":             inAccess,
+	"hadoop.http.authentication.kerberos.principal":            inAccess,
+	"hadoop.http.authentication.kerberos.keytab":               inAccess,
+	"dfs.journalnode.kerberos.internal.spnego.principal":       inAccess,
+	"dfs.web.authentication.kerberos.principal":                inAccess,
+	"dfs.web.authentication.kerberos.keytab":                   inAccess,
 	"hadoop.security.authentication":                           TestSecureRPC,
 	"dfs.journalnode.kerberos.principal":                       TestSecureRPC,
 	"dfs.journalnode.keytab.file":                              TestSecureStart,
@@ -133,14 +133,19 @@ var effects = map[string]func(t *testing.T){
 	"dfs.namenode.kerberos.principal.<nameservice>.<namenode>": TestSecureFetchers,
 	"dfs.namenode.rpc-address":                                 TestSecureFetchers,
 	"dfs.namenode.rpc-address.<nameservice>.<namenode>":        TestSecureFetchers,
-	"fs.defaultFS": TestSecureFetchers,
+	"fs.defaultFS":             TestSecureFetchers,
+	"java.security.krb5.realm": TestSecureFixedRealm,
+	"java.security.krb5.kdc":   TestSecureFixedRealm,
 }
+
+// inAccess stands for the tests of internal/security/access.
+var inAccess func(*testing.T)
 
 // ownTests are prefixes of the keys whose effects are tests of their own.
 var ownTests = []string{"dfs.journalnode.enable.sync", "dfs.journalnode.sync.", "dfs.edit.log.transfer.",
 	"dfs.http.policy", "dfs.https.", "dfs.client.https.", "hadoop.ssl.", "hadoop.security.", "security.", "hadoop.user.group.", "hadoop.proxyuser.",
 	"hadoop.http.authentication.", "gojn.http.", "gojn.getjournal.", "dfs.cluster.", "dfs.namenode.kerberos.", "dfs.journalnode.ke", "dfs.web.",
-	"hadoop.rpc.protection", "fs.defaultFS", "gojn.log.", "hadoop.root.logger", "hadoop.log.", "hadoop.http.logs.", "hadoop.jetty."}
+	"hadoop.rpc.protection", "fs.defaultFS", "java.", "gojn.log.", "hadoop.root.logger", "hadoop.log.", "hadoop.http.logs.", "hadoop.jetty."}
 
 // TestObeyedKeys: each key that the table of configuration keys calls obeyed has an effect on a running node.
 func TestObeyedKeys(t *testing.T) {

@@ -16,7 +16,6 @@ type monitoring struct {
 	nodeMetrics *nodemetrics.Metrics
 	disks       *diskWatch
 	calls       *callWatch
-	identity    *identity // nil: no Kerberos
 }
 
 // metricsPage answers /metrics.
@@ -33,10 +32,11 @@ func (d *Daemon) countEvents(version string, log journal.Listener) journal.Liste
 
 // metricsState is what /metrics shows besides what was counted. It is made from memory.
 func (d *Daemon) metricsState() nodemetrics.State {
-	health, inQuorum := d.health(), d.inQuorum()
+	health, inQuorum, login := d.health(), d.inQuorum(), d.access.Login()
 	s := nodemetrics.State{
 		Ready: health.Ready, InQuorum: inQuorum.InQuorum, Disks: d.disks.metrics(), RPC: d.rpc.Stats(),
-		ClientCertificateEnd: d.clientTLS.NotAfter(), TicketEnd: d.identity.ticketEnd(),
+		ClientCertificateEnd: d.clientTLS.NotAfter(), TicketEnd: login.TicketEnd,
+		Kerberos: login.Kerberos, LoginFails: health.LoginError != "", DownloadsFail: len(health.FailedDownloads()),
 	}
 	s.EditsCacheUsed, s.EditsCacheSize = d.node.EditsCache()
 	if d.serverTLS != nil {

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"gojn/internal/hadoopconf"
+	"gojn/internal/security/access"
 )
 
 // siteFilesInterval is how often the configuration files are checked for changes.
@@ -49,7 +50,7 @@ func (d *Daemon) reload(why string, o hadoopconf.Options, log *slog.Logger) {
 		name   string
 		reload func(*hadoopconf.JournalNode) error
 	}{
-		{"access lists", d.rpcAccess.reload}, {"the server's key stores", d.reloadServerTLS},
+		{"access lists", d.access.Reload}, {"the server's key stores", d.reloadServerTLS},
 		{"the client's key stores", func(s *hadoopconf.JournalNode) error { return d.clientTLS.Reload(s.HTTPSClient) }},
 	} {
 		if err := part.reload(settings); err != nil {
@@ -65,16 +66,13 @@ func (d *Daemon) reload(why string, o hadoopconf.Options, log *slog.Logger) {
 
 func (d *Daemon) reloadServerTLS(s *hadoopconf.JournalNode) error {
 	if (d.serverTLS != nil) != s.HTTPPolicy.HTTPS() {
-		return needsRestart("dfs.http.policy")
+		return access.NeedsRestart("dfs.http.policy")
 	}
 	if d.serverTLS == nil {
 		return nil
 	}
 	return d.serverTLS.Reload(s.HTTPS)
 }
-
-// needsRestart is the error for a changed key that is only read at start.
-func needsRestart(key string) error { return fmt.Errorf("%s has changed: restart the node", key) }
 
 // siteFiles are the sizes and times of the configuration files: of those in use, and as they were seen last.
 type siteFiles struct{ inUse, last map[string]string }

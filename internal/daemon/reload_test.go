@@ -1,8 +1,6 @@
 package daemon
 
 import (
-	"context"
-	"net/netip"
 	"os"
 	"path/filepath"
 	"strings"
@@ -34,28 +32,10 @@ func TestReloadParts(t *testing.T) {
 	nodetest.WriteFile(t, filepath.Join(dir, "ssl-client.xml"), nodetest.SiteXML(nodetest.ClientKeys(t)))
 	reload(clientTLS, "")
 
-	reload(n.rpcAccess.reload, "")
+	reload(n.access.Reload, "")
 	nodetest.WriteFile(t, filepath.Join(dir, "hdfs-site.xml"), nodetest.SiteXML(nodetest.With(nodetest.Loopback(t.TempDir()), "hadoop.security.authorization", "true")))
-	reload(n.rpcAccess.reload, "hadoop.security.authorization has changed: restart")
+	reload(n.access.Reload, "hadoop.security.authorization has changed: restart")
 	reload(n.reloadServerTLS, "dfs.http.policy has changed: restart")
-}
-
-// TestReloadKeepsAddresses: while name servers do not answer, hosts in access lists keep their addresses.
-func TestReloadKeepsAddresses(t *testing.T) {
-	known := netip.MustParseAddr("127.0.0.1")
-	log := nodetest.NewLog()
-	g := &rpcAccess{log: NewLogger(log), hosts: map[string][]netip.Addr{"nn1": {known}}}
-	ctx, cancel := context.WithCancel(t.Context())
-	cancel()
-	if got, err := g.resolve(ctx, "nn1"); err != nil || len(got) != 1 || got[0] != known {
-		t.Errorf("%v, %v", got, err)
-	}
-	if got, err := g.resolve(ctx, "nn2"); err == nil {
-		t.Errorf("an unknown host is %v", got)
-	}
-	if len(log.Matching("it keeps its old addresses", "host=nn1")) != 1 {
-		t.Errorf("log:\n%s", log.Text())
-	}
 }
 
 // TestSiteFilesSettle: a changed configuration file is read once it has stopped changing; a removed one is not a change.

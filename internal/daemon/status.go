@@ -16,6 +16,9 @@ func (d *Daemon) statusText() string {
 	if names := d.opener.waitingFor(); len(names) > 0 {
 		text += "; waiting for the disk of " + shorten(names)
 	}
+	if d.access.Login().Problem != nil {
+		text += "; no Kerberos ticket"
+	}
 	return text + "; " + d.addresses()
 }
 

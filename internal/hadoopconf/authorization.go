@@ -28,8 +28,8 @@ var (
 
 	groupMapping = newKey(authorization, Key{Name: "hadoop.security.group.mapping", Default: unixGroups, File: CoreDefault, Status: Refused,
 		Doc: "Groups are those of the system, found by the command `id`, or without it in /etc/group. Another class than " +
-			"JniBasedUnixGroupsMappingWithFallback, JniBasedUnixGroupsMapping and ShellBasedUnixGroupsMapping is refused with " +
-			"`hadoop.security.authorization`."}, value.Text)
+			"JniBasedUnixGroupsMappingWithFallback, JniBasedUnixGroupsMapping and ShellBasedUnixGroupsMapping is refused if " +
+			"`hadoop.security.authorization` is on and a list names a group."}, value.Text)
 	groupsCache = newKey(authorization, Key{Name: "hadoop.security.groups.cache.secs", Default: "300", File: CoreDefault,
 		Doc: "Seconds after which a user's groups are looked up again. If that fails they are used ten times as long."}, value.Positive(value.Duration(time.Second)))
 	negativeCache = newKey(authorization, Key{Name: "hadoop.security.groups.negative-cache.secs", Default: "30", File: CoreDefault,
@@ -99,13 +99,38 @@ func (r *reader) authorization() Authorization {
 	if a.Enabled || len(a.ProxyUsers) > 0 {
 		a.Release = r.release
 	}
-	if needsGroups {
-		a.Groups = r.groupMapping(a.Enabled)
-	}
 	if a.Enabled {
 		a.Services = r.services()
 	}
+	if needsGroups {
+		a.Groups = r.groupMapping(a.Enabled, r.listsWithGroups(a))
+	}
 	return a
+}
+
+// listsWithGroups returns the keys of the lists in use that name a group.
+func (r *reader) listsWithGroups(a Authorization) (keys []string) {
+	add := func(key, users, groups string) {
+		if _, named, _ := value.ParseACL(users, groups); len(named) > 0 {
+			keys = append(keys, key)
+		}
+	}
+	var lists []Setting
+	for _, s := range a.Services {
+		lists = append(lists, s.ACL, s.BlockedACL)
+	}
+	if a.Enabled && r.secure {
+		lists = append(lists, setting(r, administrators))
+	}
+	for _, list := range lists {
+		users, groups := value.SplitACL(list.Value)
+		add(list.Key, users, groups)
+	}
+	for _, u := range a.ProxyUsers {
+		add(u.Groups.Key, u.Users.Value, u.Groups.Value)
+	}
+	slices.Sort(keys)
+	return slices.Compact(keys)
 }
 
 // services reads the lists, with hadoop-policy.xml after the other files and before -D (ServiceAuthorizationManager.refresh).
@@ -182,18 +207,19 @@ func (r *reader) proxyUsers() map[string]ProxyUser {
 	return users
 }
 
-// groupMapping refuses another class than those of the system's groups if lists depend on it. Without lists every client may do
-// anything, and what a proxy user may do makes no difference.
-func (r *reader) groupMapping(forLists bool) GroupMapping {
+// groupMapping refuses another class than those of the system's groups if lists depend on it. Without authorization every client
+// may do anything, and what a proxy user may do makes no difference.
+func (r *reader) groupMapping(authorizes bool, lists []string) GroupMapping {
 	class := strings.TrimPrefix(groupMapping.read(r), "org.apache.hadoop.security.")
 	system := []string{"JniBasedUnixGroupsMappingWithFallback", "JniBasedUnixGroupsMapping", "ShellBasedUnixGroupsMapping"}
-	if !slices.Contains(system, class) {
-		const unsupported = "this group mapping is not supported yet"
-		if forLists {
-			r.refuse(groupMapping.Name, unsupported, "set "+unixGroups+", or remove the key and name users in place of groups")
-		} else {
-			r.warn(groupMapping.Key, unsupported+": hadoop.proxyuser.*.groups are groups of the system")
-		}
+	const unsupported = "this group mapping is not supported"
+	switch {
+	case slices.Contains(system, class) || len(lists) == 0:
+	case authorizes:
+		r.refuse(groupMapping.Name, unsupported+", and a group is named in "+strings.Join(lists, ", "),
+			"name users there in place of groups, or set "+unixGroups)
+	default:
+		r.warn(groupMapping.Key, unsupported+": hadoop.proxyuser.*.groups are groups of the system")
 	}
 	timeout := groupTimeout.read(r)
 	if timeout <= 0 || timeout > maxGroupTimeout {

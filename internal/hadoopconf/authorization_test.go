@@ -118,8 +118,16 @@ func TestKey_GroupMapping(t *testing.T) {
 	}
 	for _, class := range []string{java + "LdapGroupsMapping", "com.acme.Groups", java + "CompositeGroupsMapping"} {
 		read(t, r34, key, class) // not read
-		_, _, err := tryRead(t, r34, keyAuthorization, "true", key, class)
-		wantKeyError(t, err, key, class, "not supported yet", true)
+		secure := kerberos(keyAuthorization, "true", key, class, "security.qjournal.service.protocol.acl", "hdfs", "hadoop.proxyuser.hive.groups", "*",
+			"security.interqjournal.service.protocol.acl", "hdfs *", "security.service.authorization.default.acl", " not-in-use")
+		if _, _, err := tryRead(t, r34, secure...); err != nil {
+			t.Errorf("no list names a group: %v", err)
+		}
+		for _, list := range []string{"security.qjournal.service.protocol.acl", "security.service.authorization.default.acl.blocked",
+			"dfs.cluster.administrators", "hadoop.proxyuser.hive.groups"} {
+			_, _, err := tryRead(t, r34, append(secure, list, "ann staff")...)
+			wantKeyError(t, err, key, class, "a group is named in "+list+";", true)
+		}
 	}
 }
 
@@ -199,5 +207,5 @@ func TestKey_ProxyUser(t *testing.T) {
 	}
 	read(t, r34, hive+"groups", "*", mapping, "com.acme.Groups")
 	_, warnings, err := tryRead(t, r34, hive+"groups", "users", mapping, "com.acme.Groups")
-	wantDefault(t, warnings, err, mapping, "com.acme.Groups", "not supported yet")
+	wantDefault(t, warnings, err, mapping, "com.acme.Groups", "not supported")
 }

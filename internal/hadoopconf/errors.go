@@ -6,7 +6,7 @@ import (
 	"strings"
 	"unicode"
 
-	"gojn/internal/redact"
+	"gojn/internal/security/redact"
 )
 
 // KeyError is a value with which the JournalNode does not start (exit code 255).

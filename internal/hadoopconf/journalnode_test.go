@@ -153,6 +153,8 @@ var samples = map[string]string{
 	"dfs.web.authentication.kerberos.principal":                "HTTP/_HOST@X",
 	"dfs.web.authentication.kerberos.keytab":                   "/k",
 	"gojn.getjournal.needs-ticket":                             "true",
+	"java.security.krb5.realm":                                 "B",
+	"java.security.krb5.kdc":                                   "b:c",
 	"gojn.http.hosts":                                          "10.0.0.0/8",
 	"hadoop.http.authentication.type":                          "kerberos",
 	"hadoop.http.authentication.simple.anonymous.allowed":      "false",
@@ -179,7 +181,8 @@ var samples = map[string]string{
 func TestKey_AllObeyed(t *testing.T) {
 	base := kerberos("dfs.journalnode.edits.dir", "/data${hadoop.tmp.dir}", "hadoop.security.authorization", "true", "dfs.nameservices", "ns0",
 		"dfs.ha.namenodes.ns0", "nn0", "dfs.namenode.kerberos.principal", "hdfs/_HOST@X", "dfs.http.policy", "HTTPS_ONLY",
-		"dfs.ha.tail-edits.in-progress", "true", "hadoop.root.logger", "INFO,RFA", "hadoop.log.dir", "/var/log")
+		"dfs.ha.tail-edits.in-progress", "true", "hadoop.root.logger", "INFO,RFA", "hadoop.log.dir", "/var/log",
+		"java.security.krb5.realm", "A", "java.security.krb5.kdc", "a")
 	parts := strings.NewReplacer("<nameservice>", "ns0", "<namenode>", "nn0", "<name>", "X-A", "<user>.*", "hive.hosts")
 	files := sslFiles()
 	files["hadoop-policy.xml"] = site()

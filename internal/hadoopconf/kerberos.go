@@ -3,11 +3,13 @@ package hadoopconf
 import (
 	"cmp"
 	"errors"
+	"os"
 	"regexp"
 	"slices"
 	"strings"
 
 	"gojn/internal/hadoopconf/value"
+	"gojn/internal/security/krb5conf"
 )
 
 var secureCluster = &section{title: "Kerberos"}
@@ -37,6 +39,9 @@ var (
 		Doc: "The same for one NameNode, or without `.<namenode>` for a nameservice that has only one."}, value.Text)
 	defaultFS = newKey(secureCluster, Key{Name: "fs.defaultFS", Default: "file:///", File: CoreDefault,
 		Doc: "See `dfs.namenode.rpc-address`."}, value.Text)
+	fixedRealm = newKey(secureCluster, Key{Name: "java.security.krb5.realm",
+		Doc: "The default realm, in place of that of krb5.conf. A property of the JVM, given with `-D`; it counts only with the next one."}, value.Text)
+	fixedKDCs   = newKey(secureCluster, Key{Name: "java.security.krb5.kdc", Doc: "The hosts of its KDCs, separated by colons."}, value.Text)
 	authToLocal = newKey(secureCluster, Key{Name: "hadoop.security.auth_to_local",
 		Doc: "Rules that turn principals into user names. Without rules `nn/host@REALM` is the user `nn` if REALM is the default realm of krb5.conf."}, value.Text)
 	authToLocalMechanism = newKey(secureCluster, Key{Name: "hadoop.security.auth_to_local.mechanism", Default: "hadoop", File: CoreDefault,
@@ -56,6 +61,12 @@ type Security struct {
 	AdminsOnly        bool       // /jmx, /conf and /stacks are for Administrators, an access list
 	Administrators    Setting
 	Web               WebAuthentication
+	Fixed             krb5conf.Fixed
+}
+
+// LoadKrb5Conf reads krb5.conf.
+func (s Security) LoadKrb5Conf() (*krb5conf.Config, error) {
+	return krb5conf.Load(krb5conf.File(os.Getenv), krb5conf.Options{Fixed: s.Fixed})
 }
 
 // NameNode is the principal of a NameNode, which may have _HOST, and the host of its RPC address, "" if that is not known.
@@ -67,7 +78,7 @@ func (r *reader) security() Security {
 		return Security{}
 	}
 	if saslResolver.read(r) != "" {
-		r.refuse(saslResolver.Name, "a class that chooses the protection of each client is not supported yet",
+		r.refuse(saslResolver.Name, "a class that chooses the protection of each client is not supported",
 			"remove the key: "+rpcProtection.Name+" applies to all clients then")
 	}
 	s := Security{
@@ -81,6 +92,9 @@ func (r *reader) security() Security {
 		AdminsOnly:     r.adminsOnly(),
 		Administrators: setting(r, administrators),
 		Web:            r.webAuthentication(),
+	}
+	if realm, kdcs := fixedRealm.read(r), strings.Fields(strings.ReplaceAll(fixedKDCs.read(r), ":", " ")); realm != "" && len(kdcs) > 0 {
+		s.Fixed = krb5conf.Fixed{Realm: realm, KDCs: kdcs}
 	}
 	if s.Keytab.Value == "" {
 		r.invalid(s.Keytab.Key, "", "Running in secure mode, but config doesn't have a keytab for key: "+s.Keytab.Key,
@@ -103,7 +117,7 @@ func (r *reader) kerberos() bool {
 	return secure
 }
 
-var principalForm = regexp.MustCompile(`^[^/@\s]+/([^/@\s]+)@[^/@\s]+$`)
+var principalForm = regexp.MustCompile(`^[^/@\s]+(?: +[^/@\s]+)*/([^/@\s]+)@[^/@\s]+$`)
 
 // checkPrincipal refuses what a Java node accepts, but then finds no key for, or no client with that name.
 func checkPrincipal(name string) error {

@@ -130,7 +130,7 @@ func TestKey_Security(t *testing.T) {
 		}
 		const resolver = "hadoop.security.saslproperties.resolver.class"
 		_, _, err := tryRead(t, r, kerberos(resolver, "com.acme.Resolver")...)
-		wantKeyError(t, err, resolver, "com.acme.Resolver", "not supported yet", true)
+		wantKeyError(t, err, resolver, "com.acme.Resolver", "not supported", true)
 		read(t, r, resolver, "com.acme.Resolver", keyPrincipal, "jn", "hadoop.rpc.protection", "none") // not read
 	}
 	const mechanism = "hadoop.security.auth_to_local.mechanism"

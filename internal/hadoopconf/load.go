@@ -8,13 +8,13 @@ import (
 	"io/fs"
 	"maps"
 	"os"
-	"os/user"
 	"path/filepath"
 	"slices"
 	"strings"
 
 	"gojn/internal/hadoopconf/sitexml"
 	"gojn/internal/hadoopconf/value"
+	"gojn/internal/osuser"
 )
 
 // KV is one -D setting. Source is who set it, as /conf shows it; "" for the command line.
@@ -224,9 +224,9 @@ func (c *Configuration) define(kv KV) {
 // systemProperties are the properties that Hadoop's scripts and the JVM would set, from the environment.
 func systemProperties(o Options) map[string]string {
 	props := map[string]string{"java.io.tmpdir": "/tmp", "hadoop.policy.file": "hadoop-policy.xml"}
-	if u, err := user.Current(); err == nil {
-		props["user.name"], props["user.home"] = u.Username, u.HomeDir
-		props["hadoop.id.str"] = u.Username
+	if u, err := osuser.Current(); err == nil {
+		props["user.name"], props["user.home"] = u.Name, u.Home
+		props["hadoop.id.str"] = u.Name
 	}
 	if dir, err := os.Getwd(); err == nil {
 		props["user.dir"] = dir

@@ -63,13 +63,17 @@ func TestCompat_KeyInCoreSite(t *testing.T) {
 	}
 }
 
-// TestKey_CompatRelease: gojn.compat.release is 2.7, 3.4 or 3.5; with another value the node does not start.
+// TestKey_CompatRelease: gojn.compat.release is a version as people write it; with another value the node does not start.
 func TestKey_CompatRelease(t *testing.T) {
-	for value, want := range map[string]hadoopconf.Release{" 2.7 ": r27, "3.4": r34, "3.5": r34} {
+	for value, want := range map[string]hadoopconf.Release{" 2.7 ": r27, "3.4": r34, "3.5": r34, "2.10.2": r27, "2.6.0-cdh5.16.2": r27,
+		"3.3": r34, "3": r34, "3.x": r34, "3.10": r34, "Hadoop 3.3.6": r34, "3.4.1-SNAPSHOT": r34,
+		"3.0.0-cdh6.3.2": hadoopconf.Hadoop31, "3.1.1.3.1.5.0-152": hadoopconf.Hadoop31, "3.2": hadoopconf.Hadoop31} {
 		if got := read(t, r34, "gojn.compat.release", value).Release; got != want {
 			t.Errorf("%s: %v", value, got)
 		}
 	}
-	_, err := hadoopconf.Load(hadoopconf.Options{Defines: defines("gojn.compat.release", "3.3")})
-	wantKeyError(t, err, "gojn.compat.release", "3.3", "unknown release", false)
+	for _, value := range []string{"latest", "1.2.1", "7.1.9", "3,3"} {
+		_, err := hadoopconf.Load(hadoopconf.Options{Defines: defines("gojn.compat.release", value)})
+		wantKeyError(t, err, "gojn.compat.release", value, "unknown release", false)
+	}
 }

@@ -6,8 +6,9 @@ import (
 	"regexp"
 	"strings"
 
-	"gojn/internal/credentials"
 	"gojn/internal/hadoopconf/value"
+	"gojn/internal/security/credentials"
+	"gojn/internal/security/keystore"
 )
 
 var sslFiles = &section{title: "Keys of ssl-server.xml and ssl-client.xml", intro: "`dfs.https.server.keystore.resource` and `hadoop.ssl.client.conf` " +
@@ -30,7 +31,7 @@ var (
 	storeType     = newKey(sslFiles, Key{Name: "ssl.<store>.type", Default: "jks",
 		Doc: "For each of these four: `jks` or `pkcs12`, where the file decides which of the two it is; or `pem`, which Java does not have."}, value.Text)
 	storePassword = newKey(sslFiles, Key{Name: "ssl.<store>.password",
-		Doc: "Its password. A key store needs one, a trust store of type jks and a PEM file do not."}, value.Verbatim)
+		Doc: "Its password. A key store of type jks needs one; other stores only if they were made with one."}, value.Verbatim)
 	storeKeyPassword = newKey(sslFiles, Key{Name: "ssl.<store>.keypassword", Doc: "The password of the key, if it has another one."}, value.Verbatim)
 	storeKeyLocation = newKey(sslFiles, Key{Name: "ssl.<store>.keylocation",
 		Doc: "The file with the private key of a PEM file, not encrypted. Without it the key is in the same file. Java does not have this key."}, value.Text)
@@ -137,11 +138,14 @@ func (f *sslFile) store(store string) KeyStore {
 	return s
 }
 
-// checkKeyStore refuses a key store without a location or a password: Java does not open one.
+// checkKeyStore refuses a key store without a location, or one of JKS without a password: Java does not open one.
 func (f *sslFile) checkKeyStore(s KeyStore, why string) {
 	missing, remedy := s.Key, why
 	if s.Location != "" {
 		if s.Password != "" || s.PEM() || f.failed {
+			return
+		}
+		if data, _ := f.options.ReadFile(s.Location); keystore.IsPKCS12(data) { // package ssl reports what cannot be read
 			return
 		}
 		missing = strings.TrimSuffix(s.Key, "location") + "password"

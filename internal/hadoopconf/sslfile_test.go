@@ -16,10 +16,10 @@ const (
 	providerPassword = "hadoop.security.credstore.java-keystore-provider.password-file"
 )
 
-// stored is a provider that Hadoop or keytool has made (internal/keystore/testdata/make-credentials.sh).
+// stored is a provider that Hadoop or keytool has made (internal/security/keystore/testdata/make-credentials.sh).
 func stored(t *testing.T, name string) string {
 	t.Helper()
-	return "jceks://file" + filepath.Join(moduleRoot(t), "internal/keystore/testdata", name)
+	return "jceks://file" + filepath.Join(moduleRoot(t), "internal/security/keystore/testdata", name)
 }
 
 // TestKey_CredentialProvider: a password of a credential provider replaces that of the file (Configuration.getPassword).

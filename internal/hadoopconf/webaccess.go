@@ -12,23 +12,24 @@ var webAccess = &section{title: "Who may use the HTTP port, with Kerberos"}
 
 var (
 	webType = newKey(webAccess, Key{Name: "hadoop.http.authentication.type", Default: "simple", File: CoreDefault,
-		Doc: "`kerberos`: all pages need a ticket, except those for probes. `simple`: the node believes the `user.name` in the URL. With " +
-			"`gojn.compat.release` 2.7 only `/getJournal` needs a ticket."}, value.Text)
+		Doc: "`kerberos`: all pages need a ticket, except those for probes. So with Knox's `JWTRedirectAuthenticationHandler`, also of browsers. " +
+			"`simple`: the node believes the `user.name` in the URL. Before release 3.3 it needs `AuthenticationFilterInitializer` in " +
+			"`hadoop.http.filter.initializers`."}, value.Text)
 	anonymousAllowed = newKey(webAccess, Key{Name: "hadoop.http.authentication.simple.anonymous.allowed", Default: "true", File: CoreDefault,
 		Doc: "With `simple`: requests without `user.name` are served."}, value.Boolean)
 	editsTicket = newKey(webAccess, Key{Name: "gojn.getjournal.needs-ticket", Default: "auto", In27: NotIn27,
-		Doc: "Whether `/getJournal` needs a ticket with `simple`. `auto`: as soon as this node has obtained one for its own HTTP principal. `true`: " +
-			"always. `false`: never, so that anyone who adds `user.name=hdfs` to the URL gets the edits, as from a Java node."},
+		Doc: "Whether `/getJournal` needs a ticket with `simple`. `auto`: if NameNodes [can get one](security.md#the-http-port), and always " +
+			"before release 3.3. `true`: always. `false`: never, so that anyone who adds `user.name=hdfs` to the URL gets the edits, as from Java's 3.3."},
 		value.OneOf(string(TicketAuto), string(TicketAlways), string(TicketNever)))
 	httpPrincipal = newKey(webAccess, Key{Name: "hadoop.http.authentication.kerberos.principal", Default: "HTTP/_HOST@LOCALHOST", File: CoreDefault,
 		Doc: "The principal of the HTTP port, as in `HTTP/_HOST@EXAMPLE.COM`, or `*` for all HTTP principals of the keytab. The default is not used."}, value.Text)
 	spnegoPrincipal = newKey(webAccess, Key{Name: "dfs.journalnode.kerberos.internal.spnego.principal", File: HDFSDefault,
-		Doc: "The same, if the key above is not set or `gojn.compat.release` is 2.7."}, value.Text)
+		Doc: "The same, if the key above is not set or the release is before 3.3."}, value.Text)
 	webPrincipal = newKey(webAccess, Key{Name: "dfs.web.authentication.kerberos.principal", Doc: "The same, if neither is set."}, value.Text)
 	httpKeytab   = newKey(webAccess, Key{Name: "hadoop.http.authentication.kerberos.keytab", Default: "${user.home}/hadoop.keytab", File: CoreDefault,
 		Doc: "Keytab with the key of this principal. The default is not used."}, value.Text)
 	webKeytab = newKey(webAccess, Key{Name: "dfs.web.authentication.kerberos.keytab",
-		Doc: "The same, if the key above is not set or `gojn.compat.release` is 2.7. Without it `dfs.journalnode.keytab.file` is used."}, value.Text)
+		Doc: "The same, if the key above is not set or the release is before 3.3. Without it `dfs.journalnode.keytab.file` is used."}, value.Text)
 	secretFile = newKey(webAccess, Key{Name: "hadoop.http.authentication.signature.secret.file", Default: "${user.home}/hadoop-http-auth-signature-secret",
 		File: CoreDefault, Doc: "File with the secret that signs cookies, for services that accept each other's. The default is not used: the node " +
 			"makes a new secret at each start."}, value.Text)
@@ -62,14 +63,14 @@ type EditsTicket string
 
 // When /getJournal needs a ticket.
 const (
-	TicketAuto   EditsTicket = "auto"  // as soon as the node has obtained one for its own HTTP principal
-	TicketNever  EditsTicket = "false" // as in Java 3.x
-	TicketAlways EditsTicket = "true"  // as in Java 2.7
+	TicketAuto   EditsTicket = "auto"  // if NameNodes can get one
+	TicketNever  EditsTicket = "false" // as in Java 3.3 and later
+	TicketAlways EditsTicket = "true"  // as before that
 )
 
 func (r *reader) webAuthentication() WebAuthentication {
 	w := WebAuthentication{
-		Edits:            TicketAlways,
+		Edits:            EditsTicket(editsTicket.read(r)),
 		Anonymous:        anonymousAllowed.read(r),
 		SecretFile:       r.firstSet(secretFile).Value,
 		Validity:         cookieValidity.read(r),
@@ -77,19 +78,32 @@ func (r *reader) webAuthentication() WebAuthentication {
 		PersistentCookie: cookiePersistent.read(r),
 	}
 	principals, keytabs := []typedKey[string]{httpPrincipal, spnegoPrincipal, webPrincipal}, []typedKey[string]{httpKeytab, webKeytab, journalNodeKeytab}
-	if r.release == Hadoop27 {
+	filtered := true // by hadoop.http.authentication.type
+	if r.release != Hadoop34 {
 		principals, keytabs = principals[1:], keytabs[1:]
-	} else {
-		// AuthenticationHandlerUtil.getAuthenticationHandlerClassName.
-		kind := strings.ToLower(webType.read(r))
-		if w.Kerberos = kind == "kerberos"; !w.Kerberos && kind != "simple" {
-			r.refuse(webType.Name, "other ways to authenticate are not supported yet", "set simple or kerberos")
+		initializers, _, _ := r.Trimmed("hadoop.http.filter.initializers") // warnUnsupported has the error
+		filtered = strings.Contains(initializers, "AuthenticationFilterInitializer")
+		if w.Edits == TicketAuto {
+			w.Edits = TicketAlways
 		}
-		w.Edits = EditsTicket(editsTicket.read(r))
 	}
+	w.Kerberos = filtered && r.webNeedsKerberos()
 	w.Keytab = r.firstSet(keytabs...)
 	w.Principal = r.checkHTTPPrincipal(r.firstSet(principals...), w.Kerberos || w.Edits == TicketAlways)
 	return w
+}
+
+// webNeedsKerberos is AuthenticationHandlerUtil.getAuthenticationHandlerClassName. Knox's handler sends browsers to its own login,
+// and is Kerberos for all others; what a client is, it says itself.
+func (r *reader) webNeedsKerberos() bool {
+	switch strings.TrimPrefix(strings.ToLower(webType.read(r)), "org.apache.hadoop.security.authentication.server.") {
+	case "kerberos", "kerberosauthenticationhandler", "jwtredirectauthenticationhandler":
+		return true
+	case "simple", "pseudoauthenticationhandler":
+	default:
+		r.refuse(webType.Name, "other ways to authenticate are not supported", "set simple or kerberos")
+	}
+	return false
 }
 
 // firstSet returns the first of some keys that is set. Their defaults name no real principal or file.
@@ -137,7 +151,7 @@ func (r *reader) warnOpenPages() {
 	switch {
 	case r.adminsOnly():
 		r.refuse(requiresAdmin.Name, "with "+authorizationEnabled.Name+" it restricts /jmx, /conf and /stacks to administrators, which is not "+
-			"supported yet without Kerberos", "set it to false")
+			"supported without Kerberos", "set it to false")
 	case requiresAdmin.read(r):
 		r.warn(requiresAdmin.Key, "ignored without Kerberos: /jmx, /conf and /stacks are open to all")
 	}

@@ -61,8 +61,8 @@ func TestKey_WebSecurity(t *testing.T) {
 		words      string
 		refused    bool
 	}{
-		{r34, keyHTTPAuth + "type", "com.acme.Handler", "not supported yet", true},
-		{r34, keyHTTPAuth + "type", "ldap", "not supported yet", true},
+		{r34, keyHTTPAuth + "type", "com.acme.Handler", "not supported", true},
+		{r34, keyHTTPAuth + "type", "ldap", "not supported", true},
 		{r34, ticket, "maybe", "set auto, true or false", false},
 		{r34, keyHTTPAuth + "token.validity", "1h", "not a whole number", false},
 		{r27, keySpnego, "jn/_HOST@X", "clients only ask for tickets for HTTP/host", false},
@@ -93,7 +93,7 @@ func TestKey_RequiresAdmin(t *testing.T) {
 			}
 		}
 		_, _, err := tryRead(t, r, keyAuthorization, "true", keyRequiresAdmin, "true")
-		wantKeyError(t, err, keyRequiresAdmin, "true", "not supported yet without Kerberos", true)
+		wantKeyError(t, err, keyRequiresAdmin, "true", "not supported without Kerberos", true)
 	}
 }
 

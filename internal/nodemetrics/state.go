@@ -22,6 +22,9 @@ type State struct {
 	// ServerCertificateEnd, ClientCertificateEnd and TicketEnd are when this node's own certificates, and the ticket with which it
 	// asks other nodes, end; zero for what it does not have.
 	ServerCertificateEnd, ClientCertificateEnd, TicketEnd time.Time
+	// LoginFails and DownloadsFail, a number of nodes, are as in /health. The first counts only with Kerberos.
+	Kerberos, LoginFails bool
+	DownloadsFail        int
 }
 
 // Journal is a journal that is on the disk or that the configuration names.

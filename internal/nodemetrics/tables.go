@@ -35,6 +35,15 @@ var nodeMetrics = []metric[State]{
 	certificateEnd("client", func(s *State) float64 { return at(s.ClientCertificateEnd) }),
 	gauge("gojn_ticket_end_timestamp_seconds", "When the Kerberos ticket ends with which the node asks others, as Unix time.",
 		func(s *State) float64 { return at(s.TicketEnd) }),
+	gauge("gojn_login_failing", "1 if the KDC refuses the node's login, or none answers and the node has no ticket; only with Kerberos.",
+		func(s *State) float64 {
+			if !s.Kerberos {
+				return unknown
+			}
+			return is(s.LoginFails)
+		}),
+	gauge("gojn_downloads_failing", "Other JournalNodes that are up, and from which segments cannot be downloaded.",
+		func(s *State) float64 { return float64(s.DownloadsFail) }),
 }
 
 // certificateEnd is for a certificate of this node: that of the HTTPS port, or the one that it shows other nodes.

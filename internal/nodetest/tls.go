@@ -19,12 +19,12 @@ import (
 
 	"software.sslmate.com/src/go-pkcs12"
 
-	"gojn/internal/keystore"
+	"gojn/internal/security/keystore"
 )
 
 // stores are the key stores that a JDK's keytool has made for package keystore. chain.jks and chain.p12 hold keys for
 // localhost and 127.0.0.1 that the authority of trust.jks and trust.p12 has signed; all others are their own authority.
-const stores = "../../internal/keystore/testdata/"
+const stores = "../../internal/security/keystore/testdata/"
 
 // TLSAnswer is an HTTP answer without its body.
 type TLSAnswer struct {

@@ -7,10 +7,10 @@ import (
 	"net"
 	"net/netip"
 	"os"
-	"os/user"
 	"time"
 
 	"gojn/internal/hadoopconf"
+	"gojn/internal/osuser"
 	pb "gojn/qjournalpb"
 )
 
@@ -104,8 +104,8 @@ func User() string {
 	if name := os.Getenv("HADOOP_USER_NAME"); name != "" {
 		return name
 	}
-	if u, err := user.Current(); err == nil && u.Username != "" {
-		return u.Username
+	if u, err := osuser.Current(); err == nil && u.Name != "" {
+		return u.Name
 	}
 	if name := os.Getenv("USER"); name != "" {
 		return name

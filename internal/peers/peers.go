@@ -85,6 +85,26 @@ func (p *Peers) Close() error {
 	return nil
 }
 
+// Dialed returns the hosts by which the lists of all journals name this node. If it is none of them, as behind a translation of
+// addresses, it returns all hosts, and false.
+func (p *Peers) Dialed(ctx context.Context) (hosts []string, certain bool) {
+	quorums, _ := allQuorums(p.cfg.SharedEdits) // Journals has the errors
+	var all []string
+	for _, q := range quorums {
+		nodes, _ := p.resolveAll(ctx, q.nodes)
+		for _, n := range nodes {
+			if all = append(all, n.peer.Host); n.self {
+				hosts = append(hosts, n.peer.Host)
+			}
+		}
+	}
+	if certain = len(hosts) > 0; !certain {
+		hosts = all
+	}
+	slices.Sort(hosts)
+	return slices.Compact(hosts), certain
+}
+
 // Journals returns the journals that the configuration names: by the paths of the URIs, with the nameservice whose key it is (""
 // for the key without suffix, unless there is one nameservice only). The errors are what is wrong with the keys.
 func (p *Peers) Journals() ([]Journal, []error) {

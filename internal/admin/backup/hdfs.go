@@ -9,15 +9,16 @@ import (
 	"net"
 	"net/url"
 	"os"
-	"os/user"
 	"path"
+	"strings"
 	"time"
 
 	"github.com/colinmarc/hdfs/v2"
 
 	"gojn/internal/admin"
 	"gojn/internal/hadoopconf"
-	"gojn/internal/kerberos"
+	"gojn/internal/osuser"
+	"gojn/internal/security/kerberos"
 )
 
 // hdfsTimeout limits each read and write of a connection, and the wait for the replicas of a closed file.
@@ -43,7 +44,7 @@ func openHDFS(ctx context.Context, place string, o hadoopconf.Options) (_ *Targe
 	if err != nil {
 		return nil, err
 	}
-	if err := identify(&options); err != nil {
+	if err := identify(ctx, &options, conf); err != nil {
 		return nil, fmt.Errorf("%s: %w", place, err)
 	}
 	client, err := hdfs.NewClient(options)
@@ -76,26 +77,36 @@ func clientOptions(s *site, authority string) (hdfs.ClientOptions, error) {
 }
 
 // identify sets the user as Hadoop's client does.
-func identify(o *hdfs.ClientOptions) error {
+func identify(ctx context.Context, o *hdfs.ClientOptions, conf *hadoopconf.Configuration) error {
 	if o.KerberosClient == nil {
 		if o.User = os.Getenv("HADOOP_USER_NAME"); o.User != "" {
 			return nil
 		}
-		me, err := user.Current()
+		me, err := osuser.Current()
 		if err != nil {
 			return fmt.Errorf("set HADOOP_USER_NAME: %w", err)
 		}
-		o.User = me.Username
+		o.User = me.Name
 		return nil
 	}
-	conf, err := kerberos.LoadConfig(kerberos.ConfigFile(os.Getenv))
+	settings, err := hadoopconf.ReadClient(conf)
 	if err != nil {
 		return err
 	}
-	login, err := kerberos.LoginFromCache(os.Getenv, conf)
-	if err == nil {
-		o.KerberosClient, err = login.Client()
+	krb5, err := settings.Security.LoadKrb5Conf()
+	if err != nil {
+		return err
 	}
+	login, err := kerberos.LoginFromCache(os.Getenv, krb5)
+	if err != nil {
+		return err
+	}
+	var services []string // as the library will name them
+	for _, address := range o.Addresses {
+		host, _, _ := net.SplitHostPort(address)
+		services = append(services, strings.Replace(o.KerberosServicePrincipleName, "/_HOST", "/"+host, 1))
+	}
+	o.KerberosClient, err = login.Client(ctx, services...)
 	return err
 }
 

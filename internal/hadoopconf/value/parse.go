@@ -126,3 +126,18 @@ func ParseStringSet(s string) []string {
 	}
 	return set
 }
+
+// SplitACL divides "user1,user2 group1,group2": users up to the first blank, then groups (Java AccessControlList). Every text is
+// valid; an empty one, or a blank, allows no user.
+func SplitACL(text string) (users, groups string) {
+	users, groups, _ = strings.Cut(text, " ")
+	return users, groups
+}
+
+// ParseACL reads the two parts of an access list. * in the place of either allows all users.
+func ParseACL(userText, groupText string) (users, groups []string, all bool) {
+	if Trim(userText) == "*" || Trim(groupText) == "*" {
+		return nil, nil, true
+	}
+	return ParseStringSet(userText), ParseStringSet(groupText), false
+}

@@ -1,0 +1,195 @@
+package access
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"os"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"gojn/hadooprpc"
+	"gojn/internal/hadoopconf"
+	"gojn/internal/nodeclient"
+	"gojn/internal/security/kerberos"
+	"gojn/internal/security/krb5conf"
+	"gojn/internal/security/principals"
+)
+
+// identity is the node's own principal with its keytabs, and the rules that make user names of principals. It is nil on a cluster
+// without Kerberos.
+type identity struct {
+	conf      *krb5conf.Config
+	settings  hadoopconf.Security
+	principal string // with its host and realm
+	keytab    *kerberos.Keytab
+	login     *kerberos.Login
+	replays   *kerberos.Replays
+	rules     atomic.Pointer[principals.Rules]
+	log       *slog.Logger
+
+	keytabs []*kerberos.Keytab // all that are in use
+}
+
+// newIdentity reads the keytab. An error is whatever would make the node refuse all clients.
+func newIdentity(s *hadoopconf.JournalNode, log *slog.Logger) (*identity, error) {
+	if !s.Security.Kerberos {
+		return nil, nil
+	}
+	conf, err := s.Security.LoadKrb5Conf()
+	if err != nil {
+		return nil, fmt.Errorf("hadoop.security.authentication is kerberos, and krb5.conf cannot be read: %w", err)
+	}
+	id := &identity{conf: conf, replays: &kerberos.Replays{}, log: log}
+	if err := errors.Join(id.addRealm(s), id.reload(s)); err != nil {
+		return nil, err
+	}
+	id.settings = s.Security
+	id.principal = principals.WithHost(s.Security.Principal.Value, principals.OwnName(s.RPC.Address.Host))
+	if id.keytab, err = id.openKeytab(s.Security.Keytab, id.principal); err != nil {
+		return nil, err
+	}
+	id.login = kerberos.NewLogin(id.principal, id.keytab, conf)
+	if !s.Authorization.Enabled {
+		log.Warn("hadoop.security.authorization is false: every client with a Kerberos ticket may write and format journals")
+	}
+	if slices.Contains(conf.Types(krb5conf.ForSessions), krb5conf.RC4) {
+		log.Warn("krb5.conf permits session keys of RC4, which can be broken: give all principals keys of AES, and name only those in permitted_enctypes")
+	}
+	log.Info("Kerberos is on", "principal", id.principal, "keytab", id.keytab.Path(), "protection", strings.Join(s.Security.Protection, ","))
+	return id, nil
+}
+
+// openKeytab reads a keytab, which must have a key of the principal unless that is "".
+func (id *identity) openKeytab(at hadoopconf.Setting, principal string) (*kerberos.Keytab, error) {
+	bad := func(reason, remedy string, err error) error {
+		return &hadoopconf.KeyError{Key: at.Key, Value: at.Value, Source: at.Source, Reason: reason, Remedy: remedy, Err: err}
+	}
+	keytab, err := kerberos.OpenKeytab(at.Value)
+	switch {
+	case errors.Is(err, os.ErrPermission):
+		return nil, bad(err.Error(), "the file must belong to the user that the node runs as, with mode 0400", err)
+	case err != nil:
+		return nil, bad(err.Error(), "make one with kadmin: ktadd -k "+at.Value+" "+principal, err)
+	case principal != "" && !keytab.Has(principal):
+		return nil, bad("the keytab has no key of "+principal+", only of "+strings.Join(keytab.Principals(), ", "),
+			"name the right file, or the principal that it has", nil)
+	}
+	id.keytabs = append(id.keytabs, keytab)
+	return keytab, nil
+}
+
+// watchInterval is how often keytabs and the login are looked at. kerberos.Login decides when to ask the KDC.
+const watchInterval = 5 * time.Second
+
+// watch keeps the node logged in, and logs what would fail later: a login, and a keytab that cannot be read any more.
+func (id *identity) watch(ctx context.Context) {
+	problems, failure := map[*kerberos.Keytab]string{}, ""
+	every(ctx, watchInterval, nil, func() {
+		id.checkKeytabs(problems)
+		switch now := errorText(id.login.Renew(ctx)); {
+		case now == failure || ctx.Err() != nil:
+		case now != "":
+			id.log.Error("the node cannot log in: without a ticket it cannot ask other nodes, which a recovery may need", "error", now)
+			failure = now
+		default:
+			id.log.Info("the node has logged in again")
+			failure = now
+		}
+	})
+}
+
+func errorText(err error) string {
+	if err == nil {
+		return ""
+	}
+	return err.Error()
+}
+
+// checkKeytabs logs what has changed since the last call with the same map.
+func (id *identity) checkKeytabs(problems map[*kerberos.Keytab]string) {
+	for _, keytab := range id.keytabs {
+		problem := errorText(keytab.Problem())
+		switch {
+		case problem == problems[keytab]:
+		case problem != "":
+			id.log.Error("a keytab cannot be read: its old keys stay in use until the node stops", "error", problem)
+		default:
+			id.log.Info("the keytab can be read again", "keytab", keytab.Path())
+		}
+		problems[keytab] = problem
+	}
+}
+
+// addRealm adds the default realm to this node's principal in the settings if it has none. Java's login does the same, but leaves
+// _HOST in such a name as it is, and finds no key for it.
+func (id *identity) addRealm(s *hadoopconf.JournalNode) error {
+	if id == nil || !s.Security.Kerberos {
+		return nil
+	}
+	own, realm := s.Security.Principal, id.conf.DefaultRealm()
+	switch {
+	case strings.Contains(own.Value, "@"):
+		return nil
+	case realm == "":
+		return &hadoopconf.KeyError{Key: own.Key, Value: own.Value, Source: own.Source,
+			Reason: "the realm is missing, and krb5.conf has no default_realm", Remedy: "write it like " + own.Value + "@EXAMPLE.COM"}
+	}
+	s.Security.Principal.Value += "@" + realm
+	for i := range s.Authorization.Services {
+		if service := &s.Authorization.Services[i]; service.Client == own.Value {
+			service.Client = s.Security.Principal.Value
+		}
+	}
+	return nil
+}
+
+// reload reads the rules for user names again. Keytabs are read again without it.
+func (id *identity) reload(s *hadoopconf.JournalNode) error {
+	if (id != nil) != s.Security.Kerberos {
+		return NeedsRestart("hadoop.security.authentication")
+	}
+	if id == nil {
+		return nil
+	}
+	text := s.Security.AuthToLocal
+	if text.Value == "" {
+		text.Value = "DEFAULT"
+	}
+	rules, err := principals.ParseRules(text.Value, principals.Mechanism(s.Security.Mechanism), id.conf.DefaultRealm())
+	if err != nil {
+		return &hadoopconf.KeyError{Key: text.Key, Value: text.Value, Source: text.Source, Reason: err.Error(),
+			Remedy: "rules are DEFAULT or RULE:[n:format](expression)s/from/to/, separated by blanks", Err: err}
+	}
+	id.rules.Store(rules)
+	return nil
+}
+
+// shortName is the user name that the rules make of a principal.
+func (id *identity) shortName(principal string) (string, error) {
+	return id.rules.Load().ShortName(principal)
+}
+
+// secure lets the RPC server require tickets. It must be called before Serve.
+func (id *identity) secure(server *hadooprpc.Server) {
+	if id == nil {
+		return
+	}
+	server.ResolveUser = id.shortName
+	acceptor := id.acceptor(id.keytab, func(p string) bool { return p == id.principal })
+	server.Mechanisms = []hadooprpc.Mechanism{kerberos.NewMechanism(id.principal, acceptor, kerberos.ProtectionOf(id.settings.Protection...))}
+}
+
+func (id *identity) acceptor(keytab *kerberos.Keytab, serves func(string) bool) *kerberos.Acceptor {
+	return &kerberos.Acceptor{Keytab: keytab, Serves: serves, Config: id.conf, Replays: id.replays}
+}
+
+func (id *identity) credentials() *nodeclient.Credentials {
+	if id == nil {
+		return nil
+	}
+	return &nodeclient.Credentials{Login: id.login, NodePrincipal: id.settings.Principal.Value, Protection: id.settings.Protection}
+}

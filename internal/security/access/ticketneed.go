@@ -1,0 +1,170 @@
+package access
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net"
+	"net/netip"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"gojn/internal/security/kerberos"
+	"gojn/internal/security/principals"
+)
+
+const (
+	openEdits = "/getJournal sends edits to every client that writes user.name into the URL, as Java's node does"
+	// proofInterval is how often the node tries its own HTTP key, and proofPause the least time between two tries.
+	proofInterval, proofPause = time.Minute, 2 * time.Second
+)
+
+// ticketNeed is gojn.getjournal.needs-ticket=auto. A ticket that NameNodes cannot get would end the next one that becomes active,
+// and no ticket lets everybody in. So one is needed if the keytab has a key for the name that they dial, unless the KDC shows that
+// key to be of no use. A failed login or a silent KDC changes nothing. Nil is for the other values of the key.
+type ticketNeed struct {
+	keytab  *kerberos.Keytab
+	ownName string // where no list of nodes has another
+	// try gets a ticket for HTTP/host, and accepts it.
+	try func(ctx context.Context, host string) error
+	log *slog.Logger
+
+	open     atomic.Bool
+	known    chan struct{} // closed when open was first set
+	setKnown func()
+	sooner   chan struct{}
+	unusable error // what the KDC has last shown; only watch uses it
+	said     string
+}
+
+func newTicketNeed(keytab *kerberos.Keytab, ownName string, try func(context.Context, string) error, log *slog.Logger) *ticketNeed {
+	n := &ticketNeed{keytab: keytab, ownName: ownName, try: try, log: log, known: make(chan struct{}), sooner: make(chan struct{}, 1)}
+	n.setKnown = sync.OnceFunc(func() { close(n.known) })
+	return n
+}
+
+// isOpen reports whether no ticket is needed. Just after the start it waits for the name servers.
+func (n *ticketNeed) isOpen(ctx context.Context) bool {
+	if n == nil {
+		return false
+	}
+	select {
+	case <-n.known:
+	case <-ctx.Done():
+	}
+	return n.open.Load()
+}
+
+// refused takes the reason why a client's ticket was refused. If the KDC has a new key, the next request should not fail too.
+func (n *ticketNeed) refused(err error) {
+	if n != nil && errors.Is(err, kerberos.ErrKey) {
+		select {
+		case n.sooner <- struct{}{}:
+		default:
+		}
+	}
+}
+
+func (n *ticketNeed) watch(ctx context.Context, dialed func(context.Context) ([]string, bool)) {
+	if n == nil {
+		return
+	}
+	defer n.setKnown()
+	every(ctx, proofInterval, n.sooner, func() {
+		hosts, certain := dialed(ctx)
+		n.decide(ctx, hosts, certain)
+		select {
+		case <-ctx.Done():
+		case <-time.After(proofPause):
+		}
+	})
+}
+
+func (n *ticketNeed) decide(ctx context.Context, dialed []string, certain bool) {
+	hosts, lacks := n.keyed(ctx, dialed, certain)
+	if ctx.Err() != nil {
+		return
+	}
+	if lacks != nil {
+		n.set(lacks)
+		return
+	}
+	n.set(n.unusable)
+	for _, host := range hosts {
+		switch err := n.try(ctx, host); {
+		case errors.Is(err, errOwnKey) || kerberos.IsUnknown(err):
+			n.unusable = err
+			n.set(err)
+			return
+		case err != nil: // identity logs what is wrong with the login
+			return
+		}
+	}
+	n.unusable = nil
+	n.set(nil)
+}
+
+// errOwnKey tells a key that does not open a ticket from one that fails in the login.
+var errOwnKey = errors.New("a ticket from the KDC is refused here")
+
+// set opens /getJournal for a reason, or closes it.
+func (n *ticketNeed) set(reason error) {
+	n.open.Store(reason != nil)
+	n.setKnown()
+	if text := fmt.Sprint(reason); text != n.said {
+		if n.said = text; reason != nil {
+			n.log.Warn(openEdits+": NameNodes cannot show a ticket", "error", reason)
+		} else {
+			n.log.Info("/getJournal asks for a ticket, although hadoop.http.authentication.type is simple; " +
+				"gojn.getjournal.needs-ticket=false switches that off")
+		}
+	}
+}
+
+// keyed returns the hosts for which NameNodes ask the KDC, or why the keytab lacks their keys.
+func (n *ticketNeed) keyed(ctx context.Context, dialed []string, certain bool) (hosts []string, lacks error) {
+	if len(dialed) == 0 {
+		dialed = []string{n.ownName}
+	}
+	for _, host := range dialed {
+		if !n.has(host) {
+			host = longName(ctx, host)
+		}
+		if n.has(host) {
+			hosts = append(hosts, strings.ToLower(host))
+		} else if lacks == nil {
+			lacks = fmt.Errorf("%s has no key of HTTP/%s, the name that they dial", n.keytab.Path(), strings.ToLower(host))
+		}
+	}
+	if !certain && len(hosts) > 0 {
+		return hosts, nil
+	}
+	return hosts, lacks
+}
+
+func (n *ticketNeed) has(host string) bool {
+	for _, principal := range n.keytab.Principals() {
+		if name, _, _ := strings.Cut(principal, "@"); strings.EqualFold(name, "HTTP/"+host) {
+			return true
+		}
+	}
+	return false
+}
+
+// longName is the name of an address, or a short name with its domain, as a JVM finds them (sun.security.krb5.PrincipalName).
+func longName(ctx context.Context, host string) string {
+	if address, err := netip.ParseAddr(host); err == nil {
+		return principals.NameOf(ctx, address)
+	}
+	lookup, cancel := context.WithTimeout(ctx, 5*time.Second)
+	defer cancel()
+	if found, _ := net.DefaultResolver.LookupNetIP(lookup, "ip", host); len(found) > 0 {
+		if long := principals.NameOf(ctx, found[0]); strings.HasPrefix(strings.ToLower(long), strings.ToLower(host)+".") {
+			return long
+		}
+	}
+	return host
+}

@@ -1,0 +1,137 @@
+package access
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net/http"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"gojn/internal/hadoopconf"
+	"gojn/internal/logging"
+	"gojn/internal/loglimit"
+	"gojn/internal/security/authorize"
+	"gojn/internal/security/httpauth"
+	"gojn/internal/security/kerberos"
+	"gojn/internal/security/principals"
+)
+
+// newHTTPAccess reads the access rules. id is nil without Kerberos.
+func newHTTPAccess(s *hadoopconf.JournalNode, id *identity, rpc *rpcAccess, log *slog.Logger) (*httpAccess, error) {
+	a := &httpAccess{mayConnect: rpc.mayUseHTTP, adminsOnly: s.Security.AdminsOnly, logsClosed: s.Authorization.Enabled,
+		admins: authorize.ParseACL(s.Security.Administrators.Value),
+		groups: rpc.groupsOf, log: log, limited: loglimit.New(logging.Named(log, logging.HTTPServer), time.Minute, refusalKeys, time.Now)}
+	if id == nil {
+		return a, nil
+	}
+	a.shortName, a.ownPrincipal, a.nameNodes = id.shortName, id.principal, nameNodePrincipals(s.Security)
+	web := s.Security.Web
+	secret, err := signatureSecret(web.SecretFile, log)
+	if err != nil {
+		return nil, err
+	}
+	cookies := &httpauth.Cookies{Secret: secret, Validity: web.Validity, Domain: web.CookieDomain, Persistent: web.PersistentCookie,
+		Old: s.Release == hadoopconf.Hadoop27}
+	required := web.Kerberos || web.Edits == hadoopconf.TicketAlways
+	if required || web.Edits == hadoopconf.TicketAuto {
+		if err := a.acceptTickets(s, id, cookies, required); err != nil {
+			if required {
+				return nil, err
+			}
+			log.Warn(openEdits+": there is no key for the tickets of clients", "error", err)
+		}
+	} else {
+		log.Warn(openEdits + ": gojn.getjournal.needs-ticket is false")
+	}
+	a.byName = &httpauth.Filter{Kind: httpauth.Simple, Anonymous: web.Anonymous, Cookies: cookies}
+	switch {
+	case web.Kerberos:
+		a.users = a.tickets
+	case s.Release != hadoopconf.Hadoop27:
+		a.users = a.byName
+	}
+	return a, nil
+}
+
+// signatureSecret reads the secret that cookies are signed with.
+func signatureSecret(path string, log *slog.Logger) ([]byte, error) {
+	if path != "" {
+		secret, err := os.ReadFile(path)
+		if err == nil && len(secret) == 0 {
+			err = fmt.Errorf("%s, hadoop.http.authentication.signature.secret.file, is empty: every client could sign a cookie", path)
+		}
+		if err == nil || !errors.Is(err, os.ErrNotExist) {
+			return secret, err
+		}
+		log.Warn("hadoop.http.authentication.signature.secret.file does not exist: cookies of other services are not accepted", "file", path)
+	}
+	secret := make([]byte, 32)
+	_, _ = rand.Read(secret) // never fails
+	return secret, nil
+}
+
+func nameNodePrincipals(s hadoopconf.Security) []string {
+	names := make([]string, 0, len(s.NameNodes))
+	for _, node := range s.NameNodes {
+		names = append(names, principals.WithHost(node.Principal, principals.OwnName(node.Host)))
+	}
+	return names
+}
+
+// acceptTickets opens the keytab of the HTTP port. Unless tickets are required it needs no certain key, and each HTTP principal
+// that it has is served.
+func (a *httpAccess) acceptTickets(s *hadoopconf.JournalNode, id *identity, cookies *httpauth.Cookies, required bool) error {
+	web, own := s.Security.Web, ""
+	serves := func(p string) bool { return strings.HasPrefix(p, "HTTP/") }
+	if name := web.Principal.Value; required && name != "" && name != "*" {
+		if !strings.Contains(name, "@") {
+			name += "@" + id.conf.DefaultRealm()
+		}
+		own = principals.WithHost(name, principals.OwnName(s.HTTP.Listen().Host))
+		serves = func(p string) bool { return p == own }
+	}
+	keytab, err := id.openKeytab(web.Keytab, own)
+	if err != nil {
+		return err
+	}
+	if has := keytab.Principals(); required && own == "" && !slices.ContainsFunc(has, serves) {
+		return &hadoopconf.KeyError{Key: web.Keytab.Key, Value: web.Keytab.Value, Source: web.Keytab.Source,
+			Reason: "the keytab has no key of an HTTP principal, only of " + strings.Join(has, ", "), Remedy: "name the right file"}
+	}
+	acceptor := id.acceptor(keytab, serves)
+	a.tickets = &httpauth.Filter{Kind: httpauth.Kerberos, Cookies: cookies, Accept: ticketUser(acceptor, id.shortName),
+		Refused: func(r *http.Request, err error) {
+			a.logRefusal(r, "ticket", err.Error()) // the error has the time in it
+			a.need.refused(err)
+		}}
+	if !required {
+		a.need = newTicketNeed(keytab, principals.OwnName(s.RPC.Address.Host), func(ctx context.Context, host string) error {
+			i, err := id.login.Negotiate(ctx, host)
+			if err != nil {
+				return err
+			}
+			if _, _, err = acceptor.AcceptNegotiate(i.Token); errors.Is(err, kerberos.ErrKey) {
+				return fmt.Errorf("%w: %w", errOwnKey, err)
+			}
+			return err
+		}, a.log)
+	}
+	return nil
+}
+
+// ticketUser returns what accepts a client's ticket and returns its user.
+func ticketUser(acceptor *kerberos.Acceptor, shortName func(string) (string, error)) func(token []byte) (httpauth.User, []byte, error) {
+	return func(token []byte) (httpauth.User, []byte, error) {
+		c, reply, err := acceptor.AcceptNegotiate(token)
+		if err != nil {
+			return httpauth.User{}, nil, err
+		}
+		short, err := shortName(c.Peer())
+		return httpauth.User{Short: short, Principal: c.Peer()}, reply, err
+	}
+}

@@ -1,0 +1,55 @@
+package access
+
+import (
+	"context"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"gojn/internal/jmx"
+	"gojn/internal/security/authorize"
+)
+
+// ugiMetrics counts logins with the node's keytab and look-ups of groups (Java UserGroupInformation.UgiMetrics).
+type ugiMetrics struct {
+	loginSuccess, loginFailure, getGroups jmx.Rate
+
+	renewalFailures      atomic.Int64 // since the last success
+	renewalFailuresTotal atomic.Int64
+}
+
+// loggedIn is for kerberos.Login.
+func (m *ugiMetrics) loggedIn(took time.Duration, renewal bool, err error) {
+	if err == nil {
+		m.loginSuccess.Add(took)
+		m.renewalFailures.Store(0)
+		return
+	}
+	m.loginFailure.Add(took)
+	if renewal {
+		m.renewalFailures.Add(1)
+		m.renewalFailuresTotal.Add(1)
+	}
+}
+
+// timed returns a look-up that is counted. Like Java's it leaves out those that fail.
+func (m *ugiMetrics) timed(look authorize.Lookup) authorize.Lookup {
+	return func(ctx context.Context, user string) ([]string, error) {
+		start := time.Now()
+		groups, err := look(ctx, user)
+		if err == nil {
+			m.getGroups.Add(time.Since(start))
+		}
+		return groups, err
+	}
+}
+
+func (m *ugiMetrics) bean(hostname string) jmx.Bean {
+	return jmx.Bean{Name: "Hadoop:service=JournalNode,name=UgiMetrics", ModelerType: "UgiMetrics", Attrs: slices.Concat(
+		[]jmx.Attr{{Name: "tag.Context", Value: "ugi"}, {Name: "tag.Hostname", Value: hostname}},
+		m.getGroups.Attrs("GetGroups"), m.loginFailure.Attrs("LoginFailure"), m.loginSuccess.Attrs("LoginSuccess"),
+		[]jmx.Attr{
+			{Name: "RenewalFailures", Value: m.renewalFailures.Load()},
+			{Name: "RenewalFailuresTotal", Value: m.renewalFailuresTotal.Load()},
+		})}
+}

@@ -1,0 +1,147 @@
+package authorize
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"os/user"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+)
+
+// SystemGroups returns a look-up by the command id, which includes the sources of nsswitch.conf (SSSD, LDAP). Without id, as in a
+// minimal container image, byFiles is true: only /etc/passwd and /etc/group are read, and the look-up fails if there are more
+// sources.
+func SystemGroups() (look Lookup, byFiles bool) {
+	if path, err := exec.LookPath("id"); err == nil {
+		return idGroups(path), false
+	}
+	nsswitch, _ := os.ReadFile("/etc/nsswitch.conf") // without it there are only files
+	if source := otherSource(string(nsswitch), os.Getenv); source != "" {
+		return func(context.Context, string) ([]string, error) {
+			return nil, fmt.Errorf("groups also come from %s, which only the command id can ask, and that is missing", source)
+		}, true
+	}
+	return fileGroups, true
+}
+
+var groupSources = regexp.MustCompile(`(?m)^\s*(?:passwd|group|initgroups):([^#\n]*)`)
+
+// otherSource returns a source of users or groups besides the files, "" if there is none. Those of systemd are its own services.
+func otherSource(nsswitch string, getenv func(string) string) string {
+	if getenv("NSS_WRAPPER_PASSWD")+getenv("NSS_WRAPPER_GROUP") != "" {
+		return "nss_wrapper"
+	}
+	for _, m := range groupSources.FindAllStringSubmatch(nsswitch, -1) {
+		for source := range strings.FieldsSeq(m[1]) {
+			if !slices.Contains([]string{"files", "compat", "systemd"}, source) && !strings.ContainsAny(source, "[=]") {
+				return source
+			}
+		}
+	}
+	return ""
+}
+
+// numeric reports whether id reads a name as a number if no user has it, and returns another user's groups.
+func numeric(name string) bool { return strings.Trim(name, "+0123456789") == "" }
+
+// idGroups is Java's ShellBasedUnixGroupsMapping, without a shell. Names may have blanks: where id can, it separates them by NUL.
+// Groups without a name are left out.
+func idGroups(path string) Lookup {
+	return func(ctx context.Context, name string) ([]string, error) {
+		if numeric(name) { // as the accounts of some directories are
+			if names, _, err := runID(ctx, path, "-un", name); err != nil || !slices.Equal(names, []string{name}) {
+				return nil, err
+			}
+		}
+		for _, zero := range []string{"z", ""} {
+			names, whole, err := runID(ctx, path, "-Gn"+zero, name)
+			if len(names) == 0 && !whole && zero != "" && (err == nil || errors.Is(err, errComplains)) {
+				continue // no such user, or no such flag
+			}
+			if err != nil {
+				return nil, err
+			}
+			if whole || len(names) == 0 {
+				return names, nil
+			}
+			numbers, _, err := runID(ctx, path, "-G"+zero, name)
+			if err != nil {
+				return nil, err
+			}
+			if len(numbers) != len(names) {
+				return nil, fmt.Errorf("%s: %d names of groups, and %d numbers", path, len(names), len(numbers))
+			}
+			var known []string
+			for i, group := range names {
+				if group != numbers[i] {
+					known = append(known, group)
+				}
+			}
+			return known, nil
+		}
+		return nil, nil
+	}
+}
+
+var (
+	errComplains = errors.New("it has failed")
+	// harmless are the lines of coreutils and BusyBox for an unknown user, and for a group without a name. Some sources give an
+	// error's number for "not found".
+	harmless = regexp.MustCompile(`(?im)^.*(no such user(: (No such (file or directory|process)|Invalid argument|Value too large.*))?$|` +
+		`: unknown user |cannot find name for (group|user) ID|: unknown ID ).*\n?`)
+)
+
+// runID returns what id prints. whole is false if the user is unknown or a group has no name. Each other failure is an error.
+func runID(ctx context.Context, path, flags, name string) (words []string, whole bool, err error) {
+	cmd := exec.CommandContext(ctx, path, flags, "--", name)
+	cmd.Env = append(os.Environ(), "LC_ALL=C") // nss_wrapper and others are set up by variables
+	cmd.WaitDelay = time.Second
+	var out, complaints bytes.Buffer
+	cmd.Stdout, cmd.Stderr = &out, &complaints
+	err = cmd.Run()
+	if ctx.Err() != nil {
+		return nil, false, fmt.Errorf("%s %s: %w", path, flags, context.Cause(ctx))
+	}
+	var exit *exec.ExitError
+	if err != nil && (!errors.As(err, &exit) || exit.ExitCode() != 1) {
+		return nil, false, fmt.Errorf("%s %s: %w", path, flags, err)
+	}
+	if strings.HasSuffix(flags, "z") {
+		words = slices.DeleteFunc(strings.Split(out.String(), "\x00"), func(w string) bool { return w == "" })
+	} else {
+		words = strings.Fields(out.String())
+	}
+	if other := harmless.ReplaceAllString(complaints.String(), ""); other != "" && err != nil {
+		return words, false, fmt.Errorf("%s %s: %w: %.200q", path, flags, errComplains, strings.TrimSpace(other))
+	}
+	return words, err == nil, nil
+}
+
+// fileGroups reads /etc/passwd and /etc/group.
+func fileGroups(_ context.Context, name string) ([]string, error) {
+	u, err := user.Lookup(name)
+	var unknown user.UnknownUserError
+	if errors.As(err, &unknown) {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	ids, err := u.GroupIds()
+	if err != nil {
+		return nil, err
+	}
+	var groups []string
+	for _, id := range ids {
+		if group, err := user.LookupGroupId(id); err == nil {
+			groups = append(groups, group.Name)
+		}
+	}
+	return groups, nil
+}

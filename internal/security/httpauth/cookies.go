@@ -1,0 +1,116 @@
+package httpauth
+
+import (
+	"crypto/hmac"
+	"crypto/sha1" //nolint:gosec // the signature of 2.7, read by other services of such a cluster
+	"crypto/sha256"
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"net/http"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// cookieName is the same for all of Hadoop's services.
+const cookieName = "hadoop.auth"
+
+// Cookies signs cookies with the user in them, so that one ticket is enough for many requests (AuthenticationToken, Signer).
+type Cookies struct {
+	// Secret is shared by the services that accept each other's cookies (the content of
+	// hadoop.http.authentication.signature.secret.file, byte for byte).
+	Secret []byte
+	// Validity is how long a cookie is valid.
+	Validity time.Duration
+	// Domain and Persistent are the attributes of the cookie: for which hosts, and whether a browser keeps it when it ends.
+	Domain     string
+	Persistent bool
+	// Old makes cookies as 2.7 does: signed with SHA-1, without a path, with an expiry date.
+	Old bool
+	// Now is the clock; nil: time.Now.
+	Now func() time.Time
+}
+
+func (c *Cookies) now() time.Time {
+	if c.Now != nil {
+		return c.Now()
+	}
+	return time.Now()
+}
+
+func (c *Cookies) sign(text string) string {
+	if c.Old {
+		sum := sha1.Sum(append([]byte(text), c.Secret...)) //nolint:gosec // see above
+		return base64.StdEncoding.EncodeToString(sum[:])
+	}
+	mac := hmac.New(sha256.New, c.Secret)
+	mac.Write([]byte(text))
+	return base64.StdEncoding.EncodeToString(mac.Sum(nil))
+}
+
+var errCookieName = errors.New("the user's name cannot be put into a cookie")
+
+// set gives the user a cookie.
+func (c *Cookies) set(w http.ResponseWriter, r *http.Request, u User, kind Kind) error {
+	if strings.ContainsFunc(u.Short+u.Principal, func(r rune) bool { return r < ' ' || r >= 0x7f || strings.ContainsRune(`&;,"\`, r) }) {
+		return errCookieName
+	}
+	end := c.now().Add(c.Validity)
+	text := fmt.Sprintf("u=%s&p=%s&t=%s&e=%d", u.Short, u.Principal, kind, end.UnixMilli())
+	c.write(w, r, `"`+text+"&s="+c.sign(text)+`"`, end)
+	return nil
+}
+
+// clear removes the cookie.
+func (c *Cookies) clear(w http.ResponseWriter, r *http.Request) { c.write(w, r, "", time.Unix(0, 0)) }
+
+func (c *Cookies) write(w http.ResponseWriter, r *http.Request, value string, end time.Time) {
+	text := cookieName + "=" + value
+	if !c.Old {
+		text += "; Path=/"
+	}
+	if c.Domain != "" {
+		text += "; Domain=" + c.Domain
+	}
+	if c.Old || c.Persistent {
+		text += "; Expires=" + end.UTC().Format("Mon, 02-Jan-2006 15:04:05 GMT")
+	}
+	if r.TLS != nil {
+		text += "; Secure"
+	}
+	w.Header().Set("Set-Cookie", text+"; HttpOnly")
+}
+
+// read returns the user of a valid cookie that was signed with the secret after this kind of authentication.
+func (c *Cookies) read(r *http.Request, kind Kind) (User, bool) {
+	for _, cookie := range r.CookiesNamed(cookieName) {
+		text, signature, ok := cutLast(cookie.Value, "&s=")
+		if !ok || !hmac.Equal([]byte(signature), []byte(c.sign(text))) {
+			continue
+		}
+		fields := map[string]string{}
+		for part := range strings.SplitSeq(text, "&") {
+			key, value, _ := strings.Cut(part, "=")
+			fields[key] = value
+		}
+		if Kind(fields["t"]) == kind && c.isFuture(fields["e"]) && (fields["i"] == "" || c.isFuture(fields["i"])) && fields["u"] != "" &&
+			fields["p"] != "" {
+			return User{fields["u"], fields["p"]}, true
+		}
+	}
+	return User{}, false
+}
+
+// isFuture reports whether a time in milliseconds has not passed yet.
+func (c *Cookies) isFuture(end string) bool {
+	ms, err := strconv.ParseInt(end, 10, 64)
+	return err == nil && c.now().UnixMilli() <= ms
+}
+
+func cutLast(s, separator string) (before, after string, found bool) {
+	if i := strings.LastIndex(s, separator); i >= 0 {
+		return s[:i], s[i+len(separator):], true
+	}
+	return s, "", false
+}

@@ -1,0 +1,202 @@
+package kerberos
+
+import (
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/jcmturner/gokrb5/v8/iana/flags"
+	"github.com/jcmturner/gokrb5/v8/iana/keyusage"
+	"github.com/jcmturner/gokrb5/v8/messages"
+	"github.com/jcmturner/gokrb5/v8/types"
+
+	"gojn/internal/security/krb5conf"
+)
+
+// Acceptor accepts the tickets of clients (GSS_Accept_sec_context). Many connections may use it; its fields must not change.
+type Acceptor struct {
+	Keytab *Keytab
+	// Serves reports whether tickets for a principal, such as jn/host@REALM, are accepted: a keytab may have keys of other
+	// services.
+	Serves func(principal string) bool
+	// Config says how much the clocks may differ, and which encryption types and realms are accepted.
+	Config *krb5conf.Config
+	// Replays is shared by all acceptors of a keytab.
+	Replays *Replays
+	// Now is the clock; nil: time.Now.
+	Now func() time.Time
+}
+
+// Accept reads the first token of a client and returns the answer, nil if the client wants none. The client gets the text of the
+// error.
+func (a *Acceptor) Accept(token []byte) (c *Context, reply []byte, err error) {
+	defer guard(&err)
+	body, err := unframe(token, tokenRequest)
+	if err != nil {
+		return nil, nil, err
+	}
+	var req messages.APReq
+	if err := req.Unmarshal(body); err != nil {
+		return nil, nil, fmt.Errorf("the client's token is malformed: %w", err)
+	}
+	client, err := a.check(&req)
+	if err != nil {
+		return nil, nil, err
+	}
+	auth := &req.Authenticator
+	options, err := gssFlags(auth.Cksum)
+	if err != nil {
+		return nil, nil, err
+	}
+	key := req.Ticket.DecryptedEncPart.Key
+	if c, err = newContext(client, either(auth.SubKey, key), true); err != nil {
+		return nil, nil, err
+	}
+	c.received = uint64(uint32(auth.SeqNumber))
+	if options&flagMutual == 0 {
+		return c, nil, nil
+	}
+	c.sent = firstSequence()
+	reply, err = marshalReply(auth, c.sent, key)
+	return c, reply, err
+}
+
+// check decrypts ticket and authenticator and returns the client's principal.
+func (a *Acceptor) check(req *messages.APReq) (client string, err error) {
+	if err := a.open(&req.Ticket); err != nil {
+		return "", err
+	}
+	part := &req.Ticket.DecryptedEncPart
+	now, skew := time.Now, a.Config.Skew()
+	if a.Now != nil {
+		now = a.Now
+	}
+	at := now().UTC()
+	begins := part.StartTime
+	if begins.IsZero() {
+		begins = part.AuthTime
+	}
+	switch {
+	case types.IsFlagSet(&part.Flags, flags.Invalid):
+		return "", errors.New("the ticket is marked as invalid: it was postdated and not validated")
+	case begins.Sub(at) > skew:
+		return "", fmt.Errorf("the ticket is valid from %s on, and the clock of this node says %s", stamp(begins), stamp(at))
+	case at.Sub(part.EndTime) > skew:
+		return "", fmt.Errorf("the ticket has expired at %s, and the clock of this node says %s", stamp(part.EndTime), stamp(at))
+	}
+	if err := req.DecryptAuthenticator(part.Key); err != nil {
+		return "", fmt.Errorf("the authenticator does not fit the ticket: %w", err)
+	}
+	auth := &req.Authenticator
+	if !auth.CName.Equal(part.CName) || auth.CRealm != part.CRealm {
+		return "", errors.New("ticket and authenticator name different clients")
+	}
+	if kind := krb5conf.Type(auth.SubKey.KeyType); kind == krb5conf.RC4 && !slices.Contains(a.Config.Types(krb5conf.ForSessions), kind) {
+		return "", notPermitted("the client has chosen a key", kind)
+	}
+	sent := auth.CTime.Add(time.Duration(auth.Cusec) * time.Microsecond)
+	if off := sent.Sub(at); off.Abs() > skew {
+		return "", fmt.Errorf("the clocks differ by %s, %s is allowed: the client's says %s, that of this node %s", off.Abs().Round(time.Second),
+			skew, stamp(sent), stamp(at))
+	}
+	if client, err = principalOf(part.CName, part.CRealm); err != nil {
+		return "", err
+	}
+	if !a.Replays.add(req.EncryptedAuthenticator.Cipher, at, 2*skew) {
+		return "", errors.New("this request was made before: a replay")
+	}
+	return client, nil
+}
+
+// open decrypts a ticket, and checks what krb5.conf says of it (sun.security.krb5.KrbApReq.authenticate).
+func (a *Acceptor) open(t *messages.Ticket) error {
+	service := name{t.SName.NameString, t.Realm}.String()
+	if len(t.SName.NameString) == 0 || !a.Serves(service) {
+		return fmt.Errorf("the ticket is for %s, which is not served here", service)
+	}
+	if kind := krb5conf.Type(t.EncPart.EType); !a.Config.MaySeal(kind) {
+		return notPermitted("the ticket is sealed with a key", kind)
+	}
+	plain, err := a.Keytab.open("ticket", service, t.EncPart, keyusage.KDC_REP_TICKET)
+	if err != nil {
+		return err
+	}
+	t.DecryptedEncPart = messages.EncTicketPart{} // the client can send one
+	part := &t.DecryptedEncPart
+	if part.Unmarshal(plain) != nil {
+		return errors.New("the ticket is malformed")
+	}
+	if kind := krb5conf.Type(part.Key.KeyType); !slices.Contains(a.Config.Types(krb5conf.ForSessions), kind) {
+		return notPermitted("the ticket has a session key", kind)
+	}
+	if len(part.Transited.Contents) == 0 || types.IsFlagSet(&part.Flags, flags.TransitedPolicyChecked) {
+		return nil
+	}
+	trusted, last := append(a.Config.Path(part.CRealm, t.Realm), part.CRealm), ""
+	for realm := range strings.SplitSeq(string(part.Transited.Contents), ",") {
+		if strings.HasSuffix(realm, ".") { // an abbreviation (RFC 4120, 3.3.3.2)
+			realm += last
+		}
+		if last = realm; part.Transited.TRType != 1 || !slices.Contains(trusted, realm) {
+			return fmt.Errorf("the ticket has come through the realm %q, which capaths in krb5.conf does not allow", realm)
+		}
+	}
+	return nil
+}
+
+func notPermitted(what string, t krb5conf.Type) error {
+	return keyError{fmt.Errorf("%s of type %s, which permitted_enctypes in krb5.conf does not name", what, t)}
+}
+
+func stamp(t time.Time) string { return t.UTC().Format(time.RFC3339) }
+
+// principalOf refuses names that could be read as others.
+func principalOf(name types.PrincipalName, realm string) (string, error) {
+	for _, part := range append([]string{realm}, name.NameString...) {
+		if part == "" || strings.ContainsFunc(part, func(r rune) bool { return r < ' ' || r == '/' || r == '@' || r == '\\' || r == 0x7f }) {
+			return "", fmt.Errorf("the client's name %q@%q cannot be written as a principal", name.NameString, realm)
+		}
+	}
+	return name.PrincipalNameString() + "@" + realm, nil
+}
+
+// either returns the subkey if there is one.
+func either(sub, session types.EncryptionKey) types.EncryptionKey {
+	if len(sub.KeyValue) > 0 {
+		return sub
+	}
+	return session
+}
+
+// Replays remembers the requests of the last minutes, so that each is accepted once (RFC 4120, 3.2.3). The zero value is ready; it
+// may be used from any goroutine. As in Java by default, it is lost when the process ends.
+type Replays struct {
+	mu      sync.Mutex
+	seen    map[[sha256.Size]byte]time.Time // until when
+	cleaned time.Time
+}
+
+// add reports whether a request is new.
+func (r *Replays) add(authenticator []byte, now time.Time, keep time.Duration) bool {
+	sum := sha256.Sum256(authenticator)
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if until, known := r.seen[sum]; known && now.Before(until) {
+		return false
+	}
+	if r.seen == nil || now.Sub(r.cleaned) > keep {
+		fresh := make(map[[sha256.Size]byte]time.Time)
+		for k, until := range r.seen {
+			if now.Before(until) {
+				fresh[k] = until
+			}
+		}
+		r.seen, r.cleaned = fresh, now
+	}
+	r.seen[sum] = now.Add(keep)
+	return true
+}

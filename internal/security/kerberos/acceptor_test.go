@@ -1,0 +1,179 @@
+package kerberos_test
+
+import (
+	"bytes"
+	"strings"
+	"testing"
+	"time"
+
+	"gojn/internal/security/kerberos"
+	"gojn/internal/security/kerberos/kerberostest"
+)
+
+// acceptor takes tickets for jn/h1 with the keys of a file.
+func acceptor(t testing.TB, path string, libdefaults ...string) *kerberos.Acceptor {
+	t.Helper()
+	keys, err := kerberos.OpenKeytab(path)
+	must(t, err)
+	return &kerberos.Acceptor{Keytab: keys, Serves: func(p string) bool { return p == "jn/h1@EXAMPLE.COM" }, Replays: &kerberos.Replays{},
+		Config: kerberostest.Load(t, libdefaults...)}
+}
+
+var forH1 = kerberostest.Ticket{Client: "nn/h2", Service: "jn/h1"}
+
+func wantError(t testing.TB, what string, err error, text string) {
+	t.Helper()
+	if err == nil || !strings.Contains(err.Error(), text) {
+		t.Errorf("%s: %v, want %q", what, err, text)
+	}
+}
+
+func stamp(t time.Time) string { return t.UTC().Format(time.RFC3339) }
+
+// TestContexts: client and server read each other's messages, with each cipher.
+func TestContexts(t *testing.T) {
+	for _, cipher := range kerberostest.Ciphers {
+		t.Run(cipher, func(t *testing.T) {
+			k := kerberostest.New(t, "jn/h1")
+			a := acceptor(t, k.Keytab(), "permitted_enctypes = "+cipher)
+			i := k.Initiate(kerberostest.Ticket{Client: "nn/h2", Service: "jn/h1", Cipher: cipher})
+			server, reply, err := a.Accept(i.Token)
+			must(t, err)
+			if server.Peer() != "nn/h2@EXAMPLE.COM" {
+				t.Error(server.Peer())
+			}
+			client, err := i.Finish(reply)
+			must(t, err)
+			for n, seal := range []bool{false, true, true, false} {
+				message := bytes.Repeat([]byte{byte(n)}, n*1000)
+				for _, way := range [][2]*kerberos.Context{{client, server}, {server, client}} {
+					token := way[0].Wrap(message, seal)
+					if seal && n > 0 && bytes.Contains(token, message[:16]) {
+						t.Error("it can be read on its way")
+					}
+					got, sealed, err := way[1].Unwrap(token)
+					if err != nil || sealed != seal || !bytes.Equal(got, message) {
+						t.Errorf("%d bytes, %t, %v", len(got), sealed, err)
+					}
+				}
+			}
+		})
+	}
+}
+
+// TestAccept_Refuses: an error says what an operator has to correct.
+func TestAccept_Refuses(t *testing.T) {
+	now := time.Now()
+	for _, c := range []struct {
+		name   string
+		ticket kerberostest.Ticket
+		at     time.Duration             // the server's clock
+		keys   func(k *kerberostest.KDC) // changes the KDC's, not the file
+		want   string
+	}{
+		{"another service", kerberostest.Ticket{Service: "nn/h1"}, 0, nil, "the ticket is for nn/h1@EXAMPLE.COM, which is not served here"},
+		{"expired", kerberostest.Ticket{Begins: now.Add(-24 * time.Hour), Ends: now.Add(-time.Hour)}, 0, nil, "the ticket has expired at " + stamp(now.Add(-time.Hour))},
+		{"not yet valid", kerberostest.Ticket{Begins: now.Add(time.Hour)}, 0, nil, "the ticket is valid from " + stamp(now.Add(time.Hour))},
+		{"clock fast", kerberostest.Ticket{}, 20 * time.Minute, nil, "the clocks differ by 20m0s, 5m0s is allowed"},
+		{"clock slow", kerberostest.Ticket{}, -20 * time.Minute, nil, "the ticket is valid from"},
+		{"a new key version", kerberostest.Ticket{Version: 2}, 0, func(k *kerberostest.KDC) { k.AddKey("jn/h1", "new", 2) },
+			"the ticket for jn/h1@EXAMPLE.COM needs key version 2 of type aes256-cts-hmac-sha1-96, and "},
+		{"another key of that version", kerberostest.Ticket{}, 0, func(k *kerberostest.KDC) {
+			*k = *kerberostest.New(t)
+			k.AddKey("jn/h1", "other", 1)
+		}, "does not open the ticket: the KDC has another one"},
+		{"a realm that nobody trusts", kerberostest.Ticket{Through: "EVIL.TEST"}, 0, nil, `has come through the realm "EVIL.TEST"`},
+		{"a name with a line's end", kerberostest.Ticket{Client: "nn\n/h2"}, 0, nil, "cannot be written as a principal"},
+		{"a name that reads as another", kerberostest.Ticket{Client: "nn/h2@X"}, 0, nil, "cannot be written as a principal"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			k := kerberostest.New(t, "jn/h1", "nn/h1")
+			a := acceptor(t, k.Keytab())
+			a.Now = func() time.Time { return time.Now().Add(c.at) }
+			if c.keys != nil {
+				c.keys(k)
+			}
+			if c.ticket.Service == "" {
+				c.ticket.Service = "jn/h1"
+			}
+			if c.ticket.Client == "" {
+				c.ticket.Client = "nn/h2"
+			}
+			_, _, err := a.Accept(k.Initiate(c.ticket).Token)
+			wantError(t, "Accept", err, c.want)
+		})
+	}
+}
+
+// TestAccept_Types: which keys a ticket may have. compat-tests has the same beside the JDK.
+func TestAccept_Types(t *testing.T) {
+	const aes128, aes256, rc4 = "aes128-cts-hmac-sha1-96", "aes256-cts-hmac-sha1-96", kerberostest.RC4
+	k := kerberostest.New(t, "jn/h1")
+	for _, c := range []struct {
+		line, sealed, session string
+		accepted              bool
+	}{
+		{"", rc4, aes256, true},
+		{"", aes256, rc4, false},
+		{"allow_weak_crypto = true", rc4, rc4, true},
+		{"default_tgs_enctypes = rc4-hmac", rc4, rc4, true},
+		{"permitted_enctypes = rc4-hmac", aes256, rc4, true},
+		{"permitted_enctypes = rc4-hmac", rc4, aes256, false},
+		{"permitted_enctypes = aes256-cts", rc4, aes256, false},
+		{"permitted_enctypes = aes256-cts", aes256, aes128, false},
+		{"permitted_enctypes = aes256-cts\nallow_weak_crypto = true\ndefault_tgs_enctypes = rc4-hmac", aes256, rc4, false},
+		{"permitted_enctypes = aes128-cts", aes256, aes128, true},
+	} {
+		i := k.Initiate(kerberostest.Ticket{Client: "first last", Service: "jn/h1", Cipher: c.sealed, Session: c.session})
+		_, _, err := acceptor(t, k.Keytab(), c.line).Accept(i.Token)
+		if (err == nil) != c.accepted || err != nil && !strings.Contains(err.Error(), "permitted_enctypes") {
+			t.Errorf("%+v: %v", c, err)
+		}
+	}
+}
+
+// TestAccept_Replay: of two equal requests one is accepted, also if they come at the same time.
+func TestAccept_Replay(t *testing.T) {
+	k := kerberostest.New(t, "jn/h1")
+	a := acceptor(t, k.Keytab())
+	i := k.Initiate(forH1)
+	results := make(chan error, 8)
+	for range cap(results) {
+		go func() {
+			_, _, err := a.Accept(i.Token)
+			results <- err
+		}()
+	}
+	accepted := 0
+	for range cap(results) {
+		if err := <-results; err == nil {
+			accepted++
+		} else {
+			wantError(t, "again", err, "a replay")
+		}
+	}
+	if accepted != 1 {
+		t.Errorf("accepted %d times", accepted)
+	}
+	if _, _, err := a.Accept(k.Initiate(forH1).Token); err != nil {
+		t.Errorf("the next request: %v", err)
+	}
+}
+
+// FuzzAccept: a malformed token is refused.
+func FuzzAccept(f *testing.F) {
+	k := kerberostest.New(f, "jn/h1")
+	a := acceptor(f, k.Keytab())
+	i := k.Initiate(forH1)
+	f.Add(i.Token)
+	f.Add([]byte("\x60\x0f\x06\x09\x2a\x86\x48\x86\xf7\x12\x01\x02\x02\x03\x00\x7e\x00")) // an error of Kerberos
+	f.Add([]byte("\x60\x0a\x06\x06\x2b\x06\x01\x05\x05\x02"))                             // SPNEGO, cut short
+	f.Fuzz(func(t *testing.T, token []byte) {
+		if c, _, err := a.AcceptNegotiate(token); err == nil && c.Peer() != "nn/h2@EXAMPLE.COM" {
+			t.Errorf("accepted as %s", c.Peer())
+		}
+		if _, err := i.Finish(token); err == nil {
+			t.Error("finished by something made up")
+		}
+	})
+}

@@ -1,0 +1,134 @@
+package kerberos
+
+import (
+	"crypto/aes"
+	"crypto/cipher"
+	"crypto/hmac"
+	"crypto/rand"
+	"crypto/subtle"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"hash"
+
+	"github.com/jcmturner/gokrb5/v8/crypto"
+	"github.com/jcmturner/gokrb5/v8/iana/etypeID"
+	"github.com/jcmturner/gokrb5/v8/types"
+
+	"gojn/internal/security/krb5conf"
+)
+
+// direction signs and encrypts the messages of one side of a context (RFC 3961 with RFC 3962 or 8009). Unlike gokrb5 it derives the
+// keys once, and works in place: to derive them for each message takes longer than to write a small batch of edits.
+type direction struct {
+	block       cipher.Block
+	sum         hash.Hash // of a message that is only signed
+	integrity   hash.Hash // of one that is encrypted
+	size        int       // of both sums on the wire
+	overCiphers bool      // integrity is over the encrypted text (RFC 8009), not over the plain one
+	scratch     []byte
+}
+
+func newDirection(key types.EncryptionKey, usage uint32) (*direction, error) {
+	if t := krb5conf.Type(key.KeyType); t.Weak() {
+		return nil, fmt.Errorf("session keys of type %s are not supported: those of AES are, and rc4-hmac", t)
+	}
+	kind, err := crypto.GetEtype(key.KeyType)
+	if err != nil {
+		return nil, err
+	}
+	var keys [3][]byte
+	for i, purpose := range []byte{0xaa, 0x55, 0x99} { // to encrypt, for integrity, for checksums (RFC 3961, 5.3)
+		if keys[i], err = kind.DeriveKey(key.KeyValue, append(binary.BigEndian.AppendUint32(nil, usage), purpose)); err != nil {
+			return nil, err
+		}
+	}
+	d := &direction{integrity: hmac.New(kind.GetHashFunc(), keys[1]), sum: hmac.New(kind.GetHashFunc(), keys[2]), size: kind.GetHMACBitLength() / 8,
+		overCiphers: key.KeyType == etypeID.AES128_CTS_HMAC_SHA256_128 || key.KeyType == etypeID.AES256_CTS_HMAC_SHA384_192}
+	d.block, err = aes.NewCipher(keys[0])
+	return d, err
+}
+
+var noVector [aes.BlockSize]byte
+
+// mac returns the sum of parts with one of the two keys. It is valid until the next call.
+func (d *direction) mac(h hash.Hash, parts ...[]byte) []byte {
+	h.Reset()
+	for _, p := range parts {
+		h.Write(p)
+	}
+	d.scratch = h.Sum(d.scratch[:0])
+	return d.scratch[:d.size]
+}
+
+// appendSealed appends the parts of a message, encrypted.
+func (d *direction) appendSealed(b []byte, parts ...[]byte) []byte {
+	start := len(b)
+	b = append(b, noVector[:]...)
+	_, _ = rand.Read(b[start:]) // the confounder; it never fails
+	for _, p := range parts {
+		b = append(b, p...)
+	}
+	if d.overCiphers {
+		b = encrypt(d.block, b, start)
+		return append(b, d.mac(d.integrity, noVector[:], b[start:])...)
+	}
+	sum := d.mac(d.integrity, b[start:])
+	return append(encrypt(d.block, b, start), sum...)
+}
+
+var errSealed = errors.New("the message cannot be decrypted: it was changed on its way, or the key is another one")
+
+// open decrypts a message in place.
+func (d *direction) open(b []byte) ([]byte, error) {
+	if len(b) < aes.BlockSize+d.size {
+		return nil, errSealed
+	}
+	b, sum := b[:len(b)-d.size], b[len(b)-d.size:]
+	if d.overCiphers && subtle.ConstantTimeCompare(d.mac(d.integrity, noVector[:], b), sum) != 1 {
+		return nil, errSealed
+	}
+	decrypt(d.block, b)
+	if !d.overCiphers && subtle.ConstantTimeCompare(d.mac(d.integrity, b), sum) != 1 {
+		return nil, errSealed
+	}
+	return b[aes.BlockSize:], nil
+}
+
+// encrypt encrypts b from start on, at least one block, by CBC with the last two blocks swapped and the end cut off (RFC 3962, 5).
+func encrypt(block cipher.Block, b []byte, start int) []byte {
+	length := len(b) - start
+	if rest := length % aes.BlockSize; rest != 0 {
+		b = append(b, noVector[rest:]...)
+	}
+	text := b[start:]
+	cipher.NewCBCEncrypter(block, noVector[:]).CryptBlocks(text, text)
+	if len(text) > aes.BlockSize {
+		last, before := text[len(text)-aes.BlockSize:], text[len(text)-2*aes.BlockSize:]
+		held := [aes.BlockSize]byte(before)
+		copy(before, last)
+		copy(last, held[:])
+	}
+	return b[:start+length]
+}
+
+// decrypt undoes encrypt in place.
+func decrypt(block cipher.Block, b []byte) {
+	if len(b) == aes.BlockSize {
+		block.Decrypt(b, b)
+		return
+	}
+	rest := len(b) % aes.BlockSize
+	if rest == 0 {
+		rest = aes.BlockSize
+	}
+	end := len(b) - rest
+	before := b[end-aes.BlockSize : end] // the last block of CBC; after it comes the rest of the block before
+	var last [aes.BlockSize]byte
+	block.Decrypt(last[:], before)
+	copy(before, b[end:])
+	copy(before[rest:], last[rest:])
+	subtle.XORBytes(last[:rest], last[:rest], b[end:])
+	cipher.NewCBCDecrypter(block, noVector[:]).CryptBlocks(b[:end], b[:end])
+	copy(b[end:], last[:rest])
+}

@@ -1,0 +1,115 @@
+package kerberos
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/jcmturner/gokrb5/v8/crypto"
+	"github.com/jcmturner/gokrb5/v8/iana/etypeID"
+	"github.com/jcmturner/gokrb5/v8/types"
+
+	"gojn/internal/security/krb5conf"
+)
+
+var aesTypes = []int32{etypeID.AES128_CTS_HMAC_SHA1_96, etypeID.AES256_CTS_HMAC_SHA1_96, etypeID.AES128_CTS_HMAC_SHA256_128,
+	etypeID.AES256_CTS_HMAC_SHA384_192}
+
+func must(t testing.TB, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// TestReplays_Forgets: expired requests are not kept.
+func TestReplays_Forgets(t *testing.T) {
+	r, now := &Replays{}, time.Now()
+	for n := range 1000 {
+		r.add([]byte{byte(n), byte(n >> 8)}, now.Add(time.Duration(n)*time.Second), 10*time.Second)
+	}
+	if len(r.seen) > 30 {
+		t.Errorf("%d are kept", len(r.seen))
+	}
+}
+
+// TestCipher: gokrb5 reads messages that are wrapped here, and the other way round, for all lengths.
+func TestCipher(t *testing.T) {
+	for _, kind := range aesTypes {
+		size := map[int32]int{aesTypes[0]: 16, aesTypes[1]: 32, aesTypes[2]: 16, aesTypes[3]: 32}[kind]
+		key := types.EncryptionKey{KeyType: kind, KeyValue: bytes.Repeat([]byte{3}, size)}
+		library, err := crypto.GetEtype(kind)
+		must(t, err)
+		d, err := newDirection(key, 22)
+		must(t, err)
+		for length := range 70 {
+			message := bytes.Repeat([]byte{byte(length)}, length)
+			got, err := library.DecryptMessage(key.KeyValue, d.appendSealed(nil, message), 22)
+			if err != nil || !bytes.Equal(got, message) {
+				t.Errorf("%s, %d bytes: gokrb5 reads %x, %v", krb5conf.Type(kind), length, got, err)
+			}
+			_, sealed, err := library.EncryptMessage(key.KeyValue, message, 22)
+			must(t, err)
+			if got, err = d.open(sealed); err != nil || !bytes.Equal(got, message) {
+				t.Errorf("%s, %d bytes: read %x, %v", krb5conf.Type(kind), length, got, err)
+			}
+			if sum, err := library.GetChecksumHash(key.KeyValue, message, 22); err != nil || !bytes.Equal(sum, d.mac(d.sum, message)) {
+				t.Errorf("%s, %d bytes: another checksum, %v", krb5conf.Type(kind), length, err)
+			}
+		}
+	}
+}
+
+// TestOldCipher: a cipher older than AES is refused with its name.
+func TestOldCipher(t *testing.T) {
+	_, err := newContext("nn/h2", types.EncryptionKey{KeyType: etypeID.RC4_HMAC, KeyValue: make([]byte, 16)}, true)
+	if err == nil || !strings.Contains(err.Error(), "arcfour-hmac-md5 is not supported") {
+		t.Error(err)
+	}
+}
+
+// FuzzUnwrap: a malformed message is refused.
+func FuzzUnwrap(f *testing.F) {
+	key := types.EncryptionKey{KeyType: aesTypes[1], KeyValue: make([]byte, 32)}
+	for _, seal := range []bool{false, true} {
+		c, err := newContext("nn/h2", key, false)
+		must(f, err)
+		f.Add(c.Wrap([]byte("hello"), seal))
+	}
+	f.Fuzz(func(t *testing.T, token []byte) {
+		c, err := newContext("nn/h2", key, true)
+		must(t, err)
+		if message, _, err := c.Unwrap(token); err == nil && string(message) != "hello" {
+			t.Errorf("%q", message)
+		}
+	})
+}
+
+// BenchmarkContext measures the cost of a layer for a call: one message unwrapped, one wrapped.
+func BenchmarkContext(b *testing.B) {
+	key := types.EncryptionKey{KeyType: aesTypes[1], KeyValue: make([]byte, 32)}
+	for _, seal := range []bool{false, true} {
+		for _, size := range []int{200, 64 << 10, 512 << 10} {
+			b.Run(fmt.Sprintf("sealed=%t/%d", seal, size), func(b *testing.B) {
+				client, err := newContext("jn", key, false)
+				must(b, err)
+				server, err := newContext("nn", key, true)
+				must(b, err)
+				message := make([]byte, size)
+				token := client.Wrap(message, seal)
+				b.SetBytes(int64(size))
+				b.ReportAllocs()
+				for b.Loop() {
+					server.received = 0
+					if _, _, err := server.Unwrap(slices.Clone(token)); err != nil {
+						b.Fatal(err)
+					}
+					server.Wrap(message[:50], seal)
+				}
+			})
+		}
+	}
+}

@@ -1,0 +1,96 @@
+package kerberos
+
+import (
+	"context"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/jcmturner/gokrb5/v8/crypto"
+	"github.com/jcmturner/gokrb5/v8/iana/chksumtype"
+	"github.com/jcmturner/gokrb5/v8/iana/flags"
+	"github.com/jcmturner/gokrb5/v8/iana/keyusage"
+	"github.com/jcmturner/gokrb5/v8/messages"
+	"github.com/jcmturner/gokrb5/v8/types"
+)
+
+// Initiator begins contexts as a principal, as a Login does.
+type Initiator interface {
+	Initiate(ctx context.Context, service string) (*Initiation, error)
+}
+
+// Initiation is a context before the other side's answer.
+type Initiation struct {
+	// Token is to be sent to the service.
+	Token []byte
+
+	context *Context
+	auth    types.Authenticator
+	session types.EncryptionKey
+}
+
+// NewInitiation makes the first token from a ticket and its session key, as JGSS does: with a subkey, and a request for an answer.
+func NewInitiation(name types.PrincipalName, realm, service string, ticket messages.Ticket, key types.EncryptionKey) (*Initiation, error) {
+	auth, err := types.NewAuthenticator(realm, name)
+	if err != nil {
+		return nil, err
+	}
+	if err := auth.GenerateSeqNumberAndSubKey(key.KeyType, len(key.KeyValue)); err != nil {
+		return nil, err
+	}
+	auth.SeqNumber++ // never 0, which is not written
+	sum := make([]byte, 24)
+	binary.LittleEndian.PutUint32(sum, 16) // the length of the channel bindings, which are none
+	binary.LittleEndian.PutUint32(sum[20:], flagMutual|flagReplay|flagSequence|flagConf|flagIntegrity)
+	auth.Cksum = types.Checksum{CksumType: chksumtype.GSSAPI, Checksum: sum}
+	req, err := messages.NewAPReq(ticket, key, auth)
+	if err != nil {
+		return nil, err
+	}
+	types.SetFlag(&req.APOptions, flags.APOptionMutualRequired)
+	body, err := req.Marshal()
+	if err != nil {
+		return nil, err
+	}
+	c, err := newContext(service, auth.SubKey, false)
+	if err != nil {
+		return nil, err
+	}
+	c.sent = uint64(auth.SeqNumber)
+	return &Initiation{Token: frame(tokenRequest, body), context: c, auth: auth, session: key}, nil
+}
+
+// Finish reads the other side's answer, which proves that it has the key of the service.
+func (i *Initiation) Finish(reply []byte) (c *Context, err error) {
+	defer guard(&err)
+	body, err := unframe(reply, tokenReply)
+	if err != nil {
+		return nil, err
+	}
+	var rep messages.APRep
+	if err := rep.Unmarshal(body); err != nil {
+		return nil, err
+	}
+	plain, err := crypto.DecryptEncPart(rep.EncPart, i.session, keyusage.AP_REP_ENCPART)
+	if err != nil {
+		return nil, fmt.Errorf("the other side cannot read the ticket: %w", err)
+	}
+	var part messages.EncAPRepPart
+	if err := part.Unmarshal(plain); err != nil {
+		return nil, err
+	}
+	if !part.CTime.Equal(i.auth.CTime.Truncate(time.Second)) || part.Cusec != i.auth.Cusec {
+		return nil, errors.New("the other side answers another request")
+	}
+	if len(part.Subkey.KeyValue) > 0 {
+		sub, err := newContext(i.context.peer, part.Subkey, false)
+		if err != nil {
+			return nil, err
+		}
+		sub.sent, sub.subkey = i.context.sent, true
+		i.context = sub
+	}
+	i.context.received = uint64(uint32(part.SequenceNumber))
+	return i.context, nil
+}

@@ -1,0 +1,204 @@
+package kerberos
+
+import (
+	"context"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"os"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/jcmturner/gokrb5/v8/iana/errorcode"
+	"github.com/jcmturner/gokrb5/v8/messages"
+
+	"gojn/internal/security/krb5conf"
+)
+
+const (
+	// headStart is how long a KDC is alone with a request before the next one gets it too. The JDK waits 90 seconds, in which a
+	// recovery has failed.
+	headStart = time.Second
+	// resendAfter is the time between two datagrams to one KDC.
+	resendAfter = 2 * time.Second
+	// longestExchange limits the wait for all KDCs together.
+	longestExchange = 20 * time.Second
+	maxAnswer       = 1 << 20
+)
+
+// kdcs sends requests to the KDCs of realms (sun.security.krb5.KdcComm).
+type kdcs struct {
+	conf *krb5conf.Config
+	slow sync.Map // of routes that a later one has overtaken; they are tried last until they are the first to answer
+}
+
+// route is one way to a KDC.
+type route struct{ network, address string }
+
+// refusal is a KDC's answer that is an error.
+type refusal struct{ messages.KRBError }
+
+func (r refusal) Error() string {
+	text := "the KDC refuses: " + errorcode.Lookup(r.ErrorCode)
+	switch r.ErrorCode {
+	case errorcode.KDC_ERR_PREAUTH_FAILED, errorcode.KRB_AP_ERR_BAD_INTEGRITY:
+		text += " (it has another key)"
+	case errorcode.KRB_AP_ERR_SKEW:
+		text += " (its clock says " + stamp(r.STime) + ")"
+	}
+	return text
+}
+
+// refusedWith reports whether a KDC has answered with one of some codes, or with any if none is given.
+func refusedWith(err error, codes ...int32) bool {
+	var r refusal
+	return errors.As(err, &r) && (len(codes) == 0 || slices.Contains(codes, r.ErrorCode))
+}
+
+// IsUnknown reports whether an error is a KDC's answer that it has no such service.
+func IsUnknown(err error) bool { return refusedWith(err, errorcode.KDC_ERR_S_PRINCIPAL_UNKNOWN) }
+
+// routes has each KDC in its order by the preferred transport, and then by the other, which a firewall may let through.
+func (k *kdcs) routes(ctx context.Context, realm string, size int) ([]route, error) {
+	addresses, err := k.conf.KDCs(ctx, realm)
+	networks := []string{"udp", "tcp"}
+	if size > k.conf.Transport(realm).UDPLimit {
+		slices.Reverse(networks)
+	}
+	var first, last []route
+	for _, network := range networks {
+		for _, address := range addresses {
+			if _, slow := k.slow.Load(route{network, address}); slow {
+				last = append(last, route{network, address})
+			} else {
+				first = append(first, route{network, address})
+			}
+		}
+	}
+	return append(first, last...), err
+}
+
+// ask returns the first answer of a KDC. The error is a refusal, or says why none has answered.
+func (k *kdcs) ask(ctx context.Context, realm string, request []byte) ([]byte, error) {
+	ctx, cancel := context.WithTimeout(ctx, longestExchange)
+	var running sync.WaitGroup
+	defer running.Wait()
+	defer cancel()
+	routes, err := k.routes(ctx, realm, len(request))
+	if err != nil {
+		return nil, err
+	}
+	type result struct {
+		index  int
+		answer []byte
+		err    error
+	}
+	results, begun := make(chan result, len(routes)), 0
+	var failures []string
+	for len(failures) < len(routes) {
+		var next <-chan time.Time
+		if i := begun; i < len(routes) {
+			running.Go(func() {
+				answer, err := routes[i].ask(ctx, request, k.conf.Transport(realm).Patience)
+				results <- result{i, answer, err}
+			})
+			begun, next = begun+1, time.After(headStart)
+		}
+		select {
+		case <-next:
+		case r := <-results:
+			if r.err != nil && (!refusedWith(r.err) || refusedWith(r.err, errorcode.KDC_ERR_SVC_UNAVAILABLE)) {
+				failures = append(failures, fmt.Sprintf("%s by %s: %v", routes[r.index].address, routes[r.index].network, cause(r.err)))
+				continue
+			}
+			for _, overtaken := range routes[:r.index] {
+				k.slow.Store(overtaken, nil)
+			}
+			k.slow.Delete(routes[r.index])
+			return r.answer, r.err
+		}
+	}
+	slices.Sort(failures) // so that the same trouble has the same text
+	return nil, fmt.Errorf("no KDC of %s answers: %s", realm, strings.Join(failures, "; "))
+}
+
+// cause leaves out the local port, which is another one each time.
+func cause(err error) error {
+	var op *net.OpError
+	switch {
+	case errors.Is(err, net.ErrClosed), errors.Is(err, context.DeadlineExceeded), errors.Is(err, os.ErrDeadlineExceeded):
+		return errors.New("it is silent")
+	case errors.As(err, &op):
+		return op.Err
+	}
+	return err
+}
+
+func (r route) ask(ctx context.Context, request []byte, patience time.Duration) ([]byte, error) {
+	ctx, cancel := context.WithTimeout(ctx, patience)
+	defer cancel()
+	conn, err := new(net.Dialer).DialContext(ctx, r.network, r.address)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { _ = conn.Close() }()
+	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
+	exchange := byStream
+	if r.network == "udp" {
+		exchange = byDatagram
+	}
+	answer, err := exchange(conn, request)
+	if err == nil {
+		err = checkAnswer(answer)
+	}
+	if r.network == "udp" && refusedWith(err, errorcode.KRB_ERR_RESPONSE_TOO_BIG) {
+		return route{"tcp", r.address}.ask(ctx, request, patience)
+	}
+	return answer, err
+}
+
+// checkAnswer returns the refusal in an answer, or an error if it is not a KDC's.
+func checkAnswer(answer []byte) (err error) {
+	defer guard(&err)
+	const asReply, tgsReply = 0x6b, 0x6d // their tags
+	var r refusal
+	switch {
+	case len(answer) > 0 && (answer[0] == asReply || answer[0] == tgsReply):
+		return nil
+	case r.Unmarshal(answer) == nil:
+		return r
+	}
+	return errors.New("its answer is not one of Kerberos")
+}
+
+func byDatagram(conn net.Conn, request []byte) ([]byte, error) {
+	for answer := make([]byte, 1<<16); ; {
+		if _, err := conn.Write(request); err != nil {
+			return nil, err
+		}
+		_ = conn.SetReadDeadline(time.Now().Add(resendAfter)) // fails only if Read does
+		if n, err := conn.Read(answer); !errors.Is(err, os.ErrDeadlineExceeded) {
+			return answer[:n], err
+		}
+	}
+}
+
+func byStream(conn net.Conn, request []byte) ([]byte, error) {
+	if _, err := conn.Write(append(binary.BigEndian.AppendUint32(nil, uint32(len(request))), request...)); err != nil {
+		return nil, err
+	}
+	var length uint32
+	if err := binary.Read(conn, binary.BigEndian, &length); err != nil {
+		return nil, err
+	}
+	if length > maxAnswer {
+		return nil, errors.New("its answer is too long")
+	}
+	answer := make([]byte, length)
+	_, err := io.ReadFull(conn, answer)
+	return answer, err
+}

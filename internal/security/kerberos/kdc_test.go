@@ -1,0 +1,167 @@
+package kerberos_test
+
+import (
+	"bytes"
+	"context"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/jcmturner/gokrb5/v8/iana/errorcode"
+	"github.com/jcmturner/gokrb5/v8/messages"
+	"github.com/jcmturner/gokrb5/v8/types"
+
+	"gojn/internal/ports"
+	"gojn/internal/security/kerberos"
+	"gojn/internal/security/kerberos/kerberostest"
+)
+
+// What a mockKDC does in place of an error's code.
+const (
+	silent  = -1
+	garbage = -2
+)
+
+// mockKDC answers each request with an error. What a real one grants is tested in compat-tests.
+type mockKDC struct {
+	address  string
+	udp, tcp atomic.Int32 // requests
+}
+
+func startMock(t *testing.T, byUDP, byTCP int32) *mockKDC {
+	t.Helper()
+	answer := func(code int32) []byte {
+		e := messages.NewKRBError(types.NewPrincipalName(2, "krbtgt/EXAMPLE.COM"), kerberostest.Realm, code, "")
+		b, _ := e.Marshal()
+		if code == garbage {
+			return bytes.Repeat([]byte("x"), 20)
+		}
+		return b
+	}
+	free := ports.New()
+	t.Cleanup(free.Close)
+	port, err := free.Next()
+	must(t, err)
+	m := &mockKDC{address: fmt.Sprint("127.0.0.1:", port)}
+	stream, err := net.Listen("tcp", m.address)
+	must(t, err)
+	packets, err := net.ListenPacket("udp", m.address)
+	must(t, err)
+	t.Cleanup(func() { must(t, errors.Join(stream.Close(), packets.Close())) })
+	go func() {
+		for b := make([]byte, 4096); ; {
+			_, from, err := packets.ReadFrom(b)
+			if err != nil {
+				return
+			}
+			if m.udp.Add(1); byUDP != silent {
+				_, _ = packets.WriteTo(answer(byUDP), from)
+			}
+		}
+	}()
+	go func() {
+		for {
+			c, err := stream.Accept()
+			if err != nil {
+				return
+			}
+			if m.tcp.Add(1); byTCP != silent {
+				_, _ = c.Write(append(binary.BigEndian.AppendUint32(nil, uint32(len(answer(byTCP)))), answer(byTCP)...))
+			}
+			_, _ = io.Copy(io.Discard, c)
+			_ = c.Close()
+		}
+	}()
+	return m
+}
+
+func loginAt(t *testing.T, line string, kdcs ...*mockKDC) (l *kerberos.Login, newKey func()) {
+	t.Helper()
+	k := kerberostest.New(t, "jn/h1")
+	keytab, err := kerberos.OpenKeytab(k.Keytab())
+	must(t, err)
+	lines := []string{line, "[realms]", "EXAMPLE.COM = {"}
+	for _, m := range kdcs {
+		lines = append(lines, "kdc = "+m.address)
+	}
+	version := uint8(1)
+	return kerberos.NewLogin("jn/h1@EXAMPLE.COM", keytab, kerberostest.Load(t, append(lines, "}")...)), func() {
+		version++
+		k.AddKey("jn/h1", "new", version)
+		k.WriteKeytab(keytab.Path())
+	}
+}
+
+const unknownClient = errorcode.KDC_ERR_C_PRINCIPAL_UNKNOWN
+
+// TestKDCs_Order: a KDC is asked only if those before it have not answered, and one that was silent is not waited for again.
+func TestKDCs_Order(t *testing.T) {
+	t.Parallel()
+	mute, good, never := startMock(t, silent, silent), startMock(t, unknownClient, silent), startMock(t, silent, silent)
+	l, newKey := loginAt(t, "", mute, startMock(t, garbage, garbage), startMock(t, errorcode.KDC_ERR_SVC_UNAVAILABLE, silent), good, never)
+	for range 5 {
+		wantError(t, "Renew", l.Renew(t.Context()), "KDC_ERR_C_PRINCIPAL_UNKNOWN")
+		newKey()
+	}
+	if mute.udp.Load() != 1 || good.udp.Load() != 5 || never.udp.Load()+never.tcp.Load()+good.tcp.Load() != 0 {
+		t.Errorf("the silent one had %d requests, the good one %d, the last %d", mute.udp.Load(), good.udp.Load(), never.udp.Load())
+	}
+}
+
+// TestKDCs_Transport: TCP is for long requests, long answers, and where UDP is dropped.
+func TestKDCs_Transport(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		line      string
+		byUDP     int32
+		datagrams int32
+	}{{"udp_preference_limit = 1", garbage, 0}, {"udp_preference_limit = 1000000", errorcode.KRB_ERR_RESPONSE_TOO_BIG, 1}, {"", silent, 1}} {
+		m := startMock(t, c.byUDP, unknownClient)
+		l, _ := loginAt(t, c.line, m)
+		if wantError(t, c.line, l.Renew(t.Context()), "KDC_ERR_C_PRINCIPAL_UNKNOWN"); m.udp.Load() != c.datagrams {
+			t.Errorf("%+v: %d datagrams", c, m.udp.Load())
+		}
+	}
+}
+
+// TestLogin_Refused: a key that the KDC refuses is not tried again and again, which would lock the account. A new one is tried at once.
+func TestLogin_Refused(t *testing.T) {
+	m := startMock(t, errorcode.KDC_ERR_PREAUTH_FAILED, silent)
+	l, newKey := loginAt(t, "", m)
+	failures := 0
+	l.Observe = func(_ time.Duration, renewal bool, err error) {
+		if failures++; err == nil || renewal {
+			t.Errorf("renewal %t: %v", renewal, err)
+		}
+	}
+	for want := 1; want <= 2; want++ {
+		for range 3 {
+			_, err := l.Initiate(t.Context(), "HTTP/h2")
+			wantError(t, "Initiate", err, "it has another key")
+		}
+		if wantError(t, "Problem", l.Problem(), "cannot log in"); failures != want || int(m.udp.Load()) != 2*want {
+			t.Errorf("%d logins with %d requests, want %d", failures, m.udp.Load(), want)
+		}
+		newKey()
+	}
+}
+
+// TestLogin_Silent: a caller's time ends its wait, and says nothing of the KDC.
+func TestLogin_Silent(t *testing.T) {
+	m := startMock(t, silent, silent)
+	l, _ := loginAt(t, "kdc_timeout = 100\nmax_retries = 1", m)
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	if _, err := l.Initiate(ctx, "HTTP/h2"); err == nil || l.Problem() != nil {
+		t.Errorf("%v, and the login's problem is %v", err, l.Problem())
+	}
+	if err := l.Renew(t.Context()); err == nil || strings.Count(err.Error(), "it is silent") != 2 || l.Problem() == nil {
+		t.Errorf("%v", err)
+	}
+}

@@ -1,0 +1,235 @@
+// Package kerberostest has a realm for tests: keytabs, a krb5.conf, and clients with tickets. No KDC listens, so a kerberos.Login
+// gets no ticket; what a node does with tickets of its own is tested with a real KDC in compat-tests.
+package kerberostest
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"encoding/base64"
+	"encoding/binary"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/jcmturner/gofork/encoding/asn1"
+	"github.com/jcmturner/gokrb5/v8/asn1tools"
+	"github.com/jcmturner/gokrb5/v8/crypto"
+	"github.com/jcmturner/gokrb5/v8/iana/asnAppTag"
+	"github.com/jcmturner/gokrb5/v8/iana/etypeID"
+	"github.com/jcmturner/gokrb5/v8/iana/keyusage"
+	"github.com/jcmturner/gokrb5/v8/iana/nametype"
+	"github.com/jcmturner/gokrb5/v8/keytab"
+	"github.com/jcmturner/gokrb5/v8/messages"
+	"github.com/jcmturner/gokrb5/v8/types"
+
+	"gojn/hadooprpc"
+	"gojn/internal/security/kerberos"
+	"gojn/internal/security/krb5conf"
+)
+
+// Realm is that of all principals here, and the default realm.
+const Realm = "EXAMPLE.COM"
+
+// RC4 is the one of Ciphers that is weak.
+const RC4 = "rc4-hmac"
+
+// Ciphers are the encryption types that each service has keys of.
+var Ciphers = []string{"aes256-cts-hmac-sha1-96", "aes128-cts-hmac-sha1-96", "aes128-cts-hmac-sha256-128", "aes256-cts-hmac-sha384-192", RC4}
+
+// KDC knows the keys of services. Its methods end the test if something fails, and are for the test's own goroutine.
+type KDC struct {
+	t    testing.TB
+	keys *keytab.Keytab
+}
+
+// New makes a KDC that knows services such as jn/host, each with the first version of its key.
+func New(t testing.TB, services ...string) *KDC {
+	t.Helper()
+	k := &KDC{t: t, keys: keytab.New()}
+	for _, service := range services {
+		k.AddKey(service, "secret", 1)
+	}
+	return k
+}
+
+// AddKey gives a service one more version of its key.
+func (k *KDC) AddKey(service, password string, version uint8) {
+	k.t.Helper()
+	for _, cipher := range Ciphers {
+		k.must(k.keys.AddEntry(service, Realm, password, time.Now(), version, etypeID.ETypesByName[cipher]))
+	}
+}
+
+// WriteKeytab writes the keys of some services, or of all if none is named.
+func (k *KDC) WriteKeytab(path string, services ...string) {
+	k.t.Helper()
+	some := *k.keys
+	some.Entries = nil
+	for _, e := range k.keys.Entries {
+		if len(services) == 0 || slices.ContainsFunc(services, func(s string) bool { return s+"@"+Realm == e.Principal.String() }) {
+			some.Entries = append(some.Entries, e)
+		}
+	}
+	b, err := some.Marshal()
+	k.must(err)
+	k.must(os.WriteFile(path, b, 0o600))
+}
+
+// Keytab is WriteKeytab to a new file, whose name it returns.
+func (k *KDC) Keytab(services ...string) string {
+	k.t.Helper()
+	path := filepath.Join(k.t.TempDir(), "service.keytab")
+	k.WriteKeytab(path, services...)
+	return path
+}
+
+// Config writes a krb5.conf and returns its name. address is where a Login looks for the KDC, "" for nowhere: name servers are
+// never asked for one.
+func (k *KDC) Config(address string) string {
+	k.t.Helper()
+	text := "[libdefaults]\n default_realm = " + Realm + "\n dns_lookup_kdc = false\n dns_lookup_realm = false\n udp_preference_limit = 1\n"
+	if address != "" {
+		text += "[realms]\n " + Realm + " = {\n  kdc = " + address + "\n }\n"
+	}
+	path := filepath.Join(k.t.TempDir(), "krb5.conf")
+	k.must(os.WriteFile(path, []byte(text), 0o600))
+	return path
+}
+
+// Load reads a krb5.conf that has these lines in libdefaults, after its default realm.
+func Load(t testing.TB, lines ...string) *krb5conf.Config {
+	t.Helper()
+	path := filepath.Join(t.TempDir(), "krb5.conf")
+	text := "[libdefaults]\n default_realm = " + Realm + "\n dns_lookup_kdc = false\n" + strings.Join(lines, "\n")
+	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	conf, err := krb5conf.Load(path, krb5conf.Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return conf
+}
+
+// Ticket is what a client shows to a service. What is left out is as it should be.
+type Ticket struct {
+	Client, Service string // without realm
+	Cipher          string // the first of Ciphers
+	Session         string // the type of the session key: Cipher
+	Through         string // the realms that the ticket has passed, unchecked by the KDC
+	Version         int    // of the service's key: 1
+	Begins, Ends    time.Time
+}
+
+// Initiate makes a client's first token with such a ticket.
+func (k *KDC) Initiate(want Ticket) *kerberos.Initiation {
+	k.t.Helper()
+	i, err := k.initiate(want)
+	k.must(err)
+	return i
+}
+
+func (k *KDC) initiate(want Ticket) (*kerberos.Initiation, error) {
+	if want.Cipher == "" {
+		want.Cipher = Ciphers[0]
+	}
+	if want.Version == 0 {
+		want.Version = 1
+	}
+	if want.Begins.IsZero() {
+		want.Begins = time.Now().Add(-time.Minute)
+	}
+	if want.Ends.IsZero() {
+		want.Ends = time.Now().Add(time.Hour)
+	}
+	kind := etypeID.ETypesByName[want.Cipher]
+	client, service := types.NewPrincipalName(nametype.KRB_NT_PRINCIPAL, want.Client), types.NewPrincipalName(nametype.KRB_NT_SRV_INST, want.Service)
+	key, _, err := k.keys.GetEncryptionKey(service, Realm, want.Version, kind)
+	if err != nil {
+		return nil, fmt.Errorf("the KDC does not know %s: %w", want.Service, err)
+	}
+	session, _, err := k.keys.GetEncryptionKey(service, Realm, want.Version, etypeID.ETypesByName[cmp.Or(want.Session, want.Cipher)])
+	if err != nil {
+		return nil, err
+	}
+	session.KeyValue = make([]byte, len(session.KeyValue))
+	_, _ = rand.Read(session.KeyValue) // never fails
+	part, err := asn1.Marshal(messages.EncTicketPart{Flags: types.NewKrbFlags(), Key: session, CRealm: Realm, CName: client,
+		Transited: messages.TransitedEncoding{TRType: 1, Contents: []byte(want.Through)},
+		AuthTime:  want.Begins.UTC(), StartTime: want.Begins.UTC(), EndTime: want.Ends.UTC()})
+	if err != nil {
+		return nil, err
+	}
+	sealed, err := crypto.GetEncryptedData(asn1tools.AddASNAppTag(part, asnAppTag.EncTicketPart), key, keyusage.KDC_REP_TICKET, want.Version)
+	if err != nil {
+		return nil, err
+	}
+	return kerberos.NewInitiation(client, Realm, want.Service, messages.Ticket{TktVNO: 5, Realm: Realm, SName: service, EncPart: sealed}, session)
+}
+
+func (k *KDC) must(err error) {
+	k.t.Helper()
+	if err != nil {
+		k.t.Fatal(err)
+	}
+}
+
+// Client is a principal that gets a ticket for each service that the KDC knows. It implements kerberos.Initiator.
+type Client struct {
+	kdc  *KDC
+	name string
+}
+
+// Client is nn/host or ann, without realm.
+func (k *KDC) Client(name string) *Client { return &Client{k, name} }
+
+// Initiate implements kerberos.Initiator.
+func (c *Client) Initiate(_ context.Context, service string) (*kerberos.Initiation, error) {
+	return c.kdc.initiate(Ticket{Client: c.name, Service: strings.TrimSuffix(service, "@"+Realm)})
+}
+
+// RPC is for hadooprpc.Authenticate with a server, such as jn/host, at one of some levels of protection, the preferred one first.
+func (c *Client) RPC(server string, wanted ...kerberos.Protection) hadooprpc.ClientMechanism {
+	return &kerberos.ClientMechanism{Login: c, Server: server + "@" + Realm, Wanted: wanted}
+}
+
+// HTTP is a value of the header Authorization for HTTP/host. It counts once.
+func (c *Client) HTTP(host string) string {
+	c.kdc.t.Helper()
+	i, err := kerberos.Negotiate(context.Background(), c, host)
+	c.kdc.must(err)
+	return "Negotiate " + base64.StdEncoding.EncodeToString(i.Token)
+}
+
+// Cache is a ticket cache as kinit leaves it. The KDC must know the service krbtgt/EXAMPLE.COM, whose first key is the session key.
+func (k *KDC) Cache(client string) []byte {
+	k.t.Helper()
+	service := types.NewPrincipalName(nametype.KRB_NT_SRV_INST, "krbtgt/"+Realm)
+	key, _, err := k.keys.GetEncryptionKey(service, Realm, 1, etypeID.ETypesByName[Ciphers[0]])
+	k.must(err)
+	ticket, err := (&messages.Ticket{TktVNO: 5, Realm: Realm, SName: service, EncPart: types.EncryptedData{Cipher: []byte("sealed")}}).Marshal()
+	k.must(err)
+	b := []byte{5, 4, 0, 0}
+	number := func(n int) { b = binary.BigEndian.AppendUint32(b, uint32(n)) }
+	counted := func(text string) { number(len(text)); b = append(b, text...) }
+	for _, parts := range [][]string{{client}, {client}, service.NameString} {
+		number(1)
+		number(len(parts))
+		for _, part := range append([]string{Realm}, parts...) {
+			counted(part)
+		}
+	}
+	b = binary.BigEndian.AppendUint16(b, uint16(key.KeyType))
+	counted(string(key.KeyValue))
+	b = append(b, make([]byte, 4+4)...)
+	number(int(time.Now().Add(time.Hour).Unix()))
+	b = append(b, make([]byte, 4+1+4+4+4)...)
+	counted(string(ticket))
+	counted("")
+	return b
+}

@@ -1,0 +1,42 @@
+package kerberos
+
+import (
+	"cmp"
+	"context"
+	"errors"
+
+	"github.com/jcmturner/gokrb5/v8/client"
+	"github.com/jcmturner/gokrb5/v8/config"
+	"github.com/jcmturner/gokrb5/v8/credentials"
+)
+
+// Client returns a gokrb5 client with tickets for some services, for libraries such as colinmarc/hdfs. It asks no KDC itself, so it
+// lasts as long as these tickets. It fails only if there is a ticket for none of the services.
+func (l *Login) Client(ctx context.Context, services ...string) (c *client.Client, err error) {
+	defer guard(&err)
+	tgt, err := l.granting(ctx, nil)
+	if err != nil {
+		return nil, err
+	}
+	tickets, failed := []*ticket{tgt}, errors.New("no service is named")
+	for _, service := range services {
+		t, err := l.ticket(ctx, service)
+		if failed = cmp.Or(err, failed); err == nil {
+			tickets = append(tickets, t)
+		}
+	}
+	if len(tickets) == 1 {
+		return nil, failed
+	}
+	var cache credentials.CCache
+	cache.DefaultPrincipal.Realm, cache.DefaultPrincipal.PrincipalName = tgt.client.realm, tgt.client.wire()
+	for _, t := range tickets {
+		entry := &credentials.Credential{Key: t.key, EndTime: t.end}
+		entry.Server.Realm, entry.Server.PrincipalName = t.service.realm, t.service.wire()
+		if entry.Ticket, err = t.sealed.Marshal(); err != nil {
+			return nil, err
+		}
+		cache.Credentials = append(cache.Credentials, entry)
+	}
+	return client.NewFromCCache(&cache, config.New())
+}

@@ -1,0 +1,84 @@
+package kerberos
+
+import (
+	"bytes"
+	"context"
+	"errors"
+
+	"github.com/jcmturner/gofork/encoding/asn1"
+	"github.com/jcmturner/gokrb5/v8/asn1tools"
+	"github.com/jcmturner/gokrb5/v8/gssapi"
+	"github.com/jcmturner/gokrb5/v8/spnego"
+)
+
+// HTTP's Negotiate (RFC 4559) puts the tokens of Kerberos into those of SPNEGO (RFC 4178).
+
+var spnegoOID = []byte{0x06, 0x06, 0x2b, 0x06, 0x01, 0x05, 0x05, 0x02}
+
+// AcceptNegotiate is Accept for a token of HTTP, which may also be a plain Kerberos token.
+func (a *Acceptor) AcceptNegotiate(token []byte) (c *Context, reply []byte, err error) {
+	defer guard(&err)
+	inner, wrapped, err := unwrapInit(token)
+	if err != nil {
+		return nil, nil, err
+	}
+	c, reply, err = a.Accept(inner)
+	if err != nil || !wrapped {
+		return c, reply, err
+	}
+	resp := spnego.NegTokenResp{NegState: asn1.Enumerated(spnego.NegStateAcceptCompleted), SupportedMech: gssapi.OIDKRB5.OID(), ResponseToken: reply}
+	reply, err = resp.Marshal()
+	return c, reply, err
+}
+
+// unwrapInit returns the Kerberos token in a token of HTTP. wrapped reports whether it was in one of SPNEGO.
+func unwrapInit(token []byte) (inner []byte, wrapped bool, err error) {
+	var outer asn1.RawValue
+	if _, err := asn1.Unmarshal(token, &outer); err != nil || outer.Class != asn1.ClassApplication || outer.Tag != 0 {
+		return nil, false, errors.New("the token is not one of GSS-API")
+	}
+	body, ok := bytes.CutPrefix(outer.Bytes, spnegoOID)
+	if !ok {
+		return token, false, nil
+	}
+	var init spnego.NegTokenInit
+	if err := init.Unmarshal(body); err != nil {
+		return nil, true, err
+	}
+	if len(init.MechTypes) == 0 || !init.MechTypes[0].Equal(gssapi.OIDKRB5.OID()) && !init.MechTypes[0].Equal(gssapi.OIDMSLegacyKRB5.OID()) {
+		return nil, true, errors.New("the client prefers another mechanism to Kerberos, or has no ticket")
+	}
+	return init.MechTokenBytes, true, nil
+}
+
+// Negotiate is Initiate for HTTP: the token is one of SPNEGO. Like Java it asks the KDC each time, so that a service's new key counts
+// at once.
+func (l *Login) Negotiate(ctx context.Context, host string) (*Initiation, error) {
+	l.Refresh("HTTP/" + host)
+	return Negotiate(ctx, l, host)
+}
+
+// Negotiate is Login.Negotiate for any Initiator.
+func Negotiate(ctx context.Context, as Initiator, host string) (*Initiation, error) {
+	i, err := as.Initiate(ctx, "HTTP/"+host)
+	if err != nil {
+		return nil, err
+	}
+	init := spnego.NegTokenInit{MechTypes: []asn1.ObjectIdentifier{gssapi.OIDKRB5.OID()}, MechTokenBytes: i.Token}
+	body, err := init.Marshal()
+	if err != nil {
+		return nil, err
+	}
+	i.Token = asn1tools.AddASNAppTag(bytes.Join([][]byte{spnegoOID, body}, nil), 0)
+	return i, nil
+}
+
+// FinishNegotiate is Finish for HTTP.
+func (i *Initiation) FinishNegotiate(reply []byte) (c *Context, err error) {
+	defer guard(&err)
+	var resp spnego.NegTokenResp
+	if err := resp.Unmarshal(reply); err != nil {
+		return nil, err
+	}
+	return i.Finish(resp.ResponseToken)
+}

@@ -1,0 +1,106 @@
+package kerberos
+
+import (
+	"bytes"
+	"crypto/hmac"
+	"crypto/md5"
+	"crypto/rand"
+	"crypto/rc4"
+	"crypto/subtle"
+	"encoding/binary"
+	"errors"
+)
+
+// With a session key of RC4, messages have the form of RFC 4757, 7.3: the frame of a context's tokens, a header, the message's
+// number, a checksum, a confounder, the message, and one byte of padding.
+const (
+	rc4Number     = 8 // offsets
+	rc4Checksum   = 16
+	rc4Confounder = 24
+	rc4Message    = 32
+)
+
+// rc4Keys are what is derived from such a key.
+type rc4Keys struct{ sign, number, seal []byte }
+
+func newRC4Keys(key []byte) (*rc4Keys, error) {
+	if len(key) != md5.Size {
+		return nil, errors.New("the session key of type RC4 has a wrong length")
+	}
+	local, zero := bytes.Clone(key), make([]byte, 4)
+	for i := range local {
+		local[i] ^= 0xf0
+	}
+	return &rc4Keys{sign: hmacMD5(key, []byte("signaturekey\x00")), number: hmacMD5(key, zero), seal: hmacMD5(local, zero)}, nil
+}
+
+func hmacMD5(key, text []byte) []byte {
+	h := hmac.New(md5.New, key)
+	h.Write(text)
+	return h.Sum(nil)
+}
+
+// xorRC4 encrypts or decrypts b with a key of its own for each salt.
+func xorRC4(key, salt, b []byte) {
+	c, _ := rc4.NewCipher(hmacMD5(key, salt)) //nolint:staticcheck // the site has chosen it; it fails only for other lengths
+	c.XORKeyStream(b, b)
+}
+
+func (k *rc4Keys) checksum(token []byte) []byte {
+	h := md5.New()
+	h.Write([]byte{13, 0, 0, 0}) // the key usage
+	h.Write(token[:rc4Number])
+	h.Write(token[rc4Confounder:])
+	return hmacMD5(k.sign, h.Sum(nil))[:rc4Confounder-rc4Checksum]
+}
+
+// rc4Header is that of a message that is signed, and encrypted if seal is set.
+func rc4Header(seal bool) []byte {
+	if seal {
+		return []byte{2, 1, 0x11, 0, 0x10, 0, 0xff, 0xff}
+	}
+	return []byte{2, 1, 0x11, 0, 0xff, 0xff, 0xff, 0xff}
+}
+
+// rc4Sequence is a message's number, and who has sent it.
+func rc4Sequence(n uint64, acceptor bool) []byte {
+	if acceptor {
+		return binary.BigEndian.AppendUint64(nil, n<<32|0xffffffff)
+	}
+	return binary.BigEndian.AppendUint64(nil, n<<32)
+}
+
+func (c *Context) wrapRC4(message []byte, seal bool) []byte {
+	sequence := rc4Sequence(c.sent, c.acceptor)
+	c.sent++
+	token := bytes.Join([][]byte{rc4Header(seal), sequence, make([]byte, rc4Message-rc4Checksum), message, {1}}, nil)
+	_, _ = rand.Read(token[rc4Confounder:rc4Message]) // never fails
+	copy(token[rc4Checksum:], c.rc4.checksum(token))
+	if seal {
+		xorRC4(c.rc4.seal, sequence[:4], token[rc4Confounder:])
+	}
+	xorRC4(c.rc4.number, token[rc4Checksum:rc4Confounder], token[rc4Number:rc4Checksum])
+	return frame(nil, token)
+}
+
+func (c *Context) unwrapRC4(framed []byte) (message []byte, encrypted bool, err error) {
+	token, err := unframe(framed, nil)
+	encrypted = bytes.HasPrefix(token, rc4Header(true))
+	if err != nil || len(token) <= rc4Message || !bytes.HasPrefix(token, rc4Header(encrypted)) {
+		return nil, false, errToken
+	}
+	sequence, sum := token[rc4Number:rc4Checksum], token[rc4Checksum:rc4Confounder]
+	xorRC4(c.rc4.number, sum, sequence)
+	if encrypted {
+		xorRC4(c.rc4.seal, sequence[:4], token[rc4Confounder:])
+	}
+	padding := int(token[len(token)-1])
+	if subtle.ConstantTimeCompare(c.rc4.checksum(token), sum) != 1 || padding < 1 || padding > min(8, len(token)-rc4Message) {
+		return nil, false, errChecksum
+	}
+	if !bytes.Equal(sequence, rc4Sequence(c.received, !c.acceptor)) {
+		return nil, false, outOfOrder(uint64(binary.BigEndian.Uint32(sequence)), c.received)
+	}
+	c.received++
+	return token[rc4Message : len(token)-padding], encrypted, nil
+}

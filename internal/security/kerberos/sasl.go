@@ -1,0 +1,212 @@
+package kerberos
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/bits"
+	"net"
+	"strings"
+
+	"gojn/hadooprpc"
+)
+
+// Protection is a set of SASL's security layers, with the values of the wire (RFC 4752, 3.3; hadoop.rpc.protection).
+type Protection byte
+
+// The layers. Each includes the one before.
+const (
+	Authentication Protection = 1 // messages are neither signed nor encrypted
+	Integrity      Protection = 2 // messages are signed
+	Privacy        Protection = 4 // messages are encrypted
+)
+
+func (p Protection) String() string {
+	var names []string
+	for i, name := range []string{"authentication", "integrity", "privacy"} {
+		if p&(1<<i) != 0 {
+			names = append(names, name)
+		}
+	}
+	return strings.Join(names, ",")
+}
+
+// Mechanism is SASL's GSSAPI for the server of an RPC port (SaslRpcServer with AuthMethod.KERBEROS).
+type Mechanism struct {
+	acceptor *Acceptor
+	offered  Protection
+	auth     hadooprpc.Auth
+}
+
+// NewMechanism returns a mechanism that offers a set of layers. principal is the server's, such as jn/host@REALM: clients compare
+// its first two parts with the name that they expect.
+func NewMechanism(principal string, acceptor *Acceptor, offered Protection) *Mechanism {
+	parts := strings.FieldsFunc(principal, func(r rune) bool { return r == '/' || r == '@' })
+	parts = append(parts, "", "")
+	return &Mechanism{acceptor: acceptor, offered: offered,
+		auth: hadooprpc.Auth{Method: "KERBEROS", Mechanism: "GSSAPI", Protocol: parts[0], ServerID: parts[1]}}
+}
+
+// Auth implements hadooprpc.Mechanism.
+func (m *Mechanism) Auth() hadooprpc.Auth { return m.auth }
+
+// Start implements hadooprpc.Mechanism.
+func (m *Mechanism) Start(net.Addr) (hadooprpc.Session, error) { return &session{mechanism: m}, nil }
+
+// maxMessage is the longest message of a layer by the protocol. Java ignores it, and so does gojn.
+const maxMessage = 1 << 16
+
+// session is one negotiation: the ticket, the offer of layers, the choice.
+type session struct {
+	mechanism *Mechanism
+	context   *Context
+	offered   bool
+	chosen    Protection
+}
+
+func (s *session) Step(token []byte) (reply []byte, done bool, err error) {
+	switch {
+	case s.context == nil:
+		if s.context, reply, err = s.mechanism.acceptor.Accept(token); err != nil {
+			return nil, false, fmt.Errorf("GSS initiate failed: %w", err)
+		}
+		if reply != nil {
+			return reply, false, nil
+		}
+	case s.offered:
+		return nil, true, s.choose(token)
+	case len(token) > 0:
+		return nil, false, errors.New("the client sent a token where none was due")
+	}
+	s.offered = true
+	return s.context.Wrap([]byte{byte(s.mechanism.offered), maxMessage >> 16, maxMessage >> 8 & 0xff, maxMessage & 0xff}, false), false, nil
+}
+
+func (s *session) choose(token []byte) error {
+	choice, _, err := s.context.Unwrap(token)
+	if err != nil {
+		return fmt.Errorf("the choice of the security layer: %w", err)
+	}
+	if len(choice) < 4 {
+		return errors.New("the client has chosen no security layer")
+	}
+	s.chosen = Protection(choice[0])
+	if bits.OnesCount8(choice[0]) != 1 || s.chosen&s.mechanism.offered == 0 {
+		return fmt.Errorf("the client has chosen the security layer %d, and %s is offered: see hadoop.rpc.protection on both sides", choice[0],
+			s.mechanism.offered)
+	}
+	if as := string(choice[4:]); as != "" && as != s.context.Peer() {
+		return fmt.Errorf("%s is not authorized to connect as %s", s.context.Peer(), hadooprpc.ShownName(as))
+	}
+	return nil
+}
+
+func (s *session) User() string { return s.context.Peer() }
+
+// Layer implements hadooprpc.LayeredSession.
+func (s *session) Layer() hadooprpc.Layer {
+	if s.chosen == Authentication {
+		return nil
+	}
+	return layer{s.context, s.chosen == Privacy}
+}
+
+func (s *session) Close() {}
+
+type layer struct {
+	context *Context
+	seal    bool
+}
+
+func (l layer) Wrap(message []byte) []byte { return l.context.Wrap(message, l.seal) }
+
+func (l layer) Unwrap(token []byte) ([]byte, error) {
+	message, sealed, err := l.context.Unwrap(token)
+	if err == nil && l.seal && !sealed {
+		return nil, errors.New("a message came signed only, where privacy was agreed")
+	}
+	return message, err
+}
+
+// ClientMechanism is SASL's GSSAPI for a client (SaslRpcClient with AuthMethod.KERBEROS).
+type ClientMechanism struct {
+	Login Initiator
+	// Server is the principal that the server must have, such as jn/host@REALM.
+	Server string
+	// Wanted are the layers that the client accepts, the preferred one first.
+	Wanted []Protection
+}
+
+// Start implements hadooprpc.ClientMechanism.
+func (m *ClientMechanism) Start(ctx context.Context, offered []hadooprpc.Auth) (hadooprpc.Auth, hadooprpc.ClientSession, []byte, error) {
+	for _, auth := range offered {
+		if auth.Method != "KERBEROS" || auth.Mechanism != "GSSAPI" {
+			continue
+		}
+		name, _, _ := strings.Cut(m.Server, "@")
+		if says := auth.Protocol + "/" + auth.ServerID; says != name {
+			return auth, nil, nil, fmt.Errorf("Server has invalid Kerberos principal: %s, expecting: %s", //nolint:staticcheck // Hadoop's words
+				hadooprpc.ShownName(says), m.Server)
+		}
+		i, err := m.Login.Initiate(ctx, m.Server)
+		if err != nil {
+			return auth, nil, nil, err
+		}
+		return auth, &clientSession{wanted: m.Wanted, initiation: i}, i.Token, nil
+	}
+	return hadooprpc.Auth{}, nil, nil, errors.New("the server does not offer Kerberos")
+}
+
+type clientSession struct {
+	wanted     []Protection
+	initiation *Initiation
+	context    *Context
+	chosen     Protection
+}
+
+func (s *clientSession) Step(challenge []byte) ([]byte, error) {
+	if s.context == nil {
+		var err error
+		s.context, err = s.initiation.Finish(challenge)
+		return nil, err
+	}
+	offer, _, err := s.context.Unwrap(challenge)
+	if err != nil {
+		return nil, err
+	}
+	if len(offer) != 4 || s.chosen != 0 {
+		return nil, errors.New("the server does not offer security layers as GSSAPI does")
+	}
+	for _, p := range s.wanted {
+		if Protection(offer[0])&p == 0 {
+			continue
+		}
+		s.chosen = p
+		choice := []byte{byte(p), maxMessage >> 16, maxMessage >> 8 & 0xff, maxMessage & 0xff}
+		if p == Authentication {
+			clear(choice[1:])
+		}
+		return s.context.Wrap(choice, false), nil
+	}
+	return nil, fmt.Errorf("No common protection layer between client and server: the server offers %s", //nolint:staticcheck // as above
+		Protection(offer[0]))
+}
+
+func (s *clientSession) Layer() (hadooprpc.Layer, error) {
+	switch s.chosen {
+	case 0:
+		return nil, errors.New("the server ended the negotiation before it proved who it is")
+	case Authentication:
+		return nil, nil
+	}
+	return layer{s.context, s.chosen == Privacy}, nil
+}
+
+// ProtectionOf returns the levels with these names of hadoop.rpc.protection.
+func ProtectionOf(names ...string) (p Protection) {
+	levels := map[string]Protection{"authentication": Authentication, "integrity": Integrity, "privacy": Privacy}
+	for _, name := range names {
+		p |= levels[name]
+	}
+	return p
+}

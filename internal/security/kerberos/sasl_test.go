@@ -1,0 +1,143 @@
+package kerberos_test
+
+import (
+	"bufio"
+	"bytes"
+	"context"
+	"encoding/binary"
+	"encoding/hex"
+	"io"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/known/emptypb"
+
+	"gojn/hadooprpc"
+	"gojn/hadooprpc/rpctest"
+	"gojn/internal/security/kerberos"
+	"gojn/internal/security/kerberos/kerberostest"
+)
+
+// talk is a recorded connection of Hadoop's client to a JournalNode (testdata/README.md).
+type talk struct {
+	began  time.Time
+	client [][]byte // what it sent, message by message
+	plain  []byte   // that, and what was in its wrap tokens
+	server int      // how many messages the node sent
+}
+
+var recordedAt = regexp.MustCompile(`recorded (\S+)`)
+
+func readTalk(t *testing.T, path string) (k talk) {
+	t.Helper()
+	f, err := os.Open(path)
+	must(t, err)
+	defer func() { _ = f.Close() }()
+	lines := bufio.NewScanner(f)
+	lines.Buffer(nil, 1<<20)
+	for lines.Scan() {
+		kind, text, _ := strings.Cut(lines.Text(), " ")
+		if kind == "#" {
+			if m := recordedAt.FindStringSubmatch(text); m != nil && k.began.IsZero() {
+				k.began, err = time.Parse(time.RFC3339, m[1])
+				must(t, err)
+			}
+			continue
+		}
+		if kind == "S" {
+			k.server++
+			continue
+		}
+		b, err := hex.DecodeString(text)
+		must(t, err)
+		switch kind {
+		case "C":
+			k.client = append(k.client, b)
+			k.plain = append(k.plain, b...)
+		case "c":
+			k.plain = append(k.plain, b...)
+		}
+	}
+	must(t, lines.Err())
+	return k
+}
+
+func must(t testing.TB, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// TestRecordedClients: what NameNodes' clients sent to real nodes goes through the negotiation, and each call arrives as they meant it,
+// at each level of protection.
+func TestRecordedClients(t *testing.T) {
+	paths, err := filepath.Glob("testdata/hadoop-*/rpc-*.txt")
+	must(t, err)
+	if len(paths) != 8 {
+		t.Fatalf("%d talks", len(paths))
+	}
+	for _, path := range paths {
+		t.Run(path, func(t *testing.T) {
+			k := readTalk(t, path)
+			keys, err := kerberos.OpenKeytab("testdata/jn.keytab")
+			must(t, err)
+			var calls atomic.Int32
+			methods := map[string]hadooprpc.Method{}
+			for _, name := range []string{"isFormatted", "format", "getJournalState", "newEpoch", "startLogSegment", "journal", "heartbeat",
+				"finalizeLogSegment", "getEditLogManifest"} {
+				methods[name] = hadooprpc.Method{
+					Decode: func(b []byte) (any, error) { return bytes.Clone(b), nil },
+					Handle: func(_ context.Context, c *hadooprpc.Call, req any) (proto.Message, error) {
+						if c.User() != "nn/localhost@EXAMPLE.COM" || c.ShortUser() != "nn" {
+							t.Errorf("%s as %s, %s", name, c.User(), c.ShortUser())
+						}
+						if param := req.([]byte); len(param) < 4000 && !bytes.Contains(k.plain, param) {
+							t.Errorf("%s has another parameter than it was sent with", name)
+						}
+						calls.Add(1)
+						return &emptypb.Empty{}, nil
+					},
+				}
+			}
+			s := &hadooprpc.Server{Config: hadooprpc.Config{Mechanisms: []hadooprpc.Mechanism{kerberos.NewMechanism("jn/localhost@EXAMPLE.COM",
+				&kerberos.Acceptor{Keytab: keys, Serves: func(p string) bool { return p == "jn/localhost@EXAMPLE.COM" },
+					Replays: &kerberos.Replays{}, Now: func() time.Time { return k.began }, Config: kerberostest.Load(t, "clockskew = 7200")},
+				kerberos.Authentication|kerberos.Integrity|kerberos.Privacy)}}}
+			s.Register(&hadooprpc.Protocol{Name: "org.apache.hadoop.hdfs.qjournal.protocol.QJournalProtocol", Version: 1, Methods: methods})
+			nc, err := rpctest.Serve(t, s).Dial(t.Context())
+			must(t, err)
+			defer func() { _ = nc.Close() }()
+			must(t, nc.SetDeadline(time.Now().Add(20*time.Second)))
+			go func() {
+				for _, message := range k.client {
+					_, _ = nc.Write(message)
+				}
+			}()
+			for n := range k.server {
+				if _, err := readFrame(nc); err != nil {
+					t.Fatalf("answer %d of %d: %v", n+1, k.server, err)
+				}
+			}
+			if want := int32(k.server - 4); calls.Load() != want { // the others are the negotiation's
+				t.Errorf("%d calls arrived, want %d", calls.Load(), want)
+			}
+		})
+	}
+}
+
+func readFrame(r io.Reader) ([]byte, error) {
+	var length [4]byte
+	if _, err := io.ReadFull(r, length[:]); err != nil {
+		return nil, err
+	}
+	b := make([]byte, binary.BigEndian.Uint32(length[:]))
+	_, err := io.ReadFull(r, b)
+	return b, err
+}

@@ -1,0 +1,41 @@
+package kerberos_test
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"gojn/internal/security/kerberos"
+	"gojn/internal/security/kerberos/kerberostest"
+)
+
+// TestLoginFromCache: the cache is that of KRB5CCNAME, else of krb5.conf. For one that is no file the error has the command to run.
+func TestLoginFromCache(t *testing.T) {
+	standard := fmt.Sprintf("/tmp/krb5cc_%d", os.Getuid())
+	if _, err := os.Stat(standard); err == nil {
+		t.Skip("this user has tickets in " + standard)
+	}
+	dir := t.TempDir()
+	cache := kerberostest.New(t, "krbtgt/EXAMPLE.COM").Cache("ann lee")
+	for name, content := range map[string][]byte{fmt.Sprint("cc_", os.Getuid()): cache, "tkt7": cache, "primary": []byte("tkt7\n"), "short": cache[:len(cache)-10]} {
+		must(t, os.WriteFile(filepath.Join(dir, name), content, 0o600))
+	}
+	for _, c := range []struct{ variable, setting, want string }{
+		{"", dir + "/cc_%{uid}", ""},
+		{"", "FILE:" + dir + "/cc_%{euid}", ""},
+		{"DIR:" + dir, "KCM:", ""},
+		{"DIR::" + dir + "/tkt7", "", ""},
+		{dir + "/none", dir + "/tkt7", "no ticket in " + dir + "/none"},
+		{dir + "/short", "", "it is damaged or cut short"},
+		{"", "KEYRING:persistent:%{uid}", "KRB5CCNAME=FILE:" + standard + " kinit"},
+		{"KCM:", dir + "/tkt7", "KRB5CCNAME=FILE:" + standard + " kinit"},
+	} {
+		l, err := kerberos.LoginFromCache(func(string) string { return c.variable }, kerberostest.Load(t, "default_ccache_name = "+c.setting))
+		if c.want != "" {
+			wantError(t, c.variable+c.setting, err, c.want)
+		} else if err != nil || l.Principal() != "ann lee@EXAMPLE.COM" {
+			t.Errorf("%+v: %v", c, err)
+		}
+	}
+}

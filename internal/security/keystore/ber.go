@@ -1,0 +1,63 @@
+package keystore
+
+import "encoding/asn1"
+
+const (
+	berConstructed = 0x20
+	berIndefinite  = 0x80
+	maxBERDepth    = 30
+)
+
+// toDER rewrites the first value of ber as far as encoding/asn1 needs it: each length is known and short, and an OCTET STRING is
+// in one piece.
+func toDER(ber []byte, depth int) (der, rest []byte, ok bool) {
+	if len(ber) < 2 || ber[0]&0x1f == 0x1f || depth > maxBERDepth {
+		return nil, nil, false
+	}
+	value := asn1.RawValue{Class: int(ber[0] >> 6), Tag: int(ber[0] & 0x1f), IsCompound: ber[0]&berConstructed != 0}
+	f, length, indefinite := &frame{rest: ber[2:]}, uint32(ber[1]), ber[1] == berIndefinite
+	if length > berIndefinite {
+		digits := f.take(length - berIndefinite)
+		for length = 0; len(digits) > 0 && length <= MaxSize; digits = digits[1:] {
+			length = length<<8 | uint32(digits[0])
+		}
+	}
+	inner := f.rest
+	if !indefinite {
+		inner = f.take(length)
+	}
+	if f.short || indefinite && !value.IsCompound {
+		return nil, nil, false
+	}
+	if !value.IsCompound {
+		value.Bytes, inner = inner, nil
+	}
+	for ends := func() bool { return len(inner) >= 2 && inner[0] == 0 && inner[1] == 0 }; indefinite && !ends() || !indefinite && len(inner) > 0; {
+		var part []byte
+		if part, inner, ok = toDER(inner, depth+1); !ok {
+			return nil, nil, false
+		}
+		value.Bytes = append(value.Bytes, part...)
+	}
+	if indefinite {
+		f.rest = inner[2:]
+	}
+	if value.Class == asn1.ClassUniversal && value.Tag == asn1.TagOctetString {
+		value.Bytes, value.IsCompound = octets(value), false
+	}
+	der, err := asn1.Marshal(value)
+	return der, f.rest, err == nil
+}
+
+// octets returns the bytes of a string that may be in pieces.
+func octets(value asn1.RawValue) (all []byte) {
+	if !value.IsCompound {
+		return value.Bytes
+	}
+	for rest := value.Bytes; len(rest) > 0; {
+		var piece []byte
+		rest, _ = asn1.Unmarshal(rest, &piece) // nothing is left after an error
+		all = append(all, piece...)
+	}
+	return all
+}

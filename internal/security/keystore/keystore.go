@@ -1,0 +1,202 @@
+// Package keystore reads Java key stores: JKS, and PKCS12, which keytool makes since Java 9; PEM files in their place; and the
+// passwords in the JCEKS stores of Hadoop's credential providers.
+//
+// A key store has keys with their certificate chains, trusted certificates, or both. As in a JVM (keystore.type.compat) the content
+// decides whether it is JKS or PKCS12, whichever of the two its type is.
+package keystore
+
+import (
+	"bytes"
+	"crypto"
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// MaxSize is the largest size of a store in bytes. The JVM's own store of all public authorities has a hundredth of it.
+const MaxSize = 16 << 20
+
+// ErrPassword is wrapped by errors that a wrong password may have caused.
+var ErrPassword = errors.New("wrong password")
+
+// CheckType returns an error unless the type of a store is jks, pkcs12 or pem, in any case.
+func CheckType(kind string) error {
+	if strings.EqualFold(kind, "jks") || strings.EqualFold(kind, "pkcs12") || IsPEM(kind) {
+		return nil
+	}
+	return fmt.Errorf("key stores of type '%s' are not read; jks, pkcs12 and pem are", kind)
+}
+
+// ReadKeys returns the keys of a store that TLS can use, with their chains, sorted by alias. keyPassword protects the keys; "":
+// password does. It is an error if there is no key.
+func ReadKeys(data []byte, password, keyPassword string) ([]tls.Certificate, error) {
+	if keyPassword == "" {
+		keyPassword = password
+	}
+	read := readPKCS12Keys
+	inJKS, err := isJKS(data)
+	if err != nil {
+		return nil, err
+	} else if inJKS {
+		read = readJKSKeys
+	}
+	keys, err := withoutPanic(func() ([]tls.Certificate, error) { return read(data, password, keyPassword) })
+	if err == nil && len(keys) == 0 {
+		err = errors.New("there is no private key in it")
+	}
+	return keys, err
+}
+
+// ReadTrusted returns the trusted certificates of a store: its trusted entries, and the first certificate of each key (JDK
+// sun.security.validator.TrustStoreUtil). Without a password a JKS store is not checked, as in Java. It is an error if there is no
+// certificate. Those that Go cannot parse, for example because of their curve, are left out: unread has an error for
+// each.
+func ReadTrusted(data []byte, password string) (list []*x509.Certificate, unread []error, err error) {
+	inJKS, err := isJKS(data)
+	if err != nil {
+		return nil, nil, err
+	}
+	list, err = withoutPanic(func() (list []*x509.Certificate, err error) {
+		if inJKS {
+			list, unread, err = readJKSTrusted(data, password)
+		} else {
+			list, unread, err = readPKCS12Trusted(data, password)
+		}
+		return list, err
+	})
+	if err == nil && len(list) == 0 {
+		if err = errors.New("there is no trusted certificate in it"); len(unread) > 0 {
+			err = fmt.Errorf("%w that can be read: %w", err, errors.Join(unread...))
+		}
+	}
+	return list, unread, err
+}
+
+// isJKS reports whether a file is a JKS store; otherwise it is PKCS12.
+func isJKS(data []byte) (bool, error) {
+	if len(data) > MaxSize {
+		return false, fmt.Errorf("larger than %d bytes", MaxSize)
+	}
+	switch _, kind := describe(data); kind {
+	case "jks":
+		return true, nil
+	case "pkcs12":
+		return false, nil
+	}
+	return false, wrongType(data, "a JKS or PKCS12 key store")
+}
+
+// withoutPanic turns a panic of a library over a damaged file into an error.
+func withoutPanic[T any](read func() ([]T, error)) (list []T, err error) {
+	defer func() {
+		if p := recover(); p != nil {
+			list, err = nil, fmt.Errorf("damaged key store: %v", p)
+		}
+	}()
+	return read()
+}
+
+// parseKey drops the error of a parser, which may have bytes of the key in it.
+func parseKey[K any](key K, err error) (crypto.PrivateKey, error) {
+	if err != nil {
+		return nil, errors.New("it is damaged, or of a kind that TLS does not use; RSA, ECDSA and Ed25519 are read")
+	}
+	return key, nil
+}
+
+// parseCertificate ends the parser's error where it begins to quote the file.
+func parseCertificate(der []byte) (*x509.Certificate, error) {
+	cert, err := x509.ParseCertificate(der)
+	if err != nil {
+		text := err.Error() + `"`
+		return nil, errors.New(strings.TrimSpace(text[:strings.IndexAny(text, `"({`)]))
+	}
+	return cert, nil
+}
+
+// IsPKCS12 reports whether a file looks like a PKCS12 store, which may have no password.
+func IsPKCS12(data []byte) bool {
+	_, kind := describe(data)
+	return kind == "pkcs12"
+}
+
+// certificate joins a key and its chain. The key must be that of the first certificate.
+func certificate(key crypto.PrivateKey, chain []*x509.Certificate) (tls.Certificate, error) {
+	signer, ok := key.(crypto.Signer)
+	if !ok {
+		return tls.Certificate{}, fmt.Errorf("a key of type %T, which TLS does not use", key)
+	}
+	if len(chain) == 0 {
+		return tls.Certificate{}, errors.New("a key without a certificate")
+	}
+	public, ok := signer.Public().(interface{ Equal(crypto.PublicKey) bool })
+	if !ok || !public.Equal(chain[0].PublicKey) {
+		return tls.Certificate{}, errors.New("a certificate of another key")
+	}
+	c := tls.Certificate{PrivateKey: key, Leaf: chain[0]}
+	for _, cert := range chain {
+		c.Certificate = append(c.Certificate, cert.Raw)
+	}
+	return c, nil
+}
+
+// chainOf returns a certificate and those that signed it, one after the other.
+func chainOf(leaf *x509.Certificate, others []*x509.Certificate) []*x509.Certificate {
+	chain := []*x509.Certificate{leaf}
+	for range others {
+		last := chain[len(chain)-1]
+		i := slices.IndexFunc(others, func(c *x509.Certificate) bool {
+			return !slices.ContainsFunc(chain, c.Equal) && bytes.Equal(last.RawIssuer, c.RawSubject) &&
+				last.CheckSignatureFrom(c) == nil
+		})
+		if i < 0 {
+			break
+		}
+		chain = append(chain, others[i])
+	}
+	return chain
+}
+
+// The first bytes of the formats.
+const (
+	jksMagic     = 0xFEEDFEED
+	jceksMagic   = 0xCECECECE
+	asn1Sequence = 0x30
+)
+
+// describe returns what a file is, and its type as a key store, "" if it is none.
+func describe(data []byte) (what, kind string) {
+	magic := uint32(0)
+	if len(data) >= 4 {
+		magic = binary.BigEndian.Uint32(data)
+	}
+	switch {
+	case len(data) == 0:
+		return "an empty file", ""
+	case magic == jksMagic:
+		return "a JKS key store", "jks"
+	case magic == jceksMagic:
+		return "a JCEKS key store", ""
+	case bytes.Contains(data, []byte(pemBegin)):
+		return "a PEM file", "pem"
+	case data[0] != asn1Sequence:
+		return "a file of no known kind", ""
+	}
+	if _, err := x509.ParseCertificate(data); err == nil {
+		return "a certificate in DER", ""
+	}
+	return "a PKCS12 key store", "pkcs12"
+}
+
+// wrongType is the error for a file of another type than it should have.
+func wrongType(data []byte, want string) error {
+	what, kind := describe(data)
+	if kind != "" {
+		kind = ": set its type to " + kind
+	}
+	return fmt.Errorf("it is %s, not %s%s", what, want, kind)
+}

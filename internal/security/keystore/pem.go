@@ -1,0 +1,132 @@
+package keystore
+
+import (
+	"bytes"
+	"crypto"
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/pem"
+	"errors"
+	"fmt"
+	"strings"
+)
+
+// IsPEM reports whether the type of a store is pem, in any case: a file with certificates, whose key is in it or in a second file.
+func IsPEM(kind string) bool { return strings.EqualFold(kind, "pem") }
+
+const pemBegin = "-----BEGIN "
+
+// ReadPEMKey returns the private key of a PEM file with its chain. key is the content of a second file with the key; nil: the first
+// one has it.
+func ReadPEMKey(certificates, key []byte) (tls.Certificate, error) {
+	chain, unread, err := ReadPEMTrusted(certificates)
+	if err = errors.Join(append(unread, err)...); err != nil {
+		return tls.Certificate{}, err
+	}
+	where := ""
+	if key == nil {
+		key = certificates
+	} else {
+		where = "the private key's file: "
+	}
+	private, err := readPEMKey(key)
+	if err != nil {
+		return tls.Certificate{}, fmt.Errorf("%s%w", where, err)
+	}
+	own, err := ownCertificate(private, chain)
+	if err != nil {
+		return tls.Certificate{}, err
+	}
+	if own != chain[0] { // it must be the first
+		chain = chainOf(own, chain)
+	}
+	return certificate(private, chain)
+}
+
+// ReadPEMTrusted returns all certificates of a PEM file. It is an error if there is none; unread is as in ReadTrusted.
+func ReadPEMTrusted(data []byte) (list []*x509.Certificate, unread []error, err error) {
+	blocks, err := pemBlocks(data)
+	if err != nil {
+		return nil, nil, err
+	}
+	for i, b := range blocks {
+		if b.Type != "CERTIFICATE" {
+			continue
+		}
+		cert, err := parseCertificate(b.Bytes)
+		if err != nil {
+			unread = append(unread, fmt.Errorf("the certificate that is part %d of the file: %w", i+1, err))
+			continue
+		}
+		list = append(list, cert)
+	}
+	if len(list) == 0 {
+		return nil, nil, errors.Join(append(unread, fmt.Errorf("there is no certificate that can be read in it, only: %s", kinds(blocks)))...)
+	}
+	return list, unread, nil
+}
+
+func readPEMKey(data []byte) (crypto.PrivateKey, error) {
+	blocks, err := pemBlocks(data)
+	if err != nil {
+		return nil, err
+	}
+	var keys []*pem.Block
+	for _, b := range blocks {
+		if strings.HasSuffix(b.Type, "PRIVATE KEY") {
+			keys = append(keys, b)
+		}
+	}
+	if len(keys) != 1 {
+		return nil, fmt.Errorf("there must be one private key in it, and there are %d; it holds: %s", len(keys), kinds(blocks))
+	}
+	var key crypto.PrivateKey
+	switch b := keys[0]; {
+	case b.Type == "ENCRYPTED PRIVATE KEY", strings.Contains(b.Headers["Proc-Type"], "ENCRYPTED"):
+		return nil, errors.New("the private key is encrypted, which is not supported in PEM files; this writes it decrypted into a file of " +
+			"its own: openssl pkey -in FILE -out KEYFILE")
+	case b.Type == "PRIVATE KEY":
+		key, err = parseKey(x509.ParsePKCS8PrivateKey(b.Bytes))
+	case b.Type == "RSA PRIVATE KEY":
+		key, err = parseKey(x509.ParsePKCS1PrivateKey(b.Bytes))
+	case b.Type == "EC PRIVATE KEY":
+		key, err = parseKey(x509.ParseECPrivateKey(b.Bytes))
+	default:
+		return nil, fmt.Errorf("a key of the kind '%s', which TLS does not use", b.Type)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("the private key cannot be read: %w", err)
+	}
+	return key, nil
+}
+
+// pemBlocks returns all parts of a file. The decoder skips parts that it cannot read, which is an error here.
+func pemBlocks(data []byte) ([]*pem.Block, error) {
+	if len(data) > MaxSize {
+		return nil, fmt.Errorf("larger than %d bytes", MaxSize)
+	}
+	if _, kind := describe(data); !IsPEM(kind) {
+		return nil, wrongType(data, "a PEM file")
+	}
+	begun := bytes.Count(data, []byte("\n"+pemBegin))
+	if bytes.HasPrefix(data, []byte(pemBegin)) {
+		begun++
+	}
+	var blocks []*pem.Block
+	for block, rest := pem.Decode(data); block != nil; block, rest = pem.Decode(rest) {
+		blocks = append(blocks, block)
+	}
+	if len(blocks) == 0 || len(blocks) < begun {
+		return nil, fmt.Errorf("damaged PEM file: of %d parts only %d can be read", begun, len(blocks))
+	}
+	return blocks, nil
+}
+
+// kinds lists the parts of a file.
+func kinds(blocks []*pem.Block) string {
+	var list []string
+	for _, b := range blocks {
+		list = append(list, b.Type)
+	}
+	return strings.Join(list, ", ")
+}

@@ -1,0 +1,250 @@
+package keystore
+
+import (
+	"cmp"
+	"crypto"
+	"crypto/tls"
+	"crypto/x509"
+	"crypto/x509/pkix"
+	"encoding/asn1"
+	"errors"
+	"fmt"
+	"slices"
+)
+
+// PKCS12 (RFC 7292) is read here because the libraries give out one key or only certificates, and not which of these Java trusts.
+
+const (
+	oidData          = "1.2.840.113549.1.7.1"
+	oidEncryptedData = "1.2.840.113549.1.7.6"
+	oidKeyBag        = "1.2.840.113549.1.12.10.1.1"
+	oidShroudedKey   = "1.2.840.113549.1.12.10.1.2"
+	oidCertBag       = "1.2.840.113549.1.12.10.1.3"
+	oidFriendlyName  = "1.2.840.113549.1.9.20"
+	oidLocalKeyID    = "1.2.840.113549.1.9.21"
+	oidJavaTrusted   = "2.16.840.1.113894.746875.1.1"
+)
+
+// errPKCS12 says no more: errors of ASN.1 have bytes of the file.
+var errPKCS12 = errors.New("a PKCS12 store that cannot be read: it is damaged or cut short")
+
+type contentInfo struct {
+	Type    asn1.ObjectIdentifier
+	Content asn1.RawValue `asn1:"tag:0,explicit,optional"`
+}
+
+// bag is a key or a certificate.
+type bag struct {
+	Type       asn1.ObjectIdentifier
+	Value      asn1.RawValue `asn1:"tag:0,explicit"`
+	Attributes []struct {
+		Type  asn1.ObjectIdentifier
+		Value asn1.RawValue `asn1:"set"`
+	} `asn1:"set,optional"`
+}
+
+// attribute returns one as it is encoded, "" if the bag lacks it.
+func (b bag) attribute(oid string) string {
+	for _, a := range b.Attributes {
+		if a.Type.String() == oid {
+			return string(a.Value.FullBytes)
+		}
+	}
+	return ""
+}
+
+// pkcs12Store is what a store has, each kind sorted by alias.
+type pkcs12Store struct {
+	keys         []bag
+	certificates []bagged
+	unread       []error // certificates that Go cannot parse
+}
+
+type bagged struct {
+	bag
+	*x509.Certificate
+}
+
+// unmarshal reads BER, which some tools write and the JDK reads.
+func unmarshal(ber []byte, value any) error {
+	der, rest, ok := toDER(ber, 0)
+	if !ok || len(rest) > 0 {
+		return errPKCS12
+	}
+	if _, err := asn1.Unmarshal(der, value); err != nil {
+		return errPKCS12
+	}
+	return nil
+}
+
+// loadPKCS12 opens a store (sun.security.pkcs12.PKCS12KeyStore.engineLoad). One without a MAC opens with any password. Without a
+// password the MAC is not required to fit, and what is not encrypted is read.
+func loadPKCS12(data []byte, password string) (*pkcs12Store, error) {
+	var file struct {
+		Version int
+		Safe    contentInfo
+		MAC     macData `asn1:"optional"`
+	}
+	var safe []byte
+	var parts []contentInfo
+	if unmarshal(data, &file) != nil || unmarshal(file.Safe.Content.Bytes, &safe) != nil {
+		return nil, errPKCS12
+	}
+	wrong := file.MAC.check(safe, password)
+	if wrong != nil && (password != "" || !errors.Is(wrong, ErrPassword)) {
+		return nil, wrong
+	}
+	if err := unmarshal(safe, &parts); err != nil {
+		return nil, err
+	}
+	var bags []bag
+	for _, part := range parts {
+		if wrong == nil || part.Type.String() == oidData {
+			more, err := part.bags(password)
+			if err != nil {
+				return nil, err
+			}
+			bags = append(bags, more...)
+		}
+	}
+	s := sortBags(bags)
+	if wrong != nil && len(s.certificates) == 0 {
+		return nil, wrong
+	}
+	return s, nil
+}
+
+func (c contentInfo) bags(password string) (bags []bag, err error) {
+	var plain []byte
+	var sealed struct {
+		Version int
+		Info    struct {
+			Type      asn1.ObjectIdentifier
+			Algorithm pkix.AlgorithmIdentifier
+			Content   asn1.RawValue `asn1:"tag:0,optional"`
+		}
+	}
+	switch c.Type.String() {
+	case oidData:
+		err = unmarshal(c.Content.Bytes, &plain)
+	case oidEncryptedData:
+		if err = unmarshal(c.Content.Bytes, &sealed); err == nil {
+			plain, err = decryptPKCS12(sealed.Info.Algorithm, octets(sealed.Info.Content), password)
+		}
+	default:
+		err = errors.New("a PKCS12 store that is protected by a public key, which is not supported")
+	}
+	if err != nil {
+		return nil, err
+	}
+	return bags, unmarshal(plain, &bags)
+}
+
+func sortBags(bags []bag) *pkcs12Store {
+	alias := func(b bag) string { name := b.attribute(oidFriendlyName); return name[min(4, len(name)):] } // after two tags and lengths
+	slices.SortStableFunc(bags, func(a, b bag) int { return cmp.Compare(alias(a), alias(b)) })
+	s := &pkcs12Store{}
+	for _, b := range bags {
+		switch b.Type.String() {
+		case oidKeyBag, oidShroudedKey:
+			s.keys = append(s.keys, b)
+		case oidCertBag:
+			var inner struct {
+				Type asn1.ObjectIdentifier
+				DER  []byte `asn1:"tag:0,explicit"`
+			}
+			_ = unmarshal(b.Value.Bytes, &inner) // then there is none to parse
+			if cert, err := parseCertificate(inner.DER); err != nil {
+				s.unread = append(s.unread, fmt.Errorf("a certificate: %w", err))
+			} else {
+				s.certificates = append(s.certificates, bagged{b, cert})
+			}
+		}
+	}
+	return s
+}
+
+func (b bag) key(password string) (crypto.PrivateKey, error) {
+	plain := b.Value.Bytes
+	if b.Type.String() == oidShroudedKey {
+		var sealed struct {
+			Algorithm pkix.AlgorithmIdentifier
+			Data      []byte
+		}
+		err := unmarshal(plain, &sealed)
+		if err == nil {
+			plain, err = decryptPKCS12(sealed.Algorithm, sealed.Data, password)
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	return parseKey(x509.ParsePKCS8PrivateKey(plain))
+}
+
+// chain returns a key with its certificates. Of several for one key, as after a renewal, the one with its id counts.
+func (s *pkcs12Store) chain(b bag, password string) (tls.Certificate, error) {
+	key, err := b.key(password)
+	if err != nil {
+		return tls.Certificate{}, err
+	}
+	var all []*x509.Certificate
+	for _, c := range s.certificates {
+		if c.attribute(oidLocalKeyID) == b.attribute(oidLocalKeyID) {
+			all = slices.Insert(all, 0, c.Certificate)
+		} else {
+			all = append(all, c.Certificate)
+		}
+	}
+	if len(all) == 0 {
+		return tls.Certificate{}, errors.Join(append(s.unread, errors.New("a key without a certificate"))...)
+	}
+	own, err := ownCertificate(key, all)
+	if err != nil {
+		return tls.Certificate{}, err
+	}
+	return certificate(key, chainOf(own, all))
+}
+
+// ownCertificate returns the first certificate that is of a key.
+func ownCertificate(key crypto.PrivateKey, all []*x509.Certificate) (*x509.Certificate, error) {
+	for _, c := range all {
+		if _, err := certificate(key, []*x509.Certificate{c}); err == nil {
+			return c, nil
+		}
+	}
+	_, err := certificate(key, all[:1])
+	return nil, err
+}
+
+func readPKCS12Keys(data []byte, password, keyPassword string) (keys []tls.Certificate, err error) {
+	s, err := loadPKCS12(data, password)
+	if err != nil {
+		return nil, err
+	}
+	for _, b := range s.keys {
+		if key, failed := s.chain(b, keyPassword); failed == nil {
+			keys = append(keys, key)
+		} else {
+			err = cmp.Or(err, fmt.Errorf("a key cannot be used: %w", failed))
+		}
+	}
+	if len(keys) > 0 {
+		return keys, nil // a JVM ignores keys that TLS cannot use, too
+	}
+	return nil, err
+}
+
+func readPKCS12Trusted(data []byte, password string) (list []*x509.Certificate, unread []error, err error) {
+	s, err := loadPKCS12(data, password)
+	if err != nil {
+		return nil, nil, err
+	}
+	for _, c := range s.certificates {
+		id := c.attribute(oidLocalKeyID)
+		if c.attribute(oidJavaTrusted) != "" || id != "" && slices.ContainsFunc(s.keys, func(b bag) bool { return b.attribute(oidLocalKeyID) == id }) {
+			list = append(list, c.Certificate)
+		}
+	}
+	return list, s.unread, nil
+}

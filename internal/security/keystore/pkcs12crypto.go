@@ -1,0 +1,220 @@
+package keystore
+
+import (
+	"bytes"
+	"cmp"
+	"crypto/aes"
+	"crypto/cipher"
+	"crypto/des"
+	"crypto/hmac"
+	"crypto/pbkdf2"
+	"crypto/sha1"
+	"crypto/sha256"
+	"crypto/sha512"
+	"crypto/x509/pkix"
+	"encoding/asn1"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"hash"
+	"slices"
+	"unicode/utf16"
+)
+
+const (
+	oidPBES2  = "1.2.840.113549.1.5.13"
+	oidPBMAC1 = "1.2.840.113549.1.5.14"
+)
+
+// hashes are by the identifiers of a digest and of its HMAC. None is PBKDF2's default.
+var hashes = map[string]func() hash.Hash{
+	"1.3.14.3.2.26": sha1.New, "1.2.840.113549.2.7": sha1.New, "": sha1.New,
+	"2.16.840.1.101.3.4.2.4": sha256.New224, "1.2.840.113549.2.8": sha256.New224,
+	"2.16.840.1.101.3.4.2.1": sha256.New, "1.2.840.113549.2.9": sha256.New,
+	"2.16.840.1.101.3.4.2.2": sha512.New384, "1.2.840.113549.2.10": sha512.New384,
+	"2.16.840.1.101.3.4.2.3": sha512.New, "1.2.840.113549.2.11": sha512.New,
+}
+
+// ciphers are by the identifiers of PKCS12's own schemes, and of those within PBES2. All work in CBC mode.
+var ciphers = map[string]struct {
+	keySize int
+	new     func(key []byte) (cipher.Block, error)
+}{
+	"1.2.840.113549.1.12.1.3": {24, des.NewTripleDESCipher},
+	"1.2.840.113549.1.12.1.5": {16, newRC2},
+	"1.2.840.113549.1.12.1.6": {5, newRC2},
+	"1.2.840.113549.3.7":      {24, des.NewTripleDESCipher},
+	"2.16.840.1.101.3.4.1.2":  {16, aes.NewCipher},
+	"2.16.840.1.101.3.4.1.22": {24, aes.NewCipher},
+	"2.16.840.1.101.3.4.1.42": {32, aes.NewCipher},
+}
+
+var (
+	errAlgorithm     = errors.New("a PKCS12 store with an algorithm that is not supported; AES, 3DES and RC2 are, with SHA-1 and SHA-2")
+	errStorePassword = fmt.Errorf("%w, or the store is damaged", ErrPassword)
+)
+
+// checkIterations returns an error if hashing the password would take too long, up to hours after a flipped bit.
+func checkIterations(n int) error {
+	if n < 1 || n > maxIterations {
+		return fmt.Errorf("its password is hashed %d times, and at most %d are supported: the file may be damaged", n, maxIterations)
+	}
+	return nil
+}
+
+// bmp returns a password as PKCS12's own schemes take it. Tools differ in whether an empty one has its final zero.
+func bmp(password string) (forms [][]byte) {
+	var b []byte
+	for _, unit := range utf16.Encode([]rune(password + "\x00")) {
+		b = binary.BigEndian.AppendUint16(b, unit)
+	}
+	if password == "" {
+		return [][]byte{b, nil}
+	}
+	return [][]byte{b}
+}
+
+// What derive makes.
+const (
+	forKey byte = iota + 1
+	forVector
+	forMAC
+)
+
+// derive is RFC 7292, B.2.
+func derive(newHash func() hash.Hash, purpose byte, password, salt []byte, iterations, size int) (out []byte) {
+	h := newHash()
+	v := h.BlockSize()
+	fill := func(b []byte) []byte { return bytes.Repeat(b, v)[:(len(b)+v-1)/v*v] }
+	for input := slices.Concat(fill(salt), fill(password)); len(out) < size; {
+		sum := slices.Concat(fill([]byte{purpose}), input)
+		for range iterations {
+			h.Reset()
+			h.Write(sum)
+			sum = h.Sum(sum[:0])
+		}
+		out = append(out, sum...)
+		for block := range slices.Chunk(input, v) {
+			for i, carry := v-1, 1; i >= 0; i-- {
+				carry += int(block[i]) + int(sum[i%len(sum)])
+				block[i], carry = byte(carry), carry>>8
+			}
+		}
+	}
+	return out[:size]
+}
+
+// twoSteps are the parameters of PBES2 and PBMAC1: how a key is made of the password, and what is done with it.
+type twoSteps struct {
+	Derivation struct {
+		Algorithm  asn1.ObjectIdentifier
+		Parameters struct {
+			Salt       []byte
+			Iterations int
+			KeySize    int                      `asn1:"optional"`
+			HMAC       pkix.AlgorithmIdentifier `asn1:"optional"`
+		}
+	}
+	Use pkix.AlgorithmIdentifier
+}
+
+func (s twoSteps) key(password string, size int) ([]byte, error) {
+	p := s.Derivation.Parameters
+	newHash := hashes[p.HMAC.Algorithm.String()]
+	if newHash == nil || size < 1 || size > sha512.Size {
+		return nil, errAlgorithm
+	}
+	if err := checkIterations(p.Iterations); err != nil {
+		return nil, err
+	}
+	return pbkdf2.Key(newHash, password, p.Salt, p.Iterations, size)
+}
+
+type macData struct {
+	Digest struct {
+		Algorithm pkix.AlgorithmIdentifier
+		Sum       []byte
+	}
+	Salt       []byte
+	Iterations int `asn1:"optional,default:1"`
+}
+
+func (m macData) check(content []byte, password string) (err error) {
+	algorithm := m.Digest.Algorithm
+	newHash, keys := hashes[algorithm.Algorithm.String()], make([][]byte, 1)
+	var steps twoSteps
+	switch {
+	case len(algorithm.Algorithm) == 0:
+		return nil
+	case algorithm.Algorithm.String() == oidPBMAC1:
+		if err = unmarshal(algorithm.Parameters.FullBytes, &steps); err == nil {
+			newHash = hashes[steps.Use.Algorithm.String()]
+			keys[0], err = steps.key(password, steps.Derivation.Parameters.KeySize)
+		}
+	case newHash != nil:
+		if keys, err = nil, checkIterations(m.Iterations); err == nil {
+			for _, form := range bmp(password) {
+				keys = append(keys, derive(newHash, forMAC, form, m.Salt, m.Iterations, newHash().Size()))
+			}
+		}
+	}
+	if err != nil || newHash == nil {
+		return cmp.Or(err, errAlgorithm)
+	}
+	for _, key := range keys {
+		mac := hmac.New(newHash, key)
+		if mac.Write(content); hmac.Equal(mac.Sum(nil), m.Digest.Sum) {
+			return nil
+		}
+	}
+	return errStorePassword
+}
+
+// decryptPKCS12 returns one value of ASN.1.
+func decryptPKCS12(algorithm pkix.AlgorithmIdentifier, sealed []byte, password string) ([]byte, error) {
+	if algorithm.Algorithm.String() == oidPBES2 {
+		var steps twoSteps
+		var vector []byte
+		if unmarshal(algorithm.Parameters.FullBytes, &steps) != nil || unmarshal(steps.Use.Parameters.FullBytes, &vector) != nil {
+			return nil, errAlgorithm
+		}
+		c := ciphers[steps.Use.Algorithm.String()]
+		key, err := steps.key(password, c.keySize)
+		if err != nil {
+			return nil, err
+		}
+		return decryptCBC(c.new, key, vector, sealed)
+	}
+	var p struct {
+		Salt       []byte
+		Iterations int
+	}
+	c, known := ciphers[algorithm.Algorithm.String()]
+	if !known || unmarshal(algorithm.Parameters.FullBytes, &p) != nil {
+		return nil, errAlgorithm
+	}
+	if err := checkIterations(p.Iterations); err != nil {
+		return nil, err
+	}
+	for _, form := range bmp(password) {
+		key, vector := derive(sha1.New, forKey, form, p.Salt, p.Iterations, c.keySize), derive(sha1.New, forVector, form, p.Salt, p.Iterations, des.BlockSize)
+		if plain, err := decryptCBC(c.new, key, vector, sealed); err == nil {
+			return plain, nil
+		}
+	}
+	return nil, errStorePassword
+}
+
+func decryptCBC(newCipher func([]byte) (cipher.Block, error), key, vector, sealed []byte) ([]byte, error) {
+	block, err := newCipher(key)
+	if err != nil || len(vector) != block.BlockSize() || len(sealed) == 0 || len(sealed)%block.BlockSize() != 0 {
+		return nil, errPKCS12
+	}
+	plain := make([]byte, len(sealed))
+	cipher.NewCBCDecrypter(block, vector).CryptBlocks(plain, sealed)
+	_, padding, ok := toDER(plain, 0)
+	if !ok || len(padding) == 0 || !bytes.Equal(padding, bytes.Repeat([]byte{byte(len(padding))}, len(padding))) {
+		return nil, errStorePassword
+	}
+	return plain[:len(plain)-len(padding)], nil
+}

@@ -1,0 +1,212 @@
+package krb5conf
+
+import (
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+)
+
+const (
+	maxDepth = 10      // of files that include each other
+	maxBytes = 8 << 20 // of all files together
+)
+
+// section is a heading, or a name with braces.
+type section struct {
+	values   map[string][]string
+	sections map[string]*section
+}
+
+func newSection() *section {
+	return &section{values: map[string][]string{}, sections: map[string]*section{}}
+}
+
+// all returns the values of the key at the end of a path of sections.
+func (s *section) all(path ...string) []string {
+	for _, name := range path[:len(path)-1] {
+		if s = s.sections[name]; s == nil {
+			return nil
+		}
+	}
+	return s.values[path[len(path)-1]]
+}
+
+// first returns the value that counts.
+func (s *section) first(path ...string) (value string, set bool) {
+	if values := s.all(path...); len(values) > 0 {
+		return values[0], true
+	}
+	return "", false
+}
+
+// words returns all values, split at blanks and commas.
+func (s *section) words(path ...string) []string {
+	return strings.FieldsFunc(strings.Join(s.all(path...), " "), func(r rune) bool { return r == ',' || strings.ContainsRune(" \t\v\f", r) })
+}
+
+// line is one that is neither empty nor a comment. Errors name its place and never its text: the file may be a keytab.
+type line struct{ text, place string }
+
+func (l line) errorf(what string) error { return fmt.Errorf("%s: %s", l.place, what) }
+
+func trim(s string) string { return strings.TrimFunc(s, func(r rune) bool { return r <= ' ' }) }
+
+var (
+	lineEnd   = regexp.MustCompile(`\r\n|\r|\n`)
+	directive = regexp.MustCompile(`^(include|includedir)[ \t]+([^=\s].*)$`)
+	// included are the names of the files that includedir reads.
+	included = regexp.MustCompile(`^([A-Za-z0-9_-]+|[^.].*\.conf)$`)
+	// closed is a heading or a brace with what only MIT allows after it: a comment, or the star that makes it final.
+	closed = regexp.MustCompile(`^(\[[^\]]*\]|\})\*?\s*([#;].*[^\]])?$`)
+)
+
+// files collects the lines of a file and of those that it includes.
+type files struct {
+	lines []line
+	read  int
+}
+
+// add skips what stands before a file's first heading, as the JDK does. That includes files only from there; a later directive
+// is read as by MIT, where the JDK fails.
+func (f *files) add(path string, depth int) error {
+	if depth > maxDepth {
+		return fmt.Errorf("%s: files include each other more than %d deep", path, maxDepth)
+	}
+	text, err := f.text(path)
+	if err != nil {
+		return err
+	}
+	var heading line
+	for i, text := range lineEnd.Split(strings.TrimPrefix(text, "\ufeff"), -1) {
+		l := line{trim(text), fmt.Sprintf("%s, line %d", path, i+1)}
+		if m := closed.FindStringSubmatch(l.text); m != nil && !strings.Contains(l.text, "=") {
+			l.text = m[1]
+		}
+		switch m := directive.FindStringSubmatch(l.text); {
+		case l.text == "" || l.text[0] == '#' || l.text[0] == ';':
+		case m != nil && (heading.text == "" || !strings.Contains(l.text, "=")):
+			if err := f.include(m[2], m[1] == "includedir", depth+1); err != nil {
+				return fmt.Errorf("%s: %w", l.place, err)
+			}
+			if heading.text != "" {
+				f.lines = append(f.lines, heading)
+			}
+		case l.text[0] == '[':
+			heading = l
+			f.lines = append(f.lines, l)
+		case heading.text != "":
+			f.lines = append(f.lines, l)
+		}
+	}
+	return nil
+}
+
+func (f *files) text(path string) (string, error) {
+	file, err := os.Open(path)
+	if err != nil {
+		return "", err
+	}
+	defer func() { _ = file.Close() }()
+	b, err := io.ReadAll(io.LimitReader(file, maxBytes+1))
+	if f.read += len(b) + 1<<10; f.read > maxBytes { // each file counts, so that empty ones end too
+		return "", fmt.Errorf("%s: krb5.conf and what it includes are larger than %d bytes", path, maxBytes)
+	}
+	return string(b), err
+}
+
+func (f *files) include(path string, isDir bool, depth int) error {
+	if !isDir {
+		return f.add(path, depth)
+	}
+	entries, err := os.ReadDir(path)
+	for _, e := range entries {
+		name := filepath.Join(path, e.Name())
+		if info, statErr := os.Stat(name); err == nil && included.MatchString(e.Name()) && (statErr != nil || !info.IsDir()) {
+			err = f.add(name, depth)
+		}
+	}
+	return err
+}
+
+// statements leaves only "key = value", "name = {" and "}": a heading ends one section and begins another.
+func statements(lines []line) ([]line, error) {
+	var out []line
+	for _, l := range lines {
+		switch l.text[0] {
+		case '[':
+			name, ok := strings.CutSuffix(l.text[1:], "]")
+			if !ok || trim(name) == "" {
+				return nil, l.errorf("a heading must be a name in brackets")
+			}
+			if len(out) > 0 {
+				out = append(out, line{"}", out[len(out)-1].place})
+			}
+			out = append(out, line{trim(name) + " = {", l.place})
+		case '{': // belongs to the line before; the first one is a heading
+			out[len(out)-1].text += " {"
+			if l.text != "{" {
+				out = append(out, line{trim(l.text[1:]), l.place})
+			}
+		default:
+			out = append(out, l)
+		}
+	}
+	if len(out) > 0 {
+		out = append(out, line{"}", out[len(out)-1].place})
+	}
+	return out, nil
+}
+
+// parse merges headings of one name. Of two braces with one name, such as those of a realm, it drops the second.
+func parse(lines []line) (*section, error) {
+	lines, err := statements(lines)
+	if err != nil {
+		return nil, err
+	}
+	open := []*section{newSection()}
+	for _, l := range lines {
+		in := open[len(open)-1]
+		key, value, assigns := strings.Cut(l.text, "=")
+		switch key, value = trim(key), unquote(value); {
+		case l.text == "}" && len(open) == 1:
+			return nil, l.errorf("more braces are closed than were opened")
+		case l.text == "}":
+			open = open[:len(open)-1]
+		case !assigns:
+			return nil, l.errorf("not of the form key = value")
+		case value == "{":
+			open = append(open, in.open(key, len(open) == 1))
+		case in.sections[key] == nil:
+			in.values[key] = append(in.values[key], value)
+		}
+	}
+	if len(open) > 1 {
+		return nil, lines[len(lines)-1].errorf("a brace is not closed")
+	}
+	return open[0], nil
+}
+
+func (s *section) open(name string, heading bool) *section {
+	if heading {
+		name = strings.ToLower(name)
+	}
+	known := s.sections[name]
+	if known != nil && heading {
+		return known
+	}
+	fresh := newSection()
+	if known == nil && s.values[name] == nil {
+		s.sections[name] = fresh
+	}
+	return fresh
+}
+
+func unquote(s string) string {
+	if s = trim(s); len(s) >= 2 && (s[0] == '"' || s[0] == '\'') && s[len(s)-1] == s[0] {
+		return trim(s[1 : len(s)-1])
+	}
+	return s
+}

@@ -1,0 +1,174 @@
+package krb5conf
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// Resolver is the part of net.Resolver that is used.
+type Resolver interface {
+	LookupSRV(ctx context.Context, service, proto, name string) (string, []*net.SRV, error)
+	LookupTXT(ctx context.Context, name string) ([]string, error)
+}
+
+func (c *Config) resolver() Resolver { return cmp.Or[Resolver](c.dns, net.DefaultResolver) }
+
+// KDCs returns the KDCs of a realm in their order, as host:port (Config.getKDCList). If the file names none, name servers are asked.
+func (c *Config) KDCs(ctx context.Context, realm string) (list []string, err error) {
+	written := c.root.words("realms", realm, "kdc")
+	if strings.EqualFold(realm, c.fixed.Realm) {
+		written = c.fixed.KDCs
+	}
+	err = fmt.Errorf("krb5.conf names no KDC of the realm %s", realm)
+	if len(written) == 0 && c.usesDNS("dns_lookup_kdc", true) {
+		var failed error
+		if written, failed = c.kdcsByDNS(ctx, realm); failed != nil {
+			err = fmt.Errorf("%w, nor do the name servers: %w", err, failed)
+		}
+	}
+	if len(written) == 0 {
+		written = c.fixed.KDCs
+	}
+	for _, kdc := range written {
+		list, err = append(list, withPort(kdc)), nil
+	}
+	return list, err
+}
+
+func (c *Config) kdcsByDNS(ctx context.Context, realm string) (list []string, err error) {
+	for _, transport := range []string{"udp", "tcp"} {
+		var found []*net.SRV // by priority, and at random by weight
+		if _, found, err = c.resolver().LookupSRV(ctx, "kerberos", transport, realm+"."); len(found) > 0 {
+			for _, srv := range found {
+				list = append(list, net.JoinHostPort(srv.Target, strconv.Itoa(int(srv.Port))))
+			}
+			return list, nil
+		}
+	}
+	return nil, err
+}
+
+func withPort(kdc string) string {
+	host, port, err := net.SplitHostPort(kdc)
+	if err != nil {
+		host = strings.Trim(kdc, "[]")
+	}
+	if n, err := strconv.Atoi(port); err != nil || n <= 0 {
+		port = "88"
+	}
+	return net.JoinHostPort(host, port)
+}
+
+// Transport is how the KDCs of a realm are asked (sun.security.krb5.KdcComm).
+type Transport struct {
+	// Patience is how long one KDC has for its answer: kdc_timeout for each of max_retries.
+	Patience time.Duration
+	// UDPLimit is the longest request that goes by UDP first.
+	UDPLimit int
+}
+
+// Transport returns that of a realm. Its own values count before those of libdefaults.
+func (c *Config) Transport(realm string) Transport {
+	number := func(key string, unset int) int {
+		for _, path := range [][]string{{"realms", realm, key}, {"libdefaults", key}} {
+			text, _ := c.root.first(path...)
+			unit := 1
+			if seconds, ok := strings.CutSuffix(text, "s"); ok && key == "kdc_timeout" {
+				text, unit = seconds, 1000
+			}
+			if n, err := strconv.ParseInt(text, 10, 32); err == nil && n > 0 {
+				return min(int(n)*unit, 1<<20)
+			}
+		}
+		return unset
+	}
+	return Transport{
+		Patience: time.Duration(number("kdc_timeout", 30_000)*number("max_retries", 3)) * time.Millisecond,
+		UDPLimit: min(number("udp_preference_limit", 1465), 32700),
+	}
+}
+
+// RealmOf returns the realm of a host's services: by domain_realm, else the default one (PrincipalName.mapHostToRealm).
+func (c *Config) RealmOf(host string) string { return cmp.Or(c.mapped(host), c.realm) }
+
+func (c *Config) mapped(host string) string {
+	for name := host; name != ""; {
+		if realm, set := c.root.first("domain_realm", name); set {
+			return realm
+		}
+		if name[0] == '.' {
+			name = name[1:]
+		} else if i := strings.IndexByte(name, '.'); i > 0 {
+			name = name[i:]
+		} else {
+			break
+		}
+	}
+	return ""
+}
+
+// realmByDNS returns the domain of this machine that names itself as a realm in the TXT record _kerberos, "" if none does.
+func (c *Config) realmByDNS() string {
+	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
+	defer cancel()
+	host, _ := os.Hostname() // "" has no domain
+	_, domain, _ := strings.Cut(host, ".")
+	domains := []string{c.mapped(host), domain}
+	text, _ := os.ReadFile("/etc/resolv.conf") // none has no list
+	for line := range strings.Lines(string(text)) {
+		if words := strings.Fields(line); len(words) > 1 && (words[0] == "search" || words[0] == "domain") {
+			domains = append(domains, words[1:]...)
+		}
+	}
+	for _, domain := range domains {
+		for at := domain; at != ""; _, at, _ = strings.Cut(at, ".") {
+			records, _ := c.resolver().LookupTXT(ctx, "_kerberos."+at+".")
+			if i := slices.IndexFunc(records, func(r string) bool { return strings.EqualFold(r, domain) }); i >= 0 {
+				return records[i]
+			}
+		}
+	}
+	return ""
+}
+
+// Path returns the realms through which one trusts another, without these two, the client's nearest first: by capaths, else along
+// their names (Realm.getRealmsList).
+func (c *Config) Path(client, service string) (path []string) {
+	if c.root.all("capaths", client, service) == nil {
+		return hierarchy(client, service)
+	}
+	for next := service; ; next = path[0] {
+		before := len(path)
+		for _, realm := range slices.Backward(c.root.words("capaths", client, next)) {
+			if realm != "." && realm != client && realm != service && !slices.Contains(path, realm) {
+				path = slices.Insert(path, 0, realm)
+			}
+		}
+		if len(path) == before {
+			return path
+		}
+	}
+}
+
+// hierarchy goes up from the client's realm to the end that both names share, and down to the service's.
+func hierarchy(client, service string) []string {
+	parents := func(realm string) (list []string) {
+		for ; realm != ""; _, realm, _ = strings.Cut(realm, ".") {
+			list = append(list, realm)
+		}
+		return list
+	}
+	up, down := parents(client), parents(service)
+	if i := slices.IndexFunc(up, func(realm string) bool { return slices.Contains(down, realm) }); i >= 0 {
+		up, down = up[:i+1], down[:slices.Index(down, up[i])]
+	}
+	slices.Reverse(down)
+	return slices.DeleteFunc(append(up, down...), func(realm string) bool { return realm == client || realm == service })
+}

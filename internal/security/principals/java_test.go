@@ -1,0 +1,59 @@
+package principals_test
+
+import (
+	"os"
+	"strings"
+	"testing"
+
+	"gojn/internal/security/principals"
+)
+
+// TestAsJava: the answers of Hadoop's own KerberosName to testdata/names.txt (testdata/Names.java). The difference is that 2.7 makes an
+// empty user of names without a service, which are refused here.
+func TestAsJava(t *testing.T) {
+	text, err := os.ReadFile("testdata/names.txt")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, version := range []string{"3.4.2", "2.7.7"} {
+		answers, err := os.ReadFile("testdata/answers-" + version + ".txt")
+		if err != nil {
+			t.Fatal(err)
+		}
+		rest := strings.Split(strings.TrimSuffix(string(answers), "\n"), "\n")
+		var rules *principals.Rules
+		var refused error
+		last := ""
+		for line := range strings.Lines(string(text)) {
+			line = strings.TrimSpace(line)
+			if line[0] == '#' {
+				continue
+			}
+			if setting, ok := strings.CutPrefix(line, "rules "); ok {
+				last = setting
+				mechanism, text, _ := strings.Cut(setting, " ")
+				if version == "2.7.7" {
+					mechanism = "mit"
+				}
+				rules, refused = principals.ParseRules(strings.ReplaceAll(text, `\n`, "\n"), principals.Mechanism(mechanism), "EXAMPLE.COM")
+				continue
+			}
+			got, err := "", refused
+			if err == nil {
+				got, err = rules.ShortName(line)
+			}
+			if err != nil {
+				got = "!" + err.Error()
+			}
+			same := got == rest[0] || rest[0] != "" && rest[0][0] == '!' && strings.HasPrefix(got, rest[0]) // an error may say more
+			known := version == "2.7.7" && strings.HasPrefix(got, "!Malformed")
+			if !same && !known {
+				t.Errorf("%s: %s of %s: %q, want %q", version, last, line, got, rest[0])
+			}
+			rest = rest[1:]
+		}
+		if len(rest) != 0 {
+			t.Errorf("%s: %d answers too many", version, len(rest))
+		}
+	}
+}

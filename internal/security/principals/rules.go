@@ -1,0 +1,219 @@
+package principals
+
+import (
+	"errors"
+	"fmt"
+	"regexp"
+	"strconv"
+	"strings"
+
+	"github.com/dlclark/regexp2/v2"
+)
+
+// Mechanism is what happens to principals that no rule turns into a simple name (hadoop.security.auth_to_local.mechanism).
+type Mechanism string
+
+// The mechanisms.
+const (
+	Hadoop Mechanism = "hadoop" // they are refused
+	MIT    Mechanism = "mit"    // they are the user name, as in 2.7
+)
+
+// Rules turn principals into user names (hadoop.security.auth_to_local). They do not change.
+type Rules struct {
+	rules        []rule
+	mechanism    Mechanism
+	defaultRealm string
+}
+
+type rule struct {
+	text       string
+	isDefault  bool
+	components int
+	format     string
+	match      *regexp2.Regexp // nil: every name
+	from       *regexp2.Regexp // nil: nothing is replaced
+	to         string
+	all, lower bool
+}
+
+// ruleSyntax is KerberosName.ruleParser.
+var ruleSyntax = regexp.MustCompile(`^\s*((DEFAULT)|(RULE:\[(\d*):([^\]]*)](\(([^)]*)\))?(s/([^/]*)/([^/]*)/(g)?)?))/?(L)?`)
+
+// ParseRules reads the rules. DEFAULT stands for the first part of names in defaultRealm.
+func ParseRules(text string, mechanism Mechanism, defaultRealm string) (*Rules, error) {
+	r := &Rules{mechanism: mechanism, defaultRealm: defaultRealm}
+	for rest := strings.TrimSpace(text); rest != ""; {
+		m := ruleSyntax.FindStringSubmatch(rest)
+		if m == nil {
+			return nil, fmt.Errorf("Invalid rule: %s", rest) //nolint:staticcheck // Hadoop's words
+		}
+		rest = rest[len(m[0]):]
+		next := rule{text: strings.TrimSpace(m[0]), isDefault: m[2] != "", format: m[5], to: m[10], all: m[11] != "", lower: m[12] != ""}
+		if !next.isDefault {
+			var err error
+			if next.components, err = strconv.Atoi(m[4]); err != nil {
+				return nil, fmt.Errorf("Invalid rule: %s: the number of components is missing", next.text) //nolint:staticcheck // as above
+			}
+			if m[6] != "" {
+				next.match, err = compile(m[7], true)
+			}
+			if err == nil && m[8] != "" {
+				next.from, err = compile(m[9], false)
+			}
+			if err != nil {
+				return nil, fmt.Errorf("Invalid rule: %s: %w", next.text, err) //nolint:staticcheck // as above
+			}
+		}
+		r.rules = append(r.rules, next)
+	}
+	return r, nil
+}
+
+// ShortName returns the user name of a principal.
+func (r *Rules) ShortName(principal string) (string, error) {
+	name, err := Parse(principal)
+	if err != nil {
+		return "", err
+	}
+	parts := []string{name.Realm, name.Service}
+	switch {
+	case name.Host != "":
+		parts = append(parts, name.Host)
+	case name.Realm == "":
+		return name.Service, nil
+	}
+	for _, rule := range r.rules {
+		short, ok, err := rule.apply(parts, r)
+		if err != nil {
+			return "", err
+		}
+		if ok {
+			return short, nil
+		}
+	}
+	if r.mechanism == MIT {
+		return principal, nil
+	}
+	return "", fmt.Errorf("No rules applied to %s", principal) //nolint:staticcheck // as above
+}
+
+func (r rule) apply(parts []string, all *Rules) (short string, ok bool, err error) {
+	switch {
+	case r.isDefault:
+		if parts[0] != all.defaultRealm || all.defaultRealm == "" {
+			return "", false, nil
+		}
+		short = parts[1]
+	case len(parts)-1 != r.components:
+		return "", false, nil
+	default:
+		if short, err = r.base(parts); err != nil {
+			return "", false, err
+		}
+		if r.match != nil {
+			if ok, err = r.match.MatchString(short); !ok {
+				return "", false, r.tooSlow(err)
+			}
+		}
+		if r.from != nil {
+			if short, err = r.replace(short); err != nil {
+				return "", false, err
+			}
+		}
+	}
+	if all.mechanism == Hadoop && strings.ContainsAny(short, "/@") {
+		return "", false, fmt.Errorf("Non-simple name %s after auth_to_local rule %s", short, r.text) //nolint:staticcheck // as above
+	}
+	if r.lower {
+		short = strings.ToLower(short)
+	}
+	return short, true, nil
+}
+
+var parameter = regexp.MustCompile(`\$(\d*)`)
+
+// base returns the format with the parts of the principal.
+func (r rule) base(parts []string) (string, error) {
+	var wrong error
+	text := parameter.ReplaceAllStringFunc(r.format, func(p string) string {
+		n, err := strconv.Atoi(p[1:])
+		if err != nil {
+			wrong = errors.New("bad format in username mapping in " + r.format)
+			return ""
+		}
+		if n >= len(parts) {
+			wrong = fmt.Errorf("index %s from %s is outside of the valid range 0 to %d", p[1:], r.format, len(parts)-1)
+			return ""
+		}
+		return parts[n]
+	})
+	return text, wrong
+}
+
+// tooSlow is for the error of a match, which has the whole name in it.
+func (r rule) tooSlow(err error) error {
+	if err != nil {
+		return fmt.Errorf("the auth_to_local rule %s takes too long for this name", r.text)
+	}
+	return nil
+}
+
+// replace is Java's Matcher.replaceAll, or replaceFirst.
+func (r rule) replace(name string) (string, error) {
+	var out strings.Builder
+	text, last := []rune(name), 0
+	m, err := r.from.FindRunesMatch(text)
+	for ; m != nil; m, err = r.from.FindNextMatch(m) {
+		out.WriteString(string(text[last:m.RuneIndex]))
+		last = m.RuneIndex + m.RuneLength
+		if err := expand(&out, r.to, m); err != nil {
+			return "", err
+		}
+		if !r.all {
+			break
+		}
+	}
+	return out.String() + string(text[last:]), r.tooSlow(err)
+}
+
+// expand writes a replacement: $1 and ${name} are groups, \ precedes a literal character (Matcher.appendReplacement).
+func expand(out *strings.Builder, to string, m *regexp2.Match) error {
+	groups := m.Groups()
+	for i := 0; i < len(to); i++ {
+		switch c := to[i]; {
+		case c == '\\' && i+1 < len(to):
+			i++
+			out.WriteByte(to[i])
+		case c == '\\':
+			return errors.New("character to be escaped is missing")
+		case c != '$':
+			out.WriteByte(c)
+		case strings.HasPrefix(to[i:], "${"):
+			name, _, closed := strings.Cut(to[i+2:], "}")
+			group := m.GroupByName(name)
+			if !closed || group == nil {
+				return fmt.Errorf("No group with name {%s}", name) //nolint:staticcheck // as above
+			}
+			out.WriteString(group.String())
+			i += len(name) + 2
+		default:
+			digits, n := 0, 0
+			for _, d := range to[i+1:] {
+				if d < '0' || d > '9' || digits > 0 && n*10+int(d-'0') >= len(groups) {
+					break
+				}
+				n, digits = n*10+int(d-'0'), digits+1
+			}
+			if digits == 0 {
+				return errors.New("Illegal group reference: group index is missing") //nolint:staticcheck // as above
+			}
+			if n >= len(groups) {
+				return fmt.Errorf("No group %d", n) //nolint:staticcheck // as above
+			}
+			out.WriteString(groups[n].String())
+			i += digits
+		}
+	}
+	return nil
+}
