@@ -36,7 +36,7 @@ func TestKey_WebSecurity(t *testing.T) {
 			{[]string{webPrincipal, "HTTP/_HOST@X", keySpnego, "*"}, func(w *web) { w.Principal = given(keySpnego, "*") }, true},
 			{[]string{keyHTTPAuth + "type", "Kerberos"}, func(w *web) { w.Kerberos = true }, false},
 			{[]string{ticket, "TRUE"}, func(w *web) { w.Edits = hadoopconf.TicketAlways }, false},
-			{[]string{ticket, "false"}, func(w *web) { w.Edits = hadoopconf.TicketNever }, false},
+			{[]string{ticket, "false"}, func(w *web) { w.Edits = hadoopconf.TicketNever }, true},
 			{[]string{keyHTTPAuth + "kerberos.keytab", "/h"}, func(w *web) { w.Keytab = given(keyHTTPAuth+"kerberos.keytab", "/h") }, false},
 			{[]string{keyHTTPAuth + "kerberos.principal", "HTTP/a@X"}, func(w *web) { w.Principal = given(keyHTTPAuth+"kerberos.principal", "HTTP/a@X") }, false},
 		} {
