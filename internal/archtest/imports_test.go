@@ -24,6 +24,7 @@ var allowed = map[string][]string{
 	"gojn/compat-tests/earlier":                    {"gojn/compat-tests/wire"},
 	"gojn/compat-tests/fetch":                      {"gojn/compat-tests/hadoop"},
 	"gojn/compat-tests/hadoop":                     {"gojn/compat-tests/wire", "gojn/internal/ports"},
+	"gojn/compat-tests/jdk":                        {},
 	"gojn/compat-tests/oracle":                     {},
 	"gojn/compat-tests/suites":                     {"gojn/compat-tests/hadoop"},
 	"gojn/compat-tests/wire":                       {},

@@ -63,10 +63,10 @@ func TestCipher(t *testing.T) {
 	}
 }
 
-// TestOldCipher: a cipher older than AES is refused with its name.
+// TestOldCipher: a session key that gojn has no messages for is refused with its name.
 func TestOldCipher(t *testing.T) {
-	_, err := newContext("nn/h2", types.EncryptionKey{KeyType: etypeID.RC4_HMAC, KeyValue: make([]byte, 16)}, true)
-	if err == nil || !strings.Contains(err.Error(), "arcfour-hmac-md5 is not supported") {
+	_, err := newContext("nn/h2", types.EncryptionKey{KeyType: etypeID.DES3_CBC_SHA1_KD, KeyValue: make([]byte, 24)}, true)
+	if err == nil || !strings.Contains(err.Error(), "des3-cbc-sha1 are not supported") {
 		t.Error(err)
 	}
 }

@@ -1,0 +1,149 @@
+package jdk_test
+
+import (
+	"bufio"
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"gojn/compat-tests/hadoop"
+	"gojn/internal/nodetest"
+	"gojn/internal/ports"
+	"gojn/internal/security/krb5conf"
+)
+
+// tool finds a program, or skips the test.
+func tool(t *testing.T, name string) string {
+	t.Helper()
+	for _, path := range []string{name, "/usr/sbin/" + name} {
+		if found, err := exec.LookPath(path); err == nil {
+			return found
+		}
+	}
+	if !hadoop.Required() {
+		t.Skipf("there is no %s: scripts/setup.sh installs it", name)
+	}
+	t.Fatalf("there is no %s: scripts/setup.sh installs it", name)
+	return ""
+}
+
+func write(t *testing.T, text string) string {
+	t.Helper()
+	path := filepath.Join(t.TempDir(), "file")
+	nodetest.WriteFile(t, path, text)
+	return path
+}
+
+// jdk is testdata/Kerberos.java.
+type jdk struct {
+	t   *testing.T
+	in  io.Writer
+	out *bufio.Reader
+}
+
+func startJDK(t *testing.T) *jdk {
+	t.Helper()
+	cmd := exec.CommandContext(t.Context(), tool(t, "java"), "-XX:TieredStopAtLevel=1", "-Djdk.net.hosts.file="+write(t, "127.0.0.1 localhost"),
+		"-Djava.security.krb5.conf="+write(t, ""), "--add-exports=java.security.jgss/sun.security.krb5=ALL-UNNAMED", "testdata/Kerberos.java")
+	in, errIn := cmd.StdinPipe()
+	out, errOut := cmd.StdoutPipe()
+	cmd.Stderr = t.Output()
+	nodetest.Must(t, errors.Join(errIn, errOut, cmd.Start()))
+	t.Cleanup(func() { _ = cmd.Wait() }) // the context has ended it
+	return &jdk{t, in, bufio.NewReader(out)}
+}
+
+func (j *jdk) ask(words ...string) (string, error) {
+	j.t.Helper()
+	_, errAsk := fmt.Fprintln(j.in, strings.Join(words, "\t"))
+	line, err := j.out.ReadString('\n')
+	nodetest.Must(j.t, errors.Join(errAsk, err))
+	if text, failed := strings.CutPrefix(strings.TrimSuffix(line, "\n"), "!"); failed {
+		return "", errors.New(text)
+	}
+	return strings.TrimSuffix(line, "\n"), nil
+}
+
+// token asks with bytes, for bytes.
+func (j *jdk) token(command string, b []byte, more ...string) ([]byte, error) {
+	j.t.Helper()
+	text, err := j.ask(append([]string{command, base64.StdEncoding.EncodeToString(b)}, more...)...)
+	b, _ = base64.StdEncoding.DecodeString(text)
+	return b, err
+}
+
+// use gives a krb5.conf to the JDK, and returns it as gojn reads it.
+func (j *jdk) use(text string) *krb5conf.Config {
+	j.t.Helper()
+	path := write(j.t, text)
+	_, errJDK := j.ask("conf", path)
+	conf, err := krb5conf.Load(path, krb5conf.Options{})
+	nodetest.Must(j.t, errors.Join(errJDK, err))
+	return conf
+}
+
+// realm is one with a KDC of its own on loopback.
+type realm struct {
+	t             *testing.T
+	name, address string
+	env           []string
+}
+
+const allTypes = "aes256-cts:normal,aes128-cts:normal,aes256-sha2:normal,aes128-sha2:normal,rc4-hmac:normal"
+
+func startRealm(t *testing.T, name string) *realm {
+	t.Helper()
+	free, dir := ports.New(), t.TempDir()
+	t.Cleanup(free.Close)
+	port, err := free.Next()
+	nodetest.Must(t, err)
+	r := &realm{t: t, name: name, address: fmt.Sprint("127.0.0.1:", port)}
+	conf := write(t, fmt.Sprintf("[libdefaults]\ndefault_realm = %[1]s\ndns_lookup_kdc = false\nallow_rc4 = true\n[realms]\n%[1]s = {\n"+
+		"kdc = %[2]s\nkdc_listen = %[2]s\nkdc_tcp_listen = %[2]s\ndatabase_name = %[3]s/db\nkey_stash_file = %[3]s/stash\nsupported_enctypes = %[4]s\n}\n",
+		name, r.address, dir, allTypes))
+	r.env = append(os.Environ(), "KRB5_CONFIG="+conf, "KRB5_KDC_PROFILE="+conf)
+	r.run("kdb5_util", "create", "-s", "-P", "only-for-tests")
+	kdc := exec.CommandContext(t.Context(), tool(t, "krb5kdc"), "-n")
+	kdc.Env = r.env
+	nodetest.Must(t, kdc.Start())
+	t.Cleanup(func() { _ = kdc.Wait() })
+	nodetest.Poll(t, "the KDC listens", func() bool {
+		c, err := net.Dial("tcp", r.address)
+		return err == nil && c.Close() == nil
+	})
+	return r
+}
+
+func (r *realm) run(name string, args ...string) {
+	r.t.Helper()
+	cmd := exec.CommandContext(r.t.Context(), tool(r.t, name), args...)
+	cmd.Env = r.env
+	if out, err := cmd.CombinedOutput(); err != nil {
+		r.t.Fatalf("%s %q: %v\n%s", name, args, err, out)
+	}
+}
+
+// add makes a principal with options of addprinc, and returns its keytab.
+func (r *realm) add(principal string, options ...string) string {
+	r.t.Helper()
+	path := filepath.Join(r.t.TempDir(), "keytab")
+	r.run("kadmin.local", append(append([]string{"addprinc", "-randkey"}, options...), principal)...)
+	r.run("kadmin.local", "ktadd", "-norandkey", "-k", path, principal)
+	return path
+}
+
+// conf is a krb5.conf with these lines among its defaults, of this realm and others.
+func (r *realm) conf(lines string, others ...*realm) string {
+	text := "[libdefaults]\ndns_lookup_kdc = false\n" + lines + "\n[libdefaults]\ndefault_realm = " + r.name + "\n[realms]\n"
+	for _, known := range append(others, r) {
+		text += known.name + " = {\nkdc = " + known.address + "\n}\n"
+	}
+	return text
+}

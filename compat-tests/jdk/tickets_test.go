@@ -1,0 +1,269 @@
+package jdk_test
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/base64"
+	"errors"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/jcmturner/gokrb5/v8/keytab"
+
+	"gojn/internal/nodetest"
+	"gojn/internal/security/kerberos"
+	"gojn/internal/security/krb5conf"
+)
+
+const weak = "allow_weak_crypto = true\n"
+
+// TestTickets shares one JVM and one realm.
+func TestTickets(t *testing.T) {
+	t.Parallel()
+	j, r := startJDK(t), startRealm(t, "EXAMPLE.COM")
+	for name, test := range map[string]func(*testing.T, *jdk, *realm){
+		"logins": logins, "permitted": permitted, "messages": messages, "other realms": otherRealms, "cache": cache,
+	} {
+		t.Run(name, func(t *testing.T) {
+			j, r := *j, *r
+			j.t, r.t = t, t
+			test(t, &j, &r)
+		})
+	}
+}
+
+// ourToken logs in and makes the first token for a service.
+func ourToken(t *testing.T, conf *krb5conf.Config, principal, path, service string) (*kerberos.Initiation, error) {
+	keys, err := kerberos.OpenKeytab(path)
+	if err != nil {
+		return nil, err
+	}
+	return kerberos.NewLogin(principal, keys, conf).Initiate(t.Context(), service)
+}
+
+func (j *jdk) initiate(principal, path, service string) ([]byte, error) {
+	if _, err := j.ask("login", principal, path, "true"); err != nil {
+		return nil, err
+	}
+	text, err := j.ask("initiate", service)
+	token, _ := base64.StdEncoding.DecodeString(text)
+	return token, err
+}
+
+func (j *jdk) accept(service, path string, token []byte) ([]byte, error) {
+	if _, err := j.ask("login", service, path, "false"); err != nil {
+		return nil, err
+	}
+	return j.token("accept", token)
+}
+
+func acceptor(t *testing.T, conf *krb5conf.Config, path string) *kerberos.Acceptor {
+	keys, err := kerberos.OpenKeytab(path)
+	nodetest.Must(t, err)
+	return &kerberos.Acceptor{Keytab: keys, Serves: func(string) bool { return true }, Config: conf, Replays: &kerberos.Replays{}}
+}
+
+// edited returns a keytab of which change has made another.
+func edited(t *testing.T, path string, change func(k *keytab.Keytab)) string {
+	k, err := keytab.Load(path)
+	nodetest.Must(t, err)
+	change(k)
+	b, err := k.Marshal()
+	nodetest.Must(t, err)
+	return write(t, string(b))
+}
+
+func only(types ...int32) func(*keytab.Keytab) {
+	return func(k *keytab.Keytab) {
+		for i := range slices.Backward(k.Entries) {
+			if !slices.Contains(types, k.Entries[i].Key.KeyType) {
+				k.Entries = slices.Delete(k.Entries, i, i+1)
+			}
+		}
+	}
+}
+
+func version(n uint8) func(*keytab.Keytab) {
+	return func(k *keytab.Keytab) {
+		for i := range k.Entries {
+			k.Entries[i].KVNO8, k.Entries[i].KVNO = n, uint32(n)
+		}
+	}
+}
+
+// besideOld adds wrong keys of a lower version with the same time, before the others or after them.
+func besideOld(before bool) func(*keytab.Keytab) {
+	return func(k *keytab.Keytab) {
+		for _, e := range slices.Clone(k.Entries) {
+			e.KVNO8, e.KVNO, e.Key.KeyValue = e.KVNO8-1, e.KVNO-1, bytes.Repeat([]byte{7}, len(e.Key.KeyValue))
+			if k.Entries = append(k.Entries, e); before {
+				slices.Reverse(k.Entries)
+			}
+		}
+	}
+}
+
+// logins: gojn logs in with the keytabs that the JDK logs in with, and with them each accepts the other's ticket.
+func logins(t *testing.T, j *jdk, r *realm) {
+	for principal, options := range map[string][]string{"plain/h@EXAMPLE.COM": nil, "pre auth/h@EXAMPLE.COM": {"+requires_preauth"}} {
+		whole := r.add(principal, append(options, "-kvno", "3")...)
+		for _, c := range []struct {
+			name, lines string
+			change      func(*keytab.Keytab)
+			fails       bool
+			partial     bool // it lacks the key that the KDC seals tickets with
+		}{
+			{name: "as kadmin writes it", change: version(3)},
+			{name: "by TCP", lines: "udp_preference_limit = 1\ncanonicalize = true\nticket_lifetime = 10m", change: version(3)},
+			{name: "version 0", change: version(0)},
+			{name: "another version", change: version(7)},
+			{name: "an old version before", change: besideOld(true)},
+			{name: "an old version after", change: besideOld(false)},
+			{name: "the host in capitals", change: func(k *keytab.Keytab) {
+				for _, e := range k.Entries {
+					e.Principal.Components[1] = "H"
+				}
+			}},
+			{name: "only AES128", change: only(17), partial: true},
+			{name: "only SHA-384", change: only(20), partial: true},
+			{name: "only SHA-256", change: only(19), partial: true},
+			{name: "only RC4", lines: weak, change: only(23), partial: true},
+			{name: "no type that is allowed", lines: "default_tkt_enctypes = aes256-cts", change: only(17), fails: true},
+			{name: "wrong keys", change: func(k *keytab.Keytab) {
+				for _, e := range k.Entries {
+					e.Key.KeyValue[0]++
+				}
+			}, fails: true},
+		} {
+			conf, path := j.use(r.conf(c.lines)), edited(t, whole, c.change)
+			theirs, errJDK := j.initiate(principal, path, principal)
+			ours, err := ourToken(t, conf, principal, path, principal)
+			if !c.fails && errJDK == nil && err == nil {
+				if c.partial {
+					path = whole
+				}
+				_, _, err = acceptor(t, conf, path).Accept(theirs)
+				_, errJDK = j.accept(principal, path, ours.Token)
+			}
+			if (err != nil) != c.fails || (errJDK != nil) != c.fails {
+				t.Errorf("%s, %s:\n gojn: %v\n JDK:  %v", principal, c.name, err, errJDK)
+			}
+		}
+	}
+}
+
+// permitted: which tickets are refused for their encryption types. Where the two differ, the manual says so.
+func permitted(t *testing.T, j *jdk, r *realm) {
+	const client = "nn/h@EXAMPLE.COM"
+	keys := r.add(client)
+	for i, c := range []struct {
+		sealed, session, lines string
+		ours, jdk              bool
+	}{
+		{"aes256-cts", "aes128-cts", "", true, true},
+		{"aes256-cts", "aes128-cts", "permitted_enctypes = aes256-cts", false, false},
+		{"aes256-cts", "aes128-cts", "permitted_enctypes = aes128-cts", true, true},
+		{"aes256-cts", "rc4-hmac", "", false, false},
+		{"aes256-cts", "rc4-hmac", weak, true, true},
+		{"aes256-cts", "rc4-hmac", weak + "permitted_enctypes = aes256-cts", false, false},
+		{"rc4-hmac", "aes256-cts", weak, true, true},
+		{"rc4-hmac", "aes256-cts", "permitted_enctypes = aes256-cts", false, false},
+		{"rc4-hmac", "aes256-cts", "", true, false},                                       // as JDKs before 2022
+		{"rc4-hmac", "rc4-hmac", "permitted_enctypes = rc4-hmac", true, false},            // the same
+		{"rc4-hmac", "aes256-cts", weak + "permitted_enctypes = aes256-cts", false, true}, // as MIT
+	} {
+		service := "jn/h" + strconv.Itoa(i) + "@EXAMPLE.COM"
+		path := r.add(service, "-e", c.sealed+":normal")
+		r.run("kadmin.local", "setstr", service, "session_enctypes", c.session)
+		token, err := ourToken(t, j.use(r.conf(weak)), client, keys, service)
+		nodetest.Must(t, err)
+		_, _, err = acceptor(t, j.use(r.conf(c.lines)), path).Accept(token.Token)
+		if _, errJDK := j.accept(service, path, token.Token); (err == nil) != c.ours || (errJDK == nil) != c.jdk {
+			t.Errorf("%+v:\n gojn: %v\n JDK:  %v", c, err, errJDK)
+		}
+	}
+}
+
+// messages: with each type of session key and on either side of a context, gojn and the JDK read what the other signs or encrypts.
+func messages(t *testing.T, j *jdk, r *realm) {
+	const principal = "talk/h@EXAMPLE.COM"
+	path := r.add(principal)
+	for _, kind := range []string{"rc4-hmac", "aes128-cts", "aes256-cts", "aes128-sha2", "aes256-sha2"} {
+		conf := j.use(r.conf(weak + "permitted_enctypes = " + kind))
+		talk := func(ours *kerberos.Context) {
+			for i, size := range []int{4, 1, 200, 70_000, 8, 9} {
+				message, seal := bytes.Repeat([]byte{byte(i)}, size), i%2 == 1
+				theirs, errWrap := j.token("wrap", message, strconv.FormatBool(seal))
+				got, sealed, err := ours.Unwrap(theirs)
+				back, errJDK := j.token("unwrap", ours.Wrap(message, seal), strconv.FormatBool(seal))
+				if err = errors.Join(errWrap, err, errJDK); err != nil || sealed != seal || !bytes.Equal(got, message) || !bytes.Equal(back, message) {
+					t.Errorf("%s, %d bytes: %v", kind, size, err)
+				}
+			}
+		}
+		token, err := j.initiate(principal, path, principal)
+		nodetest.Must(t, err)
+		server, reply, err := acceptor(t, conf, path).Accept(token)
+		nodetest.Must(t, err)
+		_, err = j.token("finish", reply)
+		nodetest.Must(t, err)
+		talk(server)
+
+		i, err := ourToken(t, conf, principal, path, principal)
+		nodetest.Must(t, err)
+		reply, err = j.accept(principal, path, i.Token)
+		nodetest.Must(t, err)
+		client, err := i.Finish(reply)
+		nodetest.Must(t, err)
+		talk(client)
+	}
+}
+
+// otherRealms: a user of a realm that the cluster's trusts through a third gets tickets, as with the JDK, and has its own name.
+func otherRealms(t *testing.T, j *jdk, r *realm) {
+	// Along the names, which is the only path that these KDCs know.
+	corp, sales := startRealm(t, "CORP.EXAMPLE.COM"), startRealm(t, "SALES.CORP.EXAMPLE.COM")
+	for _, pair := range [][2]*realm{{sales, corp}, {corp, r}} {
+		for _, side := range pair {
+			side.run("kadmin.local", "addprinc", "-pw", "trust", "krbtgt/"+pair[1].name+"@"+pair[0].name)
+		}
+	}
+	const user, service = "ann@SALES.CORP.EXAMPLE.COM", "HTTP/jn1.example.com@EXAMPLE.COM"
+	keys, serviceKeys := sales.add(user), r.add(service)
+	for _, lines := range []string{"", "default_realm = " + sales.name + "\n[domain_realm]\nexample.com = EXAMPLE.COM"} {
+		conf := j.use(r.conf(lines, corp, sales))
+		theirs, errJDK := j.initiate(user, keys, service)
+		ours, err := ourToken(t, conf, user, keys, "HTTP/jn1.example.com")
+		nodetest.Must(t, cmp.Or(errJDK, err))
+		for _, token := range [][]byte{theirs, ours.Token} {
+			if c, _, err := acceptor(t, conf, serviceKeys).Accept(token); err != nil || c.Peer() != user {
+				t.Errorf("%q: %v", lines, err)
+			}
+		}
+	}
+}
+
+// cache: a command uses what kinit has left where krb5.conf says, and a service's new key counts at once.
+func cache(t *testing.T, j *jdk, r *realm) {
+	dir, keys := t.TempDir(), r.add("HTTP/h")
+	r.run("kinit", "-c", filepath.Join(dir, "cc_"+strconv.Itoa(os.Getuid())), "-kt", r.add("bob"), "bob")
+	conf := j.use(r.conf("default_ccache_name = " + dir + "/cc_%{uid}"))
+	login, err := kerberos.LoginFromCache(func(string) string { return "" }, conf)
+	nodetest.Must(t, err)
+	for range 2 {
+		i, err := login.Negotiate(t.Context(), "h")
+		nodetest.Must(t, err)
+		if c, _, err := acceptor(t, conf, keys).AcceptNegotiate(i.Token); err != nil || c.Peer() != "bob@EXAMPLE.COM" {
+			t.Fatal(err)
+		}
+		nodetest.Must(t, os.Remove(keys))
+		r.run("kadmin.local", "ktadd", "-k", keys, "HTTP/h")
+	}
+	if _, err := login.Negotiate(t.Context(), "none"); !kerberos.IsUnknown(err) || !strings.Contains(err.Error(), "HTTP/none@EXAMPLE.COM") {
+		t.Errorf("an unknown service: %v", err)
+	}
+}
