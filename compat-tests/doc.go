@@ -27,6 +27,7 @@
 //	wire       makes calls by hand
 //	java       clients that use Hadoop's classes
 //	judge      the same histories on Java's nodes and on ours
+//	jdk        krb5.conf, keytabs and tickets beside the JDK's
 //	earlier    earlier versions of gojn
 //	suites     Hadoop's own tests
 //	docker     the image

@@ -10,7 +10,7 @@ imagePullSecrets: []
 
 # The nameservices. Each has a journal of its name.
 nameservices: [ns1]
-# The release of the NameNodes: 2.7, 3.4 or 3.5 (gojn.compat.release).
+# The release of the NameNodes: as in "2.10.2" or "3.3" (gojn.compat.release).
 hadoopRelease: "3.4"
 
 # 3, 5, 7 or 9. To change it later, read "Add nodes" in the manual, and set growFrom to the present number.

@@ -13,7 +13,7 @@ import (
 const quickSync = "hdfsSite: {dfs.journalnode.sync.interval: 500}\n"
 
 func (c *cluster) render(values ...string) *objects {
-	return render(c.t, append(values, "hadoopRelease: "+c.site.Install.Release.Version[:3])...)
+	return render(c.t, append(values, "hadoopRelease: "+c.site.Install.Release.Version)...)
 }
 
 func (c *cluster) awaitLostQuorum() {
