@@ -93,7 +93,7 @@ func TestStartFailures(t *testing.T) {
 		{name: "groups of a directory",
 			keys: func(*testing.T) []string {
 				return []string{"hadoop.security.authorization", "true",
-					"hadoop.security.group.mapping", "org.apache.hadoop.security.LdapGroupsMapping"}
+					"hadoop.security.group.mapping", "org.apache.hadoop.security.LdapGroupsMapping", "security.qjournal.service.protocol.acl", "hdfs hadoop"}
 			},
 			want: words("hadoop.security.group.mapping = 'org.apache.hadoop.security.LdapGroupsMapping'", "not supported", "name users")},
 		{name: "HTTPS without ssl-server.xml",
