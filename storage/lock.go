@@ -22,14 +22,13 @@ func lockDir(fsys vfs.FS, root, owner string) (vfs.File, error) {
 	name := root + "/" + lockName
 	for range lockAttempts {
 		f, err := fsys.OpenFile(name, os.O_RDWR|os.O_CREATE, 0o666)
-		if err != nil {
-			return nil, err
+		if err == nil {
+			var held bool
+			if held, err = tryLock(fsys, f, name, owner); held {
+				return f, nil
+			}
+			_ = f.Close()
 		}
-		held, err := tryLock(fsys, f, name, owner)
-		if held {
-			return f, nil
-		}
-		_ = f.Close()
 		if errors.Is(err, vfs.ErrLocked) {
 			return nil, &javaerr.Error{
 				Class:   javaerr.IOException,

@@ -22,6 +22,8 @@ import (
 func commands() []*cli.Command {
 	return []*cli.Command{
 		runCommand(),
+		checkCommand(),
+		reloadCommand(),
 		healthCommand(),
 		statusCommand(),
 		safeToRestartCommand(),

@@ -27,6 +27,13 @@ the class name are accepted. -Xmx sets a soft memory limit. With any other argum
 	}
 }
 
+// nodeOptions are those of a node with these arguments. It applies what they say of the whole process.
+func nodeOptions(args arguments) daemon.Options {
+	warnings := slices.Concat(args.warnings, useJavaTimeZone(args.conf.System), limitMemory(args.maxHeap, args.conf), useJavaKrb5Conf(args.conf.System))
+	return daemon.Options{Conf: args.conf, Warnings: warnings, OpenFileSystem: fileSystem, CheckFileSystem: nameFileSystem,
+		Version: version, Build: versionText()}
+}
+
 // run starts the node and returns after it has stopped.
 func run(c *cli.Context) error {
 	args, err := parseArguments(c)
@@ -34,9 +41,7 @@ func run(c *cli.Context) error {
 		daemon.ReportStartFailure(err)
 		return err
 	}
-	warnings := slices.Concat(args.warnings, limitMemory(args.maxHeap, args.conf), useJavaKrb5Conf(args.conf.System))
-	o := daemon.Options{Conf: args.conf, Warnings: warnings, OpenFileSystem: fileSystem, CheckFileSystem: nameFileSystem,
-		Version: version, Build: versionText()}
+	o := nodeOptions(args)
 	if c.Bool("print-client-config") {
 		o.Started = func(rpc net.Addr, webURL string) { printClientConfig(c.App.Writer, rpc, webURL) }
 	}

@@ -1,14 +1,18 @@
 package main
 
 import (
+	"encoding/binary"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"slices"
 	"strings"
 	"syscall"
 	"testing"
 
+	"golang.org/x/sys/unix"
 	"google.golang.org/protobuf/proto"
 
 	"gojn/hadooprpc"
@@ -29,11 +33,24 @@ func TestSandbox(t *testing.T) {
 	filter := filterOf(t, unitFile)
 	for _, kernel := range []struct{ name, lacks string }{
 		{"as it is", ""},
+		{"3.10", "linux=3.10"},
 		{"before 5.8", "faccessat2=ENOSYS"},
 		{"faccessat2 unknown to systemd", "faccessat2=EPERM"}, // before 247
 	} {
 		t.Run(kernel.name, func(t *testing.T) { stopAllAndRecover(t, filter.masked(t, strings.Fields(kernel.lacks)...)) })
 	}
+
+	t.Run("a second node on 3.10", func(t *testing.T) {
+		keys, old := nodetest.Defines(nodetest.Loopback(t.TempDir())), filter.masked(t, "linux=3.10")
+		nodetest.Must(t, nodetest.Dial(t, launchFiltered(t, old, keys...).up().rpc, "ns1").Format())
+		for _, second := range []*process{launchFiltered(t, old, keys...), launch(t, nil, keys...)} {
+			if err := nodetest.Dial(t, second.up().rpc, "ns1").Format(); err == nil || !strings.Contains(err.Error(), "already locked") {
+				t.Errorf("it gets the directory: %v", err)
+			}
+		}
+	})
+
+	t.Run("a directory that an ACL makes writable, before 5.8", func(t *testing.T) { onlyByACL(t, filter.masked(t, "faccessat2=ENOSYS")) })
 
 	t.Run("control", func(t *testing.T) {
 		p := launchFiltered(t, filter.masked(t, "fdatasync=EIO"), nodetest.Defines(nodetest.Loopback(t.TempDir()))...).up()
@@ -44,6 +61,33 @@ func TestSandbox(t *testing.T) {
 			t.Errorf("a filter that refuses fdatasync: %v", err)
 		}
 	})
+}
+
+func onlyByACL(t *testing.T, filter string) {
+	if os.Geteuid() != 0 {
+		t.Skip("only root can start a node as another user")
+	}
+	const nobody = 65534
+	dir := openTempDir(t)
+	acl := binary.LittleEndian.AppendUint32(nil, 2) // the version; then the owner, one user, the group, the mask and the others
+	for _, e := range [][3]uint32{{1, 7, ^uint32(0)}, {2, 7, nobody}, {4, 5, ^uint32(0)}, {0x10, 7, ^uint32(0)}, {0x20, 5, ^uint32(0)}} {
+		acl = binary.LittleEndian.AppendUint32(binary.LittleEndian.AppendUint32(acl, e[0]|e[1]<<16), e[2])
+	}
+	if err := unix.Setxattr(dir, "system.posix_acl_access", acl, 0); err != nil {
+		t.Skipf("this file system has no ACLs: %v", err)
+	}
+	self, err := os.Executable()
+	nodetest.Must(t, err)
+	args := []string{filteredName}
+	for _, file := range []string{filter, executable, self} { // from where only root can read
+		b, err := os.ReadFile(file)
+		nodetest.Must(t, err)
+		args = append(args, filepath.Join(dir, filepath.Base(file)))
+		nodetest.Must(t, os.WriteFile(args[len(args)-1], b, 0o755))
+	}
+	p := launchBy(t, nil, &exec.Cmd{Path: args[3], Args: append(args[:3], nodetest.Defines(nodetest.With(nodetest.Loopback(dir), "dfs.journalnode.edits.dir", dir))...),
+		SysProcAttr: &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: nobody, Gid: nobody}}})
+	nodetest.Must(t, nodetest.Dial(t, p.up().rpc, "ns1").Format())
 }
 
 // stopAllAndRecover does as a NameNode that finds all three nodes restarted, and then makes every other call.
@@ -169,4 +213,12 @@ func wantAllServed(t *testing.T, p *process) {
 	if a, body := nodetest.Get(t, p.web+"/health"); a.StatusCode != 200 {
 		t.Errorf("/health: %s\n%s", a.Status, body)
 	}
+}
+
+// openTempDir is t.TempDir, which all users may enter.
+func openTempDir(t *testing.T) string {
+	t.Helper()
+	dir := t.TempDir()
+	nodetest.Must(t, errors.Join(os.Chmod(filepath.Dir(dir), 0o755), os.Chmod(dir, 0o755)))
+	return dir
 }

@@ -63,6 +63,7 @@ type callFilter struct {
 }
 
 // masked writes the filter into a file. Each mask is a system call that fails, and its error, such as faccessat2=ENOSYS.
+// The mask linux=3.10 takes away all that this kernel lacks.
 func (f callFilter) masked(t *testing.T, masks ...string) string {
 	t.Helper()
 	nextUnless := func(number uint32) unix.SockFilter { // skips one instruction
@@ -72,6 +73,17 @@ func (f callFilter) masked(t *testing.T, masks ...string) string {
 
 	program := []unix.SockFilter{{Code: unix.BPF_LD | unix.BPF_W | unix.BPF_ABS}} // the number of the call
 	for _, mask := range masks {
+		if mask == "linux=3.10" {
+			const secondArgument = 24 // in struct seccomp_data
+			jump := func(how uint16, k uint32, then, otherwise uint8) unix.SockFilter {
+				return unix.SockFilter{Code: unix.BPF_JMP | unix.BPF_K | how, K: k, Jt: then, Jf: otherwise}
+			}
+			program = append(program, jump(unix.BPF_JGT, f.numbers["finit_module"], 0, 1), answer(unix.SECCOMP_RET_ERRNO|uint32(unix.ENOSYS)),
+				jump(unix.BPF_JEQ, f.numbers["fcntl"], 0, 5), unix.SockFilter{Code: program[0].Code, K: secondArgument},
+				jump(unix.BPF_JGE, unix.F_OFD_GETLK, 0, 2), jump(unix.BPF_JGT, unix.F_OFD_SETLKW, 1, 0), answer(unix.SECCOMP_RET_ERRNO|uint32(unix.EINVAL)),
+				program[0])
+			continue
+		}
 		name, errno, _ := strings.Cut(mask, "=")
 		refuse := answer(unix.SECCOMP_RET_ERRNO | errorNumber(t, errno))
 		n, ok := f.numbers[name]

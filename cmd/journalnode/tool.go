@@ -38,6 +38,15 @@ type tool struct {
 
 // toolAction makes the action of such a command, which takes at most maxWords arguments besides flags; -1: any number.
 func toolAction(maxWords int, do func(*tool) error) cli.ActionFunc {
+	return action(parseStrictly, maxWords, do)
+}
+
+// lenientAction is toolAction for a command that takes all that a start takes, and shows the warnings itself.
+func lenientAction(maxWords int, do func(*tool) error) cli.ActionFunc {
+	return action(parseArguments, maxWords, do)
+}
+
+func action(parse func(*cli.Context) (arguments, error), maxWords int, do func(*tool) error) cli.ActionFunc {
 	return func(c *cli.Context) error {
 		if slices.ContainsFunc(c.Args().Slice(), isHelp) {
 			cli.HelpPrinter(c.App.Writer, cli.CommandHelpTemplate, c.Command)
@@ -46,7 +55,7 @@ func toolAction(maxWords int, do func(*tool) error) cli.ActionFunc {
 		ctx, stop := signal.NotifyContext(c.Context, os.Interrupt, syscall.SIGTERM)
 		defer stop()
 		context.AfterFunc(ctx, stop)
-		args, err := parseStrictly(c)
+		args, err := parse(c)
 		if err == nil && maxWords >= 0 && len(args.words) > maxWords {
 			err = fmt.Errorf("too many arguments: %q", args.words[maxWords])
 		}

@@ -58,6 +58,7 @@ type Daemon struct {
 	access    *access.Rules
 	serverTLS *ssl.NodeServer // nil: no HTTPS
 	clientTLS *ssl.NodeClient
+	reloading sync.Mutex
 
 	failed       chan error // gets one error of each server that ends by itself
 	running      sync.WaitGroup
@@ -139,7 +140,7 @@ func (o Options) start(s *hadoopconf.JournalNode, conf *hadoopconf.Configuration
 	watching, stopWatching := context.WithCancel(context.Background())
 	d.stopWatching = stopWatching
 	watchers := []func(context.Context){d.watch.Run, d.downloads.run, d.disks.run, d.calls.run,
-		func(ctx context.Context) { d.access.Run(ctx, d.peers.Dialed) }}
+		func(ctx context.Context) { d.access.Run(ctx, d.peers.Dialed) }, func(ctx context.Context) { d.warnIfUnreachable(ctx, s, log) }}
 	if s.Scrub.Bandwidth > 0 {
 		watchers = append(watchers, func(ctx context.Context) { scrub(ctx, d.node.Journals, s.Scrub, log) })
 	}

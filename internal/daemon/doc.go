@@ -5,5 +5,6 @@
 //	health.go        /health; status.go: the line of systemctl status
 //	inquorum.go      /in-quorum, from what internal/peerwatch says of each journal
 //	events.go        the log lines of the journals
-//	reload.go        SIGHUP and changed configuration files
+//	reload.go        SIGHUP and changed configuration files; reloadsocket.go: journalnode reload
+//	check.go         journalnode check, with checkdisk.go and checknet.go; reach.go: whether the node can be reached by its name
 package daemon

@@ -4,11 +4,8 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"log/slog"
 	"maps"
-	"math"
-	"net/url"
 	"slices"
 	"strings"
 	"sync"
@@ -110,7 +107,7 @@ func (c *downloadCheck) check(ctx context.Context, peer peers.Peer, j peers.Jour
 	}
 	trying, cancel := context.WithTimeout(ctx, downloadTimeout)
 	defer cancel()
-	if err = c.fetcher.Try(trying, fmt.Sprintf("%s/getJournal?jid=%s&segmentTxId=%d", state.URL, url.QueryEscape(j.ID), math.MaxInt64)); err == nil {
+	if err = c.fetcher.Try(trying, peers.NoSegmentURL(state.URL, j.ID)); err == nil {
 		return true, nil
 	}
 	_, down := ask()

@@ -1,6 +1,7 @@
 package daemon
 
 import (
+	"errors"
 	"fmt"
 	"log/slog"
 	"maps"
@@ -17,9 +18,10 @@ import (
 // siteFilesInterval is how often the configuration files are checked for changes.
 const siteFilesInterval = 4 * time.Second
 
-// reloadOn reads the configuration again for each SIGHUP, and when a tick finds that its files have changed. It returns when
-// hangups is closed.
+// reloadOn reads the configuration again for each SIGHUP and Reload, and when a tick finds that its files have changed. It
+// returns when hangups is closed.
 func (d *Daemon) reloadOn(hangups <-chan os.Signal, ticks <-chan time.Time, o hadoopconf.Options, log *slog.Logger) {
+	defer answerReloads(func() error { return d.reload("journalnode reload", o, log) }, log)()
 	files := newSiteFiles(o)
 	for {
 		select {
@@ -28,10 +30,10 @@ func (d *Daemon) reloadOn(hangups <-chan os.Signal, ticks <-chan time.Time, o ha
 				return
 			}
 			files = newSiteFiles(o)
-			d.reload("SIGHUP", o, log)
+			_ = d.reload("SIGHUP", o, log) // it is logged
 		case <-ticks:
 			if files.changed(o) {
-				d.reload("the site files have changed", o, log)
+				_ = d.reload("the site files have changed", o, log)
 			}
 		}
 	}
@@ -39,11 +41,13 @@ func (d *Daemon) reloadOn(hangups <-chan os.Signal, ticks <-chan time.Time, o ha
 
 // reload applies access lists and key stores for new connections. Those with an error stay as they were. All other keys need a
 // restart.
-func (d *Daemon) reload(why string, o hadoopconf.Options, log *slog.Logger) {
+func (d *Daemon) reload(why string, o hadoopconf.Options, log *slog.Logger) (failed error) {
+	d.reloading.Lock()
+	defer d.reloading.Unlock()
 	settings, err := ReadSettings(o)
 	if err != nil {
 		log.Error(why+": the configuration cannot be used: key stores and access lists stay as they were", "error", err)
-		return
+		return fmt.Errorf("key stores and access lists stay as they were: %w", err)
 	}
 	var done []string
 	for _, part := range []struct {
@@ -55,6 +59,7 @@ func (d *Daemon) reload(why string, o hadoopconf.Options, log *slog.Logger) {
 	} {
 		if err := part.reload(settings); err != nil {
 			log.Error(why+": "+part.name+" stay as they were", "error", err)
+			failed = errors.Join(failed, fmt.Errorf("%s stay as they were: %w", part.name, err))
 		} else {
 			done = append(done, part.name)
 		}
@@ -62,6 +67,7 @@ func (d *Daemon) reload(why string, o hadoopconf.Options, log *slog.Logger) {
 	if len(done) > 0 {
 		log.Info(why + ": " + strings.Join(done, ", ") + " are up to date")
 	}
+	return failed
 }
 
 func (d *Daemon) reloadServerTLS(s *hadoopconf.JournalNode) error {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"net"
 	"net/netip"
 	"net/url"
@@ -116,8 +117,15 @@ func SegmentURL(base, jid string, first storage.TxID, info storage.StorageInfo) 
 	return segmentURL(base, jid, first, info) + "&inProgressOk=false"
 }
 
+// AnyNamespaceURL is SegmentURL for a client that does not know the journal's namespace.
+func AnyNamespaceURL(base, jid string, first storage.TxID) string {
+	return fmt.Sprintf("%s/getJournal?jid=%s&segmentTxId=%d", base, url.QueryEscape(jid), first)
+}
+
+// NoSegmentURL is that of a segment that does not exist: a node checks first whether the client may fetch any.
+func NoSegmentURL(base, jid string) string { return AnyNamespaceURL(base, jid, math.MaxInt64) }
+
 func segmentURL(base, jid string, first storage.TxID, info storage.StorageInfo) string {
 	namespace := fmt.Sprintf("%d:%d:%d:%s", info.LayoutVersion, info.NamespaceID, info.CTime, info.ClusterID)
-	return fmt.Sprintf("%s/getJournal?jid=%s&segmentTxId=%d&storageInfo=%s",
-		base, url.QueryEscape(jid), first, url.QueryEscape(namespace))
+	return AnyNamespaceURL(base, jid, first) + "&storageInfo=" + url.QueryEscape(namespace)
 }

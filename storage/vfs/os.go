@@ -19,6 +19,9 @@ func OS() FS { return osFS{} }
 type osFS struct{}
 
 func (osFS) OpenFile(name string, flag int, perm fs.FileMode) (File, error) {
+	if processLocks.has(name) {
+		return nil, &fs.PathError{Op: "open", Path: name, Err: ErrLocked}
+	}
 	f, err := os.OpenFile(name, flag, perm)
 	if err != nil {
 		return nil, err
@@ -63,7 +66,7 @@ func (osFS) Statfs(name string) (FSInfo, error) {
 	}, nil
 }
 
-// Access checks the rights of the effective user; Java's File.canWrite checks those of the real one.
+// Access checks the rights of the effective user where the kernel can, else those of the real one, as Java's File.canWrite does.
 func (osFS) Access(name string) error {
 	info, err := os.Stat(name)
 	if err != nil {
@@ -73,7 +76,12 @@ func (osFS) Access(name string) error {
 		return &fs.PathError{Op: "access", Path: name, Err: syscall.ENOTDIR}
 	}
 	err = uninterrupted(func() error {
-		return unix.Faccessat(unix.AT_FDCWD, name, unix.R_OK|unix.W_OK|unix.X_OK, unix.AT_EACCESS)
+		const rights = unix.R_OK | unix.W_OK | unix.X_OK
+		err := unix.Faccessat2(unix.AT_FDCWD, name, rights, unix.AT_EACCESS)
+		if errors.Is(err, unix.ENOSYS) || errors.Is(err, unix.EPERM) { // before Linux 5.8, or under a filter from then
+			return unix.Access(name, rights) // unix.Faccessat would go by the mode, and miss an ACL
+		}
+		return err
 	})
 	if err != nil {
 		return &fs.PathError{Op: "access", Path: name, Err: err}
@@ -89,17 +97,17 @@ type osFile struct {
 
 func (f osFile) OS() *os.File { return f.File }
 
+func (f osFile) Close() error { return processLocks.close(f.File) }
+
 func (f osFile) SyncData() error {
 	return f.control("fdatasync", unix.Fdatasync)
 }
 
 func (f osFile) Lock() error {
 	return f.control("lock", func(fd int) error {
-		// The pid must be 0 for an OFD lock; start 0 and length 0 mean the whole file, however long.
-		lock := unix.Flock_t{Type: unix.F_WRLCK, Whence: 0}
-		err := unix.FcntlFlock(uintptr(fd), unix.F_OFD_SETLK, &lock)
-		if errors.Is(err, unix.EAGAIN) || errors.Is(err, unix.EACCES) {
-			return ErrLocked
+		err := setLock(fd, fileLock)
+		if errors.Is(err, unix.EINVAL) {
+			return processLocks.lock(f.File, fd)
 		}
 		return err
 	})

@@ -60,33 +60,53 @@ func mayBeJournal(root string) bool {
 
 // Directory checks the journal in root, without its lock. The error is the cause of ctx.
 func Directory(ctx context.Context, root string, progress admin.Progress) (Report, error) {
-	r, segments := checkNames(root)
-	if !r.OK() { // a running node may have changed files between two reads
-		r, segments = checkNames(root)
-	}
+	r, segments := checkNamesTwice(root)
 	defer progress(len(segments), len(segments))
 	for i, s := range segments {
 		if ctx.Err() != nil {
 			return r, context.Cause(ctx)
 		}
 		progress(i, len(segments))
-		txids := admin.Range{First: s.First, Last: s.Last}
-		size, err := checkFile(root, s)
-		if s.InProgress && err != nil { // a batch may have arrived while it was read
-			txids = admin.Range{}
-			size, err = checkFile(root, s)
-		}
-		switch {
-		case err == nil:
-			r.Copies, r.Bytes = r.Copies+1, r.Bytes+size
-		case errors.Is(err, fs.ErrNotExist): // finalized or purged meanwhile
-		case errors.Is(err, fs.ErrPermission):
-			r.addf(root, Unchecked, txids, "%v", err)
-		default:
-			r.addf(root, Damaged, txids, "%v", err)
-		}
+		r.addFile(root, s)
 	}
 	return r, nil
+}
+
+// Newest is Directory for as many of the newest segments as can be read until ctx ends. It also returns how many there are.
+func Newest(ctx context.Context, root string) (Report, int) {
+	r, segments := checkNamesTwice(root)
+	for _, s := range slices.Backward(segments) {
+		if ctx.Err() == nil {
+			r.addFile(root, s)
+		}
+	}
+	return r, len(segments)
+}
+
+func (r *Report) addFile(root string, s storage.Segment) {
+	txids := admin.Range{First: s.First, Last: s.Last}
+	size, err := checkFile(root, s)
+	if s.InProgress && err != nil { // a batch may have arrived while it was read
+		txids = admin.Range{}
+		size, err = checkFile(root, s)
+	}
+	switch {
+	case err == nil:
+		r.Copies, r.Bytes = r.Copies+1, r.Bytes+size
+	case errors.Is(err, fs.ErrNotExist): // finalized or purged meanwhile
+	case errors.Is(err, fs.ErrPermission):
+		r.addf(root, Unchecked, txids, "%v", err)
+	default:
+		r.addf(root, Damaged, txids, "%v", err)
+	}
+}
+
+// checkNamesTwice allows for a running node that changes files between two reads.
+func checkNamesTwice(root string) (Report, []storage.Segment) {
+	if r, segments := checkNames(root); r.OK() {
+		return r, segments
+	}
+	return checkNames(root)
 }
 
 // checkNames checks all but the content of segments.

@@ -3,6 +3,7 @@
 //	identity.go    the node's principal, keytabs, login and rules for user names
 //	rpc.go         which clients may open RPC connections
 //	http.go        which may see which page; tickets.go: how they prove who they are; ticketneed.go: whether /getJournal needs that
+//	try.go         the same tickets for journalnode check
 //	ugimetrics.go  Hadoop's bean of logins and look-ups
 package access
 

@@ -102,7 +102,7 @@ func TestTicketNeed(t *testing.T) {
 	keytab, err := kerberos.OpenKeytab(kerberostest.New(t, "HTTP/JN1.example.com", "HTTP/cluster").Keytab())
 	nodetest.Must(t, err)
 	var answer error
-	n := newTicketNeed(keytab, "cluster", func(context.Context, string) error { return answer }, logger(nodetest.NewLog()))
+	n := newTicketNeed(ownKeys{keytab, "cluster", func(context.Context, string) error { return answer }}, logger(nodetest.NewLog()))
 	ended, cancel := context.WithCancel(t.Context())
 	cancel()
 	if n.isOpen(ended) {

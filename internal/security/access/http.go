@@ -25,6 +25,7 @@ type httpAccess struct {
 	byName *httpauth.Filter
 	// tickets authenticates the clients of /getJournal, unless need says otherwise. Nil: it never does.
 	tickets      *httpauth.Filter
+	own          ownKeys
 	need         *ticketNeed
 	adminsOnly   bool // hadoop.security.instrumentation.requires.admin
 	logsClosed   bool // hadoop.security.authorization: the logs are for administrators

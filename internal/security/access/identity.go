@@ -179,8 +179,11 @@ func (id *identity) secure(server *hadooprpc.Server) {
 		return
 	}
 	server.ResolveUser = id.shortName
-	acceptor := id.acceptor(id.keytab, func(p string) bool { return p == id.principal })
-	server.Mechanisms = []hadooprpc.Mechanism{kerberos.NewMechanism(id.principal, acceptor, kerberos.ProtectionOf(id.settings.Protection...))}
+	server.Mechanisms = []hadooprpc.Mechanism{kerberos.NewMechanism(id.principal, id.rpcAcceptor(), kerberos.ProtectionOf(id.settings.Protection...))}
+}
+
+func (id *identity) rpcAcceptor() *kerberos.Acceptor {
+	return id.acceptor(id.keytab, func(p string) bool { return p == id.principal })
 }
 
 func (id *identity) acceptor(keytab *kerberos.Keytab, serves func(string) bool) *kerberos.Acceptor {

@@ -22,14 +22,19 @@ const (
 	proofInterval, proofPause = time.Minute, 2 * time.Second
 )
 
-// ticketNeed is gojn.getjournal.needs-ticket=auto. A ticket that NameNodes cannot get would end the next one that becomes active,
-// and no ticket lets everybody in. So one is needed if the keytab has a key for the name that they dial, unless the KDC shows that
-// key to be of no use. A failed login or a silent KDC changes nothing. Nil is for the other values of the key.
-type ticketNeed struct {
+// ownKeys are those of the HTTP port.
+type ownKeys struct {
 	keytab  *kerberos.Keytab
 	ownName string // where no list of nodes has another
 	// try gets a ticket for HTTP/host, and accepts it.
 	try func(ctx context.Context, host string) error
+}
+
+// ticketNeed is gojn.getjournal.needs-ticket=auto. A ticket that NameNodes cannot get would end the next one that becomes active,
+// and no ticket lets everybody in. So one is needed if the keytab has a key for the name that they dial, unless the KDC shows that
+// key to be of no use. A failed login or a silent KDC changes nothing. Nil is for the other values of the key.
+type ticketNeed struct {
+	ownKeys
 	log *slog.Logger
 
 	open     atomic.Bool
@@ -40,8 +45,8 @@ type ticketNeed struct {
 	said     string
 }
 
-func newTicketNeed(keytab *kerberos.Keytab, ownName string, try func(context.Context, string) error, log *slog.Logger) *ticketNeed {
-	n := &ticketNeed{keytab: keytab, ownName: ownName, try: try, log: log, known: make(chan struct{}), sooner: make(chan struct{}, 1)}
+func newTicketNeed(own ownKeys, log *slog.Logger) *ticketNeed {
+	n := &ticketNeed{ownKeys: own, log: log, known: make(chan struct{}), sooner: make(chan struct{}, 1)}
 	n.setKnown = sync.OnceFunc(func() { close(n.known) })
 	return n
 }
@@ -125,7 +130,7 @@ func (n *ticketNeed) set(reason error) {
 }
 
 // keyed returns the hosts for which NameNodes ask the KDC, or why the keytab lacks their keys.
-func (n *ticketNeed) keyed(ctx context.Context, dialed []string, certain bool) (hosts []string, lacks error) {
+func (n ownKeys) keyed(ctx context.Context, dialed []string, certain bool) (hosts []string, lacks error) {
 	if len(dialed) == 0 {
 		dialed = []string{n.ownName}
 	}
@@ -145,7 +150,7 @@ func (n *ticketNeed) keyed(ctx context.Context, dialed []string, certain bool) (
 	return hosts, lacks
 }
 
-func (n *ticketNeed) has(host string) bool {
+func (n ownKeys) has(host string) bool {
 	for _, principal := range n.keytab.Principals() {
 		if name, _, _ := strings.Cut(principal, "@"); strings.EqualFold(name, "HTTP/"+host) {
 			return true

@@ -109,17 +109,18 @@ func (a *httpAccess) acceptTickets(s *hadoopconf.JournalNode, id *identity, cook
 			a.logRefusal(r, "ticket", err.Error()) // the error has the time in it
 			a.need.refused(err)
 		}}
-	if !required {
-		a.need = newTicketNeed(keytab, principals.OwnName(s.RPC.Address.Host), func(ctx context.Context, host string) error {
-			i, err := id.login.Negotiate(ctx, host)
-			if err != nil {
-				return err
-			}
-			if _, _, err = acceptor.AcceptNegotiate(i.Token); errors.Is(err, kerberos.ErrKey) {
-				return fmt.Errorf("%w: %w", errOwnKey, err)
-			}
+	a.own = ownKeys{keytab, principals.OwnName(s.RPC.Address.Host), func(ctx context.Context, host string) error {
+		i, err := id.login.Negotiate(ctx, host)
+		if err != nil {
 			return err
-		}, a.log)
+		}
+		if _, _, err = acceptor.AcceptNegotiate(i.Token); errors.Is(err, kerberos.ErrKey) {
+			return fmt.Errorf("%w: %w", errOwnKey, err)
+		}
+		return err
+	}}
+	if !required {
+		a.need = newTicketNeed(a.own, a.log)
 	}
 	return nil
 }

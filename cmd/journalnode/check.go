@@ -1,0 +1,36 @@
+package main
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/urfave/cli/v2"
+
+	"gojn/internal/daemon"
+)
+
+func checkCommand() *cli.Command {
+	return &cli.Command{
+		Name:  "check",
+		Usage: "find out whether gojn would work on this machine, beside the node that runs",
+		UsageText: `journalnode check [--json] [--config DIR] [-D key=value]... [-conf FILE]...
+
+Run it as the service's user, with the options and the environment of a start; those of a JVM are accepted too. It changes nothing of
+the node that runs, and takes neither its ports nor its lock. It ends within 15 seconds. The exit code is 1 if a line has failed, else 0.`,
+		Flags:  append([]cli.Flag{jsonFlag()}, configFlags()...),
+		Action: lenientAction(0, check),
+	}
+}
+
+func check(t *tool) error {
+	findings := daemon.Check(t.ctx, nodeOptions(t.arguments))
+	if t.ctx.Err() != nil {
+		return t.ctx.Err()
+	}
+	ok := !slices.ContainsFunc(findings, func(f daemon.Finding) bool { return f.Verdict == daemon.Failed })
+	return cmp.Or(t.report(map[string]any{"ok": ok, "checks": findings}, func() {
+		for _, f := range findings {
+			t.linef("%-7s  %s: %s", f.Verdict, f.Subject, f.Text)
+		}
+	}), answer(ok))
+}

@@ -1,0 +1,42 @@
+package main
+
+import (
+	"fmt"
+	"regexp"
+	"strconv"
+	"time"
+	_ "time/tzdata" // the image has no zones, and a JVM brings its own
+)
+
+// offsetZone is a zone of java.util.TimeZone such as GMT+8 or GMT-05:30. Unlike in TZ, a plus is east.
+var offsetZone = regexp.MustCompile(`^GMT([+-])(\d\d?):?([0-5]\d)?$`)
+
+// shortZones are the most common of java.time.ZoneId.SHORT_IDS.
+var shortZones = map[string]string{"PST": "America/Los_Angeles", "CST": "America/Chicago", "CTT": "Asia/Shanghai", "IST": "Asia/Kolkata",
+	"JST": "Asia/Tokyo", "ECT": "Europe/Paris", "BET": "America/Sao_Paulo", "AET": "Australia/Sydney"}
+
+func javaZone(id string) (*time.Location, error) {
+	if m := offsetZone.FindStringSubmatch(id); m != nil {
+		hours, _ := strconv.Atoi(m[1] + m[2])
+		minutes, _ := strconv.Atoi(m[1] + m[3]) // 0 if there are none
+		return time.FixedZone(id, 60*(60*hours+minutes)), nil
+	}
+	if long, ok := shortZones[id]; ok {
+		id = long
+	}
+	return time.LoadLocation(id)
+}
+
+// useJavaTimeZone lets user.timezone decide the local time, as in the log. It must be called before a goroutine reads the clock.
+func useJavaTimeZone(properties map[string]string) (warnings []string) {
+	id := properties["user.timezone"]
+	if id == "" {
+		return nil
+	}
+	zone, err := javaZone(id)
+	if err != nil {
+		return []string{fmt.Sprintf("-Duser.timezone=%s is ignored: write a zone such as Europe/Berlin, UTC or GMT+08:00", id)}
+	}
+	time.Local = zone
+	return nil
+}

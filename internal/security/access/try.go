@@ -1,0 +1,47 @@
+package access
+
+import (
+	"context"
+	"fmt"
+)
+
+// Tried is a step of TryTickets.
+type Tried struct {
+	What     string // has worked, if Err is nil
+	Err      error
+	Remedy   string
+	Optional bool // NameNodes work without it
+}
+
+// TryTickets logs in, gets a ticket for each of the node's own principals, and lets the node accept it. It needs Kerberos, and is
+// for rules that do not Run. dialed is as there.
+func (r *Rules) TryTickets(ctx context.Context, dialed func(context.Context) ([]string, bool)) []Tried {
+	id := r.identity
+	list := []Tried{{What: id.principal + " logs in", Err: id.login.Renew(ctx), Remedy: "correct the keytab, or the KDCs in krb5.conf"}}
+	if list[0].Err != nil {
+		return list
+	}
+	i, err := id.login.Initiate(ctx, id.principal)
+	if err == nil {
+		_, _, err = id.rpcAcceptor().Accept(i.Token)
+	}
+	list = append(list, Tried{What: "its keytab opens a ticket for it", Err: err, Remedy: "NameNodes would be refused: install the current keytab"})
+	if r.http.tickets == nil {
+		return list // New has logged why
+	}
+	own := r.http.own
+	web := Tried{Optional: r.http.need != nil, Remedy: "NameNodes could not read edits: install a keytab with that principal's current key"}
+	if web.Optional {
+		web.Remedy = openEdits
+	}
+	names, certain := dialed(ctx)
+	hosts, lacks := own.keyed(ctx, names, certain)
+	if web.Err = lacks; lacks != nil {
+		return append(list, web)
+	}
+	for _, host := range hosts {
+		web.What, web.Err = fmt.Sprintf("%s opens a ticket for HTTP/%s", own.keytab.Path(), host), own.try(ctx, host)
+		list = append(list, web)
+	}
+	return list
+}

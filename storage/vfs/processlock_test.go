@@ -1,0 +1,49 @@
+package vfs
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"golang.org/x/sys/unix"
+)
+
+// TestLockBeforeLinux315: where the kernel has no locks of open files, a second attempt of this process neither gets the lock nor
+// ends it.
+func TestLockBeforeLinux315(t *testing.T) {
+	defer func(command int) { fileLock = command }(fileLock)
+	fileLock = 9999
+	must := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	name := filepath.Join(t.TempDir(), "in_use.lock")
+	first, err := OS().OpenFile(name, os.O_RDWR|os.O_CREATE, 0o600)
+	must(err)
+	early, err := OS().OpenFile(name, os.O_RDWR, 0)
+	must(err)
+	witness, err := os.Open(name) // to it the process's lock is a stranger's
+	must(err)
+	defer witness.Close()
+	locked := func() bool {
+		lock := unix.Flock_t{Type: unix.F_WRLCK}
+		must(unix.FcntlFlock(witness.Fd(), unix.F_OFD_GETLK, &lock))
+		return lock.Type != unix.F_UNLCK
+	}
+	must(first.Lock())
+	if _, err := OS().OpenFile(name, os.O_RDWR, 0); !errors.Is(err, ErrLocked) || !errors.Is(early.Lock(), ErrLocked) {
+		t.Errorf("a second attempt: %v, %v", err, early.Lock())
+	}
+	if must(early.Close()); !locked() {
+		t.Error("the second attempt has ended the lock")
+	}
+	if must(first.Close()); locked() {
+		t.Error("it is still locked")
+	}
+	again, err := OS().OpenFile(name, os.O_RDWR, 0)
+	must(err)
+	must(errors.Join(again.Lock(), again.Close()))
+}
