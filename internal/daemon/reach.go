@@ -7,6 +7,7 @@ import (
 	"net"
 	"net/netip"
 	"slices"
+	"strings"
 	"time"
 
 	"gojn/internal/hadoopconf"
@@ -59,7 +60,7 @@ func unreachable(ctx context.Context, ports []port, names []string, resolver pee
 			}
 		}
 		if len(keys) > 0 {
-			return fmt.Errorf("%s has only addresses of IPv6, such as %s, and 0.0.0.0 takes only IPv4: set %v to ::", name, found[0], keys)
+			return fmt.Errorf("%s has only addresses of IPv6, such as %s, and 0.0.0.0 takes only IPv4: set %s to ::", name, found[0], strings.Join(keys, " and "))
 		}
 	}
 	return nil

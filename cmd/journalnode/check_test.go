@@ -1,0 +1,125 @@
+package main
+
+import (
+	"bytes"
+	"io"
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"syscall"
+	"testing"
+
+	"gojn/internal/nodetest"
+	"gojn/internal/security/kerberos/kerberostest"
+)
+
+// wantCheck runs journalnode check, which must print the line, and fail only if that does.
+func wantCheck(t *testing.T, cmd *exec.Cmd, line string) {
+	t.Helper()
+	out, _ := cmd.CombinedOutput()
+	if !regexp.MustCompile("(?m)^"+line).Match(out) || cmd.ProcessState.Success() == strings.HasPrefix(line, "failed") {
+		t.Errorf("%v, want %q:\n%s", cmd.ProcessState, line, out)
+	}
+}
+
+func checkOf(keys map[string]string) *exec.Cmd {
+	return exec.Command(executable, append([]string{"check"}, nodetest.Defines(keys)...)...)
+}
+
+// TestCheck_Certificates: the node's own client must accept its certificate.
+func TestCheck_Certificates(t *testing.T) {
+	for line, site := range map[string]struct{ store, name string }{
+		"ok +certificates: .* valid until":             {"chain.jks", "localhost"},
+		"failed +certificates: .*unknown authority":    {"ec.jks", "localhost"},
+		"failed +certificates: .*SHA1":                 {"sha1.jks", "localhost"},
+		"failed +certificates: .*127.0.0.2":            {"chain.jks", "127.0.0.2"},
+		"failed +certificates: .*missing.jks.*no such": {"missing.jks", "localhost"},
+	} {
+		conf := nodetest.SSLDir(t, nodetest.SecureSite(t, "dfs.journalnode.rpc-address", site.name+":0"),
+			nodetest.ServerKeys(t, "ssl.server.keystore.location", nodetest.StorePath(t, site.store)), nodetest.ClientKeys(t))
+		wantCheck(t, exec.Command(executable, "check", "--config", conf), line)
+	}
+}
+
+// TestCheck_SilentKDC: a login that cannot be had fails the check in time. compat-tests has the cases that need a KDC.
+func TestCheck_SilentKDC(t *testing.T) {
+	t.Parallel()
+	silent, err := net.Listen("tcp", "127.0.0.1:0")
+	nodetest.Must(t, err)
+	defer func() { _ = silent.Close() }()
+	k := kerberostest.New(t, "jn/h1", "HTTP/h1")
+	cmd := checkOf(nodetest.With(nodetest.Loopback(t.TempDir()), "hadoop.security.authentication", "kerberos",
+		"dfs.journalnode.kerberos.principal", "jn/h1@EXAMPLE.COM", "dfs.journalnode.keytab.file", k.Keytab(),
+		"dfs.journalnode.kerberos.internal.spnego.principal", "HTTP/h1@EXAMPLE.COM"))
+	cmd.Env = append(os.Environ(), "KRB5_CONFIG="+k.Config(silent.Addr().String()))
+	wantCheck(t, cmd, "failed +kerberos: .*correct the keytab, or the KDCs")
+}
+
+// TestCheck_Download: a peer that answers calls fails the check if something else has its HTTP port.
+func TestCheck_Download(t *testing.T) {
+	web := nodetest.FreePort(t)
+	_, port, _ := net.SplitHostPort(web)
+	peer := launch(t, nil, nodetest.Defines(nodetest.With(nodetest.Loopback(t.TempDir()), "dfs.journalnode.http-address", web,
+		"dfs.journalnode.http-bind-host", "127.0.0.2"))...).up()
+	nodetest.Must(t, nodetest.Dial(t, peer.rpc, "ns1").Format())
+	proxy := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		w.WriteHeader(http.StatusForbidden)
+		_, _ = io.WriteString(w, "no")
+	}))
+	l, err := net.Listen("tcp", "127.0.0.1:"+port)
+	nodetest.Must(t, err)
+	_, proxy.Listener = proxy.Listener.Close(), l
+	proxy.Start()
+	defer proxy.Close()
+	own := nodetest.FreePort(t)
+	wantCheck(t, checkOf(nodetest.With(nodetest.Loopback(t.TempDir()), "dfs.journalnode.rpc-address", own,
+		"dfs.namenode.shared.edits.dir", "qjournal://"+own+";"+peer.rpc+"/ns1")), "failed +peer .*403.*a failover may need that")
+}
+
+// TestCheck_Machine: the owner of the files, and the room beside them.
+func TestCheck_Machine(t *testing.T) {
+	if os.Geteuid() != 0 {
+		t.Skip("only root can act as another user, and mount")
+	}
+	const nobody = 65534
+	dir := openTempDir(t)
+	keys := nodetest.Loopback(dir)
+	nodetest.Dial(t, launch(t, nil, nodetest.Defines(keys)...).up().rpc, "ns1").Write(3, 10)
+	program, err := os.ReadFile(executable)
+	nodetest.Must(t, err)
+	nodetest.Must(t, os.WriteFile(dir+"/journalnode", program, 0o755))
+	asNobody := func(line string) {
+		t.Helper()
+		cmd := checkOf(keys)
+		cmd.Path, cmd.SysProcAttr = dir+"/journalnode", &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: nobody, Gid: nobody}}
+		wantCheck(t, cmd, line)
+	}
+	asNobody("failed +directory .*run the check as the service's user")
+	nodetest.Must(t, filepath.WalkDir(dir+"/edits", func(path string, _ os.DirEntry, _ error) error { return os.Chown(path, nobody, nobody) }))
+	asNobody("ok +journal ns1")
+	wantCheck(t, checkOf(keys), "failed +directory .*root may do what the service may not")
+	nodetest.Must(t, os.Chown(dir+"/edits/ns1/current/edits_inprogress_0000000000000000001", 0, 0))
+	asNobody("failed +journal ns1: .*edits_inprogress_0*1: permission denied; .*chown")
+
+	small := func(words ...string) *exec.Cmd {
+		return exec.Command("unshare", append([]string{"--mount", "sh", "-c", `mount -t tmpfs -o size=2m none "$0" && exec "$@"`, dir + "/edits"}, words...)...)
+	}
+	if out, err := small("true").CombinedOutput(); err != nil {
+		t.Skipf("cannot mount a small file system: %s", bytes.TrimSpace(out))
+	}
+	wantCheck(t, small(checkOf(keys).Args...), "failed +directory .*only 2.0 MiB is free")
+	wantCheck(t, exec.Command("unshare", append([]string{"--mount", "sh", "-c", `mount -t tmpfs none "$0" && exec "$@"`, dir + "/edits"},
+		checkOf(keys).Args...)...), "warning +directory .*tmpfs")
+}
+
+// TestCheck_Syncs: a file system that cannot lock or sync fails the check.
+func TestCheck_Syncs(t *testing.T) {
+	cmd := checkOf(nodetest.Loopback(t.TempDir()))
+	cmd.Path, cmd.Args = "/proc/self/exe", append([]string{filteredName, filterOf(t, unitFile).masked(t, "fdatasync=EINVAL")}, cmd.Args...)
+	wantCheck(t, cmd, "failed +directory .*fdatasync.*a local file system with locks and syncs")
+}
