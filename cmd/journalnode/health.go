@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"net/netip"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -121,7 +122,8 @@ func askHealth(ctx context.Context, node nodeclient.Client, onlyJournals bool) (
 		return "", err
 	}
 	text, ok := "", status == http.StatusOK && h.Status == "ok"
-	excused := onlyJournals && h.JournalsOK() && len(h.Problems()) > 0
+	degraded := func(j servlet.JournalHealth) bool { return j.Status == "degraded" } // a later version may have other reasons
+	excused := onlyJournals && h.JournalsOK() && !slices.ContainsFunc(h.Journals, degraded) && len(h.Problems()) > 0
 	ok = ok || excused
 	switch {
 	case !ok:

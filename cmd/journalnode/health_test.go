@@ -147,6 +147,33 @@ func TestHealthCheckAnswers(t *testing.T) {
 	}
 }
 
+// TestHealthCheckOfJournals: with --journals a failed login or download is printed, and only the journals decide the exit code.
+func TestHealthCheckOfJournals(t *testing.T) {
+	const login, download = `"loginError":"refused"`, `"downloads":[{"node":"jn2:8485","error":"SHA1","reachable":true}]`
+	for _, c := range []struct {
+		name, fields string
+		code         int
+		want         string
+	}{
+		{"login", `"ready":true,"journals":[{"jid":"a"}],` + login, 0, "no Kerberos ticket: refused"},
+		{"download", `"ready":true,"journals":[{"jid":"a"}],` + download, 0, "no downloads from jn2:8485: SHA1"},
+		{"also a journal", `"ready":true,"journals":[{"jid":"a","spaceError":"full"}],` + login, 1, "a: full; no Kerberos ticket: refused"},
+		{"stopping", `"ready":false,"journals":[],` + login, 1, "unhealthy: "},
+		{"for an unknown reason", `"ready":true,"journals":[{"jid":"a"}]`, 1, "unhealthy: degraded"},
+		{"a journal, for an unknown reason", `"ready":true,"journals":[{"jid":"a","status":"degraded"}],` + login, 1, "unhealthy: degraded"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			s := httptest.NewServer(answers(503, `{"status":"degraded",`+c.fields+`}`))
+			defer s.Close()
+			for flag, want := range map[string]int{"--journals": c.code, "--journals=false": 1} {
+				if code, line := healthOf(t, nil, "--url", s.URL, "--timeout", "1m", flag); code != want || !strings.Contains(line, c.want) {
+					t.Errorf("%s: code %d, %q, want %d, %q", flag, code, line, want, c.want)
+				}
+			}
+		})
+	}
+}
+
 func answers(code int, body string) http.HandlerFunc {
 	return func(w http.ResponseWriter, _ *http.Request) {
 		w.WriteHeader(code)
