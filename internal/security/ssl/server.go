@@ -13,7 +13,7 @@ import (
 type ServerConfig struct {
 	KeyStore Store
 	// TrustStore has the certificates that clients' are checked against. Without a location KeyStore is used, as in Jetty; of a PEM
-	// file only the key's own certificate. It must be readable even if no client needs a certificate.
+	// file only the key's own certificate. It must be readable even if no client needs a certificate; only then may its password be missing.
 	TrustStore Store
 	// NeedClientAuth: a handshake without a trusted certificate of the client fails.
 	NeedClientAuth         bool
@@ -53,6 +53,9 @@ func (conf ServerConfig) load() (*tls.Config, error) {
 		return nil, err
 	}
 	if conf.NeedClientAuth {
+		if trusted.locked != nil { // it would serve no client
+			return nil, trusted.locked
+		}
 		// ClientCAs only tells clients which certificate to send: VerifyConnection checks it.
 		c.ClientAuth, c.ClientCAs = tls.RequireAnyClientCert, trusted.authorities
 		c.VerifyConnection = func(state tls.ConnectionState) error {

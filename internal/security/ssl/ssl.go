@@ -131,6 +131,12 @@ func (s Store) trusted(log *slog.Logger) (*trust, error) {
 		read = func(data []byte) ([]*x509.Certificate, []error, error) { return keystore.ReadTrusted(data, s.Password) }
 	}
 	list, unread, err := read(data)
+	if s.Password == "" && errors.Is(err, keystore.ErrPassword) { // a JVM skips what is encrypted, and starts
+		log.Warn("a trust store needs a password, and none is set: no certificate is trusted", "file", s.Location)
+		locked := newTrust(nil)
+		locked.locked = &StoreError{Trust: true, Location: s.Location, Err: fmt.Errorf("%s needs a password, and none is set: %w", s.Location, err)}
+		return locked, nil
+	}
 	if err != nil {
 		return nil, &StoreError{Trust: true, Location: s.Location, Err: err}
 	}

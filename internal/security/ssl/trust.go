@@ -12,6 +12,7 @@ import (
 type trust struct {
 	peers       []*x509.Certificate
 	authorities *x509.CertPool // the same, without expiry
+	locked      error          // why there are none
 }
 
 func newTrust(list []*x509.Certificate) *trust {
@@ -32,6 +33,9 @@ func (t *trust) verify(chain []*x509.Certificate, usage x509.ExtKeyUsage, now ti
 	}
 	options := x509.VerifyOptions{Intermediates: x509.NewCertPool(), CurrentTime: now, KeyUsages: []x509.ExtKeyUsage{usage}}
 	if t != nil {
+		if t.locked != nil {
+			return t.locked
+		}
 		if slices.ContainsFunc(t.peers, chain[0].Equal) {
 			return nil
 		}
