@@ -49,6 +49,7 @@ var (
 type WebAuthentication struct {
 	// Kerberos: all pages need a ticket. Otherwise the user.name of the URL is believed, and may be missing if Anonymous.
 	Kerberos, Anonymous bool
+	Knox                bool        // Kerberos by Knox's handler, whose cookies are of another type
 	Edits               EditsTicket // when /getJournal needs a ticket although the other pages do not
 	// Principal is HTTP/_HOST@REALM, or * for each HTTP principal of Keytab; "" if none is set.
 	Principal, Keytab Setting
@@ -88,16 +89,19 @@ func (r *reader) webAuthentication() WebAuthentication {
 		}
 	}
 	w.Kerberos = filtered && r.webNeedsKerberos()
+	w.Knox = w.Kerberos && strings.HasSuffix(strings.ToLower(webType.read(r)), knoxHandler)
 	w.Keytab = r.firstSet(keytabs...)
 	w.Principal = r.checkHTTPPrincipal(r.firstSet(principals...), w.Kerberos || w.Edits == TicketAlways)
 	return w
 }
 
+const knoxHandler = "jwtredirectauthenticationhandler"
+
 // webNeedsKerberos is AuthenticationHandlerUtil.getAuthenticationHandlerClassName. Knox's handler sends browsers to its own login,
 // and is Kerberos for all others; what a client is, it says itself.
 func (r *reader) webNeedsKerberos() bool {
 	switch strings.TrimPrefix(strings.ToLower(webType.read(r)), "org.apache.hadoop.security.authentication.server.") {
-	case "kerberos", "kerberosauthenticationhandler", "jwtredirectauthenticationhandler":
+	case "kerberos", "kerberosauthenticationhandler", knoxHandler:
 		return true
 	case "simple", "pseudoauthenticationhandler":
 	default:

@@ -109,6 +109,9 @@ func (a *httpAccess) acceptTickets(s *hadoopconf.JournalNode, id *identity, cook
 			a.logRefusal(r, "ticket", err.Error()) // the error has the time in it
 			a.need.refused(err)
 		}}
+	if web.Knox {
+		a.tickets.Kind = httpauth.AltKerberos
+	}
 	if !required {
 		a.need = newTicketNeed(keytab, principals.OwnName(s.RPC.Address.Host), func(ctx context.Context, host string) error {
 			i, err := id.login.Negotiate(ctx, host)

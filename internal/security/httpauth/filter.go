@@ -17,6 +17,8 @@ type Kind string
 const (
 	Simple   Kind = "simple"   // by user.name in the URL, without any proof
 	Kerberos Kind = "kerberos" // by a ticket (SPNEGO)
+	// AltKerberos is Kerberos with the cookies of services that send browsers to another login (AltKerberosAuthenticationHandler).
+	AltKerberos Kind = "alt-kerberos"
 )
 
 // User is an authenticated client; the zero value is an anonymous one.
@@ -28,7 +30,7 @@ type User struct {
 // Filter authenticates the clients of requests. Its methods may be called from any goroutine.
 type Filter struct {
 	Kind Kind
-	// Accept checks the token of a client and returns the user and the reply to the token. Only for Kerberos.
+	// Accept checks the token of a client and returns the user and the reply to the token. Not for Simple.
 	Accept func(token []byte) (u User, reply []byte, err error)
 	// Anonymous accepts requests without a name. Only for Simple.
 	Anonymous bool
@@ -50,7 +52,7 @@ func (f *Filter) Authenticate(w http.ResponseWriter, r *http.Request) (User, *Re
 	if u, ok := f.Cookies.read(r, f.Kind); ok {
 		return u, nil
 	}
-	if f.Kind == Kerberos {
+	if f.Kind != Simple {
 		return f.byTicket(w, r)
 	}
 	name := r.URL.Query().Get("user.name")
