@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Installs what the tests need and a machine may lack: a JDK 17 or later, Maven, a C compiler for the race detector,
 # systemd-analyze for the unit file, what the runbook's commands need, a KDC, file systems to format, a browser, tools for
-# network namespaces, and Prometheus. It does nothing where they are there.
+# network namespaces, nss_wrapper, and Prometheus. It does nothing where they are there.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 PATH=$PATH:/usr/sbin:/sbin # mkfs
@@ -20,6 +20,7 @@ for pair in mvn:maven gcc:gcc git:git make:make curl:curl scp:openssh-client sys
   command -v "${pair%%:*}" >/dev/null || missing+=("${pair#*:}")
 done
 [ -e /usr/include/stdlib.h ] || missing+=(libc6-dev)
+[ -z "$(env LD_PRELOAD=libnss_wrapper.so true 2>&1)" ] || missing+=(libnss-wrapper)
 if [ ${#missing[@]} -gt 0 ]; then
   echo "installing ${missing[*]}"
   apt-get update -q

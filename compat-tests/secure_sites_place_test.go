@@ -1,0 +1,370 @@
+package compat_test
+
+import (
+	"context"
+	"crypto/tls"
+	"encoding/base64"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"runtime"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"google.golang.org/protobuf/types/known/emptypb"
+
+	"gojn/compat-tests/hadoop"
+	"gojn/compat-tests/wire"
+	"gojn/hadooprpc"
+	"gojn/internal/security/kerberos"
+)
+
+// insideVariable is set for the test's second process, the one in namespaces.
+const insideVariable = "GOJN_TEST_IN_NAMESPACES"
+
+// place is a secure site on one machine with the addresses and names of three: jn1.example.com to jn3.example.com.
+type place struct {
+	*hadoop.Site
+	t        *testing.T
+	ctx      context.Context
+	nameNode *kerberos.Login
+	tls      *tls.Config // of the test's HTTP client
+}
+
+// inPlace runs the test again in namespaces with their own network, names and processes, and there calls scenario.
+func inPlace(t *testing.T, web string, scenario func(p *place)) {
+	t.Helper()
+	onlyLong(t)
+	if control() {
+		t.Skip("it has Java's node beside ours")
+	}
+	t.Parallel()
+	ctx := deadline(t)
+	site := newSite(t, ctx, hadoop.Hadoop342) // outside too: only there can the release be fetched
+	if os.Getenv(insideVariable) == "" {
+		needed(t, hadoop.FindKDCTools())
+		runInNamespaces(t, ctx)
+		return
+	}
+	hosts := "127.0.0.1 localhost\n"
+	run(t, "ip", "link", "set", "lo", "up")
+	for i := 1; i <= 3; i++ {
+		run(t, "ip", "address", "add", fmt.Sprintf("192.0.2.%d/32", i), "dev", "lo")
+		hosts += fmt.Sprintf("192.0.2.%d jn%[1]d.example.com\n", i)
+	}
+	check(t, syscall.Sethostname([]byte("localhost")))
+	p := &place{Site: site, t: t, ctx: ctx, tls: &tls.Config{InsecureSkipVerify: true}}
+	run(t, "mount", "--bind", p.file("hosts", hosts), "/etc/hosts")
+	run(t, "mount", "--bind", p.file("resolv.conf", "nameserver 127.0.0.1\n"), "/etc/resolv.conf")
+	secure(t, ctx, site, hadoop.SecureRealm{Protection: "authentication", Web: web})
+	p.nameNode = login(t, site, "nn/localhost", site.Realm.Keytab("nn"))
+	scenario(p)
+}
+
+func runInNamespaces(t *testing.T, ctx context.Context) {
+	t.Helper()
+	unshare := []string{"--net", "--uts", "--pid", "--mount-proc", "--kill-child"}
+	if out, err := exec.Command("unshare", append(unshare, "ip", "link")...).CombinedOutput(); err != nil {
+		needed(t, fmt.Errorf("no namespaces, which need root, unshare and ip: %w: %s", err, out))
+	}
+	args := append(unshare, must(os.Executable())(t), "-test.v", "-test.run=^"+t.Name()+"$")
+	if end, ok := ctx.Deadline(); ok {
+		args = append(args, "-test.timeout="+time.Until(end).String())
+	}
+	cmd := exec.CommandContext(ctx, "unshare", args...)
+	cmd.Env = append(os.Environ(), insideVariable+"=1", "GOJN_JOURNALNODE="+journalnode(t))
+	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
+	runtime.LockOSThread() // the signal comes when the thread ends
+	defer runtime.UnlockOSThread()
+	out, err := cmd.CombinedOutput()
+	t.Log("\n" + string(out))
+	check(t, err)
+	if !strings.Contains(string(out), "--- PASS: "+t.Name()) {
+		t.Fatal("the test has not run")
+	}
+}
+
+// needed skips a test for what the machine lacks, or fails it under COMPAT=required.
+func needed(t *testing.T, lack error) {
+	t.Helper()
+	if lack != nil && !hadoop.Required() {
+		t.Skip(lack)
+	}
+	check(t, lack)
+}
+
+func (p *place) file(name, text string) string {
+	p.t.Helper()
+	path := filepath.Join(p.Dir, name)
+	check(p.t, os.WriteFile(path, []byte(text), 0o600))
+	return path
+}
+
+func (p *place) kadmin(words ...string) {
+	p.t.Helper()
+	check(p.t, p.Realm.Admin(p.ctx, words...))
+}
+
+func (p *place) keytabOf(principal string) string {
+	return filepath.Join(p.Realm.Dir, strings.ReplaceAll(principal, "/", "-")+".keytab")
+}
+
+// add makes a principal and returns its keytab.
+func (p *place) add(principal string) string {
+	p.t.Helper()
+	p.kadmin("addprinc", "-randkey", principal)
+	p.regenerate(principal)
+	return p.keytabOf(principal)
+}
+
+// regenerate gives a principal a new key, and replaces its keytab by one with that key alone.
+func (p *place) regenerate(principal string) {
+	p.t.Helper()
+	path := p.keytabOf(principal)
+	p.kadmin("ktadd", "-k", path+".new", principal)
+	check(p.t, os.Rename(path+".new", path))
+}
+
+func (p *place) user(principal string) *kerberos.Login {
+	p.t.Helper()
+	return login(p.t, p.Site, principal, p.add(principal))
+}
+
+// placeNode is a node at a name of its own.
+type placeNode struct {
+	*hadoop.JournalNode
+	host, principal, url string
+	serial               int64
+}
+
+// node configures the node on jnN.example.com, with principals of that name unless extra has the keytabs of others.
+func (p *place) node(n int, kind hadoop.Kind, extra hadoop.Properties) *placeNode {
+	p.t.Helper()
+	host := fmt.Sprintf("jn%d.example.com", n)
+	node := &placeNode{JournalNode: must(p.JournalNode(fmt.Sprintf("jn%d-%s", n, kind), kind, journalnode(p.t), nil))(p.t), host: host}
+	node.RPC, node.HTTP, node.principal, node.url = host+":8485", host+":8480", "jn/"+host, "http://"+host+":8480"
+	if extra["dfs.journalnode.keytab.file"] == "" {
+		p.add("jn/" + host)
+		p.add("HTTP/" + host)
+	}
+	p.configure(node, extra)
+	return node
+}
+
+func (p *place) configure(n *placeNode, extra hadoop.Properties) {
+	p.t.Helper()
+	web := p.keytabOf("HTTP/" + n.host)
+	check(p.t, n.Configure(hadoop.Properties{
+		"dfs.journalnode.keytab.file": p.keytabOf("jn/" + n.host), "dfs.web.authentication.kerberos.keytab": web,
+		"hadoop.http.authentication.kerberos.keytab": web, "dfs.journalnode.enable.sync": "false",
+	}.With(extra)))
+}
+
+// both starts our node and Java's with the same settings.
+func (p *place) both(extra hadoop.Properties) []*placeNode {
+	p.t.Helper()
+	nodes := []*placeNode{p.node(1, hadoop.Ours, extra), p.node(2, hadoop.Java, extra)}
+	p.start(nodes...)
+	return nodes
+}
+
+// start starts nodes, or restarts them.
+func (p *place) start(nodes ...*placeNode) {
+	p.t.Helper()
+	for _, n := range nodes {
+		p.launch(n)
+	}
+	for _, n := range nodes {
+		if !p.serves(n) {
+			p.t.Fatalf("%s does not start", n.Name)
+		}
+	}
+}
+
+func (p *place) launch(n *placeNode) {
+	p.t.Helper()
+	if n.Process != nil {
+		check(p.t, n.Stop())
+	}
+	check(p.t, n.Launch())
+}
+
+// serves waits until a node has ended or listens for calls, which is the last that either kind does.
+func (p *place) serves(n *placeNode) bool {
+	p.t.Helper()
+	p.until(n.Name+" listens or ends", func() bool {
+		conn, err := net.Dial("tcp", n.RPC)
+		return err == nil && conn.Close() == nil || !n.Running()
+	})
+	return n.Running()
+}
+
+func (p *place) until(what string, done func() bool) {
+	p.t.Helper()
+	for end := time.Now().Add(3 * time.Minute); !done(); time.Sleep(100 * time.Millisecond) {
+		if time.Now().After(end) || p.ctx.Err() != nil {
+			p.t.Fatalf("waited in vain: %s", what)
+		}
+	}
+}
+
+func (p *place) logs(n *placeNode, text string) {
+	p.t.Helper()
+	p.until(n.Name+" logs "+text, func() bool { return strings.Contains(n.FullLog(), text) })
+}
+
+// call makes one call on a new connection from localhost.
+func (p *place) call(n *placeNode, who *kerberos.Login, protocol, method string, request wire.Message) error {
+	ctx, cancel := context.WithTimeout(p.ctx, time.Minute)
+	defer cancel()
+	nc, err := (&net.Dialer{LocalAddr: &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)}}).DialContext(ctx, "tcp", n.RPC)
+	if err != nil {
+		return err
+	}
+	defer nc.Close()
+	secure, err := hadooprpc.Authenticate(ctx, nc, &kerberos.ClientMechanism{Login: who, Server: n.principal + "@" + hadoop.Realm,
+		Wanted: []kerberos.Protection{kerberos.ProtectionOf("authentication")}})
+	if err != nil {
+		return err
+	}
+	client, err := hadooprpc.NewClient(secure, hadooprpc.ClientConfig{Protocol: protocol, User: who.Principal()})
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+	raw := &emptypb.Empty{}
+	raw.ProtoReflect().SetUnknown([]byte(request))
+	return client.Call(ctx, method, raw, &emptypb.Empty{})
+}
+
+// admits checks that all nodes admit a client to the NameNodes' protocol, or that all refuse it in the same words.
+func (p *place) admits(nodes []*placeNode, who *kerberos.Login, want bool) {
+	p.t.Helper()
+	var first string
+	for i, n := range nodes {
+		err := p.call(n, who, qJournal, "isFormatted", wire.Message{}.Bytes(1, wire.JournalID(hadoop.JournalID)))
+		said := firstLine(err)
+		if i == 0 {
+			first = said
+		}
+		p.t.Logf("%s, %s: %s", n.Name, who.Principal(), said)
+		if said != first || (err == nil) != want || !want && !strings.Contains(said, "AuthorizationException") {
+			p.t.Errorf("%s, %s: %s; to be admitted: %v", n.Name, who.Principal(), said, want)
+		}
+	}
+}
+
+func (n *placeNode) info() wire.Message {
+	n.serial++
+	return wire.Message{}.Bytes(1, wire.RequestInfo(hadoop.JournalID, 1, n.serial, -1))
+}
+
+// format formats the journal and begins epoch 1.
+func (p *place) format(nodes ...*placeNode) {
+	p.t.Helper()
+	journal := func() wire.Message {
+		return wire.Message{}.Bytes(1, wire.JournalID(hadoop.JournalID)).Bytes(2, namespace.Message())
+	}
+	for _, n := range nodes {
+		check(p.t, p.call(n, p.nameNode, qJournal, "format", journal()))
+	}
+	for _, n := range nodes {
+		p.until(n.Name+" votes", func() bool { return p.call(n, p.nameNode, qJournal, "newEpoch", journal().Int(3, 1)) == nil })
+	}
+}
+
+// write makes a finalized segment of one transaction.
+func (p *place) write(txid int64, nodes ...*placeNode) {
+	p.t.Helper()
+	for _, n := range nodes {
+		check(p.t, p.call(n, p.nameNode, qJournal, "startLogSegment", n.info().Int(2, txid).Sint(3, int64(namespace.LayoutVersion))))
+		check(p.t, p.call(n, p.nameNode, qJournal, "journal", n.info().Int(2, txid).Int(3, 1).Bytes(4, wire.Mkdir(txid, "/a")).Int(5, txid)))
+		check(p.t, p.call(n, p.nameNode, qJournal, "finalizeLogSegment", n.info().Int(2, txid).Int(3, txid)))
+	}
+}
+
+func segmentPage(txid int64) string {
+	return fmt.Sprintf("/getJournal?jid=%s&segmentTxId=%d", hadoop.JournalID, txid)
+}
+
+// download makes a node fetch a segment of write's from another, as a recovery does.
+func (p *place) download(n, from *placeNode, txid int64) error {
+	segment := wire.Message{}.Int(1, txid).Int(2, txid).Bool(3, false)
+	if err := p.call(n, p.nameNode, qJournal, "acceptRecovery", n.info().Bytes(2, segment).String(3, from.url+segmentPage(txid))); err != nil {
+		return err
+	}
+	return p.call(n, p.nameNode, qJournal, "finalizeLogSegment", n.info().Int(2, txid).Int(3, txid))
+}
+
+// page is an answer of the HTTP port. Without one its status is 0, and its text the error.
+type page struct {
+	status       int
+	text, cookie string
+}
+
+// get asks as curl does, with a ticket unless who is nil. headers are name, value, name, value.
+func (p *place) get(n *placeNode, path string, who *kerberos.Login, headers ...string) page {
+	p.t.Helper()
+	req := must(http.NewRequestWithContext(p.ctx, http.MethodGet, n.url+path, nil))(p.t)
+	req.Header.Set("User-Agent", "curl/8")
+	for i := 0; i < len(headers); i += 2 {
+		req.Header.Set(headers[i], headers[i+1])
+	}
+	if who != nil {
+		req.Header.Set("Authorization", "Negotiate "+base64.StdEncoding.EncodeToString(must(who.Negotiate(p.ctx, n.host))(p.t).Token))
+	}
+	resp, err := (&http.Transport{TLSClientConfig: p.tls, DisableKeepAlives: true}).RoundTrip(req)
+	if err != nil {
+		return page{text: err.Error()}
+	}
+	defer resp.Body.Close()
+	got := page{status: resp.StatusCode, text: string(must(io.ReadAll(resp.Body))(p.t))}
+	for _, line := range resp.Header.Values("Set-Cookie") {
+		got.cookie, _, _ = strings.Cut(line, ";")
+	}
+	return got
+}
+
+// wantPage is get, and checks the status.
+func (p *place) wantPage(status int, n *placeNode, path string, who *kerberos.Login, headers ...string) page {
+	p.t.Helper()
+	got := p.get(n, path, who, headers...)
+	if got.status != status {
+		p.t.Errorf("%s, %s %q: %d, want %d\n%.600s", n.Name, path, headers, got.status, status, got.text)
+	}
+	return got
+}
+
+// quorumOf names the first n nodes.
+func quorumOf(n int) hadoop.Properties {
+	var addresses []string
+	for i := range n {
+		addresses = append(addresses, fmt.Sprintf("jn%d.example.com:8485", i+1))
+	}
+	return hadoop.Properties{"dfs.namenode.shared.edits.dir": "qjournal://" + strings.Join(addresses, ";") + "/" + hadoop.JournalID}
+}
+
+func (p *place) store(name string) string {
+	return filepath.Join(must(hadoop.RepositoryRoot())(p.t), "internal", "security", "keystore", "testdata", name)
+}
+
+// https configures a node for HTTPS alone. server is ssl-server.xml as name, value, name, value, the names without "ssl.server.".
+func (p *place) https(n *placeNode, extra hadoop.Properties, server ...string) {
+	p.t.Helper()
+	n.url = "https://" + n.host + ":8481"
+	p.configure(n, extra.With(hadoop.Properties{"dfs.http.policy": "HTTPS_ONLY", "dfs.journalnode.https-address": n.host + ":8481",
+		"hadoop.ssl.hostname.verifier": "ALLOW_ALL"})) // the certificates are for localhost
+	var keys []string
+	for i := 0; i < len(server); i += 2 {
+		keys = append(keys, "ssl.server."+server[i], server[i+1])
+	}
+	check(p.t, os.WriteFile(filepath.Join(n.ConfDir(), "ssl-server.xml"), []byte(siteText(keys...)), 0o644))
+	client := siteText("ssl.client.truststore.location", p.store("trust.jks"), "ssl.client.truststore.password", "storepass")
+	check(p.t, os.WriteFile(filepath.Join(n.ConfDir(), "ssl-client.xml"), []byte(client), 0o644))
+}

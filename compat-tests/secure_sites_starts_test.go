@@ -1,0 +1,145 @@
+package compat_test
+
+import (
+	"cmp"
+	"crypto/tls"
+	"encoding/base64"
+	"net/http"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"gojn/compat-tests/hadoop"
+	"gojn/internal/security/keystore"
+)
+
+const hadoopSecurity = "org.apache.hadoop.security."
+
+// ldap is a directory that does not answer.
+var ldap = hadoop.Properties{"hadoop.security.group.mapping.ldap.url": "ldap://localhost:389", "hadoop.security.group.mapping.ldap.num.attempts": "1"}
+
+// TestSecure_GroupMappings: a node starts with the groups of LDAP or of several sources if no list names a group, and admits whom Java's does.
+func TestSecure_GroupMappings(t *testing.T) {
+	inPlace(t, "kerberos", func(p *place) {
+		nodes := []*placeNode{p.node(1, hadoop.Ours, nil), p.node(2, hadoop.Java, nil)}
+		alice, bob, carol := p.user("alice"), p.user("bob"), p.user("carol")
+		for _, class := range []string{"LdapGroupsMapping", "CompositeGroupsMapping"} {
+			const key = "hadoop.security.group.mapping"
+			settings := byLists.With(ldap, hadoop.Properties{key: hadoopSecurity + class, key + ".providers": "shell,ad",
+				key + ".provider.shell": hadoopSecurity + "ShellBasedUnixGroupsMapping", key + ".provider.ad": hadoopSecurity + "LdapGroupsMapping",
+				"security.qjournal.service.protocol.acl": "alice,bob", "security.qjournal.service.protocol.acl.blocked": "bob",
+				"dfs.cluster.administrators": "alice", "hadoop.proxyuser.hive.groups": "*", "hadoop.proxyuser.hive.hosts": "*"})
+			for _, n := range nodes {
+				p.configure(n, settings)
+			}
+			p.start(nodes...)
+			p.admits(nodes, alice, true)
+			p.admits(nodes, bob, false)
+			p.admits(nodes, carol, false)
+			for _, n := range nodes {
+				p.wantPage(http.StatusOK, n, "/jmx?qry=a:b=c", alice)
+				p.wantPage(http.StatusForbidden, n, "/jmx?qry=a:b=c", bob)
+			}
+			ours := nodes[0]
+			p.configure(ours, settings.With(hadoop.Properties{"security.qjournal.service.protocol.acl.blocked": "bob banned"}))
+			p.launch(ours)
+			if p.serves(ours) || !strings.Contains(ours.FullLog(), "a group is named in security.qjournal.service.protocol.acl.blocked") {
+				t.Errorf("%s with a group in a list:\n%s", class, ours.Tail(5))
+			}
+		}
+	})
+}
+
+// TestSecure_Knox: with Knox's handler both nodes are Kerberos to clients other than browsers, accept each other's cookies, and download from each other.
+func TestSecure_Knox(t *testing.T) {
+	inPlace(t, hadoopSecurity+"authentication.server.JWTRedirectAuthenticationHandler", func(p *place) {
+		signer := must(keystore.ReadKeys(must(os.ReadFile(p.store("chain.jks")))(t), "storepass", ""))(t)[0]
+		nodes := p.both(hadoop.Properties{
+			"hadoop.http.filter.initializers":                        hadoopSecurity + "AuthenticationFilterInitializer",
+			"hadoop.http.authentication.authentication.provider.url": "https://localhost:8443/gateway/knoxsso/api/v1/websso",
+			"hadoop.http.authentication.public.key.pem":              base64.StdEncoding.EncodeToString(signer.Certificate[0]),
+			"hadoop.http.authentication.signature.secret.file":       p.file("secret", "only for tests"),
+		})
+		ours, java := nodes[0], nodes[1]
+		p.format(nodes...)
+		p.write(1, nodes...)
+		alice := p.user("alice")
+		for _, n := range nodes {
+			p.wantPage(http.StatusUnauthorized, n, "/jmx", nil)
+			p.wantPage(http.StatusOK, n, "/jmx", alice)
+			p.wantPage(http.StatusUnauthorized, n, segmentPage(1)+"&user.name=hdfs", nil)
+			p.wantPage(http.StatusForbidden, n, segmentPage(1), alice)
+			cookie := p.wantPage(http.StatusOK, n, segmentPage(1), p.nameNode).cookie
+			for _, other := range nodes {
+				p.wantPage(http.StatusOK, other, segmentPage(1), nil, "Cookie", cookie)
+				p.wantPage(http.StatusOK, other, "/jmx", nil, "Cookie", cookie, "User-Agent", "Mozilla/5.0")
+			}
+		}
+		p.wantPage(http.StatusFound, java, "/jmx", nil, "User-Agent", "Mozilla/5.0")
+		p.wantPage(http.StatusUnauthorized, ours, "/jmx", nil, "User-Agent", "Mozilla/5.0")
+		p.write(2, java)
+		check(t, p.download(ours, java, 2))
+		p.write(3, ours)
+		check(t, p.download(java, ours, 3))
+	})
+}
+
+// TestSecure_KeyStores: a node serves HTTPS with the PKCS12 stores that Java's serves with, to the same clients. Where Java's starts but
+// fails each handshake, ours serves if it can read the store, and otherwise does not start.
+func TestSecure_KeyStores(t *testing.T) {
+	inPlace(t, "simple", func(p *place) {
+		nodes := []*placeNode{p.node(1, hadoop.Ours, nil), p.node(2, hadoop.Java, nil)}
+		keysOf := func(store string) []tls.Certificate {
+			return must(keystore.ReadKeys(must(os.ReadFile(p.store(store)))(t), "storepass", ""))(t)
+		}
+		// outcome tells whom a node serves, of a client with a certificate of the authority and one with its own.
+		outcome := func(n *placeNode) string {
+			if !p.serves(n) {
+				return "no start"
+			}
+			var served []string
+			for _, client := range [][2]string{{"signed", "chain.jks"}, {"stranger", "ec.jks"}} {
+				p.tls.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return &keysOf(client[1])[0], nil }
+				if got := p.get(n, "/jmx?qry=a:b=c", nil); got.status == http.StatusOK {
+					served = append(served, client[0])
+				}
+			}
+			return "serves " + cmp.Or(strings.Join(served, ", "), "nobody")
+		}
+		const all, signed, nobody, ends = "serves signed, stranger", "serves signed", "serves nobody", "no start"
+		password, keyPassword := []string{"keystore.password", "storepass"}, []string{"keystore.keypassword", "storepass"}
+		for _, c := range []struct {
+			name, keys, trust, needAuth string
+			passwords                   []string
+			ours, java                  string
+		}{
+			{"two keys; authorities without a password", "two.p12", "trust-nomac.p12", "true", password, signed, signed},
+			{"key and authority in one", "trusting.p12", "trusting.p12", "true", append(password, "truststore.password", "storepass"), signed, signed},
+			{"only the key has a password; that of unused authorities is missing", "chain-nomac.p12", "trust.p12", "false", keyPassword, all, all},
+			{"the password of needed authorities is missing", "chain.p12", "trust.p12", "true", password, ends, nobody},
+			{"an empty password", "empty.p12", "", "false", []string{"keystore.password", ""}, all, nobody},
+			{"nothing encrypted, no password", "clear.p12", "", "false", nil, all, nobody},
+			{"the password is missing", "chain.p12", "", "false", nil, ends, ends},
+			{"only the key's password is given", "chain.p12", "", "false", keyPassword, ends, nobody},
+		} {
+			server := append([]string{"keystore.location", p.store(c.keys), "keystore.type", "pkcs12"}, c.passwords...)
+			if c.trust != "" {
+				server = append(server, "truststore.location", p.store(c.trust), "truststore.type", "pkcs12")
+			}
+			for _, n := range nodes {
+				p.https(n, hadoop.Properties{"dfs.client.https.need-auth": c.needAuth}, server...)
+				if c.trust == "trust.p12" { // the client's lacks its password too
+					client := siteText("ssl.client.truststore.location", p.store(c.trust), "ssl.client.truststore.type", "pkcs12")
+					check(t, os.WriteFile(filepath.Join(n.ConfDir(), "ssl-client.xml"), []byte(client), 0o644))
+				}
+				p.launch(n)
+			}
+			for i, want := range []string{c.ours, c.java} {
+				if got := outcome(nodes[i]); got != want {
+					t.Errorf("%s, %s: %s, want %s\n%s", c.name, nodes[i].Name, got, want, nodes[i].Tail(10))
+				}
+			}
+		}
+	})
+}

@@ -1,0 +1,235 @@
+package compat_test
+
+import (
+	"net/http"
+	"os"
+	"os/exec"
+	"strings"
+	"testing"
+	"time"
+
+	"gojn/compat-tests/hadoop"
+	"gojn/compat-tests/wire"
+	"gojn/compat-tests/workload"
+)
+
+// TestSecure_SharedPrincipals: a NameNode reads its edits from nodes that all have jn/CLUSTER and HTTP/CLUSTER, as Stackable's have. There is
+// no HTTP principal of the name that it dials.
+func TestSecure_SharedPrincipals(t *testing.T) {
+	inPlace(t, "simple", func(p *place) {
+		const rpc, web = "jn/hdfs.example.com", "HTTP/hdfs.example.com"
+		keytab := must(p.Realm.KDC.Keytab(p.ctx, "shared.keytab", rpc, web))(t)
+		all := quorumOf(3).With(hadoop.Properties{"dfs.journalnode.kerberos.principal": rpc + "@" + hadoop.Realm,
+			"dfs.journalnode.kerberos.internal.spnego.principal": web + "@" + hadoop.Realm})
+		var nodes []*placeNode
+		for i, kind := range []hadoop.Kind{hadoop.Ours, hadoop.Ours, hadoop.Java} {
+			nodes = append(nodes, p.node(i+1, kind, all.With(hadoop.Properties{
+				"dfs.journalnode.keytab.file": keytab, "dfs.web.authentication.kerberos.keytab": keytab, "hadoop.http.authentication.kerberos.keytab": "",
+				"dfs.web.authentication.kerberos.principal": web + "@" + hadoop.Realm, "hadoop.http.authentication.kerberos.principal": "",
+			})))
+		}
+		p.start(nodes...)
+		cluster := must(p.Cluster(hadoop.ClusterOptions{NameNodes: all}))(t)
+		nn := cluster.NameNodes[0]
+		activate := func() {
+			check(t, nn.Start(p.ctx))
+			must(cluster.HAAdmin(p.ctx, "-transitionToActive", "--forceactive", nn.ID))(t)
+			check(t, nn.WaitState(p.ctx, "active"))
+		}
+		must(nn.Run(p.ctx, "-format", "-nonInteractive"))(t)
+		activate()
+		client := must(workload.ConnectAs(clientLogin(t, p.Site), nn.RPC))(t)
+		check(t, client.Mkdir("/kept", 0o755))
+		check(t, client.Close())
+		last := must(nn.LastTxID())(t)
+		for _, n := range nodes {
+			waitWritten(t, p.ctx, n.JournalNode, last, true)
+			p.wantPage(http.StatusOK, n, segmentPage(1)+"&user.name=hdfs", nil)
+			p.wantPage(http.StatusForbidden, n, segmentPage(1)+"&user.name=alice", nil)
+		}
+		nn.Kill()
+		nodes[2].Kill() // so that the edits come from ours
+		activate()
+		client = must(workload.ConnectAs(clientLogin(t, p.Site), nn.RPC))(t)
+		defer client.Close()
+		must(client.Stat("/kept"))(t)
+		p.until("a node has tried to download", func() bool { return strings.Contains(p.get(nodes[0], "/health", nil).text, `"reachable": true`) })
+		p.wantPage(http.StatusOK, nodes[0], "/health", nil)
+	})
+}
+
+// TestSecure_TicketNeeded: with the key of the name that NameNodes dial, /getJournal needs a ticket until the KDC shows that key to be stale.
+// A silent KDC or a refused login opens nothing.
+func TestSecure_TicketNeeded(t *testing.T) {
+	inPlace(t, "simple", func(p *place) {
+		nodes := p.both(nil)
+		ours, java := nodes[0], nodes[1]
+		p.format(nodes...)
+		p.write(1, nodes...)
+		byName := segmentPage(1) + "&user.name=hdfs"
+		p.wantPage(http.StatusOK, java, byName, nil) // here gojn is stricter on purpose
+		p.wantPage(http.StatusUnauthorized, ours, byName, nil)
+		p.wantPage(http.StatusOK, ours, segmentPage(1), p.nameNode)
+
+		staysClosed := func() {
+			t.Helper()
+			p.start(ours)
+			p.wantPage(http.StatusUnauthorized, ours, byName, nil)
+			p.logs(ours, "the node cannot log in")
+			for range 10 { // the try of its own HTTP key ends with the login
+				p.wantPage(http.StatusUnauthorized, ours, byName, nil)
+				time.Sleep(200 * time.Millisecond)
+			}
+		}
+		t.Log("--- the KDC is silent")
+		conf := strings.Replace(string(must(os.ReadFile(p.Realm.Config))(t)), "[libdefaults]\n", "[libdefaults]\n kdc_timeout = 2000\n max_retries = 1\n", 1)
+		ours.Under = []string{"env", "-u", "JAVA_TOOL_OPTIONS", "KRB5_CONFIG=" + p.file("impatient.conf", conf)}
+		check(t, p.Realm.Process().Pause(p.ctx))
+		staysClosed()
+		p.Realm.Process().Resume()
+		ours.Under = nil
+
+		t.Log("--- the login is refused")
+		p.kadmin("cpw", "-randkey", ours.principal)
+		staysClosed()
+		p.regenerate(ours.principal)
+		p.logs(ours, "the node has logged in again")
+
+		t.Log("--- the HTTP key is stale")
+		for _, n := range nodes {
+			p.kadmin("cpw", "-randkey", "HTTP/"+n.host)
+		}
+		p.wantPage(http.StatusOK, java, byName, p.nameNode)
+		p.get(ours, byName, p.nameNode) // a ticket that it cannot open makes it ask the KDC
+		p.logs(ours, "NameNodes cannot show a ticket")
+		for _, n := range nodes {
+			p.wantPage(http.StatusOK, n, byName, nil)
+			p.wantPage(http.StatusOK, n, byName, p.nameNode)
+			p.wantPage(http.StatusForbidden, n, segmentPage(1)+"&user.name=alice", nil)
+		}
+
+		t.Log("--- the keytab is replaced")
+		p.regenerate("HTTP/" + ours.host)
+		p.until("a ticket is needed again", func() bool { return p.get(ours, byName, nil).status == http.StatusUnauthorized })
+		p.wantPage(http.StatusOK, ours, segmentPage(1), p.nameNode)
+	})
+}
+
+// wantHealth checks all that tells of a node's own trouble. cause is "" for a node without any.
+func (p *place) wantHealth(n *placeNode, metric, cause string) {
+	p.t.Helper()
+	status, code, value := http.StatusOK, 0, " 0\n"
+	if cause != "" {
+		status, code, value = http.StatusServiceUnavailable, 1, " 1\n"
+	}
+	p.until("/health changes", func() bool { return p.get(n, "/health", nil).status == status })
+	for path, want := range map[string]string{"/health": cause, "/metrics": "\n" + metric + value} {
+		if got := p.get(n, path, nil); !strings.Contains(got.text, want) {
+			p.t.Errorf("%s lacks %q:\n%s", path, want, got.text)
+		}
+	}
+	for flag, want := range map[string]int{"--journals=false": code, "--journals": 0} {
+		cmd := exec.CommandContext(p.ctx, journalnode(p.t), "health", "--config", n.ConfDir(), "--timeout=1m", flag)
+		out, _ := cmd.CombinedOutput()
+		p.t.Logf("health %s: %s", flag, out)
+		if got := cmd.ProcessState.ExitCode(); got != want || !strings.Contains(string(out), cause) {
+			p.t.Errorf("health %s: exit code %d, want %d and %q", flag, got, want, cause)
+		}
+	}
+	for _, probe := range []string{"/livez", "/readyz", "/in-quorum"} {
+		p.wantPage(http.StatusOK, n, probe, nil)
+	}
+}
+
+// TestSecure_RefusedLogin: a login that the KDC refuses is logged and degrades /health, but no probe, until the keytab is replaced. Java's
+// node does not start.
+func TestSecure_RefusedLogin(t *testing.T) {
+	inPlace(t, "kerberos", func(p *place) {
+		ours, java := p.node(1, hadoop.Ours, nil), p.node(2, hadoop.Java, nil)
+		p.kadmin("cpw", "-randkey", ours.principal)
+		p.kadmin("cpw", "-randkey", java.principal)
+		p.start(ours)
+		p.logs(ours, "the node cannot log in")
+		p.wantHealth(ours, "gojn_login_failing", ours.principal+"@"+hadoop.Realm+" cannot log in with "+p.keytabOf(ours.principal))
+		p.regenerate(ours.principal)
+		p.logs(ours, "the node has logged in again")
+		p.wantHealth(ours, "gojn_login_failing", "")
+		p.admits([]*placeNode{ours}, p.nameNode, true)
+
+		p.launch(java)
+		if p.serves(java) || !strings.Contains(java.FullLog(), "failure to login") {
+			t.Error("Java's node has not ended for its login")
+		}
+	})
+}
+
+// TestSecure_FailingDownloads: a peer that answers calls but has a certificate signed with SHA-1 is logged and degrades /health, but no probe,
+// until it has another.
+func TestSecure_FailingDownloads(t *testing.T) {
+	inPlace(t, "kerberos", func(p *place) {
+		ours, java, peer := p.node(1, hadoop.Ours, nil), p.node(2, hadoop.Java, nil), p.node(3, hadoop.Ours, nil)
+		serve := func(n *placeNode, store string) {
+			p.https(n, quorumOf(3), "keystore.location", p.store(store), "keystore.password", "storepass")
+		}
+		serve(ours, "chain.jks")
+		serve(java, "chain.jks")
+		serve(peer, "sha1.jks")
+		p.start(java)
+		p.start(ours, peer)
+		p.format(ours, java, peer)
+		p.write(1, peer)
+		check(t, p.download(java, peer, 1)) // the JDK refuses SHA-1 only of public authorities
+		p.write(1, ours)
+		for _, n := range []*placeNode{ours, java, peer} { // /in-quorum wants the writer's segment
+			check(t, p.call(n, p.nameNode, qJournal, "startLogSegment", n.info().Int(2, 2).Sint(3, int64(namespace.LayoutVersion))))
+		}
+		p.logs(ours, "segments cannot be downloaded from another node")
+		p.wantHealth(ours, "gojn_downloads_failing", "SHA1")
+		serve(peer, "chain.jks")
+		p.start(peer)
+		p.logs(ours, "segments can be downloaded from the other node again")
+		p.wantHealth(ours, "gojn_downloads_failing", "")
+	})
+}
+
+// TestSecure_RegeneratedKey: the first download after a peer's HTTP key was regenerated works, although its keytab has lost the old one.
+func TestSecure_RegeneratedKey(t *testing.T) {
+	inPlace(t, "kerberos", func(p *place) {
+		nodes := p.both(nil)
+		p.format(nodes...)
+		txid := int64(0)
+		for i, n := range nodes {
+			from := nodes[1-i]
+			next := func() error {
+				txid++
+				p.write(txid, from)
+				return p.download(n, from, txid)
+			}
+			check(t, next())
+			p.regenerate("HTTP/" + from.host)
+			check(t, next())
+		}
+	})
+}
+
+// TestSecure_TwoAddresses: on a host with several addresses a node connects from that of its principal, as Java's does. From another one its
+// peers refuse it.
+func TestSecure_TwoAddresses(t *testing.T) {
+	inPlace(t, "kerberos", func(p *place) {
+		settings := quorumOf(3).With(hadoop.Properties{"dfs.journalnode.enable.sync": "true", "dfs.journalnode.sync.interval": "500"})
+		ours, java, peer := p.node(1, hadoop.Ours, settings), p.node(2, hadoop.Java, settings), p.node(3, hadoop.Ours, settings)
+		p.start(java)
+		p.start(ours, peer)
+		p.format(ours, java, peer)
+		own := login(t, p.Site, ours.principal, p.keytabOf(ours.principal))
+		for _, n := range []*placeNode{java, peer} {
+			err := p.call(n, own, interQJournal, "getEditLogManifestFromJournal", wire.Message{}.Bytes(1, wire.JournalID(hadoop.JournalID)).Int(2, 1))
+			if !strings.Contains(firstLine(err), "only accessible by jn/localhost@") {
+				t.Errorf("%s, from another address: %v", n.Name, err)
+			}
+		}
+		// Left to the kernel, a connection on this machine comes from the address that it goes to.
+		p.until("both peers have admitted our node", func() bool { return untried(t, ours.JournalNode, 2) == "" })
+		p.logs(ours, "Authorization successful for "+java.principal+"@")
+	})
+}
