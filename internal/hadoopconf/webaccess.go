@@ -105,6 +105,10 @@ func (r *reader) webNeedsKerberos() bool {
 		return true
 	case "simple", "pseudoauthenticationhandler":
 	default:
+		if r.release != Hadoop34 { // there it guards only pages that NameNodes do not need
+			r.warn(webType.Key, "other ways to authenticate are not supported: all pages need a Kerberos ticket")
+			return true
+		}
 		r.refuse(webType.Name, "other ways to authenticate are not supported", "set simple or kerberos")
 	}
 	return false

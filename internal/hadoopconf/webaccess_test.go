@@ -120,3 +120,12 @@ func TestOpenPages(t *testing.T) {
 		t.Errorf("what holds anyway: warnings %v, error %v", warnings, err)
 	}
 }
+
+// TestOtherHandler: before 3.3 a handler that gojn lacks does not keep NameNodes from Java's node, so it must not end the start.
+func TestOtherHandler(t *testing.T) {
+	j, warnings, err := tryRead(t, r27, kerberos(keyHTTPAuth+"type", "com.example.Handler",
+		"hadoop.http.filter.initializers", "org.apache.hadoop.security.AuthenticationFilterInitializer")...)
+	if err != nil || len(warnings) != 1 || !j.Security.Web.Kerberos {
+		t.Errorf("warnings %v, error %v", warnings, err)
+	}
+}
