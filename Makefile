@@ -217,7 +217,7 @@ bench: ## the benchmarks
 bench-java: ## ours beside Java's node, and under NameNodes, into docs/internals/performance.md (20 min; BENCH=quick: 6 min, only printed)
 	@./scripts/bench-java.sh '$(BENCH)'
 
-##@ What does not fit into CI, in parts of at most 45 minutes (root; scripts/setup.sh installs what they need)
+##@ What does not fit into CI, in parts of at most 45 minutes (root; scripts/setup.sh and scripts/setup-samba.sh install what they need)
 
 long: ## all the parts below, one after the other; the end lists their results and times (5 h)
 	@./scripts/long.sh $(LONG)
@@ -235,7 +235,7 @@ long-mixed: ## those scenarios on two of our nodes and one of Java's
 long-minority: ## and on one of ours and two of Java's
 long-upgrade: ## upgrades and rollbacks
 long-swap: ## the change from Java's nodes to ours and back
-long-secure: ## Kerberos and HTTPS
+long-secure: ## Kerberos and HTTPS (also needs Samba: scripts/setup-samba.sh)
 long-tail: ## standbys and observers that read the open segment
 long-damage: ## damaged files, lost disks, recoveries, missing segments, kills
 long-other: ## each test of compat-tests that is in no other part
