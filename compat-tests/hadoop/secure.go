@@ -9,6 +9,9 @@ import (
 	"time"
 )
 
+// secureServices have a principal <service>/localhost and a keytab each.
+var secureServices = []string{"nn", "jn", "dn", "HTTP"}
+
 // SecureRealm is what makes the clusters of a site secure.
 type SecureRealm struct {
 	*KDC
@@ -32,7 +35,7 @@ func (s *Site) Secure(ctx context.Context, r SecureRealm) error {
 		return err
 	}
 	r.KDC, r.keytabs = kdc, map[string]string{}
-	for _, service := range []string{"nn", "jn", "dn", "HTTP"} {
+	for _, service := range secureServices {
 		if r.keytabs[service], err = kdc.Keytab(ctx, service+".keytab", service+"/localhost"); err != nil {
 			return err
 		}
@@ -40,14 +43,19 @@ func (s *Site) Secure(ctx context.Context, r SecureRealm) error {
 	if r.Superuser, err = kdc.Keytab(ctx, "hdfs.keytab", "hdfs"); err != nil {
 		return err
 	}
-	r.superuserCache, r.nameNodeCache = filepath.Join(kdc.Dir, "hdfs.cache"), filepath.Join(kdc.Dir, "nn.cache")
+	return s.joinRealm(ctx, r)
+}
+
+// joinRealm makes the processes of the site use a realm whose KDC runs and whose keytabs are written.
+func (s *Site) joinRealm(ctx context.Context, r SecureRealm) error {
+	r.superuserCache, r.nameNodeCache = filepath.Join(r.Dir, "hdfs.cache"), filepath.Join(r.Dir, "nn.cache")
 	// For the admin's commands and the drivers: they are not renewed.
-	err = errors.Join(r.Login(ctx, r.superuserCache, r.Superuser, "hdfs"), r.Login(ctx, r.nameNodeCache, r.keytabs["nn"], "nn/localhost"))
+	err := errors.Join(r.Login(ctx, r.superuserCache, r.Superuser, "hdfs"), r.Login(ctx, r.nameNodeCache, r.keytabs["nn"], "nn/localhost"))
 	if err != nil {
 		return err
 	}
-	s.launcher.env = []string{"KRB5_CONFIG=" + kdc.Config, "KRB5CCNAME=FILE:" + r.superuserCache,
-		"JAVA_TOOL_OPTIONS=-Djava.security.krb5.conf=" + kdc.Config +
+	s.launcher.env = []string{"KRB5_CONFIG=" + r.Config, "KRB5CCNAME=FILE:" + r.superuserCache,
+		"JAVA_TOOL_OPTIONS=-Djava.security.krb5.conf=" + r.Config +
 			" --add-exports=java.security.jgss/sun.security.jgss=ALL-UNNAMED --add-exports=java.security.jgss/sun.security.krb5=ALL-UNNAMED"} // 2.7.7
 	s.Realm = &r
 	return nil

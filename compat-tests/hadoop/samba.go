@@ -1,0 +1,213 @@
+package hadoop
+
+import (
+	"context"
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"runtime"
+	"strings"
+	"syscall"
+
+	"golang.org/x/sys/unix"
+)
+
+const (
+	// sambaHome is where Samba sees its directory of the site, whose own path may be too long for a socket.
+	sambaHome     = "/var/lib/samba"
+	sambaConf     = sambaHome + "/etc/smb.conf"
+	sambaIP       = "127.0.0.2" // its name server makes no record of 127.0.0.1
+	sambaPassword = "Only-for-tests-1"
+)
+
+// Domain is an Active Directory of the name [Realm], with Samba as its controller.
+type Domain struct {
+	// AES: the accounts are marked as able to use AES. By default Samba seals their tickets with RC4.
+	AES bool
+	// System is the text of /etc/krb5.conf, and Hadoop that of the file which the site's processes are told to read in its place.
+	System, Hadoop string
+}
+
+// Samba is a running domain controller, of which only the KDC and the name server are started.
+type Samba struct{ *Process }
+
+// FindSamba says what is missing to run a domain controller in namespaces.
+func FindSamba() error {
+	for _, name := range []string{"samba", "samba-tool", "ldbadd"} {
+		if _, err := kdcTool(name); err != nil {
+			return fmt.Errorf("%w: scripts/setup-samba.sh installs it", err)
+		}
+	}
+	if _, err := os.Stat("/usr/share/samba/setup/ad-schema"); err != nil {
+		return fmt.Errorf("%w: scripts/setup-samba.sh installs it", err)
+	}
+	for _, name := range []string{"kinit", "ip"} {
+		if _, err := kdcTool(name); err != nil {
+			return fmt.Errorf("%w: scripts/setup.sh installs it", err)
+		}
+	}
+	if out, err := isolate(context.Background(), "true").CombinedOutput(); err != nil {
+		return fmt.Errorf("no namespaces can be made here, which needs root: %w: %s", err, out)
+	}
+	return nil
+}
+
+const isolatedVariable = "GOJN_ISOLATED"
+
+// isolate returns a command that has a network, mounts, a host name and process ids of its own, which all end with it.
+func isolate(ctx context.Context, argv ...string) *exec.Cmd {
+	cmd := exec.CommandContext(ctx, "unshare", append([]string{"--net", "--mount", "--uts", "--pid", "--mount-proc", "--kill-child"}, argv...)...)
+	cmd.Env = append(os.Environ(), isolatedVariable+"=1")
+	return cmd
+}
+
+// RunIsolated runs this program again in namespaces of its own, with more variables and other arguments, and returns what it has printed.
+func RunIsolated(ctx context.Context, env []string, args ...string) (string, error) {
+	self, err := os.Executable()
+	if err != nil {
+		return "", err
+	}
+	cmd := isolate(ctx, append([]string{self}, args...)...)
+	cmd.Env = append(cmd.Env, env...)
+	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
+	runtime.LockOSThread() // the signal comes when this thread ends
+	defer runtime.UnlockOSThread()
+	out, err := cmd.CombinedOutput()
+	return string(out), err
+}
+
+// Isolated reports whether this process was started by [RunIsolated].
+func Isolated() bool { return os.Getenv(isolatedVariable) != "" && os.Getpid() == 1 }
+
+// SecureBySamba is [Site.Secure] with a domain controller. Its ports and some of its paths are fixed, so the process must be [Isolated].
+func (s *Site) SecureBySamba(ctx context.Context, r SecureRealm, d Domain) (*Samba, error) {
+	if !Isolated() {
+		return nil, errors.New("a domain controller needs namespaces of its own")
+	}
+	k := &KDC{Dir: filepath.Join(s.Dir, "samba")}
+	k.Config = filepath.Join(k.Dir, "hadoop-krb5.conf")
+	k.env = []string{"KRB5_CONFIG=/etc/krb5.conf"}
+	if err := k.becomeMember(ctx, d); err != nil {
+		return nil, err
+	}
+	if err := k.provision(ctx); err != nil {
+		return nil, err
+	}
+	var err error
+	r.KDC, r.keytabs = k, map[string]string{}
+	for _, service := range secureServices {
+		if r.keytabs[service], err = k.addAccount(ctx, service+"/localhost", d.AES); err != nil {
+			return nil, err
+		}
+	}
+	if r.Superuser, err = k.addAccount(ctx, "hdfs", d.AES); err != nil {
+		return nil, err
+	}
+	path, err := kdcTool("samba")
+	if err != nil {
+		return nil, err
+	}
+	argv := []string{path, "-s", sambaConf, "--foreground", "--no-process-group", "--model=single", "--debug-stdout", "--debuglevel=1 kerberos:3"}
+	if k.process, err = s.launcher.start("samba", s.Dir, argv, func(cmd *exec.Cmd) { cmd.Env = append(os.Environ(), k.env...) }); err != nil {
+		return nil, err
+	}
+	serves := func() error { return errors.Join(dial(sambaIP+":88"), dial(sambaIP+":53")) }
+	if err := waitFor(ctx, "start Samba", startTimeout, serves, k.process); err != nil {
+		return nil, err
+	}
+	return &Samba{k.process}, s.joinRealm(ctx, r)
+}
+
+// becomeMember sets up the namespaces: loopback alone, Samba as the name server, and the site's files in place of the machine's.
+func (k *KDC) becomeMember(ctx context.Context, d Domain) error {
+	for name, target := range map[string]string{"home": sambaHome, "log": "/var/log/samba"} {
+		dir := filepath.Join(k.Dir, name)
+		if err := errors.Join(os.MkdirAll(dir, 0o755), bind(dir, target)); err != nil {
+			return err
+		}
+	}
+	for name, text := range map[string]string{"hosts": "127.0.0.1 localhost\n", "resolv.conf": "nameserver " + sambaIP + "\n", "krb5.conf": d.System} {
+		file := filepath.Join(k.Dir, name)
+		if err := errors.Join(os.WriteFile(file, []byte(text), 0o644), bind(file, "/etc/"+name)); err != nil {
+			return err
+		}
+	}
+	return errors.Join(os.WriteFile(k.Config, []byte(d.Hadoop), 0o644), unix.Sethostname([]byte("localhost")), k.run(ctx, "ip", "link", "set", "lo", "up"))
+}
+
+func bind(source, target string) error {
+	if err := unix.Mount(source, target, "", unix.MS_BIND, ""); err != nil {
+		return fmt.Errorf("mount %s on %s: %w", source, target, err)
+	}
+	return nil
+}
+
+// provision makes the domain, whose controller is dc.example.com.
+func (k *KDC) provision(ctx context.Context) error {
+	// Without a file of its own it would begin with the machine's.
+	if err := errors.Join(os.Mkdir(filepath.Dir(sambaConf), 0o755), os.WriteFile(sambaConf, nil, 0o644)); err != nil {
+		return err
+	}
+	args := []string{"domain", "provision", "-s", sambaConf, "--targetdir=" + sambaHome, "--server-role=dc", "--realm=" + Realm, "--domain=EXAMPLE",
+		"--host-name=dc", "--host-ip=" + sambaIP, "--adminpass=" + sambaPassword}
+	for _, option := range []string{
+		"server services=kdc dns", "interfaces=" + sambaIP + "/8", "bind interfaces only=yes", "dns forwarder=",
+		"pid directory=" + sambaHome, "ncalrpc dir=" + sambaHome + "/ncalrpc", "winbindd socket directory=" + sambaHome + "/winbindd",
+		// Not each file system has the extended attributes that the share sysvol wants.
+		"vfs objects=dfs_samba4 acl_xattr xattr_tdb", "xattr_tdb:file=" + sambaHome + "/xattr.tdb", "posix:eadb=" + sambaHome + "/eadb.tdb",
+	} {
+		args = append(args, "--option="+option)
+	}
+	return k.run(ctx, "samba-tool", args...)
+}
+
+// addAccount makes a principal as Cloudera Manager does, and returns its keytab. The account's own name is not the principal: that logs in
+// by its userPrincipalName, and gets tickets by its servicePrincipalName.
+func (k *KDC) addAccount(ctx context.Context, principal string, aes bool) (keytab string, err error) {
+	name, _, service := strings.Cut(principal, "/")
+	var password []byte // quoted, in UTF-16
+	for _, c := range []byte(`"` + sambaPassword + `"`) {
+		password = append(password, c, 0)
+	}
+	entry := fmt.Sprintf("dn: CN=hadoop-%[1]s,CN=Users,DC=example,DC=com\nobjectClass: user\nsAMAccountName: hadoop-%[1]s\nuserPrincipalName: %[2]s@%[3]s\n"+
+		"unicodePwd:: %[4]s\nuserAccountControl: 66048\n", name, principal, Realm, base64.StdEncoding.EncodeToString(password)) // enabled, never expires
+	if service {
+		entry += "servicePrincipalName: " + principal + "\n"
+	}
+	if aes {
+		entry += "msDS-SupportedEncryptionTypes: 24\n" // AES128 and AES256
+	}
+	ldif, keytab := filepath.Join(k.Dir, name+".ldif"), filepath.Join(k.Dir, name+".keytab")
+	if err := os.WriteFile(ldif, []byte(entry), 0o600); err != nil {
+		return "", err
+	}
+	if err := k.run(ctx, "ldbadd", "--configfile="+sambaConf, "-H", sambaHome+"/private/sam.ldb", ldif); err != nil {
+		return "", err
+	}
+	return keytab, k.run(ctx, "samba-tool", "domain", "exportkeytab", keytab, "-s", sambaConf, "--principal="+principal+"@"+Realm)
+}
+
+// Ticket is what the KDC's log says of the encryption types of a ticket, by their numbers.
+type Ticket struct {
+	Sealed string
+	// Asked are those that the client has asked for, of which the session key has one. The log does not say which.
+	Asked []string
+}
+
+// The first number of etype is of the key that seals the answer.
+var issued = regexp.MustCompile(`TGS-REQ SUCCESS \S+ (\S+)@\S+ (\S+)@\S+ .*\betype=\d+/(\d+) .*\betypes=(\S+)`)
+
+// Issued returns the tickets that a client has got for a service. The principals have no realm.
+func (s *Samba) Issued(client, service string) []Ticket {
+	var tickets []Ticket
+	for _, m := range issued.FindAllStringSubmatch(s.FullLog(), -1) {
+		if m[1] == client && m[2] == service {
+			tickets = append(tickets, Ticket{Sealed: m[3], Asked: strings.Split(m[4], ",")})
+		}
+	}
+	return tickets
+}

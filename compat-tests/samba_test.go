@@ -1,0 +1,180 @@
+package compat_test
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"gojn/compat-tests/hadoop"
+	"gojn/internal/security/kerberos"
+	"gojn/internal/security/krb5conf"
+)
+
+// memberConf is the krb5.conf of a member of an Active Directory: the name server knows the KDC.
+const memberConf = `[libdefaults]
+ default_realm = EXAMPLE.COM
+ dns_lookup_realm = false
+ dns_lookup_kdc = true
+ ticket_lifetime = 24h
+ renew_lifetime = 7d
+ forwardable = true
+ rdns = false
+`
+
+// clouderaConf is a krb5.conf as Cloudera Manager writes it, with the line that JDK 17 needs for RC4.
+func clouderaConf(requested, permitted string) string {
+	return fmt.Sprintf(`[libdefaults]
+default_realm = EXAMPLE.COM
+dns_lookup_kdc = false
+dns_lookup_realm = false
+ticket_lifetime = 86400
+renew_lifetime = 604800
+forwardable = true
+default_tgs_enctypes = %s
+default_tkt_enctypes = rc4-hmac
+permitted_enctypes = %s
+allow_weak_crypto = true
+udp_preference_limit = 1
+kdc_timeout = 3000
+[realms]
+EXAMPLE.COM = {
+kdc = dc.example.com
+admin_server = dc.example.com
+}
+[domain_realm]
+`, requested, permitted)
+}
+
+// TestSecure_Samba: with Samba as domain controller, on AES and on RC4, a pair of NameNodes fails over, a node downloads what it has missed,
+// and no acknowledged edit is lost.
+func TestSecure_Samba(t *testing.T) {
+	onlyLong(t)
+	t.Parallel()
+	const rc4, aes = "rc4-hmac", "aes256-cts"
+	for _, c := range []struct {
+		name    string
+		domain  hadoop.Domain
+		clients string   // krb5.conf of the load
+		types   []string // of the tickets for the nodes, by their numbers
+	}{
+		{"AES", hadoop.Domain{AES: true, System: memberConf, Hadoop: memberConf}, memberConf, []string{"17", "18", "19", "20"}},
+		// The load's library has no sessions of RC4, so the NameNodes also accept AES. They ask for RC4 alone, and the nodes permit nothing else.
+		{"RC4", hadoop.Domain{System: clouderaConf(rc4, rc4), Hadoop: clouderaConf(rc4, rc4+" "+aes)}, clouderaConf(aes, rc4+" "+aes), []string{"23"}},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			t.Parallel()
+			if err := hadoop.FindSamba(); err != nil {
+				if hadoop.Required() {
+					t.Fatal(err)
+				}
+				t.Skip(err)
+			}
+			ctx := deadline(t)
+			site := newSite(t, ctx, hadoop.Hadoop342) // in the namespaces nothing can be fetched
+			if !hadoop.Isolated() {
+				passIsolated(t, ctx, site)
+				return
+			}
+			samba := must(site.SecureBySamba(ctx, hadoop.SecureRealm{Protection: "privacy", Web: "kerberos"}, c.domain))(t)
+			failOverInDomain(t, ctx, site, c.clients)
+			checkTickets(t, samba, "nn/localhost", "jn/localhost", c.types)
+			checkTickets(t, samba, "nn/localhost", "HTTP/localhost", c.types)
+			checkTickets(t, samba, "jn/localhost", "HTTP/localhost", c.types) // the download
+		})
+	}
+}
+
+// checkTickets checks that a client has got tickets for a service, all with keys of these types.
+func checkTickets(t *testing.T, samba *hadoop.Samba, client, service string, types []string) {
+	t.Helper()
+	tickets := samba.Issued(client, service)
+	if len(tickets) == 0 {
+		t.Errorf("%s has got no ticket for %s", client, service)
+		return
+	}
+	t.Logf("%s has got %d tickets for %s, the first: %+v", client, len(tickets), service, tickets[0])
+	other := func(kind string) bool { return !slices.Contains(types, kind) }
+	for _, ticket := range tickets {
+		if other(ticket.Sealed) || slices.ContainsFunc(ticket.Asked, other) {
+			t.Errorf("a ticket of %s for %s has the types %+v, want only %v", client, service, ticket, types)
+		}
+	}
+}
+
+func failOverInDomain(t *testing.T, ctx context.Context, site *hadoop.Site, clientsConf string) {
+	p := newPair(t, ctx, site, hadoop.ClusterOptions{NameNodes: hadoop.Properties{
+		"dfs.ha.log-roll.period": "-1", // the segment must not end while a node is down
+	}})
+	path := filepath.Join(site.Dir, "clients-krb5.conf")
+	check(t, os.WriteFile(path, []byte(clientsConf), 0o644))
+	p.login = kerberos.NewLogin("hdfs@"+hadoop.Realm, must(kerberos.OpenKeytab(site.Realm.Superuser))(t), must(krb5conf.Load(path, krb5conf.Options{}))(t))
+	for _, j := range p.Journals {
+		j.Under = []string{"env", "-u", "KRB5_CONFIG", "-u", "JAVA_TOOL_OPTIONS"} // they read /etc/krb5.conf
+	}
+	p.startByHand()
+	p.failOverWithDownload()
+	p.checkNothingLost()
+	for _, j := range p.Journals {
+		if j.Kind != hadoop.Ours {
+			continue
+		}
+		resp := must(http.Get("http://" + j.HTTP + "/health"))(t)
+		body := must(io.ReadAll(resp.Body))(t)
+		check(t, resp.Body.Close())
+		if resp.StatusCode != http.StatusOK {
+			t.Errorf("/health of %s: %s\n%s", j.Name, resp.Status, body)
+		}
+	}
+}
+
+// failOverWithDownload lets the third node miss edits, and kills the active NameNode and the first node: without a download from the
+// second one there is no quorum. Then it brings everything back.
+func (p *pair) failOverWithDownload() {
+	p.t.Helper()
+	down, source, behind := p.Journals[0], p.Journals[1], p.Journals[2]
+	active, next := p.roles()
+	p.startLoad(gentle, p.Addresses()...)
+	p.moreDone(100)
+	behind.Kill()
+	short := p.newest(behind)
+	p.moreDone(100)
+	active.Kill()
+	down.Kill()
+	full := p.newest(source)
+	if full.First != short.First || full.Last <= short.Last {
+		p.t.Fatalf("%s has %s up to %d, %s has %s up to %d: there is nothing to download", source.Name, full.Name, full.Last,
+			behind.Name, short.Name, short.Last)
+	}
+	check(p.t, behind.Start(p.ctx))
+	must(p.HAAdmin(p.ctx, "-transitionToActive", "--forceactive", next.ID))(p.t)
+	check(p.t, next.WaitState(p.ctx, "active"))
+	p.moreDone(50)
+	p.stopLoad()
+	p.requireDownloaded(behind, source, full)
+	check(p.t, down.Start(p.ctx))
+	check(p.t, active.Start(p.ctx))
+	must(p.DFSAdmin(p.ctx, "-rollEdits"))(p.t) // a restarted standby is in safe mode until it has read which blocks were deleted
+	check(p.t, active.WaitState(p.ctx, "standby"))
+}
+
+// passIsolated runs the test again in namespaces of its own, where it must pass.
+func passIsolated(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	t.Helper()
+	args := []string{"-test.v", "-test.run=^" + strings.ReplaceAll(t.Name(), "/", "$/^") + "$"}
+	if at, ok := ctx.Deadline(); ok {
+		args = append(args, "-test.timeout="+time.Until(at).String())
+	}
+	out, err := hadoop.RunIsolated(ctx, []string{"GOJN_JOURNALNODE=" + journalnode(t), "TMPDIR=" + filepath.Join(site.Dir, "tmp")}, args...)
+	t.Logf("\n%s", regexp.MustCompile(`(?m)^ *(===|--- PASS|PASS).*\n`).ReplaceAllString(out, ""))
+	if err != nil || !strings.Contains(out, "--- PASS: "+t.Name()) {
+		t.Fatalf("the test did not pass in its namespaces: %v", err)
+	}
+}
