@@ -76,7 +76,7 @@ func (h nameNodeHistory) start(t *testing.T, release hadoop.Release, kinds []had
 	c.writer.JVM, c.next.JVM = jvm, jvm
 	for _, j := range c.nodes {
 		j.JVM = jvm
-		check(t, j.Configure(h.keys.With(sharedEditsAt(c.addresses()...), hadoop.Properties{"gojn.compat.release": release.Version[:3]})))
+		check(t, j.Configure(h.keys.With(sharedEditsAt(c.addresses()...), hadoop.Properties{"gojn.compat.release": release.Version})))
 	}
 	c.start(c.all()...)
 	must(c.writer.Run(ctx, "-format", "-nonInteractive", "-clusterId", hadoop.ClusterID))(t)

@@ -16,6 +16,7 @@ var releaseTable = func() map[string]in {
 	var (
 		v27, v34, v35 = hadoop.Hadoop277, hadoop.Hadoop342, hadoop.Hadoop350
 		every         = hadoop.Releases()
+		withBetween   = hadoop.AllReleases()
 		since3        = []hadoop.Release{v34, v35} // 2.7 has no such thing
 		both34        = []hadoop.Release{v27, v34}
 		only27        = []hadoop.Release{v27}
@@ -23,7 +24,7 @@ var releaseTable = func() map[string]in {
 		only35        = []hadoop.Release{v35}
 	)
 	return map[string]in{
-		"TestHA_ByHand":                 {only27, every},
+		"TestHA_ByHand":                 {only27, withBetween},
 		"TestHA_ByController":           {only34, every},
 		"TestHA_QuorumLost":             {nil, every},
 		"TestHA_JournalsKilled":         {nil, every},
@@ -93,7 +94,7 @@ var releaseTable = func() map[string]in {
 		"TestEdits_XMLAsViewer": {only34, every},
 		"TestEdits_EveryOpcode": {nil, every},
 
-		"TestSwap_InPlace":          {only27, every},
+		"TestSwap_InPlace":          {only27, withBetween},
 		"TestSwap_KilledUnderLoad":  {nil, every},
 		"TestSwap_Locked":           {nil, every},
 		"TestReserve_JavaIgnoresIt": {nil, every},

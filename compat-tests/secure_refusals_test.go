@@ -34,7 +34,7 @@ func TestSecure_Refusals(t *testing.T) {
 		nodes := map[hadoop.Kind]*hadoop.JournalNode{}
 		for _, kind := range []hadoop.Kind{subject(), hadoop.Java} {
 			nodes[kind] = must(site.JournalNode("jn-"+string(kind), kind, journalnode(t), nil))(t)
-			check(t, nodes[kind].Configure(hadoop.Properties{"gojn.compat.release": site.Install.Release.Version[:3]}))
+			check(t, nodes[kind].Configure(hadoop.Properties{"gojn.compat.release": site.Install.Release.Version}))
 			check(t, nodes[kind].Start(ctx))
 		}
 		alice := must(site.Realm.KDC.Keytab(ctx, "alice.keytab", "alice"))(t)

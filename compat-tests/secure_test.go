@@ -43,7 +43,10 @@ func securedClusters() []secured {
 			all = append(all, secured{release, protection, "simple", ours}, secured{release, protection, "kerberos", mixed})
 		}
 	}
-	return all
+	return append(all,
+		secured{hadoop.Hadoop2102, "privacy", "simple", ours},
+		secured{hadoop.Hadoop314, "authentication", "simple", mixed},
+		secured{hadoop.Hadoop336, "integrity", "kerberos", mixed})
 }
 
 // TestSecure_Quorum: a pair of NameNodes with Kerberos fails over without losing an acknowledged edit. CI runs one protection and quorum,

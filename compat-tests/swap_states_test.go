@@ -44,9 +44,10 @@ const (
 // namespace is what a NameNode of the release says.
 func (s swapState) namespace(release hadoop.Release) wire.Namespace {
 	ns := modern
-	if release.Version == hadoop.Hadoop277.Version {
+	if release.Layout == namespace.LayoutVersion {
 		ns = namespace
 	}
+	ns.LayoutVersion = release.Layout
 	if s.clusterID != "" {
 		ns.ClusterID = s.clusterID
 	}
@@ -69,6 +70,10 @@ const (
 func swapStates(release hadoop.Release) []swapState {
 	states := slices.Concat(
 		swapSegments(release), swapRecoveries(), swapUpgrades(release), swapVersions(), swapLeftovers())
+	// Their nodes refuse to format over edits, and their protocol has no force yet.
+	if release.Version == hadoop.Hadoop2102.Version || release.Version == hadoop.Hadoop314.Version {
+		states = slices.DeleteFunc(states, func(s swapState) bool { return strings.HasPrefix(s.work, "reformat") })
+	}
 	for i := range states {
 		if states[i].work == "" {
 			states[i].work = goOn

@@ -316,8 +316,5 @@ func compareNodes(node, model *hadoop.JournalNode, jid string) (kept, problems [
 
 // sameRelease is what a node of ours is told, and a Java node does not know, so that its directories get a release's modes.
 func sameRelease(install *hadoop.Installation) hadoop.Properties {
-	if install.Release.Version == hadoop.Hadoop277.Version {
-		return hadoop.Properties{"gojn.compat.release": "2.7"}
-	}
-	return nil
+	return hadoop.Properties{"gojn.compat.release": install.Release.Version}
 }

@@ -23,7 +23,7 @@ func main() {
 }
 
 func provision(args []string) (string, error) {
-	releases := hadoop.Releases()
+	releases := append(hadoop.AllReleases(), hadoop.Hadoop324)
 	var versions []string
 	for _, r := range releases {
 		versions = append(versions, r.Version)

@@ -10,6 +10,8 @@ package hadoop
 type Release struct {
 	// Version is the Maven version of its artifacts, for example "3.4.2".
 	Version string
+	// Layout is the layout version that its NameNodes write. Its JournalNodes refuse a directory with a newer one.
+	Layout int32
 	// artifacts of group org.apache.hadoop whose dependency trees make the class path.
 	artifacts []string
 	// pinned are other artifacts, group:artifact:version, whose versions Maven would choose otherwise than Hadoop's own
@@ -39,16 +41,16 @@ var (
 
 // The releases that are supported.
 var (
-	Hadoop277 = Release{Version: "2.7.7", artifacts: []string{"hadoop-common", "hadoop-hdfs"}, pinned: []string{
+	Hadoop277 = Release{Version: "2.7.7", Layout: -63, artifacts: []string{"hadoop-common", "hadoop-hdfs"}, pinned: []string{
 		"org.apache.httpcomponents:httpclient:4.2.5", // a standby's upload of an image needs its URIBuilder
 		"org.apache.httpcomponents:httpcore:4.2.5",
 	}, jvm: openJDK}
-	Hadoop2102 = Release{Version: "2.10.2", artifacts: withClient, jvm: openJDK}
-	Hadoop314  = Release{Version: "3.1.4", artifacts: withClient, pinned: activation, jvm: openJDK}
-	Hadoop324  = Release{Version: "3.2.4", artifacts: withClient, jvm: openJDK}
-	Hadoop336  = Release{Version: "3.3.6", artifacts: withClient, jvm: openLang}
-	Hadoop342  = Release{Version: "3.4.2", artifacts: withClient, jvm: openLang}
-	Hadoop350  = Release{Version: "3.5.0", artifacts: withClient, jvm: openLang}
+	Hadoop2102 = Release{Version: "2.10.2", Layout: -63, artifacts: withClient, jvm: openJDK}
+	Hadoop314  = Release{Version: "3.1.4", Layout: -64, artifacts: withClient, pinned: activation, jvm: openJDK}
+	Hadoop324  = Release{Version: "3.2.4", Layout: -65, artifacts: withClient, jvm: openJDK}
+	Hadoop336  = Release{Version: "3.3.6", Layout: -66, artifacts: withClient, jvm: openLang}
+	Hadoop342  = Release{Version: "3.4.2", Layout: -67, artifacts: withClient, jvm: openLang}
+	Hadoop350  = Release{Version: "3.5.0", Layout: -67, artifacts: withClient, jvm: openLang}
 )
 
 // Releases returns those that most scenarios run on, oldest first: the oldest and the two newest.
@@ -56,3 +58,6 @@ func Releases() []Release { return []Release{Hadoop277, Hadoop342, Hadoop350} }
 
 // Between returns the releases between those that people run, oldest first.
 func Between() []Release { return []Release{Hadoop2102, Hadoop314, Hadoop336} }
+
+// AllReleases returns those of [Releases] and of [Between].
+func AllReleases() []Release { return append(Releases(), Between()...) }
