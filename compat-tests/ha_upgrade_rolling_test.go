@@ -1,0 +1,135 @@
+package compat_test
+
+import (
+	"maps"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"gojn/compat-tests/hadoop"
+	"gojn/compat-tests/oracle"
+)
+
+// TestHA_RollingUpgrade: a rolling upgrade of the NameNodes loses no acknowledged edit when it is finalized, and none from before it when it
+// is rolled back. The JournalNodes run throughout. So does the DataNode, with the old release: it has nothing to do with them.
+func TestHA_RollingUpgrade(t *testing.T) {
+	onlyLong(t)
+	t.Parallel()
+	for name, end := range map[string]func(*rollingUpgrade){"rollback": (*rollingUpgrade).rollBack, "finalize": (*rollingUpgrade).finalize} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			ctx := deadline(t)
+			site := newSite(t, ctx, hadoop.Hadoop342)
+			u := &rollingUpgrade{
+				upgradePair: &upgradePair{pair: newPair(t, ctx, site, hadoop.ClusterOptions{}), want: make(map[string]bool)},
+				before:      must(must(hadoop.Provision(ctx, hadoop.Hadoop2102))(t).WithArchive(ctx))(t), after: site.Install,
+			}
+			u.UseRelease(u.before)
+			u.startByHand()
+			u.startLoad(unhurried, u.Addresses()...)
+			u.moreDone(100)
+			end(u)
+			u.moreDone(100)
+			u.stopLoad()
+			u.checkNothingLost()
+		})
+	}
+}
+
+// rollingUpgrade is a pair under load that follows Hadoop's "HDFS Rolling Upgrade".
+type rollingUpgrade struct {
+	*upgradePair
+	before, after *hadoop.Installation
+}
+
+// prepare returns when the NameNodes have the image for a rollback.
+func (u *rollingUpgrade) prepare() {
+	u.t.Helper()
+	said := must(u.DFSAdmin(u.ctx, "-rollingUpgrade", "prepare"))(u.t)
+	for end := time.Now().Add(2 * time.Minute); !strings.Contains(said, "Proceed with rolling upgrade"); {
+		if time.Now().After(end) {
+			u.t.Fatalf("no image for a rollback: %s", said)
+		}
+		time.Sleep(time.Second)
+		said = must(u.DFSAdmin(u.ctx, "-rollingUpgrade", "query"))(u.t)
+	}
+}
+
+// replaceBoth restarts the standby with the new release, fails over to it, and restarts the other. Each release reads what the other
+// has written in between.
+func (u *rollingUpgrade) replaceBoth(write func(name string)) {
+	u.t.Helper()
+	first, second := u.NameNodes[1], u.NameNodes[0]
+	u.UseRelease(u.after)
+	u.restart(first, "-rollingUpgrade", "started")
+	write("old-to-new")
+	u.rollAndFollow()
+	must(u.HAAdmin(u.ctx, "-failover", second.ID, first.ID))(u.t)
+	write("new-to-old")
+	u.rollAndFollow()
+	u.restart(second, "-rollingUpgrade", "started")
+	write("new-to-new")
+}
+
+func (u *rollingUpgrade) restart(standby *hadoop.NameNode, args ...string) {
+	u.t.Helper()
+	check(u.t, standby.Stop())
+	check(u.t, standby.Start(u.ctx, args...))
+	check(u.t, standby.WaitState(u.ctx, "standby"))
+}
+
+// finalize goes all the way under load. Only at its end do the segments get the new layout.
+func (u *rollingUpgrade) finalize() {
+	u.t.Helper()
+	u.prepare()
+	u.replaceBoth(func(string) { u.moreDone(50) })
+	u.requireLayout(u.before.Release.Layout)
+	must(u.DFSAdmin(u.ctx, "-rollingUpgrade", "finalize"))(u.t)
+	u.rollAndFollow()
+	u.rollAndFollow() // the segment that was open has begun before
+	u.requireLayout(u.after.Release.Layout)
+	u.killActive(func(dead, next *hadoop.NameNode) { must(u.HAAdmin(u.ctx, "-failover", dead.ID, next.ID))(u.t) })
+}
+
+// rollBack gives up when both NameNodes are new. What was written since prepare must be gone, so that is directories, which the
+// clients' history does not have.
+func (u *rollingUpgrade) rollBack() {
+	u.t.Helper()
+	u.stopLoad()
+	u.want[strings.TrimPrefix(u.roots[0], "/")] = true
+	u.write("kept")
+	kept := maps.Clone(u.want)
+	u.prepare()
+	u.replaceBoth(u.write)
+	u.stop()
+
+	nn1, nn2 := u.NameNodes[0], u.NameNodes[1]
+	u.UseRelease(u.before)
+	check(u.t, nn1.Start(u.ctx, "-rollingUpgrade", "rollback"))
+	for _, j := range u.Journals {
+		if len(must(filepath.Glob(filepath.Join(j.Current(hadoop.JournalID), "edits_*.trash")))(u.t)) == 0 {
+			u.t.Errorf("%s has discarded no segment", j.Name)
+		}
+	}
+	must(u.HAAdmin(u.ctx, "-transitionToActive", "--forceactive", nn1.ID))(u.t)
+	check(u.t, nn1.WaitState(u.ctx, "active"))
+	u.want = kept
+	u.write("rolled-back")
+	u.join(nn2)
+	must(u.HAAdmin(u.ctx, "-failover", nn1.ID, nn2.ID))(u.t)
+	u.write("failed-over")
+	u.startLoad(unhurried, u.Addresses()...)
+}
+
+// requireLayout checks the layout version in the header of each node's newest finalized segment.
+func (u *rollingUpgrade) requireLayout(want int32) {
+	u.t.Helper()
+	for _, c := range u.copies() {
+		finalized := slices.DeleteFunc(c.Segments, func(s oracle.Segment) bool { return s.InProgress })
+		if s := finalized[len(finalized)-1]; s.LayoutVersion != want {
+			u.t.Errorf("%s: %s has layout %d, want %d", c.Node, s.Name, s.LayoutVersion, want)
+		}
+	}
+}
