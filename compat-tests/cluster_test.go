@@ -133,7 +133,7 @@ func (p *pair) openSegment() int64 {
 	p.t.Helper()
 	count := make(map[int64]int)
 	for _, j := range p.Journals {
-		for _, s := range must(oracle.ReadOpen(j.Current(hadoop.JournalID)))(p.t) {
+		for _, s := range must(oracle.ReadOpen(j.Current(p.JournalID())))(p.t) {
 			if len(s.Frames) == 0 {
 				continue
 			}
@@ -167,7 +167,7 @@ func TestOpenSegment(t *testing.T) {
 			for _, text := range tt.files {
 				j := &hadoop.JournalNode{Edits: t.TempDir()}
 				p.Journals = append(p.Journals, j)
-				name := filepath.Join(j.Current(hadoop.JournalID), fmt.Sprintf("edits_inprogress_%019d%s", 4, tt.aside))
+				name := filepath.Join(j.Current(p.JournalID()), fmt.Sprintf("edits_inprogress_%019d%s", 4, tt.aside))
 				check(t, os.MkdirAll(filepath.Dir(name), 0o755))
 				check(t, os.WriteFile(name, []byte(text), 0o644))
 			}
@@ -189,7 +189,7 @@ func (p *pair) requireRecovered(first int64) {
 	finalized := 0
 	for _, j := range p.Journals {
 		pattern := fmt.Sprintf("edits_%019d-*", first)
-		finalized += len(must(filepath.Glob(filepath.Join(j.Current(hadoop.JournalID), pattern)))(p.t))
+		finalized += len(must(filepath.Glob(filepath.Join(j.Current(p.JournalID()), pattern)))(p.t))
 	}
 	if finalized < 2 {
 		p.t.Errorf("the open segment %d was finalized on %d nodes", first, finalized)
@@ -207,7 +207,7 @@ func (p *pair) directories() []oracle.Copy {
 	p.t.Helper()
 	var all []oracle.Copy
 	for _, j := range p.Journals {
-		all = append(all, must(oracle.ReadCopy(j.Name, j.Current(hadoop.JournalID)))(p.t))
+		all = append(all, must(oracle.ReadCopy(j.Name, j.Current(p.JournalID())))(p.t))
 	}
 	return all
 }

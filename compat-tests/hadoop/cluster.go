@@ -1,6 +1,7 @@
 package hadoop
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net"
@@ -45,6 +46,7 @@ type Cluster struct {
 	Controllers [2]*Process
 
 	options     ClusterOptions
+	service     string // the nameservice and its journal in a federation; else empty
 	clientConf  string
 	dataConf    string
 	zkAddress   string
@@ -54,16 +56,57 @@ type Cluster struct {
 
 // Cluster writes all configurations of a cluster.
 func (s *Site) Cluster(options ClusterOptions) (*Cluster, error) {
-	c := &Cluster{
-		Site: s, options: options,
-		clientConf: filepath.Join(s.Dir, "client-conf"), dataConf: filepath.Join(s.Dir, "dn", "conf"),
+	journals, err := s.journalNodes(options)
+	if err != nil {
+		return nil, err
 	}
+	return s.clusterOver(journals, "", options)
+}
+
+// Federation writes the configurations of a cluster for each nameservice, all over the same JournalNodes. Those know each
+// nameservice by its own dfs.namenode.shared.edits.dir.<nameservice>, and have more beside that.
+func (s *Site) Federation(options ClusterOptions, more Properties, services ...string) ([]*Cluster, error) {
+	journals, err := s.journalNodes(options)
+	if err != nil {
+		return nil, err
+	}
+	var clusters []*Cluster
+	keys := more.With(Properties{"dfs.nameservices": strings.Join(services, ",")})
+	for _, service := range services {
+		own := *s
+		own.Dir = filepath.Join(s.Dir, service)
+		if err := os.MkdirAll(filepath.Join(own.Dir, "tmp"), 0o755); err != nil {
+			return nil, err
+		}
+		c, err := own.clusterOver(journals, service, options)
+		if err != nil {
+			return nil, err
+		}
+		clusters = append(clusters, c)
+		keys = keys.With(c.sharedEdits(journals))
+	}
+	return clusters, together(len(journals), func(i int) error { return journals[i].Configure(keys) })
+}
+
+// JournalID is the id of this cluster's journal.
+func (c *Cluster) JournalID() string { return cmp.Or(c.service, JournalID) }
+
+func (s *Site) journalNodes(options ClusterOptions) ([]*JournalNode, error) {
+	var journals []*JournalNode
 	for i, kind := range options.Journals {
 		j, err := s.JournalNode(fmt.Sprintf("jn%d", i+1), kind, options.Binary, nil)
 		if err != nil {
 			return nil, err
 		}
-		c.Journals = append(c.Journals, j)
+		journals = append(journals, j)
+	}
+	return journals, nil
+}
+
+func (s *Site) clusterOver(journals []*JournalNode, service string, options ClusterOptions) (*Cluster, error) {
+	c := &Cluster{
+		Site: s, Journals: journals, options: options, service: service,
+		clientConf: filepath.Join(s.Dir, "client-conf"), dataConf: filepath.Join(s.Dir, "dn", "conf"),
 	}
 	address, err := s.addresses(10)
 	if err != nil {
@@ -104,18 +147,18 @@ func (s *Site) Cluster(options ClusterOptions) (*Cluster, error) {
 // active that is asked to step down must have the time to finalize its segment: after the time-out it loses its epoch
 // to the other one in the middle of that, and ends itself. A dead one refuses at once.
 func (c *Cluster) haProperties() Properties {
-	suffix := "." + NameService
+	service := cmp.Or(c.service, NameService)
+	suffix := "." + service
 	p := Properties{
-		"fs.defaultFS":     "hdfs://" + NameService,
-		"dfs.nameservices": NameService,
+		"fs.defaultFS":     "hdfs://" + service,
+		"dfs.nameservices": service,
 		"dfs.client.failover.proxy.provider" + suffix: proxyProviderClass,
-		"dfs.namenode.shared.edits.dir":               quorumURI(c.Journals),
 		"dfs.ha.fencing.methods":                      "shell(/bin/true)",
 		"dfs.ha.tail-edits.period":                    "1",
 		"dfs.ha.log-roll.period":                      "3",
 		"dfs.ha.allow.stale.reads":                    "true",
 		GracefulFenceTimeout:                          "20000",
-	}
+	}.With(c.sharedEdits(c.Journals))
 	var ids []string
 	for _, n := range c.AllNameNodes() {
 		ids = append(ids, n.ID)
@@ -142,13 +185,22 @@ func (c *Cluster) haProperties() Properties {
 	return p
 }
 
+// sharedEdits is the key that names the JournalNodes.
+func (c *Cluster) sharedEdits(journals []*JournalNode) Properties {
+	key := "dfs.namenode.shared.edits.dir"
+	if c.service != "" {
+		key += "." + c.service
+	}
+	return Properties{key: quorumURI(journals, c.JournalID())}
+}
+
 // quorumURI is the value of dfs.namenode.shared.edits.dir.
-func quorumURI(journals []*JournalNode) string {
+func quorumURI(journals []*JournalNode, jid string) string {
 	addresses := make([]string, len(journals))
 	for i, j := range journals {
 		addresses[i] = j.RPC
 	}
-	return "qjournal://" + strings.Join(addresses, ";") + "/" + JournalID
+	return "qjournal://" + strings.Join(addresses, ";") + "/" + jid
 }
 
 // ConfigureHA writes the configurations of the highly available pair; [Site.Cluster] has done so, and it is called

@@ -48,7 +48,7 @@ func (s *Site) JournalWriter(
 			}
 		}
 	}
-	return s.interactive(ctx, name, "org.apache.hadoop.hdfs.server.namenode.JournalWriter", conf, quorumURI(journals))
+	return s.interactive(ctx, name, "org.apache.hadoop.hdfs.server.namenode.JournalWriter", conf, quorumURI(journals, JournalID))
 }
 
 // Driver starts a Java driver that is not this package's: class, compiled from the *.java in the root of sources, with

@@ -1,0 +1,71 @@
+package compat_test
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"gojn/compat-tests/hadoop"
+	"gojn/compat-tests/oracle"
+)
+
+// TestHA_TwoNameservices: two pairs of NameNodes share three JournalNodes, and each fails over without losing an edit or disturbing the
+// other. The nodes know each other only from dfs.namenode.shared.edits.dir.<nameservice>, and one that was down fetches what it has
+// missed of both journals.
+func TestHA_TwoNameservices(t *testing.T) { onReleases(t, twoNameservices, releases(t)...) }
+
+func twoNameservices(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	options := hadoop.ClusterOptions{Journals: quorum(site), Binary: journalnode(t)}
+	var pairs []*pair
+	for _, c := range must(site.Federation(options, hadoop.Properties{"dfs.journalnode.sync.interval": "1000"}, "ns1", "ns2"))(t) {
+		pairs = append(pairs, &pair{Cluster: c, t: t, ctx: ctx, history: new(oracle.History)})
+	}
+	check(t, pairs[0].StartJournals(ctx))
+	for _, p := range pairs {
+		must(p.NameNodes[0].Run(ctx, "-format", "-nonInteractive", "-clusterId", hadoop.ClusterID))(t)
+		p.activateAndJoin()
+	}
+	for _, p := range pairs {
+		p.startLoad(unhurried, p.Addresses()...)
+	}
+	for i, p := range pairs {
+		other := &rolling{pair: pairs[1-i]}
+		other.calmDown()
+		other.undisturbed(p.JournalID()+" fails over", func() {
+			p.killActive(func(dead, next *hadoop.NameNode) { must(p.HAAdmin(ctx, "-failover", dead.ID, next.ID))(t) })
+		})
+	}
+
+	away := pairs[0].Journals[2]
+	check(t, away.Stop())
+	var missed []string
+	for _, p := range pairs {
+		p.rollAndFollow()
+		p.moreDone(20)
+		p.stopLoad()
+		p.rollAndFollow()
+		finalized := must(filepath.Glob(filepath.Join(p.Journals[0].Current(p.JournalID()), "edits_*-*")))(t)
+		name := filepath.Join(away.Current(p.JournalID()), filepath.Base(finalized[len(finalized)-1]))
+		if _, err := os.Stat(name); err == nil {
+			t.Fatalf("%s was not missed", name)
+		}
+		missed = append(missed, name)
+	}
+	check(t, away.Start(ctx))
+	for _, name := range missed {
+		for end := time.Now().Add(time.Minute); ; time.Sleep(50 * time.Millisecond) {
+			_, err := os.Stat(name)
+			if err == nil {
+				break
+			}
+			if time.Now().After(end) || ctx.Err() != nil {
+				t.Fatalf("%s has not fetched what it missed: %v", away.Name, err)
+			}
+		}
+	}
+	for _, p := range pairs {
+		p.checkNothingLost()
+	}
+}
