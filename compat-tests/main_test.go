@@ -90,7 +90,9 @@ func newSite(t *testing.T, ctx context.Context, release hadoop.Release) *hadoop.
 		t.Skip(err)
 	}
 	check(t, err)
-	install = must(install.WithArchive(ctx))(t)
+	if release.Version != hadoop.Hadoop324.Version { // of which too few JVMs are started to pay for it
+		install = must(install.WithArchive(ctx))(t)
+	}
 	dir, err := os.MkdirTemp(keepDir(t), "site-")
 	check(t, err)
 	site, err := hadoop.NewSite(dir, install)

@@ -42,6 +42,8 @@ var releaseTable = func() map[string]in {
 		"TestHA_MoreNodesThreeToFive":   {nil, only34},
 		"TestHA_MoreNodesBothVote":      {nil, only34},
 		"TestHA_MoreNodesOldList":       {nil, only34},
+		"TestHA_TwoNameservices":        {nil, only34},
+		"TestSecure_SimpleWeb":          {nil, []hadoop.Release{hadoop.Hadoop2102, hadoop.Hadoop314, hadoop.Hadoop324, hadoop.Hadoop336}},
 		"TestHA_OperatorsDay":           {nil, every},
 		"TestCommands_JavaNodes":        {nil, every},
 		"TestSecure_Commands":           {nil, every},

@@ -1,0 +1,59 @@
+package compat_test
+
+import (
+	"context"
+	"strings"
+	"testing"
+
+	"gojn/compat-tests/hadoop"
+)
+
+// TestSecure_SimpleWeb: with hadoop.http.authentication.type left at simple, our node wants a ticket wherever the Java node of its release
+// does. From 3.3 on Java's gives the edits to anybody who names a user. Ours does not, if NameNodes can get a ticket for it.
+func TestSecure_SimpleWeb(t *testing.T) {
+	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+		secure(t, ctx, site, hadoop.SecureRealm{Protection: "authentication", Web: "simple"})
+		const edits = "/getJournal?jid=x&segmentTxId=1&user.name=hdfs"
+		shared, keytab := "HTTP/cluster@"+hadoop.Realm, must(site.Realm.KDC.Keytab(ctx, "cluster.keytab", "HTTP/cluster"))(t)
+		javaOpen := site.Install.Release.Version == hadoop.Hadoop336.Version
+		for _, c := range []struct {
+			name     string
+			keys     hadoop.Properties
+			stricter bool
+		}{
+			{"own", nil, !control()},
+			// Nobody can get a ticket for this node, so only gojn.compat.release makes ours ask for one.
+			{"shared", hadoop.Properties{
+				"dfs.journalnode.kerberos.internal.spnego.principal": shared,
+				"dfs.web.authentication.kerberos.principal":          shared,
+				"dfs.web.authentication.kerberos.keytab":             keytab,
+				"hadoop.http.authentication.kerberos.principal":      shared,
+				"hadoop.http.authentication.kerberos.keytab":         keytab,
+			}, false},
+		} {
+			statuses := func(name string, kind hadoop.Kind) map[string]string {
+				node := must(site.JournalNode(c.name+"-"+name, kind, journalnode(t), c.keys.With(sameRelease(site.Install))))(t)
+				check(t, node.Start(ctx))
+				defer node.Kill()
+				all := map[string]string{}
+				for _, page := range []string{edits, "/jmx"} {
+					all[page], _, _ = strings.Cut(get(ctx, "http://"+node.HTTP+page, nil), ",")
+				}
+				return all
+			}
+			java, ours := statuses("java", hadoop.Java), statuses("ours", subject())
+			if open := java[edits] != "401"; open != javaOpen {
+				t.Errorf("%s HTTP principal: Java's node answers %s to %s", c.name, java[edits], edits)
+			}
+			for page, want := range java {
+				t.Logf("%s HTTP principal, %s: Java %s, ours %s", c.name, page, want, ours[page])
+				if page == edits && c.stricter {
+					want = "401"
+				}
+				if ours[page] != want {
+					t.Errorf("%s HTTP principal, %s: ours answers %s, want %s", c.name, page, ours[page], want)
+				}
+			}
+		}
+	}, releases(t)...)
+}
