@@ -5,11 +5,12 @@
 //	what runs in CI and what in make long                  releases; rules writes docs/internals/rules.md
 //	what tests share                                       main, cluster, nothinglost, purging, consumers, journalclient, smalldisk
 //	a pair of NameNodes: failovers, kills, more nodes      ha_*, mixed (with Java's nodes); lostwrites is the control
+//	two pairs on the same nodes                            ha_nameservices
 //	a standby or observer that reads the open segment      tail_*, ha_tailing
 //	the answers to calls, beside a Java node's             matrix*, editscache, stream, fencing
 //	HTTP and metrics, beside a Java node's                 http, https, loglevel, beans*, prom
 //	a directory that goes from one kind to the other       swap*, reserve; rolling* under load, by the manual's commands
-//	upgrade and rollback                                   upgrade_stream, ha_upgrade*
+//	upgrade and rollback, also rolling                     upgrade_stream, ha_upgrade*
 //	recoveries and their downloads                         recovery*, ha_recovery
 //	kill -9 at any moment                                  kill*
 //	missing segments, lost disks                           sync*, wiped

@@ -10,6 +10,7 @@ import (
 	"go/token"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -26,19 +27,21 @@ const rulesIntro = `# What the tests guarantee
 
 Each row is the first sentence of a test's comment. The tests against real Hadoop run on some releases in CI and on more with ` +
 	"`make long`" + `.
+For those, "all" stands for 2.7.7, 3.4.2 and 3.5.0.
 [Testing](testing.md#what-runs-where) says which samples CI takes, and what happens to a test that cannot run.
 `
 
 // withoutRow are the tests that choose releases by themselves: what runs in CI, and with make long.
 var withoutRow = map[string][2]string{
-	"TestHA_MixedQuorum":   {"–", "all"},
-	"TestHA_MixedMinority": {"–", "all"},
-	"TestHA_MixedUpgrade":  {"–", "all"},
-	"TestHA_Upgrade":       {"–", "all"},
-	"TestSecure_Quorum":    {"3.4.2", "all"},
-	"TestSecure_Downloads": {"–", "all"},
-	"TestUpgradeAndBack":   {"36cef15", "all"},
-	"TestSecure_Manual":    {"3.4.2", "3.4.2"},
+	"TestHA_MixedQuorum":    {"–", "all"},
+	"TestHA_MixedMinority":  {"–", "all"},
+	"TestHA_MixedUpgrade":   {"–", "all"},
+	"TestHA_Upgrade":        {"–", "all"},
+	"TestHA_RollingUpgrade": {"–", "2.10.2 to 3.4.2"},
+	"TestSecure_Quorum":     {"3.4.2", versions(hadoop.AllReleases())},
+	"TestSecure_Downloads":  {"–", "all"},
+	"TestUpgradeAndBack":    {"36cef15", "all"},
+	"TestSecure_Manual":     {"3.4.2", "3.4.2"},
 }
 
 // TestRulesDocument: docs/internals/rules.md lists the rule of every compatibility and crash test.
@@ -112,10 +115,10 @@ func versions(releases []hadoop.Release) string {
 	for _, r := range releases {
 		all = append(all, r.Version)
 	}
-	switch len(all) {
-	case 0:
+	switch {
+	case len(all) == 0:
 		return "–"
-	case len(hadoop.Releases()):
+	case slices.EqualFunc(all, hadoop.Releases(), func(version string, r hadoop.Release) bool { return version == r.Version }):
 		return "all"
 	}
 	return strings.Join(all, ", ")
