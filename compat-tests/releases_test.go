@@ -16,6 +16,7 @@ var releaseTable = func() map[string]in {
 	var (
 		v27, v34, v35 = hadoop.Hadoop277, hadoop.Hadoop342, hadoop.Hadoop350
 		every         = hadoop.Releases()
+		withBetween   = hadoop.AllReleases()
 		since3        = []hadoop.Release{v34, v35} // 2.7 has no such thing
 		both34        = []hadoop.Release{v27, v34}
 		only27        = []hadoop.Release{v27}
@@ -23,7 +24,7 @@ var releaseTable = func() map[string]in {
 		only35        = []hadoop.Release{v35}
 	)
 	return map[string]in{
-		"TestHA_ByHand":                 {only27, every},
+		"TestHA_ByHand":                 {only27, withBetween},
 		"TestHA_ByController":           {only34, every},
 		"TestHA_QuorumLost":             {nil, every},
 		"TestHA_JournalsKilled":         {nil, every},
@@ -41,6 +42,8 @@ var releaseTable = func() map[string]in {
 		"TestHA_MoreNodesThreeToFive":   {nil, only34},
 		"TestHA_MoreNodesBothVote":      {nil, only34},
 		"TestHA_MoreNodesOldList":       {nil, only34},
+		"TestHA_TwoNameservices":        {nil, only34},
+		"TestSecure_SimpleWeb":          {nil, []hadoop.Release{hadoop.Hadoop2102, hadoop.Hadoop314, hadoop.Hadoop324, hadoop.Hadoop336}},
 		"TestHA_OperatorsDay":           {nil, every},
 		"TestCommands_JavaNodes":        {nil, every},
 		"TestSecure_Commands":           {nil, every},
@@ -93,7 +96,7 @@ var releaseTable = func() map[string]in {
 		"TestEdits_XMLAsViewer": {only34, every},
 		"TestEdits_EveryOpcode": {nil, every},
 
-		"TestSwap_InPlace":          {only27, every},
+		"TestSwap_InPlace":          {only27, withBetween},
 		"TestSwap_KilledUnderLoad":  {nil, every},
 		"TestSwap_Locked":           {nil, every},
 		"TestReserve_JavaIgnoresIt": {nil, every},
