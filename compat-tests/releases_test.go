@@ -105,6 +105,7 @@ var releaseTable = func() map[string]in {
 		"TestRPC_ErrorMatrix":       {only34, since3},
 		"TestRPC_EditsCache":        {only34, since3},
 		"TestBeans_MoveAsJavas":     {nil, every},
+		"TestExporter_AsJavasAgent": {nil, both34},
 		"TestProm_NamesOfJava":      {only34, since3},
 	}
 }()

@@ -25,6 +25,7 @@ type arguments struct {
 	conf     hadoopconf.Options
 	words    []string // that are not flags, for a command with Args
 	maxHeap  string   // the last option such as -Xmx1g, as in a JVM
+	agents   []string // options that match agentOption
 	warnings []string
 }
 
@@ -44,6 +45,9 @@ func parseArguments(c *cli.Context) (a arguments, err error) {
 		if rest, ok := skipJVMOption(arg, args); ok {
 			if maxHeapOption.MatchString(arg) {
 				a.maxHeap = arg
+			}
+			if agentOption.MatchString(arg) {
+				a.agents = append(a.agents, arg)
 			}
 			args = rest
 			continue

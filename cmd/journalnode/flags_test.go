@@ -77,12 +77,12 @@ func TestAsTyped(t *testing.T) {
 				-Dhadoop.id.str=hdfs -Dhadoop.root.logger=INFO,console -Dhadoop.policy.file=hadoop-policy.xml
 				-Dhadoop.security.logger=INFO,NullAppender org.apache.hadoop.hdfs.qjournal.server.JournalNode`),
 				nodetest.Defines(nodetest.With(nodetest.Loopback(t.TempDir()), "a.key", "1")), []string{"-conf", file(t, "b.key", "2")})
-		}, map[string]string{"a.key": "1", "b.key": "2", "hadoop.id.str": "hdfs"}, nil},
+		}, map[string]string{"a.key": "1", "b.key": "2", "hadoop.id.str": "hdfs"}, []string{"-javaagent:/opt/jmx.jar has no effect"}},
 		{"as java in the hdfs script of 2.7", func(t *testing.T) ([]string, []string) {
 			return []string{"HADOOP_CONF_DIR=" + conf(t, "a.key", "1")}, strings.Fields(`-Dproc_journalnode -Xmx1000m -server
 				-verbose:gc -agentlib:jdwp=transport=dt_socket -cp /etc/hadoop:/opt/hadoop/* -classpath /opt/more
 				-Dhadoop.log.dir=/var/log/hadoop org.apache.hadoop.hdfs.qjournal.server.JournalNode`)
-		}, map[string]string{"a.key": "1", "hadoop.log.dir": "/var/log/hadoop"}, nil},
+		}, map[string]string{"a.key": "1", "hadoop.log.dir": "/var/log/hadoop"}, []string{"-agentlib:jdwp has no effect"}},
 		{"as hdfs journalnode, and an empty variable", func(t *testing.T) ([]string, []string) {
 			return nil, []string{"journalnode", "--config", conf(t, "a.key", "1"), "", "-Da.key=2"}
 		}, map[string]string{"a.key": "2"}, nil},

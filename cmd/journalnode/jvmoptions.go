@@ -41,6 +41,9 @@ func skipJVMOption(arg string, next []string) (rest []string, skipped bool) {
 		slices.ContainsFunc(jvmByPrefixes, func(prefix string) bool { return strings.HasPrefix(arg, prefix) })
 }
 
+// agentOption is an option that loads an agent into a JVM.
+var agentOption = regexp.MustCompile(`^-(javaagent:|agentlib:|agentpath:|Xrun)`)
+
 // maxHeapOption is an option that limits a JVM's heap. Its groups are the number and the unit.
 var maxHeapOption = regexp.MustCompile(`^(?:-Xmx|-XX:MaxHeapSize=)(.*?)([kKmMgGtT]?)$`)
 

@@ -2,6 +2,7 @@ package main
 
 import (
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"gojn/hadooprpc"
@@ -42,5 +43,16 @@ func TestKrb5ConfProperty(t *testing.T) {
 		if got := p.log.Matching("level=WARN", "krb5.conf is ignored", path); len(got) != want {
 			t.Errorf("%q: warnings %q, want %d", path, got, want)
 		}
+	}
+}
+
+// TestJavaAgent: the option of jmx_exporter's agent opens its port, also from the variables of 'hdfs journalnode'.
+func TestJavaAgent(t *testing.T) {
+	address, rules := nodetest.FreePort(t), filepath.Join(t.TempDir(), "rules.yaml")
+	nodetest.WriteFile(t, rules, "lowercaseOutputName: true")
+	launch(t, []string{"HDFS_JOURNALNODE_OPTS=-Xmx1g -javaagent:/not/there/jmx_prometheus_javaagent-0.20.0.jar=" + address + ":" + rules},
+		append([]string{"hdfs", "journalnode"}, nodetest.Defines(nodetest.Loopback(t.TempDir()))...)...).up()
+	if _, page := nodetest.Get(t, "http://"+address+"/metrics"); !strings.Contains(page, "\nhadoop_journalnode_callqueuelength{") {
+		t.Error(page)
 	}
 }

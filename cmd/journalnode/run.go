@@ -30,8 +30,8 @@ the class name are accepted. -Xmx sets a soft memory limit. With any other argum
 // nodeOptions are those of a node with these arguments. It applies what they say of the whole process.
 func nodeOptions(args arguments) daemon.Options {
 	warnings := slices.Concat(args.warnings, useJavaTimeZone(args.conf.System), limitMemory(args.maxHeap, args.conf), useJavaKrb5Conf(args.conf.System))
-	return daemon.Options{Conf: args.conf, Warnings: warnings, OpenFileSystem: fileSystem, CheckFileSystem: nameFileSystem,
-		Version: version, Build: versionText()}
+	return daemon.Options{Conf: args.conf, Warnings: warnings, Agents: args.agents, OpenFileSystem: fileSystem,
+		CheckFileSystem: nameFileSystem, Version: version, Build: versionText()}
 }
 
 // run starts the node and returns after it has stopped.

@@ -221,7 +221,3 @@ func checkTickets(ctx context.Context, s *subject, rules *access.Rules, others *
 		}
 	}
 }
-
-func (c *checker) monitoring(s *subject) {
-	s.okf("nothing ends")
-}

@@ -141,6 +141,7 @@ func (o Options) start(s *hadoopconf.JournalNode, conf *hadoopconf.Configuration
 	d.stopWatching = stopWatching
 	watchers := []func(context.Context){d.watch.Run, d.downloads.run, d.disks.run, d.calls.run,
 		func(ctx context.Context) { d.access.Run(ctx, d.peers.Dialed) }, func(ctx context.Context) { d.warnIfUnreachable(ctx, s, log) }}
+	watchers = append(watchers, o.startExporters(s, pages.Beans, log)...) // after the node's own ports, which they must not take
 	if s.Scrub.Bandwidth > 0 {
 		watchers = append(watchers, func(ctx context.Context) { scrub(ctx, d.node.Journals, s.Scrub, log) })
 	}

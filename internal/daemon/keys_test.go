@@ -64,6 +64,8 @@ var effects = map[string]func(t *testing.T){
 	"hadoop.tmp.dir":                              effectTmpDir,
 
 	"gojn.log.format":                 TestKey_Log,
+	"gojn.jmx.exporter":               TestExporter_Key,
+	"gojn.jmx.exporter.version":       TestExporter_Key,
 	"hadoop.root.logger":              TestKey_Log,
 	"hadoop.log.dir":                  TestKey_Log,
 	"hadoop.log.file":                 TestKey_Log,
@@ -145,7 +147,8 @@ var inAccess func(*testing.T)
 var ownTests = []string{"dfs.journalnode.enable.sync", "dfs.journalnode.sync.", "dfs.edit.log.transfer.",
 	"dfs.http.policy", "dfs.https.", "dfs.client.https.", "hadoop.ssl.", "hadoop.security.", "security.", "hadoop.user.group.", "hadoop.proxyuser.",
 	"hadoop.http.authentication.", "gojn.http.", "gojn.getjournal.", "dfs.cluster.", "dfs.namenode.kerberos.", "dfs.journalnode.ke", "dfs.web.",
-	"hadoop.rpc.protection", "fs.defaultFS", "java.", "gojn.log.", "hadoop.root.logger", "hadoop.log.", "hadoop.http.logs.", "hadoop.jetty."}
+	"hadoop.rpc.protection", "fs.defaultFS", "java.", "gojn.log.", "hadoop.root.logger", "hadoop.log.", "hadoop.http.logs.", "hadoop.jetty.",
+	"gojn.jmx."}
 
 // TestObeyedKeys: each key that the table of configuration keys calls obeyed has an effect on a running node.
 func TestObeyedKeys(t *testing.T) {

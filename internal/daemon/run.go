@@ -21,6 +21,7 @@ type Options struct {
 	// Conf is where the configuration is. It is read again on SIGHUP, and when its files change.
 	Conf     hadoopconf.Options
 	Warnings []string // about the command line, to be logged
+	Agents   []string // the options of a JVM that load one, such as -javaagent:...
 
 	// OpenFileSystem returns the file system that the journals are on.
 	OpenFileSystem func(*slog.Logger) (vfs.FS, error)

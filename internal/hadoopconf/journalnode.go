@@ -45,7 +45,8 @@ type JournalNode struct {
 	HTTPS       HTTPSServer
 	HTTPSClient HTTPSClient
 
-	Log Log
+	Log        Log
+	Monitoring Monitoring
 }
 
 // SocketAddress is a host and a port.
@@ -108,6 +109,7 @@ func (r *reader) journalNode() *JournalNode {
 		HTTPSClient:            r.httpsClient(policy),
 		Security:               r.security(),
 		Log:                    r.log(),
+		Monitoring:             r.monitoring(),
 	}
 	j.SharedEdits = r.sharedEdits(j.Nameservices)
 	j.Authorization = r.authorization()

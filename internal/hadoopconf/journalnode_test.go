@@ -37,6 +37,7 @@ func TestJournalNodeDefaults(t *testing.T) {
 		HTTP: hadoopconf.HTTPServer{Address: addr("0.0.0.0", 8480),
 			IdleTimeout: time.Minute, MaxRequestHeaderSize: 65536, SocketBacklog: 500,
 			FrameOptions: "SAMEORIGIN", ConfFormatFromAccept: true, Metrics: true},
+		Monitoring: hadoopconf.Monitoring{Appender: "console"},
 	}
 	got, warnings, err := hadoopconf.ReadJournalNode(mustLoad(t, hadoopconf.Options{}))
 	if err != nil || len(warnings) != 1 || !strings.Contains(warnings[0].String(), "below /tmp") {
@@ -166,6 +167,9 @@ var samples = map[string]string{
 	"hadoop.http.authentication.cookie.persistent":             "true",
 	"hadoop.security.instrumentation.requires.admin":           "true",
 	"dfs.cluster.administrators":                               "ann",
+
+	"gojn.jmx.exporter":         "9404:/etc/rules.yaml",
+	"gojn.jmx.exporter.version": "0.20.0",
 
 	"gojn.log.format":                 "json",
 	"hadoop.root.logger":              "WARN,DRFA",

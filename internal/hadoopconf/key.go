@@ -67,7 +67,7 @@ type section struct {
 
 // sections are those of the site files, in the order of docs/configuration.md.
 var sections = []*section{journals, copies, rpcPort, httpPort, httpsPort, secureCluster, webAccess, authorization, logKeys,
-	unsupportedKeys, unusedKeys}
+	monitoringKeys, unsupportedKeys, unusedKeys}
 
 // Keys returns the keys of the site files, in the order in which they are documented.
 func Keys() []Key {

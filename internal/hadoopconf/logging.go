@@ -11,7 +11,7 @@ import (
 	"gojn/internal/logging"
 )
 
-var logKeys = &section{title: "Log", intro: "Hadoop's scripts pass the keys `hadoop.root.logger` and `hadoop.log.*` with `-D`. log4j.properties is not read."}
+var logKeys = &section{title: "Log", intro: "Hadoop's scripts pass the keys `hadoop.root.logger` and `hadoop.log.*` with `-D`. log4j.properties is read only to warn of further appenders."}
 
 var (
 	logFormat = newKey(logKeys, Key{Name: "gojn.log.format",

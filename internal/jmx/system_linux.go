@@ -88,3 +88,11 @@ func numbers(line string) []int64 {
 	}
 	return all
 }
+
+// ResidentBytes is how much of the process is in memory, which no bean of Java has.
+func ResidentBytes() (bytes int64, ok bool) {
+	if pages := numbers(readText("/proc/self/statm")); len(pages) > 1 {
+		return pages[1] * int64(os.Getpagesize()), true
+	}
+	return 0, false
+}

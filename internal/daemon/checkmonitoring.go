@@ -1,0 +1,18 @@
+package daemon
+
+import (
+	"net"
+
+	"gojn/internal/jmxexporter"
+)
+
+// monitoring has the warnings of a start about monitoring that ends. The agent of the running node keeps its port.
+func (c *checker) monitoring(s *subject) {
+	c.openExporters(c.settings, nil, true, s.log(), func(e *jmxexporter.Exporter, l net.Listener) {
+		_ = l.Close() // nobody knows its port
+		s.okf("port %d is served as by jmx_exporter, with the rules of %s", e.Port, e.File)
+	})
+	if len(s.findings()) == 0 {
+		s.okf("nothing ends")
+	}
+}

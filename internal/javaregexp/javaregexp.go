@@ -1,0 +1,171 @@
+// Package javaregexp reads the regular expressions and replacements of java.util.regex.
+package javaregexp
+
+import (
+	"errors"
+	"fmt"
+	"regexp"
+	"strings"
+	"time"
+
+	"github.com/dlclark/regexp2/v2"
+)
+
+// matchLimit is how long one expression may take for one text. With look-ahead an engine must backtrack, and clients choose texts.
+const matchLimit = time.Second
+
+// Compile reads an expression of java.util.regex.Pattern. The library has .NET's syntax, in which classes of characters differ.
+// whole: it must match all of a text.
+func Compile(java string, whole bool) (*regexp2.Regexp, error) {
+	t := &translator{rest: java}
+	var out strings.Builder
+	for t.rest != "" && t.err == nil {
+		if t.take("[") {
+			out.WriteString(t.class())
+		} else {
+			text, _ := t.atom()
+			out.WriteString(text)
+		}
+	}
+	if t.err != nil {
+		return nil, t.err
+	}
+	text := out.String()
+	if whole {
+		text = `\A(?:` + text + `)\z`
+	}
+	re, err := regexp2.Compile(text, regexp2.OptionMaintainCaptureOrder())
+	if err == nil {
+		re.MatchTimeout = matchLimit
+	}
+	return re, err
+}
+
+// ascii are the classes that Java has for ASCII alone.
+var ascii = map[string]string{
+	"d": `0-9`, "w": `a-zA-Z_0-9`, "s": ` \t-\r`, "Lower": `a-z`, "Upper": `A-Z`, "ASCII": `\x00-\x7F`, "Alpha": `a-zA-Z`, "Digit": `0-9`,
+	"Alnum": `a-zA-Z0-9`, "Punct": `!-/:-@\[-\x60{-~`, "Graph": `!-~`, "Print": ` -~`, "Blank": ` \t`, "Cntrl": `\x00-\x1F\x7F`,
+	"XDigit": `0-9a-fA-F`, "Space": ` \t-\r`,
+}
+
+// unicodeNames are Java's names for categories of Unicode.
+var unicodeNames = map[string]string{"javaLowerCase": "Ll", "javaUpperCase": "Lu", "javaDigit": "Nd", "javaLetter": "L", "Alphabetic": "L",
+	"Letter": "L", "Lowercase": "Ll", "Uppercase": "Lu"}
+
+var firstAtom = regexp.MustCompile(`(?s)^(?:\\Q(.*?)(?:\\E|$)|\\([pP])(?:\{(\w+)\}|(\w))|\\([dwsDWS])|(\\x[0-9a-fA-F]{2}|\\u[0-9a-fA-F]{4}|\\0[0-7]{1,2}|\\?.))`)
+
+type translator struct {
+	rest string
+	err  error
+}
+
+func (t *translator) take(prefix string) (found bool) {
+	t.rest, found = strings.CutPrefix(t.rest, prefix)
+	return found
+}
+
+// atom translates the next character, escape or quotation. isClass: the text is a class in brackets.
+func (t *translator) atom() (text string, isClass bool) {
+	m := firstAtom.FindStringSubmatch(t.rest)
+	t.rest = t.rest[len(m[0]):]
+	not := ""
+	if m[2] == "P" || m[5] != strings.ToLower(m[5]) {
+		not = "^"
+	}
+	name := m[3] + m[4] + strings.ToLower(m[5])
+	switch known := strings.TrimPrefix(name, "Is"); {
+	case m[6] != "":
+		return m[6], false
+	case name == "":
+		return quote(m[1]), false
+	case ascii[name] != "":
+		return "[" + not + ascii[name] + "]", true
+	case unicodeNames[known] != "":
+		return fmt.Sprintf(`[%s\p{%s}]`, not, unicodeNames[known]), true
+	default:
+		return fmt.Sprintf(`[%s\p{%s}]`, not, known), true
+	}
+}
+
+// quote makes a text mean itself, inside brackets too.
+func quote(text string) string { return strings.ReplaceAll(regexp.QuoteMeta(text), "-", `\-`) }
+
+// class translates what follows a bracket. Java's classes can hold others, and && intersects them; look-ahead does the same.
+func (t *translator) class() string {
+	negated := t.take("^")
+	var all, anyOf []string // each of all must match the character
+	plain := ""
+	endUnion := func() {
+		if plain != "" {
+			anyOf = append(anyOf, "["+plain+"]")
+		}
+		if len(anyOf) > 0 {
+			all = append(all, "(?="+strings.Join(anyOf, "|")+")")
+		}
+		anyOf, plain = nil, ""
+	}
+	for first := true; first || !t.take("]"); first = false {
+		switch {
+		case t.rest == "":
+			t.err = errors.New("a bracket is not closed")
+			return ""
+		case t.take("&&"):
+			endUnion()
+		case t.take("["):
+			anyOf = append(anyOf, t.class())
+		default:
+			if text, isClass := t.atom(); isClass {
+				anyOf = append(anyOf, text)
+			} else if text == "^" || text == "]" {
+				plain += `\` + text
+			} else {
+				plain += text
+			}
+		}
+	}
+	if endUnion(); negated {
+		return `(?:(?!` + strings.Join(all, "") + `)[\s\S])`
+	}
+	return `(?:` + strings.Join(all, "") + `[\s\S])`
+}
+
+// Expand writes a replacement: $1 and ${name} are groups, \ precedes a literal character (Matcher.appendReplacement).
+func Expand(out *strings.Builder, to string, m *regexp2.Match) error {
+	groups := m.Groups()
+	for i := 0; i < len(to); i++ {
+		switch c := to[i]; {
+		case c == '\\' && i+1 < len(to):
+			i++
+			out.WriteByte(to[i])
+		case c == '\\':
+			return errors.New("character to be escaped is missing")
+		case c != '$':
+			out.WriteByte(c)
+		case strings.HasPrefix(to[i:], "${"):
+			name, _, closed := strings.Cut(to[i+2:], "}")
+			group := m.GroupByName(name)
+			if !closed || group == nil {
+				return fmt.Errorf("No group with name {%s}", name) //nolint:staticcheck // Java's words
+			}
+			out.WriteString(group.String())
+			i += len(name) + 2
+		default:
+			digits, n := 0, 0
+			for _, d := range to[i+1:] {
+				if d < '0' || d > '9' || digits > 0 && n*10+int(d-'0') >= len(groups) {
+					break
+				}
+				n, digits = n*10+int(d-'0'), digits+1
+			}
+			if digits == 0 {
+				return errors.New("Illegal group reference: group index is missing") //nolint:staticcheck // as above
+			}
+			if n >= len(groups) {
+				return fmt.Errorf("No group %d", n) //nolint:staticcheck // as above
+			}
+			out.WriteString(groups[n].String())
+			i += digits
+		}
+	}
+	return nil
+}

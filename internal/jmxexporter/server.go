@@ -1,0 +1,220 @@
+package jmxexporter
+
+import (
+	"bytes"
+	"cmp"
+	"crypto/pbkdf2"
+	"crypto/sha1"
+	"crypto/sha256"
+	"crypto/sha512"
+	"crypto/subtle"
+	"crypto/tls"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"hash"
+	"log/slog"
+	"maps"
+	"os"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"go.yaml.in/yaml/v3"
+
+	"gojn/internal/security/ssl"
+)
+
+// unknown takes the keys of a part of httpServer that have no field. Each may be a protection, so none is ignored.
+type unknown map[string]any
+
+func (u unknown) refuse(path string) error {
+	if len(u) == 0 {
+		return nil
+	}
+	return fmt.Errorf("gojn cannot obey %s.%s", path, slices.Min(slices.Collect(maps.Keys(u))))
+}
+
+// serverSection is httpServer. A part that is there and empty still asks for its protection.
+type serverSection struct {
+	Authentication yaml.Node `yaml:"authentication"`
+	SSL            yaml.Node `yaml:"ssl"`
+	Threads        any       `yaml:"threads"` // one scrape runs at a time
+	Metrics        any       `yaml:"metrics"` // its path: all have the metrics
+	Unknown        unknown   `yaml:",inline"`
+}
+
+// parseServer returns the protections of the port; nil for one that it does not have. system are Java's system properties.
+func parseServer(n *yaml.Node, system map[string]string, log *slog.Logger) (l *login, config *tls.Config, err error) {
+	var s serverSection
+	if err := cmp.Or(n.Decode(&s), s.Unknown.refuse("httpServer")); err != nil {
+		return nil, nil, err
+	}
+	if !s.Authentication.IsZero() {
+		if l, err = parseLogin(&s.Authentication); err != nil {
+			return nil, nil, err
+		}
+	}
+	if !s.SSL.IsZero() {
+		config, err = parseTLS(&s.SSL, system, log)
+	}
+	return l, config, err
+}
+
+// secret is a value, or for ${NAME} that of the environment variable.
+func secret(text string) string {
+	if name, ok := strings.CutPrefix(text, "${"); ok && strings.HasSuffix(name, "}") {
+		return os.Getenv(strings.TrimSuffix(name, "}"))
+	}
+	return text
+}
+
+type storeSection struct {
+	Filename string  `yaml:"filename"`
+	Type     string  `yaml:"type"` // the content decides, as in a JVM
+	Password string  `yaml:"password"`
+	Unknown  unknown `yaml:",inline"`
+}
+
+func (s storeSection) store(system map[string]string, property string) ssl.Store {
+	return ssl.Store{Location: cmp.Or(s.Filename, system[property]), Type: "jks", Password: cmp.Or(secret(s.Password), system[property+"Password"])}
+}
+
+func parseTLS(n *yaml.Node, system map[string]string, log *slog.Logger) (*tls.Config, error) {
+	const path = "httpServer.ssl"
+	var s struct {
+		Keys        storeSection `yaml:"keyStore"`
+		Trust       storeSection `yaml:"trustStore"`
+		Mutual      bool         `yaml:"mutualTLS"`
+		Certificate any          `yaml:"certificate"` // its alias
+		Unknown     unknown      `yaml:",inline"`
+	}
+	if err := n.Decode(&s); err != nil {
+		return nil, err
+	}
+	if err := cmp.Or(s.Unknown.refuse(path), s.Keys.Unknown.refuse(path+".keyStore"), s.Trust.Unknown.refuse(path+".trustStore")); err != nil {
+		return nil, err
+	}
+	conf := ssl.ServerConfig{KeyStore: s.Keys.store(system, "javax.net.ssl.keyStore"), NeedClientAuth: s.Mutual,
+		MinVersion: tls.VersionTLS12, ReloadInterval: time.Minute, Surroundings: ssl.Surroundings{Logger: log}}
+	if s.Mutual {
+		conf.TrustStore = s.Trust.store(system, "javax.net.ssl.trustStore")
+	}
+	switch {
+	case conf.KeyStore.Location == "":
+		return nil, errors.New(path + ".keyStore.filename is not set")
+	case s.Mutual && conf.TrustStore.Location == "":
+		return nil, errors.New(path + ".trustStore.filename is not set, which mutualTLS needs")
+	}
+	config, err := ssl.Server(conf)
+	if bad, ok := errors.AsType[*ssl.StoreError](err); ok {
+		return nil, fmt.Errorf("%s: %s: %w", path, bad.Location, err)
+	} else if err != nil {
+		return nil, err
+	}
+	if now, err := config.GetConfigForClient(nil); err != nil || len(now.Certificates) != 1 {
+		return nil, fmt.Errorf("gojn cannot choose a key by %s.certificate.alias, and %s has several", path, conf.KeyStore.Location)
+	}
+	return config, nil
+}
+
+// login is the one user of HTTP's basic authentication.
+type login struct {
+	user    string
+	matches func(password string) bool // may take long
+	// known is the SHA-256 of the password once a client has sent it. From then on a guess costs no time.
+	known atomic.Pointer[[sha256.Size]byte]
+}
+
+// algorithms are those of passwordHash. Those with a default number of iterations are PBKDF2.
+var algorithms = map[string]struct {
+	hash       func() hash.Hash
+	iterations int
+}{
+	"SHA-1": {sha1.New, 0}, "SHA-256": {sha256.New, 0}, "SHA-512": {sha512.New, 0},
+	"PBKDF2WithHmacSHA1": {sha1.New, 1_300_000}, "PBKDF2WithHmacSHA256": {sha256.New, 600_000}, "PBKDF2WithHmacSHA512": {sha512.New, 210_000},
+}
+
+func parseLogin(n *yaml.Node) (*login, error) {
+	const path = "httpServer.authentication"
+	var s struct {
+		Basic struct {
+			User       string  `yaml:"username"`
+			Password   string  `yaml:"password"`
+			Hash       string  `yaml:"passwordHash"`
+			Algorithm  string  `yaml:"algorithm"`
+			Salt       string  `yaml:"salt"`
+			Iterations int     `yaml:"iterations"`
+			KeyLength  any     `yaml:"keyLength"` // passwordHash shows it
+			Unknown    unknown `yaml:",inline"`
+		} `yaml:"basic"`
+		Unknown unknown `yaml:",inline"`
+	}
+	if n.Decode(&s) != nil { // the error may quote a password
+		return nil, fmt.Errorf("line %d: %s needs basic, with username and password or passwordHash", n.Line, path)
+	}
+	b := s.Basic
+	if err := cmp.Or(s.Unknown.refuse(path), b.Unknown.refuse(path+".basic")); err != nil {
+		return nil, err
+	}
+	l := &login{user: secret(b.User)}
+	digits := strings.ReplaceAll(secret(b.Hash), ":", "")
+	algorithm, isHashed := algorithms[b.Algorithm]
+	switch password := secret(b.Password); {
+	case l.user == "":
+		return nil, errors.New(path + ".basic.username is empty")
+	case isHashed:
+	case b.Algorithm != "" && !strings.EqualFold(b.Algorithm, "plaintext"):
+		return nil, fmt.Errorf("gojn cannot obey %s.basic.algorithm %s", path, b.Algorithm)
+	case password == "":
+		return nil, errors.New(path + ".basic.password is empty")
+	default:
+		l.known.Store(new(sha256.Sum256([]byte(password))))
+		return l, nil
+	}
+	size := algorithm.hash().Size()
+	if algorithm.iterations == 0 && digits != "" { // the agent writes a digest as a number
+		digits = strings.Repeat("0", max(2*size-len(digits), 0)) + digits
+	}
+	want, err := hex.DecodeString(digits)
+	if err != nil || len(want) < 16 || b.Salt == "" || b.Iterations < 0 {
+		return nil, errors.New(path + ".basic needs a salt, and a passwordHash of 32 or more hexadecimal digits")
+	}
+	l.matches = func(password string) bool {
+		if algorithm.iterations == 0 {
+			h := algorithm.hash()
+			h.Write([]byte(b.Salt + ":" + password))
+			return subtle.ConstantTimeCompare(h.Sum(nil), want) == 1
+		}
+		want := want[:min(len(want), size)] // each further block costs as much again, and proves no more
+		got, err := pbkdf2.Key(algorithm.hash, password, []byte(b.Salt), cmp.Or(b.Iterations, algorithm.iterations), len(want))
+		return err == nil && subtle.ConstantTimeCompare(got, want) == 1
+	}
+	return l, nil
+}
+
+// admits checks a client's name and password. inTurn runs what may take long.
+func (l *login) admits(user, password string, inTurn func(func())) bool {
+	sum := sha256.Sum256([]byte(password))
+	if l.known.Load() == nil {
+		inTurn(func() {
+			if l.known.Load() == nil && l.matches(password) {
+				l.known.Store(&sum)
+			}
+		})
+	}
+	known := l.known.Load()
+	return known != nil && subtle.ConstantTimeCompare(known[:], sum[:])&subtle.ConstantTimeCompare([]byte(user), []byte(l.user)) == 1
+}
+
+// sameServer reports whether two files have the same httpServer.
+func sameServer(a, b *rules) bool {
+	text := func(r *rules) []byte {
+		var section any
+		_ = r.Server.Decode(&section) // what cannot be decoded differs from what was
+		text, _ := yaml.Marshal(section)
+		return text
+	}
+	return bytes.Equal(text(a), text(b))
+}
