@@ -2,9 +2,11 @@ package daemon
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
+	"gojn/internal/peerwatch"
 	"gojn/jnserver"
 	"gojn/servlet"
 )
@@ -17,14 +19,20 @@ func (d *Daemon) inQuorum() servlet.InQuorum {
 	return nodeInQuorum(d.watch.InQuorum(), d.opener.pending(), d.node.TurnedAway(), time.Now())
 }
 
-// nodeInQuorum is yes if all journals are in the quorum. pending are the disks that the start still waits for.
-func nodeInQuorum(journals []servlet.JournalInQuorum, pending []string, refused jnserver.TurnedAway, now time.Time) servlet.InQuorum {
-	result := servlet.InQuorum{InQuorum: true, Journals: journals}
+// nodeInQuorum is yes if all journals are in the quorum. Beside one that is, a journal that no majority can serve does not count:
+// it would make all nodes look dispensable at once. pending are the disks that the start still waits for.
+func nodeInQuorum(journals []peerwatch.Journal, pending []string, refused jnserver.TurnedAway, now time.Time) servlet.InQuorum {
+	result := servlet.InQuorum{InQuorum: true}
+	serves := slices.ContainsFunc(journals, func(j peerwatch.Journal) bool { return j.InQuorum })
 	var yes, no []string
 	for _, j := range journals {
-		if j.InQuorum {
+		result.Journals = append(result.Journals, j.JournalInQuorum)
+		switch {
+		case j.InQuorum:
 			yes = append(yes, j.JournalID+": "+j.Reason)
-		} else {
+		case j.Unserved && serves:
+			yes = append(yes, j.JournalID+": does not count, as no majority can serve it")
+		default:
 			no = append(no, j.JournalID+": "+j.Reason)
 		}
 	}

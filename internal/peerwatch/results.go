@@ -14,8 +14,15 @@ import (
 	"gojn/storage"
 )
 
+// Journal is whether this node is in the quorum of one journal.
+type Journal struct {
+	servlet.JournalInQuorum
+	// Unserved: it is not, and no majority could serve a writer.
+	Unserved bool
+}
+
 // InQuorum has an entry for each journal, but those of other nodes. What is not known is a no.
-func (w *Watch) InQuorum() (list []servlet.JournalInQuorum) {
+func (w *Watch) InQuorum() (list []Journal) {
 	journals, now := w.journals(), w.cfg.Now()
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -30,10 +37,15 @@ func (w *Watch) InQuorum() (list []servlet.JournalInQuorum) {
 		if !f.elsewhere() || l.node().Unfit != "" {
 			yes, reason := f.inQuorum(l)
 			reason = strings.Join(strings.Fields(reason), " ") // errors may have several lines
-			list = append(list, servlet.JournalInQuorum{JournalID: l.id, InQuorum: yes, Reason: reason})
+			list = append(list, Journal{servlet.JournalInQuorum{JournalID: l.id, InQuorum: yes, Reason: reason}, !yes && f.unserved(l)})
 		}
 	}
 	return list
+}
+
+// unserved is quorum.Unserved, if the answers are recent.
+func (f *findings) unserved(l local) bool {
+	return !f.at.IsZero() && f.err == nil && quorum.Unserved(f.others.Nodes, l.with(f.others))
 }
 
 // inQuorum is quorum.Writer.InQuorum, with the reason in the words of a node that knows its own journal.

@@ -245,6 +245,27 @@ func TestWithoutSegment(t *testing.T) {
 	})
 }
 
+// TestUnserved: a journal counts as one that no majority can serve only while recent answers prove it.
+func TestUnserved(t *testing.T) {
+	inBubble(t, func(s *site) {
+		jt.Must(s.t, s.node.FormatLikePeer("ns1", "", jt.Info)) // it does not vote
+		after := func(d time.Duration, want bool) {
+			s.t.Helper()
+			time.Sleep(d)
+			if got := s.InQuorum()[0]; got.InQuorum || got.Unserved != want {
+				s.t.Errorf("%+v", got)
+			}
+		}
+		after(2*idlePause, false)
+		s.answer(silent)
+		after(2*idlePause, false)
+		s.answer(quorum.Node{Error: "not formatted", Unformatted: true, Writing: quorum.No})
+		after(2*idlePause, true)
+		s.set(func() { s.delay = time.Hour })
+		after(validity, false)
+	})
+}
+
 // TestOthersNotKnown: without a list of the nodes, only an open segment or a journal that never had a writer is a yes.
 func TestOthersNotKnown(t *testing.T) {
 	inBubble(t, func(s *site) {

@@ -19,6 +19,14 @@ func NoWriter(nodes int, answers []Node) Verdict {
 	return Unknown
 }
 
+// Unserved reports whether the answers prove that no majority could serve a writer: too many nodes are not formatted, are broken or
+// do not vote. A silent node proves nothing, as the writer may reach it.
+func Unserved(nodes int, answers []Node) bool {
+	return count(answers, func(n Node) bool {
+		return n.Writing != Yes && (n.Unformatted || n.Unfit != "" || n.Standing == Abstains)
+	}) > nodes-Majority(nodes)
+}
+
 // Writer is what two looks at the nodes prove of their writer. One look proves little: nodes answer at different moments, and during
 // each roll none has a segment open.
 type Writer struct {
@@ -83,9 +91,13 @@ func (w Writer) InQuorum(n Node) (Verdict, string) {
 }
 
 // MayStop reports whether nodes may be stopped. staying has for each of the others whether it is in the quorum. If it has all nodes,
-// it is not known which one goes down, and all must be. Without a writer nobody needs a majority, but the next one must find no node out.
+// it is not known which one goes down, and all must be. Without a writer nobody needs a majority, but the next one must find no node out,
+// unless all are: then there is nothing to wait for.
 func MayStop(nodes int, staying []bool, noWriter bool) bool {
 	in := len(slices.DeleteFunc(slices.Clone(staying), func(in bool) bool { return !in }))
+	if noWriter && in == 0 {
+		return true
+	}
 	allIn := in == len(staying)
 	if len(staying) == nodes {
 		return allIn && (noWriter || in-1 >= Majority(nodes))

@@ -40,6 +40,26 @@ func TestNoWriter(t *testing.T) {
 	}
 }
 
+// TestUnserved: no majority can serve a journal if too many nodes say that they cannot. Silence says nothing.
+func TestUnserved(t *testing.T) {
+	kinds := map[rune]Node{
+		'i': {Standing: Informed, Writing: No}, '-': {Error: "down"}, 'u': {Error: "not formatted", Unformatted: true, Writing: No},
+		'b': {Unfit: "broken"}, 'a': {Standing: Abstains, Writing: No}, 'w': {Unfit: "has refused another NameNode", Writing: Yes},
+	}
+	for letters, want := range map[string]bool{
+		"uuu": true, "bbb": true, "aaa": true, "ubi": true, "uu-": true, "u": true, "ui": true, "uuuii": true,
+		"iii": false, "uii": false, "u--": false, "bi-": false, "bww": false, "uuiii": false, "uu---": false,
+	} {
+		var nodes []Node
+		for _, letter := range letters {
+			nodes = append(nodes, kinds[letter])
+		}
+		if got := Unserved(len(nodes), nodes); got != want {
+			t.Errorf("%s: %t", letters, got)
+		}
+	}
+}
+
 // TestInQuorum: a node with the writer's segment open is in the quorum, unless the answers prove that the writer went on without it.
 func TestInQuorum(t *testing.T) {
 	java := func(n []Node) {
@@ -95,6 +115,7 @@ func TestMayStop(t *testing.T) {
 		{"xyyyn", false, true}, {"yyyyn", false, false}, {"xyynn", false, false},
 		{"y", false, false}, {"x", false, false}, {"xy", false, false}, {"yy", false, false},
 		{"y", true, true}, {"x", true, true}, {"xy", true, true}, {"xyn", true, false}, {"yyn", true, false}, {"xyyyn", true, true},
+		{"xnn", true, true}, {"nnn", true, true}, {"xnn", false, false}, {"nnn", false, false}, {"ynn", true, false},
 	} {
 		var staying []bool
 		for _, letter := range strings.ReplaceAll(c.nodes, "x", "") {
