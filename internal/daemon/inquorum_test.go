@@ -48,9 +48,8 @@ func TestNodeInQuorum(t *testing.T) {
 	}
 }
 
-// withSecondJournal returns three nodes that have a writer of ns1, and clients of their ns2, which is not formatted. prepare gets
-// each edits directory while its node is stopped.
-func withSecondJournal(t *testing.T, prepare func(dir string)) (q *cluster, second []*nodetest.Client) {
+// withSecondJournal returns three nodes that have a writer of ns1, and clients of their ns2, which is not formatted.
+func withSecondJournal(t *testing.T) (q *cluster, second []*nodetest.Client) {
 	q = newTrio(t)
 	for i, keys := range q.keys {
 		const key = "dfs.namenode.shared.edits.dir"
@@ -58,7 +57,6 @@ func withSecondJournal(t *testing.T, prepare func(dir string)) (q *cluster, seco
 		q.nodes[i].end()
 		keys["dfs.nameservices"], keys[key+".ns1"], keys[key+".ns2"] = "ns1,ns2", keys[key], strings.TrimSuffix(keys[key], "ns1")+"ns2"
 		delete(keys, key)
-		prepare(keys["dfs.journalnode.edits.dir"])
 		q.start(i)
 		second = append(second, nodetest.Dial(t, q.nodes[i].addr(), "ns2"))
 	}
@@ -72,7 +70,7 @@ func withSecondJournal(t *testing.T, prepare func(dir string)) (q *cluster, seco
 
 // TestInQuorum_SecondJournal: a journal that is formatted nowhere takes no node out of the quorum. One that the others have does.
 func TestInQuorum_SecondJournal(t *testing.T) {
-	q, second := withSecondJournal(t, func(string) {})
+	q, second := withSecondJournal(t)
 	for _, c := range second {
 		if _, err := c.State(); err == nil {
 			t.Fatal("it has a state")

@@ -24,11 +24,15 @@ clusterDomain: cluster.local
 # How long a deleted pod waits until the NameNodes can spare it. Then it stops in any case.
 maxWaitSeconds: 1800
 
+# Who replaces the pods after a change: RollingUpdate, Kubernetes; OnDelete, you, as the manual shows.
+# "": RollingUpdate before Kubernetes 1.37. From then on it may stop a majority of the pods at once.
+updateStrategy: ""
+
 # The volume of each node. Kubernetes refuses later changes here: enlarge the claims themselves.
 persistence:
   size: 20Gi
   storageClass: "" # "": the cluster's default; "-": none, for volumes made by hand
-  accessMode: ReadWriteOnce
+  accessMode: ReadWriteOnce # ReadWriteOncePod: see "Install" in the manual
 
 kerberos:
   enabled: false

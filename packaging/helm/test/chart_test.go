@@ -44,13 +44,26 @@ func TestDefaults(t *testing.T) {
 		"ready means in the quorum":       o.container().ReadinessProbe.HTTPGet.Path == "/in-quorum",
 		"a bad disk restarts no node":     o.container().LivenessProbe.HTTPGet.Path == "/livez",
 		"one pod is evicted at a time":    budget.MaxUnavailable.String() == "1" && own(budget.Selector.MatchLabels),
-		"an unready pod blocks no drain":  *budget.UnhealthyPodEvictionPolicy == policyv1.AlwaysAllow,
+		"also one that is not ready":      *budget.UnhealthyPodEvictionPolicy == policyv1.IfHealthyBudget,
 		"pods do not share a machine":     apart.TopologyKey == corev1.LabelHostname && own(apart.LabelSelector.MatchLabels),
 		"the set's Service is headless":   headless.Name == o.set.Spec.ServiceName && headless.Spec.ClusterIP == corev1.ClusterIPNone,
 		"it has pods that are not ready":  headless.Spec.PublishNotReadyAddresses && own(headless.Spec.Selector),
 		"claims are of the default class": o.set.Spec.VolumeClaimTemplates[0].Spec.StorageClassName == nil,
 		"no operator is needed":           o.monitor == nil,
 	})
+}
+
+// TestUpdateStrategy: Kubernetes replaces the pods only in versions that do it one at a time, unless the user chooses.
+func TestUpdateStrategy(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct{ kubernetes, values, want string }{
+		{"1.36.8", "", "RollingUpdate"}, {"1.37.0-eks-1", "", "OnDelete"}, {"1.38.1", "updateStrategy: null", "OnDelete"},
+		{"1.36.8", "updateStrategy: OnDelete", "OnDelete"}, {"1.37.0", "updateStrategy: RollingUpdate", "RollingUpdate"},
+	} {
+		if got := renderFor(t, c.kubernetes, c.values).set.Spec.UpdateStrategy.Type; string(got) != c.want {
+			t.Errorf("%+v: %q", c, got)
+		}
+	}
 }
 
 // TestEveryValue: each value reaches the objects, and keys reach the site files as they were written.

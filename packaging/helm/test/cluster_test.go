@@ -29,6 +29,9 @@ type cluster struct {
 	pods    map[string]*pod
 	pending string // a pod for which there is no machine
 	control func() // creates and deletes pods
+
+	unready      bool // no readiness probe succeeds, whatever the nodes do
+	unreadyFirst bool // the controller is that of Kubernetes 1.37
 }
 
 func newCluster(t *testing.T, install *hadoop.Installation) *cluster {
@@ -103,6 +106,17 @@ func (c *cluster) controlSet() {
 		if c.set.Spec.PodManagementPolicy != appsv1.ParallelPodManagement && !c.pods[want.Name].available() {
 			return
 		}
+	}
+	if c.set.Spec.UpdateStrategy.Type == appsv1.OnDeleteStatefulSetStrategyType {
+		return
+	}
+	if c.unreadyFirst && !c.all((*pod).available) { // updateStatefulSetAfterInvariantEstablished
+		for _, p := range pods {
+			if !p.available() && !c.current(p) {
+				p.delete()
+			}
+		}
+		return
 	}
 	for _, p := range slices.Backward(pods) {
 		if !c.current(p) {

@@ -11,8 +11,7 @@ import (
 
 // TestManual: the commands of the manual work with Kubernetes's own control plane, while a writer keeps its quorum.
 func TestManual(t *testing.T) {
-	long(t)
-	needs(t, append([]string{"openssl", "etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler", "kubectl"}, hadoop.KDCTools...)...)
+	needsControlPlane(t)
 	c := isolated(t, hadoop.Hadoop342)
 	if c == nil {
 		return
@@ -60,8 +59,7 @@ func TestManual(t *testing.T) {
 		return "kubectl drain --dry-run=server --delete-emptydir-data --timeout 4s " + c.pods[pod].Spec.NodeName
 	}
 	refused(drain("gojn-0"), "disruption budget")
-	do(`kubectl create --raw '/api/v1/namespaces/hdfs/pods/gojn-2/eviction?dryRun=All' -f - \
-		<<<'{"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": "gojn-2"}}'`)
+	do(evict("gojn-2"))
 	run("rollback")
 	settled(8)
 
@@ -87,7 +85,61 @@ func TestManual(t *testing.T) {
 	holds(t, map[string]bool{"the pods are gone": len(c.pods) == 0})
 	run("install")
 	c.startWriter()
+	delete(left, "replace") // TestReplaceByHand
 	for name, text := range left {
 		holds(t, map[string]bool{"the block " + name + " was run": !strings.Contains(text, "kubectl") && !strings.Contains(text, "helm")})
 	}
+}
+
+// TestReplaceByHand: with Kubernetes's own control plane, pods that are not ready are not evicted together, an installation that
+// named no strategy goes over to OnDelete, and the manual's loop replaces its pods while a writer keeps its quorum.
+func TestReplaceByHand(t *testing.T) {
+	needsControlPlane(t)
+	c := isolated(t, hadoop.Hadoop342)
+	if c == nil {
+		return
+	}
+	blocks := manual(t)
+	do := func(script string) { t.Helper(); must(c.typed("script", script))(t) }
+	c.secure()
+	c.site.Realm = nil // only the certificate is needed
+	c.startControlPlane()
+	nodetest.WriteFile(t, scratch+"/site.yaml", blocks["site.yaml"])
+	chart := "cp -r " + repository + "/packaging .\n"
+	do(chart + "sed -i /updateStrategy/d packaging/helm/gojn/templates/statefulset.yaml\n" + blocks["install"])
+	w := c.startWriter()
+
+	c.unready = true
+	do("kubectl -n hdfs wait pdb gojn --for 'jsonpath={.status.currentHealthy}=0' --timeout 2m")
+	if out, err := c.typed("evict", evict("gojn-0")); err == nil || !strings.Contains(out, "disruption budget") {
+		t.Errorf("a pod that the writer needs may be evicted: %s", out)
+	}
+	c.unready = false
+
+	nodetest.WriteFile(t, scratch+"/site.yaml", blocks["site.yaml"]+quickSync+"updateStrategy: OnDelete")
+	out, _ := c.typed("refused", chart+blocks["upgrade"])
+	_, first, found := strings.Cut(out, "First run: ")
+	if !found {
+		t.Fatal(out)
+	}
+	first, _, _ = strings.Cut(first, "\n")
+	do(first)
+	do(blocks["upgrade"])
+	w.progress()
+	holds(t, map[string]bool{"the upgrade replaces no pod": c.network.pods == 3 && c.all((*pod).available)})
+	do(blocks["replace"])
+	c.until("all pods are new and ready", func() bool { return c.network.pods == 6 && c.all((*pod).available) })
+	do("kubectl -n hdfs wait statefulset gojn --for 'jsonpath={.status.updatedReplicas}=3'")
+	w.verify()
+}
+
+func needsControlPlane(t *testing.T) {
+	long(t)
+	needs(t, append([]string{"openssl", "etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler", "kubectl"}, hadoop.KDCTools...)...)
+}
+
+// evict is a command that succeeds if the pod could be evicted.
+func evict(pod string) string {
+	return `kubectl create --raw '/api/v1/namespaces/hdfs/pods/` + pod + `/eviction?dryRun=All' -f - \
+		<<<'{"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": "` + pod + `"}}'`
 }

@@ -22,7 +22,8 @@ import (
 // imageUser is the user and the group of docker/Dockerfile.
 const imageUser int64 = 8485
 
-// pod does what a kubelet does with a pod's only container, but probes at each step, and restarts nothing.
+// pod does what a kubelet does with a pod's first container, but probes at each step, and restarts nothing. Another one stands for
+// a sidecar that ignores SIGTERM.
 type pod struct {
 	*corev1.Pod
 	c       *cluster
@@ -142,6 +143,9 @@ func (p *pod) step() {
 	switch container := p.Spec.Containers[0]; {
 	case !p.node.Running():
 		if p.ready = false; p.deleted() {
+			if len(p.Spec.Containers) > 1 {
+				p.c.t.Fatalf("%s keeps %s until the end of its grace period", p.Spec.Containers[1].Name, p.Name)
+			}
 			p.kill()
 		}
 	case p.deleted() && time.Now().After(p.graceEnds):
@@ -152,7 +156,7 @@ func (p *pod) step() {
 		check(p.c.t, syscall.Kill(p.node.PID(), syscall.SIGTERM))
 	default:
 		p.started = p.started || p.probe(container.StartupProbe) && p.probe(container.LivenessProbe)
-		p.ready = p.started && p.probe(container.ReadinessProbe)
+		p.ready = p.started && !p.c.unready && p.probe(container.ReadinessProbe)
 	}
 }
 

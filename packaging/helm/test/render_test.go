@@ -34,8 +34,12 @@ func (o *objects) container() *corev1.Container { return &o.set.Spec.Template.Sp
 
 // template renders the chart with the manual's site.yaml and then values, each the text of a file.
 func template(t *testing.T, release string, values ...string) (string, error) {
+	return templateFor(t, "1.27.0", release, values...)
+}
+
+func templateFor(t *testing.T, kubernetes, release string, values ...string) (string, error) {
 	needs(t, "helm")
-	argv := []string{"helm", "template", release, "../gojn", "-n", namespace, "--kube-version", "1.27.0"}
+	argv := []string{"helm", "template", release, "../gojn", "-n", namespace, "--kube-version", kubernetes}
 	for _, text := range append([]string{manual(t)["site.yaml"]}, values...) {
 		file := t.TempDir() + "/values.yaml"
 		nodetest.WriteFile(t, file, text)
@@ -47,6 +51,11 @@ func template(t *testing.T, release string, values ...string) (string, error) {
 func render(t *testing.T, values ...string) *objects {
 	t.Helper()
 	return decode(t, must(template(t, "gojn", values...))(t))
+}
+
+func renderFor(t *testing.T, kubernetes string, values ...string) *objects {
+	t.Helper()
+	return decode(t, must(templateFor(t, kubernetes, "gojn", values...))(t))
 }
 
 func decode(t *testing.T, text string) *objects {

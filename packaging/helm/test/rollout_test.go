@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	corev1 "k8s.io/api/core/v1"
+
 	"gojn/compat-tests/hadoop"
 )
 
@@ -55,6 +57,26 @@ func TestRolloutWithoutGuards(t *testing.T) {
 	c.awaitLostQuorum()
 }
 
+// TestUpgradeOfUnreadyPods: on Kubernetes 1.37 an upgrade leaves the writer its quorum although no pod is ready. A rolling update
+// would delete them all.
+func TestUpgradeOfUnreadyPods(t *testing.T) {
+	long(t)
+	c := isolated(t, hadoop.Hadoop342)
+	if c == nil {
+		return
+	}
+	c.unreadyFirst = true
+	c.apply(renderFor(t, "1.37.0"))
+	w := c.startWriter()
+	c.unready = true
+	c.objects = renderFor(t, "1.37.0", quickSync)
+	w.progress()
+	holds(t, map[string]bool{"no pod is deleted": c.network.pods == 3 && c.all(func(p *pod) bool { return !p.ready && !p.deleted() })})
+	c.objects = renderFor(t, "1.37.0", quickSync, "updateStrategy: RollingUpdate")
+	c.control()
+	holds(t, map[string]bool{"a rolling update deletes all": c.all((*pod).deleted)})
+}
+
 // TestRolloutWithPodAddresses: a writer of 2.7 that names pods in place of their Services fails at its first edit after a pause.
 func TestRolloutWithPodAddresses(t *testing.T) {
 	long(t)
@@ -70,6 +92,24 @@ func TestRolloutWithPodAddresses(t *testing.T) {
 	c.awaitLostQuorum()
 }
 
+// applyRole does with the settings of a role what Stackable's operator does.
+func applyRole(t *testing.T, text string, pod *corev1.PodTemplateSpec) {
+	var role struct {
+		Config struct {
+			Logging struct {
+				Vector *bool `json:"enableVectorAgent"`
+			} `json:"logging"`
+		} `json:"config"`
+		PodOverrides *corev1.PodTemplateSpec `json:"podOverrides"`
+	}
+	vector := pod.Spec.Containers[1]
+	role.PodOverrides = pod
+	decodeStrictly(t, text, &role)
+	if on := role.Config.Logging.Vector; on == nil || *on {
+		pod.Spec.Containers = append(pod.Spec.Containers, vector)
+	}
+}
+
 // TestOtherCharts: with the manual's settings the pods of other charts run, and the hook alone paces their rollout.
 func TestOtherCharts(t *testing.T) {
 	long(t)
@@ -81,7 +121,11 @@ func TestOtherCharts(t *testing.T) {
 				return
 			}
 			o := decode(t, string(must(os.ReadFile("testdata/"+name+".yaml"))(t)))
-			decodeStrictly(t, manual(t)[name], &o.set.Spec.Template)
+			if name == "stackable" {
+				applyRole(t, manual(t)[name], &o.set.Spec.Template)
+			} else {
+				decodeStrictly(t, manual(t)[name], &o.set.Spec.Template)
+			}
 			c.apply(o)
 			w := c.startWriter()
 			o.container().Image += ".1"

@@ -15,6 +15,16 @@
   {{- fail "kerberos.principal cannot have _HOST: a pod's address does not resolve to the name of its Service" -}}
 {{- end -}}
 {{- include "gojn.checkReplicas" . -}}
+{{- include "gojn.checkStrategy" . -}}
+{{- end -}}
+
+{{/* The API server adds rollingUpdate to a set that names no strategy, and refuses it beside OnDelete. Helm 4 cannot remove it. */}}
+{{- define "gojn.checkStrategy" -}}
+{{- $name := include "gojn.name" . -}}
+{{- $installed := lookup "apps/v1" "StatefulSet" .Release.Namespace $name | dig "spec" "updateStrategy" dict -}}
+{{- if and (eq (include "gojn.updateStrategy" .) "OnDelete") (hasKey $installed "rollingUpdate") -}}
+  {{- fail (printf `updateStrategy becomes OnDelete (see docs/kubernetes.md). First run: kubectl -n %s patch statefulset %s -p '{"spec":{"updateStrategy":{"rollingUpdate":null}}}'` .Release.Namespace $name) -}}
+{{- end -}}
 {{- end -}}
 
 {{/* More than two new nodes, or fewer nodes, could be a majority that lacks edits. The annotation counts, as

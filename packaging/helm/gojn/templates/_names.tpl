@@ -46,3 +46,8 @@ namespace: {{ .Release.Namespace | quote }}
 labels:
   {{- include "gojn.labels" . | nindent 2 }}
 {{- end -}}
+
+{{/* From 1.37 on a rolling update deletes all old pods that are not ready at once, and their hooks do not know of each other. */}}
+{{- define "gojn.updateStrategy" -}}
+{{- .Values.updateStrategy | default (semverCompare ">=1.37.0-0" .Capabilities.KubeVersion.Version | ternary "OnDelete" "RollingUpdate") -}}
+{{- end -}}

@@ -5,8 +5,8 @@ metadata:
 spec:
   # One, also of five: hooks that ask at the same time do not know of each other.
   maxUnavailable: 1
-  # A pod that is not ready receives no edits, and must not block a drain.
-  unhealthyPodEvictionPolicy: AlwaysAllow
+  # A pod that is not ready may still be needed, as by another journal. It goes only while all others are ready.
+  unhealthyPodEvictionPolicy: IfHealthyBudget
   selector:
     matchLabels:
       {{- include "gojn.selector" . | nindent 6 }}

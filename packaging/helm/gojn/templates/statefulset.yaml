@@ -13,6 +13,8 @@ spec:
   serviceName: {{ include "gojn.name" . | quote }}
   # A node alone never becomes ready: OrderedReady would not start the second one.
   podManagementPolicy: Parallel
+  updateStrategy:
+    type: {{ include "gojn.updateStrategy" . }}
   selector:
     matchLabels:
       {{- toYaml $selector | nindent 6 }}

@@ -1,4 +1,4 @@
-# What matters to a node in the objects of Stackable's hdfs-operator.
+# What matters to a node in the objects of Stackable's hdfs-operator, with Vector enabled.
 apiVersion: v1
 kind: Service
 metadata: {name: jn}
@@ -41,3 +41,4 @@ spec:
           volumeMounts:
             - {name: data, mountPath: /stackable/data}
             - {name: conf, mountPath: /stackable/mount/config/journalnode}
+        - name: vector
