@@ -13,7 +13,7 @@ var offsetZone = regexp.MustCompile(`^GMT([+-])(\d\d?):?([0-5]\d)?$`)
 
 // shortZones are the most common of java.time.ZoneId.SHORT_IDS.
 var shortZones = map[string]string{"PST": "America/Los_Angeles", "CST": "America/Chicago", "CTT": "Asia/Shanghai", "IST": "Asia/Kolkata",
-	"JST": "Asia/Tokyo", "ECT": "Europe/Paris", "BET": "America/Sao_Paulo", "AET": "Australia/Sydney"}
+	"JST": "Asia/Tokyo", "BET": "America/Sao_Paulo", "AET": "Australia/Sydney"}
 
 func javaZone(id string) (*time.Location, error) {
 	if m := offsetZone.FindStringSubmatch(id); m != nil {

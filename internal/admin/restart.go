@@ -92,6 +92,8 @@ func (s Status) restart(others []NodeStatus) Restart {
 	}
 	r := Restart{Journal: s.Journal, Safe: quorum.MayStop(len(s.Nodes), staying, s.Idle)}
 	switch {
+	case s.Idle && s.InQuorum() == 0: // as one that is not formatted yet: a hook would wait for it in vain
+		r.Safe, r.Reason = true, "there is no writer, and no node could serve one"
 	case len(out) > 0 && !r.Safe:
 		r.Reason = strings.Join(out, "; ")
 	case s.Idle:

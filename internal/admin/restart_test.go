@@ -5,7 +5,7 @@ import "testing"
 // TestSafeToRestart: a writer must keep a majority; without a name every node must be in the quorum.
 func TestSafeToRestart(t *testing.T) {
 	for _, c := range []struct {
-		nodes string // w: writes, i: has no segment open, -: does not answer
+		nodes string // w: writes, i: has no segment open, u: is not formatted, -: does not answer
 		name  string
 		safe  bool
 	}{
@@ -13,12 +13,15 @@ func TestSafeToRestart(t *testing.T) {
 		{"wwww-", "jn1", true}, {"wwww-", "", false}, {"www--", "jn1", false},
 		{"w", "", false}, {"ww", "jn1", false}, {"w--", "jn3", false},
 		{"i", "", true}, {"iiw", "jn1", true}, {"ii-", "jn1", false}, {"i--", "jn1", false},
+		{"uuu", "jn1", true}, {"iuu", "jn1", false}, {"u--", "jn1", false},
 	} {
 		q := working(len(c.nodes))
 		for i, state := range c.nodes {
 			switch n := &q.Nodes[i]; state {
 			case 'i':
 				n.Writing = WritingNo
+			case 'u':
+				n.Writing, n.Formatted = WritingNo, false
 			case '-':
 				*n = Node{Peer: n.Peer, Address: n.Address, Error: "down", Writing: WritingUnknown}
 			}

@@ -60,7 +60,7 @@ func unreachable(ctx context.Context, ports []port, names []string, resolver pee
 			}
 		}
 		if len(keys) > 0 {
-			return fmt.Errorf("%s has only addresses of IPv6, such as %s, and 0.0.0.0 takes only IPv4: set %s to ::", name, found[0], strings.Join(keys, " and "))
+			return fmt.Errorf("%s has only addresses of IPv6, such as %s, and 0.0.0.0 takes only IPv4: set %s to :: for both", name, found[0], strings.Join(keys, " and "))
 		}
 	}
 	return nil

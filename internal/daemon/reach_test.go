@@ -23,8 +23,8 @@ func (namedAddresses) LookupNetIP(_ context.Context, _, name string) (found []ne
 // TestUnreachable: a name with only addresses of IPv6 does not lead to a port on 0.0.0.0.
 func TestUnreachable(t *testing.T) {
 	for _, c := range []struct{ name, rpcHost, want string }{
-		{"2001:db8::1", "", "set dfs.journalnode.rpc-bind-host and dfs.journalnode.http-bind-host to ::"},
-		{"2001:db8::1", "::", "set dfs.journalnode.http-bind-host to ::"},
+		{"2001:db8::1", "", "set dfs.journalnode.rpc-bind-host and dfs.journalnode.http-bind-host to :: for both"},
+		{"2001:db8::1", "::", "set dfs.journalnode.http-bind-host to :: for both"},
 		{"2001:db8::1 192.0.2.1", "", ""},
 		{"", "", ""},
 	} {

@@ -91,13 +91,9 @@ func (w Writer) InQuorum(n Node) (Verdict, string) {
 }
 
 // MayStop reports whether nodes may be stopped. staying has for each of the others whether it is in the quorum. If it has all nodes,
-// it is not known which one goes down, and all must be. Without a writer nobody needs a majority, but the next one must find no node out,
-// unless all are: then there is nothing to wait for.
+// it is not known which one goes down, and all must be. Without a writer nobody needs a majority, but the next one must find no node out.
 func MayStop(nodes int, staying []bool, noWriter bool) bool {
 	in := len(slices.DeleteFunc(slices.Clone(staying), func(in bool) bool { return !in }))
-	if noWriter && in == 0 {
-		return true
-	}
 	allIn := in == len(staying)
 	if len(staying) == nodes {
 		return allIn && (noWriter || in-1 >= Majority(nodes))

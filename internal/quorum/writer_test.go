@@ -115,7 +115,7 @@ func TestMayStop(t *testing.T) {
 		{"xyyyn", false, true}, {"yyyyn", false, false}, {"xyynn", false, false},
 		{"y", false, false}, {"x", false, false}, {"xy", false, false}, {"yy", false, false},
 		{"y", true, true}, {"x", true, true}, {"xy", true, true}, {"xyn", true, false}, {"yyn", true, false}, {"xyyyn", true, true},
-		{"xnn", true, true}, {"nnn", true, true}, {"xnn", false, false}, {"nnn", false, false}, {"ynn", true, false},
+		{"xnn", true, false}, {"ynn", true, false},
 	} {
 		var staying []bool
 		for _, letter := range strings.ReplaceAll(c.nodes, "x", "") {

@@ -8,6 +8,8 @@ import (
 	"strings"
 
 	"github.com/dlclark/regexp2/v2"
+
+	"gojn/internal/javaregexp"
 )
 
 // Mechanism is what happens to principals that no rule turns into a simple name (hadoop.security.auth_to_local.mechanism).
@@ -56,10 +58,10 @@ func ParseRules(text string, mechanism Mechanism, defaultRealm string) (*Rules, 
 				return nil, fmt.Errorf("Invalid rule: %s: the number of components is missing", next.text) //nolint:staticcheck // as above
 			}
 			if m[6] != "" {
-				next.match, err = compile(m[7], true)
+				next.match, err = javaregexp.Compile(m[7], true)
 			}
 			if err == nil && m[8] != "" {
-				next.from, err = compile(m[9], false)
+				next.from, err = javaregexp.Compile(m[9], false)
 			}
 			if err != nil {
 				return nil, fmt.Errorf("Invalid rule: %s: %w", next.text, err) //nolint:staticcheck // as above
@@ -167,7 +169,7 @@ func (r rule) replace(name string) (string, error) {
 	for ; m != nil; m, err = r.from.FindNextMatch(m) {
 		out.WriteString(string(text[last:m.RuneIndex]))
 		last = m.RuneIndex + m.RuneLength
-		if err := expand(&out, r.to, m); err != nil {
+		if err := javaregexp.Expand(&out, r.to, m); err != nil {
 			return "", err
 		}
 		if !r.all {
@@ -175,45 +177,4 @@ func (r rule) replace(name string) (string, error) {
 		}
 	}
 	return out.String() + string(text[last:]), r.tooSlow(err)
-}
-
-// expand writes a replacement: $1 and ${name} are groups, \ precedes a literal character (Matcher.appendReplacement).
-func expand(out *strings.Builder, to string, m *regexp2.Match) error {
-	groups := m.Groups()
-	for i := 0; i < len(to); i++ {
-		switch c := to[i]; {
-		case c == '\\' && i+1 < len(to):
-			i++
-			out.WriteByte(to[i])
-		case c == '\\':
-			return errors.New("character to be escaped is missing")
-		case c != '$':
-			out.WriteByte(c)
-		case strings.HasPrefix(to[i:], "${"):
-			name, _, closed := strings.Cut(to[i+2:], "}")
-			group := m.GroupByName(name)
-			if !closed || group == nil {
-				return fmt.Errorf("No group with name {%s}", name) //nolint:staticcheck // as above
-			}
-			out.WriteString(group.String())
-			i += len(name) + 2
-		default:
-			digits, n := 0, 0
-			for _, d := range to[i+1:] {
-				if d < '0' || d > '9' || digits > 0 && n*10+int(d-'0') >= len(groups) {
-					break
-				}
-				n, digits = n*10+int(d-'0'), digits+1
-			}
-			if digits == 0 {
-				return errors.New("Illegal group reference: group index is missing") //nolint:staticcheck // as above
-			}
-			if n >= len(groups) {
-				return fmt.Errorf("No group %d", n) //nolint:staticcheck // as above
-			}
-			out.WriteString(groups[n].String())
-			i += digits
-		}
-	}
-	return nil
 }
