@@ -6,7 +6,7 @@ SHELL := /bin/bash
 export CGO_ENABLED := 0
 
 VERSION      ?= $(shell ./scripts/version.sh)
-LDFLAGS      := -s -w -X main.version=$(VERSION)
+LDFLAGS      := -s -w -X main.version=$(VERSION) -X main.revision=$(shell ./scripts/version.sh --revision)
 GOLANGCI     := github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.15.0
 GOVULNCHECK  := golang.org/x/vuln/cmd/govulncheck@v1.8.0
 export NFPM  := github.com/goreleaser/nfpm/v2/cmd/nfpm@v2.48.0
@@ -50,7 +50,7 @@ LONG         := long-sim long-judge $(LONG_HADOOP) long-install $(LONG_REST)
 .PHONY: help build run demo clean install package docker-image docker-prepare docker-up docker-down
 .PHONY: test test-unit test-race test-race-short crash sim sim-faults fuzz crash-long
 .PHONY: compat hadoop-tools kill-long hadoop-suites hadoop-suites-ci
-.PHONY: docker-test systemd-test package-test kubernetes-test fresh-machine-test
+.PHONY: docker-test systemd-test package-test switch-test kubernetes-test fresh-machine-test
 .PHONY: fmt vet lint api vuln generate verify-generate tidy-check bench bench-java
 .PHONY: long $(LONG) long-compat long-rest soak
 
@@ -78,12 +78,13 @@ demo: build ## real NameNodes on three nodes, a kill -9 of the active, and a pro
 
 install: $(BIN) ## install the binary, the unit, the manual and the files for Hadoop's scripts (PREFIX=/usr/local, DESTDIR=)
 	./scripts/install.sh '$(DESTDIR)' '$(PREFIX)'
+	@if [ -z '$(DESTDIR)' ] && [ "$$(id -u)" = 0 ] && [ -d /run/systemd/system ]; then '$(PREFIX)/bin/gojn-switch' install; fi
 
 package: build ## deb, rpm and tarball with checksums, into dist/ (1 min; ARCHES='amd64 arm64', VERSION=)
 	./scripts/package.sh '$(VERSION)' '$(LDFLAGS)' $(ARCHES)
 
 docker-image: build ## build the container image, gojn/journalnode (IMAGE=...)
-	@./scripts/docker-image.sh '$(IMAGE)' '$(VERSION)' "$$(git rev-parse HEAD 2>/dev/null || echo unknown)"
+	@./scripts/docker-image.sh '$(IMAGE)' '$(VERSION)' "$$(./scripts/version.sh --revision | grep . || echo unknown)"
 
 docker-prepare: docker-image ## make what docker/compose.yaml needs: the image, one for Java, the jars of Hadoop RELEASE
 	./scripts/docker-jvm.sh
@@ -203,6 +204,9 @@ systemd-test: ## the unit file in a booted Debian (1 min; root; DEBIAN='bullseye
 package-test: ## deb, rpm and tarball of the last commit, installed, upgraded and removed there (3 min; root; DEBIAN=, ARCHES=)
 	ARCHES='$(ARCHES)' ./scripts/package-test.sh $(DEBIAN)
 
+switch-test: hadoop-tools ## the manual's way from Java's service to gojn and back, there, under a NameNode that writes (3 min; root, JDK 17, Maven)
+	./scripts/switch-test.sh
+
 kubernetes-test: ## the Helm chart, and rollouts of real nodes under a writer (1 min; root, JDK 17, Maven)
 	./scripts/kubernetes-test.sh
 
@@ -243,7 +247,7 @@ $(LONG_HADOOP): hadoop-tools
 	@./scripts/long-compat.sh $(@:long-%=%) '$(TESTS)' -timeout $$((90 * $(ROUNDS)))m -parallel $(SIDE_BY_SIDE) -count $(ROUNDS)
 
 long-install: ## each way of installing, from an empty root
-	COMPAT=required $(MAKE) systemd-test package-test fresh-machine-test DEBIAN='bullseye bookworm trixie'
+	COMPAT=required $(MAKE) systemd-test package-test switch-test fresh-machine-test DEBIAN='bullseye bookworm trixie'
 	COMPAT=required COMPAT_LONG=1 $(MAKE) kubernetes-test
 	$(MAKE) vet lint MODULES=packaging/helm/test
 

@@ -21,7 +21,8 @@ put() {
 
 unit=hadoop-hdfs-journalnode.service
 put 755 bin/journalnode <"$binary"
-sed "s|=/usr/bin/journalnode |=$prefix/bin/journalnode |" packaging/systemd/$unit | put 644 lib/systemd/system/$unit
+sed "s|=/usr/bin/journalnode |=$prefix/bin/journalnode |" packaging/systemd/$unit | put 644 share/gojn/$unit
+sed "s|^prefix=/usr\$|prefix=$prefix|" packaging/systemd/gojn-switch | put 755 bin/gojn-switch
 bin/journalnode man | gzip -9n | put 644 share/man/man8/journalnode.8.gz
 bin/journalnode completion bash | put 644 share/bash-completion/completions/journalnode
 bin/journalnode completion fish | put 644 share/fish/vendor_completions.d/journalnode.fish

@@ -10,7 +10,7 @@ if [[ ! $VERSION =~ ^[0-9][0-9A-Za-z.+~]*$ ]]; then
   echo "VERSION is '$VERSION'; a package needs one like 1.2.0 or 1.2.0~rc1" >&2
   exit 2
 fi
-export SOURCE_DATE_EPOCH=${SOURCE_DATE_EPOCH:-$(git log -1 --no-show-signature --format=%ct 2>/dev/null || stat -c %Y go.mod)}
+export SOURCE_DATE_EPOCH=${SOURCE_DATE_EPOCH:-$(git --git-dir=.git log -1 --no-show-signature --format=%ct 2>/dev/null || stat -c %Y go.mod)}
 umask 022
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT

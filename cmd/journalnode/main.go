@@ -5,6 +5,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -133,8 +134,8 @@ func withCommand(app *cli.App, args []string) []string {
 
 func isHelp(arg string) bool { return arg == "--help" || arg == "-h" || arg == "-help" }
 
-// version is set by the linker; see the Makefile.
-var version = "devel"
+// These are set by the linker; see the Makefile. Go itself knows no revision in an archive or a worktree.
+var version, revision = "devel", ""
 
 func printVersion(c *cli.Context) error {
 	_, err := fmt.Fprintln(c.App.Writer, versionText())
@@ -142,14 +143,14 @@ func printVersion(c *cli.Context) error {
 }
 
 func versionText() string {
-	revision := "unknown"
-	if info, ok := debug.ReadBuildInfo(); ok {
+	commit := cmp.Or(revision, "unknown")
+	if info, ok := debug.ReadBuildInfo(); ok && revision == "" {
 		for _, s := range info.Settings {
 			if s.Key == "vcs.revision" {
-				revision = s.Value
+				commit = s.Value
 			}
 		}
 	}
-	return fmt.Sprintf("gojn journalnode %s, revision %s, %s %s/%s%s", version, revision, runtime.Version(), runtime.GOOS,
+	return fmt.Sprintf("gojn journalnode %s, revision %s, %s %s/%s%s", version, commit, runtime.Version(), runtime.GOOS,
 		runtime.GOARCH, buildNote)
 }

@@ -12,13 +12,10 @@ description: |-
   JournalNode for HDFS
   Takes the place of Hadoop's Java JournalNode, with the same configuration,
   ports and files on disk.
-provides: [hadoop-hdfs-journalnode]
-conflicts: [hadoop-hdfs-journalnode]
-replaces: [hadoop-hdfs-journalnode]
+# No relation to Bigtop's package, and no file of it: with one, `dnf upgrade` would stop Java's node on all machines at once.
 
 contents:
-  - {src: usr/bin/journalnode, dst: /usr/bin/}
-  - {src: usr/lib/systemd/system/*, dst: /usr/lib/systemd/system/}
+  - {src: usr/bin/*, dst: /usr/bin/}
   - {src: usr/share/man/man8/*, dst: /usr/share/man/man8/}
   - {src: usr/share/bash-completion/completions/*, dst: /usr/share/bash-completion/completions/}
   - {src: usr/share/fish/vendor_completions.d/*, dst: /usr/share/fish/vendor_completions.d/}
@@ -27,6 +24,7 @@ contents:
   - {src: needrestart.conf, dst: /etc/needrestart/conf.d/gojn.conf, type: config|noreplace, file_info: {mode: 0644}}
 
 scripts:
+  preinstall: preinstall.sh
   postinstall: postinstall.sh
   preremove: preremove.sh
   postremove: postremove.sh
@@ -38,5 +36,3 @@ overrides:
     depends: [passwd]
   rpm:
     depends: [/usr/sbin/useradd]
-    scripts:
-      preinstall: preinstall-rpm.sh
