@@ -37,7 +37,36 @@ shows() { inside systemctl show -P "$1" "$unit"; } # one property of the unit
 pid() { shows MainPID; }
 sysd_state() { echo "$(shows ActiveState) $(shows SubState)"; }
 running_pid() { echo "$(sysd_state) $(pid)"; }
+program() { inside cat "/proc/$(pid)/comm"; }
 log() { inside journalctl --no-pager -o cat -u "$unit"; }
+
+# service_files lists all that the service has below /etc, but for the site's settings.
+service_files() {
+  inside find /etc/systemd /etc/init.d /etc/rc{0..6}.d -path "*$unit*" -printf '%p %y %u %m %l\n' -type f -exec sha256sum {} \; 2>/dev/null | sort
+}
+
+drop_in() { # drop_in </etc or /usr/lib> <name> <line of [Service]>...
+  local dir=$1/systemd/system/$unit.service.d
+  inside mkdir -p "$dir"
+  printf '%s\n' '[Service]' "${@:3}" | inside tee "$dir/$2" >/dev/null
+  inside systemctl daemon-reload
+}
+
+xml() { # xml <key> <value>... prints a site file
+  echo '<configuration>'
+  printf '<property><name>%s</name><value>%s</value></property>\n' "$@"
+  echo '</configuration>'
+}
+
+stand_ins() { # stand_ins <directory> builds those for Bigtop's packages
+  local format stand_in
+  mkdir -p "$1"
+  for format in deb rpm; do
+    for stand_in in hadoop-hdfs $unit; do
+      go run -C packaging/linux/testdata "$NFPM" package --config $stand_in.yaml --packager $format --target "$1/$stand_in.$format"
+    done
+  done
+}
 
 # ask sends a request to a port of the node and prints the answer; the RPC port has one for HTTP, too.
 ask() { # ask <port> <path>
@@ -98,6 +127,7 @@ new_root() {
 
 # boot <release> [option of systemd-nspawn]... starts $work/root and waits until it is up.
 boot() {
+  booted_with=("$@")
   # Our own view of the cgroups, in a group of our own: the machine may have none, or those of version 1.
   # shellcheck disable=SC2016
   unshare -m --propagation private bash -euc '
@@ -125,8 +155,8 @@ boot() {
   echo "Debian $1 is up: $(inside systemctl --version | head -n 1)"
 }
 
-# halt ends what boot started and takes its traces away.
-halt() {
+# power_off ends what boot started.
+power_off() {
   if [ -n "${nspawn:-}" ]; then
     # TERM is an orderly poweroff to nspawn, KILL the end of all that is in it.
     kill -TERM "$nspawn" 2>/dev/null || true
@@ -141,6 +171,13 @@ halt() {
       mount -t cgroup2 cgroup2 /sys/fs/cgroup || exit 0
       [ ! -d "/sys/fs/cgroup/$0" ] || find "/sys/fs/cgroup/$0" -depth -type d -exec rmdir {} + 2>/dev/null' "$name" || true
   fi
+}
+
+restart_machine() { power_off && boot "${booted_with[@]}"; }
+
+# halt also takes its traces away.
+halt() {
+  power_off
   [ -z "${work:-}" ] || rm -rf --one-file-system "$work"
   work=
 }

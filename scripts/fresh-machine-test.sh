@@ -46,10 +46,11 @@ version="gojn journalnode $(as_user scripts/version.sh), revision $(git rev-pars
 serves 'make run'
 as_user 'make clean && make install PREFIX=/opt/gojn DESTDIR="$HOME/staged files"'
 expect "make install builds a binary that knows its version" "$version" as_user '~/"staged files"/opt/gojn/bin/journalnode version'
-expect "its unit names PREFIX alone" "ExecStart=/opt/gojn/bin/journalnode *" as_user 'grep -rh ^ExecStart ~/"staged files"/opt/gojn/lib'
+expect "its unit names PREFIX alone" "ExecStart=/opt/gojn/bin/journalnode *" as_user 'grep -rh ^ExecStart ~/"staged files"/opt/gojn/share/gojn'
 
 readme 'make build'
 readme 'sudo make install'
+expect "it adds the service" "loaded disabled" echo "$(shows LoadState) $(shows UnitFileState)"
 inside mkdir -p /etc/hadoop/conf
 serves 'journalnode --config /etc/hadoop/conf'
 expect "the manual's installation from source" "*$version" as_user "$(block source)"

@@ -1,12 +1,13 @@
 #!/usr/bin/env bash
 # Builds the packages of the last commit. In a booted Debian it installs, upgrades and removes the deb, the rpm and the tarball as
-# docs/install.md says, also in place of a stand-in for Bigtop's package, and walks docs/hadoop-scripts.md with the deb's files.
+# docs/install.md says, also beside a stand-in for Bigtop's package, and walks docs/hadoop-scripts.md with the deb's files.
 # Arguments: Debian releases. `make package-test` runs it.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 . scripts/booted-debian.sh
 
 new=9999.0.0 # the version to upgrade to
+released=4046bf5d9802e8c05c119afd55f54b30796edcd2 # its packages have the unit below /usr
 packages=$scratch/packages
 
 manual_is_tested() {
@@ -19,8 +20,7 @@ manual_is_tested() {
 }
 
 build() {
-  local format stand_in
-  mkdir -p "$packages/bigtop"
+  mkdir -p "$packages"
   git clone -q . "$scratch/one"
   block package | (cd "$scratch/one" && bash -eu)
   mv "$scratch/one/dist" "$packages/old"
@@ -32,11 +32,15 @@ build() {
   git -C "$scratch/one" tag "v$new"
   make -C "$scratch/one" package ARCHES=amd64
   mv "$scratch/one/dist" "$packages/new"
-  for format in deb rpm; do
-    for stand_in in hadoop-hdfs $unit; do
-      go run -C packaging/linux/testdata "$NFPM" package --config $stand_in.yaml --packager $format --target "$packages/bigtop/$stand_in.$format"
-    done
-  done
+  stand_ins "$packages/bigtop"
+  git -C "$scratch/one" checkout -q $released
+  make -C "$scratch/one" package ARCHES=amd64 VERSION=0.0.0
+  mv "$scratch/one/dist" "$packages/released"
+
+  mkdir "$scratch/archive"
+  git archive HEAD | tar -x -C "$scratch/archive"
+  make -C "$scratch/archive" package ARCHES=amd64
+  expect "an archive knows its version and commit" "gojn journalnode $old, revision $(git rev-parse HEAD), *" "$scratch/archive/bin/journalnode" version
 }
 
 contents() {
@@ -45,8 +49,8 @@ contents() {
     deb=$(echo "$packages"/old/*_"$arch".deb)
     dpkg-deb -x "$deb" "$scratch/$arch"
     expect "$arch: the binary" "*GOARCH=$arch*vcs.revision=$(git rev-parse HEAD)*" go version -m "$scratch/$arch/usr/bin/journalnode"
-    for field in Provides Conflicts Replaces; do
-      expect "$arch: $field" $unit dpkg-deb --field "$deb" $field
+    for field in Provides Conflicts Replaces Breaks; do
+      expect "$arch: no $field" "" dpkg-deb --field "$deb" $field
     done
     for module in $(go version -m "$scratch/$arch/usr/bin/journalnode" | awk '$1 == "dep" {print $2}'); do
       grep -qF "==== $module " "$scratch/$arch/usr/share/doc/gojn/copyright" || fail "$arch: no licence of $module"
@@ -61,7 +65,6 @@ running_version() { inside "/proc/$(pid)/exe" version; }
 
 installs() {
   steps "$format" /mnt/old
-  [ "$format" != tarball ] || steps user
   expect "$format: it knows its version" "gojn journalnode $old, *" inside journalnode version
   expect "so does what Hadoop's scripts run" "gojn journalnode $old, *" files -name java -exec {} version \;
   expect "only root may change its files" "root:root 644 f root:root 755 d root:root 755 f" modes
@@ -72,7 +75,7 @@ installs() {
   inside chown -R hdfs:hadoop /data/1/journal
   steps start
   expect "it serves a journal of the first release" "1 journal*: cut*" shows StatusText
-  expect "as its user" "hdfs hadoop" inside stat -c '%U %G' "/proc/$(pid)"
+  expect "as its user" "hdfs hdfs" inside stat -c '%U %G' "/proc/$(pid)"
 }
 
 changes_to() { # changes_to <directory> <its version> <the version that runs>
@@ -104,61 +107,115 @@ is_removed() {
   expect "the edits and site files are as they were" "$(grep -v in_use.lock <<<"$before")" grep -v in_use.lock <(data)
 }
 
-start_bigtop() {
-  if [ "$format" = deb ]; then inside dpkg -i /mnt/bigtop/$unit.deb; else inside rpm -i /mnt/bigtop/$unit.rpm; fi
+add() { if [ "$format" = deb ]; then inside dpkg -i "/mnt/bigtop/$1.deb"; else inside rpm -i "/mnt/bigtop/$1.rpm"; fi; }
+node() { echo "$(program) $(shows UnitFileState)"; }
+
+# from_release upgrades a running node of release 4046bf5, and goes back to that.
+from_release() {
+  local before
+  if [ "$format" = tarball ]; then
+    block tarball | grep -v gojn-switch | inside bash -euc 'cd /mnt/released; . /dev/stdin; systemctl daemon-reload'
+  else
+    steps "$format" /mnt/released
+  fi
+  steps start
+  before=$(pid)
+  steps "$format" /mnt/old
+  expect "$format: the release's node runs through the upgrade" "active running $before" running_pid
+  expect "with the new unit" "*journalnode reload*" shows ExecReload
+  expect "which reloads it" "" sysd reload $unit
+  restart_machine
+  await "and starts at boot" "gojn journalnode $old, *" running_version
+  if [ "$format" != tarball ]; then
+    before=$(pid)
+    steps "$format" /mnt/released
+    expect "it runs through the downgrade" "active running $before" running_pid
+    expect "with the release's unit" "*/lib/systemd/system/$unit.service" shows FragmentPath
+    restart_machine
+    await "which starts at boot" "gojn journalnode 0.0.0, *" running_version
+  fi
+  is_removed
+}
+
+# manager <directory> <argument>... runs apt-get or dnf with a repository of the packages in that directory alone.
+manager() {
+  inside sh -c "rm -rf /srv/repo /var/cache/dnf && mkdir /srv/repo && cp $1/*.$format /srv/repo"
+  if [ "$format" = rpm ]; then
+    inside createrepo_c -q /srv/repo
+    inside dnf -y --releasever 1 --repofrompath local,/srv/repo --repo local --nogpgcheck "${@:2}"
+  else
+    local only=(-o Dir::Etc::SourceList=/srv/repo/sources.list -o Dir::Etc::SourceParts=- -o Dir::State::Lists=/srv/repo/lists)
+    inside sh -c 'cd /srv/repo && mkdir -p lists/partial && apt-ftparchive packages . >Packages &&
+      echo "deb [trusted=yes] file:/srv/repo ./" >sources.list'
+    inside apt-get -qq "${only[@]}" update
+    inside env DEBIAN_FRONTEND=noninteractive apt-get -y "${only[@]}" "${@:2}"
+  fi
+}
+
+beside_bigtop() {
+  local before javas upgrade=upgrade
+  [ "$format" = rpm ] || upgrade=dist-upgrade
+  add $unit
   inside systemctl daemon-reload
   inside systemctl enable --now $unit
-  expect "Bigtop's node runs" sleep inside cat "/proc/$(pid)/comm"
-}
-
-takes_over() {
-  steps "$format" /mnt/old
-  steps start
-  expect "$1" "gojn journalnode $old, *" running_version
-  steps "remove-$format"
-}
-
-replaces_bigtop() {
-  local before
-  start_bigtop
-  steps "bigtop-$format"
-  takes_over "gojn runs in its place"
-  start_bigtop
+  before=$(pid) javas=$(service_files)
   if [ "$format" = rpm ]; then
-    before=$(pid)
-    expect "the rpm does not replace a running node" "*Stop it first*" steps rpm /mnt/old
-    expect "which goes on" "active running $before" running_pid
-    inside systemctl stop $unit
+    expect "control: dnf would replace Bigtop's package by the release" "*replacing*$unit*" manager /mnt/released upgrade --assumeno
+  else
+    expect "control: apt would remove Bigtop's package for the release" "*Remv $unit*" manager /mnt/released install --simulate gojn
   fi
-  takes_over "also if the package manager removes Bigtop's package"
-  expect "which is gone" not-found shows LoadState
+  manager /mnt/old $upgrade
+  expect "$format: an upgrade of the machine does not bring gojn" "" inside sh -c 'command -v journalnode'
+  manager /mnt/old install gojn
+  manager /mnt/new $upgrade
+  expect "gojn is installed and upgraded from a repository" "gojn journalnode $new, *" inside journalnode version
+  expect "Java's node runs on" "active running $before $javas" echo "$(running_pid) $(service_files)"
+  steps "remove-$format"
+  expect "also if gojn is removed" "active running $before $javas" echo "$(running_pid) $(service_files)"
+
+  steps "$format" /mnt/old
+  inside gojn-switch to-gojn
+  before=$(pid)
+  steps "$format" /mnt/new
+  expect "after the switch, gojn runs through an upgrade" "$before journalnode enabled" echo "$(pid) $(node)"
+  steps "remove-$format"
+  expect "removed, it gives the service back" "sleep enabled $javas" echo "$(node) $(service_files)"
+
+  steps "$format" /mnt/old
+  inside gojn-switch to-gojn
+  steps "bigtop-$format"
+  expect "Bigtop's package is removed" "" inside find /usr/lib/systemd /lib/systemd -name "$unit*"
+  expect "and gojn runs" "journalnode enabled" node
+  restart_machine
+  await "also after a reboot" "journalnode enabled" node
+  steps "remove-$format"
+  expect "then nothing is left of the service" not-found shows LoadState
 }
 
 spares_site_unit() {
   local before
   inside tee /etc/systemd/system/$unit.service <packaging/linux/testdata/java.service >/dev/null
   inside systemctl daemon-reload
-  inside systemctl start $unit
-  before=$(pid)
-  expect "a site's own unit is named" "*/etc/systemd/system/$unit.service hides*" steps "$format" /mnt/old
-  steps "remove-$format"
-  expect "and its node left alone" "active running $before" running_pid
+  inside systemctl enable --now $unit
+  before="$(running_pid) $(service_files)"
+  expect "a site's own unit is named" "*$unit.service exists and stays*" steps "$format" /mnt/old
+  expect "and left alone" "$before" echo "$(running_pid) $(service_files)"
+  if [ "$format" = tarball ]; then steps remove-files; else steps "remove-$format"; fi
+  expect "also by the removal" "$before" echo "$(running_pid) $(service_files)"
 }
 
 walk() { # walk <format> [Debian package]...
   format=$1
   new_root "$release" "${@:2}"
   boot "$release" --bind-ro="$packages:/mnt"
-  [ "$format" != rpm ] || inside rpm -i /mnt/bigtop/hadoop-hdfs.rpm
+  [ "$format" = tarball ] || add hadoop-hdfs
   installs
   changes_to /mnt/new $new "$old"
   changes_to /mnt/old "$old" $new
   is_removed
-  if [ "$format" != tarball ]; then
-    [ "$format" != deb ] || inside dpkg -i /mnt/bigtop/hadoop-hdfs.deb
-    replaces_bigtop
-    spares_site_unit
-  fi
+  from_release
+  [ "$format" = tarball ] || beside_bigtop
+  spares_site_unit
   halt
 }
 
@@ -204,8 +261,8 @@ manual_is_tested
 build
 contents
 for release in "$@"; do
-  walk deb needrestart
-  walk rpm rpm
+  walk deb needrestart apt-utils
+  walk rpm rpm dnf createrepo-c
   walk tarball
   walk_hadoop_scripts
 done

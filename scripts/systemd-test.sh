@@ -1,29 +1,22 @@
 #!/usr/bin/env bash
 # Boots a Debian, installs the JournalNode as docs/install.md says, and looks at what systemd makes of it: ready, stopped, killed,
-# badly configured, hung. Arguments: Debian releases, by default bookworm.
+# badly configured, hung. Then it switches between a stand-in for Java's service and gojn.
+# Arguments: Debian releases, by default bookworm.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 . scripts/booted-debian.sh
 
-site_xml() { # site_xml <key> <value> ...: the node's hdfs-site.xml
-  {
-    echo '<configuration>'
-    while [ $# -gt 1 ]; do
-      echo "<property><name>$1</name><value>$2</value></property>"
-      shift 2
-    done
-    echo '</configuration>'
-  } | inside tee /etc/hadoop/conf/hdfs-site.xml >/dev/null
-}
+site_xml() { xml "$@" | inside tee /etc/hadoop/conf/hdfs-site.xml >/dev/null; }
 
 comes_up() {
-  steps user
+  inside gojn-switch install
   steps configure
   steps start
   expect "it is active" "active running" sysd_state
   expect "the status has addresses" "*no journals yet; RPC 0.0.0.0:8485, HTTP 0.0.0.0:8480" shows StatusText
   expect "the status shows them" "*Status: \"no journals yet; RPC*" sysd status --no-pager "$unit"
-  expect "it is the user's process" "hdfs hadoop" inside stat -c '%U %G' "/proc/$(pid)"
+  expect "it is the user's process" "hdfs hdfs" inside stat -c '%U %G' "/proc/$(pid)"
+  expect "in the group hadoop, too" "*[[:space:]]$(inside getent group hadoop | cut -d: -f3) *" inside grep ^Groups "/proc/$(pid)/status"
   expect "it has no capabilities" "0000000000000000" inside awk '/^CapBnd/ {print $2}' "/proc/$(pid)/status"
   if may_raise_limits; then
     expect "its descriptors" "131072" inside awk '/Max open files/ {print $5}' "/proc/$(pid)/limits"
@@ -41,7 +34,7 @@ stops() {
   local before
   before=$(pid)
   inside systemctl reload "$unit"
-  await "reload reads the access lists again" "*SIGHUP: access lists*up to date*" log
+  await "reload reads the access lists again" "*access lists*up to date*" log
   expect "in the same process" "active running $before" running_pid
   inside systemctl stop "$unit"
   expect "stopped, and well" "inactive success 143" state_result
@@ -51,6 +44,24 @@ stops() {
   expect "it was not restarted" 0 shows NRestarts
 }
 state_result() { echo "$(shows ActiveState) $(shows Result) $(shows ExecMainStatus)"; }
+
+reloads() {
+  local conf=/etc/hadoop/conf before
+  xml hadoop.security.authorization true | inside tee $conf/core-site.xml >/dev/null
+  xml security.qjournal.service.protocol.acl hdfs | inside tee $conf/hadoop-policy.xml >/dev/null
+  inside chown root:hdfs $conf/core-site.xml
+  inside chown root:hadoop $conf/hadoop-policy.xml
+  inside chmod 640 $conf/{core-site,hadoop-policy}.xml
+  expect "it reads files of both its groups" "" sysd start $unit
+  before=$(pid)
+  expect "a good list is reloaded" "" sysd reload $unit
+  echo '<configuration' | inside tee $conf/hadoop-policy.xml >/dev/null
+  expect "reload fails if the node refuses the list" "*failed*" sysd reload $unit
+  await "the log says why" "*not reloaded: *hadoop-policy.xml*" log
+  expect "and the node goes on" "active running $before" running_pid
+  inside rm $conf/{core-site,hadoop-policy}.xml
+  inside systemctl stop $unit
+}
 
 # waits_for_journals: a journal whose segment does not open (a pipe without a writer) keeps it from being ready for a while,
 # not from serving.
@@ -118,7 +129,7 @@ hardened() { # the documented drop-in, then a watchdog that is short enough to s
   expect "it starts with a read-only file system" "active running" sysd_state
   site_xml dfs.journalnode.edits.dir /data/1/journal/below
   inside systemctl restart "$unit"
-  expect "where it makes its directory" "hdfs hadoop" inside stat -c '%U %G' /data/1/journal/below
+  expect "where it makes its directory" "hdfs hdfs" inside stat -c '%U %G' /data/1/journal/below
   inside mkdir -p "/etc/systemd/system/$unit.service.d"
   printf '[Service]\nWatchdogSec=3\n' | inside tee "/etc/systemd/system/$unit.service.d/zz-watchdog.conf" >/dev/null
   inside systemctl daemon-reload
@@ -163,6 +174,149 @@ goes() {
   expect "the edits stay" "/data/1/journal/below" inside ls -d /data/1/journal/below
 }
 
+etc_unit=/etc/systemd/system/$unit.service
+switch() { inside gojn-switch "$@" 2>&1 && echo "code 0" || echo "code $?"; }
+node() { echo "$(program) $(shows UnitFileState)"; }
+
+# as_219 leaves out of the unit what systemd 219 ignores, as far as the start depends on it.
+as_219() {
+  inside rm -r /var/lib/$unit
+  inside sed -i -e /^StateDirectory/d -e 's/@system-service //' $etc_unit
+  inside systemctl daemon-reload
+  expect "it starts without StateDirectory and @system-service" "" sysd start $unit
+  expect "and reloads" "" sysd reload $unit
+  expect "and passes the check" "*code 0" switch check
+  expect "an upgrade keeps an edited unit" "*was edited and stays*" switch install
+  inside systemctl stop $unit
+  inside cp /usr/local/share/gojn/$unit.service $etc_unit
+  inside systemctl daemon-reload
+}
+
+# sites_own makes the service Java's, by a site's unit with drop-ins of which each would break gojn.
+sites_own() {
+  inside gojn-switch uninstall
+  inside rm -rf $etc_unit.d /etc/default/$unit
+  site_xml dfs.journalnode.edits.dir /data/1/journal/below
+  inside tee $etc_unit <packaging/linux/testdata/java.service >/dev/null
+  drop_in /etc java.conf ExecStart= 'ExecStart=/bin/sleep 3601'
+  drop_in /usr/lib vendor.conf Type=simple User=nobody
+  inside chmod 600 $etc_unit.d/java.conf
+  inside systemctl enable --now $unit
+  javas=$(service_files)
+}
+is_javas() { expect "$1" "sleep enabled $javas" echo "$(node) $(service_files)"; }
+is_gojns() { expect "$1" "journalnode enabled hdfs" echo "$(node) $(shows User)"; }
+
+switches() {
+  local before
+  before=$(pid)
+  expect "an installation leaves a site's unit" "*stays as it is*code 0" switch install
+  inside chown root /data/1/journal/below
+  expect "the check runs as the service's user" "*failed *directory*nothing was changed*code 1" switch to-gojn
+  inside chown hdfs /data/1/journal/below
+  echo 'JOURNALNODE_ARGS=-D dfs.journalnode.rpc-address=127.0.0.1:eight' | inside tee /etc/default/$unit >/dev/null
+  expect "and with its options" "*failed *rpc-address*code 1" switch to-gojn
+  expect "Java's node was not touched" "active running $before" running_pid
+  expect "if gojn does not start" "*gojn does not start*rpc-address*code 1" switch to-gojn --no-check
+  is_javas "Java's service is back"
+  inside rm /etc/default/$unit
+
+  inside systemd-run --quiet --unit jvm --setenv HADOOP_CONF_DIR=/opt/conf sh -c 'sleep 3600; :' -Dproc_journalnode -Djava.security.krb5.conf=/opt/krb5.conf
+  await "the check compares with Java's process" "*failed *reads /opt/conf*warning *krb5.conf=/opt/krb5.conf*code 1" switch check
+  inside systemctl stop jvm
+  expect "no check leaves a unit" "" inside find /run -maxdepth 3 -name 'gojn-check*'
+
+  expect "it switches" "*ok *saved*java.conf*gojn runs*code 0" switch to-gojn
+  is_gojns "to gojn, without Java's drop-ins"
+  before=$(pid)
+  expect "a second switch" "*already*code 0" switch to-gojn
+  expect "does nothing" "active running $before" running_pid
+  restart_machine
+  await "after a reboot it is gojn" "journalnode enabled" node
+  drop_in /etc gojn.conf WatchdogSec=30
+  expect "it switches back" "*code 0" switch to-java
+  is_javas "to what was there"
+  expect "a second switch back does nothing" "*nothing to do*code 0" switch to-java
+  inside gojn-switch to-gojn --no-check
+  expect "gojn's drop-ins come back with it" 30s shows WatchdogUSec
+  inside gojn-switch to-java
+  is_javas "and go with it"
+}
+
+# killed <n> <argument>... kills gojn-switch before its nth change, and fails if it has ended before.
+killed() {
+  inside sh -c "echo $1 >/run/left"
+  ! inside env PATH=/opt/killers:/usr/local/bin:/usr/bin:/bin setsid --fork --wait gojn-switch "${@:2}" >/dev/null 2>&1
+}
+
+interrupted() {
+  local n=0 tool more=true
+  inside mkdir /opt/killers
+  for tool in cp mv rm ln systemctl; do
+    inside install /dev/stdin /opt/killers/$tool < <(cat <<'END'
+#!/bin/sh
+case $1 in show | is-enabled | reset-failed) ;; *)
+  read -r left </run/left
+  echo $((left - 1)) >/run/left
+  [ "$left" != 1 ] || kill -KILL 0 ;;
+esac
+PATH=/usr/bin:/bin exec "${0##*/}" "$@"
+END
+    )
+  done
+  while $more; do
+    n=$((n + 1)) more=false
+    if killed $n to-gojn --no-check; then more=true; fi
+    inside gojn-switch to-java >/dev/null
+    is_javas "killed at change $n, a switch is taken back"
+    killed $n to-gojn --no-check || true
+    inside gojn-switch to-gojn --no-check >/dev/null
+    is_gojns "or completed"
+    if killed $n to-java; then more=true; fi
+    inside gojn-switch to-java >/dev/null
+    is_javas "and so is the way back"
+    [ $n -lt 50 ] || { fail "gojn-switch never ends well" && break; }
+  done
+  [ $n -gt 10 ] || fail "gojn-switch was killed only $n times"
+}
+
+keeps_state() {
+  inside systemctl disable --now $unit
+  javas=$(service_files)
+  inside gojn-switch to-gojn --no-check
+  expect "a stopped and disabled service stays so" "inactive dead disabled" echo "$(sysd_state) $(shows UnitFileState)"
+  inside gojn-switch to-java
+  expect "also on the way back" "inactive dead $javas" echo "$(sysd_state) $(service_files)"
+  inside rm -r $etc_unit $etc_unit.d /usr/lib/systemd/system/$unit.service.d
+  inside systemctl mask $unit
+  inside gojn-switch install
+  expect "a masked one is refused" "*is masked*code 1" switch to-gojn
+  expect "and stays masked" masked shows LoadState
+  inside systemctl unmask $unit
+}
+
+init_script() {
+  inside install /dev/stdin /etc/init.d/$unit < <(cat packaging/linux/testdata/init)
+  inside update-rc.d $unit defaults
+  inside systemctl daemon-reload
+  inside /etc/init.d/$unit start # behind systemd's back
+  javas=$(service_files)
+  expect "an installation leaves an init script" "*stays as it is*" switch install
+  inside gojn-switch to-gojn
+  is_gojns "gojn takes its place"
+  expect "its node is stopped" "" inside pidof sleep
+  restart_machine
+  await "also after a reboot" "journalnode enabled" node
+  expect "which does not start Java's" "" inside pidof sleep
+  inside gojn-switch to-java
+  expect "the script runs again" "active running $javas" echo "$(sysd_state) $(service_files)"
+  inside gojn-switch to-gojn
+  inside rm /etc/init.d/$unit
+  inside update-rc.d $unit remove
+  expect "without Java's service there is no way back" "*install its package first*code 1" switch to-java
+  is_gojns "and gojn goes on"
+}
+
 make build
 for release in "${@:-bookworm}"; do
   new_root "$release"
@@ -171,12 +325,19 @@ for release in "${@:-bookworm}"; do
   if boot "$release"; then
     comes_up
     stops
+    reloads
+    as_219
     waits_for_journals
     restarts
     refuses
     hardened
     secure
     [ "$failed" = 0 ] || log | tail -n 60
+    sites_own
+    switches
+    interrupted
+    keeps_state
+    init_script
     goes
   fi
   halt

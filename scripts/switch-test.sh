@@ -1,0 +1,112 @@
+#!/usr/bin/env bash
+# Types the manual's commands from Java's service to gojn and back, in a booted Debian with three of Java's JournalNodes and a
+# NameNode that writes all the while. The service is the node on 127.0.0.1. Java is this machine's.
+set -euo pipefail
+cd "$(dirname "$0")/.."
+. scripts/booted-debian.sh
+
+patience=300 # JVMs start slowly
+web=http://127.0.0.1:9870/webhdfs/v1
+
+configure() { # configure <directory> <key> <value>...
+  inside mkdir -p "$1"
+  xml fs.defaultFS hdfs://127.0.0.1:8020 | inside tee "$1/core-site.xml" >/dev/null
+  xml "${@:2}" | inside tee "$1/hdfs-site.xml" >/dev/null
+}
+
+daemon() { inside systemd-run --quiet --collect --unit "$1" --uid hdfs --setenv HADOOP_CONF_DIR="/etc/hadoop/$1" hdfs "$2"; }
+listing() { in_net curl -sf --noproxy '*' -m 60 "$web/?op=LISTSTATUS&user.name=hdfs"; }
+
+start_cluster() {
+  local n conf journal='qjournal://127.0.0.1:8485;127.0.0.2:8485;127.0.0.3:8485/ns1'
+  printf '127.0.0.1 localhost %s\n' "$(inside hostname)" | inside tee /etc/hosts >/dev/null
+  inside sh -c 'groupadd hadoop && useradd --system --user-group --groups hadoop hdfs && install -d -o hdfs /data /data/1 /data/2 /data/3'
+  inside dpkg -i /mnt/bigtop/hadoop-hdfs.deb /mnt/bigtop/$unit.deb
+  for n in 1 2 3; do
+    [ $n = 1 ] && conf=conf || conf=jn$n
+    configure /etc/hadoop/$conf dfs.namenode.shared.edits.dir "$journal" dfs.journalnode.edits.dir /data/$n \
+      dfs.journalnode.rpc-address 127.0.0.$n:8485 dfs.journalnode.http-address 127.0.0.$n:8480
+    [ $n = 1 ] || daemon jn$n journalnode
+  done
+  drop_in /etc java.conf User=hdfs ExecStart= 'ExecStart=/usr/bin/hdfs journalnode'
+  inside systemctl enable --now $unit
+  for n in 1 2 3; do await "Java's node $n is up" "*Hadoop IPC port*" in_net curl -s --noproxy '*' -m 10 127.0.0.$n:8485; done
+  # The JournalNodes alone have the edits.
+  configure /etc/hadoop/nn dfs.namenode.edits.dir "$journal" dfs.namenode.name.dir /data/name dfs.namenode.http-address 127.0.0.1:9870 \
+    dfs.permissions.superusergroup root
+  inside runuser -u hdfs -- env HADOOP_CONF_DIR=/etc/hadoop/nn hdfs namenode -format -force >"$scratch/format" 2>&1 ||
+    { tail -n 20 "$scratch/format" && exit 1; }
+  daemon nn namenode
+  await "the NameNode is up" "*FileStatuses*" listing
+}
+
+write() { # until the file "writing" is gone
+  local n=0
+  while [ -e "$scratch/writing" ]; do
+    n=$((n + 1))
+    if in_net curl -sf --noproxy '*' -m 60 -X PUT "$web/d$n?op=MKDIRS&user.name=hdfs" >/dev/null; then
+      echo "d$n" >>"$scratch/acknowledged"
+    else
+      echo "d$n" >>"$scratch/failed"
+    fi
+    sleep 0.05
+  done
+}
+acknowledged() { wc -l <"$scratch/acknowledged"; }
+more_than() { [ "$(acknowledged)" -gt "$1" ] && echo true; }
+
+# counts: with another node frozen, no edit is acknowledged without that of the service.
+counts() {
+  inside systemctl kill -s STOP jn3
+  await "$1 is part of the majority" true more_than $(($(acknowledged) + 10))
+  inside systemctl kill -s CONT jn3
+}
+
+runbook() {
+  local commands
+  commands=$(block "$1" operations)
+  inside env HADOOP_CONF_DIR=/etc/hadoop/conf NODE=127.0.0.1 bash -euxc "$commands" </dev/null
+}
+
+command -v curl >/dev/null || lacking "there is no curl"
+[ "$(uname -m)" = x86_64 ] || lacking "it installs the package for amd64"
+jdk=$(readlink -f "$(command -v java)") && jdk=${jdk%/bin/java}
+binds=(--bind-ro="$scratch/packages:/mnt" --bind-ro="$jdk:/opt/jdk" --bind-ro="$(go run ./compat-tests/fetch 3.4.2):/opt/hadoop")
+for settings in /etc/java-*; do [ ! -d "$settings" ] || binds+=(--bind-ro="$settings"); done # Debian's JDK links there
+make package ARCHES=amd64
+stand_ins "$scratch/packages/bigtop"
+cp -r dist "$scratch/packages/"
+new_root trixie
+install packaging/linux/testdata/hdfs "$work/root/usr/bin/"
+boot trixie "${binds[@]}"
+start_cluster
+touch "$scratch"/{writing,acknowledged,failed}
+write &
+writer=$!
+await "it writes" true more_than 10
+before=$(service_files) java=$(pid) name_node=$(inside systemctl show -P MainPID nn)
+
+expect "there and back are six commands" 6 grep -vc '^sha256sum' <(block deb && block replace operations && block back operations)
+steps deb /mnt/dist
+expect "the package leaves Java's node alone" "active running $java" running_pid
+runbook replace
+expect "gojn runs" journalnode program
+counts gojn
+runbook back
+expect "Java's node runs" java program
+expect "with the files that it had" "$before" service_files
+runbook back-joined
+counts "Java's node"
+
+rm "$scratch/writing"
+wait $writer
+expect "no write of $(acknowledged) has failed" "" cat "$scratch/failed"
+expect "the NameNode has run all the while" "$name_node" inside systemctl show -P MainPID nn
+inside systemctl kill -s KILL nn
+await "the NameNode is killed" not-found inside systemctl show -P LoadState nn
+inside systemctl stop jn3
+daemon nn namenode
+await "and reads the edits from this node and one other" "*FileStatuses*" listing
+expect "none is lost" "" diff <(sort "$scratch/acknowledged") <(listing | grep -oE '"d[0-9]+"' | tr -d '"' | sort)
+[ "$failed" = 0 ] || inside journalctl --no-pager -o cat -n 100
+verdict
