@@ -205,7 +205,7 @@ package-test: ## deb, rpm and tarball of the last commit, installed, upgraded an
 	ARCHES='$(ARCHES)' ./scripts/package-test.sh $(DEBIAN)
 
 switch-test: hadoop-tools ## the manual's way from Java's service to gojn and back, there, under a NameNode that writes (3 min; root, JDK 17, Maven)
-	./scripts/switch-test.sh
+	./scripts/switch-test.sh $(lastword $(DEBIAN))
 
 kubernetes-test: ## the Helm chart, and rollouts of real nodes under a writer (1 min; root, JDK 17, Maven)
 	./scripts/kubernetes-test.sh

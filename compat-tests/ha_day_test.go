@@ -55,7 +55,8 @@ func operatorsDay(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		dead.node.Kill()
 		check(t, os.RemoveAll(dead.node.Edits))
 		typed("(journalnode status || test $? = 1) | grep '" + dead.node.RPC + " *unreachable'")
-		dead.run("install", "join")
+		dead.ours = true // as the package makes it on a new machine
+		dead.run("join")
 	})
 
 	p.Journals = five

@@ -96,7 +96,7 @@ func (p *pair) addNodes(book *runbook, before int) *growth {
 	g := &growth{pair: p}
 	for _, j := range p.Journals[before:] {
 		m := newMachine(p, book, j)
-		m.run("install", "start")
+		check(p.t, m.systemctl("start", runbookService))
 		g.added = append(g.added, m)
 	}
 	for _, m := range g.added {

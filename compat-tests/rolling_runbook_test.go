@@ -36,7 +36,6 @@ var moreNodes = []string{"new-node", "one-vote", "new-list", "old-list-ends", "t
 // runbook is the blocks of commands in docs/operations.md, by the name in the comment above each.
 type runbook struct {
 	t      *testing.T
-	root   string // of the repository
 	blocks map[string]string
 	unused map[string]bool
 }
@@ -59,7 +58,7 @@ func readRunbook(t *testing.T) *runbook {
 	}
 	root := must(hadoop.RepositoryRoot())(t)
 	text := string(must(os.ReadFile(filepath.Join(root, "docs", "operations.md")))(t))
-	b := &runbook{t: t, root: root, blocks: make(map[string]string), unused: make(map[string]bool)}
+	b := &runbook{t: t, blocks: make(map[string]string), unused: make(map[string]bool)}
 	for _, m := range runbookBlock.FindAllStringSubmatch(text, -1) {
 		if b.unused[m[1]] {
 			t.Errorf("the runbook has two blocks %q", m[1])
@@ -92,11 +91,10 @@ func (b *runbook) requireAllRun(except ...string) {
 	}
 }
 
-// machine is where one JournalNode runs, as an operator sees it who works through the runbook: its own /usr/bin,
-// /etc/systemd/system and disk, by way of the variables in the runbook's first block. Two programs are stand-ins: hdfs,
-// since Hadoop is here as jars, and systemctl, since there is no booted system. The latter does with the unit files
-// what systemd does: one in /etc goes before that of Hadoop's package, once daemon-reload has read it, and so decides
-// whose node a start starts. A start returns when our node listens (Type=notify) and at once for Java's (Type=forking).
+// machine is where one JournalNode runs, as an operator sees it who works through the runbook: its own /usr/bin and disk, by way
+// of the variables in the runbook's first block. Some programs are stand-ins: hdfs, since Hadoop is here as jars, and systemctl and
+// gojn-switch, since there is no booted system; scripts/switch-test.sh has the real ones. A start returns when our node listens
+// (Type=notify) and at once for Java's (Type=forking).
 type machine struct {
 	*pair
 	node *hadoop.JournalNode
@@ -105,7 +103,8 @@ type machine struct {
 	dir  string
 
 	tools    string // the stand-ins
-	ours     bool   // by the unit files at the last daemon-reload
+	ours     bool   // whose node the service starts
+	down     func() // is called between the stop and the start of a switch, unless nil
 	requests chan systemctlRequest
 	server   *httptest.Server
 }
@@ -134,14 +133,13 @@ func newMachineAt(p *pair, book *runbook, name string, node *hadoop.JournalNode)
 	p.t.Helper()
 	m := &machine{
 		pair: p, node: node, book: book, dir: filepath.Join(p.Dir, "machines", name),
-		requests: make(chan systemctlRequest),
+		ours: node.Kind == hadoop.Ours, requests: make(chan systemctlRequest),
 	}
 	m.tools = filepath.Join(m.dir, "tools")
-	for _, dir := range []string{m.tools, m.bin(), m.units(), filepath.Join(m.dir, "gojn", "bin")} {
+	for _, dir := range []string{m.tools, m.bin()} {
 		check(p.t, os.MkdirAll(dir, 0o755))
 	}
-	check(p.t, os.WriteFile(filepath.Join(m.dir, "gojn", "bin", "journalnode"), withURLs(p.t, p.Journals), 0o755))
-	check(p.t, os.Symlink(filepath.Join(book.root, "packaging"), filepath.Join(m.dir, "gojn", "packaging")))
+	check(p.t, os.WriteFile(filepath.Join(m.bin(), "journalnode"), withURLs(p.t, p.Journals), 0o755))
 	check(p.t, p.WriteHDFS(m.tools))
 	m.server = httptest.NewServer(http.HandlerFunc(m.serveSystemctl))
 	p.t.Cleanup(m.server.Close)
@@ -149,8 +147,10 @@ func newMachineAt(p *pair, book *runbook, name string, node *hadoop.JournalNode)
 		const runuser = "#!/bin/sh\n# Stands in for that of util-linux, which is for root.\nshift 3\nexec \"$@\"\n"
 		check(p.t, os.WriteFile(filepath.Join(m.tools, "runuser"), []byte(runuser), 0o755))
 	}
-	script := fmt.Sprintf("#!/bin/sh\n# Stands in for systemd's.\nexec curl -q -sSf -m 120 \"%s/$1/${2:-}\"\n", m.server.URL)
+	script := fmt.Sprintf("#!/bin/sh\n# Stands in for systemd's.\nexec curl -q -sSf -m 170 \"%s/$1/${2:-}\"\n", m.server.URL)
 	check(p.t, os.WriteFile(filepath.Join(m.tools, "systemctl"), []byte(script), 0o755))
+	const gojnSwitch = "#!/bin/sh -e\n[ $1 = to-java ] || journalnode check\nsystemctl $1 " + runbookService + "\n"
+	check(p.t, os.WriteFile(filepath.Join(m.tools, "gojn-switch"), []byte(gojnSwitch), 0o755))
 	const ssh = "#!/bin/sh\n# Stands in for ssh HOST systemctl VERB UNIT.\nexec \"$2\" \"$3\" \"$4@$1\"\n"
 	check(p.t, os.WriteFile(filepath.Join(m.tools, "ssh"), []byte(ssh), 0o755))
 	return m
@@ -169,8 +169,6 @@ func withURLs(t *testing.T, nodes []*hadoop.JournalNode) []byte {
 
 func (m *machine) bin() string { return filepath.Join(m.dir, "usr-bin") }
 
-func (m *machine) units() string { return filepath.Join(m.dir, "etc-systemd-system") }
-
 // variables are this machine's values for those of the runbook's first block.
 func (m *machine) variables() map[string]string {
 	var nodes, from []string
@@ -188,8 +186,7 @@ func (m *machine) variables() map[string]string {
 		"ADMIN": "hdfs", "ADMIN_KEYTAB": admin, "KEYTABS": keytabs,
 		"HADOOP_CONF_DIR": m.node.ConfDir(), "NS": hadoop.JournalID, "NODES": strings.Join(nodes, " "),
 		"NODE": m.node.RPC, "JN_DIR": m.node.Edits,
-		"JN_USER": superuser(m.t), "JN_GROUP": group(m.t), "BACKUP": filepath.Join(m.dir, "backup"),
-		"BIN": m.bin(), "UNITS": m.units(), "FROM": strings.Join(from, " "),
+		"JN_USER": superuser(m.t), "JN_GROUP": group(m.t), "FROM": strings.Join(from, " "),
 		"ACTIVE": m.NameNodes[0].ID, "STANDBY": m.NameNodes[1].ID, "ACTIVE_WEB": m.NameNodes[0].HTTP, "STANDBY_WEB": m.NameNodes[1].HTTP,
 	}
 }
@@ -240,8 +237,8 @@ func (m *machine) shell(commands string) (string, error) {
 		script.WriteString(m.book.block("login"))
 	}
 	script.WriteString(commands)
-	path := "PATH=" + strings.Join([]string{m.tools, m.bin(), filepath.Join(m.dir, "gojn", "bin"), os.Getenv("PATH")}, ":")
-	shell, err := m.Shell("runbook-"+m.node.Name, filepath.Join(m.dir, "gojn"), script.String(), path, "TMPDIR="+m.dir,
+	path := "PATH=" + strings.Join([]string{m.tools, m.bin(), os.Getenv("PATH")}, ":")
+	shell, err := m.Shell("runbook-"+m.node.Name, m.dir, script.String(), path, "TMPDIR="+m.dir,
 		"KRB5CCNAME=FILE:"+filepath.Join(m.dir, "krb5cc")) // without a ticket, until the runbook gets one
 	check(m.t, err)
 	for {
@@ -283,12 +280,19 @@ func (m *machine) systemctl(verb, unit string) error {
 			return errors.Join(j.Stop(), j.Start(m.ctx))
 		}
 	}
-	if verb != "daemon-reload" && unit != runbookService {
+	if unit != runbookService {
 		return fmt.Errorf("no unit %q", unit)
 	}
 	switch verb {
-	case "daemon-reload":
-		return m.reload()
+	case "to-gojn", "to-java":
+		if err := m.node.Stop(); err != nil {
+			return err
+		}
+		if m.down != nil {
+			m.down()
+		}
+		m.ours = verb == "to-gojn"
+		return m.start()
 	case "stop":
 		return m.node.Stop()
 	case "start":
@@ -310,22 +314,6 @@ func (m *machine) nameNode(verb string) error {
 	}
 	if verb == "start" || verb == "restart" {
 		return m.name.Start(m.ctx)
-	}
-	return nil
-}
-
-// reload reads the unit file.
-func (m *machine) reload() error {
-	text, err := os.ReadFile(filepath.Join(m.units(), runbookService+".service"))
-	if os.IsNotExist(err) {
-		m.ours = false // that of Hadoop's package remains
-		return nil
-	}
-	if err != nil {
-		return err
-	}
-	if m.ours = strings.Contains(string(text), "\nExecStart=/usr/bin/journalnode "); !m.ours {
-		return fmt.Errorf("the unit does not start /usr/bin/journalnode: %s", text)
 	}
 	return nil
 }

@@ -114,21 +114,14 @@ func (r *rolling) undisturbed(what string, do func()) {
 // replace puts ours in the place of Java's node; meanwhile is done while the machine has none.
 func (r *rolling) replace(m *machine, meanwhile func()) {
 	r.t.Helper()
-	m.run("check", "try")
-	m.run("stop")
-	if m.node.Running() {
-		r.t.Fatalf("%s still runs", m.node.Name)
+	m.down = func() {
+		r.moreDone(30)
+		meanwhile()
 	}
-	r.moreDone(30)
-	meanwhile()
-	m.run("keep", "install", "start")
-	m.run("joined")
+	m.run("replace")
+	m.down = nil
 	if log := m.node.FullLog(); !strings.Contains(log, "gojn journalnode") {
 		r.t.Errorf("%s is not ours: %s", m.node.Name, m.node.Tail(5))
-	}
-	kept := must(filepath.Glob(filepath.Join(m.dir, "backup", hadoop.JournalID+".*", "current", "VERSION")))(r.t)
-	if len(kept) != 1 {
-		r.t.Errorf("%s: the directory was kept in %v", m.node.Name, kept)
 	}
 	r.moreDone(30)
 }
@@ -136,7 +129,7 @@ func (r *rolling) replace(m *machine, meanwhile func()) {
 // goBack puts Java's node into the place of ours.
 func (r *rolling) goBack(m *machine) {
 	r.t.Helper()
-	m.run("back")
+	m.run("back", "back-joined")
 	if m.node.Kind != hadoop.Java {
 		r.t.Errorf("%s is %s", m.node.Name, m.node.Kind)
 	}

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Types the manual's commands from Java's service to gojn and back, in a booted Debian with three of Java's JournalNodes and a
 # NameNode that writes all the while. The service is the node on 127.0.0.1. Java is this machine's.
+# Argument: a Debian release, not older than this machine's.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 . scripts/booted-debian.sh
@@ -76,9 +77,9 @@ for settings in /etc/java-*; do [ ! -d "$settings" ] || binds+=(--bind-ro="$sett
 make package ARCHES=amd64
 stand_ins "$scratch/packages/bigtop"
 cp -r dist "$scratch/packages/"
-new_root trixie
+new_root "$1"
 install packaging/linux/testdata/hdfs "$work/root/usr/bin/"
-boot trixie "${binds[@]}"
+boot "$1" "${binds[@]}"
 start_cluster
 touch "$scratch"/{writing,acknowledged,failed}
 write &

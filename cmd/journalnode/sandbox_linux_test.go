@@ -30,7 +30,7 @@ func TestSandbox(t *testing.T) {
 		}
 		t.Skip(err)
 	}
-	filter := filterOf(t, unitFile)
+	filter := filterOf(t, unitFile, true)
 	for _, kernel := range []struct{ name, lacks string }{
 		{"as it is", ""},
 		{"3.10", "linux=3.10"},
@@ -39,6 +39,32 @@ func TestSandbox(t *testing.T) {
 	} {
 		t.Run(kernel.name, func(t *testing.T) { stopAllAndRecover(t, filter.masked(t, strings.Fields(kernel.lacks)...)) })
 	}
+
+	t.Run("systemd 219", func(t *testing.T) {
+		named := filterOf(t, unitFile, false)
+		stopAllAndRecover(t, named.masked(t, "linux=3.10"))
+		self, err := os.Executable()
+		nodetest.Must(t, err)
+		for _, args := range [][]string{{"id", "-Gn", "root"}, {"getent", "passwd", "root"}} { // as the node asks for users and groups
+			args[0], err = exec.LookPath(args[0])
+			nodetest.Must(t, err)
+			cmd := &exec.Cmd{Path: self, Args: append([]string{filteredName, named.masked(t)}, args...)}
+			if out, err := cmd.CombinedOutput(); err != nil || !strings.HasPrefix(string(out), "root") {
+				t.Errorf("%s: %v: %s", args, err, out)
+			}
+		}
+	})
+
+	t.Run("the names for 219 allow no more to a later systemd", func(t *testing.T) {
+		unit := filepath.Join(t.TempDir(), "unit")
+		nodetest.WriteFile(t, unit, "SystemCallFilter=@system-service mincore\n")
+		want := filterOf(t, unit, true).allowed
+		for _, name := range filter.allowed {
+			if !slices.Contains(want, name) {
+				t.Errorf("%s is allowed", name)
+			}
+		}
+	})
 
 	t.Run("a second node on 3.10", func(t *testing.T) {
 		keys, old := nodetest.Defines(nodetest.Loopback(t.TempDir())), filter.masked(t, "linux=3.10")

@@ -141,8 +141,9 @@ func systemCallNumbers(t *testing.T) map[string]uint32 {
 	return numbers
 }
 
-// filterOf is the filter of the unit file. Sets of system calls are those of the systemd that is installed.
-func filterOf(t *testing.T, unit string) callFilter {
+// filterOf is the filter of the unit file. Sets of system calls are those of the systemd that is installed; without knowsSets they
+// are ignored, as by systemd 219.
+func filterOf(t *testing.T, unit string, knowsSets bool) callFilter {
 	t.Helper()
 	out, err := exec.Command("systemd-analyze", "syscall-filter").Output()
 	nodetest.Must(t, err)
@@ -163,6 +164,7 @@ func filterOf(t *testing.T, unit string) callFilter {
 			switch {
 			case !strings.HasPrefix(name, "@"):
 				f.allowed = append(f.allowed, name)
+			case !knowsSets:
 			case len(sets[name]) == 0:
 				t.Fatalf("systemd has no set %s", name)
 			default:

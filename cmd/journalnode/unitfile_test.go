@@ -4,6 +4,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -18,8 +19,8 @@ func verifyUnit(t *testing.T, edits ...string) (output string, err error) {
 	t.Helper()
 	text, err := os.ReadFile(unitFile)
 	nodetest.Must(t, err)
-	unit := string(text)
-	for i, edits := 0, append([]string{"=/usr/bin/journalnode ", "=" + executable + " "}, edits...); i < len(edits); i += 2 {
+	unit := strings.ReplaceAll(string(text), "=/usr/bin/journalnode ", "="+executable+" ")
+	for i := 0; i < len(edits); i += 2 {
 		if strings.Count(unit, edits[i]) != 1 {
 			t.Fatalf("%q is not once in the unit file", edits[i])
 		}
@@ -60,8 +61,8 @@ func TestUnitFileLines(t *testing.T) {
 	nodetest.Must(t, err)
 	lines := "\n" + string(text)
 	for _, line := range []string{
-		"Type=notify", "SuccessExitStatus=129 130 143", "RestartPreventExitStatus=255", "Restart=on-failure", "User=hdfs", "Group=hadoop",
-		"EnvironmentFile=-/etc/default/hadoop-hdfs-journalnode",
+		"Type=notify", "SuccessExitStatus=129 130 143", "RestartPreventExitStatus=255", "Restart=on-failure", "User=hdfs", "SupplementaryGroups=hadoop",
+		"EnvironmentFile=-/etc/default/hadoop-hdfs-journalnode", "ExecReload=/usr/bin/journalnode reload",
 	} {
 		if !strings.Contains(lines, "\n"+line+"\n") {
 			t.Errorf("no line %s", line)
@@ -72,5 +73,45 @@ func TestUnitFileLines(t *testing.T) {
 	}
 	if strings.Contains(lines, "\nPrivateTmp=") || strings.Contains(lines, "\nProtectHome=") || strings.Contains(lines, "=strict\n") {
 		t.Error("it would hide or lose an edits directory that lies anywhere")
+	}
+}
+
+// TestUnitFileOnSystemd219: each line is one that systemd 219 knows, or one that it ignores and that a start does not need.
+// TestSandbox has the system calls.
+func TestUnitFileOnSystemd219(t *testing.T) {
+	known := strings.Fields(`Description Documentation Wants After Type NotifyAccess User SupplementaryGroups Environment EnvironmentFile
+		ExecStart ExecReload SuccessExitStatus Restart RestartPreventExitStatus RestartSec TimeoutStopSec TimeoutStartSec LimitNOFILE
+		LimitNPROC OOMScoreAdjust NoNewPrivileges CapabilityBoundingSet SystemCallFilter WantedBy`)
+	since := map[string]int{ // the version that brought a key, or a key with the start of its value
+		"PrivateDevices=yes": 209, "SystemCallArchitectures=native": 209, "SystemCallErrorNumber=E": 209, "RestrictAddressFamilies=AF_": 211,
+		"ProtectSystem=full": 214, "TasksMax=": 227, "WorkingDirectory=-": 227, "MemoryDenyWriteExecute=": 231, "RestrictRealtime=": 231,
+		"ProtectKernelTunables=": 232, "ProtectKernelModules=": 232, "ProtectControlGroups=": 232, "RestrictNamespaces=": 233,
+		"StateDirectory=": 235, "StateDirectoryMode=": 235, "LockPersonality=": 235, "RestrictSUIDSGID=": 242,
+	}
+	text, err := os.ReadFile(unitFile)
+	nodetest.Must(t, err)
+lines:
+	for line := range strings.Lines(string(text)) {
+		if len(line) >= 2048 {
+			t.Errorf("219 cuts this line: %s", line)
+		}
+		key, value, ok := strings.Cut(strings.TrimSpace(line), "=")
+		if !ok || strings.HasPrefix(key, "#") {
+			continue
+		}
+		if strings.HasPrefix(key, "Exec") && !strings.HasPrefix(value, "/") || key == "Type" && value != "notify" {
+			t.Errorf("219 may not know this value: %s", line)
+		}
+		for start, version := range since {
+			if strings.HasPrefix(line, start) {
+				if version > 219 {
+					t.Logf("ignored before %d: %s", version, key)
+				}
+				continue lines
+			}
+		}
+		if !slices.Contains(known, key) {
+			t.Errorf("what does 219 make of %s", line)
+		}
 	}
 }
