@@ -107,7 +107,7 @@ debian() {
   mirror=${DEBIAN_MIRROR:-$(apt-get indextargets --format '$(REPO_URI)' 'Label: Debian' | sed -n 1p)} # or else debootstrap's own
   echo "making a root of Debian $1 in $root"
   mkdir -p "$cache"
-  rm -rf "$root.tmp"
+  rm -rf --one-file-system "$root.tmp"
   debootstrap --variant=minbase --include=systemd,systemd-sysv "$1" "$root.tmp" ${mirror:+"$mirror"} >"$root.log" 2>&1 ||
     { tail -n 20 "$root.log"; exit 1; }
   chroot "$root.tmp" apt-get clean
