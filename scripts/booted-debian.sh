@@ -42,7 +42,7 @@ log() { inside journalctl --no-pager -o cat -u "$unit"; }
 
 # service_files lists all that the service has below /etc, but for the site's settings.
 service_files() {
-  inside find /etc/systemd /etc/init.d /etc/rc{0..6}.d -path "*$unit*" -printf '%p %y %u %m %l\n' -type f -exec sha256sum {} \; 2>/dev/null | sort
+  inside find /etc -path '/etc/[isr]*' -path "*$unit*" -printf '%p %y %u %m %l\n' -type f -exec sha256sum {} \; | sort
 }
 
 drop_in() { # drop_in </etc or /usr/lib> <name> <line of [Service]>...
