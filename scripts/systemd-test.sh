@@ -295,8 +295,28 @@ keeps_state() {
   inside systemctl unmask $unit
 }
 
+# by_hand: the manual of release 4046bf5 had its unit copied into /etc, over that of Java's package.
+by_hand() {
+  local vendor=/usr/lib/systemd/system/$unit.service
+  inside tee $vendor <packaging/linux/testdata/java.service >/dev/null
+  git show 4046bf5d9802e8c05c119afd55f54b30796edcd2:packaging/systemd/$unit.service | sed 's|=/usr/bin/|=/usr/local/bin/|' | inside tee $etc_unit >/dev/null
+  inside systemctl enable --now $unit
+  inside gojn-switch install
+  expect "a copy of the release's unit is replaced" "*journalnode reload*" shows ExecReload
+  drop_in /etc broken.conf ExecStart= ExecStart=/bin/false Restart=no
+  inside systemctl restart $unit 2>/dev/null || true
+  inside gojn-switch to-java
+  expect "from a failed gojn the way back starts Java's node" "sleep enabled" node
+  inside rm -r /etc/gojn
+  inside gojn-switch to-gojn --no-check
+  inside sed -i 's|^ExecStart=.*|Type=notify\nExecStart=/bin/false|' $vendor
+  expect "it says if that does not start" "*does not start*code 1" switch to-java
+  inside systemctl disable $unit
+  inside rm $vendor
+}
+
 init_script() {
-  inside install /dev/stdin /etc/init.d/$unit < <(cat packaging/linux/testdata/init)
+  inside install -D /dev/stdin /etc/init.d/$unit < <(cat packaging/linux/testdata/init)
   inside update-rc.d $unit defaults
   inside systemctl daemon-reload
   inside /etc/init.d/$unit start # behind systemd's back
@@ -337,6 +357,7 @@ for release in "${@:-bookworm}"; do
     switches
     interrupted
     keeps_state
+    by_hand
     init_script
     goes
   fi
