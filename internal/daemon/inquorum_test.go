@@ -14,7 +14,8 @@ import (
 // TestNodeInQuorum: a node is in the quorum if all its journals are that a majority can serve, and the start waits for no disk.
 func TestNodeInQuorum(t *testing.T) {
 	now := time.UnixMilli(1e12)
-	writes := peerwatch.Journal{JournalInQuorum: servlet.JournalInQuorum{JournalID: "a", InQuorum: true, Reason: "the writer's segment 7 is open here"}}
+	writes := peerwatch.Journal{JournalInQuorum: servlet.JournalInQuorum{JournalID: "a", InQuorum: true,
+		Reason: "the writer's segment 7 is open here"}}
 	waits := peerwatch.Journal{JournalInQuorum: servlet.JournalInQuorum{JournalID: "b", Reason: "not known yet"}}
 	unserved := peerwatch.Journal{JournalInQuorum: servlet.JournalInQuorum{JournalID: "c", Reason: "not formatted"}, Unserved: true}
 	refused := jnserver.TurnedAway{JournalID: "x", Client: "10.0.0.1", At: now.Add(-time.Minute)}
