@@ -1,6 +1,7 @@
 package daemon
 
 import (
+	"os"
 	"strings"
 	"testing"
 	"time"
@@ -87,4 +88,21 @@ func TestInQuorum_SecondJournal(t *testing.T) {
 		yes, reason := saysInQuorum(t, q.nodes[0].webURL)
 		return !yes && strings.HasPrefix(reason, "ns2: getJournalState")
 	})
+}
+
+// TestInQuorum_BrokenEverywhere: a journal that no node can open takes none out of the quorum.
+func TestInQuorum_BrokenEverywhere(t *testing.T) {
+	q, second := withSecondJournal(t)
+	for i, c := range second {
+		nodetest.Must(t, c.FormatNew())
+		c.Close()
+		q.names[i].Close()
+		q.nodes[i].end()
+		nodetest.Must(t, os.WriteFile(q.keys[i]["dfs.journalnode.edits.dir"]+"/ns2/current/VERSION", []byte("damaged"), 0o644))
+		q.start(i)
+	}
+	q.segment(2)
+	for i := range q.nodes {
+		q.await(i, "ns2: does not count")
+	}
 }

@@ -126,6 +126,8 @@ func (a answer) said() quorum.Node {
 	if a.err != nil {
 		if n.Error, n.Unformatted = a.err.Error(), a.notFormatted(); n.Unformatted {
 			n.Writing = quorum.No
+		} else if a.broken() {
+			n.Unfit = n.Error
 		}
 		return n
 	}
@@ -142,6 +144,13 @@ func (a answer) isSelf() bool { return errors.Is(a.err, ErrMyself) }
 func (a answer) notFormatted() bool {
 	var remote *hadooprpc.RemoteError
 	return errors.As(a.err, &remote) && remote.Class == string(javaerr.JournalNotFormatted)
+}
+
+// broken reports whether the node has answered that it cannot open the journal. A refusal of the caller says nothing of that.
+func (a answer) broken() bool {
+	remote, ok := errors.AsType[*hadooprpc.RemoteError](a.err)
+	return ok && remote.Code == hadooprpc.CodeApplication && slices.Contains(
+		[]javaerr.Class{javaerr.IOException, javaerr.InconsistentFSState, javaerr.IncorrectVersion, javaerr.DiskError}, javaerr.Class(remote.Class))
 }
 
 func (a answer) promised() storage.Epoch {
