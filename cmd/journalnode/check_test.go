@@ -120,6 +120,6 @@ func TestCheck_Machine(t *testing.T) {
 // TestCheck_Syncs: a file system that cannot lock or sync fails the check.
 func TestCheck_Syncs(t *testing.T) {
 	cmd := checkOf(nodetest.Loopback(t.TempDir()))
-	cmd.Path, cmd.Args = "/proc/self/exe", append([]string{filteredName, filterOf(t, unitFile).masked(t, "fdatasync=EINVAL")}, cmd.Args...)
+	cmd.Path, cmd.Args = "/proc/self/exe", append([]string{filteredName, filterOf(t, unitFile, true).masked(t, "fdatasync=EINVAL")}, cmd.Args...)
 	wantCheck(t, cmd, "failed +directory .*fdatasync.*a local file system with locks and syncs")
 }
