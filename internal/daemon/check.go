@@ -196,7 +196,6 @@ func (c *checker) access(ctx context.Context, s *subject) {
 	s.okf("the access lists can be read")
 	client := ssl.NewNodeClient(settings.HTTPSClient, slog.New(slog.DiscardHandler))
 	others := c.newPeers(&settings, rules.Credentials(), peers.NewProcess(), peers.ListenAddress(ctx, settings.RPC.Listen()), nil, s.log())
-	context.AfterFunc(ctx, func() { _ = others.Close() }) // it has no connection left
 	c.start("addresses", func(s *subject) { c.addresses(ctx, s, others) })
 	c.start("kerberos", func(s *subject) { checkTickets(ctx, s, rules, others) })
 	c.start("certificates", func(s *subject) { c.certificates(ctx, s, others) })
