@@ -126,7 +126,8 @@ func failOverInDomain(t *testing.T, ctx context.Context, site *hadoop.Site, clie
 		if j.Kind != hadoop.Ours {
 			continue
 		}
-		resp := must(http.Get("http://" + j.HTTP + "/health"))(t)
+		resp, err := http.Get("http://" + j.HTTP + "/health")
+		check(t, err)
 		body := must(io.ReadAll(resp.Body))(t)
 		check(t, resp.Body.Close())
 		if resp.StatusCode != http.StatusOK {

@@ -16,7 +16,7 @@ var (
 	manualFile    = regexp.MustCompile("(?ms)^```xml\n(.*?)^```$")
 	manualMessage = regexp.MustCompile("(?m)^\\| `([^`]+)` \\|.*\\|.*\\|$")
 	// elsewhere are messages that need another clock or another user than the test has.
-	elsewhere = regexp.MustCompile("clock|permission denied")
+	elsewhere = regexp.MustCompile("clock|permission denied|no KDC of|permitted_enctypes")
 )
 
 // TestSecure_Manual: the example of docs/security.md starts a node that serves its NameNode, and the messages in its table are real.
@@ -69,7 +69,7 @@ func TestSecure_Manual(t *testing.T) {
 	check(t, node.Stop())
 	configure()
 	check(t, node.Start(ctx)) // with the key that the KDC has forgotten
-	for !strings.Contains(node.FullLog(), "its own HTTP principal") {
+	for !strings.Contains(node.FullLog(), "the node cannot log in") {
 		select {
 		case <-ctx.Done():
 			t.Fatal("the node does not say that it gets no ticket")
@@ -77,7 +77,9 @@ func TestSecure_Manual(t *testing.T) {
 		}
 	}
 	check(t, node.Stop())
-	said = append(said, node.FullLog())
+	if said = append(said, node.FullLog()); !strings.Contains(node.FullLog(), "does not open the KDC's answer") {
+		t.Error("the node does not say that its key is wrong")
+	}
 	configure("/etc/security/keytabs/jn.service.keytab", site.Realm.Keytab("HTTP"))
 	if err := node.Start(ctx); err == nil {
 		t.Error("a node starts with the keytab of another service")

@@ -175,7 +175,7 @@ func (k *Keytab) open(what, principal string, sealed types.EncryptedData, usage 
 		if plain, err := unseal(sealed, key.EncryptionKey, usage); err == nil {
 			return plain, nil
 		}
-		named = named || key.version == sealed.KVNO
+		named = named || key.version == sealed.KVNO || sealed.KVNO == 0 // the answer to a login may name none
 	}
 	if named {
 		return nil, fmt.Errorf("the key of %s in %s does not open the %s: %w", principal, k.path, what, ErrKey)
