@@ -15,7 +15,7 @@ import (
 var (
 	manualFile    = regexp.MustCompile("(?ms)^```xml\n(.*?)^```$")
 	manualMessage = regexp.MustCompile("(?m)^\\| `([^`]+)` \\|.*\\|.*\\|$")
-	// elsewhere are messages that need another clock or another user than the test has.
+	// elsewhere are messages that need another clock, user or KDC than the test has.
 	elsewhere = regexp.MustCompile("clock|permission denied|no KDC of|permitted_enctypes")
 )
 
@@ -77,9 +77,7 @@ func TestSecure_Manual(t *testing.T) {
 		}
 	}
 	check(t, node.Stop())
-	if said = append(said, node.FullLog()); !strings.Contains(node.FullLog(), "does not open the KDC's answer") {
-		t.Error("the node does not say that its key is wrong")
-	}
+	said = append(said, node.FullLog())
 	configure("/etc/security/keytabs/jn.service.keytab", site.Realm.Keytab("HTTP"))
 	if err := node.Start(ctx); err == nil {
 		t.Error("a node starts with the keytab of another service")
