@@ -40,7 +40,7 @@ running_pid() { echo "$(sysd_state) $(pid)"; }
 program() { inside cat "/proc/$(pid)/comm"; }
 log() { inside journalctl --no-pager -o cat -u "$unit"; }
 
-# service_files lists all that the service has below /etc, but for the site's settings.
+# service_files lists all that the service has below /etc, except the site's settings.
 service_files() {
   inside find /etc -path '/etc/[isr]*' -path "*$unit*" -printf '%p %y %u %m %l\n' -type f -exec sha256sum {} \; | sort
 }

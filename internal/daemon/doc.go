@@ -6,5 +6,7 @@
 //	inquorum.go      /in-quorum, from what internal/peerwatch says of each journal
 //	events.go        the log lines of the journals
 //	reload.go        SIGHUP and changed configuration files; reloadsocket.go: journalnode reload
-//	check.go         journalnode check, with checkdisk.go and checknet.go; reach.go: whether the node can be reached by its name
+//	check.go         journalnode check, with checkdisk.go, checknet.go and checkmonitoring.go
+//	reach.go         whether the node can be reached by its name
+//	exporters.go     the ports of jmx_exporter
 package daemon

@@ -18,7 +18,7 @@ import (
 // default file. That file is also read in place of a cache that is no file, as Java's commands do. The file is read again for each
 // ticket, so a later kinit counts.
 func LoginFromCache(getenv func(string) string, conf *krb5conf.Config) (*Login, error) {
-	standard := fmt.Sprintf("/tmp/krb5cc_%d", os.Getuid())
+	standard := fmt.Sprintf("/tmp/krb5cc_%d", os.Getuid()) // as for kinit and the JDK, whatever TMPDIR says
 	named := cmp.Or(getenv("KRB5CCNAME"), expand(conf.CacheName()), standard)
 	path, isFile := cacheFile(named)
 	tgt, err := readCache(cmp.Or(path, standard))
