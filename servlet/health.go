@@ -39,8 +39,12 @@ type JournalHealth struct {
 	VoteError string `json:"voteError,omitempty"`
 	// SpaceError is what is wrong with the space on the disk, and what to do.
 	SpaceError string `json:"spaceError,omitempty"`
-	Space      *Space `json:"space,omitempty"` // nil: not known
-	Sync       *Sync  `json:"sync,omitempty"`  // nil: gaps are not filled from other nodes
+	// DiskError is why the disk takes no write although it has room: it hangs, or is read-only.
+	DiskError string `json:"diskError,omitempty"`
+	// PromiseError says that the journal has promised more than its writer's epoch, and what to do. No roll ends that.
+	PromiseError string `json:"promiseError,omitempty"`
+	Space        *Space `json:"space,omitempty"` // nil: not known
+	Sync         *Sync  `json:"sync,omitempty"`  // nil: gaps are not filled from other nodes
 	// Writing: the writer's segment, from transaction WritingSegment on, has been open in this process since WritingSince.
 	// NotWriting is why it is not. That does not make the node degraded: the next roll ends it, and a restart would make it
 	// longer.
@@ -52,6 +56,38 @@ type JournalHealth struct {
 	WriterError string `json:"writerError"`
 	// Refused are the latest causes for which calls were refused.
 	Refused []Refusal `json:"refused,omitempty"`
+	// LastCall is the latest call of a writer that this process has accepted.
+	LastCall *WriterCall `json:"lastCall,omitempty"`
+	// OldestTxID is where the journal's edits begin, 0 if it has none. LastPurge is when this process last purged any.
+	OldestTxID int64     `json:"oldestTxId,omitempty"`
+	LastPurge  time.Time `json:"lastPurge,omitzero"`
+	// AskedForPurged are the clients that have lately asked for edits before OldestTxID, and for none since that are here. The
+	// journal is in order, but such a NameNode cannot read on.
+	AskedForPurged []PurgedRequest `json:"askedForPurged,omitempty"`
+	// Replaced is the latest format that has replaced a journal, for as long as that is kept.
+	Replaced *Format `json:"replaced,omitempty"`
+}
+
+// WriterCall is a call of the NameNode at the address Client, without port.
+type WriterCall struct {
+	Client string    `json:"client"`
+	At     time.Time `json:"at"`
+}
+
+// PurgedRequest is the last request of a client for the edits from txid From on, which are purged.
+type PurgedRequest struct {
+	Client string    `json:"client"`
+	From   int64     `json:"from"`
+	At     time.Time `json:"at"`
+}
+
+// Format is who has formatted a journal and when, and the journal that it replaced: of which cluster, and where that ended.
+type Format struct {
+	User      string    `json:"user"`
+	Client    string    `json:"client"`
+	At        time.Time `json:"at"`
+	ClusterID string    `json:"clusterID"`
+	LastTxID  int64     `json:"lastTxId"`
 }
 
 // Download is an attempt to fetch from another node, without a segment.
@@ -105,7 +141,8 @@ type problem struct{ word, text string }
 // problems is the one list of what makes a journal degraded, the worst first.
 func (j JournalHealth) problems() []problem {
 	list := slices.DeleteFunc([]problem{
-		{"cannot be read", j.OpenError}, {"its writer was refused", j.WriterError}, {"disk space", j.SpaceError}, {"does not vote", j.VoteError},
+		{"cannot be read", j.OpenError}, {"its disk fails", j.DiskError}, {"its writer was refused", j.WriterError}, {"disk space", j.SpaceError},
+		{"does not vote", j.VoteError}, {"has promised too much", j.PromiseError},
 	}, func(p problem) bool { return p.text == "" })
 	for _, s := range j.DamagedSegments {
 		list = append(list, problem{"damaged segment", s.Name + ": " + s.Reason})

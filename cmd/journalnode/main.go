@@ -1,6 +1,6 @@
 // Command journalnode is a JournalNode for HDFS: it takes the place of `hdfs journalnode`.
 //
-// Each command has a file of its own, with its flags and help text. To add one, write such a file and a line in commands.
+// Each command has a file of its own, with its flags and help text. To add one, write such a file and a line in commands.go.
 // tool.go has what the commands for operators share.
 package main
 
@@ -19,27 +19,6 @@ import (
 
 	"gojn/internal/daemon"
 )
-
-func commands() []*cli.Command {
-	return []*cli.Command{
-		runCommand(),
-		checkCommand(),
-		reloadCommand(),
-		healthCommand(),
-		statusCommand(),
-		safeToRestartCommand(),
-		joinCommand(),
-		fsckCommand(),
-		backupCommand(),
-		restoreCommand(),
-		benchCommand(),
-		editsCommand(),
-		allowVoteCommand(),
-		completionCommand(),
-		manCommand(),
-		{Name: "version", Usage: "print the version", UsageText: "journalnode version", Action: printVersion},
-	}
-}
 
 const exitStartFailed = daemon.ExitStartFailed
 

@@ -1,0 +1,25 @@
+package main
+
+import "github.com/urfave/cli/v2"
+
+// commands are in the order of the help.
+func commands() []*cli.Command {
+	return []*cli.Command{
+		runCommand(),
+		checkCommand(),
+		reloadCommand(),
+		healthCommand(),
+		statusCommand(),
+		safeToRestartCommand(),
+		joinCommand(),
+		fsckCommand(),
+		backupCommand(),
+		restoreCommand(),
+		benchCommand(),
+		editsCommand(),
+		allowVoteCommand(),
+		completionCommand(),
+		manCommand(),
+		{Name: "version", Usage: "print the version", UsageText: "journalnode version", Action: printVersion},
+	}
+}
