@@ -45,7 +45,8 @@ func (c *Cluster) Self(ctx context.Context, q Quorum) ([]Node, error) {
 // Majority is how many nodes a writer needs.
 func (q Quorum) Majority() int { return quorum.Majority(len(q.Nodes)) }
 
-func (q Quorum) answers() []quorum.Node {
+// Answers are the nodes as the rules of package quorum take them.
+func (q Quorum) Answers() []quorum.Node {
 	answers := make([]quorum.Node, len(q.Nodes))
 	for i, n := range q.Nodes {
 		answers[i] = n.Answer()
@@ -75,7 +76,7 @@ func (q Quorum) Segments() []Range {
 }
 
 // Committed is the last transaction that is known to be committed.
-func (q Quorum) Committed() storage.TxID { return quorum.Committed(q.answers()) }
+func (q Quorum) Committed() storage.TxID { return quorum.Committed(q.Answers()) }
 
 // First is where the log begins on at least half of the nodes that have finalized segments; 0 if none has. A node that was down
 // during a purge has older ones, which the others do not lack.

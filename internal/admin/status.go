@@ -102,8 +102,8 @@ func (s Status) mayCatchUp(waited time.Duration) bool {
 
 // judge applies the rule of /in-quorum to each node.
 func judge(first, now Quorum) Status {
-	answers := now.answers()
-	writer := quorum.FindWriter(len(answers), first.answers(), answers)
+	answers := now.Answers()
+	writer := quorum.FindWriter(len(answers), first.Answers(), answers)
 	s := Status{Journal: now.Journal.ID, Idle: writer.None, Majority: now.Majority()}
 	for i, n := range now.Nodes {
 		verdict, reason := writer.InQuorum(answers[i])
