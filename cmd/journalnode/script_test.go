@@ -26,7 +26,7 @@ type scriptCommand = func(ts *testscript.TestScript, neg bool, args []string)
 //	forge FILE FIRST N      write a segment with N transactions that no node has
 //	tree DIR                print name, time and hash of each file
 //
-// and those of scriptNodes.
+// and those of scriptNodes and scriptNameNodes.
 func TestScripts(t *testing.T) {
 	scripts, err := filepath.Glob("testdata/script/*.txtar")
 	nodetest.Must(t, err)
@@ -38,10 +38,11 @@ func TestScripts(t *testing.T) {
 			env.Setenv("PATH", filepath.Dir(executable)+":"+env.Getenv("PATH"))
 			env.Setenv("REPO", repo)
 			env.Values["nodes"] = &scriptNodes{t: env.T().(scriptT).T}
+			env.Values["namenodes"] = scriptNameNodes{}
 			return nil
 		},
 		Cmds: map[string]scriptCommand{"exits": exits, "flip": flip, "forge": forge, "tree": tree, "nodes": nodesCommand,
-			"namenode": nameNodeCommand, "appears": appears},
+			"namenode": nameNodeCommand, "namenodes": nameNodesCommand, "appears": appears},
 	})
 }
 

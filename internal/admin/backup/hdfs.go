@@ -40,7 +40,7 @@ func openHDFS(ctx context.Context, place string, o hadoopconf.Options) (_ *Targe
 	if err != nil {
 		return nil, err
 	}
-	options, err := clientOptions(&site{conf: conf}, u.Host)
+	options, err := clientOptions(&admin.Site{Conf: conf}, u.Host)
 	if err != nil {
 		return nil, err
 	}
@@ -55,25 +55,25 @@ func openHDFS(ctx context.Context, place string, o hadoopconf.Options) (_ *Targe
 }
 
 // clientOptions chooses the NameNodes itself: the library would mix those of all nameservices.
-func clientOptions(s *site, authority string) (hdfs.ClientOptions, error) {
+func clientOptions(s *admin.Site, authority string) (hdfs.ClientOptions, error) {
 	keys := make(map[string]string)
 	for _, key := range []string{"hadoop.security.authentication", "dfs.namenode.kerberos.principal", "dfs.data.transfer.protection",
 		"dfs.encrypt.data.transfer", "dfs.client.use.datanode.hostname"} {
-		keys[key] = s.get(key, authority)
+		keys[key] = s.Get(key, authority)
 	}
 	o := hdfs.ClientOptionsFromConf(keys)
 	o.NamenodeDialFunc, o.DatanodeDialFunc = dial, dial
-	for _, id := range s.nameNodeIDs(authority) {
+	for _, id := range s.NameNodeIDs(authority) {
 		key := "dfs.namenode.rpc-address." + authority + "." + id
-		if s.get(key) == "" {
-			return o, cmp.Or(s.err, refusef("%s is not set", key))
+		if s.Get(key) == "" {
+			return o, cmp.Or(s.Err, refusef("%s is not set", key))
 		}
-		o.Addresses = append(o.Addresses, address(s.get(key), "", defaultRPCPort))
+		o.Addresses = append(o.Addresses, admin.RPCAddress(s.Get(key)))
 	}
 	if len(o.Addresses) == 0 {
-		o.Addresses = []string{address(cmp.Or(s.get("dfs.namenode.rpc-address."+authority), authority), "", defaultRPCPort)}
+		o.Addresses = []string{admin.RPCAddress(cmp.Or(s.Get("dfs.namenode.rpc-address."+authority), authority))}
 	}
-	return o, s.err
+	return o, s.Err
 }
 
 // identify sets the user as Hadoop's client does.

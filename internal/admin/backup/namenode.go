@@ -12,9 +12,11 @@ import (
 	"regexp"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"gojn/internal/admin"
+	"gojn/internal/peers"
 	"gojn/storage"
 )
 
@@ -28,6 +30,24 @@ type nameNode struct {
 	identity Identity     // look sets the block pool, askVersion the rest
 	layout   int32        // 0 before askVersion
 	image    storage.TxID // the newest
+}
+
+// configuredNameNodes returns those that write a journal.
+func configuredNameNodes(c *admin.Cluster, j peers.Journal) ([]*nameNode, error) {
+	configured, err := c.ConfiguredNameNodes(j)
+	if err != nil {
+		return nil, refusef("%w; the images come from the NameNodes", err)
+	}
+	s := &admin.Site{Conf: c.Conf}
+	var all []*nameNode
+	for _, n := range configured {
+		if n.ID == "" {
+			return nil, refusef("dfs.ha.namenodes is not set: a backup is of NameNodes with HA")
+		}
+		all = append(all, &nameNode{cluster: c, rpc: n.Address, url: n.URL, Origin: Origin{Nameservice: n.Nameservice, ID: n.ID, Host: n.Host(),
+			AutomaticFailover: strings.EqualFold(s.Get("dfs.ha.automatic-failover.enabled", n.Nameservice), "true")}})
+	}
+	return all, s.Err
 }
 
 // page is an answer with the beginning of its body.
@@ -55,17 +75,13 @@ func get(ctx context.Context, c *admin.Cluster, timeout time.Duration, base, pat
 	return page{resp.StatusCode, resp.Status, resp.Header, body}, err
 }
 
-// attribute gets one of NameNodeInfo. The whole bean lists all DataNodes, and takes the namespace's lock.
-func (n *nameNode) attribute(ctx context.Context, name string) (string, error) {
-	p, err := get(ctx, n.cluster, n.timeout, n.url, "/jmx?get=Hadoop:service=NameNode,name=NameNodeInfo::"+name)
-	if err != nil {
-		return "", err
+func (n *nameNode) attribute(ctx context.Context, name string) (value string, err error) {
+	ctx, cancel := context.WithTimeoutCause(ctx, n.timeout, fmt.Errorf("no answer within %v", n.timeout))
+	defer cancel()
+	if err = n.cluster.NameNodeAttribute(ctx, n.url, "NameNodeInfo", name, &value); err == nil && value == "" {
+		err = fmt.Errorf("%s/jmx has no %s", n.url, name)
 	}
-	var answer struct{ Beans []map[string]string }
-	if json.Unmarshal(p.body, &answer) != nil || len(answer.Beans) != 1 || answer.Beans[0][name] == "" {
-		return "", fmt.Errorf("%s/jmx has no %s (status %d)", n.url, name, p.status)
-	}
-	return answer.Beans[0][name], nil
+	return value, err
 }
 
 func (n *nameNode) look(ctx context.Context) (err error) {

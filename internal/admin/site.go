@@ -1,0 +1,103 @@
+package admin
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"net"
+	"net/url"
+	"slices"
+	"strings"
+
+	"gojn/internal/hadoopconf"
+	"gojn/internal/peers"
+)
+
+// Site reads the keys of NameNodes and clients, which a JournalNode does not have. It keeps the first error.
+type Site struct {
+	Conf *hadoopconf.Configuration
+	Err  error
+}
+
+// Get returns the value of key.nameservice.namenode, or else that with fewer suffixes (NameNode.initializeGenericKeys).
+func (s *Site) Get(key ...string) string {
+	for ; len(key) > 0; key = key[:len(key)-1] {
+		text, _, err := s.Conf.Trimmed(strings.Join(key, "."))
+		if s.Err = cmp.Or(s.Err, err); text != "" {
+			return text
+		}
+	}
+	return ""
+}
+
+// NameNodeIDs returns those of a nameservice with HA.
+func (s *Site) NameNodeIDs(nameservice string) []string {
+	return strings.Fields(strings.ReplaceAll(s.Get("dfs.ha.namenodes."+nameservice), ",", " "))
+}
+
+// address returns host:port for a value that may lack either, or have a scheme or a wildcard.
+func address(text, host, port string) string {
+	if !strings.Contains(text, "://") {
+		text = "//" + text
+	}
+	u, err := url.Parse(text)
+	if err != nil {
+		return strings.TrimPrefix(text, "//") // the error of connecting names it
+	}
+	if !net.ParseIP(u.Hostname()).IsUnspecified() {
+		host = cmp.Or(u.Hostname(), host)
+	}
+	return net.JoinHostPort(host, cmp.Or(u.Port(), port))
+}
+
+// RPCAddress returns host:port for a NameNode's address in the site files.
+func RPCAddress(text string) string { return address(text, "", "8020") }
+
+// ConfiguredNameNodes returns those that write a journal, with what the site files say of them. An error says why they name none.
+func (c *Cluster) ConfiguredNameNodes(j peers.Journal) ([]NameNode, error) {
+	s := &Site{Conf: c.Conf}
+	ns := cmp.Or(j.Nameservice, s.Get("dfs.nameservice.id"))
+	switch all := c.Settings.Nameservices; {
+	case ns != "" || len(all) == 0:
+	case len(all) == 1:
+		ns = all[0]
+	case slices.Contains(all, j.ID):
+		ns = j.ID
+	default:
+		return nil, errNameservice
+	}
+	ids := s.NameNodeIDs(ns)
+	switch {
+	case len(ids) > 0:
+	case strings.Contains(s.Get("dfs.namenode.edits.dir", ns), "qjournal://"):
+		ids = []string{""} // a NameNode without HA refuses a shared directory, and names the quorum among its own
+	case ns == "":
+		return nil, cmp.Or(s.Err, errNameservice)
+	default:
+		return nil, cmp.Or(s.Err, fmt.Errorf("dfs.ha.namenodes.%s is not set", ns))
+	}
+	protocol, port, portIn27 := "http", "9870", "50070"
+	if !c.Settings.HTTPPolicy.HTTP() {
+		protocol, port, portIn27 = "https", "9871", "50470"
+	}
+	if c.Settings.Release == hadoopconf.Hadoop27 {
+		port = portIn27
+	}
+	var all []NameNode
+	for _, id := range ids {
+		text := s.Get("dfs.namenode.rpc-address", ns, id)
+		if fs := s.Get("fs.defaultFS"); text == "" && id == "" && strings.HasPrefix(fs, "hdfs://") {
+			text = fs
+		}
+		n := NameNode{ID: id, Nameservice: ns, Address: RPCAddress(text), State: NameNodeUnknown}
+		if n.Host() == "" {
+			return nil, cmp.Or(s.Err, fmt.Errorf("%s names no host", strings.TrimRight("dfs.namenode.rpc-address."+ns+"."+id, ".")))
+		}
+		n.URL = protocol + "://" + address(s.Get("dfs.namenode."+protocol+"-address", ns, id), n.Host(), port)
+		all = append(all, n)
+	}
+	return all, s.Err
+}
+
+var errNameservice = errors.New(
+	"dfs.nameservices does not show which nameservice writes this journal: name it with -D dfs.nameservice.id=NAME")

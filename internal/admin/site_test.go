@@ -1,0 +1,46 @@
+package admin
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"gojn/internal/hadoopconf"
+	"gojn/internal/nodetest"
+)
+
+// openSite returns a cluster whose nameservice has the NameNodes a and b, unless keys say otherwise.
+func openSite(t *testing.T, keys ...string) *Cluster {
+	dir := nodetest.ConfDir(t, nodetest.With(map[string]string{"dfs.nameservices": "ns1", "dfs.ha.namenodes.ns1": "a, b",
+		"dfs.namenode.shared.edits.dir": "qjournal://" + nodetest.FreePort(t) + "/ns1"}, keys...))
+	c, err := Open(t.Context(), Options{Conf: hadoopconf.Options{ConfDir: dir}, Timeout: nodetest.Patience})
+	nodetest.Must(t, err)
+	return c
+}
+
+func TestConfiguredNameNodes(t *testing.T) {
+	const single = "dfs.ha.namenodes.ns1 , dfs.namenode.edits.dir file:///e,qjournal://127.0.0.1/ns1 "
+	for keys, want := range map[string]string{
+		"":                                                     "http://h1:9870 http://[::1]:9870",
+		"gojn.compat.release 2.7":                              "http://h1:50070",
+		"dfs.http.policy HTTPS_ONLY":                           "https://h1:9871",
+		"dfs.namenode.http-address 0.0.0.0:7":                  "http://h1:7 http://[::1]:7",
+		"dfs.namenode.http-address.ns1.b web:80":               "http://h1:9870 http://web:80",
+		"dfs.ha.namenodes.ns1 a,c":                             "dfs.namenode.rpc-address.ns1.c names no host",
+		"dfs.nameservices x,y":                                 "-D dfs.nameservice.id",
+		"dfs.ha.namenodes.ns1 , fs.defaultFS hdfs://ns1":       "dfs.ha.namenodes.ns1 is not set",
+		single + "dfs.namenode.rpc-address.ns1 one:1":          "<nil> http://one:9870",
+		single + "dfs.nameservices , fs.defaultFS hdfs://one/": "<nil> http://one:9870",
+		single + "fs.defaultFS viewfs://all":                   "dfs.namenode.rpc-address.ns1 names no host",
+	} {
+		c := openSite(t, strings.Fields("dfs.namenode.rpc-address.ns1.a h1:1 dfs.namenode.rpc-address.ns1.b [::1]:2 "+keys)...)
+		all, err := c.ConfiguredNameNodes(c.Journals[0])
+		got := fmt.Sprint(err)
+		for _, n := range all {
+			got += " " + n.URL
+		}
+		if !strings.Contains(got, want) {
+			t.Errorf("%s: %s, want %s", keys, got, want)
+		}
+	}
+}
