@@ -3,6 +3,7 @@ package jnserver
 import (
 	"cmp"
 	"slices"
+	"time"
 
 	"gojn/jnserver/journal"
 	"gojn/storage"
@@ -33,6 +34,14 @@ type JournalHealth struct {
 	// Writer is the address, without port, of the NameNode that was promised an epoch or has started a segment last; "" if none has
 	// since the start.
 	Writer string
+	// LastCall is the latest call of a writer that was accepted since the start; zero if none was.
+	LastCall WriterCall
+	// OldestTxID is where the edits begin, 0 if there are none. LastPurge is when a writer last asked for a purge, whether or not that
+	// removed anything; zero if none has since the start.
+	OldestTxID storage.TxID
+	LastPurge  time.Time
+	// AskedForPurged are the NameNodes that need edits before OldestTxID.
+	AskedForPurged []PurgedRequest
 }
 
 // Health returns the state of every journal that is open, could not be opened when it was last asked for, or is named by the
@@ -45,16 +54,18 @@ func (n *Node) Health() []JournalHealth {
 	for jid, err := range n.Failed() {
 		byID[jid] = JournalHealth{OpenError: err}
 	}
-	notOpen := n.foundIDs()
+	notOpen, snapshots := n.foundIDs(), make(map[string]*journal.Snapshot)
 	for _, j := range n.Journals() { // after the others: one of them may have been opened meanwhile
 		s := j.Snapshot()
+		snapshots[j.ID()] = s
 		byID[j.ID()] = JournalHealth{
-			Formatted: s.Formatted(),
-			OpenError: cmp.Or(s.Problem, s.Suspicion, s.EpochErr, s.CommittedErr),
-			Bad:       s.Bad,
-			VoteError: j.VoteError(),
-			Space:     s.Space,
-			Promised:  max(s.Promised, s.Writer),
+			Formatted:  s.Formatted(),
+			OpenError:  cmp.Or(s.Problem, s.Suspicion, s.EpochErr, s.CommittedErr),
+			Bad:        s.Bad,
+			VoteError:  j.VoteError(),
+			Space:      s.Space,
+			Promised:   max(s.Promised, s.Writer),
+			OldestTxID: oldestTxID(s),
 		}
 		notOpen = slices.DeleteFunc(notOpen, func(jid string) bool { return jid == j.ID() })
 	}
@@ -62,7 +73,7 @@ func (n *Node) Health() []JournalHealth {
 	for _, jid := range sortedKeys(byID) {
 		h := byID[jid]
 		h.JournalID = jid
-		n.writers.addTo(&h)
+		n.writers.addTo(&h, cmp.Or(snapshots[jid], &journal.Snapshot{}))
 		switch {
 		case h.Participation.Writing:
 		case h.OpenError != nil:

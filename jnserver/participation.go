@@ -40,7 +40,11 @@ type writerState struct {
 	problem     string // see JournalHealth.WriterError
 	unformatted bool   // the problem ends when the journal is formatted
 
-	address string // see JournalHealth.Writer
+	address   string     // see JournalHealth.Writer
+	writer    client     // that has started a segment, purged or sent a heartbeat last
+	lastCall  WriterCall // other than a batch of edits
+	lastPurge time.Time
+	readers   readers
 
 	refused      []Refusal // the latest causes
 	refusedCalls int64     // all since the start
@@ -68,7 +72,7 @@ func (w *writers) forget(jid string) {
 }
 
 // addTo adds to the health of a journal what is known of its writer.
-func (w *writers) addTo(h *JournalHealth) {
+func (w *writers) addTo(h *JournalHealth, snapshot *journal.Snapshot) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	s := w.byID[h.JournalID]
@@ -76,6 +80,10 @@ func (w *writers) addTo(h *JournalHealth) {
 		s = newWriterState()
 	}
 	h.Participation, h.Refused, h.RefusedCalls, h.Writer = s.Participation, slices.Clone(s.refused), s.refusedCalls, s.address
+	h.LastCall, h.LastPurge, h.AskedForPurged = s.lastCall, s.lastPurge, s.readers.askedForPurged(snapshot, w.clock.Now())
+	if snapshot.LastWrite.After(h.LastCall.At) {
+		h.LastCall = WriterCall{Client: s.writer.host, At: snapshot.LastWrite}
+	}
 	if s.problem != "" && (!s.unformatted || !h.Formatted) {
 		h.WriterError = errors.New(s.problem)
 	}

@@ -41,12 +41,16 @@ const (
 	maxReason   = 500 // bytes of each
 )
 
-// reportRefusals makes a method report the calls that it refuses, except those of other gojn nodes, which ask about every journal
-// of their configuration.
+// reportRefusals makes a method report the calls that it refuses, and note the others. Those of other gojn nodes are left out: they
+// ask about every journal of their configuration.
 func (n *Node) reportRefusals(name string, m hadooprpc.Method) handle {
 	return func(ctx context.Context, c *hadooprpc.Call, req any) (proto.Message, error) {
 		answer, err := m.Handle(ctx, c, req)
-		if err != nil && !errors.Is(err, errNodeClosed) && !errors.Is(err, journal.ErrClosed) && !pb.IsProcessID(c.ClientID) {
+		switch {
+		case err == nil && name == "journal", pb.IsProcessID(c.ClientID):
+		case err == nil:
+			n.accepted(c, name, req)
+		case !errors.Is(err, errNodeClosed) && !errors.Is(err, journal.ErrClosed):
 			n.refused(c, name, m.Key(req), req, err)
 		}
 		return answer, err

@@ -58,7 +58,8 @@ type JournalHealth struct {
 	Refused []Refusal `json:"refused,omitempty"`
 	// LastCall is the latest call of a writer that this process has accepted.
 	LastCall *WriterCall `json:"lastCall,omitempty"`
-	// OldestTxID is where the journal's edits begin, 0 if it has none. LastPurge is when this process last purged any.
+	// OldestTxID is where the journal's edits begin, 0 if it has none. LastPurge is when a writer last asked this process for a
+	// purge, as it does after each checkpoint once there are more edits than it keeps anyway.
 	OldestTxID int64     `json:"oldestTxId,omitempty"`
 	LastPurge  time.Time `json:"lastPurge,omitzero"`
 	// AskedForPurged are the clients that have lately asked for edits before OldestTxID, and for none since that are here. The

@@ -45,6 +45,13 @@ func journalHealth(j jnserver.JournalHealth) servlet.JournalHealth {
 		JournalID: j.JournalID, Formatted: j.Formatted,
 		OpenError: errorText(j.OpenError), VoteError: errorText(j.VoteError),
 		SpaceError: errorText(j.Space.Problem), WriterError: errorText(j.WriterError),
+		OldestTxID: int64(j.OldestTxID), LastPurge: j.LastPurge.UTC(),
+	}
+	if c := j.LastCall; !c.At.IsZero() {
+		h.LastCall = &servlet.WriterCall{Client: c.Client, At: c.At.UTC()}
+	}
+	for _, r := range j.AskedForPurged {
+		h.AskedForPurged = append(h.AskedForPurged, servlet.PurgedRequest{Client: r.Client, From: int64(r.From), At: r.At.UTC()})
 	}
 	if p := j.Participation; p.Writing {
 		first := int64(p.First)

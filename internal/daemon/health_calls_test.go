@@ -1,0 +1,99 @@
+package daemon
+
+import (
+	"testing"
+
+	"google.golang.org/protobuf/proto"
+
+	"gojn/internal/nodetest"
+	pb "gojn/qjournalpb"
+	"gojn/servlet"
+	"gojn/storage/vfs"
+)
+
+func (n *node) journalHealth() servlet.JournalHealth { return n.health().Journals[0] }
+
+// writeSegments formats ns1 and writes the segments 1-10, 11-20 and 21-30, and 31 into the open one.
+func writeSegments(t *testing.T, n *node) *nodetest.Client {
+	t.Helper()
+	c := nodetest.Dial(t, n.addr(), "ns1")
+	c.Write(1, 10)
+	for first := uint64(1); first < 30; first += 10 {
+		c.Must(c.Journal(first, first+1, 9, 10))
+		c.Must(c.Finalize(first, first+9))
+		c.Must(c.StartSegment(first + 10))
+		c.Must(c.Journal(first+10, first+10, 1, 10))
+	}
+	return c
+}
+
+func askFrom(c *nodetest.Client, from uint64) {
+	c.Must(c.Call("getEditLogManifest", &pb.GetEditLogManifestRequestProto{Jid: c.ID(), SinceTxId: proto.Uint64(from)},
+		&pb.GetEditLogManifestResponseProto{}))
+}
+
+// TestTruth_LastCall: /health has the last accepted call of a writer, the oldest txid, and the last purge, also one that removed nothing.
+func TestTruth_LastCall(t *testing.T) {
+	keys := nodetest.Loopback(t.TempDir())
+	n := startHere(t, vfs.OS(), keys)
+	c := writeSegments(t, n)
+	last := n.journalHealth().LastCall
+	for i, call := range []func(){
+		func() { c.Must(c.Journal(31, 32, 1, 10)) }, func() { c.Must(c.Purge(2)) }, func() { c.NewEpoch() },
+	} {
+		call()
+		now := n.journalHealth().LastCall
+		if now.Client != "127.0.0.1" || !now.At.After(last.At) {
+			t.Errorf("call %d: %+v after %+v", i, now, last)
+		}
+		last = now
+	}
+	other := nodetest.Dial(t, n.addr(), "ns1")
+	askFrom(other, 1)
+	_ = other.StartSegment(40) // fenced
+	if j := n.journalHealth(); *j.LastCall != *last || j.OldestTxID != 1 || j.LastPurge.IsZero() {
+		t.Errorf("%+v", j)
+	}
+	n.end()
+	n = startHere(t, vfs.OS(), keys)
+	<-n.opener.done
+	if j := n.journalHealth(); j.LastCall != nil || j.OldestTxID != 1 || !j.LastPurge.IsZero() {
+		t.Errorf("after a restart: %+v", j)
+	}
+}
+
+// TestTruth_AskedForPurged: a NameNode that needs purged edits is logged and shown until it reads on, and degrades nothing. One that
+// only looks what it can purge is not.
+func TestTruth_AskedForPurged(t *testing.T) {
+	keys := nodetest.Loopback(t.TempDir())
+	n := startHere(t, vfs.OS(), keys)
+	want := func(when string, from int64) {
+		t.Helper()
+		j := n.journalHealth()
+		if got := j.AskedForPurged; !j.OK() || j.OldestTxID != 21 || len(got) != int(min(from, 1)) || from > 0 && got[0].From != from {
+			t.Errorf("%s: %+v", when, j)
+		}
+	}
+	writer, healthy, slow := writeSegments(t, n), nodetest.Dial(t, n.addr(), "ns1"), nodetest.Dial(t, n.addr(), "ns1")
+	askFrom(slow, 1)
+	askFrom(healthy, 31)
+	writer.Must(writer.Purge(21))
+	askFrom(writer, 5)
+	askFrom(healthy, 5)
+	askFrom(nodetest.Dial(t, n.addr(), "ns1"), 0)
+	want("after a checkpoint", 0)
+	askFrom(slow, 11)
+	askFrom(slow, 11)
+	want("a standby that has fallen behind", 11)
+	if got := n.log.Matching("-bootstrapStandby", "client=127.0.0.1", "from=11", "oldest=21"); len(got) != 1 {
+		t.Errorf("log:\n%s", n.log.Text())
+	}
+	n.end()
+
+	n = startHere(t, vfs.OS(), keys)
+	askFrom(nodetest.Dial(t, n.addr(), "ns1"), 11)
+	askFrom(nodetest.Dial(t, n.addr(), "ns1"), 11)
+	want("it is started twice, and the node once", 11)
+	askFrom(nodetest.Dial(t, n.addr(), "ns1"), 21)
+	want("with a new image", 0)
+}
