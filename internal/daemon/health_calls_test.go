@@ -78,6 +78,7 @@ func TestTruth_AskedForPurged(t *testing.T) {
 	askFrom(slow, 1)
 	askFrom(healthy, 31)
 	writer.Must(writer.Purge(21))
+	n.log.Await(t, nil, 1, "msg=purged") // a stop would leave files
 	askFrom(writer, 5)
 	askFrom(healthy, 5)
 	askFrom(nodetest.Dial(t, n.addr(), "ns1"), 0)
