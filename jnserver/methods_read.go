@@ -17,18 +17,25 @@ func (n *Node) isFormatted(_ context.Context, c call, _ *pb.IsFormattedRequestPr
 	return &pb.IsFormattedResponseProto{IsFormatted: proto.Bool(c.journal.Snapshot().Formatted())}, nil
 }
 
-func (n *Node) getJournalState(_ context.Context, c call, _ *pb.GetJournalStateRequestProto) (*pb.GetJournalStateResponseProto, error) {
+// getJournalState names to a NameNode the highest promise that this node knows of, to other nodes and commands its own.
+func (n *Node) getJournalState(_ context.Context, c call, r *pb.GetJournalStateRequestProto) (*pb.GetJournalStateResponseProto, error) {
 	epoch, err := c.journal.LastPromisedEpoch()
 	answer := &pb.GetJournalStateResponseProto{
 		LastPromisedEpoch: proto.Uint64(uint64(epoch)),
 		HttpPort:          proto.Uint32(n.cfg.HTTPPort),
 		FromURL:           proto.String(n.cfg.HTTPURL),
 	}
-	if pb.IsProcessID(c.ClientID) {
-		s := c.journal.Snapshot()
-		pb.SetVote(answer, vote(s))
-		pb.SetWriting(answer, s.IsWriting)
-		pb.SetProgress(answer, uint64(s.Writer), uint64(s.Highest))
+	if !pb.IsProcessID(c.ClientID) {
+		answer.LastPromisedEpoch = proto.Uint64(uint64(max(epoch, n.promiseHeard(c.journal))))
+		return answer, err
+	}
+	n.HearPromise(c.journal.ID(), storage.Epoch(pb.KnownPromise(r)))
+	s := c.journal.Snapshot()
+	pb.SetVote(answer, vote(s))
+	pb.SetWriting(answer, s.IsWriting)
+	pb.SetProgress(answer, uint64(s.Writer), uint64(s.Highest))
+	if heard := n.promiseHeard(c.journal); heard > 0 {
+		pb.SetKnownPromise(answer, uint64(heard))
 	}
 	return answer, err
 }

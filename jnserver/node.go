@@ -47,6 +47,7 @@ type Node struct {
 	started time.Time
 	metrics *metrics
 	writers *writers
+	heard   heardPromises
 
 	mu       sync.Mutex // guards all below; never held during I/O
 	closed   bool

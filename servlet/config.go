@@ -96,6 +96,8 @@ type Config struct {
 
 	// Page gives what the page at / shows, from memory. Nil: it shows only what /health and /in-quorum do.
 	Page func() Page
+	// Visit, if not nil, is called before Page with the journal that the client has chosen, or "". It may wait a moment.
+	Visit func(jid string)
 	// Prometheus: /prom answers with the beans in the form of Hadoop's Prometheus sink (hadoop.prometheus.endpoint.enabled).
 	Prometheus bool
 	// Metrics answers /metrics. Nil: it is not found.

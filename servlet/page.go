@@ -33,6 +33,8 @@ type PageJournal struct {
 	// Syncs are the minutes of the last hour in which edits came, ascending.
 	Syncs []SyncMinute
 	Peers []PeerProgress
+	// Nodes is how many nodes the journal has, this one included; 0 if that is not known.
+	Nodes int
 }
 
 // SegmentRange is one or more segments in a row that are in the same state.
@@ -61,12 +63,16 @@ type SyncMinute struct {
 
 // PeerProgress is how far another node was when it was asked last.
 type PeerProgress struct {
-	Node  string // its RPC address
-	Asked time.Time
+	Node  string    // its RPC address
+	Asked time.Time // zero: it has not been asked lately, and nothing is known
 	// Error is why it gave no answer.
 	Error     string
 	Formatted bool
-	LastTxID  int64
+	// Abstains: it does not vote.
+	Abstains bool
+	// Out is why it gets none of the writer's edits, if that is certain.
+	Out      string
+	LastTxID int64 // -1: it does not say, as Java's node
 	// Behind is how many transactions this node had and the other had not; negative if the other one had more.
 	Behind int64
 }

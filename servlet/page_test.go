@@ -48,7 +48,7 @@ func goodJournal(jid string) sampleJournal {
 			Syncs: syncs,
 			Peers: []servlet.PeerProgress{
 				{Node: "jn2.example.com:8485", Asked: pageTime.Add(-20 * time.Second), Formatted: true, LastTxID: 4812713},
-				{Node: "jn3.example.com:8485", Asked: pageTime.Add(-20 * time.Second), Formatted: true, LastTxID: 4812713}}}}
+				{Node: "jn3.example.com:8485", Asked: pageTime.Add(-20 * time.Second), Formatted: true, LastTxID: 4812790}}}}
 }
 
 // add adds a journal and keeps the answer of /in-quorum consistent.

@@ -31,6 +31,9 @@ func sourceHash(text string) string {
 // page answers / and the addresses of Java's pages, whatever the node's state: monitoring takes any status below 400 for alive.
 func (h *handler) page(w http.ResponseWriter, r *http.Request) {
 	p, _ := parseParams(r.URL.RawQuery) // what cannot be read chooses nothing
+	if h.conf.Visit != nil {
+		h.conf.Visit(p["journal"])
+	}
 	v := viewOf(h.conf.Page(), p["journal"], h.conf.Clock.Now())
 	v.Links, v.Style, v.Script = h.links(), template.CSS(pageStyle), template.JS(pageScript)
 	var text bytes.Buffer

@@ -40,6 +40,8 @@ func stateOf(p Page, h JournalHealth) journalState {
 		s.word, s.urgency = "degraded: "+problems[0].word, broken
 	case !takesPart:
 		s.word, s.urgency = "not in the quorum", urgent
+	case s.details.margin() != "":
+		s.word, s.urgency = s.details.margin(), urgent
 	case missing:
 		s.word, s.urgency = "segments are missing", late
 	case s.details.Lag > 0:
@@ -53,6 +55,25 @@ func stateOf(p Page, h JournalHealth) journalState {
 	}
 	return s
 }
+
+// margin says that a journal can lose no more nodes, because others are out; "" if it can, or if that is not known.
+func (j PageJournal) margin() string {
+	out := 0
+	for _, p := range j.Peers {
+		if !p.Asked.IsZero() && (p.Error != "" || !p.Formatted || p.Abstains || p.Out != "") {
+			out++
+		}
+	}
+	switch spare := j.Nodes - out - (j.Nodes/2 + 1); {
+	case out == 0 || j.Nodes == 0 || spare > 0:
+		return ""
+	case spare == 0:
+		return "none to spare"
+	}
+	return noMajority
+}
+
+const noMajority = "too few others in order"
 
 // problemsOf is the journal's problems as the page has them.
 func problemsOf(h JournalHealth) []problem {
@@ -102,7 +123,7 @@ func (s journalState) view(only bool, now time.Time) journalView {
 		v.Facts = journalFacts(s.details, now)
 		v.Strip = stripOf(s.details.Segments, s.health.Sync)
 		v.Chart = chartOf(s.details.Syncs, now)
-		v.Peers = peerRows(s.details.Peers, now)
+		v.Peers = peerRows(s.details, now)
 	}
 	return v
 }

@@ -145,9 +145,20 @@ func verdict(p Page) (headline, reason string, alarm bool) {
 	case len(journals) == 0:
 		return "No journals yet", reason, false
 	case writing:
-		return "Takes part in the quorum", reason, false
+		headline = "Takes part in the quorum"
+	default:
+		headline = "Ready for a writer"
 	}
-	return "Ready for a writer", reason, false
+	margin := ""
+	for _, j := range p.Journals {
+		if margin != noMajority {
+			margin = cmp.Or(j.margin(), margin)
+		}
+	}
+	if margin != "" {
+		return headline + ", " + margin, reason, true
+	}
+	return headline, reason, false
 }
 
 func nodeFacts(p Page, now time.Time) []fact {
@@ -197,19 +208,29 @@ func journalFacts(j PageJournal, now time.Time) []fact {
 	return facts
 }
 
-func peerRows(peers []PeerProgress, now time.Time) []peerRow {
-	rows := make([]peerRow, len(peers))
-	for i, p := range peers {
+func peerRows(j PageJournal, now time.Time) []peerRow {
+	rows := make([]peerRow, len(j.Peers))
+	for i, p := range j.Peers {
 		row := peerRow{Node: shown(p.Node), Asked: duration(now.Sub(p.Asked)) + " ago"}
 		switch {
+		case p.Asked.IsZero():
+			row.State, row.Asked = notKnown, ""
 		case p.Error != "":
 			row.State, row.Alarm = "no answer: "+shown(strings.TrimPrefix(p.Error, "JournalNode "+p.Node+": ")), true
 		case !p.Formatted:
 			row.State, row.Alarm = "not formatted", true
+		case p.Abstains:
+			row.State, row.Alarm = "does not vote", true
+		case p.Out != "":
+			row.State, row.Alarm = p.Out, true
+		case p.LastTxID < 0:
+			row.State = "answers; 'journalnode status' shows how far it is"
 		case p.Behind > 0:
 			row.State, row.Alarm = txid(p.Behind)+" behind", p.Behind > farApart
 		case p.Behind < 0:
 			row.State, row.Alarm = txid(-p.Behind)+" ahead", -p.Behind > farApart
+		case p.LastTxID < j.LastTxID: // this node has gone on since
+			row.State = "level with this node when asked"
 		default:
 			row.State = "up to date"
 		}

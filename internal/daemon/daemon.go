@@ -107,14 +107,14 @@ func (o Options) start(s *hadoopconf.JournalNode, conf *hadoopconf.Configuration
 	}
 	config.Background = d.running.Go
 	config.Process = peers.NewProcess()
-	d.peers = o.newPeers(s, d.access.Credentials(), config.Process, rpc.Addr, func(jid string) string { return d.node.Nameservice(jid) }, log)
+	d.peers = o.newPeers(s, d.access.Credentials(), config.Process, rpc.Addr, func() *jnserver.Node { return d.node }, log)
 	config.Peers, config.Holders = d.peers, d.peers
 	configured, _ := d.peers.Journals() // the syncer logs what is wrong with the keys
 	for _, j := range configured {
 		config.Named = append(config.Named, j.ID)
 	}
 	d.node = jnserver.NewNode(config)
-	d.watch = peerwatch.New(peerwatch.Config{Node: d.node, Look: d.peers.Look, Now: time.Now, Tick: time.Tick, Logger: log})
+	d.watch = peerwatch.New(peerwatch.Config{Node: d.node, Look: d.peers.Look, Glance: d.peers.Glance, Now: time.Now, Tick: time.Tick, Logger: log})
 	if s.Sync.Enabled {
 		d.syncer = syncer.New(syncerConfig(s, d.node, d.peers, fetchers, log))
 	}

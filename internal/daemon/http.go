@@ -100,6 +100,7 @@ func (d *Daemon) handlerConfig(s *hadoopconf.JournalNode, conf *hadoopconf.Confi
 		Prometheus:   s.HTTP.Prometheus,
 		Metrics:      d.metricsPage(),
 		Page:         func() servlet.Page { return d.page(s.Security.AdminsOnly) },
+		Visit:        d.visit(s.Security.AdminsOnly),
 		Conf:         func() []servlet.Property { return properties(conf) },
 		Health:       d.health,
 		InQuorum:     d.inQuorum,

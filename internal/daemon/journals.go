@@ -13,6 +13,7 @@ import (
 	"gojn/internal/peers"
 	"gojn/jnserver"
 	"gojn/jnserver/journal"
+	"gojn/storage"
 	"gojn/storage/reserve"
 	"gojn/storage/vfs"
 	"gojn/syncer"
@@ -86,15 +87,19 @@ func syncMode(s *hadoopconf.JournalNode) string {
 
 var _ journal.PromisePeers = (*peers.Peers)(nil) // a journal finds that out at run time
 
-// newPeers makes the client of the other nodes. listen and nameservice are called when they are needed: the node is created
-// later.
+// newPeers makes the client of the other nodes. listen and node are called when they are needed: the node is created later.
+// A command has none.
 func (o Options) newPeers(
-	s *hadoopconf.JournalNode, as *nodeclient.Credentials, process []byte, listen func() net.Addr, nameservice func(jid string) string,
+	s *hadoopconf.JournalNode, as *nodeclient.Credentials, process []byte, listen func() net.Addr, node func() *jnserver.Node,
 	log *slog.Logger,
 ) *peers.Peers {
 	conf := peers.Config{
 		SharedEdits: s.SharedEdits,
-		Listen:      listen, Process: process, Nameservice: nameservice, Dial: o.Dial, Logger: log,
+		Listen:      listen, Process: process, Dial: o.Dial, Logger: log,
+	}
+	if node != nil {
+		conf.Nameservice = func(jid string) string { return node().Nameservice(jid) }
+		conf.Promised = func(jid string) storage.Epoch { return node().Promised(jid) }
 	}
 	as.Secure(&conf)
 	return peers.New(conf)

@@ -29,10 +29,18 @@ func (d *Daemon) page(adminsOnly bool) servlet.Page {
 		shown := pageJournal(j.Snapshot())
 		shown.Writer = addresses[j.ID()]
 		shown.Syncs = syncMinutes(d.node.SyncHistory(j.ID()))
-		shown.Peers = d.watch.Progress(j.ID())
+		shown.Peers, shown.Nodes = d.watch.Progress(j.ID())
 		p.Journals[j.ID()] = shown
 	}
 	return p
+}
+
+// visit has the other nodes asked for the page, if that shows them.
+func (d *Daemon) visit(adminsOnly bool) func(jid string) {
+	if adminsOnly {
+		return nil
+	}
+	return d.watch.Visit
 }
 
 func pageJournal(s *journal.Snapshot) servlet.PageJournal {

@@ -28,6 +28,7 @@ func TestPage(t *testing.T) {
 	var page servlet.Page
 	var j servlet.PageJournal
 	nodetest.Poll(t, "the answers of the others", func() bool { // an earlier question may end later
+		nodetest.Get(t, n.webURL+"/")
 		page = n.page(false)
 		j = page.Journals["ns1"]
 		return len(j.Peers) == 2 && j.Peers[0].LastTxID == 1 && j.Peers[1].Error != ""
@@ -44,6 +45,10 @@ func TestPage(t *testing.T) {
 	if p := j.Peers[1]; p.Node != q.nodes[2].addr() {
 		t.Errorf("%+v", p)
 	}
+	nodetest.Poll(t, "the headline", func() bool {
+		_, body := nodetest.Get(t, n.webURL+"/")
+		return strings.Contains(body, "Takes part in the quorum, ")
+	})
 	if p := n.page(true); p.Journals != nil || p.Warnings != nil || len(p.Health.Journals) != 1 {
 		t.Errorf("for all, although only administrators see /jmx: %+v", p)
 	}

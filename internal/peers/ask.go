@@ -39,8 +39,11 @@ func (p *Peers) JournalState(ctx context.Context, peer Peer, j Journal) (State, 
 
 func (p *Peers) state(ctx context.Context, peer Peer, j Journal) (*pb.GetJournalStateResponseProto, netip.Addr, error) {
 	resp := new(pb.GetJournalStateResponseProto)
-	at, err := p.call(ctx, peer, qJournal, "getJournalState",
-		&pb.GetJournalStateRequestProto{Jid: j.id(), NameServiceId: j.nameservice()}, resp)
+	req := &pb.GetJournalStateRequestProto{Jid: j.id(), NameServiceId: j.nameservice()}
+	if p.cfg.Promised != nil {
+		pb.SetKnownPromise(req, uint64(p.cfg.Promised(j.ID)))
+	}
+	at, err := p.call(ctx, peer, qJournal, "getJournalState", req, resp)
 	return resp, at, err
 }
 

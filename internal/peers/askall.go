@@ -131,7 +131,8 @@ func (a answer) said() quorum.Node {
 		}
 		return n
 	}
-	writer, last, _ := pb.Progress(a.state)
+	writer, last, known := pb.Progress(a.state)
+	n.Terse, n.Names = !known, max(n.Promised, storage.Epoch(pb.KnownPromise(a.state)))
 	n.Java, n.Writer, n.Last = a.vote() == pb.VoteUnknown, storage.Epoch(writer), storage.TxID(last)
 	if writing, known := pb.Writing(a.state); known || n.Promised == 0 { // without a promise there has never been a writer
 		n.Writing = quorum.Is(writing)

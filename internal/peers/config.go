@@ -12,6 +12,7 @@ import (
 	"gojn/internal/hadoopconf"
 	"gojn/internal/osuser"
 	pb "gojn/qjournalpb"
+	"gojn/storage"
 )
 
 // Config is which nodes there are and how they are asked. The zero value of a field means its default.
@@ -27,6 +28,8 @@ type Config struct {
 	User string
 	// Nameservice returns the nameservice that a journal's NameNodes named, "" if none did. Optional.
 	Nameservice func(jid string) string
+	// Promised returns what this node has promised, which the others are told with each question for their state. Optional.
+	Promised func(jid string) storage.Epoch
 
 	// Timeout limits one question, its connection included, if the caller's context does not end earlier; default 30 s.
 	Timeout time.Duration

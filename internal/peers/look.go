@@ -4,9 +4,9 @@ import (
 	"context"
 	"slices"
 	"sync"
+	"time"
 
 	"gojn/internal/quorum"
-	pb "gojn/qjournalpb"
 	"gojn/storage"
 )
 
@@ -19,15 +19,9 @@ func (p *Peers) Look(ctx context.Context, jid string, since storage.TxID, earlie
 	ctx, cancel := p.within(ctx, p.cfg.Timeout)
 	defer cancel()
 	j := p.journal(jid)
-	q, err := p.quorum(j)
+	others, answers, err := p.states(ctx, j, p.cfg.SourceTimeout)
 	if err != nil {
-		return quorum.Others{}, err
-	}
-	nodes, _ := p.resolveAll(ctx, q.nodes)
-	answers := p.askAll(ctx, j, nodes, p.cfg.SourceTimeout)
-	others := p.others(jid, answers)
-	if !slices.ContainsFunc(answers, answer.isSelf) { // it may be one of them under another name: a majority of more is the safe answer
-		others.Nodes = max(others.Nodes, len(nodes)+1)
+		return others, err
 	}
 	var asking sync.WaitGroup
 	for i, n := range others.Answers {
@@ -35,12 +29,32 @@ func (p *Peers) Look(ctx context.Context, jid string, since storage.TxID, earlie
 			continue
 		}
 		a := answers[slices.IndexFunc(answers, func(a answer) bool { return a.err == nil && a.peer.String() == n.Name })]
-		if _, _, known := pb.Progress(a.state); !known {
+		if n.Terse {
 			asking.Go(func() { p.addSegments(ctx, &others.Answers[i], a.peer, j, since, earlier) })
 		}
 	}
 	asking.Wait()
 	return others, nil
+}
+
+// Glance is Look without manifests: one call, which every node answers from memory within limit.
+func (p *Peers) Glance(ctx context.Context, jid string, limit time.Duration) (quorum.Others, error) {
+	others, _, err := p.states(ctx, p.journal(jid), limit)
+	return others, err
+}
+
+func (p *Peers) states(ctx context.Context, j Journal, limit time.Duration) (quorum.Others, []answer, error) {
+	q, err := p.quorum(j)
+	if err != nil {
+		return quorum.Others{}, nil, err
+	}
+	nodes, _ := p.resolveAll(ctx, q.nodes)
+	answers := p.askAll(ctx, j, nodes, limit)
+	others := p.others(j.ID, answers)
+	if !slices.ContainsFunc(answers, answer.isSelf) { // it may be one of them under another name: a majority of more is the safe answer
+		others.Nodes = max(others.Nodes, len(nodes)+1)
+	}
+	return others, answers, nil
 }
 
 // addSegments adds what the manifests of a Java node or an older gojn say. Without a segment in progress none is open. With one it

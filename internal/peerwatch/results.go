@@ -11,7 +11,6 @@ import (
 	"gojn/internal/quorum"
 	"gojn/jnserver"
 	"gojn/servlet"
-	"gojn/storage"
 )
 
 // Journal is whether this node is in the quorum of one journal.
@@ -68,6 +67,8 @@ func (f *findings) inQuorum(l local) (yes bool, reason string) {
 		reason = fmt.Sprintf("there is no writer: %d of %d nodes have no segment open", closed, f.others.Nodes)
 	case l.receives:
 		reason = "this node " + why
+	case self.Unfit == "" && f.refusal.text != "":
+		reason = "this node " + f.refusal.text
 	case self.Unfit != "":
 		reason = why
 	case f.at.IsZero():
@@ -97,27 +98,4 @@ func (w *Watch) Elsewhere(h jnserver.JournalHealth) bool {
 	defer w.mu.Unlock()
 	j := w.byID[h.JournalID]
 	return j != nil && j.elsewhere() && !h.Formatted && h.OpenError == nil && h.WriterError == nil
-}
-
-// Progress returns how far the other nodes of a journal were when they last answered, in the order of the configuration.
-func (w *Watch) Progress(jid string) []servlet.PeerProgress {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	if j := w.byID[jid]; j != nil {
-		return j.progress // replaced, never changed in place
-	}
-	return nil
-}
-
-// progress compares the others with this node, which went on from before to after while they were asked.
-func progress(others quorum.Others, now time.Time, before, after storage.TxID) (list []servlet.PeerProgress) {
-	for _, n := range others.Answers {
-		p := servlet.PeerProgress{Node: n.Name, Asked: now, Formatted: n.Error == "", LastTxID: int64(n.Last),
-			Behind: int64(min(max(n.Last, before), after) - n.Last)}
-		if !n.Unformatted {
-			p.Error = n.Error
-		}
-		list = append(list, p)
-	}
-	return list
 }

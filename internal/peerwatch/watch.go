@@ -16,7 +16,6 @@ import (
 	"gojn/internal/quorum"
 	"gojn/jnserver"
 	"gojn/jnserver/journal"
-	"gojn/servlet"
 	"gojn/storage"
 )
 
@@ -25,9 +24,9 @@ const (
 	tick = peers.VoteInterval
 	// quietTime is how long no edit must have come before the others are asked whether they got any.
 	quietTime = 5 * time.Second
-	// The pauses between two looks: if no node has a segment open; if one has; while edits come, for the page; and if the journal is
-	// only on other nodes, or no others are configured.
-	idlePause, openPause, pagePause, longPause = 5 * time.Second, 10 * time.Second, time.Minute, 10 * time.Minute
+	// The pauses between two looks: if no node has a segment open; if one has; while edits come, for their promises; and if the
+	// journal is only on other nodes, or no others are configured.
+	idlePause, openPause, busyPause, longPause = 5 * time.Second, 10 * time.Second, time.Minute, 10 * time.Minute
 	// scanPause is how often a Java node may have to read the same open segment: as often as a standby rolls the edits.
 	scanPause = 2 * time.Minute
 	// validity is how long it counts that there was no writer.
@@ -43,16 +42,20 @@ type Config struct {
 	Node *jnserver.Node
 	// Look is peers.Peers.Look. For the vote a journal asks its own journal.Peers.
 	Look func(ctx context.Context, jid string, since storage.TxID, earlier []quorum.Node) (quorum.Others, error)
+	// Glance is peers.Peers.Glance.
+	Glance func(ctx context.Context, jid string, limit time.Duration) (quorum.Others, error)
 	// Now and Tick are time.Now and time.Tick.
 	Now    func() time.Time
 	Tick   func(time.Duration) <-chan time.Time
 	Logger *slog.Logger
 }
 
-// Watch keeps what the other nodes have answered. Its methods may be called from any goroutine, and wait for no disk and no node.
+// Watch keeps what the other nodes have answered. Its methods may be called from any goroutine, and wait for no disk, and but for Visit
+// for no node.
 type Watch struct {
 	cfg      Config
 	slots    chan struct{}
+	visits   chan visit
 	remedies *loglimit.Logger
 	receives sync.Map // ids of the journals between TakesPart and TakesNoPart: a roll is no break
 	claiming sync.Map // ids of the journals that ask for their vote
@@ -64,26 +67,29 @@ type Watch struct {
 // watched is what is kept of one journal.
 type watched struct {
 	findings
-	asking         bool
-	next           time.Time
-	page, nextScan time.Time     // when the page needs new answers, and when Java's nodes may read their segments for it
-	earlier        []quorum.Node // the last answers, whatever has happened here since
-	progress       []servlet.PeerProgress
+	asking     bool
+	next       time.Time
+	nextGlance time.Time     // while edits come
+	nextScan   time.Time     // when Java's nodes may read their segments again
+	earlier    []quorum.Node // the last answers, whatever has happened here since
+	glance     glance
 }
 
 // findings is what the others have answered since the journal came into a state. After a change it is of no use: an edit shows that
 // the writer is here, a promise that there is a new one.
 type findings struct {
-	state  state
-	at     time.Time // of the last answers; zero if there are none
-	others quorum.Others
-	err    error // why the others are not known
-	writer quorum.Writer
+	state   state
+	at      time.Time // of the last answers; zero if there are none
+	others  quorum.Others
+	err     error // why the others are not known
+	writer  quorum.Writer
+	refusal refusal
 }
 
 // New returns a Watch that has not asked yet.
 func New(cfg Config) *Watch {
-	return &Watch{cfg: cfg, slots: make(chan struct{}, atOnce), remedies: loglimit.New(cfg.Logger, 10*time.Minute, 64, cfg.Now)}
+	return &Watch{cfg: cfg, slots: make(chan struct{}, atOnce), visits: make(chan visit),
+		remedies: loglimit.New(cfg.Logger, 10*time.Minute, 64, cfg.Now)}
 }
 
 // Listen must get the events of the node's journals.
@@ -100,10 +106,12 @@ func (w *Watch) Listen(jid string, e journal.Event) {
 func (w *Watch) Run(ctx context.Context) {
 	var asking sync.WaitGroup
 	defer asking.Wait()
+	asking.Go(func() { w.serveVisits(ctx) })
 	for ticks := w.cfg.Tick(tick); ; {
 		w.cfg.Node.ReportStopped(rollTime)
 		journals := w.journals()
 		for _, l := range journals {
+			w.logPromise(l)
 			if l.health.VoteError == nil {
 				continue
 			}
@@ -147,7 +155,7 @@ func (w *Watch) due(journals []local) (looks []func(context.Context)) {
 			j = &watched{}
 		}
 		if byID[l.id] = j; j.state.formatted != l.health.Formatted {
-			j.page, j.nextScan = now, now
+			j.nextGlance, j.nextScan = now, now
 		}
 		if j.state != l.state() {
 			j.findings, j.next = findings{state: l.state()}, now
@@ -155,7 +163,14 @@ func (w *Watch) due(journals []local) (looks []func(context.Context)) {
 				j.next = now.Add(quietTime)
 			}
 		}
-		if j.asking || now.Before(j.next) && (now.Before(j.page) || !l.health.Formatted) {
+		if j.asking {
+			continue
+		}
+		if now.Before(j.next) {
+			if l.health.Formatted && !now.Before(j.nextGlance) {
+				j.nextGlance = now.Add(busyPause)
+				looks = append(looks, func(ctx context.Context) { w.inSlot(ctx, func() { w.glanceAt(ctx, l) }) })
+			}
 			continue
 		}
 		earlier := j.earlier
@@ -163,37 +178,35 @@ func (w *Watch) due(journals []local) (looks []func(context.Context)) {
 			earlier, j.nextScan = nil, now.Add(scanPause)
 		}
 		j.asking = true
-		looks = append(looks, func(ctx context.Context) { w.look(ctx, j, l, earlier) })
+		looks = append(looks, func(ctx context.Context) { w.inSlot(ctx, func() { w.look(ctx, j, l, earlier) }) })
 	}
 	w.byID = byID
 	return looks
 }
 
-// look asks the other nodes of a journal.
-func (w *Watch) look(ctx context.Context, j *watched, l local, earlier []quorum.Node) {
+// inSlot asks when fewer than atOnce questions are under way.
+func (w *Watch) inSlot(ctx context.Context, ask func()) {
 	select {
 	case w.slots <- struct{}{}:
 		defer func() { <-w.slots }()
+		ask()
 	case <-ctx.Done():
-		return
 	}
+}
+
+// look asks the other nodes of a journal.
+func (w *Watch) look(ctx context.Context, j *watched, l local, earlier []quorum.Node) {
 	before, since := l.now(), storage.TxID(0)
 	if n := len(before.Segments); n > 0 {
 		since = max(before.Segments[n-1].First-1, 0) // in the last finalized segment, if this one is open
 	}
 	others, err := w.cfg.Look(ctx, l.id, since, earlier)
-	now, after := w.cfg.Now(), l.now()
+	now := w.cfg.Now()
+	w.hear(l.id, others)
 
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	j.asking, j.earlier, j.page = false, others.Answers, now.Add(pagePause)
-	java := slices.ContainsFunc(others.Answers, func(n quorum.Node) bool { return n.Java })
-	if java {
-		j.page = now.Add(max(j.nextScan.Sub(now), tick))
-	}
-	if !java || earlier == nil { // else Last may be old
-		j.progress = progress(others, now, before.Highest, after.Highest)
-	}
+	j.asking, j.earlier, j.nextGlance = false, others.Answers, now.Add(busyPause)
 	if j.state == l.state() && ctx.Err() == nil {
 		j.next = now.Add(j.add(l, others, err, now))
 	}
@@ -221,6 +234,8 @@ func (f *findings) add(l local, others quorum.Others, err error, now time.Time) 
 	// That the writer went on stays true when the nodes that proved it fall silent.
 	f.writer.Epoch, f.writer.Last = max(f.writer.Epoch, proved.Epoch), max(f.writer.Last, proved.Last)
 	f.writer.Promised = max(f.writer.Promised, proved.Promised)
+
+	f.refusal.add(l.health.Promised, others, f.writer.None, now)
 
 	known, _ := f.writer.InQuorum(l.node())
 	likely, _ := quorum.FindWriter(others.Nodes, all, all).InQuorum(l.node())

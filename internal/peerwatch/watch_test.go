@@ -31,12 +31,12 @@ type site struct {
 	first   storage.TxID // of the open segment
 	last    storage.TxID
 
-	mu           sync.Mutex
-	others       quorum.Others
-	err          error
-	delay        time.Duration // of each look
-	looks, scans int
-	claims       []time.Time
+	mu                    sync.Mutex
+	others                quorum.Others
+	err                   error
+	delay                 time.Duration // of each look
+	looks, scans, glances int
+	claims                []time.Time
 }
 
 type bubbleClock struct{}
@@ -50,11 +50,16 @@ func inBubble(t *testing.T, test func(s *site)) {
 		env := jt.NewEnv(vfs.NewMem(), jt.NoFetch)
 		env.Clock, env.Events, env.Peers = bubbleClock{}, func(jid string, e journal.Event) { s.Listen(jid, e) }, s
 		s.node = jnserver.NewNode(jnserver.Config{Env: env, EditsDir: jt.EditsDir, Named: []string{"ns1"}})
-		s.Watch = New(Config{Node: s.node, Look: s.Look, Now: time.Now, Tick: time.Tick, Logger: slog.New(slog.DiscardHandler)})
-		go s.Run(t.Context())
+		s.Watch = New(Config{Node: s.node, Look: s.Look, Glance: s.Glance,
+			Now: time.Now, Tick: time.Tick, Logger: slog.New(slog.DiscardHandler)})
+		ctx, stop := context.WithCancel(t.Context())
+		defer stop()
+		go s.Run(ctx)
 		synctest.Wait()
 		time.Sleep(tick / 4) // the test acts between the ticks
 		test(s)
+		stop()
+		time.Sleep(glancePause)
 	})
 }
 
@@ -74,6 +79,13 @@ func (s *site) Look(ctx context.Context, _ string, _ storage.TxID, earlier []quo
 		return quorum.Others{}, s.err
 	}
 	return s.others, nil
+}
+
+func (s *site) Glance(_ context.Context, _ string, limit time.Duration) (others quorum.Others, err error) {
+	var delay time.Duration
+	s.set(func() { delay, others, err, s.glances = s.delay, s.others, s.err, s.glances+1 })
+	time.Sleep(min(delay, limit))
+	return others, err
 }
 
 func (s *site) NothingPromised(context.Context, string) (storage.Epoch, error) {
@@ -163,7 +175,7 @@ func TestLeftBehind(t *testing.T) {
 }
 
 // TestBusyWriter: a node that gets edits is in the quorum at every moment, also in slow rolls and if the others are ahead of it. They
-// are asked only for the page, and Java's nodes read their segment no more often than a standby rolls.
+// are asked only for their promises. Java's nodes never read their segment more often than a standby rolls.
 func TestBusyWriter(t *testing.T) {
 	inBubble(t, func(s *site) {
 		s.elect()
@@ -180,8 +192,8 @@ func TestBusyWriter(t *testing.T) {
 			s.startSegment()
 		}
 		s.set(func() {
-			if s.looks > 6 {
-				s.t.Errorf("%d looks in ten minutes", s.looks)
+			if s.looks > 0 || s.glances < 9 || s.glances > 11 {
+				s.t.Errorf("%d looks and %d glances in ten minutes", s.looks, s.glances)
 			}
 		})
 		s.answer(quorum.Node{Java: true, Promised: 1})

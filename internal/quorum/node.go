@@ -23,6 +23,10 @@ type Node struct {
 	Java bool
 	// Writer is the epoch of the last writer that has started a segment on it.
 	Promised, Writer storage.Epoch
+	// Names is the promise that it names to a NameNode, which may be another node's.
+	Names storage.Epoch
+	// Terse: its answer to getJournalState has neither Writer nor Last, as that of Java's node and of an earlier gojn.
+	Terse bool
 	// Writing is whether its process has a writer's segment open. A file in progress may be what a dead process has left.
 	Writing Verdict
 	// Segment is the first transaction of its segment in progress, Last its last one, Committed what a writer has told it.

@@ -10,4 +10,4 @@ const refresh = async () => {
   } catch { late.hidden = false }
 }
 const isRead = () => document.activeElement !== document.body || !getSelection().isCollapsed
-setInterval(() => document.hidden || isRead() || refresh(), 10000)
+setInterval(() => document.hidden || isRead() || refresh(), 2000)

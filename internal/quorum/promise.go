@@ -1,0 +1,50 @@
+package quorum
+
+import (
+	"fmt"
+
+	"gojn/storage"
+)
+
+// The rules for a node that has promised more than its writer's epoch. It refuses that writer, and the next one too unless that has
+// heard of the promise: a NameNode adds one to the highest promise of the first majority that answers.
+
+// maxLead is by how much another node's promise can be above one's own and still be the work of NameNodes or of a careful operator.
+const maxLead = 1 << 20
+
+// PassesOn reports whether a node that has promised own names another node's promise to a NameNode in place of its own. That cannot
+// be unsafe: a NameNode uses the number only to choose its epoch, and any epoch that a majority then promises will do.
+func PassesOn(own, heard storage.Epoch) bool {
+	return own > 0 && heard > own && heard-own <= maxLead && heard < MaxLearned
+}
+
+// PromisedTooMuch decides whether a majority serves a writer that a node with this promise refuses, and returns the writer's epoch.
+// That is so for a moment in each election, so one look proves nothing. The verdict is No if no such writer can write.
+func PromisedTooMuch(promised storage.Epoch, o Others) (verdict Verdict, writer storage.Epoch) {
+	for _, n := range o.Answers {
+		serving := count(o.Answers, func(m Node) bool { return m.Error == "" && m.Writing != No && m.Promised == n.Promised })
+		if n.Promised > 0 && n.Promised < promised && serving >= Majority(o.Nodes) {
+			return Yes, n.Promised
+		}
+	}
+	if 1+count(o.Answers, func(n Node) bool { return n.Promised >= promised }) > o.Nodes-Majority(o.Nodes) {
+		return No, 0
+	}
+	return Unknown, 0
+}
+
+// PromiseRemedy says what brings such a node back. One election does if every majority has a node that names the promise.
+func PromiseRemedy(promised, writer storage.Epoch, o Others) string {
+	const failOver = "fail over (hdfs haadmin -failover), or restart the only NameNode"
+	text := fmt.Sprintf("has promised epoch %d and refuses the writer of epoch %d. No roll ends that", promised, writer)
+	switch naming := 1 + count(o.Answers, func(n Node) bool { return n.Names >= promised }); {
+	case !PassesOn(writer, promised):
+		return text + ". No NameNode has chosen that number, and the next one may take it over: stop this node, move the journal's " +
+			"directory away, and run 'journalnode join'"
+	case naming > o.Nodes-Majority(o.Nodes):
+		return text + ", one election does: " + failOver
+	}
+	return text + fmt.Sprintf(". The other nodes do not pass the promise on, as Java's, so an election helps only if this node is among the "+
+		"first to answer: %s, until it does. For certain: stop the NameNodes, stop other nodes until %d are left with this one, "+
+		"let a NameNode become active, and start the rest", failOver, Majority(o.Nodes))
+}

@@ -1,0 +1,70 @@
+package quorum
+
+import (
+	"math"
+	"strings"
+	"testing"
+
+	"gojn/storage"
+)
+
+// TestPassesOn: a node names another's higher promise to a NameNode, unless it has never promised anything or the number is absurd.
+func TestPassesOn(t *testing.T) {
+	for _, c := range []struct {
+		own, heard storage.Epoch
+		want       bool
+	}{
+		{3, 4, true}, {3, 1003, true}, {3, 3 + maxLead, true}, {3, 4 + maxLead, false}, {3, 3, false}, {3, 2, false}, {0, 7, false},
+		{3, -1, false}, {3, math.MinInt64, false}, {3, math.MaxInt64, false}, {MaxLearned - 1, MaxLearned, false},
+	} {
+		if got := PassesOn(c.own, c.heard); got != c.want {
+			t.Errorf("%+v", c)
+		}
+	}
+}
+
+// TestPromisedTooMuch: a node has promised too much only if a majority may have the segment of one earlier writer open. It has not if
+// that writer is fenced.
+func TestPromisedTooMuch(t *testing.T) {
+	open, java, closed := Node{Promised: 3, Writing: Yes}, Node{Promised: 3, Java: true}, Node{Promised: 3, Writing: No}
+	silent, promised := Node{Error: "down"}, Node{Promised: 9, Writing: No}
+	for name, c := range map[string]struct {
+		others []Node
+		want   Verdict
+	}{
+		"the others serve a writer": {[]Node{open, open}, Yes},
+		"Java's do":                 {[]Node{java, java}, Yes},
+		"three of five do":          {[]Node{open, java, promised, open}, Yes},
+		"a roll":                    {[]Node{open, closed}, Unknown},
+		"one is silent":             {[]Node{open, silent}, Unknown},
+		"two writers' segments":     {[]Node{open, {Promised: 2, Writing: Yes}}, Unknown},
+		"the writer is fenced":      {[]Node{open, promised}, No},
+		"this node is behind":       {[]Node{{Promised: 10, Writing: Yes}, {Promised: 10, Writing: Yes}}, No},
+		"no others":                 {nil, No},
+	} {
+		got, writer := PromisedTooMuch(9, Others{Nodes: len(c.others) + 1, Answers: c.others})
+		if got != c.want || (writer == 3) != (got == Yes) {
+			t.Errorf("%s: %v, epoch %d", name, got, writer)
+		}
+	}
+}
+
+// TestPromiseRemedy: one election is called the remedy only if every majority has a node that names the promise.
+func TestPromiseRemedy(t *testing.T) {
+	names, java := Node{Names: 9}, Node{Names: 3}
+	for _, c := range []struct {
+		promised storage.Epoch
+		others   []Node
+		want     string
+	}{
+		{9, []Node{names, java}, "one election does"},
+		{9, []Node{java, java}, "until 2 are left"},
+		{9, []Node{names, names, java, java}, "one election does"},
+		{9, []Node{names, java, java, java}, "until 3 are left"},
+		{math.MaxInt64, []Node{java, java}, "journalnode join"},
+	} {
+		if got := PromiseRemedy(c.promised, 3, Others{Nodes: len(c.others) + 1, Answers: c.others}); !strings.Contains(got, c.want) {
+			t.Errorf("%+v: %s", c, got)
+		}
+	}
+}

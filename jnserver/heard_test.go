@@ -1,0 +1,66 @@
+package jnserver_test
+
+import (
+	"math"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"gojn/hadooprpc"
+	"gojn/hadooprpc/rpctest"
+	"gojn/jnserver"
+	jt "gojn/jnserver/journaltest"
+	pb "gojn/qjournalpb"
+	"gojn/storage/vfs"
+)
+
+type bubbleClock struct{}
+
+func (bubbleClock) Now() time.Time { return time.Now() }
+
+// TestHeardPromise: a NameNode is told another node's promise once that has stayed above this node's; nodes and commands never are,
+// and the writer goes on.
+func TestHeardPromise(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		env := jt.NewEnv(vfs.NewMem(), jt.NoFetch)
+		env.Clock = bubbleClock{}
+		n := jnserver.NewNode(jnserver.Config{Env: env, EditsDir: jt.EditsDir})
+		jt.Must(t, n.FormatLikePeer("ns1", "", jt.Info))
+		j, err := n.Journal("ns1", "")
+		jt.Must(t, err)
+		format := jt.FormatRequest()
+		format.Force = new(true)
+		jt.Must(t, j.Format(format))
+		writer := jt.NewWriter(t, j, 3)
+
+		server, process := &hadooprpc.Server{}, make([]byte, pb.ProcessIDLen)
+		copy(process, pb.ProcessIDPrefix)
+		for _, p := range n.Protocols() {
+			server.Register(p)
+		}
+		peer := rpctest.New(t, server, hadooprpc.ClientConfig{Protocol: jnserver.QJournalProtocol, User: "jn", ClientID: process, PingInterval: -1})
+		name := newClient(t, n)
+		ask := func(c *hadooprpc.Client, tells, promise, known uint64) {
+			t.Helper()
+			req, resp := &pb.GetJournalStateRequestProto{Jid: &pb.JournalIdProto{Identifier: new("ns1")}}, &pb.GetJournalStateResponseProto{}
+			pb.SetKnownPromise(req, tells)
+			jt.Must(t, c.Call(t.Context(), "getJournalState", req, resp))
+			if resp.GetLastPromisedEpoch() != promise || pb.KnownPromise(resp) != known {
+				t.Errorf("promise %d, known %d; want %d, %d", resp.GetLastPromisedEpoch(), pb.KnownPromise(resp), promise, known)
+			}
+		}
+		ask(peer, 1003, 3, 0)
+		ask(name, 2000, 3, 0) // an election may be under way
+		time.Sleep(10 * time.Second)
+		ask(peer, math.MaxInt64, 3, 1003)
+		ask(name, 0, 1003, 0)
+		jt.Must(t, j.StartLogSegment(writer.Info(), 1, jt.Layout))
+
+		jt.NewWriter(t, j, 1004)
+		ask(peer, 1010, 1004, 0)
+		time.Sleep(10 * time.Second)
+		ask(name, 0, 1010, 0)
+		jt.Must(t, j.Format(format))
+		ask(name, 0, 0, 0)
+	})
+}

@@ -1,0 +1,36 @@
+package servlet_test
+
+import (
+	"strings"
+	"testing"
+
+	"gojn/servlet"
+)
+
+// TestPage_Peers: only an answer that is as far as this node is now is up to date, and the headline says when no node is to spare.
+func TestPage_Peers(t *testing.T) {
+	for _, c := range []struct {
+		nodes         int
+		peer          servlet.PeerProgress
+		headline, row string
+	}{
+		{3, servlet.PeerProgress{}, "quorum The", "not known"},
+		{3, servlet.PeerProgress{Asked: pageTime, Formatted: true}, "quorum The", "0 level with this node when asked"},
+		{3, servlet.PeerProgress{Asked: pageTime, Formatted: true, LastTxID: -1}, "quorum The", "not known answers;"},
+		{3, servlet.PeerProgress{Asked: pageTime, Error: "refused"}, "quorum, none to spare", "no answer: refused"},
+		{3, servlet.PeerProgress{Asked: pageTime}, "quorum, none to spare", "not formatted"},
+		{3, servlet.PeerProgress{Asked: pageTime, Formatted: true, Abstains: true}, "quorum, none to spare", "0 does not vote"},
+		{3, servlet.PeerProgress{Asked: pageTime, Formatted: true, Out: "gets no edits"}, "quorum, none to spare", "0 gets no edits"},
+		{5, servlet.PeerProgress{Asked: pageTime, Error: "refused"}, "quorum The", "no answer"},
+		{2, servlet.PeerProgress{Asked: pageTime, Error: "refused"}, "quorum, too few others in order", "no answer"},
+	} {
+		p, j := emptyPage(), goodJournal("ns1")
+		c.peer.Node = "jn2"
+		j.details.Nodes, j.details.Peers[0] = c.nodes, c.peer
+		add(&p, j)
+		text := textOf(t, get(t, servePage(t, p)+"/").body)
+		if !strings.Contains(text, "Takes part in the "+c.headline) || !strings.Contains(text, "jn2 "+c.row) {
+			t.Errorf("%+v: %s", c, text)
+		}
+	}
+}
