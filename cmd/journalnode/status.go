@@ -3,6 +3,7 @@ package main
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/dustin/go-humanize"
@@ -14,11 +15,11 @@ import (
 func statusCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "status",
-		Usage: "show all JournalNodes, and first what is wrong",
+		Usage: "show what is wrong and what to type next, then all JournalNodes",
 		UsageText: `journalnode status [--journal NAME]... [--json] [--config DIR]
 
-Asks all nodes of dfs.namenode.shared.edits.dir, gojn's and Java's. The exit code is 0 if nothing is wrong, 1 if something is, and 2 if
-the nodes are not known.`,
+Begin here when HDFS is in trouble. It asks all nodes of dfs.namenode.shared.edits.dir, gojn's and Java's, and the NameNodes of the site
+files. The exit code is 0 if nothing is wrong, 1 if something is, and 2 if the nodes are not known.`,
 		Flags:  clusterFlags(),
 		Action: toolAction(0, status),
 	}
@@ -29,7 +30,7 @@ func status(t *tool) error {
 	if err != nil {
 		return err
 	}
-	journals, err := cluster.Status(t.ctx)
+	journals, err := cluster.Diagnose(t.ctx)
 	if err != nil {
 		return err
 	}
@@ -40,11 +41,8 @@ func status(t *tool) error {
 func printStatus(t *tool, journals []admin.Status) {
 	rows := [][]any{{"JOURNAL", "NODE", "HEALTH", "EPOCH", "SEGMENT", "LAST TXID", "LAG", "GAPS", "DISK FREE", "RELEASE", "VERSION"}}
 	for _, s := range journals {
-		t.linef("%s: %s", s.Journal, headline(s))
+		printCauses(t, s)
 		for _, n := range s.Nodes {
-			if len(n.Problems) > 0 {
-				t.linef("  %s: %s", n.Address, joinReasons(n.Problems))
-			}
 			free := ""
 			if n.Health != nil && n.Health.Space != nil {
 				free = humanize.IBytes(n.Health.Space.FreeBytes)
@@ -59,16 +57,41 @@ func printStatus(t *tool, journals []admin.Status) {
 	t.table(rows)
 }
 
-func headline(s admin.Status) string {
-	in := s.InQuorum()
+// printCauses prints the causes first. The count of nodes is the headline only where there is none, as it may sound well.
+func printCauses(t *tool, s admin.Status) {
+	lines := append(slices.Clone(s.Causes), nodeCount(s))
+	t.linef("%s: %s", s.Journal, lines[0])
+	for _, line := range lines[1:] {
+		t.linef("  %s", line)
+	}
+	for _, n := range s.Nodes {
+		if len(n.Problems) > 0 {
+			t.linef("  %s: %s", n.Address, joinReasons(n.Problems))
+		}
+	}
+	for i, step := range s.Next {
+		if i == 0 || step.On != s.Next[i-1].On {
+			t.linef("  next%s:", cellIf(step.On != "", ", on "+step.On))
+		}
+		t.linef("      %s%s", step.Command, cellIf(step.Note != "", "  # "+step.Note))
+	}
+	for _, note := range s.Notes {
+		t.linef("  %s", note)
+	}
+}
+
+func nodeCount(s admin.Status) string {
+	in, good := s.InQuorum(), s.Dependable()
 	text := fmt.Sprintf("%d of %d nodes receive the writer's edits", in, len(s.Nodes))
 	if s.Idle {
-		text = fmt.Sprintf("there is no writer; %d of %d nodes are ready for one", in, len(s.Nodes))
+		text = fmt.Sprintf("there is no writer; %d of %d nodes are ready for one", good, len(s.Nodes))
+	} else if good < in {
+		text += fmt.Sprintf(", but it can count on %d", good)
 	}
 	switch {
-	case in < s.Majority:
+	case good < s.Majority:
 		return fmt.Sprintf("NO QUORUM SEEN: %s, and it needs %d", text, s.Majority)
-	case in == s.Majority:
+	case good == s.Majority:
 		return text + "; none to spare"
 	}
 	return text

@@ -23,7 +23,15 @@ type Namespace struct {
 }
 
 func (n Namespace) String() string {
+	if n.ID == 0 {
+		return "cluster " + n.ClusterID
+	}
 	return fmt.Sprintf("namespace %d of cluster %s", n.ID, n.ClusterID)
+}
+
+// differs compares what is known of both.
+func (n Namespace) differs(o Namespace) bool {
+	return n.ClusterID != "" && o.ClusterID != "" && (n.ClusterID != o.ClusterID || n.ID != 0 && o.ID != 0 && n.ID != o.ID)
 }
 
 // NamespaceOf is the namespace that a VERSION file names.

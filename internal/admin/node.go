@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"syscall"
 
 	"gojn/hadooprpc"
 	"gojn/internal/nodeclient"
@@ -52,6 +53,8 @@ type Node struct {
 	Kind    Kind   `json:"kind,omitempty"`
 	Release string `json:"release,omitempty"` // of Hadoop; older Java nodes do not report it
 	Version string `json:"version,omitempty"`
+	// Namespace is that of its VERSION. Java's nodes name at most the cluster.
+	Namespace Namespace `json:"namespace,omitzero"`
 
 	Formatted bool          `json:"formatted"`
 	Votes     bool          `json:"votes"`
@@ -70,6 +73,7 @@ type Node struct {
 
 	degraded   []string // why a gojn node is, besides its journals
 	noSuchHost bool     // the name server has answered that its name does not exist
+	refused    bool     // its machine has answered that nothing listens on the port
 }
 
 // ErrNotListed is why a formatted node that answers is not Listed.
@@ -96,7 +100,7 @@ func (n Node) Answer() quorum.Node {
 		a.Writing = quorum.Is(n.Writing == WritingYes)
 	}
 	if h := n.Health; h != nil {
-		a.Unfit = cmp.Or(h.OpenError, h.WriterError, h.VoteError)
+		a.Unfit = cmp.Or(h.DiskError, h.OpenError, h.WriterError, h.VoteError)
 	}
 	if !n.Formatted {
 		a.Unfit = cmp.Or(a.Unfit, "not formatted: run 'journalnode join' on its machine")
@@ -125,11 +129,14 @@ func (c *Cluster) ask(ctx context.Context, peer peers.Peer, j peers.Journal) (No
 		n.Reachable, n.URL = rpcErr == nil || answered || r.Formatted, r.URL
 		switch {
 		case rpcErr == nil:
-			n.takeReport(r)
+			if n.takeReport(r); n.Kind == Gojn {
+				info, _ := c.peers.StorageInfo(ctx, peer, j) // else /jmx may name the cluster
+				n.Namespace = NamespaceOf(info)
+			}
 		case !answered || remote.Class != hadooprpc.ClassAuthorization:
 			n.Error = strings.TrimPrefix(strings.TrimPrefix(rpcErr.Error(), "JournalNode "+n.Address+": "), "getJournalState: ")
 			lookup, failed := errors.AsType[*net.DNSError](rpcErr)
-			n.noSuchHost = failed && lookup.IsNotFound
+			n.noSuchHost, n.refused = failed && lookup.IsNotFound, errors.Is(rpcErr, syscall.ECONNREFUSED)
 			return n, nil
 		}
 	}
@@ -140,7 +147,7 @@ func (c *Cluster) ask(ctx context.Context, peer peers.Peer, j peers.Journal) (No
 	case errors.Is(err, c.noTicket):
 		return n, err
 	case n.Formatted || !n.Listed: // one that is not formatted does not say where it serves HTTP, and has little to add there
-		n.Error = errors.Join(err, rpcErr).Error()
+		n.Error, n.refused = errors.Join(err, rpcErr).Error(), !n.Reachable && errors.Is(err, syscall.ECONNREFUSED)
 	}
 	return n, nil
 }
@@ -172,7 +179,10 @@ func (c *Cluster) askHTTP(ctx context.Context, n *Node, jid string) error {
 		return err
 	}
 	n.URL, n.Reachable = client.URL, true
-	var info struct{ Version, JournalsStatus string }
+	var info struct {
+		Version, JournalsStatus string
+		ClusterIDs              []string
+	}
 	if _, err := client.Bean(ctx, "JournalNodeInfo", &info); err != nil {
 		return err
 	}
@@ -185,12 +195,15 @@ func (c *Cluster) askHTTP(ctx context.Context, n *Node, jid string) error {
 		return err
 	}
 	n.Version, n.Writer = info.Version, metrics.LastWriterEpoch
+	var journals map[string]struct{ Formatted string }
+	if err := json.Unmarshal([]byte(info.JournalsStatus), &journals); err != nil && !n.Listed {
+		return fmt.Errorf("%s/jmx: JournalsStatus: %w", n.URL, err)
+	}
 	if !n.Listed {
-		var journals map[string]struct{ Formatted string }
-		if err := json.Unmarshal([]byte(info.JournalsStatus), &journals); err != nil {
-			return fmt.Errorf("%s/jmx: JournalsStatus: %w", n.URL, err)
-		}
 		n.Formatted, n.Promised, n.Last = journals[jid].Formatted == "true", metrics.LastPromisedEpoch, max(metrics.LastWrittenTxID, 0)
+	}
+	if n.Formatted && n.Namespace.ClusterID == "" && len(journals) == 1 && len(info.ClusterIDs) == 1 {
+		n.Namespace.ClusterID = info.ClusterIDs[0]
 	}
 	if n.Kind != Java {
 		switch health, status, err := client.Health(ctx); {

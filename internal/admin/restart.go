@@ -3,7 +3,9 @@ package admin
 import (
 	"context"
 	"fmt"
+	"net"
 	"slices"
+	"strconv"
 	"strings"
 
 	"gojn/internal/peers"
@@ -20,7 +22,8 @@ type Restart struct {
 // SafeToRestart decides for each journal that the node has. node is host:port, or a host for all nodes on it; "" stands for any
 // one node, and then all must be in the quorum. It is an error if no journal has the node.
 func SafeToRestart(journals []Status, node string) ([]Restart, error) {
-	return safeWithout(journals, node, func(n NodeStatus) bool { return n.Is(node) })
+	exact := slices.ContainsFunc(journals, func(s Status) bool { return len(s.those(func(n NodeStatus) bool { return n.isExactly(node) })) > 0 })
+	return safeWithout(journals, node, func(n NodeStatus) bool { return n.isExactly(node) || !exact && n.Is(node) })
 }
 
 // SafeToRestartSelf is SafeToRestart for this machine's node, which a hook is about to stop.
@@ -60,9 +63,8 @@ func safeWithout(journals []Status, node string, goesDown func(NodeStatus) bool)
 	var list []Restart
 	var names []string
 	for _, s := range journals {
-		others := slices.DeleteFunc(slices.Clone(s.Nodes), goesDown)
-		if node == "" || len(others) < len(s.Nodes) {
-			list = append(list, s.restart(others))
+		if going := s.those(goesDown); node == "" || len(going) > 0 {
+			list = append(list, s.restart(going, slices.DeleteFunc(slices.Clone(s.Nodes), goesDown)))
 		}
 		for _, n := range s.Nodes {
 			names = append(names, n.Address)
@@ -76,30 +78,71 @@ func safeWithout(journals []Status, node string, goesDown func(NodeStatus) bool)
 	return list, nil
 }
 
-// Is reports whether name is the node's host:port or its host, as the configuration has them.
+// Is reports whether name is the node's host:port or its host. One of the two may lack the domain, as jn1 for jn1.example.com.
 func (n Node) Is(name string) bool {
+	host, port, err := net.SplitHostPort(name)
+	if err != nil {
+		host, port = name, strconv.Itoa(n.Peer.Port)
+	}
+	within := func(short, long string) bool {
+		return net.ParseIP(long) == nil && strings.HasPrefix(strings.ToLower(long)+".", strings.ToLower(strings.TrimSuffix(short, "."))+".")
+	}
+	return n.isExactly(name) || host != "" && port == strconv.Itoa(n.Peer.Port) && (within(host, n.Peer.Host) || within(n.Peer.Host, host))
+}
+
+func (n Node) isExactly(name string) bool {
 	return strings.EqualFold(name, n.Address) || strings.EqualFold(name, n.Peer.Host)
 }
 
-// restart decides by the nodes that stay up; by all if it is not known which one goes down.
-func (s Status) restart(others []NodeStatus) Restart {
+// restart decides by the nodes that stay up; by all if it is not known which one is going.
+func (s Status) restart(going, others []NodeStatus) Restart {
 	var out []string
 	var staying []bool
 	for _, n := range others {
-		if staying = append(staying, n.InQuorum); !n.InQuorum {
+		if staying = append(staying, n.Dependable); !n.Dependable {
 			out = append(out, n.Address+": "+n.Problems[0])
 		}
 	}
-	r := Restart{Journal: s.Journal, Safe: quorum.MayStop(len(s.Nodes), staying, s.Idle)}
-	switch {
+	// An active NameNode has no segment open while it saves its namespace, and then needs a majority for the next.
+	idle := s.Idle && len(inState(s.NameNodes, NameNodeActive)) == 0
+	r := Restart{Journal: s.Journal, Safe: quorum.MayStop(len(s.Nodes), staying, idle)}
+	left := min(len(others)-len(out), max(s.Dependable()-oneIf(len(going) == 0), 0))
+	keeps := fmt.Sprintf("%d of %d nodes, and needs %d", left, len(s.Nodes), s.Majority)
+	switch only := s.onlyOn(going, others); {
 	case s.Idle && s.InQuorum() == 0: // as one that is not formatted yet: a hook would wait for it in vain
 		r.Safe, r.Reason = true, "there is no writer, and no node could serve one"
-	case len(out) > 0 && !r.Safe:
-		r.Reason = strings.Join(out, "; ")
-	case s.Idle:
+	case r.Safe && len(only) > 0:
+		r.Safe, r.Reason = false, "no NameNode could start or take over that has not read txids "+ListRanges(only)+": no other node has them"
+	case r.Safe && idle:
 		r.Reason = "there is no writer"
+	case r.Safe:
+		r.Reason = "the writer keeps " + keeps
+	case left >= s.Majority:
+		r.Reason = "without a name all nodes must be in the quorum"
+	case idle:
+		r.Reason = "no NameNode could become active: it could count on " + keeps
 	default:
-		r.Reason = fmt.Sprintf("the writer keeps %d of %d nodes, and needs %d", min(len(others), len(s.Nodes)-1)-len(out), len(s.Nodes), s.Majority)
+		r.Reason = "the active NameNode would stop at its next edit or roll: it could count on " + keeps
+	}
+	if !r.Safe && len(out) > 0 {
+		r.Reason += "; " + strings.Join(out, "; ")
 	}
 	return r
+}
+
+// onlyOn are the edits that a node which is going has, and all the others are known to lack.
+func (s Status) onlyOn(going, others []NodeStatus) []Range {
+	answering := slices.DeleteFunc(slices.Clone(others), func(n NodeStatus) bool { return n.Error != "" })
+	if len(answering) == 0 {
+		return nil
+	}
+	var only []Range
+	for _, n := range going {
+		for _, segment := range n.Segments {
+			if !slices.ContainsFunc(answering, func(o NodeStatus) bool { return len(segment.Without(o.Gaps)) > 0 }) {
+				only = append(only, segment)
+			}
+		}
+	}
+	return only
 }

@@ -1,6 +1,13 @@
 package admin
 
-import "testing"
+import (
+	"strings"
+	"testing"
+
+	"gojn/internal/peers"
+	"gojn/servlet"
+	"gojn/storage"
+)
 
 // TestSafeToRestart: a writer must keep a majority; without a name every node must be in the quorum.
 func TestSafeToRestart(t *testing.T) {
@@ -29,6 +36,52 @@ func TestSafeToRestart(t *testing.T) {
 		fine := judge(working(5), working(5)) // another journal cannot make it safe
 		if list, err := SafeToRestart([]Status{fine, judge(q, q)}, c.name); err != nil || list[0].Safe != c.safe {
 			t.Errorf("%q of %s: %+v, %v", c.name, c.nodes, list, err)
+		}
+	}
+}
+
+// TestSafeToRestart_Evidence: a node that has got the last edit does not count if it will fail at the next, and a no says what would happen.
+func TestSafeToRestart_Evidence(t *testing.T) {
+	open := []servlet.DamagedSegment{{Name: storage.InProgressName(11), Reason: "removed"}}
+	old := []servlet.DamagedSegment{{Name: storage.FinalizedName(1, 5)}, {Name: storage.InProgressName(6)}}
+	for _, c := range []struct {
+		health servlet.JournalHealth
+		safe   bool
+	}{
+		{servlet.JournalHealth{SpaceError: "full"}, false}, {servlet.JournalHealth{DiskError: "hangs"}, false},
+		{servlet.JournalHealth{WriterError: "other cluster"}, false}, {servlet.JournalHealth{DamagedSegments: open}, false},
+		{servlet.JournalHealth{DamagedSegments: old}, true},
+	} {
+		q := working(3)
+		q.Nodes[2].Health = &c.health
+		s := judge(q, q)
+		list, _ := SafeToRestart([]Status{s}, "jn1")
+		const would = "the active NameNode would stop at its next edit or roll: it could count on 1 of 3 nodes, and needs 2; jn3:8485: "
+		if list[0].Safe != c.safe || s.InQuorum() != 3 || !c.safe && !strings.HasPrefix(list[0].Reason, would) {
+			t.Errorf("%+v: %+v", c.health, list)
+		}
+		if q.Nodes[1].Writing = WritingNo; (judge(q, q).MayRoll() == nil) != c.safe {
+			t.Errorf("%+v: a roll: %v", c.health, judge(q, q).MayRoll())
+		}
+	}
+	q := working(3)
+	q.Nodes[1].Segments, q.Nodes[2].Segments = nil, q.Nodes[2].Segments[:1]
+	if list, _ := SafeToRestart([]Status{judge(q, q)}, "jn1"); list[0].Safe || !strings.Contains(list[0].Reason, "txids 6-10: no other node") {
+		t.Errorf("the only node with a segment: %+v", list)
+	}
+}
+
+func TestNodeIs(t *testing.T) {
+	for host, names := range map[string]map[string]bool{
+		"jn1.example.com": {"jn1": true, "JN1:8485": true, "jn1.example": true, "jn1.example.com.": true, "jn": false, "jn1:1": false, "": false},
+		"jn1":             {"jn1.example.com": true, "jn10.example.com": false},
+		"10.0.0.1":        {"10.0.0.1": true, "10": false, "10.0.0.1:8485": true},
+	} {
+		peer := peers.Peer{Host: host, Port: 8485}
+		for name, want := range names {
+			if (Node{Peer: peer, Address: peer.String()}).Is(name) != want {
+				t.Errorf("%q is %s: want %t", name, host, want)
+			}
 		}
 	}
 }

@@ -4,50 +4,14 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 
 	"golang.org/x/sync/errgroup"
 
 	"gojn/internal/peers"
-	"gojn/internal/quorum"
 )
-
-// Status is a journal's nodes, and what is wrong with them.
-type Status struct {
-	Journal string `json:"jid"`
-	// Idle: most nodes have no segment open, so there is no writer.
-	Idle     bool         `json:"idle"`
-	Majority int          `json:"majority"`
-	Nodes    []NodeStatus `json:"nodes"` // the worst first
-}
-
-// NodeStatus is a node compared with the others.
-type NodeStatus struct {
-	Node
-	// InQuorum: it receives the writer's edits, or there is no writer and it could vote for one. If not, Problems[0] is why.
-	InQuorum bool     `json:"inQuorum"`
-	Lag      int64    `json:"lag"`
-	Gaps     []Range  `json:"gaps"`
-	Problems []string `json:"problems"`
-}
-
-// OK reports whether no node has a problem.
-func (s Status) OK() bool {
-	return !slices.ContainsFunc(s.Nodes, func(n NodeStatus) bool { return len(n.Problems) > 0 })
-}
-
-// InQuorum is the number of nodes that are.
-func (s Status) InQuorum() int {
-	count := 0
-	for _, n := range s.Nodes {
-		if n.InQuorum {
-			count++
-		}
-	}
-	return count
-}
 
 const (
 	// lookPause is more than a roll takes, during which no segment is open, and than a node that works is behind the others.
@@ -58,14 +22,98 @@ const (
 	journalsAtOnce = 16
 )
 
+// Status is a journal's nodes and NameNodes, what is wrong with them, and what to do.
+type Status struct {
+	Journal string `json:"jid"`
+	// Idle: there is no writer, as most nodes have no segment open or no NameNode is active.
+	Idle     bool `json:"idle"`
+	Majority int  `json:"majority"`
+	// Causes are what is wrong with the journal as a whole, the worst first.
+	Causes []string `json:"causes"`
+	// Next is what to do about the first cause, or else about the worst nodes.
+	Next []Step `json:"next"`
+	// Notes are no faults.
+	Notes     []string     `json:"notes"`
+	Nodes     []NodeStatus `json:"nodes"` // the worst first
+	NameNodes []NameNode   `json:"nameNodes"`
+	History
+
+	// passing: a failover or a purge under way looks like this.
+	passing bool
+}
+
+// NodeStatus is a node compared with the others.
+type NodeStatus struct {
+	Node
+	// InQuorum: it receives the writer's edits, or there is no writer and it could vote for one. If not, Problems[0] is why.
+	InQuorum bool `json:"inQuorum"`
+	// Dependable: it is InQuorum, and nothing speaks against its next write, roll or failover. If not, Problems[0] is why.
+	Dependable bool     `json:"dependable"`
+	Lag        int64    `json:"lag"`
+	Gaps       []Range  `json:"gaps"`
+	Problems   []string `json:"problems"`
+
+	fault fault // the kind of Problems[0]
+}
+
+// OK reports whether nothing is wrong.
+func (s Status) OK() bool {
+	return len(s.Causes) == 0 && !slices.ContainsFunc(s.Nodes, func(n NodeStatus) bool { return len(n.Problems) > 0 })
+}
+
+// InQuorum is the number of nodes that are.
+func (s Status) InQuorum() int { return len(s.those(func(n NodeStatus) bool { return n.InQuorum })) }
+
+// Dependable is the number of nodes that are.
+func (s Status) Dependable() int {
+	return len(s.those(func(n NodeStatus) bool { return n.Dependable }))
+}
+
+// MayRoll returns why the edits must not be rolled: a NameNode stops if no majority finalizes its segment and starts the next.
+func (s Status) MayRoll() error {
+	switch {
+	case s.Idle:
+		return fmt.Errorf("no writer has a segment open on %d nodes", s.Majority)
+	case s.Dependable() < s.Majority:
+		return fmt.Errorf("a roll would stop the NameNode: it can count on %d of %d nodes, and needs %d", s.Dependable(), len(s.Nodes), s.Majority)
+	}
+	return nil
+}
+
+func (s Status) those(is func(NodeStatus) bool) []NodeStatus {
+	return slices.DeleteFunc(slices.Clone(s.Nodes), func(n NodeStatus) bool { return !is(n) })
+}
+
 // Status looks at all journals. Those with a problem come first.
-func (c *Cluster) Status(ctx context.Context) ([]Status, error) {
+func (c *Cluster) Status(ctx context.Context) ([]Status, error) { return c.ofAll(ctx, c.StatusOf) }
+
+// Diagnose is Status for those who are alarmed by it: it waits for a failover or a purge that may be under way, up to the timeout.
+func (c *Cluster) Diagnose(ctx context.Context) ([]Status, error) {
+	return c.ofAll(ctx, func(ctx context.Context, j peers.Journal) (Status, error) {
+		for began, again := time.Now(), false; ; again = true {
+			s, err := c.StatusOf(ctx, j)
+			if err != nil || s.OK() || time.Since(began) > c.options.Timeout || !s.passing && (again || !s.mayBePurging()) {
+				return s, err
+			}
+			if err := Sleep(ctx, lookPause/2); err != nil {
+				return s, err
+			}
+		}
+	})
+}
+
+// mayBePurging reports whether a node lacks the oldest segments, which the others may be about to delete too.
+func (s Status) mayBePurging() bool {
+	return slices.ContainsFunc(s.Nodes, func(n NodeStatus) bool { return len(n.Gaps) > 0 && n.Gaps[0].First == s.OldestTxID })
+}
+
+func (c *Cluster) ofAll(ctx context.Context, statusOf func(context.Context, peers.Journal) (Status, error)) ([]Status, error) {
 	list := make([]Status, len(c.Journals))
 	var looking errgroup.Group
 	looking.SetLimit(journalsAtOnce)
 	for i, j := range c.Journals {
 		looking.Go(func() (err error) {
-			list[i], err = c.StatusOf(ctx, j)
+			list[i], err = statusOf(ctx, j)
 			return err
 		})
 	}
@@ -75,79 +123,42 @@ func (c *Cluster) Status(ctx context.Context) ([]Status, error) {
 }
 
 // StatusOf looks at a journal. Nodes answer at different moments, so one that seems to be behind is asked again: it must reach
-// what the others had the first time.
+// what the others had the first time. No cause, and no lack of a writer, is believed at the first look.
 func (c *Cluster) StatusOf(ctx context.Context, j peers.Journal) (Status, error) {
+	asked := make(chan []NameNode, 1)
+	go func() { asked <- c.AskNameNodes(ctx, j) }()
 	first, err := c.Look(ctx, j)
-	began, status := time.Now(), judge(first, first)
-	for again := false; err == nil && (status.Idle && !again || status.mayCatchUp(time.Since(began))); again = true {
-		if err = Sleep(ctx, lookPause); err == nil {
-			var now Quorum
-			now, err = c.Look(ctx, j)
-			status = judge(first, now)
+	seen := sight{first: first, now: first, nameNodes: <-asked, dir: filepath.Join(c.Settings.DirFor(j.Nameservice), j.ID), at: time.Now()}
+	began, status := seen.at, seen.judge()
+	for again := false; err == nil && ((status.Idle || len(status.Causes) > 0) && !again || status.mayCatchUp(time.Since(began))); again = true {
+		if err = Sleep(ctx, lookPause); err != nil {
+			break
 		}
+		if noneActive(seen.nameNodes) { // a yes may rest on that
+			seen.nameNodes = c.AskNameNodes(ctx, j)
+		}
+		seen.now, err = c.Look(ctx, j)
+		status = seen.judge()
 	}
 	return status, err
 }
 
-// mayCatchUp reports whether it is too early to say of a node that it is not in the quorum.
+// mayCatchUp reports whether it is too early to say of a node that it is not in the quorum, or has lost edits.
 func (s Status) mayCatchUp(waited time.Duration) bool {
 	return slices.ContainsFunc(s.Nodes, func(n NodeStatus) bool {
 		patience := lookPause
 		if n.Kind == Java && (!n.Listed || n.Lag == 0) { // only its metrics speak against it
 			patience = metricsAge
 		}
-		return !n.InQuorum && n.Error == "" && n.Votes && waited < patience
+		return (!n.InQuorum || n.fault == wentBack) && n.Error == "" && n.Votes && waited < patience
 	})
 }
 
-// judge applies the rule of /in-quorum to each node.
-func judge(first, now Quorum) Status {
-	answers := now.Answers()
-	writer := quorum.FindWriter(len(answers), first.Answers(), answers)
-	s := Status{Journal: now.Journal.ID, Idle: writer.None, Majority: now.Majority()}
-	for i, n := range now.Nodes {
-		verdict, reason := writer.InQuorum(answers[i])
-		node := NodeStatus{Node: n, InQuorum: verdict == quorum.Yes, Gaps: append([]Range{}, now.Gaps(n)...), Problems: []string{}}
-		if n.Formatted {
-			node.Lag = max(int64(writer.Last-n.Last), 0)
-		}
-		if !node.InQuorum {
-			node.Problems = append(node.Problems, reason)
-		}
-		if n.Health != nil {
-			node.Problems = append(node.Problems, slices.DeleteFunc(n.Health.Problems(), func(p string) bool { return p == reason })...)
-		}
-		node.Problems = append(node.Problems, n.degraded...)
-		if len(node.Gaps) > 0 {
-			node.Problems = append(node.Problems, "lacks txids "+ListRanges(node.Gaps))
-		}
-		s.Nodes = append(s.Nodes, node)
-	}
-	slices.SortStableFunc(s.Nodes, func(a, b NodeStatus) int {
-		return cmp.Or(falseFirst(a.InQuorum, b.InQuorum), falseFirst(len(a.Problems) == 0, len(b.Problems) == 0))
-	})
-	return s
-}
+func falseFirst(a, b bool) int { return cmp.Compare(oneIf(a), oneIf(b)) }
 
-// ListRanges names the first few ranges.
-func ListRanges(ranges []Range) string {
-	const most = 3
-	var names []string
-	for _, r := range ranges[:min(most, len(ranges))] {
-		names = append(names, r.String())
+func oneIf(yes bool) int {
+	if yes {
+		return 1
 	}
-	if len(ranges) > most {
-		names = append(names, fmt.Sprintf("and %d more", len(ranges)-most))
-	}
-	return strings.Join(names, ", ")
-}
-
-func falseFirst(a, b bool) int {
-	switch {
-	case a == b:
-		return 0
-	case b:
-		return -1
-	}
-	return 1
+	return 0
 }

@@ -14,10 +14,14 @@ func working(nodes int) Quorum {
 	q := Quorum{Journal: peers.Journal{ID: "ns1"}}
 	for i := range nodes {
 		peer := peers.Peer{Host: fmt.Sprint("jn", i+1), Port: 8485}
-		q.Nodes = append(q.Nodes, Node{Peer: peer, Address: peer.String(), Reachable: true, Kind: Gojn, Formatted: true, Votes: true,
+		q.Nodes = append(q.Nodes, Node{Peer: peer, Address: peer.String(), Reachable: true, Kind: Gojn, Formatted: true, Votes: true, Namespace: Namespace{7, "CID-1"},
 			Promised: 2, Writer: 2, Writing: WritingYes, Segment: 11, Last: 15, Listed: true, Segments: []Range{{1, 5}, {6, 10}}})
 	}
 	return q
+}
+
+func judge(first, now Quorum, nameNodes ...NameNode) Status {
+	return sight{first: first, now: now, nameNodes: nameNodes, dir: "/jn/ns1"}.judge()
 }
 
 // TestJudge: a node is in the quorum if it has all edits of the newest writer and its segment open.

@@ -77,7 +77,7 @@ func (w Writer) InQuorum(n Node) (Verdict, string) {
 	case w.None:
 		return Yes, ""
 	case n.Promised > epoch:
-		return No, fmt.Sprintf("has promised epoch %d and refuses the writer of epoch %d, until a NameNode has become active", n.Promised, epoch)
+		return No, fmt.Sprintf("has promised epoch %d and refuses the writer of epoch %d; a failover ends that, a roll does not", n.Promised, epoch)
 	case n.Writing == Unknown:
 		return Unknown, "has written nothing since its start" + untilRoll
 	case n.Writing == No:

@@ -1,0 +1,198 @@
+package admin
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/dustin/go-humanize/english"
+
+	"gojn/internal/quorum"
+	"gojn/storage"
+)
+
+// cause is a fault of a journal as a whole, and the way out. The zero value is none.
+type cause struct {
+	text string
+	next []Step
+}
+
+// explain adds the causes, the notes and the next steps. The nodes are put right before a NameNode is started.
+func (v sight) explain(s *Status, loss quorum.Loss) {
+	s.Causes, s.Next, s.Notes = []string{}, []Step{}, v.notes(s.History)
+	add := func(all ...cause) {
+		for _, c := range all {
+			if c.text != "" {
+				s.Causes = append(s.Causes, c.text)
+			}
+			if len(s.Next) == 0 {
+				s.Next = append(s.Next, c.next...)
+			}
+		}
+	}
+	for _, grave := range []cause{v.formatted(s), v.otherCluster(), v.lost(loss), v.hole(*s)} {
+		if grave.text != "" { // all else follows from it, and other advice may do harm
+			add(grave)
+			return
+		}
+	}
+	add(cause{next: v.stepsForNodes(*s)}, v.doomed(s), v.purged(*s), v.noActive(s), v.noStandby(s))
+}
+
+// formatted is a fault until a writer has come, and while a NameNode of the old cluster runs. Then it was meant, and is a note.
+func (v sight) formatted(s *Status) cause {
+	f := s.Replaced
+	if f == nil {
+		return cause{}
+	}
+	text := fmt.Sprintf("%s at %s formatted the journal at %s, which replaced the edits of cluster %s up to txid %d", f.User, f.Client,
+		f.At.UTC().Format(time.DateTime+" MST"), f.ClusterID, f.LastTxID)
+	written := v.now.Count(func(n Node) bool { return n.Health != nil && n.Health.Replaced != nil && n.Writer > 0 }) > 0
+	if written && v.otherCluster().text == "" {
+		s.Notes = append(s.Notes, text+"; 'journalnode undo-format' can bring them back")
+		return cause{}
+	}
+	const each = "each JournalNode, in turn"
+	return cause{text, []Step{{On: "each NameNode", Command: "systemctl stop " + nameNodeUnit, Note: "if that was a mistake; else start a NameNode"},
+		{On: each, Command: "systemctl stop " + nodeUnit}, {On: each, Command: "journalnode undo-format", Note: "as the node's user"},
+		{On: each, Command: "systemctl start " + nodeUnit}}}
+}
+
+func (v sight) otherCluster() cause {
+	own := v.namespace().ClusterID
+	for _, n := range v.nameNodes {
+		if own != "" && n.ClusterID != "" && n.ClusterID != own {
+			return cause{fmt.Sprintf("NameNode %s is of cluster %s, and the journal of cluster %s", n.Name(), n.ClusterID, own),
+				[]Step{{On: n.Host(), Command: "hdfs getconf -confKey dfs.namenode.shared.edits.dir",
+					Note: "does it name these nodes? If so, one side was formatted or has a wrong directory: format nothing"}}}
+		}
+	}
+	return cause{}
+}
+
+func (v sight) lost(l quorum.Loss) cause {
+	if l.Nodes == nil {
+		return cause{}
+	}
+	nodes, holders := list(l.Nodes), "no node that answers has them"
+	if len(l.Holders) > 0 {
+		holders = list(l.Holders) + " " + english.PluralWord(len(l.Holders), "has", "have") + " them"
+	}
+	const warning = "Start no NameNode: they are a majority, and it could go on without acknowledged edits"
+	repair := v.repairStopped(v.hosts(l.Nodes), "")
+	if len(l.Holders) == 0 {
+		repair = v.repairStopped(v.hosts(l.Nodes), "--from NAME_DIR ")
+		repair[1].Note = "NAME_DIR is a copy of dfs.namenode.name.dir of the NameNode that was active; first start any node that is down"
+	}
+	switch {
+	case l.Overwritten:
+		return cause{fmt.Sprintf("there are two histories: txids up to %d were committed and %s, but a later writer is at txid %d on %s",
+			l.Committed, holders, l.Last, nodes), []Step{{Command: "journalnode fsck", Note: "stop all NameNodes first, unless you have rolled back"}}}
+	case l.Last >= l.Committed:
+		return cause{fmt.Sprintf("%s have forgotten an election, as if they went back to a snapshot. %s", nodes, warning), repair}
+	case l.Forgot:
+		return cause{fmt.Sprintf("%s went back, as to a snapshot: they lack the committed txids %d-%d; %s. %s", nodes, l.Last+1, l.Committed,
+			holders, warning), repair}
+	}
+	return cause{fmt.Sprintf("%s have lost edits: they end at txid %d and know that those up to %d are committed; %s. %s", nodes, l.Last,
+		l.Committed, holders, warning), repair}
+}
+
+// hole is a range that no node has, and that a NameNode may have to read.
+func (v sight) hole(s Status) cause {
+	all := v.now.Segments()
+	if len(all) == 0 || v.now.Count(func(n Node) bool { return !n.Listed }) > 0 {
+		return cause{}
+	}
+	end := all[len(all)-1].Last
+	for _, n := range v.first.Nodes { // by the second look a majority has finalized what lies before
+		end = max(end, n.Segment-1)
+	}
+	holes := Range{s.OldestTxID, end}.Without(all)
+	if len(holes) == 0 {
+		return cause{}
+	}
+	return cause{"no node has txids " + ListRanges(holes) + ": a NameNode that has not read them finds a gap in the edit log",
+		[]Step{{On: "a JournalNode", Command: "journalnode fsck --repair --from NAME_DIR " + v.dir,
+			Note: "NAME_DIR is a copy of dfs.namenode.name.dir of the NameNode that wrote them"}}}
+}
+
+// doomed is an active NameNode whose segment most nodes have closed, by a restart or an error. While it saves its namespace none is open
+// either, but then the last one is finalized.
+func (v sight) doomed(s *Status) cause {
+	active := inState(v.nameNodes, NameNodeActive)
+	closed := v.now.Count(func(n Node) bool { return n.Writing == WritingNo && n.Segment > 0 && n.Promised == n.Writer })
+	if len(active) == 0 || closed <= len(v.now.Nodes)-s.Majority {
+		return cause{}
+	}
+	s.passing = true // it may have only just been told to become active
+	return cause{fmt.Sprintf("NameNode %s is active, but %d of %d nodes no longer have its segment open: its next edit or roll stops it. "+
+		"No edit is lost", active[0].Name(), closed, len(v.now.Nodes)), []Step{{On: active[0].Host(), Command: "systemctl restart " + nameNodeUnit}}}
+}
+
+// purged is a NameNode that needs edits from before the oldest: a standby that says so, or one that asked for them and does not run.
+func (v sight) purged(s Status) cause {
+	found := func(who, host string, from storage.TxID) cause {
+		return cause{fmt.Sprintf("%s needs the edits from txid %d on, but those before %d are purged (\"gap in the edit log\")", who, from, s.OldestTxID),
+			[]Step{{On: host, Command: "hdfs namenode -bootstrapStandby -force",
+				Note: "with that NameNode stopped: it gets the image of the other one, which must run. Never -format or -recover"}}}
+	}
+	for _, n := range inState(v.nameNodes, NameNodeStandby, NameNodeObserver) {
+		if n.Error == "" && n.LastTxID+1 < s.OldestTxID && v.first.First() == s.OldestTxID {
+			return found("NameNode "+n.Name(), n.Host(), n.LastTxID+1)
+		}
+	}
+	absent := inState(v.nameNodes, NameNodeDown, NameNodeStarting, NameNodeUnknown)
+	for _, n := range v.now.Nodes {
+		if n.Health == nil || len(absent) == 0 && len(v.nameNodes) > 0 {
+			continue
+		}
+		for _, r := range n.Health.AskedForPurged {
+			if from := storage.TxID(r.From); from < s.OldestTxID {
+				if i := slices.IndexFunc(absent, func(n NameNode) bool { return n.isAt(r.Client) }); i >= 0 {
+					return found("NameNode "+absent[i].Name(), absent[i].Host(), from)
+				}
+				return found("the NameNode at "+r.Client, r.Client, from)
+			}
+		}
+	}
+	return cause{}
+}
+
+func (v sight) noActive(s *Status) cause {
+	if !noneActive(v.nameNodes) {
+		return cause{}
+	}
+	standbys, starting := inState(v.nameNodes, NameNodeStandby), inState(v.nameNodes, NameNodeStarting)
+	switch {
+	case !s.Idle && !v.changed():
+		return cause{"no NameNode of the site files is active, and the writer may be another one",
+			[]Step{{Command: "hdfs haadmin -getAllServiceState", Note: "are these the site files of the NameNodes?"}}}
+	case len(standbys) > 0:
+		s.passing = true
+		return cause{"no NameNode is active", []Step{{Command: "hdfs haadmin -transitionToActive --forceactive " + standbys[0].ID,
+			Note: "with automatic failover start hadoop-hdfs-zkfc and ZooKeeper instead"}}}
+	case len(starting) > 0:
+		return cause{"no NameNode is active", []Step{{Command: "journalnode status", Note: "when " + starting[0].Name() + " has loaded its namespace"}}}
+	}
+	down := inState(v.nameNodes, NameNodeDown)
+	if len(down) == len(v.nameNodes) {
+		return cause{"no NameNode runs", startNameNodes(down)}
+	}
+	return cause{"no NameNode is active", startNameNodes(down)}
+}
+
+func (v sight) noStandby(s *Status) cause {
+	active, down := inState(v.nameNodes, NameNodeActive), inState(v.nameNodes, NameNodeDown)
+	switch {
+	case len(active) > 1:
+		s.passing = true // they answer at different moments
+		return cause{fmt.Sprintf("NameNodes %s and %s are both active: only the later one can write, and the other serves old data until it tries",
+			active[0].Name(), active[1].Name()), []Step{{Command: "hdfs haadmin -getAllServiceState", Note: "restart the one with the lower txid"}}}
+	case len(active) == 1 && len(down) > 0 && len(inState(v.nameNodes, NameNodeStandby, NameNodeStarting, NameNodeUnknown)) == 0:
+		return cause{"no standby NameNode runs: nothing can take over, rolls the edits or makes checkpoints", startNameNodes(down)}
+	}
+	return cause{}
+}
+
+func list(names []string) string { return english.WordSeries(names, "and") }

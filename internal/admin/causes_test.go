@@ -1,0 +1,120 @@
+package admin
+
+import (
+	"fmt"
+	"net/netip"
+	"strings"
+	"testing"
+
+	"gojn/servlet"
+)
+
+// pair are the NameNodes nn1 and nn2 of working's cluster, at 10.0.0.1 and 10.0.0.2.
+func pair(first, second NameNodeState) (all []NameNode) {
+	for i, state := range []NameNodeState{first, second} {
+		n := NameNode{ID: fmt.Sprint("nn", i+1), Nameservice: "ns1", Address: fmt.Sprintf("host%d:8020", i+1), State: state,
+			IP: netip.AddrFrom4([4]byte{10, 0, 0, byte(i + 1)})}
+		if state == NameNodeActive || state == NameNodeStandby {
+			n.ClusterID, n.LastTxID = "CID-1", 10
+		}
+		all = append(all, n)
+	}
+	return all
+}
+
+// TestCauses: status names the cause that the others follow from, and the command that ends it.
+func TestCauses(t *testing.T) {
+	const active, standby, down, unknown = NameNodeActive, NameNodeStandby, NameNodeDown, NameNodeUnknown
+	on := func(nodes string, change func(*Node)) func(*sight) {
+		return func(v *sight) {
+			for _, digit := range nodes {
+				change(&v.now.Nodes[digit-'1'])
+			}
+		}
+	}
+	health := func(nodes string, h servlet.JournalHealth) func(*sight) {
+		return on(nodes, func(n *Node) { n.Health = &h })
+	}
+	purged := on("123", func(n *Node) { n.Segments = n.Segments[1:] })
+	format := &servlet.Format{User: "ann", Client: "10.0.0.9", ClusterID: "CID-1", LastTxID: 99}
+	formatted := on("123", func(n *Node) {
+		n.Health, n.Namespace, n.Writer, n.Writing, n.Segments, n.Segment, n.Last = &servlet.JournalHealth{Replaced: format}, Namespace{8, "CID-2"}, 0, WritingNo, nil, 0, 0
+	})
+	asks := servlet.JournalHealth{AskedForPurged: []servlet.PurgedRequest{{Client: "10.0.0.2", From: 3}}}
+	type changes = []func(*sight)
+	for name, c := range map[string]struct {
+		nameNodes   []NameNode
+		changes     changes
+		cause, next string // parts of the first cause or problem, and of all steps; "": all is well
+	}{
+		"well":                 {pair(active, standby), nil, "", ""},
+		"not asked":            {nil, nil, "", ""},
+		"behind a firewall":    {pair(unknown, unknown), nil, "", ""},
+		"a standby starts":     {pair(active, NameNodeStarting), nil, "", ""},
+		"saves its namespace":  {pair(active, standby), changes{on("123", func(n *Node) { n.Writing, n.Segment, n.Last = WritingNo, 0, 10 })}, "", ""},
+		"a format long ago":    {pair(active, standby), changes{health("123", servlet.JournalHealth{Replaced: format})}, "", ""},
+		"asked and then fixed": {pair(active, standby), changes{purged, health("1", asks)}, "", ""},
+
+		"no NameNode":    {pair(down, down), nil, "no NameNode runs", "host1 and host2 systemctl start hadoop-hdfs-namenode"},
+		"both standby":   {pair(standby, standby), nil, "no NameNode is active", "-transitionToActive --forceactive nn1"},
+		"no standby":     {pair(active, down), nil, "no standby NameNode runs", "host2 systemctl start"},
+		"both active":    {pair(active, active), nil, "both active", "-getAllServiceState"},
+		"old site files": {pair(down, down), changes{health("1", servlet.JournalHealth{LastCall: &servlet.WriterCall{Client: "10.0.0.7"}})}, "may be another one", "site files"},
+		"nodes first": {pair(down, down), changes{on("23", func(n *Node) { *n = Node{Peer: n.Peer, Address: n.Address, Error: "x", refused: true} })},
+			"no NameNode runs", "jn2 and jn3 systemctl start hadoop-hdfs-journalnode"},
+		"all restarted": {pair(active, standby), changes{on("123", func(n *Node) { n.Writing = WritingNo })},
+			"its next edit or roll stops it", "host1 systemctl restart hadoop-hdfs-namenode"},
+		"one restarted": {pair(active, standby), changes{on("3", func(n *Node) { n.Writing = WritingNo })}, "no segment open", "dfsadmin -fs hdfs://ns1 -rollEdits"},
+		"frozen":        {pair(active, standby), changes{on("23", func(n *Node) { n.Last-- }), health("23", servlet.JournalHealth{DiskError: "/jn hangs"})}, "/jn hangs", "jn2 and jn3 dmesg"},
+		"full":          {pair(active, standby), changes{health("2", servlet.JournalHealth{SpaceError: "is full"})}, "is full", "jn2 df -h /jn"},
+		"promised":      {pair(active, standby), changes{on("2", func(n *Node) { n.Promised = 1002 })}, "a roll does not", "-ns ns1 -failover nn1 nn2"},
+		"other VERSION": {pair(active, standby), changes{on("2", func(n *Node) { n.Namespace.ID = 8 })}, "VERSION of namespace 8", "jn2 journalnode fsck --repair /jn/ns1"},
+		"other cluster": {pair(active, standby), changes{on("123", func(n *Node) { n.Namespace.ClusterID = "CID-2" })}, "nn1 is of cluster CID-1", "format nothing"},
+		"files gone": {pair(down, down), changes{on("23", func(n *Node) { n.Segment, n.Last, n.Committed = 0, 10, 14 })},
+			"jn2:8485 and jn3:8485 have lost edits: they end at txid 10 and know that those up to 14 are committed; jn1:8485 has them",
+			"jn2 and jn3, in turn journalnode fsck --repair /jn/ns1"},
+		"snapshots": {pair(down, down), changes{on("23", func(n *Node) { n.Segments, n.Segment, n.Last = n.Segments[:1], 6, 7 })},
+			"jn2:8485 and jn3:8485 went back, as to a snapshot: they lack the committed txids 8-10; jn1:8485 has them. Start no NameNode", "fsck --repair"},
+		"all went back": {pair(down, standby), changes{on("123", func(n *Node) { n.Segments, n.Segment, n.Last = n.Segments[:1], 6, 7 })},
+			"no node that answers has them", "--from NAME_DIR"},
+		"hole": {pair(down, down), changes{on("123", func(n *Node) { n.Segments = n.Segments[:1] })}, "no node has txids 6-10", "--from NAME_DIR"},
+		"stale standby": {pair(active, standby), changes{purged, func(v *sight) { v.nameNodes[1].LastTxID = 2 }},
+			"nn2 needs the edits from txid 3 on, but those before 6 are purged", "host2 hdfs namenode -bootstrapStandby"},
+		"stale and dead":  {pair(active, down), changes{purged, health("1", asks)}, "nn2 needs the edits from txid 3 on", "host2 hdfs namenode -bootstrapStandby"},
+		"format":          {pair(down, down), changes{formatted}, "ann at 10.0.0.9 formatted the journal", "undo-format"},
+		"format, written": {pair(down, standby), changes{formatted, on("123", func(n *Node) { n.Writer = 1 })}, "formatted the journal", "undo-format"},
+	} {
+		q := working(3)
+		v := sight{first: q, now: q, nameNodes: c.nameNodes, dir: "/jn/ns1"}
+		for _, change := range c.changes {
+			change(&v)
+		}
+		s := v.judge()
+		first := append(append(s.Causes, s.Nodes[0].Problems...), "")[0]
+		if next := fmt.Sprint(s.Next); s.OK() != (c.cause == "") || !strings.Contains(first, c.cause) || !strings.Contains(next, c.next) {
+			t.Errorf("%s: %q, next %s; want %q, next %q", name, first, next, c.cause, c.next)
+		}
+	}
+}
+
+// TestWriterIsGone: an open segment is no writer's if no NameNode is active and no node speaks against that.
+func TestWriterIsGone(t *testing.T) {
+	restarted, busy := working(3), working(3)
+	restarted.Nodes[0].Writing = WritingNo
+	busy.Nodes[0].Writing, busy.Nodes[1].Last = WritingNo, 16
+	for name, c := range map[string]struct {
+		status Status
+		gone   bool
+	}{
+		"down":          {judge(restarted, restarted, pair(NameNodeDown, NameNodeStandby)...), true},
+		"idle":          {judge(restarted, restarted, pair(NameNodeActive, NameNodeDown)...), false},
+		"not known":     {judge(restarted, restarted, pair(NameNodeUnknown, NameNodeDown)...), false},
+		"not named":     {judge(restarted, restarted), false},
+		"one writes on": {judge(restarted, busy, pair(NameNodeDown, NameNodeDown)...), false},
+	} {
+		list, err := SafeToRestart([]Status{c.status}, "jn2")
+		if err != nil || c.status.Idle != c.gone || list[0].Safe != c.gone {
+			t.Errorf("%s: idle %t, %+v, %v", name, c.status.Idle, list, err)
+		}
+	}
+}
