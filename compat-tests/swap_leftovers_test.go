@@ -14,6 +14,8 @@ var ownNames = []string{
 	"gojn.vote",                                // of a node that was wiped; says nothing beside a writer's epoch
 	"edits.sync/",                              // segments on their way from other nodes; also of Java's 3.x
 	"formatted.tmp/",                           // what a format puts in the place of current/
+	"gojn.replaced.1/",                         // a copy that a format keeps, half made or half deleted
+	"gojn.replaced.2/current/",                 // what such a copy holds
 	"current.tmp/",                             // what it has replaced; also of Java's 3.x
 	"finalized.tmp.tmp/",                       // of Java's 3.x only; ours removes it
 	"current/VERSION.tmp",                      // Java writes VERSION in place
@@ -41,6 +43,8 @@ func isLeftover(name string) bool {
 		}
 	}
 	switch base := filepath.Base(name); {
+	case strings.HasPrefix(name, "gojn.replaced."):
+		return true
 	case base == "gojn.reserve", base == "gojn.vote", strings.HasSuffix(base, ".tmp") && !strings.HasSuffix(name, "/"):
 		return true
 	case strings.HasSuffix(base, ".renewed"), strings.HasSuffix(base, ".part"), strings.Contains(base, ".epoch="):

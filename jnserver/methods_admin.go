@@ -24,6 +24,7 @@ func (n *Node) format(ctx context.Context, c *hadooprpc.Call, r *pb.FormatReques
 		BlockPoolID:     ns.GetBlockPoolID(),
 		SoftwareVersion: ns.GetSoftwareVersion(),
 		Force:           r.Force,
+		By:              storage.Origin{User: c.User(), Client: c.RemoteHost()},
 	}
 	request.Emptied = !request.Forced() && j.WasEmptied(ctx)
 	detail := fmt.Sprintf("%s, force %t, client version %s", request.Info, request.Forced(), request.SoftwareVersion)

@@ -111,7 +111,9 @@ func (n *Node) open(jid string, dir func() string, keep bool) (*journal.Journal,
 
 func (n *Node) openIn(dir, jid string, o *opening, keep bool) {
 	if path.IsAbs(dir) {
-		o.j, o.err = journal.OpenJournal(n.cfg.Env, jid, path.Join(dir, jid))
+		env := n.cfg.Env
+		env.FreeKept = func() bool { return n.freeKept(dir) }
+		o.j, o.err = journal.OpenJournal(env, jid, path.Join(dir, jid))
 	} else { // Java checks the directory of a nameservice when it is first used
 		o.err = javaerr.New(javaerr.IllegalArgument, "Journal dir '%s' should be an absolute path", dir)
 	}

@@ -28,6 +28,8 @@ type Options struct {
 	// Padding is the size with which a segment begins, and a bound on the steps by which it grows. 0 or more than Java's 1 MiB means
 	// that; the simulation takes less, to be fast.
 	Padding int
+	// FreeKept is Dir.FreeKept of the other journals on this disk; nil: there are none.
+	FreeKept func() bool
 }
 
 func (o Options) padding() int {
@@ -62,8 +64,9 @@ func (s State) String() string {
 }
 
 // Dir is one journal's directory, locked for this process (Java JNStorage, with the files that Journal keeps beside it).
-// Except for Root, CurrentDir, Segments, Missing, OpenSegment, Sound, ReadCTime, CanRollBack and Statfs it is used by one goroutine
-// at a time. What a method changed is durable when it returns nil, except where it says otherwise; after an error the disk holds
+// Except for Root, CurrentDir, Segments, Missing, OpenSegment, Sound, ReadCTime, CanRollBack, Statfs and what is for kept copies
+// it is used by one goroutine at a time.
+// What a method changed is durable when it returns nil, except where it says otherwise; after an error the disk holds
 // the old or the new state, and so does the Dir. What changes the directory is refused with an IOException while this Dir
 // does not hold its lock: before Format has made or taken over a root that was not there at Open, while the lock is lost, and
 // after Close.
@@ -72,6 +75,7 @@ type Dir struct {
 	fs      vfs.FS // for all but the edits' own bytes: may draw on the reserve
 	data    vfs.FS // for those: never from the reserve by itself
 	reserve reserve.File
+	keeper  keeper
 	lock    vfs.File // in_use.lock; nil while the root does not exist, while it is lost, and after Close
 	state   State
 	// problem is why the state is not what the disk may hold: an unusable root, or a change that failed half way.
@@ -131,6 +135,7 @@ const (
 func Open(o Options) (*Dir, error) {
 	d := &Dir{o: o, data: o.FS}
 	d.reserve = reserve.File{FS: o.FS, Path: d.path(reserve.FileName), Size: o.Reserve, Locked: func() bool { return d.lock != nil }}
+	d.reserve.Spare, d.keeper.fs, d.keeper.root = d.spare, o.FS, o.Root
 	d.fs = reserve.FS{FS: o.FS, File: &d.reserve}
 	d.resetNumbers()
 	if usable, why := d.rootUsable(); !usable {
@@ -152,6 +157,7 @@ func Open(o Options) (*Dir, error) {
 // Close closes all files and thereby releases the lock. It does not remove in_use.lock: see lockDir. A second Close does
 // nothing.
 func (d *Dir) Close() error {
+	d.keeper.set(nil, nil)
 	err := d.leaveCurrent()
 	if d.lock != nil {
 		err = errors.Join(err, d.lock.Close())

@@ -12,6 +12,7 @@
 //	previous/, previous.tmp/, finalized.tmp/                        upgrade.go
 //	removed.tmp/                                                    rollback.go
 //	formatted.tmp/, current.tmp/                                    formatjournal.go
+//	gojn.replaced.N/                                                kept.go, exchange.go, keeper.go
 //	edits.sync/                                                     peerfetch.go, repair.go
 //	gojn.vote                                                       vote.go
 //	gojn.reserve                                                    fulldisk.go, package reserve

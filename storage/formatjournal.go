@@ -3,18 +3,33 @@ package storage
 import (
 	"errors"
 	"io/fs"
+	"slices"
+	"strings"
 
 	"gojn/storage/smallfile"
+	"gojn/storage/vfs"
 )
 
 // Format makes the journal empty and its namespace info (Java Journal.format, JNStorage.format). A missing root is created and
-// locked. Without force a current/ that has any entry is refused with InconsistentFSStateException; with force it is replaced.
-// previous/ and edits.sync/ are kept. A NameNode formats all nodes at once, so earlier promises are void and the journal may
-// vote.
+// locked. Without force a current/ that has any entry is refused with InconsistentFSStateException; with force it is replaced, and
+// kept as a copy (kept.go) if it has edits or a promise. edits.sync/ stays. A NameNode formats all nodes at once, so earlier
+// promises are void and the journal may vote.
 //
 // The new state is made beside the old one and then takes its place, so a crash or an error leaves one of the two, and the
 // call may be repeated.
-func (d *Dir) Format(info StorageInfo, force bool) error { return d.formatAs(info, force, true) }
+func (d *Dir) Format(info StorageInfo, force bool) error { return d.FormatBy(info, force, Origin{}, 0) }
+
+// FormatBy is Format with what the copy's record says: who asks for it, and the journal's last transaction.
+func (d *Dir) FormatBy(info StorageInfo, force bool, by Origin, last TxID) error {
+	return d.formatAs(formatting{info: info, force: force, mayVote: true, by: by, last: last})
+}
+
+type formatting struct {
+	info           StorageInfo
+	force, mayVote bool
+	by             Origin
+	last           TxID
+}
 
 // FormatLikePeer formats an empty directory with the namespace that another node reports (HDFS-16690). What this node promised
 // before is not known then, so no promise is written and the vote is withheld.
@@ -26,15 +41,20 @@ func (d *Dir) FormatLikePeer(info StorageInfo) error {
 			return inconsistent(d.o.Root, "%s exists: this node is not new.", name)
 		}
 	}
-	return d.formatAs(info, false, false)
+	return d.formatAs(formatting{info: info})
 }
 
-func (d *Dir) formatAs(info StorageInfo, force, mayVote bool) error {
-	if info.NamespaceID == 0 {
-		return illegalState("can't format with uninitialized namespace info: %s", info)
+func (d *Dir) formatAs(f formatting) error {
+	if f.info.NamespaceID == 0 {
+		return illegalState("can't format with uninitialized namespace info: %s", f.info)
 	}
 	if err := d.createRoot(); err != nil {
 		return err
+	}
+	if f.force { // the state that counts is the one to keep
+		if _, err := d.AbandonUpgrade(); err != nil {
+			return err
+		}
 	}
 	entries, err := d.fs.ReadDir(d.CurrentDir())
 	hasCurrent := err == nil
@@ -42,10 +62,16 @@ func (d *Dir) formatAs(info StorageInfo, force, mayVote bool) error {
 	case errors.Is(err, fs.ErrNotExist):
 	case err != nil:
 		return invalidDir(d.CurrentDir(), err)
-	case !force && len(entries) > 0:
+	case !f.force && len(entries) > 0:
 		return inconsistent(d.o.Root, "Can't format the storage directory because the current directory is not empty.")
 	}
-	formatErr := d.format(info, hasCurrent, mayVote)
+	old, _ := Summarize(d.fs, d.o.Root) // a disk that fails to read it must not fail the format
+	old.Last = max(old.Last, f.last)
+	var keep *Kept
+	if old.Promised > 0 || slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return strings.HasPrefix(e.Name(), finalizedPrefix) }) {
+		keep = &Kept{Origin: f.by, Holds: old, For: f.info.Namespace()}
+	}
+	formatErr := d.format(f, hasCurrent, keep)
 	return errors.Join(formatErr, d.load())
 }
 
@@ -64,10 +90,11 @@ func (d *Dir) createRoot() error {
 	return d.locked(lock) // another process may have made the directory and formatted it
 }
 
-// format builds the new state in formatted.tmp/, durably, renames current/ to current.tmp/ and then formatted.tmp/ to current/.
+// format builds the new state in formatted.tmp/, durably, and exchanges it for the old one (exchange.go). If there is nothing to
+// keep, or no room for a copy's record, it renames current/ to current.tmp/ and then formatted.tmp/ to current/.
 // A crash between the renames is completed by completeFormat. Deleting or filling current/ in place could leave VERSION without
 // its promises, or a directory that no start accepts. The load that follows syncs the renames before current.tmp/ is deleted.
-func (d *Dir) format(info StorageInfo, hasCurrent, mayVote bool) error {
+func (d *Dir) format(f formatting, hasCurrent bool, keep *Kept) error {
 	if err := d.leaveCurrent(); err != nil {
 		return err
 	}
@@ -77,8 +104,15 @@ func (d *Dir) format(info StorageInfo, hasCurrent, mayVote bool) error {
 	if err := d.fs.RemoveAll(d.path(currentTmpName)); err != nil {
 		return err
 	}
-	if err := d.makeEmpty(d.path(formattedTmpName), info, mayVote); err != nil {
+	if err := d.makeEmpty(d.path(formattedTmpName), f.info, f.mayVote); err != nil {
 		return err
+	}
+	if keep != nil {
+		if k, err := d.prepareCopy(*keep); err == nil {
+			return d.exchange(k)
+		} else if !vfs.NoSpace(err) {
+			return err
+		}
 	}
 	d.statuses.Clear() // the names will belong to other files
 	if hasCurrent {
@@ -86,7 +120,7 @@ func (d *Dir) format(info StorageInfo, hasCurrent, mayVote bool) error {
 			return err
 		}
 	}
-	if err := d.renameInRoot(formattedTmpName, currentName); err != nil || !mayVote {
+	if err := d.renameInRoot(formattedTmpName, currentName); err != nil || !f.mayVote {
 		return err
 	}
 	return d.forgetVote()

@@ -56,7 +56,7 @@ func TestFormat(t *testing.T) {
 		d := mustOpen(t, mem)
 		must(t, d.Format(other, true))
 		wantEmptyJournal(t, d, other)
-		wantTop(t, mem, "current", "edits.sync", "in_use.lock", "previous")
+		wantTop(t, mem, "current", "edits.sync", "gojn.replaced.1", "in_use.lock")
 		wantEmptyJournal(t, mustOpen(t, mem.CrashClone(nil)), other)
 	})
 	t.Run("a kept previous state gives no epochs to the new one", func(t *testing.T) {

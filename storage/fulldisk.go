@@ -48,6 +48,7 @@ func (d *Dir) createInRoom(first TxID, layout int32) (*SegmentWriter, error) {
 	for {
 		w, err := createSegment(d.data, d.CurrentDir(), first, block, d.o.SyncedWrites)
 		switch {
+		case vfs.NoSpace(err) && d.spare():
 		case vfs.NoSpace(err) && len(block) > smallBlock:
 			block = block[:smallBlock]
 		case !d.urgent || !d.reserve.FreeSpaceForSegment(err):

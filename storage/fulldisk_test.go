@@ -254,7 +254,7 @@ var fullDisks = []struct {
 	{"no inodes", func(m *vfs.Mem) { fill(m, enough, 0) }, []string{"StartSegment", "a whole accept", "Format",
 		"Format beside previous", "Format beside previous.tmp", "Upgrade", "a promise of the wiped", "GrantVote by hand",
 		"Format of the wiped", "Upgrade of the wiped", "PromoteSynced", "PromoteSynced over one in progress",
-		"ReplaceDamaged", "ReplaceDamaged beside previous"}},
+		"ReplaceDamaged", "ReplaceDamaged beside previous", "UndoFormat", "UndoFormat without a copy"}},
 }
 
 // noSpace reports whether an error is for lack of space; downloads stop before the disk is full.

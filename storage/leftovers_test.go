@@ -13,6 +13,7 @@ import (
 var (
 	// stateDir is what has the content of a current/.
 	stateDir = regexp.MustCompile(`^(?:previous|(?:previous|removed|finalized|current|formatted)\.tmp)/(.+)$`)
+	inCopy   = regexp.MustCompile(`^(gojn\.replaced\.[0-9]+/).+$`)
 	numbers  = regexp.MustCompile(`[0-9]+`)
 )
 
@@ -39,6 +40,7 @@ var leftNames = map[string]bool{
 	"finalized.tmp/":                  true,
 	"current.tmp/":                    true, // 3.x
 	"formatted.tmp/":                  false,
+	"gojn.replaced.N/":                false,
 	"gojn.reserve":                    false,
 	"edits.sync/":                     true, // 3.x
 	"edits.sync/edits_N-N":            true,
@@ -62,6 +64,7 @@ func TestLeftNames(t *testing.T) {
 	look := func(mem *vfs.Mem) {
 		for name := range tree(t, mem, rootDir) {
 			name = stateDir.ReplaceAllString(name, "current/$1")
+			name = inCopy.ReplaceAllString(name, "$1")
 			seen[numbers.ReplaceAllString(name, "N")] = true
 		}
 	}

@@ -197,6 +197,15 @@ func crashScenarios() []crashScenario {
 			withCommitted: true, retried: true},
 		{name: "Format beside previous.tmp", before: preUpgrade,
 			run: func(d *storage.Dir) error { return d.Format(other, true) }, withCommitted: true, midway: true},
+		{name: "Format of an empty journal", before: func(t *testing.T, _ *vfs.Mem, d *storage.Dir) { must(t, d.Format(other, true)) },
+			run: func(d *storage.Dir) error { return d.Format(fixtureInfo, true) }, withCommitted: true, retried: true},
+		{name: "UndoFormat", withCommitted: true, before: func(t *testing.T, mem *vfs.Mem, d *storage.Dir) {
+			upgrade(t, mem, d)
+			must(t, d.Format(other, true))
+		}, run: func(d *storage.Dir) error { return d.UndoFormat(undoOf(d), storage.Origin{}) }},
+		{name: "UndoFormat without a copy", withCommitted: true, run: func(d *storage.Dir) error {
+			return d.UndoFormat(storage.Undo{Of: storage.Summary{Namespace: other.Namespace(), LayoutVersion: -63}}, storage.Origin{})
+		}},
 		{name: "PreUpgrade", run: (*storage.Dir).PreUpgrade, withCommitted: true},
 		{name: "Upgrade", before: preUpgrade, run: func(d *storage.Dir) error { return d.Upgrade(upgradedInfo) },
 			withCommitted: true, midway: true},

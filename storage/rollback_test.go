@@ -35,7 +35,7 @@ func TestFormatAfterAFailedRollback(t *testing.T) {
 	other.NamespaceID = 42
 	must(t, d.Format(other, true))
 	wantEmptyJournal(t, d, other)
-	wantTop(t, mem, "current", "in_use.lock", "previous")
+	wantTop(t, mem, "current", "gojn.replaced.1", "in_use.lock")
 }
 
 // TestRollbackRepeatedAfterKill: a rollback that is repeated after a kill keeps the promise through a power cut at any

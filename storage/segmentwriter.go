@@ -67,6 +67,7 @@ type SegmentWriter struct {
 	unsynced bool  // that was, or since then there was, a failed sync
 	closed   bool
 	room     func() error // nil, or comes before the file grows
+	spare    func() bool  // nil, or makes room for that and reports whether it could
 	status   *fileStatus
 	offset   atomic.Int64
 	synced   atomic.Int64
@@ -152,6 +153,9 @@ func (w *SegmentWriter) Append(records []byte) error {
 		if _, err := vfs.Preallocate(w.file, block, w.size); err != nil {
 			if vfs.NoSpace(err) {
 				_ = w.file.Truncate(w.size) // the part that fitted would keep the disk's last blocks from the next writer
+				if w.spare != nil && w.spare() {
+					continue
+				}
 			}
 			return w.fail(err)
 		}

@@ -9,7 +9,7 @@ import (
 )
 
 // What a start does before it serves a directory: Java's StorageDirectory.analyzeStorage and doRecover, with the additions of
-// formatjournal.go and epochs.go.
+// formatjournal.go, exchange.go and epochs.go.
 
 // diskState is which state the names below a root stand for (Java Storage.StorageState).
 type diskState int
@@ -104,6 +104,7 @@ func (d *Dir) load() error {
 // unload makes the Dir show nothing of the directory, and Problem return the reason.
 func (d *Dir) unload(problem error) {
 	d.stopPurges()
+	d.keeper.set(nil, nil)
 	d.arrived = nil
 	d.state, d.info, d.vote, d.problem = NotFormatted, StorageInfo{}, Vote{}, problem
 	d.publish(nil)
@@ -140,6 +141,7 @@ func (d *Dir) reload() error {
 	if err := d.leaveCurrent(); err != nil {
 		return err
 	}
+	d.keeper.set(nil, nil)
 	d.resetNumbers()
 	d.unsettled, d.unsynced, d.paxosUnsynced, d.before, d.suspicion = false, false, false, nil, nil
 	d.state, d.info, d.vote = NotFormatted, StorageInfo{}, Vote{}
@@ -148,7 +150,10 @@ func (d *Dir) reload() error {
 	if err := d.syncVisible(); err != nil {
 		return err
 	}
-	completed, err := d.completeFormat()
+	completed, err := d.completeExchange()
+	if err == nil && !completed {
+		completed, err = d.completeFormat()
+	}
 	if err != nil {
 		return err
 	}
@@ -171,6 +176,9 @@ func (d *Dir) reload() error {
 		}
 	}
 	d.removeLeftovers()
+	if kept, garbage, err := readKept(d.fs, d.o.Root); err == nil { // a journal does not need its copies
+		d.keeper.set(kept, garbage)
+	}
 	switch disk {
 	case diskNotFormatted:
 		d.publish(nil)

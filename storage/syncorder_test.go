@@ -15,7 +15,7 @@ func TestOrderOfSyncs(t *testing.T) {
 		s, _, _ := d.Find(first)
 		return s
 	}
-	const cur, fresh, p = "current/", "formatted.tmp/", "current/paxos/"
+	const cur, fresh, p, kept = "current/", "formatted.tmp/", "current/paxos/", "gojn.replaced.1"
 	seg, fin, dl := inProgress(7), finalized(7, 9), "current/"+storage.DownloadName(7, 5)
 	record := storage.PaxosRecord{Start: 7, End: 8, InProgress: true, AcceptedIn: 5}
 	next := inProgress(10)
@@ -78,7 +78,11 @@ func TestOrderOfSyncs(t *testing.T) {
 				"rename " + fresh + "last-promised-epoch.tmp " + fresh + "last-promised-epoch", "mkdir " + fresh + "paxos",
 				"writeat " + fresh + "VERSION.tmp", "sync " + fresh + "VERSION.tmp",
 				"rename " + fresh + "VERSION.tmp " + fresh + "VERSION", "syncdir formatted.tmp",
-				"rename current current.tmp", "rename formatted.tmp current",
+				"mkdir " + kept, "syncdir .", "writeat " + kept + "/replaced.json.tmp", "sync " + kept + "/replaced.json.tmp",
+				"rename " + kept + "/replaced.json.tmp " + kept + "/replaced.json", "syncdir " + kept,
+				"rename current " + kept + "/current", "syncdir " + kept, "syncdir .",
+				"rename previous " + kept + "/previous", "rename gojn.vote " + kept + "/gojn.vote", "syncdir " + kept, "syncdir .",
+				"rename formatted.tmp current",
 				"syncdir .", "syncdir current", "syncdir current/paxos",
 				"removeall formatted.tmp", "removeall current.tmp", "removeall finalized.tmp.tmp"}},
 	}

@@ -3,6 +3,8 @@ package storage
 import (
 	"errors"
 	"strings"
+
+	"gojn/storage/vfs"
 )
 
 // An upgrade (Java NNUpgradeUtil, Journal.doUpgrade) in three calls of the NameNode:
@@ -61,7 +63,10 @@ func (d *Dir) preUpgrade() error {
 	}
 	for _, e := range entries {
 		if e.Type().IsRegular() && strings.HasPrefix(e.Name(), "edits") {
-			if err := d.fs.Link(tmp+"/"+e.Name(), d.CurrentDir()+"/"+e.Name()); err != nil {
+			for again := true; again; again = vfs.NoSpace(err) && d.spare() {
+				err = d.fs.Link(tmp+"/"+e.Name(), d.CurrentDir()+"/"+e.Name())
+			}
+			if err != nil {
 				return err
 			}
 		}

@@ -36,25 +36,33 @@ func (d *Dir) Vote() Vote { return d.vote }
 
 // loadVote reads the vote of a formatted directory.
 func (d *Dir) loadVote() (Vote, error) {
+	vote, outdated, err := d.readVote()
+	if outdated {
+		_ = d.fs.Remove(d.path(voteName))
+	}
+	return vote, err
+}
+
+// readVote changes nothing. outdated: a writer has come since the file was written.
+func (d *Dir) readVote() (_ Vote, outdated bool, _ error) {
 	promised, err := exists(d.fs, d.promised.Path)
 	if err != nil || !promised {
-		return Vote{Withheld: err == nil}, err
+		return Vote{Withheld: err == nil}, false, err
 	}
 	text, err := smallfile.Read(d.fs, d.path(voteName))
 	if errors.Is(err, fs.ErrNotExist) {
-		return Vote{}, nil
+		return Vote{}, false, nil
 	}
 	if err != nil {
-		return Vote{}, err
+		return Vote{}, false, err
 	}
 	if writer, _, err := smallfile.ReadPersistentLong(d.fs, d.writer.Path); err == nil && writer > 0 {
-		_ = d.fs.Remove(d.path(voteName))
-		return Vote{}, nil
+		return Vote{}, true, nil
 	}
 	if note, ok := strings.CutPrefix(string(text), voteGranted+" "); ok {
-		return Vote{Granted: strings.TrimSpace(note)}, nil
+		return Vote{Granted: strings.TrimSpace(note)}, false, nil
 	}
-	return Vote{Withheld: true}, nil
+	return Vote{Withheld: true}, false, nil
 }
 
 // withhold comes before each write of a promise, so that the promise does not restore a withheld vote.

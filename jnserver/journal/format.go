@@ -1,6 +1,7 @@
 package journal
 
 import (
+	"context"
 	"strconv"
 	"strings"
 
@@ -36,13 +37,15 @@ type FormatRequest struct {
 	Force           *bool // nil: the client did not say
 	// Emptied: another node has promised something, so that this one has lost what it had. It is formatted without a vote.
 	Emptied bool
+	// By is who asks for it.
+	By storage.Origin
 }
 
-// Forced reports whether what is here is to be deleted.
+// Forced reports whether what is here is to be replaced.
 func (r FormatRequest) Forced() bool { return forceFormat(r.Force, r.SoftwareVersion) }
 
 // Format makes the journal empty and belong to a namespace (Java Journal.format). Unlike Java it keeps the directory's lock
-// throughout and forgets everything that it knew of the old content.
+// throughout, forgets everything that it knew of the old content, and keeps a copy of that: see Kept.
 func (j *Journal) Format(r FormatRequest) error {
 	return j.withLock(opFormat, func() error {
 		if r.Info.NamespaceID == 0 {
@@ -52,7 +55,7 @@ func (j *Journal) Format(r FormatRequest) error {
 			if r.Emptied {
 				return j.dir.FormatLikePeer(r.Info)
 			}
-			return j.dir.Format(r.Info, r.Forced())
+			return j.dir.FormatBy(r.Info, r.Forced(), r.By, j.highest)
 		})
 	})
 }
@@ -69,6 +72,28 @@ func (j *Journal) FormatLikePeer(info storage.StorageInfo) error {
 		}
 		return j.replacing("format after a peer", func() error { return j.dir.FormatLikePeer(info) })
 	})
+}
+
+// Kept returns the copies of what formats and their undos have replaced, the oldest first. It never waits.
+func (j *Journal) Kept() []storage.Kept { return j.dir.Kept() }
+
+// FreeKept is storage.Dir.FreeKept. It does not take the journal's lock.
+func (j *Journal) FreeKept() bool { return j.dir.FreeKept() }
+
+// TidyKept is storage.Dir.TidyKept. It does not take the journal's lock.
+func (j *Journal) TidyKept(ctx context.Context, written bool) ([]storage.Dropped, error) {
+	return j.dir.TidyKept(ctx, written)
+}
+
+// besideNamesake reports whether other nodes may still have another journal of the same namespace: a format that had reused the
+// namespace was undone here, and no writer has come since. Nothing would tell their segments from ours.
+func (j *Journal) besideNamesake() bool {
+	kept := j.Kept()
+	if len(kept) == 0 {
+		return false
+	}
+	undo := kept[len(kept)-1].Undo
+	return undo != nil && undo.Reused && j.Snapshot().Writer < undo.Promised
 }
 
 // replacing runs a change that puts another content into the directory, and then takes all state from there, also if it

@@ -52,6 +52,8 @@ type Env struct {
 	Reserve storage.Reserve
 	// Padding is storage.Options.Padding.
 	Padding int
+	// FreeKept is storage.Options.FreeKept.
+	FreeKept func() bool
 	// WatchFiles is for a running node: files that an operator puts in are adopted or rejected, see CheckFiles. Otherwise they are
 	// left alone and count from the next start on.
 	WatchFiles bool
@@ -113,7 +115,7 @@ type openSegment struct {
 func OpenJournal(env Env, jid, root string) (*Journal, error) {
 	dir, err := storage.Open(storage.Options{
 		FS: env.FS, Root: root, CurrentPerm: env.CurrentPerm, LockOwner: env.LockOwner,
-		Now: env.Clock.Now, SyncedWrites: env.SyncedWrites, Reserve: env.Reserve, Padding: env.Padding,
+		Now: env.Clock.Now, SyncedWrites: env.SyncedWrites, Reserve: env.Reserve, Padding: env.Padding, FreeKept: env.FreeKept,
 	})
 	if err != nil {
 		return nil, err

@@ -36,6 +36,9 @@ func (j *Journal) PlanSync(offers []SyncOffer) (SyncPlan, error) {
 	if err := s.checkFormatted(j.jid); err != nil {
 		return SyncPlan{}, err
 	}
+	if j.besideNamesake() {
+		offers = nil
+	}
 	return planSync(s, offers), nil
 }
 

@@ -146,6 +146,9 @@ func (j *Journal) repair(ctx context.Context, first storage.TxID, epoch storage.
 	if err != nil {
 		return err
 	}
+	if epoch == 0 && j.besideNamesake() {
+		return errors.New("a format was undone here, and other nodes may still have the journal that it made: start a NameNode")
+	}
 	if r.gathering, err = j.newGathering(files, first, own, fetcher); err != nil {
 		return err
 	}

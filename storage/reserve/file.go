@@ -56,6 +56,9 @@ type File struct {
 	Size Size
 	// Locked reports whether this process holds the lock of the journal: without it the file belongs to another process.
 	Locked func() bool
+	// Spare deletes something that can be done without, and reports whether there was any; nil: there is none. Edits take that
+	// before the file's space, small files after it.
+	Spare func() bool
 
 	left     int64
 	exists   bool
@@ -111,15 +114,23 @@ func (r *File) ForCopy() func(err error) bool {
 }
 
 func (r *File) freeSpace(err error, keep int64) bool {
-	if !vfs.NoSpace(err) || r.Size.total() == 0 || !r.Locked() {
+	if !vfs.NoSpace(err) || !r.Locked() {
 		return false
+	}
+	if r.Size.total() == 0 {
+		return r.spare()
+	}
+	if keep > 0 && r.spare() {
+		return true
 	}
 	freed, err := r.shrink(keep)
 	if err != nil {
 		r.err = err // for State; the caller reports its own error
 	}
-	return freed
+	return freed || keep == 0 && r.spare()
 }
+
+func (r *File) spare() bool { return r.Spare != nil && r.Spare() }
 
 func (r *File) shrink(keep int64) (bool, error) {
 	if !r.known {
@@ -180,9 +191,11 @@ func (r *File) FillForPromises() error {
 	if want == 0 || r.known && r.verified && r.left >= want {
 		return nil
 	}
-	err := r.stat()
-	if err == nil && (!r.verified || r.left < want) {
-		err = r.grow(want)
+	var err error
+	for again := true; again; again = vfs.NoSpace(err) && r.spare() {
+		if err = r.stat(); err == nil && (!r.verified || r.left < want) {
+			err = r.grow(want)
+		}
 	}
 	r.err = err
 	if vfs.NoSpace(err) && r.left < r.Size.Promises {
