@@ -36,6 +36,8 @@ func (w *writers) accept(jid string, c client, method string, req any, snapshot 
 		s.lastCall = WriterCall{Client: c.host, At: now}
 	}
 	switch method {
+	case "newEpoch":
+		s.foreign = nil
 	case "purgeLogs":
 		s.lastPurge = now
 		fallthrough
@@ -43,7 +45,7 @@ func (w *writers) accept(jid string, c client, method string, req any, snapshot 
 		s.writer = c
 		s.readers.forget(c)
 	case "format", "doRollback", "discardSegments": // txids go back
-		s.readers = nil
+		s.readers, s.removed, s.vanished = nil, nil, nil
 	case "getEditLogManifest", "getJournaledEdits":
 		r, _ := req.(interface{ GetSinceTxId() uint64 })
 		if from := storage.TxID(r.GetSinceTxId()); from > 0 && c != s.writer && s.readers.asked(c, from, snapshot, now) {

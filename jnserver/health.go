@@ -2,6 +2,7 @@ package jnserver
 
 import (
 	"cmp"
+	"path"
 	"slices"
 	"time"
 
@@ -17,13 +18,19 @@ type JournalHealth struct {
 	OpenError error
 	// Bad are the segments that this node neither finalizes nor offers to others.
 	Bad []journal.BadSegment
+	// Newest is the newest segment if its file was removed, replaced or cut under this process; else its Name is "". Bad has it too.
+	Newest journal.BadSegment
 	// VoteError is why this node takes no part in elections and recoveries; nil if it does.
 	VoteError error
 	// Space is what is known of the space on the disk; its Problem is nil if there is enough.
 	Space journal.Space
+	// DiskError is why the disk takes no write although it may have room; nil if it does.
+	DiskError error
+	// PurgeOverdue: for days the journal has had more edits than NameNodes keep, and none has asked this process for a purge.
+	PurgeOverdue bool
 	// Participation is whether the writer's segment is open here. It need not be: the next roll opens one.
 	Participation Participation
-	// WriterError is why a writer was refused here, if an operator has to fix that; nil if none was, or if one has written since.
+	// WriterError is why a writer was refused here, if an operator has to fix that; nil if none was, or if the cause is gone.
 	WriterError error
 	// Refused are the causes for which calls were refused, the latest last, maxRefusals at most.
 	Refused []Refusal
@@ -52,15 +59,15 @@ func (n *Node) Health() []JournalHealth {
 		byID[jid] = JournalHealth{}
 	}
 	for jid, err := range n.Failed() {
-		byID[jid] = JournalHealth{OpenError: err}
+		byID[jid] = JournalHealth{OpenError: notOpened(err, n.rootOf(jid))}
 	}
-	notOpen, snapshots := n.foundIDs(), make(map[string]*journal.Snapshot)
+	notOpen, open := n.foundIDs(), make(map[string]*journal.Journal)
 	for _, j := range n.Journals() { // after the others: one of them may have been opened meanwhile
 		s := j.Snapshot()
-		snapshots[j.ID()] = s
+		open[j.ID()] = j
 		byID[j.ID()] = JournalHealth{
 			Formatted:  s.Formatted(),
-			OpenError:  cmp.Or(s.Problem, s.Suspicion, s.EpochErr, s.CommittedErr),
+			OpenError:  cmp.Or(s.Problem, damagedFile(cmp.Or(s.Suspicion, s.EpochErr, s.CommittedErr), s.Root)),
 			Bad:        s.Bad,
 			VoteError:  j.VoteError(),
 			Space:      s.Space,
@@ -73,7 +80,7 @@ func (n *Node) Health() []JournalHealth {
 	for _, jid := range sortedKeys(byID) {
 		h := byID[jid]
 		h.JournalID = jid
-		n.writers.addTo(&h, cmp.Or(snapshots[jid], &journal.Snapshot{}))
+		n.writers.addTo(&h, open[jid])
 		switch {
 		case h.Participation.Writing:
 		case h.OpenError != nil:
@@ -86,6 +93,16 @@ func (n *Node) Health() []JournalHealth {
 		list = append(list, h)
 	}
 	return list
+}
+
+// rootOf is the directory of a journal that is not open, as far as that is known without a disk.
+func (n *Node) rootOf(jid string) string {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if dirs := n.onDisk[jid]; len(dirs) == 1 {
+		return path.Join(dirs[0], jid)
+	}
+	return path.Join(cmp.Or(n.cfg.EditsDirByNameservice[jid], n.cfg.EditsDir), jid)
 }
 
 // Asked returns ids of journals that calls have named and that are neither on this node's disk nor named by its configuration. They

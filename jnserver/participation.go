@@ -37,8 +37,10 @@ type writerState struct {
 	finalized time.Time // when the writer finalized its last segment; zero after it has started another one
 	reported  bool      // the last event about it was TakesPart
 
-	problem     string // see JournalHealth.WriterError
-	unformatted bool   // the problem ends when the journal is formatted
+	problem, foreign *writerProblem // see JournalHealth.WriterError; nil if there is none
+	inspection       inspection
+	removed          removed
+	vanished         []storage.Segment // not in removed yet: the event has no snapshot
 
 	address   string     // see JournalHealth.Writer
 	writer    client     // that has started a segment, purged or sent a heartbeat last
@@ -71,10 +73,15 @@ func (w *writers) forget(jid string) {
 	delete(w.byID, jid)
 }
 
-// addTo adds to the health of a journal what is known of its writer.
-func (w *writers) addTo(h *JournalHealth, snapshot *journal.Snapshot) {
+// addTo adds to the health of a journal what is known of its writer and its directory. j is nil if it is not open.
+func (w *writers) addTo(h *JournalHealth, j *journal.Journal) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
+	snapshot, op := &journal.Snapshot{}, ""
+	if j != nil {
+		op, _ = j.Running()
+		snapshot = j.Snapshot()
+	}
 	s := w.byID[h.JournalID]
 	if s == nil {
 		s = newWriterState()
@@ -84,9 +91,17 @@ func (w *writers) addTo(h *JournalHealth, snapshot *journal.Snapshot) {
 	if snapshot.LastWrite.After(h.LastCall.At) {
 		h.LastCall = WriterCall{Client: s.writer.host, At: snapshot.LastWrite}
 	}
-	if s.problem != "" && (!s.unformatted || !h.Formatted) {
-		h.WriterError = errors.New(s.problem)
+	for _, p := range []*writerProblem{s.problem, s.foreign} {
+		if p.lasts(snapshot, s.address) {
+			h.WriterError = errors.New(p.text)
+		}
 	}
+	s.inspection.addTo(h, snapshot, op, w.clock.Now())
+	if op == "" || op == "journal" { // another call may have sent the event, and not published its snapshot yet
+		s.removed.add(s.vanished, snapshot.Segments)
+		s.vanished = nil
+	}
+	s.removed.addTo(h, snapshot)
 }
 
 // listen follows a journal's events. It returns TakesPart or TakesNoPart if that has changed, nil otherwise: a roll changes
@@ -95,11 +110,11 @@ func (w *writers) listen(jid string, e journal.Event) journal.Event {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	switch e := e.(type) {
-	case journal.EditsWritten, journal.PromiseRaised:
-		w.of(jid).problem = "" // a writer can write here again
+	case journal.EditsWritten:
+		w.of(jid).written()
 	case journal.SegmentStarted:
 		s := w.of(jid)
-		s.problem = ""
+		s.written()
 		s.Participation = Participation{Writing: true, First: e.First, Since: w.clock.Now()}
 		s.finalized = time.Time{}
 		if !s.reported {
@@ -111,6 +126,9 @@ func (w *writers) listen(jid string, e journal.Event) journal.Event {
 			s.Participation = Participation{Reason: fmt.Sprintf("the writer has finalized segment %d and not started another one here", e.First)}
 			s.finalized = w.clock.Now()
 		}
+	case journal.SegmentsVanished:
+		s := w.of(jid)
+		s.vanished = append(s.vanished, e.Segments...)
 	case journal.SegmentAborted:
 		return w.of(jid).leave(e.Reason)
 	}

@@ -59,7 +59,7 @@ func (n *Node) reportRefusals(name string, m hadooprpc.Method) handle {
 
 func (n *Node) refused(c *hadooprpc.Call, method, key string, req any, err error) {
 	jid := JournalOf(key)
-	remedy, unformatted := n.remedy(jid, req, err)
+	remedy, problem := n.remedy(jid, c.RemoteHost(), req, err)
 	if reads := key != jid; reads && remedy == "" {
 		return // as a matter of course, for example what the cache of edits does not have
 	}
@@ -72,12 +72,13 @@ func (n *Node) refused(c *hadooprpc.Call, method, key string, req any, err error
 	}
 	// A NameNode that wants to write begins with these two.
 	fromWriter = fromWriter || method == "getJournalState" || method == "newEpoch"
-	problem := ""
-	if fromWriter && remedy != "" {
-		problem = fmt.Sprintf("%s of %s was refused: %s; %s", method, c.RemoteHost(), reason, remedy)
+	if !fromWriter {
+		problem = nil
+	} else if problem != nil {
+		problem.text = fmt.Sprintf("%s of %s was refused: %s; %s", method, c.RemoteHost(), reason, remedy)
 	}
 	if n.knows(jid) {
-		n.writers.refuse(jid, Refusal{Call: method, Reason: reason, Client: c.RemoteHost()}, problem, unformatted)
+		n.writers.refuse(jid, Refusal{Call: method, Reason: reason, Client: c.RemoteHost()}, problem)
 	} else if fromWriter {
 		n.writers.turnAway(jid, c.RemoteHost())
 	}
@@ -98,38 +99,43 @@ func (n *Node) checkWriterLeft(jid string, req any, epoch storage.Epoch, reason 
 	}
 }
 
-// remedy returns what an operator has to do about the error of a call; "" if the next roll or the next epoch ends it, or if the
-// journal's health has it already, as a full disk.
-func (n *Node) remedy(jid string, req any, err error) (text string, unformatted bool) {
+// remedy returns what an operator has to do about the error of a call from host, and what ends it; "" and nil if the next roll
+// or the next epoch does, or if the journal's health has it already, as a full disk.
+func (n *Node) remedy(jid, host string, req any, err error) (string, *writerProblem) {
 	var path *fs.PathError
 	var link *os.LinkError
 	j := n.openJournal(jid)
 	newEpoch, isNewEpoch := req.(*pb.NewEpochRequestProto)
 	switch {
 	case vfs.NoSpace(err):
-		return "", false
+		return "", nil
 	case errors.Is(err, vfs.ErrLocked), errors.Is(err, storage.ErrLostLock):
-		return "stop the other process that has locked the directory", false
+		return "stop the other process that has locked the directory", &writerProblem{path: err}
 	case errors.As(err, &path), errors.As(err, &link):
-		return "repair that path, or its permissions for the user of this process; a restart is not needed", false
+		return "repair that path, or its permissions for the user of this process; a restart is not needed", &writerProblem{path: err}
 	case javaerr.ClassOf(err) == javaerr.JournalNotFormatted:
 		return "in a new cluster, format it (hdfs namenode -initializeSharedEdits); " +
-			"otherwise restore this node as one that has lost its disk", true
+			"otherwise restore this node as one that has lost its disk", &writerProblem{unformatted: true}
 	case isNewEpoch && j != nil && j.Snapshot().Formatted() &&
 		journal.CheckNamespace("", j.Snapshot().Info, storageInfo(newEpoch.GetNsInfo().GetStorageInfo())) != nil:
 		return "the NameNode and this node belong to different clusters: " +
-			"correct the NameNode's dfs.namenode.shared.edits.dir or this node's edits directory", false
+				"correct the NameNode's dfs.namenode.shared.edits.dir or this node's edits directory",
+			&writerProblem{foreign: &foreignWriter{host: host, epoch: storage.Epoch(newEpoch.GetEpoch()), own: j.Snapshot().Info}}
 	}
-	return "", false
+	return "", nil
 }
 
 // refuse counts a refusal. Causes that differ only in their numbers are one: each batch has another txid.
-func (w *writers) refuse(jid string, r Refusal, problem string, unformatted bool) {
+func (w *writers) refuse(jid string, r Refusal, problem *writerProblem) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	s := w.of(jid)
-	if problem != "" {
-		s.problem, s.unformatted = problem, unformatted
+	switch {
+	case problem == nil:
+	case problem.foreign != nil:
+		s.foreign = problem
+	default:
+		s.problem = problem
 	}
 	s.refusedCalls++
 	r.Last, r.Count = w.clock.Now(), 1

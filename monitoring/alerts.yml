@@ -3,10 +3,12 @@
 groups:
   - name: journalnodes
     rules:
-      # How many JournalNodes each cluster has, and how many of them take the edits of each journal: those that the writer has
-      # not left out, or all if it has no writer, and whose disk does not hang.
+      # How many JournalNodes each cluster has: by their configuration, as the target of a pod that does not run vanishes; by the
+      # targets only if no node tells.
       - record: cluster:journalnodes:count
-        expr: count by (cluster) (up{job="journalnode"})
+        expr: max by (cluster) (gojn_journal_configured_nodes) or count by (cluster) (up{job="journalnode"})
+      # How many of them take the edits of each journal: those that the writer has not left out, or all if it has no writer, and
+      # whose disk works.
       - record: cluster_journal:receiving_journalnodes:sum
         expr: sum by (cluster, journal) (gojn_journal_in_quorum * (gojn_journal_running_call_seconds < bool 20))
 
@@ -21,11 +23,21 @@ groups:
           summary: 'Cluster {{ $labels.cluster }}: too few JournalNodes take the edits of {{ or $labels.journal "any journal" }}'
           description: 'Only {{ $value }} JournalNodes take edits, which is no majority: the next edit stops the active NameNode, or has.'
           runbook: docs/monitoring.md#journalquorumlost
+      - alert: JournalNodesGone
+        # For a cluster that is removed on purpose, silence this for a week, or add {cluster!="NAME"} before [7d].
+        expr: max_over_time(cluster:journalnodes:count[7d]) unless on (cluster) cluster:journalnodes:count
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: 'Cluster {{ $labels.cluster }}: all JournalNodes are gone'
+          description: 'It had {{ $value }} JournalNodes, and Prometheus has none as a target now: no NameNode can write.'
+          runbook: docs/monitoring.md#journalnodesgone
       - alert: JournalWithoutSpareNode
         expr: |
           cluster_journal:receiving_journalnodes:sum == on (cluster) group_left () (floor(cluster:journalnodes:count / 2) + 1)
           and on (cluster) cluster:journalnodes:count > 2
-        for: 15m # each node of a rolling restart is without edits until the next roll, which comes every two minutes
+        for: 15m # time for a rolling restart, which ends with a roll of the edits
         labels:
           severity: critical
         annotations:
@@ -63,13 +75,13 @@ groups:
           description: 'Other nodes have received edits for ten minutes, and this one none.'
           runbook: docs/monitoring.md#journalreceivesnoedits
       - alert: JournalDiskHangs
-        expr: gojn_journal_running_call_seconds > 10 or gojn_disk_silent_seconds > 10
+        expr: gojn_journal_running_call_seconds > 10 or gojn_disk_silent_seconds > 10 or gojn_journal_disk_failing == 1
         for: 1m
         labels:
           severity: warning
         annotations:
           summary: 'The disk of JournalNode {{ $labels.instance }} does not answer'
-          description: 'An operation has lasted for {{ $value | humanizeDuration }}.'
+          description: '{{ if gt $value 1.0 }}An operation has lasted for {{ $value | humanizeDuration }}.{{ else }}It hangs, or is frozen or read-only. /health has the reason.{{ end }}'
           runbook: docs/monitoring.md#journaldiskhangs
       - alert: JournalDiskSlow
         expr: |
@@ -90,6 +102,16 @@ groups:
           summary: 'The disk of JournalNode {{ $labels.instance }} will be full soon'
           description: '{{ $labels.directory }} has less than 5 GiB or 1,000 inodes left, or is full within a day at the rate of the last hours.'
           runbook: docs/monitoring.md#journaldiskfullsoon
+      - alert: JournalNotPurged
+        # A node that has just started knows of no purge, and one that is restarted must not end the alert.
+        expr: min by (cluster, journal) (last_over_time(gojn_journal_purge_overdue[15m])) == 1
+        for: 7h # longer than dfs.namenode.checkpoint.period
+        labels:
+          severity: warning
+        annotations:
+          summary: 'Cluster {{ $labels.cluster }}: no checkpoint has purged {{ $labels.journal }} for days'
+          description: 'The edits fill the disks, and a NameNode takes ever longer to start. Look at the standby NameNode.'
+          runbook: docs/monitoring.md#journalnotpurged
       - alert: JournalSegmentsMissing
         expr: sum by (cluster, instance, journal) (gojn_journal_segments{state=~"missing|disputed"}) > 0
         for: 1h

@@ -174,3 +174,90 @@ tests:
             value: 1
           - labels: '{alertname="JournalDownloadsFail", instance="b"}'
             value: 1
+
+  - name: one pod after the other is Pending, so that its target vanishes, and then one is back
+    interval: 1m
+    input_series:
+      - series: 'up{job="journalnode", cluster="c", instance="a"}'
+        values: '1x5 stale'
+      - series: 'gojn_journal_configured_nodes{job="journalnode", cluster="c", instance="a", journal="ns1"}'
+        values: '3x5 stale'
+      - series: 'gojn_journal_in_quorum{job="journalnode", cluster="c", instance="a", journal="ns1"}'
+        values: '1x5 stale'
+      - series: 'gojn_journal_running_call_seconds{job="journalnode", cluster="c", instance="a", journal="ns1"}'
+        values: '0x5 stale'
+      - series: 'up{job="journalnode", cluster="c", instance="b"}'
+        values: '1x30 stale'
+      - series: 'gojn_journal_configured_nodes{job="journalnode", cluster="c", instance="b", journal="ns1"}'
+        values: '3x30 stale'
+      - series: 'gojn_journal_in_quorum{job="journalnode", cluster="c", instance="b", journal="ns1"}'
+        values: '1x30 stale'
+      - series: 'gojn_journal_running_call_seconds{job="journalnode", cluster="c", instance="b", journal="ns1"}'
+        values: '0x30 stale'
+      - series: 'up{job="journalnode", cluster="c", instance="c"}'
+        values: '1x40 stale _x58 1x10'
+      - series: 'gojn_journal_configured_nodes{job="journalnode", cluster="c", instance="c", journal="ns1"}'
+        values: '3x40 stale _x58 3x10'
+      - series: 'gojn_journal_in_quorum{job="journalnode", cluster="c", instance="c", journal="ns1"}'
+        values: '1x40 stale _x58 1x10'
+      - series: 'gojn_journal_running_call_seconds{job="journalnode", cluster="c", instance="c", journal="ns1"}'
+        values: '0x40 stale _x58 0x10'
+    promql_expr_test:
+      - expr: 'ALERTS{alertstate="firing"}'
+        eval_time: 25m
+        exp_samples:
+          - labels: 'ALERTS{alertname="JournalWithoutSpareNode", alertstate="firing", severity="critical", cluster="c", journal="ns1"}'
+            value: 1
+      - expr: 'ALERTS{alertstate="firing"}'
+        eval_time: 35m
+        exp_samples:
+          - labels: 'ALERTS{alertname="JournalQuorumLost", alertstate="firing", severity="critical", cluster="c", journal="ns1"}'
+            value: 1
+      - expr: 'ALERTS{alertstate="firing"}'
+        eval_time: 45m
+        exp_samples:
+          - labels: 'ALERTS{alertname="JournalNodesGone", alertstate="firing", severity="critical", cluster="c"}'
+            value: 1
+      - expr: 'ALERTS{alertstate="firing"}'
+        eval_time: 95m
+        exp_samples:
+          - labels: 'ALERTS{alertname="JournalNodesGone", alertstate="firing", severity="critical", cluster="c"}'
+            value: 1
+      - expr: 'ALERTS{alertstate="firing"}'
+        eval_time: 105m
+        exp_samples:
+          - labels: 'ALERTS{alertname="JournalQuorumLost", alertstate="firing", severity="critical", cluster="c", journal="ns1"}'
+            value: 1
+
+  - name: two of five nodes are removed on purpose
+    interval: 1m
+    input_series:
+      - series: 'gojn_journal_configured_nodes{cluster="c", instance="a", journal="ns1"}'
+        values: '5x10 3x50'
+      - series: 'cluster_journal:receiving_journalnodes:sum{cluster="c", journal="ns1"}'
+        values: '5x8 3x52'
+    promql_expr_test:
+      - expr: 'count_over_time(ALERTS{alertstate="firing"}[1h])'
+        eval_time: 60m
+
+  - name: no checkpoint, through restarts; a node that has missed the last purge; a disk that is frozen while no call comes
+    interval: 5m
+    input_series:
+      - series: 'gojn_journal_purge_overdue{cluster="c", instance="a", journal="ns1"}'
+        values: '1x50 stale 1x50'
+      - series: 'gojn_journal_purge_overdue{cluster="c", instance="b", journal="ns1"}'
+        values: '1x50 stale 1x50'
+      - series: 'gojn_journal_purge_overdue{cluster="c", instance="a", journal="ns2"}'
+        values: '1x100'
+      - series: 'gojn_journal_purge_overdue{cluster="c", instance="b", journal="ns2"}'
+        values: '0x100'
+      - series: 'gojn_journal_disk_failing{instance="a"}'
+        values: '0x80 1x20'
+    promql_expr_test:
+      - expr: 'ALERTS{alertstate="firing"}'
+        eval_time: 8h
+        exp_samples:
+          - labels: 'ALERTS{alertname="JournalNotPurged", alertstate="firing", severity="warning", cluster="c", journal="ns1"}'
+            value: 1
+          - labels: 'ALERTS{alertname="JournalDiskHangs", alertstate="firing", severity="warning", instance="a"}'
+            value: 1

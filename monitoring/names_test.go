@@ -10,7 +10,8 @@ import (
 	"gojn/internal/nodetest"
 )
 
-// TestNames: each metric that the rules and the documentation name is one of a working node, except what needs HTTPS or Kerberos.
+// TestNames: each metric that the rules and the documentation name is one of a working node, except what needs HTTPS, Kerberos,
+// other nodes or a purge.
 func TestNames(t *testing.T) {
 	n := startNode(t, t.TempDir())
 	var page string
@@ -22,7 +23,8 @@ func TestNames(t *testing.T) {
 		for _, name := range regexp.MustCompile(`\bgojn_\w+`).FindAllString(read(t, file), -1) {
 			name = strings.TrimSuffix(name, "_bucket")
 			secure := name == "gojn_certificate_end_timestamp_seconds" || name == "gojn_ticket_end_timestamp_seconds" || name == "gojn_login_failing"
-			if !secure && !strings.Contains(page, "# HELP "+name+" ") {
+			needsMore := name == "gojn_journal_configured_nodes" || name == "gojn_journal_last_purge_timestamp_seconds"
+			if !secure && !needsMore && !strings.Contains(page, "# HELP "+name+" ") {
 				t.Errorf("%s names %s, which a node does not have", file, name)
 			}
 		}

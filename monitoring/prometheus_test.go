@@ -112,7 +112,7 @@ func TestPrometheus(t *testing.T) {
 	nodetest.Poll(t, "no alert fires", func() bool { return len(p.firing()) == 0 && len(p.query("up == 1")) == 3 })
 
 	bad.hurt(t, "slow")
-	nodetest.WriteFile(t, filepath.Join(small, "other"), strings.Repeat("x", 28<<20))
+	nodetest.WriteFile(t, filepath.Join(small, "other"), strings.Repeat("x", 26<<20))
 	p.awaitAlert("JournalDiskSlow", bad)
 	p.awaitAlert("JournalDiskFullSoon", full)
 	full.log.Await(t, nil, 1, "the disk will be full soon")

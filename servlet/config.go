@@ -87,7 +87,7 @@ type Config struct {
 	// Conf gives the properties of /conf, in the order of the answer. Values of sensitive keys are redacted here, in every
 	// form (Java org.apache.hadoop.conf.ConfigRedactor; a 2.7 node shows them). Nil: /conf is not found.
 	Conf func() []Property
-	// Health gives the values of /health and /readyz; it must not wait for a disk. Nil: healthy and ready.
+	// Health gives the values of /health and /readyz; it must not wait for a disk that hangs. Nil: healthy and ready.
 	Health func() Health
 	// InQuorum gives the values of /in-quorum, from memory. Nil: the answer is no, as nothing is known.
 	InQuorum func() InQuorum

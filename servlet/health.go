@@ -6,9 +6,11 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"gojn/storage"
 )
 
-// Health is the answer of /health. It is made from memory: nothing that can block.
+// Health is the answer of /health. It comes at once, also while a disk hangs.
 type Health struct {
 	// Status is "ok", or "degraded" if a journal is or the node has Problems. The handler sets it.
 	Status string `json:"status"`
@@ -62,11 +64,16 @@ type JournalHealth struct {
 	// purge, as it does after each checkpoint once there are more edits than it keeps anyway.
 	OldestTxID int64     `json:"oldestTxId,omitempty"`
 	LastPurge  time.Time `json:"lastPurge,omitzero"`
+	// PurgeOverdue: for two days the journal has had more edits than NameNodes keep by default, and LastPurge is older or not known.
+	// No checkpoint reaches the active NameNode. The journal is in order.
+	PurgeOverdue bool `json:"purgeOverdue,omitempty"`
 	// AskedForPurged are the clients that have lately asked for edits before OldestTxID, and for none since that are here. The
 	// journal is in order, but such a NameNode cannot read on.
 	AskedForPurged []PurgedRequest `json:"askedForPurged,omitempty"`
-	// Replaced is the latest format that has replaced a journal, for as long as that is kept.
+	// Replaced is the format that has replaced the journal with the most edits since the last undo, for as long as that is kept.
 	Replaced *Format `json:"replaced,omitempty"`
+	// Kept are the copies of what formats have replaced, the oldest first.
+	Kept []storage.Kept `json:"kept,omitempty"`
 }
 
 // WriterCall is a call of the NameNode at the address Client, without port.
@@ -115,7 +122,8 @@ type Sync struct {
 type Space struct {
 	FreeBytes    uint64    `json:"freeBytes"` // for this process
 	TotalBytes   uint64    `json:"totalBytes"`
-	FreeInodes   uint64    `json:"freeInodes"` // 0 where the file system counts none
+	FreeInodes   uint64    `json:"freeInodes"`
+	TotalInodes  uint64    `json:"totalInodes"` // 0 where the file system counts none
 	ReserveBytes int64     `json:"reserveBytes"`
 	AsOf         time.Time `json:"asOf"`
 }

@@ -142,6 +142,8 @@ func (o Options) start(s *hadoopconf.JournalNode, conf *hadoopconf.Configuration
 	watchers := []func(context.Context){d.watch.Run, d.downloads.run, d.disks.run, d.calls.run,
 		func(ctx context.Context) { d.access.Run(ctx, d.peers.Dialed) }, func(ctx context.Context) { d.warnIfUnreachable(ctx, s, log) }}
 	watchers = append(watchers, o.startExporters(s, pages.Beans, log)...) // after the node's own ports, which they must not take
+	watchers = append(watchers, func(ctx context.Context) { tidyKept(ctx, d.node.Journals, log) })
+	watchers = append(watchers, d.selfWatchers(log)...)
 	if s.Scrub.Bandwidth > 0 {
 		watchers = append(watchers, func(ctx context.Context) { scrub(ctx, d.node.Journals, s.Scrub, log) })
 	}

@@ -12,7 +12,7 @@ const (
 	spaceHistoryTime, minSpaceHistory = 6 * time.Hour, 30 * time.Minute
 	spaceSampleInterval               = time.Minute
 	// A disk will be full soon if less than lowSpace, or a tenth of a small disk, is free, or if it is full within fullSoon, or if
-	// there are less than lowInodes: a NameNode that rolls every two minutes makes as many segments in a day.
+	// there are less than lowInodes: a NameNode may make as many segments in a day.
 	lowSpace  = 5 << 30
 	lowInodes = 1000
 	fullSoon  = 24 * time.Hour
@@ -60,6 +60,6 @@ func willBeFullSoon(info vfs.FSInfo, fullIn time.Duration, announced bool) bool 
 	if announced {
 		low, inodes, soon = low+low/4, inodes+inodes/4, soon+soon/2
 	}
-	few := info.FreeInodes > 0 && info.FreeInodes < inodes // 0: the file system counts none
+	few := (info.FreeInodes > 0 || info.TotalInodes > 0) && info.FreeInodes < inodes // many file systems count none
 	return info.FreeBytes < low || few || fullIn >= 0 && fullIn < soon
 }

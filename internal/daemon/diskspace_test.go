@@ -62,3 +62,12 @@ func TestSpaceHistory(t *testing.T) {
 		t.Errorf("%d samples", n)
 	}
 }
+
+// TestLastInode: a disk whose last inode is used stays announced; one that counts none never is.
+func TestLastInode(t *testing.T) {
+	for total, want := range map[uint64]bool{0: false, 5000: true} {
+		if got := willBeFullSoon(vfs.FSInfo{FreeBytes: 50, TotalBytes: 100, TotalInodes: total}, -1, true); got != want {
+			t.Errorf("none of %d inodes is free: %t", total, got)
+		}
+	}
+}

@@ -10,7 +10,6 @@ import (
 	"gojn/internal/hadoopconf"
 	"gojn/internal/nodemetrics"
 	"gojn/jnserver"
-	"gojn/servlet"
 	"gojn/storage/vfs"
 )
 
@@ -131,20 +130,11 @@ func (w *diskWatch) metrics() []nodemetrics.Disk {
 			continue
 		}
 		m := nodemetrics.Disk{Directory: dir, Known: !d.at.IsZero(), FreeBytes: d.FreeBytes, TotalBytes: d.TotalBytes, FreeInodes: d.FreeInodes,
-			FullIn: d.fullIn, FullSoon: d.soon}
+			TotalInodes: d.TotalInodes, FullIn: d.fullIn, FullSoon: d.soon}
 		if !d.asked.IsZero() {
 			m.Silent = time.Since(d.asked)
 		}
 		list = append(list, m)
 	}
 	return list
-}
-
-// update replaces what a journal knew at its last roll by a later measurement of its edits directory.
-func (w *diskWatch) update(s *servlet.Space, dir string) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	if d := w.disks[dir]; d != nil && d.at.After(s.AsOf) {
-		s.FreeBytes, s.TotalBytes, s.FreeInodes, s.AsOf = d.FreeBytes, d.TotalBytes, d.FreeInodes, d.at.UTC()
-	}
 }

@@ -1,28 +1,33 @@
 package daemon
 
 import (
-	"path"
+	"cmp"
 	"slices"
 	"strings"
 
 	"gojn/jnserver"
+	"gojn/jnserver/journal"
 	"gojn/servlet"
+	"gojn/storage"
 	"gojn/syncer"
 )
 
-// health is the answer of /health.
+// health is the answer of /health, with a fresh look at the disks that answer at once.
 func (d *Daemon) health() servlet.Health {
+	d.inspect()
 	h := servlet.Health{Ready: !d.stopping.Load(), Release: d.release.String(), Asked: d.node.Asked(), Downloads: d.downloads.results(),
 		LoginError: errorText(d.access.Login().Problem)}
 	for _, j := range d.journalsHealth() {
-		h.Journals = append(h.Journals, journalHealth(j))
+		shown := journalHealth(j)
+		shown.PromiseError = d.watch.PromiseError(j)
+		h.Journals = append(h.Journals, shown)
 	}
 	for _, name := range d.opener.overdue() {
 		notOpen(&h, name)
 	}
 	for _, j := range d.node.Journals() {
-		if i := indexOf(h, j.ID()); i >= 0 && h.Journals[i].Space != nil {
-			d.disks.update(h.Journals[i].Space, path.Dir(j.Snapshot().Root))
+		if i := indexOf(h, j.ID()); i >= 0 {
+			d.addFromJournal(&h.Journals[i], j)
 		}
 	}
 	if d.syncer != nil {
@@ -35,6 +40,15 @@ func (d *Daemon) health() servlet.Health {
 	return h
 }
 
+// addFromJournal adds what only an open journal has.
+func (d *Daemon) addFromJournal(h *servlet.JournalHealth, j *journal.Journal) {
+	h.WriterError = cmp.Or(h.WriterError, d.members.foreign(j))
+	h.Kept = j.Kept()
+	if k, ok := storage.Replaced(h.Kept); ok {
+		h.Replaced = &servlet.Format{User: k.User, Client: k.Client, At: k.At, ClusterID: k.Holds.ClusterID, LastTxID: int64(k.Holds.Last)}
+	}
+}
+
 // journalsHealth leaves out the journals of other nodes that the configuration also names.
 func (d *Daemon) journalsHealth() []jnserver.JournalHealth {
 	return slices.DeleteFunc(d.node.Health(), d.watch.Elsewhere)
@@ -45,6 +59,7 @@ func journalHealth(j jnserver.JournalHealth) servlet.JournalHealth {
 		JournalID: j.JournalID, Formatted: j.Formatted,
 		OpenError: errorText(j.OpenError), VoteError: errorText(j.VoteError),
 		SpaceError: errorText(j.Space.Problem), WriterError: errorText(j.WriterError),
+		DiskError: errorText(j.DiskError), PurgeOverdue: j.PurgeOverdue,
 		OldestTxID: int64(j.OldestTxID), LastPurge: j.LastPurge.UTC(),
 	}
 	if c := j.LastCall; !c.At.IsZero() {
@@ -64,7 +79,7 @@ func journalHealth(j jnserver.JournalHealth) servlet.JournalHealth {
 	}
 	if !j.Space.AsOf.IsZero() {
 		h.Space = &servlet.Space{FreeBytes: j.Space.Free.FreeBytes, TotalBytes: j.Space.Free.TotalBytes,
-			FreeInodes: j.Space.Free.FreeInodes, ReserveBytes: j.Space.Reserve.Left, AsOf: j.Space.AsOf.UTC()}
+			FreeInodes: j.Space.Free.FreeInodes, TotalInodes: j.Space.Free.TotalInodes, ReserveBytes: j.Space.Reserve.Left, AsOf: j.Space.AsOf.UTC()}
 	}
 	for _, b := range j.Bad {
 		if b.NotRepaired != nil {

@@ -16,7 +16,27 @@ const turnedAwayFor = 10 * time.Minute
 
 // inQuorum is the answer of /in-quorum.
 func (d *Daemon) inQuorum() servlet.InQuorum {
-	return nodeInQuorum(d.watch.InQuorum(), d.opener.pending(), d.node.TurnedAway(), time.Now())
+	journals := d.watch.InQuorum()
+	for _, h := range d.node.Health() {
+		i := slices.IndexFunc(journals, func(j peerwatch.Journal) bool { return j.JournalID == h.JournalID })
+		if reason := failsNext(h); i >= 0 && reason != "" {
+			journals[i].InQuorum, journals[i].Reason = false, strings.Join(strings.Fields(reason), " ")
+		}
+	}
+	return nodeInQuorum(journals, d.opener.pending(), d.node.TurnedAway(), time.Now())
+}
+
+// failsNext is why the writer's next write or roll would fail here, whatever it has got so far; "" if nothing says so.
+func failsNext(h jnserver.JournalHealth) string {
+	switch {
+	case h.DiskError != nil:
+		return h.DiskError.Error()
+	case h.Space.Full():
+		return h.Space.Problem.Error()
+	case h.Newest.Name != "" && h.Participation.Writing:
+		return h.Newest.Name + ": " + h.Newest.Reason
+	}
+	return ""
 }
 
 // nodeInQuorum is yes if all journals are in the quorum. Beside one that is, a journal that no majority can serve does not count:

@@ -16,6 +16,7 @@ type monitoring struct {
 	nodeMetrics *nodemetrics.Metrics
 	disks       *diskWatch
 	calls       *callWatch
+	members     members
 }
 
 // metricsPage answers /metrics.
@@ -30,7 +31,7 @@ func (d *Daemon) countEvents(version string, log journal.Listener) journal.Liste
 	}
 }
 
-// metricsState is what /metrics shows besides what was counted. It is made from memory.
+// metricsState is what /metrics shows besides what was counted. It waits for no disk that hangs.
 func (d *Daemon) metricsState() nodemetrics.State {
 	health, inQuorum, login := d.health(), d.inQuorum(), d.access.Login()
 	s := nodemetrics.State{
@@ -60,6 +61,8 @@ func (d *Daemon) metricsState() nodemetrics.State {
 		s.Journals = append(s.Journals, nodemetrics.Journal{
 			ID: h.JournalID, Healthy: h.OK(), Writing: h.Writing,
 			InQuorum: slices.ContainsFunc(inQuorum.Journals, func(q servlet.JournalInQuorum) bool { return q.JournalID == h.JournalID && q.InQuorum }),
+			Nodes:    d.members.of(h.JournalID).nodes, DiskFails: h.DiskError != "", AskedForPurged: len(h.AskedForPurged),
+			OldestTxID: h.OldestTxID, LastPurge: h.LastPurge, PurgeOverdue: h.PurgeOverdue,
 			Snapshot: open[h.JournalID], Running: d.calls.lasts(h.JournalID),
 			Missing: sync.Missing, Waiting: sync.Waiting, Disputed: sync.Disputed, Fetched: sync.Synced, FetchFailed: sync.Failed,
 		})

@@ -34,6 +34,13 @@ type Journal struct {
 	Healthy, InQuorum, Writing bool
 	Snapshot                   *journal.Snapshot // nil: it is not open
 	Running                    time.Duration     // how long the call has lasted that changes it now
+	// Nodes is how many JournalNodes the configuration names for it, 0 if none.
+	Nodes int
+	// These are as in /health; AskedForPurged is a number of NameNodes.
+	DiskFails, PurgeOverdue bool
+	OldestTxID              int64
+	LastPurge               time.Time
+	AskedForPurged          int
 	// Missing, Waiting and Disputed segments are as in syncer.Status. Fetched and FetchFailed count since the start.
 	Missing, Waiting, Disputed int
 	Fetched, FetchFailed       int64
@@ -44,6 +51,7 @@ type Disk struct {
 	Directory                         string
 	Known                             bool // it was measured; else only Silent counts
 	FreeBytes, TotalBytes, FreeInodes uint64
+	TotalInodes                       uint64 // 0 if the file system counts none
 	// FullIn is how long the space lasts at the present rate, less than 0 if it does not shrink or that is not known. FullSoon is
 	// what the log announces.
 	FullIn   time.Duration

@@ -62,6 +62,14 @@ func ofSnapshot(value func(*journal.Snapshot) float64) func(*Journal) float64 {
 	}
 }
 
+// ifKnown leaves out a metric that is 0.
+func ifKnown(n int64) float64 {
+	if n == 0 {
+		return unknown
+	}
+	return float64(n)
+}
+
 func epoch(value func(*journal.Snapshot) float64) func(*Journal) float64 {
 	return ofSnapshot(func(s *journal.Snapshot) float64 {
 		if s.EpochErr != nil {
@@ -85,6 +93,17 @@ var journalMetrics = []metric[Journal]{
 	gauge("gojn_journal_in_quorum", "1 if the journal receives the edits of its writer, or has no writer.",
 		func(j *Journal) float64 { return is(j.InQuorum) }, "journal"),
 	gauge("gojn_journal_writing", "1 if the writer's log segment is open here.", func(j *Journal) float64 { return is(j.Writing) }, "journal"),
+	gauge("gojn_journal_configured_nodes", "How many JournalNodes dfs.namenode.shared.edits.dir names for the journal.",
+		func(j *Journal) float64 { return ifKnown(int64(j.Nodes)) }, "journal"),
+	gauge("gojn_journal_disk_failing", "1 if the journal's disk hangs, is frozen or read-only, or may not be written.",
+		func(j *Journal) float64 { return is(j.DiskFails) }, "journal"),
+	gauge("gojn_journal_oldest_txid", "The first transaction that is here.", func(j *Journal) float64 { return ifKnown(j.OldestTxID) }, "journal"),
+	gauge("gojn_journal_last_purge_timestamp_seconds", "When a NameNode last asked this process for a purge, as Unix time.",
+		func(j *Journal) float64 { return at(j.LastPurge) }, "journal"),
+	gauge("gojn_journal_purge_overdue", "1 if the journal has had more edits than NameNodes keep for two days, without a purge.",
+		func(j *Journal) float64 { return is(j.PurgeOverdue) }, "journal"),
+	gauge("gojn_journal_asked_for_purged", "NameNodes that need edits which are purged.",
+		func(j *Journal) float64 { return float64(j.AskedForPurged) }, "journal"),
 	gauge("gojn_journal_votes", "1 if the node takes part in elections and recoveries.",
 		ofSnapshot(func(s *journal.Snapshot) float64 { return is(!s.Vote.Withheld) }), "journal"),
 	gauge("gojn_journal_last_written_txid", "The last transaction that is durable here.",
@@ -124,8 +143,10 @@ func measured(value func(*Disk) float64) func(*Disk) float64 {
 var diskMetrics = []metric[Disk]{
 	gauge("gojn_disk_free_bytes", "Free space below an edits directory.", measured(func(d *Disk) float64 { return float64(d.FreeBytes) }), "directory"),
 	gauge("gojn_disk_size_bytes", "Size of that file system.", measured(func(d *Disk) float64 { return float64(d.TotalBytes) }), "directory"),
-	gauge("gojn_disk_free_inodes", "Free inodes of that file system, 0 if it counts none.",
+	gauge("gojn_disk_free_inodes", "Free inodes of that file system, 0 also if it counts none.",
 		measured(func(d *Disk) float64 { return float64(d.FreeInodes) }), "directory"),
+	gauge("gojn_disk_size_inodes", "All inodes of that file system, 0 if it counts none.",
+		measured(func(d *Disk) float64 { return float64(d.TotalInodes) }), "directory"),
 	gauge("gojn_disk_full_in_seconds", "When the disk will be full at the rate of the last hours; +Inf if it does not fill up.",
 		measured(func(d *Disk) float64 {
 			if d.FullIn < 0 {

@@ -1,6 +1,7 @@
 package journal
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 	"time"
@@ -9,8 +10,8 @@ import (
 	"gojn/storage/vfs"
 )
 
-// Space is what a journal knows of the space below its directory: as of its last segment, its last refusal for lack of space
-// or its opening, since asking a disk that hangs would make health wait for it.
+// Space is what a journal knows of the space below its directory: as of its last inspection, its last segment, its last
+// refusal for lack of space or its opening, since asking a disk that hangs would make health wait for it.
 type Space struct {
 	// Problem is why the journal takes no edits, or may soon write no promise; nil if neither is so.
 	Problem error
@@ -18,7 +19,12 @@ type Space struct {
 	// Free is what the file system said at AsOf; AsOf is zero if it never said anything.
 	Free vfs.FSInfo
 	AsOf time.Time
+
+	noRoom error // why Free is too little for a roll, as of the last inspection
 }
+
+// Full reports whether Problem is a lack of space, and not only a reserve that cannot be made.
+func (s Space) Full() bool { return errors.Is(s.Problem, errFull) }
 
 // fullDisk is the last call that was refused for lack of space.
 type fullDisk struct {
@@ -53,6 +59,9 @@ func (j *Journal) tellSpace() {
 	was := j.space.Problem
 	j.space.Reserve = j.dir.Reserve()
 	j.space.Problem = spaceProblem(j.dir.Root(), j.full, j.space.Reserve, j.space.Free)
+	if j.space.noRoom != nil && !j.space.Full() {
+		j.space.Problem = diskFull(j.dir.Root(), j.space.noRoom.Error())
+	}
 	switch now := j.space.Problem; {
 	case now != nil && (was == nil || was.Error() != now.Error()):
 		j.emit(SpaceShort{Problem: now, Free: j.space.Free, ReserveLeft: j.space.Reserve.Left})
@@ -81,6 +90,11 @@ func spaceProblem(root string, full fullDisk, r storage.ReserveState, free vfs.F
 	case full.err == nil && r.Err != nil && !vfs.NoSpace(r.Err):
 		return fmt.Errorf("no space is kept for a full disk: %s. It is tried again with each segment", strings.Join(wrong, "; "))
 	}
-	return fmt.Errorf("the disk is full: %s. Make room on the file system of %s: the next segment finds it, without a restart",
-		strings.Join(wrong, "; "), root)
+	return diskFull(root, strings.Join(wrong, "; "))
+}
+
+var errFull = errors.New("the disk is full")
+
+func diskFull(root, wrong string) error {
+	return fmt.Errorf("%w: %s. Make room on the file system of %s: the next segment finds it, without a restart", errFull, wrong, root)
 }

@@ -88,10 +88,18 @@ func ReadPersistentLong(fsys vfs.FS, name string) (value int64, found bool, err 
 		return 0, false, err
 	}
 	if value, err = parseLong(data); err != nil {
+		if len(data) == 0 {
+			err = &EmptyError{Path: name, words: err.Error()}
+		}
 		return 0, false, javaerr.New(javaerr.IOException, "%s: %w in %s", numberFormat, err, name)
 	}
 	return value, true, nil
 }
+
+// EmptyError is wrapped by the error of a PersistentLong whose file is empty. Its words are Java's, which do not say so.
+type EmptyError struct{ Path, words string }
+
+func (e *EmptyError) Error() string { return e.words }
 
 // parseLong is Java's Long.parseLong(reader.readLine()): the first line must be a number and nothing else. Negative numbers and
 // leading zeros, which no JournalNode writes, are refused too: they would undo a promise.

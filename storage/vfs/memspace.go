@@ -81,6 +81,7 @@ func (m *Mem) free(info FSInfo) FSInfo {
 	blocks, inodes := m.used()
 	info.TotalBytes = uint64(m.space.blocks * blockSize)
 	info.FreeBytes = uint64(max(m.space.blocks-blocks, 0) * blockSize)
+	info.TotalInodes = uint64(m.space.inodes)
 	info.FreeInodes = uint64(max(m.space.inodes-inodes, 0))
 	return info
 }

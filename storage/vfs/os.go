@@ -59,10 +59,11 @@ func (osFS) Statfs(name string) (FSInfo, error) {
 		unit = uint64(max(st.Bsize, 0))
 	}
 	return FSInfo{
-		Kind:       kindOf(uint32(st.Type)),
-		FreeBytes:  st.Bavail * unit,
-		TotalBytes: st.Blocks * unit,
-		FreeInodes: st.Ffree,
+		Kind:        kindOf(uint32(st.Type)),
+		FreeBytes:   st.Bavail * unit,
+		TotalBytes:  st.Blocks * unit,
+		FreeInodes:  st.Ffree,
+		TotalInodes: st.Files,
 	}, nil
 }
 

@@ -78,4 +78,6 @@ type FSInfo struct {
 	FreeBytes  uint64 // available to this process
 	TotalBytes uint64
 	FreeInodes uint64
+	// TotalInodes is 0 if the file system counts none.
+	TotalInodes uint64
 }

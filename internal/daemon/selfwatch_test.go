@@ -1,0 +1,209 @@
+package daemon
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync/atomic"
+	"syscall"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"gojn/internal/nodetest"
+	pb "gojn/qjournalpb"
+	"gojn/storage"
+	"gojn/storage/vfs"
+)
+
+// awaitProblem waits until the only journal has a problem with all these words, or none if there are no words.
+func (n *node) awaitProblem(t *testing.T, words ...string) {
+	t.Helper()
+	nodetest.Poll(t, fmt.Sprintf("the problems are %q", words), func() bool {
+		text := strings.Join(n.journalHealth().Problems(), "\n")
+		for _, word := range words {
+			if !strings.Contains(text, word) {
+				return false
+			}
+		}
+		return text == "" || len(words) > 0
+	})
+}
+
+func (n *node) current() string { return n.node.Journals()[0].Snapshot().Root + "/current" }
+
+// TestTruth_FullBeforeAWrite: a disk without a free block or inode degrades an idle journal and takes it out of the quorum, and room
+// ends that without a roll, also after a refusal.
+func TestTruth_FullBeforeAWrite(t *testing.T) {
+	mem := vfs.NewMem()
+	n := startHere(t, mem, nodetest.Loopback("/data"))
+	c := writeSegments(t, n)
+	for words, space := range map[string][2]int64{"too little is free": {1 << 20, 1000}, "no inode is free": {1 << 30, 1}} {
+		mem.SetSpace(space[0], space[1], syscall.ENOSPC)
+		n.awaitProblem(t, "the disk is full", words)
+		if yes, reason := saysInQuorum(t, n.webURL); yes || !strings.Contains(reason, words) {
+			t.Error(reason)
+		}
+		mem.SetSpace(1<<30, 1000, syscall.ENOSPC)
+		n.awaitProblem(t)
+	}
+	c.Must(c.Finalize(31, 31))
+	mem.SetSpace(1<<20, 1000, syscall.ENOSPC)
+	if c.StartSegment(32) == nil {
+		t.Fatal("a segment was started")
+	}
+	n.awaitProblem(t, "startLogSegment was refused")
+	mem.SetSpace(1<<30, 1000, syscall.ENOSPC)
+	n.awaitProblem(t)
+}
+
+// TestTruth_FilesChanged: a journal is degraded, without any call, while a file that it relies on is removed, replaced or cut.
+func TestTruth_FilesChanged(t *testing.T) {
+	n := startHere(t, vfs.OS(), nodetest.Loopback(t.TempDir()))
+	writeSegments(t, n)
+	open := storage.InProgressName(31)
+	for _, c := range []struct{ name, content, words string }{
+		{open, "-", open + ": its file was removed"},
+		{open, "another", "replaced"},
+		{"", "-", "VERSION is gone"},
+		{"VERSION", "", "is empty"},
+		{"last-promised-epoch", "-", "last-promised-epoch is gone; stop the node and run 'journalnode fsck --repair "},
+		{"last-promised-epoch", "1001\n", "has 1001"},
+		{"last-writer-epoch", "", "last-writer-epoch is empty"},
+	} {
+		path, away := filepath.Join(n.current(), c.name), filepath.Join(n.current(), "..", "away")
+		nodetest.Must(t, os.Rename(path, away))
+		if c.content != "-" {
+			nodetest.WriteFile(t, path, c.content)
+		}
+		n.awaitProblem(t, c.words)
+		nodetest.Must(t, os.Rename(away, path))
+		n.awaitProblem(t)
+	}
+	nodetest.Must(t, os.Truncate(filepath.Join(n.current(), open), 0))
+	n.awaitProblem(t, "has 0 bytes on disk")
+}
+
+// TestTruth_FinalizedRemoved: finalized segments that were removed degrade a journal until they are purged, unless they were the oldest.
+func TestTruth_FinalizedRemoved(t *testing.T) {
+	n := startHere(t, vfs.OS(), nodetest.Loopback(t.TempDir()))
+	c := writeSegments(t, n)
+	remove := func(first storage.TxID) {
+		nodetest.Must(t, os.Remove(filepath.Join(n.current(), storage.FinalizedName(first, first+9))))
+		nodetest.Must(t, n.node.Journals()[0].DropMissing())
+	}
+	remove(1)
+	n.awaitProblem(t)
+	remove(21)
+	remove(11)
+	n.awaitProblem(t, "its file was removed", "1 more")
+	c.Must(c.Purge(31))
+	n.awaitProblem(t)
+}
+
+// TestTruth_ReadOnly: a journal is degraded, without any call, while its disk is read-only or a directory may not be written. A writer's
+// refusal for that ends with its cause.
+func TestTruth_ReadOnly(t *testing.T) {
+	var readOnly, denied atomic.Bool
+	n := startHere(t, vfs.Inject(vfs.OS(), func(op vfs.Op) error {
+		if readOnly.Load() && (op.Kind == "remove" || op.Kind == "rename") {
+			return syscall.EROFS
+		}
+		if denied.Load() && op.Kind == "access" && strings.HasSuffix(op.Path, "/paxos") {
+			return syscall.EACCES
+		}
+		return nil
+	}), nodetest.Loopback(t.TempDir()))
+	c := writeSegments(t, n)
+	denied.Store(true)
+	n.awaitProblem(t, "paxos: permission denied")
+	denied.Store(false)
+	readOnly.Store(true)
+	n.awaitProblem(t, "ns1 cannot be written: read-only file system")
+	if c.Finalize(31, 31) == nil {
+		t.Fatal("a segment was finalized")
+	}
+	n.awaitProblem(t, "finalizeLogSegment of 127.0.0.1 was refused")
+	readOnly.Store(false)
+	n.awaitProblem(t)
+}
+
+// TestTruth_EmptyEpoch: the start logs an empty epoch file as that, with the remedy; the NameNode gets Java's words.
+func TestTruth_EmptyEpoch(t *testing.T) {
+	for _, name := range []string{"last-promised-epoch", "last-writer-epoch", "VERSION"} {
+		keys := nodetest.Loopback(t.TempDir())
+		n := startHere(t, vfs.OS(), keys)
+		writeSegments(t, n)
+		current := n.current()
+		n.end()
+		nodetest.WriteFile(t, filepath.Join(current, name), "")
+		n = startHere(t, vfs.OS(), keys)
+		n.log.Await(t, nil, 1, "level=ERROR", name+" is empty", "journalnode fsck --repair "+filepath.Dir(current)+"'")
+		if _, err := nodetest.Dial(t, n.addr(), "ns1").State(); name != "VERSION" && !strings.Contains(errorText(err), "Cannot parse null string") {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+}
+
+// TestTruth_ForeignVersion: a node with another cluster's VERSION stays degraded although it takes the writer's segments, also after a
+// restart, until it is formatted for the right one.
+func TestTruth_ForeignVersion(t *testing.T) {
+	q := newTrio(t)
+	other := nodetest.Namespace()
+	other.StorageInfo.ClusterID = proto.String("CID-other")
+	format := func(c *nodetest.Client, as *pb.NamespaceInfoProto) {
+		c.Must(c.Call("format", &pb.FormatRequestProto{Jid: c.ID(), NsInfo: as, Force: proto.Bool(true)}, &pb.FormatResponseProto{}))
+	}
+	c := q.names[0]
+	format(c, other)
+	for _, right := range q.names[1:] {
+		format(right, nodetest.Namespace())
+		right.NewEpoch()
+	}
+	if c.Call("newEpoch", &pb.NewEpochRequestProto{Jid: c.ID(), NsInfo: nodetest.Namespace(), Epoch: proto.Uint64(1)}, &pb.NewEpochResponseProto{}) == nil {
+		t.Fatal("promised to another cluster")
+	}
+	c.Epoch = 1
+	q.segment(1)
+	if j := q.nodes[0].journalHealth(); !j.Writing || !strings.Contains(j.WriterError, "Incompatible clusterID") {
+		t.Errorf("%+v", j)
+	}
+	q.restart(0)
+	<-q.nodes[0].opener.done
+	for _, n := range q.nodes {
+		n.compareNamespace(t.Context(), n.node.Journals()[0], NewLogger(n.log))
+	}
+	q.nodes[0].awaitProblem(t, "can never vote", "CID-other")
+	q.nodes[1].awaitProblem(t)
+	if _, page := nodetest.Get(t, q.nodes[1].webURL+"/metrics"); !strings.Contains(page, `gojn_journal_configured_nodes{journal="ns1"} 3`) {
+		t.Error(page)
+	}
+	format(q.names[0], nodetest.Namespace())
+	if j := q.nodes[0].journalHealth(); j.WriterError != "" {
+		t.Error(j.WriterError)
+	}
+}
+
+// TestPauses: a process that has stood still logs for how long, and one that runs logs nothing.
+func TestPauses(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		log := nodetest.NewLog()
+		var lost atomic.Int64
+		ctx, cancel := context.WithCancel(t.Context())
+		defer cancel()
+		go watchPauses(ctx, func() time.Time { return time.Now().Add(time.Duration(lost.Load())) }, NewLogger(log))
+		for _, pause := range []time.Duration{0, 900 * time.Millisecond, 2 * time.Second, 25 * time.Second} {
+			lost.Add(int64(pause))
+			time.Sleep(time.Minute + time.Millisecond)
+		}
+		logPause(NewLogger(log), 0, time.Hour)
+		if len(log.Matching("was paused")) != 3 || len(log.Matching("INFO", "paused_ms=2000")) != 1 ||
+			len(log.Matching("WARN", "paused_ms=25000")) != 1 || len(log.Matching("with its machine", "paused_ms=3600000")) != 1 {
+			t.Error(log.Text())
+		}
+	})
+}

@@ -1,0 +1,144 @@
+package jnserver
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"slices"
+	"strings"
+	"time"
+
+	"gojn/jnserver/journal"
+	"gojn/storage"
+)
+
+const (
+	// diskPatience is how long a disk may hold up an inspection: a fifth of what a NameNode waits for a write.
+	diskPatience = 4 * time.Second
+	// readPatience is the same behind a call that may have to read a long segment, or to handle all files.
+	readPatience = time.Minute
+	// trialPause is how often a disk that has refused a call is tried.
+	trialPause = 5 * time.Second
+	// purgePatience is how long a journal may have more edits than NameNodes keep. They make a checkpoint each hour by default.
+	purgePatience = 48 * time.Hour
+)
+
+// inspection is what is known of a journal's directory; mu of writers guards it.
+type inspection struct {
+	journal.Findings
+	began   time.Time     // of the one under way, or the last
+	running chan struct{} // closed at its end; nil if none is under way
+	tried   time.Time     // when a trial has last failed
+}
+
+// Inspect has Health brought up to date with a journal's disk and files, by a task that it gives to start and that may hang. It returns
+// what is closed at the end of that inspection, and its begin; of the one under way, if there is one.
+func (n *Node) Inspect(j *journal.Journal, start func(task func())) (done <-chan struct{}, began time.Time) {
+	w := n.writers
+	w.mu.Lock()
+	s := w.of(j.ID())
+	if s.inspection.running != nil {
+		defer w.mu.Unlock()
+		return s.inspection.running, s.inspection.began
+	}
+	running, began, problem := make(chan struct{}), w.clock.Now(), s.problem
+	s.inspection.running, s.inspection.began = running, began
+	trial := journal.Trial{Allowed: began.Sub(s.inspection.tried) >= trialPause}
+	if problem != nil {
+		trial.Refused = problem.path
+	}
+	w.mu.Unlock()
+	start(func() {
+		defer close(running)
+		found := j.Inspect(trial)
+		w.mu.Lock()
+		defer w.mu.Unlock()
+		s.inspection.Findings, s.inspection.running = found, nil
+		if found.Tried && !found.Writable {
+			s.inspection.tried = w.clock.Now()
+		}
+		if found.Writable && trial.Refused != nil && s.problem == problem {
+			s.problem = nil
+		}
+	})
+	return running, began
+}
+
+// addTo adds the findings to the health of a journal in which the call op runs, "" if none does.
+func (in *inspection) addTo(h *JournalHealth, s *journal.Snapshot, op string, now time.Time) {
+	h.Newest = in.Newest
+	if waits := now.Sub(in.began); in.running != nil && hangs(op, waits) {
+		h.DiskError = fmt.Errorf("the disk of %s hangs or is frozen: it has not answered for %s. Look at it (dmesg); a restart does not help",
+			s.Root, waits.Truncate(time.Second))
+	} else if in.Disk != nil {
+		h.DiskError = fmt.Errorf("%s cannot be written: %w. Correct its mount, owner or mode, or replace the disk", s.Root, in.Disk)
+	}
+	h.OpenError = cmp.Or(h.OpenError, damagedFile(in.SmallFiles, s.Root))
+	if b := in.Newest; b.Name != "" && !slices.ContainsFunc(h.Bad, func(o journal.BadSegment) bool { return o.First == b.First }) {
+		h.Bad = append(slices.Clip(h.Bad), b)
+	}
+	h.PurgeOverdue = !in.Surplus.IsZero() && now.Sub(in.Surplus) > purgePatience && now.Sub(h.LastPurge) > purgePatience
+}
+
+// hangs reports whether it is the disk's fault that an inspection has lasted so long while the call op runs.
+func hangs(op string, waits time.Duration) bool {
+	switch op {
+	case "", "journal", "heartbeat", "startLogSegment", "finalizeLogSegment":
+		return waits >= diskPatience
+	case "acceptRecovery": // it waits for another node, within a limit
+		return false
+	}
+	return waits >= readPatience
+}
+
+// damagedFile adds the remedy to the error of a small file in the journal at root, and says "empty" where Java's words do not.
+func damagedFile(err error, root string) error {
+	if path := (*fs.PathError)(nil); err == nil || errors.As(err, &path) && !errors.Is(err, fs.ErrNotExist) {
+		return err // it is the path that needs repair
+	}
+	if empty := (*storage.EmptyFileError)(nil); errors.As(err, &empty) {
+		err = fmt.Errorf("%s is empty", empty.Path)
+	}
+	return fmt.Errorf("%w; stop the node and run 'journalnode fsck --repair %s'", err, root)
+}
+
+// notOpened is the error with which the journal at root could not be opened, for Health.
+func notOpened(err error, root string) error {
+	if strings.Contains(err.Error(), "VERSION") { // Java's errors for that file have several classes
+		return damagedFile(err, root)
+	}
+	return err
+}
+
+// removed are finalized segments whose files were removed under this process.
+type removed []storage.Segment
+
+// add takes those that have vanished, of which left have not or are back. It leaves out the oldest segments if later finalized ones
+// have stayed: that is a purge by hand, to make room.
+func (r *removed) add(vanished, left []storage.Segment) {
+	stayed := len(left) > 0 && !left[0].InProgress && !slices.Contains(vanished, left[0])
+	for _, s := range vanished {
+		if !stayed || left[0].First < s.First {
+			*r = append(*r, s)
+		}
+	}
+}
+
+// addTo forgets those that are back or purged, and adds one entry for the rest to the health of a journal.
+func (r *removed) addTo(h *JournalHealth, s *journal.Snapshot) {
+	*r = slices.DeleteFunc(*r, func(gone storage.Segment) bool {
+		i, back := slices.BinarySearchFunc(s.Segments, gone.First, func(o storage.Segment, tx storage.TxID) int { return cmp.Compare(o.First, tx) })
+		return gone.Last < s.KeepFrom || back && !s.Segments[i].InProgress
+	})
+	if len(*r) == 0 {
+		return
+	}
+	last := (*r)[len(*r)-1]
+	reason := "its file was removed from the disk, and no other node has sent it yet"
+	if len(*r) > 1 {
+		reason += fmt.Sprintf("; the same goes for %d more", len(*r)-1)
+	}
+	h.Bad = append(slices.DeleteFunc(slices.Clone(h.Bad), func(b journal.BadSegment) bool { return b.Name == last.Name }),
+		journal.BadSegment{First: last.First, Name: last.Name, Reason: reason, Trust: journal.Missing})
+}

@@ -1,0 +1,127 @@
+package jnserver_test
+
+import (
+	"strings"
+	"sync/atomic"
+	"syscall"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"gojn/jnserver"
+	"gojn/jnserver/journal"
+	jt "gojn/jnserver/journaltest"
+	"gojn/storage"
+	"gojn/storage/vfs"
+)
+
+// inspected is a node in a bubble with one formatted journal.
+func inspected(t *testing.T, fsys vfs.FS) (*jnserver.Node, *journal.Journal) {
+	env := jt.NewEnv(fsys, jt.NoFetch)
+	env.Clock = bubbleClock{}
+	n := newNode(t, jnserver.Config{Env: env, EditsDir: jt.EditsDir})
+	jt.Must(t, n.FormatLikePeer("ns1", "", jt.Info))
+	j, err := n.Journal("ns1", "")
+	jt.Must(t, err)
+	return n, j
+}
+
+func healthAfter(n *jnserver.Node, j *journal.Journal, d time.Duration) jnserver.JournalHealth {
+	n.Inspect(j, func(task func()) { go task() })
+	time.Sleep(d)
+	synctest.Wait()
+	return n.Health()[0]
+}
+
+func firstSegment(j *journal.Journal) error {
+	return j.StartLogSegment(journal.RequestInfo{Epoch: 1, Serial: time.Now().UnixNano()}, 1, 0)
+}
+
+// TestInspect_DiskHangs: a disk that is frozen, or holds up a writer's call, is named after four seconds and no longer once it answers.
+func TestInspect_DiskHangs(t *testing.T) {
+	for _, hangs := range []string{"remove", "syncdata"} {
+		synctest.Test(t, func(t *testing.T) {
+			var frozen atomic.Bool
+			thawed := make(chan struct{})
+			n, j := inspected(t, vfs.Inject(vfs.NewMem(), func(op vfs.Op) error {
+				if frozen.Load() && op.Kind == hangs {
+					<-thawed
+				}
+				return nil
+			}))
+			frozen.Store(true)
+			if hangs == "syncdata" {
+				go func() { _ = firstSegment(j) }()
+				synctest.Wait()
+			}
+			if err := healthAfter(n, j, 3*time.Second).DiskError; err != nil {
+				t.Errorf("%s is slow: %v", hangs, err)
+			}
+			if err := healthAfter(n, j, time.Second).DiskError; err == nil || !strings.Contains(err.Error(), jt.EditsDir+"/ns1 hangs") {
+				t.Errorf("%s hangs: %v", hangs, err)
+			}
+			close(thawed)
+			if err := healthAfter(n, j, 0).DiskError; err != nil {
+				t.Errorf("%s has ended: %v", hangs, err)
+			}
+		})
+	}
+}
+
+// TestInspect_Quota: a refusal for space that the file system does not show lasts until a trial write succeeds, which leaves no file.
+func TestInspect_Quota(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var quota atomic.Bool
+		mem := vfs.NewMem()
+		n, j := inspected(t, vfs.Inject(mem, func(op vfs.Op) error {
+			if quota.Load() && op.Kind == "writeat" {
+				return syscall.EDQUOT
+			}
+			return nil
+		}))
+		quota.Store(true)
+		if firstSegment(j) == nil || !healthAfter(n, j, time.Minute).Space.Full() || !healthAfter(n, j, time.Minute).Space.Full() {
+			t.Fatal("not full")
+		}
+		quota.Store(false)
+		if err := healthAfter(n, j, 0).Space.Problem; err != nil {
+			t.Error(err)
+		}
+		if _, err := mem.Stat(jt.EditsDir + "/ns1/current/gojn.trial"); err == nil {
+			t.Error("the trial's file is left")
+		}
+	})
+}
+
+// TestInspect_PurgeOverdue: a purge is overdue two days after a journal has got more edits than NameNodes keep, which a node knows
+// right after its start. A journal with less may go without one for ever.
+func TestInspect_PurgeOverdue(t *testing.T) {
+	for _, c := range []struct {
+		segments, txns storage.TxID
+		overdue        bool
+	}{{10_100, 2, false}, {10_600, 2, true}, {4, 900_000, false}, {7, 900_000, true}, {1, 9_000_000, false}} {
+		synctest.Test(t, func(t *testing.T) {
+			mem := vfs.NewMem()
+			mem.SetClock(time.Now)
+			n, _ := inspected(t, mem)
+			jt.Must(t, n.Close())
+			for i := range c.segments {
+				f, err := mem.OpenFile(jt.EditsDir+"/ns1/current/"+storage.FinalizedName(1+i*c.txns, (i+1)*c.txns), syscall.O_CREAT|syscall.O_RDWR, 0o666)
+				jt.Must(t, err)
+				jt.Must(t, f.Close())
+			}
+			for day, want := range []bool{false, false, c.overdue} {
+				env := jt.NewEnv(mem, jt.NoFetch)
+				env.Clock = bubbleClock{}
+				n := jnserver.NewNode(jnserver.Config{Env: env, EditsDir: jt.EditsDir})
+				j, err := n.Journal("ns1", "")
+				jt.Must(t, err)
+				if got := healthAfter(n, j, time.Second).PurgeOverdue; got != want {
+					t.Errorf("%+v, day %d: %t", c, day, got)
+				}
+				jt.Must(t, n.Close())
+				time.Sleep(24 * time.Hour)
+			}
+		})
+	}
+}
