@@ -2,7 +2,10 @@ package main
 
 import (
 	"cmp"
+	"errors"
+	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/dustin/go-humanize"
@@ -17,21 +20,36 @@ func fsckCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "fsck",
 		Usage: "check the segments of all nodes, or of a directory",
-		UsageText: `journalnode fsck [--repair] [--journal NAME]... [--json] [--config DIR] [DIRECTORY]
+		UsageText: `journalnode fsck [--repair] [--journal NAME]... [--json] [--config DIR]
+journalnode fsck [--repair [--dry-run] [--from PATH]... [--went-back] [--accept-loss [--history-of NODE]]] [--journal NAME]... DIRECTORY
 
-Reads each finalized segment from each node, checks ranges, checksums and epochs, and names the node whose copy is wrong. With DIRECTORY,
-an edits directory or a journal's, it checks the files there instead, also while the node runs.
+Reads each finalized segment from each node, checks ranges, checksums and epochs, and names the node that is wrong and the next command.
+With DIRECTORY, an edits directory or a journal's, it checks the files there instead, also while the node runs.
 
---repair waits until running gojn nodes have replaced what is damaged or missing. With DIRECTORY the command does that itself, for a
-stopped node of either kind. The exit code is 0 if nothing is wrong, or not any more; 1 if something is; 2 after an error.`,
+--repair waits until running gojn nodes have replaced what is damaged or missing. With DIRECTORY the command repairs segments and all
+other files itself, for a stopped node of either kind; leave the others running. It prints its plan and keeps the old files.
+The exit code is 0 if nothing is wrong, or not any more; 1 if something is; 2 after an error.`,
 		Args: true,
-		Flags: clusterFlags(&cli.BoolFlag{Name: "repair", Usage: "replace damaged and missing segments by other nodes' copies"},
+		Flags: clusterFlags(&cli.BoolFlag{Name: "repair", Usage: "repair what is found"},
+			&cli.BoolFlag{Name: "dry-run", Usage: "only print the plan"},
+			&cli.StringSliceFlag{Name: "from", Usage: "also take segments from `PATH`: a NameNode's directory, or a file in it"},
+			&cli.BoolFlag{Name: "went-back", Usage: "the directory is an old copy, as from a snapshot: let it count as wiped"},
+			&cli.BoolFlag{Name: "accept-loss", Usage: "go on without what cannot be had: EDITS MAY BE LOST"},
+			&cli.StringFlag{Name: "history-of", Usage: "give up the edits that contradict those of `NODE`"},
 			maxWaitFlag(3*time.Minute)),
 		Action: toolAction(1, checkJournals),
 	}
 }
 
 func checkJournals(t *tool) error {
+	for _, flag := range []string{"dry-run", "from", "went-back", "accept-loss", "history-of"} {
+		if t.IsSet(flag) && (!t.Bool("repair") || len(t.words) == 0) {
+			return fmt.Errorf("--%s needs --repair and the directory of a stopped node", flag)
+		}
+	}
+	if t.IsSet("history-of") && !t.Bool("accept-loss") {
+		return errors.New("--history-of gives up edits that were acknowledged: it needs --accept-loss")
+	}
 	check := checkNodes
 	if len(t.words) > 0 {
 		check = checkDirectory
@@ -63,30 +81,65 @@ func checkNodes(t *tool) ([]fsck.Report, error) {
 }
 
 func checkDirectory(t *tool) ([]fsck.Report, error) {
-	roots, err := fsck.Roots(t.words[0], t.StringSlice("journal"))
-	var cluster *admin.Cluster
-	if err == nil && t.Bool("repair") {
-		cluster, err = t.cluster()
+	roots, err := fsck.AllRoots(t.words[0], t.StringSlice("journal"))
+	if err != nil {
+		return nil, err
 	}
-	reports, progress := make([]fsck.Report, len(roots)), t.progress("segments")
-	for i := 0; i < len(roots) && err == nil; i++ {
-		if reports[i], err = fsck.Directory(t.ctx, roots[i], progress); err == nil && cluster != nil {
-			reports[i], err = fsck.RepairDirectory(t.ctx, cluster, roots[i], reports[i], progress, t.warnings())
+	if len(roots) > 1 && (t.Bool("accept-loss") || t.Bool("went-back") || t.IsSet("from")) {
+		return nil, fmt.Errorf("%s has %d journals: name one with --journal", t.words[0], len(roots))
+	}
+	cluster, err := t.cluster()
+	if err != nil { // a directory can be checked, and much be repaired, without the other nodes
+		if cluster = nil; t.Bool("repair") {
+			t.notef("No other node is asked: %v", err)
 		}
 	}
-	return reports, err
+	repair := fsck.Repair{Cluster: cluster, DryRun: t.Bool("dry-run"), AcceptLoss: t.Bool("accept-loss"), WentBack: t.Bool("went-back"),
+		HistoryOf: t.String("history-of"), Progress: t.progress("segments"), Show: func(r fsck.Report) { printPlan(t, r) }}
+	for _, path := range t.StringSlice("from") {
+		source, err := fsck.OpenPath(path)
+		if err != nil {
+			return nil, fmt.Errorf("--from: %w", err)
+		}
+		repair.From = append(repair.From, source)
+	}
+	reports := make([]fsck.Report, len(roots))
+	for i, root := range roots {
+		if t.Bool("repair") {
+			reports[i], err = repair.Directory(t.ctx, root)
+		} else {
+			reports[i], err = fsck.Directory(t.ctx, cluster, root, repair.Progress)
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	return reports, nil
+}
+
+func printPlan(t *tool, r fsck.Report) {
+	if t.Bool("json") || len(r.Plan) == 0 {
+		return
+	}
+	t.linef("The plan for %s:", r.Journal)
+	for i, step := range r.Plan {
+		t.linef("  %d. %s", i+1, step)
+	}
+	t.linef("")
 }
 
 func printFindings(t *tool, reports []fsck.Report) {
-	rows, repairable := [][]any{{"JOURNAL", "WHERE", "PROBLEM", "TXIDS", "REASON"}}, false
+	rows := [][]any{{"JOURNAL", "WHERE", "PROBLEM", "TXIDS", "REASON"}}
 	for _, r := range reports {
 		for _, f := range r.Findings {
 			problem := string(f.Problem)
 			if f.Repaired {
 				problem = "repaired"
 			}
+			if f.Next != "" {
+				f.Reason = strings.TrimSuffix(f.Reason, ".") + ". Next: " + f.Next
+			}
 			rows = append(rows, []any{r.Journal, f.Where, problem, cellIf(f.Range != admin.Range{}, f.Range), f.Reason})
-			repairable = repairable || f.Repairable()
 		}
 	}
 	if len(rows) > 1 {
@@ -99,11 +152,14 @@ func printFindings(t *tool, reports []fsck.Report) {
 			verdict = "NOT in order"
 		}
 		t.linef("%s: %s; %s, %s", r.Journal, verdict, english.Plural(r.Copies, "whole segment file", ""), humanize.IBytes(uint64(r.Bytes)))
+		if r.Kept != "" {
+			t.linef("The old files are in %s.", r.Kept)
+		}
+		for _, next := range r.Next {
+			t.linef("Next: %s.", next)
+		}
 	}
-	switch {
-	case repairable && !t.Bool("repair"):
-		t.linef("--repair replaces damaged and missing segments.")
-	case repairable && len(t.words) == 0:
-		t.linef("Stop a node that has not repaired itself, and run 'journalnode fsck --repair DIRECTORY' on its machine.")
+	if t.Bool("dry-run") {
+		t.linef("Nothing was changed.")
 	}
 }

@@ -20,6 +20,7 @@ import (
 //	nodes roll NODES             finalize the segment where it is complete, and start one with a transaction
 //	nodes write NODES N          append N transactions of 27 bytes
 //	nodes finalize NODES
+//	nodes activate NODES         become the writer with those that vote, and print the last txid or why not
 //	nodes purge NODES TXID
 //	nodes poll NODES             ask for the journal until it is formatted, as a standby does
 //	nodes logged NODES TEXT      wait for a line of the log
@@ -40,6 +41,10 @@ func nodesCommand(ts *testscript.TestScript, _ bool, args []string) {
 	s := ts.Value("nodes").(*scriptNodes)
 	if args[0] == "new" {
 		s.configure(ts, number(ts, args[1]), args[2:])
+		return
+	}
+	if args[0] == "activate" {
+		s.activate(ts, args[1])
 		return
 	}
 	first, last := s.first, s.last

@@ -47,6 +47,10 @@ func (o Options) AllowVote(s *hadoopconf.JournalNode, r VoteRequest, log *slog.L
 	case !d.Vote().Withheld:
 		return "nothing to do: the journal in " + r.Root + " votes", nil
 	}
+	if name := unrankedSegment(d); name != "" && !r.AcceptLoss {
+		return "", fmt.Errorf("%s has no writer's epoch, so a recovery would prefer any other node's copy, however short. "+
+			"Instead, run 'journalnode fsck --repair %s'", name, r.Root)
+	}
 	atRisk, promised, refusal := o.checkAllowVote(s, path.Base(r.Root))
 	if refusal != nil && !r.AcceptLoss {
 		return "", fmt.Errorf("%w. If the other nodes are gone for good: --accept-loss", refusal)
@@ -63,6 +67,19 @@ func (o Options) AllowVote(s *hadoopconf.JournalNode, r VoteRequest, log *slog.L
 		return "", err
 	}
 	return "the journal in " + r.Root + " votes from now on; start the node" + lossWarning(refusal, atRisk), nil
+}
+
+// unrankedSegment returns the newest segment of a journal without a vote, if that is in progress and no recovery has brought it.
+func unrankedSegment(d *storage.Dir) string {
+	segments := d.Segments()
+	if len(segments) == 0 || !segments[len(segments)-1].InProgress {
+		return ""
+	}
+	newest := segments[len(segments)-1]
+	if _, accepted, _ := d.Paxos(newest.First); accepted {
+		return ""
+	}
+	return newest.Name
 }
 
 // keepFenced records what other nodes have promised. A journal that votes asks nobody, and would accept a writer that they have fenced.

@@ -2,12 +2,25 @@ package fsck
 
 import (
 	"maps"
+	"math"
 	"slices"
-	"strings"
 
 	"gojn/internal/admin"
 	"gojn/storage"
 )
+
+const (
+	byRunningNode = "'journalnode fsck --repair'"
+	onlyOthers    = "only other nodes have them"
+)
+
+// afterError is the next step for a node whose state is not known.
+func afterError(n admin.Node) string {
+	if !n.Reachable {
+		return "start the node, and run 'journalnode fsck'"
+	}
+	return repairWith("", onNode)
+}
 
 // checkStates compares the epochs, and returns the nodes whose segments can be read. One without a list is asked for the others'.
 func checkStates(r *Report, q admin.Quorum) (readable []admin.Node) {
@@ -15,13 +28,13 @@ func checkStates(r *Report, q admin.Quorum) (readable []admin.Node) {
 	for _, n := range q.Nodes {
 		switch {
 		case n.Error != "":
-			r.addf(n.Address, Unchecked, admin.Range{}, "%s", n.Error)
+			r.addf(n.Address, Unchecked, admin.Range{}, "%s", n.Error).Next = afterError(n)
 		case n.Health != nil && n.Health.OpenError != "":
-			r.addf(n.Address, Unchecked, admin.Range{}, "%s", n.Health.OpenError)
+			r.addf(n.Address, Unchecked, admin.Range{}, "%s", n.Health.OpenError).Next = afterError(n)
 		case !n.Formatted:
-			r.addf(n.Address, Unchecked, admin.Range{}, "not formatted")
+			r.addf(n.Address, Unchecked, admin.Range{}, "not formatted").Next = "mount its disk; or 'journalnode join' on its machine"
 		case listed == 0:
-			r.addf(n.Address, Unchecked, admin.Range{}, "%v", admin.ErrNotListed)
+			r.addf(n.Address, Unchecked, admin.Range{}, "%v", admin.ErrNotListed).Next = "'journalnode fsck' as a node's user"
 		default:
 			readable = append(readable, n)
 			checkEpochs(r, q, n)
@@ -37,11 +50,12 @@ func checkEpochs(r *Report, q admin.Quorum, n admin.Node) {
 	}
 	switch {
 	case n.Writer > n.Promised:
-		r.addf(n.Address, State, admin.Range{}, "last-writer-epoch %d is above last-promised-epoch %d", n.Writer, n.Promised)
-	case majorityBelow(n.Writer):
-		r.addf(n.Address, State, admin.Range{}, "last-writer-epoch %d was never promised by a majority", n.Writer)
-	case majorityBelow(n.Promised):
-		r.addf(n.Address, State, admin.Range{}, "last-promised-epoch %d is above that of a majority: it takes no edits before a failover", n.Promised)
+		r.addf(n.Address, State, admin.Range{}, "last-writer-epoch %d is above last-promised-epoch %d", n.Writer, n.Promised).Next =
+			repairWith("", onNode)
+	case majorityBelow(n.Writer): // checkLoss names those
+	case majorityBelow(n.Promised) && n.Writer > 0: // else a repair has given it the vote, and no NameNode runs
+		r.addf(n.Address, State, admin.Range{}, "last-promised-epoch %d is above that of a majority: it takes no edits before a failover",
+			n.Promised).Next = "'journalnode status'"
 	}
 }
 
@@ -55,7 +69,7 @@ func checkRanges(r *Report, q admin.Quorum, n admin.Node, end storage.TxID) {
 				txids = admin.Range{First: s.First, Last: s.Last}
 				damaged = append(damaged, txids)
 			}
-			r.addf(n.Address, Damaged, txids, "%s", d.Reason)
+			r.addf(n.Address, Damaged, txids, "%s", d.Reason).Next = byRunningNode
 		}
 	}
 	if !n.Listed || q.First() == 0 {
@@ -66,50 +80,76 @@ func checkRanges(r *Report, q admin.Quorum, n admin.Node, end storage.TxID) {
 	for _, unlisted := range (admin.Range{First: q.First(), Last: end}).Without(n.Segments) {
 		for _, gap := range unlisted.Without(damaged) {
 			if lost := gap.Without(all); len(lost) > 0 {
-				r.addf(n.Address, Missing, gap, "no node that answers has txids %s", admin.ListRanges(lost))
+				r.addf(n.Address, Missing, gap, "no node that answers has txids %s", admin.ListRanges(lost)).Next = withoutCopy(onNode)
 			} else {
-				r.addf(n.Address, Missing, gap, "only other nodes have them")
+				r.addf(n.Address, Missing, gap, onlyOthers).Next = byRunningNode
 			}
 		}
 	}
 }
 
-// checkOverlaps reports nodes that have the same transaction in segments of different ranges.
-func checkOverlaps(r *Report, q admin.Quorum, segments []admin.Range) {
-	for i, a := range segments {
-		for _, b := range segments[i+1:] {
-			if b.First > a.Last {
-				break
+// parting returns the first segment, of a or b, that the names of the other one's segments contradict.
+func parting(a, b admin.Node) (at admin.Range, found bool) {
+	all := slices.Compact(slices.SortedFunc(slices.Values(slices.Concat(a.Segments, b.Segments)), admin.CompareRanges))
+	at, _, found = admin.Overlap(all)
+	for _, pair := range [][2]admin.Node{{a, b}, {b, a}} {
+		n := pair[0]
+		sure := n.Segment // a later writer may have cut off what that of the segment in progress has not called committed
+		if n.Promised == n.Writer {
+			sure = max(sure, min(n.Last, n.Committed))
+		}
+		i := slices.IndexFunc(pair[1].Segments, func(s admin.Range) bool {
+			return s.First < n.Segment && n.Segment <= s.Last || s.First == n.Segment && s.Last < sure
+		})
+		if i >= 0 && (!found || pair[1].Segments[i].First < at.First) {
+			at, found = pair[1].Segments[i], true
+		}
+	}
+	return at, found
+}
+
+// checkHistories reports nodes that have the same transaction in segments of different ranges. It returns where that begins.
+func checkHistories(r *Report, nodes []admin.Node) (from storage.TxID) {
+	from = math.MaxInt64
+	for _, n := range nodes {
+		var at admin.Range
+		var others []string
+		for _, other := range nodes {
+			if here, found := parting(n, other); found && other.Address != n.Address {
+				at, others, from = here, append(others, other.Address), min(from, here.First)
 			}
-			have := map[string]admin.Range{}
-			for _, n := range q.Nodes {
-				if n.Has(a) {
-					have[n.Address] = a
-				} else if n.Has(b) {
-					have[n.Address] = b
-				}
-			}
-			compare(r, admin.Range{First: b.First, Last: min(a.Last, b.Last)}, "its segment has another range than that of", have)
+		}
+		if others != nil {
+			r.addf(n.Address, Disputed, at, "from here on it has another history than %s", and(others)).Next = chooseHistory(onNode)
+		}
+	}
+	return from
+}
+
+// checkCopies reports whole copies that differ. A majority proves nothing: it may have gone back and been written again.
+func checkCopies(r *Report, segment admin.Range, have map[string]content) {
+	for _, node := range slices.Sorted(maps.Keys(have)) {
+		if others := unlike(have, node); len(others) > 0 {
+			r.addf(node, Disputed, segment, "its transactions differ from those of %s", and(others)).Next = chooseHistory(onNode)
 		}
 	}
 }
 
-// compare reports the nodes that do not have what more than half of them have, and returns those that do.
-func compare[T comparable](r *Report, txids admin.Range, reason string, have map[string]T) (right []string) {
-	nodes, groups := slices.Sorted(maps.Keys(have)), map[T][]string{}
+// checkVersions reports the nodes that do not have the namespace that more than half of them have, and returns those that do.
+func checkVersions(r *Report, have map[string]admin.Namespace) (right []string) {
+	nodes := slices.Sorted(maps.Keys(have))
+	right = slices.DeleteFunc(slices.Clone(nodes), func(node string) bool { return 2*len(unlike(have, node)) >= len(nodes) })
 	for _, node := range nodes {
-		group := append(groups[have[node]], node)
-		if groups[have[node]] = group; 2*len(group) > len(nodes) {
-			right = group
-		}
-	}
-	for _, node := range nodes {
-		if right == nil {
-			others := slices.DeleteFunc(slices.Clone(nodes), func(other string) bool { return have[other] == have[node] })
-			r.addf(node, Disputed, txids, "%s %s", reason, strings.Join(others, " and "))
+		const reason = "its VERSION has another namespace than that of %s"
+		if len(right) == 0 {
+			r.addf(node, Disputed, admin.Range{}, reason, and(unlike(have, node))).Next = repairWith("--from NAMENODE_DIR", onNode)
 		} else if !slices.Contains(right, node) {
-			r.addf(node, Differs, txids, "%s %s", reason, strings.Join(right, " and "))
+			r.addf(node, Differs, admin.Range{}, reason, and(right)).Next = repairWith("", onNode)
 		}
 	}
 	return right
+}
+
+func unlike[T comparable](have map[string]T, node string) []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(have)), func(other string) bool { return have[other] == have[node] })
 }

@@ -12,11 +12,9 @@ import (
 func TestWhichNodeIsWrong(t *testing.T) {
 	for want, change := range map[string]func(*admin.Node){
 		"": func(n *admin.Node) { n.Promised, n.Writer = 1, 1 },
-		"c state 0-0 last-writer-epoch 3 is above":     func(n *admin.Node) { n.Writer = 3 },
-		"c state 0-0 last-writer-epoch 3 was never":    func(n *admin.Node) { n.Promised, n.Writer = 3, 3 },
-		"c state 0-0 last-promised-epoch 3":            func(n *admin.Node) { n.Promised = 3 },
-		"c missing 6-10 only other nodes":              func(n *admin.Node) { n.Segments = n.Segments[:1] },
-		"c differs 6-10 its segment has another range": func(n *admin.Node) { n.Segments[1].Last = 12 },
+		"c state 0-0 last-writer-epoch 3 is above": func(n *admin.Node) { n.Writer = 3 },
+		"c state 0-0 last-promised-epoch 3":        func(n *admin.Node) { n.Promised = 3 },
+		"c missing 6-10 only other nodes":          func(n *admin.Node) { n.Segments = n.Segments[:1] },
 	} {
 		var q admin.Quorum
 		for _, name := range []string{"a", "b", "c"} {
@@ -28,13 +26,35 @@ func TestWhichNodeIsWrong(t *testing.T) {
 		for _, n := range checkStates(&r, q) {
 			checkRanges(&r, q, n, 10)
 		}
-		checkOverlaps(&r, q, q.Segments())
+		checkHistories(&r, q.Nodes)
 		got := ""
 		for _, f := range r.Findings {
 			got += fmt.Sprintln(f.Where, f.Problem, f.Range, f.Reason)
 		}
 		if len(r.Findings) != min(len(want), 1) || !strings.HasPrefix(got, want) {
 			t.Errorf("found %q, want %q", got, want)
+		}
+	}
+}
+
+// TestParting: two nodes have different histories if their segments overlap, or if one has finalized a segment before a transaction that
+// the other's writer has called committed. A last batch that a recovery has cut off is no other history.
+func TestParting(t *testing.T) {
+	a := admin.Node{Segments: []admin.Range{{First: 1, Last: 5}, {First: 6, Last: 10}}, Segment: 11, Last: 12}
+	for name, c := range map[string]struct {
+		b    admin.Node
+		want bool
+	}{
+		"behind":              {admin.Node{Segments: a.Segments[:1], Segment: 6, Last: 8, Committed: 12}, false},
+		"another range":       {admin.Node{Segments: []admin.Range{{First: 6, Last: 12}}}, true},
+		"begins inside":       {admin.Node{Segment: 8, Last: 8}, true},
+		"cut off":             {admin.Node{Segment: 6, Last: 12, Committed: 10}, false},
+		"committed, cut off":  {admin.Node{Segment: 6, Last: 12, Committed: 11}, true},
+		"by the later writer": {admin.Node{Segment: 6, Last: 12, Committed: 11, Promised: 2, Writer: 1}, false},
+	} {
+		at, found := parting(a, c.b)
+		if _, back := parting(c.b, a); found != c.want || back != c.want || found && at.First != 6 {
+			t.Errorf("%s: %v %v %v", name, at, found, back)
 		}
 	}
 }

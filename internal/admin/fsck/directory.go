@@ -4,14 +4,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
-	"log/slog"
 	"os"
 	"path/filepath"
 	"slices"
+	"syscall"
 
 	"gojn/internal/admin"
-	"gojn/internal/peers"
 	"gojn/storage"
 	"gojn/storage/editlog"
 	"gojn/storage/vfs"
@@ -20,6 +20,21 @@ import (
 // Roots returns the absolute directories of the journals at dir: an edits directory, a journal's, or its current/. wanted limits
 // them by name, unless it is empty.
 func Roots(dir string, wanted []string) ([]string, error) {
+	return rootsWith(dir, wanted, "current", "previous", "previous.tmp", "removed.tmp")
+}
+
+// AllRoots is Roots with those that a node has used and that are not formatted.
+func AllRoots(dir string, wanted []string) ([]string, error) {
+	return rootsWith(dir, wanted, "current", "previous", "previous.tmp", "removed.tmp", "in_use.lock", "gojn.reserve")
+}
+
+func rootsWith(dir string, wanted []string, signs ...string) ([]string, error) {
+	mayBeJournal := func(root string) bool {
+		return slices.ContainsFunc(signs, func(name string) bool {
+			_, err := os.Lstat(filepath.Join(root, name))
+			return !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, syscall.ENOTDIR)
+		})
+	}
 	dir, err := filepath.Abs(dir)
 	if err != nil {
 		return nil, err
@@ -51,153 +66,254 @@ func Roots(dir string, wanted []string) ([]string, error) {
 	return slices.DeleteFunc(roots, func(root string) bool { return len(wanted) > 0 && !slices.Contains(wanted, filepath.Base(root)) }), nil
 }
 
-func mayBeJournal(root string) bool {
-	return slices.ContainsFunc([]string{"current", "previous", "previous.tmp"}, func(name string) bool {
-		_, err := os.Stat(filepath.Join(root, name))
-		return err == nil || errors.Is(err, fs.ErrPermission)
-	})
+// directory is what the files of one journal say.
+type directory struct {
+	storage.Contents
+	root string
+	// unreadable is why nothing is known of it.
+	unreadable error
+	report     Report
+	// last is the last transaction that it has, by a finalized segment's name or in the good part of one in progress.
+	last storage.TxID
+	// damaged are the segments that are not whole.
+	damaged []storage.Segment
+	changed bool // a file went away while it was read
 }
 
-// Directory checks the journal in root, without its lock. The error is the cause of ctx.
-func Directory(ctx context.Context, root string, progress admin.Progress) (Report, error) {
-	r, segments := checkNamesTwice(root)
-	defer progress(len(segments), len(segments))
-	for i, s := range segments {
+// Directory checks the journal in root, without its lock. c may be nil; its nodes say whether the directory is only behind. The error is
+// the cause of ctx.
+func Directory(ctx context.Context, c *admin.Cluster, root string, progress admin.Progress) (Report, error) {
+	d, err := readDirectory(ctx, root, progress)
+	if err != nil {
+		return d.report, err
+	}
+	return d.judge(lookAround(ctx, c, d, false)), context.Cause(ctx)
+}
+
+func readDirectory(ctx context.Context, root string, progress admin.Progress) (*directory, error) {
+	d := checkNamesTwice(root)
+	defer progress(len(d.Segments), len(d.Segments))
+	for i, s := range d.Segments {
 		if ctx.Err() != nil {
-			return r, context.Cause(ctx)
+			return d, context.Cause(ctx)
 		}
-		progress(i, len(segments))
-		r.addFile(root, s)
+		progress(i, len(d.Segments))
+		d.addFile(s)
 	}
-	return r, nil
+	return d, nil
 }
 
-// Newest is Directory for as many of the newest segments as can be read until ctx ends. It also returns how many there are.
+// Newest checks the small files, and as many of the newest segments as can be read until ctx ends. It also returns how many there are.
 func Newest(ctx context.Context, root string) (Report, int) {
-	r, segments := checkNamesTwice(root)
-	for _, s := range slices.Backward(segments) {
+	d := checkNamesTwice(root)
+	for _, s := range slices.Backward(d.Segments) {
 		if ctx.Err() == nil {
-			r.addFile(root, s)
+			d.addFile(s)
 		}
 	}
-	return r, len(segments)
+	return d.report, len(d.Segments)
 }
 
-func (r *Report) addFile(root string, s storage.Segment) {
-	txids := admin.Range{First: s.First, Last: s.Last}
-	size, err := checkFile(root, s)
+func (d *directory) addFile(s storage.Segment) {
+	r, txids := &d.report, admin.Range{First: s.First, Last: s.Last}
+	scan, err := checkFile(d.root, s)
 	if s.InProgress && err != nil { // a batch may have arrived while it was read
 		txids = admin.Range{}
-		size, err = checkFile(root, s)
+		scan, err = checkFile(d.root, s)
+	}
+	if d.last = max(d.last, s.Last); s.InProgress && scan.HasTxns() {
+		d.last = max(d.last, scan.End)
 	}
 	switch {
 	case err == nil:
-		r.Copies, r.Bytes = r.Copies+1, r.Bytes+size
-	case errors.Is(err, fs.ErrNotExist): // finalized or purged meanwhile
-	case errors.Is(err, fs.ErrPermission):
-		r.addf(root, Unchecked, txids, "%v", err)
+		r.Copies, r.Bytes = r.Copies+1, r.Bytes+scan.EndOffset
+	case errors.Is(err, fs.ErrNotExist) && gone(filepath.Join(d.root, "current", s.Name)): // finalized or purged meanwhile
+		d.changed = true
+	case errors.Is(err, fs.ErrNotExist), notDamage(err):
+		r.addf(d.root, Unchecked, txids, "%v", err).Next = readAgain(d.root)
 	default:
-		r.addf(root, Damaged, txids, "%v", err)
+		d.damaged = append(d.damaged, s)
+		r.addf(d.root, Damaged, txids, "%v", err).Next = repairWith("", d.root)
 	}
 }
 
+func gone(name string) bool {
+	_, err := os.Lstat(name)
+	return errors.Is(err, fs.ErrNotExist)
+}
+
+// notDamage reports whether an error says nothing of a file's content, as a lack of rights or of descriptors.
+func notDamage(err error) bool {
+	errno, ok := errors.AsType[syscall.Errno](err)
+	return ok && !slices.Contains([]syscall.Errno{syscall.ENOENT, syscall.EIO, syscall.EBADMSG}, errno)
+}
+
+func readAgain(root string) string {
+	return "remove the cause, or be the node's user, and run 'journalnode fsck " + root + "'"
+}
+
 // checkNamesTwice allows for a running node that changes files between two reads.
-func checkNamesTwice(root string) (Report, []storage.Segment) {
-	if r, segments := checkNames(root); r.OK() {
-		return r, segments
+func checkNamesTwice(root string) *directory {
+	if d := checkNames(root); d.report.OK() {
+		return d
 	}
 	return checkNames(root)
 }
 
-// checkNames checks all but the content of segments.
-func checkNames(root string) (Report, []storage.Segment) {
-	r, e := newReport(filepath.Base(root)), storage.Examine(vfs.OS(), root)
-	for _, err := range e.Problems {
-		r.addf(root, State, admin.Range{}, "%v", err)
+// checkNames checks all that makes a node refuse calls, but for the content of segments.
+func checkNames(root string) *directory {
+	d := &directory{root: root, report: newReport(filepath.Base(root))}
+	r := &d.report
+	switch d.Contents, d.unreadable = storage.ReadContents(vfs.OS(), root); {
+	case errors.Is(d.unreadable, storage.ErrInterrupted):
+		r.addf(root, State, admin.Range{}, "%v", d.unreadable).Next = "start the node, and run 'journalnode fsck " + root + "'"
+		return d
+	case d.unreadable != nil:
+		r.addf(root, Unchecked, admin.Range{}, "%v", d.unreadable).Next = readAgain(root)
+		return d
+	case errors.Is(d.VersionErr, fs.ErrNotExist) && len(d.Segments) == 0 && !d.HasPromise && gone(filepath.Join(root, "previous")):
+		d.unreadable = errors.New("not formatted")
+		r.addf(root, State, admin.Range{}, "%v", d.unreadable).Next = "mount its disk; or, with the node stopped, 'journalnode join'"
+		return d
 	}
-	if e.Info.NamespaceID == 0 && r.OK() {
-		r.addf(root, State, admin.Range{}, "not formatted")
+	errs := []error{d.VersionErr, d.PromisedErr, d.WriterErr, d.CommittedErr, d.contradiction()}
+	for _, record := range d.Records {
+		errs = append(errs, record.Err)
 	}
-	finalized := admin.Finalized(e.Segments)
-	if a, b, found := admin.Overlap(finalized); found {
-		r.addf(root, Disputed, b, "it overlaps segment %s", a)
-	}
-	if len(finalized) > 0 {
-		for _, gap := range (admin.Range{First: finalized[0].First, Last: e.Segments[len(e.Segments)-1].First - 1}).Without(finalized) {
-			r.addf(root, Missing, gap, "no finalized segment has them")
+	for _, err := range errs {
+		if notDamage(err) {
+			d.unreadable = err
+			r.addf(root, Unchecked, admin.Range{}, "%v", err).Next = readAgain(root)
+		} else if err != nil {
+			r.addf(root, State, admin.Range{}, "%v", err).Next = repairWith("", root)
 		}
 	}
-	return r, e.Segments
+	finalized := admin.Finalized(d.Segments)
+	if a, b, found := admin.Overlap(finalized); found {
+		r.addf(root, Disputed, b, "it overlaps segment %s", a).Next = chooseHistory(root)
+	}
+	if len(finalized) > 0 {
+		for _, gap := range (admin.Range{First: finalized[0].First, Last: d.Segments[len(d.Segments)-1].First - 1}).Without(finalized) {
+			r.addf(root, Missing, gap, "no finalized segment has them").Next = repairWith("", root)
+		}
+	}
+	return d
 }
 
-// checkFile returns the size of a segment's transactions. One in progress may end in a torn write.
-func checkFile(root string, s storage.Segment) (int64, error) {
-	f, err := vfs.OS().OpenFile(filepath.Join(root, "current", s.Name), os.O_RDONLY, 0)
+// contradiction returns an error if an epoch is known here that was not promised.
+func (d *directory) contradiction() error {
+	if d.PromisedErr != nil {
+		return nil
+	}
+	if d.Writer > d.Promised {
+		return fmt.Errorf("last-promised-epoch has %d but last-writer-epoch has %d: one of them is damaged", d.Promised, d.Writer)
+	}
+	for _, r := range d.Records {
+		if r.AcceptedIn > d.Promised {
+			return fmt.Errorf("last-promised-epoch has %d but paxos/%d was accepted in epoch %d: one of them is damaged", d.Promised, r.Start, r.AcceptedIn)
+		}
+	}
+	return nil
+}
+
+// open returns the newest segment if it is in progress and not finalized.
+func (d *directory) open() (storage.Segment, bool) {
+	if len(d.Segments) == 0 {
+		return storage.Segment{}, false
+	}
+	s := d.Segments[len(d.Segments)-1]
+	return s, s.InProgress && !d.finalizedAt(s.First)
+}
+
+func (d *directory) finalizedAt(first storage.TxID) bool {
+	return slices.ContainsFunc(d.Segments, func(s storage.Segment) bool { return s.First == first && !s.InProgress })
+}
+
+// filesGone returns what the other files prove to be gone, "" if nothing. A node starts without it.
+func (d *directory) filesGone() string {
+	open, writing := d.open()
+	accepted := slices.ContainsFunc(d.Records, func(r storage.RecordFile) bool { return r.Start == open.First })
+	switch {
+	case !d.HasPromise && (len(d.Segments) > 0 || d.Committed > 0):
+		return "last-promised-epoch is missing: gojn does not vote without it, and Java's node would as if it had promised nothing"
+	case writing && !accepted && d.Writer == 0 && d.WriterErr == nil && !d.Marked:
+		return "last-writer-epoch is missing, although a writer has started " + open.Name
+	case d.Writer > 0 && len(d.Segments) == 0 && !d.Aside:
+		return fmt.Sprintf("it has no segment, although the writer of epoch %d has started one", d.Writer)
+	}
+	return ""
+}
+
+// judge adds what is wrong with a directory that a node would serve.
+func (d *directory) judge(v *view) Report {
+	r := d.report
+	if r.Findings = slices.Clone(r.Findings); d.unreadable != nil {
+		return r
+	}
+	if why := d.filesGone(); why != "" {
+		r.addf(d.root, Lost, admin.Range{}, "%s", why).Next = repairWith("", d.root)
+	}
+	if v.foreign(d) {
+		r.addf(d.root, Differs, admin.Range{}, "its VERSION has %s, most nodes have another", admin.NamespaceOf(d.Info)).Next = repairWith("", d.root)
+		return r
+	}
+	lacks, holders := admin.Range{First: d.last + 1, Last: d.Committed}, v.holders(d.Committed)
+	switch loss := v.loss(false); {
+	case v.hits(loss):
+		txids, reason := describeLoss(loss, v.self, d.last)
+		r.addf(d.root, Lost, txids, "%s", reason).Next = afterLoss(loss, d.root)
+	case d.Committed <= d.last || d.changed || len(holders) >= v.majority() || d.Withheld && len(holders) > 0: // at most behind
+	case v.unknown != nil:
+		r.addf(d.root, Unchecked, lacks, "they are committed and not here, and it is not known whether other nodes have them: %v",
+			v.unknown).Next = "'journalnode fsck' with the site files"
+	case len(holders) == 0:
+		r.addf(d.root, Lost, lacks, "they are committed, and no node that answers has them").Next = withoutEnd(d.root)
+	default:
+		r.addf(d.root, Lost, lacks, "they are committed, and of the nodes that answer they are only on %s", and(holders)).Next =
+			"start no NameNode; start the nodes that are down; then " + repairWith("", d.root)
+	}
+	return r
+}
+
+// checkFile scans a segment. One in progress may end in a torn write.
+func checkFile(root string, s storage.Segment) (editlog.Scan, error) {
+	f, size, err := openFile(filepath.Join(root, "current", s.Name))
 	if err != nil {
-		return 0, err
+		return editlog.Scan{}, err
 	}
 	defer f.Close()
-	info, err := f.Stat()
-	if err != nil {
-		return 0, err
-	}
 	if !s.InProgress {
 		vfs.DropCache(f)
-		scan, err := storage.CheckFinalized(s, f, info.Size())
+	}
+	return scanFile(s, f, size)
+}
+
+func openFile(name string) (vfs.File, int64, error) {
+	f, err := vfs.OS().OpenFile(name, os.O_RDONLY|syscall.O_NONBLOCK, 0) // a pipe would never open
+	if err != nil {
+		return nil, 0, err
+	}
+	info, err := f.Stat()
+	if err != nil {
+		return nil, 0, errors.Join(err, f.Close())
+	}
+	return f, info.Size(), nil
+}
+
+func scanFile(s storage.Segment, f io.ReaderAt, size int64) (editlog.Scan, error) {
+	if !s.InProgress {
+		scan, err := storage.CheckFinalized(s, f, size)
 		if bad, ok := errors.AsType[*storage.BadCopyError](err); ok {
 			err = bad.Reason
 		}
-		return scan.EndOffset, err
+		return scan, err
 	}
-	scan, err := editlog.ScanSegment(f, info.Size())
+	scan, err := editlog.ScanSegment(f, size)
 	if err != nil {
-		return 0, fmt.Errorf("%s: %w", s.Name, err)
+		return scan, fmt.Errorf("%s: %w", s.Name, err)
 	}
 	if why := scan.Covers(s.First); why != nil {
-		return 0, errors.New(s.NotWhole(why))
+		return scan, errors.New(s.NotWhole(why))
 	}
-	return scan.EndOffset, nil
-}
-
-// RepairDirectory replaces what Directory has found damaged or missing, and checks again. The node, of either kind, must be stopped.
-// log gets why a copy was not taken.
-func RepairDirectory(ctx context.Context, c *admin.Cluster, root string, found Report, progress admin.Progress, log *slog.Logger) (Report, error) {
-	if !slices.ContainsFunc(found.Findings, Finding.Repairable) {
-		return found, nil
-	}
-	if err := replace(ctx, c, root, found, progress, log); err != nil {
-		return found, err
-	}
-	r, err := Directory(ctx, root, progress)
-	r.addRepaired(found.Findings)
-	return r, err
-}
-
-func replace(ctx context.Context, c *admin.Cluster, root string, found Report, progress admin.Progress, log *slog.Logger) (err error) {
-	i := slices.IndexFunc(c.Journals, func(j peers.Journal) bool { return j.ID == found.Journal })
-	if i < 0 {
-		return fmt.Errorf("dfs.namenode.shared.edits.dir names no nodes of journal %s", found.Journal)
-	}
-	if err := admin.CheckOwner(vfs.OS(), root); err != nil {
-		return err
-	}
-	local, err := c.OpenLocal(root)
-	if errors.Is(err, vfs.ErrLocked) {
-		return fmt.Errorf("a node has %s open: stop it, or, if it is gojn, run the command without a directory", root)
-	} else if err != nil {
-		return err
-	}
-	defer func() { err = errors.Join(err, local.Close()) }()
-	for _, f := range found.Findings {
-		if f.Repairable() && f.Problem == Damaged {
-			if err := local.Scrub(f.Range.Segment(), func(int) bool { return ctx.Err() == nil }); err != nil {
-				return err
-			}
-		}
-	}
-	q, err := c.Look(ctx, c.Journals[i])
-	if err == nil {
-		_, err = local.Fetch(ctx, q, progress, log)
-	}
-	return err
+	return scan, nil
 }

@@ -1,10 +1,11 @@
-// Package fsck checks a journal's directory, or the copies of all its nodes. What it repairs, it repairs as a running node does: a
-// committed segment that is missing is fetched, and the holes of a damaged one are filled.
+// Package fsck checks a journal's directory, or the copies of all its nodes, and repairs the directory of a stopped node.
+// docs/internals/durability.md has why each repair is safe.
 package fsck
 
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"gojn/internal/admin"
 )
@@ -16,6 +17,10 @@ type Report struct {
 	Copies   int       `json:"copies"`
 	Bytes    int64     `json:"bytes"`
 	Findings []Finding `json:"findings"`
+	// Plan is the steps of a repair, Kept where the old files are, Next what an operator has to do after it.
+	Plan []string `json:"plan,omitempty"`
+	Kept string   `json:"kept,omitempty"`
+	Next []string `json:"next,omitempty"`
 }
 
 // Finding is one thing that is wrong.
@@ -26,17 +31,21 @@ type Finding struct {
 	Range    admin.Range `json:"txids,omitzero"`
 	Reason   string      `json:"reason"`
 	Repaired bool        `json:"repaired"`
+	// Next is what to type.
+	Next string `json:"next,omitempty"`
 }
 
 // Problem is a kind of finding.
 type Problem string
 
-// The problems. Only Damaged and Missing can be repaired.
+// The problems.
 const (
 	Damaged   Problem = "damaged"
 	Missing   Problem = "missing"
-	Differs   Problem = "differs"   // whole, but not what most nodes have
-	Disputed  Problem = "disputed"  // copies contradict each other, and no majority decides
+	Differs   Problem = "differs"   // another namespace than most nodes have
+	Disputed  Problem = "disputed"  // whole copies contradict each other
+	Lost      Problem = "lost"      // edits or promises that the node has had
+	Refused   Problem = "refused"   // what a repair has left undone
 	State     Problem = "state"     // VERSION, epochs and the other small files
 	Unchecked Problem = "unchecked" // it could not be read
 )
@@ -53,21 +62,56 @@ func (f Finding) Repairable() bool {
 
 func newReport(jid string) Report { return Report{Journal: jid, Findings: []Finding{}} }
 
-func (r *Report) addf(where string, problem Problem, txids admin.Range, format string, args ...any) {
+// addf returns the finding, which is valid until the next one is added.
+func (r *Report) addf(where string, problem Problem, txids admin.Range, format string, args ...any) *Finding {
 	r.Findings = append(r.Findings, Finding{Where: where, Problem: problem, Range: txids, Reason: fmt.Sprintf(format, args...)})
+	return &r.Findings[len(r.Findings)-1]
 }
 
-// addRepaired adds the earlier findings of which r, a later check, has no trace. A finding without txids may hide anything.
+// addRepaired adds the earlier findings of which r, a later check, has no trace. One that is unchecked, without txids, may hide anything.
 func (r *Report) addRepaired(earlier []Finding) {
 	now := r.Findings
 	for _, old := range earlier {
 		remains := func(f Finding) bool {
-			return f.Where == old.Where && (f.Range.First <= old.Range.Last && old.Range.First <= f.Range.Last ||
-				f.Range == admin.Range{} && f.Problem == Unchecked)
+			if f.Range == (admin.Range{}) {
+				return f.Where == old.Where && (f.Problem == Unchecked || f.Problem == old.Problem && old.Range == f.Range)
+			}
+			return f.Where == old.Where && f.Range.First <= old.Range.Last && old.Range.First <= f.Range.Last
 		}
-		if old.Repaired || old.Repairable() && !slices.ContainsFunc(now, remains) {
-			old.Repaired = true
+		if old.Repaired || !slices.ContainsFunc(now, remains) {
+			old.Repaired, old.Next = true, ""
 			r.Findings = append(r.Findings, old)
 		}
 	}
 }
+
+// onNode stands for the directory of another machine.
+const onNode = "DIRECTORY"
+
+// repairWith is the next step for a directory.
+func repairWith(flags, dir string) string {
+	command := "'journalnode fsck --repair " + strings.TrimSpace(flags+" "+dir) + "'"
+	if dir == onNode {
+		return "stop the node and run " + command + " on its machine"
+	}
+	return "with the node stopped, " + command
+}
+
+// withoutCopy is the next step for transactions that no node has.
+func withoutCopy(dir string) string {
+	return repairWith("--from NAMENODE_DIR", dir) + "; if no NameNode has them either, 'hdfs dfsadmin -saveNamespace' in safe mode, or " +
+		"'hdfs namenode -recover' if none starts"
+}
+
+// withoutEnd is withoutCopy for the newest transactions.
+func withoutEnd(dir string) string {
+	return "start the nodes that are down; or " + repairWith("--from NAMENODE_DIR", dir) + "; add --accept-loss if that does not help"
+}
+
+// chooseHistory is the next step for nodes that contradict each other.
+func chooseHistory(dir string) string {
+	return "start no NameNode, and compare with 'journalnode edits diff NODE NODE': most nodes may be wrong. Then stop all nodes whose " +
+		"history you give up, and run 'journalnode fsck --repair --accept-loss --history-of NODE " + dir + "' for each"
+}
+
+func and(names []string) string { return strings.Join(names, " and ") }

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"io"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -20,36 +21,100 @@ func Nodes(ctx context.Context, c *admin.Cluster, j peers.Journal, wait time.Dur
 	check := &nodeCheck{cluster: c, progress: progress, good: map[copyID]content{}, namespaces: map[string]admin.Namespace{}}
 	var earlier []Finding
 	var deadline time.Time
+	var err error
+	if check.first, err = c.Look(ctx, j); err != nil {
+		return Report{}, err
+	}
+	if all := check.first.Segments(); len(all) > 0 {
+		check.end = all[len(all)-1].Last
+	}
 	for first := true; ; first = false {
 		q, err := c.Look(ctx, j)
 		if err != nil {
 			return Report{}, err
 		}
-		if all := q.Segments(); first && len(all) > 0 {
-			check.end = min(all[len(all)-1].Last, q.Committed())
-		}
 		r := check.run(ctx, q)
 		r.addRepaired(earlier)
 		// A roll or a purge may have come between the nodes' answers, so nothing is reported before a second look.
-		if r.OK() || !first && (time.Now().After(deadline) || !repairsItself(q, r)) {
+		if r.OK() || !first && (time.Now().After(deadline) || !check.repairsItself(q, r)) {
+			check.advise(q, r, wait > 0)
 			return r, context.Cause(ctx)
 		}
-		if earlier = r.Findings; first {
-			earlier = slices.DeleteFunc(earlier, func(f Finding) bool { return f.Problem == Missing })
+		pause := 200 * time.Millisecond
+		if slices.ContainsFunc(r.Findings, Finding.Repairable) { // a node looks at what it has sent about once a second
+			pause = 2 * time.Second
+		}
+		earlier = slices.DeleteFunc(r.Findings, func(f Finding) bool { return !f.Repaired && !f.Repairable() || first && f.Problem == Missing })
+		if first {
 			deadline = time.Now().Add(wait)
 		}
-		if err := admin.Sleep(ctx, 2*time.Second); err != nil {
+		if err := admin.Sleep(ctx, pause); err != nil {
 			return Report{}, err
 		}
 	}
 }
 
+// due returns up to where a node should have finalized segments. While no segment follows the newest one, the next recovery brings that to
+// a node which has it in progress or does not vote, and to all if only a minority has finalized it.
+func due(q admin.Quorum, n admin.Node) (last storage.TxID) {
+	for _, other := range q.Nodes {
+		last = max(last, other.Segment-1)
+	}
+	all := q.Segments()
+	if len(all) == 0 {
+		return last
+	}
+	newest := all[len(all)-1]
+	if n.Votes && n.Segment != newest.First && q.Count(func(o admin.Node) bool { return o.Has(newest) }) >= q.Majority() {
+		last = max(last, newest.Last)
+	}
+	return max(last, newest.First-1)
+}
+
 // repairsItself reports whether a node will replace something that was found.
-func repairsItself(q admin.Quorum, r Report) bool {
+func (c *nodeCheck) repairsItself(q admin.Quorum, r Report) bool {
 	return slices.ContainsFunc(q.Nodes, func(n admin.Node) bool {
 		return n.Health != nil && slices.ContainsFunc(r.Findings, func(f Finding) bool {
-			return f.Where == n.Address && f.Repairable() && (f.Problem == Damaged || n.Health.Sync != nil)
+			if f.Where != n.Address || !f.Repairable() {
+				return false
+			}
+			if f.Problem == Missing {
+				return n.Health.Sync != nil && c.hasSource(q, f.Range)
+			}
+			return c.hasSource(q, f.Range) || !strings.Contains(f.Reason, "not repaired") // damaged copies may fill each other's holes
 		})
+	})
+}
+
+// hasSource reports whether a node has sent a whole segment with some of the transactions.
+func (c *nodeCheck) hasSource(q admin.Quorum, txids admin.Range) bool {
+	return slices.ContainsFunc(q.Nodes, func(n admin.Node) bool {
+		return slices.ContainsFunc(n.Segments, func(s admin.Range) bool {
+			_, whole := c.good[copyID{n.Address, s}]
+			return whole && s.First <= txids.Last && txids.First <= s.Last
+		})
+	})
+}
+
+// advise corrects the next step where waiting for a running node does not help, or has not.
+func (c *nodeCheck) advise(q admin.Quorum, r Report, waited bool) {
+	for i := range r.Findings {
+		switch f := &r.Findings[i]; {
+		case f.Next != byRunningNode:
+		case f.Repairable() && !c.hasSource(q, f.Range):
+			f.Reason, f.Next = f.Reason+"; no node has a whole copy", withoutCopy(onNode)
+		case waited || !f.Repairable():
+			f.Next = repairWith("", onNode)
+		}
+	}
+}
+
+const askAgain = "remove the cause, and run 'journalnode fsck'"
+
+// only returns those of nodes that are among the others too.
+func only(nodes, others []admin.Node) []admin.Node {
+	return slices.DeleteFunc(slices.Clone(nodes), func(n admin.Node) bool {
+		return !slices.ContainsFunc(others, func(o admin.Node) bool { return o.Address == n.Address })
 	})
 }
 
@@ -57,6 +122,7 @@ func repairsItself(q admin.Quorum, r Report) bool {
 type nodeCheck struct {
 	cluster    *admin.Cluster
 	progress   admin.Progress
+	first      admin.Quorum // the answers before all others
 	end        storage.TxID // of the last segment that is checked: the writer goes on meanwhile
 	good       map[copyID]content
 	namespaces map[string]admin.Namespace
@@ -76,16 +142,22 @@ type content struct {
 func (c *nodeCheck) run(ctx context.Context, q admin.Quorum) Report {
 	r := newReport(q.Journal.ID)
 	nodes := c.checkNamespaces(ctx, &r, q, checkStates(&r, q))
+	lost := checkLoss(&r, len(q.Nodes), only(c.first.Nodes, nodes), nodes)
+	checkVotes(&r, q)
 	q.Nodes = nodes
+	common := checkHistories(&r, nodes) - 1
 	for _, n := range nodes {
-		checkRanges(&r, q, n, c.end)
+		end := min(due(c.first, n), common)
+		if slices.Contains(lost, n.Address) { // the rest is reported
+			end = min(end, max(n.Segment-1, 0))
+		}
+		checkRanges(&r, q, n, end)
 	}
-	segments := slices.DeleteFunc(q.Segments(), func(s admin.Range) bool { return s.First > c.end })
-	checkOverlaps(&r, q, segments)
+	segments := slices.DeleteFunc(q.Segments(), func(s admin.Range) bool { return s.First > min(c.end, common) })
 	defer c.progress(len(segments), len(segments))
 	for i := 0; i < len(segments) && ctx.Err() == nil; i++ {
 		c.progress(i, len(segments))
-		compare(&r, segments[i], "its transactions differ from those of", c.readCopies(ctx, &r, nodes, segments[i]))
+		checkCopies(&r, segments[i], c.readCopies(ctx, &r, nodes, segments[i]))
 	}
 	return r
 }
@@ -97,14 +169,14 @@ func (c *nodeCheck) checkNamespaces(ctx context.Context, r *Report, q admin.Quor
 		if _, known := c.namespaces[n.Address]; !known {
 			namespace, err := c.cluster.Namespace(ctx, n, q.Journal)
 			if err != nil {
-				r.addf(n.Address, Unchecked, admin.Range{}, "%v", err)
+				r.addf(n.Address, Unchecked, admin.Range{}, "%v", err).Next = askAgain
 				continue
 			}
 			c.namespaces[n.Address] = namespace
 		}
 		have[n.Address] = c.namespaces[n.Address]
 	}
-	right := compare(r, admin.Range{}, "its VERSION has another namespace than that of", have)
+	right := checkVersions(r, have)
 	return slices.DeleteFunc(nodes, func(n admin.Node) bool { return !slices.Contains(right, n.Address) })
 }
 
@@ -127,9 +199,9 @@ func (c *nodeCheck) readCopies(ctx context.Context, r *Report, nodes []admin.Nod
 	for i, n := range nodes {
 		switch bad, damaged := errors.AsType[*storage.BadCopyError](errs[i]); {
 		case damaged:
-			r.addf(n.Address, Damaged, segment, "%v", bad.Reason)
+			r.addf(n.Address, Damaged, segment, "%v", bad.Reason).Next = byRunningNode
 		case errs[i] != nil:
-			r.addf(n.Address, Unchecked, segment, "%v", errs[i])
+			r.addf(n.Address, Unchecked, segment, "%v", errs[i]).Next = askAgain
 		default:
 			whole[n.Address], c.good[copyID{n.Address, segment}] = contents[i], contents[i]
 			r.Copies, r.Bytes = r.Copies+1, r.Bytes+contents[i].size

@@ -1,0 +1,110 @@
+package main
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/rogpeppe/go-internal/testscript"
+
+	"gojn/internal/nodetest"
+	pb "gojn/qjournalpb"
+)
+
+// activate does with the named nodes what a NameNode does to become active (QuorumJournalManager.recoverUnfinalizedSegments), and then
+// wants each transaction in a finalized segment of one that has voted.
+func (s *scriptNodes) activate(ts *testscript.TestScript, digits string) {
+	var named []*scriptNode
+	for _, digit := range digits {
+		named = append(named, s.nodes[digit-'1'])
+	}
+	voters, first := s.elect(ts, named)
+	err := errors.New("no majority votes")
+	if len(voters) > len(s.nodes)/2 {
+		err = s.recoverSegment(ts, voters, first)
+	}
+	if err == nil {
+		err = s.readAll(ts, voters)
+	}
+	if err != nil {
+		fmt.Fprintln(ts.Stdout(), "not active:", err)
+	} else {
+		fmt.Fprintln(ts.Stdout(), "active after txid", s.last)
+	}
+}
+
+func (s *scriptNodes) elect(ts *testscript.TestScript, nodes []*scriptNode) (voters []*scriptNode, lastSegment uint64) {
+	var epoch uint64
+	for _, n := range nodes {
+		state, _ := n.writer.State()
+		epoch = max(epoch, state.GetLastPromisedEpoch()+1)
+	}
+	for _, n := range nodes {
+		var resp pb.NewEpochResponseProto
+		n.writer.Epoch, n.has = epoch, 0
+		err := n.writer.Call("newEpoch", &pb.NewEpochRequestProto{Jid: n.writer.ID(), NsInfo: nodetest.Namespace(), Epoch: &epoch}, &resp)
+		if ts.Logf("newEpoch %d: %v", epoch, err); err == nil {
+			voters, lastSegment = append(voters, n), max(lastSegment, resp.GetLastSegmentTxId())
+		}
+	}
+	return voters, lastSegment
+}
+
+func (s *scriptNodes) recoverSegment(ts *testscript.TestScript, voters []*scriptNode, first uint64) error {
+	type answer struct {
+		*pb.PrepareRecoveryResponseProto
+		node *scriptNode
+	}
+	var answers []answer
+	for _, n := range voters {
+		resp, err := n.writer.Prepare(first)
+		if err != nil {
+			return err
+		}
+		answers = append(answers, answer{resp, n})
+	}
+	rank := func(a answer) []uint64 {
+		switch state := a.GetSegmentState(); {
+		case state == nil:
+			return nil
+		case !state.GetIsInProgress():
+			return []uint64{2}
+		}
+		return []uint64{1, max(a.GetAcceptedInEpoch(), a.GetLastWriterEpoch()), a.GetSegmentState().GetEndTxId()}
+	}
+	best := slices.MaxFunc(answers, func(a, b answer) int { return slices.Compare(rank(a), rank(b)) })
+	state := best.GetSegmentState()
+	for _, a := range answers {
+		if committed := int64(a.GetLastCommittedTxId()); committed > int64(state.GetEndTxId()) {
+			return fmt.Errorf("txid %d is committed", committed)
+		}
+	}
+	web := ts.Getenv(fmt.Sprint("URL", slices.Index(s.nodes, best.node)+1))
+	var err error
+	for _, n := range voters {
+		err = cmp.Or(err, n.writer.Accept(state, fmt.Sprintf("%s/getJournal?jid=ns1&segmentTxId=%d&inProgressOk=true", web, first)))
+	}
+	for _, n := range voters {
+		err = cmp.Or(err, n.writer.Finalize(first, state.GetEndTxId()))
+	}
+	s.last = state.GetEndTxId()
+	return err
+}
+
+func (s *scriptNodes) readAll(ts *testscript.TestScript, voters []*scriptNode) error {
+	ends := map[uint64]uint64{}
+	for _, n := range voters {
+		var resp pb.GetEditLogManifestResponseProto
+		ts.Check(n.writer.Call("getEditLogManifest", &pb.GetEditLogManifestRequestProto{Jid: n.writer.ID(), SinceTxId: new(uint64)}, &resp))
+		for _, log := range resp.GetManifest().GetLogs() {
+			ends[log.GetStartTxId()] = log.GetEndTxId()
+		}
+	}
+	for next := uint64(1); next <= s.last; next = ends[next] + 1 {
+		if ends[next] == 0 {
+			return fmt.Errorf("gap at txid %d", next)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,83 @@
+package fsck
+
+import (
+	"fmt"
+	"slices"
+
+	"gojn/internal/admin"
+	"gojn/internal/quorum"
+	"gojn/storage"
+)
+
+func answers(nodes []admin.Node) []quorum.Node { return admin.Quorum{Nodes: nodes}.Answers() }
+
+// checkLoss reports, and returns, the nodes that lack what a majority once had. first was answered before now was asked.
+func checkLoss(r *Report, size int, first, now []admin.Node) []string {
+	loss := quorum.WentBack(size, answers(first), answers(now))
+	var reach storage.TxID
+	for _, n := range now {
+		reach = max(reach, n.Last, n.Segment-1)
+	}
+	var named []string
+	for _, n := range only(now, first) {
+		before := only(first, []admin.Node{n})[0]
+		switch {
+		case before.Committed > reach: // no NameNode starts with this node, however many others know of it
+			r.addf(n.Address, Lost, admin.Range{First: n.Last + 1, Last: before.Committed},
+				"they are committed, and no node that answers has them").Next = withoutEnd(onNode)
+		case slices.Contains(loss.Nodes, n.Address) && loss.Committed <= reach:
+			txids, reason := describeLoss(loss, n.Address, n.Last)
+			r.addf(n.Address, Lost, txids, "%s", reason).Next = afterLoss(loss, onNode)
+		default:
+			continue
+		}
+		named = append(named, n.Address)
+	}
+	return named
+}
+
+// describeLoss is for one of the loss's nodes, which ends at last.
+func describeLoss(loss quorum.Loss, node string, last storage.TxID) (txids admin.Range, reason string) {
+	others := and(slices.DeleteFunc(slices.Clone(loss.Nodes), func(n string) bool { return n == node }))
+	if others != "" {
+		others = ", like " + others + ","
+	}
+	if last < loss.Committed {
+		txids = admin.Range{First: last + 1, Last: loss.Committed}
+	}
+	reason = fmt.Sprintf("it%s has lost committed edits", others)
+	if loss.Forgot {
+		reason = fmt.Sprintf("it%s went back to an earlier state, as to a snapshot", others)
+	}
+	if loss.Overwritten {
+		reason += ", and a NameNode has written on it since"
+	}
+	if len(loss.Holders) == 0 {
+		return txids, reason + "; no node that answers has the edits"
+	}
+	return txids, reason + "; the edits are on " + and(loss.Holders)
+}
+
+// afterLoss names --went-back, since the answers prove less once the first node is repaired.
+func afterLoss(loss quorum.Loss, dir string) string {
+	switch {
+	case len(loss.Holders) == 0:
+		return withoutEnd(dir)
+	case loss.Overwritten:
+		return chooseHistory(dir)
+	}
+	return "START NO NAMENODE, it may go on without them; " + repairWith("--went-back", dir)
+}
+
+// checkVotes reports the nodes that do not vote, if no NameNode can start without one of them.
+func checkVotes(r *Report, q admin.Quorum) {
+	abstains := func(n admin.Node) bool { return n.Standing() == quorum.Abstains }
+	if len(q.Nodes)-q.Count(abstains) >= q.Majority() {
+		return
+	}
+	for _, n := range q.Nodes {
+		if abstains(n) {
+			r.addf(n.Address, State, admin.Range{}, "it counts as wiped, and the nodes that vote are no majority").Next = repairWith("", onNode)
+		}
+	}
+}

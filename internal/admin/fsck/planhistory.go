@@ -1,0 +1,90 @@
+package fsck
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"gojn/internal/admin"
+	"gojn/storage"
+	"gojn/storage/editlog"
+)
+
+// findWrongHistory returns the segments that are given up for the history of another node, and takes them out of the directory's.
+// Without HistoryOf it stops the plan at any contradiction: a repair would mix two histories.
+func (p *plan) findWrongHistory(ctx context.Context) (wrong []storage.Segment) {
+	d, v := p.d, p.v
+	if p.HistoryOf != "" && !slices.ContainsFunc(v.others, p.chosen) {
+		p.stopf("name it as 'journalnode status' does, and start it", "%s is no other node of this journal that answers", p.HistoryOf)
+		return nil
+	}
+	for i, a := range v.others {
+		for k, b := range v.others[i+1:] {
+			at, found := parting(a, b)
+			if !found && p.HistoryOf != "" {
+				differs, _, err := likeness(ctx, p.nodes[i], p.nodes[i+1+k])
+				at, found = rangeOf(differs), err != nil
+			}
+			if found { // a node without a vote would fetch from both
+				p.stopf(chooseHistory(d.root), "%s and %s have different histories from txid %d on", a.Address, b.Address, at.First)
+				return nil
+			}
+		}
+	}
+	from, other := p.firstContradiction(ctx)
+	switch {
+	case from == 0:
+		return nil
+	case p.HistoryOf == "":
+		p.stopf(chooseHistory(d.root), "from txid %d on it has another history than %s", from, other)
+		return nil
+	}
+	keep := slices.IndexFunc(d.Segments, func(s storage.Segment) bool { return s.First >= from || s.Last >= from })
+	if keep < 0 {
+		keep = len(d.Segments)
+	}
+	d.Segments, wrong = d.Segments[:keep], d.Segments[keep:]
+	d.last, p.distrust = from-1, "its history is given up"
+	p.tail.close()
+	p.findDecided(ctx)
+	p.findTail(ctx)
+	return wrong
+}
+
+// chosen reports whether HistoryOf names a node, by its address or its host.
+func (p *plan) chosen(n admin.Node) bool {
+	return n.Address == p.HistoryOf || n.Peer.Host == p.HistoryOf
+}
+
+// firstContradiction returns where the directory's history leaves that of another node, 0 if it does not. The content of segments is
+// compared only where the directory is in doubt.
+func (p *plan) firstContradiction(ctx context.Context) (from storage.TxID, other string) {
+	note := func(first storage.TxID, name string) {
+		if from == 0 || first < from {
+			from, other = first, name
+		}
+	}
+	if at, found := parting(p.d.answer(), admin.Node{}); found {
+		note(at.First, "its own other segments")
+	}
+	open, writing := p.d.open()
+	for i, n := range p.v.others {
+		if at, found := parting(p.d.answer(), n); found {
+			note(at.First, n.Address)
+		}
+		if p.distrust == "" && p.HistoryOf == "" && !p.d.Forgot {
+			continue
+		}
+		if differs, _, err := likeness(ctx, p.own(), p.nodes[i]); err != nil {
+			note(differs.First, n.Address)
+		}
+		if writing {
+			both, _ := holdAll(ctx, []offer{{p.own(), open}, {p.nodes[i], open}})
+			if _, err := both.compare(); errors.Is(err, editlog.ErrDiffers) {
+				note(open.First, n.Address)
+			}
+			both.close()
+		}
+	}
+	return from, other
+}

@@ -1,0 +1,299 @@
+package fsck
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"maps"
+	"slices"
+	"strings"
+
+	"gojn/internal/admin"
+	"gojn/storage"
+	"gojn/storage/editlog"
+	"gojn/storage/vfs"
+)
+
+// findDecided adds to the nodes' finalized segments those of From that could be put into a node which has all of them.
+func (p *plan) findDecided(ctx context.Context) {
+	p.decided, p.rejected = offers(p.nodes...), Report{}
+	known := slices.Clone(p.d.Segments)
+	for r := range p.decided {
+		known = append(known, r.Segment())
+	}
+	for _, n := range p.v.others {
+		if n.Segment > 0 {
+			known = append(known, inProgress(n.Segment))
+		}
+	}
+	sortSegments(known)
+	known = slices.Compact(known)
+	var oldest storage.TxID // a NameNode keeps more than the nodes do
+	if finalized := admin.Finalized(known); len(finalized) > 0 {
+		oldest = finalized[0].First
+	}
+	from := offers(p.From...)
+	for _, r := range slices.Backward(slices.SortedFunc(maps.Keys(from), admin.CompareRanges)) {
+		if slices.ContainsFunc(known, func(s storage.Segment) bool { return rangeOf(s) == r }) {
+			p.decided[r] = append(p.decided[r], from[r]...)
+			continue
+		}
+		if r.Last < oldest && !slices.ContainsFunc(from[r], picked) {
+			continue
+		}
+		if why := checkPutIn(ctx, from[r][0], known, p.committed()); why != nil {
+			p.rejected.addf(from[r][0].String(), Refused, r, "%s is not taken: %v", from[r][0].segment.Name, why)
+			continue
+		}
+		p.decided[r], known = from[r], append(known, r.Segment())
+		sortSegments(known)
+	}
+}
+
+func picked(o offer) bool {
+	f, ok := o.Source.(*files)
+	return ok && f.picked
+}
+
+func checkPutIn(ctx context.Context, o offer, known []storage.Segment, committed storage.TxID) error {
+	var opened copies
+	defer func() { opened.close() }()
+	return storage.CheckPutIn(o.segment, known, committed, func() (vfs.File, editlog.Scan, error) {
+		h, err := o.hold(ctx)
+		if err != nil {
+			return nil, editlog.Scan{}, err
+		}
+		opened = copies{h}
+		return h.file, h.scan, h.unfit
+	})
+}
+
+// supersedes reports whether a finalized segment is to be had in the place of one in progress.
+func (p *plan) supersedes(open storage.Segment) bool {
+	return slices.ContainsFunc(slices.Collect(maps.Keys(p.decided)), func(r admin.Range) bool { return r.First == open.First })
+}
+
+// planSegments fetches the finalized segments that are missing or damaged.
+func (p *plan) planSegments() {
+	d := p.d
+	here, damaged := offers(p.own()), admin.Finalized(d.damaged)
+	oldest, committed := admin.Quorum{Nodes: append(slices.Clip(p.v.others), d.answer())}.First(), p.committed()
+	if len(d.Segments) > 0 {
+		committed = max(committed, d.Segments[len(d.Segments)-1].First-1)
+	}
+	var wanted []admin.Range
+	var sources []string
+	for _, r := range slices.SortedFunc(maps.Keys(p.decided), admin.CompareRanges) {
+		_, byNode := p.decided[r][0].Source.(nodeSource)
+		switch {
+		case here[r] != nil && !slices.Contains(damaged, r):
+			continue
+		case here[r] == nil && byNode && (r.Last < oldest && (len(d.Segments) == 0 || r.Last < d.Segments[0].First) ||
+			r.Last > committed && !p.needsVote()):
+			continue
+		}
+		wanted = append(wanted, r)
+		for _, o := range p.decided[r] {
+			sources = append(sources, o.String())
+		}
+	}
+	if len(wanted) > 0 {
+		slices.Sort(sources)
+		text := fmt.Sprintf("take txids %s from %s", admin.ListRanges(wanted), strings.Join(slices.Compact(sources), " or "))
+		p.steps = append(p.steps, step{text, func(ctx context.Context, m *storage.Mender) error {
+			defer p.Progress(len(wanted), len(wanted))
+			for i, r := range wanted {
+				p.Progress(i, len(wanted))
+				if err := errors.Join(p.fetch(ctx, m, r, here[r]), context.Cause(ctx)); err != nil {
+					return err
+				}
+			}
+			return nil
+		}})
+	}
+	for _, s := range d.Segments {
+		if s.InProgress && d.finalizedAt(s.First) && slices.Contains(d.damaged, s) {
+			p.addf(func(m *storage.Mender) error { return m.RemoveSegment(s) }, "remove %s: the segment is finalized", s.Name)
+		}
+	}
+}
+
+// fetch installs one segment. The error is that of the disk here; all else is a refusal.
+func (p *plan) fetch(ctx context.Context, m *storage.Mender, r admin.Range, here []offer) error {
+	own, _ := holdAll(ctx, here)
+	defer own.close()
+	others, errs := holdAll(ctx, p.decided[r])
+	defer others.close()
+	all := slices.Concat(own, others)
+	_, err := all.compare()
+	if _, theirs := others.compare(); err != nil && theirs == nil && p.AcceptLoss && others.whole(r.Last) != nil {
+		all, err = others, nil // its own copy is damaged
+	}
+	write := all.whole(r.Last)
+	switch {
+	case err != nil:
+		p.refusef(r, "'journalnode edits diff NODE "+p.d.root+"'; if the damaged file is wrong, "+repairWith("--accept-loss", p.d.root), "%v", err)
+	case write == nil && len(here) > 0:
+		return nil
+	case write == nil && p.AcceptLoss && len(all) > 0:
+		return p.install(m, r.Segment(), all.furthest().asItIs)
+	case len(all) == 0:
+		p.refusef(r, "remove the cause, and run the command again", "%v", errors.Join(errs...))
+	case write == nil:
+		p.refusef(r, repairWith("--from NAMENODE_DIR", p.d.root)+"; with --accept-loss a damaged copy is taken", "no source has a whole copy")
+	case len(here) > 0:
+		return p.install(m, here[0].segment, write)
+	default:
+		return p.install(m, r.Segment(), write)
+	}
+	p.incomplete = p.incomplete || len(here) == 0
+	return nil
+}
+
+// install lets a finalized segment replace the one in progress, as a start would after an interruption.
+func (p *plan) install(m *storage.Mender, s storage.Segment, write func(io.Writer) error) error {
+	if err := m.Install(s, write); err != nil {
+		return err
+	}
+	for _, twin := range p.d.Segments {
+		if twin.InProgress && twin.First == s.First {
+			return m.RemoveSegment(twin)
+		}
+	}
+	return nil
+}
+
+// finalizedEnd is the last transaction of all finalized segments.
+func (p *plan) finalizedEnd() (end storage.TxID) {
+	for r := range p.decided {
+		end = max(end, r.Last)
+	}
+	for _, s := range p.d.Segments {
+		end = max(end, s.Last)
+	}
+	return end
+}
+
+// findTail opens all copies of the segment that nobody has finalized: this directory's, the nodes', and those of From.
+func (p *plan) findTail(ctx context.Context) {
+	p.first = p.finalizedEnd() + 1
+	open, writing := p.d.open()
+	if writing {
+		p.first = max(p.first, open.First)
+	}
+	for _, n := range p.v.others {
+		p.first = max(p.first, n.Segment)
+	}
+	var all []offer
+	if writing && open.First == p.first {
+		all = append(all, offer{p.own(), open})
+	}
+	for _, n := range p.nodes { // a node does not list a damaged one
+		all = append(all, offer{n, inProgress(p.first)})
+	}
+	var errs []error
+	p.tail, errs = holdAll(ctx, all)
+	p.tailErr = errors.Join(slices.DeleteFunc(errs, func(err error) bool { return errors.Is(err, fs.ErrNotExist) })...)
+	p.acknowledged, all = len(p.tail), nil
+	for _, source := range p.From {
+		for _, s := range source.Segments() {
+			if s.First == p.first {
+				all = append(all, offer{source, s})
+			}
+		}
+	}
+	more, _ := holdAll(ctx, all)
+	p.tail = append(p.tail, more...)
+}
+
+// ends are the copies that may decide where the last segment ends. A NameNode's may end before what the nodes have acknowledged.
+func (p *plan) ends() copies {
+	if p.AcceptLoss {
+		return p.tail
+	}
+	return p.tail[:p.acknowledged]
+}
+
+// reach is the last transaction that is to be had.
+func (p *plan) reach() storage.TxID {
+	if len(p.ends()) == 0 {
+		return p.first - 1
+	}
+	return p.ends().furthest().reach()
+}
+
+// mendedTail returns what writes this directory's segment in progress without its holes, nil if that is not to be had.
+func (p *plan) mendedTail() func(io.Writer) error {
+	if len(p.tail) == 0 || p.tail[0].String() != p.d.root {
+		return nil
+	}
+	m := p.tail.merge(p.tail[0], storage.InvalidTxID)
+	if _, err := p.tail.compare(); err != nil || !completes(m) {
+		return nil
+	}
+	return writer(m)
+}
+
+// planTail fills the holes of the segment in progress, unless planEnd replaces it.
+func (p *plan) planTail() {
+	open, writing := p.d.open()
+	if !writing || !slices.Contains(p.d.damaged, open) || p.supersedes(open) || p.needsVote() {
+		return
+	}
+	if write := p.mendedTail(); write != nil {
+		p.addf(func(m *storage.Mender) error { return m.Install(open, write) }, "fill the holes of %s from other copies", open.Name)
+	} else if !p.AcceptLoss {
+		p.refusef(admin.Range{}, "start all nodes and a NameNode, which cuts off a torn batch; or "+repairWith("--from NAMENODE_DIR", p.d.root)+
+			"; if that does not help, add --accept-loss on each node", "no source has what %s has lost", open.Name)
+	}
+}
+
+// planEnd finalizes the last segment with all that any node has of it, and reports whether that is all which was acknowledged, or the
+// rest is given up.
+func (p *plan) planEnd() bool {
+	if _, err := p.tail.compare(); err != nil {
+		p.refusef(admin.Range{}, chooseHistory(p.d.root), "%v", err)
+		return false
+	}
+	last, doubt := p.reach(), p.tailErr
+	for _, h := range p.tail[:p.acknowledged] { // damage may hide transactions after the last one that can be read
+		if h.unfit == nil {
+			continue
+		}
+		if done, err := p.tail.merge(h, storage.InvalidTxID).To(io.Discard); err != nil || !done.Complete {
+			doubt = fmt.Errorf("no source has what %s has lost: %w", h, h.unfit)
+		} else {
+			last = max(last, done.Last)
+		}
+	}
+	if committed := p.committed(); committed > last {
+		doubt = fmt.Errorf("txids %s are committed, and no node has them", admin.Range{First: last + 1, Last: committed})
+	}
+	if doubt != nil && !p.AcceptLoss {
+		p.refusef(admin.Range{}, withoutEnd(p.d.root), "no NameNode can start without its vote, but %v", doubt)
+		return false
+	}
+	if last < p.first {
+		if open, writing := p.d.open(); writing && open.First == p.first && slices.Contains(p.d.damaged, open) {
+			p.addf(func(m *storage.Mender) error { return m.RemoveSegment(open) }, "GIVE UP %s, in which nothing can be read", open.Name)
+		}
+		return true
+	}
+	s, write := admin.Range{First: p.first, Last: last}.Segment(), p.tail.whole(last)
+	text := fmt.Sprintf("finalize %s with all that any copy has", s.Name)
+	if doubt != nil {
+		text += fmt.Sprintf(", and GIVE UP the rest: %v", doubt)
+	}
+	if write == nil {
+		write = p.tail.furthest().asItIs
+	}
+	p.addf(func(m *storage.Mender) error {
+		if p.incomplete {
+			return nil
+		}
+		return p.install(m, s, write)
+	}, "%s", text)
+	return true
+}

@@ -1,0 +1,76 @@
+package fsck
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"gojn/internal/admin"
+	"gojn/storage"
+)
+
+// findVersion returns the VERSION that replaces the directory's, nil if that is right. ok: the plan goes on.
+func (p *plan) findVersion(ctx context.Context) (_ *storage.StorageInfo, ok bool) {
+	d, v := p.d, p.v
+	// A NameNode and one node together outweigh the directory, as a majority of nodes does.
+	outweighed := v.foreign(d) || d.VersionErr == nil && len(p.From) > 0 && admin.NamespaceOf(p.From[0].Info()) != admin.NamespaceOf(d.Info) &&
+		slices.Contains(slices.Collect(maps.Values(v.namespaces)), admin.NamespaceOf(p.From[0].Info()))
+	if d.VersionErr == nil && !outweighed {
+		return nil, true
+	}
+	info, witnesses, err := p.journalVersion(ctx)
+	if err != nil {
+		p.stopf("start the other nodes; or "+repairWith("--from NAMENODE_DIR", d.root), "this journal's VERSION is not known: %v", err)
+		return nil, false
+	}
+	_, telling, err := likeness(ctx, p.own(), witnesses...)
+	if err == nil && !telling {
+		err = errors.New("no finalized segment has an operation in common with another copy")
+	}
+	switch {
+	case err == nil:
+		if d.Info = info; outweighed { // its epochs may have come with that VERSION
+			p.distrust = "it had another cluster's VERSION"
+		}
+		return &info, true
+	case p.AcceptLoss:
+		p.addf((*storage.Mender).MoveAside, "MOVE ASIDE all files: nothing proves that they are this journal's")
+		p.next = []string{"run 'journalnode join' as the node's user, and start the node"}
+	default:
+		p.stopf("mount the right disk; or move its files aside: "+repairWith("--accept-loss", d.root),
+			"nothing proves that the directory is this journal's: %v", err)
+	}
+	return nil, false
+}
+
+// journalVersion returns what From, or else the other nodes, have in their VERSION, and the sources of that namespace.
+func (p *plan) journalVersion(ctx context.Context) (info storage.StorageInfo, witnesses []Source, err error) {
+	v := p.v
+	if len(p.From) > 0 {
+		info = p.From[0].Info()
+	}
+	err = cmp.Or(v.unknown, errors.New("no other node answers"))
+	for _, n := range v.all[1] {
+		namespace, answered := v.namespaces[n.Address]
+		if !answered || len(p.From) > 0 && namespace != admin.NamespaceOf(info) ||
+			len(p.From) == 0 && 2*len(unlike(v.namespaces, n.Address)) >= len(v.namespaces) {
+			continue
+		}
+		witnesses = append(witnesses, nodeSource{n, v})
+		if theirs, failed := v.cluster.StorageInfo(ctx, n, v.journal); failed != nil {
+			err = fmt.Errorf("%s: %w", n.Address, failed)
+		} else if info.NamespaceID == 0 || theirs.CTime > info.CTime { // a node may have missed an upgrade
+			info = theirs
+		}
+	}
+	if info.NamespaceID != 0 {
+		return info, append(witnesses, p.From...), nil
+	}
+	if len(witnesses) == 0 && len(v.namespaces) > 0 {
+		err = errors.New("the other nodes have different ones")
+	}
+	return info, nil, err
+}

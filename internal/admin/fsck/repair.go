@@ -1,0 +1,107 @@
+package fsck
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"gojn/internal/admin"
+	"gojn/jnserver"
+	"gojn/storage"
+	"gojn/storage/vfs"
+)
+
+// Repair says how a directory is repaired.
+type Repair struct {
+	// Cluster may be nil, and FS, by which files are changed: that is the operating system's.
+	Cluster *admin.Cluster
+	FS      vfs.FS
+	From    []Source
+	// DryRun only makes the plan. WentBack: the directory is known to be an old copy. HistoryOf is the node whose history replaces its own.
+	DryRun, AcceptLoss, WentBack bool
+	HistoryOf                    string
+	Progress                     admin.Progress
+	// Show is given the plan before its first step is taken.
+	Show func(Report)
+}
+
+// Directory repairs the journal in root, and checks it again. Its node, of either kind, must be stopped. Each step is whole or not made,
+// and the vote comes last, so that the node can start, or the repair go on, after an interruption.
+func (o Repair) Directory(ctx context.Context, root string) (_ Report, err error) {
+	var m *storage.Mender
+	if !o.DryRun {
+		if m, err = o.lock(root); err != nil {
+			return Report{}, err
+		}
+		defer func() { err = errors.Join(err, m.Close()) }()
+	}
+	d, err := readDirectory(ctx, root, o.Progress)
+	if err != nil {
+		return Report{}, err
+	}
+	p := &plan{Repair: o, d: d, v: lookAround(ctx, o.Cluster, d, !o.DryRun)}
+	defer func() { p.tail.close() }()
+	found := d.judge(p.v)
+	if p.make(ctx); ctx.Err() != nil {
+		return Report{}, context.Cause(ctx)
+	}
+	for _, s := range p.steps {
+		found.Plan = append(found.Plan, s.text)
+	}
+	if o.Show(found); o.DryRun || len(p.steps) == 0 {
+		return p.finish(found), nil
+	}
+	for _, s := range p.steps {
+		if err := context.Cause(ctx); err != nil {
+			return Report{}, err
+		}
+		if err := s.do(ctx, m); err != nil {
+			return Report{}, fmt.Errorf("%s: %w; remove the cause, and run the command again", s.text, err)
+		}
+	}
+	r, err := Directory(ctx, o.Cluster, root, o.Progress)
+	r.addRepaired(found.Findings)
+	r.Plan, r.Kept, r.Next = found.Plan, m.Kept(), p.next
+	return p.finish(r), err
+}
+
+func (o Repair) lock(root string) (*storage.Mender, error) {
+	fsys, err := asOwner(cmp.Or(o.FS, vfs.OS()), root)
+	if err != nil {
+		return nil, err
+	}
+	m, err := storage.NewMender(fsys, root, jnserver.LockOwner(), time.Now())
+	if errors.Is(err, vfs.ErrLocked) {
+		return nil, fmt.Errorf("a node has %s open: stop it", root)
+	}
+	return m, err
+}
+
+// finish adds what was refused, and takes back the advice to do what was just tried.
+func (p *plan) finish(r Report) Report {
+	r.Next = p.next
+	if p.DryRun {
+		r.Next = nil
+	}
+	for i := range r.Findings {
+		switch f := &r.Findings[i]; {
+		case f.Repaired || p.DryRun || f.Problem == Unchecked:
+		case slices.ContainsFunc(p.refused.Findings, func(no Finding) bool { return no.Range == f.Range || p.stopped }):
+			f.Next = ""
+		case f.Repairable():
+			f.Reason, f.Next = f.Reason+"; no source has them", withoutCopy(p.d.root)
+		}
+	}
+	r.Findings = append(r.Findings, p.refused.Findings...)
+	for _, no := range p.rejected.Findings { // only those that would have helped
+		if slices.ContainsFunc(r.Findings, func(f Finding) bool {
+			return !f.Repaired && f.Range.First <= no.Range.Last && no.Range.First <= f.Range.Last
+		}) {
+			r.Findings = append(r.Findings, no)
+		}
+	}
+	return r
+}

@@ -1,0 +1,252 @@
+package fsck
+
+import (
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"gojn/internal/admin"
+	"gojn/internal/nodetest"
+	"gojn/storage"
+	"gojn/storage/editlog"
+	"gojn/storage/vfs"
+)
+
+const version = "namespaceID=4711\nstorageType=JOURNAL_NODE\ncTime=0\nclusterID=CID-test\nlayoutVersion=-66\n"
+
+var (
+	segmentA, segmentB = storage.FinalizedName(1, 5), storage.FinalizedName(6, 10)
+	segmentOpen        = storage.InProgressName(11)
+)
+
+func segment(first uint64, n int) string {
+	return string(append(editlog.AppendHeader(nil, nodetest.LayoutVersion), nodetest.Frames(first, n, 10)...))
+}
+
+// remove stands for the content of a file that is not there.
+const remove = "\x00remove"
+
+// newJournal makes a directory that is in order, with txids 1 to 15 from the writer of epoch 3, and then changes files of its current/.
+func newJournal(t *testing.T, changes map[string]string) string {
+	t.Helper()
+	root := filepath.Join(t.TempDir(), "ns1")
+	nodetest.Must(t, os.MkdirAll(root+"/current/paxos", 0o755))
+	all := map[string]string{"VERSION": version, "last-promised-epoch": "4\n", "last-writer-epoch": "3\n",
+		"committed-txid": "\x00\x00\x00\x00\x00\x00\x00\x0c", segmentA: segment(1, 5), segmentB: segment(6, 5), segmentOpen: segment(11, 5)}
+	for name, content := range changes {
+		all[name] = content
+	}
+	for name, content := range all {
+		if content != remove {
+			nodetest.Must(t, os.WriteFile(root+"/current/"+name, []byte(content), 0o644))
+		}
+	}
+	return root
+}
+
+func noProgress(int, int) {}
+
+func check(t *testing.T, root string) Report {
+	t.Helper()
+	r, err := Directory(t.Context(), nil, root, noProgress)
+	nodetest.Must(t, err)
+	return r
+}
+
+func newRepair(t *testing.T, from ...string) Repair {
+	t.Helper()
+	o := Repair{Progress: noProgress, Show: func(Report) {}}
+	for _, path := range from {
+		source, err := OpenPath(path)
+		nodetest.Must(t, err)
+		o.From = append(o.From, source)
+	}
+	return o
+}
+
+// state is what a node that starts on the directory would answer.
+func state(t *testing.T, root string) string {
+	t.Helper()
+	d, err := storage.Open(storage.Options{FS: vfs.OS(), Root: root, Now: time.Now})
+	if err != nil {
+		return "refuses"
+	}
+	defer d.Close()
+	promised, promisedErr := d.PromisedEpoch()
+	writer, writerErr := d.WriterEpoch()
+	committed, _, committedErr := d.Committed()
+	if errors.Join(promisedErr, writerErr, committedErr) != nil || d.State() != storage.Normal {
+		return "refuses"
+	}
+	return fmt.Sprintf("votes %t, promised %d, writer %d, committed %d, %d segments", !d.Vote().Withheld, promised, writer, committed, len(d.Segments()))
+}
+
+// TestRepair_SmallFiles: no repair lowers a promise or guesses a writer's epoch. A node that cannot know them counts as wiped, and keeps
+// its segments.
+func TestRepair_SmallFiles(t *testing.T) {
+	const wiped, kept = "votes false, promised %d, writer 0, committed 12, 3 segments", "votes true, promised 4, writer 3, committed %d, 3 segments"
+	for name, c := range map[string]struct {
+		changes map[string]string
+		want    string
+	}{
+		"empty promise":      {map[string]string{"last-promised-epoch": ""}, fmt.Sprintf(wiped, 3)},
+		"no promise":         {map[string]string{"last-promised-epoch": remove}, fmt.Sprintf(wiped, 3)},
+		"damaged writer":     {map[string]string{"last-writer-epoch": "\x00\x00"}, fmt.Sprintf(wiped, 4)},
+		"no writer":          {map[string]string{"last-writer-epoch": remove}, fmt.Sprintf(wiped, 4)},
+		"writer too high":    {map[string]string{"last-writer-epoch": "9\n"}, fmt.Sprintf(wiped, 4)},
+		"both empty":         {map[string]string{"last-promised-epoch": "", "last-writer-epoch": ""}, fmt.Sprintf(wiped, 1)},
+		"both gone":          {map[string]string{"last-promised-epoch": remove, "last-writer-epoch": remove}, fmt.Sprintf(wiped, 1)},
+		"record":             {map[string]string{"paxos/11": ""}, fmt.Sprintf(wiped, 4)},
+		"record, finalized":  {map[string]string{"paxos/6": "x"}, fmt.Sprintf(kept, 12)},
+		"damaged committed":  {map[string]string{"committed-txid": "12"}, fmt.Sprintf(kept, 10)},
+		"all segments, gone": {map[string]string{segmentA: remove, segmentB: remove, segmentOpen: remove, "committed-txid": ""}, "votes false"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			root := newJournal(t, c.changes)
+			found := check(t, root)
+			if found.OK() || !strings.Contains(found.Findings[0].Next, "fsck --repair "+root) {
+				t.Fatalf("found %+v", found)
+			}
+			r, err := newRepair(t).Directory(t.Context(), root)
+			if got := state(t, root); err != nil || !r.OK() || !strings.HasPrefix(got, c.want) {
+				t.Fatalf("%s, want %s; %v %+v", got, c.want, err, r)
+			}
+			for name, content := range c.changes {
+				if old, _ := os.ReadFile(r.Kept + "/" + strings.ReplaceAll(name, "/", "-")); content != remove && string(old) != content {
+					t.Errorf("of %s %q is kept", name, old)
+				}
+			}
+			if again, err := newRepair(t).Directory(t.Context(), root); err != nil || len(again.Plan) > 0 {
+				t.Errorf("again: %v %+v", err, again)
+			}
+		})
+	}
+}
+
+// TestRepair_DuringUpgrade: a start does not bring the writer's epoch back from previous/, and a rollback no damaged segment.
+func TestRepair_DuringUpgrade(t *testing.T) {
+	root := newJournal(t, map[string]string{segmentA: segment(1, 4)})
+	nodetest.Must(t, os.Mkdir(root+"/previous", 0o755))
+	for _, name := range []string{"VERSION", "last-promised-epoch", "last-writer-epoch", segmentA} {
+		nodetest.Must(t, os.Link(root+"/current/"+name, root+"/previous/"+name))
+	}
+	o := newRepair(t, newJournal(t, nil))
+	o.WentBack = true
+	_, err := o.Directory(t.Context(), root)
+	second, _ := os.ReadFile(root + "/previous/" + segmentA)
+	if got := state(t, root); err != nil || !strings.HasPrefix(got, "votes false, promised 4, writer 0") || string(second) != segment(1, 5) {
+		t.Errorf("%s, %d bytes: %v", got, len(second), err)
+	}
+}
+
+// TestRepair_Interrupted: a repair that is killed at any point leaves no node that votes with what it does not know, and the next run
+// completes it.
+func TestRepair_Interrupted(t *testing.T) {
+	source := newJournal(t, nil)
+	changes := []string{"open", "mkdir", "rename", "remove", "link", "writeat"}
+	for at, killed := 1, true; killed; at++ {
+		root := newJournal(t, map[string]string{"last-promised-epoch": "", "committed-txid": "1", "paxos/11": "", "VERSION": "",
+			segmentA: segment(1, 4), segmentB: remove})
+		o, count := newRepair(t, source), 0
+		o.FS = vfs.Inject(unsynced{vfs.OS()}, func(op vfs.Op) error {
+			if slices.Contains(changes, op.Kind) {
+				count++
+			}
+			if count >= at {
+				return syscall.EINTR
+			}
+			return nil
+		})
+		_, err := o.Directory(t.Context(), root)
+		killed = err != nil
+		if got := state(t, root); strings.HasPrefix(got, "votes true") {
+			t.Fatalf("killed at %d: %s", at, got)
+		}
+		o.FS = unsynced{vfs.OS()}
+		r, err := o.Directory(t.Context(), root)
+		got := state(t, root)
+		if err != nil || !r.OK() || got != "votes false, promised 3, writer 0, committed 10, 3 segments" {
+			t.Fatalf("killed at %d: %s; %v %+v", at, got, err, r)
+		}
+	}
+}
+
+// unsynced saves the time of the directories' syncs.
+type unsynced struct{ vfs.FS }
+
+func (unsynced) SyncDir(string) error { return nil }
+
+// TestRepair_AsRoot: what root makes belongs to the owner of the directory.
+func TestRepair_AsRoot(t *testing.T) {
+	if os.Geteuid() != 0 {
+		t.Skip("needs root")
+	}
+	const owner = 4711
+	root := newJournal(t, map[string]string{"last-promised-epoch": "", "committed-txid": "1", "VERSION": remove, segmentB: remove})
+	nodetest.Must(t, filepath.Walk(root, func(name string, _ fs.FileInfo, _ error) error { return os.Chown(name, owner, owner) }))
+	if r, err := newRepair(t, newJournal(t, nil)).Directory(t.Context(), root); err != nil || !r.OK() {
+		t.Fatal(r, err)
+	}
+	nodetest.Must(t, filepath.Walk(root, func(name string, info fs.FileInfo, err error) error {
+		if stat := info.Sys().(*syscall.Stat_t); stat.Uid != owner || stat.Gid != owner {
+			t.Errorf("%s belongs to %d:%d", name, stat.Uid, stat.Gid)
+		}
+		return err
+	}))
+}
+
+// TestRepair_From: a NameNode's file is taken only where its end is decided, as one that an operator puts in.
+func TestRepair_From(t *testing.T) {
+	short, ended := storage.FinalizedName(11, 12), storage.FinalizedName(11, 13)
+	end := []byte{23, 0, 0, 0, 12, 0, 0, 0, 0, 0, 0, 0, 13}
+	end = binary.BigEndian.AppendUint32(end, crc32.ChecksumIEEE(end))
+	for _, c := range []struct {
+		name, content, committed string
+		taken                    bool
+	}{
+		{short, segment(11, 2), "\x0c", false},
+		{ended, segment(11, 2) + string(end), "\x0c", false},
+		{ended, segment(11, 2) + string(end), "\x0d", true},
+	} {
+		root := newJournal(t, map[string]string{segmentOpen: remove, "committed-txid": "\x00\x00\x00\x00\x00\x00\x00" + c.committed})
+		r, err := newRepair(t, newJournal(t, map[string]string{segmentOpen: remove, c.name: c.content})).Directory(t.Context(), root)
+		if err != nil || gone(root+"/current/"+c.name) == c.taken || !c.taken && !strings.Contains(fmt.Sprint(r), c.name+" is not taken") {
+			t.Errorf("%s, committed %d: %v %+v", c.name, c.committed[0], err, r)
+		}
+	}
+}
+
+// TestDirectory_Unread: nothing that could not be read is in order, and no repair replaces it.
+func TestDirectory_Unread(t *testing.T) {
+	for name, target := range map[string]string{segmentA: "nowhere", segmentOpen: "nowhere", "last-promised-epoch": "paxos", "VERSION": "paxos"} {
+		root := newJournal(t, map[string]string{name: remove})
+		nodetest.Must(t, os.Symlink(target, root+"/current/"+name))
+		r, err := newRepair(t).Directory(t.Context(), root)
+		if err != nil || r.OK() || r.Findings[0].Problem != Unchecked || len(r.Plan) > 0 {
+			t.Errorf("%s: %v %+v", name, err, r)
+		}
+	}
+	root := newJournal(t, nil)
+	emptied := filepath.Dir(root) + "/ns2"
+	nodetest.Must(t, errors.Join(os.Mkdir(emptied, 0o755), os.WriteFile(emptied+"/in_use.lock", nil, 0o644)))
+	if roots, err := AllRoots(filepath.Dir(root), nil); err != nil || len(roots) != 2 || !check(t, root).OK() || check(t, emptied).OK() {
+		t.Errorf("beside an emptied journal: %v %v", roots, err)
+	}
+}
+
+// TestDue: transactions before a segment in progress are missing also where no node lists them.
+func TestDue(t *testing.T) {
+	n := admin.Node{Votes: true, Segments: []admin.Range{{First: 1, Last: 5}}, Segment: 11}
+	if got := due(admin.Quorum{Nodes: []admin.Node{n, n, n}}, n); got != 10 {
+		t.Errorf("due up to %d", got)
+	}
+}

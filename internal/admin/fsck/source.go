@@ -1,0 +1,139 @@
+package fsck
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"gojn/internal/admin"
+	"gojn/internal/peers"
+	"gojn/storage"
+	"gojn/storage/vfs"
+)
+
+// Source has copies of segments.
+type Source interface {
+	fmt.Stringer
+	// Info is whose edits they are.
+	Info() storage.StorageInfo
+	// Segments are ascending. Their files may be damaged.
+	Segments() []storage.Segment
+	// Open returns the file of a segment and its size. The error wraps fs.ErrNotExist if there is none.
+	Open(ctx context.Context, s storage.Segment) (vfs.File, int64, error)
+}
+
+// files is a Source on this machine.
+type files struct {
+	name, dir string
+	info      storage.StorageInfo
+	segments  []storage.Segment
+	picked    bool // an operator has named the very file
+}
+
+// OpenPath returns the segments of a NameNode's directory, of its current/, or one file of that.
+func OpenPath(path string) (Source, error) {
+	info, err := os.Stat(path)
+	if err != nil {
+		return nil, err
+	}
+	f := &files{name: path, dir: path, picked: !info.IsDir()}
+	if f.picked {
+		f.dir = filepath.Dir(path)
+	} else if !gone(filepath.Join(path, "current")) {
+		f.dir = filepath.Join(path, "current")
+	}
+	if f.info, err = storage.ReadNameNodeVersion(vfs.OS(), f.dir); errors.Is(err, fs.ErrNotExist) {
+		return nil, fmt.Errorf("%s has no VERSION, which says whose edits these are: copy the NameNode's with them", f.dir)
+	} else if err != nil {
+		return nil, err
+	}
+	entries, err := os.ReadDir(f.dir)
+	for _, e := range entries {
+		if s, ok := storage.ParseSegmentName(e.Name()); ok && !e.IsDir() && (!f.picked || e.Name() == info.Name()) {
+			f.segments = append(f.segments, s)
+		}
+	}
+	if err == nil && f.picked && len(f.segments) == 0 {
+		err = fmt.Errorf("%s does not have a segment's name, such as %s", path, storage.FinalizedName(1, 2))
+	}
+	sortSegments(f.segments)
+	return f, err
+}
+
+func (f *files) String() string              { return f.name }
+func (f *files) Info() storage.StorageInfo   { return f.info }
+func (f *files) Segments() []storage.Segment { return f.segments }
+
+func (f *files) Open(_ context.Context, s storage.Segment) (vfs.File, int64, error) {
+	return openFile(filepath.Join(f.dir, s.Name))
+}
+
+// nodeSource is a running JournalNode.
+type nodeSource struct {
+	admin.Node
+	view *view
+}
+
+func (n nodeSource) String() string { return n.Address }
+
+func (n nodeSource) Info() storage.StorageInfo {
+	namespace := n.view.namespaces[n.Address]
+	return storage.StorageInfo{NamespaceID: namespace.ID, ClusterID: namespace.ClusterID}
+}
+
+func (n nodeSource) Segments() (segments []storage.Segment) {
+	for _, r := range n.Node.Segments {
+		segments = append(segments, r.Segment())
+	}
+	return segments
+}
+
+func (n nodeSource) Open(ctx context.Context, s storage.Segment) (vfs.File, int64, error) {
+	tmp, err := os.CreateTemp("", "journalnode")
+	if err != nil {
+		return nil, 0, fmt.Errorf("no place for a segment, set TMPDIR: %v", err) //nolint:errorlint // it must not seem that the node has none
+	}
+	defer tmp.Close()
+	file, err := vfs.OS().OpenFile(tmp.Name(), os.O_RDONLY, 0)
+	if err = errors.Join(err, os.Remove(tmp.Name())); err != nil {
+		return nil, 0, err
+	}
+	size, err := n.view.cluster.Fetcher().Fetch(ctx, peers.CopyURL(n.URL, n.view.journal.ID, s.First, n.Info()), tmp)
+	if err != nil {
+		return nil, 0, errors.Join(err, file.Close())
+	}
+	return file, size, nil
+}
+
+func rangeOf(s storage.Segment) admin.Range { return admin.Range{First: s.First, Last: s.Last} }
+
+func inProgress(first storage.TxID) storage.Segment {
+	return storage.Segment{First: first, Last: storage.InvalidTxID, InProgress: true, Name: storage.InProgressName(first)}
+}
+
+func sortSegments(segments []storage.Segment) {
+	slices.SortFunc(segments, func(a, b storage.Segment) int { return admin.CompareRanges(rangeOf(a), rangeOf(b)) })
+}
+
+// offer is a file that a Source has.
+type offer struct {
+	Source
+	segment storage.Segment
+}
+
+// offers returns the finalized segments of sources by their ranges.
+func offers(sources ...Source) map[admin.Range][]offer {
+	all := map[admin.Range][]offer{}
+	for _, source := range sources {
+		for _, s := range source.Segments() {
+			if !s.InProgress && 0 < s.First && s.First <= s.Last {
+				all[rangeOf(s)] = append(all[rangeOf(s)], offer{source, s})
+			}
+		}
+	}
+	return all
+}

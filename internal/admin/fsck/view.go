@@ -1,0 +1,178 @@
+package fsck
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"slices"
+
+	"gojn/internal/admin"
+	"gojn/internal/peers"
+	"gojn/internal/quorum"
+	"gojn/storage"
+)
+
+// view is what the nodes say around one directory.
+type view struct {
+	cluster *admin.Cluster
+	journal peers.Journal
+	// unknown is why no node was asked.
+	unknown error
+	size    int
+	// self is the address of the directory's node, "" if that is not known. own is its answer, or else what its files say.
+	self string
+	own  admin.Node
+	// first and others are two answers of each other node that lists segments of the namespace.
+	first, others []admin.Node
+	// absent are the rest, with the reason as their Error.
+	absent []admin.Node
+	// namespaces are those of all other nodes that list segments.
+	namespaces map[string]admin.Namespace
+	all        [2][]admin.Node
+}
+
+// lookAround asks the nodes twice, as quorum.WentBack needs it. stopped: the directory's node is known not to run.
+func lookAround(ctx context.Context, c *admin.Cluster, d *directory, stopped bool) *view {
+	v := &view{cluster: c, own: d.answer(), namespaces: map[string]admin.Namespace{}}
+	if d.unreadable == nil {
+		v.unknown = v.ask(ctx, d, stopped)
+		v.choose(admin.NamespaceOf(d.Info))
+	}
+	return v
+}
+
+func (v *view) ask(ctx context.Context, d *directory, stopped bool) error {
+	c, jid := v.cluster, d.report.Journal
+	if c == nil {
+		return errors.New("dfs.namenode.shared.edits.dir is not set")
+	}
+	i := slices.IndexFunc(c.Journals, func(j peers.Journal) bool { return j.ID == jid })
+	if i < 0 {
+		return fmt.Errorf("dfs.namenode.shared.edits.dir names no nodes of journal %s", jid)
+	}
+	v.journal = c.Journals[i]
+	first, err := c.Look(ctx, v.journal)
+	if err != nil {
+		return err
+	}
+	q, err := c.Look(ctx, v.journal)
+	if err != nil {
+		return err
+	}
+	var selves []admin.Node
+	if sameDir(d.root, filepath.Join(c.Settings.DirFor(v.journal.Nameservice), jid)) {
+		selves, _ = c.Self(ctx, q) // without it less is known
+	} else if stopped {
+		selves = slices.DeleteFunc(slices.Clone(q.Nodes), func(n admin.Node) bool { return n.Reachable })
+	}
+	if v.size = len(q.Nodes); len(selves) == 1 {
+		v.self, v.own.Address = selves[0].Address, selves[0].Address
+		if !stopped && selves[0].Error == "" && selves[0].Formatted { // its files were read before the others answered
+			v.own = selves[0]
+		}
+	}
+	isSelf := func(n admin.Node) bool { return n.Address == v.self }
+	v.all = [2][]admin.Node{slices.DeleteFunc(first.Nodes, isSelf), slices.DeleteFunc(q.Nodes, isSelf)}
+	for i := range v.all[1] {
+		switch n := &v.all[1][i]; {
+		case n.Error != "":
+		case n.Health != nil && n.Health.OpenError != "":
+			n.Error = n.Health.OpenError
+		case !n.Formatted:
+			n.Error = "not formatted"
+		case !n.Listed:
+			n.Error = admin.ErrNotListed.Error()
+		default:
+			if namespace, err := c.Namespace(ctx, *n, v.journal); err != nil {
+				n.Error = err.Error()
+			} else {
+				v.namespaces[n.Address] = namespace
+			}
+		}
+	}
+	return nil
+}
+
+func sameDir(a, b string) bool {
+	realA, errA := filepath.EvalSymlinks(a)
+	realB, errB := filepath.EvalSymlinks(b)
+	return errA == nil && errB == nil && realA == realB
+}
+
+// choose sorts the other nodes by whether they have a namespace.
+func (v *view) choose(namespace admin.Namespace) {
+	v.others, v.absent = nil, nil
+	for _, n := range v.all[1] {
+		if theirs := v.namespaces[n.Address]; n.Error == "" && theirs != namespace {
+			n.Error = "it has " + theirs.String()
+		}
+		if n.Error == "" {
+			v.others = append(v.others, n)
+		} else {
+			v.absent = append(v.absent, n)
+		}
+	}
+	v.first = only(v.all[0], v.others)
+}
+
+// answer is what the directory's node would say.
+func (d *directory) answer() admin.Node {
+	n := admin.Node{Address: d.root, Formatted: true, Listed: true, Votes: !d.Withheld, Promised: d.Promised, Writer: min(d.Writer, d.Promised),
+		Last: d.last, Committed: d.Committed, Segments: admin.Finalized(d.Segments)}
+	if open, ok := d.open(); ok {
+		n.Segment = open.First
+	}
+	return n
+}
+
+func (v *view) majority() int { return quorum.Majority(v.size) }
+
+// foreign reports whether a majority of all nodes has one namespace, and the directory another.
+func (v *view) foreign(d *directory) bool {
+	for node, namespace := range v.namespaces {
+		if len(v.namespaces)-len(unlike(v.namespaces, node)) >= v.majority() {
+			return v.self != "" && d.VersionErr == nil && namespace != admin.NamespaceOf(d.Info)
+		}
+	}
+	return false
+}
+
+// holders are the nodes that have come as far as a transaction.
+func (v *view) holders(txid storage.TxID) (names []string) {
+	for _, n := range append(slices.Clip(v.others), v.own) {
+		if max(n.Last, n.Segment-1) >= txid {
+			names = append(names, n.Address)
+		}
+	}
+	return names
+}
+
+// loss is quorum.WentBack. withWiped takes nodes that count as wiped for ones that lack everything: they may have been repaired just now.
+func (v *view) loss(withWiped bool) quorum.Loss {
+	first, now := answers(append(slices.Clip(v.first), v.own)), answers(append(slices.Clip(v.others), v.own))
+	for i, n := range now[:len(v.others)] {
+		if withWiped && n.Standing == quorum.Abstains {
+			now[i] = quorum.Node{Name: n.Name, Standing: quorum.Blank}
+		}
+	}
+	return quorum.WentBack(v.size, first, now)
+}
+
+// hits reports whether the directory is one of a loss. A committed txid that no node has is the fault only of those that know it.
+func (v *view) hits(loss quorum.Loss) bool {
+	return v.self != "" && slices.Contains(loss.Nodes, v.self) && (len(v.holders(loss.Committed)) > 0 || v.own.Committed > v.own.Last)
+}
+
+// unheard returns why not all other nodes have answered, nil if they have.
+func (v *view) unheard() error {
+	switch {
+	case v.unknown != nil:
+		return v.unknown
+	case len(v.absent) > 0:
+		return fmt.Errorf("%s may have more edits, and cannot be asked (%s)", v.absent[0].Address, v.absent[0].Error)
+	case v.self == "":
+		return errors.New("it is not known which node the directory belongs to: use that node's site files")
+	}
+	return nil
+}
