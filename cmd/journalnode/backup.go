@@ -98,6 +98,7 @@ func saveJournals(t *tool) error {
 		if err := admin.Sleep(t.ctx, every); err != nil {
 			return err
 		}
+		cluster.FindJournals(t.ctx)
 	}
 }
 

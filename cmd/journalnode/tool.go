@@ -116,7 +116,8 @@ func clusterFlags(own ...cli.Flag) []cli.Flag {
 
 // cluster returns the configured JournalNodes.
 func (t *tool) cluster() (*admin.Cluster, error) {
-	o := admin.Options{Conf: t.conf, Journals: t.StringSlice("journal"), Timeout: t.Duration("timeout")}
+	o := admin.Options{Conf: t.conf, Journals: t.StringSlice("journal"), Timeout: t.Duration("timeout"), Unnamed: true,
+		Note: func(text string) { t.notef("%s", text) }}
 	if o.Timeout <= 0 {
 		return nil, errors.New("--timeout must be above 0, such as 5s")
 	}

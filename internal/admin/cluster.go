@@ -30,6 +30,9 @@ type Options struct {
 	Conf hadoopconf.Options
 	// Journals limits the journals; none: all that the configuration names.
 	Journals []string
+	// Unnamed: Open calls FindJournals. Note, if not nil, gets what that assumes and leaves out.
+	Unnamed bool
+	Note    func(string)
 	// URLs are those of nodes that cannot be asked by RPC and do not serve HTTP on the configured port.
 	URLs []string
 	// Timeout limits each node's answers by RPC, and again those by HTTP.
@@ -48,12 +51,14 @@ type Cluster struct {
 	FS       vfs.FS
 
 	options Options
+	named   []peers.Journal // by the configuration
+	noted   []string
 	peers   *peers.Peers
 	tls     *ssl.NodeClient
 	logins
 }
 
-// Open reads the configuration. It asks no node yet.
+// Open reads the configuration. It asks no node yet, unless Options.Unnamed is set.
 func Open(ctx context.Context, o Options) (*Cluster, error) {
 	conf, err := hadoopconf.Load(o.Conf)
 	if err != nil {
@@ -70,7 +75,11 @@ func Open(ctx context.Context, o Options) (*Cluster, error) {
 	c.node.Secure(&config)
 	c.peers = peers.New(config)
 	configured, errs := c.peers.Journals()
-	c.Journals, err = chooseJournals(configured, errors.Join(errs...), o.Journals)
+	c.named, c.Journals = configured, slices.Clone(configured)
+	if o.Unnamed {
+		c.FindJournals(ctx)
+	}
+	c.Journals, err = chooseJournals(c.Journals, errors.Join(errs...), o.Journals)
 	return c, err
 }
 

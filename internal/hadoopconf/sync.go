@@ -43,10 +43,10 @@ var (
 	sharedEditsDir = newKey(copies, Key{Name: "dfs.namenode.shared.edits.dir",
 		Doc: "The JournalNodes of this node's journals, as the NameNodes have them: `qjournal://jn1:8485;jn2:8485;jn3:8485/ns1`."}, value.Text)
 	sharedEditsDirOf = newKey(copies, Key{Name: "dfs.namenode.shared.edits.dir.<nameservice>",
-		Doc: "The same for one nameservice, if the key above is not set. Until a NameNode has named the nameservice, it is for the journal in " +
+		Doc: "The same for one nameservice, in place of the key above. Until a NameNode has named the nameservice, it is for the journal in " +
 			"the URI's path."}, value.Text)
 	_ = newKey(copies, Key{Name: "dfs.namenode.shared.edits.dir.<nameservice>.<namenode>",
-		Doc: "The same for one NameNode. It counts if all NameNodes of the nameservice have the same value."}, value.Text)
+		Doc: "The same for one NameNode. It counts, in place of both keys above, if all NameNodes of the nameservice have the same value."}, value.Text)
 	nameNodesOf  = newKey(copies, Key{Name: "dfs.ha.namenodes.<nameservice>", Doc: "The NameNodes of a nameservice."}, value.List)
 	resolveNames = newKey(copies, Key{Name: "dfs.namenode.edits.qjournals.resolution-enabled", Default: "false", File: HDFSDefault, In27: NotIn27,
 		Doc: "`true`: a host in `dfs.namenode.shared.edits.dir` stands for as many nodes as it has addresses (IPv4, if there are any)."}, value.Boolean)

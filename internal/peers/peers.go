@@ -67,6 +67,8 @@ type Peers struct {
 	ctx    context.Context // ends with Close
 	cancel context.CancelFunc
 
+	assumed sync.Map // by the id of the journal
+
 	mu       sync.Mutex              // guards what is below; never held during I/O
 	own      map[netip.AddrPort]bool // where other nodes turned out to be this one
 	mostSeen map[string]int          // see nodesEver
@@ -105,8 +107,8 @@ func (p *Peers) Dialed(ctx context.Context) (hosts []string, certain bool) {
 	return slices.Compact(hosts), certain
 }
 
-// Journals returns the journals that the configuration names: by the paths of the URIs, with the nameservice whose key it is (""
-// for the key without suffix, unless there is one nameservice only). The errors are what is wrong with the keys.
+// Journals returns the journals that the configuration names, each once: by the paths of the URIs, with the nameservice if that is
+// certain. The errors are what is wrong with the keys.
 func (p *Peers) Journals() ([]Journal, []error) {
 	quorums, errs := allQuorums(p.cfg.SharedEdits)
 	if err := p.checkResolver(); err != nil {
@@ -114,7 +116,11 @@ func (p *Peers) Journals() ([]Journal, []error) {
 	}
 	var list []Journal
 	for _, q := range quorums {
-		list = append(list, Journal{ID: q.journalID, Nameservice: q.nameservice})
+		switch i := slices.IndexFunc(quorums, func(o nodeList) bool { return o.journalID == q.journalID }); {
+		case !slices.ContainsFunc(list, func(j Journal) bool { return j.ID == q.journalID }),
+			!slices.Equal(quorums[i].nodes, q.nodes) && q.nameservice != "": // another cluster's journal of the same name
+			list = append(list, Journal{ID: q.journalID, Nameservice: q.nameservice})
+		}
 	}
 	return list, errs
 }
@@ -163,6 +169,9 @@ func (p *Peers) journal(jid string) Journal {
 }
 
 func (p *Peers) quorum(j Journal) (nodeList, error) {
+	if a, ok := p.assumedFor(j.ID); ok {
+		j = a.like
+	}
 	q, err := quorumOf(p.cfg.SharedEdits, j)
 	if err == nil {
 		err = p.checkResolver()

@@ -30,7 +30,12 @@ func (p *Peers) Report(ctx context.Context, peer Peer, j Journal, since storage.
 	defer cancel()
 	asking, stop := p.within(ctx, p.cfg.SourceTimeout) // a node that hangs is found soon; one that reads its disk may take longer
 	a := answer{node: node{peer: peer}}
-	a.state, _, a.err = p.state(asking, peer, j)
+	if known, _ := p.assumedFor(j.ID); known.mayAsk != nil {
+		a.err = known.mayAsk(asking, peer)
+	}
+	if a.err == nil {
+		a.state, _, a.err = p.state(asking, peer, j)
+	}
 	stop()
 	if a.notFormatted() {
 		return Report{}, nil

@@ -12,8 +12,8 @@ import (
 	"gojn/internal/hadoopconf"
 )
 
-// TestFormsOfConfiguration: the forms that JournalNodeSyncer.getOtherJournalNodeAddrs knows (HDFS-12498, HDFS-16157), and a
-// nameservice that no NameNode has named.
+// TestFormsOfConfiguration: the keys count as for a NameNode: its own, that of its nameservice, that without suffix. If no NameNode
+// has named the nameservice, the path of the URI decides.
 func TestFormsOfConfiguration(t *testing.T) {
 	const (
 		a = "qjournal://a;b;c/ns1"
@@ -31,17 +31,26 @@ func TestFormsOfConfiguration(t *testing.T) {
 	}{
 		{name: "nothing", j: Journal{ID: "ns1"}, want: "no key names"},
 		{name: "one for all", conf: hadoopconf.SharedEdits{Base: a}, j: Journal{ID: "ns1"}, want: "a b c"},
-		{name: "one for all wins", conf: hadoopconf.SharedEdits{Base: a, BySuffix: values{"ns2": b}}, j: Journal{"ns2", "ns2"},
+		{name: "the nameservice's before one for all", conf: hadoopconf.SharedEdits{Base: a, BySuffix: values{"ns2": b}},
+			j: Journal{"ns2", "ns2"}, want: "d e f", key: ".ns2"},
+		{name: "the same by the path", conf: hadoopconf.SharedEdits{Base: a, BySuffix: values{"ns2": b}}, j: Journal{ID: "ns2"},
+			want: "d e f", key: ".ns2"},
+		{name: "one for the others", conf: hadoopconf.SharedEdits{Base: a, BySuffix: values{"ns2": b}}, j: Journal{"ns1", "ns1"}, want: "a b c"},
+		{name: "one for all, of another journal, as Java", conf: hadoopconf.SharedEdits{Base: a + ",ns2"}, j: Journal{"ns2", "ns2"},
 			want: "a b c", named: "ns1"},
+		{name: "an old one for all", conf: hadoopconf.SharedEdits{Base: "qjournal://d/ns1", BySuffix: values{"ns1": a}},
+			j: Journal{ID: "ns1"}, want: "a b c", key: ".ns1"},
+		{name: "a NameNode with names of its own", conf: hadoopconf.SharedEdits{Base: a,
+			BySuffix: values{"ns1.nn1": "qjournal://d;e;f/ns1"}, NameNodes: twoNN}, j: Journal{"ns1", "ns1"}, want: "a b c"},
 		{name: "of the nameservice", conf: hadoopconf.SharedEdits{BySuffix: values{"ns1": a, "ns2": b}}, j: Journal{"ns2", "ns2"},
 			want: "d e f", key: ".ns2"},
 		{name: "of the nameservice, another journal, as Java", conf: hadoopconf.SharedEdits{BySuffix: values{"ns1": a, "ns2": b}},
 			j: Journal{"ns1", "ns2"}, want: "d e f", key: ".ns2", named: "ns2"},
 		{name: "of the NameNodes", conf: hadoopconf.SharedEdits{BySuffix: values{"ns1.nn1": a, "ns1.nn2": a}, NameNodes: twoNN},
 			j: Journal{"ns1", "ns1"}, want: "a b c", key: ".ns1.nn1"},
-		{name: "of the nameservice before those of the NameNodes", conf: hadoopconf.SharedEdits{
+		{name: "of the NameNodes before that of the nameservice", conf: hadoopconf.SharedEdits{
 			BySuffix: values{"ns1": b, "ns1.nn1": a, "ns1.nn2": a}, NameNodes: twoNN},
-			j: Journal{"ns1", "ns1"}, want: "d e f", key: ".ns1", named: "ns2"},
+			j: Journal{"ns1", "ns1"}, want: "a b c", key: ".ns1.nn1"},
 		{name: "of the NameNodes, different", conf: hadoopconf.SharedEdits{BySuffix: values{"ns1.nn1": a, "ns1.nn2": b}, NameNodes: twoNN},
 			j: Journal{"ns1", "ns1"}, want: "name different JournalNodes"},
 		{name: "of one NameNode only, which Java refuses", conf: hadoopconf.SharedEdits{BySuffix: values{"ns1.nn1": a}, NameNodes: twoNN},
@@ -120,8 +129,16 @@ func TestJournals(t *testing.T) {
 		errors int
 	}{
 		{name: "none"},
-		{name: "one", conf: hadoopconf.SharedEdits{Base: "qjournal://a/j", BySuffix: map[string]string{"ns1": "qjournal://a/k"}},
-			want: []Journal{{ID: "j"}}},
+		{name: "with and without suffix", conf: hadoopconf.SharedEdits{Base: "qjournal://a/j", BySuffix: map[string]string{"ns1": "qjournal://a/k"}},
+			want: []Journal{{ID: "j"}, {"k", "ns1"}}},
+		{name: "without suffix for the other nameservice", conf: hadoopconf.SharedEdits{Base: "qjournal://a/j", Nameservices: []string{"ns1", "ns2"},
+			BySuffix: map[string]string{"ns2": "qjournal://a/k"}}, want: []Journal{{"j", "ns1"}, {"k", "ns2"}}},
+		{name: "without suffix for none", conf: hadoopconf.SharedEdits{Base: "file:///old", Nameservices: []string{"ns1"},
+			BySuffix: map[string]string{"ns1": "qjournal://a/k"}}, want: []Journal{{"k", "ns1"}}},
+		{name: "each once", conf: hadoopconf.SharedEdits{Base: "qjournal://a/k", BySuffix: map[string]string{"x": "qjournal://a/k", "y": "qjournal://a:8485/k"}},
+			want: []Journal{{"k", "x"}}},
+		{name: "a list", conf: hadoopconf.SharedEdits{Base: "qjournal://a/ns1,ns2", Nameservices: []string{"ns1", "ns2"}},
+			want: []Journal{{"ns1", "ns1"}}},
 		{name: "one of one nameservice", conf: hadoopconf.SharedEdits{Base: "qjournal://a/j", Nameservices: []string{"ns1"}},
 			want: []Journal{{"j", "ns1"}}},
 		{name: "federation", conf: hadoopconf.SharedEdits{BySuffix: map[string]string{

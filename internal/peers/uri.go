@@ -15,7 +15,8 @@ const defaultPort = 8485
 const scheme = "qjournal://"
 
 // parseQuorum reads qjournal://host[:port][;host[:port]].../journalId (Java server.common.Util.getAddressesList and
-// QuorumJournalManager.parseJournalId). Blanks around hosts are ignored, as Java means to.
+// QuorumJournalManager.parseJournalId). Blanks around hosts are ignored, as Java means to. To a NameNode the value is a list
+// (FSNamesystem.getSharedEditsDirs), so a comma ends the URI: .../ns1,ns2 names ns1, and a directory ns2 that is no JournalNode's.
 func parseQuorum(key, value string) (nodeList, error) {
 	q := nodeList{key: key, value: value}
 	fail := func(format string, args ...any) (nodeList, error) {
@@ -24,6 +25,13 @@ func parseQuorum(key, value string) (nodeList, error) {
 	rest, ok := strings.CutPrefix(value, scheme)
 	if !ok {
 		return fail(" is no %shost:port;.../journal URI", scheme)
+	}
+	rest, more, _ := strings.Cut(rest, ",")
+	switch {
+	case more != "" && !strings.Contains(rest, "/"):
+		return fail(": write ';' between the nodes, not ','")
+	case strings.Contains(more, scheme):
+		return fail(": a NameNode takes one URI only; name each in %s.<nameservice>", keySharedEdits)
 	}
 	if i := strings.IndexAny(rest, "?#"); i >= 0 {
 		rest = rest[:i] // as Java

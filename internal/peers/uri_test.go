@@ -17,6 +17,8 @@ func TestParseQuorum(t *testing.T) {
 		"qjournal://a:/ns1":                                 "a:8485 / ns1",
 		"qjournal://[0:0::1]:1/ns1":                         "[::1]:1 / ns1",
 		"qjournal://a:1;a:1;b/ns1":                          "a:1 a:1 b:8485 / ns1", // counted as the NameNode does
+		"qjournal://a/ns1 , ns2":                            "a:8485 / ns1",
+		"qjournal://a/ns1,":                                 "a:8485 / ns1",
 		"file:///mnt/edits":                                 "error",
 		"":                                                  "error",
 		"a:1;b:2/ns1":                                       "error",

@@ -1,0 +1,237 @@
+package admin
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"gojn/internal/nodeclient"
+	"gojn/internal/peers"
+	"gojn/internal/quorum"
+	"gojn/servlet"
+)
+
+// The site files at hand may be those of one nameservice, while its nodes also serve others. To stop a node stops those too.
+
+const (
+	// abandonedAfter is how long no edit must have come before an open segment is taken for what a killed NameNode has left.
+	abandonedAfter = time.Hour
+	// stragglerWait is how long the last nodes are waited for when a majority has answered. That has a node of each writer.
+	stragglerWait = 300 * time.Millisecond
+)
+
+// sighting is what one node says of a journal that the site files do not name.
+type sighting struct {
+	open   bool // it may have a writer's segment open
+	lately bool // it has got an edit within abandonedAfter
+}
+
+// FindJournals adds to Journals those that the nodes have and the site files do not name: if they are being written, or have the name
+// of a nameservice whose journal is not known, or are asked for. They stay there. It must not run beside other calls.
+func (c *Cluster) FindJournals(ctx context.Context) {
+	wanted := c.options.Journals
+	if len(wanted) > 0 && !slices.ContainsFunc(wanted, func(jid string) bool { return !hasJournal(c.Journals, jid) }) {
+		return
+	}
+	if inRoll := c.takeSightings(ctx); inRoll && Sleep(ctx, lookPause) == nil {
+		c.takeSightings(ctx)
+	}
+}
+
+func hasJournal(list []peers.Journal, jid string) bool {
+	return slices.ContainsFunc(list, func(j peers.Journal) bool { return j.ID == jid })
+}
+
+// takeSightings asks the nodes once. inRoll is whether a journal was left out that may only be between two segments.
+func (c *Cluster) takeSightings(ctx context.Context) (inRoll bool) {
+	nodes := map[peers.Journal][]peers.Peer{}
+	for _, j := range c.named {
+		nodes[j], _ = c.peers.All(ctx, j) // a look has the error
+	}
+	seen := c.sightings(ctx, nodes)
+	for _, jid := range slices.Sorted(maps.Keys(seen)) {
+		wanted := slices.Contains(c.options.Journals, jid)
+		if hasJournal(c.Journals, jid) || len(c.options.Journals) > 0 && !wanted {
+			continue
+		}
+		var open, lately bool
+		for _, s := range seen[jid] {
+			open, lately = open || s.open, lately || s.lately
+		}
+		nameservice := slices.Contains(c.Settings.SharedEdits.Nameservices, jid) &&
+			!slices.ContainsFunc(c.named, func(j peers.Journal) bool { return j.Nameservice == jid })
+		switch {
+		case wanted || nameservice || open && lately:
+			c.assume(jid, nameservice, slices.MaxFunc(c.named, func(a, b peers.Journal) int {
+				return reporting(nodes[a], seen[jid]) - reporting(nodes[b], seen[jid])
+			}))
+		case open:
+			c.note("journal %s is left out: the site files do not name it, and it has had no edit for an hour. If it is in use, "+
+				"name it with --journal", jid)
+		case lately:
+			inRoll = true
+		}
+	}
+	return inRoll
+}
+
+func reporting(nodes []peers.Peer, seen map[peers.Peer]sighting) (count int) {
+	for _, peer := range nodes {
+		if _, ok := seen[peer]; ok {
+			count++
+		}
+	}
+	return count
+}
+
+func (c *Cluster) assume(jid string, isNameservice bool, like peers.Journal) {
+	j := peers.Journal{ID: jid}
+	if isNameservice {
+		j.Nameservice = jid
+		c.peers.Assume(jid, like, nil)
+	} else {
+		c.peers.Assume(jid, like, func(ctx context.Context, peer peers.Peer) error { return c.mayAsk(ctx, peer, like, jid) })
+	}
+	c.Journals = append(c.Journals, j)
+	c.note("journal %s is taken to have the nodes of %s: dfs.namenode.shared.edits.dir.<nameservice> does not name it", jid, like.ID)
+}
+
+// note says a thing once.
+func (c *Cluster) note(format string, args ...any) {
+	if text := fmt.Sprintf(format, args...); c.options.Note != nil && !slices.Contains(c.noted, text) {
+		c.noted = append(c.noted, text)
+		c.options.Note(text)
+	}
+}
+
+// sightings asks each node once, by the ids of journals. Nodes that hang cost half of the timeout at most: the look comes after this.
+func (c *Cluster) sightings(ctx context.Context, nodes map[peers.Journal][]peers.Peer) map[string]map[peers.Peer]sighting {
+	ctx, cancel := context.WithTimeout(ctx, c.options.Timeout/2)
+	defer cancel()
+	type answer struct {
+		peer     peers.Peer
+		journals map[string]sighting
+		err      error
+	}
+	by := map[peers.Peer]peers.Journal{}
+	for _, j := range c.named {
+		for _, peer := range nodes[j] {
+			by[peer] = j
+		}
+	}
+	answers := make(chan answer, len(by))
+	for peer, j := range by {
+		go func() {
+			journals, err := c.journalsAt(ctx, peer, j)
+			answers <- answer{peer, journals, err}
+		}()
+	}
+	seen, heard := map[string]map[peers.Peer]sighting{}, map[peers.Peer]sighting{}
+	tooFew := func(j peers.Journal) bool { return reporting(nodes[j], heard) < quorum.Majority(len(nodes[j])) }
+	var enough *time.Timer
+	for range by {
+		a := <-answers
+		if a.err != nil {
+			continue
+		}
+		heard[a.peer] = sighting{}
+		for jid, s := range a.journals {
+			if seen[jid] == nil {
+				seen[jid] = map[peers.Peer]sighting{}
+			}
+			seen[jid][a.peer] = s
+		}
+		if enough == nil && !slices.ContainsFunc(c.named, tooFew) {
+			enough = time.AfterFunc(stragglerWait, cancel)
+		}
+	}
+	if enough != nil {
+		enough.Stop()
+	} else if errors.Is(ctx.Err(), context.DeadlineExceeded) {
+		c.note("too few nodes have said within %v which journals they have: one that the site files do not name may be left out",
+			c.options.Timeout/2)
+	}
+	return seen
+}
+
+// webOf returns the HTTP client of a node of the journal j, which the site files name.
+func (c *Cluster) webOf(ctx context.Context, peer peers.Peer, j peers.Journal) (nodeclient.Client, error) {
+	n := Node{Peer: peer}
+	if c.mayCall() {
+		state, _ := c.peers.JournalState(ctx, peer, j) // else the configured port is tried
+		n.URL = state.URL
+	}
+	return c.findHTTP(ctx, n)
+}
+
+// journalBean is of the bean that a node has for each journal that it has open.
+type journalBean struct {
+	BatchesWritten       int64
+	LastJournalTimestamp *int64 // not in 2.7
+}
+
+// journalsAt returns the formatted journals of a node that the site files do not name.
+func (c *Cluster) journalsAt(ctx context.Context, peer peers.Peer, named peers.Journal) (map[string]sighting, error) {
+	client, err := c.webOf(ctx, peer, named)
+	if err != nil {
+		return nil, err
+	}
+	var info struct{ JournalsStatus string }
+	if _, err := client.Bean(ctx, "JournalNodeInfo", &info); err != nil {
+		return nil, err
+	}
+	var journals map[string]struct{ Formatted string }
+	if err := json.Unmarshal([]byte(info.JournalsStatus), &journals); err != nil {
+		return nil, err
+	}
+	found := map[string]sighting{}
+	for jid, j := range journals {
+		if j.Formatted != "true" || hasJournal(c.named, jid) || hasJournal(c.Journals, jid) || strings.ContainsAny(jid, `/,:="*?`) {
+			continue
+		}
+		var bean journalBean
+		if _, err := client.Bean(ctx, "Journal-"+jid, &bean); err != nil {
+			return nil, err
+		}
+		var s sighting
+		if bean.BatchesWritten > 0 { // since its start, so it has the journal open
+			s.lately = bean.LastJournalTimestamp == nil || time.Since(time.UnixMilli(*bean.LastJournalTimestamp)) < abandonedAfter
+			s.open = c.mayBeOpen(ctx, client, peer, jid)
+		}
+		found[jid] = s
+	}
+	return found, ctx.Err()
+}
+
+// mayBeOpen is false if the node says that it has no writer's segment open.
+func (c *Cluster) mayBeOpen(ctx context.Context, client nodeclient.Client, peer peers.Peer, jid string) bool {
+	if health, _, err := client.Health(ctx); err == nil {
+		return slices.ContainsFunc(health.Journals, func(j servlet.JournalHealth) bool { return j.JournalID == jid && j.Writing })
+	}
+	if !c.mayCall() {
+		return true
+	}
+	r, err := c.peers.Report(ctx, peer, peers.Journal{ID: jid}, 0)
+	return err != nil || r.InProgress > 0
+}
+
+// mayAsk refuses a Java node that does not have the journal open. A call without the nameservice would open it in
+// dfs.journalnode.edits.dir, perhaps the wrong directory, and the NameNode would find it unformatted until the node is restarted.
+func (c *Cluster) mayAsk(ctx context.Context, peer peers.Peer, named peers.Journal, jid string) error {
+	client, err := c.webOf(ctx, peer, named)
+	if err != nil {
+		return err
+	}
+	if open, err := client.Bean(ctx, "Journal-"+jid, &journalBean{}); open || err != nil {
+		return err
+	}
+	if _, _, err := client.Health(ctx); err == nil { // gojn finds a journal in any of its directories
+		return nil
+	}
+	return errors.New("it has not opened the journal since its start, and is not asked without the nameservice")
+}

@@ -1,0 +1,74 @@
+package admin
+
+import (
+	"fmt"
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"gojn/internal/hadoopconf"
+	"gojn/internal/nodetest"
+	"gojn/internal/peers"
+)
+
+// TestFindJournals_Java: of a Java node's journals that the site files do not name, one that is written counts, and one that has had no
+// edit for long is named as left out. One that the node does not have open is never asked for by RPC. A node that hangs is not waited
+// for.
+func TestFindJournals_Java(t *testing.T) {
+	var asked atomic.Bool
+	java := func() (rpc, web string) {
+		l := nodetest.Listen(t)
+		go func() {
+			for c, err := l.Accept(); err == nil; c, err = l.Accept() {
+				for got, b := "", make([]byte, 4096); err == nil && !strings.Contains(got, "named") && !strings.Contains(got, "busy") &&
+					!strings.Contains(got, "left"); {
+					var n int
+					n, err = c.Read(b)
+					if got += string(b[:n]); strings.Contains(got, "shut") {
+						asked.Store(true)
+						break
+					}
+				}
+				_ = c.Close()
+			}
+		}()
+		_, port, _ := net.SplitHostPort(l.Addr().String())
+		beans := map[string]string{
+			"RpcActivityForPort" + port: `{}`,
+			"JournalNodeInfo": fmt.Sprintf(`{"JournalsStatus":%q}`,
+				`{"busy":{"Formatted":"true"},"left":{"Formatted":"true"},"shut":{"Formatted":"true"},"typo":{"Formatted":"false"}}`),
+			"Journal-busy": fmt.Sprintf(`{"BatchesWritten":1,"LastJournalTimestamp":%d}`, time.Now().UnixMilli()),
+			"Journal-left": `{"BatchesWritten":1,"LastJournalTimestamp":1}`,
+		}
+		s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			_, name, _ := strings.Cut(r.URL.Query().Get("qry"), "name=")
+			_, _ = fmt.Fprintf(w, `{"beans":[%s]}`, beans[name])
+		}))
+		t.Cleanup(s.Close)
+		return l.Addr().String(), s.URL
+	}
+	rpc1, web1 := java()
+	rpc2, web2 := java()
+	var notes []string
+	o := Options{Timeout: time.Hour, URLs: []string{web1, web2}, Unnamed: true, Note: func(text string) { notes = append(notes, text) },
+		Conf: hadoopconf.Options{Defines: []hadoopconf.KV{{Key: "dfs.namenode.shared.edits.dir",
+			Value: "qjournal://" + rpc1 + ";" + rpc2 + ";" + nodetest.Listen(t).Addr().String() + "/named"}}}}
+	c, err := Open(t.Context(), o)
+	nodetest.Must(t, err)
+	if got := fmt.Sprint(c.Journals); got != "[{named } {busy }]" || len(notes) != 2 || !strings.Contains(notes[1], "journal left is left out") {
+		t.Errorf("%s, %q", got, notes)
+	}
+
+	o.Journals = []string{"shut"}
+	c, err = Open(t.Context(), o)
+	nodetest.Must(t, err)
+	nodes, err := c.peers.All(t.Context(), peers.Journal{ID: "shut"})
+	nodetest.Must(t, err)
+	if n, err := c.ask(t.Context(), nodes[0], c.Journals[0]); err != nil || !strings.Contains(n.Error, "has not opened the journal") || asked.Load() {
+		t.Errorf("%+v, %v; asked: %t", n, err, asked.Load())
+	}
+}
