@@ -39,7 +39,11 @@ func parseArguments(c *cli.Context) (a arguments, err error) {
 		arg := args[0]
 		args = args[1:]
 		if c.Command.Args && !strings.HasPrefix(arg, "-") {
-			a.words = append(a.words, arg)
+			word, err := localPath(arg)
+			if err != nil {
+				return a, usageError(fmt.Sprintf("%s: %v", arg, err))
+			}
+			a.words = append(a.words, word)
 			continue
 		}
 		if rest, ok := skipJVMOption(arg, args); ok {
@@ -78,8 +82,12 @@ func parseArguments(c *cli.Context) (a arguments, err error) {
 		case name != "--config": // which has an error of its own below
 			return a, usageError(name + " needs a value")
 		}
-		if err := c.Set(flag.Names()[0], value); err != nil {
-			return a, usageError(fmt.Sprintf("%s: %v", arg, err))
+		plain, err := flagValue(flag, value)
+		if err == nil {
+			err = c.Set(flag.Names()[0], plain)
+		}
+		if err != nil {
+			return a, usageError(fmt.Sprintf("%s %s: %v", name, value, err))
 		}
 		hasConfig = hasConfig || name == "--config"
 	}
@@ -89,6 +97,11 @@ func parseArguments(c *cli.Context) (a arguments, err error) {
 	}
 	for _, w := range warnings {
 		a.warnings = append(a.warnings, w.String())
+	}
+	for i, file := range conf.Files {
+		if conf.Files[i], err = localPath(file); err != nil {
+			return a, usageError(fmt.Sprintf("-conf %s: %v", file, err))
+		}
 	}
 	a.conf = conf
 	a.conf.System = systemProperties(conf.Defines)

@@ -134,7 +134,7 @@ func TestUnknownArguments(t *testing.T) {
 		{"--confg DIR", `"--confg": did you mean "--config"?`},
 		{"--confg=DIR", `"--confg=DIR": did you mean "--config"?`},
 		{"-config DIR", `did you mean "--config"?`},
-		{"--config DIR health", `"health": it must come first, as in 'journalnode health'`},
+		{"run --config DIR health", `"health": it must come first, as in 'journalnode health'`},
 		{"run help", `"help": it must come first`},
 		{"run --version", `"--version": it must come first`},
 		{"--url http://127.0.0.1:1", `"--url": it is an option of 'journalnode health'`},

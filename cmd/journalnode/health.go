@@ -30,7 +30,7 @@ func healthCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "health",
 		Usage: "ask the running node whether all is well: exit code 0 or 1",
-		UsageText: `journalnode health [--in-quorum | --journals] [--config DIR] [-D key=value]... [-conf FILE]... [--url URL]... [--timeout DURATION]
+		UsageText: `journalnode health [--in-quorum | --journals] [--json] [--config DIR] [-D key=value]... [-conf FILE]... [--url URL]... [--timeout DURATION]
 
 Asks the running node for /health and prints one line. The exit code is 0 if all is well; it is 1 if not, if the node does not answer, and
 if an argument is wrong. For health checks of containers: no shell is needed.
@@ -47,7 +47,8 @@ ssl-client.xml says.`,
 			&cli.BoolFlag{Name: "journals",
 				Usage: "let only the journals decide the exit code, not the login or downloads: for checks that restart the node"},
 			&cli.StringSliceFlag{Name: "url", Usage: "ask the node at `URL`, for example http://jn1:8480"},
-			&cli.StringFlag{Name: "timeout", Value: "5s", Usage: "answer within `DURATION`, for example 500ms"}),
+			jsonFlag(),
+			&cli.DurationFlag{Name: "timeout", Value: 5 * time.Second, Usage: "answer within `DURATION`, for example 500ms"}),
 		Action: health,
 	}
 }
@@ -55,50 +56,63 @@ ssl-client.xml says.`,
 // exitUnhealthy is 1, not 255: container engines reserve other codes.
 const exitUnhealthy = 1
 
+// nodeHealth is the answer about one node; without URL, about a wrong argument.
+type nodeHealth struct {
+	URL  string `json:"url,omitempty"`
+	OK   bool   `json:"ok"`
+	Text string `json:"text"`
+}
+
 // health prints one line for each node.
 func health(c *cli.Context) error {
-	stdout := c.App.Writer
 	nodes, timeout, err := healthArguments(c)
 	ask := func(ctx context.Context, node nodeclient.Client) (string, error) {
 		return askHealth(ctx, node, c.Bool("journals"))
 	}
-	good, bad := "healthy: ", "unhealthy: "
 	if c.Bool("in-quorum") {
-		ask, good, bad = askInQuorum, "in quorum: ", "not in quorum: "
+		ask = askInQuorum
 	}
 	if err != nil {
-		fmt.Fprintln(stdout, printable(bad+err.Error()))
-		return cli.Exit("", exitUnhealthy)
+		return printHealth(c, []nodeHealth{{Text: err.Error()}})
 	}
 	log.SetOutput(io.Discard) // net/http logs there what a server sends without a request
-	lines, failed := make([]string, len(nodes)), make([]bool, len(nodes))
+	results := make([]nodeHealth, len(nodes))
 	var asking sync.WaitGroup
 	for i, node := range nodes {
 		asking.Go(func() {
 			ctx, cancel := context.WithTimeout(context.Background(), timeout)
 			defer cancel()
 			text, err := ask(ctx, node)
-			prefix := good
 			if err != nil {
-				prefix, text, failed[i] = bad, err.Error(), true
+				text = err.Error()
 			}
 			if errors.Is(err, context.DeadlineExceeded) {
 				text = fmt.Sprintf("%s: no answer within %v", node.URL, timeout)
 			}
-			if len(nodes) > 1 && !strings.Contains(text, node.URL) {
-				text = node.URL + ": " + text
-			}
-			lines[i] = printable(prefix + text)
+			results[i] = nodeHealth{URL: node.URL, OK: err == nil, Text: text}
 		})
 	}
 	asking.Wait()
-	for _, line := range lines {
-		fmt.Fprintln(stdout, line)
+	return printHealth(c, results)
+}
+
+// printHealth returns the exit code.
+func printHealth(c *cli.Context, results []nodeHealth) error {
+	prefix := map[bool]string{true: "healthy: ", false: "unhealthy: "}
+	if c.Bool("in-quorum") {
+		prefix = map[bool]string{true: "in quorum: ", false: "not in quorum: "}
 	}
-	for _, f := range failed {
-		if f {
-			return cli.Exit("", exitUnhealthy)
+	t, ok := &tool{Context: c}, !slices.ContainsFunc(results, func(r nodeHealth) bool { return !r.OK })
+	err := t.report(map[string]any{"ok": ok, "nodes": results}, func() {
+		for _, r := range results {
+			if len(results) > 1 && !strings.Contains(r.Text, r.URL) {
+				r.Text = r.URL + ": " + r.Text
+			}
+			t.linef("%s%s", prefix[r.OK], r.Text)
 		}
+	})
+	if err != nil || !ok {
+		return cli.Exit("", exitUnhealthy)
 	}
 	return nil
 }
@@ -108,8 +122,8 @@ func healthArguments(c *cli.Context) (nodes []nodeclient.Client, timeout time.Du
 	if err != nil {
 		return nil, 0, err
 	}
-	if timeout, err = time.ParseDuration(c.String("timeout")); err != nil || timeout <= 0 {
-		return nil, 0, fmt.Errorf("--timeout %s: not a duration above 0, such as 5s", c.String("timeout"))
+	if timeout = c.Duration("timeout"); timeout <= 0 {
+		return nil, 0, fmt.Errorf("--timeout %v: not a duration above 0, such as 5s", timeout)
 	}
 	nodes, err = healthNodes(c.StringSlice("url"), args.conf)
 	return nodes, timeout, err

@@ -296,7 +296,7 @@ func TestHealthCheckArguments(t *testing.T) {
 		{[]string{"-Ddfs.journalnode.http-address=a b"}, "Does not contain a valid host:port authority: a b"},
 		{[]string{"--url"}, "--url needs a value"},
 		{[]string{"--timeout"}, "--timeout needs a value"},
-		{[]string{"--timeout", "5"}, "--timeout 5: not a duration above 0"},
+		{[]string{"--timeout", "soon"}, "--timeout soon: not a duration, such as 30 (seconds)"},
 		{[]string{"--timeout=0s"}, "--timeout 0s: not a duration above 0"},
 		{[]string{"--timeout=-1s"}, "--timeout -1s: not a duration above 0"},
 		{[]string{"--url", ""}, "must be http://host:port"},

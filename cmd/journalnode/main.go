@@ -18,6 +18,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"gojn/internal/daemon"
+	"gojn/internal/hadoopconf"
 )
 
 const exitStartFailed = daemon.ExitStartFailed
@@ -84,9 +85,10 @@ const completionFlag = "--generate-bash-completion"
 // withCommand puts the command first, which is run if none is given: `journalnode --config DIR` starts the node, and so does
 // `journalnode journalnode`, as scripts have it from `hdfs journalnode`.
 func withCommand(app *cli.App, args []string) []string {
-	if len(args) > 0 && args[0] == "journalnode" {
+	if args = wordFirst(app, args, func(word string) bool { return word == "journalnode" }); len(args) > 0 && args[0] == "journalnode" {
 		args = args[1:]
 	}
+	args = wordFirst(app, args, func(word string) bool { return word != "help" && app.Command(word) != nil })
 	name := "run"
 	if len(args) > 0 {
 		switch first := args[0]; {
@@ -97,7 +99,7 @@ func withCommand(app *cli.App, args []string) []string {
 		case isHelp(first):
 			name, args = "help", args[1:]
 		case app.Command(first) != nil:
-			name, args = first, args[1:]
+			name, args = first, wordFirst(app, args[1:], func(word string) bool { return app.Command(first).Command(word) != nil })
 		}
 	}
 	switch {
@@ -109,6 +111,30 @@ func withCommand(app *cli.App, args []string) []string {
 		return []string{"help", name}
 	}
 	return append([]string{name}, args...)
+}
+
+// wordFirst moves the first argument that is neither a flag nor a flag's value to the front, if it is wanted there: Hadoop's scripts
+// have their options before the command.
+func wordFirst(app *cli.App, args []string, wanted func(string) bool) []string {
+	for rest := args; len(rest) > 0; {
+		at, arg := len(args)-len(rest), rest[0]
+		if rest = rest[1:]; !strings.HasPrefix(arg, "-") {
+			if wanted(arg) {
+				return slices.Concat([]string{arg}, args[:at], rest)
+			}
+			break
+		}
+		isGeneric, wantsValue := hadoopconf.GenericOption(arg)
+		if after, ok := skipJVMOption(arg, rest); ok {
+			rest = after
+		} else if isGeneric && wantsValue || slices.ContainsFunc(withSubcommands(app.Commands), func(c *cli.Command) bool {
+			flag := findFlag(c, arg)
+			return flag != nil && flag.TakesValue()
+		}) {
+			rest = rest[min(1, len(rest)):]
+		}
+	}
+	return args
 }
 
 func isHelp(arg string) bool { return arg == "--help" || arg == "-h" || arg == "-help" }

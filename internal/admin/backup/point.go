@@ -1,8 +1,10 @@
 package backup
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"regexp"
 	"strconv"
 	"strings"
 	"time"
@@ -17,16 +19,24 @@ type Point struct {
 	txid   storage.TxID
 }
 
+// timeWithZone matches RFC 3339 and what date, logs and Go print. Of the zones' names only those of UTC have one meaning.
+var timeWithZone = regexp.MustCompile(
+	`^(\d{4}-\d\d-\d\d)[T ](\d\d?:\d\d)(:\d\d(?:[.,]\d+)?)? ?(?:Z|UTC|GMT|([+-]\d\d):?(\d\d)?(?: [A-Z]+)?)$`)
+
 // ParsePoint reads a txid, a time, or "latest". A time needs its zone: a wrong guess would be off by hours.
 func ParsePoint(text string) (Point, error) {
-	if text == "latest" {
+	if strings.EqualFold(text, "latest") {
 		return Point{latest: true}, nil
 	}
 	if txid, err := strconv.ParseUint(text, 10, 63); err == nil {
 		return Point{txid: storage.TxID(txid)}, nil
 	}
-	for _, layout := range []string{time.RFC3339, "2006-01-02T15:04Z07:00"} {
-		if at, err := time.Parse(layout, strings.Replace(text, " ", "T", 1)); err == nil {
+	if m := timeWithZone.FindStringSubmatch(strings.ToUpper(strings.TrimSpace(text))); m != nil {
+		zone := "Z"
+		if m[4] != "" {
+			zone = m[4] + ":" + cmp.Or(m[5], "00")
+		}
+		if at, err := time.Parse(time.RFC3339, m[1]+"T"+m[2]+cmp.Or(m[3], ":00")+zone); err == nil {
 			return Point{time: &at}, nil
 		}
 	}

@@ -1,0 +1,97 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"net/url"
+	"regexp"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/urfave/cli/v2"
+)
+
+// Values as people type them, and as they paste them from site files. parseArguments applies this to all commands.
+
+// pathFlag matches the help of a flag whose value is a local path.
+var pathFlag = regexp.MustCompile("`(DIR|FILE|PATH)`")
+
+// flagValue returns a flag's value in the form that the library reads.
+func flagValue(f cli.DocGenerationFlag, text string) (string, error) {
+	switch f.(type) {
+	case *cli.DurationFlag:
+		d, err := parseDuration(text)
+		return d.String(), err
+	case *cli.IntFlag: // the library would read a leading zero as octal
+		n, err := strconv.Atoi(text)
+		if err != nil {
+			return "", errors.New("not a whole number")
+		}
+		return strconv.Itoa(n), nil
+	case *cli.BoolFlag:
+		if _, err := strconv.ParseBool(text); err != nil {
+			return "", errors.New("it needs no value, or true or false")
+		}
+	}
+	if pathFlag.MatchString(f.GetUsage()) {
+		return localPath(text)
+	}
+	return text, nil
+}
+
+var (
+	durationPart  = regexp.MustCompile(`^(\d+\.?\d*|\.\d+) ?([a-zµ]*) ?`)
+	durationUnits = map[time.Duration]string{
+		time.Nanosecond: "ns", time.Microsecond: "us µs", time.Millisecond: "ms msec", time.Second: "s sec secs second seconds",
+		time.Minute: "m min mins minute minutes", time.Hour: "h hr hour hours", 24 * time.Hour: "d day days", 7 * 24 * time.Hour: "w week weeks",
+	}
+	errDuration = errors.New("not a duration, such as 30 (seconds), 500ms, 5m, 1h30m or 1d")
+)
+
+// parseDuration reads Go's form, days and weeks, units as words, and a bare number of seconds.
+func parseDuration(text string) (time.Duration, error) {
+	if d, err := time.ParseDuration(text); err == nil {
+		return d, nil
+	}
+	rest, total := strings.ToLower(strings.TrimSpace(text)), 0.0
+	for first := true; first || rest != ""; first = false {
+		m := durationPart.FindStringSubmatch(rest)
+		if m == nil {
+			return 0, errDuration
+		}
+		var unit time.Duration
+		if rest = rest[len(m[0]):]; first && rest == "" && m[2] == "" {
+			unit = time.Second
+		}
+		for u, names := range durationUnits {
+			if strings.Contains(" "+names+" ", " "+m[2]+" ") {
+				unit = u
+			}
+		}
+		n, err := strconv.ParseFloat(m[1], 64)
+		if total += n * float64(unit); err != nil || unit == 0 || total >= 1<<63 {
+			return 0, errDuration
+		}
+	}
+	return time.Duration(total), nil
+}
+
+// localPath returns the path of a file: URI, and any other text as it is.
+func localPath(text string) (string, error) {
+	rest, ok := strings.CutPrefix(text, "file:/")
+	if !ok {
+		return text, nil
+	}
+	if after, hasHost := strings.CutPrefix(rest, "/"); hasHost {
+		host, path, _ := strings.Cut(after, "/")
+		if host != "" && host != "localhost" {
+			return "", fmt.Errorf("that names the host %s; a local path is file:///%s", host, after)
+		}
+		rest = path
+	}
+	if path, err := url.PathUnescape(rest); err == nil {
+		rest = path
+	}
+	return "/" + rest, nil
+}
