@@ -17,7 +17,9 @@ const (
 	// diskPatience is how long a disk may hold up an inspection: a fifth of what a NameNode waits for a write.
 	diskPatience = 4 * time.Second
 	// readPatience is the same behind a call that may have to read a long segment, or to handle all files.
-	readPatience = time.Minute
+	readPatience = 20 * time.Second
+	// downloadPatience is the same behind acceptRecovery, which waits for another node: as long as a NameNode waits for that call.
+	downloadPatience = 2 * time.Minute
 	// trialPause is how often a disk that has refused a call is tried.
 	trialPause = 5 * time.Second
 	// purgePatience is how long a journal may have more edits than NameNodes keep. They make a checkpoint each hour by default.
@@ -29,6 +31,7 @@ type inspection struct {
 	journal.Findings
 	began   time.Time     // of the one under way, or the last
 	running chan struct{} // closed at its end; nil if none is under way
+	queued  bool          // that one has had the disk's first answers, and waits for the journal
 	tried   time.Time     // when a trial has last failed
 }
 
@@ -43,7 +46,7 @@ func (n *Node) Inspect(j *journal.Journal, start func(task func())) (done <-chan
 		return s.inspection.running, s.inspection.began
 	}
 	running, began, problem := make(chan struct{}), w.clock.Now(), s.problem
-	s.inspection.running, s.inspection.began = running, began
+	s.inspection.running, s.inspection.began, s.inspection.queued = running, began, false
 	trial := journal.Trial{Allowed: began.Sub(s.inspection.tried) >= trialPause}
 	if problem != nil {
 		trial.Refused = problem.path
@@ -51,7 +54,11 @@ func (n *Node) Inspect(j *journal.Journal, start func(task func())) (done <-chan
 	w.mu.Unlock()
 	start(func() {
 		defer close(running)
-		found := j.Inspect(trial)
+		found := j.Inspect(trial, func() {
+			w.mu.Lock()
+			defer w.mu.Unlock()
+			s.inspection.queued = true
+		})
 		w.mu.Lock()
 		defer w.mu.Unlock()
 		s.inspection.Findings, s.inspection.running = found, nil
@@ -68,7 +75,7 @@ func (n *Node) Inspect(j *journal.Journal, start func(task func())) (done <-chan
 // addTo adds the findings to the health of a journal in which the call op runs, "" if none does.
 func (in *inspection) addTo(h *JournalHealth, s *journal.Snapshot, op string, now time.Time) {
 	h.Newest = in.Newest
-	if waits := now.Sub(in.began); in.running != nil && hangs(op, waits) {
+	if waits := now.Sub(in.began); in.running != nil && waits >= in.patience(op) {
 		h.DiskError = fmt.Errorf("the disk of %s hangs or is frozen: it has not answered for %s. Look at it (dmesg); a restart does not help",
 			s.Root, waits.Truncate(time.Second))
 	} else if in.Disk != nil {
@@ -81,15 +88,15 @@ func (in *inspection) addTo(h *JournalHealth, s *journal.Snapshot, op string, no
 	h.PurgeOverdue = !in.Surplus.IsZero() && now.Sub(in.Surplus) > purgePatience && now.Sub(h.LastPurge) > purgePatience
 }
 
-// hangs reports whether it is the disk's fault that an inspection has lasted so long while the call op runs.
-func hangs(op string, waits time.Duration) bool {
-	switch op {
-	case "", "journal", "heartbeat", "startLogSegment", "finalizeLogSegment":
-		return waits >= diskPatience
-	case "acceptRecovery": // it waits for another node, within a limit
-		return false
+// patience is how long the inspection may last, while the call op runs, before that is the disk's fault.
+func (in *inspection) patience(op string) time.Duration {
+	switch {
+	case !in.queued, slices.Contains([]string{"", "journal", "heartbeat", "startLogSegment", "finalizeLogSegment"}, op):
+		return diskPatience
+	case op == "acceptRecovery":
+		return downloadPatience
 	}
-	return waits >= readPatience
+	return readPatience
 }
 
 // damagedFile adds the remedy to the error of a small file in the journal at root, and says "empty" where Java's words do not.

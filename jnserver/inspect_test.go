@@ -1,6 +1,7 @@
 package jnserver_test
 
 import (
+	"slices"
 	"strings"
 	"sync/atomic"
 	"syscall"
@@ -39,22 +40,34 @@ func firstSegment(j *journal.Journal) error {
 
 // TestInspect_DiskHangs: a disk that is frozen, or holds up a writer's call, is named after four seconds and no longer once it answers.
 func TestInspect_DiskHangs(t *testing.T) {
-	for _, hangs := range []string{"remove", "syncdata"} {
+	newEpoch := func(j *journal.Journal) error { _, _, err := j.NewEpoch(jt.Info, 9, ""); return err }
+	for _, c := range []struct {
+		hangs string
+		call  func(*journal.Journal) error
+		after time.Duration
+	}{
+		{"remove", nil, 4 * time.Second}, {"syncdata", firstSegment, 4 * time.Second},
+		{"remove rename", newEpoch, 4 * time.Second}, {"rename", newEpoch, 20 * time.Second}, // it may read a long segment
+	} {
+		hangs := c.hangs
 		synctest.Test(t, func(t *testing.T) {
 			var frozen atomic.Bool
 			thawed := make(chan struct{})
 			n, j := inspected(t, vfs.Inject(vfs.NewMem(), func(op vfs.Op) error {
-				if frozen.Load() && op.Kind == hangs {
+				if frozen.Load() && slices.Contains(strings.Fields(hangs), op.Kind) {
 					<-thawed
 				}
 				return nil
 			}))
+			format := jt.FormatRequest() // so that it votes
+			format.Force = new(true)
+			jt.Must(t, j.Format(format))
 			frozen.Store(true)
-			if hangs == "syncdata" {
-				go func() { _ = firstSegment(j) }()
+			if c.call != nil {
+				go func() { _ = c.call(j) }()
 				synctest.Wait()
 			}
-			if err := healthAfter(n, j, 3*time.Second).DiskError; err != nil {
+			if err := healthAfter(n, j, c.after-time.Second).DiskError; err != nil {
 				t.Errorf("%s is slow: %v", hangs, err)
 			}
 			if err := healthAfter(n, j, time.Second).DiskError; err == nil || !strings.Contains(err.Error(), jt.EditsDir+"/ns1 hangs") {

@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"syscall"
 	"testing"
@@ -205,5 +206,75 @@ func TestPauses(t *testing.T) {
 			len(log.Matching("WARN", "paused_ms=25000")) != 1 || len(log.Matching("with its machine", "paused_ms=3600000")) != 1 {
 			t.Error(log.Text())
 		}
+	})
+}
+
+// TestTruth_NeverRed: inspections find nothing in the middle of writes, rolls, purges, failovers, upgrades and formats.
+func TestTruth_NeverRed(t *testing.T) {
+	n := startHere(t, vfs.NewMem(), nodetest.Loopback("/data"))
+	c := writeSegments(t, n)
+	ctx, cancel := context.WithCancel(t.Context())
+	var looking sync.WaitGroup
+	defer looking.Wait()
+	defer cancel()
+	looking.Go(func() {
+		for ctx.Err() == nil {
+			if j := n.journalHealth(); !j.OK() && j.DiskError == "" { // that one is a matter of time
+				t.Errorf("%q", j.Problems())
+				return
+			}
+		}
+	})
+	for tx := uint64(31); tx < 60; tx++ {
+		if tx%3 == 0 {
+			c.NewEpoch()
+			recovery, err := c.Prepare(tx)
+			c.Must(err)
+			c.Must(c.Accept(recovery.GetSegmentState(), n.webURL))
+		}
+		c.Must(c.Finalize(tx, tx))
+		if tx%7 == 0 {
+			c.Must(c.UpgradeAndRollBack())
+		}
+		c.Must(c.StartSegment(tx + 1))
+		c.Must(c.Journal(tx+1, tx+1, 1, 10))
+		c.Must(c.Purge(tx - 2))
+	}
+	c.Must(c.Call("format", &pb.FormatRequestProto{Jid: c.ID(), NsInfo: nodetest.Namespace(), Force: proto.Bool(true)}, &pb.FormatResponseProto{}))
+}
+
+// TestTruth_AllEditsRemoved: a node whose segments were all removed under it is degraded, and whole again after a roll.
+func TestTruth_AllEditsRemoved(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it waits for the syncer")
+	}
+	q := newTrio(t)
+	for _, c := range q.names {
+		c.Must(c.Format())
+	}
+	q.writer()
+	q.segment(1)
+	roll := func(tx uint64) {
+		for _, c := range q.names {
+			_ = c.Finalize(tx, tx) // a NameNode goes on with a majority
+		}
+		q.segment(tx + 1)
+	}
+	roll(1)
+	n := q.nodes[0]
+	files, _ := filepath.Glob(n.current() + "/edits_*")
+	for _, name := range files {
+		nodetest.Must(t, os.Remove(name))
+	}
+	n.awaitProblem(t, storage.InProgressName(2))
+	if yes, reason := saysInQuorum(t, n.webURL); yes {
+		t.Error(reason)
+	}
+	roll(2)
+	q.names[0].Must(q.names[0].JournalCommitted(3, 4, 1, 10))
+	n.awaitProblem(t)
+	nodetest.Poll(t, "both segments are back", func() bool {
+		files, _ := filepath.Glob(n.current() + "/edits_0*")
+		return len(files) == 2
 	})
 }

@@ -30,14 +30,16 @@ type Trial struct {
 }
 
 // Inspect looks for what would fail the next write, roll or recovery, and brings Snapshot.Space up to date. It changes no edits and
-// refuses no call. It waits for a disk that hangs, and for the call under way; one may run at a time.
-func (j *Journal) Inspect(trial Trial) (f Findings) {
+// refuses no call. It waits for a disk that hangs, and for the call under way; one may run at a time. It calls answered between
+// the two.
+func (j *Journal) Inspect(trial Trial, answered func()) (f Findings) {
 	f.Disk = j.dir.Probe()
 	free, freeErr := j.dir.Statfs()
 	asOf := j.env.Clock.Now()
 	if seg, ok := firstSurplus(j.Snapshot().Segments); ok {
 		f.Surplus, _ = j.dir.Modified(seg) // it may have been purged just now
 	}
+	answered()
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	if j.closed.Load() {
