@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strconv"
 	"strings"
@@ -25,14 +26,9 @@ func promisedTooMuch(t *testing.T, ctx context.Context, site *hadoop.Site) {
 	p.startByHand()
 	p.startLoad(gentle, p.Addresses()...)
 	j := p.Journals[2]
-	file := filepath.Join(j.Current(hadoop.JournalID), "last-promised-epoch")
 	for round, more := range []int{1000, 1, 1000, 2} {
 		p.moreDone(20)
-		check(t, j.Stop())
-		promised := must(strconv.Atoi(strings.TrimSpace(string(must(os.ReadFile(file))(t)))))(t) + more
-		check(t, os.WriteFile(file, fmt.Appendln(nil, promised), 0o644))
-		check(t, j.Start(ctx))
-		p.roll()
+		p.promiseMore(j, more)
 		p.awaitQuorum(j, false, "No roll ends that, one election does")
 
 		active, standby := p.roles()
@@ -48,6 +44,57 @@ func promisedTooMuch(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		}
 		p.awaitQuorum(j, true, "is open here")
 	}
+	p.stopLoad()
+	p.checkNothingLost()
+}
+
+func (p *pair) promiseMore(j *hadoop.JournalNode, more int) {
+	p.t.Helper()
+	file := filepath.Join(j.Current(hadoop.JournalID), "last-promised-epoch")
+	check(p.t, j.Stop())
+	promised := must(strconv.Atoi(strings.TrimSpace(string(must(os.ReadFile(file))(p.t)))))(p.t)
+	check(p.t, os.WriteFile(file, fmt.Appendln(nil, promised+more), 0o644))
+	check(p.t, j.Start(p.ctx))
+	p.roll()
+}
+
+// TestHA_PromisedTooMuchAmongJava: if both others are Java's, the steps that the node names bring it back. Meanwhile status learns of
+// the journal from those two, with site files that name another one.
+func TestHA_PromisedTooMuchAmongJava(t *testing.T) { onReleases(t, promisedAmongJava, releases(t)...) }
+
+func promisedAmongJava(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	if control() {
+		t.Skip("Java's JournalNode has no /in-quorum")
+	}
+	p := newPair(t, ctx, site, hadoop.ClusterOptions{Journals: []hadoop.Kind{hadoop.Java, hadoop.Java, hadoop.Ours}})
+	p.introduce(nil)
+	p.startByHand()
+	p.startLoad(gentle, p.Addresses()...)
+	p.moreDone(20)
+	j, spared := p.Journals[2], p.Journals[0]
+	p.promiseMore(j, 1000)
+	p.awaitQuorum(j, false, "stop other nodes until 2 are left with this one")
+	p.stopLoad()
+
+	args := []string{"status", "--timeout", "1m", "-Ddfs.namenode.shared.edits.dir=qjournal://" + spared.RPC + ";" + p.Journals[1].RPC + "/other",
+		"--url", "http://" + spared.HTTP, "--url", "http://" + p.Journals[1].HTTP}
+	if out, _ := exec.CommandContext(ctx, journalnode(t), args...).CombinedOutput(); !strings.Contains(string(out), hadoop.JournalID+": 2 of 2 nodes") {
+		t.Errorf("%s", out)
+	}
+
+	for _, n := range p.NameNodes {
+		check(t, n.Stop())
+	}
+	check(t, spared.Stop())
+	for _, n := range p.NameNodes {
+		check(t, n.Start(ctx))
+	}
+	must(p.HAAdmin(ctx, "-transitionToActive", p.NameNodes[0].ID))(t)
+	p.awaitQuorum(j, true, "is open here")
+	check(t, spared.Start(ctx))
+	p.roll()
+	p.startLoad(gentle, p.Addresses()...)
+	p.moreDone(20)
 	p.stopLoad()
 	p.checkNothingLost()
 }
