@@ -8,7 +8,6 @@ import (
 	"slices"
 
 	"gojn/storage/smallfile"
-	"gojn/storage/vfs"
 )
 
 // How a format and its undo put another journal in the place of the one that is here. Each step is durable before the next:
@@ -169,8 +168,9 @@ func (d *Dir) undoFormat(u Undo, by Origin) (err error) {
 	}
 	u.Promised = max(u.Promised, incoming.Promised, here.Promised)
 	if u.Wiped = u.Wiped || !incoming.Votes; u.Wiped {
-		err = countAsWiped(d.fs, from, u.Promised)
-	} else {
+		err = (&Mender{d: &Dir{o: Options{Root: from}, fs: d.fs}, now: d.o.Now()}).Wipe(false, 0)
+	}
+	if err == nil {
 		_, err = smallfile.Replace(d.fs, from+"/"+currentName+"/"+promisedName, smallfile.FormatLong(int64(u.Promised)))
 	}
 	if err == nil {
@@ -184,17 +184,4 @@ func (d *Dir) undoFormat(u Undo, by Origin) (err error) {
 		return err
 	}
 	return d.exchange(k)
-}
-
-// countAsWiped takes the vote from the journal in root, and the writer's epoch, which would give it back. That is not removed:
-// beside previous/ a start would take the one there.
-func countAsWiped(fsys vfs.FS, root string, promised Epoch) error {
-	if _, err := smallfile.Replace(fsys, root+"/"+voteName, []byte(voteWithheld+"\n")); err != nil {
-		return err
-	}
-	if _, err := smallfile.Replace(fsys, root+"/"+currentName+"/"+writerName, smallfile.FormatLong(0)); err != nil {
-		return err
-	}
-	_, err := smallfile.Replace(fsys, root+"/"+currentName+"/"+promisedName, smallfile.FormatLong(int64(promised)))
-	return err
 }

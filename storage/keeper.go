@@ -2,7 +2,6 @@ package storage
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"io/fs"
 	"slices"
@@ -97,11 +96,11 @@ func (d *Dir) FreeKept() bool {
 func (d *Dir) spare() bool { return d.FreeKept() || d.o.FreeKept != nil && d.o.FreeKept() }
 
 // TidyKept deletes the copies that are too old or too many, and, if edits are being written to this disk, those whose space will
-// soon be needed. It returns all that were given up since the last call. It takes as long as the disk does, and may be called from
-// any goroutine.
-func (d *Dir) TidyKept(ctx context.Context, written bool) (dropped []Dropped, err error) {
+// soon be needed. It returns all that were given up since the last call. It takes as long as the disk does, unless goOn ends
+// it, and may be called from any goroutine.
+func (d *Dir) TidyKept(written bool, goOn func() bool) (dropped []Dropped, err error) {
 	k := &d.keeper
-	for more := k.any.Load(); more && err == nil && ctx.Err() == nil; {
+	for more := k.any.Load(); more && err == nil && goOn(); {
 		k.mu.Lock()
 		if len(k.doomed) > 0 {
 			if _, err = k.removeOne(); err == nil && len(k.doomed) == 0 {

@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"syscall"
 	"time"
 
 	"gojn/storage/smallfile"
@@ -120,7 +119,7 @@ func Summarize(fsys vfs.FS, root string) (s Summary, _ error) {
 		s.First, s.Last = segs[0].First, max(newest.First, newest.Last)
 	}
 	for _, err := range []error{infoErr, promisedErr, writerErr, voteErr, listErr} {
-		if errno, ok := errors.AsType[syscall.Errno](err); ok && errno != syscall.ENOENT {
+		if _, ofDisk := errors.AsType[*fs.PathError](err); ofDisk && !errors.Is(err, fs.ErrNotExist) {
 			return s, err
 		}
 	}

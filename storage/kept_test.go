@@ -204,7 +204,7 @@ func TestTidyKept(t *testing.T) {
 	begin := func() { mem, d = withCopy(t, 2, func(o *storage.Options) { o.Now = func() time.Time { return now } }) }
 	want := func(written bool, text string) {
 		t.Helper()
-		dropped, err := d.TidyKept(t.Context(), written)
+		dropped, err := d.TidyKept(written, func() bool { return true })
 		must(t, err)
 		if got := fmt.Sprint(dropped); got != text {
 			t.Errorf("dropped %s, want %s", got, text)

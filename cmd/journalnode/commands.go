@@ -15,6 +15,7 @@ func commands() []*cli.Command {
 		fsckCommand(),
 		backupCommand(),
 		restoreCommand(),
+		undoFormatCommand(),
 		benchCommand(),
 		editsCommand(),
 		allowVoteCommand(),

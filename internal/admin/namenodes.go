@@ -43,6 +43,8 @@ type NameNode struct {
 	// IP is the address that took or refused the connection to Address.
 	IP    netip.Addr    `json:"ip,omitzero"`
 	State NameNodeState `json:"state"`
+	// Listens: its RPC port has taken a connection.
+	Listens bool `json:"-"`
 
 	// These are zero unless it is active, standby or observer. Even then they can be, and Error says why.
 	SafeMode       bool         `json:"safeMode"`
@@ -93,6 +95,7 @@ func (c *Cluster) askNameNode(ctx context.Context, n *NameNode) {
 		err = fmt.Errorf("its state is %.40q", state)
 	}
 	wg.Wait()
+	n.Listens = rpcErr == nil
 	switch {
 	case err == nil:
 		return

@@ -82,7 +82,7 @@ func (j *Journal) FreeKept() bool { return j.dir.FreeKept() }
 
 // TidyKept is storage.Dir.TidyKept. It does not take the journal's lock.
 func (j *Journal) TidyKept(ctx context.Context, written bool) ([]storage.Dropped, error) {
-	return j.dir.TidyKept(ctx, written)
+	return j.dir.TidyKept(written, func() bool { return ctx.Err() == nil })
 }
 
 // besideNamesake reports whether other nodes may still have another journal of the same namespace: a format that had reused the

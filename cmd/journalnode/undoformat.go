@@ -1,0 +1,102 @@
+package main
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"gojn/internal/admin/undo"
+	"gojn/storage"
+)
+
+func undoFormatCommand() *cli.Command {
+	return &cli.Command{
+		Name:  "undo-format",
+		Usage: "bring back the journal that a format has replaced",
+		UsageText: `journalnode undo-format [--dry-run] [--accept-loss] [--copy ID] [--journal NAME]... [--json] [--config DIR]
+
+A format keeps what it replaces for a week, or until the space is needed. To bring that back, stop all NameNodes. Then, on one node after
+the other: stop the node, run this command on its machine as the node's user, and start the node. The command says which nodes are left,
+and what the NameNodes need.
+
+It refuses unless a majority of the nodes has the journal or a copy. It keeps what it replaces, and lowers no promise. A node without a
+copy counts as wiped afterwards. The exit code is 0 if this node is done, 1 after a refusal, and 2 after an error.`,
+		Flags: clusterFlags(&cli.BoolFlag{Name: "dry-run", Usage: "print what would be done; the node may run"},
+			&cli.BoolFlag{Name: "accept-loss", Usage: "also if edits were written after the format: THOSE ARE TAKEN OUT OF THE JOURNAL"},
+			&cli.StringFlag{Name: "copy", Usage: "after several formats: bring back `ID`, not the journal with the most edits"}),
+		Action: toolAction(0, undoFormat),
+	}
+}
+
+func undoFormat(t *tool) error {
+	cluster, err := t.cluster()
+	if err != nil {
+		return err
+	}
+	if (t.IsSet("copy") || t.Bool("accept-loss")) && len(cluster.Journals) > 1 { // another one may have been formatted on purpose
+		return errors.New("there are several journals: --copy and --accept-loss need one, named with --journal")
+	}
+	o := undo.Options{DryRun: t.Bool("dry-run"), AcceptLoss: t.Bool("accept-loss"), Copy: t.String("copy"),
+		Named: t.IsSet("journal"), By: storage.Origin{User: currentUser()}}
+	results, err := undo.Run(t.ctx, cluster, o)
+	if len(results) == 0 {
+		return err
+	}
+	ok := err == nil && !slices.ContainsFunc(results, func(r undo.Result) bool { return r.Refused != "" }) &&
+		slices.ContainsFunc(results, func(r undo.Result) bool { return r.Replaced != nil })
+	return cmp.Or(t.report(map[string]any{"ok": ok, "dryRun": o.DryRun, "journals": results}, func() {
+		for _, r := range results {
+			printUndo(t, r, o.DryRun)
+		}
+	}), err, answer(ok))
+}
+
+func printUndo(t *tool, r undo.Result, dryRun bool) {
+	line := func(format string, args ...any) { t.linef("%s: %s", r.Journal, fmt.Sprintf(format, args...)) }
+	if r.Replaced != nil {
+		line("to bring back: %s", replacedJournal(*r.Replaced))
+	}
+	for _, other := range r.Others {
+		line("or with --copy %s: %s", other.Copy, replacedJournal(other))
+	}
+	for _, n := range r.Nodes {
+		if n.Error != "" {
+			n.Error = ": " + n.Error
+		}
+		line("%s %s%s", n.Address, n.Part, n.Error)
+	}
+	for _, note := range r.Notes {
+		line("note: %s", note)
+	}
+	vote := ""
+	if r.Undo != nil && r.Undo.Wiped {
+		vote = ", without a vote until a NameNode has started a segment here"
+	}
+	switch {
+	case r.Refused != "":
+		line("refused: %s", r.Refused)
+	case r.Replaced == nil:
+		line("no node that answers has a copy of a journal that a format has replaced")
+	case r.Undo == nil:
+		line("nothing to do on %s", r.Node)
+	case dryRun:
+		line("would undo the format in %s%s", r.Dir, vote)
+	default:
+		line("the format is undone in %s%s; what was there is kept in %s", r.Dir, vote, r.Kept)
+	}
+	for _, step := range r.Next {
+		line("next: %s", step)
+	}
+}
+
+func replacedJournal(r undo.Replaced) string {
+	text := fmt.Sprintf("namespace %d of cluster %s, up to txid %d", r.Of.NamespaceID, r.Of.ClusterID, r.Of.Last)
+	if r.At.IsZero() {
+		return text
+	}
+	return fmt.Sprintf("%s; formatted by %s from %s at %s", text, r.User, r.Client, r.At.UTC().Format(time.DateTime+" MST"))
+}

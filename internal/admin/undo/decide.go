@@ -1,0 +1,159 @@
+package undo
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"gojn/internal/admin"
+	"gojn/internal/quorum"
+)
+
+const (
+	stopNode  = "systemctl stop hadoop-hdfs-journalnode"
+	startNode = "systemctl start hadoop-hdfs-journalnode"
+)
+
+// decide fills in the Result.
+func (u *undoing) decide(ctx context.Context) {
+	for _, r := range quorum.AllReplaced(u.keepers) {
+		if u.Replaced == nil && (u.Copy == "" || u.Copy == r.ID()) {
+			u.Replaced = &Replaced{r.ID(), r}
+		} else {
+			u.Others = append(u.Others, Replaced{r.ID(), r})
+		}
+	}
+	if u.Replaced == nil {
+		for _, n := range u.Nodes {
+			if n.Error != "" {
+				u.Notes = append(u.Notes, fmt.Sprintf("%s %s: %s", n.Address, quorum.IsSilent, n.Error))
+			}
+		}
+		if u.Nodes = nil; u.Copy != "" {
+			u.Refused = "no node that answers has the copy " + u.Copy
+		}
+		return
+	}
+	u.plan = quorum.PlanUndo(u.keepers, u.Replaced.Replaced)
+	for i, part := range u.plan.Parts {
+		u.Nodes[i].Part = part
+	}
+	if u.plan.Parts[u.self].Done() {
+		u.Next = u.next()
+		return
+	}
+	if u.Refused = u.refusal(ctx); u.Refused == "" {
+		u.Undo = new(u.plan.For(u.self))
+		u.Next = u.next()
+	}
+}
+
+// refusal names what cannot be changed before what can.
+func (u *undoing) refusal(ctx context.Context) string {
+	if u.plan.Possible != quorum.Yes {
+		return u.noMajority()
+	}
+	if running := u.runningNameNodes(ctx); len(running) > 0 {
+		return "stop all NameNodes first (hdfs --daemon stop namenode): " + strings.Join(running, ", ")
+	}
+	switch {
+	case u.plan.GivesUp && !u.AcceptLoss:
+		return fmt.Sprintf("edits were written after the format, on %s. With --accept-loss they are taken out of the journal and kept in "+
+			"a copy: what clients have done since the format is then gone from HDFS", u.those(quorum.WroteSince))
+	case !u.plan.Back && !u.plan.Votes(u.self):
+		parts := []quorum.Part{quorum.HasCopy}
+		if u.plan.GivesUp {
+			parts = append(parts, quorum.WroteSince)
+		}
+		return "this node will count as wiped, so it comes last: first run the command on " + u.those(parts...)
+	case u.running && !u.DryRun:
+		return "this node runs: stop it (" + stopNode + "), and run the command again"
+	}
+	return ""
+}
+
+func (u *undoing) noMajority() string {
+	text := fmt.Sprintf("acknowledged edits could be lost: %d of the %d nodes must have the journal, or a copy of it from when they could vote",
+		quorum.Majority(len(u.Nodes)), len(u.Nodes))
+	switch {
+	case u.plan.Possible == quorum.Unknown:
+		return text + ". Start " + u.those(quorum.IsSilent) + ", and run the command again"
+	case slices.Contains(u.plan.Parts, quorum.WroteOn):
+		text += ". The NameNode that was active has written on after the format, so only its own directory has all edits"
+	}
+	return text + ". Stop the NameNode that was active last, and fill the journal from its directory: hdfs namenode -initializeSharedEdits -force"
+}
+
+// runningNameNodes are those that must be stopped. None must if a majority has the journal: this node then comes back as after any
+// long stop.
+func (u *undoing) runningNameNodes(ctx context.Context) (running []string) {
+	if u.plan.Back {
+		return nil
+	}
+	all := u.cluster.AskNameNodes(ctx, u.journal)
+	if len(all) == 0 {
+		u.Notes = append(u.Notes, "the site files name no NameNodes, so it is not known that they are stopped")
+	}
+	for _, n := range all {
+		switch {
+		case n.State == admin.NameNodeDown:
+		case n.State != admin.NameNodeUnknown:
+			running = append(running, fmt.Sprintf("%s is %s", n.Name(), n.State))
+		case n.Listens:
+			running = append(running, n.Name()+" has its RPC port open")
+		default:
+			u.Notes = append(u.Notes, fmt.Sprintf("it is not known that NameNode %s is stopped: %s", n.Name(), n.Error))
+		}
+	}
+	return running
+}
+
+// those names the nodes that have one of the parts.
+func (u *undoing) those(parts ...quorum.Part) string {
+	var names []string
+	for _, n := range u.Nodes {
+		if slices.Contains(parts, n.Part) {
+			names = append(names, n.Address)
+		}
+	}
+	return strings.Join(names, ", ")
+}
+
+// next is what is left after this node, in order.
+func (u *undoing) next() (steps []string) {
+	if u.Undo != nil && !u.DryRun {
+		steps = append(steps, "start this node ("+startNode+")")
+		if u.Undo.Wiped {
+			steps[0] += "; if it is Java's, only after a NameNode has become active"
+		}
+	}
+	command := "journalnode undo-format"
+	if len(u.cluster.Journals) > 1 || u.Named {
+		command += " --journal " + u.Journal
+	}
+	if u.Copy != "" {
+		command += " --copy " + u.Copy
+	}
+	if u.plan.GivesUp {
+		command += " --accept-loss"
+	}
+	var last []string
+	for i, n := range u.Nodes {
+		step := fmt.Sprintf("on %s: stop the node, run '%s', start the node", n.Address, command)
+		switch {
+		case i == u.self || n.Part.Done():
+		case u.plan.Votes(i):
+			steps = append(steps, step)
+		case n.java:
+			last = append(last, fmt.Sprintf("on %s: stop Java's node, run '%s', and start the node only after a NameNode has become active: "+
+				"it would vote without the edits", n.Address, command))
+		case n.Part == quorum.IsSilent:
+			last = append(last, fmt.Sprintf("on %s, unless it is done: run '%s' before the node is started again", n.Address, command))
+		default:
+			last = append(last, step)
+		}
+	}
+	return append(append(steps, last...), "then start a NameNode whose own directory was not formatted, and let it become active; on one that "+
+		"was formatted, or has run with the new journal, run 'hdfs namenode -bootstrapStandby -force' before it starts")
+}

@@ -1,0 +1,103 @@
+package quorum
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"gojn/storage"
+)
+
+// keeperOf makes a node of the journals that it has had, the oldest first, each of which a format has replaced by the next one. "-" is a
+// silent node.
+//
+//	old     namespace 1: txids up to 100 from the writer of epoch 7; lag has missed that writer, mute had no vote
+//	new     namespace 2, empty; used has got edits from txid 1 on, on has got those from 101 on from epoch 7
+//	init    namespace 1 again, with edits that a NameNode has copied; blank is that without any
+//	undone  old, brought back by an undo; undone= if its namespace was reused; wiped is the same without a vote
+func keeperOf(text string) Keeper {
+	one, two := storage.Namespace{NamespaceID: 1}, storage.Namespace{NamespaceID: 2}
+	journals := map[string]storage.Summary{
+		"old":    {Namespace: one, Votes: true, Promised: 7, Writer: 7, First: 1, Last: 100},
+		"lag":    {Namespace: one, Votes: true, Promised: 6, Writer: 6, First: 1, Last: 50},
+		"mute":   {Namespace: one, Promised: 7, First: 1, Last: 50},
+		"new":    {Namespace: two, Votes: true},
+		"used":   {Namespace: two, Votes: true, Promised: 9, Writer: 9, First: 1, Last: 5},
+		"on":     {Namespace: two, Votes: true, Promised: 7, Writer: 7, First: 101, Last: 105},
+		"init":   {Namespace: one, Votes: true, Promised: 1, Writer: 1, First: 40, Last: 90},
+		"blank":  {Namespace: one, Votes: true},
+		"undone": {Namespace: one, Votes: true, Promised: 8, Writer: 7, First: 1, Last: 100},
+		"wiped":  {Namespace: one, Promised: 8},
+	}
+	n := Keeper{Silent: text == "-"}
+	for i, word := range strings.Fields(text) {
+		word, reused := strings.CutSuffix(word, "=")
+		k := storage.Kept{Name: fmt.Sprint("copy", i), At: time.Unix(int64(i), 0), Holds: n.Now, For: journals[word].Namespace}
+		if word == "undone" || word == "wiped" {
+			k.Undo = &storage.Undo{Of: journals["old"], Reused: reused, Wiped: word == "wiped", Promised: 8}
+		}
+		if n.Now = journals[word]; i > 0 {
+			n.Kept = append(n.Kept, k)
+		}
+	}
+	return n
+}
+
+// TestPlanUndo: a format is undone only if a majority gets back all that it has acknowledged. All other nodes count as wiped, and no
+// promise falls.
+func TestPlanUndo(t *testing.T) {
+	for nodes, want := range map[string]string{ // the copy's id, the verdict, who votes, and what the first node does
+		"old new, old new, old new":             "1 yes +++ copy1 8",
+		"old new":                               "1 yes + copy1 8",
+		"old new, old new, -":                   "1 yes ++- copy1 8",
+		"old new, lag new, new":                 "1 yes ++- copy1 8",
+		"old new, -, new":                       "1 not known yet +-- copy1 8",
+		"old new, new, new":                     "1 no +-- copy1 8",
+		"old new, mute new, new":                "1 no +-- copy1 8",
+		"mute new, old new, old new":            "1 yes -++ copy1 8",
+		"old new, old new, new, new, new":       "1 no ++--- copy1 8",
+		"old new, old, new":                     "1 yes ++- copy1 8",
+		"old new, blank, new":                   "1 no +-- copy1 8",
+		"old new, mute, -":                      "1 not known yet +-- copy1 8",
+		"old new, old, old":                     "1 yes back +++ copy1 7",
+		"old new, new undone, new":              "1 yes ++- copy1 8",
+		"new, new undone, new undone":           "1 yes back -++  8",
+		"new, new undone, new wiped":            "1 no -+-  8",
+		"old used, old used, old used":          "1 yes gives up +++ copy1 10",
+		"old used, old new, old new":            "1 yes -++ copy1 10",
+		"old used new, old used new, -":         "1 yes gives up ++- copy1 10",
+		"old on, old, old":                      "1 yes back -++ copy1 7",
+		"old on, old new, old":                  "1 yes -++ copy1 8",
+		"old on, old on, old":                   "1 no --+ copy1 8",
+		"old on, old on, old on":                "1 no --- copy1 8",
+		"old blank, old blank, blank":           "1.7 yes ++- copy1 8",
+		"old init, old init, init":              "1.7 yes gives up ++- copy1 8",
+		"old init, init, init":                  "1.7 no --- copy1 8",
+		"old blank, old, old":                   "1.7 no +-- copy1 8",
+		"old blank, lag blank, blank":           "1.7 no +-- copy1 8",
+		"old init init, init init, -":           "1.7 not known yet --- copy1 8",
+		"old init init, old init, -":            "1.7 yes gives up ++- copy1 8",
+		"old new init, old new, init":           "1.7 yes gives up ++- copy1 8",
+		"old new, lag new init, init":           "1 no +-- copy1 8",
+		"old init, init undone=, init":          "1.7 yes gives up ++- copy1 8",
+		"init, init undone=, init undone=":      "1.7 yes back -++  8",
+		"old old new, old old new, -":           "1 yes ++- copy2 8",
+		"lag old new, lag old new, -":           "1 yes ++- copy2 8",
+		"new undone new, new undone new, blank": "1 yes ++- copy2 8",
+	} {
+		var keepers []Keeper
+		for text := range strings.SplitSeq(nodes, ", ") {
+			keepers = append(keepers, keeperOf(text))
+		}
+		r := AllReplaced(keepers)[0]
+		p := PlanUndo(keepers, r)
+		got := fmt.Sprint(r.ID(), " ", p.Possible, map[bool]string{true: " back"}[p.Back], map[bool]string{true: " gives up"}[p.GivesUp], " ")
+		for i := range keepers {
+			got += map[bool]string{true: "+", false: "-"}[p.Votes(i)]
+		}
+		if u := p.For(0); fmt.Sprint(got, " ", u.From, " ", u.Promised) != want || u.Wiped == p.Votes(0) {
+			t.Errorf("%s: %s %+v, want %s; %q", nodes, got, u, want, p.Parts)
+		}
+	}
+}
