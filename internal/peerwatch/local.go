@@ -63,8 +63,10 @@ func (l local) state() state {
 func (l local) node() quorum.Node {
 	h, s := l.health, l.snapshot
 	n := quorum.Node{Promised: s.Promised, Writer: s.Writer, Writing: quorum.Is(l.receives), Last: max(s.Highest, h.Participation.First-1)}
-	if err := cmp.Or(h.OpenError, h.WriterError, h.VoteError); err != nil {
+	if err := cmp.Or(h.DiskError, h.OpenError, h.WriterError, h.VoteError); err != nil {
 		n.Unfit = err.Error()
+	} else if h.Space.Full() {
+		n.Unfit = h.Space.Problem.Error()
 	}
 	return n
 }

@@ -337,3 +337,12 @@ func TestProgress(t *testing.T) {
 		t.Error(got)
 	}
 }
+
+// TestDiskError: a node whose disk takes no write is not ready for a writer.
+func TestDiskError(t *testing.T) {
+	l := local{health: jnserver.JournalHealth{DiskError: errors.New("the disk hangs")}, snapshot: &journal.Snapshot{}}
+	f := findings{at: time.Now(), writer: quorum.Writer{None: true}}
+	if yes, reason := f.inQuorum(l); yes || reason != "the disk hangs" {
+		t.Error(yes, reason)
+	}
+}
