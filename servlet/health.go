@@ -123,7 +123,7 @@ type Space struct {
 	FreeBytes    uint64    `json:"freeBytes"` // for this process
 	TotalBytes   uint64    `json:"totalBytes"`
 	FreeInodes   uint64    `json:"freeInodes"`
-	TotalInodes  uint64    `json:"totalInodes"` // 0 where the file system counts none
+	TotalInodes  uint64    `json:"totalInodes,omitempty"` // 0 where the file system counts none
 	ReserveBytes int64     `json:"reserveBytes"`
 	AsOf         time.Time `json:"asOf"`
 }
