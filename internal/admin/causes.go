@@ -8,6 +8,7 @@ import (
 	"github.com/dustin/go-humanize/english"
 
 	"gojn/internal/quorum"
+	"gojn/servlet"
 	"gojn/storage"
 )
 
@@ -36,7 +37,10 @@ func (v sight) explain(s *Status, loss quorum.Loss) {
 			return
 		}
 	}
-	add(cause{next: v.stepsForNodes(*s)}, v.doomed(s), v.purged(*s), v.noActive(s), v.noStandby(s))
+	add(cause{next: v.stepsForNodes(*s)}, v.doomed(s), v.purged(*s))
+	if s.Dependable() >= s.Majority { // else that is why no NameNode is active
+		add(v.noActive(s), v.noStandby(s))
+	}
 }
 
 // formatted is a fault until a writer has come, and while a NameNode of the old cluster runs. Then it was meant, and is a note.
@@ -63,7 +67,7 @@ func (v sight) otherCluster() cause {
 	for _, n := range v.nameNodes {
 		if own != "" && n.ClusterID != "" && n.ClusterID != own {
 			return cause{fmt.Sprintf("NameNode %s is of cluster %s, and the journal of cluster %s", n.Name(), n.ClusterID, own),
-				[]Step{{On: n.Host(), Command: "hdfs getconf -confKey dfs.namenode.shared.edits.dir",
+				[]Step{{On: v.hostOf(n), Command: "hdfs getconf -confKey dfs.namenode.shared.edits.dir",
 					Note: "does it name these nodes? If so, one side was formatted or has a wrong directory: format nothing"}}}
 		}
 	}
@@ -81,8 +85,7 @@ func (v sight) lost(l quorum.Loss) cause {
 	const warning = "Start no NameNode: they are a majority, and it could go on without acknowledged edits"
 	repair := v.repairStopped(v.hosts(l.Nodes), "")
 	if len(l.Holders) == 0 {
-		repair = v.repairStopped(v.hosts(l.Nodes), "--from NAME_DIR ")
-		repair[1].Note = "NAME_DIR is a copy of dfs.namenode.name.dir of the NameNode that was active; first start any node that is down"
+		repair = v.repairFromNameNode(v.hosts(l.Nodes))
 	}
 	switch {
 	case l.Overwritten:
@@ -113,8 +116,7 @@ func (v sight) hole(s Status) cause {
 		return cause{}
 	}
 	return cause{"no node has txids " + ListRanges(holes) + ": a NameNode that has not read them finds a gap in the edit log",
-		[]Step{{On: "a JournalNode", Command: "journalnode fsck --repair --from NAME_DIR " + v.dir,
-			Note: "NAME_DIR is a copy of dfs.namenode.name.dir of the NameNode that wrote them"}}}
+		v.repairFromNameNode(v.hosts([]string{v.now.Nodes[0].Address}))}
 }
 
 // doomed is an active NameNode whose segment most nodes have closed, by a restart or an error. While it saves its namespace none is open
@@ -127,7 +129,7 @@ func (v sight) doomed(s *Status) cause {
 	}
 	s.passing = true // it may have only just been told to become active
 	return cause{fmt.Sprintf("NameNode %s is active, but %d of %d nodes no longer have its segment open: its next edit or roll stops it. "+
-		"No edit is lost", active[0].Name(), closed, len(v.now.Nodes)), []Step{{On: active[0].Host(), Command: "systemctl restart " + nameNodeUnit}}}
+		"No edit is lost", active[0].Name(), closed, len(v.now.Nodes)), []Step{{On: v.hostOf(active[0]), Command: "systemctl restart " + nameNodeUnit}}}
 }
 
 // purged is a NameNode that needs edits from before the oldest: a standby that says so, or one that asked for them and does not run.
@@ -139,7 +141,7 @@ func (v sight) purged(s Status) cause {
 	}
 	for _, n := range inState(v.nameNodes, NameNodeStandby, NameNodeObserver) {
 		if n.Error == "" && n.LastTxID+1 < s.OldestTxID && v.first.First() == s.OldestTxID {
-			return found("NameNode "+n.Name(), n.Host(), n.LastTxID+1)
+			return found("NameNode "+n.Name(), v.hostOf(n), n.LastTxID+1)
 		}
 	}
 	absent := inState(v.nameNodes, NameNodeDown, NameNodeStarting, NameNodeUnknown)
@@ -148,15 +150,22 @@ func (v sight) purged(s Status) cause {
 			continue
 		}
 		for _, r := range n.Health.AskedForPurged {
-			if from := storage.TxID(r.From); from < s.OldestTxID {
+			if from := storage.TxID(r.From); from < s.OldestTxID && v.mostSay(func(h *servlet.JournalHealth) bool {
+				return slices.ContainsFunc(h.AskedForPurged, func(o servlet.PurgedRequest) bool { return o.Client == r.Client })
+			}) {
 				if i := slices.IndexFunc(absent, func(n NameNode) bool { return n.isAt(r.Client) }); i >= 0 {
-					return found("NameNode "+absent[i].Name(), absent[i].Host(), from)
+					return found("NameNode "+absent[i].Name(), v.hostOf(absent[i]), from)
 				}
 				return found("the NameNode at "+r.Client, r.Client, from)
 			}
 		}
 	}
 	return cause{}
+}
+
+// mostSay reports whether more than half of the nodes that tell their health say so.
+func (v sight) mostSay(says func(*servlet.JournalHealth) bool) bool {
+	return 2*v.now.Count(func(n Node) bool { return n.Health != nil && says(n.Health) }) > v.now.Count(func(n Node) bool { return n.Health != nil })
 }
 
 func (v sight) noActive(s *Status) cause {
@@ -177,9 +186,9 @@ func (v sight) noActive(s *Status) cause {
 	}
 	down := inState(v.nameNodes, NameNodeDown)
 	if len(down) == len(v.nameNodes) {
-		return cause{"no NameNode runs", startNameNodes(down)}
+		return cause{"no NameNode runs", v.startNameNodes(down)}
 	}
-	return cause{"no NameNode is active", startNameNodes(down)}
+	return cause{"no NameNode is active", v.startNameNodes(down)}
 }
 
 func (v sight) noStandby(s *Status) cause {
@@ -190,7 +199,7 @@ func (v sight) noStandby(s *Status) cause {
 		return cause{fmt.Sprintf("NameNodes %s and %s are both active: only the later one can write, and the other serves old data until it tries",
 			active[0].Name(), active[1].Name()), []Step{{Command: "hdfs haadmin -getAllServiceState", Note: "restart the one with the lower txid"}}}
 	case len(active) == 1 && len(down) > 0 && len(inState(v.nameNodes, NameNodeStandby, NameNodeStarting, NameNodeUnknown)) == 0:
-		return cause{"no standby NameNode runs: nothing can take over, rolls the edits or makes checkpoints", startNameNodes(down)}
+		return cause{"no standby NameNode runs: nothing can take over, rolls the edits or makes checkpoints", v.startNameNodes(down)}
 	}
 	return cause{}
 }

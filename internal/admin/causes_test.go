@@ -61,7 +61,7 @@ func TestCauses(t *testing.T) {
 		"both active":    {pair(active, active), nil, "both active", "-getAllServiceState"},
 		"old site files": {pair(down, down), changes{health("1", servlet.JournalHealth{LastCall: &servlet.WriterCall{Client: "10.0.0.7"}})}, "may be another one", "site files"},
 		"nodes first": {pair(down, down), changes{on("23", func(n *Node) { *n = Node{Peer: n.Peer, Address: n.Address, Error: "x", refused: true} })},
-			"no NameNode runs", "jn2 and jn3 systemctl start hadoop-hdfs-journalnode"},
+			"does not run", "jn2 and jn3 systemctl start hadoop-hdfs-journalnode"},
 		"all restarted": {pair(active, standby), changes{on("123", func(n *Node) { n.Writing = WritingNo })},
 			"its next edit or roll stops it", "host1 systemctl restart hadoop-hdfs-namenode"},
 		"one restarted": {pair(active, standby), changes{on("3", func(n *Node) { n.Writing = WritingNo })}, "no segment open", "dfsadmin -fs hdfs://ns1 -rollEdits"},

@@ -70,6 +70,9 @@ func (v sight) notes(h History) []string {
 	if !h.LastPurge.IsZero() {
 		past = append(past, "last purge "+v.ago(h.LastPurge))
 	}
+	if v.mostSay(func(h *servlet.JournalHealth) bool { return h.PurgeOverdue }) {
+		past = append(past, "NOTHING HAS BEEN PURGED FOR DAYS: does the standby make checkpoints?")
+	}
 	add(past)
 	return notes
 }

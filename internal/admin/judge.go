@@ -35,6 +35,7 @@ const (
 	refusesWriter
 	abstains
 	promisedMore
+	damagedOpen
 	damaged
 	awaitsRoll
 	lacksSegments
@@ -57,6 +58,10 @@ func (v sight) judge() Status {
 	namespace, loss := v.namespace(), v.loss()
 	s.Idle = writer.None
 	for i, n := range v.now.Nodes {
+		if writer.None && n.Health != nil && n.Health.PromiseError != "" { // it speaks of a writer that is gone
+			h := *n.Health
+			h.PromiseError, n.Health = "", &h
+		}
 		verdict, reason := writer.InQuorum(answers[i])
 		node := NodeStatus{Node: n, InQuorum: verdict == quorum.Yes, Gaps: append([]Range{}, v.now.Gaps(n)...), Problems: []string{}, fault: noFault}
 		if n.Formatted {
@@ -186,7 +191,7 @@ func (n Node) unfit(namespace Namespace, loss quorum.Loss) (list []problem) {
 	add(refusesWriter, h.WriterError)
 	add(abstains, h.VoteError)
 	add(promisedMore, h.PromiseError)
-	add(damaged, n.damagedOpenSegment())
+	add(damagedOpen, n.damagedOpenSegment())
 	return list
 }
 

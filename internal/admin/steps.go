@@ -53,6 +53,11 @@ func (v sight) stepsForNodes(s Status) []Step {
 		return []Step{{on, "journalnode check", "as the node's user; then correct what it names, and roll the edits"}}
 	case promisedMore:
 		return v.failover()
+	case damagedOpen:
+		if s.Dependable() >= s.Majority { // the next segment, or a recovery, leaves it behind
+			return v.roll(s)
+		}
+		return v.repairFromNameNode(hosts)
 	case damaged, lacksSegments:
 		return []Step{{Command: "journalnode fsck --repair"}}
 	case abstains:
@@ -77,6 +82,13 @@ func (v sight) hosts(addresses []string) (hosts []string) {
 	return hosts
 }
 
+func (v sight) hostOf(n NameNode) string {
+	if slices.ContainsFunc(v.nameNodes, func(o NameNode) bool { return o.Address != n.Address && o.Host() == n.Host() }) {
+		return n.Address
+	}
+	return n.Host()
+}
+
 // repairStopped has fsck put a directory right. It asks the other nodes, so they are repaired one after the other.
 func (v sight) repairStopped(hosts []string, flags string) []Step {
 	on := list(hosts)
@@ -85,6 +97,13 @@ func (v sight) repairStopped(hosts []string, flags string) []Step {
 	}
 	return []Step{{On: on, Command: "systemctl stop " + nodeUnit}, {On: on, Command: "journalnode fsck --repair " + flags + v.dir},
 		{On: on, Command: "systemctl start " + nodeUnit}}
+}
+
+// repairFromNameNode is repairStopped for edits that no node may have.
+func (v sight) repairFromNameNode(hosts []string) []Step {
+	steps := v.repairStopped(hosts, "--from NAME_DIR ")
+	steps[1].Note = "NAME_DIR: a copy of dfs.namenode.name.dir of the last active NameNode"
+	return steps
 }
 
 func (v sight) stepsForVote(s Status, n NodeStatus, hosts []string) []Step {
@@ -106,7 +125,7 @@ func (v sight) roll(s Status) []Step {
 	case noneActive(v.nameNodes):
 		return nil
 	case len(active) > 0:
-		return []Step{{active[0].Host(), "systemctl restart " + nameNodeUnit, "it has no majority for a roll. No edit is lost"}}
+		return []Step{{v.hostOf(active[0]), "systemctl restart " + nameNodeUnit, "it has no majority for a roll. No edit is lost"}}
 	}
 	return []Step{{"a NameNode", "systemctl restart " + nameNodeUnit, "one that becomes active takes all nodes in. No edit is lost"}}
 }
@@ -126,15 +145,15 @@ func (v sight) failover() []Step {
 	case len(active) == 0:
 		return []Step{{Command: "hdfs haadmin -failover ACTIVE STANDBY", Note: note}}
 	case len(standbys) == 0:
-		return []Step{{active[0].Host(), "systemctl restart " + nameNodeUnit, "or start a standby and fail over; " + note}}
+		return []Step{{v.hostOf(active[0]), "systemctl restart " + nameNodeUnit, "or start a standby and fail over; " + note}}
 	}
 	return []Step{{Command: "hdfs haadmin -ns " + active[0].Nameservice + " -failover " + active[0].ID + " " + standbys[0].ID, Note: note}}
 }
 
-func startNameNodes(all []NameNode) []Step {
+func (v sight) startNameNodes(all []NameNode) []Step {
 	var hosts []string
 	for _, n := range all {
-		hosts = append(hosts, n.Host())
+		hosts = append(hosts, v.hostOf(n))
 	}
-	return []Step{{list(slices.Compact(hosts)), "systemctl start " + nameNodeUnit, "if it stops again, look its error up in troubleshooting.md"}}
+	return []Step{{list(hosts), "systemctl start " + nameNodeUnit, "if it stops again, look its error up in troubleshooting.md"}}
 }

@@ -17,7 +17,7 @@ import (
 // allowed says which packages of this module a package may import. A package that is not listed, or an import that is not
 // allowed, fails the test: the order is one way, as docs/internals/architecture.md draws it.
 var allowed = map[string][]string{
-	"gojn/cmd/journalnode":                         {"gojn/internal/admin", "gojn/internal/admin/backup", "gojn/internal/admin/diskbench", "gojn/internal/admin/edits", "gojn/internal/admin/fsck", "gojn/internal/admin/join", "gojn/internal/daemon", "gojn/internal/editops", "gojn/internal/faultfs", "gojn/internal/hadoopconf", "gojn/internal/nodeclient", "gojn/internal/osuser", "gojn/internal/peers", "gojn/internal/security/ssl", "gojn/jnserver/journal", "gojn/servlet", "gojn/storage", "gojn/storage/editlog", "gojn/storage/vfs"},
+	"gojn/cmd/journalnode":                         {"gojn/internal/admin", "gojn/internal/admin/backup", "gojn/internal/admin/diskbench", "gojn/internal/admin/edits", "gojn/internal/admin/fsck", "gojn/internal/admin/join", "gojn/internal/admin/undo", "gojn/internal/daemon", "gojn/internal/editops", "gojn/internal/faultfs", "gojn/internal/hadoopconf", "gojn/internal/nodeclient", "gojn/internal/osuser", "gojn/internal/peers", "gojn/internal/security/ssl", "gojn/jnserver/journal", "gojn/servlet", "gojn/storage", "gojn/storage/editlog", "gojn/storage/vfs"},
 	"gojn/compat-tests":                            {},
 	"gojn/compat-tests/bench":                      {"gojn/compat-tests/hadoop", "gojn/compat-tests/wire", "gojn/hadooprpc", "gojn/internal/security/kerberos", "gojn/internal/security/krb5conf"},
 	"gojn/compat-tests/demo":                       {"gojn/compat-tests/hadoop", "gojn/compat-tests/oracle", "gojn/compat-tests/workload"},
@@ -37,7 +37,7 @@ var allowed = map[string][]string{
 	"gojn/internal/admin/backup":                   {"gojn/internal/admin", "gojn/internal/editops", "gojn/internal/hadoopconf", "gojn/internal/osuser", "gojn/internal/peers", "gojn/internal/quorum", "gojn/internal/security/kerberos", "gojn/storage", "gojn/storage/editlog", "gojn/storage/smallfile", "gojn/storage/vfs"},
 	"gojn/internal/admin/diskbench":                {"gojn/storage/editlog", "gojn/storage/vfs"},
 	"gojn/internal/admin/edits":                    {"gojn/internal/admin", "gojn/internal/editops", "gojn/storage", "gojn/storage/editlog", "gojn/storage/vfs"},
-	"gojn/internal/admin/fsck":                     {"gojn/internal/admin", "gojn/internal/peers", "gojn/storage", "gojn/storage/editlog", "gojn/storage/vfs"},
+	"gojn/internal/admin/fsck":                     {"gojn/internal/admin", "gojn/internal/peers", "gojn/internal/quorum", "gojn/jnserver", "gojn/storage", "gojn/storage/editlog", "gojn/storage/vfs"},
 	"gojn/internal/admin/join":                     {"gojn/internal/admin", "gojn/internal/hadoopconf", "gojn/internal/quorum", "gojn/storage", "gojn/storage/vfs"},
 	"gojn/internal/archtest":                       {},
 	"gojn/internal/daemon":                         {"gojn/hadooprpc", "gojn/internal/admin", "gojn/internal/admin/fsck", "gojn/internal/hadoopconf", "gojn/internal/javaerr", "gojn/internal/jmx", "gojn/internal/jmxexporter", "gojn/internal/logging", "gojn/internal/loglimit", "gojn/internal/nodeclient", "gojn/internal/nodemetrics", "gojn/internal/peers", "gojn/internal/peerwatch", "gojn/internal/quorum", "gojn/internal/rpcmetrics", "gojn/internal/sdnotify", "gojn/internal/security/access", "gojn/internal/security/ssl", "gojn/internal/unmonitored", "gojn/jnserver", "gojn/jnserver/journal", "gojn/servlet", "gojn/storage", "gojn/storage/editlog", "gojn/storage/reserve", "gojn/storage/vfs", "gojn/syncer"},
@@ -92,6 +92,7 @@ var allowed = map[string][]string{
 	"gojn/storage/vfs":                             {},
 	"gojn/storage/vfs/vfstest":                     {"gojn/storage/vfs"},
 	"gojn/syncer":                                  {"gojn/internal/javaerr", "gojn/internal/jmx", "gojn/internal/loglimit", "gojn/internal/longlock", "gojn/internal/peers", "gojn/jnserver", "gojn/jnserver/journal", "gojn/storage"},
+	"gojn/internal/admin/undo":                     {"gojn/internal/admin", "gojn/internal/peers", "gojn/internal/quorum", "gojn/jnserver", "gojn/storage", "gojn/storage/reserve", "gojn/storage/vfs"},
 }
 
 // forbidden are packages of the standard library and of others that a package must not use: the seams.

@@ -1,0 +1,226 @@
+package compat_test
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"gojn/compat-tests/hadoop"
+	"gojn/compat-tests/wire"
+)
+
+// operator has a pair without DataNodes, and knows only status and docs/troubleshooting.md.
+type operator struct {
+	*pair
+	page         string
+	bin          string
+	disks        []*smallDisk // of the JournalNodes
+	acknowledged []string
+	writer       *hadoop.NameNode // the one that was active last
+	// byHand is what no command can say: it thaws a disk or makes room.
+	byHand func()
+}
+
+func newOperator(t *testing.T, ctx context.Context, site *hadoop.Site) *operator {
+	p := newPair(t, ctx, site, hadoop.ClusterOptions{NameNodes: hadoop.Properties{
+		"dfs.namenode.num.extra.edits.retained": "0", "dfs.ha.log-roll.period": "-1", "dfs.journalnode.enable.sync": "true",
+		"dfs.journalnode.sync.interval": "1000", "ipc.client.connect.max.retries": "1", "dfs.qjournal.write-txns.timeout.ms": "10000",
+	}})
+	o := &operator{pair: p, page: troubleshootingPage(t), bin: t.TempDir(), writer: p.NameNodes[0]}
+	for _, j := range p.Journals {
+		disk := newDiskOfSize(t, "ext4", "128m")
+		o.disks, j.Edits = append(o.disks, disk), filepath.Join(disk.dir, "edits")
+		check(t, j.Configure(p.Properties()))
+		t.Cleanup(func() { // before the disk is unmounted
+			_ = exec.Command("fsfreeze", "-u", disk.dir).Run() // fails unless a test has left it frozen
+			if j.Process != nil {
+				j.Kill()
+			}
+		})
+	}
+	check(t, p.WriteHDFS(o.bin))
+	check(t, os.Symlink(journalnode(t), filepath.Join(o.bin, "journalnode")))
+	check(t, p.StartJournals(ctx))
+	must(o.writer.Run(ctx, "-format", "-nonInteractive", "-clusterId", hadoop.ClusterID))(t)
+	check(t, p.StartNameNodes(ctx))
+	must(p.HAAdmin(ctx, "-transitionToActive", "--forceactive", o.writer.ID))(t)
+	return o
+}
+
+func troubleshootingPage(t *testing.T) string {
+	return string(must(os.ReadFile(filepath.Join(must(hadoop.RepositoryRoot())(t), "docs", "troubleshooting.md")))(t))
+}
+
+func (o *operator) standby() *hadoop.NameNode {
+	return o.NameNodes[1-slices.Index(o.NameNodes[:], o.writer)]
+}
+
+// write makes directories, and remembers those that were acknowledged.
+func (o *operator) write(count int) error {
+	for range count {
+		path := fmt.Sprint("/d", time.Now().UnixNano())
+		if err := o.mkdirs(o.writer, path); err != nil {
+			return err
+		}
+		o.acknowledged = append(o.acknowledged, path)
+	}
+	return nil
+}
+
+func (o *operator) call(n *hadoop.NameNode, method string, request wire.Message) ([]byte, error) {
+	conn, err := wire.Dial(o.ctx, n.RPC, "org.apache.hadoop.hdfs.protocol.ClientProtocol", superuser(o.t))
+	if err != nil {
+		return nil, err
+	}
+	defer conn.Close()
+	return conn.Call(method, request)
+}
+
+// work writes two segments, of which the second stays open.
+func (o *operator) work() {
+	o.t.Helper()
+	check(o.t, o.write(10))
+	must(o.call(o.writer, "rollEdits", nil))(o.t)
+	check(o.t, o.write(10))
+}
+
+func (o *operator) requireAllEdits() {
+	o.t.Helper()
+	for _, path := range o.acknowledged {
+		if len(must(o.call(o.writer, "getFileInfo", wire.Message{}.String(1, path)))(o.t)) == 0 {
+			o.t.Fatalf("%s was acknowledged, and %s does not have it", path, o.writer.ID)
+		}
+	}
+	o.t.Logf("%s has all %d acknowledged edits", o.writer.ID, len(o.acknowledged))
+}
+
+// status is typed on the first JournalNode's machine.
+func (o *operator) status() (text string, ok bool) {
+	o.t.Helper()
+	output, err := exec.CommandContext(o.ctx, journalnode(o.t), "status", "--timeout=5s", "--config", o.Journals[0].ConfDir()).CombinedOutput()
+	if exit, failed := errors.AsType[*exec.ExitError](err); err != nil && (!failed || exit.ExitCode() != 1) {
+		o.t.Fatalf("status: %v\n%s", err, output)
+	}
+	return string(output), err == nil
+}
+
+// asInManual gives the machines and directories the names that the manual has, and leaves out the table.
+func (o *operator) asInManual(status string) string {
+	status, _, _ = strings.Cut(status, "\n\n")
+	for i, j := range o.Journals {
+		status = regexp.MustCompile(`(?m)^(  next, on .*)`+j.RPC).ReplaceAllString(status, fmt.Sprint("${1}jn", i+1))
+		status = strings.NewReplacer(j.RPC, fmt.Sprintf("jn%d:8485", i+1), j.Edits, "/data/1/journal").Replace(status)
+	}
+	for _, n := range o.NameNodes {
+		status = strings.ReplaceAll(status, n.RPC, n.ID)
+	}
+	return status
+}
+
+var nextSteps = regexp.MustCompile(`(?m)^  next(?:, on (.*))?:\n((?:      .*\n)+)`)
+
+// follow types what status says until that finds nothing wrong.
+func (o *operator) follow() {
+	o.t.Helper()
+	for range 10 {
+		text, ok := o.status()
+		if ok {
+			o.writer, _ = o.roles()
+			return
+		}
+		o.t.Log("\n" + o.asInManual(text))
+		blocks := nextSteps.FindAllStringSubmatch(text, -1)
+		if len(blocks) == 0 {
+			o.t.Fatal("status has no next step")
+		}
+		for _, block := range blocks {
+			for _, machine := range o.machines(block[1]) {
+				for line := range strings.Lines(block[2]) {
+					command, _, _ := strings.Cut(line, "  # ")
+					o.enter(machine, strings.TrimSpace(command))
+				}
+			}
+		}
+	}
+	o.t.Fatal("status goes on and on")
+}
+
+// machines are the addresses of the JournalNodes and NameNodes that status has named.
+func (o *operator) machines(on string) (all []string) {
+	for _, j := range o.Journals {
+		if strings.Contains(on, j.RPC) || strings.HasPrefix(on, "each JournalNode") {
+			all = append(all, j.RPC)
+		}
+	}
+	for _, n := range o.NameNodes {
+		if strings.Contains(on, n.RPC) || on == "each NameNode" {
+			all = append(all, n.RPC)
+		}
+	}
+	if len(all) == 0 {
+		return []string{o.Journals[0].RPC}
+	}
+	return all
+}
+
+// enter types a command on a machine. In a real cluster all nodes have their edits at the same path.
+func (o *operator) enter(machine, command string) {
+	o.t.Helper()
+	var node *hadoop.JournalNode
+	var name *hadoop.NameNode
+	var conf string
+	if i := slices.IndexFunc(o.Journals, func(j *hadoop.JournalNode) bool { return j.RPC == machine }); i >= 0 {
+		node, conf = o.Journals[i], o.Journals[i].ConfDir()
+		command = strings.ReplaceAll(command, o.Journals[0].Edits, node.Edits)
+	} else {
+		name = o.NameNodes[slices.IndexFunc(o.NameNodes[:], func(n *hadoop.NameNode) bool { return n.RPC == machine })]
+		conf = filepath.Join(o.Dir, name.ID, "conf")
+	}
+	switch command {
+	case "systemctl stop " + runbookService:
+		check(o.t, node.Stop())
+	case "systemctl start " + runbookService:
+		check(o.t, node.Start(o.ctx))
+	case "systemctl stop " + nameNodeService:
+		stopIfRunning(name)
+	case "systemctl start " + nameNodeService, "systemctl restart " + nameNodeService:
+		stopIfRunning(name)
+		if err := name.Start(o.ctx); err != nil { // status has the next step
+			o.t.Logf("%s does not start: %s", name.ID, lastErrors(name))
+		}
+	case "dmesg | tail":
+		o.byHand()
+	default:
+		shell := must(o.Shell("typed", o.Dir, strings.ReplaceAll(command, "NAME_DIR", o.writer.Directory()), "PATH="+o.bin+":"+os.Getenv("PATH"),
+			"HADOOP_CONF_DIR="+conf, "TMPDIR="+o.t.TempDir(), "NS="+hadoop.JournalID, "JN_DIR="+cmp.Or(node, o.Journals[0]).Edits))(o.t)
+		output, err := shell.Result(o.ctx)
+		if o.t.Logf("%.2000s", output); err != nil && !strings.HasPrefix(command, "journalnode ") { // ours say what is left to do
+			o.t.Fatal(err)
+		}
+		if strings.HasPrefix(command, "df ") {
+			o.byHand()
+		}
+	}
+}
+
+func stopIfRunning(n *hadoop.NameNode) {
+	if n.Running() {
+		_ = n.Stop() // one without a quorum may end with an error
+	}
+}
+
+var errorLine = regexp.MustCompile(`(?m)^.*(?:FATAL|ERROR|Exception: ).*$`)
+
+func lastErrors(n *hadoop.NameNode) string {
+	lines := errorLine.FindAllString(n.FullLog(), -1)
+	return strings.Join(lines[max(len(lines)-4, 0):], "\n")
+}

@@ -1,0 +1,313 @@
+package compat_test
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"gojn/compat-tests/hadoop"
+	"gojn/compat-tests/oracle"
+	"gojn/compat-tests/wire"
+)
+
+// night is a section of docs/troubleshooting.md. harm brings it about, and returns the NameNode whose log has the error.
+type night struct {
+	name, logged string
+	harm         func(o *operator) *hadoop.NameNode
+}
+
+var nights = []night{
+	{"nodes-down", "flush failed for required journal", func(o *operator) *hadoop.NameNode {
+		o.Journals[1].Kill()
+		o.Journals[2].Kill()
+		return o.writerDies()
+	}},
+	{"disks-hang", "for a quorum of nodes to respond", func(o *operator) *hadoop.NameNode {
+		frozen := o.disks[1:]
+		for _, d := range frozen {
+			run(o.t, "fsfreeze", "-f", d.dir)
+		}
+		o.byHand = func() {
+			for ; len(frozen) > 0; frozen = frozen[1:] {
+				run(o.t, "fsfreeze", "-u", frozen[0].dir)
+			}
+		}
+		return o.writerDies()
+	}},
+	{"disks-full", "No space left on device", func(o *operator) *hadoop.NameNode {
+		full := o.disks[1:]
+		for _, d := range full {
+			d.fill()
+		}
+		o.byHand = func() { full[0].makeRoom(); full = full[1:] }
+		if _, err := o.call(o.writer, "rollEdits", nil); err == nil {
+			o.t.Fatal("the roll needs no room")
+		}
+		o.endsItself(o.writer)
+		return o.writer
+	}},
+	{"all-restarted", "Can't write, no segment open", func(o *operator) *hadoop.NameNode {
+		for _, j := range o.Journals {
+			check(o.t, j.Stop())
+			check(o.t, j.Start(o.ctx))
+		}
+		if text, _ := o.status(); !strings.Contains(text, "its next edit or roll stops it") {
+			o.t.Errorf("status does not see it coming:\n%s", text)
+		}
+		return o.writerDies()
+	}},
+	{"promise", "is less than the last promised epoch", func(o *operator) *hadoop.NameNode {
+		o.whileStopped(o.Journals[2:], func(current string) {
+			check(o.t, os.WriteFile(filepath.Join(current, "last-promised-epoch"), []byte("1000\n"), 0o644))
+		})
+		o.work()
+		return o.writer
+	}},
+	{"empty-epoch", "last-promised-epoch", func(o *operator) *hadoop.NameNode {
+		o.writer.Kill()
+		o.whileStopped(o.Journals[1:], func(current string) { check(o.t, os.Truncate(filepath.Join(current, "last-promised-epoch"), 0)) })
+		return o.standbyFails()
+	}},
+	{"disks-lost", "not formatted", func(o *operator) *hadoop.NameNode {
+		o.writer.Kill()
+		o.whileStopped(o.Journals[1:], func(current string) { check(o.t, os.RemoveAll(filepath.Dir(current))) })
+		return o.standbyFails()
+	}},
+	{"other-version", "Incompatible namespaceID", func(o *operator) *hadoop.NameNode {
+		o.whileStopped(o.Journals[2:], func(current string) {
+			run(o.t, "sed", "-i", "s/^namespaceID=.*/namespaceID=4711/", filepath.Join(current, "VERSION"))
+		})
+		o.Journals[1].Kill()
+		o.writer.Kill()
+		failed := o.standbyFails()
+		check(o.t, o.Journals[1].Start(o.ctx))
+		return failed
+	}},
+	{"edits-lost", "committed", func(o *operator) *hadoop.NameNode {
+		o.writer.Kill()
+		o.whileStopped(o.Journals[1:], func(current string) {
+			for _, file := range must(filepath.Glob(filepath.Join(current, "edits_inprogress_*")))(o.t) {
+				check(o.t, os.Remove(file))
+			}
+		})
+		o.Journals[0].Kill()
+		failed := o.standbyFails()
+		check(o.t, o.Journals[0].Start(o.ctx))
+		return failed
+	}},
+	{"damaged", "recoverUnfinalizedSegments failed for required journal", func(o *operator) *hadoop.NameNode {
+		o.writer.Kill()
+		o.whileStopped(o.Journals, func(current string) {
+			open := must(oracle.ReadOpen(current))(o.t)
+			file := open[len(open)-1].Path
+			data := must(os.ReadFile(file))(o.t)
+			data[200] ^= 1
+			check(o.t, os.WriteFile(file, data, 0o644))
+		})
+		return o.standbyFails()
+	}},
+	{"snapshots", "", func(o *operator) *hadoop.NameNode {
+		snapshots := o.t.TempDir()
+		for _, j := range o.Journals[1:] {
+			run(o.t, "cp", "-a", j.Edits, filepath.Join(snapshots, j.Name))
+		}
+		o.work()
+		for _, n := range o.NameNodes {
+			n.Kill()
+		}
+		for _, j := range o.Journals[1:] {
+			j.Kill()
+			check(o.t, os.RemoveAll(j.Edits))
+			run(o.t, "cp", "-a", filepath.Join(snapshots, j.Name), j.Edits)
+			check(o.t, j.Start(o.ctx))
+		}
+		return o.writer
+	}},
+	{"hole", "gap in the edit log", func(o *operator) *hadoop.NameNode {
+		o.standby().Kill()
+		o.work()
+		o.work()
+		o.writer.Kill()
+		finalized := must(filepath.Glob(filepath.Join(o.Journals[0].Current(hadoop.JournalID), "edits_0*")))(o.t)
+		lost := filepath.Base(finalized[len(finalized)-1])
+		o.whileStopped(o.Journals, func(current string) { check(o.t, os.Remove(filepath.Join(current, lost))) })
+		return o.standbyFails()
+	}},
+	{"purged", "Gap in transactions", func(o *operator) *hadoop.NameNode {
+		late := o.standby()
+		late.Kill()
+		for range 3 { // two images are kept, with the edits after the older one
+			o.work()
+			must(o.call(o.writer, "setSafeMode", wire.Message{}.Int(1, 2)))(o.t)
+			must(o.call(o.writer, "saveNamespace", nil))(o.t)
+			must(o.call(o.writer, "setSafeMode", wire.Message{}.Int(1, 1)))(o.t)
+		}
+		if late.Start(o.ctx) == nil {
+			o.t.Fatal("it starts without the purged edits")
+		}
+		return late
+	}},
+	{"format", "failed for required journal", func(o *operator) *hadoop.NameNode {
+		wrong := o.standby()
+		check(o.t, wrong.Stop())
+		must(wrong.Run(o.ctx, "-format", "-force"))(o.t)
+		return o.writerDies()
+	}},
+}
+
+func (o *operator) writerDies() *hadoop.NameNode {
+	o.t.Helper()
+	if o.write(3) == nil {
+		o.t.Fatal("the NameNode writes on")
+	}
+	o.endsItself(o.writer)
+	return o.writer
+}
+
+func (o *operator) standbyFails() *hadoop.NameNode {
+	o.t.Helper()
+	n := o.standby()
+	if n.Running() || n.Start(o.ctx) == nil {
+		if _, err := o.HAAdmin(o.ctx, "-transitionToActive", "--forceactive", n.ID); err == nil {
+			o.t.Fatalf("%s has become active", n.ID)
+		}
+	}
+	n.Kill()
+	return n
+}
+
+func (o *operator) whileStopped(nodes []*hadoop.JournalNode, change func(current string)) {
+	o.t.Helper()
+	for _, j := range nodes {
+		j.Kill()
+		change(j.Current(hadoop.JournalID))
+	}
+	for _, j := range nodes {
+		check(o.t, j.Start(o.ctx))
+	}
+}
+
+var (
+	pageOutput = regexp.MustCompile("(?ms)^<!-- status: ([a-z-]+) -->\n```\n(.*?)^```$")
+	// changing is what differs from run to run.
+	changing = regexp.MustCompile(`CID-\S+|\S+ at \S+ formatted|[\d.]+`)
+)
+
+// TestTroubleshooting: in each section of docs/troubleshooting.md the NameNode's log and status say what the page has, and the commands of
+// status, typed until it finds nothing wrong, lead to a NameNode with every acknowledged edit.
+func TestTroubleshooting(t *testing.T) {
+	if control() {
+		t.Skip("Java's node has no such commands")
+	}
+	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+		o := newOperator(t, ctx, site)
+		for _, n := range nights {
+			if !t.Run(n.name, func(t *testing.T) { o.t = t; o.live(n) }) {
+				return // the next begins with a cluster in order
+			}
+		}
+	}, releases(t)...)
+}
+
+func (o *operator) live(n night) {
+	o.work()
+	failed := n.harm(o)
+	if !strings.Contains(failed.FullLog(), n.logged) || !strings.Contains(o.page, n.logged) {
+		o.t.Errorf("the page and the log of %s must have %q:\n%s", failed.ID, n.logged, lastErrors(failed))
+	}
+	o.t.Log(lastErrors(failed))
+	o.requireAsOnPage(n.name)
+	for _, j := range o.Journals[:1] {
+		o.enter(j.RPC, runbookBlock.FindStringSubmatch(o.page)[2])
+	}
+	o.follow()
+	o.requireAllEdits()
+}
+
+// requireAsOnPage waits a little, as a node finds some faults seconds after its start.
+func (o *operator) requireAsOnPage(name string) {
+	o.t.Helper()
+	shown := pageOutput.FindAllStringSubmatch(o.page, -1)
+	i := slices.IndexFunc(shown, func(m []string) bool { return m[1] == name })
+	for end := time.Now().Add(15 * time.Second); ; {
+		text, _ := o.status()
+		text = o.asInManual(text)
+		if i < 0 {
+			o.t.Logf("NOPAGE %s\n%s", name, text)
+			return
+		}
+		lacks := slices.IndexFunc(strings.Split(shown[i][2], "\n"), func(line string) bool {
+			return slices.ContainsFunc(strings.Split(strings.TrimSpace(line), " ..."), func(part string) bool {
+				return !strings.Contains(changing.ReplaceAllString(text, "N"), changing.ReplaceAllString(part, "N"))
+			})
+		})
+		if lacks < 0 {
+			return
+		}
+		if time.Now().After(end) {
+			o.t.Errorf("status does not print line %d of the page's %s:\n%s", lacks+1, name, text)
+			return
+		}
+	}
+}
+
+// TestTroubleshooting_AllSections: each output of status on the page is that of a night.
+func TestTroubleshooting_AllSections(t *testing.T) {
+	var shown, lived []string
+	for _, m := range pageOutput.FindAllStringSubmatch(troubleshootingPage(t), -1) {
+		shown = append(shown, m[1])
+	}
+	for _, n := range nights {
+		lived = append(lived, n.name)
+	}
+	if !slices.Equal(shown, lived) {
+		t.Errorf("the page has %q, the test %q", shown, lived)
+	}
+}
+
+// TestStatus_StaysGreen: status finds nothing wrong with a cluster that is idle or busy, through rolls, checkpoints, purges and failovers.
+func TestStatus_StaysGreen(t *testing.T) {
+	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+		p := newPair(t, ctx, site, hadoop.ClusterOptions{NameNodes: hadoop.Properties{
+			"dfs.namenode.checkpoint.txns": "300", "dfs.namenode.checkpoint.check.period": "1", "dfs.namenode.num.extra.edits.retained": "0",
+			"dfs.ha.log-roll.period": "2",
+		}})
+		for _, j := range p.Journals {
+			check(t, j.Configure(p.Properties()))
+		}
+		p.startByHand()
+		p.roll()
+		o, looks := &operator{pair: p}, 0
+		during := func(what string, do func() error) {
+			done := make(chan error, 1)
+			go func() { done <- do() }()
+			for ; len(done) == 0; looks++ {
+				if text, ok := o.status(); !ok {
+					t.Errorf("%s:\n%s", what, text)
+				}
+				time.Sleep(100 * time.Millisecond)
+			}
+			check(t, <-done)
+		}
+		failovers := func() (err error) {
+			for i := 0; i < 4 && err == nil; i++ {
+				time.Sleep(3 * time.Second)
+				_, err = p.HAAdmin(ctx, "-failover", p.NameNodes[i%2].ID, p.NameNodes[1-i%2].ID)
+			}
+			return err
+		}
+		during("idle", failovers)
+		p.startLoad(gentle, p.Addresses()...)
+		during("busy", failovers)
+		p.stopLoad()
+		text, _ := o.status()
+		if t.Logf("%d looks; the last:\n%s", looks, text); strings.Contains(text, "the edits begin at txid 1;") {
+			t.Error("nothing was purged")
+		}
+	}, releases(t)...)
+}
