@@ -165,7 +165,8 @@ func TestTruth_ForeignVersion(t *testing.T) {
 		format(right, nodetest.Namespace())
 		right.NewEpoch()
 	}
-	if c.Call("newEpoch", &pb.NewEpochRequestProto{Jid: c.ID(), NsInfo: nodetest.Namespace(), Epoch: proto.Uint64(1)}, &pb.NewEpochResponseProto{}) == nil {
+	propose := &pb.NewEpochRequestProto{Jid: c.ID(), NsInfo: nodetest.Namespace(), Epoch: proto.Uint64(1)}
+	if c.Call("newEpoch", propose, &pb.NewEpochResponseProto{}) == nil {
 		t.Fatal("promised to another cluster")
 	}
 	c.Epoch = 1
