@@ -1,0 +1,63 @@
+package compat_test
+
+import (
+	"context"
+	"encoding/json"
+	"strings"
+	"testing"
+
+	"gojn/compat-tests/hadoop"
+	"gojn/internal/nodetest"
+	"gojn/servlet"
+)
+
+// TestHA_GapInEditLog: through checkpoints that purge by the number of segments, where NameNodes ask for purged edits as a matter of
+// course, no node is degraded or names a NameNode. One that starts with too old an image is named, until it is bootstrapped.
+func TestHA_GapInEditLog(t *testing.T) { onReleases(t, gapInEditLog, releases(t)...) }
+
+func gapInEditLog(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	u := newPurging(newPair(t, ctx, site, hadoop.ClusterOptions{NameNodes: hadoop.Properties{
+		"dfs.namenode.checkpoint.txns":                   "100",
+		"dfs.namenode.checkpoint.check.period":           "1",
+		"dfs.namenode.num.extra.edits.retained":          "200",
+		"dfs.namenode.max.extra.edits.segments.retained": "0",
+		"dfs.ha.log-roll.period":                         "1",
+	}}))
+	const line = "a NameNode asks for edits that are purged"
+	naming := func() (nodes int) {
+		for _, j := range u.Journals {
+			var h servlet.Health
+			_, body := nodetest.Get(t, "http://"+j.HTTP+"/health")
+			check(t, json.Unmarshal([]byte(body), &h))
+			if !h.JournalsOK() || h.Journals[0].LastPurge.IsZero() {
+				t.Errorf("%s: %s", j.Name, body)
+			}
+			nodes += len(h.Journals[0].AskedForPurged)
+		}
+		return nodes
+	}
+	u.startByHand()
+	u.startLoad(quick, u.Addresses()...)
+	u.awaitPurges(5)
+	u.stopLoad()
+	active, standby := u.roles()
+	check(t, standby.Stop())
+	for _, j := range u.Journals {
+		if log := j.FullLog(); strings.Contains(log, line) || strings.Contains(log, "level=ERROR") || naming() > 0 {
+			t.Fatalf("%s, of a healthy pair:\n%s", j.Name, log)
+		}
+	}
+
+	for _, args := range []string{"-safemode enter", "-saveNamespace", "-saveNamespace", "-saveNamespace", "-safemode leave"} {
+		must(u.DFSAdmin(ctx, append([]string{"-fs", "hdfs://" + active.RPC}, strings.Fields(args)...)...))(t)
+	}
+	if err := standby.Start(ctx); err == nil || !strings.Contains(standby.FullLog(), "gap in the edit log") {
+		t.Fatalf("the standby has found no gap: %v", err)
+	}
+	if nodes := naming(); nodes < 2 {
+		t.Errorf("%d nodes name the standby", nodes)
+	}
+	must(standby.Run(ctx, "-bootstrapStandby", "-force", "-nonInteractive"))(t)
+	check(t, standby.Start(ctx))
+	nodetest.Poll(t, "no node names the standby", func() bool { return naming() == 0 })
+}
