@@ -202,13 +202,13 @@ func (p *plan) needsVote() bool {
 	return p.d.Forgot && p.d.Withheld && p.v.unknown == nil && p.mayVote() < p.v.majority()
 }
 
-// mayVote is the number of other nodes that vote, or may when they are up. It does not count those that an operator has given up.
+// mayVote is the number of other nodes that vote, or may when they are up. It does not count those that an operator has given up: but one
+// that says it votes, and cannot be read from here, may be serving a NameNode.
 func (p *plan) mayVote() int {
-	n := admin.Quorum{Nodes: p.v.others}.Count(func(n admin.Node) bool { return n.Votes })
-	if !p.AcceptLoss {
-		n += admin.Quorum{Nodes: p.v.absent}.Count(func(n admin.Node) bool { return !n.Reachable })
-	}
-	return n
+	return admin.Quorum{Nodes: p.v.all[1]}.Count(func(n admin.Node) bool {
+		namespace, known := p.v.namespaces[n.Address]
+		return n.Votes && (!known || namespace == admin.NamespaceOf(p.d.Info)) || !n.Reachable && !p.AcceptLoss
+	})
 }
 
 // planVote gives the vote back where the others can elect no writer. Each majority then has this node, or one that has got its vote in the

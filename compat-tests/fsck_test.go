@@ -1,0 +1,116 @@
+package compat_test
+
+import (
+	"errors"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"testing"
+
+	"gojn/compat-tests/hadoop"
+)
+
+// fsck runs the command with a node's site files, and checks its exit code and output.
+func (c *damagedCluster) fsck(node, code int, pattern string, args ...string) {
+	c.t.Helper()
+	command := exec.CommandContext(c.ctx, journalnode(c.t), append([]string{"fsck", "--config", c.nodes[node].ConfDir()}, args...)...)
+	out, err := command.CombinedOutput()
+	c.t.Logf("fsck %v:\n%s", args, out)
+	if err != nil && !errors.As(err, new(*exec.ExitError)) {
+		c.t.Fatal(err)
+	}
+	if got := command.ProcessState.ExitCode(); got != code || !regexp.MustCompile(pattern).Match(out) {
+		c.t.Fatalf("exit code %d, want %d and %q", got, code, pattern)
+	}
+}
+
+func (c *damagedCluster) repair(node, code int, pattern string, flags ...string) {
+	c.t.Helper()
+	check(c.t, c.nodes[node].Stop())
+	c.fsck(node, code, pattern, append(flags, "--repair", c.nodes[node].Edits)...)
+	c.start(node)
+}
+
+// goesOnWithAll makes the next NameNode the writer, and wants every directory that was acknowledged.
+func (c *damagedCluster) goesOnWithAll() {
+	c.t.Helper()
+	check(c.t, c.startActive(c.next))
+	c.nextHas(len(c.made))
+	c.writer, c.next = c.next, c.writer
+}
+
+// TestFsck_WayBack: after a majority has lost its last segment, gone back to a snapshot or lost its epochs, what fsck prints leads to a
+// NameNode with every acknowledged edit. A transaction that no node can read is all that namenode -recover then loses.
+func TestFsck_WayBack(t *testing.T) {
+	onlyLong(t)
+	nameNodeHistory{run: func(t *testing.T, c *damagedCluster) {
+		first := c.mkdirs(56) + 2
+		c.roll()
+		c.written(c.mkdirs(41), c.all()...)
+		c.killAll()
+		check(t, errors.Join(os.Remove(c.openFile(nodeA, first)), os.Remove(c.openFile(nodeB, first))))
+		c.start(nodeA, nodeB)
+		err := c.startActive(c.next)
+		if t.Log("without the third node:", err); err == nil {
+			t.Fatal("a NameNode is active without committed edits")
+		}
+		c.next.Kill()
+		c.start(nodeC)
+		c.fsck(nodeC, 1, "lost committed edits; the edits are on "+c.nodes[nodeC].RPC)
+		c.repair(nodeA, 0, "count as wiped")
+		c.repair(nodeB, 0, "start a NameNode")
+		c.goesOnWithAll()
+
+		c.roll()
+		c.written(c.mkdirs(5), c.all()...)
+		snapshots := t.TempDir()
+		for _, j := range c.nodes[:nodeC] {
+			check(t, os.CopyFS(filepath.Join(snapshots, j.Name), os.DirFS(j.Edits)))
+		}
+		c.mkdirs(5)
+		c.roll()
+		c.written(c.mkdirs(5), nodeC)
+		c.killAll()
+		for _, j := range c.nodes[:nodeC] {
+			check(t, errors.Join(os.RemoveAll(j.Edits), os.CopyFS(j.Edits, os.DirFS(filepath.Join(snapshots, j.Name)))))
+		}
+		c.start(c.all()...)
+		c.fsck(nodeC, 1, "went back.*START NO NAMENODE")
+		c.repair(nodeA, 0, "count as wiped", "--went-back")
+		c.repair(nodeB, 0, "start a NameNode", "--went-back")
+		c.goesOnWithAll()
+
+		c.roll()
+		c.written(c.mkdirs(5), c.all()...)
+		c.kill(nodeC)
+		c.mkdirs(5)
+		c.killAll()
+		for _, n := range c.all() {
+			check(t, os.Truncate(c.file(n, "last-promised-epoch"), 0))
+		}
+		c.start(c.all()...)
+		c.repair(nodeA, 1, "may have more edits")
+		c.repair(nodeB, 1, "may have more edits")
+		c.repair(nodeC, 0, "vote again")
+		c.fsck(nodeC, 1, "counts as wiped")
+		c.repair(nodeA, 0, "start a NameNode")
+		c.fsck(nodeC, 0, "in order")
+		c.goesOnWithAll()
+
+		first = c.mkdirs(1) + 2
+		c.roll()
+		c.written(c.mkdirs(10), c.all()...)
+		c.killAll()
+		for _, n := range c.all() {
+			c.flipBit(c.openFile(n, first), first+5)
+		}
+		c.start(c.all()...)
+		c.repair(nodeA, 1, "count as wiped", "--accept-loss")
+		c.repair(nodeB, 1, "namenode -recover", "--accept-loss")
+		c.repair(nodeC, 1, "namenode -recover", "--accept-loss")
+		must(c.next.Recover(c.ctx))(t)
+		check(t, c.startActive(c.next))
+		c.nextHas(len(c.made) - 1)
+	}}.on(t, []hadoop.Release{hadoop.Hadoop342})
+}
