@@ -106,13 +106,13 @@ func TestCommands_JavaNodes(t *testing.T) {
 		c.want(0, "journalnode edits diff "+first.RPC+" "+last.RPC, "1-10: same")
 
 		c.damage(last)
-		c.want(1, "journalnode fsck --repair", last.RPC+" +damaged +1-5", "Stop a node")
+		c.want(1, "journalnode fsck --repair", last.RPC+" +damaged +1-5", "Next: stop the node")
 		c.want(2, "journalnode fsck --repair "+last.Edits, "a node has .* open")
 		check(t, last.Stop())
 		c.want(0, "journalnode fsck --repair "+last.Edits, "repaired +1-5")
 		check(t, last.Start(ctx))
 		c.want(0, "journalnode fsck")
-		c.want(1, "journalnode safe-to-restart "+first.RPC, "no: ns1: "+last.RPC+": has (written nothing|no segment open)")
+		c.want(1, "journalnode safe-to-restart "+first.RPC, "no: ns1: .*"+last.RPC+": has (written nothing|no segment open)")
 		c.want(0, "journalnode safe-to-restart "+last.RPC)
 
 		c.replaceLast()

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"gojn/compat-tests/hadoop"
+	"gojn/compat-tests/workload"
 )
 
 // fsck runs the command with a node's site files, and checks its exit code and output.
@@ -36,12 +37,17 @@ func (c *damagedCluster) repair(node, code int, pattern string, flags ...string)
 func (c *damagedCluster) goesOnWithAll() {
 	c.t.Helper()
 	check(c.t, c.startActive(c.next))
-	c.nextHas(len(c.made))
+	client := must(workload.Connect(c.next.RPC))(c.t)
+	defer client.Close()
+	for _, dir := range c.made {
+		must(client.Stat(dir))(c.t)
+	}
 	c.writer, c.next = c.next, c.writer
 }
 
-// TestFsck_WayBack: after a majority has lost its last segment, gone back to a snapshot or lost its epochs, what fsck prints leads to a
-// NameNode with every acknowledged edit. A transaction that no node can read is all that namenode -recover then loses.
+// TestFsck_WayBack: after a majority has lost its last segment, gone back to a snapshot or lost its epochs, or all nodes a segment, what
+// fsck prints leads to a NameNode with every acknowledged edit. A transaction that no node can read is all that namenode -recover
+// then loses.
 func TestFsck_WayBack(t *testing.T) {
 	onlyLong(t)
 	nameNodeHistory{run: func(t *testing.T, c *damagedCluster) {
@@ -96,6 +102,22 @@ func TestFsck_WayBack(t *testing.T) {
 		c.fsck(nodeC, 1, "counts as wiped")
 		c.repair(nodeA, 0, "start a NameNode")
 		c.fsck(nodeC, 0, "in order")
+		c.goesOnWithAll()
+
+		first = c.mkdirs(1) + 2
+		c.roll()
+		last := c.mkdirs(5) + 1
+		c.roll()
+		c.finalized(first, last)
+		c.killAll()
+		for _, n := range c.all() {
+			check(t, os.Remove(c.finalFile(n, first, last)))
+		}
+		c.start(c.all()...)
+		c.fsck(nodeC, 1, "--from NAMENODE_DIR", "--repair")
+		for _, n := range c.all() {
+			c.repair(n, 0, "", "--from", "file://"+c.writer.Directory())
+		}
 		c.goesOnWithAll()
 
 		first = c.mkdirs(1) + 2

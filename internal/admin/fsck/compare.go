@@ -95,7 +95,7 @@ func parting(a, b admin.Node) (at admin.Range, found bool) {
 	for _, pair := range [][2]admin.Node{{a, b}, {b, a}} {
 		n := pair[0]
 		sure := n.Segment // a later writer may have cut off what that of the segment in progress has not called committed
-		if n.Promised == n.Writer {
+		if n.Promised == n.Writer && n.Writer > 0 {
 			sure = max(sure, min(n.Last, n.Committed))
 		}
 		i := slices.IndexFunc(pair[1].Segments, func(s admin.Range) bool {

@@ -48,13 +48,26 @@ func TestParting(t *testing.T) {
 		"behind":              {admin.Node{Segments: a.Segments[:1], Segment: 6, Last: 8, Committed: 12}, false},
 		"another range":       {admin.Node{Segments: []admin.Range{{First: 6, Last: 12}}}, true},
 		"begins inside":       {admin.Node{Segment: 8, Last: 8}, true},
-		"cut off":             {admin.Node{Segment: 6, Last: 12, Committed: 10}, false},
-		"committed, cut off":  {admin.Node{Segment: 6, Last: 12, Committed: 11}, true},
+		"cut off":             {admin.Node{Segment: 6, Last: 12, Committed: 10, Promised: 1, Writer: 1}, false},
+		"committed, cut off":  {admin.Node{Segment: 6, Last: 12, Committed: 11, Promised: 1, Writer: 1}, true},
 		"by the later writer": {admin.Node{Segment: 6, Last: 12, Committed: 11, Promised: 2, Writer: 1}, false},
 	} {
 		at, found := parting(a, c.b)
 		if _, back := parting(c.b, a); found != c.want || back != c.want || found && at.First != 6 {
 			t.Errorf("%s: %v %v %v", name, at, found, back)
 		}
+	}
+}
+
+// TestCheckLoss_Unlisted: the counters of a Java node that is asked only by HTTP are old, and prove no loss.
+func TestCheckLoss_Unlisted(t *testing.T) {
+	ours := admin.Node{Address: "a", Formatted: true, Votes: true, Listed: true, Promised: 1, Writer: 1, Last: 50, Committed: 100}
+	java := func(name string) admin.Node {
+		return admin.Node{Address: name, Formatted: true, Votes: true, Promised: 1, Writer: 1, Last: 58}
+	}
+	nodes := []admin.Node{ours, java("b"), java("c")}
+	var r Report
+	if checkLoss(&r, 3, nodes, nodes); !r.OK() {
+		t.Error(r.Findings)
 	}
 }

@@ -73,7 +73,7 @@ type directory struct {
 	// unreadable is why nothing is known of it.
 	unreadable error
 	report     Report
-	// last is the last transaction that it has, by a finalized segment's name or in the good part of one in progress.
+	// last is the last transaction that it has, by a finalized segment's name or the last that can be read in one in progress.
 	last storage.TxID
 	// damaged are the segments that are not whole.
 	damaged []storage.Segment
@@ -132,9 +132,20 @@ func (d *directory) addFile(s storage.Segment) {
 	case errors.Is(err, fs.ErrNotExist), notDamage(err):
 		r.addf(d.root, Unchecked, txids, "%v", err).Next = readAgain(d.root)
 	default:
-		d.damaged = append(d.damaged, s)
+		if d.damaged = append(d.damaged, s); s.InProgress {
+			d.last = max(d.last, reachOf(d.root, s))
+		}
 		r.addf(d.root, Damaged, txids, "%v", err).Next = repairWith("", d.root)
 	}
+}
+
+func reachOf(root string, s storage.Segment) storage.TxID {
+	f, size, err := openFile(filepath.Join(root, "current", s.Name))
+	if err != nil {
+		return 0
+	}
+	defer f.Close()
+	return (&held{offer: offer{segment: s}, file: f, size: size}).reach()
 }
 
 func gone(name string) bool {

@@ -13,6 +13,8 @@ func answers(nodes []admin.Node) []quorum.Node { return admin.Quorum{Nodes: node
 
 // checkLoss reports, and returns, the nodes that lack what a majority once had. first was answered before now was asked.
 func checkLoss(r *Report, size int, first, now []admin.Node) []string {
+	allKnown := !slices.ContainsFunc(now, endUnknown)
+	now = slices.DeleteFunc(slices.Clone(now), endUnknown)
 	loss := quorum.WentBack(size, answers(first), answers(now))
 	var reach storage.TxID
 	for _, n := range now {
@@ -22,7 +24,7 @@ func checkLoss(r *Report, size int, first, now []admin.Node) []string {
 	for _, n := range only(now, first) {
 		before := only(first, []admin.Node{n})[0]
 		switch {
-		case before.Committed > reach: // no NameNode starts with this node, however many others know of it
+		case before.Committed > reach && allKnown: // no NameNode starts with this node, however many others know of it
 			r.addf(n.Address, Lost, admin.Range{First: n.Last + 1, Last: before.Committed},
 				"they are committed, and no node that answers has them").Next = withoutEnd(onNode)
 		case slices.Contains(loss.Nodes, n.Address) && loss.Committed <= reach:
@@ -34,6 +36,20 @@ func checkLoss(r *Report, size int, first, now []admin.Node) []string {
 		named = append(named, n.Address)
 	}
 	return named
+}
+
+// endUnknown reports whether a node may have more than it says: without a list its counters are up to ten seconds old, and it does not list a
+// damaged segment in progress.
+func endUnknown(n admin.Node) bool {
+	if !n.Listed || n.Health == nil {
+		return !n.Listed
+	}
+	for _, d := range n.Health.DamagedSegments {
+		if s, ok := storage.ParseSegmentName(d.Name); ok && s.InProgress {
+			return true
+		}
+	}
+	return false
 }
 
 // describeLoss is for one of the loss's nodes, which ends at last.
