@@ -2,6 +2,7 @@ package main
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -9,6 +10,7 @@ import (
 	"github.com/dustin/go-humanize/english"
 	"github.com/urfave/cli/v2"
 
+	"gojn/internal/admin"
 	"gojn/internal/admin/join"
 )
 
@@ -16,21 +18,24 @@ func joinCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "join",
 		Usage: "bring this machine's new, replaced or emptied node into the quorum",
-		UsageText: `journalnode join [--dry-run] [--no-wait] [--journal NAME]... [--json] [--config DIR]
+		UsageText: `journalnode join [--dry-run] [--roll | --no-wait] [--journal NAME]... [--json] [--config DIR]
 
 Run it on the node's machine as the node's user, before or after the node has started. It formats each journal like those of the other
 nodes, fetches their segments, and waits until a NameNode has started a segment here: only then does the node vote. It deletes nothing,
-and can be run again after Ctrl-C.
+and can be run again after Ctrl-C. --roll asks the active NameNode for that segment, which needs an HDFS superuser.
 
 The exit code is 0 if the node counts, or with --dry-run and --no-wait if nothing was refused; 1 if not; 2 after an error.`,
 		Flags: clusterFlags(&cli.BoolFlag{Name: "dry-run", Usage: "print what would be done"},
 			&cli.BoolFlag{Name: "no-wait", Usage: "end when the segments are here: for a node that the NameNodes do not know yet"},
-			maxWaitFlag(10*time.Minute)),
+			rollFlag(), maxWaitFlag(10*time.Minute)),
 		Action: toolAction(0, joinQuorum),
 	}
 }
 
 func joinQuorum(t *tool) error {
+	if t.Bool("roll") && t.Bool("no-wait") {
+		return errors.New("give either --roll or --no-wait")
+	}
 	cluster, err := t.cluster()
 	if err != nil {
 		return err
@@ -42,7 +47,7 @@ func joinQuorum(t *tool) error {
 	ok := !slices.ContainsFunc(plans, func(p *join.Plan) bool { return p.Refused != "" })
 	dryRun := !ok || t.Bool("dry-run")
 	if !dryRun {
-		if err := carryOut(t, plans); err != nil {
+		if err := carryOut(t, cluster, plans); err != nil {
 			return err
 		}
 		ok = t.Bool("no-wait") || !slices.ContainsFunc(plans, func(p *join.Plan) bool { return !p.Counts })
@@ -50,7 +55,7 @@ func joinQuorum(t *tool) error {
 	return cmp.Or(t.report(map[string]any{"ok": ok, "dryRun": dryRun, "journals": plans}, func() { printJoin(t, plans, dryRun) }), answer(ok))
 }
 
-func carryOut(t *tool, plans []*join.Plan) error {
+func carryOut(t *tool, cluster *admin.Cluster, plans []*join.Plan) error {
 	for _, p := range plans {
 		t.notef("%s: to do: %s", p.Journal, steps(p))
 		if err := p.Fill(t.ctx, t.progress(p.Journal+": segments"), t.warnings()); err != nil {
@@ -61,8 +66,12 @@ func carryOut(t *tool, plans []*join.Plan) error {
 	if !t.Bool("no-wait") {
 		deadline = time.Now().Add(t.Duration("max-wait"))
 	}
+	var roller *admin.Roller
+	if t.Bool("roll") {
+		roller = cluster.NewRoller(t.notef)
+	}
 	for _, p := range plans {
-		if err := p.Wait(t.ctx, deadline, func(next string) { t.notef("%s: waiting: %s", p.Journal, next) }); err != nil {
+		if err := p.Wait(t.ctx, deadline, roller, func(next string) { t.notef("%s: waiting: %s", p.Journal, next) }); err != nil {
 			return err
 		}
 	}

@@ -3,6 +3,7 @@ package main
 import (
 	"cmp"
 	"errors"
+	"slices"
 	"strings"
 	"time"
 
@@ -15,12 +16,15 @@ func safeToRestartCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "safe-to-restart",
 		Usage: "say whether the NameNodes keep their quorum while a node restarts",
-		UsageText: `journalnode safe-to-restart [--wait] [--journal NAME]... [--json] [--config DIR] [NODE | --self]
+		UsageText: `journalnode safe-to-restart [--wait [--roll]] [--journal NAME]... [--json] [--config DIR] [NODE | --self]
 
 NODE is a host or host:port of dfs.namenode.shared.edits.dir. The answer is yes if a majority receives the writer's edits without it.
-Without NODE all nodes must receive them. What is not known is a no. The exit code is 0 for yes, 1 for no, and 2 for a wrong argument.`,
+Without NODE all nodes must receive them. What is not known is a no. The exit code is 0 for yes, 1 for no, and 2 for a wrong argument.
+
+A restarted node receives edits from the NameNode's next log segment on. --roll asks the active NameNode for one, if a majority can
+take it. That needs an HDFS superuser.`,
 		Args: true,
-		Flags: clusterFlags(&cli.BoolFlag{Name: "wait", Usage: "ask again until the answer is yes"}, maxWaitFlag(10*time.Minute),
+		Flags: clusterFlags(&cli.BoolFlag{Name: "wait", Usage: "ask again until the answer is yes"}, rollFlag(), maxWaitFlag(10*time.Minute),
 			&cli.BoolFlag{Name: "self", Usage: "NODE is the one at this machine's dfs.journalnode.rpc-address"}),
 		Action: toolAction(1, safeToRestart),
 	}
@@ -30,23 +34,37 @@ func maxWaitFlag(byDefault time.Duration) cli.Flag {
 	return &cli.DurationFlag{Name: "max-wait", Value: byDefault, Usage: "stop waiting after `DURATION`"}
 }
 
+func rollFlag() cli.Flag {
+	return &cli.BoolFlag{Name: "roll", Usage: "while waiting, have the edits rolled for a node that needs a new segment"}
+}
+
 func safeToRestart(t *tool) error {
 	if t.Bool("self") && len(t.words) > 0 {
 		return errors.New("give either --self or a node")
+	}
+	if t.Bool("roll") && !t.Bool("wait") {
+		return errors.New("--roll needs --wait")
 	}
 	cluster, err := t.cluster()
 	if err != nil {
 		return err
 	}
-	deadline := time.Now().Add(t.Duration("max-wait"))
+	deadline, roller := time.Now().Add(t.Duration("max-wait")), cluster.NewRoller(t.notef)
 	for noted := (time.Time{}); ; {
-		list, err := askRestart(t, cluster)
+		journals, err := cluster.Status(t.ctx)
+		if err != nil {
+			return err
+		}
+		list, err := decideRestart(t, cluster, journals)
 		if err != nil {
 			return err
 		}
 		worst := list[0]
 		if worst.Safe || !t.Bool("wait") || time.Now().After(deadline) {
 			return cmp.Or(t.report(map[string]any{"safe": worst.Safe, "journals": list}, func() { printRestart(t, list) }), answer(worst.Safe))
+		}
+		if t.Bool("roll") && roller.Roll(t.ctx, sayingNo(journals, list), func(admin.NodeStatus) bool { return true }) {
+			continue
 		}
 		if time.Since(noted) > 30*time.Second {
 			noted = time.Now()
@@ -58,12 +76,15 @@ func safeToRestart(t *tool) error {
 	}
 }
 
-func askRestart(t *tool, cluster *admin.Cluster) ([]admin.Restart, error) {
-	journals, err := cluster.Status(t.ctx)
-	switch {
-	case err != nil:
-		return nil, err
-	case t.Bool("self"):
+// sayingNo returns the journals whose answer is no.
+func sayingNo(journals []admin.Status, list []admin.Restart) []admin.Status {
+	return slices.DeleteFunc(journals, func(s admin.Status) bool {
+		return !slices.ContainsFunc(list, func(r admin.Restart) bool { return r.Journal == s.Journal && !r.Safe })
+	})
+}
+
+func decideRestart(t *tool, cluster *admin.Cluster, journals []admin.Status) ([]admin.Restart, error) {
+	if t.Bool("self") {
 		return cluster.SafeToRestartSelf(t.ctx, journals)
 	}
 	return admin.SafeToRestart(journals, strings.Join(t.words, ""))

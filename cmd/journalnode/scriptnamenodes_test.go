@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"fmt"
 	"net"
 	"net/http"
@@ -8,11 +9,16 @@ import (
 	"time"
 
 	"github.com/rogpeppe/go-internal/testscript"
+	"google.golang.org/protobuf/types/known/emptypb"
+	"google.golang.org/protobuf/types/known/wrapperspb"
 
+	"gojn/hadooprpc"
+	"gojn/internal/javaerr"
 	"gojn/internal/nodetest"
 )
 
-// scriptNameNodes are the NameNodes of a script's journal. They only answer: the writer is that of scriptNodes.
+// scriptNameNodes are the NameNodes of a script's journal. The writer is that of scriptNodes: an active one lets it roll on
+// all nodes that run, if the user hdfs asks for that.
 //
 //	namenodes new N              after "nodes new": name nn1 ... in each core-site.xml, all down; $NN1 ... are their RPC addresses
 //	namenodes ID STATE [safemode] [txid=N] [checkpoint=N] [age=DURATION] [cluster=ID]
@@ -53,13 +59,43 @@ func nameNodesCommand(ts *testscript.TestScript, _ bool, args []string) {
 	n := all[args[0]]
 	n.stop()
 	if beans.State != "down" && beans.State != "starting" {
-		n.stops = append(n.stops, listenAt(ts, n.rpc).Close)
+		server, l := rollServer(ts, beans), listenAt(ts, n.rpc)
+		n.stops = append(n.stops, func() error { server.Close(); return l.Close() })
+		go func() { _ = server.Serve(l) }()
 	}
 	if beans.State != "down" && beans.State != "noweb" {
 		server, l := &http.Server{Handler: beans}, listenAt(ts, n.web)
 		n.stops = append(n.stops, server.Close, l.Close)
 		go func() { _ = server.Serve(l) }()
 	}
+}
+
+func rollServer(ts *testscript.TestScript, beans nodetest.NameNodeBeans) *hadooprpc.Server {
+	s, server := ts.Value("nodes").(*scriptNodes), new(hadooprpc.Server)
+	roll := func(_ context.Context, c *hadooprpc.Call, _ *emptypb.Empty) (*wrapperspb.UInt64Value, error) {
+		switch {
+		case c.User() != "hdfs":
+			return nil, javaerr.New("org.apache.hadoop.security.AccessControlException", "Superuser privilege is required\n\tat a.B.c()")
+		case beans.State != "active" && beans.State != "noweb":
+			return nil, javaerr.New("org.apache.hadoop.ipc.StandbyException", "Operation category JOURNAL is not supported")
+		case beans.SafeMode:
+			return nil, javaerr.New("org.apache.hadoop.hdfs.server.namenode.SafeModeException", "Log not rolled")
+		}
+		first, last := s.first, s.last
+		s.first, s.last = last+1, last+1
+		for _, n := range s.nodes { // a node that fails is left out
+			if n.has == last {
+				_ = n.writer.Finalize(first, last)
+			}
+			if n.has = 0; n.writer.StartSegment(s.first) == nil && n.writer.JournalCommitted(s.first, s.first, 1, 10) == nil {
+				n.has = s.last
+			}
+		}
+		return wrapperspb.UInt64(s.first), nil
+	}
+	server.Register(&hadooprpc.Protocol{Name: "org.apache.hadoop.hdfs.protocol.ClientProtocol", Version: 1,
+		Methods: map[string]hadooprpc.Method{"rollEdits": hadooprpc.Unary(roll, nil)}})
+	return server
 }
 
 func listenAt(ts *testscript.TestScript, address string) net.Listener {

@@ -108,15 +108,18 @@ func (c *Cluster) askNameNode(ctx context.Context, n *NameNode) {
 	n.Error = err.Error()
 }
 
+func (c *Cluster) dial(ctx context.Context, address string) (net.Conn, error) {
+	if c.options.Dial != nil {
+		return c.options.Dial(ctx, "tcp", address)
+	}
+	return new(net.Dialer).DialContext(ctx, "tcp", address)
+}
+
 // knock opens a connection and closes it, which a NameNode does not log.
 func (c *Cluster) knock(ctx context.Context, address string) (netip.Addr, error) {
-	dial := c.options.Dial
-	if dial == nil {
-		dial = new(net.Dialer).DialContext
-	}
 	var remote net.Addr
 	var op *net.OpError
-	conn, err := dial(ctx, "tcp", address)
+	conn, err := c.dial(ctx, address)
 	if err == nil {
 		remote = conn.RemoteAddr()
 		_ = conn.Close() // nothing was sent

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net"
 	"net/url"
+	"path"
 	"slices"
 	"strings"
 
@@ -68,8 +69,12 @@ func (c *Cluster) ConfiguredNameNodes(j peers.Journal) ([]NameNode, error) {
 	}
 	ids := s.NameNodeIDs(ns)
 	switch {
+	case len(ids) > 0 && j.Nameservice == "" && !slices.ContainsFunc(ids, func(id string) bool {
+		return namesJournal(s.Get("dfs.namenode.shared.edits.dir", ns, id), j.ID)
+	}): // as one that only the nodes know
+		return nil, cmp.Or(s.Err, fmt.Errorf("the NameNodes of %s write another journal than %s", ns, j.ID))
 	case len(ids) > 0:
-	case strings.Contains(s.Get("dfs.namenode.edits.dir", ns), "qjournal://"):
+	case namesJournal(s.Get("dfs.namenode.edits.dir", ns), j.ID):
 		ids = []string{""} // a NameNode without HA refuses a shared directory, and names the quorum among its own
 	case ns == "":
 		return nil, cmp.Or(s.Err, errNameservice)
@@ -97,6 +102,13 @@ func (c *Cluster) ConfiguredNameNodes(j peers.Journal) ([]NameNode, error) {
 		all = append(all, n)
 	}
 	return all, s.Err
+}
+
+// namesJournal reports whether a list of edits directories has that journal.
+func namesJournal(dirs, jid string) bool {
+	return slices.ContainsFunc(strings.Split(dirs, ","), func(dir string) bool {
+		return strings.Contains(dir, "qjournal://") && path.Base(strings.TrimSpace(dir)) == jid
+	})
 }
 
 var errNameservice = errors.New(

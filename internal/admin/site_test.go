@@ -7,6 +7,7 @@ import (
 
 	"gojn/internal/hadoopconf"
 	"gojn/internal/nodetest"
+	"gojn/internal/peers"
 )
 
 // openSite returns a cluster whose nameservice has the NameNodes a and b, unless keys say otherwise.
@@ -41,6 +42,16 @@ func TestConfiguredNameNodes(t *testing.T) {
 		}
 		if !strings.Contains(got, want) {
 			t.Errorf("%s: %s, want %s", keys, got, want)
+		}
+	}
+}
+
+// The NameNodes of the only nameservice are not those of a journal that the site files do not name: nobody may roll them for it.
+func TestConfiguredNameNodes_OtherJournal(t *testing.T) {
+	for _, keys := range []string{"", "dfs.ha.namenodes.ns1 , dfs.namenode.edits.dir qjournal://127.0.0.1/ns1"} {
+		c := openSite(t, strings.Fields("dfs.namenode.rpc-address h:1 "+keys)...)
+		if all, err := c.ConfiguredNameNodes(peers.Journal{ID: "other"}); err == nil {
+			t.Errorf("%s: %v", keys, all)
 		}
 	}
 }

@@ -62,8 +62,8 @@ func (p *Plan) fill(ctx context.Context, local *admin.Local, progress admin.Prog
 }
 
 // Wait looks at the nodes until this one counts and has fetched what was written meanwhile, or until the deadline; at least once.
-// changed is called with each new Next.
-func (p *Plan) Wait(ctx context.Context, deadline time.Time, changed func(next string)) error {
+// changed is called with each new Next. roller may be nil.
+func (p *Plan) Wait(ctx context.Context, deadline time.Time, roller *admin.Roller, changed func(next string)) error {
 	for before := ""; ; before = p.Next {
 		status, err := p.cluster.StatusOf(ctx, p.quorum.Journal)
 		if err != nil {
@@ -71,6 +71,10 @@ func (p *Plan) Wait(ctx context.Context, deadline time.Time, changed func(next s
 		}
 		if done := p.update(status); done || time.Now().After(deadline) {
 			return nil
+		}
+		if roller != nil && roller.Roll(ctx, []admin.Status{status}, func(n admin.NodeStatus) bool { return n.Peer == p.self.Peer }) {
+			p.Next = before // not said
+			continue
 		}
 		if p.Next != before {
 			changed(p.Next)
