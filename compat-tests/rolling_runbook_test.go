@@ -33,6 +33,9 @@ var ofTheDay = []string{"restart", "join"}
 // moreNodes are the blocks of commands that TestHA_MoreNodes runs.
 var moreNodes = []string{"new-node", "one-vote", "new-list", "old-list-ends", "take-over", "grown"}
 
+// otherNodes are those that TestHA_FewerNodes and TestHA_MovedNode run besides.
+var otherNodes = []string{"all-segments", "retire", "last-edits", "hand-over", "new-name"}
+
 // runbook is the blocks of commands in docs/operations.md, by the name in the comment above each.
 type runbook struct {
 	t      *testing.T
@@ -293,6 +296,8 @@ func (m *machine) systemctl(verb, unit string) error {
 		}
 		m.ours = verb == "to-gojn"
 		return m.start()
+	case "disable": // nothing boots here
+		return nil
 	case "stop":
 		return m.node.Stop()
 	case "start":

@@ -70,7 +70,7 @@ func rollingReplacement(t *testing.T, ctx context.Context, site *hadoop.Site) {
 	p.moreDone(50)
 	p.stopLoad()
 	p.checkNothingLost()
-	book.requireAllRun(slices.Concat(moreNodes, ofTheDay, secureOnly)...)
+	book.requireAllRun(slices.Concat(moreNodes, otherNodes, ofTheDay, secureOnly)...)
 }
 
 // unhurried is the clients' pause where most of the time goes by in waiting.

@@ -25,7 +25,7 @@ start_cluster() {
   inside dpkg -i /mnt/bigtop/hadoop-hdfs.deb /mnt/bigtop/$unit.deb
   for n in 1 2 3; do
     [ $n = 1 ] && conf=conf || conf=jn$n
-    configure /etc/hadoop/$conf dfs.namenode.shared.edits.dir "$journal" dfs.journalnode.edits.dir /data/$n \
+    configure /etc/hadoop/$conf dfs.namenode.shared.edits.dir "$journal" dfs.namenode.edits.dir "$journal" dfs.journalnode.edits.dir /data/$n \
       dfs.journalnode.rpc-address 127.0.0.$n:8485 dfs.journalnode.http-address 127.0.0.$n:8480
     [ $n = 1 ] || daemon jn$n journalnode
   done

@@ -1,0 +1,115 @@
+package compat_test
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"testing"
+
+	"gojn/compat-tests/hadoop"
+)
+
+// TestHA_FewerNodes: the commands of "Remove nodes" in docs/operations.md turn five JournalNodes into three, and three into one, under
+// load. Before that, nodes that stay have missed a segment, and are not in the open one.
+func TestHA_FewerNodes(t *testing.T) {
+	on := releases(t)
+	for _, nodes := range [][2]int{{5, 3}, {3, 1}} {
+		before, after := nodes[0], nodes[1]
+		t.Run(fmt.Sprint(before, "to", after), func(t *testing.T) {
+			onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+				r := newRolling(t, ctx, site, before, before)
+				spare := before / 2
+				r.leaveOut(r.Journals[:spare])
+				r.retire(r.machines[before-spare:])
+				leaving := r.Journals[after:]
+				r.relist(r.Journals[:after])
+				r.machines[0].run("all-segments")
+				r.handOver()
+				for _, j := range leaving {
+					j.Kill()
+				}
+				r.finish()
+			}, on...)
+		})
+	}
+}
+
+// TestHA_MovedNode: the commands of "Move a node to another name" in docs/operations.md put a fourth node in the place of the third,
+// under load.
+func TestHA_MovedNode(t *testing.T) {
+	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+		r := newRolling(t, ctx, site, 3, 4)
+		r.leaveOut(r.Journals[:1])
+		r.retire(r.machines[2:3])
+		r.relist([]*hadoop.JournalNode{r.Journals[0], r.Journals[1], r.Journals[3]})
+		r.machines[3].run("new-name")
+		// The number of nodes is the same with either list.
+		if _, err := r.machines[0].shell(`has_list "$STANDBY_WEB"`); err == nil || !strings.Contains(err.Error(), "has another list: qjournal") {
+			t.Errorf("a NameNode with the old list: %v", err)
+		}
+		r.handOver()
+		r.machines[0].run("all-segments")
+		r.finish()
+	}, releases(t)...)
+}
+
+// leaveOut keeps nodes out of a whole segment, and out of the open one.
+func (r *rolling) leaveOut(nodes []*hadoop.JournalNode) {
+	r.t.Helper()
+	for _, j := range nodes {
+		j.Kill()
+	}
+	r.moreDone(30)
+	r.rollAndFollow()
+	for _, j := range nodes {
+		check(r.t, j.Start(r.ctx))
+	}
+	r.moreDone(30)
+}
+
+// retire stops the nodes that the old list can spare.
+func (r *rolling) retire(machines []*machine) {
+	r.t.Helper()
+	r.undisturbed("nodes are stopped for good", func() {
+		machines[0].run("all-segments")
+		for _, m := range machines {
+			m.run("retire")
+		}
+		machines[0].run("last-edits")
+	})
+}
+
+// relist writes a new list into the files of the NameNodes and of its nodes.
+func (r *rolling) relist(nodes []*hadoop.JournalNode) {
+	r.t.Helper()
+	r.Journals = nodes
+	check(r.t, r.ListJournals(len(nodes)))
+	for _, j := range nodes {
+		check(r.t, j.Configure(r.Properties()))
+	}
+}
+
+// handOver gives both NameNodes the new list, and leaves the second one active.
+func (r *rolling) handOver() {
+	r.t.Helper()
+	book := r.machines[0].book
+	newNameNodeMachine(r.pair, book, r.NameNodes[1]).run("new-list")
+	newNameNodeMachine(r.pair, book, r.NameNodes[0]).run("hand-over")
+	check(r.t, r.NameNodes[1].WaitState(r.ctx, "active"))
+	r.calmDown()
+}
+
+// finish restarts the nodes and fails over without the first, if there are several. No acknowledged operation may be missing.
+func (r *rolling) finish() {
+	r.t.Helper()
+	if len(r.Journals) > 1 {
+		r.undisturbed("the nodes get the new list", func() { r.machines[0].run("restart") })
+		r.Journals[0].Kill()
+	}
+	must(r.HAAdmin(r.ctx, "-failover", r.NameNodes[1].ID, r.NameNodes[0].ID))(r.t)
+	check(r.t, r.NameNodes[0].WaitState(r.ctx, "active"))
+	r.moreDone(50)
+	r.stopLoad()
+	r.rollAndFollow()
+	r.checkNamespaces()
+}

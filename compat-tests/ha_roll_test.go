@@ -1,0 +1,135 @@
+package compat_test
+
+import (
+	"context"
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"gojn/compat-tests/hadoop"
+)
+
+// noRolls leaves all rolls to the operator.
+var noRolls = hadoop.Properties{"dfs.ha.log-roll.period": "-1", "dfs.journalnode.sync.interval": "1000", "dfs.journalnode.enable.sync": "true"}
+
+// TestHA_Roll: with --roll the commands of docs/operations.md restart three nodes under load in seconds, and replace a disk, where no
+// standby rolls the edits. No operation fails. A refusal has its remedy, and no roll is asked for that would stop the NameNode.
+func TestHA_Roll(t *testing.T) { onReleases(t, rollOnRequest, releases(t)...) }
+
+// TestSecure_Roll: TestHA_Roll with Kerberos and each hadoop.rpc.protection, by the user's ticket and by the node's keytab.
+func TestSecure_Roll(t *testing.T) {
+	on := releases(t)
+	for _, protection := range []string{"authentication", "integrity", "privacy"} {
+		t.Run(protection, func(t *testing.T) {
+			onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+				secure(t, ctx, site, hadoop.SecureRealm{Protection: protection, Web: "kerberos"})
+				rollOnRequest(t, ctx, site)
+			}, on...)
+		})
+	}
+}
+
+// newRolling is a pair under load on the first of some nodes of ours. Nobody rolls its edits.
+func newRolling(t *testing.T, ctx context.Context, site *hadoop.Site, listed, nodes int) *rolling {
+	t.Helper()
+	if control() {
+		t.Skip("it is about our commands and nodes")
+	}
+	book := readRunbook(t)
+	p := newPair(t, ctx, site, hadoop.ClusterOptions{Journals: slices.Repeat([]hadoop.Kind{hadoop.Ours}, nodes), NameNodes: noRolls})
+	check(t, p.ListJournals(listed))
+	r := &rolling{pair: p}
+	for _, j := range p.Journals {
+		r.machines = append(r.machines, newMachine(p, book, j))
+	}
+	for _, j := range p.Journals[:listed] {
+		check(t, j.Start(ctx))
+	}
+	must(p.NameNodes[0].Run(ctx, "-format", "-nonInteractive", "-clusterId", hadoop.ClusterID))(t)
+	p.activateAndJoin()
+	p.startLoad(unhurried, p.Addresses()...)
+	p.moreDone(50)
+	return r
+}
+
+func rollOnRequest(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	r := newRolling(t, ctx, site, 3, 3)
+	m := r.machines[0]
+	says := func(want, commands string) {
+		t.Helper()
+		output, err := m.shell(commands)
+		if err != nil || !strings.Contains(output, want) {
+			t.Fatalf("%s: %v, want %q:\n%s", commands, err, want, output)
+		}
+	}
+	// notRolled ends the command when it has said why it waits.
+	notRolled := func(want, before string) {
+		t.Helper()
+		says(want, "rm -f notes\n"+before+" journalnode safe-to-restart --wait --roll 2>notes &\n"+
+			"(set +x; until grep -qs 'waiting: ' notes; do sleep 0.1; done); kill $!; cat notes")
+	}
+	restart := func(j *hadoop.JournalNode) { check(t, m.systemctl("restart", runbookService+"@"+j.RPC)) }
+
+	r.undisturbed("all nodes are restarted", func() {
+		began := time.Now()
+		output := m.run("restart")
+		t.Logf("three nodes were restarted in %v", time.Since(began).Round(100*time.Millisecond))
+		if n := strings.Count(output, "nn1 has rolled the edits"); n < 3 {
+			t.Errorf("%d rolls:\n%s", n, output)
+		}
+	})
+	r.undisturbed("a disk is replaced", func() {
+		m.node.Kill()
+		check(t, os.RemoveAll(m.node.Edits))
+		m.run("join")
+	})
+	r.stopLoad()
+
+	restart(m.node)
+	if r.Realm == nil {
+		notRolled("refuses eve: ", "HADOOP_USER_NAME=eve")
+	} else {
+		notRolled("refuses HTTP/", "kinit -kt "+r.Realm.Keytab("HTTP")+" $(klist -k "+r.Realm.Keytab("HTTP")+" | awk 'END { print $2 }');")
+		says("nn1 has rolled", "kdestroy; journalnode safe-to-restart --wait --roll")
+		restart(m.node)
+	}
+	notRolled("nn1 is in safe mode", "hdfs dfsadmin -safemode enter;")
+	r.checkAsked(m)
+	says("nn1 has rolled", "hdfs dfsadmin -safemode leave; journalnode safe-to-restart --wait --roll")
+
+	// The NameNode is idle, and lives until it needs a majority.
+	r.rollAndFollow()
+	r.checkNamespaces()
+	restart(m.node)
+	check(t, r.Journals[1].Stop())
+	notRolled("not rolled: ", "")
+	check(t, r.NameNodes[0].WaitState(ctx, "active"))
+}
+
+// checkAsked checks what status has from the NameNodes, which are in safe mode.
+func (r *rolling) checkAsked(m *machine) {
+	r.t.Helper()
+	must(m.shell("journalnode status --json >status.json || test $? = 1"))(r.t)
+	text := must(os.ReadFile(filepath.Join(m.dir, "status.json")))(r.t)
+	var status struct {
+		Journals []struct {
+			NameNodes []struct {
+				State, ClusterID, Error string
+				SafeMode                bool
+				LastTxID                int64
+				LastCheckpoint          time.Time
+			}
+		}
+	}
+	check(r.t, json.Unmarshal(text, &status))
+	for i, state := range []string{"active", "standby"} {
+		n := status.Journals[0].NameNodes[i]
+		if n.State != state || n.ClusterID != hadoop.ClusterID || n.Error != "" || !n.SafeMode || n.LastTxID == 0 || n.LastCheckpoint.IsZero() {
+			r.t.Errorf("the %s NameNode: %+v", state, n)
+		}
+	}
+}
