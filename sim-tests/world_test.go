@@ -309,6 +309,8 @@ func (w *world) fault(s history.Step) string {
 		time.Sleep(s.For)
 	case history.Probe:
 		return w.probe(s)
+	case history.UndoFormat:
+		return w.mistakenFormat(s)
 	default:
 		panic(fmt.Sprint("no such step: ", s.Kind))
 	}

@@ -95,7 +95,8 @@ func (tr *trial) take(number int, step history.Step) {
 // possible reports whether processes can do a step, or something like it.
 func possible(step history.Step) bool {
 	switch step.Kind {
-	case history.Pause, history.Grow, history.FailDisk, history.SlowDisk, history.FillDisk, history.FixDisk, history.JumpClock:
+	case history.Pause, history.Grow, history.FailDisk, history.SlowDisk, history.FillDisk, history.FixDisk, history.JumpClock,
+		history.UndoFormat:
 		return false
 	case history.Cut:
 		return max(step.Node, step.N) >= history.MaxNodes && min(step.Node, step.N) < nodeCount

@@ -113,6 +113,8 @@ const (
 	WroteOn Part = "has a copy, and later edits of the same NameNode"
 	// HasNoVote has a copy, and could not vote at the format.
 	HasNoVote Part = "has a copy, but could not vote"
+	// HasTwins has two journals with the same ID. Other nodes may have either, so none is brought back.
+	HasTwins Part = "has two copies that cannot be told apart"
 	// HasNothing may vote without having the journal.
 	HasNothing Part = "has no copy"
 	// IsWiped has the journal's namespace and does not vote.
@@ -124,23 +126,18 @@ const (
 // Done reports whether the node needs no undo.
 func (p Part) Done() bool { return p == HasIt || p == IsWiped }
 
-// copyOf returns the index of the node's copy of a journal, -1 if it has none.
-func (n Keeper) copyOf(r Replaced) int {
-	found := -1
+// copyOf returns the index of the node's copy of a journal, -1 if it has none. twins: it has several that could be it.
+func (n Keeper) copyOf(r Replaced) (found int, twins bool) {
+	found = -1
 	for i, k := range n.Kept {
 		switch {
 		case k.Undo != nil && r.is(k.Undo.Of):
-			found = -1
-		case k.Undo != nil || !r.is(k.Holds):
-		case !r.Reused:
-			if !n.reused(i) {
-				found = i
-			}
-		case k.Holds.Last <= r.Of.Last && (found < 0 || k.Holds.Last > n.Kept[found].Holds.Last):
-			found = i
+			found, twins = -1, false
+		case k.Undo == nil && r.is(k.Holds) && (r.Reused || !n.reused(i)):
+			found, twins = i, twins || r.Reused && found >= 0
 		}
 	}
-	return found
+	return found, twins
 }
 
 // since returns the journals that the node has had after a copy.
@@ -153,10 +150,12 @@ func (n Keeper) since(i int) (later []storage.Summary) {
 
 // part decides by what the node says. namesake: nodes may have another journal with its namespace.
 func (n Keeper) part(r Replaced, namesake bool) Part {
-	i := n.copyOf(r)
+	i, twins := n.copyOf(r)
 	switch {
 	case n.Silent:
 		return IsSilent
+	case twins:
+		return HasTwins
 	case i < 0:
 		return n.partWithoutCopy(r, namesake)
 	case !n.Kept[i].Holds.Votes:
@@ -226,6 +225,8 @@ func PlanUndo(nodes []Keeper, r Replaced) UndoPlan {
 	need, whole := Majority(len(nodes)), have[HasIt]+have[HasCopy]
 	p.Back = have[HasIt] >= need
 	switch {
+	case have[HasTwins] > 0 && !p.Back:
+		p.Possible = No
 	case whole >= need: // so no majority has acknowledged an edit since
 		p.Possible = Yes
 	case whole+have[WroteSince] >= need:
@@ -248,8 +249,8 @@ func (p UndoPlan) For(node int) storage.Undo {
 	u := storage.Undo{Of: p.replaced.Of, Reused: p.replaced.Reused, Wiped: !p.Votes(node)}
 	for at, n := range p.nodes {
 		journals := []storage.Summary{n.Now}
-		if i := n.copyOf(p.replaced); i >= 0 {
-			if journals = append(n.since(i), n.Kept[i].Holds); at == node {
+		if i, twins := n.copyOf(p.replaced); i >= 0 {
+			if journals = append(n.since(i), n.Kept[i].Holds); at == node && !twins {
 				u.From = n.Kept[i].Name
 			}
 		}

@@ -83,6 +83,7 @@ func TestPlanUndo(t *testing.T) {
 		"old init, init undone=, init":          "1.7 yes gives up ++- copy1 8",
 		"init, init undone=, init undone=":      "1.7 yes back -++  8",
 		"old old new, old old new, -":           "1 yes ++- copy2 8",
+		"old blank, old blank, old old blank":   "1.7 no ++- copy1 8",
 		"lag old new, lag old new, -":           "1 yes ++- copy2 8",
 		"new undone new, new undone new, blank": "1 yes ++- copy2 8",
 	} {

@@ -2,6 +2,7 @@ package history
 
 import (
 	"math/rand/v2"
+	"slices"
 	"time"
 )
 
@@ -27,7 +28,16 @@ func Generate(seed uint64) History {
 		}
 	}
 	h.Steps = g.steps
+	if g.chance(10) {
+		h.Steps = g.withUndoneFormat()
+	}
 	return h
+}
+
+// withUndoneFormat returns the steps with a mistaken format at any point, also within a near tie.
+func (g *generator) withUndoneFormat() []Step {
+	return slices.Insert(g.steps, 1+g.IntN(len(g.steps)), Step{Kind: UndoFormat, N: oneOf(g, 0, 0, 1), Pick: g.Uint64()},
+		g.nameNodeStep(Activate, g.IntN(NameNodes)))
 }
 
 // generator keeps a guess of what the steps so far have done.

@@ -146,6 +146,10 @@ const (
 	Sleep
 	// Probe ends the faults of disks and network, and checks /in-quorum, and safe-to-restart of Node, against the writer.
 	Probe
+	// UndoFormat is a format by mistake, beside the running NameNodes, and its undo: for a new namespace (N is 0) or for the same
+	// (1). Pick decides which nodes it reaches, what is written after it, and which node loses its copy. It ends all faults. An
+	// operator whose undo is refused formats again.
+	UndoFormat
 
 	// Kinds is the number of kinds.
 	Kinds

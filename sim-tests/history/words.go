@@ -49,6 +49,7 @@ var kindWords = [Kinds][2]string{
 	Heal:            {"network healed", "the network is healed"},
 	Sleep:           {"sleep", "{for} pass"},
 	Probe:           {"probe", "the faults end, and an operator wants to restart {node}"},
+	UndoFormat:      {"format undone", "a format by mistake ({pick}) is undone"},
 }
 
 func (k Kind) String() string { return kindWords[k][0] }
@@ -82,6 +83,8 @@ func (s Step) String() string {
 		text += " by a copy of VERSION"
 	case s.Kind == FailDisk && s.Pick%2 == 1:
 		text += ", and from then on"
+	case s.Kind == UndoFormat && s.N == 1:
+		text += ", which had the same namespace"
 	case s.Kind == JumpClock && s.N == 1:
 		text += ", back"
 	case s.Kind == Cut && s.Pick%2 == 1:

@@ -1,0 +1,189 @@
+package simtests
+
+import (
+	"fmt"
+	"maps"
+	"math"
+	"math/rand/v2"
+	"slices"
+	"sync"
+	"time"
+
+	"gojn/internal/admin/undo"
+	pb "gojn/qjournalpb"
+	"gojn/sim-tests/history"
+	"gojn/storage"
+)
+
+const ruleUndone = "a format that has reached all nodes can be undone"
+
+// mistakenFormat is the step UndoFormat. The ledger is not told of it: all that was acknowledged must be there afterwards.
+func (w *world) mistakenFormat(s history.Step) string {
+	if w.unfinished != nil {
+		return skipped
+	}
+	random, nodes := rand.New(rand.NewPCG(s.Pick, 0)), w.nodes[:w.size]
+	for _, n := range w.nameNodes {
+		if n.isBusy() { // a recovery that hears a formatted node loses edits by itself, as with Java's nodes
+			n.die()
+			n.release(false)
+		}
+	}
+	var old storage.Summary // as the operator knows it
+	wrong, whole := w.namespace(), true
+	old.NamespaceID = int32(wrong.GetStorageInfo().GetNamespceID())
+	for _, n := range nodes {
+		here, _ := storage.Summarize(n.disk.content(), journalDir)
+		space, _ := n.disk.content().Statfs("/")
+		old.Writer, whole = max(old.Writer, here.Writer), whole && here.Votes && here.Last > 0 && space.FreeBytes > 1<<20
+	}
+	if s.N == 0 {
+		wrong.StorageInfo.NamespceID = new(1000 + random.Uint32N(1<<30))
+	}
+	reached, touched := w.formatSome(wrong, random)
+	newWriter := reached == w.size && random.IntN(3) == 0
+	if newWriter {
+		w.writeAfterFormat(wrong)
+	} else {
+		for range random.IntN(4) { // the old one goes on, as far as it can
+			next := plain([]history.Kind{history.Roll, history.Write}[random.IntN(2)])
+			next.Order = [history.MaxNodes]int(random.Perm(history.MaxNodes))
+			next.Mishaps = []history.Mishap{{Node: random.IntN(2 * w.size), Call: history.First, Onward: true}}
+			for next.NameNode = range history.NameNodes {
+				w.nameNodeStep(next)
+			}
+		}
+	}
+	if random.IntN(4) == 0 {
+		w.formatSome(wrong, random)
+	}
+	w.endNameNodes()
+	w.stopFaults(nil)
+	if n := nodes[random.IntN(w.size)]; random.IntN(3) == 0 && touched[n.id] { // as for lack of space
+		whole = false
+		n.crash(history.Stop)
+		kept, _ := storage.ReadKept(n.disk.content(), journalDir)
+		for _, k := range kept {
+			_ = n.disk.content().RemoveAll(journalDir + "/" + k.Name)
+		}
+		_ = n.disk.content().SyncDir(journalDir)
+	}
+	for _, n := range nodes {
+		if n.listed != w.size {
+			n.crash(history.Stop)
+		}
+		n.start()
+	}
+	time.Sleep(time.Duration(random.IntN(4000)) * time.Millisecond) // nodes ask each other for votes and segments
+	refusal := w.undoOnAll(old, newWriter, random)
+	if refusal == "" {
+		w.count("undo: done")
+		return done
+	}
+	if w.count("undo: refused"); whole && reached == w.size && s.N == 0 {
+		w.fail(ruleUndone, "%s", refusal)
+	}
+	w.unfinished = w.format
+	w.finishAdministration()
+	return refusal
+}
+
+// formatSome sends a format to all nodes, and returns how many have answered that they did it, and which.
+func (w *world) formatSome(namespace *pb.NamespaceInfoProto, random *rand.Rand) (reached int, touched [history.MaxNodes]bool) {
+	s := plain(history.Format)
+	for _, node := range random.Perm(w.size)[:[]int{0, 0, 1, w.size / 2, w.size - 1, w.size - 1}[random.IntN(6)]] {
+		fate := []history.Fate{history.Lost, history.Lost, history.Lost, history.Killed, history.PowerOff, history.DiskError}[random.IntN(6)]
+		s.Mishaps = append(s.Mishaps, history.Mishap{Node: node, Call: history.First, Fate: fate, Op: 1 + random.IntN(32)})
+	}
+	a, p := (&nameNode{world: w}).newWriter(), w.newPlan(s)
+	defer a.end()
+	defer time.AfterFunc(20*time.Minute, a.end).Stop()
+	var calls sync.WaitGroup
+	for _, c := range a.channels {
+		calls.Go(func() {
+			req := &pb.FormatRequestProto{Jid: journalID, NsInfo: namespace, Force: new(true)}
+			touched[c.node.id] = c.call(p, "format", req, &pb.FormatResponseProto{}) == nil
+		})
+	}
+	calls.Wait()
+	for _, did := range touched {
+		if did {
+			reached++
+		}
+	}
+	return reached, touched
+}
+
+// writeAfterFormat lets a NameNode write to the new journal, with a ledger of its own.
+func (w *world) writeAfterFormat(namespace *pb.NamespaceInfoProto) {
+	w.endNameNodes()
+	log, writers, formats := w.ledger.before(math.MaxInt64), maps.Clone(w.ledger.writers), w.formats
+	w.ledger.replace(decided{})
+	w.formats = int(namespace.GetStorageInfo().GetNamespceID())
+	first := plain(history.Activate)
+	first.N = 0
+	for _, s := range []history.Step{first, plain(history.Write), plain(history.Roll)} {
+		w.nameNodeStep(s)
+	}
+	w.endNameNodes()
+	w.ledger.replace(log)
+	w.ledger.writers, w.formats, w.nameNodes[0].applied = writers, formats, 0
+}
+
+// undoOnAll goes from node to node in any order, until all are done or none gets further. It returns the last refusal.
+func (w *world) undoOnAll(old storage.Summary, acceptLoss bool, random *rand.Rand) (refusal string) {
+	o := undo.Options{AcceptLoss: acceptLoss}
+	for changed := true; changed; {
+		changed, refusal = false, ""
+		for _, id := range random.Perm(w.size) {
+			n := w.nodes[id]
+			n.crash(history.Stop)
+			r, err := w.runUndo(n, old, o)
+			if random.IntN(2) == 0 {
+				n.crash(history.PowerCut)
+			}
+			n.start()
+			time.Sleep(time.Duration(50+random.IntN(2)*random.IntN(4000)) * time.Millisecond)
+			w.trace(" undo-format on %s: %v %+v", history.Host(id), err, r)
+			switch {
+			case err != nil:
+				refusal = err.Error()
+			case r.Refused != "":
+				refusal = r.Refused
+			case r.Undo != nil:
+				changed = true
+				w.count(fmt.Sprintf("undo: a node that %s, as wiped: %t", r.Nodes[id].Part, r.Undo.Wiped))
+			}
+		}
+	}
+	return refusal
+}
+
+// runUndo is journalnode undo-format, with --copy: other formats may have left journals with more edits.
+func (w *world) runUndo(n *node, old storage.Summary, o undo.Options) (undo.Result, error) {
+	if err := n.disk.content().MkdirAll(editsDir, 0o700); err != nil {
+		return undo.Result{}, err
+	}
+	c, err := w.command(n)
+	if err != nil {
+		return undo.Result{}, err
+	}
+	results, err := undo.Run(w.ctx, c, undo.Options{DryRun: true})
+	if err != nil {
+		return undo.Result{}, err
+	}
+	if r := results[0]; r.Replaced != nil {
+		for _, found := range slices.Backward(append([]undo.Replaced{*r.Replaced}, r.Others...)) {
+			if found.Of.NamespaceID == old.NamespaceID && (!found.Reused || found.Of.Writer == old.Writer) {
+				o.Copy = found.Copy
+			}
+		}
+	}
+	if o.Copy == "" {
+		return undo.Result{Refused: "there is no copy with edits"}, nil
+	}
+	if results, err = undo.Run(w.ctx, c, o); err != nil {
+		return undo.Result{}, err
+	}
+	return results[0], nil
+}
