@@ -2,6 +2,7 @@ package compat_test
 
 import (
 	"context"
+	"fmt"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -45,8 +46,10 @@ var nights = []night{
 			d.fill()
 		}
 		o.byHand = func() { full[0].makeRoom(); full = full[1:] }
-		if _, err := o.call(o.writer, "rollEdits", nil); err == nil {
-			o.t.Fatal("the roll needs no room")
+		for i := 0; o.mkdirs(o.writer, fmt.Sprint("/large", i)+strings.Repeat("/"+strings.Repeat("x", 250), 30)) == nil; i++ { // 120 KiB
+			if i == 100 {
+				o.t.Fatal("the segment grows without room")
+			}
 		}
 		o.endsItself(o.writer)
 		return o.writer

@@ -141,12 +141,12 @@ func (v sight) namespace() Namespace {
 	return agreed
 }
 
-// loss leaves out the nodes of another namespace, and those that know of their damage: they abstain from the recovery.
+// loss leaves out the nodes of another namespace.
 func (v sight) loss() quorum.Loss {
 	namespace := v.namespace()
 	own := func(q Quorum) (answers []quorum.Node) {
 		for _, n := range q.Nodes {
-			if !n.Namespace.differs(namespace) && n.damagedOpenSegment() == "" {
+			if !n.Namespace.differs(namespace) && !n.EndUnknown() {
 				answers = append(answers, n.Answer())
 			}
 		}
@@ -194,6 +194,10 @@ func (n Node) unfit(namespace Namespace, loss quorum.Loss) (list []problem) {
 	add(damagedOpen, n.damagedOpenSegment())
 	return list
 }
+
+// EndUnknown reports whether a node may have more than it says: without a list its counters are up to ten seconds old, and it does not list
+// a damaged segment in progress.
+func (n Node) EndUnknown() bool { return !n.Listed || n.damagedOpenSegment() != "" }
 
 // damagedOpenSegment is what is wrong with the node's last segment if that is in progress. An older one stops no write or roll.
 func (n Node) damagedOpenSegment() string {

@@ -143,14 +143,14 @@ func (c *Cluster) StatusOf(ctx context.Context, j peers.Journal) (Status, error)
 	return status, err
 }
 
-// mayCatchUp reports whether it is too early to say of a node that it is not in the quorum, or has lost edits.
+// mayCatchUp reports whether it is too early to say of a node that it is not in the quorum.
 func (s Status) mayCatchUp(waited time.Duration) bool {
 	return slices.ContainsFunc(s.Nodes, func(n NodeStatus) bool {
 		patience := lookPause
 		if n.Kind == Java && (!n.Listed || n.Lag == 0) { // only its metrics speak against it
 			patience = metricsAge
 		}
-		return (!n.InQuorum || n.fault == wentBack) && n.Error == "" && n.Votes && waited < patience
+		return !n.InQuorum && n.Error == "" && n.Votes && waited < patience
 	})
 }
 

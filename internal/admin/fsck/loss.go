@@ -13,8 +13,8 @@ func answers(nodes []admin.Node) []quorum.Node { return admin.Quorum{Nodes: node
 
 // checkLoss reports, and returns, the nodes that lack what a majority once had. first was answered before now was asked.
 func checkLoss(r *Report, size int, first, now []admin.Node) []string {
-	allKnown := !slices.ContainsFunc(now, endUnknown)
-	now = slices.DeleteFunc(slices.Clone(now), endUnknown)
+	allKnown := !slices.ContainsFunc(now, admin.Node.EndUnknown)
+	now = slices.DeleteFunc(slices.Clone(now), admin.Node.EndUnknown)
 	loss := quorum.WentBack(size, answers(first), answers(now))
 	var reach storage.TxID
 	for _, n := range now {
@@ -36,20 +36,6 @@ func checkLoss(r *Report, size int, first, now []admin.Node) []string {
 		named = append(named, n.Address)
 	}
 	return named
-}
-
-// endUnknown reports whether a node may have more than it says: without a list its counters are up to ten seconds old, and it does not list a
-// damaged segment in progress.
-func endUnknown(n admin.Node) bool {
-	if !n.Listed || n.Health == nil {
-		return !n.Listed
-	}
-	for _, d := range n.Health.DamagedSegments {
-		if s, ok := storage.ParseSegmentName(d.Name); ok && s.InProgress {
-			return true
-		}
-	}
-	return false
 }
 
 // describeLoss is for one of the loss's nodes, which ends at last.
