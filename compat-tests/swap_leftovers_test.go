@@ -43,8 +43,6 @@ func isLeftover(name string) bool {
 		}
 	}
 	switch base := filepath.Base(name); {
-	case strings.HasPrefix(name, "gojn.replaced."):
-		return true
 	case base == "gojn.reserve", base == "gojn.vote", strings.HasSuffix(base, ".tmp") && !strings.HasSuffix(name, "/"):
 		return true
 	case strings.HasSuffix(base, ".renewed"), strings.HasSuffix(base, ".part"), strings.Contains(base, ".epoch="):

@@ -89,12 +89,7 @@ func (s state) formatAsked(old state, info storage.StorageInfo, o outcome) []sta
 
 func (s state) formattedAs(info storage.StorageInfo) state {
 	next := unformatted()
-	next.formatted, next.info, next.previous = true, info, s.previous
-	if s.half {
-		old := s.clone()
-		old.half, old.previous = false, nil
-		next.previous = &old
-	}
+	next.formatted, next.info = true, info // previous/ goes into the copy
 	return next
 }
 

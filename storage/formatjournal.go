@@ -12,8 +12,8 @@ import (
 
 // Format makes the journal empty and its namespace info (Java Journal.format, JNStorage.format). A missing root is created and
 // locked. Without force a current/ that has any entry is refused with InconsistentFSStateException; with force it is replaced, and
-// kept as a copy (kept.go) if it has edits or a promise. edits.sync/ stays. A NameNode formats all nodes at once, so earlier
-// promises are void and the journal may vote.
+// kept as a copy (kept.go) if it has edits, a promise or previous/. edits.sync/ stays. A NameNode formats all nodes at once, so
+// earlier promises are void and the journal may vote.
 //
 // The new state is made beside the old one and then takes its place, so a crash or an error leaves one of the two, and the
 // call may be repeated.
@@ -67,8 +67,13 @@ func (d *Dir) formatAs(f formatting) error {
 	}
 	old, _ := Summarize(d.fs, d.o.Root) // a disk that fails to read it must not fail the format
 	old.Last = max(old.Last, f.last)
+	hasPrevious, err := exists(d.fs, d.path(previousName))
+	if err != nil {
+		return err
+	}
+	hasEdits := slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return strings.HasPrefix(e.Name(), finalizedPrefix) })
 	var keep *Kept
-	if old.Promised > 0 || slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return strings.HasPrefix(e.Name(), finalizedPrefix) }) {
+	if hasEdits || old.Promised > 0 || hasCurrent && hasPrevious {
 		keep = &Kept{Origin: f.by, Holds: old, For: f.info.Namespace()}
 	}
 	formatErr := d.format(f, hasCurrent, keep)

@@ -95,8 +95,9 @@ func printUndo(t *tool, r undo.Result, dryRun bool) {
 
 func replacedJournal(r undo.Replaced) string {
 	text := fmt.Sprintf("namespace %d of cluster %s, up to txid %d", r.Of.NamespaceID, r.Of.ClusterID, r.Of.Last)
-	if r.At.IsZero() {
+	f := r.Format
+	if f.At.IsZero() {
 		return text
 	}
-	return fmt.Sprintf("%s; formatted by %s from %s at %s", text, r.User, r.Client, r.At.UTC().Format(time.DateTime+" MST"))
+	return fmt.Sprintf("%s; formatted by %s from %s at %s", text, f.User, f.Client, f.At.UTC().Format(time.DateTime+" MST"))
 }

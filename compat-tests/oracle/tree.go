@@ -29,9 +29,13 @@ const (
 // reserveName is the space that our node keeps beside current/ for a full disk.
 const reserveName = "gojn.reserve"
 
+// keptPrefix begins the names of the copies that our node keeps of what a format has replaced.
+const keptPrefix = "gojn.replaced."
+
 // ReadTree reads the directory <edits dir>/<journal>. What a run decides is left out: the process id in in_use.lock, the date in
-// VERSION's first line, the padding after the transactions of a segment in progress, our node's reserve, and a committed-txid
-// without content, which Java makes when it looks for one. A segment that does not hold what its name says is an error.
+// VERSION's first line, the padding after the transactions of a segment in progress, our node's reserve and copies, and a
+// committed-txid without content, which Java makes when it looks for one. A segment that does not hold what its name says is an
+// error.
 func ReadTree(root string) (Tree, error) {
 	tree := make(Tree)
 	err := filepath.WalkDir(root, func(name string, entry fs.DirEntry, err error) error {
@@ -46,6 +50,8 @@ func ReadTree(root string) (Tree, error) {
 		switch {
 		case err != nil:
 			return err
+		case entry.IsDir() && strings.HasPrefix(rel, keptPrefix):
+			return fs.SkipDir
 		case entry.IsDir():
 			tree[rel+"/"] = info.Mode().Perm().String()
 		case !info.Mode().IsRegular():

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"time"
 
 	"gojn/storage"
 )
@@ -28,9 +27,8 @@ type Replaced struct {
 	// Reused: a format has given its namespace to another journal (namenode -initializeSharedEdits -force). Then its copies are those
 	// with the same writer's epoch, and a node without one does not show which of the two it has.
 	Reused bool `json:"namespaceReused"`
-	// Origin and At are those of the format, if a node that answers still has its copy.
-	storage.Origin
-	At time.Time `json:"at,omitzero"`
+	// Format is the record of that copy; zero if it was brought back already.
+	Format storage.Kept `json:"format,omitzero"`
 }
 
 // ID is the same on all nodes.
@@ -78,12 +76,12 @@ func AllReplaced(nodes []Keeper) (all []Replaced) {
 			if k.Undo != nil {
 				found = append(found, Replaced{Of: k.Undo.Of, Reused: k.Undo.Reused})
 			} else if k.Holds.Last > 0 && k.Holds.NamespaceID != 0 {
-				found = append(found, Replaced{Of: k.Holds, Reused: n.reused(i), Origin: k.Origin, At: k.At})
+				found = append(found, Replaced{Of: k.Holds, Reused: n.reused(i), Format: k})
 			}
 		}
 	}
 	slices.SortStableFunc(found, func(a, b Replaced) int {
-		return cmp.Or(cmp.Compare(b.Of.Last, a.Of.Last), cmp.Compare(b.Of.Writer, a.Of.Writer), b.At.Compare(a.At))
+		return cmp.Or(cmp.Compare(b.Of.Last, a.Of.Last), cmp.Compare(b.Of.Writer, a.Of.Writer), b.Format.At.Compare(a.Format.At))
 	})
 	for _, r := range found {
 		for _, n := range nodes { // one may have missed the format that reused it
