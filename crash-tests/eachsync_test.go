@@ -57,11 +57,14 @@ type skippedSync struct {
 	broken, wrong error  // the promise that broke; what should not be
 }
 
+// outsideModel begin the names of the files with syncs that no call of a NameNode reaches. Their packages' tests answer for them.
+var outsideModel = []string{intakeFiles, "storage/exchange", "storage/keeper", "storage/mender", "storage/inspect"}
+
 // checkComplete checks that each call in the product ran, and that knownHarmless lists only what runs and is harmless.
 func checkComplete(t *testing.T, tr trace, all []*skippedSync) {
 	t.Helper()
 	for _, line := range syncCalls() {
-		if !tr.lines[line] && !strings.HasPrefix(line, intakeFiles) {
+		if !tr.lines[line] && !slices.ContainsFunc(outsideModel, func(files string) bool { return strings.HasPrefix(line, files) }) {
 			t.Errorf("no scenario runs the sync at %s", line)
 		}
 	}
@@ -95,7 +98,14 @@ var knownHarmless = func() map[string]string {
 		"TestUnsyncedSegmentIsWrittenFirst"
 	const copied = "syncdir Dir.syncCurrent < Dir.change < Dir.changeSynced < Dir.change < Dir.replaceByCopy < Dir.rewrite < Dir.Scan < "
 	const download = "sync writeDurably < Dir.rewriteInPlace < Dir.CompleteAccept < "
+	const ofCopy = "it is for the copy that a format keeps, which the model does not have; storage has TestExchangeCut"
+	const format = " < Dir.format < Dir.formatAs < Dir.FormatBy < Journal.Format"
 	return map[string]string{
+		"sync smallfile.writeSynced < smallfile.ReplaceUnsynced < smallfile.Replace < Dir.prepareCopy" + format: ofCopy,
+		"syncdir Dir.move < Dir.exchange" + format:                                                              ofCopy,
+		"syncdir Dir.move < Dir.finishExchange < Dir.exchange" + format:                                         ofCopy,
+		"syncdir Dir.move < Dir.finishExchange < Dir.completeExchange < Dir.reload < Dir.load":                  ofCopy,
+
 		copied + "Dir.supersede":            ours,
 		download + "Dir.completeAccepts":    "a download of ours is durable before it has its name; for Java's, storage has TestFoundDownloadIsDurable",
 		download + "Journal.recoveryAnswer": "the same",

@@ -79,6 +79,11 @@ func (s *state) marks(c call, o outcome) {
 // stays if no more than that was done.
 func (s state) formatAsked(old state, info storage.StorageInfo, o outcome) []state {
 	states := doubt(o, old, s.formattedAs(info))
+	if s.previous != nil && len(states) > 0 && states[len(states)-1].previous == nil { // without room for a copy it stays
+		beside := s.formattedAs(info)
+		beside.previous = s.previous
+		states = append(states, beside)
+	}
 	if o != done && s.half {
 		undone := old.clone()
 		undone.half = false

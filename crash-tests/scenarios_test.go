@@ -216,6 +216,7 @@ func upgrading() []scenario {
 			newEpoch(5), start(7), write(7, 7, 8, small), finalize(7, 8), start(9),
 		}), []step{rollback(), newEpoch(6), start(7), write(7, 7, 7, 30)}},
 		{"doRollback without an upgrade", open, []step{rollback(), write(4, 7, 7, small)}},
+		{"format with nothing to keep", []step{format()}, []step{format(), newEpoch(1)}},
 		{"format beside previous", upgraded(), []step{format(), newEpoch(1), start(1)}},
 		{"format in the middle of an upgrade", steps(ready, []step{preUpgrade()}), []step{format()}},
 		{"restart in the middle of an upgrade", steps(ready, []step{preUpgrade()}), []step{restart(), newEpoch(2)}},
