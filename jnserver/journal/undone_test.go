@@ -1,0 +1,38 @@
+package journal_test
+
+import (
+	"testing"
+
+	"gojn/jnserver/journal"
+	"gojn/jnserver/journaltest"
+	"gojn/storage"
+	"gojn/storage/vfs"
+)
+
+// TestSync_AfterUndo: where a format had reused the namespace, a journal that is brought back takes nothing from other nodes until a
+// writer has come.
+func TestSync_AfterUndo(t *testing.T) {
+	env := newEnv(vfs.NewMem(), noFetch)
+	j, _ := journaltest.Written(t, env)
+	format := journaltest.FormatRequest()
+	format.Force = new(true)
+	must(t, j.Format(format))
+	k, root := j.Kept()[0], j.Snapshot().Root
+	must(t, j.Close())
+	d, err := storage.Open(storage.Options{FS: env.FS, Root: root, Now: env.Clock.Now})
+	must(t, err)
+	must(t, d.UndoFormat(storage.Undo{Of: k.Holds, Reused: true, Promised: 8}, storage.Origin{}))
+	must(t, d.Close())
+
+	j = openJournal(t, env)
+	want := func(segments int) {
+		t.Helper()
+		plan, err := j.PlanSync([]journal.SyncOffer{{Segments: []journal.SegmentRange{{First: 1, Last: 3}}, Committed: 3}})
+		if err != nil || len(plan.Fetch) != segments {
+			t.Errorf("%+v, %v; want %d to fetch", plan, err, segments)
+		}
+	}
+	want(0)
+	must(t, j.StartLogSegment(journal.RequestInfo{Epoch: 9, Committed: 9, HasCommitted: true}, 10, -67))
+	want(1)
+}
