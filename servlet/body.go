@@ -25,11 +25,16 @@ type body struct {
 	size    int64
 	buffer  []byte // nil: sendfile(2) where possible
 
-	sent int64
+	sent int64 // the offset of the next byte
 	cut  int64 // bytes that were truncated meanwhile
 }
 
 func (b *body) send() error {
+	if f := b.file.OS(); f != nil && 0 < b.sent && b.sent < b.visible {
+		if _, err := f.Seek(b.sent, io.SeekStart); err != nil {
+			return err
+		}
+	}
 	pace := &pacer{clock: b.h.conf.Clock, bandwidth: b.h.conf.Bandwidth, due: b.h.conf.Clock.Now()}
 	for b.sent < b.size {
 		n := min(b.size-b.sent, pace.chunk())

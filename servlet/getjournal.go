@@ -1,6 +1,7 @@
 package servlet
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -12,6 +13,10 @@ import (
 	"gojn/internal/javaerr"
 	"gojn/storage"
 )
+
+// OffsetHeader is in the answer to /getJournal?offset=N, which Java's node does not know: the body is the file from that byte on,
+// without the padding of a segment that is being written.
+const OffsetHeader = "X-Gojn-Offset"
 
 // getJournal answers GET /getJournal?jid=..&segmentTxId=..[&storageInfo=..][&inProgressOk=..] with the raw bytes of one
 // segment (Java GetJournalEditServlet.doGet). The order of the checks is Java's: journal id, journal, client, storageInfo,
@@ -65,6 +70,11 @@ func (h *handler) getJournal(w http.ResponseWriter, r *http.Request) {
 		h.failed(w, r, jid, err)
 		return
 	}
+	offset, err := strconv.ParseUint(cmp.Or(p["offset"], "0"), 10, 63)
+	if err != nil {
+		h.sendError(w, r, http.StatusBadRequest, "offset is no number of bytes")
+		return
+	}
 	var segment *storage.SegmentReader
 	if copies, ok := h.conf.Journals.(Copies); ok && p["damagedOk"] == "true" {
 		segment, err = copies.OpenCopy(r.Context(), jid, first)
@@ -79,7 +89,11 @@ func (h *handler) getJournal(w http.ResponseWriter, r *http.Request) {
 		h.failed(w, r, jid, err)
 		return
 	}
-	h.sendSegment(w, r, jid, segment)
+	if p["offset"] != "" {
+		segment.Size = max(segment.Visible, int64(offset))
+		w.Header().Set(OffsetHeader, p["offset"])
+	}
+	h.sendSegment(w, r, jid, segment, int64(offset))
 }
 
 // notFound reports whether a segment does not exist, as opposed to its directory or disk.
@@ -123,12 +137,12 @@ func short(s string) string {
 	return s
 }
 
-// sendSegment sends the headers and the body and closes the file.
-func (h *handler) sendSegment(w http.ResponseWriter, r *http.Request, jid string, s *storage.SegmentReader) {
+// sendSegment sends the headers and the body from offset on, and closes the file.
+func (h *handler) sendSegment(w http.ResponseWriter, r *http.Request, jid string, s *storage.SegmentReader, offset int64) {
 	defer func() { _ = s.File.Close() }() // opened for reading only
 	header := w.Header()
 	header.Set("Content-Type", plainText)
-	header.Set("Content-Length", strconv.FormatInt(s.Size, 10))
+	header.Set("Content-Length", strconv.FormatInt(s.Size-offset, 10))
 	header.Set("Content-Disposition", "attachment; filename="+s.Name)
 	header.Set("X-Image-Edits-Name", s.Name)
 	w.WriteHeader(http.StatusOK)
@@ -136,7 +150,7 @@ func (h *handler) sendSegment(w http.ResponseWriter, r *http.Request, jid string
 		return
 	}
 	start := h.conf.Clock.Now()
-	b := body{h: h, w: w, ctx: r.Context(), file: s.File, visible: s.Visible, size: s.Size}
+	b := body{h: h, w: w, ctx: r.Context(), file: s.File, visible: s.Visible, size: s.Size, sent: offset}
 	// TLS cannot use sendfile. A reader on this machine would have to copy pages itself that no cache holds: two processors that
 	// copy are faster.
 	if r.TLS != nil || h.conf.CopyToLocal && isLocal(r) {
@@ -144,7 +158,7 @@ func (h *handler) sendSegment(w http.ResponseWriter, r *http.Request, jid string
 	}
 	err := b.send()
 	key := jid + "/" + s.Name
-	args := []any{"jid", jid, "segment", s.Name, "bytes", b.sent, "size", s.Size, "took", h.conf.Clock.Now().Sub(start)}
+	args := []any{"jid", jid, "segment", s.Name, "bytes", b.sent - offset, "size", s.Size, "took", h.conf.Clock.Now().Sub(start)}
 	if err != nil {
 		// net/http closes the connection of an answer shorter than its Content-Length, so that the client sees that it is
 		// incomplete.

@@ -25,12 +25,9 @@ func (c *Copy) Close() error { return c.file.Close() }
 
 // Download fetches and checks a node's copy of a finalized segment. If the copy is damaged, the error is a *storage.BadCopyError.
 func (c *Cluster) Download(ctx context.Context, n Node, jid string, segment Range) (*Copy, error) {
-	file, err := os.CreateTemp("", "journalnode")
+	file, err := TempFile()
 	if err != nil {
-		return nil, fmt.Errorf("no place for a segment, set TMPDIR: %w", err)
-	}
-	if err := os.Remove(file.Name()); err != nil {
-		return nil, errors.Join(err, file.Close())
+		return nil, err
 	}
 	size, err := c.Fetcher().Fetch(ctx, n.URL+segmentPage(jid, segment.First)+"&inProgressOk=false", file)
 	if err != nil {
@@ -41,6 +38,18 @@ func (c *Cluster) Download(ctx context.Context, n Node, jid string, segment Rang
 		return nil, errors.Join(err, file.Close())
 	}
 	return &Copy{SectionReader: io.NewSectionReader(file, 0, scan.EndOffset), Scan: scan, file: file}, nil
+}
+
+// TempFile returns a file without a name, for a segment.
+func TempFile() (*os.File, error) {
+	file, err := os.CreateTemp("", "journalnode")
+	if err != nil {
+		return nil, fmt.Errorf("no place for a segment, set TMPDIR: %w", err)
+	}
+	if err := os.Remove(file.Name()); err != nil {
+		return nil, errors.Join(err, file.Close())
+	}
+	return file, nil
 }
 
 func segmentPage(jid string, first storage.TxID) string {

@@ -1,0 +1,143 @@
+package admin_test
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"log/slog"
+	"net"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"gojn/internal/admin"
+	"gojn/internal/daemon"
+	"gojn/internal/hadoopconf"
+	"gojn/internal/nodetest"
+	"gojn/storage"
+	"gojn/storage/editlog"
+	"gojn/storage/vfs"
+)
+
+// following is three nodes with segment 1 open, and a reader of it.
+type following struct {
+	*testing.T
+	admin.OpenSegment
+	nodes    []*nodetest.Client
+	got      bytes.Buffer
+	received atomic.Int64
+}
+
+type countedConn struct {
+	net.Conn
+	received *atomic.Int64
+}
+
+func (c countedConn) Read(p []byte) (int, error) {
+	n, err := c.Conn.Read(p)
+	c.received.Add(int64(n))
+	return n, err
+}
+
+func follow(t *testing.T) *following {
+	f := &following{T: t}
+	var addresses []string
+	for range 3 {
+		o := daemon.Options{Conf: hadoopconf.Options{ConfDir: nodetest.ConfDir(t, nodetest.Loopback(t.TempDir()))},
+			OpenFileSystem: func(*slog.Logger) (vfs.FS, error) { return vfs.OS(), nil }, CheckFileSystem: func(vfs.FS, string, *slog.Logger) {}}
+		address := nodetest.FreePort(t)
+		o.Conf.Defines = []hadoopconf.KV{{Key: "dfs.journalnode.rpc-address", Value: address}}
+		conf, err := hadoopconf.Load(o.Conf)
+		nodetest.Must(t, err)
+		settings, _, err := hadoopconf.ReadJournalNode(conf)
+		nodetest.Must(t, err)
+		stop, err := daemon.Start(o, settings, conf, slog.New(slog.DiscardHandler))
+		nodetest.Must(t, err)
+		t.Cleanup(stop)
+		addresses, f.nodes = append(addresses, address), append(f.nodes, nodetest.Dial(t, address, "ns1"))
+	}
+	for _, n := range f.nodes {
+		n.Write(1, 0)
+	}
+	dir := nodetest.ConfDir(t, map[string]string{"dfs.namenode.shared.edits.dir": "qjournal://" + strings.Join(addresses, ";") + "/ns1"})
+	c, err := admin.Open(t.Context(), admin.Options{Conf: hadoopconf.Options{ConfDir: dir}, Timeout: nodetest.Patience,
+		Dial: func(ctx context.Context, network, address string) (net.Conn, error) {
+			conn, err := new(net.Dialer).DialContext(ctx, network, address)
+			return countedConn{conn, &f.received}, err
+		}})
+	nodetest.Must(t, err)
+	f.OpenSegment = admin.OpenSegment{Cluster: c, First: 1}
+	return f
+}
+
+func (f *following) write(first uint64, count, size int, nodes ...int) {
+	for _, i := range nodes {
+		nodetest.Must(f.T, f.nodes[i].Journal(1, first, count, size))
+	}
+}
+
+func (f *following) read() error {
+	q, err := f.Cluster.Look(f.Context(), f.Cluster.Journals[0])
+	nodetest.Must(f.T, err)
+	return f.Read(f.Context(), q, &f.got)
+}
+
+func (f *following) want(last storage.TxID) {
+	f.Helper()
+	if err := f.read(); err != nil || f.Last != last || f.Size != int64(f.got.Len()) {
+		f.Fatalf("txid %d, want %d; %d bytes, %d written; %v", f.Last, last, f.Size, f.got.Len(), err)
+	}
+}
+
+// TestOpenSegment: a reader of the open segment gets each byte that a majority has once, and is not sent the earlier ones again.
+func TestOpenSegment(t *testing.T) {
+	f := follow(t)
+	f.want(1)
+	f.write(2, 1000, 1000, 0)
+	f.want(1)
+	f.write(2, 1000, 1000, 1)
+	f.want(1001)
+	f.want(1001)
+	f.received.Store(0)
+	f.write(1002, 2, 9, 0, 1)
+	f.want(1003)
+	if got := f.received.Load(); got > 200<<10 {
+		t.Errorf("%d bytes were received for two edits", got)
+	}
+	want := bytes.Join([][]byte{editlog.AppendHeader(nil, nodetest.LayoutVersion), nodetest.Frames(1, 1, 0), nodetest.Frames(2, 1000, 1000),
+		nodetest.Frames(1002, 2, 9)}, nil)
+	if !bytes.Equal(f.got.Bytes(), want) {
+		t.Error("other bytes were read than written")
+	}
+}
+
+func TestOpenSegmentInAnElection(t *testing.T) {
+	f := follow(t)
+	f.want(1)
+	f.write(2, 2, 9, 0, 1)
+	f.Again = func(ctx context.Context, q admin.Quorum) (admin.Quorum, error) {
+		f.nodes[1].NewEpoch()
+		return f.Cluster.LookAgain(ctx, q)
+	}
+	f.want(1)
+}
+
+func TestOpenSegmentThatDiffers(t *testing.T) {
+	f := follow(t)
+	f.write(2, 1, 8, 0)
+	f.write(2, 1, 9, 1)
+	if err := f.read(); err == nil || f.got.Len() > 0 {
+		t.Errorf("%d bytes, %v", f.got.Len(), err)
+	}
+	f.write(2, 1, 9, 2)
+	f.want(2)
+	for _, n := range f.nodes {
+		n.Must(n.FormatNew())
+		n.NewEpoch()
+		n.Must(n.StartSegment(1))
+		n.Must(n.Journal(1, 1, 5, 0))
+	}
+	if err := f.read(); !errors.Is(err, admin.ErrOtherHistory) {
+		t.Errorf("after a format: %v", err)
+	}
+}
