@@ -1,9 +1,11 @@
 package backup
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
+	"slices"
 	"time"
 
 	"gojn/internal/admin"
@@ -17,27 +19,47 @@ type catalog struct {
 	runs     [][]*entry
 	good     map[*entry]bool // for those whose content has been checked
 	problems []string
+	// unread are the numbers of the entries whose entry.json is damaged, ascending.
+	unread []int
 }
 
 func (t *Target) catalog(ctx context.Context, journal string) (*catalog, error) {
-	chain, err := t.chain(journal)
-	if err != nil {
-		return nil, err
+	return t.catalogUntil(ctx, journal, func(*entry) bool { return false })
+}
+
+// catalogUntil ends with the first entry for which last is true.
+func (t *Target) catalogUntil(ctx context.Context, journal string, last func(*entry) bool) (*catalog, error) {
+	return despitePruning(func() (*catalog, error) {
+		chain, err := t.chain(journal)
+		if err != nil {
+			return nil, err
+		}
+		c := &catalog{chain: chain, good: make(map[*entry]bool)}
+		return c, c.load(ctx, last)
+	})
+}
+
+func (c *catalog) load(ctx context.Context, last func(*entry) bool) error {
+	if err := c.checkStart(); isDamage(err) {
+		c.problems = append(c.problems, err.Error())
+	} else if err != nil {
+		return err
 	}
-	c := &catalog{chain: chain, good: make(map[*entry]bool)}
-	before, next := new(entry), 1
+	before, next := new(entry), c.start.number
 	for _, number := range c.numbers {
 		if err := context.Cause(ctx); err != nil {
-			return nil, err
+			return err
 		}
 		if number != next {
 			c.problems = append(c.problems, fmt.Sprintf("entries %d-%d are missing", next, number-1))
 		}
 		next = number + 1
 		e, err := c.entry(number)
-		if err != nil {
-			c.problems = append(c.problems, err.Error())
+		if isDamage(err) {
+			c.problems, c.unread = append(c.problems, err.Error()), append(c.unread, number)
 			continue
+		} else if err != nil {
+			return err
 		}
 		if e.Previous != before.hash && before.Number == number-1 {
 			c.problems = append(c.problems, brokenLink(e).Error())
@@ -46,8 +68,11 @@ func (t *Target) catalog(ctx context.Context, journal string) (*catalog, error) 
 			c.runs = append(c.runs, nil)
 		}
 		c.runs[len(c.runs)-1], before = append(c.runs[len(c.runs)-1], e), e
+		if last(e) {
+			break
+		}
 	}
-	return c, nil
+	return nil
 }
 
 // check reads the entries that it has not read before, and reports whether all are good.
@@ -60,6 +85,8 @@ func (c *catalog) check(ctx context.Context, entries []*entry, progress func(don
 			err := c.unpack(ctx, e, io.Discard)
 			if ctx.Err() != nil {
 				return false, context.Cause(ctx)
+			} else if err != nil && !isDamage(err) {
+				return false, err
 			}
 			if c.good[e] = err == nil; err != nil {
 				c.problems = append(c.problems, err.Error())
@@ -80,20 +107,21 @@ type Span struct {
 	images, segments []*entry
 }
 
-// spans leaves out the entries that are known to be damaged.
+// spans leaves out the entries that are known to be damaged, and images whose next segments were pruned.
 func (c *catalog) spans() []Span {
 	spans := []Span{}
 	for _, run := range c.runs {
 		var images, segments []*entry
 		for _, e := range run {
 			switch good, checked := c.good[e]; {
-			case checked && !good:
+			case checked && !good, e.Last < c.start.image:
 			case e.isImage():
 				images = append(images, e)
 			default:
 				segments = append(segments, e)
 			}
 		}
+		slices.SortStableFunc(images, func(a, b *entry) int { return cmp.Compare(a.Last, b.Last) }) // older ones may be saved later
 		for len(images) > 0 {
 			s := Span{Range: admin.Range{First: images[0].Last, Last: images[0].Last}, Began: images[0].Saved}
 			for ; len(segments) > 0 && segments[0].First <= s.Last+1; segments = segments[1:] {
@@ -134,20 +162,28 @@ type Contents struct {
 
 // Verify reads all of a journal's backup and checks each hash.
 func (t *Target) Verify(ctx context.Context, journal string, progress func(done, total int)) (Contents, error) {
-	c, err := t.catalog(ctx, journal)
-	if err != nil {
-		return Contents{}, err
-	}
-	result := Contents{Journal: journal, Entries: len(c.numbers)}
-	for _, run := range c.runs {
-		if _, err := c.check(ctx, run, progress); err != nil {
+	return despitePruning(func() (Contents, error) {
+		c, err := t.catalog(ctx, journal)
+		if err != nil {
 			return Contents{}, err
 		}
+		for _, run := range c.runs {
+			if _, err := c.check(ctx, run, progress); err != nil {
+				return Contents{}, err
+			}
+		}
+		return c.contents(journal), nil
+	})
+}
+
+func (c *catalog) contents(journal string) Contents {
+	result := Contents{Journal: journal, Entries: len(c.numbers), Spans: c.spans(), Problems: c.problems}
+	for _, run := range c.runs {
 		result.Hash = run[len(run)-1].hash
 	}
-	if result.Spans, result.Problems = c.spans(), c.problems; len(result.Spans) == 0 {
+	if len(result.Spans) == 0 {
 		result.Problems = append(result.Problems, "there is no image: nothing can be restored")
-		return result, nil
+		return result
 	}
 	var ranges []admin.Range
 	for _, s := range result.Spans {
@@ -156,5 +192,5 @@ func (t *Target) Verify(ctx context.Context, journal string, progress func(done,
 	for _, gap := range (admin.Range{First: ranges[0].First, Last: c.last()}).Without(ranges) {
 		result.Problems = append(result.Problems, fmt.Sprintf("gap: txids %v cannot be restored", gap))
 	}
-	return result, nil
+	return result
 }

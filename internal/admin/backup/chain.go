@@ -21,29 +21,47 @@ import (
 type chain struct {
 	store
 	dir      string
-	numbers  []int // ascending
+	start    start
+	numbers  []int    // ascending, from start on
+	pruned   []string // what lies before start and is not yet removed
 	partials map[string]int
+	ends     *ends
 	encoder  *zstd.Encoder
 }
 
 func (t *Target) chain(journal string) (*chain, error) {
-	c := &chain{store: t.store, dir: path.Join(t.root, journal), partials: make(map[string]int)}
-	names, err := t.list(c.dir)
-	if err != nil && !missing(err) {
+	c := &chain{store: t.store, dir: path.Join(t.root, journal), ends: t.ends}
+	end := t.ends.of(c.dir)
+	if err := c.find(); err != nil {
 		return nil, err
 	}
+	return c, c.checkEnd(end)
+}
+
+// find lists the entries.
+func (c *chain) find() error {
+	names, err := c.list(c.dir)
+	if err != nil && !missing(err) {
+		return err
+	}
+	c.start, c.numbers, c.pruned, c.partials = latestStart(names), nil, nil, make(map[string]int)
 	for _, name := range names {
-		digits, _, isPartial := strings.Cut(name, partial)
-		switch n, _ := strconv.Atoi(digits); {
-		case n <= 0 || digits != path.Base(c.dirOf(n)):
+		whole, _, isPartial := strings.Cut(name, partial)
+		switch n, _ := strconv.Atoi(whole); {
+		case n <= 0 || whole != path.Base(c.dirOf(n)):
+			if s, ok := parseStart(whole); ok && s.number <= c.start.number && name != c.start.name() {
+				c.pruned = append(c.pruned, name)
+			}
 		case isPartial:
 			c.partials[name] = n
+		case n < c.start.number:
+			c.pruned = append(c.pruned, name)
 		default:
 			c.numbers = append(c.numbers, n)
 		}
 	}
 	slices.Sort(c.numbers)
-	return c, nil
+	return nil
 }
 
 func (c *chain) dirOf(number int) string { return fmt.Sprintf("%s/%010d", c.dir, number) }
@@ -55,22 +73,28 @@ func (c *chain) entry(number int) (*entry, error) {
 		err = fmt.Errorf("it was saved as entry %d", e.Number)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("entry %d: %s: %w", number, entryFile, err)
+		return nil, c.failure(number, entryFile, err)
 	}
 	return e, nil
 }
 
 // head returns the last entry, nil if there is none.
 func (c *chain) head() (*entry, error) {
-	if len(c.numbers) == 0 {
+	if len(c.numbers) == 0 && c.start.number > 1 {
+		return nil, fmt.Errorf("entries from %d on are missing", c.start.number)
+	} else if len(c.numbers) == 0 {
 		return nil, nil
 	}
-	return c.entry(c.numbers[len(c.numbers)-1])
+	e, err := c.entry(c.numbers[len(c.numbers)-1])
+	if err == nil {
+		c.ends.note(c.dir, e)
+	}
+	return e, err
 }
 
-// walkBack visits e and the earlier entries of its stretch until visit returns false.
+// walkBack visits e and the earlier entries of its stretch that are kept, until visit returns false.
 func (c *chain) walkBack(e *entry, visit func(*entry) bool) error {
-	for e != nil && visit(e) && (e.isImage() || e.First != e.Stretch) {
+	for e != nil && visit(e) && e.Number > c.start.number && (e.isImage() || e.First != e.Stretch) {
 		before, err := c.entry(e.Number - 1)
 		if err != nil {
 			return err
@@ -90,10 +114,11 @@ func brokenLink(e *entry) error {
 // append completes e and saves it after head, which may be nil, with what fill writes.
 func (c *chain) append(ctx context.Context, head, e *entry, fill func(io.Writer) error) error {
 	e.Format, e.Number, e.Saved = entryFormat, 1, time.Now().UTC()
+	create := makeDir
 	if head != nil {
-		e.Number, e.Previous = head.Number+1, head.hash
+		e.Number, e.Previous, create = head.Number+1, head.hash, addDir
 	}
-	err := makeDir(c.store, c.dirOf(e.Number), func(tmp string) error {
+	err := create(c.store, c.dirOf(e.Number), func(tmp string) error {
 		if err := c.write(path.Join(tmp, e.name()+".zst"), func(w io.Writer) error { return c.pack(ctx, e, w, fill) }); err != nil {
 			return err
 		}
@@ -109,6 +134,7 @@ func (c *chain) append(ctx context.Context, head, e *entry, fill func(io.Writer)
 		}
 		return fmt.Errorf("saving %s: %w", e.name(), err)
 	}
+	c.ends.note(c.dir, e)
 	for name, number := range c.partials {
 		if number <= e.Number { // its number is taken, so no process can complete it
 			_ = c.removeAll(path.Join(c.dir, name)) // or the next backup does
@@ -124,11 +150,23 @@ func (c *chain) pack(ctx context.Context, e *entry, w io.Writer, fill func(io.Wr
 			return err
 		}
 	}
-	c.encoder.Reset(w)
+	packed := &counter{Writer: w}
+	c.encoder.Reset(packed)
 	sum := newSummer(ctx)
 	err = cmp.Or(fill(io.MultiWriter(sum, c.encoder)), c.encoder.Close())
-	e.Size, e.SHA256 = sum.size, sum.hex()
+	e.Size, e.SHA256, e.Packed = sum.size, sum.hex(), packed.size
 	return err
+}
+
+type counter struct {
+	io.Writer
+	size int64
+}
+
+func (c *counter) Write(p []byte) (int, error) {
+	n, err := c.Writer.Write(p)
+	c.size += int64(n)
+	return n, err
 }
 
 // unpack writes the content of e to w. Only at the end is it known to be right.
@@ -146,7 +184,7 @@ func (c *chain) unpack(ctx context.Context, e *entry, w io.Writer) error {
 		return err
 	})
 	if err != nil {
-		return fmt.Errorf("entry %d: %s: %w", e.Number, e.name(), err)
+		return c.failure(e.Number, e.name(), err)
 	}
 	return nil
 }

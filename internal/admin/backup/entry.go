@@ -50,7 +50,8 @@ type entry struct {
 
 	Size     int64  `json:"size"` // Size and SHA256 are those before compression
 	SHA256   string `json:"sha256"`
-	Previous string `json:"previous"` // the hash of the entry before
+	Packed   int64  `json:"packed,omitempty"` // the size of the file; earlier versions did not record it
+	Previous string `json:"previous"`         // the hash of the entry before
 
 	hash string
 }

@@ -33,6 +33,14 @@ func (s localStore) read(name string, use func(io.Reader) error) error {
 	return use(io.NewSectionReader(f, 0, math.MaxInt64))
 }
 
+func (s localStore) size(name string) (int64, error) {
+	info, err := s.fs.Stat(name)
+	if err != nil {
+		return 0, err
+	}
+	return info.Size(), nil
+}
+
 func (s localStore) mkdirAll(dir string) error {
 	if _, err := s.fs.Stat(dir); !missing(err) {
 		return err
@@ -40,6 +48,10 @@ func (s localStore) mkdirAll(dir string) error {
 	if err := s.mkdirAll(path.Dir(dir)); err != nil {
 		return err
 	}
+	return s.mkdir(dir)
+}
+
+func (s localStore) mkdir(dir string) error {
 	if err := s.fs.Mkdir(dir, dirMode); err != nil && !errors.Is(err, fs.ErrExist) {
 		return err
 	}

@@ -1,19 +1,13 @@
 package backup
 
 import (
-	"context"
 	"crypto/rand"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
 	"path"
-	"path/filepath"
-	"regexp"
 	"slices"
-
-	"gojn/internal/hadoopconf"
-	"gojn/storage/vfs"
 )
 
 // Only the owner may read a backup: images and edits have the keys of delegation tokens.
@@ -22,14 +16,19 @@ const (
 	fileMode = 0o600
 )
 
-// store is a file system with absolute paths. What mkdirAll, write and renameDir have done is durable when they return.
+// store is a file system with absolute paths. What mkdir, mkdirAll, write and renameDir have done is durable when they return.
+// Several goroutines may use it at once.
 type store interface {
 	// list returns the directories in dir, sorted.
 	list(dir string) ([]string, error)
 	read(name string, use func(io.Reader) error) error
+	size(name string) (int64, error)
+	// mkdir fails if the parent of dir is missing, but not if dir exists.
+	mkdir(dir string) error
 	mkdirAll(dir string) error
+	// write creates a file. It calls fill at most once.
 	write(name string, fill func(io.Writer) error) error
-	// renameDir fails if to has files.
+	// renameDir fails if to has files. It also renames a file, which replaces one at to.
 	renameDir(from, to string) error
 	removeAll(dir string) error
 	close() error
@@ -40,21 +39,7 @@ type Target struct {
 	store
 	root      string
 	nameNodes []string // the RPC addresses, of a target in HDFS
-}
-
-var scheme = regexp.MustCompile(`^([a-zA-Z][a-zA-Z0-9+.-]*):/`)
-
-// Open returns the target at a directory or an hdfs:// URL, which need not exist. conf is read only for the latter.
-func Open(ctx context.Context, place string, conf hadoopconf.Options) (*Target, error) {
-	switch m := scheme.FindStringSubmatch(place); {
-	case m == nil:
-		root, err := filepath.Abs(place)
-		return &Target{store: localStore{vfs.OS()}, root: root}, err
-	case m[1] == "hdfs":
-		return openHDFS(ctx, place, conf)
-	default:
-		return nil, refusef("%s:// is not supported: name a directory or hdfs://", m[1])
-	}
+	ends      *ends    // of its Place, if it has one
 }
 
 // Close ends the target's connections.
@@ -92,9 +77,17 @@ func (t *Target) Journals(wanted []string) ([]string, error) {
 const partial = ".partial-"
 
 // makeDir creates dir with all that fill writes, or not at all.
-func makeDir(s store, dir string, fill func(tmp string) error) (err error) {
+func makeDir(s store, dir string, fill func(tmp string) error) error {
+	if err := s.mkdirAll(path.Dir(dir)); err != nil {
+		return err
+	}
+	return addDir(s, dir, fill)
+}
+
+// addDir is makeDir in a parent that must exist: what has been unmounted or removed is not made again.
+func addDir(s store, dir string, fill func(tmp string) error) (err error) {
 	tmp := dir + partial + rand.Text()[:8]
-	if err = s.mkdirAll(tmp); err == nil {
+	if err = s.mkdir(tmp); err == nil {
 		err = fill(tmp)
 	}
 	if err == nil {
@@ -114,3 +107,11 @@ func writeText(s store, dir, name, text string) error {
 }
 
 func missing(err error) bool { return errors.Is(err, fs.ErrNotExist) }
+
+// unreadable is an error that says nothing about what is saved: the target cannot be reached, or has changed meanwhile.
+type unreadable struct{ error }
+
+func (e unreadable) Unwrap() error { return e.error }
+
+// isDamage reports whether a failure to read an entry is that entry's.
+func isDamage(err error) bool { return err != nil && !errors.As(err, new(unreadable)) }

@@ -1,0 +1,83 @@
+package backup
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"syscall"
+
+	"gojn/storage/vfs"
+)
+
+// ownedFS keeps a target its owner's. Only the owner may read it, so a single entry of root's would stop each later backup.
+type ownedFS struct {
+	vfs.FS
+	root string
+	uid  int // of this process
+}
+
+func (o ownedFS) Mkdir(name string, perm fs.FileMode) error {
+	err := o.FS.Mkdir(name, perm)
+	if err == nil {
+		o.handOver(name)
+	}
+	return o.explain(name, err)
+}
+
+func (o ownedFS) OpenFile(name string, flag int, perm fs.FileMode) (vfs.File, error) {
+	f, err := o.FS.OpenFile(name, flag, perm)
+	if err == nil && flag&os.O_CREATE != 0 {
+		o.handOver(name)
+	}
+	return f, o.explain(name, err)
+}
+
+func (o ownedFS) ReadDir(name string) ([]fs.DirEntry, error) {
+	entries, err := o.FS.ReadDir(name)
+	return entries, o.explain(name, err)
+}
+
+func (o ownedFS) Stat(name string) (fs.FileInfo, error) {
+	info, err := o.FS.Stat(name)
+	return info, o.explain(name, err)
+}
+
+func (o ownedFS) RemoveAll(name string) error { return o.explain(name, o.FS.RemoveAll(name)) }
+
+// handOver gives what root has made to the owner of its directory. Both steps use one descriptor, so that owner gains nothing by
+// exchanging a part of the path for a link. A file system that refuses, as NFS may, still takes the backup.
+func (o ownedFS) handOver(name string) {
+	if o.uid != 0 {
+		return
+	}
+	dir, err := os.OpenRoot(filepath.Dir(name))
+	if err != nil {
+		return
+	}
+	defer dir.Close()
+	if info, err := dir.Stat("."); err == nil {
+		if owner := info.Sys().(*syscall.Stat_t); owner.Uid != 0 {
+			_ = dir.Lchown(filepath.Base(name), int(owner.Uid), int(owner.Gid))
+		}
+	}
+}
+
+// explain adds the remedy if access is denied because a part of the target is somebody else's.
+func (o ownedFS) explain(name string, err error) error {
+	if !errors.Is(err, fs.ErrPermission) {
+		return err
+	}
+	for ; strings.HasPrefix(name+"/", o.root+"/"); name = filepath.Dir(name) {
+		if info, failed := os.Stat(name); failed == nil {
+			if owner := int(info.Sys().(*syscall.Stat_t).Uid); owner != o.uid {
+				return unreadable{fmt.Errorf("%w: %s belongs to uid %d; run the command as that user, or as root: chown -R %d %q",
+					err, name, owner, o.uid, o.root+"/")}
+			}
+			break
+		}
+	}
+	return err
+}
