@@ -50,9 +50,19 @@ func pipelineOf(f *hdfs.FileWriter) (nodes []dataNode) {
 	return nodes
 }
 
-// blame excludes the DataNode that err names as the first bad one, else the first. If that is wrong, the bad one's turn comes too.
+// culprit returns the position in a pipeline of several DataNodes at which a write has failed.
+func culprit(err error) int {
+	if v := reflect.ValueOf(err); v.Type().Name() == "ackError" {
+		return int(v.FieldByName("pipelineIndex").Int())
+	}
+	if strings.HasPrefix(err.Error(), "write failed: ERROR (") {
+		return 1 // the first has answered, but the library drops whom it names; if it was a later one, that one's turn comes too
+	}
+	return 0
+}
+
 func (x *exclusions) blame(pipeline []dataNode, err error) {
-	bad := pipeline[max(0, slices.IndexFunc(pipeline, func(n dataNode) bool { return strings.Contains(err.Error(), n.address+")") }))]
+	bad := pipeline[min(culprit(err), len(pipeline)-1)]
 	bad.failed = time.Now()
 	x.mu.Lock()
 	defer x.mu.Unlock()

@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	// The limits of each read and write of a connection. A DataNode gives up on the next of a pipeline after 65 s, and then names it.
+	// The limits of each read and write of a connection. A DataNode gives up on the next of a pipeline after 65 s.
 	nameNodeTimeout = time.Minute
 	dataNodeTimeout = 75 * time.Second
 	// connectTimeout limits the search for the active NameNode, of which each has headStart before the next is asked too.
@@ -28,7 +28,7 @@ const (
 type session struct {
 	*hdfs.Client
 	end   context.CancelFunc // closes all connections, which the library does not
-	owner string             // of the target, or of the directory in which it will be
+	owner *hdfs.FileStatus   // of the target, or of the directory in which it will be
 }
 
 // catch turns a panic into an error: the library trusts the lengths and optional fields of an answer.

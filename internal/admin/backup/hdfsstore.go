@@ -71,7 +71,9 @@ func (s *hdfsStore) do(op func(*session) error) error {
 				s.drop(c)
 			}
 		}
-		if !transient(err) {
+		if c != nil && errors.Is(err, fs.ErrPermission) {
+			return unreadable{fmt.Errorf("%w: if another user has written there, run as the superuser: hdfs dfs -chown -R USER %q", err, s.root)}
+		} else if !transient(err) {
 			return err
 		}
 		if try < hdfsTries && (try < 2 || !s.hurried.Load()) && admin.Sleep(s.ctx, s.pause<<(try-1)) == nil {
@@ -229,24 +231,24 @@ func checkPlain(name string, info os.FileInfo) error {
 	return nil
 }
 
-// ownerOf returns the owner of name or, if that is missing, of its nearest parent.
-func (s *session) ownerOf(name string) (string, error) {
+// ownerOf returns the status of name or, if that is missing, of its nearest parent.
+func (s *session) ownerOf(name string) (*hdfs.FileStatus, error) {
 	info, err := s.Stat(name)
 	if missing(err) && name != "/" {
 		return s.ownerOf(path.Dir(name))
 	} else if err != nil {
-		return "", err
+		return nil, err
 	}
 	status, _ := info.Sys().(*hdfs.FileStatus)
-	return status.GetOwner(), nil
+	return status, nil
 }
 
 // handOver does for a superuser what ownedFS does for root. Other users are denied it.
 func (s *session) handOver(name string) error {
-	if s.owner == s.User() {
+	if s.owner.GetOwner() == s.User() || s.owner.GetPermission().GetPerm()&syscall.S_ISVTX != 0 {
 		return nil
 	}
-	if err := s.Chown(name, s.owner, ""); transient(err) {
+	if err := s.Chown(name, s.owner.GetOwner(), s.owner.GetGroup()); transient(err) {
 		return err
 	}
 	return nil
@@ -329,7 +331,9 @@ func (s *hdfsStore) upload(c *session, name string, content io.Reader) (err erro
 	if noDataNodeLeft(err) {
 		excluded.forgive()
 	} else if pipeline := pipelineOf(f); transient(err) && len(pipeline) > 0 {
-		excluded.blame(pipeline, err)
+		if _, failed := c.Stat(name); failed == nil { // else it was the NameNode, or the session's end
+			excluded.blame(pipeline, err)
+		}
 	}
 	return err
 }

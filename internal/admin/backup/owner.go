@@ -47,8 +47,8 @@ func (o ownedFS) Stat(name string) (fs.FileInfo, error) {
 
 func (o ownedFS) RemoveAll(name string) error { return o.explain(name, o.FS.RemoveAll(name)) }
 
-// handOver gives what root has made to the owner of its directory. Both steps use one descriptor, so that owner gains nothing by
-// exchanging a part of the path for a link. A file system that refuses, as NFS may, still takes the backup.
+// handOver gives what root has made to the owner of its directory, unless that is shared like /tmp. Both steps use one descriptor,
+// so that owner gains nothing by exchanging a part of the path for a link. A file system may refuse, as NFS does.
 func (o ownedFS) handOver(name string) {
 	if o.uid != 0 {
 		return
@@ -59,7 +59,7 @@ func (o ownedFS) handOver(name string) {
 	}
 	defer dir.Close()
 	if info, err := dir.Stat("."); err == nil {
-		if owner := info.Sys().(*syscall.Stat_t); owner.Uid != 0 {
+		if owner := info.Sys().(*syscall.Stat_t); owner.Uid != 0 && info.Mode()&fs.ModeSticky == 0 {
 			_ = dir.Lchown(filepath.Base(name), int(owner.Uid), int(owner.Gid))
 		}
 	}
