@@ -1,0 +1,97 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"regexp"
+	"strconv"
+	"sync"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"gojn/internal/admin/backup"
+	"gojn/internal/hadoopconf"
+)
+
+func keeperFlags() []cli.Flag {
+	return []cli.Flag{
+		&cli.BoolFlag{Name: "list", Usage: "save nothing; show what can be restored, without reading the data"},
+		&cli.StringFlag{Name: "keep", DefaultText: "all", Usage: "remove what no restore to the last `PERIOD` needs, such as 30d or 12h"},
+		&cli.StringFlag{Name: "metrics-file", Usage: "write the backup's age to `FILE`, for the textfile collector of node_exporter"},
+	}
+}
+
+// keeper does what follows each round of a backup. Each journal may have a goroutine of its own.
+type keeper struct {
+	ctx     context.Context
+	place   *backup.Place
+	keep    time.Duration // 0: all
+	pruned  sync.Map      // for each journal, when it was last tried
+	metrics *backup.MetricsFile
+}
+
+func newKeeper(t *tool, conf hadoopconf.Options) (k *keeper, err error) {
+	k = &keeper{ctx: t.ctx, place: backup.NewPlace(t.words[0], conf)}
+	if t.IsSet("keep") {
+		if k.keep, err = parsePeriod(t.String("keep")); err != nil {
+			return nil, fmt.Errorf("--keep: %w", err)
+		}
+	}
+	if t.IsSet("metrics-file") {
+		if k.metrics, err = backup.OpenMetricsFile(t.String("metrics-file"), t.words[0]); err != nil {
+			return nil, fmt.Errorf("--metrics-file: %w", err)
+		}
+	}
+	return k, nil
+}
+
+// period has no m, which would be minutes where months are meant.
+var period = regexp.MustCompile(`^([1-9]\d{0,3})(s|min|h|d|w)$`)
+
+func parsePeriod(text string) (time.Duration, error) {
+	m := period.FindStringSubmatch(text)
+	if m == nil {
+		return 0, fmt.Errorf("%q is not a number from 1 to 9999 with one of the units w, d, h, min and s, such as 30d", text)
+	}
+	const day = 24 * time.Hour
+	n, _ := strconv.Atoi(m[1])
+	return time.Duration(n) * map[string]time.Duration{"s": time.Second, "min": time.Minute, "h": time.Hour, "d": day, "w": 7 * day}[m[2]], nil
+}
+
+// after is called when a round has ended. All that was acknowledged before upTo can be restored; it is zero if the round has failed to
+// show that, and then nothing is removed.
+func (k *keeper) after(journal string, upTo time.Time) (notes []string, err error) {
+	if k.metrics != nil {
+		if err = k.metrics.Set(journal, upTo); err != nil {
+			err = fmt.Errorf("--metrics-file: %w", err)
+		}
+	}
+	last, tried := k.pruned.Load(journal)
+	if k.keep == 0 || upTo.IsZero() || tried && time.Since(last.(time.Time)) < min(k.keep/10, time.Hour) {
+		return nil, err
+	}
+	k.pruned.Store(journal, time.Now())
+	notes, failed := k.prune(journal)
+	if failed != nil {
+		err = errors.Join(err, fmt.Errorf("--keep: %w", failed))
+	}
+	return notes, err
+}
+
+func (k *keeper) prune(journal string) (notes []string, err error) {
+	target, err := k.place.Open(k.ctx)
+	if err != nil {
+		return nil, err
+	}
+	defer target.Close()
+	pruned, err := target.Prune(k.ctx, journal, k.keep, time.Now())
+	for _, problem := range pruned.Problems {
+		notes = append(notes, "--keep has found damage: "+problem)
+	}
+	if pruned.Entries > 0 {
+		notes = append(notes, fmt.Sprintf("removed %d entries; the backup now begins at txid %d", pruned.Entries, pruned.Image))
+	}
+	return notes, err
+}

@@ -1,0 +1,53 @@
+package main
+
+import (
+	"cmp"
+	"fmt"
+
+	"github.com/dustin/go-humanize"
+
+	"gojn/internal/admin/backup"
+	"gojn/internal/hadoopconf"
+)
+
+// listBackup is backup --list.
+func listBackup(t *tool, conf hadoopconf.Options) error {
+	for _, flag := range []string{"every", "keep", "metrics-file", "name-dir"} {
+		if t.IsSet(flag) {
+			return fmt.Errorf("--list saves and removes nothing: leave out --%s", flag)
+		}
+	}
+	target, err := backup.Open(t.ctx, t.words[0], conf)
+	if backup.Refused(err) {
+		return cmp.Or(t.report(map[string]any{"ok": false, "error": err.Error()}, func() { t.linef("refused: %v", err) }), errNo)
+	} else if err != nil {
+		return err
+	}
+	defer target.Close()
+	journals, err := target.Journals(t.StringSlice("journal"))
+	if err != nil {
+		return err
+	}
+	var all []backup.Listing
+	ok := true
+	for _, journal := range journals {
+		l, err := target.List(t.ctx, journal)
+		if err != nil {
+			return err
+		}
+		all, ok = append(all, l), ok && len(l.Problems) == 0
+	}
+	return cmp.Or(t.report(map[string]any{"ok": ok, "journals": all}, func() {
+		rows := [][]any{{"JOURNAL", "FROM TXID", "TO TXID", "IMAGE", "IMAGE SAVED", "LATEST OPERATION"}}
+		for _, l := range all {
+			for _, problem := range l.Problems {
+				t.linef("%s: %s", l.Journal, problem)
+			}
+			for _, image := range l.Images {
+				rows = append(rows, []any{l.Journal, image.TxID, image.Last, humanize.IBytes(uint64(image.Size)), backupTime(image.Saved),
+					backupTime(image.Latest)})
+			}
+		}
+		t.table(rows)
+	}), answer(ok))
+}

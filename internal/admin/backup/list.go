@@ -1,0 +1,54 @@
+package backup
+
+import (
+	"context"
+	"time"
+
+	"gojn/storage"
+)
+
+// Listing is what a journal's backup can restore if its files are whole.
+type Listing struct {
+	Contents
+	Images []Image `json:"images"`
+	// Saved is when the newest entry was.
+	Saved time.Time `json:"lastSaved,omitzero"`
+}
+
+// Image is a point from which a restore can begin.
+type Image struct {
+	TxID  storage.TxID `json:"txId"`
+	Saved time.Time    `json:"saved"`
+	Size  int64        `json:"bytes"` // before compression
+	// Last is the last transaction before the next image or a gap, Latest the time of the newest operation of the segments up to there.
+	Last   storage.TxID `json:"lastTxId"`
+	Latest time.Time    `json:"latestOperation,omitzero"`
+}
+
+// List is Verify without reading images and segments.
+func (t *Target) List(ctx context.Context, journal string) (Listing, error) {
+	c, err := t.catalog(ctx, journal)
+	if err != nil {
+		return Listing{}, err
+	}
+	l := Listing{Contents: c.contents(journal), Images: []Image{}}
+	for _, run := range c.runs {
+		l.Saved = run[len(run)-1].Saved
+	}
+	for _, s := range l.Spans {
+		segments := s.segments
+		for i, e := range s.images {
+			image := Image{TxID: e.Last, Saved: e.Saved, Size: e.Size, Last: s.Last}
+			if i+1 < len(s.images) {
+				image.Last = max(e.Last, s.images[i+1].Last-1)
+			}
+			for ; len(segments) > 0 && segments[0].Last <= image.Last+1; segments = segments[1:] {
+				if at := segments[0].Latest; at.After(image.Latest) {
+					image.Latest = at
+				}
+			}
+			l.Images = append(l.Images, image)
+		}
+	}
+	return l, nil
+}

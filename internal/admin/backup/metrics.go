@@ -1,0 +1,84 @@
+package backup
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+)
+
+const (
+	metricName = "gojn_backup_complete_timestamp_seconds"
+	metricHead = "# HELP " + metricName + " All that was acknowledged before this time can be restored; 0 if no such time is known.\n" +
+		"# TYPE " + metricName + " gauge\n"
+)
+
+// MetricsFile has a backup's age in Prometheus's text format. Unlike a port it serves single runs too, and goes on ageing when the
+// process is gone. Several goroutines may use it at once.
+type MetricsFile struct {
+	name, target string
+
+	mu     sync.Mutex
+	values map[string]string // by series
+}
+
+// OpenMetricsFile takes over what the file says of this target: a start is no reason to forget or to believe anything.
+func OpenMetricsFile(name, target string) (m *MetricsFile, err error) {
+	if !strings.HasSuffix(name, ".prom") {
+		return nil, fmt.Errorf("%q does not end in .prom, so node_exporter would not read it", name)
+	}
+	if !strings.HasPrefix(target, "hdfs:") {
+		if target, err = filepath.Abs(target); err != nil {
+			return nil, err
+		}
+	}
+	m = &MetricsFile{name: name, target: ",target=" + label(target) + "}", values: make(map[string]string)}
+	text, err := os.ReadFile(name)
+	if err != nil && !missing(err) {
+		return nil, err
+	} else if len(text) > 0 && !strings.HasPrefix(string(text), "# HELP "+metricName) {
+		return nil, fmt.Errorf("%s has other content: name a file of its own", name)
+	}
+	for line := range strings.Lines(string(text)) {
+		if series, value, found := strings.Cut(line, m.target+" "); found {
+			m.values[series+m.target] = strings.TrimSpace(value)
+		}
+	}
+	return m, nil
+}
+
+func label(value string) string {
+	return `"` + strings.NewReplacer(`\`, `\\`, `"`, `\"`, "\n", `\n`).Replace(strings.ToValidUTF8(value, "?")) + `"`
+}
+
+// Set replaces the file. With the zero time the journal keeps its value.
+func (m *MetricsFile) Set(journal string, upTo time.Time) error {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	series := metricName + "{journal=" + label(journal) + m.target
+	if m.values[series] = cmp.Or(m.values[series], "0"); !upTo.IsZero() {
+		m.values[series] = fmt.Sprint(upTo.Unix())
+	}
+	text := metricHead
+	for _, series := range slices.Sorted(maps.Keys(m.values)) {
+		text += series + " " + m.values[series] + "\n"
+	}
+	f, err := os.CreateTemp(filepath.Dir(m.name), filepath.Base(m.name)+partial)
+	if err != nil {
+		return err
+	}
+	_, err = f.WriteString(text)
+	if err = errors.Join(err, f.Chmod(0o644), f.Close()); err == nil {
+		err = os.Rename(f.Name(), m.name)
+	}
+	if err != nil {
+		_ = os.Remove(f.Name())
+	}
+	return err
+}
