@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"strings"
 	"testing"
 	"time"
 
@@ -27,44 +26,6 @@ func (p *pair) typeOn(n *hadoop.NameNode, script string) string {
 		"PATH="+bin+":"+os.Getenv("PATH"), "HADOOP_CONF_DIR="+filepath.Join(p.Dir, n.ID, "conf")))(p.t)
 	must(shell.Result(p.ctx))(p.t)
 	return string(must(os.ReadFile(out))(p.t))
-}
-
-// restoreTo takes a running cluster without failover controllers back to a txid or time of a backup: it types journalnode restore and
-// each command that this prints. Afterwards one NameNode is active, the other standby, the DataNode runs, and no block is missing.
-func (p *pair) restoreTo(target, point string) {
-	p.t.Helper()
-	printed := p.typeOn(p.NameNodes[0], fmt.Sprintf("journalnode restore --yes --to %s %s %s/name", point, target, p.t.TempDir()))
-	p.t.Log(printed)
-	first, other := p.NameNodes[0], p.NameNodes[1]
-	if strings.Contains(printed, "# On "+other.ID) {
-		first, other = other, first
-	}
-	on := first
-	for line := range strings.SplitSeq(printed, "\n") {
-		switch { // Hadoop's scripts for daemons are not among the jars
-		case strings.HasPrefix(line, "# On each other NameNode"):
-			on = other
-		case line == "" || line[0] == '#':
-			on = first
-		case strings.HasSuffix(line, " stop datanode"):
-			check(p.t, p.DataNode.Stop())
-		case strings.HasSuffix(line, " stop namenode"):
-			check(p.t, other.Stop())
-			check(p.t, first.Stop())
-		case strings.HasSuffix(line, " start namenode"):
-			check(p.t, on.Start(p.ctx))
-		case strings.HasSuffix(line, " start datanode"):
-			check(p.t, p.StartDataNode(p.ctx, first, other))
-			for strings.Count(p.DataNode.FullLog(), "Successfully sent block report") < 2 && p.DataNode.Running() {
-				check(p.t, p.ctx.Err())
-				time.Sleep(50 * time.Millisecond)
-			}
-		default:
-			p.typeOn(on, strings.TrimSuffix(line, " && sync")) // which would stall the disks of other tests
-		}
-	}
-	check(p.t, first.WaitState(p.ctx, "active"))
-	check(p.t, other.WaitState(p.ctx, "standby"))
 }
 
 // TestBackup_UndoDelete: a restore to a time before rm -r -skipTrash, and the commands that it prints, bring the file back on a mixed

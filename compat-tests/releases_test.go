@@ -95,6 +95,10 @@ var releaseTable = func() map[string]in {
 		"TestBackup_UndoDelete":   {nil, []hadoop.Release{v27, v35}},
 		"TestBackup_SecureToHDFS": {nil, only34},
 
+		"TestRestore_Steps":          {nil, append(hadoop.AllReleases(), hadoop.Hadoop324)},
+		"TestRestore_KeepsJournal":   {nil, both34},
+		"TestRestore_SecureObserver": {nil, only34},
+
 		"TestHTTPS_Quorum":          {nil, every},
 		"TestSync_OursFromJava":     {nil, every},
 		"TestSync_JavaFromOurs":     {nil, since3},

@@ -9,6 +9,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"gojn/internal/admin"
 	"gojn/internal/admin/backup"
 )
 
@@ -19,15 +20,16 @@ func restoreCommand() *cli.Command {
 		UsageText: `journalnode restore --to TXID|TIME|latest [--dry-run] [--yes] [--journal NAME] [--json] TARGET DIR
 journalnode restore --dry-run [--journal NAME]... [--json] TARGET
 
-The first form writes the new directory DIR and prints the Hadoop commands that follow; it does not touch the cluster. The second reads
-the whole backup and lists what it can restore. The exit code is 1 for damage, a gap or a refusal, and 2 for a failure.`,
+The first form writes the new directory DIR and prints the Hadoop commands that follow; it does not change the cluster. With latest
+they keep a journal that continues the backup; otherwise they move it aside. The second form reads the whole backup and lists what it
+can restore. The exit code is 1 for damage, a gap or a refusal, and 2 for a failure.`,
 		Args: true,
-		Flags: append([]cli.Flag{
+		Flags: clusterFlags(
 			&cli.StringFlag{Name: "to", Usage: "the last `POINT` that is kept: a txid, a time such as 2026-03-01T14:05:00Z, or latest"},
 			&cli.BoolFlag{Name: "dry-run", Usage: "verify, and write nothing"},
 			&cli.BoolFlag{Name: "yes", Usage: "do not ask"},
-			journalFlag(), jsonFlag(), targetConfigFlag(),
-		}, configFlags()...),
+			targetConfigFlag(),
+		),
 		Action: toolAction(2, func(t *tool) error {
 			err := restore(t)
 			if backup.Refused(err) {
@@ -71,11 +73,28 @@ func restore(t *tool) error {
 	case len(journals) > 1:
 		return fmt.Errorf("choose one of %s with --journal", strings.Join(journals, ", "))
 	}
-	plan, err := target.Plan(t.ctx, journals[0], to, t.words[1], t.progress("verifying"))
+	plan, err := target.Plan(t.ctx, journals[0], to, t.words[1], liveJournal(t, journals[0]), t.progress("verifying"))
 	if err != nil {
 		return err
 	}
 	return writeRestore(t, plan)
+}
+
+// liveJournal is the journal of that name in the site files.
+func liveJournal(t *tool, name string) backup.Live {
+	return func() (backup.Source, error) {
+		cluster, err := t.cluster()
+		if err != nil {
+			return backup.Source{}, err
+		}
+		for _, j := range cluster.Journals {
+			if j.ID == name {
+				look := func() (admin.Quorum, error) { return cluster.Look(t.ctx, j) }
+				return backup.Source{Cluster: cluster, Journal: j, Look: look, Timeout: t.Duration("timeout")}, nil
+			}
+		}
+		return backup.Source{}, fmt.Errorf("dfs.namenode.shared.edits.dir names no journal %s", name)
+	}
 }
 
 func writeRestore(t *tool, plan *backup.Plan) error {
@@ -95,7 +114,16 @@ func writeRestore(t *tool, plan *backup.Plan) error {
 	}
 	return t.report(map[string]any{"ok": true, "written": write, "restore": plan}, func() {
 		t.linef("# %s %s. The cluster is unchanged.", did, plan.Dir)
-		t.linef("# To take it back to txid %d, run these commands as the HDFS user. Stop at the first that fails.", plan.TxID)
+		if plan.Use == backup.JournalKept {
+			t.linef("# The journal continues the backup and stays as it is: the NameNodes will read it to its end.")
+		} else {
+			t.linef("# These commands take it back to txid %d.", plan.TxID)
+		}
+		for _, warning := range plan.Warnings {
+			t.linef("# Warning: %s", warning)
+		}
+		t.linef("# Run them in bash as the HDFS user, on a secure cluster after kinit. Stop at the first that fails; each may be repeated.")
+		t.linef("# Where a service runs a daemon, as with gojn's package, stop and start that: systemctl stop hadoop-hdfs-journalnode.")
 		for _, step := range plan.Steps {
 			t.linef("")
 			t.linef("# On %s: %s.", step.Where, step.What)
@@ -103,8 +131,10 @@ func writeRestore(t *tool, plan *backup.Plan) error {
 				t.linef("%s", command)
 			}
 		}
-		t.linef("")
-		t.linef("# Then continue the backup with a new target.")
+		if plan.Use != backup.JournalKept {
+			t.linef("")
+			t.linef("# Then continue the backup with a new target.")
+		}
 	})
 }
 

@@ -22,12 +22,18 @@ import (
 
 func noProgress(int, int) {}
 
-// segment has an operation for each character: a digit is a delete at that second of 1970, anything else has no time.
+// segment has an operation for each character: a digit is a delete at that second of 1970, '.' a segment's beginning, c a chmod.
+// Anything else cannot be decoded.
 func segment(first storage.TxID, operations string) []byte {
 	b := editlog.AppendHeader(nil, nodetest.LayoutVersion)
 	for i, c := range []byte(operations) {
 		op, body := byte(200), []byte{c}
-		if '0' <= c && c <= '9' {
+		switch {
+		case c == '.':
+			op, body = 24, nil
+		case c == 'c':
+			op, body = 7, []byte("\x00\x02/d\x01\xed")
+		case '0' <= c && c <= '9':
 			op, body = 2, append(binary.BigEndian.AppendUint64([]byte("\x00\x02/d"), uint64(c-'0')*1000), 0, 0, 0, 0, 0, 0)
 		}
 		frame := binary.BigEndian.AppendUint32([]byte{op}, uint32(12+len(body)))
@@ -177,5 +183,10 @@ func (w *world) wantSpans(want string) {
 func (w *world) plan(to string) (*Plan, error) {
 	point, err := ParsePoint(to)
 	nodetest.Must(w.T, err)
-	return w.Plan(w.Context(), "ns1", point, w.TempDir()+"/name", noProgress)
+	w.mu.Unlock()
+	defer w.mu.Lock()
+	live := func() (Source, error) {
+		return Source{Cluster: w.cluster, Journal: w.cluster.Journals[0], Look: w.look, Timeout: time.Minute}, nil
+	}
+	return w.Plan(w.Context(), "ns1", point, w.TempDir()+"/name", live, noProgress)
 }

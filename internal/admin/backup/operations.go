@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"strings"
 	"time"
 
 	"gojn/internal/editops"
@@ -20,6 +21,11 @@ type operation struct {
 }
 
 func (o operation) time() (time.Time, bool) { return editops.Time(o.layout, o.Op, o.Body(o.bytes)) }
+
+// changesNothing reports whether the operation only begins or ends a segment.
+func (o operation) changesNothing() bool {
+	return strings.HasSuffix(editops.Name(o.Op), "_LOG_SEGMENT")
+}
 
 // walk visits the operations of a segment until visit returns false.
 func walk(segment *io.SectionReader, visit func(operation) bool) error {

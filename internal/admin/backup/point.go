@@ -5,10 +5,12 @@ import (
 	"context"
 	"fmt"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
 
+	"gojn/internal/editops"
 	"gojn/storage"
 )
 
@@ -43,47 +45,137 @@ func ParsePoint(text string) (Point, error) {
 	return Point{}, fmt.Errorf("%q is not a txid, latest, or a time with its zone such as 2026-03-01T14:05:00Z or 2026-03-01T15:05+01:00", text)
 }
 
-func (c *catalog) resolve(ctx context.Context, p Point) (storage.TxID, error) {
+// resolve returns the last transaction that is kept, and warnings.
+func (c *catalog) resolve(ctx context.Context, p Point) (storage.TxID, []string, error) {
 	switch {
 	case p.latest:
-		return c.last(), nil
+		txid, err := c.latest()
+		return txid, nil, err
 	case p.time != nil:
 		return c.txidAt(ctx, *p.time)
 	}
-	return p.txid, nil
+	return p.txid, nil, nil
+}
+
+// latest refuses if anything may hide a later transaction: an entry that is unreadable or missing after the last segment.
+func (c *catalog) latest() (storage.TxID, error) {
+	last, after := c.last(), 0 // the entries after the last segment that can be read
+	number := 0
+	for _, e := range slices.Concat(c.runs...) {
+		if after++; !e.isImage() && e.Last == last {
+			number, after = e.Number, 0
+		}
+	}
+	if number == 0 && len(c.runs) > 0 { // it ends with an image
+		number = c.runs[0][0].Number - 1
+	}
+	if n := len(c.numbers); n > 0 && c.numbers[n-1]-number > after {
+		return 0, c.notLatest(fmt.Sprintf("entries that cannot be read may have transactions after txid %d", last))
+	}
+	return last, nil
+}
+
+func (c *catalog) notLatest(why string) error {
+	var instead string
+	if spans := c.spans(); len(spans) > 0 {
+		last := slices.MaxFunc(spans, func(a, b Span) int { return cmp.Compare(a.Last, b.Last) }).Last
+		instead = fmt.Sprintf(": to do without the later ones, use --to %d", last)
+	}
+	return refusef("%s%s; %s", why, instead, c.offer())
 }
 
 // txidAt returns the last transaction that is known to be no later than at and that precedes the first later one. Operations without
-// a time between those two, such as a chmod, are left out: they may be what is to be undone.
-func (c *catalog) txidAt(ctx context.Context, at time.Time) (storage.TxID, error) {
-	for _, run := range c.runs {
-		txid := storage.TxID(-1)
-		visit := func(o operation) bool {
-			when, ok := o.time()
-			if ok && !when.After(at) {
-				txid = max(txid, o.TxID)
-			}
-			return !ok || !when.After(at)
+// a time between those two, such as a chmod, are left out with a warning: they may be what is to be undone. It refuses if one of them
+// cannot be decoded, and so may have any time, or if no later one is saved.
+func (c *catalog) txidAt(ctx context.Context, at time.Time) (storage.TxID, []string, error) {
+	text, later := at.Format(time.RFC3339Nano), func(e *entry) bool { return e.Latest.After(at) }
+	for i, run := range c.runs {
+		if !slices.ContainsFunc(run, later) && i < len(c.runs)-1 {
+			continue
 		}
-		var timed *entry // the last segment with a time
-		for _, e := range run {
-			if e.Latest.After(at) {
-				err := c.walkSaved(ctx, e, visit)
-				if err == nil && timed != nil && txid < timed.Last {
-					err = c.walkSaved(ctx, timed, visit)
-				}
-				if err == nil && txid < 0 {
-					err = refusef("%s is before the backup or in a gap; %s", at.Format(time.RFC3339Nano), c.offer())
-				}
-				return txid, err
+		b, err := c.boundary(ctx, run, at)
+		switch {
+		case err != nil:
+			return 0, nil, err
+		case b.known < 0 && b.later > 0 && len(b.between) == 0:
+			return 0, nil, refusef("%s is before the backup or in a gap; %s; %s", text, c.offer(), olderImages)
+		case b.later == 0 && len(b.between) == 0:
+			return 0, nil, refusef("the backup has no operation after %s, and so may lack some before: save more, or use --to %d, its end",
+				text, c.last())
+		case b.later == 0 || b.undecoded || b.known < 0:
+			return 0, nil, refusef("these operations have no time, and may be before or after %s: %s; name the last txid to keep: %s; %s",
+				text, b.list(), b.choices(), c.offer())
+		case len(b.between) > 0:
+			return b.known, []string{fmt.Sprintf("These operations have no time, and are left out: %s. To keep some, name a txid up to %d.",
+				b.list(), b.later-1)}, nil
+		}
+		return b.known, nil, nil
+	}
+	return 0, nil, refusef("no entry can be read; %s", c.offer())
+}
+
+// boundary is where a time lies among the operations.
+type boundary struct {
+	known storage.TxID // the last that is no later, -1 if there is none
+	later storage.TxID // the first that is later, 0 if there is none
+	untimed
+}
+
+// untimed is the changes between the two.
+type untimed struct {
+	between     []string // the first few
+	count       int
+	first, last storage.TxID
+	undecoded   bool
+}
+
+func (u untimed) list() string {
+	if more := u.count - len(u.between); more > 0 {
+		return fmt.Sprintf("%s and %d more up to txid %d", strings.Join(u.between, ", "), more, u.last)
+	}
+	return strings.Join(u.between, ", ")
+}
+
+func (u untimed) choices() string {
+	return fmt.Sprintf("from --to %d, before them, to --to %d, with them", u.first-1, u.last)
+}
+
+func (c *catalog) boundary(ctx context.Context, run []*entry, at time.Time) (boundary, error) {
+	b, from := boundary{known: -1}, 0
+	for i, e := range run {
+		if e.Latest.After(at) {
+			break
+		}
+		if !e.Saved.After(at) {
+			b.known = max(b.known, e.Last)
+		}
+		if !e.Latest.IsZero() {
+			from = i
+		}
+	}
+	var decoded editops.Op
+	visit := func(o operation) bool {
+		err := decoded.Decode(o.layout, o.Op, o.Body(o.bytes))
+		switch when, timed := decoded.Time(); {
+		case timed && when.After(at):
+			b.later = o.TxID
+		case o.TxID <= b.known:
+		case timed:
+			b.known, b.untimed = o.TxID, untimed{}
+		case err != nil || !o.changesNothing():
+			b.count, b.first, b.last, b.undecoded = b.count+1, cmp.Or(b.first, o.TxID), o.TxID, b.undecoded || err != nil
+			if len(b.between) < 10 {
+				b.between = append(b.between, fmt.Sprintf("%d %s", o.TxID, editops.Name(o.Op)))
 			}
-			if !e.Latest.IsZero() {
-				timed = e
-			}
-			if !e.Saved.After(at) {
-				txid = max(txid, e.Last)
+		}
+		return b.later == 0
+	}
+	for _, e := range run[from:] {
+		if b.later == 0 && !e.isImage() && (e.Last > b.known || e.Latest.After(at)) {
+			if err := c.walkSaved(ctx, e, visit); err != nil {
+				return b, err
 			}
 		}
 	}
-	return 0, refusef("the backup has no operation after %s, and so may lack some before: save more, or use --to latest", at.Format(time.RFC3339Nano))
+	return b, nil
 }

@@ -1,21 +1,24 @@
 package backup
 
 import (
+	"fmt"
+	"strings"
 	"testing"
 
+	"gojn/internal/nodetest"
 	"gojn/storage"
 )
 
 func TestPoints(t *testing.T) {
 	w := newWorld(t)
-	w.set(0, ".1. ... .2x42 .5.").wantSave("ok")
+	w.set(0, ".1. ... .2c42 .5.").wantSave("ok")
 	w.set(17, "_________________ .7.8.").wantSave("gap")
 	const refused = -1
 	for to, want := range map[string]storage.TxID{
 		"0": 0, "14": 14, "15": refused, "17": 17, "23": refused, "latest": 22,
 		"1970-01-01T00:00Z":         refused,
 		"1970-01-01T00:00:01.999Z":  2,
-		"1970-01-01 01:00:02+01:00": 8, // without the x, and without what follows a later operation
+		"1970-01-01 01:00:02+01:00": 8, // without the chmod, and without what follows a later operation
 		"1970-01-01T00:00:04Z":      11,
 		"1970-01-01T00:00:06Z":      refused,
 		"1970-01-01T00:00:07Z":      19,
@@ -24,5 +27,69 @@ func TestPoints(t *testing.T) {
 		if p, err := w.plan(to); Refused(err) != (want == refused) || want != refused && (err != nil || p.TxID != want) {
 			t.Errorf("--to %s: %+v, %v; want %d", to, p, err, want)
 		}
+	}
+}
+
+// planned is the refusal, or else the txid, the journal's use and the warnings.
+func (w *world) planned(to string) string {
+	w.Helper()
+	p, err := w.plan(to)
+	if Refused(err) {
+		return "refused: " + err.Error()
+	}
+	nodetest.Must(w.T, err)
+	return fmt.Sprint(p.TxID, " ", p.Use, " ", p.Warnings)
+}
+
+func (w *world) wantPlan(to, prefix, part string) {
+	w.Helper()
+	if got := w.planned(to); !strings.HasPrefix(got, prefix) || !strings.Contains(got, part) || to != "latest" && strings.Contains(got, "latest") {
+		w.Errorf("--to %s: %s\nwant %s ... %s", to, got, prefix, part)
+	}
+}
+
+// TestPoints_WithoutTime: where a time does not decide, the txids to choose from are named, and never latest.
+func TestPoints_WithoutTime(t *testing.T) {
+	for _, tt := range []struct{ log, prefix, part string }{
+		{".1. .c. ..", "refused", "5 OP_SET_PERMISSIONS; name the last txid to keep: from --to 4, before them, to --to 5"},
+		{".c. .c.", "refused", "from --to 1, before them, to --to 5"},
+		{".1cccccccccccc.", "refused", "12 OP_SET_PERMISSIONS and 2 more up to txid 14"},
+		{".1. ..", "refused", "save more, or use --to 5"},
+		{".1c. .5.", "2 replaced", "left out: 3 OP_SET_PERMISSIONS. To keep some, name a txid up to 5"},
+		{".1x5.", "refused", "3 OP_UNKNOWN_200"},
+		{".1. .x. .5.", "refused", "from --to 4, before them, to --to 5"},
+		{".x1. .5x.", "3 replaced", ""},
+		{".5.", "refused", "--name-dir"},
+	} {
+		w := newWorld(t)
+		w.set(0, tt.log).wantSave("ok")
+		w.wantPlan("1970-01-01T00:00:03Z", tt.prefix, tt.part)
+	}
+}
+
+func TestPoints_BeforeFirstImage(t *testing.T) {
+	w := newWorld(t)
+	w.set(6, ".1. .2. .5.").wantSave("ok")
+	w.wantPlan("5", "refused: txid 5 is before the backup's first image", "--name-dir")
+	w.wantPlan("1970-01-01T00:00:01Z", "refused: txid 2 is before the backup's first image", "--name-dir")
+}
+
+// TestPoints_LatestIsHidden: latest is refused if an entry that cannot be read may have later transactions.
+func TestPoints_LatestIsHidden(t *testing.T) {
+	for _, tt := range []struct{ files, prefix, part string }{
+		{"5/entry.json", "refused", "use --to 9"},
+		{"4/entry.json 5/entry.json", "refused", "use --to 6"},
+		{"4/entry.json", "refused", "use --to 6"}, // an older image follows it
+		{"4/" + txids(7, 9).Segment().Name + ".zst", "refused", "use --to 6"},
+		{"1/entry.json 2/entry.json 3/entry.json 4/entry.json 5/entry.json", "refused", "it can restore nothing"},
+	} {
+		w := newWorld(t)
+		w.set(0, ".1.").wantSave("ok")
+		w.set(0, ".1. .2.").wantSave("ok")
+		w.set(6, ".1. .2. .3.").wantSave("ok")
+		for file := range strings.FieldsSeq(tt.files) {
+			nodetest.Must(t, w.mem.Remove("/saved/ns1/000000000"+file))
+		}
+		w.wantPlan("latest", tt.prefix, tt.part)
 	}
 }

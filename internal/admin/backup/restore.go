@@ -28,6 +28,7 @@ type Plan struct {
 	TxID     storage.TxID `json:"txId"` // the last that is restored
 	Image    storage.TxID `json:"imageTxId"`
 	Segments int          `json:"segments"`
+	Use      JournalUse   `json:"journalUse"`
 	Warnings []string     `json:"warnings"`
 	Steps    []Step       `json:"steps"`
 
@@ -35,8 +36,8 @@ type Plan struct {
 	entries []*entry // the image, then the segments
 }
 
-// Plan prepares the restore of a journal into dir, which must not exist. It writes nothing.
-func (t *Target) Plan(ctx context.Context, journal string, to Point, dir string, progress func(done, total int)) (*Plan, error) {
+// Plan prepares the restore of a journal into dir, which must not exist. It writes nothing, and changes no node.
+func (t *Target) Plan(ctx context.Context, journal string, to Point, dir string, live Live, progress func(done, total int)) (*Plan, error) {
 	dir, err := filepath.Abs(dir)
 	if err != nil {
 		return nil, err
@@ -48,13 +49,13 @@ func (t *Target) Plan(ctx context.Context, journal string, to Point, dir string,
 	if err != nil {
 		return nil, err
 	}
-	p := &Plan{Journal: journal, Dir: dir, chain: c.chain}
-	if p.TxID, err = c.resolve(ctx, to); err != nil {
+	p := &Plan{Journal: journal, Dir: dir, Use: JournalReplaced, chain: c.chain}
+	if p.TxID, p.Warnings, err = c.resolve(ctx, to); err != nil {
 		return nil, err
 	}
 	for good := false; !good; { // an earlier image may replace a damaged one
 		if p.entries = c.needed(p.TxID); p.entries == nil {
-			return nil, refusef("the backup has no image at or below txid %d with all transactions up to it; %s", p.TxID, c.offer())
+			return nil, c.lacks(p.TxID, to)
 		}
 		if good, err = c.check(ctx, p.entries, progress); err != nil {
 			return nil, err
@@ -62,8 +63,53 @@ func (t *Target) Plan(ctx context.Context, journal string, to Point, dir string,
 	}
 	image := p.entries[0]
 	p.Identity, p.Image, p.Segments = image.Identity, image.Last, len(p.entries)-1
-	p.Warnings, p.Steps = p.warnings(c.problems), steps(*image.Origin, dir, time.Now())
-	return p, nil
+	s := script{Origin: c.origin(image), journal: journal, editsDir: defaultEditsDir, restored: dir, now: time.Now()}
+	from, unasked := live()
+	if unasked == nil {
+		s.editsDir = from.Cluster.Settings.DirFor(from.Journal.Nameservice)
+	}
+	var warning string
+	switch {
+	case !to.latest:
+	case unasked != nil:
+		p.Use, warning = JournalUnknown, p.unknownJournal(unasked)
+	default:
+		if p.Use, warning, err = p.askJournal(ctx, c, from); err != nil {
+			return nil, err
+		}
+	}
+	if warning != "" {
+		p.Warnings = append(p.Warnings, warning)
+	}
+	s.use = p.Use
+	p.Warnings, p.Steps = append(p.warnings(c.problems), p.Warnings...), s.steps()
+	return p, context.Cause(ctx)
+}
+
+const defaultEditsDir = "/tmp/hadoop/dfs/journalnode" // of dfs.journalnode.edits.dir
+
+// origin is the NameNode that the steps are for: the image's, or if less is known of that, the newest image's.
+func (c *catalog) origin(image *entry) Origin {
+	for _, e := range slices.Backward(slices.Concat(c.runs...)) {
+		if e.isImage() && (len(image.Origin.Dirs) == 0 || image.Origin.Release == "") {
+			image = e
+		}
+	}
+	return *image.Origin
+}
+
+const olderImages = "backup --name-dir DIR, at the first backup, also saves the older images that a NameNode still has"
+
+// lacks is the refusal of a transaction that cannot be restored.
+func (c *catalog) lacks(txid storage.TxID, to Point) error {
+	spans := c.spans()
+	switch damaged := len(c.problems) > 0; {
+	case to.latest && len(spans) > 0:
+		return c.notLatest(fmt.Sprintf("the backup has no image with all transactions up to its last, txid %d", txid))
+	case !damaged && len(spans) > 0 && !slices.ContainsFunc(spans, func(s Span) bool { return s.First <= txid }):
+		return refusef("txid %d is before the backup's first image, and edits cannot be undone; %s; %s", txid, c.offer(), olderImages)
+	}
+	return refusef("the backup has no image at or below txid %d with all transactions up to it; %s", txid, c.offer())
 }
 
 // needed returns the newest image that leads to txid and the segments after it, nil if there is none.
@@ -90,9 +136,10 @@ func (c *catalog) offer() string {
 }
 
 func (p *Plan) warnings(damage []string) []string {
-	list := []string{
-		"Blocks that were already deleted do not come back: their files will have missing blocks.",
-		fmt.Sprintf("DataNodes will delete the blocks written after txid %d. All later changes are lost, in the whole namespace.", p.TxID),
+	list := []string{}
+	if p.Use != JournalKept {
+		list = append(list, "Blocks that were already deleted do not come back: their files will have missing blocks.",
+			fmt.Sprintf("DataNodes will delete the blocks written after txid %d. All later changes are lost, in the whole namespace.", p.TxID))
 	}
 	if slices.ContainsFunc(p.entries, func(e *entry) bool { return e.Layout != p.entries[0].Layout }) {
 		list = append(list, "Image and edits have different layout versions, as during a rolling upgrade: the NameNode may refuse them.")

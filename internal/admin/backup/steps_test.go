@@ -2,22 +2,99 @@ package backup
 
 import (
 	"fmt"
+	"io/fs"
+	"net/url"
+	"os"
+	"os/exec"
+	"path/filepath"
 	"strings"
 	"testing"
-	"time"
+
+	"gojn/internal/nodetest"
 )
 
 func TestSteps(t *testing.T) {
 	for _, tt := range []struct {
-		origin    Origin
+		script    script
 		want, not string
 	}{
-		{Origin{Release: "2.7.7"}, "hadoop-daemon.sh start namenode", "forceExit"},
-		{Origin{Release: "3.5.0", AutomaticFailover: true}, "forceExit", "transitionToActive"},
-		{Origin{Dirs: []string{"/new/", "/it's $x"}}, `cp -r /new/current '/it'\''s $x/current'`, "mv /new"},
+		{script{Origin: Origin{Release: "2.7.7"}}, "hadoop-daemon.sh start namenode", "forceExit"},
+		{script{Origin: Origin{Release: "3.5.0", AutomaticFailover: true}}, "start zkfc", "transitionToActive"},
+		{script{Origin: Origin{Dirs: []string{"/new/"}}, restored: "/new"}, "-initializeSharedEdits", "/new/current"},
+		{script{use: JournalKept}, "-bootstrapStandby", "Journal"},
+		{script{use: JournalKept}, "start namenode", "-initializeSharedEdits"},
+		{script{use: JournalUnknown}, "has a journal", "$dir/previous"},
 	} {
-		if got := fmt.Sprint(steps(tt.origin, "/new", time.Time{})); !strings.Contains(got, tt.want) || strings.Contains(got, tt.not) {
+		if got := fmt.Sprint(tt.script.steps()); !strings.Contains(got, tt.want) || strings.Contains(got, tt.not) {
 			t.Errorf("%+v: %s", tt, got)
+		}
+	}
+}
+
+// pretendHadoop refuses a journal that is not empty, and erases what Hadoop erases.
+const pretendHadoop = `sync() { :; }
+hdfs() {
+	case "$*" in
+	"getconf -confKey dfs.ha.namenodes.ns1") echo a,b ;;
+	"getconf -confKey dfs.namenode.name.dir.ns1.b") echo "$B_URI, $ROOT/b2" ;;
+	"getconf -confKey dfs.namenode."*.dir) echo file:///nowhere ;;
+	getconf*) false ;;
+	*-initializeSharedEdits*) test ! -e "$ROOT/jn/ns1/current" && mkdir "$ROOT/jn/ns1/current" && echo filled >"$ROOT/jn/ns1/current/VERSION" ;;
+	*-bootstrapStandby*) for d in "$ROOT"/b{,2}; do rm -rf "$d/current"; mkdir -p "$d/current"; echo copied >"$d/current/VERSION"; done ;;
+	esac
+}
+`
+
+// TestSteps_DestroyNothing: pasted twice, with odd names and on new disks, the steps keep every file and end in the same state.
+func TestSteps_DestroyNothing(t *testing.T) {
+	for _, tt := range []struct {
+		name    string
+		use     JournalUse
+		old     []string
+		journal string
+	}{
+		{"it's $x %s \"!", JournalReplaced, []string{"a/current", "b/current", "b2/current", "jn/ns1/current", "jn/ns1/previous"}, "filled"},
+		{"tab\t\u00a0'\\", JournalReplaced, nil, "filled"},
+		{"kept", JournalKept, []string{"jn/ns1/current"}, "old"},
+		{"empty", JournalUnknown, nil, "filled"},
+		{"not empty", JournalUnknown, []string{"a/current", "jn/ns1/current"}, "old"},
+	} {
+		root := filepath.Join(t.TempDir(), tt.name)
+		put := func(dir, text string) {
+			nodetest.Must(t, os.MkdirAll(filepath.Join(root, dir), 0o700))
+			nodetest.Must(t, os.WriteFile(filepath.Join(root, dir, "VERSION"), []byte(text+"\n"), 0o600))
+		}
+		put("restored/current", "new")
+		for _, dir := range tt.old {
+			put(dir, "old")
+		}
+		text := pretendHadoop
+		for _, step := range (script{Origin: Origin{Nameservice: "ns1", ID: "a", Dirs: []string{root + "/a"}}, journal: "ns1",
+			editsDir: root + "/jn", restored: root + "/restored", use: tt.use}).steps() {
+			text += strings.Join(step.Commands, "\n") + "\n"
+		}
+		if tt.use == JournalUnknown {
+			nodetest.Must(t, os.MkdirAll(root+"/jn/ns1", 0o700))
+		}
+		shell := exec.CommandContext(t.Context(), "bash", "-c", text+text)
+		shell.Env = append(os.Environ(), "ROOT="+root, "B_URI="+(&url.URL{Scheme: "file", Path: root + "/b"}).String())
+		out, err := shell.CombinedOutput()
+		if err != nil || len(out) > 0 != (tt.use == JournalUnknown) || strings.ContainsAny(text[len(pretendHadoop):], "\t\u00a0") {
+			t.Errorf("%q: %v: %s\n%s", tt.name, err, out, text)
+		}
+		has := func(dir string) string {
+			data, _ := os.ReadFile(filepath.Join(root, dir, "VERSION"))
+			return strings.TrimSpace(string(data))
+		}
+		old := 0
+		nodetest.Must(t, fs.WalkDir(os.DirFS(root), ".", func(dir string, _ fs.DirEntry, err error) error {
+			if has(dir) == "old" {
+				old++
+			}
+			return err
+		}))
+		if old != len(tt.old) || has("jn/ns1/current") != tt.journal || has("a/current") != "new" || has("b/current") != "copied" {
+			t.Errorf("%q: %d of %d old files are left; the journal is %q", tt.name, old, len(tt.old), has("jn/ns1/current"))
 		}
 	}
 }
