@@ -59,17 +59,14 @@ func (c *catalog) resolve(ctx context.Context, p Point) (storage.TxID, []string,
 
 // latest refuses if anything may hide a later transaction: an entry that is unreadable or missing after the last segment.
 func (c *catalog) latest() (storage.TxID, error) {
-	last, after := c.last(), 0 // the entries after the last segment that can be read
-	number := 0
+	last, next := c.last(), c.start.number
+	hidden := false
 	for _, e := range slices.Concat(c.runs...) {
-		if after++; !e.isImage() && e.Last == last {
-			number, after = e.Number, 0
+		if e.Number > 0 { // the tail has no number
+			hidden, next = e.isImage() && (hidden || e.Number > next), e.Number+1
 		}
 	}
-	if number == 0 && len(c.runs) > 0 { // it ends with an image
-		number = c.runs[0][0].Number - 1
-	}
-	if n := len(c.numbers); n > 0 && c.numbers[n-1]-number > after {
+	if hidden || len(c.unread) > 0 && c.unread[len(c.unread)-1] >= next {
 		return 0, c.notLatest(fmt.Sprintf("entries that cannot be read may have transactions after txid %d", last))
 	}
 	return last, nil
