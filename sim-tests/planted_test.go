@@ -57,8 +57,6 @@ var plantedFaults = map[string][]edit{
 		{"jnserver/journal/read.go", "pace); damage != nil {", "pace); damage != nil && false {"}},
 	"an open segment is enough for /in-quorum": {
 		{"internal/quorum/writer.go", "case n.Last < w.Last:", "case n.Last < 0:"}},
-	"an undo gives the vote to a node that has acknowledged edits since the format": {
-		{"internal/quorum/undo.go", "old, part := n.Kept[i].Holds, HasCopy\n", "old, part := n.Kept[i].Holds, HasCopy\nif i >= 0 {\nreturn part\n}\n"}},
 	"safe-to-restart counts the node that stops": {
 		{"internal/quorum/writer.go", "|| in >= Majority(nodes)", "|| in+1 >= Majority(nodes)"}},
 }

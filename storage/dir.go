@@ -64,12 +64,11 @@ func (s State) String() string {
 }
 
 // Dir is one journal's directory, locked for this process (Java JNStorage, with the files that Journal keeps beside it).
-// Except for Root, CurrentDir, Segments, Missing, OpenSegment, Sound, ReadCTime, CanRollBack, Statfs and what is for kept copies
-// it is used by one goroutine at a time.
-// What a method changed is durable when it returns nil, except where it says otherwise; after an error the disk holds
-// the old or the new state, and so does the Dir. What changes the directory is refused with an IOException while this Dir
-// does not hold its lock: before Format has made or taken over a root that was not there at Open, while the lock is lost, and
-// after Close.
+// Except for Root, CurrentDir, Segments, Missing, OpenSegment, Sound, ReadCTime, CanRollBack, Statfs and what is for kept copies it
+// is used by one goroutine at a time. What a method changed is durable when it returns nil, except where it says otherwise; after an
+// error the disk holds the old or the new state, and so does the Dir. What changes the directory is refused with an IOException
+// while this Dir does not hold its lock: before Format has made or taken over a root that was not there at Open, while the lock is
+// lost, and after Close.
 type Dir struct {
 	o       Options
 	fs      vfs.FS // for all but the edits' own bytes: may draw on the reserve
