@@ -150,3 +150,16 @@ groups:
           summary: 'JournalNode {{ $labels.instance }} cannot download segments'
           description: '{{ $value }} other nodes are up and send it no segments, as a failover may need. /health has the reason.'
           runbook: docs/monitoring.md#journaldownloadsfail
+      # From the file of journalnode backup --metrics-file, which stays when the process is gone. The second part is for when its machine is.
+      - alert: JournalBackupOld
+        expr: |
+          time() - gojn_backup_complete_timestamp_seconds > 900
+          or (time() - max by (cluster, journal) (max_over_time(gojn_backup_complete_timestamp_seconds[1d])) > 900
+            unless on (cluster, journal) gojn_backup_complete_timestamp_seconds)
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'The backup of {{ $labels.journal }} is old'
+          description: 'It has not been complete for more than 15 minutes. Look at journalnode backup, and at its machine.'
+          runbook: docs/monitoring.md#journalbackupold

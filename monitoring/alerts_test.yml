@@ -261,3 +261,28 @@ tests:
             value: 1
           - labels: 'ALERTS{alertname="JournalDiskHangs", alertstate="firing", severity="warning", instance="a"}'
             value: 1
+
+  - name: a backup that works, one that has moved, one whose process is gone, one whose machine is gone, one that never worked
+    interval: 1m
+    input_series:
+      - series: 'gojn_backup_complete_timestamp_seconds{cluster="c", journal="works", target="/a"}'
+        values: '0+60x60'
+      - series: 'gojn_backup_complete_timestamp_seconds{cluster="c", journal="moved", target="/a"}'
+        values: '0+60x10 stale'
+      - series: 'gojn_backup_complete_timestamp_seconds{cluster="c", journal="moved", target="/b"}'
+        values: '_x11 660+60x49'
+      - series: 'gojn_backup_complete_timestamp_seconds{cluster="c", journal="process", target="/a"}'
+        values: '0+60x10 600x50'
+      - series: 'gojn_backup_complete_timestamp_seconds{cluster="c", journal="machine", target="/a"}'
+        values: '0+60x10 stale'
+      - series: 'gojn_backup_complete_timestamp_seconds{cluster="c", journal="never", target="/a"}'
+        values: '0x60'
+    promql_expr_test:
+      - expr: 'ALERTS{alertstate="firing"}'
+        eval_time: 20m
+      - expr: 'count by (alertname, journal) (ALERTS{alertstate="firing"})'
+        eval_time: 40m
+        exp_samples:
+          - {labels: '{alertname="JournalBackupOld", journal="process"}', value: 1}
+          - {labels: '{alertname="JournalBackupOld", journal="machine"}', value: 1}
+          - {labels: '{alertname="JournalBackupOld", journal="never"}', value: 1}

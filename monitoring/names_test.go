@@ -11,7 +11,7 @@ import (
 )
 
 // TestNames: each metric that the rules and the documentation name is one of a working node, except what needs HTTPS, Kerberos,
-// other nodes or a purge.
+// other nodes, a purge or a backup.
 func TestNames(t *testing.T) {
 	n := startNode(t, t.TempDir())
 	var page string
@@ -24,7 +24,7 @@ func TestNames(t *testing.T) {
 			name = strings.TrimSuffix(name, "_bucket")
 			secure := name == "gojn_certificate_end_timestamp_seconds" || name == "gojn_ticket_end_timestamp_seconds" || name == "gojn_login_failing"
 			needsMore := name == "gojn_journal_configured_nodes" || name == "gojn_journal_last_purge_timestamp_seconds"
-			if !secure && !needsMore && !strings.Contains(page, "# HELP "+name+" ") {
+			if !secure && !needsMore && name != "gojn_backup_complete_timestamp_seconds" && !strings.Contains(page, "# HELP "+name+" ") {
 				t.Errorf("%s names %s, which a node does not have", file, name)
 			}
 		}

@@ -19,9 +19,10 @@ put() {
   mv -f "$to/$2.new" "$to/$2"
 }
 
-unit=hadoop-hdfs-journalnode.service
 put 755 bin/journalnode <"$binary"
-sed "s|=/usr/bin/journalnode |=$prefix/bin/journalnode |" packaging/systemd/$unit | put 644 share/gojn/$unit
+for unit in hadoop-hdfs-journalnode.service gojn-backup.service; do
+  sed "s|=/usr/bin/journalnode |=$prefix/bin/journalnode |" packaging/systemd/$unit | put 644 share/gojn/$unit
+done
 sed "s|^prefix=/usr\$|prefix=$prefix|" packaging/systemd/gojn-switch | put 755 bin/gojn-switch
 bin/journalnode man | gzip -9n | put 644 share/man/man8/journalnode.8.gz
 bin/journalnode completion bash | put 644 share/bash-completion/completions/journalnode

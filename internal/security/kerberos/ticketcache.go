@@ -16,8 +16,11 @@ import (
 
 // LoginFromCache returns the Login that kinit has left in the cache that KRB5CCNAME names, else default_ccache_name, else in MIT's
 // default file. That file is also read in place of a cache that is no file, as Java's commands do. The file is read again for each
-// ticket, so a later kinit counts.
+// ticket, so a later kinit counts. A service that nobody runs kinit for sets MIT's KRB5_CLIENT_KTNAME, and no KRB5CCNAME.
 func LoginFromCache(getenv func(string) string, conf *krb5conf.Config) (*Login, error) {
+	if keytab := getenv("KRB5_CLIENT_KTNAME"); keytab != "" && getenv("KRB5CCNAME") == "" {
+		return clientLogin(strings.TrimPrefix(keytab, "FILE:"), conf)
+	}
 	standard := fmt.Sprintf("/tmp/krb5cc_%d", os.Getuid()) // as for kinit and the JDK, whatever TMPDIR says
 	named := cmp.Or(getenv("KRB5CCNAME"), expand(conf.CacheName()), standard)
 	path, isFile := cacheFile(named)
@@ -127,4 +130,18 @@ func parseCache(b []byte) (tgt *ticket, err error) {
 		return nil, errors.New("it is damaged or cut short")
 	}
 	return nil, errors.New("it has none that gets others")
+}
+
+// clientLogin takes the keytab's first principal, as MIT does, but not the HTTP/ one that Hadoop's keytabs often have too.
+func clientLogin(path string, conf *krb5conf.Config) (*Login, error) {
+	keytab, err := OpenKeytab(path)
+	if err != nil {
+		return nil, fmt.Errorf("KRB5_CLIENT_KTNAME: %w", err)
+	}
+	for _, k := range *keytab.read() {
+		if !strings.HasPrefix(k.principal, "HTTP/") {
+			return NewLogin(k.principal, keytab, conf), nil
+		}
+	}
+	return nil, fmt.Errorf("KRB5_CLIENT_KTNAME: %s has no key of a client", path)
 }

@@ -39,3 +39,20 @@ func TestLoginFromCache(t *testing.T) {
 		}
 	}
 }
+
+func TestLoginFromCache_ClientKeytab(t *testing.T) {
+	kdc := kerberostest.New(t, "HTTP/h", "hdfs/h")
+	env := map[string]string{"KRB5_CLIENT_KTNAME": "FILE:" + kdc.Keytab("HTTP/h", "hdfs/h")}
+	login := func() (*kerberos.Login, error) {
+		return kerberos.LoginFromCache(func(name string) string { return env[name] }, kerberostest.Load(t))
+	}
+	if l, err := login(); err != nil || l.Principal() != "hdfs/h@EXAMPLE.COM" {
+		t.Errorf("%v, %v", l, err)
+	}
+	env["KRB5_CLIENT_KTNAME"] = kdc.Keytab("HTTP/h")
+	_, err := login()
+	wantError(t, "a server's keytab", err, "no key of a client")
+	env["KRB5CCNAME"] = t.TempDir() + "/none"
+	_, err = login()
+	wantError(t, "a cache that is named", err, "no ticket in")
+}

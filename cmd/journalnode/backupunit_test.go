@@ -1,0 +1,36 @@
+package main
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"gojn/internal/nodetest"
+)
+
+// TestBackupUnit: the unit of the continuous backup has all of the node's hardening, and systemd accepts every line.
+func TestBackupUnit(t *testing.T) {
+	node, err := os.ReadFile(unitFile)
+	nodetest.Must(t, err)
+	text, err := os.ReadFile(filepath.Join(filepath.Dir(unitFile), "gojn-backup.service"))
+	nodetest.Must(t, err)
+	_, hardening, found := strings.Cut(string(node), "\nProtectSystem=full\n")
+	for line := range strings.Lines(strings.ReplaceAll(hardening, " mincore\n", "\n")) {
+		if line[0] != '#' && !strings.Contains(string(text), "\n"+line) {
+			t.Errorf("no line %s", line)
+		}
+	}
+	if !found || exitNo != 1 || exitInterrupted != 130 {
+		t.Error("the node's unit or the exit codes have changed: does this unit know?")
+	}
+	if _, err := exec.LookPath("systemd-analyze"); err != nil {
+		t.Skip(err) // TestUnitFile fails where nothing may be skipped
+	}
+	name := filepath.Join(t.TempDir(), "gojn-backup.service")
+	nodetest.WriteFile(t, name, strings.ReplaceAll(string(text), "=/usr/bin/journalnode ", "="+executable+" "))
+	if out, err := exec.Command("systemd-analyze", "verify", "--man=no", name).CombinedOutput(); err != nil || len(out) > 0 {
+		t.Errorf("%v\n%s", err, out)
+	}
+}

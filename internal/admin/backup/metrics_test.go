@@ -1,0 +1,34 @@
+package backup
+
+import (
+	"os"
+	"testing"
+	"time"
+
+	"gojn/internal/nodetest"
+)
+
+// A round that fails leaves the time as it was, through a restart too, but not for another target.
+func TestMetricsFile(t *testing.T) {
+	name := t.TempDir() + "/backup.prom"
+	for _, c := range []struct {
+		target string
+		upTo   time.Time
+		want   string
+	}{
+		{"/a", time.Time{}, `"/a"} 0`}, {"/a", time.Unix(7, 0), `"/a"} 7`}, {"/a/", time.Time{}, `"/a"} 7`}, {"/\"\n", time.Time{}, `"/\"\n"} 0`},
+	} {
+		m, err := OpenMetricsFile(name, c.target)
+		nodetest.Must(t, err)
+		nodetest.Must(t, m.Set("ns1", c.upTo))
+		if text, err := os.ReadFile(name); string(text) != metricHead+`gojn_backup_complete_timestamp_seconds{journal="ns1",target=`+c.want+"\n" {
+			t.Errorf("%+v: %s, %v", c, text, err)
+		}
+	}
+	nodetest.WriteFile(t, name, "other_metric 1\n")
+	for _, name := range []string{name, name + ".txt"} {
+		if _, err := OpenMetricsFile(name, "/a"); err == nil {
+			t.Errorf("%s is accepted", name)
+		}
+	}
+}

@@ -1,0 +1,246 @@
+package backup
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"gojn/internal/nodetest"
+	"gojn/storage"
+	"gojn/storage/vfs"
+)
+
+const day = 24 * time.Hour
+
+func onDay(n int) time.Time {
+	return time.Date(2100, 1, 1, 0, 0, 0, 0, time.UTC).Add(time.Duration(n) * day)
+}
+
+// extend appends entries such as "4-6@2", a segment that was written and saved on day 2, "4-6@2/0", one written on day 0, and "6@2",
+// an image. After a gap a new stretch begins.
+func extend(t *testing.T, target *Target, entries string) *Target {
+	t.Helper()
+	c, err := target.chain("ns1")
+	nodetest.Must(t, err)
+	head, err := c.head()
+	nodetest.Must(t, err)
+	var end storage.TxID
+	nodetest.Must(t, c.walkBack(head, func(e *entry) bool { end = max(end, e.Last); return true }))
+	for word := range strings.FieldsSeq(entries) {
+		e := &entry{Format: entryFormat, Number: 1, Stretch: 1}
+		if head != nil {
+			e.Number, e.Previous, e.Stretch, e.Identity = head.Number+1, head.hash, head.Stretch, head.Identity
+		}
+		var saved, written int
+		if n, _ := fmt.Sscanf(word, "%d-%d@%d/%d", &e.First, &e.Last, &saved, &written); n < 3 {
+			_, err := fmt.Sscanf(word, "%d@%d", &e.First, &saved)
+			nodetest.Must(t, err)
+			e.Last, e.Origin = e.First, new(Origin)
+		} else {
+			if e.Latest = onDay(saved); n == 4 {
+				e.Latest = onDay(written)
+			}
+			if e.First != end+1 {
+				e.Stretch = e.First
+			}
+			end = e.Last
+		}
+		e.Saved, head = onDay(saved), e
+		nodetest.Must(t, makeDir(c.store, c.dirOf(e.Number), func(tmp string) error {
+			nodetest.Must(t, c.write(path.Join(tmp, e.name()+".zst"), func(w io.Writer) error {
+				return c.pack(t.Context(), e, w, func(w io.Writer) error { _, err := io.WriteString(w, word); return err })
+			}))
+			text, err := e.seal()
+			return errors.Join(err, writeText(c.store, tmp, entryFile, text))
+		}))
+	}
+	return target
+}
+
+const threeImages = "1-3@0 0@0 4-6@10 6@10 7-9@20 10-12@20 8@20 13-15@45"
+
+func prune(t *testing.T, target *Target, today int) (Pruned, error) {
+	return target.Prune(t.Context(), "ns1", 30*day, onDay(today))
+}
+
+func wantContents(t *testing.T, target *Target, want string) {
+	t.Helper()
+	if c := verify(t, target); fmt.Sprint(c.Spans, c.Problems) != want {
+		t.Errorf("%v %v, want %s", c.Spans, c.Problems, want)
+	}
+}
+
+// Prune keeps the newest whole image that is old enough by every clock, and all that follows it.
+func TestPrune(t *testing.T) {
+	for _, c := range []struct {
+		name, entries string
+		today         int
+		lost          string // a file
+		want          string
+	}{
+		{"no image is old enough", threeImages, 29, "", "[0-15] []"},
+		{"only the first is", threeImages, 39, "", "[0-15] []"},
+		{"at the very time", threeImages, 40, "", "[6-15] []"},
+		{"in the middle of a segment", threeImages + " 16-18@50", 50, "", "[8-18] []"},
+		{"a damaged image", threeImages + " 16-18@50", 50, "0000000007/fsimage_0000000000000000008.zst", "[6-18] [entry 7: "},
+		{"no whole image", "1-3@0 4-6@1 6@1 7-9@50", 50, "0000000003/fsimage_0000000000000000006.zst", "[] [entry 3: "},
+		{"an unreadable segment that the image needs", threeImages + " 16-18@50", 50, "0000000005/entry.json", "[6-6] [entry 5: "},
+		{"damage that goes", threeImages, 40, "0000000001/entry.json", "[6-15] []"},
+		{"a gap that goes", "1-3@0 0@0 7-9@1 9@1 10-12@40", 40, "", "[9-12] []"},
+		{"a gap that stays", "1-3@0 0@0 4-6@1 6@1 10-12@2 12@20 13-15@40", 40, "", "[6-6 12-15] [gap: txids 7-11"},
+		{"an older image that was saved later", "1-3@0 4-6@0 7-9@0 9@0 2@1 10-12@40", 40, "", "[9-12] []"},
+		{"the clock jumps ahead", threeImages + " 16-18@9000/45 18@9000", 9000, "", "[6-18] []"},
+		{"the clock is set back", threeImages, -9000, "", "[0-15] []"},
+		{"the clock was behind", "1-3@-900/20 0@-900 4-6@-900/21 6@-900 7-9@40", 40, "", "[0-9] []"},
+		{"the clock was ahead", "1-3@0 0@0 4-6@900/1 6@900 7-9@2 9@2 10-12@40", 40, "", "[9-12] []"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			target := extend(t, inMemory(vfs.NewMem()), c.entries)
+			if c.lost != "" {
+				nodetest.Must(t, target.removeAll("/saved/ns1/"+c.lost))
+			}
+			for range 2 {
+				_, err := prune(t, target, c.today)
+				nodetest.Must(t, err)
+				got := verify(t, target)
+				if !strings.HasPrefix(fmt.Sprint(got.Spans, got.Problems), c.want) {
+					t.Errorf("%v %v, want %s", got.Spans, got.Problems, c.want)
+				}
+				if names, _ := target.list("/saved/ns1"); len(names) > got.Entries+1 {
+					t.Errorf("left: %v", names)
+				}
+			}
+		})
+	}
+}
+
+// After a kill, a power cut or a failure at any operation the chain verifies, and the next Prune completes the work.
+func TestPruneSurvivesFaults(t *testing.T) {
+	whole := vfs.NewMem()
+	_, err := prune(t, extend(t, inMemory(whole), threeImages+" 16-18@50"), 40)
+	nodetest.Must(t, err)
+	for at := 1; ; at++ {
+		mem, count := whole.CrashClone(nil), 0
+		disks := []*vfs.Mem{mem}
+		_, _ = prune(t, inMemory(vfs.Inject(mem, func(vfs.Op) error {
+			if count++; count == at {
+				keep := false
+				disks = append(disks, mem.CrashClone(nil), mem.CrashReordered(func() bool { keep = !keep; return keep }),
+					mem.CrashReordered(func() bool { keep = !keep; return !keep }))
+			}
+			if count >= at {
+				return syscall.EIO
+			}
+			return nil
+		})), 50)
+		for _, disk := range disks {
+			target := inMemory(disk)
+			if c := verify(t, target); len(c.Problems) > 0 || len(c.Spans) != 1 || c.Spans[0].First > 8 || c.Spans[0].Last != 18 {
+				t.Fatalf("operation %d: %v %v", at, c.Spans, c.Problems)
+			}
+			_, err := prune(t, target, 50)
+			if names, _ := target.list("/saved/ns1"); err != nil || len(names) != 6 || names[0] != "0000000005" {
+				t.Fatalf("operation %d: %v, %v", at, err, names)
+			}
+		}
+		if at > count {
+			return
+		}
+	}
+}
+
+// A beginning that is missing without a record of Prune's is damage, and a record of another chain removes nothing.
+func TestMissingBeginning(t *testing.T) {
+	for _, c := range []struct{ lost, want string }{
+		{"0000000003", "entries 3-3 are missing"}, {start{3, 6}.name(), "entries 1-2 are missing"}, {start{3, 6}.name() + "/hash", "entry 3: start-"},
+	} {
+		target := extend(t, inMemory(vfs.NewMem()), threeImages)
+		_, err := prune(t, target, 40)
+		nodetest.Must(t, errors.Join(err, target.removeAll("/saved/ns1/"+c.lost)))
+		if got := fmt.Sprint(verify(t, target).Problems); !strings.Contains(got, c.want) {
+			t.Errorf("without %s: %s", c.lost, got)
+		}
+	}
+	target := extend(t, inMemory(vfs.NewMem()), threeImages)
+	nodetest.Must(t, makeDir(target, "/saved/ns1/"+start{3, 6}.name(), func(tmp string) error { return writeText(target, tmp, startFile, "other\n") }))
+	_, err := prune(t, target, 40)
+	if names, _ := target.list("/saved/ns1"); err == nil || names[0] != "0000000001" || len(verify(t, target).Problems) == 0 {
+		t.Errorf("%v; %v", err, names)
+	}
+}
+
+// Whenever another process prunes, Verify and Prune see no damage, and a reader of a removed entry is told why.
+func TestPruneMeanwhile(t *testing.T) {
+	whole := vfs.NewMem()
+	extend(t, inMemory(whole), threeImages+" 16-18@50")
+	for name, do := range map[string]func(*Target) error{
+		"verify": func(target *Target) error { return wantNone(verify(t, target).Problems) },
+		"prune": func(target *Target) error {
+			p, err := prune(t, target, 40)
+			return errors.Join(err, wantNone(p.Problems))
+		},
+	} {
+		for at, count := 1, 1; at <= count; at++ {
+			mem := whole.CrashClone(nil)
+			count = 0
+			if err := do(inMemory(vfs.Inject(mem, func(vfs.Op) error {
+				if count++; count == at {
+					_, err := prune(t, inMemory(mem), 50)
+					nodetest.Must(t, err)
+				}
+				return nil
+			}))); err != nil {
+				t.Errorf("%s, operation %d: %v", name, at, err)
+			}
+			if at <= count {
+				wantContents(t, inMemory(mem), "[8-18] []")
+			}
+		}
+	}
+	c, err := inMemory(whole).catalog(t.Context(), "ns1")
+	nodetest.Must(t, err)
+	_, err = prune(t, inMemory(whole), 50)
+	nodetest.Must(t, err)
+	if err := c.unpack(t.Context(), c.runs[0][1], io.Discard); !errors.Is(err, errPruned) {
+		t.Error(err)
+	}
+}
+
+func wantNone(problems []string) error {
+	if len(problems) > 0 {
+		return fmt.Errorf("%q", problems)
+	}
+	return nil
+}
+
+// The fixture is what the code of 4046bf5 made of twoImages.
+func TestBackupOf4046bf5(t *testing.T) {
+	w := newWorld(t)
+	w.Target = &Target{store: localStore{vfs.OS()}, root: t.TempDir()}
+	nodetest.Must(t, os.CopyFS(w.root, os.DirFS("testdata/4046bf5")))
+	w.wantSpans("[0-9]")
+	w.set(7, ".1. .2. .3. .4.").wantSave("ok")
+	w.wantSpans("[0-12]")
+
+	pruned, err := w.Prune(t.Context(), "ns1", day, time.Now().Add(2*day))
+	if err != nil || pruned.Entries != 0 {
+		t.Errorf("its operations are of 1970, so the clock is not believed: %+v, %v", pruned, err)
+	}
+	c, err := extend(t, w.Target, "13-15@0").chain("ns1")
+	nodetest.Must(t, err)
+	if pruned, err = w.Prune(t.Context(), "ns1", day, onDay(0)); err != nil || pruned.Entries != 3 || pruned.Image != 7 {
+		t.Errorf("%+v, %v", pruned, err)
+	}
+	nodetest.Must(t, w.removeAll(c.dirOf(c.numbers[len(c.numbers)-1]))) // no node has that one
+	w.set(14, ".1. .2. .3. .4. .5.").wantSave("ok")
+	wantContents(t, w.Target, "[7-15] []")
+	plan, err := w.plan("8")
+	nodetest.Must(t, err)
+	nodetest.Must(t, plan.Write(t.Context(), noProgress))
+}
