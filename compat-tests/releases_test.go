@@ -94,6 +94,7 @@ var releaseTable = func() map[string]in {
 
 		"TestBackup_UndoDelete":   {nil, []hadoop.Release{v27, v35}},
 		"TestBackup_SecureToHDFS": {nil, only34},
+		"TestBackup_FaultsOfHDFS": {nil, only34},
 
 		"TestRestore_Steps":          {nil, append(hadoop.AllReleases(), hadoop.Hadoop324)},
 		"TestRestore_KeepsJournal":   {nil, both34},

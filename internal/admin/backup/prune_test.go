@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"io"
@@ -90,7 +91,7 @@ func TestPrune(t *testing.T) {
 		{"in the middle of a segment", threeImages + " 16-18@50", 50, "", "[8-18] []"},
 		{"a damaged image", threeImages + " 16-18@50", 50, "0000000007/fsimage_0000000000000000008.zst", "[6-18] [entry 7: "},
 		{"no whole image", "1-3@0 4-6@1 6@1 7-9@50", 50, "0000000003/fsimage_0000000000000000006.zst", "[] [entry 3: "},
-		{"an unreadable segment that the image needs", threeImages + " 16-18@50", 50, "0000000005/entry.json", "[6-6] [entry 5: "},
+		{"an unreadable segment that the image needs", threeImages + " 16-18@50", 50, "0000000005/entry.json", "[6-6 8-8] [entry 5: "},
 		{"damage that goes", threeImages, 40, "0000000001/entry.json", "[6-15] []"},
 		{"a gap that goes", "1-3@0 0@0 7-9@1 9@1 10-12@40", 40, "", "[9-12] []"},
 		{"a gap that stays", "1-3@0 0@0 4-6@1 6@1 10-12@2 12@20 13-15@40", 40, "", "[6-6 12-15] [gap: txids 7-11"},
@@ -225,7 +226,15 @@ func TestBackupOf4046bf5(t *testing.T) {
 	w.Target = &Target{store: localStore{vfs.OS()}, root: t.TempDir()}
 	nodetest.Must(t, os.CopyFS(w.root, os.DirFS("testdata/4046bf5")))
 	w.wantSpans("[0-9]")
-	w.set(7, ".1. .2. .3. .4.").wantSave("ok")
+	old, err := w.catalog(t.Context(), "ns1")
+	nodetest.Must(t, err)
+	var last bytes.Buffer // the nodes must have its very bytes
+	nodetest.Must(t, old.unpack(t.Context(), old.runs[0][3], &last))
+	w.set(7, "___ ___ .3. .4.")
+	for _, n := range w.nodes {
+		n.segments[txids(7, 9)] = last.Bytes()
+	}
+	w.wantSave("ok")
 	w.wantSpans("[0-12]")
 
 	pruned, err := w.Prune(t.Context(), "ns1", day, time.Now().Add(2*day))
@@ -238,7 +247,7 @@ func TestBackupOf4046bf5(t *testing.T) {
 		t.Errorf("%+v, %v", pruned, err)
 	}
 	nodetest.Must(t, w.removeAll(c.dirOf(c.numbers[len(c.numbers)-1]))) // no node has that one
-	w.set(14, ".1. .2. .3. .4. .5.").wantSave("ok")
+	w.set(14, "___ ___ ___ .4. .5.").wantSave("ok")
 	wantContents(t, w.Target, "[7-15] []")
 	plan, err := w.plan("8")
 	nodetest.Must(t, err)

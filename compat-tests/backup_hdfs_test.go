@@ -1,0 +1,96 @@
+package compat_test
+
+import (
+	"context"
+	"crypto/rand"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"gojn/compat-tests/hadoop"
+	"gojn/compat-tests/workload"
+)
+
+// flipReplicas changes one bit in the middle of each block below dir. A second call undoes that.
+func flipReplicas(t *testing.T, dir string) {
+	t.Helper()
+	flipped := 0
+	check(t, filepath.WalkDir(dir, func(name string, e fs.DirEntry, err error) error {
+		if err != nil || !strings.HasPrefix(e.Name(), "blk_") || strings.HasSuffix(name, ".meta") {
+			return err
+		}
+		data, err := os.ReadFile(name)
+		if err != nil || len(data) == 0 {
+			return nil // it has just been deleted
+		}
+		data[len(data)/2] ^= 1
+		flipped++
+		return os.WriteFile(name, data, 0o600)
+	}))
+	if flipped == 0 {
+		t.Fatalf("no blocks in %s", dir)
+	}
+}
+
+// TestBackup_FaultsOfHDFS: a target with two replicas is read and written with a wrong bit in either, a frozen first NameNode and a dead
+// DataNode. The superuser's run leaves it its owner's, and it can be pruned.
+func TestBackup_FaultsOfHDFS(t *testing.T) {
+	if control() {
+		t.Skip("needs our commands")
+	}
+	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+		p := newPair(t, ctx, site, hadoop.ClusterOptions{Journals: []hadoop.Kind{hadoop.Ours, hadoop.Ours, hadoop.Ours},
+			NameNodes: hadoop.Properties{"dfs.replication": "2", "dfs.ha.allow.stale.reads": "false", "dfs.ha.log-roll.period": "3600"}})
+		p.startByHand()
+		second := must(p.AddDataNode(ctx, "dn2", 2))(t)
+		nn1, nn2 := p.NameNodes[0], p.NameNodes[1]
+		client := must(workload.Connect(nn1.RPC))(t)
+		defer client.Close()
+		check(t, client.Mkdir("/backups", 0o755))
+		check(t, client.Chown("/backups", "keeper", "keepers"))
+		fill := func() { // a segment that needs two blocks
+			for range 100 {
+				value := make([]byte, 7500)
+				_, _ = rand.Read(value)
+				check(t, client.SetXAttr("/backups", "user.noise", fmt.Sprintf("%x", value)))
+				_, _ = rand.Read(value)
+				check(t, client.SetXAttr("/backups", "user.more", fmt.Sprintf("%x", value)))
+			}
+			p.typeOn(nn1, "hdfs dfsadmin -rollEdits")
+		}
+		const target = " --timeout 3s -D dfs.ha.namenodes.ns1=nn2,nn1 hdfs://ns1/backups/saved\n"
+		const save = "journalnode backup" + target
+		verify := "journalnode restore --dry-run" + strings.TrimPrefix(target, " --timeout 3s")
+		const keeper = "export HADOOP_USER_NAME=keeper\n"
+		fill()
+		t.Log(p.typeOn(nn1, save+keeper+save+verify))
+
+		for _, dir := range []string{"dn", "dn2"} {
+			flipReplicas(t, filepath.Join(p.Dir, dir, "data"))
+			p.typeOn(nn1, strings.Repeat(verify, 6)+fmt.Sprintf(`journalnode restore --yes --to 200 -D dfs.ha.namenodes.ns1=nn2,nn1 hdfs://ns1/backups/saved from-%s
+				cmp from-%[1]s/current/fsimage_*0 nn1/name/current/fsimage_0000000000000000000`, dir))
+			flipReplicas(t, filepath.Join(p.Dir, dir, "data"))
+		}
+
+		check(t, nn2.Pause(ctx))
+		defer nn2.Resume()
+		fill()
+		t.Log(p.typeOn(nn1, save+verify))
+		nn2.Resume()
+
+		second.Kill()
+		for range 3 { // the order of a pipeline is random
+			fill()
+			t.Log(p.typeOn(nn1, keeper+save+verify))
+		}
+
+		t.Log(p.typeOn(nn1, "hdfs dfsadmin -safemode enter; hdfs dfsadmin -saveNamespace; hdfs dfsadmin -safemode leave\n"+save+
+			"sleep 1; journalnode backup --keep 1s"+target+verify+"journalnode backup --list"+target))
+		if _, err := client.Stat("/backups/saved/ns1/0000000001"); !os.IsNotExist(err) {
+			t.Errorf("the first entry after --keep: %v", err)
+		}
+	}, releases(t)...)
+}

@@ -1,0 +1,192 @@
+package backup
+
+import (
+	"bufio"
+	"bytes"
+	"context"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"io"
+	"net"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/colinmarc/hdfs/v2"
+	"google.golang.org/protobuf/encoding/prototext"
+	"google.golang.org/protobuf/encoding/protowire"
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protoreflect"
+	"google.golang.org/protobuf/reflect/protoregistry"
+
+	"gojn/internal/nodetest"
+)
+
+// message is one of the library's, whose types are internal.
+func message(name, text string) proto.Message {
+	kind, err := protoregistry.GlobalTypes.FindMessageByName(protoreflect.FullName("hadoop." + name))
+	if err != nil {
+		panic(err)
+	}
+	m := kind.New().Interface()
+	if err := (prototext.UnmarshalOptions{AllowPartial: true}).Unmarshal([]byte(text), m); err != nil {
+		panic(err)
+	}
+	return m
+}
+
+func encoded(name, text string) []byte {
+	b, _ := proto.MarshalOptions{AllowPartial: true}.Marshal(message(name, text))
+	return b
+}
+
+func serveTCP(t *testing.T, serve func(*bufio.Reader, net.Conn)) string {
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	nodetest.Must(t, err)
+	t.Cleanup(func() { _ = l.Close() })
+	go func() {
+		for conn, err := l.Accept(); err == nil; conn, err = l.Accept() {
+			go func() {
+				defer conn.Close()
+				serve(bufio.NewReader(conn), conn)
+			}()
+		}
+	}()
+	return l.Addr().String()
+}
+
+func frozen(in *bufio.Reader, _ net.Conn) { _, _ = io.Copy(io.Discard, in) }
+
+var blockContent = bytes.Repeat([]byte("0123456789"), 400)
+
+// fakeHDFS is a NameNode whose files all have one block on these DataNodes. addBlock sees each such request.
+func fakeHDFS(t *testing.T, addBlock func(request []byte), dataNodes ...string) string {
+	block := fmt.Sprintf(`b{poolId:"p" blockId:1 generationStamp:1 numBytes:%d} offset:0 corrupt:false
+		blockToken{identifier:"" password:"" kind:"" service:""}`, len(blockContent))
+	for _, address := range dataNodes {
+		_, port, _ := net.SplitHostPort(address)
+		block += fmt.Sprintf(` locs{id{ipAddr:"127.0.0.1" hostName:"h" datanodeUuid:%q xferPort:%s infoPort:0 ipcPort:0}}`, address, port)
+	}
+	file := fmt.Sprintf(`fs{fileType:IS_FILE path:"" length:%d permission{perm:0} owner:"u" group:"g" modification_time:0 access_time:0}`, len(blockContent))
+	answers := map[string][]byte{
+		"getFileInfo": encoded("hdfs.GetFileInfoResponseProto", file), "create": encoded("hdfs.CreateResponseProto", file),
+		"addBlock": encoded("hdfs.AddBlockResponseProto", "block{"+block+"}"), "delete": encoded("hdfs.DeleteResponseProto", "result:true"),
+		"getServerDefaults": encoded("hdfs.GetServerDefaultsResponseProto",
+			"serverDefaults{blockSize:1048576 bytesPerChecksum:512 writePacketSize:1 replication:2 fileBufferSize:1}"),
+		"getBlockLocations": encoded("hdfs.GetBlockLocationsResponseProto",
+			"locations{fileLength:0 underConstruction:false isLastBlockComplete:true blocks{"+block+"}}"),
+	}
+	return serveTCP(t, func(in *bufio.Reader, conn net.Conn) {
+		_, _ = in.Discard(7)
+		for id, size := 0, uint32(0); binary.Read(in, binary.BigEndian, &size) == nil; id++ {
+			call := make([]byte, size)
+			if _, err := io.ReadFull(in, call); err != nil || id == 0 { // the connection's context
+				continue
+			}
+			_, n := protowire.ConsumeBytes(call)
+			header, m := protowire.ConsumeBytes(call[n:])
+			method, _ := protowire.ConsumeString(header[1:])
+			if request, _ := protowire.ConsumeBytes(call[n+m:]); method == "addBlock" {
+				addBlock(request)
+			}
+			answer := protowire.AppendBytes(nil, encoded("common.RpcResponseHeaderProto", fmt.Sprint("status:SUCCESS callId:", id)))
+			answer = protowire.AppendBytes(answer, answers[method])
+			_, _ = conn.Write(append(binary.BigEndian.AppendUint32(nil, uint32(len(answer))), answer...))
+		}
+	})
+}
+
+// replica serves blockContent with a wrong bit at flip, and ends the connection at cut. Each may be -1.
+func replica(t *testing.T, flip, cut int) string {
+	return serveTCP(t, func(in *bufio.Reader, conn net.Conn) {
+		_, _ = in.Discard(3)
+		size, _ := binary.ReadUvarint(in)
+		_, _ = in.Discard(int(size))
+		out := protowire.AppendBytes(nil, encoded("hdfs.BlockOpResponseProto",
+			"status:SUCCESS readOpChecksumInfo{chunkOffset:0 checksum{type:CHECKSUM_CRC32 bytesPerChecksum:512}}"))
+		for _, data := range [][]byte{blockContent, nil} {
+			header := encoded("hdfs.PacketHeaderProto", fmt.Sprintf("offsetInBlock:0 seqno:0 lastPacketInBlock:%t dataLen:%d", data == nil, len(data)))
+			out = append(binary.BigEndian.AppendUint16(append(out, 0, 0, 0, 0), uint16(len(header))), header...)
+			for at := 0; at < len(data); at += 512 {
+				out = binary.BigEndian.AppendUint32(out, crc32.ChecksumIEEE(data[at:min(at+512, len(data))]))
+			}
+			start := len(out)
+			if out = append(out, data...); data != nil && flip >= 0 {
+				out[start+flip] ^= 1
+			} else if data != nil && cut >= 0 {
+				out = out[:start+cut]
+				break
+			}
+		}
+		_, _ = conn.Write(out)
+	})
+}
+
+func storeAt(ctx context.Context, t *testing.T, nameNodes ...string) *hdfsStore {
+	s := newHDFSStore(ctx, hdfs.ClientOptions{Addresses: nameNodes, User: "u"}, "/saved")
+	s.pause = time.Microsecond
+	t.Cleanup(func() { _ = s.close() })
+	return s
+}
+
+func readWhole(s store) error {
+	return s.read("/saved/file", func(r io.Reader) error {
+		got := make([]byte, 2*len(blockContent))
+		if n, err := io.ReadFull(r, got); !errors.Is(err, io.ErrUnexpectedEOF) {
+			return err
+		} else if !bytes.Equal(got[:n], blockContent) {
+			return errors.New("other content")
+		}
+		return nil
+	})
+}
+
+func TestHDFSReadsAroundFaults(t *testing.T) {
+	for name, c := range map[string]struct {
+		dataNodes []string
+		want      string
+	}{
+		"a wrong bit":         {[]string{replica(t, 700, -1), replica(t, -1, -1)}, "<nil> false"},
+		"the last bit":        {[]string{replica(t, len(blockContent)-1, -1), replica(t, -1, -1)}, "<nil> false"},
+		"a replica that ends": {[]string{replica(t, -1, 1024), replica(t, -1, -1)}, "<nil> false"},
+		"a dead DataNode":     {[]string{nodetest.FreePort(t), replica(t, -1, -1)}, "<nil> false"},
+		"no good replica":     {[]string{replica(t, 700, -1), replica(t, 701, -1)}, "invalid checksum true"},
+		"no DataNode":         {[]string{nodetest.FreePort(t)}, "connection refused false"},
+	} {
+		err := readWhole(storeAt(t.Context(), t, fakeHDFS(t, nil, c.dataNodes...)))
+		if got := fmt.Sprint(err, " ", isDamage(err)); !strings.HasSuffix(got, c.want) {
+			t.Errorf("%s: %s, want %s", name, got, c.want)
+		}
+	}
+}
+
+func TestHDFSLeavesAFrozenNameNode(t *testing.T) {
+	nodetest.Must(t, readWhole(storeAt(t.Context(), t, serveTCP(t, frozen), fakeHDFS(t, nil, replica(t, -1, -1)))))
+
+	ctx, interrupt := context.WithCancel(t.Context())
+	err := readWhole(storeAt(ctx, t, serveTCP(t, func(in *bufio.Reader, conn net.Conn) { interrupt(); frozen(in, conn) })))
+	if err == nil || isDamage(err) {
+		t.Error(err)
+	}
+}
+
+// This also fails if a new version of the library has other fields than pipelineOf reads.
+func TestHDFSExcludesADeadDataNode(t *testing.T) {
+	t.Cleanup(func() { excluded.nodes = nil })
+	dead := nodetest.FreePort(t)
+	var naming atomic.Int32
+	s := storeAt(t.Context(), t, fakeHDFS(t, func(request []byte) {
+		m := message("hdfs.AddBlockRequestProto", "")
+		if err := proto.Unmarshal(request, m); err != nil {
+			t.Error(err)
+		} else if _, nodes, _ := strings.Cut(fmt.Sprint(m), "excludeNodes"); strings.Contains(nodes, dead) {
+			naming.Add(1)
+		}
+	}, dead))
+	if err := writeText(s, "/saved", "file", "text"); err == nil || naming.Load() != hdfsTries-1 {
+		t.Errorf("%v; %d requests name it", err, naming.Load())
+	}
+}
