@@ -1,9 +1,11 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/dustin/go-humanize"
@@ -18,13 +20,17 @@ import (
 func backupCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "backup",
-		Usage: "save the finalized segments and the NameNodes' images",
-		UsageText: `journalnode backup [--every DURATION] [--journal NAME]... [--json] [--config DIR] TARGET
+		Usage: "save the edits and the NameNodes' images",
+		UsageText: `journalnode backup [--every DURATION] [--keep PERIOD] [--name-dir DIR]... [--journal NAME]... [--json] [--config DIR] TARGET
+journalnode backup --list [--journal NAME]... [--json] TARGET
 
-TARGET is a directory or hdfs://NAMESERVICE/PATH of another cluster. Each run adds what it lacks. The exit code is 0 if all is saved,
-1 for a gap, a missing image or a refusal, and 2 for a failure. With --every only a refusal ends the command.`,
-		Args:   true,
-		Flags:  clusterFlags(&cli.DurationFlag{Name: "every", DefaultText: "once", Usage: "keep running, with pauses of `DURATION`"}, targetConfigFlag()),
+TARGET is a directory or hdfs://NAMESERVICE/PATH of another cluster. Each run adds what it lacks. The exit code is 0 if all that was
+acknowledged before can be restored, 1 if not or for a refusal, and 2 for a failure. With --every only a refusal ends the command.`,
+		Args: true,
+		Flags: clusterFlags(append(keeperFlags(), targetConfigFlag(),
+			&cli.DurationFlag{Name: "every", DefaultText: "once", Usage: "keep running, and save each `DURATION`"},
+			&cli.StringSliceFlag{Name: "name-dir", DefaultText: "dfs.namenode.name.dir",
+				Usage: "a first backup also takes the older images in this `DIR` of a NameNode"})...),
 		Action: toolAction(1, saveJournals),
 	}
 }
@@ -60,57 +66,148 @@ func saveJournals(t *tool) error {
 	if err != nil {
 		return err
 	}
-	every := t.Duration("every")
-	if t.IsSet("every") && every <= 0 {
-		return errors.New("--every must be above 0, such as 1m")
+	if t.Bool("list") {
+		return listBackup(t, conf)
 	}
-	cluster, err := t.cluster()
-	if err != nil {
+	b := &backupRun{tool: t, every: t.Duration("every"), journals: make(map[peers.Journal]*journalBackup)}
+	if t.IsSet("every") && b.every <= 0 {
+		return errors.New("--every must be above 0, such as 10s")
+	}
+	if b.keeper, err = newKeeper(t, conf); err != nil {
 		return err
 	}
-	for first := true; ; first = false {
-		var results []savedJournal
-		ok, added := true, 0
-		for _, j := range cluster.Journals {
-			saved, err := saveJournal(t, cluster, j, conf)
-			if t.ctx.Err() != nil {
-				return t.ctx.Err()
-			}
-			r := savedJournal{Saved: saved, Refused: backup.Refused(err)}
-			if err != nil {
-				r.Journal, r.Error = j.ID, err.Error()
-			}
-			results, ok, added = append(results, r), ok && err == nil && len(r.Problems) == 0, added+r.Segments+r.Images
+	if b.nodes, err = t.cluster(); err != nil {
+		return err
+	}
+	defer b.close()
+	for wasOK, notes := false, ""; ; {
+		next := time.Now().Add(b.every)
+		results := b.round()
+		if t.ctx.Err() != nil {
+			return t.ctx.Err()
 		}
-		if first || !ok || added > 0 {
+		ok, added, noted := true, 0, ""
+		for _, r := range results {
+			ok, added, noted = ok && r.Error == "" && len(r.Problems) == 0, added+r.Segments+r.Images, noted+fmt.Sprint(r.Notes)
+		}
+		if !wasOK || !ok || added > 0 || noted != notes {
 			if err := t.report(map[string]any{"ok": ok, "journals": results}, func() { printSaved(t, results) }); err != nil {
 				return err
 			}
 		}
-		switch {
+		switch wasOK, notes = ok, noted; {
 		case slices.ContainsFunc(results, func(r savedJournal) bool { return r.Refused }):
 			return errNo
-		case every == 0 && slices.ContainsFunc(results, func(r savedJournal) bool { return r.Error != "" }):
+		case b.every == 0 && slices.ContainsFunc(results, func(r savedJournal) bool { return r.Error != "" }):
 			return errors.New("not all is saved")
-		case every == 0:
+		case b.every == 0:
 			return answer(ok)
 		}
-		if err := admin.Sleep(t.ctx, every); err != nil {
+		b.nodes.FindJournals(t.ctx)
+		if err := admin.Sleep(t.ctx, time.Until(next)); err != nil {
 			return err
 		}
-		cluster.FindJournals(t.ctx)
 	}
 }
 
-// saveJournal opens the target each time: a connection to HDFS outlasts neither an error nor its ticket.
-func saveJournal(t *tool, cluster *admin.Cluster, j peers.Journal, conf hadoopconf.Options) (backup.Saved, error) {
-	target, err := backup.Open(t.ctx, t.words[0], conf)
+// backupRun is the command while it runs.
+type backupRun struct {
+	*tool
+	keeper   *keeper
+	nodes    *admin.Cluster
+	every    time.Duration // 0: once
+	journals map[peers.Journal]*journalBackup
+}
+
+// journalBackup is what goes on between the rounds of a journal.
+type journalBackup struct {
+	session backup.Session
+	keeping []chan savedJournal // the notes and errors of keeper.after
+}
+
+func (b *backupRun) close() {
+	for _, j := range b.journals {
+		j.session.Close()
+	}
+}
+
+// round saves each journal. With --every none waits for another, and none for more than a quarter of it for an image or for --keep.
+func (b *backupRun) round() []savedJournal {
+	results := make([]savedJournal, len(b.nodes.Journals))
+	var saving sync.WaitGroup
+	for i, j := range b.nodes.Journals {
+		state, found := b.journals[j]
+		if !found {
+			state = new(journalBackup)
+			if b.journals[j] = state; b.every > 0 {
+				state.session.Open, state.session.Wait = b.keeper.place.Open, b.every/4
+			}
+		}
+		saving.Go(func() {
+			saved, err := b.save(j, &state.session)
+			r := savedJournal{Saved: saved, Refused: backup.Refused(err), Error: errorText(err)}
+			r.Journal = j.ID
+			b.keep(state, &r)
+			results[i] = r
+		})
+		if b.every == 0 {
+			saving.Wait()
+		}
+	}
+	saving.Wait()
+	return results
+}
+
+// save opens the target each time: a connection to HDFS outlasts neither an error nor its ticket.
+func (b *backupRun) save(j peers.Journal, session *backup.Session) (backup.Saved, error) {
+	target, err := b.keeper.place.Open(b.ctx)
 	if err != nil {
 		return backup.Saved{}, err
 	}
 	defer target.Close()
-	look := func() (admin.Quorum, error) { return cluster.Look(t.ctx, j) }
-	return target.Save(t.ctx, backup.Source{Cluster: cluster, Journal: j, Look: look, Timeout: t.Duration("timeout")}, t.progress(j.ID))
+	if b.every == 0 {
+		defer session.Close() // while the target is open
+	}
+	progress := b.progress(j.ID)
+	if b.every > 0 && len(b.nodes.Journals) > 1 {
+		progress = func(int, int) {}
+	}
+	look := func() (admin.Quorum, error) { return b.nodes.Look(b.ctx, j) }
+	return target.Save(b.ctx, backup.Source{Cluster: b.nodes, Journal: j, Look: look, Timeout: b.Duration("timeout"),
+		NameDirs: b.StringSlice("name-dir"), Session: session}, progress)
+}
+
+// keep adds to r what the keeper has done by now. It reads an image before it removes older ones.
+func (b *backupRun) keep(state *journalBackup, r *savedJournal) {
+	done, journal, upTo := make(chan savedJournal, 1), r.Journal, r.UpTo
+	go func() {
+		notes, err := b.keeper.after(journal, upTo)
+		done <- savedJournal{Saved: backup.Saved{Notes: notes}, Error: errorText(err)}
+	}()
+	var late <-chan time.Time
+	if b.every > 0 {
+		late = time.After(b.every / 4)
+	}
+	select {
+	case kept := <-done:
+		done <- kept
+	case <-late:
+	}
+	state.keeping = slices.DeleteFunc(append(state.keeping, done), func(done chan savedJournal) bool {
+		if len(done) == 0 {
+			return false
+		}
+		kept := <-done
+		r.Notes, r.Error = append(r.Notes, kept.Notes...), cmp.Or(r.Error, kept.Error)
+		return true
+	})
+}
+
+func errorText(err error) string {
+	if err == nil {
+		return ""
+	}
+	return err.Error()
 }
 
 func printSaved(t *tool, results []savedJournal) {
@@ -125,7 +222,7 @@ func printSaved(t *tool, results []savedJournal) {
 		if r.Image != nil {
 			image = r.Image.String()
 		}
-		rows = append(rows, []any{r.Journal, r.Segments, r.Images, humanize.IBytes(uint64(r.Bytes)), image, r.Last,
+		rows = append(rows, []any{r.Journal, r.Segments, r.Images, humanize.IBytes(uint64(r.Bytes)), image, max(r.Last, r.Open),
 			fmt.Sprintf("%.16s", r.Hash), backupTime(time.Now())})
 	}
 	t.table(rows)

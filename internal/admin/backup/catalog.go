@@ -21,6 +21,8 @@ type catalog struct {
 	problems []string
 	// unread are the numbers of the entries whose entry.json is damaged, ascending.
 	unread []int
+	// tailErr is why a tail that reaches beyond the runs is not among them.
+	tailErr error
 }
 
 func (t *Target) catalog(ctx context.Context, journal string) (*catalog, error) {
@@ -69,8 +71,26 @@ func (c *catalog) load(ctx context.Context, last func(*entry) bool) error {
 		}
 		c.runs[len(c.runs)-1], before = append(c.runs[len(c.runs)-1], e), e
 		if last(e) {
-			break
+			return nil
 		}
+	}
+	return c.addTail()
+}
+
+// addTail makes the tail the last segment of the last run.
+func (c *catalog) addTail() error {
+	for _, e := range slices.Backward(slices.Concat(c.runs...)) {
+		if e.isImage() {
+			continue
+		}
+		tail, err := c.tailAfter(e)
+		if isDamage(err) {
+			c.problems, c.tailErr = append(c.problems, err.Error()), err
+			return nil
+		} else if tail != nil {
+			c.runs[len(c.runs)-1] = append(c.runs[len(c.runs)-1], tail)
+		}
+		return err
 	}
 	return nil
 }
@@ -178,8 +198,10 @@ func (t *Target) Verify(ctx context.Context, journal string, progress func(done,
 
 func (c *catalog) contents(journal string) Contents {
 	result := Contents{Journal: journal, Entries: len(c.numbers), Spans: c.spans(), Problems: c.problems}
-	for _, run := range c.runs {
-		result.Hash = run[len(run)-1].hash
+	for _, e := range slices.Concat(c.runs...) {
+		if !e.isTail() {
+			result.Hash = e.hash
+		}
 	}
 	if len(result.Spans) == 0 {
 		result.Problems = append(result.Problems, "there is no image: nothing can be restored")

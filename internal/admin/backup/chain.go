@@ -171,6 +171,9 @@ func (c *counter) Write(p []byte) (int, error) {
 
 // unpack writes the content of e to w. Only at the end is it known to be right.
 func (c *chain) unpack(ctx context.Context, e *entry, w io.Writer) error {
+	if e.isTail() {
+		return c.unpackTail(ctx, e, w)
+	}
 	err := c.read(path.Join(c.dirOf(e.Number), e.name()+".zst"), func(r io.Reader) error {
 		decoder, err := zstd.NewReader(r, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxWindow(64<<20))
 		if err != nil {

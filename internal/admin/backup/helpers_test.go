@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"context"
 	"encoding/binary"
 	"fmt"
 	"hash/crc32"
@@ -9,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -53,12 +55,21 @@ type world struct {
 	mu        sync.Mutex // the test holds it except during a backup
 	nodes     [3]fakeNode
 	nameNodes [2]nodetest.NameNode // down without a block pool
+
+	session  *Session
+	nameDirs []string
+	saved    Saved                               // by the last backup
+	asked    atomic.Pointer[func(*http.Request)] // is called before an answer, without mu
 }
 
 type fakeNode struct {
 	url                     string
 	segments                map[admin.Range][]byte
 	down, unlisted, foreign bool
+
+	open   admin.Range // with the bytes inOpen
+	inOpen []byte
+	fenced bool
 }
 
 func (n *fakeNode) ServeHTTP(w http.ResponseWriter, r *http.Request) {
@@ -72,6 +83,11 @@ func (n *fakeNode) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 			_, _ = w.Write(data)
 			return
 		}
+	}
+	if n.inOpen != nil && n.open.First.String() == r.FormValue("segmentTxId") { // as Java's node, from the beginning and with padding
+		w.Header().Set("X-Image-Edits-Name", storage.InProgressName(n.open.First))
+		_, _ = w.Write(append(slices.Clone(n.inOpen), 0xFF, 0xFF))
+		return
 	}
 	w.WriteHeader(http.StatusNotFound)
 }
@@ -91,6 +107,9 @@ func newWorld(t *testing.T) *world {
 	w.Target = inMemory(w.mem)
 	serve := func(h http.Handler) string {
 		s := httptest.NewServer(http.HandlerFunc(func(out http.ResponseWriter, r *http.Request) {
+			if asked := w.asked.Load(); asked != nil {
+				(*asked)(r)
+			}
 			w.mu.Lock()
 			defer w.mu.Unlock()
 			h.ServeHTTP(out, r)
@@ -109,16 +128,19 @@ func newWorld(t *testing.T) *world {
 	return w
 }
 
-// set gives the NameNodes an image, and the nodes a segment for each word of log. Words of _ are purged.
+// set gives the NameNodes an image, and the nodes a segment for each word of log. Words of _ are purged, one that ends in + is open.
 func (w *world) set(image int64, log string) *world {
 	for i := range w.nameNodes {
 		w.nameNodes[i] = nodetest.NameNode{BlockPoolID: "BP-1", TxID: image, Image: fmt.Sprint("image ", image)}
 	}
 	for i := range w.nodes {
-		w.nodes[i].segments = make(map[admin.Range][]byte)
+		w.nodes[i].segments, w.nodes[i].open, w.nodes[i].inOpen = make(map[admin.Range][]byte), admin.Range{}, nil
 		var r admin.Range
 		for word := range strings.FieldsSeq(log) {
-			if r = txids(r.Last+1, r.Last+storage.TxID(len(word))); word[0] != '_' {
+			word, open := strings.CutSuffix(word, "+")
+			if r = txids(r.Last+1, r.Last+storage.TxID(len(word))); open {
+				w.nodes[i].open, w.nodes[i].inOpen = r, segment(r.First, word)
+			} else if word[0] != '_' {
 				w.nodes[i].segments[r] = segment(r.First, word)
 			}
 		}
@@ -130,7 +152,14 @@ func txids(first, last storage.TxID) admin.Range { return admin.Range{First: fir
 
 func (w *world) look() (q admin.Quorum, err error) {
 	for i, fake := range w.nodes {
-		n := admin.Node{Address: fmt.Sprint("jn", i), URL: fake.url, Formatted: true, Votes: true, Writer: 1, Listed: !fake.unlisted}
+		n := admin.Node{Address: fmt.Sprint("jn", i), URL: fake.url, Formatted: true, Votes: true, Writer: 1, Listed: !fake.unlisted,
+			Promised: 1, Last: fake.open.Last}
+		if n.Listed {
+			n.Segment = fake.open.First
+		}
+		if fake.fenced {
+			n.Promised++
+		}
 		for r := range fake.segments {
 			if n.Last = max(n.Last, r.Last); n.Listed {
 				at, _ := search(n.Segments, r.First)
@@ -145,11 +174,17 @@ func (w *world) look() (q admin.Quorum, err error) {
 	return q, nil
 }
 
+func (w *world) source() Source {
+	return Source{Cluster: w.cluster, Journal: w.cluster.Journals[0], Look: w.look, Timeout: time.Minute, Session: w.session, NameDirs: w.nameDirs,
+		again: func(context.Context, admin.Quorum) (admin.Quorum, error) { return w.look() }}
+}
+
 // save returns "ok", or else the error or the problems.
 func (w *world) save() string {
 	w.mu.Unlock()
 	defer w.mu.Lock()
-	switch saved, err := w.Save(w.Context(), Source{w.cluster, w.cluster.Journals[0], w.look, time.Minute}, noProgress); {
+	saved, err := w.Save(w.Context(), w.source(), noProgress)
+	switch w.saved = saved; {
 	case Refused(err):
 		return "refused: " + err.Error()
 	case err != nil:
@@ -186,7 +221,7 @@ func (w *world) plan(to string) (*Plan, error) {
 	w.mu.Unlock()
 	defer w.mu.Lock()
 	live := func() (Source, error) {
-		return Source{Cluster: w.cluster, Journal: w.cluster.Journals[0], Look: w.look, Timeout: time.Minute}, nil
+		return w.source(), nil
 	}
 	return w.Plan(w.Context(), "ns1", point, w.TempDir()+"/name", live, noProgress)
 }

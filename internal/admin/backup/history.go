@@ -42,7 +42,7 @@ func (s *saver) sameHistory(ctx context.Context) (known bool, err error) {
 		}
 		return !known
 	})
-	if errors.Is(err, errNoCopy) {
+	if errors.Is(err, errNoCopy) || err == nil && isDamage(walkErr) {
 		return false, nil
 	}
 	return known, cmp.Or(err, walkErr)
@@ -50,7 +50,9 @@ func (s *saver) sameHistory(ctx context.Context) (known bool, err error) {
 
 // compare checks a saved segment against all nodes, since the next one may come from any of them.
 func (s *saver) compare(ctx context.Context, e *entry) error {
-	s.probe(ctx, e.First)
+	if s.probe(ctx, e.First); e.isTail() {
+		return s.compareTail(ctx, e)
+	}
 	for _, n := range s.quorum.Nodes {
 		if after, _ := search(n.Segments, e.Last+1); after > 0 {
 			if r := n.Segments[after-1]; r.Last >= e.First && r != e.Range {

@@ -65,8 +65,6 @@ func (s *saver) checkNodes(ctx context.Context) (err error) {
 		return refusef("the JournalNodes have another namespace than %v", s.identity.Namespace)
 	case readable == 0:
 		return errors.New("no JournalNode can be read")
-	case readable < s.quorum.Majority():
-		s.problemf("only %d of %d JournalNodes can be read: the others may have later segments", readable, len(s.quorum.Nodes))
 	}
 	return nil
 }

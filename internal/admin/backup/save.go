@@ -3,15 +3,16 @@ package backup
 import (
 	"cmp"
 	"context"
-	"crypto/md5"
 	"errors"
 	"fmt"
 	"io"
 	"slices"
+	"sync"
 	"time"
 
 	"gojn/internal/admin"
 	"gojn/internal/peers"
+	"gojn/internal/quorum"
 	"gojn/storage"
 )
 
@@ -23,6 +24,12 @@ type Source struct {
 	Look func() (admin.Quorum, error)
 	// Timeout limits each answer that is no download.
 	Timeout time.Duration
+	// NameDirs have older images for a first backup; none: the NameNodes' own directories, if this machine has them.
+	NameDirs []string
+	// Session, if not nil, is that of the last Save.
+	*Session
+
+	again func(context.Context, admin.Quorum) (admin.Quorum, error) // that of admin.OpenSegment
 }
 
 // Saved is what a backup has added, and where the chain ends now.
@@ -32,7 +39,11 @@ type Saved struct {
 	Images   int    `json:"images"`
 	Bytes    int64  `json:"bytes"` // before compression
 
+	// Last is the chain's last transaction, Open that of the tail; 0 if there is none.
 	Last storage.TxID `json:"lastTxId"`
+	Open storage.TxID `json:"openTxId,omitempty"`
+	// UpTo is a moment before which all that was acknowledged can be restored; zero if this backup has not shown one.
+	UpTo time.Time `json:"savedUpTo,omitzero"`
 	// Image is the newest from which Last can be restored, nil if there is none.
 	Image *storage.TxID `json:"imageTxId"`
 	Hash  string        `json:"hash"` // of the last entry
@@ -51,12 +62,27 @@ type saver struct {
 	nameNodes []*nameNode // that answer, the one with the newest image first
 	// The last entry, and the last of each kind in its stretch. Each may be nil.
 	head, segment, image *entry
+	// tail is the saved one if its entry can be read, tailLast its end in any case. tailGood: it follows segment, and its file is there.
+	tail                *entry
+	tailLast            storage.TxID
+	tailGood, wroteTail bool
+	damaged             []*entry                 // of those that the latest restore needs
+	lost                storage.TxID             // no image before it leads to the end
+	local               map[admin.Range]*nameDir // where the segments are that the nodes have purged
 }
 
-// Save appends the committed segments and the newest image that the target lacks. The result is valid after an error too.
+// Save appends the committed segments and the newest image that the target lacks, and replaces the tail.
+// The result is valid after an error too.
 func (t *Target) Save(ctx context.Context, from Source, progress func(done, total int)) (Saved, error) {
 	s := &saver{Source: from, result: Saved{Journal: from.Journal.ID}}
+	if s.Session == nil {
+		s.Session = new(Session)
+		defer s.Close()
+	}
 	err := s.run(ctx, t, progress)
+	if s.tailGood {
+		s.result.Open = s.tail.Last
+	}
 	if s.segment != nil {
 		s.result.Last, s.result.Hash = s.segment.Last, s.head.hash
 	}
@@ -67,32 +93,128 @@ func (t *Target) Save(ctx context.Context, from Source, progress func(done, tota
 }
 
 func (s *saver) notef(format string, args ...any) {
-	s.result.Notes = append(s.result.Notes, fmt.Sprintf(format, args...))
+	if text := fmt.Sprintf(format, args...); !slices.Contains(s.result.Notes, text) {
+		s.result.Notes = append(s.result.Notes, text)
+	}
 }
 
 func (s *saver) problemf(format string, args ...any) {
-	s.result.Problems = append(s.result.Problems, fmt.Sprintf(format, args...))
+	if text := fmt.Sprintf(format, args...); !slices.Contains(s.result.Problems, text) {
+		s.result.Problems = append(s.result.Problems, text)
+	}
 }
 
 func (s *saver) run(ctx context.Context, t *Target, progress func(done, total int)) error {
-	if err := s.readEnd(t); err != nil {
+	if err := s.readEnd(ctx, t); isDamage(err) {
 		return fmt.Errorf("reading the backup's end: %w; if it is damaged, continue with a new target", err)
+	} else if err != nil {
+		return err
 	}
 	if err := s.checkNameNodes(ctx, t); err != nil {
 		return err
 	}
+	asked := time.Now()
 	if err := s.checkNodes(ctx); err != nil {
 		return err
 	}
-	segments, err := s.newSegments(ctx)
-	if err != nil {
+	if readable := s.quorum.Count(func(n admin.Node) bool { return n.Formatted }); readable < s.quorum.Majority() {
+		s.problemf("only %d of %d JournalNodes can be read: the others may have later segments", readable, len(s.quorum.Nodes))
+	}
+	if s.quorum.Count(func(n admin.Node) bool { return n.Kind == admin.Java && !n.Listed }) > 0 {
+		asked = asked.Add(-javaMetricsAge)
+	}
+	if err := s.mend(ctx); err != nil {
 		return err
 	}
-	continues := false
-	if s.segment != nil && !s.upToDate(segments) {
-		if continues, err = s.sameHistory(ctx); err != nil {
-			return err
+	due, known := quorum.MayBeAcknowledged(s.quorum.Answers())
+	continues, behind, err := s.catchUp(ctx, due, progress)
+	if err != nil || s.segment == nil {
+		if err == nil {
+			s.problemf("no finalized segment was found: run hdfs dfsadmin -rollEdits")
 		}
+		return err
+	}
+	_ = s.chain.dropTails(s.end()) // or the next backup does
+	err = s.saveImages(ctx, continues)
+	switch {
+	case s.image != nil:
+	case s.loading != nil:
+		s.problemf("nothing can be restored until the image is saved")
+	case s.lost > 0 || len(s.damaged) > 0:
+		s.problemf("txid %d cannot be restored: the backup is damaged, and needs the image of the next checkpoint", s.end().Last)
+	case err == nil:
+		s.problemf("txids %d-%d have no image yet: it comes after the next checkpoint and roll", s.segment.Stretch, s.segment.Last)
+	}
+	switch last := s.end().Last; {
+	case !known && len(s.result.Problems) == 0:
+		s.problemf("too few JournalNodes vote to show that txid %d is the last: run journalnode status", last)
+	case last < s.tailLast:
+		s.problemf("the tail up to txid %d is damaged, and the nodes do not show as much", s.tailLast)
+	case last < due:
+		s.problemf("txids %d-%d are not saved: %v; hdfs dfsadmin -rollEdits would end their segment", last+1, due, cmp.Or(behind, errUnsettled))
+	case known && s.tailGood && s.quorum.Count(func(n admin.Node) bool { return n.Last >= last }) == 0 && !s.wroteTail:
+		s.problemf("the journal ends before txid %d, which is saved: if the cluster was restored, continue with a new target", last)
+	case known && s.image != nil:
+		s.result.UpTo = asked.UTC()
+	}
+	return err
+}
+
+// javaMetricsAge is how old the numbers are that Java's node shows by HTTP.
+const javaMetricsAge = 10 * time.Second
+
+var errUnsettled = errors.New("no majority of the nodes shows them as one writer's, continuing the backup")
+
+// end is the last of the segments and the tail.
+func (s *saver) end() *entry {
+	if s.tailGood {
+		return s.tail
+	}
+	return s.segment
+}
+
+// catchUp saves segments and the tail. A roll, or a batch that is on its way, may keep it from reaching due at once. behind is why the
+// nodes did not send the tail.
+func (s *saver) catchUp(ctx context.Context, due storage.TxID, progress func(done, total int)) (continues bool, behind, err error) {
+	for pause := 20 * time.Millisecond; ; pause *= 4 {
+		if continues, err = s.saveSegments(ctx, continues, progress); err != nil || s.segment == nil {
+			return continues, nil, err
+		}
+		if behind = s.readOpen(ctx); behind == nil {
+			err = s.saveTail(ctx, continues)
+		}
+		if err != nil || s.end().Last >= due || pause > min(s.Timeout/10, time.Second) {
+			return continues, behind, err
+		}
+		if err = admin.Sleep(ctx, pause); err == nil {
+			err = s.checkNodes(ctx)
+		}
+		if err != nil {
+			return continues, behind, err
+		}
+	}
+}
+
+// saveSegments appends those that are new, and reports whether the cluster is known to continue the chain.
+func (s *saver) saveSegments(ctx context.Context, continues bool, progress func(done, total int)) (bool, error) {
+	var dirs []*nameDir
+	if s.head == nil {
+		dirs = s.findNameDirs()
+	} else if len(s.NameDirs) > 0 && !s.told {
+		s.notef("--name-dir counts only for a first backup: older images need a new target")
+	}
+	s.told = true
+	segments, err := s.newSegments(ctx, dirs)
+	if err != nil {
+		return false, err
+	}
+	if !continues && s.segment != nil && !s.upToDate(segments) {
+		if continues, err = s.sameHistory(ctx); err != nil {
+			return false, err
+		}
+	}
+	if len(dirs) > 0 && len(segments) > 0 {
+		segments = s.planOlder(ctx, dirs, segments)
 	}
 	defer progress(len(segments), len(segments))
 	for i, r := range segments {
@@ -103,47 +225,21 @@ func (s *saver) run(ctx context.Context, t *Target, progress func(done, total in
 		case errors.Is(err, errNoCopy) && i < len(segments)-1 && len(s.nameNodes) > 0 && s.nameNodes[0].image >= r.Last:
 			// The next segment reports the gap. Without an image after it, waiting for a repair is better.
 		default:
-			return err
+			return false, err
 		}
 	}
-	if continues {
-		if err := s.saveImage(ctx); err != nil {
-			return err
-		}
-	}
-	if s.segment == nil {
-		s.problemf("no finalized segment was found: run hdfs dfsadmin -rollEdits")
-	} else if s.image == nil {
-		s.problemf("txids %d-%d have no image yet: it comes after the next checkpoint and roll", s.segment.Stretch, s.segment.Last)
-	}
-	return nil
+	return continues, nil
 }
 
 // upToDate reports whether there is nothing to append, and no sign of another history.
 func (s *saver) upToDate(segments []admin.Range) bool {
-	return len(segments) == 0 && !slices.ContainsFunc(s.nameNodes, s.hasNewImage) &&
+	return len(segments) == 0 && !slices.ContainsFunc(s.nameNodes, func(n *nameNode) bool { return s.hasNewImage(n) && s.usable(n.image) }) &&
 		s.quorum.Count(func(n admin.Node) bool { return n.Has(s.segment.Range) }) > 0
 }
 
-func (s *saver) readEnd(t *Target) (err error) {
-	if s.chain, err = t.chain(s.result.Journal); err != nil {
-		return err
-	}
-	if s.head, err = s.chain.head(); s.head == nil {
-		return err
-	}
-	s.identity = s.head.Identity
-	return s.chain.walkBack(s.head, func(e *entry) bool {
-		if e.isImage() {
-			s.image = cmp.Or(s.image, e)
-		} else {
-			s.segment = cmp.Or(s.segment, e)
-		}
-		return s.image == nil || s.segment == nil
-	})
+func (s *saver) hasNewImage(n *nameNode) bool {
+	return (s.image == nil || n.image > s.image.Last) && (s.loading == nil || s.loading.older || n.image > s.loading.txid)
 }
-
-func (s *saver) hasNewImage(n *nameNode) bool { return s.image == nil || n.image > s.image.Last }
 
 // checkNameNodes finds those that answer. Only the first backup needs one: the last segments matter most when all are lost.
 func (s *saver) checkNameNodes(ctx context.Context, t *Target) error {
@@ -154,13 +250,19 @@ func (s *saver) checkNameNodes(ctx context.Context, t *Target) error {
 	if slices.ContainsFunc(all, func(n *nameNode) bool { return slices.Contains(t.nameNodes, n.rpc) }) {
 		s.notef("the target is in the namespace that it saves, and is lost with it")
 	}
-	for _, n := range all {
+	errs := make([]error, len(all))
+	var asking sync.WaitGroup
+	for i, n := range all {
 		n.timeout, n.identity = s.Timeout, s.identity
-		err := n.look(ctx)
-		if err == nil && s.hasNewImage(n) {
-			err = n.askVersion(ctx)
-		}
-		if err != nil {
+		asking.Go(func() {
+			if errs[i] = n.look(ctx); errs[i] == nil && s.hasNewImage(n) {
+				errs[i] = s.askVersion(ctx, n)
+			}
+		})
+	}
+	asking.Wait()
+	for i, n := range all {
+		if err := errs[i]; err != nil {
 			s.notef("NameNode %s is left out: %v", n.ID, err)
 			continue
 		}
@@ -184,7 +286,7 @@ func (s *saver) checkNameNodes(ctx context.Context, t *Target) error {
 }
 
 // newSegments returns the committed segments after the chain's end.
-func (s *saver) newSegments(ctx context.Context) ([]admin.Range, error) {
+func (s *saver) newSegments(ctx context.Context, dirs []*nameDir) ([]admin.Range, error) {
 	next := max(s.quorum.First(), 1)
 	if s.segment != nil {
 		next = s.segment.Last + 1
@@ -194,6 +296,11 @@ func (s *saver) newSegments(ctx context.Context) ([]admin.Range, error) {
 	for _, n := range s.nameNodes {
 		if n.image >= next {
 			s.probeFrom(ctx, n.image+1)
+		}
+	}
+	for _, d := range dirs {
+		for _, txid := range d.images {
+			s.probeFrom(ctx, txid+1)
 		}
 	}
 	committed := s.quorum.Committed()
@@ -218,68 +325,58 @@ func hasFrom(n admin.Node, first storage.TxID) bool {
 
 // saveSegment begins a new stretch unless the cluster continues the chain's history, and r its last segment.
 func (s *saver) saveSegment(ctx context.Context, r admin.Range, continues bool) error {
-	e := &entry{Range: r, Stretch: r.First}
-	var gap string
-	switch {
-	case s.segment == nil:
-	case r.First != s.segment.Last+1:
-		gap = fmt.Sprintf("txids %d-%d were purged or lost before they were saved", s.segment.Last+1, r.First-1)
-	case !continues:
-		gap = fmt.Sprintf("the nodes no longer have what would show that txid %d continues the saved history", r.First)
-	default:
-		e.Stretch = s.segment.Stretch
-	}
-	if gap != "" && (!s.majorityAnswers() || len(s.nameNodes) == 0) {
-		return fmt.Errorf("cannot continue after txid %d until a NameNode and a majority of the JournalNodes answer", s.segment.Last)
-	}
-	err := s.copies(ctx, r, 1, func(_ admin.Node, c *admin.Copy) (err error) {
-		e.Layout = c.Scan.LayoutVersion
-		if e.Latest, err = latestTime(c.SectionReader); err != nil {
+	save := func(content *io.SectionReader, layout int32) (err error) {
+		if s.tail != nil && s.tail.First == r.First {
+			if err := s.continuesTail(ctx, content, "segment "+r.String()); err != nil {
+				return err
+			}
+			continues = continues || s.tailGood && !s.tail.Latest.IsZero()
+		}
+		follows := s.segment == nil || r.First == s.segment.Last+1
+		if s.segment != nil && (!follows || !continues) && (!s.majorityAnswers() || len(s.nameNodes) == 0) {
+			return fmt.Errorf("cannot continue after txid %d until a NameNode and a majority of the JournalNodes answer", s.segment.Last)
+		}
+		if !follows && s.tailGood {
+			if r.First <= s.tail.Last {
+				return diverged("the nodes have segment %v where txids %v are saved as one", r, s.tail.Range)
+			}
+			if err := s.keepTail(ctx); err != nil {
+				return err
+			}
+		}
+		e := &entry{Range: r, Stretch: r.First, Layout: layout}
+		var gap string
+		switch {
+		case s.segment == nil:
+		case r.First != s.segment.Last+1:
+			gap = fmt.Sprintf("txids %d-%d were purged or lost before they were saved", s.segment.Last+1, r.First-1)
+		case !follows || !continues:
+			gap = fmt.Sprintf("the nodes no longer have what would show that txid %d continues the saved history", r.First)
+		default:
+			e.Stretch = s.segment.Stretch
+		}
+		if e.Latest, err = latestTime(content); err != nil {
 			return err
 		}
-		return s.append(ctx, e, func(w io.Writer) error {
-			_, err := io.Copy(w, c)
+		if err := s.append(ctx, e, copyOf(content)); err != nil {
 			return err
-		})
-	})
-	if err != nil {
-		return err
+		}
+		if s.takeSegment(e); gap != "" {
+			s.image, s.lost, s.damaged = nil, 0, nil
+			s.problemf("gap: %s; no restore crosses it", gap)
+		}
+		return nil
 	}
-	s.segment = e
-	s.result.Segments++
-	if gap != "" {
-		s.image = nil
-		s.problemf("gap: %s; no restore crosses it", gap)
+	if d := s.local[r]; d != nil {
+		return d.withSegment(r, save)
 	}
-	return nil
+	return s.copies(ctx, r, 1, func(_ admin.Node, c *admin.Copy) error { return save(c.SectionReader, c.Scan.LayoutVersion) })
 }
 
-// saveImage saves none that is ahead of the segments: sameHistory could not check the transactions in between.
-func (s *saver) saveImage(ctx context.Context) (err error) {
-	for _, n := range s.nameNodes {
-		if n.layout == 0 || n.image < s.segment.Stretch-1 || n.image > s.segment.Last {
-			continue
-		}
-		if err != nil {
-			s.notef("%v", err)
-		}
-		e := &entry{Range: admin.Range{First: n.image, Last: n.image}, Stretch: s.segment.Stretch, Layout: n.layout, Origin: &n.Origin}
-		var fetchErr error
-		err = s.append(ctx, e, func(w io.Writer) error {
-			digest := md5.New()
-			_, fetchErr = s.Cluster.Fetcher().Fetch(ctx, n.url+imagePage(n.image)+storageInfo(n.layout, s.identity), io.MultiWriter(w, digest))
-			e.MD5 = fmt.Sprintf("%x", digest.Sum(nil))
-			return fetchErr
-		})
-		if err == nil {
-			s.image = e
-			s.result.Images++
-		}
-		if fetchErr == nil || Refused(err) {
-			break
-		}
-	}
-	return err
+// takeSegment notes a segment that was appended.
+func (s *saver) takeSegment(e *entry) {
+	s.segment, s.tailGood = e, false
+	s.result.Segments++
 }
 
 func (s *saver) append(ctx context.Context, e *entry, fill func(io.Writer) error) error {

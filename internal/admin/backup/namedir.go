@@ -1,0 +1,237 @@
+package backup
+
+import (
+	"cmp"
+	"context"
+	"crypto/md5"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"gojn/internal/admin"
+	"gojn/storage"
+	"gojn/storage/smallfile"
+)
+
+// nameDir is the current/ of a NameNode's directory on this machine. Its web server names only the newest image, and a backup that is
+// made just after an accident needs an older one.
+type nameDir struct {
+	path     string
+	layout   int32
+	images   []storage.TxID // ascending
+	segments []admin.Range  // the finalized ones, ascending
+}
+
+// leftOut reports what a name directory has in vain. That is a problem if the user has named one.
+func (s *saver) leftOut(format string, args ...any) {
+	if len(s.NameDirs) > 0 {
+		s.problemf(format, args...)
+	} else {
+		s.notef(format, args...)
+	}
+}
+
+// findNameDirs reads the directories that the user has named, or else those of the NameNodes that this machine has.
+func (s *saver) findNameDirs() (dirs []*nameDir) {
+	names := s.NameDirs
+	if len(names) == 0 {
+		site := &admin.Site{Conf: s.Cluster.Conf}
+		for _, n := range s.nameNodes {
+			names = append(names, n.Dirs...)
+			for name := range strings.SplitSeq(site.Get("dfs.namenode.name.dir", n.Nameservice, n.ID), ",") {
+				names = append(names, strings.TrimPrefix(strings.TrimSpace(name), "file:"))
+			}
+		}
+		names = slices.DeleteFunc(names, func(name string) bool { return !filepath.IsAbs(name) })
+		for i := range names {
+			names[i] = filepath.Clean(names[i])
+		}
+		slices.Sort(names)
+	}
+	for _, name := range slices.Compact(slices.Clone(names)) {
+		switch d, err := s.readNameDir(name); {
+		case err == nil:
+			dirs = append(dirs, d)
+		case len(s.NameDirs) > 0 || !missing(err):
+			s.leftOut("no older images are taken from %s: %v", name, err)
+		}
+	}
+	return dirs
+}
+
+var imageName = regexp.MustCompile(`^fsimage_(\d{19})$`)
+
+func (s *saver) readNameDir(name string) (*nameDir, error) {
+	d := &nameDir{path: filepath.Join(name, "current")}
+	if filepath.Base(name) == "current" {
+		d.path = name
+	}
+	text, err := os.ReadFile(filepath.Join(d.path, "VERSION"))
+	if err != nil {
+		return nil, err
+	}
+	version, err := smallfile.ParseProperties(text)
+	if err != nil {
+		return nil, fmt.Errorf("VERSION: %w", err)
+	}
+	for _, want := range [][2]string{{"storageType", "NAME_NODE"}, {"namespaceID", fmt.Sprint(s.identity.ID)}, {"clusterID", s.identity.ClusterID},
+		{"blockpoolID", s.identity.BlockPoolID}, {"cTime", fmt.Sprint(s.identity.CTime)}} {
+		if got := version[want[0]]; got != want[1] {
+			return nil, fmt.Errorf("its VERSION has %s %q, not %s", want[0], got, want[1])
+		}
+	}
+	layout, err := strconv.ParseInt(version["layoutVersion"], 10, 32)
+	if err != nil {
+		return nil, fmt.Errorf("VERSION: layoutVersion: %w", err)
+	}
+	d.layout = int32(layout)
+	files, err := os.ReadDir(d.path)
+	for _, f := range files { // sorted, and so by txid
+		if m := imageName.FindStringSubmatch(f.Name()); m != nil {
+			if txid, err := strconv.ParseInt(m[1], 10, 64); err == nil {
+				d.images = append(d.images, storage.TxID(txid))
+			}
+		} else if seg, ok := storage.ParseSegmentName(f.Name()); ok && !seg.InProgress {
+			d.segments = append(d.segments, admin.Range{First: seg.First, Last: seg.Last})
+		}
+	}
+	return d, err
+}
+
+func (d *nameDir) imageFile(txid storage.TxID) string {
+	return fmt.Sprintf("%s/fsimage_%019d", d.path, txid)
+}
+
+func (d *nameDir) digest(txid storage.TxID) (string, error) {
+	text, err := os.ReadFile(d.imageFile(txid) + ".md5")
+	digest, _, _ := strings.Cut(string(text), " ")
+	return strings.ToLower(digest), err
+}
+
+func (d *nameDir) copyImage(txid storage.TxID, w io.Writer) error {
+	want, err := d.digest(txid)
+	if err != nil {
+		return err
+	}
+	f, err := os.Open(d.imageFile(txid))
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	sum := md5.New()
+	if _, err = io.Copy(io.MultiWriter(w, sum), f); err == nil && fmt.Sprintf("%x", sum.Sum(nil)) != want {
+		err = fmt.Errorf("%s does not have the digest of its .md5 file", f.Name())
+	}
+	return err
+}
+
+// withSegment calls use with a segment that is whole, without its padding.
+func (d *nameDir) withSegment(r admin.Range, use func(content *io.SectionReader, layout int32) error) error {
+	f, err := os.Open(filepath.Join(d.path, r.Segment().Name))
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	info, err := f.Stat()
+	if err != nil {
+		return err
+	}
+	scan, err := storage.CheckFinalized(r.Segment(), f, info.Size())
+	if err != nil {
+		return fmt.Errorf("%s: %w", f.Name(), err)
+	}
+	return use(io.NewSectionReader(f, 0, scan.EndOffset), scan.LayoutVersion)
+}
+
+// provenUpTo is how far a directory is known to have the cluster's history, -1 if not at all: a restore changes nothing in VERSION.
+// It has an image that a NameNode has, or a segment with a time that the JournalNodes have.
+func (s *saver) provenUpTo(ctx context.Context, d *nameDir) storage.TxID {
+	for _, txid := range slices.Backward(d.images) {
+		image := &entry{Range: admin.Range{First: txid, Last: txid}}
+		if image.MD5, _ = d.digest(txid); image.MD5 != "" && slices.ContainsFunc(s.nameNodes, func(n *nameNode) bool { return n.has(ctx, image) }) {
+			return txid
+		}
+	}
+	for _, r := range slices.Backward(d.segments) {
+		e := &entry{Range: r, Number: -1} // no tail
+		err := d.withSegment(r, func(content *io.SectionReader, _ int32) (err error) {
+			if e.Latest, err = latestTime(content); err != nil || e.Latest.IsZero() {
+				return err
+			}
+			sum := newSummer(ctx)
+			_, err = io.Copy(sum, content)
+			e.SHA256 = sum.hex()
+			return cmp.Or(err, s.compare(ctx, e))
+		})
+		if err == nil && !e.Latest.IsZero() {
+			return r.Last
+		} else if errors.Is(err, errNoCopy) && r.Last < s.quorum.First() {
+			break
+		}
+	}
+	return -1
+}
+
+// planOlder finds the images in dirs that lead to the nodes' first segment, and puts the segments in between before the others. A
+// NameNode's own copy of a segment may lack the last batch: its end is decided if the next segment begins right after it.
+func (s *saver) planOlder(ctx context.Context, dirs []*nameDir, segments []admin.Range) []admin.Range {
+	images := make(map[storage.TxID][]imageSource)
+	ending := make(map[storage.TxID][]localSegment)
+	for _, d := range dirs {
+		proven := s.provenUpTo(ctx, d)
+		if proven < 0 && len(d.images) > 0 {
+			s.leftOut("no older images are taken from %s: it shares no image or segment with the cluster, and may be of another history", d.path)
+		}
+		for _, txid := range d.images {
+			if txid <= proven {
+				images[txid] = append(images[txid], imageSource{txid, d.layout, s.nameNodes[0].Origin,
+					func(_ context.Context, w io.Writer) error { return d.copyImage(txid, w) }})
+			}
+		}
+		for _, r := range d.segments {
+			if r.First <= proven {
+				ending[r.Last] = append(ending[r.Last], localSegment{r, d})
+			}
+		}
+	}
+	var earlier []admin.Range // descending
+	first := segments[0].First
+	s.older, s.local = nil, make(map[admin.Range]*nameDir)
+	for _, txid := range slices.Backward(slices.Sorted(maps.Keys(images))) {
+		var more []admin.Range
+		at := first
+		for at > txid+1 {
+			i := slices.IndexFunc(ending[at-1], func(l localSegment) bool {
+				return l.dir.withSegment(l.Range, func(*io.SectionReader, int32) error { return nil }) == nil
+			})
+			if i < 0 {
+				break
+			}
+			l := ending[at-1][i]
+			more, at, s.local[l.Range] = append(more, l.Range), l.First, l.dir
+		}
+		if at > txid+1 {
+			s.leftOut("the image at txid %d is left out: neither the JournalNodes nor the name directories have a whole segment that ends at txid %d",
+				txid, at-1)
+			break
+		}
+		earlier, first = append(earlier, more...), at
+		if txid < s.nameNodes[0].image {
+			s.older = slices.Insert(s.older, 0, images[txid])
+		}
+	}
+	slices.Reverse(earlier)
+	return append(earlier, segments...)
+}
+
+type localSegment struct {
+	admin.Range
+	dir *nameDir
+}

@@ -1,0 +1,77 @@
+package backup
+
+import (
+	"crypto/md5"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"gojn/internal/nodetest"
+	"gojn/storage"
+)
+
+// TestNameDir: a first backup takes the older images of a NameNode's directory, if they are whole, of the cluster's history, and lead
+// to the nodes' segments.
+func TestNameDir(t *testing.T) {
+	write := func(name, text string) { nodetest.WriteFile(t, name, text) }
+	image := func(dir string, txid int) string { return fmt.Sprintf("%s/fsimage_%019d", dir, txid) }
+	remove := func(name string) { nodetest.Must(t, os.Remove(name)) }
+	const version = "storageType=NAME_NODE\nnamespaceID=4711\ncTime=0\nlayoutVersion=-66\nclusterID=CID-test\nblockpoolID=BP-1\n"
+	second := "/" + txids(4, 6).Segment().Name
+	for name, tt := range map[string]struct {
+		change      func(w *world, dir string)
+		want, spans string
+	}{
+		"named": {func(*world, string) {}, "ok", "[0-12]"},
+		"configured": {func(w *world, dir string) {
+			w.nameDirs = nil
+			nn := func(key string) string { text, _, _ := w.cluster.Conf.Trimmed(key); return text }
+			w.cluster = openCluster(w.T, "dfs.namenode.rpc-address", nn("dfs.namenode.rpc-address"),
+				"dfs.namenode.http-address", nn("dfs.namenode.http-address.ns1.a"), "dfs.namenode.name.dir", "/none, file://"+filepath.Dir(dir))
+			w.cluster.Settings.Security.Kerberos = true
+		}, "ok", "[0-12]"},
+		"not listed": {func(w *world, _ string) {
+			for i := range w.nodes {
+				w.nodes[i].unlisted = true
+			}
+		}, "ok", "[0-12]"},
+		"missing":           {func(w *world, dir string) { w.nameDirs[0] += "/none" }, "no older images are taken", "[9-12]"},
+		"another namespace": {func(_ *world, dir string) { write(dir+"/VERSION", strings.Replace(version, "BP-1", "BP-2", 1)) }, "no older", "[9-12]"},
+		"a damaged image":   {func(_ *world, dir string) { write(image(dir, 0), "x") }, "saving fsimage_0000000000000000000", "[3-12]"},
+		"a damaged segment": {func(_ *world, dir string) { write(dir+second, "x") }, "the image at txid 3 is left out", "[9-12]"},
+		"a segment without its last batch": {func(_ *world, dir string) {
+			remove(dir + second)
+			write(dir+"/"+txids(4, 5).Segment().Name, string(segment(4, ".2")))
+		}, "the image at txid 3 is left out", "[9-12]"},
+		"proved by a segment": {func(_ *world, dir string) { remove(image(dir, 9)) }, "ok", "[0-12]"},
+		"another history": {func(_ *world, dir string) {
+			remove(image(dir, 9))
+			write(dir+"/"+txids(7, 9).Segment().Name, string(segment(7, ".8.")))
+		}, "no older images are taken", "[9-12]"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newWorld(t).set(9, "___ ___ .3. .4.")
+			w.nameDirs = []string{t.TempDir()}
+			dir := w.nameDirs[0] + "/current"
+			nodetest.Must(t, os.Mkdir(dir, 0o700))
+			write(dir+"/VERSION", version)
+			for txid, word := range map[int]string{0: ".1.", 3: ".2.", 6: ".3.", 9: ""} {
+				if text := fmt.Sprint("image ", txid); txid != 6 {
+					write(image(dir, txid), text)
+					write(image(dir, txid)+".md5", fmt.Sprintf("%x *fsimage\n", md5.Sum([]byte(text))))
+				}
+				if r := txids(storage.TxID(txid+1), storage.TxID(txid+3)); word != "" {
+					write(dir+"/"+r.Segment().Name, string(segment(r.First, word)))
+				}
+			}
+			tt.change(w, dir)
+			w.wantSave(tt.want)
+			w.wantSpans(tt.spans)
+			if w.wantSave("ok"); w.saved.Images > 0 || *w.saved.Image != 9 {
+				t.Errorf("the second backup: %+v", w.saved)
+			}
+		})
+	}
+}

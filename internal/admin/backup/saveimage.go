@@ -1,0 +1,189 @@
+package backup
+
+import (
+	"context"
+	"crypto/md5"
+	"crypto/rand"
+	"fmt"
+	"io"
+	"path"
+	"strings"
+	"time"
+
+	"gojn/internal/admin"
+	"gojn/storage"
+)
+
+// imageSource is where an image can be had.
+type imageSource struct {
+	txid   storage.TxID
+	layout int32
+	origin Origin
+	fetch  func(context.Context, io.Writer) error // checks the digest
+}
+
+// imageLoad writes an image beside the chain, which segments may go on meanwhile. Its entry gets a number when it is complete.
+type imageLoad struct {
+	dir   string
+	txid  storage.TxID
+	older bool
+
+	abandon func()
+	done    chan struct{} // then the rest is set
+	entry   *entry
+	failed  []error // the last is why there is no entry
+}
+
+const loadingImage = "image" + partial
+
+// usable reports whether an image leads into the segments. One that is ahead of them does not: sameHistory could not check the
+// transactions in between.
+func (s *saver) usable(txid storage.TxID) bool {
+	return max(s.segment.Stretch-1, s.lost) <= txid && txid <= s.segment.Last && (s.image == nil || txid > s.image.Last)
+}
+
+// saveImages saves the older images that are due, and the newest. It begins none unless the cluster continues the chain.
+func (s *saver) saveImages(ctx context.Context, continues bool) error {
+	var late <-chan time.Time
+	if s.Session.Open != nil {
+		late = time.After(s.Wait)
+	}
+	for {
+		if s.loading == nil {
+			if err := s.beginImage(ctx, continues); err != nil || s.loading == nil {
+				return err
+			}
+		}
+		select {
+		case <-s.loading.done:
+		case <-late:
+			s.notef("the image at txid %d is being saved", s.loading.txid)
+			return nil
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		}
+		load := s.loading
+		s.loading = nil
+		if err := s.completeImage(load); err != nil {
+			return err
+		}
+	}
+}
+
+func (s *saver) beginImage(ctx context.Context, continues bool) error {
+	for len(s.older) > 0 {
+		next := s.older[0]
+		if s.older = s.older[1:]; s.usable(next[0].txid) {
+			return s.load(ctx, true, next...)
+		}
+	}
+	var sources []imageSource
+	for _, n := range s.nameNodes {
+		if url := n.url + imagePage(n.image) + storageInfo(n.layout, s.identity); continues && n.layout != 0 && s.usable(n.image) {
+			sources = append(sources, imageSource{n.image, n.layout, n.Origin, func(ctx context.Context, w io.Writer) error {
+				_, err := n.cluster.Fetcher().Fetch(ctx, url, w)
+				return err
+			}})
+			n.layout = 0 // it is tried once
+		}
+	}
+	if len(sources) == 0 {
+		return nil
+	}
+	return s.load(ctx, false, sources...)
+}
+
+// load begins to save the first of sources that can be read.
+func (s *saver) load(ctx context.Context, older bool, sources ...imageSource) error {
+	names, err := s.chain.list(s.chain.dir)
+	if err != nil {
+		return err
+	}
+	for _, name := range names {
+		if strings.HasPrefix(name, loadingImage) {
+			_ = s.chain.discard(path.Join(s.chain.dir, name)) // what a kill has left; or the next image does it
+		}
+	}
+	own, release := &chain{store: s.chain.store}, func() {}
+	if s.Session.Open != nil {
+		// It outlasts ctx, to remove what it has written.
+		target, err := s.Session.Open(context.WithoutCancel(ctx))
+		if err != nil {
+			return err
+		}
+		own.store, release = target.store, func() { _ = target.Close() }
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	load := &imageLoad{dir: path.Join(s.chain.dir, loadingImage+rand.Text()[:8]), txid: sources[0].txid, older: older, done: make(chan struct{})}
+	load.abandon = func() {
+		cancel()
+		<-load.done
+		_ = own.removeAll(load.dir) // if it is still there; else the next image does it
+		release()
+	}
+	s.loading = load
+	template := entry{Identity: s.identity, Stretch: s.segment.Stretch}
+	go load.run(ctx, own, template, sources)
+	return nil
+}
+
+func (l *imageLoad) run(ctx context.Context, c *chain, template entry, sources []imageSource) {
+	defer close(l.done)
+	for _, from := range sources {
+		e := template
+		e.Range, e.Layout, e.Origin = admin.Range{First: from.txid, Last: from.txid}, from.layout, &from.origin
+		file, digest := path.Join(l.dir, e.name()+".zst"), md5.New()
+		var fetchErr error
+		err := c.mkdir(l.dir)
+		if err == nil {
+			err = c.write(file, func(w io.Writer) error {
+				return c.pack(ctx, &e, w, func(w io.Writer) error {
+					fetchErr = from.fetch(ctx, io.MultiWriter(w, digest))
+					return fetchErr
+				})
+			})
+		}
+		if err == nil {
+			e.MD5, l.entry = fmt.Sprintf("%x", digest.Sum(nil)), &e
+			return
+		}
+		if l.failed = append(l.failed, fmt.Errorf("saving %s: %w", e.name(), err)); fetchErr == nil || c.removeAll(file) != nil {
+			return
+		}
+	}
+}
+
+// completeImage appends an image that has been written.
+func (s *saver) completeImage(load *imageLoad) error {
+	defer load.abandon()
+	for i, err := range load.failed {
+		switch {
+		case load.entry == nil && load.older:
+			s.leftOut("%v", err)
+		case load.entry == nil && i == len(load.failed)-1:
+			return err
+		default:
+			s.notef("%v", err)
+		}
+	}
+	e := load.entry
+	if e == nil || e.Stretch != s.segment.Stretch || !s.usable(e.Last) {
+		return nil
+	}
+	e.Format, e.Number, e.Saved, e.Previous = entryFormat, s.head.Number+1, time.Now().UTC(), s.head.hash
+	err := s.chain.writeEntry(load.dir, e)
+	if err == nil {
+		err = s.chain.renameDir(load.dir, s.chain.dirOf(e.Number))
+	}
+	if err != nil {
+		if other, _ := s.chain.entry(e.Number); other != nil && other.hash != e.hash {
+			return refusef("another backup has just written entry %d of %s: run only one for a target", e.Number, s.chain.dir)
+		}
+		return fmt.Errorf("saving %s: %w", e.name(), err)
+	}
+	s.chain.ends.note(s.chain.dir, e)
+	s.head, s.image = e, e
+	s.result.Images++
+	s.result.Bytes += e.Size
+	return nil
+}
