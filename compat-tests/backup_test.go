@@ -88,7 +88,7 @@ func TestBackup_SecureToHDFS(t *testing.T) {
 			for i in 1 2 3; do journalnode backup $all $target & done; wait
 			journalnode backup $all $target
 			HADOOP_CONF_DIR= journalnode restore --dry-run --target-config client-conf hdfs://ns1/saved
-			journalnode restore --yes --to latest $target restored >/dev/null
+			journalnode restore --yes --to latest $all $target restored | grep 'continues the backup'
 			for f in restored/current/{edits,fsimage}_*; do cmp $f nn1/name/current/${f##*/}; done
 			diff <(sort restored/current/VERSION) <(grep -v '^#' nn1/name/current/VERSION | sort)
 			(KRB5CCNAME=FILE:none journalnode backup $all local || test $? = 2) | grep 'run kinit'`

@@ -114,13 +114,13 @@ func writeRestore(t *tool, plan *backup.Plan) error {
 	}
 	return t.report(map[string]any{"ok": true, "written": write, "restore": plan}, func() {
 		t.linef("# %s %s. The cluster is unchanged.", did, plan.Dir)
-		if plan.Use == backup.JournalKept {
-			t.linef("# The journal continues the backup and stays as it is: the NameNodes will read it to its end.")
-		} else {
-			t.linef("# These commands take it back to txid %d.", plan.TxID)
-		}
-		for _, warning := range plan.Warnings {
-			t.linef("# Warning: %s", warning)
+		switch plan.Use {
+		case backup.JournalKept:
+			t.linef("# The journal continues the backup. These commands keep it, and the NameNodes read it to its end.")
+		case backup.JournalUnknown:
+			t.linef("# The JournalNodes could not be asked. These commands lead to txid %d, and only if the nodes have no journal.", plan.TxID)
+		default:
+			t.linef("# These commands take it to txid %d, and move aside what they replace.", plan.TxID)
 		}
 		t.linef("# Run them in bash as the HDFS user, on a secure cluster after kinit. Stop at the first that fails; each may be repeated.")
 		t.linef("# Where a service runs a daemon, as with gojn's package, stop and start that: systemctl stop hadoop-hdfs-journalnode.")

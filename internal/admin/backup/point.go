@@ -100,8 +100,12 @@ func (c *catalog) txidAt(ctx context.Context, at time.Time) (storage.TxID, []str
 			return 0, nil, refusef("the backup has no operation after %s, and so may lack some before: save more, or use --to %d, its end",
 				text, c.last())
 		case b.later == 0 || b.undecoded || b.known < 0:
+			offer := c.offer()
+			if c.needed(b.first-1) == nil {
+				offer += "; " + olderImages
+			}
 			return 0, nil, refusef("these operations have no time, and may be before or after %s: %s; name the last txid to keep: %s; %s",
-				text, b.list(), b.choices(), c.offer())
+				text, b.list(), b.choices(), offer)
 		case len(b.between) > 0:
 			return b.known, []string{fmt.Sprintf("These operations have no time, and are left out: %s. To keep some, name a txid up to %d.",
 				b.list(), b.later-1)}, nil
