@@ -132,7 +132,10 @@ func TestRestore_Steps(t *testing.T) {
 	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		p := newPair(t, ctx, site, hadoop.ClusterOptions{Journals: []hadoop.Kind{hadoop.Java, hadoop.Ours, hadoop.Ours}})
 		p.startTogether()
-		p.goBackOverMkdir()
+		if printed := p.goBackOverMkdir(); site.Install.Release.Version == hadoop.Hadoop342.Version {
+			p.pasteSteps(printed) // a second time
+			p.typeOn(p.NameNodes[0], "hdfs dfs -ls /kept/new")
+		}
 	}, releases(t)...)
 }
 
@@ -152,7 +155,7 @@ func (p *pair) urls() (flags string) {
 	return flags
 }
 
-// goBackOverMkdir returns the steps.
+// goBackOverMkdir undoes the second of two, and returns the steps.
 func (p *pair) goBackOverMkdir(backupFlags ...string) string {
 	p.t.Helper()
 	p.typeOn(p.NameNodes[0], "hdfs dfs -mkdir /kept /undone; hdfs dfsadmin -rollEdits; journalnode backup saved"+p.urls()+strings.Join(backupFlags, " "))
