@@ -92,9 +92,11 @@ var releaseTable = func() map[string]in {
 		"TestQuorumDamage_NameNodeAfterOperator":            {nil, both34},
 		"TestQuorumDamage_NameNodeLargeOperation":           {nil, only27},
 
-		"TestBackup_UndoDelete":   {nil, []hadoop.Release{v27, v35}},
-		"TestBackup_SecureToHDFS": {nil, only34},
-		"TestBackup_FaultsOfHDFS": {nil, only34},
+		"TestBackup_UndoDelete":        {nil, []hadoop.Release{v27, v35}},
+		"TestBackup_SecureToHDFS":      {nil, only34},
+		"TestBackup_AllIsLost":         {nil, only34},
+		"TestBackup_AllIsLostWithJava": {nil, both34},
+		"TestBackup_FaultsOfHDFS":      {nil, only34},
 
 		"TestRestore_Steps":          {nil, append(hadoop.AllReleases(), hadoop.Hadoop324)},
 		"TestRestore_KeepsJournal":   {nil, both34},

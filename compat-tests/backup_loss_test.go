@@ -1,0 +1,94 @@
+package compat_test
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"sync"
+	"testing"
+	"time"
+
+	"gojn/compat-tests/hadoop"
+	"gojn/compat-tests/workload"
+)
+
+// TestBackup_AllIsLost: under load, after a failover and with no roll since, all NameNodes and JournalNodes lose their disks. From
+// a backup with --every 10s alone, the printed steps bring back all that was acknowledged 20 s before.
+func TestBackup_AllIsLost(t *testing.T) { loseAll(t, hadoop.Ours) }
+
+// TestBackup_AllIsLostWithJava: the same on Java's JournalNodes.
+func TestBackup_AllIsLostWithJava(t *testing.T) { loseAll(t, hadoop.Java) }
+
+func loseAll(t *testing.T, kind hadoop.Kind) {
+	if control() {
+		t.Skip("needs our commands")
+	}
+	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+		p := newPair(t, ctx, site, hadoop.ClusterOptions{Journals: []hadoop.Kind{kind, kind, kind},
+			NameNodes: hadoop.Properties{"dfs.ha.log-roll.period": "3600"}})
+		p.startTogether()
+		p.typeOn(p.NameNodes[0], "hdfs dfsadmin -rollEdits")
+		backup := must(p.Shell("backup", p.Dir, "exec "+journalnode(t)+" backup --every 10s saved"+p.urls(),
+			"HADOOP_CONF_DIR="+filepath.Join(p.Dir, p.NameNodes[0].ID, "conf")))(t)
+
+		var acknowledged []time.Time // of /load/0, /load/1 and so on
+		load, stop := context.WithCancel(ctx)
+		var loading sync.WaitGroup
+		defer loading.Wait()
+		defer stop()
+		loading.Go(func() {
+			for load.Err() == nil {
+				client, err := workload.Connect(p.Addresses()...)
+				if err != nil {
+					continue
+				}
+				for load.Err() == nil && client.MkdirAll(fmt.Sprint("/load/", len(acknowledged)), 0o755) == nil {
+					acknowledged = append(acknowledged, time.Now())
+					time.Sleep(5 * time.Millisecond)
+				}
+				_ = client.Close() // its NameNode has gone
+				time.Sleep(100 * time.Millisecond)
+			}
+		})
+		time.Sleep(12 * time.Second)
+		must(p.HAAdmin(ctx, "-failover", "nn1", "nn2"))(t)
+		time.Sleep(35 * time.Second)
+
+		if !backup.Running() {
+			t.Fatal(backup.FullLog())
+		}
+		backup.Kill()
+		lost := time.Now()
+		for _, j := range p.Journals {
+			j.Kill()
+			check(t, os.RemoveAll(j.Edits))
+		}
+		for _, n := range p.NameNodes {
+			n.Kill()
+			check(t, os.RemoveAll(n.Directory()))
+		}
+		stop()
+		loading.Wait()
+		t.Log(backup.FullLog())
+
+		p.restoreTo("saved", "latest")
+		active, _ := p.roles()
+		client := must(workload.Connect(active.RPC))(t)
+		defer client.Close()
+		back := make(map[string]bool)
+		for _, dir := range must(client.ReadDir("/load"))(t) {
+			back[dir.Name()] = true
+		}
+		behind := time.Duration(0)
+		for i, at := range acknowledged {
+			if !back[fmt.Sprint(i)] {
+				behind = max(behind, lost.Sub(at))
+			}
+		}
+		t.Logf("%d of %d directories are back; the backup was %v behind", len(back), len(acknowledged), behind)
+		if behind > 20*time.Second || lost.Sub(acknowledged[len(acknowledged)-1]) > 10*time.Second {
+			t.Error("edits are lost, or the load has stopped early")
+		}
+	}, releases(t)...)
+}
