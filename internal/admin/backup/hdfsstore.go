@@ -152,6 +152,9 @@ func (s *hdfsStore) size(name string) (size int64, err error) {
 func (s *hdfsStore) read(name string, use func(io.Reader) error) error {
 	r := &hdfsReader{store: s, name: name}
 	defer r.reset()
+	if err := s.do(r.open); err != nil {
+		return err
+	}
 	err := use(r)
 	if err != nil && r.failure != nil { // in whatever words use has put it
 		return r.failure

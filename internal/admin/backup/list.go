@@ -2,6 +2,8 @@ package backup
 
 import (
 	"context"
+	"path"
+	"slices"
 	"time"
 
 	"gojn/storage"
@@ -27,7 +29,13 @@ type Image struct {
 
 // List is Verify without reading images and segments.
 func (t *Target) List(ctx context.Context, journal string) (Listing, error) {
-	c, err := t.catalog(ctx, journal)
+	c, err := despitePruning(func() (*catalog, error) {
+		c, err := t.catalog(ctx, journal)
+		if err != nil {
+			return nil, err
+		}
+		return c, c.findFiles(ctx)
+	})
 	if err != nil {
 		return Listing{}, err
 	}
@@ -51,4 +59,22 @@ func (t *Target) List(ctx context.Context, journal string) (Listing, error) {
 		}
 	}
 	return l, nil
+}
+
+// findFiles marks the entries whose file is gone. A running backup may be replacing the tail's.
+func (c *catalog) findFiles(ctx context.Context) error {
+	for _, e := range slices.Concat(c.runs...) {
+		if err := context.Cause(ctx); err != nil {
+			return err
+		} else if e.isTail() {
+			continue
+		}
+		if _, err := c.size(path.Join(c.dirOf(e.Number), e.name()+".zst")); err != nil {
+			if err = c.failure(e.Number, e.name(), err); !isDamage(err) {
+				return err
+			}
+			c.good[e], c.problems = false, append(c.problems, err.Error())
+		}
+	}
+	return nil
 }

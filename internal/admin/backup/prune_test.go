@@ -182,6 +182,10 @@ func TestPruneMeanwhile(t *testing.T) {
 	extend(t, inMemory(whole), threeImages+" 16-18@50")
 	for name, do := range map[string]func(*Target) error{
 		"verify": func(target *Target) error { return wantNone(verify(t, target).Problems) },
+		"list": func(target *Target) error {
+			l, err := target.List(t.Context(), "ns1")
+			return errors.Join(err, wantNone(l.Problems))
+		},
 		"prune": func(target *Target) error {
 			p, err := prune(t, target, 40)
 			return errors.Join(err, wantNone(p.Problems))
