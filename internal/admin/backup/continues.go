@@ -78,7 +78,7 @@ func (p *Plan) askJournal(ctx context.Context, c *catalog, from Source) (use Jou
 			gap, p.Image)
 	}
 	if !proved {
-		warning = "The journal has the backup's namespace and follows it, but they share no operation with a time that would prove one history."
+		warning = "The journal has the backup's namespace and follows it, but too little of both can be compared to rule out another history."
 	}
 	return JournalKept, warning, nil
 }
@@ -135,6 +135,7 @@ func (s *saver) openAt(first storage.TxID) bool {
 // sameEdits compares the saved segments with those of all nodes, back to one that proves the history, as sameHistory does. A refusal
 // says that they differ.
 func (p *Plan) sameEdits(ctx context.Context, c *catalog, s *saver) (proved bool, err error) {
+	whole := true
 	for _, run := range c.runs {
 		if !slices.Contains(run, p.entries[0]) {
 			continue
@@ -144,13 +145,15 @@ func (p *Plan) sameEdits(ctx context.Context, c *catalog, s *saver) (proved bool
 				continue
 			}
 			switch err := s.compare(ctx, e); {
+			case errors.Is(err, errNoCopy) && e.isTail(): // as after an election that has stopped: only a recovery settles it
+				whole = false
 			case errors.Is(err, errNoCopy) && e.Last > p.Image && s.quorum.Count(func(n admin.Node) bool { return n.Has(e.Range) }) > 0:
 				return false, err // damaged everywhere
 			case errors.Is(err, errNoCopy):
 			case err != nil:
 				return false, err
 			case !e.Latest.IsZero() || e.First == 1:
-				return true, nil
+				return whole, nil
 			}
 		}
 	}

@@ -2,7 +2,10 @@ package backup
 
 import (
 	"errors"
+	"os"
 	"testing"
+
+	"gojn/internal/nodetest"
 )
 
 // TestJournalUse: latest, and only that, keeps a journal that continues the backup. One that may have later edits is never replaced.
@@ -52,5 +55,37 @@ func TestJournalUse_NoSiteFiles(t *testing.T) {
 	p, err := twoImages(t).Plan(t.Context(), "ns1", Point{latest: true}, t.TempDir()+"/name", none, noProgress)
 	if err != nil || p.Use != JournalUnknown {
 		t.Errorf("%+v, %v", p, err)
+	}
+}
+
+// TestJournalUse_Tail: a restore ends in the tail, unless it keeps the journal, which has more of that segment.
+func TestJournalUse_Tail(t *testing.T) {
+	for _, tt := range []struct {
+		log          string
+		fenced       bool
+		prefix, part string
+	}{
+		{".1. .23+", false, "6 kept", "[]"},
+		{".1. .234+", false, "6 kept", "[]"},
+		{".1. .234. .+", false, "6 kept", "[]"},
+		{".1. .234+", true, "6 kept", "too little of both"},
+		{".1. .274+", false, "6 replaced", "does not begin with"},
+		{".1. .2+", false, "6 replaced", "it ends at txid 5"},
+		{"", false, "6 replaced", ""},
+	} {
+		w := newWorld(t)
+		w.set(0, ".1. .23+").wantSave("ok")
+		for i := range w.set(0, tt.log).nodes {
+			w.nodes[i].fenced = tt.fenced
+		}
+		w.wantPlan("latest", tt.prefix, tt.part)
+		p, err := w.plan("latest")
+		nodetest.Must(t, err)
+		nodetest.Must(t, p.Write(t.Context(), noProgress))
+		got, _ := os.ReadFile(p.Dir + "/current/" + txids(4, 6).Segment().Name)
+		if (string(got) == string(segment(4, ".23"))) == (p.Use == JournalKept) {
+			t.Errorf("%q: the journal is %s, and the tail is %q", tt.log, p.Use, got)
+		}
+		w.wantPlan("1970-01-01T00:00:02Z", "5 replaced", "")
 	}
 }

@@ -57,17 +57,18 @@ func (c *catalog) resolve(ctx context.Context, p Point) (storage.TxID, []string,
 	return p.txid, nil, nil
 }
 
-// latest refuses if anything may hide a later transaction: an entry that is unreadable or missing after the last segment.
+// latest refuses if anything may hide a later transaction: an entry that is unreadable or missing after the last segment, or a tail
+// that is unreadable or does not follow that segment.
 func (c *catalog) latest() (storage.TxID, error) {
 	last, next := c.last(), c.start.number
 	hidden := false
 	for _, e := range slices.Concat(c.runs...) {
-		if e.Number > 0 { // the tail has no number
+		if !e.isTail() {
 			hidden, next = e.isImage() && (hidden || e.Number > next), e.Number+1
 		}
 	}
-	if hidden || len(c.unread) > 0 && c.unread[len(c.unread)-1] >= next {
-		return 0, c.notLatest(fmt.Sprintf("entries that cannot be read may have transactions after txid %d", last))
+	if hidden || c.tailErr != nil || len(c.unread) > 0 && c.unread[len(c.unread)-1] >= next {
+		return 0, c.notLatest(fmt.Sprintf("entries that are missing or cannot be read may have transactions after txid %d", last))
 	}
 	return last, nil
 }

@@ -93,3 +93,18 @@ func TestPoints_LatestIsHidden(t *testing.T) {
 		w.wantPlan("latest", tt.prefix, tt.part)
 	}
 }
+
+func TestPoints_TailHidesLatest(t *testing.T) {
+	const tail = "tail/0000000000000000009"
+	for gone, want := range map[string]string{
+		tail + "/" + entryFile:                           "use --to 6",
+		tail + "/" + txids(7, 9).Segment().Name + ".zst": "use --to 6",
+		"0000000003": "use --to 3",
+	} {
+		w := newWorld(t)
+		w.set(0, ".1.").wantSave("ok")
+		w.set(0, ".1. .2. .34+").wantSave("ok")
+		nodetest.Must(t, w.mem.RemoveAll("/saved/ns1/"+gone))
+		w.wantPlan("latest", "refused", want)
+	}
+}

@@ -81,6 +81,9 @@ func (t *Target) Plan(ctx context.Context, journal string, to Point, dir string,
 	if warning != "" {
 		p.Warnings = append(p.Warnings, warning)
 	}
+	if last := len(p.entries) - 1; p.Use == JournalKept && p.entries[last].isTail() { // it would pass for the journal's longer segment
+		p.entries, p.Segments = p.entries[:last], p.Segments-1
+	}
 	s.use = p.Use
 	p.Warnings, p.Steps = append(p.warnings(c.problems), p.Warnings...), s.steps()
 	return p, context.Cause(ctx)
@@ -175,7 +178,7 @@ func (p *Plan) write(ctx context.Context, out store, progress func(done, total i
 		}
 		return cmp.Or(
 			writeText(out, current, image.name()+".md5", image.MD5+" *"+image.name()+"\n"),
-			writeText(out, current, "seen_txid", fmt.Sprintf("%d\n", p.TxID)),
+			writeText(out, current, "seen_txid", fmt.Sprintf("%d\n", min(p.TxID, p.entries[len(p.entries)-1].Last))),
 			writeText(out, current, "VERSION", versionFile(image)),
 			context.Cause(ctx))
 	})

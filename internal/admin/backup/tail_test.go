@@ -89,7 +89,7 @@ func TestTailIsReplacedDuringARestore(t *testing.T) {
 	for _, later := range []string{".1. .23+", ".1. .234+", ".1. .234. .5+"} {
 		w := newWorld(t)
 		w.set(0, ".1. .23+").wantSave("ok")
-		p, err := w.plan("latest")
+		p, err := w.plan("6")
 		nodetest.Must(t, err)
 		w.set(0, later).wantSave("ok")
 		out := localStore{vfs.NewMem()}
