@@ -111,6 +111,7 @@ var releaseTable = func() map[string]in {
 
 		"TestEdits_XMLAsViewer": {only34, every},
 		"TestEdits_EveryOpcode": {nil, every},
+		"TestEdits_Follow":      {nil, both34},
 
 		"TestSwap_InPlace":          {only27, withBetween},
 		"TestSwap_KilledUnderLoad":  {nil, every},

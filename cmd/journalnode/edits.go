@@ -8,11 +8,14 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/urfave/cli/v2"
 
 	"gojn/internal/admin"
+	"gojn/internal/admin/backup"
 	"gojn/internal/admin/edits"
+	"gojn/internal/editops"
 	"gojn/internal/hadoopconf"
 	"gojn/storage"
 	"gojn/storage/editlog"
@@ -20,23 +23,41 @@ import (
 
 func editsCommand() *cli.Command {
 	return &cli.Command{
-		Name:        "edits",
-		Usage:       "list, check, print, compare or copy the transactions in segments",
-		UsageText:   "journalnode edits ls|verify|dump|diff|cut [PATH]..." + editsPathHelp,
-		Subcommands: []*cli.Command{editsLsCommand(), editsVerifyCommand(), editsDumpCommand(), editsDiffCommand(), editsCutCommand()},
-		Action:      needsSubcommand,
+		Name:      "edits",
+		Usage:     "list, check, print, count, compare or copy the transactions in segments",
+		UsageText: "journalnode edits ls|verify|dump|stats|diff|cut [SOURCE]..." + editsSourceHelp,
+		Subcommands: []*cli.Command{editsLsCommand(), editsVerifyCommand(), editsDumpCommand(), editsStatsCommand(),
+			editsDiffCommand(), editsCutCommand()},
+		Action: needsSubcommand,
 
 		CustomHelpTemplate: subcommandsHelp,
 	}
 }
 
-const editsPathHelp = `
+const editsSourceHelp = `
 
-PATH is a segment, a directory with segments, a journal's or NameNode's directory, or a directory with journals; by default
-dfs.journalnode.edits.dir. It is only read, and its node may be running.`
+SOURCE is a segment, which may be compressed with zstd, or - for standard input; a directory with segments, a journal's or
+NameNode's directory, or a directory with journals; a backup, also at hdfs://; or the word quorum for the running nodes. The default
+is dfs.journalnode.edits.dir. It is only read, and its node may be running.`
 
-func editsFlags(own ...cli.Flag) []cli.Flag {
-	return slices.Concat(own, []cli.Flag{journalFlag(), jsonFlag()}, configFlags())
+// editsAction is toolAction for a command that may be stuck in a read or a write, which no signal ends: on a pipe, a terminal or a
+// disk that hangs. After Ctrl-C it gets a moment to tidy up, and is then left behind.
+func editsAction(maxWords int, do func(*tool) error) cli.ActionFunc {
+	return toolAction(maxWords, func(t *tool) error {
+		done := make(chan error, 1)
+		go func() { done <- do(t) }()
+		select {
+		case err := <-done:
+			return err
+		case <-t.ctx.Done():
+		}
+		select {
+		case err := <-done:
+			return err
+		case <-time.After(300 * time.Millisecond):
+			return t.ctx.Err()
+		}
+	})
 }
 
 // txidFlags are strings: the library would read a txid that is pasted from a file name, with its zeros, as octal.
@@ -47,26 +68,74 @@ func txidFlags(more ...cli.Flag) []cli.Flag {
 	}, more...)
 }
 
+// filterFlags are those of a command that can also choose operations by their content.
+func filterFlags(more ...cli.Flag) []cli.Flag {
+	return append([]cli.Flag{
+		&cli.StringFlag{Name: "from", Usage: "begin at `TXID|TIME`; a time has its zone, as in 2026-03-01T14:05Z"},
+		&cli.StringFlag{Name: "to", Usage: "end at `TXID|TIME`"},
+		&cli.StringSliceFlag{Name: "op", Usage: "only the operation `NAME`, such as OP_DELETE or delete,rename,rename_old"},
+		&cli.StringSliceFlag{Name: "path", Usage: "only operations on `SUBTREE`, and deletes, renames and snapshots of directories above it"},
+	}, more...)
+}
+
 func layoutFlag() cli.Flag {
 	return &cli.IntFlag{Name: "layout", DefaultText: "none", Usage: "the layout `VERSION` of a segment whose header is damaged, such as -67"}
 }
 
-func txidRange(t *tool) (admin.Range, error) {
-	within := edits.All
-	for name, id := range map[string]*storage.TxID{"from": &within.First, "to": &within.Last} {
-		if !t.IsSet(name) {
+// limits reads --from and --to.
+func limits(t *tool, timesToo bool) (within admin.Range, f edits.Filter, err error) {
+	within = edits.All
+	for _, limit := range []struct {
+		name string
+		id   *storage.TxID
+		time *time.Time
+	}{{"from", &within.First, &f.From}, {"to", &within.Last, &f.To}} {
+		if !t.IsSet(limit.name) {
 			continue
 		}
-		n, err := strconv.ParseInt(t.String(name), 10, 64)
-		if err != nil || n < 1 {
-			return within, fmt.Errorf("--%s %s: a txid is a number from 1 on", name, t.String(name))
+		text := t.String(limit.name)
+		n, err := strconv.ParseInt(text, 10, 64)
+		at, isTime := backup.ParseTime(text)
+		switch {
+		case err == nil && n >= 1:
+			*limit.id = storage.TxID(n)
+		case !timesToo:
+			return within, f, fmt.Errorf("--%s %s: a txid is a number from 1 on", limit.name, text)
+		case isTime && at.Unix() > 0:
+			*limit.time = at
+		default:
+			return within, f, fmt.Errorf("--%s %s: a txid is a number from 1 on, and a time has its zone, as 2026-03-01T14:05:00Z or "+
+				"2026-03-01T15:05+01:00", limit.name, text)
 		}
-		*id = storage.TxID(n)
 	}
 	if within.First > within.Last {
-		return within, fmt.Errorf("--from %d is above --to %d", within.First, within.Last)
+		return within, f, fmt.Errorf("--from %d is above --to %d", within.First, within.Last)
 	}
-	return within, nil
+	if !f.To.IsZero() && f.From.After(f.To) {
+		return within, f, fmt.Errorf("--from %s is after --to %s", t.String("from"), t.String("to"))
+	}
+	return within, f, nil
+}
+
+// addFilters reads --op and --path.
+func addFilters(t *tool, f *edits.Filter) error {
+	for _, list := range t.StringSlice("op") {
+		for name := range strings.SplitSeq(list, ",") {
+			opcode, ok := editops.Opcode(strings.TrimSpace(name))
+			if !ok {
+				return fmt.Errorf("--op %s: no such operation; \"edits stats\" lists those of a log", name)
+			}
+			f.Opcodes = append(f.Opcodes, opcode)
+		}
+	}
+	for _, path := range t.StringSlice("path") {
+		subtree, err := editops.ParseSubtree(path)
+		if err != nil {
+			return fmt.Errorf("--path: %w", err)
+		}
+		f.Paths = append(f.Paths, subtree)
+	}
+	return nil
 }
 
 // findLogs returns the logs that --journal chooses at the paths, or in the configured directories: at least one.
@@ -78,7 +147,7 @@ func findLogs(t *tool, paths ...string) (logs []edits.Log, err error) {
 		}
 	}
 	for _, path := range paths {
-		found, err := edits.Find(path)
+		found, err := logsAt(t, path)
 		switch {
 		case err != nil && (named || !errors.Is(err, fs.ErrNotExist)): // a nameservice may have its nodes elsewhere
 			return nil, err
@@ -88,8 +157,8 @@ func findLogs(t *tool, paths ...string) (logs []edits.Log, err error) {
 		logs = append(logs, found...)
 	}
 	if len(logs) == 0 {
-		return nil, fmt.Errorf("no journal in %s (dfs.journalnode.edits.dir); name a path, or the site files with --config",
-			strings.Join(paths, ", "))
+		return nil, fmt.Errorf("no journal in %s (dfs.journalnode.edits.dir); name a path, %s for the running nodes, or the site files "+
+			"with --config", strings.Join(paths, ", "), quorumWord)
 	}
 	wanted := t.StringSlice("journal")
 	for _, jid := range wanted {
@@ -129,24 +198,36 @@ func logNames(logs []edits.Log) string {
 	return strings.Join(names, ", ")
 }
 
-// selectEdits returns the transactions of one log that the arguments name.
-func selectEdits(t *tool) (s edits.Selection, err error) {
+// selectEdits returns the transactions of one log that the arguments name. filtered: the command has the filterFlags.
+func selectEdits(t *tool, filtered bool) (s edits.Selection, err error) {
 	s.Layout = int32(t.Int("layout"))
 	if t.IsSet("layout") && !editlog.HasLengths(s.Layout) {
 		return s, fmt.Errorf("--layout %d: Hadoop 2.7 to 3.5 write -63 to -67", t.Int("layout"))
 	}
-	if s.Within, err = txidRange(t); err != nil {
+	if s.Within, s.Filter, err = limits(t, filtered); err != nil {
+		return s, err
+	}
+	if err := addFilters(t, &s.Filter); err != nil {
+		return s, err
+	}
+	if t.Bool("follow") {
+		s.Log, err = followedLog(t)
 		return s, err
 	}
 	logs, err := findLogs(t, t.words...)
 	if err != nil {
 		return s, err
 	}
-	if len(logs) > 1 {
-		return s, fmt.Errorf("there are several journals; choose one with --journal: %s", logNames(logs))
+	journals := slices.DeleteFunc(slices.Clone(logs), func(l edits.Log) bool { return l.Journal == "" })
+	if len(t.words) == 0 && len(logs) > 1 || slices.ContainsFunc(journals, func(l edits.Log) bool { return l.Journal != journals[0].Journal }) {
+		return s, severalJournals(logNames(journals))
 	}
-	s.Log = logs[0]
-	return s, nil
+	s.Log, err = edits.Join(t.ctx, logs)
+	return s, err
+}
+
+func severalJournals(names string) error {
+	return fmt.Errorf("there are several journals; choose one with --journal: %s", names)
 }
 
 func printEditsProblems(f edits.Findings, prefix string, linef func(string, ...any)) {

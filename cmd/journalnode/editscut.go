@@ -12,14 +12,14 @@ func editsCutCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "cut",
 		Usage: "copy a range of transactions to a new segment",
-		UsageText: `journalnode edits cut [--from TXID] [--to TXID] --output FILE|DIR [--journal NAME] [--json] [PATH]
+		UsageText: `journalnode edits cut [--from TXID] [--to TXID] --output FILE|DIR [--journal NAME] [--json] [SOURCE]...
 
-Refuses, with exit code 1, if a transaction of the range is missing, or if the output exists or is in a node's directory.` + editsPathHelp,
+Refuses, with exit code 1, if a transaction of the range is missing, or if the output exists or is in a node's directory.` + editsSourceHelp,
 		Args: true,
-		Flags: editsFlags(txidFlags(
+		Flags: clusterFlags(txidFlags(
 			&cli.StringFlag{Name: "output", Usage: "write the new `FILE`; in a directory it gets the name of a finalized segment"},
 			layoutFlag())...),
-		Action: toolAction(1, cutEdits),
+		Action: editsAction(-1, cutEdits),
 	}
 }
 
@@ -27,7 +27,7 @@ func cutEdits(t *tool) error {
 	if t.String("output") == "" {
 		return errors.New("--output must name a new file, or a directory for it")
 	}
-	s, err := selectEdits(t)
+	s, err := selectEdits(t, false)
 	if err != nil {
 		return err
 	}

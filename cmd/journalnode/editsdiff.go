@@ -16,14 +16,15 @@ import (
 func editsDiffCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "diff",
-		Usage: "compare the transactions of two files, directories or nodes",
+		Usage: "compare the transactions of two files, directories, backups or nodes",
 		UsageText: `journalnode edits diff [--from TXID] [--to TXID] [--journal NAME]... [--json] A B
 
-A and B are paths as for "edits ls", or running nodes of dfs.namenode.shared.edits.dir: host, host:port or URL. With a node only
-finalized segments are compared. The exit code is 0 if both have the same transactions and no damage or gap, else 1.`,
+A and B are sources as for "edits ls", or running nodes of dfs.namenode.shared.edits.dir: host, host:port or URL. With a node or
+the quorum only finalized segments are compared. The exit code is 0 if both have the same transactions and no damage or gap,
+else 1.`,
 		Args:   true,
 		Flags:  clusterFlags(txidFlags()...),
-		Action: toolAction(2, diffEdits),
+		Action: editsAction(2, diffEdits),
 	}
 }
 
@@ -31,7 +32,7 @@ func diffEdits(t *tool) error {
 	if len(t.words) != 2 {
 		return errors.New("name two files, directories or nodes")
 	}
-	within, err := txidRange(t)
+	within, _, err := limits(t, false)
 	if err != nil {
 		return err
 	}
@@ -68,8 +69,8 @@ func diffEdits(t *tool) error {
 // diffSide returns the logs at a path or, if there is no such path, on a node, in the order of their names.
 func diffSide(t *tool, name string) (logs []edits.Log, isNode bool, err error) {
 	logs, err = findLogs(t, name)
-	if !errors.Is(err, fs.ErrNotExist) || strings.Contains(name, "/") && !strings.Contains(name, "://") {
-		return logs, false, err
+	if !errors.Is(err, fs.ErrNotExist) || isBackup(name) || strings.Contains(name, "/") && !strings.Contains(name, "://") {
+		return logs, isQuorum(name), err
 	}
 	cluster, err := t.cluster()
 	if err != nil {

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"strings"
+	"time"
 
 	"github.com/urfave/cli/v2"
 
@@ -15,16 +17,20 @@ func editsDumpCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "dump",
 		Usage: "print each operation as text, JSON, or the XML of hdfs oev",
-		UsageText: `journalnode edits dump [--format text|json|xml] [--from TXID] [--to TXID] [--journal NAME] [PATH]
+		UsageText: `journalnode edits dump [--format text|json|xml] [--op NAME]... [--path SUBTREE]... [--from TXID|TIME] [--to TXID|TIME]
+   [--journal NAME] [--follow | SOURCE...]
 
 Text has a line for each operation: txid, time, opcode, path and the other fields. Damaged places are skipped and named on
-standard error, and the exit code is then 1.` + editsPathHelp,
+standard error, and the exit code is then 1. Several sources are read as one log, in the order of their txids.
+
+--follow prints the edits of the running nodes as soon as no recovery can drop them, from now on or from --from.` + editsSourceHelp,
 		Args: true,
-		Flags: editsFlags(txidFlags(
+		Flags: clusterFlags(filterFlags(
+			&cli.BoolFlag{Name: "follow", Usage: "print new edits of the running nodes until Ctrl-C or --to"},
 			&cli.StringFlag{Name: "format", Value: "text", Usage: "print `FORMAT`: text, json or xml"},
 			&cli.StringFlag{Name: "oev", Usage: "print the XML of Hadoop `MAJOR`, 2 or 3; by default of the one that writes the segment's layout"},
 			layoutFlag())...),
-		Action: toolAction(1, dumpEdits),
+		Action: editsAction(-1, dumpEdits),
 	}
 }
 
@@ -33,13 +39,38 @@ func dumpEdits(t *tool) error {
 	if err != nil {
 		return err
 	}
-	s, err := selectEdits(t)
+	s, err := selectEdits(t, true)
 	if err != nil {
 		return err
+	}
+	if t.Bool("follow") {
+		s.Tell = func(p edits.Problem) { t.notef("%s", p) }
 	}
 	found, err := edits.Dump(t.ctx, t.App.Writer, s, format)
 	printEditsProblems(found, "", t.notef)
 	return cmp.Or(editsRefusal(t, err), answer(found.OK))
+}
+
+func followedLog(t *tool) (edits.Log, error) {
+	if len(t.words) > 1 || len(t.words) == 1 && t.words[0] != quorumWord {
+		return edits.Log{}, errors.New("--follow reads the running nodes and takes no other source: a recovery may drop what one node's file has")
+	}
+	cluster, err := t.cluster()
+	if err != nil {
+		return edits.Log{}, err
+	}
+	var names []string
+	for _, j := range cluster.Journals {
+		names = append(names, j.ID)
+	}
+	if len(names) > 1 {
+		return edits.Log{}, severalJournals(strings.Join(names, ", "))
+	}
+	l, last, err := edits.Follow(t.ctx, cluster, cluster.Journals[0], !t.IsSet("from"), time.Second)
+	if err == nil && !t.IsSet("from") {
+		t.notef("note: following %s after txid %d", l.Journal, last)
+	}
+	return l, err
 }
 
 func dumpFormat(t *tool) (editops.Format, error) {

@@ -17,12 +17,12 @@ func editsLsCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "ls",
 		Usage: "list segments, and the gaps between them",
-		UsageText: `journalnode edits ls [--journal NAME]... [--json] [PATH]...
+		UsageText: `journalnode edits ls [--journal NAME]... [--json] [SOURCE]...
 
-Believes the names of finalized segments; verify reads them. The exit code is 1 if it finds something wrong.` + editsPathHelp,
+Believes the names of finalized segments; verify reads them. The exit code is 1 if it finds something wrong.` + editsSourceHelp,
 		Args:   true,
-		Flags:  editsFlags(),
-		Action: toolAction(-1, func(t *tool) error { return listEdits(t, edits.List, printEditsTable) }),
+		Flags:  clusterFlags(),
+		Action: editsAction(-1, func(t *tool) error { return listEdits(t, edits.List, printEditsTable) }),
 	}
 }
 
@@ -30,12 +30,12 @@ func editsVerifyCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "verify",
 		Usage: "check the checksum and the order of every transaction",
-		UsageText: `journalnode edits verify [--journal NAME]... [--json] [PATH]...
+		UsageText: `journalnode edits verify [--journal NAME]... [--json] [SOURCE]...
 
-Names each damaged place and what can be saved. The exit code is 1 if it finds something wrong.` + editsPathHelp,
+Names each damaged place and what can be saved. The exit code is 1 if it finds something wrong.` + editsSourceHelp,
 		Args:   true,
-		Flags:  editsFlags(),
-		Action: toolAction(-1, func(t *tool) error { return listEdits(t, edits.Verify, printEditsVerdict) }),
+		Flags:  clusterFlags(),
+		Action: editsAction(-1, func(t *tool) error { return listEdits(t, edits.Verify, printEditsVerdict) }),
 	}
 }
 
@@ -68,8 +68,8 @@ func printEditsTable(t *tool, l edits.Listing) {
 	printEditsProblems(l.Findings, "  ", t.linef)
 	rows := [][]any{{"FILE", "TXIDS", "COUNT", "SIZE", "LAYOUT", "MODIFIED"}}
 	for _, s := range l.Segments {
-		rows = append(rows, []any{s.File, admin.ListRanges(s.Ranges), s.Txns, humanize.IBytes(uint64(s.Size)),
-			cellIf(s.Layout != 0, s.Layout), s.Modified.Format(time.RFC3339)})
+		rows = append(rows, []any{s.File, admin.ListRanges(s.Ranges), s.Txns, cellIf(s.Size > 0 || !s.Modified.IsZero(), humanize.IBytes(uint64(s.Size))),
+			cellIf(s.Layout != 0, s.Layout), cellIf(!s.Modified.IsZero(), s.Modified.Format(time.RFC3339))})
 	}
 	t.table(rows)
 }

@@ -38,7 +38,7 @@ func parseArguments(c *cli.Context) (a arguments, err error) {
 	for args := c.Args().Slice(); len(args) > 0; {
 		arg := args[0]
 		args = args[1:]
-		if c.Command.Args && !strings.HasPrefix(arg, "-") {
+		if c.Command.Args && (arg == "-" || !strings.HasPrefix(arg, "-")) {
 			word, err := localPath(arg)
 			if err != nil {
 				return a, usageError(fmt.Sprintf("%s: %v", arg, err))

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -32,7 +33,7 @@ The exit code is 0 if nothing is wrong, or not any more; 1 if something is; 2 af
 		Args: true,
 		Flags: clusterFlags(&cli.BoolFlag{Name: "repair", Usage: "repair what is found"},
 			&cli.BoolFlag{Name: "dry-run", Usage: "only print the plan"},
-			&cli.StringSliceFlag{Name: "from", Usage: "also take segments from `PATH`: a NameNode's directory, or a file in it"},
+			&cli.StringSliceFlag{Name: "from", Usage: "also take segments from `PATH`: a NameNode's directory, a file in it, or a backup"},
 			&cli.BoolFlag{Name: "went-back", Usage: "the directory is an old copy, as from a snapshot: let it count as wiped"},
 			&cli.BoolFlag{Name: "accept-loss", Usage: "go on without what cannot be had: EDITS MAY BE LOST"},
 			&cli.StringFlag{Name: "history-of", Usage: "give up the edits that contradict those of `NODE`"},
@@ -97,7 +98,7 @@ func checkDirectory(t *tool) ([]fsck.Report, error) {
 	repair := fsck.Repair{Cluster: cluster, DryRun: t.Bool("dry-run"), AcceptLoss: t.Bool("accept-loss"), WentBack: t.Bool("went-back"),
 		HistoryOf: t.String("history-of"), Progress: t.progress("segments"), Show: func(r fsck.Report) { printPlan(t, r) }}
 	for _, path := range t.StringSlice("from") {
-		source, err := fsck.OpenPath(path)
+		source, err := repairSource(t, path, roots[0])
 		if err != nil {
 			return nil, fmt.Errorf("--from: %w", err)
 		}
@@ -115,6 +116,25 @@ func checkDirectory(t *tool) ([]fsck.Report, error) {
 		}
 	}
 	return reports, nil
+}
+
+// repairSource opens a value of --from for the journal at root.
+func repairSource(t *tool, path, root string) (fsck.Source, error) {
+	if !isBackup(path) {
+		return fsck.OpenPath(path)
+	}
+	root, err := filepath.Abs(root)
+	if err != nil {
+		return nil, err
+	}
+	saved, err := openSaved(t, path, []string{filepath.Base(root)})
+	if err != nil {
+		return nil, err
+	}
+	for _, problem := range saved[0].Problems() {
+		t.notef("%s: %s", saved[0].place, problem)
+	}
+	return fsck.InBackup(saved[0].place, saved[0]), nil
 }
 
 func printPlan(t *tool, r fsck.Report) {

@@ -6,14 +6,18 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 )
 
-// maxFields bounds the memory of one operation. A file with 2^20 blocks, the default limit of Hadoop 2, needs 5 for each.
-const maxFields = 6 << 20
+// maxOptions bounds the lists that are held as a whole: the options of a rename or of an erasure coding policy.
+const maxOptions = 1 << 16
 
 // A decoder reads Hadoop's encodings from a body and collects fields. After the first error all reads return zeros.
 type decoder struct {
 	Op
 	layout int32
 	rest   []byte
+
+	listStart int           // the first field of the current list
+	long      bool          // some of its fields were dropped
+	use       func([]field) // if not nil, gets them first
 }
 
 func (d *decoder) fail(format string, args ...any) {
@@ -68,18 +72,17 @@ func (d *decoder) count(n int64) int64 {
 		d.fail("a list of %d elements in %d bytes", n, len(d.rest))
 		return 0
 	}
-	if !d.room(n) {
-		return 0
-	}
 	return n
 }
 
-// room reports whether n more elements of a list stay within maxFields.
-func (d *decoder) room(n int64) bool {
-	if int64(len(d.fields))+5*n > maxFields {
-		d.fail("more than %d fields", maxFields)
+// options reads the length of a list of options.
+func (d *decoder) options() int64 {
+	n := d.count(d.int32())
+	if n > maxOptions {
+		d.fail("more than %d options", maxOptions)
+		return 0
 	}
-	return d.err == nil
+	return n
 }
 
 // flags reads the bits that mark which of n optional fields follow.
@@ -110,7 +113,7 @@ type protoValue struct {
 
 // eachProto calls f for each field of a message.
 func (d *decoder) eachProto(m []byte, f func(protowire.Number, protoValue)) {
-	for len(m) > 0 && d.room(1) {
+	for len(m) > 0 && d.err == nil {
 		num, typ, n := protowire.ConsumeField(m)
 		if n < 0 {
 			d.fail("protobuf message: %w", protowire.ParseError(n))

@@ -2,6 +2,7 @@ package editops
 
 import (
 	"encoding/hex"
+	"io"
 	"strconv"
 	"unicode/utf16"
 	"unicode/utf8"
@@ -20,14 +21,92 @@ const (
 
 // Append appends the operation to b, with a final newline.
 func (o *Op) Append(b []byte, format Format, txid int64) []byte {
-	switch format {
-	case Text:
-		return o.appendText(b, txid)
-	case JSON:
-		return o.appendJSON(b, txid)
-	default:
-		return o.appendXML(b, format, txid)
+	p := printer{format: format}
+	return p.operation(b, o, txid)
+}
+
+// Write prints as Append does, but holds only about one field's text at a time. It is for large operations.
+func (o *Op) Write(w io.Writer, format Format, txid int64) error {
+	p := printer{format: format, w: w}
+	if b := p.operation(p.room(nil, o.path), o, txid); p.err == nil {
+		_, p.err = w.Write(b)
 	}
+	return p.err
+}
+
+// A printer appends the fields of one operation.
+type printer struct {
+	format Format
+	w      io.Writer // if not nil, takes the text before the buffer would grow
+	err    error
+	// Groups do not nest, and a list holds groups of values and nothing deeper.
+	inGroup, inList, firstInGroup bool
+}
+
+func (p *printer) operation(b []byte, o *Op, txid int64) []byte {
+	switch p.format {
+	case Text:
+		return p.text(b, o, txid)
+	case JSON:
+		return p.json(b, o, txid)
+	default:
+		return p.xml(b, o, txid)
+	}
+}
+
+func (p *printer) fields(b []byte, fields []field) []byte {
+	for i := range fields {
+		f := &fields[i]
+		if f.hidden&p.format != 0 {
+			continue
+		}
+		if f.kind == kindLong {
+			b, *p = p.long(b, f)
+			continue
+		}
+		if p.w != nil {
+			b = p.room(b, f.bytes)
+		}
+		switch p.format {
+		case Text:
+			b = p.textField(b, f)
+		case JSON:
+			b = p.jsonField(b, f)
+		default:
+			b = p.xmlField(b, f)
+		}
+	}
+	return b
+}
+
+// long works on a copy of the printer, so that only a long list moves one to the heap.
+func (p printer) long(b []byte, f *field) ([]byte, printer) {
+	f.pieces(func(piece []field) {
+		if p.err == nil {
+			b = p.fields(b, piece)
+		}
+	})
+	return b, p
+}
+
+// room returns a buffer into which a field with that value fits.
+func (p *printer) room(b, value []byte) []byte {
+	const (
+		widestEscape = 6 // for a byte
+		kept         = 2 // bytes that the next field may look at or take back
+	)
+	need := widestEscape*len(value) + 1<<10
+	if need <= cap(b)-len(b) {
+		return b
+	}
+	done := max(0, len(b)-kept)
+	if p.err == nil {
+		_, p.err = p.w.Write(b[:done])
+	}
+	if need+kept > cap(b) {
+		return append(make([]byte, 0, need+64<<10), b[done:]...)
+	}
+	return append(b[:0], b[done:]...)
 }
 
 // appendPlain appends a value of a kind that no format escapes.

@@ -10,7 +10,7 @@ import (
 	"unicode/utf8"
 )
 
-func (o *Op) appendText(b []byte, txid int64) []byte {
+func (p *printer) text(b []byte, o *Op, txid int64) []byte {
 	b = append(strconv.AppendInt(b, txid, 10), ' ')
 	if t, ok := o.Time(); ok {
 		b = appendTime(b, t)
@@ -26,36 +26,35 @@ func (o *Op) appendText(b []byte, txid int64) []byte {
 	} else {
 		b = append(b, " -"...)
 	}
-	first := false // in a group
-	for i := range o.fields {
-		f := &o.fields[i]
-		if f.hidden&Text != 0 || f.kind == kindList || f.kind == kindListEnd {
-			continue
-		}
-		if f.kind != kindGroupEnd {
-			if !first {
-				b = append(b, ' ')
-			}
-			b = append(appendLower(b, f.name), '=')
-		}
-		switch f.kind {
-		case kindGroup:
-			b = append(b, '{')
-		case kindGroupEnd:
-			b = append(b, '}')
-		case kindString:
-			b = appendWord(b, f.bytes)
-		case kindMode:
-			b = strconv.AppendInt(append(b, '0'), f.number, 8)
-		default:
-			b = f.appendPlain(b)
-		}
-		first = f.kind == kindGroup
-	}
-	return append(b, '\n')
+	return append(p.fields(b, o.fields), '\n')
 }
 
-func (o *Op) appendJSON(b []byte, txid int64) []byte {
+func (p *printer) textField(b []byte, f *field) []byte {
+	if f.kind == kindList || f.kind == kindListEnd {
+		return b
+	}
+	if f.kind != kindGroupEnd {
+		if !p.firstInGroup {
+			b = append(b, ' ')
+		}
+		b = append(appendLower(b, f.name), '=')
+	}
+	p.firstInGroup = f.kind == kindGroup
+	switch f.kind {
+	case kindGroup:
+		return append(b, '{')
+	case kindGroupEnd:
+		return append(b, '}')
+	case kindString:
+		return appendWord(b, f.bytes)
+	case kindMode:
+		return strconv.AppendInt(append(b, '0'), f.number, 8)
+	default:
+		return f.appendPlain(b)
+	}
+}
+
+func (p *printer) json(b []byte, o *Op, txid int64) []byte {
 	b = strconv.AppendInt(append(b, `{"txid":`...), txid, 10)
 	if t, ok := o.Time(); ok {
 		b = append(appendTime(append(b, `,"time":"`...), t), '"')
@@ -67,39 +66,36 @@ func (o *Op) appendJSON(b []byte, txid int64) []byte {
 	if len(o.path) > 0 {
 		b = appendQuoted(append(b, `,"path":`...), o.path)
 	}
-	b = append(b, `,"data":{`...)
-	inList := false // a list holds groups of values, and nothing deeper
-	for i := range o.fields {
-		f := &o.fields[i]
-		if f.hidden&JSON != 0 {
-			continue
+	return append(p.fields(append(b, `,"data":{`...), o.fields), "}}\n"...)
+}
+
+func (p *printer) jsonField(b []byte, f *field) []byte {
+	if f.kind != kindGroupEnd && f.kind != kindListEnd {
+		if last := b[len(b)-1]; last != '{' && last != '[' {
+			b = append(b, ',')
 		}
-		if f.kind != kindGroupEnd && f.kind != kindListEnd {
-			if last := b[len(b)-1]; last != '{' && last != '[' {
-				b = append(b, ',')
-			}
-			if !inList || f.kind != kindGroup {
-				b = append(appendLower(append(b, '"'), f.name), `":`...)
-			}
-		}
-		switch f.kind {
-		case kindGroup:
-			b = append(b, '{')
-		case kindGroupEnd:
-			b = append(b, '}')
-		case kindList:
-			b, inList = append(b, '['), true
-		case kindListEnd:
-			b, inList = append(b, ']'), false
-		case kindString:
-			b = appendQuoted(b, f.bytes)
-		case kindNumber, kindMode, kindBool:
-			b = f.appendPlain(b)
-		default:
-			b = append(f.appendPlain(append(b, '"')), '"')
+		if !p.inList || f.kind != kindGroup {
+			b = append(appendLower(append(b, '"'), f.name), `":`...)
 		}
 	}
-	return append(b, "}}\n"...)
+	switch f.kind {
+	case kindGroup:
+		return append(b, '{')
+	case kindGroupEnd:
+		return append(b, '}')
+	case kindList:
+		p.inList = true
+		return append(b, '[')
+	case kindListEnd:
+		p.inList = false
+		return append(b, ']')
+	case kindString:
+		return appendQuoted(b, f.bytes)
+	case kindNumber, kindMode, kindBool:
+		return f.appendPlain(b)
+	default:
+		return append(f.appendPlain(append(b, '"')), '"')
+	}
 }
 
 // appendTime appends a time in UTC with milliseconds. Package time has a fast path for RFC3339, but none for such a layout.
@@ -150,7 +146,8 @@ func appendQuoted(b, s []byte) []byte {
 		case unicode.IsPrint(r):
 			b = utf8.AppendRune(b, r)
 		default:
-			for _, unit := range utf16.AppendRune(nil, r) { // half a pair becomes U+FFFD, as strict parsers need it
+			var units [2]uint16
+			for _, unit := range utf16.AppendRune(units[:0], r) { // half a pair becomes U+FFFD, as strict parsers need it
 				b = appendHex4(append(b, `\u`...), unit)
 			}
 		}

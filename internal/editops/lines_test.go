@@ -3,7 +3,7 @@ package editops
 import "testing"
 
 func TestLines(t *testing.T) {
-	const number, noCall = "\x00\x00\x01\x80\x00\x00\x00\x07", "\x00\x00\xff\xff\xff\xfe"
+	const number = someTime
 	for _, c := range []struct {
 		opcode           byte
 		body, text, json string

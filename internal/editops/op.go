@@ -52,6 +52,7 @@ const (
 	kindGroupEnd
 	kindList // XML has no brackets around lists
 	kindListEnd
+	kindLong // the elements of a long list: number is its kind, and they begin at bytes
 )
 
 // Decode sets o to the operation with the given body: the bytes of a frame between txid and checksum. o refers to body.

@@ -91,7 +91,7 @@ func TestDecodeRejectsOtherLengths(t *testing.T) {
 func TestDecodeBoundsItsMemory(t *testing.T) {
 	body := append([]byte("\x00\x00\x00\x20\x00\x00"), make([]byte, 2<<21+14)...) // 2^21 empty sources
 	var o Op
-	if err := o.Decode(-67, opConcatDelete, body); err == nil || cap(o.fields) > 100 {
+	if err := o.Decode(-67, opConcatDelete, body); err != nil || cap(o.fields) > 2*fullPiece {
 		t.Errorf("room for %d fields, error %v", cap(o.fields), err)
 	}
 }

@@ -1,9 +1,6 @@
 package editops
 
-import (
-	"slices"
-	"strconv"
-)
+import "slices"
 
 // operation reads the body of any operation: readFields and toXml of the subclasses of FSEditLogOp in one step.
 func (d *decoder) operation() {
@@ -213,9 +210,7 @@ func (d *decoder) concat() {
 	d.subject("TRG", d.utf8())
 	sources := len(d.fields)
 	d.bracket("SOURCES", kindGroup)
-	for i := range d.count(d.int32()) {
-		d.string("SOURCE"+strconv.FormatInt(i+1, 10), d.utf8())
-	}
+	d.list(sourceList, nil)
 	d.bracket("SOURCES", kindGroupEnd)
 	d.millis = d.int64()
 	d.rpcIDs()

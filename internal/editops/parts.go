@@ -5,8 +5,6 @@ import (
 	"cmp"
 	"slices"
 	"unicode/utf16"
-
-	"google.golang.org/protobuf/encoding/protowire"
 )
 
 // Hadoop's enums, by their ordinals.
@@ -31,7 +29,7 @@ func (d *decoder) rpcIDs() {
 }
 
 func (d *decoder) renameOptions() {
-	options := d.take(d.count(d.int32()))
+	options := d.take(d.options())
 	for _, o := range options {
 		if int(o) >= len(renameOptions) {
 			d.fail("unknown rename option %d", o)
@@ -40,26 +38,11 @@ func (d *decoder) renameOptions() {
 	d.add("OPTIONS", kindOptions, 0).bytes = options
 }
 
-func (d *decoder) blocks() {
-	d.bracket("BLOCKS", kindList)
-	for range d.count(d.int32()) {
-		d.block(d.int64(), d.int64(), d.int64())
-	}
-	d.bracket("BLOCKS", kindListEnd)
-}
-
-// compactBlocks reads blocks whose sizes and generation stamps are differences from the previous block's.
-func (d *decoder) compactBlocks() {
-	d.bracket("BLOCKS", kindList)
-	var size, stamp int64
-	for range d.count(d.vlong()) {
-		id := d.int64()
-		size += d.vlong()
-		stamp += d.vlong()
-		d.block(id, size, stamp)
-	}
-	d.bracket("BLOCKS", kindListEnd)
-}
+func (d *decoder) blocks()           { d.bracketed("BLOCKS", blockList, nil) }
+func (d *decoder) compactBlocks()    { d.bracketed("BLOCKS", compactBlockList, nil) }
+func (d *decoder) packedACL()        { d.bracketed("ACL", packedACLList, nil) }
+func (d *decoder) protoACL(m []byte) { d.bracketed("ACL", protoACLList, m) }
+func (d *decoder) xattrs(m []byte)   { d.bracketed("XATTRS", xattrList, m) }
 
 func (d *decoder) block(id, size, stamp int64) {
 	d.bracket("BLOCK", kindGroup)
@@ -80,32 +63,6 @@ func (d *decoder) permissionStatus() {
 	d.add("PERMISSION_STATUS", kindGroupEnd, Text)
 }
 
-// packedACL reads entries of one byte, 0nsttppp: whether a name follows, scope, type, permission (AclEditLogUtil).
-func (d *decoder) packedACL() {
-	d.bracket("ACL", kindList)
-	for range d.count(d.int32()) {
-		bits := d.unsigned(1)
-		var name []byte
-		if bits&0x40 != 0 {
-			name = d.utf8()
-		}
-		d.aclEntry(bits>>5&1, bits>>3&3, bits&7, name)
-	}
-	d.bracket("ACL", kindListEnd)
-}
-
-// protoACL adds the entries of an AclEditLogProto.
-func (d *decoder) protoACL(m []byte) {
-	d.bracket("ACL", kindList)
-	d.eachProto(m, func(num protowire.Number, v protoValue) {
-		if num == 2 {
-			e := d.proto(v.bytes)
-			d.aclEntry(e[2].number, e[1].number, e[3].number, e[4].bytes)
-		}
-	})
-	d.bracket("ACL", kindListEnd)
-}
-
 func (d *decoder) aclEntry(scope, typ, action int64, name []byte) {
 	d.bracket("ENTRY", kindGroup)
 	d.enum("SCOPE", aclScopes, scope)
@@ -115,23 +72,14 @@ func (d *decoder) aclEntry(scope, typ, action int64, name []byte) {
 	d.bracket("ENTRY", kindGroupEnd)
 }
 
-// xattrs adds the attributes of an XAttrEditLogProto.
-func (d *decoder) xattrs(m []byte) {
-	d.bracket("XATTRS", kindList)
-	d.eachProto(m, func(num protowire.Number, v protoValue) {
-		if num != 2 {
-			return
-		}
-		x := d.proto(v.bytes)
-		d.bracket("XATTR", kindGroup)
-		d.enum("NAMESPACE", namespaces, x[1].number)
-		d.string("NAME", x[2].bytes)
-		if x[3].bytes != nil {
-			d.add("VALUE", kindValue, 0).bytes = x[3].bytes
-		}
-		d.bracket("XATTR", kindGroupEnd)
-	})
-	d.bracket("XATTRS", kindListEnd)
+func (d *decoder) xattr(namespace int64, name, value []byte) {
+	d.bracket("XATTR", kindGroup)
+	d.enum("NAMESPACE", namespaces, namespace)
+	d.string("NAME", name)
+	if value != nil {
+		d.add("VALUE", kindValue, 0).bytes = value
+	}
+	d.bracket("XATTR", kindGroupEnd)
 }
 
 // token reads a DelegationTokenIdentifier and returns when it was issued.
@@ -215,7 +163,7 @@ func (d *decoder) erasureCodingPolicy() {
 		bucket     uint32
 	}
 	var options []option
-	for n := int(d.count(d.int32())); len(options) < n && d.err == nil; {
+	for n := int(d.options()); len(options) < n && d.err == nil; {
 		key := d.utf8()
 		options = append(options, option{key, d.utf8(), hashMapBucket(key, n)})
 	}

@@ -28,51 +28,48 @@ func AppendXMLStart(b []byte, format Format, layout int32) []byte {
 	return fmt.Appendf(b, "?>\n<EDITS>\n  <EDITS_VERSION>%d</EDITS_VERSION>\n", layout)
 }
 
-func (o *Op) appendXML(b []byte, format Format, txid int64) []byte {
+func (p *printer) xml(b []byte, o *Op, txid int64) []byte {
 	b = append(append(b, "  <RECORD>\n    <OPCODE>"...), Name(o.opcode)...)
 	b = strconv.AppendInt(append(b, "</OPCODE>\n    <DATA>\n      <TXID>"...), txid, 10)
 	b = append(b, "</TXID>\n"...)
 	if o.err != nil {
 		b = fmt.Appendf(b, "      <UNDECODED_BYTES>%d</UNDECODED_BYTES>\n", o.length)
 	}
-	inGroup := false // groups do not nest
-	for i := range o.fields {
-		f := &o.fields[i]
-		if f.hidden&format != 0 || f.kind == kindList || f.kind == kindListEnd {
-			continue
-		}
-		if f.kind == kindGroupEnd {
-			if inGroup = false; o.fields[i-1].kind == kindGroup {
-				b = append(b[:len(b)-len(">\n")], "/>\n"...)
-			} else {
-				b = append(append(append(b, "      </"...), f.name...), ">\n"...)
-			}
-			continue
-		}
-		if inGroup {
-			b = append(b, "  "...)
-		}
-		b = append(append(append(b, "      <"...), f.name...), '>')
-		start := len(b)
-		switch {
-		case f.kind == kindGroup:
-			b, inGroup = append(b, '\n'), true
-			continue
-		case f.kind == kindString:
-			b = appendXMLText(b, f.bytes, format)
-		case f.kind == kindOptions && format == XML2:
-			// 2.7 also prints the spare capacity of the buffer that it has read the options into.
-			b = append(f.appendPlain(b), strings.Repeat("|NONE", len(f.bytes)/2)...)
-		default:
-			b = f.appendPlain(b)
-		}
-		if len(b) == start && format == XML3 {
-			b = append(b[:start-1], "/>\n"...)
-		} else {
-			b = append(append(append(b, "</"...), f.name...), ">\n"...)
-		}
+	return append(p.fields(b, o.fields), "    </DATA>\n  </RECORD>\n"...)
+}
+
+func (p *printer) xmlField(b []byte, f *field) []byte {
+	if f.kind == kindList || f.kind == kindListEnd {
+		return b
 	}
-	return append(b, "    </DATA>\n  </RECORD>\n"...)
+	first := p.firstInGroup
+	if p.firstInGroup = f.kind == kindGroup; f.kind == kindGroupEnd {
+		if p.inGroup = false; first {
+			return append(b[:len(b)-len(">\n")], "/>\n"...)
+		}
+		return append(append(append(b, "      </"...), f.name...), ">\n"...)
+	}
+	if p.inGroup {
+		b = append(b, "  "...)
+	}
+	b = append(append(append(b, "      <"...), f.name...), '>')
+	start := len(b)
+	switch {
+	case f.kind == kindGroup:
+		p.inGroup = true
+		return append(b, '\n')
+	case f.kind == kindString:
+		b = appendXMLText(b, f.bytes, p.format)
+	case f.kind == kindOptions && p.format == XML2:
+		// 2.7 also prints the spare capacity of the buffer that it has read the options into.
+		b = append(f.appendPlain(b), strings.Repeat("|NONE", len(f.bytes)/2)...)
+	default:
+		b = f.appendPlain(b)
+	}
+	if len(b) == start && p.format == XML3 {
+		return append(b[:start-1], "/>\n"...)
+	}
+	return append(append(append(b, "</"...), f.name...), ">\n"...)
 }
 
 // appendXMLText escapes twice, as oev does: what XML cannot hold in Hadoop's own way (XMLUtils.mangleXmlString), the rest as the

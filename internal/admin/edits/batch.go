@@ -4,18 +4,16 @@ import (
 	"sync"
 
 	"gojn/internal/editops"
-	"gojn/storage/editlog"
 )
 
 const (
 	fullBatch = 128 << 10
-	// hugeBatch has an operation so large that only one such may be in memory.
-	hugeBatch = 4 * fullBatch
+	// largeOp is the length from which an operation is written piece by piece. Its text can be 100 times as long.
+	largeOp = 16 << 10
 )
 
-// A batch is operations of one segment that a goroutine formats, which takes ten times as long as reading them.
+// A batch is operations that a goroutine formats, which takes ten times as long as reading them.
 type batch struct {
-	layout     int32
 	frames     []batchFrame
 	bytes      []byte
 	formatting sync.WaitGroup
@@ -23,23 +21,22 @@ type batch struct {
 }
 
 type batchFrame struct {
-	editlog.Frame
-	offset int64
-	err    error // of decoding
+	item
+	err error // of decoding
 }
 
-func (b *batch) add(c *cursor, layout int32) {
-	b.layout, b.bytes = layout, append(b.bytes, c.bytes...)
-	b.frames = append(b.frames, batchFrame{Frame: c.Frame, offset: c.reader.Offset() - int64(c.Length)})
+func (b *batch) add(it *item) {
+	b.bytes, b.frames = append(b.bytes, it.bytes...), append(b.frames, batchFrame{item: *it})
 }
 
 func (b *batch) start(format editops.Format) {
 	b.formatting.Go(func() {
 		var op editops.Op
-		layout, frames, rest, text := b.layout, b.frames, b.bytes, b.text // b shares cache lines with other batches
+		frames, rest, text := b.frames, b.bytes, b.text // b shares cache lines with other batches
 		for i := range frames {
 			f := &frames[i]
-			f.err = op.Decode(layout, f.Op, f.Body(rest[:f.Length]))
+			f.bytes = rest[:f.Length]
+			f.err = f.decode(&op)
 			text, rest = op.Append(text, format, int64(f.TxID)), rest[f.Length:]
 		}
 		b.text = text
@@ -47,8 +44,5 @@ func (b *batch) start(format editops.Format) {
 }
 
 func (b *batch) reset() {
-	if len(b.bytes) >= hugeBatch {
-		b.bytes, b.text = nil, nil
-	}
 	b.frames, b.bytes, b.text = b.frames[:0], b.bytes[:0], b.text[:0]
 }

@@ -23,6 +23,7 @@ type cursor struct {
 	within admin.Range
 	err    error // why the walk has ended early
 	done   bool
+	byName bool // finalized segments are not opened
 
 	index   int          // of the next segment
 	covered storage.TxID // the end of the earlier segments, 0 if there are none
@@ -41,6 +42,13 @@ func newCursor(ctx context.Context, l Log, within admin.Range) *cursor {
 	return &cursor{Findings: Findings{Log: l, OK: true, Problems: []Problem{}}, ctx: ctx, within: within}
 }
 
+// fail ends the walk if err is not nil.
+func (c *cursor) fail(err error) {
+	if c.err == nil {
+		c.err = err
+	}
+}
+
 // next moves to the next transaction and reports whether there is one.
 func (c *cursor) next() bool {
 	for !c.nextInSegment() {
@@ -53,6 +61,9 @@ func (c *cursor) next() bool {
 
 // nextSegment opens the next segment that may have transactions within the range.
 func (c *cursor) nextSegment() bool {
+	for ; len(c.problems) > 0; c.problems = c.problems[1:] {
+		c.add(c.problems[0])
+	}
 	for c.closeSegment(); c.more() && c.index < len(c.segments); c.closeSegment() {
 		s := c.segments[c.index]
 		c.index++
@@ -60,7 +71,7 @@ func (c *cursor) nextSegment() bool {
 		if s.InProgress && c.index < len(c.segments) {
 			c.limit = c.segments[c.index].First - 1
 		}
-		if c.index == 1 && c.within.First != All.First && s.First > c.within.First {
+		if c.index == 1 && c.covered == 0 && c.within.First != All.First && s.First > c.within.First {
 			c.report(Problem{Reason: fmt.Sprintf("the log only begins with txid %d", s.First), Harmless: true})
 		}
 		if c.covered > 0 && s.First-1 > c.covered {
@@ -70,7 +81,7 @@ func (c *cursor) nextSegment() bool {
 		case s.First > c.within.Last:
 			c.done = true
 		case c.limit < c.within.First, s.Last > 0 && s.Last < c.within.First:
-		case c.openSegment():
+		case c.byName && s.Last >= max(s.First, 1), c.openSegment():
 			return true
 		}
 	}
@@ -87,21 +98,41 @@ func (c *cursor) more() bool {
 
 func (c *cursor) openSegment() bool {
 	s := c.segment
-	if c.covered > 0 && s.First <= c.covered {
-		c.report(Problem{Reason: fmt.Sprintf("it overlaps an earlier segment, which ends at txid %d", c.covered), Harmless: s.InProgress})
+	if c.covered > 0 && s.First <= c.covered && c.follower == nil { // that has read a part while it was in progress
+		c.report(Problem{Reason: fmt.Sprintf("it overlaps an earlier segment, which ends at txid %d", c.covered), Harmless: s.InProgress || c.joined})
 	}
 	var err error
 	if c.file, err = c.open(c.ctx, s); err == nil {
-		c.reader, err = editlog.NewReader(c.file, c.file.size)
+		for _, p := range c.file.problems {
+			c.report(p)
+		}
+		c.reader, err = editlog.NewReader(untilDone{c.ctx, c.file}, c.file.size)
 	}
-	if _, bad := errors.AsType[*storage.BadCopyError](err); bad {
-		c.report(Problem{Reason: err.Error()})
+	if _, bad := errors.AsType[*storage.BadCopyError](err); bad || errors.Is(err, errUnreadable) {
+		c.report(Problem{Reason: err.Error(), Missing: &admin.Range{First: max(s.First, c.covered+1), Last: s.Last}})
 	} else if errors.Is(err, fs.ErrNotExist) && c.purged() {
 		c.report(Problem{Reason: "it was purged while the directory was read", Harmless: true})
 	} else {
 		c.err = err
 	}
 	return err == nil
+}
+
+// errUnreadable is wrapped by the error for a segment that cannot be had, while those after it may.
+var errUnreadable = errors.New("it cannot be read")
+
+// untilDone ends a file when ctx ends. A search through gigabytes of padding or damage is one call of the reader, which would take
+// an error for a bad page and go on.
+type untilDone struct {
+	ctx context.Context
+	r   io.ReaderAt
+}
+
+func (u untilDone) ReadAt(b []byte, off int64) (int, error) {
+	if u.ctx.Err() != nil {
+		return 0, io.EOF
+	}
+	return u.r.ReadAt(b, off)
 }
 
 // purged reports whether the directory now begins after the current segment.
@@ -115,7 +146,7 @@ func (c *cursor) closeSegment() {
 		_ = c.file.Close() // it was only read
 	}
 	c.file, c.reader = nil, nil
-	if c.segment.InProgress {
+	if c.segment.Last <= 0 {
 		c.covered = max(c.covered, c.expect-1)
 	} else {
 		c.covered = max(c.covered, c.segment.Last)
@@ -130,7 +161,9 @@ func (c *cursor) nextInSegment() bool {
 		switch {
 		case err == nil:
 		case errors.Is(err, io.EOF):
-			c.checkEnd(damage)
+			if c.more() {
+				c.checkEnd(damage)
+			}
 			return false
 		default:
 			if damage, _ = errors.AsType[*editlog.DamageError](err); damage == nil {

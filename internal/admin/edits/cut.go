@@ -46,7 +46,9 @@ func Cut(ctx context.Context, s Selection, output string) (Piece, error) {
 	if err != nil {
 		return Piece{}, err
 	}
-	defer func() { _ = os.Remove(tmp.Name()) }()
+	remove := func() { _ = os.Remove(tmp.Name()) }
+	defer remove()
+	defer context.AfterFunc(ctx, remove)() // the process does not wait for a read or a sync that hangs
 	defer tmp.Close()
 	p, err := copyRange(ctx, tmp, s)
 	if err != nil {
@@ -82,7 +84,7 @@ func copyRange(ctx context.Context, w io.Writer, s Selection) (p Piece, err erro
 			header, p.First = layout, c.TxID
 			_, _ = out.Write(editlog.AppendHeader(nil, layout)) // it fits into the buffer
 		case layout != header:
-			return p, layoutChange(c, header, layout)
+			return p, layoutChange(c.TxID, header, layout)
 		case c.TxID != p.Last+1:
 			return p, refusef("txid %d follows %d in %s", c.TxID, p.Last, c.segment.Name)
 		}

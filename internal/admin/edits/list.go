@@ -18,14 +18,15 @@ type Segment struct {
 	File       string    `json:"file"`
 	InProgress bool      `json:"inProgress"`
 	Size       int64     `json:"size"`
-	Modified   time.Time `json:"modified"`
+	Modified   time.Time `json:"modified,omitzero"`
 	Layout     int32     `json:"layout"` // 0 if the header is damaged
 	// Txns and Ranges are the readable transactions, except those that another segment replaces.
 	Txns   int64         `json:"transactions"`
 	Ranges []admin.Range `json:"ranges"`
 }
 
-// List describes a log. It believes the names of finalized segments whose header is good, and reads the others.
+// List describes a log. It believes the names of finalized segments whose header is good, and reads the others. Those of nodes
+// and backups are not fetched: their size and layout are 0.
 func List(ctx context.Context, l Log, progress func(done, total int)) (Listing, error) {
 	return list(ctx, l, false, progress)
 }
@@ -38,12 +39,14 @@ func Verify(ctx context.Context, l Log, progress func(done, total int)) (Listing
 func list(ctx context.Context, l Log, readAll bool, progress func(done, total int)) (Listing, error) {
 	defer progress(len(l.segments), len(l.segments))
 	c, segments := newCursor(ctx, l, All), []Segment{}
-	for c.nextSegment() {
+	for c.byName = l.distant && !readAll; c.nextSegment(); {
 		progress(c.index-1, len(l.segments))
 		name := c.segment
-		s := Segment{File: name.Name, InProgress: name.InProgress, Size: c.file.size, Modified: c.file.modified.UTC(),
-			Layout: c.reader.LayoutVersion(), Ranges: []admin.Range{}}
-		if readAll || name.Last < max(name.First, 1) || s.Layout == 0 {
+		s := Segment{File: name.Name, InProgress: name.InProgress, Ranges: []admin.Range{}}
+		if c.reader != nil {
+			s.Size, s.Modified, s.Layout = c.file.size, c.file.modified.UTC(), c.reader.LayoutVersion()
+		}
+		if c.reader != nil && (readAll || name.Last < max(name.First, 1) || s.Layout == 0) {
 			s.read(c)
 		} else {
 			s.Txns, s.Ranges = int64(name.Last-name.First)+1, []admin.Range{{First: name.First, Last: name.Last}}

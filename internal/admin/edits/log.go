@@ -12,13 +12,13 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"time"
+	"strings"
 
 	"gojn/internal/admin"
 	"gojn/storage"
 )
 
-// A Log is one file, or the segments of one journal in a directory or on a node.
+// A Log is one file, or the segments of one journal in files, a directory or a backup, or on nodes.
 type Log struct {
 	Journal string `json:"jid,omitempty"` // the name of the directory above current/, if there is one
 	Place   string `json:"place"`
@@ -26,13 +26,10 @@ type Log struct {
 	// segments ascend; one in progress precedes a finalized one with the same start. First is 0 if the name is no segment's.
 	segments []storage.Segment
 	open     func(context.Context, storage.Segment) (*file, error)
-}
-
-type file struct {
-	io.ReaderAt
-	io.Closer
-	size     int64
-	modified time.Time
+	problems []Problem // in finding the segments
+	joined   bool      // of several logs, which may well overlap
+	distant  bool      // opening a segment means fetching all of it
+	follower *follower // if the log is followed
 }
 
 // Find returns the logs at a path: a file, a directory with segments, one with current/, or one with several of those.
@@ -41,11 +38,15 @@ func Find(path string) ([]Log, error) {
 	if err != nil {
 		return nil, err
 	}
+	if info.Mode()&fs.ModeNamedPipe != 0 {
+		return []Log{Stream(path, func() (io.ReadCloser, error) { return os.Open(path) })}, nil
+	}
 	if !info.IsDir() {
-		s, ok := storage.ParseSegmentName(info.Name())
+		s, ok := storage.ParseSegmentName(strings.TrimSuffix(info.Name(), ".zst"))
 		if !ok {
-			s = storage.Segment{Name: info.Name()}
+			s = storage.Segment{}
 		}
+		s.Name = info.Name()
 		dir := filepath.Dir(path)
 		return []Log{{Journal: journalOf(dir), Place: path, segments: []storage.Segment{s}, open: openIn(dir)}}, nil
 	}
@@ -89,40 +90,23 @@ func readDir(dir string) (Log, error) {
 			l.segments = append(l.segments, s)
 		}
 	}
-	slices.SortFunc(l.segments, func(a, b storage.Segment) int {
-		return cmp.Or(cmp.Compare(a.First, b.First), cmp.Compare(a.Last, b.Last))
-	})
+	sortSegments(l.segments)
 	return l, err
 }
 
 func openIn(dir string) func(context.Context, storage.Segment) (*file, error) {
-	return func(_ context.Context, s storage.Segment) (*file, error) {
-		f, err := openFile(filepath.Join(dir, s.Name))
+	return func(ctx context.Context, s storage.Segment) (*file, error) {
+		f, err := openFile(ctx, filepath.Join(dir, s.Name))
 		if s.InProgress && errors.Is(err, fs.ErrNotExist) { // the node may have finalized it since the listing
 			now, _ := readDir(dir)
 			for _, renamed := range now.segments {
 				if renamed.First == s.First {
-					return openFile(filepath.Join(dir, renamed.Name))
+					return openFile(ctx, filepath.Join(dir, renamed.Name))
 				}
 			}
 		}
 		return f, err
 	}
-}
-
-func openFile(path string) (*file, error) {
-	info, err := os.Stat(path) // first, because opening a pipe blocks
-	if err != nil {
-		return nil, err
-	}
-	if !info.Mode().IsRegular() {
-		return nil, fmt.Errorf("%s is not a regular file", path)
-	}
-	f, err := os.Open(path)
-	if err != nil {
-		return nil, err
-	}
-	return &file{f, f, info.Size(), info.ModTime()}, nil
 }
 
 // OnNode returns the finalized segments of a running node of the cluster, which is named by host, host:port or URL.
@@ -146,7 +130,7 @@ func OnNode(ctx context.Context, c *admin.Cluster, name string) ([]Log, error) {
 			return nil, fmt.Errorf("%s does not list the segments of %s: %s", name, j.ID,
 				cmp.Or(n.Error, "it is not formatted, or a Java node that was asked without a JournalNode's keytab"))
 		}
-		l := Log{Journal: j.ID, Place: n.Address + "/" + j.ID}
+		l := Log{Journal: j.ID, Place: n.Address + "/" + j.ID, distant: true}
 		for _, r := range n.Segments {
 			l.segments = append(l.segments, r.Segment())
 		}

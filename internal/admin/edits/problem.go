@@ -39,11 +39,15 @@ type Findings struct {
 	OK       bool      `json:"ok"` // all problems are harmless
 	Problems []Problem `json:"problems"`
 	Unlisted int       `json:"unlistedProblems,omitempty"`
+
+	tell func(Problem) // if not nil, gets them in place of Problems
 }
 
 func (f *Findings) add(p Problem) {
 	f.OK = f.OK && p.Harmless
-	if len(f.Problems) < maxListed {
+	if f.tell != nil {
+		f.tell(p)
+	} else if len(f.Problems) < maxListed {
 		f.Problems = append(f.Problems, p)
 	} else {
 		f.Unlisted++

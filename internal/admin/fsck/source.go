@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -93,6 +94,35 @@ func (n nodeSource) Segments() (segments []storage.Segment) {
 }
 
 func (n nodeSource) Open(ctx context.Context, s storage.Segment) (vfs.File, int64, error) {
+	return fetched(func(w io.Writer) error {
+		_, err := n.view.cluster.Fetcher().Fetch(ctx, peers.CopyURL(n.URL, n.view.journal.ID, s.First, n.Info()), w)
+		return err
+	})
+}
+
+// Saved is the segments of a backup.
+type Saved interface {
+	Info() storage.StorageInfo
+	Segments() []storage.Segment
+	Unpack(context.Context, storage.Segment, io.Writer) error
+}
+
+type backupSource struct {
+	Saved
+	name string
+}
+
+// InBackup returns a journal's backup as a Source.
+func InBackup(name string, saved Saved) Source { return backupSource{saved, name} }
+
+func (b backupSource) String() string { return b.name }
+
+func (b backupSource) Open(ctx context.Context, s storage.Segment) (vfs.File, int64, error) {
+	return fetched(func(w io.Writer) error { return b.Unpack(ctx, s, w) })
+}
+
+// fetched returns what fill writes, in a temporary file without a name.
+func fetched(fill func(io.Writer) error) (vfs.File, int64, error) {
 	tmp, err := os.CreateTemp("", "journalnode")
 	if err != nil {
 		return nil, 0, fmt.Errorf("no place for a segment, set TMPDIR: %v", err) //nolint:errorlint // it must not seem that the node has none
@@ -102,8 +132,9 @@ func (n nodeSource) Open(ctx context.Context, s storage.Segment) (vfs.File, int6
 	if err = errors.Join(err, os.Remove(tmp.Name())); err != nil {
 		return nil, 0, err
 	}
-	size, err := n.view.cluster.Fetcher().Fetch(ctx, peers.CopyURL(n.URL, n.view.journal.ID, s.First, n.Info()), tmp)
-	if err != nil {
+	err = fill(tmp)
+	size, seekErr := tmp.Seek(0, io.SeekCurrent)
+	if err = errors.Join(err, seekErr); err != nil {
 		return nil, 0, errors.Join(err, file.Close())
 	}
 	return file, size, nil

@@ -1,0 +1,109 @@
+package main
+
+import (
+	"errors"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"gojn/internal/admin/backup"
+	"gojn/internal/admin/edits"
+)
+
+// quorumWord names the running nodes, unless there is such a path.
+const quorumWord = "quorum"
+
+func isQuorum(name string) bool {
+	_, err := os.Lstat(name)
+	return name == quorumWord && errors.Is(err, fs.ErrNotExist)
+}
+
+// logsAt returns the logs of one argument.
+func logsAt(t *tool, name string) (logs []edits.Log, err error) {
+	switch {
+	case name == "-":
+		return []edits.Log{edits.Stream("standard input", func() (io.ReadCloser, error) { return io.NopCloser(t.App.Reader), nil })}, nil
+	case isQuorum(name):
+		return quorumLogs(t)
+	case isBackup(name):
+		saved, err := openSaved(t, name, t.StringSlice("journal"))
+		for _, s := range saved {
+			logs = append(logs, edits.InBackup(s.place, s.journal, s))
+		}
+		return logs, err
+	}
+	return edits.Find(name)
+}
+
+func quorumLogs(t *tool) (logs []edits.Log, err error) {
+	cluster, err := t.cluster()
+	if err != nil {
+		return nil, err
+	}
+	within, _, _ := limits(t, true) // the command has checked them
+	for _, j := range cluster.Journals {
+		l, err := edits.OnQuorum(t.ctx, cluster, j, within.Last)
+		if err != nil {
+			return nil, err
+		}
+		logs = append(logs, l)
+	}
+	return logs, nil
+}
+
+// isBackup reports whether a name is that of a backup, or of a journal's directory in a local one.
+func isBackup(name string) bool {
+	if strings.HasPrefix(name, "hdfs:/") || hasEntries(name) {
+		return true
+	}
+	dirs, _ := os.ReadDir(name)
+	for _, dir := range dirs {
+		if hasEntries(filepath.Join(name, dir.Name())) {
+			return true
+		}
+	}
+	return false
+}
+
+func hasEntries(dir string) bool {
+	if info, err := os.Stat(dir); err != nil || !info.IsDir() { // opening a pipe blocks
+		return false
+	}
+	found, _ := fs.Glob(os.DirFS(dir), "[0-9]*/entry.json")
+	return len(found) > 0
+}
+
+// savedEdits is a journal's backup.
+type savedEdits struct {
+	*backup.Edits
+	place, journal string
+}
+
+// openSaved returns the wanted journals of a backup, all if none is wanted. The backup stays open until the process ends.
+func openSaved(t *tool, place string, wanted []string) (all []savedEdits, err error) {
+	if hasEntries(place) {
+		abs, err := filepath.Abs(place)
+		if err != nil {
+			return nil, err
+		}
+		place, wanted = filepath.Join(place, ".."), []string{filepath.Base(abs)}
+	}
+	target, err := backup.Open(t.ctx, place, t.conf)
+	if err != nil {
+		return nil, err
+	}
+	journals, err := target.Journals(wanted)
+	if err != nil {
+		return nil, err
+	}
+	for _, journal := range journals {
+		saved, err := target.Edits(t.ctx, journal)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, savedEdits{saved, strings.TrimSuffix(place, "/") + "/" + journal, journal})
+	}
+	return all, nil
+}

@@ -1,0 +1,79 @@
+package main
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/dustin/go-humanize"
+	"github.com/urfave/cli/v2"
+
+	"gojn/internal/admin/edits"
+)
+
+func editsStatsCommand() *cli.Command {
+	return &cli.Command{
+		Name:  "stats",
+		Usage: "count operations by kind, directory, client and time",
+		UsageText: `journalnode edits stats [--depth N] [--top N] [--op NAME]... [--path SUBTREE]... [--from TXID|TIME] [--to TXID|TIME]
+   [--journal NAME] [--json] [SOURCE]...
+
+Shows what floods a log. With very many directories or clients their figures are approximate, and say so.` + editsSourceHelp,
+		Args: true,
+		Flags: clusterFlags(filterFlags(
+			&cli.IntFlag{Name: "depth", Value: 3, Usage: "count directories `N` levels deep"},
+			&cli.IntFlag{Name: "top", Value: 10, Usage: "show the `N` busiest directories and clients"},
+			layoutFlag())...),
+		Action: editsAction(-1, countEdits),
+	}
+}
+
+func countEdits(t *tool) error {
+	if t.Int("depth") < 1 || t.Int("top") < 1 {
+		return errors.New("--depth and --top are numbers from 1 on")
+	}
+	s, err := selectEdits(t, true)
+	if err != nil {
+		return err
+	}
+	r, err := edits.Stats(t.ctx, s, t.Int("depth"), t.Int("top"))
+	if err != nil {
+		return err
+	}
+	return cmp.Or(t.report(r, func() { printEditsStats(t, r) }), answer(r.OK))
+}
+
+func printEditsStats(t *tool, r edits.Statistics) {
+	printEditsProblems(r.Findings, "", t.notef)
+	if r.Operations == 0 {
+		t.linef("%s: no operations", r.Place)
+		return
+	}
+	t.linef("%s: txids %s, operations: %d, size: %s", r.Place, r.Txids, r.Operations, humanize.IBytes(uint64(r.Bytes)))
+	table := func(head string, counts []edits.Count) {
+		if len(counts) == 0 {
+			return
+		}
+		rows := [][]any{{"OPERATIONS", "SHARE", "SIZE", head}}
+		for _, c := range counts {
+			if c.Creator != "" {
+				c.Name += " " + c.Creator
+			}
+			share := fmt.Sprintf("%.1f%%", 100*float64(c.Operations)/float64(r.Operations))
+			rows = append(rows, []any{c.Operations, share, humanize.IBytes(uint64(c.Bytes)), c.Name})
+		}
+		t.linef("")
+		t.table(rows)
+	}
+	ranking := func(head string, ranking edits.Ranking) {
+		if table(head, ranking.Top); ranking.Error > 0 {
+			t.linef("approximate: there are too many to keep, and each may have up to %d operations more", ranking.Error)
+		}
+	}
+	table("OPERATION", r.ByOperation)
+	ranking("DIRECTORY", r.ByDirectory)
+	ranking("CLIENT", r.ByClient)
+	ranking("NEW FILES BY", r.ByCreator)
+	table(fmt.Sprintf("IN %v FROM", time.Duration(r.Interval)*time.Second), r.ByTime)
+}

@@ -1,0 +1,62 @@
+package compat_test
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"gojn/compat-tests/hadoop"
+	"gojn/compat-tests/workload"
+)
+
+// TestEdits_Follow: through rolls, a killed NameNode, a failover and a killed JournalNode, "edits dump --follow" prints exactly the log
+// that the cluster ends up with, including the last edit of the idle cluster. A move to the trash is found by its path.
+func TestEdits_Follow(t *testing.T) {
+	if control() {
+		t.Skip("needs our commands")
+	}
+	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+		p := newPair(t, ctx, site, hadoop.ClusterOptions{Journals: []hadoop.Kind{hadoop.Java, hadoop.Ours, hadoop.Ours}})
+		p.startByHand()
+		out := filepath.Join(p.Dir, "followed")
+		follower := must(p.Shell("follow", p.Dir, "exec "+journalnode(t)+" edits dump --follow --from 1 >"+out,
+			"HADOOP_CONF_DIR="+filepath.Join(p.Dir, p.NameNodes[0].ID, "conf")))(t)
+
+		p.startLoad(gentle, p.Addresses()...)
+		p.moreDone(200)
+		p.roll()
+		p.killActive(func(_, next *hadoop.NameNode) {
+			must(p.HAAdmin(ctx, "-transitionToActive", "--forceactive", next.ID))(t)
+		})
+		p.Journals[1].Kill() // from here on no majority is without Java's node
+		p.moreDone(200)
+		active, standby := p.roles()
+		must(p.HAAdmin(ctx, "-failover", active.ID, standby.ID))(t)
+		p.moreDone(200)
+		p.stopLoad()
+
+		p.typeOn(standby, "hdfs dfs -mkdir -p /gone/below; hdfs dfs -D fs.trash.interval=60 -rm -r /gone")
+		client := must(workload.Connect(standby.RPC))(t)
+		defer client.Close()
+		check(t, client.Mkdir("/last", 0o755))
+		var followed string
+		for ; !strings.Contains(followed, " OP_MKDIR /last ") || !strings.HasSuffix(followed, "\n"); time.Sleep(200 * time.Millisecond) {
+			if followed = string(must(os.ReadFile(out))(t)); !follower.Running() || ctx.Err() != nil {
+				t.Fatalf("it has not printed the last edit:\n%s", follower.FullLog())
+			}
+		}
+		t.Logf("%d edits; its notes:\n%s", strings.Count(followed, "\n"), follower.FullLog())
+		for _, source := range []string{p.Journals[2].Current(hadoop.JournalID), "quorum"} {
+			if whole := p.typeOn(standby, "journalnode edits dump "+source); !strings.HasPrefix(whole, followed) {
+				t.Errorf("%s has other edits than were followed", source)
+			}
+		}
+		found := p.typeOn(standby, "journalnode edits dump --path /gone/below --op delete,rename,rename_old quorum")
+		if t.Log(found); strings.Count(found, "\n") != 1 || !strings.Contains(found, "/.Trash/Current/gone ") {
+			t.Error("the move to the trash was not found")
+		}
+	}, releases(t)...)
+}

@@ -1,0 +1,57 @@
+package edits
+
+import (
+	"context"
+	"fmt"
+	"io"
+
+	"gojn/storage"
+)
+
+// Saved is the segments of a backup.
+type Saved interface {
+	// Segments ascend.
+	Segments() []storage.Segment
+	// Problems are why some may be missing.
+	Problems() []string
+	// Unpack writes a segment. Only at the end is it known to be right.
+	Unpack(context.Context, storage.Segment, io.Writer) error
+}
+
+// InBackup returns the log of a journal's backup.
+func InBackup(place, journal string, saved Saved) Log {
+	l := Log{Journal: journal, Place: place, segments: saved.Segments(), distant: true}
+	for _, reason := range saved.Problems() {
+		l.problems = append(l.problems, Problem{File: place, Reason: reason})
+	}
+	l.open = func(ctx context.Context, s storage.Segment) (*file, error) {
+		var damage error
+		f, err := spool(func(w io.Writer) error {
+			out := &keptError{w: w}
+			damage = saved.Unpack(ctx, s, out)
+			if out.err != nil {
+				return out.err
+			}
+			return ctx.Err()
+		})
+		if err == nil && damage != nil {
+			_ = f.Close()
+			return nil, fmt.Errorf("%w: %w", errUnreadable, damage)
+		}
+		return f, err
+	}
+	return l
+}
+
+// keptError tells a full TMPDIR from a damaged backup.
+type keptError struct {
+	w   io.Writer
+	err error
+}
+
+func (k *keptError) Write(b []byte) (n int, err error) {
+	if k.err == nil {
+		n, k.err = k.w.Write(b)
+	}
+	return n, k.err
+}

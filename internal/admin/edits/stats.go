@@ -1,0 +1,155 @@
+package edits
+
+import (
+	"bytes"
+	"context"
+	"maps"
+	"slices"
+	"time"
+
+	"gojn/internal/admin"
+	"gojn/internal/editops"
+)
+
+// Statistics say what fills a log.
+type Statistics struct {
+	Findings
+	Txids      admin.Range `json:"txids"` // the first and last that was counted
+	Operations int64       `json:"operations"`
+	Bytes      int64       `json:"bytes"`
+
+	ByOperation []Count `json:"byOperation"`
+	ByDirectory Ranking `json:"byDirectory"`
+	// ByClient has the operations with an RPC client's id, ByCreator the new files by owner@address.
+	ByClient  Ranking `json:"byClient"`
+	ByCreator Ranking `json:"byCreator"`
+	// ByTime has the intervals with operations, named by their start. An operation without a time counts with the last one
+	// that has one, or else with the first.
+	ByTime   []Count `json:"byTime"`
+	Interval int64   `json:"intervalSeconds"`
+}
+
+// maxIntervals bounds Statistics.ByTime.
+const maxIntervals = 30
+
+// intervals are in seconds. Each is a multiple of the one before, so that counts can be merged; after the last they double.
+var intervals = []int64{1, 10, 60, 300, 900, 3600, 6 * 3600, 24 * 3600}
+
+// Stats counts the chosen operations. A path counts for its directory, of which the first depth names are taken. Rankings have
+// the top largest counts.
+func Stats(ctx context.Context, s Selection, depth, top int) (Statistics, error) {
+	n := &counter{scan: newScan(ctx, s), depth: depth, interval: 1, times: map[int64]*Count{}, now: &Count{}}
+	err := n.scan.run(n)
+	r := Statistics{Findings: n.scan.Findings, Txids: n.txids, ByOperation: []Count{}, ByTime: []Count{}, Interval: n.interval,
+		ByDirectory: n.directories.ranking(top, editops.Word), ByClient: n.clients.ranking(top, editops.UUID),
+		ByCreator: n.creators.ranking(top, editops.Word)}
+	for opcode, c := range n.opcodes {
+		if c.Name = editops.Name(byte(opcode)); c.Operations > 0 {
+			r.ByOperation, r.Operations, r.Bytes = append(r.ByOperation, c), r.Operations+c.Operations, r.Bytes+c.Bytes
+		}
+	}
+	sortCounts(r.ByOperation)
+	for i, c := range r.ByClient.Top {
+		if c.Creator != "" {
+			r.ByClient.Top[i].Creator = editops.Word([]byte(c.Creator))
+		}
+	}
+	for _, start := range slices.Sorted(maps.Keys(n.times)) {
+		n.times[start].Name = time.Unix(start, 0).UTC().Format(time.RFC3339)
+		r.ByTime = append(r.ByTime, *n.times[start])
+	}
+	return r, err
+}
+
+type counter struct {
+	scan  *scan
+	depth int
+	op    editops.Op
+	key   []byte
+
+	txids                          admin.Range
+	opcodes                        [256]Count
+	directories, clients, creators tally
+
+	interval int64
+	times    map[int64]*Count // by their first second
+	second   int64            // of the last operation with a time
+	now      *Count           // its interval
+}
+
+func (n *counter) pause() error { return nil }
+
+func (n *counter) take(it *item) error {
+	if n.txids.Last = it.TxID; n.txids.First == 0 {
+		n.txids.First = it.TxID
+	}
+	if err := it.decode(&n.op); err != nil {
+		n.scan.reportUndecoded(it, err, "", true)
+	}
+	if t, ok := n.op.Time(); ok && (t.Unix() != n.second || len(n.times) == 0) {
+		n.moveTo(t.Unix())
+	}
+	for _, c := range [...]*Count{&n.opcodes[it.Op], n.now} {
+		c.Operations, c.Bytes = c.Operations+1, c.Bytes+int64(it.Length)
+	}
+	if path := n.op.Path(); len(path) > 0 {
+		n.directories.add(directory(path, n.depth), it.Length)
+	}
+	creator := ""
+	if owner, machine, ok := n.op.Creator(); ok {
+		n.key = append(append(append(n.key[:0], owner[:min(len(owner), maxKeyLen)]...), '@'), machine...)
+		creator = n.creators.add(n.key, it.Length).Name
+	}
+	if id := n.op.ClientID(); len(id) > 0 {
+		if c := n.clients.add(id, it.Length); creator != "" {
+			c.Creator = creator
+		}
+	}
+	return nil
+}
+
+func (n *counter) moveTo(second int64) {
+	n.second = second
+	if len(n.times) == 0 {
+		n.times[second] = n.now
+	}
+	for len(n.times) == maxIntervals && n.times[second-second%n.interval] == nil {
+		n.widen()
+	}
+	n.now = n.at(second)
+}
+
+func (n *counter) at(second int64) *Count {
+	start := second - second%n.interval
+	if n.times[start] == nil {
+		n.times[start] = &Count{}
+	}
+	return n.times[start]
+}
+
+func (n *counter) widen() {
+	if i := slices.Index(intervals, n.interval); 0 <= i && i < len(intervals)-1 {
+		n.interval = intervals[i+1]
+	} else {
+		n.interval *= 2
+	}
+	narrow := n.times
+	n.times = map[int64]*Count{}
+	for start, c := range narrow {
+		wide := n.at(start)
+		wide.Operations, wide.Bytes = wide.Operations+c.Operations, wide.Bytes+c.Bytes
+	}
+}
+
+// directory returns the first depth names of the directory that path is in.
+func directory(path []byte, depth int) []byte {
+	end := 0
+	for ; depth > 0; depth-- {
+		next := bytes.IndexByte(path[end+1:], '/')
+		if next < 0 {
+			break
+		}
+		end += 1 + next
+	}
+	return path[:max(end, 1)]
+}

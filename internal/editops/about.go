@@ -1,0 +1,135 @@
+package editops
+
+import (
+	"bytes"
+	"fmt"
+	"path"
+	"strings"
+	"unicode/utf16"
+	"unicode/utf8"
+)
+
+// Opcode is the inverse of Name. Case does not count, and OP_ may be left out.
+func Opcode(name string) (byte, bool) {
+	name = "OP_" + strings.TrimPrefix(strings.ToUpper(name), "OP_")
+	for opcode := range byte(255) {
+		if Name(opcode) == name {
+			return opcode, true
+		}
+	}
+	return 0, false
+}
+
+// Path returns what the operation is about, as it is stored; nothing if it has no path.
+func (o *Op) Path() []byte { return o.path }
+
+// ClientID returns the 16 bytes that name the caller's RPC client. Only calls that must not be repeated have them.
+func (o *Op) ClientID() []byte {
+	if n := len(o.fields); n >= 2 && o.fields[n-2].kind == kindUUID {
+		return o.fields[n-2].bytes
+	}
+	return nil
+}
+
+// Creator returns the owner of a new file and the address of the client that creates it.
+func (o *Op) Creator() (owner, machine []byte, ok bool) {
+	if o.opcode != opAdd || o.err != nil {
+		return nil, nil, false
+	}
+	return o.value("USERNAME"), o.value("CLIENT_MACHINE"), true
+}
+
+func (o *Op) value(name string) []byte {
+	for i := range o.fields {
+		if o.fields[i].name == name {
+			return o.fields[i].bytes
+		}
+	}
+	return nil
+}
+
+// Word returns a name as the format Text prints it.
+func Word(name []byte) string { return string(appendWord(nil, name)) }
+
+// UUID returns a client's id as all formats print it.
+func UUID(id []byte) string { return string((&field{kind: kindUUID, bytes: id}).appendPlain(nil)) }
+
+// A Subtree is a path and all below it.
+type Subtree struct {
+	// forms have no final slash. Protobuf has UTF-8, the other operations DeprecatedUTF8, which differs above U+FFFF.
+	forms [][]byte
+}
+
+// ParseSubtree reads an absolute path in HDFS.
+func ParseSubtree(text string) (Subtree, error) {
+	if !path.IsAbs(text) {
+		return Subtree{}, fmt.Errorf("%q is not an absolute path without scheme and host, such as /user/ann", text)
+	}
+	text = strings.TrimSuffix(path.Clean(text), "/")
+	var deprecated []byte
+	for _, r := range text {
+		if r <= 0xFFFF {
+			deprecated = utf8.AppendRune(deprecated, r)
+			continue
+		}
+		for _, half := range utf16.AppendRune(nil, r) {
+			deprecated = append(deprecated, 0xED, 0x80|byte(half>>6&0x3F), 0x80|byte(half&0x3F))
+		}
+	}
+	if string(deprecated) == text {
+		return Subtree{[][]byte{deprecated}}, nil
+	}
+	return Subtree{[][]byte{deprecated, []byte(text)}}, nil
+}
+
+// Touches reports whether the operation names a path in the subtree, or deletes, moves or snapshots a directory above it.
+func (o *Op) Touches(s Subtree) bool {
+	for _, root := range s.forms {
+		if o.touches(root) {
+			return true
+		}
+	}
+	return false
+}
+
+func (o *Op) touches(root []byte) bool {
+	if len(o.path) == 0 || inside(o.path, root) {
+		return len(o.path) > 0
+	}
+	related := func(p []byte) bool { return inside(p, root) || inside(root, p) }
+	switch o.opcode {
+	case opDelete:
+		return related(o.path)
+	case opRename, opRenameOld:
+		return related(o.path) || related(o.value("DST"))
+	case opConcatDelete:
+		return anyInside(o.fields, root)
+	case opCreateSnapshot, opDeleteSnapshot, opRenameSnapshot:
+		if !bytes.Contains(root, []byte("/.snapshot/")) {
+			return related(o.path)
+		}
+		for _, f := range o.fields[1:] { // the names follow the directory
+			if f.kind == kindString && related(fmt.Appendf(nil, "%s/.snapshot/%s", bytes.TrimSuffix(o.path, []byte("/")), f.bytes)) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+func anyInside(fields []field, root []byte) (found bool) {
+	for i := range fields {
+		if f := &fields[i]; f.kind == kindLong {
+			f.pieces(func(piece []field) { found = found || anyInside(piece, root) })
+		} else if f.kind == kindString && inside(f.bytes, root) {
+			return true
+		}
+	}
+	return found
+}
+
+// inside reports whether p is dir or below it. The root is "" or "/".
+func inside(p, dir []byte) bool {
+	rest, ok := bytes.CutPrefix(p, bytes.TrimSuffix(dir, []byte("/")))
+	return ok && len(p) > 0 && (len(rest) == 0 || rest[0] == '/')
+}

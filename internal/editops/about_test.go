@@ -1,0 +1,44 @@
+package editops
+
+import "testing"
+
+func TestTouches(t *testing.T) {
+	rename := func(src, dst string) string { return utf(src) + utf(dst) + someTime + noCall }
+	snapshot := utf("/a") + utf("s1") + someTime + noCall
+	for _, c := range []struct {
+		opcode  byte
+		body    string
+		yes, no []string
+	}{
+		{opSetPermissions, utf("/a/b") + "\x01\xed", []string{"/", "/a", "/a/", "/a//b/"}, []string{"/a/b/c", "/a/bc", "/b"}},
+		{opSetPermissions, utf("/") + "\x01\xed", []string{"/"}, []string{"/a"}},
+		{opDelete, utf("/a/b") + someTime + noCall, []string{"/a", "/a/b", "/a/b/c"}, []string{"/a/bc", "/a/c"}},
+		{opRenameOld, rename("/a/b", "/c/d"), []string{"/a", "/a/b/x", "/c", "/c/d/x"}, []string{"/a/d", "/c/b"}},
+		{opConcatDelete, string(concatOf(2)), []string{"/t", "/s", "/s/2"}, []string{"/s/3"}},
+		{opConcatDelete, string(concatOf(3000)), []string{"/s/1", "/s/3000"}, []string{"/s/3001"}},
+		{opDeleteSnapshot, snapshot, []string{"/", "/a/b", "/a/.snapshot", "/a/.snapshot/s1/b"}, []string{"/b", "/a/.snapshot/s2"}},
+		{opRenameSnapshot, utf("/") + utf("s1") + utf("s2") + someTime + noCall, []string{"/a", "/.snapshot/s2"}, []string{"/.snapshot/s3"}},
+		{opClearNSQuota, utf("/\xed\xa0\xbd\xed\xb8\x80"), []string{"/😀"}, []string{"/😁"}},
+		{opSetACL, "\x07\x0a\x05/😀", []string{"/😀"}, []string{"/😁"}},
+		{opSetGenstampV2, someTime, nil, []string{"/"}},
+		{opDelete, utf("/a"), nil, []string{"/", "/a"}},
+	} {
+		var o Op
+		_ = o.Decode(-67, c.opcode, []byte(c.body))
+		for want, paths := range map[bool][]string{true: c.yes, false: c.no} {
+			for _, path := range paths {
+				if s, err := ParseSubtree(path); err != nil || o.Touches(s) != want {
+					t.Errorf("%s, want %v for %.80s; %v", path, want, o.Append(nil, Text, 1), err)
+				}
+			}
+		}
+	}
+}
+
+func TestOpcode(t *testing.T) {
+	for name, want := range map[string]int{"OP_DELETE": opDelete, "add": opAdd, "op_unknown_200": 200, "unknown_2": -1, "": -1, "rm": -1} {
+		if got, ok := Opcode(name); ok != (want >= 0) || ok && int(got) != want {
+			t.Errorf("%q: %d, %v", name, got, ok)
+		}
+	}
+}
