@@ -103,7 +103,6 @@ func saveJournals(t *tool) error {
 		case b.every == 0:
 			return answer(ok)
 		}
-		b.nodes.FindJournals(t.ctx)
 		if err := admin.Sleep(t.ctx, time.Until(next)); err != nil {
 			return err
 		}
@@ -133,9 +132,13 @@ func (b *backupRun) close() {
 
 // round saves each journal. With --every none waits for another, and none for more than a quarter of it for an image or for --keep.
 func (b *backupRun) round() []savedJournal {
-	results := make([]savedJournal, len(b.nodes.Journals))
+	journals := slices.Clone(b.nodes.Journals)
+	results := make([]savedJournal, len(journals))
 	var saving sync.WaitGroup
-	for i, j := range b.nodes.Journals {
+	if len(b.journals) > 0 { // for the next round; a node that hangs delays this too
+		saving.Go(func() { b.nodes.FindJournals(b.ctx) })
+	}
+	for i, j := range journals {
 		state, found := b.journals[j]
 		if !found {
 			state = new(journalBackup)
@@ -144,7 +147,7 @@ func (b *backupRun) round() []savedJournal {
 			}
 		}
 		saving.Go(func() {
-			saved, err := b.save(j, &state.session)
+			saved, err := b.save(j, &state.session, b.every == 0 || len(journals) == 1)
 			r := savedJournal{Saved: saved, Refused: backup.Refused(err), Error: errorText(err)}
 			r.Journal = j.ID
 			b.keep(state, &r)
@@ -159,7 +162,7 @@ func (b *backupRun) round() []savedJournal {
 }
 
 // save opens the target each time: a connection to HDFS outlasts neither an error nor its ticket.
-func (b *backupRun) save(j peers.Journal, session *backup.Session) (backup.Saved, error) {
+func (b *backupRun) save(j peers.Journal, session *backup.Session, alone bool) (backup.Saved, error) {
 	target, err := b.keeper.place.Open(b.ctx)
 	if err != nil {
 		return backup.Saved{}, err
@@ -169,7 +172,7 @@ func (b *backupRun) save(j peers.Journal, session *backup.Session) (backup.Saved
 		defer session.Close() // while the target is open
 	}
 	progress := b.progress(j.ID)
-	if b.every > 0 && len(b.nodes.Journals) > 1 {
+	if !alone {
 		progress = func(int, int) {}
 	}
 	look := func() (admin.Quorum, error) { return b.nodes.Look(b.ctx, j) }

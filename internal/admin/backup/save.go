@@ -12,7 +12,6 @@ import (
 
 	"gojn/internal/admin"
 	"gojn/internal/peers"
-	"gojn/internal/quorum"
 	"gojn/storage"
 )
 
@@ -20,7 +19,7 @@ import (
 type Source struct {
 	Cluster *admin.Cluster
 	Journal peers.Journal
-	// Look asks its nodes. Save calls it after reading the target and the NameNodes, so that neither is ahead of the answer.
+	// Look asks its nodes. Save calls it after reading the target, so that this is not ahead of the answer.
 	Look func() (admin.Quorum, error)
 	// Timeout limits each answer that is no download.
 	Timeout time.Duration
@@ -29,7 +28,8 @@ type Source struct {
 	// Session, if not nil, is that of the last Save.
 	*Session
 
-	again func(context.Context, admin.Quorum) (admin.Quorum, error) // that of admin.OpenSegment
+	again func(context.Context, admin.Quorum) (admin.Quorum, error) // nil: Cluster.LookAgain
+	late  time.Duration                                             // 0: javaMetricsAge
 }
 
 // Saved is what a backup has added, and where the chain ends now.
@@ -110,23 +110,20 @@ func (s *saver) run(ctx context.Context, t *Target, progress func(done, total in
 	} else if err != nil {
 		return err
 	}
-	if err := s.checkNameNodes(ctx, t); err != nil {
-		return err
-	}
-	asked := time.Now()
-	if err := s.checkNodes(ctx); err != nil {
+	asked, err := s.askAll(ctx, t)
+	if err != nil {
 		return err
 	}
 	if readable := s.quorum.Count(func(n admin.Node) bool { return n.Formatted }); readable < s.quorum.Majority() {
 		s.problemf("only %d of %d JournalNodes can be read: the others may have later segments", readable, len(s.quorum.Nodes))
 	}
-	if s.quorum.Count(func(n admin.Node) bool { return n.Kind == admin.Java && !n.Listed }) > 0 {
-		asked = asked.Add(-javaMetricsAge)
+	due, known, asked, err := s.acknowledged(ctx, asked)
+	if err == nil {
+		err = s.mend(ctx)
 	}
-	if err := s.mend(ctx); err != nil {
+	if err != nil {
 		return err
 	}
-	due, known := quorum.MayBeAcknowledged(s.quorum.Answers())
 	continues, behind, err := s.catchUp(ctx, due, progress)
 	if err != nil || s.segment == nil {
 		if err == nil {
@@ -160,9 +157,6 @@ func (s *saver) run(ctx context.Context, t *Target, progress func(done, total in
 	return err
 }
 
-// javaMetricsAge is how old the numbers are that Java's node shows by HTTP.
-const javaMetricsAge = 10 * time.Second
-
 var errUnsettled = errors.New("no majority of the nodes shows them as one writer's, continuing the backup")
 
 // end is the last of the segments and the tail.
@@ -176,16 +170,21 @@ func (s *saver) end() *entry {
 // catchUp saves segments and the tail. A roll, or a batch that is on its way, may keep it from reaching due at once. behind is why the
 // nodes did not send the tail.
 func (s *saver) catchUp(ctx context.Context, due storage.TxID, progress func(done, total int)) (continues bool, behind, err error) {
-	for pause := 20 * time.Millisecond; ; pause *= 4 {
+	patience := 400 * time.Millisecond
+	if s.once() && s.quorum.Count(func(n admin.Node) bool { return n.Kind == admin.Java }) > 0 {
+		patience = s.metricsAge() // it may not show a new writer's epoch yet
+	}
+	for pause := 20 * time.Millisecond; ; pause = min(4*pause, time.Second) {
 		if continues, err = s.saveSegments(ctx, continues, progress); err != nil || s.segment == nil {
 			return continues, nil, err
 		}
 		if behind = s.readOpen(ctx); behind == nil {
 			err = s.saveTail(ctx, continues)
 		}
-		if err != nil || s.end().Last >= due || pause > min(s.Timeout/10, time.Second) {
+		if err != nil || s.end().Last >= due || patience <= 0 {
 			return continues, behind, err
 		}
+		patience -= pause
 		if err = admin.Sleep(ctx, pause); err == nil {
 			err = s.checkNodes(ctx)
 		}

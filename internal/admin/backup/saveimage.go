@@ -45,7 +45,7 @@ func (s *saver) usable(txid storage.TxID) bool {
 // saveImages saves the older images that are due, and the newest. It begins none unless the cluster continues the chain.
 func (s *saver) saveImages(ctx context.Context, continues bool) error {
 	var late <-chan time.Time
-	if s.Session.Open != nil {
+	if !s.once() {
 		late = time.After(s.Wait)
 	}
 	for {
@@ -105,7 +105,7 @@ func (s *saver) load(ctx context.Context, older bool, sources ...imageSource) er
 		}
 	}
 	own, release := &chain{store: s.chain.store}, func() {}
-	if s.Session.Open != nil {
+	if !s.once() {
 		// It outlasts ctx, to remove what it has written.
 		target, err := s.Session.Open(context.WithoutCancel(ctx))
 		if err != nil {

@@ -20,6 +20,8 @@ type Session struct {
 	told     bool             // that name directories come too late
 }
 
+func (s *Session) once() bool { return s.Open == nil }
+
 // askVersion asks a NameNode once for each image, which may wait for many rounds: it logs a warning each time.
 func (s *Session) askVersion(ctx context.Context, n *nameNode) error {
 	if value, found := s.versions.Load(n.ID); found {
