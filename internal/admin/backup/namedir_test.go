@@ -48,6 +48,8 @@ func TestNameDir(t *testing.T) {
 		"proved by a segment": {func(_ *world, dir string) { remove(image(dir, 9)) }, "ok", "[0-12]"},
 		"another history": {func(_ *world, dir string) {
 			remove(image(dir, 9))
+			write(image(dir, 6), "other")
+			write(image(dir, 6)+".md5", fmt.Sprintf("%x *fsimage\n", md5.Sum([]byte("other"))))
 			write(dir+"/"+txids(7, 9).Segment().Name, string(segment(7, ".8.")))
 		}, "no older images are taken", "[9-12]"},
 	} {
