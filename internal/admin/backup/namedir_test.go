@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"strings"
 	"testing"
 
 	"gojn/internal/nodetest"
@@ -38,7 +37,7 @@ func TestNameDir(t *testing.T) {
 			}
 		}, "ok", "[0-12]"},
 		"missing":           {func(w *world, dir string) { w.nameDirs[0] += "/none" }, "no older images are taken", "[9-12]"},
-		"another namespace": {func(_ *world, dir string) { write(dir+"/VERSION", strings.Replace(version, "BP-1", "BP-2", 1)) }, "no older", "[9-12]"},
+		"upgraded since":    {func(_ *world, dir string) { write(dir+"/VERSION", version+"cTime=1\n") }, "no older", "[9-12]"},
 		"a damaged image":   {func(_ *world, dir string) { write(image(dir, 0), "x") }, "saving fsimage_0000000000000000000", "[3-12]"},
 		"a damaged segment": {func(_ *world, dir string) { write(dir+second, "x") }, "the image at txid 3 is left out", "[9-12]"},
 		"a segment without its last batch": {func(_ *world, dir string) {
