@@ -13,7 +13,8 @@ import (
 )
 
 // TestEdits_Follow: through rolls, a killed NameNode, a failover and a killed JournalNode, "edits dump --follow" prints exactly the log
-// that the cluster ends up with, including the last edit of the idle cluster. A move to the trash is found by its path.
+// that the cluster ends up with, including the last edit of the idle cluster. So do the quorum and a backup in HDFS. A move to the
+// trash is found by its path.
 func TestEdits_Follow(t *testing.T) {
 	if control() {
 		t.Skip("needs our commands")
@@ -49,7 +50,8 @@ func TestEdits_Follow(t *testing.T) {
 			}
 		}
 		t.Logf("%d edits; its notes:\n%s", strings.Count(followed, "\n"), follower.FullLog())
-		for _, source := range []string{p.Journals[2].Current(hadoop.JournalID), "quorum"} {
+		p.typeOn(standby, "journalnode backup hdfs://ns1/saved")
+		for _, source := range []string{p.Journals[2].Current(hadoop.JournalID), "quorum", "hdfs://ns1/saved"} {
 			if whole := p.typeOn(standby, "journalnode edits dump "+source); !strings.HasPrefix(whole, followed) {
 				t.Errorf("%s has other edits than were followed", source)
 			}

@@ -60,6 +60,8 @@ func editsAction(maxWords int, do func(*tool) error) cli.ActionFunc {
 	})
 }
 
+func editsFlags(own ...cli.Flag) []cli.Flag { return clusterFlags(append(own, targetConfigFlag())...) }
+
 // txidFlags are strings: the library would read a txid that is pasted from a file name, with its zeros, as octal.
 func txidFlags(more ...cli.Flag) []cli.Flag {
 	return append([]cli.Flag{
@@ -147,7 +149,11 @@ func findLogs(t *tool, paths ...string) (logs []edits.Log, err error) {
 		}
 	}
 	for _, path := range paths {
-		found, err := logsAt(t, path)
+		find := edits.Find
+		if named {
+			find = func(name string) ([]edits.Log, error) { return logsAt(t, name) }
+		}
+		found, err := find(path)
 		switch {
 		case err != nil && (named || !errors.Is(err, fs.ErrNotExist)): // a nameservice may have its nodes elsewhere
 			return nil, err

@@ -16,7 +16,7 @@ func editsCutCommand() *cli.Command {
 
 Refuses, with exit code 1, if a transaction of the range is missing, or if the output exists or is in a node's directory.` + editsSourceHelp,
 		Args: true,
-		Flags: clusterFlags(txidFlags(
+		Flags: editsFlags(txidFlags(
 			&cli.StringFlag{Name: "output", Usage: "write the new `FILE`; in a directory it gets the name of a finalized segment"},
 			layoutFlag())...),
 		Action: editsAction(-1, cutEdits),

@@ -23,7 +23,7 @@ A and B are sources as for "edits ls", or running nodes of dfs.namenode.shared.e
 the quorum only finalized segments are compared. The exit code is 0 if both have the same transactions and no damage or gap,
 else 1.`,
 		Args:   true,
-		Flags:  clusterFlags(txidFlags()...),
+		Flags:  editsFlags(txidFlags()...),
 		Action: editsAction(2, diffEdits),
 	}
 }

@@ -25,7 +25,7 @@ standard error, and the exit code is then 1. Several sources are read as one log
 
 --follow prints the edits of the running nodes as soon as no recovery can drop them, from now on or from --from.` + editsSourceHelp,
 		Args: true,
-		Flags: clusterFlags(filterFlags(
+		Flags: editsFlags(filterFlags(
 			&cli.BoolFlag{Name: "follow", Usage: "print new edits of the running nodes until Ctrl-C or --to"},
 			&cli.StringFlag{Name: "format", Value: "text", Usage: "print `FORMAT`: text, json or xml"},
 			&cli.StringFlag{Name: "oev", Usage: "print the XML of Hadoop `MAJOR`, 2 or 3; by default of the one that writes the segment's layout"},

@@ -21,7 +21,7 @@ func editsLsCommand() *cli.Command {
 
 Believes the names of finalized segments; verify reads them. The exit code is 1 if it finds something wrong.` + editsSourceHelp,
 		Args:   true,
-		Flags:  clusterFlags(),
+		Flags:  editsFlags(),
 		Action: editsAction(-1, func(t *tool) error { return listEdits(t, edits.List, printEditsTable) }),
 	}
 }
@@ -34,7 +34,7 @@ func editsVerifyCommand() *cli.Command {
 
 Names each damaged place and what can be saved. The exit code is 1 if it finds something wrong.` + editsSourceHelp,
 		Args:   true,
-		Flags:  clusterFlags(),
+		Flags:  editsFlags(),
 		Action: editsAction(-1, func(t *tool) error { return listEdits(t, edits.Verify, printEditsVerdict) }),
 	}
 }
@@ -68,7 +68,8 @@ func printEditsTable(t *tool, l edits.Listing) {
 	printEditsProblems(l.Findings, "  ", t.linef)
 	rows := [][]any{{"FILE", "TXIDS", "COUNT", "SIZE", "LAYOUT", "MODIFIED"}}
 	for _, s := range l.Segments {
-		rows = append(rows, []any{s.File, admin.ListRanges(s.Ranges), s.Txns, cellIf(s.Size > 0 || !s.Modified.IsZero(), humanize.IBytes(uint64(s.Size))),
+		rows = append(rows, []any{s.File, admin.ListRanges(s.Ranges), s.Txns,
+			cellIf(s.Size > 0 || !s.Modified.IsZero(), humanize.IBytes(uint64(s.Size))),
 			cellIf(s.Layout != 0, s.Layout), cellIf(!s.Modified.IsZero(), s.Modified.Format(time.RFC3339))})
 	}
 	t.table(rows)

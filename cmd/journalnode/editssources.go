@@ -55,7 +55,7 @@ func quorumLogs(t *tool) (logs []edits.Log, err error) {
 
 // isBackup reports whether a name is that of a backup, or of a journal's directory in a local one.
 func isBackup(name string) bool {
-	if strings.HasPrefix(name, "hdfs:/") || hasEntries(name) {
+	if strings.HasPrefix(name, "hdfs:") || hasEntries(name) {
 		return true
 	}
 	dirs, _ := os.ReadDir(name)
@@ -90,7 +90,11 @@ func openSaved(t *tool, place string, wanted []string) (all []savedEdits, err er
 		}
 		place, wanted = filepath.Join(place, ".."), []string{filepath.Base(abs)}
 	}
-	target, err := backup.Open(t.ctx, place, t.conf)
+	conf, err := targetConf(t)
+	if err != nil {
+		return nil, err
+	}
+	target, err := backup.Open(t.ctx, place, conf)
 	if err != nil {
 		return nil, err
 	}

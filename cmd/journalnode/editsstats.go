@@ -21,7 +21,7 @@ func editsStatsCommand() *cli.Command {
 
 Shows what floods a log. With very many directories or clients their figures are approximate, and say so.` + editsSourceHelp,
 		Args: true,
-		Flags: clusterFlags(filterFlags(
+		Flags: editsFlags(filterFlags(
 			&cli.IntFlag{Name: "depth", Value: 3, Usage: "count directories `N` levels deep"},
 			&cli.IntFlag{Name: "top", Value: 10, Usage: "show the `N` busiest directories and clients"},
 			layoutFlag())...),

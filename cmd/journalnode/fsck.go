@@ -37,7 +37,7 @@ The exit code is 0 if nothing is wrong, or not any more; 1 if something is; 2 af
 			&cli.BoolFlag{Name: "went-back", Usage: "the directory is an old copy, as from a snapshot: let it count as wiped"},
 			&cli.BoolFlag{Name: "accept-loss", Usage: "go on without what cannot be had: EDITS MAY BE LOST"},
 			&cli.StringFlag{Name: "history-of", Usage: "give up the edits that contradict those of `NODE`"},
-			maxWaitFlag(3*time.Minute)),
+			targetConfigFlag(), maxWaitFlag(3*time.Minute)),
 		Action: toolAction(1, checkJournals),
 	}
 }

@@ -33,7 +33,7 @@ func (t *Target) Edits(ctx context.Context, journal string) (*Edits, error) {
 			continue
 		}
 		s := e.Segment()
-		if e.Number == 0 { // the tail, which the nodes' segment may go beyond
+		if e.isTail() { // the nodes' segment may go beyond it
 			s.InProgress, s.Name = true, storage.InProgressName(s.First)
 		}
 		if r.entries[s] == nil {

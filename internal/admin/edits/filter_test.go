@@ -82,7 +82,8 @@ func chosen(t *testing.T, f Filter, ops ...string) string {
 func TestFilter(t *testing.T) {
 	at := func(second int64) time.Time { return time.Unix(second, 0) }
 	b, _ := editops.ParseSubtree("/b")
-	log := []string{chmodOp("/a"), deleteOp("/a", 10), chmodOp("/b"), deleteOp("/b", 20), "\x63vendor", chmodOp("/a"), deleteOp("/a", 30), chmodOp("/b")}
+	log := []string{chmodOp("/a"), deleteOp("/a", 10), chmodOp("/b"), deleteOp("/b", 20), "\x63vendor",
+		chmodOp("/a"), deleteOp("/a", 30), chmodOp("/b")}
 	for want, f := range map[string]Filter{
 		"1 2 3 4 5 6 7 8":      {},
 		"1 2 3 4 5 6 7 8 ?1-1": {From: at(10)},

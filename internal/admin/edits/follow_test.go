@@ -160,9 +160,10 @@ func TestFollowAsksLittleOfIdleNodes(t *testing.T) {
 	f.write("012", 1, 2, 1)
 	f.want("2=1")
 	f.idle(40)
-	calls := f.calls.Load()
-	if f.idle(3 * fullRounds); f.calls.Load()-calls > 3*fullRounds/2 {
-		t.Errorf("%d calls in %d rounds", f.calls.Load()-calls, fullRounds)
+	calls, web := f.calls.Load(), f.web.Load()
+	f.idle(6 * fullRounds)
+	if calls, web = f.calls.Load()-calls, f.web.Load()-web; calls > web/3 {
+		t.Errorf("%d calls beside %d requests", calls, web)
 	}
 }
 
