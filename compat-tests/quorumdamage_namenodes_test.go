@@ -226,7 +226,7 @@ func TestQuorumDamage_NameNodeLargeOperation(t *testing.T) {
 }
 
 // TestQuorumDamage_NameNodeAfterOperator: with one wrong bit in the open segment of every node no NameNode becomes active, and the steps
-// of docs/monitoring.md lose only that transaction.
+// by hand, a finalized copy on each node and -recover, lose only that transaction.
 func TestQuorumDamage_NameNodeAfterOperator(t *testing.T) {
 	nameNodeHistory{run: func(t *testing.T, c *damagedCluster) {
 		last := c.mkdirs(19)

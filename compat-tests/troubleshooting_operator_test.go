@@ -131,7 +131,7 @@ var nextSteps = regexp.MustCompile(`(?m)^  next(?:, on (.*))?:\n((?:      .*\n)+
 // follow types what status says until that finds nothing wrong.
 func (o *operator) follow() {
 	o.t.Helper()
-	for range 10 {
+	for range 7 {
 		text, ok := o.status()
 		if ok {
 			o.writer, _ = o.roles()
@@ -199,6 +199,8 @@ func (o *operator) enter(machine, command string) {
 		}
 	case "dmesg | tail":
 		o.byHand()
+	case "systemctl status " + runbookService:
+		o.t.Fatal("status takes a node that answers for a silent one")
 	default:
 		shell := must(o.Shell("typed", o.Dir, strings.ReplaceAll(command, "NAME_DIR", o.writer.Directory()), "PATH="+o.bin+":"+os.Getenv("PATH"),
 			"HADOOP_CONF_DIR="+conf, "TMPDIR="+o.t.TempDir(), "NS="+hadoop.JournalID, "JN_DIR="+cmp.Or(node, o.Journals[0]).Edits))(o.t)

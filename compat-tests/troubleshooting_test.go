@@ -16,7 +16,7 @@ import (
 	"gojn/compat-tests/wire"
 )
 
-// night is a section of docs/troubleshooting.md. harm brings it about, and returns the NameNode whose log has the error.
+// night is a section of docs/troubleshooting.md. harm brings it about, and returns the NameNode that has logged the error, if any has.
 type night struct {
 	name, logged string
 	harm         func(o *operator) *hadoop.NameNode
@@ -40,7 +40,7 @@ var nights = []night{
 		}
 		return o.writerDies()
 	}},
-	{"disks-full", "No space left on device", func(o *operator) *hadoop.NameNode {
+	{"disks-full", "no space left on device", func(o *operator) *hadoop.NameNode {
 		full := o.disks[1:]
 		for _, d := range full {
 			d.fill()
@@ -54,24 +54,13 @@ var nights = []night{
 		o.endsItself(o.writer)
 		return o.writer
 	}},
-	{"all-restarted", "Can't write, no segment open", func(o *operator) *hadoop.NameNode {
-		for _, j := range o.Journals {
-			check(o.t, j.Stop())
-			check(o.t, j.Start(o.ctx))
-		}
-		if text, _ := o.status(); !strings.Contains(text, "its next edit or roll stops it") {
-			o.t.Errorf("status does not see it coming:\n%s", text)
-		}
+	{"format", "failed for required journal", func(o *operator) *hadoop.NameNode {
+		wrong := o.standby()
+		check(o.t, wrong.Stop())
+		must(wrong.Run(o.ctx, "-format", "-force"))(o.t)
 		return o.writerDies()
 	}},
-	{"promise", "is less than the last promised epoch", func(o *operator) *hadoop.NameNode {
-		o.whileStopped(o.Journals[2:], func(current string) {
-			check(o.t, os.WriteFile(filepath.Join(current, "last-promised-epoch"), []byte("1000\n"), 0o644))
-		})
-		o.work()
-		return o.writer
-	}},
-	{"empty-epoch", "last-promised-epoch", func(o *operator) *hadoop.NameNode {
+	{"empty-epoch", "Cannot parse null string", func(o *operator) *hadoop.NameNode {
 		o.writer.Kill()
 		o.whileStopped(o.Journals[1:], func(current string) { check(o.t, os.Truncate(filepath.Join(current, "last-promised-epoch"), 0)) })
 		return o.standbyFails()
@@ -91,7 +80,7 @@ var nights = []night{
 		check(o.t, o.Journals[1].Start(o.ctx))
 		return failed
 	}},
-	{"edits-lost", "committed", func(o *operator) *hadoop.NameNode {
+	{"edits-lost", "Decided to synchronize log to", func(o *operator) *hadoop.NameNode {
 		o.writer.Kill()
 		o.whileStopped(o.Journals[1:], func(current string) {
 			for _, file := range must(filepath.Glob(filepath.Join(current, "edits_inprogress_*")))(o.t) {
@@ -103,7 +92,7 @@ var nights = []night{
 		check(o.t, o.Journals[0].Start(o.ctx))
 		return failed
 	}},
-	{"damaged", "recoverUnfinalizedSegments failed for required journal", func(o *operator) *hadoop.NameNode {
+	{"damaged", "is damaged here", func(o *operator) *hadoop.NameNode {
 		o.writer.Kill()
 		o.whileStopped(o.Journals, func(current string) {
 			open := must(oracle.ReadOpen(current))(o.t)
@@ -112,6 +101,30 @@ var nights = []night{
 			data[200] ^= 1
 			check(o.t, os.WriteFile(file, data, 0o644))
 		})
+		return o.standbyFails()
+	}},
+	{"purged", "gap in the edit log", func(o *operator) *hadoop.NameNode {
+		late := o.standby()
+		late.Kill()
+		for range 2 { // two images are kept, with the edits after the older one
+			o.work()
+			must(o.call(o.writer, "setSafeMode", wire.Message{}.Int(1, 2)))(o.t)
+			must(o.DFSAdmin(o.ctx, "-fs", "hdfs://"+o.writer.RPC, "-saveNamespace"))(o.t)
+			must(o.call(o.writer, "setSafeMode", wire.Message{}.Int(1, 1)))(o.t)
+		}
+		if late.Start(o.ctx) == nil {
+			o.t.Fatal("it starts without the purged edits")
+		}
+		return late
+	}},
+	{"hole", "gap in the edit log", func(o *operator) *hadoop.NameNode {
+		o.standby().Kill()
+		o.work()
+		o.work()
+		o.writer.Kill()
+		finalized := must(filepath.Glob(filepath.Join(o.Journals[0].Current(hadoop.JournalID), "edits_0*")))(o.t)
+		lost := filepath.Base(finalized[len(finalized)-1])
+		o.whileStopped(o.Journals, func(current string) { check(o.t, os.Remove(filepath.Join(current, lost))) })
 		return o.standbyFails()
 	}},
 	{"snapshots", "", func(o *operator) *hadoop.NameNode {
@@ -131,35 +144,19 @@ var nights = []night{
 		}
 		return o.writer
 	}},
-	{"hole", "gap in the edit log", func(o *operator) *hadoop.NameNode {
-		o.standby().Kill()
-		o.work()
-		o.work()
-		o.writer.Kill()
-		finalized := must(filepath.Glob(filepath.Join(o.Journals[0].Current(hadoop.JournalID), "edits_0*")))(o.t)
-		lost := filepath.Base(finalized[len(finalized)-1])
-		o.whileStopped(o.Journals, func(current string) { check(o.t, os.Remove(filepath.Join(current, lost))) })
-		return o.standbyFails()
-	}},
-	{"purged", "Gap in transactions", func(o *operator) *hadoop.NameNode {
-		late := o.standby()
-		late.Kill()
-		for range 3 { // two images are kept, with the edits after the older one
-			o.work()
-			must(o.call(o.writer, "setSafeMode", wire.Message{}.Int(1, 2)))(o.t)
-			must(o.call(o.writer, "saveNamespace", nil))(o.t)
-			must(o.call(o.writer, "setSafeMode", wire.Message{}.Int(1, 1)))(o.t)
+	{"all-restarted", "", func(o *operator) *hadoop.NameNode {
+		for _, j := range o.Journals {
+			check(o.t, j.Stop())
+			check(o.t, j.Start(o.ctx))
 		}
-		if late.Start(o.ctx) == nil {
-			o.t.Fatal("it starts without the purged edits")
-		}
-		return late
+		return o.writer
 	}},
-	{"format", "failed for required journal", func(o *operator) *hadoop.NameNode {
-		wrong := o.standby()
-		check(o.t, wrong.Stop())
-		must(wrong.Run(o.ctx, "-format", "-force"))(o.t)
-		return o.writerDies()
+	{"promise", "", func(o *operator) *hadoop.NameNode {
+		o.whileStopped(o.Journals[2:], func(current string) {
+			check(o.t, os.WriteFile(filepath.Join(current, "last-promised-epoch"), []byte("1000\n"), 0o644))
+		})
+		o.work()
+		return o.writer
 	}},
 }
 
@@ -210,8 +207,9 @@ func TestTroubleshooting(t *testing.T) {
 	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		o := newOperator(t, ctx, site)
 		for _, n := range nights {
-			if !t.Run(n.name, func(t *testing.T) { o.t = t; o.live(n) }) {
-				return // the next begins with a cluster in order
+			down := false // the next night begins with a cluster in order
+			if t.Run(n.name, func(t *testing.T) { o.t, down = t, true; o.live(n); down = false }); down {
+				return
 			}
 		}
 	}, releases(t)...)
@@ -223,11 +221,8 @@ func (o *operator) live(n night) {
 	if !strings.Contains(failed.FullLog(), n.logged) || !strings.Contains(o.page, n.logged) {
 		o.t.Errorf("the page and the log of %s must have %q:\n%s", failed.ID, n.logged, lastErrors(failed))
 	}
-	o.t.Log(lastErrors(failed))
 	o.requireAsOnPage(n.name)
-	for _, j := range o.Journals[:1] {
-		o.enter(j.RPC, runbookBlock.FindStringSubmatch(o.page)[2])
-	}
+	o.enter(o.Journals[0].RPC, runbookBlock.FindStringSubmatch(o.page)[2])
 	o.follow()
 	o.requireAllEdits()
 }
@@ -240,10 +235,6 @@ func (o *operator) requireAsOnPage(name string) {
 	for end := time.Now().Add(15 * time.Second); ; {
 		text, _ := o.status()
 		text = o.asInManual(text)
-		if i < 0 {
-			o.t.Logf("NOPAGE %s\n%s", name, text)
-			return
-		}
 		lacks := slices.IndexFunc(strings.Split(shown[i][2], "\n"), func(line string) bool {
 			return slices.ContainsFunc(strings.Split(strings.TrimSpace(line), " ..."), func(part string) bool {
 				return !strings.Contains(changing.ReplaceAllString(text, "N"), changing.ReplaceAllString(part, "N"))

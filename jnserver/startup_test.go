@@ -134,7 +134,7 @@ func startupDifferences(release string) map[string]difference {
 	} {
 		for _, label := range []string{"getJournalState", "heartbeat e9", "purge e9"} {
 			list[s+" "+label] = difference{"FAIL java.io.IOException java.lang.NumberFormatException: " + text +
-				" in /data/jn/" + s + "/current/last-promised-epoch", "Java's words, with the file; class of 3.x"}
+				" in /data/jn/" + s + "/current/last-promised-epoch" + map[string]string{"s13": ", which is empty"}[s], "Java's words, with the file; class of 3.x"}
 		}
 	}
 	if release != "2.7.7" {

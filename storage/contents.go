@@ -21,7 +21,7 @@ type Contents struct {
 	VersionErr, PromisedErr, WriterErr, CommittedErr error
 	// Records are the recovery records.
 	Records []RecordFile
-	// Withheld: it does not vote. Marked: gojn.vote says that, or that it was given the vote. Forgot: Mender.Wipe has taken a vote that
+	// Withheld: it does not vote. Marked: gojn.vote says that, or that it was given the vote. Forgot: Repairer.Wipe has taken a vote that
 	// it had, when it knew of the epoch ForgotAt.
 	Withheld, Marked, Forgot bool
 	ForgotAt                 Epoch

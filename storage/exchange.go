@@ -168,7 +168,7 @@ func (d *Dir) undoFormat(u Undo, by Origin) (err error) {
 	}
 	u.Promised = max(u.Promised, incoming.Promised, here.Promised)
 	if u.Wiped = u.Wiped || !incoming.Votes; u.Wiped {
-		err = (&Mender{d: &Dir{o: Options{Root: from}, fs: d.fs}, now: d.o.Now()}).Wipe(false, 0)
+		err = (&Repairer{d: &Dir{o: Options{Root: from}, fs: d.fs}, now: d.o.Now()}).Wipe(false, 0)
 	}
 	if err == nil {
 		_, err = smallfile.Replace(d.fs, from+"/"+currentName+"/"+promisedName, smallfile.FormatLong(int64(u.Promised)))

@@ -138,7 +138,8 @@ func TestUnknownArguments(t *testing.T) {
 		{"run help", `"help": it must come first`},
 		{"run --version", `"--version": it must come first`},
 		{"--url http://127.0.0.1:1", `"--url": it is an option of 'journalnode health'`},
-		{"-format", `unknown argument "-format". See 'journalnode --help'`},
+		{"-format", `unknown argument "-format": a NameNode formats the journal; 'journalnode join' formats a node like the others`},
+		{"-xyz", `unknown argument "-xyz". See 'journalnode --help'`},
 		{"DIR", "unknown argument"},
 		{"-database /data", `unknown argument "-database"`}, // -da is a JVM's
 		{"-Xmx1g stop", `"stop"`},

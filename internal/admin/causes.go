@@ -65,11 +65,16 @@ func (v sight) formatted(s *Status) cause {
 func (v sight) otherCluster() cause {
 	own := v.namespace().ClusterID
 	for _, n := range v.nameNodes {
-		if own != "" && n.ClusterID != "" && n.ClusterID != own {
-			return cause{fmt.Sprintf("NameNode %s is of cluster %s, and the journal of cluster %s", n.Name(), n.ClusterID, own),
-				[]Step{{On: v.hostOf(n), Command: "hdfs getconf -confKey dfs.namenode.shared.edits.dir",
-					Note: "does it name these nodes? If so, one side was formatted or has a wrong directory: format nothing"}}}
+		if own == "" || n.ClusterID == "" || n.ClusterID == own {
+			continue
 		}
+		text, on := fmt.Sprintf("NameNode %s is of cluster %s, and the journal of cluster %s", n.Name(), n.ClusterID, own), v.hostOf(n)
+		if slices.ContainsFunc(v.nameNodes, func(o NameNode) bool { return o.ClusterID == own }) && n.State != NameNodeActive {
+			return cause{text, []Step{{on, "systemctl stop " + nameNodeUnit, "if it is meant to be a NameNode of this journal"},
+				{On: on, Command: bootstrapStandby}, {On: on, Command: "systemctl start " + nameNodeUnit}}}
+		}
+		return cause{text, []Step{{on, "hdfs getconf -confKey dfs.namenode.shared.edits.dir",
+			"does it name these nodes? If so, one side was formatted or has a wrong directory: format nothing"}}}
 	}
 	return cause{}
 }
@@ -136,7 +141,7 @@ func (v sight) doomed(s *Status) cause {
 func (v sight) purged(s Status) cause {
 	found := func(who, host string, from storage.TxID) cause {
 		return cause{fmt.Sprintf("%s needs the edits from txid %d on, but those before %d are purged (\"gap in the edit log\")", who, from, s.OldestTxID),
-			[]Step{{On: host, Command: "hdfs namenode -bootstrapStandby -force",
+			[]Step{{On: host, Command: bootstrapStandby,
 				Note: "with that NameNode stopped: it gets the image of the other one, which must run. Never -format or -recover"}}}
 	}
 	for _, n := range inState(v.nameNodes, NameNodeStandby, NameNodeObserver) {
@@ -199,7 +204,13 @@ func (v sight) noStandby(s *Status) cause {
 		return cause{fmt.Sprintf("NameNodes %s and %s are both active: only the later one can write, and the other serves old data until it tries",
 			active[0].Name(), active[1].Name()), []Step{{Command: "hdfs haadmin -getAllServiceState", Note: "restart the one with the lower txid"}}}
 	case len(active) == 1 && len(down) > 0 && len(inState(v.nameNodes, NameNodeStandby, NameNodeStarting, NameNodeUnknown)) == 0:
-		return cause{"no standby NameNode runs: nothing can take over, rolls the edits or makes checkpoints", v.startNameNodes(down)}
+		next := v.startNameNodes(down)
+		if v.mostSay(func(h *servlet.JournalHealth) bool {
+			return slices.ContainsFunc(h.Kept, func(k storage.Kept) bool { return k.Undo != nil })
+		}) {
+			next = slices.Insert(next, 0, Step{next[0].On, bootstrapStandby, "if the format that was undone has replaced its directory too"})
+		}
+		return cause{"no standby NameNode runs: nothing can take over, rolls the edits or makes checkpoints", next}
 	}
 	return cause{}
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"gojn/internal/javaerr"
 	"gojn/internal/quorum"
 	"gojn/servlet"
 	"gojn/storage"
@@ -141,12 +142,13 @@ func (v sight) namespace() Namespace {
 	return agreed
 }
 
-// loss leaves out the nodes of another namespace.
+// loss leaves out the nodes of another namespace, and those that were just formatted: the old writer has told them its committed txid.
 func (v sight) loss() quorum.Loss {
 	namespace := v.namespace()
 	own := func(q Quorum) (answers []quorum.Node) {
 		for _, n := range q.Nodes {
-			if !n.Namespace.differs(namespace) && !n.EndUnknown() {
+			formatted := n.Health != nil && n.Health.Replaced != nil && n.Writer == 0
+			if !n.Namespace.differs(namespace) && !n.EndUnknown() && !formatted {
 				answers = append(answers, n.Answer())
 			}
 		}
@@ -175,6 +177,8 @@ func (n Node) unfit(namespace Namespace, loss quorum.Loss) (list []problem) {
 	switch {
 	case n.refused:
 		add(notRunning, "does not run, as nothing listens there ("+n.Error+")")
+	case n.broken:
+		add(wrongFiles, cmp.Or(h.OpenError, "cannot read its journal: "+strings.TrimPrefix(n.Error, string(javaerr.IOException)+": ")))
 	case n.Error != "":
 		add(silent, n.Error)
 	case !n.Formatted && h.OpenError == "":

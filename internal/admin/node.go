@@ -14,6 +14,7 @@ import (
 	"syscall"
 
 	"gojn/hadooprpc"
+	"gojn/internal/javaerr"
 	"gojn/internal/nodeclient"
 	"gojn/internal/peers"
 	"gojn/internal/quorum"
@@ -74,6 +75,7 @@ type Node struct {
 	degraded   []string // why a gojn node is, besides its journals
 	noSuchHost bool     // the name server has answered that its name does not exist
 	refused    bool     // its machine has answered that nothing listens on the port
+	broken     bool     // it has answered that it cannot open the journal
 }
 
 // ErrNotListed is why a formatted node that answers is not Listed.
@@ -137,6 +139,9 @@ func (c *Cluster) ask(ctx context.Context, peer peers.Peer, j peers.Journal) (No
 			n.Error = strings.TrimPrefix(strings.TrimPrefix(rpcErr.Error(), "JournalNode "+n.Address+": "), "getJournalState: ")
 			lookup, failed := errors.AsType[*net.DNSError](rpcErr)
 			n.noSuchHost, n.refused = failed && lookup.IsNotFound, errors.Is(rpcErr, syscall.ECONNREFUSED)
+			if n.broken = answered && (remote.Class == string(javaerr.IOException) || strings.HasPrefix(remote.Class, "java.lang.")); n.broken {
+				n.Health = c.healthOfBroken(ctx, n, j.ID)
+			}
 			return n, nil
 		}
 	}
@@ -150,6 +155,14 @@ func (c *Cluster) ask(ctx context.Context, peer peers.Peer, j peers.Journal) (No
 		n.Error, n.refused = errors.Join(err, rpcErr).Error(), !n.Reachable && errors.Is(err, syscall.ECONNREFUSED)
 	}
 	return n, nil
+}
+
+// healthOfBroken is nil unless the node is gojn's and serves HTTP at the configured port: only a journal that is open names the port.
+func (c *Cluster) healthOfBroken(ctx context.Context, n Node, jid string) *servlet.JournalHealth {
+	ctx, cancel := context.WithTimeout(ctx, c.options.Timeout)
+	defer cancel()
+	_ = c.askHTTP(ctx, &n, jid) // Error has the cause already
+	return n.Health
 }
 
 func (n *Node) takeReport(r peers.Report) {

@@ -14,6 +14,8 @@ const (
 	nameNodeUnit = "hadoop-hdfs-namenode"
 )
 
+const bootstrapStandby = "hdfs namenode -bootstrapStandby -force"
+
 // Step is a command for an operator.
 type Step struct {
 	On      string `json:"on,omitempty"` // the machines; "": any
@@ -46,7 +48,7 @@ func (v sight) stepsForNodes(s Status) []Step {
 		if len(names) == len(s.Nodes) {
 			return []Step{{on, "df " + edits, "mount the disks. Only if the journal is new or lost for good: hdfs namenode -initializeSharedEdits"}}
 		}
-		return []Step{{on, "journalnode join", "as the node's user, if the disk of " + edits + " is mounted"}}
+		return []Step{{on, "journalnode join --no-wait", "as the node's user, if the disk of " + edits + " is mounted"}}
 	case wrongFiles, wentBack:
 		return v.repairStopped(hosts, "")
 	case refusesWriter, otherFault:
@@ -61,7 +63,7 @@ func (v sight) stepsForNodes(s Status) []Step {
 	case damaged, lacksSegments:
 		return []Step{{Command: "journalnode fsck --repair"}}
 	case abstains:
-		return v.stepsForVote(s, worst, hosts)
+		return v.stepsForVote(s, worst)
 	case awaitsRoll:
 		return v.roll(s)
 	}
@@ -106,15 +108,20 @@ func (v sight) repairFromNameNode(hosts []string) []Step {
 	return steps
 }
 
-func (v sight) stepsForVote(s Status, n NodeStatus, hosts []string) []Step {
+func (v sight) stepsForVote(s Status, n NodeStatus) []Step {
 	var others []quorum.Standing
 	for _, o := range s.those(func(o NodeStatus) bool { return o.Address != n.Address }) {
 		others = append(others, o.Standing())
 	}
-	if quorum.HelpFor(others) == quorum.RollEdits {
+	help := quorum.HelpFor(others)
+	if help == quorum.RollEdits {
 		return v.roll(s)
 	}
-	return v.repairStopped(hosts[:1], "")
+	steps := v.repairStopped(v.hosts([]string{n.Address}), "")
+	if help == quorum.AllowVote && v.now.Count(func(o Node) bool { return !o.Votes && o.Segment > 0 }) == 0 { // they have only joined
+		steps[1].Command, steps[1].Note = "journalnode allow-vote --reason 'lost disks' "+s.Journal, "as the node's user, and on no other node"
+	}
+	return steps
 }
 
 // roll has no step if the NameNode cannot: one that becomes active starts a segment too.

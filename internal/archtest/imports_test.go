@@ -33,7 +33,7 @@ var allowed = map[string][]string{
 	"gojn/hadooprpc":                               {"gojn/hadooprpc/rpcpb", "gojn/internal/loglimit"},
 	"gojn/hadooprpc/rpcpb":                         {},
 	"gojn/hadooprpc/rpctest":                       {"gojn/hadooprpc"},
-	"gojn/internal/admin":                          {"gojn/hadooprpc", "gojn/internal/hadoopconf", "gojn/internal/nodeclient", "gojn/internal/osuser", "gojn/internal/peers", "gojn/internal/quorum", "gojn/internal/security/kerberos", "gojn/internal/security/principals", "gojn/internal/security/ssl", "gojn/jnserver", "gojn/jnserver/journal", "gojn/servlet", "gojn/storage", "gojn/storage/editlog", "gojn/storage/vfs", "gojn/syncer"},
+	"gojn/internal/admin":                          {"gojn/hadooprpc", "gojn/internal/hadoopconf", "gojn/internal/javaerr", "gojn/internal/nodeclient", "gojn/internal/osuser", "gojn/internal/peers", "gojn/internal/quorum", "gojn/internal/security/kerberos", "gojn/internal/security/principals", "gojn/internal/security/ssl", "gojn/jnserver", "gojn/jnserver/journal", "gojn/servlet", "gojn/storage", "gojn/storage/editlog", "gojn/storage/vfs", "gojn/syncer"},
 	"gojn/internal/admin/backup":                   {"gojn/internal/admin", "gojn/internal/editops", "gojn/internal/hadoopconf", "gojn/internal/osuser", "gojn/internal/peers", "gojn/internal/quorum", "gojn/internal/security/kerberos", "gojn/storage", "gojn/storage/editlog", "gojn/storage/smallfile", "gojn/storage/vfs"},
 	"gojn/internal/admin/diskbench":                {"gojn/storage/editlog", "gojn/storage/vfs"},
 	"gojn/internal/admin/edits":                    {"gojn/internal/admin", "gojn/internal/editops", "gojn/internal/peers", "gojn/internal/quorum", "gojn/storage", "gojn/storage/editlog", "gojn/storage/vfs"},

@@ -12,6 +12,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"golang.org/x/sync/singleflight"
+
 	"gojn/hadooprpc"
 	"gojn/internal/hadoopconf"
 	"gojn/internal/peers"
@@ -43,6 +45,9 @@ type Daemon struct {
 	info    jnserver.NodeInfo
 	release hadoopconf.Release
 	began   time.Time
+
+	inspecting singleflight.Group
+	inspected  time.Time // only the function of inspecting uses it
 
 	peers     *peers.Peers
 	syncer    *syncer.Syncer // nil: dfs.journalnode.enable.sync is off

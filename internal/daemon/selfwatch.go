@@ -13,6 +13,8 @@ const (
 	inspectInterval = time.Second
 	// inspectWait is how long after its begin /health waits for an inspection. It then answers with what the last one found.
 	inspectWait = 200 * time.Millisecond
+	// inspectPause is the least time between two inspections. Each takes the writer's lock for a moment, and anybody may ask for /health.
+	inspectPause = 10 * time.Millisecond
 )
 
 // selfWatchers find out what would fail the NameNode's next call, before that comes.
@@ -26,6 +28,15 @@ func (d *Daemon) selfWatchers(log *slog.Logger) []func(context.Context) {
 
 // inspect has all journals inspected, and waits for that unless a disk is slow.
 func (d *Daemon) inspect() {
+	_, _, _ = d.inspecting.Do("", func() (any, error) {
+		time.Sleep(inspectPause - time.Since(d.inspected))
+		d.inspectNow()
+		d.inspected = time.Now()
+		return nil, nil
+	})
+}
+
+func (d *Daemon) inspectNow() {
 	ends := map[<-chan struct{}]time.Time{}
 	for _, j := range d.node.Journals() {
 		done, began := d.node.Inspect(j, func(task func()) { go task() }) // it belongs to nobody: the node stops without it

@@ -51,7 +51,7 @@ func (j *Journal) Inspect(trial Trial, answered func()) (f Findings) {
 	defer j.publish()
 	defer j.tellSpace()
 	if j.epochErr != nil || j.committedErr != nil {
-		j.readFence() // the file may have been mended
+		j.readFence() // the file may have been repaired
 	}
 	f.Disk, f.SmallFiles = cmp.Or(f.Disk, j.dir.CheckAccess()), j.dir.CheckSmallFiles()
 	var w *storage.SegmentWriter

@@ -89,7 +89,7 @@ func ReadPersistentLong(fsys vfs.FS, name string) (value int64, found bool, err 
 	}
 	if value, err = parseLong(data); err != nil {
 		if len(data) == 0 {
-			err = &EmptyError{Path: name, words: err.Error()}
+			return 0, false, javaerr.New(javaerr.IOException, "%s: %w in %s, which is empty", numberFormat, &EmptyError{name, err.Error()}, name)
 		}
 		return 0, false, javaerr.New(javaerr.IOException, "%s: %w in %s", numberFormat, err, name)
 	}

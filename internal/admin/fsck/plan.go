@@ -41,11 +41,11 @@ type plan struct {
 
 type step struct {
 	text string
-	do   func(context.Context, *storage.Mender) error
+	do   func(context.Context, *storage.Repairer) error
 }
 
-func (p *plan) addf(do func(*storage.Mender) error, format string, args ...any) {
-	p.steps = append(p.steps, step{fmt.Sprintf(format, args...), func(_ context.Context, m *storage.Mender) error { return do(m) }})
+func (p *plan) addf(do func(*storage.Repairer) error, format string, args ...any) {
+	p.steps = append(p.steps, step{fmt.Sprintf(format, args...), func(_ context.Context, m *storage.Repairer) error { return do(m) }})
 }
 
 func (p *plan) refusef(txids admin.Range, next, format string, args ...any) {
@@ -78,11 +78,11 @@ func (p *plan) make(ctx context.Context) {
 	}
 	p.planEpochs()
 	if version != nil { // after the vote is gone, which another cluster's directory must not use here
-		p.addf(func(m *storage.Mender) error { return m.SetVersion(*version) }, "write VERSION with %s: the edits are this journal's", *version)
+		p.addf(func(m *storage.Repairer) error { return m.SetVersion(*version) }, "write VERSION with %s: the edits are this journal's", *version)
 	}
 	p.planCommitted(len(wrong) > 0)
 	for _, s := range slices.Backward(wrong) { // the first one shows that there is more to do
-		p.addf(func(m *storage.Mender) error { return m.RemoveSegment(s) }, "GIVE UP %s", s.Name)
+		p.addf(func(m *storage.Repairer) error { return m.RemoveSegment(s) }, "GIVE UP %s", s.Name)
 	}
 	p.planSegments()
 	p.planTail()
@@ -138,17 +138,17 @@ func (p *plan) planEpochs() {
 		// A node that has joined may be in no NameNode's list yet, and must not finalize what one is writing: see planVote.
 		_, writing := d.open()
 		forgot := d.Forgot || !d.Withheld || d.Writer > 0 || d.WriterErr != nil || writing
-		p.addf(func(m *storage.Mender) error { return m.Wipe(forgot, promise) },
+		p.addf(func(m *storage.Repairer) error { return m.Wipe(forgot, promise) },
 			"count as wiped, as %s: give up the vote, last-writer-epoch and recovery records, and keep the segments", p.distrust)
 		d.Withheld, d.Forgot = true, forgot
 	}
 	for _, r := range d.Records {
 		if r.Err != nil && p.distrust == "" {
-			p.addf(func(m *storage.Mender) error { return m.RemoveRecord(r.Start) }, "remove paxos/%d: its segment is finalized", r.Start)
+			p.addf(func(m *storage.Repairer) error { return m.RemoveRecord(r.Start) }, "remove paxos/%d: its segment is finalized", r.Start)
 		}
 	}
 	if d.Withheld && promise > d.Promised {
-		p.addf(func(m *storage.Mender) error { return m.SetPromise(promise) }, "promise epoch %d, the highest that is known", promise)
+		p.addf(func(m *storage.Repairer) error { return m.SetPromise(promise) }, "promise epoch %d, the highest that is known", promise)
 		d.Promised = promise
 	}
 }
@@ -180,7 +180,7 @@ func (p *plan) planCommitted(givenUp bool) {
 	if len(d.Segments) > 0 {
 		proven = d.Segments[len(d.Segments)-1].First - 1
 	}
-	set := func(m *storage.Mender) error { return m.SetCommitted(proven) }
+	set := func(m *storage.Repairer) error { return m.SetCommitted(proven) }
 	switch {
 	case d.CommittedErr != nil, givenUp && d.Committed > proven:
 		p.addf(set, "write committed-txid with %d, the last txid before its newest segment", proven)
@@ -244,10 +244,10 @@ func (p *plan) planVote() {
 	// The promise fences a NameNode that is still in a recovery, and may have chosen another end.
 	promise := d.Promised + 1
 	p.steps = append(p.steps, step{fmt.Sprintf("promise epoch %d and vote again: it has all edits, and the others are no majority", promise),
-		func(_ context.Context, m *storage.Mender) error { return p.grant(m, promise) }})
+		func(_ context.Context, m *storage.Repairer) error { return p.grant(m, promise) }})
 }
 
-func (p *plan) grant(m *storage.Mender, promise storage.Epoch) error {
+func (p *plan) grant(m *storage.Repairer, promise storage.Epoch) error {
 	if p.incomplete {
 		p.refusef(admin.Range{}, "remove the cause, and run the command again", "it does not vote while it lacks a segment")
 		return nil

@@ -102,7 +102,7 @@ func (p *plan) planSegments() {
 	if len(wanted) > 0 {
 		slices.Sort(sources)
 		text := fmt.Sprintf("take txids %s from %s", admin.ListRanges(wanted), strings.Join(slices.Compact(sources), " or "))
-		p.steps = append(p.steps, step{text, func(ctx context.Context, m *storage.Mender) error {
+		p.steps = append(p.steps, step{text, func(ctx context.Context, m *storage.Repairer) error {
 			defer p.Progress(len(wanted), len(wanted))
 			for i, r := range wanted {
 				p.Progress(i, len(wanted))
@@ -115,13 +115,13 @@ func (p *plan) planSegments() {
 	}
 	for _, s := range d.Segments {
 		if s.InProgress && d.finalizedAt(s.First) && slices.Contains(d.damaged, s) {
-			p.addf(func(m *storage.Mender) error { return m.RemoveSegment(s) }, "remove %s: the segment is finalized", s.Name)
+			p.addf(func(m *storage.Repairer) error { return m.RemoveSegment(s) }, "remove %s: the segment is finalized", s.Name)
 		}
 	}
 }
 
 // fetch installs one segment. The error is that of the disk here; all else is a refusal.
-func (p *plan) fetch(ctx context.Context, m *storage.Mender, r admin.Range, here []offer) error {
+func (p *plan) fetch(ctx context.Context, m *storage.Repairer, r admin.Range, here []offer) error {
 	own, _ := holdAll(ctx, here)
 	defer own.close()
 	others, errs := holdAll(ctx, p.decided[r])
@@ -153,7 +153,7 @@ func (p *plan) fetch(ctx context.Context, m *storage.Mender, r admin.Range, here
 }
 
 // install lets a finalized segment replace the one in progress, as a start would after an interruption.
-func (p *plan) install(m *storage.Mender, s storage.Segment, write func(io.Writer) error) error {
+func (p *plan) install(m *storage.Repairer, s storage.Segment, write func(io.Writer) error) error {
 	if err := m.Install(s, write); err != nil {
 		return err
 	}
@@ -243,7 +243,7 @@ func (p *plan) planTail() {
 		return
 	}
 	if write := p.mendedTail(); write != nil {
-		p.addf(func(m *storage.Mender) error { return m.Install(open, write) }, "fill the holes of %s from other copies", open.Name)
+		p.addf(func(m *storage.Repairer) error { return m.Install(open, write) }, "fill the holes of %s from other copies", open.Name)
 	} else if !p.AcceptLoss {
 		p.refusef(admin.Range{}, "start all nodes and a NameNode, which cuts off a torn batch; or "+repairWith("--from NAMENODE_DIR", p.d.root)+
 			"; if that does not help, add --accept-loss on each node", "no source has what %s has lost", open.Name)
@@ -277,7 +277,7 @@ func (p *plan) planEnd() bool {
 	}
 	if last < p.first {
 		if open, writing := p.d.open(); writing && open.First == p.first && slices.Contains(p.d.damaged, open) {
-			p.addf(func(m *storage.Mender) error { return m.RemoveSegment(open) }, "GIVE UP %s, in which nothing can be read", open.Name)
+			p.addf(func(m *storage.Repairer) error { return m.RemoveSegment(open) }, "GIVE UP %s, in which nothing can be read", open.Name)
 		}
 		return true
 	}
@@ -289,7 +289,7 @@ func (p *plan) planEnd() bool {
 	if write == nil {
 		write = p.tail.furthest().asItIs
 	}
-	p.addf(func(m *storage.Mender) error {
+	p.addf(func(m *storage.Repairer) error {
 		if p.incomplete {
 			return nil
 		}

@@ -37,7 +37,7 @@ func (p *plan) findVersion(ctx context.Context) (_ *storage.StorageInfo, ok bool
 		}
 		return &info, true
 	case p.AcceptLoss:
-		p.addf((*storage.Mender).MoveAside, "MOVE ASIDE all files: nothing proves that they are this journal's")
+		p.addf((*storage.Repairer).MoveAside, "MOVE ASIDE all files: nothing proves that they are this journal's")
 		p.next = []string{"run 'journalnode join' as the node's user, and start the node"}
 	default:
 		p.stopf("mount the right disk; or move its files aside: "+repairWith("--accept-loss", d.root),

@@ -31,7 +31,7 @@ type Repair struct {
 // Directory repairs the journal in root, and checks it again. Its node, of either kind, must be stopped. Each step is whole or not made,
 // and the vote comes last, so that the node can start, or the repair go on, after an interruption.
 func (o Repair) Directory(ctx context.Context, root string) (_ Report, err error) {
-	var m *storage.Mender
+	var m *storage.Repairer
 	if !o.DryRun {
 		if m, err = o.lock(root); err != nil {
 			return Report{}, err
@@ -68,12 +68,12 @@ func (o Repair) Directory(ctx context.Context, root string) (_ Report, err error
 	return p.finish(r), err
 }
 
-func (o Repair) lock(root string) (*storage.Mender, error) {
+func (o Repair) lock(root string) (*storage.Repairer, error) {
 	fsys, err := asOwner(cmp.Or(o.FS, vfs.OS()), root)
 	if err != nil {
 		return nil, err
 	}
-	m, err := storage.NewMender(fsys, root, jnserver.LockOwner(), time.Now())
+	m, err := storage.NewRepairer(fsys, root, jnserver.LockOwner(), time.Now())
 	if errors.Is(err, vfs.ErrLocked) {
 		return nil, fmt.Errorf("a node has %s open: stop it", root)
 	}
