@@ -35,8 +35,8 @@ func flipReplicas(t *testing.T, dir string) {
 	}
 }
 
-// TestBackup_FaultsOfHDFS: a target with two replicas is read and written with a wrong bit in either, a frozen first NameNode and a dead
-// DataNode. The superuser's run leaves it its owner's, and it can be pruned.
+// TestBackup_FaultsOfHDFS: a target with two replicas is read and written with a wrong bit in either, a frozen first NameNode and a
+// frozen or dead DataNode. The superuser's run leaves it its owner's, and it can be pruned.
 func TestBackup_FaultsOfHDFS(t *testing.T) {
 	if control() {
 		t.Skip("needs our commands")
@@ -61,17 +61,16 @@ func TestBackup_FaultsOfHDFS(t *testing.T) {
 			}
 			p.typeOn(nn1, "hdfs dfsadmin -rollEdits")
 		}
-		const target = " --timeout 3s -D dfs.ha.namenodes.ns1=nn2,nn1 hdfs://ns1/backups/saved\n"
-		const save = "journalnode backup" + target
-		verify := "journalnode restore --dry-run" + strings.TrimPrefix(target, " --timeout 3s")
+		const target = " -D dfs.ha.namenodes.ns1=nn2,nn1 hdfs://ns1/backups/saved\n"
+		const save, verify = "journalnode backup" + target, "journalnode restore --dry-run" + target
 		const keeper = "export HADOOP_USER_NAME=keeper\n"
 		fill()
 		t.Log(p.typeOn(nn1, save+keeper+save+verify))
 
 		for _, dir := range []string{"dn", "dn2"} {
 			flipReplicas(t, filepath.Join(p.Dir, dir, "data"))
-			p.typeOn(nn1, strings.Repeat(verify, 6)+fmt.Sprintf(`journalnode restore --yes --to 200 -D dfs.ha.namenodes.ns1=nn2,nn1 hdfs://ns1/backups/saved from-%s
-				cmp from-%[1]s/current/fsimage_*0 nn1/name/current/fsimage_0000000000000000000`, dir))
+			p.typeOn(nn1, strings.Repeat(verify, 6)+fmt.Sprintf(`journalnode restore --yes --to 200 %s from-%s
+				cmp from-%[2]s/current/fsimage_*0 nn1/name/current/fsimage_0000000000000000000`, strings.TrimSpace(target), dir))
 			flipReplicas(t, filepath.Join(p.Dir, dir, "data"))
 		}
 
@@ -81,8 +80,13 @@ func TestBackup_FaultsOfHDFS(t *testing.T) {
 		t.Log(p.typeOn(nn1, save+verify))
 		nn2.Resume()
 
+		check(t, second.Pause(ctx))
+		defer second.Resume()
+		fill()
+		t.Log(p.typeOn(nn1, save))
+
 		second.Kill()
-		for range 3 { // the order of a pipeline is random
+		for range 2 { // the order of a pipeline is random
 			fill()
 			t.Log(p.typeOn(nn1, keeper+save+verify))
 		}

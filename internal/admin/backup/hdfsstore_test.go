@@ -70,7 +70,8 @@ func fakeHDFS(t *testing.T, addBlock func(request []byte), dataNodes ...string) 
 		_, port, _ := net.SplitHostPort(address)
 		block += fmt.Sprintf(` locs{id{ipAddr:"127.0.0.1" hostName:"h" datanodeUuid:%q xferPort:%s infoPort:0 ipcPort:0}}`, address, port)
 	}
-	file := fmt.Sprintf(`fs{fileType:IS_FILE path:"" length:%d permission{perm:0} owner:"u" group:"g" modification_time:0 access_time:0}`, len(blockContent))
+	file := fmt.Sprintf(`fs{fileType:IS_FILE path:"" length:%d permission{perm:0} owner:"u" group:"g" modification_time:0 access_time:0}`,
+		len(blockContent))
 	answers := map[string][]byte{
 		"getFileInfo": encoded("hdfs.GetFileInfoResponseProto", file), "create": encoded("hdfs.CreateResponseProto", file),
 		"addBlock": encoded("hdfs.AddBlockResponseProto", "block{"+block+"}"), "delete": encoded("hdfs.DeleteResponseProto", "result:true"),
