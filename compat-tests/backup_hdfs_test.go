@@ -74,9 +74,9 @@ func TestBackup_FaultsOfHDFS(t *testing.T) {
 			flipReplicas(t, filepath.Join(p.Dir, dir, "data"))
 		}
 
+		fill() // first: dfsadmin would wait two minutes
 		check(t, nn2.Pause(ctx))
 		defer nn2.Resume()
-		fill()
 		t.Log(p.typeOn(nn1, save+verify))
 		nn2.Resume()
 
