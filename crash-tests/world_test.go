@@ -77,6 +77,7 @@ func (w *world) env() journal.Env {
 	return journal.Env{
 		FS: w.fs, Clock: stillClock{}, Fetcher: peer{w}, Holders: peer{w}, CurrentPerm: 0o700, LockOwner: "4711@jn1.example.com",
 		SyncedWrites: w.synced, Reserve: w.reserve, Background: w.background, Padding: padding(),
+		GrowAhead: func(string) float64 { return 1.0 / 3 },
 		Events: func(_ string, e journal.Event) {
 			if p, ok := e.(journal.Purged); ok {
 				w.purgeOK = len(p.Result.Failed) == 0

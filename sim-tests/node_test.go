@@ -107,6 +107,7 @@ func (n *node) start() bool {
 	settings, conf := w.settings(n.id)
 	o := daemon.Options{Listen: p.listen, Dial: p.dial, Version: "simulated",
 		OpenFileSystem: func(*slog.Logger) (vfs.FS, error) { return fsys, nil }, CheckFileSystem: func(vfs.FS, string, *slog.Logger) {}}
+	o.GrowAhead = func(string) float64 { return float64(n.id%3) / 3 }
 	if !w.FullSize {
 		o.Padding, o.Reserve = 12<<10, reserve.Size{Promises: 64 << 10, Segment: 64 << 10}
 	}

@@ -28,6 +28,9 @@ type Options struct {
 	// Padding is the size with which a segment begins, and a bound on the steps by which it grows. 0 or more than Java's 1 MiB means
 	// that; the simulation takes less, to be fast.
 	Padding int
+	// GrowAhead is asked for each segment: it grows when less than that part of a step, from 0 to below 1, is left of its padding.
+	// The nodes of a journal should differ in it. nil: 0.
+	GrowAhead func() float64
 	// FreeKept is Dir.FreeKept of the other journals on this disk; nil: there are none.
 	FreeKept func() bool
 }

@@ -64,7 +64,7 @@ func (d *Dir) StartSegment(first TxID, layout int32) (*SegmentWriter, error) {
 		d.statusOf(name).replaced()
 		if w, err = d.createInRoom(first, layout); err == nil {
 			d.urgent = false
-			w.room, w.step = d.reserve.FillForPromises, min(growStep, int64(d.o.padding()))
+			w.room, w.growth = d.reserve.FillForPromises, d.o.growth(w.size)
 			w.spare = d.spare
 			d.statuses.Store(name, w.status) // before the index has it
 		}

@@ -16,10 +16,6 @@ import (
 // padding is what a segment begins with, after its header, and grows by at most at a time. It is never written to.
 var padding = bytes.Repeat([]byte{editlog.OpInvalid}, editlog.PreallocateSize)
 
-// growStep is the unit by which a segment grows. A batch that does not fit waits until the disk has the new padding too, and the
-// metadata of its blocks: with longer steps fewer batches wait, but longer.
-const growStep = 256 << 10
-
 // lastFirst is the first block of the segment that was created last: all have the same layout version, except for the time
 // of an upgrade, and a block made for each roll would be most of what a node allocates.
 var lastFirst atomic.Pointer[struct {
@@ -50,7 +46,7 @@ var ErrSegmentFailed = errors.New("an earlier operation on this segment failed")
 var ErrSyncFailed = errors.New("the segment could not be synced")
 
 // SegmentWriter appends to the segment in progress (Java namenode.EditLogFileOutputStream). Its file has what Java's has at each
-// moment, header, records and 0xFF, but grows from 1 MiB on in smaller steps, and begins with less on a full disk.
+// moment, header, records and 0xFF, but grows at other points (growth.go), and begins with less on a full disk.
 //
 // After an error of Append or Sync the writer is failed for good: what the kernel could not write once it may report as
 // written by a repeated fsync, and after a torn batch nothing can be read. Only Close and Abort still do something: after
@@ -62,7 +58,7 @@ type SegmentWriter struct {
 	first    TxID
 	syncless bool  // the file is open with O_DSYNC
 	size     int64 // of the file, padding included
-	step     int64 // by which it grows
+	growth   growth
 	failed   error // first error of Append or Sync
 	unsynced bool  // that was, or since then there was, a failed sync
 	closed   bool
@@ -99,7 +95,7 @@ func createSegment(fsys vfs.FS, dir string, first TxID, block []byte, syncedWrit
 	if err != nil {
 		return nil, err
 	}
-	w := &SegmentWriter{file: file, first: first, syncless: syncedWrites, step: growStep, status: new(fileStatus)}
+	w := &SegmentWriter{file: file, first: first, syncless: syncedWrites, growth: growth{unit: minStep}, status: new(fileStatus)}
 	w.status.verified.Store(true)
 	w.status.visible.Store(editlog.HeaderLen)
 	if err := w.begin(fsys, dir, block); err != nil {
@@ -130,10 +126,9 @@ func (w *SegmentWriter) Offset() int64 { return w.offset.Load() }
 // Synced is the end of what is known to be durable.
 func (w *SegmentWriter) Synced() int64 { return w.synced.Load() }
 
-// Append writes the records of one batch after the last one, as they are, with one write. If they do not fit into the
-// file, 0xFF is appended to it first, up to a multiple of 256 KiB (EditLogFileOutputStream.preallocate, which does it by
-// 1 MiB). They are durable after Sync only, unless the segment has synced writes. After an error the file may hold a part of
-// them after Offset.
+// Append writes the records of one batch after the last one, as they are, with one write. If the file is too short, 0xFF is appended
+// to it first (EditLogFileOutputStream.preallocate). They are durable after Sync only, unless the segment has synced writes. After an
+// error the file may hold a part of them after Offset.
 func (w *SegmentWriter) Append(records []byte) error {
 	if err := w.usable(); err != nil {
 		return err
@@ -142,24 +137,8 @@ func (w *SegmentWriter) Append(records []byte) error {
 		return nil
 	}
 	end := w.Offset() + int64(len(records))
-	for w.size < end {
-		if w.room != nil {
-			if err := w.room(); err != nil {
-				return w.fail(err)
-			}
-		}
-		missing := roundUp(end, w.step) - w.size
-		block := padding[:min(missing, int64(len(padding)))]
-		if _, err := vfs.Preallocate(w.file, block, w.size); err != nil {
-			if vfs.NoSpace(err) {
-				_ = w.file.Truncate(w.size) // the part that fitted would keep the disk's last blocks from the next writer
-				if w.spare != nil && w.spare() {
-					continue
-				}
-			}
-			return w.fail(err)
-		}
-		w.size += int64(len(block))
+	if err := w.grow(int64(len(records)), end); err != nil {
+		return w.fail(err)
 	}
 	if _, err := w.file.WriteAt(records, w.Offset()); err != nil {
 		return w.fail(err)
@@ -171,7 +150,45 @@ func (w *SegmentWriter) Append(records []byte) error {
 	return nil
 }
 
-func roundUp(n, unit int64) int64 { return (n + unit - 1) / unit * unit }
+// grow makes the file long enough for a batch that ends at end. Where there is no room for more than that, it does without.
+func (w *SegmentWriter) grow(batch, end int64) error {
+	wanted := w.growth.wanted(batch, end)
+	if w.size >= wanted || w.size >= end && w.growth.ahead == 0 {
+		return nil
+	}
+	if wanted > w.growth.needed(end) || w.size >= end {
+		if err := w.pad(wanted); !vfs.NoSpace(err) {
+			return err
+		}
+		w.growth.frugal()
+	}
+	for w.size < end {
+		if err := w.pad(w.growth.needed(end)); err != nil && (!vfs.NoSpace(err) || w.spare == nil || !w.spare()) {
+			return err
+		}
+	}
+	return nil
+}
+
+// pad appends padding until the file has size bytes.
+func (w *SegmentWriter) pad(size int64) error {
+	for w.size < size {
+		if w.room != nil {
+			if err := w.room(); err != nil {
+				return err
+			}
+		}
+		block := padding[:min(size-w.size, int64(len(padding)))]
+		if _, err := vfs.Preallocate(w.file, block, w.size); err != nil {
+			if vfs.NoSpace(err) {
+				_ = w.file.Truncate(w.size) // the part that fitted would keep the disk's last blocks from the next writer
+			}
+			return err
+		}
+		w.size += int64(len(block))
+	}
+	return nil
+}
 
 // Publish lets readers of the file see what was appended (SegmentReader.Visible). Before it they cannot, so that the caller
 // decides when a batch is durable, or else known to be committed. Java has no such thing: HDFS-17710.

@@ -33,7 +33,7 @@ func createSegment(t testing.TB, fsys vfs.FS, dir string, first storage.TxID, sy
 // header is what each segment begins with.
 var header = segmentFile(1, 0)
 
-// TestSegmentPreallocation: a segment grows before the write by 1 MiB of 0xFF until the batch fits, as by Java's
+// TestSegmentPreallocation: a segment grows before the write by steps of 0xFF until the batch fits, as by Java's
 // EditLogFileOutputStream.preallocate, and loses the rest when it is closed.
 func TestSegmentPreallocation(t *testing.T) {
 	const mib, step = 1 << 20, 256 << 10

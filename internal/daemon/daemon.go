@@ -114,6 +114,9 @@ func (o Options) start(s *hadoopconf.JournalNode, conf *hadoopconf.Configuration
 	config.Process = peers.NewProcess()
 	d.peers = o.newPeers(s, d.access.Credentials(), config.Process, rpc.Addr, func() *jnserver.Node { return d.node }, log)
 	config.Peers, config.Holders = d.peers, d.peers
+	if config.GrowAhead = o.GrowAhead; o.GrowAhead == nil {
+		config.GrowAhead = d.peers.Place
+	}
 	configured, _ := d.peers.Journals() // the syncer logs what is wrong with the keys
 	for _, j := range configured {
 		config.Named = append(config.Named, j.ID)

@@ -37,6 +37,7 @@ func (p *Peers) voters(ctx context.Context, j Journal) ([]node, error) {
 		err := fmt.Errorf("%w: %s does not resolve", errUnresolved, strings.Join(unknown, ", "))
 		return nil, remediedError{err, "make the names resolve, or " + quorum.Roll}
 	}
+	p.notePlace(j.ID, nodes)
 	return nodes, nil
 }
 

@@ -49,6 +49,7 @@ func (p *Peers) states(ctx context.Context, j Journal, limit time.Duration) (quo
 		return quorum.Others{}, nil, err
 	}
 	nodes, _ := p.resolveAll(ctx, q.nodes)
+	p.notePlace(j.ID, nodes)
 	answers := p.askAll(ctx, j, nodes, limit)
 	others := p.others(j.ID, answers)
 	if !slices.ContainsFunc(answers, answer.isSelf) { // it may be one of them under another name: a majority of more is the safe answer

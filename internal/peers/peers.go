@@ -68,6 +68,7 @@ type Peers struct {
 	cancel context.CancelFunc
 
 	assumed sync.Map // by the id of the journal
+	places  sync.Map // the same; see Place
 
 	mu       sync.Mutex              // guards what is below; never held during I/O
 	own      map[netip.AddrPort]bool // where other nodes turned out to be this one

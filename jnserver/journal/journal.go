@@ -52,6 +52,8 @@ type Env struct {
 	Reserve storage.Reserve
 	// Padding is storage.Options.Padding.
 	Padding int
+	// GrowAhead is storage.Options.GrowAhead for a journal. It must not wait.
+	GrowAhead func(jid string) float64
 	// FreeKept is storage.Options.FreeKept.
 	FreeKept func() bool
 	// WatchFiles is for a running node: files that an operator puts in are adopted or rejected, see CheckFiles. Otherwise they are
@@ -113,10 +115,14 @@ type openSegment struct {
 // does not exist gives an unformatted journal and creates nothing. Nothing is opened for appending: after a restart a
 // segment in progress is never continued, the writer has to roll (Java Journal constructor).
 func OpenJournal(env Env, jid, root string) (*Journal, error) {
-	dir, err := storage.Open(storage.Options{
+	o := storage.Options{
 		FS: env.FS, Root: root, CurrentPerm: env.CurrentPerm, LockOwner: env.LockOwner,
 		Now: env.Clock.Now, SyncedWrites: env.SyncedWrites, Reserve: env.Reserve, Padding: env.Padding, FreeKept: env.FreeKept,
-	})
+	}
+	if env.GrowAhead != nil {
+		o.GrowAhead = func() float64 { return env.GrowAhead(jid) }
+	}
+	dir, err := storage.Open(o)
 	if err != nil {
 		return nil, err
 	}
