@@ -80,7 +80,7 @@ func writeSegment(name string, first, size int64) (last int64, err error) {
 		return 0, err
 	}
 	if size == 0 {
-		return last, nil // one of very many: settle syncs them together
+		return last, nil // one of very many: they are synced together
 	}
 	return last, file.Sync()
 }

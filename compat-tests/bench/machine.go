@@ -15,10 +15,10 @@ import (
 	"gojn/compat-tests/hadoop"
 )
 
-// facts are the lines above the table: where, when and how it was measured.
+// facts are the lines below the tables: where, when and how it was measured.
 type facts []struct{ name, value string }
 
-func gather(ctx context.Context, command, dir string, install *hadoop.Installation, jvm []string) (facts, error) {
+func gather(ctx context.Context, disks []string, install *hadoop.Installation, jvm []string) (facts, error) {
 	root, err := hadoop.RepositoryRoot()
 	if err != nil {
 		return nil, err
@@ -35,18 +35,14 @@ func gather(ctx context.Context, command, dir string, install *hadoop.Installati
 	if err != nil {
 		return nil, err
 	}
-	mount, err := mountOf(dir)
+	mount, err := mountOf(disks[0])
 	if err != nil {
 		return nil, err
 	}
-	flags := strings.Join(jvm, " ") + ", else the JVM's defaults"
 	return facts{
-		{"date", time.Now().UTC().Format("2006-01-02 15:04 UTC")},
-		{"command", "`" + command + "`"},
-		{"commit", commit},
-		{"Hadoop", install.Release.Version + ", its JournalNode and its client; " + firstLine(java)},
-		{"flags of each JVM", flags},
-		{"our binary", "built with " + runtime.Version() + ", no flags, no environment"},
+		{"date", time.Now().UTC().Format("2006-01-02")},
+		{"gojn", commit + ", built with " + runtime.Version()},
+		{"Hadoop", install.Release.Version + ", " + firstLine(java) + ", " + strings.Join(jvm, " ")},
 		{"machine", fmt.Sprintf("%d CPUs, %s, %s of memory, Linux %s", runtime.NumCPU(), cpuModel(), memoryText(),
 			strings.TrimSpace(string(kernel)))},
 		{"file system", mount},

@@ -11,6 +11,7 @@ import (
 	"os/signal"
 	"path/filepath"
 	"regexp"
+	"runtime"
 	"slices"
 	"strings"
 	"syscall"
@@ -27,7 +28,8 @@ var javaFlags = []string{"-Xmx1g"}
 type options struct {
 	quick, check bool
 	write        string
-	dir          string
+	dirs         string
+	minimal      string
 	only         string
 	binary       string
 }
@@ -35,10 +37,11 @@ type options struct {
 func main() {
 	var o options
 	flag.BoolVar(&o.quick, "quick", false, "fewer rounds and calls, to see that everything works")
-	flag.BoolVar(&o.check, "check", false, "end with an error if a line of the verdict fails")
+	flag.BoolVar(&o.check, "check", false, "end with an error if ours is slower than Java's beyond the noise")
 	flag.StringVar(&o.write, "write", "", "put the report between the marks of this document")
-	flag.StringVar(&o.dir, "dir", "", "measure in a directory below this one (default: .cache in the repository)")
-	flag.StringVar(&o.only, "only", "", "only the scenarios whose name this regular expression matches; without verdict")
+	flag.StringVar(&o.dirs, "dirs", "", "measure below these three directories, with commas, each on a file system of its own")
+	flag.StringVar(&o.minimal, "minimal", "", "be the minimal server, in this directory")
+	flag.StringVar(&o.only, "only", "", "only the scenarios whose name this regular expression matches")
 	flag.StringVar(&o.binary, "binary", "", "our journalnode (default: it is built)")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
@@ -50,8 +53,11 @@ func main() {
 	}
 }
 
-// run makes a whole run in a directory of its own, which it removes.
+// run makes a whole run in directories of its own, which it removes.
 func run(ctx context.Context, o options) (err error) {
+	if o.minimal != "" {
+		return runMinimal(o.minimal)
+	}
 	if _, err := exec.LookPath("strace"); err != nil {
 		return fmt.Errorf("strace is needed to count syncs: %w", err)
 	}
@@ -59,20 +65,21 @@ func run(ctx context.Context, o options) (err error) {
 	if err != nil {
 		return err
 	}
-	root, err := hadoop.RepositoryRoot()
-	if err != nil {
-		return err
+	disks := strings.Split(o.dirs, ",")
+	if len(disks) != 3 {
+		return errors.New("-dirs must name three directories")
 	}
-	if o.dir == "" {
-		o.dir = filepath.Join(root, ".cache")
+	for i, below := range disks {
+		if below, err = filepath.Abs(below); err != nil {
+			return err
+		}
+		if disks[i], err = os.MkdirTemp(below, "bench-"); err != nil {
+			return err
+		}
+		defer func() { err = errors.Join(err, os.RemoveAll(disks[i])) }()
 	}
-	dir, err := os.MkdirTemp(o.dir, "bench-")
-	if err != nil {
-		return err
-	}
-	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
 	if o.binary == "" {
-		o.binary = filepath.Join(dir, "journalnode")
+		o.binary = filepath.Join(disks[0], "journalnode")
 		err = hadoop.BuildJournalNode(ctx, o.binary)
 	} else {
 		o.binary, err = filepath.Abs(o.binary)
@@ -80,7 +87,7 @@ func run(ctx context.Context, o options) (err error) {
 	if err != nil {
 		return err
 	}
-	r, err := measure(ctx, o, dir, install)
+	r, err := measure(ctx, o, disks, install)
 	if err != nil {
 		return err
 	}
@@ -90,30 +97,29 @@ func run(ctx context.Context, o options) (err error) {
 			return err
 		}
 	}
-	var failed []string
-	for _, v := range r.verdicts {
-		if !v.pass {
-			failed = append(failed, v.what+": "+v.seen)
-		}
-	}
-	if o.check && len(failed) > 0 {
-		return fmt.Errorf("%d of %d lines of the verdict fail:\n%s", len(failed), len(r.verdicts), strings.Join(failed, "\n"))
+	if failed := standingAs(r.rows, behind, true); o.check && len(failed) > 0 {
+		return fmt.Errorf("slower or larger than Java's beyond the noise:\n%s", strings.Join(failed, "\n"))
 	}
 	return nil
 }
 
 // measure starts everything, runs the scenarios, and ends everything.
-func measure(ctx context.Context, o options, dir string, install *hadoop.Installation) (r report, err error) {
+func measure(ctx context.Context, o options, disks []string, install *hadoop.Installation) (r report, err error) {
 	only, err := regexp.Compile(o.only)
 	if err != nil {
 		return r, err
 	}
-	b := &bench{scale: full, binary: o.binary}
+	b, dir := &bench{scale: full, binary: o.binary, disks: disks}, disks[0]
+	runtime.GOMAXPROCS(max(runtime.GOMAXPROCS(0), minimalProcs)) // saveImages must not keep the client waiting
+	defer func() {
+		for _, end := range b.ends {
+			err = errors.Join(err, end())
+		}
+	}()
 	if o.quick {
 		b.scale = quick
 	}
-	command := strings.Join(append([]string{"bench"}, os.Args[1:]...), " ")
-	if r.facts, err = gather(ctx, command, dir, install, javaFlags); err != nil {
+	if r.facts, err = gather(ctx, disks, install, javaFlags); err != nil {
 		return r, err
 	}
 	if b.site, err = hadoop.NewSite(filepath.Join(dir, "site"), install); err != nil {
@@ -125,10 +131,10 @@ func measure(ctx context.Context, o options, dir string, install *hadoop.Install
 			b.realm.Close()
 		}
 	}()
-	if b.ours, err = newSide(b.site, hadoop.Ours, o.binary, nil); err != nil {
+	if b.ours, err = newSide(b.site, hadoop.Ours, o.binary, nil, disks); err != nil {
 		return r, err
 	}
-	if b.java, err = newSide(b.site, hadoop.Java, "", javaFlags); err != nil {
+	if b.java, err = newSide(b.site, hadoop.Java, "", javaFlags, disks); err != nil {
 		return r, err
 	}
 	b.limit = &side{kind: limitKind}
@@ -149,12 +155,8 @@ func measure(ctx context.Context, o options, dir string, install *hadoop.Install
 			return r, err
 		}
 	}
-	r.floors = floors(dir, b.fixture.segment)
-	if r.rows, err = b.run(ctx, chosen, func() error { return measureFloors(r.floors) }, os.Stdout); err != nil {
+	if r.rows, err = b.run(ctx, chosen, os.Stdout); err != nil {
 		return r, err
-	}
-	if o.only == "" {
-		r.verdicts = checkLimits(r.rows)
 	}
 	if b.client.Interactive == nil {
 		return r, nil
@@ -181,6 +183,7 @@ func (b *bench) prepareHadoopClient(ctx context.Context, dir string) (counted []
 			return nil, fmt.Errorf("preparing %s: %w", s.kind, err)
 		}
 	}
+	syscall.Sync() // nothing of this is to be written back while something is measured
 	stage("the nodes are prepared")
 	return counted, nil
 }

@@ -4,9 +4,11 @@ import (
 	"bufio"
 	"bytes"
 	"errors"
+	"fmt"
 	"io"
 	"net"
 	"os"
+	"os/exec"
 	"runtime"
 
 	"golang.org/x/sys/unix"
@@ -30,6 +32,36 @@ const (
 
 // minimalAnswer is RpcResponseHeaderProto of a call that succeeded, and an empty result.
 var minimalAnswer = appendFrame(nil, wire.Message{}.Int(1, 0).Int(2, 0), nil)
+
+// startMinimal runs the minimal server as a process of its own: in the client's it would be spared the wake-ups that any node pays.
+// It ends with the run, or when this process dies.
+func (b *bench) startMinimal(dir string) (address string, err error) {
+	self, err := os.Executable()
+	if err != nil {
+		return "", err
+	}
+	cmd := exec.Command(self, "-minimal", dir)
+	cmd.Stderr = os.Stderr
+	in, errIn := cmd.StdinPipe()
+	out, errOut := cmd.StdoutPipe()
+	if err := errors.Join(errIn, errOut, cmd.Start()); err != nil {
+		return "", err
+	}
+	b.ends = append(b.ends, func() error { return errors.Join(in.Close(), cmd.Wait()) })
+	_, err = fmt.Fscanln(out, &address)
+	return address, err
+}
+
+// runMinimal is that process: it prints its address and serves until its input ends.
+func runMinimal(dir string) error {
+	address, err := serveMinimal(dir)
+	if err != nil {
+		return err
+	}
+	fmt.Println(address)
+	_, err = io.Copy(io.Discard, os.Stdin)
+	return err
+}
 
 // serveMinimal starts, in this process, the least that a JournalNode can be. Whatever it is called for, it writes the frame
 // into a file that is as long as it will be, syncs that, and answers. It returns its address, and serves as long as the

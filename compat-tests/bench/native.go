@@ -16,8 +16,8 @@ import (
 	"gojn/compat-tests/wire"
 )
 
-// nativeName begins the names of the scenarios of the native client.
-const nativeName = "native client, "
+// nativeName begins the names of the scenarios in which the native client writes to one node.
+const nativeName = "one node, "
 
 // nativeWriters is the most that write at once.
 const nativeWriters = 32
@@ -35,7 +35,7 @@ func native(s scale) []scenario {
 			who = fmt.Sprintf("%d journals at once", n.writers)
 		}
 		list = append(list, scenario{
-			name: nativeName + bytesText(int64(n.size)) + ", " + who, group: nativeClient, bytes: int64(n.size),
+			name: nativeName + bytesText(int64(n.size)) + ", " + who, group: nativeClient, limit: true,
 			writer: n.writers, rounds: s.rounds, warm: 2,
 			round: func(ctx context.Context, b *bench, on *side) (values, error) {
 				if err := b.openWriters(ctx, on); err != nil {
@@ -59,7 +59,7 @@ func (b *bench) openWriters(ctx context.Context, on *side) (err error) {
 	}
 	address := ""
 	if on.kind == limitKind {
-		address, err = serveMinimal(b.site.Dir)
+		address, err = b.startMinimal(b.site.Dir)
 	} else if err = on.native.Start(ctx); err == nil {
 		address = on.native.RPC
 	}
@@ -125,35 +125,59 @@ type journalWriter struct {
 	serial  int64
 	segment int64 // first txid of the open one, 0 before the first
 	next    int64 // txid
+	// committed is the txid of the quorum; nil for a node alone.
+	committed *atomic.Int64
 }
 
 const writerEpoch = 1
 
 // openWriter formats the journal and takes its epoch.
 func openWriter(ctx context.Context, address, jid string) (*journalWriter, error) {
-	c, err := dialCaller(ctx, address, wire.QJournalProtocol, "hdfs")
+	c, err := dialJournal(ctx, address)
 	if err != nil {
 		return nil, err
 	}
 	return c.writeTo(jid)
 }
 
+func dialJournal(ctx context.Context, address string) (*caller, error) {
+	return dialCaller(ctx, address, wire.QJournalProtocol, "hdfs")
+}
+
 func (c *caller) writeTo(jid string) (*journalWriter, error) {
+	w := &journalWriter{caller: c, jid: jid, next: 1}
+	if err := w.format(); err != nil {
+		return nil, err
+	}
+	return w, w.newEpoch()
+}
+
+// journal begins a request with the journal's id and its namespace.
+func (w *journalWriter) journal() wire.Message {
 	namespace := wire.Namespace{
 		LayoutVersion: layoutVersion, NamespaceID: 1, ClusterID: "CID-bench", CTime: 1, SoftwareVersion: "3.4.2",
 	}
-	journal := wire.Message{}.Bytes(1, wire.JournalID(jid)).Bytes(2, namespace.Message())
-	if _, _, err := c.call("format", journal); err != nil {
-		return nil, err
-	}
-	_, _, err := c.call("newEpoch", journal, wire.Message{}.Int(3, writerEpoch))
-	return &journalWriter{caller: c, jid: jid, next: 1}, err
+	return wire.Message{}.Bytes(1, wire.JournalID(w.jid)).Bytes(2, namespace.Message())
+}
+
+func (w *journalWriter) format() error {
+	_, _, err := w.call("format", w.journal())
+	return err
+}
+
+func (w *journalWriter) newEpoch() error {
+	_, _, err := w.call("newEpoch", w.journal().Int(3, writerEpoch))
+	return err
 }
 
 // info begins a request with RequestInfoProto.
 func (w *journalWriter) info() wire.Message {
 	w.serial++
-	return wire.Message{}.Bytes(1, wire.RequestInfo(w.jid, writerEpoch, w.serial, w.next-1))
+	committed := w.next - 1
+	if w.committed != nil {
+		committed = w.committed.Load()
+	}
+	return wire.Message{}.Bytes(1, wire.RequestInfo(w.jid, writerEpoch, w.serial, committed))
 }
 
 // roll finalizes the open segment and starts the next one.

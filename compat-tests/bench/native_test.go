@@ -111,3 +111,27 @@ func TestAtOnce(t *testing.T) {
 		t.Errorf("the error of a client is lost: %v", err)
 	}
 }
+
+// TestQuorumWriter: a call ends with the second answer, each node gets its calls in order, and the error of a late node is not lost.
+func TestQuorumWriter(t *testing.T) {
+	q := &quorumWriter{nodes: make([]*journalWriter, 3), turns: make([]chan struct{}, 3)}
+	late, broken := make(chan struct{}), errors.New("broken")
+	var got []int
+	for n := range 5 {
+		_, err := q.majority(func(node int) error {
+			if node != 1 {
+				return nil
+			}
+			<-late
+			got = append(got, n)
+			return broken
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	close(late)
+	if err := q.all(func(int) error { return nil }); !errors.Is(err, broken) || !slices.Equal(got, []int{0, 1, 2, 3, 4}) {
+		t.Errorf("the late node has had %v; %v", got, err)
+	}
+}

@@ -1,34 +1,49 @@
 package main
 
 import (
+	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"strings"
 )
 
 // report is all that a run has found.
 type report struct {
-	facts    facts
-	rows     []row
-	floors   []*floor
-	syncs    []syncRow
-	verdicts []verdict
+	facts facts
+	rows  []row
+	syncs []syncRow
 }
+
+// chartFile is beside the document.
+const chartFile = "performance.svg"
 
 // markdown is the report as docs/internals/performance.md holds it, without the tables that have no lines.
 func (r report) markdown() string {
 	var b strings.Builder
-	for _, f := range r.facts {
-		fmt.Fprintf(&b, "- %s: %s\n", f.name, f.value)
-	}
-	b.WriteString("\nMedians of the rounds, times in µs as the client saw them. A ratio is the median of the rounds' ratios, with " +
-		"the least and the greatest of them; where nothing else is said it is ours to Java's.\n")
-	for _, t := range []table{
-		r.server(), r.secure(), r.pairs(), r.calls(), r.startAndMemory(), r.machine(), r.syncsPerCall(), r.verdict(),
+	fmt.Fprintf(&b, "![gojn's times as parts of Java's: the median of the rounds, and the lowest to the highest](%s)\n\n", chartFile)
+	for _, s := range []struct {
+		standing   standing
+		some, none string
+	}{
+		{behind, "Java is ahead in:", "Java is nowhere ahead beyond the noise."},
+		{level, "The two are level, or the rounds disagree, in:", "The two are nowhere level."},
 	} {
+		if list := standingAs(r.rows, s.standing, false); len(list) > 0 {
+			fmt.Fprintf(&b, "%s\n\n- %s\n\n", s.some, strings.Join(list, "\n- "))
+		} else {
+			fmt.Fprintf(&b, "%s\n\n", s.none)
+		}
+	}
+	b.WriteString("In all other times, rates and sizes gojn is ahead.\n")
+	for _, t := range []table{r.server(), r.hadoop(), r.startAndMemory()} {
 		if len(t.lines) > 0 {
 			t.writeTo(&b)
 		}
+	}
+	b.WriteString("\n### Measured on\n\n")
+	for _, f := range r.facts {
+		fmt.Fprintf(&b, "- %s: %s\n", f.name, f.value)
 	}
 	return b.String()
 }
@@ -48,7 +63,7 @@ func between(document, text string) (string, error) {
 	return head + beginMark + "\n\n" + strings.TrimSpace(text) + "\n\n" + endMark + tail, nil
 }
 
-// writeInto puts the report into the file.
+// writeInto puts the report into the file, and the chart beside it.
 func (r report) writeInto(name string) error {
 	old, err := os.ReadFile(name)
 	if err != nil {
@@ -58,5 +73,6 @@ func (r report) writeInto(name string) error {
 	if err != nil {
 		return fmt.Errorf("%s: %w", name, err)
 	}
-	return os.WriteFile(name, []byte(text), 0o644)
+	return errors.Join(os.WriteFile(name, []byte(text), 0o644),
+		os.WriteFile(filepath.Join(filepath.Dir(name), chartFile), []byte(r.chart()), 0o644))
 }

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"encoding/xml"
 	"strings"
 	"testing"
 
@@ -15,74 +16,13 @@ func one(name string, of quantity, ours, java float64) row {
 	}
 }
 
-// withLimit is a row of the native client, in which Java is much slower.
-func withLimit(name string, of quantity, ours, limit float64) row {
-	return row{
-		scenario: scenario{name: nativeName + name, group: nativeClient, writer: 1},
-		series:   map[quantity]series{of: {Ours: []float64{ours}, Java: []float64{1000}, Limit: []float64{limit}}},
-	}
-}
-
-// met are rows with which every required limit is just met.
-func met() []row {
-	first := one("start to first answer", start, 100, 1000)
-	first.series[resident] = series{Ours: []float64{30}, Java: []float64{100}}
-	load := one("memory after the load", resident, 64, 400)
-	load.series[settled] = series{Ours: []float64{64}, Java: []float64{400}}
-	eight := withLimit("150 B, 8 journals at once", perCall, 125, 100)
-	eight.series[p99] = series{Ours: []float64{50}, Java: []float64{100}, Limit: []float64{50}}
-	many := withLimit("150 B, 32 journals at once", perCall, 100, 100)
-	many.series[perCall].Java[0] = 180
-	return []row{
-		one("journal 150 B", p50, 70, 100), first, load, one("manifest of 50000 segments", p50, 50, 100),
-		withLimit("150 B, one writer", p50, 140, 100), withLimit("64 KiB, one writer", p99, 250, 100),
-		withLimit("512 KiB, one writer", p50, 130, 100), eight, many,
-	}
-}
-
-func fails(rows []row) (list []string) {
-	for _, v := range checkLimits(rows) {
-		if !v.pass {
-			list = append(list, v.what)
-		}
-	}
-	return list
-}
-
-// TestCheckLimits: each limit passes when it is met and fails when it is not, or when it was not measured.
-func TestCheckLimits(t *testing.T) {
-	if list := fails(met()); len(list) > 0 {
-		t.Errorf("limits that are met fail: %q", list)
-	}
-	for _, l := range required {
-		rows := met()
-		for i := range rows {
-			if s, ok := rows[i].series[l.of]; ok && rows[i].name == l.scenario {
-				rows[i].series[l.of] = series{Ours: []float64{s.Ours[0] * 1.02}, Java: s.Java, Limit: s.Limit}
-			}
-		}
-		if list := fails(rows); len(list) != 1 || list[0] != l.what {
-			t.Errorf("%s: 2%% beyond it these fail: %q", l.what, list)
-		}
-	}
-	if list := fails(nil); len(list) != len(required) {
-		t.Errorf("of nothing measured %d of %d fail", len(list), len(required))
-	}
-	if list := fails(append(met(), one("heartbeat", p50, 101, 100))); len(list) != 1 || !strings.HasPrefix(list[0], "heartbeat, p50") {
-		t.Errorf("a heartbeat slower than Java's: %q", list)
-	}
-	if list := fails(append(met(), one("heartbeat", p99, 101, 100))); len(list) != 1 {
-		t.Errorf("a tail slower than Java's: %q", list)
-	}
-}
-
 // TestOrder: over two rounds ours comes before each other side once, and all sides are in each.
 func TestOrder(t *testing.T) {
 	b := &bench{ours: &side{kind: hadoop.Ours}, java: &side{kind: hadoop.Java}, limit: &side{kind: limitKind}}
-	for of, want := range map[group]string{hadoopClient: "ojjoojjoojjo", nativeClient: "lojjollojjollojjol"} {
+	for limit, want := range map[bool]string{false: "ojjoojjoojjo", true: "lojjollojjollojjol"} {
 		var got string
 		for i := -2; i < 4; i++ {
-			for _, s := range order(b.sidesOf(scenario{group: of}), i) {
+			for _, s := range order(b.sidesOf(scenario{limit: limit}), i) {
 				got += string(s.kind[0])
 			}
 		}
@@ -149,49 +89,36 @@ func TestBetween(t *testing.T) {
 	}
 }
 
-// TestMarkdown: every row, limit and line of the verdict is in the report, and a rate is calls for small batches.
+// TestMarkdown: each figure is in the report, which names the rows where Java is level or ahead; the chart is well-formed.
 func TestMarkdown(t *testing.T) {
 	r := report{
-		rows: []row{{
-			scenario: scenario{name: "journal 1 KiB", bytes: 1 << 10},
-			series: map[quantity]series{
-				p50:     {Ours: []float64{200}, Java: []float64{400}},
-				perCall: {Ours: []float64{256}, Java: []float64{512}},
-				cpu:     {Ours: []float64{30}, Java: []float64{90}},
-			},
-		}, one("start to first answer", start, 40, 2000), {
-			scenario: scenario{name: nativeName + "150 B, one writer", group: nativeClient},
+		rows: []row{one("heartbeat", p50, 101, 100), one("start to first answer", start, 40, 2000), {
+			scenario: scenario{name: nativeName + "8 journals", group: nativeClient, writer: 8},
 			series: map[quantity]series{
 				p50:     {Ours: []float64{120}, Java: []float64{240}, Limit: []float64{100}},
-				p99:     {Ours: []float64{400}, Java: []float64{800}, Limit: []float64{200}},
+				p99:     {Ours: []float64{900}, Java: []float64{800}, Limit: []float64{200}},
 				perCall: {Ours: []float64{125}, Java: []float64{250}, Limit: []float64{100}},
 			},
-		}, {
-			scenario: scenario{name: pairName + "32 clients", group: nameNodes},
-			series: map[quantity]series{
-				p50:     {Ours: []float64{3000}, Java: []float64{4000}},
-				p99:     {Ours: []float64{5000}, Java: []float64{10000}},
-				perCall: {Ours: []float64{100}, Java: []float64{200}},
-			},
 		}},
-		floors:   []*floor{{name: "loopback round trip", p50: []float64{13}, p99: []float64{20}}},
-		syncs:    []syncRow{{countedCall{"journal", "", 1}, syncs{data: 50}, syncs{data: 100}}},
-		verdicts: []verdict{{"a limit", "0.5", true}, {"another", "2", false}},
+		syncs: []syncRow{{countedCall{"a batch", "", 1}, syncs{data: 50}, syncs{data: 50, all: 50}}},
 	}
 	text := r.markdown()
 	for _, want := range []string{
-		"| journal 1 KiB | 200 | 400 | **0.50** (0.50–0.50) |  |  |  | 4.00 MB/s | 2.00 MB/s | 30.0 | 90.0 | **0.33** (0.33–0.33) |",
-		"| 150 B, one writer | p50 | 100 | 120 | 240 | **1.20** (1.20–1.20) | **0.50** (0.50–0.50) |",
-		"| 150 B, one writer | p99 | 200 | 400 | 800 | **2.00** (2.00–2.00) | **0.50** (0.50–0.50) |",
-		"| 150 B, one writer | calls a second | 10000 | 8000 | 4000 | **0.80** (0.80–0.80) | **2.00** (2.00–2.00) |",
-		"| 32 clients | 10000 | 5000 | **2.00** (2.00–2.00) | 3000 | 4000 | **0.75** (0.75–0.75) | 5000 | 10000 | **0.50** (0.50–0.50) |",
-		"| start to first answer | ms | 40.0 | 40.0 | 2000 | **0.02** (0.02–0.02) |",
-		"| loopback round trip | 13.0 | 20.0 |  |",
-		"| journal | 1 | 1.00 | 0.00 | 0.00 | 2.00 | 0.00 | 0.00 |",
-		"| a limit | 0.5 | PASS |", "| another | 2 | FAIL |",
+		"Java is ahead in:\n\n- one node, 8 journals: p99\n\n",
+		"disagree, in:\n\n- Hadoop's client, heartbeat: median\n\n",
+		"| one node, 8 journals | 120 / 240 (100) | 900 / 800 (200) | 8000 / 4000 (10000) |",
+		"| Hadoop's client, heartbeat | 101 / 100 |  |  |  |",
+		"| start to first answer, ms | 40.0 / 2000 |",
+		"| syncs of a batch | 1.0 / 2.0 |",
 	} {
 		if !strings.Contains(text, want) {
-			t.Errorf("no line %q in\n%s", want, text)
+			t.Errorf("no %q in\n%s", want, text)
 		}
+	}
+	var chart struct {
+		Circles []struct{} `xml:"circle"`
+	}
+	if err := xml.Unmarshal([]byte(r.chart()), &chart); err != nil || len(chart.Circles) != 3 || strings.Contains(r.chart(), "%!") {
+		t.Errorf("%d marks, %v in\n%s", len(chart.Circles), err, r.chart())
 	}
 }

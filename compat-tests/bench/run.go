@@ -16,9 +16,8 @@ type row struct {
 	series map[quantity]series
 }
 
-// run makes all rounds of all scenarios. The sides alternate as in ABBA, so that none always comes first. Between two
-// scenarios limits is called: the machine's limits are those of the same minutes.
-func (b *bench) run(ctx context.Context, list []scenario, limits func() error, progress io.Writer) ([]row, error) {
+// run makes all rounds of all scenarios. The sides alternate as in ABBA, so that none always comes first.
+func (b *bench) run(ctx context.Context, list []scenario, progress io.Writer) ([]row, error) {
 	var rows []row
 	for _, sc := range list {
 		began := time.Now()
@@ -35,9 +34,6 @@ func (b *bench) run(ctx context.Context, list []scenario, limits func() error, p
 			if i >= 0 {
 				r.add(got)
 			}
-		}
-		if err := limits(); err != nil {
-			return rows, err
 		}
 		rows = append(rows, r)
 		if _, err := fmt.Fprintf(progress, "%-45s %6.1f s  %s\n", sc.name, time.Since(began).Seconds(), r.brief()); err != nil {
@@ -62,7 +58,7 @@ func (r *row) add(got map[hadoop.Kind]values) {
 	for q, v := range got[hadoop.Ours] {
 		s := r.series[q]
 		s.Ours, s.Java = append(s.Ours, v), append(s.Java, got[hadoop.Java][q])
-		if r.group == nativeClient {
+		if r.limit {
 			s.Limit = append(s.Limit, got[limitKind][q])
 		}
 		r.series[q] = s
@@ -75,8 +71,8 @@ func (r *row) brief() string {
 	for _, q := range []quantity{p50, p99, perCall, cpu, start, resident, settled, peak} {
 		if s, ok := r.series[q]; ok {
 			c := s.toJava()
-			text += fmt.Sprintf("  %s %.1f/%.1f=%.2f", q, c.Ours, c.Other, c.Ratio)
-			if r.group == nativeClient {
+			text += fmt.Sprintf("  %s %.1f/%.1f=%.2f (%.2f to %.2f)", q, c.Ours, c.Other, c.Ratio, c.Low, c.High)
+			if r.limit {
 				c := s.toLimit()
 				text += fmt.Sprintf(" (limit %.1f, %.2f)", c.Other, c.Ratio)
 			}

@@ -13,7 +13,7 @@ type group int
 
 const (
 	hadoopClient group = iota // calls of Hadoop's client, starts and memory
-	nativeClient              // batches of a client without cost of its own, also to the minimal server
+	nativeClient              // batches of a client without cost of its own
 	secureClient              // the same client at secure nodes
 	nameNodes                 // operations of NameNodes
 )
@@ -22,8 +22,8 @@ const (
 type scenario struct {
 	name   string
 	group  group
-	bytes  int64 // of payload per call; 0: none, its rate is calls
-	writer int   // how many calls are under way at once
+	limit  bool // the minimal server takes part
+	writer int  // how many calls are under way at once
 	rounds int
 	warm   int // rounds before those that count, on each side
 	round  func(context.Context, *bench, *side) (values, error)
@@ -32,23 +32,24 @@ type scenario struct {
 // scale is how much of everything a run does.
 type scale struct {
 	rounds        int // of scenarios against running nodes
-	processRounds int // of those that start a process each time
+	processRounds int // of those that start a process each time, or are paced
 	calls         int // of a quick call in a round
 	warming       int // operations of a pair of NameNodes before any counts: their JVMs go on getting faster for so long
 	segmentBytes  int64
 	manifests     []int // numbers of segments
 	journals      []int // numbers of journals written at once
 	settle        time.Duration
+	paced         time.Duration // a round of such a scenario
 }
 
 var (
 	full = scale{
 		rounds: 10, processRounds: 6, calls: 2000, warming: 100_000, segmentBytes: 256 << 20,
-		manifests: []int{1000, 10_000, 50_000}, journals: []int{1, 8, 32}, settle: 8 * time.Second,
+		manifests: []int{1000, 50_000}, journals: []int{8, 32}, settle: 8 * time.Second, paced: 3 * time.Second,
 	}
 	quick = scale{
-		rounds: 3, processRounds: 2, calls: 600, warming: 5000, segmentBytes: 256 << 20,
-		manifests: []int{1000, 10_000, 50_000}, journals: []int{1, 8, 32}, settle: 2 * time.Second,
+		rounds: 1, processRounds: 1, calls: 200, warming: 500, segmentBytes: 8 << 20,
+		manifests: []int{1000}, journals: []int{8, 32}, settle: time.Second,
 	}
 )
 
@@ -60,19 +61,17 @@ const (
 
 // scenarios lists the rows in the order of the table, which is the order in which they run.
 func scenarios(s scale) []scenario {
-	running := func(name string, bytes int64, round func(context.Context, *bench, *side) (timing, error)) scenario {
-		return scenario{name: name, bytes: bytes, writer: 1, rounds: s.rounds, warm: 2, round: onMain(round)}
+	running := func(name string, round func(context.Context, *bench, *side) (timing, error)) scenario {
+		return scenario{name: name, writer: 1, rounds: s.rounds, warm: 2, round: onMain(round)}
 	}
-	list := append(native(s), running("heartbeat", 0, func(ctx context.Context, b *bench, on *side) (timing, error) {
+	list := append(slices.Concat(paced(s), native(s), secure(s)), running("heartbeat", func(ctx context.Context, b *bench, on *side) (timing, error) {
 		return b.client.measure(ctx, "heartbeat %s %d", on.channel("latency"), s.calls)
 	}))
-	for _, j := range []struct{ size, calls int }{
-		{small, s.calls}, {1 << 10, s.calls}, {64 << 10, s.calls / 4}, {512 << 10, s.calls / 10},
-	} {
-		list = append(list, running("journal "+bytesText(int64(j.size)), int64(j.size), journals(j.size, j.calls, "latency")))
+	for _, j := range []struct{ size, calls int }{{small, s.calls}, {64 << 10, s.calls / 4}} {
+		list = append(list, running("journal "+bytesText(int64(j.size)), journals(j.size, j.calls, "latency")))
 	}
 	list = append(list, scenario{
-		name: "quorum of three, 150 B", bytes: small, writer: 1, rounds: s.rounds, warm: 2,
+		name: "quorum of three, 150 B", writer: 1, rounds: s.rounds, warm: 2,
 		round: func(ctx context.Context, b *bench, on *side) (values, error) {
 			return withCPU(on.quorum, func() (timing, error) {
 				return b.client.measure(ctx, "write %s %d", on.kind, s.calls/2)
@@ -80,25 +79,21 @@ func scenarios(s scale) []scenario {
 		},
 	})
 	for _, n := range s.journals {
-		row := running(fmt.Sprintf("%d journals at once, 150 B", n), small, journals(small, s.calls*2/n, journalNames(n)...))
-		row.name = strings.TrimPrefix(row.name, "1 journals at once, ")
-		if n == 1 {
-			row.name = "1 journal, 150 B"
-		}
+		row := running(fmt.Sprintf("%d journals at once, 150 B", n), journals(small, s.calls*2/n, journalNames(n)...))
 		row.writer = n
 		list = append(list, row)
 	}
-	list = append(list, running("/getJournal "+bytesText(s.segmentBytes), s.segmentBytes,
+	list = append(list, running("/getJournal "+bytesText(s.segmentBytes),
 		func(ctx context.Context, b *bench, on *side) (timing, error) {
 			return b.client.measure(ctx, "download %d http://%s/getJournal?jid=big&segmentTxId=1", 1, on.main.HTTP)
 		}))
 	for _, n := range s.manifests {
-		list = append(list, running(fmt.Sprintf("manifest of %d segments", n), 0,
+		list = append(list, running(fmt.Sprintf("manifest of %d segments", n),
 			func(ctx context.Context, b *bench, on *side) (timing, error) {
 				return b.client.measure(ctx, "manifest %s %d %d", on.channel(manifestJournal(n)), n, max(s.calls*100/n, 8))
 			}))
 	}
-	return slices.Concat(list, secure(s), []scenario{recovery(s), starting(s), load(s)}, pairs(s))
+	return slices.Concat(list, []scenario{recovery(s), starting(s), load(s)}, pairs(s))
 }
 
 // journals writes calls batches of size bytes to each journal, in a segment of their own.

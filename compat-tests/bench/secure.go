@@ -14,7 +14,7 @@ import (
 )
 
 // secureName begins the names of the scenarios on secure nodes.
-const secureName = "secure, "
+const secureName = "one node, "
 
 // secure lists the scenarios in which the client without cost of its own writes to nodes that want tickets.
 func secure(s scale) []scenario {
@@ -24,7 +24,7 @@ func secure(s scale) []scenario {
 		layer kerberos.Protection
 	}{{"signed", kerberos.Integrity}, {"encrypted", kerberos.Privacy}} {
 		list = append(list, scenario{
-			name: secureName + "150 B, " + p.name, group: secureClient, bytes: small, writer: 1, rounds: s.rounds, warm: 2,
+			name: secureName + "150 B, Kerberos, " + p.name, group: secureClient, writer: 1, rounds: s.rounds, warm: 2,
 			round: func(ctx context.Context, b *bench, on *side) (values, error) {
 				w, err := b.secureWriter(ctx, on, p.layer)
 				if err != nil {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -12,11 +13,13 @@ import (
 	"gojn/internal/security/kerberos"
 )
 
-// side is one implementation with its nodes, all on one file system.
+// side is one implementation with its nodes.
 type side struct {
 	kind     hadoop.Kind
 	main     *hadoop.JournalNode // of all scenarios on a running node
 	quorum   nodes               // three
+	paced    nodes               // three that know each other, each on its disk
+	writer   *quorumWriter       // theirs, nil until it is needed
 	recovery *hadoop.JournalNode // over the large open segment, started for each round
 	fresh    *hadoop.JournalNode // over an empty directory, started for each round
 	counted  *hadoop.JournalNode // under strace, for the count of syncs
@@ -39,6 +42,8 @@ type bench struct {
 	client  client
 	fixture fixture
 	scale   scale
+	disks   []string       // three directories; the first has all but the second and third node of paced
+	ends    []func() error // of the minimal servers
 }
 
 // sides are both implementations, ours first.
@@ -46,7 +51,7 @@ func (b *bench) sides() []*side { return []*side{b.ours, b.java} }
 
 // sidesOf are those that a scenario measures.
 func (b *bench) sidesOf(sc scenario) []*side {
-	if sc.group == nativeClient {
+	if sc.limit {
 		return append([]*side{b.limit}, b.sides()...)
 	}
 	return b.sides()
@@ -56,7 +61,7 @@ func (b *bench) sidesOf(sc scenario) []*side {
 var unthrottled = hadoop.Properties{"dfs.image.transfer.bandwidthPerSec": "0"}
 
 // newSide configures the nodes of a side; it starts none.
-func newSide(site *hadoop.Site, kind hadoop.Kind, binary string, jvm []string) (*side, error) {
+func newSide(site *hadoop.Site, kind hadoop.Kind, binary string, jvm, disks []string) (*side, error) {
 	s := &side{kind: kind}
 	node := func(name string) (*hadoop.JournalNode, error) {
 		j, err := site.JournalNode(fmt.Sprintf("%s-%s", kind, name), kind, binary, unthrottled)
@@ -65,7 +70,7 @@ func newSide(site *hadoop.Site, kind hadoop.Kind, binary string, jvm []string) (
 		}
 		return j, err
 	}
-	var errs [6]error
+	var errs [7]error
 	s.main, errs[0] = node("main")
 	s.recovery, errs[1] = node("recovery")
 	s.fresh, errs[2] = node("fresh")
@@ -74,6 +79,16 @@ func newSide(site *hadoop.Site, kind hadoop.Kind, binary string, jvm []string) (
 	for i := range 3 {
 		j, err := node(fmt.Sprintf("quorum%d", i+1))
 		s.quorum, errs[5] = append(s.quorum, j), errors.Join(errs[5], err)
+	}
+	for i, disk := range disks {
+		j, err := node(fmt.Sprintf("paced%d", i+1))
+		if err != nil {
+			return nil, err
+		}
+		j.Edits, s.paced = filepath.Join(disk, j.Name), append(s.paced, j)
+	}
+	for _, j := range s.paced {
+		errs[6] = errors.Join(errs[6], j.Configure(hadoop.Properties{"dfs.namenode.shared.edits.dir": s.paced.uri(pacedJournal)}))
 	}
 	return s, errors.Join(errs[:]...)
 }

@@ -36,8 +36,8 @@ type comparison struct {
 	Ours, Other float64 // medians of the rounds
 	Ratio       float64 // median of the rounds' ratios, ours to the other's
 	Low, High   float64 // the least and the greatest of these ratios
-	Quarter     float64 // their lower quartile
-	Worst       float64 // the greatest value of ours
+	Rounds      int
+	Above       int // in how many the ratio is above 1
 }
 
 // toJava compares ours with Java's, toLimit with the minimal server's.
@@ -60,17 +60,17 @@ func perSecond(perCall []float64) []float64 {
 // compare makes medians. Both sides must have the same number of rounds, at least one.
 func compare(ours, other []float64) comparison {
 	ratios := make([]float64, len(ours))
+	above := 0
 	for i := range ratios {
-		ratios[i] = ours[i] / other[i]
+		if ratios[i] = ours[i] / other[i]; ratios[i] > 1 {
+			above++
+		}
 	}
 	return comparison{
 		Ours: median(ours), Other: median(other), Ratio: median(ratios),
-		Low: slices.Min(ratios), High: slices.Max(ratios), Quarter: quantile(ratios, 0.25), Worst: slices.Max(ours),
+		Low: slices.Min(ratios), High: slices.Max(ratios), Rounds: len(ratios), Above: above,
 	}
 }
-
-// slower reports whether ours was slower beyond the noise: in the middle round, and in three of four rounds.
-func (c comparison) slower() bool { return c.Ratio > 1 && c.Quarter > 1 }
 
 func median(values []float64) float64 { return quantile(values, 0.5) }
 

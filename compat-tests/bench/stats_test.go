@@ -32,7 +32,7 @@ func TestQuantile(t *testing.T) {
 // both of a pair.
 func TestCompare(t *testing.T) {
 	got := series{Ours: []float64{1, 10, 3, 4}, Java: []float64{2, 20, 3, 2}}.toJava()
-	want := comparison{Ours: 3.5, Other: 2.5, Ratio: 0.75, Low: 0.5, High: 2, Quarter: 0.5, Worst: 10}
+	want := comparison{Ours: 3.5, Other: 2.5, Ratio: 0.75, Low: 0.5, High: 2, Rounds: 4, Above: 1}
 	if diff := cmp.Diff(want, got, near); diff != "" {
 		t.Errorf("-want +got\n%s", diff)
 	}
@@ -49,22 +49,24 @@ func TestRates(t *testing.T) {
 	}
 }
 
-func TestSlower(t *testing.T) {
+// TestStanding: a side is ahead only by more than the margin, and in nearly all rounds.
+func TestStanding(t *testing.T) {
 	for _, c := range []struct {
 		name string
 		ours []float64
-		want bool
+		want standing
 	}{
-		{"faster", []float64{0.8, 0.9, 0.7, 0.8}, false},
-		{"the same", []float64{1, 1, 1, 1}, false},
-		{"slower in each round", []float64{1.1, 1.2, 1.05, 1.1}, true},
-		{"slower in five rounds of eight", []float64{1.1, 1.2, 1.3, 1.1, 1.4, 0.9, 0.9, 0.9}, false},
-		{"slower in all rounds but one of eight", []float64{1.1, 1.2, 1.3, 1.1, 1.4, 1.1, 1.1, 0.9}, true},
-		{"slower in one round", []float64{0.9, 0.9, 5, 0.9}, false},
+		{"faster", []float64{0.8, 0.9, 0.7, 0.8}, ahead},
+		{"the same", []float64{1, 1, 1, 1}, level},
+		{"slower in each round", []float64{1.1, 1.2, 1.05, 1.1}, behind},
+		{"a little slower in each round", []float64{1.01, 1.02, 1.04, 1.1}, level},
+		{"slower in six rounds of eight", []float64{1.1, 1.2, 1.3, 1.1, 1.4, 1.2, 0.9, 0.9}, level},
+		{"slower in all rounds but one of eight", []float64{1.1, 1.2, 1.3, 1.1, 1.4, 1.1, 1.1, 0.9}, behind},
+		{"slower in one round of four", []float64{0.9, 0.9, 5, 0.9}, level},
 	} {
 		java := slices.Repeat([]float64{1}, len(c.ours))
-		if got := (series{Ours: c.ours, Java: java}).toJava().slower(); got != c.want {
-			t.Errorf("%s: slower is %v", c.name, got)
+		if got := (series{Ours: c.ours, Java: java}).toJava().standing(); got != c.want {
+			t.Errorf("%s: standing %v, want %v", c.name, got, c.want)
 		}
 	}
 }

@@ -22,6 +22,8 @@ func (s syncs) minus(o syncs) syncs {
 	return syncs{s.data - o.data, s.all - o.all, s.durable - o.durable}
 }
 
+func (s syncs) perCall() float64 { return float64(s.data+s.all) / countedCalls }
+
 // countedCall is a kind of call whose syncs are counted.
 type countedCall struct {
 	name    string
@@ -32,12 +34,9 @@ type countedCall struct {
 // counted are the calls; the quorum and the writers at once make the same ones.
 var counted = []countedCall{
 	{"newEpoch", "epoch %[1]s %[2]d", 1},
-	{"finalizeLogSegment, one journal of 150 B, startLogSegment", "roll %[1]s %[2]d", 2},
-	{"heartbeat", "heartbeat %[1]s %[2]d", 0},
-	{"journal 150 B", "journal 150 %[2]d %[1]s", 1},
-	{"journal 1 KiB", "journal 1024 %[2]d %[1]s", 1},
-	{"journal 64 KiB", "journal 65536 %[2]d %[1]s", 1},
-	{"journal 512 KiB", "journal 524288 %[2]d %[1]s", 1},
+	{"a roll and one batch", "roll %[1]s %[2]d", 2},
+	{"a batch of 150 B", "journal 150 %[2]d %[1]s", 1},
+	{"a batch of 512 KiB", "journal 524288 %[2]d %[1]s", 1},
 }
 
 const countedCalls = 50

@@ -1,0 +1,226 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"sync"
+	"sync/atomic"
+	"time"
+)
+
+const (
+	// pacedName begins the names of the scenarios in which the native client writes to three nodes.
+	pacedName = "quorum, "
+	// pacedJournal is their journal.
+	pacedJournal = "paced"
+)
+
+// paced lists the scenarios of a writer that behaves as a NameNode: it waits for the second of three answers, and does not write as
+// fast as it can. Each node has a file system of its own.
+func paced(s scale) []scenario {
+	var list []scenario
+	for _, n := range []struct {
+		size, rate int
+		beside     string
+	}{{4 << 10, 500, ""}, {64 << 10, 100, ""}, {4 << 10, 500, ", beside saved images"}} {
+		list = append(list, scenario{
+			name:  fmt.Sprintf("%s%d batches of %s a second%s", pacedName, n.rate, bytesText(int64(n.size)), n.beside),
+			group: nativeClient, limit: true, writer: 1, rounds: s.processRounds,
+			round: func(ctx context.Context, b *bench, on *side) (v values, err error) {
+				if err := b.openQuorum(ctx, on); err != nil {
+					return nil, err
+				}
+				if n.beside != "" {
+					stop := saveImages(b.disks[:2], s.segmentBytes) // a cluster has two NameNodes
+					defer func() { err = errors.Join(err, stop()) }()
+				}
+				t, err := on.writer.pace(n.size, max(int(s.paced.Seconds()*float64(n.rate)), p99Calls), time.Second/time.Duration(n.rate))
+				if err != nil {
+					return nil, err
+				}
+				return t.values(0), nil
+			},
+		})
+	}
+	return append(list, scenario{
+		name: pacedName + "a roll", group: nativeClient, writer: 1, rounds: s.rounds, warm: 1,
+		round: func(ctx context.Context, b *bench, on *side) (values, error) {
+			if err := b.openQuorum(ctx, on); err != nil {
+				return nil, err
+			}
+			t, err := on.writer.rolls(max(s.calls/100, 1))
+			if err != nil {
+				return nil, err
+			}
+			return t.values(0), nil
+		},
+	})
+}
+
+// openQuorum starts the side's three servers, takes their journal and warms them up, unless it has done so.
+func (b *bench) openQuorum(ctx context.Context, on *side) error {
+	if on.writer != nil {
+		return nil
+	}
+	if err := on.paced.start(ctx); err != nil {
+		return err
+	}
+	var addresses []string
+	for i, disk := range b.disks {
+		if on.kind != limitKind {
+			addresses = append(addresses, on.paced[i].RPC)
+			continue
+		}
+		address, err := b.startMinimal(disk)
+		if err != nil {
+			return err
+		}
+		addresses = append(addresses, address)
+	}
+	q, err := openQuorumWriter(ctx, addresses, pacedJournal)
+	if err != nil {
+		return err
+	}
+	on.writer = q
+	_, errSmall := q.pace(4<<10, 3*b.scale.calls, 0)
+	_, errLarge := q.pace(64<<10, b.scale.calls/10, 0)
+	return errors.Join(errSmall, errLarge)
+}
+
+// quorumWriter writes as Hadoop's QuorumJournalManager does: each node has a queue, and a call is done when a majority has answered.
+type quorumWriter struct {
+	nodes     []*journalWriter
+	turns     []chan struct{} // of each node: closed when its last call has ended
+	committed atomic.Int64
+	failed    atomic.Pointer[error]
+}
+
+// openQuorumWriter formats the journal on all nodes, and then takes its epoch.
+func openQuorumWriter(ctx context.Context, addresses []string, jid string) (*quorumWriter, error) {
+	q := &quorumWriter{turns: make([]chan struct{}, len(addresses))}
+	for _, address := range addresses {
+		c, err := dialJournal(ctx, address)
+		if err != nil {
+			return nil, err
+		}
+		q.nodes = append(q.nodes, &journalWriter{caller: c, jid: jid, next: 1, committed: &q.committed})
+	}
+	err := q.all(func(i int) error { return q.nodes[i].format() })
+	return q, errors.Join(err, q.all(func(i int) error { return q.nodes[i].newEpoch() }))
+}
+
+// call puts a call into each node's queue and waits for so many answers. An error of any node ends the writer.
+func (q *quorumWriter) call(answers int, call func(node int) error) error {
+	answered := make(chan struct{}, len(q.nodes))
+	for i, before := range q.turns {
+		turn := make(chan struct{})
+		q.turns[i] = turn
+		go func() {
+			defer close(turn)
+			if before != nil {
+				<-before
+			}
+			if err := call(i); err != nil {
+				q.failed.CompareAndSwap(nil, &err)
+			}
+			answered <- struct{}{}
+		}()
+	}
+	for range answers {
+		<-answered
+	}
+	if err := q.failed.Load(); err != nil {
+		return *err
+	}
+	return nil
+}
+
+func (q *quorumWriter) all(call func(node int) error) error { return q.call(len(q.nodes), call) }
+
+// majority returns how long a majority took.
+func (q *quorumWriter) majority(call func(node int) error) (time.Duration, error) {
+	from := time.Now()
+	err := q.call(len(q.nodes)/2+1, call)
+	return time.Since(from), err
+}
+
+func (q *quorumWriter) roll(node int) error { return q.nodes[node].roll() }
+
+// pace writes batches to a new segment, one in each interval, and waits until all nodes have them.
+func (q *quorumWriter) pace(size, calls int, interval time.Duration) (timing, error) {
+	if err := q.all(q.roll); err != nil {
+		return timing{}, err
+	}
+	return q.write(size, calls, interval)
+}
+
+func (q *quorumWriter) write(size, calls int, interval time.Duration) (t timing, err error) {
+	batches := make([][]byte, len(q.nodes))
+	for i := range batches {
+		batches[i] = make([]byte, size)
+	}
+	from := time.Now()
+	for n := range calls {
+		time.Sleep(time.Until(from.Add(time.Duration(n) * interval)))
+		took, err := q.majority(func(i int) error { _, err := q.nodes[i].write(batches[i]); return err })
+		if err != nil {
+			return t, err
+		}
+		q.committed.Add(1)
+		t.Calls = append(t.Calls, took)
+	}
+	t.Wall = time.Since(from)
+	return t, q.all(func(int) error { return nil })
+}
+
+// rolls times rolls of short segments.
+func (q *quorumWriter) rolls(n int) (t timing, err error) {
+	for range n {
+		took, err := q.majority(q.roll)
+		if err == nil {
+			_, err = q.write(4<<10, 20, 0)
+		}
+		if err != nil {
+			return t, err
+		}
+		t.Calls, t.Wall = append(t.Calls, took), t.Wall+took
+	}
+	return t, nil
+}
+
+// saveImages writes and syncs a large file in each directory again and again until stop is called, as a NameNode on the same disk
+// does once with each checkpoint.
+func saveImages(dirs []string, size int64) (stop func() error) {
+	var (
+		done atomic.Bool
+		all  sync.WaitGroup
+		errs = make([]error, len(dirs))
+	)
+	for i, dir := range dirs {
+		all.Go(func() {
+			for errs[i] == nil && !done.Load() {
+				errs[i] = saveImage(filepath.Join(dir, "image"), size)
+			}
+		})
+	}
+	return func() error {
+		done.Store(true)
+		all.Wait()
+		return errors.Join(errs...)
+	}
+}
+
+func saveImage(name string, size int64) error {
+	file, err := os.Create(name)
+	if err != nil {
+		return err
+	}
+	part := make([]byte, 1<<20)
+	for ; size > 0 && err == nil; size -= int64(len(part)) {
+		_, err = file.Write(part)
+	}
+	return errors.Join(err, file.Sync(), file.Close(), os.Remove(name))
+}
