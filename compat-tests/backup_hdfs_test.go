@@ -24,7 +24,7 @@ func flipReplicas(t *testing.T, dir string) {
 		}
 		data, err := os.ReadFile(name)
 		if err != nil || len(data) == 0 {
-			return nil // it has just been deleted
+			return nil //nolint:nilerr // it has just been deleted
 		}
 		data[len(data)/2] ^= 1
 		flipped++

@@ -132,7 +132,7 @@ func TestSecure_Commands(t *testing.T) {
 		c.want(0, "journalnode fsck"+noKeytab, "in order; 6 whole")
 		c.want(0, noTicket+"journalnode fsck", "in order; 6 whole")
 		c.want(2, noTicket+"journalnode status"+noKeytab, "needs a ticket: .*run kinit")
-		c.want(2, "KRB5CCNAME=KEYRING:persistent:0 journalnode status"+noKeytab, "caches of type KEYRING are not supported")
+		c.want(2, "KRB5CCNAME=KEYRING:persistent:0 journalnode status"+noKeytab, "caches of type KEYRING cannot be read")
 		c.want(0, "curl -sf --negotiate -u : "+ours.HTTP+"/ | grep -c 'Takes part in the quorum'")
 		c.want(22, "curl -sf "+ours.HTTP+"/segments?jid=ns1")
 		c.want(0, "journalnode edits diff --url http://"+ours.HTTP+" "+ours.RPC+" "+java.Edits+noKeytab, "1-10: same")

@@ -185,7 +185,7 @@ func (r *hdfsReader) Read(p []byte) (n int, err error) {
 			got, err = r.file.Read(p[n:min(n+checkedRead, len(p))])
 			n, r.offset = n+got, r.offset+int64(got)
 		}
-		if atEnd = err == io.EOF && r.file != nil; atEnd {
+		if atEnd = err == io.EOF && r.file != nil; atEnd { //nolint:errorlint // a wrapped one is the end of a connection
 			return nil
 		}
 		return err

@@ -107,7 +107,7 @@ func (s *saver) load(ctx context.Context, older bool, sources ...imageSource) er
 	own, release := &chain{store: s.chain.store}, func() {}
 	if !s.once() {
 		// It outlasts ctx, to remove what it has written.
-		target, err := s.Session.Open(context.WithoutCancel(ctx))
+		target, err := s.Open(context.WithoutCancel(ctx))
 		if err != nil {
 			return err
 		}

@@ -81,7 +81,7 @@ type scan struct {
 
 func newScan(ctx context.Context, s Selection) *scan {
 	c := &scan{cursor: newCursor(ctx, s.Log, s.Within), s: s, lastLayout: s.Layout}
-	if c.Findings.tell = s.Tell; !s.From.IsZero() {
+	if c.tell = s.Tell; !s.From.IsZero() {
 		c.side = before
 	}
 	return c

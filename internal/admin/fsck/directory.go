@@ -214,7 +214,7 @@ func checkNames(root string) *directory {
 // contradiction returns an error if an epoch is known here that was not promised.
 func (d *directory) contradiction() error {
 	if d.PromisedErr != nil {
-		return nil
+		return nil //nolint:nilerr // that is reported by itself
 	}
 	if d.Writer > d.Promised {
 		return fmt.Errorf("last-promised-epoch has %d but last-writer-epoch has %d: one of them is damaged", d.Promised, d.Writer)
