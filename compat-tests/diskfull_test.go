@@ -136,7 +136,7 @@ func (n *fullNode) fullAlone() {
 }
 
 // pushed is more than a segment has room for.
-const pushed = 5 << 18
+const pushed = 9 << 18
 
 // push makes directories with names so long that the edits need a new block, each below its own parent.
 func (p *pair) push() error {
