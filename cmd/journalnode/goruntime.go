@@ -12,9 +12,9 @@ import (
 )
 
 // minProcs is the least GOMAXPROCS. A goroutine in fdatasync keeps its processor until the runtime notices: with as few as the
-// machine has, writers of several journals wait for each other, and 8 journals on two CPUs lose a tenth of their writes per
-// second.
-const minProcs = 4
+// machine has, writers of several journals wait for each other, and 8 journals on two CPUs lose a fifth of their writes per
+// second. More than eight gain nothing that can be measured.
+const minProcs = 8
 
 // tuneGo raises GOMAXPROCS to minProcs, unless the environment sets it.
 func tuneGo(lookupEnv func(string) (string, bool)) {
