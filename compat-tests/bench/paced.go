@@ -33,11 +33,13 @@ func paced(s scale) []scenario {
 				if err := b.openQuorum(ctx, on); err != nil {
 					return nil, err
 				}
+				calls := int(s.paced.Seconds() * float64(n.rate))
 				if n.beside != "" {
+					calls /= 3                                      // the writer falls behind its pace
 					stop := saveImages(b.disks[:2], s.segmentBytes) // a cluster has two NameNodes
 					defer func() { err = errors.Join(err, stop()) }()
 				}
-				t, err := on.writer.pace(n.size, max(int(s.paced.Seconds()*float64(n.rate)), p99Calls), time.Second/time.Duration(n.rate))
+				t, err := on.writer.pace(n.size, max(calls, p99Calls), time.Second/time.Duration(n.rate))
 				if err != nil {
 					return nil, err
 				}

@@ -44,7 +44,7 @@ type scale struct {
 
 var (
 	full = scale{
-		rounds: 10, processRounds: 6, calls: 2000, warming: 100_000, segmentBytes: 256 << 20,
+		rounds: 8, processRounds: 6, calls: 2000, warming: 100_000, segmentBytes: 256 << 20,
 		manifests: []int{1000, 50_000}, journals: []int{8, 32}, settle: 8 * time.Second, paced: 3 * time.Second,
 	}
 	quick = scale{
