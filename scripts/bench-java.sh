@@ -2,7 +2,7 @@
 # Measures our JournalNode beside Java's: see compat-tests/bench. The one argument is "quick" for a run that only shows that
 # everything works, or empty for the whole, whose figures go into docs/internals/performance.md.
 #
-# It measures on three new file systems with a journal, as servers have them, in images below .cache. That needs root and 16 GiB.
+# It measures on three new file systems with a journal, as servers have them, in images below .cache. That needs root and 24 GiB.
 # BENCH_FS=xfs takes XFS for ext4; BENCH_DIRS=A,B,C takes three directories on disks of your own instead.
 set -euo pipefail
 cd "$(dirname "$0")/.."
@@ -11,7 +11,7 @@ PATH=$PATH:/usr/sbin:/sbin
 
 case "${1:-}" in
 quick) flags=(-quick) sizes=(4 1 1) ;;
-'') flags=(-check -write docs/internals/performance.md) sizes=(12 2 2) ;;
+'') flags=(-check -write docs/internals/performance.md) sizes=(20 2 2) ;;
 *)
   echo "BENCH is '$1'; it must be quick or empty" >&2
   exit 2
