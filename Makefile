@@ -43,7 +43,7 @@ CONCURRENT   := ./hadooprpc/... ./jnserver ./jnserver/editscache ./servlet ./syn
 CONCURRENT_JOURNAL := Unanswered|OwnFiles|HangingDisk|Sync_WriterGoesOn|PurgeIsAnsweredFirst|NodesRepairEachOther|TestRunning
 
 # The parts of `make long`. None takes more than 45 minutes.
-LONG_HADOOP  := long-ha long-mixed long-minority long-upgrade long-swap long-secure long-tail long-damage long-other
+LONG_HADOOP  := long-ha long-mixed long-minority long-upgrade long-swap long-secure long-tail long-damage long-outage long-backup long-other
 LONG_REST    := long-go long-fuzz long-docker long-suites-3.4 long-suites-other
 LONG         := long-sim long-judge $(LONG_HADOOP) long-install $(LONG_REST)
 
@@ -242,6 +242,8 @@ long-swap: ## the change from Java's nodes to ours and back
 long-secure: ## Kerberos and HTTPS (also needs Samba: scripts/setup-samba.sh)
 long-tail: ## standbys and observers that read the open segment
 long-damage: ## damaged files, lost disks, recoveries, missing segments, kills
+long-outage: ## HDFS is down, and status and fsck lead back
+long-backup: ## backups and restores
 long-other: ## each test of compat-tests that is in no other part
 $(LONG_HADOOP): hadoop-tools
 	@./scripts/long-compat.sh $(@:long-%=%) '$(TESTS)' -timeout $$((90 * $(ROUNDS)))m -parallel $(SIDE_BY_SIDE) -count $(ROUNDS)

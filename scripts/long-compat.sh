@@ -13,6 +13,8 @@ part_of() {
     *Upgrade*) echo upgrade ;;
     *RollingReplacement | TestSwap_*) echo swap ;;
     *Secure* | TestHTTPS_*) echo secure ;;
+    TestTroubleshooting* | TestStatus_* | TestFsck_* | TestHA_Promised* | TestHA_GapInEditLog) echo outage ;;
+    TestBackup_* | TestRestore_*) echo backup ;;
     *Tail*) echo tail ;;
     TestHA_*) echo ha ;;
     *Damage* | TestWiped_* | TestRecovery_* | TestSync_* | TestKill_*) echo damage ;;

@@ -25,6 +25,9 @@ type growth struct {
 // their multiples, so nodes that have had the same batches stay apart whatever the steps were before.
 func (g *growth) wanted(batch, end int64) int64 {
 	g.recent += (batch - g.recent) / 8
+	if g.recent > maxStep/3 { // nodes cannot stay a batch apart, and padding that a sync has written ahead only doubles the bytes
+		return g.needed(end)
+	}
 	step := g.unit
 	for 2*step <= g.longest && step < g.recent*batchesInStep {
 		step *= 2

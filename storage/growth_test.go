@@ -67,6 +67,17 @@ func TestNodesGrowApart(t *testing.T) {
 	}
 }
 
+// TestLargeBatchesDoNotGrowAhead: under batches that saturate a disk the file gets no padding that the next batch writes again.
+func TestLargeBatchesDoNotGrowAhead(t *testing.T) {
+	g, batch := startGrowing(t, 2.0/3, enough), make([]byte, 512<<10)
+	for i := range 24 {
+		must(t, g.Append(batch))
+		if padding := g.size() - g.Offset(); i >= 16 && padding >= 256<<10 {
+			t.Fatalf("batch %d leaves %d bytes of padding", i, padding)
+		}
+	}
+}
+
 // TestGrowthOnAFullDisk: growing ahead or by long steps costs no batch that the shortest steps have room for, and no kept copy
 // before a batch needs its space. A segment that has begun small does not grow before it must.
 func TestGrowthOnAFullDisk(t *testing.T) {

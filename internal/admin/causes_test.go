@@ -71,6 +71,7 @@ func TestCauses(t *testing.T) {
 		"other VERSION":     {pair(active, standby), changes{on("2", func(n *Node) { n.Namespace.ID = 8 })}, "VERSION of namespace 8", "jn2 journalnode fsck --repair /jn/ns1"},
 		"other cluster":     {pair(active, standby), changes{on("123", func(n *Node) { n.Namespace.ClusterID = "CID-2" })}, "nn1 is of cluster CID-1", "format nothing"},
 		"formatted standby": {pair(active, standby), changes{func(v *sight) { v.nameNodes[1].ClusterID = "CID-2" }}, "nn2 is of cluster CID-2", "host2 hdfs namenode -bootstrapStandby"},
+		"wrong owner":       {pair(active, standby), changes{health("2", servlet.JournalHealth{OpenError: "open /jn: permission denied"})}, "denied", "jn2 journalnode check"},
 		"files gone": {pair(down, down), changes{on("23", func(n *Node) { n.Segment, n.Last, n.Committed = 0, 10, 14 })},
 			"jn2:8485 and jn3:8485 have lost edits: they end at txid 10 and know that those up to 14 are committed; jn1:8485 has them",
 			"jn2 and jn3, in turn journalnode fsck --repair /jn/ns1"},

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"net/netip"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -178,7 +179,8 @@ func (n Node) unfit(namespace Namespace, loss quorum.Loss) (list []problem) {
 	case n.refused:
 		add(notRunning, "does not run, as nothing listens there ("+n.Error+")")
 	case n.broken:
-		add(wrongFiles, cmp.Or(h.OpenError, "cannot read its journal: "+strings.TrimPrefix(n.Error, string(javaerr.IOException)+": ")))
+		text := cmp.Or(h.OpenError, "cannot read its journal: "+strings.TrimPrefix(n.Error, string(javaerr.IOException)+": "))
+		add(whyNotOpen(text), text)
 	case n.Error != "":
 		add(silent, n.Error)
 	case !n.Formatted && h.OpenError == "":
@@ -191,12 +193,28 @@ func (n Node) unfit(namespace Namespace, loss quorum.Loss) (list []problem) {
 		add(wentBack, fmt.Sprintf("knows no promise after epoch %d", n.Promised))
 	}
 	add(diskFull, h.SpaceError)
-	add(wrongFiles, h.OpenError)
+	add(whyNotOpen(h.OpenError), h.OpenError)
 	add(refusesWriter, h.WriterError)
 	add(abstains, h.VoteError)
 	add(promisedMore, h.PromiseError)
 	add(damagedOpen, n.damagedOpenSegment())
 	return list
+}
+
+var (
+	errorOfAccess = regexp.MustCompile(`(?i)permission denied|already locked|not writable`)
+	errorOfDisk   = regexp.MustCompile(`(?i)read-only file system|input/output error|disk does not answer`)
+)
+
+// whyNotOpen tells the errors of either kind of node that no repair of files ends.
+func whyNotOpen(text string) fault {
+	switch {
+	case errorOfAccess.MatchString(text):
+		return refusesWriter
+	case errorOfDisk.MatchString(text):
+		return diskFails
+	}
+	return wrongFiles
 }
 
 // EndUnknown reports whether a node may have more than it says: without a list its counters are up to ten seconds old, and it does not list

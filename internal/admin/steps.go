@@ -97,8 +97,11 @@ func (v sight) repairStopped(hosts []string, flags string) []Step {
 	if len(hosts) > 1 {
 		on += ", in turn"
 	}
-	return []Step{{On: on, Command: "systemctl stop " + nodeUnit}, {On: on, Command: "journalnode fsck --repair " + flags + v.dir},
-		{On: on, Command: "systemctl start " + nodeUnit}}
+	start := Step{On: on, Command: "systemctl start " + nodeUnit}
+	if v.now.Count(func(n Node) bool { return n.Kind == Java }) > 0 {
+		start.Note = "a directory that now counts as wiped needs gojn: Java's node would vote at once"
+	}
+	return []Step{{On: on, Command: "systemctl stop " + nodeUnit}, {On: on, Command: "journalnode fsck --repair " + flags + v.dir}, start}
 }
 
 // repairFromNameNode is repairStopped for edits that no node may have.

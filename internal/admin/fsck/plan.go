@@ -126,7 +126,7 @@ func (p *plan) findDistrust() {
 		p.distrust = "it lacks what a majority once had"
 	case p.AcceptLoss && d.Committed > p.reach():
 		p.distrust = "it has lost edits"
-	case p.AcceptLoss && writing && slices.Contains(d.damaged, open) && p.mendedTail() == nil && !p.supersedes(open):
+	case p.AcceptLoss && writing && slices.Contains(d.damaged, open) && p.filledTail() == nil && !p.supersedes(open):
 		p.distrust = open.Name + " is damaged"
 	}
 }

@@ -224,8 +224,8 @@ func (p *plan) reach() storage.TxID {
 	return p.ends().furthest().reach()
 }
 
-// mendedTail returns what writes this directory's segment in progress without its holes, nil if that is not to be had.
-func (p *plan) mendedTail() func(io.Writer) error {
+// filledTail returns what writes this directory's segment in progress without its holes, nil if that is not to be had.
+func (p *plan) filledTail() func(io.Writer) error {
 	if len(p.tail) == 0 || p.tail[0].String() != p.d.root {
 		return nil
 	}
@@ -242,7 +242,7 @@ func (p *plan) planTail() {
 	if !writing || !slices.Contains(p.d.damaged, open) || p.supersedes(open) || p.needsVote() {
 		return
 	}
-	if write := p.mendedTail(); write != nil {
+	if write := p.filledTail(); write != nil {
 		p.addf(func(m *storage.Repairer) error { return m.Install(open, write) }, "fill the holes of %s from other copies", open.Name)
 	} else if !p.AcceptLoss {
 		p.refusef(admin.Range{}, "start all nodes and a NameNode, which cuts off a torn batch; or "+repairWith("--from NAMENODE_DIR", p.d.root)+
