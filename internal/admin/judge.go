@@ -178,6 +178,8 @@ func (n Node) unfit(namespace Namespace, loss quorum.Loss) (list []problem) {
 	switch {
 	case n.refused:
 		add(notRunning, "does not run, as nothing listens there ("+n.Error+")")
+	case n.twoOpen:
+		add(awaitsRoll, "cannot list its segment in progress beside one from before its restart, until the next roll")
 	case n.broken:
 		text := cmp.Or(h.OpenError, "cannot read its journal: "+strings.TrimPrefix(n.Error, string(javaerr.IOException)+": "))
 		add(whyNotOpen(text), text)

@@ -76,6 +76,8 @@ type Node struct {
 	noSuchHost bool     // the name server has answered that its name does not exist
 	refused    bool     // its machine has answered that nothing listens on the port
 	broken     bool     // it has answered that it cannot open the journal
+	// twoOpen: Java's node cannot list its segment in progress while the one that a restart has left lies right before. A roll ends that.
+	twoOpen bool
 }
 
 // ErrNotListed is why a formatted node that answers is not Listed.
@@ -139,7 +141,8 @@ func (c *Cluster) ask(ctx context.Context, peer peers.Peer, j peers.Journal) (No
 			n.Error = strings.TrimPrefix(strings.TrimPrefix(rpcErr.Error(), "JournalNode "+n.Address+": "), "getJournalState: ")
 			lookup, failed := errors.AsType[*net.DNSError](rpcErr)
 			n.noSuchHost, n.refused = failed && lookup.IsNotFound, errors.Is(rpcErr, syscall.ECONNREFUSED)
-			if n.broken = answered && (remote.Class == string(javaerr.IOException) || strings.HasPrefix(remote.Class, "java.lang.")); n.broken {
+			n.twoOpen = answered && r.Java && strings.Contains(n.Error, "Invalid log manifest")
+			if n.broken = answered && !r.Formatted && (remote.Class == string(javaerr.IOException) || strings.HasPrefix(remote.Class, "java.lang.")); n.broken {
 				n.Health = c.healthOfBroken(ctx, n, j.ID)
 			}
 			return n, nil

@@ -71,6 +71,14 @@ func TestSafeToRestart_Evidence(t *testing.T) {
 	}
 }
 
+func TestJavaNodeWithTwoOpenSegments(t *testing.T) {
+	q := working(3)
+	q.Nodes[2] = Node{Peer: q.Nodes[2].Peer, Address: q.Nodes[2].Address, Reachable: true, Error: "Invalid log manifest", twoOpen: true}
+	if s := judge(q, q); s.Dependable() != 2 || !s.waitsForRoll(s.Nodes[0]) || !strings.HasSuffix(s.Next[0].Command, "-rollEdits") {
+		t.Errorf("%+v", s)
+	}
+}
+
 func TestNodeIs(t *testing.T) {
 	for host, names := range map[string]map[string]bool{
 		"jn1.example.com": {"jn1": true, "JN1:8485": true, "jn1.example": true, "jn1.example.com.": true, "jn": false, "jn1:1": false, "": false},

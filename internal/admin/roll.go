@@ -84,6 +84,9 @@ func (r *Roller) roll(ctx context.Context, s Status, wanted func(NodeStatus) boo
 // waitsForRoll reports whether a node is out and would take the writer's next segment, for all that is known. A refusal that its
 // health reports is no reason against: that stays until a call of the writer has passed.
 func (s Status) waitsForRoll(n NodeStatus) bool {
+	if n.twoOpen {
+		return !s.Idle
+	}
 	if h := n.Health; n.InQuorum || s.Idle || n.Error != "" || !n.Formatted || h != nil && h.OpenError+h.DiskError+h.PromiseError != "" {
 		return false
 	}
