@@ -17,7 +17,7 @@ const (
 // margin is by how much the medians must differ.
 const margin = 1.05
 
-// standing is level unless the median ratio is beyond the margin and all rounds agree, but for one in eight. Of two sides that are
+// standing is level unless the median ratio is beyond the margin and all rounds agree, except one in eight. Of two sides that are
 // equally fast, chance puts a given one behind like that in 1 to 4 of 100 runs of six to ten rounds.
 func (c comparison) standing() standing {
 	switch most := c.Rounds - c.Rounds/8; {

@@ -132,3 +132,6 @@ func (r *reader) warnDir(key Key, dir string) {
 		r.warn(key, "edits below /tmp may be lost at a reboot: set another directory in hdfs-site.xml")
 	}
 }
+
+// DefaultEditsDir is dfs.journalnode.edits.dir where no site file sets it.
+func DefaultEditsDir() string { return strings.TrimSuffix(editsDir.Default, "/") }

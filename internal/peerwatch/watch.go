@@ -50,7 +50,7 @@ type Config struct {
 	Logger *slog.Logger
 }
 
-// Watch keeps what the other nodes have answered. Its methods may be called from any goroutine, and wait for no disk, and but for Visit
+// Watch keeps what the other nodes have answered. Its methods may be called from any goroutine, and wait for no disk, and except for Visit
 // for no node.
 type Watch struct {
 	cfg      Config

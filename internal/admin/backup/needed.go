@@ -98,17 +98,17 @@ func (s *saver) fileOf(e *entry) string {
 	return path.Join(s.chain.dirOf(e.Number), e.name()+".zst")
 }
 
-// mend writes damaged segments again. After one that the nodes no longer have, only a later image helps.
-func (s *saver) mend(ctx context.Context) error {
+// saveAgain writes damaged segments again. After one that the nodes no longer have, only a later image helps.
+func (s *saver) saveAgain(ctx context.Context) error {
 	for _, e := range s.damaged {
 		if e.isImage() {
 			continue
 		}
 		s.probe(ctx, e.First)
-		mended := false
+		saved := false
 		var failed error
 		_ = s.copies(ctx, e.Range, 1, func(_ admin.Node, c *admin.Copy) error { // the notes say why there is none
-			if mended, failed = e.begins(ctx, io.NewSectionReader(c, 0, c.Size())); mended && failed == nil {
+			if saved, failed = e.begins(ctx, io.NewSectionReader(c, 0, c.Size())); saved && failed == nil {
 				failed = s.rewrite(ctx, e, io.LimitReader(c, e.Size))
 			}
 			return nil
@@ -116,7 +116,7 @@ func (s *saver) mend(ctx context.Context) error {
 		switch {
 		case failed != nil:
 			return failed
-		case mended:
+		case saved:
 			s.notef("%s is saved again", e.name())
 		default:
 			s.image, s.lost = nil, max(s.lost, e.Last)

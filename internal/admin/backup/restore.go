@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"gojn/internal/admin"
+	"gojn/internal/hadoopconf"
 	"gojn/storage"
 	"gojn/storage/editlog"
 	"gojn/storage/smallfile"
@@ -63,7 +64,7 @@ func (t *Target) Plan(ctx context.Context, journal string, to Point, dir string,
 	}
 	image := p.entries[0]
 	p.Identity, p.Image, p.Segments = image.Identity, image.Last, len(p.entries)-1
-	s := script{Origin: c.origin(image), journal: journal, editsDir: defaultEditsDir, restored: dir, now: time.Now()}
+	s := script{Origin: c.origin(image), journal: journal, editsDir: hadoopconf.DefaultEditsDir(), restored: dir, now: time.Now()}
 	from, unasked := live()
 	if unasked == nil {
 		s.editsDir = from.Cluster.Settings.DirFor(from.Journal.Nameservice)
@@ -88,8 +89,6 @@ func (t *Target) Plan(ctx context.Context, journal string, to Point, dir string,
 	p.Warnings, p.Steps = append(p.warnings(c.problems), p.Warnings...), s.steps()
 	return p, context.Cause(ctx)
 }
-
-const defaultEditsDir = "/tmp/hadoop/dfs/journalnode" // of dfs.journalnode.edits.dir
 
 // origin is the NameNode that the steps are for: the image's, or if less is known of that, the newest image's.
 func (c *catalog) origin(image *entry) Origin {

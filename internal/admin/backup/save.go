@@ -119,7 +119,7 @@ func (s *saver) run(ctx context.Context, t *Target, progress func(done, total in
 	}
 	due, known, asked, err := s.acknowledged(ctx, asked)
 	if err == nil {
-		err = s.mend(ctx)
+		err = s.saveAgain(ctx)
 	}
 	if err != nil {
 		return err

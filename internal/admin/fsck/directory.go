@@ -171,7 +171,7 @@ func checkNamesTwice(root string) *directory {
 	return checkNames(root)
 }
 
-// checkNames checks all that makes a node refuse calls, but for the content of segments.
+// checkNames checks all that makes a node refuse calls, except the content of segments.
 func checkNames(root string) *directory {
 	d := &directory{root: root, report: newReport(filepath.Base(root))}
 	r := &d.report
