@@ -101,7 +101,7 @@ func newSite(t *testing.T, ctx context.Context, release hadoop.Release) *hadoop.
 		site.Close()
 		if t.Failed() {
 			for _, log := range site.Logs(25) {
-				t.Log(log)
+				fmt.Fprintln(t.Output(), log) // not as messages, of which the report repeats the last
 			}
 		}
 	})

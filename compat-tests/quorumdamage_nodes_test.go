@@ -193,7 +193,7 @@ func newBareQuorumIn(t *testing.T, keys hadoop.Properties, dirs ...string) *bare
 	t.Cleanup(func() {
 		site.Close()
 		if t.Failed() {
-			t.Log(strings.Join(site.Logs(15), "\n"))
+			fmt.Fprintln(t.Output(), strings.Join(site.Logs(15), "\n"))
 		}
 	})
 	q := &bareQuorum{journalSet: journalSet{t: t, ctx: deadline(t)}, frames: make(map[int64][]byte)}

@@ -76,7 +76,7 @@ type swapWay struct {
 func (w *swapWay) node(kind hadoop.Kind, name string) *hadoop.JournalNode {
 	w.t.Helper()
 	node := must(w.site.JournalNode(name, kind, journalnode(w.t), nil))(w.t)
-	node.Edits = w.edits
+	node.Edits, node.Heap = w.edits, "512m"
 	check(w.t, node.Configure(sameRelease(w.site.Install)))
 	return node
 }

@@ -1,6 +1,7 @@
 package hadoop
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -30,6 +31,8 @@ type JournalNode struct {
 
 	// JVM are the flags of Java's node; nil: those of all test processes, which are small and quick to start.
 	JVM []string
+	// Heap is the heap that goes with those small flags; "": enough for a few journals. Java needs a MiB for each open segment.
+	Heap string
 	// Under is put before the command line, such as strace with its options; then PID is not the node's.
 	Under []string
 
@@ -87,7 +90,7 @@ func (j *JournalNode) Launch() (err error) {
 	argv := []string{j.binary, "--config", j.conf}
 	if j.Kind == Java {
 		argv = j.site.Install.argv(javaCommand{
-			conf: j.conf, heap: "128m", flags: j.JVM, class: "org.apache.hadoop.hdfs.qjournal.server.JournalNode",
+			conf: j.conf, heap: cmp.Or(j.Heap, "128m"), flags: j.JVM, class: "org.apache.hadoop.hdfs.qjournal.server.JournalNode",
 		}, filepath.Join(j.site.Dir, "tmp"))
 	}
 	argv = append(append([]string{}, j.Under...), argv...)

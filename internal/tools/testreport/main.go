@@ -1,5 +1,5 @@
 // Command testreport prints what go test prints without -v, and then the tests that were skipped, with their reasons: go test alone
-// says "ok" of a package whose tests did not run.
+// says "ok" of a package whose tests did not run. It ends with the last messages of each test that failed, which long logs would bury.
 //
 //	go test -json ./... | go run -C internal/tools ./testreport
 //
@@ -41,6 +41,7 @@ type reporter struct {
 	out            io.Writer
 	printed        map[test][]string
 	skipped        map[string][]string // names of tests, by the reason
+	failures       []string            // the last messages of the tests that failed
 	passed, failed int
 }
 
@@ -78,6 +79,9 @@ func (r *reporter) take(e event) {
 			r.printUnfinished(e.Package)
 		} else {
 			r.failed++
+			for _, message := range lastMessages(lines, 5) {
+				r.failures = append(r.failures, fmt.Sprintf("FAILED %s: %s\n", e.Test, message))
+			}
 		}
 		r.print(e.test)
 	case "pass":
@@ -112,14 +116,20 @@ func (r *reporter) printUnfinished(pkg string) {
 
 var logged = regexp.MustCompile(`^\s+\S+\.go:\d+: (.+)`)
 
-// reason is the first line of the last message of a test.
-func reason(lines []string) string {
-	for _, line := range slices.Backward(lines) {
+// lastMessages are the first lines of the last n messages of a test.
+func lastMessages(lines []string, n int) []string {
+	var all []string
+	for _, line := range lines {
 		if m := logged.FindStringSubmatch(line); m != nil {
-			return m[1]
+			all = append(all, m[1])
 		}
 	}
-	return "no reason is given"
+	return all[max(0, len(all)-n):]
+}
+
+// reason is why a test was skipped.
+func reason(lines []string) string {
+	return append(lastMessages(lines, 1), "no reason is given")[0]
 }
 
 func (r *reporter) summary() {
@@ -134,5 +144,6 @@ func (r *reporter) summary() {
 		}
 		fmt.Fprintf(r.out, "SKIPPED %s: %s\n", names, why)
 	}
+	fmt.Fprint(r.out, strings.Join(r.failures, ""))
 	fmt.Fprintf(r.out, "%d tests and subtests passed, %d failed, %d skipped\n", r.passed, r.failed, skipped)
 }

@@ -34,6 +34,7 @@ ok a 1s
 panic: test timed out
 FAIL b 2s
 SKIPPED TestDisk: needs root
+FAILED TestBad: wrong
 1 tests and subtests passed, 1 failed, 1 skipped
 `
 	var got strings.Builder
