@@ -1,6 +1,7 @@
 package oracle
 
 import (
+	"bytes"
 	"encoding/binary"
 	"fmt"
 	"io/fs"
@@ -33,9 +34,9 @@ const reserveName = "gojn.reserve"
 const keptPrefix = "gojn.replaced."
 
 // ReadTree reads the directory <edits dir>/<journal>. What a run decides is left out: the process id in in_use.lock, the date in
-// VERSION's first line, the padding after the transactions of a segment in progress, our node's reserve and copies, and a
-// committed-txid without content, which Java makes when it looks for one. A segment that does not hold what its name says is an
-// error.
+// VERSION's first line, our node's reserve and copies, a committed-txid without content, which Java makes when it looks for one, and
+// the padding of a segment that is in progress or was moved aside: the threads of a Java node share one buffer for it, so now and then
+// a file gets none or twice as much. A segment that does not hold what its name says is an error.
 func ReadTree(root string) (Tree, error) {
 	tree := make(Tree)
 	err := filepath.WalkDir(root, func(name string, entry fs.DirEntry, err error) error {
@@ -91,7 +92,7 @@ func readTreeFile(name string) (string, error) {
 	case base == committedName && len(data) == 8:
 		return strconv.FormatInt(int64(binary.BigEndian.Uint64(data)), 10), nil
 	case asideName.MatchString(base):
-		return fmt.Sprintf("%d bytes", len(data)), nil
+		return fmt.Sprintf("%d bytes", len(bytes.TrimRight(data, "\xff"))), nil
 	}
 	return string(data), nil
 }

@@ -30,7 +30,7 @@ func TestReadTree(t *testing.T) {
 	write("current/committed-txid", "\x00\x00\x00\x00\x00\x00\x01\x02")
 	write("current/last-promised-epoch", "3\n")
 	write("current/edits_inprogress_0000000000000000009", header+padding)
-	write("current/edits_inprogress_0000000000000000004.empty", "abc")
+	write("current/edits_inprogress_0000000000000000004.empty", "abc\xff\xff")
 	write("current/paxos/9", "record")
 	write("previous/committed-txid", "")
 	tree, err := oracle.ReadTree(root)
