@@ -1,0 +1,31 @@
+package main
+
+import (
+	"context"
+	"io"
+	"testing"
+
+	"gojn/compat-tests/hadoop"
+)
+
+// TestRun_Again: ours is behind only if as many rounds again agree.
+func TestRun_Again(t *testing.T) {
+	for slow, want := range map[int]struct {
+		rounds int
+		is     standing
+	}{0: {6, level}, 6: {12, level}, 100: {12, behind}} {
+		b, done := &bench{ours: &side{kind: hadoop.Ours}, java: &side{kind: hadoop.Java}}, 0
+		sc := scenario{rounds: 6, round: func(_ context.Context, _ *bench, on *side) (values, error) {
+			if on == b.ours {
+				if done++; done <= slow {
+					return values{p50: 2}, nil
+				}
+			}
+			return values{p50: 1}, nil
+		}}
+		rows, err := b.run(t.Context(), []scenario{sc}, io.Discard)
+		if err != nil || done != want.rounds || rows[0].series[p50].toJava().standing() != want.is {
+			t.Errorf("slow in %d rounds: %v after %d, %v", slow, rows, done, err)
+		}
+	}
+}
