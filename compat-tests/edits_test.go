@@ -19,9 +19,9 @@ import (
 	"gojn/compat-tests/hadoop"
 )
 
-var recordEdits = flag.Bool("edits.record", false, "replace the recordings of internal/editops")
+var recordEdits = flag.Bool("edits.record", false, "replace the recordings of internal/admin/editops")
 
-const recordedEdits = "../internal/editops/testdata"
+const recordedEdits = "../internal/admin/editops/testdata"
 
 // TestEdits_XMLAsViewer: "edits dump --format xml" prints the bytes that "hdfs oev" prints, for every opcode, layout and character.
 func TestEdits_XMLAsViewer(t *testing.T) {

@@ -23,7 +23,7 @@ import (
 	"github.com/prometheus/common/model"
 
 	"gojn/compat-tests/hadoop"
-	"gojn/internal/nodetest"
+	"gojn/internal/testing/nodetest"
 )
 
 // exporterRules are files for the agent. Its samples of a journal must be the same on both nodes after the same calls.

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"gojn/compat-tests/hadoop"
-	"gojn/internal/nodetest"
+	"gojn/internal/testing/nodetest"
 	"gojn/servlet"
 )
 

@@ -11,7 +11,7 @@ import (
 
 	"gojn/compat-tests/hadoop"
 	"gojn/compat-tests/oracle"
-	"gojn/internal/security/keystore"
+	"gojn/internal/config/keystore"
 )
 
 // TestHTTPS_Quorum: nodes that serve only HTTPS, with client certificates, exchange segments with Java's nodes. The quorum is two of ours

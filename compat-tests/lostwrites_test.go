@@ -70,7 +70,7 @@ func (v *findings) mustHaveLost(t *testing.T, when string) {
 	}
 }
 
-// faultyBinary builds our JournalNode with a plan of internal/faultfs. Its version names it a test build, that of the ordinary binary
+// faultyBinary builds our JournalNode with a plan of internal/testing/faultfs. Its version names it a test build, that of the ordinary binary
 // does not.
 func faultyBinary(t *testing.T, site *hadoop.Site, plan string) string {
 	t.Helper()

@@ -14,8 +14,8 @@ import (
 	"time"
 
 	"gojn/compat-tests/hadoop"
+	"gojn/internal/config/krb5conf"
 	"gojn/internal/security/kerberos"
-	"gojn/internal/security/krb5conf"
 )
 
 // memberConf is the krb5.conf of a member of an Active Directory: the name server knows the KDC.

@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"gojn/compat-tests/hadoop"
-	"gojn/internal/security/keystore"
+	"gojn/internal/config/keystore"
 )
 
 const hadoopSecurity = "org.apache.hadoop.security."

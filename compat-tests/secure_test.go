@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"gojn/compat-tests/hadoop"
+	"gojn/internal/config/krb5conf"
 	"gojn/internal/security/kerberos"
-	"gojn/internal/security/krb5conf"
 )
 
 // secured is a secure cluster: its release, protection and quorum.

@@ -13,7 +13,7 @@ import (
 
 	"gojn/hadooprpc"
 	"gojn/hadooprpc/rpctest"
-	"gojn/internal/jmx"
+	"gojn/internal/base/jmx"
 	"gojn/jnserver"
 	"gojn/jnserver/journal"
 	"gojn/servlet"

@@ -8,7 +8,7 @@ import (
 	"os"
 	"slices"
 
-	"gojn/internal/quorum"
+	"gojn/internal/cluster/quorum"
 	"gojn/jnserver/journal"
 	"gojn/jnserver/journaltest"
 	"gojn/storage"

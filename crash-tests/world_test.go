@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"gojn/internal/quorum"
+	"gojn/internal/cluster/quorum"
 	"gojn/jnserver/journal"
 	"gojn/storage"
 	"gojn/storage/vfs"

@@ -12,7 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"gojn/internal/loglimit"
+	"gojn/internal/base/loglimit"
 )
 
 // Server serves Hadoop IPC version 9. The configuration is copied at the first Serve; Register must come before. All methods may be

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"gojn/internal/javaerr"
+	"gojn/internal/base/javaerr"
 	"gojn/jnserver"
 	"gojn/storage"
 	"gojn/storage/vfs"

@@ -4,7 +4,7 @@ import (
 	"sync"
 	"time"
 
-	"gojn/internal/quorum"
+	"gojn/internal/cluster/quorum"
 	"gojn/jnserver/journal"
 	"gojn/storage"
 )

@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"gojn/hadooprpc"
-	"gojn/internal/quorum"
+	"gojn/internal/cluster/quorum"
 	pb "gojn/qjournalpb"
 	"gojn/storage"
 )

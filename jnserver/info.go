@@ -8,7 +8,7 @@ import (
 	"strings"
 	"unicode/utf16"
 
-	"gojn/internal/jmx"
+	"gojn/internal/base/jmx"
 	"gojn/jnserver/journal"
 	"gojn/storage"
 )

@@ -15,7 +15,7 @@ import (
 
 	"gojn/hadooprpc"
 	"gojn/hadooprpc/rpctest"
-	"gojn/internal/javaerr"
+	"gojn/internal/base/javaerr"
 	"gojn/jnserver"
 	pb "gojn/qjournalpb"
 	"gojn/storage/vfs"

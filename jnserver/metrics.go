@@ -6,8 +6,8 @@ import (
 	"sync"
 	"time"
 
-	"gojn/internal/javaerr"
-	"gojn/internal/jmx"
+	"gojn/internal/base/javaerr"
+	"gojn/internal/base/jmx"
 	"gojn/jnserver/editscache"
 	"gojn/jnserver/journal"
 )

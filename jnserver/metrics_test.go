@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"gojn/internal/jmx"
+	"gojn/internal/base/jmx"
 	"gojn/jnserver"
 	"gojn/storage/vfs"
 )

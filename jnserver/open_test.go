@@ -8,7 +8,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"gojn/internal/javaerr"
+	"gojn/internal/base/javaerr"
 	"gojn/jnserver"
 	"gojn/jnserver/journal"
 	pb "gojn/qjournalpb"

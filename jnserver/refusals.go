@@ -13,7 +13,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"gojn/hadooprpc"
-	"gojn/internal/javaerr"
+	"gojn/internal/base/javaerr"
 	"gojn/jnserver/journal"
 	pb "gojn/qjournalpb"
 	"gojn/storage"

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"gojn/internal/javaerr"
+	"gojn/internal/base/javaerr"
 	pb "gojn/qjournalpb"
 	"gojn/storage"
 	"gojn/storage/vfs"

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"gojn/internal/nodetest"
+	"gojn/internal/testing/nodetest"
 )
 
 // TestNames: each metric that the rules and the documentation name is one of a working node, except what needs HTTPS, Kerberos,

@@ -17,9 +17,9 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"gojn/internal/config/hadoopconf"
 	"gojn/internal/daemon"
-	"gojn/internal/hadoopconf"
-	"gojn/internal/nodetest"
+	"gojn/internal/testing/nodetest"
 	pb "gojn/qjournalpb"
 	"gojn/storage/vfs"
 )

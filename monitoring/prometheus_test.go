@@ -15,7 +15,7 @@ import (
 	"syscall"
 	"testing"
 
-	"gojn/internal/nodetest"
+	"gojn/internal/testing/nodetest"
 )
 
 // server is a Prometheus that looks at nodes each second.

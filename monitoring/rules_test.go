@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"gojn/internal/nodetest"
+	"gojn/internal/testing/nodetest"
 )
 
 // tool finds a program of Prometheus, which scripts/setup.sh puts into .cache.

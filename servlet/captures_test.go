@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"gojn/internal/jmx"
+	"gojn/internal/base/jmx"
 	"gojn/servlet"
 )
 

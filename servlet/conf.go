@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"gojn/internal/security/redact"
+	"gojn/internal/config/redact"
 )
 
 // configuration answers /conf (Java org.apache.hadoop.conf.ConfServlet). 3.x takes the form from the Accept header and

@@ -13,7 +13,7 @@ import (
 	"net/http"
 	"time"
 
-	"gojn/internal/jmx"
+	"gojn/internal/base/jmx"
 	"gojn/storage"
 )
 
@@ -21,7 +21,7 @@ import (
 // disk; they stop early, if they can, when ctx ends.
 type Journals interface {
 	// Identity checks the journal id, opens the journal if it is not open yet and returns its namespace; the zero value for an
-	// unformatted journal. Errors carry their Java class (gojn/internal/javaerr).
+	// unformatted journal. Errors carry their Java class (gojn/internal/base/javaerr).
 	Identity(ctx context.Context, jid string) (storage.StorageInfo, error)
 	// OpenSegment opens the segment that begins exactly at first, from offset 0 and on a descriptor of its own. Without
 	// inProgressOk an open segment does not count. If there is none, the error satisfies errors.Is(err, fs.ErrNotExist)

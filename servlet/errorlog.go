@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"gojn/internal/loglimit"
+	"gojn/internal/base/loglimit"
 )
 
 // errorLogKeys is how many clients, or causes, have a line of their own in a minute; all others share one.

@@ -17,7 +17,7 @@ import (
 	"strings"
 	"time"
 
-	"gojn/internal/javaerr"
+	"gojn/internal/base/javaerr"
 )
 
 // Fetcher downloads a segment from another JournalNode, as org.apache.hadoop.hdfs.server.common.Util.doGetUrl does for

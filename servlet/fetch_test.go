@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"gojn/internal/javaerr"
+	"gojn/internal/base/javaerr"
 	"gojn/servlet"
 )
 

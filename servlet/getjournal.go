@@ -10,7 +10,7 @@ import (
 	"net/http"
 	"strconv"
 
-	"gojn/internal/javaerr"
+	"gojn/internal/base/javaerr"
 	"gojn/storage"
 )
 

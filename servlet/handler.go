@@ -8,8 +8,8 @@ import (
 	"sync"
 	"time"
 
-	"gojn/internal/logging"
-	"gojn/internal/loglimit"
+	"gojn/internal/base/logging"
+	"gojn/internal/base/loglimit"
 )
 
 const plainText = "text/plain; charset=utf-8"

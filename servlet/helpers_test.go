@@ -22,7 +22,7 @@ import (
 
 	"go.uber.org/goleak"
 
-	"gojn/internal/javaerr"
+	"gojn/internal/base/javaerr"
 	"gojn/servlet"
 	"gojn/storage"
 )

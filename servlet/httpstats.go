@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"gojn/internal/jmx"
+	"gojn/internal/base/jmx"
 )
 
 // httpStats counts requests as Jetty's StatisticsHandler does, whose numbers org.apache.hadoop.http.HttpServer2Metrics shows.

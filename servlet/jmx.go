@@ -3,7 +3,7 @@ package servlet
 import (
 	"net/http"
 
-	"gojn/internal/jmx"
+	"gojn/internal/base/jmx"
 )
 
 // jmx answers /jmx?qry=.. and /jmx?get=..; see the functions of package jmx for what they mean. callback= is ignored, as

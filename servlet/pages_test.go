@@ -9,7 +9,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"gojn/internal/jmx"
+	"gojn/internal/base/jmx"
 	"gojn/servlet"
 )
 

@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"gojn/internal/javaerr"
+	"gojn/internal/base/javaerr"
 	"gojn/storage"
 )
 

@@ -3,7 +3,7 @@ package servlet
 import (
 	"net/http"
 
-	"gojn/internal/jmx"
+	"gojn/internal/base/jmx"
 )
 
 // prom answers /prom with Hadoop's metrics in the format of Prometheus (Java org.apache.hadoop.http.PrometheusServlet).

@@ -14,7 +14,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"gojn/internal/javaerr"
+	"gojn/internal/base/javaerr"
 )
 
 // slowSource answers a request over a pipe, by the clock of a synctest bubble.

@@ -9,8 +9,8 @@ import (
 	"sync"
 	"time"
 
+	"gojn/internal/config/hadoopconf"
 	"gojn/internal/daemon"
-	"gojn/internal/hadoopconf"
 	"gojn/sim-tests/history"
 	"gojn/storage/reserve"
 	"gojn/storage/vfs"

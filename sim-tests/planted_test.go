@@ -31,7 +31,7 @@ var plantedFaults = map[string][]edit{
 	"a segment in progress is not repaired": {
 		{"jnserver/journal/repair.go", "if err != nil || !isBad ||", "if err != nil || !isBad || seg.InProgress ||"}},
 	"a batch that is torn on all nodes is not cut": {
-		{"internal/quorum/cut.go", "return Cut{Verdict: Yes, Torn: true,", "return Cut{Verdict: No, Torn: true,"}},
+		{"internal/cluster/quorum/cut.go", "return Cut{Verdict: Yes, Torn: true,", "return Cut{Verdict: No, Torn: true,"}},
 	"a wiped node accepts a fenced writer": {
 		{"jnserver/journal/vote.go", "if !j.dir.Vote().Withheld || j.env.Peers == nil {\n\t\treturn nil", "if j.env.Peers != nil {\n\t\treturn nil"}},
 	"a wiped node votes": {
@@ -56,9 +56,9 @@ var plantedFaults = map[string][]edit{
 	"the scrub finds nothing": {
 		{"jnserver/journal/read.go", "pace); damage != nil {", "pace); damage != nil && false {"}},
 	"an open segment is enough for /in-quorum": {
-		{"internal/quorum/writer.go", "case n.Last < w.Last:", "case n.Last < 0:"}},
+		{"internal/cluster/quorum/writer.go", "case n.Last < w.Last:", "case n.Last < 0:"}},
 	"safe-to-restart counts the node that stops": {
-		{"internal/quorum/writer.go", "|| in >= Majority(nodes)", "|| in+1 >= Majority(nodes)"}},
+		{"internal/cluster/quorum/writer.go", "|| in >= Majority(nodes)", "|| in+1 >= Majority(nodes)"}},
 }
 
 // TestFaultsCanBePlanted: each planted fault fits the source as it is now.

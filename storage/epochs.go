@@ -5,7 +5,7 @@ import (
 	"io/fs"
 	"strings"
 
-	"gojn/internal/javaerr"
+	"gojn/internal/base/javaerr"
 	"gojn/storage/smallfile"
 	"gojn/storage/vfs"
 )

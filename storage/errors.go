@@ -3,7 +3,7 @@ package storage
 import (
 	"fmt"
 
-	"gojn/internal/javaerr"
+	"gojn/internal/base/javaerr"
 )
 
 // inconsistent is Java's InconsistentFSStateException(root, what).

@@ -17,7 +17,7 @@ import (
 	"testing"
 	"time"
 
-	"gojn/internal/javaerr"
+	"gojn/internal/base/javaerr"
 	"gojn/storage"
 	"gojn/storage/editlog"
 	"gojn/storage/vfs"

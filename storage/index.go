@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"gojn/internal/javaerr"
+	"gojn/internal/base/javaerr"
 )
 
 // The index is the list of segments in current/, in memory: an immutable slice sorted by (First, Last, Name) behind an

@@ -8,7 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"gojn/internal/longlock"
+	"gojn/internal/base/longlock"
 	"gojn/storage/vfs"
 )
 

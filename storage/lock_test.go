@@ -8,7 +8,7 @@ import (
 	"slices"
 	"testing"
 
-	"gojn/internal/javaerr"
+	"gojn/internal/base/javaerr"
 	"gojn/storage"
 	"gojn/storage/vfs"
 )

@@ -5,7 +5,7 @@ import (
 	"io/fs"
 	"slices"
 
-	"gojn/internal/javaerr"
+	"gojn/internal/base/javaerr"
 )
 
 // Missing lists current/ and returns the finalized segments of segs, an earlier answer of Segments, that have no file there. It

@@ -5,7 +5,7 @@ import (
 	"io/fs"
 	"path"
 
-	"gojn/internal/javaerr"
+	"gojn/internal/base/javaerr"
 	"gojn/storage/vfs"
 )
 

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"testing"
 
-	"gojn/internal/javaerr"
+	"gojn/internal/base/javaerr"
 	"gojn/storage"
 	"gojn/storage/vfs"
 )

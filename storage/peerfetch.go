@@ -9,7 +9,7 @@ import (
 	"os"
 	"slices"
 
-	"gojn/internal/javaerr"
+	"gojn/internal/base/javaerr"
 	"gojn/storage/editlog"
 	"gojn/storage/vfs"
 )

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"gojn/internal/javaerr"
-	"gojn/internal/longlock"
+	"gojn/internal/base/javaerr"
+	"gojn/internal/base/longlock"
 	"gojn/storage/smallfile"
 	"gojn/storage/vfs"
 )

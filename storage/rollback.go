@@ -3,7 +3,7 @@ package storage
 import (
 	"errors"
 
-	"gojn/internal/javaerr"
+	"gojn/internal/base/javaerr"
 )
 
 // CanRollBack reports whether Rollback would bring back a state of the layout version target (Java NNUpgradeUtil.canRollBack).

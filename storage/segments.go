@@ -4,7 +4,7 @@ import (
 	"errors"
 	"slices"
 
-	"gojn/internal/javaerr"
+	"gojn/internal/base/javaerr"
 	"gojn/storage/editlog"
 )
 

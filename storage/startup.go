@@ -5,7 +5,7 @@ import (
 	"io/fs"
 	"strings"
 
-	"gojn/internal/javaerr"
+	"gojn/internal/base/javaerr"
 )
 
 // What a start does before it serves a directory: Java's StorageDirectory.analyzeStorage and doRecover, with the additions of

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"gojn/internal/javaerr"
+	"gojn/internal/base/javaerr"
 	"gojn/storage"
 	"gojn/storage/vfs"
 )

@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"time"
 
-	"gojn/internal/javaerr"
+	"gojn/internal/base/javaerr"
 	"gojn/storage/smallfile"
 	"gojn/storage/vfs"
 )

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"gojn/internal/javaerr"
+	"gojn/internal/base/javaerr"
 	"gojn/storage/smallfile"
 	"gojn/storage/vfs"
 )

@@ -9,7 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"gojn/internal/peers"
+	"gojn/internal/cluster/peers"
 	"gojn/jnserver/journal"
 	"gojn/storage"
 )

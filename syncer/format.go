@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"gojn/internal/peers"
+	"gojn/internal/cluster/peers"
 	"gojn/storage"
 )
 

@@ -18,9 +18,9 @@ import (
 	"testing/synctest"
 	"time"
 
-	"gojn/internal/javaerr"
-	"gojn/internal/peers"
-	"gojn/internal/quorum"
+	"gojn/internal/base/javaerr"
+	"gojn/internal/cluster/peers"
+	"gojn/internal/cluster/quorum"
 	"gojn/jnserver"
 	"gojn/jnserver/journal"
 	"gojn/storage"

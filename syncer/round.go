@@ -9,10 +9,10 @@ import (
 	"sync/atomic"
 	"time"
 
-	"gojn/internal/javaerr"
-	"gojn/internal/loglimit"
-	"gojn/internal/longlock"
-	"gojn/internal/peers"
+	"gojn/internal/base/javaerr"
+	"gojn/internal/base/loglimit"
+	"gojn/internal/base/longlock"
+	"gojn/internal/cluster/peers"
 	"gojn/jnserver/journal"
 	"gojn/storage"
 )

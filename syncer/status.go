@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"gojn/internal/jmx"
+	"gojn/internal/base/jmx"
 	"gojn/jnserver/journal"
 	"gojn/storage"
 )

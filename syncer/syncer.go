@@ -19,8 +19,8 @@ import (
 
 	"golang.org/x/time/rate"
 
-	"gojn/internal/loglimit"
-	"gojn/internal/peers"
+	"gojn/internal/base/loglimit"
+	"gojn/internal/cluster/peers"
 	"gojn/jnserver"
 	"gojn/jnserver/journal"
 	"gojn/storage"

@@ -12,9 +12,9 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"gojn/internal/admin"
+	"gojn/internal/base/osuser"
+	"gojn/internal/config/hadoopconf"
 	"gojn/internal/daemon"
-	"gojn/internal/hadoopconf"
-	"gojn/internal/osuser"
 	"gojn/jnserver/journal"
 	"gojn/storage/vfs"
 )

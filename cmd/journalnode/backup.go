@@ -13,8 +13,8 @@ import (
 
 	"gojn/internal/admin"
 	"gojn/internal/admin/backup"
-	"gojn/internal/hadoopconf"
-	"gojn/internal/peers"
+	"gojn/internal/cluster/peers"
+	"gojn/internal/config/hadoopconf"
 )
 
 func backupCommand() *cli.Command {

@@ -12,7 +12,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"gojn/internal/admin/backup"
-	"gojn/internal/hadoopconf"
+	"gojn/internal/config/hadoopconf"
 )
 
 func keeperFlags() []cli.Flag {

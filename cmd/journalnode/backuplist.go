@@ -7,7 +7,7 @@ import (
 	"github.com/dustin/go-humanize"
 
 	"gojn/internal/admin/backup"
-	"gojn/internal/hadoopconf"
+	"gojn/internal/config/hadoopconf"
 )
 
 // listBackup is backup --list.

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"gojn/internal/nodetest"
+	"gojn/internal/testing/nodetest"
 )
 
 // TestBackupUnit: the unit of the continuous backup has all of the node's hardening, and systemd accepts every line.

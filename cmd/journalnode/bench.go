@@ -11,7 +11,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"gojn/internal/admin/diskbench"
-	"gojn/internal/hadoopconf"
+	"gojn/internal/config/hadoopconf"
 	"gojn/storage/vfs"
 )
 

@@ -14,8 +14,8 @@ import (
 	"syscall"
 	"testing"
 
-	"gojn/internal/nodetest"
 	"gojn/internal/security/kerberos/kerberostest"
+	"gojn/internal/testing/nodetest"
 )
 
 // wantCheck runs journalnode check, which must print the line, and fail only if that does.

@@ -14,9 +14,9 @@ import (
 
 	"gojn/internal/admin"
 	"gojn/internal/admin/backup"
+	"gojn/internal/admin/editops"
 	"gojn/internal/admin/edits"
-	"gojn/internal/editops"
-	"gojn/internal/hadoopconf"
+	"gojn/internal/config/hadoopconf"
 	"gojn/storage"
 	"gojn/storage/editlog"
 )

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"gojn/internal/nodetest"
+	"gojn/internal/testing/nodetest"
 )
 
 // Nothing else would end these commands: their input stays open.

@@ -9,8 +9,8 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"gojn/internal/admin/editops"
 	"gojn/internal/admin/edits"
-	"gojn/internal/editops"
 )
 
 func editsDumpCommand() *cli.Command {

@@ -7,7 +7,7 @@ import (
 	"os"
 	"syscall"
 
-	"gojn/internal/faultfs"
+	"gojn/internal/testing/faultfs"
 	"gojn/storage/vfs"
 )
 

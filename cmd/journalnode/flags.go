@@ -7,7 +7,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"gojn/internal/hadoopconf"
+	"gojn/internal/config/hadoopconf"
 )
 
 // configFlags name a node's configuration, for every command that reads it.

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"gojn/internal/nodetest"
+	"gojn/internal/testing/nodetest"
 )
 
 // TestAsTyped: the node reads each form of its command line: ours, that of the hdfs script, and that of the JVM it replaces.

@@ -7,8 +7,8 @@ import (
 	"runtime"
 	"runtime/debug"
 
+	"gojn/internal/config/hadoopconf"
 	"gojn/internal/daemon"
-	"gojn/internal/hadoopconf"
 )
 
 // minProcs is the least GOMAXPROCS. A goroutine in fdatasync keeps its processor until the runtime notices: with as few as the

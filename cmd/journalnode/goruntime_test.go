@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"gojn/internal/nodetest"
+	"gojn/internal/testing/nodetest"
 )
 
 // TestTuneGo: GOMAXPROCS is at least minProcs, unless the environment sets it.

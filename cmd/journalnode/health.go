@@ -19,9 +19,9 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"gojn/internal/cluster/nodeclient"
+	"gojn/internal/config/hadoopconf"
 	"gojn/internal/daemon"
-	"gojn/internal/hadoopconf"
-	"gojn/internal/nodeclient"
 	"gojn/internal/security/ssl"
 	"gojn/servlet"
 )

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"gojn/internal/nodetest"
+	"gojn/internal/testing/nodetest"
 )
 
 // healthOf runs the health command as a process.

@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"gojn/internal/daemon"
-	"gojn/internal/nodetest"
+	"gojn/internal/testing/nodetest"
 	"gojn/storage/vfs"
 )
 

@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"strings"
 
-	"gojn/internal/hadoopconf"
+	"gojn/internal/config/hadoopconf"
 )
 
 // Options of a JVM: alone, with a value after '=' or in the next argument, and by their prefix.

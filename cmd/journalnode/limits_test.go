@@ -5,7 +5,7 @@ import (
 	"os/exec"
 	"testing"
 
-	"gojn/internal/nodetest"
+	"gojn/internal/testing/nodetest"
 )
 
 // TestIdleConnectionsLeaveDescriptors: more idle RPC connections than the process has file descriptors leave room for HTTP,

@@ -10,7 +10,7 @@ import (
 	"syscall"
 	"testing"
 
-	"gojn/internal/nodetest"
+	"gojn/internal/testing/nodetest"
 )
 
 // TestStartFailure_Log: why a node did not start is in the log with time and level, in its format, even if no site file can be read; a

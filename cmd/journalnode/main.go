@@ -17,8 +17,8 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"gojn/internal/config/hadoopconf"
 	"gojn/internal/daemon"
-	"gojn/internal/hadoopconf"
 )
 
 const exitStartFailed = daemon.ExitStartFailed

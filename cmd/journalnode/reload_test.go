@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"gojn/hadooprpc"
-	"gojn/internal/nodetest"
+	"gojn/internal/testing/nodetest"
 	"gojn/jnserver"
 )
 

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"gojn/hadooprpc"
-	"gojn/internal/nodetest"
+	"gojn/internal/testing/nodetest"
 	"gojn/storage/editlog"
 )
 

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"gojn/internal/nodetest"
+	"gojn/internal/testing/nodetest"
 )
 
 // TestStartFailures: a start that fails exits with code 255, as Java's terminate(-1), and prints one line with the key, its value

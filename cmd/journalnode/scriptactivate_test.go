@@ -8,7 +8,7 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
-	"gojn/internal/nodetest"
+	"gojn/internal/testing/nodetest"
 	pb "gojn/qjournalpb"
 )
 

@@ -10,7 +10,7 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
-	"gojn/internal/nodetest"
+	"gojn/internal/testing/nodetest"
 )
 
 // nameNodeCommand is "namenode FILE": it serves FILE at $NN as a NameNode's image, whose txid is the file's first word. A FILE that

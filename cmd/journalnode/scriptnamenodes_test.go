@@ -13,8 +13,8 @@ import (
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
 	"gojn/hadooprpc"
-	"gojn/internal/javaerr"
-	"gojn/internal/nodetest"
+	"gojn/internal/base/javaerr"
+	"gojn/internal/testing/nodetest"
 )
 
 // scriptNameNodes are the NameNodes of a script's journal. The writer is that of scriptNodes: an active one lets it roll on

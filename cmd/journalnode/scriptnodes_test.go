@@ -9,7 +9,7 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
-	"gojn/internal/nodetest"
+	"gojn/internal/testing/nodetest"
 )
 
 // scriptNodes are the JournalNodes of a script, and a writer of their journal ns1. Nodes are named by digits, as in 13.

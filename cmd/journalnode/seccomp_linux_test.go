@@ -15,7 +15,7 @@ import (
 	"testing"
 	"unsafe"
 
-	"gojn/internal/nodetest"
+	"gojn/internal/testing/nodetest"
 
 	"golang.org/x/sys/unix"
 )

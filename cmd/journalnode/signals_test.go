@@ -18,8 +18,8 @@ import (
 	"golang.org/x/sys/unix"
 
 	"gojn/hadooprpc"
-	"gojn/internal/nodetest"
-	"gojn/internal/security/keystore"
+	"gojn/internal/config/keystore"
+	"gojn/internal/testing/nodetest"
 	"gojn/jnserver"
 )
 

@@ -8,7 +8,7 @@ import (
 	"syscall"
 	"testing"
 
-	"gojn/internal/nodetest"
+	"gojn/internal/testing/nodetest"
 )
 
 // TestNotify: systemd is notified that the node is ready once its ports answer and its journals are open, then that it is alive,

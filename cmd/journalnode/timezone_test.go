@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"gojn/internal/nodetest"
+	"gojn/internal/testing/nodetest"
 )
 
 // TestTimeZone: -Duser.timezone is read as by a JVM, and decides the times in the log.

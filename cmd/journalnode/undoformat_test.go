@@ -3,7 +3,7 @@ package main
 import (
 	"github.com/rogpeppe/go-internal/testscript"
 
-	"gojn/internal/nodetest"
+	"gojn/internal/testing/nodetest"
 	pb "gojn/qjournalpb"
 )
 

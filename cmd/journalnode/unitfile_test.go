@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"gojn/internal/nodetest"
+	"gojn/internal/testing/nodetest"
 )
 
 // unitFile is installed by docs/install.md. scripts/systemd-test.sh starts it in a booted system.

@@ -9,8 +9,8 @@ import (
 	"gojn/compat-tests/hadoop"
 	"gojn/compat-tests/wire"
 	"gojn/hadooprpc"
+	"gojn/internal/config/krb5conf"
 	"gojn/internal/security/kerberos"
-	"gojn/internal/security/krb5conf"
 )
 
 // secureName begins the names of the scenarios on secure nodes.

@@ -165,7 +165,7 @@ func (j *JournalNode) Metrics(jid string) (Metrics, error) {
 // BuildJournalNode compiles ./cmd/journalnode of this repository, as a release is built, to the path out.
 func BuildJournalNode(ctx context.Context, out string) error { return build(ctx, out, "", "-s -w") }
 
-// BuildFaulty compiles ./cmd/journalnode with the file system that a plan of internal/faultfs names.
+// BuildFaulty compiles ./cmd/journalnode with the file system that a plan of internal/testing/faultfs names.
 func BuildFaulty(ctx context.Context, out, plan string) error {
 	return build(ctx, out, "faultfs", "-s -w -X main.faultPlan="+plan)
 }

@@ -16,7 +16,7 @@ import (
 	"strings"
 	"time"
 
-	"gojn/internal/ports"
+	"gojn/internal/testing/ports"
 )
 
 const (

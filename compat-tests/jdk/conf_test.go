@@ -10,8 +10,8 @@ import (
 	"strings"
 	"testing"
 
-	"gojn/internal/nodetest"
-	"gojn/internal/security/krb5conf"
+	"gojn/internal/config/krb5conf"
+	"gojn/internal/testing/nodetest"
 )
 
 // oddLines are what people and programs also write.
@@ -46,7 +46,7 @@ var port = regexp.MustCompile(`:88\b|[\[\],]`)
 func TestKrb5Conf(t *testing.T) {
 	t.Parallel()
 	j, r := startJDK(t), rand.New(rand.NewPCG(1, 1))
-	forms, err := filepath.Glob("../../internal/security/krb5conf/testdata/*.conf")
+	forms, err := filepath.Glob("../../internal/config/krb5conf/testdata/*.conf")
 	nodetest.Must(t, err)
 	// No name server is asked.
 	first, path, compared := write(t, "[libdefaults]\ndns_lookup_kdc = false\ndns_lookup_realm = false\ndns_canonicalize_hostname = false\n"), write(t, ""), 0

@@ -14,9 +14,9 @@ import (
 	"testing"
 
 	"gojn/compat-tests/hadoop"
-	"gojn/internal/nodetest"
-	"gojn/internal/ports"
-	"gojn/internal/security/krb5conf"
+	"gojn/internal/config/krb5conf"
+	"gojn/internal/testing/nodetest"
+	"gojn/internal/testing/ports"
 )
 
 // tool finds a program, or skips the test.

@@ -14,9 +14,9 @@ import (
 
 	"github.com/jcmturner/gokrb5/v8/keytab"
 
-	"gojn/internal/nodetest"
+	"gojn/internal/config/krb5conf"
 	"gojn/internal/security/kerberos"
-	"gojn/internal/security/krb5conf"
+	"gojn/internal/testing/nodetest"
 )
 
 const weak = "allow_weak_crypto = true\n"

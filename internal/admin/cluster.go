@@ -17,9 +17,9 @@ import (
 	"strings"
 	"time"
 
-	"gojn/internal/hadoopconf"
-	"gojn/internal/nodeclient"
-	"gojn/internal/peers"
+	"gojn/internal/cluster/nodeclient"
+	"gojn/internal/cluster/peers"
+	"gojn/internal/config/hadoopconf"
 	"gojn/internal/security/ssl"
 	"gojn/servlet"
 	"gojn/storage/vfs"

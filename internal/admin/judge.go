@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
-	"gojn/internal/javaerr"
-	"gojn/internal/quorum"
+	"gojn/internal/base/javaerr"
+	"gojn/internal/cluster/quorum"
 	"gojn/servlet"
 	"gojn/storage"
 )

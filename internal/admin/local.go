@@ -11,8 +11,8 @@ import (
 	"syscall"
 	"time"
 
-	"gojn/internal/peers"
-	"gojn/internal/quorum"
+	"gojn/internal/cluster/peers"
+	"gojn/internal/cluster/quorum"
 	"gojn/jnserver"
 	"gojn/jnserver/journal"
 	"gojn/storage"

@@ -6,8 +6,8 @@ import (
 	"os"
 	"strings"
 
-	"gojn/internal/hadoopconf"
-	"gojn/internal/nodeclient"
+	"gojn/internal/cluster/nodeclient"
+	"gojn/internal/config/hadoopconf"
 	"gojn/internal/security/kerberos"
 	"gojn/internal/security/principals"
 )

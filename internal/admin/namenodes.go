@@ -14,7 +14,7 @@ import (
 	"syscall"
 	"time"
 
-	"gojn/internal/peers"
+	"gojn/internal/cluster/peers"
 	"gojn/storage"
 )
 

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"gojn/internal/nodetest"
+	"gojn/internal/testing/nodetest"
 )
 
 // A NameNode is down only if both its ports refuse connections.

@@ -11,7 +11,7 @@ import (
 	"strconv"
 	"strings"
 
-	"gojn/internal/peers"
+	"gojn/internal/cluster/peers"
 	"gojn/storage"
 	"gojn/storage/editlog"
 )

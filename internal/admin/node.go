@@ -14,10 +14,10 @@ import (
 	"syscall"
 
 	"gojn/hadooprpc"
-	"gojn/internal/javaerr"
-	"gojn/internal/nodeclient"
-	"gojn/internal/peers"
-	"gojn/internal/quorum"
+	"gojn/internal/base/javaerr"
+	"gojn/internal/cluster/nodeclient"
+	"gojn/internal/cluster/peers"
+	"gojn/internal/cluster/quorum"
 	"gojn/servlet"
 	"gojn/storage"
 )

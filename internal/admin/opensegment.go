@@ -14,7 +14,7 @@ import (
 	"sync"
 	"time"
 
-	"gojn/internal/quorum"
+	"gojn/internal/cluster/quorum"
 	"gojn/servlet"
 	"gojn/storage"
 	"gojn/storage/editlog"

@@ -11,9 +11,9 @@ import (
 	"testing"
 
 	"gojn/internal/admin"
+	"gojn/internal/config/hadoopconf"
 	"gojn/internal/daemon"
-	"gojn/internal/hadoopconf"
-	"gojn/internal/nodetest"
+	"gojn/internal/testing/nodetest"
 	"gojn/storage"
 	"gojn/storage/editlog"
 	"gojn/storage/vfs"

@@ -7,8 +7,8 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"gojn/internal/peers"
-	"gojn/internal/quorum"
+	"gojn/internal/cluster/peers"
+	"gojn/internal/cluster/quorum"
 	"gojn/storage"
 )
 

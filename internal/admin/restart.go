@@ -8,8 +8,8 @@ import (
 	"strconv"
 	"strings"
 
-	"gojn/internal/peers"
-	"gojn/internal/quorum"
+	"gojn/internal/cluster/peers"
+	"gojn/internal/cluster/quorum"
 )
 
 // Restart is whether a node may be restarted, as far as one journal is concerned.

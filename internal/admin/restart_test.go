@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"gojn/internal/peers"
+	"gojn/internal/cluster/peers"
 	"gojn/servlet"
 	"gojn/storage"
 )

@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"gojn/internal/peers"
+	"gojn/internal/cluster/peers"
 	"gojn/storage"
 )
 

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"gojn/hadooprpc"
-	"gojn/internal/nodetest"
+	"gojn/internal/testing/nodetest"
 	"gojn/servlet"
 	"gojn/storage"
 )

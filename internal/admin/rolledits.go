@@ -13,8 +13,8 @@ import (
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
 	"gojn/hadooprpc"
-	"gojn/internal/osuser"
-	"gojn/internal/peers"
+	"gojn/internal/base/osuser"
+	"gojn/internal/cluster/peers"
 	"gojn/internal/security/kerberos"
 	"gojn/internal/security/principals"
 	"gojn/storage"

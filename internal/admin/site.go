@@ -10,8 +10,8 @@ import (
 	"slices"
 	"strings"
 
-	"gojn/internal/hadoopconf"
-	"gojn/internal/peers"
+	"gojn/internal/cluster/peers"
+	"gojn/internal/config/hadoopconf"
 )
 
 // Site reads the keys of NameNodes and clients, which a JournalNode does not have. It keeps the first error.

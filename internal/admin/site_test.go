@@ -5,9 +5,9 @@ import (
 	"strings"
 	"testing"
 
-	"gojn/internal/hadoopconf"
-	"gojn/internal/nodetest"
-	"gojn/internal/peers"
+	"gojn/internal/cluster/peers"
+	"gojn/internal/config/hadoopconf"
+	"gojn/internal/testing/nodetest"
 )
 
 // openSite returns a cluster whose nameservice has the NameNodes a and b, unless keys say otherwise.

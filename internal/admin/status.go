@@ -10,7 +10,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"gojn/internal/peers"
+	"gojn/internal/cluster/peers"
 )
 
 const (

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"gojn/internal/peers"
+	"gojn/internal/cluster/peers"
 	"gojn/servlet"
 )
 

@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"gojn/internal/quorum"
+	"gojn/internal/cluster/quorum"
 )
 
 // The services of Hadoop's packages and of ours.

@@ -10,9 +10,9 @@ import (
 	"strings"
 	"time"
 
-	"gojn/internal/nodeclient"
-	"gojn/internal/peers"
-	"gojn/internal/quorum"
+	"gojn/internal/cluster/nodeclient"
+	"gojn/internal/cluster/peers"
+	"gojn/internal/cluster/quorum"
 	"gojn/servlet"
 )
 

@@ -10,9 +10,9 @@ import (
 	"testing"
 	"time"
 
-	"gojn/internal/hadoopconf"
-	"gojn/internal/nodetest"
-	"gojn/internal/peers"
+	"gojn/internal/cluster/peers"
+	"gojn/internal/config/hadoopconf"
+	"gojn/internal/testing/nodetest"
 )
 
 // TestFindJournals_Java: of a Java node's journals that the site files do not name, one that is written counts, and one that has had no

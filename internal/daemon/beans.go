@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"gojn/internal/hadoopconf"
-	"gojn/internal/jmx"
+	"gojn/internal/base/jmx"
+	"gojn/internal/config/hadoopconf"
 	"gojn/jnserver"
 )
 

@@ -13,7 +13,7 @@ import (
 	"github.com/prometheus/common/expfmt"
 	"github.com/prometheus/common/model"
 
-	"gojn/internal/nodetest"
+	"gojn/internal/testing/nodetest"
 )
 
 // notInGo are beans of a Java process that gojn does not have, each with the reason.
@@ -83,7 +83,7 @@ func beansIn(t *testing.T, text []byte) []map[string]any {
 // capturedPage is an answer of a Java node.
 func capturedPage(t *testing.T, name string) []byte {
 	t.Helper()
-	text, err := os.ReadFile("../jmx/testdata/" + name)
+	text, err := os.ReadFile("../base/jmx/testdata/" + name)
 	nodetest.Must(t, err)
 	return text
 }

@@ -9,8 +9,8 @@ import (
 	"sync"
 	"time"
 
-	"gojn/internal/hadoopconf"
-	"gojn/internal/peers"
+	"gojn/internal/cluster/peers"
+	"gojn/internal/config/hadoopconf"
 	"gojn/internal/security/access"
 	"gojn/internal/security/ssl"
 	"gojn/storage/vfs"

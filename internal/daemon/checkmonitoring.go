@@ -3,7 +3,7 @@ package daemon
 import (
 	"net"
 
-	"gojn/internal/jmxexporter"
+	"gojn/internal/monitor/jmxexporter"
 )
 
 // monitoring has the warnings of a start about monitoring that ends. The agent of the running node keeps its port.

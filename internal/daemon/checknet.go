@@ -15,8 +15,8 @@ import (
 	"github.com/dustin/go-humanize"
 
 	"gojn/hadooprpc"
-	"gojn/internal/javaerr"
-	"gojn/internal/peers"
+	"gojn/internal/base/javaerr"
+	"gojn/internal/cluster/peers"
 	"gojn/internal/security/ssl"
 	"gojn/servlet"
 	"gojn/storage"

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"gojn/internal/hadoopconf"
+	"gojn/internal/config/hadoopconf"
 	"gojn/servlet"
 )
 

@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
-	"gojn/internal/hadoopconf"
-	"gojn/internal/nodetest"
+	"gojn/internal/config/hadoopconf"
+	"gojn/internal/testing/nodetest"
 )
 
 // TestConf_Defaults: /conf has every key that the node reads and that has a value, with its source.

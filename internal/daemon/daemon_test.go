@@ -12,7 +12,7 @@ import (
 
 	"go.uber.org/goleak"
 
-	"gojn/internal/nodetest"
+	"gojn/internal/testing/nodetest"
 	"gojn/storage/vfs"
 )
 

@@ -11,7 +11,7 @@ import (
 	"syscall"
 	"testing"
 
-	"gojn/internal/nodetest"
+	"gojn/internal/testing/nodetest"
 	"gojn/storage/vfs"
 )
 

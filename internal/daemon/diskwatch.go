@@ -7,8 +7,8 @@ import (
 	"sync"
 	"time"
 
-	"gojn/internal/hadoopconf"
-	"gojn/internal/nodemetrics"
+	"gojn/internal/config/hadoopconf"
+	"gojn/internal/monitor/nodemetrics"
 	"gojn/jnserver"
 	"gojn/storage/vfs"
 )

@@ -6,7 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"gojn/internal/nodetest"
+	"gojn/internal/testing/nodetest"
 	"gojn/storage/vfs"
 )
 

@@ -3,7 +3,7 @@
 //	daemon.go        starts and stops everything
 //	rpc.go, http.go  the two servers; listen.go opens their ports
 //	health.go        /health; status.go: the line of systemctl status
-//	inquorum.go      /in-quorum, from what internal/peerwatch says of each journal
+//	inquorum.go      /in-quorum, from what internal/monitor/peerwatch says of each journal
 //	events.go        the log lines of the journals
 //	reload.go        SIGHUP and changed configuration files; reloadsocket.go: journalnode reload
 //	check.go         journalnode check, with checkdisk.go, checknet.go and checkmonitoring.go

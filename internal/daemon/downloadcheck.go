@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"gojn/hadooprpc"
-	"gojn/internal/javaerr"
-	"gojn/internal/peers"
+	"gojn/internal/base/javaerr"
+	"gojn/internal/cluster/peers"
 	"gojn/servlet"
 )
 

@@ -7,9 +7,9 @@ import (
 	"net"
 	"time"
 
-	"gojn/internal/javaerr"
-	"gojn/internal/logging"
-	"gojn/internal/loglimit"
+	"gojn/internal/base/javaerr"
+	"gojn/internal/base/logging"
+	"gojn/internal/base/loglimit"
 	"gojn/jnserver"
 	"gojn/jnserver/journal"
 	"gojn/storage"

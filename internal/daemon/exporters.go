@@ -12,11 +12,11 @@ import (
 	"slices"
 	"strings"
 
-	"gojn/internal/hadoopconf"
-	"gojn/internal/jmx"
-	"gojn/internal/jmxexporter"
-	"gojn/internal/logging"
-	"gojn/internal/unmonitored"
+	"gojn/internal/base/jmx"
+	"gojn/internal/base/logging"
+	"gojn/internal/config/hadoopconf"
+	"gojn/internal/monitor/jmxexporter"
+	"gojn/internal/monitor/unmonitored"
 	"gojn/servlet"
 )
 

@@ -12,9 +12,9 @@ import (
 	"strings"
 	"testing"
 
-	"gojn/internal/hadoopconf"
-	"gojn/internal/nodetest"
-	"gojn/internal/security/keystore"
+	"gojn/internal/config/hadoopconf"
+	"gojn/internal/config/keystore"
+	"gojn/internal/testing/nodetest"
 	"gojn/storage/vfs"
 )
 

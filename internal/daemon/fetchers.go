@@ -6,9 +6,9 @@ import (
 	"net"
 	"time"
 
-	"gojn/internal/hadoopconf"
-	"gojn/internal/loglimit"
-	"gojn/internal/nodeclient"
+	"gojn/internal/base/loglimit"
+	"gojn/internal/cluster/nodeclient"
+	"gojn/internal/config/hadoopconf"
 	"gojn/internal/security/ssl"
 	"gojn/servlet"
 )

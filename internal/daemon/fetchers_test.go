@@ -10,7 +10,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"gojn/hadooprpc"
-	"gojn/internal/nodetest"
+	"gojn/internal/testing/nodetest"
 	pb "gojn/qjournalpb"
 )
 

@@ -5,8 +5,8 @@ import (
 	"os"
 	"testing"
 
-	"gojn/internal/hadoopconf"
-	"gojn/internal/nodetest"
+	"gojn/internal/config/hadoopconf"
+	"gojn/internal/testing/nodetest"
 	"gojn/storage/vfs"
 )
 

@@ -8,9 +8,9 @@ import (
 	"net/http"
 	"time"
 
-	"gojn/internal/hadoopconf"
-	"gojn/internal/jmx"
-	"gojn/internal/logging"
+	"gojn/internal/base/jmx"
+	"gojn/internal/base/logging"
+	"gojn/internal/config/hadoopconf"
 	"gojn/jnserver"
 	"gojn/servlet"
 	"gojn/storage"

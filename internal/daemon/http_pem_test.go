@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"gojn/internal/nodetest"
+	"gojn/internal/testing/nodetest"
 )
 
 // TestHTTPS_PEM: PEM files work in place of key stores, for the server and the client.

@@ -17,8 +17,8 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"gojn/internal/hadoopconf"
-	"gojn/internal/nodetest"
+	"gojn/internal/config/hadoopconf"
+	"gojn/internal/testing/nodetest"
 	pb "gojn/qjournalpb"
 	"gojn/storage/vfs"
 )

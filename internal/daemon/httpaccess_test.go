@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"gojn/internal/hadoopconf"
-	"gojn/internal/nodetest"
+	"gojn/internal/config/hadoopconf"
+	"gojn/internal/testing/nodetest"
 )
 
 // TestHTTPHosts: only the hosts in gojn.http.hosts may use the HTTP port, except for /livez and /readyz. SIGHUP reads the key

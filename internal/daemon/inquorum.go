@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"gojn/internal/peerwatch"
+	"gojn/internal/monitor/peerwatch"
 	"gojn/jnserver"
 	"gojn/servlet"
 )

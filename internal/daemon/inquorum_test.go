@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"gojn/internal/nodetest"
-	"gojn/internal/peerwatch"
+	"gojn/internal/monitor/peerwatch"
+	"gojn/internal/testing/nodetest"
 	"gojn/jnserver"
 	"gojn/servlet"
 )

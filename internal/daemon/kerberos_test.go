@@ -9,11 +9,11 @@ import (
 	"testing"
 
 	"gojn/hadooprpc"
-	"gojn/internal/hadoopconf"
-	"gojn/internal/nodetest"
+	"gojn/internal/config/hadoopconf"
 	"gojn/internal/security/kerberos"
 	"gojn/internal/security/kerberos/kerberostest"
 	"gojn/internal/security/principals"
+	"gojn/internal/testing/nodetest"
 	"gojn/jnserver"
 	"gojn/storage/vfs"
 )

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"gojn/internal/logging"
-	"gojn/internal/nodetest"
+	"gojn/internal/base/logging"
+	"gojn/internal/testing/nodetest"
 	"gojn/storage/vfs"
 )
 

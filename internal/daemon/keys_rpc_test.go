@@ -15,7 +15,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"gojn/hadooprpc"
-	"gojn/internal/nodetest"
+	"gojn/internal/testing/nodetest"
 	pb "gojn/qjournalpb"
 	"gojn/storage/vfs"
 )

@@ -14,7 +14,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"gojn/hadooprpc"
-	"gojn/internal/nodetest"
+	"gojn/internal/testing/nodetest"
 	"gojn/jnserver"
 	pb "gojn/qjournalpb"
 	"gojn/servlet"

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"gojn/internal/hadoopconf"
-	"gojn/internal/nodetest"
+	"gojn/internal/config/hadoopconf"
+	"gojn/internal/testing/nodetest"
 	"gojn/storage/vfs"
 )
 

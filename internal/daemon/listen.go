@@ -9,7 +9,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"gojn/internal/hadoopconf"
+	"gojn/internal/config/hadoopconf"
 )
 
 // Hadoop's messages for a port that cannot be opened: HttpServer2.constructBindException, and for RPC NetUtils.wrapException.

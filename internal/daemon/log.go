@@ -5,8 +5,8 @@ import (
 	"log/slog"
 	"strings"
 
-	"gojn/internal/hadoopconf"
-	"gojn/internal/logging"
+	"gojn/internal/base/logging"
+	"gojn/internal/config/hadoopconf"
 )
 
 // NewLogger returns the logger of the commands.

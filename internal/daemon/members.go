@@ -8,8 +8,8 @@ import (
 	"sync"
 	"time"
 
-	"gojn/internal/peers"
-	"gojn/internal/quorum"
+	"gojn/internal/cluster/peers"
+	"gojn/internal/cluster/quorum"
 	"gojn/jnserver/journal"
 	"gojn/storage"
 )

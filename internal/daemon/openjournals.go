@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"gojn/internal/peers"
+	"gojn/internal/cluster/peers"
 	"gojn/jnserver"
 )
 

@@ -8,7 +8,7 @@ import (
 
 	"go.uber.org/goleak"
 
-	"gojn/internal/nodetest"
+	"gojn/internal/testing/nodetest"
 	"gojn/storage/vfs"
 )
 

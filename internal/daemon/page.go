@@ -3,7 +3,7 @@ package daemon
 import (
 	"slices"
 
-	"gojn/internal/nodemetrics"
+	"gojn/internal/monitor/nodemetrics"
 	"gojn/jnserver"
 	"gojn/jnserver/journal"
 	"gojn/servlet"

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"gojn/internal/nodetest"
+	"gojn/internal/testing/nodetest"
 	"gojn/storage/vfs"
 )
 

@@ -5,7 +5,7 @@ import (
 	"path"
 	"slices"
 
-	"gojn/internal/nodemetrics"
+	"gojn/internal/monitor/nodemetrics"
 	"gojn/jnserver/journal"
 	"gojn/servlet"
 	"gojn/syncer"

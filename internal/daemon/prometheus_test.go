@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"gojn/internal/nodetest"
+	"gojn/internal/testing/nodetest"
 	"gojn/storage/vfs"
 )
 

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"time"
 
-	"gojn/internal/hadoopconf"
-	"gojn/internal/peers"
+	"gojn/internal/cluster/peers"
+	"gojn/internal/config/hadoopconf"
 )
 
 // port is one that the node listens on, with the middle of its keys: rpc, http or https.

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"gojn/internal/nodetest"
+	"gojn/internal/testing/nodetest"
 	"gojn/storage/vfs"
 )
 

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"gojn/internal/hadoopconf"
+	"gojn/internal/config/hadoopconf"
 	"gojn/internal/security/access"
 )
 

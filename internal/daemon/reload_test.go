@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"gojn/internal/hadoopconf"
-	"gojn/internal/nodetest"
+	"gojn/internal/config/hadoopconf"
+	"gojn/internal/testing/nodetest"
 	"gojn/jnserver"
 )
 

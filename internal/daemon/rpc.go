@@ -6,10 +6,10 @@ import (
 	"time"
 
 	"gojn/hadooprpc"
-	"gojn/internal/hadoopconf"
-	"gojn/internal/jmx"
-	"gojn/internal/logging"
-	"gojn/internal/rpcmetrics"
+	"gojn/internal/base/jmx"
+	"gojn/internal/base/logging"
+	"gojn/internal/config/hadoopconf"
+	"gojn/internal/monitor/rpcmetrics"
 	"gojn/jnserver"
 )
 

@@ -13,7 +13,7 @@ import (
 
 	"gojn/hadooprpc"
 	"gojn/hadooprpc/rpcpb"
-	"gojn/internal/nodetest"
+	"gojn/internal/testing/nodetest"
 	pb "gojn/qjournalpb"
 )
 

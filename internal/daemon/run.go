@@ -10,8 +10,8 @@ import (
 	"syscall"
 	"time"
 
-	"gojn/internal/hadoopconf"
-	"gojn/internal/logging"
+	"gojn/internal/base/logging"
+	"gojn/internal/config/hadoopconf"
 	"gojn/storage/reserve"
 	"gojn/storage/vfs"
 )

@@ -14,7 +14,7 @@ import (
 	"go.uber.org/goleak"
 
 	"gojn/hadooprpc"
-	"gojn/internal/nodetest"
+	"gojn/internal/testing/nodetest"
 	"gojn/storage/editlog"
 	"gojn/storage/vfs"
 )

@@ -5,7 +5,7 @@ import (
 	"log/slog"
 	"time"
 
-	"gojn/internal/hadoopconf"
+	"gojn/internal/config/hadoopconf"
 	"gojn/jnserver/journal"
 )
 

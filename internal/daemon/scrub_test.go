@@ -7,7 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"gojn/internal/hadoopconf"
+	"gojn/internal/config/hadoopconf"
 	"gojn/jnserver/journal"
 	"gojn/jnserver/journaltest"
 	"gojn/storage"

@@ -8,7 +8,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"gojn/internal/nodetest"
+	"gojn/internal/testing/nodetest"
 	"gojn/storage/vfs"
 	"gojn/storage/vfs/vfstest"
 )

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"gojn/hadooprpc"
-	"gojn/internal/logging"
+	"gojn/internal/base/logging"
 	"gojn/jnserver"
 )
 

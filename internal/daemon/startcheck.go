@@ -6,7 +6,7 @@ import (
 	"log/slog"
 	"syscall"
 
-	"gojn/internal/hadoopconf"
+	"gojn/internal/config/hadoopconf"
 	"gojn/storage"
 	"gojn/storage/vfs"
 )

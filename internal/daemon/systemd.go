@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"gojn/hadooprpc"
-	"gojn/internal/loglimit"
-	"gojn/internal/sdnotify"
+	"gojn/internal/base/loglimit"
+	"gojn/internal/daemon/sdnotify"
 )
 
 const (

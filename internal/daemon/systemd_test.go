@@ -13,8 +13,8 @@ import (
 
 	"go.uber.org/goleak"
 
-	"gojn/internal/nodetest"
-	"gojn/internal/sdnotify"
+	"gojn/internal/daemon/sdnotify"
+	"gojn/internal/testing/nodetest"
 	"gojn/jnserver"
 	"gojn/jnserver/journal"
 	"gojn/storage/vfs"

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"gojn/internal/nodetest"
+	"gojn/internal/testing/nodetest"
 )
 
 // wipe stops a node and leaves only its VERSION.

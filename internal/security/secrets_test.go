@@ -15,11 +15,11 @@ import (
 	"testing"
 	"unicode"
 
-	"gojn/internal/nodetest"
+	"gojn/internal/config/keystore"
+	"gojn/internal/config/krb5conf"
 	"gojn/internal/security/kerberos"
 	"gojn/internal/security/kerberos/kerberostest"
-	"gojn/internal/security/keystore"
-	"gojn/internal/security/krb5conf"
+	"gojn/internal/testing/nodetest"
 )
 
 // damaged yields a file cut short and with a wrong byte, at about so many places.

@@ -11,7 +11,7 @@ import (
 	"sync"
 	"testing"
 
-	"gojn/internal/javaerr"
+	"gojn/internal/base/javaerr"
 	"gojn/storage"
 	"gojn/storage/editlog"
 )

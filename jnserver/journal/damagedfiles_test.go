@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"gojn/internal/javaerr"
+	"gojn/internal/base/javaerr"
 	"gojn/jnserver"
 	"gojn/jnserver/journal"
 	"gojn/storage"

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"gojn/internal/javaerr"
+	"gojn/internal/base/javaerr"
 	"gojn/storage"
 )
 

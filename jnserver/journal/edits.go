@@ -3,7 +3,7 @@ package journal
 import (
 	"slices"
 
-	"gojn/internal/javaerr"
+	"gojn/internal/base/javaerr"
 	"gojn/jnserver/editscache"
 	"gojn/storage"
 )

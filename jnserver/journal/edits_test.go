@@ -11,7 +11,7 @@ import (
 	"syscall"
 	"testing"
 
-	"gojn/internal/javaerr"
+	"gojn/internal/base/javaerr"
 	"gojn/jnserver/editscache"
 	"gojn/jnserver/journal"
 	"gojn/storage"

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strconv"
 
-	"gojn/internal/javaerr"
+	"gojn/internal/base/javaerr"
 	"gojn/storage"
 )
 

@@ -3,7 +3,7 @@ package journal
 import (
 	"errors"
 
-	"gojn/internal/javaerr"
+	"gojn/internal/base/javaerr"
 	"gojn/storage"
 	"gojn/storage/editlog"
 )

@@ -9,8 +9,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"gojn/internal/javaerr"
-	"gojn/internal/longlock"
+	"gojn/internal/base/javaerr"
+	"gojn/internal/base/longlock"
 	"gojn/jnserver/editscache"
 	"gojn/storage"
 	"gojn/storage/vfs"

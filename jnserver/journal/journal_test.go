@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"gojn/internal/javaerr"
+	"gojn/internal/base/javaerr"
 	"gojn/jnserver/journal"
 	"gojn/storage/vfs"
 )

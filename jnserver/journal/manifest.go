@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"gojn/internal/javaerr"
+	"gojn/internal/base/javaerr"
 	"gojn/storage"
 )
 

@@ -13,7 +13,7 @@ import (
 	"strings"
 	"testing"
 
-	"gojn/internal/quorum"
+	"gojn/internal/cluster/quorum"
 	"gojn/jnserver/journal"
 	"gojn/storage"
 	"gojn/storage/vfs"

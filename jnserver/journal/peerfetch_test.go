@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"gojn/internal/javaerr"
+	"gojn/internal/base/javaerr"
 	"gojn/jnserver/journal"
 	"gojn/storage"
 	"gojn/storage/vfs"

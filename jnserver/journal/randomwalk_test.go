@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"gojn/internal/javaerr"
+	"gojn/internal/base/javaerr"
 	"gojn/jnserver/journal"
 	"gojn/storage"
 	"gojn/storage/vfs"

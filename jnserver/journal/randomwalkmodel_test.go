@@ -4,7 +4,7 @@ import (
 	"maps"
 	"slices"
 
-	"gojn/internal/javaerr"
+	"gojn/internal/base/javaerr"
 	"gojn/storage"
 )
 

@@ -6,7 +6,7 @@ import (
 	"io/fs"
 	"sync"
 
-	"gojn/internal/javaerr"
+	"gojn/internal/base/javaerr"
 	"gojn/storage"
 )
 

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"fmt"
 
-	"gojn/internal/javaerr"
+	"gojn/internal/base/javaerr"
 	"gojn/storage"
 )
 

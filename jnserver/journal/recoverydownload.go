@@ -8,8 +8,8 @@ import (
 	"io"
 	"time"
 
-	"gojn/internal/javaerr"
-	"gojn/internal/quorum"
+	"gojn/internal/base/javaerr"
+	"gojn/internal/cluster/quorum"
 	"gojn/storage"
 	"gojn/storage/editlog"
 )

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"gojn/internal/javaerr"
+	"gojn/internal/base/javaerr"
 	"gojn/jnserver/journal"
 	"gojn/storage/vfs"
 )

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"gojn/internal/quorum"
+	"gojn/internal/cluster/quorum"
 	"gojn/storage"
 	"gojn/storage/editlog"
 )

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"gojn/internal/quorum"
+	"gojn/internal/cluster/quorum"
 	"gojn/storage"
 	"gojn/storage/editlog"
 )

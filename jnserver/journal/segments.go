@@ -3,7 +3,7 @@ package journal
 import (
 	"context"
 
-	"gojn/internal/javaerr"
+	"gojn/internal/base/javaerr"
 	"gojn/storage"
 	"gojn/storage/editlog"
 )

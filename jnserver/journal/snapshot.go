@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"gojn/internal/javaerr"
+	"gojn/internal/base/javaerr"
 	"gojn/storage"
 )
 

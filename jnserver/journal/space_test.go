@@ -7,7 +7,7 @@ import (
 	"syscall"
 	"testing"
 
-	"gojn/internal/javaerr"
+	"gojn/internal/base/javaerr"
 	"gojn/jnserver/journal"
 	"gojn/storage"
 	"gojn/storage/editlog"

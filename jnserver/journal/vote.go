@@ -5,8 +5,8 @@ import (
 	"errors"
 	"fmt"
 
-	"gojn/internal/javaerr"
-	"gojn/internal/quorum"
+	"gojn/internal/base/javaerr"
+	"gojn/internal/cluster/quorum"
 	"gojn/storage"
 )
 

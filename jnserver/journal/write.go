@@ -3,7 +3,7 @@ package journal
 import (
 	"time"
 
-	"gojn/internal/javaerr"
+	"gojn/internal/base/javaerr"
 	"gojn/storage"
 )
 

@@ -3,7 +3,7 @@ package journal
 import (
 	"testing"
 
-	"gojn/internal/javaerr"
+	"gojn/internal/base/javaerr"
 	"gojn/storage"
 )
 

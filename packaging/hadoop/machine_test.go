@@ -16,7 +16,7 @@ import (
 	"testing"
 	"time"
 
-	"gojn/internal/nodetest"
+	"gojn/internal/testing/nodetest"
 )
 
 var binary string

@@ -7,7 +7,7 @@ import (
 	"syscall"
 	"testing"
 
-	"gojn/internal/nodetest"
+	"gojn/internal/testing/nodetest"
 )
 
 // TestThereAndBack: the manual replaces Java's node with gojn and gojn with Java's, under the same pid file.

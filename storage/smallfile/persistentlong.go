@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"gojn/internal/javaerr"
+	"gojn/internal/base/javaerr"
 	"gojn/storage/vfs"
 )
 

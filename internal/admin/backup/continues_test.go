@@ -5,7 +5,7 @@ import (
 	"os"
 	"testing"
 
-	"gojn/internal/nodetest"
+	"gojn/internal/testing/nodetest"
 )
 
 // TestJournalUse: latest, and only that, keeps a journal that continues the backup. One that may have later edits is never replaced.

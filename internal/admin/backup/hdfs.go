@@ -14,8 +14,8 @@ import (
 	"github.com/colinmarc/hdfs/v2"
 
 	"gojn/internal/admin"
-	"gojn/internal/hadoopconf"
-	"gojn/internal/osuser"
+	"gojn/internal/base/osuser"
+	"gojn/internal/config/hadoopconf"
 	"gojn/internal/security/kerberos"
 )
 

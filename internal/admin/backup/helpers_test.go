@@ -15,8 +15,8 @@ import (
 	"time"
 
 	"gojn/internal/admin"
-	"gojn/internal/hadoopconf"
-	"gojn/internal/nodetest"
+	"gojn/internal/config/hadoopconf"
+	"gojn/internal/testing/nodetest"
 	"gojn/storage"
 	"gojn/storage/editlog"
 	"gojn/storage/vfs"

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"gojn/internal/nodetest"
+	"gojn/internal/testing/nodetest"
 )
 
 // A round that fails leaves the time as it was, through a restart too, but not for another target.

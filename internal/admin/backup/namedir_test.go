@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"gojn/internal/nodetest"
+	"gojn/internal/testing/nodetest"
 	"gojn/storage"
 )
 

@@ -4,7 +4,7 @@ import (
 	"path"
 	"testing"
 
-	"gojn/internal/nodetest"
+	"gojn/internal/testing/nodetest"
 )
 
 // TestNeededFiles: a backup succeeds only if the files that the latest restore needs are there. It saves again what it can.

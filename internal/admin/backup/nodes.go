@@ -11,7 +11,7 @@ import (
 	"strings"
 
 	"gojn/internal/admin"
-	"gojn/internal/quorum"
+	"gojn/internal/cluster/quorum"
 	"gojn/storage"
 )
 

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"gojn/internal/editops"
+	"gojn/internal/admin/editops"
 	"gojn/storage/editlog"
 )
 

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"sync"
 
-	"gojn/internal/hadoopconf"
+	"gojn/internal/config/hadoopconf"
 	"gojn/storage/vfs"
 )
 

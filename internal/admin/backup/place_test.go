@@ -12,8 +12,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"gojn/internal/hadoopconf"
-	"gojn/internal/nodetest"
+	"gojn/internal/config/hadoopconf"
+	"gojn/internal/testing/nodetest"
 	"gojn/storage/vfs"
 )
 

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"gojn/internal/editops"
+	"gojn/internal/admin/editops"
 	"gojn/storage"
 )
 

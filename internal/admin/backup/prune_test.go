@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"gojn/internal/nodetest"
+	"gojn/internal/testing/nodetest"
 	"gojn/storage"
 	"gojn/storage/vfs"
 )

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"gojn/internal/admin"
-	"gojn/internal/hadoopconf"
+	"gojn/internal/config/hadoopconf"
 	"gojn/storage"
 	"gojn/storage/editlog"
 	"gojn/storage/smallfile"

@@ -10,7 +10,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"gojn/internal/nodetest"
+	"gojn/internal/testing/nodetest"
 	"gojn/storage/smallfile"
 	"gojn/storage/vfs"
 )

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"gojn/internal/admin"
-	"gojn/internal/peers"
+	"gojn/internal/cluster/peers"
 	"gojn/storage"
 )
 

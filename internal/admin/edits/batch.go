@@ -3,7 +3,7 @@ package edits
 import (
 	"sync"
 
-	"gojn/internal/editops"
+	"gojn/internal/admin/editops"
 )
 
 const (

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"gojn/internal/admin"
-	"gojn/internal/nodetest"
+	"gojn/internal/testing/nodetest"
 	"gojn/jnserver/journaltest"
 	"gojn/storage"
 )

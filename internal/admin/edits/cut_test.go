@@ -7,7 +7,7 @@ import (
 	"os"
 	"testing"
 
-	"gojn/internal/nodetest"
+	"gojn/internal/testing/nodetest"
 	"gojn/storage"
 )
 

@@ -7,7 +7,7 @@ import (
 	"fmt"
 
 	"gojn/internal/admin"
-	"gojn/internal/editops"
+	"gojn/internal/admin/editops"
 	"gojn/storage"
 )
 

@@ -8,7 +8,7 @@ import (
 	"io"
 
 	"gojn/internal/admin"
-	"gojn/internal/editops"
+	"gojn/internal/admin/editops"
 	"gojn/storage"
 )
 

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"gojn/internal/editops"
+	"gojn/internal/admin/editops"
 )
 
 func TestDumpReportsAFailedWrite(t *testing.T) {

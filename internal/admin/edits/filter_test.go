@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"gojn/internal/editops"
-	"gojn/internal/nodetest"
+	"gojn/internal/admin/editops"
+	"gojn/internal/testing/nodetest"
 	"gojn/storage"
 	"gojn/storage/editlog"
 )

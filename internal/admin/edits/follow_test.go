@@ -14,10 +14,10 @@ import (
 	"time"
 
 	"gojn/internal/admin"
+	"gojn/internal/admin/editops"
+	"gojn/internal/config/hadoopconf"
 	"gojn/internal/daemon"
-	"gojn/internal/editops"
-	"gojn/internal/hadoopconf"
-	"gojn/internal/nodetest"
+	"gojn/internal/testing/nodetest"
 	"gojn/storage/vfs"
 )
 

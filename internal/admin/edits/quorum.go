@@ -10,8 +10,8 @@ import (
 	"strings"
 
 	"gojn/internal/admin"
-	"gojn/internal/peers"
-	"gojn/internal/quorum"
+	"gojn/internal/cluster/peers"
+	"gojn/internal/cluster/quorum"
 	"gojn/storage"
 	"gojn/storage/editlog"
 )

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"gojn/internal/admin"
-	"gojn/internal/editops"
+	"gojn/internal/admin/editops"
 )
 
 // Statistics say what fills a log.

@@ -6,7 +6,7 @@ import (
 	"syscall"
 	"testing"
 
-	"gojn/internal/nodetest"
+	"gojn/internal/testing/nodetest"
 )
 
 func brief(counts []Count) (text string) {
@@ -81,7 +81,7 @@ func TestTally(t *testing.T) {
 
 // BenchmarkStats counts the recorded operations of all kinds, and new files of which each has a directory and a client of its own.
 func BenchmarkStats(b *testing.B) {
-	recorded, err := os.ReadFile("../../editops/testdata/layout-67")
+	recorded, err := os.ReadFile("../editops/testdata/layout-67")
 	if err != nil {
 		b.Fatal(err)
 	}

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"gojn/internal/admin"
-	"gojn/internal/quorum"
+	"gojn/internal/cluster/quorum"
 	"gojn/storage"
 )
 

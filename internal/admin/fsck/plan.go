@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"gojn/internal/admin"
-	"gojn/internal/quorum"
+	"gojn/internal/cluster/quorum"
 	"gojn/storage"
 )
 

@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"gojn/internal/admin"
-	"gojn/internal/nodetest"
+	"gojn/internal/testing/nodetest"
 	"gojn/storage"
 	"gojn/storage/editlog"
 	"gojn/storage/vfs"

@@ -11,7 +11,7 @@ import (
 	"slices"
 
 	"gojn/internal/admin"
-	"gojn/internal/peers"
+	"gojn/internal/cluster/peers"
 	"gojn/storage"
 	"gojn/storage/vfs"
 )

@@ -8,8 +8,8 @@ import (
 	"slices"
 
 	"gojn/internal/admin"
-	"gojn/internal/peers"
-	"gojn/internal/quorum"
+	"gojn/internal/cluster/peers"
+	"gojn/internal/cluster/quorum"
 	"gojn/storage"
 )
 

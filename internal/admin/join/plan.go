@@ -11,8 +11,8 @@ import (
 	"slices"
 
 	"gojn/internal/admin"
-	"gojn/internal/hadoopconf"
-	"gojn/internal/quorum"
+	"gojn/internal/cluster/quorum"
+	"gojn/internal/config/hadoopconf"
 	"gojn/storage"
 	"gojn/storage/vfs"
 )

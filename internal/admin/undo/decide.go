@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"gojn/internal/admin"
-	"gojn/internal/quorum"
+	"gojn/internal/cluster/quorum"
 )
 
 const (

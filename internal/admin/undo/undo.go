@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"gojn/internal/admin"
-	"gojn/internal/peers"
-	"gojn/internal/quorum"
+	"gojn/internal/cluster/peers"
+	"gojn/internal/cluster/quorum"
 	"gojn/jnserver"
 	"gojn/storage"
 	"gojn/storage/reserve"

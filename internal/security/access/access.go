@@ -15,9 +15,9 @@ import (
 	"time"
 
 	"gojn/hadooprpc"
-	"gojn/internal/hadoopconf"
-	"gojn/internal/jmx"
-	"gojn/internal/nodeclient"
+	"gojn/internal/base/jmx"
+	"gojn/internal/cluster/nodeclient"
+	"gojn/internal/config/hadoopconf"
 	"gojn/servlet"
 )
 

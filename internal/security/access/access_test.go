@@ -9,11 +9,11 @@ import (
 	"testing"
 	"time"
 
-	"gojn/internal/hadoopconf"
-	"gojn/internal/jmx"
-	"gojn/internal/nodetest"
+	"gojn/internal/base/jmx"
+	"gojn/internal/config/hadoopconf"
 	"gojn/internal/security/kerberos"
 	"gojn/internal/security/kerberos/kerberostest"
+	"gojn/internal/testing/nodetest"
 )
 
 // TestKeytabs_Watched: a keytab that cannot be read is logged once, and so is its return.

@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"gojn/hadooprpc"
-	"gojn/internal/loglimit"
+	"gojn/internal/base/loglimit"
 	"gojn/internal/security/authorize"
 	"gojn/internal/security/httpauth"
 	"gojn/servlet"

@@ -16,12 +16,12 @@ import (
 	"testing"
 	"time"
 
-	"gojn/internal/hadoopconf"
-	"gojn/internal/javaerr"
-	"gojn/internal/nodetest"
+	"gojn/internal/base/javaerr"
+	"gojn/internal/config/hadoopconf"
 	"gojn/internal/security/httpauth"
 	"gojn/internal/security/kerberos"
 	"gojn/internal/security/kerberos/kerberostest"
+	"gojn/internal/testing/nodetest"
 	"gojn/servlet"
 	"gojn/storage"
 )

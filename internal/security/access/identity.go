@@ -12,10 +12,10 @@ import (
 	"time"
 
 	"gojn/hadooprpc"
-	"gojn/internal/hadoopconf"
-	"gojn/internal/nodeclient"
+	"gojn/internal/cluster/nodeclient"
+	"gojn/internal/config/hadoopconf"
+	"gojn/internal/config/krb5conf"
 	"gojn/internal/security/kerberos"
-	"gojn/internal/security/krb5conf"
 	"gojn/internal/security/principals"
 )
 

@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"gojn/hadooprpc"
-	"gojn/internal/hadoopconf"
-	"gojn/internal/logging"
-	"gojn/internal/loglimit"
+	"gojn/internal/base/logging"
+	"gojn/internal/base/loglimit"
+	"gojn/internal/config/hadoopconf"
 	"gojn/internal/security/authorize"
 	"gojn/internal/security/principals"
 	"gojn/jnserver"

@@ -12,9 +12,9 @@ import (
 	"strings"
 	"time"
 
-	"gojn/internal/hadoopconf"
-	"gojn/internal/logging"
-	"gojn/internal/loglimit"
+	"gojn/internal/base/logging"
+	"gojn/internal/base/loglimit"
+	"gojn/internal/config/hadoopconf"
 	"gojn/internal/security/authorize"
 	"gojn/internal/security/httpauth"
 	"gojn/internal/security/kerberos"

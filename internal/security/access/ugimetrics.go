@@ -6,7 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"gojn/internal/jmx"
+	"gojn/internal/base/jmx"
 	"gojn/internal/security/authorize"
 )
 

@@ -6,7 +6,7 @@ package authorize
 import (
 	"slices"
 
-	"gojn/internal/hadoopconf/value"
+	"gojn/internal/config/value"
 )
 
 // ACL is a list of users and of groups (Java AccessControlList). It does not change.

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"net/netip"
 
-	"gojn/internal/hadoopconf"
+	"gojn/internal/config/hadoopconf"
 )
 
 // Caller is the client that opens a connection.

@@ -10,7 +10,7 @@ import (
 	"time"
 	"unicode"
 
-	"gojn/internal/hadoopconf"
+	"gojn/internal/config/hadoopconf"
 )
 
 const (

@@ -15,7 +15,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"gojn/internal/hadoopconf"
+	"gojn/internal/config/hadoopconf"
 	"gojn/internal/security/authorize"
 )
 

@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"gojn/internal/hadoopconf/value"
+	"gojn/internal/config/value"
 )
 
 // Machines is a list of hosts (Java MachineList). It does not change.

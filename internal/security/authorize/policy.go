@@ -6,7 +6,7 @@ import (
 	"errors"
 	"fmt"
 
-	"gojn/internal/hadoopconf"
+	"gojn/internal/config/hadoopconf"
 	"gojn/internal/security/principals"
 )
 

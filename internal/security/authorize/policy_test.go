@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"gojn/internal/hadoopconf"
+	"gojn/internal/config/hadoopconf"
 	"gojn/internal/security/authorize"
 )
 

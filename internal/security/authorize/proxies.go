@@ -5,7 +5,7 @@ import (
 	"errors"
 	"fmt"
 
-	"gojn/internal/hadoopconf"
+	"gojn/internal/config/hadoopconf"
 )
 
 // Proxies has the users that may act for others (Java ProxyUsers, DefaultImpersonationProvider). It does not change.

@@ -14,7 +14,7 @@ import (
 	"github.com/jcmturner/gokrb5/v8/messages"
 	"github.com/jcmturner/gokrb5/v8/types"
 
-	"gojn/internal/security/krb5conf"
+	"gojn/internal/config/krb5conf"
 )
 
 // Acceptor accepts the tickets of clients (GSS_Accept_sec_context). Many connections may use it; its fields must not change.

@@ -15,7 +15,7 @@ import (
 	"github.com/jcmturner/gokrb5/v8/iana/etypeID"
 	"github.com/jcmturner/gokrb5/v8/types"
 
-	"gojn/internal/security/krb5conf"
+	"gojn/internal/config/krb5conf"
 )
 
 // direction signs and encrypts the messages of one side of a context (RFC 3961 with RFC 3962 or 8009). Unlike gokrb5 it derives the

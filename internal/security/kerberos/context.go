@@ -9,7 +9,7 @@ import (
 	"github.com/jcmturner/gokrb5/v8/iana/keyusage"
 	"github.com/jcmturner/gokrb5/v8/types"
 
-	"gojn/internal/security/krb5conf"
+	"gojn/internal/config/krb5conf"
 )
 
 // Context is an established security context. It signs and encrypts messages (RFC 4121, 4.2.6.2). Messages are numbered: call Wrap

@@ -16,7 +16,7 @@ import (
 	"github.com/jcmturner/gokrb5/v8/iana/errorcode"
 	"github.com/jcmturner/gokrb5/v8/messages"
 
-	"gojn/internal/security/krb5conf"
+	"gojn/internal/config/krb5conf"
 )
 
 const (

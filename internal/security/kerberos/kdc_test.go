@@ -17,9 +17,9 @@ import (
 	"github.com/jcmturner/gokrb5/v8/messages"
 	"github.com/jcmturner/gokrb5/v8/types"
 
-	"gojn/internal/ports"
 	"gojn/internal/security/kerberos"
 	"gojn/internal/security/kerberos/kerberostest"
+	"gojn/internal/testing/ports"
 )
 
 // What a mockKDC does in place of an error's code.

@@ -13,7 +13,7 @@ import (
 	"github.com/jcmturner/gokrb5/v8/crypto"
 	"github.com/jcmturner/gokrb5/v8/types"
 
-	"gojn/internal/security/krb5conf"
+	"gojn/internal/config/krb5conf"
 )
 
 // Keytab is a file of keys. It is read again when it has changed, so that a new key is used as soon as the file has it. Its methods

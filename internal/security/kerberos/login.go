@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"gojn/internal/security/krb5conf"
+	"gojn/internal/config/krb5conf"
 )
 
 const (

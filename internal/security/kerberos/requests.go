@@ -18,7 +18,7 @@ import (
 	"github.com/jcmturner/gokrb5/v8/messages"
 	"github.com/jcmturner/gokrb5/v8/types"
 
-	"gojn/internal/security/krb5conf"
+	"gojn/internal/config/krb5conf"
 )
 
 // ticket is one with what its client knows of it. It does not change.

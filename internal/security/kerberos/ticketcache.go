@@ -10,8 +10,8 @@ import (
 	"strings"
 	"time"
 
-	"gojn/internal/osuser"
-	"gojn/internal/security/krb5conf"
+	"gojn/internal/base/osuser"
+	"gojn/internal/config/krb5conf"
 )
 
 // LoginFromCache returns the Login that kinit has left in the cache that KRB5CCNAME names, else default_ccache_name, else in MIT's

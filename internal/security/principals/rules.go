@@ -9,7 +9,7 @@ import (
 
 	"github.com/dlclark/regexp2/v2"
 
-	"gojn/internal/javaregexp"
+	"gojn/internal/base/javaregexp"
 )
 
 // Mechanism is what happens to principals that no rule turns into a simple name (hadoop.security.auth_to_local.mechanism).

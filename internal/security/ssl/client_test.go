@@ -9,7 +9,7 @@ import (
 )
 
 func testStore(name string) Store {
-	return Store{Location: "../keystore/testdata/" + name, Type: "jks", Password: "storepass"}
+	return Store{Location: "../../config/keystore/testdata/" + name, Type: "jks", Password: "storepass"}
 }
 
 // TestClient_Trust: a server's certificate must be in the trust store, or of an authority of it and valid now; one that an authority

@@ -9,8 +9,8 @@ import (
 
 // TestTrustStoreWithoutItsPassword: as in a JVM such a store trusts nobody. Only a server that needs it does not start.
 func TestTrustStoreWithoutItsPassword(t *testing.T) {
-	own := Store{Location: "../keystore/testdata/chain.p12", Type: "pkcs12", Password: "storepass"}
-	locked := Store{Location: "../keystore/testdata/trust.p12", Type: "pkcs12"}
+	own := Store{Location: "../../config/keystore/testdata/chain.p12", Type: "pkcs12", Password: "storepass"}
+	locked := Store{Location: "../../config/keystore/testdata/trust.p12", Type: "pkcs12"}
 	const cause = "trust.p12 needs a password"
 	if _, err := Server(ServerConfig{KeyStore: own, TrustStore: locked}); err != nil {
 		t.Errorf("a server that asks for no certificate: %v", err)

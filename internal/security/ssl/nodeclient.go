@@ -8,7 +8,7 @@ import (
 	"log/slog"
 	"sync"
 
-	"gojn/internal/hadoopconf"
+	"gojn/internal/config/hadoopconf"
 )
 
 // NodeClient is the TLS of requests to other nodes. It reads the key stores when the first request needs them, and again until that

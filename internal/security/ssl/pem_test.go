@@ -77,7 +77,7 @@ func TestReloadPEM(t *testing.T) {
 
 // TestPEMTrustsItself: without a trust store only the PEM file's own certificate is trusted, not all that its authority has signed.
 func TestPEMTrustsItself(t *testing.T) {
-	conf := ServerConfig{KeyStore: Store{Location: "../keystore/testdata/chain.pem", Type: "pem"}, NeedClientAuth: true}
+	conf := ServerConfig{KeyStore: Store{Location: "../../config/keystore/testdata/chain.pem", Type: "pem"}, NeedClientAuth: true}
 	keys, err := conf.KeyStore.keys()
 	if err != nil {
 		t.Fatal(err)

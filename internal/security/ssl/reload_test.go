@@ -14,7 +14,7 @@ import (
 
 func copyStore(t *testing.T, name, to string, modified time.Time) {
 	t.Helper()
-	data, err := os.ReadFile(filepath.Join("../keystore/testdata", name))
+	data, err := os.ReadFile(filepath.Join("../../config/keystore/testdata", name))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -80,7 +80,7 @@ func TestReload(t *testing.T) {
 // validAt is a day on which the certificates of the test stores are valid, for long.
 func validAt(t *testing.T, store string) time.Time {
 	t.Helper()
-	keys, err := Store{Location: "../keystore/testdata/" + store, Type: "jks", Password: "storepass", KeyPassword: "keypass"}.keys()
+	keys, err := Store{Location: "../../config/keystore/testdata/" + store, Type: "jks", Password: "storepass", KeyPassword: "keypass"}.keys()
 	if err != nil {
 		t.Fatal(err)
 	}

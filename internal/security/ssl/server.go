@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"time"
 
-	"gojn/internal/security/keystore"
+	"gojn/internal/config/keystore"
 )
 
 // ServerConfig configures a server. KeyStore and the versions are required.

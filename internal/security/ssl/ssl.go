@@ -14,7 +14,7 @@ import (
 	"os"
 	"time"
 
-	"gojn/internal/security/keystore"
+	"gojn/internal/config/keystore"
 )
 
 // Store is a Java key store or a PEM file, with its passwords.

@@ -13,7 +13,7 @@ import (
 	"testing"
 
 	"gojn/compat-tests/hadoop"
-	"gojn/internal/nodetest"
+	"gojn/internal/testing/nodetest"
 )
 
 // binaryVariable names the node's binary to a test that runs in its own namespaces, and is set only there.

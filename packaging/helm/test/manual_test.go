@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"gojn/compat-tests/hadoop"
-	"gojn/internal/nodetest"
+	"gojn/internal/testing/nodetest"
 )
 
 // TestManual: the commands of the manual work with Kubernetes's own control plane, while a writer keeps its quorum.

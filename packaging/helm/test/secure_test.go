@@ -10,7 +10,7 @@ import (
 	"software.sslmate.com/src/go-pkcs12"
 
 	"gojn/compat-tests/hadoop"
-	"gojn/internal/nodetest"
+	"gojn/internal/testing/nodetest"
 )
 
 // secure starts a KDC, writes the files that the manual asks for into scratch, and returns the manual's values.

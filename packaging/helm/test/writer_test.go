@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"gojn/compat-tests/hadoop"
-	"gojn/internal/nodetest"
+	"gojn/internal/testing/nodetest"
 )
 
 // writer is Hadoop's quorum client with Hadoop's timeouts. Between resume and pause it writes in a goroutine of its own.

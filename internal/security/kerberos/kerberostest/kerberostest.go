@@ -28,8 +28,8 @@ import (
 	"github.com/jcmturner/gokrb5/v8/types"
 
 	"gojn/hadooprpc"
+	"gojn/internal/config/krb5conf"
 	"gojn/internal/security/kerberos"
-	"gojn/internal/security/krb5conf"
 )
 
 // Realm is that of all principals here, and the default realm.

@@ -1,0 +1,117 @@
+package peers
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"net/netip"
+	"strconv"
+	"strings"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"gojn/hadooprpc"
+	"gojn/internal/base/javaerr"
+)
+
+const (
+	qJournal      = "org.apache.hadoop.hdfs.qjournal.protocol.QJournalProtocol"
+	interQJournal = "org.apache.hadoop.hdfs.qjournal.protocol.InterQJournalProtocol"
+)
+
+// call makes one call over a connection of its own and returns the address that answered. Its errors name the peer and wrap a
+// *hadooprpc.RemoteError, ErrMyself, ErrClosed, the cause of ctx, or why there is no connection.
+func (p *Peers) call(ctx context.Context, peer Peer, protocol, method string, req, resp proto.Message) (netip.Addr, error) {
+	c, at, err := p.connect(ctx, peer, protocol)
+	if err == nil {
+		err = c.Call(ctx, method, req, resp)
+		_ = c.Close()
+	}
+	var remote *hadooprpc.RemoteError
+	switch cause := context.Cause(ctx); {
+	case err == nil:
+		return at, nil
+	case errors.As(err, &remote) && remote.Class == string(javaerr.SameNode):
+		p.addOwnAddress(peer, at)
+		err = ErrMyself
+	case remote != nil:
+		err = withoutStack(remote)
+	case p.ctx.Err() != nil:
+		err = ErrClosed
+	case cause != nil && !errors.Is(err, cause):
+		err = fmt.Errorf("%w (%w)", cause, err)
+	}
+	return at, fmt.Errorf("JournalNode %s: %s: %w", peer, method, err)
+}
+
+func (p *Peers) connect(ctx context.Context, peer Peer, protocol string) (*hadooprpc.Client, netip.Addr, error) {
+	nc, at, err := p.dial(ctx, peer)
+	if err != nil {
+		return nil, at, err
+	}
+	conf := hadooprpc.ClientConfig{
+		Protocol: protocol, User: p.cfg.User, ClientID: p.cfg.Process, MaxResponse: p.cfg.MaxAnswer,
+	}
+	if p.cfg.Secure != nil {
+		conf.Context = interQJournal
+		secured, err := p.cfg.Secure(ctx, nc, peer.Host)
+		if err != nil {
+			_ = nc.Close()
+			return nil, at, err
+		}
+		nc = secured
+	}
+	c, err := hadooprpc.NewClient(nc, conf)
+	if err != nil {
+		_ = nc.Close()
+	}
+	return c, at, err
+}
+
+// dial resolves the peer's name and tries its addresses one after the other, each with its share of the time that is left.
+func (p *Peers) dial(ctx context.Context, peer Peer) (net.Conn, netip.Addr, error) {
+	addrs, err := p.resolve(ctx, peer.Host)
+	if err != nil {
+		return nil, netip.Addr{}, err
+	}
+	deadline, _ := ctx.Deadline() // each question has one
+	var errs []error
+	for i, addr := range addrs {
+		share := time.Until(deadline) / time.Duration(len(addrs)-i)
+		dialing, cancel := context.WithTimeout(ctx, share)
+		nc, err := p.cfg.Dial(dialing, "tcp", net.JoinHostPort(addr.String(), strconv.Itoa(peer.Port)))
+		cancel()
+		if err == nil {
+			return nc, addr, nil
+		}
+		errs = append(errs, err)
+	}
+	return nil, netip.Addr{}, errors.Join(errs...)
+}
+
+// withoutStack leaves Java's stack trace out of a peer's error, and all beyond 500 bytes.
+func withoutStack(e *hadooprpc.RemoteError) *hadooprpc.RemoteError {
+	const most = 500
+	clip := func(s string) string {
+		s, _, _ = strings.Cut(s, "\n")
+		if len(s) > most {
+			s = strings.ToValidUTF8(s[:most], "") + "..."
+		}
+		return strings.TrimSpace(s)
+	}
+	return &hadooprpc.RemoteError{Class: clip(e.Class), Message: clip(e.Message), Code: e.Code, Fatal: e.Fatal}
+}
+
+// within limits a question by limit, the caller's ctx and Close.
+func (p *Peers) within(ctx context.Context, limit time.Duration) (context.Context, context.CancelFunc) {
+	ctx, cut := context.WithCancelCause(ctx)
+	stop := context.AfterFunc(p.ctx, func() { cut(ErrClosed) })
+	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("no answer within %v", limit))
+	return ctx, func() {
+		stop()
+		cancel()
+		cut(nil)
+	}
+}

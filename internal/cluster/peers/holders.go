@@ -1,0 +1,105 @@
+package peers
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+
+	"gojn/internal/cluster/quorum"
+	pb "gojn/qjournalpb"
+	"gojn/storage"
+)
+
+// Holders asks all other nodes, at the same time, what they have of the segment at first. They get no call of a writer.
+// journal.Holders has this method.
+func (p *Peers) Holders(ctx context.Context, jid string, info storage.StorageInfo, first storage.TxID) (list []quorum.Holder, all int, err error) {
+	ctx, cancel := p.within(ctx, p.cfg.Timeout)
+	defer cancel()
+	j := p.journal(jid)
+	q, err := p.quorum(j)
+	if err != nil {
+		return nil, 0, fmt.Errorf("no other node is asked: %w (%s)", err, keySharedEdits)
+	}
+	nodes, _ := p.resolveAll(ctx, q.nodes)
+	holders, answers := make([]quorum.Holder, len(nodes)), make([]answer, len(nodes))
+	var asking sync.WaitGroup
+	for i, n := range nodes {
+		if answers[i] = (answer{node: n, err: ErrMyself}); !n.self {
+			asking.Go(func() { holders[i], answers[i] = p.holder(ctx, n, j, first) })
+		}
+	}
+	asking.Wait()
+	var counted []answer
+	for i, a := range answers {
+		switch {
+		case a.isSelf():
+		case a.err != nil && err == nil:
+			err = a.err
+		case a.err != nil:
+			err = fmt.Errorf("%w; %w", err, a.err)
+		case !slices.ContainsFunc(counted, a.sameNode):
+			holders[i].URL = CopyURL(holders[i].URL, jid, first, info)
+			counted, list = append(counted, a), append(list, holders[i])
+		}
+	}
+	// A name of several nodes may leave out those that are down, and the list of another journal may be of other nodes.
+	if !p.cfg.SharedEdits.ResolveNames && q.journalID == jid && slices.ContainsFunc(answers, answer.isSelf) {
+		all = len(nodes)
+	}
+	return list, all, err
+}
+
+// Holder asks one of those that Holders has returned again. journal.Holders has this method.
+func (p *Peers) Holder(ctx context.Context, jid, name string, first storage.TxID) (quorum.Holder, error) {
+	j := p.journal(jid)
+	all, err := p.All(ctx, j)
+	i := slices.IndexFunc(all, func(peer Peer) bool { return peer.String() == name })
+	if i < 0 {
+		return quorum.Holder{}, errors.Join(fmt.Errorf("%s is no node of the journal any more", name), err)
+	}
+	h, a := p.holder(ctx, node{peer: all[i]}, j, first)
+	return h, a.err
+}
+
+// holder asks one node; URL is where it serves HTTP. Of a Java node, or an older gojn, the manifest says what it has finalized.
+func (p *Peers) holder(ctx context.Context, n node, j Journal, first storage.TxID) (h quorum.Holder, a answer) {
+	ctx, cancel := p.within(ctx, p.cfg.SourceTimeout)
+	defer cancel()
+	req := &pb.GetJournalStateRequestProto{Jid: j.id(), NameServiceId: j.nameservice()}
+	pb.AskForSegment(req, int64(first))
+	a = answer{node: n, state: new(pb.GetJournalStateResponseProto)}
+	if a.at, a.err = p.call(ctx, n.peer, qJournal, "getJournalState", req, a.state); a.err != nil {
+		return h, a
+	}
+	h = quorum.Holder{Node: n.peer.String(), Promised: a.promised(), Votes: a.vote() != pb.VoteWithheld}
+	if h.URL, a.err = baseURL(n.peer, a.state.GetFromURL(), a.state.GetHttpPort()); a.err != nil {
+		return h, a
+	}
+	if said, ok := pb.HolderOf(a.state); ok {
+		is := func(flag int64) bool { return said.Flags&flag != 0 }
+		h.Votes, h.Finalized, h.MovedOn = is(pb.HolderVotes), is(pb.HolderFinalized), is(pb.HolderMovedOn)
+		h.Had, h.Last = storage.TxID(said.Had), storage.TxID(said.Last)
+		if is(pb.HolderOrigin) {
+			h.Origin = &quorum.Origin{
+				Writer: storage.Epoch(said.Writer), AcceptedIn: storage.Epoch(said.AcceptedIn), AcceptedEnd: storage.TxID(said.AcceptedEnd),
+			}
+		}
+		return h, a
+	}
+	var m Manifest
+	m, a.err = p.manifest(ctx, n.peer, j, first)
+	h.Had = m.Committed
+	for _, s := range m.Segments {
+		if h.MovedOn = h.MovedOn || s.Last >= first && s.First != first; s.First == first {
+			h.Finalized, h.Last = true, s.Last
+		}
+	}
+	return h, a
+}
+
+// CopyURL is SegmentURL for a repair, which takes the file in whatever state it is. Java's node always sends it so.
+func CopyURL(base, jid string, first storage.TxID, info storage.StorageInfo) string {
+	return segmentURL(base, jid, first, info) + "&inProgressOk=true&damagedOk=true"
+}

@@ -1,0 +1,115 @@
+package peers
+
+import (
+	"context"
+	"errors"
+	"net"
+	"strings"
+	"testing"
+	"time"
+
+	"gojn/internal/base/javaerr"
+	"gojn/internal/cluster/quorum"
+	"gojn/internal/config/hadoopconf"
+)
+
+// TestLook: only a node that is known to have no segment open counts as such, and each counts once.
+func TestLook(t *testing.T) {
+	type answers = []func(n *jn)
+	process := NewProcess()
+	none := func(n *jn) { n.process = process }
+	open := func(n *jn) { n.process, n.writing = NewProcess(), true }
+	itself := func(n *jn) { n.refusal = javaerr.New(javaerr.SameNode, "this JournalNode asks itself") }
+	silent := func(n *jn) { n.hang = make(chan struct{}) }
+	refuses := func(class javaerr.Class) func(n *jn) {
+		return func(n *jn) { n.refusal = javaerr.New(class, "no") }
+	}
+	java := func(leftOver, inProgress bool) func(n *jn) {
+		return func(n *jn) { n.leftOver, n.inProgress = leftOver, inProgress }
+	}
+	for _, c := range []struct {
+		name                 string
+		nodes                answers
+		all, none, open, bad int
+		elsewhere            bool
+	}{
+		{"gojn nodes", answers{itself, none, open}, 3, 1, 1, 0, false},
+		{"Java nodes", answers{itself, java(false, false), java(false, true)}, 3, 1, 1, 0, false},
+		{"Java nodes with an older segment in progress", answers{itself, java(true, false), java(true, true)}, 3, 1, 1, 0, false},
+		{"a segment in progress before the first promise", answers{itself, func(n *jn) { n.epoch, n.inProgress = 0, true }}, 2, 1, 0, 0, false},
+		{"not formatted", answers{itself, refuses(javaerr.JournalNotFormatted)}, 2, 1, 0, 0, false},
+		{"an error", answers{itself, refuses(javaerr.IOException)}, 2, 0, 0, 1, false},
+		{"silent", answers{itself, none, silent}, 3, 1, 0, 1, false},
+		{"one process twice", answers{itself, none, none}, 3, 1, 0, 0, false},
+		{"this node is none of them", answers{none, open}, 3, 1, 1, 0, true},
+		{"this node may be the silent one", answers{open, silent}, 3, 0, 1, 1, false},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			t.Parallel()
+			var nodes []Peer
+			for _, set := range c.nodes {
+				n := serve(t, hadoop27)
+				n.epoch, n.segments = 3, []Segment{{1, 3}}
+				set(n)
+				nodes = append(nodes, n.peer())
+			}
+			v, err := client(t, Config{SourceTimeout: 3 * time.Second}, nodes...).Look(t.Context(), "ns1", 0, nil)
+			var none, open, bad int
+			for _, n := range v.Answers {
+				switch {
+				case n.Writing == quorum.No:
+					none++
+				case n.Error == "":
+					open++
+				default:
+					bad++
+				}
+			}
+			if err != nil || v.Nodes != c.all || none != c.none || open != c.open || bad != c.bad || v.Elsewhere != c.elsewhere {
+				t.Errorf("%+v, %v", v, err)
+			}
+		})
+	}
+}
+
+// TestLook_NotConfigured: without a configuration no node is asked, and the error is ErrNotConfigured.
+func TestLook_NotConfigured(t *testing.T) {
+	dialled := func(context.Context, string, string) (net.Conn, error) {
+		t.Error("a node was asked")
+		return nil, errors.New("no")
+	}
+	if _, err := client(t, Config{Dial: dialled}).Look(t.Context(), "ns1", 0, nil); !errors.Is(err, ErrNotConfigured) {
+		t.Error(err)
+	}
+	p := client(t, Config{Dial: dialled, SharedEdits: hadoopconf.SharedEdits{Base: "file:///mnt/edits"}})
+	if _, err := p.Look(t.Context(), "ns1", 0, nil); err == nil || errors.Is(err, ErrNotConfigured) || !strings.Contains(err.Error(), keySharedEdits) {
+		t.Error(err)
+	}
+}
+
+// TestLook_SparesJava: a Java node reads its segment in progress once, and again after a roll, a promise, or if no earlier answer is given.
+func TestLook_SparesJava(t *testing.T) {
+	n := serve(t, hadoop34)
+	n.epoch, n.segments, n.inProgress = 3, []Segment{{1, 3}}, true
+	p := client(t, Config{}, n.peer())
+	var earlier []quorum.Node
+	for i, c := range []struct {
+		change func()
+		scans  int
+	}{
+		{func() {}, 1},
+		{func() {}, 1},
+		{func() {}, 1},
+		{func() { n.segments = append(n.segments, Segment{4, 9}) }, 2},
+		{func() { n.epoch++ }, 3},
+		{func() {}, 3},
+		{func() { earlier = nil }, 4},
+	} {
+		n.set(c.change)
+		o, err := p.Look(t.Context(), "ns1", 0, earlier)
+		if earlier = o.Answers; err != nil || n.called("getEditLogManifest") != c.scans || earlier[0].Writing != quorum.Unknown ||
+			earlier[0].Committed != 7 || earlier[0].Last != n.segments[len(n.segments)-1].Last {
+			t.Fatalf("look %d: %+v, %v, %d scans", i, earlier, err, n.called("getEditLogManifest"))
+		}
+	}
+}

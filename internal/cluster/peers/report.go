@@ -1,0 +1,98 @@
+package peers
+
+import (
+	"context"
+
+	"gojn/internal/cluster/quorum"
+	pb "gojn/qjournalpb"
+	"gojn/storage"
+)
+
+// Report is all that a node says of a journal by RPC.
+type Report struct {
+	Manifest
+	Formatted bool
+	Promised  storage.Epoch
+	// Last is the last transaction that the node has; 0 if none.
+	Last storage.TxID
+	// Java: the node has read its open segment for this answer. A gojn node answers from memory.
+	Java bool
+	// InProgress is the first transaction of the last segment if that is in progress and has one, else 0.
+	InProgress storage.TxID
+	// Writing: a gojn node has a writer's segment open in its process.
+	Writing  bool
+	Standing quorum.Standing
+}
+
+// Report asks a node for its state and its finalized segments from since on. After an error it has what was answered before.
+func (p *Peers) Report(ctx context.Context, peer Peer, j Journal, since storage.TxID) (Report, error) {
+	ctx, cancel := p.within(ctx, p.cfg.Timeout)
+	defer cancel()
+	asking, stop := p.within(ctx, p.cfg.SourceTimeout) // a node that hangs is found soon; one that reads its disk may take longer
+	a := answer{node: node{peer: peer}}
+	if known, _ := p.assumedFor(j.ID); known.mayAsk != nil {
+		a.err = known.mayAsk(asking, peer)
+	}
+	if a.err == nil {
+		a.state, _, a.err = p.state(asking, peer, j)
+	}
+	stop()
+	if a.notFormatted() {
+		return Report{}, nil
+	}
+	if a.err != nil {
+		return Report{}, a.err
+	}
+	writing, isOurs := pb.Writing(a.state)
+	r := Report{Formatted: true, Promised: a.promised(), Java: !isOurs, Writing: writing, Standing: a.standing()}
+	err := p.addFinalized(ctx, &r, peer, j, since)
+	if err == nil {
+		err = p.addInProgress(ctx, &r, peer, j)
+	}
+	r.URL, _ = baseURL(peer, a.state.GetFromURL(), a.state.GetHttpPort()) // "" if it serves none
+	return r, err
+}
+
+// addFinalized adds a node's finalized segments from since on, at least the last one.
+func (p *Peers) addFinalized(ctx context.Context, r *Report, peer Peer, j Journal, since storage.TxID) (err error) {
+	r.Manifest, err = p.manifest(ctx, peer, j, since)
+	if err == nil && len(r.Segments) == 0 && since > 0 {
+		r.Manifest, err = p.manifest(ctx, peer, j, 0)
+	}
+	if n := len(r.Segments); n > 0 {
+		r.Last = r.Segments[n-1].Last
+	}
+	return err
+}
+
+// addInProgress adds what follows the finalized segments. A Java node reads its segment in progress to answer.
+func (p *Peers) addInProgress(ctx context.Context, r *Report, peer Peer, j Journal) error {
+	after := storage.TxID(0)
+	if len(r.Segments) > 0 {
+		after = r.Last + 1 // Java answers an IllegalStateException if there is an older one in progress
+	}
+	var resp pb.GetEditLogManifestResponseProto
+	_, err := p.call(ctx, peer, qJournal, "getEditLogManifest", j.manifestRequest(after, true), &resp)
+	r.addLogs(resp.GetManifest().GetLogs())
+	return err
+}
+
+// addLogs adds a manifest. A segment in progress before a finalized one was left by an earlier writer: each writer starts its segment
+// after all others.
+func (r *Report) addLogs(logs []*pb.RemoteEditLogProto) {
+	var open Segment // Last < First: it is empty
+	for _, l := range logs {
+		s := Segment{First: storage.TxID(l.GetStartTxId()), Last: storage.TxID(l.GetEndTxId())}
+		switch {
+		case l.GetIsInProgress():
+			if s.First > open.First {
+				open = s
+			}
+		case s.First > r.Last && s.Last >= s.First: // finalized between the two answers
+			r.Segments, r.Last = append(r.Segments, s), s.Last
+		}
+	}
+	if open.First > r.Last {
+		r.InProgress, r.Last = open.First, max(r.Last, open.Last)
+	}
+}

@@ -1,0 +1,135 @@
+package peers
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"gojn/internal/config/hadoopconf"
+)
+
+const keySharedEdits = "dfs.namenode.shared.edits.dir"
+
+// nodeList is the nodes that a property names, and of which journal.
+type nodeList struct {
+	key, value  string
+	nameservice string // whose journal it is; "" if that is not certain
+	nodes       []Peer // as written, never none
+	journalID   string // the path of the URI
+}
+
+// quorumOf finds the nodes of a journal as its NameNodes do, not as Java's JournalNodeSyncer, to which the key without suffix hides
+// all others. Until a NameNode has named the nameservice, as those of 2.x never do, the path of the URI decides. A journal that no
+// key names gets the nodes of the key without suffix, as in Java.
+func quorumOf(s hadoopconf.SharedEdits, j Journal) (nodeList, error) {
+	if j.Nameservice != "" {
+		q, err := nameserviceQuorum(s, j.Nameservice)
+		switch {
+		case err == nil && (q.journalID == j.ID || s.Base == ""):
+			return q, nil
+		case err != nil && !errors.Is(err, ErrNotConfigured):
+			return q, err
+		}
+	}
+	all, errs := allQuorums(s)
+	var found []nodeList
+	for _, q := range all {
+		if q.journalID == j.ID && (len(found) == 0 || !slices.Equal(found[0].nodes, q.nodes)) {
+			found = append(found, q)
+		}
+	}
+	switch {
+	case len(found) == 1, len(found) > 1 && found[0].key == keySharedEdits:
+		return found[0], nil
+	case len(found) > 1:
+		return nodeList{}, fmt.Errorf("%s and %s name different nodes of journal %s, and no NameNode has named its nameservice",
+			found[0].key, found[1].key, j.ID)
+	case s.Base != "":
+		return parseQuorum(keySharedEdits, s.Base)
+	}
+	err := fmt.Errorf("%w %s (%s)", ErrNotConfigured, j.ID, keySharedEdits)
+	return nodeList{}, errors.Join(append([]error{err}, errs...)...)
+}
+
+// allQuorums are those that the keys name, and what is wrong with the keys. The key without suffix comes first, unless each listed
+// nameservice has its own.
+func allQuorums(s hadoopconf.SharedEdits) (list []nodeList, errs []error) {
+	// A suffix with a dot is a NameNode's, of a nameservice that is listed or has NameNodes; else it has no meaning, as in Java.
+	names := slices.Concat(s.Nameservices, slices.Collect(maps.Keys(s.NameNodes)))
+	for suffix := range s.BySuffix {
+		if !strings.Contains(suffix, ".") {
+			names = append(names, suffix)
+		}
+	}
+	slices.Sort(names)
+	var without []string // the listed nameservices that have no key of their own
+	for _, ns := range slices.Compact(names) {
+		switch q, err := nameserviceQuorum(s, ns); {
+		case err == nil:
+			list = append(list, q)
+		case !errors.Is(err, ErrNotConfigured): // a cluster that keeps its edits elsewhere has no key
+			errs = append(errs, err)
+		case slices.Contains(s.Nameservices, ns):
+			without = append(without, ns)
+		}
+	}
+	if s.Base == "" || len(s.Nameservices) > 0 && len(without) == 0 {
+		return list, errs
+	}
+	q, err := parseQuorum(keySharedEdits, s.Base)
+	if err != nil {
+		return list, append(errs, err)
+	}
+	switch {
+	case slices.Contains(without, q.journalID):
+		q.nameservice = q.journalID
+	case slices.ContainsFunc(list, func(o nodeList) bool { return o.journalID == q.journalID }):
+		return list, errs // it repeats a nameservice's own key, or what that was once
+	case len(without) == 1:
+		q.nameservice = without[0]
+	}
+	return append([]nodeList{q}, list...), errs
+}
+
+// nameserviceQuorum is what the NameNodes of a nameservice read (DFSUtil.setGenericConf): each its own key, else that of the
+// nameservice, else that without suffix. The error is ErrNotConfigured if none has any but the last.
+func nameserviceQuorum(s hadoopconf.SharedEdits, ns string) (nodeList, error) {
+	common := nodeList{key: keySharedEdits, value: s.Base}
+	if value := s.BySuffix[ns]; value != "" {
+		common = nodeList{key: keySharedEdits + "." + ns, value: value}
+	}
+	var read []nodeList
+	for _, nn := range s.NameNodes[ns] {
+		if read = append(read, common); s.BySuffix[ns+"."+nn] != "" {
+			read[len(read)-1] = nodeList{key: keySharedEdits + "." + ns + "." + nn, value: s.BySuffix[ns+"."+nn]}
+		}
+	}
+	chosen := common
+	if len(read) > 0 {
+		chosen = read[0]
+	}
+	if i := slices.IndexFunc(read, func(q nodeList) bool { return q.value != chosen.value }); i >= 0 {
+		// Each may reach the same nodes by names of its own. Then the key that is for all machines is the one for this machine.
+		if !sameJournal(append(read, common)) {
+			return nodeList{}, fmt.Errorf("the NameNodes of nameservice %s name different JournalNodes: %s, %s", ns, chosen.key, read[i].key)
+		}
+		chosen = common
+	}
+	if chosen.key == keySharedEdits {
+		return nodeList{}, ErrNotConfigured
+	}
+	q, err := parseQuorum(chosen.key, chosen.value)
+	q.nameservice = ns
+	return q, err
+}
+
+// sameJournal reports whether all values name one journal, on the same number of nodes.
+func sameJournal(keys []nodeList) bool {
+	first, _ := parseQuorum(keys[0].key, keys[0].value)
+	return !slices.ContainsFunc(keys, func(k nodeList) bool {
+		q, err := parseQuorum(k.key, k.value)
+		return err != nil || q.journalID != first.journalID || len(q.nodes) != len(first.nodes)
+	})
+}

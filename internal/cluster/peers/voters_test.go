@@ -1,0 +1,70 @@
+package peers
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"testing"
+
+	"gojn/internal/cluster/quorum"
+	"gojn/internal/config/hadoopconf"
+	pb "gojn/qjournalpb"
+	"gojn/storage"
+)
+
+// TestVoters: a gojn node answers what it counts for; a Java node counts by its last writer's epoch, not by its promise.
+func TestVoters(t *testing.T) {
+	self := Peer{"192.0.2.1", 8485}
+	java := voters(t, nil, promised, zero, promised, down, unformatted)[1:]
+	nodes := append([]Peer{self, serveVote(t, pb.VoteWithheld), serveVote(t, pb.VoteBlank), serveVote(t, pb.VoteInformed)}, java...)
+	asked := 0
+	epochs := []struct {
+		epoch storage.Epoch
+		err   error
+	}{{4, nil}, {0, nil}, {0, errors.New("404 Not Found")}}
+	found, err := votingClient(t, Config{}, nodes...).Voters(ctx, "ns1", self, func(context.Context, string) (storage.Epoch, error) {
+		asked++
+		return epochs[asked-1].epoch, epochs[asked-1].err
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	want := []quorum.Standing{quorum.Abstains, quorum.Blank, quorum.Informed, quorum.Informed, quorum.Blank, quorum.Silent, quorum.Silent,
+		quorum.Silent}
+	for i, v := range found.Answers {
+		if v.Name != nodes[i+1].String() || v.Standing != want[i] {
+			t.Errorf("%d: %+v, want %s %v", i, v, nodes[i+1], want[i])
+		}
+	}
+	if len(found.Answers) != len(want) || asked != 3 {
+		t.Errorf("%d voters, %d of them asked for a writer's epoch", len(found.Answers), asked)
+	}
+}
+
+// TestVotersNeedToKnowWho: an unknown number of nodes, or a list without this one, proves nothing.
+func TestVotersNeedToKnowWho(t *testing.T) {
+	other := serveVote(t, pb.VoteInformed)
+	self := Peer{"jn1", 8485}
+	for _, c := range []struct {
+		name string
+		conf hadoopconf.SharedEdits
+		want string
+	}{
+		{"no key", hadoopconf.SharedEdits{}, "no key names the nodes"},
+		{"the old list", hadoopconf.SharedEdits{Base: uriOf("ns1", other)}, "this node, jn1:8485, 0 times"},
+		{"listed twice", hadoopconf.SharedEdits{Base: uriOf("ns1", self, other, self)}, "this node, jn1:8485, 2 times"},
+		{"another journal", hadoopconf.SharedEdits{Base: uriOf("ns2", self, other)}, "names the nodes of journal ns2"},
+		{"a name of many", hadoopconf.SharedEdits{Base: uriOf("ns1", self, other), ResolveNames: true}, "may leave out nodes that are down"},
+		{"itself by a name that does not resolve", hadoopconf.SharedEdits{Base: uriOf("ns1", self, other)}, ""},
+	} {
+		p := client(t, Config{SharedEdits: c.conf, Resolver: newNames()})
+		found, err := p.Voters(ctx, "ns1", self, nil)
+		if c.want == "" {
+			if err != nil || len(found.Answers) != 1 || found.Answers[0].Standing != quorum.Informed {
+				t.Errorf("%s: %+v, %v", c.name, found, err)
+			}
+		} else if err == nil || !strings.Contains(err.Error(), c.want) {
+			t.Errorf("%s: %v, want %s", c.name, err, c.want)
+		}
+	}
+}

@@ -1,0 +1,132 @@
+package quorum_test
+
+import (
+	"fmt"
+	"testing"
+
+	"gojn/internal/cluster/quorum"
+	"gojn/storage"
+)
+
+// file has the transactions 1 to last, and after them a hole that is garbled or looks unwritten.
+type file struct {
+	last    storage.TxID
+	garbled bool
+}
+
+func (f file) Has(id storage.TxID) bool        { return id <= f.last }
+func (f file) TornAfter(storage.TxID) bool     { return !f.garbled }
+func (f file) TornAt(storage.TxID, int64) bool { return false }
+
+// damagedBefore is a file whose hole begins with damage to txid 4, and looks unwritten from offset 100 on.
+type damagedBefore struct{ file }
+
+func (damagedBefore) TornAt(id storage.TxID, off int64) bool { return id == 4 && off == 100 }
+
+// written is the copy of a gojn node that has promised epoch 9, with txids 1 to 4 of a writer, changed by the options.
+func written(writer storage.Epoch, options ...func(*quorum.Copy)) quorum.Copy {
+	c := quorum.Copy{Holder: quorum.Holder{Votes: true, Promised: 9, Origin: &quorum.Origin{Writer: writer}}, Content: file{last: 4}, Complete: true}
+	for _, change := range options {
+		change(&c)
+	}
+	return c
+}
+
+func ofJava(c *quorum.Copy)  { c.Origin = nil }
+func emptied(c *quorum.Copy) { c.Votes, c.Content = false, file{} }
+func movedOn(c *quorum.Copy) { c.MovedOn = true }
+
+func finalizedAt(last storage.TxID) func(*quorum.Copy) {
+	return func(c *quorum.Copy) { c.Finalized, c.Last = true, last }
+}
+
+func acceptedIn(epoch storage.Epoch, end storage.TxID) func(*quorum.Copy) {
+	return func(c *quorum.Copy) { c.Origin.AcceptedIn, c.Origin.AcceptedEnd = epoch, end }
+}
+
+func copies(nodes int, like quorum.Likeness, all ...quorum.Copy) quorum.Copies {
+	return quorum.Copies{First: 1, Nodes: nodes, All: all, Compare: func(int, int) quorum.Likeness { return like }}
+}
+
+// TestSameHistory: two copies are of one history if both are finalized, if one recovery has accepted both, if one writer has started
+// both and no majority can have finalized them, or if nothing speaks against it and they have an operation in common.
+func TestSameHistory(t *testing.T) {
+	for name, c := range map[string]struct {
+		quorum.Copies
+		same bool
+	}{
+		"finalized":                 {copies(3, quorum.Unrelated, written(1, finalizedAt(4)), written(2, finalizedAt(4))), true},
+		"finalized with other ends": {copies(3, quorum.Alike, written(1, finalizedAt(4)), written(1, finalizedAt(5))), false},
+		"finalized, and different":  {copies(3, quorum.Different, written(1, finalizedAt(4)), written(1, finalizedAt(4))), false},
+		"one finalized":             {copies(3, quorum.Unrelated, written(1, finalizedAt(4)), written(1)), false},
+		"one recovery":              {copies(0, quorum.Unrelated, written(1, acceptedIn(5, 4)), written(2, acceptedIn(5, 4))), true},
+		"two recoveries":            {copies(3, quorum.Unrelated, written(1, acceptedIn(5, 4)), written(1, acceptedIn(6, 4))), false},
+		"one writer":                {copies(3, quorum.Unrelated, written(1), written(1)), true},
+		"of no majority":            {copies(5, quorum.Unrelated, written(1), written(1)), false},
+		"or only with a wiped node": {copies(5, quorum.Unrelated, written(1), written(1), written(0, emptied)), false},
+		"of an unknown number":      {copies(0, quorum.Unrelated, written(1), written(1)), false},
+		"that has moved on":         {copies(3, quorum.Unrelated, written(1), written(1), written(1, movedOn)), false},
+		"two writers, alike":        {copies(3, quorum.Alike, written(1), written(2)), false},
+		"Java's":                    {copies(3, quorum.Unrelated, written(1), written(1, ofJava)), false},
+		"Java's, alike":             {copies(0, quorum.Alike, written(1), written(1, ofJava)), true},
+	} {
+		if got := c.SameHistory(0); (len(got) > 0 && got[0] == 1) != c.same {
+			t.Errorf("%s: %v", name, got)
+		}
+	}
+}
+
+// TestDecided: a finalized copy, or one that a later recovery has accepted, may replace this node's.
+func TestDecided(t *testing.T) {
+	all := copies(5, quorum.Unrelated, written(5), written(1, finalizedAt(3)), written(1, acceptedIn(6, 3)), written(1, acceptedIn(4, 3)), written(7))
+	check := func(recovering bool, want string) {
+		t.Helper()
+		if got := fmt.Sprint(all.Decided(recovering)); got != want {
+			t.Errorf("%s, want %s", got, want)
+		}
+	}
+	check(true, "[1 2]")
+	check(false, "[]")
+	all.Committed = 3
+	check(false, "[1]")
+	all.All[0] = written(5, acceptedIn(5, 4))
+	check(true, "[1]")
+}
+
+// TestMayCut: a torn batch is cut off only if each node has promised the recovery's epoch, remembers its past, and shows that it
+// never had the batch whole.
+func TestMayCut(t *testing.T) {
+	with := func(change func(*quorum.Copy)) quorum.Copies {
+		return copies(3, quorum.Alike, written(1), written(1), written(1, change))
+	}
+	for name, c := range map[string]struct {
+		quorum.Copies
+		want quorum.Verdict
+		soon bool
+	}{
+		"torn on all":             {Copies: with(ofJava), want: quorum.Yes},
+		"committed up to it":      {Copies: with(func(c *quorum.Copy) { c.Had = 4 }), want: quorum.Yes},
+		"committed":               {Copies: with(func(c *quorum.Copy) { c.Had = 5 }), want: quorum.No},
+		"readable":                {Copies: with(func(c *quorum.Copy) { c.Content = file{last: 5} }), want: quorum.No},
+		"garbled":                 {Copies: with(func(c *quorum.Copy) { c.Content = file{4, true} }), want: quorum.No},
+		"damaged before it":       {Copies: with(func(c *quorum.Copy) { c.Content = damagedBefore{file{3, true}} }), want: quorum.Yes},
+		"accepted":                {Copies: with(acceptedIn(1, 5)), want: quorum.No},
+		"finalized":               {Copies: with(finalizedAt(5)), want: quorum.No},
+		"a later segment":         {Copies: with(movedOn), want: quorum.No},
+		"a later recovery":        {Copies: with(func(c *quorum.Copy) { c.Promised = 10 }), want: quorum.No},
+		"not promised yet":        {Copies: with(func(c *quorum.Copy) { c.Promised = 8 }), want: quorum.Unknown, soon: true},
+		"wiped":                   {Copies: with(emptied), want: quorum.Unknown},
+		"perhaps wiped":           {Copies: with(func(c *quorum.Copy) { c.Origin, c.Content = nil, file{} }), want: quorum.Unknown},
+		"a part of the file":      {Copies: with(func(c *quorum.Copy) { c.Complete = false }), want: quorum.Unknown},
+		"silent":                  {Copies: copies(3, quorum.Alike, written(1), written(1)), want: quorum.Unknown},
+		"an unknown number":       {Copies: copies(0, quorum.Alike, written(1)), want: quorum.Unknown},
+		"started again elsewhere": {Copies: copies(3, quorum.Unrelated, written(1), written(2)), want: quorum.Yes},
+	} {
+		if got := c.MayCut(4, 100, 9); got.Verdict != c.want || got.Soon != c.soon {
+			t.Errorf("%s: %+v", name, got)
+		}
+		if got := c.MayCut(4, 100, 0); got.Verdict != quorum.No {
+			t.Errorf("%s, without a recovery: %+v", name, got)
+		}
+	}
+}

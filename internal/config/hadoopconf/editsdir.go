@@ -1,0 +1,137 @@
+package hadoopconf
+
+import (
+	"fmt"
+	"io/fs"
+	"maps"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"gojn/internal/config/value"
+)
+
+var journals = &section{title: "Journals"}
+
+var (
+	editsDir = newKey(journals, Key{Name: "dfs.journalnode.edits.dir", Default: "/tmp/hadoop/dfs/journalnode/", File: HDFSDefault,
+		In27: CodeIn27, Doc: "Directory of all journals: one absolute path, created if it is missing."}, value.Text)
+	editsDirOf = newKey(journals, Key{Name: "dfs.journalnode.edits.dir.<nameservice>", In27: NotIn27,
+		Doc: "Directory of one nameservice's journals."}, value.Text)
+	editsDirPerm = newKey(journals, Key{Name: "dfs.journalnode.edits.dir.perm", Default: "700", File: HDFSDefault, In27: NotIn27,
+		ByRelease: true, ReadLater: true, Doc: "Mode of a journal's directory `current` when it is formatted. Without a value the umask decides."},
+		value.New(parseMode, "set octal digits like 700 or clauses like u=rwx,g=rx,o="))
+	allNameservices = newKey(journals, Key{Name: "dfs.nameservices", File: HDFSDefault,
+		Doc: "The nameservices. If there is one, its own edits directory is checked and created at the start."}, value.List)
+	internalNameservices = newKey(journals, Key{Name: "dfs.internal.nameservices", File: HDFSDefault,
+		Doc: "Replaces `dfs.nameservices` if it names any."}, value.List)
+	noEditLogChannelFlush = newKey(journals, Key{Name: "dfs.namenode.edits.noeditlogchannelflush", Default: "false", File: HDFSDefault,
+		Doc: "`true`: segments are opened for synchronous writes instead of being flushed."}, value.Boolean)
+	_ = newKey(journals, Key{Name: "hadoop.tmp.dir", Default: "/tmp/hadoop-${user.name}", File: CoreDefault,
+		Doc: "For use in other values, as `${hadoop.tmp.dir}`."}, value.Text)
+)
+
+func parseMode(s string) (*fs.FileMode, error) {
+	mode, err := value.ParsePermission(s)
+	if err != nil {
+		return nil, err
+	}
+	return &mode, nil
+}
+
+// StartDir returns the directory that is checked and created at the start (JournalNode.setConf): the one nameservice's own, else
+// EditsDir. ok is false if there are several nameservices: then nothing is checked before the first call.
+func (j *JournalNode) StartDir() (dir string, ok bool) {
+	switch len(j.Nameservices) {
+	case 0:
+		return j.EditsDir, true
+	case 1:
+		return j.DirFor(j.Nameservices[0]), true
+	}
+	return "", false
+}
+
+// DirFor returns the directory of a nameservice's journals, which may be relative: see CheckJournalDir. A request may name no
+// nameservice (JournalNode.getLogDir).
+func (j *JournalNode) DirFor(nameservice string) string {
+	if dir, ok := j.EditsDirByNameservice[nameservice]; ok {
+		return dir
+	}
+	return j.EditsDir
+}
+
+// CheckJournalDir refuses a directory that is not absolute, in the words of JournalNode.validateAndCreateJournalDir.
+func CheckJournalDir(dir string) error {
+	if !filepath.IsAbs(dir) {
+		return fmt.Errorf("Journal dir '%s' should be an absolute path", dir) //nolint:staticcheck // Hadoop's words
+	}
+	return nil
+}
+
+func (r *reader) editsDirs() map[string]string {
+	dirs := map[string]string{}
+	editsDirOf.each(r, func(nameservice string, key typedKey[string]) {
+		if key.Name != editsDirPerm.Name {
+			dirs[nameservice] = key.read(r)
+		}
+	})
+	return dirs
+}
+
+func (r *reader) nameservices() []string {
+	if names := internalNameservices.read(r); len(names) > 0 {
+		return names
+	}
+	return allNameservices.read(r)
+}
+
+// checkDirs refuses a start directory that is not absolute. Another one may belong to a nameservice that this node never serves: it
+// draws a warning, and calls for it fail, as in Java.
+func (r *reader) checkDirs(j *JournalNode) {
+	dirs := map[string]string{}
+	for nameservice, dir := range j.EditsDirByNameservice {
+		dirs[editsDirOf.with(nameservice).Name] = dir
+	}
+	usesEditsDir := func(nameservice string) bool { _, own := j.EditsDirByNameservice[nameservice]; return !own }
+	if len(j.Nameservices) == 0 || slices.ContainsFunc(j.Nameservices, usesEditsDir) {
+		dirs[editsDir.Name] = j.EditsDir
+	}
+	startDir, checked := j.StartDir()
+	for _, name := range slices.Sorted(maps.Keys(dirs)) {
+		key, dir := Key{Name: name, Default: editsDir.Default}, dirs[name]
+		switch err := CheckJournalDir(dir); {
+		case err == nil:
+			r.warnDir(key, dir)
+		case checked && dir == startDir:
+			remedy := "set an absolute path, one directory"
+			if strings.Contains(dir, "${") {
+				remedy += "; an environment variable NAME is written ${env.NAME}"
+			}
+			r.invalid(name, dir, err.Error(), remedy, err)
+		default:
+			r.warn(key, err.Error()+"; calls for journals there will fail")
+		}
+	}
+}
+
+var directoryList = regexp.MustCompile(`,\s*(?:file:)?/`)
+
+// warnDir warns about a directory that Java's node accepts too, but that is probably not the one that was meant.
+func (r *reader) warnDir(key Key, dir string) {
+	if directoryList.MatchString(dir) {
+		r.warn(key, "this key names one directory, not a list: the comma is a part of the directory's name")
+	}
+	if strings.Contains(dir, "${") {
+		r.warn(key, "the variable is unknown and becomes a part of the directory's name")
+	}
+	if strings.ContainsFunc(dir, isInvisible) {
+		r.warn(key, "an invisible character becomes a part of the directory's name")
+	}
+	if strings.HasPrefix(filepath.Clean(dir)+"/", "/tmp/") {
+		r.warn(key, "edits below /tmp may be lost at a reboot: set another directory in hdfs-site.xml")
+	}
+}
+
+// DefaultEditsDir is dfs.journalnode.edits.dir where no site file sets it.
+func DefaultEditsDir() string { return strings.TrimSuffix(editsDir.Default, "/") }

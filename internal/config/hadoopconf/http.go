@@ -1,0 +1,104 @@
+package hadoopconf
+
+import (
+	"regexp"
+	"strings"
+	"time"
+
+	"gojn/internal/config/value"
+)
+
+var httpPort = &section{title: "HTTP port"}
+
+var (
+	httpAddress = newKey(httpPort, Key{Name: "dfs.journalnode.http-address", Default: "0.0.0.0:8480", File: HDFSDefault,
+		Doc: "Address of the HTTP port. Without a port 8480."}, value.Address(8480))
+	httpBindHost = newKey(httpPort, Key{Name: "dfs.journalnode.http-bind-host", File: HDFSDefault, In27: NotIn27,
+		Doc: "Host to listen on, if it is another one."}, value.BindHost)
+	httpHosts = newKey(httpPort, Key{Name: "gojn.http.hosts", Default: "*", In27: NotIn27,
+		Doc: "Machines that may use the HTTP and HTTPS ports: addresses, IPv4 ranges like 10.0.0.0/8, host names, or `*`. List the NameNodes, the " +
+			"other JournalNodes, monitoring, and 127.0.0.1 for `journalnode health`. Others get 403, except for `/livez` and `/readyz`."}, value.Text)
+	httpIdleTimeout = newKey(httpPort, Key{Name: "hadoop.http.idle_timeout.ms", Default: "60000", File: CoreDefault, In27: NotIn27,
+		Doc: "Milliseconds after which an idle connection is closed. A download ends if its client reads nothing for as long, but at least " +
+			"for 60 s. 0 or less: never."}, value.Milliseconds)
+	maxRequestHeader = newKey(httpPort, Key{Name: "hadoop.http.max.request.header.size", Default: "65536", In27: NotIn27,
+		Doc: "Bytes that the header of a request may have, at most 65536."}, value.Positive(value.Integer))
+	httpBacklog = newKey(httpPort, Key{Name: "hadoop.http.socket.backlog.size", Default: "500", In27: NotIn27,
+		Doc: "Length of the port's listen queue."}, value.Integer)
+	httpHeader = newKey(httpPort, Key{Name: "hadoop.http.header.<name>", In27: NotIn27,
+		Doc: "A header of every answer. Its name may have letters, `-` and `_`."}, value.Verbatim)
+	nanFilter = newKey(httpPort, Key{Name: "hadoop.http.jmx.nan-filter.enabled", Default: "false", File: CoreDefault, In27: NotIn27,
+		Doc: "`true`: `/jmx` prints 0.0 in place of NaN, which is not JSON."}, value.Boolean)
+	httpMetrics = newKey(httpPort, Key{Name: "hadoop.http.metrics.enabled", Default: "true", File: CoreDefault, In27: NotIn27,
+		Doc: "`/jmx` has the bean `HttpServer2-<port>`, except if `gojn.compat.release` is 2.7."}, value.Boolean)
+	metricsSession = newKey(httpPort, Key{Name: "dfs.metrics.session-id",
+		Doc: "The tag SessionId of the JVM metrics in `/jmx` and `/prom`."}, value.Text)
+	prometheus = newKey(httpPort, Key{Name: "hadoop.prometheus.endpoint.enabled", Default: "false", File: CoreDefault, In27: NotIn27,
+		Doc: "`true`: `/prom` has Hadoop's metrics for Prometheus, with the names of Java's node."}, value.Boolean)
+	xFrameEnabled = newKey(httpPort, Key{Name: "dfs.xframe.enabled", Default: "true", File: HDFSDefault, In27: NotIn27,
+		Doc: "Every answer has the header X-FRAME-OPTIONS, except if `gojn.compat.release` is 2.7."}, value.Boolean)
+	xFrameValue = newKey(httpPort, Key{Name: "dfs.xframe.value", Default: "SAMEORIGIN", File: HDFSDefault, In27: NotIn27, ReadLater: true,
+		Doc: "Its value: `DENY`, `SAMEORIGIN` or `ALLOW-FROM`."}, value.OneOf("DENY", "SAMEORIGIN", "ALLOW-FROM"))
+)
+
+// HTTPServer is the configuration of the HTTP port.
+type HTTPServer struct {
+	Address  SocketAddress
+	BindHost string // replaces the host of Address to listen on; "" for none
+
+	IdleTimeout          time.Duration // 0: none
+	MaxRequestHeaderSize int           // bytes, at least 1
+	SocketBacklog        int           // 0 or less: the system's choice
+	Headers              []Header      // of every answer, sorted by name; they replace the server's own
+	FrameOptions         string        // X-FRAME-OPTIONS of every answer; "" for none
+	// ConfFormatFromAccept: /conf answers in the format of the Accept header and knows ?name= (3.x). Otherwise by ?format= (2.7).
+	ConfFormatFromAccept bool
+	JMXNaNFilter         bool   // /jmx prints 0.0 in place of NaN, which is not JSON
+	Metrics              bool   // /jmx has the metrics of the HTTP server (3.x)
+	Prometheus           bool   // /prom is served
+	MetricsSession       string // tag SessionId of the JVM metrics; "" for none
+}
+
+// Header is a header of an HTTP answer.
+type Header struct{ Name, Value string }
+
+// Listen returns the address to listen on.
+func (s HTTPServer) Listen() SocketAddress { return s.Address.WithHost(s.BindHost) }
+
+func (r *reader) httpServer() HTTPServer {
+	s := HTTPServer{
+		Address:              httpAddress.read(r),
+		BindHost:             httpBindHost.read(r),
+		IdleTimeout:          httpIdleTimeout.read(r),
+		MaxRequestHeaderSize: maxRequestHeader.read(r),
+		SocketBacklog:        httpBacklog.read(r),
+		Headers:              r.headers(),
+		FrameOptions:         xFrameValue.read(r),
+		ConfFormatFromAccept: r.release != Hadoop27,
+		JMXNaNFilter:         nanFilter.read(r),
+		Metrics:              httpMetrics.read(r) && r.release != Hadoop27,
+		Prometheus:           prometheus.read(r),
+		MetricsSession:       metricsSession.read(r),
+	}
+	if !xFrameEnabled.read(r) {
+		s.FrameOptions = ""
+	}
+	return s
+}
+
+var headerName = regexp.MustCompile(`^[a-zA-Z_-]+$`)
+
+// headers reads hadoop.http.header.<name> (HttpServer2.setHeaders).
+func (r *reader) headers() []Header {
+	var all []Header
+	httpHeader.each(r, func(name string, key typedKey[string]) {
+		if !headerName.MatchString(name) {
+			r.warn(key.Key, "ignored: the name of a header may have letters, '-' and '_'")
+			return
+		}
+		// As in Jetty, a blank replaces what would end the line.
+		text := strings.NewReplacer("\r", " ", "\n", " ", "\x00", " ").Replace(key.read(r))
+		all = append(all, Header{Name: name, Value: value.Trim(text)})
+	})
+	return all
+}

@@ -1,0 +1,202 @@
+package hadoopconf
+
+import (
+	"cmp"
+	"errors"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+
+	"gojn/internal/config/krb5conf"
+	"gojn/internal/config/value"
+)
+
+var secureCluster = &section{title: "Kerberos"}
+
+var (
+	authentication = newKey(secureCluster, Key{Name: "hadoop.security.authentication", Default: "simple", File: CoreDefault,
+		Doc: "`kerberos`: clients need a ticket. `simple`: the node believes the user name that they send. `-D` cannot switch off what a site file " +
+			"switches on."},
+		value.WithMessage(value.OneOf("simple", "kerberos"), "Invalid attribute value for hadoop.security.authentication of %s"))
+	journalNodePrincipal = newKey(secureCluster, Key{Name: "dfs.journalnode.kerberos.principal", File: HDFSDefault,
+		Doc: "This node's principal, as in `jn/_HOST@EXAMPLE.COM`. `_HOST` is the host of `dfs.journalnode.rpc-address`. Required with Kerberos."}, value.Text)
+	journalNodeKeytab = newKey(secureCluster, Key{Name: "dfs.journalnode.keytab.file", File: HDFSDefault,
+		Doc: "Keytab with the key of this principal. Required with Kerberos."}, value.Text)
+	rpcProtection = newKey(secureCluster, Key{Name: "hadoop.rpc.protection", Default: "authentication", File: CoreDefault,
+		Doc: "Protection of RPC messages: `authentication` (none), `integrity` (signed) or `privacy` (encrypted). From a list the client chooses."},
+		value.New(parseProtection, "set authentication, integrity or privacy, or several with commas"))
+	saslResolver = newKey(secureCluster, Key{Name: "hadoop.security.saslproperties.resolver.class", Status: Refused,
+		Doc: "Not supported: the node does not start with it if Kerberos is on."}, value.Text)
+	nameNodePrincipal = newKey(secureCluster, Key{Name: "dfs.namenode.kerberos.principal",
+		Doc: "The NameNodes' principal, as in `nn/_HOST@EXAMPLE.COM`. It may fetch edits. With `hadoop.security.authorization` no other principal " +
+			"may write journals."}, value.Text)
+	nameNodePrincipalOf = newKey(secureCluster, Key{Name: "dfs.namenode.kerberos.principal.<nameservice>.<namenode>",
+		Doc: "The same for one NameNode, or without `.<namenode>` for one nameservice, but only to fetch edits."}, value.Text)
+	nameNodeAddress = newKey(secureCluster, Key{Name: "dfs.namenode.rpc-address",
+		Doc: "Its host replaces `_HOST` in the principal of a NameNode that fetches edits. Without it that of `fs.defaultFS` does."}, value.Text)
+	nameNodeAddressOf = newKey(secureCluster, Key{Name: "dfs.namenode.rpc-address.<nameservice>.<namenode>",
+		Doc: "The same for one NameNode, or without `.<namenode>` for a nameservice that has only one."}, value.Text)
+	defaultFS = newKey(secureCluster, Key{Name: "fs.defaultFS", Default: "file:///", File: CoreDefault,
+		Doc: "See `dfs.namenode.rpc-address`."}, value.Text)
+	fixedRealm = newKey(secureCluster, Key{Name: "java.security.krb5.realm",
+		Doc: "The default realm, in place of that of krb5.conf. A property of the JVM, given with `-D`; it counts only with the next one."}, value.Text)
+	fixedKDCs   = newKey(secureCluster, Key{Name: "java.security.krb5.kdc", Doc: "The hosts of its KDCs, separated by colons."}, value.Text)
+	authToLocal = newKey(secureCluster, Key{Name: "hadoop.security.auth_to_local",
+		Doc: "Rules that turn principals into user names. Without rules `nn/host@REALM` is the user `nn` if REALM is the default realm of krb5.conf."}, value.Text)
+	authToLocalMechanism = newKey(secureCluster, Key{Name: "hadoop.security.auth_to_local.mechanism", Default: "hadoop", File: CoreDefault,
+		In27: NotIn27, Default27: "mit", ByRelease: true,
+		Doc: "A principal that no rule turns into a simple name is refused (`hadoop`) or is the user name itself (`mit`)."}, value.OneOf("hadoop", "mit"))
+)
+
+// Security is the configuration of Kerberos. Without Kerberos nothing else is read.
+type Security struct {
+	Kerberos bool
+	// Principal is the node's own. It may have _HOST in the place of the host, and no realm for the default one of krb5.conf.
+	Principal, Keytab Setting
+	Protection        []string   // "authentication", "integrity", "privacy": at least one, the preferred one first
+	AuthToLocal       Setting    // rules that turn principals into user names
+	Mechanism         string     // "hadoop" or "mit"
+	NameNodes         []NameNode // that may fetch edits
+	AdminsOnly        bool       // /jmx, /conf and /stacks are for Administrators, an access list
+	Administrators    Setting
+	Web               WebAuthentication
+	Fixed             krb5conf.Fixed
+}
+
+// LoadKrb5Conf reads krb5.conf.
+func (s Security) LoadKrb5Conf() (*krb5conf.Config, error) {
+	return krb5conf.Load(krb5conf.File(os.Getenv), krb5conf.Options{Fixed: s.Fixed})
+}
+
+// NameNode is the principal of a NameNode, which may have _HOST, and the host of its RPC address, "" if that is not known.
+type NameNode struct{ Principal, Host string }
+
+func (r *reader) security() Security {
+	if r.secure = r.kerberos(); !r.secure {
+		r.warnOpenPages()
+		return Security{}
+	}
+	if saslResolver.read(r) != "" {
+		r.refuse(saslResolver.Name, "a class that chooses the protection of each client is not supported",
+			"remove the key: "+rpcProtection.Name+" applies to all clients then")
+	}
+	s := Security{
+		Kerberos:       true,
+		Principal:      r.principal(journalNodePrincipal),
+		Keytab:         setting(r, journalNodeKeytab),
+		Protection:     rpcProtection.read(r),
+		AuthToLocal:    setting(r, authToLocal),
+		Mechanism:      authToLocalMechanism.read(r),
+		NameNodes:      r.nameNodes(),
+		AdminsOnly:     r.adminsOnly(),
+		Administrators: setting(r, administrators),
+		Web:            r.webAuthentication(),
+	}
+	if realm, kdcs := fixedRealm.read(r), strings.Fields(strings.ReplaceAll(fixedKDCs.read(r), ":", " ")); realm != "" && len(kdcs) > 0 {
+		s.Fixed = krb5conf.Fixed{Realm: realm, KDCs: kdcs}
+	}
+	if s.Keytab.Value == "" {
+		r.invalid(s.Keytab.Key, "", "Running in secure mode, but config doesn't have a keytab for key: "+s.Keytab.Key,
+			"name the file that has this node's key", nil)
+	}
+	if s.Principal.Value == "" {
+		r.invalid(s.Principal.Key, "", "this node has no principal", "set it, as in jn/_HOST@EXAMPLE.COM", nil)
+	}
+	return s
+}
+
+// kerberos reports whether clients need tickets (SecurityUtil.getAuthenticationMethod). Hadoop's login reads the site files alone,
+// and its RPC server the final value: either makes a Java node ask for tickets.
+func (r *reader) kerberos() bool {
+	siteFiles := *r.Configuration
+	siteFiles.props = r.site
+	site := &reader{Configuration: &siteFiles}
+	secure := authentication.read(r) == "kerberos" || authentication.read(site) == "kerberos"
+	r.fail(site.errs...)
+	return secure
+}
+
+var principalForm = regexp.MustCompile(`^[^/@\s]+(?: +[^/@\s]+)*/([^/@\s]+)@[^/@\s]+$`)
+
+// checkPrincipal refuses what a Java node accepts, but then finds no key for, or no client with that name.
+func checkPrincipal(name string) error {
+	switch m := principalForm.FindStringSubmatch(name); {
+	case !strings.Contains(name, "@") || strings.HasSuffix(name, "@"):
+		return errors.New("the realm is missing")
+	case m == nil:
+		return errors.New("not of the form service/host@REALM")
+	case m[1] != "_HOST" && strings.Contains(strings.ToUpper(name), "_HOST"):
+		return errors.New("only _HOST between / and @, in capitals and alone, stands for the name of a machine")
+	}
+	return nil
+}
+
+// withRealm completes one of this node's own principals, whose realm may be the default one of krb5.conf.
+func withRealm(name string) string {
+	if strings.Contains(name, "@") {
+		return name
+	}
+	return name + "@DEFAULT"
+}
+
+func (r *reader) principal(key typedKey[string]) Setting {
+	s := setting(r, key)
+	name := s.Value
+	if key.Name == journalNodePrincipal.Name {
+		name = withRealm(name)
+	}
+	if err := checkPrincipal(name); err != nil && s.Value != "" {
+		r.invalid(s.Key, s.Value, err.Error(), "write it like service/_HOST@EXAMPLE.COM", err)
+	}
+	return s
+}
+
+// parseProtection is SaslPropertiesResolver.setConf. With an empty list Java's node starts, but no client can connect.
+func parseProtection(text string) ([]string, error) {
+	levels := value.ParseStrings(strings.ToLower(text))
+	for _, level := range levels {
+		if !slices.Contains([]string{"authentication", "integrity", "privacy"}, level) {
+			levels = nil
+		}
+	}
+	if len(levels) == 0 {
+		return nil, errors.New("not a list of levels of protection")
+	}
+	return levels, nil
+}
+
+// nameNodes returns those of all nameservices (DFSUtil.getAllNnPrincipals).
+func (r *reader) nameNodes() []NameNode {
+	var nodes []NameNode
+	for _, nameservice := range allNameservices.read(r) {
+		ids := nameNodesOf.with(nameservice).read(r)
+		if len(ids) == 0 {
+			ids = []string{""}
+		}
+		for _, id := range ids {
+			n := NameNode{Principal: r.principal(r.forNameNode(nameNodePrincipal, nameNodePrincipalOf, nameservice, id)).Value}
+			rpcAddress := cmp.Or(r.forNameNode(nameNodeAddress, nameNodeAddressOf, nameservice, id).read(r), defaultFS.read(r))
+			if a, err := value.ParseSocketAddress(rpcAddress, 0); err == nil {
+				n.Host = a.Host
+			}
+			if n.Principal != "" && !slices.Contains(nodes, n) {
+				nodes = append(nodes, n)
+			}
+		}
+	}
+	return nodes
+}
+
+// forNameNode returns the most specific key that is set for a NameNode (NameNode.initializeGenericKeys).
+func (r *reader) forNameNode(general, specific typedKey[string], nameservice, namenode string) typedKey[string] {
+	one := specific.with(nameservice, namenode)
+	ofNameservice := one
+	ofNameservice.Name = strings.TrimSuffix(one.Name, "."+namenode)
+	for _, key := range []typedKey[string]{one, ofNameservice} {
+		if r.isSet(key.Name) {
+			return key
+		}
+	}
+	return general
+}

@@ -1,0 +1,122 @@
+package hadoopconf
+
+import (
+	"log/slog"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"gojn/internal/base/logging"
+	"gojn/internal/config/value"
+)
+
+var logKeys = &section{title: "Log", intro: "Hadoop's scripts pass the keys `hadoop.root.logger` and `hadoop.log.*` with `-D`. log4j.properties is read only to warn of further appenders."}
+
+var (
+	logFormat = newKey(logKeys, Key{Name: "gojn.log.format",
+		Doc: "`text`: `time= level= msg=` and details. `json`: an object on each line. `hadoop`: the layout of Hadoop's log4j.properties. " +
+			"Without a value `hadoop` in a file, else `text`."}, value.OneOf(string(logging.Text), string(logging.JSON), string(logging.Hadoop)))
+	rootLogger = newKey(logKeys, Key{Name: "hadoop.root.logger", Default: "INFO,console", ReadLater: true,
+		Doc: "Level and place of the log. `console`: standard error. `RFA`: a file that is rotated by size. `DRFA`: a file for each day."},
+		value.New(parseRootLogger, "set a level and console, RFA or DRFA, as in INFO,RFA"))
+	logDir = newKey(logKeys, Key{Name: "hadoop.log.dir",
+		Doc: "Directory of the log file. Without a value `HADOOP_LOG_DIR`, else `HADOOP_HOME`/logs."}, value.Text)
+	logFile = newKey(logKeys, Key{Name: "hadoop.log.file",
+		Doc: "Name of the log file. Without a value hadoop-USER-journalnode-HOST.log, as Hadoop's scripts name it."}, value.Text)
+	logFileSize = newKey(logKeys, Key{Name: "hadoop.log.maxfilesize", Default: "256MB", ReadLater: true,
+		Doc: "`RFA`: size from which on the file is renamed to FILE.1, in bytes or with KB, MB or GB."},
+		value.Positive(value.New(parseFileSize, "set a size like 256MB")))
+	logBackups = newKey(logKeys, Key{Name: "hadoop.log.maxbackupindex", Default: "20", ReadLater: true,
+		Doc: "`RFA`: how many renamed files are kept."}, value.Integer)
+	logsServed = newKey(logKeys, Key{Name: "hadoop.http.logs.enabled", Default: "true", File: CoreDefault, In27: NotIn27,
+		Doc: "If the log goes to a file, `/logs` shows its directory. With `hadoop.security.authorization` only to administrators."}, value.Boolean)
+	logAliases = newKey(logKeys, Key{Name: "hadoop.jetty.logs.serve.aliases", Default: "true", File: CoreDefault,
+		Doc: "`/logs` follows symbolic links to files in the same directory."}, value.Boolean)
+)
+
+// Log is how the node logs, and what /logs shows.
+type Log struct {
+	logging.Config
+	ServedDir string // "": /logs shows nothing
+	Aliases   bool   // /logs follows symbolic links
+}
+
+// ReadLog returns how the node logs even if it cannot start with the configuration: ReadJournalNode has the errors.
+func ReadLog(c *Configuration) Log {
+	return (&reader{Configuration: c}).log()
+}
+
+func (r *reader) log() Log {
+	to := rootLogger.read(r)
+	l := Log{Config: logging.Config{Format: logging.Format(logFormat.read(r)), Level: to.level}}
+	if to.appender == console {
+		return l
+	}
+	dir := logDir.read(r)
+	if dir == "" {
+		dir = r.system["hadoop.log.dir"]
+	}
+	if dir == "" {
+		r.warn(rootLogger.Key, "no directory is known for the log file: the log goes to standard error; set hadoop.log.dir")
+		return l
+	}
+	file := logFile.read(r)
+	if file == "" {
+		host, _ := os.Hostname()
+		file = "hadoop-" + r.system["hadoop.id.str"] + "-journalnode-" + host + ".log"
+	}
+	l.File = logging.File{Path: filepath.Join(dir, file), Daily: to.appender == dailyFile, MaxSize: logFileSize.read(r), MaxBackups: logBackups.read(r)}
+	if l.Format == "" {
+		l.Format = logging.Hadoop
+	}
+	if logsServed.read(r) {
+		l.ServedDir, l.Aliases = dir, logAliases.read(r)
+	}
+	return l
+}
+
+// The appenders of Hadoop's log4j.properties that a daemon's root logger has.
+const (
+	console     = "console"
+	rollingFile = "RFA"
+	dailyFile   = "DRFA"
+)
+
+type levelAndAppender struct {
+	level    slog.Level
+	appender string
+}
+
+// parseRootLogger reads LEVEL,APPENDER. Of several appenders the first one counts that gojn has: others, such as EventCounter, add to it.
+func parseRootLogger(s string) (l levelAndAppender, err error) {
+	parts := strings.Split(s, ",")
+	for i := range parts {
+		parts[i] = value.Trim(parts[i])
+	}
+	if l.level, err = logging.ParseLevel(parts[0]); err != nil {
+		return l, err
+	}
+	known := slices.IndexFunc(parts, func(p string) bool { return slices.Contains([]string{console, rollingFile, dailyFile}, p) })
+	if known < 1 {
+		return l, value.DefaultError("no known appender")
+	}
+	l.appender = parts[known]
+	return l, nil
+}
+
+// parseFileSize is log4j's OptionConverter.toFileSize.
+func parseFileSize(s string) (int64, error) {
+	s = strings.ToUpper(value.Trim(s))
+	unit := int64(1)
+	for i, suffix := range []string{"KB", "MB", "GB"} {
+		if number, ok := strings.CutSuffix(s, suffix); ok {
+			s, unit = number, 1<<(10*(i+1))
+		}
+	}
+	n, err := value.ParseLong(value.Trim(s))
+	if err == nil && n > 1<<62/unit {
+		err = value.DefaultError("too large")
+	}
+	return n * unit, err
+}

@@ -1,0 +1,79 @@
+package hadoopconf_test
+
+import (
+	"crypto/tls"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"gojn/internal/config/hadoopconf"
+)
+
+// underBoth reads a node with each value of gojn.compat.release.
+func underBoth(t *testing.T, files map[string]string, want27, want34 any, look func(*hadoopconf.JournalNode) any) {
+	t.Helper()
+	for value, want := range map[string]any{"2.7": want27, "3.4": want34} {
+		o := hadoopconf.Options{Defines: defines("gojn.compat.release", value)}
+		if files != nil {
+			o.ConfDir = confDir(t, files)
+		}
+		j, _, err := hadoopconf.ReadJournalNode(mustLoad(t, o))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if diff := cmp.Diff(want, look(j)); diff != "" {
+			t.Errorf("release %s: -want +got\n%s", value, diff)
+		}
+	}
+}
+
+// TestCompat_TransferThrottle: downloads are limited by default with 3.4, and unlimited with 2.7.
+func TestCompat_TransferThrottle(t *testing.T) {
+	underBoth(t, nil, int64(0), int64(52428800), func(j *hadoopconf.JournalNode) any { return j.ImageTransferBandwidth })
+}
+
+// TestCompat_EditsDirPerm: by default the mode of journals is 700 with 3.4, and that of the umask with 2.7.
+func TestCompat_EditsDirPerm(t *testing.T) {
+	underBoth(t, nil, false, true, func(j *hadoopconf.JournalNode) any { return j.EditsDirPermSet })
+}
+
+// TestCompat_EnableSync: by default nodes fetch missing segments with 3.4, and do not with 2.7.
+func TestCompat_EnableSync(t *testing.T) {
+	underBoth(t, nil, false, true, func(j *hadoopconf.JournalNode) any { return j.Sync.Enabled })
+}
+
+// TestCompat_ConfServlet: the format of /conf depends on the Accept header with 3.4 only.
+func TestCompat_ConfServlet(t *testing.T) {
+	underBoth(t, nil, false, true, func(j *hadoopconf.JournalNode) any { return j.HTTP.ConfFormatFromAccept })
+}
+
+// TestCompat_DownloadTLS: downloads use TLS 1.2 at most with 2.7.
+func TestCompat_DownloadTLS(t *testing.T) {
+	underBoth(t, nil, uint16(tls.VersionTLS12), uint16(tls.VersionTLS13), func(j *hadoopconf.JournalNode) any { return j.HTTPSClient.MaxVersion })
+}
+
+// TestCompat_KeyInCoreSite: the edits directory of core-site.xml counts with 2.7. With 3.4 a default replaces it, as in Hadoop, with a
+// warning.
+func TestCompat_KeyInCoreSite(t *testing.T) {
+	files := map[string]string{"core-site.xml": site("dfs.journalnode.edits.dir", "/core")}
+	underBoth(t, files, "/core", "/tmp/hadoop/dfs/journalnode/", func(j *hadoopconf.JournalNode) any { return j.EditsDir })
+	c := mustLoad(t, hadoopconf.Options{ConfDir: confDir(t, files)})
+	if w := warningsFor(c.Warnings(), "dfs.journalnode.edits.dir"); len(w) != 1 {
+		t.Errorf("warnings %v", w)
+	}
+}
+
+// TestKey_CompatRelease: gojn.compat.release is a version as people write it; with another value the node does not start.
+func TestKey_CompatRelease(t *testing.T) {
+	for value, want := range map[string]hadoopconf.Release{" 2.7 ": r27, "3.4": r34, "3.5": r34, "2.10.2": r27, "2.6.0-cdh5.16.2": r27,
+		"3.3": r34, "3": r34, "3.x": r34, "3.10": r34, "Hadoop 3.3.6": r34, "3.4.1-SNAPSHOT": r34,
+		"3.0.0-cdh6.3.2": hadoopconf.Hadoop31, "3.1.1.3.1.5.0-152": hadoopconf.Hadoop31, "3.2": hadoopconf.Hadoop31} {
+		if got := read(t, r34, "gojn.compat.release", value).Release; got != want {
+			t.Errorf("%s: %v", value, got)
+		}
+	}
+	for _, value := range []string{"latest", "1.2.1", "7.1.9", "3,3"} {
+		_, err := hadoopconf.Load(hadoopconf.Options{Defines: defines("gojn.compat.release", value)})
+		wantKeyError(t, err, "gojn.compat.release", value, "unknown release", false)
+	}
+}

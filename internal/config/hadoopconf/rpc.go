@@ -1,0 +1,85 @@
+package hadoopconf
+
+import (
+	"time"
+
+	"gojn/internal/config/value"
+)
+
+var rpcPort = &section{title: "RPC port"}
+
+var (
+	rpcAddress = newKey(rpcPort, Key{Name: "dfs.journalnode.rpc-address", Default: "0.0.0.0:8485", File: HDFSDefault,
+		Doc: "Address of the RPC port. Without a port any free one."}, value.Address(0))
+	rpcBindHost = newKey(rpcPort, Key{Name: "dfs.journalnode.rpc-bind-host", File: HDFSDefault, In27: NotIn27,
+		Doc: "Host to listen on, if it is another one."}, value.BindHost)
+	handlerCount = newKey(rpcPort, Key{Name: "dfs.journalnode.handler.count", Default: "5", File: HDFSDefault, In27: NotIn27,
+		Doc: "How many calls run at the same time."}, value.Positive(value.Integer))
+	maxDataLength = newKey(rpcPort, Key{Name: "ipc.maximum.data.length", Default: "134217728", File: CoreDefault,
+		Doc: "Bytes of the longest request. A longer one closes the connection."}, value.Positive(value.Integer))
+	maxResponseSize = newKey(rpcPort, Key{Name: "ipc.server.max.response.size", Default: "1048576", File: CoreDefault, In27: CodeIn27,
+		Doc: "An answer of more bytes is logged."}, value.Integer)
+	rpcListenQueue = newKey(rpcPort, Key{Name: "ipc.server.listen.queue.size", Default: "256", File: CoreDefault,
+		Doc: "Length of the port's listen queue."}, value.Integer)
+	maxConnections = newKey(rpcPort, Key{Name: "ipc.server.max.connections", Default: "0", File: CoreDefault,
+		Doc: "How many connections may be open. 0 or less: no limit."}, value.Integer)
+	idleThreshold = newKey(rpcPort, Key{Name: "ipc.client.idlethreshold", Default: "4000", File: CoreDefault,
+		Doc: "Idle connections are only closed if this many connections are open."}, value.Integer)
+	idleKillMax = newKey(rpcPort, Key{Name: "ipc.client.kill.max", Default: "10", File: CoreDefault,
+		Doc: "How many idle connections are closed at once."}, value.Integer)
+	maxIdleTime = newKey(rpcPort, Key{Name: "ipc.client.connection.maxidletime", Default: "10000", File: CoreDefault,
+		Doc: "A connection is idle after twice this many milliseconds without a call."}, value.Milliseconds)
+	idleScanInterval = newKey(rpcPort, Key{Name: "ipc.client.connection.idle-scan-interval.ms", Default: "10000", File: CoreDefault,
+		In27: CodeIn27, Doc: "Milliseconds between two searches for idle connections."}, value.Positive(value.Milliseconds))
+	logSlowRPC = newKey(rpcPort, Key{Name: "ipc.server.log.slow.rpc", Default: "false", File: CoreDefault,
+		Doc: "`true`: calls that take much longer than others are logged."}, value.Boolean)
+	slowRPCThreshold = newKey(rpcPort, Key{Name: "ipc.server.log.slow.rpc.threshold.ms", Default: "0", File: CoreDefault, In27: NotIn27,
+		Doc: "Faster calls are not logged, in milliseconds."}, value.Milliseconds)
+	purgeInterval = newKey(rpcPort, Key{Name: "ipc.server.purge.interval", Default: "15", File: CoreDefault, In27: NotIn27,
+		Doc: "Minutes that an answer waits for its client to read it, and that a NameNode may pause within a request."}, value.Positive(value.Duration(time.Minute)))
+)
+
+// RPCServer is the configuration of the RPC port.
+type RPCServer struct {
+	Address  SocketAddress // what other nodes connect to
+	BindHost string        // replaces the host of Address to listen on; "" for none
+
+	MaxDataLength   int // bytes of the longest request, at least 1
+	MaxResponseWarn int // an answer of more bytes is logged
+	ListenQueue     int // 0 or less: the system's choice
+	MaxConnections  int // 0: no limit
+
+	// Every IdleScanInterval, if at least IdleThreshold connections are open, up to IdleKillMax are closed that had no call for
+	// 2 * MaxIdleTime (Server.ConnectionManager).
+	IdleThreshold    int
+	IdleKillMax      int
+	MaxIdleTime      time.Duration // more than 0
+	IdleScanInterval time.Duration
+
+	PurgeInterval time.Duration // how long an answer waits for its client to read it; at least a minute
+
+	// LogSlow: a call much slower than others, and slower than LogSlowThreshold, is logged.
+	LogSlow          bool
+	LogSlowThreshold time.Duration
+}
+
+// Listen returns the address to listen on.
+func (s RPCServer) Listen() SocketAddress { return s.Address.WithHost(s.BindHost) }
+
+func (r *reader) rpcServer() RPCServer {
+	return RPCServer{
+		Address:          rpcAddress.read(r),
+		BindHost:         rpcBindHost.read(r),
+		MaxDataLength:    maxDataLength.read(r),
+		MaxResponseWarn:  maxResponseSize.read(r),
+		ListenQueue:      rpcListenQueue.read(r),
+		MaxConnections:   max(0, maxConnections.read(r)),
+		IdleThreshold:    idleThreshold.read(r),
+		IdleKillMax:      idleKillMax.read(r),
+		MaxIdleTime:      max(1, maxIdleTime.read(r)), // Java accepts 0 and less: every connection is idle then
+		IdleScanInterval: idleScanInterval.read(r),
+		PurgeInterval:    purgeInterval.read(r),
+		LogSlow:          logSlowRPC.read(r),
+		LogSlowThreshold: slowRPCThreshold.read(r),
+	}
+}

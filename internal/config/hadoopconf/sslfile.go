@@ -1,0 +1,204 @@
+package hadoopconf
+
+import (
+	"errors"
+	"fmt"
+	"regexp"
+	"strings"
+
+	"gojn/internal/config/credentials"
+	"gojn/internal/config/keystore"
+	"gojn/internal/config/value"
+)
+
+var sslFiles = &section{title: "Keys of ssl-server.xml and ssl-client.xml", intro: "`dfs.https.server.keystore.resource` and `hadoop.ssl.client.conf` " +
+	"name these files. Each is read by itself: the site files do not count for its keys. An error in ssl-client.xml ends the start only if " +
+	"`dfs.http.policy` has HTTPS; otherwise it draws a warning."}
+
+// The keys of the files that dfs.https.server.keystore.resource and hadoop.ssl.client.conf name.
+var (
+	_ = newKey(sslFiles, Key{Name: "ssl.server.keystore.location",
+		Doc: "Key store, or PEM file, with this node's certificate and key. Required."}, value.Text)
+	_ = newKey(sslFiles, Key{Name: "ssl.server.truststore.location",
+		Doc: "Key store, or PEM file, with the certificates that clients' certificates are checked against. Without it the node's own store is used."}, value.Text)
+	_ = newKey(sslFiles, Key{Name: "ssl.client.keystore.location",
+		Doc: "Key store, or PEM file, for nodes that ask for a certificate. Only read with `hadoop.ssl.require.client.cert`."}, value.Text)
+	_ = newKey(sslFiles, Key{Name: "ssl.client.truststore.location",
+		Doc: "Key store, or PEM file, with the certificates that other nodes' certificates are checked against. Without it the system's " +
+			"authorities are used."}, value.Text)
+
+	storeLocation = typedKey[string]{Key{Name: "ssl.<store>.location"}, value.Text}
+	storeType     = newKey(sslFiles, Key{Name: "ssl.<store>.type", Default: "jks",
+		Doc: "For each of these four: `jks` or `pkcs12`, where the file decides which of the two it is; or `pem`, which Java does not have."}, value.Text)
+	storePassword = newKey(sslFiles, Key{Name: "ssl.<store>.password",
+		Doc: "Its password. A key store of type jks needs one; other stores only if they were made with one."}, value.Verbatim)
+	storeKeyPassword = newKey(sslFiles, Key{Name: "ssl.<store>.keypassword", Doc: "The password of the key, if it has another one."}, value.Verbatim)
+	storeKeyLocation = newKey(sslFiles, Key{Name: "ssl.<store>.keylocation",
+		Doc: "The file with the private key of a PEM file, not encrypted. Without it the key is in the same file. Java does not have this key."}, value.Text)
+
+	reloadInterval = newKey(sslFiles, Key{Name: "ssl.<side>.stores.reload.interval", Default: "10000",
+		Doc: "For `server` and `client`: milliseconds after which a connection checks whether the stores' files have changed. 0 or less: never."},
+		value.Milliseconds)
+	trustReloadInterval = newKey(sslFiles, Key{Name: "ssl.client.truststore.reload.interval",
+		Doc: "The same for the client's trust store alone."}, value.Milliseconds)
+
+	includeCiphers = newKey(sslFiles, Key{Name: "ssl.server.include.cipher.list",
+		Doc: "The only cipher suites to serve: names or patterns. Those that Go does not have are ignored."}, ciphers)
+	excludeCiphers = newKey(sslFiles, Key{Name: "ssl.server.exclude.cipher.list", Doc: "Cipher suites not to serve."}, ciphers)
+
+	providerPath = newKey(sslFiles, Key{Name: "hadoop.security.credential.provider.path",
+		Doc: "Stores made by `hadoop credential create`: `jceks://file/PATH` or `localjceks://file/PATH`. Passwords are looked up there first, by " +
+			"the names of their keys. Other kinds are refused."}, value.List)
+	clearTextFallback = newKey(sslFiles, Key{Name: "hadoop.security.credential.clear-text-fallback", Default: "true",
+		Doc: "`false`: passwords in these files are ignored."}, value.Boolean)
+	providerPasswordFile = newKey(sslFiles, Key{Name: "hadoop.security.credstore.java-keystore-provider.password-file",
+		Doc: "File with the password of these stores, in the configuration directory or by its path. The environment variable " +
+			"`HADOOP_CREDSTORE_PASSWORD` replaces it. Without either it is `none`."}, value.Text)
+)
+
+// ciphers is a list of patterns, each of a whole name; nil if it is empty.
+var ciphers = value.New(func(s string) (*regexp.Regexp, error) {
+	entries := value.ParseStringSet(s)
+	if len(entries) == 0 {
+		return nil, nil
+	}
+	return regexp.Compile("^(?:" + strings.Join(entries, "|") + ")$")
+}, "set names of cipher suites or patterns, with commas")
+
+// KeyStore is a Java key store, or a PEM file in its place, with what opens it.
+type KeyStore struct {
+	Location    string // "": there is none
+	Type        string // jks unless something else is set; not checked
+	KeyLocation string // the file with the private key of a PEM file; "": it is in that
+	Password    string
+	KeyPassword string // "" for as Password, and for trust stores
+	Key         string // the key that gives Location
+	Source      string // where that is set
+}
+
+// PEM reports whether it is a PEM file, which has no password.
+func (s KeyStore) PEM() bool { return strings.EqualFold(s.Type, "pem") }
+
+// Error returns what is wrong with a store as a *KeyError that names key, value and file.
+func (s KeyStore) Error(err error) error {
+	prefix := strings.TrimSuffix(s.Key, "location")
+	keys := prefix + "type"
+	switch hasKey := strings.HasSuffix(prefix, "keystore."); {
+	case s.PEM() && hasKey:
+		keys = prefix + "keylocation and " + keys
+	case hasKey:
+		keys = prefix + "password, " + prefix + "keypassword and " + keys
+	case !s.PEM():
+		keys = prefix + "password and " + keys
+	}
+	return &KeyError{Key: s.Key, Value: s.Location, Source: s.Source, Reason: err.Error(), Remedy: "check the file and " + keys, Err: err}
+}
+
+// sslFile reads a file by itself: the site files do not count for its keys.
+type sslFile struct {
+	reader
+	name      string
+	providers *credentials.Providers // nil until a password is looked up
+	failed    bool                   // a provider cannot be used, which was reported
+}
+
+// sslFile opens the file that a key names, in the configuration directory: Java's class path has no other. It returns nil if there
+// is none.
+func (r *reader) sslFile(key typedKey[string]) (*sslFile, error) {
+	name := key.read(r)
+	c, err := r.Resource(name)
+	if c == nil {
+		return nil, err
+	}
+	return &sslFile{reader: reader{Configuration: c, warnings: c.Warnings()}, name: name}, nil
+}
+
+// store reads the keys of a store, such as "server.keystore".
+func (f *sslFile) store(store string) KeyStore {
+	location := setting(&f.reader, storeLocation.with(store))
+	s := KeyStore{Key: location.Key, Location: location.Value, Source: location.Source}
+	if s.Location == "" {
+		return s
+	}
+	s.Type = storeType.with(store).read(&f.reader)
+	hasKey := strings.HasSuffix(store, ".keystore")
+	if s.PEM() {
+		if hasKey {
+			s.KeyLocation = storeKeyLocation.with(store).read(&f.reader)
+		}
+		return s
+	}
+	s.Password = f.password(storePassword.with(store))
+	if hasKey {
+		s.KeyPassword = f.password(storeKeyPassword.with(store))
+		if key := storeKeyLocation.with(store); key.read(&f.reader) != "" {
+			f.warn(key.Key, "ignored: only a store of type pem has its key in another file")
+		}
+	}
+	return s
+}
+
+// checkKeyStore refuses a key store without a location, or one of JKS without a password: Java does not open one.
+func (f *sslFile) checkKeyStore(s KeyStore, why string) {
+	missing, remedy := s.Key, why
+	if s.Location != "" {
+		if s.Password != "" || s.PEM() || f.failed {
+			return
+		}
+		if data, _ := f.options.ReadFile(s.Location); keystore.IsPKCS12(data) { // package ssl reports what cannot be read
+			return
+		}
+		missing = strings.TrimSuffix(s.Key, "location") + "password"
+		remedy = "set it, or the store's type to pem if it is a PEM file"
+		if len(providerPath.read(&f.reader)) > 0 || !clearTextFallback.read(&f.reader) {
+			remedy = "no credential provider has it; hadoop credential create " + missing + " -provider PROVIDER puts it there"
+		}
+	}
+	f.fail(&KeyError{Key: missing, Source: f.name, Reason: fmt.Sprintf("Property %s not specified", missing), Remedy: remedy})
+}
+
+// password returns what the first credential provider has under a key's name, else the key's value (Configuration.getPassword).
+// Java's node goes on without a password if a provider cannot be used; this one does not start.
+func (f *sslFile) password(key typedKey[string]) string {
+	if f.failed {
+		return ""
+	}
+	password, found, err := f.provided(key.Name)
+	if err != nil {
+		f.failed = true
+		f.badProvider(err)
+		return ""
+	}
+	if found {
+		return password
+	}
+	password = key.read(&f.reader)
+	if password != "" && !clearTextFallback.read(&f.reader) {
+		f.warn(clearTextFallback.Key, key.Name+" is set in clear text, and is not used")
+		return ""
+	}
+	return password
+}
+
+func (f *sslFile) provided(name string) (password string, found bool, err error) {
+	if f.providers == nil {
+		f.providers, err = credentials.New(providerPath.read(&f.reader), credentials.Environment{Getenv: f.env, ReadFile: f.options.ReadFile,
+			PasswordFile: providerPasswordFile.read(&f.reader), ConfDir: f.options.ConfDir})
+		if err != nil {
+			return "", false, err
+		}
+		if missing := f.providers.Missing(); len(missing) > 0 {
+			f.warn(providerPath.Key, "there is no file "+strings.Join(missing, ", ")+": as in Java it counts as a provider without passwords")
+		}
+	}
+	return f.providers.Password(name)
+}
+
+func (f *sslFile) badProvider(err error) {
+	if bad := (*credentials.Error)(nil); errors.As(err, &bad) && bad.Unsupported {
+		f.refuse(providerPath.Name, err.Error(), "remove it from the list, and put its passwords into one that is supported or into "+f.name)
+		return
+	}
+	value, _, _ := f.Trimmed(providerPath.Name)
+	f.invalid(providerPath.Name, value, err.Error(), "check the file and its password, "+credentials.PasswordVariable+" or "+providerPasswordFile.Name, err)
+}

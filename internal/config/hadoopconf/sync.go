@@ -1,0 +1,137 @@
+package hadoopconf
+
+import (
+	"errors"
+	"math"
+	"strconv"
+	"strings"
+	"time"
+
+	"gojn/internal/config/value"
+)
+
+var copies = &section{title: "Edits in memory and copies between JournalNodes"}
+
+var (
+	tailInProgress = newKey(copies, Key{Name: "dfs.ha.tail-edits.in-progress", Default: "false", File: HDFSDefault, In27: NotIn27,
+		Doc: "`true`: the newest edits stay in memory, for standby and observer NameNodes that tail in-progress edits."}, value.Boolean)
+	cacheBytes = newKey(copies, Key{Name: "dfs.journalnode.edit-cache-size.bytes", File: HDFSDefault, In27: NotIn27, ReadLater: true,
+		Doc: "Bytes of edits that all journals together keep in memory (in Java: each journal). The process uses two to three times as much."},
+		value.Positive(value.New(value.ParseLong, value.Integer.Remedy)))
+	cacheFraction = newKey(copies, Key{Name: "dfs.journalnode.edit-cache-size.fraction", Default: "0.5f", File: HDFSDefault, In27: NotIn27,
+		ReadLater: true, Doc: "If the bytes are not set: the same as a fraction of 64 MiB, which stand for Java's heap."},
+		value.New(parseFraction, "set a number between 0 and 1"))
+
+	imageTransferBandwidth = newKey(copies, Key{Name: "dfs.image.transfer.bandwidthPerSec", Default: "52428800", File: HDFSDefault,
+		Default27: "0", ByRelease: true, ReadLater: true, Doc: "Limit of each answer of `/getJournal`, in bytes a second. 0 or less: no limit."},
+		value.BytesPerSecond)
+	imageTransferTimeout = newKey(copies, Key{Name: "dfs.image.transfer.timeout", Default: "60000", File: HDFSDefault, ReadLater: true,
+		Doc: "Milliseconds that a download in a recovery may take to connect and for each read. It also ends if it falls behind 16 KiB a second " +
+			"by this time. 0 or less: no limit."}, value.Milliseconds)
+
+	enableSync = newKey(copies, Key{Name: "dfs.journalnode.enable.sync", Default: "true", File: HDFSDefault, In27: NotIn27, Default27: "false",
+		ByRelease: true, Doc: "The node fetches finalized segments that it lacks from the other JournalNodes. Damaged ones are repaired in any case."}, value.Boolean)
+	syncFormat = newKey(copies, Key{Name: "dfs.journalnode.enable.sync.format", Default: "false", In27: NotIn27,
+		Doc: "A journal that is not formatted is formatted like that of a node that has edits. It has no vote then. Hadoop 3.5 has this key."}, value.Boolean)
+	syncInterval = newKey(copies, Key{Name: "dfs.journalnode.sync.interval", Default: "120000", File: HDFSDefault, In27: NotIn27, ReadLater: true,
+		Doc: "Milliseconds between two rounds."}, value.Positive(value.Milliseconds))
+	syncTimeout = newKey(copies, Key{Name: "dfs.edit.log.transfer.timeout", Default: "30000", File: HDFSDefault, In27: NotIn27, ReadLater: true,
+		Doc: "Milliseconds that these downloads may take to connect and for each read. 0 or less: no limit."}, value.Milliseconds)
+	syncBandwidth = newKey(copies, Key{Name: "dfs.edit.log.transfer.bandwidthPerSec", Default: "0", File: HDFSDefault, In27: NotIn27,
+		ReadLater: true, Doc: "Limit of all these downloads together, in bytes a second. 0 or less: no limit."}, value.BytesPerSecond)
+
+	sharedEditsDir = newKey(copies, Key{Name: "dfs.namenode.shared.edits.dir",
+		Doc: "The JournalNodes of this node's journals, as the NameNodes have them: `qjournal://jn1:8485;jn2:8485;jn3:8485/ns1`."}, value.Text)
+	sharedEditsDirOf = newKey(copies, Key{Name: "dfs.namenode.shared.edits.dir.<nameservice>",
+		Doc: "The same for one nameservice, in place of the key above. Until a NameNode has named the nameservice, it is for the journal in " +
+			"the URI's path."}, value.Text)
+	_ = newKey(copies, Key{Name: "dfs.namenode.shared.edits.dir.<nameservice>.<namenode>",
+		Doc: "The same for one NameNode. It counts, in place of both keys above, if all NameNodes of the nameservice have the same value."}, value.Text)
+	nameNodesOf  = newKey(copies, Key{Name: "dfs.ha.namenodes.<nameservice>", Doc: "The NameNodes of a nameservice."}, value.List)
+	resolveNames = newKey(copies, Key{Name: "dfs.namenode.edits.qjournals.resolution-enabled", Default: "false", File: HDFSDefault, In27: NotIn27,
+		Doc: "`true`: a host in `dfs.namenode.shared.edits.dir` stands for as many nodes as it has addresses (IPv4, if there are any)."}, value.Boolean)
+	resolver = newKey(copies, Key{Name: "dfs.namenode.edits.qjournals.resolver.impl", File: HDFSDefault, In27: NotIn27,
+		Doc: "The class that resolves them. With any except `" + DNSResolver + "` the other nodes are unknown, with a warning."}, value.Text)
+)
+
+// DNSResolver is the one resolver of names that gojn has.
+const DNSResolver = "org.apache.hadoop.net.DNSDomainNameResolver"
+
+// EditsCache is the cache for getJournaledEdits (JournaledEditsCache). If it is not Enabled, the rest is not read.
+type EditsCache struct {
+	Enabled  bool
+	Bytes    int64   // 0 if it is not set
+	Fraction float64 // of the memory, if Bytes is 0; more than 0 and less than 1
+}
+
+// Sync is how the node fetches segments that it lacks (JournalNodeSyncer). If it is not Enabled, the rest is not read.
+type Sync struct {
+	Enabled   bool
+	Format    bool          // an empty journal may be formatted
+	Interval  time.Duration // between two rounds, more than 0
+	Timeout   time.Duration // to connect and to read; 0: none
+	Bandwidth int64         // of all downloads together, in bytes a second; 0: no limit
+}
+
+// SharedEdits has the keys that name the nodes of a journal. Their values are checked when they are needed, as in Java.
+type SharedEdits struct {
+	Base         string              // dfs.namenode.shared.edits.dir
+	BySuffix     map[string]string   // the same by <nameservice> or <nameservice>.<namenode>
+	NameNodes    map[string][]string // dfs.ha.namenodes.<nameservice>
+	Nameservices []string            // as in JournalNode
+	ResolveNames bool                // a host stands for as many nodes as it has addresses
+	Resolver     string              // the Java class that resolves them
+}
+
+func (r *reader) editsCache() EditsCache {
+	if !tailInProgress.read(r) {
+		return EditsCache{}
+	}
+	return EditsCache{Enabled: true, Bytes: cacheBytes.read(r), Fraction: cacheFraction.read(r)}
+}
+
+// MaxBytes returns the capacity of the cache in a process with this much memory.
+func (c EditsCache) MaxBytes(memory int64) int64 {
+	if c.Bytes > 0 {
+		return c.Bytes
+	}
+	return int64(min(float64(memory)*c.Fraction, math.MaxInt64/2))
+}
+
+// parseFraction reads a Java float such as 0.5f.
+func parseFraction(s string) (float64, error) {
+	f, err := strconv.ParseFloat(strings.TrimRight(value.Trim(s), "fFdD"), 64)
+	if err != nil {
+		return 0, errors.New("not a number")
+	}
+	if !(f > 0 && f < 1) { // NaN too
+		return 0, errors.New("it should be a positive float value, less than 1.0")
+	}
+	return f, nil
+}
+
+func (r *reader) sync() Sync {
+	if !enableSync.read(r) {
+		return Sync{}
+	}
+	return Sync{Enabled: true, Format: syncFormat.read(r), Interval: syncInterval.read(r), Timeout: syncTimeout.read(r),
+		Bandwidth: syncBandwidth.read(r)}
+}
+
+func (r *reader) sharedEdits(nameservices []string) SharedEdits {
+	s := SharedEdits{Base: sharedEditsDir.read(r), BySuffix: map[string]string{}, NameNodes: map[string][]string{},
+		Nameservices: nameservices, ResolveNames: resolveNames.read(r), Resolver: resolver.read(r)}
+	sharedEditsDirOf.each(r, func(suffix string, key typedKey[string]) {
+		if value := key.read(r); value != "" {
+			s.BySuffix[suffix] = value
+		}
+	})
+	nameNodesOf.each(r, func(nameservice string, key typedKey[[]string]) { s.NameNodes[nameservice] = key.read(r) })
+	if s.Resolver == "" {
+		s.Resolver = DNSResolver
+	}
+	if s.ResolveNames && s.Resolver != DNSResolver {
+		r.warn(resolver.Key, "this class is not supported: the other nodes of this node's journals are unknown; remove the key")
+	}
+	return s
+}

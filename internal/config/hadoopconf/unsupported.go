@@ -1,0 +1,115 @@
+package hadoopconf
+
+import (
+	"strconv"
+	"strings"
+
+	"gojn/internal/config/value"
+)
+
+// unsupportedKeys are obeyed by Java's JournalNode.
+var unsupportedKeys = &section{title: "Keys that are ignored with a warning", intro: "Java's JournalNode obeys these keys. A warning says so if " +
+	"they are set to another value than the default.", keys: withStatus(Warned, []Key{
+	{Name: "hadoop.http.filter.initializers", Default: "org.apache.hadoop.http.lib.StaticUserWebFilter", File: CoreDefault,
+		Doc: "Java filters are not run: there are no cross-origin headers and, without Kerberos, no HTTP authentication."},
+	{Name: "hadoop.http.cross-origin.enabled", Default: "false", File: CoreDefault, Doc: "Cross-origin headers are not sent."},
+	{Name: "hadoop.http.max.threads", Doc: "There is no pool of threads for HTTP requests."},
+	{Name: "hadoop.http.acceptor.count", Default: "-1", In27: NotIn27, Doc: "There are no acceptor threads."},
+	{Name: "hadoop.http.selector.count", Default: "-1", In27: NotIn27, Doc: "There are no selector threads."},
+	{Name: "hadoop.http.temp.dir", In27: NotIn27, Doc: "No web application is unpacked."},
+	{Name: "hadoop.ssl.keystores.factory.class", Default: "org.apache.hadoop.security.ssl.FileBasedKeyStoresFactory", File: CoreDefault,
+		Doc: "Key stores are read from files."},
+	{Name: "hadoop.http.sni.host.check.enabled", Default: "false", File: CoreDefault, In27: NotIn27,
+		Doc: "The Host header is not compared with the certificate."},
+	{Name: "ipc.server.reuseaddr", Default: "true", File: CoreDefault, In27: NotIn27, Doc: "The listener always reuses addresses."},
+	{Name: "ipc.server.read.threadpool.size", Default: "1", File: CoreDefault, In27: CodeIn27, Doc: "There are no reader threads."},
+	{Name: "ipc.server.read.connection-queue.size", Default: "100", File: CoreDefault, In27: CodeIn27, Doc: "There are no reader threads."},
+	{Name: "ipc.server.handler.queue.size", Default: "100", File: CoreDefault, In27: CodeIn27,
+		Doc: "Waiting calls are limited by connection, journal and memory."},
+	{Name: "ipc.server.metrics.update.runner.interval", Default: "5000", File: CoreDefault, In27: NotIn27,
+		Doc: "No timer updates the metrics."},
+	{Name: "ipc.<rpc-port>.*", Doc: "Call queues, schedulers and backoff are not supported."},
+	{Name: "ipc.callqueue.impl", Default: "java.util.concurrent.LinkedBlockingQueue", File: CoreDefault, In27: NotIn27,
+		Doc: "Other call queues are not supported."},
+	{Name: "ipc.callqueue.overflow.trigger.failover", Default: "false", File: CoreDefault, In27: NotIn27,
+		Doc: "Other call queues are not supported."},
+	{Name: "ipc.scheduler.impl", Default: "org.apache.hadoop.ipc.DefaultRpcScheduler", File: CoreDefault, In27: NotIn27,
+		Doc: "Schedulers are not supported."},
+	{Name: "ipc.identity-provider.impl", Default: "org.apache.hadoop.ipc.UserIdentityProvider", File: CoreDefault, In27: NotIn27,
+		Doc: "Schedulers are not supported."},
+	{Name: "ipc.cost-provider.impl", Default: "org.apache.hadoop.ipc.DefaultCostProvider", File: CoreDefault, In27: NotIn27,
+		Doc: "Schedulers are not supported."},
+	{Name: "ipc.backoff.enable", Default: "false", File: CoreDefault, In27: NotIn27, Doc: "Backoff is not supported."},
+	{Name: "rpc.metrics.quantile.enable", Default: "false", File: CoreDefault, Doc: "RPC metrics have no quantiles."},
+	{Name: "rpc.metrics.percentiles.intervals", File: CoreDefault, Doc: "RPC metrics have no quantiles."},
+	{Name: "rpc.metrics.timeunit", Default: "MILLISECONDS", File: CoreDefault, In27: NotIn27, Doc: "RPC metrics count milliseconds."},
+	{Name: "dfs.journalnode.kerberos.principal.pattern", In27: NotIn27,
+		Doc: "The principals of other JournalNodes must be like this node's, except for the host."},
+	{Name: "hadoop.security.impersonation.provider.class", Doc: "This class does not check proxy users."},
+})}
+
+// unusedKeys make no difference to what gojn does.
+var unusedKeys = &section{title: "Keys without effect", keys: withStatus(Unused, []Key{
+	{Name: "io.file.buffer.size", Default: "4096", File: CoreDefault, Doc: "The kernel sends segments."},
+	{Name: "hadoop.http.staticuser.user", Default: "dr.who", File: CoreDefault,
+		Doc: "No page depends on the user of a request without a name."},
+	{Name: "hadoop.http.max.response.header.size", Default: "65536", In27: NotIn27, Doc: "No header of an answer is nearly as long."},
+	{Name: "hadoop.http.authentication.*", Doc: "For other ways to authenticate."},
+	{Name: "hadoop.http.cross-origin.*", Doc: "For cross-origin headers."},
+	{Name: "hadoop.ssl.server.conf", Default: "ssl-server.xml", File: CoreDefault,
+		Doc: "A JournalNode reads `dfs.https.server.keystore.resource`."},
+	{Name: "hadoop.ssl.enabled", Doc: "`dfs.http.policy` replaces it."},
+	{Name: "ipc.server.tcpnodelay", Default: "true", File: CoreDefault, In27: CodeIn27, Doc: "TCP_NODELAY is always set."},
+	{Name: "ipc.client.connect.timeout", Default: "20000", File: CoreDefault,
+		Doc: "Calls to other JournalNodes have limits of their own: 30 s, for votes 3 s, for the sources of a recovery 5 s."},
+	{Name: "ipc.client.connect.max.retries", Default: "10", File: CoreDefault, Doc: "See `ipc.client.connect.timeout`."},
+	{Name: "ipc.client.rpc-timeout.ms", Default: "120000", File: CoreDefault, Doc: "See `ipc.client.connect.timeout`."},
+	{Name: "ipc.client.fallback-to-simple-auth-allowed", Default: "false", File: CoreDefault,
+		Doc: "With Kerberos, calls to other JournalNodes always have a ticket."},
+	{Name: "hadoop.rpc.socket.factory.class.default", Default: "org.apache.hadoop.net.StandardSocketFactory", File: CoreDefault,
+		Doc: "Calls to other JournalNodes use TCP directly."},
+	{Name: "dfs.secondary.namenode.kerberos.principal", Doc: "A SecondaryNameNode fetches edits from its NameNode."},
+	{Name: "hadoop.kerberos.*", Doc: "The node renews its ticket by itself."},
+	{Name: "hadoop.security.group.mapping.*", Doc: "For group mappings that are refused."},
+	{Name: "hadoop.security.groups.cache.*", Doc: "Groups are looked up when a connection needs them."},
+	{Name: "hadoop.security.dns.*", Doc: "`_HOST` is the host of `dfs.journalnode.rpc-address`."},
+	{Name: "hadoop.security.token.service.use_ip", Default: "true", File: CoreDefault, In27: NotIn27,
+		Doc: "For delegation tokens, which JournalNodes do not accept."},
+	{Name: "hadoop.security.credential.*", Doc: "Only read in ssl-server.xml and ssl-client.xml."},
+	{Name: "security.<protocol>.acl", Doc: "For protocols that a JournalNode does not speak."},
+	{Name: "dfs.namenode.servicerpc-address*", Doc: "For NameNodes and DataNodes."},
+	{Name: "dfs.nameservice.id", Doc: "For NameNodes."},
+	{Name: "dfs.qjournal.*", Doc: "Timeouts and queues of NameNodes."},
+})}
+
+func withStatus(status Status, keys []Key) []Key {
+	for i := range keys {
+		keys[i].Status = status
+	}
+	return keys
+}
+
+// warnUnsupported warns about each key that the operator set to something that Java's JournalNode would obey and gojn ignores, and
+// about keys of JournalNodes that do not exist.
+func (r *reader) warnUnsupported(rpcPort int) {
+	port := strconv.Itoa(rpcPort)
+	for _, p := range r.Properties() {
+		for _, k := range unsupportedKeys.keys {
+			if !k.Matches(p.Key, port) {
+				continue
+			}
+			reason := k.Doc
+			k.Name = p.Key
+			// With Kerberos the keys hadoop.http.authentication.* do what this filter does.
+			isObeyed := r.secure && value.Trim(p.Value) == "org.apache.hadoop.security.AuthenticationFilterInitializer"
+			if r.isChanged(k) && !isObeyed {
+				r.warn(k, "ignored: "+strings.TrimSuffix(reason, "."))
+			}
+		}
+		if strings.HasPrefix(p.Key, "gojn.") || strings.HasPrefix(p.Key, "dfs.journalnode.") {
+			if !isKnown(p.Key, port) {
+				r.warn(Key{Name: p.Key}, "ignored: there is no such key; is it misspelt?")
+			}
+		}
+	}
+}

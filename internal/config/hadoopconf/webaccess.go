@@ -1,0 +1,166 @@
+package hadoopconf
+
+import (
+	"errors"
+	"strings"
+	"time"
+
+	"gojn/internal/config/value"
+)
+
+var webAccess = &section{title: "Who may use the HTTP port, with Kerberos"}
+
+var (
+	webType = newKey(webAccess, Key{Name: "hadoop.http.authentication.type", Default: "simple", File: CoreDefault,
+		Doc: "`kerberos`: all pages need a ticket, except those for probes. So with Knox's `JWTRedirectAuthenticationHandler`, also of browsers. " +
+			"`simple`: the node believes the `user.name` in the URL. Before release 3.3 it needs `AuthenticationFilterInitializer` in " +
+			"`hadoop.http.filter.initializers`."}, value.Text)
+	anonymousAllowed = newKey(webAccess, Key{Name: "hadoop.http.authentication.simple.anonymous.allowed", Default: "true", File: CoreDefault,
+		Doc: "With `simple`: requests without `user.name` are served."}, value.Boolean)
+	editsTicket = newKey(webAccess, Key{Name: "gojn.getjournal.needs-ticket", Default: "auto", In27: NotIn27,
+		Doc: "Whether `/getJournal` needs a ticket with `simple`. `auto`: if NameNodes [can get one](security.md#the-http-port), and always " +
+			"before release 3.3. `true`: always. `false`: never, so that anyone who adds `user.name=hdfs` to the URL gets the edits, as from Java's 3.3."},
+		value.OneOf(string(TicketAuto), string(TicketAlways), string(TicketNever)))
+	httpPrincipal = newKey(webAccess, Key{Name: "hadoop.http.authentication.kerberos.principal", Default: "HTTP/_HOST@LOCALHOST", File: CoreDefault,
+		Doc: "The principal of the HTTP port, as in `HTTP/_HOST@EXAMPLE.COM`, or `*` for all HTTP principals of the keytab. The default is not used."}, value.Text)
+	spnegoPrincipal = newKey(webAccess, Key{Name: "dfs.journalnode.kerberos.internal.spnego.principal", File: HDFSDefault,
+		Doc: "The same, if the key above is not set or the release is before 3.3."}, value.Text)
+	webPrincipal = newKey(webAccess, Key{Name: "dfs.web.authentication.kerberos.principal", Doc: "The same, if neither is set."}, value.Text)
+	httpKeytab   = newKey(webAccess, Key{Name: "hadoop.http.authentication.kerberos.keytab", Default: "${user.home}/hadoop.keytab", File: CoreDefault,
+		Doc: "Keytab with the key of this principal. The default is not used."}, value.Text)
+	webKeytab = newKey(webAccess, Key{Name: "dfs.web.authentication.kerberos.keytab",
+		Doc: "The same, if the key above is not set or the release is before 3.3. Without it `dfs.journalnode.keytab.file` is used."}, value.Text)
+	secretFile = newKey(webAccess, Key{Name: "hadoop.http.authentication.signature.secret.file", Default: "${user.home}/hadoop-http-auth-signature-secret",
+		File: CoreDefault, Doc: "File with the secret that signs cookies, for services that accept each other's. The default is not used: the node " +
+			"makes a new secret at each start."}, value.Text)
+	cookieValidity = newKey(webAccess, Key{Name: "hadoop.http.authentication.token.validity", Default: "36000", File: CoreDefault,
+		Doc: "Seconds for which a cookie is valid."}, value.Duration(time.Second))
+	cookieDomain = newKey(webAccess, Key{Name: "hadoop.http.authentication.cookie.domain", File: CoreDefault,
+		Doc: "Domain to whose hosts browsers send the cookie. Without it only to this one."}, value.Text)
+	cookiePersistent = newKey(webAccess, Key{Name: "hadoop.http.authentication.cookie.persistent", Default: "false", In27: NotIn27,
+		Doc: "`true`: browsers keep the cookie after they are closed."}, value.Boolean)
+	requiresAdmin = newKey(webAccess, Key{Name: "hadoop.security.instrumentation.requires.admin", Default: "false", File: CoreDefault,
+		Doc: "`true`: only administrators see `/jmx`, `/prom`, `/metrics`, `/conf` and `/stacks`. Needs `hadoop.security.authorization`."}, value.Boolean)
+	administrators = newKey(webAccess, Key{Name: "dfs.cluster.administrators", File: HDFSDefault,
+		Doc: "The administrators, who see `/logs` and change levels by `/logLevel` if there is authorization: `user1,user2 group1,group2`, or `*` for all."}, value.Verbatim)
+)
+
+// WebAuthentication is how clients of the HTTP port prove who they are.
+type WebAuthentication struct {
+	// Kerberos: all pages need a ticket. Otherwise the user.name of the URL is believed, and may be missing if Anonymous.
+	Kerberos, Anonymous bool
+	Knox                bool        // Kerberos by Knox's handler, whose cookies are of another type
+	Edits               EditsTicket // when /getJournal needs a ticket although the other pages do not
+	// Principal is HTTP/_HOST@REALM, or * for each HTTP principal of Keytab; "" if none is set.
+	Principal, Keytab Setting
+	SecretFile        string // "" for a secret of the process
+	Validity          time.Duration
+	CookieDomain      string
+	PersistentCookie  bool
+}
+
+// EditsTicket is gojn.getjournal.needs-ticket.
+type EditsTicket string
+
+// When /getJournal needs a ticket.
+const (
+	TicketAuto   EditsTicket = "auto"  // if NameNodes can get one
+	TicketNever  EditsTicket = "false" // as in Java 3.3 and later
+	TicketAlways EditsTicket = "true"  // as before that
+)
+
+func (r *reader) webAuthentication() WebAuthentication {
+	w := WebAuthentication{
+		Edits:            EditsTicket(editsTicket.read(r)),
+		Anonymous:        anonymousAllowed.read(r),
+		SecretFile:       r.firstSet(secretFile).Value,
+		Validity:         cookieValidity.read(r),
+		CookieDomain:     cookieDomain.read(r),
+		PersistentCookie: cookiePersistent.read(r),
+	}
+	principals, keytabs := []typedKey[string]{httpPrincipal, spnegoPrincipal, webPrincipal}, []typedKey[string]{httpKeytab, webKeytab, journalNodeKeytab}
+	filtered := true // by hadoop.http.authentication.type
+	if r.release != Hadoop34 {
+		principals, keytabs = principals[1:], keytabs[1:]
+		initializers, _, _ := r.Trimmed("hadoop.http.filter.initializers") // warnUnsupported has the error
+		filtered = strings.Contains(initializers, "AuthenticationFilterInitializer")
+		if w.Edits == TicketAuto {
+			w.Edits = TicketAlways
+		}
+	}
+	w.Kerberos = filtered && r.webNeedsKerberos()
+	w.Knox = w.Kerberos && strings.HasSuffix(strings.ToLower(webType.read(r)), knoxHandler)
+	w.Keytab = r.firstSet(keytabs...)
+	w.Principal = r.checkHTTPPrincipal(r.firstSet(principals...), w.Kerberos || w.Edits == TicketAlways)
+	return w
+}
+
+const knoxHandler = "jwtredirectauthenticationhandler"
+
+// webNeedsKerberos is AuthenticationHandlerUtil.getAuthenticationHandlerClassName. Knox's handler sends browsers to its own login,
+// and is Kerberos for all others; what a client is, it says itself.
+func (r *reader) webNeedsKerberos() bool {
+	switch strings.TrimPrefix(strings.ToLower(webType.read(r)), "org.apache.hadoop.security.authentication.server.") {
+	case "kerberos", "kerberosauthenticationhandler", knoxHandler:
+		return true
+	case "simple", "pseudoauthenticationhandler":
+	default:
+		if r.release != Hadoop34 { // there it guards only pages that NameNodes do not need
+			r.warn(webType.Key, "other ways to authenticate are not supported: all pages need a Kerberos ticket")
+			return true
+		}
+		r.refuse(webType.Name, "other ways to authenticate are not supported", "set simple or kerberos")
+	}
+	return false
+}
+
+// firstSet returns the first of some keys that is set. Their defaults name no real principal or file.
+func (r *reader) firstSet(keys ...typedKey[string]) Setting {
+	for _, key := range keys {
+		if r.isSet(key.Name) && key.read(r) != "" {
+			return setting(r, key)
+		}
+	}
+	return Setting{}
+}
+
+// checkHTTPPrincipal refuses a principal for which clients get no tickets, or ignores it if no page needs one.
+func (r *reader) checkHTTPPrincipal(s Setting, needed bool) Setting {
+	if s.Value == "" || s.Value == "*" {
+		return s
+	}
+	err := checkPrincipal(withRealm(s.Value))
+	if err == nil && !strings.HasPrefix(s.Value, "HTTP/") {
+		err = errors.New("clients only ask for tickets for HTTP/host")
+	}
+	const remedy = "write it like HTTP/_HOST@EXAMPLE.COM"
+	switch {
+	case err == nil:
+		return s
+	case needed:
+		r.invalid(s.Key, s.Value, err.Error(), remedy, err)
+	default:
+		r.warnDefault(Key{Name: s.Key}, err.Error(), remedy)
+	}
+	return Setting{}
+}
+
+// adminsOnly is HttpServer2.isInstrumentationAccessAllowed: without authorization everybody is an administrator.
+func (r *reader) adminsOnly() bool { return requiresAdmin.read(r) && authorizationEnabled.read(r) }
+
+// warnOpenPages is for keys that restrict the HTTP port, which without Kerberos does not know its clients.
+func (r *reader) warnOpenPages() {
+	if r.isChanged(webType.Key) {
+		r.warn(webType.Key, "ignored without Kerberos: HTTP requests are not authenticated")
+	}
+	if !anonymousAllowed.read(r) {
+		r.warn(anonymousAllowed.Key, "ignored without Kerberos: HTTP requests without user.name are served")
+	}
+	switch {
+	case r.adminsOnly():
+		r.refuse(requiresAdmin.Name, "with "+authorizationEnabled.Name+" it restricts /jmx, /conf and /stacks to administrators, which is not "+
+			"supported without Kerberos", "set it to false")
+	case requiresAdmin.read(r):
+		r.warn(requiresAdmin.Key, "ignored without Kerberos: /jmx, /conf and /stacks are open to all")
+	}
+}

@@ -1,0 +1,131 @@
+package hadoopconf_test
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"gojn/internal/config/hadoopconf"
+)
+
+// TestKey_WebSecurity: the HTTP port uses the first principal and keytab that is set, and a bad one ends the start only if a page needs
+// tickets.
+func TestKey_WebSecurity(t *testing.T) {
+	type web = hadoopconf.WebAuthentication
+	const webPrincipal, webKeytab, ticket = "dfs.web.authentication.kerberos.principal", "dfs.web.authentication.kerberos.keytab", "gojn.getjournal.needs-ticket"
+	for _, r := range []hadoopconf.Release{r27, r34} {
+		plain := web{Anonymous: true, Edits: hadoopconf.TicketAuto, Keytab: given(keyKeytab, "/jn.keytab"), Validity: 10 * time.Hour}
+		if r == r27 {
+			plain.Edits = hadoopconf.TicketAlways
+		}
+		for _, c := range []struct {
+			set    []string
+			change func(w *web) // what 3.4 makes of it
+			same   bool         // 2.7, too; otherwise it does not look
+		}{
+			{nil, func(*web) {}, true},
+			{[]string{keyHTTPAuth + "simple.anonymous.allowed", "false"}, func(w *web) { w.Anonymous = false }, true},
+			{[]string{keyHTTPAuth + "signature.secret.file", "/s"}, func(w *web) { w.SecretFile = "/s" }, true},
+			{[]string{keyHTTPAuth + "token.validity", "60"}, func(w *web) { w.Validity = time.Minute }, true},
+			{[]string{keyHTTPAuth + "cookie.domain", "example.com"}, func(w *web) { w.CookieDomain = "example.com" }, true},
+			{[]string{keyHTTPAuth + "cookie.persistent", "true"}, func(w *web) { w.PersistentCookie = true }, true},
+			{[]string{webKeytab, "/w"}, func(w *web) { w.Keytab = given(webKeytab, "/w") }, true},
+			{[]string{webPrincipal, "HTTP/_HOST@X"}, func(w *web) { w.Principal = given(webPrincipal, "HTTP/_HOST@X") }, true},
+			{[]string{webPrincipal, "HTTP/_HOST@X", keySpnego, "*"}, func(w *web) { w.Principal = given(keySpnego, "*") }, true},
+			{[]string{keyHTTPAuth + "type", "Kerberos"}, func(w *web) { w.Kerberos = true }, false},
+			{[]string{ticket, "TRUE"}, func(w *web) { w.Edits = hadoopconf.TicketAlways }, false},
+			{[]string{ticket, "false"}, func(w *web) { w.Edits = hadoopconf.TicketNever }, true},
+			{[]string{keyHTTPAuth + "kerberos.keytab", "/h"}, func(w *web) { w.Keytab = given(keyHTTPAuth+"kerberos.keytab", "/h") }, false},
+			{[]string{keyHTTPAuth + "kerberos.principal", "HTTP/a@X"}, func(w *web) { w.Principal = given(keyHTTPAuth+"kerberos.principal", "HTTP/a@X") }, false},
+		} {
+			j, warnings, err := tryRead(t, r, kerberos(c.set...)...)
+			if err != nil || len(warnings) > 0 {
+				t.Errorf("%v, %q: warnings %v, error %v", r, c.set, warnings, err)
+				continue
+			}
+			want := plain
+			if r == r34 || c.same {
+				c.change(&want)
+			}
+			if diff := cmp.Diff(want, j.Security.Web); diff != "" {
+				t.Errorf("%v, %q: -want +got\n%s", r, c.set, diff)
+			}
+		}
+	}
+
+	for _, c := range []struct {
+		release    hadoopconf.Release
+		key, value string
+		words      string
+		refused    bool
+	}{
+		{r34, keyHTTPAuth + "type", "com.acme.Handler", "not supported", true},
+		{r34, keyHTTPAuth + "type", "ldap", "not supported", true},
+		{r34, ticket, "maybe", "set auto, true or false", false},
+		{r34, keyHTTPAuth + "token.validity", "1h", "not a whole number", false},
+		{r27, keySpnego, "jn/_HOST@X", "clients only ask for tickets for HTTP/host", false},
+		{r27, webPrincipal, "HTTP/_HOST@", "the realm is missing", false},
+	} {
+		_, _, err := tryRead(t, c.release, kerberos(c.key, c.value)...)
+		wantKeyError(t, err, c.key, c.value, c.words, c.refused)
+	}
+	// A bad principal is no reason not to start while no page needs it.
+	for _, needed := range [][]string{{keyHTTPAuth + "type", "kerberos"}, {ticket, "true"}} {
+		_, _, err := tryRead(t, r34, kerberos(append(needed, webPrincipal, "HTTP/_HOST@")...)...)
+		wantKeyError(t, err, webPrincipal, "HTTP/_HOST@", "the realm is missing", false)
+	}
+	j, warnings, err := tryRead(t, r34, kerberos(webPrincipal, "HTTP/_HOST@")...)
+	wantDefault(t, warnings, err, webPrincipal, "HTTP/_HOST@", "the realm is missing: it is ignored")
+	if j.Security.Web.Principal.Value != "" {
+		t.Errorf("the principal is %+v", j.Security.Web.Principal)
+	}
+}
+
+// TestKey_RequiresAdmin: pages can be restricted to administrators with Kerberos only (HttpServer2.isInstrumentationAccessAllowed).
+func TestKey_RequiresAdmin(t *testing.T) {
+	for _, r := range []hadoopconf.Release{r27, r34} {
+		for authorization, closed := range map[string]bool{"true": true, "false": false} {
+			s := read(t, r, kerberos(keyRequiresAdmin, "true", keyAuthorization, authorization, "dfs.cluster.administrators", " admins")...).Security
+			if s.AdminsOnly != closed || s.Administrators.Value != " admins" {
+				t.Errorf("%v, authorization %s: %t for %q", r, authorization, s.AdminsOnly, s.Administrators.Value)
+			}
+		}
+		_, _, err := tryRead(t, r, keyAuthorization, "true", keyRequiresAdmin, "true")
+		wantKeyError(t, err, keyRequiresAdmin, "true", "not supported without Kerberos", true)
+	}
+}
+
+// TestOpenPages: without Kerberos a key that restricts the HTTP port draws one warning.
+func TestOpenPages(t *testing.T) {
+	for _, c := range []struct{ key, value, words string }{
+		{keyHTTPAuth + "type", "kerberos", "HTTP requests are not authenticated"},
+		{keyHTTPAuth + "simple.anonymous.allowed", "false", "HTTP requests without user.name are served"},
+		{keyRequiresAdmin, "true", "open to all"},
+		{"hadoop.http.filter.initializers", "org.apache.hadoop.security.AuthenticationFilterInitializer", "without Kerberos, no HTTP authentication"},
+	} {
+		for _, r := range []hadoopconf.Release{r27, r34} {
+			_, warnings, err := tryRead(t, r, c.key, c.value)
+			if err != nil || len(warnings) != 1 || warnings[0].Key != c.key || !strings.Contains(warnings[0].String(), c.words) {
+				t.Errorf("%v, %s: warnings %v, error %v", r, c.key, warnings, err)
+			}
+			if _, warnings, err := tryRead(t, r, kerberos(c.key, c.value)...); err != nil || len(warnings) != 0 {
+				t.Errorf("%v, %s with Kerberos: warnings %v, error %v", r, c.key, warnings, err)
+			}
+		}
+	}
+	if _, warnings, err := tryRead(t, r34, keyHTTPAuth+"type", "SIMPLE", keyHTTPAuth+"simple.anonymous.allowed", "TRUE", keyRequiresAdmin, "false"); err != nil ||
+		len(warnings) != 0 {
+		t.Errorf("what holds anyway: warnings %v, error %v", warnings, err)
+	}
+}
+
+// TestOtherHandler: before 3.3 a handler that gojn lacks does not keep NameNodes from Java's node, so it must not end the start.
+func TestOtherHandler(t *testing.T) {
+	j, warnings, err := tryRead(t, r27, kerberos(keyHTTPAuth+"type", "com.example.Handler",
+		"hadoop.http.filter.initializers", "org.apache.hadoop.security.AuthenticationFilterInitializer")...)
+	if err != nil || len(warnings) != 1 || !j.Security.Web.Kerberos {
+		t.Errorf("warnings %v, error %v", warnings, err)
+	}
+}

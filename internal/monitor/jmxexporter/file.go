@@ -1,0 +1,187 @@
+package jmxexporter
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/dlclark/regexp2/v2"
+	"go.yaml.in/yaml/v3"
+
+	"gojn/internal/base/javaregexp"
+	"gojn/internal/base/jmx"
+)
+
+// file is a file of rules as it is written. A list that is nil is not in it; an empty one is.
+type file struct {
+	LowerNames  bool                `yaml:"lowercaseOutputName"`
+	LowerLabels bool                `yaml:"lowercaseOutputLabelNames"`
+	Include     []string            `yaml:"includeObjectNames"`
+	Exclude     []string            `yaml:"excludeObjectNames"`
+	Whitelist   []string            `yaml:"whitelistObjectNames"`
+	Blacklist   []string            `yaml:"blacklistObjectNames"`
+	ExcludeJVM  bool                `yaml:"excludeJvmMetrics"`
+	OnlyAttrs   map[string][]string `yaml:"includeObjectNameAttributes"`
+	NotAttrs    map[string][]string `yaml:"excludeObjectNameAttributes"`
+	Rules       []rule              `yaml:"rules"`
+	Server      yaml.Node           `yaml:"httpServer"`
+	Other       map[string]any      `yaml:",inline"`
+}
+
+// rule makes a sample of each attribute that its pattern matches, unless an earlier rule has.
+type rule struct {
+	Pattern   *string           `yaml:"pattern"`
+	Name      *string           `yaml:"name"` // nil: the default name and labels; empty: no sample
+	Value     string            `yaml:"value"`
+	Factor    string            `yaml:"valueFactor"`
+	Help      *string           `yaml:"help"`
+	Labels    map[string]string `yaml:"labels"`
+	Type      string            `yaml:"type"`
+	SnakeCase bool              `yaml:"attrNameSnakeCase"`
+	Cache     bool              `yaml:"cache"` // the pattern does not see the value
+
+	pattern *regexp2.Regexp
+	factor  float64
+}
+
+// rules are a file that is ready for use.
+type rules struct {
+	file
+	include, exclude    []jmx.Name
+	onlyAttrs, notAttrs []attrFilter
+}
+
+type attrFilter struct {
+	beans jmx.Name
+	attrs []string
+}
+
+// withoutEffect are keys of the file that ask for something that is not here, and what happens instead.
+var withoutEffect = map[string]string{
+	"hostPort":                 "the port shows this node's own beans",
+	"jmxUrl":                   "the port shows this node's own beans",
+	"openTelemetry":            "let the collector scrape the port",
+	"metricCustomizers":        "write rules for these labels and metrics",
+	"inferCounterTypeFromName": "give the rules a type",
+}
+
+func (r *rules) warnings() (list []string) {
+	for _, key := range slices.Sorted(maps.Keys(withoutEffect)) {
+		if v := r.Other[key]; v != nil && v != false && v != "" {
+			list = append(list, key+" has no effect: "+withoutEffect[key])
+		}
+	}
+	return list
+}
+
+func parseRules(text []byte) (*rules, error) {
+	var root yaml.Node
+	if err := yaml.Unmarshal(text, &root); err != nil {
+		return nil, err
+	}
+	keepLastKeys(&root)
+	r := &rules{}
+	if err := root.Decode(&r.file); err != nil {
+		return nil, err
+	}
+	if r.Rules == nil {
+		r.Rules = []rule{{}}
+	}
+	for i := range r.Rules {
+		if err := r.Rules[i].compile(); err != nil {
+			return nil, fmt.Errorf("rule %d: %w", i+1, err)
+		}
+	}
+	exclude := firstList(r.Exclude, r.Blacklist)
+	if r.ExcludeJVM {
+		exclude = append(exclude, "java.lang:*")
+	}
+	var errs [4]error
+	r.include, errs[0] = parseNames(firstList(r.Include, r.Whitelist, []string{"*:*"}))
+	r.exclude, errs[1] = parseNames(exclude)
+	r.onlyAttrs, errs[2] = parseFilters(r.OnlyAttrs)
+	r.notAttrs, errs[3] = parseFilters(r.NotAttrs)
+	return r, errors.Join(errs[:]...)
+}
+
+// keepLastKeys removes all but the last of equal keys, as the agent's YAML library does. Ours would refuse them.
+func keepLastKeys(n *yaml.Node) {
+	for _, child := range n.Content {
+		keepLastKeys(child)
+	}
+	if n.Kind != yaml.MappingNode {
+		return
+	}
+	last := map[string]*yaml.Node{}
+	for pair := range slices.Chunk(n.Content, 2) {
+		last[pair[0].Value] = pair[0]
+	}
+	var kept []*yaml.Node
+	for pair := range slices.Chunk(n.Content, 2) {
+		if last[pair[0].Value] == pair[0] {
+			kept = append(kept, pair...)
+		}
+	}
+	n.Content = kept
+}
+
+func (r *rule) compile() (err error) {
+	if r.factor, err = strconv.ParseFloat(strings.TrimSpace(r.Factor), 64); err != nil {
+		r.factor = 1
+	}
+	switch {
+	case r.Name == nil && (r.Labels != nil || r.Help != nil):
+		return errors.New("it has labels or help, and needs a name")
+	case r.Pattern == nil && (r.Name != nil || r.Value != ""):
+		return errors.New("it has a name or a value, and needs a pattern")
+	case r.Pattern == nil:
+		return nil
+	}
+	r.pattern, err = javaregexp.Compile(".*(?:"+*r.Pattern+").*", true)
+	return err
+}
+
+func firstList(lists ...[]string) []string {
+	for _, l := range lists {
+		if l != nil {
+			return l
+		}
+	}
+	return nil
+}
+
+func parseNames(texts []string) (names []jmx.Name, err error) {
+	for _, text := range texts {
+		name, err := jmx.ParseName(text)
+		if err != nil {
+			return nil, err
+		}
+		names = append(names, name)
+	}
+	return names, nil
+}
+
+func parseFilters(byBean map[string][]string) (filters []attrFilter, err error) {
+	for text, attrs := range byBean {
+		name, err := jmx.ParseName(text)
+		if err != nil {
+			return nil, err
+		}
+		filters = append(filters, attrFilter{name, attrs})
+	}
+	return filters, nil
+}
+
+func (r *rules) showsBean(bean jmx.Name) bool {
+	matches := func(n jmx.Name) bool { return n.Match(bean) }
+	return slices.ContainsFunc(r.include, matches) && !slices.ContainsFunc(r.exclude, matches)
+}
+
+func (r *rules) showsAttr(bean jmx.Name, attr string) bool {
+	applies := func(f attrFilter) bool { return f.beans.Match(bean) }
+	lists := func(f attrFilter) bool { return applies(f) && slices.Contains(f.attrs, attr) }
+	return !slices.ContainsFunc(r.notAttrs, lists) && (slices.ContainsFunc(r.onlyAttrs, lists) || !slices.ContainsFunc(r.onlyAttrs, applies))
+}

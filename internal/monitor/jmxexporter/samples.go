@@ -1,0 +1,208 @@
+package jmxexporter
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"unicode"
+
+	"github.com/dlclark/regexp2/v2"
+
+	"gojn/internal/base/javaregexp"
+	"gojn/internal/base/jmx"
+)
+
+// The types of a rule. Any other is untyped.
+const (
+	gauge   = "GAUGE"
+	counter = "COUNTER"
+)
+
+type labels = map[string]string
+
+// sample is a line of the answer.
+type sample struct {
+	name, kind, help string
+	labels           labels
+	value            float64
+	source           string // the text that the rule has matched
+}
+
+var errSlowPattern = errors.New("its pattern takes too long")
+
+// samples applies the rules to beans. With an error it returns the samples that it has.
+func (r *rules) samples(ctx context.Context, beans []jmx.Bean) (all []sample, failed error) {
+	for _, b := range beans {
+		name, err := jmx.ParseName(b.Name)
+		if err != nil || !r.showsBean(name) { // Java cannot register a bean with such a name
+			continue
+		}
+		for attr := range b.Scalars() {
+			if !r.showsAttr(name, append(slices.Clone(attr.Within), attr.Name)[0]) {
+				continue
+			}
+			s, err := r.sample(ctx, name, attr)
+			if errors.Is(err, errSlowPattern) || ctx.Err() != nil {
+				return all, cmp.Or(err, context.Cause(ctx))
+			}
+			if failed = cmp.Or(failed, err); err == nil && s.name != "" {
+				all = append(all, s)
+			}
+		}
+	}
+	return all, failed
+}
+
+// sample applies the first rule that matches. A sample without a name is none.
+func (r *rules) sample(ctx context.Context, bean jmx.Name, attr jmx.Scalar) (sample, error) {
+	var properties []string
+	for key, value := range bean.Properties() {
+		properties = append(properties, key+"="+value)
+	}
+	prefix := bean.Domain() + "<" + strings.Join(properties, ", ") + "><" + strings.Join(attr.Within, ", ") + ">"
+	snake := snakeCase(attr.Name)
+	for i := 0; i < len(r.Rules) && ctx.Err() == nil; i++ {
+		rule, attr := &r.Rules[i], attr
+		if rule.SnakeCase {
+			attr.Name = snake
+		}
+		if rule.Cache {
+			attr.Text = "<cache>"
+		}
+		m := match{text: prefix + attr.Name + ": " + attr.Text}
+		if rule.pattern != nil {
+			if m.groups, m.err = rule.pattern.FindStringMatch(m.text); m.err != nil {
+				return sample{}, fmt.Errorf("rule %d: %w", i+1, errSlowPattern)
+			} else if m.groups == nil {
+				continue
+			}
+		}
+		s := r.apply(rule, &m, bean, attr)
+		if m.err != nil {
+			return sample{}, fmt.Errorf("rule %d: %w", i+1, m.err)
+		}
+		return s, nil
+	}
+	return sample{}, nil
+}
+
+// match is what a pattern has found in a text, and the first error in using it.
+type match struct {
+	text   string
+	groups *regexp2.Match
+	err    error
+}
+
+func (m *match) expand(template string) string {
+	var out strings.Builder
+	m.err = cmp.Or(m.err, javaregexp.Expand(&out, template, m.groups))
+	return out.String()
+}
+
+func (r *rules) apply(rule *rule, m *match, bean jmx.Name, attr jmx.Scalar) sample {
+	s := sample{kind: rule.Type, labels: labels{}, value: attr.Number, source: m.text, help: "An attribute of a bean in " + bean.Domain() + "."}
+	switch {
+	case rule.Value != "":
+		n, err := strconv.ParseFloat(strings.TrimSpace(m.expand(rule.Value)), 64)
+		if err != nil {
+			return sample{}
+		}
+		s.value = n * rule.factor
+	case attr.IsNumber:
+		s.value *= rule.factor
+	case !attr.IsBool:
+		return sample{}
+	}
+	label := func(name, value string) {
+		// The agent lets a colon pass, with which Prometheus refuses the whole answer.
+		if name = safeName(strings.ReplaceAll(name, ":", "_"), r.LowerLabels); name != "" && value != "" {
+			s.labels[name] = strings.ToValidUTF8(value, "\uFFFD")
+		}
+	}
+	if rule.Name == nil {
+		parts := []string{bean.Domain()}
+		for key, value := range bean.Properties() {
+			if len(parts) == 1 {
+				parts = append(parts, value)
+			} else {
+				label(key, value)
+			}
+		}
+		s.name = safeName(strings.Join(slices.Concat(parts, attr.Within, []string{attr.Name}), "_"), r.LowerNames)
+		return s
+	}
+	s.name = safeName(m.expand(*rule.Name), r.LowerNames)
+	if rule.Help != nil {
+		s.help = strings.ToValidUTF8(m.expand(*rule.Help), "\uFFFD")
+	}
+	for _, name := range slices.Sorted(maps.Keys(rule.Labels)) {
+		label(m.expand(name), m.expand(rule.Labels[name]))
+	}
+	return s
+}
+
+var unsafeRun = regexp.MustCompile(`[^a-zA-Z0-9:]+`)
+
+// safeName is JmxCollector.safeName.
+func safeName(name string, lower bool) string {
+	name = unsafeRun.ReplaceAllString(name, "_")
+	if name != "" && unicode.IsDigit(rune(name[0])) {
+		name = "_" + name
+	}
+	if lower {
+		return strings.ToLower(name)
+	}
+	return name
+}
+
+// snakeCase is JmxCollector.toSnakeAndLowerCase: a run of capitals begins one word.
+func snakeCase(name string) string {
+	var out strings.Builder
+	inWord := false
+	for _, c := range name {
+		if inWord && unicode.IsUpper(c) {
+			out.WriteByte('_')
+		}
+		out.WriteRune(unicode.ToLower(c))
+		inWord = !unicode.IsUpper(c) && c != '_'
+	}
+	return out.String()
+}
+
+var reservedSuffixes = regexp.MustCompile(`(.)(?:_total|_created|_bucket|_info)+$`)
+
+// renameFor1x changes samples as the agent does from 1.0 on. Suffixes that OpenMetrics reserves are cut off, and counters end in _total.
+// Samples of one name are untyped if their rules disagree, and get the label _objectname if their labels do not tell them apart.
+func renameFor1x(samples []sample) {
+	byName := map[string][]*sample{}
+	for i := range samples {
+		name := reservedSuffixes.ReplaceAllString(samples[i].name, "$1")
+		byName[name] = append(byName[name], &samples[i])
+	}
+	for name, family := range byName {
+		kind, distinct := family[0].kind, map[string]bool{}
+		for _, s := range family {
+			distinct[labelsKey(s.labels)] = true
+			if s.kind != kind {
+				kind = ""
+			}
+		}
+		if kind == counter {
+			name += "_total"
+		}
+		for _, s := range family {
+			if s.name, s.kind = name, kind; len(distinct) < len(family) {
+				s.labels["_objectname"] = strings.ToValidUTF8(s.source[:strings.LastIndex(s.source, ":")], "\uFFFD")
+			}
+		}
+	}
+}
+
+// labelsKey is equal for equal labels: fmt sorts a map.
+func labelsKey(l labels) string { return fmt.Sprintf("%q", l) }

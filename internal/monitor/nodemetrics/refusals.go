@@ -1,0 +1,26 @@
+package nodemetrics
+
+import (
+	"strings"
+
+	"gojn/internal/base/javaerr"
+)
+
+// reasons are the classes that refusals are counted by. What another node answers in a recovery may have any class.
+var reasons = func() map[javaerr.Class]string {
+	names := map[javaerr.Class]string{}
+	for _, class := range []javaerr.Class{
+		javaerr.IOException, javaerr.FileNotFound, javaerr.MalformedURL, javaerr.IllegalArgument, javaerr.IllegalState, javaerr.Assertion,
+		javaerr.InconsistentFSState, javaerr.IncorrectVersion, javaerr.HTTPGetFailed, javaerr.JournalNotFormatted, javaerr.JournalOutOfSync,
+	} {
+		names[class] = string(class[strings.LastIndexByte(string(class), '.')+1:])
+	}
+	return names
+}()
+
+func reasonOf(err error) string {
+	if name, ok := reasons[javaerr.ClassOf(err)]; ok {
+		return name
+	}
+	return "other"
+}

@@ -1,0 +1,101 @@
+package peerwatch
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"gojn/internal/cluster/peers"
+	"gojn/internal/cluster/quorum"
+	"gojn/jnserver"
+	"gojn/servlet"
+)
+
+// Journal is whether this node is in the quorum of one journal.
+type Journal struct {
+	servlet.JournalInQuorum
+	// Unserved: it is not, and no majority could serve a writer.
+	Unserved bool
+}
+
+// InQuorum has an entry for each journal, but those of other nodes. What is not known is a no.
+func (w *Watch) InQuorum() (list []Journal) {
+	journals, now := w.journals(), w.cfg.Now()
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for _, l := range journals {
+		var f findings
+		if j := w.byID[l.id]; j != nil && j.state == l.state() {
+			f = j.findings
+		}
+		if now.Sub(f.at) >= validity && !f.lasts() {
+			f.at, f.writer.None = time.Time{}, false
+		}
+		if !f.elsewhere() || l.node().Unfit != "" {
+			yes, reason := f.inQuorum(l)
+			reason = strings.Join(strings.Fields(reason), " ") // errors may have several lines
+			list = append(list, Journal{servlet.JournalInQuorum{JournalID: l.id, InQuorum: yes, Reason: reason}, !yes && f.unserved(l)})
+		}
+	}
+	return list
+}
+
+// unserved is quorum.Unserved, if the answers are recent.
+func (f *findings) unserved(l local) bool {
+	return !f.at.IsZero() && f.err == nil && quorum.Unserved(f.others.Nodes, l.with(f.others))
+}
+
+// inQuorum is quorum.Writer.InQuorum, with the reason in the words of a node that knows its own journal.
+func (f *findings) inQuorum(l local) (yes bool, reason string) {
+	self, p, alone := l.node(), l.health.Participation, errors.Is(f.err, peers.ErrNotConfigured)
+	writer := f.writer
+	writer.None = writer.None || alone && l.health.Promised == 0
+	verdict, why := writer.InQuorum(self)
+	all := l.with(f.others)
+	closed := len(slices.DeleteFunc(slices.Clone(all), func(n quorum.Node) bool { return n.Writing != quorum.No }))
+	open := slices.IndexFunc(f.others.Answers, mayWrite)
+	switch yes = verdict == quorum.Yes; {
+	case yes && p.Writing:
+		reason = fmt.Sprintf("the writer's segment %d is open here", p.First)
+	case yes && !writer.None:
+		reason = "the writer has just finalized its segment here"
+	case yes && alone:
+		reason = "there has never been a writer, and no other nodes are configured"
+	case yes:
+		reason = fmt.Sprintf("there is no writer: %d of %d nodes have no segment open", closed, f.others.Nodes)
+	case l.receives:
+		reason = "this node " + why
+	case self.Unfit == "" && f.refusal.text != "":
+		reason = "this node " + f.refusal.text
+	case self.Unfit != "":
+		reason = why
+	case f.at.IsZero():
+		reason = "not known yet: the other nodes are being asked; " + p.Reason
+	case alone:
+		reason = p.Reason + " (no other node can be asked whether there is a writer: dfs.namenode.shared.edits.dir is not set here)"
+	case f.err != nil:
+		reason = fmt.Sprintf("%s; the other nodes are not known: %v", p.Reason, f.err)
+	case quorum.NoWriter(f.others.Nodes, all) == quorum.Yes:
+		reason = "not known yet: the other nodes are asked again"
+	case open >= 0:
+		reason = fmt.Sprintf("%s; %s may have the writer's segment open", p.Reason, f.others.Answers[open].Name)
+	default:
+		reason = fmt.Sprintf("%s; only %d of %d nodes report that they have no segment open", p.Reason, closed, f.others.Nodes)
+		for _, n := range all {
+			if n.Writing == quorum.Unknown {
+				reason += "; " + n.Error
+			}
+		}
+	}
+	return yes, reason
+}
+
+// Elsewhere reports whether a journal is only on other nodes, although the configuration of this one names it.
+func (w *Watch) Elsewhere(h jnserver.JournalHealth) bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	j := w.byID[h.JournalID]
+	return j != nil && j.elsewhere() && !h.Formatted && h.OpenError == nil && h.WriterError == nil
+}

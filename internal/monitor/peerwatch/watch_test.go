@@ -1,0 +1,348 @@
+package peerwatch
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"gojn/internal/cluster/peers"
+	"gojn/internal/cluster/quorum"
+	"gojn/jnserver"
+	"gojn/jnserver/journal"
+	jt "gojn/jnserver/journaltest"
+	"gojn/storage"
+	"gojn/storage/vfs"
+)
+
+// site is one node with journal ns1 in memory, in a bubble, and the answers of two others.
+type site struct {
+	*Watch
+	t       *testing.T
+	node    *jnserver.Node
+	journal *journal.Journal
+	writer  *jt.Writer
+	first   storage.TxID // of the open segment
+	last    storage.TxID
+
+	mu                    sync.Mutex
+	others                quorum.Others
+	err                   error
+	delay                 time.Duration // of each look
+	looks, scans, glances int
+	claims                []time.Time
+}
+
+type bubbleClock struct{}
+
+func (bubbleClock) Now() time.Time { return time.Now() }
+
+func inBubble(t *testing.T, test func(s *site)) {
+	synctest.Test(t, func(t *testing.T) {
+		s := &site{t: t}
+		s.answer(quorum.Node{Writing: quorum.No})
+		env := jt.NewEnv(vfs.NewMem(), jt.NoFetch)
+		env.Clock, env.Events, env.Peers = bubbleClock{}, func(jid string, e journal.Event) { s.Listen(jid, e) }, s
+		s.node = jnserver.NewNode(jnserver.Config{Env: env, EditsDir: jt.EditsDir, Named: []string{"ns1"}})
+		s.Watch = New(Config{Node: s.node, Look: s.Look, Glance: s.Glance,
+			Now: time.Now, Tick: time.Tick, Logger: slog.New(slog.DiscardHandler)})
+		ctx, stop := context.WithCancel(t.Context())
+		defer stop()
+		go s.Run(ctx)
+		synctest.Wait()
+		time.Sleep(tick / 4) // the test acts between the ticks
+		test(s)
+		stop()
+		time.Sleep(glancePause)
+	})
+}
+
+func (s *site) Look(ctx context.Context, _ string, _ storage.TxID, earlier []quorum.Node) (quorum.Others, error) {
+	var delay time.Duration
+	s.set(func() { delay = s.delay })
+	select {
+	case <-time.After(delay):
+	case <-ctx.Done():
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.looks++; earlier == nil {
+		s.scans++
+	}
+	if s.err != nil {
+		return quorum.Others{}, s.err
+	}
+	return s.others, nil
+}
+
+func (s *site) Glance(_ context.Context, _ string, limit time.Duration) (others quorum.Others, err error) {
+	var delay time.Duration
+	s.set(func() { delay, others, err, s.glances = s.delay, s.others, s.err, s.glances+1 })
+	time.Sleep(min(delay, limit))
+	return others, err
+}
+
+func (s *site) NothingPromised(context.Context, string) (storage.Epoch, error) {
+	s.set(func() { s.claims = append(s.claims, time.Now()) })
+	return 0, errors.New("jn3 is silent")
+}
+
+func (*site) Sources(context.Context, string, storage.StorageInfo, storage.TxID, storage.TxID) []string {
+	return nil
+}
+
+func (s *site) set(change func()) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	change()
+}
+
+// answer makes both others answer so.
+func (s *site) answer(n quorum.Node) {
+	second := n
+	n.Name, second.Name = "jn2", "jn3"
+	s.set(func() { s.others.Nodes, s.others.Answers = 3, []quorum.Node{n, second} })
+}
+
+func writesUpTo(last storage.TxID) quorum.Node {
+	return quorum.Node{Writing: quorum.Yes, Promised: 1, Writer: 1, Last: last}
+}
+
+var silent = quorum.Node{Error: "connection refused"}
+
+// elect formats the journal and promises epoch 1.
+func (s *site) elect() {
+	jt.Must(s.t, s.node.FormatLikePeer("ns1", "", jt.Info)) // so that the node keeps it
+	j, err := s.node.Journal("ns1", "")
+	jt.Must(s.t, err)
+	request := jt.FormatRequest()
+	request.Force = new(true)
+	jt.Must(s.t, j.Format(request))
+	s.journal, s.writer = j, jt.NewWriter(s.t, j, 1)
+}
+
+func (s *site) startSegment() {
+	s.first = s.last + 1
+	jt.Must(s.t, s.journal.StartLogSegment(s.writer.Info(), s.first, jt.Layout))
+	s.write()
+}
+
+func (s *site) write() {
+	s.last++
+	jt.Must(s.t, s.journal.Write(s.writer.Info(), jt.Writes(s.first, s.last, s.last)))
+}
+
+func (s *site) finalize() {
+	jt.Must(s.t, s.journal.FinalizeLogSegment(s.writer.Info(), s.first, s.last))
+}
+
+func (s *site) want(yes bool, reason string) {
+	s.t.Helper()
+	if got := s.InQuorum(); len(got) != 1 || got[0].InQuorum != yes || !strings.Contains(got[0].Reason, reason) {
+		s.t.Fatalf("%+v, want %t, %q", got, yes, reason)
+	}
+}
+
+// stays lets time pass, and checks the answer twice in each tick.
+func (s *site) stays(d time.Duration, yes bool, reason string) {
+	s.t.Helper()
+	for end := time.Now().Add(d); time.Now().Before(end); time.Sleep(tick / 2) {
+		s.want(yes, reason)
+	}
+}
+
+// TestLeftBehind: a node whose segment is open is out of the quorum when others have later edits of its writer, also after they have
+// fallen silent, until it gets an edit.
+func TestLeftBehind(t *testing.T) {
+	inBubble(t, func(s *site) {
+		s.elect()
+		s.startSegment()
+		s.answer(writesUpTo(600))
+		time.Sleep(quietTime + 3*tick)
+		s.want(false, "this node is behind, at txid 1 of 600")
+		s.answer(silent)
+		s.stays(5*time.Minute, false, "is behind")
+		s.last = 600
+		s.startSegment()
+		s.stays(5*time.Minute, true, "segment 601 is open here")
+	})
+}
+
+// TestBusyWriter: a node that gets edits is in the quorum at every moment, also in slow rolls and if the others are ahead of it. They
+// are asked only for their promises. Java's nodes never read their segment more often than a standby rolls.
+func TestBusyWriter(t *testing.T) {
+	inBubble(t, func(s *site) {
+		s.elect()
+		s.startSegment()
+		s.set(func() { s.looks, s.scans = 0, 0 })
+		for range 60 {
+			s.answer(quorum.Node{Java: true, Promised: 1, Committed: s.last + 100})
+			for range 8 {
+				s.write()
+				s.stays(tick, true, "is open here")
+			}
+			s.finalize()
+			s.stays(2*tick, true, "has just finalized")
+			s.startSegment()
+		}
+		s.set(func() {
+			if s.looks > 0 || s.glances < 9 || s.glances > 11 {
+				s.t.Errorf("%d looks and %d glances in ten minutes", s.looks, s.glances)
+			}
+		})
+		s.answer(quorum.Node{Java: true, Promised: 1})
+		s.stays(10*time.Minute, true, "is open here")
+		s.set(func() {
+			if s.looks < 50 || s.scans > 11 {
+				s.t.Errorf("%d looks, %d of them with a scan, in twenty minutes", s.looks, s.scans)
+			}
+		})
+	})
+}
+
+// TestRareEdits: an edit that reaches the others a moment before this node, just when they are asked, changes nothing.
+func TestRareEdits(t *testing.T) {
+	inBubble(t, func(s *site) {
+		s.elect()
+		s.startSegment()
+		for pause := range 30 {
+			s.stays(time.Duration(pause)*tick+tick/2, true, "is open here")
+			s.answer(writesUpTo(s.last + 1))
+			s.stays(tick, true, "is open here")
+			s.write()
+		}
+	})
+}
+
+// TestWriterEnds: the node stays in the quorum when the writer steps down, and leaves it if only this node gets no new segment.
+func TestWriterEnds(t *testing.T) {
+	inBubble(t, func(s *site) {
+		s.elect()
+		s.startSegment()
+		s.finalize()
+		s.stays(time.Minute, true, "")
+		s.want(true, "there is no writer: 3 of 3 nodes")
+		s.startSegment()
+		s.answer(writesUpTo(s.last))
+		time.Sleep(2 * tick)
+		s.finalize()
+		time.Sleep(rollTime + tick)
+		s.want(false, "jn2 may have the writer's segment open")
+	})
+}
+
+// TestWithoutSegment: a node without the writer's segment is in the quorum only while two looks in a row have found no writer.
+func TestWithoutSegment(t *testing.T) {
+	inBubble(t, func(s *site) {
+		s.want(false, "the other nodes are asked again")
+		time.Sleep(tick)
+		s.want(true, "there is no writer")
+		s.elect()
+		s.want(false, "the other nodes are being asked")
+		s.answer(silent)
+		time.Sleep(tick)
+		s.want(false, "only 1 of 3 nodes report that they have no segment open; connection refused")
+		s.answer(quorum.Node{Writing: quorum.No})
+		time.Sleep(idlePause + tick)
+		s.want(true, "there is no writer")
+		s.set(func() { s.delay = time.Hour })
+		time.Sleep(validity)
+		s.want(false, "not known yet")
+	})
+}
+
+// TestUnserved: a journal counts as one that no majority can serve only while recent answers prove it.
+func TestUnserved(t *testing.T) {
+	inBubble(t, func(s *site) {
+		jt.Must(s.t, s.node.FormatLikePeer("ns1", "", jt.Info)) // it does not vote
+		after := func(d time.Duration, want bool) {
+			s.t.Helper()
+			time.Sleep(d)
+			if got := s.InQuorum()[0]; got.InQuorum || got.Unserved != want {
+				s.t.Errorf("%+v", got)
+			}
+		}
+		after(2*idlePause, false)
+		s.answer(silent)
+		after(2*idlePause, false)
+		s.answer(quorum.Node{Error: "not formatted", Unformatted: true, Writing: quorum.No})
+		after(2*idlePause, true)
+		s.set(func() { s.delay = time.Hour })
+		after(validity, false)
+	})
+}
+
+// TestOthersNotKnown: without a list of the nodes, only an open segment or a journal that never had a writer is a yes.
+func TestOthersNotKnown(t *testing.T) {
+	inBubble(t, func(s *site) {
+		s.set(func() { s.err = errors.New("no qjournal://\nURI") })
+		time.Sleep(2 * idlePause)
+		s.stays(time.Minute, false, "are not known: no qjournal:// URI")
+		s.set(func() { s.err = fmt.Errorf("%w ns1", peers.ErrNotConfigured) })
+		time.Sleep(idlePause)
+		s.stays(longPause+time.Minute, true, "there has never been a writer")
+		s.elect()
+		time.Sleep(tick)
+		s.stays(2*time.Minute, false, "is not set here")
+		s.startSegment()
+		s.stays(2*time.Minute, true, "is open here")
+	})
+}
+
+// TestElsewhere: a journal of other nodes does not count, and is seldom asked about. If a writer comes nevertheless, what those nodes
+// have is not held against this one.
+func TestElsewhere(t *testing.T) {
+	inBubble(t, func(s *site) {
+		s.answer(writesUpTo(600))
+		s.set(func() { s.others.Elsewhere, s.looks = true, 0 })
+		time.Sleep(longPause)
+		if got := s.InQuorum(); len(got) != 0 || !s.Elsewhere(s.node.Health()[0]) || s.looks != 1 {
+			s.t.Errorf("%+v after %d looks", got, s.looks)
+		}
+		s.elect()
+		s.startSegment()
+		s.stays(time.Minute, true, "is open here")
+	})
+}
+
+// TestVoteIsClaimedEachInterval: a journal that does not vote is not in the quorum, and asks for its vote each peers.VoteInterval,
+// also while another question hangs: the nodes of a new cluster wait no longer for it.
+func TestVoteIsClaimedEachInterval(t *testing.T) {
+	inBubble(t, func(s *site) {
+		s.set(func() { s.delay = time.Hour })
+		jt.Must(s.t, s.node.FormatLikePeer("ns1", "", jt.Info))
+		time.Sleep(10 * peers.VoteInterval)
+		s.want(false, "does not know what it has promised")
+		s.set(func() {
+			if len(s.claims) != 10 {
+				s.t.Errorf("asked at %v", s.claims)
+			}
+		})
+	})
+}
+
+// TestProgress: what was written here while the other node answered is no lag.
+func TestProgress(t *testing.T) {
+	var got []int64
+	for _, last := range []storage.TxID{3, 5, 7, 9, 12} {
+		got = append(got, progress(quorum.Others{Answers: []quorum.Node{{Last: last}}}, time.Time{}, 5, 9)[0].Behind)
+	}
+	if !slices.Equal(got, []int64{2, 0, 0, 0, -3}) {
+		t.Error(got)
+	}
+}
+
+// TestDiskError: a node whose disk takes no write is not ready for a writer.
+func TestDiskError(t *testing.T) {
+	l := local{health: jnserver.JournalHealth{DiskError: errors.New("the disk hangs")}, snapshot: &journal.Snapshot{}}
+	f := findings{at: time.Now(), writer: quorum.Writer{None: true}}
+	if yes, reason := f.inQuorum(l); yes || reason != "the disk hangs" {
+		t.Error(yes, reason)
+	}
+}

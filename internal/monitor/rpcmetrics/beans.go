@@ -1,0 +1,166 @@
+package rpcmetrics
+
+import (
+	"cmp"
+	"encoding/json"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"gojn/hadooprpc"
+	"gojn/internal/base/jmx"
+)
+
+// minInterval is the shortest time of which an average is shown, as in Java (MetricsSourceAdapter.updateJmxCache, with the metrics
+// system's default period).
+const minInterval = 10 * time.Second
+
+// Gauges are numbers of a moment that the server knows.
+type Gauges struct {
+	Port  int // that the server listens on
+	Stats hadooprpc.Stats
+	Users map[string]int // connections by user
+}
+
+// Beans returns RpcActivityForPort<port> and RpcDetailedActivityForPort<port> with their attributes in Java's order. Counts are of
+// this moment. Averages, in milliseconds, are of the last interval: it ends with the first call of Beans that comes ten seconds or
+// more after it began.
+func (m *Metrics) Beans(g Gauges, now time.Time) []jmx.Bean {
+	m.classesMu.RLock()
+	classes := maps.Clone(m.classes)
+	m.classesMu.RUnlock()
+	m.intervalMu.Lock()
+	defer m.intervalMu.Unlock()
+	if length := now.Sub(m.since); length >= minInterval {
+		m.since = now
+		m.perSecond = int64(float64(m.all.calls.Load()-m.all.interval.calls) / length.Seconds())
+		keep := m.conf.Release == Hadoop27
+		m.all.endInterval(keep)
+		m.answers.endInterval(keep)
+		for _, rates := range []map[string]*rate{m.methods, classes} {
+			for _, r := range rates {
+				r.endInterval(keep)
+			}
+		}
+	}
+	return []jmx.Bean{m.activity(g), m.detailed(g, classes)}
+}
+
+func bean(name, port string, attrs ...[]jmx.Attr) jmx.Bean {
+	name += port
+	return jmx.Bean{Name: "Hadoop:service=JournalNode,name=" + name, ModelerType: name, Attrs: slices.Concat(attrs...)}
+}
+
+// activity is Java's RpcMetrics. What is always 0 does not exist here: no call waits to be queued or for the lock of a namesystem,
+// no answer is deferred or queued again, and no backoff disconnects.
+func (m *Metrics) activity(g Gauges) jmx.Bean {
+	port := strconv.Itoa(g.Port)
+	calls, means := m.all.calls.Load(), m.all.interval
+	tags := []jmx.Attr{{Name: "tag.port", Value: port}}
+	if m.conf.Release != Hadoop27 {
+		tags = append(tags, jmx.Attr{Name: "tag.serverName", Value: "QJournalProtocolService"})
+	}
+	tags = append(tags, []jmx.Attr{
+		{Name: "tag.Context", Value: "rpc"},
+		{Name: "tag.NumOpenConnectionsPerUser", Value: usersText(g.Users)},
+		{Name: "tag.Hostname", Value: m.conf.HostName},
+	}...)
+	gauges := []jmx.Attr{
+		{Name: "NumOpenConnections", Value: g.Stats.Connections},
+		{Name: "CallQueueLength", Value: g.Stats.Queued},
+		{Name: "NumDroppedConnections", Value: g.Stats.Refused},
+	}
+	received := jmx.Attr{Name: "ReceivedBytes", Value: counter(&m.received)}
+	sent := jmx.Attr{Name: "SentBytes", Value: counter(&m.sent)}
+	outcomes := []jmx.Attr{
+		{Name: "RpcAuthenticationFailures", Value: counter(&m.authentication.failed)},
+		{Name: "RpcAuthenticationSuccesses", Value: counter(&m.authentication.passed)},
+		{Name: "RpcAuthorizationFailures", Value: counter(&m.authorization.failed)},
+		{Name: "RpcAuthorizationSuccesses", Value: counter(&m.authorization.passed)},
+	}
+	queue, processing := jmx.Ops("RpcQueueTime", calls, means.queue), jmx.Ops("RpcProcessingTime", calls, means.processing)
+	slow := jmx.Attr{Name: "RpcSlowCalls", Value: counter(&m.slow)}
+	backoff := jmx.Attr{Name: "RpcClientBackoff", Value: counter(&m.backoffs)}
+	if m.conf.Release == Hadoop27 {
+		return bean("RpcActivityForPort", port, tags, []jmx.Attr{received, sent}, queue, processing, outcomes,
+			[]jmx.Attr{slow, backoff}, gauges)
+	}
+	return bean("RpcActivityForPort", port, tags, jmx.Ops("DeferredRpcProcessingTime", 0, 0), []jmx.Attr{received}, outcomes,
+		[]jmx.Attr{{Name: "RpcCallSuccesses", Value: counter(&m.succeeded)}, backoff,
+			{Name: "RpcClientBackoffDisconnected", Value: jmx.Counter(0)}},
+		jmx.Ops("RpcEnQueueTime", calls, 0), jmx.Ops("RpcLockWaitTime", calls, 0), processing, queue,
+		[]jmx.Attr{{Name: "RpcRequeueCalls", Value: jmx.Counter(0)}}, jmx.Ops("RpcResponseTime", calls, m.answers.interval.processing),
+		[]jmx.Attr{slow, sent, {Name: "NumInProcessHandler", Value: g.Stats.Running}, {Name: "TotalRequests", Value: calls},
+			{Name: "TotalRequestsPerSecond", Value: m.perSecond}}, gauges)
+}
+
+// detailed is Java's RpcDetailedMetrics: each method and each class of failures, sorted by name. 2.7 shows those that had
+// calls; 3.x each of its methods, three times.
+func (m *Metrics) detailed(g Gauges, classes map[string]*rate) jmx.Bean {
+	var deferred, overall, plain []jmx.Attr
+	show := func(name string, r *rate, failed bool) {
+		calls := r.calls.Load()
+		name = strings.ToUpper(name[:1]) + name[1:]
+		if m.conf.Release == Hadoop27 {
+			if calls > 0 {
+				plain = append(plain, jmx.Ops(name, calls, r.interval.processing)...)
+			}
+			return
+		}
+		if calls == 0 && !r.listed {
+			return
+		}
+		if !failed {
+			deferred = append(deferred, jmx.Ops("Deferred"+name, 0, 0)...)
+		}
+		overall = append(overall, jmx.Ops("Overall"+name, calls, r.interval.overall)...)
+		plain = append(plain, jmx.Ops(name, calls, r.interval.processing)...)
+	}
+	for _, name := range slices.Sorted(maps.Keys(m.methods)) {
+		show(name, m.methods[name], false)
+	}
+	for _, name := range slices.Sorted(maps.Keys(classes)) {
+		show(name, classes[name], true)
+	}
+	port := strconv.Itoa(g.Port)
+	tags := []jmx.Attr{
+		{Name: "tag.port", Value: port},
+		{Name: "tag.Context", Value: "rpcdetailed"},
+		{Name: "tag.Hostname", Value: m.conf.HostName},
+	}
+	return bean("RpcDetailedActivityForPort", port, tags, deferred, overall, plain)
+}
+
+func counter(n *atomic.Int64) jmx.Counter { return jmx.Counter(n.Load()) }
+
+// maxUsers bounds how many users are shown: clients choose their names.
+const maxUsers = 200
+
+// usersText is the JSON object of Java's Server.getNumOpenConnectionsPerUser: connections by user name. Of more than maxUsers
+// those with the most connections are shown.
+func usersText(users map[string]int) string {
+	shown := users
+	if len(users) > maxUsers {
+		names := slices.SortedFunc(maps.Keys(users), func(a, b string) int {
+			return cmp.Or(cmp.Compare(users[b], users[a]), strings.Compare(a, b))
+		})
+		shown = make(map[string]int, maxUsers)
+		for _, name := range names[:maxUsers] {
+			shown[name] = users[name]
+		}
+	}
+	clipped := make(map[string]int, len(shown))
+	for name, n := range shown {
+		clipped[hadooprpc.ShownName(name)] += n
+	}
+	var text strings.Builder
+	enc := json.NewEncoder(&text)
+	enc.SetEscapeHTML(false)
+	if enc.Encode(clipped) != nil { // not possible: names and numbers
+		return "{}"
+	}
+	return strings.TrimSuffix(text.String(), "\n")
+}

@@ -1,0 +1,123 @@
+package faultfs_test
+
+import (
+	"os"
+	"os/exec"
+	"strings"
+	"testing"
+
+	"gojn/internal/testing/faultfs"
+	"gojn/storage/vfs"
+	"gojn/storage/vfs/vfstest"
+)
+
+// TestForgetIsAFileSystem: while the process lives, Forget behaves like any file system, however many writes it holds back.
+func TestForgetIsAFileSystem(t *testing.T) {
+	for name, hold := range map[string]int{"Little": 1, "Much": 1000} {
+		t.Run(name, func(t *testing.T) {
+			vfstest.Test(t, func(t *testing.T) (vfs.FS, string) { return faultfs.Forget(vfs.OS(), hold), t.TempDir() })
+		})
+	}
+}
+
+// TestForgetLosesTheLastWrites: what a kill would leave is what lies in the real directory.
+func TestForgetLosesTheLastWrites(t *testing.T) {
+	path := t.TempDir() + "/log"
+	fsys := faultfs.Forget(vfs.OS(), 3)
+	file, err := fsys.OpenFile(path, os.O_RDWR|os.O_CREATE|vfs.ODSync, 0o644)
+	check(t, err)
+	for i, piece := range []string{"aa", "bb", "cc", "dd", "ee"} {
+		_, err := file.WriteAt([]byte(piece), int64(2*i))
+		check(t, err)
+		check(t, file.SyncData())
+		check(t, file.Sync())
+	}
+	left(t, path, "aabb")
+	reader, err := fsys.OpenFile(path, os.O_RDONLY, 0)
+	check(t, err)
+	seen := make([]byte, 10)
+	if n, err := reader.ReadAt(seen, 0); n != 10 || string(seen) != "aabbccddee" {
+		t.Errorf("through the file system: %q, %v", seen[:n], err)
+	}
+	if info, err := fsys.Stat(path); err != nil || info.Size() != 10 {
+		t.Errorf("size: %v, %v", info, err)
+	}
+	check(t, reader.Close())
+	left(t, path, "aabb") // closing a reader makes nothing durable
+	check(t, fsys.Rename(path, path+"2"))
+	left(t, path+"2", "aabbccddee")
+	_, err = file.WriteAt([]byte("ff"), 10)
+	check(t, err)
+	left(t, path+"2", "aabbccddee")
+	check(t, file.Close())
+	left(t, path+"2", "aabbccddeeff")
+}
+
+// TestKillBefore: the node is killed once, before the last operation that the file names.
+func TestKillBefore(t *testing.T) {
+	dir := t.TempDir()
+	file, dead := dir+"/plan", 0
+	fsys, _, err := faultfs.New(vfs.OS(), "kill-before="+file, func() { dead++ })
+	check(t, err)
+	step := func(want int, what string) {
+		t.Helper()
+		check(t, fsys.Mkdir(dir+"/a", 0o755))
+		check(t, fsys.Rename(dir+"/a", dir+"/b"))
+		check(t, fsys.Remove(dir+"/b"))
+		if dead != want {
+			t.Errorf("%s: died %d times, want %d", what, dead, want)
+		}
+	}
+	step(0, "no file")
+	check(t, os.WriteFile(file, []byte("rename /a"), 0o644))
+	step(0, "a rename to another name")
+	check(t, os.WriteFile(file, []byte("rename /b"), 0o644))
+	step(1, "the rename")
+	step(1, "only once")
+	check(t, os.WriteFile(file, []byte("remove /b; mkdir /a"), 0o644))
+	step(1, "the first of two")
+	step(2, "both")
+	check(t, os.Remove(file))
+	step(2, "the file removed")
+}
+
+// TestPlans: a plan that is not understood is an error, so that no test runs without its fault.
+func TestPlans(t *testing.T) {
+	for plan, ok := range map[string]bool{
+		"forget=1": true, "forget=64": true, "kill-before=/x": true, "kill-before=": false, "": false, "forget": false, "forget=": false, "forget=0": false, "forget=-1": false, "forget=x": false, "sing": false,
+	} {
+		if _, words, err := faultfs.New(vfs.OS(), plan, nil); (err == nil) != ok || (words != "") != ok {
+			t.Errorf("%q: %q, %v", plan, words, err)
+		}
+	}
+}
+
+// TestOrdinaryBinaryHasNoFaults: only the build tag links this package into the binary.
+func TestOrdinaryBinaryHasNoFaults(t *testing.T) {
+	for tags, want := range map[string]bool{"": false, "faultfs": true} {
+		out, err := exec.CommandContext(t.Context(), "go", "list", "-deps", "-tags", tags, "gojn/cmd/journalnode").Output()
+		if err != nil {
+			t.Fatalf("go list: %v", err)
+		}
+		if !strings.Contains(string(out), "gojn/jnserver\n") {
+			t.Fatalf("these are not the packages of the binary: %s", out)
+		}
+		if got := strings.Contains(string(out), "gojn/internal/testing/faultfs\n"); got != want {
+			t.Errorf("with tags %q the binary has faultfs: %v, want %v", tags, got, want)
+		}
+	}
+}
+
+func left(t *testing.T, path, want string) {
+	t.Helper()
+	if got, err := os.ReadFile(path); err != nil || string(got) != want {
+		t.Errorf("%s holds %q (%v), want %q", path, got, err, want)
+	}
+}
+
+func check(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
