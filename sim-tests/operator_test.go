@@ -11,8 +11,8 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"gojn/internal/admin"
+	"gojn/internal/admin/allowvote"
 	"gojn/internal/admin/join"
-	"gojn/internal/daemon"
 	pb "gojn/qjournalpb"
 	"gojn/sim-tests/history"
 	"gojn/storage/smallfile"
@@ -324,8 +324,8 @@ func (w *world) allowVote(n *node) error {
 	n.crash(history.Stop)
 	defer n.start()
 	settings, _ := w.settings(n.id)
-	request := daemon.VoteRequest{FS: n.disk.content(), Root: journalDir, Note: "the manual says so"}
-	_, err := daemon.Options{Dial: (&process{net: w.net, host: n.id}).dial}.AllowVote(settings, request, slog.New(slog.DiscardHandler))
+	request := allowvote.Request{FS: n.disk.content(), Root: journalDir, Note: "the manual says so", Dial: (&process{net: w.net, host: n.id}).dial}
+	_, err := allowvote.Grant(settings, request, slog.New(slog.DiscardHandler))
 	if err != nil {
 		return fmt.Errorf("allow-vote: %w", err)
 	}

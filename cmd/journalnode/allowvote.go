@@ -4,16 +4,14 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
-	"slices"
 	"strings"
 	"time"
 
 	"github.com/urfave/cli/v2"
 
-	"gojn/internal/admin"
+	"gojn/internal/admin/allowvote"
+	"gojn/internal/base/logging"
 	"gojn/internal/base/osuser"
-	"gojn/internal/config/hadoopconf"
 	"gojn/internal/daemon"
 	"gojn/jnserver/journal"
 	"gojn/storage/vfs"
@@ -76,41 +74,13 @@ func grantVote(c *cli.Context) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	root, err := journalDir(settings, jid)
+	root, err := allowvote.Root(settings, jid)
 	if err != nil {
 		return "", err
 	}
 	note := fmt.Sprintf("%s %s: %s", time.Now().UTC().Format(time.RFC3339), currentUser(), reason)
-	request := daemon.VoteRequest{FS: vfs.OS(), Root: root, Note: note, AcceptLoss: c.Bool("accept-loss")}
-	return daemon.Options{}.AllowVote(settings, request, daemon.NewLogger(c.App.ErrWriter))
-}
-
-// journalDir finds the one directory that the configuration has for the journal.
-func journalDir(settings *hadoopconf.JournalNode, jid string) (string, error) {
-	bases := []string{settings.EditsDir}
-	for _, dir := range settings.EditsDirByNameservice {
-		bases = append(bases, dir)
-	}
-	slices.Sort(bases)
-	bases = slices.Compact(bases)
-	var found []string
-	for _, base := range bases {
-		dir := filepath.Join(base, jid)
-		switch _, err := os.Stat(dir); {
-		case err == nil:
-			found = append(found, dir)
-		case !errors.Is(err, os.ErrNotExist):
-			return "", err
-		}
-	}
-	switch len(found) {
-	case 0:
-		return "", fmt.Errorf("there is no journal %s below %s", jid, strings.Join(bases, ", "))
-	case 1:
-	default:
-		return "", fmt.Errorf("there are several journals %s: %s; choose with -D dfs.journalnode.edits.dir", jid, strings.Join(found, ", "))
-	}
-	return found[0], admin.CheckOwner(vfs.OS(), found[0])
+	request := allowvote.Request{FS: vfs.OS(), Root: root, Note: note, AcceptLoss: c.Bool("accept-loss")}
+	return allowvote.Grant(settings, request, logging.NewLogger(c.App.ErrWriter))
 }
 
 // currentUser is the user that runs the command, and the machine.

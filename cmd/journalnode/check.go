@@ -6,7 +6,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"gojn/internal/daemon"
+	"gojn/internal/admin/check"
 )
 
 func checkCommand() *cli.Command {
@@ -18,16 +18,16 @@ func checkCommand() *cli.Command {
 Run it as the service's user, with the options and the environment of a start; those of a JVM are accepted too. It changes nothing of
 the node that runs, and takes neither its ports nor its lock. It ends within 15 seconds. The exit code is 1 if a line has failed, else 0.`,
 		Flags:  append([]cli.Flag{jsonFlag()}, configFlags()...),
-		Action: lenientAction(0, check),
+		Action: lenientAction(0, checkMachine),
 	}
 }
 
-func check(t *tool) error {
-	findings := daemon.Check(t.ctx, nodeOptions(t.arguments))
+func checkMachine(t *tool) error {
+	findings := check.Run(t.ctx, nodeOptions(t.arguments))
 	if t.ctx.Err() != nil {
 		return t.ctx.Err()
 	}
-	ok := !slices.ContainsFunc(findings, func(f daemon.Finding) bool { return f.Verdict == daemon.Failed })
+	ok := !slices.ContainsFunc(findings, func(f check.Finding) bool { return f.Verdict == check.Failed })
 	return cmp.Or(t.report(map[string]any{"ok": ok, "checks": findings}, func() {
 		for _, f := range findings {
 			t.linef("%-7s  %s: %s", f.Verdict, f.Subject, f.Text)

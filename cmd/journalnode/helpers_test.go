@@ -3,7 +3,7 @@ package main
 import (
 	"testing"
 
-	"gojn/internal/daemon"
+	"gojn/internal/base/logging"
 	"gojn/internal/testing/nodetest"
 	"gojn/storage/vfs"
 )
@@ -24,6 +24,6 @@ func (l fileSystemLog) matching(parts ...string) []string { return l.Matching(pa
 
 func startHere(_ *testing.T, fsys vfs.FS, keys map[string]string) checkedDir {
 	log := nodetest.NewLog()
-	nameFileSystem(fsys, keys["dfs.journalnode.edits.dir"], daemon.NewLogger(log))
+	nameFileSystem(fsys, keys["dfs.journalnode.edits.dir"], logging.NewLogger(log))
 	return checkedDir{fileSystemLog{log}}
 }

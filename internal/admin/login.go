@@ -6,17 +6,17 @@ import (
 	"os"
 	"strings"
 
-	"gojn/internal/cluster/nodeclient"
 	"gojn/internal/config/hadoopconf"
 	"gojn/internal/security/kerberos"
+	"gojn/internal/security/outgoing"
 	"gojn/internal/security/principals"
 )
 
 // logins are who a command is on a secure cluster. All are nil without Kerberos.
 type logins struct {
-	node     *nodeclient.Credentials // of this machine's JournalNode, if its keytab can be read
-	user     *nodeclient.Credentials // of kinit, else node
-	noTicket error                   // why user is nil
+	node     *outgoing.Credentials // of this machine's JournalNode, if its keytab can be read
+	user     *outgoing.Credentials // of kinit, else node
+	noTicket error                 // why user is nil
 }
 
 // logIn does not fail: some pages need no ticket.
@@ -34,12 +34,12 @@ func logIn(s *hadoopconf.JournalNode) (l logins) {
 	}
 	if keytab, err := kerberos.OpenKeytab(s.Security.Keytab.Value); err == nil {
 		if own := principals.WithHost(nodes, principals.OwnName(s.RPC.Address.Host)); keytab.Has(own) {
-			l.node = &nodeclient.Credentials{Login: kerberos.NewLogin(own, keytab, conf), NodePrincipal: nodes, Protection: s.Security.Protection}
+			l.node = &outgoing.Credentials{Login: kerberos.NewLogin(own, keytab, conf), NodePrincipal: nodes, Protection: s.Security.Protection}
 		}
 	}
 	switch login, err := kerberos.LoginFromCache(os.Getenv, conf); {
 	case err == nil:
-		l.user = &nodeclient.Credentials{Login: login}
+		l.user = &outgoing.Credentials{Login: login}
 	case l.node != nil:
 		l.user = l.node
 	default:

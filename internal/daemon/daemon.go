@@ -12,14 +12,17 @@ import (
 	"sync/atomic"
 	"time"
 
-	"golang.org/x/sync/singleflight"
-
 	"gojn/hadooprpc"
 	"gojn/internal/cluster/peers"
 	"gojn/internal/config/hadoopconf"
+	"gojn/internal/daemon/listen"
+	"gojn/internal/monitor/health"
+	"gojn/internal/monitor/nodemetrics"
 	"gojn/internal/monitor/peerwatch"
 	"gojn/internal/monitor/rpcmetrics"
+	"gojn/internal/monitor/selfwatch"
 	"gojn/internal/security/access"
+	"gojn/internal/security/outgoing"
 	"gojn/internal/security/ssl"
 	"gojn/jnserver"
 	"gojn/jnserver/journal"
@@ -43,21 +46,16 @@ type Daemon struct {
 	rpcAddr net.Addr
 	webURL  string
 	info    jnserver.NodeInfo
-	release hadoopconf.Release
 	began   time.Time
 
-	inspecting singleflight.Group
-	inspected  time.Time // only the function of inspecting uses it
-
-	peers     *peers.Peers
-	syncer    *syncer.Syncer // nil: dfs.journalnode.enable.sync is off
-	opener    *journalOpener
-	watch     *peerwatch.Watch
-	downloads *downloadCheck
-	systemd   *systemd // nil: not started by a service manager
-
-	monitoring
-	warnings []string // for the page at /
+	peers       *peers.Peers
+	syncer      *syncer.Syncer // nil: dfs.journalnode.enable.sync is off
+	opener      *journalOpener
+	watch       *peerwatch.Watch
+	self        *selfwatch.Watch
+	report      *health.Reporter
+	nodeMetrics *nodemetrics.Metrics
+	systemd     *systemd // nil: not started by a service manager
 
 	// These are read again while the node runs.
 	access    *access.Rules
@@ -74,7 +72,7 @@ type Daemon struct {
 
 // start starts everything in Java's order: directory, key stores, HTTP and HTTPS, RPC. After an error nothing is left running.
 func (o Options) start(s *hadoopconf.JournalNode, conf *hadoopconf.Configuration, fsys vfs.FS, log *slog.Logger) (*Daemon, error) {
-	d := &Daemon{release: s.Release, began: time.Now(), failed: make(chan error, 3), grace: stopGrace, limit: stopLimit}
+	d := &Daemon{began: time.Now(), failed: make(chan error, 3), grace: stopGrace, limit: stopLimit}
 	log.Info("STARTUP_MSG: Starting JournalNode", "version", o.Build, "pid", os.Getpid())
 	var err error
 	if d.access, err = access.New(s, log); err != nil {
@@ -89,79 +87,31 @@ func (o Options) start(s *hadoopconf.JournalNode, conf *hadoopconf.Configuration
 			return nil, err
 		}
 	}
-	if d.clientTLS, err = newClientTLS(s, log); err != nil {
+	if d.clientTLS, err = outgoing.NewTLS(s, log); err != nil {
 		return nil, err
 	}
-	fetchers := o.newFetchers(s, d.clientTLS, d.access.Credentials(), log)
+	fetchers := outgoing.NewFetchers(s, d.clientTLS, d.access.Credentials(), o.Dial, log)
 	web, err := o.listenHTTP(s)
 	if err != nil {
 		return nil, err
 	}
-	rpc, err := o.listen(s.RPC.Listen(), s.RPC.ListenQueue, addressKeys("rpc", s.RPC.BindHost), rpcInUse)
+	rpc, err := listen.RPC(s).Open(o.Listen)
 	if err != nil {
 		return nil, errors.Join(err, web.close())
 	}
 	d.rpcAddr = rpc.Addr()
 	var webAddr net.Addr
 	webAddr, d.webURL = web.advertised(s)
-	config := o.nodeConfig(s, fsys, fetchers, log, d.webURL, webAddr)
-	counted := d.countEvents(o.Version, config.Events)
-	config.Events = func(jid string, e journal.Event) {
-		d.watch.Listen(jid, e)
-		counted(jid, e)
-	}
-	config.Background = d.running.Go
-	config.Process = peers.NewProcess()
-	d.peers = o.newPeers(s, d.access.Credentials(), config.Process, rpc.Addr, func() *jnserver.Node { return d.node }, log)
-	config.Peers, config.Holders = d.peers, d.peers
-	if config.GrowAhead = o.GrowAhead; o.GrowAhead == nil {
-		config.GrowAhead = d.peers.Place
-	}
-	configured, _ := d.peers.Journals() // the syncer logs what is wrong with the keys
-	for _, j := range configured {
-		config.Named = append(config.Named, j.ID)
-	}
-	d.node = jnserver.NewNode(config)
-	d.watch = peerwatch.New(peerwatch.Config{Node: d.node, Look: d.peers.Look, Glance: d.peers.Glance, Now: time.Now, Tick: time.Tick, Logger: log})
-	if s.Sync.Enabled {
-		d.syncer = syncer.New(syncerConfig(s, d.node, d.peers, fetchers, log))
-	}
-	d.opener = newJournalOpener(d.node, configured, d.stopping.Load, log)
-	d.downloads = newDownloadCheck(d.peers, fetchers.fetcher(downloadTimeout), log)
-	d.disks, d.calls = newDiskWatch(fsys, editsDirs(s, d.node), log), newCallWatch(d.node.Journals, log)
-	d.warnings = o.configWarnings
+	d.info = jnserver.NodeInfo{HostName: listen.HostName(), HostAndPort: net.JoinHostPort(s.RPC.Address.Host, portOf(rpc.Addr())), Version: o.Version}
+	d.makeNode(o, s, fsys, fetchers, webAddr, log)
 	d.opener.start(listTimeout, &d.running, o.checkOtherDir(s, fsys, log))
-	d.info = jnserver.NodeInfo{
-		HostName: hostName(), HostAndPort: net.JoinHostPort(s.RPC.Address.Host, portOf(rpc.Addr())), Version: o.Version,
-	}
-	pages := d.handlerConfig(s, conf, log)
-	pages.Access = d.access.HTTP()
-	d.http = newHTTPServer(s, pages, log)
-	d.metrics = newRPCMetrics(s, d.node, d.info.HostName, d.began)
-	d.rpc = newRPCServer(s, d.node, d.metrics, log)
-	d.rpc.Observer.CallSent = func(c hadooprpc.CallInfo) {
-		d.metrics.CallSent(c)
-		d.nodeMetrics.CallSent(c)
-	}
-	d.access.Secure(d.rpc)
+	pages := d.makeServers(s, conf, log)
 
 	watching, stopWatching := context.WithCancel(context.Background())
 	d.stopWatching = stopWatching
-	watchers := []func(context.Context){d.watch.Run, d.downloads.run, d.disks.run, d.calls.run,
-		func(ctx context.Context) { d.access.Run(ctx, d.peers.Dialed) }, func(ctx context.Context) { d.warnIfUnreachable(ctx, s, log) }}
-	watchers = append(watchers, o.startExporters(s, pages.Beans, log)...) // after the node's own ports, which they must not take
-	watchers = append(watchers, func(ctx context.Context) { tidyKept(ctx, d.node.Journals, log) })
-	watchers = append(watchers, d.selfWatchers(log)...)
-	if s.Scrub.Bandwidth > 0 {
-		watchers = append(watchers, func(ctx context.Context) { scrub(ctx, d.node.Journals, s.Scrub, log) })
-	}
-	if d.syncer != nil {
-		watchers = append(watchers, func(ctx context.Context) { d.syncer.Run(ctx) })
-	} else {
-		watchers = append(watchers, func(ctx context.Context) { syncer.Watch(ctx, d.node, log) })
-	}
-	for _, watch := range watchers {
-		d.running.Go(func() { watch(watching) })
+	exporters := o.startExporters(s, pages.Beans, log) // after the node's own ports, which they must not take
+	for _, loop := range append(d.loops(s, log), exporters...) {
+		d.running.Go(func() { loop(watching) })
 	}
 	d.serveHTTP(web)
 	d.serve("RPC", func() error { return d.rpc.Serve(rpc) }, hadooprpc.ErrServerClosed)
@@ -172,6 +122,72 @@ func (o Options) start(s *hadoopconf.JournalNode, conf *hadoopconf.Configuration
 	log.Info("JournalNode is up", slices.Concat([]any{"rpc", rpc.Addr().String()}, web.logged(), []any{"edits_dir", dir,
 		"took_ms", time.Since(d.began).Milliseconds(), "sync", syncMode(s)})...)
 	return d, nil
+}
+
+// makeNode makes the journals' node, and what asks, watches and reports for it. Nothing runs yet.
+func (d *Daemon) makeNode(o Options, s *hadoopconf.JournalNode, fsys vfs.FS, fetchers *outgoing.Fetchers, web net.Addr, log *slog.Logger) {
+	config := o.nodeConfig(s, fsys, fetchers, log, d.webURL, web)
+	logEvent := config.Events
+	config.Events = func(jid string, e journal.Event) {
+		d.watch.Listen(jid, e)
+		d.nodeMetrics.Listen(jid, e)
+		logEvent(jid, e)
+	}
+	config.Background = d.running.Go
+	config.Process = peers.NewProcess()
+	d.peers = d.newPeers(s, config.Process, o.Dial, log)
+	config.Peers, config.Holders = d.peers, d.peers
+	if config.GrowAhead = o.GrowAhead; o.GrowAhead == nil {
+		config.GrowAhead = d.peers.Place
+	}
+	configured, _ := d.peers.Journals() // the syncer logs what is wrong with the keys
+	for _, j := range configured {
+		config.Named = append(config.Named, j.ID)
+	}
+	d.node = jnserver.NewNode(config)
+	if s.Sync.Enabled {
+		d.syncer = syncer.New(syncerConfig(s, d.node, d.peers, fetchers, log))
+	}
+	d.opener = newJournalOpener(d.node, configured, d.stopping.Load, log)
+	d.watch = peerwatch.New(peerwatch.Config{Node: d.node, Look: d.peers.Look, Glance: d.peers.Glance, Now: time.Now, Tick: time.Tick, Logger: log})
+	d.self = selfwatch.New(selfwatch.Config{Node: d.node, Opened: d.opener.done, FS: fsys, EditsDirs: editsDirs(s, d.node), Scrub: s.Scrub,
+		Peers: d.peers, Fetcher: fetchers.Fetcher, Logger: log})
+	d.report = &health.Reporter{Node: d.node, Start: d.opener, Self: d.self, Peers: d.watch, Syncer: d.syncer, Access: d.access,
+		ServerTLS: d.serverTLS, ClientTLS: d.clientTLS, RPC: func() hadooprpc.Stats { return d.rpc.Stats() }, Stopping: d.stopping.Load,
+		Info: d.info, Release: s.Release, Began: d.began, Warnings: o.configWarnings}
+	d.nodeMetrics = nodemetrics.New(o.Version, d.report.Metrics)
+}
+
+// makeServers makes the servers of HTTP and RPC, and returns the pages of the first.
+func (d *Daemon) makeServers(s *hadoopconf.JournalNode, conf *hadoopconf.Configuration, log *slog.Logger) servlet.Config {
+	pages := d.handlerConfig(s, conf, log)
+	pages.Access = d.access.HTTP()
+	d.http = newHTTPServer(s, pages, log)
+	d.metrics = newRPCMetrics(s, d.node, d.info.HostName, d.began)
+	d.rpc = newRPCServer(s, d.node, d.metrics, log)
+	d.rpc.Observer.CallSent = func(c hadooprpc.CallInfo) {
+		d.metrics.CallSent(c)
+		d.nodeMetrics.CallSent(c)
+	}
+	d.access.Secure(d.rpc)
+	return pages
+}
+
+// loops are what runs beside the servers, each until its context ends.
+func (d *Daemon) loops(s *hadoopconf.JournalNode, log *slog.Logger) []func(context.Context) {
+	return []func(context.Context){
+		d.watch.Run,
+		d.self.Run,
+		func(ctx context.Context) { d.access.Run(ctx, d.peers.Dialed) },
+		func(ctx context.Context) { listen.WarnIfUnreachable(ctx, s, d.peers, log) },
+		func(ctx context.Context) {
+			if d.syncer != nil {
+				d.syncer.Run(ctx)
+			} else {
+				syncer.Watch(ctx, d.node, log)
+			}
+		},
+	}
 }
 
 // serve runs a server until it ends.
@@ -234,10 +250,10 @@ func (d *Daemon) closeJournals() error {
 	return errors.Join(append(errs, d.node.Close())...) // and what was opened meanwhile
 }
 
-func hostName() string {
-	name, err := os.Hostname()
+func portOf(a net.Addr) string {
+	_, port, err := net.SplitHostPort(a.String())
 	if err != nil {
-		return "localhost"
+		return "0"
 	}
-	return name
+	return port
 }

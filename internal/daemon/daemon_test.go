@@ -12,6 +12,7 @@ import (
 
 	"go.uber.org/goleak"
 
+	"gojn/internal/base/logging"
 	"gojn/internal/testing/nodetest"
 	"gojn/storage/vfs"
 )
@@ -24,7 +25,7 @@ func TestFailedStartLeavesNothing(t *testing.T) {
 		"dfs.journalnode.rpc-address", taken.Addr().String(), "dfs.journalnode.http-address", free))
 	log := nodetest.NewLog()
 	before := openFiles(t)
-	d, err := testOptions.start(settings, conf, vfs.OS(), NewLogger(log))
+	d, err := testOptions.start(settings, conf, vfs.OS(), logging.NewLogger(log))
 	if d != nil || !errors.Is(err, syscall.EADDRINUSE) {
 		t.Fatalf("%v, %v", d, err)
 	}

@@ -1,12 +1,10 @@
-// Package daemon is the running JournalNode. Run reads the configuration, starts the node and stops it after a signal.
+// Package daemon starts, wires and stops a JournalNode. Run reads the configuration, starts the node and stops it after a signal.
+// What a running node watches and reports is below internal/monitor.
 //
-//	daemon.go        starts and stops everything
-//	rpc.go, http.go  the two servers; listen.go opens their ports
-//	health.go        /health; status.go: the line of systemctl status
-//	inquorum.go      /in-quorum, from what internal/monitor/peerwatch says of each journal
-//	events.go        the log lines of the journals
+//	run.go           the process: Run; signals.go, log.go and systemd.go have its ties to the outside
+//	daemon.go        start and stop, and which part gets which
+//	journals.go      the configuration of the journals; editsdirs.go checks their directories, openjournals.go opens them
+//	rpc.go, http.go  that of the two servers; beans.go, conf.go and segments.go feed pages; exporters.go serves jmx_exporter's ports
+//	descriptors.go   how the limit of open files is shared
 //	reload.go        SIGHUP and changed configuration files; reloadsocket.go: journalnode reload
-//	check.go         journalnode check, with checkdisk.go, checknet.go and checkmonitoring.go
-//	reach.go         whether the node can be reached by its name
-//	exporters.go     the ports of jmx_exporter
 package daemon

@@ -28,7 +28,7 @@ func TestDownloads(t *testing.T) {
 	if got := shown(); len(got) != 0 {
 		t.Errorf("before it has tried: %v", got)
 	}
-	if n.downloads.checkAll(t.Context()) {
+	if n.self.TryDownloads(t.Context()) {
 		t.Error("all went well")
 	}
 	got := shown()
@@ -39,11 +39,11 @@ func TestDownloads(t *testing.T) {
 		t.Errorf("from a node without HTTP: %q", reason)
 	}
 	n.log.Await(t, nil, 1, "segments cannot be downloaded from another node", closed.addr())
-	if _, page := nodetest.Get(t, n.webURL+"/metrics"); !strings.Contains(page, "gojn_downloads_failing 1") || len(n.health().Problems()) != 1 {
-		t.Errorf("the node is not degraded: %q", n.health().Problems())
+	if _, page := nodetest.Get(t, n.webURL+"/metrics"); !strings.Contains(page, "gojn_downloads_failing 1") || len(n.report.Health().Problems()) != 1 {
+		t.Errorf("the node is not degraded: %q", n.report.Health().Problems())
 	}
 	closed.end()
-	if !n.downloads.checkAll(t.Context()) || len(n.health().Problems()) != 0 {
-		t.Errorf("a node that is down makes this one degraded: %q", n.health().Problems())
+	if !n.self.TryDownloads(t.Context()) || len(n.report.Health().Problems()) != 0 {
+		t.Errorf("a node that is down makes this one degraded: %q", n.report.Health().Problems())
 	}
 }

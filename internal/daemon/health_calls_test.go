@@ -11,7 +11,7 @@ import (
 	"gojn/storage/vfs"
 )
 
-func (n *node) journalHealth() servlet.JournalHealth { return n.health().Journals[0] }
+func (n *node) journalHealth() servlet.JournalHealth { return n.report.Health().Journals[0] }
 
 // writeSegments formats ns1 and writes the segments 1-10, 11-20 and 21-30, and 31 into the open one.
 func writeSegments(t *testing.T, n *node) *nodetest.Client {

@@ -5,6 +5,7 @@ import (
 	"os"
 	"testing"
 
+	"gojn/internal/base/logging"
 	"gojn/internal/config/hadoopconf"
 	"gojn/internal/testing/nodetest"
 	"gojn/storage/vfs"
@@ -23,7 +24,7 @@ func startHere(t *testing.T, fsys vfs.FS, keys map[string]string) *node {
 	t.Helper()
 	settings, conf := configure(t, keys)
 	n := &node{log: nodetest.NewLog(), signals: make(chan os.Signal, 2)}
-	d, err := testOptions.start(settings, conf, fsys, NewLogger(n.log))
+	d, err := testOptions.start(settings, conf, fsys, logging.NewLogger(n.log))
 	nodetest.Must(t, err)
 	n.Daemon = d
 	t.Cleanup(n.end)
@@ -34,7 +35,7 @@ func startHere(t *testing.T, fsys vfs.FS, keys map[string]string) *node {
 func (n *node) end() {
 	if !n.ended {
 		n.ended = true
-		n.stop(NewLogger(n.log), n.signals)
+		n.stop(logging.NewLogger(n.log), n.signals)
 	}
 }
 

@@ -1,7 +1,6 @@
 package daemon
 
 import (
-	"context"
 	"errors"
 	"log/slog"
 	"net"
@@ -11,9 +10,8 @@ import (
 	"gojn/internal/base/jmx"
 	"gojn/internal/base/logging"
 	"gojn/internal/config/hadoopconf"
-	"gojn/jnserver"
+	"gojn/internal/daemon/listen"
 	"gojn/servlet"
-	"gojn/storage"
 )
 
 // minStall is the least time that a NameNode may pause while it reads a segment, for instance to apply edits.
@@ -28,12 +26,12 @@ func (o Options) listenHTTP(s *hadoopconf.JournalNode) (*httpPorts, error) {
 	p := &httpPorts{}
 	var err error
 	if s.HTTPPolicy.HTTP() {
-		if p.plain, err = o.listen(s.HTTP.Listen(), s.HTTP.SocketBacklog, addressKeys("http", s.HTTP.BindHost), httpInUse); err != nil {
+		if p.plain, err = listen.HTTP(s).Open(o.Listen); err != nil {
 			return nil, err
 		}
 	}
 	if s.HTTPPolicy.HTTPS() {
-		if p.secure, err = o.listen(s.HTTPS.Listen(), s.HTTP.SocketBacklog, addressKeys("https", s.HTTPS.BindHost), httpInUse); err != nil {
+		if p.secure, err = listen.HTTPS(s).Open(o.Listen); err != nil {
 			return nil, errors.Join(err, p.close())
 		}
 	}
@@ -98,12 +96,12 @@ func (d *Daemon) handlerConfig(s *hadoopconf.JournalNode, conf *hadoopconf.Confi
 		Journals:     segments{d.node},
 		Beans:        func() []jmx.Bean { return d.beans(process, s.HTTP) },
 		Prometheus:   s.HTTP.Prometheus,
-		Metrics:      d.metricsPage(),
-		Page:         func() servlet.Page { return d.page(s.Security.AdminsOnly) },
+		Metrics:      d.nodeMetrics.Handler(),
+		Page:         func() servlet.Page { return d.report.Page(s.Security.AdminsOnly) },
 		Visit:        d.visit(s.Security.AdminsOnly),
 		Conf:         func() []servlet.Property { return properties(conf) },
-		Health:       d.health,
-		InQuorum:     d.inQuorum,
+		Health:       d.report.Health,
+		InQuorum:     d.report.InQuorum,
 		Segments:     segments{d.node}.list,
 		Bandwidth:    s.ImageTransferBandwidth,
 		Release:      release,
@@ -112,7 +110,7 @@ func (d *Daemon) handlerConfig(s *hadoopconf.JournalNode, conf *hadoopconf.Confi
 		FilterNaN:    s.HTTP.JMXNaNFilter,
 		CopyToLocal:  true,
 		// In Jetty the idle timeout is also that of a client that does not read.
-		StallTimeout: max(minStall, orForever(s.HTTP.IdleTimeout)),
+		StallTimeout: max(minStall, hadoopconf.OrForever(s.HTTP.IdleTimeout)),
 		Logger:       logging.Named(log, logging.HTTPServer),
 		LogLevels:    logging.Of(log),
 		LogDir:       s.Log.ServedDir,
@@ -128,50 +126,16 @@ func newHTTPServer(s *hadoopconf.JournalNode, pages servlet.Config, log *slog.Lo
 	return servlet.NewServer(servlet.ServerConfig{
 		Handler:        servlet.NewHandler(pages),
 		MaxConns:       conns,
-		IdleTimeout:    orForever(s.HTTP.IdleTimeout),
+		IdleTimeout:    hadoopconf.OrForever(s.HTTP.IdleTimeout),
 		MaxHeaderBytes: s.HTTP.MaxRequestHeaderSize,
 		Logger:         logging.Named(log, logging.HTTPServer),
 	})
 }
 
-// segments gives /getJournal the segments of the journals. Packages servlet and jnserver do not know each other.
-type segments struct{ node *jnserver.Node }
-
-func (s segments) Identity(_ context.Context, jid string) (storage.StorageInfo, error) {
-	journal, err := s.node.Journal(jid, "")
-	if err != nil {
-		return storage.StorageInfo{}, err
+// visit has the other nodes asked for the page, if that shows them.
+func (d *Daemon) visit(adminsOnly bool) func(jid string) {
+	if adminsOnly {
+		return nil
 	}
-	return journal.Snapshot().Info, nil
-}
-
-func (s segments) OpenSegment(_ context.Context, jid string, first storage.TxID, inProgressOK bool) (*storage.SegmentReader, error) {
-	journal, err := s.node.Journal(jid, "")
-	if err != nil {
-		return nil, err
-	}
-	return journal.OpenSegment(first, inProgressOK)
-}
-
-func (s segments) OpenCopy(_ context.Context, jid string, first storage.TxID) (*storage.SegmentReader, error) {
-	journal, err := s.node.Journal(jid, "")
-	if err != nil {
-		return nil, err
-	}
-	return journal.OpenCopy(first)
-}
-
-// list is the answer of /segments. It opens no journal, which would wait for a disk.
-func (s segments) list(jid string) (servlet.Segments, bool) {
-	for _, j := range s.node.Journals() {
-		if snapshot := j.Snapshot(); j.ID() == jid && snapshot.Formatted() {
-			m, err := snapshot.Finalized()
-			list := servlet.Segments{Committed: m.Committed, Finalized: make([][2]storage.TxID, len(m.Logs))}
-			for i, l := range m.Logs {
-				list.Finalized[i] = [2]storage.TxID{l.First, l.Last}
-			}
-			return list, err == nil
-		}
-	}
-	return servlet.Segments{}, false
+	return d.watch.Visit
 }

@@ -17,6 +17,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"gojn/internal/base/logging"
 	"gojn/internal/config/hadoopconf"
 	"gojn/internal/testing/nodetest"
 	pb "gojn/qjournalpb"
@@ -33,7 +34,7 @@ func startFrom(t *testing.T, dir string) (*node, error) {
 		return nil, err
 	}
 	n := &node{log: nodetest.NewLog(), signals: make(chan os.Signal, 2)}
-	if n.Daemon, err = testOptions.start(settings, conf, vfs.OS(), NewLogger(n.log)); err != nil {
+	if n.Daemon, err = testOptions.start(settings, conf, vfs.OS(), logging.NewLogger(n.log)); err != nil {
 		return nil, err
 	}
 	t.Cleanup(n.end)

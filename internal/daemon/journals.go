@@ -8,9 +8,10 @@ import (
 	"time"
 
 	"gojn/internal/base/logging"
-	"gojn/internal/cluster/nodeclient"
 	"gojn/internal/cluster/peers"
 	"gojn/internal/config/hadoopconf"
+	"gojn/internal/monitor/eventlog"
+	"gojn/internal/security/outgoing"
 	"gojn/jnserver"
 	"gojn/jnserver/journal"
 	"gojn/storage"
@@ -21,7 +22,7 @@ import (
 
 // nodeConfig is the configuration of the journals.
 func (o Options) nodeConfig(
-	s *hadoopconf.JournalNode, fsys vfs.FS, fetchers *fetchers, log *slog.Logger, webURL string, web net.Addr,
+	s *hadoopconf.JournalNode, fsys vfs.FS, fetchers *outgoing.Fetchers, log *slog.Logger, webURL string, web net.Addr,
 ) jnserver.Config {
 	port := uint32(0)
 	if a, ok := web.(*net.TCPAddr); ok {
@@ -31,9 +32,9 @@ func (o Options) nodeConfig(
 		Env: journal.Env{
 			FS:           fsys,
 			Clock:        systemClock{},
-			Fetcher:      fetchers.fetcher(s.ImageTransferTimeout),
+			Fetcher:      fetchers.Fetcher(s.ImageTransferTimeout),
 			Within:       context.WithTimeout,
-			Events:       logEvents(log),
+			Events:       eventlog.Listener(log),
 			CurrentPerm:  s.EditsDirPerm, // 0 unless set: the umask decides
 			LockOwner:    jnserver.LockOwner(),
 			SyncedWrites: s.NoEditLogChannelFlush,
@@ -43,28 +44,17 @@ func (o Options) nodeConfig(
 		},
 		EditsDir:              s.EditsDir,
 		EditsDirByNameservice: s.EditsDirByNameservice,
-		EditsDirSpare:         editsDirUnused(s),
+		EditsDirSpare:         s.EditsDirUnused(),
 		EditsCache:            editsCacheSize(s.Cache),
 		HTTPURL:               webURL,
 		HTTPPort:              port,
-		Audit:                 logAudit(log),
+		Audit:                 eventlog.Audit(log),
 	}
 }
 
 type systemClock struct{}
 
 func (systemClock) Now() time.Time { return time.Now() }
-
-// editsDirUnused reports whether each nameservice has an edits directory of its own, so that dfs.journalnode.edits.dir is not
-// used.
-func editsDirUnused(s *hadoopconf.JournalNode) bool {
-	for _, ns := range s.Nameservices {
-		if dir, ok := s.EditsDirByNameservice[ns]; !ok || dir == s.EditsDir {
-			return false
-		}
-	}
-	return len(s.Nameservices) > 0
-}
 
 // nominalHeap takes the place of a JVM's heap, of which dfs.journalnode.edit-cache-size.fraction is a part: by default all
 // journals together keep 32 MiB of edits.
@@ -87,26 +77,18 @@ func syncMode(s *hadoopconf.JournalNode) string {
 
 var _ journal.PromisePeers = (*peers.Peers)(nil) // a journal finds that out at run time
 
-// newPeers makes the client of the other nodes. listen and node are called when they are needed: the node is created later.
-// A command has none.
-func (o Options) newPeers(
-	s *hadoopconf.JournalNode, as *nodeclient.Credentials, process []byte, listen func() net.Addr, node func() *jnserver.Node,
-	log *slog.Logger,
-) *peers.Peers {
-	conf := peers.Config{
-		SharedEdits: s.SharedEdits,
-		Listen:      listen, Process: process, Dial: o.Dial, Logger: log,
-	}
-	if node != nil {
-		conf.Nameservice = func(jid string) string { return node().Nameservice(jid) }
-		conf.Promised = func(jid string) storage.Epoch { return node().Promised(jid) }
-	}
-	as.Secure(&conf)
-	return peers.New(conf)
+// newPeers makes the client of the other nodes. It is made before the node, which it asks only later.
+func (d *Daemon) newPeers(s *hadoopconf.JournalNode, process []byte, dial outgoing.Dial, log *slog.Logger) *peers.Peers {
+	return d.access.Credentials().Peers(peers.Config{
+		SharedEdits: s.SharedEdits, Process: process, Dial: dial, Logger: log,
+		Listen:      func() net.Addr { return d.rpcAddr },
+		Nameservice: func(jid string) string { return d.node.Nameservice(jid) },
+		Promised:    func(jid string) storage.Epoch { return d.node.Promised(jid) },
+	})
 }
 
-func syncerConfig(s *hadoopconf.JournalNode, node *jnserver.Node, others *peers.Peers, fetchers *fetchers, log *slog.Logger) syncer.Config {
-	fetcher := fetchers.fetcher(s.Sync.Timeout)
+func syncerConfig(s *hadoopconf.JournalNode, node *jnserver.Node, others *peers.Peers, fetchers *outgoing.Fetchers, log *slog.Logger) syncer.Config {
+	fetcher := fetchers.Fetcher(s.Sync.Timeout)
 	fetcher.Patient = true // no journal is blocked, the syncer bounds each download, and several may share a slow link
 	return syncer.Config{
 		Node: node, Peers: others, Fetcher: fetcher,

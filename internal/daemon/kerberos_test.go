@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"gojn/hadooprpc"
+	"gojn/internal/base/logging"
 	"gojn/internal/config/hadoopconf"
 	"gojn/internal/security/kerberos"
 	"gojn/internal/security/kerberos/kerberostest"
@@ -49,9 +50,9 @@ func (r *realm) refusal(keys ...string) error {
 	r.t.Helper()
 	settings, conf := configure(r.t, nodetest.With(nodetest.Loopback(r.t.TempDir()), slices.Concat(r.keys, keys)...))
 	log := nodetest.NewLog()
-	d, err := testOptions.start(settings, conf, vfs.OS(), NewLogger(log))
+	d, err := testOptions.start(settings, conf, vfs.OS(), logging.NewLogger(log))
 	if err == nil {
-		d.stop(NewLogger(log), nil)
+		d.stop(logging.NewLogger(log), nil)
 	}
 	return err
 }

@@ -14,6 +14,8 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"gojn/hadooprpc"
+	"gojn/internal/base/logging"
+	"gojn/internal/config/hadoopconf"
 	"gojn/internal/testing/nodetest"
 	pb "gojn/qjournalpb"
 	"gojn/servlet"
@@ -33,7 +35,7 @@ func effectBandwidth(t *testing.T) {
 	}
 	for release, want := range map[string]int64{"2.7": 0, "3.4": 50 << 20} {
 		settings, conf := configure(t, nodetest.With(nodetest.Loopback(t.TempDir()), "gojn.compat.release", release))
-		if got := n.handlerConfig(settings, conf, NewLogger(io.Discard)).Bandwidth; got != want {
+		if got := n.handlerConfig(settings, conf, logging.NewLogger(io.Discard)).Bandwidth; got != want {
 			t.Errorf("%s: %d bytes a second, want %d", release, got, want)
 		}
 	}
@@ -52,9 +54,9 @@ func effectTransferTimeout(t *testing.T) {
 	if !errors.As(err, &remote) || remote.Class != "java.net.SocketTimeoutException" {
 		t.Errorf("%v", err)
 	}
-	for value, want := range map[string]time.Duration{"50": 50 * time.Millisecond, "0": forever, "-1": forever} {
+	for value, want := range map[string]time.Duration{"50": 50 * time.Millisecond, "0": hadoopconf.Forever, "-1": hadoopconf.Forever} {
 		settings, _ := configure(t, nodetest.With(nodetest.Loopback(t.TempDir()), "dfs.image.transfer.timeout", value))
-		config := testOptions.nodeConfig(settings, vfs.OS(), &fetchers{}, NewLogger(io.Discard), "", n.rpcAddr)
+		config := testOptions.nodeConfig(settings, vfs.OS(), &fetchers{}, logging.NewLogger(io.Discard), "", n.rpcAddr)
 		f, ok := config.Fetcher.(*servlet.Fetcher)
 		if !ok || f.ConnectTimeout != want || f.ReadTimeout != want {
 			t.Errorf("%s: %+v", value, config.Fetcher)
@@ -82,12 +84,12 @@ func effectHTTPIdle(t *testing.T) {
 		t.Errorf("%v, want the end of the connection", err)
 	}
 	for value, want := range map[string]struct{ idle, stall time.Duration }{
-		"0": {forever, forever}, "-1": {forever, forever}, "1000": {time.Second, time.Minute},
+		"0": {hadoopconf.Forever, hadoopconf.Forever}, "-1": {hadoopconf.Forever, hadoopconf.Forever}, "1000": {time.Second, time.Minute},
 		"60000": {time.Minute, time.Minute}, "600000": {10 * time.Minute, 10 * time.Minute},
 	} {
 		settings, conf := configure(t, nodetest.With(nodetest.Loopback(t.TempDir()), "hadoop.http.idle_timeout.ms", value))
-		stall := n.handlerConfig(settings, conf, NewLogger(io.Discard)).StallTimeout
-		if idle := orForever(settings.HTTP.IdleTimeout); idle != want.idle || stall != want.stall {
+		stall := n.handlerConfig(settings, conf, logging.NewLogger(io.Discard)).StallTimeout
+		if idle := hadoopconf.OrForever(settings.HTTP.IdleTimeout); idle != want.idle || stall != want.stall {
 			t.Errorf("%s: idle %v, stall %v, want %v", value, idle, stall, want)
 		}
 	}
@@ -158,7 +160,7 @@ func effectNaNFilter(t *testing.T) {
 	n, _ := on(t)
 	for value, want := range map[string]bool{"true": true, "false": false} {
 		settings, conf := configure(t, nodetest.With(nodetest.Loopback(t.TempDir()), "hadoop.http.jmx.nan-filter.enabled", value))
-		if got := n.handlerConfig(settings, conf, NewLogger(io.Discard)).FilterNaN; got != want {
+		if got := n.handlerConfig(settings, conf, logging.NewLogger(io.Discard)).FilterNaN; got != want {
 			t.Errorf("%s: filters %t", value, got)
 		}
 	}

@@ -15,6 +15,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"gojn/hadooprpc"
+	"gojn/internal/base/logging"
 	"gojn/internal/testing/nodetest"
 	pb "gojn/qjournalpb"
 	"gojn/storage/vfs"
@@ -145,7 +146,7 @@ func effectIdle(t *testing.T) {
 		settings, _ := configure(t, nodetest.With(nodetest.Loopback(t.TempDir()), "ipc.client.connection.maxidletime", "70000",
 			"ipc.client.connection.idle-scan-interval.ms", "80000"))
 		n, _ := on(t)
-		server := newRPCServer(settings, n.node, n.metrics, NewLogger(io.Discard))
+		server := newRPCServer(settings, n.node, n.metrics, logging.NewLogger(io.Discard))
 		if server.MaxIdleTime != 70*time.Second || server.IdleScanInterval != 80*time.Second {
 			t.Errorf("%v, %v", server.MaxIdleTime, server.IdleScanInterval)
 		}
@@ -161,7 +162,7 @@ func effectPurgeInterval(t *testing.T) {
 			keys["ipc.server.purge.interval"] = value
 		}
 		settings, _ := configure(t, keys)
-		if got := newRPCServer(settings, n.node, n.metrics, NewLogger(io.Discard)).PurgeInterval; got != want {
+		if got := newRPCServer(settings, n.node, n.metrics, logging.NewLogger(io.Discard)).PurgeInterval; got != want {
 			t.Errorf("%q: %v, want %v", value, got, want)
 		}
 	}
@@ -218,12 +219,12 @@ func effectSlowRPC(t *testing.T) {
 		n, _ := on(t, c.keys...)
 		settings, _ := configure(t, nodetest.With(nodetest.Loopback(t.TempDir()), c.keys...))
 		log := nodetest.NewLog()
-		done := newRPCServer(settings, n.node, n.metrics, NewLogger(log)).Observer.CallDone
+		done := newRPCServer(settings, n.node, n.metrics, logging.NewLogger(log)).Observer.CallDone
 		call := func(method string, took time.Duration) {
 			done(hadooprpc.CallInfo{Resolved: true, Method: method, Key: "j1", Processing: took, Remote: &net.TCPAddr{}})
 		}
 		call("journal", 100*time.Millisecond) // before there is a mean: of no account
-		for i := range slowAfter {
+		for i := range 1024 {
 			call("journal", time.Duration(1+i%2)*time.Millisecond)
 		}
 		if len(log.Lines()) > 0 {

@@ -14,6 +14,8 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"gojn/hadooprpc"
+	"gojn/internal/base/logging"
+	"gojn/internal/config/hadoopconf"
 	"gojn/internal/testing/nodetest"
 	"gojn/jnserver"
 	pb "gojn/qjournalpb"
@@ -119,9 +121,9 @@ func TestKey_EditLogTransferTimeout(t *testing.T) {
 	})
 	n, _ := behind(t, peer, "dfs.edit.log.transfer.timeout", "50")
 	n.log.Await(t, nil, 1, "a segment cannot be fetched", "i/o timeout")
-	for value, want := range map[string]time.Duration{"50": 50 * time.Millisecond, "0": forever, "-1": forever} {
+	for value, want := range map[string]time.Duration{"50": 50 * time.Millisecond, "0": hadoopconf.Forever, "-1": hadoopconf.Forever} {
 		settings, _ := configure(t, nodetest.With(nodetest.Loopback(t.TempDir()), "dfs.edit.log.transfer.timeout", value))
-		f, ok := syncerConfig(settings, n.node, n.peers, &fetchers{}, NewLogger(n.log)).Fetcher.(*servlet.Fetcher)
+		f, ok := syncerConfig(settings, n.node, n.peers, &fetchers{}, logging.NewLogger(n.log)).Fetcher.(*servlet.Fetcher)
 		if !ok || f.ConnectTimeout != want || f.ReadTimeout != want || !f.Patient {
 			t.Errorf("%s: %+v", value, f)
 		}

@@ -87,8 +87,8 @@ var effects = map[string]func(t *testing.T){
 
 	"dfs.journalnode.enable.sync":           TestKey_EnableSync,
 	"dfs.journalnode.enable.sync.format":    TestKey_EnableSyncFormat,
-	"gojn.scrub.bandwidthPerSec":            TestScrub,
-	"gojn.scrub.interval":                   TestScrub,
+	"gojn.scrub.bandwidthPerSec":            inSelfwatch,
+	"gojn.scrub.interval":                   inSelfwatch,
 	"dfs.journalnode.sync.interval":         TestKey_SyncInterval,
 	"dfs.edit.log.transfer.timeout":         TestKey_EditLogTransferTimeout,
 	"dfs.edit.log.transfer.bandwidthPerSec": TestKey_EditLogTransferBandwidth,
@@ -140,15 +140,15 @@ var effects = map[string]func(t *testing.T){
 	"java.security.krb5.kdc":   TestSecureFixedRealm,
 }
 
-// inAccess stands for the tests of internal/security/access.
-var inAccess func(*testing.T)
+// These stand for the tests of internal/security/access and internal/monitor/selfwatch.
+var inAccess, inSelfwatch func(*testing.T)
 
 // ownTests are prefixes of the keys whose effects are tests of their own.
 var ownTests = []string{"dfs.journalnode.enable.sync", "dfs.journalnode.sync.", "dfs.edit.log.transfer.",
 	"dfs.http.policy", "dfs.https.", "dfs.client.https.", "hadoop.ssl.", "hadoop.security.", "security.", "hadoop.user.group.", "hadoop.proxyuser.",
 	"hadoop.http.authentication.", "gojn.http.", "gojn.getjournal.", "dfs.cluster.", "dfs.namenode.kerberos.", "dfs.journalnode.ke", "dfs.web.",
 	"hadoop.rpc.protection", "fs.defaultFS", "java.", "gojn.log.", "hadoop.root.logger", "hadoop.log.", "hadoop.http.logs.", "hadoop.jetty.",
-	"gojn.jmx."}
+	"gojn.jmx.", "gojn.scrub."}
 
 // TestObeyedKeys: each key that the table of configuration keys calls obeyed has an effect on a running node.
 func TestObeyedKeys(t *testing.T) {

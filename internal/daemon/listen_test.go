@@ -78,3 +78,9 @@ func TestAssignedPorts(t *testing.T) {
 		})
 	}
 }
+
+// TestUnreachableIsLogged: the node says so after its start.
+func TestUnreachableIsLogged(t *testing.T) {
+	n := startHere(t, vfs.OS(), nodetest.With(nodetest.Loopback(t.TempDir()), "dfs.journalnode.rpc-address", "[::1]:0", "dfs.journalnode.rpc-bind-host", "0.0.0.0"))
+	n.log.Await(t, nil, 1, "the node cannot be reached by its name", "rpc-bind-host")
+}

@@ -1,16 +1,11 @@
 package daemon
 
 import (
-	"io"
-	"log/slog"
 	"strings"
 
 	"gojn/internal/base/logging"
 	"gojn/internal/config/hadoopconf"
 )
-
-// NewLogger returns the logger of the commands.
-func NewLogger(w io.Writer) *slog.Logger { return logging.New(logging.Config{}, w).Logger() }
 
 // logConfig returns how the node logs. conf is nil if the files of o cannot be read: then the log goes where the command line says.
 func logConfig(conf *hadoopconf.Configuration, o hadoopconf.Options) logging.Config {

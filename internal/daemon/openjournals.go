@@ -46,32 +46,32 @@ func newJournalOpener(node *jnserver.Node, configured []peers.Journal, stopping 
 		listed: make(chan struct{}), done: make(chan struct{}), began: time.Now(), timeout: openTimeout, waits: map[string]bool{}, opened: map[string]bool{}}
 }
 
-// waitingFor returns the edits directories and journals whose disk has not answered yet, sorted.
-func (o *journalOpener) waitingFor() []string {
+// WaitingFor returns the edits directories and journals whose disk has not answered yet, sorted.
+func (o *journalOpener) WaitingFor() []string {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	return slices.Sorted(maps.Keys(o.waits))
 }
 
-// pending is waitingFor until each journal was tried, and nothing afterwards.
-func (o *journalOpener) pending() []string {
+// Pending is WaitingFor until each journal was tried, and nothing afterwards.
+func (o *journalOpener) Pending() []string {
 	select {
 	case <-o.done:
 		return nil
 	default:
 	}
-	if names := o.waitingFor(); len(names) > 0 {
+	if names := o.WaitingFor(); len(names) > 0 {
 		return names
 	}
 	return []string{"the journals"} // the directories are listed, and no journal is being opened yet
 }
 
-// overdue is waitingFor when that takes longer than a disk that works needs.
-func (o *journalOpener) overdue() []string {
+// Overdue is WaitingFor when that takes longer than a disk that works needs.
+func (o *journalOpener) Overdue() []string {
 	if time.Since(o.began) < o.timeout {
 		return nil
 	}
-	return o.waitingFor()
+	return o.WaitingFor()
 }
 
 // track notes that the disk of a name is being waited for until the returned function is called.
@@ -107,7 +107,7 @@ func (o *journalOpener) start(timeout time.Duration, running *sync.WaitGroup, ch
 	select {
 	case <-o.listed:
 	case <-time.After(timeout):
-		o.log.Warn("a disk does not respond: the node starts without the journals on it", "waiting_for", o.waitingFor())
+		o.log.Warn("a disk does not respond: the node starts without the journals on it", "waiting_for", o.WaitingFor())
 	}
 	running.Go(o.openAll)
 }

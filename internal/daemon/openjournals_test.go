@@ -8,6 +8,7 @@ import (
 
 	"go.uber.org/goleak"
 
+	"gojn/internal/base/logging"
 	"gojn/internal/testing/nodetest"
 	"gojn/storage/vfs"
 )
@@ -32,9 +33,9 @@ func TestStartsBesideADiskThatHangs(t *testing.T) {
 	t.Setenv("NOTIFY_SOCKET", m.Path)
 	settings, conf := configure(t, keys)
 	log := nodetest.NewLog()
-	notifier := newSystemd(NewLogger(log))
+	notifier := newSystemd(logging.NewLogger(log))
 	notifier.openTimeout, notifier.interval = time.Millisecond, time.Millisecond
-	d, err := testOptions.start(settings, conf, g.on(vfs.OS()), NewLogger(log))
+	d, err := testOptions.start(settings, conf, g.on(vfs.OS()), logging.NewLogger(log))
 	nodetest.Must(t, err)
 	notifier.follow(d)
 	if len(log.Matching("level=WARN", "a disk does not respond", bad)) != 1 {
@@ -52,6 +53,6 @@ func TestStartsBesideADiskThatHangs(t *testing.T) {
 	c.Close()
 	g.letGo()
 	m.Until("STATUS=2 journals: ns1, ns2; outside the writer's segment: ns1, ns2" + addresses)
-	d.stop(NewLogger(log), nil)
+	d.stop(logging.NewLogger(log), nil)
 	m.Until("STOPPING=1")
 }

@@ -29,7 +29,7 @@ func TestPage(t *testing.T) {
 	var j servlet.PageJournal
 	nodetest.Poll(t, "the answers of the others", func() bool { // an earlier question may end later
 		nodetest.Get(t, n.webURL+"/")
-		page = n.page(false)
+		page = n.report.Page(false)
 		j = page.Journals["ns1"]
 		return len(j.Peers) == 2 && j.Peers[0].LastTxID == 1 && j.Peers[1].Error != ""
 	})
@@ -49,7 +49,7 @@ func TestPage(t *testing.T) {
 		_, body := nodetest.Get(t, n.webURL+"/")
 		return strings.Contains(body, "Takes part in the quorum, ")
 	})
-	if p := n.page(true); p.Journals != nil || p.Warnings != nil || len(p.Health.Journals) != 1 {
+	if p := n.report.Page(true); p.Journals != nil || p.Warnings != nil || len(p.Health.Journals) != 1 {
 		t.Errorf("for all, although only administrators see /jmx: %+v", p)
 	}
 	if !page.InQuorum.InQuorum || !page.Health.OK() || page.Address == "" || page.Version != "under-test" || len(page.Health.Journals) != 1 {
@@ -85,5 +85,5 @@ func TestPage_Hangs(t *testing.T) {
 func TestPage_Certificate(t *testing.T) {
 	n := startSecure(t, nodetest.SecureSite(t), nodetest.ServerKeys(t), nodetest.ClientKeys(t))
 	shown := nodetest.MustGetTLS(t, n.webURL+"/", &tls.Config{RootCAs: nodetest.Authority(t)}).TLS.PeerCertificates[0]
-	nodetest.Poll(t, "the end of the certificate", func() bool { return n.page(false).CertificateEnds.Equal(shown.NotAfter) })
+	nodetest.Poll(t, "the end of the certificate", func() bool { return n.report.Page(false).CertificateEnds.Equal(shown.NotAfter) })
 }

@@ -90,7 +90,7 @@ func TestMetricsOfCertificates(t *testing.T) {
 		nodetest.ClientKeys(t, "ssl.client.keystore.location", nodetest.StorePath(t, "chain.p12"), "ssl.client.keystore.type", "pkcs12",
 			"ssl.client.keystore.password", "storepass"))
 	seen := nodetest.MustGetTLS(t, n.webURL+"/livez", &tls.Config{InsecureSkipVerify: true}).TLS.PeerCertificates[0].NotAfter
-	s := n.metricsState()
+	s := n.report.Metrics()
 	if !s.ServerCertificateEnd.Equal(seen) {
 		t.Errorf("the server's ends at %s, want %s", s.ServerCertificateEnd, seen)
 	}

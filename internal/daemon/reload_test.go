@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"gojn/internal/base/logging"
 	"gojn/internal/config/hadoopconf"
 	"gojn/internal/testing/nodetest"
 	"gojn/jnserver"
@@ -82,7 +83,7 @@ func TestSiteFilesChange(t *testing.T) {
 	ticks, hangups, ended := make(chan time.Time), make(chan os.Signal), make(chan struct{})
 	go func() {
 		defer close(ended)
-		n.reloadOn(hangups, ticks, hadoopconf.Options{ConfDir: dir}, NewLogger(log))
+		n.reloadOn(hangups, ticks, hadoopconf.Options{ConfDir: dir}, logging.NewLogger(log))
 	}()
 	tick := func() {
 		ticks <- time.Time{}

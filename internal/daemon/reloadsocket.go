@@ -54,7 +54,10 @@ func answerReloads(reload func() error, log *slog.Logger) (stop func()) {
 			}
 			answer := "only root and the node's own user may reload it"
 			if other, err := otherSide(c); err == nil && (other.Uid == 0 || int(other.Uid) == os.Geteuid()) {
-				answer = cmp.Or(errorText(reload()), reloaded)
+				answer = reloaded
+				if err := reload(); err != nil {
+					answer = err.Error()
+				}
 			}
 			_ = c.SetWriteDeadline(time.Now().Add(time.Second)) // fails only if the write does, and then nobody waits for it
 			_, _ = io.WriteString(c, answer)

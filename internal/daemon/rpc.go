@@ -39,10 +39,10 @@ func newRPCServer(
 	}
 	server.Observer = metrics.Observer()
 	if s.RPC.LogSlow {
-		slow := newSlowCalls(s.RPC.LogSlowThreshold, log)
+		slow := rpcmetrics.NewSlowCalls(s.RPC.LogSlowThreshold, log)
 		server.Observer.CallDone = func(c hadooprpc.CallInfo) {
 			metrics.CallDone(c)
-			if slow.callDone(c) {
+			if slow.CallDone(c) {
 				metrics.SlowCall()
 			}
 		}

@@ -1,7 +1,6 @@
 package daemon
 
 import (
-	"context"
 	"fmt"
 	"io"
 	"log/slog"
@@ -12,6 +11,8 @@ import (
 
 	"gojn/internal/base/logging"
 	"gojn/internal/config/hadoopconf"
+	"gojn/internal/daemon/listen"
+	"gojn/internal/security/outgoing"
 	"gojn/storage/reserve"
 	"gojn/storage/vfs"
 )
@@ -28,8 +29,8 @@ type Options struct {
 	// CheckFileSystem logs a warning if the file system of an edits directory may lose acknowledged edits.
 	CheckFileSystem func(fsys vfs.FS, dir string, log *slog.Logger)
 	// Listen and Dial are the network; nil: this machine's.
-	Listen func(network, address string) (net.Listener, error)
-	Dial   func(ctx context.Context, network, address string) (net.Conn, error)
+	Listen listen.Network
+	Dial   outgoing.Dial
 	// Padding and Reserve are those of storage.Options; zero: what a node in production has.
 	Padding int
 	Reserve reserve.Size

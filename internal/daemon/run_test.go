@@ -14,6 +14,7 @@ import (
 	"go.uber.org/goleak"
 
 	"gojn/hadooprpc"
+	"gojn/internal/base/logging"
 	"gojn/internal/testing/nodetest"
 	"gojn/storage/editlog"
 	"gojn/storage/vfs"
@@ -46,14 +47,14 @@ func hold(t *testing.T, grace, limit time.Duration) *held {
 		result: make(chan error, 1), code: make(chan int, 1)}
 	up := make(chan *Daemon, 1)
 	begin := func() (*Daemon, error) {
-		d, err := testOptions.start(settings, conf, g.on(vfs.OS()), NewLogger(h.log))
+		d, err := testOptions.start(settings, conf, g.on(vfs.OS()), logging.NewLogger(h.log))
 		if d != nil {
 			d.grace, d.limit = grace, limit
 		}
 		return d, err
 	}
 	go func() {
-		code, err := runUntilSignal(begin, func(d *Daemon) { up <- d }, h.signals, NewLogger(h.log))
+		code, err := runUntilSignal(begin, func(d *Daemon) { up <- d }, h.signals, logging.NewLogger(h.log))
 		if err != nil {
 			t.Error(err)
 		}
@@ -198,10 +199,10 @@ func TestSignalDuringStart(t *testing.T) {
 		begun := make(chan struct{})
 		begin := func() (*Daemon, error) {
 			defer close(begun)
-			return testOptions.start(settings, conf, g.on(vfs.OS()), NewLogger(log))
+			return testOptions.start(settings, conf, g.on(vfs.OS()), logging.NewLogger(log))
 		}
 		go func() {
-			n, _ := runUntilSignal(begin, func(*Daemon) { t.Error("up") }, signals, NewLogger(log))
+			n, _ := runUntilSignal(begin, func(*Daemon) { t.Error("up") }, signals, logging.NewLogger(log))
 			code <- n
 		}()
 		<-g.waiting
@@ -260,8 +261,8 @@ func TestServerThatFails(t *testing.T) {
 	defer goleak.VerifyNone(t, goleak.IgnoreCurrent())
 	settings, conf := configure(t, nodetest.Loopback(t.TempDir()))
 	log, signals := nodetest.NewLog(), make(chan os.Signal, 2)
-	code, err := runUntilSignal(func() (*Daemon, error) { return testOptions.start(settings, conf, vfs.OS(), NewLogger(log)) },
-		func(d *Daemon) { d.failed <- errors.New("accept: descriptor table on fire") }, signals, NewLogger(log))
+	code, err := runUntilSignal(func() (*Daemon, error) { return testOptions.start(settings, conf, vfs.OS(), logging.NewLogger(log)) },
+		func(d *Daemon) { d.failed <- errors.New("accept: descriptor table on fire") }, signals, logging.NewLogger(log))
 	if err != nil || code != 1 {
 		t.Errorf("exit code %d, %v", code, err)
 	}

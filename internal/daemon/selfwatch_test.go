@@ -10,8 +10,6 @@ import (
 	"sync/atomic"
 	"syscall"
 	"testing"
-	"testing/synctest"
-	"time"
 
 	"google.golang.org/protobuf/proto"
 
@@ -177,7 +175,7 @@ func TestTruth_ForeignVersion(t *testing.T) {
 	q.restart(0)
 	<-q.nodes[0].opener.done
 	for _, n := range q.nodes {
-		n.compareNamespace(t.Context(), n.node.Journals()[0], NewLogger(n.log))
+		n.self.CompareNamespace(t.Context(), n.node.Journals()[0])
 	}
 	q.nodes[0].awaitProblem(t, "can never vote", "CID-other")
 	q.nodes[1].awaitProblem(t)
@@ -188,26 +186,6 @@ func TestTruth_ForeignVersion(t *testing.T) {
 	if j := q.nodes[0].journalHealth(); j.WriterError != "" {
 		t.Error(j.WriterError)
 	}
-}
-
-// TestPauses: a process that has stood still logs for how long, and one that runs logs nothing.
-func TestPauses(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		log := nodetest.NewLog()
-		var lost atomic.Int64
-		ctx, cancel := context.WithCancel(t.Context())
-		defer cancel()
-		go watchPauses(ctx, func() time.Time { return time.Now().Add(time.Duration(lost.Load())) }, NewLogger(log))
-		for _, pause := range []time.Duration{0, 900 * time.Millisecond, 2 * time.Second, 25 * time.Second} {
-			lost.Add(int64(pause))
-			time.Sleep(time.Minute + time.Millisecond)
-		}
-		logPause(NewLogger(log), 0, time.Hour)
-		if len(log.Matching("was paused")) != 3 || len(log.Matching("INFO", "paused_ms=2000")) != 1 ||
-			len(log.Matching("WARN", "paused_ms=25000")) != 1 || len(log.Matching("with its machine", "paused_ms=3600000")) != 1 {
-			t.Error(log.Text())
-		}
-	})
 }
 
 // TestTruth_NeverRed: inspections find nothing in the middle of writes, rolls, purges, failovers, upgrades and formats.

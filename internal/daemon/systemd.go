@@ -2,9 +2,11 @@ package daemon
 
 import (
 	"context"
+	"fmt"
 	"log/slog"
 	"net"
 	"strconv"
+	"strings"
 	"sync"
 	"time"
 
@@ -132,7 +134,7 @@ func localAddresses(addr net.Addr) []string {
 
 // sendStatus sends states and, if it has changed, the status. It reports whether the service manager has received them.
 func (s *systemd) sendStatus(d *Daemon, states ...sdnotify.State) bool {
-	status := sdnotify.Status(d.statusText())
+	status := sdnotify.Status(d.report.StatusLine() + "; " + d.addresses())
 	if status != s.status {
 		states = append(states, status)
 	}
@@ -175,3 +177,7 @@ func ReportStartFailure(err error) { newSystemd(slog.New(slog.DiscardHandler)).s
 
 // startFailed reports why the node did not start.
 func (s *systemd) startFailed(err error) { s.send(sdnotify.Status("failed to start: " + err.Error())) }
+
+func (d *Daemon) addresses() string {
+	return fmt.Sprintf("RPC %s, HTTP %s", d.info.HostAndPort, strings.TrimPrefix(d.webURL, "http://"))
+}

@@ -2,8 +2,6 @@ package daemon
 
 import (
 	"errors"
-	"fmt"
-	"io"
 	"log/slog"
 	"net"
 	"os"
@@ -13,10 +11,9 @@ import (
 
 	"go.uber.org/goleak"
 
+	"gojn/internal/base/logging"
 	"gojn/internal/daemon/sdnotify"
 	"gojn/internal/testing/nodetest"
-	"gojn/jnserver"
-	"gojn/jnserver/journal"
 	"gojn/storage/vfs"
 )
 
@@ -27,12 +24,12 @@ func startNotified(t *testing.T, m *nodetest.ServiceManager, fsys vfs.FS, watchd
 	t.Setenv("WATCHDOG_USEC", watchdog)
 	settings, conf := configure(t, nodetest.Loopback(dir))
 	log := nodetest.NewLog()
-	notifier := newSystemd(NewLogger(log))
+	notifier := newSystemd(logging.NewLogger(log))
 	notifier.openTimeout, notifier.interval = openTimeout, time.Millisecond
-	d, err := testOptions.start(settings, conf, fsys, NewLogger(log))
+	d, err := testOptions.start(settings, conf, fsys, logging.NewLogger(log))
 	nodetest.Must(t, err)
 	notifier.follow(d)
-	return &node{Daemon: d, log: log}, func() { d.stop(NewLogger(log), nil) }
+	return &node{Daemon: d, log: log}, func() { d.stop(logging.NewLogger(log), nil) }
 }
 
 // TestNotReadyWhileOpening: systemd is notified that the node is ready once its journals are open, although it serves before.
@@ -186,7 +183,7 @@ func TestWatchdog(t *testing.T) {
 	sent := nodetest.NewServiceManager(t)
 	t.Setenv("NOTIFY_SOCKET", sent.Path)
 	output := nodetest.NewLog()
-	s := newSystemd(NewLogger(output))
+	s := newSystemd(logging.NewLogger(output))
 	s.ping(hung, 20*time.Millisecond)
 	if all := sent.Rest(); len(all) > 0 {
 		t.Errorf("it does not answer, and sent %q", all)
@@ -196,28 +193,6 @@ func TestWatchdog(t *testing.T) {
 	}
 	stop()
 	m.Until("STOPPING=1")
-}
-
-// TestStatusWords: the status names the journals, first those that are not in order.
-func TestStatusWords(t *testing.T) {
-	many := make([]jnserver.JournalHealth, maxListed+1)
-	for i := range many {
-		many[i] = jnserver.JournalHealth{JournalID: fmt.Sprint("j", i), Formatted: true, Participation: jnserver.Participation{Writing: true}}
-	}
-	for want, health := range map[string][]jnserver.JournalHealth{
-		"no journals yet": nil,
-		"4 journals, 3 of them not in order: b (cannot be read), c (damaged segment), d (its writer was refused), a (not formatted)" +
-			"; outside the writer's segment: c": {
-			{JournalID: "a"}, {JournalID: "b", OpenError: io.ErrUnexpectedEOF},
-			{JournalID: "c", Formatted: true, Bad: make([]journal.BadSegment, 1)},
-			{JournalID: "d", WriterError: io.ErrClosedPipe},
-		},
-		"9 journals: j0, j1, j2, j3, j4, j5, j6, j7, ...": many,
-	} {
-		if got := journalsText(health); got != want {
-			t.Errorf("%q, want %q", got, want)
-		}
-	}
 }
 
 // TestLocalAddresses: a node that listens on all addresses is reached over the loopback.
@@ -249,7 +224,7 @@ func TestPingWithoutIPv6(t *testing.T) {
 			m := nodetest.NewServiceManager(t)
 			t.Setenv("NOTIFY_SOCKET", m.Path)
 			everywhere := &net.TCPAddr{IP: net.IPv6unspecified, Port: n.rpcAddr.(*net.TCPAddr).Port}
-			s := newSystemd(NewLogger(n.log))
+			s := newSystemd(logging.NewLogger(n.log))
 			s.ping(&Daemon{node: n.node, rpcAddr: everywhere, webURL: n.webURL, opener: n.opener, access: n.access}, nodetest.Patience)
 			if sent := m.Rest(); len(sent) != 1 || !strings.HasPrefix(sent[0], "WATCHDOG=1\n") {
 				t.Errorf("%q\n%s", sent, n.log.Text())

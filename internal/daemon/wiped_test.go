@@ -114,6 +114,6 @@ func TestNewClusterByHand(t *testing.T) {
 	}
 	q.names[2].NewEpoch()
 	for _, n := range q.nodes[:2] {
-		nodetest.Poll(t, "the vote", func() bool { return n.health().OK() })
+		nodetest.Poll(t, "the vote", func() bool { return n.report.Health().OK() })
 	}
 }

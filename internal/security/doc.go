@@ -1,9 +1,10 @@
-// Package security is the directory of all that decides who may do what.
+// Package security is the directory of all that decides who may do what. The files that it needs are read below internal/config.
 //
-//	access       the rules of a running node's two ports; it puts the others together
+//	access       the rules of a running node's two ports; it puts the next four together
 //	authorize    access lists, proxy users and groups
 //	httpauth     Hadoop's filter and cookie for HTTP
-//	kerberos     tickets, keytabs and the talk with the KDC; krb5conf reads krb5.conf, principals makes user names of principals
-//	ssl          TLS; keystore reads key stores, credentials their passwords
-//	redact       which values of the configuration are not shown
+//	kerberos     tickets, keytabs and the talk with the KDC
+//	principals   makes user names of principals
+//	ssl          TLS
+//	outgoing     how a node or a command identifies itself to other nodes
 package security

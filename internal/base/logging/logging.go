@@ -138,3 +138,6 @@ func (h *handler) WithAttrs(attrs []slog.Attr) slog.Handler {
 func (h *handler) WithGroup(name string) slog.Handler {
 	return &handler{h.Handler.WithGroup(name), h.log, h.level}
 }
+
+// NewLogger returns the logger of the commands, which writes text to w.
+func NewLogger(w io.Writer) *slog.Logger { return New(Config{}, w).Logger() }

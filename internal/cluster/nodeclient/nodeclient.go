@@ -1,4 +1,4 @@
-// Package nodeclient asks a running JournalNode over HTTP, and identifies those who ask on a secure cluster.
+// Package nodeclient asks a running JournalNode over HTTP.
 package nodeclient
 
 import (

@@ -52,6 +52,16 @@ func (j *JournalNode) StartDir() (dir string, ok bool) {
 	return "", false
 }
 
+// EditsDirUnused reports whether each nameservice has an edits directory of its own, so that EditsDir is not used.
+func (j *JournalNode) EditsDirUnused() bool {
+	for _, ns := range j.Nameservices {
+		if dir, ok := j.EditsDirByNameservice[ns]; !ok || dir == j.EditsDir {
+			return false
+		}
+	}
+	return len(j.Nameservices) > 0
+}
+
 // DirFor returns the directory of a nameservice's journals, which may be relative: see CheckJournalDir. A request may name no
 // nameservice (JournalNode.getLogDir).
 func (j *JournalNode) DirFor(nameservice string) string {

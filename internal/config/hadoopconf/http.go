@@ -102,3 +102,14 @@ func (r *reader) headers() []Header {
 	})
 	return all
 }
+
+// Forever stands for "no timeout" where zero means a default.
+const Forever = 10 * 365 * 24 * time.Hour
+
+// OrForever is for timeouts that are off at 0 and below.
+func OrForever(d time.Duration) time.Duration {
+	if d <= 0 {
+		return Forever
+	}
+	return d
+}

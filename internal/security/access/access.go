@@ -16,8 +16,8 @@ import (
 
 	"gojn/hadooprpc"
 	"gojn/internal/base/jmx"
-	"gojn/internal/cluster/nodeclient"
 	"gojn/internal/config/hadoopconf"
+	"gojn/internal/security/outgoing"
 	"gojn/servlet"
 )
 
@@ -66,10 +66,10 @@ func (r *Rules) HTTP() servlet.Access { return r.http }
 func (r *Rules) Reload(s *hadoopconf.JournalNode) error { return r.rpc.reload(s) }
 
 // Credentials are what the node shows to other nodes; nil without Kerberos.
-func (r *Rules) Credentials() *nodeclient.Credentials { return r.identity.credentials() }
+func (r *Rules) Credentials() *outgoing.Credentials { return r.identity.credentials() }
 
 // Credentials are those of a node that is not running.
-func Credentials(s *hadoopconf.JournalNode) (*nodeclient.Credentials, error) {
+func Credentials(s *hadoopconf.JournalNode) (*outgoing.Credentials, error) {
 	id, err := newIdentity(s, slog.New(slog.DiscardHandler))
 	return id.credentials(), err
 }

@@ -12,10 +12,10 @@ import (
 	"time"
 
 	"gojn/hadooprpc"
-	"gojn/internal/cluster/nodeclient"
 	"gojn/internal/config/hadoopconf"
 	"gojn/internal/config/krb5conf"
 	"gojn/internal/security/kerberos"
+	"gojn/internal/security/outgoing"
 	"gojn/internal/security/principals"
 )
 
@@ -190,9 +190,9 @@ func (id *identity) acceptor(keytab *kerberos.Keytab, serves func(string) bool) 
 	return &kerberos.Acceptor{Keytab: keytab, Serves: serves, Config: id.conf, Replays: id.replays}
 }
 
-func (id *identity) credentials() *nodeclient.Credentials {
+func (id *identity) credentials() *outgoing.Credentials {
 	if id == nil {
 		return nil
 	}
-	return &nodeclient.Credentials{Login: id.login, NodePrincipal: id.settings.Principal.Value, Protection: id.settings.Protection}
+	return &outgoing.Credentials{Login: id.login, NodePrincipal: id.settings.Principal.Value, Protection: id.settings.Protection}
 }

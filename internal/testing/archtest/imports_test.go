@@ -5,6 +5,7 @@ import (
 	"go/parser"
 	"go/token"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -14,94 +15,51 @@ import (
 	"testing"
 )
 
-// allowed says which packages of this module a package may import. A package that is not listed, or an import that is not
-// allowed, fails the test: the order is one way, as docs/internals/architecture.md draws it.
-var allowed = map[string][]string{
-	"gojn/cmd/journalnode":                         {"gojn/internal/admin", "gojn/internal/admin/backup", "gojn/internal/admin/diskbench", "gojn/internal/admin/edits", "gojn/internal/admin/fsck", "gojn/internal/admin/join", "gojn/internal/admin/undo", "gojn/internal/daemon", "gojn/internal/admin/editops", "gojn/internal/testing/faultfs", "gojn/internal/config/hadoopconf", "gojn/internal/cluster/nodeclient", "gojn/internal/base/osuser", "gojn/internal/cluster/peers", "gojn/internal/security/ssl", "gojn/jnserver/journal", "gojn/servlet", "gojn/storage", "gojn/storage/editlog", "gojn/storage/vfs"},
-	"gojn/compat-tests":                            {},
-	"gojn/compat-tests/bench":                      {"gojn/compat-tests/hadoop", "gojn/compat-tests/wire", "gojn/hadooprpc", "gojn/internal/security/kerberos", "gojn/internal/config/krb5conf"},
-	"gojn/compat-tests/demo":                       {"gojn/compat-tests/hadoop", "gojn/compat-tests/oracle", "gojn/compat-tests/workload"},
-	"gojn/compat-tests/earlier":                    {"gojn/compat-tests/wire"},
-	"gojn/compat-tests/fetch":                      {"gojn/compat-tests/hadoop"},
-	"gojn/compat-tests/hadoop":                     {"gojn/compat-tests/wire", "gojn/internal/testing/ports"},
-	"gojn/compat-tests/jdk":                        {},
-	"gojn/compat-tests/oracle":                     {},
-	"gojn/compat-tests/suites":                     {"gojn/compat-tests/hadoop"},
-	"gojn/compat-tests/wire":                       {},
-	"gojn/compat-tests/workload":                   {"gojn/compat-tests/oracle", "gojn/internal/security/kerberos"},
-	"gojn/crash-tests":                             {},
-	"gojn/hadooprpc":                               {"gojn/hadooprpc/rpcpb", "gojn/internal/base/loglimit"},
-	"gojn/hadooprpc/rpcpb":                         {},
-	"gojn/hadooprpc/rpctest":                       {"gojn/hadooprpc"},
-	"gojn/internal/admin":                          {"gojn/hadooprpc", "gojn/internal/config/hadoopconf", "gojn/internal/base/javaerr", "gojn/internal/cluster/nodeclient", "gojn/internal/base/osuser", "gojn/internal/cluster/peers", "gojn/internal/cluster/quorum", "gojn/internal/security/kerberos", "gojn/internal/security/principals", "gojn/internal/security/ssl", "gojn/jnserver", "gojn/jnserver/journal", "gojn/servlet", "gojn/storage", "gojn/storage/editlog", "gojn/storage/vfs", "gojn/syncer"},
-	"gojn/internal/admin/backup":                   {"gojn/internal/admin", "gojn/internal/admin/editops", "gojn/internal/config/hadoopconf", "gojn/internal/base/osuser", "gojn/internal/cluster/peers", "gojn/internal/cluster/quorum", "gojn/internal/security/kerberos", "gojn/storage", "gojn/storage/editlog", "gojn/storage/smallfile", "gojn/storage/vfs"},
-	"gojn/internal/admin/diskbench":                {"gojn/storage/editlog", "gojn/storage/vfs"},
-	"gojn/internal/admin/edits":                    {"gojn/internal/admin", "gojn/internal/admin/editops", "gojn/internal/cluster/peers", "gojn/internal/cluster/quorum", "gojn/storage", "gojn/storage/editlog", "gojn/storage/vfs"},
-	"gojn/internal/admin/fsck":                     {"gojn/internal/admin", "gojn/internal/cluster/peers", "gojn/internal/cluster/quorum", "gojn/jnserver", "gojn/storage", "gojn/storage/editlog", "gojn/storage/vfs"},
-	"gojn/internal/admin/join":                     {"gojn/internal/admin", "gojn/internal/config/hadoopconf", "gojn/internal/cluster/quorum", "gojn/storage", "gojn/storage/vfs"},
-	"gojn/internal/testing/archtest":               {},
-	"gojn/internal/daemon":                         {"gojn/hadooprpc", "gojn/internal/admin", "gojn/internal/admin/fsck", "gojn/internal/config/hadoopconf", "gojn/internal/base/javaerr", "gojn/internal/base/jmx", "gojn/internal/monitor/jmxexporter", "gojn/internal/base/logging", "gojn/internal/base/loglimit", "gojn/internal/cluster/nodeclient", "gojn/internal/monitor/nodemetrics", "gojn/internal/cluster/peers", "gojn/internal/monitor/peerwatch", "gojn/internal/cluster/quorum", "gojn/internal/monitor/rpcmetrics", "gojn/internal/daemon/sdnotify", "gojn/internal/security/access", "gojn/internal/security/ssl", "gojn/internal/monitor/unmonitored", "gojn/jnserver", "gojn/jnserver/journal", "gojn/servlet", "gojn/storage", "gojn/storage/editlog", "gojn/storage/reserve", "gojn/storage/vfs", "gojn/syncer"},
-	"gojn/internal/admin/editops":                  {},
-	"gojn/internal/testing/faultfs":                {"gojn/storage/vfs"},
-	"gojn/internal/config/hadoopconf":              {"gojn/internal/config/sitexml", "gojn/internal/config/value", "gojn/internal/base/logging", "gojn/internal/base/osuser", "gojn/internal/config/credentials", "gojn/internal/config/keystore", "gojn/internal/config/krb5conf", "gojn/internal/config/redact"},
-	"gojn/internal/config/sitexml":                 {},
-	"gojn/internal/config/value":                   {},
-	"gojn/internal/base/javaerr":                   {},
-	"gojn/internal/base/javaregexp":                {},
-	"gojn/internal/base/jmx":                       {},
-	"gojn/internal/monitor/jmxexporter":            {"gojn/internal/base/javaregexp", "gojn/internal/base/jmx", "gojn/internal/base/loglimit", "gojn/internal/security/ssl"},
-	"gojn/internal/base/logging":                   {"gojn/internal/base/loglimit"},
-	"gojn/internal/base/loglimit":                  {},
-	"gojn/internal/base/longlock":                  {},
-	"gojn/internal/cluster/nodeclient":             {"gojn/hadooprpc", "gojn/internal/cluster/peers", "gojn/internal/security/kerberos", "gojn/internal/security/principals", "gojn/servlet", "gojn/storage"},
-	"gojn/internal/monitor/nodemetrics":            {"gojn/hadooprpc", "gojn/internal/base/javaerr", "gojn/jnserver/journal"},
-	"gojn/internal/testing/nodetest":               {"gojn/hadooprpc", "gojn/internal/testing/ports", "gojn/internal/config/keystore", "gojn/jnserver", "gojn/qjournalpb", "gojn/storage/editlog"},
-	"gojn/internal/base/osuser":                    {},
-	"gojn/internal/cluster/peers":                  {"gojn/hadooprpc", "gojn/internal/config/hadoopconf", "gojn/internal/base/javaerr", "gojn/internal/base/osuser", "gojn/internal/cluster/quorum", "gojn/qjournalpb", "gojn/storage"},
-	"gojn/internal/monitor/peerwatch":              {"gojn/internal/base/loglimit", "gojn/internal/cluster/peers", "gojn/internal/cluster/quorum", "gojn/jnserver", "gojn/jnserver/journal", "gojn/servlet", "gojn/storage"},
-	"gojn/internal/testing/ports":                  {},
-	"gojn/internal/cluster/quorum":                 {"gojn/storage"},
-	"gojn/internal/monitor/rpcmetrics":             {"gojn/hadooprpc", "gojn/internal/base/jmx"},
-	"gojn/internal/daemon/sdnotify":                {},
-	"gojn/internal/security":                       {},
-	"gojn/internal/security/access":                {"gojn/hadooprpc", "gojn/internal/config/hadoopconf", "gojn/internal/base/jmx", "gojn/internal/base/logging", "gojn/internal/base/loglimit", "gojn/internal/cluster/nodeclient", "gojn/internal/security/authorize", "gojn/internal/security/httpauth", "gojn/internal/security/kerberos", "gojn/internal/config/krb5conf", "gojn/internal/security/principals", "gojn/jnserver", "gojn/servlet"},
-	"gojn/internal/security/authorize":             {"gojn/internal/config/hadoopconf", "gojn/internal/config/value", "gojn/internal/security/principals"},
-	"gojn/internal/config/credentials":             {"gojn/internal/config/keystore"},
-	"gojn/internal/security/httpauth":              {},
-	"gojn/internal/security/kerberos":              {"gojn/hadooprpc", "gojn/internal/base/osuser", "gojn/internal/config/krb5conf"},
-	"gojn/internal/security/kerberos/kerberostest": {"gojn/hadooprpc", "gojn/internal/security/kerberos", "gojn/internal/config/krb5conf"},
-	"gojn/internal/config/keystore":                {},
-	"gojn/internal/config/krb5conf":                {},
-	"gojn/internal/security/principals":            {"gojn/internal/base/javaregexp"},
-	"gojn/internal/config/redact":                  {},
-	"gojn/internal/security/ssl":                   {"gojn/internal/config/hadoopconf", "gojn/internal/config/keystore"},
-	"gojn/internal/monitor/unmonitored":            {"gojn/internal/config/hadoopconf"},
-	"gojn/jnserver":                                {"gojn/hadooprpc", "gojn/internal/base/javaerr", "gojn/internal/base/jmx", "gojn/internal/cluster/quorum", "gojn/jnserver/editscache", "gojn/jnserver/journal", "gojn/qjournalpb", "gojn/storage", "gojn/storage/vfs"},
-	"gojn/jnserver/editscache":                     {"gojn/internal/base/javaerr", "gojn/storage", "gojn/storage/editlog"},
-	"gojn/jnserver/journal":                        {"gojn/internal/base/javaerr", "gojn/internal/base/longlock", "gojn/internal/cluster/quorum", "gojn/jnserver/editscache", "gojn/storage", "gojn/storage/editlog", "gojn/storage/vfs"},
-	"gojn/jnserver/journaltest":                    {"gojn/internal/base/javaerr", "gojn/jnserver/journal", "gojn/storage", "gojn/storage/editlog", "gojn/storage/vfs"},
-	"gojn/monitoring":                              {},
-	"gojn/qjournalpb":                              {},
-	"gojn/servlet":                                 {"gojn/internal/base/javaerr", "gojn/internal/base/jmx", "gojn/internal/base/logging", "gojn/internal/base/loglimit", "gojn/internal/config/redact", "gojn/storage", "gojn/storage/vfs"},
-	"gojn/sim-tests":                               {},
-	"gojn/sim-tests/history":                       {},
-	"gojn/storage":                                 {"gojn/internal/base/javaerr", "gojn/internal/base/longlock", "gojn/qjournalpb", "gojn/storage/editlog", "gojn/storage/reserve", "gojn/storage/smallfile", "gojn/storage/vfs"},
-	"gojn/storage/editlog":                         {},
-	"gojn/storage/reserve":                         {"gojn/storage/vfs"},
-	"gojn/storage/smallfile":                       {"gojn/internal/base/javaerr", "gojn/storage/vfs"},
-	"gojn/storage/vfs":                             {},
-	"gojn/storage/vfs/vfstest":                     {"gojn/storage/vfs"},
-	"gojn/syncer":                                  {"gojn/internal/base/javaerr", "gojn/internal/base/jmx", "gojn/internal/base/loglimit", "gojn/internal/base/longlock", "gojn/internal/cluster/peers", "gojn/jnserver", "gojn/jnserver/journal", "gojn/storage"},
-	"gojn/internal/admin/undo":                     {"gojn/internal/admin", "gojn/internal/cluster/peers", "gojn/internal/cluster/quorum", "gojn/jnserver", "gojn/storage", "gojn/storage/reserve", "gojn/storage/vfs"},
+// layers are the directories of the module from the top down, as docs/internals/architecture.md draws them. A package may import those
+// of its own directory and of lower layers.
+var layers = [][]string{
+	{"compat-tests", "crash-tests", "sim-tests", "monitoring"},
+	{"cmd"},
+	{"internal/testing"},
+	{"internal/admin"},
+	{"internal/daemon"},
+	{"internal/monitor"},
+	{"internal/security", "syncer"},
+	{"jnserver"},
+	{"internal/cluster"},
+	{"servlet"},
+	{"hadooprpc", "storage", "internal/config"},
+	{"qjournalpb", "internal/base"},
 }
 
-// forbidden are packages of the standard library and of others that a package must not use: the seams.
+// placeOf returns the directory of layers that a package is in, and its layer; -1 if there is none.
+func placeOf(pkg string) (dir string, layer int) {
+	for i, dirs := range layers {
+		for _, dir := range dirs {
+			if strings.HasPrefix(pkg+"/", "gojn/"+dir+"/") {
+				return dir, i
+			}
+		}
+	}
+	return "", -1
+}
+
+// only is all that some packages may import of this module. Those of compat-tests judge the product, so they share no code with it.
+var only = map[string][]string{
+	"gojn/compat-tests/oracle":     {},
+	"gojn/compat-tests/wire":       {},
+	"gojn/hadooprpc":               {"gojn/hadooprpc/rpcpb", "gojn/internal/base/loglimit"},
+	"gojn/internal/cluster/quorum": {"gojn/storage"},
+	"gojn/storage/editlog":         {},
+}
+
+// forbidden are packages that a package must not use, because it has a seam for them.
 var forbidden = map[string][]string{
 	"gojn/storage":                    append([]string{"net", "net/http", "log", "log/slog", "context"}, nondeterministic...),
 	"gojn/storage/editlog":            append([]string{"os", "time", "net", "net/http", "log", "log/slog", "context", "sync"}, nondeterministic...),
-	"gojn/jnserver":                   append([]string{"net/http", "log", "log/slog"}, nondeterministic...),
+	"gojn/jnserver":                   append([]string{"gojn/servlet", "gojn/internal/cluster/peers", "net/http", "log", "log/slog"}, nondeterministic...),
 	"gojn/jnserver/editscache":        append([]string{"net", "net/http", "log", "log/slog", "context"}, nondeterministic...),
-	"gojn/jnserver/journal":           append([]string{"net/http", "log", "log/slog"}, nondeterministic...),
+	"gojn/jnserver/journal":           append([]string{"gojn/servlet", "gojn/internal/cluster/peers", "gojn/hadooprpc", "net/http", "log", "log/slog"}, nondeterministic...),
 	"gojn/hadooprpc":                  {"net/http"},
 	"gojn/internal/cluster/quorum":    append([]string{"os", "time", "net", "net/http", "log", "log/slog", "context", "sync"}, nondeterministic...),
 	"gojn/internal/monitor/peerwatch": {"os", "net", "net/http"},
@@ -117,9 +75,9 @@ func TestImportsGoOneWay(t *testing.T) {
 			t.Errorf("%s: %s", name, problem)
 		}
 	})
-	for pkg := range allowed {
-		if !seen[pkg] && pkg != "gojn/internal/testing/archtest" {
-			t.Errorf("the import order names %s, which has no code", pkg)
+	for _, pkg := range slices.Concat(slices.Collect(maps.Keys(only)), slices.Collect(maps.Keys(forbidden))) {
+		if !seen[pkg] {
+			t.Errorf("a rule names %s, which has no code", pkg)
 		}
 	}
 	for pkg, paths := range forbidden {
@@ -136,14 +94,17 @@ var importPath = regexp.MustCompile(`^([a-z0-9]+|[a-z0-9.]+(/[a-z0-9_.-]+)+)$`)
 
 // badImports tells which imports of a file are not in the order, or go around a seam.
 func badImports(pkg string, file *ast.File) []string {
-	rules, known := allowed[pkg]
-	if !known {
+	dir, layer := placeOf(pkg)
+	if layer < 0 {
 		return []string{"package " + pkg + " has no place in the import order"}
 	}
 	var problems []string
 	for _, path := range imports(file) {
-		if strings.HasPrefix(path, "gojn/") && !slices.Contains(rules, path) {
-			problems = append(problems, pkg+" must not import "+path)
+		if strings.HasPrefix(path, "gojn/") {
+			itsDir, itsLayer := placeOf(path)
+			if list, limited := only[pkg]; itsDir != dir && itsLayer <= layer || limited && !slices.Contains(list, path) {
+				problems = append(problems, pkg+" must not import "+path)
+			}
 		}
 		if strings.HasPrefix(path, "github.com/jcmturner/") && !strings.HasPrefix(pkg, "gojn/internal/security/kerberos") {
 			problems = append(problems, pkg+" must not import "+path+": gojn/internal/security/kerberos has it")
@@ -187,6 +148,8 @@ func TestBadImports(t *testing.T) {
 		{"gojn/storage/editlog", `"time"; "os"`, 2},
 		{"gojn/jnserver", `"gojn/servlet"; "net/http"; "net"`, 2},
 		{"gojn/servlet", `"gojn/jnserver"; "net/http"`, 1},
+		{"gojn/internal/monitor/health", `"gojn/internal/monitor/selfwatch"; "gojn/internal/daemon/listen"`, 1},
+		{"gojn/internal/cluster/quorum", `"gojn/storage"; "gojn/internal/cluster/peers"`, 1},
 		{"gojn/elsewhere", ``, 1},
 	} {
 		_, file := parse(t, "import ("+c.imports+")")

@@ -24,7 +24,15 @@ import (
 
 // stores are the key stores that a JDK's keytool has made for package keystore. chain.jks and chain.p12 hold keys for
 // localhost and 127.0.0.1 that the authority of trust.jks and trust.p12 has signed; all others are their own authority.
-const stores = "../../internal/config/keystore/testdata/"
+var stores = func() string {
+	dir, _ := os.Getwd() // a test runs in its package's directory; after an error no store is found
+	for ; dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
+		if _, err := os.Stat(filepath.Join(dir, "go.mod")); err == nil {
+			break
+		}
+	}
+	return dir + "/internal/config/keystore/testdata/"
+}()
 
 // TLSAnswer is an HTTP answer without its body.
 type TLSAnswer struct {

@@ -1,0 +1,226 @@
+// Package check finds out whether a node would work on this machine, beside the one that runs: journalnode check.
+package check
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"gojn/internal/cluster/peers"
+	"gojn/internal/config/hadoopconf"
+	"gojn/internal/daemon"
+	"gojn/internal/security/access"
+	"gojn/internal/security/outgoing"
+	"gojn/internal/security/ssl"
+	"gojn/storage/vfs"
+)
+
+const (
+	// patience is how long Run waits for a peer or a KDC, and limit how long for a disk or whatever else does not return.
+	patience, limit = 10 * time.Second, 13 * time.Second
+)
+
+// Verdict is what a Finding means for a start.
+type Verdict string
+
+// The verdicts.
+const (
+	OK      Verdict = "ok"
+	Warning Verdict = "warning" // the node works, but not in all as Java's does
+	Failed  Verdict = "failed"  // it would not start, or would fail a NameNode later
+)
+
+// Finding is a line of Run. Unless it is OK, Text ends with what to do.
+type Finding struct {
+	Subject string  `json:"subject"`
+	Verdict Verdict `json:"status"`
+	Text    string  `json:"text"`
+}
+
+// subject collects the findings of one part of Run. As a slog.Handler it takes the warnings of the node's own code.
+type subject struct {
+	name string
+	mu   sync.Mutex
+	list []Finding
+	done bool
+}
+
+func (s *subject) addf(v Verdict, format string, args ...any) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if f := (Finding{s.name, v, strings.Join(strings.Fields(fmt.Sprintf(format, args...)), " ")}); !slices.Contains(s.list, f) {
+		s.list = append(s.list, f)
+	}
+}
+
+// failedf adds a line if err is not nil, and reports whether it is.
+func (s *subject) failedf(err error, format string, args ...any) bool {
+	if err != nil {
+		s.addf(Failed, "%v%s", err, fmt.Sprintf(format, args...))
+	}
+	return err != nil
+}
+
+// okf adds a line if nothing has failed.
+func (s *subject) okf(format string, args ...any) {
+	if !slices.ContainsFunc(s.findings(), func(f Finding) bool { return f.Verdict == Failed }) {
+		s.addf(OK, format, args...)
+	}
+}
+
+func (s *subject) findings() []Finding {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return slices.Clone(s.list)
+}
+
+func (s *subject) log() *slog.Logger { return slog.New(s) }
+
+func (*subject) Enabled(_ context.Context, level slog.Level) bool { return level >= slog.LevelWarn }
+func (s *subject) WithAttrs([]slog.Attr) slog.Handler             { return s }
+func (s *subject) WithGroup(string) slog.Handler                  { return s }
+
+func (s *subject) Handle(_ context.Context, r slog.Record) error {
+	text := r.Message
+	for a := range r.Attrs {
+		text += "; " + a.String()
+	}
+	s.addf(Warning, "%s", text)
+	return nil
+}
+
+// checker is one run of Run.
+type checker struct {
+	daemon.Options
+	settings *hadoopconf.JournalNode
+	fsys     vfs.FS
+
+	mu       sync.Mutex
+	subjects []*subject
+	running  sync.WaitGroup
+}
+
+// subjectOrder is that of the lines.
+var subjectOrder = []string{"configuration", "directory", "journal", "addresses", "access", "kerberos", "certificates", "peers", "peer", "monitoring"}
+
+// start runs a part beside the others. Its name begins with a word of subjectOrder.
+func (c *checker) start(name string, check func(*subject)) {
+	s := &subject{name: name}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.subjects = append(c.subjects, s)
+	c.running.Go(func() {
+		check(s)
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		s.done = true
+	})
+}
+
+// Run finds out whether a node would work with these options, by the code that a node runs. Another node may be running with
+// them meanwhile: it takes none of its ports and locks, and writes only a scratch file. What has not answered after limit
+// has failed, and is left running.
+func Run(ctx context.Context, o daemon.Options) []Finding {
+	c := &checker{Options: o}
+	patient, cancel := context.WithTimeoutCause(ctx, patience, fmt.Errorf("no answer within %v", patience))
+	defer cancel()
+	c.start("configuration", func(s *subject) { c.configuration(patient, s) })
+	done := make(chan struct{})
+	go func() {
+		c.running.Wait()
+		close(done)
+	}()
+	select {
+	case <-done:
+	case <-ctx.Done():
+	case <-time.After(limit):
+	}
+	return c.findings()
+}
+
+func (c *checker) findings() (all []Finding) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	rank := func(s *subject) int { return slices.Index(subjectOrder, strings.Fields(s.name)[0]) }
+	slices.SortStableFunc(c.subjects, func(a, b *subject) int { return rank(a) - rank(b) })
+	for _, s := range c.subjects {
+		s.mu.Lock()
+		if all = append(all, s.list...); !s.done {
+			all = append(all, Finding{s.name, Failed, fmt.Sprintf("no answer within %v: look for a disk or a name server that hangs", limit)})
+		}
+		s.mu.Unlock()
+	}
+	return all
+}
+
+// configuration starts all other parts, which need it.
+func (c *checker) configuration(ctx context.Context, s *subject) {
+	for _, w := range c.Warnings {
+		s.addf(Warning, "%s", w)
+	}
+	conf, err := hadoopconf.Load(c.Conf)
+	if err == nil {
+		var warnings []hadoopconf.Warning
+		c.settings, warnings, err = hadoopconf.ReadJournalNode(conf)
+		for _, w := range warnings {
+			s.addf(Warning, "%s", w)
+		}
+	}
+	if err == nil {
+		c.fsys, err = c.OpenFileSystem(s.log())
+	}
+	if err != nil {
+		for line := range strings.Lines(err.Error()) {
+			s.addf(Failed, "%s", line)
+		}
+		s.addf(Warning, "nothing else was checked: correct this, and run the check again")
+		return
+	}
+	s.okf("it can be read; the rules are those of Hadoop %s (gojn.compat.release)", c.settings.Release)
+	for _, dir := range c.editsDirs() {
+		c.start("directory "+dir, func(s *subject) { c.directory(ctx, s, dir) })
+	}
+	c.start("access", func(s *subject) { c.access(ctx, s) })
+	c.start("monitoring", c.monitoring)
+}
+
+// access starts the parts that need the node's identity.
+func (c *checker) access(ctx context.Context, s *subject) {
+	settings := *c.settings // New adds the realm
+	rules, err := access.New(&settings, s.log())
+	if s.failedf(err, "") {
+		s.addf(Warning, "addresses, tickets, certificates and peers were not checked: correct this, and run the check again")
+		return
+	}
+	s.okf("the access lists can be read")
+	client := ssl.NewNodeClient(settings.HTTPSClient, slog.New(slog.DiscardHandler))
+	others := rules.Credentials().Peers(peers.Config{SharedEdits: settings.SharedEdits, Listen: peers.ListenAddress(ctx, settings.RPC.Listen()),
+		Process: peers.NewProcess(), Logger: s.log()})
+	c.start("addresses", func(s *subject) { c.addresses(ctx, s, others) })
+	c.start("kerberos", func(s *subject) { checkTickets(ctx, s, rules, others) })
+	c.start("certificates", func(s *subject) { c.certificates(ctx, s, others) })
+	c.start("peers", func(s *subject) {
+		c.peers(ctx, s, others, outgoing.NewFetchers(&settings, client, rules.Credentials(), nil, s.log()).Fetcher(patience))
+	})
+}
+
+func checkTickets(ctx context.Context, s *subject, rules *access.Rules, others *peers.Peers) {
+	if !rules.Login().Kerberos {
+		s.okf("it is off")
+		return
+	}
+	for _, t := range rules.TryTickets(ctx, others.Dialed) {
+		switch {
+		case t.Err == nil:
+			s.addf(OK, "%s", t.What)
+		case t.Optional:
+			s.addf(Warning, "%v; %s", t.Err, t.Remedy)
+		default:
+			s.addf(Failed, "%v; %s", t.Err, t.Remedy)
+		}
+	}
+}

@@ -1,0 +1,148 @@
+package check
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/dustin/go-humanize"
+	"golang.org/x/sys/unix"
+
+	"gojn/internal/admin"
+	"gojn/internal/admin/fsck"
+	"gojn/internal/monitor/eventlog"
+	"gojn/internal/monitor/selfwatch"
+	"gojn/storage"
+	"gojn/storage/editlog"
+	"gojn/storage/reserve"
+	"gojn/storage/vfs"
+)
+
+// readingTime is for how long a journal's segments are read, the newest first.
+const readingTime = 3 * time.Second
+
+func (c *checker) editsDirs() []string {
+	dirs := slices.Collect(maps.Values(c.settings.EditsDirByNameservice))
+	if !c.settings.EditsDirUnused() {
+		dirs = append(dirs, c.settings.EditsDir)
+	}
+	slices.Sort(dirs)
+	return slices.Compact(dirs)
+}
+
+func (c *checker) directory(ctx context.Context, s *subject, dir string) {
+	at := dir // the directory, or that in which a start would make it
+	for _, err := c.fsys.Stat(at); errors.Is(err, fs.ErrNotExist) && filepath.IsAbs(at); _, err = c.fsys.Stat(at) {
+		at = filepath.Dir(at)
+	}
+	if s.failedf(storage.CheckBaseDir(c.fsys, at), "; name a directory that this user may create and write, or run the check as the service's user") {
+		return
+	}
+	if at != dir {
+		s.addf(Warning, "it does not exist, and a start would make it: unless this is a new node, correct dfs.journalnode.edits.dir or mount the disk")
+	} else if os.Geteuid() == 0 && s.failedf(admin.CheckOwner(c.fsys, dir), "; root may do what the service may not") {
+		return
+	}
+	c.CheckFileSystem(c.fsys, at, s.log())
+	roots, _ := fsck.Roots(dir, nil) // there may be none
+	for _, root := range roots {
+		c.start("journal "+filepath.Base(root), func(s *subject) { checkJournal(ctx, s, root) })
+	}
+	info, err := c.fsys.Statfs(at)
+	free := humanize.IBytes(info.FreeBytes)
+	switch {
+	case s.failedf(err, ""):
+		return
+	case info.FreeBytes < uint64(max(len(roots), 1))*uint64(reserve.DefaultSize.Promises+reserve.DefaultSize.Segment+editlog.PreallocateSize):
+		s.addf(Failed, "only %s is free, too little for a segment and the reserve of each journal: make room", free)
+	case selfwatch.LowOnSpace(info):
+		s.addf(Warning, "only %s and %d inodes are free: make room", free, info.FreeInodes)
+	}
+	took, err := tryDisk(c.fsys, at)
+	if s.failedf(err, "; the edits need a local file system with locks and syncs, such as ext4 or XFS") {
+		return
+	}
+	if took > eventlog.SlowSync {
+		s.addf(Warning, "a sync took %v: measure the disk with journalnode bench disk", took.Round(time.Millisecond))
+	}
+	s.okf("%s with %s free; a lock holds, and a sync took %v", info.Kind, free, took.Round(10*time.Microsecond))
+}
+
+// tryDisk does to a scratch file what a journal does to its own, and returns how long the sync took. Both kinds of node ignore
+// files beside the journals.
+func tryDisk(fsys vfs.FS, dir string) (took time.Duration, err error) {
+	name := filepath.Join(dir, ".gojn-check-"+rand.Text())
+	f, err := fsys.OpenFile(name, os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o600)
+	if err != nil {
+		return 0, err
+	}
+	defer func() { err = errors.Join(err, f.Close(), fsys.Remove(name)) }()
+	if err := f.Lock(); err != nil {
+		return 0, err
+	}
+	second, err := fsys.OpenFile(name, os.O_RDWR, 0)
+	if err == nil {
+		err = errors.Join(second.Lock(), second.Close())
+	}
+	if !errors.Is(err, vfs.ErrLocked) {
+		return 0, errors.Join(errors.New("a lock does not keep a second node out"), err)
+	}
+	if _, err := f.WriteAt(make([]byte, 4096), 0); err != nil {
+		return 0, err
+	}
+	began := time.Now()
+	if err := f.SyncData(); err != nil {
+		return 0, err
+	}
+	return time.Since(began), fsys.SyncDir(dir)
+}
+
+func checkJournal(ctx context.Context, s *subject, root string) {
+	if s.failedf(checkRights(root), "; all files must belong to the service's user: chown -R") {
+		return
+	}
+	if _, err := os.Stat(filepath.Join(root, "previous")); err == nil {
+		s.addf(Warning, "an upgrade of HDFS is not finalized: finalize it or roll it back first, so that only one thing changes")
+	}
+	reading, cancel := context.WithTimeout(ctx, readingTime)
+	defer cancel()
+	report, segments := fsck.Newest(reading, root)
+	for _, f := range report.Findings {
+		if f.Repairable() {
+			s.addf(Warning, "txids %s: %s; gojn fetches them from the other nodes", f.Range, f.Reason)
+		} else {
+			s.addf(Failed, "%s; see journalnode fsck %s", f.Reason, root)
+		}
+	}
+	s.okf("its state is in order, and %d of %d segments were read whole", report.Copies, segments)
+}
+
+// checkRights asks without opening a file: the node that runs has a lock on one.
+func checkRights(root string) error {
+	return filepath.WalkDir(root+"/", func(path string, d fs.DirEntry, err error) error {
+		if err == nil {
+			rights := uint32(unix.R_OK)
+			switch name := d.Name(); {
+			case d.IsDir():
+				rights |= unix.W_OK | unix.X_OK
+			case name == "in_use.lock" || name == "committed-txid" || strings.HasPrefix(name, "edits_inprogress_") && !strings.Contains(name, "."):
+				rights |= unix.W_OK
+			}
+			if err = unix.Access(path, rights); err != nil {
+				err = fmt.Errorf("%s: %w", path, err)
+			}
+		}
+		if errors.Is(err, fs.ErrNotExist) { // finalized or purged meanwhile
+			return nil
+		}
+		return err
+	})
+}

@@ -1,0 +1,185 @@
+package check
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"net"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/dustin/go-humanize"
+
+	"gojn/hadooprpc"
+	"gojn/internal/base/javaerr"
+	"gojn/internal/cluster/peers"
+	"gojn/internal/daemon/listen"
+	"gojn/internal/security/outgoing"
+	"gojn/internal/security/ssl"
+	"gojn/servlet"
+	"gojn/storage"
+)
+
+func (c *checker) addresses(ctx context.Context, s *subject, others *peers.Peers) {
+	ports := listen.Ports(c.settings)
+	var listens []string
+	for _, p := range ports {
+		listens = append(listens, p.Address.String())
+		p.Address.Port = 0 // the running node has its own
+		if l, err := p.Open(nil); !s.failedf(err, "") {
+			_ = l.Close()
+		}
+	}
+	names := listen.OwnNames(ctx, c.settings, others)
+	if hosts, certain := others.Dialed(ctx); len(hosts) > 0 && !certain {
+		s.addf(Warning, "none of %s is this machine with the port %d: correct dfs.namenode.shared.edits.dir or dfs.journalnode.rpc-address, "+
+			"unless addresses are translated", strings.Join(hosts, ", "), c.settings.RPC.Address.Port)
+	}
+	s.failedf(listen.Unreachable(ctx, ports, names, net.DefaultResolver), "")
+	s.okf("the node is %s, and can listen on %s", strings.Join(names, ", "), strings.Join(listens, ", "))
+}
+
+// certificates lets the node's client meet its server, as those of other nodes with the same files will.
+func (c *checker) certificates(ctx context.Context, s *subject, others *peers.Peers) {
+	if !c.settings.HTTPPolicy.HTTPS() {
+		s.okf("HTTPS is off")
+		return
+	}
+	server, errServer := ssl.NewNodeServer(c.settings.HTTPS, s.log())
+	client, errClient := outgoing.NewTLS(c.settings, s.log())
+	if s.failedf(errors.Join(errServer, errClient), "") {
+		return
+	}
+	verdict := Failed
+	if c.settings.HTTPPolicy.HTTP() { // nodes then download by HTTP
+		verdict = Warning
+	}
+	for _, name := range listen.OwnNames(ctx, c.settings, others) {
+		config, err := client.Config(ctx, name)
+		if err == nil {
+			err = handshake(ctx, config, server.Config())
+		}
+		if err != nil {
+			s.addf(verdict, "a gojn node with this ssl-client.xml could not download from this one: %v; correct the certificate or the trust store", err)
+			return
+		}
+	}
+	s.okf("the node's own is trusted and valid until %s", server.NotAfter().Format(time.DateOnly))
+}
+
+func handshake(ctx context.Context, client, server *tls.Config) error {
+	l, err := net.Listen("unix", "@") // a pipe has no buffer, so that an alert would wait for a reader
+	if err != nil {
+		return err
+	}
+	defer func() { _ = l.Close() }()
+	near, err := net.Dial("unix", l.Addr().String())
+	if err != nil {
+		return err
+	}
+	defer func() { _ = near.Close() }()
+	far, err := l.Accept()
+	if err != nil {
+		return err
+	}
+	defer func() { _ = far.Close() }()
+	served := make(chan error, 1)
+	go func() { served <- tls.Server(far, server).HandshakeContext(ctx) }()
+	return cmp.Or(tls.Client(near, client).HandshakeContext(ctx), <-served)
+}
+
+func (c *checker) peers(ctx context.Context, s *subject, others *peers.Peers, fetcher *servlet.Fetcher) {
+	journals, errs := others.Journals()
+	for _, err := range errs {
+		s.addf(Warning, "%v", err)
+	}
+	if len(journals) == 0 {
+		s.addf(Warning, "dfs.namenode.shared.edits.dir names none: set it as on the NameNodes, or nothing is repaired or fetched here")
+	}
+	for _, j := range journals {
+		list, err := others.Of(ctx, j)
+		all, _ := others.All(ctx, j)
+		if err != nil {
+			continue // it was among errs
+		}
+		for _, peer := range all {
+			c.start(fmt.Sprintf("peer %s/%s", peer, j.ID), func(s *subject) {
+				if slices.Contains(list.Peers, peer) {
+					c.peer(ctx, s, others, fetcher, peer, j)
+				} else {
+					c.predecessor(ctx, s, others, peer, j)
+				}
+			})
+		}
+	}
+}
+
+// predecessor asks the node that runs at this one's address, if there is one: its journal must be the one that was checked.
+func (c *checker) predecessor(ctx context.Context, s *subject, others *peers.Peers, self peers.Peer, j peers.Journal) {
+	formatted := func(dir string) bool { return storage.Examine(c.fsys, filepath.Join(dir, j.ID)).Info.NamespaceID != 0 }
+	if slices.ContainsFunc(c.editsDirs(), formatted) {
+		return
+	}
+	if _, err := others.JournalState(ctx, self, j); err == nil {
+		s.addf(Failed, "the node that runs here has this journal, and no edits directory has it: give the check that node's "+
+			"dfs.journalnode.edits.dir, which may be on its command line")
+	} else {
+		s.addf(Warning, "this node does not have the journal: run journalnode join after its start, unless the cluster is new")
+	}
+}
+
+func (c *checker) peer(ctx context.Context, s *subject, others *peers.Peers, fetcher *servlet.Fetcher, peer peers.Peer, j peers.Journal) {
+	state, err := others.JournalState(ctx, peer, j)
+	remote, _ := errors.AsType[*hadooprpc.RemoteError](err)
+	switch {
+	case remote != nil && remote.Class == string(javaerr.JournalNotFormatted):
+		s.addf(Warning, "it does not have the journal: run journalnode join there, unless the cluster is new")
+		return
+	case remote != nil && c.settings.Security.Kerberos && (remote.Class == hadooprpc.ClassNoSuchProtocol || strings.HasPrefix(remote.Message, "Unknown protocol")):
+		s.addf(Warning, "a secure Java node of 2.x answers only NameNodes, so no download was tried: nothing is repaired from it until it is replaced too")
+		return
+	case remote != nil:
+		s.failedf(err, "; it must admit this node's user or principal: see its hadoop-policy.xml")
+		return
+	case s.failedf(err, "; start it, or let this machine reach it: while it is down, this node must not be stopped"):
+		return
+	}
+	what, err := download(ctx, others, fetcher, peer, j, state.URL)
+	if !s.failedf(err, "; a failover may need that: correct its HTTP port, the certificate or the ticket") {
+		s.okf("it answers by RPC, and %s", what)
+	}
+}
+
+// download fetches the beginning of a peer's newest finalized segment.
+func download(ctx context.Context, others *peers.Peers, fetcher *servlet.Fetcher, peer peers.Peer, j peers.Journal, base string) (string, error) {
+	m, err := others.Manifest(ctx, peer, j, 0)
+	if err != nil {
+		return "", err
+	}
+	if len(m.Segments) == 0 {
+		return "lets this node download; it has no finalized segment yet", fetcher.Try(ctx, peers.NoSegmentURL(base, j.ID))
+	}
+	newest := m.Segments[len(m.Segments)-1]
+	room := sample(4 << 20)
+	n, err := fetcher.Fetch(ctx, peers.AnyNamespaceURL(base, j.ID, newest.First), &room)
+	if errors.Is(err, errEnough) {
+		err = nil
+	}
+	return fmt.Sprintf("has sent %s of txids %d-%d", humanize.IBytes(uint64(n)), newest.First, newest.Last), err
+}
+
+// sample takes so many bytes.
+type sample int
+
+var errEnough = errors.New("enough")
+
+func (s *sample) Write(b []byte) (int, error) {
+	if *s -= sample(len(b)); *s < 0 {
+		return len(b), errEnough
+	}
+	return len(b), nil
+}

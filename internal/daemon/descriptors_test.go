@@ -1,0 +1,42 @@
+package daemon
+
+import (
+	"math"
+	"testing"
+
+	"gojn/internal/base/logging"
+	"gojn/internal/testing/nodetest"
+)
+
+// TestMaxRPCConnections: RPC connections get the file descriptors that HTTP and files leave, but at least half.
+func TestMaxRPCConnections(t *testing.T) {
+	for limit, want := range map[uint64]int{
+		1 << 20: 1<<20 - 1024, 8192: 7168, 2049: 1025, 2048: 1024, 2047: 1023, 1024: 512, 256: 128, 1: 1, 0: 1,
+		math.MaxUint64: 1<<30 - 1024,
+	} {
+		if got := maxRPCConnections(limit); got != want {
+			t.Errorf("of %d descriptors %d are for connections, want %d", limit, got, want)
+		}
+	}
+}
+
+// TestMaxHTTPConnections: HTTP connections get an eighth of the file descriptors, at most 512.
+func TestMaxHTTPConnections(t *testing.T) {
+	for limit, want := range map[uint64]int{1 << 20: 512, 4096: 512, 4095: 511, 1024: 128, 256: 32, 1: 1, 0: 1, math.MaxUint64: 512} {
+		if got := maxHTTPConnections(limit); got != want {
+			t.Errorf("of %d descriptors %d are for HTTP, want %d", limit, got, want)
+		}
+	}
+}
+
+// TestLogDescriptors: a low limit of open files is a warning.
+func TestLogDescriptors(t *testing.T) {
+	limit, err := descriptorLimit()
+	nodetest.Must(t, err)
+	settings, _ := configure(t, nodetest.Loopback(t.TempDir()))
+	log := nodetest.NewLog()
+	logDescriptors(settings, logging.NewLogger(log))
+	if warned := len(log.Matching("limit of open files is low")) == 1; warned != (limit < minDescriptors) {
+		t.Errorf("limit %d: warned %t", limit, warned)
+	}
+}

@@ -1,0 +1,59 @@
+package daemon
+
+import (
+	"errors"
+	"fmt"
+	"log/slog"
+	"slices"
+
+	"gojn/internal/config/hadoopconf"
+	"gojn/jnserver"
+	"gojn/storage"
+	"gojn/storage/vfs"
+)
+
+// checkStartDir creates and checks the edits directory as Java does at start. With several nameservices there is none: then a
+// directory is created when a journal is first used, and checked by checkOtherDir.
+func (o Options) checkStartDir(s *hadoopconf.JournalNode, fsys vfs.FS, log *slog.Logger) error {
+	dir, ok := s.StartDir()
+	if !ok {
+		return nil
+	}
+	if err := storage.CheckBaseDir(fsys, dir); err != nil {
+		why := ""
+		if cause := errors.Unwrap(err); cause != nil { // Hadoop's message does not have it
+			why = " (" + cause.Error() + ")"
+		}
+		return fmt.Errorf("%s = '%s': %w%s; name a directory that this user may create and write", startDirKey(s), dir, err, why)
+	}
+	o.CheckFileSystem(fsys, dir, log)
+	return nil
+}
+
+// startDirKey is the key that StartDir comes from.
+func startDirKey(s *hadoopconf.JournalNode) string {
+	const key = "dfs.journalnode.edits.dir"
+	for _, ns := range s.Nameservices {
+		if _, ok := s.EditsDirByNameservice[ns]; ok {
+			return key + "." + ns
+		}
+	}
+	return key
+}
+
+// checkOtherDir returns what checks the directories that checkStartDir has left out, if they exist.
+func (o Options) checkOtherDir(s *hadoopconf.JournalNode, fsys vfs.FS, log *slog.Logger) func(dir string) {
+	return func(dir string) {
+		if _, checked := s.StartDir(); checked {
+			return
+		}
+		if _, err := fsys.Stat(dir); err == nil {
+			o.CheckFileSystem(fsys, dir, log)
+		}
+	}
+}
+
+// editsDirs are the directories whose disks matter.
+func editsDirs(s *hadoopconf.JournalNode, node *jnserver.Node) []string {
+	return slices.DeleteFunc(node.EditsDirs(), func(dir string) bool { return dir == s.EditsDir && s.EditsDirUnused() })
+}

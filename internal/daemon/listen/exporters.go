@@ -1,0 +1,96 @@
+package listen
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net"
+	"regexp"
+	"slices"
+	"strings"
+
+	"gojn/internal/base/jmx"
+	"gojn/internal/config/hadoopconf"
+	"gojn/internal/monitor/jmxexporter"
+	"gojn/internal/monitor/unmonitored"
+)
+
+// ExporterClosed begins the warning for an exporter that cannot be served. Java's agent would end the JVM; a journal matters more.
+const ExporterClosed = "the port of the JMX exporter stays closed"
+
+// Exporters opens the ports that the Java agent jmx_exporter would have.
+type Exporters struct {
+	Conf    hadoopconf.Options
+	Agents  []string // the options of a JVM that load one, such as -javaagent:...
+	Beans   func() []jmx.Bean
+	Network Network
+	AnyPort bool // the system chooses the ports, as those of the agents are taken
+}
+
+var agentVersion = regexp.MustCompile(`^\d+(\.|$)`)
+
+// agents returns the exporters that the key or else the JVM's options ask for, and warns of all other agents.
+func (o Exporters) agents(m hadoopconf.Monitoring, log *slog.Logger) (agents []jmxexporter.Agent) {
+	if m.ExporterVersion != "" && !agentVersion.MatchString(m.ExporterVersion) {
+		log.Warn(fmt.Sprintf("gojn.jmx.exporter.version = '%s' is ignored: set a version such as 0.20.0", m.ExporterVersion))
+		m.ExporterVersion = ""
+	}
+	add := func(from, argument, version string) {
+		a, err := jmxexporter.ParseAgent(argument)
+		if a.Version = version; err != nil {
+			log.Warn(ExporterClosed, "error", fmt.Errorf("%s: %w", from, err))
+		} else if !slices.Contains(agents, a) {
+			agents = append(agents, a)
+		}
+	}
+	ofJar := ""
+	for _, option := range slices.Compact(slices.Sorted(slices.Values(o.Agents))) { // Hadoop's scripts repeat options
+		name, argument, _ := strings.Cut(option, "=")
+		jar, isExporter := strings.CutPrefix(name, "-javaagent:")
+		version := ""
+		if isExporter {
+			version, isExporter = jmxexporter.Identify(jar)
+		}
+		switch {
+		case !isExporter:
+			log.Warn(unmonitored.Agent(option))
+			continue
+		case version == "" && m.ExporterVersion == "":
+			log.Warn("the version of " + jar + " is not known, so metrics have the names of 1.x: set gojn.jmx.exporter.version")
+		}
+		if ofJar = cmp.Or(ofJar, version); m.Exporter == "" {
+			add(name, argument, cmp.Or(m.ExporterVersion, version))
+		}
+	}
+	if m.Exporter != "" {
+		add("gojn.jmx.exporter", m.Exporter, cmp.Or(m.ExporterVersion, ofJar))
+	}
+	return agents
+}
+
+// Open warns of all monitoring that ends, and calls opened with each exporter that can be served.
+func (o Exporters) Open(s *hadoopconf.JournalNode, log *slog.Logger, opened func(*jmxexporter.Exporter, net.Listener)) {
+	for _, w := range unmonitored.Warnings(o.Conf, s.Monitoring) {
+		log.Warn(w)
+	}
+	for _, a := range o.agents(s.Monitoring, log) {
+		e, err := jmxexporter.New(a, o.Conf.System, o.Beans, log)
+		var l net.Listener
+		switch address := (hadoopconf.SocketAddress{Host: a.Host, Port: a.Port}); {
+		case err != nil:
+		case a.Port != 0 && slices.ContainsFunc(Ports(s), func(p Port) bool { return p.Address.Port == a.Port }):
+			err = errors.New("it is one of the node's own ports")
+		default:
+			if o.AnyPort {
+				address.Port = 0
+			}
+			l, err = Port{Address: address, keys: "-javaagent or gojn.jmx.exporter"}.Open(o.Network)
+		}
+		if err != nil {
+			log.Warn(ExporterClosed, "port", a.Port, "error", err, "remedy", "correct this and restart the node, or scrape /metrics on the HTTP port")
+			continue
+		}
+		opened(e, l)
+	}
+}

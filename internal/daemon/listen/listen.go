@@ -1,0 +1,119 @@
+// Package listen opens the ports of a node, for a start and for journalnode check, and finds out whether others can reach them.
+package listen
+
+import (
+	"errors"
+	"fmt"
+	"net"
+	"net/netip"
+	"syscall"
+
+	"golang.org/x/sys/unix"
+
+	"gojn/internal/config/hadoopconf"
+)
+
+// Hadoop's messages for a port that cannot be opened: HttpServer2.constructBindException, and for RPC NetUtils.wrapException.
+const (
+	bindProblem = "java.net.BindException: Problem binding to [%s] java.net.BindException: "
+	httpInUse   = "java.net.BindException: Port in use: %s"
+	rpcInUse    = bindProblem + "Address already in use"
+)
+
+// Port is one that a node listens on.
+type Port struct {
+	Server  string // the middle of its keys: rpc, http or https; "" for that of an exporter
+	Address hadoopconf.SocketAddress
+	Backlog int    // 0 or less: the system's choice
+	keys    string // that the address comes from, for errors
+}
+
+func newPort(server string, a hadoopconf.SocketAddress, bindHost string, backlog int) Port {
+	keys := "dfs.journalnode." + server + "-address"
+	if bindHost != "" {
+		keys += " with dfs.journalnode." + server + "-bind-host"
+	}
+	return Port{Server: server, Address: a, Backlog: backlog, keys: keys}
+}
+
+// RPC is the port of Hadoop's RPC.
+func RPC(s *hadoopconf.JournalNode) Port {
+	return newPort("rpc", s.RPC.Listen(), s.RPC.BindHost, s.RPC.ListenQueue)
+}
+
+// HTTP is the port of plain HTTP.
+func HTTP(s *hadoopconf.JournalNode) Port {
+	return newPort("http", s.HTTP.Listen(), s.HTTP.BindHost, s.HTTP.SocketBacklog)
+}
+
+// HTTPS is the port of HTTPS.
+func HTTPS(s *hadoopconf.JournalNode) Port {
+	return newPort("https", s.HTTPS.Listen(), s.HTTPS.BindHost, s.HTTP.SocketBacklog)
+}
+
+// Ports are those of the three that are served.
+func Ports(s *hadoopconf.JournalNode) []Port {
+	ports := []Port{RPC(s)}
+	if s.HTTPPolicy.HTTP() {
+		ports = append(ports, HTTP(s))
+	}
+	if s.HTTPPolicy.HTTPS() {
+		ports = append(ports, HTTPS(s))
+	}
+	return ports
+}
+
+// Network takes the place of net.Listen; nil: this machine's.
+type Network func(network, address string) (net.Listener, error)
+
+// Open opens the port. 0.0.0.0 is IPv4 only, as under Hadoop's java.net.preferIPv4Stack: Go would also listen on IPv6, where firewall
+// rules for IPv4 do not hold.
+func (p Port) Open(on Network) (net.Listener, error) {
+	a, keys, inUse := p.Address, p.keys, httpInUse
+	if p.Server == "rpc" {
+		inUse = rpcInUse
+	}
+	network := "tcp"
+	if ip, err := netip.ParseAddr(a.Host); err == nil && ip.Is4() {
+		network = "tcp4"
+	}
+	if on != nil {
+		return on(network, a.String())
+	}
+	l, err := net.Listen(network, a.String())
+	switch {
+	case errors.Is(err, syscall.EADDRINUSE):
+		return nil, fmt.Errorf(inUse+" (%s): %w; stop the other process or set another port", a, keys, err)
+	case errors.Is(err, syscall.EACCES):
+		return nil, fmt.Errorf(bindProblem+"Permission denied (%s): %w; "+
+			"set a port above 1023 or give the process CAP_NET_BIND_SERVICE", a, keys, err)
+	case errors.Is(err, syscall.EADDRNOTAVAIL):
+		return nil, fmt.Errorf(bindProblem+"Cannot assign requested address (%s): %w; set an address of this machine",
+			a, keys, err)
+	case err != nil:
+		return nil, fmt.Errorf("cannot listen on %s (%s): %w; set an address of this machine", a, keys, err)
+	}
+	if p.Backlog > 0 {
+		if err := setBacklog(l, p.Backlog); err != nil {
+			return nil, errors.Join(fmt.Errorf("listen queue of %s: %w", a, err), l.Close())
+		}
+	}
+	return l, nil
+}
+
+// setBacklog sets the length of the listen queue: a second listen(2) on a listening socket changes it.
+func setBacklog(l net.Listener, n int) error {
+	tcp, ok := l.(*net.TCPListener)
+	if !ok {
+		return nil
+	}
+	raw, err := tcp.SyscallConn()
+	if err != nil {
+		return err
+	}
+	var lerr error
+	if err := raw.Control(func(fd uintptr) { lerr = unix.Listen(int(fd), n) }); err != nil {
+		return err
+	}
+	return lerr
+}

@@ -1,0 +1,51 @@
+package daemon
+
+import (
+	"context"
+
+	"gojn/jnserver"
+	"gojn/servlet"
+	"gojn/storage"
+)
+
+// segments gives /getJournal the segments of the journals. Packages servlet and jnserver do not know each other.
+type segments struct{ node *jnserver.Node }
+
+func (s segments) Identity(_ context.Context, jid string) (storage.StorageInfo, error) {
+	journal, err := s.node.Journal(jid, "")
+	if err != nil {
+		return storage.StorageInfo{}, err
+	}
+	return journal.Snapshot().Info, nil
+}
+
+func (s segments) OpenSegment(_ context.Context, jid string, first storage.TxID, inProgressOK bool) (*storage.SegmentReader, error) {
+	journal, err := s.node.Journal(jid, "")
+	if err != nil {
+		return nil, err
+	}
+	return journal.OpenSegment(first, inProgressOK)
+}
+
+func (s segments) OpenCopy(_ context.Context, jid string, first storage.TxID) (*storage.SegmentReader, error) {
+	journal, err := s.node.Journal(jid, "")
+	if err != nil {
+		return nil, err
+	}
+	return journal.OpenCopy(first)
+}
+
+// list is the answer of /segments. It opens no journal, which would wait for a disk.
+func (s segments) list(jid string) (servlet.Segments, bool) {
+	for _, j := range s.node.Journals() {
+		if snapshot := j.Snapshot(); j.ID() == jid && snapshot.Formatted() {
+			m, err := snapshot.Finalized()
+			list := servlet.Segments{Committed: m.Committed, Finalized: make([][2]storage.TxID, len(m.Logs))}
+			for i, l := range m.Logs {
+				list.Finalized[i] = [2]storage.TxID{l.First, l.Last}
+			}
+			return list, err == nil
+		}
+	}
+	return servlet.Segments{}, false
+}

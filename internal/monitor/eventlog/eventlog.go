@@ -1,0 +1,141 @@
+// Package eventlog has the log lines of the journals: one for each event, and the audit of calls that remove or replace edits.
+package eventlog
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"net"
+	"time"
+
+	"gojn/internal/base/javaerr"
+	"gojn/internal/base/logging"
+	"gojn/internal/base/loglimit"
+	"gojn/jnserver"
+	"gojn/jnserver/journal"
+	"gojn/storage"
+)
+
+// SlowSync is from when on a write is logged (Java Journal.WARN_SYNC_MILLIS_THRESHOLD).
+const SlowSync = time.Second
+
+// Listener returns the listener that logs the events of journals. A batch of edits is logged if it was slow, or at DEBUG.
+func Listener(log *slog.Logger) journal.Listener {
+	log = logging.Named(log, logging.Journal)
+	refusals, repairs := loglimit.New(log, time.Hour, 500, time.Now), loglimit.New(log, time.Hour, 500, time.Now)
+	return func(jid string, event journal.Event) {
+		if e, ok := event.(journal.EditsWritten); ok && e.Took <= SlowSync && !log.Enabled(context.Background(), slog.LevelDebug) {
+			return // before anything is allocated
+		}
+		log := log.With("jid", jid)
+		switch e := event.(type) {
+		case journal.EditsWritten:
+			level, message := slog.LevelDebug, "edits written"
+			if e.Took > SlowSync {
+				level, message = slog.LevelWarn, "slow sync of transaction range"
+			}
+			log.Log(context.Background(), level, message, "first", e.First, "last", e.First+storage.TxID(e.Txns)-1,
+				"took_ms", e.Took.Milliseconds())
+		case journal.PromiseRaised:
+			log.Info("promised epoch raised", "from", e.Old, "to", e.New, "client", e.Client)
+		case journal.SegmentStarted:
+			log.Info("log segment started", "first", e.First, "layout", e.LayoutVersion, "epoch", e.Epoch)
+		case journal.SegmentFinalized:
+			log.Info("log segment finalized", "first", e.First, "last", e.Last)
+		case journal.SegmentAborted:
+			log.Info("log segment closed without being finalized", "first", e.First, "last", e.Last, "reason", e.Reason)
+		case journal.SegmentsVanished:
+			log.Error("log segments are missing: their files were removed from the disk", "segments", len(e.Segments),
+				"first", e.Segments[0].Name, "last", e.Segments[len(e.Segments)-1].Name)
+		case journal.SegmentSetAside:
+			log.Warn("log segment set aside", "name", e.Name, "suffix", e.Suffix)
+		case journal.FileAdopted:
+			log.Info("a file that was put in is a log segment now", "name", e.Name)
+		case journal.FileRejected:
+			log.Error("a file that was put in is rejected and renamed: remove it; if it must count, put it in while the node is stopped",
+				"name", e.Name, "suffix", storage.SuffixRejected, "reason", e.Reason)
+		case journal.SegmentBad:
+			log.Error("log segment is damaged: it will be repaired from other nodes", "first", e.First, "reason", e.Reason)
+		case journal.SegmentRepaired:
+			log.Info("a damaged segment was repaired", "name", e.Name, "last", e.Last, "filled", e.Filled, "peers", e.From)
+		case journal.SegmentCut:
+			log.Warn("the end of a damaged segment was cut off: it was never acknowledged", "name", e.Name, "last", e.Last,
+				"kept", e.Kept, "reason", e.Reason)
+		case journal.RepairFailed:
+			repairs.LogCause(slog.LevelError, jid+"/"+e.Name, e.Err.Error(), "a damaged segment cannot be repaired: trying again",
+				"jid", jid, "name", e.Name, "error", e.Err)
+		case journal.SegmentTrusted:
+			log.Info("log segment is complete again: all its acknowledged edits are on the disk", "first", e.First, "end", e.End)
+		case journal.RecoveryPrepared:
+			log.Info("prepared recovery", "segment", e.First, "answer", recoveryText(e.Answer))
+		case journal.RecoveryAccepted:
+			log.Info("accepted recovery", "state", e.State, "epoch", e.Epoch, "downloaded", e.Downloaded, "url", e.From)
+		case journal.SourceFailed:
+			log.Warn("cannot download the segment of a recovery from this node: trying others", "state", e.State, "url", e.From, "error", e.Err)
+		case journal.SpaceShort:
+			log.Error("not enough disk space", "problem", e.Problem, "free_bytes", e.Free.FreeBytes, "free_inodes", e.Free.FreeInodes,
+				"reserve_bytes", e.ReserveLeft)
+		case journal.SpaceBack:
+			log.Info("enough disk space again", "free_bytes", e.Free.FreeBytes, "free_inodes", e.Free.FreeInodes)
+		case journal.EditsCacheLost:
+			log.Info("the cache of recent edits was emptied: standby NameNodes read older edits over HTTP", "reason", e.Reason)
+		case journal.UpgradeAbandoned:
+			log.Warn("an unfinished upgrade was undone: the journal is as it was before", "reason", e.Reason)
+		case journal.VoteWithheld:
+			log.Error("the journal does not know what it has promised, because it is new or was emptied: it does not vote until a NameNode starts " +
+				"a log segment on this node, or most of the other nodes report that they have never promised anything")
+		case journal.VoteGranted:
+			if e.Note != "" {
+				log.Warn("the journal votes because of 'journalnode allow-vote', although it does not know what it has promised", "note", e.Note)
+			} else {
+				log.Info("the journal votes again")
+			}
+		case journal.TakesPart:
+			log.Info("the journal receives edits: the writer's segment is open here", "first", e.First)
+		case journal.TakesNoPart:
+			log.Info("the journal receives no edits until the writer starts its next segment", "reason", e.Reason)
+		case journal.CallRefused:
+			refusals.Log(slog.LevelWarn, fmt.Sprintf("%.255s %s %s %s", jid, e.Call, e.Client, e.Cause), "request refused", "jid", jid,
+				"op", e.Call, "client", e.Client, "class", javaerr.ClassOf(e.Err), "error", e.Err)
+		case journal.PurgedAsked:
+			refusals.Log(slog.LevelWarn, jid+" purged "+e.Client, "a NameNode asks for edits that are purged: if it reports a gap in the "+
+				"edit log, run 'hdfs namenode -bootstrapStandby' there", "jid", jid, "client", e.Client, "from", e.From, "oldest", e.Oldest)
+		case journal.Purged:
+			log.Info("purged", "keep_from", e.Min, "deleted", len(e.Result.Deleted), "set_aside", len(e.Result.Stale),
+				"failed", len(e.Result.Failed))
+			for _, f := range e.Result.Failed {
+				log.Warn("cannot delete a purged file", "name", f.Name, "error", f.Err)
+			}
+		}
+	}
+}
+
+func recoveryText(a journal.RecoveryAnswer) string {
+	if a.Segment == nil {
+		return "nothing here"
+	}
+	return a.Segment.String()
+}
+
+// auditedRefusals is how many refused calls have a log line of their own in a minute.
+const auditedRefusals = 1000
+
+// Audit returns what logs one line for each call that removes or replaces edits or a promise. Those that are refused change
+// nothing: they are logged once a minute for each client and cause.
+func Audit(log *slog.Logger) func(jnserver.AuditRecord) {
+	log = logging.Named(log, logging.Audit)
+	refusals := loglimit.New(log, time.Minute, auditedRefusals, time.Now)
+	return func(r jnserver.AuditRecord) {
+		attrs := func(result string) []any {
+			return []any{"op", r.Op, "jid", r.JournalID, "user", r.User, "from", r.Client,
+				"asked", r.Detail, "before", r.Before, "after", r.After, "result", result}
+		}
+		if r.Err == nil {
+			log.Info("audit", attrs("done")...)
+			return
+		}
+		host, _, _ := net.SplitHostPort(r.Client) // "" for this process
+		refusals.Log(slog.LevelWarn, fmt.Sprintf("%.255s %s %s %s", r.JournalID, r.Op, host, javaerr.ClassOf(r.Err)), "audit",
+			attrs("refused: "+r.Err.Error())...)
+	}
+}

@@ -1,0 +1,127 @@
+package health
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"gojn/jnserver"
+	"gojn/jnserver/journal"
+	"gojn/servlet"
+	"gojn/storage"
+	"gojn/syncer"
+)
+
+// Health is the answer of /health, with a fresh look at the disks that answer at once.
+func (r *Reporter) Health() servlet.Health {
+	r.Self.Inspect()
+	h := servlet.Health{Ready: !r.Stopping(), Release: r.Release.String(), Asked: r.Node.Asked(), Downloads: r.Self.Downloads(),
+		LoginError: errorText(r.Access.Login().Problem)}
+	for _, j := range r.Journals() {
+		shown := journalHealth(j)
+		shown.PromiseError = r.Peers.PromiseError(j)
+		h.Journals = append(h.Journals, shown)
+	}
+	for _, name := range r.Start.Overdue() {
+		notOpen(&h, name)
+	}
+	for _, j := range r.Node.Journals() {
+		if i := indexOf(h, j.ID()); i >= 0 {
+			r.addFromJournal(&h.Journals[i], j)
+		}
+	}
+	if r.Syncer != nil {
+		for _, status := range r.Syncer.Status() {
+			if i := indexOf(h, status.JournalID); i >= 0 {
+				h.Journals[i].Sync = syncHealth(status)
+			}
+		}
+	}
+	return h
+}
+
+// addFromJournal adds what only an open journal has.
+func (r *Reporter) addFromJournal(h *servlet.JournalHealth, j *journal.Journal) {
+	h.WriterError = cmp.Or(h.WriterError, r.Self.Foreign(j))
+	h.Kept = j.Kept()
+	if k, ok := storage.Replaced(h.Kept); ok {
+		h.Replaced = &servlet.Format{User: k.User, Client: k.Client, At: k.At, ClusterID: k.Holds.ClusterID, LastTxID: int64(k.Holds.Last)}
+	}
+}
+
+// Journals is the health of this node's journals, without those of other nodes that the configuration also names.
+func (r *Reporter) Journals() []jnserver.JournalHealth {
+	return slices.DeleteFunc(r.Node.Health(), r.Peers.Elsewhere)
+}
+
+func journalHealth(j jnserver.JournalHealth) servlet.JournalHealth {
+	h := servlet.JournalHealth{
+		JournalID: j.JournalID, Formatted: j.Formatted,
+		OpenError: errorText(j.OpenError), VoteError: errorText(j.VoteError),
+		SpaceError: errorText(j.Space.Problem), WriterError: errorText(j.WriterError),
+		DiskError: errorText(j.DiskError), PurgeOverdue: j.PurgeOverdue,
+		OldestTxID: int64(j.OldestTxID), LastPurge: j.LastPurge.UTC(),
+	}
+	if c := j.LastCall; !c.At.IsZero() {
+		h.LastCall = &servlet.WriterCall{Client: c.Client, At: c.At.UTC()}
+	}
+	for _, r := range j.AskedForPurged {
+		h.AskedForPurged = append(h.AskedForPurged, servlet.PurgedRequest{Client: r.Client, From: int64(r.From), At: r.At.UTC()})
+	}
+	if p := j.Participation; p.Writing {
+		first := int64(p.First)
+		h.Writing, h.WritingSegment, h.WritingSince = true, &first, p.Since.UTC()
+	} else {
+		h.NotWriting = p.Reason
+	}
+	for _, r := range slices.Backward(j.Refused) { // the latest first
+		h.Refused = append(h.Refused, servlet.Refusal{Call: r.Call, Reason: r.Reason, Client: r.Client, Count: r.Count, Last: r.Last.UTC()})
+	}
+	if !j.Space.AsOf.IsZero() {
+		h.Space = &servlet.Space{FreeBytes: j.Space.Free.FreeBytes, TotalBytes: j.Space.Free.TotalBytes,
+			FreeInodes: j.Space.Free.FreeInodes, TotalInodes: j.Space.Free.TotalInodes, ReserveBytes: j.Space.Reserve.Left, AsOf: j.Space.AsOf.UTC()}
+	}
+	for _, b := range j.Bad {
+		if b.NotRepaired != nil {
+			b.Reason += "; not repaired: " + strings.Join(strings.Fields(b.NotRepaired.Error()), " ")
+		}
+		h.DamagedSegments = append(h.DamagedSegments, servlet.DamagedSegment{Name: b.Name, Reason: b.Reason})
+	}
+	return h
+}
+
+func errorText(err error) string {
+	if err == nil {
+		return ""
+	}
+	return err.Error()
+}
+
+// notOpen marks a journal, or an edits directory, whose disk does not respond since the start.
+func notOpen(h *servlet.Health, name string) {
+	const reason = "not open yet: its disk does not answer"
+	i := indexOf(*h, name)
+	if i < 0 {
+		i = len(h.Journals)
+		h.Journals = append(h.Journals, servlet.JournalHealth{JournalID: name})
+	}
+	if j := &h.Journals[i]; !j.Formatted && j.OpenError == "" {
+		j.OpenError, j.NotWriting = reason, reason
+	}
+}
+
+func indexOf(h servlet.Health, jid string) int {
+	return slices.IndexFunc(h.Journals, func(j servlet.JournalHealth) bool { return j.JournalID == jid })
+}
+
+func syncHealth(s syncer.Status) *servlet.Sync {
+	h := &servlet.Sync{
+		MissingSegments: s.Missing, WaitingSegments: s.Waiting, DisputedSegments: s.Disputed,
+		PeersAnswered: s.PeersAnswered, PeersAsked: s.PeersAsked, LastError: errorText(s.LastError),
+	}
+	if !s.LastRound.IsZero() {
+		at := s.LastRound.UTC()
+		h.LastRound = &at
+	}
+	return h
+}

@@ -1,0 +1,55 @@
+package health
+
+import (
+	"slices"
+
+	"gojn/internal/monitor/nodemetrics"
+	"gojn/jnserver"
+	"gojn/jnserver/journal"
+	"gojn/servlet"
+)
+
+// Page is what the page at / shows, from memory. Where only administrators see /jmx and /conf, it has no more than /health and
+// /in-quorum, which are for all.
+func (r *Reporter) Page(adminsOnly bool) servlet.Page {
+	p := servlet.Page{Address: r.Info.HostAndPort, Version: r.Info.Version, Started: r.Began, Health: r.Health(), InQuorum: r.InQuorum(),
+		DiskFullSoon: slices.ContainsFunc(r.Self.Disks(), func(m nodemetrics.Disk) bool { return m.FullSoon })}
+	if adminsOnly {
+		return p
+	}
+	p.Warnings, p.Journals = r.Warnings, map[string]servlet.PageJournal{}
+	if r.ServerTLS != nil {
+		p.CertificateEnds = r.ServerTLS.NotAfter()
+	}
+	addresses := map[string]string{}
+	for _, h := range r.Node.Health() {
+		addresses[h.JournalID] = h.Writer
+	}
+	for _, j := range r.Node.Journals() {
+		shown := pageJournal(j.Snapshot())
+		shown.Writer = addresses[j.ID()]
+		shown.Syncs = syncMinutes(r.Node.SyncHistory(j.ID()))
+		shown.Peers, shown.Nodes = r.Peers.Progress(j.ID())
+		p.Journals[j.ID()] = shown
+	}
+	return p
+}
+
+func pageJournal(s *journal.Snapshot) servlet.PageJournal {
+	j := servlet.PageJournal{
+		Promised: int64(s.Promised), WriterEpoch: int64(s.Writer),
+		LastTxID: int64(s.Highest), Lag: jnserver.CurrentLagTxns(s), LastWrite: s.LastWrite, Segments: segmentRanges(s),
+	}
+	if s.EpochErr != nil {
+		j.Promised, j.WriterEpoch = -1, -1
+	}
+	return j
+}
+
+func syncMinutes(history []jnserver.SyncMinute) []servlet.SyncMinute {
+	list := make([]servlet.SyncMinute, len(history))
+	for i, m := range history {
+		list[i] = servlet.SyncMinute{Ends: m.Ends, Median: m.Median, Most: m.Most}
+	}
+	return list
+}

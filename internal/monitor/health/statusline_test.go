@@ -1,0 +1,32 @@
+package health
+
+import (
+	"fmt"
+	"io"
+	"testing"
+
+	"gojn/jnserver"
+	"gojn/jnserver/journal"
+)
+
+// TestStatusWords: the status names the journals, first those that are not in order.
+func TestStatusWords(t *testing.T) {
+	many := make([]jnserver.JournalHealth, maxListed+1)
+	for i := range many {
+		many[i] = jnserver.JournalHealth{JournalID: fmt.Sprint("j", i), Formatted: true, Participation: jnserver.Participation{Writing: true}}
+	}
+	for want, health := range map[string][]jnserver.JournalHealth{
+		"no journals yet": nil,
+		"4 journals, 3 of them not in order: b (cannot be read), c (damaged segment), d (its writer was refused), a (not formatted)" +
+			"; outside the writer's segment: c": {
+			{JournalID: "a"}, {JournalID: "b", OpenError: io.ErrUnexpectedEOF},
+			{JournalID: "c", Formatted: true, Bad: make([]journal.BadSegment, 1)},
+			{JournalID: "d", WriterError: io.ErrClosedPipe},
+		},
+		"9 journals: j0, j1, j2, j3, j4, j5, j6, j7, ...": many,
+	} {
+		if got := journalsText(health); got != want {
+			t.Errorf("%q, want %q", got, want)
+		}
+	}
+}

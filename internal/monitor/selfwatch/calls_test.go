@@ -1,0 +1,25 @@
+package selfwatch
+
+import (
+	"fmt"
+	"testing"
+	"time"
+)
+
+// TestLastingCall: a call is reported after a second, after ten, and then each minute, and the next one begins from the start.
+func TestLastingCall(t *testing.T) {
+	began := time.Unix(0, 0)
+	var c lastingCall
+	var reports []time.Duration
+	for passed := time.Duration(0); passed <= 3*time.Minute; passed += callInterval {
+		if c = c.seen("journal", 1, began.Add(passed)); c.report {
+			reports = append(reports, passed)
+		}
+	}
+	if got := fmt.Sprint(reports); got != "[1s 10s 1m0s 2m0s 3m0s]" {
+		t.Error(got)
+	}
+	if c = c.seen("journal", 3, began.Add(4*time.Minute)); c.report || c.reported {
+		t.Errorf("the next call: %+v", c)
+	}
+}

@@ -1,0 +1,55 @@
+package selfwatch
+
+import (
+	"context"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"gojn/internal/base/logging"
+	"gojn/internal/testing/nodetest"
+	"gojn/storage/vfs"
+)
+
+// TestDiskWatch: a disk that fills up is announced once, and so are the end of that and a disk that does not answer, which holds up
+// no other.
+func TestDiskWatch(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		mem, log := vfs.NewMem(), nodetest.NewLog()
+		nodetest.Must(t, mem.MkdirAll("/good", 0o755))
+		hangs := make(chan struct{})
+		fsys := vfs.Inject(mem, func(op vfs.Op) error {
+			if op.Path == "/hangs" {
+				<-hangs
+			}
+			return nil
+		})
+		w := newDiskWatch(fsys, []string{"/good", "/hangs"}, logging.NewLogger(log))
+		ctx, cancel := context.WithCancel(t.Context())
+		go w.run(ctx)
+		count := func(text string, want int) {
+			t.Helper()
+			if n := len(log.Matching(text)); n != want {
+				t.Errorf("%d lines with %q, want %d:\n%s", n, text, want, log.Text())
+			}
+		}
+		mem.SetInfo(vfs.FSInfo{FreeBytes: 50, TotalBytes: 100})
+		time.Sleep(time.Minute)
+		count("the disk will be full soon", 0)
+		count("does not answer", 1)
+		mem.SetInfo(vfs.FSInfo{FreeBytes: 5, TotalBytes: 100})
+		time.Sleep(time.Minute)
+		count("the disk will be full soon", 1)
+		if m := w.metrics(); len(m) != 2 || !m[0].FullSoon || m[0].FreeBytes != 5 || m[1].Known || m[1].Silent < time.Minute {
+			t.Errorf("%+v", m)
+		}
+		mem.SetInfo(vfs.FSInfo{FreeBytes: 50, TotalBytes: 100})
+		time.Sleep(time.Minute)
+		count("the disk has room again", 1)
+		close(hangs)
+		time.Sleep(time.Minute)
+		count("answers again", 1)
+		cancel()
+		synctest.Wait()
+	})
+}

@@ -1,0 +1,45 @@
+package selfwatch
+
+import (
+	"context"
+	"log/slog"
+	"time"
+
+	"gojn/internal/config/hadoopconf"
+	"gojn/jnserver/journal"
+)
+
+const (
+	// firstScrub leaves the disk to recoveries and missing segments after a start.
+	firstScrub = 10 * time.Minute
+	// leastRead is what a smaller read counts as: it costs a disk as much.
+	leastRead = 64 << 10
+)
+
+// scrub reads all finalized segments again and again until ctx ends, so that damage is found while other nodes still have good
+// copies. The journal reports it, and the syncer replaces the file.
+func scrub(ctx context.Context, journals func() []*journal.Journal, conf hadoopconf.Scrub, log *slog.Logger) {
+	sleep := func(d time.Duration) bool {
+		select {
+		case <-time.After(d):
+		case <-ctx.Done():
+		}
+		return ctx.Err() == nil
+	}
+	pace := func(bytes int) bool {
+		return sleep(time.Duration(max(bytes, leastRead)) * time.Second / time.Duration(conf.Bandwidth))
+	}
+	for pause := min(firstScrub, conf.Interval); sleep(pause); pause = conf.Interval {
+		for _, j := range journals() {
+			began := time.Now()
+			for _, segment := range j.Snapshot().Segments {
+				if err := j.Scrub(segment, pace); ctx.Err() != nil {
+					return
+				} else if err != nil {
+					log.Warn("a finalized segment is damaged, which cannot be recorded: trying again in the next scrub", "jid", j.ID(), "error", err)
+				}
+			}
+			log.Info("the scrub has read all finalized segments", "jid", j.ID(), "took_ms", time.Since(began).Milliseconds())
+		}
+	}
+}

@@ -1,0 +1,47 @@
+package selfwatch
+
+import (
+	"context"
+	"log/slog"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"gojn/internal/config/hadoopconf"
+	"gojn/jnserver/journal"
+	"gojn/jnserver/journaltest"
+	"gojn/storage"
+	"gojn/storage/vfs"
+)
+
+// TestScrub: damage is found in the next scrub, at its rate. No writer waits for it, and one that is stopped finds nothing.
+func TestScrub(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		disk := vfs.NewMem()
+		j, writer := journaltest.Written(t, journaltest.NewEnv(disk, journaltest.NoFetch))
+		start := func() context.CancelFunc {
+			ctx, stop := context.WithCancel(t.Context())
+			conf := hadoopconf.Scrub{Bandwidth: leastRead / 64, Interval: time.Hour} // 64 s for each read
+			go scrub(ctx, func() []*journal.Journal { return []*journal.Journal{j} }, conf, slog.New(slog.DiscardHandler))
+			return stop
+		}
+		after := func(d time.Duration, damaged int) {
+			t.Helper()
+			time.Sleep(d)
+			if bad := j.Snapshot().Bad; len(bad) != damaged {
+				t.Fatalf("damaged: %v, want %d", bad, damaged)
+			}
+		}
+		stop := start()
+		after(firstScrub+time.Second, 0)
+		journaltest.Must(t, j.Write(writer.Info(), journaltest.Writes(4, 9, 9)))
+		stop()
+		after(time.Hour, 0)
+
+		defer start()()
+		after(firstScrub+65*time.Second, 0)
+		journaltest.Flip(t, disk, j.Snapshot().Root+"/current/"+storage.FinalizedName(1, 3), 20)
+		after(time.Hour+time.Minute, 0)
+		after(5*time.Minute, 1)
+	})
+}
