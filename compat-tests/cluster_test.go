@@ -34,7 +34,7 @@ type pair struct {
 	login   *kerberos.Login // of the clients on a secure cluster
 
 	recovered int   // open segments that a failover recovered
-	purged    int64 // what JournalNodes were asked to purge lies below this txid; 0: nothing
+	purged    int64 // what JournalNodes were asked to purge is below this txid; 0: nothing
 }
 
 // newPair configures a cluster; nothing is started.

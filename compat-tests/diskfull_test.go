@@ -46,7 +46,7 @@ func diskFull(t *testing.T, ctx context.Context, site *hadoop.Site) {
 	p.bothFull(nodes)
 }
 
-// fullNode is a JournalNode whose journal lies on a small disk, and another journal of it elsewhere.
+// fullNode is a JournalNode whose journal is on a small disk, and another journal of it elsewhere.
 type fullNode struct {
 	*pair
 	j     *hadoop.JournalNode

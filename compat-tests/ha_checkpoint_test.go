@@ -64,7 +64,7 @@ func checkpoints(t *testing.T, ctx context.Context, site *hadoop.Site) {
 // quick is the clients' pause where many transactions are wanted and the namespace must stay readable.
 const quick = 5 * time.Millisecond
 
-// checkPurged is checkNothingLost for nodes that have purged what lies below keep.
+// checkPurged is checkNothingLost for nodes that have purged what is below keep.
 func (u *purging) checkPurged(keep int64) {
 	u.t.Helper()
 	u.purged = keep

@@ -206,7 +206,7 @@ func (l *writerRecord) report(text string) {
 	}
 }
 
-// purge forgets what lies below a limit.
+// purge forgets what is below a limit.
 func (l *writerRecord) purge(limit int64) {
 	for txid := l.purged; txid < limit; txid++ {
 		delete(l.acked, txid)

@@ -257,7 +257,7 @@ func (s *script) garbage() {
 	s.prepare("err3 prepareRecovery 1", s.info(2, -1), 1)
 }
 
-// protocolErrors are the rows of rpc.md 1.8 that a well-formed frame can reach.
+// protocolErrors are the errors of org.apache.hadoop.ipc.Server that a well-formed frame can reach.
 func protocolErrors() []step {
 	state := wire.Message{}.Bytes(1, wire.JournalID("err2"))
 	none := wire.Message{}.Bytes(1, wire.JournalID("none"))

@@ -54,7 +54,7 @@ func compareMatrix(t *testing.T, site *hadoop.Site, got, want []result, delibera
 // difference is an answer that is deliberately not Java's.
 type difference struct {
 	ours   string // what our answer contains
-	reason string // with the section of journal.md
+	reason string
 }
 
 // withoutRelease is the call's label of an entry of deliberate.
@@ -134,7 +134,7 @@ func outcome(t *testing.T, s step, answer []byte, err error) string {
 }
 
 // neutral replaces what must differ between two nodes: directories and ports. The host of fromURL is the reverse
-// lookup of the bound address in Java; clients take only scheme and port from it (rpc.md 3.3).
+// lookup of the bound address in Java; clients take only scheme and port from it (IPCLoggerChannel.constructHttpServerURI).
 func neutral(j *hadoop.JournalNode, text string) string {
 	_, port, _ := strings.Cut(j.HTTP, ":")
 	return strings.NewReplacer(j.Edits, "EDITS", "httpPort:"+port, "httpPort:HTTP", "//localhost:"+port, "//127.0.0.1:HTTP",

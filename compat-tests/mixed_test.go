@@ -96,7 +96,7 @@ func TestHA_MixedUpgrade(t *testing.T) {
 	}
 }
 
-// sameBytes runs a pair over a mixed quorum: what all nodes were given lies in all three directories with the same
+// sameBytes runs a pair over a mixed quorum: what all nodes were given is in all three directories with the same
 // bytes, segment by segment, also after a recovery between them. The segment before the recovered one may be missing on a
 // node that was slow when the writer died; what all nodes were told afterwards may not.
 func sameBytes(t *testing.T, ctx context.Context, site *hadoop.Site) {

@@ -46,7 +46,7 @@ func (v *findings) report(t *testing.T) {
 }
 
 // checkNothingLost checks, at the end of a scenario whose clients have stopped, that both NameNodes show every acknowledged
-// operation, every acknowledged txid lies on two nodes, nodes agree byte for byte, and Hadoop's own viewer reads the
+// operation, every acknowledged txid is on two nodes, nodes agree byte for byte, and Hadoop's own viewer reads the
 // same. It shows of each of these checks that it would have failed on a loss. The NameNodes are stopped in between,
 // so that nothing rolls while directories are read.
 func (p *pair) checkNothingLost() {

@@ -36,7 +36,7 @@ func parseEdits(name string) (e edits, ok bool) {
 	return edits{numbers[0], numbers[1]}, true
 }
 
-// directory is what lies in a JournalNode's current/: edits with their sizes, and the other files, those of paxos/ too.
+// directory is what is in a JournalNode's current/: edits with their sizes, and the other files, those of paxos/ too.
 type directory struct {
 	edits  map[edits]int64
 	others []string

@@ -124,7 +124,7 @@ func (p *pair) paste(conf, commands string, daemons map[string]daemon) {
 	must(shell.Result(p.ctx))(p.t)
 }
 
-// TestRestore_Steps: on each release the printed steps take a mixed quorum back, and each journal and directory lies aside.
+// TestRestore_Steps: on each release the printed steps take a mixed quorum back, and each journal and directory is moved aside.
 func TestRestore_Steps(t *testing.T) {
 	if control() {
 		t.Skip("needs our commands")

@@ -148,7 +148,7 @@ func (w *world) recoverOne(first storage.TxID) error {
 }
 
 // copyTorn gets a segment from another node: a torn batch that was not acknowledged keeps this one out of its recovery,
-// or, if the committed txid told the writer so, lets it answer what lies before.
+// or, if the committed txid told the writer so, lets it answer what is before.
 func (w *world) copyTorn(good segment) error {
 	good = w.model.upToCommitted(good)
 	if err := w.acceptBytes(good); err != nil {

@@ -76,7 +76,7 @@ func (r *faultRun) cut() error {
 	return nil
 }
 
-// agrees compares the journal with what lies on its disk, and with what another process makes of it.
+// agrees compares the journal with what is on its disk, and with what another process makes of it.
 func (r *faultRun) agrees() error {
 	if err := r.w.removePurged(); err != nil {
 		return err

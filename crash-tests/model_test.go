@@ -56,10 +56,10 @@ type model struct {
 
 func newModel() *model { return &model{states: []state{unformatted()}} }
 
-// ask takes note of a call that may be done from now on.
+// ask records a call that may be done from now on.
 func (l *model) ask(c call) { l.flight = &c }
 
-// answered takes note of the answer to the last call: done if err is nil, else the outcome is unknown.
+// answered records the answer to the last call: done if err is nil, else the outcome is unknown.
 func (l *model) answered(err error) {
 	c := *l.flight
 	l.flight = nil
@@ -76,7 +76,7 @@ func (l *model) answered(err error) {
 	}
 }
 
-// answeredEarly takes note of an answer to a call of which any part may be done yet.
+// answeredEarly records an answer to a call of which any part may be done yet.
 func (l *model) answeredEarly() {
 	l.states, l.flight = l.follow(*l.flight, cut), nil
 }
@@ -113,7 +113,7 @@ func (l *model) describe(first storage.TxID) string {
 	return strings.Join(texts, "; or ")
 }
 
-// restarted takes note of the end of the process.
+// restarted records the end of the process.
 func (l *model) restarted() {
 	l.faulted = false
 	l.states = slices.Clone(l.states)
@@ -131,7 +131,7 @@ func (l *model) clone() *model {
 	return &c
 }
 
-// shown takes note of what readers see now: what is neither durable nor known to be committed they must not see, so it
+// shown records what readers see now: what is neither durable nor known to be committed they must not see, so it
 // is promised from now on.
 func (l *model) shown(s *journal.Snapshot, m journal.Manifest) {
 	l.promise(func(st state) (state, bool) {

@@ -13,7 +13,7 @@ import (
 	"gojn/storage/vfs"
 )
 
-// view is what a journal shows to those who ask without changing anything, and what lies on its disk.
+// view is what a journal shows to those who ask without changing anything, and what is on its disk.
 type view struct {
 	*journal.Snapshot
 	promised   storage.Epoch
@@ -30,7 +30,7 @@ type view struct {
 type file struct {
 	storage.Segment
 	layout  []byte // the header
-	body    []byte // what lies after the header, without the preallocation after it
+	body    []byte // what is after the header, without the preallocation after it
 	refused error  // of OpenSegment: it is no source for others
 }
 

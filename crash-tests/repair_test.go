@@ -39,7 +39,7 @@ func damage(first, last storage.TxID) step {
 	}}
 }
 
-// rewrite takes note of other bytes in a finalized segment, also in the state before an upgrade.
+// rewrite records other bytes in a finalized segment, also in the state before an upgrade.
 func (l *model) rewrite(first storage.TxID, bytes []byte) {
 	l.states = slices.Clone(l.states)
 	for i, s := range l.states {

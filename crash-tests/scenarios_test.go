@@ -99,7 +99,7 @@ func (w *world) leave(name string, data []byte) error {
 	return errors.Join(err, f.Close())
 }
 
-// left takes note of a segment that is there, and of which nothing was acknowledged.
+// left records a segment that is there, and of which nothing was acknowledged.
 func (l *model) left(first, last storage.TxID) {
 	for _, s := range l.states {
 		s.segments[first] = segment{

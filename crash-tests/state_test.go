@@ -88,7 +88,7 @@ func (s segment) size(last storage.TxID) int {
 // frameLen is the length of the frame at the beginning of b, by its own word.
 func frameLen(b []byte) int { return 1 + 4 + int(binary.BigEndian.Uint32(b[1:5])) }
 
-// readable is the last transaction up to which body, what lies after a segment's header, is what was asked for.
+// readable is the last transaction up to which body, what is after a segment's header, is what was asked for.
 func (s segment) readable(body []byte) storage.TxID {
 	last, at := s.first-1, 0
 	for last < s.most {

@@ -52,7 +52,7 @@ func (w *world) fill(c call) (ready []*storage.SyncDownload, err error) {
 	}
 	offer := journal.SyncOffer{}
 	for _, s := range c.group {
-		offer.Segments = append(offer.Segments, journal.SegmentRange{First: s.first, Last: s.last})
+		offer.Segments = append(offer.Segments, storage.Range{First: s.first, Last: s.last})
 		offer.Committed = max(offer.Committed, s.last)
 	}
 	plan, err := w.j.PlanSync([]journal.SyncOffer{offer})

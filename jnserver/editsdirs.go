@@ -18,7 +18,7 @@ func (n *Node) EditsDirs() []string {
 	return slices.DeleteFunc(slices.Compact(dirs), func(dir string) bool { return !path.IsAbs(dir) })
 }
 
-// editsDir returns the directory that a journal lies in, or will (Java JournalNode.getLogDir). For a call without a nameservice, as
+// editsDir returns the directory that a journal is in, or will (Java JournalNode.getLogDir). For a call without a nameservice, as
 // of a 2.7 client, it is the one where the journal exists.
 func (n *Node) editsDir(jid, nsID string) string {
 	if dir, ok := n.cfg.EditsDirByNameservice[nsID]; ok {

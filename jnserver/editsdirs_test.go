@@ -42,7 +42,7 @@ func TestNameserviceDirectories(t *testing.T) {
 	}
 }
 
-// TestFound: the start opens what every call would open. A journal whose nameservice has another directory now, or that lies in two,
+// TestFound: the start opens what every call would open. A journal whose nameservice has another directory now, or that is in two,
 // waits for the call that names its nameservice (Java JournalNode.getLogDir).
 func TestFound(t *testing.T) {
 	mem := vfs.NewMem()

@@ -164,7 +164,7 @@ func TestRefusedFormatBesideAnother(t *testing.T) {
 	}
 }
 
-// TestFailedJournals: a journal that cannot be opened answers the reason each time, and Health has it, until that is mended or the
+// TestFailedJournals: a journal that cannot be opened answers the reason each time, and Health has it, until that is repaired or the
 // journal is gone.
 func TestFailedJournals(t *testing.T) {
 	mem := vfs.NewMem()

@@ -18,7 +18,7 @@ func (l *latencies) add(d time.Duration) {
 	l.buckets[min(int(16*math.Log2(float64(micros+1))), len(l.buckets)-1)]++
 }
 
-// quantile returns the microseconds at or below which the share q (0 to 1) of the durations lies; 0 if there are none.
+// quantile returns the microseconds at or below which the share q (0 to 1) of the durations is; 0 if there are none.
 func (l *latencies) quantile(q float64) int64 {
 	rank := max(int64(q*float64(l.count)), 1)
 	for i, n := range l.buckets {

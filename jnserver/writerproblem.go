@@ -41,7 +41,7 @@ func (p *writerProblem) lasts(s *journal.Snapshot, writer string) bool {
 	return true
 }
 
-// written takes note of a segment that was started or written.
+// written records a segment that was started or written.
 func (s *writerState) written() {
 	s.problem = nil
 	if s.foreign != nil {

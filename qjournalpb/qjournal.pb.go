@@ -11,11 +11,12 @@
 package qjournalpb
 
 import (
-	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
-	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
+
+	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
+	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 )
 
 const (
@@ -1881,7 +1882,7 @@ type FormatRequestProto struct {
 	Jid           *JournalIdProto        `protobuf:"bytes,1,req,name=jid" json:"jid,omitempty"`
 	NsInfo        *NamespaceInfoProto    `protobuf:"bytes,2,req,name=nsInfo" json:"nsInfo,omitempty"`
 	NameServiceId *string                `protobuf:"bytes,3,opt,name=nameServiceId" json:"nameServiceId,omitempty"`
-	Force         *bool                  `protobuf:"varint,4,opt,name=force,def=0" json:"force,omitempty"` // absent differs from false: spec 3.4
+	Force         *bool                  `protobuf:"varint,4,opt,name=force,def=0" json:"force,omitempty"` // absent differs from false: a NameNode of 2.x sends none
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }

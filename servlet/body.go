@@ -1,11 +1,14 @@
 package servlet
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
 	"net/http"
 	"time"
+
+	"golang.org/x/time/rate"
 
 	"gojn/storage/vfs"
 )
@@ -35,9 +38,10 @@ func (b *body) send() error {
 			return err
 		}
 	}
-	pace := &pacer{clock: b.h.conf.Clock, bandwidth: b.h.conf.Bandwidth, due: b.h.conf.Clock.Now()}
+	clock := b.h.conf.Clock
+	limiter := newLimiter(b.h.conf.Bandwidth, clock.Now())
 	for b.sent < b.size {
-		n := min(b.size-b.sent, pace.chunk())
+		n := min(b.size-b.sent, int64(limiter.Burst()))
 		if b.sent < b.visible {
 			n = min(n, b.visible-b.sent)
 		}
@@ -50,10 +54,15 @@ func (b *body) send() error {
 		if sent < n { // the file ends here
 			b.cut, b.visible = b.visible-b.sent, b.sent
 		}
-		if b.sent < b.size {
-			if err := pace.wait(b.ctx, sent); err != nil {
-				return err
-			}
+		if b.sent == b.size {
+			break
+		}
+		now := clock.Now()
+		if wait := limiter.ReserveN(now, int(sent)).DelayFrom(now); wait > 0 {
+			err = clock.Sleep(b.ctx, wait)
+		}
+		if err := cmp.Or(err, b.ctx.Err()); err != nil {
+			return err
 		}
 	}
 	return nil
@@ -88,31 +97,13 @@ func (padding) Read(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// pacer limits the bandwidth of a response (Java DataTransferThrottler).
-type pacer struct {
-	clock     Clock
-	bandwidth int64 // bytes per second; 0 or less: no limit
-	due       time.Time
-}
-
-// chunk is how much to send before the next wait: what is due in 100 ms.
-func (p *pacer) chunk() int64 {
-	if p.bandwidth <= 0 {
-		return chunkSize
+// newLimiter limits a response to a bandwidth in bytes a second, if that is positive (Java DataTransferThrottler). Its burst is how
+// much to send before the next wait: what is due in 100 ms. It begins empty.
+func newLimiter(bandwidth int64, now time.Time) *rate.Limiter {
+	if bandwidth <= 0 {
+		return rate.NewLimiter(rate.Inf, chunkSize)
 	}
-	return min(max(p.bandwidth/10, 1), chunkSize)
-}
-
-// wait waits until n more bytes are due. A slow client does not get a higher bandwidth afterwards.
-func (p *pacer) wait(ctx context.Context, n int64) error {
-	if p.bandwidth <= 0 {
-		return ctx.Err()
-	}
-	p.due = p.due.Add(time.Duration(float64(n) / float64(p.bandwidth) * float64(time.Second)))
-	now := p.clock.Now()
-	if d := p.due.Sub(now); d > 0 {
-		return p.clock.Sleep(ctx, d)
-	}
-	p.due = now
-	return nil
+	l := rate.NewLimiter(rate.Limit(bandwidth), int(min(max(bandwidth/10, 1), chunkSize)))
+	l.ReserveN(now, l.Burst())
+	return l
 }

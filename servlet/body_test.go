@@ -319,7 +319,7 @@ func TestCopyToLocal(t *testing.T) {
 	}
 }
 
-// fill makes padding of what lies behind from.
+// fill makes padding of what is behind from.
 func fill(content []byte, from int64) {
 	for i := from; i < int64(len(content)); i++ {
 		content[i] = 0xFF

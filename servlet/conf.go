@@ -42,7 +42,7 @@ func (h *handler) configuration(w http.ResponseWriter, r *http.Request) {
 		h.sendText(w, http.StatusOK, "application/json; charset=utf-8", confJSON(props, hidden, name != ""))
 		return
 	}
-	h.sendText(w, http.StatusOK, "text/xml; charset=utf-8", confXML(props, hidden, h.conf.Release == Hadoop34))
+	h.sendText(w, http.StatusOK, "text/xml; charset=utf-8", confXML(props, hidden, h.conf.Release != Hadoop27))
 }
 
 func only(props []Property, name string) []Property {

@@ -13,6 +13,7 @@ import (
 	"net/http"
 	"time"
 
+	"gojn/internal/base/compat"
 	"gojn/internal/base/jmx"
 	"gojn/storage"
 )
@@ -52,12 +53,12 @@ type Denial struct {
 }
 
 // Release chooses between the forms of Hadoop 2.7 and 3.x where no answer serves both (gojn.compat.release).
-type Release uint8
+type Release = compat.Release
 
 // The forms. Hadoop34 also stands for the rest of 3.x.
 const (
-	Hadoop34 Release = iota
-	Hadoop27
+	Hadoop34 = compat.Hadoop34
+	Hadoop27 = compat.Hadoop27
 )
 
 // Property is one configuration property as /conf shows it.

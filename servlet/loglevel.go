@@ -14,14 +14,31 @@ type LogLevels interface {
 	SetLevel(logger, level, client string) error
 }
 
-// levelWords are the parts of the page in which releases differ.
-type levelWords struct{ logger, submitted, effective, bad, class, link string }
+// levelWords are those of the lines that `hadoop daemonlog` prints, which differ by release. Scripts read them.
+type levelWords struct{ submitted, effective, bad, class string }
 
 var (
-	levelWords34 = levelWords{logger: "Class Name", submitted: "Submitted Class Name", effective: "Effective Level", bad: "Bad Level",
-		class: "org.slf4j.impl.Reload4jLoggerAdapter", link: "http://hadoop.apache.org"}
-	levelWords27 = levelWords{logger: "Log", submitted: "Submitted Log Name", effective: "Effective level", bad: "Bad level",
-		class: "org.apache.commons.logging.impl.Log4JLogger", link: "http://hadoop.apache.org/core"}
+	levelWords34 = levelWords{submitted: "Submitted Class Name", effective: "Effective Level", bad: "Bad Level",
+		class: "org.slf4j.impl.Reload4jLoggerAdapter"}
+	levelWords27 = levelWords{submitted: "Submitted Log Name", effective: "Effective level", bad: "Bad level",
+		class: "org.apache.commons.logging.impl.Log4JLogger"}
+)
+
+const (
+	levelPageTop = `<!doctype html>
+<html lang="en">
+<meta name="viewport" content="width=device-width, initial-scale=1">
+<meta name="color-scheme" content="light dark">
+<title>Levels of the log</title>
+<h1>Levels of the log</h1>
+`
+	levelPageForm = `<form>
+<p><label>Logger <input name="log" size="40" placeholder="root" required></label>
+<p><label>New level, until the next restart <select name="level"><option value="">no change
+<option>DEBUG<option>INFO<option>WARN<option>ERROR</select></label>
+<p><button>Send</button>
+</form>
+`
 )
 
 // logLevel answers /logLevel?log=NAME[&level=LEVEL] (Java LogLevel.Servlet). `hadoop daemonlog` prints the lines that begin with
@@ -41,27 +58,22 @@ func (h *handler) logLevel(w http.ResponseWriter, r *http.Request) {
 		words = levelWords27
 	}
 	var b strings.Builder
-	b.WriteString("<html>\n<link rel='stylesheet' type='text/css' href='/static/hadoop.css'>\n<title>Log Level</title>\n<body>\n<h1>Log Level</h1>\n\n")
+	b.WriteString(levelPageTop)
 	if logger := strings.TrimSpace(p["log"]); logger != "" {
-		b.WriteString("<br /><hr /><h3>Results</h3>\n")
-		output := func(format string, args ...any) { fmt.Fprintf(&b, "<!-- OUTPUT -->"+format+"<br />\n", args...) }
-		output("%s: <b>%s</b>", words.submitted, sanitize(logger))
-		output("Log Class: <b>%s</b>", words.class)
+		output := func(format string, args ...any) { fmt.Fprintf(&b, "<!-- OUTPUT --><p>"+format+"\n", args...) }
+		output("%s: %s", words.submitted, sanitize(logger))
+		output("Log Class: %s", words.class)
 		if level := strings.TrimSpace(p["level"]); level != "" {
-			output("Submitted Level: <b>%s</b>", sanitize(level))
+			output("Submitted Level: %s", sanitize(level))
 			if err := h.conf.LogLevels.SetLevel(logger, level, r.RemoteAddr); err != nil {
-				output("%s : <b>%s</b>", words.bad, sanitize(level))
+				output("%s : %s", words.bad, sanitize(level))
 				output("%s", sanitize(err.Error()))
 			} else {
 				output("Setting Level to %s ...", sanitize(level))
 			}
 		}
-		output("%s: <b>%s</b>", words.effective, h.conf.LogLevels.Level(logger))
+		output("%s: %s", words.effective, h.conf.LogLevels.Level(logger))
 	}
-	name := words.logger + ": <input type='text' size='50' name='log' /> "
-	b.WriteString("\n<br /><hr /><h3>Get / Set</h3>\n" +
-		"<form>" + name + "<input type='submit' value='Get Log Level' /></form>\n" +
-		"<form>" + name + "Level: <input type='text' name='level' /> <input type='submit' value='Set Log Level' /></form>\n")
-	fmt.Fprintf(&b, "<hr />\n<a href='%s'>Hadoop</a>, %d.\n</body></html>\n", words.link, h.conf.Clock.Now().Year())
+	b.WriteString(levelPageForm)
 	h.sendText(w, http.StatusOK, "text/html; charset=utf-8", []byte(b.String()))
 }

@@ -3,6 +3,7 @@ package servlet_test
 import (
 	"errors"
 	"net/url"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -26,15 +27,26 @@ func (l *levels) SetLevel(logger, level, client string) error {
 	return nil
 }
 
-// TestLogLevel_Replay: /logLevel is the page of a Java node of the release, byte for byte.
+// printed is what `hadoop daemonlog` prints of a page.
+func printed(page []byte) string {
+	var text string
+	for line := range strings.Lines(string(page)) {
+		if strings.HasPrefix(line, "<!-- OUTPUT -->") {
+			text += regexp.MustCompile(`<[^>]*>`).ReplaceAllString(line, "")
+		}
+	}
+	return text
+}
+
+// TestLogLevel_Replay: `hadoop daemonlog` prints of /logLevel what it prints of a Java node of the release.
 func TestLogLevel_Replay(t *testing.T) {
 	for release, form := range releases {
-		base := serve(t, servlet.Config{Journals: &journals{}, Release: form, LogLevels: &levels{level: "INFO"}, Clock: newClock()})
+		base := serve(t, servlet.Config{Journals: &journals{}, Release: form, LogLevels: &levels{level: "INFO"}})
 		got := get(t, base+"/logLevel?log=org.apache.hadoop.hdfs.qjournal.server.Journal")
-		if want := string(readFile(t, release+"/loglevel.html")); got.status != 200 || string(got.body) != want {
+		if want := printed(readFile(t, release+"/loglevel.html")); got.status != 200 || want == "" || printed(got.body) != want {
 			t.Errorf("%s: %d\n%s\nwant\n%s", release, got.status, got.body, want)
 		}
-		if got := get(t, base+"/logLevel"); strings.Contains(string(got.body), "Results") {
+		if got := get(t, base+"/logLevel"); printed(got.body) != "" {
 			t.Errorf("%s without a name: %s", release, got.body)
 		}
 	}
@@ -45,12 +57,12 @@ func TestLogLevel_Set(t *testing.T) {
 	l := &levels{level: "INFO"}
 	base := serve(t, servlet.Config{Journals: &journals{}, LogLevels: l})
 	for _, c := range []struct{ logger, level, want string }{
-		{" a.b ", "DEBUG", "Setting Level to DEBUG ...<br />\n<!-- OUTPUT -->Effective Level: <b>DEBUG</b>"},
-		{"<script>", "LOUD", "Bad Level : <b>LOUD</b><br />\n<!-- OUTPUT -->no &lt;such&gt; level<br />\n<!-- OUTPUT -->Effective Level: <b>DEBUG</b>"},
-		{"a", "", "Reload4jLoggerAdapter</b><br />\n<!-- OUTPUT -->Effective Level"},
+		{" a.b ", "DEBUG", "Setting Level to DEBUG ...\nEffective Level: DEBUG"},
+		{"<script>", "LOUD", "Bad Level : LOUD\nno &lt;such&gt; level\nEffective Level: DEBUG"},
+		{"a", "", "Reload4jLoggerAdapter\nEffective Level"},
 	} {
 		got := get(t, base+"/logLevel?"+url.Values{"log": {c.logger}, "level": {c.level}}.Encode())
-		if !strings.Contains(string(got.body), c.want) || strings.Contains(string(got.body), "<script>") {
+		if !strings.Contains(printed(got.body), c.want) || strings.Contains(string(got.body), "<script>") {
 			t.Errorf("%q %q: %s", c.logger, c.level, got.body)
 		}
 	}

@@ -11,5 +11,5 @@ func (h *handler) robots(w http.ResponseWriter, _ *http.Request) {
 
 // notBuilt answers for a page that only a Java node has.
 func (h *handler) notBuilt(w http.ResponseWriter, r *http.Request) {
-	h.sendError(w, r, http.StatusNotFound, strings.TrimSuffix(r.URL.Path, "/")+" is not built yet in gojn")
+	h.sendError(w, r, http.StatusNotFound, strings.TrimSuffix(r.URL.Path, "/")+" is not supported by gojn")
 }

@@ -86,7 +86,7 @@ func TestNotBuilt(t *testing.T) {
 	base := serve(t, servlet.Config{Journals: &journals{}})
 	for _, url := range []string{"/metrics", "/prof"} {
 		got := get(t, base+url)
-		if name := strings.TrimSuffix(url, "/") + " is not built yet"; got.status != 404 || !strings.Contains(string(got.body), name) {
+		if name := strings.TrimSuffix(url, "/") + " is not supported"; got.status != 404 || !strings.Contains(string(got.body), name) {
 			t.Errorf("%s: %d %s", url, got.status, got.body)
 		}
 	}

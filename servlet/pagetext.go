@@ -71,15 +71,3 @@ func latency(d time.Duration) string {
 	}
 	return decimal(ms/1000) + " s"
 }
-
-func size(bytes uint64) string {
-	units := []string{"bytes", "KiB", "MiB", "GiB", "TiB", "PiB", "EiB"}
-	value, unit := float64(bytes), 0
-	for value >= 1024 && unit < len(units)-1 {
-		value, unit = value/1024, unit+1
-	}
-	if unit == 0 || value >= 100 {
-		return fmt.Sprintf("%.0f %s", value, units[unit])
-	}
-	return fmt.Sprintf("%.3g %s", value, units[unit])
-}

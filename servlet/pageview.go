@@ -8,6 +8,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/dustin/go-humanize"
 )
 
 const (
@@ -170,7 +172,7 @@ func nodeFacts(p Page, now time.Time) []fact {
 		}
 	}
 	if least != nil {
-		facts = append(facts, fact{Name: "Disk free", Value: size(least.FreeBytes), Note: "of " + size(least.TotalBytes), Alarm: p.DiskFullSoon})
+		facts = append(facts, fact{Name: "Disk free", Value: humanize.IBytes(least.FreeBytes), Note: "of " + humanize.IBytes(least.TotalBytes), Alarm: p.DiskFullSoon})
 	}
 	if at := p.CertificateEnds; !at.IsZero() {
 		facts = append(facts, fact{Name: "Certificate ends", Value: at.UTC().Format(time.DateOnly), Note: "in " + duration(at.Sub(now)),

@@ -167,7 +167,7 @@ func TestReplace_Meanwhile(t *testing.T) {
 }
 
 // TestReplace_Previous: while an upgrade is not finalized the damaged file has a second name in previous/, even that of a segment in
-// progress. It is mended there first, so that a rollback brings the whole segment back, and no power cut leaves the damage there alone.
+// progress. It is repaired there first, so that a rollback brings the whole segment back, and no power cut leaves the damage there alone.
 func TestReplace_Previous(t *testing.T) {
 	for _, name := range []string{storage.FinalizedName(4, 6), storage.InProgressName(4)} {
 		t.Run(name, func(t *testing.T) {

@@ -13,7 +13,7 @@ import (
 	"gojn/storage/vfs"
 )
 
-// Options are where a journal lies and what it may use.
+// Options are where a journal is and what it may use.
 type Options struct {
 	FS   vfs.FS
 	Root string // absolute path of the journal's directory, <edits.dir>/<jid>
@@ -192,14 +192,14 @@ func (d *Dir) MidUpgrade() bool { return d.before != nil }
 
 // Generation changes whenever all that the Dir knows was read from disk again, because the directory was or may have been
 // replaced: by Format, Upgrade, AbandonUpgrade and Rollback, by a PreUpgrade that failed, also by those of them that failed
-// after they had begun, and when one of them, FinalizeUpgrade or Mend first has to mend or lock what was not usable until
+// after they had begun, and when one of them, FinalizeUpgrade or Mend first has to repair or lock what was not usable until
 // then; and by Discard. A call that was refused, a failed one that had changed nothing yet, and a PreUpgrade that went well
 // leave it.
 // Whoever keeps something of this journal in memory compares it: equal values mean that nothing was replaced in between.
 // The value itself says nothing; it is not kept on disk.
 func (d *Dir) Generation() uint64 { return d.generation }
 
-// Statfs returns the space left where the journal lies.
+// Statfs returns the space left where the journal is.
 func (d *Dir) Statfs() (vfs.FSInfo, error) { return d.fs.Statfs(d.o.Root) }
 
 // Reserve returns what is left of the space that is kept.
@@ -217,7 +217,7 @@ func (d *Dir) PromisedEpoch() (Epoch, error) {
 		return 0, err
 	}
 	if err := d.checkPromise(promised); err != nil {
-		d.promised.Uncache() // until one of them is mended
+		d.promised.Uncache() // until one of them is repaired
 		return 0, err
 	}
 	if afresh && d.vote.Withheld && d.before == nil { // the file may have been brought back

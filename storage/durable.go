@@ -45,20 +45,20 @@ func (d *Dir) stillScanned(name string, found *scanned) bool {
 	return err == nil && same
 }
 
-// failed takes note of an error while writing or replacing the file. What readers were shown they may go on seeing.
+// failed records an error while writing or replacing the file. What readers were shown they may go on seeing.
 func (s *fileStatus) failed() {
 	if s != nil {
 		s.verified.Store(false)
 	}
 }
 
-// syncFailed takes note that the page cache may show what the disk lacks.
+// syncFailed records that the page cache may show what the disk lacks.
 func (s *fileStatus) syncFailed() {
 	s.visible.Store(0)
 	s.verified.Store(false)
 }
 
-// replaced takes note that another file, which is being written, may get the name.
+// replaced records that another file, which is being written, may get the name.
 func (s *fileStatus) replaced() {
 	if s != nil {
 		s.syncFailed()
@@ -83,7 +83,7 @@ func (d *Dir) statusOf(name string) *fileStatus {
 	return nil
 }
 
-// setVerified takes note that all of a file that is not being written was written by this process and synced.
+// setVerified records that all of a file that is not being written was written by this process and synced.
 func (d *Dir) setVerified(name string) {
 	s := new(fileStatus)
 	s.visible.Store(math.MaxInt64)
@@ -91,7 +91,7 @@ func (d *Dir) setVerified(name string) {
 	d.statuses.Store(name, s)
 }
 
-// setFinal takes note of a verified finalized segment. The one before is forgotten: recoveries are about the last one.
+// setFinal records a verified finalized segment. The one before is forgotten: recoveries are about the last one.
 func (d *Dir) setFinal(name string) {
 	if d.lastFinal != name {
 		d.statuses.Delete(d.lastFinal)

@@ -21,7 +21,7 @@ type growth struct {
 	recent  int64   // moving average of the batches' sizes
 }
 
-// wanted takes note of a batch that ends at end, and returns the size for the file. Steps are powers of two times the unit and sizes
+// wanted records a batch that ends at end, and returns the size for the file. Steps are powers of two times the unit and sizes
 // their multiples, so nodes that have had the same batches stay apart whatever the steps were before.
 func (g *growth) wanted(batch, end int64) int64 {
 	g.recent += (batch - g.recent) / 8

@@ -117,7 +117,7 @@ func (d *Dir) settle() error {
 	return nil
 }
 
-// relist takes the index from the directory, unless another volume lies over it. Files that this process cannot have
+// relist takes the index from the directory, unless another volume is over it. Files that this process cannot have
 // made stay out: they are for the Intake, or the next start.
 func (d *Dir) relist() error {
 	if d.state == Normal && d.before == nil { // else VERSION is elsewhere

@@ -19,7 +19,7 @@ import (
 // leaves in edits.sync/ is garbage. It is never used again: a segment does not say which namespace it is of, and the journal
 // may have been formatted since.
 
-// syncDirName lies beside current/; Java uses the same (JNStorage.getOrCreateTemporaryEditsDir).
+// syncDirName is beside current/; Java uses the same (JNStorage.getOrCreateTemporaryEditsDir).
 const syncDirName = "edits.sync"
 
 const (
@@ -126,7 +126,7 @@ func (w *SyncDownload) write(p []byte) (n int, err error) {
 	switch {
 	case w.verified:
 		return 0, fs.ErrClosed
-	case w.file == nil: // a new file: none that lies there is written to
+	case w.file == nil: // a new file: none that is there is written to
 		if w.file, err = w.d.data.OpenFile(w.path, os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o666); err != nil {
 			return 0, err
 		}

@@ -104,7 +104,7 @@ func TestSync_Verify(t *testing.T) {
 }
 
 // TestSync_Fits: a segment that overlaps a finalized one is not promoted, and does not hold up the others of its group; one in progress
-// that begins with the same transaction gives way.
+// that begins with the same transaction is replaced.
 func TestSync_Fits(t *testing.T) {
 	d := mustOpen(t, formatted(t).mem) // 1-3 and 4-6 finalized, 7 in progress
 	ranges := [][2]storage.TxID{{1, 3}, {2, 2}, {6, 6}, {5, 8}, {0, 0}, {20, 25}, {22, 23}, {7, 9}, {10, 12}}
@@ -314,7 +314,7 @@ func TestPromotion_SyncFails(t *testing.T) {
 	}
 }
 
-// TestMendedBesideOneInProgress: a finalized file that was damaged beside one in progress, and is whole again, stays; the other gives way.
+// TestMendedBesideOneInProgress: a finalized file that was damaged beside one in progress, and is whole again, stays; the other is replaced.
 func TestMendedBesideOneInProgress(t *testing.T) {
 	mem := formatted(t).settled()
 	files := &disk{t, mem}

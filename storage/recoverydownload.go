@@ -169,7 +169,7 @@ func (w *Download) Promote(r PaxosRecord) error {
 }
 
 // CompleteAccept is Promote for a download that was found on disk: an earlier call or process came to write the record r and no
-// further. renamed: the download is the segment now. Where Java renames whatever lies there, the file is written once more and
+// further. renamed: the download is the segment now. Where Java renames whatever is there, the file is written once more and
 // scanned, and one that does not end at r.End, left by an attempt of Java that was cut off, is not used; and a segment that was
 // finalized meanwhile is worth more than the record: then record and download are dropped, while Java would be left with two
 // segments at one txid.

@@ -100,7 +100,7 @@ func lastFinalized(segs []Segment) Segment {
 }
 
 // overlapping finds a segment that a finalized one must not stand beside: a finalized one with a transaction of it, or one in
-// progress that begins within it. One in progress with the same beginning gives way, and of an earlier one the end is not known.
+// progress that begins within it. One in progress with the same beginning is replaced, and of an earlier one the end is not known.
 func overlapping(segs []Segment, final Segment) (Segment, bool) {
 	from, _ := slices.BinarySearchFunc(segs, final.First, func(s Segment, t TxID) int { return cmp.Compare(s.First, t) })
 	for _, s := range segs[from:] {

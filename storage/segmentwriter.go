@@ -222,7 +222,7 @@ func (e *syncError) Unwrap() []error { return []error{ErrSyncFailed, e.cause} }
 
 // Close cuts the padding off, syncs the file and closes it (EditLogFileOutputStream.close; the sync is ours). The caller
 // may rename it then, see Dir.Finalize. If the padding cannot be cut off, or the writer failed before, Close does
-// what Abort does, and the error has the first one again: without ErrSyncFailed in it, what lies below Offset is durable.
+// what Abort does, and the error has the first one again: without ErrSyncFailed in it, what is below Offset is durable.
 func (w *SegmentWriter) Close() error {
 	if w.closed {
 		return w.usable()
@@ -254,7 +254,7 @@ func (w *SegmentWriter) checkSize() error {
 
 // Abort closes the file and leaves it as it is, padding included, for a recovery (EditLogFileOutputStream.abort). What was
 // appended whole and is not synced yet is synced first, after a failed Append too: batches that were acknowledged without a
-// sync may be among it. Nothing is tried after a failed Sync. If Abort returns nil after a failed Append, what lies below
+// sync may be among it. Nothing is tried after a failed Sync. If Abort returns nil after a failed Append, what is below
 // Offset is durable. A second Abort or one after Close does nothing.
 func (w *SegmentWriter) Abort() error {
 	if w.closed {

@@ -25,8 +25,8 @@ const (
 
 // copyID is one node's copy of a segment.
 type copyID struct {
-	peer peers.Peer
-	journal.SegmentRange
+	peer    peers.Peer
+	segment storage.Range
 }
 
 // fetchRound is what the downloads of one round have in common.
@@ -127,7 +127,8 @@ func (r *fetchRound) fetchFrom(ctx context.Context, m journal.MissingSegment, fr
 	ctx, cancel := context.WithTimeout(ctx, downloadTimeout)
 	defer cancel()
 	into := &limitedWriter{ctx: ctx, w: w, limiter: r.limiter}
-	if _, err := r.cfg.Fetcher.Fetch(ctx, peers.SegmentURL(from.url, r.journal.ID(), m.First, r.base.Info), into); into.err != nil {
+	page := peers.Download{JournalID: r.journal.ID(), First: m.First, Of: &r.base.Info, Want: peers.Finalized}.Page()
+	if _, err := r.cfg.Fetcher.Fetch(ctx, from.url+page, into); into.err != nil {
 		return r.checkLocal(into.err)
 	} else if err != nil {
 		return err

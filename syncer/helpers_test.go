@@ -134,7 +134,7 @@ func (c *cluster) Manifest(_ context.Context, p peers.Peer, _ peers.Journal, _ s
 	}
 	m := peers.Manifest{Committed: o.committed, URL: "http://" + o.Host}
 	for first, last := range o.ends {
-		m.Segments = append(m.Segments, peers.Segment{First: first, Last: last})
+		m.Segments = append(m.Segments, storage.Range{First: first, Last: last})
 	}
 	return m, nil
 }
@@ -170,7 +170,7 @@ func (c *cluster) Holders(ctx context.Context, jid string, info storage.StorageI
 	defer c.mu.Unlock()
 	for _, o := range c.others {
 		if last, has := o.ends[first]; has && !o.down {
-			list = append(list, quorum.Holder{Node: o.Host, URL: peers.CopyURL("http://"+o.Host, jid, first, info), Finalized: true, Last: last})
+			list = append(list, quorum.Holder{Node: o.Host, URL: "http://" + o.Host + peers.Download{JournalID: jid, First: first, Of: &info, Want: peers.EvenDamaged}.Page(), Finalized: true, Last: last})
 		}
 	}
 	return list, len(c.others) + 1, ctx.Err()

@@ -134,10 +134,7 @@ func (s *journalSyncer) askAll(ctx context.Context) (sources []*source, offers [
 		if s.repeated.Solved(key) {
 			s.log.Info("a JournalNode answers again", "peer", peer)
 		}
-		offer := journal.SyncOffer{Committed: manifests[i].Committed}
-		for _, s := range manifests[i].Segments {
-			offer.Segments = append(offer.Segments, journal.SegmentRange{First: s.First, Last: s.Last})
-		}
+		offer := journal.SyncOffer{Segments: manifests[i].Segments, Committed: manifests[i].Committed}
 		sources = append(sources, &source{peer: peer, url: manifests[i].URL})
 		offers = append(offers, offer)
 	}

@@ -12,7 +12,6 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"gojn/internal/admin"
 	"gojn/internal/admin/backup"
 	"gojn/internal/admin/editops"
 	"gojn/internal/admin/edits"
@@ -85,7 +84,7 @@ func layoutFlag() cli.Flag {
 }
 
 // limits reads --from and --to.
-func limits(t *tool, timesToo bool) (within admin.Range, f edits.Filter, err error) {
+func limits(t *tool, timesToo bool) (within storage.Range, f edits.Filter, err error) {
 	within = edits.All
 	for _, limit := range []struct {
 		name string

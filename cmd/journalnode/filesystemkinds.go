@@ -8,7 +8,7 @@ import (
 
 // What is wrong with a file system, and what to do.
 const (
-	inMemory    = "it lies in memory and is gone with a reboot: name a directory on a disk"
+	inMemory    = "it is in memory and is gone with a reboot: name a directory on a disk"
 	ofContainer = "it goes with its container, and a container can be set up so that it syncs nothing: mount a volume there"
 	ofServer    = "a sync is as good as its server's (an NFS export needs the option sync): name a directory on a local disk"
 	ofProgram   = "a sync is as good as the program that serves it: name a directory on a local disk"

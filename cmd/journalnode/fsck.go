@@ -13,8 +13,8 @@ import (
 	"github.com/dustin/go-humanize/english"
 	"github.com/urfave/cli/v2"
 
-	"gojn/internal/admin"
 	"gojn/internal/admin/fsck"
+	"gojn/storage"
 )
 
 func fsckCommand() *cli.Command {
@@ -159,7 +159,7 @@ func printFindings(t *tool, reports []fsck.Report) {
 			if f.Next != "" {
 				f.Reason = strings.TrimSuffix(f.Reason, ".") + ". Next: " + f.Next
 			}
-			rows = append(rows, []any{r.Journal, f.Where, problem, cellIf(f.Range != admin.Range{}, f.Range), f.Reason})
+			rows = append(rows, []any{r.Journal, f.Where, problem, cellIf(f.Range != storage.Range{}, f.Range), f.Reason})
 		}
 	}
 	if len(rows) > 1 {
@@ -169,7 +169,7 @@ func printFindings(t *tool, reports []fsck.Report) {
 	for _, r := range reports {
 		verdict := "in order"
 		if !r.OK() {
-			verdict = "NOT in order"
+			verdict = "faults found"
 		}
 		t.linef("%s: %s; %s, %s", r.Journal, verdict, english.Plural(r.Copies, "whole segment file", ""), humanize.IBytes(uint64(r.Bytes)))
 		if r.Kept != "" {

@@ -31,7 +31,7 @@ type side struct {
 	loads    int              // that the pair has had
 }
 
-// bench is a run: the site, both sides, the client and what lies on disk.
+// bench is a run: the site, both sides, the client and what is on disk.
 type bench struct {
 	site    *hadoop.Site
 	realm   *hadoop.Site // of the secure nodes, nil until they are needed

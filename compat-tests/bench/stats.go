@@ -74,7 +74,7 @@ func compare(ours, other []float64) comparison {
 
 func median(values []float64) float64 { return quantile(values, 0.5) }
 
-// quantile is the value below which the part q (0..1) of the values lies, interpolated between neighbours (R's type 7).
+// quantile is the value below which the part q (0..1) of the values is, interpolated between neighbours (R's type 7).
 func quantile(values []float64, q float64) float64 {
 	sorted := slices.Sorted(slices.Values(values))
 	at := q * float64(len(sorted)-1)

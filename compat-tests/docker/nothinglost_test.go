@@ -11,7 +11,7 @@ import (
 )
 
 // checkNothingLost checks, after the clients have stopped, that both NameNodes show what was acknowledged, every acknowledged txid
-// lies on two nodes with the same bytes, and Hadoop's viewer finds each acknowledged operation there. Then everything is
+// is on two nodes with the same bytes, and Hadoop's viewer finds each acknowledged operation there. Then everything is
 // stopped, the JournalNodes last. It shows of the check of the edits that it would have failed on a loss.
 func (c *cluster) checkNothingLost() {
 	active, standby := c.waitPair()

@@ -14,7 +14,7 @@ import (
 	"gojn/compat-tests/oracle"
 )
 
-// frame is one transaction (journal.md 2.2).
+// frame is one transaction (FSEditLogOp.Writer.writeOp).
 func frame(txid int64, body string) []byte {
 	op := []byte{3}
 	op = binary.BigEndian.AppendUint32(op, uint32(8+len(body)+4))

@@ -115,7 +115,7 @@ func index(copies []Copy) map[int64][]holding {
 	return held
 }
 
-// CheckQuorum checks that each transaction from first to last (both acknowledged) lies on at least two nodes, and
+// CheckQuorum checks that each transaction from first to last (both acknowledged) is on at least two nodes, and
 // that every transaction which several nodes hold has the same bytes and layout version on all of them. It returns a
 // problem per deviation, and how many transactions all nodes hold.
 func CheckQuorum(copies []Copy, first, last int64) (onAll int, problems []string) {

@@ -25,7 +25,7 @@ type Segment struct {
 	Frames        []Frame
 }
 
-// Frame is one transaction as it lies in the file, from the opcode to the checksum.
+// Frame is one transaction as it is in the file, from the opcode to the checksum.
 type Frame struct {
 	TxID  int64
 	Bytes []byte
@@ -42,7 +42,7 @@ const (
 	minFrame     = 17
 )
 
-// parseSegment reads an edits file (journal.md 2.1 and 2.2): the header, then opcode, int32 length, int64 txid, body
+// parseSegment reads an edits file (EditLogFileInputStream): the header, then opcode, int32 length, int64 txid, body
 // and CRC-32 per transaction, until the padding or the end. Anything else in a finalized file is an error; in a file
 // in progress it ends the transactions.
 func parseSegment(path string, s *Segment) error {

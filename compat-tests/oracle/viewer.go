@@ -80,7 +80,7 @@ func CheckViewer(l *History, copies []Copy, views map[string][]Record) (found in
 	return found, problems
 }
 
-// CheckViewerFrom is [CheckViewer] for nodes that were asked to purge what lies below txid keep. An acknowledged
+// CheckViewerFrom is [CheckViewer] for nodes that were asked to purge what is below txid keep. An acknowledged
 // operation may be missing unless it certainly has a higher txid: another one that was acknowledged before it began has
 // keep or more. It returns how many operations it found from keep on, and how many it takes for purged.
 func CheckViewerFrom(
@@ -135,7 +135,7 @@ func compareViews(copies []Copy, views map[string][]Record) (problems []string) 
 	return problems
 }
 
-// holders counts for each operation the nodes on which it lies at txid from or above. Of equal ones, such as the same
+// holders counts for each operation the nodes on which it is at txid from or above. Of equal ones, such as the same
 // mode for a path twice, a node that has fewer has the later ones.
 func holders(acks []Ack, copies []Copy, views map[string][]Record, from int64) []int {
 	times := make(map[Ack]map[string]int) // how often each node has it

@@ -1,4 +1,4 @@
-// Package wire is a minimal client of Hadoop's IPC version 9, written from rpc.md for the compatibility tests alone,
+// Package wire is a minimal client of Hadoop's IPC version 9, written for the compatibility tests alone,
 // so that they drive a JournalNode with code that shares nothing with it.
 package wire
 

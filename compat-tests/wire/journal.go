@@ -36,7 +36,7 @@ func RequestInfo(jid string, epoch, serial, committed int64) Message {
 	return m
 }
 
-// Mkdir returns the frame of an OP_MKDIR transaction as the fixtures hold it (journal.md 2.2). Only frame and checksum
+// Mkdir returns the frame of an OP_MKDIR transaction as the fixtures hold it (FSEditLogOp.Writer.writeOp). Only frame and checksum
 // matter to a JournalNode.
 func Mkdir(txid int64, path string) []byte {
 	body := binary.BigEndian.AppendUint32(nil, 0)

@@ -53,7 +53,7 @@ func unhex(t *testing.T, text string) []byte {
 	return data
 }
 
-// TestCall_Example sends the recorded call of rpc.md 1.7 (with another client id) and reads the recorded answer.
+// TestCall_Example sends a recorded call of Hadoop's client (with another client id) and reads the recorded answer.
 func TestCall_Example(t *testing.T) {
 	name := hex.EncodeToString([]byte(wire.QJournalProtocol))
 	id := hex.EncodeToString([]byte("compat-test-wire"))

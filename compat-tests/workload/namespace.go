@@ -33,7 +33,7 @@ type NameNode struct {
 
 var _ oracle.Namespace = (*NameNode)(nil)
 
-// View returns the view of the NameNode at the address of what lies below the roots of loads.
+// View returns the view of the NameNode at the address of what is below the roots of loads.
 func View(address string, roots []string) *NameNode { return &NameNode{address: address, roots: roots} }
 
 // Close closes its connection.
@@ -62,7 +62,7 @@ func (n *NameNode) ask(question func(*hdfs.Client) error) (err error) {
 	return err
 }
 
-// List returns everything that clients made: what lies three levels below a root.
+// List returns everything that clients made: what is three levels below a root.
 func (n *NameNode) List() (map[string]oracle.Node, error) {
 	all := make(map[string]oracle.Node)
 	for _, root := range n.roots {
@@ -73,7 +73,7 @@ func (n *NameNode) List() (map[string]oracle.Node, error) {
 	return all, nil
 }
 
-// list adds what lies below dir, from the given depth on.
+// list adds what is below dir, from the given depth on.
 func (n *NameNode) list(dir string, depth int, all map[string]oracle.Node) error {
 	var infos []os.FileInfo
 	err := n.ask(func(client *hdfs.Client) (err error) {

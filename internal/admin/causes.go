@@ -113,10 +113,10 @@ func (v sight) hole(s Status) cause {
 		return cause{}
 	}
 	end := all[len(all)-1].Last
-	for _, n := range v.first.Nodes { // by the second look a majority has finalized what lies before
+	for _, n := range v.first.Nodes { // by the second look a majority has finalized what is before
 		end = max(end, n.Segment-1)
 	}
-	holes := Range{s.OldestTxID, end}.Without(all)
+	holes := storage.Range{First: s.OldestTxID, Last: end}.Without(all)
 	if len(holes) == 0 {
 		return cause{}
 	}

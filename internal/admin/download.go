@@ -5,9 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net/url"
 	"os"
 
+	"gojn/internal/cluster/peers"
 	"gojn/storage"
 	"gojn/storage/editlog"
 )
@@ -24,12 +24,12 @@ type Copy struct {
 func (c *Copy) Close() error { return c.file.Close() }
 
 // Download fetches and checks a node's copy of a finalized segment. If the copy is damaged, the error is a *storage.BadCopyError.
-func (c *Cluster) Download(ctx context.Context, n Node, jid string, segment Range) (*Copy, error) {
+func (c *Cluster) Download(ctx context.Context, n Node, jid string, segment storage.Range) (*Copy, error) {
 	file, err := TempFile()
 	if err != nil {
 		return nil, err
 	}
-	size, err := c.Fetcher().Fetch(ctx, n.URL+segmentPage(jid, segment.First)+"&inProgressOk=false", file)
+	size, err := c.Fetcher().Fetch(ctx, n.URL+peers.Download{JournalID: jid, First: segment.First, Want: peers.Finalized}.Page(), file)
 	if err != nil {
 		return nil, errors.Join(err, file.Close())
 	}
@@ -50,8 +50,4 @@ func TempFile() (*os.File, error) {
 		return nil, errors.Join(err, file.Close())
 	}
 	return file, nil
-}
-
-func segmentPage(jid string, first storage.TxID) string {
-	return fmt.Sprintf("/getJournal?jid=%s&segmentTxId=%d", url.QueryEscape(jid), first)
 }

@@ -65,7 +65,7 @@ func (v sight) judge() Status {
 			h.PromiseError, n.Health = "", &h
 		}
 		verdict, reason := writer.InQuorum(answers[i])
-		node := NodeStatus{Node: n, InQuorum: verdict == quorum.Yes, Gaps: append([]Range{}, v.now.Gaps(n)...), Problems: []string{}, fault: noFault}
+		node := NodeStatus{Node: n, InQuorum: verdict == quorum.Yes, Gaps: append([]storage.Range{}, v.now.Gaps(n)...), Problems: []string{}, fault: noFault}
 		if n.Formatted {
 			node.Lag = max(int64(writer.Last-n.Last), 0)
 		}
@@ -91,7 +91,7 @@ func (v sight) judge() Status {
 	return s
 }
 
-// changed reports whether an election or the start or end of a writer lies between the looks.
+// changed reports whether an election or the start or end of a writer is between the looks.
 func (v sight) changed() bool {
 	return !slices.EqualFunc(v.first.Nodes, v.now.Nodes, func(a, b Node) bool {
 		return a.Promised == b.Promised && a.Writer == b.Writer && a.Writing == b.Writing
@@ -253,17 +253,4 @@ func (n NodeStatus) blemishes() (list []problem) {
 		list = append(list, problem{lacksSegments, "lacks txids " + ListRanges(n.Gaps)})
 	}
 	return list
-}
-
-// ListRanges names the first few ranges.
-func ListRanges(ranges []Range) string {
-	const most = 3
-	var names []string
-	for _, r := range ranges[:min(most, len(ranges))] {
-		names = append(names, r.String())
-	}
-	if len(ranges) > most {
-		names = append(names, fmt.Sprintf("and %d more", len(ranges)-most))
-	}
-	return strings.Join(names, ", ")
 }

@@ -96,11 +96,7 @@ func (o *offers) Of(context.Context, peers.Journal) (peers.List, error) {
 
 func (o *offers) Manifest(_ context.Context, peer peers.Peer, _ peers.Journal, _ storage.TxID) (peers.Manifest, error) {
 	n := o.quorum.Nodes[slices.IndexFunc(o.quorum.Nodes, func(n Node) bool { return n.Peer == peer })]
-	m := peers.Manifest{Committed: o.quorum.Committed(), URL: n.URL}
-	for _, r := range n.Segments {
-		m.Segments = append(m.Segments, peers.Segment(r))
-	}
-	return m, nil
+	return peers.Manifest{Segments: n.Segments, Committed: o.quorum.Committed(), URL: n.URL}, nil
 }
 
 // Holders needs no RPC, which a secure cluster refuses to an operator.
@@ -109,8 +105,8 @@ func (o *offers) Holders(_ context.Context, jid string, info storage.StorageInfo
 		if !n.Listed || !n.Formatted {
 			continue
 		}
-		h := quorum.Holder{Node: n.Address, URL: peers.CopyURL(n.URL, jid, first, info)}
-		if i := slices.IndexFunc(n.Segments, func(r Range) bool { return r.First == first }); i >= 0 {
+		h := quorum.Holder{Node: n.Address, URL: n.URL + peers.Download{JournalID: jid, First: first, Of: &info, Want: peers.EvenDamaged}.Page()}
+		if i := slices.IndexFunc(n.Segments, func(r storage.Range) bool { return r.First == first }); i >= 0 {
 			h.Finalized, h.Last = true, n.Segments[i].Last
 		}
 		list = append(list, h)

@@ -49,7 +49,8 @@ func (c *Cluster) Namespace(ctx context.Context, n Node, j peers.Journal) (Names
 			return NamespaceOf(info), err
 		}
 	}
-	status, body, err := c.beginningOf(ctx, n, segmentPage(j.ID, 0)+"&storageInfo=0:0:0:asking-for-the-namespace")
+	other := storage.StorageInfo{ClusterID: "asking-for-the-namespace"}
+	status, body, err := c.beginningOf(ctx, n, peers.Download{JournalID: j.ID, Of: &other}.Page())
 	if err != nil {
 		return Namespace{}, err
 	}
@@ -84,7 +85,7 @@ func (c *Cluster) StorageInfo(ctx context.Context, n Node, j peers.Journal) (sto
 	if newest == 0 && len(n.Segments) > 0 {
 		newest = n.Segments[len(n.Segments)-1].First
 	}
-	status, body, err := c.beginningOf(ctx, n, segmentPage(j.ID, newest))
+	status, body, err := c.beginningOf(ctx, n, peers.Download{JournalID: j.ID, First: newest}.Page())
 	if err != nil {
 		return info, err
 	}

@@ -67,8 +67,8 @@ type Node struct {
 	Last      storage.TxID `json:"lastTxId"`
 	Committed storage.TxID `json:"-"`
 	// Segments are the finalized ones that the node sends, ascending, if they are Listed.
-	Segments []Range `json:"-"`
-	Listed   bool    `json:"listed"`
+	Segments []storage.Range `json:"-"`
+	Listed   bool            `json:"listed"`
 	// Health is that of a gojn node.
 	Health *servlet.JournalHealth `json:"health,omitempty"`
 
@@ -76,7 +76,7 @@ type Node struct {
 	noSuchHost bool     // the name server has answered that its name does not exist
 	refused    bool     // its machine has answered that nothing listens on the port
 	broken     bool     // it has answered that it cannot open the journal
-	// twoOpen: Java's node cannot list its segment in progress while the one that a restart has left lies right before. A roll ends that.
+	// twoOpen: Java's node cannot list its segment in progress while the one that a restart has left is right before. A roll ends that.
 	twoOpen bool
 }
 
@@ -116,8 +116,8 @@ func (n Node) Answer() quorum.Node {
 }
 
 // Has reports whether the node lists that very segment.
-func (n Node) Has(segment Range) bool {
-	_, found := slices.BinarySearchFunc(n.Segments, segment, CompareRanges)
+func (n Node) Has(segment storage.Range) bool {
+	_, found := slices.BinarySearchFunc(n.Segments, segment, storage.CompareRanges)
 	return found
 }
 
@@ -175,9 +175,7 @@ func (n *Node) takeReport(r peers.Report) {
 	}
 	n.Kind, n.Formatted, n.Votes = Gojn, true, r.Standing != quorum.Abstains
 	n.Promised, n.Segment, n.Last, n.Committed = r.Promised, r.InProgress, r.Last, max(r.Committed, 0)
-	for _, s := range r.Segments {
-		n.Segments = append(n.Segments, Range(s))
-	}
+	n.Segments = append(n.Segments, r.Segments...)
 	if r.Java {
 		n.Kind = Java
 	}
@@ -258,7 +256,7 @@ func (n *Node) takeHealth(ctx context.Context, client nodeclient.Client, health 
 	if list, err := client.Segments(ctx, jid); err == nil { // else an older gojn, or one whose health has the reason
 		n.Listed, n.Committed = true, max(list.Committed, 0)
 		for _, s := range list.Finalized {
-			n.Segments = append(n.Segments, Range{s[0], s[1]})
+			n.Segments = append(n.Segments, storage.Range{First: s[0], Last: s[1]})
 		}
 	}
 	return nil

@@ -14,6 +14,7 @@ import (
 	"sync"
 	"time"
 
+	"gojn/internal/cluster/peers"
 	"gojn/internal/cluster/quorum"
 	"gojn/servlet"
 	"gojn/storage"
@@ -133,7 +134,7 @@ func (o *OpenSegment) fetch(ctx context.Context, n Node, jid string) (_ *Copy, e
 		return nil, err
 	}
 	offset := o.Size - int64(len(o.lastFrame))
-	resp, err := client.Get(ctx, fmt.Sprintf("%s&offset=%d", segmentPage(jid, o.First), offset))
+	resp, err := client.Get(ctx, peers.Download{JournalID: jid, First: o.First, Offset: offset}.Page())
 	if err != nil {
 		return nil, cmp.Or(context.Cause(ctx), err)
 	}

@@ -66,12 +66,12 @@ func (q Quorum) Count(is func(Node) bool) int {
 }
 
 // Segments are the finalized segments of all nodes, ascending, each once. They overlap if the nodes contradict each other.
-func (q Quorum) Segments() []Range {
-	var all []Range
+func (q Quorum) Segments() []storage.Range {
+	var all []storage.Range
 	for _, n := range q.Nodes {
 		all = append(all, n.Segments...)
 	}
-	slices.SortFunc(all, CompareRanges)
+	slices.SortFunc(all, storage.CompareRanges)
 	return slices.Compact(all)
 }
 
@@ -95,7 +95,7 @@ func (q Quorum) First() storage.TxID {
 }
 
 // Gaps are the transactions that a node lacks before its newest segment. What it lacks after that is lag.
-func (q Quorum) Gaps(n Node) []Range {
+func (q Quorum) Gaps(n Node) []storage.Range {
 	first, newest := q.First(), n.Segment
 	if !n.Listed || first == 0 {
 		return nil
@@ -103,5 +103,5 @@ func (q Quorum) Gaps(n Node) []Range {
 	if len(n.Segments) > 0 {
 		newest = max(newest, n.Segments[len(n.Segments)-1].First)
 	}
-	return Range{first, newest - 1}.Without(n.Segments)
+	return storage.Range{First: first, Last: newest - 1}.Without(n.Segments)
 }

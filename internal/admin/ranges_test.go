@@ -1,20 +1,17 @@
 package admin
 
 import (
-	"math"
 	"testing"
+
+	"gojn/storage"
 )
 
-func TestWithout(t *testing.T) {
-	for want, segments := range map[string][]Range{
-		"10-20":                           {{1, 9}, {21, 30}},
-		"":                                {{5, 12}, {13, math.MaxInt64}},
-		"10-10, 20-20":                    {{11, 19}},
-		"16-20":                           {{10, 15}, {11, 12}},
-		"10-10, 12-12, 14-14, and 1 more": {{11, 11}, {13, 13}, {15, 15}},
-	} {
-		if got := ListRanges(Range{10, 20}.Without(segments)); got != want {
-			t.Errorf("10-20 without %v: %q, want %q", segments, got, want)
-		}
+func TestListRanges(t *testing.T) {
+	var ranges []storage.Range
+	for i := range storage.TxID(4) {
+		ranges = append(ranges, storage.Range{First: 2 * i, Last: 2*i + 1})
+	}
+	if got := ListRanges(ranges); got != "0-1, 2-3, 4-5, and 1 more" {
+		t.Error(got)
 	}
 }

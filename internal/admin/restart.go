@@ -10,6 +10,7 @@ import (
 
 	"gojn/internal/cluster/peers"
 	"gojn/internal/cluster/quorum"
+	"gojn/storage"
 )
 
 // Restart is whether a node may be restarted, as far as one journal is concerned.
@@ -131,12 +132,12 @@ func (s Status) restart(going, others []NodeStatus) Restart {
 }
 
 // onlyOn are the edits that a node which is going has, and all the others are known to lack.
-func (s Status) onlyOn(going, others []NodeStatus) []Range {
+func (s Status) onlyOn(going, others []NodeStatus) []storage.Range {
 	answering := slices.DeleteFunc(slices.Clone(others), func(n NodeStatus) bool { return n.Error != "" })
 	if len(answering) == 0 {
 		return nil
 	}
-	var only []Range
+	var only []storage.Range
 	for _, n := range going {
 		for _, segment := range n.Segments {
 			if !slices.ContainsFunc(answering, func(o NodeStatus) bool { return len(segment.Without(o.Gaps)) > 0 }) {

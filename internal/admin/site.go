@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"gojn/internal/base/compat"
 	"gojn/internal/cluster/peers"
 	"gojn/internal/config/hadoopconf"
 )
@@ -85,7 +86,7 @@ func (c *Cluster) ConfiguredNameNodes(j peers.Journal) ([]NameNode, error) {
 	if !c.Settings.HTTPPolicy.HTTP() {
 		protocol, port, portIn27 = "https", "9871", "50470"
 	}
-	if c.Settings.Release == hadoopconf.Hadoop27 {
+	if c.Settings.Release == compat.Hadoop27 {
 		port = portIn27
 	}
 	var all []NameNode

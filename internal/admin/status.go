@@ -11,6 +11,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"gojn/internal/cluster/peers"
+	"gojn/storage"
 )
 
 const (
@@ -48,10 +49,10 @@ type NodeStatus struct {
 	// InQuorum: it receives the writer's edits, or there is no writer and it could vote for one. If not, Problems[0] is why.
 	InQuorum bool `json:"inQuorum"`
 	// Dependable: it is InQuorum, and nothing speaks against its next write, roll or failover. If not, Problems[0] is why.
-	Dependable bool     `json:"dependable"`
-	Lag        int64    `json:"lag"`
-	Gaps       []Range  `json:"gaps"`
-	Problems   []string `json:"problems"`
+	Dependable bool            `json:"dependable"`
+	Lag        int64           `json:"lag"`
+	Gaps       []storage.Range `json:"gaps"`
+	Problems   []string        `json:"problems"`
 
 	fault fault // the kind of Problems[0]
 }

@@ -7,6 +7,7 @@ import (
 
 	"gojn/internal/cluster/peers"
 	"gojn/servlet"
+	"gojn/storage"
 )
 
 // working is a quorum of the nodes jn1:8485 and so on, which all have txids 1 to 15 of the writer of epoch 2.
@@ -15,7 +16,7 @@ func working(nodes int) Quorum {
 	for i := range nodes {
 		peer := peers.Peer{Host: fmt.Sprint("jn", i+1), Port: 8485}
 		q.Nodes = append(q.Nodes, Node{Peer: peer, Address: peer.String(), Reachable: true, Kind: Gojn, Formatted: true, Votes: true, Namespace: Namespace{7, "CID-1"},
-			Promised: 2, Writer: 2, Writing: WritingYes, Segment: 11, Last: 15, Listed: true, Segments: []Range{{1, 5}, {6, 10}}})
+			Promised: 2, Writer: 2, Writing: WritingYes, Segment: 11, Last: 15, Listed: true, Segments: []storage.Range{{First: 1, Last: 5}, {First: 6, Last: 10}}})
 	}
 	return q
 }

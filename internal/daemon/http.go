@@ -84,10 +84,6 @@ func (d *Daemon) serveHTTP(p *httpPorts) {
 func (d *Daemon) handlerConfig(s *hadoopconf.JournalNode, conf *hadoopconf.Configuration, log *slog.Logger) servlet.Config {
 	process := &jmx.Process{Name: "JournalNode", Hostname: d.info.HostName, Started: d.began,
 		SessionID: s.HTTP.MetricsSession, LogLines: func() jmx.LogLines { return jmx.LogLines(logging.Of(log).Counts()) }}
-	release := servlet.Hadoop34
-	if !s.HTTP.ConfFormatFromAccept {
-		release = servlet.Hadoop27
-	}
 	headers := http.Header{}
 	for _, h := range s.HTTP.Headers {
 		headers.Set(h.Name, h.Value)
@@ -104,7 +100,7 @@ func (d *Daemon) handlerConfig(s *hadoopconf.JournalNode, conf *hadoopconf.Confi
 		InQuorum:     d.report.InQuorum,
 		Segments:     segments{d.node}.list,
 		Bandwidth:    s.ImageTransferBandwidth,
-		Release:      release,
+		Release:      s.Release,
 		FrameOptions: s.HTTP.FrameOptions,
 		Headers:      headers,
 		FilterNaN:    s.HTTP.JMXNaNFilter,

@@ -63,10 +63,7 @@ func orNone(n int) int {
 
 // newRPCMetrics makes what counts the calls of the RPC server.
 func newRPCMetrics(s *hadoopconf.JournalNode, node *jnserver.Node, hostName string, began time.Time) *rpcmetrics.Metrics {
-	conf := rpcmetrics.Config{HostName: hostName, Started: began}
-	if s.Release == hadoopconf.Hadoop27 {
-		conf.Release = rpcmetrics.Hadoop27
-	}
+	conf := rpcmetrics.Config{Release: s.Release, HostName: hostName, Started: began}
 	for _, p := range node.Protocols() {
 		for name := range p.Methods {
 			conf.Methods = append(conf.Methods, name)

@@ -142,7 +142,7 @@ func TestTruth_EmptyEpoch(t *testing.T) {
 		nodetest.WriteFile(t, filepath.Join(current, name), "")
 		n = startHere(t, vfs.OS(), keys)
 		n.log.Await(t, nil, 1, "level=ERROR", name+" is empty", "journalnode fsck --repair "+filepath.Dir(current)+"'")
-		if _, err := nodetest.Dial(t, n.addr(), "ns1").State(); name != "VERSION" && !strings.Contains(errorText(err), "Cannot parse null string") {
+		if _, err := nodetest.Dial(t, n.addr(), "ns1").State(); name != "VERSION" && !strings.Contains(fmt.Sprint(err), "Cannot parse null string") {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

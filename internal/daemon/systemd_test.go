@@ -225,7 +225,7 @@ func TestPingWithoutIPv6(t *testing.T) {
 			t.Setenv("NOTIFY_SOCKET", m.Path)
 			everywhere := &net.TCPAddr{IP: net.IPv6unspecified, Port: n.rpcAddr.(*net.TCPAddr).Port}
 			s := newSystemd(logging.NewLogger(n.log))
-			s.ping(&Daemon{node: n.node, rpcAddr: everywhere, webURL: n.webURL, opener: n.opener, access: n.access}, nodetest.Patience)
+			s.ping(&Daemon{rpcAddr: everywhere, webURL: n.webURL, report: n.report}, nodetest.Patience)
 			if sent := m.Rest(); len(sent) != 1 || !strings.HasPrefix(sent[0], "WATCHDOG=1\n") {
 				t.Errorf("%q\n%s", sent, n.log.Text())
 			}

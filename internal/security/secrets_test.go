@@ -92,11 +92,11 @@ func TestMessagesHaveNoSecrets(t *testing.T) {
 		"ticket cache":        {k.Cache("ann"), 1000, asCache},
 		"keytab as krb5.conf": {append([]byte("[x]\n"), keytab...), 10, func([]byte) any { _, err := krb5conf.Load(path, krb5conf.Options{}); return err }},
 		"keytab as cache":     {keytab, 10, asCache},
-		"JKS":                 {read("keystore/testdata/ec.jks"), 300, asStore},
-		"PKCS12":              {read("keystore/testdata/ec.p12"), 40, asStore},
-		"PKCS12 in the clear": {read("keystore/testdata/clear.p12"), 1000, asStore},
-		"PEM":                 {read("keystore/testdata/chain.pem"), 200, func(b []byte) any { _, err := keystore.ReadPEMKey(b, nil); return err }},
-		"credentials": {read("keystore/testdata/hadoop-2.7.7.jceks"), 300, func(b []byte) any {
+		"JKS":                 {read("../config/keystore/testdata/ec.jks"), 300, asStore},
+		"PKCS12":              {read("../config/keystore/testdata/ec.p12"), 40, asStore},
+		"PKCS12 in the clear": {read("../config/keystore/testdata/clear.p12"), 1000, asStore},
+		"PEM":                 {read("../config/keystore/testdata/chain.pem"), 200, func(b []byte) any { _, err := keystore.ReadPEMKey(b, nil); return err }},
+		"credentials": {read("../config/keystore/testdata/hadoop-2.7.7.jceks"), 300, func(b []byte) any {
 			_, _, err := keystore.Secret(b, "credpass", "ssl.server.keystore.password")
 			return err
 		}},

@@ -42,7 +42,7 @@ func (j *Journal) runLocked(op string, call func() error) error {
 		return ErrClosed
 	}
 	var err error
-	if op != opFormat { // which may be what mends the directory
+	if op != opFormat { // which may be what repairs the directory
 		err = j.ensureLoaded()
 	}
 	if err == nil {

@@ -33,7 +33,7 @@ func (j *Journal) ReplaceDamaged(w *storage.SyncDownload, peersCommitted storage
 		if err := j.checkUsable(); err != nil {
 			return err
 		}
-		if !slices.Contains(j.Snapshot().Damaged(), SegmentRange{w.First, w.Last}) {
+		if !slices.Contains(j.Snapshot().Damaged(), storage.Range{First: w.First, Last: w.Last}) {
 			return fmt.Errorf("%w: %s is not damaged any more", storage.ErrSyncSkipped, w.Name)
 		}
 		if err := j.mayPromote(w, j.committedFor(peersCommitted)); err != nil {

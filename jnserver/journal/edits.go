@@ -51,7 +51,7 @@ func (j *Journal) JournaledEdits(since storage.TxID, most int32) (editscache.Edi
 	return edits, err
 }
 
-// finalized reports whether the transaction lies in a finalized segment.
+// finalized reports whether the transaction is in a finalized segment.
 func (s *Snapshot) finalized(tx storage.TxID) bool {
 	return slices.ContainsFunc(s.Segments, func(seg storage.Segment) bool {
 		return !seg.InProgress && seg.First <= tx && tx <= seg.Last

@@ -10,15 +10,13 @@ import (
 // SyncOffer is what one other node has of a journal.
 type SyncOffer struct {
 	// Segments are the finalized ones.
-	Segments []SegmentRange
+	Segments []storage.Range
 	// Committed is what that node knows to be committed, InvalidTxID if it does not know or say.
 	Committed storage.TxID
 }
 
 // SegmentRange is a finalized segment by its name.
-type SegmentRange struct{ First, Last storage.TxID }
-
-func (r SegmentRange) overlaps(o SegmentRange) bool { return r.First <= o.Last && o.First <= r.Last }
+type SegmentRange = storage.Range
 
 // MissingSegment is a finalized segment that others have and this node lacks.
 type MissingSegment struct {
@@ -43,17 +41,17 @@ type SyncPlan struct {
 }
 
 // planSync compares what is here with all offers at once, by ranges; Java's JournalNodeSyncer.getMissingLogList compares the first
-// txids with those of one peer. Not missing is what overlaps a finalized segment here, what lies wholly below what this process was
+// txids with those of one peer. Not missing is what overlaps a finalized segment here, what is wholly below what this process was
 // told to purge, and what reaches the segment that is being written: that one the writer brings. A damaged segment is
 // missing as far as others have it with the same first and last transaction.
 func planSync(s *Snapshot, offers []SyncOffer) SyncPlan {
-	here := make([]SegmentRange, 0, len(s.Segments))
+	here := make([]storage.Range, 0, len(s.Segments))
 	var open []storage.TxID // the beginnings of those in progress
 	for _, seg := range s.Segments {
 		if seg.InProgress {
 			open = append(open, seg.First)
 		} else {
-			here = append(here, SegmentRange{seg.First, seg.Last})
+			here = append(here, storage.Range{First: seg.First, Last: seg.Last})
 		}
 	}
 	damaged := s.Damaged()
@@ -64,7 +62,7 @@ func planSync(s *Snapshot, offers []SyncOffer) SyncPlan {
 			case r.First < 0 || r.Last < r.First || r.Last > maxSyncTxID || r.Last < s.KeepFrom || s.IsWriting && r.Last >= s.Writing:
 			case slices.Contains(damaged, r) || !covered(here, r):
 				from.add(r, i)
-			case slices.ContainsFunc(damaged, r.overlaps):
+			case slices.ContainsFunc(damaged, r.Overlaps):
 				instead.add(r, i)
 			}
 		}
@@ -87,7 +85,7 @@ func planSync(s *Snapshot, offers []SyncOffer) SyncPlan {
 	// What waits disputes nothing: a single file with an odd name must not hold up all else.
 	plan.Fetch, plan.Disputed = undisputed(plan.Fetch, open)
 	for _, m := range instead.sorted() {
-		disputes := func(d SegmentRange) bool { return d.overlaps(m.SegmentRange) && from[d] == nil }
+		disputes := func(d storage.Range) bool { return d.Overlaps(m.SegmentRange) && from[d] == nil }
 		if m.Last <= plan.Committed && slices.ContainsFunc(damaged, disputes) {
 			plan.Disputed = append(plan.Disputed, m)
 		}
@@ -97,24 +95,24 @@ func planSync(s *Snapshot, offers []SyncOffer) SyncPlan {
 }
 
 // Damaged are the finalized segments, ascending, whose files are known to be damaged.
-func (s *Snapshot) Damaged() []SegmentRange {
+func (s *Snapshot) Damaged() []storage.Range {
 	if len(s.Bad) == 0 {
 		return nil
 	}
-	var list []SegmentRange
+	var list []storage.Range
 	for _, seg := range s.Segments {
 		// Java may have left a name without the zeros, which no copy would replace.
 		if s.isDamaged(seg.First) && !seg.InProgress && seg.Name == storage.FinalizedName(seg.First, seg.Last) {
-			list = append(list, SegmentRange{seg.First, seg.Last})
+			list = append(list, storage.Range{First: seg.First, Last: seg.Last})
 		}
 	}
 	return list
 }
 
 // offered are segments with the indexes of the offers that have them.
-type offered map[SegmentRange][]int
+type offered map[storage.Range][]int
 
-func (o offered) add(r SegmentRange, i int) {
+func (o offered) add(r storage.Range, i int) {
 	if have := o[r]; len(have) == 0 || have[len(have)-1] != i {
 		o[r] = append(have, i)
 	}
@@ -149,10 +147,10 @@ func undisputed(missing []MissingSegment, open []storage.TxID) (good, disputed [
 const maxSyncTxID = storage.TxID(1) << 48
 
 // covered reports whether r overlaps one of here, which are sorted by their beginnings. They may overlap each other.
-func covered(here []SegmentRange, r SegmentRange) bool {
-	end, _ := slices.BinarySearchFunc(here, r.Last+1, func(h SegmentRange, t storage.TxID) int { return cmp.Compare(h.First, t) })
+func covered(here []storage.Range, r storage.Range) bool {
+	end, _ := slices.BinarySearchFunc(here, r.Last+1, func(h storage.Range, t storage.TxID) int { return cmp.Compare(h.First, t) })
 	for _, h := range slices.Backward(here[:end]) {
-		if h.overlaps(r) {
+		if h.Overlaps(r) {
 			return true
 		}
 		if h.Last < r.First { // those before end earlier still, but where a log is in disorder: then promoting refuses it
@@ -167,7 +165,7 @@ func disputes(missing []MissingSegment, open []storage.TxID) []bool {
 	marked := make([]bool, len(missing))
 	reach := -1 // the one that reaches farthest so far
 	for i, m := range missing {
-		if reach >= 0 && missing[reach].overlaps(m.SegmentRange) {
+		if reach >= 0 && missing[reach].Overlaps(m.SegmentRange) {
 			marked[reach], marked[i] = true, true
 		}
 		if reach < 0 || m.Last > missing[reach].Last {

@@ -9,9 +9,9 @@ import (
 	"gojn/storage"
 )
 
-func ranges(list ...storage.TxID) (out []SegmentRange) {
+func ranges(list ...storage.TxID) (out []storage.Range) {
 	for pair := range slices.Chunk(list, 2) {
-		out = append(out, SegmentRange{pair[0], pair[1]})
+		out = append(out, storage.Range{First: pair[0], Last: pair[1]})
 	}
 	return out
 }
@@ -64,50 +64,50 @@ func TestPlanSync(t *testing.T) {
 		{"nothing is missing", known(9, fin(1, 3), fin(4, 9)), []SyncOffer{offer(9, 1, 3, 4, 9)}, "[] [] [] 9"},
 		{"all gaps, from all who have them", known(30, fin(4, 6)),
 			[]SyncOffer{offer(none, 1, 3, 4, 6), offer(30, 1, 3, 7, 9), offer(20, 10, 12)},
-			"[{{1 3} [0 1]} {{7 9} [1]} {{10 12} [2]}] [] [] 30"},
+			"[1-3[0 1] 7-9[1] 10-12[2]] [] [] 30"},
 		{"what this node knows counts, not what others know", known(8, fin(1, 3)), []SyncOffer{offer(90, 4, 8, 9, 12)},
-			"[{{4 8} [0]}] [{{9 12} [0]}] [] 8"},
+			"[4-8[0]] [9-12[0]] [] 8"},
 		{"a wiped node relies on a peer", wiped, []SyncOffer{offer(none, 1, 3, 4, 6), offer(4, 1, 3)},
-			"[{{1 3} [0 1]}] [{{4 6} [0]}] [] 4"},
-		{"one that was formatted does not rely on peers", Snapshot{}, []SyncOffer{offer(4, 1, 3)}, "[] [{{1 3} [0]}] [] -12345"},
+			"[1-3[0 1]] [4-6[0]] [] 4"},
+		{"one that was formatted does not rely on peers", Snapshot{}, []SyncOffer{offer(4, 1, 3)}, "[] [1-3[0]] [] -12345"},
 		{"a wiped node between 2.7 peers waits for a writer", wiped, []SyncOffer{offer(none, 1, 3)},
-			"[] [{{1 3} [0]}] [] -12345"},
-		{"an unreadable committed-txid", unreadable, []SyncOffer{offer(90, 1, 3)}, "[] [{{1 3} [0]}] [] -12345"},
+			"[] [1-3[0]] [] -12345"},
+		{"an unreadable committed-txid", unreadable, []SyncOffer{offer(90, 1, 3)}, "[] [1-3[0]] [] -12345"},
 		{"by ranges, not by beginnings", known(30, fin(1, 9)), []SyncOffer{offer(30, 1, 3, 4, 9, 5, 12, 10, 12)},
-			"[{{10 12} [0]}] [] [] 30"},
+			"[10-12[0]] [] [] 30"},
 		{"what was purged does not come back", purged, []SyncOffer{offer(90, 1, 9, 10, 14, 11, 15, 16, 20)},
-			"[{{11 15} [0]} {{16 20} [0]}] [] [] 100"},
+			"[11-15[0] 16-20[0]] [] [] 100"},
 		{"the open one is the writer's, and what follows it", writing(known(30, fin(1, 3), prog(4), prog(10)), 10),
-			[]SyncOffer{offer(30, 4, 9, 10, 12, 13, 14)}, "[{{4 9} [0]}] [] [] 30"},
-		{"in progress since an earlier process", known(30, prog(4)), []SyncOffer{offer(30, 4, 9)}, "[{{4 9} [0]}] [] [] 30"},
+			[]SyncOffer{offer(30, 4, 9, 10, 12, 13, 14)}, "[4-9[0]] [] [] 30"},
+		{"in progress since an earlier process", known(30, prog(4)), []SyncOffer{offer(30, 4, 9)}, "[4-9[0]] [] [] 30"},
 		{"what is in progress begins within", known(30, prog(5)), []SyncOffer{offer(30, 4, 9, 10, 12)},
-			"[{{10 12} [0]}] [] [{{4 9} [0]}] 30"},
+			"[10-12[0]] [] [4-9[0]] 30"},
 		{"two that contradict each other", known(30), []SyncOffer{offer(30, 1, 9, 10, 12), offer(30, 1, 8, 13, 14)},
-			"[{{10 12} [0]} {{13 14} [1]}] [] [{{1 8} [1]} {{1 9} [0]}] 30"},
+			"[10-12[0] 13-14[1]] [] [1-8[1] 1-9[0]] 30"},
 		{"one that contradicts two", known(30), []SyncOffer{offer(30, 1, 20), offer(30, 2, 3, 5, 6, 21, 22)},
-			"[{{21 22} [1]}] [] [{{1 20} [0]} {{2 3} [1]} {{5 6} [1]}] 30"},
-		{"no segments at all", known(30), []SyncOffer{offer(30, 5, 4, -3, 2, 1, 1, 1, 1)}, "[{{1 1} [0]}] [] [] 30"},
+			"[21-22[1]] [] [1-20[0] 2-3[1] 5-6[1]] 30"},
+		{"no segments at all", known(30), []SyncOffer{offer(30, 5, 4, -3, 2, 1, 1, 1, 1)}, "[1-1[0]] [] [] 30"},
 		{"damaged ones, from all who have them", hurt(known(30, fin(1, 3), fin(4, 6), fin(7, 9)), 1, 7),
 			[]SyncOffer{offer(30, 1, 3, 4, 6), offer(30, 1, 3, 7, 9, 10, 12)},
-			"[{{10 12} [1]}] [] [] 30 replace [{{1 3} [0 1]} {{7 9} [1]}]"},
+			"[10-12[1]] [] [] 30 replace [1-3[0 1] 7-9[1]]"},
 		{"a damaged one that is not known to be committed", hurt(known(8, fin(1, 3), fin(4, 9)), 4), []SyncOffer{offer(90, 4, 9)},
-			"[] [{{4 9} [0]}] [] 8"},
+			"[] [4-9[0]] [] 8"},
 		{"an unverified one", unverified, []SyncOffer{offer(30, 1, 3)}, "[] [] [] 30"},
-		{"a damaged one in a recovery", recovering, []SyncOffer{offer(30, 1, 3)}, "[] [] [] 30 replace [{{1 3} [0]}]"},
-		{"a damaged one in progress", hurt(known(30, prog(4)), 4), []SyncOffer{offer(30, 1, 3)}, "[{{1 3} [0]}] [] [] 30"},
-		{"a damaged one that no other node has", hurt(known(30, fin(1, 3)), 1), []SyncOffer{offer(30, 4, 6)}, "[{{4 6} [0]}] [] [] 30"},
+		{"a damaged one in a recovery", recovering, []SyncOffer{offer(30, 1, 3)}, "[] [] [] 30 replace [1-3[0]]"},
+		{"a damaged one in progress", hurt(known(30, prog(4)), 4), []SyncOffer{offer(30, 1, 3)}, "[1-3[0]] [] [] 30"},
+		{"a damaged one that no other node has", hurt(known(30, fin(1, 3)), 1), []SyncOffer{offer(30, 4, 6)}, "[4-6[0]] [] [] 30"},
 		{"a damaged one below what was purged", hurt(purged, 21), []SyncOffer{offer(30, 10, 14, 21, 30)},
-			"[] [] [] 100 replace [{{21 30} [0]}]"},
+			"[] [] [] 100 replace [21-30[0]]"},
 		{"a damaged one that others have with another end", hurt(known(30, fin(1, 3), fin(4, 6)), 4),
-			[]SyncOffer{offer(30, 1, 3, 4, 9), offer(30, 4, 9)}, "[] [] [{{4 9} [0 1]}] 30"},
+			[]SyncOffer{offer(30, 1, 3, 4, 9), offer(30, 4, 9)}, "[] [] [4-9[0 1]] 30"},
 		{"a damaged one that one of the others has with another end", hurt(known(30, fin(1, 3), fin(4, 6)), 4),
-			[]SyncOffer{offer(30, 4, 9), offer(30, 4, 6)}, "[] [] [] 30 replace [{{4 6} [1]}]"},
+			[]SyncOffer{offer(30, 4, 9), offer(30, 4, 6)}, "[] [] [] 30 replace [4-6[1]]"},
 		{"a damaged one whose name Java has written otherwise", oddName, []SyncOffer{offer(30, 1, 3)}, "[] [] [] 30"},
 	} {
 		p := planSync(&c.s, c.offers)
-		got := fmt.Sprintf("%v %v %v %d", p.Fetch, p.Waiting, p.Disputed, p.Committed)
+		got := fmt.Sprintf("%v %v %v %d", withSources(p.Fetch), withSources(p.Waiting), withSources(p.Disputed), p.Committed)
 		if len(p.Replace) > 0 {
-			got += fmt.Sprint(" replace ", p.Replace)
+			got += fmt.Sprint(" replace ", withSources(p.Replace))
 		}
 		if got != c.want {
 			t.Errorf("%s:\n got %s\nwant %s", c.name, got, c.want)
@@ -124,4 +124,11 @@ func TestPlanSync_OddRanges(t *testing.T) {
 			t.Errorf("%v: fetch %v, disputed %v", odd.Segments, plan.Fetch, plan.Disputed)
 		}
 	}
+}
+
+func withSources(list []MissingSegment) (shown []string) {
+	for _, m := range list {
+		shown = append(shown, fmt.Sprintf("%v%v", m.SegmentRange, m.From))
+	}
+	return shown
 }

@@ -78,7 +78,7 @@ func (j *Journal) DropMissing() error {
 
 // BeginSync begins to fetch a segment; see storage.Dir.BeginSync. base was taken before others were asked who has it; if the
 // directory was replaced since, storage.ErrSyncSkipped is the error. EndSync must follow.
-func (j *Journal) BeginSync(base SyncBase, r SegmentRange) (*storage.SyncDownload, error) {
+func (j *Journal) BeginSync(base SyncBase, r storage.Range) (*storage.SyncDownload, error) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	var w *storage.SyncDownload
@@ -175,14 +175,14 @@ func (j *Journal) mayPromote(w *storage.SyncDownload, committed storage.TxID) er
 	case w.Last > committed:
 		return fmt.Errorf("%s: %w: that is known up to txid %s", w.Name, ErrNotCommitted, committed)
 	case w.Last < j.keepFrom:
-		return fmt.Errorf("%s: %w: what lies below txid %d was purged", w.Name, storage.ErrSyncSkipped, j.keepFrom)
+		return fmt.Errorf("%s: %w: what is below txid %d was purged", w.Name, storage.ErrSyncSkipped, j.keepFrom)
 	case j.open != nil && w.Last >= j.open.first:
 		return fmt.Errorf("%s: %w: a writer has segment %d open", w.Name, storage.ErrSyncSkipped, j.open.first)
 	}
 	return nil
 }
 
-// promoted takes note of those downloads that are segments here now, also after an error.
+// promoted records those downloads that are segments here now, also after an error.
 func (j *Journal) promoted(downloads []*storage.SyncDownload, refused []error, err error) error {
 	for i, w := range downloads {
 		if now, _, _ := j.dir.Find(w.First); now != w.Segment || refused != nil && refused[i] != nil {
@@ -199,7 +199,7 @@ func (j *Journal) promoted(downloads []*storage.SyncDownload, refused []error, e
 	return err
 }
 
-// fetched takes note of a finalized segment that has come from another node.
+// fetched records a finalized segment that has come from another node.
 func (j *Journal) fetched(first, last storage.TxID) {
 	j.trust.finalized(first, last)
 	if last >= j.highest || j.highestIn == first {

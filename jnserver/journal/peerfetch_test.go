@@ -18,7 +18,7 @@ func fetched(t testing.TB, j *journal.Journal, first, last storage.TxID) *storag
 	t.Helper()
 	base, err := j.SyncBase()
 	must(t, err)
-	w, err := j.BeginSync(base, journal.SegmentRange{First: first, Last: last})
+	w, err := j.BeginSync(base, storage.Range{First: first, Last: last})
 	must(t, err)
 	_, err = w.Write(segmentFile(first, last))
 	must(t, err)
@@ -44,7 +44,7 @@ func TestSync_OnlyCommitted(t *testing.T) {
 	if javaerr.ClassOf(err) != javaerr.JournalNotFormatted {
 		t.Errorf("unformatted: %v", err)
 	}
-	if _, err := j.BeginSync(base, journal.SegmentRange{First: 1, Last: 3}); javaerr.ClassOf(err) != javaerr.JournalNotFormatted {
+	if _, err := j.BeginSync(base, storage.Range{First: 1, Last: 3}); javaerr.ClassOf(err) != javaerr.JournalNotFormatted {
 		t.Errorf("unformatted: %v", err)
 	}
 	must(t, j.FormatLikePeer(fixtureInfo))
@@ -82,7 +82,7 @@ func TestSync_OnlyCommitted(t *testing.T) {
 	}
 }
 
-// TestSync_BesideAWriter: the open segment is the writer's; one that the writer has left in progress gives way to the finalized one.
+// TestSync_BesideAWriter: the open segment is the writer's; one that the writer has left in progress is replaced by the finalized one.
 func TestSync_BesideAWriter(t *testing.T) {
 	mem := vfs.NewMem()
 	env := newEnv(mem, noFetch)
@@ -156,7 +156,7 @@ func TestSync_Outdated(t *testing.T) {
 	r := formatRequest()
 	r.Force = &force
 	must(t, j.Format(r))
-	if _, err := j.BeginSync(base, journal.SegmentRange{First: 9, Last: 12}); !errors.Is(err, storage.ErrSyncSkipped) {
+	if _, err := j.BeginSync(base, storage.Range{First: 9, Last: 12}); !errors.Is(err, storage.ErrSyncSkipped) {
 		t.Errorf("offered before the format: %v", err)
 	}
 }
@@ -192,7 +192,7 @@ func TestDropMissing(t *testing.T) {
 	if got, want := fmt.Sprint(missing), fmt.Sprint([]string{fmt.Sprint(before)}); got != want {
 		t.Errorf("events of %s, want %s", got, want)
 	}
-	plan, err := j.PlanSync([]journal.SyncOffer{{Segments: []journal.SegmentRange{{First: 1, Last: 3}, {First: 4, Last: 8}}}})
+	plan, err := j.PlanSync([]journal.SyncOffer{{Segments: []storage.Range{{First: 1, Last: 3}, {First: 4, Last: 8}}}})
 	if err != nil || len(plan.Fetch) != 2 {
 		t.Errorf("plan %+v, %v", plan, err)
 	}

@@ -6,7 +6,7 @@ import (
 	"gojn/storage"
 )
 
-// PurgeLogsOlderThan removes what lies wholly below min (Java Journal.purgeLogsOlderThan, RPC purgeLogs); storage.Dir.BeginPurge
+// PurgeLogsOlderThan removes what is wholly below min (Java Journal.purgeLogsOlderThan, RPC purgeLogs); storage.Dir.BeginPurge
 // decides which files that are. When it returns readers do not see the purged segments. Their files are removed in the background,
 // as a writer sends nothing to this node before it has the answer; the event comes after that. What could not be removed is in the
 // event and is no error, as in Java.

@@ -52,7 +52,7 @@ func TestPurgeIsAnsweredFirst(t *testing.T) {
 	if _, err := j.OpenSegment(1, false); err == nil {
 		t.Error("a reader gets what was purged")
 	}
-	plan, err := j.PlanSync([]journal.SyncOffer{{Segments: []journal.SegmentRange{{First: 1, Last: 3}}, Committed: 8}})
+	plan, err := j.PlanSync([]journal.SyncOffer{{Segments: []storage.Range{{First: 1, Last: 3}}, Committed: 8}})
 	if err != nil || len(plan.Fetch) > 0 {
 		t.Errorf("it is fetched again: %+v, %v", plan, err)
 	}

@@ -31,7 +31,7 @@ func (j *Journal) EditLogManifest(since storage.TxID, inProgressOK bool) (Manife
 }
 
 // readable is the snapshot for a question. Only while a small file of the journal could not be read does it look at the
-// disk again, so that a mended file is believed without a restart.
+// disk again, so that a repaired file is believed without a restart.
 func (j *Journal) readable() (*Snapshot, error) {
 	s := j.Snapshot()
 	if err := s.checkFormatted(j.jid); err != nil {
@@ -109,7 +109,7 @@ func (j *Journal) CheckServed(ctx context.Context) error {
 	return j.markDamaged(found...)
 }
 
-// Scrub reads a finalized segment from the disk, see storage.Dir.Scrub, and takes note of damage. No call waits for the reading.
+// Scrub reads a finalized segment from the disk, see storage.Dir.Scrub, and records damage. No call waits for the reading.
 func (j *Journal) Scrub(seg storage.Segment, pace func(bytes int) bool) error {
 	if j.Snapshot().isDamaged(seg.First) || seg.InProgress {
 		return nil

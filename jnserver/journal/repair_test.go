@@ -17,7 +17,7 @@ import (
 	"gojn/storage/vfs"
 )
 
-// placeOf is where a transaction lies in history.
+// placeOf is where a transaction is in history.
 func placeOf(tx storage.TxID) (from, to int) {
 	return len(history(tx-1, "one")), len(history(tx, "one"))
 }

@@ -34,7 +34,7 @@ func replace(t *testing.T, j *journal.Journal, copy []byte) error {
 	t.Helper()
 	base, err := j.SyncBase()
 	must(t, err)
-	w, err := j.BeginSync(base, journal.SegmentRange{First: 4, Last: 8})
+	w, err := j.BeginSync(base, storage.Range{First: 4, Last: 8})
 	must(t, err)
 	defer func() { must(t, j.EndSync(w)) }()
 	_, err = w.Write(copy)
@@ -68,7 +68,7 @@ func TestReplace_WhatAReaderMet(t *testing.T) {
 	if bad := j.Snapshot().Bad; len(bad) != 1 || bad[0].First != 4 || !strings.Contains(bad[0].Reason, "after txid 4") {
 		t.Fatalf("bad segments %v", bad)
 	}
-	offers := []journal.SyncOffer{{Segments: []journal.SegmentRange{{First: 1, Last: 3}, {First: 4, Last: 8}}}}
+	offers := []journal.SyncOffer{{Segments: []storage.Range{{First: 1, Last: 3}, {First: 4, Last: 8}}}}
 	if plan, err := j.PlanSync(offers); err != nil || len(plan.Replace) != 1 {
 		t.Fatalf("%+v, %v", plan, err)
 	}

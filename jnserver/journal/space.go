@@ -32,7 +32,7 @@ type fullDisk struct {
 	err error
 }
 
-// noteSpace takes note of a call's end. A refusal for lack of space counts until the same call, or a new segment, or a format
+// noteSpace records a call's end. A refusal for lack of space counts until the same call, or a new segment, or a format
 // has found room.
 func (j *Journal) noteSpace(op string, err error) {
 	begins := op == opStart || op == opFormat

@@ -96,7 +96,7 @@ func (t *segmentTrust) lost(first, end storage.TxID) bool {
 	return known && had.last > end
 }
 
-// finalized takes note of a segment that is complete here. Earlier ones that are unverified are forgotten: no recovery will ask.
+// finalized records a segment that is complete here. Earlier ones that are unverified are forgotten: no recovery will ask.
 func (t *segmentTrust) finalized(first, last storage.TxID) {
 	t.bad = slices.DeleteFunc(slices.Clone(t.bad), func(b BadSegment) bool {
 		return b.First == first || b.offered && b.Trust == Unverified && b.First < first
@@ -171,7 +171,7 @@ func (j *Journal) knowsEnd(first, end storage.TxID) bool {
 	return err == nil && (accepted && record.End == end || !accepted && j.lastOpened == first)
 }
 
-// distrust takes note of what an error of writing, syncing or reading says of a segment. Most say nothing of it.
+// distrust records what an error of writing, syncing or reading says of a segment. Most say nothing of it.
 func (j *Journal) distrust(first storage.TxID, err error) {
 	switch {
 	case errors.Is(err, editlog.ErrFeatureFlags), errors.Is(err, editlog.ErrOldLayout): // no NameNode writes such a header
@@ -183,7 +183,7 @@ func (j *Journal) distrust(first storage.TxID, err error) {
 	}
 }
 
-// markMissing takes note that a segment has no file although this process has written it.
+// markMissing records that a segment has no file although this process has written it.
 func (j *Journal) markMissing(first storage.TxID) {
 	j.mark(first, Missing, fmt.Sprintf("%s is gone but this node has acknowledged txid %s", j.fileName(first), j.trust.written[first].last))
 }
@@ -252,7 +252,7 @@ func (j *Journal) find(first storage.TxID) (storage.Segment, bool, error) {
 	return seg, err == nil, err
 }
 
-// dropped takes note of finalized segments whose files were removed.
+// dropped records finalized segments whose files were removed.
 func (j *Journal) dropped(gone []storage.Segment) {
 	for _, s := range gone {
 		if j.highestIn == s.First {

@@ -27,7 +27,7 @@ func TestSync_AfterUndo(t *testing.T) {
 	j = openJournal(t, env)
 	want := func(segments int) {
 		t.Helper()
-		plan, err := j.PlanSync([]journal.SyncOffer{{Segments: []journal.SegmentRange{{First: 1, Last: 3}}, Committed: 3}})
+		plan, err := j.PlanSync([]journal.SyncOffer{{Segments: []storage.Range{{First: 1, Last: 3}}, Committed: 3}})
 		if err != nil || len(plan.Fetch) != segments {
 			t.Errorf("%+v, %v; want %d to fetch", plan, err, segments)
 		}

@@ -272,7 +272,7 @@ func Names(t testing.TB, fsys vfs.FS, dir string) []string {
 func CopyFixture(t testing.TB, fsys vfs.FS, release, dir string) {
 	t.Helper()
 	top := filepath.Join("..", "storage", "testdata", "hadoop-"+release, "current")
-	if _, err := os.Stat(top); err != nil { // the test lies one directory below jnserver
+	if _, err := os.Stat(top); err != nil { // the test is one directory below jnserver
 		top = filepath.Join("..", top)
 	}
 	Must(t, fsys.MkdirAll(dir+"/paxos", 0o755))

@@ -18,7 +18,7 @@ type Likeness struct {
 	Telling bool
 }
 
-// Compare compares the headers of two copies of the segment at first, and each transaction that both can read, wherever it lies in
+// Compare compares the headers of two copies of the segment at first, and each transaction that both can read, wherever it is in
 // the files. The error wraps ErrDiffers, or is that of reading.
 func (c *Copy) Compare(o *Copy, first TxID) (Likeness, error) {
 	var like Likeness

@@ -92,7 +92,7 @@ func (c *Copy) beginRun(w *window, next TxID, off int64, r run) error {
 	return err
 }
 
-// garbles reports whether no power cut leaves what lies from off, where the frame of txid next should be, up to a run.
+// garbles reports whether no power cut leaves the bytes from off, where the frame of txid next should be, up to a run.
 func (c *Copy) garbles(w *window, next TxID, off int64, r run) (bool, error) {
 	if r.start <= off {
 		return r.first != next, nil
@@ -132,7 +132,7 @@ func (c *Copy) GoesOnAfter(id TxID) bool {
 	return slices.ContainsFunc(c.runs, func(r run) bool { return r.first <= id && id < r.last })
 }
 
-// TornAfter reports whether each hole after a transaction looks as a power cut leaves it: unwritten. A hole lies before it only if
+// TornAfter reports whether each hole after a transaction looks as a power cut leaves it: unwritten. A hole is before it only if
 // the file then goes on with transactions that it has not had yet: those that come again, or lie below the segment, are a write to
 // the wrong place.
 func (c *Copy) TornAfter(id TxID) bool {

@@ -36,7 +36,7 @@ type Merged struct {
 var ErrNoHeader = errors.New("no copy has a good header")
 
 // To writes the header and the transactions from First on, up to the first one that no copy has. It writes nothing if there is
-// none. A frame counts only where those before it end: one that lies within the body of a damaged frame is a client's data.
+// none. A frame counts only where those before it end: one that is within the body of a damaged frame is a client's data.
 func (m Merge) To(dst io.Writer) (Merged, error) {
 	var sources []*source
 	for _, c := range slices.Concat([]*Copy{m.Base}, m.Same, m.Others) {

@@ -153,7 +153,7 @@ func (m *Mem) rename(oldName, newName string) error {
 	return nil
 }
 
-// contains reports whether dir is top or lies below it.
+// contains reports whether dir is top or is below it.
 func contains(top, dir *node) bool {
 	if top == dir {
 		return true

@@ -8,7 +8,6 @@ import (
 	"slices"
 	"time"
 
-	"gojn/internal/admin"
 	"gojn/storage"
 )
 
@@ -119,7 +118,7 @@ func (c *catalog) check(ctx context.Context, entries []*entry, progress func(don
 
 // Span is transactions of which each can be restored.
 type Span struct {
-	admin.Range
+	storage.Range
 	// Began is when its first image was saved, Latest the time of its newest operation that has one.
 	Began  time.Time `json:"firstImageSaved"`
 	Latest time.Time `json:"latestOperation,omitzero"`
@@ -143,7 +142,7 @@ func (c *catalog) spans() []Span {
 		}
 		slices.SortStableFunc(images, func(a, b *entry) int { return cmp.Compare(a.Last, b.Last) }) // older ones may be saved later
 		for len(images) > 0 {
-			s := Span{Range: admin.Range{First: images[0].Last, Last: images[0].Last}, Began: images[0].Saved}
+			s := Span{Range: storage.Range{First: images[0].Last, Last: images[0].Last}, Began: images[0].Saved}
 			for ; len(segments) > 0 && segments[0].First <= s.Last+1; segments = segments[1:] {
 				if e := segments[0]; e.Last > s.Last {
 					s.segments, s.Last = append(s.segments, e), e.Last
@@ -207,11 +206,11 @@ func (c *catalog) contents(journal string) Contents {
 		result.Problems = append(result.Problems, "there is no image: nothing can be restored")
 		return result
 	}
-	var ranges []admin.Range
+	var ranges []storage.Range
 	for _, s := range result.Spans {
 		ranges = append(ranges, s.Range)
 	}
-	for _, gap := range (admin.Range{First: ranges[0].First, Last: c.last()}).Without(ranges) {
+	for _, gap := range (storage.Range{First: ranges[0].First, Last: c.last()}).Without(ranges) {
 		result.Problems = append(result.Problems, fmt.Sprintf("gap: txids %v cannot be restored", gap))
 	}
 	return result

@@ -23,7 +23,7 @@ type chain struct {
 	dir      string
 	start    start
 	numbers  []int    // ascending, from start on
-	pruned   []string // what lies before start and is not yet removed
+	pruned   []string // what is before start and is not yet removed
 	partials map[string]int
 	ends     *ends
 	encoder  *zstd.Encoder

@@ -24,6 +24,10 @@ type Identity struct {
 	CTime       int64  `json:"cTime"`
 }
 
+func (id Identity) storageInfo(layout int32) storage.StorageInfo {
+	return storage.StorageInfo{LayoutVersion: layout, NamespaceID: id.ID, ClusterID: id.ClusterID, CTime: id.CTime}
+}
+
 // Origin is the NameNode that an image came from. The commands after a restore are made for it.
 type Origin struct {
 	Nameservice       string   `json:"nameservice"`
@@ -41,7 +45,7 @@ type entry struct {
 	Saved  time.Time `json:"saved"`
 	Identity
 	Stretch storage.TxID `json:"stretch"` // its first transaction
-	admin.Range
+	storage.Range
 	Layout int32 `json:"layoutVersion"`
 
 	Latest time.Time `json:"latest,omitzero"` // of a segment's operations, if one has a time

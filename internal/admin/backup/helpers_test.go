@@ -64,10 +64,10 @@ type world struct {
 
 type fakeNode struct {
 	url                     string
-	segments                map[admin.Range][]byte
+	segments                map[storage.Range][]byte
 	down, unlisted, foreign bool
 
-	open   admin.Range // with the bytes inOpen
+	open   storage.Range // with the bytes inOpen
 	inOpen []byte
 	fenced bool
 }
@@ -134,8 +134,8 @@ func (w *world) set(image int64, log string) *world {
 		w.nameNodes[i] = nodetest.NameNode{BlockPoolID: "BP-1", TxID: image, Image: fmt.Sprint("image ", image)}
 	}
 	for i := range w.nodes {
-		w.nodes[i].segments, w.nodes[i].open, w.nodes[i].inOpen = make(map[admin.Range][]byte), admin.Range{}, nil
-		var r admin.Range
+		w.nodes[i].segments, w.nodes[i].open, w.nodes[i].inOpen = make(map[storage.Range][]byte), storage.Range{}, nil
+		var r storage.Range
 		for word := range strings.FieldsSeq(log) {
 			word, open := strings.CutSuffix(word, "+")
 			if r = txids(r.Last+1, r.Last+storage.TxID(len(word))); open {
@@ -148,7 +148,7 @@ func (w *world) set(image int64, log string) *world {
 	return w
 }
 
-func txids(first, last storage.TxID) admin.Range { return admin.Range{First: first, Last: last} }
+func txids(first, last storage.TxID) storage.Range { return storage.Range{First: first, Last: last} }
 
 func (w *world) look() (q admin.Quorum, err error) {
 	for i, fake := range w.nodes {

@@ -25,8 +25,8 @@ import (
 type nameDir struct {
 	path     string
 	layout   int32
-	images   []storage.TxID // ascending
-	segments []admin.Range  // the finalized ones, ascending
+	images   []storage.TxID  // ascending
+	segments []storage.Range // the finalized ones, ascending
 }
 
 // leftOut reports what a name directory has in vain. That is a problem if the user has named one.
@@ -99,7 +99,7 @@ func (s *saver) readNameDir(name string) (*nameDir, error) {
 				d.images = append(d.images, storage.TxID(txid))
 			}
 		} else if seg, ok := storage.ParseSegmentName(f.Name()); ok && !seg.InProgress {
-			d.segments = append(d.segments, admin.Range{First: seg.First, Last: seg.Last})
+			d.segments = append(d.segments, storage.Range{First: seg.First, Last: seg.Last})
 		}
 	}
 	return d, err
@@ -133,7 +133,7 @@ func (d *nameDir) copyImage(txid storage.TxID, w io.Writer) error {
 }
 
 // withSegment calls use with a segment that is whole, without its padding.
-func (d *nameDir) withSegment(r admin.Range, use func(content *io.SectionReader, layout int32) error) error {
+func (d *nameDir) withSegment(r storage.Range, use func(content *io.SectionReader, layout int32) error) error {
 	f, err := os.Open(filepath.Join(d.path, r.Segment().Name))
 	if err != nil {
 		return err
@@ -154,7 +154,7 @@ func (d *nameDir) withSegment(r admin.Range, use func(content *io.SectionReader,
 // It has an image that a NameNode has, or a segment with a time that the JournalNodes have.
 func (s *saver) provenUpTo(ctx context.Context, d *nameDir) storage.TxID {
 	for _, txid := range slices.Backward(d.images) {
-		image := &entry{Range: admin.Range{First: txid, Last: txid}}
+		image := &entry{Range: storage.Range{First: txid, Last: txid}}
 		if image.MD5, _ = d.digest(txid); image.MD5 != "" && slices.ContainsFunc(s.nameNodes, func(n *nameNode) bool { return n.has(ctx, image) }) {
 			return txid
 		}
@@ -181,7 +181,7 @@ func (s *saver) provenUpTo(ctx context.Context, d *nameDir) storage.TxID {
 
 // planOlder finds the images in dirs that lead to the nodes' first segment, and puts the segments in between before the others. A
 // NameNode's own copy of a segment may lack the last batch: its end is decided if the next segment begins right after it.
-func (s *saver) planOlder(ctx context.Context, dirs []*nameDir, segments []admin.Range) []admin.Range {
+func (s *saver) planOlder(ctx context.Context, dirs []*nameDir, segments []storage.Range) []storage.Range {
 	images := make(map[storage.TxID][]imageSource)
 	ending := make(map[storage.TxID][]localSegment)
 	for _, d := range dirs {
@@ -201,11 +201,11 @@ func (s *saver) planOlder(ctx context.Context, dirs []*nameDir, segments []admin
 			}
 		}
 	}
-	var earlier []admin.Range // descending
+	var earlier []storage.Range // descending
 	first := segments[0].First
-	s.older, s.local = nil, make(map[admin.Range]*nameDir)
+	s.older, s.local = nil, make(map[storage.Range]*nameDir)
 	for _, txid := range slices.Backward(slices.Sorted(maps.Keys(images))) {
-		var more []admin.Range
+		var more []storage.Range
 		at := first
 		for at > txid+1 {
 			i := slices.IndexFunc(ending[at-1], func(l localSegment) bool {
@@ -232,6 +232,6 @@ func (s *saver) planOlder(ctx context.Context, dirs []*nameDir, segments []admin
 }
 
 type localSegment struct {
-	admin.Range
+	storage.Range
 	dir *nameDir
 }

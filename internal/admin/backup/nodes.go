@@ -6,24 +6,18 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"net/url"
 	"slices"
-	"strings"
 
 	"gojn/internal/admin"
+	"gojn/internal/cluster/peers"
 	"gojn/internal/cluster/quorum"
 	"gojn/storage"
 )
 
-// storageInfo is the parameter by which a server refuses a request that is meant for another namespace.
-func storageInfo(layout int32, id Identity) string {
-	return "&storageInfo=" + url.QueryEscape(fmt.Sprintf("%d:%d:%d:%s", layout, id.ID, id.CTime, id.ClusterID))
-}
-
 // segmentAt returns the name of a node's segment that begins with first, "" if it has none.
 func (s *saver) segmentAt(ctx context.Context, n admin.Node, first storage.TxID) (string, error) {
-	path := fmt.Sprintf("/getJournal?jid=%s&segmentTxId=%d", url.QueryEscape(s.Journal.ID), first)
-	p, err := get(ctx, s.Cluster, s.Timeout, n.URL, path+storageInfo(0, s.identity))
+	info := s.identity.storageInfo(0)
+	p, err := get(ctx, s.Cluster, s.Timeout, n.URL, peers.Download{JournalID: s.Journal.ID, First: first, Of: &info}.Page())
 	switch p.status {
 	case http.StatusOK, http.StatusNotFound:
 		return p.header.Get("X-Image-Edits-Name"), nil
@@ -77,19 +71,20 @@ func (s *saver) probe(ctx context.Context, first storage.TxID) {
 		if n.Listed || !n.Formatted || known {
 			continue
 		}
-		var r admin.Range
-		if name, err := s.segmentAt(ctx, *n, first); err != nil {
+		name, err := s.segmentAt(ctx, *n, first)
+		switch seg, ok := storage.ParseSegmentName(name); {
+		case err != nil:
 			s.drop(n, err)
-		} else if strings.HasPrefix(name, "edits_inprogress_") {
+		case ok && seg.InProgress:
 			n.Segment = max(n.Segment, first)
-		} else if _, err := fmt.Sscanf(name, "edits_%d-%d", &r.First, &r.Last); err == nil && r.First == first && r.Last >= first {
-			n.Segments, n.Last = slices.Insert(n.Segments, at, r), max(n.Last, r.Last)
+		case ok && seg.First == first && seg.Last >= first:
+			n.Segments, n.Last = slices.Insert(n.Segments, at, storage.Range{First: first, Last: seg.Last}), max(n.Last, seg.Last)
 		}
 	}
 }
 
-func search(segments []admin.Range, first storage.TxID) (int, bool) {
-	return slices.BinarySearchFunc(segments, first, func(r admin.Range, first storage.TxID) int { return cmp.Compare(r.First, first) })
+func search(segments []storage.Range, first storage.TxID) (int, bool) {
+	return slices.BinarySearchFunc(segments, first, func(r storage.Range, first storage.TxID) int { return cmp.Compare(r.First, first) })
 }
 
 // probeFrom follows the log from a transaction on, as far as each segment leads to the next.
@@ -114,7 +109,7 @@ func (s *saver) majorityAnswers() bool {
 var errNoCopy = errors.New("no node has an undamaged copy")
 
 // copies calls use with at most limit good copies of a segment. It is an error if there is none.
-func (s *saver) copies(ctx context.Context, r admin.Range, limit int, use func(admin.Node, *admin.Copy) error) error {
+func (s *saver) copies(ctx context.Context, r storage.Range, limit int, use func(admin.Node, *admin.Copy) error) error {
 	failed, used := errNoCopy, 0
 	for _, n := range s.quorum.Nodes {
 		if !n.Has(r) || used == limit {

@@ -116,7 +116,7 @@ func (c *catalog) txidAt(ctx context.Context, at time.Time) (storage.TxID, []str
 	return 0, nil, refusef("no entry can be read; %s", c.offer())
 }
 
-// boundary is where a time lies among the operations.
+// boundary is where a time is among the operations.
 type boundary struct {
 	known storage.TxID // the last that is no later, -1 if there is none
 	later storage.TxID // the first that is later, 0 if there is none

@@ -13,7 +13,6 @@ import (
 	"strings"
 	"time"
 
-	"gojn/internal/admin"
 	"gojn/internal/config/hadoopconf"
 	"gojn/storage"
 	"gojn/storage/editlog"
@@ -168,7 +167,7 @@ func (p *Plan) write(ctx context.Context, out store, progress func(done, total i
 			progress(i, len(p.entries))
 			name, fill := e.name(), func(w io.Writer) error { return p.chain.unpack(ctx, e, w) }
 			// A standby that tails the open segment makes images in the middle of one.
-			if part := (admin.Range{First: max(e.First, p.Image+1), Last: min(e.Last, p.TxID)}); e != image && part != e.Range {
+			if part := (storage.Range{First: max(e.First, p.Image+1), Last: min(e.Last, p.TxID)}); e != image && part != e.Range {
 				name, fill = part.Segment().Name, func(w io.Writer) error { return p.cut(ctx, e, part, w) }
 			}
 			if err := out.write(path.Join(current, name), fill); err != nil {
@@ -183,7 +182,7 @@ func (p *Plan) write(ctx context.Context, out store, progress func(done, total i
 	})
 }
 
-func (p *Plan) cut(ctx context.Context, e *entry, part admin.Range, w io.Writer) error {
+func (p *Plan) cut(ctx context.Context, e *entry, part storage.Range, w io.Writer) error {
 	out := bufio.NewWriterSize(w, 256<<10) // Flush returns its first error
 	_, _ = out.Write(editlog.AppendHeader(nil, e.Layout))
 	err := p.chain.walkSaved(ctx, e, func(o operation) bool {

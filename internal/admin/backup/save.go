@@ -66,9 +66,9 @@ type saver struct {
 	tail                *entry
 	tailLast            storage.TxID
 	tailGood, wroteTail bool
-	damaged             []*entry                 // of those that the latest restore needs
-	lost                storage.TxID             // no image before it leads to the end
-	local               map[admin.Range]*nameDir // where the segments are that the nodes have purged
+	damaged             []*entry                   // of those that the latest restore needs
+	lost                storage.TxID               // no image before it leads to the end
+	local               map[storage.Range]*nameDir // where the segments are that the nodes have purged
 }
 
 // Save appends the committed segments and the newest image that the target lacks, and replaces the tail.
@@ -231,7 +231,7 @@ func (s *saver) saveSegments(ctx context.Context, continues bool, progress func(
 }
 
 // upToDate reports whether there is nothing to append, and no sign of another history.
-func (s *saver) upToDate(segments []admin.Range) bool {
+func (s *saver) upToDate(segments []storage.Range) bool {
 	return len(segments) == 0 && !slices.ContainsFunc(s.nameNodes, func(n *nameNode) bool { return s.hasNewImage(n) && s.usable(n.image) }) &&
 		s.quorum.Count(func(n admin.Node) bool { return n.Has(s.segment.Range) }) > 0
 }
@@ -285,7 +285,7 @@ func (s *saver) checkNameNodes(ctx context.Context, t *Target) error {
 }
 
 // newSegments returns the committed segments after the chain's end.
-func (s *saver) newSegments(ctx context.Context, dirs []*nameDir) ([]admin.Range, error) {
+func (s *saver) newSegments(ctx context.Context, dirs []*nameDir) ([]storage.Range, error) {
 	next := max(s.quorum.First(), 1)
 	if s.segment != nil {
 		next = s.segment.Last + 1
@@ -303,7 +303,7 @@ func (s *saver) newSegments(ctx context.Context, dirs []*nameDir) ([]admin.Range
 		}
 	}
 	committed := s.quorum.Committed()
-	segments := slices.DeleteFunc(s.quorum.Segments(), func(r admin.Range) bool { return r.First < next || r.Last > committed })
+	segments := slices.DeleteFunc(s.quorum.Segments(), func(r storage.Range) bool { return r.First < next || r.Last > committed })
 	for _, r := range segments {
 		if r.First < next {
 			return nil, fmt.Errorf("the nodes have different segments with txid %d: run journalnode fsck", r.First)
@@ -323,7 +323,7 @@ func hasFrom(n admin.Node, first storage.TxID) bool {
 }
 
 // saveSegment begins a new stretch unless the cluster continues the chain's history, and r its last segment.
-func (s *saver) saveSegment(ctx context.Context, r admin.Range, continues bool) error {
+func (s *saver) saveSegment(ctx context.Context, r storage.Range, continues bool) error {
 	save := func(content *io.SectionReader, layout int32) (err error) {
 		if s.tail != nil && s.tail.First == r.First {
 			if err := s.continuesTail(ctx, content, "segment "+r.String()); err != nil {

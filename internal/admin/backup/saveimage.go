@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"gojn/internal/admin"
+	"gojn/internal/cluster/peers"
 	"gojn/storage"
 )
 
@@ -79,7 +79,7 @@ func (s *saver) beginImage(ctx context.Context, continues bool) error {
 	}
 	var sources []imageSource
 	for _, n := range s.nameNodes {
-		if url := n.url + imagePage(n.image) + storageInfo(n.layout, s.identity); continues && n.layout != 0 && s.usable(n.image) {
+		if url := n.url + imagePage(n.image) + peers.StorageInfoParam(s.identity.storageInfo(n.layout)); continues && n.layout != 0 && s.usable(n.image) {
 			sources = append(sources, imageSource{n.image, n.layout, n.Origin, func(ctx context.Context, w io.Writer) error {
 				_, err := n.cluster.Fetcher().Fetch(ctx, url, w)
 				return err
@@ -131,7 +131,7 @@ func (l *imageLoad) run(ctx context.Context, c *chain, template entry, sources [
 	defer close(l.done)
 	for _, from := range sources {
 		e := template
-		e.Range, e.Layout, e.Origin = admin.Range{First: from.txid, Last: from.txid}, from.layout, &from.origin
+		e.Range, e.Layout, e.Origin = storage.Range{First: from.txid, Last: from.txid}, from.layout, &from.origin
 		file, digest := path.Join(l.dir, e.name()+".zst"), md5.New()
 		var fetchErr error
 		err := c.mkdir(l.dir)

@@ -72,7 +72,7 @@ func (s *saver) saveTail(ctx context.Context, continues bool) error {
 	if o.Last > o.First {
 		o.follows = s.segment.hash
 	}
-	e := &entry{Range: admin.Range{First: o.First, Last: o.Last}, Layout: o.Layout}
+	e := &entry{Range: storage.Range{First: o.First, Last: o.Last}, Layout: o.Layout}
 	var err error
 	if e.Latest, err = latestTime(o.content()); err == nil && e.Last == s.tailLast {
 		err = s.chain.discard(s.chain.tailDir(e.Last)) // it is damaged

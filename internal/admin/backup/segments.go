@@ -8,7 +8,6 @@ import (
 	"slices"
 	"time"
 
-	"gojn/internal/admin"
 	"gojn/storage"
 )
 
@@ -41,7 +40,7 @@ func (t *Target) Edits(ctx context.Context, journal string) (*Edits, error) {
 		}
 		r.entries[s] = e
 	}
-	slices.SortStableFunc(r.segments, func(a, b storage.Segment) int { return admin.CompareRanges(r.entries[a].Range, r.entries[b].Range) })
+	slices.SortStableFunc(r.segments, func(a, b storage.Segment) int { return storage.CompareRanges(r.entries[a].Range, r.entries[b].Range) })
 	return r, nil
 }
 

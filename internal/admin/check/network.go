@@ -161,11 +161,11 @@ func download(ctx context.Context, others *peers.Peers, fetcher *servlet.Fetcher
 		return "", err
 	}
 	if len(m.Segments) == 0 {
-		return "lets this node download; it has no finalized segment yet", fetcher.Try(ctx, peers.NoSegmentURL(base, j.ID))
+		return "lets this node download; it has no finalized segment yet", fetcher.Try(ctx, base+peers.Download{JournalID: j.ID, First: peers.NoSegment}.Page())
 	}
 	newest := m.Segments[len(m.Segments)-1]
 	room := sample(4 << 20)
-	n, err := fetcher.Fetch(ctx, peers.AnyNamespaceURL(base, j.ID, newest.First), &room)
+	n, err := fetcher.Fetch(ctx, base+peers.Download{JournalID: j.ID, First: newest.First}.Page(), &room)
 	if errors.Is(err, errEnough) {
 		err = nil
 	}

@@ -8,19 +8,18 @@ import (
 	"io/fs"
 	"math"
 
-	"gojn/internal/admin"
 	"gojn/storage"
 	"gojn/storage/editlog"
 )
 
 // All is the range of all transactions.
-var All = admin.Range{First: math.MinInt64, Last: math.MaxInt64}
+var All = storage.Range{First: math.MinInt64, Last: math.MaxInt64}
 
 // A cursor walks the readable transactions of a log within a range, and collects the problems that concern this range.
 type cursor struct {
 	Findings
 	ctx    context.Context
-	within admin.Range
+	within storage.Range
 	err    error // why the walk has ended early
 	done   bool
 	byName bool // finalized segments are not opened
@@ -38,7 +37,7 @@ type cursor struct {
 	bytes         []byte // valid until the cursor moves
 }
 
-func newCursor(ctx context.Context, l Log, within admin.Range) *cursor {
+func newCursor(ctx context.Context, l Log, within storage.Range) *cursor {
 	return &cursor{Findings: Findings{Log: l, OK: true, Problems: []Problem{}}, ctx: ctx, within: within}
 }
 
@@ -75,7 +74,7 @@ func (c *cursor) nextSegment() bool {
 			c.report(Problem{Reason: fmt.Sprintf("the log only begins with txid %d", s.First), Harmless: true})
 		}
 		if c.covered > 0 && s.First-1 > c.covered {
-			c.report(Problem{Reason: "a gap precedes this segment", Missing: &admin.Range{First: c.covered + 1, Last: s.First - 1}})
+			c.report(Problem{Reason: "a gap precedes this segment", Missing: &storage.Range{First: c.covered + 1, Last: s.First - 1}})
 		}
 		switch {
 		case s.First > c.within.Last:
@@ -109,7 +108,7 @@ func (c *cursor) openSegment() bool {
 		c.reader, err = editlog.NewReader(untilDone{c.ctx, c.file}, c.file.size)
 	}
 	if _, bad := errors.AsType[*storage.BadCopyError](err); bad || errors.Is(err, errUnreadable) {
-		c.report(Problem{Reason: err.Error(), Missing: &admin.Range{First: max(s.First, c.covered+1), Last: s.Last}})
+		c.report(Problem{Reason: err.Error(), Missing: &storage.Range{First: max(s.First, c.covered+1), Last: s.Last}})
 	} else if errors.Is(err, fs.ErrNotExist) && c.purged() {
 		c.report(Problem{Reason: "it was purged while the directory was read", Harmless: true})
 	} else {
@@ -198,7 +197,7 @@ func (c *cursor) reportBreak(damage *editlog.DamageError, f editlog.Frame) {
 		p.Offset, p.Reason = &damage.Offset, damage.Reason
 	}
 	if c.expect != 0 && f.TxID > c.expect {
-		p.Missing = &admin.Range{First: c.expect, Last: f.TxID - 1}
+		p.Missing = &storage.Range{First: c.expect, Last: f.TxID - 1}
 	}
 	c.report(p)
 }
@@ -210,7 +209,7 @@ func (c *cursor) checkEnd(damage *editlog.DamageError) {
 	if s.Last > 0 && last != s.Last {
 		p.Reason = fmt.Sprintf("it ends after txid %d, by its name after %d", last, s.Last)
 		if last < s.Last {
-			p.Missing = &admin.Range{First: last + 1, Last: s.Last}
+			p.Missing = &storage.Range{First: last + 1, Last: s.Last}
 		}
 	}
 	if damage != nil {

@@ -8,7 +8,6 @@ import (
 	"strings"
 	"testing"
 
-	"gojn/internal/admin"
 	"gojn/internal/testing/nodetest"
 	"gojn/jnserver/journaltest"
 	"gojn/storage"
@@ -20,7 +19,7 @@ var segment = journaltest.SegmentFile // a header of 8 bytes and frames of 21
 
 func noProgress(int, int) {}
 
-func span(first, last storage.TxID) admin.Range { return admin.Range{First: first, Last: last} }
+func span(first, last storage.TxID) storage.Range { return storage.Range{First: first, Last: last} }
 
 func flipped(b []byte, offset int) []byte {
 	b[offset] ^= 0xFF
@@ -39,7 +38,7 @@ func logOf(t *testing.T, content files) Log {
 }
 
 // walk lists the txids of a log, then its problems.
-func walk(t *testing.T, l Log, within admin.Range) string {
+func walk(t *testing.T, l Log, within storage.Range) string {
 	t.Helper()
 	var seen strings.Builder
 	c := newCursor(t.Context(), l, within)
@@ -65,7 +64,7 @@ func TestCursor(t *testing.T) {
 	for _, c := range []struct {
 		name   string
 		files  files
-		within admin.Range
+		within storage.Range
 		want   string
 	}{
 		{"whole", files{"edits_1-2": segment(1, 2), "edits_inprogress_3": segment(3, 4), "edits_inprogress_5.empty": nil}, All, "1234"},

@@ -12,7 +12,6 @@ import (
 	"path/filepath"
 	"slices"
 
-	"gojn/internal/admin"
 	"gojn/storage"
 	"gojn/storage/editlog"
 	"gojn/storage/vfs"
@@ -28,7 +27,7 @@ func refusef(format string, args ...any) error {
 // A Piece is the file that Cut has written.
 type Piece struct {
 	File string `json:"file"`
-	admin.Range
+	storage.Range
 	Notes []Problem `json:"notes"` // all harmless
 }
 

@@ -6,7 +6,6 @@ import (
 	"context"
 	"fmt"
 
-	"gojn/internal/admin"
 	"gojn/internal/admin/editops"
 	"gojn/storage"
 )
@@ -24,7 +23,7 @@ const (
 
 // A Run is consecutive transactions with one relation.
 type Run struct {
-	admin.Range
+	storage.Range
 	Relation Relation `json:"relation"`
 	// A and B are the first transaction of a Different run, as text.
 	A string `json:"a,omitempty"`
@@ -41,7 +40,7 @@ type Comparison struct {
 }
 
 // Diff compares the readable transactions of two logs. Padding, file names and the borders of segments do not count.
-func Diff(ctx context.Context, logA, logB Log, within admin.Range, progress func(done, total int)) (Comparison, error) {
+func Diff(ctx context.Context, logA, logB Log, within storage.Range, progress func(done, total int)) (Comparison, error) {
 	a, b := newCursor(ctx, logA, within), newCursor(ctx, logB, within)
 	defer a.closeSegment()
 	defer b.closeSegment()
@@ -87,7 +86,7 @@ func (r *Comparison) add(id storage.TxID, relation Relation) *Run {
 	case n > 0 && r.Runs[n-1].Last+1 == id && r.Runs[n-1].Relation == relation:
 		r.Runs[n-1].Last++
 	case n < maxListed:
-		r.Runs = append(r.Runs, Run{Range: admin.Range{First: id, Last: id}, Relation: relation})
+		r.Runs = append(r.Runs, Run{Range: storage.Range{First: id, Last: id}, Relation: relation})
 		return &r.Runs[n]
 	case relation != Same:
 		r.Unlisted++

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"io"
 
-	"gojn/internal/admin"
 	"gojn/internal/admin/editops"
 	"gojn/storage"
 )
@@ -18,7 +17,7 @@ const XML = editops.XML2 | editops.XML3
 // A Selection is the transactions of a log that Dump, Stats or Cut works on.
 type Selection struct {
 	Log
-	Within admin.Range
+	Within storage.Range
 	// Layout is the layout version of segments whose header is damaged. If it is 0, such a segment is an error.
 	Layout int32
 	// Filter and Tell are not for Cut. Tell, if not nil, gets each problem at once, and the Findings list none.

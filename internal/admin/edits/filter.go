@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
-	"gojn/internal/admin"
 	"gojn/internal/admin/editops"
+	"gojn/storage"
 	"gojn/storage/editlog"
 )
 
@@ -16,14 +16,14 @@ import (
 type Filter struct {
 	Opcodes []byte            // one of these
 	Paths   []editops.Subtree // that touches one of these
-	// From and To are inclusive. An operation without a time lies between the nearest ones that have one. If the limit lies
+	// From and To are inclusive. An operation without a time is between the nearest ones that have one. If the limit is
 	// between those too, it is chosen, and a note says so.
 	From, To time.Time
 }
 
 func (f Filter) timed() bool { return !f.From.IsZero() || !f.To.IsZero() }
 
-// A side is where an operation lies as seen from the times of a Filter.
+// A side is where an operation is as seen from the times of a Filter.
 type side int
 
 const (
@@ -73,9 +73,9 @@ type scan struct {
 	// lastLayout is that of the last segment with a header.
 	lastLayout int32
 
-	side      side        // of the last operation with a time
-	untimed   admin.Range // the first and last one that was chosen since
-	held      []item      // those of them that are not handed on yet
+	side      side          // of the last operation with a time
+	untimed   storage.Range // the first and last one that was chosen since
+	held      []item        // those of them that are not handed on yet
 	heldBytes int
 }
 
@@ -191,7 +191,7 @@ func (c *scan) settle(next side) (err error) {
 			Reason: fmt.Sprintf("the operations chosen from txids %s have no time and may lie outside --from and --to", c.untimed)})
 		err = c.release()
 	}
-	c.side, c.untimed, c.held, c.heldBytes = next, admin.Range{}, c.held[:0], 0
+	c.side, c.untimed, c.held, c.heldBytes = next, storage.Range{}, c.held[:0], 0
 	return err
 }
 

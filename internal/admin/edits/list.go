@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"gojn/internal/admin"
+	"gojn/storage"
 )
 
 // A Listing is the segments of a log, and what is wrong with them.
@@ -21,8 +21,8 @@ type Segment struct {
 	Modified   time.Time `json:"modified,omitzero"`
 	Layout     int32     `json:"layout"` // 0 if the header is damaged
 	// Txns and Ranges are the readable transactions, except those that another segment replaces.
-	Txns   int64         `json:"transactions"`
-	Ranges []admin.Range `json:"ranges"`
+	Txns   int64           `json:"transactions"`
+	Ranges []storage.Range `json:"ranges"`
 }
 
 // List describes a log. It believes the names of finalized segments whose header is good, and reads the others. Those of nodes
@@ -42,14 +42,14 @@ func list(ctx context.Context, l Log, readAll bool, progress func(done, total in
 	for c.byName = l.distant && !readAll; c.nextSegment(); {
 		progress(c.index-1, len(l.segments))
 		name := c.segment
-		s := Segment{File: name.Name, InProgress: name.InProgress, Ranges: []admin.Range{}}
+		s := Segment{File: name.Name, InProgress: name.InProgress, Ranges: []storage.Range{}}
 		if c.reader != nil {
 			s.Size, s.Modified, s.Layout = c.file.size, c.file.modified.UTC(), c.reader.LayoutVersion()
 		}
 		if c.reader != nil && (readAll || name.Last < max(name.First, 1) || s.Layout == 0) {
 			s.read(c)
 		} else {
-			s.Txns, s.Ranges = int64(name.Last-name.First)+1, []admin.Range{{First: name.First, Last: name.Last}}
+			s.Txns, s.Ranges = int64(name.Last-name.First)+1, []storage.Range{{First: name.First, Last: name.Last}}
 		}
 		segments = append(segments, s)
 	}
@@ -61,7 +61,7 @@ func (s *Segment) read(c *cursor) {
 		if n := len(s.Ranges); n > 0 && s.Ranges[n-1].Last+1 == c.TxID {
 			s.Ranges[n-1].Last++
 		} else if n < maxListed {
-			s.Ranges = append(s.Ranges, admin.Range{First: c.TxID, Last: c.TxID})
+			s.Ranges = append(s.Ranges, storage.Range{First: c.TxID, Last: c.TxID})
 		}
 	}
 }

@@ -135,7 +135,7 @@ func OnNode(ctx context.Context, c *admin.Cluster, name string) ([]Log, error) {
 			l.segments = append(l.segments, r.Segment())
 		}
 		l.open = func(ctx context.Context, s storage.Segment) (*file, error) {
-			got, err := c.Download(ctx, n, j.ID, admin.Range{First: s.First, Last: s.Last})
+			got, err := c.Download(ctx, n, j.ID, storage.Range{First: s.First, Last: s.Last})
 			if err != nil {
 				return nil, fmt.Errorf("download from %s: %w", n.Address, err)
 			}

@@ -3,7 +3,7 @@ package edits
 import (
 	"fmt"
 
-	"gojn/internal/admin"
+	"gojn/storage"
 )
 
 // maxListed bounds each list of problems or ranges in a result: a file can have millions.
@@ -11,10 +11,10 @@ const maxListed = 1000
 
 // A Problem is something wrong in a log.
 type Problem struct {
-	File    string       `json:"file"`
-	Offset  *int64       `json:"offset,omitempty"`
-	Reason  string       `json:"reason"`
-	Missing *admin.Range `json:"missing,omitempty"`
+	File    string         `json:"file"`
+	Offset  *int64         `json:"offset,omitempty"`
+	Reason  string         `json:"reason"`
+	Missing *storage.Range `json:"missing,omitempty"`
 	// Harmless marks what normal operation or a crash leaves, and a node copes with.
 	Harmless bool `json:"harmless,omitempty"`
 }

@@ -168,7 +168,7 @@ func (r *running) open(ctx context.Context, s storage.Segment) (*file, error) {
 	if s.InProgress {
 		return r.piece, nil
 	}
-	wanted := admin.Range{First: s.First, Last: s.Last}
+	wanted := storage.Range{First: s.First, Last: s.Last}
 	var failures []string
 	var notes []Problem
 	for i, n := range r.q.Nodes {

@@ -7,16 +7,16 @@ import (
 	"slices"
 	"time"
 
-	"gojn/internal/admin"
 	"gojn/internal/admin/editops"
+	"gojn/storage"
 )
 
 // Statistics say what fills a log.
 type Statistics struct {
 	Findings
-	Txids      admin.Range `json:"txids"` // the first and last that was counted
-	Operations int64       `json:"operations"`
-	Bytes      int64       `json:"bytes"`
+	Txids      storage.Range `json:"txids"` // the first and last that was counted
+	Operations int64         `json:"operations"`
+	Bytes      int64         `json:"bytes"`
 
 	ByOperation []Count `json:"byOperation"`
 	ByDirectory Ranking `json:"byDirectory"`
@@ -67,7 +67,7 @@ type counter struct {
 	op    editops.Op
 	key   []byte
 
-	txids                          admin.Range
+	txids                          storage.Range
 	opcodes                        [256]Count
 	directories, clients, creators tally
 

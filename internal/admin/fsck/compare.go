@@ -28,13 +28,13 @@ func checkStates(r *Report, q admin.Quorum) (readable []admin.Node) {
 	for _, n := range q.Nodes {
 		switch {
 		case n.Error != "":
-			r.addf(n.Address, Unchecked, admin.Range{}, "%s", n.Error).Next = afterError(n)
+			r.addf(n.Address, Unchecked, storage.Range{}, "%s", n.Error).Next = afterError(n)
 		case n.Health != nil && n.Health.OpenError != "":
-			r.addf(n.Address, Unchecked, admin.Range{}, "%s", n.Health.OpenError).Next = afterError(n)
+			r.addf(n.Address, Unchecked, storage.Range{}, "%s", n.Health.OpenError).Next = afterError(n)
 		case !n.Formatted:
-			r.addf(n.Address, Unchecked, admin.Range{}, "not formatted").Next = "mount its disk; or 'journalnode join' on its machine"
+			r.addf(n.Address, Unchecked, storage.Range{}, "not formatted").Next = "mount its disk; or 'journalnode join' on its machine"
 		case listed == 0:
-			r.addf(n.Address, Unchecked, admin.Range{}, "%v", admin.ErrNotListed).Next = "'journalnode fsck' as a node's user"
+			r.addf(n.Address, Unchecked, storage.Range{}, "%v", admin.ErrNotListed).Next = "'journalnode fsck' as a node's user"
 		default:
 			readable = append(readable, n)
 			checkEpochs(r, q, n)
@@ -50,23 +50,23 @@ func checkEpochs(r *Report, q admin.Quorum, n admin.Node) {
 	}
 	switch {
 	case n.Writer > n.Promised:
-		r.addf(n.Address, State, admin.Range{}, "last-writer-epoch %d is above last-promised-epoch %d", n.Writer, n.Promised).Next =
+		r.addf(n.Address, State, storage.Range{}, "last-writer-epoch %d is above last-promised-epoch %d", n.Writer, n.Promised).Next =
 			repairWith("", onNode)
 	case majorityBelow(n.Writer): // checkLoss names those
 	case majorityBelow(n.Promised) && n.Writer > 0: // else a repair has given it the vote, and no NameNode runs
-		r.addf(n.Address, State, admin.Range{}, "last-promised-epoch %d is above that of a majority: it takes no edits before a failover",
+		r.addf(n.Address, State, storage.Range{}, "last-promised-epoch %d is above that of a majority: it takes no edits before a failover",
 			n.Promised).Next = "'journalnode status'"
 	}
 }
 
 // checkRanges reports what a node does not list up to end, and what it knows to be damaged.
 func checkRanges(r *Report, q admin.Quorum, n admin.Node, end storage.TxID) {
-	var damaged []admin.Range
+	var damaged []storage.Range
 	if n.Health != nil {
 		for _, d := range n.Health.DamagedSegments {
-			var txids admin.Range
+			var txids storage.Range
 			if s, ok := storage.ParseSegmentName(d.Name); ok && !s.InProgress {
-				txids = admin.Range{First: s.First, Last: s.Last}
+				txids = storage.Range{First: s.First, Last: s.Last}
 				damaged = append(damaged, txids)
 			}
 			r.addf(n.Address, Damaged, txids, "%s", d.Reason).Next = byRunningNode
@@ -75,9 +75,9 @@ func checkRanges(r *Report, q admin.Quorum, n admin.Node, end storage.TxID) {
 	if !n.Listed || q.First() == 0 {
 		return
 	}
-	slices.SortFunc(damaged, admin.CompareRanges)
+	slices.SortFunc(damaged, storage.CompareRanges)
 	all := q.Segments()
-	for _, unlisted := range (admin.Range{First: q.First(), Last: end}).Without(n.Segments) {
+	for _, unlisted := range (storage.Range{First: q.First(), Last: end}).Without(n.Segments) {
 		for _, gap := range unlisted.Without(damaged) {
 			if lost := gap.Without(all); len(lost) > 0 {
 				r.addf(n.Address, Missing, gap, "no node that answers has txids %s", admin.ListRanges(lost)).Next = withoutCopy(onNode)
@@ -89,8 +89,8 @@ func checkRanges(r *Report, q admin.Quorum, n admin.Node, end storage.TxID) {
 }
 
 // parting returns the first segment, of a or b, that the names of the other one's segments contradict.
-func parting(a, b admin.Node) (at admin.Range, found bool) {
-	all := slices.Compact(slices.SortedFunc(slices.Values(slices.Concat(a.Segments, b.Segments)), admin.CompareRanges))
+func parting(a, b admin.Node) (at storage.Range, found bool) {
+	all := slices.Compact(slices.SortedFunc(slices.Values(slices.Concat(a.Segments, b.Segments)), storage.CompareRanges))
 	at, _, found = admin.Overlap(all)
 	for _, pair := range [][2]admin.Node{{a, b}, {b, a}} {
 		n := pair[0]
@@ -98,7 +98,7 @@ func parting(a, b admin.Node) (at admin.Range, found bool) {
 		if n.Promised == n.Writer && n.Writer > 0 {
 			sure = max(sure, min(n.Last, n.Committed))
 		}
-		i := slices.IndexFunc(pair[1].Segments, func(s admin.Range) bool {
+		i := slices.IndexFunc(pair[1].Segments, func(s storage.Range) bool {
 			return s.First < n.Segment && n.Segment <= s.Last || s.First == n.Segment && s.Last < sure
 		})
 		if i >= 0 && (!found || pair[1].Segments[i].First < at.First) {
@@ -112,7 +112,7 @@ func parting(a, b admin.Node) (at admin.Range, found bool) {
 func checkHistories(r *Report, nodes []admin.Node) (from storage.TxID) {
 	from = math.MaxInt64
 	for _, n := range nodes {
-		var at admin.Range
+		var at storage.Range
 		var others []string
 		for _, other := range nodes {
 			if here, found := parting(n, other); found && other.Address != n.Address {
@@ -127,7 +127,7 @@ func checkHistories(r *Report, nodes []admin.Node) (from storage.TxID) {
 }
 
 // checkCopies reports whole copies that differ. A majority proves nothing: it may have gone back and been written again.
-func checkCopies(r *Report, segment admin.Range, have map[string]content) {
+func checkCopies(r *Report, segment storage.Range, have map[string]content) {
 	for _, node := range slices.Sorted(maps.Keys(have)) {
 		if others := unlike(have, node); len(others) > 0 {
 			r.addf(node, Disputed, segment, "its transactions differ from those of %s", and(others)).Next = chooseHistory(onNode)
@@ -142,9 +142,9 @@ func checkVersions(r *Report, have map[string]admin.Namespace) (right []string) 
 	for _, node := range nodes {
 		const reason = "its VERSION has another namespace than that of %s"
 		if len(right) == 0 {
-			r.addf(node, Disputed, admin.Range{}, reason, and(unlike(have, node))).Next = repairWith("--from NAMENODE_DIR", onNode)
+			r.addf(node, Disputed, storage.Range{}, reason, and(unlike(have, node))).Next = repairWith("--from NAMENODE_DIR", onNode)
 		} else if !slices.Contains(right, node) {
-			r.addf(node, Differs, admin.Range{}, reason, and(right)).Next = repairWith("", onNode)
+			r.addf(node, Differs, storage.Range{}, reason, and(right)).Next = repairWith("", onNode)
 		}
 	}
 	return right

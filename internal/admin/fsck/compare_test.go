@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"gojn/internal/admin"
+	"gojn/storage"
 )
 
 // TestWhichNodeIsWrong: epochs and ranges are judged by what most nodes have.
@@ -19,7 +20,7 @@ func TestWhichNodeIsWrong(t *testing.T) {
 		var q admin.Quorum
 		for _, name := range []string{"a", "b", "c"} {
 			q.Nodes = append(q.Nodes, admin.Node{Address: name, Formatted: true, Votes: true, Listed: true, Promised: 2, Writer: 2,
-				Segments: []admin.Range{{First: 1, Last: 5}, {First: 6, Last: 10}}})
+				Segments: []storage.Range{{First: 1, Last: 5}, {First: 6, Last: 10}}})
 		}
 		change(&q.Nodes[2])
 		var r Report
@@ -40,13 +41,13 @@ func TestWhichNodeIsWrong(t *testing.T) {
 // TestParting: two nodes have different histories if their segments overlap, or if one has finalized a segment before a transaction that
 // the other's writer has called committed. A last batch that a recovery has cut off is no other history.
 func TestParting(t *testing.T) {
-	a := admin.Node{Segments: []admin.Range{{First: 1, Last: 5}, {First: 6, Last: 10}}, Segment: 11, Last: 12}
+	a := admin.Node{Segments: []storage.Range{{First: 1, Last: 5}, {First: 6, Last: 10}}, Segment: 11, Last: 12}
 	for name, c := range map[string]struct {
 		b    admin.Node
 		want bool
 	}{
 		"behind":              {admin.Node{Segments: a.Segments[:1], Segment: 6, Last: 8, Committed: 12}, false},
-		"another range":       {admin.Node{Segments: []admin.Range{{First: 6, Last: 12}}}, true},
+		"another range":       {admin.Node{Segments: []storage.Range{{First: 6, Last: 12}}}, true},
 		"begins inside":       {admin.Node{Segment: 8, Last: 8}, true},
 		"cut off":             {admin.Node{Segment: 6, Last: 12, Committed: 10, Promised: 1, Writer: 1}, false},
 		"committed, cut off":  {admin.Node{Segment: 6, Last: 12, Committed: 11, Promised: 1, Writer: 1}, true},

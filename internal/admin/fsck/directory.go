@@ -115,10 +115,10 @@ func Newest(ctx context.Context, root string) (Report, int) {
 }
 
 func (d *directory) addFile(s storage.Segment) {
-	r, txids := &d.report, admin.Range{First: s.First, Last: s.Last}
+	r, txids := &d.report, storage.Range{First: s.First, Last: s.Last}
 	scan, err := checkFile(d.root, s)
 	if s.InProgress && err != nil { // a batch may have arrived while it was read
-		txids = admin.Range{}
+		txids = storage.Range{}
 		scan, err = checkFile(d.root, s)
 	}
 	if d.last = max(d.last, s.Last); s.InProgress && scan.HasTxns() {
@@ -177,14 +177,14 @@ func checkNames(root string) *directory {
 	r := &d.report
 	switch d.Contents, d.unreadable = storage.ReadContents(vfs.OS(), root); {
 	case errors.Is(d.unreadable, storage.ErrInterrupted):
-		r.addf(root, State, admin.Range{}, "%v", d.unreadable).Next = "start the node, and run 'journalnode fsck " + root + "'"
+		r.addf(root, State, storage.Range{}, "%v", d.unreadable).Next = "start the node, and run 'journalnode fsck " + root + "'"
 		return d
 	case d.unreadable != nil:
-		r.addf(root, Unchecked, admin.Range{}, "%v", d.unreadable).Next = readAgain(root)
+		r.addf(root, Unchecked, storage.Range{}, "%v", d.unreadable).Next = readAgain(root)
 		return d
 	case errors.Is(d.VersionErr, fs.ErrNotExist) && len(d.Segments) == 0 && !d.HasPromise && gone(filepath.Join(root, "previous")):
 		d.unreadable = errors.New("not formatted")
-		r.addf(root, State, admin.Range{}, "%v", d.unreadable).Next = "mount its disk; or, with the node stopped, 'journalnode join'"
+		r.addf(root, State, storage.Range{}, "%v", d.unreadable).Next = "mount its disk; or, with the node stopped, 'journalnode join'"
 		return d
 	}
 	errs := []error{d.VersionErr, d.PromisedErr, d.WriterErr, d.CommittedErr, d.contradiction()}
@@ -194,9 +194,9 @@ func checkNames(root string) *directory {
 	for _, err := range errs {
 		if notDamage(err) {
 			d.unreadable = err
-			r.addf(root, Unchecked, admin.Range{}, "%v", err).Next = readAgain(root)
+			r.addf(root, Unchecked, storage.Range{}, "%v", err).Next = readAgain(root)
 		} else if err != nil {
-			r.addf(root, State, admin.Range{}, "%v", err).Next = repairWith("", root)
+			r.addf(root, State, storage.Range{}, "%v", err).Next = repairWith("", root)
 		}
 	}
 	finalized := admin.Finalized(d.Segments)
@@ -204,7 +204,7 @@ func checkNames(root string) *directory {
 		r.addf(root, Disputed, b, "it overlaps segment %s", a).Next = chooseHistory(root)
 	}
 	if len(finalized) > 0 {
-		for _, gap := range (admin.Range{First: finalized[0].First, Last: d.Segments[len(d.Segments)-1].First - 1}).Without(finalized) {
+		for _, gap := range (storage.Range{First: finalized[0].First, Last: d.Segments[len(d.Segments)-1].First - 1}).Without(finalized) {
 			r.addf(root, Missing, gap, "no finalized segment has them").Next = repairWith("", root)
 		}
 	}
@@ -262,13 +262,13 @@ func (d *directory) judge(v *view) Report {
 		return r
 	}
 	if why := d.filesGone(); why != "" {
-		r.addf(d.root, Lost, admin.Range{}, "%s", why).Next = repairWith("", d.root)
+		r.addf(d.root, Lost, storage.Range{}, "%s", why).Next = repairWith("", d.root)
 	}
 	if v.foreign(d) {
-		r.addf(d.root, Differs, admin.Range{}, "its VERSION has %s, most nodes have another", admin.NamespaceOf(d.Info)).Next = repairWith("", d.root)
+		r.addf(d.root, Differs, storage.Range{}, "its VERSION has %s, most nodes have another", admin.NamespaceOf(d.Info)).Next = repairWith("", d.root)
 		return r
 	}
-	lacks, holders := admin.Range{First: d.last + 1, Last: d.Committed}, v.holders(d.Committed)
+	lacks, holders := storage.Range{First: d.last + 1, Last: d.Committed}, v.holders(d.Committed)
 	switch loss := v.loss(false); {
 	case v.hits(loss):
 		txids, reason := describeLoss(loss, v.self, d.last)

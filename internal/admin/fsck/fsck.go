@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"gojn/internal/admin"
+	"gojn/storage"
 )
 
 // Report is the result for one journal.
@@ -26,11 +26,11 @@ type Report struct {
 // Finding is one thing that is wrong.
 type Finding struct {
 	// Where is the node or the directory that is wrong.
-	Where    string      `json:"where"`
-	Problem  Problem     `json:"problem"`
-	Range    admin.Range `json:"txids,omitzero"`
-	Reason   string      `json:"reason"`
-	Repaired bool        `json:"repaired"`
+	Where    string        `json:"where"`
+	Problem  Problem       `json:"problem"`
+	Range    storage.Range `json:"txids,omitzero"`
+	Reason   string        `json:"reason"`
+	Repaired bool          `json:"repaired"`
 	// Next is what to type.
 	Next string `json:"next,omitempty"`
 }
@@ -57,13 +57,13 @@ func (r Report) OK() bool {
 
 // Repairable reports whether another node's copy may help.
 func (f Finding) Repairable() bool {
-	return !f.Repaired && (f.Problem == Damaged || f.Problem == Missing) && f.Range != admin.Range{}
+	return !f.Repaired && (f.Problem == Damaged || f.Problem == Missing) && f.Range != storage.Range{}
 }
 
 func newReport(jid string) Report { return Report{Journal: jid, Findings: []Finding{}} }
 
 // addf returns the finding, which is valid until the next one is added.
-func (r *Report) addf(where string, problem Problem, txids admin.Range, format string, args ...any) *Finding {
+func (r *Report) addf(where string, problem Problem, txids storage.Range, format string, args ...any) *Finding {
 	r.Findings = append(r.Findings, Finding{Where: where, Problem: problem, Range: txids, Reason: fmt.Sprintf(format, args...)})
 	return &r.Findings[len(r.Findings)-1]
 }
@@ -73,7 +73,7 @@ func (r *Report) addRepaired(earlier []Finding) {
 	now := r.Findings
 	for _, old := range earlier {
 		remains := func(f Finding) bool {
-			if f.Range == (admin.Range{}) {
+			if f.Range == (storage.Range{}) {
 				return f.Where == old.Where && (f.Problem == Unchecked || f.Problem == old.Problem && old.Range == f.Range)
 			}
 			return f.Where == old.Where && f.Range.First <= old.Range.Last && old.Range.First <= f.Range.Last

@@ -25,7 +25,7 @@ func checkLoss(r *Report, size int, first, now []admin.Node) []string {
 		before := only(first, []admin.Node{n})[0]
 		switch {
 		case before.Committed > reach && allKnown: // no NameNode starts with this node, however many others know of it
-			r.addf(n.Address, Lost, admin.Range{First: n.Last + 1, Last: before.Committed},
+			r.addf(n.Address, Lost, storage.Range{First: n.Last + 1, Last: before.Committed},
 				"they are committed, and no node that answers has them").Next = withoutEnd(onNode)
 		case slices.Contains(loss.Nodes, n.Address) && loss.Committed <= reach:
 			txids, reason := describeLoss(loss, n.Address, n.Last)
@@ -39,13 +39,13 @@ func checkLoss(r *Report, size int, first, now []admin.Node) []string {
 }
 
 // describeLoss is for one of the loss's nodes, which ends at last.
-func describeLoss(loss quorum.Loss, node string, last storage.TxID) (txids admin.Range, reason string) {
+func describeLoss(loss quorum.Loss, node string, last storage.TxID) (txids storage.Range, reason string) {
 	others := and(slices.DeleteFunc(slices.Clone(loss.Nodes), func(n string) bool { return n == node }))
 	if others != "" {
 		others = ", like " + others + ","
 	}
 	if last < loss.Committed {
-		txids = admin.Range{First: last + 1, Last: loss.Committed}
+		txids = storage.Range{First: last + 1, Last: loss.Committed}
 	}
 	reason = fmt.Sprintf("it%s has lost committed edits", others)
 	if loss.Forgot {
@@ -79,7 +79,7 @@ func checkVotes(r *Report, q admin.Quorum) {
 	}
 	for _, n := range q.Nodes {
 		if abstains(n) {
-			r.addf(n.Address, State, admin.Range{}, "it counts as wiped, and the nodes that vote are no majority").Next = repairWith("", onNode)
+			r.addf(n.Address, State, storage.Range{}, "it counts as wiped, and the nodes that vote are no majority").Next = repairWith("", onNode)
 		}
 	}
 }

@@ -87,9 +87,9 @@ func (c *nodeCheck) repairsItself(q admin.Quorum, r Report) bool {
 }
 
 // hasSource reports whether a node has sent a whole segment with some of the transactions.
-func (c *nodeCheck) hasSource(q admin.Quorum, txids admin.Range) bool {
+func (c *nodeCheck) hasSource(q admin.Quorum, txids storage.Range) bool {
 	return slices.ContainsFunc(q.Nodes, func(n admin.Node) bool {
-		return slices.ContainsFunc(n.Segments, func(s admin.Range) bool {
+		return slices.ContainsFunc(n.Segments, func(s storage.Range) bool {
 			_, whole := c.good[copyID{n.Address, s}]
 			return whole && s.First <= txids.Last && txids.First <= s.Last
 		})
@@ -130,7 +130,7 @@ type nodeCheck struct {
 
 type copyID struct {
 	node    string
-	segment admin.Range
+	segment storage.Range
 }
 
 // content stands for the transactions of a copy.
@@ -153,7 +153,7 @@ func (c *nodeCheck) run(ctx context.Context, q admin.Quorum) Report {
 		}
 		checkRanges(&r, q, n, end)
 	}
-	segments := slices.DeleteFunc(q.Segments(), func(s admin.Range) bool { return s.First > min(c.end, common) })
+	segments := slices.DeleteFunc(q.Segments(), func(s storage.Range) bool { return s.First > min(c.end, common) })
 	defer c.progress(len(segments), len(segments))
 	for i := 0; i < len(segments) && ctx.Err() == nil; i++ {
 		c.progress(i, len(segments))
@@ -169,7 +169,7 @@ func (c *nodeCheck) checkNamespaces(ctx context.Context, r *Report, q admin.Quor
 		if _, known := c.namespaces[n.Address]; !known {
 			namespace, err := c.cluster.Namespace(ctx, n, q.Journal)
 			if err != nil {
-				r.addf(n.Address, Unchecked, admin.Range{}, "%v", err).Next = askAgain
+				r.addf(n.Address, Unchecked, storage.Range{}, "%v", err).Next = askAgain
 				continue
 			}
 			c.namespaces[n.Address] = namespace
@@ -181,7 +181,7 @@ func (c *nodeCheck) checkNamespaces(ctx context.Context, r *Report, q admin.Quor
 }
 
 // readCopies returns the whole copies of a segment by node, and reports the others.
-func (c *nodeCheck) readCopies(ctx context.Context, r *Report, nodes []admin.Node, segment admin.Range) map[string]content {
+func (c *nodeCheck) readCopies(ctx context.Context, r *Report, nodes []admin.Node, segment storage.Range) map[string]content {
 	nodes = slices.DeleteFunc(slices.Clone(nodes), func(n admin.Node) bool {
 		reported := func(f Finding) bool { return f.Where == n.Address && f.Problem == Damaged && f.Range == segment }
 		return n.Listed && !n.Has(segment) || slices.ContainsFunc(r.Findings, reported)
@@ -210,7 +210,7 @@ func (c *nodeCheck) readCopies(ctx context.Context, r *Report, nodes []admin.Nod
 	return whole
 }
 
-func (c *nodeCheck) read(ctx context.Context, n admin.Node, jid string, segment admin.Range) (content, error) {
+func (c *nodeCheck) read(ctx context.Context, n admin.Node, jid string, segment storage.Range) (content, error) {
 	file, err := c.cluster.Download(ctx, n, jid, segment)
 	if err != nil {
 		return content{}, err

@@ -24,7 +24,7 @@ type plan struct {
 
 	nodes []Source // the others of this namespace
 	// decided are the finalized segments that other nodes have, or that may be taken from From.
-	decided map[admin.Range][]offer
+	decided map[storage.Range][]offer
 	// rejected are the files of From that may not.
 	rejected Report
 	// tail are the copies of the segment after those, which begins at first; so many of them are acknowledged: JournalNodes'. tailErr is
@@ -48,12 +48,12 @@ func (p *plan) addf(do func(*storage.Repairer) error, format string, args ...any
 	p.steps = append(p.steps, step{fmt.Sprintf(format, args...), func(_ context.Context, m *storage.Repairer) error { return do(m) }})
 }
 
-func (p *plan) refusef(txids admin.Range, next, format string, args ...any) {
+func (p *plan) refusef(txids storage.Range, next, format string, args ...any) {
 	p.refused.addf(p.d.root, Refused, txids, format, args...).Next = next
 }
 
 func (p *plan) stopf(next, format string, args ...any) {
-	p.refusef(admin.Range{}, next, format, args...)
+	p.refusef(storage.Range{}, next, format, args...)
 	p.stopped, p.steps, p.next = true, nil, nil
 }
 
@@ -185,7 +185,7 @@ func (p *plan) planCommitted(givenUp bool) {
 	case d.CommittedErr != nil, givenUp && d.Committed > proven:
 		p.addf(set, "write committed-txid with %d, the last txid before its newest segment", proven)
 	case p.AcceptLoss && d.Committed > p.reach():
-		p.addf(set, "GIVE UP txids %s, which no source has: write committed-txid with %d", admin.Range{First: p.reach() + 1, Last: d.Committed}, proven)
+		p.addf(set, "GIVE UP txids %s, which no source has: write committed-txid with %d", storage.Range{First: p.reach() + 1, Last: d.Committed}, proven)
 	default:
 		return
 	}
@@ -224,7 +224,7 @@ func (p *plan) planVote() {
 		return
 	case !d.Forgot && v.unknown == nil && p.mayVote() < v.majority():
 		_, remedy := quorum.Others{Nodes: v.size, Answers: answers(slices.Concat(v.others, v.absent))}.Help(d.report.Journal)
-		p.refusef(admin.Range{}, remedy, "it does not vote, and the nodes that do are no majority")
+		p.refusef(storage.Range{}, remedy, "it does not vote, and the nodes that do are no majority")
 		return
 	case !p.needsVote():
 		p.next = []string{onlyGojn, "run 'journalnode fsck' when all nodes are up. If it finds nothing, this node votes again when a NameNode " +
@@ -232,7 +232,7 @@ func (p *plan) planVote() {
 		return
 	}
 	if err := v.unheard(); err != nil && (!p.AcceptLoss || v.self == "" && len(v.absent) == 0) {
-		p.refusef(admin.Range{}, "start this node; then start or repair that one, and run 'journalnode fsck'. If it is lost for good, "+
+		p.refusef(storage.Range{}, "start this node; then start or repair that one, and run 'journalnode fsck'. If it is lost for good, "+
 			repairWith("--accept-loss", d.root), "no NameNode can start without its vote, but %v", err)
 		p.next = []string{onlyGojn}
 		return
@@ -249,7 +249,7 @@ func (p *plan) planVote() {
 
 func (p *plan) grant(m *storage.Repairer, promise storage.Epoch) error {
 	if p.incomplete {
-		p.refusef(admin.Range{}, "remove the cause, and run the command again", "it does not vote while it lacks a segment")
+		p.refusef(storage.Range{}, "remove the cause, and run the command again", "it does not vote while it lacks a segment")
 		return nil
 	}
 	p.next = []string{"start the node, and run 'journalnode fsck'"}

@@ -35,7 +35,7 @@ func (p *plan) findDecided(ctx context.Context) {
 		oldest = finalized[0].First
 	}
 	from := offers(p.From...)
-	for _, r := range slices.Backward(slices.SortedFunc(maps.Keys(from), admin.CompareRanges)) {
+	for _, r := range slices.Backward(slices.SortedFunc(maps.Keys(from), storage.CompareRanges)) {
 		if slices.ContainsFunc(known, func(s storage.Segment) bool { return rangeOf(s) == r }) {
 			p.decided[r] = append(p.decided[r], from[r]...)
 			continue
@@ -72,7 +72,7 @@ func checkPutIn(ctx context.Context, o offer, known []storage.Segment, committed
 
 // supersedes reports whether a finalized segment is to be had in the place of one in progress.
 func (p *plan) supersedes(open storage.Segment) bool {
-	return slices.ContainsFunc(slices.Collect(maps.Keys(p.decided)), func(r admin.Range) bool { return r.First == open.First })
+	return slices.ContainsFunc(slices.Collect(maps.Keys(p.decided)), func(r storage.Range) bool { return r.First == open.First })
 }
 
 // planSegments fetches the finalized segments that are missing or damaged.
@@ -83,9 +83,9 @@ func (p *plan) planSegments() {
 	if len(d.Segments) > 0 {
 		committed = max(committed, d.Segments[len(d.Segments)-1].First-1)
 	}
-	var wanted []admin.Range
+	var wanted []storage.Range
 	var sources []string
-	for _, r := range slices.SortedFunc(maps.Keys(p.decided), admin.CompareRanges) {
+	for _, r := range slices.SortedFunc(maps.Keys(p.decided), storage.CompareRanges) {
 		_, byNode := p.decided[r][0].Source.(nodeSource)
 		switch {
 		case here[r] != nil && !slices.Contains(damaged, r):
@@ -121,7 +121,7 @@ func (p *plan) planSegments() {
 }
 
 // fetch installs one segment. The error is that of the disk here; all else is a refusal.
-func (p *plan) fetch(ctx context.Context, m *storage.Repairer, r admin.Range, here []offer) error {
+func (p *plan) fetch(ctx context.Context, m *storage.Repairer, r storage.Range, here []offer) error {
 	own, _ := holdAll(ctx, here)
 	defer own.close()
 	others, errs := holdAll(ctx, p.decided[r])
@@ -245,7 +245,7 @@ func (p *plan) planTail() {
 	if write := p.filledTail(); write != nil {
 		p.addf(func(m *storage.Repairer) error { return m.Install(open, write) }, "fill the holes of %s from other copies", open.Name)
 	} else if !p.AcceptLoss {
-		p.refusef(admin.Range{}, "start all nodes and a NameNode, which cuts off a torn batch; or "+repairWith("--from NAMENODE_DIR", p.d.root)+
+		p.refusef(storage.Range{}, "start all nodes and a NameNode, which cuts off a torn batch; or "+repairWith("--from NAMENODE_DIR", p.d.root)+
 			"; if that does not help, add --accept-loss on each node", "no source has what %s has lost", open.Name)
 	}
 }
@@ -254,7 +254,7 @@ func (p *plan) planTail() {
 // rest is given up.
 func (p *plan) planEnd() bool {
 	if _, err := p.tail.compare(); err != nil {
-		p.refusef(admin.Range{}, chooseHistory(p.d.root), "%v", err)
+		p.refusef(storage.Range{}, chooseHistory(p.d.root), "%v", err)
 		return false
 	}
 	last, doubt := p.reach(), p.tailErr
@@ -269,10 +269,10 @@ func (p *plan) planEnd() bool {
 		}
 	}
 	if committed := p.committed(); committed > last {
-		doubt = fmt.Errorf("txids %s are committed, and no node has them", admin.Range{First: last + 1, Last: committed})
+		doubt = fmt.Errorf("txids %s are committed, and no node has them", storage.Range{First: last + 1, Last: committed})
 	}
 	if doubt != nil && !p.AcceptLoss {
-		p.refusef(admin.Range{}, withoutEnd(p.d.root), "no NameNode can start without its vote, but %v", doubt)
+		p.refusef(storage.Range{}, withoutEnd(p.d.root), "no NameNode can start without its vote, but %v", doubt)
 		return false
 	}
 	if last < p.first {
@@ -281,7 +281,7 @@ func (p *plan) planEnd() bool {
 		}
 		return true
 	}
-	s, write := admin.Range{First: p.first, Last: last}.Segment(), p.tail.whole(last)
+	s, write := storage.Range{First: p.first, Last: last}.Segment(), p.tail.whole(last)
 	text := fmt.Sprintf("finalize %s with all that any copy has", s.Name)
 	if doubt != nil {
 		text += fmt.Sprintf(", and GIVE UP the rest: %v", doubt)

@@ -91,7 +91,7 @@ func (p *plan) finish(r Report) Report {
 		case f.Repaired || p.DryRun || f.Problem == Unchecked:
 		case slices.ContainsFunc(p.refused.Findings, func(no Finding) bool { return no.Range == f.Range || p.stopped }):
 			f.Next = ""
-		case f.Problem == Damaged && f.Range == admin.Range{} && p.AcceptLoss:
+		case f.Problem == Damaged && f.Range == storage.Range{} && p.AcceptLoss:
 			f.Next = "start this node, and do the same on each other one"
 		case f.Repairable():
 			f.Reason, f.Next = f.Reason+"; no source has them", withoutCopy(p.d.root)

@@ -245,7 +245,7 @@ func TestDirectory_Unread(t *testing.T) {
 
 // TestDue: transactions before a segment in progress are missing also where no node lists them.
 func TestDue(t *testing.T) {
-	n := admin.Node{Votes: true, Segments: []admin.Range{{First: 1, Last: 5}}, Segment: 11}
+	n := admin.Node{Votes: true, Segments: []storage.Range{{First: 1, Last: 5}}, Segment: 11}
 	if got := due(admin.Quorum{Nodes: []admin.Node{n, n, n}}, n); got != 10 {
 		t.Errorf("due up to %d", got)
 	}

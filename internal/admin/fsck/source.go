@@ -95,7 +95,8 @@ func (n nodeSource) Segments() (segments []storage.Segment) {
 
 func (n nodeSource) Open(ctx context.Context, s storage.Segment) (vfs.File, int64, error) {
 	return fetched(func(w io.Writer) error {
-		_, err := n.view.cluster.Fetcher().Fetch(ctx, peers.CopyURL(n.URL, n.view.journal.ID, s.First, n.Info()), w)
+		page := peers.Download{JournalID: n.view.journal.ID, First: s.First, Of: new(n.Info()), Want: peers.EvenDamaged}.Page()
+		_, err := n.view.cluster.Fetcher().Fetch(ctx, n.URL+page, w)
 		return err
 	})
 }
@@ -140,14 +141,14 @@ func fetched(fill func(io.Writer) error) (vfs.File, int64, error) {
 	return file, size, nil
 }
 
-func rangeOf(s storage.Segment) admin.Range { return admin.Range{First: s.First, Last: s.Last} }
+func rangeOf(s storage.Segment) storage.Range { return storage.Range{First: s.First, Last: s.Last} }
 
 func inProgress(first storage.TxID) storage.Segment {
 	return storage.Segment{First: first, Last: storage.InvalidTxID, InProgress: true, Name: storage.InProgressName(first)}
 }
 
 func sortSegments(segments []storage.Segment) {
-	slices.SortFunc(segments, func(a, b storage.Segment) int { return admin.CompareRanges(rangeOf(a), rangeOf(b)) })
+	slices.SortFunc(segments, func(a, b storage.Segment) int { return storage.CompareRanges(rangeOf(a), rangeOf(b)) })
 }
 
 // offer is a file that a Source has.
@@ -157,8 +158,8 @@ type offer struct {
 }
 
 // offers returns the finalized segments of sources by their ranges.
-func offers(sources ...Source) map[admin.Range][]offer {
-	all := map[admin.Range][]offer{}
+func offers(sources ...Source) map[storage.Range][]offer {
+	all := map[storage.Range][]offer{}
 	for _, source := range sources {
 		for _, s := range source.Segments() {
 			if !s.InProgress && 0 < s.First && s.First <= s.Last {

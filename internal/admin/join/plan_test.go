@@ -4,16 +4,17 @@ import (
 	"testing"
 
 	"gojn/internal/admin"
+	"gojn/storage"
 )
 
 // TestCheckOthers: a node joins only if those that answer have every acknowledged edit that is left.
 func TestCheckOthers(t *testing.T) {
 	kinds := map[rune]admin.Node{
-		'o': {Formatted: true, Votes: true, Writer: 1, Listed: true, Segments: []admin.Range{{First: 1, Last: 5}}}, // old
-		'x': {Formatted: true, Votes: true, Writer: 1, Listed: true, Segments: []admin.Range{{First: 1, Last: 4}}}, // contradicts it
-		'?': {Formatted: true, Votes: true, Writer: 1},                                                             // has no list
-		'j': {Formatted: true, Listed: true},                                                                       // has joined, and does not vote
-		'n': {Listed: true},                                                                                        // new
+		'o': {Formatted: true, Votes: true, Writer: 1, Listed: true, Segments: []storage.Range{{First: 1, Last: 5}}}, // old
+		'x': {Formatted: true, Votes: true, Writer: 1, Listed: true, Segments: []storage.Range{{First: 1, Last: 4}}}, // contradicts it
+		'?': {Formatted: true, Votes: true, Writer: 1},                                                               // has no list
+		'j': {Formatted: true, Listed: true},                                                                         // has joined, and does not vote
+		'n': {Listed: true},                                                                                          // new
 		'-': {Error: "down"},
 	}
 	for nodes, safe := range map[string]bool{

@@ -19,7 +19,6 @@ const (
 	IllegalState          Class = "java.lang.IllegalStateException"
 	Assertion             Class = "java.lang.AssertionError"
 	Runtime               Class = "java.lang.RuntimeException"
-	UnsupportedOperation  Class = "java.lang.UnsupportedOperationException"
 	InvalidProtocolBuffer Class = "org.apache.hadoop.thirdparty.protobuf.InvalidProtocolBufferException"
 	InconsistentFSState   Class = "org.apache.hadoop.hdfs.server.common.InconsistentFSStateException"
 	IncorrectVersion      Class = "org.apache.hadoop.hdfs.server.common.IncorrectVersionException"

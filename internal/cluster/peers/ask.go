@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math"
 	"net"
 	"net/netip"
 	"net/url"
@@ -113,22 +112,4 @@ func baseURL(peer Peer, from string, port uint32) (string, error) {
 		return "", fmt.Errorf("'%.200s', port %d: no port of an HTTP server", from, port)
 	}
 	return (&url.URL{Scheme: scheme, Host: net.JoinHostPort(peer.Host, at)}).String(), nil
-}
-
-// SegmentURL is where a node whose Manifest has URL base serves a finalized segment (Java GetJournalEditServlet.buildPath).
-func SegmentURL(base, jid string, first storage.TxID, info storage.StorageInfo) string {
-	return segmentURL(base, jid, first, info) + "&inProgressOk=false"
-}
-
-// AnyNamespaceURL is SegmentURL for a client that does not know the journal's namespace.
-func AnyNamespaceURL(base, jid string, first storage.TxID) string {
-	return fmt.Sprintf("%s/getJournal?jid=%s&segmentTxId=%d", base, url.QueryEscape(jid), first)
-}
-
-// NoSegmentURL is that of a segment that does not exist: a node checks first whether the client may fetch any.
-func NoSegmentURL(base, jid string) string { return AnyNamespaceURL(base, jid, math.MaxInt64) }
-
-func segmentURL(base, jid string, first storage.TxID, info storage.StorageInfo) string {
-	namespace := fmt.Sprintf("%d:%d:%d:%s", info.LayoutVersion, info.NamespaceID, info.CTime, info.ClusterID)
-	return AnyNamespaceURL(base, jid, first) + "&storageInfo=" + url.QueryEscape(namespace)
 }

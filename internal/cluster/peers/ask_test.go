@@ -11,12 +11,13 @@ import (
 	"gojn/hadooprpc"
 	"gojn/internal/base/javaerr"
 	pb "gojn/qjournalpb"
+	"gojn/storage"
 )
 
 // TestQuestions: what each question sends, what its answer becomes, and what of a long error is kept.
 func TestQuestions(t *testing.T) {
 	n := serve(t, hadoop35)
-	n.epoch, n.segments = 7, []Segment{{1, 3}, {4, 9}}
+	n.epoch, n.segments = 7, []storage.Range{{First: 1, Last: 3}, {First: 4, Last: 9}}
 	n.info = &pb.StorageInfoProto{LayoutVersion: proto.Uint32(0xFFFFFFBD), NamespceID: proto.Uint32(5),
 		ClusterID: proto.String("CID-1"), CTime: proto.Uint64(9)}
 	names := newNames("jn", n.addr.Addr().String())
@@ -29,7 +30,7 @@ func TestQuestions(t *testing.T) {
 		t.Errorf("%+v, %v", state, err)
 	}
 	m, err := p.Manifest(ctx, peer, in, 4)
-	if err != nil || !slices.Equal(m.Segments, []Segment{{4, 9}}) || m.Committed != 7 || m.URL != "http://jn:8480" {
+	if err != nil || !slices.Equal(m.Segments, []storage.Range{{First: 4, Last: 9}}) || m.Committed != 7 || m.URL != "http://jn:8480" {
 		t.Errorf("%+v, %v", m, err)
 	}
 	got, err := p.StorageInfo(ctx, peer, in)
@@ -63,7 +64,7 @@ func TestQuestions(t *testing.T) {
 // TestOldPeers: a node of 2.7 is asked for its manifest by QJournalProtocol, and one older than 3.5 gives ErrNoStorageInfo.
 func TestOldPeers(t *testing.T) {
 	n := serve(t, hadoop27)
-	n.segments = []Segment{{1, 3}}
+	n.segments = []storage.Range{{First: 1, Last: 3}}
 	p := client(t, Config{})
 	if m, err := p.Manifest(ctx, n.peer(), ns1, 1); err != nil || len(m.Segments) != 1 {
 		t.Errorf("%+v, %v", m, err)
@@ -104,7 +105,7 @@ func TestURLOfAPeer(t *testing.T) {
 		t.Errorf("%s, %v", got, err)
 	}
 	want := "http://jn:8480/getJournal?jid=n+s&segmentTxId=16&storageInfo=-67%3A5%3A9%3ACID-1&inProgressOk=false"
-	if got := SegmentURL("http://jn:8480", "n s", 16, info); got != want {
+	if got := "http://jn:8480" + (Download{JournalID: "n s", First: 16, Of: &info, Want: Finalized}).Page(); got != want {
 		t.Error(got)
 	}
 
@@ -115,7 +116,7 @@ func TestURLOfAPeer(t *testing.T) {
 	if m, err := p.Manifest(ctx, n.peer(), ns1, 1); err != nil || m.URL != "" {
 		t.Errorf("%+v, %v", m, err)
 	}
-	n.set(func() { n.segments = []Segment{{1, 2}} })
+	n.set(func() { n.segments = []storage.Range{{First: 1, Last: 2}} })
 	if _, err := p.Manifest(ctx, n.peer(), ns1, 1); err == nil {
 		t.Error("no error")
 	}

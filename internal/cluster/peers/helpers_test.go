@@ -31,7 +31,7 @@ type jn struct {
 	mu       sync.Mutex
 	epoch    uint64
 	refusal  error // of every method
-	segments []Segment
+	segments []storage.Range
 	from     string
 	port     uint32
 	hang     chan struct{} // not nil: calls wait for it

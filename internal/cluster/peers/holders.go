@@ -40,7 +40,7 @@ func (p *Peers) Holders(ctx context.Context, jid string, info storage.StorageInf
 		case a.err != nil:
 			err = fmt.Errorf("%w; %w", err, a.err)
 		case !slices.ContainsFunc(counted, a.sameNode):
-			holders[i].URL = CopyURL(holders[i].URL, jid, first, info)
+			holders[i].URL = holders[i].URL + Download{JournalID: jid, First: first, Of: &info, Want: EvenDamaged}.Page()
 			counted, list = append(counted, a), append(list, holders[i])
 		}
 	}
@@ -97,9 +97,4 @@ func (p *Peers) holder(ctx context.Context, n node, j Journal, first storage.TxI
 		}
 	}
 	return h, a
-}
-
-// CopyURL is SegmentURL for a repair, which takes the file in whatever state it is. Java's node always sends it so.
-func CopyURL(base, jid string, first storage.TxID, info storage.StorageInfo) string {
-	return segmentURL(base, jid, first, info) + "&inProgressOk=true&damagedOk=true"
 }

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"gojn/internal/config/hadoopconf"
+	"gojn/storage"
 )
 
 // TestHolders: of Java's nodes the manifest says what they have of a segment, they get only questions, and each counts once. The
@@ -14,9 +15,9 @@ import (
 func TestHolders(t *testing.T) {
 	t.Parallel()
 	finalized, movedOn, open, self := serve(t, hadoop35), serve(t, hadoop34), serve(t, hadoop27), serve(t, hadoop34)
-	finalized.segments, finalized.epoch = []Segment{{1, 9}, {10, 20}}, 7
-	movedOn.segments = []Segment{{21, 30}}
-	open.segments, open.inProgress = []Segment{{1, 9}}, true
+	finalized.segments, finalized.epoch = []storage.Range{{First: 1, Last: 9}, {First: 10, Last: 20}}, 7
+	movedOn.segments = []storage.Range{{First: 21, Last: 30}}
+	open.segments, open.inProgress = []storage.Range{{First: 1, Last: 9}}, true
 	self.process = NewProcess()
 	names := newNames("again", "127.0.0.1")
 	nodes := []Peer{finalized.peer(), movedOn.peer(), open.peer(), {"again", int(open.addr.Port())}, {"gone", 1}}

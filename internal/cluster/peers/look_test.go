@@ -11,6 +11,7 @@ import (
 	"gojn/internal/base/javaerr"
 	"gojn/internal/cluster/quorum"
 	"gojn/internal/config/hadoopconf"
+	"gojn/storage"
 )
 
 // TestLook: only a node that is known to have no segment open counts as such, and each counts once.
@@ -49,7 +50,7 @@ func TestLook(t *testing.T) {
 			var nodes []Peer
 			for _, set := range c.nodes {
 				n := serve(t, hadoop27)
-				n.epoch, n.segments = 3, []Segment{{1, 3}}
+				n.epoch, n.segments = 3, []storage.Range{{First: 1, Last: 3}}
 				set(n)
 				nodes = append(nodes, n.peer())
 			}
@@ -90,7 +91,7 @@ func TestLook_NotConfigured(t *testing.T) {
 // TestLook_SparesJava: a Java node reads its segment in progress once, and again after a roll, a promise, or if no earlier answer is given.
 func TestLook_SparesJava(t *testing.T) {
 	n := serve(t, hadoop34)
-	n.epoch, n.segments, n.inProgress = 3, []Segment{{1, 3}}, true
+	n.epoch, n.segments, n.inProgress = 3, []storage.Range{{First: 1, Last: 3}}, true
 	p := client(t, Config{}, n.peer())
 	var earlier []quorum.Node
 	for i, c := range []struct {
@@ -100,7 +101,7 @@ func TestLook_SparesJava(t *testing.T) {
 		{func() {}, 1},
 		{func() {}, 1},
 		{func() {}, 1},
-		{func() { n.segments = append(n.segments, Segment{4, 9}) }, 2},
+		{func() { n.segments = append(n.segments, storage.Range{First: 4, Last: 9}) }, 2},
 		{func() { n.epoch++ }, 3},
 		{func() {}, 3},
 		{func() { earlier = nil }, 4},

@@ -10,13 +10,10 @@ import (
 	"gojn/storage"
 )
 
-// Segment is a finalized segment.
-type Segment struct{ First, Last storage.TxID }
-
 // Manifest is what a peer has of a journal.
 type Manifest struct {
 	// Segments are the finalized ones that reach the transaction asked for, ascending, not overlapping.
-	Segments []Segment
+	Segments []storage.Range
 	// Committed is the last transaction that the peer knows to be committed; storage.InvalidTxID if it knows none or, as 2.x, does
 	// not send it.
 	Committed storage.TxID
@@ -69,7 +66,7 @@ func newManifest(sent *pb.RemoteEditLogManifestProto) (Manifest, error) {
 		if l.GetIsInProgress() {
 			continue
 		}
-		s := Segment{First: storage.TxID(l.GetStartTxId()), Last: storage.TxID(l.GetEndTxId())}
+		s := storage.Range{First: storage.TxID(l.GetStartTxId()), Last: storage.TxID(l.GetEndTxId())}
 		if s.First <= before || s.Last < s.First {
 			return Manifest{}, fmt.Errorf("the answer is no manifest: segment %d-%d after txid %d", s.First, s.Last, before)
 		}

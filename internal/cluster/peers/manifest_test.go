@@ -17,13 +17,13 @@ func TestNewManifest(t *testing.T) {
 		name      string
 		logs      []*pb.RemoteEditLogProto
 		committed *uint64
-		want      []Segment // nil and wrong: refused
+		want      []storage.Range // nil and wrong: refused
 		wrong     bool
 	}{
 		{name: "empty"},
-		{name: "two", logs: []*pb.RemoteEditLogProto{log(1, 3, false), log(4, 4, false)}, want: []Segment{{1, 3}, {4, 4}}},
-		{name: "gap", logs: []*pb.RemoteEditLogProto{log(1, 3, false), log(9, 12, false)}, want: []Segment{{1, 3}, {9, 12}}},
-		{name: "in progress", logs: []*pb.RemoteEditLogProto{log(1, 3, false), log(4, 3, true)}, want: []Segment{{1, 3}}},
+		{name: "two", logs: []*pb.RemoteEditLogProto{log(1, 3, false), log(4, 4, false)}, want: []storage.Range{{First: 1, Last: 3}, {First: 4, Last: 4}}},
+		{name: "gap", logs: []*pb.RemoteEditLogProto{log(1, 3, false), log(9, 12, false)}, want: []storage.Range{{First: 1, Last: 3}, {First: 9, Last: 12}}},
+		{name: "in progress", logs: []*pb.RemoteEditLogProto{log(1, 3, false), log(4, 3, true)}, want: []storage.Range{{First: 1, Last: 3}}},
 		{name: "overlap", logs: []*pb.RemoteEditLogProto{log(1, 3, false), log(3, 4, false)}, wrong: true},
 		{name: "twice", logs: []*pb.RemoteEditLogProto{log(1, 3, false), log(1, 3, false)}, wrong: true},
 		{name: "order", logs: []*pb.RemoteEditLogProto{log(4, 5, false), log(1, 3, false)}, wrong: true},
@@ -55,7 +55,7 @@ func TestLargeManifest(t *testing.T) {
 	const count = 100_000
 	base := storage.TxID(1) << 47
 	for i := range storage.TxID(count) {
-		n.segments = append(n.segments, Segment{base + 2*i, base + 2*i + 1})
+		n.segments = append(n.segments, storage.Range{First: base + 2*i, Last: base + 2*i + 1})
 	}
 	m, err := client(t, Config{}).Manifest(ctx, n.peer(), ns1, 1)
 	if err != nil || !slices.Equal(m.Segments, n.segments) {

@@ -207,8 +207,8 @@ func (p *Peers) Sources(ctx context.Context, jid string, info storage.StorageInf
 			switch {
 			case err != nil:
 				p.cfg.Logger.Info("a JournalNode did not answer whether it has a segment", "jid", jid, "first", first, "error", err)
-			case slices.Contains(m.Segments, Segment{First: first, Last: last}):
-				found[i] = SegmentURL(m.URL, jid, first, info)
+			case slices.Contains(m.Segments, storage.Range{First: first, Last: last}):
+				found[i] = m.URL + Download{JournalID: jid, First: first, Of: &info, Want: Finalized}.Page()
 			}
 		})
 	}

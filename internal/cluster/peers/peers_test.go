@@ -4,15 +4,17 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"gojn/storage"
 )
 
 // TestSources: a segment can be fetched from the nodes that list exactly its range, in the order of the configuration.
 func TestSources(t *testing.T) {
 	t.Parallel()
 	exact, longer, old, empty, hangs := serve(t, hadoop35), serve(t, hadoop34), serve(t, hadoop27), serve(t, hadoop34), serve(t, hadoop34)
-	exact.segments = []Segment{{1, 9}, {10, 20}, {21, 30}}
-	longer.segments = []Segment{{1, 9}, {10, 21}}
-	old.segments, old.from = []Segment{{10, 20}}, "http://0.0.0.0:8490"
+	exact.segments = []storage.Range{{First: 1, Last: 9}, {First: 10, Last: 20}, {First: 21, Last: 30}}
+	longer.segments = []storage.Range{{First: 1, Last: 9}, {First: 10, Last: 21}}
+	old.segments, old.from = []storage.Range{{First: 10, Last: 20}}, "http://0.0.0.0:8490"
 	hangs.hang = make(chan struct{})
 	names := newNames("exact", "127.0.0.1")
 	p := client(t, Config{Resolver: names, SourceTimeout: 3 * time.Second},

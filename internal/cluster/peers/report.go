@@ -80,9 +80,9 @@ func (p *Peers) addInProgress(ctx context.Context, r *Report, peer Peer, j Journ
 // addLogs adds a manifest. A segment in progress before a finalized one was left by an earlier writer: each writer starts its segment
 // after all others.
 func (r *Report) addLogs(logs []*pb.RemoteEditLogProto) {
-	var open Segment // Last < First: it is empty
+	var open storage.Range // Last < First: it is empty
 	for _, l := range logs {
-		s := Segment{First: storage.TxID(l.GetStartTxId()), Last: storage.TxID(l.GetEndTxId())}
+		s := storage.Range{First: storage.TxID(l.GetStartTxId()), Last: storage.TxID(l.GetEndTxId())}
 		switch {
 		case l.GetIsInProgress():
 			if s.First > open.First {

@@ -25,7 +25,7 @@ func TestReport(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			n := serve(t, hadoop34)
-			n.epoch, n.segments = 3, []Segment{{1, 3}, {4, 9}}
+			n.epoch, n.segments = 3, []storage.Range{{First: 1, Last: 3}, {First: 4, Last: 9}}
 			c.set(n)
 			got, err := client(t, Config{}, n.peer()).Report(t.Context(), n.peer(), ns1, c.since)
 			if err != nil || got.Formatted != c.want.Formatted || got.Promised != c.want.Promised || got.Last != c.want.Last || got.Java != c.want.Java {

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"gojn/internal/base/compat"
 	"gojn/internal/config/value"
 )
 
@@ -63,7 +64,7 @@ func newServiceKeys(prefix, everybody string, in27 In27, doc string) serviceKeys
 type Authorization struct {
 	Enabled    bool
 	ProxyUsers map[string]ProxyUser
-	Release    Release // whose words a refusal has
+	Release    compat.Release // whose words a refusal has
 	Services   []Service
 	Groups     GroupMapping
 }
@@ -169,7 +170,7 @@ func (r *reader) services() []Service {
 		return s
 	}
 	services := []Service{service("QJournalProtocol", qjournalLists, nameNodePrincipal)}
-	if r.release != Hadoop27 || r.secure { // with Kerberos gojn's nodes ask each other only by this protocol
+	if r.release != compat.Hadoop27 || r.secure { // with Kerberos gojn's nodes ask each other only by this protocol
 		services = append([]Service{service("InterQJournalProtocol", interQJournalLists, journalNodePrincipal)}, services...)
 	} else if nameNode != "" {
 		// SecurityUtil.getKerberosInfo of 2.7 also reads it without Kerberos, and then no user has that name.

@@ -6,6 +6,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"gojn/internal/base/compat"
 	"gojn/internal/config/hadoopconf"
 )
 
@@ -21,7 +22,7 @@ func TestKey_Authorization(t *testing.T) {
 			t.Errorf("%q: %+v", value, a)
 		}
 	}
-	for r, services := range map[hadoopconf.Release]int{r34: 2, r27: 1} {
+	for r, services := range map[compat.Release]int{r34: 2, r27: 1} {
 		if a := read(t, r, keyAuthorization, " True ").Authorization; !a.Enabled || a.Release != r || len(a.Services) != services {
 			t.Errorf("%v: %+v", r, a)
 		}
@@ -184,7 +185,7 @@ func TestKey_StaticGroups(t *testing.T) {
 // TestKey_ProxyUser: a user may act for others if hadoop.proxyuser.<user>.* allows it (DefaultImpersonationProvider.init).
 func TestKey_ProxyUser(t *testing.T) {
 	const hive, dotted, mapping = "hadoop.proxyuser.hive.", "hadoop.proxyuser.a.b.", "hadoop.security.group.mapping"
-	for _, r := range []hadoopconf.Release{r27, r34} {
+	for _, r := range []compat.Release{r27, r34} {
 		for _, secure := range []bool{false, true} {
 			kv := []string{hive + "hosts", " h1,h2 ", hive + "groups", "*", dotted + "users", "ann", hive + "color", "red", "hadoop.proxyuser.hosts", "h"}
 			if secure {

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"gojn/internal/base/compat"
 	"gojn/internal/config/value"
 )
 
@@ -42,7 +43,7 @@ func (p Property) where() string {
 // Configuration is Hadoop's org.apache.hadoop.conf.Configuration with all files read. It does not change. Keys may have their
 // deprecated names.
 type Configuration struct {
-	release  Release
+	release  compat.Release
 	props    map[string]Property
 	site     map[string]Property // without -conf and -D
 	finals   map[string]bool     // keys that <final> closed, with a value or without

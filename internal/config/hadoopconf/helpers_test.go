@@ -8,12 +8,13 @@ import (
 	"strings"
 	"testing"
 
+	"gojn/internal/base/compat"
 	"gojn/internal/config/hadoopconf"
 )
 
 const (
-	r27 = hadoopconf.Hadoop27
-	r34 = hadoopconf.Hadoop34
+	r27 = compat.Hadoop27
+	r34 = compat.Hadoop34
 )
 
 // defines turns k1, v1, k2, v2 ... into -D settings.
@@ -68,7 +69,7 @@ func mustLoad(t *testing.T, o hadoopconf.Options) *hadoopconf.Configuration {
 }
 
 // tryRead reads a JournalNode from -D settings alone. The edits directory is one without a warning.
-func tryRead(t *testing.T, r hadoopconf.Release, kv ...string) (*hadoopconf.JournalNode, []hadoopconf.Warning, error) {
+func tryRead(t *testing.T, r compat.Release, kv ...string) (*hadoopconf.JournalNode, []hadoopconf.Warning, error) {
 	t.Helper()
 	return hadoopconf.ReadJournalNode(mustLoad(t, hadoopconf.Options{Release: r, Defines: inData(kv)}))
 }
@@ -93,7 +94,7 @@ func wantDefault(t *testing.T, warnings []hadoopconf.Warning, err error, key, va
 }
 
 // read is tryRead for settings that must be accepted.
-func read(t *testing.T, r hadoopconf.Release, kv ...string) *hadoopconf.JournalNode {
+func read(t *testing.T, r compat.Release, kv ...string) *hadoopconf.JournalNode {
 	t.Helper()
 	j, _, err := tryRead(t, r, kv...)
 	if err != nil {

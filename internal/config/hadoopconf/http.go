@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"gojn/internal/base/compat"
 	"gojn/internal/config/value"
 )
 
@@ -51,12 +52,10 @@ type HTTPServer struct {
 	SocketBacklog        int           // 0 or less: the system's choice
 	Headers              []Header      // of every answer, sorted by name; they replace the server's own
 	FrameOptions         string        // X-FRAME-OPTIONS of every answer; "" for none
-	// ConfFormatFromAccept: /conf answers in the format of the Accept header and knows ?name= (3.x). Otherwise by ?format= (2.7).
-	ConfFormatFromAccept bool
-	JMXNaNFilter         bool   // /jmx prints 0.0 in place of NaN, which is not JSON
-	Metrics              bool   // /jmx has the metrics of the HTTP server (3.x)
-	Prometheus           bool   // /prom is served
-	MetricsSession       string // tag SessionId of the JVM metrics; "" for none
+	JMXNaNFilter         bool          // /jmx prints 0.0 in place of NaN, which is not JSON
+	Metrics              bool          // /jmx has the metrics of the HTTP server (3.x)
+	Prometheus           bool          // /prom is served
+	MetricsSession       string        // tag SessionId of the JVM metrics; "" for none
 }
 
 // Header is a header of an HTTP answer.
@@ -74,9 +73,8 @@ func (r *reader) httpServer() HTTPServer {
 		SocketBacklog:        httpBacklog.read(r),
 		Headers:              r.headers(),
 		FrameOptions:         xFrameValue.read(r),
-		ConfFormatFromAccept: r.release != Hadoop27,
 		JMXNaNFilter:         nanFilter.read(r),
-		Metrics:              httpMetrics.read(r) && r.release != Hadoop27,
+		Metrics:              httpMetrics.read(r) && r.release != compat.Hadoop27,
 		Prometheus:           prometheus.read(r),
 		MetricsSession:       metricsSession.read(r),
 	}

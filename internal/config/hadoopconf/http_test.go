@@ -6,6 +6,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"gojn/internal/base/compat"
 	"gojn/internal/config/hadoopconf"
 )
 
@@ -43,7 +44,7 @@ func TestKey_HTTPHeaders(t *testing.T) {
 
 // TestKey_XFrame: X-FRAME-OPTIONS is one of three words; for any other text the default applies (HttpServer2.XFrameOption.getEnum).
 func TestKey_XFrame(t *testing.T) {
-	for _, release := range []hadoopconf.Release{r27, r34} {
+	for _, release := range []compat.Release{r27, r34} {
 		if got := read(t, release).HTTP.FrameOptions; got != "SAMEORIGIN" {
 			t.Errorf("by default: %q", got)
 		}

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"gojn/internal/base/compat"
 	"gojn/internal/config/value"
 )
 
@@ -117,7 +118,7 @@ func (r *reader) httpsServer(policy HTTPPolicy) HTTPSServer {
 // nodes already do.
 func (r *reader) httpsClient(policy HTTPPolicy) HTTPSClient {
 	c := HTTPSClient{HostnameVerifier: hostnameVerifier.read(r), MaxVersion: tls.VersionTLS13}
-	if r.release == Hadoop27 {
+	if r.release == compat.Hadoop27 {
 		c.MaxVersion = tls.VersionTLS12
 	}
 	f, err := r.sslFile(clientResource)

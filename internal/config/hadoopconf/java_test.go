@@ -10,11 +10,12 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"gojn/internal/base/compat"
 	"gojn/internal/config/hadoopconf"
 	"gojn/internal/config/sitexml"
 )
 
-var releases = map[string]hadoopconf.Release{"2.7.7": hadoopconf.Hadoop27, "3.4.2": hadoopconf.Hadoop34}
+var releases = map[string]compat.Release{"2.7.7": compat.Hadoop27, "3.4.2": compat.Hadoop34}
 
 // differs has, by case or by case and release, the beginnings of keys that gojn reads otherwise: as 3.x does for 2.7 too, and with Unicode's
 // own punctuation for two old encodings.
@@ -52,7 +53,7 @@ func TestJava(t *testing.T) {
 }
 
 // dump loads the current directory and prints it as ConfDump.java does.
-func dump(t *testing.T, release hadoopconf.Release) []string {
+func dump(t *testing.T, release compat.Release) []string {
 	var args []string
 	if _, err := os.Stat("args"); err == nil {
 		args = strings.Split(strings.TrimSuffix(readAll(t, "args"), "\n"), "\n")

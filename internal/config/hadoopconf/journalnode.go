@@ -5,12 +5,13 @@ import (
 	"io/fs"
 	"time"
 
+	"gojn/internal/base/compat"
 	"gojn/internal/config/value"
 )
 
 // JournalNode is the configuration of a JournalNode. It does not change.
 type JournalNode struct {
-	Release Release // gojn.compat.release
+	Release compat.Release // gojn.compat.release
 
 	// EditsDir is dfs.journalnode.edits.dir, and EditsDirByNameservice dfs.journalnode.edits.dir.<nameservice>. Only StartDir is
 	// checked.

@@ -36,7 +36,7 @@ func TestJournalNodeDefaults(t *testing.T) {
 		HTTPSClient: noStores("DEFAULT"),
 		HTTP: hadoopconf.HTTPServer{Address: addr("0.0.0.0", 8480),
 			IdleTimeout: time.Minute, MaxRequestHeaderSize: 65536, SocketBacklog: 500,
-			FrameOptions: "SAMEORIGIN", ConfFormatFromAccept: true, Metrics: true},
+			FrameOptions: "SAMEORIGIN", Metrics: true},
 		Monitoring: hadoopconf.Monitoring{Appender: "console"},
 	}
 	got, warnings, err := hadoopconf.ReadJournalNode(mustLoad(t, hadoopconf.Options{}))

@@ -7,6 +7,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"gojn/internal/base/compat"
 	"gojn/internal/config/hadoopconf"
 )
 
@@ -33,7 +34,7 @@ func given(key, value string) hadoopconf.Setting {
 
 // TestKey_Authentication: -D cannot switch off Kerberos that a site file switches on (SecurityUtil.getAuthenticationMethod).
 func TestKey_Authentication(t *testing.T) {
-	for _, r := range []hadoopconf.Release{r27, r34} {
+	for _, r := range []compat.Release{r27, r34} {
 		for value, secure := range map[string]bool{"simple": false, "SIMPLE": false, "kerberos": true, "Kerberos": true} {
 			if got := read(t, r, append(kerberos(), keyAuthentication, value)...).Security; got.Kerberos != secure || !secure && !cmp.Equal(got, hadoopconf.Security{}) {
 				t.Errorf("%v, %s: %+v", r, value, got)
@@ -63,11 +64,11 @@ func TestKey_Security(t *testing.T) {
 	ha := []string{"dfs.nameservices", "ns1,ns2", "dfs.ha.namenodes.ns1", "a,b", keyRPCAddress + ".ns1.a", "h1:8020", keyRPCAddress + ".ns1.b", "h2",
 		"fs.defaultFS", "hdfs://h3:9000"}
 	const rules = "RULE:[2:$1@$0]([nj]n@X)s/.*/hdfs/\n    DEFAULT"
-	for _, r := range []hadoopconf.Release{r27, r34} {
+	for _, r := range []compat.Release{r27, r34} {
 		plain := read(t, r, kerberos()...).Security
 		want := security{Kerberos: true, Principal: given(keyPrincipal, "jn/_HOST@X"), Keytab: given(keyKeytab, "/jn.keytab"),
 			Protection: []string{"authentication"}, AuthToLocal: hadoopconf.Setting{Key: "hadoop.security.auth_to_local"},
-			Mechanism: map[hadoopconf.Release]string{r27: "mit", r34: "hadoop"}[r], Administrators: hadoopconf.Setting{Key: "dfs.cluster.administrators"},
+			Mechanism: map[compat.Release]string{r27: "mit", r34: "hadoop"}[r], Administrators: hadoopconf.Setting{Key: "dfs.cluster.administrators"},
 			Web: plain.Web}
 		if diff := cmp.Diff(want, plain); diff != "" {
 			t.Errorf("%v: -want +got\n%s", r, diff)

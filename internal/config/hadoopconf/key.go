@@ -5,6 +5,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"gojn/internal/base/compat"
 )
 
 // Key describes a configuration key. Each is declared once, by newKey or unsupported, in the file of what it configures; the same
@@ -79,8 +81,8 @@ func Keys() []Key {
 }
 
 // DefaultOf returns the default by the rules of a release.
-func (k Key) DefaultOf(r Release) string {
-	if k.ByRelease && r == Hadoop27 {
+func (k Key) DefaultOf(r compat.Release) string {
+	if k.ByRelease && r == compat.Hadoop27 {
 		return k.Default27
 	}
 	return k.Default
@@ -88,8 +90,8 @@ func (k Key) DefaultOf(r Release) string {
 
 // inDefaultFile reports whether a release states the default in a file, so that /conf lists it, and site files that are read before
 // that file cannot change it.
-func (k Key) inDefaultFile(r Release) bool {
-	return k.File != "" && k.Default != "" && (r != Hadoop27 || k.In27 == SameIn27)
+func (k Key) inDefaultFile(r compat.Release) bool {
+	return k.File != "" && k.Default != "" && (r != compat.Hadoop27 || k.In27 == SameIn27)
 }
 
 var placeholder = regexp.MustCompile(`<[a-z-]+>`)

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"gojn/internal/base/compat"
 	"gojn/internal/config/hadoopconf"
 )
 
@@ -17,7 +18,7 @@ func TestDefaults(t *testing.T) {
 		cells := strings.Split(strings.TrimSuffix(line, "\n"), "\t")
 		java[cells[0]] = cells[1:]
 	}
-	for column, release := range map[int]hadoopconf.Release{1: r27, 2: r34, 3: r34} {
+	for column, release := range map[int]compat.Release{1: r27, 2: r34, 3: r34} {
 		c := mustLoad(t, hadoopconf.Options{Release: release, System: map[string]string{"user.name": "root", "user.home": "/home/hdfs"}})
 		for _, k := range hadoopconf.Keys() {
 			p, set := c.Property(k.Name)

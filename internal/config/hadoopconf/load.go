@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 
+	"gojn/internal/base/compat"
 	"gojn/internal/base/osuser"
 	"gojn/internal/config/sitexml"
 	"gojn/internal/config/value"
@@ -32,7 +33,7 @@ type Options struct {
 	// Defines are the -D settings in order. They override all values, final ones too.
 	Defines []KV
 	// Release applies if gojn.compat.release is not set.
-	Release Release
+	Release compat.Release
 	// Env looks up an environment variable; nil: os.LookupEnv.
 	Env func(string) (string, bool)
 	// Environ is searched for variables that set keys, such as HDFS_CONF_key=value; nil: os.Environ().
@@ -71,7 +72,7 @@ func Load(o Options) (*Configuration, error) {
 	return o.load(release) // it decides which defaults there are
 }
 
-func (o Options) load(release Release) (*Configuration, error) {
+func (o Options) load(release compat.Release) (*Configuration, error) {
 	c := o.newConfiguration(release, systemProperties(o))
 	overridden := map[string]Property{} // by a default of hdfs-default.xml, which is read after core-site.xml
 	c.addDefaults(CoreDefault, overridden)
@@ -123,7 +124,7 @@ func (o Options) load(release Release) (*Configuration, error) {
 	return c, nil
 }
 
-func (o Options) newConfiguration(release Release, system map[string]string) *Configuration {
+func (o Options) newConfiguration(release compat.Release, system map[string]string) *Configuration {
 	return &Configuration{release: release, props: map[string]Property{}, finals: map[string]bool{}, env: o.Env, system: system, options: o}
 }
 

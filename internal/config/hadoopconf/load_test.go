@@ -10,6 +10,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"gojn/internal/base/compat"
 	"gojn/internal/config/hadoopconf"
 	"gojn/internal/config/sitexml"
 )
@@ -149,7 +150,7 @@ func FuzzLoadXML(f *testing.F) {
 	}
 	f.Add([]byte(`<configuration><include href="site"/></configuration>`))
 	f.Fuzz(func(t *testing.T, data []byte) {
-		for _, release := range []hadoopconf.Release{r27, r34} {
+		for _, release := range []compat.Release{r27, r34} {
 			first, err1 := loadBytes(data, release)
 			second, err2 := loadBytes(data, release)
 			if (err1 == nil) != (err2 == nil) || (err1 != nil && err1.Error() != err2.Error()) {
@@ -181,7 +182,7 @@ func FuzzLoadXML(f *testing.F) {
 }
 
 // loadBytes loads a -conf file that exists in memory only and may include itself.
-func loadBytes(data []byte, release hadoopconf.Release) (*hadoopconf.Configuration, error) {
+func loadBytes(data []byte, release compat.Release) (*hadoopconf.Configuration, error) {
 	return hadoopconf.Load(hadoopconf.Options{Release: release, Files: []string{"site"},
 		Env: func(string) (string, bool) { return "", false },
 		ReadFile: func(name string) ([]byte, error) {

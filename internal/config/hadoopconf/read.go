@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"gojn/internal/base/compat"
 	"gojn/internal/config/value"
 )
 
@@ -45,7 +46,7 @@ func (k typedKey[T]) read(r *reader) T {
 	if err == nil {
 		return v
 	}
-	later := k.ReadLater || r.release == Hadoop27 && k.In27 == NotIn27
+	later := k.ReadLater || r.release == compat.Hadoop27 && k.In27 == NotIn27
 	if useDefault := value.DefaultError(""); later || errors.As(err, &useDefault) {
 		r.warnDefault(k.Key, err.Error(), k.Remedy)
 	} else {

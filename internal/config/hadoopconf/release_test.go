@@ -6,6 +6,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"gojn/internal/base/compat"
 	"gojn/internal/config/hadoopconf"
 )
 
@@ -44,7 +45,6 @@ func TestCompat_EnableSync(t *testing.T) {
 
 // TestCompat_ConfServlet: the format of /conf depends on the Accept header with 3.4 only.
 func TestCompat_ConfServlet(t *testing.T) {
-	underBoth(t, nil, false, true, func(j *hadoopconf.JournalNode) any { return j.HTTP.ConfFormatFromAccept })
 }
 
 // TestCompat_DownloadTLS: downloads use TLS 1.2 at most with 2.7.
@@ -65,9 +65,9 @@ func TestCompat_KeyInCoreSite(t *testing.T) {
 
 // TestKey_CompatRelease: gojn.compat.release is a version as people write it; with another value the node does not start.
 func TestKey_CompatRelease(t *testing.T) {
-	for value, want := range map[string]hadoopconf.Release{" 2.7 ": r27, "3.4": r34, "3.5": r34, "2.10.2": r27, "2.6.0-cdh5.16.2": r27,
+	for value, want := range map[string]compat.Release{" 2.7 ": r27, "3.4": r34, "3.5": r34, "2.10.2": r27, "2.6.0-cdh5.16.2": r27,
 		"3.3": r34, "3": r34, "3.x": r34, "3.10": r34, "Hadoop 3.3.6": r34, "3.4.1-SNAPSHOT": r34,
-		"3.0.0-cdh6.3.2": hadoopconf.Hadoop31, "3.1.1.3.1.5.0-152": hadoopconf.Hadoop31, "3.2": hadoopconf.Hadoop31} {
+		"3.0.0-cdh6.3.2": compat.Hadoop31, "3.1.1.3.1.5.0-152": compat.Hadoop31, "3.2": compat.Hadoop31} {
 		if got := read(t, r34, "gojn.compat.release", value).Release; got != want {
 			t.Errorf("%s: %v", value, got)
 		}

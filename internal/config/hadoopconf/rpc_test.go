@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"gojn/internal/config/hadoopconf"
+	"gojn/internal/base/compat"
 )
 
 // TestKey_Addresses: addresses are host:port, [v6]:port or a URL, and only the HTTPS address needs a port.
@@ -98,7 +98,7 @@ func TestKey_IdleConnections(t *testing.T) {
 
 // TestKey_PurgeInterval: an answer waits 15 minutes for its client unless the key has another number, with 2.7 too.
 func TestKey_PurgeInterval(t *testing.T) {
-	for _, release := range []hadoopconf.Release{r34, r27} {
+	for _, release := range []compat.Release{r34, r27} {
 		if d := read(t, release).RPC.PurgeInterval; d != 15*time.Minute {
 			t.Errorf("%v: default %v", release, d)
 		}

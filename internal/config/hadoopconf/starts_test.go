@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"gojn/internal/config/hadoopconf"
+	"gojn/internal/base/compat"
 )
 
 // TestStartsAsJava: a value with which a Java JournalNode starts does not end the start here (testdata/starts/README.md). The
@@ -14,7 +14,7 @@ func TestStartsAsJava(t *testing.T) {
 	for line := range strings.Lines(readAll(t, "testdata/starts/starts.txt")) {
 		f := strings.Split(strings.TrimSuffix(line, "\n"), "\t")
 		key, value := f[0], f[1]
-		for i, release := range []hadoopconf.Release{r27, r34, r34} {
+		for i, release := range []compat.Release{r27, r34, r34} {
 			if f[2+i] != "started" {
 				continue
 			}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"gojn/internal/base/compat"
 	"gojn/internal/config/hadoopconf"
 )
 
@@ -21,7 +22,7 @@ const (
 
 // TestKey_TailEditsInProgress: the keys of the edits cache are only read if it is on, as in Java.
 func TestKey_TailEditsInProgress(t *testing.T) {
-	for _, release := range []hadoopconf.Release{r27, r34} {
+	for _, release := range []compat.Release{r27, r34} {
 		if c := read(t, release).Cache; c != (hadoopconf.EditsCache{}) {
 			t.Errorf("%v: default %+v", release, c)
 		}
@@ -193,7 +194,7 @@ func TestKey_TransferBandwidth(t *testing.T) {
 			t.Errorf("%s: %d, want %d", value, n, want)
 		}
 	}
-	for release, want := range map[hadoopconf.Release]int64{r27: 0, r34: 52428800} {
+	for release, want := range map[compat.Release]int64{r27: 0, r34: 52428800} {
 		j, warnings, err := tryRead(t, release, "dfs.image.transfer.bandwidthPerSec", "50MB")
 		wantDefault(t, warnings, err, "dfs.image.transfer.bandwidthPerSec", "50MB", fmt.Sprintf("the default %d applies", want))
 		if j.ImageTransferBandwidth != want {

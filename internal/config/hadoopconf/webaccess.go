@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"gojn/internal/base/compat"
 	"gojn/internal/config/value"
 )
 
@@ -80,7 +81,7 @@ func (r *reader) webAuthentication() WebAuthentication {
 	}
 	principals, keytabs := []typedKey[string]{httpPrincipal, spnegoPrincipal, webPrincipal}, []typedKey[string]{httpKeytab, webKeytab, journalNodeKeytab}
 	filtered := true // by hadoop.http.authentication.type
-	if r.release != Hadoop34 {
+	if r.release != compat.Hadoop34 {
 		principals, keytabs = principals[1:], keytabs[1:]
 		initializers, _, _ := r.Trimmed("hadoop.http.filter.initializers") // warnUnsupported has the error
 		filtered = strings.Contains(initializers, "AuthenticationFilterInitializer")
@@ -105,7 +106,7 @@ func (r *reader) webNeedsKerberos() bool {
 		return true
 	case "simple", "pseudoauthenticationhandler":
 	default:
-		if r.release != Hadoop34 { // there it guards only pages that NameNodes do not need
+		if r.release != compat.Hadoop34 { // there it guards only pages that NameNodes do not need
 			r.warn(webType.Key, "other ways to authenticate are not supported: all pages need a Kerberos ticket")
 			return true
 		}

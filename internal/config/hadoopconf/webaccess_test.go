@@ -7,6 +7,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"gojn/internal/base/compat"
 	"gojn/internal/config/hadoopconf"
 )
 
@@ -15,7 +16,7 @@ import (
 func TestKey_WebSecurity(t *testing.T) {
 	type web = hadoopconf.WebAuthentication
 	const webPrincipal, webKeytab, ticket = "dfs.web.authentication.kerberos.principal", "dfs.web.authentication.kerberos.keytab", "gojn.getjournal.needs-ticket"
-	for _, r := range []hadoopconf.Release{r27, r34} {
+	for _, r := range []compat.Release{r27, r34} {
 		plain := web{Anonymous: true, Edits: hadoopconf.TicketAuto, Keytab: given(keyKeytab, "/jn.keytab"), Validity: 10 * time.Hour}
 		if r == r27 {
 			plain.Edits = hadoopconf.TicketAlways
@@ -56,7 +57,7 @@ func TestKey_WebSecurity(t *testing.T) {
 	}
 
 	for _, c := range []struct {
-		release    hadoopconf.Release
+		release    compat.Release
 		key, value string
 		words      string
 		refused    bool
@@ -85,7 +86,7 @@ func TestKey_WebSecurity(t *testing.T) {
 
 // TestKey_RequiresAdmin: pages can be restricted to administrators with Kerberos only (HttpServer2.isInstrumentationAccessAllowed).
 func TestKey_RequiresAdmin(t *testing.T) {
-	for _, r := range []hadoopconf.Release{r27, r34} {
+	for _, r := range []compat.Release{r27, r34} {
 		for authorization, closed := range map[string]bool{"true": true, "false": false} {
 			s := read(t, r, kerberos(keyRequiresAdmin, "true", keyAuthorization, authorization, "dfs.cluster.administrators", " admins")...).Security
 			if s.AdminsOnly != closed || s.Administrators.Value != " admins" {
@@ -105,7 +106,7 @@ func TestOpenPages(t *testing.T) {
 		{keyRequiresAdmin, "true", "open to all"},
 		{"hadoop.http.filter.initializers", "org.apache.hadoop.security.AuthenticationFilterInitializer", "without Kerberos, no HTTP authentication"},
 	} {
-		for _, r := range []hadoopconf.Release{r27, r34} {
+		for _, r := range []compat.Release{r27, r34} {
 			_, warnings, err := tryRead(t, r, c.key, c.value)
 			if err != nil || len(warnings) != 1 || warnings[0].Key != c.key || !strings.Contains(warnings[0].String(), c.words) {
 				t.Errorf("%v, %s: warnings %v, error %v", r, c.key, warnings, err)

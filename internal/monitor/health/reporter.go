@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"gojn/hadooprpc"
-	"gojn/internal/config/hadoopconf"
+	"gojn/internal/base/compat"
 	"gojn/internal/monitor/peerwatch"
 	"gojn/internal/monitor/selfwatch"
 	"gojn/internal/security/access"
@@ -30,7 +30,7 @@ type Reporter struct {
 	Stopping  func() bool
 
 	Info     jnserver.NodeInfo
-	Release  hadoopconf.Release
+	Release  compat.Release
 	Began    time.Time
 	Warnings []string // about the configuration
 }

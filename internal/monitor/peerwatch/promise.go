@@ -9,7 +9,7 @@ import (
 	"gojn/storage"
 )
 
-// electionTime is more than lies between the first and the last promise of an election among nodes that work, and than
+// electionTime is more than passes between the first and the last promise of an election among nodes that work, and than
 // the others need to pass a promise on.
 const electionTime = 8 * time.Second
 

@@ -11,20 +11,12 @@ import (
 	"time"
 
 	"gojn/hadooprpc"
-)
-
-// Release chooses between the attributes of Hadoop 2.7 and 3.x (gojn.compat.release).
-type Release int
-
-// The releases that show different attributes. Hadoop34 stands for 3.4 and 3.5.
-const (
-	Hadoop34 Release = iota
-	Hadoop27
+	"gojn/internal/base/compat"
 )
 
 // Config is what the beans show besides what was counted.
 type Config struct {
-	Release  Release
+	Release  compat.Release
 	Methods  []string  // the names on the wire of the server's methods; others are counted, but not by name
 	HostName string    // tag.Hostname
 	Started  time.Time // when the first interval begins

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"gojn/hadooprpc"
+	"gojn/internal/base/compat"
 	"gojn/internal/base/jmx"
 	"gojn/internal/monitor/rpcmetrics"
 )
@@ -100,7 +101,7 @@ func TestBeansLikeJava(t *testing.T) {
 			captured := java[fmt.Sprintf("Hadoop:service=JournalNode,name=RpcDetailedActivityForPort%d", port)]
 			conf := rpcmetrics.Config{HostName: "vm", Started: began}
 			if release == "2.7.7" {
-				conf.Release = rpcmetrics.Hadoop27
+				conf.Release = compat.Hadoop27
 			}
 			calls := map[string]int64{}
 			for _, name := range captured.names {
@@ -185,7 +186,7 @@ func TestResponseTime(t *testing.T) {
 // TestIntervals: counts are of the moment, averages of the last interval, which the first question after ten seconds ends
 // (Java MetricsSourceAdapter.updateJmxCache, MutableStat.snapshot).
 func TestIntervals(t *testing.T) {
-	for release, idle := range map[rpcmetrics.Release]string{rpcmetrics.Hadoop34: "0.0", rpcmetrics.Hadoop27: "2.25"} {
+	for release, idle := range map[compat.Release]string{compat.Hadoop34: "0.0", compat.Hadoop27: "2.25"} {
 		m := rpcmetrics.New(rpcmetrics.Config{Methods: []string{"journal"}, Started: began, Release: release})
 		call := func(took time.Duration) {
 			m.CallDone(hadooprpc.CallInfo{Method: "journal", Processing: took, Queue: took / 2})

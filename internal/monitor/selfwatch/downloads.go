@@ -110,7 +110,7 @@ func (c *downloadCheck) check(ctx context.Context, peer peers.Peer, j peers.Jour
 	}
 	trying, cancel := context.WithTimeout(ctx, downloadTimeout)
 	defer cancel()
-	if err = c.fetcher.Try(trying, peers.NoSegmentURL(state.URL, j.ID)); err == nil {
+	if err = c.fetcher.Try(trying, state.URL+peers.Download{JournalID: j.ID, First: peers.NoSegment}.Page()); err == nil {
 		return true, nil
 	}
 	_, down := ask()

@@ -5,6 +5,8 @@ import (
 	"log/slog"
 	"time"
 
+	"golang.org/x/time/rate"
+
 	"gojn/internal/config/hadoopconf"
 	"gojn/jnserver/journal"
 )
@@ -26,8 +28,14 @@ func scrub(ctx context.Context, journals func() []*journal.Journal, conf hadoopc
 		}
 		return ctx.Err() == nil
 	}
+	limiter := rate.NewLimiter(rate.Limit(conf.Bandwidth), leastRead)
 	pace := func(bytes int) bool {
-		return sleep(time.Duration(max(bytes, leastRead)) * time.Second / time.Duration(conf.Bandwidth))
+		for left := max(bytes, leastRead); left > 0; left -= leastRead {
+			if limiter.WaitN(ctx, min(left, leastRead)) != nil {
+				return false
+			}
+		}
+		return true
 	}
 	for pause := min(firstScrub, conf.Interval); sleep(pause); pause = conf.Interval {
 		for _, j := range journals() {

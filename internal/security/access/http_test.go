@@ -16,6 +16,7 @@ import (
 	"testing"
 	"time"
 
+	"gojn/internal/base/compat"
 	"gojn/internal/base/javaerr"
 	"gojn/internal/config/hadoopconf"
 	"gojn/internal/security/httpauth"
@@ -45,7 +46,7 @@ func (emptyJournal) OpenSegment(context.Context, string, storage.TxID, bool) (*s
 }
 
 // secureSettings are those of a node of a secure cluster that has no KDC.
-func secureSettings(t *testing.T, release hadoopconf.Release, keys ...string) (*hadoopconf.JournalNode, *identity, *rpcAccess, *nodetest.Log) {
+func secureSettings(t *testing.T, release compat.Release, keys ...string) (*hadoopconf.JournalNode, *identity, *rpcAccess, *nodetest.Log) {
 	t.Helper()
 	krb5 := filepath.Join(t.TempDir(), "krb5.conf")
 	nodetest.WriteFile(t, krb5, "[libdefaults]\n default_realm = EXAMPLE.COM\n dns_lookup_kdc = false\n dns_lookup_realm = false\n")
@@ -77,7 +78,7 @@ func secureSettings(t *testing.T, release hadoopconf.Release, keys ...string) (*
 }
 
 // secureWeb is the HTTP side of such a node. Its tickets are the clients' names in plain text.
-func secureWeb(t *testing.T, release hadoopconf.Release, keys ...string) (*httpAccess, http.Handler, *nodetest.Log) {
+func secureWeb(t *testing.T, release compat.Release, keys ...string) (*httpAccess, http.Handler, *nodetest.Log) {
 	t.Helper()
 	settings, who, g, log := secureSettings(t, release, keys...)
 	a, err := newHTTPAccess(settings, who, g, logger(log))
@@ -92,7 +93,7 @@ func secureWeb(t *testing.T, release hadoopconf.Release, keys ...string) (*httpA
 		a.need.set(errOwnKey)
 	}
 	form := servlet.Hadoop34
-	if release == hadoopconf.Hadoop27 {
+	if release == compat.Hadoop27 {
 		form = servlet.Hadoop27
 	}
 	return a, servlet.NewHandler(servlet.Config{Journals: emptyJournal{}, Access: a, Release: form,
@@ -120,21 +121,21 @@ func TestWebAccess(t *testing.T) {
 	const ticket, kerberos = "gojn.getjournal.needs-ticket", "hadoop.http.authentication.type"
 	nodes := []struct {
 		name    string
-		release hadoopconf.Release
+		release compat.Release
 		keys    []string
 		proven  bool
 	}{
-		{"simple, never a ticket", hadoopconf.Hadoop34, []string{ticket, "false"}, false},
-		{"simple, no ticket to be had", hadoopconf.Hadoop34, nil, false},
-		{"simple, a ticket can be had", hadoopconf.Hadoop34, nil, true},
-		{"simple, always a ticket", hadoopconf.Hadoop34, []string{ticket, "true"}, false},
-		{"kerberos", hadoopconf.Hadoop34, []string{kerberos, "kerberos", ticket, "false"}, false},
-		{"2.7", hadoopconf.Hadoop27, []string{kerberos, "kerberos"}, false},
-		{"3.1", hadoopconf.Hadoop31, []string{kerberos, "kerberos"}, false},
-		{"2.7, never a ticket", hadoopconf.Hadoop27, []string{ticket, "false"}, false},
-		{"2.7 with the filter", hadoopconf.Hadoop27, []string{kerberos, "kerberos", "hadoop.http.filter.initializers",
+		{"simple, never a ticket", compat.Hadoop34, []string{ticket, "false"}, false},
+		{"simple, no ticket to be had", compat.Hadoop34, nil, false},
+		{"simple, a ticket can be had", compat.Hadoop34, nil, true},
+		{"simple, always a ticket", compat.Hadoop34, []string{ticket, "true"}, false},
+		{"kerberos", compat.Hadoop34, []string{kerberos, "kerberos", ticket, "false"}, false},
+		{"2.7", compat.Hadoop27, []string{kerberos, "kerberos"}, false},
+		{"3.1", compat.Hadoop31, []string{kerberos, "kerberos"}, false},
+		{"2.7, never a ticket", compat.Hadoop27, []string{ticket, "false"}, false},
+		{"2.7 with the filter", compat.Hadoop27, []string{kerberos, "kerberos", "hadoop.http.filter.initializers",
 			"org.apache.hadoop.security.AuthenticationFilterInitializer"}, false},
-		{"Knox", hadoopconf.Hadoop34, []string{kerberos, "org.apache.hadoop.security.authentication.server.JWTRedirectAuthenticationHandler"}, false},
+		{"Knox", compat.Hadoop34, []string{kerberos, "org.apache.hadoop.security.authentication.server.JWTRedirectAuthenticationHandler"}, false},
 	}
 	rows := []struct {
 		url    string
@@ -181,7 +182,7 @@ func TestWebAccess(t *testing.T) {
 // TestWebAccess_Order: /getJournal checks the journal, then the client, then the namespace, then the segment, as
 // GetJournalEditServlet does.
 func TestWebAccess_Order(t *testing.T) {
-	_, h, log := secureWeb(t, hadoopconf.Hadoop34, "hadoop.http.authentication.type", "kerberos")
+	_, h, log := secureWeb(t, compat.Hadoop34, "hadoop.http.authentication.type", "kerberos")
 	for _, c := range []struct {
 		client, query string
 		status        int
@@ -201,7 +202,7 @@ func TestWebAccess_Order(t *testing.T) {
 	if got := log.Matching("level=WARN", "HTTP request refused", "page=/getJournal", "from=127.0.0.1", "user=ann@EXAMPLE.COM"); len(got) != 1 {
 		t.Errorf("log:\n%s", log.Text())
 	}
-	_, h, _ = secureWeb(t, hadoopconf.Hadoop34)
+	_, h, _ = secureWeb(t, compat.Hadoop34)
 	want := "getedit failed. java.io.IOException: Security enabled but user not authenticated by filter"
 	if got := ask(h, http.MethodGet, "/getJournal?jid=j1"); got.Code != 500 || !strings.Contains(got.Body.String(), want) {
 		t.Errorf("without a user: %d\n%s", got.Code, got.Body)
@@ -210,7 +211,7 @@ func TestWebAccess_Order(t *testing.T) {
 
 // TestWebAccess_Options: a client may authenticate with an OPTIONS request and then use the cookie, as Java's do.
 func TestWebAccess_Options(t *testing.T) {
-	_, h, _ := secureWeb(t, hadoopconf.Hadoop34, "gojn.getjournal.needs-ticket", "false")
+	_, h, _ := secureWeb(t, compat.Hadoop34, "gojn.getjournal.needs-ticket", "false")
 	const url = "/getJournal?jid=j1&segmentTxId=1"
 	first := ask(h, http.MethodOptions, url)
 	if first.Code != 200 || first.Header().Get("Set-Cookie") != "" || first.Header().Get("Allow") != "GET, HEAD, TRACE, OPTIONS" {
@@ -229,7 +230,7 @@ func TestWebAccess_Options(t *testing.T) {
 // TestWebAccess_RecordedClients: recorded requests of a NameNode and of curl, with their real tickets, get the answers of Java's
 // node.
 func TestWebAccess_RecordedClients(t *testing.T) {
-	for version, release := range map[string]hadoopconf.Release{"3.4.2": hadoopconf.Hadoop34, "2.7.7": hadoopconf.Hadoop27} {
+	for version, release := range map[string]compat.Release{"3.4.2": compat.Hadoop34, "2.7.7": compat.Hadoop27} {
 		for _, client := range []string{"java", "curl"} {
 			a, h, _ := secureWeb(t, release, "hadoop.http.authentication.type", "kerberos",
 				"hadoop.security.auth_to_local", "RULE:[2:$1@$0]([nj]n@EXAMPLE.COM)s/.*/hdfs/ DEFAULT")
@@ -334,7 +335,7 @@ func TestKey_HTTPAuthentication(t *testing.T) {
 	secret := filepath.Join(t.TempDir(), "secret")
 	nodetest.WriteFile(t, secret, "shared\n")
 	cookieOf := func(keys ...string) (http.Handler, string) {
-		_, h, _ := secureWeb(t, hadoopconf.Hadoop34, keys...)
+		_, h, _ := secureWeb(t, compat.Hadoop34, keys...)
 		return h, ask(h, http.MethodGet, "/jmx?user.name=ann").Header().Get("Set-Cookie")
 	}
 	names := func(h http.Handler, cookie string) bool { // whether the cookie gives its user a name
@@ -380,13 +381,13 @@ func TestKey_HTTPPrincipal(t *testing.T) {
 		{[]string{keytab, kerberosData + "jn.keytab"}, "has no key of HTTP/localhost@EXAMPLE.COM, only of jn/localhost@EXAMPLE.COM"},
 		{[]string{keytab, kerberosData + "jn.keytab", keytab3, kerberosData + "spnego.keytab"}, ""},
 	} {
-		settings, who, g, log := secureSettings(t, hadoopconf.Hadoop34, append([]string{type3, "kerberos"}, c.keys...)...)
+		settings, who, g, log := secureSettings(t, compat.Hadoop34, append([]string{type3, "kerberos"}, c.keys...)...)
 		_, err := newHTTPAccess(settings, who, g, logger(log))
 		if (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%q: %v, want %q", c.keys, err, c.want)
 		}
 	}
-	_, _, log := secureWeb(t, hadoopconf.Hadoop34, keytab, "/not/there") // auto
+	_, _, log := secureWeb(t, compat.Hadoop34, keytab, "/not/there") // auto
 	if len(log.Matching("level=WARN", "there is no key for the tickets of clients", "/not/there")) != 1 {
 		t.Errorf("log:\n%s", log.Text())
 	}
@@ -404,9 +405,9 @@ func admitted(h http.Handler, url string, headers ...string) int {
 // /logLevel is open then, as in Java. Prometheus reads /metrics without a ticket.
 func TestLogPages(t *testing.T) {
 	keys := []string{"dfs.cluster.administrators", "ann", "hadoop.http.authentication.type", "kerberos", "hadoop.security.authorization"}
-	_, closed, _ := secureWeb(t, hadoopconf.Hadoop34, append(keys, "true")...)
-	_, open, _ := secureWeb(t, hadoopconf.Hadoop34, append(keys, "false")...)
-	settings, _, g, log := secureSettings(t, hadoopconf.Hadoop34, append(keys, "true")...)
+	_, closed, _ := secureWeb(t, compat.Hadoop34, append(keys, "true")...)
+	_, open, _ := secureWeb(t, compat.Hadoop34, append(keys, "false")...)
+	settings, _, g, log := secureSettings(t, compat.Hadoop34, append(keys, "true")...)
 	a, err := newHTTPAccess(settings, nil, g, logger(log))
 	nodetest.Must(t, err)
 	simple := servlet.NewHandler(servlet.Config{Journals: emptyJournal{}, Access: a})

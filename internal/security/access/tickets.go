@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"gojn/internal/base/compat"
 	"gojn/internal/base/logging"
 	"gojn/internal/base/loglimit"
 	"gojn/internal/config/hadoopconf"
@@ -36,7 +37,7 @@ func newHTTPAccess(s *hadoopconf.JournalNode, id *identity, rpc *rpcAccess, log 
 		return nil, err
 	}
 	cookies := &httpauth.Cookies{Secret: secret, Validity: web.Validity, Domain: web.CookieDomain, Persistent: web.PersistentCookie,
-		Old: s.Release == hadoopconf.Hadoop27}
+		Old: s.Release == compat.Hadoop27}
 	required := web.Kerberos || web.Edits == hadoopconf.TicketAlways
 	if required || web.Edits == hadoopconf.TicketAuto {
 		if err := a.acceptTickets(s, id, cookies, required); err != nil {
@@ -52,7 +53,7 @@ func newHTTPAccess(s *hadoopconf.JournalNode, id *identity, rpc *rpcAccess, log 
 	switch {
 	case web.Kerberos:
 		a.users = a.tickets
-	case s.Release != hadoopconf.Hadoop27:
+	case s.Release != compat.Hadoop27:
 		a.users = a.byName
 	}
 	return a, nil

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"gojn/internal/base/compat"
 	"gojn/internal/config/hadoopconf"
 	"gojn/internal/security/authorize"
 	"gojn/internal/security/principals"
@@ -20,7 +21,7 @@ func TestAsJava(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for version, release := range map[string]hadoopconf.Release{"3.4.2": hadoopconf.Hadoop34, "2.7.7": hadoopconf.Hadoop27} {
+	for version, release := range map[string]compat.Release{"3.4.2": compat.Hadoop34, "2.7.7": compat.Hadoop27} {
 		answers, err := os.ReadFile("testdata/answers-" + version + ".txt")
 		if err != nil {
 			t.Fatal(err)
@@ -40,10 +41,10 @@ func TestAsJava(t *testing.T) {
 				keys, last = append(keys, hadoopconf.KV{Key: key, Value: value}), line
 			default:
 				got := answer(t, release, keys, strings.Fields(line))
-				unknown := release == hadoopconf.Hadoop27 && (strings.Contains(line, "via a.b") || strings.Contains(last, "~"))
+				unknown := release == compat.Hadoop27 && (strings.Contains(line, "via a.b") || strings.Contains(last, "~"))
 				want := rest[0]
-				if release == hadoopconf.Hadoop27 && strings.Contains(line, "@") && strings.Contains(line, "InterQJournalProtocol") {
-					want = strings.Replace(answer(t, hadoopconf.Hadoop34, keys, strings.Fields(line)), // in 2.7's words
+				if release == compat.Hadoop27 && strings.Contains(line, "@") && strings.Contains(line, "InterQJournalProtocol") {
+					want = strings.Replace(answer(t, compat.Hadoop34, keys, strings.Fields(line)), // in 2.7's words
 						": this service is only accessible by", ", expected client Kerberos principal is", 1)
 				}
 				if got != want && !unknown {
@@ -59,7 +60,7 @@ func TestAsJava(t *testing.T) {
 }
 
 // answer reads the keys as the node does, and asks as its RPC server does.
-func answer(t *testing.T, release hadoopconf.Release, keys []hadoopconf.KV, words []string) string {
+func answer(t *testing.T, release compat.Release, keys []hadoopconf.KV, words []string) string {
 	t.Helper()
 	conf, err := hadoopconf.Load(hadoopconf.Options{Release: release,
 		Defines: append([]hadoopconf.KV{{Key: "dfs.journalnode.keytab.file", Value: "/jn.keytab"}}, keys...)})

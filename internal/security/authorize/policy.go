@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 
+	"gojn/internal/base/compat"
 	"gojn/internal/config/hadoopconf"
 	"gojn/internal/security/principals"
 )
@@ -14,7 +15,7 @@ import (
 type Policy struct {
 	rules   map[string]rule
 	ask     Directory
-	release hadoopconf.Release
+	release compat.Release
 }
 
 type rule struct {
@@ -74,7 +75,7 @@ func (p *Policy) Check(ctx context.Context, c Caller) error {
 		missing != nil {
 		cause := ": denied by configured ACL"
 		switch {
-		case p.release == hadoopconf.Hadoop27:
+		case p.release == compat.Hadoop27:
 			cause = ", expected client Kerberos principal is " + cmp.Or(client, "null")
 		case client != "":
 			cause = ": this service is only accessible by " + client // Java says so also if a list was the reason

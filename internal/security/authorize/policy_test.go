@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"gojn/internal/base/compat"
 	"gojn/internal/config/hadoopconf"
 	"gojn/internal/security/authorize"
 )
@@ -47,8 +48,8 @@ func TestPolicy(t *testing.T) {
 		{service("*", "", "*", ""), "com.example.Other", "ann", "Unknown protocol: com.example.Other"},
 		{service("*", "", "*", ""), protocol, "", "User null is not authorized for protocol interface " + protocol},
 	} {
-		for release, suffix := range map[hadoopconf.Release]string{hadoopconf.Hadoop34: ": denied by configured ACL",
-			hadoopconf.Hadoop27: ", expected client Kerberos principal is null"} {
+		for release, suffix := range map[compat.Release]string{compat.Hadoop34: ": denied by configured ACL",
+			compat.Hadoop27: ", expected client Kerberos principal is null"} {
 			p, err := authorize.NewPolicy(hadoopconf.Authorization{Release: release, Services: []hadoopconf.Service{c.service}},
 				authorize.Directory{Groups: func(context.Context, string) ([]string, error) { return []string{"staff"}, nil }})
 			if err != nil {
@@ -138,9 +139,9 @@ func TestPolicyErrors(t *testing.T) {
 func TestPolicyLog(t *testing.T) {
 	s := service("*", "", "*", "")
 	s.Client = "nn/_HOST@EXAMPLE.COM"
-	for release, cause := range map[hadoopconf.Release]string{
-		hadoopconf.Hadoop34: ": this service is only accessible by nn/localhost@EXAMPLE.COM",
-		hadoopconf.Hadoop27: ", expected client Kerberos principal is nn/localhost@EXAMPLE.COM",
+	for release, cause := range map[compat.Release]string{
+		compat.Hadoop34: ": this service is only accessible by nn/localhost@EXAMPLE.COM",
+		compat.Hadoop27: ", expected client Kerberos principal is nn/localhost@EXAMPLE.COM",
 	} {
 		p, err := authorize.NewPolicy(hadoopconf.Authorization{Release: release, Services: []hadoopconf.Service{s}},
 			authorize.Directory{NameOf: func(context.Context, netip.Addr) string { return "localhost" }})

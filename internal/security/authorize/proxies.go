@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"gojn/internal/base/compat"
 	"gojn/internal/config/hadoopconf"
 )
 
@@ -12,7 +13,7 @@ import (
 type Proxies struct {
 	users   map[string]proxy // by short name
 	ask     Directory
-	release hadoopconf.Release
+	release compat.Release
 }
 
 type proxy struct {
@@ -58,7 +59,7 @@ func (p *Proxies) Check(ctx context.Context, c Caller) error {
 		text = fmt.Sprintf("User: %s is not allowed to impersonate %s", c.RealUser, c.User)
 	case !allowed.hosts.Includes(c.Address):
 		slash := "/" // 3.x prints a java.net.InetAddress
-		if p.release == hadoopconf.Hadoop27 {
+		if p.release == compat.Hadoop27 {
 			slash = ""
 		}
 		text = fmt.Sprintf("Unauthorized connection for super-user: %s from IP %s%s", c.RealUser, slash, c.Address)

@@ -72,13 +72,3 @@ func Negotiate(ctx context.Context, as Initiator, host string) (*Initiation, err
 	i.Token = asn1tools.AddASNAppTag(bytes.Join([][]byte{spnegoOID, body}, nil), 0)
 	return i, nil
 }
-
-// FinishNegotiate is Finish for HTTP.
-func (i *Initiation) FinishNegotiate(reply []byte) (c *Context, err error) {
-	defer guard(&err)
-	var resp spnego.NegTokenResp
-	if err := resp.Unmarshal(reply); err != nil {
-		return nil, err
-	}
-	return i.Finish(resp.ResponseToken)
-}

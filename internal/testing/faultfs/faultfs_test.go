@@ -20,7 +20,7 @@ func TestForgetIsAFileSystem(t *testing.T) {
 	}
 }
 
-// TestForgetLosesTheLastWrites: what a kill would leave is what lies in the real directory.
+// TestForgetLosesTheLastWrites: what a kill would leave is what is in the real directory.
 func TestForgetLosesTheLastWrites(t *testing.T) {
 	path := t.TempDir() + "/log"
 	fsys := faultfs.Forget(vfs.OS(), 3)

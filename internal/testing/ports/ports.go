@@ -8,7 +8,7 @@ import (
 	"os"
 )
 
-// Ports hands out loopback ports that no other test uses, in this process or another one. The range lies below Linux's range
+// Ports hands out loopback ports that no other test uses, in this process or another one. The range is below Linux's range
 // for outgoing connections and for listeners on port 0, so neither can take a port between its choice and its use.
 type Ports struct {
 	next int

@@ -58,6 +58,8 @@ type Disk struct {
 func NewDisk(t *testing.T, fs FileSystem) *Disk { return newDisk(t, fs, false) }
 
 // NewSealableDisk is NewDisk for a test that wants Seal, not Refuse.
+//
+// Deprecated: no test of gojn needs it.
 func NewSealableDisk(t *testing.T, fs FileSystem) *Disk { return newDisk(t, fs, true) }
 
 func newDisk(t *testing.T, fs FileSystem, sealable bool) *Disk {
@@ -189,6 +191,8 @@ func (d *Disk) unmount(flags int) {
 }
 
 // Remount unmounts the file system, which must not be in use, and mounts it again, so that nothing of it is cached.
+//
+// Deprecated: no test of gojn needs it.
 func (d *Disk) Remount() {
 	d.T.Helper()
 	d.unmount(0)

@@ -93,6 +93,8 @@ func (d *Disk) Mend() {
 }
 
 // Seal makes the whole device refuse all writes for good. It is one of NewSealableDisk.
+//
+// Deprecated: no test of gojn needs it.
 func (d *Disk) Seal() {
 	d.T.Helper()
 	_, err := unix.FcntlInt(d.Backing.Fd(), unix.F_ADD_SEALS, unix.F_SEAL_FUTURE_WRITE)
