@@ -52,7 +52,7 @@ LONG         := long-sim long-judge $(LONG_HADOOP) long-install $(LONG_REST)
 .PHONY: test test-unit test-race test-race-short crash sim sim-faults fuzz crash-long
 .PHONY: compat hadoop-tools kill-long hadoop-suites hadoop-suites-ci
 .PHONY: docker-test systemd-test package-test switch-test kubernetes-test fresh-machine-test
-.PHONY: fmt vet lint api vuln generate verify-generate tidy-check bench bench-java
+.PHONY: fmt vet lint api vuln generate verify-generate picture tidy-check bench bench-java
 .PHONY: long $(LONG) long-compat long-rest soak
 
 help:
@@ -164,6 +164,9 @@ verify-generate: ## fail if make generate changes a file
 	@sums() { find */ -type f \( -name '*.pb.go' -o -path 'docs/*' \) -exec cksum {} + | sort -k 3; }; \
 	  before=$$(sums); go generate ./...; \
 	  changed=$$(diff <(echo "$$before") <(sums)) || { echo "make generate changes files:"; echo "$$changed"; exit 1; }
+
+picture: hadoop-tools ## take the README's picture of the page, under real NameNodes (5 min; JDK 17, Maven, Chromium)
+	COMPAT=required COMPAT_LONG=1 go test ./compat-tests -run '^TestReadme$$' -count 1 -readme.picture '$(CURDIR)/docs/page.png'
 
 tidy-check: ## fail if go.mod is not tidy
 	go mod tidy -diff

@@ -17,7 +17,7 @@
 //	damaged files                                          damage (one node), quorumdamage_* (three), putback
 //	full disks                                             diskfull, fullnight
 //	Kerberos                                               secure*
-//	the commands of journalnode                            commands, backup*, restore, edits*, fsck
+//	the commands of journalnode                            commands, backup*, restore, edits*, fsck, readme
 //	HDFS is down: status and the manual's way back         troubleshooting*, ha_gap
 //	figures for docs/internals/performance.md              figures_journals, *_bench, tail_latency
 //

@@ -121,6 +121,7 @@ var releaseTable = func() map[string]in {
 		"TestHA_UpgradeKills":       {nil, every},
 		"TestUpgrade_SameTrees":     {nil, every},
 		"TestHTTP_GetJournal":       {both34, every},
+		"TestReadme":                {nil, only34},
 		"TestLogLevel":              {nil, every},
 		"TestRPC_ErrorMatrix":       {only34, since3},
 		"TestRPC_EditsCache":        {only34, since3},

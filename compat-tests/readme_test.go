@@ -1,0 +1,71 @@
+package compat_test
+
+import (
+	"context"
+	"flag"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"gojn/compat-tests/hadoop"
+)
+
+var picture = flag.String("readme.picture", "", "write a picture of a node's page into this file")
+
+// TestReadme: status prints what the README shows after one of three nodes was restarted, and its next step helps.
+func TestReadme(t *testing.T) {
+	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+		p := newPair(t, ctx, site, hadoop.ClusterOptions{Journals: []hadoop.Kind{hadoop.Ours, hadoop.Java, hadoop.Ours},
+			NameNodes: hadoop.Properties{"dfs.ha.log-roll.period": "-1"}})
+		for _, j := range p.Journals {
+			check(t, j.Configure(p.Properties()))
+		}
+		p.startByHand()
+		p.startLoad(gentle, p.Addresses()...)
+		defer p.stopLoad()
+		p.roll()
+		if *picture != "" {
+			takePicture(t, p)
+		}
+		check(t, p.Journals[2].Stop())
+		check(t, p.Journals[2].Start(ctx))
+		o := &operator{pair: p, bin: t.TempDir()}
+		check(t, p.WriteHDFS(o.bin))
+		time.Sleep(2 * time.Second) // for a lag
+
+		got, _ := o.status()
+		for i, j := range p.Journals {
+			got = strings.ReplaceAll(got, j.RPC, fmt.Sprintf("jn%d:8485", i+1))
+		}
+		readme := string(must(os.ReadFile(filepath.Join(must(hadoop.RepositoryRoot())(t), "README.md")))(t))
+		_, want, _ := strings.Cut(readme, "$ journalnode status\n")
+		want, _, _ = strings.Cut(want, "```")
+		if withoutFigures(got) != withoutFigures(want) {
+			t.Errorf("status prints\n%s\nand the README has\n%s", got, want)
+		}
+		o.writer, _ = o.roles()
+		o.follow()
+	}, releases(t)...)
+}
+
+// figures are what changes from run to run.
+var figures = regexp.MustCompile(`just now|\d+ \w+ ago|gojn \S+|[\d.]+ [KMGT]iB|\b\d[\d.]*`)
+
+func withoutFigures(status string) string {
+	return strings.Join(strings.Fields(figures.ReplaceAllString(status, "N")), " ")
+}
+
+// takePicture waits until the chart of the page has some minutes.
+func takePicture(t *testing.T, p *pair) {
+	for range 4 {
+		time.Sleep(time.Minute)
+		p.roll()
+	}
+	run(t, "chromium", "--headless", "--no-sandbox", "--disable-gpu", "--hide-scrollbars", "--disable-component-update",
+		"--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1", "--user-data-dir="+t.TempDir(), "--window-size=1000,760",
+		"--screenshot="+*picture, "http://"+p.Journals[0].HTTP+"/")
+}
