@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/dustin/go-humanize"
+
+	"gojn/internal/config/keystore"
 )
 
 const (
@@ -17,8 +19,6 @@ const (
 	maxSections = 3
 	// maxRows bounds that table.
 	maxRows = 500
-	// expiresSoon is from when on the log warns of a certificate, too.
-	expiresSoon = 30 * 24 * time.Hour
 	// farApart is by how many transactions two nodes may differ at any moment: each receives a batch in its own time.
 	farApart = 100
 	notKnown = "not known"
@@ -176,7 +176,7 @@ func nodeFacts(p Page, now time.Time) []fact {
 	}
 	if at := p.CertificateEnds; !at.IsZero() {
 		facts = append(facts, fact{Name: "Certificate ends", Value: at.UTC().Format(time.DateOnly), Note: "in " + duration(at.Sub(now)),
-			Alarm: at.Sub(now) < expiresSoon})
+			Alarm: at.Sub(now) < keystore.ExpiresSoon})
 		if at.Before(now) {
 			facts[len(facts)-1].Note = "it has expired"
 		}

@@ -10,6 +10,7 @@ import (
 	"github.com/dustin/go-humanize"
 	"github.com/urfave/cli/v2"
 
+	"gojn/internal/admin/check"
 	"gojn/internal/admin/diskbench"
 	"gojn/internal/config/hadoopconf"
 	"gojn/storage/vfs"
@@ -77,7 +78,7 @@ func benchDisk(t *tool) error {
 	if err != nil {
 		return err
 	}
-	v := diskbench.Judge(runs, cautions[info.Kind])
+	v := diskbench.Judge(runs, check.Caution(info.Kind))
 	result := map[string]any{"ok": v.OK, "verdict": v.Word, "reason": v.Reason, "dir": dir, "filesystem": info.Kind, "runs": runs}
 	return cmp.Or(t.report(result, func() {
 		ms := func(d time.Duration) string { return fmt.Sprintf("%.3f ms", d.Seconds()*1000) }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"gojn/internal/admin/check"
 	"gojn/internal/daemon"
 )
 
@@ -31,7 +32,7 @@ the class name are accepted. -Xmx sets a soft memory limit. With any other argum
 func nodeOptions(args arguments) daemon.Options {
 	warnings := slices.Concat(args.warnings, useJavaTimeZone(args.conf.System), limitMemory(args.maxHeap, args.conf), useJavaKrb5Conf(args.conf.System))
 	return daemon.Options{Conf: args.conf, Warnings: warnings, Agents: args.agents, OpenFileSystem: fileSystem,
-		CheckFileSystem: nameFileSystem, Version: version, Build: versionText()}
+		CheckFileSystem: check.FileSystem, Version: version, Build: versionText()}
 }
 
 // run starts the node and returns after it has stopped.

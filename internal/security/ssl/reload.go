@@ -2,7 +2,6 @@ package ssl
 
 import (
 	"crypto/tls"
-	"crypto/x509"
 	"errors"
 	"io/fs"
 	"os"
@@ -139,27 +138,4 @@ func (r *reloading[T]) stat() []fs.FileInfo {
 		}
 	}
 	return list
-}
-
-const (
-	// expiresSoon is how long before its expiry a certificate draws a warning.
-	expiresSoon = 30 * 24 * time.Hour
-	// warnEvery is the time between two such warnings.
-	warnEvery = 24 * time.Hour
-)
-
-// warnOfExpiry warns about a certificate that others do not accept, or soon will not.
-func (s Surroundings) warnOfExpiry(file string, leaf *x509.Certificate, now time.Time) {
-	what := ""
-	switch {
-	case now.Before(leaf.NotBefore):
-		what = "this node's certificate is not valid yet"
-	case now.After(leaf.NotAfter):
-		what = "this node's certificate has expired"
-	case leaf.NotAfter.Sub(now) < expiresSoon:
-		what = "this node's certificate expires soon"
-	default:
-		return
-	}
-	s.Logger.Warn(what, "file", file, "subject", leaf.Subject, "not_before", leaf.NotBefore, "not_after", leaf.NotAfter)
 }

@@ -33,7 +33,7 @@ func pages(t *testing.T) (names []string) {
 }
 
 var (
-	link     = regexp.MustCompile(`\]\(([^):#\s]*)(?:#([^)\s]+))?\)`)
+	link     = regexp.MustCompile(`\]\(([\w./-]*)(?:#([^)\s]+))?\)`)
 	heading  = regexp.MustCompile(`(?m)^#+ (.*)$`)
 	noAnchor = regexp.MustCompile(`[^\w -]`)
 	ownPath  = regexp.MustCompile("`((?:cmd|internal|jnserver|storage|servlet|syncer|hadooprpc|qjournalpb|scripts|packaging|\\w+-tests)/[\\w./-]+)`")

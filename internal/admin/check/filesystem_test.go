@@ -1,8 +1,10 @@
-package main
+package check
 
 import (
 	"testing"
 
+	"gojn/internal/base/logging"
+	"gojn/internal/testing/nodetest"
 	"gojn/storage/vfs"
 )
 
@@ -16,13 +18,14 @@ func TestFileSystemCautions(t *testing.T) {
 	} {
 		mem := vfs.NewMem()
 		mem.SetInfo(vfs.FSInfo{Kind: kind})
-		must(t, mem.MkdirAll("/edits", 0o755))
-		n := startHere(t, mem, with(loopback("/"), "dfs.journalnode.edits.dir", "/edits"))
-		warned := n.log.matching("level=WARN", "may lose acknowledged edits", "dir=/edits", "filesystem="+kind)
+		nodetest.Must(t, mem.MkdirAll("/edits", 0o755))
+		log := nodetest.NewLog()
+		FileSystem(mem, "/edits", logging.NewLogger(log))
+		warned := log.Matching("level=WARN", "may lose acknowledged edits", "dir=/edits", "filesystem="+kind)
 		switch {
 		case words == "" && len(warned) > 0:
 			t.Errorf("%s: %q", kind, warned)
-		case words != "" && (len(warned) != 1 || len(n.log.matching(words)) != 1):
+		case words != "" && (len(warned) != 1 || len(log.Matching(words)) != 1):
 			t.Errorf("%s: %q does not say %q", kind, warned, words)
 		}
 	}

@@ -1,4 +1,4 @@
-package main
+package check
 
 import (
 	"log/slog"
@@ -28,8 +28,11 @@ var cautions = map[string]string{
 	"ecryptfs": cacheBelow,
 }
 
-// nameFileSystem warns of a file system that may not keep what was synced.
-func nameFileSystem(fsys vfs.FS, dir string, log *slog.Logger) {
+// Caution says what is wrong with a kind of file system, and what to do; "" if nothing is.
+func Caution(kind string) string { return cautions[kind] }
+
+// FileSystem warns of a file system that may not keep what was synced. A start does so too.
+func FileSystem(fsys vfs.FS, dir string, log *slog.Logger) {
 	warnOfUnusedVolume(dir, log)
 	info, err := fsys.Statfs(dir)
 	if err != nil {
