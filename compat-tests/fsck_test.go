@@ -114,7 +114,7 @@ func TestFsck_WayBack(t *testing.T) {
 			check(t, os.Remove(c.finalFile(n, first, last)))
 		}
 		c.start(c.all()...)
-		c.fsck(nodeC, 1, "--from NAMENODE_DIR", "--repair")
+		c.fsck(nodeC, 1, "--from NAME_DIR", "--repair")
 		for _, n := range c.all() {
 			c.repair(n, 0, "", "--from", "file://"+c.writer.Directory())
 		}

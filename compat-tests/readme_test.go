@@ -16,7 +16,7 @@ import (
 
 var picture = flag.String("readme.picture", "", "write a picture of a node's page into this file")
 
-// TestReadme: status prints what the README shows after one of three nodes was restarted, and its next step helps.
+// TestReadme: status prints what the README shows after one of three nodes was restarted, and its next steps help.
 func TestReadme(t *testing.T) {
 	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		p := newPair(t, ctx, site, hadoop.ClusterOptions{Journals: []hadoop.Kind{hadoop.Ours, hadoop.Java, hadoop.Ours},
@@ -35,6 +35,7 @@ func TestReadme(t *testing.T) {
 		check(t, p.Journals[2].Start(ctx))
 		o := &operator{pair: p, bin: t.TempDir()}
 		check(t, p.WriteHDFS(o.bin))
+		check(t, os.Symlink(journalnode(t), filepath.Join(o.bin, "journalnode")))
 		time.Sleep(2 * time.Second) // for a lag
 
 		got, _ := o.status()
@@ -66,6 +67,6 @@ func takePicture(t *testing.T, p *pair) {
 		p.roll()
 	}
 	run(t, "chromium", "--headless", "--no-sandbox", "--disable-gpu", "--hide-scrollbars", "--disable-component-update",
-		"--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1", "--user-data-dir="+t.TempDir(), "--window-size=1000,760",
+		"--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1", "--user-data-dir="+t.TempDir(), "--window-size=1000,930",
 		"--screenshot="+*picture, "http://"+p.Journals[0].HTTP+"/")
 }

@@ -43,7 +43,7 @@ With --url other nodes are asked instead: each gets a line, and all must be well
 ssl-client.xml says.`,
 		Flags: append(configFlags(),
 			&cli.BoolFlag{Name: "in-quorum",
-				Usage: "ask for /in-quorum instead, for rolling restarts: exit code 0 if the next node may be restarted, 1 if not or not known"},
+				Usage: "ask for /in-quorum instead, for rolling restarts: exit code 0 if the writer can count on this node, 1 if not or not known"},
 			&cli.BoolFlag{Name: "journals",
 				Usage: "let only the journals decide the exit code, not the login or downloads: for checks that restart the node"},
 			&cli.StringSliceFlag{Name: "url", Usage: "ask the node at `URL`, for example http://jn1:8480"},

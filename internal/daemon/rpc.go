@@ -13,8 +13,8 @@ import (
 	"gojn/jnserver"
 )
 
-// frameStall is how long a client may pause within a frame, a tenth of it while others wait for memory. The writer of a
-// journal, a NameNode in a long garbage collection, has ipc.server.purge.interval.
+// frameStall is how long a client may pause within a frame. The writer of a journal, a NameNode in a long garbage collection, has
+// ipc.server.purge.interval.
 const frameStall = 2 * time.Minute
 
 // newRPCServer makes the RPC server. In hadooprpc.Config zero means a default, in Hadoop's keys it is a value.

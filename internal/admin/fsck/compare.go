@@ -142,7 +142,7 @@ func checkVersions(r *Report, have map[string]admin.Namespace) (right []string) 
 	for _, node := range nodes {
 		const reason = "its VERSION has another namespace than that of %s"
 		if len(right) == 0 {
-			r.addf(node, Disputed, storage.Range{}, reason, and(unlike(have, node))).Next = repairWith("--from NAMENODE_DIR", onNode)
+			r.addf(node, Disputed, storage.Range{}, reason, and(unlike(have, node))).Next = repairWith("--from NAME_DIR", onNode)
 		} else if !slices.Contains(right, node) {
 			r.addf(node, Differs, storage.Range{}, reason, and(right)).Next = repairWith("", onNode)
 		}

@@ -99,13 +99,13 @@ func repairWith(flags, dir string) string {
 
 // withoutCopy is the next step for transactions that no node has.
 func withoutCopy(dir string) string {
-	return repairWith("--from NAMENODE_DIR", dir) + "; if no NameNode has them either, 'hdfs dfsadmin -saveNamespace' in safe mode, or " +
+	return repairWith("--from NAME_DIR", dir) + "; if no NameNode has them either, 'hdfs dfsadmin -saveNamespace' in safe mode, or " +
 		"'hdfs namenode -recover' if none starts"
 }
 
 // withoutEnd is withoutCopy for the newest transactions.
 func withoutEnd(dir string) string {
-	return "start the nodes that are down; or " + repairWith("--from NAMENODE_DIR", dir) + "; add --accept-loss if that does not help"
+	return "start the nodes that are down; or " + repairWith("--from NAME_DIR", dir) + "; add --accept-loss if that does not help"
 }
 
 // chooseHistory is the next step for nodes that contradict each other.

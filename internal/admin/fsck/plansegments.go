@@ -142,7 +142,7 @@ func (p *plan) fetch(ctx context.Context, m *storage.Repairer, r storage.Range, 
 	case len(all) == 0:
 		p.refusef(r, "remove the cause, and run the command again", "%v", errors.Join(errs...))
 	case write == nil:
-		p.refusef(r, repairWith("--from NAMENODE_DIR", p.d.root)+"; with --accept-loss a damaged copy is taken", "no source has a whole copy")
+		p.refusef(r, repairWith("--from NAME_DIR", p.d.root)+"; with --accept-loss a damaged copy is taken", "no source has a whole copy")
 	case len(here) > 0:
 		return p.install(m, here[0].segment, write)
 	default:
@@ -245,7 +245,7 @@ func (p *plan) planTail() {
 	if write := p.filledTail(); write != nil {
 		p.addf(func(m *storage.Repairer) error { return m.Install(open, write) }, "fill the holes of %s from other copies", open.Name)
 	} else if !p.AcceptLoss {
-		p.refusef(storage.Range{}, "start all nodes and a NameNode, which cuts off a torn batch; or "+repairWith("--from NAMENODE_DIR", p.d.root)+
+		p.refusef(storage.Range{}, "start all nodes and a NameNode, which cuts off a torn batch; or "+repairWith("--from NAME_DIR", p.d.root)+
 			"; if that does not help, add --accept-loss on each node", "no source has what %s has lost", open.Name)
 	}
 }

@@ -23,7 +23,7 @@ func (p *plan) findVersion(ctx context.Context) (_ *storage.StorageInfo, ok bool
 	}
 	info, witnesses, err := p.journalVersion(ctx)
 	if err != nil {
-		p.stopf("start the other nodes; or "+repairWith("--from NAMENODE_DIR", d.root), "this journal's VERSION is not known: %v", err)
+		p.stopf("start the other nodes; or "+repairWith("--from NAME_DIR", d.root), "this journal's VERSION is not known: %v", err)
 		return nil, false
 	}
 	_, telling, err := likeness(ctx, p.own(), witnesses...)

@@ -41,9 +41,9 @@ var (
 	cookiePersistent = newKey(webAccess, Key{Name: "hadoop.http.authentication.cookie.persistent", Default: "false", In27: NotIn27,
 		Doc: "`true`: browsers keep the cookie after they are closed."}, value.Boolean)
 	requiresAdmin = newKey(webAccess, Key{Name: "hadoop.security.instrumentation.requires.admin", Default: "false", File: CoreDefault,
-		Doc: "`true`: only administrators see `/jmx`, `/prom`, `/metrics`, `/conf` and `/stacks`. Needs `hadoop.security.authorization`."}, value.Boolean)
+		Doc: "`true`: only administrators see `/jmx`, `/prom`, `/metrics`, `/segments`, `/conf` and `/stacks`. Needs `hadoop.security.authorization`."}, value.Boolean)
 	administrators = newKey(webAccess, Key{Name: "dfs.cluster.administrators", File: HDFSDefault,
-		Doc: "The administrators, who see `/logs` and change levels by `/logLevel` if there is authorization: `user1,user2 group1,group2`, or `*` for all."}, value.Verbatim)
+		Doc: "The administrators, who alone see `/logs` if there is authorization, and with Kerberos `/logLevel`: `user1,user2 group1,group2`, or `*` for all."}, value.Verbatim)
 )
 
 // WebAuthentication is how clients of the HTTP port prove who they are.

@@ -18,7 +18,7 @@ func counter[T any](name, help string, value func(*T) float64, labels ...string)
 
 var nodeMetrics = []metric[State]{
 	gauge("gojn_ready", "1 if the node takes calls.", func(s *State) float64 { return is(s.Ready) }),
-	gauge("gojn_in_quorum", "1 if the next JournalNode may be restarted, as /in-quorum answers.",
+	gauge("gojn_in_quorum", "1 if the writer can count on this JournalNode, as /in-quorum answers.",
 		func(s *State) float64 { return is(s.InQuorum) }),
 	gauge("gojn_rpc_connections", "Open RPC connections.", func(s *State) float64 { return float64(s.RPC.Connections) }),
 	counter("gojn_rpc_connections_refused_total", "RPC connections that were refused because too many were open.",
