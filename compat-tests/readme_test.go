@@ -26,7 +26,6 @@ func TestReadme(t *testing.T) {
 		}
 		p.startByHand()
 		p.startLoad(gentle, p.Addresses()...)
-		defer p.stopLoad()
 		p.roll()
 		if *picture != "" {
 			takePicture(t, p)
@@ -37,6 +36,7 @@ func TestReadme(t *testing.T) {
 		check(t, p.WriteHDFS(o.bin))
 		check(t, os.Symlink(journalnode(t), filepath.Join(o.bin, "journalnode")))
 		time.Sleep(2 * time.Second) // for a lag
+		p.stopLoad()
 
 		got, _ := o.status()
 		for i, j := range p.Journals {
@@ -45,8 +45,8 @@ func TestReadme(t *testing.T) {
 		readme := string(must(os.ReadFile(filepath.Join(must(hadoop.RepositoryRoot())(t), "README.md")))(t))
 		_, want, _ := strings.Cut(readme, "$ journalnode status\n")
 		want, _, _ = strings.Cut(want, "```")
-		if withoutFigures(got) != withoutFigures(want) {
-			t.Errorf("status prints\n%s\nand the README has\n%s", got, want)
+		if t.Log("status prints\n" + got); withoutFigures(got) != withoutFigures(want) {
+			t.Errorf("the README has\n%s", want)
 		}
 		o.writer, _ = o.roles()
 		o.follow()

@@ -15,6 +15,8 @@ type Page struct {
 	DiskFullSoon bool
 	// CertificateEnds is when that of the HTTPS port expires; zero without one.
 	CertificateEnds time.Time
+	// CertificateSoon: the log warns that it does soon.
+	CertificateSoon bool
 	// Warnings are those of the configuration.
 	Warnings []string
 }

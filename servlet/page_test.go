@@ -78,7 +78,7 @@ func samplePages() map[string]servlet.Page {
 
 	degraded := emptyPage()
 	degraded.Warnings = []string{"dfs.journalnode.edits.dir.perm = '755' (hdfs-site.xml:12): others may read the edits"}
-	degraded.CertificateEnds, degraded.DiskFullSoon = pageTime.Add(12*24*time.Hour), true
+	degraded.CertificateEnds, degraded.CertificateSoon, degraded.DiskFullSoon = pageTime.Add(12*24*time.Hour), true, true
 	s := goodJournal("prod")
 	h, j := &s.health, &s.details
 	h.Writing, h.WritingSegment = false, nil

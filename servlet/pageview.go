@@ -10,8 +10,6 @@ import (
 	"time"
 
 	"github.com/dustin/go-humanize"
-
-	"gojn/internal/config/keystore"
 )
 
 const (
@@ -176,7 +174,7 @@ func nodeFacts(p Page, now time.Time) []fact {
 	}
 	if at := p.CertificateEnds; !at.IsZero() {
 		facts = append(facts, fact{Name: "Certificate ends", Value: at.UTC().Format(time.DateOnly), Note: "in " + duration(at.Sub(now)),
-			Alarm: at.Sub(now) < keystore.ExpiresSoon})
+			Alarm: p.CertificateSoon || at.Before(now)})
 		if at.Before(now) {
 			facts[len(facts)-1].Note = "it has expired"
 		}

@@ -86,4 +86,7 @@ func TestPage_Certificate(t *testing.T) {
 	n := startSecure(t, nodetest.SecureSite(t), nodetest.ServerKeys(t), nodetest.ClientKeys(t))
 	shown := nodetest.MustGetTLS(t, n.webURL+"/", &tls.Config{RootCAs: nodetest.Authority(t)}).TLS.PeerCertificates[0]
 	nodetest.Poll(t, "the end of the certificate", func() bool { return n.report.Page(false).CertificateEnds.Equal(shown.NotAfter) })
+	if n.report.Page(false).CertificateSoon {
+		t.Error("a certificate until", shown.NotAfter, "ends soon")
+	}
 }

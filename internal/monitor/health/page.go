@@ -2,8 +2,10 @@ package health
 
 import (
 	"slices"
+	"time"
 
 	"gojn/internal/monitor/nodemetrics"
+	"gojn/internal/security/ssl"
 	"gojn/jnserver"
 	"gojn/jnserver/journal"
 	"gojn/servlet"
@@ -20,6 +22,7 @@ func (r *Reporter) Page(adminsOnly bool) servlet.Page {
 	p.Warnings, p.Journals = r.Warnings, map[string]servlet.PageJournal{}
 	if r.ServerTLS != nil {
 		p.CertificateEnds = r.ServerTLS.NotAfter()
+		p.CertificateSoon = ssl.EndsSoon(p.CertificateEnds, time.Now())
 	}
 	addresses := map[string]string{}
 	for _, h := range r.Node.Health() {

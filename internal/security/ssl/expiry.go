@@ -4,8 +4,6 @@ import (
 	"crypto/x509"
 	"sync/atomic"
 	"time"
-
-	"gojn/internal/config/keystore"
 )
 
 // expiry is when the certificate in use ends.
@@ -22,8 +20,15 @@ func (e *expiry) NotAfter() time.Time {
 	return time.Time{}
 }
 
-// warnEvery is the time between two warnings.
-const warnEvery = 24 * time.Hour
+const (
+	// expiresSoon is how long before its end a certificate draws a warning, in the log and on the page. The alert comes later.
+	expiresSoon = 30 * 24 * time.Hour
+	// warnEvery is the time between two warnings in the log.
+	warnEvery = 24 * time.Hour
+)
+
+// EndsSoon reports whether a certificate that ends then draws a warning now.
+func EndsSoon(end, now time.Time) bool { return end.Sub(now) < expiresSoon }
 
 // warnOfExpiry warns about a certificate that others do not accept, or soon will not.
 func (s Surroundings) warnOfExpiry(file string, leaf *x509.Certificate, now time.Time) {
@@ -33,7 +38,7 @@ func (s Surroundings) warnOfExpiry(file string, leaf *x509.Certificate, now time
 		what = "this node's certificate is not valid yet"
 	case now.After(leaf.NotAfter):
 		what = "this node's certificate has expired"
-	case leaf.NotAfter.Sub(now) < keystore.ExpiresSoon:
+	case EndsSoon(leaf.NotAfter, now):
 		what = "this node's certificate expires soon"
 	default:
 		return
