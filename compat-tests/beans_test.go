@@ -171,7 +171,7 @@ func useAll(t *testing.T, ctx context.Context, j *hadoop.JournalNode, hasCache b
 	s.journal("journal while lagging", s.info(1, 30), 1, 21, 2)
 	s.add("heartbeat", "heartbeat", s.info(1, 30))
 	s.finalize("finalize", s.info(1, -1), 1, 22)
-	s.start("start", s.info(1, -1), 23)
+	s.start("start while lagging", s.info(1, 30), 23)
 	s.newEpoch("a promise that was made", modern, 1)
 	s.newEpoch("newEpoch 2", modern, 2)
 	s.prepare("prepareRecovery", s.info(2, -1), 1)
