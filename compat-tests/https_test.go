@@ -19,7 +19,7 @@ import (
 func TestHTTPS_Quorum(t *testing.T) { onReleases(t, quorumOverTLS, releases(t)...) }
 
 func quorumOverTLS(t *testing.T, ctx context.Context, site *hadoop.Site) {
-	stores := filepath.Join(must(hadoop.RepositoryRoot())(t), "internal", "security", "keystore", "testdata")
+	stores := filepath.Join(must(hadoop.RepositoryRoot())(t), "internal", "config", "keystore", "testdata")
 	data := must(os.ReadFile(filepath.Join(stores, "chain.jks")))(t)
 	keys := must(keystore.ReadKeys(data, "storepass", ""))(t)
 	site.UseTLS(&tls.Config{InsecureSkipVerify: true, Certificates: keys, MaxVersion: tls.VersionTLS12})

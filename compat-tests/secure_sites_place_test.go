@@ -351,7 +351,7 @@ func quorumOf(n int) hadoop.Properties {
 }
 
 func (p *place) store(name string) string {
-	return filepath.Join(must(hadoop.RepositoryRoot())(p.t), "internal", "security", "keystore", "testdata", name)
+	return filepath.Join(must(hadoop.RepositoryRoot())(p.t), "internal", "config", "keystore", "testdata", name)
 }
 
 // https configures a node for HTTPS alone. server is ssl-server.xml as name, value, name, value, the names without "ssl.server.".
