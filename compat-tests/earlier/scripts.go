@@ -47,6 +47,14 @@ var scripts = []struct {
 		j.Files = j.downloads()
 	}},
 	{"asides", "what newEpoch, purge and discard set aside", asides},
+	{"formatted-again", "a format has replaced a journal with edits, and a segment was written since", func(j *journal) {
+		cut(j)
+		j.call("format", j.id().Bytes(2, namespace.Message()).Bool(4, true)) // by force
+		j.Promised, j.Committed, j.Segments = 0, 0, nil
+		j.newEpoch()
+		j.start(1)
+		j.write(1, 1, 2)
+	}},
 	{"pre-upgrade", "the first half of an upgrade", func(j *journal) {
 		cut(j)
 		j.call("doPreUpgrade", j.id())

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"os"
 	"strings"
 	"testing"
 	"time"
@@ -74,6 +75,20 @@ func TestTail(t *testing.T) {
 			})
 		}
 	}
+}
+
+// The fixture is what the code of 0cdd994 made of the log ".1. .23+".
+func TestTailOf0cdd994(t *testing.T) {
+	w := newWorld(t)
+	w.Target = &Target{store: localStore{vfs.OS()}, root: t.TempDir()}
+	nodetest.Must(t, os.CopyFS(w.root, os.DirFS("testdata/0cdd994")))
+	w.wantSpans("[0-6]")
+	plan, err := w.plan("6")
+	nodetest.Must(t, err)
+	nodetest.Must(t, plan.Write(t.Context(), noProgress))
+	w.set(0, ".1. .245+").wantSave("refused: the open segment does not begin with")
+	w.set(0, ".1. .234. .5+").wantSave("ok")
+	w.wantSpans("[0-10]")
 }
 
 func TestTailOfAnotherHistory(t *testing.T) {
