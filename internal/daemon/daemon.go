@@ -79,6 +79,7 @@ func (o Options) start(s *hadoopconf.JournalNode, conf *hadoopconf.Configuration
 		return nil, err
 	}
 	logDescriptors(s, log)
+	fsys = WarnWithoutDirSync(fsys, log)
 	if err := o.checkStartDir(s, fsys, log); err != nil {
 		return nil, err
 	}

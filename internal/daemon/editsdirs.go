@@ -57,3 +57,11 @@ func (o Options) checkOtherDir(s *hadoopconf.JournalNode, fsys vfs.FS, log *slog
 func editsDirs(s *hadoopconf.JournalNode, node *jnserver.Node) []string {
 	return slices.DeleteFunc(node.EditsDirs(), func(dir string) bool { return dir == s.EditsDir && s.EditsDirUnused() })
 }
+
+// WarnWithoutDirSync returns fsys with one warning in place of the errors of a file system that cannot sync directories.
+func WarnWithoutDirSync(fsys vfs.FS, log *slog.Logger) vfs.FS {
+	return vfs.OptionalDirSync(fsys, func(dir string, err error) {
+		log.Warn("the file system cannot sync a directory, so a power cut may undo promises and lose acknowledged edits: use ext4 or XFS",
+			"dir", dir, "error", err)
+	})
+}

@@ -13,8 +13,9 @@ import (
 // ODSync is a flag for FS.OpenFile: each write is durable when it returns (O_DSYNC; Java's RandomAccessFile mode "rwd").
 const ODSync = unix.O_DSYNC
 
-// OS is the operating system's file system (Linux). It repeats calls that a signal interrupted.
-func OS() FS { return osFS{} }
+// OS is the operating system's file system (Linux). It repeats calls that a signal interrupted. Its SyncDir is that of
+// OptionalDirSync.
+func OS() FS { return OptionalDirSync(osFS{}, nil) }
 
 type osFS struct{}
 
@@ -40,7 +41,6 @@ func (osFS) Stat(name string) (fs.FileInfo, error)        { return os.Stat(name)
 func (osFS) SameFile(a, b fs.FileInfo) bool               { return os.SameFile(a, b) }
 func (osFS) ReadDir(name string) ([]fs.DirEntry, error)   { return os.ReadDir(name) }
 
-// SyncDir returns an error also on file systems that cannot sync a directory: renames are not durable there.
 func (osFS) SyncDir(name string) error {
 	d, err := os.OpenFile(name, os.O_RDONLY|unix.O_DIRECTORY, 0)
 	if err != nil {

@@ -212,3 +212,13 @@ func writeCalls() (n int, ok bool) {
 	_, err = fmt.Sscan(rest, &n)
 	return n, err == nil
 }
+
+// TestSyncDirWhereThereIsNone: it is no error that a file system, here procfs, cannot sync a directory.
+func TestSyncDirWhereThereIsNone(t *testing.T) {
+	if err := vfs.OS().SyncDir("/proc"); err != nil {
+		t.Error(err)
+	}
+	if err := vfs.OS().SyncDir("/proc\x00"); !errors.Is(err, syscall.EINVAL) {
+		t.Errorf("a name that cannot be opened: %v", err)
+	}
+}

@@ -18,6 +18,7 @@ import (
 
 	"gojn/internal/admin"
 	"gojn/internal/admin/fsck"
+	"gojn/internal/daemon"
 	"gojn/internal/monitor/eventlog"
 	"gojn/internal/monitor/selfwatch"
 	"gojn/storage"
@@ -66,7 +67,7 @@ func (c *checker) directory(ctx context.Context, s *subject, dir string) {
 	case selfwatch.LowOnSpace(info):
 		s.addf(Warning, "only %s and %d inodes are free: make room", free, info.FreeInodes)
 	}
-	took, err := tryDisk(c.fsys, at)
+	took, err := tryDisk(daemon.WarnWithoutDirSync(c.fsys, s.log()), at)
 	if s.failedf(err, "; the edits need a local file system with locks and syncs, such as ext4 or XFS") {
 		return
 	}
