@@ -29,9 +29,24 @@ type arguments struct {
 	warnings []string
 }
 
+const whoFormats = "a NameNode formats the journal; 'journalnode join' formats a node like the others"
+
+// withoutEffect has the arguments that sites give to Java's node, which ignores them, and that ask for nothing but a node that runs.
+// Hadoop reads its own options in any case of letters.
+var withoutEffect = map[string]struct {
+	why    string
+	values int
+}{
+	"start":           {why: "the node runs in the foreground"},
+	"-format":         {why: whoFormats},
+	"-force":          {why: whoFormats},
+	"-noninteractive": {why: whoFormats},
+	"-clusterid":      {why: whoFormats, values: 1},
+}
+
 // parseArguments reads the command's flags, Hadoop's generic options, and what Hadoop's scripts pass to a JVM, in any order; the
-// library does not know forms such as -Dkey=value and -Xmx1g. Anything else is an error: Java's node ignores it and starts, perhaps
-// with the wrong directories and ports.
+// library does not know forms such as -Dkey=value and -Xmx1g. Those of withoutEffect give a warning. Anything else is an error:
+// Java's node ignores it and starts, perhaps with the wrong directories and ports.
 func parseArguments(c *cli.Context) (a arguments, err error) {
 	var generic []string
 	hasConfig := false
@@ -67,6 +82,10 @@ func parseArguments(c *cli.Context) (a arguments, err error) {
 			if strings.HasPrefix(arg, "-D") && !strings.Contains(arg, "=") {
 				return a, usageError(fmt.Sprintf("%s: no '='; write -D key=value", arg))
 			}
+			continue
+		}
+		if known, ok := withoutEffect[strings.ToLower(arg)]; ok && len(args) >= known.values {
+			a.warnings, args = append(a.warnings, arg+" has no effect: "+known.why), args[known.values:]
 			continue
 		}
 		name, value, hasValue := strings.Cut(arg, "=")

@@ -89,6 +89,17 @@ func TestAsTyped(t *testing.T) {
 		{"as hdfs --config DIR journalnode", func(t *testing.T) ([]string, []string) {
 			return nil, []string{"--config", conf(t, "a.key", "1"), "journalnode", "-D", "b.key=2", "--"}
 		}, map[string]string{"a.key": "1", "b.key": "2"}, nil},
+		{"hdfs journalnode start, as in a Helm chart", func(t *testing.T) ([]string, []string) {
+			return []string{"HADOOP_CONF_DIR=" + conf(t, "a.key", "1")}, []string{"hdfs", "journalnode", "start"}
+		}, map[string]string{"a.key": "1"}, []string{"start has no effect"}},
+		{"start after the class name, as Hadoop's scripts pass it", func(t *testing.T) ([]string, []string) {
+			return []string{"HADOOP_CONF_DIR=" + conf(t)}, strings.Fields(
+				"-Dproc_journalnode -Xmx1g org.apache.hadoop.hdfs.qjournal.server.JournalNode start -Da.key=1")
+		}, map[string]string{"a.key": "1"}, []string{"start has no effect"}},
+		{"-format with a NameNode's options", func(t *testing.T) ([]string, []string) {
+			return nil, []string{"-format", "-clusterId", "CID-1", "-force", "-nonInteractive", "--config", conf(t, "a.key", "1")}
+		}, map[string]string{"a.key": "1"}, []string{"-format has no effect", "-clusterId has no effect", "-force has no effect",
+			"-nonInteractive has no effect"}},
 		{"-fs and what means nothing here", func(t *testing.T) ([]string, []string) {
 			return nil, []string{"--config", conf(t), "-fs", "hdfs://x", "-jt", "y:1", "-files", "run", "-libjars=a.jar",
 				"-archives", "z.zip", "-Da.key=1"}
@@ -126,7 +137,10 @@ func TestUnknownArguments(t *testing.T) {
 	for _, c := range []struct{ args, want string }{
 		{"stop", `"stop": SIGTERM stops the running node`},
 		{"journalnode stop", `"stop": SIGTERM stops the running node`},
-		{"start", `"start": 'journalnode run' starts the node`},
+		{"restart", `"restart": SIGTERM stops the running node`},
+		{"start stop", `"stop": SIGTERM stops the running node`},
+		{"start helth", `"helth": did you mean "health"?`},
+		{"strat", `unknown argument "strat"`},
 		{"--daemon stop", `"--daemon": the node runs in the foreground`},
 		{"--daemon start journalnode", `"--daemon": the node runs in the foreground`},
 		{"helth", `"helth": did you mean "health"?`},
@@ -138,7 +152,8 @@ func TestUnknownArguments(t *testing.T) {
 		{"run help", `"help": it must come first`},
 		{"run --version", `"--version": it must come first`},
 		{"--url http://127.0.0.1:1", `"--url": it is an option of 'journalnode health'`},
-		{"-format", `unknown argument "-format": a NameNode formats the journal; 'journalnode join' formats a node like the others`},
+		{"-format stop", `"stop": SIGTERM stops the running node`},
+		{"-format -clusterId", `unknown argument "-clusterId"`},
 		{"-xyz", `unknown argument "-xyz". See 'journalnode --help'`},
 		{"DIR", "unknown argument"},
 		{"-database /data", `unknown argument "-database"`}, // -da is a JVM's

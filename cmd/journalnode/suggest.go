@@ -16,10 +16,8 @@ const seeHelp = "See 'journalnode --help'"
 
 // adviceFor has arguments of other daemons and of Hadoop's scripts, and what to do here. A new command takes its word out.
 var adviceFor = map[string]string{
-	"start":                 "'journalnode run' starts the node, in the foreground",
 	"stop":                  "SIGTERM stops the running node; under systemd use 'systemctl stop'",
 	"restart":               "SIGTERM stops the running node; under systemd use 'systemctl restart'",
-	"-format":               "a NameNode formats the journal; 'journalnode join' formats a node like the others",
 	"--daemon":              "the node runs in the foreground; a service manager such as systemd starts and stops it",
 	"--print-client-config": "it is an option of run",
 }

@@ -124,6 +124,19 @@ func TestForeground(t *testing.T) {
 	})
 }
 
+// TestArgumentsWithoutEffect: the node starts with the words that sites give to Java's node, which ignores them.
+func TestArgumentsWithoutEffect(t *testing.T) {
+	eachRelease(t, func(t *testing.T, m *machine) {
+		m.manual("enable" + m.suffix)
+		stderr, stop := m.foreground("hdfs journalnode start -format")
+		stderr.Await(t, nil, 1, "JournalNode is up")
+		stop()
+		if len(stderr.Matching("level=WARN", "start has no effect")) != 1 || len(stderr.Matching("level=WARN", "-format has no effect")) != 1 {
+			t.Error(stderr.Text())
+		}
+	})
+}
+
 // TestFailedStart: the .out file has the reason why the node did not start.
 func TestFailedStart(t *testing.T) {
 	eachRelease(t, func(t *testing.T, m *machine) {
