@@ -7,6 +7,7 @@
 //   - methods.go: the tables of RPC methods, and how a call finds its journal. The methods themselves are in methods_read.go,
 //     methods_write.go and methods_admin.go.
 //   - node.go, open.go, editsdirs.go: the configuration, opening a journal, the directory that it is in.
+//   - unnamed.go: journals that the configuration does not name.
 //   - health.go: what health checks see. participation.go and refusals.go: what the node knows of each journal's writer.
 //   - metrics.go, quantiles.go, info.go: the MBeans.
 package jnserver

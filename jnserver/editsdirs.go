@@ -1,6 +1,7 @@
 package jnserver
 
 import (
+	"cmp"
 	"errors"
 	"io/fs"
 	"maps"
@@ -8,6 +9,7 @@ import (
 	"slices"
 
 	"gojn/jnserver/journal"
+	"gojn/storage"
 )
 
 // EditsDirs returns the directories that journals may lie in, each once, sorted. One that is not absolute is left out: it is
@@ -49,7 +51,8 @@ func (n *Node) CheckNamed(jid, nsID string) error {
 	if n.openJournal(jid) != nil || slices.Contains(n.foundIDs(), jid) {
 		return nil
 	}
-	err := n.checkEditsDir(n.editsDir(jid, nsID))
+	dir := n.editsDir(jid, nsID)
+	err := cmp.Or(n.checkEditsDir(dir), storage.CheckNodeType(n.cfg.FS, path.Join(dir, jid)))
 	if err != nil {
 		n.mu.Lock()
 		defer n.mu.Unlock()
@@ -85,13 +88,13 @@ func (n *Node) FindJournals(dir string) error {
 	return err
 }
 
-// isJournal reports whether a directory has been formatted. One that lost its VERSION, and one of another user, count: Health must
-// report them.
+// isJournal reports whether a directory has been formatted as a journal. One that lost its VERSION, and one of another user, count:
+// Health must report them.
 func (n *Node) isJournal(root string) bool {
 	for _, name := range []string{"VERSION", "last-promised-epoch"} {
 		_, err := n.cfg.FS.Stat(path.Join(root, "current", name))
 		if err == nil || errors.Is(err, fs.ErrPermission) && path.Base(root) != "lost+found" {
-			return true
+			return storage.CheckNodeType(n.cfg.FS, root) == nil
 		}
 	}
 	return false
@@ -129,9 +132,12 @@ func (n *Node) Found() []Found {
 	return list
 }
 
-// OpenFound opens a journal that Found returned, unless it is open. It waits for that disk only. The error is why the journal
-// cannot be served.
+// OpenFound opens a journal that Found returned, unless it is open. If Config.Named has others and not this one, it only reads the
+// journal. It waits for that disk only. The error is why the journal cannot be served.
 func (n *Node) OpenFound(f Found) error {
+	if n.unnamed(f.JournalID) {
+		return n.readFound(f)
+	}
 	j, err := n.open(f.JournalID, func() string { return f.Dir }, false)
 	if err == nil {
 		err = j.Snapshot().Problem

@@ -14,6 +14,9 @@ import (
 type JournalHealth struct {
 	JournalID string
 	Formatted bool
+	// Unused: the configuration names other journals, and no NameNode has called for this one since the start. Its faults are none of
+	// the node's.
+	Unused bool
 	// OpenError is why the journal, or one of its small files, cannot be read; nil if it can.
 	OpenError error
 	// Bad are the segments that this node neither finalizes nor offers to others.
@@ -36,7 +39,8 @@ type JournalHealth struct {
 	Refused []Refusal
 	// RefusedCalls counts all refused calls since the start.
 	RefusedCalls int64
-	// Promised is the epoch that a NameNode was promised last, at any time: that one may still be the writer. 0 if none was.
+	// Promised is the epoch that a NameNode was promised last, at any time: that one may still be the writer. 0 if none was,
+	// or if the journal is not open and has no segment in progress.
 	Promised storage.Epoch
 	// Writer is the address, without port, of the NameNode that was promised an epoch or has started a segment last; "" if none has
 	// since the start.
@@ -51,10 +55,10 @@ type JournalHealth struct {
 	AskedForPurged []PurgedRequest
 }
 
-// Health returns the state of every journal that is open, could not be opened when it was last asked for, or is named by the
-// configuration, sorted by id. It waits for no disk and no writer.
+// Health returns the state of every journal that is open, could not be opened when it was last asked for, is named by the
+// configuration, or waits for a call because it is not named, sorted by id. It waits for no disk and no writer.
 func (n *Node) Health() []JournalHealth {
-	byID := make(map[string]JournalHealth)
+	byID := n.closedHealth()
 	for _, jid := range n.cfg.Named {
 		byID[jid] = JournalHealth{}
 	}
@@ -79,12 +83,14 @@ func (n *Node) Health() []JournalHealth {
 	var list []JournalHealth
 	for _, jid := range sortedKeys(byID) {
 		h := byID[jid]
-		h.JournalID = jid
+		h.JournalID, h.Unused = jid, n.unnamed(jid)
 		n.writers.addTo(&h, open[jid])
 		switch {
 		case h.Participation.Writing:
 		case h.OpenError != nil:
 			h.Participation.Reason = "it cannot be read: " + h.OpenError.Error()
+		case slices.Contains(notOpen, jid) && h.Unused:
+			h.Participation.Reason = "the configuration does not name it, and no NameNode has called for it"
 		case slices.Contains(notOpen, jid):
 			h.Participation.Reason = "it is on the disk and not open yet"
 		case !h.Formatted:

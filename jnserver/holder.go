@@ -3,6 +3,8 @@ package jnserver
 import (
 	"context"
 
+	"google.golang.org/protobuf/proto"
+
 	"gojn/hadooprpc"
 	"gojn/internal/cluster/quorum"
 	pb "gojn/qjournalpb"
@@ -19,7 +21,16 @@ func (n *Node) journalStateMethod() hadooprpc.Method {
 		}
 		return answer, err
 	})
-	id := m.Key
+	id, open := m.Key, m.Handle
+	m.Handle = func(ctx context.Context, c *hadooprpc.Call, req any) (proto.Message, error) {
+		r := req.(*pb.GetJournalStateRequestProto)
+		if _, asked := pb.AskedSegment(r); !asked && pb.IsProcessID(c.ClientID) {
+			if answer, found, err := n.closedState(journalID(r), r.GetNameServiceId()); found {
+				return answer, err
+			}
+		}
+		return open(ctx, c, req)
+	}
 	m.Key = func(req any) string {
 		if _, asked := pb.AskedSegment(req.(*pb.GetJournalStateRequestProto)); asked {
 			return diskQueue + id(req)

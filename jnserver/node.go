@@ -11,6 +11,7 @@ import (
 
 	"gojn/jnserver/editscache"
 	"gojn/jnserver/journal"
+	"gojn/storage"
 )
 
 // Config is what a Node is made of. It is not changed afterwards.
@@ -35,7 +36,7 @@ type Config struct {
 	// (Java without dfs.ha.tail-edits.in-progress).
 	EditsCache int64
 	// Named are the journals that the configuration names (dfs.namenode.shared.edits.dir). Health has them also while nothing of
-	// them is on disk.
+	// them is on disk. If there are any, all others stay closed until they are called for.
 	Named []string
 	// Audit, if set, gets one record for each call that removes or replaces edits or a promise.
 	Audit func(AuditRecord)
@@ -60,6 +61,8 @@ type Node struct {
 	asked        map[string]bool     // ids without a directory that calls have named, for JournalsStatus
 	listed       map[string]bool     // edits directories that FindJournals has listed
 	onDisk       map[string][]string // the formatted journals that FindJournals saw, and the edits directories that they lie in
+	// leftOpen has the promises of the unnamed journals that had a segment in progress at the start.
+	leftOpen map[string]storage.Epoch
 }
 
 var errNodeClosed = errors.New("the JournalNode is stopping")
@@ -79,6 +82,7 @@ func NewNode(cfg Config) *Node {
 		asked:        make(map[string]bool),
 		listed:       make(map[string]bool),
 		onDisk:       make(map[string][]string),
+		leftOpen:     make(map[string]storage.Epoch),
 	}
 	if cfg.EditsCache > 0 {
 		n.cfg.Edits = editscache.New(cfg.EditsCache)

@@ -123,7 +123,7 @@ func (n *Node) openIn(dir, jid string, o *opening, keep bool) {
 	}
 	if problem != nil {
 		_, err := n.cfg.FS.Stat(path.Join(dir, jid))
-		exists = err == nil
+		exists = err == nil && storage.CheckNodeType(n.cfg.FS, path.Join(dir, jid)) == nil
 	} else if o.j.Snapshot().State == storage.NonExistent && slices.Contains(n.cfg.Named, jid) {
 		problem = n.checkEditsDir(dir)
 	}

@@ -42,6 +42,7 @@ type writerState struct {
 	removed          removed
 	vanished         []storage.Segment // not in removed yet: the event has no snapshot
 
+	calledFor bool       // by a NameNode; kept for unnamed journals only
 	address   string     // see JournalHealth.Writer
 	writer    client     // that has started a segment, purged or sent a heartbeat last
 	lastCall  WriterCall // other than a batch of edits
@@ -86,6 +87,7 @@ func (w *writers) addTo(h *JournalHealth, j *journal.Journal) {
 	if s == nil {
 		s = newWriterState()
 	}
+	h.Unused = h.Unused && !s.calledFor
 	h.Participation, h.Refused, h.RefusedCalls, h.Writer = s.Participation, slices.Clone(s.refused), s.refusedCalls, s.address
 	h.LastCall, h.LastPurge, h.AskedForPurged = s.lastCall, s.lastPurge, s.readers.askedForPurged(snapshot, w.clock.Now())
 	if snapshot.LastWrite.After(h.LastCall.At) {

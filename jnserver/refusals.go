@@ -46,8 +46,11 @@ const (
 func (n *Node) reportRefusals(name string, m hadooprpc.Method) handle {
 	return func(ctx context.Context, c *hadooprpc.Call, req any) (proto.Message, error) {
 		answer, err := m.Handle(ctx, c, req)
+		if err == nil && name == "journal" || pb.IsProcessID(c.ClientID) {
+			return answer, err
+		}
+		n.calledFor(journalID(req), name)
 		switch {
-		case err == nil && name == "journal", pb.IsProcessID(c.ClientID):
 		case err == nil:
 			n.accepted(c, name, req)
 		case !errors.Is(err, errNodeClosed) && !errors.Is(err, journal.ErrClosed):

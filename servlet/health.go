@@ -12,7 +12,7 @@ import (
 
 // Health is the answer of /health. It comes at once, also while a disk hangs.
 type Health struct {
-	// Status is "ok", or "degraded" if a journal is or the node has Problems. The handler sets it.
+	// Status is "ok", or "degraded" if a journal is that is not Unused, or the node has Problems. The handler sets it.
 	Status string `json:"status"`
 	// Ready: the node has started, takes calls and is not stopping.
 	Ready    bool            `json:"ready"`
@@ -33,6 +33,9 @@ type JournalHealth struct {
 	// Status is "ok" or "degraded". The handler sets it.
 	Status    string `json:"status"`
 	Formatted bool   `json:"formatted"`
+	// Unused: the configuration names other journals, and no NameNode has called for this one since the start. Its Problems do not
+	// make the node degraded.
+	Unused bool `json:"unused,omitempty"`
 	// OpenError is why the journal, or one of its small files, could not be read.
 	OpenError string `json:"openError,omitempty"`
 	// DamagedSegments are not repaired yet: their bytes are damaged or lost, or a write to them failed.
@@ -198,9 +201,9 @@ func (h Health) Problems() []string {
 	return list
 }
 
-// JournalsOK reports whether all journals of the node are in order.
+// JournalsOK reports whether all journals of the node are in order, except those that are Unused.
 func (h Health) JournalsOK() bool {
-	return !slices.ContainsFunc(h.Journals, func(j JournalHealth) bool { return !j.OK() })
+	return !slices.ContainsFunc(h.Journals, func(j JournalHealth) bool { return !j.Unused && !j.OK() })
 }
 
 // OK reports whether the node and all its journals are in order.

@@ -36,6 +36,8 @@ func stateOf(p Page, h JournalHealth) journalState {
 	missing := slices.ContainsFunc(s.details.Segments, func(r SegmentRange) bool { return r.State == Missing })
 	problems := h.problems()
 	switch {
+	case len(problems) > 0 && h.Unused && takesPart:
+		s.word, s.urgency = "not in use: "+problems[0].word, late
 	case len(problems) > 0:
 		s.word, s.urgency = "degraded: "+problems[0].word, broken
 	case !takesPart:

@@ -80,7 +80,7 @@ func viewOf(p Page, jid string, now time.Time) pageView {
 	states := make([]journalState, 0, len(p.Health.Journals))
 	for _, h := range p.Health.Journals {
 		s := stateOf(p, h)
-		if !h.OK() {
+		if !h.Unused && !h.OK() {
 			degraded++
 		}
 		states = append(states, s)

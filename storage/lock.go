@@ -18,7 +18,12 @@ const lockAttempts = 10
 // lockDir locks in_use.lock of root for this process and writes owner ("pid@host") into it (Java
 // Storage.StorageDirectory.tryLock). The lock lasts until the file is closed. The file is not removed then, as Java does: another
 // process may have opened it already, and would hold a lock on a file without a name.
+//
+// Every change needs this lock, so the directory of a NameNode or a DataNode is refused here, before the file is made.
 func lockDir(fsys vfs.FS, root, owner string) (vfs.File, error) {
+	if err := CheckNodeType(fsys, root); err != nil {
+		return nil, err
+	}
 	name := root + "/" + lockName
 	for range lockAttempts {
 		f, err := fsys.OpenFile(name, os.O_RDWR|os.O_CREATE, 0o666)

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"os"
 	"slices"
+	"strings"
 	"testing"
 
 	"gojn/internal/base/javaerr"
@@ -263,4 +264,52 @@ func TestNothingIsChangedAfterClose(t *testing.T) {
 	if after := tree(t, mem, rootDir); !maps.Equal(before, after) {
 		t.Error("the directory was changed")
 	}
+}
+
+// TestOthersDirectoryIsLeftAlone: the directory of a NameNode or a DataNode is neither locked nor changed, in whatever step of an upgrade
+// or rollback it is, and also if it appears after the journal was opened.
+func TestOthersDirectoryIsLeftAlone(t *testing.T) {
+	kinds := map[string]map[string]string{
+		"NameNode":                       {"VERSION": "storageType=NAME_NODE\n", "seen_txid": "7\n"},
+		"NameNode, only VERSION":         {"VERSION": "storageType = NAME_NODE\n"},
+		"NameNode, VERSION emptied":      {"VERSION": "", "seen_txid": "7\n"},
+		"NameNode with a journal's file": {"VERSION": "storageType=NAME_NODE\n", "seen_txid": "7\n", "last-promised-epoch": "1\n"},
+		"DataNode":                       {"VERSION": "storageType=DATA_NODE\n"},
+		"DataNode, VERSION lost":         {"BP-1-127.0.0.1-1": ""},
+	}
+	states := []string{"current", "previous", "previous.tmp", "removed.tmp", "finalized.tmp", "lastcheckpoint.tmp",
+		"current previous.tmp", "current removed.tmp", "previous removed.tmp", "current finalized.tmp"}
+	for kind, files := range kinds {
+		for _, state := range states {
+			t.Run(kind+"/"+state, func(t *testing.T) {
+				disk := &disk{t: t, mem: vfs.NewMem()}
+				early := mustOpen(t, disk.mem)
+				disk.mkdir("current")
+				for dir := range strings.FieldsSeq(state) {
+					for name, text := range files {
+						disk.mkdir(dir).put(dir+"/"+name, text)
+					}
+				}
+				before := tree(t, disk.mem, rootDir)
+				_, openErr := storage.Open(options(disk.mem))
+				_, repairErr := storage.NewRepairer(disk.mem, rootDir, "1@host", fixedNow())
+				formatErr := early.FormatBy(storage.StorageInfo{NamespaceID: 1}, true, storage.Origin{}, 0)
+				if after := tree(t, disk.mem, rootDir); !maps.Equal(before, after) {
+					t.Errorf("%q\nhas become %q", before, after)
+				}
+				for _, err := range []error{openErr, repairErr, formatErr} {
+					wantError(t, err, javaerr.InconsistentFSState, "Directory "+rootDir+" is in an inconsistent state: "+
+						"Incompatible node types: storageType=JOURNAL_NODE but StorageDirectory type="+strings.ToUpper(kind[:4])+"_NODE")
+				}
+			})
+		}
+	}
+}
+
+// TestJournalWithANameNodesVersion: a journal into which a NameNode's VERSION was copied is damaged, and can be locked for a repair.
+func TestJournalWithANameNodesVersion(t *testing.T) {
+	disk := newDisk(t).served("3.4.2").put("current/VERSION", "storageType=NAME_NODE\n")
+	r, err := storage.NewRepairer(disk.mem, rootDir, "1@host", fixedNow())
+	must(t, err)
+	must(t, r.Close())
 }

@@ -5,7 +5,9 @@ import (
 	"fmt"
 	"io/fs"
 	"path"
+	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"gojn/internal/base/javaerr"
@@ -20,6 +22,12 @@ const (
 	javaDate = "Mon Jan 02 15:04:05 MST 2006"
 	// versionLimit is the largest VERSION that is read; the last value of a key counts, so a part would not do.
 	versionLimit = 1 << 20
+)
+
+// The other values of storageType, and names that only those nodes have beside VERSION.
+const (
+	nameNodeType, seenName        = "NAME_NODE", "seen_txid"
+	dataNodeType, blockPoolPrefix = "DATA_NODE", "BP-"
 )
 
 // The keys of VERSION, in the order in which Java on JDK 17 writes them.
@@ -108,10 +116,50 @@ func (v versionFile) info() (info StorageInfo, err error) {
 		return StorageInfo{}, err
 	}
 	if kind != nodeType {
-		return StorageInfo{}, inconsistent(v.root,
-			"Incompatible node types: storageType=%s but StorageDirectory type=%s", nodeType, kind)
+		return StorageInfo{}, incompatible(v.root, kind)
 	}
 	return info, nil
+}
+
+func incompatible(root, kind string) error {
+	return inconsistent(root, "Incompatible node types: storageType=%s but StorageDirectory type=%s", nodeType, kind)
+}
+
+// CheckNodeType returns an error if root is the directory of a NameNode or a DataNode, and nil for all else, also for what cannot be read.
+// It takes no lock and changes nothing.
+func CheckNodeType(fsys vfs.FS, root string) error {
+	// During an upgrade, a rollback or a checkpoint current/ may be missing or empty.
+	for _, name := range []string{currentName, previousTmpName, previousName, removedTmpName, finalizedTmpName, checkpointTmpName} {
+		if kind := nodeTypeOf(fsys, root, root+"/"+name); kind == nodeType {
+			return nil
+		} else if kind != "" {
+			return incompatible(root, kind)
+		}
+	}
+	return nil
+}
+
+// nodeTypeOf returns the kind of node whose state is in dir, "" if nothing shows that. Unless VERSION is a JournalNode's, the other files
+// come first: VERSION may be damaged, or a NameNode's that an operator has copied into a journal.
+func nodeTypeOf(fsys vfs.FS, root, dir string) string {
+	v, _ := openVersion(fsys, root, dir)
+	kind := v.props[keyStorageType]
+	if kind == nodeType {
+		return kind
+	}
+	entries, _ := fsys.ReadDir(dir)
+	has := func(prefix string) bool {
+		return slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return strings.HasPrefix(e.Name(), prefix) })
+	}
+	switch {
+	case has(promisedName) && (kind != nameNodeType || !has(seenName)):
+		return nodeType
+	case kind == nameNodeType || has(seenName):
+		return nameNodeType
+	case kind == dataNodeType || has(blockPoolPrefix):
+		return dataNodeType
+	}
+	return ""
 }
 
 func (v versionFile) layoutVersion() (int32, error) {

@@ -135,6 +135,8 @@ func askHealth(ctx context.Context, node nodeclient.Client, onlyJournals bool) (
 	if err != nil {
 		return "", err
 	}
+	unused := servlet.Health{Journals: slices.DeleteFunc(slices.Clone(h.Journals), func(j servlet.JournalHealth) bool { return !j.Unused })}
+	h.Journals = slices.DeleteFunc(h.Journals, func(j servlet.JournalHealth) bool { return j.Unused })
 	text, ok := "", status == http.StatusOK && h.Status == "ok"
 	degraded := func(j servlet.JournalHealth) bool { return j.Status == "degraded" } // a later version may have other reasons
 	excused := onlyJournals && h.JournalsOK() && !slices.ContainsFunc(h.Journals, degraded) && len(h.Problems()) > 0
@@ -160,6 +162,9 @@ func askHealth(ctx context.Context, node nodeclient.Client, onlyJournals bool) (
 	}
 	if len(notWriting) > 0 {
 		text += "; not in the writer's segment: " + joinReasons(notWriting)
+	}
+	if faults := problems(unused); len(faults) > 0 {
+		text += "; faults of journals that no NameNode uses: " + joinReasons(faults)
 	}
 	if len(h.Asked) > 0 {
 		text += "; clients asked for journals that are not this node's: " + joinReasons(h.Asked)

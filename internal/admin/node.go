@@ -200,19 +200,25 @@ func (c *Cluster) askHTTP(ctx context.Context, n *Node, jid string) error {
 	if _, err := client.Bean(ctx, "JournalNodeInfo", &info); err != nil {
 		return err
 	}
+	var journals map[string]struct{ Formatted string }
+	if err := json.Unmarshal([]byte(info.JournalsStatus), &journals); err != nil && !n.Listed {
+		return fmt.Errorf("%s/jmx: JournalsStatus: %w", n.URL, err)
+	}
 	var metrics struct {
 		BatchesWritten                     int64
 		LastPromisedEpoch, LastWriterEpoch storage.Epoch
 		LastWrittenTxID                    storage.TxID
 	}
-	if _, err := client.Bean(ctx, "Journal-"+jid, &metrics); err != nil {
+	open, err := client.Bean(ctx, "Journal-"+jid, &metrics)
+	if err == nil && !open && journals[jid].Formatted == "true" {
+		if _, refused := client.Segments(ctx, jid); refused == nil { // gojn opens for this a journal that its configuration does not name
+			_, err = client.Bean(ctx, "Journal-"+jid, &metrics)
+		}
+	}
+	if err != nil {
 		return err
 	}
 	n.Version, n.Writer = info.Version, metrics.LastWriterEpoch
-	var journals map[string]struct{ Formatted string }
-	if err := json.Unmarshal([]byte(info.JournalsStatus), &journals); err != nil && !n.Listed {
-		return fmt.Errorf("%s/jmx: JournalsStatus: %w", n.URL, err)
-	}
 	if !n.Listed {
 		n.Formatted, n.Promised, n.Last = journals[jid].Formatted == "true", metrics.LastPromisedEpoch, max(metrics.LastWrittenTxID, 0)
 	}

@@ -72,3 +72,32 @@ func TestFindJournals_Java(t *testing.T) {
 		t.Errorf("%+v, %v; asked: %t", n, err, asked.Load())
 	}
 }
+
+// TestAsk_ClosedJournalByHTTP: without RPC, the epochs of a journal that a gojn node has not opened yet are read after /segments has
+// opened it.
+func TestAsk_ClosedJournalByHTTP(t *testing.T) {
+	var open atomic.Bool
+	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch _, bean, _ := strings.Cut(r.URL.Query().Get("qry"), "name="); {
+		case r.URL.Path == "/segments":
+			open.Store(true)
+			_, _ = fmt.Fprint(w, `{"committed":3,"finalized":[[1,3]]}`)
+		case r.URL.Path == "/health":
+			_, _ = fmt.Fprint(w, `{"status":"ok","ready":true,"journals":[{"jid":"ns2","formatted":true,"unused":true}]}`)
+		case bean == "JournalNodeInfo":
+			_, _ = fmt.Fprintf(w, `{"beans":[{"JournalsStatus":%q}]}`, `{"ns2":{"Formatted":"true"}}`)
+		case open.Load():
+			_, _ = fmt.Fprint(w, `{"beans":[{"LastPromisedEpoch":5,"LastWriterEpoch":4}]}`)
+		default:
+			_, _ = fmt.Fprint(w, `{"beans":[]}`)
+		}
+	}))
+	defer s.Close()
+	c, err := Open(t.Context(), Options{Conf: hadoopconf.Options{Defines: []hadoopconf.KV{
+		{Key: "dfs.namenode.shared.edits.dir", Value: "qjournal://127.0.0.1:1/ns2"}}}})
+	nodetest.Must(t, err)
+	n := Node{URL: s.URL}
+	if err := c.askHTTP(t.Context(), &n, "ns2"); err != nil || n.Promised != 5 || n.Writer != 4 || !n.Listed {
+		t.Errorf("%+v, %v", n, err)
+	}
+}

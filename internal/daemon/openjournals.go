@@ -22,8 +22,8 @@ const (
 )
 
 // journalOpener lists the edits directories at start and opens the journals in them while the node already serves. Java opens a
-// journal when it is first used; here /health reports a damaged one before a NameNode needs it. A disk that hangs does not delay
-// the journals on others. A journal that cannot be opened is tried again by each call.
+// journal when it is first used; here /health reports a damaged one before a NameNode needs it. Unnamed journals are only read. A disk
+// that hangs does not delay the journals on others. A journal that cannot be opened is tried again by each call.
 type journalOpener struct {
 	node       *jnserver.Node
 	configured []peers.Journal
@@ -153,9 +153,18 @@ func (o *journalOpener) openFound() {
 			defer answered()
 			slot <- struct{}{}
 			defer func() { <-slot }()
-			if err := o.node.OpenFound(f); err != nil && !o.stopping() {
+			switch err := o.node.OpenFound(f); {
+			case err == nil || o.stopping():
+			case Unnamed(o.configured, f.JournalID):
+				o.log.Warn("a journal that the configuration does not name has a fault", "jid", f.JournalID, "error", err)
+			default:
 				o.log.Error("a journal on disk cannot be opened", "jid", f.JournalID, "error", err)
 			}
 		})
 	}
+}
+
+// Unnamed reports whether the configuration names journals, and not this one. Its faults are only warnings.
+func Unnamed(configured []peers.Journal, jid string) bool {
+	return len(configured) > 0 && !slices.ContainsFunc(configured, func(j peers.Journal) bool { return j.ID == jid })
 }

@@ -2,6 +2,7 @@ package daemon
 
 import (
 	"context"
+	"slices"
 
 	"gojn/jnserver"
 	"gojn/servlet"
@@ -35,8 +36,11 @@ func (s segments) OpenCopy(_ context.Context, jid string, first storage.TxID) (*
 	return journal.OpenCopy(first)
 }
 
-// list is the answer of /segments. It opens no journal, which would wait for a disk.
+// list is the answer of /segments. It opens only a journal that waits for its first call: any other might wait for a disk that hangs.
 func (s segments) list(jid string) (servlet.Segments, bool) {
+	if slices.ContainsFunc(s.node.Health(), func(h jnserver.JournalHealth) bool { return h.JournalID == jid && h.Unused }) {
+		_, _ = s.node.Journal(jid, "") // /health has the error
+	}
 	for _, j := range s.node.Journals() {
 		if snapshot := j.Snapshot(); j.ID() == jid && snapshot.Formatted() {
 			m, err := snapshot.Finalized()

@@ -73,8 +73,11 @@ func Root(settings *hadoopconf.JournalNode, jid string) (string, error) {
 // Grant lets a journal of a stopped node vote, and returns what it did, for the operator.
 func Grant(s *hadoopconf.JournalNode, r Request, log *slog.Logger) (result string, err error) {
 	d, err := storage.Open(storage.Options{FS: r.FS, Root: r.Root, LockOwner: jnserver.LockOwner(), Now: time.Now})
+	if errors.Is(err, vfs.ErrLocked) {
+		err = fmt.Errorf("%w; is the node stopped?", err)
+	}
 	if err != nil {
-		return "", fmt.Errorf("%w; is the node stopped?", err)
+		return "", err
 	}
 	defer func() { err = errors.Join(err, d.Close()) }()
 	switch {

@@ -44,6 +44,9 @@ type Finding struct {
 // subject collects the findings of one part of Run. As a slog.Handler it takes the warnings of the node's own code.
 type subject struct {
 	name string
+	// unnamed is set for a journal that the configuration does not name: its failures are shown as warnings.
+	unnamed bool
+
 	mu   sync.Mutex
 	list []Finding
 	done bool
@@ -108,8 +111,9 @@ type checker struct {
 var subjectOrder = []string{"configuration", "directory", "journal", "addresses", "access", "kerberos", "certificates", "peers", "peer", "monitoring"}
 
 // start runs a part beside the others. Its name begins with a word of subjectOrder.
-func (c *checker) start(name string, check func(*subject)) {
-	s := &subject{name: name}
+func (c *checker) start(name string, check func(*subject)) { c.run(&subject{name: name}, check) }
+
+func (c *checker) run(s *subject, check func(*subject)) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.subjects = append(c.subjects, s)
@@ -149,10 +153,17 @@ func (c *checker) findings() (all []Finding) {
 	slices.SortStableFunc(c.subjects, func(a, b *subject) int { return rank(a) - rank(b) })
 	for _, s := range c.subjects {
 		s.mu.Lock()
-		if all = append(all, s.list...); !s.done {
-			all = append(all, Finding{s.name, Failed, fmt.Sprintf("no answer within %v: look for a disk or a name server that hangs", limit)})
+		list := slices.Clone(s.list)
+		if !s.done {
+			list = append(list, Finding{s.name, Failed, fmt.Sprintf("no answer within %v: look for a disk or a name server that hangs", limit)})
 		}
 		s.mu.Unlock()
+		for _, f := range list {
+			if s.unnamed && f.Verdict == Failed {
+				f.Verdict, f.Text = Warning, "the configuration does not name it; if a NameNode uses it: "+f.Text
+			}
+			all = append(all, f)
+		}
 	}
 	return all
 }

@@ -18,6 +18,7 @@ import (
 
 	"gojn/internal/admin"
 	"gojn/internal/admin/fsck"
+	"gojn/internal/cluster/peers"
 	"gojn/internal/daemon"
 	"gojn/internal/monitor/eventlog"
 	"gojn/internal/monitor/selfwatch"
@@ -53,16 +54,13 @@ func (c *checker) directory(ctx context.Context, s *subject, dir string) {
 		return
 	}
 	c.CheckFileSystem(c.fsys, at, s.log())
-	roots, _ := fsck.Roots(dir, nil) // there may be none
-	for _, root := range roots {
-		c.start("journal "+filepath.Base(root), func(s *subject) { checkJournal(ctx, s, root) })
-	}
+	journals := c.journals(ctx, dir)
 	info, err := c.fsys.Statfs(at)
 	free := humanize.IBytes(info.FreeBytes)
 	switch {
 	case s.failedf(err, ""):
 		return
-	case info.FreeBytes < uint64(max(len(roots), 1))*uint64(reserve.DefaultSize.Promises+reserve.DefaultSize.Segment+editlog.PreallocateSize):
+	case info.FreeBytes < uint64(max(journals, 1))*uint64(reserve.DefaultSize.Promises+reserve.DefaultSize.Segment+editlog.PreallocateSize):
 		s.addf(Failed, "only %s is free, too little for a segment and the reserve of each journal: make room", free)
 	case selfwatch.LowOnSpace(info):
 		s.addf(Warning, "only %s and %d inodes are free: make room", free, info.FreeInodes)
@@ -75,6 +73,27 @@ func (c *checker) directory(ctx context.Context, s *subject, dir string) {
 		s.addf(Warning, "a sync took %v: measure the disk with journalnode bench disk", took.Round(time.Millisecond))
 	}
 	s.okf("%s with %s free; a lock holds, and a sync took %v", info.Kind, free, took.Round(10*time.Microsecond))
+}
+
+// journals starts the checks of the journals in an edits directory, and returns how many of them a start would open.
+func (c *checker) journals(ctx context.Context, dir string) (opened int) {
+	others := peers.New(peers.Config{SharedEdits: c.settings.SharedEdits})
+	defer others.Close()
+	configured, _ := others.Journals() // the line of the peers has the errors
+	for _, j := range configured {
+		if err := storage.CheckNodeType(c.fsys, filepath.Join(dir, j.ID)); err != nil && c.settings.DirFor(j.Nameservice) == dir {
+			c.start("journal "+j.ID, func(s *subject) { s.failedf(err, "; correct dfs.journalnode.edits.dir, or the journal's name") })
+		}
+	}
+	roots, _ := fsck.Roots(dir, nil) // there may be none
+	for _, root := range roots {
+		s := &subject{name: "journal " + filepath.Base(root), unnamed: daemon.Unnamed(configured, filepath.Base(root))}
+		if !s.unnamed {
+			opened++
+		}
+		c.run(s, func(s *subject) { checkJournal(ctx, s, root) })
+	}
+	return opened
 }
 
 // tryDisk does to a scratch file what a journal does to its own, and returns how long the sync took. Both kinds of node ignore

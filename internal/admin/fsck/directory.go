@@ -1,6 +1,7 @@
 package fsck
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -18,7 +19,7 @@ import (
 )
 
 // Roots returns the absolute directories of the journals at dir: an edits directory, a journal's, or its current/. wanted limits
-// them by name, unless it is empty.
+// them by name, unless it is empty. The directories of NameNodes and DataNodes are left out.
 func Roots(dir string, wanted []string) ([]string, error) {
 	return rootsWith(dir, wanted, "current", "previous", "previous.tmp", "removed.tmp")
 }
@@ -33,7 +34,7 @@ func rootsWith(dir string, wanted []string, signs ...string) ([]string, error) {
 		return slices.ContainsFunc(signs, func(name string) bool {
 			_, err := os.Lstat(filepath.Join(root, name))
 			return !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, syscall.ENOTDIR)
-		})
+		}) && storage.CheckNodeType(vfs.OS(), root) == nil
 	}
 	dir, err := filepath.Abs(dir)
 	if err != nil {
@@ -47,6 +48,7 @@ func rootsWith(dir string, wanted []string, signs ...string) ([]string, error) {
 	if filepath.Base(dir) == "current" {
 		roots[0] = filepath.Dir(dir)
 	}
+	otherNode := storage.CheckNodeType(vfs.OS(), roots[0])
 	if !mayBeJournal(roots[0]) {
 		roots = nil
 		for _, e := range entries {
@@ -61,7 +63,7 @@ func rootsWith(dir string, wanted []string, signs ...string) ([]string, error) {
 		}
 	}
 	if len(roots) == 0 {
-		return nil, fmt.Errorf("there is no journal in %s", dir)
+		return nil, cmp.Or(otherNode, fmt.Errorf("there is no journal in %s", dir))
 	}
 	return slices.DeleteFunc(roots, func(root string) bool { return len(wanted) > 0 && !slices.Contains(wanted, filepath.Base(root)) }), nil
 }

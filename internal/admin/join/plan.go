@@ -3,6 +3,7 @@
 package join
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -79,7 +80,7 @@ func (p *Plan) decide(ctx context.Context) error {
 	if err := p.findNamespace(ctx, others); err != nil {
 		return err
 	}
-	if err := checkDir(p.cluster.FS, p.Dir); err != nil {
+	if err := cmp.Or(storage.CheckNodeType(p.cluster.FS, p.Dir), checkDir(p.cluster.FS, p.Dir)); err != nil {
 		return err
 	}
 	here := storage.Examine(p.cluster.FS, p.Dir)

@@ -56,7 +56,7 @@ func (r *Reporter) Journals() []jnserver.JournalHealth {
 
 func journalHealth(j jnserver.JournalHealth) servlet.JournalHealth {
 	h := servlet.JournalHealth{
-		JournalID: j.JournalID, Formatted: j.Formatted,
+		JournalID: j.JournalID, Formatted: j.Formatted, Unused: j.Unused,
 		OpenError: errorText(j.OpenError), VoteError: errorText(j.VoteError),
 		SpaceError: errorText(j.Space.Problem), WriterError: errorText(j.WriterError),
 		DiskError: errorText(j.DiskError), PurgeOverdue: j.PurgeOverdue,

@@ -19,7 +19,7 @@ func (r *Reporter) InQuorum() servlet.InQuorum {
 	journals := r.Peers.InQuorum()
 	for _, h := range r.Node.Health() {
 		i := slices.IndexFunc(journals, func(j peerwatch.Journal) bool { return j.JournalID == h.JournalID })
-		if reason := failsNext(h); i >= 0 && reason != "" {
+		if reason := failsNext(h); i >= 0 && reason != "" && !h.Unused {
 			journals[i].InQuorum, journals[i].Reason = false, strings.Join(strings.Fields(reason), " ")
 		}
 	}

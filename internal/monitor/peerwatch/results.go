@@ -52,6 +52,9 @@ func (f *findings) inQuorum(l local) (yes bool, reason string) {
 	self, p, alone := l.node(), l.health.Participation, errors.Is(f.err, peers.ErrNotConfigured)
 	writer := f.writer
 	writer.None = writer.None || alone && l.health.Promised == 0
+	if writer.None && l.health.Unused { // then its faults harm nobody
+		return true, "the configuration does not name it, and nothing shows a writer"
+	}
 	verdict, why := writer.InQuorum(self)
 	all := l.with(f.others)
 	closed := len(slices.DeleteFunc(slices.Clone(all), func(n quorum.Node) bool { return n.Writing != quorum.No }))

@@ -64,19 +64,23 @@ func (w *Watch) inspectAll(ctx context.Context) {
 }
 
 func logFindings(log *slog.Logger, was, now jnserver.JournalHealth) {
+	fault := log.Error
+	if now.Unused {
+		fault = log.Warn
+	}
 	switch {
 	case was.DiskError == nil && now.DiskError != nil:
-		log.Error("the disk of a journal takes no writes", "error", now.DiskError)
+		fault("the disk of a journal takes no writes", "error", now.DiskError)
 	case was.DiskError != nil && now.DiskError == nil:
 		log.Info("the disk of a journal takes writes again")
 	}
 	switch {
 	case now.OpenError != nil && fmt.Sprint(was.OpenError) != now.OpenError.Error():
-		log.Error("a journal or one of its small files cannot be read", "error", now.OpenError)
+		fault("a journal or one of its small files cannot be read", "error", now.OpenError)
 	case was.OpenError != nil && now.OpenError == nil:
 		log.Info("the journal and its small files are read again")
 	}
 	if was.Newest.Name == "" && now.Newest.Name != "" {
-		log.Error("the newest log segment is not on the disk as it was written", "name", now.Newest.Name, "reason", now.Newest.Reason)
+		fault("the newest log segment is not on the disk as it was written", "name", now.Newest.Name, "reason", now.Newest.Reason)
 	}
 }

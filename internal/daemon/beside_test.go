@@ -1,0 +1,215 @@
+package daemon
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"net/http"
+	"net/netip"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"gojn/internal/cluster/peers"
+	"gojn/internal/testing/nodetest"
+	"gojn/storage/vfs"
+)
+
+const sharedEdits = "dfs.namenode.shared.edits.dir"
+
+func (q *cluster) dir(i int, jid string) string {
+	return filepath.Join(q.keys[i]["dfs.journalnode.edits.dir"], jid)
+}
+
+// listing has the name, size and time of all below dir.
+func listing(t *testing.T, dir string) string {
+	t.Helper()
+	var b strings.Builder
+	nodetest.Must(t, filepath.Walk(dir, func(name string, info fs.FileInfo, err error) error {
+		if err == nil {
+			fmt.Fprintln(&b, name, info.Size(), info.ModTime())
+		}
+		return err
+	}))
+	return b.String()
+}
+
+func wantHealthCode(t *testing.T, n *node, want int) (body string) {
+	t.Helper()
+	<-n.opener.done
+	answer, body := nodetest.Get(t, n.webURL+"/health")
+	if answer.StatusCode != want {
+		t.Errorf("/health: %s, want %d:\n%s", answer.Status, want, body)
+	}
+	return body
+}
+
+// TestBesideANameNode: a NameNode's directory among the journals is left alone, also by calls that name it. It is a fault only if the
+// configuration names it as a journal.
+func TestBesideANameNode(t *testing.T) {
+	for named, want := range map[string]int{"": http.StatusOK, "ns1": http.StatusOK, "name": http.StatusServiceUnavailable} {
+		t.Run("named "+named, func(t *testing.T) {
+			keys := nodetest.With(nodetest.Loopback(t.TempDir()), "dfs.journalnode.rpc-address", nodetest.FreePort(t))
+			if named != "" {
+				keys[sharedEdits] = "qjournal://" + keys["dfs.journalnode.rpc-address"] + "/" + named
+			}
+			root := filepath.Join(keys["dfs.journalnode.edits.dir"], "name")
+			for _, dir := range []string{"current", "previous.tmp"} {
+				nodetest.Must(t, os.MkdirAll(filepath.Join(root, dir), 0o755))
+				nodetest.WriteFile(t, filepath.Join(root, dir, "VERSION"), "storageType=NAME_NODE\n")
+			}
+			before := listing(t, root)
+			n := startHere(t, vfs.OS(), keys)
+			wantHealthCode(t, n, want)
+			c := nodetest.Dial(t, n.addr(), "name")
+			_, stateErr := c.State()
+			for _, err := range []error{stateErr, c.FormatNew()} {
+				if !strings.Contains(fmt.Sprint(err), "StorageDirectory type=NAME_NODE") {
+					t.Errorf("a call that names it: %v", err)
+				}
+			}
+			wantHealthCode(t, n, want)
+			if after := listing(t, root); after != before {
+				t.Errorf("%s\nhas become\n%s", before, after)
+			}
+		})
+	}
+}
+
+// withCopies returns three nodes that have a writer of ns1, and on which ns1_bak is a copy of that journal. change gets each copy before
+// its node starts.
+func withCopies(t *testing.T, change func(i int, root string)) *cluster {
+	q := newTrio(t)
+	for _, c := range q.names {
+		nodetest.Must(t, c.FormatNew())
+	}
+	q.writer()
+	q.segment(1)
+	for i, n := range q.nodes {
+		n.end()
+		root := q.dir(i, "ns1_bak")
+		nodetest.Must(t, os.CopyFS(root, os.DirFS(q.dir(i, "ns1"))))
+		nodetest.Must(t, os.Remove(root+"/in_use.lock"))
+		change(i, root)
+	}
+	for i := range q.nodes {
+		q.restart(i)
+	}
+	q.segment(2)
+	return q
+}
+
+// TestUnnamed_IsLeftAlone: a journal that the configuration does not name is neither locked nor changed, although the nodes ask each
+// other whether it has a writer. A NameNode's call opens it.
+func TestUnnamed_IsLeftAlone(t *testing.T) {
+	var before [3]string
+	q := withCopies(t, func(i int, root string) {
+		if i == 0 { // in the middle of a rollback, which a start would complete
+			nodetest.Must(t, os.Mkdir(root+"/removed.tmp", 0o755))
+		}
+		before[i] = listing(t, root)
+	})
+	for i, n := range q.nodes {
+		q.await(i, "ns1_bak: ")
+		wantHealthCode(t, n, http.StatusOK)
+	}
+	for i, n := range q.nodes {
+		if after := listing(t, q.dir(i, "ns1_bak")); after != before[i] {
+			t.Errorf("%s\nhas become\n%s", before[i], after)
+		}
+		c := nodetest.Dial(t, n.addr(), "ns1_bak")
+		if c.NewEpoch(); c.Epoch != 2 {
+			t.Errorf("epoch %d", c.Epoch)
+		}
+	}
+}
+
+// TestUnnamed_FaultsOnlyWarn: the fault of a journal that the configuration does not name makes the node degraded only after a NameNode
+// has called for that journal. A command's call does not.
+func TestUnnamed_FaultsOnlyWarn(t *testing.T) {
+	for _, file := range []string{"VERSION", "last-promised-epoch"} {
+		t.Run(file, func(t *testing.T) {
+			t.Parallel()
+			q := withCopies(t, func(i int, root string) {
+				if i == 0 {
+					nodetest.WriteFile(t, root+"/current/"+file, "damaged")
+				}
+			})
+			n := q.nodes[0]
+			wantHealthCode(t, n, http.StatusOK)
+			if len(n.log.Matching("level=WARN", "has a fault", "jid=ns1_bak", file)) != 1 {
+				t.Errorf("log:\n%s", n.log.Text())
+			}
+
+			nodetest.Get(t, n.webURL+"/segments?jid=ns1_bak")
+			if body := wantHealthCode(t, n, http.StatusOK); !strings.Contains(body, "openError") {
+				t.Errorf("the fault is not shown: %s", body)
+			}
+			q.await(0, "ns1_bak: ")
+			if len(n.log.Matching("level=ERROR", "ns1_bak")) > 0 {
+				t.Errorf("log:\n%s", n.log.Text())
+			}
+
+			if _, err := nodetest.Dial(t, n.addr(), "ns1_bak").State(); err == nil {
+				t.Error("it has a state")
+			}
+			wantHealthCode(t, n, http.StatusServiceUnavailable)
+		})
+	}
+}
+
+// TestUnnamed_WithAWriter: a restarted node is out of the quorum until the writer of a journal that the configuration does not name has
+// started a segment there, whether or not the node can ask the others about that journal.
+func TestUnnamed_WithAWriter(t *testing.T) {
+	for key, reason := range map[string]string{sharedEdits: "may have the writer's segment open", sharedEdits + ".ns1": "no other node can be asked"} {
+		t.Run(key, func(t *testing.T) {
+			t.Parallel()
+			q := newTrio(t)
+			var writers []*nodetest.Client
+			for i, keys := range q.keys {
+				list := keys[sharedEdits]
+				delete(keys, sharedEdits)
+				keys[key] = list
+				q.restart(i)
+				writers = append(writers, nodetest.Dial(t, q.nodes[i].addr(), "ns2"))
+			}
+			for _, c := range append(writers, q.names...) {
+				c.Must(c.FormatNew())
+			}
+			for _, c := range writers {
+				c.NewEpoch()
+				c.Must(c.StartSegment(1))
+				c.Must(c.Journal(1, 1, 1, 10))
+			}
+			q.nodes[0].end()
+			nodetest.Must(t, os.Remove(q.dir(0, "ns2/in_use.lock")))
+			q.restart(0)
+			q.writer()
+			q.segment(1)
+			nodetest.Poll(t, "that the node is out of ns2", func() bool {
+				yes, why := saysInQuorum(t, q.nodes[0].webURL)
+				return !yes && strings.HasPrefix(why, "ns2: ") && strings.Contains(why, reason)
+			})
+
+			state, err := q.nodes[1].peers.JournalState(t.Context(), peerAt(t, q.nodes[0]), peers.Journal{ID: "ns2"})
+			if err != nil || state.LastPromisedEpoch != 1 {
+				t.Errorf("its answer to another node: %+v, %v", state, err)
+			}
+			if _, err := os.Stat(q.dir(0, "ns2/in_use.lock")); !errors.Is(err, fs.ErrNotExist) {
+				t.Errorf("it was locked: %v", err)
+			}
+
+			c := nodetest.Dial(t, q.nodes[0].addr(), "ns2")
+			c.Epoch = 1
+			c.Must(c.StartSegment(2))
+			q.await(0, "ns2: the writer's segment 2 is open here")
+		})
+	}
+}
+
+func peerAt(t *testing.T, n *node) peers.Peer {
+	at, err := netip.ParseAddrPort(n.addr())
+	nodetest.Must(t, err)
+	return peers.Peer{Host: at.Addr().String(), Port: int(at.Port())}
+}
