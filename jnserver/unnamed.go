@@ -28,7 +28,8 @@ func (n *Node) unnamed(jid string) bool {
 func (n *Node) readUnnamed(root string) (storage.Contents, error) {
 	c, err := storage.ReadContents(n.cfg.FS, root)
 	if errors.Is(err, storage.ErrInterrupted) { // whose text promises more of a start
-		err = javaerr.New(javaerr.IOException, "%s is in the middle of an upgrade, rollback or format, which a NameNode's call completes or undoes", root)
+		err = javaerr.New(javaerr.IOException,
+			"%s is in the middle of an upgrade, rollback or format, which a NameNode's call completes or undoes", root)
 	}
 	if err == nil && errors.Is(c.VersionErr, fs.ErrNotExist) {
 		err = javaerr.New(javaerr.JournalNotFormatted, "Journal %s not formatted: %w", root, c.VersionErr)

@@ -162,7 +162,8 @@ func TestUnnamed_FaultsOnlyWarn(t *testing.T) {
 // TestUnnamed_WithAWriter: a restarted node is out of the quorum until the writer of a journal that the configuration does not name has
 // started a segment there, whether or not the node can ask the others about that journal.
 func TestUnnamed_WithAWriter(t *testing.T) {
-	for key, reason := range map[string]string{sharedEdits: "may have the writer's segment open", sharedEdits + ".ns1": "no other node can be asked"} {
+	reasons := map[string]string{sharedEdits: "may have the writer's segment open", sharedEdits + ".ns1": "no other node can be asked"}
+	for key, reason := range reasons {
 		t.Run(key, func(t *testing.T) {
 			t.Parallel()
 			q := newTrio(t)
