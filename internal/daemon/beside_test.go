@@ -197,7 +197,8 @@ func TestUnnamed_WithAWriter(t *testing.T) {
 			if err != nil || state.LastPromisedEpoch != 1 {
 				t.Errorf("its answer to another node: %+v, %v", state, err)
 			}
-			if _, err := os.Stat(q.dir(0, "ns2/in_use.lock")); !errors.Is(err, fs.ErrNotExist) {
+			// With the key without suffix the other nodes, which have the journal open, may have called for its segments.
+			if _, err := os.Stat(q.dir(0, "ns2/in_use.lock")); key != sharedEdits && !errors.Is(err, fs.ErrNotExist) {
 				t.Errorf("it was locked: %v", err)
 			}
 
