@@ -15,6 +15,7 @@
 //	kill -9 at any moment                                  kill*
 //	missing segments, lost disks                           sync*, wiped
 //	damaged files                                          damage (one node), quorumdamage_* (three), putback
+//	what a node does on its own harms no NameNode          careful_*
 //	full disks                                             diskfull, fullnight
 //	Kerberos                                               secure*
 //	the commands of journalnode                            commands, backup*, restore, edits*, fsck, readme

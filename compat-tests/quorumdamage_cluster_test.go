@@ -26,7 +26,10 @@ type damagedCluster struct {
 	journalSet
 	cluster      *hadoop.Cluster
 	writer, next *hadoop.NameNode
-	made         []string // the directories that were acknowledged
+	made         []string          // the directories that were acknowledged
+	nodeKeys     hadoop.Properties // what the JournalNodes are configured with
+	front        *hadoop.Front     // before B, if the history has prepared one
+	disk         *smallDisk        // of C, if the history has prepared one
 }
 
 // nameNodeHistory is a test with real NameNodes.
@@ -34,7 +37,8 @@ type nameNodeHistory struct {
 	kinds   []hadoop.Kind   // of the JournalNodes; nil: three of ours
 	control *hadoop.Release // on which make long runs it with Java's nodes too
 	keys    hadoop.Properties
-	heap    string // of each JVM, if the usual one is too small
+	heap    string                  // of each JVM, if the usual one is too small
+	prepare func(c *damagedCluster) // may give nodes other directories or a front, before they are configured
 	run     func(t *testing.T, c *damagedCluster)
 }
 
@@ -59,6 +63,17 @@ func (h nameNodeHistory) on(t *testing.T, releases []hadoop.Release) {
 // start starts the JournalNodes, formats, and makes the writer active.
 func (h nameNodeHistory) start(t *testing.T, release hadoop.Release, kinds []hadoop.Kind) *damagedCluster {
 	t.Helper()
+	c := h.configure(t, release, kinds)
+	c.start(c.all()...)
+	must(c.writer.Run(c.ctx, "-format", "-nonInteractive", "-clusterId", hadoop.ClusterID))(t)
+	check(t, os.CopyFS(c.next.Directory(), os.DirFS(c.writer.Directory())))
+	check(t, c.startActive(c.writer))
+	return c
+}
+
+// configure writes all configurations and starts nothing.
+func (h nameNodeHistory) configure(t *testing.T, release hadoop.Release, kinds []hadoop.Kind) *damagedCluster {
+	t.Helper()
 	ctx := deadline(t)
 	site := newSite(t, ctx, release)
 	cluster := must(site.Cluster(hadoop.ClusterOptions{Journals: kinds, Binary: journalnode(t), NameNodes: h.keys.With(hadoop.Properties{
@@ -74,14 +89,14 @@ func (h nameNodeHistory) start(t *testing.T, release hadoop.Release, kinds []had
 		jvm = site.Install.QuickJVM(h.heap)
 	}
 	c.writer.JVM, c.next.JVM = jvm, jvm
+	c.nodeKeys = h.keys.With(sharedEditsAt(c.addresses()...), hadoop.Properties{"gojn.compat.release": release.Version})
+	if h.prepare != nil {
+		h.prepare(c)
+	}
 	for _, j := range c.nodes {
 		j.JVM = jvm
-		check(t, j.Configure(h.keys.With(sharedEditsAt(c.addresses()...), hadoop.Properties{"gojn.compat.release": release.Version})))
+		check(t, j.Configure(c.nodeKeys))
 	}
-	c.start(c.all()...)
-	must(c.writer.Run(ctx, "-format", "-nonInteractive", "-clusterId", hadoop.ClusterID))(t)
-	check(t, os.CopyFS(c.next.Directory(), os.DirFS(c.writer.Directory())))
-	check(t, c.startActive(c.writer))
 	return c
 }
 

@@ -196,9 +196,15 @@ func newBareQuorumIn(t *testing.T, keys hadoop.Properties, dirs ...string) *bare
 			fmt.Fprintln(t.Output(), strings.Join(site.Logs(15), "\n"))
 		}
 	})
+	return startBareQuorum(t, site, hadoop.Ours, keys, dirs...)
+}
+
+// startBareQuorum does so on a site, with nodes of one kind.
+func startBareQuorum(t *testing.T, site *hadoop.Site, kind hadoop.Kind, keys hadoop.Properties, dirs ...string) *bareQuorum {
+	t.Helper()
 	q := &bareQuorum{journalSet: journalSet{t: t, ctx: deadline(t)}, frames: make(map[int64][]byte)}
 	for i, dir := range dirs {
-		j := must(site.JournalNode(string(rune('A'+i)), hadoop.Ours, journalnode(t), nil))(t)
+		j := must(site.JournalNode(string(rune('A'+i)), kind, journalnode(t), nil))(t)
 		if dir != "" {
 			j.Edits = dir
 		}

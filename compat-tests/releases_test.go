@@ -92,6 +92,14 @@ var releaseTable = func() map[string]in {
 		"TestQuorumDamage_NameNodeAfterOperator":            {nil, both34},
 		"TestQuorumDamage_NameNodeLargeOperation":           {nil, only27},
 
+		"TestCareful_DirectoryCopiedIn":     {only34, both34},
+		"TestCareful_ColdCopy":              {nil, both34},
+		"TestCareful_HungPromise":           {nil, both34},
+		"TestCareful_TailBesideHungWrite":   {nil, []hadoop.Release{hadoop.Hadoop2102, v34}},
+		"TestCareful_TailBesideDroppedEdit": {nil, only34},
+		"TestCareful_EnabledAgain":          {nil, only34},
+		"TestCareful_GapBelowOldPurge":      {nil, only34},
+
 		"TestBackup_UndoDelete":        {nil, []hadoop.Release{v27, v35}},
 		"TestBackup_SecureToHDFS":      {nil, only34},
 		"TestBackup_AllIsLost":         {nil, only34},

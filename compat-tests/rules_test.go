@@ -33,16 +33,17 @@ For those, "all" stands for 2.7.7, 3.4.2 and 3.5.0.
 
 // withoutRow are the tests that choose releases by themselves: what runs in CI, and with make long.
 var withoutRow = map[string][2]string{
-	"TestHA_MixedQuorum":    {"–", "all"},
-	"TestHA_MixedMinority":  {"–", "all"},
-	"TestHA_MixedUpgrade":   {"–", "all"},
-	"TestHA_Upgrade":        {"–", "all"},
-	"TestHA_RollingUpgrade": {"–", "2.10.2 to 3.4.2"},
-	"TestSecure_Quorum":     {"3.4.2", versions(hadoop.AllReleases())},
-	"TestSecure_Downloads":  {"–", "all"},
-	"TestUpgradeAndBack":    {"36cef15", "all"},
-	"TestSecure_Samba":      {"–", "3.4.2"},
-	"TestSecure_Manual":     {"3.4.2", "3.4.2"},
+	"TestHA_MixedQuorum":           {"–", "all"},
+	"TestHA_MixedMinority":         {"–", "all"},
+	"TestHA_MixedUpgrade":          {"–", "all"},
+	"TestHA_Upgrade":               {"–", "all"},
+	"TestHA_RollingUpgrade":        {"–", "2.10.2 to 3.4.2"},
+	"TestSecure_Quorum":            {"3.4.2", versions(hadoop.AllReleases())},
+	"TestSecure_Downloads":         {"–", "all"},
+	"TestUpgradeAndBack":           {"36cef15", "all"},
+	"TestSecure_Samba":             {"–", "3.4.2"},
+	"TestCareful_ShorterCopyInGap": {"–", "yes"},
+	"TestSecure_Manual":            {"3.4.2", "3.4.2"},
 }
 
 // TestRulesDocument: docs/internals/rules.md lists the rule of every compatibility and crash test.

@@ -17,7 +17,7 @@ part_of() {
     TestBackup_* | TestRestore_*) echo backup ;;
     *Tail*) echo tail ;;
     TestHA_*) echo ha ;;
-    *Damage* | TestWiped_* | TestRecovery_* | TestSync_* | TestKill_*) echo damage ;;
+    *Damage* | TestWiped_* | TestRecovery_* | TestSync_* | TestKill_* | TestCareful_*) echo damage ;;
     *) echo other ;;
   esac
 }

@@ -1,0 +1,80 @@
+package compat_test
+
+import (
+	"errors"
+	"io/fs"
+	"slices"
+	"testing"
+
+	"gojn/compat-tests/hadoop"
+	"gojn/compat-tests/wire"
+	"gojn/compat-tests/workload"
+)
+
+// eagerSync lets a node look for missing segments every second.
+var eagerSync = hadoop.Properties{"dfs.journalnode.enable.sync": "true", "dfs.journalnode.sync.interval": "1000"}
+
+// besideJava runs the history on the test's releases as parallel subtests: on three of our nodes, on each of the mixes, and with make
+// long on three of Java's.
+func (h nameNodeHistory) besideJava(t *testing.T, mixes ...[]hadoop.Kind) {
+	t.Helper()
+	t.Parallel()
+	for _, release := range releases(t) {
+		on := func(name string, kinds []hadoop.Kind) {
+			parallelCase(t, release.Version+" "+name, func(t *testing.T) { h.run(t, h.start(t, release, kinds)) })
+		}
+		if !control() {
+			on("ours", slices.Repeat([]hadoop.Kind{hadoop.Ours}, 3))
+			for _, kinds := range mixes {
+				on("mixed", kinds)
+			}
+		}
+		if long() || control() {
+			on("Java", slices.Repeat([]hadoop.Kind{hadoop.Java}, 3))
+		}
+	}
+}
+
+// shows checks that a NameNode, which may be a standby, has all of some directories and none of the others.
+func (c *damagedCluster) shows(n *hadoop.NameNode, all []string, none ...string) {
+	c.t.Helper()
+	client := must(workload.Connect(n.RPC))(c.t)
+	defer client.Close()
+	has := func(dir string) bool {
+		_, err := client.Stat(dir)
+		if !errors.Is(err, fs.ErrNotExist) {
+			check(c.t, err)
+		}
+		return err == nil
+	}
+	if lost := slices.DeleteFunc(slices.Clone(all), has); len(lost) > 0 {
+		c.t.Errorf("%s lacks %d of %d acknowledged directories: %v", n.ID, len(lost), len(all), lost)
+	}
+	for _, dir := range none {
+		if has(dir) {
+			c.t.Errorf("%s has %s, which its cluster has never acknowledged", n.ID, dir)
+		}
+	}
+}
+
+// mkdir makes directories through a NameNode, each with a batch of its own, and returns the last txid.
+func (c *damagedCluster) mkdir(n *hadoop.NameNode, dirs ...string) int64 {
+	c.t.Helper()
+	client := must(workload.Connect(n.RPC))(c.t)
+	defer client.Close()
+	for _, dir := range dirs {
+		check(c.t, client.Mkdir(dir, 0o755))
+		c.made = append(c.made, dir)
+	}
+	return must(n.LastTxID())(c.t)
+}
+
+// ask makes one call to a node.
+func (s journalSet) ask(node int, method string, request wire.Message) ([]byte, error) {
+	conn, err := wire.Dial(s.ctx, s.nodes[node].RPC, wire.QJournalProtocol, superuser(s.t))
+	if err != nil {
+		return nil, err
+	}
+	defer conn.Close()
+	return conn.Call(method, request)
+}

@@ -1,0 +1,179 @@
+package compat_test
+
+import (
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"testing"
+
+	"gojn/compat-tests/hadoop"
+	"gojn/compat-tests/wire"
+)
+
+// TestCareful_DirectoryCopiedIn: a node whose old directory is copied to its new disk while it runs keeps the segment in progress, and
+// after its restart a NameNode gets an acknowledged edit that only this node still has, as with Java's nodes. A and B acknowledge the
+// edit while C is down, and B is lost.
+func TestCareful_DirectoryCopiedIn(t *testing.T) {
+	nameNodeHistory{run: func(t *testing.T, c *damagedCluster) {
+		c.written(c.mkdirs(5), nodeC)
+		c.kill(nodeC)
+		c.mkdirs(1)
+		c.killAll()
+
+		a := c.nodes[nodeA]
+		open := must(os.ReadFile(c.openFile(nodeA, 1)))(t)
+		old := a.Edits + ".old"
+		check(t, os.Rename(a.Edits, old))
+		check(t, os.Mkdir(a.Edits, 0o755))
+		c.start(nodeA)
+		c.copyIn(nodeA, old)
+		check(t, a.Stop())
+		c.start(nodeA, nodeC)
+		if err := stores(c.openFile(nodeA, 1), open); err != nil {
+			t.Errorf("%v; A has %v", err, slices.Sorted(maps.Keys(c.segmentFiles(nodeA))))
+		}
+		check(t, c.startActive(c.next))
+		c.nextHas(len(c.made))
+	}}.besideJava(t)
+}
+
+// copyIn copies a directory into the edits directory of a running node, in the order of the names. After each file the node gets the
+// question that a standby asks all the time, so that it sees each state of the copy.
+func (c *damagedCluster) copyIn(node int, from string) {
+	c.t.Helper()
+	standby := wire.Writer{Journal: hadoop.JournalID, Nodes: c.addresses()}
+	check(c.t, fs.WalkDir(os.DirFS(from), ".", func(name string, entry fs.DirEntry, err error) error {
+		if err != nil {
+			return err
+		}
+		to := filepath.Join(c.nodes[node].Edits, name)
+		if entry.IsDir() {
+			return os.MkdirAll(to, 0o755)
+		}
+		check(c.t, os.WriteFile(to, must(os.ReadFile(filepath.Join(from, name)))(c.t), 0o644))
+		_, _ = standby.Manifest(c.ctx, node) // half a directory may be refused
+		return nil
+	}))
+}
+
+// segmentFiles returns the content of a node's segments by their names, also of those that were set aside.
+func (s journalSet) segmentFiles(node int) map[string]string {
+	s.t.Helper()
+	files := make(map[string]string)
+	for _, path := range must(filepath.Glob(s.file(node, "edits_*")))(s.t) {
+		files[filepath.Base(path)] = string(unpadded(must(os.ReadFile(path))(s.t)))
+	}
+	return files
+}
+
+// TestCareful_ColdCopy: the nodes of a copied cluster that still have the origin's list of nodes keep their own segments and fetch none of
+// the origin's, so that the copy's NameNode becomes active with its own edits and no others. Java's nodes of 2.7 fetch nothing either.
+// Those of 3.4 put the origin's segment beside their own, and no NameNode becomes active.
+func TestCareful_ColdCopy(t *testing.T) {
+	h := nameNodeHistory{keys: eagerSync}
+	h.run = func(t *testing.T, origin *damagedCluster) {
+		shared := origin.mkdirs(3)
+		origin.written(shared, origin.all()...)
+		origin.killAll()
+		c := h.coldCopy(origin)
+
+		// Both go on with the same txid. The origin finalizes a segment that ends with the last txid that the copy knows to be committed:
+		// with an earlier end the recovery would notice the loss.
+		for _, each := range []*damagedCluster{c, origin} {
+			each.start(each.all()...)
+			check(t, each.startActive(each.writer))
+			each.finalized(1, shared)
+		}
+		c.written(c.mkdir(c.writer, numbered("/copy", 6)...), c.all()...)
+		c.killAll()
+		foreign := numbered("/origin", 4)
+		end := origin.mkdir(origin.writer, foreign...) + 1
+		origin.roll()
+		origin.finalized(shared+1, end)
+		origin.writer.Kill()
+
+		var before []map[string]string
+		for _, n := range c.all() {
+			before = append(before, c.segmentFiles(n))
+		}
+		c.start(c.all()...)
+		if c.java() && c.cluster.Install.Release.Version != hadoop.Hadoop277.Version {
+			for _, n := range c.all() { // the first call starts Java's syncer
+				_, _ = (&wire.Writer{Journal: hadoop.JournalID, Nodes: c.addresses()}).Manifest(c.ctx, n)
+			}
+			c.finalized(shared+1, end)
+			if c.startActive(c.next) == nil {
+				t.Fatalf("%s is active over two segments with the same first txid", c.next.ID)
+			}
+			t.Log(lastError(c.next.Process))
+			for _, n := range c.all() {
+				check(t, stores(c.openFile(n, shared+1), []byte(before[n][filepath.Base(c.openFile(n, shared+1))])))
+			}
+			return
+		}
+		for _, n := range c.all() {
+			if !c.java() {
+				c.syncRounds(n, 2)
+			}
+			if now := c.segmentFiles(n); !maps.Equal(now, before[n]) {
+				t.Errorf("%s has changed its segments %v to %v", c.nodes[n].Name,
+					slices.Sorted(maps.Keys(before[n])), slices.Sorted(maps.Keys(now)))
+			}
+		}
+		check(t, c.startActive(c.next))
+		c.shows(c.next, c.made, foreign...)
+	}
+	h.besideJava(t)
+}
+
+// coldCopy returns a cluster at other addresses with the directories of one that is down. Its NameNodes have its own list of nodes, and
+// its nodes the origin's.
+func (h nameNodeHistory) coldCopy(origin *damagedCluster) *damagedCluster {
+	t := origin.t
+	t.Helper()
+	var kinds []hadoop.Kind
+	for _, j := range origin.nodes {
+		kinds = append(kinds, j.Kind)
+	}
+	h.prepare = func(c *damagedCluster) { c.nodeKeys = origin.nodeKeys }
+	c := h.configure(t, origin.cluster.Install.Release, kinds)
+	c.made = slices.Clone(origin.made)
+	for i, j := range c.nodes {
+		check(t, os.CopyFS(j.Edits, os.DirFS(origin.nodes[i].Edits)))
+	}
+	for i, n := range c.cluster.NameNodes {
+		check(t, os.CopyFS(n.Directory(), os.DirFS(origin.cluster.NameNodes[i].Directory())))
+	}
+	return c
+}
+
+// numbered returns so many names that begin with the prefix.
+func numbered(prefix string, count int) []string {
+	names := make([]string, count)
+	for i := range names {
+		names[i] = fmt.Sprint(prefix, i)
+	}
+	return names
+}
+
+var lastRound = regexp.MustCompile(`"lastRound":\s*"[^"]+"`)
+
+// syncRounds waits until one of our nodes has looked so many times for segments that it lacks.
+func (s journalSet) syncRounds(node, count int) {
+	s.t.Helper()
+	seen := make(map[string]bool)
+	s.eventually(func() error {
+		_, body, err := s.get(node, "/health")
+		if at := lastRound.Find(body); at != nil {
+			seen[string(at)] = true
+		}
+		if err == nil && len(seen) < count {
+			return fmt.Errorf("%s has ended %d rounds of sync: %s", s.nodes[node].Name, len(seen), body)
+		}
+		return err
+	})
+}
