@@ -1,0 +1,167 @@
+package compat_test
+
+import (
+	"errors"
+	"fmt"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"gojn/compat-tests/hadoop"
+	"gojn/compat-tests/oracle"
+	"gojn/compat-tests/wire"
+	"gojn/compat-tests/workload"
+)
+
+// farAway is how late the answers of a far node are: the two others answer first, also on a busy machine.
+const farAway = 300 * time.Millisecond
+
+// droppedDir is made by a transaction that one node alone gets.
+const droppedDir = "/dropped"
+
+// calmTailing lets a standby read the open segment, and leaves the machine some time between its questions.
+var calmTailing = tailKeys.With(hadoop.Properties{"dfs.ha.tail-edits.period": "100ms"})
+
+// frontOfB lets all calls reach B through a front, which can make it far.
+func frontOfB(c *damagedCluster) {
+	c.t.Helper()
+	c.front = must(c.nodes[nodeB].Front())(c.t)
+	c.t.Cleanup(func() { check(c.t, c.front.Close()) })
+}
+
+// frontOfBAndDiskOfC also gives C a file system of its own, which can hang.
+func frontOfBAndDiskOfC(c *damagedCluster) {
+	c.t.Helper()
+	frontOfB(c)
+	c.disk = newSmallDisk(c.t, "ext4")
+	c.nodes[nodeC].Edits = filepath.Join(c.disk.dir, "edits")
+}
+
+// hang makes each write to the disk wait until the test ends. A process that waits so cannot be killed before.
+func (d *smallDisk) hang() {
+	d.t.Helper()
+	if out, err := exec.Command("fsfreeze", "--freeze", d.dir).CombinedOutput(); err != nil {
+		if hadoop.Required() {
+			d.t.Fatalf("no file system can be frozen here: %v: %s", err, out)
+		}
+		d.t.Skipf("no file system can be frozen here: %v: %s", err, out)
+	}
+	d.t.Cleanup(func() { run(d.t, "fsfreeze", "--unfreeze", d.dir) })
+}
+
+// onlyCTakesBatch lets the writer send the transaction of droppedDir, and returns its txid. A, B and the writer are killed when C has it,
+// and before A and B have read it.
+func (c *damagedCluster) onlyCTakesBatch() int64 {
+	c.t.Helper()
+	last := must(c.writer.LastTxID())(c.t)
+	c.written(last, c.all()...)
+	client := must(workload.Connect(c.writer.RPC))(c.t)
+	defer client.Close()
+	check(c.t, c.nodes[nodeA].Pause(c.ctx))
+	check(c.t, c.nodes[nodeB].Pause(c.ctx))
+	answer := make(chan error, 1)
+	go func() { answer <- client.Mkdir(droppedDir, 0o755) }()
+	c.written(last+1, nodeC)
+	c.writer.Kill()
+	c.kill(nodeA, nodeB)
+	if <-answer == nil {
+		c.t.Fatal("a transaction of one node was acknowledged: this shows nothing")
+	}
+	return last + 1
+}
+
+// TestCareful_HungPromise: a node whose disk hangs in its promise does not show the new NameNode a batch that the recovery has dropped,
+// so that the NameNode becomes active over the two others, as with Java's nodes. Only C has that batch, and B is far.
+func TestCareful_HungPromise(t *testing.T) {
+	nameNodeHistory{prepare: frontOfBAndDiskOfC, run: func(t *testing.T, c *damagedCluster) {
+		c.mkdirs(6)
+		c.onlyCTakesBatch()
+		c.start(nodeA, nodeB)
+		c.disk.hang()
+		check(t, c.next.Start(c.ctx))
+		check(t, c.next.WaitState(c.ctx, "standby"))
+		c.front.Delay(farAway)
+		check(t, c.transition(c.next, "Active"))
+		c.mkdir(c.next, "/afterwards")
+		c.shows(c.next, c.made, droppedDir)
+	}}.besideJava(t)
+}
+
+// TestCareful_TailBesideHungWrite: a node whose disk hangs in a write does not tell a standby that nothing is new, so that the standby
+// follows the two others, also across a roll, and takes over in a graceful failover, as with Java's nodes. C hangs, and B is far.
+func TestCareful_TailBesideHungWrite(t *testing.T) {
+	nameNodeHistory{keys: calmTailing, prepare: frontOfBAndDiskOfC, run: func(t *testing.T, c *damagedCluster) {
+		check(t, c.next.Start(c.ctx))
+		last := c.mkdirs(3)
+		c.written(last, c.all()...)
+		check(t, c.next.WaitTxID(c.ctx, last, followPatience))
+
+		c.front.Delay(farAway)
+		c.disk.hang()
+		if err := c.next.WaitTxID(c.ctx, c.mkdirs(2), followPatience); err != nil {
+			t.Errorf("in the open segment: %v", err)
+		}
+		c.roll()
+		if err := c.next.WaitTxID(c.ctx, c.mkdirs(2), followPatience); err != nil {
+			t.Errorf("after a roll: %v", err)
+		}
+		check(t, c.transition(c.writer, "Standby"))
+		check(t, c.transition(c.next, "Active"))
+		c.nextHas(len(c.made))
+		if open := must(oracle.ReadSegment(c.openFile(nodeC, 1)))(t); open.Last != last {
+			t.Errorf("C has gone on from txid %d to %d: this shows nothing", last, open.Last)
+		}
+	}}.besideJava(t)
+}
+
+// TestCareful_TailBesideDroppedEdit: a standby that starts beside a node with an edit that a recovery has dropped follows the new
+// writer and never applies that edit, on our nodes, on Java's, and on one of ours between two of Java's. Only C has got the edit, and was
+// down during the failover. No node fetches segments, and B is far.
+func TestCareful_TailBesideDroppedEdit(t *testing.T) {
+	keys := calmTailing.With(hadoop.Properties{"dfs.journalnode.enable.sync": "false"})
+	nameNodeHistory{keys: keys, prepare: frontOfB, run: func(t *testing.T, c *damagedCluster) {
+		c.mkdirs(5)
+		dropped := c.onlyCTakesBatch()
+		c.kill(nodeC)
+		c.start(nodeA, nodeB)
+		check(t, c.startActive(c.next))
+		c.eventually(func() error { // or a call that it still tries would start the new segment on C
+			if !strings.Contains(c.next.FullLog(), c.nodes[nodeC].RPC+" failed to write txns") {
+				return errors.New("the new writer has not given up on C")
+			}
+			return nil
+		})
+		c.start(nodeC)
+		c.eventually(func() error { // C hears of the new writer with a heartbeat, which only a write causes
+			c.mkdir(c.next, fmt.Sprint("/next", len(c.made)))
+			if committed := c.committed(nodeC); committed <= dropped {
+				return fmt.Errorf("C knows txid %d to be committed", committed)
+			}
+			return nil
+		})
+
+		c.front.Delay(farAway)
+		standby := c.writer
+		err := standby.Start(c.ctx)
+		if err == nil {
+			err = standby.WaitTxID(c.ctx, c.mkdir(c.next, "/last"), followPatience)
+		}
+		if err != nil {
+			t.Errorf("%s does not follow: %v; %s", standby.ID, err, lastError(standby.Process))
+		}
+		if standby.Running() {
+			c.shows(standby, c.made, droppedDir)
+		}
+	}}.besideJava(t, oursAndJava)
+}
+
+// committed returns the committed txid in a node's manifest of finalized segments.
+func (c *damagedCluster) committed(node int) int64 {
+	c.t.Helper()
+	request := wire.Message{}.Bytes(1, wire.JournalID(hadoop.JournalID)).Int(2, 1)
+	answer := must(wire.Parse(must(c.ask(node, "getEditLogManifest", request))(c.t)))(c.t)
+	txid, _ := must(wire.Parse([]byte(answer.Text(1))))(c.t).Int(2)
+	return txid
+}
