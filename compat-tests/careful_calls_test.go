@@ -47,6 +47,17 @@ func TestCareful_EnabledAgain(t *testing.T) {
 			check(t, os.RemoveAll(path))
 		}
 
+		// Our node may take a second to notice, which is less than a NameNode needs to start. Java's never does, and no node asks it.
+		q.eventually(func() error {
+			answer, err := q.ask(nodeA, "getJournalState", wire.Message{}.Bytes(1, wire.JournalID(hadoop.JournalID)))
+			if _, refused := errors.AsType[*wire.RemoteError](err); refused || q.nodes[nodeA].Kind == hadoop.Java {
+				return nil
+			}
+			if promised, _ := must(wire.Parse(answer))(t).Int(1); promised > 0 {
+				return fmt.Errorf("A still reports its old promise, epoch %d", promised)
+			}
+			return err
+		})
 		w := q.writer()
 		w.Namespace.SoftwareVersion = hadoop.Hadoop342.Version // whose -initializeSharedEdits does not force the format
 		check(t, q.lateAt(w, nodeB, nodeC).Format(q.ctx))
