@@ -10,6 +10,7 @@ import (
 	"go.uber.org/goleak"
 
 	"gojn/hadooprpc"
+	pb "gojn/qjournalpb"
 	"gojn/storage"
 	"gojn/storage/vfs"
 )
@@ -17,7 +18,7 @@ import (
 // hangGuard ends a hang that holds up what it must not: it is there against deadlocks and measures nothing.
 const hangGuard = 30 * time.Second
 
-// TestEachHang: a disk that hangs stops only calls that need this disk. It hangs from each operation of each call on. Questions about that
+// TestEachHang: a disk that hangs stops only calls that need this disk. It hangs from each operation of each call on. Other nodes' questions about that
 // journal, all calls for other journals, health and metrics are answered as before. When the disk answers again everything goes on, and no
 // goroutine is left.
 func TestEachHang(t *testing.T) {
@@ -67,7 +68,7 @@ func hangAt(t *testing.T, c hangCase, n int, watch *stopwatch, hung *vfs.Op) {
 		mine, others = node.dial(t, "ns1"), node.dial(t, "ns2")
 		mine.epoch, others.epoch = 1, 1
 	}
-	another := node.dial(t, "ns1")
+	another := node.dialAs(t, "ns1", []byte(pb.ProcessIDPrefix + "0123456789abcdef")[:pb.ProcessIDLen])
 	before := ""
 	if !c.closed {
 		before = answersOf(t, another)
@@ -116,13 +117,10 @@ func hangAt(t *testing.T, c hangCase, n int, watch *stopwatch, hung *vfs.Op) {
 	}
 
 	if !c.closed {
-		onSame := &nameNode{client: mine.client, jid: "ns1", watch: watch}
-		for _, nn := range []*nameNode{another, onSame} {
-			if now := answersOf(t, nn); now != before && !c.shown {
-				t.Errorf("before the hang the journal answered\n%s\nnow\n%s", before, now)
-			}
-			need(t, nn.editsOrMiss())
+		if now := answersOf(t, another); now != before && !c.shown {
+			t.Errorf("before the hang the journal answered\n%s\nnow\n%s", before, now)
 		}
+		need(t, another.editsOrMiss())
 	}
 	for _, page := range []string{"/health", "/readyz", "/livez", "/jmx"} {
 		need(t, node.get(page))

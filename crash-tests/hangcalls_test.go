@@ -26,10 +26,13 @@ type nameNode struct {
 	serial uint64
 }
 
-func (n *wiredNode) dial(t testing.TB, jid string) *nameNode {
+func (n *wiredNode) dial(t testing.TB, jid string) *nameNode { return n.dialAs(t, jid, nil) }
+
+// dialAs is dial with a client id.
+func (n *wiredNode) dialAs(t testing.TB, jid string, id []byte) *nameNode {
 	t.Helper()
 	c := rpctest.Dial(t, n.server,
-		hadooprpc.ClientConfig{Protocol: jnserver.QJournalProtocol, User: "hdfs", PingInterval: -1})
+		hadooprpc.ClientConfig{Protocol: jnserver.QJournalProtocol, User: "hdfs", PingInterval: -1, ClientID: id})
 	return &nameNode{client: c, jid: jid, watch: n.watch}
 }
 

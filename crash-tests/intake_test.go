@@ -11,6 +11,7 @@ import (
 
 	"gojn/jnserver/journal"
 	"gojn/storage"
+	"gojn/storage/smallfile"
 	"gojn/storage/vfs"
 )
 
@@ -47,7 +48,7 @@ func (p putIn) run(t *testing.T, wrap func(vfs.FS) vfs.FS) error {
 	need(t, err)
 	defer func() { _ = j.Close() }()
 
-	name, data := journalRoot+"/current/"+storage.FinalizedName(p.first, p.last), segmentBytes(p.first, p.last, 30)
+	name, data := journalRoot+"/current/"+storage.FinalizedName(p.first, p.last), append(header(layout), othersFrames(p.first, p.last, 30)...)
 	f, err := mem.OpenFile(name, os.O_RDWR|os.O_CREATE, 0o644)
 	need(t, err)
 	_, err = f.WriteAt(data, 0)
@@ -56,7 +57,15 @@ func (p putIn) run(t *testing.T, wrap func(vfs.FS) vfs.FS) error {
 		need(t, mem.SyncDir(journalRoot+"/current"))
 	}
 
-	disk.FS = wrap(mem)
+	var unmarked error
+	disk.FS = wrap(vfs.Inject(mem, func(op vfs.Op) error {
+		if strings.HasSuffix(op.To, storage.SuffixRejected) {
+			if epoch, _ := smallfile.Read(mem.CrashClone(nil), journalRoot+"/current/gojn.refused"); string(epoch) != "1\n" {
+				unmarked = fmt.Errorf("%s is rejected before the writer's epoch is durable in gojn.refused", name)
+			}
+		}
+		return nil
+	}))
 	failed := j.CheckFiles(t.Context())
 	disk.FS = mem
 	if failed != nil { // the next look, or the next call, makes up for it
@@ -71,6 +80,8 @@ func (p putIn) run(t *testing.T, wrap func(vfs.FS) vfs.FS) error {
 		_, _ = kept.ReadAt(got, 0)
 	}
 	switch {
+	case unmarked != nil:
+		return unmarked
 	case shown && !slices.Equal(got, data):
 		return fmt.Errorf("%s was shown, and a power cut has taken it", name)
 	case !p.adopted && (shown || err == nil):
@@ -87,13 +98,16 @@ var errUndecided = errors.New("the file is neither adopted nor rejected")
 // fails. Each sync is needed for that.
 func TestFilesThatArePutIn(t *testing.T) {
 	lines := map[string]bool{}
-	for _, p := range []putIn{{13, 19, true}, {4, 12, true}, {20, 20, false}} {
+	for _, p := range []putIn{{13, 19, true}, {4, 19, true}, {20, 20, false}} {
 		all := newSyncSkipper(site{})
 		need(t, p.run(t, all.wrap))
 		for line := range all.lines {
 			lines[line] = true
 		}
 		for s := range all.sites {
+			if p.first == 4 && strings.HasPrefix(s.String(), "syncdir") {
+				continue // in the place of one in progress there are two, and the second is for fetched segments
+			}
 			if err := p.run(t, newSyncSkipper(s).wrap); err == nil {
 				t.Errorf("%+v: no power cut shows that %s is needed", p, s)
 			} else {
@@ -112,7 +126,7 @@ func TestFilesThatArePutIn(t *testing.T) {
 				})
 			})
 			reached = failed.Kind != ""
-			unfit := errors.Is(err, errUndecided) && strings.Contains(failed.Path, "/edits_0") // it is read again, or rejected later
+			unfit := errors.Is(err, errUndecided) && strings.Contains(failed.Path, "/edits_0") // it is read again, or waits
 			if err != nil && !unfit {
 				t.Errorf("%+v, %s fails: %v", p, describe(failed), err)
 			}

@@ -26,10 +26,18 @@ func syncIn(size int, ends ...storage.TxID) step {
 	return step{fmt.Sprintf("%s %d", opSync, ends), func(w *world) error { return w.sync(size, ends...) }}
 }
 
+// othersFrames are those of another node's segment. Up to txid 6 they are those of oneFinal: other bytes would replace nothing.
+func othersFrames(first, last storage.TxID, size int) []byte {
+	if first > 6 {
+		return frames(first, last, size)
+	}
+	return append(frames(first, min(last, 6), small), frames(7, max(last, 6), size)...)
+}
+
 func (w *world) sync(size int, ends ...storage.TxID) error {
 	c := call{op: opSync}
 	for pair := range slices.Chunk(ends, 2) {
-		c.group = append(c.group, synced{pair[0], pair[1], frames(pair[0], pair[1], size)})
+		c.group = append(c.group, synced{pair[0], pair[1], othersFrames(pair[0], pair[1], size)})
 	}
 	w.model.ask(c)
 	ready, err := w.fill(c)
@@ -109,8 +117,8 @@ func syncing() []scenario {
 		{"sync of what was left in progress", away, []step{syncIn(30, 4, 9), syncIn(30, 10, 19), newEpoch(2), prepare(4), finalize(20, 21)}},
 		{"sync of what was left in progress, after a restart", steps(oneFinal(), []step{tell(9), heartbeat(), restart()}),
 			[]step{syncIn(30, 4, 9), newEpoch(2), start(10), write(10, 10, 11, small)}},
-		{"sync of an accepted one", steps(oneFinal(), []step{newEpoch(2), prepare(4), accept(4, 9, true, 30), tell(9), heartbeat()}),
-			[]step{syncIn(30, 4, 9), newEpoch(3), prepare(4), start(10), write(10, 10, 11, small)}},
+		{"sync of an accepted one", steps(oneFinal(), []step{newEpoch(2), prepare(4), accept(4, 9, true, small), tell(9), heartbeat()}),
+			[]step{syncIn(small, 4, 9), newEpoch(3), prepare(4), start(10), write(10, 10, 11, small)}},
 		{"sync of a shorter one", steps(oneFinal(), []step{newEpoch(2), tell(5), heartbeat()}),
 			[]step{syncIn(30, 4, 5), start(6), write(6, 6, 7, small)}},
 		{"sync of a large one", away, []step{syncIn(300_000, 4, 12), kill(), newEpoch(2), prepare(20)}},

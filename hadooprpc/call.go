@@ -81,6 +81,9 @@ func (c *conn) decode(k *call, payload []byte) (err error) {
 	if k.method.Key != nil {
 		k.key = k.method.Key(k.req)
 	}
+	if k.method.Requeue != nil {
+		k.key = k.method.Requeue(&k.Call, k.key)
+	}
 	return nil
 }
 

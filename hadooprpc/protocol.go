@@ -31,6 +31,9 @@ type Method struct {
 	// Key names what the call works on (a journal's id). At most Config.Handlers calls of one key run at a time, so that a
 	// journal whose disk hangs does not hold up the others. Nil or "": the call shares one key with all such calls.
 	Key func(req any) string
+	// Requeue, if set, returns the key that the call counts under in place of Key's, so that some clients have places of their own.
+	// Like Decode it must not block.
+	Requeue func(c *Call, key string) string
 	// Signature is for getProtocolSignature; the zero value leaves the method out of its answer.
 	Signature Signature
 }

@@ -34,6 +34,22 @@ func serve(t testing.TB, n *jnserver.Node, s *hadooprpc.Server) *hadooprpc.Clien
 	return rpctest.New(t, s, hadooprpc.ClientConfig{Protocol: jnserver.QJournalProtocol, User: "hdfs", PingInterval: -1})
 }
 
+// gojnProcess is the client id of another gojn node, or of a command.
+var gojnProcess = []byte(pb.ProcessIDPrefix + "0123456789abcdef")[:pb.ProcessIDLen]
+
+// clientsOf serves n in memory, and returns what connects one more client with an id; nil is that of a NameNode.
+func clientsOf(t testing.TB, n *jnserver.Node) func(id []byte) *rpcClient {
+	server := &hadooprpc.Server{}
+	for _, p := range n.Protocols() {
+		server.Register(p)
+	}
+	listener := rpctest.Serve(t, server)
+	return func(id []byte) *rpcClient {
+		conf := hadooprpc.ClientConfig{Protocol: jnserver.QJournalProtocol, User: "hdfs", PingInterval: -1, ClientID: id}
+		return nameNode(t, rpctest.Dial(t, listener, conf), "ns1")
+	}
+}
+
 // rpcClient makes the calls of a NameNode of one release for one journal, and prints the answers as the captures do.
 type rpcClient struct {
 	t      testing.TB

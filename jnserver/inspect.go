@@ -85,6 +85,9 @@ func (in *inspection) addTo(h *JournalHealth, s *journal.Snapshot, op string, no
 	if b := in.Newest; b.Name != "" && !slices.ContainsFunc(h.Bad, func(o journal.BadSegment) bool { return o.First == b.First }) {
 		h.Bad = append(slices.Clip(h.Bad), b)
 	}
+	for _, d := range s.Disputes {
+		h.Bad = append(slices.Clip(h.Bad), journal.BadSegment{First: d.First, Name: d.Name, Reason: d.Reason, Trust: journal.Damaged})
+	}
 	h.PurgeOverdue = !in.Surplus.IsZero() && now.Sub(in.Surplus) > purgePatience && now.Sub(h.LastPurge) > purgePatience
 }
 

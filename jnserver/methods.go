@@ -36,9 +36,9 @@ func (n *Node) Protocols() []*hadooprpc.Protocol {
 		Version: 1,
 		Methods: map[string]hadooprpc.Method{
 			"isFormatted":        withQueue(memoryQueue, method(n, n.isFormatted)),
-			"getJournalState":    n.journalStateMethod(),
-			"getEditLogManifest": withQueue(memoryQueue, method(n, n.getEditLogManifest)),
-			"getJournaledEdits":  withQueue(memoryQueue, method(n, n.getJournaledEdits)),
+			"getJournalState":    n.afterChanges(n.journalStateMethod()),
+			"getEditLogManifest": n.afterChanges(withQueue(memoryQueue, method(n, n.getEditLogManifest))),
+			"getJournaledEdits":  n.afterChanges(withQueue(memoryQueue, method(n, n.getJournaledEdits))),
 			"getJournalCTime":    withQueue(diskQueue, method(n, n.getJournalCTime)),
 			"canRollBack":        withQueue(diskQueue, method(n, n.canRollBack)),
 			"newEpoch":           method(n, n.newEpoch),
@@ -143,10 +143,11 @@ func nameservice(req any) string {
 
 // The server bounds the calls under way by key: a journal's id for those that change it. Calls that only read have other keys, so
 // that they are answered while the changes wait for a disk; those that read the disk themselves, and may hang too, are apart from
-// those that are answered from memory. No journal's id begins so.
+// those that are answered from memory, and so are those of NameNodes, which wait for the changes. No journal's id begins so.
 const (
-	memoryQueue = "?"
-	diskQueue   = "/"
+	memoryQueue   = "?"
+	diskQueue     = "/"
+	nameNodeQueue = "!" // before one of the other two
 )
 
 func withQueue(prefix string, m hadooprpc.Method) hadooprpc.Method {
@@ -155,9 +156,33 @@ func withQueue(prefix string, m hadooprpc.Method) hadooprpc.Method {
 	return m
 }
 
+// afterChanges makes a NameNode's question wait for the changes under way: see journal.Journal.AwaitChanges. Those of other gojn nodes
+// and of commands wait neither for the changes nor behind NameNodes.
+func (n *Node) afterChanges(m hadooprpc.Method) hadooprpc.Method {
+	answer := m.Handle
+	m.Handle = func(ctx context.Context, c *hadooprpc.Call, req any) (proto.Message, error) {
+		if j := n.openJournal(journalID(req)); j != nil && fromNameNode(c) {
+			if j.AwaitChanges(ctx) != nil {
+				return nil, errNodeClosed
+			}
+		}
+		return answer(ctx, c, req)
+	}
+	m.Requeue = func(c *hadooprpc.Call, key string) string {
+		if fromNameNode(c) {
+			return nameNodeQueue + key
+		}
+		return key
+	}
+	return m
+}
+
+// fromNameNode reports whether a call is from Hadoop's client, and not from a gojn node or command.
+func fromNameNode(c *hadooprpc.Call) bool { return !pb.IsProcessID(c.ClientID) }
+
 // JournalOf returns the id of the journal that the calls of a key (hadooprpc.CallInfo.Key) work on, as the client named it.
 func JournalOf(key string) string {
-	return strings.TrimPrefix(strings.TrimPrefix(key, memoryQueue), diskQueue)
+	return strings.TrimPrefix(strings.TrimPrefix(strings.TrimPrefix(key, nameNodeQueue), memoryQueue), diskQueue)
 }
 
 // calledByPeers are the methods that one JournalNode calls at another.

@@ -25,7 +25,7 @@ func (n *Node) getJournalState(_ context.Context, c call, r *pb.GetJournalStateR
 		HttpPort:          proto.Uint32(n.cfg.HTTPPort),
 		FromURL:           proto.String(n.cfg.HTTPURL),
 	}
-	if !pb.IsProcessID(c.ClientID) {
+	if fromNameNode(c.Call) {
 		answer.LastPromisedEpoch = proto.Uint64(uint64(max(epoch, n.promiseHeard(c.journal))))
 		return answer, err
 	}
@@ -43,7 +43,7 @@ func (n *Node) getJournalState(_ context.Context, c call, r *pb.GetJournalStateR
 // vote returns what the journal counts for in an election, for other gojn nodes.
 func vote(s *journal.Snapshot) pb.Vote {
 	switch {
-	case s.Vote.Withheld:
+	case !s.Votes():
 		return pb.VoteWithheld
 	case s.Writer == 0:
 		return pb.VoteBlank
@@ -53,6 +53,9 @@ func vote(s *journal.Snapshot) pb.Vote {
 
 func (n *Node) getEditLogManifest(_ context.Context, c call, r *pb.GetEditLogManifestRequestProto) (*pb.GetEditLogManifestResponseProto, error) {
 	m, err := c.journal.EditLogManifest(storage.TxID(r.GetSinceTxId()), r.GetInProgressOk())
+	if last := len(m.Logs) - 1; last >= 0 && m.Logs[last].Stale && fromNameNode(c.Call) {
+		m.Logs = m.Logs[:last]
+	}
 	return &pb.GetEditLogManifestResponseProto{
 		Manifest: &pb.RemoteEditLogManifestProto{Logs: editLogs(m.Logs), CommittedTxnId: txid(m.Committed)},
 		HttpPort: proto.Uint32(n.cfg.HTTPPort),

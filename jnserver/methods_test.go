@@ -6,9 +6,10 @@ import (
 	"encoding/hex"
 	"errors"
 	"net"
-	"runtime"
 	"strings"
+	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -43,18 +44,25 @@ func TestQueues(t *testing.T) {
 	}
 }
 
-// TestReadsWhileAllWritesHang: calls that change nothing are answered while as many writes as are allowed wait for the disk.
-func TestReadsWhileAllWritesHang(t *testing.T) {
+// TestQuestionsWhileADiskHangs: while writes or a promise wait for the disk, a NameNode gets no state, manifest or edits, as from Java's
+// node, and then gets them with that change. Other nodes and commands are answered at once, however many NameNodes wait.
+func TestQuestionsWhileADiskHangs(t *testing.T) {
+	for _, hangs := range []string{"journal", "newEpoch"} {
+		t.Run(hangs, func(t *testing.T) { synctest.Test(t, func(t *testing.T) { questionsWhile(t, hangs) }) })
+	}
+}
+
+func questionsWhile(t *testing.T, hangs string) {
 	g := newGate()
-	fsys := vfs.Inject(vfs.NewMem(), func(op vfs.Op) error {
-		if op.Kind == "syncdata" && strings.HasPrefix(op.Path, journalRoot) {
+	cfg := newConfig(vfs.Inject(vfs.NewMem(), func(op vfs.Op) error {
+		if strings.HasPrefix(op.Kind, "sync") && strings.HasPrefix(op.Path, journalRoot) {
 			g.Pass()
 		}
 		return nil
-	})
-	n := newNode(t, newConfig(fsys, noFetch))
-	server := &hadooprpc.Server{}
-	c := nameNode(t, serve(t, n, server), "ns1")
+	}), noFetch)
+	cfg.EditsCache = 1 << 20
+	connect := clientsOf(t, newNode(t, cfg))
+	c, peer := connect(nil), connect(gojnProcess)
 	for _, answer := range []string{c.format(false, nil), c.newEpoch(1, nil), c.start(1, 1), c.edits(c.info(1, -1), 1, 1, 3)} {
 		if !strings.HasPrefix(answer, "OK") {
 			t.Fatal(answer)
@@ -62,26 +70,65 @@ func TestReadsWhileAllWritesHang(t *testing.T) {
 	}
 	g.Armed.Store(true)
 	const more = 12 // than there are places
-	done := make(chan string, more)
-	for range more {
-		info := c.info(1, -1)
-		go func() { done <- c.edits(info, 1, 4, 4) }()
+	var changes sync.WaitGroup
+	defer changes.Wait()
+	want := map[string]string{"state": "lastPromisedEpoch: 1", "manifest": "endTxId: 4", "edits": "txnCount: 4"}
+	if hangs == "newEpoch" {
+		want = map[string]string{"state": "lastPromisedEpoch: 2", "manifest": "endTxId: 3", "edits": "txnCount: 3"}
+		changes.Go(func() { c.newEpoch(2, nil) })
+	}
+	for i := 0; i < more && hangs == "journal"; i++ {
+		changes.Go(func() { c.edits(c.info(1, -1), 1, 4, 4) })
+		time.Sleep(time.Second) // of the bubble's clock: in this order
 	}
 	<-g.Arrived
-	for server.Stats().Running+server.Stats().Queued < more {
-		runtime.Gosched() // until all have arrived
+	answers := make(chan [2]string, 3*3*more)
+	for range 3 {
+		reader := connect(nil)
+		for range more {
+			go func() { answers <- [2]string{"state", reader.journalState()} }()
+			go func() { answers <- [2]string{"manifest", reader.manifest(1, true)} }()
+			go func() { answers <- [2]string{"edits", reader.journaledEdits(1, 9)} }()
+		}
 	}
+	time.Sleep(time.Minute)
 	for name, answer := range map[string]string{
-		"getJournalState": c.journalState(), "getEditLogManifest": c.manifest(1, true), "isFormatted": c.isFormatted(),
+		"getJournalState": peer.journalState(), "getEditLogManifest": peer.manifest(1, true), "isFormatted": c.isFormatted(),
 		"getJournalCTime": c.cTime(), "canRollBack": c.canRollBack(layout),
 	} {
 		if !strings.HasPrefix(answer, "OK") {
 			t.Errorf("%s: %s", name, answer)
 		}
 	}
+	if len(answers) > 0 {
+		t.Errorf("a NameNode was answered: %s", <-answers)
+	}
 	close(g.Open)
-	for range more {
-		<-done
+	for range cap(answers) {
+		if a := <-answers; !strings.Contains(a[1], want[a[0]]) {
+			t.Errorf("afterwards: %.200s", a)
+		}
+	}
+}
+
+// TestStaleSegmentIsNotListed: a NameNode is not told of a segment in progress that a later writer has left behind. It would read the
+// segment up to that writer's committed txid. Commands see it.
+func TestStaleSegmentIsNotListed(t *testing.T) {
+	connect := clientsOf(t, newNode(t, newConfig(vfs.NewMem(), noFetch)))
+	c := connect(nil)
+	c.format(false, nil)
+	c.newEpoch(1, nil)
+	c.start(1, 1)
+	c.edits(c.info(1, -1), 1, 1, 3)
+	if c.newEpoch(2, nil); !strings.Contains(c.manifest(1, true), "endTxId: 3") {
+		t.Errorf("after a promise: %s", c.manifest(1, true))
+	}
+	c.heartbeat(c.info(2, 3))
+	if got := c.manifest(1, true); !strings.HasPrefix(got, "OK") || strings.Contains(got, "endTxId") {
+		t.Errorf("to a NameNode: %s", got)
+	}
+	if got := connect(gojnProcess).manifest(1, true); !strings.Contains(got, "endTxId: 3") {
+		t.Errorf("to a command: %s", got)
 	}
 }
 
@@ -198,8 +245,8 @@ func TestInterQJournalProtocol(t *testing.T) {
 	}
 }
 
-// TestOneConnectionWhileADiskHangs: over one connection, as a NameNode has it, reads of a journal whose disk hangs are answered, and all
-// calls for another journal; the call that hung is answered in the end.
+// TestOneConnectionWhileADiskHangs: over one connection, as a NameNode has it, a call that hangs and a manifest that waits for it hold
+// up neither the journal's other questions nor any call for another journal. Both are answered in the end.
 func TestOneConnectionWhileADiskHangs(t *testing.T) {
 	for name, hung := range map[string]func(c *rpcClient) string{
 		"journal":            func(c *rpcClient) string { return c.edits(c.info(1, 3), 1, 4, 8) },
@@ -232,19 +279,21 @@ func TestOneConnectionWhileADiskHangs(t *testing.T) {
 			answer := make(chan string, 1)
 			go func() { answer <- hung(mine) }()
 			<-g.Arrived
+			reader, read := nameNode(t, client, "ns1"), make(chan string, 1)
+			go func() { read <- reader.manifest(1, true) }()
 			late := time.AfterFunc(30*time.Second, func() {
 				t.Error("the call that hangs holds up another one")
 				close(g.Open)
 			})
 			for range 2 { // the answers must not depend on who reads the connection
-				ok(mine.journalState(), mine.manifest(1, true), mine.isFormatted(), mine.cTime(), mine.canRollBack(layout))
+				ok(mine.isFormatted(), mine.cTime(), mine.canRollBack(layout))
 				ok(other.heartbeat(other.info(1, 3)), other.journalState(), other.manifest(1, true))
 			}
 			ok(other.edits(other.info(1, 3), 1, 4, 8), other.finalize(1, 1, 8), other.newEpoch(2, nil), other.start(2, 9))
 			if late.Stop() {
 				close(g.Open)
 			}
-			ok(<-answer, mine.journalState())
+			ok(<-answer, <-read)
 		})
 	}
 }

@@ -278,8 +278,6 @@ func matrixDifferences(release string) map[string]difference {
 		"Java keeps in memory what was purged and discarded; here txid 1 is known to be committed and gone"}
 	list["getJournaledEdits 500"] = difference{class + "NewerTxnIdException " +
 		"Highest txn ID available in the journal is 0, but requested txns starting at 500.", "the same"}
-	list["getJournaledEdits 5 max 8"] = difference{class + "JournaledEditsCache$CacheMissException " +
-		"Txn ID 5 lies inside a batch that is not known to be committed.", "no NameNode asks so, unless that batch is stale"}
 	list["getJournaledEdits 5 max 0"] = difference{"FAIL java.io.IOException at least one transaction must be asked for",
 		"an IndexOutOfBoundsException of Java's"}
 	return list

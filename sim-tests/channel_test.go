@@ -110,7 +110,12 @@ func (c *channel) call(p *plan, name history.Call, req, resp proto.Message) (err
 	case m.Fate == history.PowerOff:
 		d.change(func() { d.crashIn, d.crash = m.Op, history.PowerCut })
 	}
-	err = c.send(ctx, method, req, resp)
+	process := c.node.running()
+	if err = c.send(ctx, method, req, resp); err == nil && process != nil {
+		if r, ok := req.(interface{ GetReqInfo() *pb.RequestInfoProto }); ok && (r.GetReqInfo().CommittedTxId != nil || name == history.StartSegment) {
+			process.heard.Store(r.GetReqInfo().GetEpoch())
+		}
+	}
 	if unlucky && (m.Fate == history.AnswerLost || m.Fate == history.AnswerHeld && !w.nameNode.hold()) {
 		return errLost
 	}

@@ -2,6 +2,7 @@ package simtests
 
 import (
 	"os"
+	"slices"
 	"testing"
 	"time"
 
@@ -27,14 +28,9 @@ func TestFoundBugs(t *testing.T) {
 	tailing, syncing := three, three
 	tailing.Tailing, syncing.SyncEvery = true, 10*time.Second
 	for name, h := range map[string]History{
-		"a standby read the last batch of a node that had missed the election": {Site: tailing, Steps: []Step{
+		"a standby read the last batch of a node that had missed the election and then heard the writer": {Site: tailing, Steps: []Step{
 			by(0, Activate), by(2, Tail), by(0, Write, lost(nodeA, First), lost(nodeB, First)),
-			by(1, Activate, lost(nodeC, First)), by(2, Tail),
-		}},
-		"a standby read the rest of that batch": {Site: tailing, Steps: []Step{
-			by(0, Activate), {Kind: Write, N: 3, Pick: 40, Mishaps: []Mishap{lost(nodeA, First), lost(nodeB, First)}},
-			by(1, Activate, lost(nodeC, First)), by(1, Write, lost(nodeC, First)), by(2, Tail, lost(nodeC, First)),
-			by(1, Write, lost(nodeC, First)), by(2, Tail),
+			by(1, Activate, lost(nodeC, First)), by(1, Write), by(2, Tail),
 		}},
 		"a standby read a stale segment up to the committed txid of the next writer": {Site: tailing, Steps: []Step{
 			by(0, Activate), by(0, Write, lost(nodeA, First), lost(nodeB, First)), by(1, Activate, lost(nodeC, First)), by(1, Write),
@@ -73,5 +69,18 @@ func TestFoundBugs(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+// TestUnawareNode: a standby that asks a node which has missed the election, before the next writer has reached that node, is offered
+// the node's dropped batch. It is so with Java's nodes, and the simulation excuses no other dropped edit.
+func TestUnawareNode(t *testing.T) {
+	missed := []Step{by(0, Activate), by(2, Tail), by(0, Write, lost(nodeA, First), lost(nodeB, First)), by(1, Activate, lost(nodeC, First))}
+	for want, then := range map[int][]Step{1: {by(2, Tail)}, 0: {by(1, Write), by(2, Tail)}} {
+		h := History{Site: Site{Nodes: 3, Tailing: true, ScrubEvery: 10 * time.Second, StaysDown: -1}, Steps: slices.Concat(missed, then)}
+		r := run(t, h, nil)
+		if got := r.Counts["as with Java's nodes: "+errUnawareNode.Error()]; r.Rule != "" || got != want {
+			t.Errorf("excused %d times, want %d\n%s", got, want, describe(h, r))
+		}
 	}
 }

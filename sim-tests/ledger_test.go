@@ -20,6 +20,8 @@ type ledger struct {
 	decided
 	writers map[uint64]*writer // by the epoch that a majority has promised them
 	begun   map[uint64]int64   // where each has begun to write
+	starts  map[uint64]int64   // where each was about to, after its recovery
+	sent    map[string]uint64  // the last epoch in which a transaction with these bytes was sent
 	harmed  map[nodeSegment]bool
 	checked map[nodeSegment]fs.FileInfo // finalized files that were read
 }
@@ -47,7 +49,7 @@ type nodeSegment struct {
 }
 
 func newLedger(fail func(rule, format string, args ...any)) *ledger {
-	l := &ledger{fail: fail, harmed: map[nodeSegment]bool{}}
+	l := &ledger{fail: fail, harmed: map[nodeSegment]bool{}, sent: map[string]uint64{}}
 	l.replace(decided{})
 	return l
 }
@@ -113,6 +115,33 @@ func (l *ledger) elected(w *writer) {
 		l.fail(ruleEpoch, "%s and then %s were promised epoch %d by a majority", other.nameNode.name(), w.nameNode.name(), epoch)
 	}
 	l.writers[epoch] = w
+}
+
+// sending is called before a writer sends a batch or, without frames, starts a segment.
+func (l *ledger) sending(w *writer, frames ...history.Frame) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	epoch := w.epoch.Load()
+	if l.starts[epoch] == 0 {
+		l.starts[epoch] = w.next
+	}
+	for _, f := range frames {
+		l.sent[string(f.Bytes)] = max(l.sent[string(f.Bytes)], epoch)
+	}
+}
+
+// droppedUnheard reports whether a recovery has dropped a transaction, and the node of a stream had not heard of that when it offered
+// the stream. Then no node can know that it is stale: see errUnawareNode.
+func (l *ledger) droppedUnheard(s stream, f history.Frame) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	sent := l.sent[string(f.Bytes)]
+	for epoch, first := range l.starts {
+		if s.inProgress && s.heard <= sent && epoch > sent && first <= f.TxID {
+			return true
+		}
+	}
+	return false
 }
 
 // began is called when a majority has started a writer's segment.
@@ -237,5 +266,5 @@ func (l *ledger) replace(d decided) {
 	if d.entries == nil {
 		d.entries, d.segments, l.writers = map[int64]entry{}, map[int64]int64{}, map[uint64]*writer{}
 	}
-	l.decided, l.begun, l.checked = d, map[uint64]int64{}, map[nodeSegment]fs.FileInfo{}
+	l.decided, l.begun, l.starts, l.checked = d, map[uint64]int64{}, map[uint64]int64{}, map[nodeSegment]fs.FileInfo{}
 }

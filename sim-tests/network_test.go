@@ -8,6 +8,7 @@ import (
 	"net/netip"
 	"os"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -131,6 +132,8 @@ type process struct {
 	net          *network
 	host         int
 	dead, paused bool
+	// heard is the epoch of the last writer that has shown a node's process that its recovery is over.
+	heard atomic.Uint64
 }
 
 // kill ends all that the process does on the network. Its goroutines cannot be ended: whatever they try fails from now on.

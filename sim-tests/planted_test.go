@@ -50,7 +50,7 @@ var plantedFaults = map[string][]edit{
 	"a node that lags refuses the next segment": {
 		{"jnserver/journal/segments.go", "case !r.HasCommitted && first <= committed", "case first <= committed"}},
 	"a standby reads a stale batch": {
-		{"jnserver/journal/edits.go", "&& b.first > 1 {", "&& b.first < 0 {"}},
+		{"jnserver/journal/edits.go", "ok && seg.InProgress {", "ok && seg.InProgress && false {"}},
 	"a removed segment is not fetched again": {
 		{"jnserver/journal/peerfetch.go", "if s.State != storage.Normal || j.closed.Load() {", "if s.State == storage.Normal || j.closed.Load() {"}},
 	"the scrub finds nothing": {

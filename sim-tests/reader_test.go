@@ -23,6 +23,32 @@ type stream struct {
 	first, last int64
 	inProgress  bool
 	edits       []byte // if they came by RPC
+	heard       uint64 // process.heard of the node before it was asked
+}
+
+// errUnawareNode ends a standby in the one history in which Hadoop's client reads a dropped edit, from Java's nodes as from ours. A
+// node has a last batch that no majority got, has missed the recovery, has had no call of the new writer since it started, and is
+// among the first majority that answers the standby. Only answers that send the standby to the manifests could prevent it, and
+// beside Java's nodes those are worse.
+var errUnawareNode = errors.New("a standby is offered a dropped batch by a node that has not heard of the next writer")
+
+// checkAware returns errUnawareNode if that is why a stream has these frames.
+func (w *writer) checkAware(s stream, frames []history.Frame) error {
+	if slices.ContainsFunc(frames, func(f history.Frame) bool { return f.TxID > w.nameNode.applied && w.world.ledger.droppedUnheard(s, f) }) {
+		w.world.count("as with Java's nodes: " + errUnawareNode.Error())
+		return errUnawareNode
+	}
+	return nil
+}
+
+// heard returns process.heard of each node.
+func (w *world) heard() (epochs [history.MaxNodes]uint64) {
+	for i, n := range w.nodes {
+		if p := n.running(); p != nil {
+			epochs[i] = p.heard.Load()
+		}
+	}
+	return epochs
 }
 
 // tail reads what follows that which the NameNode has, as EditLogTailer, and returns how many transactions that were.
@@ -34,9 +60,18 @@ func (w *writer) tail(p *plan) (read int, err error) {
 		if copies[0].first > n.applied+1 {
 			return read, fmt.Errorf("there is a gap in the edit log: expected txid %d, got %d", n.applied+1, copies[0].first)
 		}
+		for _, s := range copies { // answers by RPC vouch for each other, whichever is read
+			frames, _ := readFrames(s.edits, s.first, s.last)
+			if err := w.checkAware(s, frames); err != nil {
+				return read, err
+			}
+		}
 		for i, s := range copies { // RedundantEditLogInputStream
 			var frames []history.Frame
 			frames, err = w.read(p, s)
+			if err := w.checkAware(s, frames); err != nil {
+				return read, err
+			}
 			for _, f := range frames {
 				if f.TxID == n.applied+1 {
 					w.world.ledger.seen(w, s, f)
@@ -57,7 +92,7 @@ func (w *writer) tail(p *plan) (read int, err error) {
 // selectStreams is selectInputStreams: for each segment its copies, the longest first.
 func (w *writer) selectStreams(p *plan, from int64, inProgressOK, onlyDurable bool) ([][]stream, error) {
 	var streams []stream
-	err := errors.ErrUnsupported
+	heard, err := w.world.heard(), errors.ErrUnsupported
 	if inProgressOK && w.world.Tailing {
 		streams, err = w.streamsByRPC(p, from, onlyDurable)
 	}
@@ -68,7 +103,7 @@ func (w *writer) selectStreams(p *plan, from int64, inProgressOK, onlyDurable bo
 	slices.SortStableFunc(streams, func(a, b stream) int { return cmp.Or(cmp.Compare(a.first, b.first), cmp.Compare(b.last, a.last)) })
 	var segments [][]stream
 	for _, s := range streams {
-		if s.inProgress && slices.ContainsFunc(streams, func(o stream) bool { return o.first == s.first && !o.inProgress }) {
+		if s.heard = heard[s.node]; s.inProgress && slices.ContainsFunc(streams, func(o stream) bool { return o.first == s.first && !o.inProgress }) {
 			continue
 		}
 		if last := len(segments) - 1; last >= 0 && segments[last][0].first == s.first {

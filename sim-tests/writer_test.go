@@ -265,6 +265,7 @@ func (w *writer) finalize(p *plan, first, last int64, need need) error {
 // begin starts a segment and writes its first transaction.
 func (w *writer) begin(p *plan) error {
 	first := w.next
+	w.world.ledger.sending(w)
 	err := tell(w, p, "startLogSegment", toWrite, func(c *channel) error {
 		req := &pb.StartLogSegmentRequestProto{ReqInfo: c.request(), Txid: new(uint64(first)), LayoutVersion: new(int32(layoutVersion))}
 		err := c.call(p, history.StartSegment, req, &pb.StartLogSegmentResponseProto{})
@@ -306,6 +307,7 @@ func (w *writer) write(p *plan, op byte, count, size int) error {
 		}
 		frames[i] = history.Frame{TxID: w.next + int64(i), Bytes: history.AppendFrame(nil, op, w.next+int64(i), body)}
 	}
+	w.world.ledger.sending(w, frames...)
 	if err := tell(w, p, "journal", toWrite, func(c *channel) error { return c.sendEdits(p, segment, frames) }); err != nil {
 		return err
 	}

@@ -129,5 +129,5 @@ func (d *Dir) ReplaceDamaged(w *SyncDownload) error {
 	if w.err == nil && w.replaces == nil {
 		return illegalState("The download of %s was not compared with the damaged file", w.Name)
 	}
-	return w.replace("")
+	return w.replace(onProof("it has all that can be read of that file"), "")
 }

@@ -33,6 +33,8 @@ type Options struct {
 	GrowAhead func() float64
 	// FreeKept is Dir.FreeKept of the other journals on this disk; nil: there are none.
 	FreeKept func() bool
+	// Altered, if set, is told each Alteration. It must be quick, and may be called from any goroutine.
+	Altered func(Alteration)
 }
 
 func (o Options) padding() int {
@@ -85,6 +87,8 @@ type Dir struct {
 	lostLock error // see keepLock
 	// suspicion is why a directory that is not formatted may be a damaged one.
 	suspicion  error
+	emptied    error   // see NoticeEmptied
+	refused    refusal // see putin.go
 	info       StorageInfo
 	vote       Vote
 	generation uint64
@@ -101,6 +105,8 @@ type Dir struct {
 	arrived   []Segment                 // files of current/ that are no part of segments before their names are durable, see peerfetch.go
 	unlisted  []Segment                 // not in segments, but this process's if they have a file, see relist
 	vanished  []Segment                 // finalized ones that left segments as their files were removed, see intakerule.go
+	waiting   atomic.Pointer[[]Segment] // files that were put in and are not in segments, see intakerule.go
+	disputes  []Damage                  // see supersede.go
 	statuses  sync.Map                  // file name in current/ to *fileStatus, see durable.go
 	lastFinal string                    // the finalized segment that has one
 	// paxosUnsynced: a record was written or removed, but the sync of paxos/ failed.
@@ -137,7 +143,7 @@ const (
 func Open(o Options) (*Dir, error) {
 	d := &Dir{o: o, data: o.FS}
 	d.reserve = reserve.File{FS: o.FS, Path: d.path(reserve.FileName), Size: o.Reserve, Locked: func() bool { return d.lock != nil }}
-	d.reserve.Spare, d.keeper.fs, d.keeper.root = d.spare, o.FS, o.Root
+	d.reserve.Spare, d.keeper.fs, d.keeper.root, d.keeper.alterer = d.spare, o.FS, o.Root, o.Altered
 	d.fs = reserve.FS{FS: o.FS, File: &d.reserve}
 	d.resetNumbers()
 	if usable, why := d.rootUsable(); !usable {
@@ -181,7 +187,8 @@ func (d *Dir) State() State { return d.state }
 // and searched, or a change failed half way and could not be undone. nil otherwise.
 func (d *Dir) Problem() error { return d.problem }
 
-// Suspicion returns why a journal that is not formatted may have lost its VERSION: there are segments. nil otherwise.
+// Suspicion returns why a journal that is not formatted may have lost its VERSION: there are segments, or this process has read one.
+// nil otherwise.
 func (d *Dir) Suspicion() error { return d.suspicion }
 
 // Info is what VERSION says; the zero value unless the state is Normal.
@@ -232,6 +239,9 @@ func (d *Dir) SetPromisedEpoch(e Epoch) error {
 	if err := d.withhold(); err != nil {
 		return err
 	}
+	if err := d.keepPutInPromise(e); err != nil {
+		return err
+	}
 	return d.setEpoch(&d.promised, e)
 }
 
@@ -252,12 +262,12 @@ func (d *Dir) epoch(f *smallfile.PersistentLong, old func(*epochFiles) int64) (E
 // that knows what this journal may have lost. The committed txid, which says how much that is, is made durable before.
 func (d *Dir) SetWriterEpoch(e Epoch) error {
 	if d.vote.Withheld {
-		if err := d.committed.Persist(); err != nil {
+		if err := d.persistCommitted(); err != nil {
 			return err
 		}
-		if err := d.syncCurrent(); err != nil {
-			return err
-		}
+	}
+	if err := d.endRefusal(); err != nil {
+		return err
 	}
 	err := d.setEpoch(&d.writer, e)
 	if err == nil && e > 0 {
@@ -265,6 +275,14 @@ func (d *Dir) SetWriterEpoch(e Epoch) error {
 		d.writerCame()
 	}
 	return err
+}
+
+// persistCommitted makes the committed txid durable, with the name of its file.
+func (d *Dir) persistCommitted() error {
+	if err := d.committed.Persist(); err != nil {
+		return err
+	}
+	return d.syncCurrent()
 }
 
 func (d *Dir) setEpoch(f *smallfile.PersistentLong, e Epoch) error {

@@ -22,9 +22,7 @@ func (d *Dir) Discard(start TxID) (aside []string, err error) {
 	if err := d.finishPurges(start); err != nil {
 		return nil, err
 	}
-	if err := d.supersedeListed(); err != nil { // what took its place is about to go
-		return nil, err
-	}
+	d.supersedeFound(beside(with(d.Segments(), d.unlisted...), d.Segments())) // they may be the last segment afterwards
 	segs := d.Segments()
 	for _, s := range segs {
 		if s.First < start && s.Last >= start {
@@ -40,13 +38,16 @@ func (d *Dir) Discard(start TxID) (aside []string, err error) {
 	if err := d.discardRecoveries(start); err != nil {
 		return nil, err
 	}
+	if err := d.discardUnlisted(start); err != nil {
+		return nil, err
+	}
 	left := segs
 	err = d.change(func() error {
 		defer func() { d.publish(left) }() // also after an error: what was moved here has not vanished
 		// From the end, so that a crash leaves no hole.
 		for i := len(segs) - 1; i >= 0 && segs[i].First >= start; i-- {
 			name := d.segmentPath(segs[i].Name)
-			if err := d.fs.Rename(name, name+SuffixTrash); err != nil {
+			if err := d.alter(onDiscard, renaming(d.fs, name, name+SuffixTrash)); err != nil {
 				return err
 			}
 			aside, left = append(aside, segs[i].Name), segs[:i]
@@ -57,6 +58,25 @@ func (d *Dir) Discard(start TxID) (aside []string, err error) {
 		return aside, err
 	}
 	return aside, d.SetCommitted(start - 1)
+}
+
+var onDiscard = onCall("discardSegments")
+
+// discardUnlisted renames the files from start on that are not in the index, as the next start would count them.
+func (d *Dir) discardUnlisted(start TxID) error {
+	listed, err := d.listSegments()
+	if err != nil {
+		return err
+	}
+	for _, s := range without(listed, d.Segments()) {
+		if name := d.segmentPath(s.Name); s.First >= start {
+			if err := d.alter(onDiscard, renaming(d.fs, name, name+SuffixTrash)); err != nil {
+				return err
+			}
+			d.unsynced = true // before what stands beside it goes
+		}
+	}
+	return nil
 }
 
 // lowerCommitted makes durable that the committed txid is not above limit. It syncs even if that is so already: an earlier
@@ -96,7 +116,7 @@ func (d *Dir) discardRecoveries(start TxID) error {
 	}
 	for _, e := range entries {
 		if first, _, ok := ParseDownloadName(e.Name()); ok && first >= start {
-			if err := d.fs.Remove(d.segmentPath(e.Name())); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			if err := d.alter(onDiscard, removing(d.fs, d.segmentPath(e.Name()))); err != nil && !errors.Is(err, fs.ErrNotExist) {
 				return err
 			}
 		}

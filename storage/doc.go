@@ -8,6 +8,7 @@
 //	current/edits_*                                                 index.go, segments.go, segmentwriter.go, package editlog
 //	current/edits_inprogress_N.epoch=E                              recoverydownload.go
 //	current/edits_*, put in by an operator; edits_*.rejected        intake.go, intakerule.go
+//	current/gojn.refused                                            putin.go
 //	current/paxos/                                                  paxos.go
 //	previous/, previous.tmp/, finalized.tmp/                        upgrade.go
 //	removed.tmp/                                                    rollback.go
@@ -17,7 +18,8 @@
 //	gojn.vote                                                       vote.go
 //	gojn.reserve                                                    fulldisk.go, package reserve
 //
-// startup.go completes or undoes what a crash interrupted.
+// startup.go completes or undoes what a crash interrupted. supersede.go decides between two files of one segment. Each rename, cut and
+// removal of what has transactions goes through alter.go.
 //
 // The package does no networking and no logging, starts no goroutine, and uses only the clock and the file system (package vfs)
 // that it is given.

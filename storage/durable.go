@@ -187,8 +187,13 @@ func (d *Dir) rewrite(s Segment) (editlog.Scan, error) {
 	if err := errors.Join(d.checkLocked(), d.settle()); err != nil {
 		return editlog.Scan{}, &unprovenError{err}
 	}
-	found, err := d.replaceByCopy(s)
-	if vfs.NoSpace(err) || errors.Is(err, errNoRoomToCopy) {
+	var found scanned
+	var err error
+	inPlace := s.InProgress && d.vote.Withheld // an operator's cp may still be writing to it
+	if !inPlace {
+		found, err = d.replaceByCopy(s)
+	}
+	if inPlace || vfs.NoSpace(err) || errors.Is(err, errNoRoomToCopy) {
 		found, err = d.rewriteInPlace(d.segmentPath(s.Name))
 	}
 	switch {
@@ -224,7 +229,8 @@ func (d *Dir) replaceByCopy(s Segment) (scanned, error) {
 		_ = d.fs.Remove(tmp) // garbage, and the next attempt truncates it
 		return found, err
 	}
-	rename := func() error { return d.fs.Rename(tmp, name) }
+	why := onProof("it is a durable copy of that file, byte by byte").asRoutine()
+	rename := func() error { return d.alter(why, renaming(d.fs, tmp, name)) }
 	if err := d.change(rename, func(segs []Segment) []Segment { return segs }); err != nil {
 		_ = d.removeIfThere(tmp)
 		return scanned{}, err

@@ -43,10 +43,18 @@ func (d *Dir) prepareCopy(k Kept) (_ Kept, err error) {
 	return k, err
 }
 
+// reason is the order on which the copy was made.
+func (k Kept) reason() reason {
+	if k.Undo != nil {
+		return onCommand("undo-format")
+	}
+	return onCall("format")
+}
+
 // exchange is steps 3 to 6. The load that follows syncs the last one.
 func (d *Dir) exchange(k Kept) error {
 	d.statuses.Clear() // the names will belong to other files
-	if err := d.move(d.o.Root, d.path(k.Name), currentName); err != nil {
+	if err := d.move(k.reason(), d.o.Root, d.path(k.Name), currentName); err != nil {
 		return err
 	}
 	return d.finishExchange(k)
@@ -54,27 +62,28 @@ func (d *Dir) exchange(k Kept) error {
 
 // finishExchange is steps 4 to 6, from wherever they were interrupted.
 func (d *Dir) finishExchange(k Kept) error {
+	why := k.reason()
 	if k.Undo == nil {
-		if err := d.move(d.o.Root, d.path(k.Name), besideCurrent...); err != nil {
+		if err := d.move(why, d.o.Root, d.path(k.Name), besideCurrent...); err != nil {
 			return err
 		}
-		return d.renameInRoot(formattedTmpName, currentName)
+		return d.renameInRoot(why, formattedTmpName, currentName)
 	}
 	from := d.path(k.Undo.From)
 	begun, err := exists(d.fs, from+"/"+incomingName)
 	if err == nil && !begun {
-		if err = d.move(d.o.Root, d.path(k.Name), besideCurrent...); err == nil {
-			err = d.fs.Rename(from+"/"+currentName, from+"/"+incomingName)
+		if err = d.move(why, d.o.Root, d.path(k.Name), besideCurrent...); err == nil {
+			err = d.alter(why, renaming(d.fs, from+"/"+currentName, from+"/"+incomingName))
 		}
 	}
 	if err == nil {
 		err = d.fs.SyncDir(from)
 	}
 	if err == nil {
-		err = d.move(from, d.o.Root, besideCurrent...)
+		err = d.move(why, from, d.o.Root, besideCurrent...)
 	}
 	if err == nil {
-		err = d.fs.Rename(from+"/"+incomingName, d.CurrentDir())
+		err = d.alter(why, renaming(d.fs, from+"/"+incomingName, d.CurrentDir()))
 	}
 	if err == nil {
 		err = d.fs.SyncDir(from)
@@ -83,9 +92,9 @@ func (d *Dir) finishExchange(k Kept) error {
 }
 
 // move renames those of the names that are there from one directory to another, durably.
-func (d *Dir) move(from, to string, names ...string) error {
+func (d *Dir) move(why reason, from, to string, names ...string) error {
 	for _, name := range names {
-		if err := d.fs.Rename(from+"/"+name, to+"/"+name); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		if err := d.alter(why, renaming(d.fs, from+"/"+name, to+"/"+name)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}
 	}

@@ -103,10 +103,14 @@ func (d *Dir) format(f formatting, hasCurrent bool, keep *Kept) error {
 	if err := d.leaveCurrent(); err != nil {
 		return err
 	}
-	if err := d.fs.RemoveAll(d.path(formattedTmpName)); err != nil {
+	why := onCall("format")
+	if !f.mayVote {
+		why = onProof("it is empty, and the journal is formatted like that of another node")
+	}
+	if err := d.removeInRoot(why, formattedTmpName); err != nil {
 		return err
 	}
-	if err := d.fs.RemoveAll(d.path(currentTmpName)); err != nil {
+	if err := d.removeInRoot(why, currentTmpName); err != nil {
 		return err
 	}
 	if err := d.makeEmpty(d.path(formattedTmpName), f.info, f.mayVote); err != nil {
@@ -121,11 +125,11 @@ func (d *Dir) format(f formatting, hasCurrent bool, keep *Kept) error {
 	}
 	d.statuses.Clear() // the names will belong to other files
 	if hasCurrent {
-		if err := d.renameInRoot(currentName, currentTmpName); err != nil {
+		if err := d.renameInRoot(why, currentName, currentTmpName); err != nil {
 			return err
 		}
 	}
-	if err := d.renameInRoot(formattedTmpName, currentName); err != nil || !f.mayVote {
+	if err := d.renameInRoot(why, formattedTmpName, currentName); err != nil || !f.mayVote {
 		return err
 	}
 	return d.forgetVote()
@@ -185,5 +189,5 @@ func (d *Dir) completeFormat() (done bool, err error) {
 			return false, err
 		}
 	}
-	return true, d.renameInRoot(formattedTmpName, currentName)
+	return true, d.renameInRoot(onCall("format"), formattedTmpName, currentName)
 }

@@ -46,7 +46,7 @@ func (d *Dir) roomForSegment() error {
 func (d *Dir) createInRoom(first TxID, layout int32) (*SegmentWriter, error) {
 	block := firstBlock(layout)[:d.o.padding()]
 	for {
-		w, err := createSegment(d.data, d.CurrentDir(), first, block, d.o.SyncedWrites)
+		w, err := createSegment(d.data, d.o.Altered, d.CurrentDir(), first, block, d.o.SyncedWrites)
 		switch {
 		case vfs.NoSpace(err) && d.spare():
 		case vfs.NoSpace(err) && len(block) > smallBlock:
@@ -78,7 +78,7 @@ func (d *Dir) cutPadding(s Segment, scan editlog.Scan) {
 		return
 	}
 	if end := roundUp(scan.EndOffset, diskBlock); end < size {
-		_ = f.Truncate(end)
+		_ = d.alter(onProof("the disk is nearly full, and only padding follows"), cutting(f, end))
 	}
 	_ = f.Close()
 }

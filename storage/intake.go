@@ -18,12 +18,10 @@ const (
 	timeGrain = 2 * time.Second
 	// afterOwnChange is when current/ is listed all the same after a change that was taken for this process's alone.
 	afterOwnChange = 10 * time.Minute
-	// patience is how long a file may stay unfit without a change before it is rejected: a copy may stall.
-	patience = 30 * time.Second
 )
 
-// Intake finds the files that an operator has put into current/ while the Dir is open, and adopts or rejects them by the rule in
-// intakerule.go. Java's node lists the directory for each call and believes every name.
+// Intake finds the files that an operator has put into current/ while the Dir is open, and adopts them, lets them wait or rejects
+// them by the rule in intakerule.go. Java's node lists the directory for each call and believes every name.
 //
 // One look is Find, Decide, Check and Decide again, and one look runs at a time. Decide and OwnChange belong to the goroutine that
 // uses the Dir; Find and Check wait for the disk beside it.
@@ -69,6 +67,7 @@ type Newcomer struct {
 	ended    bool  // it ends with OP_END_LOG_SEGMENT
 	unfit    error // why it is not whole
 	unsynced bool  // its sync has failed: another one would prove nothing
+	told     bool  // it was in Decided.Left
 }
 
 // Find returns the files to decide on, newest first, and whether a finalized segment has lost its file. damaged are segments
@@ -101,6 +100,11 @@ func (in *Intake) Find(damaged []Segment, eager bool) (files []*Newcomer, missin
 		}
 		if f.toRead = f.due(now, eager) && !f.unsynced; f.toRead || f.whole || !f.replaces {
 			files = append(files, f)
+		}
+	}
+	for _, s := range d.waitingFiles() {
+		if in.files[s] == nil { // it is gone, which Decide records
+			files = append(files, &Newcomer{Segment: s})
 		}
 	}
 	return files, missing, err
@@ -157,7 +161,7 @@ func (in *Intake) OwnChange() (done func()) {
 func (in *Intake) Check(files []*Newcomer) (err error) {
 	var whole []*Newcomer
 	for _, f := range files {
-		if !f.toRead || f.whole {
+		if !f.toRead || f.whole || f.InProgress {
 			continue
 		}
 		now := in.d.o.Now()
@@ -209,6 +213,14 @@ func (in *Intake) read(f *Newcomer) error {
 		return nil
 	}
 	f.ended = endsSegment(file, scan)
+	if twin := inProgressAt(in.d.Segments(), f.First); twin.Name != "" && !f.replaces {
+		if _, err := in.d.compare(twin, f.Segment, file.Name()); errors.Is(err, ErrDisputed) {
+			f.unfit = err
+			return nil
+		} else if err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return err
+		}
+	}
 	if err := file.Sync(); err != nil {
 		f.unfit, f.unsynced = fmt.Errorf("it cannot be synced: %w", err), true
 	}

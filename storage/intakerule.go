@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -11,21 +12,27 @@ import (
 // In a recovery a finalized segment beats every open one, so a file's name can cut acknowledged transactions off: a NameNode that
 // died has 1-19 where the nodes have acknowledged 20. A file is adopted only where its end is decided already:
 //
-//   - A later segment is here. No writer starts one before a majority has finalized what comes before it.
+//   - The next segment here begins right after it. No writer starts one before a majority has finalized what comes before it.
+//   - It ends with OP_END_LOG_SEGMENT, after which its writer added nothing, and it is committed or below a later segment. Either of
+//     these alone is no proof: 1-19 is, too.
 //   - This process has had that very range.
-//   - It is committed and ends with OP_END_LOG_SEGMENT, after which its writer added nothing. Being committed alone is no proof:
-//     1-19 is, too.
 //
-// Everything else is renamed, as the next start believes every name.
+// A finalized file that conflicts with the node's own segments is rejected: it is renamed, as the next start believes every name.
+// Every other file waits, unchanged, and counts from the next start on, as in Java. putin.go has what that means for the vote.
 
-// errNoEnd is the objection of misfit that a file's content, or a later file, may still remove.
-var errNoEnd = errors.New("no later segment is here and it does not end with OP_END_LOG_SEGMENT, so other nodes may have more of it")
+// errNoEnd is the objection of misfit that a file's content may remove.
+var errNoEnd = errors.New("it neither ends with OP_END_LOG_SEGMENT nor where the next segment begins, so other nodes may have more of it")
+
+// conflictError is the objection of misfit to a file that cannot stand beside the node's own.
+type conflictError struct{ error }
+
+func conflict(format string, args ...any) error { return conflictError{fmt.Errorf(format, args...)} }
 
 // Bounds is what a journal knows beside its files.
 type Bounds struct {
 	Writing   TxID // the first txid of the open segment, InvalidTxID if none
 	Committed TxID // InvalidTxID if not known
-	// Closing: this is the last look before the next start.
+	// Deprecated: Closing has no effect.
 	Closing bool
 }
 
@@ -35,21 +42,22 @@ func misfit(s Segment, segs []Segment, had bool, b Bounds) error {
 		return errors.New("it is not finalized")
 	}
 	if other, overlaps := overlapping(segs, s); overlaps {
-		return fmt.Errorf("it overlaps %s", other.Name)
+		return conflict("it overlaps %s", other.Name)
 	}
 	var newest Segment
 	if len(segs) > 0 {
 		newest = segs[len(segs)-1]
 	}
-	switch {
+	switch next := nextAfter(segs, s.First); {
 	case b.Writing != InvalidTxID && s.Last >= b.Writing:
-		return fmt.Errorf("a NameNode is writing %s", InProgressName(b.Writing))
-	case newest.First > s.Last:
+		return conflict("a NameNode is writing %s", InProgressName(b.Writing))
+	case newest.InProgress && newest.First == s.First:
+		return conflict("only a recovery can decide where %s ends", newest.Name)
+	case had, next == s.Last+1:
 		return nil
-	case newest.InProgress && (newest.First == s.First || !had):
+	case next != InvalidTxID:
+	case newest.InProgress:
 		return fmt.Errorf("only a recovery can decide where %s ends", newest.Name)
-	case had:
-		return nil
 	case s.Last > b.Committed:
 		return fmt.Errorf("no later segment is here, and txid %d is not known to be committed", s.Last)
 	}
@@ -65,15 +73,17 @@ type Decided struct {
 	Rejected []Rejection
 	// Waiting need Check, or more time.
 	Waiting []*Newcomer
+	// Left are those of Waiting that have stopped changing and do not count, each once.
+	Left []Rejection
 }
 
-// Rejection is a file that was renamed to Name + SuffixRejected.
+// Rejection is a file that does not count. One in Decided.Rejected was renamed to Name + SuffixRejected.
 type Rejection struct {
 	Name   string
 	Reason error
 }
 
-// Decide adopts and rejects those of files, which are newest first, of which enough is known.
+// Decide adopts or rejects those of files, which are newest first, of which enough is known.
 func (in *Intake) Decide(files []*Newcomer, b Bounds) (done Decided, err error) {
 	d := in.d
 	if d.state != Normal || d.before != nil {
@@ -90,18 +100,11 @@ func (in *Intake) Decide(files []*Newcomer, b Bounds) (done Decided, err error) 
 	}
 	var fit []Segment
 	for _, f := range files {
-		if f.replaces && !has(d.Segments(), f.Segment) || !f.replaces && d.owns(f.Segment) {
+		if f.info == nil || f.replaces && !has(d.Segments(), f.Segment) || !f.replaces && d.owns(f.Segment) {
 			continue
 		}
-		why := misfit(f.Segment, d.Segments(), has(d.vanished, f.Segment), b)
-		if len(fit) > 0 && (why == nil || errors.Is(why, errNoEnd)) { // they are later ones, unless they overlap
-			why = misfit(f.Segment, fit, false, b)
-		}
-		if errors.Is(why, errNoEnd) && f.ended || f.replaces {
-			why = nil
-		}
+		why := in.objection(f, fit, b)
 		same, statErr := d.isFile(f.Name, f.info)
-		overdue := same && d.o.Now().Sub(f.since) >= patience && !f.replaces
 		switch {
 		case statErr != nil:
 			err = statErr
@@ -111,23 +114,70 @@ func (in *Intake) Decide(files []*Newcomer, b Bounds) (done Decided, err error) 
 			done.Replaced = append(done.Replaced, f.Segment)
 		case why == nil && f.whole && same:
 			fit = with(fit, f.Segment)
-		case why != nil && (!errors.Is(why, errNoEnd) || (f.whole || f.unfit != nil) && (overdue || b.Closing)):
+		case d.rejects(why):
 			done.Rejected = append(done.Rejected, Rejection{f.Name, why})
-		case f.unfit != nil && overdue && (f.sure || !f.toRead || errors.Is(f.unfit, fs.ErrPermission)):
-			done.Rejected = append(done.Rejected, Rejection{f.Name, f.unfit})
-		default:
+		case same || d.Present(f.Segment) == nil:
 			done.Waiting = append(done.Waiting, f)
+			d.noteDispute(f.unfit, "beside it")
+			if why = cmp.Or(f.unfit, why); why != nil && !f.replaces && !f.told && d.o.Now().Sub(f.since) >= timeGrain {
+				f.told, done.Left = true, append(done.Left, Rejection{f.Name, why})
+			}
 		}
 	}
+	d.setWaiting(with(without(d.waitingFiles(), newcomers(files)), newcomers(done.Waiting)...))
 	return done, errors.Join(err, in.reject(&done), in.adopt(&done, fit))
+}
+
+// objection is misfit of a file beside the segments and the later files that are about to be adopted.
+func (in *Intake) objection(f *Newcomer, fit []Segment, b Bounds) error {
+	if f.replaces {
+		return nil
+	}
+	had := has(in.d.vanished, f.Segment)
+	why := misfit(f.Segment, in.d.Segments(), had, b)
+	if _, conflicts := errors.AsType[conflictError](why); !conflicts && len(fit) > 0 {
+		if beside := misfit(f.Segment, fit, had, b); why != nil || !errors.Is(beside, errNoEnd) {
+			why = beside
+		}
+	}
+	if errors.Is(why, errNoEnd) && f.ended {
+		return nil
+	}
+	return why
+}
+
+// newcomers are the segments of those files that are not in the index, sorted.
+func newcomers(files []*Newcomer) (segs []Segment) {
+	for _, f := range files {
+		if !f.replaces {
+			segs = append(segs, f.Segment)
+		}
+	}
+	slices.SortFunc(segs, compareSegments)
+	return segs
+}
+
+// rejects reports whether an objection of misfit gets the file renamed. A wiped journal renames none: its old directory may be coming
+// back, and nothing here is more its own than that.
+func (d *Dir) rejects(why error) bool {
+	_, conflicts := errors.AsType[conflictError](why)
+	return conflicts && !d.vote.Withheld
+}
+
+// reject renames a file that must not count. The caller syncs the directory.
+func (d *Dir) reject(name string, why error) error {
+	if err := d.noteRefusal(name); err != nil {
+		return err
+	}
+	path := d.segmentPath(name)
+	return d.alter(onProof("it must not count, as %v", why), renaming(d.fs, path, path+SuffixRejected))
 }
 
 // reject renames the files of done.Rejected, and leaves only those in the list that it has renamed.
 func (in *Intake) reject(done *Decided) (err error) {
 	d := in.d
 	done.Rejected = slices.DeleteFunc(done.Rejected, func(r Rejection) bool {
-		name := d.segmentPath(r.Name)
-		failed := d.fs.Rename(name, name+SuffixRejected)
+		failed := d.reject(r.Name, r.Reason)
 		if failed != nil && !errors.Is(failed, fs.ErrNotExist) {
 			err = fmt.Errorf("%s must not count, as %w, and cannot be renamed: %w", r.Name, r.Reason, failed)
 		}

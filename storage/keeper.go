@@ -36,6 +36,7 @@ const forSpace = "its space is needed"
 
 // keeper deletes the copies of one journal. It may be used from any goroutine, beside all that the Dir is used for.
 type keeper struct {
+	alterer
 	fs   vfs.FS
 	root string
 	kept atomic.Pointer[[]Kept]
@@ -159,10 +160,11 @@ func (k *keeper) drop(c Kept, reason string) error {
 
 // removeOne deletes one file or empty directory of the garbage, and returns its size. Links are not followed. mu is held.
 func (k *keeper) removeOne() (size int64, err error) {
+	why := onCall("format, and the copy is given up").asRoutine()
 	for {
 		name := k.doomed[len(k.doomed)-1]
 		info, statErr := k.fs.Stat(name)
-		if err = k.fs.Remove(name); err == nil || errors.Is(err, fs.ErrNotExist) {
+		if err = k.alter(why, removing(k.fs, name)); err == nil || errors.Is(err, fs.ErrNotExist) {
 			k.doomed = k.doomed[:len(k.doomed)-1]
 			if statErr == nil {
 				size = info.Size()

@@ -7,7 +7,6 @@ import (
 	"io"
 	"io/fs"
 	"os"
-	"slices"
 
 	"gojn/internal/base/javaerr"
 	"gojn/storage/editlog"
@@ -48,6 +47,8 @@ type SyncDownload struct {
 	err        error
 	verified   bool
 	replaces   fs.FileInfo // of the damaged file that it was compared with, see damaged.go
+	// compared are the files here of the same first transaction, as Verify has found them; nil for a Repair, which compares itself.
+	compared map[Segment]fs.FileInfo
 }
 
 // BeginSync begins to fetch the finalized segment first to last. The first one removes what an earlier process has left in
@@ -146,8 +147,53 @@ var ErrNotTheSegment = errors.New("what was received is not the segment")
 
 // Verify reads what was received from front to end, with every checksum, and makes it durable. It must be the segment from
 // its first transaction to its last, without damage; what follows the last may be torn, as where a writer died
-// (ErrNotTheSegment). After an error the download can only be ended.
+// (ErrNotTheSegment). It must not contradict a file here that it would replace (ErrDisputed). After an error the download can only
+// be ended.
 func (w *SyncDownload) Verify() error {
+	if err := w.verifyWhole(); err != nil {
+		return err
+	}
+	w.compared = make(map[Segment]fs.FileInfo)
+	for _, own := range w.twins() {
+		switch c, err := w.d.compare(own, w.Segment, w.path); {
+		case err == nil:
+			w.compared[own] = c.info
+		case errors.Is(err, fs.ErrNotExist):
+			w.compared[own] = nil
+		default:
+			w.err = err
+			return err
+		}
+	}
+	return nil
+}
+
+// twins are the files here with the download's first transaction, except a segment of its name, which it never replaces.
+func (w *SyncDownload) twins() []Segment {
+	return with(without(segmentsAt(w.d.Segments(), w.First), []Segment{w.Segment}), segmentsAt(w.d.waitingFiles(), w.First)...)
+}
+
+// checkCompared returns ErrSyncSkipped unless the twins are as Verify has found them.
+func (w *SyncDownload) checkCompared() error {
+	if w.compared == nil {
+		return nil
+	}
+	for _, own := range w.twins() {
+		info, same := w.compared[own]
+		if same && info != nil {
+			var err error
+			if same, err = w.d.isFile(own.Name, info); err != nil {
+				return err
+			}
+		}
+		if !same {
+			return fmt.Errorf("%w: %s has changed since it was compared with %s", ErrSyncSkipped, own.Name, w.Name)
+		}
+	}
+	return nil
+}
+
+func (w *SyncDownload) verifyWhole() error {
 	switch {
 	case w.err != nil:
 		return w.err
@@ -204,6 +250,7 @@ func (d *Dir) EndSync(w *SyncDownload) error {
 	if d.syncing[w.path] == w {
 		delete(d.syncing, w.path)
 	}
+	d.noteDispute(w.err, "another node's")
 	var err error
 	if w.file != nil {
 		err = w.file.Close()
@@ -235,7 +282,8 @@ var ErrSyncSkipped = errors.New("the segment is not needed here")
 // knowledge.
 //
 // A segment in progress that begins with the same transaction is renamed to .stale after the sync, and its recovery record
-// removed: what it held was decided elsewhere. A crash in between is completed by the next Open. aside names those.
+// removed: what it held was decided elsewhere. After a crash in between, see supersedeFound. aside names those. A shorter finalized
+// file that waits or is CutShort is renamed to .rejected before.
 //
 // err is why nothing, or not all that refused says, was moved; what was is in Segments then. No download is ended.
 //
@@ -271,7 +319,7 @@ func (d *Dir) BeginPromotion(downloads []*SyncDownload) (*Promotion, error) {
 	here := d.Segments()
 	var fit []Segment
 	for i, w := range downloads {
-		if p.refused[i] = cmp.Or(d.fitsIn(here, w), d.fitsIn(fit, w)); p.refused[i] == nil {
+		if p.refused[i] = cmp.Or(d.fitsIn(here, w), d.fitsIn(fit, w), w.checkCompared()); p.refused[i] == nil {
 			fit = with(fit, w.Segment)
 		}
 	}
@@ -281,17 +329,24 @@ func (d *Dir) BeginPromotion(downloads []*SyncDownload) (*Promotion, error) {
 	if err := d.finishPurges(fit[0].First); err != nil {
 		return nil, err
 	}
+	for i, w := range downloads {
+		if p.refused[i] == nil {
+			p.refused[i] = d.setShorterAside(w)
+		}
+	}
 	var moved []Segment
 	for i, w := range downloads {
 		if p.refused[i] != nil {
 			continue
 		}
-		if err := d.data.Rename(w.path, d.segmentPath(w.Name)); err != nil {
+		why := onProof("another node has finalized it, and nothing here contradicts it").asRoutine()
+		if err := d.alter(why, renaming(d.data, w.path, d.segmentPath(w.Name))); err != nil {
 			d.arrived = moved
 			d.unsettled = true
 			_ = d.settle() // tried again before the next use
 			return nil, err
 		}
+		d.setWaiting(without(d.waitingFiles(), []Segment{w.Segment}))
 		if len(segmentsAt(here, w.First)) > 0 { // what supersedes one in progress was verified just now
 			d.setVerified(w.Name)
 		}
@@ -299,6 +354,20 @@ func (d *Dir) BeginPromotion(downloads []*SyncDownload) (*Promotion, error) {
 	}
 	d.arrived = moved
 	return p, nil
+}
+
+// setShorterAside rejects the finalized files that a download completes, durably: with both a manifest would fail after a crash.
+func (d *Dir) setShorterAside(w *SyncDownload) error {
+	for _, s := range w.twins() {
+		if s.InProgress || s.Last >= w.Last || w.compared[s] == nil {
+			continue
+		}
+		if err := d.setAside(onProof("%s of another node has all its edits, and more", w.Name), s, SuffixRejected, d.change); err != nil {
+			return err
+		}
+		d.setWaiting(without(d.waitingFiles(), []Segment{s}))
+	}
+	return nil
 }
 
 // MakeDurable syncs the names. It may be called from any goroutine, beside all that the Dir is used for.
@@ -341,6 +410,10 @@ func (d *Dir) showArrived() (aside []Segment, err error) {
 	if aside, err = d.supersede(twins); err != nil {
 		d.arrived = without(twins, d.Segments())
 	}
+	if len(aside) > 0 { // a start could not always tell that it may repeat the renames
+		syncErr := d.syncCurrent()
+		d.unsynced, err = syncErr != nil, errors.Join(err, syncErr)
+	}
 	return aside, err
 }
 
@@ -363,6 +436,9 @@ func (d *Dir) fitsIn(segs []Segment, w *SyncDownload) error {
 	if err := d.fetchedBefore(w); err != nil {
 		return err
 	}
+	if short, ok := CutShort(segs, Range{w.First, w.Last}); ok && w.compared[short] != nil {
+		segs = without(segs, []Segment{short})
+	}
 	s, overlaps := overlapping(segs, w.Segment)
 	switch {
 	case overlaps && s.InProgress:
@@ -371,59 +447,4 @@ func (d *Dir) fitsIn(segs []Segment, w *SyncDownload) error {
 		return fmt.Errorf("%w: %s is here, and %s overlaps it", ErrSyncSkipped, s.Name, w.Name)
 	}
 	return nil
-}
-
-// Two segments of one first transaction make every later lookup fail. Java's syncer, and a crash of ours, leave a finalized one
-// beside one in progress. The finalized one is left out of the index until supersede has set the other one aside, as it is decided.
-
-// beside are the finalized segments of a list that have the same first transaction as one in progress in segs.
-func beside(list, segs []Segment) []Segment {
-	return withoutFunc(list, func(s Segment) bool {
-		return s.InProgress || !slices.ContainsFunc(segmentsAt(segs, s.First), func(o Segment) bool { return o.InProgress })
-	})
-}
-
-// supersedeListed is supersede for all that current/ has.
-func (d *Dir) supersedeListed() error {
-	listed, err := d.listSegments()
-	if err != nil {
-		return err
-	}
-	_, err = d.supersede(beside(listed, d.Segments()))
-	return err
-}
-
-// supersede puts finalized segments into the index in place of those in progress with the same first transaction, which it renames
-// to .stale, without their recovery records. A finalized one that has lost what its name says supersedes nothing. The renames are
-// not synced: the next Open repeats one that a power cut takes back.
-func (d *Dir) supersede(finals []Segment) (aside []Segment, err error) {
-	for _, final := range finals {
-		whole, err := true, error(nil)
-		if !d.Sound(final) {
-			var scan editlog.Scan
-			scan, err = d.Scan(final)
-			whole = err != nil || final.holds(scan)
-		}
-		if !whole { // then lookups fail: which of the two counts is not known
-			d.publish(with(d.Segments(), final))
-			continue
-		}
-		if err == nil {
-			err = d.DeletePaxos(final.First) // first, as a segment that is still there is tried again
-		}
-		inProgress := func(s Segment) bool { return s.InProgress && s.First == final.First }
-		for _, s := range segmentsAt(d.Segments(), final.First) {
-			if name := d.segmentPath(s.Name); err == nil && inProgress(s) {
-				if err = d.fs.Rename(name, name+SuffixStale); err == nil {
-					d.statuses.Delete(s.Name)
-					aside = append(aside, s)
-				}
-			}
-		}
-		if err != nil {
-			return aside, err
-		}
-		d.publish(with(withoutFunc(d.Segments(), inProgress), final))
-	}
-	return aside, nil
 }

@@ -120,7 +120,7 @@ func (d *Dir) purgeInProgress(p *Purging, open TxID) {
 		err, path := error(nil), d.segmentPath(s.Name)
 		if s.First < p.keep {
 			err = p.remove(d.fs, s.Name)
-		} else if err = d.fs.Rename(path, path+SuffixStale); err == nil {
+		} else if err = d.alter(onCall("purgeLogs"), renaming(d.fs, path, path+SuffixStale)); err == nil {
 			p.Stale = append(p.Stale, s.Name)
 		}
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -174,7 +174,7 @@ func (p *Purging) removeAll() {
 }
 
 func (p *Purging) remove(fsys vfs.FS, name string) error {
-	err := fsys.Remove(p.d.segmentPath(name))
+	err := p.d.alter(onCall("purgeLogs").asRoutine(), removing(fsys, p.d.segmentPath(name)))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}

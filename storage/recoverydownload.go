@@ -183,7 +183,7 @@ func (d *Dir) CompleteAccept(r PaxosRecord) (renamed bool, err error) {
 		return false, err
 	}
 	if finalizedAt(d.Segments(), r.Start) {
-		if err := d.removeIfThere(tmp); err != nil {
+		if err := d.alter(onProof("the segment was finalized since"), removing(d.fs, tmp)); err != nil {
 			return false, err
 		}
 		return false, d.DeletePaxos(r.Start)
@@ -205,15 +205,15 @@ func holds(scan editlog.Scan, r PaxosRecord) bool { return scan.Holds(r.Start, r
 // promote makes the download at tmp the segment in progress at r.Start. While the record is there a crash costs nothing, so
 // the rename is synced by whatever changes or decides next.
 func (d *Dir) promote(r PaxosRecord, tmp string) error {
-	name := InProgressName(r.Start)
+	name, why := InProgressName(r.Start), onCall("acceptRecovery")
 	if err := d.finishPurges(r.Start); err != nil {
 		return err
 	}
-	if err := d.setAsideOthers(r.Start, name); err != nil {
+	if err := d.setAsideOthers(why, r.Start, name); err != nil {
 		return err
 	}
 	d.statusOf(name).failed() // until it is known which file has the name
-	rename := func() error { return d.fs.Rename(tmp, d.segmentPath(name)) }
+	rename := func() error { return d.alter(why, renaming(d.fs, tmp, d.segmentPath(name))) }
 	err := d.changeSynced(rename, func(segs []Segment) []Segment {
 		return with(segs, Segment{First: r.Start, Last: InvalidTxID, InProgress: true, Name: name})
 	})

@@ -20,6 +20,9 @@ var ErrDisputed = errors.New("the copy contradicts what can still be read of the
 // A Repair has the files for the repair of one segment. NewRepair, Install and End belong to the goroutine that uses the Dir; any
 // one goroutine may do the rest.
 type Repair struct {
+	// Proof is why the new file lacks nothing that was acknowledged, for the Alteration. It is set before Install.
+	Proof string
+
 	result    *SyncDownload
 	downloads []*SyncDownload
 	segment   Segment
@@ -76,13 +79,13 @@ func (r *Repair) Build(m editlog.Merge, last TxID) error {
 	}
 	w.Last = last
 	defer func() { w.Last = r.segment.Last }()
-	return w.Verify()
+	return w.verifyWhole()
 }
 
 // Install puts the new file in the place of the damaged one, durably. The old one gets the suffix keep, unless that is empty. A
 // reader that has it open goes on with it. The error wraps ErrSyncSkipped if it has changed since NewRepair. After an error the old
 // file or the new one has the name.
-func (r *Repair) Install(keep string) error { return r.result.replace(keep) }
+func (r *Repair) Install(keep string) error { return r.result.replace(reason{text: r.Proof}, keep) }
 
 // AsFinalized returns the new file, which ends at last, for PromoteSynced: in place of Install where the damaged file is in
 // progress and other nodes have finalized the segment, or where a finalized one was removed.
@@ -106,7 +109,7 @@ func (r *Repair) End() error {
 // replace renames a verified download over the file w.replaces, or to the name of one that was removed. Where previous/ has a link
 // to that file, as long as an upgrade is not finalized, the link is replaced first: a crash in between leaves the damage in
 // current/, where it is found again.
-func (w *SyncDownload) replace(keep string) error {
+func (w *SyncDownload) replace(why reason, keep string) error {
 	d, name := w.d, w.d.segmentPath(w.Name)
 	if err := errors.Join(d.keepLock(), d.settle()); err != nil {
 		return err
@@ -123,12 +126,12 @@ func (w *SyncDownload) replace(keep string) error {
 		return err
 	}
 	if w.replaces != nil {
-		if err := errors.Join(d.keepAside(name, keep), d.replaceInPrevious(w)); err != nil {
+		if err := errors.Join(d.keepAside(why, name, keep), d.replaceInPrevious(why, w)); err != nil {
 			return err
 		}
 	}
 	d.statusOf(w.Name).failed() // until it is known which file has the name
-	rename := func() error { return d.data.Rename(w.path, name) }
+	rename := func() error { return d.alter(why, renaming(d.data, w.path, name)) }
 	if err := d.change(rename, func(segs []Segment) []Segment { return with(segs, w.Segment) }); err != nil {
 		return err
 	}
@@ -156,11 +159,14 @@ func (w *SyncDownload) checkUnchanged() error {
 }
 
 // keepAside gives a file a second name, durably, unless suffix is empty.
-func (d *Dir) keepAside(path, suffix string) error {
+func (d *Dir) keepAside(why reason, path, suffix string) error {
 	if suffix == "" {
 		return nil
 	}
-	if err := errors.Join(d.removeIfThere(path+suffix), d.fs.Link(path, path+suffix)); err != nil {
+	if err := d.alter(why, removing(d.fs, path+suffix)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	if err := d.fs.Link(path, path+suffix); err != nil {
 		return err
 	}
 	return d.syncCurrent()
@@ -169,7 +175,7 @@ func (d *Dir) keepAside(path, suffix string) error {
 // replaceInPrevious replaces each link to the damaged file in previous/ by one to the download. There the segment may have the
 // name that it had in progress. It is not synced by itself: a journaling file system does that with the rename that follows, and
 // damage that came back would be found again after a rollback.
-func (d *Dir) replaceInPrevious(w *SyncDownload) error {
+func (d *Dir) replaceInPrevious(why reason, w *SyncDownload) error {
 	previous := d.path(previousName)
 	entries, err := d.fs.ReadDir(previous)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -194,7 +200,7 @@ func (d *Dir) replaceInPrevious(w *SyncDownload) error {
 		if err := errors.Join(d.removeIfThere(link), d.fs.Link(w.path, link)); err != nil {
 			return err
 		}
-		if err := d.fs.Rename(link, name); err != nil {
+		if err := d.alter(why, renaming(d.fs, link, name)); err != nil {
 			return errors.Join(err, d.removeIfThere(link))
 		}
 	}

@@ -46,6 +46,11 @@ func NewRepairer(fsys vfs.FS, root, lockOwner string, now time.Time) (*Repairer,
 	return &Repairer{d: d, now: now}, nil
 }
 
+// alter reports to nobody: the command has printed each step with its reason before the first is taken.
+func (r *Repairer) alter(s step) error {
+	return r.d.alter(onCommand("fsck --repair"), s)
+}
+
 // Close releases the lock.
 func (r *Repairer) Close() error { return r.d.lock.Close() }
 
@@ -90,7 +95,7 @@ func (r *Repairer) remove(name string) error {
 		return err
 	}
 	file := r.d.segmentPath(name)
-	if err := r.d.fs.Remove(file); errors.Is(err, fs.ErrNotExist) {
+	if err := r.alter(removing(r.d.fs, file)); errors.Is(err, fs.ErrNotExist) {
 		return nil
 	} else if err != nil {
 		return err
@@ -119,6 +124,9 @@ func (r *Repairer) Wipe(forgot bool, known Epoch) error {
 	}
 	// It is not removed: during an upgrade a start would take that of previous/.
 	if err := r.replace(writerName, smallfile.FormatLong(0)); err != nil {
+		return err
+	}
+	if err := r.remove(refusedName); err != nil { // it would hold the vote back for the epoch that was just written
 		return err
 	}
 	records, err := r.d.paxosTxIDs()
@@ -192,7 +200,7 @@ func (r *Repairer) Install(s Segment, write func(io.Writer) error) error {
 		if err := errors.Join(r.d.removeIfThere(link), fsys.Link(tmp, link)); err != nil {
 			return err
 		}
-		if err := errors.Join(fsys.Rename(link, previous+"/"+s.Name), fsys.SyncDir(previous)); err != nil {
+		if err := errors.Join(r.alter(renaming(fsys, link, previous+"/"+s.Name)), fsys.SyncDir(previous)); err != nil {
 			return err
 		}
 	}
@@ -203,7 +211,7 @@ func (r *Repairer) promote(name string) error {
 	if err := r.keep(name); err != nil {
 		return err
 	}
-	if err := r.d.fs.Rename(r.d.segmentPath(repairingName), r.d.segmentPath(name)); err != nil {
+	if err := r.alter(renaming(r.d.fs, r.d.segmentPath(repairingName), r.d.segmentPath(name))); err != nil {
 		return err
 	}
 	return r.d.fs.SyncDir(r.d.CurrentDir())
@@ -215,7 +223,7 @@ func (r *Repairer) MoveAside() error {
 		return err
 	}
 	for _, name := range []string{previousName, currentName, voteName} {
-		if err := r.d.fs.Rename(r.d.path(name), r.kept+"/"+name); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		if err := r.alter(renaming(r.d.fs, r.d.path(name), r.kept+"/"+name)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}
 		if err := errors.Join(r.d.fs.SyncDir(r.kept), r.d.syncRoot()); err != nil {
@@ -226,11 +234,15 @@ func (r *Repairer) MoveAside() error {
 }
 
 // CheckPutIn is the rule of Intake for a file that is not in the directory yet: it returns why the segment s must not join segs, nil if
-// it may. read is called if that depends on the file's last operation.
+// it may. read is called if that depends on the file's last operation. An operator has named the file, so below a later segment it
+// may also be one that is CutShort.
 func CheckPutIn(s Segment, segs []Segment, committed TxID, read func() (vfs.File, editlog.Scan, error)) error {
 	why := misfit(s, segs, false, Bounds{Writing: InvalidTxID, Committed: committed})
 	if !errors.Is(why, errNoEnd) {
 		return why
+	}
+	if nextAfter(segs, s.First) != InvalidTxID {
+		return nil
 	}
 	file, scan, err := read()
 	if err != nil {

@@ -64,15 +64,16 @@ func (d *Dir) Rollback() (bool, error) {
 		return false, err
 	}
 	d.statuses.Clear() // the names will belong to other files
-	rollErr := d.renameInRoot(currentName, removedTmpName)
+	why := onCall("doRollback")
+	rollErr := d.renameInRoot(why, currentName, removedTmpName)
 	if rollErr == nil {
-		rollErr = d.renameInRoot(previousName, currentName)
+		rollErr = d.renameInRoot(why, previousName, currentName)
 	}
 	if rollErr == nil {
 		rollErr = d.syncRoot() // before anything of the old state is removed
 	}
 	if rollErr == nil {
-		rollErr = d.fs.RemoveAll(d.path(removedTmpName))
+		rollErr = d.removeInRoot(why, removedTmpName)
 	}
 	err = errors.Join(rollErr, d.load()) // which syncs the root
 	return err == nil, err

@@ -84,6 +84,15 @@ func segmentsAt(segs []Segment, first TxID) []Segment {
 	return segs[from:to]
 }
 
+// nextAfter is where the first segment after first begins, InvalidTxID if there is none.
+func nextAfter(segs []Segment, first TxID) TxID {
+	at, _ := slices.BinarySearchFunc(segs, first+1, func(s Segment, t TxID) int { return cmp.Compare(s.First, t) })
+	if at == len(segs) {
+		return InvalidTxID
+	}
+	return segs[at].First
+}
+
 // finalizedAt reports whether a finalized segment begins at first.
 func finalizedAt(segs []Segment, first TxID) bool {
 	return slices.ContainsFunc(segmentsAt(segs, first), func(s Segment) bool { return !s.InProgress })

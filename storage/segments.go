@@ -22,12 +22,7 @@ func (d *Dir) LatestSegment(keep ...TxID) (seg Segment, scan editlog.Scan, ok bo
 	if err := d.settle(); err != nil {
 		return Segment{}, editlog.Scan{}, false, err
 	}
-	for {
-		segs := d.Segments()
-		if len(segs) == 0 {
-			return Segment{}, editlog.Scan{}, false, nil
-		}
-		last := segs[len(segs)-1]
+	for _, last := range slices.Backward(d.Segments()) {
 		scan, err := d.Scan(last)
 		if err != nil {
 			return last, editlog.Scan{}, true, err
@@ -35,6 +30,9 @@ func (d *Dir) LatestSegment(keep ...TxID) (seg Segment, scan editlog.Scan, ok bo
 		empty := last.InProgress && !scan.HasTxns() && scan.Covers(last.First) == nil
 		if !empty || slices.Contains(keep, last.First) {
 			return last, scan, true, nil
+		}
+		if promised, _ := d.PromisedEpoch(); d.vote.Withheld && promised == 0 { // an operator's cp may have just begun it
+			continue
 		}
 		if d.nearlyFull() {
 			d.cutPadding(last, scan)
@@ -44,19 +42,27 @@ func (d *Dir) LatestSegment(keep ...TxID) (seg Segment, scan editlog.Scan, ok bo
 			return Segment{}, editlog.Scan{}, false, err
 		}
 	}
+	return Segment{}, editlog.Scan{}, false, nil
 }
 
 // StartSegment creates edits_inprogress_<first>, or empties the one that is there, and puts it in the index. Whether that
-// may be done is the caller's decision. layout is the value for the header. For a disk that is full, see fulldisk.go.
+// may be done is the caller's decision, except for a file that was put in: that is an IllegalStateException. layout is the value
+// for the header. For a disk that is full, see fulldisk.go.
 func (d *Dir) StartSegment(first TxID, layout int32) (*SegmentWriter, error) {
 	if err := errors.Join(d.keepLock(), d.settle(), d.finishPurges(first)); err != nil {
+		return nil, err
+	}
+	name := InProgressName(first)
+	if s := (Segment{First: first, Last: InvalidTxID, InProgress: true, Name: name}); !d.owns(s) && d.Present(s) == nil {
+		return nil, illegalState("The log file %s was put in while this node runs, and may contain valid transactions", d.segmentPath(name))
+	}
+	if err := d.endRefusal(); err != nil {
 		return nil, err
 	}
 	if err := d.roomForSegment(); err != nil {
 		return nil, err
 	}
-	name := InProgressName(first)
-	if err := d.setAsideOthers(first, name); err != nil {
+	if err := d.setAsideOthers(onCall("startLogSegment"), first, name); err != nil {
 		return nil, err
 	}
 	var w *SegmentWriter
@@ -81,16 +87,18 @@ func (d *Dir) StartSegment(first TxID, layout int32) (*SegmentWriter, error) {
 
 // setAsideOthers moves a segment in progress at first out of the way that has another name than ours: Java takes names
 // without the padding too, and two segments at one txid would make every later lookup fail.
-func (d *Dir) setAsideOthers(first TxID, name string) error {
+func (d *Dir) setAsideOthers(why reason, first TxID, name string) error {
 	for _, s := range segmentsAt(d.Segments(), first) {
 		if s.InProgress && s.Name != name {
-			if err := d.SetAside(s, SuffixTrash); err != nil {
+			if err := d.setAside(why, s, SuffixTrash, d.change); err != nil {
 				return err
 			}
 		}
 	}
 	return nil
 }
+
+var onFinalize = onCall("finalizeLogSegment").asRoutine()
 
 // Finalize makes a segment in progress, which is not being written any more, the finalized segment s.First to last
 // (FileJournalManager.finalizeLogSegment). What it holds is durable before the rename: see Scan. That last is its real end is
@@ -121,7 +129,7 @@ func (d *Dir) Finalize(s Segment, last TxID) error {
 		d.cutPadding(s, scan)
 	}
 	rename := func() error {
-		if err := d.fs.Rename(from, to); err != nil {
+		if err := d.alter(onFinalize, renaming(d.fs, from, to)); err != nil {
 			return &javaerr.Error{Class: javaerr.IllegalState, Message: "Unable to finalize edits file " + from, Cause: err}
 		}
 		return nil
@@ -139,16 +147,15 @@ func (d *Dir) Finalize(s Segment, last TxID) error {
 // SetAside renames a segment so that it is one no more: suffix is .empty, .trash, .stale or .corrupt. An older file of
 // that name is replaced (EditLogFile.renameSelf).
 func (d *Dir) SetAside(s Segment, suffix string) error {
-	change := d.change
 	if suffix == SuffixEmpty { // one that a power cut brings back is set aside again
-		change = d.changeSynced
+		return d.setAside(onProof("it has no transaction"), s, suffix, d.changeSynced)
 	}
-	return d.setAside(s, suffix, change)
+	return d.setAside(reason{text: "the caller of SetAside has ordered it"}, s, suffix, d.change)
 }
 
-func (d *Dir) setAside(s Segment, suffix string, change func(do func() error, update func([]Segment) []Segment) error) error {
+func (d *Dir) setAside(why reason, s Segment, suffix string, change func(do func() error, update func([]Segment) []Segment) error) error {
 	from := d.segmentPath(s.Name)
-	rename := func() error { return d.fs.Rename(from, from+suffix) }
+	rename := func() error { return d.alter(why, renaming(d.fs, from, from+suffix)) }
 	err := change(rename, func(segs []Segment) []Segment { return withoutFunc(segs, named(s.Name)) })
 	if err == nil {
 		d.statuses.Delete(s.Name)

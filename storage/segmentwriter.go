@@ -54,6 +54,7 @@ var ErrSyncFailed = errors.New("the segment could not be synced")
 //
 // The methods belong to one goroutine; Offset and Synced may be read by any.
 type SegmentWriter struct {
+	alterer  alterer
 	file     vfs.File
 	first    TxID
 	syncless bool  // the file is open with O_DSYNC
@@ -76,10 +77,10 @@ type SegmentWriter struct {
 // With syncedWrites (Hadoop's dfs.namenode.edits.noeditlogchannelflush) each Append is durable when it returns and Sync
 // does nothing.
 func CreateSegment(fsys vfs.FS, dir string, first TxID, layout int32, syncedWrites bool) (*SegmentWriter, error) {
-	return createSegment(fsys, dir, first, firstBlock(layout), syncedWrites)
+	return createSegment(fsys, nil, dir, first, firstBlock(layout), syncedWrites)
 }
 
-func createSegment(fsys vfs.FS, dir string, first TxID, block []byte, syncedWrites bool) (*SegmentWriter, error) {
+func createSegment(fsys vfs.FS, a alterer, dir string, first TxID, block []byte, syncedWrites bool) (*SegmentWriter, error) {
 	path := dir + "/" + InProgressName(first)
 	flag := os.O_RDWR | os.O_CREATE | os.O_EXCL
 	if syncedWrites {
@@ -87,7 +88,7 @@ func createSegment(fsys vfs.FS, dir string, first TxID, block []byte, syncedWrit
 	}
 	file, err := fsys.OpenFile(path, flag, 0o666)
 	if errors.Is(err, fs.ErrExist) {
-		if err := fsys.Remove(path); err != nil {
+		if err := a.alter(onCall("startLogSegment"), removing(fsys, path)); err != nil {
 			return nil, err
 		}
 		file, err = fsys.OpenFile(path, flag, 0o666)
@@ -95,7 +96,7 @@ func createSegment(fsys vfs.FS, dir string, first TxID, block []byte, syncedWrit
 	if err != nil {
 		return nil, err
 	}
-	w := &SegmentWriter{file: file, first: first, syncless: syncedWrites, growth: growth{unit: minStep}, status: new(fileStatus)}
+	w := &SegmentWriter{alterer: a, file: file, first: first, syncless: syncedWrites, growth: growth{unit: minStep}, status: new(fileStatus)}
 	w.status.verified.Store(true)
 	w.status.visible.Store(editlog.HeaderLen)
 	if err := w.begin(fsys, dir, block); err != nil {
@@ -181,7 +182,8 @@ func (w *SegmentWriter) pad(size int64) error {
 		block := padding[:min(size-w.size, int64(len(padding)))]
 		if _, err := vfs.Preallocate(w.file, block, w.size); err != nil {
 			if vfs.NoSpace(err) {
-				_ = w.file.Truncate(w.size) // the part that fitted would keep the disk's last blocks from the next writer
+				// The part that fitted would keep the disk's last blocks from the next writer.
+				_ = w.alterer.alter(onProof("the disk is full, and only padding follows").asRoutine(), cutting(w.file, w.size))
 			}
 			return err
 		}
@@ -233,7 +235,7 @@ func (w *SegmentWriter) Close() error {
 	if err := w.checkSize(); err != nil {
 		return errors.Join(err, w.Abort())
 	}
-	if err := w.file.Truncate(w.Offset()); err != nil {
+	if err := w.alterer.alter(onFinalize, cutting(w.file, w.Offset())); err != nil {
 		return errors.Join(err, w.Abort())
 	}
 	if err := w.file.Sync(); err != nil {

@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"cmp"
 	"errors"
 	"io/fs"
 	"strings"
@@ -105,7 +106,8 @@ func (d *Dir) load() error {
 func (d *Dir) unload(problem error) {
 	d.stopPurges()
 	d.keeper.set(nil, nil)
-	d.arrived = nil
+	d.arrived, d.refused = nil, refusal{}
+	d.setWaiting(nil)
 	d.state, d.info, d.vote, d.problem = NotFormatted, StorageInfo{}, Vote{}, problem
 	d.publish(nil)
 }
@@ -145,7 +147,8 @@ func (d *Dir) reload() error {
 	d.resetNumbers()
 	d.unsettled, d.unsynced, d.paxosUnsynced, d.before, d.suspicion = false, false, false, nil, nil
 	d.state, d.info, d.vote = NotFormatted, StorageInfo{}, Vote{}
-	d.arrived, d.unlisted, d.vanished = nil, nil, nil
+	d.arrived, d.unlisted, d.vanished, d.disputes, d.refused = nil, nil, nil, nil, refusal{}
+	d.setWaiting(nil)
 
 	if err := d.syncVisible(); err != nil {
 		return err
@@ -182,7 +185,7 @@ func (d *Dir) reload() error {
 	switch disk {
 	case diskNotFormatted:
 		d.publish(nil)
-		d.suspicion = d.lostVersion()
+		d.suspicion = cmp.Or(d.lostVersion(), d.emptied)
 		return nil
 	case diskNormal:
 		return d.loadNormal()
@@ -236,13 +239,15 @@ func (d *Dir) loadNormal() (err error) {
 	if err != nil {
 		return err
 	}
+	if err := d.loadRefusal(entries); err != nil {
+		return err
+	}
 	segs := segmentsOf(entries)
 	twins := beside(segs, segs)
 	d.publish(without(segs, twins))
-	_, _ = d.supersede(twins) // until that works, those in progress count
-	d.unlisted = without(twins, d.Segments())
+	d.supersedeFound(twins)
 	d.completeAccepts(entries)
-	d.state = Normal
+	d.state, d.emptied = Normal, nil
 	return nil
 }
 
@@ -250,7 +255,7 @@ func (d *Dir) loadNormal() (err error) {
 // Open tries again.
 func (d *Dir) removeLeftovers() {
 	for _, name := range []string{formattedTmpName, currentTmpName, finalizedTmp2Name} {
-		_ = d.fs.RemoveAll(d.path(name))
+		_ = d.removeInRoot(onCall("format, doPreUpgrade or doFinalize"), name)
 	}
 }
 
@@ -259,15 +264,15 @@ func (d *Dir) removeLeftovers() {
 func (d *Dir) recover(disk diskState) error {
 	switch disk {
 	case diskCompleteUpgrade:
-		return d.renameInRoot(previousTmpName, previousName) // completeEpochs follows
+		return d.renameInRoot(onCall("doUpgrade"), previousTmpName, previousName) // completeEpochs follows
 	case diskRecoverUpgrade:
 		return d.undoPreUpgrade()
 	case diskCompleteRollback:
-		return d.fs.RemoveAll(d.path(removedTmpName))
+		return d.removeInRoot(onCall("doRollback"), removedTmpName)
 	case diskRecoverRollback:
-		return d.renameInRoot(removedTmpName, currentName)
+		return d.renameInRoot(onCall("doRollback"), removedTmpName, currentName)
 	case diskCompleteFinalize:
-		return d.fs.RemoveAll(d.path(finalizedTmpName))
+		return d.removeInRoot(onCall("doFinalize"), finalizedTmpName)
 	case diskNormal, diskNotFormatted:
 	}
 	return nil
@@ -275,6 +280,7 @@ func (d *Dir) recover(disk diskState) error {
 
 // undoPreUpgrade brings back the state before PreUpgrade, except that a higher promise made since is kept.
 func (d *Dir) undoPreUpgrade() error {
+	why := onCall("doPreUpgrade, and not doUpgrade")
 	there, err := exists(d.fs, d.CurrentDir())
 	if err != nil {
 		return err
@@ -283,16 +289,22 @@ func (d *Dir) undoPreUpgrade() error {
 		if err := d.raisePromise(d.CurrentDir(), d.path(previousTmpName)); err != nil {
 			return err
 		}
-		if err := d.fs.RemoveAll(d.path(currentTmpName)); err != nil {
+		if err := d.removeInRoot(why, currentTmpName); err != nil {
 			return err
 		}
-		if err := d.renameInRoot(currentName, currentTmpName); err != nil {
+		if err := d.renameInRoot(why, currentName, currentTmpName); err != nil {
 			return err
 		}
 	}
-	return d.renameInRoot(previousTmpName, currentName)
+	return d.renameInRoot(why, previousTmpName, currentName)
 }
 
 // renameInRoot is durable once the root is synced. Two renames that share a name need no sync in between: the second cannot
 // reach the disk without the first.
-func (d *Dir) renameInRoot(from, to string) error { return d.fs.Rename(d.path(from), d.path(to)) }
+func (d *Dir) renameInRoot(why reason, from, to string) error {
+	return d.alter(why, renaming(d.fs, d.path(from), d.path(to)))
+}
+
+func (d *Dir) removeInRoot(why reason, name string) error {
+	return d.alter(why, removingAll(d.fs, d.path(name)))
+}

@@ -107,7 +107,7 @@ func TestStartupStates(t *testing.T) {
 			class: javaerr.InconsistentFSState, words: inconsistent("too many temporary directories.")},
 		{name: "s17 epoch without newline", disk: func(d *disk) { d.put("current/last-promised-epoch", "7") },
 			check: func(t *testing.T, d *storage.Dir, _ *vfs.Mem) { wantServed(t, d, all, 7, 18) }},
-		{name: "s18 edits_1-3 and edits_inprogress_1", disk: func(d *disk) { d.put(inProgress(1), segmentFile(1, 3)) },
+		{name: "s18 edits_1-3 and edits_inprogress_1", disk: func(d *disk) { d.put(inProgress(1), readFrom(d.t, d.mem, d.path(finalized(1, 3)))) },
 			java: "Java's syncer leaves it so, and every later lookup of that txid fails",
 			check: func(t *testing.T, d *storage.Dir, mem *vfs.Mem) {
 				wantServed(t, d, all, 3, 18)

@@ -51,7 +51,7 @@ func (d *Dir) PreUpgrade() error {
 // preUpgrade syncs only the two directories: the links count once Upgrade has synced them.
 func (d *Dir) preUpgrade() error {
 	tmp := d.path(previousTmpName)
-	if err := d.renameInRoot(currentName, previousTmpName); err != nil {
+	if err := d.renameInRoot(onCall("doPreUpgrade"), currentName, previousTmpName); err != nil {
 		return err
 	}
 	if err := mkdirDurable(d.fs, d.CurrentDir()); err != nil {
@@ -119,7 +119,7 @@ func (d *Dir) Upgrade(info StorageInfo) error {
 		_ = d.fs.Remove(d.CurrentDir() + "/" + versionName) // a VERSION would mean that the upgrade was completed
 		return err
 	}
-	return errors.Join(d.renameInRoot(previousTmpName, previousName), d.load()) // which syncs the root
+	return errors.Join(d.renameInRoot(onCall("doUpgrade"), previousTmpName, previousName), d.load()) // which syncs the root
 }
 
 // carryEpochs writes the epochs and the committed txid of the old state into current/, missing ones as 0 and unknown as Java
@@ -157,7 +157,7 @@ func (d *Dir) FinalizeUpgrade() error {
 		if err := d.checkLocked(); err != nil {
 			return err
 		}
-		if err := d.renameInRoot(previousName, finalizedTmpName); err != nil {
+		if err := d.renameInRoot(onCall("doFinalize"), previousName, finalizedTmpName); err != nil {
 			return err
 		}
 	}
@@ -170,7 +170,7 @@ func (d *Dir) FinalizeUpgrade() error {
 	if err := d.syncRoot(); err != nil || !there { // also for an earlier call whose sync failed
 		return err
 	}
-	return d.fs.RemoveAll(d.path(finalizedTmpName))
+	return d.removeInRoot(onCall("doFinalize"), finalizedTmpName)
 }
 
 // dirRule requires that a directory below the root exists, or that it does not.

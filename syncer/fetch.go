@@ -40,16 +40,16 @@ type fetchRound struct {
 	segments  atomic.Int64
 }
 
-// fetchAll fetches what plan has in Fetch, the newest first. The error is one of this node, after which no other
-// segment would do better.
-func (s *journalSyncer) fetchAll(outer context.Context, base journal.SyncBase, plan journal.SyncPlan, sources []*source) error {
+// fetchAll fetches what plan has in Fetch, the newest first, and returns how many segments have come. The error is one of this node,
+// after which no other segment would do better.
+func (s *journalSyncer) fetchAll(outer context.Context, base journal.SyncBase, plan journal.SyncPlan, sources []*source) (int, error) {
 	segments := make(chan journal.MissingSegment, len(plan.Fetch))
 	for _, m := range slices.Backward(plan.Fetch) {
 		segments <- m
 	}
 	close(segments)
 	if len(segments) == 0 {
-		return nil
+		return 0, nil
 	}
 	first, last := plan.Fetch[0].First, plan.Fetch[len(plan.Fetch)-1].Last
 	s.repeated.LogCause(slog.LevelInfo, "missing", storage.FinalizedName(first, last),
@@ -70,11 +70,11 @@ func (s *journalSyncer) fetchAll(outer context.Context, base journal.SyncBase, p
 	}
 	workers.Wait()
 	if outer.Err() != nil {
-		return outer.Err()
+		return 0, outer.Err()
 	}
 	err := context.Cause(ctx)
 	r.logResult(err, time.Since(began))
-	return err
+	return int(r.segments.Load()), err
 }
 
 // fetch takes the first good copy of a segment.
@@ -102,6 +102,10 @@ func (r *fetchRound) fetch(ctx context.Context, m journal.MissingSegment) {
 			r.badCopies.Store(id, time.Now())
 			r.repeated.Log(slog.LevelError, "bad "+from.peer.String()+name,
 				"another node's copy of a segment is bad: trying the other nodes; look at that node's disk", args...)
+		case errors.Is(err, storage.ErrDisputed):
+			r.badCopies.Store(id, time.Now())
+			r.repeated.Log(slog.LevelError, "disputed "+from.peer.String()+name,
+				"another node's segment contradicts a file here, which is kept: see /health", args...)
 		default:
 			from.failures.Add(1)
 			r.repeated.Log(slog.LevelWarn, "fetching "+from.peer.String(),
@@ -162,7 +166,7 @@ func (r *fetchRound) moveIn(w *storage.SyncDownload) error {
 
 // checkLocal ends the round for an error of this node. One that is about the copy, or a segment that is not needed, is none.
 func (r *fetchRound) checkLocal(err error) error {
-	for _, other := range []error{storage.ErrSyncSkipped, storage.ErrNotTheSegment, journal.ErrNotCommitted} {
+	for _, other := range []error{storage.ErrSyncSkipped, storage.ErrNotTheSegment, storage.ErrDisputed, journal.ErrNotCommitted} {
 		if errors.Is(err, other) {
 			return err
 		}

@@ -79,14 +79,15 @@ func (o *other) addMany(count storage.TxID) *other {
 
 // cluster is the other nodes of the journal ns1, as Peers and Fetcher see them.
 type cluster struct {
-	mu      sync.Mutex
-	others  []*other
-	none    bool // no other nodes are configured
-	asked   int  // manifests
-	fetched []string
-	during  func(o *other, first storage.TxID) // called in each download
-	atOnce  int
-	most    int
+	mu       sync.Mutex
+	others   []*other
+	unlisted bool // this node is not in the list
+	none     bool // no other nodes are configured
+	asked    int  // manifests
+	fetched  []string
+	during   func(o *other, first storage.TxID) // called in each download
+	atOnce   int
+	most     int
 }
 
 func (c *cluster) node(committed storage.TxID) *other {
@@ -107,6 +108,9 @@ func (c *cluster) Journals() ([]peers.Journal, []error) {
 
 func (c *cluster) Of(context.Context, peers.Journal) (peers.List, error) {
 	list := peers.List{Nodes: len(c.others) + 1}
+	if c.unlisted {
+		list.Nodes--
+	}
 	for _, o := range c.others {
 		list.Peers = append(list.Peers, o.Peer)
 	}

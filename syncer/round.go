@@ -1,14 +1,17 @@
 package syncer
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"gojn/hadooprpc"
 	"gojn/internal/base/javaerr"
 	"gojn/internal/base/loglimit"
 	"gojn/internal/base/longlock"
@@ -22,6 +25,7 @@ type journalSyncer struct {
 	*Syncer
 	journal    *journal.Journal
 	configured []peers.Journal
+	ordered    bool // by an operator's command, which has chosen the nodes
 	log        *slog.Logger
 	repeated   *loglimit.Logger
 	badCopies  sync.Map       // copyID to the time when it was found bad
@@ -78,35 +82,77 @@ func (s *journalSyncer) round(ctx context.Context) (waitingFor storage.TxID, err
 	if err != nil {
 		return storage.InvalidTxID, err
 	}
-	sources, offers, err := s.askAll(ctx)
+	others, err := s.askAll(ctx)
 	if err != nil {
 		return storage.InvalidTxID, err
 	}
-	plan, err := s.journal.PlanSync(offers)
+	waitingFor, complete, err := s.fetchOffered(ctx, base, others)
+	if complete { // what has come may let more in: see journal.Journal.PlanSync
+		waitingFor, _, err = s.fetchOffered(ctx, base, others)
+	}
+	return waitingFor, err
+}
+
+// fetchOffered fetches what is missing of the offers. complete: there was something, and all of it has come.
+func (s *journalSyncer) fetchOffered(ctx context.Context, base journal.SyncBase, others answers) (waitingFor storage.TxID, complete bool, err error) {
+	plan, err := s.journal.PlanSync(others.offers)
 	if err != nil {
-		return storage.InvalidTxID, err
+		return storage.InvalidTxID, false, err
 	}
 	s.update(func(st *Status) {
 		st.Missing, st.Waiting, st.Disputed = len(plan.Fetch), len(plan.Waiting), len(plan.Disputed)
 	})
-	s.logUnfetched(plan, sources)
+	s.logUnfetched(plan, others.sources)
 	waitingFor = storage.InvalidTxID
 	if len(plan.Waiting) > 0 {
 		waitingFor = plan.Waiting[0].Last
 	}
-	return waitingFor, s.fetchAll(ctx, base, plan, sources)
+	var unlisted error
+	if !others.trusted {
+		plan.Fetch, unlisted = s.withoutReplacements(plan.Fetch)
+	}
+	fetched, err := s.fetchAll(ctx, base, plan, others.sources)
+	return waitingFor, err == nil && fetched > 0 && fetched == len(plan.Fetch), cmp.Or(err, unlisted)
 }
 
-// askAll gets the manifests of all other nodes, at the same time. offers are those of the sources.
-func (s *journalSyncer) askAll(ctx context.Context) (sources []*source, offers []journal.SyncOffer, err error) {
+// withoutReplacements leaves out the segments of which a file is here. The error is peers.ErrNotListed if there are any.
+func (s *journalSyncer) withoutReplacements(missing []journal.MissingSegment) (_ []journal.MissingSegment, err error) {
+	here := s.journal.Snapshot().Segments
+	missing = slices.DeleteFunc(missing, func(m journal.MissingSegment) bool {
+		_, replaces := slices.BinarySearchFunc(here, m.First, func(s storage.Segment, tx storage.TxID) int { return cmp.Compare(s.First, tx) })
+		if replaces {
+			err = peers.ErrNotListed
+		}
+		return replaces
+	})
+	if err != nil {
+		s.repeated.Log(slog.LevelWarn, "unlisted", "a segment of other nodes is not fetched", "error", err)
+	}
+	return missing, err
+}
+
+// answers are what the other nodes have sent in a round.
+type answers struct {
+	sources []*source
+	offers  []journal.SyncOffer // of the sources
+	// trusted: they are known to be the nodes of this one's cluster, as it is in their list.
+	trusted bool
+}
+
+// errElsewhere ends a round in which the list has turned out to be another cluster's.
+var errElsewhere = errors.New("all nodes of dfs.namenode.shared.edits.dir have answered, and none of them is this one: " +
+	"correct the key and restart the node")
+
+// askAll gets the manifests of all other nodes, at the same time.
+func (s *journalSyncer) askAll(ctx context.Context) (a answers, err error) {
 	others := 0
-	defer func() { s.update(func(st *Status) { st.PeersAsked, st.PeersAnswered = others, len(sources) }) }()
+	defer func() { s.update(func(st *Status) { st.PeersAsked, st.PeersAnswered = others, len(a.sources) }) }()
 	asked := s.nameFor(s.journal.ID(), s.configured)
 	list, err := s.cfg.Peers.Of(ctx, asked)
 	if err != nil {
 		s.repeated.LogCause(slog.LevelWarn, "nodes", err.Error(),
 			"the other JournalNodes are not known: segments that are missing here are not fetched", "error", err)
-		return nil, nil, err
+		return a, err
 	}
 	if s.repeated.Solved("nodes") {
 		s.log.Info("the other JournalNodes are known again")
@@ -118,7 +164,7 @@ func (s *journalSyncer) askAll(ctx context.Context) (sources []*source, offers [
 	}
 	asking.Wait()
 	if ctx.Err() != nil {
-		return nil, nil, ctx.Err()
+		return a, ctx.Err()
 	}
 	for i, peer := range list.Peers {
 		if errors.Is(errs[i], peers.ErrMyself) {
@@ -135,13 +181,23 @@ func (s *journalSyncer) askAll(ctx context.Context) (sources []*source, offers [
 			s.log.Info("a JournalNode answers again", "peer", peer)
 		}
 		offer := journal.SyncOffer{Segments: manifests[i].Segments, Committed: manifests[i].Committed}
-		sources = append(sources, &source{peer: peer, url: manifests[i].URL})
-		offers = append(offers, offer)
+		a.sources = append(a.sources, &source{peer: peer, url: manifests[i].URL})
+		a.offers = append(a.offers, offer)
 	}
-	if others > 0 && len(sources) == 0 {
-		return nil, nil, errors.New("no other node has answered")
+	switch a.trusted = s.ordered || list.HasSelf(errs); {
+	case others > 0 && len(a.sources) == 0:
+		return a, errors.New("no other node has answered")
+	case !a.trusted && !slices.ContainsFunc(errs, isSilence):
+		s.repeated.Log(slog.LevelWarn, "elsewhere", "segments that are missing here are not fetched", "error", errElsewhere)
+		return a, errElsewhere
 	}
-	return sources, offers, nil
+	return a, nil
+}
+
+// isSilence reports whether the node of an error may be this one: that would have refused to answer itself.
+func isSilence(err error) bool {
+	remote, answered := errors.AsType[*hadooprpc.RemoteError](err)
+	return err != nil && (!answered || remote.Class != string(javaerr.JournalNotFormatted))
 }
 
 // nameFor is how a journal is named to other nodes: with the nameservice that calls have named, else that of the configuration.

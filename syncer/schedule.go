@@ -1,6 +1,7 @@
 package syncer
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -22,7 +23,7 @@ type schedule struct {
 	// waitingFor is the end of the first segment that was not known to be committed in the last round, InvalidTxID if there was
 	// none.
 	waitingFor storage.TxID
-	// gap is what the last call of due has seen.
+	// gap is the last one that due has seen.
 	gap storage.TxID
 }
 
@@ -33,12 +34,12 @@ func (s *schedule) due(now time.Time, journal *journal.Snapshot) bool {
 	}
 	gap := gapBeforeOpen(journal)
 	committed := s.waitingFor > 0 && journal.CommittedKnown && journal.Committed >= s.waitingFor
-	if gap > s.gap || committed {
+	if gap > 0 && gap != s.gap || committed { // txids go back in a rollback
 		if soon := now.Add(newGapPause); s.at.After(soon) {
 			s.at = soon
 		}
 	}
-	s.gap = max(gap, s.gap)
+	s.gap = cmp.Or(gap, s.gap)
 	return !now.Before(s.at)
 }
 

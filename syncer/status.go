@@ -15,7 +15,7 @@ import (
 type Status struct {
 	JournalID string
 	// Missing segments are known to be committed, Waiting ones are not, and Disputed ones contradict each other, or what can still
-	// be read of a damaged one: as of the last round that another node answered in, less what has come since.
+	// be read of a file here: as of the last round that another node answered in, less what has come since.
 	Missing, Waiting, Disputed int
 	Fetching                   int // downloads under way
 	// Synced and SyncedBytes are what was fetched since the start. Failed counts each time that no node gave a good copy of a
@@ -49,7 +49,9 @@ func (s *Syncer) Status() []Status {
 	list := make([]Status, 0, len(s.status))
 	for _, jid := range slices.Sorted(maps.Keys(s.status)) {
 		list = append(list, *s.status[jid])
-		for _, bad := range s.journals[jid].Snapshot().Bad {
+		snapshot := s.journals[jid].Snapshot()
+		list[len(list)-1].Disputed += len(snapshot.Disputes)
+		for _, bad := range snapshot.Bad {
 			if errors.Is(bad.NotRepaired, storage.ErrDisputed) {
 				list[len(list)-1].Disputed++
 			}

@@ -123,7 +123,9 @@ func (s *Syncer) Once(ctx context.Context, j *journal.Journal) error {
 			s.cfg.Logger.Error("a damaged segment cannot be repaired", "jid", j.ID(), "name", bad.Name, "error", err)
 		}
 	}
-	_, err := s.newJournal(j, configured).round(ctx)
+	js := s.newJournal(j, configured)
+	js.ordered = true
+	_, err := js.round(ctx)
 	return errors.Join(err, j.ClearSync())
 }
 

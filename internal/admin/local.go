@@ -28,6 +28,7 @@ type Local struct {
 	*journal.Journal
 	cluster *Cluster
 	offers  *offers
+	log     *slog.Logger // of Fetch
 }
 
 // CheckOwner returns an error unless dir belongs to this user: the node might not be able to open what another one writes.
@@ -44,20 +45,28 @@ func CheckOwner(fsys vfs.FS, dir string) error {
 
 // OpenLocal opens the journal in root, an absolute path that need not exist. The error wraps vfs.ErrLocked if a node has it open.
 func (c *Cluster) OpenLocal(root string) (*Local, error) {
-	others := &offers{Peers: c.peers}
-	env := journal.Env{FS: c.FS, Clock: clock{}, Fetcher: c.Fetcher(), Holders: others, CurrentPerm: c.Settings.EditsDirPerm,
-		LockOwner: jnserver.LockOwner()}
-	j, err := journal.OpenJournal(env, filepath.Base(root), root)
-	return &Local{j, c, others}, err
+	l := &Local{cluster: c, offers: &offers{Peers: c.peers}, log: slog.New(slog.DiscardHandler)}
+	env := journal.Env{FS: c.FS, Clock: clock{}, Fetcher: c.Fetcher(), Holders: l.offers, CurrentPerm: c.Settings.EditsDirPerm,
+		LockOwner: jnserver.LockOwner(), Events: l.logAltered}
+	var err error
+	l.Journal, err = journal.OpenJournal(env, filepath.Base(root), root)
+	return l, err
+}
+
+func (l *Local) logAltered(_ string, e journal.Event) {
+	if a, ok := e.(journal.FileAltered); ok && !a.Routine {
+		l.log.Warn("a file with edits was altered", "path", a.Path, "what", a.What, "reason", a.Reason)
+	}
 }
 
 type clock struct{}
 
 func (clock) Now() time.Time { return time.Now() }
 
-// Fetch gets the segments that are missing or known to be damaged here from the nodes of q. log gets what is wrong with copies.
+// Fetch gets the segments that are missing or known to be damaged here from the nodes of q. log gets what is wrong with copies,
+// and what they replace.
 func (l *Local) Fetch(ctx context.Context, q Quorum, progress Progress, log *slog.Logger) (syncer.Status, error) {
-	l.offers.quorum = q
+	l.offers.quorum, l.log = q, log
 	s := syncer.New(syncer.Config{Peers: l.offers, Fetcher: l.cluster.Fetcher(),
 		Bandwidth: l.cluster.Settings.Sync.Bandwidth, Logger: log})
 	done := make(chan error)

@@ -33,6 +33,7 @@ const (
 	diskFull
 	unformatted
 	wentBack
+	filesPutIn // while it runs, and it does not vote beside them
 	wrongFiles // its state files cannot be read, or are another cluster's
 	refusesWriter
 	abstains
@@ -195,15 +196,22 @@ func (n Node) unfit(namespace Namespace, loss quorum.Loss) (list []problem) {
 		add(wentBack, fmt.Sprintf("knows no promise after epoch %d", n.Promised))
 	}
 	add(diskFull, h.SpaceError)
+	if putIn.MatchString(h.VoteError) {
+		add(filesPutIn, h.VoteError)
+	}
 	add(whyNotOpen(h.OpenError), h.OpenError)
 	add(refusesWriter, h.WriterError)
-	add(abstains, h.VoteError)
+	if !putIn.MatchString(h.VoteError) {
+		add(abstains, h.VoteError)
+	}
 	add(promisedMore, h.PromiseError)
 	add(damagedOpen, n.damagedOpenSegment())
 	return list
 }
 
 var (
+	// putIn matches the errors of storage.Dir.PutIn, and the name of a rejected file in them.
+	putIn         = regexp.MustCompile(`was put in while this node runs|were put in beside .*/(edits_[\d-]+)\.rejected`)
 	errorOfAccess = regexp.MustCompile(`(?i)permission denied|already locked|not writable`)
 	errorOfDisk   = regexp.MustCompile(`(?i)read-only file system|input/output error|disk does not answer`)
 )

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"gojn/internal/cluster/quorum"
+	"gojn/storage"
 )
 
 // The services of Hadoop's packages and of ours.
@@ -49,6 +50,8 @@ func (v sight) stepsForNodes(s Status) []Step {
 			return []Step{{on, "df " + edits, "mount the disks. Only if the journal is new or lost for good: hdfs namenode -initializeSharedEdits"}}
 		}
 		return []Step{{on, "journalnode join --no-wait", "as the node's user, if the disk of " + edits + " is mounted"}}
+	case filesPutIn:
+		return v.stepsForPutIn(s, worst)
 	case wrongFiles, wentBack:
 		return v.repairStopped(hosts, "")
 	case refusesWriter, otherFault:
@@ -111,12 +114,36 @@ func (v sight) repairFromNameNode(hosts []string) []Step {
 	return steps
 }
 
-func (v sight) stepsForVote(s Status, n NodeStatus) []Step {
+// helpFor is what helps a node that does not vote.
+func (s Status) helpFor(n NodeStatus) quorum.Help {
 	var others []quorum.Standing
 	for _, o := range s.those(func(o NodeStatus) bool { return o.Address != n.Address }) {
 		others = append(others, o.Standing())
 	}
-	help := quorum.HelpFor(others)
+	return quorum.HelpFor(others)
+}
+
+// stepsForPutIn makes the files count, as they would on Java's node, only if no NameNode can do without this node: one of them may end
+// before the last acknowledged edit.
+func (v sight) stepsForPutIn(s Status, n NodeStatus) []Step {
+	if s.helpFor(n) == quorum.RollEdits {
+		return v.roll(s)
+	}
+	on := list(v.hosts([]string{n.Address}))
+	rejected := putIn.FindStringSubmatch(n.Health.VoteError)[1]
+	if rejected == "" {
+		return []Step{{on, "systemctl restart " + nodeUnit, "the files that were put in count from then on; first remove any that must not"}}
+	}
+	file := filepath.Join(v.dir, "current", rejected)
+	return []Step{
+		{On: on, Command: "systemctl stop " + nodeUnit},
+		{on, "mv " + file + storage.SuffixRejected + " " + file, "if it came with the epochs; otherwise move it out of the directory"},
+		{On: on, Command: "systemctl start " + nodeUnit},
+	}
+}
+
+func (v sight) stepsForVote(s Status, n NodeStatus) []Step {
+	help := s.helpFor(n)
 	if help == quorum.RollEdits {
 		return v.roll(s)
 	}

@@ -14,9 +14,10 @@ const (
 	opSync   = "sync"
 )
 
-// withLock runs one call that changes something: alone, with its result published before it returns, and with Java's
+// withLock runs a NameNode's call that changes something: alone, with its result published before it returns, and with Java's
 // suffix on its refusals.
 func (j *Journal) withLock(op string, call func() error) error {
+	defer j.arrivals.end(j.arrivals.begin())
 	j.lookBefore(op)
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -27,7 +28,7 @@ func (j *Journal) withLock(op string, call func() error) error {
 	return err
 }
 
-// withLockSilent is withLock without the event, for what is tried again and again.
+// withLockSilent is withLock for what the node does on its own, again and again: there is no event, and no reader waits.
 func (j *Journal) withLockSilent(op string, call func() error) error {
 	j.mu.Lock()
 	defer j.mu.Unlock()

@@ -22,6 +22,7 @@ func (j *Journal) DiscardSegments(start storage.TxID) error {
 			j.abortSegment("segments from txid " + start.String() + " on are discarded")
 		}
 		j.forgetRemoved(func(first storage.TxID, _ written) bool { return first >= start })
+		j.writtenAgainFrom(start)
 		j.readFence()
 		if j.open != nil || err != nil && len(aside) == 0 {
 			return err // the open segment begins below start and goes on; or nothing was set aside

@@ -25,11 +25,12 @@
 //	peerfetch.go, fetchplan.go       segments that other nodes have and this one lacks
 //	purge.go, discard.go, format.go, upgrade.go, vote.go, space.go
 //	calls.go                         how a changing call runs: under the lock, with the directory in order, published at its end
+//	await.go                         what a NameNode's question waits for
 //	snapshot.go, events.go           what readers, health, metrics and the log see
 //
 // # Shape
 //
 // A Journal is deterministic: it starts no goroutine and reads no clock but the one it is given, and each call runs to completion
 // on its caller's goroutine. Calls that change something hold Journal.mu; those that only ask load a published Snapshot and wait
-// for nothing, except a manifest with a gap. The rules are functions on values, beside the calls that apply them.
+// for nothing, except a manifest with a gap; AwaitChanges comes before a NameNode's. The rules are functions on values, beside the calls that apply them.
 package journal

@@ -16,13 +16,8 @@ import (
 // the answers of a majority and wait until the next roll: if it knows that since is committed, it answers a NewerTxnIdException
 // (HDFS-16659), and if it has a later segment whose end it does not know, a CacheMissException. Java does neither.
 //
-// A new epoch drops what is not committed, and a recovery that finalizes it does not put it back. An answer that ended there would
-// look like the end of the log, so that it is a CacheMissException too; the NameNode then reads the segment by HTTP. Java's cache
-// still has it (TestQuorumJournalManager.testInProgressRecovery).
-//
-// A NameNode counts the answers and reads any one of them. A node that has missed an election may have a last batch that no majority
-// got, at the txids with which the next writer has begun. It must never be counted together with that writer's nodes: so these do not
-// keep the first batch of a new writer, and no answer begins inside a last batch that is not known to be committed.
+// A NameNode cannot tell a CacheMissException from a dead node: any two of three send it to the manifests, where a stale node may
+// mislead it. So a node that has all edits causes none that Java's would not, and only a stale one withholds any: see noteWriter.
 func (j *Journal) JournaledEdits(since storage.TxID, most int32) (editscache.Edits, error) {
 	if j.edits == nil {
 		return editscache.Edits{}, javaerr.New(javaerr.IOException, "The journal edits cache is not enabled, which is a requirement "+
@@ -38,13 +33,8 @@ func (j *Journal) JournaledEdits(since storage.TxID, most int32) (editscache.Edi
 		return editscache.Edits{}, s.checkEnd()
 	}
 	last := min(s.Highest, since+storage.TxID(most)-1)
-	if s.CommittedTxID() < s.Highest && s.lastBatch > 0 && last >= max(since, s.lastBatch) {
-		if since > s.lastBatch {
-			return editscache.Edits{}, editscache.NewMiss(0, "Txn ID %d lies inside a batch that is not known to be committed.", since)
-		}
-		last = s.Highest // or the next question would begin inside it
-	}
 	edits, err := j.edits.Retrieve(since, last)
+	// A NameNode takes a short answer for the end of the log.
 	if end := since + storage.TxID(edits.Count) - 1; edits.Newest && end < last && (s.finalized(end+1) || s.HighestIn > end+1) {
 		return editscache.Edits{}, editscache.NewMiss(0, "Newest txn ID available in the cache is %d, and more is finalized.", end)
 	}
@@ -75,22 +65,22 @@ func (s *Snapshot) checkEnd() error {
 
 // keepEdits caches a batch, once it is as durable as its answer needs and before readers see it. mu is held.
 func (j *Journal) keepEdits(b batch, records []byte) {
-	if j.lastBatch = b.first; j.open.byNewWriter && b.first == j.open.first && b.first > 1 {
-		j.edits.Clear() // see JournaledEdits
-		return
-	}
 	if lost := j.edits.Store(j.open.layout, b.first, b.count, records); lost != "" {
 		j.emit(EditsCacheLost{Reason: lost})
 	}
 }
 
-// forgetUncommitted drops edits that are not known to be committed, as a new epoch begins: its writer decides which of them are
-// part of the log, maybe without this node.
-func (j *Journal) forgetUncommitted() {
-	j.lastBatch = 0
-	if !j.fence.committedKnown {
-		j.edits.Clear()
+// noteWriter comes before a writer's committed txid is taken or its segment is started. Both show that its recovery is over. If an
+// earlier writer's segment is still in progress here, this node has missed that recovery, which may have dropped the last batch and
+// given its txids to other edits. From then on NameNodes get neither that batch nor that file.
+//
+// A promise alone proves nothing: until the recovery all nodes are so, and Java's serve what they have.
+func (j *Journal) noteWriter(epoch storage.Epoch) {
+	if epoch == j.fence.writer || j.passed == j.highestIn {
 		return
 	}
-	j.edits.DropFrom(j.fence.committed + 1)
+	if seg, ok := j.Snapshot().segmentAt(j.highestIn, true); ok && seg.InProgress {
+		j.passed = seg.First
+		j.edits.DropFrom(max(j.fence.committedTxID()+1, seg.First))
+	}
 }

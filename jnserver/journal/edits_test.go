@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -107,7 +108,7 @@ func TestFailedWriteIsNotTailed(t *testing.T) {
 	}
 }
 
-// TestUnansweredIsNotTailed: a batch that is being synced is not served, and no reader waits for it.
+// TestUnansweredIsNotTailed: a batch that is being synced is not served.
 func TestUnansweredIsNotTailed(t *testing.T) {
 	g := newGate()
 	fsys := vfs.Inject(vfs.NewMem(), func(op vfs.Op) error {
@@ -153,14 +154,20 @@ func TestEditsAfter(t *testing.T) {
 		last    storage.TxID // what is served from 1 on; 0: nothing
 	}{
 		"nothing":                    {nil, 8},
-		"a new epoch":                {[]change{func(t *testing.T, j *journal.Journal, _ *writer) { newWriter(t, j, 2) }}, 6},
+		"a new epoch":                {[]change{func(t *testing.T, j *journal.Journal, _ *writer) { newWriter(t, j, 2) }}, 8},
 		"a new epoch, all committed": {[]change{commit(8), func(t *testing.T, j *journal.Journal, _ *writer) { newWriter(t, j, 2) }}, 8},
 		"a higher epoch of a heartbeat": {[]change{func(t *testing.T, j *journal.Journal, _ *writer) {
 			must(t, j.Heartbeat((&writer{Epoch: 5}).Info()))
+		}}, 8},
+		"a later writer's committed txid": {[]change{func(t *testing.T, j *journal.Journal, _ *writer) {
+			must(t, j.Heartbeat((&writer{Epoch: 5, Committed: 8}).Info()))
+		}}, 6},
+		"a later writer's segment": {[]change{func(t *testing.T, j *journal.Journal, _ *writer) {
+			must(t, j.StartLogSegment((&writer{Epoch: 5}).Info(), 9, layout))
 		}}, 6},
 		"a recovery that cuts off":    {[]change{accept(7)}, 3},
 		"a recovery that adds":        {[]change{accept(12)}, 3},
-		"a recovery without a copy":   {[]change{accept(8)}, 6},
+		"a recovery without a copy":   {[]change{accept(8)}, 8},
 		"all committed, no copy":      {[]change{commit(8), accept(8)}, 8},
 		"the segment finalized":       {[]change{func(t *testing.T, j *journal.Journal, w *writer) { must(t, j.FinalizeLogSegment(w.Info(), 4, 8)) }}, 8},
 		"the next segment":            {[]change{func(t *testing.T, j *journal.Journal, w *writer) { must(t, j.StartLogSegment(w.Info(), 9, layout)) }}, 8},
@@ -208,21 +215,40 @@ func TestEditsAfter(t *testing.T) {
 	}
 }
 
-// TestRecoveredEditsAreMissed: edits that a new epoch dropped and a recovery then finalized are a CacheMissException. An answer that ended
-// before them would be the end of the log for a NameNode.
-func TestRecoveredEditsAreMissed(t *testing.T) {
+// TestFailoverCausesNoMiss: a node that takes part in a failover serves each edit at each moment of it, as Java's does: the last batch
+// before it is known to be committed, any part of that batch, and the next writer's first one. A NameNode takes a CacheMissException for
+// a dead node.
+func TestFailoverCausesNoMiss(t *testing.T) {
 	j, _ := written(t, withEdits(newEnv(vfs.NewMem(), noFetch), 1<<20))
+	wantAll := func(last storage.TxID) {
+		t.Helper()
+		for since := storage.TxID(1); since <= last; since++ {
+			wantEdits(t, j, since, 100, last)
+			wantEdits(t, j, since, 1, since)
+		}
+	}
+	wantAll(8)
 	w := newWriter(t, j, 2)
-	wantEdits(t, j, 1, 100, 6)
+	wantAll(8)
 	must(t, j.AcceptRecovery(t.Context(), w.Info(), journal.SegmentState{Start: 4, End: 8, InProgress: true}, "x"))
-	wantEdits(t, j, 1, 100, 6)
+	wantAll(8)
 	must(t, j.FinalizeLogSegment(w.Info(), 4, 8))
-	wantNoEdits(t, j, 1, javaerr.CacheMiss, "Newest txn ID available in the cache is 6")
-	wantEdits(t, j, 1, 6, 6)
 	must(t, j.StartLogSegment(w.Info(), 9, layout))
 	must(t, j.Write(w.Info(), writes(9, 9, 9)))
+	wantAll(9)
+	w.Committed = 9
 	must(t, j.Write(w.Info(), writes(9, 10, 10)))
-	wantEdits(t, j, 10, 100, 10)
+	wantAll(10)
+}
+
+// TestFetchedSegmentCausesNoMiss: a segment that is fetched in the place of an old one in progress leaves later edits in memory.
+func TestFetchedSegmentCausesNoMiss(t *testing.T) {
+	j, w := written(t, withEdits(newEnv(vfs.NewMem(), noFetch), 1<<20))
+	w.Committed = 12
+	must(t, j.StartLogSegment(w.Info(), 13, layout))
+	must(t, j.Write(w.Info(), writes(13, 13, 15)))
+	must(t, syncIn(t, j, storage.InvalidTxID, 4, 12))
+	wantEdits(t, j, 13, 100, 15)
 }
 
 func committing(r journal.RequestInfo, txid storage.TxID) journal.RequestInfo {
@@ -230,44 +256,45 @@ func committing(r journal.RequestInfo, txid storage.TxID) journal.RequestInfo {
 	return r
 }
 
-// TestStaleBatchIsNeverCounted: a NameNode reads any one of the answers that it has counted. So a node that has missed an election,
-// with a last batch that no majority got, and a node of the next writer never both answer for the same txid.
-func TestStaleBatchIsNeverCounted(t *testing.T) {
-	stale, _ := written(t, withEdits(newEnv(vfs.NewMem(), noFetch), 1<<20))
-	wantEdits(t, stale, 7, 100, 8)
-	wantEdits(t, stale, 5, 3, 8) // the next question would begin inside the batch
-	wantEdits(t, stale, 5, 2, 6)
-	wantNoEdits(t, stale, 8, javaerr.CacheMiss, "lies inside a batch that is not known to be committed")
-
-	fresh, _ := written(t, withEdits(newEnv(vfs.NewMem(), noFetch), 1<<20))
-	w := newWriter(t, fresh, 2)
-	must(t, fresh.StartLogSegment(w.Info(), 7, layout))
-	must(t, fresh.Write(w.Info(), writes(7, 7, 7)))
-	must(t, fresh.Write(w.Info(), writes(7, 8, 8)))
-	wantNoEdits(t, fresh, 5, javaerr.CacheMiss, "Cache started at txn ID 8")
-	wantNoEdits(t, fresh, 7, javaerr.CacheMiss, "Cache started at txn ID 8")
-	wantEdits(t, fresh, 8, 100, 8)
-
-	must(t, fresh.FinalizeLogSegment(w.Info(), 7, 8))
-	must(t, fresh.StartLogSegment(w.Info(), 9, layout))
-	must(t, fresh.Write(w.Info(), writes(9, 9, 9)))
-	wantEdits(t, fresh, 8, 100, 9) // a roll is no break
+// TestStaleBatchIsWithheld: once a later writer has gone on without a node, the node serves nothing of the batch that it has not seen
+// committed, although that writer's committed txid covers it.
+func TestStaleBatchIsWithheld(t *testing.T) {
+	j, _ := written(t, withEdits(newEnv(vfs.NewMem(), noFetch), 1<<20))
+	must(t, j.Heartbeat(committing(journal.RequestInfo{Epoch: 2}, 8)))
+	wantEdits(t, j, 5, 100, 6)
+	wantNoEdits(t, j, 7, javaerr.CacheMiss, "Newest txn ID available in the cache is 6")
+	wantNoEdits(t, j, 8, javaerr.CacheMiss, "Newest txn ID available in the cache is 6")
 }
 
-// TestStaleSegmentIsNotCommitted: a standby reads a segment in progress up to the manifest's committed txid. So that counts only
-// while the segment's own writer is the one that sets it: a later one may have written other transactions at those txids.
-func TestStaleSegmentIsNotCommitted(t *testing.T) {
-	j, _ := written(t, newEnv(vfs.NewMem(), noFetch))
-	want := func(inProgressOK bool, committed storage.TxID) {
-		t.Helper()
-		if m, err := j.EditLogManifest(1, inProgressOK); err != nil || m.Committed != committed {
-			t.Errorf("%v, %v: want txid %d as committed", m, err, committed)
+// TestStaleSegment: the manifest has the committed txid as Java's has it. A segment in progress is stale only if a writer has gone on
+// without it, not after a mere promise or restart.
+func TestStaleSegment(t *testing.T) {
+	beat := func(epoch storage.Epoch, committed storage.TxID) journal.RequestInfo {
+		return journal.RequestInfo{Epoch: epoch, Serial: 100, Committed: committed, HasCommitted: committed > 0}
+	}
+	for name, tt := range map[string]struct {
+		restart bool // after the heartbeat
+		call    journal.RequestInfo
+		stale   bool
+	}{
+		"its writer goes on":                     {false, beat(1, 20), false},
+		"a restart":                              {true, beat(1, 8), false},
+		"a promise":                              {false, beat(2, 0), false},
+		"a later writer has committed its txids": {false, beat(2, 7), true},
+		"more is committed after a restart":      {true, beat(1, 9), true},
+	} {
+		mem := vfs.NewMem()
+		j, _ := written(t, newEnv(mem, noFetch))
+		must(t, j.Heartbeat(tt.call))
+		if tt.restart {
+			j = openJournal(t, newEnv(everything(mem), noFetch))
+		}
+		m, err := j.EditLogManifest(4, true)
+		want := []journal.ManifestLog{{First: 4, Last: 8, InProgress: true, Stale: tt.stale}}
+		if err != nil || !slices.Equal(m.Logs, want) || m.Committed != max(tt.call.Committed, 6) {
+			t.Errorf("%s: %#v, %v", name, m, err)
 		}
 	}
-	want(true, 6)
-	must(t, j.Heartbeat(committing(journal.RequestInfo{Epoch: 2}, 8)))
-	want(true, 4)
-	want(false, 8)
 }
 
 // TestAnswerThatIsNotTheEnd: a NameNode takes a short answer for the end of the log. So a cache that ends before a later segment
@@ -277,7 +304,7 @@ func TestAnswerThatIsNotTheEnd(t *testing.T) {
 	w := newWriter(t, j, 2)
 	must(t, j.AcceptRecovery(t.Context(), w.Info(), journal.SegmentState{Start: 20, End: 21, InProgress: true}, "x"))
 	must(t, j.FinalizeLogSegment(w.Info(), 20, 21))
-	wantNoEdits(t, j, 1, javaerr.CacheMiss, "Newest txn ID available in the cache is 6")
+	wantNoEdits(t, j, 1, javaerr.CacheMiss, "Newest txn ID available in the cache is 8")
 
 	wiped := openJournal(t, withEdits(newEnv(vfs.NewMem(), noFetch), 1<<20))
 	must(t, wiped.FormatLikePeer(j.Snapshot().Info))

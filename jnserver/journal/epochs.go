@@ -160,6 +160,7 @@ func (j *Journal) begin(r RequestInfo) error {
 		j.fence.serial = r.Serial
 	}
 	if a.takeCommit {
+		j.noteWriter(r.Epoch)
 		if err := j.dir.SetCommitted(r.Committed); err != nil {
 			return err
 		}
@@ -177,7 +178,6 @@ func (j *Journal) raisePromise(e storage.Epoch, client string) error {
 	if err := j.dir.SetPromisedEpoch(e); err != nil {
 		return err
 	}
-	j.forgetUncommitted()
 	j.fence.promised, j.fence.serial = e, -1
 	j.emit(PromiseRaised{Old: old, New: e, Client: client})
 	return nil

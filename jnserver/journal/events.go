@@ -47,6 +47,9 @@ type (
 	SegmentsVanished struct{ Segments []storage.Segment }
 	// SegmentSetAside is a segment file that was renamed out of the log.
 	SegmentSetAside struct{ Name, Suffix string }
+	// FileAltered is a rename, cut or removal of what has transactions, with its reason. It comes without the journal's lock if a
+	// purge or a format has left the file to be deleted later.
+	FileAltered storage.Alteration
 	// SegmentSynced is a finalized segment that was fetched from another node and is durable here.
 	SegmentSynced struct {
 		First, Last storage.TxID
@@ -128,6 +131,7 @@ func (SegmentFinalized) event() {}
 func (SegmentAborted) event()   {}
 func (SegmentsVanished) event() {}
 func (SegmentSetAside) event()  {}
+func (FileAltered) event()      {}
 func (SegmentSynced) event()    {}
 func (SegmentBad) event()       {}
 func (SegmentTrusted) event()   {}

@@ -43,7 +43,7 @@ type SyncPlan struct {
 // planSync compares what is here with all offers at once, by ranges; Java's JournalNodeSyncer.getMissingLogList compares the first
 // txids with those of one peer. Not missing is what overlaps a finalized segment here, what is wholly below what this process was
 // told to purge, and what reaches the segment that is being written: that one the writer brings. A damaged segment is
-// missing as far as others have it with the same first and last transaction.
+// missing as far as others have it with the same first and last transaction, and so is one that completes a shorter file here.
 func planSync(s *Snapshot, offers []SyncOffer) SyncPlan {
 	here := make([]storage.Range, 0, len(s.Segments))
 	var open []storage.TxID // the beginnings of those in progress
@@ -60,7 +60,8 @@ func planSync(s *Snapshot, offers []SyncOffer) SyncPlan {
 		for _, r := range o.Segments {
 			switch {
 			case r.First < 0 || r.Last < r.First || r.Last > maxSyncTxID || r.Last < s.KeepFrom || s.IsWriting && r.Last >= s.Writing:
-			case slices.Contains(damaged, r) || !covered(here, r):
+			case s.insideInProgress(r.First):
+			case slices.Contains(damaged, r) || !covered(here, r) || s.completes(r):
 				from.add(r, i)
 			case slices.ContainsFunc(damaged, r.Overlaps):
 				instead.add(r, i)
@@ -92,6 +93,22 @@ func planSync(s *Snapshot, offers []SyncOffer) SyncPlan {
 	}
 	slices.SortFunc(plan.Disputed, compareMissing)
 	return plan
+}
+
+// insideInProgress reports whether the newest segment is in progress and has a transaction, not as its first. A segment that begins
+// there would hide that file from the next recovery. So it comes only after the finalized segment that shows, by replacing the file,
+// that a recovery has dropped the transaction.
+func (s *Snapshot) insideInProgress(tx storage.TxID) bool {
+	if tx <= s.HighestIn || tx > s.Highest {
+		return false
+	}
+	seg, ok := s.segmentAt(s.HighestIn, true)
+	return ok && seg.InProgress
+}
+
+func (s *Snapshot) completes(r storage.Range) bool {
+	_, ok := storage.CutShort(s.Segments, r)
+	return ok
 }
 
 // Damaged are the finalized segments, ascending, whose files are known to be damaged.

@@ -18,10 +18,13 @@ type (
 	FileAdopted struct{ Name string }
 	// FileRejected is a file that an operator has put in and that was renamed to Name + storage.SuffixRejected.
 	FileRejected struct{ Name, Reason string }
+	// FileWaits is a file that an operator has put in and that does not count before the next start, unless Reason ends.
+	FileWaits struct{ Name, Reason string }
 )
 
 func (FileAdopted) event()  {}
 func (FileRejected) event() {}
+func (FileWaits) event()    {}
 
 const (
 	// lookWait is how long a call waits for a look: far less than a NameNode waits for the call.
@@ -36,14 +39,14 @@ type intake struct {
 	slow atomic.Bool   // a call has waited for that look in vain: no other one does
 }
 
-// CheckFiles adopts or rejects the files that an operator has put into the directory, and notices removed ones. It is to be called
+// CheckFiles decides on the files that an operator has put into the directory, and notices removed ones. It is to be called
 // about once a second, and costs one Stat while the directory is unchanged. Without Env.WatchFiles it does nothing.
 func (j *Journal) CheckFiles(ctx context.Context) error {
 	if !j.env.WatchFiles || !j.takeTurn(ctx) {
 		return nil
 	}
 	defer j.endTurn()
-	return j.look(ctx, false, false)
+	return j.look(ctx, false)
 }
 
 // lookForGap comes before a manifest from since on.
@@ -65,7 +68,7 @@ func (j *Journal) lookBefore(op string) {
 func (j *Journal) lookBeforeClose() {
 	if j.env.WatchFiles && j.takeTurn(context.Background()) {
 		defer j.endTurn()
-		_ = j.look(context.Background(), true, true) // the node stops all the same
+		_ = j.look(context.Background(), true) // the node stops all the same
 	}
 }
 
@@ -109,7 +112,7 @@ func (j *Journal) lookInTime(eager bool) {
 		j.background(func() {
 			defer close(done)
 			defer j.endTurn()
-			_ = j.look(context.Background(), eager, false)
+			_ = j.look(context.Background(), eager)
 		})
 		select {
 		case <-done:
@@ -139,7 +142,7 @@ func (j *Journal) endTurn() {
 	<-j.intake.turn
 }
 
-func (j *Journal) look(ctx context.Context, eager, closing bool) error {
+func (j *Journal) look(ctx context.Context, eager bool) error {
 	s := j.Snapshot()
 	if !s.Formatted() || j.closed.Load() {
 		return nil
@@ -152,9 +155,9 @@ func (j *Journal) look(ctx context.Context, eager, closing bool) error {
 		if ctx.Err() != nil {
 			break
 		}
-		waiting, first := j.decide(some, closing) // by their names: the node's own files are never read
+		waiting, first := j.decide(some) // by their names: the node's own files are never read
 		checked := j.intake.Check(waiting)
-		_, second := j.decide(waiting, closing)
+		_, second := j.decide(waiting)
 		err = errors.Join(err, first, checked, second)
 	}
 	if errors.Is(err, ErrClosed) {
@@ -176,18 +179,21 @@ func (s *Snapshot) replaceable() (segs []storage.Segment) {
 	return segs
 }
 
-func (j *Journal) decide(files []*storage.Newcomer, closing bool) (waiting []*storage.Newcomer, err error) {
+func (j *Journal) decide(files []*storage.Newcomer) (waiting []*storage.Newcomer, err error) {
 	if len(files) == 0 {
 		return nil, nil
 	}
 	err = j.withLockSilent(opSync, func() error {
-		bounds := storage.Bounds{Writing: storage.InvalidTxID, Committed: j.fence.committedTxID(), Closing: closing}
+		bounds := storage.Bounds{Writing: storage.InvalidTxID, Committed: j.fence.committedTxID()}
 		if j.open != nil {
 			bounds.Writing = j.open.first
 		}
 		done, err := j.intake.Decide(files, bounds)
 		for _, r := range done.Rejected {
 			j.emit(FileRejected{Name: r.Name, Reason: r.Reason.Error()})
+		}
+		for _, r := range done.Left {
+			j.emit(FileWaits{Name: r.Name, Reason: r.Reason.Error()})
 		}
 		j.setAside(done.Stale)
 		for _, s := range slices.Concat(done.Adopted, done.Replaced) {

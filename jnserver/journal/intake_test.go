@@ -46,6 +46,8 @@ func newWatched(t *testing.T) *watched {
 		switch e := e.(type) {
 		case journal.FileAdopted:
 			n.told = append(n.told, "adopted "+journaltest.ShortNames(e.Name))
+		case journal.FileWaits:
+			n.told = append(n.told, "waits "+journaltest.ShortNames(e.Name+": "+e.Reason))
 		case journal.FileRejected:
 			n.told = append(n.told, "rejected "+journaltest.ShortNames(e.Name+": "+e.Reason))
 		}
@@ -111,6 +113,14 @@ func (n *watched) wantManifest(want string) {
 	}
 }
 
+// wantFile takes a name without its zeros.
+func (n *watched) wantFile(name string) {
+	n.t.Helper()
+	if all := strings.Fields(journaltest.ShortNames(strings.Join(names(n.t, n.mem, currentDir), " "))); !slices.Contains(all, name) {
+		n.t.Errorf("there is no %s: %s", name, all)
+	}
+}
+
 // wantTold compares the beginnings of the events since the last call.
 func (n *watched) wantTold(want ...string) {
 	n.t.Helper()
@@ -143,8 +153,9 @@ func TestFileIsPutBack(t *testing.T) {
 	}
 }
 
-// TestWhichFilesAreAdopted: a file that is put in counts if a later segment is here, if the node has had its range, or if it is
-// committed and its writer has ended it. Any other is renamed, so that the next start does not count it either.
+// TestWhichFilesAreAdopted: a file that is put in counts if the next segment begins right after it, if the node has had its range,
+// or if its writer has ended it and it is committed. A finalized one that conflicts with the node's own segments is renamed, so that
+// the next start does not count it either. Any other waits as it is.
 func TestWhichFilesAreAdopted(t *testing.T) {
 	const three = "[1,3] [4,6] [7,9]"
 	lose := func(n *watched, firsts ...storage.TxID) {
@@ -164,19 +175,25 @@ func TestWhichFilesAreAdopted(t *testing.T) {
 		"shorter than one in progress": {func(n *watched) { n.open(10, 20); n.restart(); n.put(10, 19) },
 			three + " [10,20]", []string{"rejected edits_10-19: only a recovery"}},
 		"after one in progress": {func(n *watched) { n.open(10, 11); n.restart(); n.putEnded(12, 14) },
-			three + " [10,11]", []string{"rejected edits_12-14: only a recovery"}},
-		"beyond the newest": {func(n *watched) { n.putEnded(10, 12) }, three, []string{"rejected edits_10-12: no later segment is here, and txid 12"}},
+			three + " [10,11]", []string{"waits edits_12-14: only a recovery"}},
+		"beyond the newest": {func(n *watched) { n.putEnded(10, 12) }, three, []string{"waits edits_10-12: no later segment is here, and txid 12"}},
 		"committed, but others may have more": {func(n *watched) {
 			n.w.Committed = 20
 			must(n.t, n.j.Heartbeat(n.w.Info()))
 			n.put(10, 19)
-		}, three, []string{"rejected edits_10-19: no later segment is here and it does not end"}},
+		}, three, []string{"waits edits_10-19: it neither ends"}},
 		"overlapping": {func(n *watched) { lose(n, 4); n.put(4, 7); n.put(3, 6) }, "[1,3] [7,9]",
 			[]string{"rejected edits_4-7: it overlaps edits_7-9", "rejected edits_3-6: it overlaps edits_1-3"}},
+		"short of the next segment": {func(n *watched) { lose(n, 4); n.put(4, 5) }, "[1,3] [7,9]", []string{"waits edits_4-5: it neither ends"}},
+		"ended, before a gap":       {func(n *watched) { n.open(20, 20); n.putEnded(10, 12) }, three + " [10,12] [20,20]", []string{"adopted edits_10-12"}},
+		"with other edits than a stale one": {func(n *watched) {
+			stale(n)
+			writeTo(n.t, n.mem, finalPath(10, 19), slices.Concat(segmentFile(10, 10), frameWith(11, "else"), frames(12, 19)))
+		}, three + " [20,20]", []string{"waits edits_10-19: edits_inprogress_10 here and edits_10-19 have other edits"}},
 		"two for one gap": {func(n *watched) { lose(n, 4); n.put(4, 5); n.put(4, 6) }, three,
 			[]string{"rejected edits_4-5: it overlaps edits_4-6", "adopted edits_4-6"}},
 		"in progress": {func(n *watched) { writeTo(n.t, n.mem, currentDir+storage.InProgressName(10), segmentFile(10, 12)) },
-			three, []string{"rejected edits_inprogress_10: it is not finalized"}},
+			three, []string{"waits edits_inprogress_10: it is not finalized"}},
 		"other ranges for a removed one": {func(n *watched) { n.remove(4, 6); n.put(4, 4); n.put(5, 6) }, "[1,3] [4,4] [5,6] [7,9]",
 			[]string{"adopted edits_4-4", "adopted edits_5-6"}},
 		"the newest, which was here": {func(n *watched) { n.remove(7, 9); n.tick(1); n.put(7, 9) }, three, []string{"adopted edits_7-9"}},
@@ -185,10 +202,10 @@ func TestWhichFilesAreAdopted(t *testing.T) {
 			n.tick(1)
 			must(n.t, n.j.DiscardSegments(7))
 			n.put(7, 9)
-		}, "[1,3] [4,6]", []string{"rejected edits_7-9"}},
+		}, "[1,3] [4,6]", []string{"waits edits_7-9"}},
 		"the newest, ended": {func(n *watched) { lose(n, 7); n.putEnded(7, 9) }, three, []string{"adopted edits_7-9"}},
 		"all, one after the other": {func(n *watched) { lose(n, 1, 4, 7); n.put(1, 3); n.tick(5); n.put(4, 6); n.putEnded(7, 9) }, three,
-			[]string{"adopted edits_1-3", "adopted edits_4-6", "adopted edits_7-9"}},
+			[]string{"waits edits_1-3", "adopted edits_1-3", "adopted edits_4-6", "adopted edits_7-9"}},
 		"all, into a wiped node": {func(n *watched) {
 			lose(n, 1, 4, 7)
 			must(n.t, n.j.Close())
@@ -199,7 +216,7 @@ func TestWhichFilesAreAdopted(t *testing.T) {
 			n.put(1, 3)
 			n.putEnded(4, 6)
 			n.put(7, 9)
-		}, "[1,3] [4,6]", []string{"adopted edits_1-3", "adopted edits_4-6", "rejected edits_7-9"}},
+		}, "[1,3] [4,6]", []string{"adopted edits_1-3", "adopted edits_4-6", "waits edits_7-9"}},
 		"for a stale one": {func(n *watched) { stale(n); n.put(10, 19) }, three + " [10,19] [20,20]", []string{"adopted edits_10-19"}},
 		"for a stale one that was removed": {func(n *watched) {
 			stale(n)
@@ -212,15 +229,18 @@ func TestWhichFilesAreAdopted(t *testing.T) {
 			tt.do(n)
 			n.tick(31)
 			n.wantManifest(tt.manifest)
+			waits := false
 			for _, text := range tt.told {
-				if name, ok := strings.CutPrefix(text, "rejected "); ok {
-					name, _, _ = strings.Cut(name, ":")
-					if all := journaltest.ShortNames(strings.Join(names(t, n.mem, currentDir), " ")); !strings.Contains(all, name+".rejected") {
-						t.Errorf("%s is not kept: %s", name, all)
-					}
+				what, name, _ := strings.Cut(text, " ")
+				name, _, _ = strings.Cut(name, ":")
+				if waits = what == "waits"; what == "rejected" {
+					name += storage.SuffixRejected
 				}
+				n.wantFile(name)
 			}
-			n.wantTold(tt.told...)
+			if n.wantTold(tt.told...); waits {
+				return // the next start counts it, as Java's does
+			}
 			n.mem = n.mem.CrashClone(nil)
 			n.j = openJournal(t, newEnv(n.mem, noFetch))
 			n.wantManifest(tt.manifest)
@@ -247,7 +267,7 @@ func TestAdoptedFileIsDurable(t *testing.T) {
 		}
 		if fails == "sync" {
 			n.tick(31)
-			n.wantTold("rejected edits_4-6: it cannot be synced")
+			n.wantTold("waits edits_4-6: it cannot be synced")
 			continue
 		}
 		n.wantManifest("[1,3] [4,6] [7,9]")
@@ -257,8 +277,7 @@ func TestAdoptedFileIsDurable(t *testing.T) {
 	}
 }
 
-// TestUnfinishedCopy: a file that grows is neither adopted nor rejected, however long that takes. One that stays incomplete or
-// unreadable for 30 seconds is rejected.
+// TestUnfinishedCopy: a file that grows or cannot be read waits, however long that takes, and is adopted once it is whole.
 func TestUnfinishedCopy(t *testing.T) {
 	for _, end := range []string{"whole", "stalls", "unreadable", "chown"} {
 		n := newWatched(t)
@@ -282,13 +301,17 @@ func TestUnfinishedCopy(t *testing.T) {
 			}
 			n.tick(10)
 		}
-		n.wantTold()
+		n.wantFile("edits_4-6")
 		if end == "chown" {
 			n.hook = nil
 		}
 		n.tick(25)
-		n.wantTold(map[string]string{"whole": "adopted", "chown": "adopted", "stalls": "rejected edits_4-6: it ",
-			"unreadable": "rejected edits_4-6: open " + journaltest.ShortNames(finalPath(4, 6)) + ": permission denied"}[end])
+		want := map[string]string{"whole": "adopted", "chown": "adopted", "stalls": "waits edits_4-6: it ",
+			"unreadable": "waits edits_4-6: open " + journaltest.ShortNames(finalPath(4, 6)) + ": permission denied"}[end]
+		if last := n.told[len(n.told)-1]; !strings.HasPrefix(last, want) {
+			t.Errorf("%s: events %q", end, n.told)
+		}
+		n.wantFile("edits_4-6")
 	}
 }
 
@@ -477,7 +500,8 @@ func TestUnchangedDirectoryCostsAStat(t *testing.T) {
 	n.clock.Advance(time.Second)
 	n.finalize(1103, 1103)
 	n.tick(1)
-	n.wantTold("rejected edits_3000-3001")
+	n.tick(2)
+	n.wantTold("waits edits_3000-3001")
 }
 
 // TestManifestBesideAHangingDisk: a manifest with a gap waits neither for a writer's sync nor, beyond its limit, for a disk that

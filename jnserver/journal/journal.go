@@ -56,8 +56,8 @@ type Env struct {
 	GrowAhead func(jid string) float64
 	// FreeKept is storage.Options.FreeKept.
 	FreeKept func() bool
-	// WatchFiles is for a running node: files that an operator puts in are adopted or rejected, see CheckFiles. Otherwise they are
-	// left alone and count from the next start on.
+	// WatchFiles is for a running node: files that an operator puts in are looked at, see CheckFiles. Otherwise they count from
+	// the next start on.
 	WatchFiles bool
 	// Edits is the memory for getJournaledEdits, which all journals of the process share; nil: none, the call is refused.
 	Edits *editscache.Cache
@@ -78,6 +78,7 @@ type Journal struct {
 	noClaim  atomic.Pointer[error] // see NoClaim
 	served   served                // see CheckServed
 	running  running               // see Running
+	arrivals arrivals              // see AwaitChanges
 	intake   intake                // see CheckFiles
 
 	mu     longlock.Mutex // guards all below
@@ -92,9 +93,10 @@ type Journal struct {
 	lastOpened storage.TxID
 	// highest is the last transaction that readers may see; highestIn is the first one of the segment that holds it.
 	highest, highestIn storage.TxID
-	// lastBatch is the first transaction of the last batch that was written since the last promise, 0 if none was.
-	lastBatch storage.TxID
-	trust     segmentTrust
+	// passed is the first transaction of a segment in progress that a later writer has left behind, InvalidTxID if none
+	// is known.
+	passed storage.TxID
+	trust  segmentTrust
 	// keepFrom is the highest minTxIdToKeep that a writer has purged up to.
 	keepFrom  storage.TxID
 	lastWrite time.Time
@@ -107,7 +109,6 @@ type Journal struct {
 type openSegment struct {
 	first, next storage.TxID
 	layout      int32
-	byNewWriter bool // it is the first that its writer has started here
 	w           *storage.SegmentWriter
 }
 
@@ -118,6 +119,9 @@ func OpenJournal(env Env, jid, root string) (*Journal, error) {
 	o := storage.Options{
 		FS: env.FS, Root: root, CurrentPerm: env.CurrentPerm, LockOwner: env.LockOwner,
 		Now: env.Clock.Now, SyncedWrites: env.SyncedWrites, Reserve: env.Reserve, Padding: env.Padding, FreeKept: env.FreeKept,
+	}
+	if env.Events != nil {
+		o.Altered = func(a storage.Alteration) { env.Events(jid, FileAltered(a)) }
 	}
 	if env.GrowAhead != nil {
 		o.GrowAhead = func() float64 { return env.GrowAhead(jid) }
@@ -164,7 +168,7 @@ func (j *Journal) reload() error {
 	j.lastOpened = storage.InvalidTxID
 	j.highest, j.highestIn = 0, storage.InvalidTxID
 	j.trust = segmentTrust{written: make(map[storage.TxID]written)}
-	j.keepFrom = 0
+	j.keepFrom, j.passed = 0, storage.InvalidTxID
 	j.lastWrite = time.Time{}
 	j.loaded = false
 	j.readFence()

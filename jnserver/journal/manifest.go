@@ -21,6 +21,9 @@ type Manifest struct {
 type ManifestLog struct {
 	First, Last storage.TxID
 	InProgress  bool
+	// Stale is in progress, and a writer has gone on without it. NameNodes are not told of it: they would read it up to the committed
+	// txid, which may stand for other edits. Any majority has a node with all that is committed.
+	Stale bool
 }
 
 func (l ManifestLog) String() string { return fmt.Sprintf("[%d,%d]", l.First, l.Last) }
@@ -57,11 +60,10 @@ func manifest(s *Snapshot, since storage.TxID, inProgressOK bool) (Manifest, err
 	}
 	if inProgressOK && newest != nil && newest.First > last && s.HighestIn == newest.First && s.Highest >= newest.First && s.Highest >= since {
 		if _, bad := s.notOffered(newest.First); !bad {
-			m.Logs = append(m.Logs, ManifestLog{First: newest.First, Last: s.Highest, InProgress: true})
-			if !s.IsWriting || s.Writing != newest.First || s.Promised != s.Writer {
-				// A standby reads it up to the committed txid. That may come from a later writer, and be of other transactions.
-				m.Committed = min(m.Committed, newest.First)
-			}
+			// After a restart it is not known which writer the committed txid is from.
+			current := s.IsWriting && s.Writing == newest.First && s.Promised == s.Writer
+			stale := s.passed == newest.First || !current && m.Committed > s.Highest
+			m.Logs = append(m.Logs, ManifestLog{First: newest.First, Last: s.Highest, InProgress: true, Stale: stale})
 		}
 	}
 	return m, m.checkOverlap()

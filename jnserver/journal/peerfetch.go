@@ -99,6 +99,9 @@ func (j *Journal) BeginSync(base SyncBase, r storage.Range) (*storage.SyncDownlo
 func (j *Journal) EndSync(w *storage.SyncDownload) error {
 	j.mu.Lock()
 	defer j.mu.Unlock()
+	if !j.closed.Load() {
+		defer j.publish() // it may be disputed
+	}
 	return j.dir.EndSync(w)
 }
 
@@ -176,6 +179,8 @@ func (j *Journal) mayPromote(w *storage.SyncDownload, committed storage.TxID) er
 		return fmt.Errorf("%s: %w: that is known up to txid %s", w.Name, ErrNotCommitted, committed)
 	case w.Last < j.keepFrom:
 		return fmt.Errorf("%s: %w: what is below txid %d was purged", w.Name, storage.ErrSyncSkipped, j.keepFrom)
+	case j.Snapshot().insideInProgress(w.First):
+		return fmt.Errorf("%s: %w: segment %d, in progress here, has its first txid", w.Name, storage.ErrSyncSkipped, j.highestIn)
 	case j.open != nil && w.Last >= j.open.first:
 		return fmt.Errorf("%s: %w: a writer has segment %d open", w.Name, storage.ErrSyncSkipped, j.open.first)
 	}
@@ -210,7 +215,9 @@ func (j *Journal) fetched(first, last storage.TxID) {
 // setAside records segments in progress that finalized ones have replaced.
 func (j *Journal) setAside(aside []storage.Segment) {
 	for _, s := range aside {
-		j.edits.DropFrom(s.First) // what it held was decided elsewhere
+		if j.highestIn == s.First { // else the cache has gone on to later segments
+			j.edits.DropFrom(s.First) // what it held was decided elsewhere
+		}
 		j.emit(SegmentSetAside{Name: s.Name, Suffix: storage.SuffixStale})
 	}
 }

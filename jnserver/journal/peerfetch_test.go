@@ -290,3 +290,25 @@ func TestDropMissingInParts(t *testing.T) {
 		t.Errorf("listed %d times, %d files looked at in one go", listed, longest)
 	}
 }
+
+// TestSync_AfterARollback: a segment below the limit of an earlier purge is fetched once a rollback or a restore has taken the txids
+// back there.
+func TestSync_AfterARollback(t *testing.T) {
+	for name, goBack := range map[string]func(*journal.Journal, *writer) error{
+		"discardSegments": func(j *journal.Journal, _ *writer) error { return j.DiscardSegments(4) },
+		"a restore": func(j *journal.Journal, w *writer) error {
+			return errors.Join(j.StartLogSegment(w.Info(), 4, layout), j.Write(w.Info(), writes(4, 4, 4)), j.FinalizeLogSegment(w.Info(), 4, 4))
+		},
+	} {
+		j, w := written(t, newEnv(vfs.NewMem(), noFetch))
+		must(t, j.FinalizeLogSegment(w.Info(), 4, 8))
+		must(t, j.PurgeLogsOlderThan(w.Info(), 9))
+		must(t, goBack(j, w))
+		w.Committed = 6
+		must(t, j.Heartbeat(w.Info()))
+		plan, err := j.PlanSync([]journal.SyncOffer{{Segments: []storage.Range{{First: 1, Last: 3}, {First: 5, Last: 6}}}})
+		if err != nil || len(plan.Fetch) != 1 || plan.Fetch[0].First != 5 || syncIn(t, j, 0, 5, 6) != nil {
+			t.Errorf("%s: %+v, %v", name, plan, err)
+		}
+	}
+}

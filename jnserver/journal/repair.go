@@ -263,8 +263,8 @@ func (j *Journal) install(r *repairing, with replacement) error {
 		j.setAside(aside)
 		name, cuts = download.Name, false
 	} else {
-		if !cuts {
-			keep = ""
+		if r.files.Proof = with.cut.Reason; !cuts {
+			r.files.Proof, keep = "it has all that can be read of that file, and copies of the same history fill the holes", ""
 		} else if with.cut.Torn {
 			keep = storage.SuffixTorn
 		}

@@ -112,13 +112,15 @@ func TestRepairInRecovery(t *testing.T) {
 
 		{"the others have finalized less", []disk{{file: overwritten(one(9), 8)}, {file: history(6, "one"), finalized: 6}, off}, 6, "", ".stale"},
 		{"the others have finalized another history", []disk{{file: overwritten(two(4), 3)}, {file: history(6, "one"), finalized: 6}, off},
-			6, "", ".stale"},
+			abstains, "txid 2 at offset", ""},
 		{"a later recovery has chosen less", []disk{{file: overwritten(one(9), 8)}, {file: one(6), accepted: accepted(6, 5)}, off}, 6, "", ".stale"},
 		{"an earlier recovery has chosen less", []disk{{file: overwritten(one(9), 8), writer: 6}, {file: one(6), accepted: accepted(6, 5)}, off},
 			abstains, "has txid 8", ""},
 		{"a later recovery has chosen another history", []disk{{file: overwritten(one(4), 3)}, {file: two(6), accepted: accepted(6, 5)}, off},
-			2, "", ".stale"},
-		{"a later writer has started the segment again", []disk{{file: overwritten(one(4), 3)}, {file: two(2), writer: 2}, off}, 2, "", ".stale"},
+			abstains, "is another operation there", ""},
+		{"a later writer has started the segment again", []disk{{file: overwritten(one(4), 3)}, {file: one(1), writer: 2}, off}, 2, "", ".stale"},
+		{"a later writer has other edits in it", []disk{{file: overwritten(one(4), 3)}, {file: two(2), writer: 2}, off},
+			abstains, "is another operation there", ""},
 		{"a later writer, on a node that lacks the segment", []disk{{file: overwritten(one(4), 3)}, {writer: 2}, off}, abstains, "has txid 3", ""},
 
 		{"torn, whole, off", []disk{{file: torn(0xFF), committed: 10}, {file: one(40)}, off}, 40, "", ""},

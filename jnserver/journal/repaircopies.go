@@ -32,7 +32,7 @@ func (j *Journal) Holder(first storage.TxID) quorum.Holder {
 	// The record first: a finalize removes it after the index has the new name.
 	record, _, err := storage.ReadAccepted(j.env.FS, j.dir.Root(), first)
 	s := j.Snapshot()
-	h := quorum.Holder{Node: "this node", Votes: s.Vote == storage.Vote{}, Promised: s.Promised, Had: max(s.CommittedTxID(), 0)}
+	h := quorum.Holder{Node: "this node", Votes: s.Vote == storage.Vote{} && s.PutIn == nil, Promised: s.Promised, Had: max(s.CommittedTxID(), 0)}
 	if s.HighestIn == first {
 		h.Had = max(h.Had, s.Highest)
 	}

@@ -27,11 +27,11 @@ func (j *Journal) StartLogSegment(r RequestInfo, first storage.TxID, layout int3
 		if err := j.checkStart(first); err != nil {
 			return err
 		}
+		j.noteWriter(r.Epoch)
 		if err := j.noteCommittedBefore(r, first); err != nil {
 			return err
 		}
-		newWriter := j.fence.writer != r.Epoch
-		if newWriter {
+		if j.fence.writer != r.Epoch {
 			if err := j.dir.SetWriterEpoch(r.Epoch); err != nil {
 				return err
 			}
@@ -53,11 +53,21 @@ func (j *Journal) StartLogSegment(r RequestInfo, first storage.TxID, layout int3
 		if err != nil {
 			return err
 		}
-		j.open = &openSegment{first: first, next: first, layout: layout, byNewWriter: newWriter, w: w}
+		j.open = &openSegment{first: first, next: first, layout: layout, w: w}
 		j.lastOpened = first
+		j.writtenAgainFrom(first)
 		j.emit(SegmentStarted{First: first, LayoutVersion: layout, Epoch: r.Epoch, Client: r.Client})
 		return nil
 	})
+}
+
+// writtenAgainFrom forgets what was known of the transactions from first on, which a NameNode will write again after the rollback of
+// a rolling upgrade, a restore, or a segment that no majority began.
+func (j *Journal) writtenAgainFrom(first storage.TxID) {
+	j.keepFrom = min(j.keepFrom, first)
+	if j.passed >= first {
+		j.passed = storage.InvalidTxID
+	}
 }
 
 // noteCommittedBefore is for a segment that a writer may start. All before it is committed. A journal that gets its vote back by the
@@ -68,7 +78,7 @@ func (j *Journal) noteCommittedBefore(r RequestInfo, first storage.TxID) error {
 	switch committed := j.fence.committedTxID(); {
 	case !r.HasCommitted && first <= committed && first > 0: // else this node lags behind the writer
 		return refuse(javaerr.IllegalState, "Can't start a log segment at txid %d: txid %d is committed", first, committed)
-	case !j.dir.Vote().Withheld || first <= max(committed+1, 1):
+	case !j.dir.Vote().Withheld && j.dir.PutIn() == nil || first <= max(committed+1, 1):
 		return nil
 	}
 	if err := j.dir.SetCommitted(first - 1); err != nil {

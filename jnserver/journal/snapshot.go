@@ -18,7 +18,9 @@ type Snapshot struct {
 	// Suspicion is why a journal that is not formatted may have lost its VERSION.
 	Suspicion error
 	// Vote is whether this node takes part in elections and recoveries.
-	Vote     storage.Vote
+	Vote storage.Vote
+	// PutIn is why it does not, whatever Vote says, and what to do: see storage.Dir.PutIn.
+	PutIn    error
 	Promised storage.Epoch
 	Writer   storage.Epoch
 	// EpochErr is why an epoch file could not be read; the epochs are not valid then.
@@ -40,18 +42,23 @@ type Snapshot struct {
 	KeepFrom storage.TxID
 	// Bad are the segments that cannot be trusted here, see Trust.
 	Bad []BadSegment
+	// Disputes are the files that another node's segment, or one beside them, contradicts. They stay as they are.
+	Disputes []storage.Damage
 	// LastWrite is when the last batch was written by this process; zero if none was.
 	LastWrite time.Time
 	// Space is what is known of the space on the disk.
 	Space Space
 	// generation changes when the directory's content is replaced (storage.Dir.Generation).
 	generation uint64
-	// lastBatch is that of the Journal, overheard that of its fence.
-	lastBatch, overheard storage.TxID
+	// passed is that of the Journal, overheard that of its fence.
+	passed, overheard storage.TxID
 }
 
 // Formatted reports whether the journal can be used (Java JNStorage.isFormatted).
 func (s *Snapshot) Formatted() bool { return s.State == storage.Normal }
+
+// Votes reports whether this node takes part in elections and recoveries.
+func (s *Snapshot) Votes() bool { return !s.Vote.Withheld && s.PutIn == nil }
 
 // CommittedTxID is Committed with Hadoop's sentinel for "unknown".
 func (s *Snapshot) CommittedTxID() storage.TxID {
@@ -90,6 +97,8 @@ func (j *Journal) publish() {
 		Problem:        j.dir.Problem(),
 		Suspicion:      j.dir.Suspicion(),
 		Vote:           j.dir.Vote(),
+		PutIn:          j.dir.PutIn(),
+		Disputes:       j.dir.Disputes(),
 		Promised:       j.fence.promised,
 		Writer:         j.fence.writer,
 		EpochErr:       j.epochErr,
@@ -104,7 +113,7 @@ func (j *Journal) publish() {
 		LastWrite:      j.lastWrite,
 		Space:          j.space,
 		generation:     j.dir.Generation(),
-		lastBatch:      j.lastBatch,
+		passed:         j.passed,
 		overheard:      j.fence.overheard,
 	}
 	if j.open != nil {

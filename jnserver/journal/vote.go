@@ -14,10 +14,17 @@ import (
 // promised and acknowledged (storage.Vote). Java votes with 0 and nothing: with nodes 1 and 3 having acknowledged a
 // transaction, 1 wiped and 3 down, a recovery from 1 and 2 loses it.
 func (j *Journal) checkVote() error {
+	if err := j.dir.PutIn(); err != nil {
+		return filesPutIn(err)
+	}
 	if !j.dir.Vote().Withheld {
 		return nil
 	}
 	return voteWithheld(j.dir.Root(), j.NoClaim())
+}
+
+func filesPutIn(why error) error {
+	return refuse(javaerr.IOException, "This node takes no part in elections and recoveries: %w", why)
 }
 
 // voteWithheld names what helps in the case at hand, as far as noClaim, the answer of the other nodes, knows it.
@@ -42,6 +49,9 @@ func voteRemedy(noClaim error) string {
 // VoteError is why this node takes no part in elections and recoveries of the journal, nil if it does.
 func (j *Journal) VoteError() error {
 	s := j.Snapshot()
+	if s.PutIn != nil {
+		return filesPutIn(s.PutIn)
+	}
 	if !s.Vote.Withheld {
 		return nil
 	}
@@ -50,7 +60,10 @@ func (j *Journal) VoteError() error {
 
 // VoteRemedy is what helps a journal that does not vote, "" if it votes.
 func (j *Journal) VoteRemedy() string {
-	if !j.Snapshot().Vote.Withheld {
+	switch s := j.Snapshot(); {
+	case s.PutIn != nil:
+		return s.PutIn.Error()
+	case !s.Vote.Withheld:
 		return ""
 	}
 	return voteRemedy(j.NoClaim())

@@ -13,6 +13,7 @@ import (
 )
 
 // Holders asks all other nodes, at the same time, what they have of the segment at first. They get no call of a writer.
+// The error is ErrNotListed if none of the list is this node.
 // journal.Holders has this method.
 func (p *Peers) Holders(ctx context.Context, jid string, info storage.StorageInfo, first storage.TxID) (list []quorum.Holder, all int, err error) {
 	ctx, cancel := p.within(ctx, p.cfg.Timeout)
@@ -31,6 +32,9 @@ func (p *Peers) Holders(ctx context.Context, jid string, info storage.StorageInf
 		}
 	}
 	asking.Wait()
+	if !slices.ContainsFunc(answers, answer.isSelf) {
+		return nil, 0, ErrNotListed
+	}
 	var counted []answer
 	for i, a := range answers {
 		switch {
@@ -45,7 +49,7 @@ func (p *Peers) Holders(ctx context.Context, jid string, info storage.StorageInf
 		}
 	}
 	// A name of several nodes may leave out those that are down, and the list of another journal may be of other nodes.
-	if !p.cfg.SharedEdits.ResolveNames && q.journalID == jid && slices.ContainsFunc(answers, answer.isSelf) {
+	if !p.cfg.SharedEdits.ResolveNames && q.journalID == jid {
 		all = len(nodes)
 	}
 	return list, all, err

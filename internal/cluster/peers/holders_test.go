@@ -11,7 +11,7 @@ import (
 )
 
 // TestHolders: of Java's nodes the manifest says what they have of a segment, they get only questions, and each counts once. The
-// number of all nodes is known only from a list that has this node and each other one by its own name.
+// number of all nodes is known only from a list that has each one by its own name, and a list without this node gives no copies.
 func TestHolders(t *testing.T) {
 	t.Parallel()
 	finalized, movedOn, open, self := serve(t, hadoop35), serve(t, hadoop34), serve(t, hadoop27), serve(t, hadoop34)
@@ -40,13 +40,11 @@ func TestHolders(t *testing.T) {
 		t.Errorf("%+v, %v", again, err)
 	}
 	resolved := Config{Resolver: names, Process: self.process, SharedEdits: hadoopconf.SharedEdits{ResolveNames: true}}
-	for name, p := range map[string]*Peers{
-		"a list without this node": client(t, Config{Resolver: names}, nodes...),
-		"names of several nodes":   client(t, resolved, finalized.peer(), self.peer()),
-	} {
-		if list, all, _ := p.Holders(ctx, "ns1", info, 10); all != 0 || len(list) == 0 {
-			t.Errorf("%s: %d answers of %d nodes", name, len(list), all)
-		}
+	if list, all, _ := client(t, resolved, finalized.peer(), self.peer()).Holders(ctx, "ns1", info, 10); all != 0 || len(list) == 0 {
+		t.Errorf("names of several nodes: %d answers of %d nodes", len(list), all)
+	}
+	if list, _, err := client(t, Config{Resolver: names}, nodes...).Holders(ctx, "ns1", info, 10); len(list) > 0 || !errors.Is(err, ErrNotListed) {
+		t.Errorf("a list without this node: %d answers, %v", len(list), err)
 	}
 	if _, _, err := client(t, Config{}).Holders(ctx, "ns1", info, 10); !errors.Is(err, ErrNotConfigured) {
 		t.Error(err)

@@ -49,6 +49,11 @@ type List struct {
 	Peers []Peer
 }
 
+// HasSelf reports whether this node is one of the list, by its address or by the errors of a question to each of Peers.
+func (l List) HasSelf(errs []error) bool {
+	return l.Nodes > len(l.Peers) || slices.ContainsFunc(errs, func(err error) bool { return errors.Is(err, ErrMyself) })
+}
+
 // Errors of the questions, for errors.Is.
 var (
 	// ErrMyself: the peer is this node. It is not listed again before its name resolves to something else.
@@ -57,6 +62,10 @@ var (
 	ErrNoStorageInfo = errors.New("does not know getStorageInfo (Hadoop 3.5.0 and later do)")
 	// ErrClosed: Close was called.
 	ErrClosed = errors.New("peers: closed")
+	// ErrNotListed: the nodes may be those of another cluster, of which this one is a copy. They have the same namespace and
+	// the same txids, so that nothing else shows it.
+	ErrNotListed = errors.New("this node has not found itself in " + keySharedEdits + ", so no other node's segment replaces one of " +
+		"its own: correct the key and restart the node")
 	// ErrNotConfigured: no key names the nodes of the journal.
 	ErrNotConfigured = errors.New("no key names the nodes of the journal")
 )
@@ -189,7 +198,8 @@ func (p *Peers) checkResolver() error {
 }
 
 // Sources returns the URLs at which other nodes serve the finalized segment of exactly that range, in the order of the
-// configuration; none if no node answers in time that it has it. journal.Peers has this method.
+// configuration; none if no node answers in time that it has it, or if this node is not in the list.
+// journal.Peers has this method.
 func (p *Peers) Sources(ctx context.Context, jid string, info storage.StorageInfo, first, last storage.TxID) []string {
 	ctx, cancel := p.within(ctx, p.cfg.SourceTimeout)
 	defer cancel()
@@ -199,12 +209,12 @@ func (p *Peers) Sources(ctx context.Context, jid string, info storage.StorageInf
 		p.cfg.Logger.Warn("a segment cannot be fetched: the other JournalNodes are not known", "jid", jid, "error", err)
 		return nil
 	}
-	found := make([]string, len(list.Peers))
+	found, errs := make([]string, len(list.Peers)), make([]error, len(list.Peers))
 	var asking sync.WaitGroup
 	for i, peer := range list.Peers {
 		asking.Go(func() {
 			m, err := p.manifest(ctx, peer, j, first)
-			switch {
+			switch errs[i] = err; {
 			case err != nil:
 				p.cfg.Logger.Info("a JournalNode did not answer whether it has a segment", "jid", jid, "first", first, "error", err)
 			case slices.Contains(m.Segments, storage.Range{First: first, Last: last}):
@@ -213,5 +223,8 @@ func (p *Peers) Sources(ctx context.Context, jid string, info storage.StorageInf
 		})
 	}
 	asking.Wait()
+	if !list.HasSelf(errs) {
+		return nil
+	}
 	return slices.DeleteFunc(found, func(url string) bool { return url == "" })
 }

@@ -149,16 +149,17 @@ func (c Copies) writer(of Copy) storage.Epoch {
 // acknowledged of the segment: finalized ones, and those that a recovery has chosen after this copy was written. Each ends at End.
 //
 // That may drop transactions that no majority ever had. So without a recovery, in which the NameNode would choose such a copy
-// itself, it needs a writer's word that the segment is committed.
+// itself, it needs a writer's word that the segment is committed. A copy with other bytes at a txid is of another cluster, or of a
+// history that a rollback has ended, and takes nothing's place.
 func (c Copies) Decided(recovering bool) []int {
 	own := c.All[0]
 	var list []int
 	for i, peer := range c.All {
 		switch {
-		case own.Finalized || peer.Content == nil:
+		case own.Finalized || peer.Content == nil || c.Compare(0, i) == Different:
 		case peer.Finalized && (recovering || c.Committed >= peer.Last):
 			list = append(list, i)
-		case recovering && c.acceptedLater(peer) && c.Compare(0, i) != Different &&
+		case recovering && c.acceptedLater(peer) &&
 			(own.acceptedIn() == 0 || own.End() == peer.End()): // this node's record stays, and must fit the file
 			list = append(list, i)
 		}

@@ -28,9 +28,9 @@ func (c Copies) MayCut(last storage.TxID, end int64, epoch storage.Epoch) Cut {
 		return Cut{Verdict: No, Reason: fmt.Sprintf("this node has it finalized or accepted up to txid %d", own.End())}
 	}
 	for i, peer := range c.All {
-		// No writer starts a segment again, and no recovery chooses another history, if a majority has any of this one.
+		// No writer starts a segment again if a majority has any of this one.
 		restarted := c.writer(own) > 0 && c.writer(peer) > c.writer(own)
-		if peer.Content != nil && (restarted && peer.Content.Has(c.First) || c.acceptedLater(peer) && c.Compare(0, i) == Different) {
+		if restarted && peer.Content != nil && peer.Content.Has(c.First) && c.Compare(0, i) != Different {
 			return Cut{Verdict: Yes, Reason: peer.Node + " has the segment from a later writer"}
 		}
 	}

@@ -49,6 +49,15 @@ func Listener(log *slog.Logger) journal.Listener {
 				"first", e.Segments[0].Name, "last", e.Segments[len(e.Segments)-1].Name)
 		case journal.SegmentSetAside:
 			log.Warn("log segment set aside", "name", e.Name, "suffix", e.Suffix)
+		case journal.FileAltered:
+			level := slog.LevelInfo
+			if e.Routine { // its roll, purge or fetch has a line
+				level = slog.LevelDebug
+			}
+			log.Log(context.Background(), level, "a file with edits was altered", "path", e.Path, "what", e.What, "reason", e.Reason)
+		case journal.FileWaits:
+			repairs.Log(slog.LevelWarn, jid+" waits "+e.Name, "a file that was put in does not count, and is left as it is: "+
+				"remove it, or it counts from the next start on", "jid", jid, "name", e.Name, "reason", e.Reason)
 		case journal.FileAdopted:
 			log.Info("a file that was put in is a log segment now", "name", e.Name)
 		case journal.FileRejected:

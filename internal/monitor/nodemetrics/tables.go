@@ -105,7 +105,7 @@ var journalMetrics = []metric[Journal]{
 	gauge("gojn_journal_asked_for_purged", "NameNodes that need edits which are purged.",
 		func(j *Journal) float64 { return float64(j.AskedForPurged) }, "journal"),
 	gauge("gojn_journal_votes", "1 if the node takes part in elections and recoveries.",
-		ofSnapshot(func(s *journal.Snapshot) float64 { return is(!s.Vote.Withheld) }), "journal"),
+		ofSnapshot(func(s *journal.Snapshot) float64 { return is(s.Votes()) }), "journal"),
 	gauge("gojn_journal_last_written_txid", "The last transaction that is durable here.",
 		ofSnapshot(func(s *journal.Snapshot) float64 { return float64(s.Highest) }), "journal"),
 	gauge("gojn_journal_committed_txid", "The last transaction that is known to be on a majority of the nodes.",

@@ -1,0 +1,134 @@
+package archtest
+
+import (
+	"go/ast"
+	"go/token"
+	"maps"
+	"path"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// destroyers are the names by which code renames, cuts or removes a file.
+var destroyers = []string{"Rename", "Remove", "RemoveAll", "Truncate", "O_TRUNC", "removeIfThere", "Create", "WriteFile"}
+
+// withJournals are the packages, with those below them, that work in the directories of journals.
+var withJournals = []string{"gojn/storage", "gojn/jnserver", "gojn/syncer", "gojn/servlet", "gojn/internal/daemon", "gojn/internal/monitor",
+	"gojn/internal/cluster", "gojn/internal/admin/allowvote", "gojn/internal/admin/fsck", "gojn/internal/admin/join", "gojn/internal/admin/undo"}
+
+// withoutJournals are those among them that are the file system itself, or know only of files without transactions.
+var withoutJournals = []string{"gojn/storage/vfs", "gojn/storage/smallfile", "gojn/storage/reserve", "gojn/jnserver/editscache",
+	"gojn/jnserver/journaltest"}
+
+// mayDestroy has each function that uses one of destroyers, and why what it changes has no transaction that counts.
+var mayDestroy = map[string]string{
+	"storage.alter":         "it is the one that takes the reason",
+	"storage.removeIfThere": "its callers are listed here",
+
+	"storage.DeletePaxos":       "a recovery record",
+	"storage.purgePaxos":        "a recovery record",
+	"storage.loadVote":          "gojn.vote",
+	"storage.grantVote":         "gojn.vote",
+	"storage.writerCame":        "gojn.vote",
+	"storage.forgetVote":        "gojn.vote",
+	"storage.loadRefusal":       "gojn.refused",
+	"storage.endRefusal":        "gojn.refused",
+	"storage.Probe":             "gojn.trial",
+	"storage.TryWrite":          "gojn.trial",
+	"storage.tryLock":           "in_use.lock",
+	"storage.Upgrade":           "the VERSION that it has just written",
+	"storage.drop":              "the record of a format's copy",
+	"storage.createSegment":     "the segment that it has just begun, without a transaction",
+	"storage.replaceByCopy":     "its own copy, before that has the segment's name",
+	"storage.copyDurably":       "its own copy, before that has the segment's name",
+	"storage.createCopy":        "a recovery's download that no record names",
+	"storage.Truncate":          "a recovery's download that no record names",
+	"storage.MoveTo":            "a recovery's download that no record names",
+	"storage.Finish":            "a recovery's download that no record names",
+	"storage.Abandon":           "a recovery's download that no record names",
+	"storage.beginDownload":     "what is in edits.sync/",
+	"storage.EndSync":           "what is in edits.sync/",
+	"storage.ClearSync":         "what is in edits.sync/",
+	"storage.replaceInPrevious": "what is in edits.sync/",
+	"storage.SetCommitted":      "gojn.repairing",
+	"storage.Install":           "gojn.repairing",
+	"fsck.fetched":              "its own temporary file",
+	"join.Fill":                 "the directory that it has just filled, before a node has seen it",
+	"jnserver.roll":             "it truncates a duration",
+}
+
+// TestOneFunctionAltersEdits: each rename, cut or removal of a file that has transactions goes through storage's alter, which takes the
+// reason and reports it.
+func TestOneFunctionAltersEdits(t *testing.T) {
+	unused := maps.Clone(mayDestroy)
+	within := func(pkg string, list []string) bool {
+		return slices.ContainsFunc(list, func(p string) bool { return pkg == p || strings.HasPrefix(pkg, p+"/") })
+	}
+	walk(t, func(pkg string, fset *token.FileSet, file *ast.File, _ string) {
+		if !within(pkg, withJournals) || within(pkg, withoutJournals) {
+			return
+		}
+		for function, at := range destroying(file) {
+			name := path.Base(pkg) + "." + function
+			if delete(unused, name); mayDestroy[name] == "" {
+				t.Errorf("%s: %s renames, cuts or removes a file: use alter, or say in mayDestroy why it has no transactions", fset.Position(at), name)
+			}
+		}
+	})
+	for name := range unused {
+		t.Errorf("%s is in mayDestroy without need", name)
+	}
+}
+
+// destroying returns where each function of a file uses one of destroyers; "" is outside of functions. A Truncate whose argument is of
+// package time is a Duration's or a Time's.
+func destroying(file *ast.File) map[string]token.Pos {
+	found := map[string]token.Pos{}
+	for _, decl := range file.Decls {
+		name := ""
+		if f, ok := decl.(*ast.FuncDecl); ok {
+			name = f.Name.Name
+		}
+		ast.Inspect(decl, func(n ast.Node) bool {
+			switch n := n.(type) {
+			case *ast.CallExpr:
+				return !truncatesTime(n)
+			case *ast.SelectorExpr:
+				if slices.Contains(destroyers, n.Sel.Name) {
+					found[name] = n.Pos()
+				}
+			}
+			return true
+		})
+	}
+	return found
+}
+
+func truncatesTime(call *ast.CallExpr) bool {
+	method, ok := call.Fun.(*ast.SelectorExpr)
+	if !ok || method.Sel.Name != "Truncate" || len(call.Args) != 1 {
+		return false
+	}
+	unit, ok := call.Args[0].(*ast.SelectorExpr)
+	if !ok {
+		return false
+	}
+	x, ok := unit.X.(*ast.Ident)
+	return ok && x.Name == "time"
+}
+
+func TestDestroying(t *testing.T) {
+	for source, want := range map[string]int{
+		`func f() { d.fs.Rename(a, b) }`:               1,
+		`func f() { remove := os.Remove; remove(a) }`:  1,
+		`var f = func() { file.Truncate(s.size) }`:     1,
+		`func f() { fs.OpenFile(a, os.O_TRUNC, 0) }`:   1,
+		`func f() { took.Truncate(time.Second) }`:      0,
+		`func f() { d.alter(why, removing(d.fs, a)) }`: 0,
+	} {
+		if _, file := parse(t, source); len(destroying(file)) != want {
+			t.Errorf("%s: %v", source, destroying(file))
+		}
+	}
+}

@@ -1,0 +1,260 @@
+package journal_test
+
+import (
+	"bytes"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+
+	"gojn/internal/base/javaerr"
+	"gojn/jnserver/journal"
+	"gojn/storage"
+	"gojn/storage/vfs"
+)
+
+// oldDirectory has the files of a node with 1-3 finalized and 4-8 in progress, by their names.
+func oldDirectory(t *testing.T) map[string][]byte {
+	mem := vfs.NewMem()
+	j, _ := written(t, newEnv(mem, noFetch))
+	must(t, j.Close())
+	files := map[string][]byte{}
+	for _, name := range names(t, mem, currentDir) {
+		if name != "paxos" {
+			files[name] = readFrom(t, mem, currentDir+name)
+		}
+	}
+	return files
+}
+
+// endOfRecovery is where a NameNode hears that the last segment ends, 0 if the node has none.
+func endOfRecovery(j *journal.Journal, epoch storage.Epoch) (storage.TxID, error) {
+	first, ok, err := j.NewEpoch(fixtureInfo, epoch, "")
+	if err != nil || !ok {
+		return 0, err
+	}
+	answer, err := j.PrepareRecovery((&writer{Epoch: epoch}).Info(), first)
+	if err != nil {
+		return 0, err
+	}
+	return answer.Segment.End, nil
+}
+
+// TestDirectoryIsCopiedIn: an old directory is copied, in the order of its names, under a running node that has got a new disk. Wherever
+// in that copy the node opens the journal, even within a file, it changes none of the files, never votes without them, and has all of
+// them after a restart. So it is if a NameNode has formatted the new disk before.
+func TestDirectoryIsCopiedIn(t *testing.T) {
+	files := oldDirectory(t)
+	order := []string{"VERSION", "committed-txid", storage.FinalizedName(1, 3), storage.InProgressName(4), "last-promised-epoch", "last-writer-epoch"}
+	const formatted = 0
+	for opensAt := formatted; opensAt <= 3*len(order); opensAt++ {
+		if opensAt == 1 || opensAt == 2 {
+			continue // VERSION is not whole yet
+		}
+		n := newWatched(t)
+		must(t, n.j.Close())
+		must(t, n.mem.RemoveAll(journalRoot))
+		if opensAt == formatted {
+			n.j = openJournal(t, n.env)
+			must(t, n.j.Format(formatRequest()))
+		}
+		must(t, n.mem.MkdirAll(currentDir+"paxos", 0o755))
+		step := 0
+		for _, name := range order {
+			f, err := n.mem.OpenFile(currentDir+name, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o644)
+			must(t, err)
+			for _, size := range []int{0, min(len(files[name])/2, 8+frameLen+5), len(files[name])} { // through one descriptor, as cp
+				_, err := f.WriteAt(files[name][:size], 0)
+				must(t, err)
+				if step++; step == opensAt {
+					n.j = openJournal(t, n.env)
+				}
+				if step >= opensAt && opensAt != formatted || step > 3 {
+					n.tick(40)
+				}
+			}
+			must(t, f.Close())
+		}
+		if end, err := endOfRecovery(n.j, 2); err == nil && end != 8 {
+			t.Errorf("opened at step %d: it votes, with the edits up to txid %d", opensAt, end)
+		}
+		n.restart()
+		if end, err := endOfRecovery(n.j, 3); err != nil || end != 8 {
+			t.Errorf("opened at step %d: after a restart it has the edits up to txid %d, %v: %s", opensAt, end, err, names(t, n.mem, currentDir))
+		}
+	}
+}
+
+// TestNewerFileHoldsTheVote: a node does not vote while a file waits that would be its last segment after a restart, and says what to
+// do. It votes again when the file is removed, or a writer has started a later segment. No writer's segment replaces the file.
+func TestNewerFileHoldsTheVote(t *testing.T) {
+	path := currentDir + storage.InProgressName(10)
+	for name, ends := range map[string]func(n *watched){
+		"removed":         func(n *watched) { must(t, n.mem.Remove(path)); n.tick(1) },
+		"a later segment": func(n *watched) { n.w.Committed = 12; n.open(13, 13) },
+	} {
+		n := newWatched(t)
+		writeTo(t, n.mem, path, segmentFile(10, 12))
+		_, err := endOfRecovery(n.j, 2)
+		wantError(t, err, javaerr.IOException, path+" was put in while this node runs")
+		wantError(t, n.j.VoteError(), javaerr.IOException, "restart this node if the file is to count")
+		wantError(t, n.j.StartLogSegment(n.w.Info(), 10, layout), javaerr.IllegalState, "was put in")
+		if !bytes.Equal(readFrom(t, n.mem, path), segmentFile(10, 12)) {
+			t.Error("the file has changed")
+		}
+		if ends(n); n.j.VoteError() != nil {
+			t.Errorf("%s: %v", name, n.j.VoteError())
+		}
+	}
+}
+
+// TestEpochsBesideARejectedFile: a node that has rejected a file does not vote after a restart or a power cut if another writer's epoch
+// was put in, before or after the file. That ends when an operator has decided on the file, or a writer starts a segment. With its own
+// epochs it votes, also after a later writer has come.
+func TestEpochsBesideARejectedFile(t *testing.T) {
+	putEpochs := func(n *watched) {
+		writeTo(t, n.mem, currentDir+"last-promised-epoch", []byte("5\n"))
+		writeTo(t, n.mem, currentDir+"last-writer-epoch", []byte("5\n"))
+	}
+	reject := func(n *watched) { n.put(10, 30); n.tick(1); n.wantTold("rejected edits_10-30") }
+	kill := func(n *watched) { n.mem = everything(n.mem); n.j = openJournal(t, newEnv(n.mem, noFetch)) }
+	takeOver := func(n *watched) { n.w = &writer{Epoch: 6}; n.open(31, 31) }
+	decide := func(n *watched) { must(t, n.mem.Rename(finalPath(10, 30)+storage.SuffixRejected, finalPath(10, 30))) }
+	type steps = []func(*watched)
+	for name, tt := range map[string]struct {
+		steps
+		end storage.TxID // 0: it does not vote
+	}{
+		"own epochs":                 {steps{reject, kill}, 20},
+		"a later writer":             {steps{reject, takeOver, kill}, 31},
+		"epochs after the file":      {steps{reject, putEpochs, kill}, 0},
+		"epochs before the file":     {steps{putEpochs, reject, kill}, 0},
+		"and a second restart":       {steps{reject, putEpochs, kill, kill}, 0},
+		"and a writer":               {steps{reject, putEpochs, kill, takeOver, kill}, 31},
+		"and an operator's decision": {steps{reject, putEpochs, decide, kill}, 30},
+	} {
+		n := newWatched(t)
+		n.open(10, 20)
+		for _, step := range tt.steps {
+			step(n)
+		}
+		end, err := endOfRecovery(n.j, 7)
+		if end != tt.end || tt.end == 0 && (err == nil || !strings.Contains(err.Error(), "its epochs were put in beside "+finalPath(10, 30))) {
+			t.Errorf("%s: it has the edits up to txid %d, %v", name, end, err)
+		}
+	}
+}
+
+// TestPutInPromiseStays: a wiped node does not write a promise that it has heard over a higher one that was put in.
+func TestPutInPromiseStays(t *testing.T) {
+	j, mem, _ := wipedJournal(t, nil)
+	writeTo(t, mem, currentDir+"last-promised-epoch", []byte("5\n"))
+	if err := j.LearnPromise(4); err == nil || string(readFrom(t, mem, currentDir+"last-promised-epoch")) != "5\n" {
+		t.Errorf("the file has changed, %v", err)
+	}
+}
+
+// TestEmptiedWhileItRuns: a journal whose directory is emptied under the node stops naming its old promise, and counts as not formatted
+// until its files are back or a NameNode formats it.
+func TestEmptiedWhileItRuns(t *testing.T) {
+	for _, removed := range [][]string{{"/current"}, {"/current", "/in_use.lock"}, {""}} {
+		for _, back := range []bool{false, true} {
+			mem, files := vfs.NewMem(), oldDirectory(t)
+			j, _ := written(t, newEnv(mem, noFetch))
+			for _, name := range removed {
+				must(t, mem.RemoveAll(journalRoot+name))
+			}
+			j.Inspect(journal.Trial{}, func() {})
+			_, err := j.LastPromisedEpoch()
+			wantError(t, err, javaerr.JournalNotFormatted, "")
+			if s := j.Snapshot(); s.IsWriting || s.Problem == nil && s.Suspicion == nil {
+				t.Errorf("%s: %+v", removed, s)
+			}
+			want := storage.TxID(0)
+			if back {
+				for name, data := range files {
+					writeTo(t, mem, currentDir+name, data)
+				}
+				want = 8
+			} else {
+				must(t, j.Format(formatRequest()))
+			}
+			if end, err := endOfRecovery(j, 2); err != nil || end != want || j.Snapshot().Suspicion != nil {
+				t.Errorf("%s, back %t: it has the edits up to txid %d, %v", removed, back, end, err)
+			}
+		}
+	}
+}
+
+// TestTwoFilesAtTheStart: a finalized file that a start finds beside one in progress takes its place only if it has the same edits, and
+// cuts none off unless it is seen to end the segment.
+func TestTwoFilesAtTheStart(t *testing.T) {
+	for name, tt := range map[string]struct {
+		put      func(n *watched)
+		manifest string // after 1-9
+		file     string
+	}{
+		"longer":                   {func(n *watched) { n.put(10, 25) }, " [10,25]", "edits_inprogress_10.stale"},
+		"shorter":                  {func(n *watched) { n.put(10, 19) }, " [10,20]", "edits_10-19.rejected"},
+		"shorter, before the next": {func(n *watched) { n.put(10, 19); n.put(20, 22) }, " [10,19] [20,22]", "edits_inprogress_10.stale"},
+		"with other edits": {func(n *watched) {
+			writeTo(t, n.mem, finalPath(10, 25), slices.Concat(segmentFile(10, 10), frameWith(11, "else"), frames(12, 25)))
+		}, " [10,25]", "edits_inprogress_10"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			n := newWatched(t)
+			n.open(10, 20)
+			must(t, n.j.Close())
+			tt.put(n)
+			n.restart()
+			n.wantManifest("[1,3] [4,6] [7,9]" + tt.manifest)
+			n.wantFile(tt.file)
+			if _, err := endOfRecovery(n.j, 2); (err != nil) != (name == "with other edits") || (err != nil) != (len(n.j.Snapshot().Disputes) == 1) {
+				t.Errorf("a recovery: %v; disputed are %v", err, n.j.Snapshot().Disputes)
+			}
+		})
+	}
+}
+
+// TestWaitingFileIsDiscarded: the rollback of a rolling upgrade also sets aside the files that wait, as the next start would count them.
+func TestWaitingFileIsDiscarded(t *testing.T) {
+	n := newWatched(t)
+	n.put(10, 12)
+	must(t, n.j.DiscardSegments(7))
+	n.restart()
+	n.wantManifest("[1,3] [4,6]")
+}
+
+// TestAlterationsAreReported: each file with edits that is renamed, cut or removed is reported with its reason.
+func TestAlterationsAreReported(t *testing.T) {
+	env := newEnv(vfs.NewMem(), fetchBytes(segmentFile(4, 7)))
+	var got []string
+	env.Events = func(_ string, e journal.Event) {
+		if a, ok := e.(journal.FileAltered); ok {
+			text := strings.NewReplacer(currentDir, "", journalRoot+"/", "", "0000000000000000", "", "a NameNode has called ", "").Replace(
+				a.Path + " " + a.What + ": " + a.Reason)
+			got = append(got, text)
+		}
+	}
+	j, _ := written(t, env)
+	w := newWriter(t, j, 2)
+	must(t, j.AcceptRecovery(t.Context(), w.Info(), journal.SegmentState{Start: 4, End: 7, InProgress: true}, "x"))
+	w.Committed = 9
+	must(t, j.Heartbeat(w.Info()))
+	must(t, syncIn(t, j, 0, 4, 7))
+	must(t, j.PurgeLogsOlderThan(w.Info(), 4))
+	must(t, j.DiscardSegments(4))
+	want := []string{
+		"formatted.tmp renamed to current: format",
+		"edits_inprogress_001 cut to 71 bytes: finalizeLogSegment",
+		"edits_inprogress_001 renamed to edits_001-003: finalizeLogSegment",
+		"edits_inprogress_004.epoch=2 renamed to edits_inprogress_004: acceptRecovery",
+		"edits.sync/edits_004-007 renamed to edits_004-007: another node has finalized it, and nothing here contradicts it",
+		"edits_inprogress_004 renamed to edits_inprogress_004.stale: the segment is finalized as edits_004-007, which does not contradict it",
+		"edits_001-003 removed: purgeLogs",
+		"edits_004-007 renamed to edits_004-007.trash: discardSegments",
+	}
+	if !slices.Equal(got, want) {
+		t.Errorf("got\n%s", strings.Join(got, "\n"))
+	}
+}

@@ -1,0 +1,127 @@
+package syncer_test
+
+import (
+	"errors"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"gojn/internal/cluster/peers"
+	"gojn/jnserver/journal"
+	"gojn/storage"
+	"gojn/storage/editlog"
+)
+
+// leftOpen is a node on which a writer that has gone has left segment 1 in progress with these bodies, and that knows 20 as committed.
+func leftOpen(t *testing.T, c *cluster, bodies ...string) *bench {
+	b := newBench(t, c, nil)
+	b.must(b.j.Format(journal.FormatRequest{Info: info}))
+	b.must(b.j.StartLogSegment(b.info(1, 0), 1, -67))
+	b.must(b.j.Write(b.info(1, 0), journal.Batch{Segment: 1, First: 1, Count: int64(len(bodies)), Records: segmentOf(1, bodies...)[editlog.HeaderLen:]}))
+	_, _, err := b.j.NewEpoch(info, 2, "")
+	b.must(err)
+	b.heartbeat(2, 20)
+	return b
+}
+
+func (b *bench) hasFile(name string) bool {
+	_, err := b.mem.Stat("/data/jn/ns1/current/" + name)
+	return err == nil
+}
+
+// TestOtherEditsAreKept: a segment in progress is replaced by the others' finalized one if that has the same edits as far as it goes, or
+// if only the first transaction is here. Otherwise the node keeps its file, fetches nothing that begins within it, names both files, and
+// does not download the copy again in each round.
+func TestOtherEditsAreKept(t *testing.T) {
+	for name, tt := range map[string]struct {
+		bodies []string
+		kept   bool
+	}{
+		"the same edits":             {[]string{"body", "body"}, false},
+		"a tail that was dropped":    {[]string{"body", "body", "body", "tail", "tail"}, false},
+		"only the first transaction": {[]string{"else"}, false},
+		"other edits":                {[]string{"body", "else", "else", "else", "else"}, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				c := &cluster{}
+				c.node(20).add(1, 3, 4, 6)
+				b := leftOpen(t, c, tt.bodies...).start()
+				passes(time.Second)
+				if !tt.kept {
+					b.wantHas("[[1,3] [4,6]]")
+					return
+				}
+				passes(10 * time.Minute)
+				b.wantHas("[]")
+				bad := b.node.Health()[0].Bad
+				if len(bad) != 1 || !strings.Contains(bad[0].Reason, storage.InProgressName(1)+" here and "+storage.FinalizedName(1, 3)) {
+					t.Errorf("health has %v", bad)
+				}
+				if !b.hasFile(storage.InProgressName(1)) || b.s.Status()[0].Disputed != 1 || len(c.downloads()) != 1 {
+					t.Errorf("%+v after the downloads %v", b.s.Status(), c.downloads())
+				}
+			})
+		})
+	}
+}
+
+// TestNotInTheList: a node that has not found itself in its list fills gaps but replaces nothing. If all of the list answer, they are
+// another cluster's, and it fetches nothing. Both times it says why, and an operator's command may fetch all the same.
+func TestNotInTheList(t *testing.T) {
+	for _, oneIsDown := range []bool{true, false} {
+		synctest.Test(t, func(t *testing.T) {
+			c := &cluster{unlisted: true}
+			c.node(20).add(1, 3, 4, 6)
+			c.node(20).down = oneIsDown
+			b := leftOpen(t, c, "body", "body").start()
+			passes(10 * time.Minute)
+			why := b.s.Status()[0].LastError
+			if oneIsDown {
+				b.wantHas("[[4,6]]")
+			} else {
+				b.wantHas("[]")
+			}
+			if errors.Is(why, peers.ErrNotListed) != oneIsDown || why == nil || b.log.count("correct the key") == 0 {
+				t.Errorf("it says %v:\n%s", why, b.log.text.String())
+			}
+			b.must(b.s.Once(t.Context(), b.j))
+			b.wantHas("[[1,3] [4,6]]")
+		})
+	}
+}
+
+// TestShorterFileIsReplaced: a finalized file that a start has counted is replaced by the others' longer copy if that reaches the next
+// segment and has the same edits. The shorter file is kept.
+func TestShorterFileIsReplaced(t *testing.T) {
+	for name, tt := range map[string]struct {
+		body string
+		next storage.TxID
+		want string
+	}{
+		"cut short":   {"body", 4, "[[1,3] [4,4]]"},
+		"other edits": {"else", 4, "[[1,2] [4,4]]"},
+		"it fits":     {"body", 3, "[[1,2] [3,3]]"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				c := &cluster{}
+				c.node(20).add(1, 3)
+				b := leftOpen(t, c, "body", tt.body)
+				b.must(b.j.FinalizeLogSegment(b.info(2, 20), 1, 2))
+				b.must(b.j.StartLogSegment(b.info(2, 20), tt.next, -67))
+				records := segmentFile(tt.next, tt.next)[editlog.HeaderLen:]
+				b.must(b.j.Write(b.info(2, 20), journal.Batch{Segment: tt.next, First: tt.next, Count: 1, Records: records}))
+				b.must(b.j.FinalizeLogSegment(b.info(2, 20), tt.next, tt.next))
+				b.start()
+				passes(time.Second)
+				b.wantHas(tt.want)
+				if short := storage.FinalizedName(1, 2); !slices.ContainsFunc([]string{short, short + storage.SuffixRejected}, b.hasFile) {
+					t.Error("the shorter file is gone")
+				}
+			})
+		})
+	}
+}
