@@ -30,13 +30,9 @@ func TestRPC_EditsCache(t *testing.T) {
 const smallEditsCache = 1000
 
 var cacheDifferences = map[string]difference{
-	"1 max 0":          {"java.io.IOException: at least one transaction must be asked for", "6: an IndexOutOfBoundsException of Java's"},
-	"1 max -1":         {"java.io.IOException: at least one transaction must be asked for", "6: an IndexOutOfBoundsException of Java's"},
-	"not committed, 3": {"CacheMissException: Txn ID 3 lies inside a batch", "no NameNode asks so, unless that batch is stale"},
-	"60 over epochs":   {"CacheMissException: Cache is empty", "a new writer's first batch is not kept"},
-	"61 of epoch 3":    {"CacheMissException: Cache is empty", "the same"},
-	"61 accepted":      {"CacheMissException: Cache is empty", "the same"},
-	"60 discarded":     {"NewerTxnIdException: Highest txn ID available in the journal is 48", "Java serves what was discarded"},
+	"1 max 0":      {"java.io.IOException: at least one transaction must be asked for", "6: an IndexOutOfBoundsException of Java's"},
+	"1 max -1":     {"java.io.IOException: at least one transaction must be asked for", "6: an IndexOutOfBoundsException of Java's"},
+	"60 discarded": {"NewerTxnIdException: Highest txn ID available in the journal is 48", "Java serves what was discarded"},
 	"64 committed elsewhere": {"NewerTxnIdException: Highest txn ID available in the journal is 63",
 		"a node that knows that it lags does not say that nothing is new"},
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"net/http"
 	"os"
+	"path/filepath"
 	"slices"
 	"testing"
 
@@ -109,7 +110,7 @@ func TestQuorumDamage_NameNodeAfterWrongBitInFinalized(t *testing.T) {
 // afterPowerCut is the history in which a power cut leaves the last batch in these states, these nodes come back, and a NameNode becomes
 // active: with the batch if one of them has it whole.
 func afterPowerCut(states [3]batchState, up ...int) func(t *testing.T, c *damagedCluster) {
-	return func(_ *testing.T, c *damagedCluster) {
+	return func(t *testing.T, c *damagedCluster) {
 		first := c.mkdirs(9) + 1
 		want := len(c.made)
 		last := c.oneBatch()
@@ -117,6 +118,8 @@ func afterPowerCut(states [3]batchState, up ...int) func(t *testing.T, c *damage
 		c.killAll()
 		for n, state := range states {
 			c.cutPower(c.openFile(n, 1), first, state)
+			// A node that lags gets the batch with the news that it is committed, which a batch that is torn on all never is.
+			check(t, os.Truncate(filepath.Join(c.nodes[n].Current(hadoop.JournalID), "committed-txid"), 0))
 			if state == batchWhole && slices.Contains(up, n) {
 				want = len(c.made)
 			}

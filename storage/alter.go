@@ -16,7 +16,7 @@ type Alteration struct {
 	What string
 	// Reason is a NameNode's call, an operator's command, or the proof that nothing is lost.
 	Reason string
-	// Routine is a change that each roll, purge, fetch or start makes, many at a time.
+	// Routine is a change that loses nothing or comes many at a time, as in each roll, purge and fetch.
 	Routine bool
 }
 

@@ -67,7 +67,7 @@ func (d *Dir) finishExchange(k Kept) error {
 		if err := d.move(why, d.o.Root, d.path(k.Name), besideCurrent...); err != nil {
 			return err
 		}
-		return d.renameInRoot(why, formattedTmpName, currentName)
+		return d.renameInRoot(why.asRoutine(), formattedTmpName, currentName)
 	}
 	from := d.path(k.Undo.From)
 	begun, err := exists(d.fs, from+"/"+incomingName)

@@ -129,7 +129,7 @@ func (d *Dir) format(f formatting, hasCurrent bool, keep *Kept) error {
 			return err
 		}
 	}
-	if err := d.renameInRoot(why, formattedTmpName, currentName); err != nil || !f.mayVote {
+	if err := d.renameInRoot(why.asRoutine(), formattedTmpName, currentName); err != nil || !f.mayVote {
 		return err
 	}
 	return d.forgetVote()
@@ -189,5 +189,5 @@ func (d *Dir) completeFormat() (done bool, err error) {
 			return false, err
 		}
 	}
-	return true, d.renameInRoot(onCall("format"), formattedTmpName, currentName)
+	return true, d.renameInRoot(onCall("format").asRoutine(), formattedTmpName, currentName)
 }

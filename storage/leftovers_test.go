@@ -19,7 +19,7 @@ var (
 
 // leftNames are all names that a kill can leave in a journal's directory, for N a txid or an epoch, and whether Java's
 // JournalNode makes them too, in the same place. A name that is ours alone must be ignored by Java: TestSwap_InPlace in
-// compat-tests has each of them, and docs/compatibility.md a row.
+// compat-tests has each of them, and docs/internals/durability.md a row.
 var leftNames = map[string]bool{
 	"in_use.lock":                     true,
 	"current/":                        true,

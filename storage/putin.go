@@ -121,9 +121,13 @@ func (d *Dir) keepPutInPromise(e Epoch) error {
 	return nil
 }
 
-// NoticeEmptied reports whether an operator has emptied the directory of a formatted journal. The Dir then shows nothing of it until
-// Reopen, and afterwards what a start would find. Until the journal is back or formatted, Suspicion says what has happened.
+// NoticeEmptied reports whether an operator has emptied the directory of a formatted journal, or has put its VERSION back since. After
+// Reopen the Dir shows what a start would find. Until the journal is back or formatted, Suspicion says what has happened.
 func (d *Dir) NoticeEmptied() bool {
+	if d.state == NotFormatted && d.emptied != nil {
+		back, _ := exists(d.data, d.segmentPath(versionName)) // the next look tries again
+		return back
+	}
 	if d.state != Normal || d.before != nil {
 		return false
 	}

@@ -28,7 +28,9 @@ const firstSegment = "edits_0000000000000000001-0000000000000000004"
 // behind starts a node that knows of transactions 5 to 8 only, committed, beside one whose RPC address is peer.
 func behind(t *testing.T, peer string, keys ...string) (*node, string) {
 	t.Helper()
-	n, dir := on(t, append([]string{"dfs.namenode.shared.edits.dir", "qjournal://127.0.0.1:1;" + peer + "/j1"}, keys...)...)
+	self := nodetest.FreePort(t)
+	n, dir := on(t, append([]string{"dfs.journalnode.rpc-address", self,
+		"dfs.namenode.shared.edits.dir", "qjournal://" + self + ";" + peer + "/j1"}, keys...)...)
 	fallBehind(t, n)
 	return n, filepath.Join(dir, "j1", "current")
 }

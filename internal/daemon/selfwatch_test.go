@@ -68,7 +68,6 @@ func TestTruth_FilesChanged(t *testing.T) {
 	for _, c := range []struct{ name, content, words string }{
 		{open, "-", open + ": its file was removed"},
 		{open, "another", "replaced"},
-		{"", "-", "VERSION is gone"},
 		{"VERSION", "", "is empty"},
 		{"last-promised-epoch", "-", "last-promised-epoch is gone; stop the node and run 'journalnode fsck --repair "},
 		{"last-promised-epoch", "1001\n", "has 1001"},
@@ -85,6 +84,21 @@ func TestTruth_FilesChanged(t *testing.T) {
 	}
 	nodetest.Must(t, os.Truncate(filepath.Join(n.current(), open), 0))
 	n.awaitProblem(t, "has 0 bytes on disk")
+}
+
+// TestTruth_DirectoryGone: a journal whose current/ is gone is degraded and not formatted, and is served again when that is back.
+func TestTruth_DirectoryGone(t *testing.T) {
+	n := startHere(t, vfs.OS(), nodetest.Loopback(t.TempDir()))
+	writeSegments(t, n)
+	j, current, away := n.node.Journals()[0], n.current(), filepath.Join(t.TempDir(), "away")
+	nodetest.Must(t, os.Rename(current, away))
+	n.awaitProblem(t, "VERSION is gone")
+	nodetest.Poll(t, "the journal is not formatted", func() bool { return !j.Snapshot().Formatted() })
+	nodetest.Must(t, os.Rename(away, current))
+	n.awaitProblem(t)
+	if s := j.Snapshot(); !s.Formatted() || !s.Votes() || s.Highest != 31 {
+		t.Errorf("%+v", s)
+	}
 }
 
 // TestTruth_FinalizedRemoved: finalized segments that were removed degrade a journal until they are purged, unless they were the oldest.

@@ -30,8 +30,8 @@ type Trial struct {
 }
 
 // Inspect looks for what would fail the next write, roll or recovery, and brings Snapshot.Space up to date. It changes no edits, and
-// refuses no call unless the directory was emptied. It waits for a disk that hangs, and for the call under way; one may run at a time. It calls answered between
-// the two.
+// refuses no call unless the directory was emptied. It waits for a disk that hangs, and for the call under way; one may run at a time.
+// It calls answered between the two.
 func (j *Journal) Inspect(trial Trial, answered func()) (f Findings) {
 	f.Disk = j.dir.Probe()
 	free, freeErr := j.dir.Statfs()
@@ -45,16 +45,16 @@ func (j *Journal) Inspect(trial Trial, answered func()) (f Findings) {
 	if j.closed.Load() {
 		return Findings{}
 	}
+	if j.dir.NoticeEmptied() { // its old promise would make new nodes take themselves for wiped ones
+		j.dir.Reopen()
+		_ = j.reload() // the next call tries again
+		j.publish()
+	}
 	if j.dir.State() != storage.Normal {
 		return f
 	}
 	defer j.publish()
 	defer j.tellSpace()
-	if j.dir.NoticeEmptied() { // its old promise would make new nodes take themselves for wiped ones
-		j.dir.Reopen()
-		_ = j.reload() // the next call tries again
-		return f
-	}
 	if j.epochErr != nil || j.committedErr != nil {
 		j.readFence() // the file may have been repaired
 	}

@@ -34,7 +34,7 @@ func (s *Snapshot) Finalized() (Manifest, error) { return manifest(s, 0, false) 
 // manifest is Java's Journal.getEditLogManifest and FileJournalManager.getRemoteEditLogs over a snapshot: the finalized
 // segments by their names, also damaged ones, and at most one in-progress segment, the newest, if it is
 // after all finalized ones and holds the highest transaction that readers may see. Java lists every in-progress file, fails
-// when two overlap, and takes the highest txid for the end of the first one, whatever holds it; see docs/compatibility.md.
+// when two overlap, and takes the highest txid for the end of the first one, whatever holds it.
 func manifest(s *Snapshot, since storage.TxID, inProgressOK bool) (Manifest, error) {
 	m := Manifest{Committed: s.CommittedTxID()}
 	if s.CommittedErr != nil {

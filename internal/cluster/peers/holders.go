@@ -32,9 +32,6 @@ func (p *Peers) Holders(ctx context.Context, jid string, info storage.StorageInf
 		}
 	}
 	asking.Wait()
-	if !slices.ContainsFunc(answers, answer.isSelf) {
-		return nil, 0, ErrNotListed
-	}
 	var counted []answer
 	for i, a := range answers {
 		switch {
@@ -47,6 +44,12 @@ func (p *Peers) Holders(ctx context.Context, jid string, info storage.StorageInf
 			holders[i].URL = holders[i].URL + Download{JournalID: jid, First: first, Of: &info, Want: EvenDamaged}.Page()
 			counted, list = append(counted, a), append(list, holders[i])
 		}
+	}
+	switch listed := slices.ContainsFunc(answers, answer.isSelf); {
+	case !listed && err != nil: // this node may be among those that it cannot reach
+		return nil, 0, fmt.Errorf("%w; %w", ErrNotListed, err)
+	case !listed:
+		return nil, 0, ErrNotListed
 	}
 	// A name of several nodes may leave out those that are down, and the list of another journal may be of other nodes.
 	if !p.cfg.SharedEdits.ResolveNames && q.journalID == jid {
