@@ -31,7 +31,12 @@ func (v sight) explain(s *Status, loss quorum.Loss) {
 			}
 		}
 	}
-	for _, grave := range []cause{v.formatted(s), v.otherCluster(), v.lost(loss), v.hole(*s)} {
+	graves := []cause{v.formatted(s), v.otherCluster()}
+	// Files that were put in may have what seems lost, and no NameNode becomes active before they count.
+	if !slices.ContainsFunc(s.Nodes, func(n NodeStatus) bool { return n.fault == filesPutIn && s.helpFor(n) != quorum.RollEdits }) {
+		graves = append(graves, v.lost(loss), v.hole(*s))
+	}
+	for _, grave := range graves {
 		if grave.text != "" { // all else follows from it, and other advice may do harm
 			add(grave)
 			return
