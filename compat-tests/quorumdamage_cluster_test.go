@@ -15,7 +15,6 @@ import (
 	"testing"
 
 	"gojn/compat-tests/hadoop"
-	"gojn/compat-tests/oracle"
 	"gojn/compat-tests/wire"
 	"gojn/compat-tests/workload"
 )
@@ -177,20 +176,6 @@ func (c *damagedCluster) oneBatch() int64 {
 func (c *damagedCluster) roll() {
 	c.t.Helper()
 	must(c.call(c.writer, clientProtocol, "rollEdits", nil))(c.t)
-}
-
-// written waits until the nodes have the txid on their disks: a NameNode waits only for a majority.
-func (c *damagedCluster) written(txid int64, nodes ...int) {
-	c.t.Helper()
-	for _, n := range nodes {
-		c.eventually(func() error {
-			segments, err := oracle.ReadJournal(c.nodes[n].Current(hadoop.JournalID))
-			if err == nil && (len(segments) == 0 || segments[len(segments)-1].Last < txid) {
-				return fmt.Errorf("%s lacks txid %d", c.nodes[n].Name, txid)
-			}
-			return err
-		})
-	}
 }
 
 // finalized waits until all nodes have finalized a segment.

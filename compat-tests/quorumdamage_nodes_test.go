@@ -148,6 +148,20 @@ func (s journalSet) health(node, want int) error {
 	return err
 }
 
+// written waits until the nodes have the txid on their disks: a NameNode waits only for a majority.
+func (s journalSet) written(txid int64, nodes ...int) {
+	s.t.Helper()
+	for _, n := range nodes {
+		s.eventually(func() error {
+			segments, err := oracle.ReadJournal(s.nodes[n].Current(hadoop.JournalID))
+			if err == nil && (len(segments) == 0 || segments[len(segments)-1].Last < txid) {
+				return fmt.Errorf("%s lacks txid %d", s.nodes[n].Name, txid)
+			}
+			return err
+		})
+	}
+}
+
 // eventually waits until done returns nil.
 func (s journalSet) eventually(done func() error) {
 	s.t.Helper()

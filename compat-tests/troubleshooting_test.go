@@ -128,6 +128,8 @@ var nights = []night{
 		return o.standbyFails()
 	}},
 	{"snapshots", "", func(o *operator) *hadoop.NameNode {
+		// A node that lags knows of edits that it lacks, which status words differently.
+		journalSet{o.t, o.ctx, o.Journals}.written(must(o.writer.LastTxID())(o.t), nodeB, nodeC)
 		snapshots := o.t.TempDir()
 		for _, j := range o.Journals[1:] {
 			run(o.t, "cp", "-a", j.Edits, filepath.Join(snapshots, j.Name))
