@@ -36,6 +36,8 @@ func (w *world) mistakenFormat(s history.Step) string {
 		here, _ := storage.Summarize(n.disk.content(), journalDir)
 		space, _ := n.disk.content().Statfs("/")
 		old.Writer, whole = max(old.Writer, here.Writer), whole && here.Votes && here.Last > 0 && space.FreeBytes > 1<<20
+		// A copy whose epochs the format has failed to read counts as that of a node that could not vote.
+		n.disk.change(func() { whole = whole && (n.disk.failIn == 0 || n.disk.onlyChanges) })
 	}
 	if s.N == 0 {
 		wrong.StorageInfo.NamespceID = new(1000 + random.Uint32N(1<<30))
