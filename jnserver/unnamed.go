@@ -52,7 +52,7 @@ func (n *Node) readFound(f Found) error {
 // The nodes ask each other so about all that they have, which must not open it.
 func (n *Node) closedState(jid, nsID string) (answer *pb.GetJournalStateResponseProto, found bool, err error) {
 	if !n.unnamed(jid) || n.openJournal(jid) != nil || journal.CheckJournalID(jid) != nil {
-		return nil, false, nil
+		return nil, false, nil //nolint:nilerr // opening refuses a bad id
 	}
 	root := path.Join(n.editsDir(jid, nsID), jid)
 	if _, err := n.cfg.FS.Stat(root); err != nil || !path.IsAbs(root) {

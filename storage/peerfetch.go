@@ -392,6 +392,8 @@ func (d *Dir) EndPromotion(p *Promotion) (refused []error, aside []Segment, err 
 	if aside, err = d.showArrived(); err != nil {
 		d.unsettled = true
 		_ = d.settle() // tries again, now or before the next use
+	} else if d.unsynced { // a settle since BeginPromotion may have shown them, and failed to sync its renames
+		err = d.settle()
 	}
 	last := lastFinalized(d.Segments())
 	for i, w := range p.downloads {

@@ -140,7 +140,7 @@ func TestUnknownArguments(t *testing.T) {
 		{"restart", `"restart": SIGTERM stops the running node`},
 		{"start stop", `"stop": SIGTERM stops the running node`},
 		{"start helth", `"helth": did you mean "health"?`},
-		{"strat", `unknown argument "strat"`},
+		{"sttart", `unknown argument "sttart"`},
 		{"--daemon stop", `"--daemon": the node runs in the foreground`},
 		{"--daemon start journalnode", `"--daemon": the node runs in the foreground`},
 		{"helth", `"helth": did you mean "health"?`},
