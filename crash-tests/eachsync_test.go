@@ -111,5 +111,7 @@ var knownHarmless = func() map[string]string {
 		download + "Journal.recoveryAnswer": "the same",
 		"syncdir smallfile.Replace < smallfile.PersistentLong.Write < Dir.raisePromise < Dir.undoPreUpgrade < Dir.recover < Dir.reload < Dir.load": "doRollback " +
 			"needs it; here the directory becomes current/, which the start syncs before it is over (Dir.syncVisible)",
+		"syncdir smallfile.Replace < Dir.noteRefusal < Dir.reject < Dir.supersedeFound < Dir.loadNormal < Dir.reload < Dir.load": "it is " +
+			"for epochs that an operator puts in, which the model does not have",
 	}
 }()
