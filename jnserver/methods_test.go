@@ -78,7 +78,8 @@ func questionsWhile(t *testing.T, hangs string) {
 		changes.Go(func() { c.newEpoch(2, nil) })
 	}
 	for i := 0; i < more && hangs == "journal"; i++ {
-		changes.Go(func() { c.edits(c.info(1, -1), 1, 4, 4) })
+		info := c.info(1, -1)
+		changes.Go(func() { c.edits(info, 1, 4, 4) })
 		time.Sleep(time.Second) // of the bubble's clock: in this order
 	}
 	<-g.Arrived
