@@ -43,6 +43,7 @@ type journal struct {
 	Paxos       []record  `json:"paxos,omitempty"`
 	Files       []string  `json:"files,omitempty"` // that lie in current/ besides segments and records
 	records     map[int64][]byte
+	busy        bool // with a call that ends with the node, and that getJournalState would wait for
 	jid, root   string
 	c           *wire.Client
 	n           *node

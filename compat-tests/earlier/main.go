@@ -56,9 +56,11 @@ func write(ctx context.Context, command, edits string) (_ map[string]*journal, e
 			return nil, err
 		}
 		j.Left = s.left
-		s.run(j)
-		if err := errors.Join(j.err, j.check()); err != nil {
-			return nil, fmt.Errorf("%s: %w", s.jid, err)
+		if s.run(j); j.err == nil && !j.busy {
+			j.err = j.check()
+		}
+		if j.err != nil {
+			return nil, fmt.Errorf("%s: %w", s.jid, j.err)
 		}
 		journals[s.jid] = j
 	}

@@ -162,6 +162,9 @@ func (j *journal) download(first, last int64, whole bool) {
 		j.accept(first, last, url)
 		return
 	}
+	if j.err, j.busy = j.check(), true; j.err != nil {
+		return
+	}
 	hangs, err := wire.Dial(context.Background(), j.n.rpc, wire.QJournalProtocol, "hdfs")
 	if err != nil {
 		j.err = err
