@@ -12,7 +12,7 @@ import (
 
 // Health is the answer of /health. It comes at once, also while a disk hangs.
 type Health struct {
-	// Status is "ok", or "degraded" if a journal is that is not Unused, or the node has Problems. The handler sets it.
+	// Status is "degraded" if the node has Problems or a journal that is not Unused is degraded, and otherwise "ok". The handler sets it.
 	Status string `json:"status"`
 	// Ready: the node has started, takes calls and is not stopping.
 	Ready    bool            `json:"ready"`
