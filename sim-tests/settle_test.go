@@ -74,6 +74,7 @@ func (w *world) settle() string {
 		w.fail(ruleActive, "the NameNode has become active, but then: %s", outcome)
 		return outcome
 	}
+	w.checkFollowers()
 	if w.SyncEvery > 0 {
 		w.awaitSync()
 	}

@@ -30,6 +30,7 @@ type world struct {
 	ledger    *ledger
 	spoiled   []spoiled
 	administration
+	followers
 
 	traces io.Writer // gets all that happens; may be nil
 	mu     sync.Mutex
@@ -153,6 +154,8 @@ func plain(kind history.Kind) history.Step {
 // step returns what came of a step.
 func (w *world) step(s history.Step) (outcome string) {
 	switch {
+	case s.Kind == history.Initialize:
+		outcome = skipped
 	case s.Kind >= history.Upgrade && s.Kind.ByNameNode():
 		outcome = w.administer(s)
 	case s.Kind.ByNameNode():
@@ -311,6 +314,14 @@ func (w *world) fault(s history.Step) string {
 		return w.probe(s)
 	case history.UndoFormat:
 		return w.mistakenFormat(s)
+	case history.Repair:
+		return w.repair(s)
+	case history.Backup:
+		return w.backUp(s)
+	case history.Follow:
+		return w.follow(s)
+	case history.Remove, history.Snapshot, history.Revert, history.CopyIn, history.Empty, history.Mislist, history.Clone, history.HangDisk, history.Far:
+		return skipped
 	default:
 		panic(fmt.Sprint("no such step: ", s.Kind))
 	}

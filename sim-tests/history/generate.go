@@ -86,7 +86,9 @@ func (g *generator) chooseMix() {
 		{WrongBit, 45, true}, {WrongPlace, 25, true}, {LostWrite, 15, true}, {LostFile, 15, true},
 		{FailDisk, 25, false}, {SlowDisk, 15, false}, {FillDisk, 20, false}, {JumpClock, 15, false}, {Cut, 35, false},
 		{Upgrade, 15, false}, {Discard, 12, false}, {Format, 8, false}, {Die, 40, false}, {Shutdown, 30, false},
-		{Sleep, 60, false}, {Probe, 20, false},
+		{Sleep, 60, false}, {Probe, 20, false}, {HangDisk, 30, true}, {Far, 25, false}, {Initialize, 8, false}, {Remove, 15, false},
+		{Revert, 10, false}, {CopyIn, 15, true}, {Empty, 10, true}, {Mislist, 10, false}, {Clone, 5, false}, {Repair, 12, true},
+		{Backup, 8, false}, {Follow, 5, false},
 	} {
 		if !g.chance(fault.percent) {
 			continue
@@ -123,6 +125,7 @@ var callsOf = map[Kind][]Call{
 	Write:    {Journal}, Roll: {Journal, Finalize, StartSegment, Begin}, Shutdown: {Journal, Finalize},
 	Purge: {First}, Tail: {First}, Upgrade: {PreUpgrade, DoUpgrade, StartSegment}, FinalizeUpgrade: {First},
 	Rollback: {DoRollback}, Discard: {Finalize, DoDiscard}, Format: {First},
+	Initialize: {First, StartSegment, Begin, Begin, Finalize},
 }
 
 // nameNodeStep is a step without mishaps.
@@ -137,6 +140,8 @@ func (g *generator) nameNodeStep(kind Kind, nameNode int) Step {
 		s.N, s.Pick = oneOf(g, 1, 1, 1, 2, 3, 6), uint64(1+g.IntN(g.body))
 	case Purge, Discard:
 		s.N = g.IntN(3)
+	case Rollback:
+		s.N, s.Node = oneOf(g, 0, 0, 1), g.IntN(g.nodes)
 	}
 	return s
 }
@@ -214,12 +219,14 @@ func (g *generator) fault(kind Kind, node int) {
 	case Die, Shutdown:
 		g.act(kind, g.active)
 		g.act(Activate, g.IntN(NameNodes))
-	case Upgrade, Discard, Format:
+	case Upgrade, Discard, Format, Initialize:
 		g.administer(kind)
 	case Grow:
 		g.startAll()
 		g.add(s)
 		g.nodes = min(g.nodes+2, MaxNodes)
+	case Remove, Revert, CopyIn, Mislist, Clone, Repair:
+		g.byHand(s)
 	case Stop, Kill, PowerCut:
 		if kind == PowerCut && g.chance(40) {
 			g.blackout()
@@ -232,7 +239,7 @@ func (g *generator) fault(kind Kind, node int) {
 		if g.down[node] = true; g.chance(60) {
 			g.start(node)
 		}
-	case Wipe:
+	case Wipe, Empty:
 		g.add(s)
 		if g.start(node); g.chance(85) {
 			g.add(Step{Kind: Join, Node: node, N: g.IntN(3)})
@@ -246,6 +253,11 @@ func (g *generator) fault(kind Kind, node int) {
 	case FailDisk, SlowDisk, FillDisk:
 		s.N, s.For = g.IntN(oneOf(g, 3, 12, 40))+1, oneOf(g, 30*time.Millisecond, time.Second, 25*time.Second)
 		g.lasting(s, Step{Kind: FixDisk, Node: node})
+	case HangDisk:
+		g.lasting(s, Step{Kind: FixDisk, Node: node})
+	case Far:
+		s.For = oneOf(g, 10*time.Millisecond, 50*time.Millisecond, 300*time.Millisecond)
+		g.lasting(s, Step{Kind: Heal})
 	case Cut:
 		s.N = (node + 1 + g.IntN(g.nodes)) % (g.nodes + 1)
 		if s.N == g.nodes {

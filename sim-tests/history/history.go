@@ -78,7 +78,7 @@ const (
 	Die
 	// Resume lets the calls and answers go on that are held.
 	Resume
-	// Tail reads what is new, as a standby does. It needs no active NameNode.
+	// Tail reads what is new, as a standby does. It needs no active NameNode. A NameNode that writes is ended first.
 	Tail
 
 	// What an administrator does through a NameNode, when all others are ended and none of their calls is on its way. These
@@ -88,12 +88,16 @@ const (
 	Upgrade
 	// FinalizeUpgrade is doFinalize.
 	FinalizeUpgrade
-	// Rollback is doRollback, if all nodes say that they can.
+	// Rollback is doRollback, if all nodes say that they can. If N is 1, Node misses it: the administrator has taken it off the
+	// NameNode's list for the rollback, and puts it back afterwards.
 	Rollback
 	// Discard is an epoch, the recovery, and discardSegments from the segment on that has N more after it.
 	Discard
 	// Format formats all nodes by force for a new namespace.
 	Format
+	// Initialize is namenode -initializeSharedEdits -force: a format for the same namespace, an epoch, and the NameNode's own
+	// segments after its image, each in one batch. It is repeated like a Format.
+	Initialize
 
 	// What happens to a Node.
 
@@ -116,6 +120,30 @@ const (
 	// Grow adds two nodes, by the steps in docs/operations.md.
 	Grow
 
+	// What an operator's hands do to a Node.
+
+	// Remove takes the last two of five nodes out, by the steps in docs/operations.md. They go on running.
+	Remove
+	// Snapshot takes a copy of its directory, as the disk has it now.
+	Snapshot
+	// Revert kills it, puts the snapshot back, and starts it. Nothing can detect that, so it is skipped unless each majority
+	// has, without this node, all that the node forgets.
+	Revert
+	// CopyIn gives it a new disk and starts it, and then copies its old directory there, file by file in the order of the names,
+	// For so long each. If N is 1 it is restarted afterwards.
+	CopyIn
+	// Empty removes all files of its journal while it runs, on the conditions of a Wipe. It needs a Join as after one.
+	Empty
+	// Mislist restarts it with an outdated list of nodes: one that lacks the next node (N is 0), has a node that is gone in its
+	// place (1), or lacks this node itself (2). It keeps that list until the faults stop.
+	Mislist
+	// Clone stops the cluster, and starts a cold copy of it on other hosts beside it. The copy's NameNodes have the right list,
+	// but its nodes still have the origin's. The history goes on with the copy. The origin gets a NameNode too, which writes N
+	// segments. Only a cluster of three nodes is cloned, and only once.
+	Clone
+	// Repair stops it, runs fsck --repair, and starts it. If N is above 0, the power is cut before the command's Nth change.
+	Repair
+
 	// What happens to a Node's disk. N is which segment is hit, counted from the newest, see Spoil.
 
 	// WrongBit changes one bit, mostly of a transaction.
@@ -130,9 +158,11 @@ const (
 	FailDisk
 	// SlowDisk lets each sync take For so long, until FixDisk.
 	SlowDisk
+	// HangDisk lets each change of the disk hang, until FixDisk.
+	HangDisk
 	// FillDisk leaves N blocks of 4 KiB free, until FixDisk.
 	FillDisk
-	// FixDisk ends those three.
+	// FixDisk ends those four.
 	FixDisk
 	// JumpClock sets the clock by which files are dated For so much forward, or back if N is 1.
 	JumpClock
@@ -140,7 +170,9 @@ const (
 	// Cut loses what host Node sends to host N, until Heal: without a word if Pick is odd, else connections are refused. Hosts
 	// from MaxNodes on are NameNodes.
 	Cut
-	// Heal ends all cuts.
+	// Far lets the answers of Node to NameNodes take For so much longer, until Heal.
+	Far
+	// Heal ends all cuts, and brings all nodes near.
 	Heal
 	// Sleep lets time pass.
 	Sleep
@@ -150,6 +182,10 @@ const (
 	// (1). Pick decides which nodes it reaches, what is written after it, and which node loses its copy. It ends all faults. An
 	// operator whose undo is refused formats again.
 	UndoFormat
+	// Backup is one run of the command backup, which also saves the beginning of the open segment.
+	Backup
+	// Follow starts edits dump --follow, which goes on beside the next steps.
+	Follow
 
 	// Kinds is the number of kinds.
 	Kinds
@@ -214,7 +250,7 @@ const (
 )
 
 // ByNameNode reports whether NameNode, Order, Patient and Mishaps count for a step of this kind.
-func (k Kind) ByNameNode() bool { return k <= Format }
+func (k Kind) ByNameNode() bool { return k <= Initialize }
 
 // Majority is how many of so many nodes a writer needs.
 func Majority(nodes int) int { return nodes/2 + 1 }

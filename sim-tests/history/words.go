@@ -28,6 +28,7 @@ var kindWords = [Kinds][2]string{
 	Rollback:        {"rollback", "{nn} rolls the upgrade back"},
 	Discard:         {"discard", "{nn} discards the last segment and {n} more"},
 	Format:          {"format", "{nn} formats all nodes"},
+	Initialize:      {"shared edits initialized", "{nn} initializes the shared edits"},
 	Stop:            {"stop", "{node} is stopped"},
 	Kill:            {"kill", "{node} is killed"},
 	PowerCut:        {"power cut", "{node} loses power"},
@@ -36,20 +37,32 @@ var kindWords = [Kinds][2]string{
 	Wipe:            {"wipe", "{node} is wiped"},
 	Join:            {"join", "{node} joins"},
 	Grow:            {"growth", "two nodes are added"},
+	Remove:          {"removal", "two nodes are removed"},
+	Snapshot:        {"snapshot", "a snapshot of {node} is taken"},
+	Revert:          {"snapshot put back", "{node} goes back to its snapshot"},
+	CopyIn:          {"directory copied in", "{node} gets a new disk, and its directory is copied there while it runs, {for} for each file"},
+	Empty:           {"directory emptied", "the directory of {node} is emptied while it runs"},
+	Mislist:         {"outdated list", "{node} is restarted with a list"},
+	Clone:           {"clone", "a copy of the cluster goes on with the origin's list, and the origin writes {n} segments"},
+	Repair:          {"fsck --repair", "fsck --repair runs on {node}"},
 	WrongBit:        {"wrong bit", "a bit changes on {node}, {n} segments before its newest"},
 	WrongPlace:      {"write to the wrong place", "a write goes to the wrong place on {node}, {n} segments before its newest"},
 	LostWrite:       {"lost write", "a sector is padding again on {node}, {n} segments before its newest"},
 	LostFile:        {"lost file", "{node} loses the file {n} segments before its newest"},
 	FailDisk:        {"failing disk", "the disk of {node} will fail at operation {n}"},
 	SlowDisk:        {"slow disk", "each sync of {node} takes {for}"},
+	HangDisk:        {"hanging disk", "the disk of {node} hangs"},
 	FillDisk:        {"full disk", "the disk of {node} has {n} blocks left"},
 	FixDisk:         {"disk fixed", "the disk of {node} is fixed"},
 	JumpClock:       {"clock jumps", "the clock of {node} jumps by {for}"},
 	Cut:             {"one-way cut", "nothing gets from {node} to {to}"},
+	Far:             {"far node", "the answers of {node} take {for}"},
 	Heal:            {"network healed", "the network is healed"},
 	Sleep:           {"sleep", "{for} pass"},
 	Probe:           {"probe", "the faults end, and an operator wants to restart {node}"},
 	UndoFormat:      {"format undone", "a format by mistake ({pick}) is undone"},
+	Backup:          {"backup", "a backup runs"},
+	Follow:          {"follower", "edits dump --follow begins"},
 }
 
 func (k Kind) String() string { return kindWords[k][0] }
@@ -85,6 +98,14 @@ func (s Step) String() string {
 		text += ", and from then on"
 	case s.Kind == UndoFormat && s.N == 1:
 		text += ", which had the same namespace"
+	case s.Kind == Rollback && s.N == 1:
+		text += ", without " + Host(s.Node)
+	case s.Kind == CopyIn && s.N == 1:
+		text += ", and it is restarted"
+	case s.Kind == Mislist:
+		text += [...]string{" that lacks the next node", " that has a node which is gone", " that lacks itself"}[s.N]
+	case s.Kind == Repair && s.N > 0:
+		text += fmt.Sprintf(", with a power cut before change %d", s.N)
 	case s.Kind == JumpClock && s.N == 1:
 		text += ", back"
 	case s.Kind == Cut && s.Pick%2 == 1:
