@@ -96,7 +96,8 @@ func (tr *trial) take(number int, step history.Step) {
 func possible(step history.Step) bool {
 	switch step.Kind {
 	case history.Pause, history.Grow, history.FailDisk, history.SlowDisk, history.FillDisk, history.FixDisk, history.JumpClock,
-		history.UndoFormat:
+		history.UndoFormat, history.Initialize, history.Remove, history.Snapshot, history.Revert, history.CopyIn, history.Empty, history.Mislist,
+		history.Clone, history.Repair, history.HangDisk, history.Far, history.Backup, history.Follow:
 		return false
 	case history.Cut:
 		return max(step.Node, step.N) >= history.MaxNodes && min(step.Node, step.N) < nodeCount
