@@ -1,11 +1,11 @@
 package storage
 
 import (
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
-	"os"
 	"path"
 	"strings"
 	"time"
@@ -18,8 +18,6 @@ import (
 const (
 	// keptName is beside current/, where no node looks. It has a directory for each Repairer that has replaced something.
 	keptName = "gojn.kept"
-	// repairingName is a file in current/ that is being written.
-	repairingName = "gojn.repairing"
 	// voteForgot is a gojn.vote that withholds the vote like any other text but voteGranted.
 	voteForgot = voteWithheld + " by fsck, at epoch %d\n"
 )
@@ -34,7 +32,7 @@ type Repairer struct {
 
 // NewRepairer locks the journal at root. The error wraps vfs.ErrLocked if a node has it open.
 func NewRepairer(fsys vfs.FS, root, lockOwner string, now time.Time) (*Repairer, error) {
-	d := &Dir{o: Options{Root: root}, fs: fsys}
+	d := &Dir{o: Options{Root: root}, fs: fsys, data: fsys}
 	d.resetNumbers()
 	var err error
 	if d.lock, err = lockDir(fsys, root, lockOwner); err != nil {
@@ -46,10 +44,8 @@ func NewRepairer(fsys vfs.FS, root, lockOwner string, now time.Time) (*Repairer,
 	return &Repairer{d: d, now: now}, nil
 }
 
-// alter reports to nobody: the command has printed each step with its reason before the first is taken.
-func (r *Repairer) alter(s step) error {
-	return r.d.alter(onCommand("fsck --repair"), s)
-}
+// byRepairer is reported to nobody: the command has printed each step with its reason before the first is taken.
+var byRepairer = onCommand("fsck --repair")
 
 // Close releases the lock.
 func (r *Repairer) Close() error { return r.d.lock.Close() }
@@ -95,7 +91,7 @@ func (r *Repairer) remove(name string) error {
 		return err
 	}
 	file := r.d.segmentPath(name)
-	if err := r.alter(removing(r.d.fs, file)); errors.Is(err, fs.ErrNotExist) {
+	if err := r.d.alter(byRepairer, removing(r.d.fs, file)); errors.Is(err, fs.ErrNotExist) {
 		return nil
 	} else if err != nil {
 		return err
@@ -149,14 +145,7 @@ func (r *Repairer) GrantVote(note string) error { return r.d.grantVote(strings.M
 
 // SetCommitted replaces committed-txid.
 func (r *Repairer) SetCommitted(t TxID) error {
-	tmp := r.d.segmentPath(repairingName)
-	if err := r.d.removeIfThere(tmp); err != nil {
-		return err
-	}
-	if err := smallfile.WriteBestEffortLong(r.d.fs, tmp, int64(t)); err != nil {
-		return err
-	}
-	return r.promote(committedName)
+	return r.replace(committedName, binary.BigEndian.AppendUint64(nil, uint64(t)))
 }
 
 // SetVersion replaces VERSION.
@@ -177,44 +166,27 @@ func (r *Repairer) RemoveSegment(s Segment) error {
 	return r.remove(s.Name)
 }
 
-// Install makes what write writes the file of a segment. The old file's second name in previous/ gets it too.
-func (r *Repairer) Install(s Segment, write func(io.Writer) error) error {
-	fsys, tmp := r.d.fs, r.d.segmentPath(repairingName)
-	if err := r.d.removeIfThere(tmp); err != nil {
-		return err
-	}
-	f, err := fsys.OpenFile(tmp, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o666)
+// Install makes what write writes the file of a segment, whole or not, as the Repair of a running node does. The old file's second name
+// in previous/ gets it too.
+func (r *Repairer) Install(s Segment, write func(io.Writer) error) (err error) {
+	r.d.state = Normal // without a load, which would complete what a crash has left, and so change files that the caller has judged
+	files, err := NewRepair(r.d, s, true)
 	if err != nil {
 		return err
 	}
-	if err = write(io.NewOffsetWriter(f, 0)); err == nil {
-		err = f.Sync()
-	}
-	if err = errors.Join(err, f.Close()); err != nil {
-		return errors.Join(err, fsys.Remove(tmp))
-	}
-	previous := r.d.path(previousName)
-	old, oldErr := fsys.Stat(r.d.segmentPath(s.Name))
-	if second, err := fsys.Stat(previous + "/" + s.Name); oldErr == nil && err == nil && fsys.SameFile(old, second) {
-		link := previous + "/" + repairingName
-		if err := errors.Join(r.d.removeIfThere(link), fsys.Link(tmp, link)); err != nil {
-			return err
-		}
-		if err := errors.Join(r.alter(renaming(fsys, link, previous+"/"+s.Name)), fsys.SyncDir(previous)); err != nil {
-			return err
-		}
-	}
-	return r.promote(s.Name)
-}
-
-func (r *Repairer) promote(name string) error {
-	if err := r.keep(name); err != nil {
+	defer func() { err = errors.Join(err, files.End(), r.d.ClearSync()) }()
+	w := files.result
+	if _, err := w.Write(nil); err != nil { // write may have nothing
 		return err
 	}
-	if err := r.alter(renaming(r.d.fs, r.d.segmentPath(repairingName), r.d.segmentPath(name))); err != nil {
+	if err := write(w); err != nil {
 		return err
 	}
-	return r.d.fs.SyncDir(r.d.CurrentDir())
+	if err := errors.Join(w.file.Sync(), r.keep(s.Name)); err != nil {
+		return err
+	}
+	w.verified = true
+	return w.replace(byRepairer, "")
 }
 
 // MoveAside leaves a journal that is not formatted.
@@ -223,7 +195,7 @@ func (r *Repairer) MoveAside() error {
 		return err
 	}
 	for _, name := range []string{previousName, currentName, voteName} {
-		if err := r.alter(renaming(r.d.fs, r.d.path(name), r.kept+"/"+name)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		if err := r.d.alter(byRepairer, renaming(r.d.fs, r.d.path(name), r.kept+"/"+name)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}
 		if err := errors.Join(r.d.fs.SyncDir(r.kept), r.d.syncRoot()); err != nil {

@@ -133,13 +133,13 @@ func (j *Journal) refill(ctx context.Context, d *storage.Download, accept Segmen
 	if err = cmp.Or(err, failed); err != nil {
 		return err
 	}
-	base := g.add(quorum.Holder{Node: url, Finalized: !accept.InProgress, Last: accept.End}, content)
+	base := g.Add(quorum.Holder{Node: url, Finalized: !accept.InProgress, Last: accept.End}, content)
 	var merge editlog.Merge
 	var merged editlog.Merged
 	ctx, cancel := j.within(ctx, otherSources)
 	defer cancel()
 	filled, err := g.gather(ctx, j.dir.Info(), otherSources, func() (_ bool, err error) {
-		merge, merged, err = g.merge(base, accept.End)
+		merge, merged, err = g.Merge(base, accept.End)
 		return merged.Complete, err
 	})
 	if !filled {

@@ -209,7 +209,7 @@ func (j *Journal) ownCopy(r *repairing) quorum.Holder {
 
 // find gathers copies until there is a replacement.
 func (r *repairing) find(ctx context.Context, info storage.StorageInfo) (with replacement, err error) {
-	if r.All[0].End() != storage.InvalidTxID && r.contents[0].GoesOnAfter(r.end) {
+	if r.All[0].End() != storage.InvalidTxID && r.Contents[0].GoesOnAfter(r.end) {
 		return with, fmt.Errorf("%w: %s has txid %d, although it ends at %d", storage.ErrDisputed, r.segment.Name, r.end+1, r.end)
 	}
 	limit := idleRepair
@@ -217,14 +217,14 @@ func (r *repairing) find(ctx context.Context, info storage.StorageInfo) (with re
 		limit = recoveryRepair
 	}
 	filled, err := r.gather(ctx, info, limit, func() (_ bool, err error) {
-		with.merge, with.Merged, err = r.merge(0, r.end)
+		with.merge, with.Merged, err = r.Merge(0, r.end)
 		return with.Complete, err
 	})
 	if filled || err != nil {
 		return with, err
 	}
 	for _, i := range r.Decided(r.epoch != 0) {
-		merge, merged, err := r.merge(i, r.All[i].End())
+		merge, merged, err := r.Merge(i, r.All[i].End())
 		if merged.Complete || err != nil {
 			decided := quorum.Cut{Verdict: quorum.Yes, Reason: r.All[i].Node + " has the copy that a writer has decided on"}
 			return replacement{merge: merge, Merged: merged, finalize: r.All[i].Finalized, cut: decided}, err

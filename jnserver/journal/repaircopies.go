@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"gojn/internal/cluster/copyset"
 	"gojn/internal/cluster/quorum"
 	"gojn/storage"
 	"gojn/storage/editlog"
@@ -65,35 +66,24 @@ func (j *Journal) OpenCopy(first storage.TxID) (*storage.SegmentReader, error) {
 
 // gathering is the copies of one segment that a repair has so far. It does not need the journal's lock.
 type gathering struct {
-	quorum.Copies
-	j        *Journal
-	files    *storage.Repair
-	fetcher  SegmentFetcher
-	contents []*editlog.Copy // of All
-	likeness map[[2]int]quorum.Likeness
+	*copyset.Set
+	j       *Journal
+	files   *storage.Repair
+	fetcher SegmentFetcher
 	// problems are why nodes or their copies are of no use.
 	problems []error
 }
 
 func (j *Journal) newGathering(files *storage.Repair, first storage.TxID, own quorum.Holder, fetcher SegmentFetcher) (*gathering, error) {
-	g := &gathering{j: j, files: files, fetcher: fetcher, likeness: make(map[[2]int]quorum.Likeness)}
-	g.Copies = quorum.Copies{First: first, Committed: j.Snapshot().CommittedTxID(), Compare: g.compare}
+	g := &gathering{j: j, files: files, fetcher: fetcher}
+	g.Set = copyset.New(first, g.differ)
+	g.Committed = j.Snapshot().CommittedTxID()
 	content, err := files.Damaged()
 	if err != nil {
 		return nil, err
 	}
-	g.add(own, content)
+	g.Add(own, content)
 	return g, nil
-}
-
-// add adds a node's answer, with all of its file if content is not nil, and returns its index.
-func (g *gathering) add(h quorum.Holder, content *editlog.Copy) int {
-	g.All, g.contents = append(g.All, quorum.Copy{Holder: h}), append(g.contents, content)
-	i := len(g.All) - 1
-	if content != nil {
-		g.All[i].Content, g.All[i].Complete = content, true
-	}
-	return i
 }
 
 // gather asks the other nodes and downloads one copy after the other, finalized ones first, until enough returns true. That is
@@ -110,7 +100,7 @@ func (g *gathering) gather(ctx context.Context, info storage.StorageInfo, limit 
 	slices.SortStableFunc(holders, func(a, b quorum.Holder) int { return cmp.Compare(b.End(), a.End()) })
 	from := len(g.All)
 	for _, h := range holders {
-		g.add(h, nil)
+		g.Add(h, nil)
 	}
 	for i := from; i < len(g.All); i++ {
 		share, cancel := g.j.within(ctx, limit/time.Duration(len(holders)))
@@ -137,7 +127,7 @@ func (g *gathering) download(ctx context.Context, i int) error {
 	if err != nil {
 		return err
 	}
-	c.Content, g.contents[i] = content, content
+	c.Content, g.Contents[i] = content, content
 	if c.Complete = failed == nil || errors.Is(failed, fs.ErrNotExist); !c.Complete {
 		g.problems = append(g.problems, fmt.Errorf("%s: %w", c.Node, failed))
 	}
@@ -150,42 +140,12 @@ func (g *gathering) download(ctx context.Context, i int) error {
 	return nil
 }
 
-func (g *gathering) compare(i, j int) quorum.Likeness {
-	pair := [2]int{min(i, j), max(i, j)}
-	if like, known := g.likeness[pair]; known {
-		return like
+func (g *gathering) differ(a, b string, why error) {
+	err := fmt.Errorf("%s and %s: %w", a, b, why)
+	if errors.Is(err, editlog.ErrDiffers) {
+		err = fmt.Errorf("%w: %w", storage.ErrDisputed, err)
 	}
-	like := quorum.Unrelated
-	switch common, err := g.contents[pair[0]].Compare(g.contents[pair[1]], g.First); {
-	case err != nil: // also what cannot be compared is not used
-		like, err = quorum.Different, fmt.Errorf("%s and %s: %w", g.All[pair[0]].Node, g.All[pair[1]].Node, err)
-		if errors.Is(err, editlog.ErrDiffers) {
-			err = fmt.Errorf("%w: %w", storage.ErrDisputed, err)
-		}
-		g.problems = append(g.problems, err)
-	case common.Telling:
-		like = quorum.Alike
-	}
-	g.likeness[pair] = like
-	return like
-}
-
-// merge is how the copy base would be filled up to last, and what would come of it.
-func (g *gathering) merge(base int, last storage.TxID) (editlog.Merge, editlog.Merged, error) {
-	m, same := editlog.Merge{Base: g.contents[base], First: g.First, Last: last}, g.SameHistory(base)
-	for i, content := range g.contents {
-		switch {
-		case slices.Contains(same, i):
-			m.Same = append(m.Same, content)
-		case i != base && content != nil && g.compare(base, i) != quorum.Different:
-			m.Others = append(m.Others, content)
-		}
-	}
-	merged, err := m.To(io.Discard)
-	if errors.Is(err, editlog.ErrNoHeader) {
-		return m, editlog.Merged{Last: g.First - 1}, nil
-	}
-	return m, merged, err
+	g.problems = append(g.problems, err)
 }
 
 // sources names the other nodes whose files were read.
@@ -207,7 +167,7 @@ func (g *gathering) explain(err error) error {
 	for _, problem := range g.problems {
 		err = fmt.Errorf("%w; %w", err, problem)
 	}
-	for _, content := range g.contents {
+	for _, content := range g.Contents {
 		if content != nil && content.Unreadable() != nil {
 			err = fmt.Errorf("%w; %w", err, content.Unreadable())
 		}

@@ -8,6 +8,8 @@ import (
 	"io"
 	"slices"
 
+	"gojn/internal/cluster/copyset"
+	"gojn/internal/cluster/quorum"
 	"gojn/storage"
 	"gojn/storage/editlog"
 	"gojn/storage/vfs"
@@ -58,62 +60,55 @@ func (c copies) close() {
 	}
 }
 
-// compare returns an error if two copies contradict each other. telling: the first has an operation in common with another, which
-// proves that they are of one history.
-func (c copies) compare() (telling bool, err error) {
-	for i, a := range c {
-		for _, b := range c[i+1:] {
-			like, err := a.Compare(b.Copy, a.segment.First)
-			if errors.Is(err, editlog.ErrDiffers) {
-				return false, fmt.Errorf("the copy of %s contradicts that of %s: %w", b, a, err)
-			} else if err != nil {
-				return false, err
-			}
-			telling = telling || i == 0 && like.Telling
-		}
-	}
-	return telling, nil
+// compared is copies as a running node has them in a repair.
+type compared struct {
+	*copyset.Set
+	// dispute is how the first two contradict each other, or why they cannot be compared.
+	dispute error
 }
 
-// merge fills the holes of base from copies that do not contradict it, up to last or, with InvalidTxID, to its own end.
-func (c copies) merge(base *held, last storage.TxID) editlog.Merge {
-	m := editlog.Merge{Base: base.Copy, First: base.segment.First, Last: last}
+// compare compares each copy with each other one. Nodes do not say where their files come from, so only names and bytes prove anything.
+func (c copies) compare(first storage.TxID) *compared {
+	all := &compared{}
+	all.Set = copyset.New(first, func(a, b string, why error) {
+		if errors.Is(why, editlog.ErrDiffers) {
+			why = fmt.Errorf("the copy of %s contradicts that of %s: %w", b, a, why)
+		}
+		all.dispute = cmp.Or(all.dispute, why)
+	})
 	for _, h := range c {
-		if h == base {
-			continue
-		}
-		if telling, _ := (copies{base, h}).compare(); telling || !h.segment.InProgress && rangeOf(h.segment) == rangeOf(base.segment) {
-			m.Same = append(m.Same, h.Copy)
-		} else {
-			m.Others = append(m.Others, h.Copy)
+		i := all.Add(quorum.Holder{Node: h.String(), Finalized: !h.segment.InProgress, Last: h.segment.Last}, h.Copy)
+		for earlier := range i {
+			all.Compare(earlier, i)
 		}
 	}
-	return m
+	return all
 }
 
-// whole returns what writes the transactions up to last, nil if one is in no copy.
-func (c copies) whole(last storage.TxID) func(io.Writer) error {
-	for _, base := range c {
-		if m := c.merge(base, last); completes(m) {
-			return writer(m)
-		}
+// fill returns what writes the copy base without its holes, up to last or, with InvalidTxID, to its own end, and where that ends. It is
+// nil if a transaction is in no copy of the same history.
+func (c *compared) fill(base int, last storage.TxID) (func(io.Writer) error, storage.TxID) {
+	m, merged, err := c.Merge(base, last)
+	if err != nil || !merged.Complete {
+		return nil, storage.InvalidTxID
 	}
-	return nil
-}
-
-func completes(m editlog.Merge) bool {
-	done, err := m.To(io.Discard)
-	return err == nil && done.Complete
-}
-
-func writer(m editlog.Merge) func(io.Writer) error {
 	return func(w io.Writer) error {
 		done, err := m.To(w)
-		if err == nil && !done.Complete {
+		if err == nil && done != merged {
 			err = errors.New("a copy has changed while it was read")
 		}
 		return err
+	}, merged.Last
+}
+
+// whole is fill for the first copy that can be filled.
+func (c *compared) whole(last storage.TxID) func(io.Writer) error {
+	for base := range c.All {
+		if write, _ := c.fill(base, last); write != nil {
+			return write
+		}
 	}
+	return nil
 }
 
 // reach is the last transaction that can be read, also after a hole.
@@ -156,11 +151,13 @@ func likeness(ctx context.Context, source Source, others ...Source) (differs sto
 		}
 		all, _ := holdAll(ctx, theirs[rangeOf(s)])
 		all = append(copies{own}, all...)
-		tells, err := all.compare()
-		if all.close(); errors.Is(err, editlog.ErrDiffers) {
-			return s, telling, err
+		c := all.compare(s.First)
+		if all.close(); errors.Is(c.dispute, editlog.ErrDiffers) {
+			return s, telling, c.dispute
 		}
-		telling = telling || tells
+		for i := 1; i < len(all); i++ {
+			telling = telling || c.Compare(0, i) == quorum.Alike
+		}
 	}
 	return storage.Segment{}, telling, nil
 }

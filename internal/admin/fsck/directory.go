@@ -13,6 +13,7 @@ import (
 	"syscall"
 
 	"gojn/internal/admin"
+	"gojn/internal/cluster/quorum"
 	"gojn/storage"
 	"gojn/storage/editlog"
 	"gojn/storage/vfs"
@@ -70,7 +71,8 @@ func rootsWith(dir string, wanted []string, signs ...string) ([]string, error) {
 
 // directory is what the files of one journal say.
 type directory struct {
-	storage.Contents
+	quorum.Files
+	fs   vfs.FS
 	root string
 	// unreadable is why nothing is known of it.
 	unreadable error
@@ -85,15 +87,27 @@ type directory struct {
 // Directory checks the journal in root, without its lock. c may be nil; its nodes say whether the directory is only behind. The error is
 // the cause of ctx.
 func Directory(ctx context.Context, c *admin.Cluster, root string, progress admin.Progress) (Report, error) {
-	d, err := readDirectory(ctx, root, progress)
+	return checkDirectory(ctx, filesOf(c), c, root, progress)
+}
+
+// filesOf is the file system of the machine on which the command runs.
+func filesOf(c *admin.Cluster) vfs.FS {
+	if c == nil {
+		return vfs.OS()
+	}
+	return c.FS
+}
+
+func checkDirectory(ctx context.Context, fsys vfs.FS, c *admin.Cluster, root string, progress admin.Progress) (Report, error) {
+	d, err := readDirectory(ctx, fsys, root, progress)
 	if err != nil {
 		return d.report, err
 	}
 	return d.judge(lookAround(ctx, c, d, false)), context.Cause(ctx)
 }
 
-func readDirectory(ctx context.Context, root string, progress admin.Progress) (*directory, error) {
-	d := checkNamesTwice(root)
+func readDirectory(ctx context.Context, fsys vfs.FS, root string, progress admin.Progress) (*directory, error) {
+	d := checkNamesTwice(fsys, root)
 	defer progress(len(d.Segments), len(d.Segments))
 	for i, s := range d.Segments {
 		if ctx.Err() != nil {
@@ -107,7 +121,7 @@ func readDirectory(ctx context.Context, root string, progress admin.Progress) (*
 
 // Newest checks the small files, and as many of the newest segments as can be read until ctx ends. It also returns how many there are.
 func Newest(ctx context.Context, root string) (Report, int) {
-	d := checkNamesTwice(root)
+	d := checkNamesTwice(vfs.OS(), root)
 	for _, s := range slices.Backward(d.Segments) {
 		if ctx.Err() == nil {
 			d.addFile(s)
@@ -118,10 +132,10 @@ func Newest(ctx context.Context, root string) (Report, int) {
 
 func (d *directory) addFile(s storage.Segment) {
 	r, txids := &d.report, storage.Range{First: s.First, Last: s.Last}
-	scan, err := checkFile(d.root, s)
+	scan, err := d.checkFile(s)
 	if s.InProgress && err != nil { // a batch may have arrived while it was read
 		txids = storage.Range{}
-		scan, err = checkFile(d.root, s)
+		scan, err = d.checkFile(s)
 	}
 	if d.last = max(d.last, s.Last); s.InProgress && scan.HasTxns() {
 		d.last = max(d.last, scan.End)
@@ -129,20 +143,20 @@ func (d *directory) addFile(s storage.Segment) {
 	switch {
 	case err == nil:
 		r.Copies, r.Bytes = r.Copies+1, r.Bytes+scan.EndOffset
-	case errors.Is(err, fs.ErrNotExist) && gone(filepath.Join(d.root, "current", s.Name)): // finalized or purged meanwhile
+	case errors.Is(err, fs.ErrNotExist) && gone(d.fs, filepath.Join(d.root, "current", s.Name)): // finalized or purged meanwhile
 		d.changed = true
 	case errors.Is(err, fs.ErrNotExist), notDamage(err):
 		r.addf(d.root, Unchecked, txids, "%v", err).Next = readAgain(d.root)
 	default:
 		if d.damaged = append(d.damaged, s); s.InProgress {
-			d.last = max(d.last, reachOf(d.root, s))
+			d.last = max(d.last, d.reachOf(s))
 		}
 		r.addf(d.root, Damaged, txids, "%v", err).Next = repairWith("", d.root)
 	}
 }
 
-func reachOf(root string, s storage.Segment) storage.TxID {
-	f, size, err := openFile(filepath.Join(root, "current", s.Name))
+func (d *directory) reachOf(s storage.Segment) storage.TxID {
+	f, size, err := openFile(d.fs, filepath.Join(d.root, "current", s.Name))
 	if err != nil {
 		return 0
 	}
@@ -150,9 +164,11 @@ func reachOf(root string, s storage.Segment) storage.TxID {
 	return (&held{offer: offer{segment: s}, file: f, size: size}).reach()
 }
 
-func gone(name string) bool {
-	_, err := os.Lstat(name)
-	return errors.Is(err, fs.ErrNotExist)
+// gone reports whether nothing has that name, not even a link that leads nowhere.
+func gone(fsys vfs.FS, name string) bool {
+	entries, err := fsys.ReadDir(filepath.Dir(name))
+	return (err == nil || errors.Is(err, fs.ErrNotExist)) &&
+		!slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return e.Name() == filepath.Base(name) })
 }
 
 // notDamage reports whether an error says nothing of a file's content, as a lack of rights or of descriptors.
@@ -166,30 +182,30 @@ func readAgain(root string) string {
 }
 
 // checkNamesTwice allows for a running node that changes files between two reads.
-func checkNamesTwice(root string) *directory {
-	if d := checkNames(root); d.report.OK() {
+func checkNamesTwice(fsys vfs.FS, root string) *directory {
+	if d := checkNames(fsys, root); d.report.OK() {
 		return d
 	}
-	return checkNames(root)
+	return checkNames(fsys, root)
 }
 
 // checkNames checks all that makes a node refuse calls, except the content of segments.
-func checkNames(root string) *directory {
-	d := &directory{root: root, report: newReport(filepath.Base(root))}
+func checkNames(fsys vfs.FS, root string) *directory {
+	d := &directory{fs: fsys, root: root, report: newReport(filepath.Base(root))}
 	r := &d.report
-	switch d.Contents, d.unreadable = storage.ReadContents(vfs.OS(), root); {
+	switch d.Contents, d.unreadable = storage.ReadContents(fsys, root); {
 	case errors.Is(d.unreadable, storage.ErrInterrupted):
 		r.addf(root, State, storage.Range{}, "%v", d.unreadable).Next = "start the node, and run 'journalnode fsck " + root + "'"
 		return d
 	case d.unreadable != nil:
 		r.addf(root, Unchecked, storage.Range{}, "%v", d.unreadable).Next = readAgain(root)
 		return d
-	case errors.Is(d.VersionErr, fs.ErrNotExist) && len(d.Segments) == 0 && !d.HasPromise && gone(filepath.Join(root, "previous")):
+	case errors.Is(d.VersionErr, fs.ErrNotExist) && len(d.Segments) == 0 && !d.HasPromise && gone(fsys, filepath.Join(root, "previous")):
 		d.unreadable = errors.New("not formatted")
 		r.addf(root, State, storage.Range{}, "%v", d.unreadable).Next = "mount its disk; or, with the node stopped, 'journalnode join'"
 		return d
 	}
-	errs := []error{d.VersionErr, d.PromisedErr, d.WriterErr, d.CommittedErr, d.contradiction()}
+	errs := []error{d.VersionErr, d.PromisedErr, d.WriterErr, d.CommittedErr, d.Contradiction()}
 	for _, record := range d.Records {
 		errs = append(errs, record.Err)
 	}
@@ -213,57 +229,13 @@ func checkNames(root string) *directory {
 	return d
 }
 
-// contradiction returns an error if an epoch is known here that was not promised.
-func (d *directory) contradiction() error {
-	if d.PromisedErr != nil {
-		return nil //nolint:nilerr // that is reported by itself
-	}
-	if d.Writer > d.Promised {
-		return fmt.Errorf("last-promised-epoch has %d but last-writer-epoch has %d: one of them is damaged", d.Promised, d.Writer)
-	}
-	for _, r := range d.Records {
-		if r.AcceptedIn > d.Promised {
-			return fmt.Errorf("last-promised-epoch has %d but paxos/%d was accepted in epoch %d: one of them is damaged", d.Promised, r.Start, r.AcceptedIn)
-		}
-	}
-	return nil
-}
-
-// open returns the newest segment if it is in progress and not finalized.
-func (d *directory) open() (storage.Segment, bool) {
-	if len(d.Segments) == 0 {
-		return storage.Segment{}, false
-	}
-	s := d.Segments[len(d.Segments)-1]
-	return s, s.InProgress && !d.finalizedAt(s.First)
-}
-
-func (d *directory) finalizedAt(first storage.TxID) bool {
-	return slices.ContainsFunc(d.Segments, func(s storage.Segment) bool { return s.First == first && !s.InProgress })
-}
-
-// filesGone returns what the other files prove to be gone, "" if nothing. A node starts without it.
-func (d *directory) filesGone() string {
-	open, writing := d.open()
-	accepted := slices.ContainsFunc(d.Records, func(r storage.RecordFile) bool { return r.Start == open.First })
-	switch {
-	case !d.HasPromise && (len(d.Segments) > 0 || d.Committed > 0):
-		return "last-promised-epoch is missing: gojn does not vote without it, and Java's node would as if it had promised nothing"
-	case writing && !accepted && d.Writer == 0 && d.WriterErr == nil && !d.Marked:
-		return "last-writer-epoch is missing, although a writer has started " + open.Name
-	case d.Writer > 0 && len(d.Segments) == 0 && !d.Aside:
-		return fmt.Sprintf("it has no segment, although the writer of epoch %d has started one", d.Writer)
-	}
-	return ""
-}
-
 // judge adds what is wrong with a directory that a node would serve.
 func (d *directory) judge(v *view) Report {
 	r := d.report
 	if r.Findings = slices.Clone(r.Findings); d.unreadable != nil {
 		return r
 	}
-	if why := d.filesGone(); why != "" {
+	if why := d.Gone(); why != "" {
 		r.addf(d.root, Lost, storage.Range{}, "%s", why).Next = repairWith("", d.root)
 	}
 	if v.foreign(d) {
@@ -289,8 +261,8 @@ func (d *directory) judge(v *view) Report {
 }
 
 // checkFile scans a segment. One in progress may end in a torn write.
-func checkFile(root string, s storage.Segment) (editlog.Scan, error) {
-	f, size, err := openFile(filepath.Join(root, "current", s.Name))
+func (d *directory) checkFile(s storage.Segment) (editlog.Scan, error) {
+	f, size, err := openFile(d.fs, filepath.Join(d.root, "current", s.Name))
 	if err != nil {
 		return editlog.Scan{}, err
 	}
@@ -301,8 +273,8 @@ func checkFile(root string, s storage.Segment) (editlog.Scan, error) {
 	return scanFile(s, f, size)
 }
 
-func openFile(name string) (vfs.File, int64, error) {
-	f, err := vfs.OS().OpenFile(name, os.O_RDONLY|syscall.O_NONBLOCK, 0) // a pipe would never open
+func openFile(fsys vfs.FS, name string) (vfs.File, int64, error) {
+	f, err := fsys.OpenFile(name, os.O_RDONLY|syscall.O_NONBLOCK, 0) // a pipe would never open
 	if err != nil {
 		return nil, 0, err
 	}

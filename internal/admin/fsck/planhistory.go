@@ -44,7 +44,7 @@ func (p *plan) findWrongHistory(ctx context.Context) (wrong []storage.Segment) {
 		keep = len(d.Segments)
 	}
 	d.Segments, wrong = d.Segments[:keep], d.Segments[keep:]
-	d.last, p.distrust = from-1, "its history is given up"
+	d.last, p.known.Foreign, p.known.Dropped = from-1, "its history is given up", len(wrong) > 0
 	p.tail.close()
 	p.findDecided(ctx)
 	p.findTail(ctx)
@@ -57,7 +57,7 @@ func (p *plan) chosen(n admin.Node) bool {
 }
 
 // firstContradiction returns where the directory's history leaves that of another node, 0 if it does not. The content of segments is
-// compared only where the directory is in doubt.
+// compared only where the directory is in doubt, or a file is to be replaced.
 func (p *plan) firstContradiction(ctx context.Context) (from storage.TxID, other string) {
 	note := func(first storage.TxID, name string) {
 		if from == 0 || first < from {
@@ -67,20 +67,21 @@ func (p *plan) firstContradiction(ctx context.Context) (from storage.TxID, other
 	if at, found := parting(p.d.answer(), admin.Node{}); found {
 		note(at.First, "its own other segments")
 	}
-	open, writing := p.d.open()
+	open, writing := p.d.Open()
+	inDoubt := p.HistoryOf != "" || p.d.Forgot || p.decide().Wipe != ""
 	for i, n := range p.v.others {
 		if at, found := parting(p.d.answer(), n); found {
 			note(at.First, n.Address)
 		}
-		if p.distrust == "" && p.HistoryOf == "" && !p.d.Forgot {
-			continue
+		if inDoubt {
+			if differs, _, err := likeness(ctx, p.own(), p.nodes[i]); err != nil {
+				note(differs.First, n.Address)
+			}
 		}
-		if differs, _, err := likeness(ctx, p.own(), p.nodes[i]); err != nil {
-			note(differs.First, n.Address)
-		}
-		if writing {
+		// With only its first transaction a segment may be started again, also in another layout.
+		if writing && (inDoubt || p.supersedes(open) && p.d.last > open.First) {
 			both, _ := holdAll(ctx, []offer{{p.own(), open}, {p.nodes[i], open}})
-			if _, err := both.compare(); errors.Is(err, editlog.ErrDiffers) {
+			if errors.Is(both.compare(open.First).dispute, editlog.ErrDiffers) {
 				note(open.First, n.Address)
 			}
 			both.close()

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"gojn/internal/admin"
+	"gojn/internal/cluster/quorum"
 	"gojn/storage"
 	"gojn/storage/editlog"
 	"gojn/storage/vfs"
@@ -75,8 +76,8 @@ func (p *plan) supersedes(open storage.Segment) bool {
 	return slices.ContainsFunc(slices.Collect(maps.Keys(p.decided)), func(r storage.Range) bool { return r.First == open.First })
 }
 
-// planSegments fetches the finalized segments that are missing or damaged.
-func (p *plan) planSegments() {
+// planSegments fetches the finalized segments that are missing or damaged; with all, also those that are not known to be committed.
+func (p *plan) planSegments(all bool) {
 	d := p.d
 	here, damaged := offers(p.own()), admin.Finalized(d.damaged)
 	oldest, committed := admin.Quorum{Nodes: append(slices.Clip(p.v.others), d.answer())}.First(), p.committed()
@@ -91,7 +92,7 @@ func (p *plan) planSegments() {
 		case here[r] != nil && !slices.Contains(damaged, r):
 			continue
 		case here[r] == nil && byNode && (r.Last < oldest && (len(d.Segments) == 0 || r.Last < d.Segments[0].First) ||
-			r.Last > committed && !p.needsVote()):
+			r.Last > committed && !all):
 			continue
 		}
 		wanted = append(wanted, r)
@@ -114,7 +115,7 @@ func (p *plan) planSegments() {
 		}})
 	}
 	for _, s := range d.Segments {
-		if s.InProgress && d.finalizedAt(s.First) && slices.Contains(d.damaged, s) {
+		if s.InProgress && d.FinalizedAt(s.First) && slices.Contains(d.damaged, s) {
 			p.addf(func(m *storage.Repairer) error { return m.RemoveSegment(s) }, "remove %s: the segment is finalized", s.Name)
 		}
 	}
@@ -127,14 +128,17 @@ func (p *plan) fetch(ctx context.Context, m *storage.Repairer, r storage.Range, 
 	others, errs := holdAll(ctx, p.decided[r])
 	defer others.close()
 	all := slices.Concat(own, others)
-	_, err := all.compare()
-	if _, theirs := others.compare(); err != nil && theirs == nil && p.AcceptLoss && others.whole(r.Last) != nil {
-		all, err = others, nil // its own copy is damaged
+	c := all.compare(r.First)
+	if c.dispute != nil && p.AcceptLoss {
+		if theirs := others.compare(r.First); theirs.dispute == nil && theirs.whole(r.Last) != nil {
+			all, c = others, theirs // its own copy is damaged
+		}
 	}
-	write := all.whole(r.Last)
+	write := c.whole(r.Last)
 	switch {
-	case err != nil:
-		p.refusef(r, "'journalnode edits diff NODE "+p.d.root+"'; if the damaged file is wrong, "+repairWith("--accept-loss", p.d.root), "%v", err)
+	case c.dispute != nil:
+		p.refusef(r, "'journalnode edits diff NODE "+p.d.root+"'; if the damaged file is wrong, "+repairWith("--accept-loss", p.d.root),
+			"%v", c.dispute)
 	case write == nil && len(here) > 0:
 		return nil
 	case write == nil && p.AcceptLoss && len(all) > 0:
@@ -148,7 +152,7 @@ func (p *plan) fetch(ctx context.Context, m *storage.Repairer, r storage.Range, 
 	default:
 		return p.install(m, r.Segment(), write)
 	}
-	p.incomplete = p.incomplete || len(here) == 0
+	p.known.Incomplete = p.known.Incomplete || len(here) == 0
 	return nil
 }
 
@@ -178,68 +182,66 @@ func (p *plan) finalizedEnd() (end storage.TxID) {
 
 // findTail opens all copies of the segment that nobody has finalized: this directory's, the nodes', and those of From.
 func (p *plan) findTail(ctx context.Context) {
-	p.first = p.finalizedEnd() + 1
-	open, writing := p.d.open()
+	first := p.finalizedEnd() + 1
+	open, writing := p.d.Open()
 	if writing {
-		p.first = max(p.first, open.First)
+		first = max(first, open.First)
 	}
 	for _, n := range p.v.others {
-		p.first = max(p.first, n.Segment)
+		first = max(first, n.Segment)
 	}
-	var all []offer
-	if writing && open.First == p.first {
-		all = append(all, offer{p.own(), open})
+	var nodes, outside []offer
+	if writing && open.First == first {
+		nodes = append(nodes, offer{p.own(), open})
 	}
 	for _, n := range p.nodes { // a node does not list a damaged one
-		all = append(all, offer{n, inProgress(p.first)})
+		nodes = append(nodes, offer{n, inProgress(first)})
 	}
-	var errs []error
-	p.tail, errs = holdAll(ctx, all)
-	p.tailErr = errors.Join(slices.DeleteFunc(errs, func(err error) bool { return errors.Is(err, fs.ErrNotExist) })...)
-	p.acknowledged, all = len(p.tail), nil
 	for _, source := range p.From {
 		for _, s := range source.Segments() {
-			if s.First == p.first {
-				all = append(all, offer{source, s})
+			if s.First == first {
+				outside = append(outside, offer{source, s})
 			}
 		}
 	}
-	more, _ := holdAll(ctx, all)
-	p.tail = append(p.tail, more...)
-}
-
-// ends are the copies that may decide where the last segment ends. A NameNode's may end before what the nodes have acknowledged.
-func (p *plan) ends() copies {
-	if p.AcceptLoss {
-		return p.tail
+	ofNodes, errs := holdAll(ctx, nodes)
+	more, _ := holdAll(ctx, outside)
+	p.tail = slices.Concat(ofNodes, more)
+	p.tailCompared = p.tail.compare(first)
+	errs = slices.DeleteFunc(errs, func(err error) bool { return errors.Is(err, fs.ErrNotExist) })
+	p.known.Tail = quorum.Tail{First: first, Unread: errors.Join(errs...), Dispute: p.tailCompared.dispute}
+	for i, h := range p.tail {
+		c := quorum.TailCopy{Last: h.reach(), Outside: i >= len(ofNodes)}
+		if h.unfit != nil {
+			if write, last := p.tailCompared.fill(i, storage.InvalidTxID); write != nil {
+				c.Last = last
+			} else {
+				c.Damage = fmt.Errorf("no source has what %s has lost: %w", h, h.unfit)
+			}
+		}
+		p.known.Tail.Copies = append(p.known.Tail.Copies, c)
 	}
-	return p.tail[:p.acknowledged]
 }
 
-// reach is the last transaction that is to be had.
-func (p *plan) reach() storage.TxID {
-	if len(p.ends()) == 0 {
-		return p.first - 1
-	}
-	return p.ends().furthest().reach()
+// damagedOpen returns the segment in progress, and whether it is damaged and no finalized one takes its place.
+func (p *plan) damagedOpen() (storage.Segment, bool) {
+	open, writing := p.d.Open()
+	return open, writing && slices.Contains(p.d.damaged, open) && !p.supersedes(open)
 }
 
-// filledTail returns what writes this directory's segment in progress without its holes, nil if that is not to be had.
+// filledTail returns what writes the segment in progress without its holes, nil if that is not to be had.
 func (p *plan) filledTail() func(io.Writer) error {
-	if len(p.tail) == 0 || p.tail[0].String() != p.d.root {
+	if len(p.tail) == 0 || p.tail[0].String() != p.d.root || p.known.Tail.Dispute != nil {
 		return nil
 	}
-	m := p.tail.merge(p.tail[0], storage.InvalidTxID)
-	if _, err := p.tail.compare(); err != nil || !completes(m) {
-		return nil
-	}
-	return writer(m)
+	write, _ := p.tailCompared.fill(0, storage.InvalidTxID)
+	return write
 }
 
-// planTail fills the holes of the segment in progress, unless planEnd replaces it.
+// planTail fills the holes of the segment in progress.
 func (p *plan) planTail() {
-	open, writing := p.d.open()
-	if !writing || !slices.Contains(p.d.damaged, open) || p.supersedes(open) || p.needsVote() {
+	open, damaged := p.damagedOpen()
+	if !damaged {
 		return
 	}
 	if write := p.filledTail(); write != nil {
@@ -250,50 +252,27 @@ func (p *plan) planTail() {
 	}
 }
 
-// planEnd finalizes the last segment with all that any node has of it, and reports whether that is all which was acknowledged, or the
-// rest is given up.
-func (p *plan) planEnd() bool {
-	if _, err := p.tail.compare(); err != nil {
-		p.refusef(storage.Range{}, chooseHistory(p.d.root), "%v", err)
-		return false
-	}
-	last, doubt := p.reach(), p.tailErr
-	for _, h := range p.tail[:p.acknowledged] { // damage may hide transactions after the last one that can be read
-		if h.unfit == nil {
-			continue
-		}
-		if done, err := p.tail.merge(h, storage.InvalidTxID).To(io.Discard); err != nil || !done.Complete {
-			doubt = fmt.Errorf("no source has what %s has lost: %w", h, h.unfit)
-		} else {
-			last = max(last, done.Last)
-		}
-	}
-	if committed := p.committed(); committed > last {
-		doubt = fmt.Errorf("txids %s are committed, and no node has them", storage.Range{First: last + 1, Last: committed})
-	}
-	if doubt != nil && !p.AcceptLoss {
-		p.refusef(storage.Range{}, withoutEnd(p.d.root), "no NameNode can start without its vote, but %v", doubt)
-		return false
-	}
-	if last < p.first {
-		if open, writing := p.d.open(); writing && open.First == p.first && slices.Contains(p.d.damaged, open) {
+// planEnd finalizes the last segment with all that any node has of it.
+func (p *plan) planEnd(decision quorum.RepairPlan) {
+	first := p.known.Tail.First
+	if decision.End < first {
+		if open, damaged := p.damagedOpen(); damaged && open.First == first {
 			p.addf(func(m *storage.Repairer) error { return m.RemoveSegment(open) }, "GIVE UP %s, in which nothing can be read", open.Name)
 		}
-		return true
+		return
 	}
-	s, write := storage.Range{First: p.first, Last: last}.Segment(), p.tail.whole(last)
+	s, write := storage.Range{First: first, Last: decision.End}.Segment(), p.tailCompared.whole(decision.End)
 	text := fmt.Sprintf("finalize %s with all that any copy has", s.Name)
-	if doubt != nil {
-		text += fmt.Sprintf(", and GIVE UP the rest: %v", doubt)
+	if decision.Why != nil {
+		text += fmt.Sprintf(", and GIVE UP the rest: %v", decision.Why)
 	}
 	if write == nil {
 		write = p.tail.furthest().asItIs
 	}
 	p.addf(func(m *storage.Repairer) error {
-		if p.incomplete {
+		if !p.voteReturns() {
 			return nil
 		}
 		return p.install(m, s, write)
 	}, "%s", text)
-	return true
 }

@@ -33,7 +33,7 @@ func (p *plan) findVersion(ctx context.Context) (_ *storage.StorageInfo, ok bool
 	switch {
 	case err == nil:
 		if d.Info = info; outweighed { // its epochs may have come with that VERSION
-			p.distrust = "it had another cluster's VERSION"
+			p.known.Foreign = "it had another cluster's VERSION"
 		}
 		return &info, true
 	case p.AcceptLoss:

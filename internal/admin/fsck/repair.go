@@ -16,7 +16,7 @@ import (
 
 // Repair says how a directory is repaired.
 type Repair struct {
-	// Cluster may be nil, and FS, by which files are changed: that is the operating system's.
+	// Cluster may be nil, and FS, which has the directory: that is the Cluster's, or the operating system's.
 	Cluster *admin.Cluster
 	FS      vfs.FS
 	From    []Source
@@ -31,6 +31,7 @@ type Repair struct {
 // Directory repairs the journal in root, and checks it again. Its node, of either kind, must be stopped. Each step is whole or not made,
 // and the vote comes last, so that the node can start, or the repair go on, after an interruption.
 func (o Repair) Directory(ctx context.Context, root string) (_ Report, err error) {
+	o.FS = cmp.Or(o.FS, filesOf(o.Cluster))
 	var m *storage.Repairer
 	if !o.DryRun {
 		if m, err = o.lock(root); err != nil {
@@ -38,7 +39,7 @@ func (o Repair) Directory(ctx context.Context, root string) (_ Report, err error
 		}
 		defer func() { err = errors.Join(err, m.Close()) }()
 	}
-	d, err := readDirectory(ctx, root, o.Progress)
+	d, err := readDirectory(ctx, o.FS, root, o.Progress)
 	if err != nil {
 		return Report{}, err
 	}
@@ -62,14 +63,14 @@ func (o Repair) Directory(ctx context.Context, root string) (_ Report, err error
 			return Report{}, fmt.Errorf("%s: %w; remove the cause, and run the command again", s.text, err)
 		}
 	}
-	r, err := Directory(ctx, o.Cluster, root, o.Progress)
+	r, err := checkDirectory(ctx, o.FS, o.Cluster, root, o.Progress)
 	r.addRepaired(found.Findings)
 	r.Plan, r.Kept, r.Next = found.Plan, m.Kept(), p.next
 	return p.finish(r), err
 }
 
 func (o Repair) lock(root string) (*storage.Repairer, error) {
-	fsys, err := asOwner(cmp.Or(o.FS, vfs.OS()), root)
+	fsys, err := asOwner(o.FS, root)
 	if err != nil {
 		return nil, err
 	}

@@ -219,7 +219,7 @@ func TestRepair_From(t *testing.T) {
 	} {
 		root := newJournal(t, map[string]string{segmentOpen: remove, "committed-txid": "\x00\x00\x00\x00\x00\x00\x00" + c.committed})
 		r, err := newRepair(t, newJournal(t, map[string]string{segmentOpen: remove, c.name: c.content})).Directory(t.Context(), root)
-		if err != nil || gone(root+"/current/"+c.name) == c.taken || !c.taken && !strings.Contains(fmt.Sprint(r), c.name+" is not taken") {
+		if err != nil || gone(vfs.OS(), root+"/current/"+c.name) == c.taken || !c.taken && !strings.Contains(fmt.Sprint(r), c.name+" is not taken") {
 			t.Errorf("%s, committed %d: %v %+v", c.name, c.committed[0], err, r)
 		}
 	}
@@ -248,33 +248,5 @@ func TestDue(t *testing.T) {
 	n := admin.Node{Votes: true, Segments: []storage.Range{{First: 1, Last: 5}}, Segment: 11}
 	if got := due(admin.Quorum{Nodes: []admin.Node{n, n, n}}, n); got != 10 {
 		t.Errorf("due up to %d", got)
-	}
-}
-
-// TestNeedsVote: a repair finalizes the last segment and gives the vote back only if it has taken that vote, and the other nodes cannot
-// be serving a NameNode.
-func TestNeedsVote(t *testing.T) {
-	kinds := map[rune]admin.Node{
-		'v': {Reachable: true, Votes: true},
-		'w': {Reachable: true},                                    // wiped
-		'?': {Reachable: true, Votes: true, Error: "has no list"}, // Java's on a secure cluster
-		'-': {Error: "down"},
-	}
-	for _, c := range []struct {
-		others                   string
-		forgot, acceptLoss, want bool
-	}{
-		{"vv", true, true, false}, {"vw", true, false, true}, {"ww", true, false, true}, {"", true, false, true},
-		{"v-", true, false, false}, {"v-", true, true, true}, {"??", true, true, false},
-		{"vw", false, true, false}, {"vvvw", true, false, false}, {"vvww", true, false, true},
-	} {
-		v := &view{size: len(c.others) + 1}
-		for _, kind := range c.others {
-			v.all[1] = append(v.all[1], kinds[kind])
-		}
-		p := plan{Repair: Repair{AcceptLoss: c.acceptLoss}, v: v, d: &directory{Contents: storage.Contents{Withheld: true, Forgot: c.forgot}}}
-		if p.needsVote() != c.want {
-			t.Errorf("%+v", c)
-		}
 	}
 }

@@ -2,6 +2,7 @@ package fsck
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"io"
@@ -29,6 +30,7 @@ type Source interface {
 
 // files is a Source on this machine.
 type files struct {
+	fs        vfs.FS
 	name, dir string
 	info      storage.StorageInfo
 	segments  []storage.Segment
@@ -41,13 +43,13 @@ func OpenPath(path string) (Source, error) {
 	if err != nil {
 		return nil, err
 	}
-	f := &files{name: path, dir: path, picked: !info.IsDir()}
+	f := &files{fs: vfs.OS(), name: path, dir: path, picked: !info.IsDir()}
 	if f.picked {
 		f.dir = filepath.Dir(path)
-	} else if !gone(filepath.Join(path, "current")) {
+	} else if !gone(f.fs, filepath.Join(path, "current")) {
 		f.dir = filepath.Join(path, "current")
 	}
-	if f.info, err = storage.ReadNameNodeVersion(vfs.OS(), f.dir); errors.Is(err, fs.ErrNotExist) {
+	if f.info, err = storage.ReadNameNodeVersion(f.fs, f.dir); errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("%s has no VERSION, which says whose edits these are: copy the NameNode's with them", f.dir)
 	} else if err != nil {
 		return nil, err
@@ -70,7 +72,7 @@ func (f *files) Info() storage.StorageInfo   { return f.info }
 func (f *files) Segments() []storage.Segment { return f.segments }
 
 func (f *files) Open(_ context.Context, s storage.Segment) (vfs.File, int64, error) {
-	return openFile(filepath.Join(f.dir, s.Name))
+	return openFile(f.fs, filepath.Join(f.dir, s.Name))
 }
 
 // nodeSource is a running JournalNode.
@@ -94,7 +96,7 @@ func (n nodeSource) Segments() (segments []storage.Segment) {
 }
 
 func (n nodeSource) Open(ctx context.Context, s storage.Segment) (vfs.File, int64, error) {
-	return fetched(func(w io.Writer) error {
+	return fetched(n.view.cluster.FS, func(w io.Writer) error {
 		page := peers.Download{JournalID: n.view.journal.ID, First: s.First, Of: new(n.Info()), Want: peers.EvenDamaged}.Page()
 		_, err := n.view.cluster.Fetcher().Fetch(ctx, n.URL+page, w)
 		return err
@@ -119,22 +121,21 @@ func InBackup(name string, saved Saved) Source { return backupSource{saved, name
 func (b backupSource) String() string { return b.name }
 
 func (b backupSource) Open(ctx context.Context, s storage.Segment) (vfs.File, int64, error) {
-	return fetched(func(w io.Writer) error { return b.Unpack(ctx, s, w) })
+	return fetched(vfs.OS(), func(w io.Writer) error { return b.Unpack(ctx, s, w) })
 }
 
 // fetched returns what fill writes, in a temporary file without a name.
-func fetched(fill func(io.Writer) error) (vfs.File, int64, error) {
-	tmp, err := os.CreateTemp("", "journalnode")
+func fetched(fsys vfs.FS, fill func(io.Writer) error) (vfs.File, int64, error) {
+	name := filepath.Join(os.TempDir(), "journalnode"+rand.Text())
+	file, err := fsys.OpenFile(name, os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
 		return nil, 0, fmt.Errorf("no place for a segment, set TMPDIR: %v", err) //nolint:errorlint // it must not seem that the node has none
 	}
-	defer tmp.Close()
-	file, err := vfs.OS().OpenFile(tmp.Name(), os.O_RDONLY, 0)
-	if err = errors.Join(err, os.Remove(tmp.Name())); err != nil {
-		return nil, 0, err
+	w := io.NewOffsetWriter(file, 0)
+	if err = fsys.Remove(name); err == nil {
+		err = fill(w)
 	}
-	err = fill(tmp)
-	size, seekErr := tmp.Seek(0, io.SeekCurrent)
+	size, seekErr := w.Seek(0, io.SeekCurrent)
 	if err = errors.Join(err, seekErr); err != nil {
 		return nil, 0, errors.Join(err, file.Close())
 	}

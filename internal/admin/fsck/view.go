@@ -11,6 +11,7 @@ import (
 	"gojn/internal/cluster/peers"
 	"gojn/internal/cluster/quorum"
 	"gojn/storage"
+	"gojn/storage/vfs"
 )
 
 // view is what the nodes say around one directory.
@@ -25,8 +26,8 @@ type view struct {
 	own  admin.Node
 	// first and others are two answers of each other node that lists segments of the namespace.
 	first, others []admin.Node
-	// absent are the rest, with the reason as their Error.
-	absent []admin.Node
+	// neighbors are all other nodes. The rest of them have the reason as their Error.
+	neighbors []quorum.Neighbor
 	// namespaces are those of all other nodes that list segments.
 	namespaces map[string]admin.Namespace
 	all        [2][]admin.Node
@@ -61,7 +62,7 @@ func (v *view) ask(ctx context.Context, d *directory, stopped bool) error {
 		return err
 	}
 	var selves []admin.Node
-	if sameDir(d.root, filepath.Join(c.Settings.DirFor(v.journal.Nameservice), jid)) {
+	if sameDir(d.fs, d.root, filepath.Join(c.Settings.DirFor(v.journal.Nameservice), jid)) {
 		selves, _ = c.Self(ctx, q) // without it less is known
 	} else if stopped {
 		selves = slices.DeleteFunc(slices.Clone(q.Nodes), func(n admin.Node) bool { return n.Reachable })
@@ -94,23 +95,22 @@ func (v *view) ask(ctx context.Context, d *directory, stopped bool) error {
 	return nil
 }
 
-func sameDir(a, b string) bool {
-	realA, errA := filepath.EvalSymlinks(a)
-	realB, errB := filepath.EvalSymlinks(b)
-	return errA == nil && errB == nil && realA == realB
+func sameDir(fsys vfs.FS, a, b string) bool {
+	infoA, errA := fsys.Stat(a)
+	infoB, errB := fsys.Stat(b)
+	return errA == nil && errB == nil && fsys.SameFile(infoA, infoB)
 }
 
 // choose sorts the other nodes by whether they have a namespace.
 func (v *view) choose(namespace admin.Namespace) {
-	v.others, v.absent = nil, nil
+	v.others, v.neighbors = nil, nil
 	for _, n := range v.all[1] {
-		if theirs := v.namespaces[n.Address]; n.Error == "" && theirs != namespace {
-			n.Error = "it has " + theirs.String()
+		theirs, known := v.namespaces[n.Address]
+		if known && theirs != namespace {
+			n.Error, n.Votes = "it has "+theirs.String(), false
 		}
-		if n.Error == "" {
+		if v.neighbors = append(v.neighbors, quorum.Neighbor{Node: n.Answer(), Down: !n.Reachable, Votes: n.Votes}); n.Error == "" {
 			v.others = append(v.others, n)
-		} else {
-			v.absent = append(v.absent, n)
 		}
 	}
 	v.first = only(v.all[0], v.others)
@@ -120,7 +120,7 @@ func (v *view) choose(namespace admin.Namespace) {
 func (d *directory) answer() admin.Node {
 	n := admin.Node{Address: d.root, Formatted: true, Listed: true, Votes: !d.Withheld, Promised: d.Promised, Writer: min(d.Writer, d.Promised),
 		Last: d.last, Committed: d.Committed, Segments: admin.Finalized(d.Segments)}
-	if open, ok := d.open(); ok {
+	if open, ok := d.Open(); ok {
 		n.Segment = open.First
 	}
 	return n
@@ -162,17 +162,4 @@ func (v *view) loss(withWiped bool) quorum.Loss {
 // hits reports whether the directory is one of a loss. A committed txid that no node has is the fault only of those that know it.
 func (v *view) hits(loss quorum.Loss) bool {
 	return v.self != "" && slices.Contains(loss.Nodes, v.self) && (len(v.holders(loss.Committed)) > 0 || v.own.Committed > v.own.Last)
-}
-
-// unheard returns why not all other nodes have answered, nil if they have.
-func (v *view) unheard() error {
-	switch {
-	case v.unknown != nil:
-		return v.unknown
-	case len(v.absent) > 0:
-		return fmt.Errorf("%s may have more edits, and cannot be asked (%s)", v.absent[0].Address, v.absent[0].Error)
-	case v.self == "":
-		return errors.New("it is not known which node the directory belongs to: use that node's site files")
-	}
-	return nil
 }

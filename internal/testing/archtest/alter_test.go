@@ -51,8 +51,6 @@ var mayDestroy = map[string]string{
 	"storage.EndSync":           "what is in edits.sync/",
 	"storage.ClearSync":         "what is in edits.sync/",
 	"storage.replaceInPrevious": "what is in edits.sync/",
-	"storage.SetCommitted":      "gojn.repairing",
-	"storage.Install":           "gojn.repairing",
 	"fsck.fetched":              "its own temporary file",
 	"join.Fill":                 "the directory that it has just filled, before a node has seen it",
 	"jnserver.roll":             "it truncates a duration",
