@@ -5,7 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -27,6 +29,7 @@ type channel struct {
 	writer *writer
 	node   *node
 	queue  chan func()
+	queued atomic.Int64 // calls in the queue, or under way from it
 
 	// The calls of the queue have these to themselves.
 	serial    uint64
@@ -98,6 +101,8 @@ func (c *channel) call(p *plan, name history.Call, req, resp proto.Message) (err
 		w.world.count("fault: " + m.Fate.String())
 	}
 	switch d := c.node.disk; {
+	case c.node.missedRollback:
+		return errLost
 	case !unlucky:
 	case m.Fate == history.Lost, m.Fate == history.Held && !w.nameNode.hold():
 		return errLost
@@ -111,16 +116,39 @@ func (c *channel) call(p *plan, name history.Call, req, resp proto.Message) (err
 		d.change(func() { d.crashIn, d.crash = m.Op, history.PowerCut })
 	}
 	process := c.node.running()
+	w.world.noteBatch(c.node, req)
+	reads := strings.HasPrefix(method, "get")
+	if !reads {
+		c.node.changing.Add(1)
+	}
 	if err = c.send(ctx, method, req, resp); err == nil && process != nil {
-		if r, ok := req.(interface{ GetReqInfo() *pb.RequestInfoProto }); ok && (r.GetReqInfo().CommittedTxId != nil || name == history.StartSegment) {
-			process.heard.Store(r.GetReqInfo().GetEpoch())
-		}
+		c.node.served(process, req)
+	}
+	if !reads {
+		c.node.changing.Add(-1)
 	}
 	if unlucky && (m.Fate == history.AnswerLost || m.Fate == history.AnswerHeld && !w.nameNode.hold()) {
 		return errLost
 	}
-	time.Sleep(time.Duration(slices.Index(p.Order[:], c.node.id)+1) * time.Millisecond)
+	time.Sleep(time.Duration(slices.Index(p.Order[:], c.node.id)+1)*time.Millisecond + time.Duration(c.node.far.Load()))
 	return err
+}
+
+// served notes what a process has learned by a call that it has answered.
+func (n *node) served(p *process, req proto.Message) {
+	_, starts := req.(*pb.StartLogSegmentRequestProto)
+	if r, ok := req.(interface{ GetReqInfo() *pb.RequestInfoProto }); ok && (r.GetReqInfo().CommittedTxId != nil || starts) {
+		p.heard.Store(r.GetReqInfo().GetEpoch())
+	}
+	if batch, ok := req.(*pb.JournalRequestProto); ok {
+		first := int64(batch.GetFirstTxnId())
+		if first != p.cachedTo+1 || p.cachedTo == 0 {
+			p.cachedFrom = first
+		}
+		if p.cachedTo = first + int64(batch.GetNumTxns()) - 1; batch.GetFirstTxnId() == batch.GetSegmentTxnId() {
+			n.disk.change(func() { n.disk.doubtful = false })
+		}
+	}
 }
 
 func (c *channel) send(ctx context.Context, method string, req, resp proto.Message) error {
@@ -132,7 +160,7 @@ func (c *channel) send(ctx context.Context, method string, req, resp proto.Messa
 		defer cancel()
 		var err error
 		conf := hadooprpc.ClientConfig{Protocol: qJournalProtocol, User: "hdfs", PingInterval: -1, Dialer: c.writer.process.dial}
-		if client, err = hadooprpc.Dial(dialing, address(c.node.id, rpcPort).String(), conf); err != nil {
+		if client, err = hadooprpc.Dial(dialing, address(c.node.host(), rpcPort).String(), conf); err != nil {
 			return err
 		}
 		context.AfterFunc(ctx, func() { _ = client.Close() })
@@ -256,7 +284,7 @@ func quorumCall[T any](w *writer, p *plan, name string, need need, call func(*ch
 	var failed []error
 	timeout := time.NewTimer(need.timeout)
 	defer timeout.Stop()
-	for len(good)+len(failed) < len(w.channels) && len(failed) < history.Majority(len(w.channels)) {
+	for len(good)+len(failed) < len(w.channels) && len(failed) <= history.Majority(len(w.channels)) {
 		select {
 		case <-w.ctx.Done():
 			return nil, errors.New("the NameNode has ended")

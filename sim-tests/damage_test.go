@@ -31,6 +31,7 @@ func (w *world) damage(s history.Step) bool {
 			return false
 		}
 		w.trace("  %s is removed", segment.Name)
+		n.disk.doubt()
 		return n.disk.content().Remove(currentDir+segment.Name) == nil
 	}
 	var others [][]byte
@@ -54,6 +55,7 @@ func (w *world) damage(s history.Step) bool {
 	w.trace("  %s: %d bytes at %d change, in %d transactions", segment.Name, len(wrong), at, len(hit))
 	last := frames[len(frames)-1]
 	w.ledger.damaged(n.id, segment.First)
+	n.disk.doubt()
 	w.spoiled = append(w.spoiled, spoiled{node: n, frames: hit, overwritten: s.Kind != history.WrongBit || at < headerLen,
 		hidesEnd: s.Kind == history.WrongPlace && last.At+len(last.Bytes) < at+len(wrong)})
 	return true

@@ -25,11 +25,14 @@ const (
 // disk is a node's disk, with the faults that it has or is about to have.
 type disk struct {
 	clockOffset atomic.Int64
+	waiting     atomic.Int64 // operations that are slow or hang
 
 	mu   sync.Mutex
 	mem  *vfs.Mem
 	rand *rand.Rand
 	diskFaults
+	// doubtful: since the last segment began here, an operation has failed or the history has done harm.
+	doubtful bool
 }
 
 type diskFaults struct {
@@ -40,6 +43,7 @@ type diskFaults struct {
 	failIn                     int
 	onlyChanges, lasts, failed bool
 	syncTakes                  time.Duration
+	hangs, full                bool
 }
 
 func newDisk(seed uint64) *disk {
@@ -77,6 +81,7 @@ func (d *disk) fix() {
 }
 
 func (d *disk) fill(blocks int) {
+	d.change(func() { d.full = true })
 	mem := d.content()
 	used, _ := mem.Used()
 	mem.SetSpace(used+int64(blocks-1)*4096, 1<<20, syscall.ENOSPC)
@@ -94,11 +99,21 @@ func (d *disk) cutPower() {
 	})
 }
 
-func (d *disk) wipe() {
+func (d *disk) wipe() { d.exchange(vfs.NewMem()) }
+
+// exchange puts in a disk without faults that has this content.
+func (d *disk) exchange(mem *vfs.Mem) {
 	d.change(func() {
 		d.diskFaults = diskFaults{}
-		d.insert(vfs.NewMem())
+		d.insert(mem)
 	})
+}
+
+// clone is a copy of all that the disk has, synced or not.
+func (d *disk) clone() *vfs.Mem {
+	mem := d.content().CrashClone(func() bool { return true })
+	mem.SetSpace(0, 0, nil)
+	return mem
 }
 
 // mount is the disk as a process has it. crash ends that process in the middle of what it does.
@@ -116,8 +131,10 @@ func (d *disk) mount(p *process, crash func(history.Kind), count func(string)) *
 		if err != nil {
 			count("fault: an operation of the disk fails")
 		}
-		for until := time.Now().Add(wait); time.Now().Before(until) && d.slow() && p.runs(); {
+		for until := time.Now().Add(wait); wait > 0 && time.Now().Before(until) && d.slow() && p.runs(); {
+			d.waiting.Add(1)
 			time.Sleep(min(time.Until(until), time.Second))
+			d.waiting.Add(-1)
 		}
 		if wait > 0 && !p.runs() {
 			return syscall.EIO
@@ -159,8 +176,18 @@ func (m *mounted) unlock() {
 func (d *disk) slow() bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	return d.syncTakes > 0
+	return d.syncTakes > 0 || d.hangs
 }
+
+func (d *disk) faults() diskFaults {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.diskFaults
+}
+
+func (d *disk) keepsWaiting() bool { return d.waiting.Load() > 0 && d.faults().hangs }
+
+func (d *disk) doubt() { d.change(func() { d.doubtful = true }) }
 
 // before decides what becomes of an operation.
 func (d *disk) before(op vfs.Op) (crash history.Kind, wait time.Duration, err error) {
@@ -179,11 +206,15 @@ func (d *disk) before(op vfs.Op) (crash history.Kind, wait time.Duration, err er
 	if syncs {
 		wait = d.syncTakes
 	}
+	if changes && d.hangs {
+		wait = 24 * time.Hour
+	}
 	fails := d.failed
 	if d.failIn > 0 && (changes || !d.onlyChanges) {
 		d.failIn--
 		fails, d.failed = d.failIn == 0, d.failIn == 0 && d.lasts
 	}
+	d.doubtful = d.doubtful || fails
 	switch r := rand.New(rand.NewPCG(d.rand.Uint64(), 0)); {
 	case !fails:
 		return 0, wait, nil
@@ -208,8 +239,10 @@ func (d *disk) segments() (list []storage.Segment) {
 }
 
 // read returns a file in current/, nil if it is not there.
-func (d *disk) read(name string) []byte {
-	f, err := d.content().OpenFile(currentDir+name, os.O_RDONLY, 0)
+func (d *disk) read(name string) []byte { return readFile(d.content(), currentDir+name) }
+
+func readFile(mem *vfs.Mem, name string) []byte {
+	f, err := mem.OpenFile(name, os.O_RDONLY, 0)
 	if err != nil {
 		return nil
 	}

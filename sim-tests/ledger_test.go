@@ -30,6 +30,7 @@ type ledger struct {
 type decided struct {
 	entries  map[int64]entry
 	segments map[int64]int64 // the ends of the finalized ones
+	closed   int64           // the last transaction of the last segment that a majority has finalized
 	image    int64           // no NameNode needs transactions up to here
 }
 
@@ -154,6 +155,12 @@ func (l *ledger) began(w *writer) {
 	}
 }
 
+func (l *ledger) finalizedByMajority(last int64) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.closed = max(l.closed, last)
+}
+
 func (l *ledger) acknowledged(w *writer, frames []history.Frame) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -252,7 +259,7 @@ func (l *ledger) takeImage(txid int64) {
 func (l *ledger) before(txid int64) decided {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	d := decided{entries: maps.Clone(l.entries), segments: maps.Clone(l.segments), image: l.image}
+	d := decided{entries: maps.Clone(l.entries), segments: maps.Clone(l.segments), closed: min(l.closed, txid-1), image: l.image}
 	maps.DeleteFunc(d.entries, func(id int64, _ entry) bool { return id >= txid })
 	maps.DeleteFunc(d.segments, func(first, _ int64) bool { return first >= txid })
 	return d

@@ -18,7 +18,10 @@ import (
 const (
 	// operatorHost follows the JournalNodes and the NameNodes. No cut hits it.
 	operatorHost = history.MaxNodes + history.NameNodes
-	hosts        = operatorHost + 1
+	// originHost is the first host of the cluster of which the history's own is a clone. goneHost follows those: nothing runs there.
+	originHost = operatorHost + 1
+	goneHost   = 2 * originHost
+	hosts      = goneHost + 1
 
 	rpcPort, httpPort = 8485, 8480
 )
@@ -80,8 +83,8 @@ func (n *network) setCut(from, to int, c cut) {
 
 // heal ends all cuts but those to keep.
 func (n *network) heal(keep func(from int, c cut) bool) {
-	for from := range hosts {
-		for to := range hosts {
+	for from := range operatorHost {
+		for to := range operatorHost {
 			if keep == nil || !keep(from, n.cuts[from][to]) {
 				n.setCut(from, to, open)
 			}
@@ -93,7 +96,7 @@ func (n *network) heal(keep func(from int, c cut) bool) {
 func (n *network) isCut(host int) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	for other := range hosts {
+	for other := range operatorHost {
 		if n.cuts[host][other] != open || n.cuts[other][host] != open {
 			return true
 		}
@@ -134,6 +137,8 @@ type process struct {
 	dead, paused bool
 	// heard is the epoch of the last writer that has shown a node's process that its recovery is over.
 	heard atomic.Uint64
+	// cached is what Java's node would have in memory in its place: the batches that it has acknowledged without a gap.
+	cachedFrom, cachedTo int64
 }
 
 // kill ends all that the process does on the network. Its goroutines cannot be ended: whatever they try fails from now on.

@@ -5,8 +5,10 @@ import (
 	"fmt"
 	"log/slog"
 	"os"
+	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"gojn/internal/config/hadoopconf"
@@ -21,8 +23,15 @@ type node struct {
 	world *world
 	id    int
 	disk  *disk
-	// listed is the number of nodes in the configuration with which it was last started.
-	listed int
+	// listed is the list of hosts with which it was last started, outdated the one that it has in place of the cluster's.
+	listed, outdated []int
+	// far is how much longer its answers to NameNodes take.
+	far atomic.Int64
+	// changing counts the NameNodes' calls that it has not answered, except those of readers.
+	changing atomic.Int64
+	// missedRollback: it has a log that was rolled back, and no NameNode knows of it.
+	missedRollback bool
+	snapshot       *snapshot
 
 	mu      sync.Mutex
 	process *process      // nil if none runs
@@ -30,11 +39,31 @@ type node struct {
 	ended   chan struct{} // closed when they have, and their locks on the disk are free
 }
 
+// host is its number in the network.
+func (n *node) host() int { return n.world.base + n.id }
+
+// list has the hosts of the nodes that the cluster has now.
+func (w *world) list() (hosts []int) {
+	for _, n := range w.nodes[:w.size] {
+		hosts = append(hosts, n.host())
+	}
+	return hosts
+}
+
+// relist stops a node whose list is not the cluster's, and corrects its configuration.
+func (n *node) relist() {
+	if n.outdated = nil; !slices.Equal(n.listed, n.world.list()) {
+		n.crash(history.Stop)
+	}
+}
+
 // conf is the configuration of a machine, with the nodes that the cluster has now.
-func (w *world) conf(host int) hadoopconf.Options {
+func (w *world) conf(host int) hadoopconf.Options { return w.confWith(host, w.list()) }
+
+func (w *world) confWith(host int, list []int) hadoopconf.Options {
 	var nodes []string
-	for id := range w.size {
-		nodes = append(nodes, address(id, rpcPort).String())
+	for _, listed := range list {
+		nodes = append(nodes, address(listed, rpcPort).String())
 	}
 	o := hadoopconf.Options{Environ: []string{}, Env: func(string) (string, bool) { return "", false },
 		ReadFile: func(string) ([]byte, error) { return nil, os.ErrNotExist }}
@@ -56,9 +85,8 @@ func (w *world) conf(host int) hadoopconf.Options {
 	return o
 }
 
-// settings are those of conf. They are read once for all histories: that takes longer than the start.
-func (w *world) settings(host int) (*hadoopconf.JournalNode, *hadoopconf.Configuration) {
-	o := w.conf(host)
+// settingsOf reads a configuration once for all histories: that takes longer than the start.
+func settingsOf(o hadoopconf.Options) (*hadoopconf.JournalNode, *hadoopconf.Configuration) {
 	key := fmt.Sprint(o.Defines)
 	if readSettings[key] == nil {
 		conf, err := hadoopconf.Load(o)
@@ -98,13 +126,15 @@ func (n *node) start() bool {
 		<-n.ended
 	}
 	w := n.world
-	n.listed = w.size
-	p, crashed, ended := &process{net: w.net, host: n.id}, make(chan struct{}), make(chan struct{})
+	if n.listed = n.outdated; n.listed == nil {
+		n.listed = w.list()
+	}
+	p, crashed, ended := &process{net: w.net, host: n.host()}, make(chan struct{}), make(chan struct{})
 	n.mu.Lock()
 	n.process, n.crashed, n.ended = p, crashed, ended
 	n.mu.Unlock()
 	fsys := n.disk.mount(p, func(how history.Kind) { n.crash(how) }, w.count)
-	settings, conf := w.settings(n.id)
+	settings, conf := settingsOf(w.confWith(n.host(), n.listed))
 	o := daemon.Options{Listen: p.listen, Dial: p.dial, Version: "simulated",
 		OpenFileSystem: func(*slog.Logger) (vfs.FS, error) { return fsys, nil }, CheckFileSystem: func(vfs.FS, string, *slog.Logger) {}}
 	o.GrowAhead = func(string) float64 { return float64(n.id%3) / 3 }
@@ -137,7 +167,7 @@ func (n *node) crash(how history.Kind) bool {
 	p, crashed, ended := n.process, n.crashed, n.ended
 	n.process = nil
 	n.mu.Unlock()
-	if p != nil && how == history.Stop {
+	if p != nil && how == history.Stop && !n.disk.faults().hangs { // else systemd loses patience
 		p.setPaused(false)
 		close(crashed)
 		<-ended
@@ -157,7 +187,7 @@ func (n *node) crash(how history.Kind) bool {
 
 // remembers reports whether the disk has all that the node has ever promised and acknowledged, or a writer has made up for it.
 func (n *node) remembers() bool {
-	return n.disk.has(currentDir+"last-promised-epoch") && !n.disk.has(journalDir+"/gojn.vote")
+	return !n.missedRollback && n.disk.has(currentDir+"last-promised-epoch") && !n.disk.has(journalDir+"/gojn.vote")
 }
 
 // nodeLog counts what a node logs: that is how the report knows which repairs were reached.
@@ -183,7 +213,7 @@ func (l nodeLog) Handle(_ context.Context, r slog.Record) error {
 		}
 	}
 	if l.world.traces != nil {
-		l.world.trace("  %s: %s%s", history.Host(l.process.host), r.Message, attributes(r))
+		l.world.trace("  %s: %s%s", history.Host(l.process.host-l.world.base), r.Message, attributes(r))
 	}
 	return nil
 }

@@ -1,6 +1,7 @@
 package simtests
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -20,9 +21,13 @@ import (
 
 // administration is what the administrator remembers.
 type administration struct {
-	formats, upgrades int
+	formats int
+	// cTime is that of the namespace, cTimeBefore the one that a rollback brings back.
+	cTime, cTimeBefore int
 	// beforeUpgrade is the log that a rollback brings back, nil if there is none.
 	beforeUpgrade *decided
+	// replaced counts the times that the log has become another one, or the nodes have got another cTime.
+	replaced int
 	// rivals counts the NameNodes that have tried to become active. If one does during an upgrade, nobody rolls that back.
 	rivals int
 	// unfinished is the call of a rollback, discard or format that has not succeeded on all nodes.
@@ -34,7 +39,7 @@ func (w *world) namespace() *pb.NamespaceInfoProto {
 	defer w.mu.Unlock()
 	return &pb.NamespaceInfoProto{BuildVersion: new("simulated"), Unused: new(uint32(0)), BlockPoolID: new("BP"), SoftwareVersion: new("3.4.2"),
 		StorageInfo: &pb.StorageInfoProto{LayoutVersion: new(uint32(math.MaxUint32 + 1 + layoutVersion)), NamespceID: new(uint32(w.formats)),
-			ClusterID: new("CID"), CTime: new(uint64(w.upgrades))}}
+			ClusterID: new("CID"), CTime: new(uint64(w.cTime))}}
 }
 
 // endNameNodes ends all NameNodes, and waits until none of their calls is on its way.
@@ -57,15 +62,21 @@ func (w *world) endNameNodes() {
 
 // onAll makes a call that needs every node.
 func onAll(a *writer, p *plan, name history.Call, req, resp proto.Message) error {
-	return tell(a, p, string(name), toAdminister, func(c *channel) error { return c.call(p, name, req, resp.ProtoReflect().New().Interface()) })
+	return tell(a, p, string(name), toAdminister, func(c *channel) error {
+		if c.node.missedRollback {
+			return nil
+		}
+		return c.call(p, name, req, resp.ProtoReflect().New().Interface())
+	})
 }
 
-// administer does the steps from Upgrade to Format.
+// administer does the steps from Upgrade to Initialize.
 func (w *world) administer(s history.Step) string {
-	if !w.finishAdministration() || s.Kind == history.Rollback && w.beforeUpgrade == nil {
+	if !w.finishAdministration() || w.oneMissedRollback() || s.Kind == history.Rollback && w.beforeUpgrade == nil {
 		return skipped
 	}
 	w.endNameNodes()
+	w.replaced++
 	n, p := w.nameNodes[s.NameNode], w.newPlan(s)
 	n.writer = n.newWriter()
 	rivals := w.rivals
@@ -82,6 +93,8 @@ func (w *world) administer(s history.Step) string {
 			return w.rollback(a, p)
 		case history.Discard:
 			return w.discard(a, p, s.N)
+		case history.Initialize:
+			return w.initialize(a, p)
 		}
 		return w.format(a, p)
 	})
@@ -124,7 +137,7 @@ func (w *world) upgrade(a *writer, p *plan, rivals int) error {
 		return err
 	}
 	w.mu.Lock()
-	w.upgrades++
+	w.cTime, w.cTimeBefore = w.replaced, w.cTime
 	w.mu.Unlock()
 	log := w.ledger.before(math.MaxInt64)
 	err := onAll(a, p, history.DoUpgrade, &pb.DoUpgradeRequestProto{Jid: journalID, SInfo: w.namespace().GetStorageInfo()}, &pb.DoUpgradeResponseProto{})
@@ -148,6 +161,13 @@ func (w *world) rollback(a *writer, p *plan) error {
 		return err
 	}
 	log := *w.beforeUpgrade
+	w.mu.Lock()
+	w.cTime = w.cTimeBefore
+	w.mu.Unlock()
+	if n := w.nodes[p.Node]; p.N == 1 && n.id < w.size && w.mayForget(n) {
+		n.missedRollback = true
+		w.count("hands: a node misses a rollback")
+	}
 	w.beforeUpgrade = nil
 	return w.insist(a, p, log, history.DoRollback, &pb.DoRollbackRequestProto{Jid: journalID}, &pb.DoRollbackResponseProto{})
 }
@@ -181,25 +201,76 @@ func (w *world) format(a *writer, p *plan) error {
 	return w.insist(a, p, decided{}, "format", &pb.FormatRequestProto{Jid: journalID, NsInfo: w.namespace(), Force: new(true)}, &pb.FormatResponseProto{})
 }
 
-// wipe reports whether a majority is left that remembers.
-func (w *world) wipe(n *node) bool {
+// initialize copies the log after the image, as a NameNode has it in its own directory. If that fails, the next NameNode is another
+// one, which has only the image.
+func (w *world) initialize(a *writer, p *plan) error {
+	if err := allAnswer(a, w.newPlan(plain(history.Format))); err != nil {
+		return err
+	}
+	log := w.ledger.before(math.MaxInt64)
+	w.beforeUpgrade, w.spoiled = nil, nil
+	req := &pb.FormatRequestProto{Jid: journalID, NsInfo: w.namespace(), Force: new(true)}
+	err := w.insist(a, p, decided{image: log.image}, "format", req, &pb.FormatResponseProto{})
+	if err == nil {
+		err = a.recover(p)
+	}
+	for a.next = log.image + 1; err == nil && log.entries[a.next].bytes != nil; {
+		var frames []history.Frame
+		for txid, last := a.next, cmp.Or(log.segments[a.next], math.MaxInt64); txid <= last && log.entries[txid].bytes != nil; txid++ {
+			frames = append(frames, history.Frame{TxID: txid, Bytes: log.entries[txid].bytes})
+		}
+		if err = a.startSegment(p); err == nil {
+			err = a.send(p, frames)
+		}
+		if err == nil {
+			err = a.finalize(p, a.segment, a.next-1, toRecover)
+		}
+	}
+	return err
+}
+
+func (w *world) oneMissedRollback() bool {
+	return slices.ContainsFunc(w.nodes[:], func(n *node) bool { return n.missedRollback })
+}
+
+// mayForget reports whether a majority is left that remembers if a node forgets all.
+func (w *world) mayForget(n *node) bool {
 	left := 0
 	for _, other := range w.nodes[:w.size] {
 		if other != n && other.remembers() {
 			left++
 		}
 	}
-	if left < history.Majority(w.size) || w.unfinished != nil {
-		return false
-	}
+	return left >= history.Majority(w.size) && w.unfinished == nil
+}
+
+// endElections ends the NameNodes that wait for their epoch: see "One history is left" in docs/internals/durability.md.
+func (w *world) endElections() {
 	for _, nameNode := range w.nameNodes {
-		if nameNode.isBusy() && nameNode.writer.epoch.Load() == 0 { // in an election
+		if nameNode.isBusy() && nameNode.writer.epoch.Load() == 0 {
 			nameNode.die()
 		}
 	}
+}
+
+// wipe reports whether it could.
+func (w *world) wipe(n *node) bool {
+	if !w.mayForget(n) {
+		return false
+	}
+	w.endElections()
+	n.loseDisk()
+	return true
+}
+
+// loseDisk kills a node and gives it an empty disk. A list that would not protect a wiped node is corrected: see "A node that cannot
+// ask" in docs/internals/durability.md.
+func (n *node) loseDisk() {
 	n.crash(history.Kill)
 	n.disk.wipe()
-	return true
+	if n.missedRollback = false; !n.listProtects() {
+		n.outdated = nil
+	}
 }
 
 func (n *node) formatted() bool {
@@ -323,7 +394,7 @@ func (w *world) grow() string {
 func (w *world) allowVote(n *node) error {
 	n.crash(history.Stop)
 	defer n.start()
-	settings, _ := w.settings(n.id)
+	settings, _ := settingsOf(w.conf(n.id))
 	request := allowvote.Request{FS: n.disk.content(), Root: journalDir, Note: "the manual says so", Dial: (&process{net: w.net, host: n.id}).dial}
 	_, err := allowvote.Grant(settings, request, slog.New(slog.DiscardHandler))
 	if err != nil {

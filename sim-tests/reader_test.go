@@ -24,6 +24,10 @@ type stream struct {
 	inProgress  bool
 	edits       []byte // if they came by RPC
 	heard       uint64 // process.heard of the node before it was asked
+	// uncommitted: it is a segment's first transaction, which Hadoop's client reads even if it is not committed.
+	uncommitted bool
+	// silentInJava: a call was hanging on the node before it was asked, and still is. Java's node would not have answered.
+	silentInJava bool
 }
 
 // errUnawareNode ends a standby in the one history in which Hadoop's client reads a dropped edit, from Java's nodes as from ours. A
@@ -34,7 +38,7 @@ var errUnawareNode = errors.New("a standby is offered a dropped batch by a node 
 
 // checkAware returns errUnawareNode if that is why a stream has these frames.
 func (w *writer) checkAware(s stream, frames []history.Frame) error {
-	if slices.ContainsFunc(frames, func(f history.Frame) bool { return f.TxID > w.nameNode.applied && w.world.ledger.droppedUnheard(s, f) }) {
+	if !s.uncommitted && slices.ContainsFunc(frames, func(f history.Frame) bool { return f.TxID > w.nameNode.applied && w.world.ledger.droppedUnheard(s, f) }) {
 		w.world.count("as with Java's nodes: " + errUnawareNode.Error())
 		return errUnawareNode
 	}
@@ -51,48 +55,81 @@ func (w *world) heard() (epochs [history.MaxNodes]uint64) {
 	return epochs
 }
 
-// tail reads what follows that which the NameNode has, as EditLogTailer, and returns how many transactions that were.
-func (w *writer) tail(p *plan) (read int, err error) {
+// hung returns for each node whether its disk keeps a NameNode's call waiting.
+func (w *world) hung() (hung [history.MaxNodes]bool) {
+	for i, n := range w.nodes {
+		hung[i] = n.changing.Load() > 0 && n.disk.keepsWaiting()
+	}
+	return hung
+}
+
+// tail reads what follows that which the NameNode has, as EditLogTailer.doTailEdits, and returns how many transactions that were.
+func (w *writer) tail(p *plan, inProgressOK bool) (read int, err error) {
 	n := w.nameNode
 	n.applied = max(n.applied, w.world.ledger.imageTxID())
-	segments, err := w.selectStreams(p, n.applied+1, w.world.Tailing, true)
-	for _, copies := range segments {
-		if copies[0].first > n.applied+1 {
-			return read, fmt.Errorf("there is a gap in the edit log: expected txid %d, got %d", n.applied+1, copies[0].first)
-		}
-		for _, s := range copies { // answers by RPC vouch for each other, whichever is read
-			frames, _ := readFrames(s.edits, s.first, s.last)
-			if err := w.checkAware(s, frames); err != nil {
-				return read, err
-			}
-		}
-		for i, s := range copies { // RedundantEditLogInputStream
-			var frames []history.Frame
-			frames, err = w.read(p, s)
-			if err := w.checkAware(s, frames); err != nil {
-				return read, err
-			}
-			for _, f := range frames {
-				if f.TxID == n.applied+1 {
-					w.world.ledger.seen(w, s, f)
-					n.applied, read = f.TxID, read+1
-				}
-			}
-			if err == nil || i+1 == len(copies) || copies[i+1].last < s.last {
-				break
-			}
-		}
-		if err != nil {
-			break
+	before := n.applied
+	segments, err := w.selectStreams(p, before+1, inProgressOK, true)
+	for i := 0; i < len(segments) && err == nil; i++ {
+		err = w.readSegment(p, segments[i], before)
+	}
+	return int(n.applied - before), err
+}
+
+// readSegment is RedundantEditLogInputStream, from the transaction after last on.
+func (w *writer) readSegment(p *plan, copies []stream, last int64) error {
+	for _, s := range copies { // answers by RPC vouch for each other, whichever is read
+		frames, _ := readFrames(s.edits, s.first, s.last)
+		if err := w.checkAware(s, frames); err != nil {
+			return err
 		}
 	}
-	return read, err
+	for i := 0; ; i++ {
+		s := copies[i]
+		frames, err := w.read(p, s)
+		if err := w.checkAware(s, frames); err != nil {
+			return err
+		}
+		for _, f := range frames {
+			if f.TxID <= last {
+				continue
+			}
+			if err := w.apply(s, f); err != nil {
+				return err
+			}
+			last = f.TxID
+		}
+		if err == nil && last != s.last {
+			err = fmt.Errorf("premature end-of-file at txid %d: the stream of %s goes up to %d", last, history.Host(s.node), s.last)
+		}
+		if err == nil {
+			return nil
+		}
+		if i+1 == len(copies) || copies[i+1].last < s.last {
+			return causedBy{s.node, err}
+		}
+	}
+}
+
+// apply is FSEditLogLoader for one transaction.
+func (w *writer) apply(s stream, f history.Frame) error {
+	n := w.nameNode
+	if f.TxID != n.applied+1 {
+		return fmt.Errorf("the edit log has a gap or is out of order: expected txid %d, got %d from %s", n.applied+1, f.TxID, history.Host(s.node))
+	}
+	// An uncommitted first transaction may vanish, and no node can help that. The next writer's has the same bytes.
+	if n.applied = f.TxID; s.uncommitted {
+		n.unsure = f.TxID
+	} else {
+		w.world.ledger.seen(w, s, f)
+	}
+	w.world.record([]history.Frame{f}, nil)
+	return nil
 }
 
 // selectStreams is selectInputStreams: for each segment its copies, the longest first.
 func (w *writer) selectStreams(p *plan, from int64, inProgressOK, onlyDurable bool) ([][]stream, error) {
 	var streams []stream
-	heard, err := w.world.heard(), errors.ErrUnsupported
+	heard, hung, err := w.world.heard(), w.world.hung(), errors.ErrUnsupported
 	if inProgressOK && w.world.Tailing {
 		streams, err = w.streamsByRPC(p, from, onlyDurable)
 	}
@@ -102,7 +139,9 @@ func (w *writer) selectStreams(p *plan, from int64, inProgressOK, onlyDurable bo
 	// JournalSet.chainAndMakeRedundantStreams: where a segment is finalized, copies in progress do not count.
 	slices.SortStableFunc(streams, func(a, b stream) int { return cmp.Or(cmp.Compare(a.first, b.first), cmp.Compare(b.last, a.last)) })
 	var segments [][]stream
+	stillHung := w.world.hung()
 	for _, s := range streams {
+		s.silentInJava = hung[s.node] && stillHung[s.node]
 		if s.heard = heard[s.node]; s.inProgress && slices.ContainsFunc(streams, func(o stream) bool { return o.first == s.first && !o.inProgress }) {
 			continue
 		}
@@ -119,7 +158,11 @@ func (w *writer) streamsByRPC(p *plan, from int64, onlyDurable bool) (streams []
 	answers, err := quorumCall(w, p, "getJournaledEdits", toRead, func(c *channel) (*pb.GetJournaledEditsResponseProto, error) {
 		req := &pb.GetJournaledEditsRequestProto{Jid: journalID, SinceTxId: new(uint64(from)), MaxTxns: new(uint32(5000))}
 		resp := &pb.GetJournaledEditsResponseProto{}
-		return resp, c.call(p, "getJournaledEdits", req, resp)
+		err := c.call(p, "getJournaledEdits", req, resp)
+		if process := c.node.running(); err != nil && process != nil && !process.hasCached(from) && !c.node.mayEndAt(from-1) {
+			w.missesInJava.Store(true)
+		}
+		return resp, err
 	})
 	if err != nil {
 		return nil, err
@@ -152,9 +195,8 @@ func (w *writer) streamsByHTTP(p *plan, from int64, inProgressOK, onlyDurable bo
 		for _, l := range a.value.GetLogs() {
 			s := stream{node: a.node, first: int64(l.GetStartTxId()), last: int64(l.GetEndTxId()), inProgress: l.GetIsInProgress()}
 			if s.inProgress && onlyDurable {
-				// Hadoop's client reads a segment's first transaction even if it is not committed. No node can help that.
 				if s.last = min(s.last, int64(a.value.GetCommittedTxnId())); s.last < s.first {
-					continue
+					s.last, s.uncommitted = s.first, true
 				}
 			}
 			streams = append(streams, s)
@@ -176,7 +218,9 @@ func (w *writer) read(p *plan, s stream) (frames []history.Frame, err error) {
 		if m, unlucky := p.next(s.node, "getJournal"); unlucky && m.Fate == history.Lost {
 			return nil, errLost
 		}
-		file, err = get(w.ctx, w.process, s.node, w.segmentPage(s.first))
+		w.source.Store(int64(s.node + 1))
+		defer w.source.Store(0)
+		file, err = get(w.ctx, w.process, w.world.base+s.node, w.segmentPage(s.first))
 	}
 	if err == nil {
 		frames, err = readFrames(file, s.first, s.last)

@@ -26,6 +26,7 @@ func (w *world) stopFaults(keep func(from int, c cut) bool) {
 	w.net.heal(keep)
 	for _, n := range w.nodes {
 		n.disk.fix()
+		n.far.Store(0)
 		if p := n.running(); p != nil {
 			p.setPaused(false)
 		}
@@ -38,14 +39,14 @@ func (w *world) stopFaults(keep func(from int, c cut) bool) {
 	time.Sleep(20 * time.Millisecond)
 }
 
-// settle stops all faults, and checks that the cluster recovers. Its operator starts the nodes, joins those that were wiped, and
-// does nothing else.
+// settle stops all faults, and checks that the cluster recovers. Its operator starts the nodes with the right list, wipes one that has
+// missed a rollback, joins those that were wiped, and does nothing else.
 func (w *world) settle() string {
 	w.stopFaults(nil)
 	nodes := w.nodes[:w.size]
 	for _, n := range nodes {
-		if n.listed != w.size { // the last step of a growth
-			n.crash(history.Stop)
+		if n.relist(); n.missedRollback {
+			n.loseDisk()
 		}
 		n.start()
 	}

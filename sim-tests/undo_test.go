@@ -19,7 +19,7 @@ const ruleUndone = "a format that has reached all nodes can be undone"
 
 // mistakenFormat is the step UndoFormat. The ledger is not told of it: all that was acknowledged must be there afterwards.
 func (w *world) mistakenFormat(s history.Step) string {
-	if w.unfinished != nil {
+	if w.unfinished != nil || w.oneMissedRollback() {
 		return skipped
 	}
 	random, nodes := rand.New(rand.NewPCG(s.Pick, 0)), w.nodes[:w.size]
@@ -71,9 +71,7 @@ func (w *world) mistakenFormat(s history.Step) string {
 		_ = n.disk.content().SyncDir(journalDir)
 	}
 	for _, n := range nodes {
-		if n.listed != w.size {
-			n.crash(history.Stop)
-		}
+		n.relist()
 		n.start()
 	}
 	time.Sleep(time.Duration(random.IntN(4000)) * time.Millisecond) // nodes ask each other for votes and segments

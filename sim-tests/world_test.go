@@ -22,6 +22,8 @@ type world struct {
 	began time.Time
 
 	net       *network
+	base      int    // the host of its first node
+	origin    *world // the cluster of which this one is a clone, nil if there is none
 	operator  *process
 	size      int // the number of nodes that NameNodes know
 	nodes     [history.MaxNodes]*node
@@ -45,6 +47,8 @@ type result struct {
 	// Outcomes has for each step that has run what came of it, and then the same for the end.
 	Outcomes []string
 	Counts   map[string]int
+	// Edits has for each step the txids that NameNodes have read and written.
+	Edits []history.Outcome `json:"-"`
 }
 
 // digest tells two runs apart that went differently.
@@ -61,11 +65,13 @@ func run(t *testing.T, h history.History, traces io.Writer) (r result) {
 		w := newWorld(ctx, h, traces)
 		for i := 0; i < len(h.Steps) && !w.failed(); i++ {
 			w.trace("%d. %s", i+1, h.Steps[i])
+			w.Edits = append(w.Edits, history.Outcome{})
 			w.Outcomes = append(w.Outcomes, w.step(h.Steps[i]))
 			w.checkFiles()
 		}
 		if !w.failed() {
 			w.trace("the faults stop")
+			w.Edits = append(w.Edits, history.Outcome{})
 			w.Outcomes = append(w.Outcomes, w.settle())
 		}
 		w.traces = nil
@@ -74,10 +80,7 @@ func run(t *testing.T, h history.History, traces io.Writer) (r result) {
 		w.mu.Unlock()
 		r.Counts["seconds"] = int(time.Since(w.began).Seconds())
 		cancel()
-		for _, n := range w.nodes {
-			n.crash(history.Kill)
-		}
-		w.tasks.Wait()
+		w.end()
 		time.Sleep(time.Minute) // for what the product has left to its timeouts
 	})
 	return r
@@ -85,19 +88,52 @@ func run(t *testing.T, h history.History, traces io.Writer) (r result) {
 
 func newWorld(ctx context.Context, h history.History, traces io.Writer) *world {
 	w := &world{Site: h.Site, ctx: ctx, began: time.Now(), net: newNetwork(h.Seed, h.PeerDelay), size: h.Nodes, traces: traces}
-	w.operator, w.ledger, w.Counts = &process{net: w.net, host: operatorHost}, newLedger(w.fail), map[string]int{}
-	for id := range w.nameNodes {
-		w.nameNodes[id] = &nameNode{world: w, id: id}
-	}
-	for id := range w.nodes {
-		if w.nodes[id] = (&node{world: w, id: id, disk: newDisk(h.Seed + uint64(id))}); id < w.size {
-			w.nodes[id].start()
-		}
+	w.build(w.fail)
+	for _, n := range w.nodes[:w.size] {
+		n.start()
 	}
 	if outcome := w.administer(plain(history.Format)); outcome != done {
 		w.fail(ruleActive, "the first format: %s", outcome)
 	}
 	return w
+}
+
+// build gives a world its machines, on which nothing runs yet.
+func (w *world) build(fail func(rule, format string, args ...any)) {
+	w.operator, w.ledger, w.Counts = &process{net: w.net, host: w.base + operatorHost}, newLedger(fail), map[string]int{}
+	for id := range w.nameNodes {
+		w.nameNodes[id] = &nameNode{world: w, id: id}
+	}
+	for id := range w.nodes {
+		w.nodes[id] = &node{world: w, id: id, disk: newDisk(w.net.seed + uint64(id))}
+	}
+}
+
+// end kills the nodes, and waits for all goroutines. ctx has ended.
+func (w *world) end() {
+	if w.origin != nil {
+		w.origin.end()
+	}
+	for _, n := range w.nodes {
+		n.crash(history.Kill)
+	}
+	w.tasks.Wait()
+}
+
+// record adds to what NameNodes have read and written in this step.
+func (w *world) record(read, acknowledged []history.Frame) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if len(w.Edits) == 0 {
+		return
+	}
+	o := &w.Edits[len(w.Edits)-1]
+	for _, f := range read {
+		o.Read = append(o.Read, f.TxID)
+	}
+	for _, f := range acknowledged {
+		o.Acknowledged = append(o.Acknowledged, f.TxID)
+	}
 }
 
 // fail records a broken rule, if it is the first.
@@ -123,6 +159,9 @@ func (w *world) count(what string) {
 
 func (w *world) trace(format string, args ...any) {
 	if to := w.traces; to != nil {
+		if w.base > 0 {
+			format = " (origin)" + format
+		}
 		fmt.Fprintf(to, "%9.4f %s\n", time.Since(w.began).Seconds(), fmt.Sprintf(format, args...))
 	}
 }
@@ -130,7 +169,7 @@ func (w *world) trace(format string, args ...any) {
 // checkFiles does not look while a rollback, discard or format has reached only some nodes.
 func (w *world) checkFiles() {
 	for _, n := range w.nodes[:w.size] {
-		if w.unfinished == nil {
+		if w.unfinished == nil && !n.missedRollback {
 			w.ledger.checkFiles(n)
 		}
 	}
@@ -153,13 +192,12 @@ func plain(kind history.Kind) history.Step {
 
 // step returns what came of a step.
 func (w *world) step(s history.Step) (outcome string) {
+	w.paceFollowers(s)
 	switch {
-	case s.Kind == history.Initialize:
-		outcome = skipped
 	case s.Kind >= history.Upgrade && s.Kind.ByNameNode():
 		outcome = w.administer(s)
 	case s.Kind.ByNameNode():
-		outcome = w.nameNodeStep(s)
+		outcome = w.withProgress(s)
 	case s.Node < w.size || s.Kind >= history.Cut:
 		outcome = w.fault(s)
 	default:
@@ -200,7 +238,7 @@ func (w *world) nameNodeStep(s history.Step) string {
 		n.writer = n.newWriter()
 		return w.await(n, n.writer, func(a *writer) error {
 			defer time.AfterFunc(10*time.Millisecond, a.end)
-			_, err := a.tail(p)
+			_, err := a.tail(p, w.Tailing)
 			return err
 		})
 	}
@@ -233,7 +271,8 @@ func (w *world) await(n *nameNode, a *writer, do func(*writer) error) string {
 	var err error
 	w.tasks.Go(func() {
 		defer close(busy)
-		if err = do(a); err != nil {
+		if n.failure = do(a); n.failure != nil {
+			err = n.failure
 			w.trace(" %s fails: %v", n.name(), err)
 			time.Sleep(10 * time.Millisecond)
 			a.end()
@@ -298,6 +337,8 @@ func (w *world) fault(s history.Step) string {
 		d.change(func() { d.failIn, d.onlyChanges, d.lasts = s.N, false, s.Pick%2 == 1 })
 	case history.SlowDisk:
 		d.change(func() { d.syncTakes = s.For })
+	case history.HangDisk:
+		d.change(func() { d.hangs = true })
 	case history.FillDisk:
 		d.fill(s.N)
 	case history.FixDisk:
@@ -306,8 +347,13 @@ func (w *world) fault(s history.Step) string {
 		d.clockOffset.Add(int64(s.For) * int64(1-2*s.N))
 	case history.Cut:
 		w.net.setCut(s.Node, s.N, refused+cut(s.Pick%2))
+	case history.Far:
+		n.far.Store(int64(s.For))
 	case history.Heal:
 		w.net.heal(nil)
+		for _, n := range w.nodes {
+			n.far.Store(0)
+		}
 	case history.Sleep:
 		time.Sleep(s.For)
 	case history.Probe:
@@ -320,8 +366,20 @@ func (w *world) fault(s history.Step) string {
 		return w.backUp(s)
 	case history.Follow:
 		return w.follow(s)
-	case history.Remove, history.Snapshot, history.Revert, history.CopyIn, history.Empty, history.Mislist, history.Clone, history.HangDisk, history.Far:
-		return skipped
+	case history.Remove:
+		return w.remove()
+	case history.Snapshot:
+		w.takeSnapshot(n)
+	case history.Revert:
+		return doneIf(w.revert(n))
+	case history.CopyIn:
+		return doneIf(w.copyIn(n, s))
+	case history.Empty:
+		return doneIf(w.empty(n))
+	case history.Mislist:
+		return doneIf(w.mislist(n, s.N))
+	case history.Clone:
+		return doneIf(w.clone(s.N))
 	default:
 		panic(fmt.Sprint("no such step: ", s.Kind))
 	}

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	pb "gojn/qjournalpb"
 	"gojn/sim-tests/history"
@@ -26,7 +27,9 @@ type nameNode struct {
 	mu      sync.Mutex
 	writer  *writer       // its process, nil if it has none
 	applied int64         // up to which it has read or written the log
+	unsure  int64         // the last stream.uncommitted that it has read
 	busy    chan struct{} // closed when its last step has ended
+	failure error         // of that step
 	held    []chan bool   // calls and answers; each is told whether it goes on
 }
 
@@ -72,6 +75,16 @@ func (n *nameNode) isBusy() bool {
 	}
 }
 
+// endsWithin reports whether its step does.
+func (n *nameNode) endsWithin(limit time.Duration) bool {
+	select {
+	case <-n.busy:
+		return true
+	case <-time.After(limit):
+		return false
+	}
+}
+
 // active returns its process if that has a segment open and waits for nothing.
 func (n *nameNode) active() *writer {
 	if w := n.writer; w != nil && !n.isBusy() && w.ctx.Err() == nil && w.segment > 0 {
@@ -103,6 +116,10 @@ type writer struct {
 	channels []*channel
 	calls    atomic.Int64 // that have not ended
 
+	source atomic.Int64 // one more than the node on which the call under way depends, 0 if there is none
+	// missesInJava: a node has refused getJournaledEdits as Java's would have.
+	missesInJava atomic.Bool
+
 	epoch     atomic.Uint64
 	committed atomic.Pointer[uint64] // nil before the first batch
 	// segment is the first transaction of the open segment, 0 if there is none.
@@ -111,7 +128,7 @@ type writer struct {
 
 func (n *nameNode) newWriter() *writer {
 	world := n.world
-	w := &writer{world: world, nameNode: n, process: &process{net: world.net, host: history.MaxNodes + n.id}}
+	w := &writer{world: world, nameNode: n, process: &process{net: world.net, host: world.base + history.MaxNodes + n.id}}
 	w.ctx, w.end = context.WithCancel(world.ctx)
 	world.writers = append(world.writers, w)
 	for _, node := range world.nodes[:world.size] {
@@ -141,8 +158,12 @@ func (w *writer) submit(c *channel, beside bool, call func()) {
 	}
 	if beside {
 		w.world.tasks.Go(counted)
-	} else {
-		c.queue <- counted
+		return
+	}
+	c.queued.Add(1)
+	c.queue <- func() {
+		defer c.queued.Add(-1)
+		counted()
 	}
 }
 
@@ -151,9 +172,12 @@ func (w *writer) activate(p *plan, before func() error) error {
 	if err := w.recover(p); err != nil {
 		return err
 	}
+	if n := w.nameNode; n.applied == n.unsure && n.applied > 0 {
+		n.applied--
+	}
 	for read := 1; read > 0; {
 		var err error
-		if read, err = w.tail(p); err != nil {
+		if read, err = w.tail(p, w.world.CatchUpInProgress); err != nil {
 			return err
 		}
 	}
@@ -165,7 +189,11 @@ func (w *writer) activate(p *plan, before func() error) error {
 	if streams, err := w.selectStreams(p, w.next, true, false); err != nil {
 		return err
 	} else if len(streams) > 0 {
-		return fmt.Errorf("cannot start writing at txid %d: there is more to read", w.next)
+		err := fmt.Errorf("cannot start writing at txid %d: %s has more to read", w.next, history.Host(streams[0][0].node))
+		if s := streams[0][0]; !s.silentInJava {
+			return causedBy{s.node, err}
+		}
+		return err
 	}
 	return w.begin(p)
 }
@@ -227,13 +255,15 @@ func (w *writer) recoverSegment(p *plan, first uint64) error {
 			return fmt.Errorf("the recovery would end at txid %d, but %s has seen %d committed", state.GetEndTxId(), history.Host(a.node), *committed)
 		}
 	}
-	from := "http://" + address(best.node, httpPort).String() + w.segmentPage(int64(first))
+	from := "http://" + address(w.world.base+best.node, httpPort).String() + w.segmentPage(int64(first))
+	w.source.Store(int64(best.node + 1))
+	defer w.source.Store(0)
 	err = tell(w, p, "acceptRecovery", toRecover, func(c *channel) error {
 		req := &pb.AcceptRecoveryRequestProto{ReqInfo: c.request(), StateToAccept: state, FromURL: &from}
 		return c.call(p, history.AcceptRecovery, req, &pb.AcceptRecoveryResponseProto{})
 	})
 	if err != nil {
-		return err
+		return causedBy{best.node, err}
 	}
 	return w.finalize(p, int64(first), int64(state.GetEndTxId()), toRecover)
 }
@@ -253,17 +283,28 @@ func compareForRecovery(a, b recoveryAnswer) int {
 }
 
 func (w *writer) finalize(p *plan, first, last int64, need need) error {
-	return tell(w, p, "finalizeLogSegment", need, func(c *channel) error {
+	err := tell(w, p, "finalizeLogSegment", need, func(c *channel) error {
 		if err := c.inSync(p); err != nil {
 			return err
 		}
 		req := &pb.FinalizeLogSegmentRequestProto{ReqInfo: c.request(), StartTxId: new(uint64(first)), EndTxId: new(uint64(last))}
 		return c.call(p, history.Finalize, req, &pb.FinalizeLogSegmentResponseProto{})
 	})
+	if err == nil {
+		w.world.ledger.finalizedByMajority(last)
+	}
+	return err
 }
 
 // begin starts a segment and writes its first transaction.
 func (w *writer) begin(p *plan) error {
+	if err := w.startSegment(p); err != nil {
+		return err
+	}
+	return w.write(p, opStart, 1, 0)
+}
+
+func (w *writer) startSegment(p *plan) error {
 	first := w.next
 	w.world.ledger.sending(w)
 	err := tell(w, p, "startLogSegment", toWrite, func(c *channel) error {
@@ -277,7 +318,7 @@ func (w *writer) begin(p *plan) error {
 	}
 	w.segment = first
 	w.world.ledger.began(w)
-	return w.write(p, opStart, 1, 0)
+	return nil
 }
 
 // endSegment writes the last transaction of the segment and finalizes it.
@@ -299,22 +340,28 @@ func (w *writer) roll(p *plan) error {
 
 // write sends a batch. An operation's body names its writer, so that no two writers send the same.
 func (w *writer) write(p *plan, op byte, count, size int) error {
-	frames, segment := make([]history.Frame, count), w.segment
+	frames := make([]history.Frame, count)
 	for i := range frames {
 		var body []byte
 		for txid := w.next + int64(i); len(body) < size; {
-			body = fmt.Appendf(body, "%d of epoch %d, process %d. ", txid, w.epoch.Load(), slices.Index(w.world.writers, w))
+			body = fmt.Appendf(body, "%d of epoch %d, process %d. ", txid, w.epoch.Load(), 1000*w.world.base+slices.Index(w.world.writers, w))
 		}
-		frames[i] = history.Frame{TxID: w.next + int64(i), Bytes: history.AppendFrame(nil, op, w.next+int64(i), body)}
+		frames[i] = history.Frame{TxID: w.next + int64(i), Bytes: history.AppendFrame(nil, op, w.next+int64(i), mkdirBody(body))}
 	}
+	return w.send(p, frames)
+}
+
+func (w *writer) send(p *plan, frames []history.Frame) error {
+	segment := w.segment
 	w.world.ledger.sending(w, frames...)
 	if err := tell(w, p, "journal", toWrite, func(c *channel) error { return c.sendEdits(p, segment, frames) }); err != nil {
 		return err
 	}
-	w.next += int64(count)
+	w.next += int64(len(frames))
 	w.committed.Store(new(uint64(w.next - 1)))
 	w.nameNode.applied = w.next - 1
 	w.world.ledger.acknowledged(w, frames)
+	w.world.record(nil, frames)
 	return nil
 }
 

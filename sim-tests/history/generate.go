@@ -70,6 +70,7 @@ func (g *generator) site() Site {
 		FullSize: g.chance(1), StaysDown: -1, PeerDelay: oneOf(g, 0, 0, 3*time.Millisecond, 20*time.Millisecond, 200*time.Millisecond),
 	}
 	s.SyncFormat = s.SyncEvery > 0 && g.chance(50)
+	s.CatchUpInProgress = s.Tailing && g.chance(50)
 	if s.Nodes > 1 && g.chance(25) {
 		s.StaysDown = g.IntN(s.Nodes)
 	}

@@ -30,6 +30,9 @@ type Site struct {
 	// SyncFormat is dfs.journalnode.enable.sync.format, Tailing dfs.ha.tail-edits.in-progress, SyncedWrites
 	// dfs.namenode.edits.noeditlogchannelflush.
 	SyncFormat, Tailing, SyncedWrites bool
+	// CatchUpInProgress: with Tailing, a NameNode that takes over reads as a standby does, as in 2.10. That of 3.4 reads only
+	// finalized segments.
+	CatchUpInProgress bool
 	// ScrubEvery is the pause between two scrubs.
 	ScrubEvery time.Duration
 	// PeerDelay is how much longer than to a NameNode a packet takes between JournalNodes, so that what they do by themselves
@@ -89,7 +92,7 @@ const (
 	// FinalizeUpgrade is doFinalize.
 	FinalizeUpgrade
 	// Rollback is doRollback, if all nodes say that they can. If N is 1, Node misses it: the administrator has taken it off the
-	// NameNode's list for the rollback, and puts it back afterwards.
+	// NameNode's list for the rollback. A NameNode that hears it again may read what was rolled back, from Java's node too.
 	Rollback
 	// Discard is an epoch, the recovery, and discardSegments from the segment on that has N more after it.
 	Discard
@@ -122,7 +125,7 @@ const (
 
 	// What an operator's hands do to a Node.
 
-	// Remove takes the last two of five nodes out, by the steps in docs/operations.md. They go on running.
+	// Remove takes the last two of five nodes out, by the steps in docs/operations.md.
 	Remove
 	// Snapshot takes a copy of its directory, as the disk has it now.
 	Snapshot
@@ -254,3 +257,13 @@ func (k Kind) ByNameNode() bool { return k <= Initialize }
 
 // Majority is how many of so many nodes a writer needs.
 func Majority(nodes int) int { return nodes/2 + 1 }
+
+// Outcome is what came of a step, as far as Hadoop's client and the model of it must agree.
+type Outcome struct {
+	// State is done, failed, skipped or waits.
+	State string
+	// Error is for people.
+	Error string
+	// Read and Acknowledged are the txids that NameNodes have read and written meanwhile.
+	Read, Acknowledged []int64
+}

@@ -124,7 +124,8 @@ func (s Site) String() string {
 		text string
 	}{
 		{s.SyncEvery > 0, fmt.Sprintf("sync every %v", s.SyncEvery)}, {s.SyncFormat, "wiped nodes format themselves"},
-		{s.Tailing, "tailing in progress"}, {s.SyncedWrites, "O_DSYNC"}, {s.FullSize, "files of full size"},
+		{s.Tailing, "tailing in progress"}, {s.CatchUpInProgress, "also in a takeover"},
+		{s.SyncedWrites, "O_DSYNC"}, {s.FullSize, "files of full size"},
 		{s.PeerDelay > 0, fmt.Sprintf("%v between nodes", s.PeerDelay)},
 		{s.StaysDown >= 0, Host(max(s.StaysDown, 0)) + " stays down at the end"},
 	} {

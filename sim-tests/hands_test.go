@@ -1,0 +1,234 @@
+package simtests
+
+import (
+	"bytes"
+	"maps"
+	"math"
+	"os"
+	"path"
+	"slices"
+	"strconv"
+	"time"
+
+	"gojn/sim-tests/history"
+	"gojn/storage"
+	"gojn/storage/vfs"
+)
+
+// snapshot is a copy of a node's disk.
+type snapshot struct {
+	content *vfs.Mem
+	// replaced and size are the world's at that time.
+	replaced, size int
+}
+
+func (w *world) takeSnapshot(n *node) {
+	if n.snapshot = nil; n.remembers() && w.unfinished == nil {
+		n.snapshot = &snapshot{n.disk.clone(), w.replaced, w.size}
+	}
+}
+
+// revert puts a snapshot back, and reports whether Java's nodes would lose nothing by that.
+func (w *world) revert(n *node) bool {
+	s := n.snapshot
+	if s == nil || s.replaced != w.replaced || s.size != w.size || !w.mayForget(n) || !w.allHaveWhatItHas(n) {
+		return false
+	}
+	n.crash(history.Kill)
+	n.disk.exchange(s.content)
+	n.disk.doubt()
+	n.snapshot = nil
+	n.start()
+	return true
+}
+
+// allHaveWhatItHas reports whether each other node has the promise and the decided log of a node, and no recovery is half done.
+func (w *world) allHaveWhatItHas(n *node) bool {
+	for _, other := range w.nodes[:w.size] {
+		records, _ := other.disk.content().ReadDir(currentDir + "paxos")
+		if !other.remembers() || other.promised() < n.promised() || len(records) > 0 || other.changing.Load() > 0 {
+			return false
+		}
+	}
+	var frames []history.Frame
+	for _, s := range n.disk.segments() {
+		if frames = append(frames, history.Frames(n.disk.read(s.Name))...); !s.InProgress && !w.decidedElsewhere(n, s) {
+			return false
+		}
+	}
+	return w.mayVanish(n, frames)
+}
+
+// promised is the epoch in the node's file.
+func (n *node) promised() uint64 {
+	epoch, _ := strconv.ParseUint(string(bytes.TrimSpace(n.disk.read("last-promised-epoch"))), 10, 64) // a wiped node has promised nothing
+	return epoch
+}
+
+// copyIn is the step CopyIn, and reports whether it could be done.
+func (w *world) copyIn(n *node, s history.Step) bool {
+	if n.missedRollback || !w.mayForget(n) {
+		return false
+	}
+	w.endElections()
+	n.crash(history.Kill)
+	old := n.disk.clone()
+	n.loseDisk()
+	n.start()
+	time.Sleep(s.For)
+	copyTree(old, n.disk.content(), editsDir, s.For)
+	n.disk.doubt()
+	if s.N == 1 {
+		n.crash(history.Stop)
+		n.start()
+	}
+	return true
+}
+
+// copyTree is cp -r and sync, with a pause after each file. As cp it goes on after an error.
+func copyTree(from, to *vfs.Mem, dir string, pause time.Duration) {
+	_ = to.MkdirAll(dir, 0o700)
+	entries, _ := from.ReadDir(dir)
+	for _, e := range entries {
+		name := path.Join(dir, e.Name())
+		if e.IsDir() {
+			copyTree(from, to, name, pause)
+			continue
+		}
+		if f, err := to.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600); err == nil {
+			_, _ = f.WriteAt(readFile(from, name), 0)
+			_, _ = f.Sync(), f.Close()
+		}
+		time.Sleep(pause)
+	}
+	_, _ = to.SyncDir(dir), to.SyncDir(path.Dir(dir))
+}
+
+// empty is rm -rf of all in the journal's directory, and reports whether it could be done.
+func (w *world) empty(n *node) bool {
+	if !w.mayForget(n) || !n.listProtects() || n.missedRollback {
+		return false
+	}
+	w.endElections()
+	mem := n.disk.content()
+	entries, _ := mem.ReadDir(journalDir)
+	for _, e := range entries {
+		_ = mem.RemoveAll(path.Join(journalDir, e.Name())) // the memory's file system has no faults of its own
+	}
+	_ = mem.SyncDir(journalDir)
+	n.disk.doubt()
+	return true
+}
+
+// listProtects reports whether the node, if it were wiped, would ask all the others who is fenced, or refuse each writer.
+func (n *node) listProtects() bool {
+	lacks := func(host int) bool { return host != n.host() && !slices.Contains(n.outdated, host) }
+	return n.outdated == nil || slices.Contains(n.outdated, goneHost) || !slices.ContainsFunc(n.world.list(), lacks)
+}
+
+// mislist is the step Mislist, and reports whether it could be done.
+func (w *world) mislist(n *node, way int) bool {
+	if w.size == 1 || !n.remembers() || w.unfinished != nil {
+		return false
+	}
+	list, next := w.list(), (n.id+1)%w.size
+	switch way {
+	case 0:
+		list = slices.Delete(list, next, next+1)
+	case 1:
+		list[next] = goneHost
+	default:
+		list = slices.Delete(list, n.id, n.id+1)
+	}
+	n.outdated = list
+	n.crash(history.Stop)
+	n.start()
+	return true
+}
+
+// clone is the step Clone, and reports whether it could be done. The copy has the hosts that the cluster had, and the origin moves.
+func (w *world) clone(segments int) bool {
+	nodes := w.nodes[:w.size]
+	if w.origin != nil || w.size != 3 || w.unfinished != nil || slices.ContainsFunc(nodes, func(n *node) bool { return !n.remembers() }) {
+		return false
+	}
+	w.endNameNodes()
+	o := &world{Site: w.Site, ctx: w.ctx, began: w.began, net: w.net, base: originHost, size: w.size, traces: w.traces, spoiled: w.spoiled}
+	o.build(func(rule, format string, args ...any) { w.fail(rule, "in the origin: "+format, args...) })
+	o.formats, o.cTime, w.origin = w.formats, w.cTime, o
+	o.ledger.replace(w.ledger.before(math.MaxInt64))
+	o.ledger.harmed, o.ledger.sent = maps.Clone(w.ledger.harmed), maps.Clone(w.ledger.sent)
+	for _, n := range nodes {
+		n.crash(history.Stop)
+	}
+	for id, n := range nodes {
+		o.nodes[id].disk.exchange(n.disk.clone())
+		o.nodes[id].start()
+	}
+	for _, n := range nodes {
+		n.outdated = o.list()
+		n.start()
+	}
+	first := plain(history.Activate)
+	first.N = 0
+	for _, each := range []*world{w, o} {
+		each.nameNodeStep(first)
+		each.nameNodeStep(plain(history.Write))
+	}
+	for range segments {
+		o.nameNodeStep(plain(history.Roll))
+		o.nameNodeStep(plain(history.Write))
+	}
+	o.checkFiles()
+	return true
+}
+
+// remove is "Remove nodes" in docs/operations.md, up to the failover. The nodes that stay keep their list until they are next started.
+func (w *world) remove() string {
+	a := w.newestWriter()
+	if w.size != history.MaxNodes || a == nil || w.unfinished != nil {
+		return skipped
+	}
+	stay, leave := w.nodes[:w.size-2], w.nodes[w.size-2:w.size]
+	for _, n := range leave {
+		n.crash(history.Stop)
+	}
+	roll := plain(history.Roll)
+	roll.NameNode = a.nameNode.id
+	outcome := w.finish(roll)
+	if w.checkFiles(); outcome == done && !w.allHaveAllSegments(stay) {
+		outcome = "fsck finds that a node lacks a segment"
+	}
+	if outcome != done {
+		for _, n := range leave {
+			n.start()
+		}
+		return outcome
+	}
+	w.endNameNodes()
+	for _, n := range leave {
+		n.loseDisk()
+		n.outdated = nil
+	}
+	w.size, w.beforeUpgrade = len(stay), nil
+	if w.StaysDown >= w.size {
+		w.StaysDown = -1
+	}
+	return done
+}
+
+func (w *world) allHaveAllSegments(nodes []*node) bool {
+	log := w.ledger.before(math.MaxInt64)
+	for first, last := range log.segments {
+		if first > log.image && slices.ContainsFunc(nodes, func(n *node) bool { return !n.hasWhole(first, last) }) {
+			return false
+		}
+	}
+	return true
+}
+
+// hasWhole reports whether the node has a finalized segment without damage.
+func (n *node) hasWhole(first, last int64) bool {
+	s := storage.Segment{First: storage.TxID(first), Last: storage.TxID(last)}
+	return whole(n.disk.read(storage.FinalizedName(s.First, s.Last)), s)
+}

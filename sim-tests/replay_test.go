@@ -1,0 +1,49 @@
+package simtests
+
+import (
+	"encoding/json"
+	"errors"
+	"flag"
+	"io"
+	"os"
+	"testing"
+
+	"gojn/sim-tests/history"
+)
+
+var replaying = flag.Bool("sim.replay", false, "run the histories on standard input, and write their outcomes to descriptor 3, all as JSON")
+
+// TestReplay is how compat-tests/judge asks the model what comes of a history. Without its flag it has no input.
+func TestReplay(t *testing.T) {
+	if !*replaying {
+		return
+	}
+	in, out := json.NewDecoder(os.Stdin), json.NewEncoder(os.NewFile(3, "outcomes"))
+	for {
+		var h history.History
+		if err := in.Decode(&h); errors.Is(err, io.EOF) {
+			return
+		} else if err != nil {
+			t.Fatal(err)
+		}
+		if err := out.Encode(outcomes(run(t, h, nil), len(h.Steps))); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+// outcomes has one for each of so many steps, or fewer if a rule was broken before the last.
+func outcomes(r result, steps int) []history.Outcome {
+	list := r.Edits[:min(len(r.Edits), steps)]
+	for i := range list {
+		switch outcome := r.Outcomes[i]; outcome {
+		case done:
+			list[i].State = "done"
+		case skipped, waits:
+			list[i].State = outcome
+		default:
+			list[i].State, list[i].Error = "failed", outcome
+		}
+	}
+	return list
+}
