@@ -26,6 +26,9 @@ type causedBy struct {
 
 func (c causedBy) Unwrap() error { return c.error }
 
+// errLagging ends a takeover that has read from a node before the recovery had reached that node, or that ends where the NameNode does.
+var errLagging = errors.New("a node that lags has misled a takeover")
+
 // wellNodes are the processes of the nodes that are well, and nil for the others.
 type wellNodes [history.MaxNodes]*process
 
@@ -71,6 +74,9 @@ func (w *world) withProgress(s history.Step) string {
 	// node waits for its timeout.
 	if !n.endsWithin(10*time.Second) && n.writer.missesInJava.Load() {
 		w.count("as with Java's nodes: a cache miss beside a silent node costs a timeout")
+		if n.isHeld() { // the model takes that for a pause of the NameNode, in which no timeout runs
+			return outcome
+		}
 		n.endsWithin(2 * time.Minute)
 	}
 	var cause causedBy
@@ -78,6 +84,9 @@ func (w *world) withProgress(s history.Step) string {
 	switch source := n.writer.source.Load() - 1; {
 	case n.isBusy() && (source < 0 || well[source] != nil):
 		why = "it still waits"
+	case errors.Is(n.failure, errLagging):
+		w.count("as with Java's nodes: " + errLagging.Error())
+		return outcome
 	case n.isBusy(), errors.Is(n.failure, errUnawareNode), errors.As(n.failure, &cause) && well[cause.node] == nil:
 		w.count("as with Java's nodes: a NameNode has relied on the node that is not well")
 		return outcome
@@ -192,17 +201,23 @@ func (w *world) standbyGetsMore(next int64, well wellNodes) bool {
 
 // mayEndAt reports whether a transaction may be the last one that the node knows of.
 func (n *node) mayEndAt(txid int64) bool {
-	if p := n.running(); p != nil && p.cachedTo == txid {
-		return true
-	}
-	last := int64(0)
+	p := n.running()
+	return p != nil && p.cachedTo == txid && txid > 0 || n.lastTxID() == txid
+}
+
+func (n *node) lastTxID() int64 {
 	for _, s := range slices.Backward(n.disk.segments()) {
 		if frames := history.Frames(n.disk.read(s.Name)); len(frames) > 0 {
-			last = frames[len(frames)-1].TxID
-			break
+			return frames[len(frames)-1].TxID
 		}
 	}
-	return last == txid
+	return 0
+}
+
+// javaServes reports whether Java's node in its place would send from memory all that it has from a transaction on.
+func (n *node) javaServes(from int64) bool {
+	p, last := n.running(), n.lastTxID()
+	return p != nil && (from == last+1 || p.hasCached(from) && p.cachedTo == last)
 }
 
 func (p *process) hasCached(txid int64) bool { return p.cachedFrom <= txid && txid <= p.cachedTo }

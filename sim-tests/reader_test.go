@@ -28,6 +28,8 @@ type stream struct {
 	uncommitted bool
 	// silentInJava: a call was hanging on the node before it was asked, and still is. Java's node would not have answered.
 	silentInJava bool
+	// lags: calls of this NameNode were on their way to the node when it was asked.
+	lags bool
 }
 
 // errUnawareNode ends a standby in the one history in which Hadoop's client reads a dropped edit, from Java's nodes as from ours. A
@@ -130,6 +132,10 @@ func (w *writer) apply(s stream, f history.Frame) error {
 func (w *writer) selectStreams(p *plan, from int64, inProgressOK, onlyDurable bool) ([][]stream, error) {
 	var streams []stream
 	heard, hung, err := w.world.heard(), w.world.hung(), errors.ErrUnsupported
+	var lags [history.MaxNodes]bool
+	for id, c := range w.channels {
+		lags[id] = c.queued.Load() > 0
+	}
 	if inProgressOK && w.world.Tailing {
 		streams, err = w.streamsByRPC(p, from, onlyDurable)
 	}
@@ -141,7 +147,7 @@ func (w *writer) selectStreams(p *plan, from int64, inProgressOK, onlyDurable bo
 	var segments [][]stream
 	stillHung := w.world.hung()
 	for _, s := range streams {
-		s.silentInJava = hung[s.node] && stillHung[s.node]
+		s.silentInJava, s.lags = hung[s.node] && stillHung[s.node], lags[s.node]
 		if s.heard = heard[s.node]; s.inProgress && slices.ContainsFunc(streams, func(o stream) bool { return o.first == s.first && !o.inProgress }) {
 			continue
 		}
@@ -159,7 +165,7 @@ func (w *writer) streamsByRPC(p *plan, from int64, onlyDurable bool) (streams []
 		req := &pb.GetJournaledEditsRequestProto{Jid: journalID, SinceTxId: new(uint64(from)), MaxTxns: new(uint32(5000))}
 		resp := &pb.GetJournaledEditsResponseProto{}
 		err := c.call(p, "getJournaledEdits", req, resp)
-		if process := c.node.running(); err != nil && process != nil && !process.hasCached(from) && !c.node.mayEndAt(from-1) {
+		if err != nil && !errors.Is(err, errLost) && c.node.running() != nil && !c.node.javaServes(from) {
 			w.missesInJava.Store(true)
 		}
 		return resp, err
@@ -175,6 +181,9 @@ func (w *writer) streamsByRPC(p *plan, from int64, onlyDurable bool) (streams []
 	most := counts[len(counts)-1]
 	if onlyDurable {
 		most = counts[len(counts)-history.Majority(len(w.channels))]
+		hung := w.world.hung()
+		w.heldBack = most == 0 && counts[len(counts)-1] > 0 &&
+			!slices.ContainsFunc(answers, func(a answer[*pb.GetJournaledEditsResponseProto]) bool { return hung[a.node] })
 	}
 	for _, a := range answers {
 		if count := min(most, a.value.GetTxnCount()); count > 0 {

@@ -117,8 +117,10 @@ type writer struct {
 	calls    atomic.Int64 // that have not ended
 
 	source atomic.Int64 // one more than the node on which the call under way depends, 0 if there is none
-	// missesInJava: a node has refused getJournaledEdits as Java's would have.
+	// missesInJava: a node has refused getJournaledEdits, and Java's would not have had the whole answer either.
 	missesInJava atomic.Bool
+	// heldBack: its last reading has got nothing, because a node that lags said that nothing was new, as Java's would have.
+	heldBack bool
 
 	epoch     atomic.Uint64
 	committed atomic.Pointer[uint64] // nil before the first batch
@@ -189,13 +191,21 @@ func (w *writer) activate(p *plan, before func() error) error {
 	if streams, err := w.selectStreams(p, w.next, true, false); err != nil {
 		return err
 	} else if len(streams) > 0 {
-		err := fmt.Errorf("cannot start writing at txid %d: %s has more to read", w.next, history.Host(streams[0][0].node))
-		if s := streams[0][0]; !s.silentInJava {
-			return causedBy{s.node, err}
-		}
-		return err
+		return w.moreToRead(streams[0][0])
 	}
 	return w.begin(p)
+}
+
+// moreToRead is the error of openForWrite, with the cause that Java's nodes would have given it too.
+func (w *writer) moreToRead(s stream) error {
+	err := fmt.Errorf("cannot start writing at txid %d: %s has more to read", w.next, history.Host(s.node))
+	switch {
+	case w.heldBack, s.lags && !s.silentInJava:
+		return fmt.Errorf("%w: %w", err, errLagging)
+	case !s.silentInJava:
+		return causedBy{s.node, err}
+	}
+	return err
 }
 
 // recover is recoverUnfinalizedSegments.
