@@ -1,6 +1,472 @@
 package simtests
 
-import "gojn/sim-tests/history"
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"math"
+	"math/rand/v2"
+	"os"
+	"slices"
+	"strings"
+	"syscall"
+	"time"
 
-// repair is the step Repair.
-func (w *world) repair(history.Step) string { return skipped }
+	"gojn/internal/admin/fsck"
+	"gojn/sim-tests/history"
+	"gojn/storage"
+	"gojn/storage/editlog"
+	"gojn/storage/smallfile"
+	"gojn/storage/vfs"
+)
+
+const (
+	ruleVoteBack = "fsck gives a vote back only to a node that had one, has every edit, and fences every NameNode"
+	ruleRepaired = "fsck --repair on each node ends an outage"
+)
+
+// repairs is an operator who runs fsck --repair, never with --accept-loss. The ledger is not told of anything that happens here.
+type repairs struct {
+	*world
+	random *rand.Rand
+	// cutAt is the change before which the power is cut in the next run, 0 for none. noRoom: TMPDIR is full once that has made its plan.
+	cutAt  int
+	noRoom bool
+	// wentBack are the nodes that were restored from a snapshot, and are not repaired yet.
+	wentBack map[*node]bool
+}
+
+// repair is the step Repair. By Pick the node is repaired as it is, or has lost a small file first, or a majority has.
+func (w *world) repair(s history.Step) string {
+	n := w.nodes[s.Node]
+	if w.unfinished != nil || w.oneMissedRollback() || !n.formatted() {
+		return skipped
+	}
+	r := &repairs{world: w, random: rand.New(rand.NewPCG(s.Pick, 0)), wentBack: map[*node]bool{}}
+	kind := r.random.IntN(6)
+	if kind > 1 || !w.mayForget(n) {
+		return r.outage(s.N)
+	}
+	n.relist()
+	n.crash(history.Stop)
+	n.disk.fix()
+	if kind == 1 {
+		w.endElections()
+		r.harm(n, true)
+	}
+	r.cutAt = s.N
+	return refusals(r.finish(n))
+}
+
+// outage takes the votes of a majority, and repairs one node after the other with the NameNodes stopped, as docs/fsck.md says.
+func (r *repairs) outage(cutAt int) string {
+	nodes := r.nodes[:r.size]
+	order := make([]*node, r.size)
+	for i, id := range r.random.Perm(r.size) {
+		order[i] = nodes[id]
+	}
+	if r.newestWriter() == nil && r.random.IntN(2) == 0 { // else the outage meets what a NameNode has left half done
+		r.endNameNodes()
+		r.startAll()
+		r.nameNodeStep(plain(history.Activate))
+	}
+	var snapshots []*vfs.Mem
+	for _, n := range order {
+		snapshots = append(snapshots, n.disk.clone())
+	}
+	hit := history.Majority(r.size) + r.random.IntN(r.size-history.Majority(r.size)+1)
+	quiet := !slices.ContainsFunc(r.nameNodes[:], (*nameNode).isBusy)
+	r.leaveBehind(order[[]int{0, hit - 1, hit - 1, hit - 1, r.size - 1}[r.random.IntN(5)]])
+	r.endNameNodes()
+	if r.random.IntN(6) == 0 {
+		quiet = !r.wipe(order[r.random.IntN(r.size)]) && quiet
+	}
+	if r.startAll(); slices.ContainsFunc(nodes, func(n *node) bool { return !n.formatted() }) {
+		return "a node cannot join"
+	}
+	if r.checkFiles(); quiet && r.random.IntN(4) == 0 && r.haveAll(order[hit:]) {
+		for i, n := range order[:hit] {
+			r.restore(n, snapshots[i])
+		}
+	} else {
+		for _, n := range order[:hit] {
+			n.crash([]history.Kind{history.Stop, history.PowerCut}[r.random.IntN(2)])
+			r.harm(n, r.promiseIsElsewhere(n))
+			n.start()
+		}
+	}
+	return r.repairAll(order, hit, cutAt)
+}
+
+// startAll ends the faults, and restarts and joins the nodes. A start undoes half an upgrade, at which fsck does not look.
+func (r *repairs) startAll() {
+	r.stopFaults(nil)
+	for _, n := range r.nodes[:r.size] {
+		n.relist()
+		n.crash(history.Stop)
+		n.start()
+	}
+	for _, n := range r.nodes[:r.size] {
+		r.join(n, 0)
+	}
+}
+
+// leaveBehind lets the active NameNode write edits that one node does not get, in a new segment or more.
+func (r *repairs) leaveBehind(n *node) {
+	a := r.newestWriter()
+	if a == nil {
+		return
+	}
+	for _, kind := range []history.Kind{history.Roll, history.Write, history.Roll, history.Write, history.Write}[r.random.IntN(4):] {
+		s := plain(kind)
+		if s.NameNode = a.nameNode.id; kind == history.Write || r.random.IntN(2) == 0 {
+			s.Mishaps = []history.Mishap{{Node: n.id, Call: history.First, Onward: true}}
+		}
+		r.nameNodeStep(s)
+	}
+}
+
+// repairAll repairs the first hit nodes, and then those without a vote until a majority has one. One run meets an obstacle, and one the
+// power cut: mostly that of the last node that was hit, which is the first that can get its vote back.
+func (r *repairs) repairAll(order []*node, hit, cutAt int) (refusal string) {
+	pick := func() int { return []int{hit - 1, hit - 1, r.random.IntN(hit)}[r.random.IntN(3)] }
+	obstacleAt, cutIn := pick(), pick()
+	for i, n := range order[:hit] {
+		if i == obstacleAt {
+			r.meetObstacle(n)
+		}
+		if i == cutIn {
+			r.cutAt = cutAt
+		}
+		r.finish(n)
+	}
+	voters := func() int {
+		return len(slices.DeleteFunc(slices.Clone(order), func(n *node) bool { return !votes(n.contents()) }))
+	}
+	for _, n := range order {
+		if voters() < history.Majority(r.size) && !votes(n.contents()) {
+			refusal += refusals(r.finish(n))
+		}
+	}
+	switch {
+	case voters() >= history.Majority(r.size):
+		r.count("fsck: an outage has ended")
+		if r.random.IntN(2) == 0 { // else the next steps meet nodes that have had no writer since
+			return r.becomeActive()
+		}
+		return done
+	case r.undamaged():
+		r.fail(ruleRepaired, "only %d nodes vote: %s", voters(), refusal)
+	}
+	r.count("fsck: an outage needs --accept-loss")
+	return refusal
+}
+
+// meetObstacle repairs a node while something is wrong for which it must not get its vote back, and then puts that right.
+func (r *repairs) meetObstacle(n *node) {
+	var replaced map[*node][]byte
+	switch r.random.IntN(7) {
+	case 0:
+		other := r.nodes[r.random.IntN(r.size)]
+		other.crash(history.Stop)
+		defer other.start()
+	case 1, 2, 3:
+		if replaced = r.secondHistory(n); replaced != nil {
+			break
+		}
+		fallthrough
+	case 4:
+		if replaced = r.lostEnds(); len(replaced) > 0 {
+			break
+		}
+		fallthrough
+	default:
+		r.noRoom = true
+	}
+	name := storage.InProgressName(r.newestSegment().First)
+	swap := func() {
+		for _, o := range r.nodes[:r.size] {
+			if file, ok := replaced[o]; ok {
+				o.crash(history.Stop)
+				replaced[o] = o.disk.read(name)
+				o.put(name, file)
+			}
+		}
+		for _, o := range r.nodes[:r.size] {
+			if _, ok := replaced[o]; ok {
+				o.start()
+			}
+		}
+	}
+	swap()
+	if _, err := r.run(n); err != nil {
+		r.fail(ruleRepaired, "%v", err)
+	}
+	r.checkFiles()
+	swap()
+}
+
+// newestSegment is the last one of any node; a finalized one if a node has that.
+func (w *world) newestSegment() (newest storage.Segment) {
+	for _, n := range w.nodes[:w.size] {
+		for _, s := range n.disk.segments() {
+			if s.First > newest.First || s.First == newest.First && !s.InProgress {
+				newest = s
+			}
+		}
+	}
+	return newest
+}
+
+// lostEnds returns the files of the segment in progress without a transaction that a node knows to be committed, and all after it.
+func (r *repairs) lostEnds() map[*node][]byte {
+	newest, files := r.newestSegment(), map[*node][]byte{}
+	var committed storage.TxID
+	for _, n := range r.nodes[:r.size] {
+		committed = max(committed, n.contents().Committed)
+	}
+	if !newest.InProgress || committed < newest.First || !r.undamaged() {
+		return nil
+	}
+	for _, n := range r.nodes[:r.size] {
+		file := n.disk.read(newest.Name)
+		for _, f := range history.Frames(file) {
+			if f.TxID == int64(committed) {
+				files[n] = file[:f.At]
+			}
+		}
+	}
+	return files
+}
+
+// secondHistory returns the segment in progress of a copy of the cluster, for another node than the one that is repaired. It is the
+// longest, and a third node contradicts it.
+func (r *repairs) secondHistory(repaired *node) map[*node][]byte {
+	newest := r.newestSegment()
+	holders := slices.DeleteFunc(slices.Clone(r.nodes[:r.size]), func(n *node) bool {
+		return n == repaired || len(history.Frames(n.disk.read(newest.Name))) < 2
+	})
+	if !newest.InProgress || len(holders) < 2 || !r.undamaged() {
+		return nil
+	}
+	n := holders[r.random.IntN(len(holders))]
+	file := n.disk.read(newest.Name)
+	frames := history.Frames(file)
+	file = file[:frames[1].At]
+	for txid := frames[1].TxID; txid <= frames[len(frames)-1].TxID+1; txid++ {
+		file = history.AppendFrame(file, opMkdir, txid, []byte("of a copy of the cluster"))
+	}
+	return map[*node][]byte{n: file}
+}
+
+// undamaged reports whether no fault has hit a segment: then the manual promises that a repair needs no --accept-loss.
+func (r *repairs) undamaged() bool {
+	return len(r.spoiled) == 0 && !slices.ContainsFunc(r.nodes[:r.size], func(n *node) bool {
+		return slices.ContainsFunc(n.disk.segments(), func(s storage.Segment) bool {
+			file := n.disk.read(s.Name)
+			scan, err := editlog.ScanSegment(bytes.NewReader(file), int64(len(file)))
+			return err != nil || scan.Covers(s.First) != nil
+		})
+	})
+}
+
+// haveAll reports whether these nodes have the log, and the highest promise, without the others.
+func (r *repairs) haveAll(nodes []*node) bool {
+	log, good, finalized := r.ledger.before(math.MaxInt64), map[int64][][]byte{}, map[int64]bool{}
+	for _, n := range nodes {
+		for _, s := range n.disk.segments() {
+			addFrames(good, n.disk.read(s.Name))
+			finalized[int64(s.First)] = finalized[int64(s.First)] || !s.InProgress
+		}
+	}
+	for txid, e := range log.entries {
+		if _, ends := log.segments[txid]; txid > log.image && (ends && !finalized[txid] || !hasFrame(good, history.Frame{TxID: txid, Bytes: e.bytes})) {
+			return false
+		}
+	}
+	return len(nodes) > 0 && !slices.ContainsFunc(r.nodes[:r.size], func(n *node) bool { return !n.remembers() })
+}
+
+// promiseIsElsewhere reports whether a node's promise is known without its file. Otherwise an epoch may be used twice, which does no
+// harm while the NameNodes are stopped, but which the ledger does not allow.
+func (r *repairs) promiseIsElsewhere(n *node) bool {
+	own := n.contents()
+	return own.Writer == own.Promised ||
+		slices.ContainsFunc(r.nodes[:r.size], func(o *node) bool { return o != n && o.contents().Promised >= own.Promised })
+}
+
+// restore brings a snapshot of a node's machine back.
+func (r *repairs) restore(n *node, snapshot *vfs.Mem) {
+	if c, err := storage.ReadContents(snapshot, journalDir); err != nil || c.VersionErr != nil || !votes(c) {
+		return
+	}
+	n.crash(history.Stop)
+	n.disk.exchange(snapshot)
+	n.start()
+	r.wentBack[n] = true
+	r.count("fsck: a node has gone back to a snapshot")
+}
+
+// harm damages or removes a small file of a stopped node that votes.
+func (r *repairs) harm(n *node, promiseToo bool) {
+	c := n.contents()
+	if !votes(c) {
+		return
+	}
+	name, content := "last-writer-epoch", []byte{}
+	switch newest, kind := append([]storage.Segment{{}}, c.Segments...)[len(c.Segments)], r.random.IntN(8); {
+	case kind < 3 && promiseToo:
+		if name = "last-promised-epoch"; kind == 0 && c.Writer > 0 {
+			content = nil
+		}
+	case kind == 3 && newest.InProgress:
+		content = nil
+	case kind == 4 && newest.InProgress:
+		name, content = "paxos/"+storage.PaxosName(newest.First), []byte("?")
+	case kind == 5:
+		n.put("committed-txid", []byte("?"))
+	}
+	r.trace("  %s of %s is now %q, removed: %t", name, history.Host(n.id), content, content == nil)
+	n.put(name, content)
+}
+
+// put replaces a file in current/ durably; nil removes it.
+func (n *node) put(name string, content []byte) {
+	mem := n.disk.content()
+	if _, err := smallfile.Replace(mem, currentDir+name, content); err != nil {
+		panic(err)
+	}
+	if content == nil {
+		_ = errors.Join(mem.Remove(currentDir+name), mem.SyncDir(currentDir)) // it was just written
+	}
+}
+
+// contents is what the node's small files say; that it does not vote if they cannot be read.
+func (n *node) contents() storage.Contents {
+	c, err := storage.ReadContents(n.disk.content(), journalDir)
+	c.Withheld = c.Withheld || err != nil
+	return c
+}
+
+func votes(c storage.Contents) bool {
+	return !c.Withheld && errors.Join(c.VersionErr, c.PromisedErr, c.WriterErr) == nil
+}
+
+// finish runs the command again after a power cut.
+func (r *repairs) finish(n *node) fsck.Report {
+	report, err := r.run(n)
+	if errors.Is(err, errPowerCut) {
+		r.count("fsck: the power is cut under it")
+		report, err = r.run(n)
+	}
+	if err != nil {
+		r.fail(ruleRepaired, "%s: %v", history.Host(n.id), err)
+	}
+	return report
+}
+
+var errPowerCut = errors.New("the power is cut")
+
+// run stops a node, runs journalnode fsck --repair, and starts the node.
+func (r *repairs) run(n *node) (fsck.Report, error) {
+	n.crash(history.Stop)
+	n.disk.doubt()
+	before, mem := n.contents(), n.disk.content()
+	c, err := r.command(n)
+	if err = errors.Join(err, mem.MkdirAll(os.TempDir(), 0o700)); err != nil {
+		return fsck.Report{}, err
+	}
+	planned, cut := false, false
+	c.FS = vfs.Inject(mem, func(op vfs.Op) error {
+		switch inJournal := strings.HasPrefix(op.Path, editsDir); {
+		case !inJournal && planned && r.noRoom && op.Kind == "writeat":
+			return syscall.ENOSPC
+		case inJournal && r.cutAt > 0 && (strings.HasPrefix(op.Kind, "sync") || slices.Contains(changingOps, op.Kind)):
+			if r.cutAt--; r.cutAt == 0 {
+				cut = true
+				n.disk.cutPower()
+			}
+		}
+		if cut {
+			return errPowerCut
+		}
+		return nil
+	})
+	o := fsck.Repair{Cluster: c, WentBack: r.wentBack[n], Progress: func(int, int) {}, Show: func(fsck.Report) { planned = true }}
+	report, err := o.Directory(r.ctx, journalDir)
+	r.trace(" fsck --repair on %s: %v %+v", history.Host(n.id), err, report)
+	if r.cutAt, r.noRoom = 0, false; cut {
+		err = errPowerCut
+	} else if r.random.IntN(2) == 0 {
+		n.disk.cutPower()
+	}
+	if r.wentBack[n] = r.wentBack[n] && cut; !cut {
+		r.countReached(report)
+	}
+	if after := n.contents(); votes(after) && after.Marked && (!before.Marked || !votes(before)) {
+		r.checkVoteBack(n, before, after)
+	}
+	n.start()
+	time.Sleep(time.Duration(50+r.random.IntN(2)*r.random.IntN(2000)) * time.Millisecond)
+	return report, err
+}
+
+var changingOps = []string{"writeat", "truncate", "rename", "remove", "removeall", "link", "mkdir"}
+
+// checkVoteBack checks a node that has just got its vote back. A later NameNode would show a fault only if the right nodes fail.
+func (r *repairs) checkVoteBack(n *node, before, after storage.Contents) {
+	r.count("fsck: a vote has come back")
+	if before.Withheld && !before.Forgot && before.Writer == 0 && !slices.ContainsFunc(before.Segments, func(s storage.Segment) bool { return s.InProgress }) {
+		r.fail(ruleVoteBack, "%s has only joined", history.Host(n.id))
+	}
+	log, elsewhere := r.ledger.before(math.MaxInt64), map[int64]bool{}
+	for _, o := range r.nodes[:r.size] {
+		c := o.contents()
+		if o != n && c.Promised >= after.Promised {
+			r.fail(ruleVoteBack, "%s has promised epoch %d, and %s %d", history.Host(n.id), after.Promised, history.Host(o.id), c.Promised)
+		}
+		for _, s := range c.Segments {
+			elsewhere[int64(s.First)] = elsewhere[int64(s.First)] || !s.InProgress
+		}
+	}
+	newest := int64(r.newestSegment().First)
+	for txid, e := range log.entries {
+		has := slices.ContainsFunc(after.Segments, func(s storage.Segment) bool { return int64(s.First) <= txid && txid <= int64(s.Last) })
+		if !has && txid > log.image && e.segment > 0 && (e.segment >= newest || elsewhere[e.segment]) {
+			r.fail(ruleVoteBack, "%s votes, and no finalized segment there has txid %d, which was %s", history.Host(n.id), txid, e.why)
+		}
+	}
+}
+
+// fsckPaths are what a repair does and refuses, by its words.
+var fsckPaths = []struct{ name, words string }{
+	{"a node counts as wiped", "count as wiped"},
+	{"segments are taken", "take txids"},
+	{"holes are filled", "fill the holes"},
+	{"the last segment is finalized", "finalize "},
+	{"no vote, as the node has only joined", "it does not vote, and the nodes"},
+	{"no vote, as a node is silent", "may have more edits"},
+	{"no vote, as copies contradict each other", "contradicts that of"},
+	{"no vote, as committed txids are gone", "are committed, and no node has them"},
+	{"no vote, as damage may hide edits", "its vote, but no source has what"},
+	{"no vote, as a segment is missing", "while it lacks a segment"},
+}
+
+func (r *repairs) countReached(report fsck.Report) {
+	text := strings.Join(report.Plan, "\n") + refusals(report)
+	for _, path := range fsckPaths {
+		if strings.Contains(text, path.words) {
+			r.count("fsck: " + path.name)
+		}
+	}
+}
+
+// refusals is what a repair has left undone, done if nothing.
+func refusals(report fsck.Report) (text string) {
+	for _, f := range report.Findings {
+		if f.Problem == fsck.Refused {
+			text += fmt.Sprintf("%s. ", f.Reason)
+		}
+	}
+	return text
+}
