@@ -146,7 +146,11 @@ func (n *node) served(p *process, req proto.Message) {
 			p.cachedFrom = first
 		}
 		if p.cachedTo = first + int64(batch.GetNumTxns()) - 1; batch.GetFirstTxnId() == batch.GetSegmentTxnId() {
-			n.disk.change(func() { n.disk.doubtful = false })
+			n.disk.change(func() {
+				if n.disk.doubtful { // a repair may have taken the older ones out of memory
+					p.cachedFrom, n.disk.doubtful = first, false
+				}
+			})
 		}
 	}
 }

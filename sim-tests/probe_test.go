@@ -47,11 +47,11 @@ func (w *world) probe(s history.Step) string {
 	for id, c := range a.channels {
 		switch used := c.isUsed(); {
 		case outcome != done || stopped && id == n.id:
-		case answers[id] == nil && !used:
+		case answers[id] == nil && !used && w.nodes[id].outdated == nil: // else it cannot ask how far the writer is
 			w.fail(ruleInQuorum, "%s is left out, and has said %s", history.Host(id), reasons[id])
 		case answers[id] != nil && used:
 			w.fail(ruleNoAlarm, "%s gets the edits, and has said %s", history.Host(id), reasons[id])
-		case used:
+		case answers[id] == nil:
 			w.count("probe: /in-quorum says yes")
 		default:
 			w.count("probe: /in-quorum says no")

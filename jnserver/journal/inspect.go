@@ -45,12 +45,7 @@ func (j *Journal) Inspect(trial Trial, answered func()) (f Findings) {
 	if j.closed.Load() {
 		return Findings{}
 	}
-	if j.dir.NoticeEmptied() { // its old promise would make new nodes take themselves for wiped ones
-		j.dir.Reopen()
-		_ = j.reload() // the next call tries again
-		j.publish()
-	}
-	if j.dir.State() != storage.Normal {
+	if j.noticeEmptied(); j.dir.State() != storage.Normal {
 		return f
 	}
 	defer j.publish()
@@ -96,4 +91,14 @@ func firstSurplus(segs []storage.Segment) (storage.Segment, bool) {
 		return storage.Segment{}, false
 	}
 	return segs[i-1], !segs[i-1].InProgress
+}
+
+// noticeEmptied forgets a journal whose files an operator has removed. Its old promise would make new nodes take themselves for wiped
+// ones. mu is held.
+func (j *Journal) noticeEmptied() {
+	if j.dir.NoticeEmptied() {
+		j.dir.Reopen()
+		_ = j.reload() // the next call tries again
+		j.publish()
+	}
 }

@@ -57,9 +57,9 @@ func (j *Journal) lookForGap(since storage.TxID) {
 }
 
 // lookBefore comes before each call. A recovery needs a newest segment that was put back, and must not leave another end of its
-// segment beside it; a format must know of a directory that was emptied just now; the other two take segments from a listing.
+// segment beside it; the other two take segments from a listing.
 func (j *Journal) lookBefore(op string) {
-	if j.env.WatchFiles && (op == "newEpoch" || op == opFormat || op == "doPreUpgrade" || op == "discardSegments") {
+	if j.env.WatchFiles && (op == "newEpoch" || op == "doPreUpgrade" || op == "discardSegments") {
 		j.lookInTime(true)
 	}
 }

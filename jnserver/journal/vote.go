@@ -180,7 +180,14 @@ func (j *Journal) LearnPromise(e storage.Epoch) error {
 // force, as of namenode -initializeSharedEdits, is refused by all nodes that have something, and done by the one that has
 // lost it: it is no proof then that there was nothing.
 func (j *Journal) WasEmptied(ctx context.Context) bool {
-	if j.lookBefore(opFormat); j.Snapshot().Formatted() || j.env.Peers == nil {
+	if j.env.Peers == nil {
+		return false
+	}
+	_ = j.withLockSilent(opFormat, func() error { // it may have been emptied since the last Inspect; the format meets any error again
+		j.noticeEmptied()
+		return nil
+	})
+	if j.Snapshot().Formatted() {
 		return false
 	}
 	highest, _ := j.env.Peers.NothingPromised(ctx, j.jid)
