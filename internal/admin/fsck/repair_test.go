@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"hash/crc32"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -35,20 +35,21 @@ func segment(first uint64, n int) string {
 // remove stands for the content of a file that is not there.
 const remove = "\x00remove"
 
-// newJournal makes a directory that is in order, with txids 1 to 15 from the writer of epoch 3, and then changes files of its current/.
+// journalWith returns the files of a current/ that is in order, with txids 1 to 15 from the writer of epoch 3, but for the changes.
+func journalWith(changes map[string]string) map[string]string {
+	all := map[string]string{"VERSION": version, "last-promised-epoch": "4\n", "last-writer-epoch": "3\n",
+		"committed-txid": "\x00\x00\x00\x00\x00\x00\x00\x0c", segmentA: segment(1, 5), segmentB: segment(6, 5), segmentOpen: segment(11, 5)}
+	maps.Copy(all, changes)
+	maps.DeleteFunc(all, func(_, content string) bool { return content == remove })
+	return all
+}
+
 func newJournal(t *testing.T, changes map[string]string) string {
 	t.Helper()
 	root := filepath.Join(t.TempDir(), "ns1")
 	nodetest.Must(t, os.MkdirAll(root+"/current/paxos", 0o755))
-	all := map[string]string{"VERSION": version, "last-promised-epoch": "4\n", "last-writer-epoch": "3\n",
-		"committed-txid": "\x00\x00\x00\x00\x00\x00\x00\x0c", segmentA: segment(1, 5), segmentB: segment(6, 5), segmentOpen: segment(11, 5)}
-	for name, content := range changes {
-		all[name] = content
-	}
-	for name, content := range all {
-		if content != remove {
-			nodetest.Must(t, os.WriteFile(root+"/current/"+name, []byte(content), 0o644))
-		}
+	for name, content := range journalWith(changes) {
+		nodetest.Must(t, os.WriteFile(root+"/current/"+name, []byte(content), 0o644))
 	}
 	return root
 }
@@ -74,9 +75,8 @@ func newRepair(t *testing.T, from ...string) Repair {
 }
 
 // state is what a node that starts on the directory would answer.
-func state(t *testing.T, root string) string {
-	t.Helper()
-	d, err := storage.Open(storage.Options{FS: vfs.OS(), Root: root, Now: time.Now})
+func state(fsys vfs.FS, root string) string {
+	d, err := storage.Open(storage.Options{FS: fsys, Root: root, Now: time.Now})
 	if err != nil {
 		return "refuses"
 	}
@@ -117,7 +117,7 @@ func TestRepair_SmallFiles(t *testing.T) {
 				t.Fatalf("found %+v", found)
 			}
 			r, err := newRepair(t).Directory(t.Context(), root)
-			if got := state(t, root); err != nil || !r.OK() || !strings.HasPrefix(got, c.want) {
+			if got := state(vfs.OS(), root); err != nil || !r.OK() || !strings.HasPrefix(got, c.want) {
 				t.Fatalf("%s, want %s; %v %+v", got, c.want, err, r)
 			}
 			for name, content := range c.changes {
@@ -132,58 +132,27 @@ func TestRepair_SmallFiles(t *testing.T) {
 	}
 }
 
-// TestRepair_DuringUpgrade: a start does not bring the writer's epoch back from previous/, and a rollback no damaged segment.
+// TestRepair_DuringUpgrade: a start does not bring the writer's epoch back from previous/, and a rollback no damaged segment, also
+// none that was in progress at the upgrade.
 func TestRepair_DuringUpgrade(t *testing.T) {
-	root := newJournal(t, map[string]string{segmentA: segment(1, 4)})
+	root := newJournal(t, map[string]string{segmentA: segment(1, 4), segmentB: segment(6, 4)})
 	nodetest.Must(t, os.Mkdir(root+"/previous", 0o755))
 	for _, name := range []string{"VERSION", "last-promised-epoch", "last-writer-epoch", segmentA} {
 		nodetest.Must(t, os.Link(root+"/current/"+name, root+"/previous/"+name))
 	}
+	nodetest.Must(t, os.Link(root+"/current/"+segmentB, root+"/previous/"+storage.InProgressName(6)))
 	o := newRepair(t, newJournal(t, nil))
 	o.WentBack = true
 	_, err := o.Directory(t.Context(), root)
-	second, _ := os.ReadFile(root + "/previous/" + segmentA)
-	if got := state(t, root); err != nil || !strings.HasPrefix(got, "votes false, promised 4, writer 0") || string(second) != segment(1, 5) {
-		t.Errorf("%s, %d bytes: %v", got, len(second), err)
+	if got := state(vfs.OS(), root); err != nil || !strings.HasPrefix(got, "votes false, promised 4, writer 0") {
+		t.Errorf("%s: %v", got, err)
 	}
-}
-
-// TestRepair_Interrupted: a repair that is killed at any point leaves no node that votes with what it does not know, and the next run
-// completes it.
-func TestRepair_Interrupted(t *testing.T) {
-	source := newJournal(t, nil)
-	changes := []string{"open", "mkdir", "rename", "remove", "link", "writeat"}
-	for at, killed := 1, true; killed; at++ {
-		root := newJournal(t, map[string]string{"last-promised-epoch": "", "committed-txid": "1", "paxos/11": "", "VERSION": "",
-			segmentA: segment(1, 4), segmentB: remove})
-		o, count := newRepair(t, source), 0
-		o.FS = vfs.Inject(unsynced{vfs.OS()}, func(op vfs.Op) error {
-			if slices.Contains(changes, op.Kind) {
-				count++
-			}
-			if count >= at {
-				return syscall.EINTR
-			}
-			return nil
-		})
-		_, err := o.Directory(t.Context(), root)
-		killed = err != nil
-		if got := state(t, root); strings.HasPrefix(got, "votes true") {
-			t.Fatalf("killed at %d: %s", at, got)
-		}
-		o.FS = unsynced{vfs.OS()}
-		r, err := o.Directory(t.Context(), root)
-		got := state(t, root)
-		if err != nil || !r.OK() || got != "votes false, promised 3, writer 0, committed 10, 3 segments" {
-			t.Fatalf("killed at %d: %s; %v %+v", at, got, err, r)
+	for name, want := range map[string]string{segmentA: segment(1, 5), storage.InProgressName(6): segment(6, 5)} {
+		if second, _ := os.ReadFile(root + "/previous/" + name); string(second) != want {
+			t.Errorf("previous/%s has %d bytes, want %d", name, len(second), len(want))
 		}
 	}
 }
-
-// unsynced saves the time of the directories' syncs.
-type unsynced struct{ vfs.FS }
-
-func (unsynced) SyncDir(string) error { return nil }
 
 // TestRepair_AsRoot: what root makes belongs to the owner of the directory.
 func TestRepair_AsRoot(t *testing.T) {

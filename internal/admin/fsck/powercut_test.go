@@ -1,0 +1,155 @@
+package fsck
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"math/rand/v2"
+	"net"
+	"os"
+	"path"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"gojn/internal/admin"
+	"gojn/internal/config/hadoopconf"
+	"gojn/internal/testing/nodetest"
+	"gojn/storage"
+	"gojn/storage/smallfile"
+	"gojn/storage/vfs"
+)
+
+const memRoot = "/edits/ns1"
+
+// inMemory is newJournal on a disk whose power can be cut.
+func inMemory(t *testing.T, changes map[string]string) *vfs.Mem {
+	mem := vfs.NewMem()
+	nodetest.Must(t, mem.MkdirAll(memRoot+"/current/paxos", 0o755))
+	for name, content := range journalWith(changes) {
+		_, err := smallfile.Replace(mem, memRoot+"/current/"+name, []byte(content))
+		nodetest.Must(t, err)
+	}
+	return everything(mem)
+}
+
+func everything(mem *vfs.Mem) *vfs.Mem { return mem.CrashClone(func() bool { return true }) }
+
+// filesIn returns the content of all files below dir by their paths.
+func filesIn(fsys vfs.FS, dir string) map[string]string {
+	all := map[string]string{}
+	entries, _ := fsys.ReadDir(dir) // there may be none
+	for _, e := range entries {
+		if name := path.Join(dir, e.Name()); e.IsDir() {
+			maps.Copy(all, filesIn(fsys, name))
+		} else if f, size, err := openFile(fsys, name); err == nil {
+			content, _ := io.ReadAll(io.NewSectionReader(f, 0, size))
+			all[name], _ = string(content), f.Close()
+		}
+	}
+	return all
+}
+
+// outcome is what a node that starts on the disk says, and its segments.
+func outcome(mem *vfs.Mem) string {
+	mem = everything(mem)
+	text, files := state(mem, memRoot), filesIn(mem, memRoot+"/current")
+	for _, name := range slices.Sorted(maps.Keys(files)) {
+		if s, ok := storage.ParseSegmentName(path.Base(name)); ok {
+			text += fmt.Sprintf("; %s whole: %t", s.Name, files[name] == segment(uint64(s.First), 5))
+		}
+	}
+	return text
+}
+
+// onlyNode is a cluster of the node that is repaired, which therefore gets its vote back.
+func onlyNode(t *testing.T) *admin.Cluster {
+	conf := hadoopconf.Options{Environ: []string{}, Env: func(string) (string, bool) { return "", false },
+		ReadFile: func(string) ([]byte, error) { return nil, os.ErrNotExist },
+		Defines:  []hadoopconf.KV{{Key: "dfs.namenode.shared.edits.dir", Value: "qjournal://127.0.0.1:8485/ns1"}}}
+	stopped := func(context.Context, string, string) (net.Conn, error) { return nil, syscall.ECONNREFUSED }
+	c, err := admin.Open(t.Context(), admin.Options{Conf: conf, Timeout: time.Minute, Dial: stopped})
+	nodetest.Must(t, err)
+	return c
+}
+
+// TestRepair_PowerCut: after a power cut or a kill at any point of a repair, the node votes only as it did before or as the whole repair
+// leaves it. The next run completes the repair, also after a start. What a run has reported is durable, and no old file is lost.
+func TestRepair_PowerCut(t *testing.T) {
+	flipped := []byte(segment(11, 5))
+	flipped[70] ^= 1
+	finalized := storage.FinalizedName(11, 15)
+	whole := "; " + segmentA + " whole: true; " + segmentB + " whole: true; "
+	source, err := OpenPath(newJournal(t, nil))
+	nodetest.Must(t, err)
+	cluster := onlyNode(t)
+	for name, c := range map[string]struct {
+		changes map[string]string
+		Repair
+		want string
+	}{
+		"all is hit": {map[string]string{"last-promised-epoch": "", "committed-txid": "1", "paxos/11": "", "VERSION": "", segmentA: segment(1, 4),
+			segmentB: remove}, Repair{}, "votes false, promised 3, writer 0, committed 10, 3 segments" + whole + segmentOpen + " whole: true"},
+		"it goes on voting": {map[string]string{"committed-txid": "1", "paxos/1": "", segmentB: remove, segmentOpen: string(flipped)},
+			Repair{}, "votes true, promised 4, writer 3, committed 10, 3 segments" + whole + segmentOpen + " whole: true"},
+		"the vote comes back": {map[string]string{"last-writer-epoch": "?", segmentB: remove, segmentOpen: string(flipped)},
+			Repair{Cluster: cluster}, "votes true, promised 5, writer 0, committed 12, 3 segments" + whole + finalized + " whole: true"},
+		"it went back": {nil,
+			Repair{Cluster: cluster, WentBack: true}, "votes true, promised 5, writer 0, committed 12, 3 segments" + whole + finalized + " whole: true"},
+		"it is moved aside": {map[string]string{"VERSION": "", segmentA: remove, segmentB: remove}, Repair{AcceptLoss: true}, "refuses"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			repair := func(fsys vfs.FS) error {
+				o := c.Repair
+				o.FS, o.From, o.Progress, o.Show = fsys, []Source{source}, noProgress, func(Report) {}
+				r, err := o.Directory(t.Context(), memRoot)
+				if err == nil && !r.OK() && !c.AcceptLoss {
+					err = fmt.Errorf("%+v", r.Findings)
+				}
+				return err
+			}
+			// Each run that gives the vote back raises the promise.
+			done := func(mem *vfs.Mem) bool { return strings.Replace(outcome(mem), "promised 6", "promised 5", 1) == c.want }
+			mem, random := inMemory(t, c.changes), rand.New(rand.NewPCG(1, 2))
+			before, old, wiped := outcome(mem), filesIn(mem, memRoot), !strings.Contains(c.want, "writer 3")
+			var cuts []*vfs.Mem
+			nodetest.Must(t, repair(vfs.Inject(mem, func(op vfs.Op) error {
+				if slices.Contains([]string{"writeat", "sync", "syncdir", "mkdir", "link", "rename", "remove", "removeall"}, op.Kind) {
+					cuts = append(cuts, mem.CrashClone(nil), everything(mem), mem.CrashReordered(func() bool { return random.IntN(2) == 0 }))
+				}
+				return nil
+			})))
+			if last := mem.CrashClone(nil); outcome(last) != c.want {
+				t.Fatalf("after the repair and a power cut: %s\nwant %s", outcome(last), c.want)
+			}
+			for i, cut := range append(cuts, mem.CrashClone(nil)) {
+				got := outcome(cut)
+				if wiped && strings.HasPrefix(got, "votes true") && got != before && got != c.want {
+					t.Fatalf("cut %d: %s", i, got)
+				}
+				started := everything(cut)
+				state(started, memRoot)
+				for _, disk := range []*vfs.Mem{cut, started} {
+					if err := repair(disk); err != nil || !done(disk) {
+						t.Fatalf("cut %d, at %s; then %s: %v", i, got, outcome(disk), err)
+					}
+					nodetest.Must(t, checkKept(old, filesIn(disk, memRoot)))
+				}
+			}
+		})
+	}
+}
+
+// checkKept returns an error for each old file whose content no file has any more.
+func checkKept(old, now map[string]string) (err error) {
+	for name, content := range old {
+		if !slices.Contains(slices.Collect(maps.Values(now)), content) {
+			err = errors.Join(err, fmt.Errorf("%s is lost", name))
+		}
+	}
+	return err
+}
