@@ -416,7 +416,8 @@ var changingOps = []string{"writeat", "truncate", "rename", "remove", "removeall
 // checkVoteBack checks a node that has just got its vote back. A later NameNode would show a fault only if the right nodes fail.
 func (r *repairs) checkVoteBack(n *node, before, after storage.Contents) {
 	r.count("fsck: a vote has come back")
-	if before.Withheld && !before.Forgot && before.Writer == 0 && !slices.ContainsFunc(before.Segments, func(s storage.Segment) bool { return s.InProgress }) {
+	writing := slices.ContainsFunc(before.Segments, func(s storage.Segment) bool { return s.InProgress })
+	if before.Withheld && !before.Forgot && before.Writer == 0 && before.WriterErr == nil && !writing {
 		r.fail(ruleVoteBack, "%s has only joined", history.Host(n.id))
 	}
 	log, elsewhere := r.ledger.before(math.MaxInt64), map[int64]bool{}
