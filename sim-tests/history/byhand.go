@@ -22,6 +22,11 @@ func (g *generator) byHand(s Step) {
 	case Clone:
 		s.N = 1 + g.IntN(3)
 		g.add(s)
+		for node := range g.IntN(g.nodes + 1) {
+			g.add(Step{Kind: oneOf(g, Stop, Kill), Node: node})
+			g.start(node)
+		}
+		g.add(Step{Kind: Sleep, For: oneOf(g, 0, 4*time.Second, 12*time.Second)})
 		g.act(Activate, g.IntN(NameNodes))
 		return
 	case Repair:

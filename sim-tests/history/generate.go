@@ -21,6 +21,8 @@ func Generate(seed uint64) History {
 		switch n := g.IntN(100); {
 		case n < g.ties:
 			g.nearTie()
+		case n < g.ties+8:
+			g.besideOneFault()
 		case n < g.ties+(100-g.ties)/2:
 			g.work()
 		default:
@@ -53,10 +55,10 @@ type generator struct {
 	pauses  int // and how often the NameNode of a near tie pauses at its call
 	body    int // the longest operation
 
-	nodes  int
-	active int
-	down   [MaxNodes]bool
-	held   [NameNodes]bool
+	nodes      int
+	active     int
+	down, hung [MaxNodes]bool
+	held       [NameNodes]bool
 }
 
 func oneOf[T any](g *generator, list ...T) T { return list[g.IntN(len(list))] }
@@ -172,6 +174,10 @@ func (g *generator) work() {
 	if node := g.IntN(g.nodes); g.down[node] {
 		g.start(node)
 	}
+	if node := g.IntN(g.nodes); g.hung[node] {
+		g.hung[node] = false
+		g.add(Step{Kind: FixDisk, Node: node})
+	}
 	if nameNode := g.IntN(NameNodes); g.held[nameNode] {
 		g.resume(nameNode)
 	}
@@ -255,7 +261,8 @@ func (g *generator) fault(kind Kind, node int) {
 		s.N, s.For = g.IntN(oneOf(g, 3, 12, 40))+1, oneOf(g, 30*time.Millisecond, time.Second, 25*time.Second)
 		g.lasting(s, Step{Kind: FixDisk, Node: node})
 	case HangDisk:
-		g.lasting(s, Step{Kind: FixDisk, Node: node})
+		g.hung[node] = true
+		g.add(s)
 	case Far:
 		s.For = oneOf(g, 10*time.Millisecond, 50*time.Millisecond, 300*time.Millisecond)
 		g.lasting(s, Step{Kind: Heal})
@@ -287,6 +294,39 @@ func (g *generator) fault(kind Kind, node int) {
 		s.For = time.Duration(oneOf(g, 0, 700, 700, 2700, 6700, 20700)+g.IntN(600)) * time.Millisecond
 		g.add(s)
 	}
+}
+
+// besideOneFault adds a standby that has read all, a fault of one node, and the work that must go on beside it.
+func (g *generator) besideOneFault() {
+	g.startAll()
+	standby, node := (g.active+1+g.IntN(NameNodes-1))%NameNodes, g.IntN(g.nodes)
+	g.add(g.nameNodeStep(Tail, standby))
+	fault := Step{Kind: oneOf(g, Kill, HangDisk, HangDisk, SlowDisk, FillDisk, Wipe, Far), Node: node, For: time.Second}
+	end := Step{Kind: FixDisk, Node: node}
+	switch g.add(fault); fault.Kind {
+	case Kill:
+		if end.Kind = Start; g.chance(50) { // it is back, and stale
+			g.add(g.nameNodeStep(oneOf(g, Write, Roll), g.active))
+			g.add(end)
+		}
+	case Wipe:
+		if g.start(node); g.chance(50) {
+			g.add(Step{Kind: Join, Node: node, N: g.IntN(3)})
+		}
+		end.Kind = Join
+	case FillDisk:
+		g.steps[len(g.steps)-1].N = 1
+	case Far:
+		g.steps[len(g.steps)-1].For, end.Kind = 50*time.Millisecond, Heal
+	}
+	for range 1 + g.IntN(2) {
+		g.add(g.nameNodeStep(oneOf(g, Write, Write, Roll), g.active))
+		g.add(g.nameNodeStep(Tail, standby))
+	}
+	if g.chance(50) {
+		g.add(g.nameNodeStep(Activate, standby))
+	}
+	g.add(end)
 }
 
 // lasting adds a fault, some work, and mostly its end.

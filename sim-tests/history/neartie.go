@@ -20,6 +20,10 @@ func (g *generator) nearTie() {
 		g.startAll()
 	}
 	t := &tie{generator: g, order: g.Perm(g.nodes), old: g.active, pauses: g.chance(g.pauses)}
+	standby := (t.old + 1 + g.IntN(NameNodes-1)) % NameNodes
+	if g.chance(25) {
+		g.add(g.nameNodeStep(Tail, standby))
+	}
 	if t.call(); g.chance(25) {
 		g.act(oneOf(g, Write, Roll, Tail), g.active)
 	}
@@ -38,8 +42,15 @@ func (g *generator) nearTie() {
 		t.brokenTakeover(successor)
 		t.harm(oneOf(g, 0, 0, 1))
 	}
-	if g.add(g.without(Activate, successor, t.order)); g.chance(50) {
-		g.act(Tail, (successor+1+g.IntN(NameNodes-1))%NameNodes)
+	takeover := g.without(Activate, successor, t.order)
+	if slices.Contains(g.hung[:], true) && g.chance(70) { // that node is left out by itself
+		takeover.Mishaps = nil
+	}
+	if g.add(takeover); g.chance(50) {
+		if g.chance(50) {
+			g.add(g.nameNodeStep(Write, successor))
+		}
+		g.act(Tail, oneOf(g, standby, standby, (successor+1+g.IntN(NameNodes-1))%NameNodes))
 	}
 	if t.pauses || g.chance(40) {
 		t.harm(oneOf(g, 0, 1, 1, 1))
