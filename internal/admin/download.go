@@ -29,7 +29,8 @@ func (c *Cluster) Download(ctx context.Context, n Node, jid string, segment stor
 	if err != nil {
 		return nil, err
 	}
-	size, err := c.Fetcher().Fetch(ctx, n.URL+peers.Download{JournalID: jid, First: segment.First, Want: peers.Finalized}.Page(), file)
+	page := peers.Download{JournalID: jid, First: segment.First, Of: n.asAsked(), Want: peers.Finalized}.Page()
+	size, err := c.Fetcher().Fetch(ctx, n.URL+page, file)
 	if err != nil {
 		return nil, errors.Join(err, file.Close())
 	}
@@ -38,6 +39,14 @@ func (c *Cluster) Download(ctx context.Context, n Node, jid string, segment stor
 		return nil, errors.Join(err, file.Close())
 	}
 	return &Copy{SectionReader: io.NewSectionReader(file, 0, scan.EndOffset), Scan: scan, file: file}, nil
+}
+
+// asAsked makes the node refuse a download if it was formatted for another namespace since it named its own; nil if it has not.
+func (n Node) asAsked() *storage.StorageInfo {
+	if n.Namespace.ID == 0 {
+		return nil
+	}
+	return &storage.StorageInfo{NamespaceID: n.Namespace.ID, ClusterID: n.Namespace.ClusterID}
 }
 
 // TempFile returns a file without a name, for a segment.

@@ -53,6 +53,32 @@ func (c *Cluster) LookAgain(ctx context.Context, q Quorum) (Quorum, error) {
 	return q, cmp.Or(cmp.Or(errs...), context.Cause(ctx))
 }
 
+// HidesEnd reports whether the node may have had transactions after Last: a gojn node does not list a segment that is damaged.
+func (n Node) HidesEnd() bool {
+	return n.Health != nil && slices.ContainsFunc(n.Health.DamagedSegments, func(d servlet.DamagedSegment) bool {
+		s, _ := storage.ParseSegmentName(d.Name)
+		return s.Last > n.Last || s.InProgress && s.First >= n.Segment
+	})
+}
+
+// MayBeAcknowledged is quorum.MayBeAcknowledged, for which a node that HidesEnd is silent.
+func (q Quorum) MayBeAcknowledged() (last storage.TxID, known bool) {
+	answers := q.Answers()
+	for i, n := range q.Nodes {
+		if n.HidesEnd() {
+			answers[i].Standing = quorum.Silent
+		}
+	}
+	return quorum.MayBeAcknowledged(answers)
+}
+
+// Continues reports whether a file of the whole segment has the last transaction that was read, and in the same place.
+func (o *OpenSegment) Continues(segment io.ReaderAt) bool {
+	there := make([]byte, len(o.lastFrame))
+	n, _ := segment.ReadAt(there, o.Size-int64(len(there)))
+	return bytes.Equal(there[:n], o.lastFrame)
+}
+
 // Read writes to w what has become settled since the last call: whole frames, the first time after the header. q is a new Look.
 // It is no error if there is nothing, as in an election or when the segment is finalized. An error of the nodes comes before
 // anything is written, and a later call may succeed. After ErrOtherHistory or an error of w it must not be called again.
@@ -134,7 +160,7 @@ func (o *OpenSegment) fetch(ctx context.Context, n Node, jid string) (_ *Copy, e
 		return nil, err
 	}
 	offset := o.Size - int64(len(o.lastFrame))
-	resp, err := client.Get(ctx, peers.Download{JournalID: jid, First: o.First, Offset: offset}.Page())
+	resp, err := client.Get(ctx, peers.Download{JournalID: jid, First: o.First, Of: n.asAsked(), Offset: offset}.Page())
 	if err != nil {
 		return nil, cmp.Or(context.Cause(ctx), err)
 	}

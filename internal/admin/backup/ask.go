@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"gojn/internal/admin"
-	"gojn/internal/cluster/quorum"
 	"gojn/storage"
 )
 
@@ -49,13 +48,13 @@ func (s *saver) metricsAge() time.Duration { return cmp.Or(s.late, javaMetricsAg
 // acknowledged returns a transaction after which none was acknowledged before a moment. That is when the nodes were asked, unless
 // Java's nodes show their last txid late: then a single backup waits for them, and a continuous one knows an earlier moment.
 func (s *saver) acknowledged(ctx context.Context, asked time.Time) (last storage.TxID, known bool, before time.Time, err error) {
-	prompt, anyLate := s.quorum.Answers(), false
+	prompt, anyLate := admin.Quorum{Nodes: slices.Clone(s.quorum.Nodes)}, false
 	for i, n := range s.quorum.Nodes {
 		if n.Kind == admin.Java && !n.Listed {
-			prompt[i], anyLate = quorum.Node{}, true
+			prompt.Nodes[i], anyLate = admin.Node{}, true
 		}
 	}
-	switch last, known = quorum.MayBeAcknowledged(prompt); {
+	switch last, known = prompt.MayBeAcknowledged(); {
 	case !anyLate || known && s.once():
 		return last, known, asked, nil
 	case s.once():
@@ -65,6 +64,6 @@ func (s *saver) acknowledged(ctx context.Context, asked time.Time) (last storage
 	default:
 		asked = asked.Add(-s.metricsAge())
 	}
-	last, known = quorum.MayBeAcknowledged(s.quorum.Answers())
+	last, known = s.quorum.MayBeAcknowledged()
 	return last, known, asked, err
 }

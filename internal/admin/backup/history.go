@@ -23,7 +23,8 @@ func diverged(format string, args ...any) error {
 // Equal segments alone prove nothing, as those of an idle NameNode are the same in every history. So the comparison goes back to an
 // operation with a time, or to an image that a NameNode still has.
 func (s *saver) sameHistory(ctx context.Context) (known bool, err error) {
-	if s.majorityAnswers() && s.quorum.Count(func(n admin.Node) bool { return max(n.Last, n.Segment) >= s.segment.Last }) == 0 {
+	mayHaveIt := func(n admin.Node) bool { return max(n.Last, n.Segment) >= s.segment.Last || n.HidesEnd() }
+	if s.majorityAnswers() && s.quorum.Count(mayHaveIt) == 0 {
 		return false, diverged("the journal ends before txid %d, which is saved", s.segment.Last)
 	}
 	image := s.image

@@ -144,7 +144,7 @@ func (s *saver) run(ctx context.Context, t *Target, progress func(done, total in
 	}
 	switch last := s.end().Last; {
 	case !known && len(s.result.Problems) == 0:
-		s.problemf("too few JournalNodes vote to show that txid %d is the last: run journalnode status", last)
+		s.problemf("too few JournalNodes vote and are undamaged to show that txid %d is the last: run journalnode status", last)
 	case last < s.tailLast:
 		s.problemf("the tail up to txid %d is damaged, and the nodes do not show as much", s.tailLast)
 	case last < due:

@@ -116,21 +116,30 @@ func (f *follower) checkHistory(ctx context.Context) error {
 			}
 		}
 	}
+	for _, s := range f.q.Segments() {
+		if s.First <= f.finalized && f.finalized < s.Last && s.Last <= f.q.Committed() {
+			return fmt.Errorf("%w: a segment ended with txid %d, and now there is %s", admin.ErrOtherHistory, f.finalized, s)
+		}
+	}
+	// A segment in progress that begins among the finalized ones is stale or of another history, however far it reaches.
+	hasAll := func(n admin.Node) bool {
+		return n.Last >= f.done && (n.Segment == 0 || n.Segment > f.finalized || n.Last == f.finalized)
+	}
 	wentBack := func(q admin.Quorum) bool {
-		return q.Count(func(n admin.Node) bool { return lists(n) && n.Standing() == quorum.Informed }) >= q.Majority() &&
-			q.Count(func(n admin.Node) bool { return n.Last >= f.done }) == 0
+		return q.Count(func(n admin.Node) bool { return lists(n) && n.Standing() == quorum.Informed && !n.HidesEnd() }) >= q.Majority() &&
+			q.Count(hasAll) == 0
 	}
 	if !wentBack(f.q) {
 		return nil
 	}
 	q, err := f.cluster.LookAgain(ctx, f.q) // the answers may be older than what was read
 	if err == nil && wentBack(q) {
-		err = fmt.Errorf("%w: they end before txid %d", admin.ErrOtherHistory, f.done)
+		err = fmt.Errorf("%w: they no longer lead to txid %d", admin.ErrOtherHistory, f.done)
 	}
 	return err
 }
 
-// look pauses, and asks the nodes anew if that may show something. A round takes at most a fifth of the time: Java's node reads and
+// look pauses, and asks the nodes again if that may show something. A round takes at most a fifth of the time: Java's node reads and
 // sends its whole segment in progress for each.
 func (f *follower) look(ctx context.Context) (start time.Time, moved bool, err error) {
 	if err := admin.Sleep(ctx, min(max(f.interval, 4*f.took), longestPause*f.interval)); err != nil {

@@ -11,7 +11,6 @@ import (
 
 	"gojn/internal/admin"
 	"gojn/internal/cluster/peers"
-	"gojn/internal/cluster/quorum"
 	"gojn/storage"
 	"gojn/storage/editlog"
 )
@@ -25,7 +24,8 @@ type running struct {
 	done      storage.TxID // the last transaction that was handed out
 	finalized storage.TxID // the same of finalized segments
 	reading   *admin.OpenSegment
-	piece     *file // what was last read of it
+	piece     *file              // what was last read of it
+	ended     *admin.OpenSegment // an earlier reading, whose rest comes from the finalized segment
 }
 
 // OnQuorum returns the log of a journal's running nodes: the finalized segments, of which each is fetched from the first node with
@@ -55,7 +55,7 @@ func openRunning(ctx context.Context, c *admin.Cluster, j peers.Journal, last st
 		}
 		open, readErr := r.takeOpen(ctx, true)
 		l.segments = append(l.segments, open...)
-		acknowledged, _ := quorum.MayBeAcknowledged(r.q.Answers())
+		acknowledged, _ := r.q.MayBeAcknowledged()
 		if r.done < acknowledged && try < tries {
 			r.dropPiece()
 			q, err = c.LookAgain(ctx, q)
@@ -110,6 +110,9 @@ func (r *running) takeFinalized(overGaps bool) (segments []storage.Segment) {
 	for _, s := range r.q.Segments() {
 		if s.Last > committed || s.First > r.done+1 && r.done > 0 && !overGaps {
 			break
+		}
+		if r.reading != nil && r.reading.First == s.First {
+			r.ended = r.reading
 		}
 		if s.Last > r.done {
 			segments, r.done = append(segments, s.Segment()), s.Last
@@ -176,6 +179,9 @@ func (r *running) open(ctx context.Context, s storage.Segment) (*file, error) {
 			continue
 		}
 		got, err := r.cluster.Download(ctx, n, r.q.Journal.ID, wanted)
+		if o := r.ended; err == nil && o != nil && o.First == s.First && !o.Continues(got) {
+			return nil, errors.Join(fmt.Errorf("segment %d: %w", s.First, admin.ErrOtherHistory), got.Close())
+		}
 		if err == nil {
 			if len(failures) > 0 { // the next segment does not wait for the same nodes first
 				r.q.Nodes = slices.Concat(r.q.Nodes[i:], r.q.Nodes[:i])
