@@ -1,30 +1,142 @@
 package simtests
 
 import (
+	"bytes"
+	"context"
 	"encoding/binary"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"strings"
+	"time"
 
-	"google.golang.org/protobuf/proto"
-
+	"gojn/internal/admin"
+	"gojn/internal/admin/editops"
+	"gojn/internal/admin/edits"
 	"gojn/sim-tests/history"
 )
 
-// followers is what the commands that read the open segment have taken.
-type followers struct{}
+// The rules of the commands that read the open segment, besides ruleReader.
+const (
+	ruleSettled  = "backup and --follow take only what is finalized or a majority has from one writer"
+	ruleInOrder  = "backup and --follow leave nothing out without a word"
+	ruleOneLog   = "backup and --follow end if the log is replaced, and only then"
+	ruleKeepUp   = "backup and --follow keep up with a writer and a majority"
+	ruleComplete = "a backup that succeeds has all that was acknowledged before"
+)
 
-// backUp is the step Backup.
-func (w *world) backUp(history.Step) string { return skipped }
+// followers are the commands that read the open segment.
+type followers struct {
+	follower *follower
+	saver    *saver
+	batches  batches
+}
+
+// follower is edits dump --follow.
+type follower struct {
+	*tool
+	random    *rand.Rand
+	namespace uint32 // that it follows, 0 if a format has met its start
+	next      int64 // the transaction that it must print next, 0 if any will do
+
+	line []byte // what it has printed of the next one
+}
 
 // follow is the step Follow.
-func (w *world) follow(history.Step) string { return skipped }
+func (w *world) follow(s history.Step) string {
+	if w.unfinished != nil {
+		return skipped
+	}
+	if w.follower == nil || !w.follower.runs() {
+		w.judgeFollowers()
+		w.follower = w.newFollower(s)
+	}
+	w.follower.beSlow(s)
+	w.follower.await(round)
+	w.judgeFollowers()
+	return done
+}
 
-// checkFollowers is called when the faults have stopped and a NameNode has written.
-func (w *world) checkFollowers() {}
+// round is a little more than the pause of a follower.
+const round = 1100 * time.Millisecond
 
-// paceFollowers is called before each step.
-func (w *world) paceFollowers(history.Step) {}
+func (w *world) newFollower(s history.Step) *follower {
+	f := &follower{tool: w.newTool("--follow"), random: rand.New(rand.NewPCG(s.Pick, 1)), namespace: w.namespace().GetStorageInfo().GetNamespceID()}
+	fromNow := f.random.IntN(4) == 0
+	f.start(func(ctx context.Context) {
+		log, last, err := edits.Follow(ctx, f.cluster, f.cluster.Journals[0], fromNow, time.Second)
+		if err != nil { // no node answers
+			return
+		}
+		namespace := w.namespace().GetStorageInfo().GetNamespceID()
+		f.later(func() {
+			if namespace != f.namespace {
+				f.namespace = 0
+			}
+			if fromNow && last > 0 {
+				f.next = int64(last) + 1
+			}
+		})
+		_, err = edits.Dump(ctx, f, edits.Selection{Log: log, Within: edits.All, Tell: f.tell}, editops.Text)
+		if ctx.Err() != nil {
+			return
+		}
+		f.later(func() {
+			if w.count("follow: ends with the log"); !f.outlived || !errors.Is(err, admin.ErrOtherHistory) {
+				w.fail(ruleOneLog, "--follow has ended: %v", err)
+			}
+		})
+	})
+	return f
+}
 
-// noteBatch is called for each call of a NameNode that is not lost on its way to a node.
-func (w *world) noteBatch(*node, proto.Message) {}
+// isFormatted reports whether the nodes have another namespace than when it began.
+func (f *follower) isFormatted() bool {
+	return f.namespace != 0 && f.namespace != f.world.namespace().GetStorageInfo().GetNamespceID()
+}
+
+func (f *follower) tell(p edits.Problem) {
+	if f.world.trace(" --follow: %v", p); p.Missing != nil {
+		f.world.count("follow: a gap")
+		f.later(func() {
+			if f.next == 0 || int64(p.Missing.First) <= f.next {
+				f.next, f.taken = max(f.next, int64(p.Missing.Last)+1), nil
+			}
+		})
+	}
+}
+
+// Write gets what the command prints.
+func (f *follower) Write(text []byte) (int, error) {
+	for part := range bytes.Lines(text) {
+		if f.line = append(f.line, part...); !bytes.HasSuffix(part, []byte("\n")) {
+			break
+		}
+		line := string(f.line)
+		f.line = nil
+		f.world.trace(" --follow: %.90s", strings.TrimSpace(line))
+		f.later(func() { f.printed(line) })
+	}
+	return len(text), nil
+}
+
+func (f *follower) printed(line string) {
+	frame := frameOf(line)
+	if f.next != 0 && frame.TxID != f.next {
+		f.world.fail(ruleInOrder, "--follow prints txid %d in place of %d", frame.TxID, f.next)
+	}
+	f.next = frame.TxID + 1
+	f.take(frame)
+}
+
+// frameOf is the transaction of a line of edits dump. Of one that no writer has sent it is none that a writer has sent.
+func frameOf(line string) history.Frame {
+	var txid int64
+	var when, name, path string
+	_, _ = fmt.Sscanf(line, "%d %s %s %q", &txid, &when, &name, &path) // only OP_MKDIR has a path
+	op := map[string]byte{"OP_MKDIR": opMkdir, "OP_END_LOG_SEGMENT": opEnd, "OP_START_LOG_SEGMENT": opStart}[name]
+	return history.Frame{TxID: txid, Bytes: history.AppendFrame(nil, op, txid, mkdirBody([]byte(path)))}
+}
 
 // mkdirBody is that of an OP_MKDIR with a time, which the commands can decode. There is none without a path.
 func mkdirBody(path []byte) []byte {
@@ -33,4 +145,116 @@ func mkdirBody(path []byte) []byte {
 	}
 	body := append(binary.BigEndian.AppendUint16(make([]byte, 8), uint16(len(path))), path...)
 	return append(binary.BigEndian.AppendUint64(body, 1), make([]byte, 17)...)
+}
+
+// tools are the commands that the history has started.
+func (w *world) tools() (tools []*tool) {
+	if w.follower != nil {
+		tools = append(tools, w.follower.tool)
+	}
+	if w.saver != nil {
+		tools = append(tools, w.saver.tool)
+	}
+	return tools
+}
+
+// paceFollowers is called before each step. Steps take milliseconds, so a follower would see few of the states between them if the
+// history did not wait for it.
+func (w *world) paceFollowers(s history.Step) {
+	for _, t := range w.tools() {
+		t.countStep()
+	}
+	if f := w.follower; f != nil && f.runs() && !f.isHeld() && s.Kind != history.Follow {
+		switch f.random.IntN(6) {
+		case 0:
+			w.awaitFollower()
+		case 1, 2:
+			f.await(round)
+		}
+	}
+	w.judgeFollowers()
+	switch s.Kind {
+	case history.Grow, history.Remove, history.Clone, history.UndoFormat: // the operator ends them, as the NameNodes
+		w.endFollowers()
+	}
+	switch s.Kind {
+	case history.Rollback, history.Discard, history.Format, history.Initialize, history.UndoFormat:
+		for _, t := range w.tools() {
+			t.outlived = true
+		}
+	case history.Upgrade:
+		if w.saver != nil {
+			w.saver.upgraded = true
+		}
+	}
+}
+
+func (w *world) judgeFollowers() {
+	for _, t := range w.tools() {
+		t.judge()
+	}
+}
+
+func (w *world) endFollowers() {
+	for _, t := range w.tools() {
+		t.end()
+	}
+	if w.follower = nil; w.saver != nil {
+		w.saver.forgetSession()
+	}
+}
+
+// patience is how long a command may need. It waits for a hung node ten seconds at a time, and before each gap for sixty rounds.
+const patience = 5 * time.Minute
+
+// awaitFollower lets it reach the last acknowledged transaction, for as long as a writer has a majority that is well.
+func (w *world) awaitFollower() {
+	f := w.follower
+	f.goOn()
+	for since, next := time.Now(), f.next; f.runs() && !w.failed(); f.await(round) {
+		f.judge()
+		last, well := w.wellWritten()
+		switch {
+		case !well:
+			return
+		case f.next > last && !f.outlived:
+			w.count("follow: has caught up")
+			return
+		case f.next == last+1 && !f.isFormatted():
+			return
+		case f.next != next:
+			since, next = time.Now(), f.next
+		case time.Since(since) > patience:
+			w.fail(ruleKeepUp, "--follow waits for txid %d, and %d is acknowledged", f.next, last)
+		}
+	}
+}
+
+// wellWritten returns the last transaction of the active NameNode, and whether a majority has acknowledged it, is well, and has
+// promised no other writer anything.
+func (w *world) wellWritten() (last int64, well bool) {
+	a := w.newestWriter()
+	if a == nil || w.unfinished != nil {
+		return 0, false
+	}
+	good := 0
+	for _, c := range a.channels {
+		if c.isUsed() && w.isWell(c.node) && c.node.promised() == a.epoch.Load() {
+			good++
+		}
+	}
+	return a.next - 1, good >= history.Majority(w.size) && len(a.channels) == w.size
+}
+
+func (w *world) isWell(n *node) bool { return w.well(history.Step{})[n.id] != nil }
+
+// checkFollowers is called when the faults have stopped and a NameNode has written. It ends the commands.
+func (w *world) checkFollowers() {
+	if w.follower != nil {
+		w.awaitFollower()
+	}
+	if w.saver != nil {
+		w.backUp(history.Step{Kind: history.Backup})
+	}
+	w.endFollowers()
 }

@@ -19,6 +19,7 @@ func Generate(seed uint64) History {
 	g.add(g.nameNodeStep(Activate, 0))
 	for length := 5 + g.IntN(oneOf(g, 8, 12, 12, 16, 48)); len(g.steps) < length; {
 		switch n := g.IntN(100); {
+		case g.reads():
 		case n < g.ties:
 			g.nearTie()
 		case n < g.ties+8:

@@ -100,7 +100,7 @@ func openCluster(t *testing.T, keys ...string) *admin.Cluster {
 	return c
 }
 
-func inMemory(fs vfs.FS) *Target { return &Target{store: localStore{fs}, root: "/saved"} }
+func inMemory(fs vfs.FS) *Target { return In(fs, "/saved") }
 
 func newWorld(t *testing.T) *world {
 	w := &world{T: t, mem: vfs.NewMem()}

@@ -46,6 +46,9 @@ func (p *Place) Open(ctx context.Context) (*Target, error) {
 	return &Target{store: localStore{ownedFS{vfs.OS(), root, os.Geteuid()}}, root: root, ends: &p.ends}, err
 }
 
+// In returns the target in a directory of another file system than the machine's.
+func In(fsys vfs.FS, dir string) *Target { return &Target{store: localStore{fsys}, root: dir} }
+
 var (
 	scheme = regexp.MustCompile(`^[a-zA-Z][a-zA-Z0-9+.-]*://`)
 	dated  = regexp.MustCompile(`^[^:@]*\d{4}-?\d\d-?\d\d[T_ -]\d\d:\d\d`) // as from $(date -Is)

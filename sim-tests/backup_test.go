@@ -1,0 +1,216 @@
+package simtests
+
+import (
+	"bytes"
+	"context"
+	"crypto/md5"
+	"encoding/json"
+	"fmt"
+	"math"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"gojn/internal/admin"
+	"gojn/internal/admin/backup"
+	"gojn/sim-tests/history"
+	"gojn/storage/vfs"
+)
+
+// saver is the runs of backup to one target.
+type saver struct {
+	*tool
+	target *backup.Target
+	// session is that of --every, whose rounds the runs then are.
+	session *backup.Session
+
+	upgraded, refused bool
+	gaps              int   // that it has reported
+	last              int64 // that the target has
+}
+
+// backUp is the step Backup. An operator whose backup was refused goes on with a new target.
+func (w *world) backUp(s history.Step) string {
+	if w.unfinished != nil {
+		return skipped
+	}
+	if w.saver == nil {
+		w.serveImages()
+	} else if w.saver.finish(); w.failed() {
+		return skipped
+	}
+	if b := w.saver; b == nil || b.refused || b.outlived && b.last == 0 {
+		w.saver = &saver{tool: w.newTool("backup"), target: backup.In(vfs.NewMem(), "/saved")}
+		if b != nil {
+			b.forgetSession()
+		}
+	}
+	b := w.saver
+	if s.Pick%2 == 1 && b.session == nil {
+		b.session = &backup.Session{Open: func(context.Context) (*backup.Target, error) { return b.target, nil }, Wait: time.Second}
+	}
+	before := w.ledger.before(math.MaxInt64)
+	last, well := w.wellWritten()
+	var outcome string
+	b.beSlow(s)
+	b.start(func(ctx context.Context) { outcome = b.run(ctx, before) })
+	if b.await(patience); b.isHeld() && b.runs() {
+		return waits
+	}
+	if b.finish(); b.runs() {
+		return waits
+	}
+	if _, still := w.wellWritten(); well && still && !b.refused && w.canSave(before) {
+		if w.count("backup: must catch up"); b.last < last {
+			w.fail(ruleKeepUp, "the backup ends with txid %d, and %d is acknowledged: %s", b.last, last, outcome)
+		}
+	}
+	return outcome
+}
+
+// canSave reports whether the log has a finalized segment, and a node that is well has each of those after the image whole.
+// Otherwise a backup waits for a roll, or for a repair.
+func (w *world) canSave(log decided) bool {
+	kept := 0
+	for first, last := range log.segments {
+		if first <= log.image {
+			continue
+		}
+		if kept++; !slices.ContainsFunc(w.nodes[:w.size], func(n *node) bool { return w.isWell(n) && n.hasWhole(first, last) }) {
+			return false
+		}
+	}
+	return kept > 0
+}
+
+// finish waits for the run.
+func (b *saver) finish() {
+	b.goOn()
+	if b.await(patience); b.runs() {
+		b.world.fail(ruleKeepUp, "a backup does not end")
+	}
+	b.judge()
+}
+
+func (b *saver) forgetSession() {
+	if b.session != nil {
+		b.session.Close()
+	}
+	b.session = nil
+}
+
+// run is one run of the command, and returns its complaints.
+func (b *saver) run(ctx context.Context, before decided) string {
+	w, c := b.world, b.cluster
+	look := func() (admin.Quorum, error) { return c.Look(ctx, c.Journals[0]) }
+	saved, err := b.target.Save(ctx, backup.Source{Cluster: c, Journal: c.Journals[0], Look: look, Timeout: toolTimeout, Session: b.session},
+		func(int, int) {})
+	w.trace(" backup: %+v %v", saved, err)
+	outcome := strings.Join(saved.Problems, "; ")
+	if err != nil {
+		outcome = err.Error()
+	}
+	frames, unread := b.read()
+	b.later(func() {
+		if unread != nil {
+			w.fail(ruleComplete, "the backup cannot be read: %v", unread)
+		}
+		b.gaps += strings.Count(strings.Join(saved.Problems, ""), "gap: ")
+		if b.checkSaved(frames); outcome == done {
+			w.count("backup: succeeds")
+			b.checkComplete(before)
+		}
+		if b.refused = backup.Refused(err); b.refused {
+			if w.count("backup: refused"); !b.outlived && !b.upgraded {
+				w.fail(ruleOneLog, "backup refuses: %v", err)
+			}
+		}
+	})
+	return outcome
+}
+
+// read returns the transactions in the target.
+func (b *saver) read() (frames []history.Frame, err error) {
+	if _, err := b.target.Journals(nil); err != nil {
+		return nil, nil //nolint:nilerr // nothing is saved yet
+	}
+	saved, err := b.target.Edits(context.Background(), jid)
+	if err != nil {
+		return nil, err
+	}
+	for _, s := range saved.Segments() {
+		var file bytes.Buffer
+		if err := saved.Unpack(context.Background(), s, &file); err != nil {
+			return nil, err
+		}
+		more, err := readFrames(file.Bytes(), int64(s.First), int64(s.Last))
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", s.Name, err)
+		}
+		frames = append(frames, more...)
+	}
+	return frames, nil
+}
+
+// checkSaved gets all that the target has.
+func (b *saver) checkSaved(frames []history.Frame) {
+	w, gaps, last := b.world, 0, int64(0)
+	b.taken = nil
+	for _, f := range frames {
+		if last > 0 && f.TxID != last+1 {
+			if gaps++; gaps > b.gaps || f.TxID <= last {
+				w.fail(ruleInOrder, "the backup has txid %d after %d", f.TxID, last)
+			}
+		}
+		if last = f.TxID; b.gaps > 0 { // no restore crosses one
+			b.taken = nil
+		}
+		b.take(f)
+	}
+	if last < b.last {
+		w.fail(ruleInOrder, "the backup ends with txid %d, and had %d", last, b.last)
+	}
+	b.last = last
+}
+
+func (b *saver) checkComplete(before decided) {
+	for txid, e := range before.entries {
+		if e.segment > 0 && txid > b.last && !b.outlived {
+			b.world.fail(ruleComplete, "it ends with txid %d, and %d was %s", b.last, txid, e.why)
+		}
+	}
+}
+
+const imagePort = 9870
+
+// serveImages starts the web server of a NameNode, as far as a backup uses it. It has the ledger's image.
+func (w *world) serveImages() {
+	l, err := w.operator.listen("tcp", address(operatorHost, imagePort).String())
+	if err != nil {
+		panic(err)
+	}
+	server := &http.Server{ReadHeaderTimeout: time.Minute, Handler: http.HandlerFunc(func(out http.ResponseWriter, r *http.Request) {
+		info, txid := w.namespace().GetStorageInfo(), w.ledger.imageTxID()
+		own := fmt.Sprintf("%d:%d:%d:%s", layoutVersion, info.GetNamespceID(), info.GetCTime(), info.GetClusterID())
+		switch theirs := r.FormValue("storageInfo"); {
+		case r.URL.Path == "/jmx":
+			_ = json.NewEncoder(out).Encode(map[string][]map[string]string{"beans": {{"BlockPoolId": fmt.Sprint("BP-", info.GetNamespceID()),
+				"SoftwareVersion": "3.4.2", "NameDirStatuses": "{}", "JournalTransactionInfo": fmt.Sprintf(`{"MostRecentCheckpointTxId":"%d"}`, txid)}}})
+		case theirs != "" && theirs != own:
+			http.Error(out, "This namenode has storage info "+own+" but the secondary expected "+theirs, http.StatusForbidden)
+		case r.FormValue("txid") != fmt.Sprint(txid):
+			out.WriteHeader(http.StatusGone)
+		default:
+			image, log := []byte(own), w.ledger.before(txid+1)
+			for id := range txid {
+				image = append(image, log.entries[id+1].bytes...)
+			}
+			out.Header().Set("X-MD5-Digest", fmt.Sprintf("%x", md5.Sum(image)))
+			out.Header().Set("Content-Length", fmt.Sprint(len(image)))
+			_, _ = out.Write(image)
+		}
+	})}
+	context.AfterFunc(w.ctx, func() { _ = server.Close() })
+	w.tasks.Go(func() { _ = server.Serve(l) })
+}

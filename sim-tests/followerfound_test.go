@@ -1,0 +1,47 @@
+package simtests
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	. "gojn/sim-tests/history" //nolint:revive,staticcheck // the histories read as sentences
+)
+
+// TestFoundBugsOfFollowers is TestFoundBugs for backup and edits dump --follow.
+func TestFoundBugsOfFollowers(t *testing.T) {
+	activate, write, roll, discard, backUp := by(0, Activate), by(0, Write), by(0, Roll), by(0, Discard), Step{Kind: Backup}
+	discard.N = 0 // the last segment
+	// With this Pick the follower begins at txid 1, is slow to download, and the history first waits for it after six more steps.
+	follow, slow := Step{Kind: Follow, Pick: 4}, Step{Kind: Follow, Pick: 4, N: 5}
+	// B then does not list its last segment.
+	hide := []Step{{Kind: WrongPlace, Node: nodeB, Pick: 1}, on(nodeB, Stop), on(nodeB, Start)}
+	onlyB := slices.Concat([]Step{on(nodeC, Kill)}, hide)
+	for name, steps := range map[string][]Step{
+		"a backup succeeded without a segment that one node had missed and one did not list, as it was damaged": slices.Concat(
+			[]Step{activate, by(0, Roll, lost(nodeA, First))}, hide, []Step{backUp}),
+		"a backup took those two nodes for restored": slices.Concat(
+			[]Step{activate, roll, by(0, Write, lost(nodeA, First)), by(0, Shutdown, lost(nodeA, First)), backUp}, onlyB,
+			[]Step{{Kind: Sleep, For: 25 * time.Second}, backUp}),
+		"and so did a follower": slices.Concat([]Step{activate, by(0, Roll, lost(nodeA, First)), follow}, onlyB, []Step{follow, follow}),
+		"a follower downloaded from nodes that were formatted after it had asked them": {
+			activate, write, roll, follow, write, slow, by(0, Format), activate, write, roll, write, follow,
+		},
+		"a follower went on in a segment that was discarded and written again": {
+			activate, roll, write, follow, discard, activate, write, write, roll,
+		},
+		"and in one that had been finalized with an earlier end": {
+			activate, roll, write, by(0, Shutdown), follow, discard, activate, write, write, write, roll,
+		},
+		"and waited for the next segment while that one was open": {
+			activate, roll, write, by(0, Shutdown), follow, discard, activate, write, write, write, write, write,
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			h := History{Site: Site{Nodes: 3, ScrubEvery: 10 * time.Second, StaysDown: -1}, Steps: steps}
+			if r := run(t, h, nil); r.Rule != "" {
+				t.Error(describe(h, r))
+			}
+		})
+	}
+}

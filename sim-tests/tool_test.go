@@ -1,0 +1,304 @@
+package simtests
+
+import (
+	"bytes"
+	"context"
+	"math/rand/v2"
+	"net"
+	"regexp"
+	"slices"
+	"sync"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"gojn/internal/admin"
+	"gojn/internal/config/hadoopconf"
+	pb "gojn/qjournalpb"
+	"gojn/sim-tests/history"
+)
+
+// tool is a command that reads the log on the operator's machine, beside the steps.
+type tool struct {
+	world   *world
+	name    string
+	cluster *admin.Cluster
+	cancel  context.CancelFunc
+	ended   chan struct{}
+
+	// outlived: the log may have been replaced since it began, so that the ledger is of another one than it has read.
+	outlived bool
+	taken    []history.Frame // since the last gap that it has reported
+
+	mu       sync.Mutex
+	delay    *delay
+	unjudged []func()
+}
+
+// toolTimeout is the default of --timeout.
+const toolTimeout = 10 * time.Second
+
+func (w *world) newTool(name string) *tool { return &tool{world: w, name: name} }
+
+// start runs the command. It keeps the list of nodes until end is called.
+func (t *tool) start(command func(context.Context)) {
+	w := t.world
+	if t.cluster == nil {
+		conf := w.conf(operatorHost)
+		for _, kv := range [][2]string{{"dfs.nameservices", jid}, {"dfs.ha.namenodes." + jid, "nn"}, {"dfs.namenode.name.dir", "none"},
+			{"dfs.namenode.rpc-address", address(operatorHost, 8020).String()}, {"dfs.namenode.http-address", address(operatorHost, imagePort).String()}} {
+			conf.Defines = append(conf.Defines, hadoopconf.KV{Key: kv[0], Value: kv[1]})
+		}
+		var err error
+		if t.cluster, err = admin.Open(w.ctx, admin.Options{Conf: conf, Timeout: toolTimeout, Dial: t.dial}); err != nil {
+			panic(err)
+		}
+	}
+	ctx, cancel := context.WithCancel(w.ctx)
+	ended := make(chan struct{})
+	t.cancel, t.ended = cancel, ended
+	w.tasks.Go(func() {
+		defer close(ended)
+		command(ctx)
+	})
+}
+
+func (t *tool) runs() bool {
+	select {
+	case <-t.ended:
+		return false
+	default:
+		return t.ended != nil
+	}
+}
+
+// await waits until the command has ended or is held, at most so long.
+func (t *tool) await(limit time.Duration) {
+	var held chan struct{}
+	if t.delay != nil {
+		held = t.delay.held
+	}
+	select {
+	case <-t.ended:
+	case <-held:
+		time.Sleep(10 * time.Millisecond) // for the other nodes
+	case <-time.After(limit):
+	}
+}
+
+// end is Ctrl-C.
+func (t *tool) end() {
+	t.cancel()
+	t.goOn()
+	<-t.ended
+	t.judge()
+	t.cluster = nil
+}
+
+// delay holds one kind of the requests of a tool, for some steps from the first on.
+type delay struct {
+	request *regexp.Regexp
+	after   *regexp.Regexp // a request that must come first, nil once it has
+	nodes   [history.MaxNodes]bool
+	steps   int
+
+	held, over chan struct{}
+	hit        func() // closes held
+}
+
+// The requests of a tool.
+var (
+	forPromise   = regexp.MustCompile(`getJournalState`)
+	forSegments  = regexp.MustCompile(`getEditLogManifest`)
+	forWriter    = regexp.MustCompile(`^GET /jmx\S*JournalNodeInfo`) // the last one before the writer's epoch
+	forOpen      = regexp.MustCompile(`^GET /getJournal\S*segmentTxId=[1-9]\d*(&storageInfo=[^& ]*)?(&offset=\d+)? `)
+	forFinalized = regexp.MustCompile(`^GET /getJournal\S*inProgressOk=false`)
+)
+
+// beSlow holds the tool during the Step.N steps after it has come to a point that Step.Pick chooses.
+func (t *tool) beSlow(s history.Step) {
+	if t.goOn(); s.N == 0 {
+		return
+	}
+	random := rand.New(rand.NewPCG(s.Pick, 2))
+	points := [][2]*regexp.Regexp{{forOpen}, {forOpen}, {forOpen}, {forOpen}, {forFinalized}, {forPromise}, {forSegments}, {forWriter},
+		{forPromise, forOpen}, {forSegments, forOpen}, {forWriter, forOpen}}
+	point := points[random.IntN(len(points))]
+	d := &delay{request: point[0], after: point[1], steps: s.N, held: make(chan struct{}), over: make(chan struct{})}
+	d.hit = sync.OnceFunc(func() { close(d.held) })
+	all := random.IntN(3) > 0
+	for i := range d.nodes {
+		d.nodes[i] = all || random.IntN(2) == 0
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.delay = d
+}
+
+func (t *tool) isHeld() bool {
+	if t.delay == nil {
+		return false
+	}
+	select {
+	case <-t.delay.held:
+		return true
+	default:
+		return false
+	}
+}
+
+// countStep is called before each step.
+func (t *tool) countStep() {
+	if !t.isHeld() {
+		return
+	}
+	if t.delay.steps--; t.delay.steps < 0 {
+		t.world.count("tool: slow beside other steps")
+		t.goOn()
+		t.await(50 * time.Millisecond)
+	}
+}
+
+// goOn ends the delay.
+func (t *tool) goOn() {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.delay != nil {
+		close(t.delay.over)
+		t.delay = nil
+	}
+}
+
+func (t *tool) dial(ctx context.Context, network, to string) (net.Conn, error) {
+	c, err := t.world.operator.dial(ctx, network, to)
+	if err != nil {
+		return nil, err
+	}
+	return slowConn{c, t}, nil
+}
+
+type slowConn struct {
+	net.Conn
+	tool *tool
+}
+
+// Write holds a request, but not until it times out.
+func (c slowConn) Write(request []byte) (int, error) {
+	t, to := c.tool, slices.IndexFunc(c.tool.world.nodes[:], func(n *node) bool {
+		return address(n.id, 0).Addr() == c.RemoteAddr().(*net.TCPAddr).AddrPort().Addr()
+	})
+	t.mu.Lock()
+	d := t.delay
+	if d != nil && d.after != nil && d.after.Match(request) {
+		d.after = nil
+	}
+	holds := d != nil && d.after == nil && to >= 0 && d.nodes[to] && d.request.Match(request)
+	if t.mu.Unlock(); holds {
+		t.world.trace(" %s is held before it asks %s for %s", t.name, history.Host(to), d.request)
+		d.hit()
+		select {
+		case <-d.over:
+		case <-time.After(toolTimeout - time.Second):
+		}
+	}
+	return c.Conn.Write(request)
+}
+
+// later leaves a check to judge, which runs between two steps and so may look at the whole world.
+func (t *tool) later(check func()) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.unjudged = append(t.unjudged, check)
+}
+
+func (t *tool) judge() {
+	t.mu.Lock()
+	checks := t.unjudged
+	t.unjudged = nil
+	if t.mu.Unlock(); len(checks) > 0 {
+		t.world.checkFiles()
+	}
+	for _, check := range checks {
+		check()
+	}
+}
+
+// take is called for each transaction that the tool has printed or saved.
+func (t *tool) take(f history.Frame) {
+	w, l := t.world, t.world.ledger
+	t.taken = append(t.taken, f)
+	if t.outlived {
+		t.checkOneLog(f)
+		return
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	finalized, epoch := false, uint64(1)
+	for first, last := range l.segments {
+		finalized = finalized || first <= f.TxID && f.TxID <= last
+	}
+	for e := range l.writers {
+		epoch = max(epoch, e)
+	}
+	if !finalized {
+		w.count("tool: takes from the open segment")
+		if holders := w.batches.holders(f); holders < history.Majority(w.size) {
+			w.fail(ruleSettled, "%s has taken txid %d, which at most %d nodes have from one writer", t.name, f.TxID, holders)
+		}
+	}
+	l.decide(f.TxID, entry{bytes: f.Bytes, epoch: epoch, why: "taken by " + t.name})
+}
+
+// checkOneLog fails for a transaction of the new log after one that only the old log has. Those that begin and end a segment are the
+// same in both.
+func (t *tool) checkOneLog(f history.Frame) {
+	w := t.world
+	if f.Bytes[0] != opMkdir || w.unfinished != nil || !w.ledger.has(f) {
+		return
+	}
+	from := int64(0)
+	if w.follower != nil && t == w.follower.tool && !w.follower.isFormatted() { // docs/edits.md: it compares only within a segment
+		_, from, _ = w.ledger.segmentBefore(f.TxID, 0)
+		from = max(from, w.ledger.imageTxID())
+	}
+	if i := slices.IndexFunc(t.taken, func(old history.Frame) bool { return from < old.TxID && old.TxID < f.TxID && !w.ledger.has(old) }); i >= 0 {
+		w.fail(ruleOneLog, "%s has taken txid %d of the former log, and goes on with txid %d of this one", t.name, t.taken[i].TxID, f.TxID)
+	}
+}
+
+// batches are those that a node may have written for their writer. What a recovery has copied is not among them.
+type batches struct {
+	mu   sync.Mutex
+	sent []sentBatch
+}
+
+type sentBatch struct {
+	node    *node
+	epoch   uint64
+	records []byte
+}
+
+// noteBatch is called for each call of a NameNode that is not lost on its way to a node.
+func (w *world) noteBatch(n *node, req proto.Message) {
+	r, ok := req.(*pb.JournalRequestProto)
+	if !ok || n.promised() > r.GetReqInfo().GetEpoch() {
+		return
+	}
+	w.batches.mu.Lock()
+	defer w.batches.mu.Unlock()
+	w.batches.sent = append(w.batches.sent, sentBatch{node: n, epoch: r.GetReqInfo().GetEpoch(), records: r.GetRecords()})
+}
+
+// holders is the most nodes that may have a transaction from one writer.
+func (all *batches) holders(f history.Frame) (most int) {
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	nodes := map[uint64][]*node{}
+	for _, b := range all.sent {
+		if bytes.Contains(b.records, f.Bytes) && !slices.Contains(nodes[b.epoch], b.node) {
+			nodes[b.epoch] = append(nodes[b.epoch], b.node)
+			most = max(most, len(nodes[b.epoch]))
+		}
+	}
+	return most
+}
