@@ -187,6 +187,12 @@ func (d *disk) faults() diskFaults {
 
 func (d *disk) keepsWaiting() bool { return d.waiting.Load() > 0 && d.faults().hangs }
 
+func (d *disk) isSound() bool {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return !d.doubtful && d.diskFaults == diskFaults{}
+}
+
 func (d *disk) doubt() { d.change(func() { d.doubtful = true }) }
 
 // before decides what becomes of an operation.

@@ -37,7 +37,7 @@ type follower struct {
 	*tool
 	random    *rand.Rand
 	namespace uint32 // that it follows, 0 if a format has met its start
-	next      int64 // the transaction that it must print next, 0 if any will do
+	next      int64  // the transaction that it must print next, 0 if any will do
 
 	line []byte // what it has printed of the next one
 }

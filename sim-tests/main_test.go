@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"regexp"
 	"runtime"
 	"runtime/debug"
 	"sync"
@@ -23,6 +24,7 @@ var (
 	histories = flag.Int("sim.histories", 2500, "how many seeds to run")
 	keepGoing = flag.Bool("sim.all", false, "go on after a failure, and do not shrink it")
 	tracing   = flag.Bool("sim.trace", false, "print the calls and the nodes' logs of one seed, shrunk if it fails")
+	only      = flag.String("sim.only", "", "run only the seeds whose history, in words, matches this regular expression")
 	stride    = flag.Int("sim.stride", 0, "run as one of the processes that share the seeds, with this distance between them")
 )
 
@@ -68,7 +70,7 @@ func TestHistories(t *testing.T) {
 		return *keepGoing
 	})
 	t.Log(total.text(time.Since(began)))
-	if !t.Failed() {
+	if !t.Failed() && *only == "" {
 		total.checkReached(t)
 	}
 }
@@ -101,11 +103,14 @@ type finding struct {
 func runShare(t *testing.T) {
 	debug.SetTraceback("all")
 	deepStacks(t.Context())
-	out := json.NewEncoder(os.NewFile(3, "findings"))
+	out, wanted := json.NewEncoder(os.NewFile(3, "findings")), regexp.MustCompile(*only)
 	for i := 0; i < *histories; i += *stride {
 		seed := *firstSeed + uint64(i)
+		h, r := history.Generate(seed), result{}
 		watchdog := time.AfterFunc(2*time.Minute, func() { panic("the history does not end") })
-		r := run(t, history.Generate(seed), nil)
+		if *only == "" || wanted.MatchString(h.String()) {
+			r = run(t, h, nil)
+		}
 		watchdog.Stop()
 		if err := out.Encode(finding{seed, r}); err != nil {
 			return // no more are wanted
@@ -152,7 +157,7 @@ func runSeeds(ctx context.Context, binary string, first uint64, count int, repor
 // work runs one process, and returns the seed after its last one.
 func work(ctx context.Context, binary string, seed, end uint64, stride int, findings chan<- finding) uint64 {
 	cmd := exec.CommandContext(ctx, binary, "-test.run=^TestHistories$", "-test.timeout=0",
-		fmt.Sprint("-sim.seed=", seed), fmt.Sprint("-sim.histories=", end-seed), fmt.Sprint("-sim.stride=", stride))
+		fmt.Sprint("-sim.seed=", seed), fmt.Sprint("-sim.histories=", end-seed), fmt.Sprint("-sim.stride=", stride), "-sim.only="+*only)
 	var output bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &output, &output
 	r, w, err := os.Pipe()

@@ -39,10 +39,8 @@ func (well wellNodes) count() int {
 // well returns the nodes that have no fault, and will have none in a step. One that is far, or behind the others, is well.
 func (w *world) well(s history.Step) (well wellNodes) {
 	for _, n := range w.nodes[:w.size] {
-		doubtful := false
-		n.disk.change(func() { doubtful = n.disk.doubtful || n.disk.diskFaults != diskFaults{} })
 		unlucky := slices.ContainsFunc(s.Mishaps, func(m history.Mishap) bool { return m.Node == n.id })
-		if !doubtful && !unlucky && !n.paused() && !w.net.isCut(n.id) && n.changing.Load() == 0 && n.remembers() && !n.isTorn() {
+		if n.disk.isSound() && !unlucky && !n.paused() && !w.net.isCut(n.id) && n.changing.Load() == 0 && n.remembers() && !n.isTorn() {
 			well[n.id] = n.running()
 		}
 	}
@@ -78,6 +76,14 @@ func (w *world) withProgress(s history.Step) string {
 			return outcome
 		}
 		n.endsWithin(2 * time.Minute)
+	}
+	for id, p := range well { // a mishap of an earlier step may have been on its way
+		if n := w.nodes[id]; n.running() != p || !n.disk.isSound() {
+			well[id] = nil
+		}
+	}
+	if well.count() < history.Majority(w.size) {
+		return outcome
 	}
 	var cause causedBy
 	why := ""

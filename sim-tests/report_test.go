@@ -20,7 +20,9 @@ type report struct {
 func newReport() *report { return &report{counts: map[string]int{}} }
 
 func (r *report) add(f finding) {
-	r.histories++
+	if len(f.Outcomes) > 0 || f.Rule != "" {
+		r.histories++
+	}
 	for what, n := range f.Counts {
 		r.counts[what] += n
 	}
