@@ -2,11 +2,11 @@ package main
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -21,14 +21,14 @@ var versions = []string{"36cef15", "01e5d33", "ac85e2b", "2e918cf", "5a716ba", "
 // TestUpgradeAndBack: this version and an earlier one take over each other's directories after a kill -9, with all edits, promises and
 // withheld votes, and a writer goes on there.
 func TestUpgradeAndBack(t *testing.T) {
-	needHistory(t)
-	today := build(t, "../..")
+	today := filepath.Join(t.TempDir(), "journalnode")
+	check(t, hadoop.BuildJournalNode(t.Context(), today))
 	for i, commit := range versions {
 		if i > 0 && os.Getenv("COMPAT_LONG") == "" {
 			break
 		}
 		t.Run(commit, func(t *testing.T) {
-			earlier := build(t, checkOut(t, commit))
+			earlier := buildEarlier(t, commit)
 			t.Run("upgrade", func(t *testing.T) { handOver(t, earlier, today) })
 			t.Run("back", func(t *testing.T) { handOver(t, today, earlier) })
 			if i == 0 {
@@ -124,40 +124,15 @@ func wantSegment(t *testing.T, j *journal, first int64) {
 	}
 }
 
-// needHistory skips the test in a tarball or a shallow clone. CI may have such a tree, and no installation changes that, so
+// buildEarlier skips the test in a tarball or a shallow clone. CI may have such a tree, and no installation changes that, so
 // COMPAT=required makes it a failure only together with COMPAT_LONG=1.
-func needHistory(t *testing.T) {
-	if _, err := os.Stat("../../.git"); err == nil {
-		out, err := exec.Command("git", "-C", "../..", "rev-parse", "--is-shallow-repository").CombinedOutput()
-		if err != nil {
-			t.Fatalf("git: %v: %s", err, out)
-		}
-		if strings.TrimSpace(string(out)) == "false" {
-			return
-		}
-	}
-	const reason = "earlier versions are built from the history, which this tree lacks: use a full clone, or git fetch --unshallow"
-	if hadoop.Required() && os.Getenv("COMPAT_LONG") == "1" {
-		t.Fatal(reason)
-	}
-	t.Skip(reason)
-}
-
-func checkOut(t *testing.T, commit string) (dir string) {
-	dir = t.TempDir()
-	cmd := exec.Command("bash", "-o", "pipefail", "-c", `git -C ../.. archive "$0" | tar -x -C "$1"`, commit, dir)
-	if out, err := cmd.CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
-	}
-	return dir
-}
-
-func build(t *testing.T, source string) (command string) {
+func buildEarlier(t *testing.T, commit string) (command string) {
 	command = filepath.Join(t.TempDir(), "journalnode")
-	cmd := exec.Command("go", "build", "-C", source, "-trimpath", "-buildvcs=false", "-o", command, "./cmd/journalnode")
-	if out, err := cmd.CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
+	err := hadoop.BuildEarlier(t.Context(), commit, command)
+	if errors.Is(err, hadoop.ErrNoHistory) && (!hadoop.Required() || os.Getenv("COMPAT_LONG") != "1") {
+		t.Skip(err)
 	}
+	check(t, err)
 	return command
 }
 

@@ -59,6 +59,16 @@ func (s *Site) Close() {
 	s.ports.Close()
 }
 
+// OnParentThread runs f on the thread that starts the site's processes. They inherit what it sets for that thread, as a seccomp filter.
+func (s *Site) OnParentThread(f func()) {
+	done := make(chan struct{})
+	s.launcher.requests <- func() {
+		defer close(done)
+		f()
+	}
+	<-done
+}
+
 // Logs returns the last lines of every log, oldest process first.
 func (s *Site) Logs(lines int) []string {
 	s.launcher.mu.Lock()

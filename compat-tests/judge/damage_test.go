@@ -96,19 +96,20 @@ func (s *side) wounded(node int, file, left segment) {
 	}
 }
 
-// beyondRepair reports for each node whether the history has taken a transaction of a segment from it that no running node has.
+// beyondRepair reports for each node whether the history has taken a transaction of a segment from it that it cannot get: no running node has
+// it, or its list of nodes is wrong.
 func (s *side) beyondRepair(first int64) (nodes [nodeCount]bool) {
 	if !slices.ContainsFunc(s.wounds, func(w wound) bool { return w.segment == first }) {
 		return nodes
 	}
 	var reachable []segment
 	for node, up := range s.up {
-		if up {
+		if up && s.faults[node] != hangs && (s.mix[node] != javas || !s.harmed[node]) { // Java's does not hand out what it cannot read
 			reachable = append(reachable, s.segments(node)...)
 		}
 	}
 	for _, w := range s.wounds {
-		nodes[w.node] = nodes[w.node] || w.segment == first && !holds(reachable, w.Frame, false)
+		nodes[w.node] = nodes[w.node] || w.segment == first && (s.lists[w.node] != nil || !holds(reachable, w.Frame, false))
 	}
 	return nodes
 }
@@ -143,6 +144,7 @@ func damage(step history.Step, sides ...*side) bool {
 	wrong, at := step.Spoil(copies[0].content)
 	for i, s := range sides {
 		file := copies[i]
+		s.harmed[step.Node] = true
 		path := filepath.Join(s.nodes[step.Node].Current(journalID), file.name)
 		if step.Kind == history.LostFile {
 			s.wounded(step.Node, file, segment{})

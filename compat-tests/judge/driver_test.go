@@ -3,8 +3,11 @@ package judge_test
 import (
 	"embed"
 	"encoding/json"
+	"fmt"
 	"io/fs"
+	"strings"
 	"testing"
+	"testing/fstest"
 
 	"gojn/compat-tests/hadoop"
 	"gojn/sim-tests/history"
@@ -29,7 +32,13 @@ type request struct {
 	Size   int `json:"size"`
 	Writer int `json:"writer"`
 
+	// Edits are those with which the nodes are initialized.
+	Edits []edit `json:"edits,omitempty"`
+
+	Addresses []string `json:"addresses"`
+	// Order has the nodes in the NameNode's list. It does not wait for those that are Far, even if it is Patient.
 	Order   []int    `json:"order,omitempty"`
+	Far     []int    `json:"far,omitempty"`
 	Patient bool     `json:"patient"`
 	Mishaps []mishap `json:"mishaps,omitempty"`
 }
@@ -77,9 +86,11 @@ type report struct {
 	State state
 	Error string
 	Node  int
-	// Round is the one that has failed or is waited for, Unread the txid that could not be read.
-	Round  int
+	// Round is the one that has failed or is waited for, Blind one in which no majority has listed its segments.
+	Round, Blind int
+	// Unread is the txid that could not be read. Fatal: another one came in its place, which ends a standby.
 	Unread int64
+	Fatal  bool
 
 	Calls              []call
 	Read, Acknowledged []edit
@@ -90,14 +101,26 @@ type call struct {
 	Round, Node    int
 	Method         string
 	Epoch, Segment int64
-	// Served: the node has done it. Lost: a mishap has taken the call or its answer.
-	Served, Lost bool
-	Error        string
+	// Served: the node has done it. Lost: a mishap has taken the call or its answer. Silent: it waits for a disk that hangs, and
+	// is reported again when it has come back.
+	Arrived, Served, Lost, Silent bool
+	Error                         string
 }
 
+// edit is java/Edit.java.
 type edit struct {
-	TxID int64
-	Text string
+	TxID   int64  `json:"txid"`
+	Op     string `json:"op"`
+	Writer int    `json:"writer"`
+	Size   int    `json:"size"`
+	Hash   int32  `json:"hash"`
+}
+
+func (e edit) String() string {
+	if e.Size == 0 {
+		return e.Op
+	}
+	return fmt.Sprintf("edit %08x of the writer from step %d", uint32(e.Hash), e.Writer)
 }
 
 // driver is a JVM with Hadoop's client, and with Java's JournalNodes if it is told to start them.
@@ -107,8 +130,17 @@ type driver struct {
 }
 
 func startDriver(t *testing.T, site *hadoop.Site, name string) driver {
-	sources, err := fs.Sub(driverSources, "java")
+	sources := fstest.MapFS{}
+	files, err := fs.ReadDir(driverSources, "java")
 	check(t, err)
+	for _, file := range files {
+		text, err := driverSources.ReadFile("java/" + file.Name())
+		check(t, err)
+		if strings.HasPrefix(site.Install.Release.Version, "2.") { // its Guava has the original package
+			text = []byte(strings.ReplaceAll(string(text), "org.apache.hadoop.thirdparty.", ""))
+		}
+		sources[file.Name()] = &fstest.MapFile{Data: text}
+	}
 	jvm, err := site.Driver(t.Context(), name, "org.apache.hadoop.hdfs.qjournal.client.Driver", sources,
 		append(site.Install.QuickJVM("1g"), "-Dhttp.keepAlive=false"),
 		hadoop.Properties{"ipc.client.connect.max.retries": "0"})

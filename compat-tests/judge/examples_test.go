@@ -1,18 +1,18 @@
 package judge_test
 
 import (
-	"os"
 	"slices"
 	"testing"
 	"time"
 
+	"gojn/compat-tests/hadoop"
 	"gojn/sim-tests/history"
 )
 
 // TestEachExcuse runs a history for each excuse, as seeds meet some of them rarely. Where a history can show it, Java's nodes lose the
 // edit that the refusal protects.
 func TestEachExcuse(t *testing.T) {
-	if os.Getenv("COMPAT_LONG") == "" {
+	if !long() {
 		t.Skip("runs with COMPAT_LONG=1")
 	}
 	const a, b, c = 0, 1, 2
@@ -32,7 +32,11 @@ func TestEachExcuse(t *testing.T) {
 		javaLoses bool
 		steps     steps
 	}{
-		noVote:    {true, slices.Concat(steps{by(0, history.Write, without(c))}, wipeA, steps{by(1, history.Activate, without(b))})},
+		noVote: {true, slices.Concat(steps{by(0, history.Write, without(c))}, wipeA, steps{by(1, history.Activate, without(b))})},
+		emptied: {true, steps{
+			at(a, history.Empty), by(0, history.Write, without(c)), at(a, history.Kill), at(a, history.Start), at(a, history.Join),
+			by(1, history.Activate, without(b)),
+		}},
 		cannotAsk: {false, slices.Concat(wipeA, steps{by(0, history.Roll, hit(c, history.StartSegment, history.Killed))})},
 		fencedElsewhere: {false, slices.Concat(wipeA, steps{
 			by(0, history.Roll, hit(a, history.StartSegment, history.Held), hit(c, history.StartSegment, history.Lost)),
@@ -48,14 +52,14 @@ func TestEachExcuse(t *testing.T) {
 			{Kind: history.WrongBit, Node: a, Pick: 5}, by(0, history.Activate),
 		}},
 	}
-	java, ours := newQuorums(t)
+	court := newCourt(t, hadoop.Hadoop342, newBinaries(t))
 	for _, e := range excuses {
 		example := examples[e]
 		h := history.History{
 			Site:  history.Site{Nodes: nodeCount, ScrubEvery: time.Hour, StaysDown: -1},
 			Steps: slices.Concat(steps{by(0, history.Activate)}, example.steps),
 		}
-		tr := try(h, java, ours, false)
+		tr := court.try(h, allOurs, false)
 		lost := tr.figures[historiesJavaLost] > 0
 		if !slices.Equal(tr.verdicts, []verdict{excused(e)}) || lost != example.javaLoses {
 			t.Errorf("want %q, and a loss on Java's nodes: %v\n%s", e, example.javaLoses, &tr.protocol)

@@ -10,26 +10,33 @@ type excuse string
 
 const (
 	noVote          excuse = "a wiped node does not vote"
+	emptied         excuse = "an emptied node is not formatted"
 	cannotAsk       excuse = "a wiped node cannot ask who is fenced"
 	fencedElsewhere excuse = "a wiped node refuses a fenced writer"
 	damagedCopy     excuse = "a node abstains with a damaged copy"
 	unknownEnd      excuse = "a node abstains with an overwritten end"
 	damagedDownload excuse = "a node refuses a damaged download"
+	belowCommitted  excuse = "a node refuses a writer that begins too early"
 )
 
-var excuses = []excuse{noVote, cannotAsk, fencedElsewhere, damagedCopy, unknownEnd, damagedDownload}
+var excuses = []excuse{noVote, emptied, cannotAsk, fencedElsewhere, damagedCopy, unknownEnd, damagedDownload, belowCommitted}
 
 // circumstances are what the history has done when a node refuses a call. The node's own words prove none of them.
 type circumstances struct {
 	// forgot: it was wiped, and no writer has started a segment on it since.
 	forgot bool
-	// otherSilent: another node is down. fenced: some node has promised a later epoch than the call's.
+	// unformatted: it was wiped or emptied, and has not joined.
+	unformatted bool
+	// otherSilent: another node is down or hangs, or its list is wrong. fenced: some node of its list has promised a later epoch than
+	// the call's.
 	otherSilent, fenced bool
 	// beyondRepair are the nodes whose copy of the call's segment has lost a transaction that no running node has.
 	beyondRepair [nodeCount]bool
 	// overwritten: the history has written over what follows the last transaction of its copy. otherInDoubt: another node has not
 	// promised the call's epoch, or is overwritten too.
 	overwritten, otherInDoubt bool
+	// belowCommitted: the log has the first txid of the call's segment.
+	belowCommitted bool
 	// leftOut is the excuse with which it has refused the last startLogSegment or acceptRecovery.
 	leftOut excuse
 }
@@ -42,6 +49,8 @@ func excuseOf(c call, at circumstances) excuse {
 	switch {
 	case at.forgot && is("takes no part in elections and recoveries", "newEpoch", "prepareRecovery"):
 		return noVote
+	case at.unformatted && strings.Contains(c.Error, "JournalNotFormattedException"):
+		return emptied
 	case at.forgot && at.otherSilent && is("cannot rule out that the writer", "startLogSegment", "acceptRecovery"):
 		return cannotAsk
 	case at.forgot && at.fenced && is("is less than the last promised epoch", "startLogSegment", "acceptRecovery"):
@@ -52,6 +61,8 @@ func excuseOf(c call, at circumstances) excuse {
 		return unknownEnd
 	case slices.Contains(at.beyondRepair[:], true) && is("cannot be used where txids", "acceptRecovery"):
 		return damagedDownload
+	case at.belowCommitted && is("is committed", "startLogSegment"):
+		return belowCommitted
 	case is("JournalOutOfSyncException", "journal", "finalizeLogSegment"), is("is not the current writer epoch", "journal"),
 		at.leftOut == fencedElsewhere && is("is less than the last promised epoch", "journal", "finalizeLogSegment"):
 		return at.leftOut

@@ -1,38 +1,40 @@
-// Package judge_test runs the histories of sim-tests/history on three of Java's JournalNodes and on three of ours, step by step and
-// by Hadoop's own client. Wherever Java's keep an edit or give a writer, ours must, except for the refusals in excuses_test.go.
+// Package judge_test runs the histories of sim-tests/history on three of Java's JournalNodes and on a mix with one, two or three of
+// ours, step by step and by Hadoop's own client. A seed draws the mix, and the release of the client and of Java's nodes. Wherever
+// Java's keep an edit, give a writer or let a standby follow, the mix must, except for the refusals in excuses_test.go.
 //
 // The sides are compared until they first differ. From there on each is held against its own ledger, and only the activation at the
-// end is compared. Seeds with another number of nodes are left out.
+// end is compared. Seeds with another number of nodes are left out. A history that fails with nodes of the last release in its mix,
+// and passes with today's in their place, is shown and counted as a fault of that release.
 //
 // Both sides get the same substitutes for what processes cannot do:
 //
 //   - A power cut is a kill, and each kill comes at once. A kill or a disk error in a call loses the call or its answer.
-//   - A cut between a NameNode and a node loses the calls. A probe only heals the cuts.
-//   - A node joins by a format without force, and none formats itself: Java's of 3.4.2 cannot.
+//   - A slow disk hangs, and a full one refuses each write in place too. The fault of a disk ends with its node's process, and before
+//     an administrator's step. A NameNode that needs the answer of a node that hangs gives up at once.
+//   - A far node is heard last. A cut between a NameNode and a node loses the calls. A probe only ends the faults.
+//   - A node joins by a format that goes to it alone, and none formats itself: Java's cannot.
 //   - The calls of a standby and of an administrator are lost, not held.
 //   - Sleeps and the intervals of sync and scrub last a twentieth. Files have their full size, and no node stays down at the end.
-//   - Pauses, growth, faults of whole disks, clocks, and cuts and delays between JournalNodes are skipped, as is all about a fourth
-//     or fifth node.
+//
+// These steps are skipped and counted: pauses, failing disks, clocks, cuts between JournalNodes, all about a fourth or fifth node, and
+// gojn's commands (undo-format, fsck --repair, backup, edits dump --follow).
 package judge_test
 
 import (
-	"errors"
 	"flag"
 	"fmt"
 	"maps"
 	"os"
-	"path/filepath"
 	"slices"
+	"sync"
 	"testing"
 	"time"
-
-	"golang.org/x/sys/unix"
 
 	"gojn/compat-tests/hadoop"
 	"gojn/sim-tests/history"
 )
 
-const fewHistories, longHistories = 8, 200
+const fewHistories, longHistories = 6, 300
 
 var (
 	firstSeed = flag.Uint64("judge.seed", 1, "the first seed")
@@ -51,59 +53,95 @@ func (f figures) String() (text string) {
 	return text
 }
 
+func long() bool { return os.Getenv("COMPAT_LONG") != "" }
+
+// TestHistories leaves out the seeds that need 2.10.2 or the last release if it runs only a few: CI would have to fetch and build those.
 func TestHistories(t *testing.T) {
-	java, ours := newQuorums(t)
-	count := *histories
+	count, few := *histories, *histories == 0 && !long()
 	if count == 0 {
-		if count = fewHistories; os.Getenv("COMPAT_LONG") != "" {
-			count = longHistories
+		count = map[bool]int{true: fewHistories, false: longHistories}[few]
+	}
+	seeds, end := map[string][]uint64{}, *firstSeed
+	for ; count > 0; end++ {
+		release, m := draw(end)
+		if history.Generate(end).Nodes == nodeCount && (!few || release.Version != hadoop.Hadoop2102.Version && !m.has(lastRelease)) {
+			seeds[release.Version] = append(seeds[release.Version], end)
+			count--
 		}
 	}
-	total, began, seed := figures{}, time.Now(), *firstSeed
-	defer func() {
-		t.Logf("from seed %d until %d, in %v:%s", *firstSeed, seed, time.Since(began).Round(time.Second), total)
-	}()
-	for ; total["histories"] < count; seed++ {
-		h := history.Generate(seed)
-		if h.Nodes != nodeCount {
+	var mu sync.Mutex
+	total, began, bin := figures{}, time.Now(), newBinaries(t)
+	t.Cleanup(func() {
+		t.Logf("from seed %d until %d, in %v:%s", *firstSeed, end, time.Since(began).Round(time.Second), total)
+	})
+	for _, release := range releases {
+		if len(seeds[release.Version]) == 0 {
 			continue
 		}
-		tr := hear(t, h, java, ours)
-		total["histories"]++
-		for what, n := range tr.figures {
-			total[what] += n
-		}
-		v := tr.conviction()
-		if !v.guilty {
-			if *show || tr.over() {
-				t.Log(tr.protocol.String())
-			}
-			continue
-		}
-		t.Errorf("%s\n%srepeat it, and shrink it, with\n\tgo test ./compat-tests/judge -v -timeout 45m -run TestHistories "+
-			"-judge.seed=%d -judge.histories=1 -judge.shrink", v.finding, &tr.protocol, seed)
-		if *shrink {
-			history.Shrink(h, func(smaller history.History) bool {
-				again := try(smaller, java, ours, tr.unhurried)
-				if again.conviction() == v {
-					tr = again
+		t.Run(release.Version, func(t *testing.T) {
+			t.Parallel()
+			c := newCourt(t, release, bin)
+			for _, seed := range seeds[release.Version] {
+				found := c.decide(t, seed)
+				mu.Lock()
+				total["histories"]++
+				total["histories by the client of "+release.Version]++
+				for what, n := range found {
+					total[what] += n
 				}
-				return again == tr
-			})
-			t.Logf("shrunk:\n%s", &tr.protocol)
+				mu.Unlock()
+			}
+		})
+	}
+}
+
+// decide tries the history of a seed on its mix, and fails the test if today's nodes are guilty.
+func (c court) decide(t *testing.T, seed uint64) figures {
+	h := history.Generate(seed)
+	_, m := draw(seed)
+	tr := c.hear(t, h, m)
+	if old := tr; old.conviction().guilty && m.has(lastRelease) {
+		if tr = c.hear(t, h, m.upgraded()); !tr.conviction().guilty {
+			t.Logf("passes only without the nodes of %s:\n%s", lastRelease, &old.protocol)
+			tr.figures[fmt.Sprintf("histories that passed only without the nodes of %s: %s", lastRelease, old.conviction().finding)]++
 		}
 	}
+	for _, b := range []build{javas, lastRelease} {
+		if m.has(b) {
+			tr.figures[fmt.Sprintf("histories with a node of %s in the mix", b)]++
+		}
+	}
+	v := tr.conviction()
+	if !v.guilty {
+		if *show || tr.over() {
+			t.Log(tr.protocol.String())
+		}
+		return tr.figures
+	}
+	t.Errorf("%s\n%srepeat it, and shrink it, with\n\tgo test ./compat-tests/judge -v -timeout 45m -run TestHistories "+
+		"-judge.seed=%d -judge.histories=1 -judge.shrink", v.finding, &tr.protocol, seed)
+	if smallest := tr; *shrink {
+		history.Shrink(h, func(smaller history.History) bool {
+			again := c.try(smaller, tr.ours.mix, tr.unhurried)
+			if again.conviction() == v {
+				smallest = again
+			}
+			return again == smallest
+		})
+		t.Logf("shrunk:\n%s", &smallest.protocol)
+	}
+	return tr.figures
 }
 
 // hear tries a history. Steps follow each other within milliseconds, so chance decides whether a node has fetched or repaired a segment
 // by then. If ours were behind in a history in which that can matter, the verdict is that of a second trial, with pauses. A loss
 // gets no second trial.
-func hear(t *testing.T, h history.History, java, ours *quorum) *trial {
-	tr := try(h, java, ours, false)
-	if tr.conviction() != oursRefused || !slices.ContainsFunc(h.Steps, harms) {
+func (c court) hear(t *testing.T, h history.History, m mix) *trial {
+	tr := c.try(h, m, false)
+	if v := tr.conviction(); v != oursRefused && v != oursStall || !slices.ContainsFunc(h.Steps, harms) {
 		return tr
 	}
-	again := try(h, java, ours, true)
+	again := c.try(h, m, true)
 	if !again.conviction().guilty {
 		t.Logf("passes only with pauses:\n%s", &tr.protocol)
 		again.figures["histories that passed only with pauses"]++
@@ -112,43 +150,9 @@ func hear(t *testing.T, h history.History, java, ours *quorum) *trial {
 }
 
 func harms(s history.Step) bool {
-	return slices.Contains([]history.Kind{history.Wipe, history.WrongBit, history.WrongPlace, history.LostWrite, history.LostFile}, s.Kind)
-}
-
-// newQuorums puts the nodes' files in memory if there is room. Our binary is GOJN_JOURNALNODE, or a new build.
-func newQuorums(t *testing.T) (java, ours *quorum) {
-	install, err := hadoop.Provision(t.Context(), hadoop.Hadoop342)
-	if errors.Is(err, hadoop.ErrNoRuntime) && !hadoop.Required() {
-		t.Skip(err)
-	}
-	check(t, err)
-	install, err = install.WithArchive(t.Context())
-	check(t, err)
-
-	binary := os.Getenv("GOJN_JOURNALNODE")
-	if binary == "" {
-		binary = filepath.Join(t.TempDir(), "journalnode")
-		check(t, hadoop.BuildJournalNode(t.Context(), binary))
-	}
-	binary, err = filepath.Abs(binary)
-	check(t, err)
-
-	keep := os.Getenv("COMPAT_KEEP")
-	parent := keep
-	var memory unix.Statfs_t
-	if keep == "" && unix.Statfs("/dev/shm", &memory) == nil && unix.Access("/dev/shm", unix.W_OK) == nil &&
-		memory.Bavail*uint64(memory.Bsize) > 2<<30 {
-		parent = "/dev/shm"
-	}
-	dir, err := os.MkdirTemp(parent, "gojn-judge-")
-	check(t, err)
-	if keep == "" {
-		t.Cleanup(func() { check(t, os.RemoveAll(dir)) })
-	}
-	site, err := hadoop.NewSite(dir, install)
-	check(t, err)
-	t.Cleanup(site.Close)
-	return newQuorum(t, site, hadoop.Java, ""), newQuorum(t, site, hadoop.Ours, binary)
+	return slices.Contains([]history.Kind{
+		history.Wipe, history.Empty, history.CopyIn, history.Revert, history.WrongBit, history.WrongPlace, history.LostWrite, history.LostFile,
+	}, s.Kind)
 }
 
 func check(t *testing.T, err error) {

@@ -10,16 +10,18 @@ import (
 
 // ledger is the log of one side as its NameNodes know it: what was acknowledged to them, and what they read after a recovery.
 type ledger struct {
-	edits map[int64]string
+	edits map[int64]edit
+	// tailed are the edits that a standby has read beyond those.
+	tailed map[int64]edit
 	// image is the last txid of the newest image, known the last one that each NameNode has read or written.
 	image int64
 	known [history.NameNodes]int64
 }
 
-func newLedger() ledger { return ledger{edits: map[int64]string{}} }
+func newLedger() ledger { return ledger{edits: map[int64]edit{}, tailed: map[int64]edit{}} }
 
 func (l ledger) clone() ledger {
-	l.edits = maps.Clone(l.edits)
+	l.edits, l.tailed = maps.Clone(l.edits), map[int64]edit{}
 	return l
 }
 
@@ -32,8 +34,8 @@ func (l *ledger) last() (txid int64) {
 
 // firsts returns the first txid of each segment after the image, the newest first.
 func (l *ledger) firsts() (firsts []int64) {
-	for id, text := range l.edits {
-		if text == "OP_START_LOG_SEGMENT" && id > l.image {
+	for id, e := range l.edits {
+		if e.Op == "OP_START_LOG_SEGMENT" && id > l.image {
 			firsts = append(firsts, id)
 		}
 	}
@@ -44,30 +46,48 @@ func (l *ledger) firsts() (firsts []int64) {
 
 // cut forgets all from a txid on.
 func (l *ledger) cut(txid int64) {
-	maps.DeleteFunc(l.edits, func(id int64, _ string) bool { return id >= txid })
+	maps.DeleteFunc(l.edits, func(id int64, _ edit) bool { return id >= txid })
+	clear(l.tailed)
 	l.image = min(l.image, txid-1)
 	for i := range l.known {
 		l.known[i] = min(l.known[i], txid-1)
 	}
 }
 
-// compare says which edit is lost if these are in the log, "" if none is.
-func (l *ledger) compare(edits []edit) string {
+// contradiction says which of the known edits is lost if these are in the log, "" if none is.
+func contradiction(known map[int64]edit, edits []edit) string {
 	for _, e := range edits {
-		if was, ok := l.edits[e.TxID]; ok && was != e.Text {
-			return fmt.Sprintf("txid %d was %s, and is now %s", e.TxID, was, e.Text)
+		if was, ok := known[e.TxID]; ok && was != e {
+			return fmt.Sprintf("txid %d was %s, and is now %s", e.TxID, was, e)
 		}
 	}
 	return ""
 }
 
-// enter is compare, and adds the edits.
-func (l *ledger) enter(nameNode int, edits []edit) (loss string) {
-	loss = l.compare(edits)
+// enter adds the edits of a writer. It says which one of the log they contradict, and which one that a standby has read.
+func (l *ledger) enter(nameNode int, edits []edit) (loss, misled string) {
+	loss, misled = contradiction(l.edits, edits), contradiction(l.tailed, edits)
 	for _, e := range edits {
-		l.edits[e.TxID], l.known[nameNode] = e.Text, e.TxID
+		l.edits[e.TxID], l.known[nameNode] = e, e.TxID
+		delete(l.tailed, e.TxID)
 	}
-	return loss
+	return loss, misled
+}
+
+// tail is for what a standby has read. One that was misled stays where it was.
+func (l *ledger) tail(nameNode int, edits []edit) (misled string) {
+	if misled = contradiction(l.edits, edits); misled != "" {
+		return misled
+	}
+	last := l.last()
+	for _, e := range edits {
+		if e.TxID > last {
+			l.tailed[e.TxID] = e
+		} else {
+			l.known[nameNode] = e.TxID
+		}
+	}
+	return ""
 }
 
 // begin is for a new writer's first txid. had is the last txid from before its election.

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net"
 	"os"
+	"path/filepath"
 	"strconv"
 	"strings"
 	"testing"
@@ -20,62 +21,104 @@ const (
 	faster = 20
 )
 
-// quorum is three JournalNodes of one kind, and the driver whose NameNodes use them.
+// quorum is the JournalNodes of one side, and the driver whose NameNodes use them.
 type quorum struct {
 	driver
-	kind  hadoop.Kind
+	name     string
+	binaries binaries
+	disks    *disks // nil if the kernel cannot do that
+	mix      mix
+	conf     hadoop.Properties
+
+	cluster
+	// origin runs only after a Clone. Until then its addresses are those of nodes that are gone.
+	origin cluster
+	faults [nodeCount]fault
+	// freed: a hang has ended, and the NameNodes have not gone on with their calls yet.
+	freed bool
+}
+
+type cluster struct {
 	nodes [nodeCount]*hadoop.JournalNode
 	up    [nodeCount]bool
 }
 
-func newQuorum(t *testing.T, site *hadoop.Site, kind hadoop.Kind, binary string) *quorum {
-	q := &quorum{driver: startDriver(t, site, "driver-"+string(kind)), kind: kind}
-	for i := range q.nodes {
-		var err error
-		q.nodes[i], err = site.JournalNode(string(kind)+"-"+history.Host(i), kind, binary, nil)
-		check(t, err)
+func (c cluster) addresses() (all []string) {
+	for _, node := range c.nodes {
+		all = append(all, node.RPC)
+	}
+	return all
+}
+
+func newQuorum(t *testing.T, site *hadoop.Site, name string, bin binaries, d *disks) *quorum {
+	q := &quorum{driver: startDriver(t, site, "driver-"+name), name: name, binaries: bin, disks: d}
+	for set, c := range []*cluster{&q.cluster, &q.origin} {
+		for i := range c.nodes {
+			var err error
+			c.nodes[i], err = site.JournalNode(fmt.Sprintf("%s-%s%d", name, history.Host(i), set), hadoop.Ours, "", nil)
+			check(t, err)
+		}
 	}
 	return q
 }
 
-// renew ends all that runs, and starts empty nodes with the configuration of a history.
-func (q *quorum) renew(site history.Site) {
-	q.do(request{Action: "endAll"})
-	var addresses []string
-	for i, node := range q.nodes {
-		q.wipe(i)
-		addresses = append(addresses, node.RPC)
+// do sends a request about this quorum's nodes.
+func (q *quorum) do(r request) report {
+	r.Addresses = q.addresses()
+	return q.driver.do(r)
+}
+
+// swap exchanges the cluster and its origin.
+func (q *quorum) swap() { q.cluster, q.origin = q.origin, q.cluster }
+
+// end stops all that runs, and removes the nodes' files.
+func (q *quorum) end() {
+	for range 2 {
+		for i := range q.nodes {
+			q.wipe(i)
+		}
+		q.swap()
 	}
+	q.do(request{Action: "endAll"})
+	q.freed = false
+}
+
+// renew starts empty nodes with the configuration of a history.
+func (q *quorum) renew(site history.Site, m mix) {
 	shortened := func(d time.Duration) string { return fmt.Sprint(max(d/faster, time.Millisecond).Milliseconds()) }
-	conf := hadoop.Properties{
-		"dfs.namenode.shared.edits.dir":            "qjournal://" + strings.Join(addresses, ";") + "/" + journalID,
+	q.mix, q.conf = m, hadoop.Properties{
 		"dfs.journalnode.enable.sync":              strconv.FormatBool(site.SyncEvery > 0),
 		"dfs.ha.tail-edits.in-progress":            strconv.FormatBool(site.Tailing),
 		"dfs.namenode.edits.noeditlogchannelflush": strconv.FormatBool(site.SyncedWrites),
 		"gojn.scrub.interval":                      shortened(site.ScrubEvery),
 	}
 	if site.SyncEvery > 0 {
-		conf["dfs.journalnode.sync.interval"] = shortened(site.SyncEvery)
+		q.conf["dfs.journalnode.sync.interval"] = shortened(site.SyncEvery)
 	}
-	q.do(request{Action: "configure", Conf: conf})
-	for i, node := range q.nodes {
-		check(q.t, node.Configure(conf))
-		q.start(i)
+	q.do(request{Action: "configure", Conf: q.conf})
+	for i := range q.nodes {
+		q.launch(i, q.addresses())
 	}
 }
 
-func (q *quorum) start(i int) {
+// launch starts a node that does not run, with a list of nodes.
+func (q *quorum) launch(i int, list []string) {
 	if q.up[i] {
 		return
 	}
 	q.up[i] = true
 	node := q.nodes[i]
-	if q.kind == hadoop.Java {
-		q.do(request{Action: "start", Node: i, Conf: hadoop.Properties{
+	conf := hadoop.Properties{"dfs.namenode.shared.edits.dir": "qjournal://" + strings.Join(list, ";") + "/" + journalID}
+	if q.mix[i] == javas {
+		q.do(request{Action: "start", Node: i, Conf: conf.With(hadoop.Properties{
 			"dfs.journalnode.rpc-address": node.RPC, "dfs.journalnode.http-address": node.HTTP, "dfs.journalnode.edits.dir": node.Edits,
-		}})
+		})})
 		return
 	}
+	binary, err := q.binaries[q.mix[i]]()
+	check(q.t, err)
+	node.Use(binary)
+	check(q.t, node.Configure(q.conf.With(conf)))
 	check(q.t, node.Launch())
 	for range 100 { // WaitServing alone pauses for longer than a start takes
 		if conn, err := net.Dial("tcp", node.RPC); err == nil {
@@ -87,25 +130,51 @@ func (q *quorum) start(i int) {
 	check(q.t, node.WaitServing(q.t.Context()))
 }
 
-// stop is SIGTERM, which Java's node does not handle.
+// stop is SIGTERM, which Java's node does not handle. A node that hangs is killed.
 func (q *quorum) stop(i int) {
-	if q.kind == hadoop.Ours && q.up[i] {
+	if q.mix[i] != javas && q.up[i] && q.faults[i] != hangs {
 		check(q.t, q.nodes[i].Stop())
 	}
 	q.kill(i)
 }
 
+// kill also ends the fault of its disk.
 func (q *quorum) kill(i int) {
 	if !q.up[i] {
 		return
 	}
 	q.up[i] = false
-	if q.kind == hadoop.Java {
-		q.do(request{Action: "kill", Node: i})
-	} else {
-		q.nodes[i].Kill()
+	node := q.nodes[i]
+	if q.mix[i] != javas {
+		node.Kill()
 	}
+	if q.faults[i] == hangs {
+		q.setDisk(i, dead)
+	}
+	if q.mix[i] == javas {
+		q.do(request{Action: "kill", Node: i})
+		// A journal that could not be opened keeps its lock as long as the JVM lives.
+		check(q.t, os.RemoveAll(filepath.Join(node.Edits, journalID, "in_use.lock")))
+	}
+	q.setDisk(i, works)
 	q.do(request{Action: "reconnect"})
+}
+
+// setDisk reports whether it has changed the state of a node's disk.
+func (q *quorum) setDisk(i int, f fault) bool {
+	was := q.faults[i]
+	if was == f {
+		return false
+	}
+	q.faults[i] = f
+	q.disks.set(q.nodes[i].Edits, f)
+	if f == hangs {
+		q.do(request{Action: "hang", Node: i})
+	} else if was == hangs {
+		q.do(request{Action: "hangEnded", Node: i})
+		q.freed = true
+	}
+	return true
 }
 
 func (q *quorum) wipe(i int) {
@@ -116,7 +185,7 @@ func (q *quorum) wipe(i int) {
 // ended returns the log of a node of ours that has ended by itself, "" if none has.
 func (q *quorum) ended() string {
 	for i, node := range q.nodes {
-		if q.kind == hadoop.Ours && q.up[i] && !node.Running() {
+		if q.mix[i] != javas && q.up[i] && !node.Running() {
 			return node.Tail(40)
 		}
 	}

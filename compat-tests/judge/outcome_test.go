@@ -19,14 +19,26 @@ type outcome struct {
 	// Unread is the txid that could not be read. Destroyed: the history has taken its last copy.
 	Unread    int64
 	Destroyed bool
-	// Loss says which edit of the ledger is gone.
-	Loss string
+	// Loss says which edit of the ledger is gone, Misled which one a standby has applied that is not in the log.
+	Loss, Misled string
+	// Position is the last txid of the ledger that a standby has after the step. Fatal: it has ended.
+	Position int64
+	Fatal    bool
+	// Unwell and Unaware are what the side's methods of these names say. Hung: some call of the history has waited for a disk.
+	Unwell        []int
+	Unaware, Hung bool
+	// Unsafe says why Java's code may have caused a loss, "" if it cannot have.
+	Unsafe string
 }
 
 type answer struct {
 	call
 	Excuse excuse
+	// Ours: the node is not Java's.
+	Ours bool
 }
+
+func (a answer) unexcused() bool { return a.Ours && a.Error != "" && a.Excuse == "" }
 
 // elects reports whether the step is to give a writer.
 func (o outcome) elects() bool { return o.Action == "activate" || o.Action == "upgrade" }
@@ -54,7 +66,13 @@ func (o outcome) String() string {
 	if o.Loss != "" {
 		text += "; LOST: " + o.Loss
 	}
+	if o.Misled != "" {
+		text += "; MISLED: " + o.Misled
+	}
 	for _, a := range o.Answers {
+		if a.Silent {
+			text += fmt.Sprintf("\n             %s to %s: no answer", a.Method, history.Host(a.Node))
+		}
 		if a.Error == "" || a.Lost || strings.Contains(a.Error, "ConnectException") {
 			continue
 		}

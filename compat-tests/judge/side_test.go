@@ -21,7 +21,18 @@ type side struct {
 
 	// unformatted nodes were wiped and have not joined. Those that forgot were wiped, and no writer has started a segment on them.
 	unformatted, forgot [nodeCount]bool
-	wounds              []wound
+	// stale nodes have missed the last call of a writer, foreign ones a rollback. harmed ones were damaged, wiped or put back.
+	stale, foreign, harmed [nodeCount]bool
+	// heardOf is the last writer that has called a node since its start, writerEpoch the last one of all.
+	heardOf     [nodeCount]int64
+	writerEpoch int64
+	// lists are the wrong lists of nodes that nodes have.
+	lists  [nodeCount][]string
+	images [nodeCount]*diskImage
+	// hung: a call has waited for a disk. blind: a NameNode has taken over without a majority's manifests. offered: a standby was
+	// answered by a node that is unaware.
+	cloned, hung, blind, offered bool
+	wounds                       []wound
 	// destroyed are the txids of which the history has taken the last copy.
 	destroyed map[int64]bool
 	// overwritten are the segments in progress of each node that have foreign bytes after their last transaction.
@@ -45,20 +56,53 @@ type snapshot struct {
 
 var inOrder = []int{0, 1, 2}
 
+func others(node int) []int { return []int{(node + 1) % nodeCount, (node + 2) % nodeCount} }
+
 // newSide begins a history on a quorum.
-func newSide(q *quorum, site history.Site) *side {
-	q.renew(site)
+func newSide(q *quorum, site history.Site, m mix) *side {
+	q.renew(site, m)
 	s := &side{quorum: q, rounds: map[int][]answer{}}
 	if o := s.format(request{Order: inOrder}); o.State != done {
-		s.t.Fatalf("the first format of %s: %s", s.kind, o)
+		s.t.Fatalf("the first format of %s: %s", s.name, o)
 	}
 	return s
+}
+
+// start starts a node that does not run.
+func (s *side) start(node int) {
+	if s.up[node] {
+		return
+	}
+	s.heardOf[node] = 0
+	if s.lists[node] != nil {
+		s.launch(node, s.lists[node])
+	} else {
+		s.launch(node, s.addresses())
+	}
+}
+
+// catchUp lets the calls go on that have waited for a disk which no longer hangs.
+func (s *side) catchUp() {
+	for s.freed {
+		s.freed = false
+		s.ask("catchUp", request{NameNode: history.NameNodes})
+	}
+}
+
+// endAll ends the NameNodes and the faults of disks, so that no call is on its way.
+func (s *side) endAll() {
+	for node := range nodeCount {
+		s.setDisk(node, works)
+	}
+	s.catchUp()
+	s.do(request{Action: "endAll"})
 }
 
 // perform runs a step of a NameNode. r has who it is, and what happens to its calls.
 func (s *side) perform(step history.Step, r request) outcome {
 	if step.Kind >= history.Upgrade {
-		s.do(request{Action: "endAll"})
+		s.endAll()
+		clear(s.images[:])
 	}
 	if s.unfinished != nil && step.Kind != history.Format {
 		if step.Kind != history.Activate && step.Kind < history.Upgrade {
@@ -76,7 +120,12 @@ func (s *side) perform(step history.Step, r request) outcome {
 	case history.Purge:
 		return s.purge(r, step.N)
 	case history.Rollback:
+		if step.N == 1 {
+			r.Order = slices.DeleteFunc(slices.Clone(r.Order), func(node int) bool { return node == step.Node })
+		}
 		return s.rollback(r)
+	case history.Initialize:
+		return s.initialize(r)
 	case history.Discard:
 		return s.discard(r, step.N)
 	case history.Format:
@@ -104,8 +153,14 @@ func (s *side) purge(r request, keep int) outcome {
 }
 
 func (s *side) rollback(r request) outcome {
+	if s.beforeUpgrade == nil {
+		return outcome{State: skipped}
+	}
 	if o := s.ask("canRollBack", r); o.State != done {
 		return o
+	}
+	for node := range nodeCount {
+		s.foreign[node] = !slices.Contains(r.Order, node)
 	}
 	s.ledger, s.forgot = s.beforeUpgrade.clone(), s.beforeUpgrade.forgot
 	s.ctime--
@@ -126,11 +181,21 @@ func (s *side) discard(r request, more int) outcome {
 
 func (s *side) format(r request) outcome {
 	s.namespace++
-	s.ledger, s.wounds, s.destroyed = newLedger(), nil, map[int64]bool{}
-	clear(s.overwritten[:])
-	clear(s.promised[:])
+	s.ledger = newLedger()
+	s.formatted()
 	r.Action = "format"
 	return s.insist(r)
+}
+
+// formatted forgets what has happened to the journals that a format replaces.
+func (s *side) formatted() {
+	s.wounds, s.destroyed, s.beforeUpgrade, s.writerEpoch, s.blind = nil, map[int64]bool{}, nil, 0, false
+	clear(s.tailed)
+	clear(s.overwritten[:])
+	clear(s.promised[:])
+	clear(s.heardOf[:])
+	clear(s.foreign[:])
+	clear(s.harmed[:])
 }
 
 // insist makes a call that all nodes must have had before the next writer.
@@ -145,30 +210,32 @@ func (s *side) insist(r request) outcome {
 
 // mayWipe reports whether a majority would still know its promises, and a repeated call would find what the first one left.
 func (s *side) mayWipe(node int) bool {
-	return !s.forgot[(node+1)%nodeCount] && !s.forgot[(node+2)%nodeCount] && s.unfinished == nil
+	return s.unfinished == nil && !slices.ContainsFunc(others(node), func(other int) bool { return s.forgot[other] || s.foreign[other] })
 }
 
 func (s *side) loseDisk(node int) {
 	s.kill(node)
+	s.forget(node)
+	s.wipe(node)
+}
+
+// forget notes that a node is about to lose all its files.
+func (s *side) forget(node int) {
 	for _, file := range s.segments(node) {
 		s.wounded(node, file, segment{})
 	}
 	s.wounds = slices.DeleteFunc(s.wounds, func(w wound) bool { return w.node == node })
-	s.wipe(node)
 	s.do(request{Action: "loseHeld"})
-	s.unformatted[node], s.forgot[node], s.overwritten[node] = true, true, nil
+	s.unformatted[node], s.forgot[node], s.foreign[node], s.overwritten[node], s.images[node] = true, true, false, nil, nil
+	s.harmed[node] = true
 }
 
-// join sends a format without force to all nodes, which those refuse that have a journal.
+// join sends a format to that node alone: the clients of 2.x know none without force.
 func (s *side) join(node int) outcome {
-	if !s.unformatted[node] || !s.up[node] {
+	if !s.unformatted[node] || !s.up[node] || s.faults[node] != works {
 		return outcome{State: skipped}
 	}
-	o := s.ask("formatEmpty", request{NameNode: history.NameNodes, Order: inOrder})
-	if !s.unformatted[node] {
-		return outcome{State: done}
-	}
-	return o
+	return s.ask("formatEmpty", request{NameNode: history.NameNodes, Order: []int{node}})
 }
 
 // ask lets the driver work until the step is over or waits, and enters what has happened.
@@ -179,6 +246,7 @@ func (s *side) ask(action string, r request) (o outcome) {
 		s.kill(all.Node)
 		next := s.do(request{Action: "killed"})
 		next.Calls, next.Read = append(all.Calls, next.Calls...), append(all.Read, next.Read...)
+		next.Blind = cmp.Or(next.Blind, all.Blind)
 		next.Acknowledged = append(all.Acknowledged, next.Acknowledged...)
 		all = next
 	}
@@ -192,13 +260,14 @@ func (s *side) ask(action string, r request) (o outcome) {
 	}
 
 	o = outcome{Action: cmp.Or(step.action, action), State: all.State, Error: all.Error, Read: all.Read, Acknowledged: all.Acknowledged}
-	o.Unread, o.Destroyed = all.Unread, s.destroyed[all.Unread]
+	o.Unread, o.Destroyed, o.Fatal, o.Unwell = all.Unread, s.destroyed[all.Unread], all.Fatal, s.unwell(all.Calls)
 	if o.Action == "tail" {
-		if o.Loss = s.compare(all.Read); len(all.Read) > 0 {
-			s.known[r.NameNode] = min(all.Read[len(all.Read)-1].TxID, s.last())
-		}
-	} else {
-		o.Loss = s.enter(r.NameNode, all.Read)
+		o.Misled, o.Unaware = s.tail(r.NameNode, all.Read), s.unaware(all.Calls)
+		o.Position = max(s.image, s.known[r.NameNode])
+		s.offered = o.Unaware || s.offered && len(s.tailed) > 0
+	} else if r.NameNode < history.NameNodes {
+		o.Loss, o.Misled = s.enter(r.NameNode, all.Read)
+		o.Unaware, s.blind = s.offered, s.blind || all.Blind != 0
 	}
 	if slices.ContainsFunc(all.Calls, func(c call) bool { return c.Method == "doUpgrade" }) {
 		s.beforeUpgrade = &snapshot{s.clone(), s.forgot}
@@ -207,33 +276,64 @@ func (s *side) ask(action string, r request) (o outcome) {
 	if o.elects() && len(all.Acknowledged) > 0 {
 		o.Loss = cmp.Or(o.Loss, s.begin(all.Acknowledged[0].TxID, step.had))
 	}
-	o.Loss = cmp.Or(o.Loss, s.enter(r.NameNode, all.Acknowledged))
+	loss, misled := s.enter(r.NameNode, all.Acknowledged)
+	o.Loss, o.Misled = cmp.Or(o.Loss, loss), cmp.Or(o.Misled, misled)
 	for _, c := range all.Calls {
 		o.Answers = append(o.Answers, s.note(c, action))
 	}
-	o.Deciding = s.rounds[all.Round]
+	o.Deciding, o.Hung, o.Unsafe = s.rounds[cmp.Or(all.Blind, all.Round)], s.hung, s.unsafe()
 	return o
+}
+
+const javaHarmed = "a Java node of the mix was damaged or wiped"
+
+// unsafe says why a loss on this side may be due to Java's code, "" if it cannot be.
+func (s *side) unsafe() string {
+	for node, b := range s.mix {
+		if b == javas && s.harmed[node] {
+			return javaHarmed
+		}
+	}
+	if s.blind {
+		return "a NameNode has gone on without a majority's manifests"
+	}
+	return ""
 }
 
 // note finds the excuse of a call that has failed, and follows what one that was served has changed.
 func (s *side) note(c call, action string) answer {
-	a := answer{call: c}
-	if c.Error != "" && !c.Lost {
-		others := []int{(c.Node + 1) % nodeCount, (c.Node + 2) % nodeCount}
+	a := answer{call: c, Ours: s.mix[c.Node] != javas}
+	if a.Ours && c.Error != "" && !c.Lost {
+		others := others(c.Node)
 		overwritten := func(node int) bool { return slices.Contains(s.overwritten[node], c.Segment) }
 		a.Excuse = excuseOf(c, circumstances{
-			forgot:       s.forgot[c.Node],
-			otherSilent:  slices.ContainsFunc(others, func(node int) bool { return !s.up[node] }),
-			fenced:       c.Epoch < slices.Max(s.promised[:]),
-			overwritten:  overwritten(c.Node),
-			otherInDoubt: slices.ContainsFunc(others, func(node int) bool { return s.promised[node] < c.Epoch || overwritten(node) }),
-			beyondRepair: s.beyondRepair(c.Segment),
-			leftOut:      s.leftOut[c.Node],
+			forgot:         s.forgot[c.Node],
+			unformatted:    s.unformatted[c.Node],
+			otherSilent:    s.lists[c.Node] != nil || slices.ContainsFunc(others, func(node int) bool { return !s.up[node] || s.faults[node] == hangs }),
+			fenced:         c.Epoch < slices.Max(s.promised[:]) || s.cloned,
+			overwritten:    overwritten(c.Node),
+			otherInDoubt:   slices.ContainsFunc(others, func(node int) bool { return s.promised[node] < c.Epoch || overwritten(node) }),
+			beyondRepair:   s.beyondRepair(c.Segment),
+			belowCommitted: c.Segment <= s.last(),
+			leftOut:        s.leftOut[c.Node],
 		})
 	}
 	s.rounds[c.Round] = append(s.rounds[c.Round], a)
 	if c.Method == "startLogSegment" || c.Method == "acceptRecovery" {
 		s.leftOut[c.Node] = a.Excuse
+	}
+	s.hung = s.hung || c.Silent
+	switch c.Method {
+	case "journal", "startLogSegment":
+		if c.Arrived {
+			s.heardOf[c.Node] = max(s.heardOf[c.Node], c.Epoch)
+		}
+		if c.Served {
+			s.writerEpoch = max(s.writerEpoch, c.Epoch)
+		}
+		fallthrough
+	case "acceptRecovery", "finalizeLogSegment":
+		s.stale[c.Node] = !c.Served
 	}
 	if c.Served {
 		s.promised[c.Node] = max(s.promised[c.Node], c.Epoch)

@@ -24,6 +24,7 @@ type trial struct {
 	// unhurried: after a change to a node, the next NameNode waits for what the nodes do in the background.
 	unhurried, unsettled bool
 	cuts                 [history.NameNodes][nodeCount]bool
+	far                  []int
 
 	// verdicts has the one with which the sides parted, and any later ones. The last of them may have ended the trial.
 	verdicts []verdict
@@ -31,16 +32,17 @@ type trial struct {
 	protocol strings.Builder
 }
 
-func try(h history.History, java, ours *quorum, unhurried bool) *trial {
-	tr := &trial{java: newSide(java, h.Site), ours: newSide(ours, h.Site), unhurried: unhurried, figures: figures{}}
-	fmt.Fprintf(&tr.protocol, "seed %d: %s\n", h.Seed, h.Site)
+func (c court) try(h history.History, m mix, unhurried bool) *trial {
+	tr := &trial{java: newSide(c.java, h.Site, allJava), ours: newSide(c.ours, h.Site, m), unhurried: unhurried, figures: figures{}}
+	fmt.Fprintf(&tr.protocol, "seed %d: %s; ours: %s\n", h.Seed, h.Site, m)
 	broken := true
 	defer func() {
 		if broken {
-			ours.t.Logf("the test has ended in\n%s", &tr.protocol)
+			c.ours.t.Logf("the test has ended in\n%s", &tr.protocol)
 		}
 	}()
 	tr.conduct(h.Steps)
+	tr.both(func(s *side) { s.end() })
 	broken = false
 	return tr
 }
@@ -77,7 +79,7 @@ func (tr *trial) take(number int, step history.Step) {
 	if tr.parted() {
 		count = "steps: run after they had parted"
 	}
-	if !possible(step) {
+	if !tr.possible(step) {
 		count = "steps: not possible with processes: " + step.Kind.String()
 	} else if !tr.run(number, step) {
 		count = "steps: found nothing to do"
@@ -86,6 +88,7 @@ func (tr *trial) take(number int, step history.Step) {
 		tr.figures["steps: of those run, mapped to what processes can do"]++
 	}
 	tr.figures[count]++
+	tr.both((*side).catchUp)
 	if log := tr.ours.ended(); log != "" {
 		fmt.Fprintln(&tr.protocol, log)
 		tr.rule(oursEnded)
@@ -93,12 +96,13 @@ func (tr *trial) take(number int, step history.Step) {
 }
 
 // possible reports whether processes can do a step, or something like it.
-func possible(step history.Step) bool {
+func (tr *trial) possible(step history.Step) bool {
 	switch step.Kind {
-	case history.Pause, history.Grow, history.FailDisk, history.SlowDisk, history.FillDisk, history.FixDisk, history.JumpClock,
-		history.UndoFormat, history.Initialize, history.Remove, history.Snapshot, history.Revert, history.CopyIn, history.Empty, history.Mislist,
-		history.Clone, history.Repair, history.HangDisk, history.Far, history.Backup, history.Follow:
+	case history.Pause, history.Grow, history.Remove, history.Repair, history.FailDisk, history.JumpClock, history.UndoFormat,
+		history.Backup, history.Follow:
 		return false
+	case history.SlowDisk, history.HangDisk, history.FillDisk, history.FixDisk:
+		return tr.ours.disks != nil && step.Node < nodeCount
 	case history.Cut:
 		return max(step.Node, step.N) >= history.MaxNodes && min(step.Node, step.N) < nodeCount
 	}
@@ -107,7 +111,7 @@ func possible(step history.Step) bool {
 
 // mapped reports whether they do something like it.
 func mapped(step history.Step) bool {
-	return slices.Contains([]history.Kind{history.PowerCut, history.Cut, history.Sleep, history.Probe}, step.Kind) ||
+	return slices.Contains([]history.Kind{history.PowerCut, history.Cut, history.Sleep, history.Probe, history.SlowDisk, history.FillDisk}, step.Kind) ||
 		step.Kind == history.Kill && step.N > 0 || step.Kind == history.Join && step.N == 0 ||
 		slices.ContainsFunc(step.Mishaps, func(m history.Mishap) bool { return m.Fate >= history.Killed })
 }
@@ -131,11 +135,18 @@ func (tr *trial) run(number int, step history.Step) bool {
 		tr.both(func(s *side) { s.kill(step.Node) })
 	case history.Start:
 		tr.both(func(s *side) { s.start(step.Node) })
-	case history.Wipe:
-		if !tr.java.mayWipe(step.Node) || !tr.ours.mayWipe(step.Node) {
+	case history.Wipe, history.Empty, history.CopyIn, history.Snapshot, history.Revert, history.Mislist, history.Clone:
+		return tr.byHand(step)
+	case history.SlowDisk, history.HangDisk, history.FillDisk:
+		if !tr.java.up[step.Node] || !tr.ours.up[step.Node] {
 			return false
 		}
-		tr.both(func(s *side) { s.loseDisk(step.Node) })
+		tr.both(func(s *side) {
+			s.setDisk(step.Node, map[bool]fault{true: full, false: hangs}[step.Kind == history.FillDisk])
+		})
+	case history.FixDisk:
+		java, ours := tr.java.setDisk(step.Node, works), tr.ours.setDisk(step.Node, works)
+		return java || ours
 	case history.Join:
 		return tr.compare(tr.java.join(step.Node), tr.ours.join(step.Node), false)
 	case history.WrongBit, history.WrongPlace, history.LostWrite, history.LostFile:
@@ -146,7 +157,15 @@ func (tr *trial) run(number int, step history.Step) bool {
 		return damage(step, tr.ours, tr.java)
 	case history.Cut:
 		tr.cuts[max(step.Node, step.N)-history.MaxNodes][min(step.Node, step.N)] = true
-	case history.Heal, history.Probe:
+	case history.Far:
+		tr.far = append(tr.far, step.Node)
+	case history.Probe:
+		for node := range nodeCount {
+			tr.both(func(s *side) { s.setDisk(node, works) })
+		}
+		fallthrough
+	case history.Heal:
+		tr.far = nil
 		clear(tr.cuts[:])
 	case history.Sleep:
 		time.Sleep(step.For / faster)
@@ -156,10 +175,40 @@ func (tr *trial) run(number int, step history.Step) bool {
 	return true
 }
 
+// byHand does to both sides what an operator does, if both allow it.
+func (tr *trial) byHand(step history.Step) bool {
+	node := step.Node
+	may, do := func(s *side) bool { return s.mayWipe(node) }, func(s *side) { s.loseDisk(node) }
+	switch step.Kind {
+	case history.Empty:
+		do = func(s *side) { s.empty(node) }
+		if tr.ours.up[node] && may(tr.java) && may(tr.ours) {
+			defer time.Sleep(settle)
+		}
+	case history.CopyIn:
+		do = func(s *side) { s.copyIn(step) }
+	case history.Snapshot:
+		may, do = func(*side) bool { return true }, func(s *side) { s.snapshot(node) }
+	case history.Revert:
+		may, do = func(s *side) bool { return s.mayRevert(node) }, func(s *side) { s.revert(node) }
+	case history.Mislist:
+		may, do = func(s *side) bool { return !s.cloned }, func(s *side) { s.mislist(node, step.N) }
+	case history.Clone:
+		may, do = (*side).mayClone, func(s *side) { s.cloneCluster(step.N) }
+	}
+	if !may(tr.java) || !may(tr.ours) {
+		return false
+	}
+	tr.both(do)
+	return true
+}
+
 // request has what happens to the calls of a step.
 func (tr *trial) request(number int, step history.Step) request {
-	r := request{NameNode: step.NameNode, Writer: number, Patient: step.Patient}
+	r := request{NameNode: step.NameNode, Writer: number, Patient: step.Patient, Far: tr.far}
 	r.Order = slices.DeleteFunc(step.Order[:], func(node int) bool { return node >= nodeCount })
+	distance := func(node int) int { return min(slices.Index(tr.far, node), 0) }
+	slices.SortStableFunc(r.Order, func(a, b int) int { return distance(a) - distance(b) })
 	for node, cut := range tr.cuts[step.NameNode] {
 		if cut {
 			r.Mishaps = append(r.Mishaps, mishap{Node: node, Call: "first", Onward: true})
@@ -175,8 +224,12 @@ func (tr *trial) request(number int, step history.Step) request {
 func (tr *trial) finish(number int) {
 	fmt.Fprintln(&tr.protocol, "end. all nodes run and have joined, and nn1 becomes active, from the image")
 	activate := func(s *side) (o outcome) {
-		s.do(request{Action: "endAll"})
+		s.endAll()
 		for node := range nodeCount {
+			if s.lists[node] != nil || s.unformatted[node] {
+				s.lists[node] = nil
+				s.stop(node)
+			}
 			s.start(node)
 		}
 		for node := range nodeCount {
@@ -211,13 +264,17 @@ func (tr *trial) compare(java, ours outcome, last bool) bool {
 	if java.Loss != "" {
 		tr.figures[historiesJavaLost] = 1
 	}
+	reader, writer := judgeReader(java, ours), judge(java, ours)
 	if tr.parted() {
-		tr.rule(judgeApart(java, ours, last))
-		return true
+		reader, writer = judgeReaderApart(ours), judgeApart(java, ours, last)
+	} else if ours.Action == "tail" {
+		tr.figures["tailing: steps compared"]++
 	}
-	tr.rule(judge(java, ours))
-	if ours.Action == "tail" && java.reach() != ours.reach() {
-		tr.figures["tailing: "+map[bool]string{true: "Java's", false: "ours"}[java.reach() > ours.reach()]+" gave more"]++
+	if tr.rule(writer); reader.guilty && !tr.over() {
+		tr.rule(reader)
+	} else if reader != (verdict{}) {
+		tr.figures["tailing: "+reader.finding]++
+		fmt.Fprintf(&tr.protocol, "    -> %s\n", reader.finding)
 	}
 	if !tr.parted() { // the next activation must have to read the same
 		for i := range tr.ours.known {

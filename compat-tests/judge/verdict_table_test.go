@@ -15,7 +15,7 @@ func TestVerdicts(t *testing.T) {
 		served   = answer{call: call{Served: true}}
 		lost     = answer{call: call{Lost: true, Error: "the call is lost"}}
 		refused  = answer{call: call{Error: "no"}}
-		abstains = answer{call{Method: "prepareRecovery", Error: "no"}, noVote}
+		abstains = answer{call: call{Method: "prepareRecovery", Error: "no"}, Excuse: noVote}
 	)
 	active := func(txid int64, answers ...answer) outcome {
 		return outcome{Action: "activate", State: done, Acknowledged: []edit{{TxID: txid}}, Answers: answers}
@@ -104,11 +104,20 @@ func TestWordsAloneExcuseNothing(t *testing.T) {
 
 func TestLedgerFindsLosses(t *testing.T) {
 	l := newLedger()
-	edits := []edit{{1, "first"}, {2, "second"}}
-	if loss := l.enter(0, edits) + l.enter(1, edits) + l.begin(3, 2); loss != "" {
-		t.Errorf("nothing is lost, but: %s", loss)
+	edits, other := []edit{{TxID: 1, Op: "first"}, {TxID: 2, Op: "second"}}, []edit{{TxID: 2, Op: "another"}}
+	for nameNode := range 2 {
+		if loss, misled := l.enter(nameNode, edits); loss+misled+l.begin(3, 2)+l.tail(2, edits) != "" {
+			t.Errorf("nothing is lost, but: %s%s", loss, misled)
+		}
 	}
-	if l.compare([]edit{{2, "another"}}) == "" {
+	if l.tail(2, other) == "" {
+		t.Error("a standby has read another edit, and is not misled")
+	}
+	l.tail(2, []edit{{TxID: 3, Op: "dropped"}})
+	if loss, misled := l.enter(0, []edit{{TxID: 3, Op: "third"}}); loss != "" || misled == "" {
+		t.Errorf("an edit that a standby has read was dropped: loss %q, misled %q", loss, misled)
+	}
+	if loss, _ := l.enter(0, other); loss == "" {
 		t.Error("an edit was replaced, and that is no loss")
 	}
 	if l.begin(2, 2) == "" {

@@ -24,6 +24,8 @@ var (
 	javaNoWriter = verdict{finding: "ours gave a writer and Java's did not"}
 	javaRefused  = verdict{finding: "ours went on and Java's did not"}
 	javaShorter  = verdict{finding: "ours recovered an unacknowledged edit that Java's did not"}
+	hungFirst    = verdict{finding: "excused: a disk hung in a call that Java's node answers without a change, and no majority was well"}
+	hungApart    = verdict{finding: "not comparable: a hanging disk has given the sides different unacknowledged edits"}
 	noCopyLeft   = verdict{finding: "not comparable: only on our side the history took the last copy of an edit"}
 )
 
@@ -37,12 +39,12 @@ func judge(java, ours outcome) verdict {
 		return bothLost
 	case ours.Loss != "":
 		return oursLost
-	case ours.Action == "tail" && java.Loss == "":
-		return verdict{} // a standby tries again
-	case progress(ours) < progress(java) || len(ours.Acknowledged) < len(java.Acknowledged):
-		return refusal(ours)
+	case ours.Action == "tail":
+		return verdict{}
 	case java.Loss != "":
 		return javaLost
+	case progress(ours) < progress(java) || len(ours.Acknowledged) < len(java.Acknowledged):
+		return refusal(java, ours)
 	case progress(ours) > progress(java) && ours.elects() && ours.State == done:
 		return javaNoWriter
 	case progress(ours) > progress(java) || len(ours.Acknowledged) > len(java.Acknowledged):
@@ -57,6 +59,9 @@ func judge(java, ours outcome) verdict {
 			return excused(a.Excuse)
 		}
 	}
+	if ours.Hung || java.Hung {
+		return hungApart
+	}
 	return oursShorter
 }
 
@@ -64,30 +69,37 @@ func judge(java, ours outcome) verdict {
 // for which all nodes run and no call is lost.
 func judgeApart(java, ours outcome, last bool) verdict {
 	switch {
+	case ours.Loss != "" && ours.Unsafe != "":
+		return verdict{finding: "not comparable: ours lost an edit after " + ours.Unsafe}
 	case ours.Loss != "":
 		return oursLost
-	case !last || java.State != done || ours.State == done:
+	case !last || java.State != done || java.Loss != "" || ours.State == done:
 		return verdict{}
 	case ours.Destroyed:
 		return noCopyLeft
+	case ours.Unsafe == javaHarmed && !slices.ContainsFunc(ours.Deciding, answer.unexcused):
+		return verdict{finding: "not comparable: ours gave no writer after " + javaHarmed}
 	}
-	return refusal(ours)
+	return refusal(java, ours)
 }
 
 // refusal judges a step in which ours did not get as far as Java's. It is excused if the deciding round would not have failed
 // without the refusals that have an excuse.
-func refusal(ours outcome) verdict {
-	var found excuse
+func refusal(java, ours outcome) verdict {
+	var found verdict
 	others := 0
 	for _, a := range ours.Deciding {
-		if a.Excuse != "" {
-			found = a.Excuse
-		} else if a.Error != "" || a.Lost {
+		switch {
+		case a.Excuse != "":
+			found = excused(a.Excuse)
+		case a.Silent && !slices.ContainsFunc(java.Answers, func(j answer) bool { return j.Silent && j.Node == a.Node }):
+			found = hungFirst
+		case a.Error != "" || a.Lost || a.Silent:
 			others++
 		}
 	}
-	if found == "" || others > nodeCount-history.Majority(nodeCount) {
+	if found == (verdict{}) || others > nodeCount-history.Majority(nodeCount) {
 		return oursRefused
 	}
-	return excused(found)
+	return found
 }

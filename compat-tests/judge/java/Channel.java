@@ -7,35 +7,39 @@ import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.net.InetSocketAddress;
-import java.util.HashMap;
 import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Future;
+import java.util.concurrent.SynchronousQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
 import org.apache.hadoop.conf.Configuration;
 import org.apache.hadoop.hdfs.qjournal.protocol.QJournalProtocol;
 import org.apache.hadoop.hdfs.qjournal.protocol.RequestInfo;
 import org.apache.hadoop.hdfs.server.protocol.NamespaceInfo;
-import org.apache.hadoop.thirdparty.com.google.common.util.concurrent.MoreExecutors;
 import org.apache.hadoop.util.StopWatch;
 
 /** Hadoop's channel to one node. It calls in the caller's thread, and can lose a call or its answer. */
 final class Channel extends IPCLoggerChannel {
-  private static final Map<InetSocketAddress, QJournalProtocol> nodes = new HashMap<>();
+  private static final Map<InetSocketAddress, QJournalProtocol> nodes = new ConcurrentHashMap<>();
   private static int idleMillis = 2000;
 
-  private final Configuration conf;
-  private Report.Call call;
-  private boolean arrives;
+  /** What the thread is sending. A call to a node that hangs has a thread of its own. */
+  private record Sending(Report.Call call, boolean arrives) {}
 
-  Channel(Configuration conf, NamespaceInfo namespace, String journal, String nameService, InetSocketAddress address) {
-    super(conf, namespace, journal, nameService, address);
+  private static final ThreadLocal<Sending> sending = new ThreadLocal<>();
+
+  private final Configuration conf;
+
+  Channel(Configuration conf, NamespaceInfo namespace, String journal, InetSocketAddress address) {
+    super(conf, namespace, journal, address);
     this.conf = conf;
   }
 
   /** Calls a method of AsyncLogger, and notes in call what the node did. The result is complete. */
   Future<?> send(Method method, Object[] args, Report.Call call, boolean arrives) throws ReflectiveOperationException {
-    this.call = call;
-    this.arrives = arrives;
+    sending.set(new Sending(call, arrives));
     // A node that is out of sync gets a heartbeat each second. Here it gets one each time, so that no clock decides.
     Field sinceHeartbeat = IPCLoggerChannel.class.getDeclaredField("lastHeartbeatStopwatch");
     sinceHeartbeat.setAccessible(true);
@@ -45,12 +49,17 @@ final class Channel extends IPCLoggerChannel {
 
   @Override
   protected ExecutorService createSingleThreadExecutor() {
-    return MoreExecutors.newDirectExecutorService();
+    return new ThreadPoolExecutor(0, 1, 0, TimeUnit.SECONDS, new SynchronousQueue<>()) {
+      @Override
+      public void execute(Runnable task) {
+        task.run();
+      }
+    };
   }
 
   @Override
   protected ExecutorService createParallelExecutor() {
-    return MoreExecutors.newDirectExecutorService();
+    return createSingleThreadExecutor();
   }
 
   @Override
@@ -80,12 +89,14 @@ final class Channel extends IPCLoggerChannel {
   }
 
   private Object transmit(Method method, Object[] args) throws IOException, ReflectiveOperationException {
-    if (!arrives) {
+    Report.Call call = sending.get().call;
+    if (!sending.get().arrives) {
       throw new IOException("the call is lost");
     }
     if (args[0] instanceof RequestInfo info) {
       call.epoch = info.getEpoch();
     }
+    call.arrived = true;
     Object answer = method.invoke(node(), args);
     call.served = method.getName().equals(call.method);
     if (call.lost) {

@@ -4,14 +4,18 @@ import java.io.IOException;
 import java.net.URI;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.PriorityQueue;
+import java.util.stream.Collectors;
 import org.apache.hadoop.conf.Configuration;
+import org.apache.hadoop.hdfs.server.namenode.Edit;
 import org.apache.hadoop.hdfs.server.namenode.EditLogInputStream;
 import org.apache.hadoop.hdfs.server.namenode.EditLogOutputStream;
 import org.apache.hadoop.hdfs.server.namenode.FSEditLogOp;
+import org.apache.hadoop.hdfs.server.namenode.JournalSet;
 import org.apache.hadoop.hdfs.server.namenode.NNStorage;
 import org.apache.hadoop.hdfs.server.namenode.NameNodeLayoutVersion;
-import org.apache.hadoop.hdfs.server.namenode.Operations;
 import org.apache.hadoop.hdfs.server.protocol.NamespaceInfo;
+import org.apache.hadoop.io.IOUtils;
 
 /** One process of a NameNode: what FSEditLog and EditLogTailer ask of Hadoop's QuorumJournalManager. */
 final class Client {
@@ -21,6 +25,7 @@ final class Client {
   final QuorumJournalManager manager;
   private final Configuration conf;
   private final NamespaceInfo namespace;
+  private final boolean tailsInProgress;
   private final int writer;
   private EditLogOutputStream out;
   private long segment;
@@ -29,115 +34,148 @@ final class Client {
   Client(Configuration conf, Request first, Network network) throws IOException {
     this.conf = conf;
     this.network = network;
+    tailsInProgress = Release.TAILS_IN_PROGRESS && conf.getBoolean("dfs.ha.tail-edits.in-progress", false);
     writer = first.writer;
     next = first.txid;
     namespace = new NamespaceInfo(first.namespace, "CID-judge", "BP-judge", first.ctime);
-    manager = new QuorumJournalManager(conf, URI.create(conf.get("dfs.namenode.shared.edits.dir")), namespace, network);
+    String list = first.order.stream().sorted().map(first.addresses::get).collect(Collectors.joining(";"));
+    manager = new QuorumJournalManager(conf, URI.create("qjournal://" + list + "/judge"), namespace, network);
   }
 
   void perform(Request r) throws IOException {
     switch (r.action) {
       case "activate" -> {
         recover();
-        open();
+        openForWrite();
       }
       case "upgrade" -> {
         recover();
         manager.doPreUpgrade();
         manager.doUpgrade(upgraded());
-        open();
+        openForWrite();
       }
       case "write" -> {
-        List<FSEditLogOp> batch = new ArrayList<>();
+        List<Edit> batch = new ArrayList<>();
         for (int i = 0; i < r.count; i++) {
-          batch.add(Operations.edit(next + i, writer, r.size));
+          batch.add(Edit.delete(next + i, writer, r.size));
         }
         write(batch);
       }
       case "roll" -> {
-        endSegment();
+        endSegment(List.of(Edit.end(next)));
         beginSegment();
       }
-      case "shutdown" -> endSegment();
+      case "shutdown" -> endSegment(List.of(Edit.end(next)));
       case "purge" -> manager.purgeLogsOlderThan(r.txid);
-      case "tail" -> read(conf.getBoolean("dfs.ha.tail-edits.in-progress", false));
+      case "tail" -> {
+        tail(tailsInProgress);
+        if (Turn.report.blind != 0) {
+          throw new IOException("no majority has listed its segments");
+        }
+      }
       case "recover" -> recover();
       case "discard" -> manager.discardSegments(r.txid);
       case "finalizeUpgrade" -> manager.doFinalize();
       case "canRollBack" -> Turn.report.state = manager.canRollBack(namespace, namespace, LAYOUT) ? "done" : "skipped";
       case "rollback" -> manager.doRollback();
-      case "format" -> manager.format(namespace, true);
-      case "formatEmpty" -> manager.format(namespace, false);
+      case "format" -> Release.format(manager, namespace, true);
+      case "formatEmpty" -> Release.format(manager, namespace, false);
+      case "initialize" -> initialize(r.edits);
       default -> throw new Error("no such action: " + r.action);
     }
   }
 
+  /** FSNamesystem.startActiveServices, until the log is opened. */
   private void recover() throws IOException {
     manager.recoverUnfinalizedSegments();
-    for (long from = 0; from != next; read(false)) {
+    long from;
+    do {
       from = next;
-    }
+      tail(tailsInProgress && Release.CATCHES_UP_IN_PROGRESS);
+    } while (Release.TAILS_IN_PROGRESS && next > from);
   }
 
-  /** Unlike a NameNode, it does not go on if no majority lists its segments: that can lose edits on any JournalNodes. */
-  private void read(boolean inProgress) throws IOException {
-    List<EditLogInputStream> streams = new ArrayList<>();
-    manager.selectInputStreams(streams, next, inProgress, true);
+  /** EditLogTailer.doTailEdits. A standby tries again after an error of a stream, and ends at a txid that it does not expect. */
+  private void tail(boolean inProgress) throws IOException {
+    List<EditLogInputStream> streams = select(inProgress, true);
     try {
       for (EditLogInputStream stream : streams) {
         for (FSEditLogOp op = stream.readOp(); op != null; op = stream.readOp()) {
           if (op.getTransactionId() != next) {
+            Turn.report.fatal = true;
             throw new IOException("read txid " + op.getTransactionId() + " in place of " + next);
           }
-          Turn.report.read.add(new Report.Edit(next++, Operations.describe(op)));
+          Turn.report.read.add(Edit.of(op));
+          next++;
         }
       }
     } catch (IOException | RuntimeException e) {
       Turn.report.unread = next;
       throw e;
     } finally {
-      close(streams);
+      streams.forEach(IOUtils::closeStream);
     }
   }
 
-  /** Begins the first segment, with the check of FSEditLog.openForWrite. */
-  private void open() throws IOException {
+  /** JournalSet.selectInputStreams, for which a journal that fails has no streams. */
+  private List<EditLogInputStream> select(boolean inProgress, boolean onlyDurable) {
+    PriorityQueue<EditLogInputStream> all = new PriorityQueue<>(JournalSet.EDIT_LOG_INPUT_STREAM_COMPARATOR);
+    try {
+      Release.selectInputStreams(manager, all, next, inProgress, onlyDurable);
+    } catch (IOException e) {
+      Turn.report.blind = Turn.report.round;
+    }
     List<EditLogInputStream> streams = new ArrayList<>();
-    manager.selectInputStreams(streams, next, true, false);
-    close(streams);
+    JournalSet.chainAndMakeRedundantStreams(streams, all, next);
+    return streams;
+  }
+
+  private void openForWrite() throws IOException {
+    List<EditLogInputStream> streams = select(true, false);
+    streams.forEach(IOUtils::closeStream);
     if (!streams.isEmpty()) {
-      throw new IOException("the nodes offer txid " + next + " or a later one, which the recovery has not finalized");
+      throw new IOException("cannot start writing at txid " + next + ": the nodes offer a stream from there on");
     }
     beginSegment();
   }
 
-  private static void close(List<EditLogInputStream> streams) throws IOException {
-    for (EditLogInputStream stream : streams) {
-      stream.close();
+  /** NameNode.initializeSharedEdits, which sends each segment in one batch. */
+  private void initialize(List<Edit> edits) throws IOException {
+    Release.format(manager, namespace, true);
+    manager.recoverUnfinalizedSegments();
+    for (int first = 0, end = 1; first < edits.size(); end++) {
+      if (end == edits.size() || edits.get(end).begins()) {
+        startSegment();
+        endSegment(edits.subList(first, end));
+        first = end;
+      }
     }
   }
 
-  private void beginSegment() throws IOException {
+  private void startSegment() throws IOException {
     segment = next;
     out = manager.startLogSegment(segment, LAYOUT);
-    write(List.of(Operations.begin(next)));
   }
 
-  private void endSegment() throws IOException {
-    write(List.of(Operations.end(next)));
+  private void beginSegment() throws IOException {
+    startSegment();
+    write(List.of(Edit.begin(next)));
+  }
+
+  private void endSegment(List<Edit> lastBatch) throws IOException {
+    write(lastBatch);
     out.close();
     manager.finalizeLogSegment(segment, next - 1);
   }
 
-  private void write(List<FSEditLogOp> batch) throws IOException {
-    for (FSEditLogOp op : batch) {
-      out.write(op);
+  private void write(List<Edit> batch) throws IOException {
+    for (Edit edit : batch) {
+      out.write(edit.operation());
     }
     out.setReadyToFlush();
     out.flush();
-    for (FSEditLogOp op : batch) {
-      Turn.report.acknowledged.add(new Report.Edit(next++, Operations.describe(op)));
-    }
+    Turn.report.acknowledged.addAll(batch);
+    next += batch.size();
   }
 
   private NNStorage upgraded() throws IOException {

@@ -1,6 +1,6 @@
 package org.apache.hadoop.hdfs.qjournal.client;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
+import com.google.gson.Gson;
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
 import java.lang.reflect.Field;
@@ -33,15 +33,15 @@ public final class Driver {
   public static void main(String[] args) throws Exception {
     LogManager.getRootLogger().setLevel(Level.ERROR);
     DefaultMetricsSystem.setMiniClusterMode(true);
-    ObjectMapper json = new ObjectMapper();
+    Gson json = new Gson();
     Driver driver = new Driver();
     BufferedReader in = new BufferedReader(new InputStreamReader(System.in));
     for (String line = in.readLine(); line != null; line = in.readLine()) {
       try {
         Turn.report = new Report();
-        driver.execute(json.readValue(line, Request.class));
-        System.out.println("ok " + json.writeValueAsString(Turn.report));
-      } catch (Exception e) {
+        driver.execute(json.fromJson(line, Request.class));
+        System.out.println("ok " + json.toJson(Turn.report));
+      } catch (Exception | Error e) {
         e.printStackTrace();
         System.out.println("failed " + e.toString().replace('\n', ' '));
       }
@@ -53,9 +53,15 @@ public final class Driver {
     Host host = hosts.computeIfAbsent(r.nameNode, number -> new Host());
     switch (r.action) {
       case "configure" -> conf = with(defaults, r.conf);
-      case "start" -> nodes.start(r.node, with(conf, r.conf));
-      case "kill" -> nodes.kill(r.node);
+      case "start" -> nodes.start(r.addresses.get(r.node), with(conf, r.conf));
+      case "kill" -> nodes.kill(r.addresses.get(r.node));
       case "reconnect" -> Channel.reconnect();
+      case "hang" -> Hangs.begin(r.node);
+      case "hangEnded" -> Hangs.end(r.node);
+      case "catchUp" -> {
+        turn = new Turn(() -> hosts.values().forEach(Host::deliver));
+        turn.proceed();
+      }
       case "killed" -> turn.proceed();
       case "die" -> host.die();
       case "loseHeld" -> hosts.values().forEach(Host::loseHeld);

@@ -22,7 +22,7 @@ final class Host {
       waiting = null;
       return turn;
     }
-    if (BECOME_WRITER.contains(r.action)) {
+    if (BECOME_WRITER.contains(r.action) || r.action.equals("tail") && waiting == null) {
       die();
     }
     if (waiting != null || NEED_WRITER.contains(r.action) && writer == null) {
@@ -80,6 +80,10 @@ final class Host {
     if (writer != null) {
       end(writer);
     }
+  }
+
+  void deliver() {
+    clients.forEach(client -> client.network.deliver());
   }
 
   void loseHeld() {

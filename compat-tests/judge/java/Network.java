@@ -7,7 +7,9 @@ import java.net.InetSocketAddress;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
+import java.util.HashMap;
 import java.util.HashSet;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -26,6 +28,8 @@ final class Network implements AsyncLogger.Factory {
   private static final Map<String, String> ON_THE_WIRE = Map.of("sendEdits", "journal", "purgeLogsOlderThan", "purgeLogs");
   private static final Set<String> NEED_ALL =
       Set.of("format", "doPreUpgrade", "doUpgrade", "doFinalize", "canRollBack", "doRollback", "discardSegments");
+  /** Hadoop's channel sends these beside the others, which wait for each other. */
+  private static final Set<String> READS = Set.of("getEditLogManifest", "getJournaledEdits");
   private static int rounds;
 
   private static final class Call {
@@ -37,15 +41,17 @@ final class Network implements AsyncLogger.Factory {
     boolean held;
     boolean kill;
     boolean sent;
+    /** It has not come back from a node whose disk hangs. */
+    boolean stuck;
     boolean answered;
     Object answer;
     Throwable failure;
   }
 
-  private final List<Channel> channels = new ArrayList<>();
-  private final List<Deque<Call>> queues = new ArrayList<>();
+  private final Map<Integer, Channel> channels = new HashMap<>();
+  private final Map<Integer, Deque<Call>> queues = new HashMap<>();
   private final Runnable awaitResume;
-  private List<Call> round = new ArrayList<>();
+  private Map<Integer, Call> round = new HashMap<>();
   private Request step;
   private List<Request.Mishap> mishaps;
   private final Set<Integer> unreachable = new HashSet<>();
@@ -62,14 +68,18 @@ final class Network implements AsyncLogger.Factory {
     unreachable.clear();
   }
 
-  @Override
+  /** The factory's method from 3.0 on. */
   public AsyncLogger createLogger(
       Configuration conf, NamespaceInfo namespace, String journal, String nameService, InetSocketAddress address) {
-    int node = channels.size();
+    return createLogger(conf, namespace, journal, address);
+  }
+
+  public AsyncLogger createLogger(Configuration conf, NamespaceInfo namespace, String journal, InetSocketAddress address) {
+    int node = step.addresses.indexOf(address.getAddress().getHostAddress() + ":" + address.getPort());
     int rank = step.order.indexOf(node);
-    Channel channel = new Channel(conf, namespace, journal, nameService, address);
-    channels.add(channel);
-    queues.add(new ArrayDeque<>());
+    Channel channel = new Channel(conf, namespace, journal, address);
+    channels.put(node, channel);
+    queues.put(node, new ArrayDeque<>());
     return (AsyncLogger) Proxy.newProxyInstance(getClass().getClassLoader(), new Class<?>[] {AsyncLogger.class},
         (proxy, method, args) -> switch (method.getName()) {
           case "hashCode" -> rank; // the order of a hash map decides between equal copies
@@ -93,10 +103,10 @@ final class Network implements AsyncLogger.Factory {
     }
     decideFate(call);
     queues.get(node).add(call);
-    round.add(call);
+    round.put(node, call);
     if (round.size() == channels.size()) {
-      List<Call> calls = round;
-      round = new ArrayList<>();
+      Map<Integer, Call> calls = round;
+      round = new HashMap<>();
       deliver();
       hear(calls);
     }
@@ -127,15 +137,17 @@ final class Network implements AsyncLogger.Factory {
   }
 
   /** Gives the manager the answers of a round in the step's order, until it would stop waiting. */
-  private void hear(List<Call> calls) {
-    Report.Call any = calls.get(0).note;
+  private void hear(Map<Integer, Call> calls) {
+    Report.Call any = calls.get(step.order.get(0)).note;
     int needed = any.method.equals("purgeLogs") ? 0 : NEED_ALL.contains(any.method) ? calls.size() : calls.size() / 2 + 1;
     int good = 0;
     int bad = 0;
     while (true) {
+      List<Call> silent = calls.values().stream().filter(call -> !call.answered && !heldBack(call)).toList();
+      silent.forEach(Network::reportSilence);
       for (int node : step.order) {
         Call call = calls.get(node);
-        if (!call.answered || call.heard.isDone() || good >= needed && !step.patient) {
+        if (!call.answered || call.heard.isDone() || good >= needed && (!step.patient || step.far.contains(node))) {
           continue;
         }
         if (call.failure == null) {
@@ -150,20 +162,53 @@ final class Network implements AsyncLogger.Factory {
       if (good >= needed || good + bad == calls.size() || bad > 0 && needed == calls.size()) {
         return;
       }
+      if (good + bad + silent.size() == calls.size()) {
+        silent.forEach(call -> call.heard.setException(new IOException("timed out")));
+        return;
+      }
       awaitResume.run();
     }
   }
 
-  /** Makes all calls that are not held, or behind one that is. */
-  private void deliver() {
+  private boolean heldBack(Call call) {
+    return queues.get(call.note.node).stream().anyMatch(queued -> queued.held);
+  }
+
+  /** The call's own note follows when it comes back. */
+  private static void reportSilence(Call call) {
+    Report.Call note = new Report.Call();
+    note.round = call.note.round;
+    note.node = call.note.node;
+    note.method = call.note.method;
+    note.silent = true;
+    Turn.report.calls.add(note);
+  }
+
+  /** Makes all calls that are not held or behind one that is, nor wait for one that is stuck. */
+  void deliver() {
     for (int node : step.order) {
-      for (Deque<Call> queue = queues.get(node); !queue.isEmpty(); queue.remove().answered = true) {
-        Call call = queue.peek();
+      boolean blocked = false;
+      for (Iterator<Call> queue = queues.get(node).iterator(); queue.hasNext();) {
+        Call call = queue.next();
+        boolean reads = READS.contains(call.note.method);
+        if (blocked && !reads) {
+          continue;
+        }
         if (!call.sent && (call.arrives || !call.held)) {
           send(call);
         }
+        if (call.stuck && !Hangs.at(node)) {
+          call.stuck = false;
+          Turn.report.calls.add(call.note);
+        }
         if (call.held) {
           break;
+        }
+        if (call.stuck) {
+          blocked |= !reads;
+        } else {
+          call.answered = true;
+          queue.remove();
         }
       }
     }
@@ -172,6 +217,21 @@ final class Network implements AsyncLogger.Factory {
   private void send(Call call) {
     call.sent = true;
     try {
+      call.stuck = !Hangs.call(call.note.node, () -> transmit(call));
+    } catch (InterruptedException e) {
+      throw new Error(e);
+    }
+    if (!call.stuck) {
+      Turn.report.calls.add(call.note);
+    }
+    if (call.kill) {
+      Turn.report.node = call.note.node;
+      Turn.current().pause("kill");
+    }
+  }
+
+  private void transmit(Call call) {
+    try {
       call.answer = channels.get(call.note.node).send(call.method, call.args, call.note, call.arrives).get();
     } catch (ExecutionException e) {
       call.failure = e.getCause();
@@ -179,28 +239,22 @@ final class Network implements AsyncLogger.Factory {
     } catch (ReflectiveOperationException | InterruptedException e) {
       throw new Error(e);
     }
-    Turn.report.calls.add(call.note);
-    if (call.kill) {
-      Turn.report.node = call.note.node;
-      Turn.current().pause("kill");
-    }
   }
 
-  /** Lets the first call to each node go on, and those behind it. */
+  /** Lets the first held call to each node go on, and those behind it. */
   void resume() {
-    for (Deque<Call> queue : queues) {
-      Call call = queue.peek();
-      if (call != null) {
+    for (Deque<Call> queue : queues.values()) {
+      queue.stream().filter(call -> call.held).findFirst().ifPresent(call -> {
         call.held = false;
         call.arrives = !call.note.lost;
-      }
+      });
     }
     deliver();
   }
 
   /** Lets all calls and answers fail that are held, or behind one that is. */
   void loseHeld() {
-    for (Deque<Call> queue : queues) {
+    for (Deque<Call> queue : queues.values()) {
       for (Call call : queue) {
         call.arrives = false;
         call.note.lost = true;
@@ -211,14 +265,13 @@ final class Network implements AsyncLogger.Factory {
 
   /** Forgets the calls that a process which ends has not sent yet. */
   void dropUnsent() {
-    for (Deque<Call> queue : queues) {
-      while (queue.size() > 1) {
-        queue.removeLast();
-      }
+    for (Deque<Call> queue : queues.values()) {
+      Call first = queue.peek();
+      queue.removeIf(call -> call != first && !call.sent);
     }
   }
 
   boolean idle() {
-    return queues.stream().allMatch(Deque::isEmpty);
+    return queues.values().stream().allMatch(Deque::isEmpty);
   }
 }

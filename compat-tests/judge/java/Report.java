@@ -2,6 +2,7 @@ package org.apache.hadoop.hdfs.qjournal.client;
 
 import java.util.ArrayList;
 import java.util.List;
+import org.apache.hadoop.hdfs.server.namenode.Edit;
 
 /** One line of the driver's output. driver_test.go explains the fields. */
 final class Report {
@@ -9,7 +10,9 @@ final class Report {
   public String error;
   public int node;
   public int round;
+  public int blind;
   public long unread;
+  public boolean fatal;
   public final List<Call> calls = new ArrayList<>();
   public final List<Edit> read = new ArrayList<>();
   public final List<Edit> acknowledged = new ArrayList<>();
@@ -20,18 +23,10 @@ final class Report {
     public String method;
     public long epoch;
     public long segment;
+    public boolean arrived;
     public boolean served;
     public boolean lost;
+    public boolean silent;
     public String error;
-  }
-
-  static final class Edit {
-    public final long txid;
-    public final String text;
-
-    Edit(long txid, String text) {
-      this.txid = txid;
-      this.text = text;
-    }
   }
 }

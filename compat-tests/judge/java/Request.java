@@ -2,6 +2,7 @@ package org.apache.hadoop.hdfs.qjournal.client;
 
 import java.util.List;
 import java.util.Map;
+import org.apache.hadoop.hdfs.server.namenode.Edit;
 
 /** One line of the driver's input. driver_test.go explains the fields. */
 final class Request {
@@ -15,7 +16,10 @@ final class Request {
   public int count;
   public int size;
   public int writer;
+  public List<Edit> edits = List.of();
+  public List<String> addresses;
   public List<Integer> order;
+  public List<Integer> far = List.of();
   public boolean patient;
   public List<Mishap> mishaps = List.of();
 

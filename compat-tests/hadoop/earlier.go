@@ -1,0 +1,42 @@
+package hadoop
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+)
+
+// ErrNoHistory is the error of BuildEarlier in a tarball or a shallow clone.
+var ErrNoHistory = errors.New("earlier versions are built from the history, which this tree lacks: use a full clone, or git fetch --unshallow")
+
+// BuildEarlier compiles ./cmd/journalnode as it was at a commit, to the absolute path out.
+func BuildEarlier(ctx context.Context, commit, out string) error {
+	root, err := RepositoryRoot()
+	if err != nil {
+		return err
+	}
+	if !exists(filepath.Join(root, ".git")) {
+		return ErrNoHistory
+	}
+	shallow, err := exec.CommandContext(ctx, "git", "-C", root, "rev-parse", "--is-shallow-repository").CombinedOutput()
+	if err != nil {
+		return fmt.Errorf("git: %w: %s", err, shallow)
+	}
+	if strings.TrimSpace(string(shallow)) != "false" {
+		return ErrNoHistory
+	}
+	dir, err := os.MkdirTemp("", "gojn-"+commit+"-")
+	if err != nil {
+		return err
+	}
+	defer func() { _ = os.RemoveAll(dir) }()
+	const script = `git -C "$0" archive "$1" | tar -x -C "$2" && go build -C "$2" -trimpath -buildvcs=false -o "$3" ./cmd/journalnode`
+	if output, err := exec.CommandContext(ctx, "bash", "-o", "pipefail", "-c", script, root, commit, dir, out).CombinedOutput(); err != nil {
+		return fmt.Errorf("build %s: %w\n%s", commit, err, output)
+	}
+	return nil
+}

@@ -1,0 +1,171 @@
+package judge_test
+
+import (
+	"errors"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"gojn/compat-tests/wire"
+	"gojn/sim-tests/history"
+)
+
+// file is one of a copied directory.
+type file struct {
+	name    string
+	dir     bool
+	content []byte
+}
+
+// copyOf reads a node's directory in the order of the names.
+func (s *side) copyOf(node int) (files []file) {
+	root := os.DirFS(s.nodes[node].Edits)
+	check(s.t, fs.WalkDir(root, ".", func(name string, entry fs.DirEntry, err error) error {
+		var content []byte
+		if err == nil && !entry.IsDir() {
+			content, err = fs.ReadFile(root, name)
+		}
+		if err == nil {
+			files = append(files, file{name, entry.IsDir(), content})
+		} else if errors.Is(err, fs.ErrNotExist) { // the node is at work
+			return nil
+		}
+		return err
+	}))
+	return files
+}
+
+func (s *side) put(node int, files ...file) {
+	for _, f := range files {
+		if path := filepath.Join(s.nodes[node].Edits, f.name); f.dir {
+			check(s.t, os.MkdirAll(path, 0o755))
+		} else {
+			check(s.t, os.WriteFile(path, f.content, 0o644))
+		}
+	}
+}
+
+// diskImage is a Snapshot. It is given up when an administrator's step or a wipe has changed what the directory is.
+type diskImage struct {
+	files       []file
+	overwritten []int64
+}
+
+func (s *side) snapshot(node int) {
+	if s.images[node] = nil; !s.forgot[node] && s.unfinished == nil {
+		s.images[node] = &diskImage{s.copyOf(node), slices.Clone(s.overwritten[node])}
+	}
+}
+
+// mayRevert reports whether both other nodes have all the transactions and the promise that the node would forget.
+func (s *side) mayRevert(node int) bool {
+	return s.images[node] != nil && s.mayWipe(node) &&
+		!slices.ContainsFunc(others(node), func(other int) bool { return s.promised[other] < s.promised[node] }) &&
+		!slices.ContainsFunc(s.segments(node), func(file segment) bool { return !s.spare(node, file) })
+}
+
+func (s *side) revert(node int) {
+	s.wipe(node)
+	s.do(request{Action: "loseHeld"})
+	s.put(node, s.images[node].files...)
+	s.overwritten[node], s.stale[node], s.harmed[node] = s.images[node].overwritten, true, true
+	s.start(node)
+}
+
+// copyIn lets a standby ask after each file unless the copy takes no time, so that the node sees each state of it.
+func (s *side) copyIn(step history.Step) {
+	node := step.Node
+	s.kill(node)
+	files := s.copyOf(node)
+	s.wipe(node)
+	s.do(request{Action: "loseHeld"})
+	s.start(node)
+	standby := wire.Writer{Journal: journalID, Nodes: s.addresses()}
+	for _, f := range files {
+		if s.put(node, f); !f.dir && step.For > 0 {
+			_, _ = standby.Manifest(s.t.Context(), node) // half a directory may be refused
+			time.Sleep(step.For / faster)
+		}
+	}
+	s.forgot[node], s.harmed[node], s.images[node] = true, true, nil
+	if step.N == 1 {
+		s.stop(node)
+		s.start(node)
+	}
+}
+
+func (s *side) empty(node int) {
+	s.forget(node)
+	paths, err := filepath.Glob(filepath.Join(s.nodes[node].Edits, journalID, "*"))
+	check(s.t, err)
+	for _, path := range paths {
+		if os.RemoveAll(path) != nil { // the node has just made a file there
+			check(s.t, os.RemoveAll(path))
+		}
+	}
+}
+
+func (s *side) mislist(node, how int) {
+	list, next := s.addresses(), (node+1)%nodeCount
+	switch how {
+	case 0:
+		list = slices.Delete(list, next, next+1)
+	case 1:
+		list[next] = s.origin.nodes[next].RPC
+	default:
+		list = slices.Delete(list, node, node+1)
+	}
+	s.lists[node] = list
+	s.stop(node)
+	s.start(node)
+}
+
+func (s *side) mayClone() bool {
+	return !s.cloned && s.unfinished == nil && s.forgot == [nodeCount]bool{} && s.lists[0] == nil && s.lists[1] == nil && s.lists[2] == nil
+}
+
+// cloneCluster lets the origin write so many segments, whose edits name the writer 0, and goes on with the copy.
+func (s *side) cloneCluster(segments int) {
+	s.endAll()
+	var copies [nodeCount][]file
+	for node := range nodeCount {
+		s.stop(node)
+		copies[node] = s.copyOf(node)
+	}
+	for node := range nodeCount {
+		s.start(node)
+		s.lists[node] = s.addresses()
+	}
+	r := request{
+		Action: "activate", NameNode: history.NameNodes, Namespace: s.namespace, CTime: s.ctime, TxID: s.image + 1, Order: inOrder, Patient: true,
+	}
+	s.do(r)
+	for range segments {
+		r.Action, r.Count, r.Size = "write", 1, 10
+		s.do(r)
+		r.Action = "roll"
+		s.do(r)
+	}
+	s.do(request{Action: "endAll"})
+	s.swap()
+	for node := range nodeCount {
+		s.put(node, copies[node]...)
+		s.start(node)
+	}
+	s.cloned = true
+}
+
+// initialize gives the nodes the log after the image again.
+func (s *side) initialize(r request) outcome {
+	for _, txid := range slices.Sorted(maps.Keys(s.edits)) {
+		if txid > s.image {
+			r.Edits = append(r.Edits, s.edits[txid])
+		}
+	}
+	s.formatted()
+	r.Action = "initialize"
+	return s.insist(r)
+}

@@ -1,0 +1,186 @@
+package judge_test
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"os"
+	"runtime"
+	"strings"
+	"sync"
+	"unsafe"
+
+	"golang.org/x/sys/unix"
+
+	"gojn/compat-tests/hadoop"
+)
+
+// disks lets the changes below a directory hang or fail, for all processes of a site. The kernel stops each system call that changes
+// a file and asks here (seccomp_unotify(2)). That needs neither root nor a mount, and a process that hangs so can be killed: nothing
+// stays behind if the test dies. write(2), which sockets use too, is not stopped. The sync that follows it is.
+type disks struct {
+	listener int
+
+	mu     sync.Mutex
+	faults map[string]fault    // by directory
+	held   map[string][]uint64 // the system calls that hang there
+}
+
+// fault is the state of a disk.
+type fault int
+
+const (
+	works fault = iota
+	hangs
+	// full fails all that needs space.
+	full
+	// dead fails each change. That is how a node in the driver's JVM gets out of a hang without making the change.
+	dead
+)
+
+// change says which argument of a system call is a descriptor and which a path, -1 if none is.
+type change struct {
+	fd, path   int
+	needsSpace bool
+}
+
+func changes() map[int32]change {
+	all := map[int32]change{
+		unix.SYS_PWRITE64: {0, -1, true}, unix.SYS_FALLOCATE: {0, -1, true}, unix.SYS_FTRUNCATE: {0, -1, false},
+		unix.SYS_FSYNC: {0, -1, false}, unix.SYS_FDATASYNC: {0, -1, false}, unix.SYS_MKDIRAT: {0, 1, true},
+		unix.SYS_RENAMEAT: {0, 1, false}, unix.SYS_RENAMEAT2: {0, 1, false}, unix.SYS_LINKAT: {0, 1, true}, unix.SYS_UNLINKAT: {0, 1, false},
+	}
+	if runtime.GOARCH == "amd64" { // rename, mkdir, rmdir, link and unlink, which newer architectures lack
+		for _, number := range []int32{82, 83, 84, 86, 87} {
+			all[number] = change{-1, 0, number == 83 || number == 86}
+		}
+	}
+	return all
+}
+
+// notification and response are the kernel's seccomp_notif and seccomp_notif_resp.
+type notification struct {
+	id         uint64
+	thread, _  uint32
+	number, _  int32
+	_          uint64
+	parameters [6]uint64
+}
+
+type response struct {
+	id    uint64
+	_     int64
+	errno int32
+	flags uint32
+}
+
+// watchDisks must be called before the site starts a process. The watch ends with the site.
+func watchDisks(site *hadoop.Site) (d *disks, err error) {
+	program := []unix.SockFilter{{Code: unix.BPF_LD | unix.BPF_W | unix.BPF_ABS}}
+	for number := range changes() {
+		program = append(program, unix.SockFilter{Code: unix.BPF_JMP | unix.BPF_JEQ, K: uint32(number), Jf: 1},
+			unix.SockFilter{Code: unix.BPF_RET, K: unix.SECCOMP_RET_USER_NOTIF})
+	}
+	program = append(program, unix.SockFilter{Code: unix.BPF_RET, K: unix.SECCOMP_RET_ALLOW})
+	site.OnParentThread(func() {
+		if err = unix.Prctl(unix.PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0); err != nil {
+			return
+		}
+		// Without the second flag (Linux 5.19) any signal would end the wait, which it does not on a disk.
+		const flags = unix.SECCOMP_FILTER_FLAG_NEW_LISTENER | unix.SECCOMP_FILTER_FLAG_WAIT_KILLABLE_RECV
+		filter := unix.SockFprog{Len: uint16(len(program)), Filter: &program[0]}
+		fd, _, errno := unix.Syscall(unix.SYS_SECCOMP, unix.SECCOMP_SET_MODE_FILTER, flags, uintptr(unsafe.Pointer(&filter)))
+		if errno != 0 {
+			err = fmt.Errorf("seccomp with a listener: %w", errno)
+			return
+		}
+		d = &disks{listener: int(fd), faults: map[string]fault{}, held: map[string][]uint64{}}
+		go d.serve()
+	})
+	return d, err
+}
+
+func (d *disks) serve() {
+	defer unix.Close(d.listener) //nolint:errcheck // nobody is left to ask
+	known := changes()
+	for {
+		ready := []unix.PollFd{{Fd: int32(d.listener), Events: unix.POLLIN}}
+		if _, err := unix.Poll(ready, -1); errors.Is(err, unix.EINTR) {
+			continue
+		} else if err != nil || ready[0].Revents&unix.POLLIN == 0 && ready[0].Revents&unix.POLLHUP != 0 {
+			return
+		}
+		var n notification
+		if ready[0].Revents&unix.POLLIN != 0 && d.control(unix.SECCOMP_IOCTL_NOTIF_RECV, unsafe.Pointer(&n)) == 0 {
+			d.decide(n, known[n.number])
+		}
+	}
+}
+
+// control fails if the process has ended meanwhile.
+func (d *disks) control(request uintptr, argument unsafe.Pointer) unix.Errno {
+	for {
+		if _, _, errno := unix.Syscall(unix.SYS_IOCTL, uintptr(d.listener), request, uintptr(argument)); errno != unix.EINTR {
+			return errno
+		}
+	}
+}
+
+func (d *disks) decide(n notification, c change) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	var errno unix.Errno
+	for dir, f := range d.faults {
+		switch {
+		case !strings.HasPrefix(n.path(c), dir):
+		case f == hangs:
+			d.held[dir] = append(d.held[dir], n.id)
+			return
+		case f == dead:
+			errno = unix.EIO
+		case c.needsSpace:
+			errno = unix.ENOSPC
+		}
+	}
+	d.answer(n.id, errno)
+}
+
+func (d *disks) answer(id uint64, errno unix.Errno) {
+	r := response{id: id, errno: -int32(errno)}
+	if errno == 0 {
+		r.flags = unix.SECCOMP_USER_NOTIF_FLAG_CONTINUE
+	}
+	_ = d.control(unix.SECCOMP_IOCTL_NOTIF_SEND, unsafe.Pointer(&r))
+}
+
+// path returns the file of a system call, or the directory of a relative one.
+func (n notification) path(c change) string {
+	if c.path >= 0 {
+		if memory, err := os.Open(fmt.Sprintf("/proc/%d/mem", n.thread)); err == nil {
+			defer memory.Close()
+			text := make([]byte, 512)
+			length, _ := memory.ReadAt(text, int64(n.parameters[c.path])) // the memory may end before
+			if path, _, _ := bytes.Cut(text[:length], []byte{0}); bytes.HasPrefix(path, []byte("/")) {
+				return string(path)
+			}
+		}
+	}
+	if c.fd < 0 {
+		return ""
+	}
+	path, _ := os.Readlink(fmt.Sprintf("/proc/%d/fd/%d", n.thread, int32(n.parameters[c.fd])))
+	return path
+}
+
+// set gives a directory another state. What hangs there goes on, or fails if the disk is dead.
+func (d *disks) set(dir string, f fault) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if d.faults[dir] = f; f == works {
+		delete(d.faults, dir)
+	}
+	for _, id := range d.held[dir] {
+		d.answer(id, map[fault]unix.Errno{dead: unix.EIO}[f])
+	}
+	delete(d.held, dir)
+}

@@ -1,0 +1,43 @@
+package org.apache.hadoop.hdfs.qjournal.client;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/** Knows the nodes whose disks hang, and the calls that have not come back from them. */
+final class Hangs {
+  /** A call that takes longer counts as unanswered. If the node was only slow, that too is a history which can happen. */
+  private static final long PATIENCE_MILLIS = 120;
+  private static final Map<Integer, List<Thread>> calls = new HashMap<>();
+
+  private Hangs() {}
+
+  static void begin(int node) {
+    calls.putIfAbsent(node, new ArrayList<>());
+  }
+
+  static boolean at(int node) {
+    return calls.containsKey(node);
+  }
+
+  /** Makes a call, and reports whether it has come back. */
+  static boolean call(int node, Runnable call) throws InterruptedException {
+    if (!at(node)) {
+      call.run();
+      return true;
+    }
+    Thread thread = new Thread(call);
+    calls.get(node).add(thread);
+    thread.start();
+    thread.join(PATIENCE_MILLIS);
+    return !thread.isAlive();
+  }
+
+  /** Waits for the calls of a node whose disk works again, or which has ended. */
+  static void end(int node) throws InterruptedException {
+    for (Thread thread : calls.remove(node)) {
+      thread.join();
+    }
+  }
+}

@@ -1,0 +1,120 @@
+package judge_test
+
+import (
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"slices"
+	"sync"
+	"testing"
+
+	"golang.org/x/sys/unix"
+
+	"gojn/compat-tests/hadoop"
+)
+
+// build is what runs as a node.
+type build string
+
+const (
+	javas  build = "Java"
+	todays build = "gojn"
+	// lastRelease is built from the repository's history.
+	lastRelease build = "0cdd994"
+)
+
+// mix is the nodes of one side.
+type mix [nodeCount]build
+
+var allJava, allOurs = mix{javas, javas, javas}, mix{todays, todays, todays}
+
+// releases are those of the client and of Java's nodes.
+var releases = []hadoop.Release{hadoop.Hadoop342, hadoop.Hadoop2102, hadoop.Hadoop277}
+
+// draw returns the release and the mix of a seed. One, two and three of ours are equally likely, and one of them is always today's.
+func draw(seed uint64) (hadoop.Release, mix) {
+	r, m := rand.New(rand.NewPCG(seed, 0x6d6978)), allJava
+	release := releases[[]int{0, 0, 1, 2}[r.IntN(4)]]
+	for i, node := range r.Perm(nodeCount)[:1+r.IntN(nodeCount)] {
+		if m[node] = todays; i > 0 && r.IntN(4) == 0 {
+			m[node] = lastRelease
+		}
+	}
+	return release, m
+}
+
+func (m mix) has(b build) bool { return slices.Contains(m[:], b) }
+
+// upgraded is the mix with today's nodes in place of those of the last release.
+func (m mix) upgraded() mix {
+	for i := range m {
+		if m[i] == lastRelease {
+			m[i] = todays
+		}
+	}
+	return m
+}
+
+func (m mix) String() string { return fmt.Sprintf("A is %s, B %s, C %s", m[0], m[1], m[2]) }
+
+// binaries makes each build of ours when it is first needed. Today's is GOJN_JOURNALNODE if that is set.
+type binaries map[build]func() (string, error)
+
+func newBinaries(t *testing.T) binaries {
+	dir := t.TempDir()
+	return binaries{
+		javas: func() (string, error) { return "", nil },
+		todays: sync.OnceValues(func() (string, error) {
+			if given := os.Getenv("GOJN_JOURNALNODE"); given != "" {
+				return filepath.Abs(given)
+			}
+			path := filepath.Join(dir, "journalnode")
+			return path, hadoop.BuildJournalNode(t.Context(), path)
+		}),
+		lastRelease: sync.OnceValues(func() (string, error) {
+			path := filepath.Join(dir, string(lastRelease))
+			return path, hadoop.BuildEarlier(t.Context(), string(lastRelease), path)
+		}),
+	}
+}
+
+// court is the two quorums on which the histories of one release are tried.
+type court struct{ java, ours *quorum }
+
+// newCourt puts the nodes' files in memory if there is room.
+func newCourt(t *testing.T, release hadoop.Release, bin binaries) court {
+	install, err := hadoop.Provision(t.Context(), release)
+	if errors.Is(err, hadoop.ErrNoRuntime) && !hadoop.Required() {
+		t.Skip(err)
+	}
+	check(t, err)
+	install, err = install.WithArchive(t.Context())
+	check(t, err)
+
+	keep := os.Getenv("COMPAT_KEEP")
+	parent := keep
+	var memory unix.Statfs_t
+	if keep == "" && unix.Statfs("/dev/shm", &memory) == nil && unix.Access("/dev/shm", unix.W_OK) == nil &&
+		memory.Bavail*uint64(memory.Bsize) > 2<<30 {
+		parent = "/dev/shm"
+	}
+	dir, err := os.MkdirTemp(parent, "gojn-judge-")
+	check(t, err)
+	dir, err = filepath.EvalSymlinks(dir) // as the kernel names open files
+	check(t, err)
+	if keep == "" {
+		t.Cleanup(func() { check(t, os.RemoveAll(dir)) })
+	}
+	site, err := hadoop.NewSite(dir, install)
+	check(t, err)
+	t.Cleanup(site.Close)
+	disks, err := watchDisks(site)
+	if err != nil && long() {
+		t.Fatal(err)
+	} else if err != nil {
+		t.Logf("no disk can hang or be full here, so those steps are skipped: %v", err)
+	}
+	return court{newQuorum(t, site, "java", bin, disks), newQuorum(t, site, "ours", bin, disks)}
+}

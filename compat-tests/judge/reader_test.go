@@ -1,0 +1,68 @@
+package judge_test
+
+import "slices"
+
+// A standby that has failed or was misled starts again, so no verdict on a reader makes the sides part.
+var (
+	oursMisled = verdict{"a standby of ours applied an edit that is not in the log", true}
+	oursStall  = verdict{"a standby of ours got less far than Java's, although a majority was well", true}
+
+	bothMisled   = verdict{finding: "a standby of each side applied an edit that is not in the log"}
+	javaMisled   = verdict{finding: "a standby of Java's applied an edit that is not in the log"}
+	misledAsJava = verdict{finding: "excused: a Java node or an unaware one has offered a standby a dropped edit"}
+	oursBehind   = verdict{finding: "excused: a standby of ours got less far than Java's while no majority was well"}
+	javaBehind   = verdict{finding: "a standby of Java's got less far than ours"}
+)
+
+// judgeReader compares what the standbys got in a step, on sides that were alike until then.
+func judgeReader(java, ours outcome) verdict {
+	switch {
+	case ours.Misled != "" && java.Misled != "":
+		return bothMisled
+	case ours.Misled != "":
+		return oursMisled
+	case java.Misled != "":
+		return javaMisled
+	case ours.Action != "tail":
+		return verdict{}
+	case ours.Fatal && !java.Fatal || ours.Position < java.Position && !java.Fatal:
+		if len(ours.Unwell) > 1 {
+			return oursBehind
+		}
+		return oursStall
+	case java.Fatal && !ours.Fatal || java.Position < ours.Position:
+		return javaBehind
+	}
+	return verdict{}
+}
+
+// judgeReaderApart has no other side to compare with. It excuses only the nodes that durability.md names under "What a standby reads".
+func judgeReaderApart(ours outcome) verdict {
+	switch {
+	case ours.Misled == "":
+		return verdict{}
+	case ours.Unaware:
+		return misledAsJava
+	}
+	return oursMisled
+}
+
+// unwell returns the nodes that have a fault of their own in a step, or that it has not reached.
+func (s *side) unwell(calls []call) (nodes []int) {
+	for node := range nodeCount {
+		if !s.up[node] || s.faults[node] != works || s.stale[node] || s.forgot[node] || s.foreign[node] || s.harmed[node] ||
+			slices.ContainsFunc(calls, func(c call) bool { return c.Node == node && c.Lost }) {
+			nodes = append(nodes, node)
+		}
+	}
+	return nodes
+}
+
+// unaware reports whether a node has answered a reader that is Java's, has missed a rollback, or has had no call of the last writer
+// since it started.
+func (s *side) unaware(calls []call) bool {
+	return slices.ContainsFunc(calls, func(c call) bool {
+		return c.Served && (c.Method == "getJournaledEdits" || c.Method == "getEditLogManifest") &&
+			(s.mix[c.Node] == javas || s.foreign[c.Node] || s.heardOf[c.Node] < s.writerEpoch)
+	})
+}
