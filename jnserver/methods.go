@@ -35,7 +35,7 @@ func (n *Node) Protocols() []*hadooprpc.Protocol {
 		PBClass: "org.apache.hadoop.hdfs.qjournal.protocolPB.QJournalProtocolPB",
 		Version: 1,
 		Methods: map[string]hadooprpc.Method{
-			"isFormatted":        withQueue(memoryQueue, method(n, n.isFormatted)),
+			"isFormatted":        n.afterChanges(withQueue(memoryQueue, method(n, n.isFormatted))),
 			"getJournalState":    n.afterChanges(n.journalStateMethod()),
 			"getEditLogManifest": n.afterChanges(withQueue(memoryQueue, method(n, n.getEditLogManifest))),
 			"getJournaledEdits":  n.afterChanges(withQueue(memoryQueue, method(n, n.getJournaledEdits))),

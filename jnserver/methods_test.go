@@ -83,10 +83,11 @@ func questionsWhile(t *testing.T, hangs string) {
 		time.Sleep(time.Second) // of the bubble's clock: in this order
 	}
 	<-g.Arrived
-	answers := make(chan [2]string, 3*3*more)
+	answers := make(chan [2]string, 3*4*more)
 	for range 3 {
 		reader := connect(nil)
 		for range more {
+			go func() { answers <- [2]string{"formatted", reader.isFormatted()} }()
 			go func() { answers <- [2]string{"state", reader.journalState()} }()
 			go func() { answers <- [2]string{"manifest", reader.manifest(1, true)} }()
 			go func() { answers <- [2]string{"edits", reader.journaledEdits(1, 9)} }()
@@ -94,7 +95,7 @@ func questionsWhile(t *testing.T, hangs string) {
 	}
 	time.Sleep(time.Minute)
 	for name, answer := range map[string]string{
-		"getJournalState": peer.journalState(), "getEditLogManifest": peer.manifest(1, true), "isFormatted": c.isFormatted(),
+		"getJournalState": peer.journalState(), "getEditLogManifest": peer.manifest(1, true), "isFormatted": peer.isFormatted(),
 		"getJournalCTime": c.cTime(), "canRollBack": c.canRollBack(layout),
 	} {
 		if !strings.HasPrefix(answer, "OK") {
@@ -287,7 +288,7 @@ func TestOneConnectionWhileADiskHangs(t *testing.T) {
 				close(g.Open)
 			})
 			for range 2 { // the answers must not depend on who reads the connection
-				ok(mine.isFormatted(), mine.cTime(), mine.canRollBack(layout))
+				ok(mine.cTime(), mine.canRollBack(layout))
 				ok(other.heartbeat(other.info(1, 3)), other.journalState(), other.manifest(1, true))
 			}
 			ok(other.edits(other.info(1, 3), 1, 4, 8), other.finalize(1, 1, 8), other.newEpoch(2, nil), other.start(2, 9))

@@ -24,10 +24,9 @@ import (
 // acceptRecovery. The zero value is ready. It may be used by many goroutines at once; each fetch has a connection of its
 // own, which ends with it.
 type Fetcher struct {
-	// ConnectTimeout bounds connecting, and ReadTimeout the wait for the next bytes. Defaults 60 s, as in Java. ReadTimeout is
-	// also how much longer a download may take than at 16 KiB per second, not counting the writes to dst. Java has no such rule.
+	// ConnectTimeout bounds connecting, and ReadTimeout the wait for the next bytes. Defaults 60 s, as in Java.
 	ConnectTimeout, ReadTimeout time.Duration
-	// Patient allows any rate: for a caller that bounds the download by its context and blocks no journal meanwhile.
+	// Deprecated: Patient has no effect. Any rate is allowed.
 	Patient bool
 	// TLS returns the configuration for a connection to host, a name or an address without port. Nil: https URLs cannot be
 	// fetched.
@@ -84,7 +83,7 @@ func parseURL(raw string) (*url.URL, error) {
 
 // Fetch copies the body of rawURL to dst and returns how many bytes it wrote. The answer must have status 200 (else an
 // HttpGetFailedException), exactly as many bytes as its Content-Length, and match its X-MD5-Digest if it has one. Redirects are
-// not followed. A source that is too slow is a java.net.SocketTimeoutException. After an error, dst holds a part of the body.
+// not followed. A source that falls silent is a java.net.SocketTimeoutException. After an error, dst holds a part of the body.
 func (f *Fetcher) Fetch(ctx context.Context, rawURL string, dst io.Writer) (int64, error) {
 	resp, err := f.get(ctx, rawURL)
 	if err != nil {
@@ -234,7 +233,7 @@ func (f *Fetcher) client(secure *tls.Config) *http.Client {
 				if err != nil {
 					return nil, err
 				}
-				return &sourceConn{Conn: conn, timeout: read, anyRate: f.Patient}, nil
+				return &sourceConn{Conn: conn, timeout: read}, nil
 			},
 			TLSClientConfig:        secure,
 			TLSHandshakeTimeout:    connect,

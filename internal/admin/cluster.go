@@ -118,7 +118,7 @@ func (c *Cluster) HTTP(ctx context.Context, base string) (nodeclient.Client, err
 
 // Fetcher is the same for files: it checks their length and digest, and gives up after a minute without a byte.
 func (c *Cluster) Fetcher() *servlet.Fetcher {
-	return &servlet.Fetcher{ConnectTimeout: c.options.Timeout, Patient: true, TLS: c.tls.Config, Identify: c.addTicket, Dial: c.options.Dial}
+	return &servlet.Fetcher{ConnectTimeout: c.options.Timeout, TLS: c.tls.Config, Identify: c.addTicket, Dial: c.options.Dial}
 }
 
 // Sleep waits for d; the error is the cause of ctx if that ends before.

@@ -88,10 +88,8 @@ func (d *Daemon) newPeers(s *hadoopconf.JournalNode, process []byte, dial outgoi
 }
 
 func syncerConfig(s *hadoopconf.JournalNode, node *jnserver.Node, others *peers.Peers, fetchers *outgoing.Fetchers, log *slog.Logger) syncer.Config {
-	fetcher := fetchers.Fetcher(s.Sync.Timeout)
-	fetcher.Patient = true // no journal is blocked, the syncer bounds each download, and several may share a slow link
 	return syncer.Config{
-		Node: node, Peers: others, Fetcher: fetcher,
+		Node: node, Peers: others, Fetcher: fetchers.Fetcher(s.Sync.Timeout),
 		Interval: s.Sync.Interval, Bandwidth: s.Sync.Bandwidth, Format: s.Sync.Format, Logger: logging.Named(log, logging.Syncer),
 	}
 }

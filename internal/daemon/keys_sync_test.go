@@ -127,7 +127,7 @@ func TestKey_EditLogTransferTimeout(t *testing.T) {
 	for value, want := range map[string]time.Duration{"50": 50 * time.Millisecond, "0": hadoopconf.Forever, "-1": hadoopconf.Forever} {
 		settings, _ := configure(t, nodetest.With(nodetest.Loopback(t.TempDir()), "dfs.edit.log.transfer.timeout", value))
 		f, ok := syncerConfig(settings, n.node, n.peers, &outgoing.Fetchers{}, logging.NewLogger(n.log)).Fetcher.(*servlet.Fetcher)
-		if !ok || f.ConnectTimeout != want || f.ReadTimeout != want || !f.Patient {
+		if !ok || f.ConnectTimeout != want || f.ReadTimeout != want {
 			t.Errorf("%s: %+v", value, f)
 		}
 	}

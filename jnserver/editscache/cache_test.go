@@ -141,7 +141,7 @@ func TestAnswersAreWhatWasStored(t *testing.T) {
 				if want := n.bytes(since, e.Count); !bytes.Equal(got, want) || e.Bytes != int64(len(want)) {
 					t.Fatalf("seed %d: %d from %d on: %d bytes, want %d", seed, e.Count, since, len(got), len(want))
 				}
-				if end := since + storage.TxID(e.Count) - 1; end != last && e.Holds < maxAnswer || e.Newest != (end == n.end()) {
+				if end := since + storage.TxID(e.Count) - 1; end != last || e.Newest != (end == n.end()) {
 					t.Fatalf("seed %d: an answer of %d to %d ends at %d, the cache at %d: %t", seed, since, last, end, n.end(), e.Newest)
 				}
 				answers, copies = append(answers, e.Parts...), append(copies, got)
@@ -306,15 +306,15 @@ func TestMostMemoryHoldsEdits(t *testing.T) {
 	}
 }
 
-// TestEditsAnswerSize: an answer ends with the batch that makes it as long as maxAnswer.
+// TestEditsAnswerSize: an answer has all that was asked for, however many bytes that is, as with Java.
 func TestEditsAnswerSize(t *testing.T) {
 	j := New(64 << 20).Journal()
 	for tx := storage.TxID(1); tx <= 20_000; tx += 100 {
 		j.put(tx, tx+99, 300)
 	}
-	j.put(20_001, 20_001, maxAnswer+1)
+	j.put(20_001, 20_001, 5<<20)
 	j.put(20_002, 20_003, 300)
-	for since, want := range map[storage.TxID]int64{1: 14_000, 10_051: 9951, 20_000: 2, 20_001: 1, 20_002: 2} {
+	for since, want := range map[storage.TxID]int64{1: 20_003, 10_051: 9953, 20_001: 3, 20_002: 2} {
 		e, err := j.Retrieve(since, 20_003)
 		if err != nil || e.Count != want {
 			t.Errorf("%d from %d on, want %d (%v)", e.Count, since, want, err)

@@ -10,10 +10,6 @@ import (
 	"gojn/storage/editlog"
 )
 
-// maxAnswer is the number of bytes after which an answer gets no further batch. A NameNode asks for up to 5000 transactions at a
-// time, and goes on from where the answer ends.
-const maxAnswer = 4 << 20
-
 // Edits is an answer to getJournaledEdits.
 type Edits struct {
 	// Count is the number of transactions in Parts.
@@ -43,8 +39,8 @@ func (m *Miss) Error() string { return m.text }
 // JavaClass is the class that the client sees.
 func (m *Miss) JavaClass() string { return string(javaerr.CacheMiss) }
 
-// Retrieve returns the transactions from since to last, or the first of them if not all are here or they are too long for one
-// answer (Java retrieveEdits). The error is a *Miss, or an IOException if last is below since.
+// Retrieve returns the transactions from since to last, or the first of them if not all are here (Java retrieveEdits).
+// The error is a *Miss, or an IOException if last is below since.
 func (j *Journal) Retrieve(since, last storage.TxID) (Edits, error) {
 	layout, blocks, newest, err := j.find(since, last)
 	if err != nil {
@@ -96,9 +92,8 @@ func (j *Journal) find(since, last storage.TxID) (layout int32, found []block, n
 		return 0, nil, 0, err
 	}
 	at, _ := slices.BinarySearchFunc(j.blocks, since+1, func(b *block, next storage.TxID) int { return cmp.Compare(b.next, next) })
-	for size := 0; at < len(j.blocks) && j.blocks[at].first <= last && size < maxAnswer; at++ {
+	for ; at < len(j.blocks) && j.blocks[at].first <= last; at++ {
 		found = append(found, *j.blocks[at])
-		size += len(j.blocks[at].data)
 	}
 	return j.layout, found, newest, nil
 }

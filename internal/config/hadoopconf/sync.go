@@ -26,8 +26,7 @@ var (
 		Default27: "0", ByRelease: true, ReadLater: true, Doc: "Limit of each answer of `/getJournal`, in bytes a second. 0 or less: no limit."},
 		value.BytesPerSecond)
 	imageTransferTimeout = newKey(copies, Key{Name: "dfs.image.transfer.timeout", Default: "60000", File: HDFSDefault, ReadLater: true,
-		Doc: "Milliseconds that a download in a recovery may take to connect and for each read. It also ends if it falls behind 16 KiB a second " +
-			"by this time. 0 or less: no limit."}, value.Milliseconds)
+		Doc: "Milliseconds that a download in a recovery may take to connect and for each read. 0 or less: no limit."}, value.Milliseconds)
 
 	enableSync = newKey(copies, Key{Name: "dfs.journalnode.enable.sync", Default: "true", File: HDFSDefault, In27: NotIn27, Default27: "false",
 		ByRelease: true, Doc: "The node fetches finalized segments that it lacks from the other JournalNodes. Damaged ones are repaired in any case."}, value.Boolean)
