@@ -9,22 +9,101 @@ import (
 	"gojn/sim-tests/history"
 )
 
+const a, b, c = 0, 1, 2
+
+type steps = []history.Step
+
+// by is a step of a NameNode that hears C first.
+func by(nameNode int, kind history.Kind, mishaps ...history.Mishap) history.Step {
+	return history.Step{Kind: kind, NameNode: nameNode, N: 1, Pick: 20, Order: [...]int{c, b, a, 3, 4}, Mishaps: mishaps}
+}
+
+func at(node int, kind history.Kind) history.Step { return history.Step{Kind: kind, Node: node} }
+
+func hit(node int, call history.Call, fate history.Fate) history.Mishap {
+	return history.Mishap{Node: node, Call: call, Fate: fate, Op: 1, Onward: fate == history.Lost}
+}
+
+func without(node int) history.Mishap { return hit(node, history.First, history.Lost) }
+
+// example is a history that begins with an active NameNode.
+func example(tailing bool, rest steps) history.History {
+	return history.History{
+		Site:  history.Site{Nodes: nodeCount, Tailing: tailing, ScrubEvery: time.Hour, StaysDown: -1},
+		Steps: slices.Concat(steps{by(0, history.Activate)}, rest),
+	}
+}
+
+// TestRareDifferences runs a history for each row of docs/internals/differences.md that seeds do not reach and that could be worse than
+// Java's node, and for those that were.
+func TestRareDifferences(t *testing.T) {
+	if !long() {
+		t.Skip("runs with COMPAT_LONG=1")
+	}
+	write := func(count int, size uint64, mishaps ...history.Mishap) history.Step {
+		s := by(0, history.Write, mishaps...)
+		s.N, s.Pick = count, size
+		return s
+	}
+	lost := func(call history.Call, nodes ...int) (mishaps []history.Mishap) {
+		for _, node := range nodes {
+			mishaps = append(mishaps, history.Mishap{Node: node, Call: call})
+		}
+		return mishaps
+	}
+	onlyC, hearsCLast, tail := by(1, history.Activate, lost(history.NewEpoch, a, b)...), by(2, history.Activate), by(1, history.Tail)
+	hearsCLast.Order = [...]int{a, b, c, 3, 4}
+	court := newCourt(t, hadoop.Hadoop342, newBinaries(t))
+	for _, row := range []struct {
+		name  string
+		conf  hadoop.Properties
+		steps steps
+		want  []verdict
+	}{
+		{"a standby gets 9 MB in one answer", nil, steps{write(150, 20_000), write(150, 20_000), write(150, 20_000), tail}, nil},
+		{
+			"a standby lags by more than the cache", hadoop.Properties{"dfs.journalnode.edit-cache-size.bytes": "25000"},
+			steps{write(10, 1000), write(10, 1000), write(10, 1000), write(10, 1000), tail, tail}, nil,
+		},
+		{
+			"a recovery's source sends 12 KiB a second",
+			hadoop.Properties{"dfs.image.transfer.bandwidthPerSec": "12288", "dfs.image.transfer.timeout": "3500"},
+			steps{
+				write(12, 20_000, without(c)), by(0, history.Shutdown, without(c)), by(0, history.Activate, without(b)),
+				{Kind: history.Purge, Order: tail.Order}, by(0, history.Shutdown),
+			}, nil,
+		},
+		{
+			"a node that missed the election has an empty segment", nil,
+			steps{by(0, history.Roll, lost(history.Begin, a, b, c)...), by(1, history.Activate, slices.Concat(
+				lost(history.NewEpoch, c), lost(history.PrepareRecovery, c), lost("getJournaledEdits", a, b))...)},
+			[]verdict{javaNoWriter},
+		},
+		{
+			"a node has promised more than the others", nil,
+			steps{onlyC, onlyC, {Kind: history.Sleep, For: faster * 10 * time.Second}, hearsCLast, by(2, history.Write, without(a))},
+			[]verdict{javaRefused},
+		},
+		{
+			"a NameNode takes over in the middle of the log", nil,
+			steps{write(1, 20), tail, write(1, 20), write(1, 20), by(1, history.Activate, lost(allReads, a, b)...)}, []verdict{javaLost},
+		},
+	} {
+		court.java.extra, court.ours.extra = row.conf, row.conf
+		if tr := court.try(example(true, row.steps), allOurs, false); !slices.Equal(tr.verdicts, row.want) {
+			t.Errorf("%s: want %v\n%s", row.name, row.want, &tr.protocol)
+		} else if *show {
+			t.Log(&tr.protocol)
+		}
+	}
+}
+
 // TestEachExcuse runs a history for each excuse, as seeds meet some of them rarely. Where a history can show it, Java's nodes lose the
 // edit that the refusal protects.
 func TestEachExcuse(t *testing.T) {
 	if !long() {
 		t.Skip("runs with COMPAT_LONG=1")
 	}
-	const a, b, c = 0, 1, 2
-	type steps = []history.Step
-	by := func(nameNode int, kind history.Kind, mishaps ...history.Mishap) history.Step {
-		return history.Step{Kind: kind, NameNode: nameNode, N: 1, Pick: 20, Order: [...]int{c, b, a, 3, 4}, Mishaps: mishaps}
-	}
-	at := func(node int, kind history.Kind) history.Step { return history.Step{Kind: kind, Node: node} }
-	hit := func(node int, call history.Call, fate history.Fate) history.Mishap {
-		return history.Mishap{Node: node, Call: call, Fate: fate, Op: 1, Onward: fate == history.Lost}
-	}
-	without := func(node int) history.Mishap { return hit(node, history.First, history.Lost) }
 	wipeA := steps{at(a, history.Wipe), at(a, history.Start), at(a, history.Join)}
 	overwriteA := steps{at(a, history.Kill), at(a, history.WrongPlace), at(a, history.Start)}
 
@@ -54,15 +133,10 @@ func TestEachExcuse(t *testing.T) {
 	}
 	court := newCourt(t, hadoop.Hadoop342, newBinaries(t))
 	for _, e := range excuses {
-		example := examples[e]
-		h := history.History{
-			Site:  history.Site{Nodes: nodeCount, ScrubEvery: time.Hour, StaysDown: -1},
-			Steps: slices.Concat(steps{by(0, history.Activate)}, example.steps),
-		}
-		tr := court.try(h, allOurs, false)
+		tr := court.try(example(false, examples[e].steps), allOurs, false)
 		lost := tr.figures[historiesJavaLost] > 0
-		if !slices.Equal(tr.verdicts, []verdict{excused(e)}) || lost != example.javaLoses {
-			t.Errorf("want %q, and a loss on Java's nodes: %v\n%s", e, example.javaLoses, &tr.protocol)
+		if !slices.Equal(tr.verdicts, []verdict{excused(e)}) || lost != examples[e].javaLoses {
+			t.Errorf("want %q, and a loss on Java's nodes: %v\n%s", e, examples[e].javaLoses, &tr.protocol)
 		} else if *show {
 			t.Log(&tr.protocol)
 		}

@@ -16,10 +16,9 @@ const (
 	damagedCopy     excuse = "a node abstains with a damaged copy"
 	unknownEnd      excuse = "a node abstains with an overwritten end"
 	damagedDownload excuse = "a node refuses a damaged download"
-	belowCommitted  excuse = "a node refuses a writer that begins too early"
 )
 
-var excuses = []excuse{noVote, emptied, cannotAsk, fencedElsewhere, damagedCopy, unknownEnd, damagedDownload, belowCommitted}
+var excuses = []excuse{noVote, emptied, cannotAsk, fencedElsewhere, damagedCopy, unknownEnd, damagedDownload}
 
 // circumstances are what the history has done when a node refuses a call. The node's own words prove none of them.
 type circumstances struct {
@@ -35,8 +34,6 @@ type circumstances struct {
 	// overwritten: the history has written over what follows the last transaction of its copy. otherInDoubt: another node has not
 	// promised the call's epoch, or is overwritten too.
 	overwritten, otherInDoubt bool
-	// belowCommitted: the log has the first txid of the call's segment.
-	belowCommitted bool
 	// leftOut is the excuse with which it has refused the last startLogSegment or acceptRecovery.
 	leftOut excuse
 }
@@ -61,8 +58,6 @@ func excuseOf(c call, at circumstances) excuse {
 		return unknownEnd
 	case slices.Contains(at.beyondRepair[:], true) && is("cannot be used where txids", "acceptRecovery"):
 		return damagedDownload
-	case at.belowCommitted && is("is committed", "startLogSegment"):
-		return belowCommitted
 	case is("JournalOutOfSyncException", "journal", "finalizeLogSegment"), is("is not the current writer epoch", "journal"),
 		at.leftOut == fencedElsewhere && is("is less than the last promised epoch", "journal", "finalizeLogSegment"):
 		return at.leftOut

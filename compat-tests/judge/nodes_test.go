@@ -28,7 +28,8 @@ type quorum struct {
 	binaries binaries
 	disks    *disks // nil if the kernel cannot do that
 	mix      mix
-	conf     hadoop.Properties
+	// conf is that of all nodes and NameNodes: what the history says, and extra.
+	conf, extra hadoop.Properties
 
 	cluster
 	// origin runs only after a Clone. Until then its addresses are those of nodes that are gone.
@@ -91,7 +92,7 @@ func (q *quorum) renew(site history.Site, m mix) {
 		"dfs.ha.tail-edits.in-progress":            strconv.FormatBool(site.Tailing),
 		"dfs.namenode.edits.noeditlogchannelflush": strconv.FormatBool(site.SyncedWrites),
 		"gojn.scrub.interval":                      shortened(site.ScrubEvery),
-	}
+	}.With(q.extra)
 	if site.SyncEvery > 0 {
 		q.conf["dfs.journalnode.sync.interval"] = shortened(site.SyncEvery)
 	}

@@ -112,6 +112,9 @@ func (s *side) perform(step history.Step, r request) outcome {
 			return o
 		}
 	}
+	if step.Kind == history.Activate && step.N == 0 {
+		s.known[r.NameNode] = 0
+	}
 	r.TxID = s.image + 1
 	if step.Kind == history.Tail || step.Kind == history.Activate && step.N == 1 {
 		r.TxID = max(s.image, s.known[r.NameNode]) + 1
@@ -201,6 +204,7 @@ func (s *side) formatted() {
 // insist makes a call that all nodes must have had before the next writer.
 func (s *side) insist(r request) outcome {
 	o := s.ask(r.Action, r)
+	clear(s.known[:]) // the NameNodes start again
 	if s.unfinished = nil; o.State != done {
 		r.Mishaps = nil
 		s.unfinished = &r
@@ -307,15 +311,14 @@ func (s *side) note(c call, action string) answer {
 		others := others(c.Node)
 		overwritten := func(node int) bool { return slices.Contains(s.overwritten[node], c.Segment) }
 		a.Excuse = excuseOf(c, circumstances{
-			forgot:         s.forgot[c.Node],
-			unformatted:    s.unformatted[c.Node],
-			otherSilent:    s.lists[c.Node] != nil || slices.ContainsFunc(others, func(node int) bool { return !s.up[node] || s.faults[node] == hangs }),
-			fenced:         c.Epoch < slices.Max(s.promised[:]) || s.cloned,
-			overwritten:    overwritten(c.Node),
-			otherInDoubt:   slices.ContainsFunc(others, func(node int) bool { return s.promised[node] < c.Epoch || overwritten(node) }),
-			beyondRepair:   s.beyondRepair(c.Segment),
-			belowCommitted: c.Segment <= s.last(),
-			leftOut:        s.leftOut[c.Node],
+			forgot:       s.forgot[c.Node],
+			unformatted:  s.unformatted[c.Node],
+			otherSilent:  s.lists[c.Node] != nil || slices.ContainsFunc(others, func(node int) bool { return !s.up[node] || s.faults[node] == hangs }),
+			fenced:       c.Epoch < slices.Max(s.promised[:]) || s.cloned,
+			overwritten:  overwritten(c.Node),
+			otherInDoubt: slices.ContainsFunc(others, func(node int) bool { return s.promised[node] < c.Epoch || overwritten(node) }),
+			beyondRepair: s.beyondRepair(c.Segment),
+			leftOut:      s.leftOut[c.Node],
 		})
 	}
 	s.rounds[c.Round] = append(s.rounds[c.Round], a)

@@ -41,10 +41,13 @@ func judge(java, ours outcome) verdict {
 		return oursLost
 	case ours.Action == "tail":
 		return verdict{}
+	case progress(ours) < progress(java) || len(ours.Acknowledged) < len(java.Acknowledged):
+		if v := refusal(java, ours); !v.guilty || java.Loss == "" {
+			return v
+		}
+		return javaLost
 	case java.Loss != "":
 		return javaLost
-	case progress(ours) < progress(java) || len(ours.Acknowledged) < len(java.Acknowledged):
-		return refusal(java, ours)
 	case progress(ours) > progress(java) && ours.elects() && ours.State == done:
 		return javaNoWriter
 	case progress(ours) > progress(java) || len(ours.Acknowledged) > len(java.Acknowledged):
@@ -84,15 +87,18 @@ func judgeApart(java, ours outcome, last bool) verdict {
 }
 
 // refusal judges a step in which ours did not get as far as Java's. It is excused if the deciding round would not have failed
-// without the refusals that have an excuse.
+// without the refusals that have an excuse, and that Java's node in that place has not made too.
 func refusal(java, ours outcome) verdict {
 	var found verdict
 	others := 0
 	for _, a := range ours.Deciding {
+		javaFails := slices.ContainsFunc(java.Answers, func(j answer) bool {
+			return j.Node == a.Node && (j.Silent || j.Error != "" && j.Method == a.Method)
+		})
 		switch {
-		case a.Excuse != "":
+		case a.Excuse != "" && !javaFails:
 			found = excused(a.Excuse)
-		case a.Silent && !slices.ContainsFunc(java.Answers, func(j answer) bool { return j.Silent && j.Node == a.Node }):
+		case a.Silent && !javaFails:
 			found = hungFirst
 		case a.Error != "" || a.Lost || a.Silent:
 			others++

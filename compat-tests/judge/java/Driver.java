@@ -32,6 +32,7 @@ public final class Driver {
 
   public static void main(String[] args) throws Exception {
     LogManager.getRootLogger().setLevel(Level.ERROR);
+    EndlessScan.watch();
     DefaultMetricsSystem.setMiniClusterMode(true);
     Gson json = new Gson();
     Driver driver = new Driver();

@@ -122,7 +122,7 @@ final class Network implements AsyncLogger.Factory {
     }
     String name = call.note.method.equals("journal") && call.args[0].equals(call.args[1]) ? "begin" : call.note.method;
     for (Request.Mishap m : mishaps) {
-      if (m.node == node && (m.call.equals("first") || m.call.equals(name))) {
+      if (m.node == node && (m.call.equals("first") || m.call.equals(name) || m.call.equals("reads") && READS.contains(name))) {
         call.arrives = m.arrives;
         call.held = m.held;
         call.kill = m.kill;

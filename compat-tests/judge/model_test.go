@@ -1,0 +1,161 @@
+package judge_test
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"gojn/compat-tests/hadoop"
+	"gojn/sim-tests/history"
+)
+
+const longModelHistories = 100
+
+// TestModel runs histories on three of our nodes by Hadoop's client, and in the simulation by its model of that client. Each step must
+// come to the same. The client is that of 3.4.2, or that of 2.10.2 where a takeover reads segments in progress.
+func TestModel(t *testing.T) {
+	if !long() && *histories == 0 {
+		t.Skip("runs with COMPAT_LONG=1")
+	}
+	replay, bin, total := buildModel(t), newBinaries(t), figures{}
+	courts := map[bool]court{false: newCourt(t, hadoop.Hadoop342, bin), true: newCourt(t, hadoop.Hadoop2102, bin)}
+	defer func() { t.Log(total) }()
+	for seed := *firstSeed; total["histories"] < cmp.Or(*histories, longModelHistories); seed++ {
+		h := history.Generate(seed)
+		if h.Nodes != nodeCount {
+			continue
+		}
+		total["histories"]++
+		h = exact(h)
+		q := courts[h.CatchUpInProgress].ours
+		difference := compareWithModel(q, h, replay(h), total)
+		if difference != "" && *shrink {
+			history.Shrink(h, func(smaller history.History) bool {
+				again := compareWithModel(q, smaller, replay(smaller), figures{})
+				difference = cmp.Or(again, difference)
+				return again != ""
+			})
+		}
+		if difference != "" {
+			t.Errorf("%srepeat it, and shrink it, with\n\tgo test ./compat-tests/judge -v -run TestModel -judge.seed=%d -judge.histories=1 "+
+				"-judge.shrink", difference, seed)
+		}
+	}
+}
+
+// exact returns the part of a history that processes do just as the simulation does, and in which the nodes do nothing by themselves.
+func exact(h history.History) history.History {
+	h.Site = history.Site{Nodes: nodeCount, Tailing: h.Tailing, CatchUpInProgress: h.CatchUpInProgress, ScrubEvery: time.Hour, StaysDown: -1}
+	h.Steps = slices.DeleteFunc(h.Steps, func(s history.Step) bool {
+		return s.Kind == history.Discard || !s.Kind.ByNameNode() && (s.Node >= nodeCount || s.Kind != history.Stop && s.Kind != history.Kill && s.Kind != history.Start)
+	})
+	for i := range h.Steps {
+		s := &h.Steps[i]
+		if s.Kind == history.Kill || s.Kind == history.Rollback {
+			s.N = 0
+		}
+		for j, m := range s.Mishaps {
+			if m.Fate >= history.Killed || m.Fate >= history.Held && s.Kind >= history.Tail {
+				s.Mishaps[j].Fate = history.Lost
+			}
+		}
+	}
+	return h
+}
+
+// buildModel returns the function that asks the simulation what comes of a history.
+func buildModel(t *testing.T) func(history.History) []history.Outcome {
+	root, err := hadoop.RepositoryRoot()
+	check(t, err)
+	dir := t.TempDir()
+	binary := filepath.Join(dir, "simulation")
+	if out, err := exec.CommandContext(t.Context(), "go", "test", "-C", root, "-c", "-o", binary, "./sim-tests").CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+	return func(h history.History) (outcomes []history.Outcome) {
+		input, err := json.Marshal(h)
+		check(t, err)
+		output, err := os.Create(filepath.Join(dir, "outcomes"))
+		check(t, err)
+		defer output.Close()
+		cmd := exec.CommandContext(t.Context(), binary, "-test.run", "^TestReplay$", "-sim.replay")
+		cmd.Dir, cmd.Stdin, cmd.ExtraFiles = filepath.Join(root, "sim-tests"), bytes.NewReader(input), []*os.File{output}
+		if out, err := cmd.CombinedOutput(); err != nil {
+			t.Fatalf("%v: %s", err, out)
+		}
+		text, err := os.ReadFile(output.Name())
+		check(t, err)
+		check(t, json.Unmarshal(text, &outcomes))
+		return outcomes
+	}
+}
+
+// compareWithModel returns the history up to the first step in which the client differs from the model, "" if it does in none. It stops
+// where Hadoop's client is unsafe and the model is not, see docs/internals/testing.md.
+func compareWithModel(q *quorum, h history.History, model []history.Outcome, total figures) string {
+	s := newSide(q, h.Site, allOurs)
+	defer q.end()
+	var protocol strings.Builder
+	fmt.Fprintf(&protocol, "seed %d: %s\n", h.Seed, h.Site)
+	for i, step := range h.Steps {
+		fmt.Fprintf(&protocol, "%3d. %s\n", i+1, step)
+		if i >= len(model) {
+			return protocol.String() + "the simulation has found a rule broken before this step\n"
+		}
+		switch step.Kind {
+		case history.Stop:
+			s.stop(step.Node)
+		case history.Kill:
+			s.kill(step.Node)
+		case history.Start:
+			s.start(step.Node)
+		}
+		if !step.Kind.ByNameNode() {
+			continue
+		}
+		o := s.perform(step, new(trial).request(i+1, step))
+		fmt.Fprintf(&protocol, "       order %v, patient %t: %s\n", step.Order, step.Patient, o)
+		if s.blind {
+			total["histories left where a NameNode went on without a majority's manifests"]++
+			return ""
+		}
+		if got, want := inModelWords(o), model[i]; !sameOutcome(step, got, want) {
+			return fmt.Sprintf("%sthe client: %+v\nthe model:  %+v\n", &protocol, got, want)
+		}
+		total["steps compared: "+string(o.State)]++
+		if len(s.tailed) > 0 {
+			total["histories left where a standby had read what was not acknowledged yet"]++
+			return ""
+		}
+	}
+	return ""
+}
+
+func inModelWords(o outcome) history.Outcome {
+	txids := func(edits []edit) (all []int64) {
+		for _, e := range edits {
+			all = append(all, e.TxID)
+		}
+		return all
+	}
+	return history.Outcome{
+		State: strings.Replace(string(o.State), string(waiting), "waits", 1), Error: oneLine(o.Error),
+		Read: txids(o.Read), Acknowledged: txids(o.Acknowledged),
+	}
+}
+
+// sameOutcome leaves out the state of the steps for which only one of the two says whether there was anything to do.
+func sameOutcome(step history.Step, client, model history.Outcome) bool {
+	if step.Kind == history.Die || step.Kind == history.Resume || step.Kind == history.Purge {
+		model.State = client.State
+	}
+	return client.State == model.State && slices.Equal(client.Read, model.Read) && slices.Equal(client.Acknowledged, model.Acknowledged)
+}
