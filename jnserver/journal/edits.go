@@ -84,3 +84,17 @@ func (j *Journal) noteWriter(epoch storage.Epoch) {
 		j.edits.DropFrom(max(j.fence.committedTxID()+1, seg.First))
 	}
 }
+
+// recallWriter is noteWriter after a start. A writer that has started a segment here and has not written in it has left its epoch, so
+// its next calls would pass for those of the writer of the file before.
+func (j *Journal) recallWriter() error {
+	segments := j.dir.Segments()
+	if len(segments) == 0 || !segments[len(segments)-1].InProgress {
+		return nil
+	}
+	started, err := j.lastStarted()
+	if first := segments[len(segments)-1].First; started > first {
+		j.passed = first
+	}
+	return err
+}

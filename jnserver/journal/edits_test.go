@@ -461,3 +461,20 @@ func checkEdits(t *testing.T, seed uint64, j *journal.Journal, r *rand.Rand) int
 	}
 	return 1
 }
+
+// TestStaleSegmentAfterAnEmptyOne: a node that has got only a new writer's startLogSegment withholds the file before it after each
+// restart too, although that writer's epoch is then the last one here.
+func TestStaleSegmentAfterAnEmptyOne(t *testing.T) {
+	mem := vfs.NewMem()
+	j, _ := written(t, newEnv(mem, noFetch))
+	w := newWriter(t, j, 2)
+	must(t, j.StartLogSegment(w.Info(), 7, layout))
+	for range 2 {
+		mem = everything(mem)
+		j = openJournal(t, newEnv(mem, noFetch))
+		must(t, j.Heartbeat(committing(w.Info(), 8)))
+		if m, err := j.EditLogManifest(7, true); err != nil || len(m.Logs) != 1 || !m.Logs[0].Stale {
+			t.Errorf("the manifest is %#v, %v", m, err)
+		}
+	}
+}

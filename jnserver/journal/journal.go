@@ -178,6 +178,9 @@ func (j *Journal) reload() error {
 	if err := j.showLast(); err != nil {
 		return err
 	}
+	if err := j.recallWriter(); err != nil {
+		return err
+	}
 	j.loaded = true
 	return nil
 }

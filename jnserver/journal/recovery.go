@@ -269,11 +269,32 @@ func (j *Journal) planAccept(r RequestInfo, accept SegmentState) (acceptPlan, er
 	if err != nil && !bad { // of a segment known to be bad nothing is needed: a copy replaces it
 		return acceptPlan{}, err
 	}
+	if state == nil && !bad && accept.InProgress {
+		if err := j.checkUndecided(accept); err != nil {
+			return acceptPlan{}, err
+		}
+	}
 	if state == nil && bad {
 		// Nothing can be read of what was here. It still held something, which must not be cut off below the committed txid.
 		state = &SegmentState{Start: accept.Start, End: accept.Start - 1, InProgress: true}
 	}
 	return acceptRules(j.fence, accept, state, bad, j.highest)
+}
+
+// checkUndecided refuses a copy in progress of a segment that this node lacks, if a writer has started the next one here after all
+// that is committed. A majority had finalized the segment then, and a recovery that hears one of them chooses its copy. So one has
+// forgotten, as this node if it was wiped and has got its vote by that start. The copy may have a batch that was dropped, at txids
+// that were acknowledged with other edits. Java accepts it.
+func (j *Journal) checkUndecided(accept SegmentState) error {
+	next := j.fence.committedTxID() + 1
+	if next <= accept.Start {
+		return nil
+	}
+	if started, err := j.lastStarted(); err != nil || started != next {
+		return err
+	}
+	return refuse(javaerr.IOException, "Cannot accept segment %s: a writer has started segment %d here, so a node that this recovery "+
+		"has not heard has finalized it. To fix it, start the other nodes", accept, next)
 }
 
 func describe(s *SegmentState) string {
@@ -336,7 +357,7 @@ func acceptRules(f fence, accept SegmentState, current *SegmentState, bad bool, 
 	plan.download = true
 	committed := f.committedTxID()
 	// A damaged file once held more than its prefix, so every committed transaction from its start on counts as held.
-	held := current.contains(committed) || bad && committed >= current.Start && committed > accept.End
+	held := current.contains(committed) || bad && committed > accept.End
 	if held && !accept.contains(committed) {
 		return plan, refuse(javaerr.Assertion, "Cannot replace segment %s with new segment %s: would discard already-committed txn %d",
 			*current, accept, committed)

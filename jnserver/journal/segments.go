@@ -2,6 +2,7 @@ package journal
 
 import (
 	"context"
+	"strings"
 
 	"gojn/internal/base/javaerr"
 	"gojn/storage"
@@ -86,6 +87,19 @@ func (j *Journal) noteCommittedBefore(r RequestInfo, first storage.TxID) error {
 	}
 	j.fence.committed, j.fence.committedKnown = first-1, true
 	return nil
+}
+
+// lastStarted is the first transaction of the last segment that is in progress here, or was set aside as empty; InvalidTxID if there
+// is none. Nothing else shows that a writer has started a segment in which it has written nothing.
+func (j *Journal) lastStarted() (storage.TxID, error) {
+	entries, err := j.env.FS.ReadDir(j.dir.CurrentDir())
+	last := storage.InvalidTxID
+	for _, e := range entries {
+		if seg, ok := storage.ParseSegmentName(strings.TrimSuffix(e.Name(), storage.SuffixEmpty)); ok && seg.InProgress {
+			last = max(last, seg.First)
+		}
+	}
+	return last, err
 }
 
 func (j *Journal) checkStart(first storage.TxID) error {

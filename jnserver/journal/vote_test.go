@@ -306,3 +306,23 @@ func TestVoteComesWithWhatIsCommitted(t *testing.T) {
 	wantError(t, j.StartLogSegment(w.Info(), 8, layout), javaerr.IllegalState, "txid 8 is committed")
 	must(t, j.StartLogSegment(committing(w.Info(), 20), 9, layout)) // a node that lags hears what is committed by now
 }
+
+// TestVoteDoesNotBringBackADroppedBatch: a wiped node that has got its vote by an empty segment accepts the one before only as a
+// finalized copy. One in progress may be that of a node that has missed a recovery, whose last batch reaches the committed txid.
+func TestVoteDoesNotBringBackADroppedBatch(t *testing.T) {
+	other, _ := written(t, newEnv(vfs.NewMem(), noFetch))
+	for _, end := range []storage.TxID{8, 20} {
+		mem := vfs.NewMem()
+		j := openJournal(t, newEnv(mem, noFetch))
+		must(t, j.FormatLikePeer(other.Snapshot().Info))
+		must(t, j.StartLogSegment(journal.RequestInfo{Epoch: 1}, 9, layout))
+
+		j = openJournal(t, newEnv(mem.CrashClone(nil), fetchBytes(segmentFile(4, end))))
+		w := newWriter(t, j, 2)
+		state := journal.SegmentState{Start: 4, End: end, InProgress: true}
+		wantError(t, j.AcceptRecovery(t.Context(), w.Info(), state, "url"), javaerr.IOException, "a writer has started segment 9 here")
+		if state.InProgress = false; end == 8 {
+			must(t, j.AcceptRecovery(t.Context(), w.Info(), state, "url"))
+		}
+	}
+}
