@@ -316,7 +316,8 @@ func (r *repairs) harm(n *node, promiseToo bool) {
 	name, content := "last-writer-epoch", []byte{}
 	switch newest, kind := append([]storage.Segment{{}}, c.Segments...)[len(c.Segments)], r.random.IntN(8); {
 	case kind < 3 && promiseToo:
-		if name = "last-promised-epoch"; kind == 0 && c.Writer > 0 {
+		// During an upgrade a start replaces a missing promise by that of previous/, which only a higher writer's epoch shows.
+		if name = "last-promised-epoch"; kind == 0 && c.Writer > 0 && (c.Writer == c.Promised || !n.disk.has(journalDir+"/previous")) {
 			content = nil
 		}
 	case kind == 3 && newest.InProgress:

@@ -190,13 +190,14 @@ func (s Stopped) distrust() string {
 	return ""
 }
 
-// highestEpoch is the least that a node without a vote must promise. Numbers that contradict its promise may be the damaged ones.
+// highestEpoch is the least that a node without a vote must promise. Numbers that contradict its promise may be the damaged ones, and
+// would make it refuse the writer. So they count only if there can be none.
 func (s Stopped) highestEpoch(wiped bool) storage.Epoch {
 	known := []storage.Epoch{s.ForgotAt}
 	if wiped { // nodes that have all promised 0 would take the cluster for a new one, and vote
 		known = append(known, 1)
 	}
-	if s.PromisedErr != nil || !s.HasPromise {
+	if s.PromisedErr != nil || !s.HasPromise || s.needed() {
 		known = append(known, s.Writer)
 		for _, r := range s.Records {
 			known = append(known, r.AcceptedIn)
@@ -239,7 +240,7 @@ func (s Stopped) end() storage.TxID {
 func (s Stopped) voteReturns(forgot bool) (Return, error) {
 	unheard, doubt := s.Unheard(), s.doubt()
 	switch {
-	case s.Nodes == 0 || s.MayVote() >= Majority(s.Nodes):
+	case !s.needed():
 		return ByWriter, nil
 	case !forgot: // a node that has only joined may be missing from the list of a NameNode that is still writing
 		return NotTaken, nil
@@ -267,6 +268,9 @@ func (s Stopped) doubt() error {
 	}
 	return s.Tail.Unread
 }
+
+// needed reports whether it is known that the other nodes can elect no writer.
+func (s Stopped) needed() bool { return s.Nodes > 0 && s.MayVote() < Majority(s.Nodes) }
 
 // MayVote is the number of other nodes that vote, or may when they are up. It does not count those that an operator has given up: but one
 // that says it votes, and cannot be read from here, may be serving a NameNode.

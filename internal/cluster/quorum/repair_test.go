@@ -117,6 +117,8 @@ func TestPlanRepair_Wiped(t *testing.T) {
 		"badWriter theirs=281474976710656": writer + " true 281474976710656",
 		"badWriter theirs=281474976710657": writer + " true 4",
 		"writer=5":                         contradict + " true 4",
+		"writer=5 alone":                   contradict + " true 4",
+		"writer=5 others=vw":               contradict + " true 5",
 		"accepted=5":                       contradict + " true 4",
 		"badRecord=11":                     "a recovery record is damaged true 4",
 		"badRecord=1":                      " false 4",
