@@ -173,7 +173,9 @@ func (w *world) clone(segments int) bool {
 	first.N = 0
 	for _, each := range []*world{w, o} {
 		each.nameNodeStep(first)
-		each.nameNodeStep(plain(history.Write))
+		for range 1 + each.net.seed>>each.base%5 { // either may be ahead
+			each.nameNodeStep(plain(history.Write))
+		}
 	}
 	for range segments {
 		o.nameNodeStep(plain(history.Roll))

@@ -90,7 +90,7 @@ func (w *world) withProgress(s history.Step) string {
 	switch source := n.writer.source.Load() - 1; {
 	case n.isBusy() && (source < 0 || well[source] != nil):
 		why = "it still waits"
-	case errors.Is(n.failure, errLagging):
+	case errors.Is(n.failure, errLagging), rule == ruleTakesOver && n.failure != nil && n.writer.heldBack:
 		w.count("as with Java's nodes: " + errLagging.Error())
 		return outcome
 	case n.isBusy(), errors.Is(n.failure, errUnawareNode), errors.As(n.failure, &cause) && well[cause.node] == nil:
@@ -202,7 +202,7 @@ func (w *world) standbyGetsMore(next int64, well wellNodes) bool {
 	if w.Tailing && cached >= history.Majority(w.size) && log.entries[next].segment > 0 {
 		return true
 	}
-	return next <= log.closed && w.eachMajorityHas(next, next, well)
+	return !w.CatchUpInProgress && next <= log.closed && w.eachMajorityHas(next, next, well)
 }
 
 // mayEndAt reports whether a transaction may be the last one that the node knows of.

@@ -203,10 +203,9 @@ func (w *writer) streamsByHTTP(p *plan, from int64, inProgressOK, onlyDurable bo
 	for _, a := range answers {
 		for _, l := range a.value.GetLogs() {
 			s := stream{node: a.node, first: int64(l.GetStartTxId()), last: int64(l.GetEndTxId()), inProgress: l.GetIsInProgress()}
-			if s.inProgress && onlyDurable {
-				if s.last = min(s.last, int64(a.value.GetCommittedTxnId())); s.last < s.first {
-					s.last, s.uncommitted = s.first, true
-				}
+			if committed := int64(a.value.GetCommittedTxnId()); inProgressOK && onlyDurable && (s.inProgress || w.world.CatchUpInProgress) {
+				w.heldBack = w.heldBack || !s.inProgress && committed < s.last
+				s.last, s.uncommitted = max(min(s.last, committed), s.first), s.inProgress && committed < s.first
 			}
 			streams = append(streams, s)
 		}

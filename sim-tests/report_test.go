@@ -60,9 +60,10 @@ func (r *report) checkReached(t *testing.T) {
 	}
 }
 
-// shrink returns the least of a history that breaks the same rule.
+// shrink returns the least of a history that breaks the same rule, as far as it finds that in half a minute.
 func shrink(t *testing.T, h history.History, rule string) history.History {
-	return history.Shrink(h, func(h history.History) bool { return run(t, h, nil).Rule == rule })
+	began := time.Now()
+	return history.Shrink(h, func(h history.History) bool { return time.Since(began) < 30*time.Second && run(t, h, nil).Rule == rule })
 }
 
 // explain is the message for a history that has failed.

@@ -119,7 +119,7 @@ type writer struct {
 	source atomic.Int64 // one more than the node on which the call under way depends, 0 if there is none
 	// missesInJava: a node has refused getJournaledEdits, and Java's would not have had the whole answer either.
 	missesInJava atomic.Bool
-	// heldBack: its last reading has got nothing, because a node that lags said that nothing was new, as Java's would have.
+	// heldBack: a node that lags has said that nothing was new, or a committed txid has cut a finalized segment short, as Java's would.
 	heldBack bool
 
 	epoch     atomic.Uint64
@@ -200,7 +200,7 @@ func (w *writer) activate(p *plan, before func() error) error {
 func (w *writer) moreToRead(s stream) error {
 	err := fmt.Errorf("cannot start writing at txid %d: %s has more to read", w.next, history.Host(s.node))
 	switch {
-	case w.heldBack, s.lags && !s.silentInJava:
+	case s.lags && !s.silentInJava:
 		return fmt.Errorf("%w: %w", err, errLagging)
 	case !s.silentInJava:
 		return causedBy{s.node, err}

@@ -24,7 +24,9 @@ func Generate(seed uint64) History {
 			g.nearTie()
 		case n < g.ties+8:
 			g.besideOneFault()
-		case n < g.ties+(100-g.ties)/2:
+		case n < g.ties+13:
+			g.droppedBatch()
+		case n < g.ties+10+(100-g.ties)/2:
 			g.work()
 		default:
 			g.anyFault()

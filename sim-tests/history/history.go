@@ -30,8 +30,8 @@ type Site struct {
 	// SyncFormat is dfs.journalnode.enable.sync.format, Tailing dfs.ha.tail-edits.in-progress, SyncedWrites
 	// dfs.namenode.edits.noeditlogchannelflush.
 	SyncFormat, Tailing, SyncedWrites bool
-	// CatchUpInProgress: with Tailing, a NameNode that takes over reads as a standby does, as in 2.10. That of 3.4 reads only
-	// finalized segments.
+	// CatchUpInProgress: with Tailing, the NameNodes are those of 2.10. One that takes over reads as a standby does, and by a manifest
+	// neither reads beyond a node's committed txid. One of 3.4 takes over by the finalized segments, and reads those whole.
 	CatchUpInProgress bool
 	// ScrubEvery is the pause between two scrubs.
 	ScrubEvery time.Duration

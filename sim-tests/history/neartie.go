@@ -132,3 +132,26 @@ func (g *generator) blackout() {
 	g.startAll()
 	g.add(g.without(Activate, g.IntN(NameNodes), g.Perm(g.nodes)))
 }
+
+// droppedBatch adds a standby that has read all, a batch that a minority gets, a takeover that drops it, and that standby beside the node
+// with the batch.
+func (g *generator) droppedBatch() {
+	g.startAll()
+	old := g.active
+	order, standby, successor := g.Perm(g.nodes), (old+1)%NameNodes, (old+2)%NameNodes
+	g.add(g.nameNodeStep(Activate, old))
+	g.add(g.nameNodeStep(Write, old))
+	g.add(g.nameNodeStep(Tail, standby))
+	g.add(g.reaching(Write, old, Journal, order[:Majority(g.nodes)-1]))
+	fault, end := Step{Kind: Kill, Node: order[0]}, Step{Kind: Start, Node: order[0]}
+	if g.chance(35) {
+		fault.Kind, end.Kind = HangDisk, FixDisk
+	}
+	g.add(fault)
+	g.add(g.nameNodeStep(Activate, successor))
+	g.add(end)
+	for range 1 + g.IntN(2) {
+		g.add(g.nameNodeStep(Write, successor))
+		g.add(g.nameNodeStep(Tail, standby))
+	}
+}
