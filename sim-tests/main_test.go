@@ -22,7 +22,7 @@ import (
 var (
 	firstSeed = flag.Uint64("sim.seed", 1, "the first seed")
 	histories = flag.Int("sim.histories", 2500, "how many seeds to run")
-	keepGoing = flag.Bool("sim.all", false, "go on after a failure, and do not shrink it")
+	keepGoing = flag.Bool("sim.all", false, "go on until 20 seeds have failed, and do not shrink them")
 	tracing   = flag.Bool("sim.trace", false, "print the calls and the nodes' logs of one seed, shrunk if it fails")
 	only      = flag.String("sim.only", "", "run only the seeds whose history, in words, matches this regular expression")
 	stride    = flag.Int("sim.stride", 0, "run as one of the processes that share the seeds, with this distance between them")
@@ -56,7 +56,7 @@ func TestHistories(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	began, total := time.Now(), newReport()
+	began, total, failures := time.Now(), newReport(), 0
 	runSeeds(t.Context(), self, *firstSeed, *histories, func(f finding) bool {
 		total.add(f)
 		switch {
@@ -67,7 +67,8 @@ func TestHistories(t *testing.T) {
 		default:
 			t.Error(explain(t, history.Generate(f.Seed), f.result))
 		}
-		return *keepGoing
+		failures++
+		return *keepGoing && failures < 20
 	})
 	t.Log(total.text(time.Since(began)))
 	if !t.Failed() && *only == "" {

@@ -125,8 +125,10 @@ func (w *world) finish(s history.Step) string {
 func (w *world) becomeActive() (outcome string) {
 	s := plain(history.Activate)
 	s.N = 0
+	defer func() { w.restarting = false }()
 	for attempt, pause := range []time.Duration{0, 2 * time.Second, 7 * time.Second, 30 * time.Second, 3 * time.Minute, 6 * time.Minute} {
 		time.Sleep(pause)
+		w.restarting = attempt > 0
 		s.Patient = attempt > 3 // without sync a segment may be left on one node, which the first majority need not include
 		if outcome = w.finish(s); outcome == done {
 			w.count(fmt.Sprintf("end: active at attempt %d", attempt+1))

@@ -31,6 +31,8 @@ type world struct {
 	writers   []*writer // all that there were
 	ledger    *ledger
 	spoiled   []spoiled
+	// restarting: a NameNode that takes over has failed before. Its start has read the finalized segments whole.
+	restarting bool
 	administration
 	followers
 

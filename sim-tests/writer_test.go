@@ -179,7 +179,7 @@ func (w *writer) activate(p *plan, before func() error) error {
 	}
 	for read := 1; read > 0; {
 		var err error
-		if read, err = w.tail(p, w.world.CatchUpInProgress); err != nil {
+		if read, err = w.tail(p, w.world.CatchUpInProgress && !w.world.restarting); err != nil {
 			return err
 		}
 	}
