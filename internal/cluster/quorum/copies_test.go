@@ -59,6 +59,7 @@ func TestSameHistory(t *testing.T) {
 		"finalized with other ends": {copies(3, quorum.Alike, written(1, finalizedAt(4)), written(1, finalizedAt(5))), false},
 		"finalized, and different":  {copies(3, quorum.Different, written(1, finalizedAt(4)), written(1, finalizedAt(4))), false},
 		"one finalized":             {copies(3, quorum.Unrelated, written(1, finalizedAt(4)), written(1)), false},
+		"one finalized, alike":      {copies(3, quorum.Alike, written(1, finalizedAt(4)), written(1)), true},
 		"one recovery":              {copies(0, quorum.Unrelated, written(1, acceptedIn(5, 4)), written(2, acceptedIn(5, 4))), true},
 		"two recoveries":            {copies(3, quorum.Unrelated, written(1, acceptedIn(5, 4)), written(1, acceptedIn(6, 4))), false},
 		"one writer":                {copies(3, quorum.Unrelated, written(1), written(1)), true},
@@ -69,6 +70,8 @@ func TestSameHistory(t *testing.T) {
 		"two writers, alike":        {copies(3, quorum.Alike, written(1), written(2)), false},
 		"Java's":                    {copies(3, quorum.Unrelated, written(1), written(1, ofJava)), false},
 		"Java's, alike":             {copies(0, quorum.Alike, written(1), written(1, ofJava)), true},
+		"Java's after ours, alike":  {copies(3, quorum.Alike, written(1), written(1, ofJava)), true},
+		"ours after Java's, alike":  {copies(3, quorum.Alike, written(1, ofJava), written(1)), true},
 	} {
 		if got := c.SameHistory(0); (len(got) > 0 && got[0] == 1) != c.same {
 			t.Errorf("%s: %v", name, got)
@@ -76,7 +79,8 @@ func TestSameHistory(t *testing.T) {
 	}
 }
 
-// TestDecided: a finalized copy, or one that a later recovery has accepted, may replace this node's.
+// TestDecided: a finalized copy, or one that a later recovery has accepted, may replace this node's copy in progress, if it has
+// arrived and contradicts nothing.
 func TestDecided(t *testing.T) {
 	all := copies(5, quorum.Unrelated, written(5), written(1, finalizedAt(3)), written(1, acceptedIn(6, 3)), written(1, acceptedIn(4, 3)), written(7))
 	check := func(recovering bool, want string) {
@@ -91,6 +95,16 @@ func TestDecided(t *testing.T) {
 	check(false, "[1]")
 	all.All[0] = written(5, acceptedIn(5, 4))
 	check(true, "[1]")
+	all.All[0] = written(5, acceptedIn(5, 3))
+	check(true, "[1 2]")
+	all.All[0] = written(0) // it may be of any epoch
+	check(true, "[1]")
+	all.All[0] = written(5, finalizedAt(3))
+	check(true, "[]")
+	all = copies(3, quorum.Different, written(5), written(1, finalizedAt(3)))
+	check(true, "[]")
+	all = copies(3, quorum.Unrelated, written(5), written(1, finalizedAt(3), func(c *quorum.Copy) { c.Content = nil }))
+	check(true, "[]")
 }
 
 // TestMayCut: a torn batch is cut off only if each node has promised the recovery's epoch, remembers its past, and shows that it
@@ -99,28 +113,42 @@ func TestMayCut(t *testing.T) {
 	with := func(change func(*quorum.Copy)) quorum.Copies {
 		return copies(3, quorum.Alike, written(1), written(1), written(1, change))
 	}
+	own := func(change func(*quorum.Copy)) quorum.Copies {
+		return copies(3, quorum.Alike, written(1, change), written(1), written(1))
+	}
+	tornAfterDamage := func(c *quorum.Copy) { c.Content = damagedBefore{file{3, true}} }
+	fromFour, otherHistory := with(tornAfterDamage), with(tornAfterDamage)
+	fromFour.First, otherHistory.Compare = 4, func(int, int) quorum.Likeness { return quorum.Different }
+	otherHistory.All[2].Node = "jn3"
 	for name, c := range map[string]struct {
 		quorum.Copies
 		want quorum.Verdict
 		soon bool
 	}{
-		"torn on all":             {Copies: with(ofJava), want: quorum.Yes},
-		"committed up to it":      {Copies: with(func(c *quorum.Copy) { c.Had = 4 }), want: quorum.Yes},
-		"committed":               {Copies: with(func(c *quorum.Copy) { c.Had = 5 }), want: quorum.No},
-		"readable":                {Copies: with(func(c *quorum.Copy) { c.Content = file{last: 5} }), want: quorum.No},
-		"garbled":                 {Copies: with(func(c *quorum.Copy) { c.Content = file{4, true} }), want: quorum.No},
-		"damaged before it":       {Copies: with(func(c *quorum.Copy) { c.Content = damagedBefore{file{3, true}} }), want: quorum.Yes},
-		"accepted":                {Copies: with(acceptedIn(1, 5)), want: quorum.No},
-		"finalized":               {Copies: with(finalizedAt(5)), want: quorum.No},
-		"a later segment":         {Copies: with(movedOn), want: quorum.No},
-		"a later recovery":        {Copies: with(func(c *quorum.Copy) { c.Promised = 10 }), want: quorum.No},
-		"not promised yet":        {Copies: with(func(c *quorum.Copy) { c.Promised = 8 }), want: quorum.Unknown, soon: true},
-		"wiped":                   {Copies: with(emptied), want: quorum.Unknown},
-		"perhaps wiped":           {Copies: with(func(c *quorum.Copy) { c.Origin, c.Content = nil, file{} }), want: quorum.Unknown},
-		"a part of the file":      {Copies: with(func(c *quorum.Copy) { c.Complete = false }), want: quorum.Unknown},
-		"silent":                  {Copies: copies(3, quorum.Alike, written(1), written(1)), want: quorum.Unknown},
-		"an unknown number":       {Copies: copies(0, quorum.Alike, written(1)), want: quorum.Unknown},
-		"started again elsewhere": {Copies: copies(3, quorum.Unrelated, written(1), written(2)), want: quorum.Yes},
+		"torn on all":              {Copies: with(ofJava), want: quorum.Yes},
+		"committed up to it":       {Copies: with(func(c *quorum.Copy) { c.Had = 4 }), want: quorum.Yes},
+		"committed":                {Copies: with(func(c *quorum.Copy) { c.Had = 5 }), want: quorum.No},
+		"readable":                 {Copies: with(func(c *quorum.Copy) { c.Content = file{last: 5} }), want: quorum.No},
+		"garbled":                  {Copies: with(func(c *quorum.Copy) { c.Content = file{4, true} }), want: quorum.No},
+		"damaged before it":        {Copies: with(tornAfterDamage), want: quorum.Yes},
+		"in the first operation":   {Copies: fromFour, want: quorum.Yes},
+		"in another history":       {Copies: otherHistory, want: quorum.No},
+		"and garbled":              {Copies: with(func(c *quorum.Copy) { c.Content = file{3, true} }), want: quorum.No},
+		"garbled after a good one": {Copies: with(func(c *quorum.Copy) { c.Content = damagedBefore{file{4, true}} }), want: quorum.No},
+		"committed here":           {Copies: own(func(c *quorum.Copy) { c.Had = 5 }), want: quorum.No},
+		"not promised here":        {Copies: own(func(c *quorum.Copy) { c.Promised = 8 }), want: quorum.Unknown, soon: true},
+		"of no known writer":       {Copies: own(func(c *quorum.Copy) { c.Origin.Writer, c.Had = 0, 5 }), want: quorum.No},
+		"accepted":                 {Copies: with(acceptedIn(1, 5)), want: quorum.No},
+		"finalized":                {Copies: with(finalizedAt(5)), want: quorum.No},
+		"a later segment":          {Copies: with(movedOn), want: quorum.No},
+		"a later recovery":         {Copies: with(func(c *quorum.Copy) { c.Promised = 10 }), want: quorum.No},
+		"not promised yet":         {Copies: with(func(c *quorum.Copy) { c.Promised = 8 }), want: quorum.Unknown, soon: true},
+		"wiped":                    {Copies: with(emptied), want: quorum.Unknown},
+		"perhaps wiped":            {Copies: with(func(c *quorum.Copy) { c.Origin, c.Content = nil, file{} }), want: quorum.Unknown},
+		"a part of the file":       {Copies: with(func(c *quorum.Copy) { c.Complete = false }), want: quorum.Unknown},
+		"silent":                   {Copies: copies(3, quorum.Alike, written(1), written(1)), want: quorum.Unknown},
+		"an unknown number":        {Copies: copies(0, quorum.Alike, written(1)), want: quorum.Unknown},
+		"started again elsewhere":  {Copies: copies(3, quorum.Unrelated, written(1), written(2)), want: quorum.Yes},
 	} {
 		if got := c.MayCut(4, 100, 9); got.Verdict != c.want || got.Soon != c.soon {
 			t.Errorf("%s: %+v", name, got)

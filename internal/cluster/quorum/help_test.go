@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math/bits"
 	"slices"
+	"strings"
 	"testing"
 )
 
@@ -102,6 +103,17 @@ func TestAllowedVoteLosesNothing(t *testing.T) {
 		}
 		if n > 1 && allowed == 0 {
 			t.Errorf("%d nodes: never allowed, this shows nothing", n)
+		}
+	}
+}
+
+// TestHelp_NamesTheSilent: the remedy names the nodes that do not answer. A node without an entry is one of them.
+func TestHelp_NamesTheSilent(t *testing.T) {
+	short := others("i")
+	short.Nodes = 3
+	for want, o := range map[string]Others{"start jn3, with": others("i-"), "start the nodes that no name resolves to, with": short} {
+		if help, remedy := o.Help("ns1"); help != StartOthers || !strings.HasPrefix(remedy, want) {
+			t.Errorf("%v, %q; want %q", help, remedy, want)
 		}
 	}
 }

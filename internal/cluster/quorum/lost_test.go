@@ -14,6 +14,9 @@ func TestWentBack(t *testing.T) {
 	}
 	wiped, silent, elected := Node{Standing: Abstains}, Node{Error: "down"}, at(1, 58, 57)
 	elected.Promised = 9
+	rolled := func(segment, last storage.TxID) Node {
+		return Node{Standing: Informed, Promised: 1, Writer: 1, Segment: segment, Last: last}
+	}
 	for name, c := range map[string]struct {
 		nodes []Node
 		want  string // the nodes, their last txid, the committed one, its holders, Forgot, Overwritten
@@ -32,6 +35,9 @@ func TestWentBack(t *testing.T) {
 		"before an election":          {[]Node{at(2, 58, 57), at(1, 58, 57), at(1, 58, 57)}, "{[b c] 58 57 [a] true false}"},
 		"a NameNode has tried them":   {[]Node{at(2, 101, 100), elected, elected}, "{[b c] 58 100 [a] true false}"},
 		"a NameNode has written":      {[]Node{at(2, 101, 100), at(3, 60, 59), at(3, 60, 59)}, "{[b c] 60 100 [a] true true}"},
+		"in a roll":                   {[]Node{rolled(59, 0), at(1, 58, 57), at(1, 58, 57)}, ""},
+		"a segment proves its past":   {[]Node{rolled(59, 0), at(1, 57, 56), at(1, 57, 56)}, "{[b c] 57 58 [] true false}"},
+		"one txid is gone":            {[]Node{at(1, 59, 59), rolled(59, 0), at(1, 58, 58)}, "{[b c] 58 59 [a] true false}"},
 	} {
 		for i := range c.nodes {
 			c.nodes[i].Name = string(rune('a' + i))

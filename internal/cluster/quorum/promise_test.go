@@ -40,6 +40,8 @@ func TestPromisedTooMuch(t *testing.T) {
 		"two writers' segments":     {[]Node{open, {Promised: 2, Writing: Yes}}, Unknown},
 		"the writer is fenced":      {[]Node{open, promised}, No},
 		"this node is behind":       {[]Node{{Promised: 10, Writing: Yes}, {Promised: 10, Writing: Yes}}, No},
+		"they serve its writer":     {[]Node{{Promised: 9, Writing: Yes}, {Promised: 9, Writing: Yes}}, No},
+		"Java's have had no writer": {[]Node{{Java: true}, {Java: true}}, Unknown},
 		"no others":                 {nil, No},
 	} {
 		got, writer := PromisedTooMuch(9, Others{Nodes: len(c.others) + 1, Answers: c.others})

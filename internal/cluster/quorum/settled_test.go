@@ -41,9 +41,10 @@ func TestSettled(t *testing.T) {
 		"written, not synced":                  {[]Held{of(1, 12), of(1, 12, func(h *Held) { h.After.Last = 10 }), of(1, 9)}, 10},
 		"a short copy":                         {[]Held{of(1, 12), of(1, 12, func(h *Held) { h.Last = 10 }), of(1, 9)}, 10},
 		"no vote":                              {[]Held{of(1, 12), of(1, 12, func(h *Held) { h.Before.Standing = Abstains }), of(1, 9)}, 9},
+		"no writer's epoch":                    {[]Held{of(0, 9), of(0, 9), of(0, 9)}, 0},
 	} {
-		if got, _ := Settled(tt.held); got != tt.want {
-			t.Errorf("%s: %d, want %d", name, got, tt.want)
+		if got, writer := Settled(tt.held); got != tt.want || (writer == 0) != (got == 0) {
+			t.Errorf("%s: %d of epoch %d, want %d", name, got, writer, tt.want)
 		}
 	}
 }

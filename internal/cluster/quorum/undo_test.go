@@ -15,20 +15,27 @@ import (
 //	old     namespace 1: txids up to 100 from the writer of epoch 7; lag has missed that writer, mute had no vote
 //	new     namespace 2, empty; used has got edits from txid 1 on, on has got those from 101 on from epoch 7
 //	init    namespace 1 again, with edits that a NameNode has copied; blank is that without any
+//	begun   namespace 2 with a writer and no edit; fetched has edits and no writer; again has its own edits from txid 100 on
+//	high    namespace 2 with the highest epochs that are believed; bare has edits and no VERSION
 //	undone  old, brought back by an undo; undone= if its namespace was reused; wiped is the same without a vote
 func keeperOf(text string) Keeper {
 	one, two := storage.Namespace{NamespaceID: 1}, storage.Namespace{NamespaceID: 2}
 	journals := map[string]storage.Summary{
-		"old":    {Namespace: one, Votes: true, Promised: 7, Writer: 7, First: 1, Last: 100},
-		"lag":    {Namespace: one, Votes: true, Promised: 6, Writer: 6, First: 1, Last: 50},
-		"mute":   {Namespace: one, Promised: 7, First: 1, Last: 50},
-		"new":    {Namespace: two, Votes: true},
-		"used":   {Namespace: two, Votes: true, Promised: 9, Writer: 9, First: 1, Last: 5},
-		"on":     {Namespace: two, Votes: true, Promised: 7, Writer: 7, First: 101, Last: 105},
-		"init":   {Namespace: one, Votes: true, Promised: 1, Writer: 1, First: 40, Last: 90},
-		"blank":  {Namespace: one, Votes: true},
-		"undone": {Namespace: one, Votes: true, Promised: 8, Writer: 7, First: 1, Last: 100},
-		"wiped":  {Namespace: one, Promised: 8},
+		"old":     {Namespace: one, Votes: true, Promised: 7, Writer: 7, First: 1, Last: 100},
+		"lag":     {Namespace: one, Votes: true, Promised: 6, Writer: 6, First: 1, Last: 50},
+		"mute":    {Namespace: one, Promised: 7, First: 1, Last: 50},
+		"new":     {Namespace: two, Votes: true},
+		"used":    {Namespace: two, Votes: true, Promised: 9, Writer: 9, First: 1, Last: 5},
+		"on":      {Namespace: two, Votes: true, Promised: 7, Writer: 7, First: 101, Last: 105},
+		"init":    {Namespace: one, Votes: true, Promised: 1, Writer: 1, First: 40, Last: 90},
+		"blank":   {Namespace: one, Votes: true},
+		"undone":  {Namespace: one, Votes: true, Promised: 8, Writer: 7, First: 1, Last: 100},
+		"wiped":   {Namespace: one, Promised: 8},
+		"begun":   {Namespace: two, Votes: true, Promised: 1, Writer: 1},
+		"fetched": {Namespace: two, Votes: true, First: 1, Last: 5},
+		"again":   {Namespace: two, Votes: true, Promised: 9, Writer: 9, First: 100, Last: 105},
+		"high":    {Namespace: two, Votes: true, Promised: MaxLearned, Writer: MaxLearned},
+		"bare":    {First: 1, Last: 100},
 	}
 	n := Keeper{Silent: text == "-"}
 	for i, word := range strings.Fields(text) {
@@ -42,6 +49,13 @@ func keeperOf(text string) Keeper {
 		}
 	}
 	return n
+}
+
+func keepersOf(nodes string) (keepers []Keeper) {
+	for text := range strings.SplitSeq(nodes, ", ") {
+		keepers = append(keepers, keeperOf(text))
+	}
+	return keepers
 }
 
 // TestPlanUndo: a format is undone only if a majority gets back all that it has acknowledged. All other nodes count as wiped, and no
@@ -86,11 +100,14 @@ func TestPlanUndo(t *testing.T) {
 		"old blank, old blank, old old blank":   "1.7 no ++- copy1 8",
 		"lag old new, lag old new, -":           "1 yes ++- copy2 8",
 		"new undone new, new undone new, blank": "1 yes ++- copy2 8",
+		"old begun":                             "1 yes gives up + copy1 8",
+		"old fetched":                           "1 yes gives up + copy1 8",
+		"old again":                             "1 yes gives up + copy1 10",
+		"old high":                              fmt.Sprint("1 yes gives up + copy1 ", MaxLearned),
+		"old new, new old, new":                 "1 yes ++- copy1 8",
+		"old new, lag old new, new":             "1 yes ++- copy1 8",
 	} {
-		var keepers []Keeper
-		for text := range strings.SplitSeq(nodes, ", ") {
-			keepers = append(keepers, keeperOf(text))
-		}
+		keepers := keepersOf(nodes)
 		r := AllReplaced(keepers)[0]
 		p := PlanUndo(keepers, r)
 		got := fmt.Sprint(r.ID(), " ", p.Possible, map[bool]string{true: " back"}[p.Back], map[bool]string{true: " gives up"}[p.GivesUp], " ")
@@ -99,6 +116,39 @@ func TestPlanUndo(t *testing.T) {
 		}
 		if u := p.For(0); fmt.Sprint(got, " ", u.From, " ", u.Promised) != want || u.Wiped == p.Votes(0) {
 			t.Errorf("%s: %s %+v, want %s; %q", nodes, got, u, want, p.Parts)
+		}
+	}
+}
+
+// TestAllReplaced: each journal with edits and a namespace is offered once, the longest first. If one node shows that its namespace was
+// reused, that holds for the copies on all nodes.
+func TestAllReplaced(t *testing.T) {
+	for nodes, want := range map[string]string{
+		"old new, old new":        "[1]",
+		"used blank, old new":     "[1 2]",
+		"new old, bare new":       "[]",
+		"old init new":            "[1.7 1]",
+		"old new, old init":       "[1.7]",
+		"old new, new undone=":    "[1.7]",
+		"used new, new undone=":   "[1.7 2.9]",
+		"used blank, new undone=": "[1.7 2]",
+	} {
+		var ids []string
+		for _, r := range AllReplaced(keepersOf(nodes)) {
+			ids = append(ids, r.ID())
+		}
+		if got := fmt.Sprint(ids); got != want {
+			t.Errorf("%s: %s, want %s", nodes, got, want)
+		}
+	}
+}
+
+// TestPartIsDone: a node needs no undo if it has the journal, with or without a vote.
+func TestPartIsDone(t *testing.T) {
+	keepers := keepersOf("old new, new undone, new wiped, new, -")
+	for i, part := range PlanUndo(keepers, AllReplaced(keepers)[0]).Parts {
+		if want := i == 1 || i == 2; part.Done() != want {
+			t.Errorf("node %d %s: done is %t", i, part, !want)
 		}
 	}
 }

@@ -57,6 +57,9 @@ func TestHeardEnough(t *testing.T) {
 			t.Errorf("beside %q: %v, want %v: %s", letters, got, want, why)
 		}
 	}
+	if _, why := HeardEnough(others("a")); !strings.Contains(why, "of 2 JournalNodes 1 others") {
+		t.Errorf("of two nodes: %s", why)
+	}
 	short := others("i")
 	short.Nodes = 3
 	if got, why := HeardEnough(short); got != Unknown || !strings.Contains(why, "of 3 JournalNodes 2 others") {
