@@ -47,6 +47,8 @@ func TestCheckAccept(t *testing.T) {
 		"bad recovery state for segment 4: startTxId: 4 endTxId: 3 isInProgress: true")
 	wantErr(t, checkAcceptRange(SegmentState{Start: -5, End: 0}), iae, "bad recovery state")
 	wantErr(t, checkAcceptRange(SegmentState{Start: 4, End: 4}), "", "")
+	wantErr(t, checkAcceptRange(SegmentState{Start: 0, End: 0}), iae, "bad recovery state")
+	wantErr(t, checkAcceptRange(SegmentState{Start: 0, End: 1}), "", "")
 	old := storage.PaxosRecord{Start: 4, End: 6, AcceptedIn: 7}
 	wantErr(t, checkPaxosOrder(old, SegmentState{Start: 4, End: 6}, 6), assertE, "Bad paxos transition, out-of-order epochs.")
 	wantErr(t, checkPaxosOrder(old, SegmentState{Start: 4, End: 6}, 7), "", "")
@@ -81,6 +83,10 @@ func TestCheckAccept(t *testing.T) {
 			"Should never be asked to synchronize a different log on top of an already-finalized segment"},
 		{"finalized, same end", committed(5), SegmentState{4, 8, true}, finalized, false, 8, acceptPlan{false, 8}, "", ""},
 		{"finalized, same end, bad", committed(5), SegmentState{4, 8, true}, finalized, true, 8, acceptPlan{false, 8}, "", ""},
+		{"only the first txid is committed", committed(4), SegmentState{4, 4, true}, inProgress, false, 8, acceptPlan{true, 4}, "", ""},
+		{"only the first txid is here", committed(3), SegmentState{4, 9, true}, &SegmentState{4, 4, true}, false, 4, acceptPlan{true, 9}, "", ""},
+		{"a later segment is committed", committed(20), SegmentState{4, 9, true}, inProgress, false, 8, acceptPlan{true, 9}, "", ""},
+		{"unreadable, and had the highest", committed(3), SegmentState{4, 9, true}, &SegmentState{4, 3, true}, true, 4, acceptPlan{true, 9}, "", ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			plan, err := acceptRules(c.f, c.accept, c.current, c.bad, c.highest)

@@ -74,8 +74,8 @@ func TestJournaledEdits(t *testing.T) {
 	off, _ := written(t, newEnv(vfs.NewMem(), noFetch))
 	wantNoEdits(t, off, 100, javaerr.IOException, "The journal edits cache is not enabled, which is a requirement to fetch "+
 		"journaled edits via RPC. Please enable it via dfs.ha.tail-edits.in-progress")
-	// A node that knows of its lag does not answer that nothing is new: another one has 9 and 10.
-	w.Committed = 10
+	// A node that knows of its lag does not answer that nothing is new: another one has 9.
+	w.Committed = 9
 	must(t, j.Heartbeat(w.Info()))
 	wantNoEdits(t, j, 9, javaerr.NewerTxnID, "Highest txn ID available in the journal is 8, but requested txns starting at 9.")
 	wantEdits(t, j, 8, 5, 8)
@@ -477,4 +477,14 @@ func TestStaleSegmentAfterAnEmptyOne(t *testing.T) {
 			t.Errorf("the manifest is %#v, %v", m, err)
 		}
 	}
+}
+
+// TestShortAnswerIsAMiss: an answer may end before a fetched segment only if no more was asked for.
+func TestShortAnswerIsAMiss(t *testing.T) {
+	j, w := written(t, withEdits(newEnv(vfs.NewMem(), noFetch), 1<<20))
+	w.Committed = 9
+	must(t, j.FinalizeLogSegment(w.Info(), 4, 8))
+	must(t, syncIn(t, j, storage.InvalidTxID, 9, 9))
+	wantEdits(t, j, 7, 2, 8)
+	wantNoEdits(t, j, 7, javaerr.CacheMiss, "more is finalized")
 }

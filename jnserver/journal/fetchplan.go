@@ -166,15 +166,7 @@ const maxSyncTxID = storage.TxID(1) << 48
 // covered reports whether r overlaps one of here, which are sorted by their beginnings. They may overlap each other.
 func covered(here []storage.Range, r storage.Range) bool {
 	end, _ := slices.BinarySearchFunc(here, r.Last+1, func(h storage.Range, t storage.TxID) int { return cmp.Compare(h.First, t) })
-	for _, h := range slices.Backward(here[:end]) {
-		if h.Overlaps(r) {
-			return true
-		}
-		if h.Last < r.First { // those before end earlier still, but where a log is in disorder: then promoting refuses it
-			return false
-		}
-	}
-	return false
+	return end > 0 && here[end-1].Overlaps(r) // those before end earlier still, but where a log is in disorder: then promoting refuses it
 }
 
 // disputes marks those of missing, which are sorted, that overlap each other or have one of the beginnings inside.

@@ -103,6 +103,12 @@ func TestPlanSync(t *testing.T) {
 		{"a damaged one that one of the others has with another end", hurt(known(30, fin(1, 3), fin(4, 6)), 4),
 			[]SyncOffer{offer(30, 4, 9), offer(30, 4, 6)}, "[] [] [] 30 replace [4-6[1]]"},
 		{"a damaged one whose name Java has written otherwise", oddName, []SyncOffer{offer(30, 1, 3)}, "[] [] [] 30"},
+		{"one txid in common with a segment here", known(30, fin(5, 9)), []SyncOffer{offer(30, 1, 5, 9, 12)}, "[] [] [] 30"},
+		{"one txid in common with the open one", writing(known(30, prog(10)), 10), []SyncOffer{offer(30, 4, 10)}, "[] [] [] 30"},
+		{"what is in progress begins at its end", known(30, prog(9)), []SyncOffer{offer(30, 4, 9)}, "[] [] [4-9[0]] 30"},
+		{"another end that is just committed", hurt(known(9, fin(4, 6)), 4), []SyncOffer{offer(30, 4, 9)}, "[] [] [4-9[0]] 9"},
+		{"the lowest and the highest txid", known(30), []SyncOffer{offer(30, 0, 2, 40, maxSyncTxID, 40, maxSyncTxID+1)},
+			fmt.Sprintf("[0-2[0]] [40-%d[0]] [] 30", maxSyncTxID)},
 	} {
 		p := planSync(&c.s, c.offers)
 		got := fmt.Sprintf("%v %v %v %d", withSources(p.Fetch), withSources(p.Waiting), withSources(p.Disputed), p.Committed)

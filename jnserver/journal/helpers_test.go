@@ -5,6 +5,7 @@ import (
 	"io/fs"
 	"syscall"
 
+	"gojn/jnserver/journal"
 	"gojn/jnserver/journaltest"
 )
 
@@ -62,3 +63,18 @@ var (
 	names         = journaltest.Names
 	readSegment   = journaltest.ReadSegment
 )
+
+// recordEvents makes env collect the events of one type.
+func recordEvents[E journal.Event](env *journal.Env) *[]E {
+	var all []E
+	next := env.Events
+	env.Events = func(jid string, e journal.Event) {
+		if e, ok := e.(E); ok {
+			all = append(all, e)
+		}
+		if next != nil {
+			next(jid, e)
+		}
+	}
+	return &all
+}

@@ -3,6 +3,7 @@ package journal_test
 import (
 	"context"
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"hash/crc32"
 	"path"
@@ -546,4 +547,69 @@ func TestManifestBesideAHangingDisk(t *testing.T) {
 	close(gate.Open)
 	running.Wait()
 	n.wantManifest("[1,3] [4,6] [7,9] [10,11]")
+}
+
+// TestWhoListsManyFiles: below 1,000 segments each manifest with a gap looks for a file that was put in during a roll. From then on
+// only a NameNode's does, as other nodes ask from 0 on in each round.
+func TestWhoListsManyFiles(t *testing.T) {
+	n := newWatched(t)
+	must(t, n.j.Close())
+	next := storage.TxID(11) // after a gap
+	for ; next < 11+995; next++ {
+		n.put(next, next)
+	}
+	n.restart()
+	lists := func(look func()) (listed bool) {
+		n.hook = func(op vfs.Op) error { listed = listed || op.Kind == "readdir"; return nil }
+		look()
+		n.hook = nil
+		return listed
+	}
+	manifest := func(since storage.TxID) func() {
+		return func() { _, err := n.j.EditLogManifest(since, false); must(t, err) }
+	}
+	for segments := 999; segments <= 1000; segments, next = segments+1, next+1 {
+		n.open(next, next)
+		n.tick(5)
+		n.finalize(next, next)
+		few := segments < 1000
+		if lists(func() { n.tick(1) }) != few || lists(manifest(0)) != few || !lists(manifest(1)) {
+			t.Errorf("with %d segments", segments)
+		}
+	}
+}
+
+// TestLookIsBounded: a call waits three seconds for a look.
+func TestLookIsBounded(t *testing.T) {
+	n := newWatched(t)
+	var limit time.Duration
+	n.env.Within = func(ctx context.Context, d time.Duration) (context.Context, context.CancelFunc) {
+		limit = d
+		return context.WithCancel(ctx)
+	}
+	n.restart()
+	if newWriter(t, n.j, 2); limit != 3*time.Second {
+		t.Error(limit)
+	}
+}
+
+// TestFileBesideAQuickerRepair: a file that an operator has put over a damaged one counts also if the same look meets another
+// segment that was repaired meanwhile.
+func TestFileBesideAQuickerRepair(t *testing.T) {
+	n := newWatched(t)
+	for _, seg := range n.j.Snapshot().Segments[:2] {
+		flip(t, n.mem, currentDir+seg.Name, 20)
+		must(t, n.j.Scrub(seg, func(int) bool { return true }))
+	}
+	n.tick(5)
+	n.put(1, 3)
+	n.hook = func(vfs.Op) error { // the look has its list of damaged segments
+		n.hook = nil
+		w := fetched(t, n.j, 4, 6)
+		_, err := w.Compare()
+		must(t, errors.Join(err, n.j.ReplaceDamaged(w, storage.InvalidTxID), n.j.EndSync(w)))
+		return nil
+	}
+	n.tick(1)
+	n.wantTold("adopted edits_1-3")
 }

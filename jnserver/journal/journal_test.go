@@ -1,6 +1,7 @@
 package journal_test
 
 import (
+	"errors"
 	"strings"
 	"testing"
 
@@ -75,4 +76,32 @@ func TestCheckJournalID(t *testing.T) {
 	for _, id := range []string{"", ".", "..", ".x", "a/b", "/", "a\x00b"} {
 		wantError(t, journal.CheckJournalID(id), javaerr.IllegalArgument, "bad journal id: "+id)
 	}
+}
+
+// TestEventsOfATakeover: each step is reported once, and nothing that has not happened.
+func TestEventsOfATakeover(t *testing.T) {
+	env := withEdits(newEnv(vfs.NewMem(), noFetch), 1<<20)
+	lost, aborted, prepared := recordEvents[journal.EditsCacheLost](&env), recordEvents[journal.SegmentAborted](&env),
+		recordEvents[journal.RecoveryPrepared](&env)
+	aside := recordEvents[journal.SegmentSetAside](&env)
+	j, _ := written(t, env)
+	w := newWriter(t, j, 2)
+	wantPrepared(t, j, w, journal.SegmentState{Start: 4, End: 8, InProgress: true})
+	if len(*lost) > 0 || len(*aborted) != 1 || (*aborted)[0].Last != 8 || len(*prepared) != 1 {
+		t.Errorf("%+v, %+v, %+v", *lost, *aborted, *prepared)
+	}
+	must(t, j.StartLogSegment(w.Info(), 9, layout))
+	if _, err := j.PrepareRecovery(w.Info(), 9); err != nil || len(*aside) != 1 {
+		t.Errorf("an empty segment: %v, %+v", err, *aside)
+	}
+}
+
+// TestClosedJournalDoesNotLook: the checks that a node repeats do nothing in a directory that another process may have by then.
+func TestClosedJournalDoesNotLook(t *testing.T) {
+	n := newWatched(t)
+	_, err := readSegment(t, n.j, 1)
+	must(t, errors.Join(err, n.j.Close()))
+	n.hook = func(op vfs.Op) error { t.Errorf("%+v", op); return nil }
+	must(t, errors.Join(n.j.CheckFiles(t.Context()), n.j.DropMissing(), n.j.CheckServed(t.Context())))
+	n.hook = nil
 }

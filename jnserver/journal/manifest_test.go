@@ -27,6 +27,13 @@ func TestManifest(t *testing.T) {
 		{"all, committed unknown", Snapshot{Segments: three, Highest: 15}, 0, true, "[[1,3], [4,8], [9,15]] CommittedTxId: -12345", "", ""},
 		{"since inside", Snapshot{Segments: three, Highest: 15}, 5, true, "[[4,8], [9,15]] CommittedTxId: -12345", "", ""},
 		{"since after the end", Snapshot{Segments: three, Highest: 15}, 16, true, "[] CommittedTxId: -12345", "", ""},
+		{"since at an end", Snapshot{Segments: three, Highest: 15}, 8, true, "[[4,8], [9,15]] CommittedTxId: -12345", "", ""},
+		{"since at the highest", Snapshot{Segments: []storage.Segment{open(16)}, Highest: 19, HighestIn: 16}, 19, true,
+			"[[16,19]] CommittedTxId: -12345", "", ""},
+		{"a name that ends before it begins", Snapshot{Segments: []storage.Segment{fin(5, 4)}}, 5, true, "[[5,4]] CommittedTxId: -12345", "", ""},
+		{"in progress from a finalized one's end on", Snapshot{Segments: []storage.Segment{fin(1, 3), open(3)}, Highest: 5, HighestIn: 3}, 1, true,
+			"[[1,3]] CommittedTxId: -12345", "", ""},
+		{"one txid in common", Snapshot{Segments: []storage.Segment{fin(1, 3), fin(3, 8)}}, 1, true, "", ise, "log [3,8] overlaps [1,3]"},
 		{"in progress", Snapshot{Segments: append(three[:3:3], open(16)), Highest: 19, HighestIn: 16, Committed: 18, CommittedKnown: true,
 			Writing: 16, IsWriting: true}, 1, true,
 			"[[1,3], [4,8], [9,15], [16,19]] CommittedTxId: 18", "", ""},
@@ -56,5 +63,16 @@ func TestManifest(t *testing.T) {
 				t.Errorf("manifest %s, want %s", m, c.want)
 			}
 		})
+	}
+}
+
+// TestManifest_Stale: a segment in progress that ends below the committed txid is stale, unless its writer has it open here.
+func TestManifest_Stale(t *testing.T) {
+	for writing, want := range map[storage.TxID]bool{4: false, 12: true} {
+		s := Snapshot{Segments: []storage.Segment{inProgress(4)}, Highest: 8, HighestIn: 4, Committed: 11, CommittedKnown: true,
+			IsWriting: true, Writing: writing}
+		if m, err := manifest(&s, 1, true); err != nil || len(m.Logs) != 1 || m.Logs[0].Stale != want {
+			t.Errorf("segment %d is open: %+v, %v", writing, m.Logs, err)
+		}
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"gojn/internal/cluster/quorum"
 	"gojn/jnserver/journal"
@@ -26,6 +27,8 @@ type nodes struct {
 	epoch storage.Epoch
 	// during is called in each download of a repair, before it.
 	during func(from *node)
+	// limits are the times that the nodes have allowed their steps, if it is not nil. Then no pause takes any time.
+	limits map[time.Duration]int
 }
 
 type node struct {
@@ -37,6 +40,8 @@ type node struct {
 	down   bool
 	java   bool // it tells other nodes no more than Java's does
 	serial int64
+	// repairedFrom are the nodes that the event of its last repair has named.
+	repairedFrom string
 }
 
 // disk is what a node has when it starts.
@@ -109,10 +114,24 @@ func (n *node) start() {
 		}
 		return n.hook(op)
 	}), fetchFunc(n.nodes.fetch))
-	env.Holders, env.Within = n, context.WithTimeout
+	env.Holders, env.Within = n, n.nodes.within
+	env.Events = func(_ string, e journal.Event) {
+		if e, ok := e.(journal.SegmentRepaired); ok {
+			n.repairedFrom = e.From
+		}
+	}
 	var err error
 	n.Journal, err = journal.OpenJournal(env, "ns1", journalRoot)
 	must(n.nodes.t, err)
+}
+
+func (c *nodes) within(ctx context.Context, limit time.Duration) (context.Context, context.CancelFunc) {
+	if c.limits != nil {
+		if c.limits[limit]++; limit < time.Second {
+			limit = 0
+		}
+	}
+	return context.WithTimeout(ctx, limit)
 }
 
 func (c *nodes) named(name string) *node { return c.all[name[0]-'A'] }

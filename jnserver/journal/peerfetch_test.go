@@ -256,13 +256,16 @@ func TestDropMissingInParts(t *testing.T) {
 		writeTo(t, mem, file(i+1), segmentFile(storage.TxID(i+1), storage.TxID(i+1)))
 	}
 	w := &writer{Epoch: 1}
-	listed, looked, longest, missing := 0, 0, 0, 0
+	listed, looked, longest, missing, failing := 0, 0, 0, 0, false
 	env := newEnv(vfs.Inject(mem, func(op vfs.Op) error {
 		switch {
 		case j == nil: // it is being opened
 		case op.Kind == "readdir":
 			listed++
 			must(t, j.Heartbeat(w.Info())) // which needs the lock
+		case failing && strings.HasSuffix(op.Path, "/VERSION"):
+			failing = false
+			return errDisk
 		case op.Kind == "stat" && strings.HasSuffix(op.Path, "/in_use.lock"): // once for each hold
 			looked = 0
 		case op.Kind == "stat" && strings.Contains(op.Path, "/edits_"):
@@ -282,6 +285,11 @@ func TestDropMissingInParts(t *testing.T) {
 	for i := range segments {
 		must(t, mem.Rename(file(i+1), fmt.Sprint("/kept", i+1)))
 	}
+	failing = true
+	if err := j.DropMissing(); !errors.Is(err, errDisk) {
+		t.Errorf("the first part has failed: %v", err)
+	}
+	listed = 0
 	must(t, j.DropMissing())
 	if left := j.Snapshot().Segments; len(left) != 0 || missing != segments {
 		t.Errorf("all were removed, %d are reported, the journal has %v", missing, left)
@@ -310,5 +318,41 @@ func TestSync_AfterARollback(t *testing.T) {
 		if err != nil || len(plan.Fetch) != 1 || plan.Fetch[0].First != 5 || syncIn(t, j, 0, 5, 6) != nil {
 			t.Errorf("%s: %+v, %v", name, plan, err)
 		}
+	}
+}
+
+// TestSync_Overheard: what a fenced writer calls committed lets segments in. A call that is refused for its serial says nothing.
+func TestSync_Overheard(t *testing.T) {
+	j, fenced := written(t, newEnv(vfs.NewMem(), noFetch))
+	w := newWriter(t, j, 2)
+	must(t, j.Heartbeat(w.Info()))
+	w.Serial, w.Committed, fenced.Committed = 0, 20, 12
+	wantError(t, j.Heartbeat(w.Info()), javaerr.JournalOutOfSync, "IPC serial")
+	wantError(t, j.Heartbeat(fenced.Info()), javaerr.IOException, "less than the last promised epoch")
+	if plan, err := j.PlanSync(nil); err != nil || plan.Committed != 12 {
+		t.Errorf("%+v, %v", plan, err)
+	}
+}
+
+// TestSync_Bounds: a segment that ends at the limit of a purge comes in, one that ends in the open segment does not, and one that is
+// refused does not hide those after it.
+func TestSync_Bounds(t *testing.T) {
+	env := newEnv(vfs.NewMem(), noFetch)
+	synced := recordEvents[journal.SegmentSynced](&env)
+	j := openJournal(t, env)
+	must(t, j.Format(formatRequest()))
+	w := &writer{Epoch: 1, Committed: 30}
+	must(t, j.StartLogSegment(w.Info(), 20, layout))
+	must(t, j.PurgeLogsOlderThan(w.Info(), 3))
+	if err := syncIn(t, j, storage.InvalidTxID, 10, 20); !errors.Is(err, storage.ErrSyncSkipped) || !strings.Contains(err.Error(), "has segment 20 open") {
+		t.Errorf("up to the open segment: %v", err)
+	}
+	first := fetched(t, j, 1, 3)
+	for _, downloads := range [][]*storage.SyncDownload{{first}, {first, fetched(t, j, 4, 6)}} {
+		_, err := j.PromoteSynced(downloads, storage.InvalidTxID)
+		must(t, err)
+	}
+	if got := *synced; len(got) != 2 || got[0].Last != 3 || got[1].Last != 6 {
+		t.Errorf("%+v", got)
 	}
 }

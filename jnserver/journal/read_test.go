@@ -1,10 +1,14 @@
 package journal_test
 
 import (
+	"errors"
+	"fmt"
+	"strings"
 	"syscall"
 	"testing"
 
 	"gojn/jnserver/journal"
+	"gojn/jnserver/journaltest"
 	"gojn/storage"
 	"gojn/storage/vfs"
 )
@@ -86,5 +90,63 @@ func TestReadersSeeWhatWasAnswered(t *testing.T) {
 				t.Errorf("looked at %d segments only", looked)
 			}
 		})
+	}
+}
+
+// TestWhatIsReadAgain: a finalized segment is read again after a reader got it, and by the scrub, unless its damage is known. One in
+// progress is not.
+func TestWhatIsReadAgain(t *testing.T) {
+	n := newWatched(t)
+	serve := func(firsts ...storage.TxID) {
+		for _, first := range firsts {
+			r, err := n.j.OpenCopy(first)
+			must(t, err)
+			must(t, r.File.Close())
+		}
+	}
+	want := func(files string, bad int, read func() error) {
+		t.Helper()
+		var opened []string
+		n.hook = func(op vfs.Op) error {
+			if name, ok := strings.CutPrefix(op.Path, currentDir+"edits"); ok && op.Kind == "open" {
+				opened = append(opened, journaltest.ShortNames(name))
+			}
+			return nil
+		}
+		must(t, read())
+		if n.hook = nil; fmt.Sprint(opened) != files || len(n.j.Snapshot().Bad) != bad {
+			t.Errorf("it has read %v, want %s; bad are %v", opened, files, n.j.Snapshot().Bad)
+		}
+	}
+	check := func() error { return n.j.CheckServed(t.Context()) }
+	scrub := func() (err error) {
+		for _, seg := range n.j.Snapshot().Segments {
+			err = errors.Join(err, n.j.Scrub(seg, func(int) bool { return true }))
+		}
+		return err
+	}
+	flip(t, n.mem, finalPath(1, 3), 20)
+	flip(t, n.mem, finalPath(4, 6), 20)
+	n.open(10, 12)
+	serve(1, 10)
+	n.finalize(10, 12)
+	n.open(13, 13)
+	want("[_1-3]", 1, check)
+	serve(1, 7)
+	want("[_7-9]", 1, check)
+	want("[_4-6 _7-9 _10-12]", 2, scrub)
+}
+
+// TestRepairedEpochIsBelieved: a question reads a small file again that could not be read.
+func TestRepairedEpochIsBelieved(t *testing.T) {
+	n := newWatched(t)
+	writeTo(t, n.mem, currentDir+"last-promised-epoch", []byte("x"))
+	n.restart()
+	if _, err := n.j.LastPromisedEpoch(); err == nil || n.j.Holder(7).Origin != nil {
+		t.Fatalf("the epochs are not known: %v, %+v", err, n.j.Holder(7).Origin)
+	}
+	writeTo(t, n.mem, currentDir+"last-promised-epoch", []byte("5\n"))
+	if epoch, err := n.j.LastPromisedEpoch(); err != nil || epoch != 5 {
+		t.Errorf("%d, %v", epoch, err)
 	}
 }

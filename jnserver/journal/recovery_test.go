@@ -1,6 +1,8 @@
 package journal_test
 
 import (
+	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -25,6 +27,7 @@ func TestAcceptOverUnreadableSegment(t *testing.T) {
 			j = openJournal(t, env)
 			err := j.AcceptRecovery(t.Context(), newWriter(t, j, 2).Info(), journal.SegmentState{Start: 4, End: 5, InProgress: true}, "x")
 			wantError(t, err, javaerr.Assertion, "would discard already-committed txn 8")
+			wantError(t, err, javaerr.Assertion, fmt.Sprint("Cannot replace segment startTxId: 4 endTxId: ", 3+offset/(8+frameLen)))
 		})
 	}
 }
@@ -65,4 +68,72 @@ func TestPrepareCompletesAccept(t *testing.T) {
 			must(t, j.FinalizeLogSegment(w.Info(), 4, last))
 		})
 	}
+}
+
+func accept(t *testing.T, j *journal.Journal, w *writer, first, last storage.TxID) error {
+	return j.AcceptRecovery(t.Context(), w.Info(), journal.SegmentState{Start: first, End: last, InProgress: true}, "x")
+}
+
+// TestAcceptWithoutRecord: if the record cannot be written, nothing is accepted and no download is left.
+func TestAcceptWithoutRecord(t *testing.T) {
+	mem := vfs.NewMem()
+	f := &failing{Match: func(op vfs.Op) bool { return op.Kind == "writeat" && strings.Contains(op.Path, "/paxos/") }}
+	j, _ := written(t, newEnv(vfs.Inject(mem, f.Hook), fetchBytes(segmentFile(4, 9))))
+	w, before := newWriter(t, j, 2), names(t, mem, currentDir)
+	f.Armed = true
+	for _, last := range []storage.TxID{8, 9} {
+		if err := accept(t, j, w, 4, last); err == nil || !slices.Equal(names(t, mem, currentDir), before) {
+			t.Errorf("up to txid %d: %v, %v", last, err, names(t, mem, currentDir))
+		}
+	}
+}
+
+// TestAcceptAgain: a later recovery replaces what an earlier one has accepted. Once that is finalized, the record does not count.
+func TestAcceptAgain(t *testing.T) {
+	mem := vfs.NewMem()
+	j, _ := written(t, newEnv(mem, fetchBytes(segmentFile(4, 9))))
+	must(t, accept(t, j, newWriter(t, j, 2), 4, 8))
+	w := newWriter(t, j, 3)
+	must(t, accept(t, j, w, 4, 9))
+	record := readFrom(t, mem, currentDir+"paxos/4")
+	must(t, j.FinalizeLogSegment(w.Info(), 4, 9))
+	writeTo(t, mem, currentDir+"paxos/4", record)
+	if answer, err := j.PrepareRecovery(w.Info(), 4); err != nil || answer.HasAccepted || answer.Segment.InProgress {
+		t.Errorf("%+v, %v", answer, err)
+	}
+
+	writeTo(t, mem, currentDir+"paxos/1", record)
+	_, err := j.PrepareRecovery(w.Info(), 1)
+	wantError(t, err, javaerr.IllegalState, " ; journal id: ns1")
+	writeTo(t, mem, currentDir+"paxos/1", record[:3])
+	if _, err := j.PrepareRecovery(w.Info(), 1); err == nil || javaerr.ClassOf(err) == javaerr.IllegalState {
+		t.Errorf("half a record: %v", err)
+	}
+}
+
+// TestAcceptOfAnEarlierSegment: the recovery of an earlier segment leaves the highest txid where it is, with a download or without.
+func TestAcceptOfAnEarlierSegment(t *testing.T) {
+	j, w := written(t, newEnv(vfs.NewMem(), fetchBytes(segmentFile(4, 9))))
+	must(t, j.StartLogSegment(w.Info(), 10, layout))
+	must(t, j.Write(w.Info(), writes(10, 10, 12)))
+	w = newWriter(t, j, 2)
+	for _, step := range []func() error{
+		func() error { return accept(t, j, w, 4, 8) },
+		func() error { return accept(t, j, w, 4, 9) },
+		func() error { return j.FinalizeLogSegment(w.Info(), 4, 9) },
+	} {
+		must(t, step())
+		if s := j.Snapshot(); s.Highest != 12 || s.HighestIn != 10 {
+			t.Fatalf("txid %d in segment %d", s.Highest, s.HighestIn)
+		}
+	}
+}
+
+// TestAcceptedFileIsGone: a node that has the record of a recovery and not its file abstains, and knows the segment as damaged.
+func TestAcceptedFileIsGone(t *testing.T) {
+	c := newNodes(t, disk{accepted: accepted(4, 5)}, off, off)
+	a := c.all[0]
+	c.promise()
+	_, err := a.PrepareRecovery(a.info(), 1)
+	wantError(t, err, javaerr.IOException, "what is on disk is nothing; not repaired: ")
 }

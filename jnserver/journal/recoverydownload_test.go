@@ -55,6 +55,7 @@ func TestRecoveryFromAnotherSource(t *testing.T) {
 					from = e.From
 				}
 			}
+			failed := recordEvents[journal.SourceFailed](&env)
 			j := openJournal(t, env)
 			must(t, j.Format(formatRequest()))
 			w := newWriter(t, j, 3)
@@ -64,6 +65,9 @@ func TestRecoveryFromAnotherSource(t *testing.T) {
 			}
 			if !slices.Equal(asked, c.asked) {
 				t.Errorf("asked %q, want %q", asked, c.asked)
+			}
+			if len(c.sources) == 0 && len(*failed) > 0 || len(asked) > 1 && (len(*failed) == 0 || (*failed)[0].From != named) {
+				t.Errorf("the named source is reported if others are tried, and else is in the answer: %+v", *failed)
 			}
 			if err == nil {
 				must(t, j.FinalizeLogSegment(w.Info(), 1, 4))

@@ -2,15 +2,19 @@ package journal_test
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"math/rand/v2"
 	"slices"
 	"strings"
 	"sync"
 	"syscall"
 	"testing"
+	"time"
 
+	"gojn/internal/base/javaerr"
 	"gojn/jnserver/journal"
 	"gojn/storage"
 	"gojn/storage/editlog"
@@ -91,6 +95,7 @@ func TestRepairInRecovery(t *testing.T) {
 		{"the header on all", []disk{{file: noHeader(one(20))}, {file: noHeader(one(20))}, off}, abstains, "has txid 1", ""},
 		{"from Java's node", []disk{{file: overwritten(one(20), 5)}, {file: one(10), java: true}, off}, 20, "", ""},
 		{"five nodes", []disk{{file: overwritten(one(3), 2, 3)}, {file: one(3)}, {}, off, off}, 3, "", ""},
+		{"a frame that its checksum proves", []disk{{file: wrongBit(one(2), 2)}, {file: one(2), java: true}, off}, 2, "", ""},
 
 		{"an earlier writer's copy", []disk{{file: overwritten(two(3), 2, 3), writer: 2}, off, {file: one(3)}}, abstains, "has txid 2", ""},
 		{"the same on Java's node", []disk{{file: overwritten(two(3), 2, 3), writer: 2}, off, {file: one(3), java: true}},
@@ -208,7 +213,7 @@ func TestRepairWithoutWriter(t *testing.T) {
 		{"finalized, and empty", []disk{finalized([]byte{}), finalized(whole), off}, whole, ""},
 		{"finalized, from a copy in progress", []disk{finalized(overwritten(whole, 2)), {file: one(3)}, off}, whole, ""},
 		{"finalized, from an older copy in progress", []disk{finalized(overwritten(whole, 2)), {file: one(3), later: true}, off}, whole, ""},
-		{"finalized, and nothing to compare", []disk{finalized(overwritten(whole, 2, 3)), {file: two(3)}, off}, nil, "has txid 2"},
+		{"finalized, and nothing to compare", []disk{finalized(overwritten(whole, 2, 3)), {file: two(3)}, off}, nil, "has txid 2; C is down"},
 		{"finalized with another end", []disk{finalized(overwritten(whole, 2)), {file: history(7, "one"), finalized: 7}, off}, nil, "has txid 2"},
 		{"finalized, with more than its name says", []disk{finalized(history(7, "one")), finalized(whole), off}, nil, "has txid 7"},
 		{"torn on all", []disk{{file: torn(0xFF)}, {file: torn(0xFF)}, {file: torn(0xFF)}}, nil, "has txid 11"},
@@ -226,7 +231,11 @@ func TestRepairWithoutWriter(t *testing.T) {
 				if err == nil || !strings.Contains(a.why(), c.why) || !bytes.Equal(got, c.disks[0].file) {
 					t.Errorf("%v, want %q and the old file; %s", err, c.why, a.why())
 				}
-			} else if err != nil || !bytes.Equal(got, c.want) || len(a.Snapshot().Bad) > 0 {
+				if strings.Contains(a.why(), "cut off") || strings.Contains(a.why(), "%!") {
+					t.Errorf("it names more than has stood in the way: %s", a.why())
+				}
+			} else if err != nil || !bytes.Equal(got, c.want) || len(a.Snapshot().Bad) > 0 || a.repairedFrom != "B" ||
+				a.has(c.want, 6) != (c.disks[0].finalized+c.disks[1].finalized > 0) {
 				t.Errorf("%v, %q; %s", err, got, a.why())
 			}
 		})
@@ -238,6 +247,7 @@ func TestRepairWithoutWriter(t *testing.T) {
 func TestCutWaitsForPromises(t *testing.T) {
 	for _, arrives := range []bool{false, true} {
 		c := newNodes(t, disk{file: torn(0xFF)}, disk{file: torn(0xFF)}, disk{})
+		c.limits = map[time.Duration]int{}
 		a, late := c.all[0], c.all[2]
 		w := &writer{Epoch: 1}
 		must(t, late.StartLogSegment(w.Info(), 1, layout))
@@ -283,6 +293,40 @@ func TestRepairChecksAgain(t *testing.T) {
 			t.Error("the repair has replaced what a recovery accepted")
 		}
 	})
+	t.Run("only the record of a recovery", func(t *testing.T) {
+		c := newNodes(t, disk{file: wrongBit(one(9), 2)}, disk{file: one(9)}, disk{file: one(6)})
+		a := c.all[0]
+		c.during = func(*node) {
+			c.during = nil
+			c.promise()
+			a.hook = (&failing{Armed: true, Match: func(op vfs.Op) bool { return op.Kind == "rename" && op.To == openFile }}).Hook
+			_ = a.AcceptRecovery(t.Context(), a.info(), journal.SegmentState{Start: 1, End: 6, InProgress: true}, "C segment 1")
+			a.hook = nil
+		}
+		wantError(t, a.Repair(t.Context(), 1, nil), javaerr.IOException, "a writer has come meanwhile")
+	})
+	t.Run("it is trusted again", func(t *testing.T) {
+		c := newNodes(t, disk{}, off, off)
+		a := c.all[0]
+		must(t, a.StartLogSegment(a.info(), 1, layout))
+		must(t, a.Write(a.info(), writes(1, 1, 3)))
+		a.hook = (&failing{Armed: true, Match: func(op vfs.Op) bool { return op.Kind == "sync" }}).Hook
+		_ = a.FinalizeLogSegment(a.info(), 1, 3)
+		wantBad(t, a.Journal, openFile, journal.Unverified)
+		a.hook = func(op vfs.Op) error {
+			if op.Kind == "writeat" { // of the new file. Without room for a copy the recovery writes the old one over itself.
+				a.hook = nil
+				a.mem.SetInfo(vfs.FSInfo{Kind: "mem", TotalBytes: 1 << 30, FreeBytes: 20 << 20, FreeInodes: 1 << 20})
+				c.promise()
+			}
+			return nil
+		}
+		before := readFrom(t, a.mem, openFile)
+		a.repairedFrom = "no repair"
+		if err := a.Repair(t.Context(), 1, nil); err != nil || a.repairedFrom != "no repair" || !bytes.Equal(readFrom(t, a.mem, openFile), before) {
+			t.Errorf("it was replaced: %v", err)
+		}
+	})
 	t.Run("a later recovery", func(t *testing.T) {
 		c := newNodes(t, disk{file: torn(0xFF)}, disk{file: one(10)})
 		a := c.all[0]
@@ -290,6 +334,21 @@ func TestRepairChecksAgain(t *testing.T) {
 		c.during = func(*node) { must(t, a.Heartbeat(journal.RequestInfo{Epoch: c.epoch + 1})) }
 		if _, err := a.PrepareRecovery(a.info(), 1); err == nil || !bytes.Equal(readFrom(t, a.mem, openFile), torn(0xFF)) {
 			t.Errorf("it was cut for a recovery that is over: %v", err)
+		}
+	})
+	t.Run("a later call of the recovery", func(t *testing.T) {
+		c := newNodes(t, disk{file: wrongBit(one(9), 2)}, disk{file: one(9)})
+		a := c.all[0]
+		c.promise()
+		c.during = func(*node) { must(t, a.Heartbeat(a.info())) }
+		_, err := a.PrepareRecovery(a.info(), 1)
+		wantError(t, err, javaerr.IOException, "went on while this node repaired it")
+	})
+	t.Run("the source cannot read its epochs any more", func(t *testing.T) {
+		c := newNodes(t, disk{file: overwritten(one(3), 2, 3)}, disk{file: one(3)}, off)
+		c.during = func(from *node) { from.java = true }
+		if c.all[0].Repair(t.Context(), 1, nil) == nil {
+			t.Error("it has relied on the writer's epoch of the first answer")
 		}
 	})
 	t.Run("at the source", func(t *testing.T) {
@@ -370,8 +429,127 @@ func TestDamagedDownloadIsFilled(t *testing.T) {
 			if got := readFrom(t, a.mem, openFile); (err == nil) != c.filled || !bytes.Equal(got, want) {
 				t.Errorf("%v, %q", err, got)
 			}
+			if !c.filled {
+				wantError(t, err, javaerr.IOException, "has txid 5")
+			}
 		})
 	}
+}
+
+// TestDownloadWithGarbageAtItsEnd: what follows the accepted end of a download is left out. If the result cannot be read, that is
+// this node's error.
+func TestDownloadWithGarbageAtItsEnd(t *testing.T) {
+	for _, fails := range []bool{false, true} {
+		c := newNodes(t, disk{}, disk{file: wrongBit(one(22), 21), java: true}, off)
+		a, refilled := c.all[0], false
+		a.hook = func(op vfs.Op) error {
+			part := strings.HasSuffix(op.Path, ".part")
+			if refilled = refilled || part && op.Kind == "truncate"; fails && refilled && part && op.Kind == "readat" {
+				return errDisk
+			}
+			return nil
+		}
+		c.promise()
+		err := a.AcceptRecovery(t.Context(), a.info(), journal.SegmentState{Start: 1, End: 20, InProgress: true}, "B segment 1")
+		if fails && !errors.Is(err, errDisk) || !fails && (err != nil || !bytes.Equal(readFrom(t, a.mem, openFile), history(20, "one"))) {
+			t.Errorf("the reading fails: %t; %v", fails, err)
+		}
+	}
+}
+
+// TestRepairIsBounded: a recovery waits 100 seconds for a repair, which the other nodes share, and five for their promises. Any other
+// repair has an hour. Nobody is asked where the node needs no copy.
+func TestRepairIsBounded(t *testing.T) {
+	for name, c := range map[string]struct {
+		own      disk
+		recovery bool
+		want     string
+	}{
+		"whole":                 {disk{file: one(10)}, true, "map[]"},
+		"garbage after the end": {disk{file: wrongBit(history(6, "one"), 5), finalized: 4}, true, "map[1m40s:1]"},
+		"no promises come":      {disk{file: torn(0xFF)}, true, "map[250ms:20 50s:42 1m40s:1]"},
+		"no recovery":           {disk{file: torn(0xFF)}, false, "map[30m0s:2 1h0m0s:1]"},
+	} {
+		all := newNodes(t, c.own, disk{file: one(10)}, disk{file: one(10)})
+		a := all.all[0]
+		if all.limits = map[time.Duration]int{}; c.recovery {
+			_, _ = a.PrepareRecovery(a.info(), 1)
+		} else {
+			_ = a.Repair(t.Context(), 1, nil)
+		}
+		if got := fmt.Sprint(all.limits); got != c.want {
+			t.Errorf("%s: %s, want %s", name, got, c.want)
+		}
+	}
+}
+
+// TestRepairBesideAWriter: an earlier segment is repaired while a writer has a later one open, and is then known as finalized. One
+// that is whole is left alone.
+func TestRepairBesideAWriter(t *testing.T) {
+	whole := history(6, "one")
+	c := newNodes(t, disk{file: wrongBit(whole, 2), finalized: 6}, disk{file: whole, finalized: 6}, off)
+	a := c.all[0]
+	must(t, a.StartLogSegment(a.info(), 7, layout))
+	if err := a.Repair(t.Context(), 1, nil); err != nil || !a.has(whole, 6) {
+		t.Fatalf("%v%s", err, c.why())
+	}
+	c.limits = map[time.Duration]int{}
+	a.hook = func(op vfs.Op) error {
+		if strings.Contains(op.Path, "/edits.sync") {
+			t.Errorf("a whole segment: %+v", op)
+		}
+		return nil
+	}
+	must(t, a.Repair(t.Context(), 1, nil))
+	a.hook = nil
+	must(t, a.mem.Remove(currentDir+storage.FinalizedName(1, 6)))
+	c.promise()
+	wantBad(t, a.Journal, currentDir+storage.FinalizedName(1, 6), journal.Missing)
+	if _, err := a.PrepareRecovery(a.info(), 1); err != nil || !a.has(whole, 6) {
+		t.Errorf("after its removal: %v%s", err, c.why())
+	}
+}
+
+// TestWhyNotRepaired: a repair names an error of reading as well, and one that was called off has not failed.
+func TestWhyNotRepaired(t *testing.T) {
+	c := newNodes(t, disk{file: wrongBit(one(6), 5)}, disk{file: one(3)}, disk{file: one(3)})
+	a := c.all[0]
+	ctx, cancel := context.WithCancel(t.Context())
+	c.during = func(*node) { cancel() }
+	if err := a.Repair(ctx, 1, nil); !errors.Is(err, context.Canceled) || a.Snapshot().Bad[0].NotRepaired != nil {
+		t.Errorf("%v%s", err, c.why())
+	}
+	a.hook = (&failing{Armed: true, Match: func(op vfs.Op) bool { return op.Kind == "readat" && op.Path == openFile }}).Hook
+	if err := a.Repair(t.Context(), 1, nil); !errors.Is(err, syscall.EIO) {
+		t.Errorf("the file cannot be read: %v", err)
+	}
+}
+
+// TestWhatOtherNodesGet: a node that repairs hears how far this one has written the segment. It gets the open one as far as that was
+// answered, and any other in progress as it is.
+func TestWhatOtherNodesGet(t *testing.T) {
+	mem := vfs.NewMem()
+	j, w := written(t, newEnv(mem, noFetch))
+	if open, earlier := j.Holder(4).Had, j.Holder(1).Had; open != 8 || earlier != 6 {
+		t.Errorf("it has had txid %d of the open segment, and knows %d as committed", open, earlier)
+	}
+	want := func(size int) {
+		t.Helper()
+		r, err := j.OpenCopy(4)
+		must(t, err)
+		if must(t, r.File.Close()); r.Visible != int64(size) {
+			t.Errorf("%d bytes, want %d", r.Visible, size)
+		}
+	}
+	want(len(segmentFile(4, 8)))
+	must(t, j.StartLogSegment(w.Info(), 9, layout))
+	flip(t, mem, inProgressPath, 20)
+	must(t, j.Close())
+	j = openJournal(t, newEnv(mem, noFetch))
+	must(t, j.StartLogSegment(w.Info(), 10, layout))
+	want(len(readFrom(t, mem, inProgressPath)))
+	_, err := j.OpenCopy(5)
+	wantError(t, err, javaerr.ClassOf(fs.ErrNotExist), "no edit log found starting at txid 5")
 }
 
 // TestRepairTakesTheLastRoom: a repair leaves the writers their room, unless a recovery waits for it.

@@ -1,6 +1,10 @@
 package journal_test
 
 import (
+	"bytes"
+	"errors"
+	"io/fs"
+	"math"
 	"strings"
 	"testing"
 
@@ -155,5 +159,60 @@ func TestStartAfterUnreadableEnd(t *testing.T) {
 	must(t, j.FinalizeLogSegment(w.Info(), 9, 12))
 	if !has(t, mem, journalRoot+"/current/"+storage.FinalizedName(9, 12)) {
 		t.Error("the segment is gone")
+	}
+}
+
+// TestWritersCallsAreChecked: the rules for starting, finalizing and writing are applied to what is on the disk.
+func TestWritersCallsAreChecked(t *testing.T) {
+	j, w := written(t, newEnv(vfs.NewMem(), noFetch))
+	wantError(t, j.Write(w.Info(), journal.Batch{Segment: 4, First: 9, Count: math.MaxInt64}), javaerr.IllegalArgument, "Bad number")
+	wantError(t, j.FinalizeLogSegment(w.Info(), 1, 2), javaerr.IllegalArgument, "re-finalize")
+	wantError(t, j.StartLogSegment(w.Info(), 1, layout), javaerr.IllegalState, "Already have a finalized segment")
+	wantError(t, j.StartLogSegment(w.Info(), 4, layout), javaerr.IllegalState, "seems to contain valid transactions")
+}
+
+// TestSegmentZero: a segment may begin at txid 0, as on Java's node. Its header has the writer's layout version, or else that of VERSION.
+func TestSegmentZero(t *testing.T) {
+	for given, want := range map[int32]int32{0: layout, -64: -64} {
+		mem := vfs.NewMem()
+		env := newEnv(mem, noFetch)
+		j := openJournal(t, env)
+		must(t, j.Format(formatRequest()))
+		w := newWriter(t, j, 1)
+		must(t, j.Heartbeat(committing(w.Info(), 0)))
+		must(t, j.StartLogSegment(w.Info(), 0, given))
+		must(t, j.Write(w.Info(), writes(0, 0, 0)))
+		must(t, j.Close())
+		if !bytes.HasPrefix(readFrom(t, mem, currentDir+storage.InProgressName(0)), editlog.AppendHeader(nil, want)) {
+			t.Errorf("given layout version %d, the header is not that of %d", given, want)
+		}
+		if in := openJournal(t, env).Snapshot().HighestIn; in != 0 {
+			t.Errorf("after a restart the highest txid is in segment %d", in)
+		}
+	}
+}
+
+// TestFinalizeAfterAStartOver: when the segment after it has been started over, the highest txid is that of the one that is finalized.
+func TestFinalizeAfterAStartOver(t *testing.T) {
+	j, w := written(t, newEnv(vfs.NewMem(), noFetch))
+	must(t, j.StartLogSegment(w.Info(), 9, layout))
+	must(t, j.Write(w.Info(), writes(9, 9, 9)))
+	must(t, j.StartLogSegment(w.Info(), 9, layout))
+	must(t, j.FinalizeLogSegment(w.Info(), 4, 8))
+	if s := j.Snapshot(); s.Highest != 8 || s.HighestIn != 4 {
+		t.Errorf("txid %d in segment %d", s.Highest, s.HighestIn)
+	}
+}
+
+// TestFinalizeBetweenTheHalvesOfAnUpgrade: a finalized segment whose file is gone is not confirmed, although it stays in the list.
+func TestFinalizeBetweenTheHalvesOfAnUpgrade(t *testing.T) {
+	mem := vfs.NewMem()
+	j, w := written(t, newEnv(mem, noFetch))
+	must(t, j.DoPreUpgrade())
+	for _, dir := range []string{"/current/", "/previous.tmp/"} {
+		_ = mem.Remove(journalRoot + dir + storage.FinalizedName(1, 3))
+	}
+	if err := j.FinalizeLogSegment(w.Info(), 1, 3); !errors.Is(err, fs.ErrNotExist) {
+		t.Error(err)
 	}
 }

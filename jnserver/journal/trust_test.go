@@ -3,6 +3,7 @@ package journal_test
 import (
 	"errors"
 	"fmt"
+	"io/fs"
 	"strings"
 	"syscall"
 	"testing"
@@ -338,4 +339,92 @@ func TestMissingFoundByListing(t *testing.T) {
 	must(t, mem.Remove(finalizedPath))
 	_, err := j.PrepareRecovery(w.Info(), 4)
 	wantError(t, err, javaerr.IOException, "acknowledged txid 8")
+}
+
+func wantBad(t *testing.T, j *journal.Journal, name string, trust journal.Trust) {
+	t.Helper()
+	if bad := j.Snapshot().Bad; len(bad) != 1 || currentDir+bad[0].Name != name || bad[0].Trust != trust {
+		t.Fatalf("bad are %+v, want %s %s", bad, name, trust)
+	}
+}
+
+// TestDamagedStaysDamaged: a damaged finalized segment needs no copy for a recovery. When its file is gone the node abstains.
+func TestDamagedStaysDamaged(t *testing.T) {
+	mem := vfs.NewMem()
+	j, _ := damaged(t, newEnv(mem, noFetch), mem, true)
+	w := newWriter(t, j, 2)
+	wantBad(t, j, finalizedPath, journal.Damaged)
+	must(t, accept(t, j, w, 4, 8))
+	must(t, j.FinalizeLogSegment(w.Info(), 4, 8))
+	must(t, mem.Remove(finalizedPath))
+	_, err := j.PrepareRecovery(w.Info(), 4)
+	wantError(t, err, javaerr.IOException, "takes no part")
+	wantBad(t, j, finalizedPath, journal.Damaged)
+}
+
+// TestOpenSegmentIsRemoved: a newest segment that was removed is still the one to recover, although an earlier one is here.
+func TestOpenSegmentIsRemoved(t *testing.T) {
+	mem := vfs.NewMem()
+	j, _ := written(t, newEnv(mem, noFetch))
+	must(t, mem.Remove(inProgressPath))
+	must(t, j.DoPreUpgrade()) // which lists the directory
+	must(t, j.DoUpgrade(upgradedInfo))
+	if last, ok, err := j.NewEpoch(fixtureInfo, 2, ""); err != nil || !ok || last != 4 {
+		t.Errorf("the last segment is %d, %t, %v", last, ok, err)
+	}
+	wantBad(t, j, inProgressPath, journal.Missing)
+}
+
+// TestFileIsGoneWhenItIsOpened: a finalized segment that is still in the list, and has no file to read, is not offered.
+func TestFileIsGoneWhenItIsOpened(t *testing.T) {
+	n := newWatched(t)
+	n.hook = func(op vfs.Op) error {
+		if op.Kind == "open" && op.Path == finalPath(7, 9) {
+			return fs.ErrNotExist
+		}
+		return nil
+	}
+	n.restart()
+	wantBad(t, n.j, finalPath(7, 9), journal.Missing)
+	n.wantManifest("[1,3] [4,6]")
+}
+
+// TestPurgeKeepsKnownDamage: a purge that leaves a damaged segment leaves what is known of it.
+func TestPurgeKeepsKnownDamage(t *testing.T) {
+	n := newWatched(t)
+	flip(t, n.mem, finalPath(4, 6), 20)
+	must(t, n.j.Scrub(n.j.Snapshot().Segments[1], func(int) bool { return true }))
+	must(t, n.j.PurgeLogsOlderThan(n.w.Info(), 5))
+	wantBad(t, n.j, finalPath(4, 6), journal.Damaged)
+}
+
+// TestGarbageAtTheEnd: a last frame with a wrong checksum is damage, unless a recovery has ended the segment just before it. Readers
+// get no txid of a segment that is damaged from its start.
+func TestGarbageAtTheEnd(t *testing.T) {
+	for name, c := range map[string]struct {
+		disk
+		damaged bool
+	}{
+		"accepted before it": {disk{file: wrongBit(one(5), 5), accepted: accepted(4, 5)}, false},
+		"accepted with it":   {disk{file: wrongBit(one(5), 5), accepted: accepted(5, 5)}, true},
+		"not accepted":       {disk{file: wrongBit(one(5), 5)}, true},
+		"the only frame":     {disk{file: wrongBit(one(1), 1)}, true},
+	} {
+		if s := newNodes(t, c.disk).all[0].Snapshot(); (len(s.Bad) > 0) != c.damaged || s.Highest < 0 {
+			t.Errorf("%s: %+v, the highest txid is %d", name, s.Bad, s.Highest)
+		}
+	}
+}
+
+// TestFinalizeVerifies: a segment whose sync has failed is finalized once it could be written again.
+func TestFinalizeVerifies(t *testing.T) {
+	f := &failing{Match: func(op vfs.Op) bool { return op.Kind == "syncdata" }}
+	j, w := written(t, newEnv(vfs.Inject(vfs.NewMem(), f.Hook), noFetch))
+	f.Armed = true
+	if j.Write(w.Info(), writes(4, 9, 9)) == nil {
+		t.Fatal("the write has not failed")
+	}
+	f.Armed = false
+	wantBad(t, j, inProgressPath, journal.Unverified)
+	must(t, j.FinalizeLogSegment(w.Info(), 4, 9))
 }

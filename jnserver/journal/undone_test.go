@@ -1,8 +1,10 @@
 package journal_test
 
 import (
+	"errors"
 	"testing"
 
+	"gojn/internal/base/javaerr"
 	"gojn/jnserver/journal"
 	"gojn/jnserver/journaltest"
 	"gojn/storage"
@@ -35,4 +37,23 @@ func TestSync_AfterUndo(t *testing.T) {
 	want(0)
 	must(t, j.StartLogSegment(journal.RequestInfo{Epoch: 9, Committed: 9, HasCommitted: true}, 10, -67))
 	want(1)
+}
+
+// TestRepair_AfterUndo: nor does it repair from them, unless a NameNode's recovery waits for that.
+func TestRepair_AfterUndo(t *testing.T) {
+	c := newNodes(t, disk{file: one(6)}, disk{file: one(6)}, off)
+	a, format := c.all[0], formatRequest()
+	format.Force = new(true)
+	must(t, a.Format(format))
+	k := a.Kept()[0]
+	must(t, a.Close())
+	d, err := storage.Open(storage.Options{FS: a.mem, Root: journalRoot, Now: journaltest.NewClock().Now})
+	must(t, err)
+	must(t, errors.Join(d.UndoFormat(storage.Undo{Of: k.Holds, From: k.Name, Reused: true, Promised: 8}, storage.Origin{}), d.Close()))
+	writeTo(t, a.mem, openFile, wrongBit(one(6), 2))
+	a.start()
+	wantError(t, a.Repair(t.Context(), 1, nil), javaerr.IOException, "a format was undone here")
+	if end := c.recover(); end != 6 {
+		t.Errorf("the recovery ends at txid %d%s", end, c.why())
+	}
 }

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"gojn/internal/base/javaerr"
+	"gojn/internal/cluster/quorum"
 	"gojn/jnserver"
 	"gojn/jnserver/journal"
 	"gojn/storage"
@@ -323,6 +324,85 @@ func TestVoteDoesNotBringBackADroppedBatch(t *testing.T) {
 		wantError(t, j.AcceptRecovery(t.Context(), w.Info(), state, "url"), javaerr.IOException, "a writer has started segment 9 here")
 		if state.InProgress = false; end == 8 {
 			must(t, j.AcceptRecovery(t.Context(), w.Info(), state, "url"))
+		}
+	}
+}
+
+// TestWhichPromisesAreLearned: in each way of hearing of a promise, a journal without a vote takes it over if it is higher than its own
+// and not absurd.
+func TestWhichPromisesAreLearned(t *testing.T) {
+	for name, hear := range map[string]func(*journal.Journal, storage.Epoch){
+		"asking": func(j *journal.Journal, _ storage.Epoch) { j.ClaimVote(t.Context()) },
+		"a writer's call": func(j *journal.Journal, _ storage.Epoch) {
+			_ = j.StartLogSegment(journal.RequestInfo{Epoch: -1}, 1, layout)
+		},
+		"being told": func(j *journal.Journal, e storage.Epoch) { must(t, j.LearnPromise(e)) },
+	} {
+		peers := &fakePeers{Promised: errors.New("something was promised")}
+		j, _, env := wipedJournal(t, peers)
+		must(t, j.Close())
+		raised := recordEvents[journal.PromiseRaised](&env)
+		j = openJournal(t, env)
+		for _, peers.Highest = range []storage.Epoch{5, 5, 4, quorum.MaxLearned + 1, quorum.MaxLearned} {
+			hear(j, peers.Highest)
+		}
+		if got := *raised; len(got) != 2 || got[0].New != 5 || got[1].New != quorum.MaxLearned {
+			t.Errorf("%s: %+v", name, got)
+		}
+		if name == "asking" && !errors.Is(j.NoClaim(), peers.Promised) {
+			t.Errorf("why it has no vote: %v", j.NoClaim())
+		}
+	}
+}
+
+// TestClaimPromisesNoMore: asking for the vote promises nothing in a new cluster, and nothing once a writer has given the vote back.
+func TestClaimPromisesNoMore(t *testing.T) {
+	peers := &fakePeers{}
+	j, _, env := wipedJournal(t, peers)
+	must(t, j.Close())
+	raised := recordEvents[journal.PromiseRaised](&env)
+	j = openJournal(t, env)
+	j.ClaimVote(t.Context())
+	if wantWithheld(t, j, false); len(*raised) > 0 {
+		t.Errorf("%+v", *raised)
+	}
+
+	j, _, _ = wipedJournal(t, peers)
+	peers.Meantime = func() {
+		peers.Meantime = nil
+		must(t, j.StartLogSegment(journal.RequestInfo{Epoch: 3}, 1, layout))
+		peers.Highest = 4
+	}
+	j.ClaimVote(t.Context())
+	wantPromised(t, j, 3)
+}
+
+// TestFirstSegmentOnAWipedNode: all before the segment that gives the vote back is recorded as committed, unless more is known or
+// nothing is before it.
+func TestFirstSegmentOnAWipedNode(t *testing.T) {
+	for _, c := range []struct{ first, told, want storage.TxID }{{1, 0, storage.InvalidTxID}, {10, 0, 9}, {10, 10, 10}} {
+		j, _, _ := wipedJournal(t, &fakePeers{})
+		must(t, j.StartLogSegment((&writer{Epoch: 3, Committed: c.told}).Info(), c.first, layout))
+		if got := j.Snapshot().CommittedTxID(); got != c.want {
+			t.Errorf("%+v: %d", c, got)
+		}
+	}
+}
+
+// TestWasEmptied: a journal that is not formatted was emptied if another node has promised something.
+func TestWasEmptied(t *testing.T) {
+	for _, c := range []struct {
+		peers           journal.Peers
+		formatted, want bool
+	}{{&fakePeers{Highest: 1}, false, true}, {&fakePeers{Highest: 1}, true, false}, {&fakePeers{}, false, false}, {nil, false, false}} {
+		env := newEnv(vfs.NewMem(), noFetch)
+		env.Peers = c.peers
+		j := openJournal(t, env)
+		if c.formatted {
+			must(t, j.Format(formatRequest()))
+		}
+		if j.WasEmptied(t.Context()) != c.want {
+			t.Errorf("%+v", c)
 		}
 	}
 }
