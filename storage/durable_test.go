@@ -339,3 +339,40 @@ func TestFileIsReadOnce(t *testing.T) {
 		})
 	}
 }
+
+// TestCopyLeavesRoom: a segment of another process is copied if that leaves a twentieth of the disk, and else written over itself.
+func TestCopyLeavesRoom(t *testing.T) {
+	const total = 20 << 20
+	enough := total/20 + uint64(len(segmentFile(7, 9)))
+	for _, free := range []uint64{enough, enough - 1} {
+		mem, copied := formatted(t).settled(), false
+		mem.SetInfo(vfs.FSInfo{Kind: "mem", TotalBytes: total, FreeBytes: free, FreeInodes: 1 << 20})
+		d := mustOpen(t, vfs.Inject(mem, func(op vfs.Op) error { copied = copied || op.Kind == "rename"; return nil }))
+		if _, err := d.Scan(d.Segments()[2]); err != nil || copied != (free == enough) {
+			t.Errorf("%d bytes are free: copied: %t, %v", free, copied, err)
+		}
+	}
+}
+
+// TestLongSegmentIsCopiedWhole: a copy that takes several writes and syncs has every byte.
+func TestLongSegmentIsCopiedWhole(t *testing.T) {
+	content := segmentFile(7, 9) + strings.Repeat("\xff", 8<<20)
+	mem := formatted(t).put(inProgress(7), content).settled()
+	d := mustOpen(t, mem)
+	if _, err := d.Scan(d.Segments()[2]); err != nil || readFrom(t, mem, rootDir+"/"+inProgress(7)) != content {
+		t.Errorf("the copy differs: %v", err)
+	}
+}
+
+// TestOnlyTheLastFinalizedIsRemembered: what is known of finalized files does not grow with each roll.
+func TestOnlyTheLastFinalizedIsRemembered(t *testing.T) {
+	d := mustOpen(t, formatted(t).settled())
+	segs := d.Segments()
+	for _, s := range segs[:2] {
+		_, err := d.Scan(s)
+		must(t, err)
+	}
+	if d.Sound(segs[0]) || !d.Sound(segs[1]) {
+		t.Errorf("sound: %t, %t", d.Sound(segs[0]), d.Sound(segs[1]))
+	}
+}

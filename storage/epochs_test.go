@@ -3,6 +3,7 @@ package storage_test
 import (
 	"encoding/binary"
 	"errors"
+	"fmt"
 	"path"
 	"strings"
 	"syscall"
@@ -115,5 +116,65 @@ func TestPromiseAfterFailedSync(t *testing.T) {
 			must(t, d.SetPromisedEpoch(12))
 			wantPromised(t, mustOpen(t, mem.CrashClone(nil)), 12)
 		})
+	}
+}
+
+// epochsAfterOpen is what a start makes of the three small files.
+func epochsAfterOpen(fsys vfs.FS) string {
+	d, err := storage.Open(options(fsys))
+	if err != nil {
+		return "fails"
+	}
+	defer d.Close()
+	promised, promisedErr := d.PromisedEpoch()
+	writer, writerErr := d.WriterEpoch()
+	committed, _, committedErr := d.Committed()
+	if errors.Join(promisedErr, writerErr, committedErr) != nil || d.State() != storage.Normal {
+		return "fails"
+	}
+	return fmt.Sprintf("%d %d %d, votes: %t", promised, writer, committed, !d.Vote().Withheld)
+}
+
+// TestOnlyMissingEpochsAreCopied: the start after an upgrade takes from previous/ only the files that are missing, never a promise that is
+// not there, and does not depend on previous/ otherwise.
+func TestOnlyMissingEpochsAreCopied(t *testing.T) {
+	const promise, writer, committed = "/last-promised-epoch", "/last-writer-epoch", "/committed-txid"
+	for name, c := range map[string]struct {
+		change func(*disk)
+		want   string
+	}{
+		"the writer's epoch":                {func(d *disk) { d.remove("current" + writer) }, "5 4 8, votes: true"},
+		"the committed txid":                {func(d *disk) { d.remove("current"+committed).put("current"+writer, "5\n") }, "5 5 8, votes: true"},
+		"an empty promise":                  {func(d *disk) { d.put("current"+promise, "") }, "fails"},
+		"an empty writer's epoch":           {func(d *disk) { d.put("current"+writer, "") }, "fails"},
+		"nothing, and previous/ is damaged": {func(d *disk) { d.put("previous"+writer, "x") }, "5 4 8, votes: true"},
+		"another promise than a damaged one": {func(d *disk) {
+			d.put("previous"+promise, "x").put("current"+promise, "0\n").remove("current" + writer)
+		}, "0 0 8, votes: true"},
+		"no promise in either": {func(d *disk) {
+			d.remove("current" + promise).remove("previous" + promise).remove("current" + writer).remove("previous" + writer)
+		}, "0 0 8, votes: false"},
+	} {
+		d := formatted(t).copyDir("current", "previous")
+		c.change(d)
+		if got := epochsAfterOpen(d.settled()); got != c.want {
+			t.Errorf("%s: %s, want %s", name, got, c.want)
+		}
+	}
+
+	d := formatted(t).copyDir("current", "previous").remove("current" + promise).remove("current" + writer)
+	refusing := vfs.Inject(d.settled(), func(op vfs.Op) error {
+		if op.Kind == "rename" && strings.HasSuffix(op.To, writer) {
+			return syscall.EIO
+		}
+		return nil
+	})
+	if got := epochsAfterOpen(refusing); got != "fails" {
+		t.Errorf("the writer's epoch cannot be written: %s", got)
+	}
+
+	mem := formatted(t).remove("current"+promise).remove("current"+writer).copyDir("current", "previous").remove(finalized(1, 3)).settled()
+	if got := epochsAfterOpen(mem); has(t, mem, rootDir+"/current"+promise) {
+		t.Errorf("emptied, and no promise in either: one was made up: %s", got)
 	}
 }

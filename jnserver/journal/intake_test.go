@@ -173,6 +173,15 @@ func TestWhichFilesAreAdopted(t *testing.T) {
 	}{
 		"shorter than the open one": {func(n *watched) { n.open(10, 20); n.put(10, 19) },
 			three + " [10,20]", []string{"rejected edits_10-19: a NameNode is writing"}},
+		"only the open one's first txid": {func(n *watched) { n.open(10, 20); n.put(10, 10) },
+			three + " [10,20]", []string{"rejected edits_10-10: a NameNode is writing"}},
+		"nothing is known to be committed": {func(n *watched) {
+			must(n.t, n.j.Close())
+			must(n.t, n.mem.Remove(currentDir+"committed-txid"))
+			n.restart()
+			n.putEnded(10, 12)
+		}, three, []string{"waits edits_10-12: no later segment is here"}},
+		"between the halves of an upgrade": {func(n *watched) { must(n.t, n.j.DoPreUpgrade()); n.put(4, 7) }, three, nil},
 		"shorter than one in progress": {func(n *watched) { n.open(10, 20); n.restart(); n.put(10, 19) },
 			three + " [10,20]", []string{"rejected edits_10-19: only a recovery"}},
 		"after one in progress": {func(n *watched) { n.open(10, 11); n.restart(); n.putEnded(12, 14) },
@@ -612,4 +621,16 @@ func TestFileBesideAQuickerRepair(t *testing.T) {
 	}
 	n.tick(1)
 	n.wantTold("adopted edits_1-3")
+}
+
+// TestWaitingFileIsRemoved: a file that is gone is not rejected, although it would now conflict with the open segment.
+func TestWaitingFileIsRemoved(t *testing.T) {
+	n := newWatched(t)
+	n.put(10, 12)
+	n.tick(5)
+	n.remove(10, 12)
+	n.open(10, 20)
+	if n.tick(5); has(t, n.mem, currentDir+"gojn.refused") || !n.j.Snapshot().Votes() {
+		t.Errorf("%v, %v", names(t, n.mem, currentDir), n.j.VoteError())
+	}
 }

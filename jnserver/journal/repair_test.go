@@ -294,13 +294,14 @@ func TestRepairChecksAgain(t *testing.T) {
 		}
 	})
 	t.Run("only the record of a recovery", func(t *testing.T) {
-		c := newNodes(t, disk{file: wrongBit(one(9), 2)}, disk{file: one(9)}, disk{file: one(6)})
+		c := newNodes(t, disk{file: wrongBit(one(9), 2), accepted: accepted(9, 5)}, disk{file: one(9)}, disk{file: one(6)})
 		a := c.all[0]
 		c.during = func(*node) {
 			c.during = nil
 			c.promise()
 			a.hook = (&failing{Armed: true, Match: func(op vfs.Op) bool { return op.Kind == "rename" && op.To == openFile }}).Hook
-			_ = a.AcceptRecovery(t.Context(), a.info(), journal.SegmentState{Start: 1, End: 6, InProgress: true}, "C segment 1")
+			wantError(t, a.AcceptRecovery(t.Context(), a.info(), journal.SegmentState{Start: 1, End: 6, InProgress: true}, "C segment 1"),
+				javaerr.IOException, "rename")
 			a.hook = nil
 		}
 		wantError(t, a.Repair(t.Context(), 1, nil), javaerr.IOException, "a writer has come meanwhile")
