@@ -1,0 +1,100 @@
+package main
+
+import (
+	"fmt"
+	"os"
+	"strings"
+	"testing"
+)
+
+const rules = `package rules
+
+type limit int
+
+func (l limit) allows(_ string, n ...int) bool { return len(n) < int(l) }
+
+func name(s string) string { return s + "!" }
+
+func either(a, b, c bool) bool { return a || b || c }
+
+func untested(n int) bool { return n == 0 }
+`
+
+const rulesTest = `package rules
+
+import "testing"
+
+func TestRules(t *testing.T) {
+	if !limit(2).allows("", 1) || name("a") != "a!" || !either(true, false, false) {
+		t.Fail()
+	}
+}
+`
+
+// TestOutcomes: a mutant is killed only by a test that fails with it. One that no test notices or calls survives.
+func TestOutcomes(t *testing.T) {
+	t.Chdir(t.TempDir())
+	if err := os.Mkdir("rules", 0o755); err != nil {
+		t.Fatal(err)
+	}
+	for name, text := range map[string]string{"go.mod": "module m\n\ngo 1.26\n", "rules/rules.go": rules, "rules/rules_test.go": rulesTest} {
+		if err := os.WriteFile(name, []byte(text), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+	at := func(kind, text string) mutation {
+		before, _, _ := strings.Cut(rules, text)
+		return mutation{kind, 1 + strings.Count(before, "\n"), len(before) - strings.LastIndex(before, "\n")}
+	}
+	p := part{dir: "rules", testedIn: []string{"rules"}}
+	all, err := mutantsOf(p, "rules/rules.go", rules, []mutation{at("CONDITIONALS_BOUNDARY", "<"), at("CONDITIONALS_NEGATION", "<"),
+		at("ARITHMETIC_BASE", "+"), at("INVERT_LOGICAL", "|| c"), at("CONDITIONALS_NEGATION", "==")})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, m := range all {
+		m.outcome = pending
+	}
+	rec, _ := loadRecord() // without -resume it is empty
+	if err := try(p, all, all, t.TempDir(), rec); err != nil {
+		t.Fatal(err)
+	}
+	var got strings.Builder
+	for _, m := range all {
+		fmt.Fprintf(&got, "%s: %s\n", m.name, m.outcome)
+	}
+	const want = `rules/rules.go limit.allows: len(n) {< to <=} int(l): survived
+rules/rules.go limit.allows: len(n) {< to >=} int(l): killed
+rules/rules.go name: s {+ to -} "!": does not compile
+rules/rules.go either: a || b {|| to &&} c: killed
+rules/rules.go untested: n {== to !=} 0: survived
+`
+	if got.String() != want {
+		t.Errorf("%swant\n%s", &got, want)
+	}
+}
+
+// TestReport: the list must have each survivor, with a reason, and nothing else.
+func TestReport(t *testing.T) {
+	for _, c := range []struct {
+		outcome
+		list, want string
+	}{
+		{killed, "", ""},
+		{survived, "# why\nm\n", ""},
+		{notRun, "# why\nm\n", ""},
+		{survived, "", "left, in line 7: m"},
+		{survived, "# why\n\nm\n", "has no reason for m"},
+		{killed, "# why\nm\n", "but killed: m"},
+		{killed, "# why\nother\n", "no such mutant: other"},
+	} {
+		var out strings.Builder
+		listed, err := parseList(c.list)
+		if err == nil {
+			err = report(&out, []*mutant{{name: "m", line: 7, outcome: c.outcome, listed: listed["m"]}}, listed)
+		}
+		if (err == nil) != (c.want == "") || !strings.Contains(fmt.Sprint(&out, err), c.want) {
+			t.Errorf("%+v: %v\n%s", c, err, &out)
+		}
+	}
+}
