@@ -127,7 +127,10 @@ func (s *side) mayClone() bool {
 	return !s.cloned && s.unfinished == nil && s.forgot == [nodeCount]bool{} && s.lists[0] == nil && s.lists[1] == nil && s.lists[2] == nil
 }
 
-// cloneCluster lets the origin write so many segments, whose edits name the writer 0, and goes on with the copy.
+// originsWriter is the writer in the edits of a cluster that was cloned.
+const originsWriter = -1
+
+// cloneCluster lets the origin write so many segments, and goes on with the copy.
 func (s *side) cloneCluster(segments int) {
 	s.endAll()
 	var copies [nodeCount][]file
@@ -140,7 +143,8 @@ func (s *side) cloneCluster(segments int) {
 		s.lists[node] = s.addresses()
 	}
 	r := request{
-		Action: "activate", NameNode: history.NameNodes, Namespace: s.namespace, CTime: s.ctime, TxID: s.image + 1, Order: inOrder, Patient: true,
+		Action: "activate", NameNode: history.NameNodes, Namespace: s.namespace, CTime: s.ctime, TxID: s.image + 1, Order: inOrder,
+		Writer: originsWriter,
 	}
 	s.do(r)
 	for range segments {

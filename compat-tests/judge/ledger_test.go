@@ -57,6 +57,9 @@ func (l *ledger) cut(txid int64) {
 // contradiction says which of the known edits is lost if these are in the log, "" if none is.
 func contradiction(known map[int64]edit, edits []edit) string {
 	for _, e := range edits {
+		if e.Writer == originsWriter {
+			return fmt.Sprintf("txid %d is now an edit of another cluster", e.TxID)
+		}
 		if was, ok := known[e.TxID]; ok && was != e {
 			return fmt.Sprintf("txid %d was %s, and is now %s", e.TxID, was, e)
 		}
@@ -66,7 +69,9 @@ func contradiction(known map[int64]edit, edits []edit) string {
 
 // enter adds the edits of a writer. It says which one of the log they contradict, and which one that a standby has read.
 func (l *ledger) enter(nameNode int, edits []edit) (loss, misled string) {
-	loss, misled = contradiction(l.edits, edits), contradiction(l.tailed, edits)
+	if loss = contradiction(l.edits, edits); loss == "" {
+		misled = contradiction(l.tailed, edits)
+	}
 	for _, e := range edits {
 		l.edits[e.TxID], l.known[nameNode] = e, e.TxID
 		delete(l.tailed, e.TxID)

@@ -42,6 +42,9 @@ func (c court) try(h history.History, m mix, unhurried bool) *trial {
 		}
 	}()
 	tr.conduct(h.Steps)
+	if tr.java.hung && tr.ours.hung {
+		tr.figures["histories in which calls waited for a disk on both sides"] = 1
+	}
 	tr.both(func(s *side) { s.end() })
 	broken = false
 	return tr

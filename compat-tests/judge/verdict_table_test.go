@@ -15,6 +15,8 @@ func TestVerdicts(t *testing.T) {
 		served   = answer{call: call{Served: true}}
 		lost     = answer{call: call{Lost: true, Error: "the call is lost"}}
 		refused  = answer{call: call{Error: "no"}}
+		silent = answer{call: call{Silent: true}}
+		javaRefuses = answer{call: call{Method: "prepareRecovery", Error: "no"}}
 		abstains = answer{call: call{Method: "prepareRecovery", Error: "no"}, Excuse: noVote}
 	)
 	active := func(txid int64, answers ...answer) outcome {
@@ -48,6 +50,10 @@ func TestVerdicts(t *testing.T) {
 		{"no copy is left", active(5), destroyed, oursRefused, noCopyLeft},
 		{"ours recover less", active(5), active(4), oursShorter, verdict{}},
 		{"another majority recovers less", active(5), active(4, abstains), excused(noVote), verdict{}},
+		{"a refusal where Java's lose", losing, stuck(failed, served, lost, refused), javaLost, verdict{}},
+		{"an excuse for what Java's node refuses too", active(5, javaRefuses), stuck(failed, abstains, served, refused), oursRefused, oursRefused},
+		{"only our disk hangs in a call", active(5), stuck(failed, silent, served, lost), hungFirst, hungFirst},
+		{"both disks hang, and a refusal", active(5, silent), stuck(failed, silent, served, refused), oursRefused, oursRefused},
 		{"ours recover more", active(4), active(5), javaShorter, verdict{}},
 	} {
 		if got := judge(c.java, c.ours); got != c.alike {
@@ -55,6 +61,34 @@ func TestVerdicts(t *testing.T) {
 		}
 		if got := judgeApart(c.java, c.ours, true); got != c.apart {
 			t.Errorf("%s, at the end and apart: %+v, want %+v", c.name, got, c.apart)
+		}
+	}
+}
+
+func TestVerdictsOnReaders(t *testing.T) {
+	upTo := func(txid int64, unwell ...int) outcome { return outcome{Action: "tail", Position: txid, Unwell: unwell} }
+	misled, byUnaware, ended := upTo(3), upTo(3), upTo(5)
+	misled.Misled, byUnaware.Misled, byUnaware.Unaware, ended.Fatal = "txid 4", "txid 4", true, true
+
+	for _, c := range []struct {
+		name         string
+		java, ours   outcome
+		alike, apart verdict
+	}{
+		{"the same", upTo(5), upTo(5), verdict{}, verdict{}},
+		{"ours stall beside one fault", upTo(5), upTo(3, 0), oursStall, verdict{}},
+		{"ours stall beside two", upTo(5), upTo(3, 0, 1), oursBehind, verdict{}},
+		{"ours end", upTo(5), ended, oursStall, verdict{}},
+		{"Java's stall", upTo(3), upTo(5), javaBehind, verdict{}},
+		{"ours are misled", upTo(5), misled, oursMisled, oursMisled},
+		{"ours are misled by an unaware node, and Java's are not", upTo(5), byUnaware, oursMisled, misledAsJava},
+		{"both are misled", misled, byUnaware, bothMisled, misledAsJava},
+	} {
+		if got := judgeReader(c.java, c.ours); got != c.alike {
+			t.Errorf("%s: %+v, want %+v", c.name, got, c.alike)
+		}
+		if got := judgeReaderApart(c.ours); got != c.apart {
+			t.Errorf("%s, apart: %+v, want %+v", c.name, got, c.apart)
 		}
 	}
 }
