@@ -32,6 +32,8 @@ type request struct {
 	Size   int `json:"size"`
 	Writer int `json:"writer"`
 
+	// Starts: the NameNode first reads the finalized segments, as at its start. Only so one of 2.10 gets beyond the nodes' committed txid.
+	Starts bool `json:"starts"`
 	// Edits are those with which the nodes are initialized.
 	Edits []edit `json:"edits,omitempty"`
 

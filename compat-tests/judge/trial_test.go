@@ -106,6 +106,8 @@ func (tr *trial) possible(step history.Step) bool {
 		return false
 	case history.SlowDisk, history.HangDisk, history.FillDisk, history.FixDisk:
 		return tr.ours.disks != nil && step.Node < nodeCount
+	case history.Heal, history.Sleep, history.Probe, history.Clone:
+		return true
 	case history.Cut:
 		return max(step.Node, step.N) >= history.MaxNodes && min(step.Node, step.N) < nodeCount
 	}
@@ -240,7 +242,7 @@ func (tr *trial) finish(number int) {
 		}
 		for attempt := range lastAttempts {
 			time.Sleep(time.Duration(min(attempt, 1)) * settle)
-			r := request{Writer: number, Patient: true, Order: slices.Concat(inOrder[attempt:], inOrder[:attempt])}
+			r := request{Writer: number, Patient: true, Starts: true, Order: slices.Concat(inOrder[attempt:], inOrder[:attempt])}
 			if o = s.perform(history.Step{Kind: history.Activate}, r); o.State == done || o.Loss != "" {
 				break
 			}

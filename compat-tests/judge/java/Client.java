@@ -45,6 +45,9 @@ final class Client {
   void perform(Request r) throws IOException {
     switch (r.action) {
       case "activate" -> {
+        if (r.starts && Release.CATCHES_UP_IN_PROGRESS) {
+          tail(false);
+        }
         recover();
         openForWrite();
       }

@@ -21,6 +21,7 @@ final class Request {
   public List<Integer> order;
   public List<Integer> far = List.of();
   public boolean patient;
+  public boolean starts;
   public List<Mishap> mishaps = List.of();
 
   static final class Mishap {
