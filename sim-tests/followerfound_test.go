@@ -16,14 +16,14 @@ func TestFoundBugsOfFollowers(t *testing.T) {
 	follow, slow := Step{Kind: Follow, Pick: 4}, Step{Kind: Follow, Pick: 4, N: 5}
 	// B then does not list its last segment.
 	hide := []Step{{Kind: WrongPlace, Node: nodeB, Pick: 1}, on(nodeB, Stop), on(nodeB, Start)}
-	onlyB := slices.Concat([]Step{on(nodeC, Kill)}, hide)
 	for name, steps := range map[string][]Step{
 		"a backup succeeded without a segment that one node had missed and one did not list, as it was damaged": slices.Concat(
 			[]Step{activate, by(0, Roll, lost(nodeA, First))}, hide, []Step{backUp}),
-		"a backup took those two nodes for restored": slices.Concat(
-			[]Step{activate, roll, by(0, Write, lost(nodeA, First)), by(0, Shutdown, lost(nodeA, First)), backUp}, onlyB,
-			[]Step{{Kind: Sleep, For: 25 * time.Second}, backUp}),
-		"and so did a follower": slices.Concat([]Step{activate, by(0, Roll, lost(nodeA, First)), follow}, onlyB, []Step{follow, follow}),
+		"a follower took those two nodes for restored": slices.Concat(
+			[]Step{activate, by(0, Roll, lost(nodeA, First)), follow, on(nodeC, Kill)}, hide, []Step{follow, follow}),
+		"a backup that was slow beside a discard went on with the new log": {
+			activate, roll, write, activate, write, {Kind: Backup, Pick: 4, N: 6}, by(0, Discard), activate, roll, roll, write, roll,
+		},
 		"a follower downloaded from nodes that were formatted after it had asked them": {
 			activate, write, roll, follow, write, slow, by(0, Format), activate, write, roll, write, follow,
 		},

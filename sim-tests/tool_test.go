@@ -7,6 +7,7 @@ import (
 	"net"
 	"regexp"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -169,30 +170,35 @@ func (t *tool) goOn() {
 	}
 }
 
+// dial does not reach a node that has missed a rollback, as the NameNodes do not: a standby too would read its finalized segments.
 func (t *tool) dial(ctx context.Context, network, to string) (net.Conn, error) {
-	c, err := t.world.operator.dial(ctx, network, to)
-	if err != nil {
-		return nil, err
+	w := t.world
+	id := slices.IndexFunc(w.nodes[:], func(n *node) bool { return strings.HasPrefix(to, address(n.host(), 0).Addr().String()+":") })
+	if id >= 0 && w.nodes[id].missedRollback {
+		return nil, errLost
 	}
-	return slowConn{c, t}, nil
+	c, err := w.operator.dial(ctx, network, to)
+	if err != nil || id < 0 {
+		return c, err
+	}
+	return slowConn{c, t, id}, nil
 }
 
 type slowConn struct {
 	net.Conn
 	tool *tool
+	node int
 }
 
 // Write holds a request, but not until it times out.
 func (c slowConn) Write(request []byte) (int, error) {
-	t, to := c.tool, slices.IndexFunc(c.tool.world.nodes[:], func(n *node) bool {
-		return address(n.id, 0).Addr() == c.RemoteAddr().(*net.TCPAddr).AddrPort().Addr()
-	})
+	t, to := c.tool, c.node
 	t.mu.Lock()
 	d := t.delay
 	if d != nil && d.after != nil && d.after.Match(request) {
 		d.after = nil
 	}
-	holds := d != nil && d.after == nil && to >= 0 && d.nodes[to] && d.request.Match(request)
+	holds := d != nil && d.after == nil && d.nodes[to] && d.request.Match(request)
 	if t.mu.Unlock(); holds {
 		t.world.trace(" %s is held before it asks %s for %s", t.name, history.Host(to), d.request)
 		d.hit()

@@ -22,7 +22,10 @@ func (g *generator) readerTie(kind Kind) {
 	if g.startAll(); kind == Backup && g.chance(70) { // the first one needs a finalized segment
 		g.add(g.nameNodeStep(Roll, g.active))
 	}
-	g.add(g.nameNodeStep(Write, g.active))
+	if g.add(g.nameNodeStep(Write, g.active)); g.chance(40) { // it has a part of the open segment already
+		g.add(Step{Kind: kind, Pick: g.Uint64()})
+		g.add(g.nameNodeStep(Write, g.active))
+	}
 	from, then := len(g.steps), []Step(nil)
 	oneOf(g, g.nearTie, g.nearTie, g.spreadBatch, g.spreadBatch, g.startTwice, g.anyFault, g.replaceLog, func() { then = g.unsyncedBatch() })()
 	s, steps := Step{Kind: kind, Pick: g.Uint64()}, len(g.steps)-from
@@ -82,8 +85,15 @@ func (g *generator) unsyncedBatch() []Step {
 
 // replaceLog adds a format, a discard or an upgrade, and enough work for the new log to pass the end of the old one.
 func (g *generator) replaceLog() {
-	g.administer(oneOf(g, Format, Discard, Discard, Upgrade))
+	if g.chance(50) {
+		g.administer(oneOf(g, Format, Discard, Upgrade))
+	} else { // only the open segment is written again
+		discard := g.nameNodeStep(Discard, g.active)
+		discard.N = 0
+		g.add(discard)
+		g.add(g.nameNodeStep(Activate, g.active))
+	}
 	for range 2 + g.IntN(4) {
-		g.add(g.nameNodeStep(oneOf(g, Write, Write, Roll), g.active))
+		g.add(g.nameNodeStep(oneOf(g, Write, Write, Write, Roll), g.active))
 	}
 }

@@ -1,6 +1,11 @@
 package backup
 
-import "testing"
+import (
+	"testing"
+
+	"gojn/internal/admin"
+	"gojn/servlet"
+)
 
 func TestSameHistory(t *testing.T) {
 	for name, tt := range map[string]struct {
@@ -23,5 +28,23 @@ func TestSameHistory(t *testing.T) {
 			w.set(tt.image, tt.log).wantSave(tt.want)
 			w.wantSpans(tt.spans)
 		})
+	}
+}
+
+// A node does not list a segment whose file is gone. Beside one that lags, that is no sign of a restore.
+func TestSaveBesideAHiddenSegment(t *testing.T) {
+	w := newWorld(t).set(0, ".1 .2")
+	w.wantSave("ok")
+	w.set(0, ".1").nodes[2].down = true
+	from := w.source()
+	from.Look = func() (admin.Quorum, error) {
+		q, err := w.look()
+		q.Nodes[1].Health = &servlet.JournalHealth{DamagedSegments: []servlet.DamagedSegment{{Name: txids(3, 4).Segment().Name}}}
+		return q, err
+	}
+	w.mu.Unlock()
+	defer w.mu.Lock()
+	if saved, err := w.Save(w.Context(), from, noProgress); err != nil || len(saved.Problems) == 0 {
+		t.Errorf("problems %q, error %v", saved.Problems, err)
 	}
 }

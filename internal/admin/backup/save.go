@@ -186,12 +186,30 @@ func (s *saver) catchUp(ctx context.Context, due storage.TxID, progress func(don
 		}
 		patience -= pause
 		if err = admin.Sleep(ctx, pause); err == nil {
-			err = s.checkNodes(ctx)
+			err = s.lookAgain(ctx)
 		}
 		if err != nil {
 			return continues, behind, err
 		}
 	}
+}
+
+// lookAgain is checkNodes once segments are saved. A writer that has begun meanwhile may be that of a restored cluster.
+func (s *saver) lookAgain(ctx context.Context) error {
+	writer := func() (newest storage.Epoch) {
+		for _, n := range s.quorum.Nodes {
+			newest = max(newest, n.Writer)
+		}
+		return newest
+	}
+	before := writer()
+	if err := s.checkNodes(ctx); err != nil || writer() == before {
+		return err
+	}
+	if _, err := s.sameHistory(ctx); Refused(err) {
+		return err
+	}
+	return nil
 }
 
 // saveSegments appends those that are new, and reports whether the cluster is known to continue the chain.
