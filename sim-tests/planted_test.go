@@ -1,118 +1,168 @@
 package simtests
 
 import (
-	"context"
+	"cmp"
 	"encoding/json"
+	"flag"
 	"fmt"
 	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
+	"strconv"
 	"strings"
+	"sync"
 	"testing"
-	"time"
 
 	"gojn/sim-tests/history"
 )
 
-// edit changes a source file of the product, which must have the old text once.
-type edit struct{ file, old, new string }
+var fromFirstSeed = flag.Bool("sim.search", false, "look for each planted fault from the first seed on, not first in the one that has found it before")
 
-// plantedFaults are faults that the seeds must find.
-var plantedFaults = map[string][]edit{
-	"a wrong bit ends a segment in progress": {
-		{"jnserver/journal/trust.go", "scan.Covers(seg.First); {\n\tcase why != nil:", "scan.Covers(seg.First); {\n\tcase why != nil && false:"}},
-	"a segment that could not be repaired counts in a recovery": {
-		{"jnserver/journal/recovery.go", "if !isBad {\n\t\treturn state, err", "if !isBad || state != nil {\n\t\treturn state, err"}},
-	"a damaged finalized segment is hidden until a writer says that it is committed": {
-		{"jnserver/journal/trust.go", "bad.offered = trust != Missing &&", "bad.offered = trust == Unverified &&"},
-		{"jnserver/journal/repair.go", "if err != nil || !isBad ||", "if err != nil || !isBad || here && !seg.InProgress && j.fence.committedTxID() < seg.Last ||"}},
-	"a segment in progress is not repaired": {
-		{"jnserver/journal/repair.go", "if err != nil || !isBad ||", "if err != nil || !isBad || seg.InProgress ||"}},
-	"a batch that is torn on all nodes is not cut": {
-		{"internal/cluster/quorum/cut.go", "return Cut{Verdict: Yes, Torn: true,", "return Cut{Verdict: No, Torn: true,"}},
-	"a wiped node accepts a fenced writer": {
-		{"jnserver/journal/vote.go", "if !j.dir.Vote().Withheld || j.env.Peers == nil {\n\t\treturn nil", "if j.env.Peers != nil {\n\t\treturn nil"}},
-	"a wiped node votes": {
-		{"jnserver/journal/vote.go", "if !j.dir.Vote().Withheld {\n\t\treturn nil", "if j.env.Peers != nil {\n\t\treturn nil"}},
-	"a batch is not synced": {
-		{"jnserver/journal/write.go", "return b.last() > committed }", "return b.last() < committed }"}},
-	"a fenced writer is not refused": {
-		{"jnserver/journal/epochs.go", "if r.Epoch < f.promised {", "if r.Epoch < 0 {"}},
-	"an epoch is promised twice": {
-		{"jnserver/journal/epochs.go", "if proposed <= promised {", "if proposed < promised {"}},
-	"a recovery does not hear what was accepted": {
-		{"jnserver/journal/recovery.go", "if !accepted || state != nil && !state.InProgress {", "if !accepted || state != nil {"}},
-	"a recovery keeps a longer copy": {
-		{"jnserver/journal/recovery.go", "if current.End == accept.End &&", "if current.End >= accept.End &&"},
-		{"jnserver/journal/segments.go", "if got := scanEnd(scan); got != end {", "if got := scanEnd(scan); got < end {"}},
-	"a node that lags refuses the next segment": {
-		{"jnserver/journal/segments.go", "case !r.HasCommitted && first <= committed", "case first <= committed"}},
-	"a standby reads a stale batch": {
-		{"jnserver/journal/edits.go", "ok && seg.InProgress {", "ok && seg.InProgress && false {"}},
-	"a removed segment is not fetched again": {
-		{"jnserver/journal/peerfetch.go", "if s.State != storage.Normal || j.closed.Load() {", "if s.State == storage.Normal || j.closed.Load() {"}},
-	"the scrub finds nothing": {
-		{"jnserver/journal/read.go", "pace); damage != nil {", "pace); damage != nil && false {"}},
-	"an open segment is enough for /in-quorum": {
-		{"internal/cluster/quorum/writer.go", "case n.Last < w.Last:", "case n.Last < 0:"}},
-	"safe-to-restart counts the node that stops": {
-		{"internal/cluster/quorum/writer.go", "|| in >= Majority(nodes)", "|| in+1 >= Majority(nodes)"}},
+// seedsPerFault is within how many seeds a planted fault must be found.
+const seedsPerFault = 3000
+
+// fault breaks one rule of the product.
+type fault struct {
+	name string
+	by   finder
+	// edits are pairs of a source file and a text that it has once. What stands between « and » is inserted there. In that, FAULT
+	// is true while this fault is switched on.
+	edits []string
 }
+
+// finder is a small world with the row from which it finds a fault, or else the seeds, with one that has found it.
+type finder struct {
+	world, row string
+	seed       uint64
+}
+
+func inWorld(world, row string) finder { return finder{world: world, row: row} }
+func bySeed(seed uint64) finder        { return finder{seed: seed} }
+
+// faultVariable names the fault that is switched on in a build with all of them.
+const faultVariable = "GOJN_PLANTED_FAULT"
 
 // TestFaultsCanBePlanted: each planted fault fits the source as it is now.
-func TestFaultsCanBePlanted(t *testing.T) {
-	for _, edits := range plantedFaults {
-		plant(t, edits)
-	}
-}
+func TestFaultsCanBePlanted(t *testing.T) { plant(t) }
 
-// TestPlantedFaults: the seeds find each planted fault within two minutes.
+// TestPlantedFaults: each planted fault is found, by a small world or by one of the first 3,000 seeds.
 func TestPlantedFaults(t *testing.T) {
 	if os.Getenv("SIM_FAULTS") != "1" {
-		t.Skip("it takes five minutes: make sim-faults")
+		t.Skip("it takes minutes: make sim-faults")
 	}
-	for _, name := range slices.Sorted(maps.Keys(plantedFaults)) {
-		t.Run(name, func(t *testing.T) {
-			overlay := plant(t, plantedFaults[name])
-			binary := filepath.Join(t.TempDir(), "sim")
-			if out, err := exec.CommandContext(t.Context(), "go", "test", "-c", "-vet=off", "-overlay", overlay, "-o", binary).CombinedOutput(); err != nil {
-				t.Fatalf("%v\n%s", err, out)
+	overlay, dir := plant(t), t.TempDir()
+	build := func(name, pkg string) func() (string, error) {
+		return sync.OnceValues(func() (string, error) {
+			binary := filepath.Join(dir, name)
+			if out, err := exec.CommandContext(t.Context(), "go", "test", "-c", "-vet=off", "-overlay", overlay, "-o", binary, pkg).CombinedOutput(); err != nil {
+				return "", fmt.Errorf("%w\n%s", err, out)
 			}
-			ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
-			defer cancel()
-			began, tried, found := time.Now(), 0, finding{}
-			runSeeds(ctx, binary, *firstSeed, 1<<30, func(f finding) bool {
-				tried, found = tried+1, f
-				return f.Rule == ""
-			})
-			if found.Rule == "" {
-				t.Fatalf("%d histories have not found it", tried)
+			return binary, nil
+		})
+	}
+	worlds, seeds := build("worlds", "./smallworlds"), build("seeds", ".")
+	for _, f := range plantedFaults {
+		built, find, group := seeds, findBySeeds, "seeds/"
+		if f.by.world != "" {
+			built, find, group = worlds, findInWorld, "worlds/"
+		}
+		t.Run(group+f.name, func(t *testing.T) {
+			binary, err := built()
+			if err != nil {
+				t.Fatal(err)
 			}
-			t.Logf("found after %d histories and %v, by seed %d: %s: %.200s", tried, time.Since(began).Round(time.Second), found.Seed, found.Rule, found.Why)
-			if r := run(t, history.Generate(found.Seed), nil); r.Rule != "" {
-				t.Errorf("that seed also fails without the fault: %s", r.Why)
-			}
+			t.Setenv(faultVariable, f.name)
+			find(t, binary, f.by)
 		})
 	}
 }
 
-// plant writes the changed sources, and returns the file that names them for go build -overlay.
-func plant(t *testing.T, edits []edit) string {
+var brokenRule = regexp.MustCompile(`a rule is broken: (.*)`)
+
+// findInWorld does not try the row without the fault: TestSmallWorlds does.
+func findInWorld(t *testing.T, binary string, by finder) {
+	out, _ := exec.CommandContext(t.Context(), binary, "-test.run=^TestSmallWorlds$/^"+by.world+"$", "-worlds.from="+by.row).CombinedOutput()
+	rule := brokenRule.FindSubmatch(out)
+	if rule == nil {
+		t.Fatalf("the world %s has not found it from %q:\n%.2000s", by.world, by.row, out)
+	}
+	t.Logf("found by the world %s from %q: %s", by.world, by.row, rule[1])
+}
+
+// findBySeeds first tries the seed that has found the fault before, which saves time until the generator changes. A seed that also
+// fails without the fault does not count.
+func findBySeeds(t *testing.T, binary string, by finder) {
+	var found finding
+	goOn := func(f finding) bool {
+		if f.Rule != "" && f.Seed <= seedsPerFault && run(t, history.Generate(f.Seed), nil).Rule == "" {
+			found = f
+		}
+		return found.Rule == ""
+	}
+	if by.seed > 0 && !*fromFirstSeed {
+		runSeeds(t.Context(), binary, by.seed, 1, goOn)
+	}
+	if found.Rule == "" {
+		runSeeds(t.Context(), binary, 1, seedsPerFault, goOn)
+	}
+	if found.Rule == "" {
+		t.Fatalf("%d histories have not found it", seedsPerFault)
+	}
+	t.Logf("found by seed %d: %s: %.200s", found.Seed, found.Rule, found.Why)
+}
+
+var inserted = regexp.MustCompile(`(?s)«(.*?)»`)
+
+// plant writes the sources with all faults in them, and returns the file that names them for go build -overlay.
+func plant(t *testing.T) string {
 	t.Helper()
+	type insertion struct {
+		at   int
+		text string
+	}
+	sources, insertions := map[string]string{}, map[string][]insertion{}
+	for _, f := range plantedFaults {
+		for edit := range slices.Chunk(f.edits, 2) {
+			file, err := filepath.Abs(filepath.Join("..", edit[0]))
+			if err != nil {
+				t.Fatal(err)
+			}
+			source, err := os.ReadFile(file)
+			sources[file] = string(source)
+			old := inserted.ReplaceAllString(edit[1], "")
+			if n := strings.Count(sources[file], old); err != nil || n != 1 {
+				t.Errorf("%s has this text %d times (%v): fit the fault %q to the changed source\n%s", edit[0], n, err, f.name, old)
+				continue
+			}
+			at := strings.Index(sources[file], old)
+			for _, m := range inserted.FindAllStringSubmatchIndex(edit[1], -1) {
+				text := strings.ReplaceAll(edit[1][m[2]:m[3]], "FAULT", "(plantedFault == "+strconv.Quote(f.name)+")")
+				insertions[file] = append(insertions[file], insertion{at + m[0], text})
+				at -= m[1] - m[0]
+			}
+		}
+	}
+	if t.Failed() {
+		t.FailNow()
+	}
 	dir, replace := t.TempDir(), map[string]string{}
-	for i, e := range edits {
-		source, err := filepath.Abs(filepath.Join("..", e.file))
-		if err != nil {
-			t.Fatal(err)
+	put := func(file, content string) {
+		replace[file] = filepath.Join(dir, fmt.Sprint(len(replace), ".go"))
+		write(t, replace[file], []byte(content))
+	}
+	for _, file := range slices.Sorted(maps.Keys(sources)) {
+		source := sources[file]
+		slices.SortStableFunc(insertions[file], func(a, b insertion) int { return cmp.Compare(b.at, a.at) })
+		for _, i := range insertions[file] {
+			source = source[:i.at] + i.text + source[i.at:]
 		}
-		text, err := os.ReadFile(source)
-		if n := strings.Count(string(text), e.old); err != nil || n != 1 {
-			t.Fatalf("%s has this text %d times (%v): fit the fault to the changed source\n%s", e.file, n, err, e.old)
+		put(file, source)
+		if switches := filepath.Join(filepath.Dir(file), "planted.go"); replace[switches] == "" {
+			put(switches, fmt.Sprintf("package %s\n\nimport \"os\"\n\nvar plantedFault = os.Getenv(%q)\n", filepath.Base(filepath.Dir(file)), faultVariable))
 		}
-		replace[source] = filepath.Join(dir, fmt.Sprint(i, ".go"))
-		write(t, replace[source], []byte(strings.Replace(string(text), e.old, e.new, 1)))
 	}
 	overlay, _ := json.Marshal(map[string]any{"Replace": replace}) // of strings
 	write(t, filepath.Join(dir, "overlay.json"), overlay)

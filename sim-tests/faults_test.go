@@ -1,0 +1,245 @@
+package simtests
+
+// The sources with the rules.
+const (
+	srcCopies    = "internal/cluster/quorum/copies.go"
+	srcCut       = "internal/cluster/quorum/cut.go"
+	srcFsck      = "internal/cluster/quorum/repair.go"
+	srcWhoVotes  = "internal/cluster/quorum/vote.go"
+	srcEdits     = "jnserver/journal/edits.go"
+	srcEpochs    = "jnserver/journal/epochs.go"
+	srcManifest  = "jnserver/journal/manifest.go"
+	srcRecovery  = "jnserver/journal/recovery.go"
+	srcDownload  = "jnserver/journal/recoverydownload.go"
+	srcRepair    = "jnserver/journal/repair.go"
+	srcSegments  = "jnserver/journal/segments.go"
+	srcTrust     = "jnserver/journal/trust.go"
+	srcVote      = "jnserver/journal/vote.go"
+	srcWrite     = "jnserver/journal/write.go"
+	srcMerge     = "storage/editlog/merge.go"
+	srcIntake    = "storage/intakerule.go"
+	srcSupersede = "storage/supersede.go"
+)
+
+// plantedFaults break the rules of docs/internals/durability.md, in the order of its sections. A fault has several edits where one
+// rule covers for another.
+var plantedFaults = []fault{
+	// What is on disk before an answer, and Rules
+	{"a fenced writer is not refused", inWorld("wiped-and-fenced", "--- --- ---"), []string{
+		srcEpochs, "if r.Epoch < f.promised« && !FAULT» {"}},
+	{"an epoch is promised twice", bySeed(0), []string{
+		srcEpochs, "if proposed <= promised« && !(FAULT && proposed == promised)» {"}},
+	{"a promise is not recorded", inWorld("started-again", "g-- --- ---"), []string{
+		srcEpochs, "if err := j.dir.SetPromisedEpoch(«func(e storage.Epoch) storage.Epoch { if FAULT { return max(j.fence.writer, 1) }; return e }(»e«)»); err != nil {"}},
+	{"a batch is not synced", inWorld("power-cut", "gg- g-- g--"), []string{
+		srcWrite, "return b.last() > committed« && !FAULT» }"}},
+	{"a recovery does not hear the writer's epoch", inWorld("two-histories", "ggg --- ---"), []string{
+		srcRecovery, "«if FAULT { answer.LastWriter = 0 }\n»\tif !accepted || state != nil && !state.InProgress {"}},
+	{"a recovery does not hear what was accepted", inWorld("rivals", "gg- g-- g--"), []string{
+		srcRecovery, "if !accepted« || FAULT» || state != nil && !state.InProgress {"}},
+	{"a recovery keeps a longer copy", inWorld("rivals", "gg- g-- g--"), []string{
+		srcRecovery, "if «FAULT && current.End > accept.End || »current.End == accept.End &&",
+		srcSegments, "if got := scanEnd(scan); got != end« && !(FAULT && got > end)» {"}},
+	{"a segment is finalized at another end than its own", inWorld("rivals", "gg- g-- g--"), []string{
+		srcSegments, "if got := scanEnd(scan); got != end« && !FAULT» {"}},
+	{"the download of a recovery is not synced", inWorld("power-cut", "gg- g-- g--"), []string{
+		"storage/recoverydownload.go", "\terr := «func() error { if FAULT { return nil }; return »w.file.Sync()« }()»"}},
+	{"a start does not repeat the rename of an accepted copy", inWorld("power-cut", "gg- g-- g--"), []string{
+		"storage/recoverydownload.go", "if err != nil || !there« || FAULT» {"}},
+	{"a segment that is started again keeps its recovery record", inWorld("started-again", "g-- --- ---"), []string{
+		srcSegments, "\t\tif err := «func() error { if FAULT { return nil }; return »j.dir.DeletePaxos(first)« }()»; err != nil {"}},
+	{"the removal of a recovery record is not synced", inWorld("started-again", "g-- --- ---"), []string{
+		"storage/paxos.go", "if errors.Is(err, fs.ErrNotExist) && !d.paxosUnsynced« || FAULT» {"}},
+	{"readers are shown a batch before it is synced", inWorld("failed-sync", "gg- g-- g--"), []string{
+		srcWrite, "\t\tj.distrust(j.open.first, err)«\nif FAULT { j.trust.forget(j.open.first); j.setHighest(j.open.first, b.last()) }»"}},
+	{"a node that lags refuses the next segment", bySeed(0), []string{
+		srcSegments, "case «(FAULT || »!r.HasCommitted«)» && first <= committed"}},
+
+	// Which segments can be trusted
+	{"a file whose sync has failed is not written again", inWorld("failed-sync", "gg- g-- g--"), []string{
+		"storage/durable.go", "func (s *fileStatus) syncFailed() {«\nif FAULT { s.visible.Store(math.MaxInt64); return }»",
+		"storage/durable.go", "\tif s != nil« && !FAULT» {\n\t\ts.verified.Store(false)"}},
+	{"a wrong bit ends a segment in progress", inWorld("rivals", "g?- gg- g--"), []string{
+		srcTrust, "scan.Covers(seg.First); {\n\tcase why != nil« && !FAULT»:"}},
+	{"a last frame with a wrong checksum looks unwritten", inWorld("rivals", "gg? ggg g--"), []string{
+		srcTrust, "scan.Garbled = scan.Garbled« && !FAULT» && !j.knowsEnd"}},
+	{"a hole with a good frame after it looks unwritten", inWorld("rivals", "g~g ggg g--"), []string{
+		"storage/editlog/scan.go", "func (s Scan) Covers(first TxID) error {«\nif FAULT && !s.Garbled { return nil }»"}},
+	{"a file may end before what the node has acknowledged", inWorld("lost-end", "gg- gg- g--"), []string{
+		srcTrust, "return known« && !FAULT» && had.last > end"}},
+	{"a file may end before what a recovery has accepted", inWorld("lost-end", "gg- gg- g--"), []string{
+		srcRecovery, "«if FAULT && state != nil { record.End = state.End }\n»\tif state == nil || state.End != record.End {"}},
+	{"a removed file was never there", inWorld("lost-end", "gg- gg- g--"), []string{
+		srcTrust, "func (j *Journal) mark(first storage.TxID, trust Trust, reason string) {«\nif FAULT && trust == Missing { j.trust.forget(first); " +
+			"_ = j.dir.SetAside(storage.Segment{First: first, InProgress: true, Name: storage.InProgressName(first)}, storage.SuffixEmpty); return }»"}},
+	{"a damaged segment in progress is sent", inWorld("rivals", "g?g ggg g--"), []string{
+		"jnserver/journal/read.go", "if reason, bad := s.notOffered(first); bad« && !FAULT» {"}},
+	{"a damaged segment in progress is listed", inWorld("rivals", "g?g ggg g--"), []string{
+		srcManifest, "if _, bad := s.notOffered(newest.First); !bad« || FAULT» {"}},
+	{"the scrub finds nothing", bySeed(0), []string{
+		"jnserver/journal/read.go", "pace); damage != nil« && !FAULT» {"}},
+
+	// Who counts in a recovery
+	{"a segment that could not be repaired counts in a recovery", inWorld("rivals", "g?- gg- g--"), []string{
+		srcRecovery, "if !isBad« || FAULT && state != nil» {\n\t\treturn state, err"}},
+	{"a damaged finalized segment is hidden", inWorld("rivals", "g?g. ggg g--"), []string{
+		srcTrust, "bad.offered = «!FAULT && »trust != Missing &&"}},
+	{"a damaged download is installed", inWorld("damage", "ggg gg- gg-"), []string{
+		srcDownload, "why := scan.Holds(accept.Start, accept.End)«\nif FAULT { return nil }»\n\tif why != nil && j.env",
+		"storage/recoverydownload.go", "return «FAULT || »scan.Holds(r.Start, r.End) == nil }"}},
+	{"the holes of a download are not filled", inWorld("damage", "ggg gg- gg-"), []string{
+		srcDownload, "if why != nil« && !FAULT» && j.env.Holders != nil"}},
+
+	// Repair
+	{"a segment in progress is not repaired", inWorld("rivals", "g?g ggg g--"), []string{
+		srcRepair, "if err != nil || !isBad ||« FAULT && seg.InProgress ||»"}},
+	{"a repair is installed over what a recovery has put there meanwhile", inWorld("pause", "g!g gg- g--"), []string{
+		srcRepair, "if _, bad := j.trust.of(first); «FAULT {\n} else if »!bad ||",
+		"storage/repair.go", "if err == nil && !same« && !FAULT» {"}},
+	{"finalized copies of one range prove nothing", inWorld("overwritten", "g!!. ggg. g--"), []string{
+		srcCopies, "case a.Finalized && b.Finalized« && !FAULT»:"}},
+	{"copies of one recovery prove nothing", inWorld("damage", "gg- gg- g--"), []string{
+		srcCopies, "case a.acceptedIn() > 0« && !FAULT» &&"}},
+	{"copies of one writer prove nothing", inWorld("overwritten", "g!- gg- g--"), []string{
+		srcCopies, "case c.writer(a) > 0« && !FAULT» &&"}},
+	{"a common operation proves nothing", inWorld("java", "gg! ggg g--"), []string{
+		srcCopies, "case like == Alike« && !FAULT»:"}},
+	{"a damaged frame is not recognized", inWorld("java", "g?- gg- g--"), []string{
+		srcMerge, "func (s *source) recognizes(o *source) (bool, error) {«\nif FAULT { return false, nil }»"}},
+	{"the copies of two writers are of one history", inWorld("two-histories", "ggg --- ---"), []string{
+		srcCopies, "return verdict(«FAULT || »c.writer(a) == c.writer(b))"}},
+	{"the first operation proves the history", inWorld("two-histories-java", "ggg --- ---"), []string{
+		"storage/editlog/compare.go", "like.Telling = like.Telling ||« FAULT ||»"}},
+	{"any frame is recognized", inWorld("two-histories", "ggg --- ---"), []string{
+		srcMerge, "if known || err != nil« || FAULT» {\n\t\treturn «FAULT || »known, err"}},
+	{"a shorter copy sets the end", inWorld("overwritten", "g!! gg- ggg"), []string{
+		srcMerge, "«done.Complete = done.Complete || FAULT && done.Filled > 0\n»\treturn done, errors.Join(err, out.Flush())"}},
+
+	// When a node gives up transactions
+	{"a finalized copy replaces nothing", inWorld("overwritten", "gg! gg- gg-"), []string{
+		srcCopies, "case peer.Finalized« && !FAULT» && (recovering"}},
+	{"a copy that a later recovery has accepted replaces nothing", inWorld("overwritten", "gg! gg- gg-"), []string{
+		srcCopies, "case recovering« && !FAULT» && c.acceptedLater(peer) &&"}},
+	{"a copy that an earlier recovery has accepted replaces this one", inWorld("started-again-and-damaged", "g-- --- ---"), []string{
+		srcCopies, "return «FAULT && peer.acceptedIn() > 0 || »own != nil && own.Writer+own.AcceptedIn > 0"}},
+	{"a segment that a later writer has started again is not cut", inWorld("two-histories", "g!g --- ---"), []string{
+		srcCut, "if restarted« && !FAULT» && peer.Content != nil"}},
+	{"a segment is cut beside a copy of its own writer", inWorld("overwritten", "g!g ggg g--"), []string{
+		srcCut, "restarted := «FAULT && i > 0 && c.writer(own) > 0 || »c.writer(own) > 0 &&"}},
+	{"the old file is not kept", inWorld("overwritten", "gg! gg- gg-"), []string{
+		"storage/repair.go", "if suffix == \"\"« || FAULT» {"}},
+	{"a batch that is torn on all nodes is not cut", inWorld("rivals", "g~g g~g g--"), []string{
+		srcCut, "«if FAULT { return Cut{Verdict: No} }\n»\treturn Cut{Verdict: Yes, Torn: true,"}},
+	{"a torn batch is cut without a recovery", inWorld("overwritten", "g~g g-- g--"), []string{
+		srcCut, "case epoch == 0« && !FAULT»:",
+		srcCut, "return n.Promised > epoch« && !FAULT» }"}},
+	{"a torn batch is cut although a node has finalized it", inWorld("overwritten", "g~g g~g. g--"), []string{
+		srcCut, "return «!FAULT && (»n.Finalized || n.MovedOn«)» }",
+		srcCut, "return n.End() >= next« && !(FAULT && n.Finalized)» }",
+		srcCut, "return n.Had >= next« && !(FAULT && n.Finalized)» }"}},
+	{"a torn batch is cut although a node has accepted it", inWorld("overwritten", "g~g g~g* g--"), []string{
+		srcCut, "return n.End() >= next« && !FAULT» }"}},
+	{"a torn batch is cut although it is committed", inWorld("overwritten", "g~g g~g g--+"), []string{
+		srcCut, "return n.Had >= next« && !FAULT» }"}},
+	{"a torn batch is cut although a node can read it", inWorld("java", "g~g gg- g--"), []string{
+		srcCut, "return n.Content != nil« && !FAULT» && n.Content.Has(next) }"}},
+	{"damage is cut as a torn batch", inWorld("rivals", "g?- g?- g--"), []string{
+		srcCut, "return n.Complete« && !FAULT» && !torn(n) }"}},
+	{"a torn batch is cut beside a wiped node", inWorld("wiped", "ggg g~g g--"), []string{
+		srcCut, "return !n.Votes« && !FAULT» }"}},
+	{"a torn batch is cut beside a Java node that has nothing", inWorld("wiped-java", "ggg g~g g--"), []string{
+		srcCut, "return n.Origin == nil« && !FAULT» &&"}},
+	{"a torn batch is cut before a node has sent its file", inWorld("pause", "g~g ggg g--"), []string{
+		srcCut, "return !n.Complete« && !FAULT» }",
+		srcCut, "return n.Origin == nil« && !FAULT» &&",
+		srcCut, "return n.Had >= next« && !FAULT» }"}},
+	{"a torn batch is cut while a node is silent", inWorld("rivals", "g~g ggg g--"), []string{
+		srcCut, "if c.Nodes == 0 || len(c.All) < c.Nodes« && !FAULT» {"}},
+	{"a torn batch is cut before all nodes have promised", inWorld("rivals", "g~g g-- g--"), []string{
+		srcCut, "return n.Promised < epoch« && !FAULT» }"}},
+
+	// Segments of other nodes
+	{"a removed segment is not fetched again", bySeed(0), []string{
+		"jnserver/journal/peerfetch.go", "if s.State != storage.Normal« || FAULT» || j.closed.Load() {"}},
+
+	// What a standby reads
+	{"a standby gets a dropped batch from memory", inWorld("restart", "gg- g-- g--"), []string{
+		srcEdits, "\t\tj.passed = seg.First«\nif FAULT { return }»"}},
+	{"a standby gets a dropped batch through the manifest", inWorld("restart", "gg- g-- g--"), []string{
+		srcManifest, "stale := s.passed == newest.First« && !FAULT» ||"}},
+	{"a committed txid beyond a file's end shows nothing after a restart", inWorld("restart", "gg- g-- g--"), []string{
+		srcManifest, "|| !current« && !FAULT» && m.Committed > s.Highest"}},
+	{"a restart forgets a writer whose segment is empty", inWorld("restart", "gg- g-- g--"), []string{
+		srcEdits, "started > first« && !FAULT» {"}},
+
+	// A wiped node
+	{"a wiped node votes", inWorld("wiped", "g-- g-- ---"), []string{
+		srcVote, "if !j.dir.Vote().Withheld« || FAULT» {\n\t\treturn nil"}},
+	{"a wiped node votes after a promise and a restart", inWorld("wiped-and-power-cut", "g-- g-- ---"), []string{
+		"storage/vote.go", "func (d *Dir) withhold() error {«\nif FAULT { return nil }»"}},
+	{"a wiped node gets its vote without the committed txid", inWorld("wiped", "g-- g-- ---"), []string{
+		srcSegments, "case «FAULT || »!j.dir.Vote().Withheld &&"}},
+	{"the committed txid of a wiped node is not synced", inWorld("wiped-and-power-cut", "g-- g-- ---"), []string{
+		"storage/dir.go", "func (d *Dir) persistCommitted() error {«\nif FAULT { return nil }»"}},
+	{"a new writer may begin at a committed txid", inWorld("wiped", "g-- g-- ---"), []string{
+		srcSegments, "&& first <= committed« && !FAULT» && first > 0:"}},
+	{"a wiped node accepts a copy in progress that a recovery has overruled", inWorld("wiped", "gg- g-- g--"), []string{
+		srcRecovery, "if next <= accept.Start« || FAULT» {"}},
+	{"a wiped node takes a cluster with a writer for a new one", inWorld("wiped", "g-- g-- ---"), []string{
+		srcWhoVotes, "\tswitch {«\ncase FAULT && len(o.Answers) > 0: return Yes, \"\"»\n\tcase slices.ContainsFunc(o.Answers, Node.hadWriter):",
+		srcVote, "mayVote := noClaim == nil && («FAULT || »j.fence.promised == 0"}},
+
+	// Which writer it accepts
+	{"a wiped node accepts a fenced writer", inWorld("wiped-and-fenced", "--- --- ---"), []string{
+		srcVote, "if !j.dir.Vote().Withheld« || FAULT» || j.env.Peers == nil {\n\t\treturn nil"}},
+	{"a wiped node asks only one of the others", inWorld("wiped-and-fenced", "--- --- ---"), []string{
+		srcWhoVotes, "case voters >= majority« || FAULT && voters > 0»,"}},
+	{"a wiped node asks, and does not heed the promises", inWorld("wiped-and-fenced", "--- --- ---"), []string{
+		srcVote, "«if FAULT { heard.highest = 0 }\n»\t// A promise would undo an upgrade"}},
+
+	// Repair of a stopped node
+	{"fsck finalizes one of two histories", bySeed(555), []string{
+		srcFsck, "case s.Tail.Dispute != nil« && !FAULT»:"}},
+	{"fsck overlooks committed txids that no node has", bySeed(29), []string{
+		srcFsck, "Committed(s.heard())); committed > s.end()« && !FAULT» {"}},
+	{"fsck gives the vote back without a segment", bySeed(559), []string{
+		srcFsck, "case s.Incomplete« && !FAULT»:"}},
+	{"fsck does not raise the promise", bySeed(29), []string{
+		srcFsck, "p.Fence = p.Promise + 1«\nif FAULT { p.Fence-- }»"}},
+	{"fsck syncs nothing", bySeed(29), []string{
+		"storage/repairer.go", "func NewRepairer(fsys vfs.FS, root, lockOwner string, now time.Time) (*Repairer, error) {" +
+			"«\nif FAULT { fsys = unsynced{fsys} }»",
+		"storage/repairer.go", `«type unsynced struct{ vfs.FS }
+			type unsyncedFile struct{ vfs.File }
+			func (unsynced) SyncDir(string) error { return nil }
+			func (unsyncedFile) Sync() error { return nil }
+			func (u unsynced) OpenFile(name string, flag int, perm fs.FileMode) (vfs.File, error) {
+				f, err := u.FS.OpenFile(name, flag, perm)
+				return unsyncedFile{f}, err
+			}
+			»func NewRepairer(`}},
+	{"fsck gives a vote to a node that has only joined", bySeed(1024), []string{
+		srcFsck, "case !forgot« && !FAULT»:"}},
+	{"fsck finalizes a segment beside a majority that votes", bySeed(1401), []string{
+		srcFsck, "case !s.needed()« && !FAULT»:"}},
+	{"fsck gives the vote back while a node is silent", bySeed(351), []string{
+		srcFsck, "case «!FAULT && »unheard != nil &&"}},
+	{"fsck finalizes the first copy, not the longest", bySeed(633), []string{
+		srcFsck, "if «!(FAULT && end >= s.Tail.First) && (»!c.Outside || s.AcceptLoss«)» {"}},
+	{"fsck overlooks damage that may hide the end", bySeed(1506), []string{
+		srcFsck, "if c.Damage != nil && !c.Outside« && !FAULT» {"}},
+
+	// Files that an operator puts in
+	{"a running node adopts a file whose end is not decided", inWorld("put-in", "ggg ggg gg-"), []string{
+		srcIntake, "func misfit(s Segment, segs []Segment, had bool, b Bounds) error {«\nif FAULT && !s.InProgress { return nil }»"}},
+	{"a file that conflicts is not renamed", inWorld("put-in", "ggg ggg gg-"), []string{
+		srcIntake, "return conflicts« && !FAULT» && !d.vote.Withheld"}},
+	{"a start believes a file that cuts a segment short", inWorld("put-in", "ggg ggg gg-"), []string{
+		srcSupersede, "if err == nil && c.goesOn« && !FAULT» &&"}},
+
+	// What a node says of the quorum
+	{"an open segment is enough for /in-quorum", bySeed(0), []string{
+		"internal/cluster/quorum/writer.go", "case n.Last < w.Last« && !FAULT»:"}},
+	{"safe-to-restart counts the node that stops", bySeed(0), []string{
+		"internal/cluster/quorum/writer.go", "|| in >= Majority(nodes)« || FAULT && in+1 >= Majority(nodes)»"}},
+}

@@ -1,0 +1,149 @@
+package smallworlds
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+	"strings"
+
+	"gojn/jnserver/journaltest"
+	"gojn/storage/editlog"
+)
+
+// mostTxns is the length of the longest segment.
+const mostTxns = 3
+
+// damage is what has happened to a transaction in a file.
+type damage uint8
+
+const (
+	none        damage = iota
+	wrongBit           // the frame can still be recognized
+	overwritten        // nothing is left of it
+	torn               // it is padding again; that shows only if the next frame is there
+)
+
+// txn is a transaction's place in a file. The zero value is an empty place.
+type txn struct {
+	// writer is the epoch of the NameNode that wrote it, or anyWriter.
+	writer uint8
+	damage damage
+}
+
+// anyWriter stands for the writer of a segment's first transaction, whose bytes are always the same.
+const anyWriter = 0xFF
+
+func (t txn) good() bool { return t.writer != 0 && t.damage == none }
+
+func (t txn) String() string {
+	switch t.writer {
+	case 0:
+		return "-"
+	case anyWriter:
+		return "s" + []string{"", "?", "!", "~"}[t.damage]
+	}
+	return fmt.Sprint(t.writer) + []string{"", "?", "!", "~"}[t.damage]
+}
+
+// written is the transaction that a writer puts at an index of a segment.
+func written(writer uint8, index int) txn {
+	if index == 0 {
+		return txn{writer: anyWriter}
+	}
+	return txn{writer: writer}
+}
+
+// bodyLen is the length of the body at each index. The second frame ends with the first sector, so that it can be torn.
+var bodyLen = [mostTxns]int{0, 512 - editlog.HeaderLen - 2*editlog.MinFrameLen, 8}
+
+// offset is where the frame at an index begins.
+func offset(index int) int {
+	at := editlog.HeaderLen
+	for _, n := range bodyLen[:index] {
+		at += editlog.MinFrameLen + n
+	}
+	return at
+}
+
+// frame is the bytes of the transaction at an index of a segment.
+func (t txn) frame(segment txid, index int) []byte {
+	frame := journaltest.FrameWith((segment + txid(index)).id(), strings.Repeat(string(rune('a'+t.writer%16)), bodyLen[index]))
+	switch t.damage {
+	case wrongBit:
+		frame[12] ^= 0x40
+	case overwritten:
+		return bytes.Repeat([]byte{0xA0 + t.writer%16}, len(frame))
+	case torn:
+		return bytes.Repeat([]byte{editlog.OpInvalid}, len(frame))
+	}
+	return frame
+}
+
+// file is a node's file of a segment.
+type file struct {
+	name        string
+	first, last txid // last is 0 while it is in progress
+	txns        [mostTxns]txn
+	// acceptedIn and acceptedEnd are its recovery record.
+	acceptedIn  uint8
+	acceptedEnd txid
+}
+
+// whole reports whether a finalized file has all that its name says.
+func (f file) whole() bool {
+	return f.end() == f.last && !slices.ContainsFunc(f.txns[:], func(t txn) bool { return t.damage != none })
+}
+
+// end is the last transaction that has a place in the file, 0 if none has.
+func (f file) end() (last txid) {
+	for i, t := range f.txns {
+		if t.writer != 0 {
+			last = f.first + txid(i)
+		}
+	}
+	return last
+}
+
+func (f file) String() string {
+	text := fmt.Sprintf("%d:%s", f.first, f.txns)
+	if f.last > 0 {
+		text += fmt.Sprint(" finalized at ", f.last)
+	}
+	if f.acceptedIn > 0 {
+		text += fmt.Sprintf(" accepted up to %d in epoch %d", f.acceptedEnd, f.acceptedIn)
+	}
+	return text
+}
+
+// decode reads a file without the product's reader. It returns false if the file has bytes that nobody has written.
+func decode(segment txid, data []byte) (txns [mostTxns]txn, ok bool) {
+	for i := range txns {
+		place := data[min(offset(i), len(data)):min(offset(i+1), len(data))]
+		if bytes.Count(place, []byte{editlog.OpInvalid}) == len(place) {
+			continue
+		}
+		if txns[i], ok = frames[segment][i][string(place)]; !ok {
+			return txns, false
+		}
+	}
+	if txns[1] == (txn{}) && txns[2] != (txn{}) {
+		txns[1] = txn{txns[2].writer, torn}
+	}
+	return txns, true
+}
+
+// frames has the transactions that may be at each index of each segment, by their bytes.
+var frames = func() (all [lastTxid][mostTxns]map[string]txn) {
+	for segment := range txid(lastTxid) {
+		for index := range mostTxns {
+			all[segment][index] = map[string]txn{}
+			for _, writer := range append(epochs[:], formerEpoch) {
+				for _, d := range []damage{overwritten, wrongBit, none} {
+					t := txn{written(writer, index).writer, d}
+					all[segment][index][string(t.frame(segment, index))] = t
+				}
+			}
+		}
+	}
+	return all
+}()

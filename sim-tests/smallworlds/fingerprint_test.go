@@ -1,0 +1,191 @@
+package smallworlds
+
+import (
+	"encoding/binary"
+	"io/fs"
+	"maps"
+	"path"
+	"reflect"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"gojn/jnserver/journaltest"
+	"gojn/storage/vfs"
+)
+
+// A node's state is its files, those that a power cut would leave, and all that can be reached from its Journal in memory. Memory is
+// read by reflection, so a field that the product gets counts without a change here. Left out are the words of errors, the files
+// that are kept for an operator, and the fields below.
+
+// ignored are the fields that decide nothing in these worlds, and would only tell equal states apart.
+var ignored = map[string]bool{
+	"Journal.env": true, "Dir.o": true, // the same for all
+	"Journal.arrivals": true, "Journal.running": true, // they count calls
+	"fence.serial":    true,                             // but see printer.node
+	"Journal.served":  true,                             // for CheckServed
+	"fence.overheard": true, "Snapshot.overheard": true, // for the syncer
+	"Journal.lastWrite": true, "Snapshot.LastWrite": true, "Journal.space": true, "Snapshot.Space": true, // for health
+	"BadSegment.Reason": true, "BadSegment.NotRepaired": true, "Journal.noClaim": true, // for messages
+}
+
+// isKept reports whether a file is kept for an operator. No node reads it again.
+func isKept(name string) bool {
+	return slices.Contains([]string{".stale", ".torn", ".rejected"}, path.Ext(name))
+}
+
+// printer makes the bytes by which states are compared.
+type printer struct {
+	out  []byte
+	seen map[uintptr]int
+}
+
+func (p *printer) number(n uint64) { p.out = binary.AppendUvarint(p.out, n) }
+
+func (p *printer) text(s string) {
+	p.number(uint64(len(s)))
+	p.out = append(p.out, s...)
+}
+
+func (p *printer) flag(is bool) bool {
+	if is {
+		p.number(1)
+	} else {
+		p.number(0)
+	}
+	return is
+}
+
+func (p *printer) disk(mem *vfs.Mem, dir string) {
+	entries, _ := mem.ReadDir(dir) // a directory that is missing is empty
+	for _, e := range entries {
+		name := dir + "/" + e.Name()
+		if isKept(name) {
+			continue
+		}
+		if p.text(name); e.IsDir() {
+			p.disk(mem, name)
+		} else {
+			p.text(string(readFile(mem, name)))
+		}
+	}
+	p.number(0)
+}
+
+func (p *printer) node(n *node) {
+	p.disk(n.mem, journaltest.Root)
+	p.disk(n.mem.CrashClone(nil), journaltest.Root)
+	p.seen = map[uintptr]int{}
+	j := reflect.ValueOf(n.journal)
+	p.value(j)
+	for _, c := range n.calls { // prepareRecovery looks whether another call was let in while it repaired
+		p.flag(j.Elem().FieldByName("fence").FieldByName("serial").Int() == c.serial)
+	}
+}
+
+// open lets a test use the methods of an unexported field.
+func open(v reflect.Value) reflect.Value {
+	return reflect.NewAt(v.Type(), v.Addr().UnsafePointer()).Elem()
+}
+
+func (p *printer) value(v reflect.Value) {
+	switch v.Kind() {
+	case reflect.Bool:
+		p.flag(v.Bool())
+	case reflect.Int, reflect.Int8, reflect.Int16, reflect.Int32, reflect.Int64:
+		p.number(uint64(v.Int()))
+	case reflect.Uint, reflect.Uint8, reflect.Uint16, reflect.Uint32, reflect.Uint64:
+		p.number(v.Uint())
+	case reflect.Float64:
+		p.number(uint64(v.Float() * 1e9))
+	case reflect.String:
+		p.text(v.String())
+	case reflect.Slice, reflect.Array:
+		p.number(uint64(v.Len()))
+		for i := range v.Len() {
+			p.value(v.Index(i))
+		}
+	case reflect.Map:
+		p.entries(v)
+	case reflect.Pointer:
+		if p.flag(v.IsNil()) {
+			return
+		}
+		if p.number(uint64(p.seen[v.Pointer()])); p.seen[v.Pointer()] == 0 {
+			p.seen[v.Pointer()] = len(p.seen) + 1
+			p.value(v.Elem())
+		}
+	case reflect.Interface:
+		p.boxed(v)
+	case reflect.Struct:
+		p.fields(v)
+	case reflect.Func:
+		p.flag(v.IsNil())
+	case reflect.Chan:
+		p.number(uint64(v.Len()))
+	default:
+		panic("a journal has a field of type " + v.Type().String())
+	}
+}
+
+func (p *printer) boxed(v reflect.Value) {
+	if p.flag(v.IsNil()) {
+		return
+	}
+	switch v.Type() {
+	case reflect.TypeFor[error](), reflect.TypeFor[vfs.FS](), reflect.TypeFor[vfs.File]():
+	case reflect.TypeFor[fs.FileInfo]():
+		info := open(v).Interface().(fs.FileInfo)
+		p.number(uint64(info.Size()))
+		p.flag(info.ModTime().IsZero())
+	default:
+		p.value(v.Elem())
+	}
+}
+
+func (p *printer) entries(m reflect.Value) {
+	byKey := map[string]reflect.Value{}
+	for key, value := range m.Seq2() {
+		k := printer{seen: map[uintptr]int{}}
+		k.value(key)
+		byKey[string(k.out)] = value
+	}
+	p.number(uint64(len(byKey)))
+	for _, key := range slices.Sorted(maps.Keys(byKey)) {
+		p.text(key)
+		p.value(byKey[key])
+	}
+}
+
+func (p *printer) fields(v reflect.Value) {
+	switch t := v.Type(); {
+	case t == reflect.TypeFor[sync.Map]():
+		p.entries(reflect.ValueOf(maps.Collect(func(yield func(string, any) bool) {
+			open(v).Addr().Interface().(*sync.Map).Range(func(key, value any) bool { return yield(key.(string), value) })
+		})))
+	case t.PkgPath() == "sync/atomic" && strings.HasPrefix(t.Name(), "Pointer["):
+		p.value(reflect.NewAt(t.Field(0).Type.Elem().Elem(), v.Field(t.NumField()-1).UnsafePointer()))
+	default:
+		for _, i := range counted(t) {
+			p.value(v.Field(i))
+		}
+	}
+}
+
+var countedFields sync.Map // by type
+
+func counted(t reflect.Type) []int {
+	if list, ok := countedFields.Load(t); ok {
+		return list.([]int)
+	}
+	var list []int
+	for i := range t.NumField() {
+		f := t.Field(i)
+		if !ignored[t.Name()+"."+f.Name] && f.Type.Name() != "Mutex" && f.Type != reflect.TypeFor[*time.Location]() {
+			list = append(list, i)
+		}
+	}
+	countedFields.Store(t, list)
+	return list
+}

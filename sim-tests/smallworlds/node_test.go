@@ -1,0 +1,478 @@
+package smallworlds
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"iter"
+	"os"
+	"slices"
+	"strings"
+	"syscall"
+	"time"
+
+	"gojn/internal/cluster/quorum"
+	"gojn/jnserver/editscache"
+	"gojn/jnserver/journal"
+	"gojn/jnserver/journaltest"
+	"gojn/storage"
+	"gojn/storage/editlog"
+	"gojn/storage/vfs"
+)
+
+const (
+	jid        = "ns1"
+	currentDir = journaltest.Root + "/current/"
+)
+
+// txid is a storage.TxID that keeps the states small.
+type txid uint8
+
+func (t txid) id() storage.TxID { return storage.TxID(t) }
+
+type kind uint8
+
+const (
+	// The calls of a NameNode, in its order.
+	newEpoch kind = iota + 1
+	prepare
+	accept
+	finalize
+	start
+	firstBatch
+	secondBatch
+	heartbeat
+	done
+
+	// What a node does by itself.
+	repair
+	claimVote
+
+	// What happens to it.
+	restart
+	powerCut
+	wipe
+	rot
+	remove
+	putIn
+	putInStopped
+
+	// What another node asks it, and the reply to a question of its own.
+	askHolder
+	askPromise
+	askCopy
+	askSegment
+	replied
+)
+
+// input is what makes a node take a step.
+type input struct {
+	kind  kind
+	epoch uint8
+	// segment is the one in question. from and to are a batch, to is also a segment's end, and from the transaction that rots.
+	segment, from, to txid
+	committed         txid // 0: the call has none
+	inProgress        bool
+	damage            damage
+	failsToSync       bool
+	reply             *reply // nil: the other node is silent
+}
+
+// outcome is what a NameNode, or another node, learns from an input.
+type outcome struct {
+	ok bool
+	// segment is the last one that newEpoch names, 0 if none.
+	segment txid
+	vote    vote
+	reply   *reply
+}
+
+// vote is an answer to prepareRecovery. end is 0 if the node has nothing.
+type vote struct {
+	end, committed txid
+	inProgress     bool
+	epoch          uint8
+}
+
+// reply is what a node says to another one.
+type reply struct {
+	holder    quorum.Holder
+	origin    quorum.Origin
+	hasOrigin bool
+	node      standing
+	file      string
+	err       error
+}
+
+type standing struct {
+	promised, writer storage.Epoch
+	votes            bool
+}
+
+// peer is another node as a call knows it. No state has the name of a node, so the nodes can change places.
+type peer uint8
+
+const (
+	firstPeer peer = iota + 1
+	secondPeer
+	source // the one that acceptRecovery names
+)
+
+// question is what a call waits for. The zero value is none.
+type question struct {
+	kind    kind
+	to      peer
+	segment txid
+}
+
+var (
+	errSilent  = errors.New("the node is silent")
+	errRefused = errors.New("the node refuses")
+)
+
+// settings are those of all nodes of a world.
+type settings struct {
+	java  bool // they learn of each other what they would of Java's nodes
+	watch bool // they look for files that an operator puts in
+	cache bool // they keep edits for a standby
+}
+
+// node is a running journal.
+type node struct {
+	settings
+	mem     *vfs.Mem
+	journal *journal.Journal
+	clock   *journaltest.Clock
+	// failsToSync loses what the next sync should write. Reads still show it.
+	failsToSync bool
+	// calls wait for replies. Only the last one goes on.
+	calls []*call
+	// serial is that of the last call. The search keeps the order of each NameNode's calls, so the numbers need only rise.
+	serial int64
+}
+
+// call is a coroutine that stops at each question to another node.
+type call struct {
+	serial  int64
+	resume  func() (question, bool)
+	stop    func()
+	ask     func(question) bool
+	reply   *reply
+	outcome outcome
+}
+
+// blankDisk is that of a node that a NameNode has formatted, or of one that was wiped and has only VERSION again.
+func blankDisk(wiped bool) *vfs.Mem {
+	n := boot(settings{}, vfs.NewMem())
+	must(n.journal.Format(journaltest.FormatRequest()))
+	if wiped {
+		must(n.mem.Remove(currentDir + "last-promised-epoch"))
+	}
+	return journaltest.Everything(n.mem)
+}
+
+// boot starts a node on a copy of a disk.
+func boot(s settings, disk *vfs.Mem) *node {
+	n := &node{settings: s, mem: disk.CrashClone(nil)}
+	env := journaltest.NewEnv(vfs.Inject(n.mem, func(op vfs.Op) error {
+		if n.failsToSync && op.Kind == "syncdata" {
+			return &vfs.Lost{Err: syscall.EIO}
+		}
+		return nil
+	}), journaltest.FetchFunc(n.fetch))
+	env.Holders, env.Peers, env.Padding, env.WatchFiles = n, n, 1, s.watch
+	n.clock = env.Clock.(*journaltest.Clock)
+	if n.mem.SetClock(env.Clock.Now); s.cache {
+		env.Edits = editscache.New(1 << 14)
+	}
+	var err error
+	n.journal, err = journal.OpenJournal(env, jid, journaltest.Root)
+	must(err)
+	return n
+}
+
+func must(err error) {
+	if err != nil {
+		panic(err)
+	}
+}
+
+// end ends the calls that wait.
+func (n *node) end() {
+	for ; len(n.calls) > 0; n.calls = n.calls[:len(n.calls)-1] {
+		n.calls[len(n.calls)-1].stop()
+	}
+}
+
+// take runs the node until the call has an outcome or a question.
+func (n *node) take(in input) (outcome, question) {
+	if in.kind != replied {
+		n.serial++
+		c := &call{serial: n.serial}
+		c.resume, c.stop = iter.Pull(func(ask func(question) bool) {
+			c.ask = ask
+			c.outcome = n.run(in)
+		})
+		n.calls = append(n.calls, c)
+	}
+	c := n.calls[len(n.calls)-1]
+	c.reply = in.reply
+	q, waits := c.resume()
+	if !waits {
+		n.calls = n.calls[:len(n.calls)-1]
+	}
+	return c.outcome, q
+}
+
+func (n *node) run(in input) (out outcome) {
+	j, ctx, segment := n.journal, context.Background(), in.segment.id()
+	r := journal.RequestInfo{JournalID: jid, Epoch: storage.Epoch(in.epoch), Serial: n.serial,
+		Committed: in.committed.id(), HasCommitted: in.committed > 0}
+	var err error
+	switch in.kind {
+	case newEpoch:
+		var has bool
+		if segment, has, err = j.NewEpoch(journaltest.Info, r.Epoch, ""); has {
+			out.segment = txid(segment)
+		}
+	case prepare:
+		var a journal.RecoveryAnswer
+		if a, err = j.PrepareRecovery(r, segment); a.Segment != nil {
+			out.vote = vote{end: txid(a.Segment.End), inProgress: a.Segment.InProgress, epoch: uint8(max(a.AcceptedIn, a.LastWriter))}
+		}
+		if a.HasCommitted {
+			out.vote.committed = txid(a.Committed)
+		}
+	case accept:
+		state := journal.SegmentState{Start: segment, End: in.to.id(), InProgress: in.inProgress}
+		err = j.AcceptRecovery(ctx, r, state, question{askSegment, source, in.segment}.url())
+	case finalize:
+		err = j.FinalizeLogSegment(r, segment, in.to.id())
+	case start:
+		err = j.StartLogSegment(r, segment, journaltest.Layout)
+	case firstBatch, secondBatch:
+		b := journal.Batch{Segment: segment, First: in.from.id(), Count: int64(in.to - in.from + 1)}
+		for i := int(in.from - in.segment); i <= int(in.to-in.segment); i++ {
+			b.Records = append(b.Records, written(in.epoch, i).frame(in.segment, i)...)
+		}
+		n.failsToSync = in.failsToSync
+		err = j.Write(r, b)
+		n.failsToSync = false
+	case heartbeat:
+		err = j.Heartbeat(r)
+	case repair:
+		err = j.Repair(ctx, segment, nil)
+	case claimVote:
+		j.ClaimVote(ctx)
+	case rot:
+		n.rot(in)
+	case remove:
+		must(n.mem.Remove(currentDir + storage.InProgressName(segment)))
+		must(n.mem.SyncDir(currentDir))
+	case putIn, putInStopped:
+		n.putIn(in)
+	default:
+		out.reply = n.answer(in.kind, segment)
+	}
+	out.ok = err == nil
+	return out
+}
+
+// rot damages a transaction on the disk, behind the journal's back.
+func (n *node) rot(in input) {
+	files, _ := n.files(n.mem)
+	f, index := find(files, in.segment), int(in.from-in.segment)
+	t := txn{f.txns[index].writer, in.damage}
+	file, err := n.mem.OpenFile(currentDir+f.name, os.O_RDWR, 0)
+	must(err)
+	_, err = file.WriteAt(t.frame(in.segment, index), int64(offset(index)))
+	must(errors.Join(err, file.Sync(), file.Close()))
+}
+
+// putIn puts in the last file of a NameNode that died: it is finalized, and lacks the last batch. The node looks at it unless it is
+// stopped.
+func (n *node) putIn(in input) {
+	data := editlog.AppendHeader(nil, journaltest.Layout)
+	for i := range int(in.to) {
+		data = append(data, written(formerEpoch, i).frame(1, i)...)
+	}
+	n.clock.Advance(time.Minute)
+	file, err := n.mem.OpenFile(currentDir+storage.FinalizedName(1, in.to.id()), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
+	must(err)
+	_, err = file.WriteAt(data, 0)
+	must(errors.Join(err, file.Sync(), file.Close(), n.mem.SyncDir(currentDir)))
+	for i := 0; in.kind == putIn && i < 3; i++ {
+		must(n.journal.CheckFiles(context.Background()))
+		n.clock.Advance(time.Minute)
+	}
+}
+
+// keepsFile reports whether a file is kept for an operator.
+func (n *node) keepsFile() bool {
+	entries, err := n.mem.ReadDir(currentDir)
+	must(err)
+	return slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return isKept(e.Name()) })
+}
+
+// files are the journal's segments on a disk. ok is false if one has bytes that nobody has written.
+func (n *node) files(mem *vfs.Mem) (files []file, ok bool) {
+	entries, err := mem.ReadDir(currentDir)
+	must(err)
+	for _, e := range entries {
+		s, is := storage.ParseSegmentName(e.Name())
+		if !is || !slices.Contains(n.journal.Snapshot().Segments, s) {
+			continue
+		}
+		record, _, _ := storage.ReadAccepted(mem, journaltest.Root, s.First) // none until the accepted copy has its name
+		f := file{name: s.Name, first: txid(s.First), acceptedIn: uint8(record.AcceptedIn), acceptedEnd: txid(record.End)}
+		if !s.InProgress {
+			f.last = txid(s.Last)
+		}
+		if f.txns, ok = decode(f.first, readFile(mem, currentDir+s.Name)); !ok {
+			return files, false
+		}
+		files = append(files, f)
+	}
+	return files, true
+}
+
+// find returns the zero value if no file begins at first.
+func find(files []file, first txid) file {
+	for _, f := range files {
+		if f.first == first {
+			return f
+		}
+	}
+	return file{}
+}
+
+func readFile(mem *vfs.Mem, name string) []byte {
+	f, err := mem.OpenFile(name, os.O_RDONLY, 0)
+	must(err)
+	defer f.Close()
+	info, err := f.Stat()
+	must(err)
+	data := make([]byte, info.Size())
+	_, err = f.ReadAt(data, 0)
+	must(err)
+	return data
+}
+
+// answer is the node's reply to another one.
+func (n *node) answer(to kind, segment storage.TxID) *reply {
+	j, s := n.journal, n.journal.Snapshot()
+	switch to {
+	case askPromise:
+		return &reply{node: standing{s.Promised, s.Writer, s.Votes()}}
+	case askHolder:
+		r := &reply{holder: j.Holder(segment)}
+		if n.java {
+			r.holder.Votes, r.holder.Had = true, s.CommittedTxID()
+		} else if r.holder.Origin != nil {
+			r.origin, r.hasOrigin = *r.holder.Origin, true
+		}
+		r.holder.Origin = nil
+		return r
+	}
+	file, err := j.OpenSegment(segment, true)
+	if to == askCopy || n.java {
+		file, err = j.OpenCopy(segment)
+	}
+	if errors.Is(err, fs.ErrNotExist) {
+		return &reply{err: fs.ErrNotExist}
+	} else if err != nil {
+		return &reply{err: errRefused}
+	}
+	defer file.File.Close()
+	var data bytes.Buffer
+	_, err = data.ReadFrom(io.NewSectionReader(file.File, 0, file.Visible))
+	must(err)
+	return &reply{file: data.String()}
+}
+
+// What follows is the node's side of package peers.
+
+// ask returns nil if the other node is silent.
+func (n *node) ask(q question) *reply {
+	if c := n.calls[len(n.calls)-1]; c.ask(q) {
+		return c.reply
+	}
+	return nil
+}
+
+func (q question) url() string { return string([]byte{byte(q.kind), byte(q.to), byte(q.segment)}) }
+
+func (n *node) fetch(_ context.Context, url string, dst io.Writer) (int64, error) {
+	r := n.ask(question{kind(url[0]), peer(url[1]), txid(url[2])})
+	if r == nil {
+		return 0, errSilent
+	} else if r.err != nil {
+		return 0, r.err
+	}
+	return io.Copy(dst, strings.NewReader(r.file))
+}
+
+func (n *node) Holders(ctx context.Context, _ string, _ storage.StorageInfo, first storage.TxID) (list []quorum.Holder, nodes int, err error) {
+	for _, name := range []string{"1", "2"} {
+		h, silent := n.Holder(ctx, jid, name, first)
+		if err = errors.Join(err, silent); silent == nil {
+			list = append(list, h)
+		}
+	}
+	return list, 3, err
+}
+
+func (n *node) Holder(_ context.Context, _, name string, first storage.TxID) (quorum.Holder, error) {
+	to := peer(name[0] - '0')
+	r := n.ask(question{askHolder, to, txid(first)})
+	if r == nil {
+		return quorum.Holder{}, errSilent
+	}
+	h := r.holder
+	if h.Node, h.URL = name, (question{askCopy, to, txid(first)}).url(); r.hasOrigin {
+		h.Origin = new(r.origin)
+	}
+	return h, nil
+}
+
+func (n *node) Sources(ctx context.Context, _ string, info storage.StorageInfo, first, last storage.TxID) (urls []string) {
+	holders, _, _ := n.Holders(ctx, jid, info, first)
+	for _, h := range holders {
+		if h.Finalized && h.Last == last {
+			urls = append(urls, question{askSegment, peer(h.Node[0] - '0'), txid(first)}.url())
+		}
+	}
+	return urls
+}
+
+func (n *node) NothingPromised(context.Context, string) (storage.Epoch, error) {
+	return n.promises(quorum.NothingPromised)
+}
+
+func (n *node) HighestPromise(context.Context, string) (storage.Epoch, error) {
+	return n.promises(quorum.HeardEnough)
+}
+
+func (n *node) promises(rule func(quorum.Others) (quorum.Verdict, string)) (storage.Epoch, error) {
+	others := quorum.Others{Nodes: 3}
+	for _, to := range []peer{firstPeer, secondPeer} {
+		r := n.ask(question{kind: askPromise, to: to})
+		if r == nil {
+			continue
+		}
+		other := quorum.Node{Name: fmt.Sprint(to), Promised: r.node.promised, Writer: r.node.writer, Standing: quorum.Informed}
+		if !r.node.votes {
+			other.Standing = quorum.Abstains
+		} else if r.node.writer == 0 {
+			other.Standing = quorum.Blank
+		}
+		others.Answers = append(others.Answers, other)
+	}
+	if verdict, why := rule(others); verdict != quorum.Yes {
+		return others.Highest(), errors.New(why)
+	}
+	return others.Highest(), nil
+}

@@ -1,0 +1,280 @@
+package smallworlds
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+
+	"gojn/jnserver/journal"
+	"gojn/storage/editlog"
+)
+
+// ledger is the log as far as it is decided: what a majority has acknowledged, and what a node has finalized.
+type ledger struct {
+	log [lastTxid]entry
+	// ends has the last txid of each finalized segment, by its first.
+	ends [lastTxid]txid
+}
+
+type entry struct {
+	segment txid
+	writer  uint8
+}
+
+// decide adds a transaction to the ledger.
+func (x *search) decide(s *situation, d delivery, segment, at txid, t txn) {
+	if have := s.log[at]; have != (entry{}) && have != (entry{segment, t.writer}) {
+		x.fail(s, d, "txid %d is decided twice: as %s in segment %d, and as %s in segment %d", at, txn{writer: have.writer}, have.segment, t, segment)
+	}
+	if end := s.ends[segment]; end > 0 && at > end {
+		x.fail(s, d, "txid %d is acknowledged, and its segment was finalized at %d", at, end)
+	}
+	s.log[at] = entry{segment, t.writer}
+}
+
+// acknowledge is decide for a transaction that a majority has answered.
+func (x *search) acknowledge(s *situation, d delivery, segment, at txid, t txn) {
+	for i, later := range s.nameNodes {
+		if (d.from == former || i > int(d.from)) && later.sent > start && later.first <= at && s.log[at] == (entry{}) {
+			x.fail(s, d, "txid %d is acknowledged after the writer of epoch %d has begun without it", at, epochs[i])
+		}
+	}
+	x.decide(s, d, segment, at, t)
+}
+
+// checkFormerWriter acknowledges what a majority has had. A torn copy may be a sector that was lost after the answer, so it counts,
+// unless all copies are torn: that cannot be detected.
+func (x *search) checkFormerWriter(s *situation, d delivery) {
+	for at := txid(1); at <= s.longest; at++ {
+		had, intact := 0, at == 1
+		for _, l := range s.links {
+			if l.had >= at {
+				had, intact = had+1, intact || !l.torn
+			}
+		}
+		if had >= 2 && intact {
+			x.acknowledge(s, d, 1, at, written(formerEpoch, int(at-1)))
+		}
+	}
+}
+
+// checkActive: a majority starts a NameNode's segment only after all that is decided, unless a later one has come meanwhile.
+func (x *search) checkActive(s *situation, d delivery) {
+	first := s.nameNodes[d.from].first
+	followed := slices.ContainsFunc(s.nameNodes[d.from+1:], func(n nameNode) bool { return n.sent > newEpoch })
+	for at := first; at < lastTxid; at++ {
+		if e := s.log[at]; e.segment > 0 && (e.segment < first || !followed) {
+			x.fail(s, d, "the writer of epoch %d begins at txid %d, and %d is decided", epochs[d.from], first, at)
+		}
+	}
+}
+
+// checkStep: a node gives up nothing that is decided, and what it finalizes agrees with all that is.
+func (x *search) checkStep(s *situation, d delivery, step *step) {
+	if step.to.broken != "" {
+		x.fail(s, d, "%s", step.to.broken)
+	}
+	for _, l := range step.lost {
+		if (d.kind == prepare || d.kind == repair) && !step.keeps {
+			x.fail(s, d, "a node gives up txid %d, and does not keep the old file", l.at)
+		}
+		if d.kind == powerCut && x.world.failedSyncs > 0 && l.at > s.links[d.at].had { // only the page cache has had it
+			continue
+		}
+		// A segment's first transaction may be that of an earlier writer, which the node has never acknowledged to this one.
+		if s.log[l.at] == (entry{l.segment, l.writer}) && (l.at > l.segment || l.good() && d.kind != start) {
+			x.fail(s, d, "a node gives up txid %d, which is decided", l.at)
+		}
+	}
+	for i := range step.to.files {
+		f := &step.to.files[i]
+		if f.last == 0 {
+			continue
+		}
+		if end := s.ends[f.first]; end > 0 && end != f.last {
+			x.fail(s, d, "segment %d is finalized at txid %d, and at %d", f.first, end, f.last)
+		}
+		if s.ends[f.first] = f.last; s.log[f.last+1].segment == f.first {
+			x.fail(s, d, "segment %d is finalized without txid %d, which is acknowledged", f.first, f.last+1)
+		}
+		for i, t := range f.txns {
+			if at := f.first + txid(i); t.writer == 0 && at <= f.last && x.world.lostEnds == 0 { // a segment that is open is not read again
+				x.fail(s, d, "a finalized segment lacks txid %d", at)
+			} else if t.writer != 0 {
+				x.decide(s, d, f.first, at, t)
+			}
+		}
+	}
+}
+
+// checkGoal: wherever the goal of durability.md says so, a further NameNode becomes active at its first try, with all nodes up or any
+// one down. Elsewhere it may fail, but breaks no rule either.
+func (x *search) checkGoal(s situation) {
+	s = situation{nodes: s.nodes, facts: facts{ledger: s.ledger}}
+	if !x.isNew(x.recovered, &s, 0) {
+		return
+	}
+	defer func() { x.calm = nil }()
+ups:
+	for _, up := range []uint8{0b011, 0b101, 0b110, 0b111} {
+		next := s
+		next.nameNodes[successor].sent, x.calm = newEpoch, &next
+		d := delivery{from: successor, silent: ^up}
+		for d.kind = newEpoch; d.kind <= min(next.nameNodes[successor].sent, firstBatch); d.kind++ {
+			for d.at = range 3 {
+				if up>>d.at&1 == 1 {
+					x.send(next, d)
+				}
+			}
+			if d.kind == newEpoch && !x.isNew(x.recovered, &next, up) {
+				continue ups
+			}
+		}
+		if stuck := next.nameNodes[successor].sent; stuck <= firstBatch && x.withinGoal(&s, up) {
+			x.fail(&next, d, "no NameNode becomes active: %s finds no majority", kindNames[stuck])
+		}
+		x.checkRepaired(&s, &next, d, up)
+	}
+}
+
+// checkRepaired: after its recovery, no node knows a finalized segment to be damaged that another one had whole before.
+func (x *search) checkRepaired(before, s *situation, d delivery, up uint8) {
+	segment := s.nameNodes[successor].segment
+	for i, node := range s.nodes {
+		for k, other := range before.nodes {
+			theirs := find(other.files, segment)
+			if (up>>i)&(up>>k)&1 == 1 && find(before.nodes[i].files, segment).last > 0 && slices.Contains(node.bad, segment) &&
+				slices.Contains(before.nodes[i].bad, segment) && theirs.last > 0 && theirs.whole() {
+				x.fail(s, d, "the finalized segment %d is not repaired", segment)
+			}
+		}
+	}
+}
+
+// withinGoal reports whether a majority votes and can have whole segments, and all that is decided can be reached.
+func (x *search) withinGoal(s *situation, up uint8) bool {
+	var nodes []*state
+	for i, node := range s.nodes {
+		if up>>i&1 == 1 {
+			nodes = append(nodes, node)
+		}
+	}
+	for first, end := range s.ends { // a node that was wiped needs one that has finalized the segment among the first to answer
+		unaware, forgotten := 0, false
+		for _, n := range nodes {
+			if f := find(n.files, txid(first)); end > 0 && f.last == 0 {
+				unaware, forgotten = unaware+1, forgotten || x.world.wipes > 0 && f.first == 0 && n.writer > formerEpoch
+			}
+		}
+		if forgotten && unaware >= 2 {
+			return false
+		}
+	}
+	for at, e := range s.log {
+		if e.segment > 0 && !slices.ContainsFunc(nodes, func(n *state) bool {
+			return find(n.files, e.segment).txns[txid(at)-e.segment] == txn{writer: e.writer}
+		}) {
+			return false
+		}
+	}
+	fit := 0
+	for _, node := range nodes {
+		i := slices.IndexFunc(node.files, func(f file) bool { return !x.canBeWhole(node, f, nodes) })
+		if f := find(node.files, 1); f.end() < f.last || i >= 0 && !slices.Contains(node.bad, node.files[i].first) {
+			return false // it has not noticed the damage, and its copy may be chosen
+		}
+		if node.votes && i < 0 && !node.short {
+			fit++
+		}
+	}
+	return fit >= 2
+}
+
+// canBeWhole reports whether the nodes that are up have a copy of each damaged transaction of a file, up to one that the rules let it
+// give up. It has the exceptions that durability.md lists.
+func (x *search) canBeWhole(node *state, own file, up []*state) bool {
+	for i, t := range own.txns {
+		if t.damage == none {
+			continue
+		}
+		at := own.first + txid(i)
+		copied, dropped, tornOnAll := false, false, len(up) == 3 && own.last == 0 && own.acceptedIn == 0
+		for _, o := range up {
+			f := find(o.files, own.first)
+			alike, differs, whole := false, false, true
+			for k, theirs := range f.txns {
+				both := theirs.good() && own.txns[k].good()
+				alike, differs, whole = alike || both && k > 0, differs || both && theirs != own.txns[k], whole && theirs.damage == none
+			}
+			// A node that has not noticed the damage accepts its copy as it is.
+			byEpochs := own.last == 0 && f.last == 0 && !x.java && slices.Contains(node.bad, own.first) &&
+				own.acceptedIn == f.acceptedIn && (own.acceptedIn > 0 || node.writer == o.writer)
+			proved := t.damage == wrongBit || alike || own.last > 0 && f.last > 0 || byEpochs
+			copied = copied || f.txns[i] == txn{writer: t.writer} && !differs && proved
+			tornOnAll = tornOnAll && o.votes && o.committed < at && f.last == 0 && f.acceptedEnd < at && (f.txns[i].damage == torn || f.txns[i] == txn{}) &&
+				f.txns[mostTxns-1].damage == none && (!x.java || f.txns[0].good())
+			if own.last == 0 && !differs && whole {
+				dropped = dropped || f.last > 0 || !x.java && own.acceptedIn == 0 &&
+					(f.acceptedIn > uint8(node.writer) || f.acceptedIn == 0 && f.last == 0 && f.txns[0].good() && o.writer > node.writer)
+			}
+		}
+		if dropped || tornOnAll {
+			return true
+		}
+		if !copied {
+			return false
+		}
+	}
+	return true
+}
+
+// offer is the transactions in progress that a node gives a standby, by RPC or through its manifest.
+type offer [lastTxid]entry
+
+// offers asks a node as a standby does. broken is not empty if the node lists a segment that it should not, or hides one.
+func offers(n *node, s *state) (o offer, broken string) {
+	m, err := n.journal.EditLogManifest(0, true)
+	if err != nil {
+		return o, "there is no manifest: " + err.Error()
+	}
+	durable, _ := n.files(n.mem.CrashClone(nil))
+	for _, f := range s.files {
+		i := slices.IndexFunc(m.Logs, func(l journal.ManifestLog) bool { return l.First == f.first.id() })
+		switch known := slices.Contains(s.bad, f.first); {
+		case f.last > 0 && (i < 0 || n.answer(askSegment, f.first.id()).err != nil):
+			return o, fmt.Sprintf("the finalized segment %d is not listed, or not sent", f.first)
+		case f.last == 0 && known && (i >= 0 || !n.java && n.answer(askSegment, f.first.id()).err == nil):
+			return o, fmt.Sprintf("segment %d is in progress and known to be damaged, and is listed or sent", f.first)
+		case f.last == 0 && i >= 0 && !m.Logs[i].Stale: // a standby reads it up to the committed txid
+			for at := f.first; at.id() <= min(m.Logs[i].Last, m.Committed); at++ {
+				o[at] = entry{f.first, f.txns[at-f.first].writer}
+			}
+		}
+		for k, t := range f.txns {
+			at := f.first + txid(k)
+			if i >= 0 && at.id() <= m.Logs[i].Last && at.id() > m.Committed && t.good() && find(durable, f.first).txns[k] != t && f.acceptedIn == 0 {
+				return o, fmt.Sprintf("txid %d is listed, and is neither on the disk nor known to be committed", at)
+			}
+			if edits, err := n.journal.JournaledEdits(at.id(), 1); err == nil && edits.Count == 1 && t.good() &&
+				bytes.Equal(bytes.Join(edits.Parts, nil)[editlog.HeaderLen:], t.frame(f.first, k)) {
+				o[at] = entry{f.first, t.writer}
+			}
+		}
+	}
+	return o, ""
+}
+
+// checkReaders: a node that has heard of a writer since its start offers a standby nothing that this writer's recovery has dropped. Nor
+// does one that knows of a committed txid beyond its file.
+func (x *search) checkReaders(s *situation, d delivery) {
+	node := s.nodes[d.at]
+	for from, n := range s.nameNodes[:rivals] {
+		heard := int(d.from) == from && uint8(node.promised) == epochs[from] && s.waiting != d &&
+			(d.kind == start && node.writer == node.promised || d.kind > firstBatch && node.committed >= n.first)
+		for at := n.first; at > 0 && at < lastTxid; at++ {
+			if e := node.offered[at]; e.segment > 0 && e.segment < n.first && (heard || node.committed > find(node.files, e.segment).end()) {
+				x.fail(s, d, "a node that knows of the next writer offers a standby txid %d, which was dropped", at)
+			}
+		}
+	}
+}

@@ -1,0 +1,240 @@
+package smallworlds
+
+import (
+	"flag"
+	"os"
+	"runtime/debug"
+	"slices"
+	"strings"
+	"testing"
+)
+
+var (
+	everything = flag.Bool("worlds.all", false, "explore each world from all its beginnings, not from a sample")
+	only       = flag.String("worlds.from", "", "explore only from these copies, such as 'ggg g?- g--'")
+)
+
+func TestMain(m *testing.M) {
+	debug.SetGCPercent(200)
+	os.Exit(m.Run())
+}
+
+// world is where histories begin, and what may happen in them besides the calls.
+type world struct {
+	name string
+	// rows are what the nodes have of the former writer's segment. In a copy, g is a good transaction, ? has a wrong bit, ! is
+	// overwritten, ~ is torn, - is absent, and a full stop says that it is finalized. * says that a recovery has accepted it, and + that
+	// the node has heard that the longest copy is committed. A node with damage has been started again since.
+	rows []string
+	// sample are rows for the short run.
+	sample []string
+	// lastCalls are how far each rival gets, 0 if it does not come.
+	lastCalls [rivals]kind
+	budget
+	settings
+	// idleRepairs: a node may also repair a segment when no recovery waits for that.
+	idleRepairs bool
+}
+
+var worlds = []*world{
+	{
+		// The rows of TestRepairTable, with torn batches, and two whole recoveries.
+		name: "rivals", lastCalls: [2]kind{finalize, finalize},
+		rows: table("g?~"), sample: []string{"g~g g-- g--"},
+	},
+	{
+		// A frame of which nothing is left needs the proofs of a repair.
+		name: "overwritten", lastCalls: [2]kind{finalize}, idleRepairs: true,
+		rows: append(table("g!~"), tornAfterTheAnswer...), sample: append([]string{"g!- gg- g--", "gg! gg- gg-"}, tornAfterTheAnswer[:2]...),
+	},
+	{
+		name: "java", lastCalls: [2]kind{finalize}, settings: settings{java: true},
+		rows: append(table("g!~"), "g?- gg- g--"), sample: []string{"gg! ggg g--", "g~g gg- g--"},
+	},
+	{
+		// Other calls come between a repair's questions, or between its last one and its act.
+		name: "pause", lastCalls: [2]kind{finalize}, budget: budget{pauses: 1},
+		rows: []string{"g~g g-- g--", "g~g g~g g--", "g~g ggg g--", "gg! gg- gg-", "g!g gg- g--", "gg! ggg. gg-"},
+	},
+	{
+		name: "pause-and-rival", lastCalls: [2]kind{prepare, accept}, budget: budget{pauses: 1},
+		rows: []string{"g~g g-- g--", "g!- gg- g--"},
+	},
+	{
+		name: "first-segments", lastCalls: [2]kind{firstBatch, firstBatch},
+		rows: []string{"g-- --- ---", "gg- g-- g--"},
+	},
+	{
+		// One rival recovers the segment, and the other starts it again.
+		name: "started-again", lastCalls: [2]kind{accept, secondBatch}, budget: budget{powerCuts: 1},
+		rows: []string{"g-- --- ---"},
+	},
+	{
+		name: "started-again-and-damaged", lastCalls: [2]kind{accept, secondBatch}, budget: budget{rots: 1},
+		rows: []string{"g-- --- ---"},
+	},
+	{
+		// The former writer has not sent its first transaction alone, so two writers have other edits in the segment. The two copies
+		// never end alike here: acceptRecovery would take one for the other, as Java's does.
+		name: "two-histories", lastCalls: [2]kind{secondBatch}, budget: budget{rots: 1},
+		rows: []string{"ggg --- ---", "g!g --- ---"},
+	},
+	{
+		name: "two-histories-java", lastCalls: [2]kind{secondBatch}, budget: budget{rots: 1}, settings: settings{java: true},
+		rows: []string{"ggg --- ---"},
+	},
+	{
+		name: "damage", lastCalls: [2]kind{finalize}, budget: budget{rots: 1},
+		rows: []string{"gg- gg- g--", "ggg gg- gg-"},
+	},
+	{
+		name: "lost-end", lastCalls: [2]kind{finalize}, budget: budget{lostEnds: 1},
+		rows: []string{"gg- gg- g--", "ggg gg- g--"},
+	},
+	{
+		name: "failed-sync", lastCalls: [2]kind{finalize}, budget: budget{failedSyncs: 1, powerCuts: 1},
+		rows: []string{"gg- g-- g--"}, sample: []string{"gg- g-- g--"},
+	},
+	{
+		name: "power-cut", lastCalls: [2]kind{secondBatch}, budget: budget{powerCuts: 1},
+		rows: []string{"gg- g-- g--", "ggg gg- g--", "g-- --- ---"},
+	},
+	{
+		// What a standby gets of a batch that a recovery has dropped.
+		name: "restart", lastCalls: [2]kind{heartbeat}, budget: budget{restarts: 1}, settings: settings{cache: true},
+		rows: []string{"gg- g-- g--", "ggg g-- g--"},
+	},
+	{
+		name: "wiped", lastCalls: [2]kind{secondBatch}, budget: budget{wipes: 1},
+		rows: []string{"gg- g-- g--", "g-- g-- ---", "ggg g~g g--"},
+	},
+	{
+		name: "wiped-java", lastCalls: [2]kind{prepare}, budget: budget{wipes: 1}, settings: settings{java: true},
+		rows: []string{"ggg g~g g--"},
+	},
+	{
+		name: "wiped-and-fenced", lastCalls: [2]kind{firstBatch, start}, budget: budget{wipes: 1},
+		rows: []string{"--- --- ---"}, sample: []string{"--- --- ---"},
+	},
+	{
+		name: "wiped-and-power-cut", lastCalls: [2]kind{start}, budget: budget{wipes: 1, powerCuts: 1},
+		rows: []string{"g-- g-- ---"},
+	},
+	{
+		name: "put-in", lastCalls: [2]kind{finalize}, budget: budget{putIns: 1, powerCuts: 1}, settings: settings{watch: true},
+		rows: []string{"ggg ggg gg-"},
+	},
+}
+
+// tornAfterTheAnswer are rows in which each copy of an acknowledged batch looks torn, and something else shows that it was written.
+var tornAfterTheAnswer = []string{"g~g g~g g--+", "g~g g~g* g--", "g~g g~g. g--"}
+
+// table is the rows of TestRepairTable for up to three transactions that are each in one of these conditions.
+func table(conditions string) (rows []string) {
+	copies := []string{"---"}
+	for i := 0; i < len(copies); i++ {
+		length := strings.IndexByte(copies[i], '-')
+		for _, c := range conditions {
+			if length >= 0 {
+				copies = append(copies, copies[i][:length]+string(c)+copies[i][length+1:])
+			}
+		}
+	}
+	// A hole shows that a batch is torn only if a good frame follows it.
+	copies = slices.DeleteFunc(copies, func(c string) bool { return strings.Contains(c, "~") && (c[0] == '~' || c[1:] != "~g") })
+	for _, c := range copies {
+		if !strings.ContainsAny(c, "-~") {
+			copies = append(copies, c+".")
+		}
+	}
+	for i, a := range copies {
+		for j, b := range copies[:i+1] {
+			for _, c := range copies[:j+1] {
+				// No writer finalizes a segment before a majority has all of it.
+				if row := a + " " + b + " " + c; !strings.Contains(row, ".") || strings.Count(a[2:3]+b[2:3]+c[2:3], "-") < 2 {
+					rows = append(rows, row)
+				}
+			}
+		}
+	}
+	return rows
+}
+
+func sorted(row string) string { return strings.Join(slices.Sorted(strings.FieldsSeq(row)), " ") }
+
+// begin returns the situation that a row stands for.
+func (x *search) begin(row string) situation {
+	s := situation{facts: facts{left: x.world.budget}}
+	copies := strings.Fields(row)
+	var lengths []txid
+	for i, c := range copies {
+		s.links[i] = links{had: txid(mostTxns - strings.Count(c, "-")), torn: strings.Contains(c, "~") && !slices.Contains(tornAfterTheAnswer, row)}
+		lengths = append(lengths, s.links[i].had)
+	}
+	slices.Sort(lengths)
+	s.known, s.longest = lengths[1], lengths[2]
+	if strings.Contains(row, "~") { // no later batch has followed the torn one
+		s.known = min(s.known, 1)
+	}
+	for i, c := range copies {
+		node, had := x.started(x.blank), s.links[i].had
+		take := func(in input) { node = x.step(node, in).to }
+		take(input{kind: start, epoch: formerEpoch, segment: 1})
+		for at := txid(1); at <= had; at++ {
+			take(formerBatch(at, at, min(at-1, s.known)))
+		}
+		switch c[mostTxns:] {
+		case ".":
+			take(input{kind: finalize, epoch: formerEpoch, segment: 1, to: had, committed: s.known})
+		case "*":
+			take(input{kind: accept, epoch: formerEpoch, segment: 1, to: had, inProgress: true})
+		case "+":
+			take(input{kind: heartbeat, epoch: formerEpoch, committed: s.longest})
+		}
+		for at := range had {
+			if d := damage(strings.IndexByte("g?!~", c[at])); d != none {
+				take(input{kind: rot, segment: 1, from: 1 + at, damage: d})
+			}
+		}
+		if strings.ContainsAny(c, "?!~") {
+			take(input{kind: restart})
+		}
+		s.nodes[i] = node
+	}
+	x.from = -1
+	x.checkFormerWriter(&s, delivery{from: former})
+	for i := range rivals {
+		s.nameNodes[i].sent = newEpoch
+	}
+	return s
+}
+
+// TestSmallWorlds: in whichever order the calls of two rival recoveries and a late batch reach three nodes, or never do, nothing that
+// is acknowledged is lost or changed, finalized copies agree, and a further recovery succeeds wherever the goal says so.
+func TestSmallWorlds(t *testing.T) {
+	for _, w := range worlds {
+		if len(w.sample) == 0 && !*everything && *only == "" {
+			continue
+		}
+		t.Run(w.name, func(t *testing.T) {
+			t.Parallel()
+			rows := w.sample
+			if *only != "" {
+				if rows = []string{*only}; !slices.ContainsFunc(w.rows, func(row string) bool { return sorted(row) == sorted(*only) }) {
+					t.Fatal("the world has no such row")
+				}
+			} else if *everything {
+				rows = w.rows
+			}
+			x := newSearch(w)
+			defer x.end()
+			for _, row := range rows {
+				if err := x.explore(x.begin(row)); err != nil {
+					t.Fatalf("a rule is broken: %v\nRepeat it: go test ./sim-tests/smallworlds -run '%s$' -worlds.from '%s'", err, t.Name(), row)
+				}
+			}
+			t.Logf("%d beginnings, %d situations, %d transitions; %d states of a node, %d steps between them",
+				len(rows), len(x.seen), x.transitions, len(x.states), x.steps)
+		})
+	}
+}
