@@ -296,6 +296,7 @@ func (w *world) joinByFormat(n *node) error {
 	}
 	a, p := (&nameNode{world: w}).newWriter(), w.newPlan(plain(history.Format))
 	defer a.end()
+	defer time.AfterFunc(2*time.Minute, a.end).Stop()
 	if err := allAnswer(a, p); err != nil {
 		return err
 	}

@@ -185,9 +185,10 @@ const (
 	// (1). Pick decides which nodes it reaches, what is written after it, and which node loses its copy. It ends all faults. An
 	// operator whose undo is refused formats again.
 	UndoFormat
-	// Backup is one run of the command backup, which also saves the beginning of the open segment.
+	// Backup is one run of the command backup, which also saves the beginning of the open segment. It is held at the request that
+	// Pick says, for N more steps.
 	Backup
-	// Follow starts edits dump --follow, which goes on beside the next steps.
+	// Follow starts edits dump --follow, which goes on beside the next steps. It is held like a Backup.
 	Follow
 
 	// Kinds is the number of kinds.
