@@ -16,13 +16,23 @@ func (g *generator) byHand(s Step) {
 		g.lasting(Step{Kind: Snapshot, Node: s.Node}, s)
 		return
 	case CopyIn:
+		if g.chance(50) {
+			g.copyInLastCopy(s)
+			return
+		}
 		s.N, s.For = oneOf(g, 0, 1, 1), oneOf(g, 0, 300*time.Millisecond, 1500*time.Millisecond)
 	case Mislist:
 		s.N = g.IntN(3)
 	case Clone:
 		s.N = 1 + g.IntN(3)
 		g.add(s)
-		for node := range g.IntN(g.nodes + 1) {
+		if g.chance(70) { // the copy has edits of its own at the origin's txids
+			g.add(g.nameNodeStep(Activate, g.active))
+			for range 2 + g.IntN(2) {
+				g.add(g.nameNodeStep(Write, g.active))
+			}
+		}
+		for node := range oneOf(g, g.nodes, g.IntN(g.nodes)) {
 			g.add(Step{Kind: oneOf(g, Stop, Kill), Node: node})
 			g.start(node)
 		}
@@ -34,4 +44,15 @@ func (g *generator) byHand(s Step) {
 	}
 	g.down[s.Node] = false
 	g.add(s)
+}
+
+// copyInLastCopy adds a batch for a bare majority, a CopyIn on one of its nodes, and a takeover that hears no other of them.
+func (g *generator) copyInLastCopy(s Step) {
+	g.startAll()
+	order, majority := g.Perm(g.nodes), Majority(g.nodes)
+	s.Node, s.N, s.For = order[majority-1], 1, 300*time.Millisecond
+	g.add(g.nameNodeStep(Activate, g.active))
+	g.add(g.reaching(Write, g.active, Journal, order[:majority]))
+	g.add(s)
+	g.add(g.reaching(Activate, g.IntN(NameNodes), First, order[majority-1:]))
 }

@@ -93,7 +93,7 @@ func (g *generator) chooseMix() {
 		{FailDisk, 25, false}, {SlowDisk, 15, false}, {FillDisk, 20, false}, {JumpClock, 15, false}, {Cut, 35, false},
 		{Upgrade, 15, false}, {Discard, 12, false}, {Format, 8, false}, {Die, 40, false}, {Shutdown, 30, false},
 		{Sleep, 60, false}, {Probe, 20, false}, {HangDisk, 30, true}, {Far, 25, false}, {Initialize, 8, false}, {Remove, 15, false},
-		{Revert, 10, false}, {CopyIn, 15, true}, {Empty, 10, true}, {Mislist, 10, false}, {Clone, 5, false}, {Repair, 12, true},
+		{Revert, 10, false}, {CopyIn, 15, true}, {Empty, 10, true}, {Mislist, 10, false}, {Clone, 20, false}, {Repair, 12, true},
 		{Backup, 8, false}, {Follow, 5, false},
 	} {
 		if !g.chance(fault.percent) {
