@@ -6,6 +6,8 @@ const (
 	srcCut       = "internal/cluster/quorum/cut.go"
 	srcFsck      = "internal/cluster/quorum/repair.go"
 	srcWhoVotes  = "internal/cluster/quorum/vote.go"
+	srcSettled   = "internal/cluster/quorum/settled.go"
+	srcOpen      = "internal/admin/opensegment.go"
 	srcEdits     = "jnserver/journal/edits.go"
 	srcEpochs    = "jnserver/journal/epochs.go"
 	srcManifest  = "jnserver/journal/manifest.go"
@@ -236,6 +238,18 @@ var plantedFaults = []fault{
 		srcIntake, "return conflicts« && !FAULT» && !d.vote.Withheld"}},
 	{"a start believes a file that cuts a segment short", inWorld("put-in", "ggg ggg gg-"), []string{
 		srcSupersede, "if err == nil && c.goesOn« && !FAULT» &&"}},
+
+	// Reading the open segment
+	{"a reader does not ask a second time", bySeed(358), []string{
+		srcOpen, "Last: c.Scan.End}«; if FAULT { held[i].After, held[i].After.Last = held[i].Before, c.Scan.End }»"}},
+	{"a reader counts a node that is fenced", bySeed(103), []string{
+		srcSettled, "n.Writer > 0 && «(FAULT || »n.Promised == n.Writer«)» }"}},
+	{"a reader counts the nodes of two writers together", bySeed(358), []string{
+		srcSettled, "if «(FAULT || »o.Before.Writer == h.Before.Writer«)» && o.Durable()",
+		srcOpen, "if «(FAULT || »h.Before.Writer == writer«)» && h.Durable()"}},
+	{"a reader takes a batch that is not synced", bySeed(66), []string{
+		srcSettled, "«if FAULT { return h.Last }; »return min(h.Last, h.After.Last)",
+		"storage/index.go", "r.Visible = min(r.Size, visible)«; if FAULT { r.Visible = r.Size }»"}},
 
 	// What a node says of the quorum
 	{"an open segment is enough for /in-quorum", bySeed(0), []string{
