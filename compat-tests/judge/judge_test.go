@@ -16,8 +16,8 @@
 //   - The calls of a standby and of an administrator are lost, not held.
 //   - Sleeps and the intervals of sync and scrub last a twentieth. Files have their full size, and no node stays down at the end.
 //
-// These steps are skipped and counted: pauses, failing disks, clocks, cuts between JournalNodes, all about a fourth or fifth node, and
-// gojn's commands (undo-format, fsck --repair, backup, edits dump --follow).
+// These steps are skipped and counted: pauses, failing disks, clocks, cuts between JournalNodes, all about a fourth or fifth node,
+// gojn's commands (undo-format, fsck --repair, backup, edits dump --follow), and with 2.10.2 a format by force.
 package judge_test
 
 import (

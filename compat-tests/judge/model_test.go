@@ -55,11 +55,14 @@ func TestModel(t *testing.T) {
 func exact(h history.History) history.History {
 	h.Site = history.Site{Nodes: nodeCount, Tailing: h.Tailing, CatchUpInProgress: h.CatchUpInProgress, ScrubEvery: time.Hour, StaysDown: -1}
 	h.Steps = slices.DeleteFunc(h.Steps, func(s history.Step) bool {
-		return s.Kind == history.Discard || !s.Kind.ByNameNode() && (s.Node >= nodeCount || s.Kind != history.Stop && s.Kind != history.Kill && s.Kind != history.Start)
+		if s.Kind.ByNameNode() { // the two choose another segment to discard, and 2.10 cannot format by force
+			return s.Kind == history.Discard || s.Kind >= history.Format && h.CatchUpInProgress
+		}
+		return s.Node >= nodeCount || s.Kind != history.Stop && s.Kind != history.Kill && s.Kind != history.Start
 	})
 	for i := range h.Steps {
 		s := &h.Steps[i]
-		if s.Kind == history.Kill || s.Kind == history.Rollback {
+		if s.Kind == history.Kill || s.Kind == history.Rollback || s.Kind == history.Purge {
 			s.N = 0
 		}
 		for j, m := range s.Mishaps {

@@ -24,10 +24,10 @@ const (
 // quorum is the JournalNodes of one side, and the driver whose NameNodes use them.
 type quorum struct {
 	driver
-	name     string
-	binaries binaries
-	disks    *disks // nil if the kernel cannot do that
-	mix      mix
+	name, release string
+	binaries      binaries
+	disks         *disks // nil if the kernel cannot do that
+	mix           mix
 	// conf is that of all nodes and NameNodes: what the history says, and extra.
 	conf, extra hadoop.Properties
 
@@ -52,7 +52,7 @@ func (c cluster) addresses() (all []string) {
 }
 
 func newQuorum(t *testing.T, site *hadoop.Site, name string, bin binaries, d *disks) *quorum {
-	q := &quorum{driver: startDriver(t, site, "driver-"+name), name: name, binaries: bin, disks: d}
+	q := &quorum{driver: startDriver(t, site, "driver-"+name), name: name, release: site.Install.Release.Version, binaries: bin, disks: d}
 	for set, c := range []*cluster{&q.cluster, &q.origin} {
 		for i := range c.nodes {
 			var err error

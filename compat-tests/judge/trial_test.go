@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"gojn/compat-tests/hadoop"
 	"gojn/sim-tests/history"
 )
 
@@ -106,6 +107,8 @@ func (tr *trial) possible(step history.Step) bool {
 		return false
 	case history.SlowDisk, history.HangDisk, history.FillDisk, history.FixDisk:
 		return tr.ours.disks != nil && step.Node < nodeCount
+	case history.Format, history.Initialize: // the client of 2.10 has no force, and its nodes refuse a format without
+		return tr.ours.release != hadoop.Hadoop2102.Version
 	case history.Heal, history.Sleep, history.Probe, history.Clone:
 		return true
 	case history.Cut:

@@ -12,12 +12,12 @@ import (
 
 func TestVerdicts(t *testing.T) {
 	var (
-		served   = answer{call: call{Served: true}}
-		lost     = answer{call: call{Lost: true, Error: "the call is lost"}}
-		refused  = answer{call: call{Error: "no"}}
-		silent = answer{call: call{Silent: true}}
+		served      = answer{call: call{Served: true}}
+		lost        = answer{call: call{Lost: true, Error: "the call is lost"}}
+		refused     = answer{call: call{Error: "no"}}
+		silent      = answer{call: call{Silent: true}}
 		javaRefuses = answer{call: call{Method: "prepareRecovery", Error: "no"}}
-		abstains = answer{call: call{Method: "prepareRecovery", Error: "no"}, Excuse: noVote}
+		abstains    = answer{call: call{Method: "prepareRecovery", Error: "no"}, Excuse: noVote}
 	)
 	active := func(txid int64, answers ...answer) outcome {
 		return outcome{Action: "activate", State: done, Acknowledged: []edit{{TxID: txid}}, Answers: answers}
@@ -66,7 +66,9 @@ func TestVerdicts(t *testing.T) {
 }
 
 func TestVerdictsOnReaders(t *testing.T) {
-	upTo := func(txid int64, unwell ...int) outcome { return outcome{Action: "tail", Position: txid, Unwell: unwell} }
+	upTo := func(txid int64, unwell ...int) outcome {
+		return outcome{Action: "tail", Position: txid, Unwell: unwell}
+	}
 	misled, byUnaware, ended := upTo(3), upTo(3), upTo(5)
 	misled.Misled, byUnaware.Misled, byUnaware.Unaware, ended.Fatal = "txid 4", "txid 4", true, true
 
