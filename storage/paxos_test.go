@@ -133,3 +133,13 @@ func TestRecordInNewPaxosDir(t *testing.T) {
 		t.Errorf("a power cut leaves %+v %v %v", r, ok, err)
 	}
 }
+
+// TestPaxosCutShort: a record that ends in its length, or one byte before the end of its message, has Java's words for that.
+func TestPaxosCutShort(t *testing.T) {
+	whole, err := storage.AppendPaxos(nil, accepted)
+	must(t, err)
+	for _, data := range [][]byte{{0x80}, whole[:whole[0]]} {
+		_, err := storage.ParsePaxos(data, 7)
+		wantError(t, err, javaerr.InvalidProtocolBuffer, "While parsing a protocol message, the input ended unexpectedly")
+	}
+}

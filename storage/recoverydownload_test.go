@@ -178,6 +178,15 @@ func TestAbandon(t *testing.T) {
 		"written":  {func(*recovery) {}, false},
 		"finished": {func(r *recovery) { must(t, r.w.Finish()) }, false},
 		"recorded": {(*recovery).finish, true},
+		"after an earlier recovery": {func(r *recovery) {
+			must(t, errors.Join(r.w.Finish(), r.d.SetPaxos(storage.PaxosRecord{Start: 7, End: 9, InProgress: true, AcceptedIn: 4})))
+		}, false},
+		"not synced": {func(r *recovery) {
+			if r.fail = "sync"; r.w.Finish() == nil {
+				t.Error("it is finished")
+			}
+			r.fail = ""
+		}, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := newRecovery(t, segmentFile(7, 8))

@@ -7,6 +7,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 
 	"gojn/storage"
@@ -328,5 +329,39 @@ func BenchmarkSegment(b *testing.B) {
 				}
 			}
 		})
+	}
+}
+
+// TestBatchThatFillsTheFile: a file that is just full grows only if it is to stay ahead of need, and can be closed.
+func TestBatchThatFillsTheFile(t *testing.T) {
+	const size = 300 << 10
+	for ahead, want := range map[float64]int64{0: size, 0.001: 512 << 10} {
+		mem := formatted(t).settled()
+		o := options(mem)
+		o.Padding, o.GrowAhead = size, func() float64 { return ahead }
+		d, err := storage.Open(o)
+		must(t, err)
+		w := startSegment(t, d, 10)
+		must(t, w.Append(make([]byte, size-w.Offset())))
+		if info, err := mem.Stat(rootDir + "/" + inProgress(10)); err != nil || info.Size() != want {
+			t.Errorf("%v ahead: %+v, %v", ahead, info, err)
+		}
+		must(t, errors.Join(w.Close(), d.Close()))
+	}
+}
+
+// TestSegmentWithoutRoomToGrow: a batch that needs all the padding that is wanted fails after one attempt.
+func TestSegmentWithoutRoomToGrow(t *testing.T) {
+	full, attempts := false, 0
+	w := createSegment(t, vfs.Inject(emptyCurrent(t), func(op vfs.Op) error {
+		if full && op.Kind == "writeat" {
+			attempts++
+			return syscall.ENOSPC
+		}
+		return nil
+	}), currentDir, 1, false)
+	full = true
+	if err := w.Append(make([]byte, editlog.PreallocateSize)); !errors.Is(err, syscall.ENOSPC) || attempts != 1 {
+		t.Errorf("%d attempts: %v", attempts, err)
 	}
 }

@@ -1,6 +1,7 @@
 package storage_test
 
 import (
+	"errors"
 	"testing"
 
 	"gojn/storage"
@@ -113,4 +114,30 @@ func TestGrantIsOneLine(t *testing.T) {
 	wiped(t, mem, d)
 	must(t, d.GrantVote("by root\nwithheld\t"))
 	wantVote(t, "granted", mustOpen(t, mem.CrashClone(nil)), storage.Vote{Granted: "by root withheld"})
+}
+
+// TestPromisesWithoutAVote: the vote is marked as withheld once, a promise may be repeated, and it stays when the vote is granted. A
+// second grant changes nothing.
+func TestPromisesWithoutAVote(t *testing.T) {
+	mem, marked := formatted(t).remove("current/last-promised-epoch").remove("current/last-writer-epoch").settled(), 0
+	d := mustOpen(t, vfs.Inject(mem, func(op vfs.Op) error {
+		if op.To == rootDir+"/gojn.vote" {
+			marked++
+		}
+		return nil
+	}))
+	must(t, errors.Join(d.SetPromisedEpoch(7), d.SetPromisedEpoch(7), d.GrantVote(""), d.GrantVote("again"), d.Close()))
+	if marked != 1 {
+		t.Errorf("gojn.vote was written %d times", marked)
+	}
+	d = mustOpen(t, mem)
+	wantVote(t, "after a restart", d, storage.Vote{})
+	wantPromised(t, d, 7)
+}
+
+// TestFormatRemovesTheMark: a NameNode's format gives the vote back also where it keeps no copy, which would take the mark along.
+func TestFormatRemovesTheMark(t *testing.T) {
+	d := mustOpen(t, newDisk(t).put("gojn.vote", "withheld\n").settled())
+	must(t, d.Format(fixtureInfo, false))
+	wantVote(t, "after the format", d, storage.Vote{})
 }

@@ -270,3 +270,27 @@ func TestRemovedDirectoryIsReported(t *testing.T) {
 		t.Errorf("%+v", last)
 	}
 }
+
+// TestWhichFilesLeaveTheVote: a file that waits and is not newer than the node's segments leaves it its vote, and so does one that was
+// rejected before the last writer came. If the record of that rejection cannot be read, the epochs are in doubt.
+func TestWhichFilesLeaveTheVote(t *testing.T) {
+	n := newWatched(t)
+	want := func(what string, votes bool) {
+		t.Helper()
+		if n.tick(5); n.j.Snapshot().Votes() != votes {
+			t.Fatalf("%s: %v", what, n.j.VoteError())
+		}
+	}
+	writeTo(t, n.mem, currentDir+storage.InProgressName(7), segmentFile(7, 8))
+	want("a file waits", true)
+	must(t, n.mem.Remove(currentDir+storage.InProgressName(7)))
+	n.put(7, 8)
+	want("a file is rejected", true)
+	must(t, n.j.Close())
+	writeTo(t, n.mem, currentDir+"gojn.refused", []byte("x"))
+	n.restart()
+	want("its record is damaged", false)
+	n.w.Epoch++
+	n.open(10, 10)
+	want("a writer has come", true)
+}

@@ -1,6 +1,7 @@
 package journal_test
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -136,4 +137,36 @@ func TestAcceptedFileIsGone(t *testing.T) {
 	c.promise()
 	_, err := a.PrepareRecovery(a.info(), 1)
 	wantError(t, err, javaerr.IOException, "what is on disk is nothing; not repaired: ")
+}
+
+// TestAcceptBeforeAStartedSegment: a copy in progress is refused only if the node lacks the segment, and a writer has the one after the
+// committed txid in progress here.
+func TestAcceptBeforeAStartedSegment(t *testing.T) {
+	for name, c := range map[string]struct {
+		committed, started      storage.TxID
+		has, finalized, refused bool
+	}{
+		"the next one was started":  {committed: 8, started: 9, refused: true},
+		"the node has the segment":  {committed: 8, started: 9, has: true},
+		"the next one is finalized": {committed: 8, started: 9, finalized: true},
+		"none was started":          {committed: 8},
+		"this one was started":      {committed: 3, started: 4},
+	} {
+		j := openJournal(t, newEnv(vfs.NewMem(), fetchBytes(segmentFile(4, 8))))
+		must(t, j.Format(formatRequest()))
+		w := &writer{Epoch: 1, Committed: c.committed}
+		must(t, j.Heartbeat(w.Info()))
+		if c.has {
+			must(t, errors.Join(j.StartLogSegment(w.Info(), 4, layout), j.Write(w.Info(), writes(4, 4, 8))))
+		}
+		if c.started > 0 {
+			must(t, j.StartLogSegment(w.Info(), c.started, layout))
+		}
+		if c.finalized {
+			must(t, errors.Join(j.Write(w.Info(), writes(9, 9, 9)), j.FinalizeLogSegment(w.Info(), 9, 9)))
+		}
+		if err := accept(t, j, newWriter(t, j, 2), 4, 8); (err != nil) != c.refused {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
 }

@@ -504,8 +504,10 @@ func TestRepairBesideAWriter(t *testing.T) {
 	must(t, a.Repair(t.Context(), 1, nil))
 	a.hook = nil
 	must(t, a.mem.Remove(currentDir+storage.FinalizedName(1, 6)))
-	c.promise()
+	c.all[1].down = true
+	_, _ = a.PrepareRecovery(a.info(), 1)
 	wantBad(t, a.Journal, currentDir+storage.FinalizedName(1, 6), journal.Missing)
+	c.all[1].down = false
 	if _, err := a.PrepareRecovery(a.info(), 1); err != nil || !a.has(whole, 6) {
 		t.Errorf("after its removal: %v%s", err, c.why())
 	}
