@@ -182,6 +182,9 @@ func (n *node) crash(how history.Kind) bool {
 	if p != nil {
 		close(crashed)
 	}
+	if p != nil && how == history.Stop {
+		<-ended
+	}
 	return p != nil
 }
 
