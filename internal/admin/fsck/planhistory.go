@@ -39,12 +39,13 @@ func (p *plan) findWrongHistory(ctx context.Context) (wrong []storage.Segment) {
 		p.stopf(chooseHistory(d.root), "from txid %d on it has another history than %s", from, other)
 		return nil
 	}
-	keep := slices.IndexFunc(d.Segments, func(s storage.Segment) bool { return s.First >= from || s.Last >= from })
+	// No earlier segment reaches that txid: the contradiction would begin with it.
+	keep := slices.IndexFunc(d.Segments, func(s storage.Segment) bool { return s.First >= from })
 	if keep < 0 {
 		keep = len(d.Segments)
 	}
 	d.Segments, wrong = d.Segments[:keep], d.Segments[keep:]
-	d.last, p.known.Foreign, p.known.Dropped = from-1, "its history is given up", len(wrong) > 0
+	p.known.Foreign, p.known.Dropped = "its history is given up", len(wrong) > 0
 	p.tail.close()
 	p.findDecided(ctx)
 	p.findTail(ctx)

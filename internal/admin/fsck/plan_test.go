@@ -1,0 +1,387 @@
+package fsck
+
+import (
+	"cmp"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"log/slog"
+	"maps"
+	"net/http"
+	"net/http/httptest"
+	"net/netip"
+	"os"
+	"path"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"testing"
+
+	"gojn/internal/admin"
+	"gojn/internal/cluster/peers"
+	"gojn/internal/config/hadoopconf"
+	"gojn/internal/daemon"
+	"gojn/internal/testing/nodetest"
+	"gojn/storage"
+	"gojn/storage/editlog"
+	"gojn/storage/vfs"
+)
+
+// holding is a directory or a node that words describe. Without words it has promised epoch 4, and has had the writer of epoch 3.
+//
+//	1-5 6+8     a finalized segment, and one in progress. After it !7 is a hole at that txid, ~7 other edits from there on,
+//	            . an OP_END_LOG_SEGMENT at its end, and ? a file that is listed and not sent
+//	c=7         the committed txid; ns=, ctime= and layout= are those of VERSION
+//	bad=FILE    that file is damaged
+//	wiped, down, noRPC are states of a node; picked is a file that an operator has named
+type holding struct {
+	words    []string
+	info     storage.StorageInfo
+	node     admin.Node
+	segments []storage.Segment
+	files    map[string]string
+}
+
+func (h holding) is(word string) bool { return slices.Contains(h.words, word) }
+
+var segmentWord = regexp.MustCompile(`^(\d+)([-+])(\d+)(?:!(\d+))?(?:~(\d+))?([.?])?$`)
+
+func holdingOf(words string) holding {
+	h := holding{words: strings.Fields(words), files: map[string]string{"last-promised-epoch": "4\n", "last-writer-epoch": "3\n"},
+		info: storage.StorageInfo{NamespaceID: 4711, ClusterID: "CID-test", LayoutVersion: -66},
+		node: admin.Node{Reachable: true, Formatted: true, Listed: true, Votes: true, Promised: 4, Writer: 3}}
+	number := func(text string) storage.TxID { n, _ := strconv.Atoi(text); return storage.TxID(n) }
+	var bad []string
+	for _, word := range h.words {
+		switch key, value, _ := strings.Cut(word, "="); key {
+		case "c":
+			h.node.Committed = number(value)
+		case "ns":
+			h.info.NamespaceID = int32(number(value))
+		case "ctime":
+			h.info.CTime = int64(number(value))
+		case "layout":
+			h.info.LayoutVersion = int32(number(value))
+		case "bad":
+			bad = append(bad, value)
+		case "wiped":
+			h.node.Votes, h.node.Writer = false, 0
+		case "down":
+			h.node = admin.Node{Error: "down"}
+		}
+		if m := segmentWord.FindStringSubmatch(word); m != nil {
+			first, last := number(m[1]), number(m[3])
+			s := inProgress(first)
+			if m[2] == "-" {
+				s = storage.Range{First: first, Last: last}.Segment()
+				h.node.Segments = append(h.node.Segments, rangeOf(s))
+			} else {
+				h.node.Segment = first
+			}
+			if h.segments, h.node.Last = append(h.segments, s), max(h.node.Last, last); m[6] != "?" {
+				h.files[s.Name] = edits(first, last, number(m[4]), number(m[5]), m[6] == ".")
+			}
+		}
+	}
+	h.files["committed-txid"] = string(binary.BigEndian.AppendUint64(nil, uint64(h.node.Committed)))
+	h.files["VERSION"] = fmt.Sprintf("namespaceID=%d\nstorageType=JOURNAL_NODE\ncTime=%d\nclusterID=CID-test\nlayoutVersion=%d\n",
+		h.info.NamespaceID, h.info.CTime, h.info.LayoutVersion)
+	for _, name := range bad {
+		h.files[name] = "?"
+	}
+	return h
+}
+
+func edits(first, last, hole, otherFrom storage.TxID, ended bool) string {
+	file := editlog.AppendHeader(nil, nodetest.LayoutVersion)
+	for tx := first; tx <= last; tx++ {
+		frame := nodetest.Frames(uint64(tx), 1, 10)
+		if otherFrom > 0 && tx >= otherFrom {
+			frame = nodetest.Frames(uint64(tx), 1, 11)
+		}
+		if ended && tx == last {
+			frame = binary.BigEndian.AppendUint64([]byte{23, 0, 0, 0, 12}, uint64(tx))
+			frame = binary.BigEndian.AppendUint32(frame, crc32.ChecksumIEEE(frame))
+		}
+		if tx == hole {
+			frame[20] ^= 1
+		}
+		file = append(file, frame...)
+	}
+	return string(file)
+}
+
+func (h holding) disk(t *testing.T) *vfs.Mem {
+	changes := map[string]string{segmentA: remove, segmentB: remove, segmentOpen: remove}
+	maps.Copy(changes, h.files)
+	return inMemory(t, changes)
+}
+
+// ServeHTTP is /getJournal.
+func (h holding) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	for _, s := range h.segments {
+		if file, sent := h.files[s.Name]; sent && s.First.String() == r.FormValue("segmentTxId") {
+			w.Header().Set("X-Image-Edits-Name", s.Name)
+			_, _ = w.Write([]byte(file))
+			return
+		}
+	}
+	w.WriteHeader(http.StatusNotFound)
+}
+
+// planCase is a repair of the directory own, beside the nodes b, c and so on.
+type planCase struct {
+	// others and from are separated by commas.
+	own, others, from string
+	acceptLoss        bool
+	historyOf         string
+	// want is the directory afterwards, in words; "" if it is as before. It begins with "wiped" if it does not vote, and with "back"
+	// if the repair has given it the vote.
+	want string
+	// says is in the plan, its refusals or its advice, and saysNot is not.
+	says, saysNot string
+}
+
+// planWorld has the other nodes: one server for their files, and a node for each VERSION that is asked by RPC.
+type planWorld struct {
+	cluster *admin.Cluster
+	web     *httptest.Server
+	others  sync.Map
+	rpc     map[storage.StorageInfo]peers.Peer // nil: none
+}
+
+func runPlans(t *testing.T, withRPC bool, cases map[string]planCase) {
+	w := &planWorld{}
+	if withRPC {
+		w.rpc = map[storage.StorageInfo]peers.Peer{}
+	}
+	w.web = httptest.NewServer(http.HandlerFunc(func(out http.ResponseWriter, r *http.Request) {
+		h, _ := w.others.Load(path.Dir(r.URL.Path))
+		h.(holding).ServeHTTP(out, r)
+	}))
+	defer w.web.Close()
+	conf := nodetest.ConfDir(t, map[string]string{"dfs.namenode.shared.edits.dir": "qjournal://" + nodetest.FreePort(t) + "/ns1"})
+	var err error
+	w.cluster, err = admin.Open(t.Context(), admin.Options{Conf: hadoopconf.Options{ConfDir: conf}, Timeout: nodetest.Patience, FS: vfs.NewMem()})
+	nodetest.Must(t, err)
+	nodetest.Must(t, w.cluster.FS.MkdirAll(os.TempDir(), 0o755))
+	for name, c := range cases {
+		own := holdingOf(c.own)
+		mem := own.disk(t)
+		said := w.repair(t, c, mem)
+		want := holdingOf(cmp.Or(c.want, c.own))
+		if err := want.describes(mem); err != nil || !strings.Contains(said, c.says) || c.saysNot != "" && strings.Contains(said, c.saysNot) {
+			t.Errorf("%s: %v; it says\n%s", name, err, said)
+		}
+	}
+}
+
+func (w *planWorld) view(t *testing.T, others string, d *directory) *view {
+	v := &view{cluster: w.cluster, journal: w.cluster.Journals[0], self: "a", size: 1, own: d.answer(), namespaces: map[string]admin.Namespace{}}
+	v.own.Address = v.self
+	for i, words := range strings.Split(others, ",") {
+		h := holdingOf(words)
+		h.node.Address = string(rune('b' + i))
+		h.node.URL, h.node.Peer = w.web.URL+"/"+h.node.Address, peers.Peer{Host: "host-" + h.node.Address}
+		if w.rpc != nil {
+			h.node.Peer = w.peer(t, h)
+		}
+		if !h.is("down") {
+			v.namespaces[h.node.Address] = admin.NamespaceOf(h.info)
+		}
+		w.others.Store("/"+h.node.Address, h)
+		v.all[1], v.size = append(v.all[1], h.node), v.size+1
+	}
+	v.all[0] = v.all[1]
+	v.choose(admin.NamespaceOf(d.Info))
+	return v
+}
+
+// peer returns a running node with the holding's VERSION.
+func (w *planWorld) peer(t *testing.T, h holding) peers.Peer {
+	if peer, running := w.rpc[h.info]; running && !h.is("noRPC") {
+		return peer
+	}
+	address := netip.MustParseAddrPort(nodetest.FreePort(t))
+	peer := peers.Peer{Host: address.Addr().String(), Port: int(address.Port())}
+	if h.is("noRPC") {
+		return peer
+	}
+	keys := nodetest.With(nodetest.Loopback("/"), "dfs.journalnode.rpc-address", address.String())
+	o := daemon.Options{Conf: hadoopconf.Options{ConfDir: nodetest.ConfDir(t, keys)},
+		OpenFileSystem: func(*slog.Logger) (vfs.FS, error) { return h.disk(t), nil }, CheckFileSystem: func(vfs.FS, string, *slog.Logger) {}}
+	conf, err := hadoopconf.Load(o.Conf)
+	nodetest.Must(t, err)
+	settings, _, err := hadoopconf.ReadJournalNode(conf)
+	nodetest.Must(t, err)
+	stop, err := daemon.Start(o, settings, conf, slog.New(slog.DiscardHandler))
+	nodetest.Must(t, err)
+	t.Cleanup(stop)
+	w.rpc[h.info] = peer
+	return peer
+}
+
+// repair makes the plan and takes its steps, and returns all that it says.
+func (w *planWorld) repair(t *testing.T, c planCase, mem *vfs.Mem) string {
+	o := Repair{FS: mem, AcceptLoss: c.acceptLoss, HistoryOf: c.historyOf, Progress: noProgress}
+	for _, words := range strings.FieldsFunc(c.from, func(r rune) bool { return r == ',' }) {
+		h := holdingOf(words)
+		o.From = append(o.From, &files{fs: h.disk(t), name: "nn", dir: memRoot + "/current", info: h.info, segments: h.segments, picked: h.is("picked")})
+	}
+	m, err := o.lock(memRoot)
+	nodetest.Must(t, err)
+	d, err := readDirectory(t.Context(), mem, memRoot, noProgress)
+	nodetest.Must(t, err)
+	p := &plan{Repair: o, d: d, v: w.view(t, c.others, d)}
+	p.make(t.Context())
+	var said []string
+	for _, s := range p.steps {
+		said = append(said, s.text)
+		nodetest.Must(t, s.do(t.Context(), m))
+	}
+	p.tail.close()
+	nodetest.Must(t, m.Close())
+	for _, f := range slices.Concat(p.refused.Findings, p.rejected.Findings) {
+		said = append(said, "refused: "+f.Reason)
+	}
+	return strings.Join(append(said, p.next...), "\n")
+}
+
+// describes returns how a directory differs from the holding.
+func (h holding) describes(mem *vfs.Mem) (err error) {
+	got := map[string]string{}
+	for name, content := range filesIn(mem, memRoot+"/current") {
+		got[strings.TrimPrefix(name, memRoot+"/current/")] = content
+	}
+	want := maps.Clone(h.files)
+	if h.is("wiped") || h.is("back") {
+		if now := state(everything(mem), memRoot); strings.HasPrefix(now, "votes true") != h.is("back") || !strings.Contains(now, "writer 0") {
+			err = errors.New(now)
+		}
+		want["last-promised-epoch"], want["last-writer-epoch"] = got["last-promised-epoch"], got["last-writer-epoch"]
+	}
+	if c, readErr := storage.ReadContents(mem, memRoot); readErr == nil && c.VersionErr == nil && c.Info == h.info {
+		want["VERSION"] = got["VERSION"]
+	}
+	for name := range maps.Keys(got) {
+		want[name] += ""
+	}
+	for name, content := range want {
+		if got[name] != content {
+			err = errors.Join(err, fmt.Errorf("%s differs: it has %d bytes, want %d", name, len(got[name]), len(content)))
+		}
+	}
+	return err
+}
+
+const noWriter = "bad=last-writer-epoch "
+
+// TestPlan_Finalized: a finalized segment is fetched if it is missing or damaged, committed, and not purged on most nodes. A damaged copy,
+// or one that contradicts the damaged file here, is taken only with --accept-loss.
+func TestPlan_Finalized(t *testing.T) {
+	runPlans(t, false, map[string]planCase{
+		"in order":                  {own: "1-5 6-10", others: "1-5 6-10, 1-5 6-10", acceptLoss: true, saysNot: "start"},
+		"before the open one":       {own: "1-5 11+15", others: "6-10, 1-5", want: "1-5 6-10 11+15", says: "start the node"},
+		"not committed":             {own: "1-5 6+6", others: "1-5 6-7, 1-5 6+7"},
+		"in place of the open one":  {own: "1-5 6+8 11+12", others: "6-10, 6-10", want: "1-5 6-10 11+12"},
+		"purged on most":            {own: "6-10", others: "1-5 6-10 11-15, 6-10 11-15", want: "6-10 11-15"},
+		"the oldest of most":        {own: "6-10", others: "5-5 6-10, 5-5 6-10", want: "5-5 6-10"},
+		"purged on most, not here":  {own: "5+5", others: "5-5 6-10, 6-10, 6-10", want: "5-5 6-10"},
+		"purged on most, none here": {own: noWriter, others: "1-5 6-10, 6-10, 6-10", want: "wiped 6-10"},
+		"a damaged twin":            {own: "1-5 6-10 6+10!8", others: "1-5, 1-5", want: "1-5 6-10"},
+		"a whole twin":              {own: "1-5 6-10 6+10", others: "1-5, 1-5"},
+
+		"pieces of two":       {own: "1-5", others: "6-10!7, 6-10!9", acceptLoss: true, want: "1-5 6-10"},
+		"damaged everywhere":  {own: "1-5 6-10!7", others: "6-10!7, 6-10!7", saysNot: "refused"},
+		"only a damaged copy": {own: "1-5", others: "6-10!7, 6-10!7", says: "no source has a whole copy"},
+		"which is accepted":   {own: "1-5", others: "6-10!7, 6-10!7", acceptLoss: true, want: "1-5 6-10!7"},
+		"no copy is sent":     {own: "1-5", others: "6-10?, 6-10?", acceptLoss: true, says: "refused: b: "},
+		"other edits here":    {own: "1-5 6-10!7~9", others: "6-10, 6-10", says: "contradicts"},
+		"which are given up":  {own: "1-5 6-10!7~9", others: "6-10, 6-10", acceptLoss: true, want: "1-5 6-10"},
+		"but not for a hole":  {own: "1-5 6-10!7~9", others: "6-10!8, 6-10!8", acceptLoss: true, says: "contradicts"},
+
+		"a NameNode's, before a node's open one": {own: "1-5", others: "1-5 11+11, 1-5 11+11", from: "6-10", want: "1-5 6-10"},
+		"a NameNode's, and no other":             {own: "c=5", others: ",", from: "1-5.", want: "wiped 1-5. c=5"},
+		"a NameNode's older ones":                {own: "6-10", others: "6-10, 6-10", from: "3-5, picked 1-2", want: "1-2 6-10"},
+		"a NameNode's that overlaps":             {own: "6-10", others: "6-10, 6-10", from: "1-6", says: "is not taken"},
+		"a NameNode's before one that is short":  {own: "1-5 11+15", others: "1-5, 1-5", from: "6-10 11-12", want: "1-5 6-10 11+15"},
+	})
+}
+
+// TestPlan_Tail: the segment in progress is filled only from copies of that segment that do not contradict each other. A node gets its vote
+// back with the longest copy that a node has, finalized, and only if it lacks no segment.
+func TestPlan_Tail(t *testing.T) {
+	runPlans(t, false, map[string]planCase{
+		"filled":                  {own: "1-5 6+10!8", others: "1-5 6+9, 1-5", acceptLoss: true, want: "1-5 6+10"},
+		"no copy":                 {own: "1-5 6+10!8", others: "1-5, 1-5", says: "no source has what"},
+		"no copy, accepted":       {own: "1-5 6+10!8", others: "1-5, 1-5", acceptLoss: true, want: "wiped 1-5 6+10!8"},
+		"a copy that contradicts": {own: "1-5 6+10!8", others: "1-5 6+10, 1-5 6+10~9", says: "no source has what"},
+		"a later segment":         {own: "1-5 6+10!8", others: "1-5 11+12, 1-5", says: "no source has what"},
+		"which is not sent":       {own: "1-5 6+10!8", others: "1-5 11+12?, 1-5", says: "no source has what"},
+
+		"a damaged committed txid": {own: "bad=committed-txid 1-5 6+8", others: ",", want: "1-5 6+8 c=5", says: "the last txid before"},
+		"a damaged record":         {own: noWriter + "bad=paxos/1 1-5", others: "1-5, 1-5", want: "wiped 1-5", saysNot: "remove paxos"},
+		"it went back":             {own: "1-5", others: "wiped, 1-5 6-10 c=10", want: "back 1-5 6-10", says: "lacks what a majority once had"},
+
+		"the longest":           {own: noWriter + "1-5 6+8", others: "1-5 6+10, wiped", want: "back 1-5 6-10", says: "start a NameNode", saysNot: "GIVE UP"},
+		"with its holes filled": {own: noWriter + "1-5 6+10!8", others: "1-5 6+9, wiped", want: "back 1-5 6-10"},
+		"one transaction":       {own: noWriter + "1-5 6+6", others: "wiped, wiped", want: "back 1-5 6-6", saysNot: "start a NameNode"},
+		"none":                  {own: noWriter + "1-5 6+5", others: "wiped, wiped", want: "back 1-5 6+5"},
+		"none that can be read": {own: noWriter + "1-5 6+6!6", others: "wiped, wiped", acceptLoss: true, want: "back 1-5"},
+		"a hole":                {own: noWriter + "1-5 6+10!8", others: "wiped, wiped", want: "wiped 1-5 6+10!8", says: "no source has what"},
+		"a hole, accepted": {own: noWriter + "1-5 6+10!8", others: "wiped, wiped", acceptLoss: true, want: "back 1-5 6-10!8",
+			says: "with all that any copy has, and GIVE UP the rest"},
+		"a NameNode has more":       {own: noWriter + "1-5 6+8", others: "wiped, wiped", from: "6+10", want: "back 1-5 6-8"},
+		"only a NameNode has it":    {own: noWriter + "1-5", others: "wiped, wiped", from: "6+10", acceptLoss: true, want: "back 1-5 6-10"},
+		"after an older open one":   {own: noWriter + "1-5 6+14", others: "6-10 11+12, wiped", want: "back 1-5 6-10 11-12"},
+		"one that is not committed": {own: noWriter + "1-5", others: "wiped 1-5 6-10, 1-5", want: "back 1-5 6-10"},
+		"it lacks a segment":        {own: noWriter + "1-5 11+12", others: "6-10?, wiped", want: "wiped 1-5 11+12", says: "while it lacks a segment"},
+		"it has a damaged one":      {own: noWriter + "1-5 6-10!7~9", others: "wiped, wiped", from: "6-10", want: "back 1-5 6-10!7~9"},
+	})
+}
+
+// TestPlan_History: a directory with another history than a node's is left as it is, unless an operator names that node. It then gives up
+// all from the first contradiction on. Contents are compared only where the directory is in doubt, or a file is to be replaced.
+func TestPlan_History(t *testing.T) {
+	const all = "1-5 6-10 11+15"
+	runPlans(t, false, map[string]planCase{
+		"other ranges":                     {own: "1-5 6-9", others: all + "," + all, says: "from txid 6 on it has another history than b"},
+		"other ranges, and earlier edits":  {own: noWriter + "1-5~3 6-9", others: all + "," + all, says: "from txid 1 on"},
+		"other edits, in doubt":            {own: noWriter + "1-5 6-10~8 11+15~13", others: all + "," + all, says: "from txid 6 on"},
+		"other edits, in no doubt":         {own: "1-5 6-10~8 11+15~13", others: all + ", 1-5~3", saysNot: "refused"},
+		"in a file that is to be replaced": {own: "1-5 6+8~7", others: "1-5 6-10, 1-5 6-10", says: "from txid 6 on"},
+		"which has only its first":         {own: "1-5 6+6~6", others: "1-5 6-10, 1-5 6-10", want: "1-5 6-10"},
+
+		"given up":              {own: "1-5 6-10~8 11+15 c=12", others: all + "," + all, historyOf: "b", want: "wiped 1-5 6-10"},
+		"all of it":             {own: "1-5~3", others: all + "," + all, historyOf: "host-c", want: "wiped 1-5 6-10"},
+		"the open segment":      {own: "1-5 6-10 11+15~13", others: all + "," + all, historyOf: "b", want: "wiped 1-5 6-10"},
+		"nothing is that late":  {own: "1-5 c=5", others: "1-5 6-10? 8-12?, down", historyOf: "b", want: "wiped 1-5 c=5"},
+		"no such node":          {own: "1-5~3", others: all + "," + all, historyOf: "x", says: "x is no other node"},
+		"the others differ too": {own: "1-5~3", others: all + "," + all + ", 6-10~8", historyOf: "b", says: "b and d have different histories from txid 6"},
+	})
+}
+
+// TestPlan_Version: VERSION is replaced by that of a NameNode, or else of most other nodes, after the latest upgrade that one of them has
+// had, and only if the edits prove that the directory is that journal's.
+func TestPlan_Version(t *testing.T) {
+	const lost = "bad=VERSION 1-5"
+	runPlans(t, true, map[string]planCase{
+		"another than most have":      {own: "ns=5 1-5", others: "1-5, 1-5", want: "wiped 1-5"},
+		"or a node and a NameNode":    {own: "ns=5 1-5", others: "1-5, down", from: "1-5", want: "wiped 1-5"},
+		"from the node that answers":  {own: lost, others: "down, 1-5", want: "1-5"},
+		"from most":                   {own: lost, others: "ns=5, 1-5, 1-5", want: "1-5"},
+		"the first has been upgraded": {own: lost, others: "ctime=9 1-5, 1-5", want: "ctime=9 1-5"},
+		"the second has":              {own: lost, others: "1-5, ctime=9 1-5", want: "ctime=9 1-5"},
+		"the NameNode's namespace":    {own: lost, others: "ns=5, ctime=9 1-5", from: " ", want: "ctime=9 1-5"},
+		"not that of another":         {own: lost, others: "ns=5, down", from: "ctime=-1 1-5", want: "ctime=-1 1-5"},
+		"the NameNode's layout":       {own: lost, others: "1-5, 1-5", from: "layout=-64", want: "layout=-64 1-5"},
+		"nobody answers":              {own: lost, others: "down, down", says: "no other node answers"},
+		"nobody by RPC":               {own: lost, others: "noRPC 1-5, down", says: "is not known: b: "},
+		"the others disagree":         {own: lost, others: "ns=5, 1-5", says: "the other nodes have different ones"},
+		"nothing in common":           {own: lost, others: "6-10, 6-10", says: "no finalized segment has an operation in common"},
+		"other edits":                 {own: lost, others: "1-5~2, 1-5~2", says: "contradicts"},
+	})
+}
