@@ -2,8 +2,6 @@ package main
 
 import (
 	"cmp"
-	"crypto/sha256"
-	"encoding/binary"
 	"encoding/json"
 	"fmt"
 	"go/ast"
@@ -40,11 +38,6 @@ type mutant struct {
 	listed   bool
 	outcome  outcome
 	killer   string // the test
-}
-
-func (m *mutant) hash() uint32 {
-	sum := sha256.Sum256([]byte(m.name))
-	return binary.BigEndian.Uint32(sum[:])
 }
 
 // replacements has what gremlins puts in a token's place, for each type in its report. The report itself does not say that.

@@ -34,19 +34,18 @@ type part struct {
 	files []string
 	// testedIn are the packages whose tests count.
 	testedIn []string
-	// sampled: -sample applies.
-	sampled bool
 }
 
-const quorum, journal, storage = "internal/cluster/quorum", "jnserver/journal", "storage"
+const quorum, journal, storage, fsck = "internal/cluster/quorum", "jnserver/journal", "storage", "internal/admin/fsck"
 
 var parts = []part{
 	{dir: quorum, testedIn: []string{quorum}},
 	{dir: "internal/cluster/copyset", testedIn: []string{journal}},
 	{dir: journal, testedIn: []string{journal}, files: strings.Fields(`await edits epochs fetchplan intake manifest peerfetch read recovery
 		recoverydownload repair repaircopies segments trust vote write`)},
-	{dir: storage, testedIn: []string{storage, journal}, sampled: true, files: strings.Fields(`alter durable epochs intakerule paxos putin
+	{dir: storage, testedIn: []string{storage, journal}, files: strings.Fields(`alter durable epochs intakerule paxos putin
 		recoverydownload repair segmentwriter supersede vote`)},
+	{dir: fsck, testedIn: []string{fsck}, files: strings.Fields(`plan planhistory plansegments planversion`)},
 }
 
 const (
@@ -56,7 +55,6 @@ const (
 
 var (
 	gremlins = flag.String("gremlins", "", "the `package@version` of gremlins")
-	sample   = flag.String("sample", "1/1", "run the kth of n shares of the larger packages' mutants: `k/n`")
 	only     = flag.String("only", "", "run only the mutants whose names match this `regexp`")
 	resume   = flag.Bool("resume", false, "believe the last run: try only the mutants that it has left or not reached")
 	quick    = flag.Bool("quick", false, "leave out the slow tests, so that more mutants may be left")
@@ -64,7 +62,10 @@ var (
 )
 
 func main() {
-	flag.Parse()
+	if flag.Parse(); *gremlins == "" {
+		flag.Usage()
+		os.Exit(2)
+	}
 	if err := run(); err != nil {
 		fmt.Fprintln(os.Stderr, "mutants:", err)
 		os.Exit(1)
@@ -73,7 +74,7 @@ func main() {
 
 func run() error {
 	began := time.Now()
-	chosen, err := chooser(*sample, *only)
+	chosen, err := regexp.Compile(*only)
 	if err != nil {
 		return err
 	}
@@ -106,7 +107,7 @@ func run() error {
 		}
 		for _, m := range mutants {
 			m.listed = listed[m.name]
-			if last := rec.Outcomes[m.name]; chosen(m) {
+			if last := rec.Outcomes[m.name]; chosen.MatchString(m.name) {
 				m.outcome = pending
 				if last == killed && !m.listed || last == survived && m.listed || last == invalid {
 					m.outcome = last
@@ -126,18 +127,8 @@ func run() error {
 		}
 	}
 	err = report(os.Stdout, all, listed)
-	fmt.Printf("Sample %s, in %v.\n", *sample, time.Since(began).Round(time.Second))
+	fmt.Printf("It took %v.\n", time.Since(began).Round(time.Second))
 	return err
-}
-
-// chooser returns whether a mutant is to be run. The sample goes by names, so a change of the code moves no other mutant into it.
-func chooser(sample, only string) (func(*mutant) bool, error) {
-	var k, n uint32
-	if _, err := fmt.Sscanf(sample, "%d/%d", &k, &n); err != nil || k < 1 || k > n {
-		return nil, fmt.Errorf("-sample %s: want k/n, with k from 1 to n", sample)
-	}
-	matches, err := regexp.Compile(only)
-	return func(m *mutant) bool { return matches.MatchString(m.name) && (!m.part.sampled || m.hash()%n == k-1) }, err
 }
 
 // parseList returns the names in the list of equivalent mutants. Each paragraph there is a reason, as a comment, and its mutants.
