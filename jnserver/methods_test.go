@@ -103,7 +103,7 @@ func questionsWhile(t *testing.T, hangs string) {
 		}
 	}
 	if len(answers) > 0 {
-		t.Errorf("a NameNode was answered: %s", <-answers)
+		t.Errorf("NameNodes got %d answers", len(answers))
 	}
 	close(g.Open)
 	for range cap(answers) {
