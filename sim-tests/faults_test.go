@@ -161,10 +161,23 @@ var plantedFaults = []fault{
 		srcCut, "return n.Promised < epoch« && !FAULT» }"}},
 
 	// Segments of other nodes
+	{"a fetched segment replaces a file with other edits", inWorld("clone", "ggg ggg gg-"), []string{
+		srcSupersede, "«if FAULT { return c, nil }\n»\t_, err = mine.Compare(theirs, own.First)"}},
+	{"a finalized copy with other edits replaces a damaged file", inWorld("clone", "gg! ggg gg-"), []string{
+		srcCopies, "case own.Finalized || peer.Content == nil || c.Compare(0, i) == Different« && !FAULT»:",
+		srcSupersede, "«if FAULT { return c, nil }\n»\t_, err = mine.Compare(theirs, own.First)"}},
+	{"a copy that contradicts fills a hole", inWorld("clone", "gg!. ggg gg-"), []string{
+		srcCopies, "case like == Different« && !FAULT»:"}},
 	{"a removed segment is not fetched again", bySeed(0), []string{
 		"jnserver/journal/peerfetch.go", "if s.State != storage.Normal« || FAULT» || j.closed.Load() {"}},
+	{"a node fetches from a list that does not have it", bySeed(0), []string{
+		"syncer/round.go", "switch a.trusted = s.ordered ||« FAULT ||»"}},
 
 	// What a standby reads
+	{"a node whose disk hangs answers a NameNode at once", bySeed(0), []string{
+		"jnserver/methods.go", "j != nil« && !FAULT» && fromNameNode(c) {\n\t\t\tif j.AwaitChanges"}},
+	{"a promise alone makes a node withhold its segment", bySeed(0), []string{
+		srcEpochs, "«if FAULT { j.noteWriter(e) }\n»\tj.fence.promised, j.fence.serial = e, -1"}},
 	{"a standby gets a dropped batch from memory", inWorld("restart", "gg- g-- g--"), []string{
 		srcEdits, "\t\tj.passed = seg.First«\nif FAULT { return }»"}},
 	{"a standby gets a dropped batch through the manifest", inWorld("restart", "gg- g-- g--"), []string{

@@ -50,6 +50,7 @@ const (
 	// What a node does by itself.
 	repair
 	claimVote
+	fetch
 
 	// What happens to it.
 	restart
@@ -265,6 +266,8 @@ func (n *node) run(in input) (out outcome) {
 		err = j.Heartbeat(r)
 	case repair:
 		err = j.Repair(ctx, segment, nil)
+	case fetch:
+		err = n.fetchFinalized(ctx, in)
 	case claimVote:
 		j.ClaimVote(ctx)
 	case rot:
@@ -279,6 +282,23 @@ func (n *node) run(in input) (out outcome) {
 	}
 	out.ok = err == nil
 	return out
+}
+
+// fetchFinalized is what the syncer does for a segment that another node has.
+func (n *node) fetchFinalized(ctx context.Context, in input) error {
+	base, err := n.journal.SyncBase()
+	must(err)
+	w, err := n.journal.BeginSync(base, storage.Range{First: in.segment.id(), Last: in.to.id()})
+	if err != nil {
+		return err
+	}
+	if _, err = n.fetch(ctx, question{askSegment, firstPeer, in.segment}.url(), w); err == nil {
+		err = w.Verify()
+	}
+	if err == nil {
+		_, err = n.journal.PromoteSynced([]*storage.SyncDownload{w}, storage.InvalidTxID)
+	}
+	return errors.Join(err, n.journal.EndSync(w), n.journal.ClearSync())
 }
 
 // rot damages a transaction on the disk, behind the journal's back.

@@ -31,8 +31,9 @@ const legend = "A transaction is shown by its writer's epoch, s if it starts the
 
 var kindNames = map[kind]string{
 	newEpoch: "newEpoch", prepare: "prepareRecovery", accept: "acceptRecovery", finalize: "finalizeLogSegment", start: "startLogSegment",
-	firstBatch: "the first batch", secondBatch: "a batch", repair: "a repair", claimVote: "the question whether it may vote",
-	restart: "a restart", powerCut: "a power cut", wipe: "a new disk", rot: "damage", remove: "its file is removed",
+	firstBatch: "the first batch", secondBatch: "a batch", repair: "a repair", fetch: "a fetch",
+	claimVote: "the question whether it may vote",
+	restart:   "a restart", powerCut: "a power cut", wipe: "a new disk", rot: "damage", remove: "its file is removed",
 	heartbeat: "a heartbeat", putIn: "a file is put in", putInStopped: "a file is put in before a start",
 }
 

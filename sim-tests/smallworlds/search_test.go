@@ -228,6 +228,12 @@ func (x *search) befall(s situation, at uint8) {
 		x.run(s, delivery{kind: in.kind, at: at, from: nobody}, input{kind: restart})
 	}
 	f := find(node.files, 1)
+	if x.world.clone && f.txns[1].good() {
+		for end := txid(2); end <= mostTxns; end++ {
+			x.askClone(s, at, end, input{kind: fetch, segment: 1, to: end})
+			x.askClone(s, at, end, input{kind: repair, segment: 1})
+		}
+	}
 	if next := s; s.left.rots > 0 {
 		next.left.rots--
 		for i, t := range f.txns[:2] {
@@ -255,6 +261,24 @@ func (x *search) befall(s situation, at uint8) {
 			restarted(next, input{kind: putInStopped, to: mostTxns - 1})
 		}
 	}
+}
+
+// askClone runs a call whose questions go to a node of another cluster, which has finalized the first segment at end.
+func (x *search) askClone(s situation, at uint8, end txid, in input) {
+	clone, d := x.blank, delivery{kind: in.kind, at: at, from: nobody}
+	for _, in := range []input{{kind: start}, {kind: firstBatch, from: 1, to: end}, {kind: finalize, to: end}} {
+		in.epoch, in.segment = epochs[rivals-1], 1
+		clone = x.step(clone, in).to
+	}
+	for {
+		step := x.step(s.nodes[at], in)
+		s.nodes[at] = step.to
+		if x.checkStep(&s, d, step); step.asks.kind == 0 {
+			break
+		}
+		in = input{kind: replied, reply: x.step(clone, input{kind: step.asks.kind, segment: 1}).outcome.reply}
+	}
+	x.reach(s, d)
 }
 
 // send lets a NameNode's call reach a node, unless the NameNode has had no need of it.

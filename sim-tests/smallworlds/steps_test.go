@@ -57,13 +57,16 @@ type machine struct {
 	replies map[reply]*reply
 	steps   int
 	// recent are the states that may have a live node. Any other is reached again from a start.
-	recent       [512]*state
-	printer      printer
-	blank, wiped *vfs.Mem
+	recent  [512]*state
+	printer printer
+	// blank is the state of a node that was just formatted, and wiped that of one with a new disk.
+	blank, wiped *state
 }
 
 func newMachine(s settings) *machine {
-	return &machine{settings: s, states: map[[sha256.Size]byte]*state{}, replies: map[reply]*reply{}, blank: blankDisk(false), wiped: blankDisk(true)}
+	m := &machine{settings: s, states: map[[sha256.Size]byte]*state{}, replies: map[reply]*reply{}}
+	m.blank, m.wiped = m.started(blankDisk(false)), m.started(blankDisk(true))
+	return m
 }
 
 // end ends the calls that still wait.
@@ -104,7 +107,7 @@ func (m *machine) step(from *state, in input) *step {
 func (m *machine) take(from *state, in input) step {
 	s := step{input: in}
 	if in.kind == wipe {
-		s.to = m.started(m.wiped)
+		s.to = m.wiped
 		return s
 	}
 	n := from.live

@@ -34,22 +34,28 @@ type world struct {
 	settings
 	// idleRepairs: a node may also repair a segment when no recovery waits for that.
 	idleRepairs bool
+	// clone: a node that can still read txid 2 may fetch or repair its segment from another cluster.
+	clone bool
 }
 
 var worlds = []*world{
 	{
 		// The rows of TestRepairTable, with torn batches, and two whole recoveries.
 		name: "rivals", lastCalls: [2]kind{finalize, finalize},
-		rows: table("g?~"), sample: []string{"g~g g-- g--"},
+		rows: table("g?~", false), sample: []string{"g~g g-- g--"},
+	},
+	{
+		name: "rivals-first-damaged", lastCalls: [2]kind{finalize, finalize},
+		rows: table("g?~", true),
 	},
 	{
 		// A frame of which nothing is left needs the proofs of a repair.
 		name: "overwritten", lastCalls: [2]kind{finalize}, idleRepairs: true,
-		rows: append(table("g!~"), tornAfterTheAnswer...), sample: append([]string{"g!- gg- g--", "gg! gg- gg-"}, tornAfterTheAnswer[:2]...),
+		rows: append(table("g!~", false), tornAfterTheAnswer...), sample: append([]string{"g!- gg- g--", "gg! gg- gg-"}, tornAfterTheAnswer[:2]...),
 	},
 	{
 		name: "java", lastCalls: [2]kind{finalize}, settings: settings{java: true},
-		rows: append(table("g!~"), "g?- gg- g--"), sample: []string{"gg! ggg g--", "g~g gg- g--"},
+		rows: append(table("g!~", false), "g?- gg- g--"), sample: []string{"gg! ggg g--", "g~g gg- g--"},
 	},
 	{
 		// Other calls come between a repair's questions, or between its last one and its act.
@@ -121,6 +127,11 @@ var worlds = []*world{
 		rows: []string{"g-- g-- ---"},
 	},
 	{
+		// The nodes' list is that of a copy of the cluster, which has finalized the segment with other edits.
+		name: "clone", lastCalls: [2]kind{accept}, clone: true,
+		rows: []string{"ggg ggg gg-", "gg! ggg gg-", "gg!. ggg gg-"},
+	},
+	{
 		name: "put-in", lastCalls: [2]kind{finalize}, budget: budget{putIns: 1, powerCuts: 1}, settings: settings{watch: true},
 		rows: []string{"ggg ggg gg-"},
 	},
@@ -129,8 +140,9 @@ var worlds = []*world{
 // tornAfterTheAnswer are rows in which each copy of an acknowledged batch looks torn, and something else shows that it was written.
 var tornAfterTheAnswer = []string{"g~g g~g g--+", "g~g g~g* g--", "g~g g~g. g--"}
 
-// table is the rows of TestRepairTable for up to three transactions that are each in one of these conditions.
-func table(conditions string) (rows []string) {
+// table is the rows of TestRepairTable for up to three transactions that are each in one of these conditions: those in which some node
+// has damage in the first transaction, or the others.
+func table(conditions string, firstDamaged bool) (rows []string) {
 	copies := []string{"---"}
 	for i := 0; i < len(copies); i++ {
 		length := strings.IndexByte(copies[i], '-')
@@ -150,6 +162,9 @@ func table(conditions string) (rows []string) {
 	for i, a := range copies {
 		for j, b := range copies[:i+1] {
 			for _, c := range copies[:j+1] {
+				if strings.ContainsAny(a[:1]+b[:1]+c[:1], "?!") != firstDamaged {
+					continue
+				}
 				// No writer finalizes a segment before a majority has all of it.
 				if row := a + " " + b + " " + c; !strings.Contains(row, ".") || strings.Count(a[2:3]+b[2:3]+c[2:3], "-") < 2 {
 					rows = append(rows, row)
@@ -177,7 +192,7 @@ func (x *search) begin(row string) situation {
 		s.known = min(s.known, 1)
 	}
 	for i, c := range copies {
-		node, had := x.started(x.blank), s.links[i].had
+		node, had := x.blank, s.links[i].had
 		take := func(in input) { node = x.step(node, in).to }
 		take(input{kind: start, epoch: formerEpoch, segment: 1})
 		for at := txid(1); at <= had; at++ {
@@ -228,7 +243,10 @@ func TestSmallWorlds(t *testing.T) {
 			}
 			x := newSearch(w)
 			defer x.end()
-			for _, row := range rows {
+			for i, row := range rows {
+				if i%100 == 99 {
+					t.Logf("%d of %d beginnings, %d situations", i, len(rows), len(x.seen))
+				}
 				if err := x.explore(x.begin(row)); err != nil {
 					t.Fatalf("a rule is broken: %v\nRepeat it: go test ./sim-tests/smallworlds -run '%s$' -worlds.from '%s'", err, t.Name(), row)
 				}
