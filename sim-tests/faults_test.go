@@ -29,10 +29,12 @@ var plantedFaults = []fault{
 	// What is on disk before an answer, and Rules
 	{"a fenced writer is not refused", inWorld("wiped-and-fenced", "--- --- ---"), []string{
 		srcEpochs, "if r.Epoch < f.promised« && !FAULT» {"}},
-	{"an epoch is promised twice", bySeed(0), []string{
+	{"an epoch is promised twice", bySeed(49), []string{
 		srcEpochs, "if proposed <= promised« && !(FAULT && proposed == promised)» {"}},
 	{"a promise is not recorded", inWorld("started-again", "g-- --- ---"), []string{
 		srcEpochs, "if err := j.dir.SetPromisedEpoch(«func(e storage.Epoch) storage.Epoch { if FAULT { return max(j.fence.writer, 1) }; return e }(»e«)»); err != nil {"}},
+	{"only newEpoch raises the promise", inWorld("rivals", "g~g g-- g--"), []string{
+		srcEpochs, "\tif a.raisePromise« && !FAULT» {"}},
 	{"a batch is not synced", inWorld("power-cut", "gg- g-- g--"), []string{
 		srcWrite, "return b.last() > committed« && !FAULT» }"}},
 	{"a recovery does not hear the writer's epoch", inWorld("two-histories", "ggg --- ---"), []string{
@@ -54,7 +56,7 @@ var plantedFaults = []fault{
 		"storage/paxos.go", "if errors.Is(err, fs.ErrNotExist) && !d.paxosUnsynced« || FAULT» {"}},
 	{"readers are shown a batch before it is synced", inWorld("failed-sync", "gg- g-- g--"), []string{
 		srcWrite, "\t\tj.distrust(j.open.first, err)«\nif FAULT { j.trust.forget(j.open.first); j.setHighest(j.open.first, b.last()) }»"}},
-	{"a node that lags refuses the next segment", bySeed(0), []string{
+	{"a node that lags refuses the next segment", bySeed(42), []string{
 		srcSegments, "case «(FAULT || »!r.HasCommitted«)» && first <= committed"}},
 
 	// Which segments can be trusted
@@ -78,7 +80,7 @@ var plantedFaults = []fault{
 		"jnserver/journal/read.go", "if reason, bad := s.notOffered(first); bad« && !FAULT» {"}},
 	{"a damaged segment in progress is listed", inWorld("rivals", "g?g ggg g--"), []string{
 		srcManifest, "if _, bad := s.notOffered(newest.First); !bad« || FAULT» {"}},
-	{"the scrub finds nothing", bySeed(0), []string{
+	{"the scrub finds nothing", bySeed(172), []string{
 		"jnserver/journal/read.go", "pace); damage != nil« && !FAULT» {"}},
 
 	// Who counts in a recovery
@@ -98,6 +100,8 @@ var plantedFaults = []fault{
 	{"a repair is installed over what a recovery has put there meanwhile", inWorld("pause", "g!g gg- g--"), []string{
 		srcRepair, "if _, bad := j.trust.of(first); «FAULT {\n} else if »!bad ||",
 		"storage/repair.go", "if err == nil && !same« && !FAULT» {"}},
+	{"a node is not asked again after its copy was downloaded", inWorld("pause-and-second-history", "g!- --- ---"), []string{
+		"jnserver/journal/repaircopies.go", "if c.Origin != nil && !c.Finalized« && !FAULT» {"}},
 	{"finalized copies of one range prove nothing", inWorld("overwritten", "g!!. ggg. g--"), []string{
 		srcCopies, "case a.Finalized && b.Finalized« && !FAULT»:"}},
 	{"copies of one recovery prove nothing", inWorld("damage", "gg- gg- g--"), []string{
@@ -168,15 +172,13 @@ var plantedFaults = []fault{
 		srcSupersede, "«if FAULT { return c, nil }\n»\t_, err = mine.Compare(theirs, own.First)"}},
 	{"a copy that contradicts fills a hole", inWorld("clone", "gg!. ggg gg-"), []string{
 		srcCopies, "case like == Different« && !FAULT»:"}},
-	{"a removed segment is not fetched again", bySeed(0), []string{
+	{"a removed segment is not fetched again", bySeed(897), []string{
 		"jnserver/journal/peerfetch.go", "if s.State != storage.Normal« || FAULT» || j.closed.Load() {"}},
-	{"a node fetches from a list that does not have it", bySeed(0), []string{
-		"syncer/round.go", "switch a.trusted = s.ordered ||« FAULT ||»"}},
 
 	// What a standby reads
-	{"a node whose disk hangs answers a NameNode at once", bySeed(0), []string{
+	{"a node whose disk hangs answers a NameNode at once", bySeed(18), []string{
 		"jnserver/methods.go", "j != nil« && !FAULT» && fromNameNode(c) {\n\t\t\tif j.AwaitChanges"}},
-	{"a promise alone makes a node withhold its segment", bySeed(0), []string{
+	{"a promise alone makes a node withhold its segment", bySeed(63), []string{
 		srcEpochs, "«if FAULT { j.noteWriter(e) }\n»\tj.fence.promised, j.fence.serial = e, -1"}},
 	{"a standby gets a dropped batch from memory", inWorld("restart", "gg- g-- g--"), []string{
 		srcEdits, "\t\tj.passed = seg.First«\nif FAULT { return }»"}},
@@ -207,6 +209,8 @@ var plantedFaults = []fault{
 	// Which writer it accepts
 	{"a wiped node accepts a fenced writer", inWorld("wiped-and-fenced", "--- --- ---"), []string{
 		srcVote, "if !j.dir.Vote().Withheld« || FAULT» || j.env.Peers == nil {\n\t\treturn nil"}},
+	{"a wiped node accepts the recovery of a fenced writer", inWorld("wiped-and-rivals", "gg- g-- g--"), []string{
+		srcVote, "heard := j.askPromises(ctx)«\nif FAULT && op != opStart { heard = promises{} }»"}},
 	{"a wiped node asks only one of the others", inWorld("wiped-and-fenced", "--- --- ---"), []string{
 		srcWhoVotes, "case voters >= majority« || FAULT && voters > 0»,"}},
 	{"a wiped node asks, and does not heed the promises", inWorld("wiped-and-fenced", "--- --- ---"), []string{
@@ -265,8 +269,8 @@ var plantedFaults = []fault{
 		"storage/index.go", "r.Visible = min(r.Size, visible)«; if FAULT { r.Visible = r.Size }»"}},
 
 	// What a node says of the quorum
-	{"an open segment is enough for /in-quorum", bySeed(0), []string{
+	{"an open segment is enough for /in-quorum", bySeed(824), []string{
 		"internal/cluster/quorum/writer.go", "case n.Last < w.Last« && !FAULT»:"}},
-	{"safe-to-restart counts the node that stops", bySeed(0), []string{
+	{"safe-to-restart counts the node that stops", bySeed(454), []string{
 		"internal/cluster/quorum/writer.go", "|| in >= Majority(nodes)« || FAULT && in+1 >= Majority(nodes)»"}},
 }

@@ -193,6 +193,9 @@ func (x *search) withinGoal(s *situation, up uint8) bool {
 // canBeWhole reports whether the nodes that are up have a copy of each damaged transaction of a file, up to one that the rules let it
 // give up. It has the exceptions that durability.md lists.
 func (x *search) canBeWhole(node *state, own file, up []*state) bool {
+	movedOn := slices.ContainsFunc(up, func(n *state) bool {
+		return slices.ContainsFunc(n.files, func(f file) bool { return f.first > own.first || f.first == own.first && f.last > 0 })
+	})
 	for i, t := range own.txns {
 		if t.damage == none {
 			continue
@@ -207,7 +210,7 @@ func (x *search) canBeWhole(node *state, own file, up []*state) bool {
 				alike, differs, whole = alike || both && k > 0, differs || both && theirs != own.txns[k], whole && theirs.damage == none
 			}
 			// A node that has not noticed the damage accepts its copy as it is.
-			byEpochs := own.last == 0 && f.last == 0 && !x.java && slices.Contains(node.bad, own.first) &&
+			byEpochs := own.last == 0 && f.last == 0 && (own.acceptedIn > 0 || !movedOn) && !x.java && slices.Contains(node.bad, own.first) &&
 				own.acceptedIn == f.acceptedIn && (own.acceptedIn > 0 || node.writer == o.writer)
 			proved := t.damage == wrongBit || alike || own.last > 0 && f.last > 0 || byEpochs
 			copied = copied || f.txns[i] == txn{writer: t.writer} && !differs && proved

@@ -67,6 +67,10 @@ var worlds = []*world{
 		rows: []string{"g~g g-- g--", "g!- gg- g--"},
 	},
 	{
+		name: "pause-and-second-history", lastCalls: [2]kind{secondBatch}, budget: budget{pauses: 1}, idleRepairs: true,
+		rows: []string{"g!- --- ---"},
+	},
+	{
 		name: "first-segments", lastCalls: [2]kind{firstBatch, firstBatch},
 		rows: []string{"g-- --- ---", "gg- g-- g--"},
 	},
@@ -113,6 +117,10 @@ var worlds = []*world{
 	{
 		name: "wiped", lastCalls: [2]kind{secondBatch}, budget: budget{wipes: 1},
 		rows: []string{"gg- g-- g--", "g-- g-- ---", "ggg g~g g--"},
+	},
+	{
+		name: "wiped-and-rivals", lastCalls: [2]kind{finalize, finalize}, budget: budget{wipes: 1},
+		rows: []string{"gg- g-- g--"},
 	},
 	{
 		name: "wiped-java", lastCalls: [2]kind{prepare}, budget: budget{wipes: 1}, settings: settings{java: true},
