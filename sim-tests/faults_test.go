@@ -32,7 +32,8 @@ var plantedFaults = []fault{
 	{"an epoch is promised twice", bySeed(49), []string{
 		srcEpochs, "if proposed <= promised« && !(FAULT && proposed == promised)» {"}},
 	{"a promise is not recorded", inWorld("started-again", "g-- --- ---"), []string{
-		srcEpochs, "if err := j.dir.SetPromisedEpoch(«func(e storage.Epoch) storage.Epoch { if FAULT { return max(j.fence.writer, 1) }; return e }(»e«)»); err != nil {"}},
+		srcEpochs, "if err := j.dir.SetPromisedEpoch(«func(e storage.Epoch) storage.Epoch {" +
+			"if FAULT { return max(j.fence.writer, 1) }; return e }(»e«)»); err != nil {"}},
 	{"only newEpoch raises the promise", inWorld("rivals", "g~g g-- g--"), []string{
 		srcEpochs, "\tif a.raisePromise« && !FAULT» {"}},
 	{"a batch is not synced", inWorld("power-cut", "gg- g-- g--"), []string{

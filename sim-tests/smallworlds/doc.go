@@ -10,6 +10,7 @@
 //	key_test.go          when two states of all three are the same
 //	report_test.go       a history in words
 //	rules_test.go        what must hold
+//	goal_test.go         where a further recovery must succeed
 //	steps_test.go        a node's states, and the steps between them
 //	node_test.go         a running journal, whose questions to other nodes wait for their answers
 //	files_test.go        the bytes of segments, and their damage

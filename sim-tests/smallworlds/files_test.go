@@ -89,9 +89,8 @@ type file struct {
 	acceptedEnd txid
 }
 
-// whole reports whether a finalized file has all that its name says.
-func (f file) whole() bool {
-	return f.end() == f.last && !slices.ContainsFunc(f.txns[:], func(t txn) bool { return t.damage != none })
+func (f file) damaged() bool {
+	return slices.ContainsFunc(f.txns[:], func(t txn) bool { return t.damage != none })
 }
 
 // end is the last transaction that has a place in the file, 0 if none has.

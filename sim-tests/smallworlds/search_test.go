@@ -356,7 +356,7 @@ func (x *search) ask(s situation, d delivery, q question) {
 
 // pause lets a call stand still, if the budget allows it. Who was silent for it may answer afterwards, and the other way round.
 func (x *search) pause(s situation, d delivery, heard *reply, open question) {
-	if s.left.pauses > 0 && s.waiting.kind == 0 && x.calm == nil {
+	if s.left.pauses > 0 && s.waiting.kind == 0 && x.calm == nil && (d.kind == repair || !x.world.idleRepairs) {
 		s.left.pauses--
 		d.asked, d.silent = 0, 0
 		s.waiting, s.reply, s.open = d, heard, open

@@ -194,7 +194,8 @@ func (s *state) describe(n *node) {
 	}
 	s.committed, s.writing = txid(max(snapshot.CommittedTxID(), 0)), snapshot.IsWriting && snapshot.Writing == 1
 	first := find(s.files, 1)
-	s.short = first.end() < first.acceptedEnd || snapshot.HighestIn == 1 && first.end().id() < snapshot.Highest || first.first == 0 && slices.Contains(s.bad, 1)
+	s.short = first.end() < first.acceptedEnd || snapshot.HighestIn == 1 && first.end().id() < snapshot.Highest ||
+		first.first == 0 && slices.Contains(s.bad, 1)
 }
 
 func (s *state) String() string {

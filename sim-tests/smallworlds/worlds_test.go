@@ -2,8 +2,6 @@ package smallworlds
 
 import (
 	"flag"
-	"os"
-	"runtime/debug"
 	"slices"
 	"strings"
 	"testing"
@@ -13,11 +11,6 @@ var (
 	everything = flag.Bool("worlds.all", false, "explore each world from all its beginnings, not from a sample")
 	only       = flag.String("worlds.from", "", "explore only from these copies, such as 'ggg g?- g--'")
 )
-
-func TestMain(m *testing.M) {
-	debug.SetGCPercent(200)
-	os.Exit(m.Run())
-}
 
 // world is where histories begin, and what may happen in them besides the calls.
 type world struct {
@@ -32,7 +25,7 @@ type world struct {
 	lastCalls [rivals]kind
 	budget
 	settings
-	// idleRepairs: a node may also repair a segment when no recovery waits for that.
+	// idleRepairs: a node may also repair a segment when no recovery waits for that. Only such a repair pauses then.
 	idleRepairs bool
 	// clone: a node that can still read txid 2 may fetch or repair its segment from another cluster.
 	clone bool
@@ -44,10 +37,8 @@ var worlds = []*world{
 		name: "rivals", lastCalls: [2]kind{finalize, finalize},
 		rows: table("g?~", false), sample: []string{"g~g g-- g--"},
 	},
-	{
-		name: "rivals-first-damaged", lastCalls: [2]kind{finalize, finalize},
-		rows: table("g?~", true),
-	},
+	{name: "rivals-first-damaged-1", lastCalls: [2]kind{finalize, finalize}, rows: firstDamaged[:len(firstDamaged)/2]},
+	{name: "rivals-first-damaged-2", lastCalls: [2]kind{finalize, finalize}, rows: firstDamaged[len(firstDamaged)/2:]},
 	{
 		// A frame of which nothing is left needs the proofs of a repair.
 		name: "overwritten", lastCalls: [2]kind{finalize}, idleRepairs: true,
@@ -144,6 +135,9 @@ var worlds = []*world{
 		rows: []string{"ggg ggg gg-"},
 	},
 }
+
+// firstDamaged are most rows of the table. Each half has a processor.
+var firstDamaged = table("g?~", true)
 
 // tornAfterTheAnswer are rows in which each copy of an acknowledged batch looks torn, and something else shows that it was written.
 var tornAfterTheAnswer = []string{"g~g g~g g--+", "g~g g~g* g--", "g~g g~g. g--"}
@@ -249,18 +243,25 @@ func TestSmallWorlds(t *testing.T) {
 			} else if *everything {
 				rows = w.rows
 			}
-			x := newSearch(w)
-			defer x.end()
-			for i, row := range rows {
-				if i%100 == 99 {
-					t.Logf("%d of %d beginnings, %d situations", i, len(rows), len(x.seen))
-				}
-				if err := x.explore(x.begin(row)); err != nil {
-					t.Fatalf("a rule is broken: %v\nRepeat it: go test ./sim-tests/smallworlds -run '%s$' -worlds.from '%s'", err, t.Name(), row)
-				}
-			}
-			t.Logf("%d beginnings, %d situations, %d transitions; %d states of a node, %d steps between them",
-				len(rows), len(x.seen), x.transitions, len(x.states), x.steps)
+			w.explore(t, rows)
 		})
+	}
+}
+
+// mostStates bounds the memory: a search that has so many states of a node is replaced, and the next one visits some situations again.
+const mostStates = 150_000
+
+func (w *world) explore(t *testing.T, rows []string) {
+	var situations, transitions, steps int
+	for tried := 0; tried < len(rows); {
+		x := newSearch(w)
+		for ; tried < len(rows) && len(x.states) < mostStates; tried++ {
+			if err := x.explore(x.begin(rows[tried])); err != nil {
+				t.Fatalf("a rule is broken: %v\nRepeat it: go test ./sim-tests/smallworlds -run '%s$' -worlds.from '%s'", err, t.Name(), rows[tried])
+			}
+		}
+		x.end()
+		situations, transitions, steps = situations+len(x.seen), transitions+x.transitions, steps+x.steps
+		t.Logf("%d of %d rows: %d situations and %d transitions, from %d steps of the product", tried, len(rows), situations, transitions, steps)
 	}
 }

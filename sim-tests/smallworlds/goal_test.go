@@ -1,0 +1,153 @@
+package smallworlds
+
+import "slices"
+
+// checkGoal: wherever the goal of durability.md says so, a further NameNode becomes active at its first try, with all nodes up or any
+// one down. Elsewhere it may fail, but breaks no rule either. It hears the nodes in one order: the rivals try the others.
+func (x *search) checkGoal(s situation) {
+	s = situation{nodes: s.nodes, facts: facts{ledger: s.ledger}}
+	if !x.isNew(x.recovered, &s, 0) {
+		return
+	}
+	defer func() { x.calm = nil }()
+ups:
+	for _, up := range []uint8{0b011, 0b101, 0b110, 0b111} {
+		next := s
+		next.nameNodes[successor].sent, x.calm = newEpoch, &next
+		d := delivery{from: successor, silent: ^up}
+		for d.kind = newEpoch; d.kind <= min(next.nameNodes[successor].sent, firstBatch); d.kind++ {
+			for d.at = range 3 {
+				if up>>d.at&1 == 1 {
+					x.send(next, d)
+				}
+			}
+			if d.kind == newEpoch && !x.isNew(x.recovered, &next, up) {
+				continue ups
+			}
+		}
+		if stuck := next.nameNodes[successor].sent; stuck <= firstBatch && x.withinGoal(&s, up) {
+			x.fail(&next, d, "no NameNode becomes active: %s finds no majority", kindNames[stuck])
+		}
+		x.checkRepaired(&s, &next, d, up)
+	}
+}
+
+// checkRepaired: after its recovery, no node knows a finalized segment to be damaged that another one had whole before.
+func (x *search) checkRepaired(before, s *situation, d delivery, up uint8) {
+	segment := s.nameNodes[successor].segment
+	for i, node := range s.nodes {
+		was := before.nodes[i]
+		if up>>i&1 == 0 || find(was.files, segment).last == 0 || !slices.Contains(was.bad, segment) || !slices.Contains(node.bad, segment) {
+			continue
+		}
+		for k, other := range before.nodes {
+			if f := find(other.files, segment); up>>k&1 == 1 && f.last > 0 && f.end() == f.last && !f.damaged() {
+				x.fail(s, d, "the finalized segment %d is not repaired", segment)
+			}
+		}
+	}
+}
+
+// withinGoal reports whether a majority votes and can have whole segments, and all that is decided can be reached. It has the
+// exceptions that durability.md lists.
+func (x *search) withinGoal(s *situation, up uint8) bool {
+	var nodes []*state
+	for i, node := range s.nodes {
+		if up>>i&1 == 1 {
+			nodes = append(nodes, node)
+		}
+	}
+	for first, end := range s.ends { // a node that was wiped needs one that has finalized the segment among the first to answer
+		unaware, forgotten := 0, false
+		for _, n := range nodes {
+			if f := find(n.files, txid(first)); end > 0 && f.last == 0 {
+				unaware, forgotten = unaware+1, forgotten || x.world.wipes > 0 && f.first == 0 && n.writer > formerEpoch
+			}
+		}
+		if forgotten && unaware >= 2 {
+			return false
+		}
+	}
+	for at, e := range s.log {
+		if e.segment > 0 && !slices.ContainsFunc(nodes, func(n *state) bool {
+			return find(n.files, e.segment).txns[txid(at)-e.segment] == txn{writer: e.writer}
+		}) {
+			return false
+		}
+	}
+	fit := 0
+	for _, node := range nodes {
+		i := slices.IndexFunc(node.files, func(f file) bool { return !x.canBeWhole(node, f, nodes) })
+		if f := find(node.files, 1); f.end() < f.last || i >= 0 && !slices.Contains(node.bad, node.files[i].first) {
+			return false // it has not noticed the damage, and its copy may be chosen
+		}
+		if node.votes && i < 0 && !node.short {
+			fit++
+		}
+	}
+	return fit >= 2
+}
+
+// canBeWhole reports whether the nodes that are up have a copy of each damaged transaction of a file, up to one that the rules let it
+// give up.
+func (x *search) canBeWhole(node *state, own file, up []*state) bool {
+	for i, t := range own.txns {
+		switch {
+		case t.damage == none:
+		case slices.ContainsFunc(up, func(o *state) bool { return x.overrules(o, node, own) }), x.tornOnAll(own, i, up):
+			return true
+		case !slices.ContainsFunc(up, func(o *state) bool { return x.canFill(o, node, own, i, up) }):
+			return false
+		}
+	}
+	return true
+}
+
+// compare reports whether two files can both read a transaction after the first, and whether they contradict each other.
+func compare(a, b file) (alike, differ bool) {
+	for i, t := range a.txns {
+		if t.good() && b.txns[i].good() {
+			alike, differ = alike || i > 0, differ || t != b.txns[i]
+		}
+	}
+	return alike, differ
+}
+
+// canFill reports whether another node has the transaction at an index of a node's file, and a proof is left of that.
+func (x *search) canFill(other, node *state, own file, index int, up []*state) bool {
+	f, t := find(other.files, own.first), own.txns[index]
+	alike, differ := compare(own, f)
+	if differ || f.txns[index] != (txn{writer: t.writer}) {
+		return false
+	}
+	if t.damage == wrongBit || alike || own.last > 0 && f.last > 0 {
+		return true
+	}
+	// Only the epochs are left. A node that has not noticed the damage accepts its copy as it is.
+	if x.java || own.last > 0 || f.last > 0 || own.acceptedIn != f.acceptedIn || !slices.Contains(node.bad, own.first) {
+		return false
+	}
+	return own.acceptedIn > 0 || node.writer == other.writer && !slices.ContainsFunc(up, func(n *state) bool {
+		return slices.ContainsFunc(n.files, func(f file) bool { return f.first > own.first || f.first == own.first && f.last > 0 })
+	})
+}
+
+// overrules reports whether another node has a copy that is finalized, or from a later recovery or writer than a node's file.
+func (x *search) overrules(other, node *state, own file) bool {
+	f := find(other.files, own.first)
+	if _, differ := compare(own, f); differ || own.last > 0 || f.damaged() {
+		return false
+	}
+	startedAgain := f.acceptedIn == 0 && f.txns[0].good() && other.writer > node.writer
+	return f.last > 0 || !x.java && own.acceptedIn == 0 && (f.acceptedIn > uint8(node.writer) || startedAgain)
+}
+
+// tornOnAll reports whether all nodes are up, and nothing shows that the transaction at an index of a file was ever written whole.
+func (x *search) tornOnAll(own file, index int, up []*state) bool {
+	at := own.first + txid(index)
+	return len(up) == 3 && own.acceptedIn == 0 && !slices.ContainsFunc(up, func(n *state) bool {
+		f := find(n.files, own.first)
+		unwritten := (f.txns[index].damage == torn || f.txns[index] == txn{}) && f.txns[mostTxns-1].damage == none
+		return !unwritten || !n.votes || n.committed >= at || f.last > 0 || f.acceptedEnd >= at || x.java && !f.txns[0].good()
+	})
+}
