@@ -79,8 +79,13 @@ func (d *Dir) withhold() error {
 	return d.markWithheld()
 }
 
+// markWithheld keeps the words of a repair that was interrupted before its promise: only by those does the next one give the vote back.
 func (d *Dir) markWithheld() error {
-	_, err := smallfile.Replace(d.fs, d.path(voteName), []byte(voteWithheld+"\n"))
+	text, _ := smallfile.Read(d.fs, d.path(voteName)) // one that cannot be read is replaced
+	if !strings.HasPrefix(string(text), voteWithheld) {
+		text = []byte(voteWithheld + "\n")
+	}
+	_, err := smallfile.Replace(d.fs, d.path(voteName), text)
 	return err
 }
 

@@ -3,6 +3,7 @@ package storage_test
 import (
 	"errors"
 	"testing"
+	"time"
 
 	"gojn/storage"
 	"gojn/storage/vfs"
@@ -133,6 +134,19 @@ func TestPromisesWithoutAVote(t *testing.T) {
 	d = mustOpen(t, mem)
 	wantVote(t, "after a restart", d, storage.Vote{})
 	wantPromised(t, d, 7)
+}
+
+// TestPromiseKeepsTheMarkOfARepair: a node that is started between the steps of a repair leaves the note that the repair has taken its vote.
+func TestPromiseKeepsTheMarkOfARepair(t *testing.T) {
+	mem := formatted(t).remove("current/last-promised-epoch").settled()
+	r, err := storage.NewRepairer(mem, rootDir, "a test", time.Time{})
+	must(t, err)
+	must(t, errors.Join(r.Wipe(true, 3), r.Close()))
+	d := mustOpen(t, mem)
+	must(t, errors.Join(d.SetPromisedEpoch(2), d.Close()))
+	if c, err := storage.ReadContents(mem, rootDir); err != nil || !c.Withheld || !c.Forgot || c.ForgotAt != 3 {
+		t.Errorf("%+v, %v", c, err)
+	}
 }
 
 // TestFormatRemovesTheMark: a NameNode's format gives the vote back also where it keeps no copy, which would take the mark along.
