@@ -52,6 +52,9 @@ func TestFoundBugs(t *testing.T) {
 		"a node that was formatted within a second of being emptied voted": {Site: three, Steps: []Step{
 			by(0, Activate), by(0, Roll, lost(nodeC, StartSegment)), on(nodeB, Empty), {Kind: Join, Node: nodeB, N: 1}, by(1, Activate, lost(nodeA, First)),
 		}},
+		"an upgrade after a finalization that had failed left a directory that no start could open": {Site: three, Steps: []Step{
+			by(0, Upgrade), by(0, FinalizeUpgrade, Mishap{Node: nodeC, Call: First, Fate: DiskError, Op: 2}), by(0, Upgrade),
+		}},
 		"a sector of the next segment in a finalized one kept that from being repaired": {Site: syncing, Steps: []Step{
 			by(0, Activate), by(0, Activate), {Kind: Write, N: 3, Pick: 2227}, {Kind: WrongPlace, Node: nodeB, N: 1, Pick: 11372217529002443304},
 		}},

@@ -17,6 +17,7 @@ import (
 const (
 	ruleActive = "a NameNode becomes active when the faults stop"
 	ruleStays  = "a node that is only slow stays with the writer"
+	ruleBack   = "a roll brings each node back that has not promised more than the writer's epoch"
 	ruleSynced = "with sync on, every node ends with every segment"
 )
 
@@ -101,9 +102,13 @@ func (w *world) rollBesideSlowNode() string {
 		}
 	}
 	slow.disk.fix()
-	for _, c := range used {
-		if outcome == done && !c.isUsed() {
+	for _, c := range a.channels {
+		switch {
+		case outcome != done || c.isUsed():
+		case slices.Contains(used, c):
 			w.fail(ruleStays, "%s has dropped out in a roll", history.Host(c.node.id))
+		case c.node.formatted() && c.node.promised() <= a.epoch.Load():
+			w.fail(ruleBack, "%s is left out", history.Host(c.node.id))
 		}
 	}
 	return outcome

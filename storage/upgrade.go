@@ -31,6 +31,14 @@ func (d *Dir) PreUpgrade() error {
 	if err := d.checkLocked(); err != nil {
 		return err
 	}
+	// No start accepts a previous/ beside what a finalization has left when it failed.
+	left, err := exists(d.fs, d.path(finalizedTmpName))
+	if left {
+		err = d.FinalizeUpgrade()
+	}
+	if err != nil {
+		return err
+	}
 	if err := errors.Join(d.settle(), d.reserve.FillForPromises()); err != nil {
 		return err
 	}
