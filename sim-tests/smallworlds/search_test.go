@@ -163,7 +163,7 @@ func (x *search) leave(s situation) {
 	}
 	for at := range uint8(3) {
 		node := s.nodes[at]
-		if node.locked {
+		if node.locked || x.world.idleRepairs && s.waiting.kind != 0 && s.waiting.at == at {
 			continue
 		}
 		for from := range uint8(rivals) {

@@ -25,7 +25,8 @@ type world struct {
 	lastCalls [rivals]kind
 	budget
 	settings
-	// idleRepairs: a node may also repair a segment when no recovery waits for that. Only such a repair pauses then.
+	// idleRepairs: a node may also repair a segment when no recovery waits for that. Only such a repair pauses then, and
+	// only the other nodes get calls meanwhile.
 	idleRepairs bool
 	// clone: a node that can still read txid 2 may fetch or repair its segment from another cluster.
 	clone bool
