@@ -2,6 +2,8 @@ package judge_test
 
 import (
 	"cmp"
+	"fmt"
+	"maps"
 	"slices"
 
 	"gojn/sim-tests/history"
@@ -30,9 +32,11 @@ type side struct {
 	lists  [nodeCount][]string
 	images [nodeCount]*diskImage
 	// hung: a call has waited for a disk. blind: a NameNode has taken over without a majority's manifests. offered: a standby was
-	// answered by a node that is unaware.
-	cloned, hung, blind, offered bool
-	wounds                       []wound
+	// answered by a node that is unaware. revived: a writer has read what was removed, beside a Java node, which keeps that in memory.
+	cloned, hung, blind, offered, revived bool
+	wounds                                []wound
+	// removed is the log before a discard or rollback, until a writer has sent a batch.
+	removed map[int64]edit
 	// destroyed are the txids of which the history has taken the last copy.
 	destroyed map[int64]bool
 	// overwritten are the segments in progress of each node that have foreign bytes after their last transaction.
@@ -165,6 +169,7 @@ func (s *side) rollback(r request) outcome {
 	for node := range nodeCount {
 		s.foreign[node] = !slices.Contains(r.Order, node)
 	}
+	s.removed = s.edits
 	s.ledger, s.forgot = s.beforeUpgrade.clone(), s.beforeUpgrade.forgot
 	s.ctime--
 	r.Action = "rollback"
@@ -178,6 +183,7 @@ func (s *side) discard(r request, more int) outcome {
 		return o
 	}
 	r.Action, r.TxID = "discard", segments[more]
+	s.removed = maps.Clone(s.edits)
 	s.cut(r.TxID)
 	return s.insist(r)
 }
@@ -193,6 +199,7 @@ func (s *side) format(r request) outcome {
 // formatted forgets what has happened to the journals that a format replaces.
 func (s *side) formatted() {
 	s.wounds, s.destroyed, s.beforeUpgrade, s.writerEpoch, s.blind = nil, map[int64]bool{}, nil, 0, false
+	s.removed, s.revived = nil, false
 	clear(s.tailed)
 	clear(s.overwritten[:])
 	clear(s.promised[:])
@@ -265,12 +272,14 @@ func (s *side) ask(action string, r request) (o outcome) {
 
 	o = outcome{Action: cmp.Or(step.action, action), State: all.State, Error: all.Error, Read: all.Read, Acknowledged: all.Acknowledged}
 	o.Unread, o.Destroyed, o.Fatal, o.Unwell = all.Unread, s.destroyed[all.Unread], all.Fatal, s.unwell(all.Calls)
+	back := s.cameBack(all.Read)
 	if o.Action == "tail" {
-		o.Misled, o.Unaware = s.tail(r.NameNode, all.Read), s.unaware(all.Calls)
+		o.Misled, o.Unaware = cmp.Or(back, s.tail(r.NameNode, all.Read)), s.unaware(all.Calls)
 		o.Position = max(s.image, s.known[r.NameNode])
 		s.offered = o.Unaware || s.offered && len(s.tailed) > 0
 	} else if r.NameNode < history.NameNodes {
 		o.Loss, o.Misled = s.enter(r.NameNode, all.Read)
+		o.Loss, s.revived = cmp.Or(o.Loss, back), s.revived || back != "" && s.mix.has(javas)
 		o.Unaware, s.blind = s.offered, s.blind || all.Blind != 0
 	}
 	if slices.ContainsFunc(all.Calls, func(c call) bool { return c.Method == "doUpgrade" }) {
@@ -289,6 +298,16 @@ func (s *side) ask(action string, r request) (o outcome) {
 	return o
 }
 
+// cameBack says which of the edits a discard or a rollback has removed, "" if none.
+func (s *side) cameBack(edits []edit) string {
+	for _, e := range edits {
+		if _, kept := s.edits[e.TxID]; !kept && s.removed[e.TxID] == e {
+			return fmt.Sprintf("txid %d was removed, and is back", e.TxID)
+		}
+	}
+	return ""
+}
+
 const javaHarmed = "a Java node of the mix was damaged or wiped"
 
 // unsafe says why a loss on this side may be due to Java's code, "" if it cannot be.
@@ -298,7 +317,12 @@ func (s *side) unsafe() string {
 			return javaHarmed
 		}
 	}
-	if s.blind {
+	switch {
+	case s.revived:
+		return "a Java node of the mix has served what was removed"
+	case s.foreign != [nodeCount]bool{}:
+		return "a node has missed a rollback"
+	case s.blind:
 		return "a NameNode has gone on without a majority's manifests"
 	}
 	return ""
@@ -328,6 +352,9 @@ func (s *side) note(c call, action string) answer {
 	s.hung = s.hung || c.Silent
 	switch c.Method {
 	case "journal", "startLogSegment":
+		if c.Method == "journal" && c.Arrived {
+			s.removed = nil
+		}
 		if c.Arrived {
 			s.heardOf[c.Node] = max(s.heardOf[c.Node], c.Epoch)
 		}
