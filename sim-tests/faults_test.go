@@ -238,11 +238,11 @@ var plantedFaults = []fault{
 				return unsyncedFile{f}, err
 			}
 			»func NewRepairer(`}},
-	{"fsck gives a vote to a node that has only joined", bySeed(1024), []string{
+	{"fsck gives a vote to a node that has only joined", bySeed(1443), []string{
 		srcFsck, "case !forgot« && !FAULT»:"}},
 	{"fsck finalizes a segment beside a majority that votes", bySeed(1401), []string{
 		srcFsck, "case !s.needed()« && !FAULT»:"}},
-	{"fsck gives the vote back while a node is silent", bySeed(351), []string{
+	{"fsck gives the vote back while a node is silent", bySeed(565), []string{
 		srcFsck, "case «!FAULT && »unheard != nil &&"}},
 	{"fsck finalizes the first copy, not the longest", bySeed(633), []string{
 		srcFsck, "if «!(FAULT && end >= s.Tail.First) && (»!c.Outside || s.AcceptLoss«)» {"}},
