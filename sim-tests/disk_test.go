@@ -131,7 +131,7 @@ func (d *disk) mount(p *process, crash func(history.Kind), count func(string)) *
 		if err != nil {
 			count("fault: an operation of the disk fails")
 		}
-		for until := time.Now().Add(wait); wait > 0 && time.Now().Before(until) && d.slow() && p.runs(); {
+		for until := time.Now().Add(wait); wait > 0 && time.Now().Before(until) && d.stillKeeps(wait) && p.runs(); {
 			d.waiting.Add(1)
 			time.Sleep(min(time.Until(until), time.Second))
 			d.waiting.Add(-1)
@@ -173,10 +173,13 @@ func (m *mounted) unlock() {
 	}
 }
 
-func (d *disk) slow() bool {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	return d.syncTakes > 0 || d.hangs
+// hangTime is longer than any history.
+const hangTime = 24 * time.Hour
+
+// stillKeeps reports whether the fault lasts that has made an operation wait so long.
+func (d *disk) stillKeeps(wait time.Duration) bool {
+	faults := d.faults()
+	return faults.hangs || faults.syncTakes == wait
 }
 
 func (d *disk) faults() diskFaults {
@@ -213,7 +216,7 @@ func (d *disk) before(op vfs.Op) (crash history.Kind, wait time.Duration, err er
 		wait = d.syncTakes
 	}
 	if changes && d.hangs {
-		wait = 24 * time.Hour
+		wait = hangTime
 	}
 	fails := d.failed
 	if d.failIn > 0 && (changes || !d.onlyChanges) {

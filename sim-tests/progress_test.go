@@ -213,6 +213,9 @@ func (n *node) mayEndAt(txid int64) bool {
 
 func (n *node) lastTxID() int64 {
 	for _, s := range slices.Backward(n.disk.segments()) {
+		if !s.InProgress {
+			return int64(s.Last)
+		}
 		if frames := history.Frames(n.disk.read(s.Name)); len(frames) > 0 {
 			return frames[len(frames)-1].TxID
 		}

@@ -248,8 +248,8 @@ func (t *tool) take(f history.Frame) {
 	}
 	if !finalized {
 		w.count("tool: takes from the open segment")
-		if holders := w.batches.holders(f); holders < history.Majority(w.size) {
-			w.fail(ruleSettled, "%s has taken txid %d, which at most %d nodes have from one writer", t.name, f.TxID, holders)
+		if !w.batches.reachedMajority(f) {
+			w.fail(ruleSettled, "%s has taken txid %d, which no majority has from one writer", t.name, f.TxID)
 		}
 	}
 	l.decide(f.TxID, entry{bytes: f.Bytes, epoch: epoch, why: "taken by " + t.name})
@@ -280,6 +280,7 @@ type batches struct {
 
 type sentBatch struct {
 	node    *node
+	size    int // of the cluster at that time
 	epoch   uint64
 	records []byte
 }
@@ -292,19 +293,20 @@ func (w *world) noteBatch(n *node, req proto.Message) {
 	}
 	w.batches.mu.Lock()
 	defer w.batches.mu.Unlock()
-	w.batches.sent = append(w.batches.sent, sentBatch{node: n, epoch: r.GetReqInfo().GetEpoch(), records: r.GetRecords()})
+	w.batches.sent = append(w.batches.sent, sentBatch{node: n, size: w.size, epoch: r.GetReqInfo().GetEpoch(), records: r.GetRecords()})
 }
 
-// holders is the most nodes that may have a transaction from one writer.
-func (all *batches) holders(f history.Frame) (most int) {
+// reachedMajority reports whether a majority may have a transaction from one writer.
+func (all *batches) reachedMajority(f history.Frame) bool {
 	all.mu.Lock()
 	defer all.mu.Unlock()
 	nodes := map[uint64][]*node{}
 	for _, b := range all.sent {
 		if bytes.Contains(b.records, f.Bytes) && !slices.Contains(nodes[b.epoch], b.node) {
-			nodes[b.epoch] = append(nodes[b.epoch], b.node)
-			most = max(most, len(nodes[b.epoch]))
+			if nodes[b.epoch] = append(nodes[b.epoch], b.node); len(nodes[b.epoch]) >= history.Majority(b.size) {
+				return true
+			}
 		}
 	}
-	return most
+	return false
 }

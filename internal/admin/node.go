@@ -78,6 +78,8 @@ type Node struct {
 	broken     bool     // it has answered that it cannot open the journal
 	// twoOpen: Java's node cannot list its segment in progress while the one that a restart has left is right before. A roll ends that.
 	twoOpen bool
+	// repaired: it has more than Last without a writer, as after a repair that has ended between its manifest and its health.
+	repaired bool
 }
 
 // ErrNotListed is why a formatted node that answers is not Listed.
@@ -151,6 +153,9 @@ func (c *Cluster) ask(ctx context.Context, peer peers.Peer, j peers.Journal) (No
 	ctx, cancel := context.WithTimeoutCause(ctx, c.options.Timeout, fmt.Errorf("no answer within %v", c.options.Timeout))
 	defer cancel()
 	switch err := c.askHTTP(ctx, &n, j.ID); {
+	case err == nil && n.Kind == Gojn && n.Writing == WritingNo && n.Formatted && rpcErr == nil && c.mayCall():
+		later, _ := c.peers.Report(ctx, peer, j, n.Last) // one that fails now has nothing to add
+		n.repaired = later.Last > n.Last
 	case err == nil:
 	case errors.Is(err, c.noTicket):
 		return n, err

@@ -55,7 +55,7 @@ func (c *Cluster) LookAgain(ctx context.Context, q Quorum) (Quorum, error) {
 
 // HidesEnd reports whether the node may have had transactions after Last: a gojn node does not list a segment that is damaged.
 func (n Node) HidesEnd() bool {
-	return n.Health != nil && slices.ContainsFunc(n.Health.DamagedSegments, func(d servlet.DamagedSegment) bool {
+	return n.repaired || n.Health != nil && slices.ContainsFunc(n.Health.DamagedSegments, func(d servlet.DamagedSegment) bool {
 		s, _ := storage.ParseSegmentName(d.Name)
 		return s.Last > n.Last || s.InProgress && s.First >= n.Segment
 	})
