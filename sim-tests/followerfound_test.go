@@ -45,3 +45,16 @@ func TestFoundBugsOfFollowers(t *testing.T) {
 		})
 	}
 }
+
+// TestBackupBesideARepair: a backup does not succeed without a segment that a node has repaired between its manifest and its health.
+func TestBackupBesideARepair(t *testing.T) {
+	torn := by(0, Write, Mishap{Node: nodeB, Call: Journal, Fate: PowerOff, Op: 3})
+	torn.N, torn.Pick = 5, 184
+	// The seed tears the batch, and the Pick holds the backup after the manifests.
+	h := History{Seed: 11085, Site: Site{Nodes: 5, ScrubEvery: time.Minute, StaysDown: -1}, Steps: []Step{
+		by(1, Activate), by(0, Activate, lost(nodeA, First), lost(nodeC, First)), torn, on(nodeB, Start), {Kind: Backup, N: 2, Pick: 0x4a80f86bb5aa2f7b},
+	}}
+	if r := run(t, h, nil); r.Rule != "" {
+		t.Error(describe(h, r))
+	}
+}
