@@ -78,8 +78,9 @@ type Node struct {
 	broken     bool     // it has answered that it cannot open the journal
 	// twoOpen: Java's node cannot list its segment in progress while the one that a restart has left is right before. A roll ends that.
 	twoOpen bool
-	// repaired: it has more than Last without a writer, as after a repair that has ended between its manifest and its health.
-	repaired bool
+	// afterHealth is how far a gojn node's log went once it had sent its health. That shows a segment which the manifest has left out
+	// as damaged, and which was repaired before the health could name it.
+	afterHealth storage.TxID
 }
 
 // ErrNotListed is why a formatted node that answers is not Listed.
@@ -153,9 +154,11 @@ func (c *Cluster) ask(ctx context.Context, peer peers.Peer, j peers.Journal) (No
 	ctx, cancel := context.WithTimeoutCause(ctx, c.options.Timeout, fmt.Errorf("no answer within %v", c.options.Timeout))
 	defer cancel()
 	switch err := c.askHTTP(ctx, &n, j.ID); {
-	case err == nil && n.Kind == Gojn && n.Writing == WritingNo && n.Formatted && rpcErr == nil && c.mayCall():
-		later, _ := c.peers.Report(ctx, peer, j, n.Last) // one that fails now has nothing to add
-		n.repaired = later.Last > n.Last
+	case err == nil && n.Health != nil && n.Health.Writing && n.Health.WritingSegment != nil:
+		n.afterHealth = storage.TxID(*n.Health.WritingSegment) - 1
+	case err == nil && n.Health != nil && n.Formatted && rpcErr == nil && c.mayCall():
+		again, _ := c.peers.Report(ctx, peer, j, n.Last) // one that fails now has nothing to add
+		n.afterHealth = again.Last
 	case err == nil:
 	case errors.Is(err, c.noTicket):
 		return n, err

@@ -54,18 +54,20 @@ func (c *Cluster) LookAgain(ctx context.Context, q Quorum) (Quorum, error) {
 }
 
 // HidesEnd reports whether the node may have had transactions after Last: a gojn node does not list a segment that is damaged.
-func (n Node) HidesEnd() bool {
-	return n.repaired || n.Health != nil && slices.ContainsFunc(n.Health.DamagedSegments, func(d servlet.DamagedSegment) bool {
+func (n Node) HidesEnd() bool { return n.afterHealth > n.Last || n.damagedAtEnd() }
+
+func (n Node) damagedAtEnd() bool {
+	return n.Health != nil && slices.ContainsFunc(n.Health.DamagedSegments, func(d servlet.DamagedSegment) bool {
 		s, _ := storage.ParseSegmentName(d.Name)
 		return s.Last > n.Last || s.InProgress && s.First >= n.Segment
 	})
 }
 
-// MayBeAcknowledged is quorum.MayBeAcknowledged, for which a node that HidesEnd is silent.
+// MayBeAcknowledged is quorum.MayBeAcknowledged, for which a node is silent whose last segment is damaged.
 func (q Quorum) MayBeAcknowledged() (last storage.TxID, known bool) {
 	answers := q.Answers()
 	for i, n := range q.Nodes {
-		if n.HidesEnd() {
+		if answers[i].Last = max(n.Last, n.afterHealth); n.damagedAtEnd() {
 			answers[i].Standing = quorum.Silent
 		}
 	}
