@@ -9,6 +9,7 @@ VERSION      ?= $(shell ./scripts/version.sh)
 LDFLAGS      := -s -w -X main.version=$(VERSION) -X main.revision=$(shell ./scripts/version.sh --revision)
 GOLANGCI     := github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.15.0
 GOVULNCHECK  := golang.org/x/vuln/cmd/govulncheck@v1.8.0
+GREMLINS     := github.com/go-gremlins/gremlins/cmd/gremlins@v0.6.0
 export NFPM  := github.com/goreleaser/nfpm/v2/cmd/nfpm@v2.48.0
 RELEASED     := 36cef15aa5ebcc9ba526a5d238b209373d85395b 4046bf5d9802e8c05c119afd55f54b30796edcd2 0cdd994329e9b2850daee52a73ff2902f5578c2b# their exported APIs must go on compiling
 FUZZTIME     ?= 30s
@@ -46,7 +47,7 @@ CONCURRENT_JOURNAL := Unanswered|OwnFiles|HangingDisk|Sync_WriterGoesOn|PurgeIsA
 # The parts of `make long`. None takes more than 45 minutes.
 LONG_HADOOP  := long-ha long-mixed long-minority long-upgrade long-swap long-secure long-tail long-damage long-outage long-backup long-other
 LONG_REST    := long-go long-fuzz long-docker long-suites-3.4 long-suites-other
-LONG         := long-sim long-judge $(LONG_HADOOP) long-install $(LONG_REST)
+LONG         := long-sim long-worlds long-mutants long-judge $(LONG_HADOOP) long-install $(LONG_REST)
 
 .PHONY: help build run demo clean install package docker-image docker-prepare docker-up docker-down
 .PHONY: test test-unit test-race test-race-short crash sim sim-faults fuzz crash-long
@@ -134,7 +135,7 @@ crash-long: ## histories, power cuts and faults, seed after seed, until one fail
 sim: ## seeded histories of whole quorums, on all cores (SEED=1: the first; HISTORIES=2000)
 	go test ./sim-tests -run '^TestHistories$$' -v -timeout 0 -sim.seed=$(SEED) -sim.histories=$(HISTORIES)
 
-sim-faults: ## plant faults in the product: the simulation must find each (5 min)
+sim-faults: ## plant faults in the product: a small world or one of 3,000 seeds must find each (5 min)
 	SIM_FAULTS=1 go test ./sim-tests -run '^TestPlantedFaults$$' -v -timeout 40m
 
 fuzz: ## run every fuzz target for FUZZTIME (30s) each
@@ -234,7 +235,13 @@ long-sim: ## 30,000 histories of the simulation, and its planted faults
 	$(MAKE) sim HISTORIES=30000
 	$(MAKE) sim-faults
 
-long-judge: hadoop-tools ## 200 of those histories on Java's nodes and on ours, by Hadoop's client
+long-worlds: ## every order of the calls in each small world
+	go test ./sim-tests/smallworlds -v -timeout 45m -count 1 -worlds.all
+
+long-mutants: ## mutants of the rules: each fails a test or is listed as equivalent (MUTANTS='-resume -quick -only REGEXP')
+	go run -C internal/tools ./mutants -gremlins $(GREMLINS) $(MUTANTS)
+
+long-judge: hadoop-tools ## 300 histories on Java's nodes and on mixes with ours, by Hadoop's client, and the model against that client
 	COMPAT=required COMPAT_LONG=1 go test ./compat-tests/judge/... -v -timeout 45m -count 1
 
 # scripts/long-compat.sh says which test is in which part.

@@ -8,9 +8,17 @@
 //	node, damage       a JournalNode's process, and what is done to its files
 //	channel, writer,   a NameNode, after Hadoop's IPCLoggerChannel, QuorumJournalManager
 //	reader               and RedundantEditLogInputStream
-//	operator           upgrades, formats, joins and growth, as the manual has them
+//	operator, undo     upgrades, formats and their undo, joins and growth, as the manual has them
+//	hands              what operators do against the manual, and the removal of nodes
+//	fsck               fsck --repair
+//	tool, backup,      the commands that read the open segment
+//	follower
 //	ledger             safety
-//	settle, probe      liveness, and the truth of /in-quorum and safe-to-restart
-//	found              histories in which it has found bugs
-//	planted            faults that it must find
+//	progress           liveness while faults last
+//	settle, probe      liveness after them, and the truth of /in-quorum and safe-to-restart
+//	found,             histories in which it has found bugs
+//	followerfound
+//	planted, faults    faults that it must find
+//	replay             the model's outcomes, for compat-tests/judge
+//	smallworlds/       short histories in every order
 package simtests
