@@ -64,6 +64,10 @@ func (p *Peers) HighestPromise(ctx context.Context, jid string) (storage.Epoch, 
 			// A name may have left out a node that is down ever since this one started. Fewer than three nodes cannot have a writer
 			// without this one, so nothing is lost by the guess.
 			others.Nodes, others.Elsewhere = max(others.Nodes, 3), false
+		} else if !slices.ContainsFunc(answers, answer.isSelf) && (others.Nodes == 1 || others.Nodes%2 == 0) {
+			// Of so many nodes less than a majority is enough if no other is silent. But a silent one is not known to be this node,
+			// which the list may lack.
+			others.Nodes++
 		}
 		return others
 	}

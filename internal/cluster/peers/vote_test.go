@@ -263,6 +263,8 @@ func TestHighestPromise_Lists(t *testing.T) {
 		{"from before 1 to 3", list(a), ""},
 		{"from before this node replaced one", list(a, b, gone), ""},
 		{"where this node may be a silent one", list(gone, a, gone), "has not found itself"},
+		{"of the two others, of which one is silent", list(b, gone), "has not found itself"},
+		{"of one other, which is silent", list(gone), "has not found itself"},
 		{"with one node twice", list(self, a, a), "1 did"},
 		{"a name that leaves out a node that is down", byName("all"), "of 3 JournalNodes"},
 		{"a name that does not resolve now", byName("gone"), "gone does not resolve"},
