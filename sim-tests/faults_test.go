@@ -7,6 +7,9 @@ const (
 	srcFsck      = "internal/cluster/quorum/repair.go"
 	srcWhoVotes  = "internal/cluster/quorum/vote.go"
 	srcSettled   = "internal/cluster/quorum/settled.go"
+	srcHelp      = "internal/cluster/quorum/help.go"
+	srcAskVote   = "internal/cluster/peers/vote.go"
+	srcAllowVote = "internal/admin/allowvote/allowvote.go"
 	srcOpen      = "internal/admin/opensegment.go"
 	srcEdits     = "jnserver/journal/edits.go"
 	srcEpochs    = "jnserver/journal/epochs.go"
@@ -20,11 +23,26 @@ const (
 	srcWrite     = "jnserver/journal/write.go"
 	srcMerge     = "storage/editlog/merge.go"
 	srcIntake    = "storage/intakerule.go"
+	srcPutIn     = "storage/putin.go"
+	srcRound     = "syncer/round.go"
 	srcSupersede = "storage/supersede.go"
 )
 
 // plantedFaults break the rules of docs/internals/durability.md, in the order of its sections. A fault has several edits where one
 // rule covers for another.
+//
+// No history finds these, so each has a unit test that does:
+//
+//   - A node that has a later segment voids the third proof of a repair (TestSameHistory). Of three nodes one of those that answer has
+//     then finalized the segment, which voids it too. The two are planted together.
+//   - Without a recovery, a finalized copy replaces one in progress only when it is committed (TestDecided). What a node has finalized
+//     is decided, so to replace sooner loses nothing.
+//   - A file that ends with OP_END_LOG_SEGMENT must also be committed or below a later segment (TestWhichFilesAreAdopted). The small
+//     worlds do not have that operation, and the simulation has no files of a NameNode.
+//   - For a reader of the open segment a node that does not vote does not count (TestSettled). A wiped one has no writer's epoch either.
+//     Nor does a finalized file (TestOpenSegmentThatANodeHasFinalized): what it has is decided, and the copies must have the same bytes.
+//   - A name for several nodes stands for at least three (TestHighestPromise_Lists). The simulation has only addresses.
+//   - journalnode join fetches by a list that lacks the node (TestNotInTheList). Otherwise the node only has its segments later.
 var plantedFaults = []fault{
 	// What is on disk before an answer, and Rules
 	{"a fenced writer is not refused", inWorld("wiped-and-fenced", "--- --- ---"), []string{
@@ -83,6 +101,8 @@ var plantedFaults = []fault{
 		srcManifest, "if _, bad := s.notOffered(newest.First); !bad« || FAULT» {"}},
 	{"the scrub finds nothing", bySeed(172), []string{
 		"jnserver/journal/read.go", "pace); damage != nil« && !FAULT» {"}},
+	{"a segment that was sent is not read again", bySeed(103), []string{
+		"jnserver/journal/read.go", "if err == nil && !match.InProgress« && !FAULT» {"}},
 
 	// Who counts in a recovery
 	{"a segment that could not be repaired counts in a recovery", inWorld("rivals", "g?- gg- g--"), []string{
@@ -115,6 +135,10 @@ var plantedFaults = []fault{
 		srcMerge, "func (s *source) recognizes(o *source) (bool, error) {«\nif FAULT { return false, nil }»"}},
 	{"the copies of two writers are of one history", inWorld("two-histories", "ggg --- ---"), []string{
 		srcCopies, "return verdict(«FAULT || »c.writer(a) == c.writer(b))"}},
+	{"the last writer is taken for that of a segment that is finalized", inWorld("two-histories-recovered", "ggg --- ---"), []string{
+		srcCopies, "if «!FAULT && (»h.Finalized || h.MovedOn«)» {"}},
+	{"the copies of two recoveries are of one history", inWorld("two-histories-recovered", "ggg* --- ---"), []string{
+		srcCopies, "&& «(FAULT && b.acceptedIn() > 0 || »a.acceptedIn() == b.acceptedIn()«)»:"}},
 	{"the first operation proves the history", inWorld("two-histories-java", "ggg --- ---"), []string{
 		"storage/editlog/compare.go", "like.Telling = like.Telling ||« FAULT ||»"}},
 	{"any frame is recognized", inWorld("two-histories", "ggg --- ---"), []string{
@@ -175,6 +199,12 @@ var plantedFaults = []fault{
 		srcCopies, "case like == Different« && !FAULT»:"}},
 	{"a removed segment is not fetched again", bySeed(897), []string{
 		"jnserver/journal/peerfetch.go", "if s.State != storage.Normal« || FAULT» || j.closed.Load() {"}},
+	{"a node fetches by a list of another cluster", bySeed(500), []string{
+		srcRound, "case !a.trusted« && !FAULT» && !slices.ContainsFunc(errs, isSilence):"}},
+	{"a node replaces a file by a list in which it has not found itself", bySeed(101), []string{
+		srcRound, "if !others.trusted« && !FAULT» {"}},
+	{"a node repairs by a list of another cluster", bySeed(102), []string{
+		"internal/cluster/peers/holders.go", "switch listed := «FAULT || »slices.ContainsFunc(answers, answer.isSelf); {"}},
 
 	// What a standby reads
 	{"a node whose disk hangs answers a NameNode at once", bySeed(18), []string{
@@ -206,6 +236,14 @@ var plantedFaults = []fault{
 	{"a wiped node takes a cluster with a writer for a new one", inWorld("wiped", "g-- g-- ---"), []string{
 		srcWhoVotes, "\tswitch {«\ncase FAULT && len(o.Answers) > 0: return Yes, \"\"»\n\tcase slices.ContainsFunc(o.Answers, Node.hadWriter):",
 		srcVote, "mayVote := noClaim == nil && («FAULT || »j.fence.promised == 0"}},
+	{"allow-vote overlooks a node that is down", bySeed(504), []string{
+		srcHelp, "case «!FAULT && »voters+count[Silent] >= majority,"}},
+	{"allow-vote gives a vote beside a majority", bySeed(105), []string{
+		srcHelp, "«if FAULT { return AllowVote }\n»\t\treturn RollEdits"}},
+	{"allow-vote gives a vote to a segment without a writer's epoch", bySeed(106), []string{
+		srcAllowVote, "name != \"\"« && !FAULT» && !r.AcceptLoss {"}},
+	{"allow-vote records no promise", bySeed(507), []string{
+		srcAllowVote, "if err != nil ||« FAULT ||» promised <= own"}},
 
 	// Which writer it accepts
 	{"a wiped node accepts a fenced writer", inWorld("wiped-and-fenced", "--- --- ---"), []string{
@@ -216,6 +254,28 @@ var plantedFaults = []fault{
 		srcWhoVotes, "case voters >= majority« || FAULT && voters > 0»,"}},
 	{"a wiped node asks, and does not heed the promises", inWorld("wiped-and-fenced", "--- --- ---"), []string{
 		srcVote, "«if FAULT { heard.highest = 0 }\n»\t// A promise would undo an upgrade"}},
+	{"a wiped node counts one that does not vote", bySeed(109), []string{
+		srcWhoVotes, "«FAULT && silent <= 0, »silent <= 0 && voters+deny >= least"}},
+	{"a wiped node counts one that is not formatted", bySeed(1310), []string{
+		srcWhoVotes, "«FAULT && voters+count(o.Answers, func(n Node) bool { return n.Unformatted }) >= majority, »o.Elsewhere:"}},
+
+	// A node that cannot ask
+	{"a wiped node without a list refuses each writer", bySeed(512), []string{
+		srcAskVote, "case «FAULT && err != nil, »errors.Is(err, errUnresolved):"}},
+	{"a wiped node waits for the nodes that refuse it", bySeed(122), []string{
+		srcWhoVotes, "«if FAULT { deny = 0 }\n»\tsilent := o.Nodes - 1"}},
+	{"a wiped node that one node refuses does not wait for the others", bySeed(123), []string{
+		srcWhoVotes, "«if FAULT && deny > 0 { return Yes, \"\" }\n»\tmajority := Majority(o.Nodes)"}},
+	{"a wiped node takes a format without force for that of a new cluster", bySeed(124), []string{
+		srcVote, "return highest > 0« && !FAULT»\n"}},
+	{"a wiped node with a list of other nodes refuses each writer", bySeed(113), []string{
+		srcWhoVotes, "o.Elsewhere« && !FAULT»:"}},
+	{"a wiped node that is not on its list accepts a fenced writer", bySeed(511), []string{
+		"internal/cluster/quorum/node.go", "func (o Others) Highest() (highest storage.Epoch) {«\nif FAULT && o.Elsewhere { return 0 }»"}},
+	{"a wiped node that is not on its list takes a silent node for itself", bySeed(721), []string{
+		srcAskVote, "} else if «!FAULT && »!slices.ContainsFunc(answers, answer.isSelf) &&"}},
+	{"a wiped node does without the nodes that are down", bySeed(508), []string{
+		srcAskVote, "if verdict == quorum.Yes« || FAULT && verdict == quorum.Unknown» {\n\t\treturn others.Highest(), nil"}},
 
 	// Repair of a stopped node
 	{"fsck finalizes one of two histories", bySeed(555), []string{
@@ -246,7 +306,7 @@ var plantedFaults = []fault{
 		srcFsck, "case «!FAULT && »unheard != nil &&"}},
 	{"fsck finalizes the first copy, not the longest", bySeed(633), []string{
 		srcFsck, "if «!(FAULT && end >= s.Tail.First) && (»!c.Outside || s.AcceptLoss«)» {"}},
-	{"fsck overlooks damage that may hide the end", bySeed(1506), []string{
+	{"fsck overlooks damage that may hide the end", bySeed(520), []string{
 		srcFsck, "if c.Damage != nil && !c.Outside« && !FAULT» {"}},
 
 	// Files that an operator puts in
@@ -256,6 +316,14 @@ var plantedFaults = []fault{
 		srcIntake, "return conflicts« && !FAULT» && !d.vote.Withheld"}},
 	{"a start believes a file that cuts a segment short", inWorld("put-in", "ggg ggg gg-"), []string{
 		srcSupersede, "if err == nil && c.goesOn« && !FAULT» &&"}},
+	{"a file that does not show its end is adopted", inWorld("put-in-older", "ggg ggg ---"), []string{
+		srcIntake, "errNoEnd) && «(FAULT || »f.ended«)» {"}},
+	{"a node votes while a newer file waits", bySeed(114), []string{
+		srcPutIn, "len(waiting) > 0« && !FAULT» {"}},
+	{"a node votes with epochs that were put in beside a rejected file", bySeed(115), []string{
+		srcPutIn, "if d.epochsWerePutIn()« && !FAULT» {"}},
+	{"a restart forgets at which epoch a file was rejected", bySeed(115), []string{
+		srcPutIn, "case !found« || FAULT»:"}},
 
 	// Reading the open segment
 	{"a reader does not ask a second time", bySeed(358), []string{
@@ -268,6 +336,14 @@ var plantedFaults = []fault{
 	{"a reader takes a batch that is not synced", bySeed(66), []string{
 		srcSettled, "«if FAULT { return h.Last }; »return min(h.Last, h.After.Last)",
 		"storage/index.go", "r.Visible = min(r.Size, visible)«; if FAULT { r.Visible = r.Size }»"}},
+	{"a reader does not compare the copies", bySeed(116), []string{
+		srcOpen, "} else if «FAULT || »same+1 >= q.Majority() {"}},
+	{"a reader goes on after another last frame", bySeed(317), []string{
+		srcOpen, "!bytes.Equal(known[:n], o.lastFrame)« && !FAULT» {"}},
+	{"a reader goes on after another last frame in the finalized segment", bySeed(518), []string{
+		srcOpen, "return «FAULT || »bytes.Equal(there[:n], o.lastFrame)"}},
+	{"a reader counts a node whose writer has changed between the answers", bySeed(119), []string{
+		srcSettled, "|| h.Before.Writer != h.After.Writer« && !FAULT» {"}},
 
 	// What a node says of the quorum
 	{"an open segment is enough for /in-quorum", bySeed(824), []string{

@@ -146,8 +146,8 @@ func (w *world) mislist(n *node, way int) bool {
 	return true
 }
 
-// clone is the step Clone, and reports whether it could be done. The copy has the hosts that the cluster had, and the origin moves.
-func (w *world) clone(segments int) bool {
+// copyCluster reports whether it could make the cluster a clone. The copy has the hosts that the cluster had, and the origin moves.
+func (w *world) copyCluster() bool {
 	nodes := w.nodes[:w.size]
 	if w.origin != nil || w.size != 3 || w.unfinished != nil || slices.ContainsFunc(nodes, func(n *node) bool { return !n.remembers() }) {
 		return false
@@ -169,7 +169,15 @@ func (w *world) clone(segments int) bool {
 		n.outdated = o.list()
 		n.start()
 	}
-	first := plain(history.Activate)
+	return true
+}
+
+// clone is the step Clone, and reports whether it could be done.
+func (w *world) clone(segments int) bool {
+	if !w.copyCluster() {
+		return false
+	}
+	o, first := w.origin, plain(history.Activate)
 	first.N = 0
 	for _, each := range []*world{w, o} {
 		each.nameNodeStep(first)

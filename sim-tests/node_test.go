@@ -82,6 +82,10 @@ func (w *world) confWith(host int, list []int) hadoopconf.Options {
 	} {
 		o.Defines = append(o.Defines, hadoopconf.KV{Key: fmt.Sprint(kv[0]), Value: fmt.Sprint(kv[1])})
 	}
+	if n := w.blocked; n != nil && n.host() != host {
+		o.Defines = append(o.Defines, hadoopconf.KV{Key: "hadoop.security.authorization", Value: "true"},
+			hadoopconf.KV{Key: "security.service.authorization.default.hosts.blocked", Value: address(n.host(), 0).Addr().String()})
+	}
 	return o
 }
 

@@ -391,10 +391,15 @@ func (w *world) grow() string {
 	return done
 }
 
-// allowVote is journalnode allow-vote.
+// allowVote stops a node for grantVote.
 func (w *world) allowVote(n *node) error {
 	n.crash(history.Stop)
 	defer n.start()
+	return w.grantVote(n)
+}
+
+// grantVote is journalnode allow-vote.
+func (w *world) grantVote(n *node) error {
 	settings, _ := settingsOf(w.conf(n.id))
 	request := allowvote.Request{FS: n.disk.content(), Root: journalDir, Note: "the manual says so", Dial: (&process{net: w.net, host: n.id}).dial}
 	_, err := allowvote.Grant(settings, request, slog.New(slog.DiscardHandler))

@@ -52,6 +52,9 @@ func (r *report) checkReached(t *testing.T) {
 		for _, path := range repairPaths {
 			all = append(all, "repair: "+path.name)
 		}
+		for _, s := range sequels {
+			all = append(all, "sequel: "+s.name)
+		}
 	}
 	for _, what := range all {
 		if r.counts[what] == 0 {

@@ -125,15 +125,17 @@ func (t *tool) beSlow(s history.Step) {
 	points := [][2]*regexp.Regexp{{forOpen}, {forOpen}, {forOpen}, {forOpen}, {forFinalized}, {forPromise}, {forSegments}, {forWriter},
 		{forPromise, forOpen}, {forSegments, forOpen}, {forWriter, forOpen}}
 	point := points[random.IntN(len(points))]
-	d := &delay{request: point[0], after: point[1], steps: s.N, held: make(chan struct{}), over: make(chan struct{})}
-	d.hit = sync.OnceFunc(func() { close(d.held) })
-	all := random.IntN(3) > 0
+	d, all := newDelay(point[0], point[1], s.N), random.IntN(3) > 0
 	for i := range d.nodes {
 		d.nodes[i] = all || random.IntN(2) == 0
 	}
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	t.delay = d
+	t.setDelay(d)
+}
+
+func newDelay(request, after *regexp.Regexp, steps int) *delay {
+	d := &delay{request: request, after: after, steps: steps, held: make(chan struct{}), over: make(chan struct{})}
+	d.hit = sync.OnceFunc(func() { close(d.held) })
+	return d
 }
 
 func (t *tool) isHeld() bool {
@@ -161,13 +163,16 @@ func (t *tool) countStep() {
 }
 
 // goOn ends the delay.
-func (t *tool) goOn() {
+func (t *tool) goOn() { t.setDelay(nil) }
+
+// setDelay ends the delay, and begins another one unless that is nil.
+func (t *tool) setDelay(d *delay) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.delay != nil {
 		close(t.delay.over)
-		t.delay = nil
 	}
+	t.delay = d
 }
 
 // dial does not reach a node that has missed a rollback, as the NameNodes do not: a standby too would read its finalized segments.

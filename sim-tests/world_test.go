@@ -31,6 +31,7 @@ type world struct {
 	writers   []*writer // all that there were
 	ledger    *ledger
 	spoiled   []spoiled
+	blocked   *node // is refused by the service authorization of the nodes that are started from now on; mostly nil
 	// restarting: a NameNode that takes over has failed before. Its start has read the finalized segments whole.
 	restarting bool
 	administration
@@ -75,6 +76,9 @@ func run(t *testing.T, h history.History, traces io.Writer) (r result) {
 			w.trace("the faults stop")
 			w.Edits = append(w.Edits, history.Outcome{})
 			w.Outcomes = append(w.Outcomes, w.settle())
+			if w.Outcomes[len(h.Steps)] == done {
+				w.playSequel(h.Seed)
+			}
 		}
 		w.traces = nil
 		w.mu.Lock()

@@ -122,6 +122,14 @@ func TestOpenSegmentInAnElection(t *testing.T) {
 	f.want(1)
 }
 
+func TestOpenSegmentThatANodeHasFinalized(t *testing.T) {
+	f := follow(t)
+	f.want(1)
+	f.write(2, 2, 9, 0, 1)
+	nodetest.Must(t, f.nodes[1].Finalize(1, 3))
+	f.want(1)
+}
+
 func TestOpenSegmentThatDiffers(t *testing.T) {
 	f := follow(t)
 	f.write(2, 1, 8, 0)

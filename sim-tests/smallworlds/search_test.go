@@ -255,7 +255,8 @@ func (x *search) befall(s situation, at uint8) {
 		}
 	}
 	// A start believes a file unless the segment in progress goes on after it.
-	if next := s; s.left.putIns > 0 && f.last == 0 && f.end() > 0 {
+	missed := f.first == 0 && len(node.files) > 0 && node.files[0].end() > 0
+	if next := s; s.left.putIns > 0 && f.last == 0 && (f.end() > 0 || missed) {
 		next.left.putIns--
 		if happen(next, input{kind: putIn, to: mostTxns - 1}); f.end() == mostTxns {
 			restarted(next, input{kind: putInStopped, to: mostTxns - 1})

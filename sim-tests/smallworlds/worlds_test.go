@@ -30,6 +30,8 @@ type world struct {
 	idleRepairs bool
 	// clone: a node that can still read txid 2 may fetch or repair its segment from another cluster.
 	clone bool
+	// firstIsDone: the first rival has made all its calls to B and C, and none of them ever reaches A.
+	firstIsDone bool
 }
 
 var worlds = []*world{
@@ -86,6 +88,11 @@ var worlds = []*world{
 		rows: []string{"ggg --- ---"},
 	},
 	{
+		// A has one history and the others a second one, which is then recovered.
+		name: "two-histories-recovered", lastCalls: [2]kind{secondBatch, start}, budget: budget{rots: 1}, firstIsDone: true,
+		rows: []string{"ggg --- ---", "ggg* --- ---"},
+	},
+	{
 		name: "damage", lastCalls: [2]kind{finalize}, budget: budget{rots: 1},
 		rows: []string{"gg- gg- g--", "ggg gg- gg-"},
 	},
@@ -134,6 +141,11 @@ var worlds = []*world{
 	{
 		name: "put-in", lastCalls: [2]kind{finalize}, budget: budget{putIns: 1, powerCuts: 1}, settings: settings{watch: true},
 		rows: []string{"ggg ggg gg-"},
+	},
+	{
+		// A node has missed the segment, and gets the file when it has a later one. A start would believe it.
+		name: "put-in-older", lastCalls: [2]kind{firstBatch}, budget: budget{putIns: 1}, settings: settings{watch: true},
+		rows: []string{"ggg ggg ---"},
 	},
 }
 
@@ -223,6 +235,17 @@ func (x *search) begin(row string) situation {
 	x.checkFormerWriter(&s, delivery{from: former})
 	for i := range rivals {
 		s.nameNodes[i].sent = newEpoch
+	}
+	if x.world.firstIsDone {
+		x.calm = &s
+		for k := newEpoch; k <= x.world.lastCalls[0]; k++ {
+			x.send(s, delivery{kind: k, at: 1})
+			x.send(s, delivery{kind: k, at: 2})
+		}
+		x.calm = nil
+		for i := range s.links {
+			s.links[i].arrived[0] = done
+		}
 	}
 	return s
 }
