@@ -145,8 +145,10 @@ func (n *node) served(p *process, req proto.Message) {
 	if accept, ok := req.(*pb.AcceptRecoveryRequestProto); behind || ok && int64(accept.GetStateToAccept().GetEndTxId()) > p.cachedTo {
 		p.cachedFrom, p.cachedTo = 0, 0 // a node that is behind cannot know that what it has in memory was not dropped
 	}
-	switch req.(type) {
-	case *pb.DoRollbackRequestProto, *pb.DiscardSegmentsRequestProto, *pb.FormatRequestProto: // Java's would serve what is gone
+	switch r := req.(type) { // Java's node would go on serving what these calls take away
+	case *pb.AcceptRecoveryRequestProto:
+		p.cachedTo = min(p.cachedTo, int64(r.GetStateToAccept().GetEndTxId()))
+	case *pb.DoRollbackRequestProto, *pb.DiscardSegmentsRequestProto, *pb.FormatRequestProto:
 		p.cachedFrom, p.cachedTo = 0, 0
 	}
 	if batch, ok := req.(*pb.JournalRequestProto); ok {

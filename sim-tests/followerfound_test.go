@@ -8,7 +8,7 @@ import (
 	. "gojn/sim-tests/history" //nolint:revive,staticcheck // the histories read as sentences
 )
 
-// TestFoundBugsOfFollowers is TestFoundBugs for backup and edits dump --follow.
+// TestFoundBugsOfFollowers: histories on which backup or edits dump --follow has failed go on passing.
 func TestFoundBugsOfFollowers(t *testing.T) {
 	activate, write, roll, discard, backUp := by(0, Activate), by(0, Write), by(0, Roll), by(0, Discard), Step{Kind: Backup}
 	discard.N = 0 // the last segment

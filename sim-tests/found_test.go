@@ -55,6 +55,10 @@ func TestFoundBugs(t *testing.T) {
 		"an upgrade after a finalization that had failed left a directory that no start could open": {Site: three, Steps: []Step{
 			by(0, Upgrade), by(0, FinalizeUpgrade, Mishap{Node: nodeC, Call: First, Fate: DiskError, Op: 2}), by(0, Upgrade),
 		}},
+		"a node that had fetched a segment, and was emptied while it ran, could fetch no other": {Site: syncing, Steps: []Step{
+			by(0, Activate), by(0, Roll, lost(nodeC, First)), by(0, Roll), by(0, Write), {Kind: Sleep, For: 12 * time.Second},
+			on(nodeC, Empty), {Kind: Join, Node: nodeC, N: 1},
+		}},
 		"a sector of the next segment in a finalized one kept that from being repaired": {Site: syncing, Steps: []Step{
 			by(0, Activate), by(0, Activate), {Kind: Write, N: 3, Pick: 2227}, {Kind: WrongPlace, Node: nodeB, N: 1, Pick: 11372217529002443304},
 		}},

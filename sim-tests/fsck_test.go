@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"maps"
 	"math"
 	"math/rand/v2"
 	"os"
@@ -422,6 +423,7 @@ func (r *repairs) checkVoteBack(n *node, before, after storage.Contents) {
 		r.fail(ruleVoteBack, "%s has only joined", history.Host(n.id))
 	}
 	log, elsewhere := r.ledger.before(math.MaxInt64), map[int64]bool{}
+	var oldest []int64 // each node's first finalized segment
 	for _, o := range r.nodes[:r.size] {
 		c := o.contents()
 		if o != n && c.Promised >= after.Promised {
@@ -430,7 +432,13 @@ func (r *repairs) checkVoteBack(n *node, before, after storage.Contents) {
 		for _, s := range c.Segments {
 			elsewhere[int64(s.First)] = elsewhere[int64(s.First)] || !s.InProgress
 		}
+		if i := slices.IndexFunc(c.Segments, func(s storage.Segment) bool { return !s.InProgress }); i >= 0 {
+			oldest = append(oldest, int64(c.Segments[i].First))
+		}
 	}
+	slices.Sort(oldest)
+	// What is older than the logs of most nodes looks purged.
+	maps.DeleteFunc(elsewhere, func(first int64, _ bool) bool { return len(oldest) > 0 && first < oldest[(len(oldest)-1)/2] })
 	newest := int64(r.newestSegment().First)
 	for txid, e := range log.entries {
 		has := slices.ContainsFunc(after.Segments, func(s storage.Segment) bool { return int64(s.First) <= txid && txid <= int64(s.Last) })

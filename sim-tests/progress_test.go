@@ -208,7 +208,10 @@ func (w *world) standbyGetsMore(next int64, well wellNodes) bool {
 // mayEndAt reports whether a transaction may be the last one that the node knows of.
 func (n *node) mayEndAt(txid int64) bool {
 	p := n.running()
-	return p != nil && p.cachedTo == txid && txid > 0 || n.lastTxID() == txid
+	spoiled := slices.ContainsFunc(n.world.spoiled, func(s spoiled) bool {
+		return s.node == n && slices.ContainsFunc(s.frames, func(f history.Frame) bool { return f.TxID == txid })
+	})
+	return p != nil && p.cachedTo == txid && txid > 0 || n.lastTxID() == txid || spoiled
 }
 
 func (n *node) lastTxID() int64 {

@@ -239,13 +239,16 @@ func (w *world) noProofLeft() bool {
 
 // awaitSync waits until every node has each finalized segment whole that one has and that is not purged.
 func (w *world) awaitSync() {
-	log := w.ledger.before(math.MaxInt64)
+	log, nodes := w.ledger.before(math.MaxInt64), slices.Clone(w.nodes[:w.size])
+	if w.halfUpgraded() { // join refuses then, and the manual says to repeat the upgrade
+		nodes = slices.DeleteFunc(nodes, func(n *node) bool { return !n.formatted() })
+	}
 	lacks := func() string {
 		for _, first := range slices.Sorted(maps.Keys(log.segments)) {
 			s := storage.Segment{First: storage.TxID(first), Last: storage.TxID(log.segments[first])}
 			name := storage.FinalizedName(s.First, s.Last)
-			lacking := slices.DeleteFunc(slices.Clone(w.nodes[:w.size]), func(n *node) bool { return whole(n.disk.read(name), s) })
-			if first > log.image && len(lacking) > 0 && len(lacking) < w.size {
+			lacking := slices.DeleteFunc(slices.Clone(nodes), func(n *node) bool { return whole(n.disk.read(name), s) })
+			if first > log.image && len(lacking) > 0 && len(lacking) < len(nodes) {
 				return fmt.Sprintf("%s lacks %s, or has it damaged", history.Host(lacking[0].id), name)
 			}
 		}
@@ -260,4 +263,15 @@ func (w *world) awaitSync() {
 		time.Sleep(pause)
 	}
 	w.count("end: all nodes have all segments")
+}
+
+// halfUpgraded reports whether an upgrade has changed the cTime of only some nodes.
+func (w *world) halfUpgraded() bool {
+	cTimes := map[int64]bool{}
+	for _, n := range w.nodes[:w.size] {
+		if n.formatted() {
+			cTimes[n.contents().Info.CTime] = true
+		}
+	}
+	return len(cTimes) > 1
 }

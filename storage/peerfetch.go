@@ -84,10 +84,11 @@ func (d *Dir) beginDownload(s Segment, name string, urgent bool) (*SyncDownload,
 		if err := d.fs.RemoveAll(d.path(syncDirName)); err != nil {
 			return nil, err
 		}
-		if err := d.data.Mkdir(d.path(syncDirName), 0o777); err != nil {
-			return nil, err
-		}
 		d.syncing = make(map[string]*SyncDownload)
+	}
+	// An operator may have removed it since the last download.
+	if err := d.data.Mkdir(d.path(syncDirName), 0o777); err != nil && !errors.Is(err, fs.ErrExist) {
+		return nil, err
 	}
 	if err := d.removeIfThere(w.path); err != nil {
 		return nil, err
