@@ -20,6 +20,7 @@
 //	found,             histories in which it has found bugs
 //	followerfound
 //	planted, faults    faults that it must find
+//	sequel             written histories after the end of some seeds, for rules that chance does not reach
 //	replay             the model's outcomes, for compat-tests/judge
 //	smallworlds/       short histories in every order
 package simtests

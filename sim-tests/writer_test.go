@@ -122,8 +122,9 @@ type writer struct {
 	// heldBack: a node that lags has said that nothing was new, or a committed txid has cut a finalized segment short, as Java's would.
 	heldBack bool
 
-	epoch     atomic.Uint64
-	committed atomic.Pointer[uint64] // nil before the first batch
+	epoch      atomic.Uint64
+	committed  atomic.Pointer[uint64] // nil before the first batch
+	promisedBy []int                  // the nodes whose promises it has heard
 	// segment is the first transaction of the open segment, 0 if there is none.
 	segment, next int64
 }
@@ -200,12 +201,18 @@ func (w *writer) activate(p *plan, before func() error) error {
 func (w *writer) moreToRead(s stream) error {
 	err := fmt.Errorf("cannot start writing at txid %d: %s has more to read", w.next, history.Host(s.node))
 	switch {
-	case s.lags && !s.silentInJava:
+	case (s.lags || w.missedItsSegment(s.node)) && !s.silentInJava:
 		return fmt.Errorf("%w: %w", err, errLagging)
 	case !s.silentInJava:
 		return causedBy{s.node, err}
 	}
 	return err
+}
+
+// missedItsSegment reports whether a node, whose promise came too late to be heard, has a later segment than the one that was recovered.
+func (w *writer) missedItsSegment(node int) bool {
+	segments := w.world.nodes[node].disk.segments()
+	return len(segments) > 0 && int64(segments[len(segments)-1].First) >= w.next && !slices.Contains(w.promisedBy, node)
 }
 
 // recover is recoverUnfinalizedSegments.
@@ -231,7 +238,7 @@ func (w *writer) recover(p *plan) error {
 	w.world.ledger.elected(w)
 	last := uint64(0)
 	for _, a := range promises {
-		last = max(last, a.value.GetLastSegmentTxId())
+		last, w.promisedBy = max(last, a.value.GetLastSegmentTxId()), append(w.promisedBy, a.node)
 	}
 	if last == 0 {
 		return nil
