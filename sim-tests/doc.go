@@ -16,7 +16,6 @@
 //	ledger             safety
 //	progress           liveness while faults last
 //	settle, probe      liveness after them, and the truth of /in-quorum and safe-to-restart
-//	sequel             rare coincidences, with which some seeds go on after their end
 //	found,             histories in which it has found bugs
 //	followerfound
 //	planted, faults    faults that it must find

@@ -38,6 +38,10 @@ func TestMain(m *testing.M) {
 
 // TestHistories: in each seeded history the quorum is safe after every step, says the truth, and recovers when the faults stop.
 func TestHistories(t *testing.T) {
+	if *replaying {
+		replay(t)
+		return
+	}
 	if *stride > 0 {
 		runShare(t)
 		return

@@ -13,11 +13,8 @@ import (
 
 var replaying = flag.Bool("sim.replay", false, "run the histories on standard input, and write their outcomes to descriptor 3, all as JSON")
 
-// TestReplay is how compat-tests/judge asks the model what comes of a history. Without its flag it has no input.
-func TestReplay(t *testing.T) {
-	if !*replaying {
-		return
-	}
+// replay is how compat-tests/judge asks the model what comes of a history.
+func replay(t *testing.T) {
 	in, out := json.NewDecoder(os.Stdin), json.NewEncoder(os.NewFile(3, "outcomes"))
 	for {
 		var h history.History

@@ -89,7 +89,7 @@ func buildModel(t *testing.T) func(history.History) []history.Outcome {
 		output, err := os.Create(filepath.Join(dir, "outcomes"))
 		check(t, err)
 		defer output.Close()
-		cmd := exec.CommandContext(t.Context(), binary, "-test.run", "^TestReplay$", "-sim.replay")
+		cmd := exec.CommandContext(t.Context(), binary, "-test.run", "^TestHistories$", "-sim.replay")
 		cmd.Dir, cmd.Stdin, cmd.ExtraFiles = filepath.Join(root, "sim-tests"), bytes.NewReader(input), []*os.File{output}
 		if out, err := cmd.CombinedOutput(); err != nil {
 			t.Fatalf("%v: %s", err, out)
