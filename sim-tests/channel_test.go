@@ -137,13 +137,10 @@ func (c *channel) call(p *plan, name history.Call, req, resp proto.Message) (err
 // served notes what a process has learned by a call that it has answered.
 func (n *node) served(p *process, req proto.Message) {
 	_, starts := req.(*pb.StartLogSegmentRequestProto)
-	behind := false
 	if r, ok := req.(interface{ GetReqInfo() *pb.RequestInfoProto }); ok && (r.GetReqInfo().CommittedTxId != nil || starts) {
-		first := p.heard.Swap(r.GetReqInfo().GetEpoch()) != r.GetReqInfo().GetEpoch()
-		behind = first && !starts // the writer has written before its recovery has ended here
-	}
-	if accept, ok := req.(*pb.AcceptRecoveryRequestProto); behind || ok && int64(accept.GetStateToAccept().GetEndTxId()) > p.cachedTo {
-		p.cachedFrom, p.cachedTo = 0, 0 // a node that is behind cannot know that what it has in memory was not dropped
+		if epoch := r.GetReqInfo().GetEpoch(); p.heard.Swap(epoch) != epoch && !starts {
+			p.cachedFrom, p.cachedTo = 0, 0 // the node is behind: the writer has written before its recovery has ended here
+		}
 	}
 	switch r := req.(type) { // Java's node would go on serving what these calls take away
 	case *pb.AcceptRecoveryRequestProto:

@@ -219,6 +219,10 @@ func (l nodeLog) Handle(_ context.Context, r slog.Record) error {
 			l.world.count("repair: " + path.name)
 		}
 	}
+	// The node had another copy than was chosen, and cannot know that what it has in memory was not dropped.
+	if r.Message == "accepted recovery" && strings.Contains(attributes(r), "downloaded=true") {
+		l.process.cachedFrom, l.process.cachedTo = 0, 0
+	}
 	if l.world.traces != nil {
 		l.world.trace("  %s: %s%s", history.Host(l.process.host-l.world.base), r.Message, attributes(r))
 	}

@@ -9,24 +9,21 @@ import (
 type excuse string
 
 const (
-	noVote           excuse = "a wiped node does not vote"
-	emptied          excuse = "an emptied node is not formatted"
-	cannotAsk        excuse = "a wiped node cannot ask who is fenced"
-	fencedElsewhere  excuse = "a wiped node refuses a fenced writer"
-	decidedElsewhere excuse = "a node refuses a copy that an earlier recovery has overruled"
-	damagedCopy      excuse = "a node abstains with a damaged copy"
-	unknownEnd       excuse = "a node abstains with an overwritten end"
-	damagedDownload  excuse = "a node refuses a damaged download"
+	noVote          excuse = "a wiped node does not vote"
+	emptied         excuse = "an emptied node is not formatted"
+	cannotAsk       excuse = "a wiped node cannot ask who is fenced"
+	fencedElsewhere excuse = "a wiped node refuses a fenced writer"
+	damagedCopy     excuse = "a node abstains with a damaged copy"
+	unknownEnd      excuse = "a node abstains with an overwritten end"
+	damagedDownload excuse = "a node refuses a damaged download"
 )
 
-var excuses = []excuse{noVote, emptied, cannotAsk, fencedElsewhere, decidedElsewhere, damagedCopy, unknownEnd, damagedDownload}
+var excuses = []excuse{noVote, emptied, cannotAsk, fencedElsewhere, damagedCopy, unknownEnd, damagedDownload}
 
 // circumstances are what the history has done when a node refuses a call. The node's own words prove none of them.
 type circumstances struct {
 	// forgot: it was wiped, and no writer has started a segment on it since.
 	forgot bool
-	// oneWasWiped: that has happened to any node in this history.
-	oneWasWiped bool
 	// unformatted: it was wiped or emptied, and has not joined.
 	unformatted bool
 	// otherSilent: another node is down or hangs, or its list is wrong. fenced: some node of its list has promised a later epoch than
@@ -55,8 +52,6 @@ func excuseOf(c call, at circumstances) excuse {
 		return cannotAsk
 	case at.forgot && at.fenced && is("is less than the last promised epoch", "startLogSegment", "acceptRecovery"):
 		return fencedElsewhere
-	case at.oneWasWiped && is("has not heard has finalized it", "acceptRecovery"):
-		return decidedElsewhere
 	case at.beyondRepair[c.Node] && (is("takes no part in the recovery", "prepareRecovery") || is("damaged", "finalizeLogSegment")):
 		return damagedCopy
 	case at.overwritten && at.otherInDoubt && is("no copy of the same history has txid", "prepareRecovery"):

@@ -23,7 +23,6 @@ type side struct {
 
 	// unformatted nodes were wiped and have not joined. Those that forgot were wiped, and no writer has started a segment on them.
 	unformatted, forgot [nodeCount]bool
-	oneWasWiped         bool
 	// stale nodes have missed the last call of a writer, foreign ones a rollback. harmed ones were damaged, wiped or put back.
 	stale, foreign, harmed [nodeCount]bool
 	// heardOf is the last writer that has called a node since its start, writerEpoch the last one of all.
@@ -239,7 +238,6 @@ func (s *side) forget(node int) {
 	s.wounds = slices.DeleteFunc(s.wounds, func(w wound) bool { return w.node == node })
 	s.do(request{Action: "loseHeld"})
 	s.unformatted[node], s.forgot[node], s.foreign[node], s.overwritten[node], s.images[node] = true, true, false, nil, nil
-	s.oneWasWiped = true
 	s.harmed[node] = true
 }
 
@@ -338,7 +336,6 @@ func (s *side) note(c call, action string) answer {
 		overwritten := func(node int) bool { return slices.Contains(s.overwritten[node], c.Segment) }
 		a.Excuse = excuseOf(c, circumstances{
 			forgot:       s.forgot[c.Node],
-			oneWasWiped:  s.oneWasWiped,
 			unformatted:  s.unformatted[c.Node],
 			otherSilent:  s.lists[c.Node] != nil || slices.ContainsFunc(others, func(node int) bool { return !s.up[node] || s.faults[node] == hangs }),
 			fenced:       c.Epoch < slices.Max(s.promised[:]) || s.cloned,

@@ -119,7 +119,6 @@ func TestWordsAloneExcuseNothing(t *testing.T) {
 			"prepareRecovery", "no copy of the same history has txid",
 			circumstances{overwritten: true, otherInDoubt: true}, circumstances{overwritten: true}, unknownEnd,
 		},
-		{"acceptRecovery", "has not heard has finalized it", circumstances{oneWasWiped: true}, circumstances{}, decidedElsewhere},
 		{"acceptRecovery", "cannot be used where txids", circumstances{beyondRepair: hurt}, circumstances{}, damagedDownload},
 		{"journal", "JournalOutOfSyncException", circumstances{leftOut: cannotAsk}, circumstances{forgot: true}, cannotAsk},
 	} {
