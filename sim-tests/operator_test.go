@@ -78,7 +78,7 @@ func (w *world) administer(s history.Step) string {
 	w.endNameNodes()
 	w.replaced++
 	n, p := w.nameNodes[s.NameNode], w.newPlan(s)
-	n.writer = n.newWriter()
+	n.writer, n.applied = n.newWriter(), 0 // a process that has just been started
 	rivals := w.rivals
 	outcome := w.await(n, n.writer, func(a *writer) error {
 		if s.Kind == history.Upgrade {

@@ -130,6 +130,10 @@ func compareWithModel(q *quorum, h history.History, model []history.Outcome, tot
 			total["histories left where a NameNode went on without a majority's manifests"]++
 			return ""
 		}
+		if strings.Contains(model[i].Error, "has not heard of the next writer") { // chance decides which answer the client reads
+			total["histories left where a standby was offered a dropped batch"]++
+			return ""
+		}
 		if got, want := inModelWords(o), model[i]; !sameOutcome(step, got, want) {
 			return fmt.Sprintf("%sthe client: %+v\nthe model:  %+v\n", &protocol, got, want)
 		}
