@@ -64,6 +64,14 @@ func (h *handler) getJournal(w http.ResponseWriter, r *http.Request) {
 			h.sendError(w, r, http.StatusForbidden, message)
 			return
 		}
+		// This node may have missed a rollback. Its edits would then pass for the others' wherever theirs cannot be read.
+		if p["damagedOk"] == "true" && beforeUpgradeTo(s, mine.CTime) {
+			message := fmt.Sprintf("This node has cTime %d, and the node that repairs a segment has an earlier one: "+
+				"an upgrade or a rollback has not reached all nodes", mine.CTime)
+			h.logRefusal(r, "download refused: "+message, "jid", jid)
+			h.sendError(w, r, http.StatusForbidden, message)
+			return
+		}
 	}
 	first, err := parseSegmentTxID(p)
 	if err != nil {

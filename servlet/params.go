@@ -66,6 +66,13 @@ func parseStorageInfo(s string) (identity, error) {
 	return identity{namespaceID: int32(ns), clusterID: strings.SplitN(s, ":", 4)[3]}, nil
 }
 
+// beforeUpgradeTo reports whether a storageInfo parameter has an earlier cTime. A command that knows none gives no layout version either.
+func beforeUpgradeTo(storageInfo string, cTime int64) bool {
+	var layout, namespace, theirs int64
+	_, err := fmt.Sscanf(storageInfo, "%d:%d:%d:", &layout, &namespace, &theirs)
+	return err == nil && layout != 0 && theirs < cTime
+}
+
 // parseSegmentTxID reads the segmentTxId parameter (Java ServletUtil.parseLongParam).
 func parseSegmentTxID(p params) (storage.TxID, error) {
 	s, ok := p["segmentTxId"]

@@ -59,6 +59,10 @@ func TestFoundBugs(t *testing.T) {
 			by(0, Activate), by(0, Roll, lost(nodeC, First)), by(0, Roll), by(0, Write), {Kind: Sleep, For: 12 * time.Second},
 			on(nodeC, Empty), {Kind: Join, Node: nodeC, N: 1},
 		}},
+		"a repair took the segment of a node that had missed a rollback": {Site: three, Steps: []Step{
+			by(0, Upgrade), by(0, Shutdown), {Kind: Rollback, N: 1, Node: nodeA, Order: [MaxNodes]int{0, 1, 2}}, by(1, Activate),
+			by(1, Write), {Kind: WrongPlace, Node: nodeB, Pick: 1}, on(nodeB, Stop), on(nodeB, Start), by(2, Activate),
+		}},
 		"a sector of the next segment in a finalized one kept that from being repaired": {Site: syncing, Steps: []Step{
 			by(0, Activate), by(0, Activate), {Kind: Write, N: 3, Pick: 2227}, {Kind: WrongPlace, Node: nodeB, N: 1, Pick: 11372217529002443304},
 		}},

@@ -186,7 +186,7 @@ func (n *node) crash(how history.Kind) bool {
 	if p != nil {
 		close(crashed)
 	}
-	if p != nil && how == history.Stop {
+	if ended != nil && how == history.Stop {
 		<-ended
 	}
 	return p != nil

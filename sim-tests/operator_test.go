@@ -110,6 +110,7 @@ func (w *world) insist(a *writer, p *plan, log decided, name history.Call, req, 
 		if err := onAll(a, p, name, req, resp); err != nil {
 			return err
 		}
+		w.replaced++
 		w.ledger.replace(log)
 		for _, n := range w.nameNodes {
 			n.applied = 0

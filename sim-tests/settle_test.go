@@ -118,7 +118,10 @@ func (w *world) rollBesideSlowNode() string {
 func (w *world) finish(s history.Step) string {
 	outcome := w.nameNodeStep(s)
 	if n := w.nameNodes[s.NameNode]; outcome == waits {
-		if <-n.busy; n.active() != nil {
+		for !n.endsWithin(time.Minute) {
+			n.release(true)
+		}
+		if n.active() != nil {
 			return done
 		}
 		return "it has failed after a long wait"
@@ -191,6 +194,9 @@ func (w *world) needsOperator() string {
 			return "no node that is up has finalized an older segment"
 		}
 	}
+	if w.halfUpgraded() && slices.ContainsFunc(voters, func(n *node) bool { return len(w.health(n).DamagedSegments) > 0 }) {
+		return "a damaged node takes nothing from one that an upgrade has reached before it"
+	}
 	if w.noProofLeft() {
 		return "no proof is left that a good copy is of the same history"
 	}
@@ -240,8 +246,10 @@ func (w *world) noProofLeft() bool {
 // awaitSync waits until every node has each finalized segment whole that one has and that is not purged.
 func (w *world) awaitSync() {
 	log, nodes := w.ledger.before(math.MaxInt64), slices.Clone(w.nodes[:w.size])
-	if w.halfUpgraded() { // join refuses then, and the manual says to repeat the upgrade
-		nodes = slices.DeleteFunc(nodes, func(n *node) bool { return !n.formatted() })
+	if w.halfUpgraded() { // a join and a repair are refused then, and the manual says to repeat the upgrade
+		nodes = slices.DeleteFunc(nodes, func(n *node) bool {
+			return !n.formatted() || slices.ContainsFunc(w.spoiled, func(s spoiled) bool { return s.node == n })
+		})
 	}
 	lacks := func() string {
 		for _, first := range slices.Sorted(maps.Keys(log.segments)) {

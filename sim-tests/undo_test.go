@@ -22,6 +22,7 @@ func (w *world) mistakenFormat(s history.Step) string {
 	if w.unfinished != nil || w.oneMissedRollback() {
 		return skipped
 	}
+	w.replaced++
 	random, nodes := rand.New(rand.NewPCG(s.Pick, 0)), w.nodes[:w.size]
 	for _, n := range w.nameNodes {
 		if n.isBusy() { // a recovery that hears a formatted node loses edits by itself, as with Java's nodes
