@@ -191,7 +191,7 @@ func (w *world) standbyGetsMore(next int64, well wellNodes) bool {
 	cached, hung := 0, w.hung()
 	for _, n := range w.nodes[:w.size] {
 		// A node that is just as far as the standby says that nothing is new, and Hadoop's client believes the least of a majority.
-		if w.Tailing && n.running() != nil && !hung[n.id] && (n.mayEndAt(next-1) || n.changing.Load() > 0 && n.lastTxID() < next) {
+		if w.Tailing && n.running() != nil && !hung[n.id] && (n.mayEndAt(next-1) || n.changing.Load()+n.disk.waiting.Load() > 0 && n.lastTxID() < next) {
 			return false
 		}
 		if p := well[n.id]; p != nil && p.hasCached(next) {
