@@ -75,6 +75,15 @@ func (n *nameNode) isBusy() bool {
 	}
 }
 
+// forgetUnsure takes back the last transaction that it has read if that was not committed, and reports whether it has.
+func (n *nameNode) forgetUnsure() bool {
+	was := n.unsure > 0 && n.unsure == n.applied
+	if n.unsure = 0; was {
+		n.applied--
+	}
+	return was
+}
+
 // endsWithin reports whether its step does.
 func (n *nameNode) endsWithin(limit time.Duration) bool {
 	select {
@@ -175,14 +184,15 @@ func (w *writer) activate(p *plan, before func() error) error {
 	if err := w.recover(p); err != nil {
 		return err
 	}
-	if n := w.nameNode; n.applied == n.unsure && n.applied > 0 {
-		n.applied--
-	}
+	w.nameNode.forgetUnsure()
 	for read := 1; read > 0; {
 		var err error
 		if read, err = w.tail(p, w.world.CatchUpInProgress && !w.world.restarting); err != nil {
 			return err
 		}
+	}
+	if w.nameNode.forgetUnsure() { // Hadoop's client would begin after it, and leave a gap on any nodes
+		return fmt.Errorf("the takeover has read a first transaction that is not committed: %w", errLagging)
 	}
 	if err := before(); err != nil {
 		return err

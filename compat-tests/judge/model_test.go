@@ -134,6 +134,10 @@ func compareWithModel(q *quorum, h history.History, model []history.Outcome, tot
 			total["histories left where a standby was offered a dropped batch"]++
 			return ""
 		}
+		if strings.Contains(model[i].Error, "first transaction that is not committed") {
+			total["histories left where a takeover read a transaction that was not committed"]++
+			return ""
+		}
 		if got, want := inModelWords(o), model[i]; !sameOutcome(step, got, want) {
 			return fmt.Sprintf("%sthe client: %+v\nthe model:  %+v\n", &protocol, got, want)
 		}
