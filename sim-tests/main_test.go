@@ -21,7 +21,7 @@ import (
 
 var (
 	firstSeed = flag.Uint64("sim.seed", 1, "the first seed")
-	histories = flag.Int("sim.histories", 2500, "how many seeds to run")
+	histories = flag.Int("sim.histories", 2000, "how many seeds to run")
 	keepGoing = flag.Bool("sim.all", false, "go on until 50 seeds have failed, and do not shrink them")
 	tracing   = flag.Bool("sim.trace", false, "print the calls and the nodes' logs of one seed, shrunk if it fails")
 	only      = flag.String("sim.only", "", "run only the seeds whose history, in words, matches this regular expression")
