@@ -35,7 +35,7 @@ func segment(first uint64, n int) string {
 // remove stands for the content of a file that is not there.
 const remove = "\x00remove"
 
-// journalWith returns the files of a current/ that is in order, with txids 1 to 15 from the writer of epoch 3, but for the changes.
+// journalWith returns the files of a current/ that is in order, with txids 1 to 15 from the writer of epoch 3, with these changes.
 func journalWith(changes map[string]string) map[string]string {
 	all := map[string]string{"VERSION": version, "last-promised-epoch": "4\n", "last-writer-epoch": "3\n",
 		"committed-txid": "\x00\x00\x00\x00\x00\x00\x00\x0c", segmentA: segment(1, 5), segmentB: segment(6, 5), segmentOpen: segment(11, 5)}
