@@ -289,10 +289,13 @@ func (w *writer) recoverSegment(p *plan, first uint64) error {
 		req := &pb.AcceptRecoveryRequestProto{ReqInfo: c.request(), StateToAccept: state, FromURL: &from}
 		return c.call(p, history.AcceptRecovery, req, &pb.AcceptRecoveryResponseProto{})
 	})
+	if err == nil { // a node whose download has failed cannot finalize either
+		err = w.finalize(p, int64(first), int64(state.GetEndTxId()), toRecover)
+	}
 	if err != nil {
 		return causedBy{best.node, err}
 	}
-	return w.finalize(p, int64(first), int64(state.GetEndTxId()), toRecover)
+	return nil
 }
 
 // compareForRecovery is SegmentRecoveryComparator. Its assertion that finalized copies end alike is the ledger's.
