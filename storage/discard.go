@@ -3,6 +3,7 @@ package storage
 import (
 	"errors"
 	"io/fs"
+	"strings"
 )
 
 // Discard cuts the journal off before start (Java Journal.discardSegments, FileJournalManager.discardSegments): segments
@@ -94,7 +95,8 @@ func (d *Dir) lowerCommitted(limit TxID) error {
 	return d.committed.Persist()
 }
 
-// discardRecoveries removes the records and downloads of recoveries of segments at or after start.
+// discardRecoveries removes the records and downloads of recoveries of segments at or after start, and those segments that were
+// set aside as empty: they would say that a writer has come so far.
 func (d *Dir) discardRecoveries(start TxID) error {
 	records, err := d.paxosTxIDs()
 	if err != nil {
@@ -115,7 +117,13 @@ func (d *Dir) discardRecoveries(start TxID) error {
 		return err
 	}
 	for _, e := range entries {
-		if first, _, ok := ParseDownloadName(e.Name()); ok && first >= start {
+		first, _, ok := ParseDownloadName(e.Name())
+		if name, empty := strings.CutSuffix(e.Name(), SuffixEmpty); empty {
+			var s Segment
+			s, ok = ParseSegmentName(name)
+			first = s.First
+		}
+		if ok && first >= start {
 			if err := d.alter(onDiscard, removing(d.fs, d.segmentPath(e.Name()))); err != nil && !errors.Is(err, fs.ErrNotExist) {
 				return err
 			}
