@@ -36,7 +36,7 @@ func (d *Dir) Discard(start TxID) (aside []string, err error) {
 	if err := d.lowerCommitted(start - 1); err != nil {
 		return nil, err
 	}
-	if err := d.discardRecoveries(start); err != nil {
+	if err := d.discardLeftovers(start); err != nil {
 		return nil, err
 	}
 	if err := d.discardUnlisted(start); err != nil {
@@ -95,9 +95,9 @@ func (d *Dir) lowerCommitted(limit TxID) error {
 	return d.committed.Persist()
 }
 
-// discardRecoveries removes the records and downloads of recoveries of segments at or after start, and those segments that were
+// discardLeftovers removes the records and downloads of recoveries of segments at or after start, and those segments that were
 // set aside as empty: they would say that a writer has come so far.
-func (d *Dir) discardRecoveries(start TxID) error {
+func (d *Dir) discardLeftovers(start TxID) error {
 	records, err := d.paxosTxIDs()
 	if err != nil {
 		return err

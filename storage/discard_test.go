@@ -108,3 +108,17 @@ func TestDiscard(t *testing.T) {
 	_, err := d.Discard(4)
 	wantError(t, err, "java.io.IOException", "Invalid directory or I/O error occurred for dir: "+currentDir)
 }
+
+// TestDiscardRemovesEmptySegments: a segment that was set aside as empty goes with its txids. It would pass for one that a writer of the new
+// log has started.
+func TestDiscardRemovesEmptySegments(t *testing.T) {
+	name := func(first storage.TxID) string { return "current/" + storage.InProgressName(first) + storage.SuffixEmpty }
+	mem := formatted(t).put(name(4), "").put(name(7), "").put(name(9), "").settled()
+	_, err := mustOpen(t, mem).Discard(7)
+	must(t, err)
+	for first, want := range map[storage.TxID]bool{4: true, 7: false, 9: false} {
+		if got := has(t, mem, rootDir+"/"+name(first)); got != want {
+			t.Errorf("%s is there: %t, want %t", name(first), got, want)
+		}
+	}
+}
