@@ -112,7 +112,9 @@ func TestDiscard(t *testing.T) {
 // TestDiscardRemovesEmptySegments: a segment that was set aside as empty goes with its txids. It would pass for one that a writer of the new
 // log has started.
 func TestDiscardRemovesEmptySegments(t *testing.T) {
-	name := func(first storage.TxID) string { return "current/" + storage.InProgressName(first) + storage.SuffixEmpty }
+	name := func(first storage.TxID) string {
+		return "current/" + storage.InProgressName(first) + storage.SuffixEmpty
+	}
 	mem := formatted(t).put(name(4), "").put(name(7), "").put(name(9), "").settled()
 	_, err := mustOpen(t, mem).Discard(7)
 	must(t, err)
