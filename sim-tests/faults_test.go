@@ -323,7 +323,9 @@ var plantedFaults = []fault{
 	{"a node votes with epochs that were put in beside a rejected file", bySeed(115), []string{
 		srcPutIn, "if d.epochsWerePutIn()« && !FAULT» {"}},
 	{"a restart forgets at which epoch a file was rejected", bySeed(115), []string{
-		srcPutIn, "case !found« || FAULT»:"}},
+		srcPutIn, "if !found« || FAULT» {"}},
+	{"a restart believes an older writer's epoch that was put in", bySeed(125), []string{
+		srcPutIn, "if d.lowered(&d.writer)« && !FAULT» {"}},
 
 	// Reading the open segment
 	{"a reader does not ask a second time", bySeed(358), []string{

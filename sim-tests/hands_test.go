@@ -95,13 +95,17 @@ func copyTree(from, to *vfs.Mem, dir string, pause time.Duration) {
 			copyTree(from, to, name, pause)
 			continue
 		}
-		if f, err := to.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600); err == nil {
-			_, _ = f.WriteAt(readFile(from, name), 0)
-			_, _ = f.Sync(), f.Close()
-		}
+		copyFile(to, name, readFile(from, name))
 		time.Sleep(pause)
 	}
 	_, _ = to.SyncDir(dir), to.SyncDir(path.Dir(dir))
+}
+
+func copyFile(to *vfs.Mem, name string, content []byte) {
+	if f, err := to.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600); err == nil {
+		_, _ = f.WriteAt(content, 0)
+		_, _ = f.Sync(), f.Close()
+	}
 }
 
 // empty is rm -rf of all in the journal's directory, and reports whether it could be done.

@@ -98,6 +98,7 @@ var sequels = []struct {
 		s.join(s.a, 1)
 		s.do(without(history.Activate, s.c))
 	}},
+	{"an earlier writer's epoch is copied in", sequel.copyInOlderEpochs},
 }
 
 // playSequel plays the sequel of a seed, if it has one: of each 200 seeds, those from the 100th on have one each. So a new
@@ -325,6 +326,17 @@ func (s sequel) copyInNewerSegment() {
 // copyInEpochs has a writer whose segment stays empty, so that no newer one counts after the restart.
 func (s sequel) copyInEpochs() {
 	s.copyInLater(losing(without(history.Activate, s.b), history.Begin, s.a, s.c))
+	s.a.crash(history.Stop)
+	s.a.start()
+	s.do(plain(history.Activate))
+}
+
+// copyInOlderEpochs leaves a with the longer copy of a segment, and with the epoch of the writer before.
+func (s sequel) copyInOlderEpochs() {
+	earlier := s.a.disk.read("last-writer-epoch")
+	s.do(plain(history.Activate), without(history.Write, s.b))
+	s.c.crash(history.Kill)
+	copyFile(s.a.disk.content(), currentDir+"last-writer-epoch", earlier)
 	s.a.crash(history.Stop)
 	s.a.start()
 	s.do(plain(history.Activate))

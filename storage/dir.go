@@ -166,6 +166,7 @@ func Open(o Options) (*Dir, error) {
 // nothing.
 func (d *Dir) Close() error {
 	d.keeper.set(nil, nil)
+	_ = d.noticeOlderEpochs() // the node stops all the same
 	err := d.leaveCurrent()
 	if d.lock != nil {
 		err = errors.Join(err, d.lock.Close())

@@ -47,10 +47,13 @@ func (d *Dir) CheckAccess() error {
 }
 
 // CheckSmallFiles returns an error if VERSION or an epoch's file no longer says what this process knows, or if the record of the
-// newest segment's recovery is empty.
+// newest segment's recovery is empty. It keeps epochs that were put in over higher ones from counting at the next start.
 func (d *Dir) CheckSmallFiles() error {
 	if d.state != Normal || d.before != nil {
 		return nil
+	}
+	if err := d.noticeOlderEpochs(); err != nil {
+		return err
 	}
 	switch info, err := readVersion(d.data, d.o.Root, d.CurrentDir()); {
 	case errors.Is(err, fs.ErrNotExist):

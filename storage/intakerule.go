@@ -166,7 +166,7 @@ func (d *Dir) rejects(why error) bool {
 
 // reject renames a file that must not count. The caller syncs the directory.
 func (d *Dir) reject(name string, why error) error {
-	if err := d.noteRefusal(name); err != nil {
+	if err := d.noteRefusal(name + SuffixRejected); err != nil {
 		return err
 	}
 	path := d.segmentPath(name)

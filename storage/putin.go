@@ -12,13 +12,14 @@ import (
 // An operator may copy a whole directory over that of a running node, file by file. Java's node then has all of it. This one counts
 // some of the files only from its next start on, and renames those that conflict with its own. It must not vote on the rest.
 
-// refusedName is a file of current/ with the writer's epoch at which the first file was rejected. It lasts until the next segment
-// is started, or a start finds no rejected file. Another last-writer-epoch beside it was put in.
+// refusedName is a file of current/ with the node's own writer's epoch, written when a file is first rejected or an older
+// last-writer-epoch is put in. Another last-writer-epoch beside it was put in. It lasts until the next segment is started, or a start
+// finds neither.
 const refusedName = "gojn.refused"
 
 // refusal is what that file says; the zero value if there is none.
 type refusal struct {
-	name   string // of a rejected file, with its suffix
+	name   string // of a rejected file, with its suffix, or writerName
 	writer Epoch
 }
 
@@ -32,6 +33,10 @@ func (d *Dir) PutIn() error {
 		}
 	}
 	if d.epochsWerePutIn() {
+		if d.refused.name == writerName {
+			return fmt.Errorf("%s was put in over the node's own epoch %d. To fix it, stop this node, write that epoch back if its "+
+				"newest segment was not replaced too or else remove %s, and start the node", d.writer.Path, d.refused.writer, refusedName)
+		}
 		return fmt.Errorf("its epochs were put in beside %s, which does not count. To fix it, stop this node, take the suffix off "+
 			"that file if it belongs to those epochs or else remove it, and start the node", d.segmentPath(d.refused.name))
 	}
@@ -56,7 +61,47 @@ func (d *Dir) epochsWerePutIn() bool {
 	return err == nil && writer != d.refused.writer
 }
 
-// noteRefusal comes before a file is rejected.
+// noticeOlderEpochs keeps the next start from believing epochs that were put in over higher ones. The promise is written back. The
+// writer's epoch is not: it vouches for the newest segment, and the same copy may replace that by an earlier writer's.
+func (d *Dir) noticeOlderEpochs() error {
+	if d.state != Normal || d.before != nil || !d.lowered(&d.writer) && !d.lowered(&d.promised) {
+		return nil
+	}
+	if info, err := readVersion(d.data, d.o.Root, d.CurrentDir()); err != nil || info != d.info {
+		return nil //nolint:nilerr // this process knows nothing of another journal's epochs
+	}
+	if err := d.checkLocked(); err != nil {
+		return err
+	}
+	if d.lowered(&d.writer) {
+		if err := d.noteRefusal(writerName); err != nil {
+			return err
+		}
+	}
+	return d.writeBack(&d.promised)
+}
+
+// lowered reports whether the file has a lower epoch than this process has read or written.
+func (d *Dir) lowered(f *smallfile.PersistentLong) bool {
+	if !f.Cached() {
+		return false
+	}
+	own, _ := f.Get() // from memory
+	there, found, err := smallfile.ReadPersistentLong(d.data, f.Path)
+	return err == nil && found && there < own
+}
+
+// writeBack keeps the value in memory if it fails, which PersistentLong.Write does not.
+func (d *Dir) writeBack(f *smallfile.PersistentLong) error {
+	if !d.lowered(f) {
+		return nil
+	}
+	own, _ := f.Get() // from memory
+	_, err := smallfile.Replace(d.fs, f.Path, smallfile.FormatLong(own))
+	return err
+}
+
+// noteRefusal records the node's own epoch. name is the file that does not count.
 func (d *Dir) noteRefusal(name string) error {
 	if d.refused.name != "" {
 		return nil
@@ -67,7 +112,7 @@ func (d *Dir) noteRefusal(name string) error {
 	}
 	renamed, err := smallfile.Replace(d.fs, d.segmentPath(refusedName), smallfile.FormatLong(int64(writer)))
 	if renamed {
-		d.refused = refusal{name + SuffixRejected, writer}
+		d.refused = refusal{name, writer}
 	}
 	return err
 }
@@ -80,15 +125,18 @@ func (d *Dir) loadRefusal(entries []fs.DirEntry) error {
 			rejected = max(rejected, e.Name())
 		}
 	}
-	switch {
-	case !found:
+	if !found {
 		return nil
-	case rejected == "":
-		return d.removeIfThere(d.segmentPath(refusedName))
 	}
 	writer, _, err := smallfile.ReadPersistentLong(d.fs, d.segmentPath(refusedName))
 	if err != nil {
 		writer = -1
+	}
+	if rejected == "" {
+		if there, _, err := smallfile.ReadPersistentLong(d.fs, d.writer.Path); err == nil && there >= writer {
+			return d.removeIfThere(d.segmentPath(refusedName))
+		}
+		rejected = writerName
 	}
 	d.refused = refusal{rejected, Epoch(writer)}
 	return nil
@@ -101,6 +149,9 @@ func (d *Dir) endRefusal() error {
 		return nil
 	}
 	if err := errors.Join(d.checkLocked(), d.persistCommitted()); err != nil {
+		return err
+	}
+	if err := d.writeBack(&d.writer); err != nil {
 		return err
 	}
 	if err := errors.Join(d.removeIfThere(d.segmentPath(refusedName)), d.syncCurrent()); err != nil {

@@ -210,8 +210,8 @@ func (n Node) unfit(namespace Namespace, loss quorum.Loss) (list []problem) {
 }
 
 var (
-	// putIn matches the errors of storage.Dir.PutIn, and the name of a rejected file in them.
-	putIn         = regexp.MustCompile(`was put in while this node runs|were put in beside .*/(edits_[\d-]+)\.rejected`)
+	// putIn matches the errors of storage.Dir.PutIn, and the name of a rejected file or the own epoch in them.
+	putIn         = regexp.MustCompile(`was put in while this node runs|were put in beside .*/(edits_[\d-]+)\.rejected|over the node's own epoch (\d+)`)
 	errorOfAccess = regexp.MustCompile(`(?i)permission denied|already locked|not writable`)
 	errorOfDisk   = regexp.MustCompile(`(?i)read-only file system|input/output error|disk does not answer`)
 )

@@ -130,7 +130,16 @@ func (v sight) stepsForPutIn(s Status, n NodeStatus) []Step {
 		return v.roll(s)
 	}
 	on := list(v.hosts([]string{n.Address}))
-	rejected := putIn.FindStringSubmatch(n.Health.VoteError)[1]
+	match := putIn.FindStringSubmatch(n.Health.VoteError)
+	rejected, epoch := match[1], match[2]
+	if epoch != "" {
+		return []Step{
+			{On: on, Command: "systemctl stop " + nodeUnit},
+			{on, "echo " + epoch + " > " + filepath.Join(v.dir, "current", "last-writer-epoch"),
+				"if the copy has not replaced the newest segment; otherwise remove gojn.refused beside that file"},
+			{On: on, Command: "systemctl start " + nodeUnit},
+		}
+	}
 	if rejected == "" {
 		return []Step{{on, "systemctl restart " + nodeUnit, "the files that were put in count from then on; first remove any that must not"}}
 	}

@@ -48,10 +48,10 @@ func (s *Snapshot) finalized(tx storage.TxID) bool {
 	})
 }
 
-// checkEnd returns an error if the highest transaction may not be the end of the log here: the node was wiped, or a later segment
-// is in progress that this process does not write.
+// checkEnd returns an error if the highest transaction may not be the end of the log here: the journal is not served, the node was
+// wiped, or a later segment is in progress that this process does not write.
 func (s *Snapshot) checkEnd() error {
-	if s.Vote.Withheld {
+	if s.Vote.Withheld || s.Problem != nil || s.Suspicion != nil {
 		return editscache.NewMiss(0, "Highest txn ID available in the cache is %d, and this node may have lost later ones.", s.Highest)
 	}
 	for _, seg := range s.Segments {

@@ -298,7 +298,7 @@ func TestStaleSegment(t *testing.T) {
 }
 
 // TestAnswerThatIsNotTheEnd: a NameNode takes a short answer for the end of the log. So a cache that ends before a later segment
-// answers a CacheMissException, and so does a wiped node in place of "nothing new".
+// answers a CacheMissException, and so does a node that was wiped or cannot open its journal in place of "nothing new".
 func TestAnswerThatIsNotTheEnd(t *testing.T) {
 	j, _ := written(t, withEdits(newEnv(vfs.NewMem(), fetchBytes(segmentFile(20, 21))), 1<<20))
 	w := newWriter(t, j, 2)
@@ -309,6 +309,17 @@ func TestAnswerThatIsNotTheEnd(t *testing.T) {
 	wiped := openJournal(t, withEdits(newEnv(vfs.NewMem(), noFetch), 1<<20))
 	must(t, wiped.FormatLikePeer(j.Snapshot().Info))
 	wantNoEdits(t, wiped, 1, javaerr.CacheMiss, "may have lost later ones")
+
+	for _, spoil := range []func(*vfs.Mem){
+		func(mem *vfs.Mem) { must(t, mem.Remove(currentDir+"VERSION")) },
+		func(mem *vfs.Mem) { must(t, mem.RemoveAll(journalRoot)); writeTo(t, mem, journalRoot, nil) },
+	} {
+		mem := vfs.NewMem()
+		written(t, newEnv(mem, noFetch))
+		mem = everything(mem)
+		spoil(mem)
+		wantNoEdits(t, openJournal(t, withEdits(newEnv(mem, noFetch), 1<<20)), 1, javaerr.CacheMiss, "may have lost later ones")
+	}
 }
 
 // TestEditsAfterARestart: after a restart the cache is empty, and a segment whose end is not known is not the end of the log.

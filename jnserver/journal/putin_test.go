@@ -146,6 +146,44 @@ func TestEpochsBesideARejectedFile(t *testing.T) {
 	}
 }
 
+// TestOlderEpochsArePutIn: if a copy has put older epochs over a node's own, the node keeps its promise over a restart, and does not
+// vote with the older writer's epoch. That ends when a writer starts a segment, or an operator has decided.
+func TestOlderEpochsArePutIn(t *testing.T) {
+	put := func(name, epoch string) func(*watched) {
+		return func(n *watched) { writeTo(t, n.mem, currentDir+name, []byte(epoch+"\n")) }
+	}
+	promise, older, own := put("last-promised-epoch", "1"), put("last-writer-epoch", "1"), put("last-writer-epoch", "3")
+	inspect := func(n *watched) { n.j.Inspect(journal.Trial{}, func() {}) }
+	kill := func(n *watched) { n.mem = everything(n.mem); n.j = openJournal(t, newEnv(n.mem, noFetch)) }
+	roll := func(n *watched) { n.open(21, 21) }
+	forget := func(n *watched) { must(t, n.mem.Remove(currentDir+"gojn.refused")) }
+	type steps = []func(*watched)
+	for name, tt := range map[string]struct {
+		steps
+		writer storage.Epoch // 0: it does not vote
+	}{
+		"the promise alone":        {steps{promise, inspect, kill}, 3},
+		"a stop":                   {steps{promise, older, (*watched).restart}, 0},
+		"a kill":                   {steps{older, inspect, promise, inspect, kill, kill}, 0},
+		"no restart":               {steps{promise, older, inspect}, 3},
+		"a roll before a restart":  {steps{promise, older, inspect, roll, kill}, 3},
+		"a roll after a restart":   {steps{promise, older, inspect, kill, roll, kill}, 3},
+		"the own epoch is back":    {steps{older, inspect, own, kill}, 3},
+		"the older one is to stay": {steps{older, inspect, forget, kill}, 1},
+	} {
+		n := newWatched(t)
+		n.w = &writer{Epoch: 3}
+		n.open(10, 20)
+		for _, step := range tt.steps {
+			step(n)
+		}
+		s := n.j.Snapshot()
+		if s.Promised != 3 || s.Votes() != (tt.writer != 0) || s.Votes() && s.Writer != tt.writer {
+			t.Errorf("%s: promised %d, writer %d, %v", name, s.Promised, s.Writer, s.PutIn)
+		}
+	}
+}
+
 // TestPutInPromiseStays: a wiped node does not write a promise that it has heard over a higher one that was put in.
 func TestPutInPromiseStays(t *testing.T) {
 	j, mem, _ := wipedJournal(t, nil)
