@@ -107,8 +107,13 @@ func (j *Journal) ClaimVote(ctx context.Context) {
 // withWriter is withLock for the calls that let a writer in. Its other calls need a segment that one of these has put here, or
 // acknowledge nothing new.
 func (j *Journal) withWriter(ctx context.Context, op string, r RequestInfo, call func() error) error {
+	before := j.Snapshot()
 	heard := j.askPromises(ctx)
 	return j.withLock(op, func() error {
+		// The call names no namespace, and Java's node would have done it before that format or rollback.
+		if before.Vote.Withheld && before.generation != j.dir.Generation() {
+			return refuse(javaerr.IOException, "The journal was replaced while this node asked the others about the writer of epoch %d", r.Epoch)
+		}
 		if err := j.checkPromises(r, heard); err != nil {
 			return err
 		}

@@ -377,6 +377,20 @@ func TestClaimPromisesNoMore(t *testing.T) {
 	wantPromised(t, j, 3)
 }
 
+// TestFormatWhileAWriterIsChecked: a call that has waited for the other nodes does not reach a journal that was formatted meanwhile.
+func TestFormatWhileAWriterIsChecked(t *testing.T) {
+	peers := &fakePeers{}
+	j, _, _ := wipedJournal(t, peers)
+	peers.Meantime = func() {
+		peers.Meantime = nil
+		other := formatRequest()
+		other.Info.NamespaceID, other.Force = other.Info.NamespaceID+1, new(true)
+		must(t, j.Format(other))
+	}
+	wantError(t, j.StartLogSegment((&writer{Epoch: 3, Committed: 5}).Info(), 6, layout), javaerr.IOException, "was replaced while")
+	wantPromised(t, j, 0)
+}
+
 // TestFirstSegmentOnAWipedNode: all before the segment that gives the vote back is recorded as committed, unless more is known or
 // nothing is before it.
 func TestFirstSegmentOnAWipedNode(t *testing.T) {
