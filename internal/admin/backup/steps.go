@@ -3,11 +3,10 @@ package backup
 import (
 	"fmt"
 	"path"
-	"regexp"
-	"strconv"
 	"strings"
 	"time"
-	"unicode/utf8"
+
+	"gojn/internal/base/shell"
 )
 
 // Step is commands for the HDFS user's bash that follow a restore. No command needs a variable of another, and each is safe after
@@ -39,7 +38,7 @@ func (s script) steps() (list []Step) {
 			list = append(list, Step{where, what, commands})
 		}
 	}
-	first, fs, back := fmt.Sprintf("%s (%s)", s.ID, s.Host), quote("hdfs://"+s.Nameservice), s.use != JournalKept
+	first, fs, back := fmt.Sprintf("%s (%s)", s.ID, s.Host), shell.Quote("hdfs://"+s.Nameservice), s.use != JournalKept
 	leave := "forceExit" // leave is refused if there are blocks from after the point
 	if strings.HasPrefix(s.Release, "2.7.") {
 		leave = "leave"
@@ -64,7 +63,7 @@ func (s script) steps() (list []Step) {
 	// An observer refuses, and the image may be an observer's.
 	add(!s.AutomaticFailover, first, "make the first NameNode active that is no observer",
 		fmt.Sprintf(`for id in $(hdfs getconf -confKey %s | tr , ' '); do hdfs haadmin -ns %s -transitionToActive "$id" && break; done`,
-			quote("dfs.ha.namenodes."+s.Nameservice), quote(s.Nameservice)))
+			shell.Quote("dfs.ha.namenodes."+s.Nameservice), shell.Quote(s.Nameservice)))
 	add(back, dataNodes, "start it; from here on newer blocks may be deleted", s.daemon("start datanode"))
 	add(back, first, "when all DataNodes have reported, end safe mode and list the files that lack blocks",
 		fmt.Sprintf("hdfs dfsadmin -fs %s -safemode %s", fs, leave), "hdfs fsck "+fs+"/")
@@ -86,7 +85,7 @@ func (s script) aside() string { return "before-restore-" + s.now.UTC().Format("
 func (s script) findJournal() string {
 	const key = "dfs.journalnode.edits.dir"
 	return fmt.Sprintf("dir=$({ hdfs getconf -confKey %s || hdfs getconf -confKey %s || printf %%s %s; } 2>/dev/null)/%s",
-		quote(key+"."+s.Nameservice), key, quote(s.editsDir), quote(s.journal))
+		shell.Quote(key+"."+s.Nameservice), key, shell.Quote(s.editsDir), shell.Quote(s.journal))
 }
 
 // moveJournal does nothing the second time, also on a new disk. Java's node does not open previous/ without current/.
@@ -97,20 +96,20 @@ func (s script) moveJournal() string {
 
 // install does nothing the second time. Without -force -initializeSharedEdits refuses a journal that was not moved.
 func (s script) install() (commands []string) {
-	from, home := quote(path.Join(s.restored, "current")), s.restored
+	from, home := shell.Quote(path.Join(s.restored, "current")), s.restored
 	var ready string
 	for _, dir := range s.Dirs {
 		if path.Clean(dir) == s.restored {
 			continue
 		}
-		current, aside := quote(path.Join(dir, "current")), quote(path.Join(dir, s.aside()))
+		current, aside := shell.Quote(path.Join(dir, "current")), shell.Quote(path.Join(dir, s.aside()))
 		commands = append(commands,
 			fmt.Sprintf("test -e %s || { test -d %s && mkdir -p %s && mv -T %[3]s %[1]s; }", aside, from, current),
 			fmt.Sprintf("test -e %s || { cp -rT %s %[1]s.new && sync && mv -T %[1]s.new %[1]s; }", current, from))
 		ready, home = ready+fmt.Sprintf("test -e %s && test -e %s && ", aside, current), dir
 	}
 	if s.use != JournalKept {
-		filled := quote(path.Join(home, s.aside()+".journal-filled"))
+		filled := shell.Quote(path.Join(home, s.aside()+".journal-filled"))
 		commands = append(commands, fmt.Sprintf("test -e %s || { %shdfs namenode -initializeSharedEdits -nonInteractive && touch %[1]s; }", filled, ready))
 		ready = "test -e " + filled + " && "
 	}
@@ -120,32 +119,11 @@ func (s script) install() (commands []string) {
 // bootstrap moves aside all that -bootstrapStandby formats, each time. The backup knows only the directories of the image's NameNode,
 // so it reads the keys as NameNode.initializeGenericKeys does. A machine that does not name its NameNode runs only one.
 func (s script) bootstrap() string {
-	return s.daemon("stop namenode") + `; (ns=` + quote(s.Nameservice) + `; ` +
+	return s.daemon("stop namenode") + `; (ns=` + shell.Quote(s.Nameservice) + `; ` +
 		`conf() { for key; do hdfs getconf -confKey "$key" 2>/dev/null && return; done; }; ` +
 		`dirs=$(for id in $(conf dfs.ha.namenode.id "dfs.ha.namenodes.$ns" | tr , ' '); do ` +
 		`for k in dfs.namenode.{name,edits}.dir; do conf "$k.$ns.$id" "$k.$ns" $k || exit; done; done) && test -n "$dirs" && ` +
 		`tr , '\n' <<<"$dirs" | while read -r dir; do [[ $dir != file:* ]] || dir=$(printf %b "$(sed 's/^file://; s/%/\\x/g' <<<"$dir")"); ` +
 		`test ! -e "$dir/current" || mv -T "$dir/current" "$(mktemp -d "$dir/` + s.aside() + `.XXX")" || exit; done) && ` +
 		`hdfs namenode -bootstrapStandby -force`
-}
-
-var plainWord = regexp.MustCompile(`^[\w./:@+-]+$`)
-
-// quote makes text one word for bash. What a terminal would not show as it is, and a command's output therefore replaces, is escaped.
-func quote(text string) string {
-	switch {
-	case plainWord.MatchString(text):
-		return text
-	case utf8.ValidString(text) && !strings.ContainsFunc(text, func(r rune) bool { return !strconv.IsPrint(r) }):
-		return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
-	}
-	word := []byte("$'")
-	for _, c := range []byte(text) {
-		if c < ' ' || c > '~' || c == '\'' || c == '\\' {
-			word = fmt.Appendf(word, `\x%02x`, c)
-		} else {
-			word = append(word, c)
-		}
-	}
-	return string(word) + "'"
 }
