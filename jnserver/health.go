@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"gojn/internal/fault"
 	"gojn/jnserver/journal"
 	"gojn/storage"
 )
@@ -17,9 +18,11 @@ type JournalHealth struct {
 	// Unused: the configuration names other journals, and no NameNode has called for this one since the start. Its faults are none of
 	// the node's.
 	Unused bool
+	// Faults are the errors below and the Bad segments, each with its kind.
+	Faults fault.List
 	// OpenError is why the journal, or one of its small files, cannot be read; nil if it can.
 	OpenError error
-	// Bad are the segments that this node neither finalizes nor offers to others.
+	// Bad are the segments that cannot be trusted here.
 	Bad []journal.BadSegment
 	// Newest is the newest segment if its file was removed, replaced or cut under this process; else its Name is "". Bad has it too.
 	Newest journal.BadSegment
@@ -63,7 +66,7 @@ func (n *Node) Health() []JournalHealth {
 		byID[jid] = JournalHealth{}
 	}
 	for jid, err := range n.Failed() {
-		byID[jid] = JournalHealth{OpenError: notOpened(err, n.rootOf(jid))}
+		byID[jid] = JournalHealth{OpenError: unreadable(err, n.rootOf(jid))}
 	}
 	notOpen, open := n.foundIDs(), make(map[string]*journal.Journal)
 	for _, j := range n.Journals() { // after the others: one of them may have been opened meanwhile
@@ -71,7 +74,7 @@ func (n *Node) Health() []JournalHealth {
 		open[j.ID()] = j
 		byID[j.ID()] = JournalHealth{
 			Formatted:  s.Formatted(),
-			OpenError:  cmp.Or(s.Problem, damagedFile(cmp.Or(s.Suspicion, s.EpochErr, s.CommittedErr), s.Root)),
+			OpenError:  unreadable(cmp.Or(s.Problem, s.Suspicion, s.EpochErr, s.CommittedErr), s.Root),
 			Bad:        s.Bad,
 			VoteError:  j.VoteError(),
 			Space:      s.Space,
@@ -85,6 +88,7 @@ func (n *Node) Health() []JournalHealth {
 		h := byID[jid]
 		h.JournalID, h.Unused = jid, n.unnamed(jid)
 		n.writers.addTo(&h, open[jid])
+		h.Faults = h.faults(open[jid])
 		switch {
 		case h.Participation.Writing:
 		case h.OpenError != nil:
@@ -98,6 +102,24 @@ func (n *Node) Health() []JournalHealth {
 		}
 		list = append(list, h)
 	}
+	return list
+}
+
+// faults gives each error its kind. j is nil if the journal is not open.
+func (h JournalHealth) faults(j *journal.Journal) (list fault.List) {
+	list = list.With(fault.DiskFails, h.DiskError).With(fault.DiskFull, h.Space.Problem).With(fault.Unreadable, h.OpenError).
+		With(fault.RefusedWriter, h.WriterError).With(fault.Wiped, h.VoteError)
+	for _, b := range h.Bad {
+		kind := fault.Damaged
+		switch segs := j.Snapshot().Segments; {
+		case b.Name == h.Newest.Name && h.Participation.Writing:
+			kind = fault.OpenSegmentCut
+		case len(segs) > 0 && segs[len(segs)-1].InProgress && segs[len(segs)-1].Name == b.Name:
+			kind = fault.OpenDamaged
+		}
+		list = append(list, fault.Fault{Kind: kind, Text: b.Name + ": " + b.Why()})
+	}
+	slices.SortStableFunc(list, fault.Compare)
 	return list
 }
 

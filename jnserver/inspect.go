@@ -4,13 +4,13 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"io/fs"
 	"slices"
-	"strings"
 	"time"
 
+	"gojn/internal/fault"
 	"gojn/jnserver/journal"
 	"gojn/storage"
+	"gojn/storage/vfs"
 )
 
 const (
@@ -76,12 +76,12 @@ func (n *Node) Inspect(j *journal.Journal, start func(task func())) (done <-chan
 func (in *inspection) addTo(h *JournalHealth, s *journal.Snapshot, op string, now time.Time) {
 	h.Newest = in.Newest
 	if waits := now.Sub(in.began); in.running != nil && waits >= in.patience(op) {
-		h.DiskError = fmt.Errorf("the disk of %s hangs or is frozen: it has not answered for %s. Look at it (dmesg); a restart does not help",
-			s.Root, waits.Truncate(time.Second))
+		h.DiskError = fault.DiskFails.Errorf("the disk of %s hangs or is frozen: it has not answered for %s", s.Root,
+			waits.Truncate(time.Second)).WithRemedy(s.Root)
 	} else if in.Disk != nil {
-		h.DiskError = fmt.Errorf("%s cannot be written: %w. Correct its mount, owner or mode, or replace the disk", s.Root, in.Disk)
+		h.DiskError = fault.DiskFails.Errorf("%s cannot be written: %w. Correct its mount, owner or mode, or replace the disk", s.Root, in.Disk)
 	}
-	h.OpenError = cmp.Or(h.OpenError, damagedFile(in.SmallFiles, s.Root))
+	h.OpenError = cmp.Or(h.OpenError, unreadable(in.SmallFiles, s.Root))
 	if b := in.Newest; b.Name != "" && !slices.ContainsFunc(h.Bad, func(o journal.BadSegment) bool { return o.First == b.First }) {
 		h.Bad = append(slices.Clip(h.Bad), b)
 	}
@@ -102,23 +102,21 @@ func (in *inspection) patience(op string) time.Duration {
 	return readPatience
 }
 
-// damagedFile adds the remedy to the error of a small file in the journal at root, and says "empty" where Java's words do not.
-func damagedFile(err error, root string) error {
-	if path := (*fs.PathError)(nil); err == nil || errors.As(err, &path) && !errors.Is(err, fs.ErrNotExist) {
-		return err // it is the path that needs repair
+// unreadable is the fault for an error of the journal at root or of one of its small files; nil for none.
+func unreadable(err error, root string) error {
+	kind := fault.OfRead(err)
+	switch f, known := errors.AsType[fault.Fault](err); {
+	case err == nil:
+		return nil
+	case known:
+		kind = f.Kind
+	case errors.Is(err, vfs.ErrLocked), errors.Is(err, storage.ErrLostLock):
+		kind = fault.NoAccess
 	}
-	if empty := (*storage.EmptyFileError)(nil); errors.As(err, &empty) {
+	if empty, ok := errors.AsType[*storage.EmptyFileError](err); ok { // Java's words do not say so
 		err = fmt.Errorf("%s is empty", empty.Path)
 	}
-	return fmt.Errorf("%w; stop the node and run 'journalnode fsck --repair %s'", err, root)
-}
-
-// notOpened is the error with which the journal at root could not be opened, for Health.
-func notOpened(err error, root string) error {
-	if strings.Contains(err.Error(), "VERSION") { // Java's errors for that file have several classes
-		return damagedFile(err, root)
-	}
-	return err
+	return kind.Errorf("%w", err).WithRemedy(root)
 }
 
 // removed are finalized segments whose files were removed under this process.

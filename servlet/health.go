@@ -2,11 +2,13 @@ package servlet
 
 import (
 	"encoding/json"
+	"fmt"
 	"net/http"
 	"slices"
 	"strings"
 	"time"
 
+	"gojn/internal/fault"
 	"gojn/storage"
 )
 
@@ -25,6 +27,8 @@ type Health struct {
 	Downloads []Download `json:"downloads,omitempty"`
 	// LoginError is why the node gets no Kerberos ticket of its own.
 	LoginError string `json:"loginError,omitempty"`
+	// Faults are AllFaults. The handler sets them.
+	Faults fault.List `json:"faults,omitempty"`
 }
 
 // JournalHealth is the state of one journal. It is degraded if it has Problems.
@@ -36,6 +40,8 @@ type JournalHealth struct {
 	// Unused: the configuration names other journals, and no NameNode has called for this one since the start. Its Problems do not
 	// make the node degraded.
 	Unused bool `json:"unused,omitempty"`
+	// Faults are the fields from OpenError to PromiseError, each with its kind. Earlier versions do not send them: see AllFaults.
+	Faults fault.List `json:"faults,omitempty"`
 	// OpenError is why the journal, or one of its small files, could not be read.
 	OpenError string `json:"openError,omitempty"`
 	// DamagedSegments are not repaired yet: their bytes are damaged or lost, or a write to them failed.
@@ -101,6 +107,11 @@ type Format struct {
 	LastTxID  int64     `json:"lastTxId"`
 }
 
+func (f Format) String() string {
+	return fmt.Sprintf("%s at %s formatted the journal at %s, which replaced the edits of cluster %s up to txid %d", f.User, f.Client,
+		f.At.UTC().Format(time.DateTime+" MST"), f.ClusterID, f.LastTxID)
+}
+
 // Download is an attempt to fetch from another node, without a segment.
 type Download struct {
 	Node  string    `json:"node"` // its RPC address
@@ -147,59 +158,58 @@ type DamagedSegment struct {
 	Reason string `json:"reason"`
 }
 
-// problem is a reason for which a journal is degraded: in a few words, and as /health has it.
-type problem struct{ word, text string }
-
-// problems is the one list of what makes a journal degraded, the worst first.
-func (j JournalHealth) problems() []problem {
-	list := slices.DeleteFunc([]problem{
-		{"cannot be read", j.OpenError}, {"its disk fails", j.DiskError}, {"its writer was refused", j.WriterError}, {"disk space", j.SpaceError},
-		{"does not vote", j.VoteError}, {"has promised too much", j.PromiseError},
-	}, func(p problem) bool { return p.text == "" })
-	for _, s := range j.DamagedSegments {
-		list = append(list, problem{"damaged segment", s.Name + ": " + s.Reason})
+// AllFaults are the Faults. Of an earlier version's answer they are guessed from the other fields.
+func (j JournalHealth) AllFaults() fault.List {
+	if len(j.Faults) > 0 {
+		return j.Faults
 	}
-	return list
+	space := fault.DiskFull
+	if strings.HasPrefix(j.SpaceError, "no space is kept") {
+		space = fault.NoReserve
+	}
+	list := fault.List{{Kind: fault.DiskFails, Text: j.DiskError}, {Kind: space, Text: j.SpaceError},
+		{Kind: fault.OfReadText(j.OpenError), Text: j.OpenError}, {Kind: fault.RefusedWriter, Text: j.WriterError},
+		{Kind: fault.Wiped, Text: j.VoteError}, {Kind: fault.PromisedMore, Text: j.PromiseError}}
+	for _, s := range j.DamagedSegments {
+		list = append(list, fault.Fault{Kind: fault.Damaged, Text: s.Name + ": " + s.Reason})
+	}
+	return slices.DeleteFunc(list, func(f fault.Fault) bool { return f.Text == "" })
 }
 
 // Problems are the reasons for which the journal is degraded, the worst first.
-func (j JournalHealth) Problems() []string {
-	list := []string{}
-	for _, p := range j.problems() {
-		list = append(list, p.text)
-	}
-	return list
-}
+func (j JournalHealth) Problems() []string { return j.AllFaults().Texts() }
 
 // Summary names the kinds of the Problems in a few words; "" if there are none.
 func (j JournalHealth) Summary() string {
 	var words []string
-	for _, p := range j.problems() {
-		words = append(words, p.word)
+	for _, f := range j.AllFaults() {
+		words = append(words, f.Kind.Summary())
 	}
 	return strings.Join(slices.Compact(words), ", ")
 }
 
 // OK reports whether the journal is in order.
-func (j JournalHealth) OK() bool { return len(j.problems()) == 0 }
+func (j JournalHealth) OK() bool { return len(j.AllFaults()) == 0 }
 
 // FailedDownloads are those from nodes that are up.
 func (h Health) FailedDownloads() []Download {
 	return slices.DeleteFunc(slices.Clone(h.Downloads), func(d Download) bool { return d.Error == "" || !d.Reachable })
 }
 
-// Problems are the reasons for which the node is degraded whatever its journals are. It serves its writers all the same, and a
-// restart does not help: it may fail when a recovery needs another node's segment.
-func (h Health) Problems() []string {
-	var list []string
+// AllFaults are those of the node, whatever its journals are. It serves its writers all the same, and a restart does not help: it may
+// fail when a recovery needs another node's segment.
+func (h Health) AllFaults() (list fault.List) {
 	if h.LoginError != "" {
-		list = append(list, "no Kerberos ticket: "+h.LoginError)
+		list = append(list, fault.NoTicket.Errorf("no Kerberos ticket: %s", h.LoginError))
 	}
 	for _, d := range h.FailedDownloads() {
-		list = append(list, "no downloads from "+d.Node+": "+d.Error)
+		list = append(list, fault.NoDownloads.Errorf("no downloads from %s: %s", d.Node, d.Error))
 	}
 	return list
 }
+
+// Problems are the texts of AllFaults.
+func (h Health) Problems() []string { return h.AllFaults().Texts() }
 
 // JournalsOK reports whether all journals of the node are in order, except those that are Unused.
 func (h Health) JournalsOK() bool {
@@ -212,7 +222,7 @@ func (h Health) OK() bool { return h.JournalsOK() && len(h.Problems()) == 0 }
 // health answers /health: 200 if all is in order, else 503.
 func (h *handler) health(w http.ResponseWriter, r *http.Request) {
 	state := h.conf.Health()
-	state.Status = statusWord(state.OK())
+	state.Status, state.Faults = statusWord(state.OK()), state.AllFaults()
 	state.Journals = append([]JournalHealth{}, state.Journals...) // [] in JSON, not null
 	for i := range state.Journals {
 		state.Journals[i].Status = statusWord(state.Journals[i].OK())

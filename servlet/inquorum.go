@@ -1,6 +1,10 @@
 package servlet
 
-import "net/http"
+import (
+	"net/http"
+
+	"gojn/internal/fault"
+)
 
 // InQuorum is the answer of /in-quorum: whether another node may be restarted, because the writer's segment of each journal is
 // open on this one, or because there is no writer.
@@ -15,6 +19,8 @@ type JournalInQuorum struct {
 	JournalID string `json:"jid"`
 	InQuorum  bool   `json:"inQuorum"`
 	Reason    string `json:"reason"`
+	// Kind is that of the fault that keeps the node out; "" if it is in, or if nothing is known yet.
+	Kind fault.Kind `json:"kind,omitempty"`
 }
 
 // inQuorum answers /in-quorum: 200 if yes, 503 if no or not known.

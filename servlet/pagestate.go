@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"gojn/storage"
 )
 
 // journalState is what is said of a journal, in a row and in full.
@@ -34,12 +36,14 @@ func stateOf(p Page, h JournalHealth) journalState {
 		takesPart, s.reason = p.InQuorum.Journals[i].InQuorum, p.InQuorum.Journals[i].Reason
 	}
 	missing := slices.ContainsFunc(s.details.Segments, func(r SegmentRange) bool { return r.State == Missing })
-	problems := h.problems()
+	problems := h.AllFaults()
 	switch {
 	case len(problems) > 0 && h.Unused && takesPart:
-		s.word, s.urgency = "not in use: "+problems[0].word, late
+		s.word, s.urgency = "not in use: "+problems[0].Kind.Summary(), late
 	case len(problems) > 0:
-		s.word, s.urgency = "degraded: "+problems[0].word, broken
+		s.word, s.urgency = "degraded: "+problems[0].Kind.Summary(), broken
+	case justFormatted(h):
+		s.word, s.urgency = "was formatted", urgent
 	case !takesPart:
 		s.word, s.urgency = "not in the quorum", urgent
 	case s.details.margin() != "":
@@ -78,23 +82,27 @@ func (j PageJournal) margin() string {
 const noMajority = "too few others in order"
 
 // problemsOf is the journal's problems as the page has them.
-func problemsOf(h JournalHealth) []problem {
-	h.DamagedSegments = h.DamagedSegments[:min(len(h.DamagedSegments), maxProblems)]
-	list := h.problems()
-	for i, p := range list {
-		name, reason, _ := strings.Cut(p.text, ": ")
-		switch {
-		case p.text == h.OpenError, p.text == h.VoteError: // these do not say what follows from them
-			p.text = p.word + ": " + p.text
-		case i >= len(list)-len(h.DamagedSegments) && strings.Contains(reason, name):
-			p.text = reason
+func problemsOf(h JournalHealth) (list []string) {
+	if justFormatted(h) {
+		list = append(list, shown(h.Replaced.String())+". If that was a mistake, run 'journalnode status', which has the steps to undo it")
+	}
+	faults := h.AllFaults()
+	for _, f := range faults[:min(len(faults), maxProblems)] {
+		switch name, reason, _ := strings.Cut(f.Text, ": "); {
+		case f.Text == h.OpenError, f.Text == h.VoteError: // these do not say what follows from them
+			f.Text = f.Kind.Summary() + ": " + f.Text
+		case strings.Contains(reason, name): // of a segment
+			f.Text = reason
 		}
-		list[i].text = sentence(p.text)
+		list = append(list, sentence(f.Text))
 	}
 	return list
 }
 
-// maxProblems is how many damaged segments are listed; /health has all.
+// justFormatted reports whether a format has replaced edits, and no NameNode has written since.
+func justFormatted(h JournalHealth) bool { return h.Replaced != nil && !h.Writing && h.OldestTxID == 0 }
+
+// maxProblems is how many are listed; /health has all.
 const maxProblems = 10
 
 func (s journalState) row() journalRow {
@@ -118,11 +126,12 @@ func (s journalState) view(only bool, now time.Time) journalView {
 	if only && !s.health.Formatted && s.health.OpenError == "" {
 		v.State = sentence(s.health.NotWriting)
 	}
-	for _, p := range problemsOf(s.health) {
-		v.Problems = append(v.Problems, p.text)
-	}
+	v.Problems = problemsOf(s.health)
 	if s.open {
 		v.Facts = journalFacts(s.details, now)
+		if k, ok := storage.Replaced(s.health.Kept); ok {
+			v.Facts = append(v.Facts, fact{Name: "Kept copy", Value: shown(k.Name), Note: "of the journal before the last format"})
+		}
 		v.Strip = stripOf(s.details.Segments, s.health.Sync)
 		v.Chart = chartOf(s.details.Syncs, now)
 		v.Peers = peerRows(s.details, now)

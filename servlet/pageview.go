@@ -87,11 +87,7 @@ func viewOf(p Page, jid string, now time.Time) pageView {
 	}
 	switch {
 	case degraded > 0 && len(states) == 1:
-		var words []string
-		for _, p := range problemsOf(p.Health.Journals[0]) {
-			words = append(words, p.word)
-		}
-		v.Degraded = "Degraded: " + strings.Join(slices.Compact(words), ", ")
+		v.Degraded = "Degraded: " + p.Health.Journals[0].Summary()
 	case degraded > 0:
 		v.Degraded = fmt.Sprintf("Degraded: %d of %d journals", degraded, len(states))
 	}
@@ -138,6 +134,8 @@ func verdict(p Page) (headline, reason string, alarm bool) {
 	switch {
 	case !p.Health.Ready:
 		return "Stopping", reason, true
+	case slices.ContainsFunc(journals, justFormatted):
+		return "A format has replaced the edits", reason, true
 	case out > 0 && out < len(p.InQuorum.Journals):
 		return fmt.Sprintf("Not in the quorum of %d of %d journals", out, len(p.InQuorum.Journals)), reason, true
 	case !p.InQuorum.InQuorum:

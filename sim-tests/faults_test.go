@@ -43,7 +43,7 @@ const (
 //     Nor does a finalized file (TestOpenSegmentThatANodeHasFinalized): what it has is decided, and the copies must have the same bytes.
 //   - A name for several nodes stands for at least three (TestHighestPromise_Lists). The simulation has only addresses.
 //   - journalnode join fetches by a list that lacks the node (TestNotInTheList). Otherwise the node only has its segments later.
-var plantedFaults = []fault{
+var plantedFaults = []plantedFault{
 	// What is on disk before an answer, and Rules
 	{"a fenced writer is not refused", inWorld("wiped-and-fenced", "--- --- ---"), []string{
 		srcEpochs, "if r.Epoch < f.promised« && !FAULT» {"}},

@@ -48,7 +48,7 @@ func TestHistories(t *testing.T) {
 	}
 	if *tracing {
 		h := history.Generate(*firstSeed)
-		if r := run(t, h, nil); r.Rule != "" {
+		if r := run(t, h, nil); r.Rule != "" && !*keepGoing {
 			h = shrink(t, h, r.Rule)
 		}
 		if r := run(t, h, os.Stdout); r.Rule != "" {

@@ -24,8 +24,8 @@ var fromFirstSeed = flag.Bool("sim.search", false, "look for each planted fault 
 // seedsPerFault is within how many seeds a planted fault must be found.
 const seedsPerFault = 3000
 
-// fault breaks one rule of the product.
-type fault struct {
+// plantedFault breaks one rule of the product.
+type plantedFault struct {
 	name string
 	by   finder
 	// edits are pairs of a source file and a text that it has once. What stands between « and » is inserted there. In that, FAULT

@@ -75,8 +75,9 @@ func run(t *testing.T, h history.History, traces io.Writer) (r result) {
 		if !w.failed() {
 			w.trace("the faults stop")
 			w.Edits = append(w.Edits, history.Outcome{})
-			w.Outcomes = append(w.Outcomes, w.settle())
-			if w.Outcomes[len(h.Steps)] == done {
+			if h.Seed >= firstNight {
+				w.Outcomes = append(w.Outcomes, w.badNight(h.Seed))
+			} else if w.Outcomes = append(w.Outcomes, w.settle()); w.Outcomes[len(h.Steps)] == done {
 				w.playSequel(h.Seed)
 			}
 		}

@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"strings"
 
+	"gojn/internal/fault"
 	"gojn/storage/smallfile"
 )
 
@@ -28,17 +29,17 @@ type refusal struct {
 func (d *Dir) PutIn() error {
 	if waiting, segs := d.waitingFiles(), d.Segments(); len(waiting) > 0 {
 		if newest := waiting[len(waiting)-1]; len(segs) == 0 || newest.First > segs[len(segs)-1].First {
-			return fmt.Errorf("%s was put in while this node runs, and is newer than its segments. To fix it, restart this node "+
-				"if the file is to count, or remove the file", d.segmentPath(newest.Name))
+			return fault.FileWaits.Errorf("%s was put in while this node runs, and is newer than its segments",
+				d.segmentPath(newest.Name)).WithRemedy(d.o.Root)
 		}
 	}
 	if d.epochsWerePutIn() {
 		if d.refused.name == writerName {
-			return fmt.Errorf("%s was put in over the node's own epoch %d. To fix it, stop this node, write that epoch back if its "+
-				"newest segment was not replaced too or else remove %s, and start the node", d.writer.Path, d.refused.writer, refusedName)
+			return fault.EpochPutIn.Errorf("%s was put in over the node's own epoch %d", d.writer.Path, d.refused.writer).WithRemedy(d.o.Root)
 		}
-		return fmt.Errorf("its epochs were put in beside %s, which does not count. To fix it, stop this node, take the suffix off "+
-			"that file if it belongs to those epochs or else remove it, and start the node", d.segmentPath(d.refused.name))
+		f := fault.FileRejected.Errorf("its epochs were put in beside %s, which does not count", d.segmentPath(d.refused.name))
+		f.File = strings.TrimSuffix(d.refused.name, SuffixRejected)
+		return f.WithRemedy(d.o.Root)
 	}
 	return nil
 }
@@ -187,7 +188,7 @@ func (d *Dir) NoticeEmptied() bool {
 			return false
 		}
 	}
-	d.emptied = fmt.Errorf("%s is gone: the directory was emptied while the node runs", d.segmentPath(versionName))
+	d.emptied = fault.Emptied.Errorf("%s is gone: the directory was emptied while the node runs", d.segmentPath(versionName))
 	if d.keepLock() == nil || d.state == Normal { // else it has unloaded the Dir
 		d.unload(d.emptied)
 	}

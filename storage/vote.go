@@ -2,6 +2,7 @@ package storage
 
 import (
 	"errors"
+	"fmt"
 	"io/fs"
 	"strings"
 	"unicode"
@@ -27,6 +28,8 @@ const (
 type Vote struct {
 	// Withheld: what was promised and acknowledged here before is not known.
 	Withheld bool
+	// Forgot: it is a repair that has taken the vote, as in Contents.
+	Forgot bool
 	// Granted is the note of the operator who let it vote nevertheless, until a writer has started a segment here.
 	Granted string
 }
@@ -62,7 +65,8 @@ func (d *Dir) readVote() (_ Vote, outdated bool, _ error) {
 	if note, ok := strings.CutPrefix(string(text), voteGranted+" "); ok {
 		return Vote{Granted: strings.TrimSpace(note)}, false, nil
 	}
-	return Vote{Withheld: true}, false, nil
+	forgot, _ := fmt.Sscanf(string(text), voteForgot, new(Epoch))
+	return Vote{Withheld: true, Forgot: forgot == 1}, false, nil
 }
 
 // withhold comes before each write of a promise, so that the promise does not restore a withheld vote.

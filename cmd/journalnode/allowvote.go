@@ -24,7 +24,7 @@ func allowVoteCommand() *cli.Command {
 		UsageText: `journalnode allow-vote [--config DIR] [-D key=value]... [-conf FILE]... [--accept-loss] --reason TEXT JOURNAL
 
 Lets a journal vote that does not know what it has promised and acknowledged, because it is new or was emptied. /health shows this as
-voteError, and what to do. Stop the node first, and run the command as the user that runs the node.
+voteError, and what to do. Run the command on the node's machine or in its container, as the user that runs the node. The node may run.
 
 It is needed only where the nodes that vote can never be a majority, for example after growing from one node to three, and then only on as
 many nodes as are missing. Everywhere else the journal votes again when a NameNode starts a log segment on the node. Therefore
@@ -43,9 +43,6 @@ The configuration names the journals' directories, this node's address and the o
 
 // allowVote prints what it did, and notes it in the journal's directory.
 func allowVote(c *cli.Context) error {
-	if !c.Args().Present() {
-		return cli.ShowSubcommandHelp(c)
-	}
 	result, err := grantVote(c)
 	if err != nil {
 		fmt.Fprintln(c.App.ErrWriter, "journalnode: allow-vote:", strings.ReplaceAll(err.Error(), "\n", " "))

@@ -22,6 +22,7 @@ import (
 	"gojn/internal/cluster/nodeclient"
 	"gojn/internal/config/hadoopconf"
 	"gojn/internal/daemon"
+	"gojn/internal/fault"
 	"gojn/internal/security/ssl"
 	"gojn/servlet"
 )
@@ -61,12 +62,14 @@ type nodeHealth struct {
 	URL  string `json:"url,omitempty"`
 	OK   bool   `json:"ok"`
 	Text string `json:"text"`
+	// Faults are those of the node and its journals; with --in-quorum those that keep it out.
+	Faults fault.List `json:"faults,omitempty"`
 }
 
 // health prints one line for each node.
 func health(c *cli.Context) error {
 	nodes, timeout, err := healthArguments(c)
-	ask := func(ctx context.Context, node nodeclient.Client) (string, error) {
+	ask := func(ctx context.Context, node nodeclient.Client) (string, fault.List, error) {
 		return askHealth(ctx, node, c.Bool("journals"))
 	}
 	if c.Bool("in-quorum") {
@@ -82,14 +85,14 @@ func health(c *cli.Context) error {
 		asking.Go(func() {
 			ctx, cancel := context.WithTimeout(context.Background(), timeout)
 			defer cancel()
-			text, err := ask(ctx, node)
+			text, faults, err := ask(ctx, node)
 			if err != nil {
 				text = err.Error()
 			}
 			if errors.Is(err, context.DeadlineExceeded) {
 				text = fmt.Sprintf("%s: no answer within %v", node.URL, timeout)
 			}
-			results[i] = nodeHealth{URL: node.URL, OK: err == nil, Text: text}
+			results[i] = nodeHealth{URL: node.URL, OK: err == nil, Text: text, Faults: faults}
 		})
 	}
 	asking.Wait()
@@ -130,10 +133,10 @@ func healthArguments(c *cli.Context) (nodes []nodeclient.Client, timeout time.Du
 }
 
 // askHealth describes a healthy node; the error describes any other.
-func askHealth(ctx context.Context, node nodeclient.Client, onlyJournals bool) (string, error) {
+func askHealth(ctx context.Context, node nodeclient.Client, onlyJournals bool) (string, fault.List, error) {
 	h, status, err := node.Health(ctx)
 	if err != nil {
-		return "", err
+		return "", nil, err
 	}
 	unused := servlet.Health{Journals: slices.DeleteFunc(slices.Clone(h.Journals), func(j servlet.JournalHealth) bool { return !j.Unused })}
 	h.Journals = slices.DeleteFunc(h.Journals, func(j servlet.JournalHealth) bool { return j.Unused })
@@ -143,9 +146,9 @@ func askHealth(ctx context.Context, node nodeclient.Client, onlyJournals bool) (
 	ok = ok || excused
 	switch {
 	case !ok:
-		text = fmt.Sprintf("%s (%d %s): %s", h.Status, status, http.StatusText(status), joinReasons(problems(h)))
+		text = fmt.Sprintf("%s (%d %s): %s", h.Status, status, http.StatusText(status), joinReasons(faultsOf(h).Texts()))
 	case !h.Ready:
-		return "", errors.New("not ready: it takes no calls")
+		return "", nil, errors.New("not ready: it takes no calls")
 	case len(h.Journals) == 1:
 		text = "1 journal in order"
 	default:
@@ -163,26 +166,27 @@ func askHealth(ctx context.Context, node nodeclient.Client, onlyJournals bool) (
 	if len(notWriting) > 0 {
 		text += "; not in the writer's segment: " + joinReasons(notWriting)
 	}
-	if faults := problems(unused); len(faults) > 0 {
+	if faults := faultsOf(unused).Texts(); len(faults) > 0 {
 		text += "; faults of journals that no NameNode uses: " + joinReasons(faults)
 	}
 	if len(h.Asked) > 0 {
 		text += "; clients asked for journals that are not this node's: " + joinReasons(h.Asked)
 	}
 	if !ok {
-		return "", errors.New(text)
+		err = errors.New(text)
 	}
-	return text, nil
+	return text, faultsOf(h), err
 }
 
-func problems(h servlet.Health) []string {
-	var list []string
+// faultsOf has the journal's name in each text.
+func faultsOf(h servlet.Health) (list fault.List) {
 	for _, j := range h.Journals {
-		for _, text := range j.Problems() {
-			list = append(list, j.JournalID+": "+text)
+		for _, f := range j.AllFaults() {
+			f.Text = j.JournalID + ": " + f.Text
+			list = append(list, f)
 		}
 	}
-	return append(list, h.Problems()...)
+	return append(list, h.AllFaults()...)
 }
 
 // joinReasons bounds what is printed.
@@ -201,12 +205,17 @@ func joinReasons(reasons []string) string {
 	return strings.Join(list, "; ")
 }
 
-func askInQuorum(ctx context.Context, node nodeclient.Client) (string, error) {
+func askInQuorum(ctx context.Context, node nodeclient.Client) (_ string, faults fault.List, _ error) {
 	q, err := node.InQuorum(ctx)
 	if err == nil && !q.InQuorum {
 		err = errors.New(q.Reason)
 	}
-	return q.Reason, err
+	for _, j := range q.Journals {
+		if j.Kind != "" {
+			faults = append(faults, fault.Fault{Kind: j.Kind, Text: j.JournalID + ": " + j.Reason})
+		}
+	}
+	return q.Reason, faults, err
 }
 
 // printable is a text in one line without characters that control a terminal or reorder others: names and reasons may come from

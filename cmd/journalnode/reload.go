@@ -41,7 +41,7 @@ func reload(t *tool) error {
 		return errNo
 	}
 	// After an upgrade the node may still be an earlier version. SIGHUP would end another program.
-	if name, _ := os.ReadFile(fmt.Sprintf("/proc/%d/comm", pid)); errors.Is(err, daemon.ErrNoReloadSocket) && strings.TrimSpace(string(name)) == "journalnode" {
+	if name, _ := os.ReadFile(fmt.Sprintf("/proc/%d/comm", pid)); errors.Is(err, daemon.ErrNoSocket) && strings.TrimSpace(string(name)) == "journalnode" {
 		if err = syscall.Kill(pid, syscall.SIGHUP); err == nil {
 			t.linef("the node is an earlier version, and got SIGHUP: its log has the result")
 		}

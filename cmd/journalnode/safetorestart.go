@@ -94,7 +94,7 @@ func decideRestart(t *tool, cluster *admin.Cluster, journals []admin.Status) ([]
 func printRestart(t *tool, list []admin.Restart) {
 	for _, r := range list {
 		if list[0].Safe {
-			t.linef("yes: %s: %s", r.Journal, r.Reason)
+			t.linef("yes: %s: %s; %s may be restarted", r.Journal, r.Reason, cmp.Or(strings.Join(r.Nodes, " and "), "any one node"))
 		} else if !r.Safe {
 			t.linef("no: %s: %s", r.Journal, r.Reason)
 		}

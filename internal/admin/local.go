@@ -46,7 +46,7 @@ func CheckOwner(fsys vfs.FS, dir string) error {
 // OpenLocal opens the journal in root, an absolute path that need not exist. The error wraps vfs.ErrLocked if a node has it open.
 func (c *Cluster) OpenLocal(root string) (*Local, error) {
 	l := &Local{cluster: c, offers: &offers{Peers: c.peers}, log: slog.New(slog.DiscardHandler)}
-	env := journal.Env{FS: c.FS, Clock: clock{}, Fetcher: c.Fetcher(), Holders: l.offers, CurrentPerm: c.Settings.EditsDirPerm,
+	env := journal.Env{FS: c.FS, Clock: Clock{}, Fetcher: c.Fetcher(), Holders: l.offers, CurrentPerm: c.Settings.EditsDirPerm,
 		LockOwner: jnserver.LockOwner(), Events: l.logAltered}
 	var err error
 	l.Journal, err = journal.OpenJournal(env, filepath.Base(root), root)
@@ -59,9 +59,11 @@ func (l *Local) logAltered(_ string, e journal.Event) {
 	}
 }
 
-type clock struct{}
+// Clock is this machine's, for a journal that a command opens.
+type Clock struct{}
 
-func (clock) Now() time.Time { return time.Now() }
+// Now is time.Now.
+func (Clock) Now() time.Time { return time.Now() }
 
 // Fetch gets the segments that are missing or known to be damaged here from the nodes of q. log gets what is wrong with copies,
 // and what they replace.

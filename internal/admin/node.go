@@ -18,6 +18,7 @@ import (
 	"gojn/internal/cluster/nodeclient"
 	"gojn/internal/cluster/peers"
 	"gojn/internal/cluster/quorum"
+	"gojn/internal/fault"
 	"gojn/servlet"
 	"gojn/storage"
 )
@@ -72,10 +73,12 @@ type Node struct {
 	// Health is that of a gojn node.
 	Health *servlet.JournalHealth `json:"health,omitempty"`
 
-	degraded   []string // why a gojn node is, besides its journals
-	noSuchHost bool     // the name server has answered that its name does not exist
-	refused    bool     // its machine has answered that nothing listens on the port
-	broken     bool     // it has answered that it cannot open the journal
+	degraded   fault.List // of a gojn node, besides its journals
+	process    string     // see peers.Report
+	sameAs     string     // an earlier address of the list that leads to the same node
+	noSuchHost bool       // the name server has answered that its name does not exist
+	refused    bool       // its machine has answered that nothing listens on the port
+	broken     bool       // it has answered that it cannot open the journal
 	// twoOpen: Java's node cannot list its segment in progress while the one that a restart has left is right before. A roll ends that.
 	twoOpen bool
 	// afterHealth is how far a gojn node's log went once it had sent its health. That shows a segment which the manifest has left out
@@ -102,20 +105,58 @@ func (n Node) Standing() quorum.Standing {
 // Answer is the node as the rules of package quorum take it.
 func (n Node) Answer() quorum.Node {
 	a := quorum.Node{Name: n.Address, Error: n.Error, Standing: n.Standing(), Promised: n.Promised, Writer: n.Writer,
-		Segment: n.Segment, Last: n.Last, Committed: n.Committed}
+		Segment: n.Segment, Last: n.Last, Committed: n.Committed, Faults: n.faults(), Unformatted: n.unformatted()}
 	if n.Writing != WritingUnknown {
 		a.Writing = quorum.Is(n.Writing == WritingYes)
-	}
-	if h := n.Health; h != nil {
-		a.Unfit = cmp.Or(h.DiskError, h.OpenError, h.WriterError, h.VoteError)
-	}
-	if !n.Formatted {
-		a.Unfit = cmp.Or(a.Unfit, "not formatted: run 'journalnode join' on its machine")
 	}
 	for _, s := range n.Segments {
 		a.Ends = append(a.Ends, s.Last)
 	}
 	return a
+}
+
+func (n Node) unformatted() bool {
+	return n.Error == "" && !n.Formatted && (n.Health == nil || n.Health.OpenError == "")
+}
+
+// faults are those that the node's own answers show, or their lack.
+func (n Node) faults() (list fault.List) {
+	if n.Health != nil {
+		list = slices.Clone(n.Health.AllFaults())
+	}
+	add := func(kind fault.Kind, text string) { list = list.With(kind, errors.New(text)) }
+	switch {
+	case n.sameAs != "":
+		add(fault.ListedTwice, "is the same node as "+n.sameAs)
+	case n.refused:
+		add(fault.NotRunning, "does not run, as nothing listens there ("+n.Error+")")
+	case n.twoOpen:
+		add(fault.AwaitsRoll, "cannot list its segment in progress beside one from before its restart, until the next roll")
+	case n.broken && (n.Health == nil || n.Health.OpenError == ""):
+		add(fault.OfReadText(n.Error), "cannot read its journal: "+strings.TrimPrefix(n.Error, string(javaerr.IOException)+": "))
+	case n.Error != "" && !n.broken:
+		add(fault.Silent, n.Error)
+	case n.unformatted():
+		add(fault.Unformatted, quorum.NotFormatted.Text)
+	}
+	if i := slices.IndexFunc(list, func(f fault.Fault) bool { return f.Text == n.damagedOpenSegment() }); i >= 0 && list[i].Kind == fault.Damaged {
+		list[i].Kind = fault.OpenDamaged // an earlier gojn does not say so
+	}
+	return append(list, n.degraded...)
+}
+
+// Keeper is the node as the rules for the undo of a format take it.
+func (n Node) Keeper() quorum.Keeper {
+	h := cmp.Or(n.Health, &servlet.JournalHealth{})
+	if n.Error != "" || h.OpenError != "" {
+		return quorum.Keeper{Name: n.Address, Silent: true}
+	}
+	s := storage.Summary{Namespace: storage.Namespace{NamespaceID: n.Namespace.ID, ClusterID: n.Namespace.ClusterID},
+		Votes: n.Votes, Promised: n.Promised, Writer: n.Writer, First: n.Segment, Last: max(n.Last, n.Segment)}
+	if count := len(n.Segments); count > 0 {
+		s.First, s.Last = n.Segments[0].First, max(s.Last, n.Segments[count-1].Last)
+	}
+	return quorum.Keeper{Name: n.Address, Now: s, Kept: h.Kept}
 }
 
 // Has reports whether the node lists that very segment.
@@ -181,7 +222,7 @@ func (n *Node) takeReport(r peers.Report) {
 	if !r.Formatted {
 		return
 	}
-	n.Kind, n.Formatted, n.Votes = Gojn, true, r.Standing != quorum.Abstains
+	n.Kind, n.Formatted, n.Votes, n.process = Gojn, true, r.Standing != quorum.Abstains, r.Process
 	n.Promised, n.Segment, n.Last, n.Committed = r.Promised, r.InProgress, r.Last, max(r.Committed, 0)
 	n.Segments = append(n.Segments, r.Segments...)
 	if r.Java {
@@ -253,7 +294,7 @@ func (c *Cluster) askHTTP(ctx context.Context, n *Node, jid string) error {
 }
 
 func (n *Node) takeHealth(ctx context.Context, client nodeclient.Client, health servlet.Health, jid string) error {
-	n.Kind, n.Release, n.Writing, n.degraded = Gojn, health.Release, WritingNo, health.Problems()
+	n.Kind, n.Release, n.Writing, n.degraded = Gojn, health.Release, WritingNo, health.AllFaults()
 	if i := slices.IndexFunc(health.Journals, func(j servlet.JournalHealth) bool { return j.JournalID == jid }); i >= 0 {
 		n.Health = &health.Journals[i]
 		n.Votes = n.Formatted && n.Health.VoteError == ""

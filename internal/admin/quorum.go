@@ -35,6 +35,19 @@ func (c *Cluster) Look(ctx context.Context, j peers.Journal) (Quorum, error) {
 	return q, cmp.Or(asking.Wait(), context.Cause(ctx))
 }
 
+// lookForTwins is Look that also finds the nodes which the list has twice, under two names.
+func (c *Cluster) lookForTwins(ctx context.Context, j peers.Journal) (Quorum, error) {
+	q, err := c.Look(ctx, j)
+	var all []peers.Peer
+	for _, n := range q.Nodes {
+		all = append(all, n.Peer)
+	}
+	for i, twin := range c.peers.Twins(ctx, all, func(i int) string { return q.Nodes[i].process }) {
+		q.Nodes[i].sameAs = twin.String()
+	}
+	return q, err
+}
+
 // Self returns the nodes of a quorum that are at this machine's dfs.journalnode.rpc-address.
 func (c *Cluster) Self(ctx context.Context, q Quorum) ([]Node, error) {
 	others, err := c.peers.Of(ctx, q.Journal)

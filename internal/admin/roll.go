@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"gojn/internal/cluster/peers"
+	"gojn/internal/fault"
 	"gojn/storage"
 )
 
@@ -87,7 +88,8 @@ func (s Status) waitsForRoll(n NodeStatus) bool {
 	if n.twoOpen {
 		return !s.Idle
 	}
-	if h := n.Health; n.InQuorum || s.Idle || n.Error != "" || !n.Formatted || h != nil && h.OpenError+h.DiskError+h.PromiseError != "" {
+	_, refuses := n.Faults.Find(fault.DiskFails, fault.Unreadable, fault.NoAccess, fault.PromisedMore, fault.ListedTwice)
+	if n.InQuorum || s.Idle || n.Error != "" || !n.Formatted || refuses {
 		return false
 	}
 	return s.InQuorum() == 0 || slices.ContainsFunc(s.Nodes, func(o NodeStatus) bool { return o.InQuorum && o.Promised >= n.Promised })

@@ -10,6 +10,7 @@ import (
 
 	"gojn/internal/cluster/peers"
 	"gojn/internal/cluster/quorum"
+	"gojn/internal/fault"
 	"gojn/storage"
 )
 
@@ -18,6 +19,10 @@ type Restart struct {
 	Journal string `json:"jid"`
 	Safe    bool   `json:"safe"`
 	Reason  string `json:"reason"`
+	// Nodes are those that would be stopped; none: any one.
+	Nodes []string `json:"nodes,omitempty"`
+	// Faults are, by their addresses, why the writer cannot count on nodes that would stay.
+	Faults map[string]fault.Fault `json:"faults,omitempty"`
 }
 
 // SafeToRestart decides for each journal that the node has. node is host:port, or a host for all nodes on it; "" stands for any
@@ -99,18 +104,19 @@ func (n Node) isExactly(name string) bool {
 func (s Status) restart(going, others []NodeStatus) Restart {
 	var out []string
 	var staying []bool
+	faults := map[string]fault.Fault{}
 	for _, n := range others {
 		if staying = append(staying, n.Dependable); !n.Dependable {
-			out = append(out, n.Address+": "+n.Problems[0])
+			out, faults[n.Address] = append(out, n.Address+": "+n.Problems[0]), n.worst()
 		}
 	}
 	// An active NameNode has no segment open while it saves its namespace, and then needs a majority for the next.
 	idle := s.Idle && len(inState(s.NameNodes, NameNodeActive)) == 0
-	r := Restart{Journal: s.Journal, Safe: quorum.MayStop(len(s.Nodes), staying, idle)}
+	r := Restart{Journal: s.Journal, Safe: quorum.MayStop(len(s.Nodes), staying, idle), Nodes: addresses(going), Faults: faults}
 	left := min(len(others)-len(out), max(s.Dependable()-oneIf(len(going) == 0), 0))
 	keeps := fmt.Sprintf("%d of %d nodes, and needs %d", left, len(s.Nodes), s.Majority)
 	switch only := s.onlyOn(going, others); {
-	case s.Idle && s.InQuorum() == 0: // as one that is not formatted yet: a hook would wait for it in vain
+	case s.Idle && len(s.those(func(n NodeStatus) bool { return n.InQuorum && n.Formatted })) == 0: // a hook would wait in vain
 		r.Safe, r.Reason = true, "there is no writer, and no node could serve one"
 	case r.Safe && len(only) > 0:
 		r.Safe, r.Reason = false, "no NameNode could start or take over that has not read txids "+ListRanges(only)+": no other node has them"

@@ -11,6 +11,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"gojn/internal/cluster/peers"
+	"gojn/internal/fault"
 	"gojn/storage"
 )
 
@@ -52,9 +53,15 @@ type NodeStatus struct {
 	Dependable bool            `json:"dependable"`
 	Lag        int64           `json:"lag"`
 	Gaps       []storage.Range `json:"gaps"`
-	Problems   []string        `json:"problems"`
+	// Problems are the texts of Faults.
+	Problems []string   `json:"problems"`
+	Faults   fault.List `json:"faults"`
+}
 
-	fault fault // the kind of Problems[0]
+// worst is the fault that is put right first; the zero value if there is none.
+func (n NodeStatus) worst() fault.Fault {
+	f, _ := n.Faults.First(fault.Minor)
+	return f
 }
 
 // OK reports whether nothing is wrong.
@@ -128,7 +135,7 @@ func (c *Cluster) ofAll(ctx context.Context, statusOf func(context.Context, peer
 func (c *Cluster) StatusOf(ctx context.Context, j peers.Journal) (Status, error) {
 	asked := make(chan []NameNode, 1)
 	go func() { asked <- c.AskNameNodes(ctx, j) }()
-	first, err := c.Look(ctx, j)
+	first, err := c.lookForTwins(ctx, j)
 	seen := sight{first: first, now: first, nameNodes: <-asked, dir: filepath.Join(c.Settings.DirFor(j.Nameservice), j.ID), at: time.Now()}
 	began, status := seen.at, seen.judge()
 	for again := false; err == nil && ((status.Idle || len(status.Causes) > 0) && !again || status.mayCatchUp(time.Since(began))); again = true {
@@ -138,7 +145,7 @@ func (c *Cluster) StatusOf(ctx context.Context, j peers.Journal) (Status, error)
 		if noneActive(seen.nameNodes) { // a yes may rest on that
 			seen.nameNodes = c.AskNameNodes(ctx, j)
 		}
-		seen.now, err = c.Look(ctx, j)
+		seen.now, err = c.lookForTwins(ctx, j)
 		status = seen.judge()
 	}
 	return status, err

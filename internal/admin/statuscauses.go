@@ -3,11 +3,11 @@ package admin
 import (
 	"fmt"
 	"slices"
-	"time"
 
 	"github.com/dustin/go-humanize/english"
 
 	"gojn/internal/cluster/quorum"
+	"gojn/internal/fault"
 	"gojn/servlet"
 	"gojn/storage"
 )
@@ -31,9 +31,12 @@ func (v sight) explain(s *Status, loss quorum.Loss) {
 			}
 		}
 	}
-	graves := []cause{v.formatted(s), v.otherCluster()}
+	graves := []cause{v.listedTwice(*s), v.formatted(s), v.otherCluster(), v.allWiped(*s)}
 	// Files that were put in may have what seems lost, and no NameNode becomes active before they count.
-	if !slices.ContainsFunc(s.Nodes, func(n NodeStatus) bool { return n.fault == filesPutIn && s.helpFor(n) != quorum.RollEdits }) {
+	if !slices.ContainsFunc(s.Nodes, func(n NodeStatus) bool {
+		_, putIn := n.Faults.Find(fault.FileWaits, fault.FileRejected, fault.EpochPutIn)
+		return putIn && s.helpFor(n) != quorum.RollEdits
+	}) {
 		graves = append(graves, v.lost(loss), v.hole(*s))
 	}
 	for _, grave := range graves {
@@ -48,23 +51,50 @@ func (v sight) explain(s *Status, loss quorum.Loss) {
 	}
 }
 
-// formatted is a fault until a writer has come, and while a NameNode of the old cluster runs. Then it was meant, and is a note.
+func (v sight) listedTwice(s Status) cause {
+	for _, n := range s.Nodes {
+		if f, found := n.Faults.Find(fault.ListedTwice); found {
+			return cause{fmt.Sprintf("%s and %s lead to one node, which refuses one of a NameNode's two calls", n.sameAs, n.Address),
+				v.remedy(f.Remedy(v.dir), nil)}
+		}
+	}
+	return cause{}
+}
+
+// formatted is a fault until a writer has come, and while a NameNode of the old cluster runs. Then it was meant, and is a note. An undo
+// that has begun is a fault until it has reached each node.
 func (v sight) formatted(s *Status) cause {
-	f := s.Replaced
-	if f == nil {
+	var keepers []quorum.Keeper
+	for _, n := range v.now.Nodes {
+		keepers = append(keepers, n.Keeper())
+	}
+	plan, undone, left := quorum.UndoUnderWay(keepers)
+	var text string
+	switch written := v.now.Count(func(n Node) bool { return n.Health != nil && n.Health.Replaced != nil && n.Writer > 0 }) > 0; {
+	case len(left) > 0:
+		text = fmt.Sprintf("the format is undone on %s; %s %s left", list(undone), list(left), english.PluralWord(len(left), "is", "are"))
+	case s.Replaced == nil:
+		return cause{}
+	case written && v.otherCluster().text == "":
+		s.Notes = append(s.Notes, s.Replaced.String()+"; 'journalnode undo-format' can bring them back")
+		return cause{}
+	default:
+		text = s.Replaced.String()
+	}
+	if slices.Contains(plan.Parts, quorum.IsSilent) { // it may have a copy, or the journal
+		return cause{text, v.stepsForNodes(*s)}
+	}
+	return cause{text, v.stepsForUndo(plan)}
+}
+
+// allWiped is the loss of each directory that has had a writer. The nodes may have fetched the finalized segments from each other.
+func (v sight) allWiped(s Status) cause {
+	wiped := s.those(func(n NodeStatus) bool { return n.worst().Kind == fault.Wiped && n.Segment == 0 })
+	blank := v.now.Count(func(n Node) bool { return n.Standing() == quorum.Blank })
+	if len(wiped) == 0 || len(wiped)+blank < len(s.Nodes) || blank >= s.Majority {
 		return cause{}
 	}
-	text := fmt.Sprintf("%s at %s formatted the journal at %s, which replaced the edits of cluster %s up to txid %d", f.User, f.Client,
-		f.At.UTC().Format(time.DateTime+" MST"), f.ClusterID, f.LastTxID)
-	written := v.now.Count(func(n Node) bool { return n.Health != nil && n.Health.Replaced != nil && n.Writer > 0 }) > 0
-	if written && v.otherCluster().text == "" {
-		s.Notes = append(s.Notes, text+"; 'journalnode undo-format' can bring them back")
-		return cause{}
-	}
-	const each = "each JournalNode, in turn"
-	return cause{text, []Step{{On: "each NameNode", Command: "systemctl stop " + nameNodeUnit, Note: "if that was a mistake; else start a NameNode"},
-		{On: each, Command: "systemctl stop " + nodeUnit}, {On: each, Command: "journalnode undo-format", Note: "as the node's user"},
-		{On: each, Command: "systemctl start " + nodeUnit}}}
+	return cause{"too few nodes vote, and none has had an active NameNode: the directories are new, or all were lost", v.stepsForVote(s)}
 }
 
 func (v sight) otherCluster() cause {
@@ -93,9 +123,9 @@ func (v sight) lost(l quorum.Loss) cause {
 		holders = list(l.Holders) + " " + english.PluralWord(len(l.Holders), "has", "have") + " them"
 	}
 	const warning = "Start no NameNode: they are a majority, and it could go on without acknowledged edits"
-	repair := v.repairStopped(v.hosts(l.Nodes), "")
+	repair := v.remedy(fault.Fault{Kind: fault.WentBack}.Remedy(v.dir), l.Nodes)
 	if len(l.Holders) == 0 {
-		repair = v.repairFromNameNode(v.hosts(l.Nodes))
+		repair = v.repairFromNameNode(l.Nodes)
 	}
 	switch {
 	case l.Overwritten:
@@ -126,7 +156,7 @@ func (v sight) hole(s Status) cause {
 		return cause{}
 	}
 	return cause{"no node has txids " + ListRanges(holes) + ": a NameNode that has not read them finds a gap in the edit log",
-		v.repairFromNameNode(v.hosts([]string{v.now.Nodes[0].Address}))}
+		v.repairFromNameNode([]string{v.now.Nodes[0].Address})}
 }
 
 // doomed is an active NameNode whose segment most nodes have closed, by a restart or an error. While it saves its namespace none is open

@@ -2,15 +2,12 @@ package admin
 
 import (
 	"cmp"
-	"fmt"
 	"net/netip"
-	"regexp"
 	"slices"
-	"strings"
 	"time"
 
-	"gojn/internal/base/javaerr"
 	"gojn/internal/cluster/quorum"
+	"gojn/internal/fault"
 	"gojn/servlet"
 	"gojn/storage"
 )
@@ -23,34 +20,6 @@ type sight struct {
 	at         time.Time
 }
 
-// fault is the kind of a node's problem. The order is that in which they are put right.
-type fault int
-
-const (
-	notRunning fault = iota
-	silent
-	diskFails
-	diskFull
-	unformatted
-	wentBack
-	filesPutIn // while it runs, and it does not vote beside them
-	wrongFiles // its state files cannot be read, or are another cluster's
-	refusesWriter
-	abstains
-	promisedMore
-	damagedOpen
-	damaged
-	awaitsRoll
-	lacksSegments
-	otherFault
-	noFault
-)
-
-type problem struct {
-	fault fault
-	text  string
-}
-
 // judge applies the rule of /in-quorum to each node, and finds what is wrong with them together.
 func (v sight) judge() Status {
 	answers := v.now.Answers()
@@ -61,32 +30,28 @@ func (v sight) judge() Status {
 	namespace, loss := v.namespace(), v.loss()
 	s.Idle = writer.None
 	for i, n := range v.now.Nodes {
-		if writer.None && n.Health != nil && n.Health.PromiseError != "" { // it speaks of a writer that is gone
-			h := *n.Health
-			h.PromiseError, n.Health = "", &h
-		}
-		verdict, reason := writer.InQuorum(answers[i])
-		node := NodeStatus{Node: n, InQuorum: verdict == quorum.Yes, Gaps: append([]storage.Range{}, v.now.Gaps(n)...), Problems: []string{}, fault: noFault}
+		node := NodeStatus{Node: n, Gaps: append([]storage.Range{}, v.now.Gaps(n)...), Faults: fault.List{}}
 		if n.Formatted {
 			node.Lag = max(int64(writer.Last-n.Last), 0)
 		}
-		problems := n.unfit(namespace, loss)
-		if !node.InQuorum && len(problems) == 0 { // else the reason would only be what follows from those
-			problems = append(problems, problem{n.whyOut(writer), reason})
-		}
-		node.Dependable = len(problems) == 0
-		for _, p := range append(problems, node.blemishes()...) {
-			if len(node.Problems) == 0 {
-				node.fault = p.fault
-			}
-			if !slices.Contains(node.Problems, p.text) {
-				node.Problems = append(node.Problems, p.text)
+		for _, f := range answers[i].Faults {
+			// The first would speak of a writer that is gone. Of the second, compare has the newer answers.
+			if (f.Kind != fault.PromisedMore || !writer.None) && (f.Kind != fault.OtherCluster || namespace.ClusterID == "") {
+				node.Faults = append(node.Faults, f)
 			}
 		}
+		node.compare(namespace, loss)
+		answers[i].Faults = node.Faults
+		verdict, why := writer.InQuorum(answers[i])
+		if _, explained := node.Faults.First(fault.Doubtful); verdict != quorum.Yes && !explained { // else that only follows from it
+			node.Faults = node.Faults.With(why.Kind, why)
+		}
+		_, doubtful := node.Faults.First(fault.Doubtful)
+		node.InQuorum, node.Dependable, node.Problems = verdict == quorum.Yes, !doubtful, node.Faults.Texts()
 		s.Nodes = append(s.Nodes, node)
 	}
 	slices.SortStableFunc(s.Nodes, func(a, b NodeStatus) int {
-		return cmp.Or(falseFirst(a.InQuorum, b.InQuorum), falseFirst(a.Dependable, b.Dependable), falseFirst(a.fault == noFault, b.fault == noFault))
+		return cmp.Or(falseFirst(a.InQuorum, b.InQuorum), falseFirst(a.Dependable, b.Dependable), falseFirst(len(a.Faults) == 0, len(b.Faults) == 0))
 	})
 	v.explain(&s, loss)
 	return s
@@ -167,64 +132,24 @@ func (v sight) loss() quorum.Loss {
 	return quorum.WentBack(len(v.now.Nodes), witnesses, own(v.now))
 }
 
-// unfit is why a writer cannot count on the node for its next edit, roll or failover, whether or not it has got the last edit.
-func (n Node) unfit(namespace Namespace, loss quorum.Loss) (list []problem) {
-	add := func(f fault, text string) {
-		if text != "" {
-			list = append(list, problem{f, text})
-		}
+// compare adds the faults that only the other nodes show.
+func (n *NodeStatus) compare(namespace Namespace, loss quorum.Loss) {
+	add := func(kind fault.Kind, format string, args ...any) {
+		n.Faults = n.Faults.With(kind, kind.Errorf(format, args...))
 	}
-	h := cmp.Or(n.Health, &servlet.JournalHealth{})
-	add(diskFails, h.DiskError)
+	_, halfUndone := n.Faults.Find(fault.HalfUndone)
 	switch {
-	case n.refused:
-		add(notRunning, "does not run, as nothing listens there ("+n.Error+")")
-	case n.twoOpen:
-		add(awaitsRoll, "cannot list its segment in progress beside one from before its restart, until the next roll")
-	case n.broken:
-		text := cmp.Or(h.OpenError, "cannot read its journal: "+strings.TrimPrefix(n.Error, string(javaerr.IOException)+": "))
-		add(whyNotOpen(text), text)
-	case n.Error != "":
-		add(silent, n.Error)
-	case !n.Formatted && h.OpenError == "":
-		add(unformatted, "is not formatted: its directory is new, emptied or not mounted")
+	case n.Error != "", halfUndone:
 	case n.Namespace.differs(namespace):
-		add(wrongFiles, fmt.Sprintf("has the VERSION of %s, and the journal is that of %s: it takes part in no failover", n.Namespace, namespace))
+		add(fault.OtherCluster, "has the VERSION of %s, and the journal is that of %s: it takes part in no failover", n.Namespace, namespace)
 	case slices.Contains(loss.Nodes, n.Address) && n.Last < loss.Committed:
-		add(wentBack, fmt.Sprintf("ends at txid %d", n.Last))
+		add(fault.WentBack, "ends at txid %d", n.Last)
 	case slices.Contains(loss.Nodes, n.Address):
-		add(wentBack, fmt.Sprintf("knows no promise after epoch %d", n.Promised))
+		add(fault.WentBack, "knows no promise after epoch %d", n.Promised)
 	}
-	add(diskFull, h.SpaceError)
-	if putIn.MatchString(h.VoteError) {
-		add(filesPutIn, h.VoteError)
+	if len(n.Gaps) > 0 {
+		add(fault.LacksSegments, "lacks txids %s", ListRanges(n.Gaps))
 	}
-	add(whyNotOpen(h.OpenError), h.OpenError)
-	add(refusesWriter, h.WriterError)
-	if !putIn.MatchString(h.VoteError) {
-		add(abstains, h.VoteError)
-	}
-	add(promisedMore, h.PromiseError)
-	add(damagedOpen, n.damagedOpenSegment())
-	return list
-}
-
-var (
-	// putIn matches the errors of storage.Dir.PutIn, and the name of a rejected file or the own epoch in them.
-	putIn         = regexp.MustCompile(`was put in while this node runs|were put in beside .*/(edits_[\d-]+)\.rejected|over the node's own epoch (\d+)`)
-	errorOfAccess = regexp.MustCompile(`(?i)permission denied|already locked|not writable`)
-	errorOfDisk   = regexp.MustCompile(`(?i)read-only file system|input/output error|disk does not answer`)
-)
-
-// whyNotOpen tells the errors of either kind of node that no repair of files ends.
-func whyNotOpen(text string) fault {
-	switch {
-	case errorOfAccess.MatchString(text):
-		return refusesWriter
-	case errorOfDisk.MatchString(text):
-		return diskFails
-	}
-	return wrongFiles
 }
 
 // EndUnknown reports whether a node may have more than it says: without a list its counters are up to ten seconds old, and it does not list
@@ -240,25 +165,4 @@ func (n Node) damagedOpenSegment() string {
 		}
 	}
 	return ""
-}
-
-func (n Node) whyOut(w quorum.Writer) fault {
-	if n.Promised > max(w.Epoch, n.Writer) {
-		return promisedMore
-	}
-	return awaitsRoll
-}
-
-// blemishes are all problems of the node's own health, and its gaps.
-func (n NodeStatus) blemishes() (list []problem) {
-	for _, text := range cmp.Or(n.Health, &servlet.JournalHealth{}).Problems() {
-		list = append(list, problem{damaged, text}) // unfit has the other kinds
-	}
-	for _, text := range n.degraded {
-		list = append(list, problem{otherFault, text})
-	}
-	if len(n.Gaps) > 0 {
-		list = append(list, problem{lacksSegments, "lacks txids " + ListRanges(n.Gaps)})
-	}
-	return list
 }

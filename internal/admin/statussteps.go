@@ -2,18 +2,17 @@ package admin
 
 import (
 	"cmp"
+	"fmt"
 	"path/filepath"
 	"slices"
 
+	"gojn/internal/base/shell"
 	"gojn/internal/cluster/quorum"
-	"gojn/storage"
+	"gojn/internal/fault"
 )
 
-// The services of Hadoop's packages and of ours.
-const (
-	nodeUnit     = "hadoop-hdfs-journalnode"
-	nameNodeUnit = "hadoop-hdfs-namenode"
-)
+// nameNodeUnit is the service of Hadoop's packages.
+const nameNodeUnit = "hadoop-hdfs-namenode"
 
 const bootstrapStandby = "hdfs namenode -bootstrapStandby -force"
 
@@ -24,53 +23,64 @@ type Step struct {
 	Note    string `json:"note,omitempty"`
 }
 
-// stepsForNodes puts right the first kind of fault that nodes have.
+// stepsForNodes puts right the first kind of fault that nodes have: as the table of faults says, unless that depends on other nodes.
 func (v sight) stepsForNodes(s Status) []Step {
-	if len(s.Nodes) == 0 {
+	faulty := s.those(func(n NodeStatus) bool { return len(n.Faults) > 0 })
+	if len(faulty) == 0 {
 		return nil
 	}
-	worst := slices.MinFunc(s.Nodes, func(a, b NodeStatus) int { return cmp.Compare(a.fault, b.fault) })
-	var names []string
-	for _, n := range s.those(func(n NodeStatus) bool { return n.fault == worst.fault }) {
-		names = append(names, n.Address)
-	}
-	hosts := v.hosts(names)
-	on, edits := list(hosts), filepath.Dir(v.dir)
-	switch worst.fault {
-	case notRunning:
-		return []Step{{on, "systemctl start " + nodeUnit, "if it does not start, 'journalnode check' has the reason"}}
-	case silent:
-		return []Step{{on, "systemctl status " + nodeUnit, "is the machine up, and can its ports be reached?"}}
-	case diskFails:
-		return []Step{{on, "dmesg | tail", "thaw, mount or replace the disk of " + edits + "; a restart does not help"}}
-	case diskFull:
-		return []Step{{on, "df -h " + edits + "; df -i " + edits, "make room, but not among the edits"}}
-	case unformatted:
-		if len(names) == len(s.Nodes) {
-			return []Step{{on, "df " + edits, "mount the disks. Only if the journal is new or lost for good: hdfs namenode -initializeSharedEdits"}}
-		}
-		return []Step{{on, "journalnode join --no-wait", "as the node's user, if the disk of " + edits + " is mounted"}}
-	case filesPutIn:
-		return v.stepsForPutIn(s, worst)
-	case wrongFiles, wentBack:
-		return v.repairStopped(hosts, "")
-	case refusesWriter, otherFault:
-		return []Step{{on, "journalnode check", "as the node's user; then correct what it names, and roll the edits"}}
-	case promisedMore:
-		return v.failover()
-	case damagedOpen:
-		if s.Dependable() >= s.Majority { // the next segment, or a recovery, leaves it behind
+	first := slices.MinFunc(faulty, func(a, b NodeStatus) int { return fault.Compare(a.worst(), b.worst()) })
+	f := first.worst()
+	nodes := addresses(s.those(func(n NodeStatus) bool { return n.worst().Kind == f.Kind }))
+	switch f.Kind {
+	case fault.Unformatted:
+		return v.stepsForJoin(s, nodes)
+	case fault.FileWaits, fault.FileRejected, fault.EpochPutIn, fault.UnderRepair, fault.Wiped:
+		// The files that were put in are made to count only if there is no other way: one of them may end before the last edit.
+		if s.helpFor(first) == quorum.RollEdits {
 			return v.roll(s)
 		}
-		return v.repairFromNameNode(hosts)
-	case damaged, lacksSegments:
-		return []Step{{Command: "journalnode fsck --repair"}}
-	case abstains:
-		return v.stepsForVote(s, worst)
-	case awaitsRoll:
+		if nodes = []string{first.Address}; f.Kind == fault.Wiped {
+			return v.stepsForVote(s)
+		}
+	case fault.PromisedMore:
+		return v.failover()
+	case fault.OpenSegmentCut, fault.OpenDamaged:
+		if s.Dependable() < s.Majority { // else the next segment, or a recovery, leaves it behind
+			return v.repairFromNameNode(nodes)
+		}
 		return v.roll(s)
+	case fault.AwaitsRoll:
+		return v.roll(s)
+	case fault.Damaged, fault.LacksSegments:
+		if nodes = nil; first.Health == nil || first.Health.Sync == nil && f.Kind == fault.LacksSegments { // it fetches nothing by itself
+			f.Kind, nodes = fault.Unreadable, []string{first.Address}
+		}
 	}
-	return nil
+	return v.remedy(f.Remedy(v.dir), nodes)
+}
+
+// remedy is the steps of a remedy on some nodes. Those that are stopped for it ask the others, so they take turns.
+func (v sight) remedy(r fault.Remedy, nodes []string) []Step {
+	on := list(v.hosts(nodes))
+	if !r.Stopped {
+		return []Step{{on, r.Command, r.Note}}
+	}
+	if len(nodes) > 1 {
+		on += ", in turn"
+	}
+	start := Step{On: on, Command: "systemctl start " + fault.Unit}
+	if v.now.Count(func(n Node) bool { return n.Kind == Java }) > 0 {
+		start.Note = "a directory that now counts as wiped needs gojn: Java's node would vote at once"
+	}
+	return []Step{{On: on, Command: "systemctl stop " + fault.Unit}, {on, r.Command, r.Note}, start}
+}
+
+func addresses(nodes []NodeStatus) (list []string) {
+	for _, n := range nodes {
+		list = append(list, n.Address)
+	}
+	return list
 }
 
 // hosts are those of the nodes, or their addresses if the nodes share machines.
@@ -94,24 +104,29 @@ func (v sight) hostOf(n NameNode) string {
 	return n.Host()
 }
 
-// repairStopped has fsck put a directory right. It asks the other nodes, so they are repaired one after the other.
-func (v sight) repairStopped(hosts []string, flags string) []Step {
-	on := list(hosts)
-	if len(hosts) > 1 {
-		on += ", in turn"
-	}
-	start := Step{On: on, Command: "systemctl start " + nodeUnit}
-	if v.now.Count(func(n Node) bool { return n.Kind == Java }) > 0 {
-		start.Note = "a directory that now counts as wiped needs gojn: Java's node would vote at once"
-	}
-	return []Step{{On: on, Command: "systemctl stop " + nodeUnit}, {On: on, Command: "journalnode fsck --repair " + flags + v.dir}, start}
+// repairFromNameNode is the repair of nodes for edits that no node may have.
+func (v sight) repairFromNameNode(nodes []string) []Step {
+	return v.remedy(fault.Remedy{Command: "journalnode fsck --repair --from NAME_DIR " + shell.Quote(v.dir), Stopped: true,
+		Note: "NAME_DIR: a copy of dfs.namenode.name.dir of the last active NameNode. If that lacks those edits too, --accept-loss gives " +
+			"up what clients did in them"}, nodes)
 }
 
-// repairFromNameNode is repairStopped for edits that no node may have.
-func (v sight) repairFromNameNode(hosts []string) []Step {
-	steps := v.repairStopped(hosts, "--from NAME_DIR ")
-	steps[1].Note = "NAME_DIR: a copy of dfs.namenode.name.dir of the last active NameNode"
-	return steps
+// stepsForJoin formats nodes like the others, which join does only by those that have had a writer.
+func (v sight) stepsForJoin(s Status, nodes []string) []Step {
+	switch formatted := s.those(func(n NodeStatus) bool { return n.Formatted }); {
+	case v.now.Count(func(n Node) bool { return n.Standing() == quorum.Informed }) > 0:
+		return v.remedy(quorum.NotFormatted.Remedy(v.dir), nodes)
+	case len(formatted) > 0:
+		s.Nodes = append(formatted, s.those(func(n NodeStatus) bool { return !n.Formatted })...)
+		for i := len(formatted); i < len(s.Nodes); i++ {
+			s.Nodes[i].Faults = nil
+		}
+		if len(formatted) >= s.Majority {
+			return v.stepsForNodes(s)
+		}
+	}
+	return []Step{{list(v.hosts(nodes)), "df " + shell.Quote(filepath.Dir(v.dir)), "mount the disks. Only if the journal is new or lost for good: " +
+		"hdfs namenode -initializeSharedEdits -force, on the NameNode that was active last; edits that it does not have are lost"}}
 }
 
 // helpFor is what helps a node that does not vote.
@@ -123,45 +138,59 @@ func (s Status) helpFor(n NodeStatus) quorum.Help {
 	return quorum.HelpFor(others)
 }
 
-// stepsForPutIn makes the files count, as they would on Java's node, only if no NameNode can do without this node: one of them may end
-// before the last acknowledged edit.
-func (v sight) stepsForPutIn(s Status, n NodeStatus) []Step {
-	if s.helpFor(n) == quorum.RollEdits {
-		return v.roll(s)
+// stepsForVote lets one node vote of those that no roll can help: the one with the most edits, which each majority must then have.
+func (v sight) stepsForVote(s Status) []Step {
+	n := slices.MaxFunc(s.those(func(n NodeStatus) bool { return n.worst().Kind == fault.Wiped }), func(a, b NodeStatus) int {
+		return cmp.Compare(a.Last, b.Last)
+	})
+	// One with a segment in progress has lost only its epochs. An earlier gojn does not say whether it was repaired, and must be stopped.
+	earlier := len(n.Health.Faults) == 0
+	if n.Segment > 0 || earlier && v.now.Count(func(o Node) bool { return !o.Votes && o.Segment > 0 }) > 0 {
+		return v.remedy(fault.Fault{Kind: fault.UnderRepair}.Remedy(v.dir), []string{n.Address})
 	}
-	on := list(v.hosts([]string{n.Address}))
-	match := putIn.FindStringSubmatch(n.Health.VoteError)
-	rejected, epoch := match[1], match[2]
-	if epoch != "" {
-		return []Step{
-			{On: on, Command: "systemctl stop " + nodeUnit},
-			{on, "echo " + epoch + " > " + filepath.Join(v.dir, "current", "last-writer-epoch"),
-				"if the copy has not replaced the newest segment; otherwise remove gojn.refused beside that file"},
-			{On: on, Command: "systemctl start " + nodeUnit},
-		}
+	command := "journalnode allow-vote --reason 'lost disks' "
+	if s.helpFor(n) == quorum.FindEdits {
+		command += "--accept-loss "
 	}
-	if rejected == "" {
-		return []Step{{on, "systemctl restart " + nodeUnit, "the files that were put in count from then on; first remove any that must not"}}
-	}
-	file := filepath.Join(v.dir, "current", rejected)
-	return []Step{
-		{On: on, Command: "systemctl stop " + nodeUnit},
-		{on, "mv " + file + storage.SuffixRejected + " " + file, "if it came with the epochs; otherwise move it out of the directory"},
-		{On: on, Command: "systemctl start " + nodeUnit},
-	}
+	last := slices.MaxFunc(v.now.Nodes, func(a, b Node) int { return cmp.Compare(a.Last, b.Last) }).Last
+	return v.remedy(fault.Remedy{Command: command + shell.Quote(s.Journal), Stopped: earlier, Note: fmt.Sprintf("as the node's user. Any edits "+
+		"after txid %d are lost then, with what clients did in them. To keep those, instead bring the old directories back, or run "+
+		"'hdfs namenode -initializeSharedEdits -force' on the NameNode that was active last", last)}, []string{n.Address})
 }
 
-func (v sight) stepsForVote(s Status, n NodeStatus) []Step {
-	help := s.helpFor(n)
-	if help == quorum.RollEdits {
-		return v.roll(s)
+// stepsForUndo undoes a format on the nodes that are left, those that come back with their votes first.
+func (v sight) stepsForUndo(p quorum.UndoPlan) (steps []Step) {
+	var first, last []string
+	for i, part := range p.Parts {
+		switch address := v.now.Nodes[i].Address; {
+		case part.Done():
+		case p.Votes(i):
+			first = append(first, address)
+		default:
+			last = append(last, address)
+		}
 	}
-	steps := v.repairStopped(v.hosts([]string{n.Address}), "")
-	if help == quorum.AllowVote && v.now.Count(func(o Node) bool { return !o.Votes && o.Segment > 0 }) == 0 { // they have only joined
-		steps[1].Command, steps[1].Note = "journalnode allow-vote --reason 'lost disks' "+s.Journal, "as the node's user, and on no other node"
+	if !p.Back {
+		steps = []Step{{On: "each NameNode", Command: "systemctl stop " + nameNodeUnit, Note: "if that was a mistake; else start a NameNode"}}
 	}
-	return steps
+	undo := fault.Fault{Kind: fault.HalfUndone}.Remedy(v.dir)
+	switch {
+	case p.Possible != quorum.Yes:
+		return append(steps, Step{"the NameNode that was active last", "hdfs namenode -initializeSharedEdits -force",
+			"too few nodes have a copy, as 'journalnode undo-format --dry-run' shows; edits that this NameNode does not have are lost"})
+	case p.GivesUp:
+		undo.Command, undo.Note = undo.Command+" --accept-loss", undo.Note+"; what clients have done since the format is lost then"
+	}
+	for _, nodes := range [][]string{first, last} {
+		if len(nodes) > 0 {
+			steps = append(steps, v.remedy(undo, nodes)...)
+		}
+	}
+	return append(steps, RestartBackup)
 }
+
+// RestartBackup is the last step of the undo of a format.
+var RestartBackup = Step{"the machine of 'backup --every', if there is one", "systemctl restart gojn-backup", "it has ended at the format"}
 
 // roll has no step if the NameNode cannot: one that becomes active starts a segment too.
 func (v sight) roll(s Status) []Step {

@@ -12,7 +12,7 @@ import (
 
 // beans are what /jmx and /prom show, in the order of the answer. They are made from memory.
 func (d *Daemon) beans(process *jmx.Process, conf hadoopconf.HTTPServer) []jmx.Bean {
-	beans := slices.Concat(d.node.Beans(d.info), jnserver.WriterBeans(d.report.Journals()))
+	beans := slices.Concat(d.node.Beans(d.info), jnserver.WriterBeans(d.watch.Health()))
 	if d.syncer != nil {
 		beans = append(beans, d.syncer.Beans()...)
 	}

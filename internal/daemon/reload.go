@@ -3,6 +3,7 @@ package daemon
 import (
 	"errors"
 	"fmt"
+	"io"
 	"log/slog"
 	"maps"
 	"os"
@@ -18,10 +19,11 @@ import (
 // siteFilesInterval is how often the configuration files are checked for changes.
 const siteFilesInterval = 4 * time.Second
 
-// reloadOn reads the configuration again for each SIGHUP and Reload, and when a tick finds that its files have changed. It
-// returns when hangups is closed.
+// reloadOn reads the configuration again for each SIGHUP and Reload, and when a tick finds that its files have changed. It also
+// takes the requests of AllowVote, and returns when hangups is closed.
 func (d *Daemon) reloadOn(hangups <-chan os.Signal, ticks <-chan time.Time, o hadoopconf.Options, log *slog.Logger) {
-	defer answerReloads(func() error { return d.reload("journalnode reload", o, log) }, log)()
+	defer answerLocally("reload", func(io.Reader) error { return d.reload("journalnode reload", o, log) }, log)()
+	defer answerLocally("allow-vote", d.allowVote, log)()
 	files := newSiteFiles(o)
 	for {
 		select {

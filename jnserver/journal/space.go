@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"gojn/internal/fault"
 	"gojn/storage"
 	"gojn/storage/vfs"
 )
@@ -24,7 +25,10 @@ type Space struct {
 }
 
 // Full reports whether Problem is a lack of space, and not only a reserve that cannot be made.
-func (s Space) Full() bool { return errors.Is(s.Problem, errFull) }
+func (s Space) Full() bool {
+	f, _ := errors.AsType[fault.Fault](s.Problem)
+	return f.Kind == fault.DiskFull
+}
 
 // fullDisk is the last call that was refused for lack of space.
 type fullDisk struct {
@@ -88,13 +92,11 @@ func spaceProblem(root string, full fullDisk, r storage.ReserveState, free vfs.F
 	case len(wrong) == 0:
 		return nil
 	case full.err == nil && r.Err != nil && !vfs.NoSpace(r.Err):
-		return fmt.Errorf("no space is kept for a full disk: %s. It is tried again with each segment", strings.Join(wrong, "; "))
+		return fault.NoReserve.Errorf("no space is kept for a full disk: %s. It is tried again with each segment", strings.Join(wrong, "; "))
 	}
 	return diskFull(root, strings.Join(wrong, "; "))
 }
 
-var errFull = errors.New("the disk is full")
-
 func diskFull(root, wrong string) error {
-	return fmt.Errorf("%w: %s. Make room on the file system of %s: the next segment finds it, without a restart", errFull, wrong, root)
+	return fault.DiskFull.Errorf("the disk is full: %s", wrong).WithRemedy(root)
 }

@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"maps"
 	"slices"
+	"strings"
 
 	"gojn/storage"
 	"gojn/storage/editlog"
@@ -50,6 +51,14 @@ type BadSegment struct {
 	NotRepaired error
 	// offered: it is finalized and has a file, so that recoveries and readers get it all the same.
 	offered bool
+}
+
+// Why is Reason and NotRepaired in one line.
+func (b BadSegment) Why() string {
+	if b.NotRepaired == nil {
+		return b.Reason
+	}
+	return b.Reason + "; not repaired: " + strings.Join(strings.Fields(b.NotRepaired.Error()), " ")
 }
 
 // isDamaged reports whether the segment at first is known to be Damaged.

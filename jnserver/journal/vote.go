@@ -7,6 +7,7 @@ import (
 
 	"gojn/internal/base/javaerr"
 	"gojn/internal/cluster/quorum"
+	"gojn/internal/fault"
 	"gojn/storage"
 )
 
@@ -20,7 +21,7 @@ func (j *Journal) checkVote() error {
 	if !j.dir.Vote().Withheld {
 		return nil
 	}
-	return voteWithheld(j.dir.Root(), j.NoClaim())
+	return voteWithheld(j.dir.Root(), j.dir.Vote(), j.NoClaim())
 }
 
 func filesPutIn(why error) error {
@@ -28,22 +29,29 @@ func filesPutIn(why error) error {
 }
 
 // voteWithheld names what helps in the case at hand, as far as noClaim, the answer of the other nodes, knows it.
-func voteWithheld(root string, noClaim error) error {
-	text := "This node does not know what it has promised and acknowledged, and takes no part in elections and recoveries: " + root +
-		" was emptied, or was not formatted by a NameNode. To fix it, " + voteRemedy(noClaim)
-	if noClaim == nil {
-		return refuse(javaerr.IOException, "%s", text)
+func voteWithheld(root string, vote storage.Vote, noClaim error) error {
+	kind, why := fault.Wiped, "was emptied, or was not formatted by a NameNode"
+	if vote.Forgot {
+		kind, why = fault.UnderRepair, "was repaired"
 	}
-	return refuse(javaerr.IOException, "%s (%w)", text, noClaim)
+	f := kind.Errorf("This node does not know what it has promised and acknowledged, and takes no part in elections and recoveries: "+
+		"%s %s. To fix it, %s", root, why, voteRemedy(vote, noClaim))
+	if noClaim == nil {
+		return refuse(javaerr.IOException, "%w", f)
+	}
+	return refuse(javaerr.IOException, "%w (%w)", f, noClaim)
 }
 
-// voteRemedy is what an operator can do, by the other nodes' answer.
-func voteRemedy(noClaim error) string {
+// voteRemedy is what an operator can do, by the other nodes' answer. That does not show what a repaired node has.
+func voteRemedy(vote storage.Vote, noClaim error) string {
 	var known interface{ Remedy() string }
-	if errors.As(noClaim, &known) {
+	switch {
+	case vote.Forgot:
+		return quorum.Roll + " if a NameNode is active, and otherwise do as 'journalnode status' says"
+	case errors.As(noClaim, &known):
 		return known.Remedy()
 	}
-	return "start the other nodes and roll the edits while this one runs (hdfs dfsadmin -rollEdits)"
+	return "start the other nodes and " + quorum.Roll
 }
 
 // VoteError is why this node takes no part in elections and recoveries of the journal, nil if it does.
@@ -55,7 +63,7 @@ func (j *Journal) VoteError() error {
 	if !s.Vote.Withheld {
 		return nil
 	}
-	return voteWithheld(s.Root, j.NoClaim())
+	return voteWithheld(s.Root, s.Vote, j.NoClaim())
 }
 
 // VoteRemedy is what helps a journal that does not vote, "" if it votes.
@@ -66,7 +74,7 @@ func (j *Journal) VoteRemedy() string {
 	case !s.Vote.Withheld:
 		return ""
 	}
-	return voteRemedy(j.NoClaim())
+	return voteRemedy(j.Snapshot().Vote, j.NoClaim())
 }
 
 // ClaimVote gives a withheld vote back if the other nodes say that nothing was ever promised, as in a cluster that has
@@ -168,7 +176,7 @@ func (j *Journal) checkPromises(r RequestInfo, heard promises) error {
 		return err
 	}
 	return refuse(javaerr.IOException, "This node does not know what it has promised, and cannot rule out that the writer of epoch %d "+
-		"is fenced. To fix it, %s (%w)", r.Epoch, voteRemedy(heard.err), heard.err)
+		"is fenced. To fix it, %s (%w)", r.Epoch, voteRemedy(storage.Vote{}, heard.err), heard.err)
 }
 
 // LearnPromise promises what other nodes have promised, if this journal does not vote and has promised less.
@@ -197,6 +205,37 @@ func (j *Journal) WasEmptied(ctx context.Context) bool {
 	}
 	highest, _ := j.env.Peers.NothingPromised(ctx, j.jid)
 	return highest > 0
+}
+
+// Permission is an operator's word that a journal may vote although it does not know what it has promised.
+type Permission struct {
+	// Note is who gives it, when and why.
+	Note string
+	// Promised is the highest promise of another node. A journal that votes asks nobody, and would accept a writer that they have fenced.
+	Promised storage.Epoch
+	// GiveUp, if not nil, replaces a higher committed txid, for which every recovery would fail.
+	GiveUp *storage.TxID
+}
+
+// AllowVote gives a withheld vote back (journalnode allow-vote). The caller has asked the other nodes.
+func (j *Journal) AllowVote(p Permission) error {
+	return j.withLockSilent("vote", func() error {
+		if err := j.checkUsable(); err != nil || !j.dir.Vote().Withheld {
+			return err
+		}
+		if p.Promised > j.fence.promised && p.Promised <= quorum.MaxLearned {
+			if err := j.raisePromise(p.Promised, "other JournalNodes"); err != nil {
+				return err
+			}
+		}
+		if p.GiveUp != nil && *p.GiveUp < j.fence.committedTxID() {
+			if err := j.dir.SetCommitted(*p.GiveUp); err != nil {
+				return err
+			}
+			j.fence.committed = *p.GiveUp
+		}
+		return j.dir.GrantVote(p.Note)
+	})
 }
 
 // NoClaim is why a withheld vote could not be given back when the others were last asked, nil if they were not.

@@ -1,4 +1,4 @@
-// Package allowvote lets a journal of a stopped node vote although it does not know what it has promised, if the other nodes' answers
+// Package allowvote lets a journal on this machine vote although it does not know what it has promised, if the other nodes' answers
 // allow that (quorum.HelpFor).
 package allowvote
 
@@ -17,15 +17,19 @@ import (
 	"time"
 
 	"gojn/internal/admin"
+	"gojn/internal/base/shell"
 	"gojn/internal/cluster/nodeclient"
 	"gojn/internal/cluster/peers"
 	"gojn/internal/cluster/quorum"
 	"gojn/internal/config/hadoopconf"
+	"gojn/internal/daemon"
 	"gojn/internal/security/access"
 	"gojn/internal/security/outgoing"
 	"gojn/internal/security/ssl"
 	"gojn/jnserver"
+	"gojn/jnserver/journal"
 	"gojn/storage"
+	"gojn/storage/smallfile"
 	"gojn/storage/vfs"
 )
 
@@ -70,64 +74,61 @@ func Root(settings *hadoopconf.JournalNode, jid string) (string, error) {
 	return found[0], admin.CheckOwner(vfs.OS(), found[0])
 }
 
-// Grant lets a journal of a stopped node vote, and returns what it did, for the operator.
+// Grant lets a journal vote, and returns what it did, for the operator. If a node has the journal open, that node makes the change.
 func Grant(s *hadoopconf.JournalNode, r Request, log *slog.Logger) (result string, err error) {
-	d, err := storage.Open(storage.Options{FS: r.FS, Root: r.Root, LockOwner: jnserver.LockOwner(), Now: time.Now})
-	if errors.Is(err, vfs.ErrLocked) {
-		err = fmt.Errorf("%w; is the node stopped?", err)
-	}
-	if err != nil {
+	jid, then := path.Base(r.Root), ""
+	allow := func(p journal.Permission) error { return tellNode(r, p) }
+	j, err := journal.OpenJournal(journal.Env{FS: r.FS, Clock: admin.Clock{}, LockOwner: jnserver.LockOwner()}, jid, r.Root)
+	if err == nil {
+		defer func() { err = errors.Join(err, j.Close()) }()
+		allow, then = j.AllowVote, "; start the node"
+	} else if !errors.Is(err, vfs.ErrLocked) {
 		return "", err
 	}
-	defer func() { err = errors.Join(err, d.Close()) }()
+	c, err := storage.ReadContents(r.FS, r.Root)
+	own := quorum.Files{Contents: c}
+	newest, writing := own.Open()
 	switch {
-	case d.State() != storage.Normal:
-		return "", errors.Join(fmt.Errorf("%s is not formatted", r.Root), d.Problem())
-	case !d.Vote().Withheld:
+	case err != nil || c.VersionErr != nil:
+		return "", fmt.Errorf("%s is not formatted: %w", r.Root, cmp.Or(err, c.VersionErr))
+	case !c.Withheld:
 		return "nothing to do: the journal in " + r.Root + " votes", nil
+	case writing && !r.AcceptLoss && !slices.ContainsFunc(c.Records, func(f storage.RecordFile) bool { return f.Start == newest.First && f.Err == nil }):
+		return "", fmt.Errorf("%s has no writer's epoch, so a recovery would prefer any other node's copy, however short. Instead, stop the "+
+			"node and run %s", newest.Name, shell.Cite("journalnode fsck --repair "+shell.Quote(r.Root)))
 	}
-	if name := unrankedSegment(d); name != "" && !r.AcceptLoss {
-		return "", fmt.Errorf("%s has no writer's epoch, so a recovery would prefer any other node's copy, however short. "+
-			"Instead, run 'journalnode fsck --repair %s'", name, r.Root)
-	}
-	atRisk, promised, refusal := askOthers(s, path.Base(r.Root), r.Dial)
+	others, atRisk, refusal := askOthers(s, jid, r.Dial)
 	if refusal != nil && !r.AcceptLoss {
 		return "", fmt.Errorf("%w. If the other nodes are gone for good: --accept-loss", refusal)
 	}
+	p := journal.Permission{Note: r.Note, Promised: others.Highest()}
 	if refusal != nil {
-		r.Note += " (--accept-loss)"
+		p.Note += " (--accept-loss)"
 		log.Warn("edits may be lost", "reason", refusal)
 	}
-	log.Warn("the journal is allowed to vote, although it does not know what it has promised", "dir", r.Root, "note", r.Note)
-	if err := keepFenced(d, promised); err != nil {
-		return "", err
+	if help, _ := others.Help(jid); help == quorum.FindEdits && len(others.Answers) > 0 && !writing {
+		p.GiveUp = new(max(newest.Last, 0))
+		for _, n := range others.Answers {
+			*p.GiveUp = max(*p.GiveUp, n.Last)
+		}
 	}
-	if err := d.GrantVote(r.Note); err != nil {
-		return "", err
-	}
-	return "the journal in " + r.Root + " votes from now on; start the node" + lossWarning(refusal, atRisk), nil
+	log.Warn("the journal is allowed to vote, although it does not know what it has promised", "dir", r.Root, "note", p.Note)
+	return "the journal in " + r.Root + " votes from now on" + then + lossWarning(refusal, atRisk), allow(p)
 }
 
-// unrankedSegment returns the newest segment of a journal without a vote, if that is in progress and no recovery has brought it.
-func unrankedSegment(d *storage.Dir) string {
-	segments := d.Segments()
-	if len(segments) == 0 || !segments[len(segments)-1].InProgress {
-		return ""
+// tellNode hands the permission to the process that has written its id into in_use.lock.
+func tellNode(r Request, p journal.Permission) error {
+	ctx, cancel := context.WithTimeoutCause(context.Background(), askTimeout, errors.New("the node does not answer: see its log"))
+	defer cancel()
+	owner, err := smallfile.Read(r.FS, path.Join(r.Root, "in_use.lock"))
+	var pid int
+	if _, unread := fmt.Sscanf(string(owner), "%d@", &pid); err == nil && unread == nil {
+		if err = daemon.AllowVote(ctx, pid, r.Root, p); !errors.Is(err, daemon.ErrNoSocket) {
+			return err
+		}
 	}
-	newest := segments[len(segments)-1]
-	if _, accepted, _ := d.Paxos(newest.First); accepted {
-		return ""
-	}
-	return newest.Name
-}
-
-// keepFenced records what other nodes have promised. A journal that votes asks nobody, and would accept a writer that they have fenced.
-func keepFenced(d *storage.Dir, promised storage.Epoch) error {
-	own, err := d.PromisedEpoch()
-	if err != nil || promised <= own || promised > quorum.MaxLearned {
-		return err
-	}
-	return d.SetPromisedEpoch(promised)
+	return fmt.Errorf("%s is locked by a process that takes no such request from here: run the command in the node's container, or stop the node",
+		r.Root)
 }
 
 // lossWarning is what --accept-loss may cost.
@@ -142,22 +143,22 @@ func lossWarning(refusal error, atRisk []string) string {
 	return ". A NameNode may now become active without " + others + ": edits that were acknowledged only there are then lost"
 }
 
-// askOthers asks the other nodes whether this one, which is stopped, may vote for a journal without the risk that a NameNode
+// askOthers asks the other nodes whether this one may vote for a journal without the risk that a NameNode
 // becomes active without acknowledged edits. An error is why not, and what to do. atRisk are the nodes that a NameNode would no
-// longer need, promised the highest epoch that one of those that answered has promised.
-func askOthers(s *hadoopconf.JournalNode, jid string, dial outgoing.Dial) (atRisk []string, promised storage.Epoch, err error) {
+// longer need.
+func askOthers(s *hadoopconf.JournalNode, jid string, dial outgoing.Dial) (voters quorum.Others, atRisk []string, err error) {
 	ctx, cancel := context.WithTimeout(context.Background(), askTimeout)
 	defer cancel()
 	address, noLog := s.RPC.Address, slog.New(slog.DiscardHandler)
 	as, err := access.Credentials(s)
 	if err != nil {
-		return nil, 0, err
+		return voters, nil, err
 	}
 	others := as.Peers(peers.Config{SharedEdits: s.SharedEdits, Listen: peers.ListenAddress(ctx, s.RPC.Listen()), Process: peers.NewProcess(),
 		Dial: dial, Logger: noLog})
 	defer others.Close()
 	clientTLS := ssl.NewNodeClient(s.HTTPSClient, noLog)
-	voters, err := others.Voters(ctx, jid, peers.Peer{Host: address.Host, Port: address.Port},
+	voters, err = others.Voters(ctx, jid, peers.Peer{Host: address.Host, Port: address.Port},
 		func(ctx context.Context, base string) (storage.Epoch, error) {
 			u, err := url.Parse(base)
 			if err != nil {
@@ -176,11 +177,11 @@ func askOthers(s *hadoopconf.JournalNode, jid string, dial outgoing.Dial) (atRis
 		if errors.As(err, &known) {
 			err = fmt.Errorf("%w; %s", err, known.Remedy())
 		}
-		return nil, 0, fmt.Errorf("cannot find out what the other nodes know: %w", err)
+		return quorum.Others{}, nil, fmt.Errorf("cannot find out what the other nodes know: %w", err)
 	}
 	help, remedy := voters.Help(jid)
 	if help == quorum.AllowVote {
-		return nil, voters.Highest(), nil
+		return voters, nil, nil
 	}
 	var answers []string
 	for _, n := range voters.Answers {
@@ -189,6 +190,6 @@ func askOthers(s *hadoopconf.JournalNode, jid string, dial outgoing.Dial) (atRis
 			atRisk = append(atRisk, n.Name)
 		}
 	}
-	return atRisk, voters.Highest(), fmt.Errorf("with the vote of this node a NameNode could become active without acknowledged edits, "+
+	return voters, atRisk, fmt.Errorf("with the vote of this node a NameNode could become active without acknowledged edits, "+
 		"which are then lost (%s). Instead, %s", strings.Join(answers, "; "), remedy)
 }

@@ -7,12 +7,14 @@ import (
 	"strings"
 
 	"gojn/internal/admin"
+	"gojn/internal/base/shell"
 	"gojn/internal/cluster/quorum"
+	"gojn/internal/fault"
 )
 
 const (
-	stopNode  = "systemctl stop hadoop-hdfs-journalnode"
-	startNode = "systemctl start hadoop-hdfs-journalnode"
+	stopNode  = "systemctl stop " + fault.Unit
+	startNode = "systemctl start " + fault.Unit
 )
 
 // decide fills in the Result.
@@ -132,7 +134,7 @@ func (u *undoing) next() (steps []string) {
 	}
 	command := "journalnode undo-format"
 	if len(u.cluster.Journals) > 1 || u.Named {
-		command += " --journal " + u.Journal
+		command += " --journal " + shell.Quote(u.Journal)
 	}
 	if u.Copy != "" {
 		command += " --copy " + u.Copy
@@ -157,5 +159,6 @@ func (u *undoing) next() (steps []string) {
 		}
 	}
 	return append(append(steps, last...), "then start a NameNode whose own directory was not formatted, and let it become active; on one that "+
-		"was formatted, or has run with the new journal, run 'hdfs namenode -bootstrapStandby -force' before it starts")
+		"was formatted, or has run with the new journal, run 'hdfs namenode -bootstrapStandby -force' before it starts",
+		fmt.Sprintf("last, on %s: '%s', as %s", admin.RestartBackup.On, admin.RestartBackup.Command, admin.RestartBackup.Note))
 }

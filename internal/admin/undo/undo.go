@@ -3,6 +3,7 @@
 package undo
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -164,33 +165,24 @@ func (u *undoing) look(ctx context.Context, q admin.Quorum) (err error) {
 			if err != nil {
 				return err
 			}
-		} else if keeper.Now, node.Error = u.summarize(ctx, n); node.Error != "" {
-			keeper.Silent = true
-		} else if n.Health != nil {
-			keeper.Kept = n.Health.Kept
+		} else {
+			keeper, node.Error = u.keeper(ctx, n)
 		}
 		u.keepers, u.Nodes = append(u.keepers, keeper), append(u.Nodes, node)
 	}
 	return nil
 }
 
-// summarize returns what another node has now, or why that is not known.
-func (u *undoing) summarize(ctx context.Context, n admin.Node) (_ storage.Summary, unknown string) {
-	switch {
-	case n.Error != "":
-		return storage.Summary{}, n.Error
-	case n.Health != nil && n.Health.OpenError != "":
-		return storage.Summary{}, n.Health.OpenError
-	case n.Formatted && n.Namespace.ID == 0:
+// keeper returns what another node has, or why that is not known.
+func (u *undoing) keeper(ctx context.Context, n admin.Node) (_ quorum.Keeper, unknown string) {
+	if n.Health != nil {
+		n.Error = cmp.Or(n.Error, n.Health.OpenError)
+	}
+	if n.Error == "" && n.Formatted && n.Namespace.ID == 0 {
 		var err error
 		if n.Namespace, err = u.cluster.Namespace(ctx, n, u.journal); err != nil {
-			return storage.Summary{}, err.Error()
+			n.Error = err.Error()
 		}
 	}
-	s := storage.Summary{Namespace: storage.Namespace{NamespaceID: n.Namespace.ID, ClusterID: n.Namespace.ClusterID},
-		Votes: n.Votes, Promised: n.Promised, Writer: n.Writer, First: n.Segment, Last: max(n.Last, n.Segment)}
-	if count := len(n.Segments); count > 0 {
-		s.First, s.Last = n.Segments[0].First, max(s.Last, n.Segments[count-1].Last)
-	}
-	return s, ""
+	return n.Keeper(), n.Error
 }

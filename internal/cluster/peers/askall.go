@@ -13,6 +13,7 @@ import (
 	"gojn/hadooprpc"
 	"gojn/internal/base/javaerr"
 	"gojn/internal/cluster/quorum"
+	"gojn/internal/fault"
 	pb "gojn/qjournalpb"
 	"gojn/storage"
 )
@@ -128,7 +129,7 @@ func (a answer) said() quorum.Node {
 		if n.Error, n.Unformatted = a.err.Error(), a.notFormatted(); n.Unformatted {
 			n.Writing = quorum.No
 		} else if a.broken() {
-			n.Unfit = n.Error
+			n.Faults = n.Faults.With(fault.Unreadable, a.err)
 		}
 		return n
 	}

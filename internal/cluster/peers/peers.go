@@ -169,6 +169,21 @@ func (p *Peers) All(ctx context.Context, j Journal) ([]Peer, error) {
 	return all, nil
 }
 
+// Twins returns, by their places in a list, the nodes that are the same as an earlier one, and that one. They have the port and an
+// address in common, or have answered as one process; process is "" where that is not known.
+func (p *Peers) Twins(ctx context.Context, all []Peer, process func(place int) string) map[int]Peer {
+	nodes, _ := p.resolveAll(ctx, all)
+	twins := map[int]Peer{}
+	for i := range min(len(nodes), len(all)) {
+		for k := range i {
+			if (answer{node: nodes[i]}).sameNode(answer{node: nodes[k]}) || process(i) != "" && process(i) == process(k) {
+				twins[i] = all[k]
+			}
+		}
+	}
+	return twins
+}
+
 // journal is a journal with the nameservice that its NameNodes named.
 func (p *Peers) journal(jid string) Journal {
 	j := Journal{ID: jid}

@@ -22,6 +22,8 @@ type Report struct {
 	// Writing: a gojn node has a writer's segment open in its process.
 	Writing  bool
 	Standing quorum.Standing
+	// Process is the same in all answers of one gojn process; "" for Java's node.
+	Process string
 }
 
 // Report asks a node for its state and its finalized segments from since on. After an error it has what was answered before.
@@ -44,7 +46,8 @@ func (p *Peers) Report(ctx context.Context, peer Peer, j Journal, since storage.
 		return Report{}, a.err
 	}
 	writing, isOurs := pb.Writing(a.state)
-	r := Report{Formatted: true, Promised: a.promised(), Java: !isOurs, Writing: writing, Standing: a.standing()}
+	r := Report{Formatted: true, Promised: a.promised(), Java: !isOurs, Writing: writing, Standing: a.standing(),
+		Process: string(pb.ProcessID(a.state))}
 	err := p.addFinalized(ctx, &r, peer, j, since)
 	if err == nil {
 		err = p.addInProgress(ctx, &r, peer, j)

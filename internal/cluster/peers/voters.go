@@ -10,7 +10,7 @@ import (
 	"gojn/storage"
 )
 
-// Voters asks all other nodes of the journal what they count for, on behalf of this node, which does not run; self is its address
+// Voters asks all other nodes of the journal what they count for, on behalf of this node, from a command; self is its address
 // as Config.Listen or the configuration may have it. What the answers prove:
 //
 //   - getJournalState: that the journal is formatted. Not the epoch that it promised: an emptied node learns that from others. A

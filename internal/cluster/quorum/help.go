@@ -1,6 +1,10 @@
 package quorum
 
-import "strings"
+import (
+	"strings"
+
+	"gojn/internal/base/shell"
+)
 
 // Standing is what a JournalNode counts for when a NameNode wants to become the writer.
 type Standing int
@@ -64,17 +68,16 @@ const Roll = "roll the edits while this node runs (hdfs dfsadmin -rollEdits)"
 
 // remedy is what an operator can do, as a sentence without its first capital. silent are the nodes that do not answer.
 func (h Help) remedy(jid string, silent []string) string {
-	command := "stop this node and run 'journalnode allow-vote"
 	switch h {
 	case RollEdits:
 		return Roll + ", or start a NameNode if none is active: the other nodes are a majority without this one"
 	case StartOthers:
 		return "start " + strings.Join(silent, " and ") + ", with the journal formatted; then " + Roll
 	case AllowVote:
-		return command + " --reason TEXT " + jid + "': the nodes that know the edits are no majority"
+		return "run " + shell.Cite("journalnode allow-vote --reason TEXT "+shell.Quote(jid)) + ": the nodes that know the edits are no majority"
 	}
-	return "bring the old directories back, which may be on a disk that is not mounted: no node knows of any edits. If the cluster is " +
-		"new, or they are lost for good, " + command + " --accept-loss --reason TEXT " + jid + "'"
+	return "bring the old directories back, which may be on a disk that is not mounted: no node that votes has had a writer. If the " +
+		"cluster is new, or they are lost for good, do as 'journalnode status' says"
 }
 
 // Help is HelpFor by the others' answers, with the remedy in words.

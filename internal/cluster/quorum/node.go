@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"gojn/internal/fault"
 	"gojn/storage"
 )
 
@@ -14,10 +15,10 @@ type Node struct {
 	Error string
 	// Denies: it is up and does not let this node ask, as Java's 2.7 with Kerberos. Waiting will not change that.
 	Denies bool
-	// Unformatted: that is the Error.
+	// Unformatted: it has answered so, which may be the Error.
 	Unformatted bool
-	// Unfit is why no writer could use it, if it has answered.
-	Unfit    string
+	// Faults are those that it has answered with.
+	Faults   fault.List
 	Standing Standing
 	// Java: it does not say whether it votes or has had a writer, so Standing is a guess from Promised.
 	Java bool
@@ -47,6 +48,14 @@ func (n Node) String() string {
 		text += ", a writer has been there"
 	}
 	return text
+}
+
+// unfit returns the fault that keeps the node out of the quorum, whatever the writer does.
+func (n Node) unfit() (fault.Fault, bool) {
+	if n.Writing == Yes {
+		return n.Faults.First(fault.Out)
+	}
+	return n.Faults.First(fault.Unfit)
 }
 
 func (n Node) votes() bool { return n.Standing == Blank || n.Standing == Informed }

@@ -235,6 +235,29 @@ func PlanUndo(nodes []Keeper, r Replaced) UndoPlan {
 	return p
 }
 
+// UndoUnderWay plans the undo that some nodes have done, and names those and the nodes that still have what it has replaced. If none
+// is left, the plan is that for the journal with the most edits, if there is one.
+func UndoUnderWay(nodes []Keeper) (p UndoPlan, undone, left []string) {
+	var record storage.Kept
+	for _, n := range nodes {
+		if last := len(n.Kept) - 1; last >= 0 && n.Kept[last].Undo != nil {
+			record, undone = n.Kept[last], append(undone, n.Name)
+		}
+	}
+	if record.Undo != nil {
+		p = PlanUndo(nodes, Replaced{Of: record.Undo.Of, Reused: record.Undo.Reused})
+		for i, n := range nodes {
+			if !p.Parts[i].Done() && !slices.Contains(undone, n.Name) && n.Now.Namespace == record.Holds.Namespace && (!p.replaced.Reused || len(n.Kept) > 0) {
+				left = append(left, n.Name)
+			}
+		}
+	}
+	if all := AllReplaced(nodes); len(left) == 0 && len(all) > 0 {
+		p = PlanUndo(nodes, all[0])
+	}
+	return p, undone, left
+}
+
 // Votes reports whether a node comes back with its vote. Any other must wait until the plan is Back: beside a majority that was just
 // formatted it would take the cluster for a new one, and vote.
 func (p UndoPlan) Votes(node int) bool {

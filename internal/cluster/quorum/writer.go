@@ -1,9 +1,9 @@
 package quorum
 
 import (
-	"fmt"
 	"slices"
 
+	"gojn/internal/fault"
 	"gojn/storage"
 )
 
@@ -23,8 +23,21 @@ func NoWriter(nodes int, answers []Node) Verdict {
 // do not vote. A silent node proves nothing, as the writer may reach it.
 func Unserved(nodes int, answers []Node) bool {
 	return count(answers, func(n Node) bool {
-		return n.Writing != Yes && (n.Unformatted || n.Unfit != "" || n.Standing == Abstains)
+		_, unfit := n.unfit()
+		return n.Writing != Yes && (n.Unformatted || unfit || n.Standing == Abstains)
 	}) > nodes-Majority(nodes)
+}
+
+// KnownOut counts the other nodes that take no edits for all that one look of a node shows. Of Java's nodes that is little: one that
+// answers may have been left out. A node that a name of several no longer resolves to is out.
+func KnownOut(self Node, o Others) int {
+	if o.Elsewhere {
+		return 0
+	}
+	return max(o.Nodes-1, 0) - count(o.Answers, func(n Node) bool {
+		leftOut := self.Writing == Yes && (n.Writing == No || n.Promised > self.Promised)
+		return n.Denies || n.Unformatted && self.Unformatted || n.Error == "" && n.Standing != Abstains && !leftOut
+	})
 }
 
 // Writer is what two looks at the nodes prove of their writer. One look proves little: nodes answer at different moments, and during
@@ -32,10 +45,12 @@ func Unserved(nodes int, answers []Node) bool {
 type Writer struct {
 	// None: there was no writer at either look.
 	None bool
+	// Formatted: a node has the journal, so it is no new cluster.
+	Formatted bool
 	// Epoch is that of the newest writer that a node names, Last how far it had come at the first look.
 	Epoch storage.Epoch
 	Last  storage.TxID
-	// Promised is the highest epoch that a majority has promised. No writer before it can write.
+	// Promised is the highest epoch that a majority had promised at the first look. No writer before it can write.
 	Promised storage.Epoch
 }
 
@@ -55,40 +70,46 @@ func FindWriter(nodes int, first, now []Node) Writer {
 		if n.Promised >= w.Epoch { // one that missed this writer's election may have missed a rollback too
 			w.Last = max(w.Last, n.Committed, n.finalized())
 		}
-	}
-	for _, n := range now {
-		if count(now, func(o Node) bool { return o.Promised >= n.Promised }) >= Majority(nodes) {
+		if count(first, func(o Node) bool { return o.Promised >= n.Promised }) >= Majority(nodes) {
 			w.Promised = max(w.Promised, n.Promised)
 		}
+		w.Formatted = w.Formatted || n.Error == "" && !n.Unformatted
 	}
 	return w
 }
 
 // InQuorum decides whether a node, as it is at the second look or later, receives the writer's edits, or could vote for a writer if
-// there is none. The text is why not. An open segment is not enough: a writer sends nothing more to a node that has missed a batch,
+// there is none. The fault is why not. An open segment is not enough: a writer sends nothing more to a node that has missed a batch,
 // until the next roll.
-func (w Writer) InQuorum(n Node) (Verdict, string) {
+func (w Writer) InQuorum(n Node) (Verdict, fault.Fault) {
 	const untilRoll = "; it receives edits from the next roll on (hdfs dfsadmin -rollEdits)"
+	why, unfit := n.unfit()
 	switch epoch := max(w.Epoch, n.Writer); {
 	case n.Error != "":
-		return Unknown, n.Error
-	case n.Unfit != "" && n.Writing != Yes:
-		return No, n.Unfit
+		return Unknown, fault.Silent.Errorf("%s", n.Error)
+	case unfit:
+		return No, why
+	case n.Unformatted && w.Formatted:
+		return No, NotFormatted
 	case w.None:
-		return Yes, ""
+		return Yes, fault.Fault{}
 	case n.Promised > epoch:
-		return No, fmt.Sprintf("has promised epoch %d and refuses the writer of epoch %d; a failover ends that, a roll does not", n.Promised, epoch)
+		return No, fault.PromisedMore.Errorf("has promised epoch %d and refuses the writer of epoch %d; a failover ends that, a roll does not",
+			n.Promised, epoch)
 	case n.Writing == Unknown:
-		return Unknown, "has written nothing since its start" + untilRoll
+		return Unknown, fault.AwaitsRoll.Errorf("has written nothing since its start" + untilRoll)
 	case n.Writing == No:
-		return No, "has no segment open" + untilRoll
+		return No, fault.AwaitsRoll.Errorf("has no segment open" + untilRoll)
 	case n.Writer < max(epoch, w.Promised):
-		return No, fmt.Sprintf("has the segment of an earlier writer open, epoch %d", n.Writer) + untilRoll
+		return No, fault.AwaitsRoll.Errorf("has the segment of an earlier writer open, epoch %d"+untilRoll, n.Writer)
 	case n.Last < w.Last:
-		return No, fmt.Sprintf("is behind, at txid %d of %d", n.Last, w.Last) + untilRoll
+		return No, fault.AwaitsRoll.Errorf("is behind, at txid %d of %d"+untilRoll, n.Last, w.Last)
 	}
-	return Yes, ""
+	return Yes, fault.Fault{}
 }
+
+// NotFormatted is the fault of a node that lacks the journal.
+var NotFormatted = fault.Fault{Kind: fault.Unformatted, Text: "is not formatted: its directory is new, emptied or not mounted"}
 
 // MayStop reports whether nodes may be stopped. staying has for each of the others whether it is in the quorum. If it has all nodes,
 // it is not known which one goes down, and all must be. Without a writer nobody needs a majority, but the next one must find no node out.

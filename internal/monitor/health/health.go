@@ -1,10 +1,10 @@
 package health
 
 import (
-	"cmp"
+	"errors"
 	"slices"
-	"strings"
 
+	"gojn/internal/fault"
 	"gojn/jnserver"
 	"gojn/jnserver/journal"
 	"gojn/servlet"
@@ -17,10 +17,8 @@ func (r *Reporter) Health() servlet.Health {
 	r.Self.Inspect()
 	h := servlet.Health{Ready: !r.Stopping(), Release: r.Release.String(), Asked: r.Node.Asked(), Downloads: r.Self.Downloads(),
 		LoginError: errorText(r.Access.Login().Problem)}
-	for _, j := range r.Journals() {
-		shown := journalHealth(j)
-		shown.PromiseError = r.Peers.PromiseError(j)
-		h.Journals = append(h.Journals, shown)
+	for _, j := range r.Peers.Health() {
+		h.Journals = append(h.Journals, journalHealth(j))
 	}
 	for _, name := range r.Start.Overdue() {
 		notOpen(&h, name)
@@ -42,25 +40,22 @@ func (r *Reporter) Health() servlet.Health {
 
 // addFromJournal adds what only an open journal has.
 func (r *Reporter) addFromJournal(h *servlet.JournalHealth, j *journal.Journal) {
-	h.WriterError = cmp.Or(h.WriterError, r.Self.Foreign(j))
 	h.Kept = j.Kept()
 	if k, ok := storage.Replaced(h.Kept); ok {
 		h.Replaced = &servlet.Format{User: k.User, Client: k.Client, At: k.At, ClusterID: k.Holds.ClusterID, LastTxID: int64(k.Holds.Last)}
 	}
 }
 
-// Journals is the health of this node's journals, without those of other nodes that the configuration also names.
-func (r *Reporter) Journals() []jnserver.JournalHealth {
-	return slices.DeleteFunc(r.Node.Health(), r.Peers.Elsewhere)
-}
-
 func journalHealth(j jnserver.JournalHealth) servlet.JournalHealth {
 	h := servlet.JournalHealth{
-		JournalID: j.JournalID, Formatted: j.Formatted, Unused: j.Unused,
+		JournalID: j.JournalID, Formatted: j.Formatted, Unused: j.Unused, Faults: j.Faults,
 		OpenError: errorText(j.OpenError), VoteError: errorText(j.VoteError),
 		SpaceError: errorText(j.Space.Problem), WriterError: errorText(j.WriterError),
 		DiskError: errorText(j.DiskError), PurgeOverdue: j.PurgeOverdue,
 		OldestTxID: int64(j.OldestTxID), LastPurge: j.LastPurge.UTC(),
+	}
+	if f, ok := j.Faults.Find(fault.PromisedMore); ok {
+		h.PromiseError = f.Text
 	}
 	if c := j.LastCall; !c.At.IsZero() {
 		h.LastCall = &servlet.WriterCall{Client: c.Client, At: c.At.UTC()}
@@ -82,10 +77,7 @@ func journalHealth(j jnserver.JournalHealth) servlet.JournalHealth {
 			FreeInodes: j.Space.Free.FreeInodes, TotalInodes: j.Space.Free.TotalInodes, ReserveBytes: j.Space.Reserve.Left, AsOf: j.Space.AsOf.UTC()}
 	}
 	for _, b := range j.Bad {
-		if b.NotRepaired != nil {
-			b.Reason += "; not repaired: " + strings.Join(strings.Fields(b.NotRepaired.Error()), " ")
-		}
-		h.DamagedSegments = append(h.DamagedSegments, servlet.DamagedSegment{Name: b.Name, Reason: b.Reason})
+		h.DamagedSegments = append(h.DamagedSegments, servlet.DamagedSegment{Name: b.Name, Reason: b.Why()})
 	}
 	return h
 }
@@ -106,7 +98,7 @@ func notOpen(h *servlet.Health, name string) {
 		h.Journals = append(h.Journals, servlet.JournalHealth{JournalID: name})
 	}
 	if j := &h.Journals[i]; !j.Formatted && j.OpenError == "" {
-		j.OpenError, j.NotWriting = reason, reason
+		j.OpenError, j.NotWriting, j.Faults = reason, reason, j.Faults.With(fault.DiskFails, errors.New(reason))
 	}
 }
 

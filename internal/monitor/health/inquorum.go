@@ -16,27 +16,7 @@ const turnedAwayFor = 10 * time.Minute
 
 // InQuorum is the answer of /in-quorum.
 func (r *Reporter) InQuorum() servlet.InQuorum {
-	journals := r.Peers.InQuorum()
-	for _, h := range r.Node.Health() {
-		i := slices.IndexFunc(journals, func(j peerwatch.Journal) bool { return j.JournalID == h.JournalID })
-		if reason := failsNext(h); i >= 0 && reason != "" && !h.Unused {
-			journals[i].InQuorum, journals[i].Reason = false, strings.Join(strings.Fields(reason), " ")
-		}
-	}
-	return nodeInQuorum(journals, r.Start.Pending(), r.Node.TurnedAway(), time.Now())
-}
-
-// failsNext is why the writer's next write or roll would fail here, whatever it has got so far; "" if nothing says so.
-func failsNext(h jnserver.JournalHealth) string {
-	switch {
-	case h.DiskError != nil:
-		return h.DiskError.Error()
-	case h.Space.Full():
-		return h.Space.Problem.Error()
-	case h.Newest.Name != "" && h.Participation.Writing:
-		return h.Newest.Name + ": " + h.Newest.Reason
-	}
-	return ""
+	return nodeInQuorum(r.Peers.InQuorum(), r.Start.Pending(), r.Node.TurnedAway(), time.Now())
 }
 
 // nodeInQuorum is yes if all journals are in the quorum. Beside one that is, a journal that no majority can serve does not count:

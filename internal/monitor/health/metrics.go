@@ -38,7 +38,7 @@ func (r *Reporter) Metrics() nodemetrics.State {
 		}
 		sync := synced[h.JournalID]
 		s.Journals = append(s.Journals, nodemetrics.Journal{
-			ID: h.JournalID, Healthy: h.OK(), Writing: h.Writing,
+			ID: h.JournalID, Healthy: h.OK(), Writing: h.Writing, Faults: h.Faults, OthersOut: r.Peers.OthersOut(h.JournalID),
 			InQuorum: slices.ContainsFunc(inQuorum.Journals, func(q servlet.JournalInQuorum) bool { return q.JournalID == h.JournalID && q.InQuorum }),
 			Nodes:    r.Self.Nodes(h.JournalID), DiskFails: h.DiskError != "", AskedForPurged: len(h.AskedForPurged),
 			OldestTxID: h.OldestTxID, LastPurge: h.LastPurge, PurgeOverdue: h.PurgeOverdue,

@@ -12,7 +12,7 @@ const maxListed = 8
 
 // StatusLine is what systemctl status shows before the addresses.
 func (r *Reporter) StatusLine() string {
-	text := journalsText(r.Journals())
+	text := journalsText(r.Peers.Health())
 	if names := r.Start.WaitingFor(); len(names) > 0 {
 		text += "; waiting for the disk of " + shorten(names)
 	}

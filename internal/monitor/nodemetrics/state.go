@@ -8,6 +8,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"gojn/hadooprpc"
+	"gojn/internal/fault"
 	"gojn/jnserver/journal"
 )
 
@@ -36,6 +37,9 @@ type Journal struct {
 	Running                    time.Duration     // how long the call has lasted that changes it now
 	// Nodes is how many JournalNodes the configuration names for it, 0 if none.
 	Nodes int
+	// OthersOut is how many of them besides this one are known to take no edits; negative if they were not asked.
+	OthersOut int
+	Faults    fault.List
 	// These are as in /health; AskedForPurged is a number of NameNodes.
 	DiskFails, PurgeOverdue bool
 	OldestTxID              int64
@@ -79,6 +83,9 @@ func (c collector) Collect(out chan<- prometheus.Metric) {
 			m.send(out, &j, []string{label(j.ID)})
 		}
 		c.writers.send(out, &j)
+		for _, f := range slices.CompactFunc(slices.Clone(j.Faults), func(a, b fault.Fault) bool { return a.Kind == b.Kind }) {
+			out <- prometheus.MustNewConstMetric(faultDesc, prometheus.GaugeValue, 1, label(j.ID), string(f.Kind))
+		}
 		for state, n := range segments(&j) {
 			out <- prometheus.MustNewConstMetric(segmentsDesc, prometheus.GaugeValue, float64(n), label(j.ID), state)
 		}

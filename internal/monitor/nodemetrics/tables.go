@@ -95,6 +95,13 @@ var journalMetrics = []metric[Journal]{
 	gauge("gojn_journal_writing", "1 if the writer's log segment is open here.", func(j *Journal) float64 { return is(j.Writing) }, "journal"),
 	gauge("gojn_journal_configured_nodes", "How many JournalNodes dfs.namenode.shared.edits.dir names for the journal.",
 		func(j *Journal) float64 { return ifKnown(int64(j.Nodes)) }, "journal"),
+	gauge("gojn_journal_other_nodes_out", "Other JournalNodes that cannot be reached from here, or are known to take no edits.",
+		func(j *Journal) float64 {
+			if j.OthersOut < 0 {
+				return unknown
+			}
+			return float64(j.OthersOut)
+		}, "journal"),
 	gauge("gojn_journal_disk_failing", "1 if the journal's disk hangs, is frozen or read-only, or may not be written.",
 		func(j *Journal) float64 { return is(j.DiskFails) }, "journal"),
 	gauge("gojn_journal_oldest_txid", "The first transaction that is here.", func(j *Journal) float64 { return ifKnown(j.OldestTxID) }, "journal"),
@@ -125,6 +132,8 @@ var journalMetrics = []metric[Journal]{
 	counter("gojn_journal_fetch_failures_total", "How often no other node gave a good copy of a segment.",
 		func(j *Journal) float64 { return float64(j.FetchFailed) }, "journal"),
 }
+
+var faultDesc = prometheus.NewDesc("gojn_journal_fault", "1 for each kind of fault that /health reports of the journal.", []string{"journal", "kind"}, nil)
 
 var segmentsDesc = prometheus.NewDesc("gojn_journal_segments",
 	"Log segments: finalized, in_progress, damaged; and what only other nodes have: missing, waiting until committed, disputed.",

@@ -1,8 +1,6 @@
 package peerwatch
 
 import (
-	"cmp"
-
 	"gojn/internal/cluster/quorum"
 	"gojn/jnserver"
 	"gojn/jnserver/journal"
@@ -31,13 +29,14 @@ func (w *Watch) journals() []local {
 		open[j.ID()] = j
 	}
 	var list []local
-	for _, h := range w.cfg.Node.Health() {
+	for _, h := range w.cfg.Health() {
+		l := local{id: h.JournalID, health: h, journal: open[h.JournalID]}
+		l.snapshot = l.now() // first, as a segment's event comes before the snapshot that shows it
 		_, rolls := w.receives.Load(h.JournalID)
 		if n := len(h.Refused); rolls && n > 0 && h.Refused[n-1].Call == "startLogSegment" {
 			rolls = w.cfg.Now().Sub(h.Refused[n-1].Last) > rollTime // else the roll has failed here
 		}
-		l := local{id: h.JournalID, health: h, journal: open[h.JournalID], receives: rolls || h.Participation.Writing}
-		l.snapshot = l.now()
+		l.receives = rolls || h.Participation.Writing
 		list = append(list, l)
 	}
 	return list
@@ -62,13 +61,8 @@ func (l local) state() state {
 // node is this node as the rules take it.
 func (l local) node() quorum.Node {
 	h, s := l.health, l.snapshot
-	n := quorum.Node{Promised: s.Promised, Writer: s.Writer, Writing: quorum.Is(l.receives), Last: max(s.Highest, h.Participation.First-1)}
-	if err := cmp.Or(h.DiskError, h.OpenError, h.WriterError, h.VoteError); err != nil {
-		n.Unfit = err.Error()
-	} else if h.Space.Full() {
-		n.Unfit = h.Space.Problem.Error()
-	}
-	return n
+	return quorum.Node{Faults: h.Faults, Unformatted: !h.Formatted, Promised: s.Promised, Writer: s.Writer, Writing: quorum.Is(l.receives),
+		Last: max(s.Highest, h.Participation.First-1)}
 }
 
 // with returns the answers of all nodes. Between two segments this one has none open, as the others say of themselves.

@@ -123,7 +123,7 @@ func (w *Watch) glanceAt(ctx context.Context, l local) {
 			g.progress[i].Out = g.leftOut(n, j.glance, p.Since)
 		}
 	}
-	j.glance = g
+	j.glance, j.out, j.outAt = g, quorum.KnownOut(l.with(others)[0], others), g.at
 }
 
 // leftOut is why a node gets no edits from the writer whose segment has been open here since then; "" if that is not proved. Each

@@ -1,6 +1,7 @@
 package peerwatch
 
 import (
+	"cmp"
 	"log/slog"
 	"time"
 
@@ -15,8 +16,9 @@ const electionTime = 8 * time.Second
 
 // refusal is what shows that a journal has promised more than its writer's epoch.
 type refusal struct {
-	since time.Time // of the first look that showed it; zero if none has
-	text  string    // set when a look at least electionTime later has too
+	since  time.Time // of the first look that showed it; zero if none has
+	text   string
+	lasted bool // a look at least electionTime later has too
 }
 
 // add takes in a look. One that proves nothing, as in a roll or while nodes are silent, changes nothing.
@@ -25,27 +27,26 @@ func (r *refusal) add(promised storage.Epoch, others quorum.Others, noWriter boo
 	case verdict == quorum.No || noWriter || others.Elsewhere:
 		*r = refusal{}
 	case verdict == quorum.Unknown:
-	case r.since.IsZero():
-		r.since = now
-	case now.Sub(r.since) >= electionTime:
-		r.text = quorum.PromiseRemedy(promised, writer, others)
+	default:
+		r.since = cmp.Or(r.since, now)
+		r.text, r.lasted = quorum.PromiseRemedy(promised, writer, others), now.Sub(r.since) >= electionTime
 	}
 }
 
-// PromiseError says that a journal has promised more than its writer's epoch, and what to do; "" if that is not known to be so.
-func (w *Watch) PromiseError(h jnserver.JournalHealth) string {
-	w.mu.Lock()
-	defer w.mu.Unlock()
+// refusalOf is what is known of a journal that does not have the writer's segment open. mu is held.
+func (w *Watch) refusalOf(h jnserver.JournalHealth) refusal {
 	if j := w.byID[h.JournalID]; j != nil && j.state.promised == h.Promised && !h.Participation.Writing {
-		return j.refusal.text
+		return j.refusal
 	}
-	return ""
+	return refusal{}
 }
 
 func (w *Watch) logPromise(l local) {
-	if text := w.PromiseError(l.health); text != "" {
-		w.remedies.LogCause(slog.LevelWarn, l.id, text, "the journal has promised more than its writer's epoch: see remedy",
-			"jid", l.id, "remedy", text)
+	w.mu.Lock()
+	r := w.refusalOf(l.health)
+	if w.mu.Unlock(); r.lasted {
+		w.remedies.LogCause(slog.LevelWarn, l.id, r.text, "the journal has promised more than its writer's epoch: see remedy",
+			"jid", l.id, "remedy", r.text)
 	}
 }
 

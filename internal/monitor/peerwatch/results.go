@@ -1,6 +1,7 @@
 package peerwatch
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -9,6 +10,7 @@ import (
 
 	"gojn/internal/cluster/peers"
 	"gojn/internal/cluster/quorum"
+	"gojn/internal/fault"
 	"gojn/jnserver"
 	"gojn/servlet"
 )
@@ -33,13 +35,29 @@ func (w *Watch) InQuorum() (list []Journal) {
 		if now.Sub(f.at) >= validity && !f.lasts() {
 			f.at, f.writer.None = time.Time{}, false
 		}
-		if !f.elsewhere() || l.node().Unfit != "" {
-			yes, reason := f.inQuorum(l)
-			reason = strings.Join(strings.Fields(reason), " ") // errors may have several lines
-			list = append(list, Journal{servlet.JournalInQuorum{JournalID: l.id, InQuorum: yes, Reason: reason}, !yes && f.unserved(l)})
+		_, unfit := l.health.Faults.First(fault.Unfit)
+		if f.elsewhere() && !unfit {
+			continue
 		}
+		yes, kind, reason := f.inQuorum(l)
+		stored, _ := w.electing.Load(l.id)
+		if e, _ := stored.(election); !yes && !unfit && l.snapshot.Writer < e.epoch && now.Sub(e.at) < failoverTime {
+			yes, kind, reason = true, "", fmt.Sprintf("the NameNode of epoch %d is becoming active", e.epoch)
+		}
+		reason = strings.Join(strings.Fields(reason), " ") // errors may have several lines
+		list = append(list, Journal{servlet.JournalInQuorum{JournalID: l.id, InQuorum: yes, Reason: reason, Kind: kind}, !yes && f.unserved(l)})
 	}
 	return list
+}
+
+// OthersOut is quorum.KnownOut by the last answers; -1 if there are none that are recent.
+func (w *Watch) OthersOut(jid string) int {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if j := w.byID[jid]; j != nil && w.cfg.Now().Sub(j.outAt) < 2*busyPause {
+		return j.out
+	}
+	return -1
 }
 
 // unserved is quorum.Unserved, if the answers are recent.
@@ -48,12 +66,12 @@ func (f *findings) unserved(l local) bool {
 }
 
 // inQuorum is quorum.Writer.InQuorum, with the reason in the words of a node that knows its own journal.
-func (f *findings) inQuorum(l local) (yes bool, reason string) {
+func (f *findings) inQuorum(l local) (yes bool, _ fault.Kind, reason string) {
 	self, p, alone := l.node(), l.health.Participation, errors.Is(f.err, peers.ErrNotConfigured)
 	writer := f.writer
 	writer.None = writer.None || alone && l.health.Promised == 0
 	if writer.None && l.health.Unused { // then its faults harm nobody
-		return true, "the configuration does not name it, and nothing shows a writer"
+		return true, "", "the configuration does not name it, and nothing shows a writer"
 	}
 	verdict, why := writer.InQuorum(self)
 	all := l.with(f.others)
@@ -68,20 +86,20 @@ func (f *findings) inQuorum(l local) (yes bool, reason string) {
 		reason = "there has never been a writer, and no other nodes are configured"
 	case yes:
 		reason = fmt.Sprintf("there is no writer: %d of %d nodes have no segment open", closed, f.others.Nodes)
-	case l.receives:
-		reason = "this node " + why
-	case self.Unfit == "" && f.refusal.text != "":
-		reason = "this node " + f.refusal.text
-	case self.Unfit != "":
-		reason = why
+	case slices.Contains(self.Faults, why):
+		reason = why.Text
+	case l.receives, why.Kind == fault.Unformatted:
+		reason = "this node " + why.Text
+	case f.refusal.text != "":
+		why.Kind, reason = fault.PromisedMore, "this node "+f.refusal.text
 	case f.at.IsZero():
-		reason = "not known yet: the other nodes are being asked; " + p.Reason
+		why.Kind, reason = "", "not known yet: the other nodes are being asked; "+p.Reason
 	case alone:
 		reason = p.Reason + " (no other node can be asked whether there is a writer: dfs.namenode.shared.edits.dir is not set here)"
 	case f.err != nil:
 		reason = fmt.Sprintf("%s; the other nodes are not known: %v", p.Reason, f.err)
 	case quorum.NoWriter(f.others.Nodes, all) == quorum.Yes:
-		reason = "not known yet: the other nodes are asked again"
+		why.Kind, reason = "", "not known yet: the other nodes are asked again"
 	case open >= 0:
 		reason = fmt.Sprintf("%s; %s may have the writer's segment open", p.Reason, f.others.Answers[open].Name)
 	default:
@@ -92,13 +110,24 @@ func (f *findings) inQuorum(l local) (yes bool, reason string) {
 			}
 		}
 	}
-	return yes, reason
+	return yes, why.Kind, reason
 }
 
-// Elsewhere reports whether a journal is only on other nodes, although the configuration of this one names it.
-func (w *Watch) Elsewhere(h jnserver.JournalHealth) bool {
+// Health is that of this node's journals with what the other nodes add to it. It leaves out the journals that are only on other
+// nodes, although the configuration of this one names them.
+func (w *Watch) Health() (list []jnserver.JournalHealth) {
+	all := w.cfg.Health()
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	j := w.byID[h.JournalID]
-	return j != nil && j.elsewhere() && !h.Formatted && h.OpenError == nil && h.WriterError == nil
+	for _, h := range all {
+		if j := w.byID[h.JournalID]; j != nil && j.elsewhere() && !h.Formatted && len(h.Faults) == 0 {
+			continue
+		}
+		r := w.refusalOf(h)
+		if h.Participation.Reason = cmp.Or(r.text, h.Participation.Reason); r.lasted {
+			h.Faults = h.Faults.With(fault.PromisedMore, errors.New(r.text))
+		}
+		list = append(list, h)
+	}
+	return list
 }

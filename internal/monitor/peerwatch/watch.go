@@ -33,6 +33,8 @@ const (
 	validity = time.Minute
 	// rollTime is more than a NameNode needs between the end of one segment and the start of the next.
 	rollTime = 10 * time.Second
+	// failoverTime is for how long after a promise a node stays in the quorum without the new writer's segment.
+	failoverTime = 10 * time.Second
 	// atOnce is how many journals are asked about at the same time.
 	atOnce = 8
 )
@@ -40,6 +42,8 @@ const (
 // Config is what a Watch gets from outside. All of it is needed.
 type Config struct {
 	Node *jnserver.Node
+	// Health is Node.Health, with what else is known.
+	Health func() []jnserver.JournalHealth
 	// Look is peers.Peers.Look. For the vote a journal asks its own journal.Peers.
 	Look func(ctx context.Context, jid string, since storage.TxID, earlier []quorum.Node) (quorum.Others, error)
 	// Glance is peers.Peers.Glance.
@@ -59,9 +63,16 @@ type Watch struct {
 	remedies *loglimit.Logger
 	receives sync.Map // ids of the journals between TakesPart and TakesNoPart: a roll is no break
 	claiming sync.Map // ids of the journals that ask for their vote
+	electing sync.Map // the last election by the id of its journal
 
 	mu   sync.Mutex
 	byID map[string]*watched
+}
+
+// election is a promise that a journal has made while it was in the quorum.
+type election struct {
+	epoch storage.Epoch
+	at    time.Time
 }
 
 // watched is what is kept of one journal.
@@ -73,6 +84,8 @@ type watched struct {
 	nextScan   time.Time     // when Java's nodes may read their segments again
 	earlier    []quorum.Node // the last answers, whatever has happened here since
 	glance     glance
+	out        int       // how many of the others the last look or glance has shown to take no edits
+	outAt      time.Time // zero if there was none
 }
 
 // findings is what the others have answered since the journal came into a state. After a change it is of no use: an edit shows that
@@ -94,11 +107,15 @@ func New(cfg Config) *Watch {
 
 // Listen must get the events of the node's journals.
 func (w *Watch) Listen(jid string, e journal.Event) {
-	switch e.(type) {
+	switch e := e.(type) {
 	case journal.TakesPart:
 		w.receives.Store(jid, true)
 	case journal.TakesNoPart:
 		w.receives.Delete(jid)
+	case journal.PromiseRaised: // the journal does not show it yet
+		if slices.ContainsFunc(w.InQuorum(), func(j Journal) bool { return j.JournalID == jid && j.InQuorum }) {
+			w.electing.Store(jid, election{e.New, w.cfg.Now()})
+		}
 	}
 }
 
@@ -208,6 +225,9 @@ func (w *Watch) look(ctx context.Context, j *watched, l local, earlier []quorum.
 	defer w.mu.Unlock()
 	j.asking, j.earlier, j.nextGlance = false, others.Answers, now.Add(busyPause)
 	if j.state == l.state() && ctx.Err() == nil {
+		if err == nil {
+			j.out, j.outAt = quorum.KnownOut(l.with(others)[0], others), now
+		}
 		j.next = now.Add(j.add(l, others, err, now))
 	}
 }

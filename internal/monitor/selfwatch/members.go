@@ -1,14 +1,16 @@
 package selfwatch
 
 import (
+	"cmp"
 	"context"
-	"fmt"
 	"slices"
 	"sync"
 	"time"
 
 	"gojn/internal/cluster/peers"
 	"gojn/internal/cluster/quorum"
+	"gojn/internal/fault"
+	"gojn/jnserver"
 	"gojn/jnserver/journal"
 	"gojn/storage"
 )
@@ -25,8 +27,8 @@ type members struct {
 type membership struct {
 	// nodes is the most that there have been since the start: a name for all of them loses the addresses of those that are gone.
 	nodes int
-	// foreign is why the journal, while its namespace is own, is not of the others' cluster; "" if it is, or if that is not known.
-	foreign string
+	// foreign is why the journal, while its namespace is own, is not of the others' cluster; nil if it is, or if that is not known.
+	foreign error
 	own     storage.StorageInfo
 }
 
@@ -94,25 +96,44 @@ func (w *Watch) CompareNamespace(ctx context.Context, j *journal.Journal) bool {
 	theirs, foreign := quorum.OtherNamespace(s.Info, others, list.Nodes)
 	if foreign {
 		was := m.foreign
-		m.own, m.foreign = s.Info, fmt.Sprintf("this node can never vote: %s is of namespace %d of cluster %s, and most nodes have namespace %d "+
-			"of cluster %s; correct this node's edits directory, or restore it as one that has lost its disk",
-			s.Root, s.Info.NamespaceID, s.Info.ClusterID, theirs.NamespaceID, theirs.ClusterID)
-		if m.foreign != was {
+		if m.own, m.foreign = s.Info, otherNamespace(s, j.Kept(), theirs); was == nil || m.foreign.Error() != was.Error() {
 			w.cfg.Logger.Error("the journal is of another cluster than that of the other nodes", "jid", j.ID(), "error", m.foreign)
 		}
 	} else if m.own != s.Info || slices.ContainsFunc(others, func(o storage.StorageInfo) bool { return o.Namespace() == s.Info.Namespace() }) {
-		m.foreign = ""
+		m.foreign = nil
 	}
 	w.members.set(j.ID(), m)
-	return foreign
+	return m.foreign != nil
 }
 
-// Foreign is why a journal is not of the other nodes' cluster, "" if nothing says so.
-func (w *Watch) Foreign(j *journal.Journal) string {
-	if known := w.members.of(j.ID()); known.own == j.Snapshot().Info {
-		return known.foreign
+// otherNamespace is the fault of a journal beside a majority with another namespace. If this node has a copy of that one, a format
+// or its undo has come between them.
+func otherNamespace(s *journal.Snapshot, kept []storage.Kept, theirs storage.StorageInfo) error {
+	for _, k := range slices.Backward(kept) {
+		switch {
+		case k.Holds.Namespace != theirs.Namespace():
+		case k.Undo != nil:
+			return fault.HalfUndone.Errorf("a format is undone here, and not yet on most other nodes: 'journalnode status' names those that are left")
+		default:
+			return fault.HalfUndone.Errorf("most nodes have the journal that a format has replaced here, and this node is left").WithRemedy(s.Root)
+		}
 	}
-	return ""
+	return fault.OtherCluster.Errorf("this node can never vote: %s is of namespace %d of cluster %s, and most nodes have namespace %d "+
+		"of cluster %s; correct this node's edits directory, or do as 'journalnode status' says",
+		s.Root, s.Info.NamespaceID, s.Info.ClusterID, theirs.NamespaceID, theirs.ClusterID)
+}
+
+// Health is that of the node, with the journals that are not of the other nodes' cluster.
+func (w *Watch) Health() []jnserver.JournalHealth {
+	list := w.cfg.Node.Health()
+	for _, j := range w.cfg.Node.Journals() {
+		known := w.members.of(j.ID())
+		i := slices.IndexFunc(list, func(h jnserver.JournalHealth) bool { return h.JournalID == j.ID() })
+		if i >= 0 && known.own == j.Snapshot().Info {
+			list[i].WriterError, list[i].Faults = cmp.Or(list[i].WriterError, known.foreign), list[i].Faults.With(fault.OtherCluster, known.foreign)
+		}
+	}
+	return list
 }
 
 // Nodes is how many nodes the configuration names for a journal, 0 if that is not known.

@@ -29,6 +29,7 @@ var layers = [][]string{
 	{"internal/cluster"},
 	{"servlet"},
 	{"hadooprpc", "storage", "internal/config"},
+	{"internal/fault"},
 	{"qjournalpb", "internal/base"},
 }
 
@@ -49,7 +50,7 @@ var only = map[string][]string{
 	"gojn/compat-tests/oracle":     {},
 	"gojn/compat-tests/wire":       {},
 	"gojn/hadooprpc":               {"gojn/hadooprpc/rpcpb", "gojn/internal/base/loglimit"},
-	"gojn/internal/cluster/quorum": {"gojn/storage"},
+	"gojn/internal/cluster/quorum": {"gojn/storage", "gojn/internal/fault", "gojn/internal/base/shell"},
 	"gojn/storage/editlog":         {},
 }
 

@@ -1,0 +1,80 @@
+package fault
+
+// The kinds. Their names are in JSON and in metrics, and do not change.
+const (
+	NotRunning     Kind = "notRunning"
+	Silent         Kind = "silent"
+	ListedTwice    Kind = "listedTwice"
+	DiskFails      Kind = "diskFails"
+	DiskFull       Kind = "diskFull"
+	Emptied        Kind = "emptied"
+	Unformatted    Kind = "unformatted"
+	HalfUndone     Kind = "halfUndone"
+	WentBack       Kind = "wentBack"
+	FileWaits      Kind = "fileWaits"
+	FileRejected   Kind = "fileRejected"
+	EpochPutIn     Kind = "epochPutIn"
+	Unreadable     Kind = "unreadable"
+	OtherCluster   Kind = "otherCluster"
+	NoAccess       Kind = "noAccess"
+	RefusedWriter  Kind = "refusedWriter"
+	UnderRepair    Kind = "underRepair"
+	Wiped          Kind = "wiped"
+	PromisedMore   Kind = "promisedMore"
+	OpenSegmentCut Kind = "openSegmentCut"
+	OpenDamaged    Kind = "openSegmentDamaged"
+	NoReserve      Kind = "noReserve"
+	AwaitsRoll     Kind = "awaitsRoll"
+	Damaged        Kind = "damagedSegment"
+	LacksSegments  Kind = "lacksSegments"
+	NoTicket       Kind = "noTicket"
+	NoDownloads    Kind = "noDownloads"
+)
+
+// Unit is the service of a JournalNode in Hadoop's packages and in ours.
+const Unit = "hadoop-hdfs-journalnode"
+
+// The remedies that several kinds share.
+var (
+	repair   = Remedy{Command: "journalnode fsck --repair {dir}", Stopped: true}
+	fetch    = Remedy{Command: "journalnode fsck --repair"}
+	makeRoom = Remedy{Command: "df -h {edits}; df -i {edits}", Note: "make room on the file system of {edits}, but not among the edits"}
+	check    = Remedy{Command: "journalnode check", Note: "as the node's user; then correct what it names, and roll the edits"}
+)
+
+// table has the kinds in the order in which an operator puts them right. A kind has no remedy here if that depends on the other nodes:
+// package admin chooses it then.
+var table = []row{
+	{NotRunning, Out, "does not run", Remedy{Command: "systemctl start " + Unit, Note: "if it does not start, 'journalnode check' has the reason"}},
+	{Silent, Out, "does not answer", Remedy{Command: "systemctl status " + Unit, Note: "is the machine up, and can its ports be reached?"}},
+	{ListedTwice, Out, "is listed twice", Remedy{Command: "hdfs getconf -confKey dfs.namenode.shared.edits.dir",
+		Note: "each node must be in that list once: correct the list on all machines, or the addresses of its names"}},
+	{DiskFails, Out, "its disk fails", Remedy{Command: "dmesg | tail", Note: "thaw, mount or replace the disk of {edits}; a restart does not help"}},
+	{DiskFull, Out, "disk space", makeRoom},
+	{Emptied, Unfit, "was emptied", Remedy{Command: "systemctl restart " + Unit, Note: "put the directory back, or restart the node and let it join"}},
+	{Unformatted, Doubtful, "is not formatted",
+		Remedy{Command: "journalnode join --no-wait", Note: "as the node's user, if the disk of {edits} is mounted"}},
+	{HalfUndone, Unfit, "a format is half undone", Remedy{Command: "journalnode undo-format", Note: "as the node's user", Stopped: true}},
+	{WentBack, Doubtful, "went back", repair},
+	{FileWaits, Unfit, "does not vote",
+		Remedy{Command: "systemctl restart " + Unit, Note: "restart this node if the file is to count, or remove the file"}},
+	{FileRejected, Unfit, "does not vote", Remedy{Command: "mv {file}.rejected {file}", Stopped: true,
+		Note: "if that file came with the epochs; otherwise move it out of the directory"}},
+	{EpochPutIn, Unfit, "does not vote", Remedy{Command: "cp {dir}/current/gojn.refused {dir}/current/last-writer-epoch", Stopped: true,
+		Note: "if the copy has not replaced the newest segment; otherwise remove gojn.refused"}},
+	{Unreadable, Unfit, "cannot be read", repair},
+	{OtherCluster, Unfit, "is another cluster's", repair},
+	{NoAccess, Unfit, "cannot be read", check},
+	{RefusedWriter, Unfit, "its writer was refused", check},
+	{UnderRepair, Unfit, "does not vote", repair},
+	{Wiped, Unfit, "does not vote", Remedy{}},
+	{PromisedMore, Doubtful, "has promised too much", Remedy{}},
+	{OpenSegmentCut, Out, "damaged segment", Remedy{}},
+	{OpenDamaged, Doubtful, "damaged segment", Remedy{}},
+	{NoReserve, Doubtful, "disk space", makeRoom},
+	{AwaitsRoll, Doubtful, "waits for a roll", Remedy{}},
+	{Damaged, Minor, "damaged segment", fetch},
+	{LacksSegments, Minor, "lacks segments", fetch},
+	{NoTicket, Minor, "no Kerberos ticket", check},
+	{NoDownloads, Minor, "no downloads", check},
+}

@@ -1,0 +1,289 @@
+package simtests
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"log/slog"
+	"math"
+	"net/http"
+	"os"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"gojn/internal/admin"
+	"gojn/internal/admin/allowvote"
+	"gojn/internal/admin/fsck"
+	"gojn/internal/admin/undo"
+	"gojn/internal/config/hadoopconf"
+	"gojn/sim-tests/history"
+)
+
+const (
+	ruleNextWorks = "no command that status names refuses"
+	ruleNextEnds  = "an operator who types what status says gets an active NameNode"
+	ruleTold      = "status speaks of lost edits only if some may be"
+)
+
+// errTold ends a night at a step that needs a NameNode's directory, or the operator's decision to do without edits.
+var errTold = errors.New("the operator is told of lost edits")
+
+// followNext types the steps of status until it has none, and then writes and rolls.
+func (o *night) followNext() string {
+	var s admin.Status
+	for round := 0; round < 8+4*o.size && !o.failed(); round++ {
+		var err error
+		if s, err = o.status(true); err != nil {
+			o.fail(ruleNextWorks, "status: %v", err)
+		}
+		o.trace("  status: %q, next %v", s.Causes, s.Next)
+		for _, n := range s.Nodes {
+			o.trace("    %s: %v", n.Address, n.Faults)
+		}
+		if a := o.newestWriter(); s.OK() && a != nil {
+			if o.by(a.nameNode.id, history.Write) == done && o.by(a.nameNode.id, history.Roll) == done {
+				o.checkFiles()
+				o.count("night: ends with an active NameNode")
+				return done
+			}
+		}
+		if err := o.typeAll(s.Next); errors.Is(err, errTold) {
+			if o.count("night: ends with lost edits"); !o.mayHaveLostEdits() {
+				o.fail(ruleTold, "%q, next %v", s.Causes, s.Next)
+			}
+			return err.Error()
+		} else if err != nil {
+			o.fail(ruleNextWorks, "%v: %q, next %v", err, s.Causes, s.Next)
+		}
+		time.Sleep(settleTime)
+	}
+	o.fail(ruleNextEnds, "%q, %q, next %v", s.Causes, s.Nodes[0].Problems, s.Next)
+	return "not active"
+}
+
+// mayHaveLostEdits reports whether a transaction has no good copy, or the nodes cannot rule that out.
+func (o *night) mayHaveLostEdits() bool {
+	return o.firstLost() > 0 || !o.undamaged() || !slices.ContainsFunc(o.nodes[:o.size], func(n *node) bool { return n.contents().Writer > 0 })
+}
+
+// firstLost is the first transaction after the image that no node has, 0 if there is none.
+func (o *night) firstLost() int64 {
+	log, good := o.ledger.before(math.MaxInt64), map[int64][][]byte{}
+	for _, n := range o.nodes[:o.size] {
+		for txid, frames := range n.goodFrames() {
+			good[txid] = append(good[txid], frames...)
+		}
+	}
+	for txid := log.image + 1; log.entries[txid].bytes != nil; txid++ {
+		if !hasFrame(good, history.Frame{TxID: txid, Bytes: log.entries[txid].bytes}) {
+			return txid
+		}
+	}
+	return 0
+}
+
+var hostInText = regexp.MustCompile(`10\.0\.0\.(\d+)`)
+
+// typeAll does the steps for the same machines on one of them after the other.
+func (o *night) typeAll(steps []admin.Step) error {
+	for len(steps) > 0 {
+		count := 1
+		for count < len(steps) && steps[count].On == steps[0].On {
+			count++
+		}
+		hosts := []int{operatorHost}
+		for i, found := range hostInText.FindAllStringSubmatch(steps[0].On, -1) {
+			number, _ := strconv.Atoi(found[1])
+			hosts = append(hosts[:i], number-1)
+		}
+		for _, host := range hosts {
+			for _, step := range steps[:count] {
+				o.trace(" the operator types on %s: %s", history.Host(host), step.Command)
+				if err := o.typeOn(host, step); err != nil {
+					return fmt.Errorf("%s, on %s: %w", step.Command, history.Host(host), err)
+				}
+			}
+		}
+		steps = steps[count:]
+	}
+	return nil
+}
+
+func (o *night) typeOn(host int, step admin.Step) error {
+	words := strings.Fields(step.Command)
+	o.count("night: types " + strings.Join(slices.DeleteFunc(slices.Clone(words), regexp.MustCompile(`\d|'`).MatchString), " "))
+	is := func(prefix string) bool { return strings.HasPrefix(step.Command, prefix) }
+	last := words[len(words)-1]
+	switch {
+	case strings.Contains(step.Command+step.Note, "NAME_DIR"), is("hdfs namenode -initializeSharedEdits"), is("df /"):
+		return errTold
+	case host < history.MaxNodes:
+		return o.typeOnNode(o.nodes[host], step)
+	case step == admin.RestartBackup:
+	case is("systemctl") && last == "hadoop-hdfs-namenode":
+		for id, n := range o.nameNodes {
+			if host == operatorHost || host == history.MaxNodes+id {
+				n.die()
+				n.applied, o.standby[id] = 0, words[1] != "stop"
+			}
+		}
+	case is("hdfs haadmin") && !is("hdfs haadmin -getAll"):
+		if a := o.newestWriter(); a != nil {
+			o.by(a.nameNode.id, history.Shutdown)
+			o.standby[a.nameNode.id] = true
+		}
+		id := int(last[2] - '1')
+		o.standby[id] = false
+		o.by(id, history.Activate) // it is down if that fails, which status will see
+	case is("hdfs dfsadmin") && o.newestWriter() != nil:
+		if outcome := o.by(o.newestWriter().nameNode.id, history.Roll); outcome != done {
+			return errors.New(outcome)
+		}
+	case step.Command == "journalnode fsck --repair":
+		c, err := o.command(nil)
+		if err == nil {
+			_, err = fsck.Nodes(o.ctx, c, c.Journals[0], time.Minute, func(int, int) {})
+		}
+		return err
+	default:
+		return errors.New("the operator cannot do that")
+	}
+	return nil
+}
+
+func (o *night) typeOnNode(n *node, step admin.Step) error {
+	is := func(prefix string) bool { return strings.HasPrefix(step.Command, prefix) }
+	mem, acceptLoss := n.disk.content(), strings.Contains(step.Command, "--accept-loss")
+	switch words := strings.Fields(step.Command); {
+	case is("systemctl status"), is("dmesg"), is("df -h"):
+		n.disk.fix()
+	case is("systemctl"):
+		if words[1] != "start" {
+			n.crash(history.Stop)
+		}
+		if words[1] != "stop" {
+			n.start()
+			time.Sleep(time.Second)
+		}
+	case is("journalnode join"):
+		return o.runJoin(n)
+	case is("journalnode fsck --repair"):
+		n.disk.doubt()
+		c, err := o.command(n)
+		if err = errors.Join(err, mem.MkdirAll(os.TempDir(), 0o700)); err != nil {
+			return err
+		}
+		report, err := fsck.Repair{Cluster: c, Progress: func(int, int) {}, Show: func(fsck.Report) {}}.Directory(o.ctx, journalDir)
+		o.trace(" fsck --repair: %+v", report)
+		// Of several broken nodes each but the last does its part, and says that it cannot ask the others.
+		if refusal := refusals(report); refusal != "" && len(report.Plan) == 0 {
+			return errors.New(refusal)
+		}
+		return err
+	case is("journalnode allow-vote"):
+		return o.giveUpAndVote(n, step.Note, acceptLoss)
+	case is("journalnode undo-format"):
+		c, err := o.command(n)
+		if err = errors.Join(err, mem.MkdirAll(editsDir, 0o700)); err != nil {
+			return err
+		}
+		results, err := undo.Run(o.ctx, c, undo.Options{AcceptLoss: acceptLoss})
+		if err == nil && results[0].Refused != "" {
+			err = errors.New(results[0].Refused)
+		}
+		return err
+	case is("mv "):
+		return mem.Rename(words[1], words[2])
+	case is("cp "):
+		copyFile(mem, words[2], readFile(mem, words[1]))
+	default:
+		return errors.New("the operator cannot do that")
+	}
+	return nil
+}
+
+var toldLoss = regexp.MustCompile(`after txid (\d+) are lost`)
+
+// giveUpAndVote takes from the ledger what the step says is lost, which must be so. The nodes here have no socket, so it stops the node.
+func (o *night) giveUpAndVote(n *node, note string, acceptLoss bool) error {
+	found := toldLoss.FindStringSubmatch(note)
+	if found == nil {
+		return errors.New("it does not say what is lost")
+	}
+	last, _ := strconv.ParseInt(found[1], 10, 64)
+	log := o.ledger.before(math.MaxInt64)
+	if lost := o.firstLost(); log.entries[last+1].bytes != nil {
+		if lost > last+1 || lost == 0 && last >= log.image {
+			return fmt.Errorf("it gives up txid %d, which a node has", last+1)
+		}
+		if log.segments[log.entries[last+1].segment] > 0 && log.entries[last+1].segment <= last || last < log.image {
+			return errTold // the ledger has no segment that ends twice, and no image beyond the log
+		}
+		o.endNameNodes()
+		o.ledger.replace(o.ledger.before(last + 1))
+		o.standby = [history.NameNodes]bool{}
+		o.count("night: edits are given up")
+	}
+	n.crash(history.Stop)
+	defer n.start()
+	settings, _ := settingsOf(o.conf(n.id))
+	_, err := allowvote.Grant(settings, allowvote.Request{FS: n.disk.content(), Root: journalDir, Note: "status says so", AcceptLoss: acceptLoss,
+		Dial: (&process{net: o.net, host: n.id}).dial}, slog.New(slog.DiscardHandler))
+	return err
+}
+
+// status is the command, with site files that name the NameNodes or without.
+func (o *night) status(nameNodes bool) (admin.Status, error) {
+	conf := o.conf(operatorHost)
+	if o.endWeb(); nameNodes {
+		define := func(key, value string) { conf.Defines = append(conf.Defines, hadoopconf.KV{Key: key, Value: value}) }
+		var names []string
+		for id, n := range o.nameNodes {
+			names = append(names, n.name())
+			define("dfs.namenode.rpc-address.ns."+n.name(), address(history.MaxNodes+id, 8020).String())
+			define("dfs.namenode.http-address.ns."+n.name(), address(history.MaxNodes+id, imagePort).String())
+			if n.active() != nil {
+				o.serveState(n, "active")
+			} else if o.standby[id] {
+				o.serveState(n, "standby")
+			}
+		}
+		define("dfs.nameservices", jid)
+		define("dfs.ha.namenodes.ns", strings.Join(names, ","))
+	}
+	c, err := admin.Open(o.ctx, admin.Options{Conf: conf, Timeout: 3 * time.Second, Dial: o.operator.dial})
+	if err != nil {
+		return admin.Status{}, err
+	}
+	all, err := c.Diagnose(o.ctx)
+	if err != nil {
+		return admin.Status{}, err
+	}
+	return all[0], nil
+}
+
+// serveState opens a NameNode's ports, with as much of /jmx as status asks for.
+func (o *night) serveState(n *nameNode, state string) {
+	p := &process{net: o.net, host: history.MaxNodes + n.id}
+	o.web = append(o.web, p)
+	_, _ = p.listen("tcp", address(p.host, 8020).String()) // the addresses are valid
+	l, _ := p.listen("tcp", address(p.host, imagePort).String())
+	bean := map[string]any{"State": state, "FSState": "Operational", "ClusterId": "CID", "LastCheckpointTime": 0,
+		"JournalTransactionInfo": fmt.Sprintf(`{"LastAppliedOrWrittenTxId":"%d"}`, max(n.applied, o.ledger.imageTxID()))}
+	server := &http.Server{ReadHeaderTimeout: time.Minute, Handler: http.HandlerFunc(func(out http.ResponseWriter, _ *http.Request) {
+		_ = json.NewEncoder(out).Encode(map[string][]any{"beans": {bean}})
+	})}
+	o.servers = append(o.servers, server)
+	o.tasks.Go(func() { _ = server.Serve(l) })
+}
+
+func (o *night) endWeb() {
+	for i, p := range o.web {
+		p.kill()
+		_ = o.servers[i].Close()
+	}
+	o.web, o.servers = nil, nil
+}
