@@ -79,7 +79,7 @@ func (c *catalog) load(ctx context.Context, last func(*entry) bool) error {
 // addTail makes the tail the last segment of the last run.
 func (c *catalog) addTail() error {
 	for _, e := range slices.Backward(slices.Concat(c.runs...)) {
-		if e.isImage() {
+		if !e.leads() {
 			continue
 		}
 		tail, err := c.tailAfter(e)

@@ -94,12 +94,14 @@ func (c *chain) head() (*entry, error) {
 
 // walkBack visits e and the earlier entries of its stretch that are kept, until visit returns false.
 func (c *chain) walkBack(e *entry, visit func(*entry) bool) error {
-	for e != nil && visit(e) && e.Number > c.start.number && (e.isImage() || e.First != e.Stretch) {
+	for e != nil && visit(e) && e.Number > c.start.number {
 		before, err := c.entry(e.Number - 1)
-		if err != nil {
+		switch {
+		case !e.isImage() && e.First == e.Stretch && (isDamage(err) || err == nil && before.Stretch != e.Stretch): // else an image begins it
+			return nil
+		case err != nil:
 			return err
-		}
-		if before.hash != e.Previous {
+		case before.hash != e.Previous:
 			return brokenLink(e)
 		}
 		e = before

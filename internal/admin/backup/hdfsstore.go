@@ -20,6 +20,7 @@ import (
 	"github.com/colinmarc/hdfs/v2"
 
 	"gojn/internal/admin"
+	"gojn/internal/base/shell"
 )
 
 // hdfsStore counts a file as durable when it is closed and the NameNode knows its replicas: the library has no hsync.
@@ -72,7 +73,7 @@ func (s *hdfsStore) do(op func(*session) error) error {
 			}
 		}
 		if c != nil && errors.Is(err, fs.ErrPermission) {
-			return unreadable{fmt.Errorf("%w: if another user has written there, run as the superuser: hdfs dfs -chown -R USER %q", err, s.root)}
+			return unreadable{fmt.Errorf("%w: if another user has written there, run as the superuser: hdfs dfs -chown -R USER %s", err, shell.Quote(s.root))}
 		} else if !transient(err) {
 			return err
 		}

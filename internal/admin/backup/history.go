@@ -30,6 +30,7 @@ func (s *saver) sameHistory(ctx context.Context) (known bool, err error) {
 	image := s.image
 	walkErr := s.chain.walkBack(s.segment, func(e *entry) bool {
 		if e.isImage() {
+			known = e == s.segment && (e.Last == 0 || s.nameNodeHas(ctx, e))
 			return true
 		}
 		if err = s.compare(ctx, e); err != nil {
@@ -38,7 +39,7 @@ func (s *saver) sameHistory(ctx context.Context) (known bool, err error) {
 		// Nothing precedes txid 1, and a stretch without an image depends on nothing earlier.
 		known = !e.Latest.IsZero() || e.First == 1 || e.First == e.Stretch && s.image == nil
 		if !known && image != nil && e.First <= image.Last+1 {
-			known = slices.ContainsFunc(s.nameNodes, func(n *nameNode) bool { return n.has(ctx, image) })
+			known = s.nameNodeHas(ctx, image)
 			image = nil
 		}
 		return !known
@@ -47,6 +48,10 @@ func (s *saver) sameHistory(ctx context.Context) (known bool, err error) {
 		return false, nil
 	}
 	return known, cmp.Or(err, walkErr)
+}
+
+func (s *saver) nameNodeHas(ctx context.Context, image *entry) bool {
+	return slices.ContainsFunc(s.nameNodes, func(n *nameNode) bool { return n.has(ctx, image) })
 }
 
 // compare checks a saved segment against all nodes, since the next one may come from any of them.

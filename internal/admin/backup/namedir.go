@@ -155,7 +155,7 @@ func (d *nameDir) withSegment(r storage.Range, use func(content *io.SectionReade
 func (s *saver) provenUpTo(ctx context.Context, d *nameDir) storage.TxID {
 	for _, txid := range slices.Backward(d.images) {
 		image := &entry{Range: storage.Range{First: txid, Last: txid}}
-		if image.MD5, _ = d.digest(txid); image.MD5 != "" && slices.ContainsFunc(s.nameNodes, func(n *nameNode) bool { return n.has(ctx, image) }) {
+		if image.MD5, _ = d.digest(txid); image.MD5 != "" && s.nameNodeHas(ctx, image) {
 			return txid
 		}
 	}

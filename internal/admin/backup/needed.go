@@ -22,6 +22,9 @@ func (s *saver) readEnd(ctx context.Context, t *Target) (err error) {
 	var segments []*entry // descending
 	var failed error
 	err = s.chain.walkBack(s.head, func(e *entry) bool {
+		if e.leads() {
+			s.segment = cmp.Or(s.segment, e)
+		}
 		switch {
 		case !e.isImage():
 			segments = append(segments, e)
@@ -36,10 +39,9 @@ func (s *saver) readEnd(ctx context.Context, t *Target) (err error) {
 		return failed == nil && (len(segments) == 0 || s.image == nil && len(s.damaged) == 0 ||
 			s.image != nil && segments[len(segments)-1].First > s.image.Last+1)
 	})
-	if failed != nil || len(segments) == 0 || err != nil && !isDamage(err) {
+	if failed != nil || s.segment == nil || err != nil && !isDamage(err) {
 		return cmp.Or(failed, err, errors.New("it has no segment"))
 	}
-	s.segment = segments[0]
 	if err != nil { // no restore crosses it
 		s.notef("the backup is damaged: %v", err)
 		s.image, s.lost = nil, segments[len(segments)-1].First-1

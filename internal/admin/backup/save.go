@@ -60,7 +60,7 @@ type saver struct {
 	chain     *chain
 	identity  Identity
 	nameNodes []*nameNode // that answer, the one with the newest image first
-	// The last entry, and the last of each kind in its stretch. Each may be nil.
+	// The last entry, and the last of each kind in its stretch. Each may be nil. Until there is a segment, the first image stands for one.
 	head, segment, image *entry
 	// tail is the saved one if its entry can be read, tailLast its end in any case. tailGood: it follows segment, and its file is there.
 	tail                *entry
@@ -125,18 +125,23 @@ func (s *saver) run(ctx context.Context, t *Target, progress func(done, total in
 		return err
 	}
 	continues, behind, err := s.catchUp(ctx, due, progress)
-	if err != nil || s.segment == nil {
-		if err == nil {
-			s.problemf("no finalized segment was found: run hdfs dfsadmin -rollEdits")
-		}
+	switch {
+	case err != nil:
 		return err
+	case s.segment == nil && s.loading != nil:
+		s.problemf(imagePending)
+		return nil
+	case s.segment == nil:
+		s.problemf("no finalized segment was found, and the backup cannot begin with an open one: " +
+			"when a NameNode is active, run hdfs dfsadmin -rollEdits")
+		return nil
 	}
 	_ = s.chain.dropTails(s.end()) // or the next backup does
 	err = s.saveImages(ctx, continues)
 	switch {
 	case s.image != nil:
 	case s.loading != nil:
-		s.problemf("nothing can be restored until the image is saved")
+		s.problemf(imagePending)
 	case s.lost > 0 || len(s.damaged) > 0:
 		s.problemf("txid %d cannot be restored: the backup is damaged, and needs the image of the next checkpoint", s.end().Last)
 	case err == nil:
@@ -157,6 +162,8 @@ func (s *saver) run(ctx context.Context, t *Target, progress func(done, total in
 	return err
 }
 
+const imagePending = "nothing can be restored until the image is saved"
+
 var errUnsettled = errors.New("no majority of the nodes shows them as one writer's, continuing the backup")
 
 // end is the last of the segments and the tail.
@@ -175,7 +182,10 @@ func (s *saver) catchUp(ctx context.Context, due storage.TxID, progress func(don
 		patience = s.metricsAge() // it may not show a new writer's epoch yet
 	}
 	for pause := 20 * time.Millisecond; ; pause = min(4*pause, time.Second) {
-		if continues, err = s.saveSegments(ctx, continues, progress); err != nil || s.segment == nil {
+		if continues, err = s.saveSegments(ctx, continues, progress); err == nil && s.segment == nil {
+			continues, err = true, s.beginWithImage(ctx)
+		}
+		if err != nil || s.segment == nil {
 			return continues, nil, err
 		}
 		if behind = s.readOpen(ctx); behind == nil {

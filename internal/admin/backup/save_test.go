@@ -1,6 +1,15 @@
 package backup
 
-import "testing"
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"strings"
+	"testing"
+	"time"
+
+	"gojn/internal/testing/nodetest"
+)
 
 func TestSave(t *testing.T) {
 	damage := func(w *world, nodes int) {
@@ -47,4 +56,86 @@ func TestFirstSave(t *testing.T) {
 	w.set(7, "___ .1.").wantSave("txids 4-6 have no image yet")
 	w.set(7, "___ .1. ...").wantSave("ok")
 	w.wantSpans("[7-9]")
+}
+
+// TestFirstSaveWithoutARoll: a journal that has only an open segment is saved, as a new or a restored cluster has it. The backup goes on
+// from there, and refuses another history.
+func TestFirstSaveWithoutARoll(t *testing.T) {
+	for _, image := range []int64{0, 3} {
+		for _, how := range []string{"once", "running", "unlisted"} {
+			t.Run(fmt.Sprint(image, how), func(t *testing.T) {
+				w := newWorld(t)
+				if how == "running" {
+					w.keepRunning()
+				}
+				for i := range w.nodes {
+					w.nodes[i].unlisted = how == "unlisted"
+				}
+				step := func(log, want string, last int64, images int) {
+					t.Helper()
+					w.set(image, strings.Repeat("_", int(image))+" "+log).wantSave(want)
+					w.wantSpans(fmt.Sprintf("[%d-%d]", image, image+last))
+					if c := verify(t, w.Target); len(c.Problems) > 0 || w.saved.Images != images || w.saved.UpTo.IsZero() == (want == "ok") {
+						t.Errorf("%s: %+v, %q", log, w.saved, c.Problems)
+					}
+				}
+				step(".+", "ok", 1, 1)
+				step(".+", "ok", 1, 0)
+				step(".12+", "ok", 3, 0)
+				p, err := w.plan(fmt.Sprint(image + 2))
+				nodetest.Must(t, err)
+				nodetest.Must(t, p.Write(t.Context(), noProgress))
+				if p, err := w.plan("latest"); err != nil || p.Use != JournalKept {
+					t.Errorf("%+v, %v", p, err)
+				}
+				step(".12. .+", "ok", 5, 0)
+				step(".12. .3+", "ok", 6, 0)
+				step(".45. .67+", "refused: ", 6, 0)
+			})
+		}
+	}
+}
+
+func TestAfterAFirstSaveWithoutARoll(t *testing.T) {
+	for name, tt := range map[string]struct {
+		change      func(*world)
+		want, spans string
+	}{
+		"another open segment": {func(w *world) { w.set(0, ".23+") }, "refused: the open segment does not begin with", "[0-2]"},
+		"another segment":      {func(w *world) { w.set(0, ".2. .+") }, "refused: segment 1-3 does not begin with", "[0-2]"},
+		"a checkpoint":         {func(w *world) { w.set(3, ".1. .+") }, "ok", "[0-4]"},
+		"purged":               {func(w *world) { w.set(4, "____ .2. .+") }, "gap: txids 3-4", "[0-2 4-8]"},
+		"the image is gone": {func(w *world) {
+			nodetest.Must(w.T, w.removeAll("/saved/ns1/0000000001/fsimage_0000000000000000000.zst"))
+			w.wantSave("ok")
+			w.set(0, ".12+")
+		}, "ok", "[0-3]"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newWorld(t)
+			w.set(0, ".1+").wantSave("ok")
+			tt.change(w)
+			w.wantSave(tt.want)
+			w.wantSpans(tt.spans)
+		})
+	}
+}
+
+func TestFirstImageIsSlow(t *testing.T) {
+	for _, later := range []string{".12+", ".1."} {
+		w := newWorld(t)
+		w.keepRunning()
+		w.session.Open = func(context.Context) (*Target, error) { return w.Target, nil }
+		sent := make(chan struct{})
+		w.asked.Store(new(func(r *http.Request) {
+			if strings.HasSuffix(r.FormValue("storageInfo"), "CID-test") && r.URL.Path == "/imagetransfer" {
+				<-sent
+			}
+		}))
+		w.set(0, ".1+").wantSave("nothing can be restored until")
+		close(sent)
+		w.session.Wait = time.Hour
+		w.set(0, later).wantSave("ok")
+		w.wantSpans("[0-3]")
+	}
 }

@@ -1,12 +1,14 @@
 package backup
 
 import (
+	"cmp"
 	"context"
 	"crypto/md5"
 	"crypto/rand"
 	"fmt"
 	"io"
 	"path"
+	"slices"
 	"strings"
 	"time"
 
@@ -40,6 +42,22 @@ const loadingImage = "image" + partial
 // transactions in between.
 func (s *saver) usable(txid storage.TxID) bool {
 	return max(s.segment.Stretch-1, s.lost) <= txid && txid <= s.segment.Last && (s.image == nil || txid > s.image.Last)
+}
+
+// beginWithImage begins the chain of a journal that has no finalized segment yet, with the image that its open one follows. It does not
+// if a name directory has an older image: only a first backup takes those, and it needs a finalized segment for them.
+func (s *saver) beginWithImage(ctx context.Context) error {
+	txid := s.nameNodes[0].image
+	if !s.openAt(txid+1) || slices.ContainsFunc(s.findNameDirs(), func(d *nameDir) bool { return len(d.images) > 0 && d.images[0] < txid }) {
+		return nil
+	}
+	if err := s.chain.mkdirAll(s.chain.dir); err != nil {
+		return err
+	}
+	s.segment = &entry{Range: storage.Range{First: txid, Last: txid}, Stretch: txid + 1}
+	err := s.saveImages(ctx, true)
+	s.segment = s.image
+	return err
 }
 
 // saveImages saves the older images that are due, and the newest. It begins none unless the cluster continues the chain.
@@ -170,7 +188,8 @@ func (s *saver) completeImage(load *imageLoad) error {
 	if e == nil || e.Stretch != s.segment.Stretch || !s.usable(e.Last) {
 		return nil
 	}
-	e.Format, e.Number, e.Saved, e.Previous = entryFormat, s.head.Number+1, time.Now().UTC(), s.head.hash
+	head := cmp.Or(s.head, new(entry))
+	e.Format, e.Number, e.Saved, e.Previous = entryFormat, head.Number+1, time.Now().UTC(), head.hash
 	err := s.chain.writeEntry(load.dir, e)
 	if err == nil {
 		err = s.chain.renameDir(load.dir, s.chain.dirOf(e.Number))

@@ -18,7 +18,8 @@ import (
 )
 
 // The tail is the beginning of the segment in progress. It is an entry without a number, in a directory that is named for its last
-// transaction. The highest counts: so a rename replaces it, and never by a shorter one. Its Previous is the hash of the last segment.
+// transaction. The highest counts: so a rename replaces it, and never by a shorter one. Its Previous is the hash of the last entry
+// that leads.
 func (e *entry) isTail() bool { return e.Number == 0 }
 
 func (c *chain) tailsDir() string { return path.Join(c.dir, "tail") }
