@@ -36,7 +36,7 @@ func NewReader(file io.ReaderAt, size int64) (*Reader, error) {
 	r.w = newWindow(&r.disk, size)
 	var err error
 	if r.run, err = scanHeader(r.w); errors.Is(err, ErrFeatureFlags) || errors.Is(err, ErrOldLayout) {
-		r.run = Scan{CorruptHeader: true, Reason: "header: " + err.Error()}
+		r.run = Scan{CorruptHeader: true, Reason: cmp.Or(otherFile(r.w), "header: "+err.Error())}
 	} else if err != nil {
 		return nil, err
 	}

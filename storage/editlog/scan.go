@@ -1,6 +1,7 @@
 package editlog
 
 import (
+	"cmp"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -169,7 +170,7 @@ func scanHeader(w *window) (Scan, error) {
 	layout := int32(binary.BigEndian.Uint32(head))
 	// A file system leaves zeros if the power was cut after it had made the file longer.
 	if layout == noHeader || layout >= 0 {
-		return Scan{CorruptHeader: true, Reason: fmt.Sprintf("no header: it would mean layout version %d", layout)}, nil
+		return Scan{CorruptHeader: true, Reason: cmp.Or(otherFile(w), fmt.Sprintf("no header: the file begins with the bytes %08x", uint32(layout)))}, nil
 	}
 	if layout > lengthsLayout {
 		return Scan{}, fmt.Errorf("layout version %d: %w", layout, ErrOldLayout)

@@ -1,0 +1,34 @@
+package editlog
+
+import "strings"
+
+// otherFiles are what people take for a segment, by the bytes at an offset.
+var otherFiles = []struct {
+	at          int
+	magic, name string
+}{
+	{0, "HDFSIMG1", "a NameNode's image (fsimage): read it with hdfs oiv"},
+	{0, "\x1f\x8b\x08", "a gzip file: unpack it with gzip -d"},
+	{0, "BZh", "a bzip2 file: unpack it with bzip2 -d"},
+	{0, "\xfd7zXZ\x00", "an xz file: unpack it with xz -d"},
+	{0, "\x28\xb5\x2f\xfd", "a zstd file: unpack it with zstd -d"},
+	{0, "\x04\x22\x4d\x18", "an lz4 file: unpack it with lz4 -d"},
+	{0, "PK\x03\x04", "a zip archive: unpack it with unzip"},
+	{257, "ustar", "a tar archive: unpack it with tar -x"},
+	{0, "<?xml", "XML: hdfs oev -p binary makes a segment of the XML of edits"},
+}
+
+// otherFile says what a file without a segment's header is, "" if that is not known.
+func otherFile(w *window) string {
+	b, _ := w.at(0, 512) // the caller has read the header, and reports it without this
+	head := string(b)
+	for _, f := range otherFiles {
+		if strings.HasPrefix(head[min(f.at, len(head)):], f.magic) {
+			return "it is not a segment but " + f.name
+		}
+	}
+	if head != "" && !strings.ContainsFunc(head, func(r rune) bool { return (r < ' ' || r > '~') && !strings.ContainsRune("\t\r\n", r) }) {
+		return "it is not a segment but text"
+	}
+	return ""
+}
