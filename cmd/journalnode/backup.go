@@ -29,7 +29,7 @@ acknowledged before can be restored, 1 if not or for a refusal, and 2 for a fail
 		Args: true,
 		Flags: clusterFlags(append(keeperFlags(), targetConfigFlag(),
 			&cli.DurationFlag{Name: "every", DefaultText: "once", Usage: "keep running, and save each `DURATION`"},
-			&cli.StringSliceFlag{Name: "name-dir", DefaultText: "dfs.namenode.name.dir",
+			&cli.StringSliceFlag{Name: "name-dir", KeepSpace: true, DefaultText: "dfs.namenode.name.dir",
 				Usage: "a first backup also takes the older images in this `DIR` of a NameNode"})...),
 		Action: toolAction(1, saveJournals),
 	}
@@ -221,6 +221,9 @@ func printSaved(t *tool, results []savedJournal) {
 				t.linef("%s: %s", r.Journal, line)
 			}
 		}
+		if r.Refused || r.Hash == "" { // or there is no backup yet
+			continue
+		}
 		image := ""
 		if r.Image != nil {
 			image = r.Image.String()
@@ -228,7 +231,9 @@ func printSaved(t *tool, results []savedJournal) {
 		rows = append(rows, []any{r.Journal, r.Segments, r.Images, humanize.IBytes(uint64(r.Bytes)), image, max(r.Last, r.Open),
 			fmt.Sprintf("%.16s", r.Hash), backupTime(time.Now())})
 	}
-	t.table(rows)
+	if len(rows) > 1 {
+		t.table(rows)
+	}
 }
 
 func backupTime(at time.Time) string {

@@ -48,6 +48,8 @@ func listBackup(t *tool, conf hadoopconf.Options) error {
 					backupTime(image.Latest)})
 			}
 		}
-		t.table(rows)
+		if len(rows) > 1 {
+			t.table(rows)
+		}
 	}), answer(ok))
 }

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -75,7 +76,8 @@ func filterFlags(more ...cli.Flag) []cli.Flag {
 		&cli.StringFlag{Name: "from", Usage: "begin at `TXID|TIME`; a time has its zone, as in 2026-03-01T14:05Z"},
 		&cli.StringFlag{Name: "to", Usage: "end at `TXID|TIME`"},
 		&cli.StringSliceFlag{Name: "op", Usage: "only the operation `NAME`, such as OP_DELETE or delete,rename,rename_old"},
-		&cli.StringSliceFlag{Name: "path", Usage: "only operations on `SUBTREE`, and deletes, renames and snapshots of directories above it"},
+		&cli.StringSliceFlag{Name: "path", KeepSpace: true,
+			Usage: "only operations on `SUBTREE`, and deletes, renames and snapshots of directories above it"},
 	}, more...)
 }
 
@@ -124,7 +126,7 @@ func addFilters(t *tool, f *edits.Filter) error {
 		for name := range strings.SplitSeq(list, ",") {
 			opcode, ok := editops.Opcode(strings.TrimSpace(name))
 			if !ok {
-				return fmt.Errorf("--op %s: no such operation; \"edits stats\" lists those of a log", name)
+				return unknownOperation(strings.TrimSpace(name))
 			}
 			f.Opcodes = append(f.Opcodes, opcode)
 		}
@@ -137,6 +139,24 @@ func addFilters(t *tool, f *edits.Filter) error {
 		f.Paths = append(f.Paths, subtree)
 	}
 	return nil
+}
+
+// operationsOf has words of hdfs dfs and of the audit log that are not like the names of their operations.
+var operationsOf = map[string]string{"rm": "delete", "mv": "rename,rename_old", "create": "add", "put": "add", "chmod": "set_permissions",
+	"chown": "set_owner", "settimes": "times", "createsymlink": "symlink"}
+
+func unknownOperation(name string) error {
+	var names []string
+	for opcode := range byte(255) {
+		if known := strings.ToLower(editops.Name(opcode)); !strings.Contains(known, "unknown") {
+			names = append(names, strings.TrimPrefix(known, "op_"))
+		}
+	}
+	typed := strings.TrimPrefix(strings.ToLower(name), "op_")
+	if meant := cmp.Or(operationsOf[typed], mostSimilar(typed, names)); meant != "" {
+		return fmt.Errorf("--op %s: no such operation; did you mean %q?", name, meant)
+	}
+	return fmt.Errorf("--op %s: no such operation; \"edits stats\" lists those of a log", name)
 }
 
 // findLogs returns the logs that --journal chooses at the paths, or in the configured directories: at least one.

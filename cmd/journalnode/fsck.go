@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/dustin/go-humanize"
@@ -33,7 +32,8 @@ The exit code is 0 if nothing is wrong, or not any more; 1 if something is; 2 af
 		Args: true,
 		Flags: clusterFlags(&cli.BoolFlag{Name: "repair", Usage: "repair what is found"},
 			&cli.BoolFlag{Name: "dry-run", Usage: "only print the plan"},
-			&cli.StringSliceFlag{Name: "from", Usage: "also take segments from `PATH`: a NameNode's directory, a file in it, or a backup"},
+			&cli.StringSliceFlag{Name: "from", KeepSpace: true,
+				Usage: "also take segments from `PATH`: a NameNode's directory, a file in it, or a backup"},
 			&cli.BoolFlag{Name: "went-back", Usage: "the directory is an old copy, as from a snapshot: let it count as wiped"},
 			&cli.BoolFlag{Name: "accept-loss", Usage: "go on without what cannot be had: EDITS MAY BE LOST"},
 			&cli.StringFlag{Name: "history-of", Usage: "give up the edits that contradict those of `NODE`"},
@@ -149,17 +149,18 @@ func printPlan(t *tool, r fsck.Report) {
 }
 
 func printFindings(t *tool, reports []fsck.Report) {
-	rows := [][]any{{"JOURNAL", "WHERE", "PROBLEM", "TXIDS", "REASON"}}
+	rows := [][]any{{"JOURNAL", "WHERE", "PROBLEM", "TXIDS"}}
 	for _, r := range reports {
 		for _, f := range r.Findings {
 			problem := string(f.Problem)
 			if f.Repaired {
 				problem = "repaired"
 			}
+			row := []any{r.Journal, f.Where, problem, cellIf(f.Range != storage.Range{}, f.Range), below(f.Reason)}
 			if f.Next != "" {
-				f.Reason = strings.TrimSuffix(f.Reason, ".") + ". Next: " + f.Next
+				row = append(row, below("Next: "+f.Next))
 			}
-			rows = append(rows, []any{r.Journal, f.Where, problem, cellIf(f.Range != storage.Range{}, f.Range), f.Reason})
+			rows = append(rows, row)
 		}
 	}
 	if len(rows) > 1 {

@@ -102,10 +102,15 @@ func withCommand(app *cli.App, args []string) []string {
 			name, args = first, wordFirst(app, args[1:], func(word string) bool { return app.Command(first).Command(word) != nil })
 		}
 	}
+	if len(args) > 0 && args[0] == "help" && len(app.Command(name).Subcommands) > 0 {
+		name, args = "help", append([]string{name}, args[1:]...)
+	}
 	switch {
 	case len(args) > 0 && args[len(args)-1] == completionFlag:
 		// The library completes nothing after "--", which is also the beginning of a flag.
 		args = slices.DeleteFunc(slices.Clone(args), func(arg string) bool { return arg == "--" })
+	case name == "help" && len(args) > 1 && app.Command(args[0]) != nil && app.Command(args[0]).Command(args[1]) != nil:
+		return []string{args[0], args[1], "--help"} // the library's help looks only at the first word
 	case len(args) > 0 && app.Command(name).Command(args[0]) != nil: // a subcommand prints its own help
 	case name != "help" && slices.ContainsFunc(args, isHelp):
 		return []string{"help", name}

@@ -50,14 +50,19 @@ func unknownArgument(command *cli.Command, arg string) error {
 	if slices.Contains(first, name) {
 		return usageError(fmt.Sprintf("%s: it must come first, as in 'journalnode %s'", text, name))
 	}
-	nearest, best := "", minSimilarity
-	for _, word := range slices.Concat(first, known) {
-		if s := smetrics.JaroWinkler(name, word, 0.7, 4); s >= best {
-			nearest, best = word, s
-		}
-	}
-	if nearest != "" {
+	if nearest := mostSimilar(name, slices.Concat(first, known)); nearest != "" {
 		return usageError(fmt.Sprintf("%s: did you mean %q? %s", text, nearest, seeHelp))
 	}
 	return usageError(text + ". " + seeHelp)
+}
+
+// mostSimilar returns "" if none of words is similar.
+func mostSimilar(typed string, words []string) (nearest string) {
+	best := minSimilarity
+	for _, word := range words {
+		if s := smetrics.JaroWinkler(typed, word, 0.7, 4); s >= best {
+			nearest, best = word, s
+		}
+	}
+	return nearest
 }

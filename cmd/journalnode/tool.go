@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -17,6 +18,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"gojn/internal/admin"
+	"gojn/internal/base/javaerr"
 )
 
 // The exit codes of the commands for operators, besides 0.
@@ -75,7 +77,7 @@ func action(parse func(*cli.Context) (arguments, error), maxWords int, do func(*
 }
 
 func failure(c *cli.Context, text string, code int) error {
-	fmt.Fprintf(c.App.ErrWriter, "%s: %s\n", c.Command.HelpName, printable(text))
+	fmt.Fprintf(c.App.ErrWriter, "%s: %s\n", c.Command.HelpName, printable(javaerr.Plain(text)))
 	return cli.Exit("", code)
 }
 
@@ -145,27 +147,45 @@ func (t *tool) report(result any, forPeople func()) error {
 
 // linef prints a line of the result.
 func (t *tool) linef(format string, args ...any) {
-	fmt.Fprintln(t.App.Writer, printable(fmt.Sprintf(format, args...)))
+	fmt.Fprintln(t.App.Writer, printable(javaerr.Plain(fmt.Sprintf(format, args...))))
 }
 
 // notef prints a line about the work in progress, which is no part of the result.
 func (t *tool) notef(format string, args ...any) {
-	fmt.Fprintln(t.App.ErrWriter, printable(fmt.Sprintf(format, args...)))
+	fmt.Fprintln(t.App.ErrWriter, printable(javaerr.Plain(fmt.Sprintf(format, args...))))
 }
+
+// below, in a row of a table, is no cell but a line of its own under that row.
+type below string
+
+// maxCell is the most bytes that a cell may have. A longer text goes under its row.
+const maxCell = 120
 
 // table prints rows, of which the first is the head, in columns. An empty cell becomes "-".
 func (t *tool) table(rows [][]any) {
-	out := tabwriter.NewWriter(t.App.Writer, 0, 0, 2, ' ', 0)
-	for _, row := range rows {
-		cells := make([]string, len(row))
-		for i, cell := range row {
-			if cells[i] = printable(fmt.Sprint(cell)); cells[i] == "" {
-				cells[i] = "-"
+	var aligned strings.Builder
+	out, under := tabwriter.NewWriter(&aligned, 0, 0, 2, ' ', 0), make([][]string, len(rows))
+	for i, row := range rows {
+		var cells []string
+		for _, cell := range row {
+			text := printable(fmt.Sprint(cell))
+			if _, isLine := cell.(below); isLine {
+				under[i] = append(under[i], text)
+			} else if len(text) > maxCell {
+				cells, under[i] = append(cells, "(below)"), append(under[i], text)
+			} else {
+				cells = append(cells, cmp.Or(text, "-"))
 			}
 		}
 		fmt.Fprintln(out, strings.Join(cells, "\t"))
 	}
 	_ = out.Flush()
+	for i, line := range strings.Split(aligned.String(), "\n")[:len(rows)] {
+		t.linef("%s", line)
+		for _, text := range under[i] {
+			t.linef("  %s", text)
+		}
+	}
 }
 
 // warnings is a log on standard error, for code that a command shares with the node.

@@ -18,6 +18,7 @@ import (
 
 	"gojn/internal/admin"
 	"gojn/internal/admin/fsck"
+	"gojn/internal/base/shell"
 	"gojn/internal/cluster/peers"
 	"gojn/internal/daemon"
 	"gojn/internal/monitor/eventlog"
@@ -126,7 +127,7 @@ func tryDisk(fsys vfs.FS, dir string) (took time.Duration, err error) {
 }
 
 func checkJournal(ctx context.Context, s *subject, root string) {
-	if s.failedf(checkRights(root), "; all files must belong to the service's user: chown -R") {
+	if s.failedf(checkRights(root), "; all files must belong to the service's user: chown -R USER %s", shell.Quote(root+"/")) {
 		return
 	}
 	if _, err := os.Stat(filepath.Join(root, "previous")); err == nil {
@@ -139,7 +140,7 @@ func checkJournal(ctx context.Context, s *subject, root string) {
 		if f.Repairable() {
 			s.addf(Warning, "txids %s: %s; gojn fetches them from the other nodes", f.Range, f.Reason)
 		} else {
-			s.addf(Failed, "%s; see journalnode fsck %s", f.Reason, root)
+			s.addf(Failed, "%s; see journalnode fsck %s", f.Reason, shell.Quote(root))
 		}
 	}
 	s.okf("its state is in order, and %d of %d segments were read whole", report.Copies, segments)

@@ -42,3 +42,11 @@ func TestOpcode(t *testing.T) {
 		}
 	}
 }
+
+func TestSubtreeWithEscapes(t *testing.T) {
+	for text, name := range map[string]string{`/t/\*`: "/t/*", `/t/\[a\]`: "/t/[a]", `/t/\{a}`: "/t/{a}", `/t/a\b`: `/t/a\b`} {
+		if s, err := ParseSubtree(text); err != nil || !(&Op{path: []byte(name)}).Touches(s) {
+			t.Errorf("%s does not choose %s: %v", text, name, err)
+		}
+	}
+}

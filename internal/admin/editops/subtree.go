@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"path"
+	"regexp"
 	"strings"
 	"unicode/utf16"
 	"unicode/utf8"
@@ -15,12 +16,24 @@ type Subtree struct {
 	forms [][]byte
 }
 
-// ParseSubtree reads an absolute path in HDFS.
+var (
+	uri = regexp.MustCompile(`^\w+:(?://[^/]*|/)/?(.*)`)
+	// escaped is a character of Hadoop's patterns that stands for itself.
+	escaped = regexp.MustCompile(`\\([*?[\]{}])`)
+)
+
+// ParseSubtree reads an absolute path in HDFS. It refuses what hdfs dfs would take for a pattern, which would choose nothing here.
 func ParseSubtree(text string) (Subtree, error) {
-	if !path.IsAbs(text) {
-		return Subtree{}, fmt.Errorf("%q is not an absolute path without scheme and host, such as /user/ann", text)
+	switch m := uri.FindStringSubmatch(text); {
+	case m != nil:
+		return Subtree{}, fmt.Errorf("%q is a URI: write only its path, %q, and choose the nameservice with --journal", text, "/"+m[1])
+	case !path.IsAbs(text):
+		return Subtree{}, fmt.Errorf("%q is not an absolute path, such as /user/ann", text)
+	case strings.ContainsAny(escaped.ReplaceAllString(text, ""), "*?[{"):
+		return Subtree{}, fmt.Errorf("%q is a pattern: name a directory, which chooses all below it, or put a backslash before "+
+			"each *, ?, [ and { that is part of a name", text)
 	}
-	text = strings.TrimSuffix(path.Clean(text), "/")
+	text = strings.TrimSuffix(path.Clean(escaped.ReplaceAllString(text, "$1")), "/")
 	var deprecated []byte
 	for _, r := range text {
 		if r <= 0xFFFF {

@@ -178,7 +178,7 @@ func notDamage(err error) bool {
 }
 
 func readAgain(root string) string {
-	return "remove the cause, or be the node's user, and run 'journalnode fsck " + root + "'"
+	return "remove the cause, or be the node's user, and run " + commandOn("fsck", root)
 }
 
 // checkNamesTwice allows for a running node that changes files between two reads.
@@ -195,7 +195,7 @@ func checkNames(fsys vfs.FS, root string) *directory {
 	r := &d.report
 	switch d.Contents, d.unreadable = storage.ReadContents(fsys, root); {
 	case errors.Is(d.unreadable, storage.ErrInterrupted):
-		r.addf(root, State, storage.Range{}, "%v", d.unreadable).Next = "start the node, and run 'journalnode fsck " + root + "'"
+		r.addf(root, State, storage.Range{}, "%v", d.unreadable).Next = "start the node, and run " + commandOn("fsck", root)
 		return d
 	case d.unreadable != nil:
 		r.addf(root, Unchecked, storage.Range{}, "%v", d.unreadable).Next = readAgain(root)

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"gojn/internal/base/javaerr"
+	"gojn/internal/base/shell"
 	"gojn/storage"
 )
 
@@ -64,7 +66,7 @@ func newReport(jid string) Report { return Report{Journal: jid, Findings: []Find
 
 // addf returns the finding, which is valid until the next one is added.
 func (r *Report) addf(where string, problem Problem, txids storage.Range, format string, args ...any) *Finding {
-	r.Findings = append(r.Findings, Finding{Where: where, Problem: problem, Range: txids, Reason: fmt.Sprintf(format, args...)})
+	r.Findings = append(r.Findings, Finding{Where: where, Problem: problem, Range: txids, Reason: javaerr.Plain(fmt.Sprintf(format, args...))})
 	return &r.Findings[len(r.Findings)-1]
 }
 
@@ -88,9 +90,14 @@ func (r *Report) addRepaired(earlier []Finding) {
 // onNode stands for the directory of another machine.
 const onNode = "DIRECTORY"
 
+// commandOn is a command of journalnode that ends with a directory, for a sentence.
+func commandOn(words, dir string) string {
+	return shell.Cite("journalnode " + strings.TrimSpace(words) + " " + shell.Quote(dir))
+}
+
 // repairWith is the next step for a directory.
 func repairWith(flags, dir string) string {
-	command := "'journalnode fsck --repair " + strings.TrimSpace(flags+" "+dir) + "'"
+	command := commandOn("fsck --repair "+flags, dir)
 	if dir == onNode {
 		return "stop the node and run " + command + " on its machine"
 	}
@@ -111,7 +118,7 @@ func withoutEnd(dir string) string {
 // chooseHistory is the next step for nodes that contradict each other.
 func chooseHistory(dir string) string {
 	return "start no NameNode, and compare with 'journalnode edits diff NODE NODE': most nodes may be wrong. Then stop all nodes whose " +
-		"history you give up, and run 'journalnode fsck --repair --accept-loss --history-of NODE " + dir + "' for each"
+		"history you give up, and run " + commandOn("fsck --repair --accept-loss --history-of NODE", dir) + " for each"
 }
 
 func and(names []string) string { return strings.Join(names, " and ") }

@@ -137,7 +137,7 @@ func (p *plan) fetch(ctx context.Context, m *storage.Repairer, r storage.Range, 
 	write := c.whole(r.Last)
 	switch {
 	case c.dispute != nil:
-		p.refusef(r, "'journalnode edits diff NODE "+p.d.root+"'; if the damaged file is wrong, "+repairWith("--accept-loss", p.d.root),
+		p.refusef(r, commandOn("edits diff NODE", p.d.root)+"; if the damaged file is wrong, "+repairWith("--accept-loss", p.d.root),
 			"%v", c.dispute)
 	case write == nil && len(here) > 0:
 		return nil

@@ -5,6 +5,7 @@ package javaerr
 import (
 	"errors"
 	"fmt"
+	"regexp"
 )
 
 // Class is the binary name of a Java exception class, such as "java.io.IOException".
@@ -63,4 +64,27 @@ func ClassOf(err error) Class {
 		return Class(j.JavaClass())
 	}
 	return IOException
+}
+
+// plainWords are applied in this order. A class without a message stays: it is all that is known.
+var plainWords = []struct {
+	java  *regexp.Regexp
+	plain string
+}{
+	{regexp.MustCompile(`For input string: (".*?" is not as a JournalNode)`), "$1"},
+	{regexp.MustCompile(`For input string: "`), `not a number: "`},
+	{regexp.MustCompile(`NumberFormatException: (null\b|Cannot parse null string)`), "NumberFormatException: no number"},
+	{regexp.MustCompile(`java\.net\.UnknownHostException: `), "unknown host: "},
+	{regexp.MustCompile(`\b(javax?|org|com|gojn)(\.\w+)*\.[A-Z][\w$]*(Exception|Error): +(\S)`), "$4"},
+}
+
+// Plain returns the text of an error for people, without the names of Java's classes. It takes a text, as many come from other nodes.
+// It is not for what goes to Hadoop's clients, nor for a text that is still to be matched.
+func Plain(text string) string {
+	for _, w := range plainWords {
+		for w.java.MatchString(text) { // a cause may follow its wrapper directly
+			text = w.java.ReplaceAllString(text, w.plain)
+		}
+	}
+	return text
 }
