@@ -37,6 +37,8 @@ type JournalHealth struct {
 	// Status is "ok" or "degraded". The handler sets it.
 	Status    string `json:"status"`
 	Formatted bool   `json:"formatted"`
+	// Locked: the node has the journal's directory, also if that is not formatted. A command that changes it needs the node stopped.
+	Locked bool `json:"locked,omitempty"`
 	// Unused: the configuration names other journals, and no NameNode has called for this one since the start. Its Problems do not
 	// make the node degraded.
 	Unused bool `json:"unused,omitempty"`

@@ -20,6 +20,7 @@ import (
 	"gojn/internal/admin/undo"
 	"gojn/internal/config/hadoopconf"
 	"gojn/sim-tests/history"
+	"gojn/storage"
 )
 
 const (
@@ -31,10 +32,10 @@ const (
 // errTold ends a night at a step that needs a NameNode's directory, or the operator's decision to do without edits.
 var errTold = errors.New("the operator is told of lost edits")
 
-// followNext types the steps of status until it has none, and then writes and rolls.
+// followNext types the steps of status until the active NameNode can count on each node, and then writes and rolls.
 func (o *night) followNext() string {
 	var s admin.Status
-	for round := 0; round < 8+4*o.size && !o.failed(); round++ {
+	for round := 0; round < 8+2*o.size && !o.failed(); round++ {
 		var err error
 		if s, err = o.status(true); err != nil {
 			o.fail(ruleNextWorks, "status: %v", err)
@@ -43,7 +44,7 @@ func (o *night) followNext() string {
 		for _, n := range s.Nodes {
 			o.trace("    %s: %v", n.Address, n.Faults)
 		}
-		if a := o.newestWriter(); s.OK() && a != nil {
+		if a := o.newestWriter(); len(s.Causes) == 0 && s.Dependable() == o.size && a != nil {
 			if o.by(a.nameNode.id, history.Write) == done && o.by(a.nameNode.id, history.Roll) == done {
 				o.checkFiles()
 				o.count("night: ends with an active NameNode")
@@ -60,13 +61,27 @@ func (o *night) followNext() string {
 		}
 		time.Sleep(settleTime)
 	}
-	o.fail(ruleNextEnds, "%q, %q, next %v", s.Causes, s.Nodes[0].Problems, s.Next)
+	if !o.failed() {
+		o.fail(ruleNextEnds, "%q, %q, next %v", s.Causes, s.Nodes[0].Problems, s.Next)
+	}
 	return "not active"
 }
 
 // mayHaveLostEdits reports whether a transaction has no good copy, or the nodes cannot rule that out.
 func (o *night) mayHaveLostEdits() bool {
-	return o.firstLost() > 0 || !o.undamaged() || !slices.ContainsFunc(o.nodes[:o.size], func(n *node) bool { return n.contents().Writer > 0 })
+	return o.firstLost() > 0 || o.ledger.imageTxID() > 0 && o.hasHole() || !o.undamaged() || !slices.ContainsFunc(o.nodes[:o.size], func(n *node) bool { return n.contents().Writer > 0 })
+}
+
+// hasHole reports whether each node lacks a segment after an older one. status cannot know that no NameNode needs it.
+func (o *night) hasHole() bool {
+	ends := map[storage.TxID]bool{}
+	var firsts []storage.TxID
+	for _, n := range o.nodes[:o.size] {
+		for _, s := range n.disk.segments() {
+			ends[s.Last], firsts = true, append(firsts, s.First)
+		}
+	}
+	return slices.ContainsFunc(firsts, func(first storage.TxID) bool { return first > slices.Min(firsts) && !ends[first-1] })
 }
 
 // firstLost is the first transaction after the image that no node has, 0 if there is none.
@@ -122,7 +137,7 @@ func (o *night) typeOn(host int, step admin.Step) error {
 		return errTold
 	case host < history.MaxNodes:
 		return o.typeOnNode(o.nodes[host], step)
-	case step == admin.RestartBackup:
+	case step == admin.RestartBackup, is("hdfs namenode -bootstrapStandby"): // each start here is from the newest image
 	case is("systemctl") && last == "hadoop-hdfs-namenode":
 		for id, n := range o.nameNodes {
 			if host == operatorHost || host == history.MaxNodes+id {
@@ -137,6 +152,7 @@ func (o *night) typeOn(host int, step admin.Step) error {
 		}
 		id := int(last[2] - '1')
 		o.standby[id] = false
+		o.restarting = true        // it has read the finalized segments at its start
 		o.by(id, history.Activate) // it is down if that fails, which status will see
 	case is("hdfs dfsadmin") && o.newestWriter() != nil:
 		if outcome := o.by(o.newestWriter().nameNode.id, history.Roll); outcome != done {
@@ -226,6 +242,11 @@ func (o *night) giveUpAndVote(n *node, note string, acceptLoss bool) error {
 		o.ledger.replace(o.ledger.before(last + 1))
 		o.standby = [history.NameNodes]bool{}
 		o.count("night: edits are given up")
+	}
+	if acceptLoss { // no node may know the epochs that there were
+		clear(o.ledger.writers)
+		clear(o.ledger.begun)
+		clear(o.ledger.starts)
 	}
 	n.crash(history.Stop)
 	defer n.start()

@@ -107,13 +107,13 @@ func (w *world) badNight(seed uint64) string {
 			return outcome
 		}
 		o.failOverWatched()
-		for range 1 + o.random.IntN(3) {
-			h := harms[o.random.IntN(len(harms))]
+		for i := range 1 + o.random.IntN(3) {
+			h := harms[o.random.IntN(len(harms)-min(i, 1))] // the format comes alone
 			n := w.nodes[o.random.IntN(w.size)]
 			w.trace("the night: %s: %s", h.name, history.Host(n.id))
 			w.count("night: " + h.name)
 			if h.do(o, n); strings.HasPrefix(h.name, "a format") {
-				break // what is done to the new journal is no harm
+				break
 			}
 		}
 	} else {
@@ -187,6 +187,9 @@ func (o *night) checkAgreement() {
 	if err != nil {
 		o.fail(ruleAgree, "status: %v", err)
 		return
+	}
+	for _, n := range s.Nodes {
+		o.trace("    %s: %+v", n.Address, n.Answer())
 	}
 	for id, n := range o.nodes[:o.size] {
 		seen := s.Nodes[slices.IndexFunc(s.Nodes, func(n admin.NodeStatus) bool { return n.Address == address(id, rpcPort).String() })]

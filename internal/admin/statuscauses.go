@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -18,7 +19,8 @@ type cause struct {
 	next []Step
 }
 
-// explain adds the causes, the notes and the next steps. The nodes are put right before a NameNode is started.
+// explain adds the causes, the notes and the next steps. The nodes are put right before a NameNode is started, except for faults
+// that stop none.
 func (v sight) explain(s *Status, loss quorum.Loss) {
 	s.Causes, s.Next, s.Notes = []string{}, []Step{}, v.notes(s.History)
 	add := func(all ...cause) {
@@ -45,10 +47,11 @@ func (v sight) explain(s *Status, loss quorum.Loss) {
 			return
 		}
 	}
-	add(cause{next: v.stepsForNodes(*s)}, v.doomed(s), v.purged(*s))
+	add(cause{next: v.stepsForNodes(*s, s.those(func(n NodeStatus) bool { return !n.Dependable }))}, v.doomed(s), v.purged(*s))
 	if s.Dependable() >= s.Majority { // else that is why no NameNode is active
 		add(v.noActive(s), v.noStandby(s))
 	}
+	add(cause{next: v.stepsForNodes(*s, s.those(func(n NodeStatus) bool { return n.Dependable }))})
 }
 
 func (v sight) listedTwice(s Status) cause {
@@ -82,7 +85,7 @@ func (v sight) formatted(s *Status) cause {
 		text = s.Replaced.String()
 	}
 	if slices.Contains(plan.Parts, quorum.IsSilent) { // it may have a copy, or the journal
-		return cause{text, v.stepsForNodes(*s)}
+		return cause{text, v.stepsForNodes(*s, s.Nodes)}
 	}
 	return cause{text, v.stepsForUndo(plan)}
 }
@@ -141,7 +144,7 @@ func (v sight) lost(l quorum.Loss) cause {
 		l.Committed, holders, warning), repair}
 }
 
-// hole is a range that no node has, and that a NameNode may have to read.
+// hole is a range that no node has whole, and that a NameNode may have to read.
 func (v sight) hole(s Status) cause {
 	all := v.now.Segments()
 	if len(all) == 0 || v.now.Count(func(n Node) bool { return !n.Listed }) > 0 {
@@ -151,12 +154,20 @@ func (v sight) hole(s Status) cause {
 	for _, n := range v.first.Nodes { // by the second look a majority has finalized what is before
 		end = max(end, n.Segment-1)
 	}
-	holes := storage.Range{First: s.OldestTxID, Last: end}.Without(all)
+	holes := storage.Range{First: s.OldestTxID, Last: end}.Without(slices.DeleteFunc(all, func(r storage.Range) bool {
+		return v.now.Count(func(n Node) bool { return n.Has(r) && !n.hasDamaged(r) }) == 0
+	}))
 	if len(holes) == 0 {
 		return cause{}
 	}
 	return cause{"no node has txids " + ListRanges(holes) + ": a NameNode that has not read them finds a gap in the edit log",
 		v.repairFromNameNode([]string{v.now.Nodes[0].Address})}
+}
+
+func (n Node) hasDamaged(r storage.Range) bool {
+	return n.Health != nil && slices.ContainsFunc(n.Health.DamagedSegments, func(d servlet.DamagedSegment) bool {
+		return d.Name == storage.FinalizedName(r.First, r.Last)
+	})
 }
 
 // doomed is an active NameNode whose segment most nodes have closed, by a restart or an error. While it saves its namespace none is open
@@ -177,7 +188,8 @@ func (v sight) purged(s Status) cause {
 	found := func(who, host string, from storage.TxID) cause {
 		return cause{fmt.Sprintf("%s needs the edits from txid %d on, but those before %d are purged (\"gap in the edit log\")", who, from, s.OldestTxID),
 			[]Step{{On: host, Command: bootstrapStandby,
-				Note: "with that NameNode stopped: it gets the image of the other one, which must run. Never -format or -recover"}}}
+				Note: "with that NameNode stopped: it gets the image of the other one, which must run. Never -format or -recover"},
+				{On: host, Command: "systemctl start " + nameNodeUnit}}}
 	}
 	for _, n := range inState(v.nameNodes, NameNodeStandby, NameNodeObserver) {
 		if n.Error == "" && n.LastTxID+1 < s.OldestTxID && v.first.First() == s.OldestTxID {
@@ -236,8 +248,12 @@ func (v sight) noStandby(s *Status) cause {
 	switch {
 	case len(active) > 1:
 		s.passing = true // they answer at different moments
+		stale := slices.MinFunc(active, func(a, b NameNode) int {
+			writes := func(n NameNode) bool { return s.LastCall != nil && n.isAt(s.LastCall.Client) }
+			return cmp.Or(falseFirst(writes(a), writes(b)), cmp.Compare(a.LastTxID, b.LastTxID))
+		})
 		return cause{fmt.Sprintf("NameNodes %s and %s are both active: only the later one can write, and the other serves old data until it tries",
-			active[0].Name(), active[1].Name()), []Step{{Command: "hdfs haadmin -getAllServiceState", Note: "restart the one with the lower txid"}}}
+			active[0].Name(), active[1].Name()), []Step{{v.hostOf(stale), "systemctl restart " + nameNodeUnit, "it is the earlier one"}}}
 	case len(active) == 1 && len(down) > 0 && len(inState(v.nameNodes, NameNodeStandby, NameNodeStarting, NameNodeUnknown)) == 0:
 		next := v.startNameNodes(down)
 		if v.mostSay(func(h *servlet.JournalHealth) bool {

@@ -24,8 +24,8 @@ type Step struct {
 }
 
 // stepsForNodes puts right the first kind of fault that nodes have: as the table of faults says, unless that depends on other nodes.
-func (v sight) stepsForNodes(s Status) []Step {
-	faulty := s.those(func(n NodeStatus) bool { return len(n.Faults) > 0 })
+func (v sight) stepsForNodes(s Status, among []NodeStatus) []Step {
+	faulty := slices.DeleteFunc(slices.Clone(among), func(n NodeStatus) bool { return len(n.Faults) == 0 })
 	if len(faulty) == 0 {
 		return nil
 	}
@@ -33,7 +33,7 @@ func (v sight) stepsForNodes(s Status) []Step {
 	f := first.worst()
 	nodes := addresses(s.those(func(n NodeStatus) bool { return n.worst().Kind == f.Kind }))
 	switch f.Kind {
-	case fault.Unformatted:
+	case fault.Unformatted, fault.Emptied:
 		return v.stepsForJoin(s, nodes)
 	case fault.FileWaits, fault.FileRejected, fault.EpochPutIn, fault.UnderRepair, fault.Wiped:
 		// The files that were put in are made to count only if there is no other way: one of them may end before the last edit.
@@ -53,9 +53,7 @@ func (v sight) stepsForNodes(s Status) []Step {
 	case fault.AwaitsRoll:
 		return v.roll(s)
 	case fault.Damaged, fault.LacksSegments:
-		if nodes = nil; first.Health == nil || first.Health.Sync == nil && f.Kind == fault.LacksSegments { // it fetches nothing by itself
-			f.Kind, nodes = fault.Unreadable, []string{first.Address}
-		}
+		nodes = nil // on any machine
 	}
 	return v.remedy(f.Remedy(v.dir), nodes)
 }
@@ -115,15 +113,11 @@ func (v sight) repairFromNameNode(nodes []string) []Step {
 func (v sight) stepsForJoin(s Status, nodes []string) []Step {
 	switch formatted := s.those(func(n NodeStatus) bool { return n.Formatted }); {
 	case v.now.Count(func(n Node) bool { return n.Standing() == quorum.Informed }) > 0:
-		return v.remedy(quorum.NotFormatted.Remedy(v.dir), nodes)
-	case len(formatted) > 0:
-		s.Nodes = append(formatted, s.those(func(n NodeStatus) bool { return !n.Formatted })...)
-		for i := len(formatted); i < len(s.Nodes); i++ {
-			s.Nodes[i].Faults = nil
-		}
-		if len(formatted) >= s.Majority {
-			return v.stepsForNodes(s)
-		}
+		join := quorum.NotFormatted.Remedy(v.dir)
+		join.Stopped = v.now.Count(func(n Node) bool { return slices.Contains(nodes, n.Address) && n.Health != nil && n.Health.Locked }) > 0
+		return v.remedy(join, nodes)
+	case len(formatted) >= s.Majority: // they come first
+		return v.stepsForNodes(s, formatted)
 	}
 	return []Step{{list(v.hosts(nodes)), "df " + shell.Quote(filepath.Dir(v.dir)), "mount the disks. Only if the journal is new or lost for good: " +
 		"hdfs namenode -initializeSharedEdits -force, on the NameNode that was active last; edits that it does not have are lost"}}

@@ -7,8 +7,6 @@ const (
 	ListedTwice    Kind = "listedTwice"
 	DiskFails      Kind = "diskFails"
 	DiskFull       Kind = "diskFull"
-	Emptied        Kind = "emptied"
-	Unformatted    Kind = "unformatted"
 	HalfUndone     Kind = "halfUndone"
 	WentBack       Kind = "wentBack"
 	FileWaits      Kind = "fileWaits"
@@ -17,6 +15,8 @@ const (
 	Unreadable     Kind = "unreadable"
 	OtherCluster   Kind = "otherCluster"
 	NoAccess       Kind = "noAccess"
+	Emptied        Kind = "emptied"
+	Unformatted    Kind = "unformatted"
 	RefusedWriter  Kind = "refusedWriter"
 	UnderRepair    Kind = "underRepair"
 	Wiped          Kind = "wiped"
@@ -37,6 +37,7 @@ const Unit = "hadoop-hdfs-journalnode"
 // The remedies that several kinds share.
 var (
 	repair   = Remedy{Command: "journalnode fsck --repair {dir}", Stopped: true}
+	join     = Remedy{Command: "journalnode join --no-wait", Note: "as the node's user, if the disk of {edits} is mounted"}
 	fetch    = Remedy{Command: "journalnode fsck --repair"}
 	makeRoom = Remedy{Command: "df -h {edits}; df -i {edits}", Note: "make room on the file system of {edits}, but not among the edits"}
 	check    = Remedy{Command: "journalnode check", Note: "as the node's user; then correct what it names, and roll the edits"}
@@ -51,9 +52,6 @@ var table = []row{
 		Note: "each node must be in that list once: correct the list on all machines, or the addresses of its names"}},
 	{DiskFails, Out, "its disk fails", Remedy{Command: "dmesg | tail", Note: "thaw, mount or replace the disk of {edits}; a restart does not help"}},
 	{DiskFull, Out, "disk space", makeRoom},
-	{Emptied, Unfit, "was emptied", Remedy{Command: "systemctl restart " + Unit, Note: "put the directory back, or restart the node and let it join"}},
-	{Unformatted, Doubtful, "is not formatted",
-		Remedy{Command: "journalnode join --no-wait", Note: "as the node's user, if the disk of {edits} is mounted"}},
 	{HalfUndone, Unfit, "a format is half undone", Remedy{Command: "journalnode undo-format", Note: "as the node's user", Stopped: true}},
 	{WentBack, Doubtful, "went back", repair},
 	{FileWaits, Unfit, "does not vote",
@@ -65,6 +63,8 @@ var table = []row{
 	{Unreadable, Unfit, "cannot be read", repair},
 	{OtherCluster, Unfit, "is another cluster's", repair},
 	{NoAccess, Unfit, "cannot be read", check},
+	{Emptied, Unfit, "was emptied", Remedy{Command: join.Command, Note: join.Note, Stopped: true}},
+	{Unformatted, Doubtful, "is not formatted", join},
 	{RefusedWriter, Unfit, "its writer was refused", check},
 	{UnderRepair, Unfit, "does not vote", repair},
 	{Wiped, Unfit, "does not vote", Remedy{}},

@@ -176,7 +176,8 @@ func (p *Peers) Twins(ctx context.Context, all []Peer, process func(place int) s
 	twins := map[int]Peer{}
 	for i := range min(len(nodes), len(all)) {
 		for k := range i {
-			if (answer{node: nodes[i]}).sameNode(answer{node: nodes[k]}) || process(i) != "" && process(i) == process(k) {
+			shared := slices.ContainsFunc(nodes[i].addrs, func(a netip.Addr) bool { return slices.Contains(nodes[k].addrs, a) })
+			if shared && all[i].Port == all[k].Port || process(i) != "" && process(i) == process(k) {
 				twins[i] = all[k]
 			}
 		}

@@ -40,7 +40,7 @@ func (r *Reporter) Health() servlet.Health {
 
 // addFromJournal adds what only an open journal has.
 func (r *Reporter) addFromJournal(h *servlet.JournalHealth, j *journal.Journal) {
-	h.Kept = j.Kept()
+	h.Kept, h.Locked = j.Kept(), j.Snapshot().State != storage.NonExistent
 	if k, ok := storage.Replaced(h.Kept); ok {
 		h.Replaced = &servlet.Format{User: k.User, Client: k.Client, At: k.At, ClusterID: k.Holds.ClusterID, LastTxID: int64(k.Holds.Last)}
 	}
