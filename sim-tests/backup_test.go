@@ -61,7 +61,8 @@ func (w *world) backUp(s history.Step) string {
 	if b.finish(); b.runs() {
 		return waits
 	}
-	if _, still := w.wellWritten(); well && still && !b.refused && w.canSave(before) {
+	// The open segment of another log that begins within the backup is refused only once it is finalized. Until then a run fails.
+	if _, still := w.wellWritten(); well && still && !b.refused && (!b.outlived || outcome == done) && w.canSave(before) {
 		if w.count("backup: must catch up"); b.last < last {
 			w.fail(ruleKeepUp, "the backup ends with txid %d, and %d is acknowledged: %s", b.last, last, outcome)
 		}

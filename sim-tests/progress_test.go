@@ -131,6 +131,8 @@ func (w *world) owed(s history.Step, well *wellNodes) string {
 	case s.Kind == history.Activate:
 		if s.N == 0 {
 			from = w.ledger.imageTxID() + 1
+		} else if n.unsure > 0 && n.unsure == from-1 { // it may have to read that again
+			from--
 		}
 		if w.eachMajorityHas(from, math.MaxInt64, *well) && w.epochWillDo(*well) {
 			return ruleTakesOver

@@ -43,6 +43,18 @@ func (d *Dir) loadVote() (Vote, error) {
 	return vote, err
 }
 
+// NoticeVote takes the vote if gojn.vote was put in after the promise that it belongs to, as by a copy of a wiped node's directory.
+func (d *Dir) NoticeVote() {
+	if writer, err := d.WriterEpoch(); err != nil || writer > 0 || d.state != Normal || d.before != nil || d.vote.Withheld {
+		return
+	}
+	if there, _ := exists(d.data, d.path(voteName)); there { // one that cannot be read is met at the next start
+		if vote, _, err := d.readVote(); err == nil && vote.Withheld {
+			d.vote = vote
+		}
+	}
+}
+
 // readVote changes nothing. outdated: a writer has come since the file was written.
 func (d *Dir) readVote() (_ Vote, outdated bool, _ error) {
 	promised, err := exists(d.fs, d.promised.Path)

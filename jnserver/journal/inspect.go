@@ -53,6 +53,7 @@ func (j *Journal) Inspect(trial Trial, answered func()) (f Findings) {
 	if j.epochErr != nil || j.committedErr != nil {
 		j.readFence() // the file may have been repaired
 	}
+	j.dir.NoticeVote()
 	f.Disk, f.SmallFiles = cmp.Or(f.Disk, j.dir.CheckAccess()), j.dir.CheckSmallFiles()
 	var w *storage.SegmentWriter
 	if j.open != nil {

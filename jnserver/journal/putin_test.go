@@ -184,6 +184,24 @@ func TestOlderEpochsArePutIn(t *testing.T) {
 	}
 }
 
+// TestWipedDirectoryIsCopiedIn: a node that has read the promise of a wiped directory before gojn.vote was there does not vote once it is.
+func TestWipedDirectoryIsCopiedIn(t *testing.T) {
+	for _, inspect := range []bool{false, true} {
+		j, mem, env := wipedJournal(t, nil)
+		must(t, j.LearnPromise(2))
+		must(t, j.Close())
+		must(t, mem.Rename(journalRoot+"/gojn.vote", journalRoot+"/later"))
+		j = openJournal(t, env)
+		must(t, mem.Rename(journalRoot+"/later", journalRoot+"/gojn.vote"))
+		if inspect {
+			j.Inspect(journal.Trial{}, func() {})
+			wantWithheld(t, j, true)
+		}
+		_, err := endOfRecovery(j, 3)
+		wantError(t, err, javaerr.IOException, "does not know what it has promised")
+	}
+}
+
 // TestPutInPromiseStays: a wiped node does not write a promise that it has heard over a higher one that was put in.
 func TestPutInPromiseStays(t *testing.T) {
 	j, mem, _ := wipedJournal(t, nil)

@@ -14,6 +14,7 @@ import (
 // promised and acknowledged (storage.Vote). Java votes with 0 and nothing: with nodes 1 and 3 having acknowledged a
 // transaction, 1 wiped and 3 down, a recovery from 1 and 2 loses it.
 func (j *Journal) checkVote() error {
+	j.dir.NoticeVote()
 	if err := j.dir.PutIn(); err != nil {
 		return filesPutIn(err)
 	}
