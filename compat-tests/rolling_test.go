@@ -70,7 +70,8 @@ func rollingReplacement(t *testing.T, ctx context.Context, site *hadoop.Site) {
 	p.moreDone(50)
 	p.stopLoad()
 	p.checkNothingLost()
-	book.requireAllRun(slices.Concat(moreNodes, otherNodes, ofTheDay, secureOnly)...)
+	moveDisk := []string{"new-disk", "copy-edits", "moved-edits"} // the script movedisk of cmd/journalnode has these
+	book.requireAllRun(slices.Concat(moreNodes, otherNodes, ofTheDay, secureOnly, moveDisk)...)
 }
 
 // unhurried is the clients' pause where most of the time goes by in waiting.

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"gojn/internal/base/javaerr"
 	"gojn/internal/fault"
 	"gojn/jnserver/journal"
 	"gojn/storage"
@@ -116,7 +117,9 @@ func unreadable(err error, root string) error {
 	if empty, ok := errors.AsType[*storage.EmptyFileError](err); ok { // Java's words do not say so
 		err = fmt.Errorf("%s is empty", empty.Path)
 	}
-	return kind.Errorf("%w", err).WithRemedy(root)
+	f := kind.Errorf("%w", err)
+	f.Text = javaerr.Plain(f.Text)
+	return f.WithRemedy(root)
 }
 
 // removed are finalized segments whose files were removed under this process.

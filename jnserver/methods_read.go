@@ -32,7 +32,7 @@ func (n *Node) getJournalState(_ context.Context, c call, r *pb.GetJournalStateR
 	n.HearPromise(c.journal.ID(), storage.Epoch(pb.KnownPromise(r)))
 	s := c.journal.Snapshot()
 	pb.SetVote(answer, vote(s))
-	pb.SetWriting(answer, s.IsWriting)
+	pb.SetWriting(answer, s.IsWriting && n.writers.takesPart(c.journal.ID()))
 	pb.SetProgress(answer, uint64(s.Writer), uint64(s.Highest))
 	if heard := n.promiseHeard(c.journal); heard > 0 {
 		pb.SetKnownPromise(answer, uint64(heard))

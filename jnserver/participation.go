@@ -137,6 +137,13 @@ func (w *writers) listen(jid string, e journal.Event) journal.Event {
 	return nil
 }
 
+// takesPart reports whether the writer's segment is open here, and the writer has not given this node up.
+func (w *writers) takesPart(jid string) bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.byID[jid] != nil && w.byID[jid].Writing
+}
+
 // cameFrom records where a journal's writer is.
 func (w *writers) cameFrom(jid, address string) {
 	w.mu.Lock()

@@ -3,19 +3,37 @@
 groups:
   - name: journalnodes
     rules:
-      # How many JournalNodes each cluster has: by their configuration, as the target of a pod that does not run vanishes; by the
-      # targets only if no node tells.
+      # How many JournalNodes each cluster has: by their configuration, as the target of a pod that does not run vanishes and Java's nodes
+      # are no targets; by the targets only if no node has told for a day.
+      - record: cluster:journalnode_targets:count
+        expr: count by (cluster) (up{job="journalnode"})
       - record: cluster:journalnodes:count
-        expr: max by (cluster) (gojn_journal_configured_nodes) or count by (cluster) (up{job="journalnode"})
-      # How many of them take the edits of each journal: those that the writer has not left out, or all if it has no writer, and
-      # whose disk works.
+        expr: |
+          max by (cluster) (gojn_journal_configured_nodes)
+          or (max by (cluster) (last_over_time(gojn_journal_configured_nodes[1d])) and cluster:journalnode_targets:count)
+          or cluster:journalnode_targets:count
+      # 1 if a target takes the edits of a journal: the writer has not left it out, or there is no writer, and its disk works.
+      - record: instance_journal:receiving:bool
+        expr: gojn_journal_in_quorum * (gojn_journal_running_call_seconds < bool 20)
       - record: cluster_journal:receiving_journalnodes:sum
-        expr: sum by (cluster, journal) (gojn_journal_in_quorum * (gojn_journal_running_call_seconds < bool 20))
+        expr: sum by (cluster, journal) (instance_journal:receiving:bool)
+      # How many are known to take none: by the targets' own answers, or by what one of them knows of the others if that is more.
+      - record: cluster_journal:out_targets:sum
+        expr: sum by (cluster, journal) (1 - instance_journal:receiving:bool) + on (cluster) group_left () sum by (cluster) (1 - up{job="journalnode"})
+      - record: cluster_journal:out_journalnodes:max
+        expr: |
+          max by (cluster, journal) (gojn_journal_other_nodes_out + 1 - instance_journal:receiving:bool) > cluster_journal:out_targets:sum
+          or cluster_journal:out_targets:sum
+      # How many may take them: all others, and at least those that say so.
+      - record: cluster_journal:usable_journalnodes:sum
+        expr: |
+          (cluster:journalnodes:count - on (cluster) group_right () cluster_journal:out_journalnodes:max) > cluster_journal:receiving_journalnodes:sum
+          or cluster_journal:receiving_journalnodes:sum
 
       - alert: JournalQuorumLost
         expr: |
-          cluster_journal:receiving_journalnodes:sum < on (cluster) group_left () (floor(cluster:journalnodes:count / 2) + 1)
-          or sum by (cluster) (up{job="journalnode"}) == 0
+          cluster_journal:usable_journalnodes:sum < on (cluster) group_left () (floor(cluster:journalnodes:count / 2) + 1)
+          or (sum by (cluster) (up{job="journalnode"}) == 0 and 2 * max_over_time(cluster:journalnode_targets:count[1d]) >= cluster:journalnodes:count)
         for: 2m
         labels:
           severity: critical
@@ -35,7 +53,7 @@ groups:
           runbook: docs/monitoring.md#journalnodesgone
       - alert: JournalWithoutSpareNode
         expr: |
-          cluster_journal:receiving_journalnodes:sum == on (cluster) group_left () (floor(cluster:journalnodes:count / 2) + 1)
+          cluster_journal:usable_journalnodes:sum == on (cluster) group_left () (floor(cluster:journalnodes:count / 2) + 1)
           and on (cluster) cluster:journalnodes:count > 2
         for: 15m # time for a rolling restart, which ends with a roll of the edits
         labels:
@@ -45,6 +63,15 @@ groups:
           description: 'Only {{ $value }} JournalNodes take edits, the smallest majority.'
           runbook: docs/monitoring.md#journalwithoutsparenode
 
+      - alert: JournalNodesUnknown
+        expr: cluster_journal:usable_journalnodes:sum - cluster_journal:receiving_journalnodes:sum > 0
+        for: 1h
+        labels:
+          severity: warning
+        annotations:
+          summary: 'Cluster {{ $labels.cluster }}: the state of some JournalNodes of {{ $labels.journal }} is not known'
+          description: '{{ $value }} JournalNodes are no targets of Prometheus. If the NameNode leaves them out, nobody may be woken.'
+          runbook: docs/monitoring.md#journalnodesunknown
       - alert: JournalNodeDown
         expr: up{job="journalnode"} == 0
         for: 10m
@@ -112,6 +139,17 @@ groups:
           summary: 'Cluster {{ $labels.cluster }}: no checkpoint has purged {{ $labels.journal }} for days'
           description: 'The edits fill the disks, and a NameNode takes ever longer to start. Look at the standby NameNode.'
           runbook: docs/monitoring.md#journalnotpurged
+      - alert: JournalNotRolled
+        expr: |
+          max by (cluster, journal) (changes(gojn_journal_segments{state="finalized"}[15m])) == 0
+          and max by (cluster, journal) (changes(gojn_journal_last_written_txid[1h])) > 0
+        for: 90m # a SecondaryNameNode rolls once an hour
+        labels:
+          severity: warning
+        annotations:
+          summary: 'Cluster {{ $labels.cluster }}: {{ $labels.journal }} gets edits, and nothing rolls its log'
+          description: 'A JournalNode that is restarted gets no edits until a roll. Look at the standby NameNode.'
+          runbook: docs/monitoring.md#journalnotrolled
       - alert: JournalSegmentsMissing
         expr: sum by (cluster, instance, journal) (gojn_journal_segments{state=~"missing|disputed"}) > 0
         for: 1h

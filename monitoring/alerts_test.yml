@@ -84,11 +84,11 @@ tests:
         values: '1x40'
       - series: 'gojn_journal_running_call_seconds{cluster="one", instance="a", journal="ns1"}'
         values: '0x40'
-      - series: 'cluster_journal:receiving_journalnodes:sum{cluster="five", journal="four"}'
+      - series: 'cluster_journal:usable_journalnodes:sum{cluster="five", journal="four"}'
         values: '4x40'
-      - series: 'cluster_journal:receiving_journalnodes:sum{cluster="five", journal="three"}'
+      - series: 'cluster_journal:usable_journalnodes:sum{cluster="five", journal="three"}'
         values: '3x40'
-      - series: 'cluster_journal:receiving_journalnodes:sum{cluster="five", journal="two"}'
+      - series: 'cluster_journal:usable_journalnodes:sum{cluster="five", journal="two"}'
         values: '2x40'
     promql_expr_test:
       - expr: 'ALERTS{alertstate="firing"}'
@@ -202,6 +202,8 @@ tests:
         values: '1x40 stale _x58 1x10'
       - series: 'gojn_journal_running_call_seconds{job="journalnode", cluster="c", instance="c", journal="ns1"}'
         values: '0x40 stale _x58 0x10'
+      - series: 'gojn_journal_other_nodes_out{job="journalnode", cluster="c", instance="c", journal="ns1"}'
+        values: '0x5 1x24 2x9 stale _x58 2x10'
     promql_expr_test:
       - expr: 'ALERTS{alertstate="firing"}'
         eval_time: 25m
@@ -234,7 +236,7 @@ tests:
     input_series:
       - series: 'gojn_journal_configured_nodes{cluster="c", instance="a", journal="ns1"}'
         values: '5x10 3x50'
-      - series: 'cluster_journal:receiving_journalnodes:sum{cluster="c", journal="ns1"}'
+      - series: 'cluster_journal:usable_journalnodes:sum{cluster="c", journal="ns1"}'
         values: '5x8 3x52'
     promql_expr_test:
       - expr: 'count_over_time(ALERTS{alertstate="firing"}[1h])'
@@ -286,3 +288,106 @@ tests:
           - {labels: '{alertname="JournalBackupOld", journal="process"}', value: 1}
           - {labels: '{alertname="JournalBackupOld", journal="machine"}', value: 1}
           - {labels: '{alertname="JournalBackupOld", journal="never"}', value: 1}
+
+  - name: nodes that are no targets wake somebody only if they are known to be out
+    interval: 1m
+    input_series:
+      - series: 'up{job="journalnode", cluster="one", instance="a"}'
+        values: '1x100'
+      - series: 'gojn_journal_in_quorum{job="journalnode", cluster="one", instance="a", journal="ns1"}'
+        values: '1x100'
+      - series: 'gojn_journal_running_call_seconds{job="journalnode", cluster="one", instance="a", journal="ns1"}'
+        values: '0x100'
+      - series: 'gojn_journal_configured_nodes{job="journalnode", cluster="one", instance="a", journal="ns1"}'
+        values: '3x100'
+      - series: 'gojn_journal_other_nodes_out{job="journalnode", cluster="one", instance="a", journal="ns1"}'
+        values: '0x100'
+      - series: 'up{job="journalnode", cluster="two", instance="a"}'
+        values: '1x100'
+      - series: 'gojn_journal_in_quorum{job="journalnode", cluster="two", instance="a", journal="ns1"}'
+        values: '1x100'
+      - series: 'gojn_journal_running_call_seconds{job="journalnode", cluster="two", instance="a", journal="ns1"}'
+        values: '0x100'
+      - series: 'gojn_journal_configured_nodes{job="journalnode", cluster="two", instance="a", journal="ns1"}'
+        values: '3x100'
+      - series: 'gojn_journal_other_nodes_out{job="journalnode", cluster="two", instance="a", journal="ns1"}'
+        values: '0x100'
+      - series: 'up{job="journalnode", cluster="two", instance="b"}'
+        values: '1x100'
+      - series: 'gojn_journal_in_quorum{job="journalnode", cluster="two", instance="b", journal="ns1"}'
+        values: '1x100'
+      - series: 'gojn_journal_running_call_seconds{job="journalnode", cluster="two", instance="b", journal="ns1"}'
+        values: '0x100'
+      - series: 'gojn_journal_configured_nodes{job="journalnode", cluster="two", instance="b", journal="ns1"}'
+        values: '3x100'
+      - series: 'gojn_journal_other_nodes_out{job="journalnode", cluster="two", instance="b", journal="ns1"}'
+        values: '0x100'
+      - series: 'up{job="journalnode", cluster="one-sees-one-out", instance="a"}'
+        values: '1x100'
+      - series: 'gojn_journal_in_quorum{job="journalnode", cluster="one-sees-one-out", instance="a", journal="ns1"}'
+        values: '1x100'
+      - series: 'gojn_journal_running_call_seconds{job="journalnode", cluster="one-sees-one-out", instance="a", journal="ns1"}'
+        values: '0x100'
+      - series: 'gojn_journal_configured_nodes{job="journalnode", cluster="one-sees-one-out", instance="a", journal="ns1"}'
+        values: '3x100'
+      - series: 'gojn_journal_other_nodes_out{job="journalnode", cluster="one-sees-one-out", instance="a", journal="ns1"}'
+        values: '1x100'
+      - series: 'up{job="journalnode", cluster="full-and-one-out", instance="a"}'
+        values: '1x100'
+      - series: 'gojn_journal_in_quorum{job="journalnode", cluster="full-and-one-out", instance="a", journal="ns1"}'
+        values: '0x100'
+      - series: 'gojn_journal_running_call_seconds{job="journalnode", cluster="full-and-one-out", instance="a", journal="ns1"}'
+        values: '0x100'
+      - series: 'gojn_journal_configured_nodes{job="journalnode", cluster="full-and-one-out", instance="a", journal="ns1"}'
+        values: '3x100'
+      - series: 'gojn_journal_other_nodes_out{job="journalnode", cluster="full-and-one-out", instance="a", journal="ns1"}'
+        values: '1x100'
+      - series: 'up{job="journalnode", cluster="only-target-down", instance="a"}'
+        values: '1x10 0x90'
+      - series: 'gojn_journal_in_quorum{job="journalnode", cluster="only-target-down", instance="a", journal="ns1"}'
+        values: '1x10 stale'
+      - series: 'gojn_journal_running_call_seconds{job="journalnode", cluster="only-target-down", instance="a", journal="ns1"}'
+        values: '0x10 stale'
+      - series: 'gojn_journal_configured_nodes{job="journalnode", cluster="only-target-down", instance="a", journal="ns1"}'
+        values: '3x10 stale'
+      - series: 'gojn_journal_other_nodes_out{job="journalnode", cluster="only-target-down", instance="a", journal="ns1"}'
+        values: '0x10 stale'
+    promql_expr_test:
+      - expr: 'count by (alertname, cluster) (ALERTS{alertstate="firing", severity="critical"})'
+        eval_time: 90m
+        exp_samples:
+          - labels: '{alertname="JournalWithoutSpareNode", cluster="one-sees-one-out"}'
+            value: 1
+          - labels: '{alertname="JournalQuorumLost", cluster="full-and-one-out"}'
+            value: 1
+      - expr: 'count by (alertname, cluster) (ALERTS{alertstate="firing", severity="warning", cluster=~"one|two|only.*"})'
+        eval_time: 90m
+        exp_samples:
+          - labels: '{alertname="JournalNodesUnknown", cluster="one"}'
+            value: 1
+          - labels: '{alertname="JournalNodesUnknown", cluster="two"}'
+            value: 1
+          - labels: '{alertname="JournalNodeDown", cluster="only-target-down"}'
+            value: 1
+
+  - name: a log that gets edits and is not rolled, beside one that is idle and one that is rolled each hour
+    interval: 1m
+    input_series:
+      - series: 'gojn_journal_last_written_txid{cluster="stuck"}'
+        values: '1+5x180'
+      - series: 'gojn_journal_segments{cluster="stuck", state="finalized"}'
+        values: '7x180'
+      - series: 'gojn_journal_last_written_txid{cluster="idle"}'
+        values: '9x180'
+      - series: 'gojn_journal_segments{cluster="idle", state="finalized"}'
+        values: '7x180'
+      - series: 'gojn_journal_last_written_txid{cluster="hourly"}'
+        values: '1+5x180'
+      - series: 'gojn_journal_segments{cluster="hourly", state="finalized"}'
+        values: '7x59 8x59 9x60'
+    promql_expr_test:
+      - expr: 'count by (alertname, cluster) (count_over_time(ALERTS{alertstate="firing"}[3h]))'
+        eval_time: 3h
+        exp_samples:
+          - labels: '{alertname="JournalNotRolled", cluster="stuck"}'
+            value: 1

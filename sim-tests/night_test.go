@@ -188,9 +188,6 @@ func (o *night) checkAgreement() {
 		o.fail(ruleAgree, "status: %v", err)
 		return
 	}
-	for _, n := range s.Nodes {
-		o.trace("    %s: %+v", n.Address, n.Answer())
-	}
 	for id, n := range o.nodes[:o.size] {
 		seen := s.Nodes[slices.IndexFunc(s.Nodes, func(n admin.NodeStatus) bool { return n.Address == address(id, rpcPort).String() })]
 		h := o.health(n)

@@ -4,7 +4,9 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
+	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -43,7 +45,7 @@ func TestScripts(t *testing.T) {
 			return nil
 		},
 		Cmds: map[string]scriptCommand{"exits": exits, "flip": flip, "forge": forge, "tree": tree, "nodes": nodesCommand, "reformat": reformat,
-			"namenode": nameNodeCommand, "namenodes": nameNodesCommand, "appears": appears},
+			"namenode": nameNodeCommand, "namenodes": nameNodesCommand, "appears": appears, "fetch": fetchPage},
 	})
 }
 
@@ -73,6 +75,15 @@ func exits(ts *testscript.TestScript, _ bool, args []string) {
 	if code != number(ts, args[0]) {
 		ts.Fatalf("exit code %d, want %s", code, args[0])
 	}
+}
+
+// fetchPage prints the body of a URL.
+func fetchPage(ts *testscript.TestScript, _ bool, args []string) {
+	resp, err := http.Get(args[0]) //nolint:noctx // the node is the script's own
+	ts.Check(err)
+	defer resp.Body.Close()
+	_, err = io.Copy(ts.Stdout(), resp.Body)
+	ts.Check(err)
 }
 
 func flip(ts *testscript.TestScript, _ bool, args []string) {

@@ -133,7 +133,7 @@ func (n Node) faults() (list fault.List) {
 	case n.twoOpen:
 		add(fault.AwaitsRoll, "cannot list its segment in progress beside one from before its restart, until the next roll")
 	case n.broken && (n.Health == nil || n.Health.OpenError == ""):
-		add(fault.OfReadText(n.Error), "cannot read its journal: "+strings.TrimPrefix(n.Error, string(javaerr.IOException)+": "))
+		add(fault.OfReadText(n.Error), "cannot read its journal: "+javaerr.Plain(n.Error))
 	case n.Error != "" && !n.broken:
 		add(fault.Silent, n.Error)
 	case n.unformatted():

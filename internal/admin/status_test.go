@@ -38,7 +38,8 @@ func TestJudge(t *testing.T) {
 		{func(n *Node) { n.Promised = 3 }, 2, "refuses the writer of epoch 2"},
 		{func(n *Node) { n.Error = "/jmx hangs" }, 2, "/jmx hangs"},
 		{func(n *Node) { n.Writing, n.Health = WritingNo, &servlet.JournalHealth{VoteError: "wiped"} }, 2, "wiped"},
-		{func(n *Node) { n.Health = &servlet.JournalHealth{SpaceError: "no reserve"} }, 3, "no reserve"},
+		{func(n *Node) { n.Health = &servlet.JournalHealth{SpaceError: "no space is kept"} }, 3, "no space is kept"},
+		{func(n *Node) { n.Health = &servlet.JournalHealth{SpaceError: "the disk is full"} }, 2, "the disk is full"},
 		{func(n *Node) { n.Segments = nil }, 3, "lacks txids 1-10"},
 	} {
 		q := working(3)

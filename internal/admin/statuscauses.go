@@ -47,9 +47,9 @@ func (v sight) explain(s *Status, loss quorum.Loss) {
 			return
 		}
 	}
-	add(cause{next: v.stepsForNodes(*s, s.those(func(n NodeStatus) bool { return !n.Dependable }))}, v.doomed(s), v.purged(*s))
+	add(v.deposed(s), cause{next: v.stepsForNodes(*s, s.those(func(n NodeStatus) bool { return !n.Dependable }))}, v.doomed(s), v.purged(*s))
 	if s.Dependable() >= s.Majority { // else that is why no NameNode is active
-		add(v.noActive(s), v.noStandby(s))
+		add(v.noActive(s), v.noStandby())
 	}
 	add(cause{next: v.stepsForNodes(*s, s.those(func(n NodeStatus) bool { return n.Dependable }))})
 }
@@ -192,7 +192,8 @@ func (v sight) purged(s Status) cause {
 				{On: host, Command: "systemctl start " + nameNodeUnit}}}
 	}
 	for _, n := range inState(v.nameNodes, NameNodeStandby, NameNodeObserver) {
-		if n.Error == "" && n.LastTxID+1 < s.OldestTxID && v.first.First() == s.OldestTxID {
+		if n.Error == "" && n.LastTxID+1 < s.OldestTxID && v.first.First() == s.OldestTxID &&
+			len(storage.Range{First: n.LastTxID + 1, Last: s.OldestTxID - 1}.Without(v.now.Segments())) > 0 {
 			return found("NameNode "+n.Name(), v.hostOf(n), n.LastTxID+1)
 		}
 	}
@@ -243,18 +244,30 @@ func (v sight) noActive(s *Status) cause {
 	return cause{"no NameNode is active", v.startNameNodes(down)}
 }
 
-func (v sight) noStandby(s *Status) cause {
+// deposed is a NameNode that takes itself for the active one, although another one has been elected since.
+func (v sight) deposed(s *Status) cause {
+	writes := func(n NameNode) bool {
+		return v.mostSay(func(h *servlet.JournalHealth) bool { return h.LastCall != nil && n.isAt(h.LastCall.Client) })
+	}
+	active := inState(v.nameNodes, NameNodeActive)
+	slices.SortStableFunc(active, func(a, b NameNode) int {
+		return cmp.Or(falseFirst(writes(a), writes(b)), cmp.Compare(a.LastTxID, b.LastTxID))
+	})
+	if len(active) == 0 || len(active) == 1 && (writes(active[0]) || !slices.ContainsFunc(v.nameNodes, writes)) {
+		return cause{}
+	}
+	s.passing = true // they answer at different moments
+	text := fmt.Sprintf("NameNode %s is active, but another one has written since", active[0].Name())
+	if len(active) > 1 {
+		text = fmt.Sprintf("NameNodes %s and %s are both active", active[0].Name(), active[1].Name())
+	}
+	return cause{text + ": only the later one can write, and the other serves old data until it tries",
+		[]Step{{v.hostOf(active[0]), "systemctl restart " + nameNodeUnit, "No edit is lost"}}}
+}
+
+func (v sight) noStandby() cause {
 	active, down := inState(v.nameNodes, NameNodeActive), inState(v.nameNodes, NameNodeDown)
-	switch {
-	case len(active) > 1:
-		s.passing = true // they answer at different moments
-		stale := slices.MinFunc(active, func(a, b NameNode) int {
-			writes := func(n NameNode) bool { return s.LastCall != nil && n.isAt(s.LastCall.Client) }
-			return cmp.Or(falseFirst(writes(a), writes(b)), cmp.Compare(a.LastTxID, b.LastTxID))
-		})
-		return cause{fmt.Sprintf("NameNodes %s and %s are both active: only the later one can write, and the other serves old data until it tries",
-			active[0].Name(), active[1].Name()), []Step{{v.hostOf(stale), "systemctl restart " + nameNodeUnit, "it is the earlier one"}}}
-	case len(active) == 1 && len(down) > 0 && len(inState(v.nameNodes, NameNodeStandby, NameNodeStarting, NameNodeUnknown)) == 0:
+	if len(active) == 1 && len(down) > 0 && len(inState(v.nameNodes, NameNodeStandby, NameNodeStarting, NameNodeUnknown)) == 0 {
 		next := v.startNameNodes(down)
 		if v.mostSay(func(h *servlet.JournalHealth) bool {
 			return slices.ContainsFunc(h.Kept, func(k storage.Kept) bool { return k.Undo != nil })

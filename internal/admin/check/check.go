@@ -13,6 +13,7 @@ import (
 	"gojn/internal/cluster/peers"
 	"gojn/internal/config/hadoopconf"
 	"gojn/internal/daemon"
+	"gojn/internal/fault"
 	"gojn/internal/security/access"
 	"gojn/internal/security/outgoing"
 	"gojn/internal/security/ssl"
@@ -39,6 +40,8 @@ type Finding struct {
 	Subject string  `json:"subject"`
 	Verdict Verdict `json:"status"`
 	Text    string  `json:"text"`
+	// Kind is that of the fault which a running node or status would report, if there is one.
+	Kind fault.Kind `json:"kind,omitempty"`
 }
 
 // subject collects the findings of one part of Run. As a slog.Handler it takes the warnings of the node's own code.
@@ -53,9 +56,13 @@ type subject struct {
 }
 
 func (s *subject) addf(v Verdict, format string, args ...any) {
+	s.add(v, fault.Fault{Text: fmt.Sprintf(format, args...)})
+}
+
+func (s *subject) add(v Verdict, what fault.Fault) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if f := (Finding{s.name, v, strings.Join(strings.Fields(fmt.Sprintf(format, args...)), " ")}); !slices.Contains(s.list, f) {
+	if f := (Finding{s.name, v, strings.ReplaceAll(strings.TrimSpace(what.Text), "\n", " "), what.Kind}); !slices.Contains(s.list, f) {
 		s.list = append(s.list, f)
 	}
 }
@@ -155,7 +162,8 @@ func (c *checker) findings() (all []Finding) {
 		s.mu.Lock()
 		list := slices.Clone(s.list)
 		if !s.done {
-			list = append(list, Finding{s.name, Failed, fmt.Sprintf("no answer within %v: look for a disk or a name server that hangs", limit)})
+			list = append(list, Finding{Subject: s.name, Verdict: Failed,
+				Text: fmt.Sprintf("no answer within %v: look for a disk or a name server that hangs", limit)})
 		}
 		s.mu.Unlock()
 		for _, f := range list {

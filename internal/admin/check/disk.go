@@ -21,6 +21,7 @@ import (
 	"gojn/internal/base/shell"
 	"gojn/internal/cluster/peers"
 	"gojn/internal/daemon"
+	"gojn/internal/fault"
 	"gojn/internal/monitor/eventlog"
 	"gojn/internal/monitor/selfwatch"
 	"gojn/storage"
@@ -62,7 +63,7 @@ func (c *checker) directory(ctx context.Context, s *subject, dir string) {
 	case s.failedf(err, ""):
 		return
 	case info.FreeBytes < uint64(max(journals, 1))*uint64(reserve.DefaultSize.Promises+reserve.DefaultSize.Segment+editlog.PreallocateSize):
-		s.addf(Failed, "only %s is free, too little for a segment and the reserve of each journal: make room", free)
+		s.add(Failed, fault.DiskFull.Errorf("only %s is free, too little for a segment and the reserve of each journal", free).WithRemedy(dir+"/journal"))
 	case selfwatch.LowOnSpace(info):
 		s.addf(Warning, "only %s and %d inodes are free: make room", free, info.FreeInodes)
 	}
@@ -138,9 +139,9 @@ func checkJournal(ctx context.Context, s *subject, root string) {
 	report, segments := fsck.Newest(reading, root)
 	for _, f := range report.Findings {
 		if f.Repairable() {
-			s.addf(Warning, "txids %s: %s; gojn fetches them from the other nodes", f.Range, f.Reason)
+			s.add(Warning, fault.Damaged.Errorf("txids %s: %s; gojn fetches them from the other nodes", f.Range, f.Reason))
 		} else {
-			s.addf(Failed, "%s; see journalnode fsck %s", f.Reason, shell.Quote(root))
+			s.add(Failed, fault.Unreadable.Errorf("%s", f.Reason).WithRemedy(root))
 		}
 	}
 	s.okf("its state is in order, and %d of %d segments were read whole", report.Copies, segments)

@@ -18,6 +18,7 @@ import (
 	"gojn/internal/base/javaerr"
 	"gojn/internal/cluster/peers"
 	"gojn/internal/daemon/listen"
+	"gojn/internal/fault"
 	"gojn/internal/security/outgoing"
 	"gojn/internal/security/ssl"
 	"gojn/servlet"
@@ -105,6 +106,9 @@ func (c *checker) peers(ctx context.Context, s *subject, others *peers.Peers, fe
 		all, _ := others.All(ctx, j)
 		if err != nil {
 			continue // it was among errs
+		}
+		for i, twin := range others.Twins(ctx, all, func(int) string { return "" }) {
+			s.add(Failed, fault.ListedTwice.Errorf("%s is the same node as %s", all[i], twin).WithRemedy(""))
 		}
 		for _, peer := range all {
 			c.start(fmt.Sprintf("peer %s/%s", peer, j.ID), func(s *subject) {

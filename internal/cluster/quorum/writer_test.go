@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"gojn/internal/fault"
 	"gojn/storage"
 )
 
@@ -44,7 +45,7 @@ func TestNoWriter(t *testing.T) {
 func TestUnserved(t *testing.T) {
 	kinds := map[rune]Node{
 		'i': {Standing: Informed, Writing: No}, '-': {Error: "down"}, 'u': {Error: "not formatted", Unformatted: true, Writing: No},
-		'b': {Unfit: "broken"}, 'a': {Standing: Abstains, Writing: No}, 'w': {Unfit: "has refused another NameNode", Writing: Yes},
+		'b': {Faults: has(fault.Unreadable)}, 'a': {Standing: Abstains, Writing: No}, 'w': {Faults: has(fault.RefusedWriter), Writing: Yes},
 	}
 	for letters, want := range map[string]bool{
 		"uuu": true, "bbb": true, "aaa": true, "ubi": true, "uu-": true, "u": true, "ui": true, "uuuii": true,
@@ -90,11 +91,11 @@ func TestInQuorum(t *testing.T) {
 		{"not known whether", "?ww", func([]Node) {}, Unknown, "has written nothing"},
 		{"no answer", "-ii", func([]Node) {}, Unknown, "down"},
 		{"no writer", "iiw", func(n []Node) { n[1].Last = 99 }, Yes, ""},
-		{"no writer, and it could not vote for one", "iii", func(n []Node) { n[0].Unfit = "wiped" }, No, "wiped"},
+		{"no writer, and it could not vote for one", "iii", func(n []Node) { n[0].Faults = has(fault.Wiped) }, No, "wiped"},
 	} {
 		nodes := working(c.nodes)
 		c.change(nodes)
-		if got, why := FindWriter(len(nodes), nodes, nodes).InQuorum(nodes[0]); got != c.want || !strings.Contains(why, c.why) {
+		if got, why := FindWriter(len(nodes), nodes, nodes).InQuorum(nodes[0]); got != c.want || !strings.Contains(why.Text, c.why) {
 			t.Errorf("%s: %v, %s", c.name, got, why)
 		}
 	}
@@ -124,5 +125,52 @@ func TestMayStop(t *testing.T) {
 		if got := MayStop(len(c.nodes), staying, c.noWriter); got != c.want {
 			t.Errorf("%+v: %t", c, got)
 		}
+	}
+}
+
+func has(kind fault.Kind) fault.List { return fault.List{{Kind: kind, Text: string(kind)}} }
+
+// TestFaultsInQuorum: a fault that fails the next write keeps a node out at once, one that fails only a failover when it has no segment
+// open. A node that is not formatted is out unless none is.
+func TestFaultsInQuorum(t *testing.T) {
+	for kind, want := range map[fault.Kind][2]Verdict{fault.DiskFull: {No, No}, fault.OtherCluster: {Yes, No}, fault.OpenDamaged: {Yes, Yes}} {
+		writing, _ := Writer{}.InQuorum(Node{Writing: Yes, Faults: has(kind)})
+		idle, _ := Writer{None: true}.InQuorum(Node{Writing: No, Faults: has(kind)})
+		if got := [2]Verdict{writing, idle}; got != want {
+			t.Errorf("%s: %v", kind, got)
+		}
+	}
+	empty := Node{Writing: No, Unformatted: true}
+	for _, c := range []struct {
+		other Node
+		want  Verdict
+	}{{empty, Yes}, {Node{Error: "silent"}, Yes}, {Node{Writing: No}, No}} {
+		nodes := []Node{empty, empty, c.other}
+		if got, _ := FindWriter(3, nodes, nodes).InQuorum(empty); got != c.want {
+			t.Errorf("beside %+v: %v", c.other, got)
+		}
+	}
+}
+
+// TestKnownOut: a node is known to be out if it cannot be reached, does not vote, or lacks the segment that is open here. Java's node
+// that answers is not.
+func TestKnownOut(t *testing.T) {
+	writing, idle, empty := Node{Writing: Yes, Promised: 2}, Node{Writing: No, Promised: 2}, Node{Error: "not formatted", Unformatted: true}
+	for name, c := range map[string]struct {
+		self, other Node
+		want        int
+	}{
+		"writing": {writing, writing, 0}, "Java's": {writing, Node{Java: true, Promised: 2}, 0}, "idle": {idle, idle, 0},
+		"does not let it ask": {writing, Node{Error: "unknown protocol", Denies: true}, 0}, "a new cluster": {empty, empty, 0},
+		"in an election": {idle, Node{Promised: 3}, 0},
+		"silent":         {idle, Node{Error: "refused"}, 1}, "wiped": {idle, Node{Standing: Abstains}, 1}, "empty": {idle, empty, 1},
+		"restarted": {writing, idle, 1}, "has promised more": {writing, Node{Promised: 3}, 1},
+	} {
+		if got := KnownOut(c.self, Others{Nodes: 2, Answers: []Node{c.other}}); got != c.want {
+			t.Errorf("%s: %d", name, got)
+		}
+	}
+	if gone, elsewhere := KnownOut(idle, Others{Nodes: 3}), KnownOut(idle, Others{Nodes: 3, Elsewhere: true}); gone != 2 || elsewhere != 0 {
+		t.Errorf("%d have vanished, %d of another cluster count", gone, elsewhere)
 	}
 }

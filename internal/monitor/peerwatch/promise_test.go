@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"gojn/internal/cluster/quorum"
+	"gojn/internal/fault"
 	jt "gojn/jnserver/journaltest"
 )
 
@@ -13,7 +14,8 @@ import (
 func (s *site) promiseStays(d time.Duration, want string) {
 	s.t.Helper()
 	for end := time.Now().Add(d); time.Now().Before(end); time.Sleep(tick / 2) {
-		if got := s.PromiseError(s.node.Health()[0]); !strings.Contains(got, want) || want == "" && got != "" {
+		f, _ := s.Health()[0].Faults.Find(fault.PromisedMore)
+		if got := f.Text; !strings.Contains(got, want) || want == "" && got != "" {
 			s.t.Fatalf("%q, want %q", got, want)
 		}
 	}

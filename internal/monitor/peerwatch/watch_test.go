@@ -50,7 +50,7 @@ func inBubble(t *testing.T, test func(s *site)) {
 		env := jt.NewEnv(vfs.NewMem(), jt.NoFetch)
 		env.Clock, env.Events, env.Peers = bubbleClock{}, func(jid string, e journal.Event) { s.Listen(jid, e) }, s
 		s.node = jnserver.NewNode(jnserver.Config{Env: env, EditsDir: jt.EditsDir, Named: []string{"ns1"}})
-		s.Watch = New(Config{Node: s.node, Look: s.Look, Glance: s.Glance,
+		s.Watch = New(Config{Node: s.node, Health: s.node.Health, Look: s.Look, Glance: s.Glance,
 			Now: time.Now, Tick: time.Tick, Logger: slog.New(slog.DiscardHandler)})
 		ctx, stop := context.WithCancel(t.Context())
 		defer stop()
@@ -237,6 +237,46 @@ func TestWriterEnds(t *testing.T) {
 	})
 }
 
+// TestFailover: a node that was in the quorum stays there for ten seconds after a promise, and one that was out stays out.
+func TestFailover(t *testing.T) {
+	inBubble(t, func(s *site) {
+		s.elect()
+		s.startSegment()
+		s.answer(writesUpTo(s.last))
+		s.writer = jt.NewWriter(s.t, s.journal, 2)
+		s.stays(failoverTime, true, "the NameNode of epoch 2 is becoming active")
+		s.stays(time.Minute, false, "")
+		s.writer = jt.NewWriter(s.t, s.journal, 3)
+		s.stays(failoverTime, false, "")
+		s.startSegment()
+		s.want(true, "is open here")
+	})
+}
+
+// TestOthersOut: what the others have answered is counted while edits come and while none do, and not once it is old.
+func TestOthersOut(t *testing.T) {
+	inBubble(t, func(s *site) {
+		s.elect()
+		s.startSegment()
+		after := func(d time.Duration, want int) {
+			s.t.Helper()
+			if time.Sleep(d); s.OthersOut("ns1") != want {
+				s.t.Errorf("%d, want %d", s.OthersOut("ns1"), want)
+			}
+		}
+		s.answer(silent)
+		for range busyPause / tick {
+			s.write()
+			time.Sleep(tick)
+		}
+		after(2*tick, 2)
+		s.answer(writesUpTo(s.last))
+		after(2*openPause, 0)
+		s.set(func() { s.delay = time.Hour })
+		after(3*busyPause, -1)
+	})
+}
+
 // TestWithoutSegment: a node without the writer's segment is in the quorum only while two looks in a row have found no writer.
 func TestWithoutSegment(t *testing.T) {
 	inBubble(t, func(s *site) {
@@ -302,7 +342,7 @@ func TestElsewhere(t *testing.T) {
 		s.answer(writesUpTo(600))
 		s.set(func() { s.others.Elsewhere, s.looks = true, 0 })
 		time.Sleep(longPause)
-		if got := s.InQuorum(); len(got) != 0 || !s.Elsewhere(s.node.Health()[0]) || s.looks != 1 {
+		if got := s.InQuorum(); len(got) != 0 || len(s.Health()) != 0 || s.looks != 1 {
 			s.t.Errorf("%+v after %d looks", got, s.looks)
 		}
 		s.elect()
