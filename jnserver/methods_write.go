@@ -6,6 +6,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"gojn/internal/base/javaerr"
 	"gojn/jnserver/journal"
 	pb "gojn/qjournalpb"
 	"gojn/storage"
@@ -14,7 +15,11 @@ import (
 // Calls of the NameNode that writes, or is about to.
 
 func (n *Node) newEpoch(ctx context.Context, c call, r *pb.NewEpochRequestProto) (*pb.NewEpochResponseProto, error) {
+	before := c.journal.Snapshot()
 	c.journal.ClaimVote(ctx)
+	if after := c.journal.Snapshot(); before.Vote.Withheld && after.Promised < before.Promised { // Java's node would have promised before
+		return nil, javaerr.New(javaerr.IOException, "The journal was formatted while this node asked the others for its vote")
+	}
 	last, ok, err := c.journal.NewEpoch(storageInfo(r.GetNsInfo().GetStorageInfo()), storage.Epoch(r.GetEpoch()), c.RemoteHost())
 	if err != nil {
 		return nil, err

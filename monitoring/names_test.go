@@ -4,6 +4,7 @@ package monitoring
 
 import (
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -23,7 +24,8 @@ func TestNames(t *testing.T) {
 		for _, name := range regexp.MustCompile(`\bgojn_\w+`).FindAllString(read(t, file), -1) {
 			name = strings.TrimSuffix(name, "_bucket")
 			secure := name == "gojn_certificate_end_timestamp_seconds" || name == "gojn_ticket_end_timestamp_seconds" || name == "gojn_login_failing"
-			needsMore := name == "gojn_journal_configured_nodes" || name == "gojn_journal_last_purge_timestamp_seconds"
+			needsMore := slices.Contains([]string{"gojn_journal_configured_nodes", "gojn_journal_other_nodes_out", "gojn_journal_fault",
+				"gojn_journal_last_purge_timestamp_seconds"}, name)
 			if !secure && !needsMore && name != "gojn_backup_complete_timestamp_seconds" && !strings.Contains(page, "# HELP "+name+" ") {
 				t.Errorf("%s names %s, which a node does not have", file, name)
 			}

@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"syscall"
 	"time"
 
 	"gojn/internal/admin"
@@ -133,7 +134,9 @@ func (o *night) typeOn(host int, step admin.Step) error {
 	is := func(prefix string) bool { return strings.HasPrefix(step.Command, prefix) }
 	last := words[len(words)-1]
 	switch {
-	case strings.Contains(step.Command+step.Note, "NAME_DIR"), is("hdfs namenode -initializeSharedEdits"), is("df /"):
+	case strings.Contains(step.Command, "NAME_DIR") && o.mayHaveLostEdits(), // else the repair must do without that directory
+		is("hdfs namenode -bootstrapStandby") && strings.Contains(step.Note, "lost") && o.firstLost() > 0,
+		is("hdfs namenode -initializeSharedEdits"), is("df /"):
 		return errTold
 	case host < history.MaxNodes:
 		return o.typeOnNode(o.nodes[host], step)
@@ -152,8 +155,10 @@ func (o *night) typeOn(host int, step admin.Step) error {
 		}
 		id := int(last[2] - '1')
 		o.standby[id] = false
-		o.restarting = true        // it has read the finalized segments at its start
-		o.by(id, history.Activate) // it is down if that fails, which status will see
+		s := plain(history.Activate)
+		s.NameNode, s.Order = id, [history.MaxNodes]int(o.random.Perm(history.MaxNodes))
+		o.restarting = true // it has read the finalized segments at its start
+		o.world.finish(s)   // it is down if that fails, which status will see
 	case is("hdfs dfsadmin") && o.newestWriter() != nil:
 		if outcome := o.by(o.newestWriter().nameNode.id, history.Roll); outcome != done {
 			return errors.New(outcome)
@@ -185,7 +190,10 @@ func (o *night) typeOnNode(n *node, step admin.Step) error {
 			time.Sleep(time.Second)
 		}
 	case is("journalnode join"):
-		return o.runJoin(n)
+		if err := o.runJoin(n); !errors.Is(err, syscall.ENOSPC) {
+			return err
+		}
+		n.disk.fix() // the command has said what is wrong: a node does not measure the disk of a journal that it lacks
 	case is("journalnode fsck --repair"):
 		n.disk.doubt()
 		c, err := o.command(n)
@@ -206,7 +214,8 @@ func (o *night) typeOnNode(n *node, step admin.Step) error {
 		if err = errors.Join(err, mem.MkdirAll(editsDir, 0o700)); err != nil {
 			return err
 		}
-		results, err := undo.Run(o.ctx, c, undo.Options{AcceptLoss: acceptLoss})
+		_, chosen, _ := strings.Cut(step.Command, "--copy ")
+		results, err := undo.Run(o.ctx, c, undo.Options{AcceptLoss: acceptLoss, Copy: chosen})
 		if err == nil && results[0].Refused != "" {
 			err = errors.New(results[0].Refused)
 		}

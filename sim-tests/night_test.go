@@ -112,7 +112,11 @@ func (w *world) badNight(seed uint64) string {
 			n := w.nodes[o.random.IntN(w.size)]
 			w.trace("the night: %s: %s", h.name, history.Host(n.id))
 			w.count("night: " + h.name)
+			if n.disk.faults().full { // the harm could not be written
+				continue
+			}
 			if h.do(o, n); strings.HasPrefix(h.name, "a format") {
+				time.Sleep(time.Minute) // until each node has compared namespaces
 				break
 			}
 		}

@@ -47,7 +47,7 @@ func (d *Dir) CheckAccess() error {
 }
 
 // CheckSmallFiles returns an error if VERSION or an epoch's file no longer says what this process knows, or if the record of the
-// newest segment's recovery is empty. It keeps epochs that were put in over higher ones from counting at the next start.
+// newest segment's recovery is damaged. It keeps epochs that were put in over higher ones from counting at the next start.
 func (d *Dir) CheckSmallFiles() error {
 	if d.state != Normal || d.before != nil {
 		return nil
@@ -81,6 +81,10 @@ func (d *Dir) CheckSmallFiles() error {
 		record := d.paxosPath(segs[len(segs)-1].First)
 		if info, err := d.data.Stat(record); err == nil && info.Size() == 0 {
 			return fmt.Errorf("%s is empty", record)
+		} else if err == nil {
+			if _, _, err := d.Paxos(segs[len(segs)-1].First); err != nil {
+				return fmt.Errorf("%s cannot be read: %w", record, err)
+			}
 		}
 	}
 	return nil

@@ -33,7 +33,7 @@ func TestAllowVote(t *testing.T) {
 	current := filepath.Join(edits, "edits", "ns1", "current")
 	version, err := os.ReadFile(filepath.Join(current, "VERSION"))
 	nodetest.Must(t, err)
-	if code, output := allowVoteOf(t, "--config", conf, "--reason", "why not", "ns1"); code != 1 || !strings.Contains(output, "is the node stopped?") {
+	if code, output := allowVoteOf(t, "--config", conf, "--reason", "why not", "ns1"); code != 0 || !strings.Contains(output, "nothing to do") {
 		t.Errorf("while the node runs: code %d, %q", code, output)
 	}
 	stopped(t, p)

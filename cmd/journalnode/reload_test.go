@@ -39,7 +39,7 @@ func TestReload(t *testing.T) {
 	reload(exec.Command(executable, "reload"), pid, 0, "up to date", "nn")
 	policy(map[string]string{nodetest.QJournalACL: "hdfs", "security.qjournal.service.protocol.hosts": "10.0.0.0/99"})
 	reload(exec.Command(executable, "reload"), pid, 1, "10.0.0.0/99", "nn")
-	reload(exec.Command(executable, "reload"), os.Getpid(), 2, "takes no requests", "nn") // and SIGHUP would end this test
+	reload(exec.Command(executable, "reload"), os.Getpid(), 2, "takes no such requests", "nn") // and SIGHUP would end this test
 
 	if os.Geteuid() == 0 {
 		other := exec.Command("/proc/self/fd/3", "reload") // its directory is closed

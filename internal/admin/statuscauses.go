@@ -49,7 +49,7 @@ func (v sight) explain(s *Status, loss quorum.Loss) {
 	}
 	add(v.deposed(s), cause{next: v.stepsForNodes(*s, s.those(func(n NodeStatus) bool { return !n.Dependable }))}, v.doomed(s), v.purged(*s))
 	if s.Dependable() >= s.Majority { // else that is why no NameNode is active
-		add(v.noActive(s), v.noStandby())
+		add(v.scarce(*s), v.noActive(s), v.noStandby())
 	}
 	add(cause{next: v.stepsForNodes(*s, s.those(func(n NodeStatus) bool { return n.Dependable }))})
 }
@@ -71,11 +71,16 @@ func (v sight) formatted(s *Status) cause {
 	for _, n := range v.now.Nodes {
 		keepers = append(keepers, n.Keeper())
 	}
-	plan, undone, left := quorum.UndoUnderWay(keepers)
+	plan := quorum.PlanLikelyUndo(keepers)
 	var text string
 	switch written := v.now.Count(func(n Node) bool { return n.Health != nil && n.Health.Replaced != nil && n.Writer > 0 }) > 0; {
-	case len(left) > 0:
-		text = fmt.Sprintf("the format is undone on %s; %s %s left", list(undone), list(left), english.PluralWord(len(left), "is", "are"))
+	case len(plan.Left) > 0:
+		text = fmt.Sprintf("the format is undone on %s; %s %s left", list(plan.Done), list(plan.Left), english.PluralWord(len(plan.Left), "is", "are"))
+		if v.now.Count(func(n Node) bool {
+			return slices.ContainsFunc(n.Keeper().Kept, func(k storage.Kept) bool { return k.Undo != nil })
+		}) == 0 {
+			text = "a format has reached only " + list(plan.Left)
+		}
 	case s.Replaced == nil:
 		return cause{}
 	case written && v.otherCluster().text == "":
@@ -170,6 +175,18 @@ func (n Node) hasDamaged(r storage.Range) bool {
 	})
 }
 
+// scarce is a range that a majority lacks while no NameNode is active. One that starts reads from the first majority that answers.
+func (v sight) scarce(s Status) cause {
+	for _, r := range v.now.Segments() {
+		lacking := s.those(func(n NodeStatus) bool { return len(r.Without(n.Gaps)) == 0 })
+		if noneActive(v.nameNodes) && s.Idle && len(lacking) >= s.Majority {
+			return cause{fmt.Sprintf("most nodes lack txids %s: a NameNode that has not read them may find a gap in the edit log", r),
+				v.remedy(fault.Fault{Kind: fault.WentBack}.Remedy(v.dir), addresses(lacking))}
+		}
+	}
+	return cause{}
+}
+
 // doomed is an active NameNode whose segment most nodes have closed, by a restart or an error. While it saves its namespace none is open
 // either, but then the last one is finalized.
 func (v sight) doomed(s *Status) cause {
@@ -188,7 +205,8 @@ func (v sight) purged(s Status) cause {
 	found := func(who, host string, from storage.TxID) cause {
 		return cause{fmt.Sprintf("%s needs the edits from txid %d on, but those before %d are purged (\"gap in the edit log\")", who, from, s.OldestTxID),
 			[]Step{{On: host, Command: bootstrapStandby,
-				Note: "with that NameNode stopped: it gets the image of the other one, which must run. Never -format or -recover"},
+				Note: "with that NameNode stopped: it gets the image of the other one, which must run. Never -format or -recover. " +
+					"If no NameNode has those edits, they are lost: restore a backup"},
 				{On: host, Command: "systemctl start " + nameNodeUnit}}}
 	}
 	for _, n := range inState(v.nameNodes, NameNodeStandby, NameNodeObserver) {

@@ -34,6 +34,7 @@ func (v sight) judge() Status {
 		if n.Formatted {
 			node.Lag = max(int64(writer.Last-n.Last), 0)
 		}
+		verdict, why := writer.InQuorum(answers[i])
 		for _, f := range answers[i].Faults {
 			// The first would speak of a writer that is gone. Of the second, compare has the newer answers.
 			if (f.Kind != fault.PromisedMore || !writer.None) && (f.Kind != fault.OtherCluster || namespace.ClusterID == "") {
@@ -41,8 +42,6 @@ func (v sight) judge() Status {
 			}
 		}
 		node.compare(namespace, loss)
-		answers[i].Faults = node.Faults
-		verdict, why := writer.InQuorum(answers[i])
 		if _, explained := node.Faults.First(fault.Doubtful); verdict != quorum.Yes && !explained { // else that only follows from it
 			node.Faults = node.Faults.With(why.Kind, why)
 		}
@@ -122,7 +121,7 @@ func (v sight) loss() quorum.Loss {
 		return answers
 	}
 	witnesses := own(v.first)
-	if v.now.Count(func(n Node) bool { return n.Last > 0 }) > 0 { // else the journal may have been made for an image
+	if v.now.Count(func(n Node) bool { return n.Last > 0 && n.Writer > 0 }) > 0 { // else the journal may have been made for an image
 		for _, n := range inState(v.nameNodes, NameNodeStandby, NameNodeObserver) {
 			if n.ClusterID == namespace.ClusterID {
 				witnesses = append(witnesses, quorum.Node{Committed: n.LastTxID})

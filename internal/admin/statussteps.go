@@ -23,13 +23,20 @@ type Step struct {
 	Note    string `json:"note,omitempty"`
 }
 
-// stepsForNodes puts right the first kind of fault that nodes have: as the table of faults says, unless that depends on other nodes.
+// stepsForNodes puts right the first kind of fault that some of the nodes have, and that does not end when a NameNode starts.
 func (v sight) stepsForNodes(s Status, among []NodeStatus) []Step {
 	faulty := slices.DeleteFunc(slices.Clone(among), func(n NodeStatus) bool { return len(n.Faults) == 0 })
-	if len(faulty) == 0 {
-		return nil
+	slices.SortStableFunc(faulty, func(a, b NodeStatus) int { return fault.Compare(a.worst(), b.worst()) })
+	for _, n := range faulty {
+		if steps := v.stepsFor(s, n); len(steps) > 0 {
+			return steps
+		}
 	}
-	first := slices.MinFunc(faulty, func(a, b NodeStatus) int { return fault.Compare(a.worst(), b.worst()) })
+	return nil
+}
+
+// stepsFor puts a node's first fault right, on all nodes that have it: as the table of faults says, unless that depends on other nodes.
+func (v sight) stepsFor(s Status, first NodeStatus) []Step {
 	f := first.worst()
 	nodes := addresses(s.those(func(n NodeStatus) bool { return n.worst().Kind == f.Kind }))
 	switch f.Kind {
@@ -37,12 +44,15 @@ func (v sight) stepsForNodes(s Status, among []NodeStatus) []Step {
 		return v.stepsForJoin(s, nodes)
 	case fault.FileWaits, fault.FileRejected, fault.EpochPutIn, fault.UnderRepair, fault.Wiped:
 		// The files that were put in are made to count only if there is no other way: one of them may end before the last edit.
-		if s.helpFor(first) == quorum.RollEdits {
+		switch help := s.helpFor(first); {
+		case help == quorum.RollEdits && s.MayRoll() == nil && !first.InQuorum && !s.waitsForRoll(first): // it has learned too high a promise
+			return v.failover()
+		case help == quorum.RollEdits:
 			return v.roll(s)
-		}
-		if nodes = []string{first.Address}; f.Kind == fault.Wiped {
+		case f.Kind == fault.Wiped:
 			return v.stepsForVote(s)
 		}
+		nodes = []string{first.Address}
 	case fault.PromisedMore:
 		return v.failover()
 	case fault.OpenSegmentCut, fault.OpenDamaged:
@@ -143,17 +153,18 @@ func (v sight) stepsForVote(s Status) []Step {
 		return v.remedy(fault.Fault{Kind: fault.UnderRepair}.Remedy(v.dir), []string{n.Address})
 	}
 	command := "journalnode allow-vote --reason 'lost disks' "
-	if s.helpFor(n) == quorum.FindEdits {
+	if s.helpFor(n) != quorum.AllowVote {
 		command += "--accept-loss "
 	}
 	last := slices.MaxFunc(v.now.Nodes, func(a, b Node) int { return cmp.Compare(a.Last, b.Last) }).Last
 	return v.remedy(fault.Remedy{Command: command + shell.Quote(s.Journal), Stopped: earlier, Note: fmt.Sprintf("as the node's user. Any edits "+
-		"after txid %d are lost then, with what clients did in them. To keep those, instead bring the old directories back, or run "+
-		"'hdfs namenode -initializeSharedEdits -force' on the NameNode that was active last", last)}, []string{n.Address})
+		"after txid %d are lost then, unless an image has them: what clients did in them is gone. To keep them, instead bring the old "+
+		"directories back, or run 'hdfs namenode -initializeSharedEdits -force' on the NameNode that was active last", last)},
+		[]string{n.Address})
 }
 
 // stepsForUndo undoes a format on the nodes that are left, those that come back with their votes first.
-func (v sight) stepsForUndo(p quorum.UndoPlan) (steps []Step) {
+func (v sight) stepsForUndo(p quorum.Undoing) (steps []Step) {
 	var first, last []string
 	for i, part := range p.Parts {
 		switch address := v.now.Nodes[i].Address; {
@@ -168,6 +179,9 @@ func (v sight) stepsForUndo(p quorum.UndoPlan) (steps []Step) {
 		steps = []Step{{On: "each NameNode", Command: "systemctl stop " + nameNodeUnit, Note: "if that was a mistake; else start a NameNode"}}
 	}
 	undo := fault.Fault{Kind: fault.HalfUndone}.Remedy(v.dir)
+	if p.Copy != "" {
+		undo.Command += " --copy " + p.Copy
+	}
 	switch {
 	case p.Possible != quorum.Yes:
 		return append(steps, Step{"the NameNode that was active last", "hdfs namenode -initializeSharedEdits -force",

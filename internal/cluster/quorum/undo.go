@@ -235,27 +235,45 @@ func PlanUndo(nodes []Keeper, r Replaced) UndoPlan {
 	return p
 }
 
-// UndoUnderWay plans the undo that some nodes have done, and names those and the nodes that still have what it has replaced. If none
-// is left, the plan is that for the journal with the most edits, if there is one.
-func UndoUnderWay(nodes []Keeper) (p UndoPlan, undone, left []string) {
-	var record storage.Kept
-	for _, n := range nodes {
-		if last := len(n.Kept) - 1; last >= 0 && n.Kept[last].Undo != nil {
-			record, undone = n.Kept[last], append(undone, n.Name)
-		}
-	}
-	if record.Undo != nil {
-		p = PlanUndo(nodes, Replaced{Of: record.Undo.Of, Reused: record.Undo.Reused})
-		for i, n := range nodes {
-			if !p.Parts[i].Done() && !slices.Contains(undone, n.Name) && n.Now.Namespace == record.Holds.Namespace && (!p.replaced.Reused || len(n.Kept) > 0) {
-				left = append(left, n.Name)
+// Undoing is the undo that an operator most likely wants.
+type Undoing struct {
+	UndoPlan
+	// Copy is the ID of its journal, "" if that is the one with the most edits.
+	Copy string
+	// Done and Left name the nodes that have the journal and those that lack it, if the undo has begun or the format has reached
+	// only a minority.
+	Done, Left []string
+}
+
+// PlanLikelyUndo chooses the journal that most nodes have and a format has replaced on others, or whose undo has begun; else that with
+// the most edits. The plan has no Parts if there is no copy.
+func PlanLikelyUndo(nodes []Keeper) (likely Undoing) {
+	for i, r := range AllReplaced(nodes) {
+		u, begun, formatted := Undoing{UndoPlan: PlanUndo(nodes, r)}, map[storage.Namespace]bool{}, false
+		for _, n := range nodes {
+			if last := len(n.Kept) - 1; last >= 0 && n.Kept[last].Undo != nil && r.is(n.Kept[last].Undo.Of) {
+				begun[n.Kept[last].Holds.Namespace] = true
 			}
 		}
+		for k, n := range nodes {
+			if part := u.Parts[k]; part.Done() {
+				u.Done = append(u.Done, n.Name)
+			} else if part != IsSilent {
+				u.Left = append(u.Left, n.Name)
+				formatted = formatted || u.Back && part != HasNothing || begun[n.Now.Namespace] && (!r.Reused || part != HasNothing)
+			}
+		}
+		if i > 0 {
+			u.Copy = r.ID()
+		}
+		if formatted {
+			return u
+		}
+		if i == 0 {
+			likely = Undoing{UndoPlan: u.UndoPlan}
+		}
 	}
-	if all := AllReplaced(nodes); len(left) == 0 && len(all) > 0 {
-		p = PlanUndo(nodes, all[0])
-	}
-	return p, undone, left
+	return likely
 }
 
 // Votes reports whether a node comes back with its vote. Any other must wait until the plan is Back: beside a majority that was just

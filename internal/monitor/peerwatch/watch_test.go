@@ -14,6 +14,7 @@ import (
 
 	"gojn/internal/cluster/peers"
 	"gojn/internal/cluster/quorum"
+	"gojn/internal/fault"
 	"gojn/jnserver"
 	"gojn/jnserver/journal"
 	jt "gojn/jnserver/journaltest"
@@ -282,6 +283,9 @@ func TestWithoutSegment(t *testing.T) {
 	inBubble(t, func(s *site) {
 		s.want(false, "the other nodes are asked again")
 		time.Sleep(tick)
+		s.want(false, "this node is not formatted")
+		s.answer(quorum.Node{Error: "not formatted", Unformatted: true, Writing: quorum.No})
+		time.Sleep(2*idlePause + tick)
 		s.want(true, "there is no writer")
 		s.elect()
 		s.want(false, "the other nodes are being asked")
@@ -380,9 +384,9 @@ func TestProgress(t *testing.T) {
 
 // TestDiskError: a node whose disk takes no write is not ready for a writer.
 func TestDiskError(t *testing.T) {
-	l := local{health: jnserver.JournalHealth{DiskError: errors.New("the disk hangs")}, snapshot: &journal.Snapshot{}}
+	l := local{health: jnserver.JournalHealth{Faults: fault.List{fault.DiskFails.Errorf("the disk hangs")}}, snapshot: &journal.Snapshot{}}
 	f := findings{at: time.Now(), writer: quorum.Writer{None: true}}
-	if yes, reason := f.inQuorum(l); yes || reason != "the disk hangs" {
+	if yes, kind, reason := f.inQuorum(l); yes || kind != fault.DiskFails || reason != "the disk hangs" {
 		t.Error(yes, reason)
 	}
 }
