@@ -231,8 +231,9 @@ bench-java: ## ours beside Java's node, and under NameNodes, into docs/internals
 long: ## all the parts below, one after the other; the end lists their results and times (5 h)
 	@./scripts/long.sh $(LONG)
 
-long-sim: ## 30,000 histories of the simulation, and its planted faults
+long-sim: ## 30,000 histories of the simulation, 3,000 bad nights, and its planted faults
 	$(MAKE) sim HISTORIES=30000
+	go test ./sim-tests -run '^TestNights$$' -v -timeout 20m -sim.nights=3000
 	$(MAKE) sim-faults
 
 long-worlds: ## every order of the calls in each small world

@@ -241,9 +241,9 @@ var plantedFaults = []plantedFault{
 	{"allow-vote gives a vote beside a majority", bySeed(105), []string{
 		srcHelp, "«if FAULT { return AllowVote }\n»\t\treturn RollEdits"}},
 	{"allow-vote gives a vote to a segment without a writer's epoch", bySeed(106), []string{
-		srcAllowVote, "name != \"\"« && !FAULT» && !r.AcceptLoss {"}},
+		srcAllowVote, "case writing« && !FAULT» && !r.AcceptLoss &&"}},
 	{"allow-vote records no promise", bySeed(507), []string{
-		srcAllowVote, "if err != nil ||« FAULT ||» promised <= own"}},
+		srcVote, "if« !FAULT &&» p.Promised > j.fence.promised"}},
 
 	// Which writer it accepts
 	{"a wiped node accepts a fenced writer", inWorld("wiped-and-fenced", "--- --- ---"), []string{

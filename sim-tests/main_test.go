@@ -22,7 +22,7 @@ import (
 var (
 	firstSeed = flag.Uint64("sim.seed", 1, "the first seed")
 	histories = flag.Int("sim.histories", 2000, "how many seeds to run")
-	keepGoing = flag.Bool("sim.all", false, "go on until 50 seeds have failed, and do not shrink them")
+	keepGoing = flag.Bool("sim.all", false, "go on until 50 seeds have failed, and do not shrink them, also for -sim.trace")
 	tracing   = flag.Bool("sim.trace", false, "print the calls and the nodes' logs of one seed, shrunk if it fails")
 	only      = flag.String("sim.only", "", "run only the seeds whose history, in words, matches this regular expression")
 	stride    = flag.Int("sim.stride", 0, "run as one of the processes that share the seeds, with this distance between them")
@@ -75,7 +75,7 @@ func TestHistories(t *testing.T) {
 		return *keepGoing && failures < 50
 	})
 	t.Log(total.text(time.Since(began)))
-	if !t.Failed() && *only == "" {
+	if !t.Failed() && *only == "" && *firstSeed < firstNight {
 		total.checkReached(t)
 	}
 }

@@ -2,6 +2,7 @@ package simtests
 
 import (
 	"encoding/json"
+	"flag"
 	"fmt"
 	"math/rand/v2"
 	"net/http"
@@ -26,6 +27,8 @@ const (
 // firstNight is the first seed whose history ends in a bad night, in place of settle.
 const firstNight = 1_000_000_000
 
+var nights = flag.Int("sim.nights", 120, "how many seeds TestNights runs")
+
 // TestNights: after a history and more harm, all reports of a node agree, and an operator who only types what status says gets an active
 // NameNode or is told which edits are lost. No command refuses, and a healthy cluster is never red, also in a failover.
 func TestNights(t *testing.T) {
@@ -34,7 +37,7 @@ func TestNights(t *testing.T) {
 		t.Fatal(err)
 	}
 	began, total := time.Now(), newReport()
-	runSeeds(t.Context(), self, firstNight+*firstSeed, *histories/10, func(f finding) bool {
+	runSeeds(t.Context(), self, firstNight+*firstSeed, *nights, func(f finding) bool {
 		if total.add(f); f.Rule != "" {
 			t.Errorf("-run TestHistories -sim.trace -sim.seed=%d: %s: %s", f.Seed, f.Rule, f.Why)
 		}
@@ -42,7 +45,7 @@ func TestNights(t *testing.T) {
 	})
 	t.Log(total.text(time.Since(began)))
 	for _, h := range harms {
-		if total.counts["night: "+h.name] == 0 && !t.Failed() && *histories >= 2000 {
+		if total.counts["night: "+h.name] == 0 && !t.Failed() && *nights >= 100 {
 			t.Errorf("never reached: %s", h.name)
 		}
 	}

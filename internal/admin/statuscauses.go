@@ -86,6 +86,9 @@ func (v sight) formatted(s *Status) cause {
 	case written && v.otherCluster().text == "":
 		s.Notes = append(s.Notes, s.Replaced.String()+"; 'journalnode undo-format' can bring them back")
 		return cause{}
+	case plan.Copy != "":
+		text = "the journal was formatted more than once: the steps bring back the copy " + plan.Copy + ", and 'journalnode undo-format --dry-run' " +
+			"lists the others"
 	default:
 		text = s.Replaced.String()
 	}

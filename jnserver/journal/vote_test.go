@@ -377,6 +377,31 @@ func TestClaimPromisesNoMore(t *testing.T) {
 	wantPromised(t, j, 3)
 }
 
+// TestAllowVote: an operator's permission gives the vote back with the others' promise, and lowers the committed txid only if it says so.
+// It changes nothing of a journal that votes.
+func TestAllowVote(t *testing.T) {
+	for _, c := range []struct {
+		promised, wantPromised storage.Epoch
+		giveUp                 *storage.TxID
+		wantCommitted          storage.TxID
+	}{
+		{2, 3, nil, 9}, {3, 3, new(storage.TxID(9)), 9}, {4, 4, new(storage.TxID(5)), 5},
+		{quorum.MaxLearned, quorum.MaxLearned, new(storage.TxID(10)), 9}, {quorum.MaxLearned + 1, 3, nil, 9},
+	} {
+		j, _, env := wipedJournal(t, nil)
+		must(t, j.Heartbeat((&writer{Epoch: 3, Committed: 9}).Info()))
+		must(t, j.AllowVote(journal.Permission{Note: "by ann", Promised: c.promised, GiveUp: c.giveUp}))
+		must(t, j.AllowVote(journal.Permission{Note: "by bob", Promised: 77, GiveUp: new(storage.TxID)}))
+		before := j.Snapshot()
+		must(t, j.Close())
+		for _, s := range []*journal.Snapshot{before, openJournal(t, env).Snapshot()} {
+			if s.Vote != (storage.Vote{Granted: "by ann"}) || s.Promised != c.wantPromised || s.Committed != c.wantCommitted {
+				t.Errorf("%+v: %+v, promised %d, committed %d", c, s.Vote, s.Promised, s.Committed)
+			}
+		}
+	}
+}
+
 // TestFormatWhileAWriterIsChecked: a call that has waited for the other nodes does not reach a journal that was formatted meanwhile.
 func TestFormatWhileAWriterIsChecked(t *testing.T) {
 	peers := &fakePeers{}

@@ -245,8 +245,9 @@ type Undoing struct {
 	Done, Left []string
 }
 
-// PlanLikelyUndo chooses the journal that most nodes have and a format has replaced on others, or whose undo has begun; else that with
-// the most edits. The plan has no Parts if there is no copy.
+// PlanLikelyUndo chooses the journal that most nodes have and a format has replaced on others, or whose undo has begun. Else it is that
+// with the most edits, unless only another one can be had without giving edits up: the earlier format may have been meant. The plan has no
+// Parts if there is no copy.
 func PlanLikelyUndo(nodes []Keeper) (likely Undoing) {
 	for i, r := range AllReplaced(nodes) {
 		u, begun, formatted := Undoing{UndoPlan: PlanUndo(nodes, r)}, map[storage.Namespace]bool{}, false
@@ -269,12 +270,14 @@ func PlanLikelyUndo(nodes []Keeper) (likely Undoing) {
 		if formatted {
 			return u
 		}
-		if i == 0 {
-			likely = Undoing{UndoPlan: u.UndoPlan}
+		if i == 0 || !likely.isFree() && u.isFree() {
+			likely = Undoing{UndoPlan: u.UndoPlan, Copy: u.Copy}
 		}
 	}
 	return likely
 }
+
+func (p UndoPlan) isFree() bool { return p.Possible == Yes && !p.GivesUp }
 
 // Votes reports whether a node comes back with its vote. Any other must wait until the plan is Back: beside a majority that was just
 // formatted it would take the cluster for a new one, and vote.

@@ -58,6 +58,35 @@ func keepersOf(nodes string) (keepers []Keeper) {
 	return keepers
 }
 
+// TestPlanLikelyUndo: an undo that has begun is finished, and a format that has reached a minority is undone there. A format that a majority
+// has is not undone for a node that has missed it. After several formats the journal is chosen that gives no edits up.
+func TestPlanLikelyUndo(t *testing.T) {
+	for nodes, want := range map[string]string{ // the journal, its flag, and the nodes that are done and left
+		"old, old, old":                            "0  [] []",
+		"old new, old new, old new":                "1  [] []",
+		"old used, old used, old":                  "1  [] []",
+		"old new, old, old":                        "1  [b c] [a]",
+		"old new undone, old new, new":             "1  [a] [b c]",
+		"old new undone, old new, -":               "1  [a] [b]",
+		"old new undone, old new undone, new":      "1  [a b] [c]",
+		"old new undone, old new undone, old":      "1  [] []",
+		"old init undone=, old init, old init":     "1  [a] [b c]",
+		"old init undone=, old init undone=, init": "1  [] []",
+		"old used new, old used new, old used new": "2 2.9 [] []",
+		"old used bare, old used bare, old used":   "1  [] []",
+		"old new undone new, old new, old new":     "1  [] []",
+	} {
+		keepers := keepersOf(nodes)
+		for i := range keepers {
+			keepers[i].Name = string(rune('a' + i))
+		}
+		u := PlanLikelyUndo(keepers)
+		if got := fmt.Sprint(u.replaced.Of.NamespaceID, " ", u.Copy, " ", u.Done, " ", u.Left); got != want {
+			t.Errorf("%s: %s, want %s", nodes, got, want)
+		}
+	}
+}
+
 // TestPlanUndo: a format is undone only if a majority gets back all that it has acknowledged. All other nodes count as wiped, and no
 // promise falls.
 func TestPlanUndo(t *testing.T) {
