@@ -121,7 +121,7 @@ func (v sight) repairFromNameNode(nodes []string) []Step {
 
 // stepsForJoin formats nodes like the others, which join does only by those that have had a writer.
 func (v sight) stepsForJoin(s Status, nodes []string) []Step {
-	switch formatted := s.those(func(n NodeStatus) bool { return n.Formatted }); {
+	switch formatted := s.those(func(n NodeStatus) bool { return n.Formatted && n.worst().Kind != fault.Emptied }); {
 	case v.now.Count(func(n Node) bool { return n.Standing() == quorum.Informed }) > 0:
 		join := quorum.NotFormatted.Remedy(v.dir)
 		join.Stopped = v.now.Count(func(n Node) bool { return slices.Contains(nodes, n.Address) && n.Health != nil && n.Health.Locked }) > 0
