@@ -197,6 +197,7 @@ func (o *operator) enter(machine, command string) {
 		if err := name.Start(o.ctx); err != nil { // status has the next step
 			o.t.Logf("%s does not start: %s", name.ID, lastErrors(name))
 		}
+	case "systemctl restart gojn-backup": // none runs here
 	case "dmesg | tail":
 		o.byHand()
 	case "systemctl status " + runbookService:
