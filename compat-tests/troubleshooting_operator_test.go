@@ -157,7 +157,7 @@ func (o *operator) follow() {
 // machines are the addresses of the JournalNodes and NameNodes that status has named.
 func (o *operator) machines(on string) (all []string) {
 	for _, j := range o.Journals {
-		if strings.Contains(on, j.RPC) || strings.HasPrefix(on, "each JournalNode") {
+		if strings.Contains(on, j.RPC) {
 			all = append(all, j.RPC)
 		}
 	}

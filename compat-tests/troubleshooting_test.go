@@ -300,6 +300,14 @@ func TestStatus_StaysGreen(t *testing.T) {
 		during("idle", failovers)
 		p.startLoad(gentle, p.Addresses()...)
 		during("busy", failovers)
+		during("up to a purge", func() error { // each failover may have cancelled a checkpoint
+			for end := time.Now().Add(2 * time.Minute); time.Now().Before(end); time.Sleep(time.Second) {
+				if oldest, _ := filepath.Glob(filepath.Join(p.Journals[0].Edits, hadoop.JournalID, "current", "edits_0000000000000000001-*")); len(oldest) == 0 {
+					break
+				}
+			}
+			return nil
+		})
 		p.stopLoad()
 		text, _ := o.status()
 		if t.Logf("%d looks; the last:\n%s", looks, text); strings.Contains(text, "the edits begin at txid 1;") {
