@@ -82,7 +82,7 @@ func TestFsck_WayBack(t *testing.T) {
 			check(t, errors.Join(os.RemoveAll(j.Edits), os.CopyFS(j.Edits, os.DirFS(filepath.Join(snapshots, j.Name)))))
 		}
 		c.start(c.all()...)
-		c.fsck(nodeC, 1, "went back.*START NO NAMENODE")
+		c.fsck(nodeC, 1, `went back.*\n.*START NO NAMENODE`)
 		c.repair(nodeA, 0, "count as wiped", "--went-back")
 		c.repair(nodeB, 0, "start a NameNode", "--went-back")
 		c.goesOnWithAll()
