@@ -3,6 +3,7 @@ package journal_test
 import (
 	"bytes"
 	"errors"
+	"path"
 	"strings"
 	"syscall"
 	"testing"
@@ -66,7 +67,7 @@ func TestFullDisk(t *testing.T) {
 		err := j.Write(w.Info(), big)
 		wantError(t, err, javaerr.IOException, short.Error())
 		wantSpace(t, j, "the disk is full: journal was refused: ", "edits_inprogress_0000000000000000004: "+short.Error(),
-			"Make room on the file system of "+journalRoot)
+			"make room on the file system of "+path.Dir(journalRoot))
 		if s := j.Snapshot(); s.Highest != 10 || len(s.Bad) > 0 || s.Space.Free.FreeBytes != 0 {
 			t.Errorf("%+v", s)
 		}
