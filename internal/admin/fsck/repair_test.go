@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"gojn/internal/admin"
+	"gojn/internal/base/shell"
 	"gojn/internal/testing/nodetest"
 	"gojn/storage"
 	"gojn/storage/editlog"
@@ -113,7 +114,7 @@ func TestRepair_SmallFiles(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			root := newJournal(t, c.changes)
 			found := check(t, root)
-			if found.OK() || !strings.Contains(found.Findings[0].Next, "fsck --repair "+root) {
+			if found.OK() || !strings.Contains(found.Findings[0].Next, "fsck --repair "+shell.Quote(root)) {
 				t.Fatalf("found %+v", found)
 			}
 			r, err := newRepair(t).Directory(t.Context(), root)
