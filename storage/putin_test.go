@@ -2,6 +2,7 @@ package storage_test
 
 import (
 	"errors"
+	"strings"
 	"testing"
 
 	"gojn/storage"
@@ -41,4 +42,31 @@ func TestNoticeEmptied(t *testing.T) {
 	want("never formatted", d, false, storage.NotFormatted)
 	writeTo(t, mem, versionFile, version)
 	want("never formatted, with a VERSION", d, false, storage.NotFormatted)
+}
+
+// TestOlderEpochs: a Dir records its writer's epoch only if a lower one was put into its own journal, and a start that finds that epoch
+// back removes the record.
+func TestOlderEpochs(t *testing.T) {
+	const record, writer = currentDir + "/gojn.refused", currentDir + "/last-writer-epoch"
+	mem := formatted(t).settled()
+	d := mustOpen(t, mem)
+	must(t, errors.Join(d.SetPromisedEpoch(30), d.SetWriterEpoch(30)))
+	want := func(what string, recorded bool) {
+		t.Helper()
+		_ = d.CheckSmallFiles() // it reports each change
+		if _, err := mem.Stat(record); (err == nil) != recorded {
+			t.Errorf("%s: %v", what, err)
+		}
+	}
+	want("its own epoch", false)
+	version := readFrom(t, mem, currentDir+"/VERSION")
+	writeTo(t, mem, currentDir+"/VERSION", []byte(strings.Replace(version, "clusterID=", "clusterID=other", 1)))
+	writeTo(t, mem, writer, []byte("1\n"))
+	want("another journal's epoch", false)
+	writeTo(t, mem, currentDir+"/VERSION", []byte(version))
+	want("an older epoch", true)
+	writeTo(t, mem, writer, []byte("30\n"))
+	must(t, d.Close())
+	d = mustOpen(t, mem)
+	want("its own epoch is back", false)
 }

@@ -155,3 +155,27 @@ func TestFormatRemovesTheMark(t *testing.T) {
 	must(t, d.Format(fixtureInfo, false))
 	wantVote(t, "after the format", d, storage.Vote{})
 }
+
+// TestNoticeVote: only a gojn.vote that withholds changes the vote, and only that of a formatted journal which is not between the halves of
+// an upgrade.
+func TestNoticeVote(t *testing.T) {
+	const file = rootDir + "/gojn.vote"
+	for name, c := range map[string]struct {
+		text    string
+		prepare func(*vfs.Mem, *storage.Dir)
+		want    storage.Vote
+	}{
+		"withheld":        {"withheld\n", func(*vfs.Mem, *storage.Dir) {}, storage.Vote{Withheld: true}},
+		"granted":         {"granted by ann\n", func(*vfs.Mem, *storage.Dir) {}, storage.Vote{}},
+		"half an upgrade": {"granted by ann\n", func(_ *vfs.Mem, d *storage.Dir) { must(t, d.PreUpgrade()) }, storage.Vote{}},
+		"emptied":         {"withheld\n", func(mem *vfs.Mem, d *storage.Dir) { must(t, mem.RemoveAll(currentDir)); d.NoticeEmptied() }, storage.Vote{}},
+	} {
+		mem := formatted(t).settled()
+		d := mustOpen(t, mem)
+		must(t, d.FormatBy(fixtureInfo, true, storage.Origin{}, 0))
+		c.prepare(mem, d)
+		writeTo(t, mem, file, []byte(c.text))
+		d.NoticeVote()
+		wantVote(t, name, d, c.want)
+	}
+}

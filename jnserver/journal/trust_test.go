@@ -428,3 +428,11 @@ func TestFinalizeVerifies(t *testing.T) {
 	wantBad(t, j, inProgressPath, journal.Unverified)
 	must(t, j.FinalizeLogSegment(w.Info(), 4, 9))
 }
+
+func TestBadSegmentWhy(t *testing.T) {
+	b := journal.BadSegment{Reason: "a wrong bit"}
+	first := b.Why()
+	if b.NotRepaired = errors.New("jn2 is silent\njn3 too"); first != b.Reason || b.Why() != "a wrong bit; not repaired: jn2 is silent jn3 too" {
+		t.Errorf("%q, then %q", first, b.Why())
+	}
+}

@@ -390,8 +390,14 @@ func TestAllowVote(t *testing.T) {
 	} {
 		j, _, env := wipedJournal(t, nil)
 		must(t, j.Heartbeat((&writer{Epoch: 3, Committed: 9}).Info()))
+		must(t, j.Close())
+		raised := recordEvents[journal.PromiseRaised](&env)
+		j = openJournal(t, env)
 		must(t, j.AllowVote(journal.Permission{Note: "by ann", Promised: c.promised, GiveUp: c.giveUp}))
 		must(t, j.AllowVote(journal.Permission{Note: "by bob", Promised: 77, GiveUp: new(storage.TxID)}))
+		if (len(*raised) > 0) != (c.wantPromised > 3) {
+			t.Errorf("%+v: %+v", c, *raised)
+		}
 		before := j.Snapshot()
 		must(t, j.Close())
 		for _, s := range []*journal.Snapshot{before, openJournal(t, env).Snapshot()} {

@@ -67,6 +67,7 @@ func TestPlanLikelyUndo(t *testing.T) {
 		"old used, old used, old":                  "1  [] []",
 		"old new, old, old":                        "1  [b c] [a]",
 		"old new undone, old new, new":             "1  [a] [b c]",
+		"new wiped, old new, old new":              "1  [a] [b c]",
 		"old new undone, old new, -":               "1  [a] [b]",
 		"old new undone, old new undone, new":      "1  [a b] [c]",
 		"old new undone, old new undone, old":      "1  [] []",
