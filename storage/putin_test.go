@@ -59,6 +59,8 @@ func TestOlderEpochs(t *testing.T) {
 		}
 	}
 	want("its own epoch", false)
+	must(t, mem.Remove(writer))
+	want("no epoch, as while the directory is being removed", false)
 	version := readFrom(t, mem, currentDir+"/VERSION")
 	writeTo(t, mem, currentDir+"/VERSION", []byte(strings.Replace(version, "clusterID=", "clusterID=other", 1)))
 	writeTo(t, mem, writer, []byte("1\n"))
