@@ -196,6 +196,9 @@ func (d *disk) isSound() bool {
 	return !d.doubtful && d.diskFaults == diskFaults{}
 }
 
+// failReads reports whether a read fails now, or is about to.
+func (f diskFaults) failReads() bool { return f.failed || f.failIn > 0 && !f.onlyChanges }
+
 func (d *disk) doubt() { d.change(func() { d.doubtful = true }) }
 
 // before decides what becomes of an operation.

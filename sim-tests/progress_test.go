@@ -177,7 +177,7 @@ func (w *world) eachMajorityHas(from, to int64, well wellNodes) bool {
 		}
 		lacking := 0
 		for _, n := range w.nodes[:w.size] {
-			if n.running() != nil && (!n.hasWhole(first, last) || well[n.id] == nil && !n.remembers()) {
+			if n.running() != nil && (!n.hasWhole(first, last) || well[n.id] == nil && !n.remembers() || n.disk.faults().failReads()) {
 				lacking++
 			}
 		}
