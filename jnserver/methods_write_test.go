@@ -114,6 +114,28 @@ func TestFormatOfWipedNode(t *testing.T) {
 	}
 }
 
+// TestFormatWhileAVoteIsClaimed: a newEpoch that has waited for the other nodes promises nothing in a journal that was formatted meanwhile.
+func TestFormatWhileAVoteIsClaimed(t *testing.T) {
+	peers := &fakePeers{Highest: 2, Promised: errors.New("jn3 has promised 2")}
+	_, mem, env := wipedJournal(t, peers)
+	cfg := newConfig(everything(mem), noFetch)
+	cfg.Peers, cfg.LockOwner = peers, env.LockOwner
+	n := newNode(t, cfg)
+	j, err := n.Journal("ns1", "")
+	must(t, err)
+	must(t, j.LearnPromise(2))
+	peers.Meantime = func() {
+		request := formatRequest()
+		request.Force = new(true)
+		if err := j.Format(request); err != nil {
+			t.Error(err)
+		}
+	}
+	if got := nameNode(t, newClient(t, n), "ns1").newEpoch(3, nil); !strings.Contains(got, "was formatted while") || j.Snapshot().Promised != 0 {
+		t.Errorf("%s; promised %d", got, j.Snapshot().Promised)
+	}
+}
+
 // TestFencedWriterAtWipedNode: a wiped node learns the promises of the others before it accepts a writer that they have fenced.
 func TestFencedWriterAtWipedNode(t *testing.T) {
 	peers := &fakePeers{Highest: 2, Promised: errors.New("jn3 has promised 2")}

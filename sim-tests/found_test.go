@@ -66,11 +66,6 @@ func TestFoundBugs(t *testing.T) {
 		"a sector of the next segment in a finalized one kept that from being repaired": {Site: syncing, Steps: []Step{
 			by(0, Activate), by(0, Activate), {Kind: Write, N: 3, Pick: 2227}, {Kind: WrongPlace, Node: nodeB, N: 1, Pick: 11372217529002443304},
 		}},
-		"a wiped node promised an epoch from before a format, for which it had asked the others": {
-			Site: Site{Nodes: 3, ScrubEvery: time.Minute, StaysDown: -1, PeerDelay: 200 * time.Millisecond}, Steps: []Step{
-				by(0, Activate), by(1, Activate), on(nodeB, Wipe), on(nodeB, Start), {Kind: Join, Node: nodeB}, by(0, Activate), by(0, Initialize),
-				by(1, Activate, Mishap{Node: nodeA, Call: Begin, Fate: Lost}),
-			}},
 		"a node that had promised more than the writer's epoch fetched nothing": {Site: syncing, Steps: []Step{
 			by(0, Activate), by(0, Roll, lost(nodeC, First)), by(0, Write),
 			by(1, Activate, lost(nodeA, NewEpoch), lost(nodeB, NewEpoch)), by(1, Activate, lost(nodeA, NewEpoch), lost(nodeB, NewEpoch)),

@@ -72,3 +72,16 @@ func TestOlderEpochs(t *testing.T) {
 	d = mustOpen(t, mem)
 	want("its own epoch is back", false)
 }
+
+// TestDamagedRecordIsFound: the record of the newest segment's recovery is checked before a recovery fails on it.
+func TestDamagedRecordIsFound(t *testing.T) {
+	mem := formatted(t).settled()
+	d := mustOpen(t, mem)
+	write(t, d, 901, 902)
+	must(t, d.SetPaxos(storage.PaxosRecord{Start: 901, End: 902, InProgress: true}))
+	must(t, d.CheckSmallFiles())
+	writeTo(t, mem, currentDir+"/paxos/"+storage.PaxosName(901), []byte("?"))
+	if err := d.CheckSmallFiles(); err == nil || !strings.Contains(err.Error(), "cannot be read") {
+		t.Error(err)
+	}
+}
