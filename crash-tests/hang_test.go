@@ -18,6 +18,9 @@ import (
 // hangGuard ends a hang that holds up what it must not: it is there against deadlocks and measures nothing.
 const hangGuard = 30 * time.Second
 
+// fieldWriting is how the text of an answer names the field of pb.SetWriting.
+const fieldWriting = "7470002"
+
 // TestEachHang: a disk that hangs stops only calls that need this disk. It hangs from each operation of each call on. Other nodes' questions about that
 // journal, all calls for other journals, health and metrics are answered as before. When the disk answers again everything goes on, and no
 // goroutine is left.
@@ -117,7 +120,9 @@ func hangAt(t *testing.T, c hangCase, n int, watch *stopwatch, hung *vfs.Op) {
 	}
 
 	if !c.closed {
-		if now := answersOf(t, another); now != before && !c.shown {
+		// The call may have ended the writer's segment before it hangs, which other nodes hear at once.
+		ended := strings.Replace(before, fieldWriting+":1", fieldWriting+":0", 1)
+		if now := answersOf(t, another); now != before && now != ended && !c.shown {
 			t.Errorf("before the hang the journal answered\n%s\nnow\n%s", before, now)
 		}
 		need(t, another.editsOrMiss())

@@ -48,8 +48,13 @@ func (d *Dir) loadVote() (Vote, error) {
 
 // NoticeVote takes the vote if gojn.vote was put in after the promise that it belongs to, as by a copy of a wiped node's directory.
 func (d *Dir) NoticeVote() {
-	if writer, err := d.WriterEpoch(); err != nil || writer > 0 || d.state != Normal || d.before != nil || d.vote.Withheld {
+	if d.state != Normal || d.before != nil || d.vote.Withheld {
 		return
+	}
+	if d.writer.Cached() { // else readVote reads the file: Get might write it
+		if writer, _ := d.writer.Get(); writer > 0 {
+			return
+		}
 	}
 	if there, _ := exists(d.data, d.path(voteName)); there { // one that cannot be read is met at the next start
 		if vote, _, err := d.readVote(); err == nil && vote.Withheld {
