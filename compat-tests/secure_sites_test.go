@@ -183,6 +183,7 @@ func TestSecure_FailingDownloads(t *testing.T) {
 		for _, n := range []*placeNode{ours, java, peer} { // /in-quorum wants the writer's segment
 			check(t, p.call(n, p.nameNode, qJournal, "startLogSegment", n.info().Int(2, 2).Sint(3, int64(namespace.LayoutVersion))))
 		}
+		p.logs(peer, "a certificate of this node has a weak signature")
 		p.logs(ours, "segments cannot be downloaded from another node")
 		p.wantHealth(ours, "gojn_downloads_failing", "SHA1")
 		serve(peer, "chain.jks")

@@ -46,6 +46,18 @@ func TestCheck_Certificates(t *testing.T) {
 	}
 }
 
+// TestWeakSignatureAtTheStart: a node that knows no other one warns if they would refuse the signature of its certificate.
+func TestWeakSignatureAtTheStart(t *testing.T) {
+	for store, warnings := range map[string]int{"sha1.jks": 1, "chain.jks": 0} {
+		conf := nodetest.SSLDir(t, nodetest.SecureSite(t), nodetest.ServerKeys(t, "ssl.server.keystore.location", nodetest.StorePath(t, store)),
+			nodetest.ClientKeys(t))
+		p := launch(t, nil, "--config", conf).up()
+		if len(p.log.Matching("WARN", "weak signature", "SHA1-RSA", store)) != warnings {
+			t.Errorf("%s:\n%s", store, p.log.Text())
+		}
+	}
+}
+
 // TestCheck_SilentKDC: a login that cannot be had fails the check in time. compat-tests has the cases that need a KDC.
 func TestCheck_SilentKDC(t *testing.T) {
 	t.Parallel()

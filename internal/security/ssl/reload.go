@@ -112,6 +112,7 @@ func (r *reloading[T]) warn(value T, now time.Time) {
 	r.warned = now
 	for _, key := range r.keysOf(value) {
 		r.warnOfExpiry(r.files[0], key.Leaf, now)
+		r.warnOfWeakSignature(r.files[0], key)
 	}
 }
 
