@@ -80,7 +80,7 @@ var _ journal.PromisePeers = (*peers.Peers)(nil) // a journal finds that out at 
 // newPeers makes the client of the other nodes. It is made before the node, which it asks only later.
 func (d *Daemon) newPeers(s *hadoopconf.JournalNode, process []byte, dial outgoing.Dial, log *slog.Logger) *peers.Peers {
 	return d.access.Credentials().Peers(peers.Config{
-		SharedEdits: s.SharedEdits, Process: process, Dial: dial, Logger: log,
+		SharedEdits: s.SharedEdits, Process: process, KeepConnections: true, Dial: dial, Logger: log,
 		Listen:      func() net.Addr { return d.rpcAddr },
 		Nameservice: func(jid string) string { return d.node.Nameservice(jid) },
 		Promised:    func(jid string) storage.Epoch { return d.node.Promised(jid) },

@@ -21,14 +21,13 @@ const (
 	interQJournal = "org.apache.hadoop.hdfs.qjournal.protocol.InterQJournalProtocol"
 )
 
-// call makes one call over a connection of its own and returns the address that answered. Its errors name the peer and wrap a
+// call makes one call and returns the address that answered. Its errors name the peer and wrap a
 // *hadooprpc.RemoteError, ErrMyself, ErrClosed, the cause of ctx, or why there is no connection.
 func (p *Peers) call(ctx context.Context, peer Peer, protocol, method string, req, resp proto.Message) (netip.Addr, error) {
-	c, at, err := p.connect(ctx, peer, protocol)
-	if err == nil {
-		err = c.Call(ctx, method, req, resp)
-		_ = c.Close()
-	}
+	at, err := p.ask(ctx, route{peer, protocol}, func(c *hadooprpc.Client) error {
+		proto.Reset(resp)
+		return c.Call(ctx, method, req, resp)
+	})
 	var remote *hadooprpc.RemoteError
 	switch cause := context.Cause(ctx); {
 	case err == nil:
@@ -46,17 +45,17 @@ func (p *Peers) call(ctx context.Context, peer Peer, protocol, method string, re
 	return at, fmt.Errorf("JournalNode %s: %s: %w", peer, method, err)
 }
 
-func (p *Peers) connect(ctx context.Context, peer Peer, protocol string) (*hadooprpc.Client, netip.Addr, error) {
-	nc, at, err := p.dial(ctx, peer)
+func (p *Peers) connect(ctx context.Context, r route, addrs []netip.Addr) (*hadooprpc.Client, netip.Addr, error) {
+	nc, at, err := p.dial(ctx, r.peer, addrs)
 	if err != nil {
 		return nil, at, err
 	}
 	conf := hadooprpc.ClientConfig{
-		Protocol: protocol, User: p.cfg.User, ClientID: p.cfg.Process, MaxResponse: p.cfg.MaxAnswer,
+		Protocol: r.protocol, User: p.cfg.User, ClientID: p.cfg.Process, MaxResponse: p.cfg.MaxAnswer,
 	}
 	if p.cfg.Secure != nil {
 		conf.Context = interQJournal
-		secured, err := p.cfg.Secure(ctx, nc, peer.Host)
+		secured, err := p.cfg.Secure(ctx, nc, r.peer.Host)
 		if err != nil {
 			_ = nc.Close()
 			return nil, at, err
@@ -70,12 +69,8 @@ func (p *Peers) connect(ctx context.Context, peer Peer, protocol string) (*hadoo
 	return c, at, err
 }
 
-// dial resolves the peer's name and tries its addresses one after the other, each with its share of the time that is left.
-func (p *Peers) dial(ctx context.Context, peer Peer) (net.Conn, netip.Addr, error) {
-	addrs, err := p.resolve(ctx, peer.Host)
-	if err != nil {
-		return nil, netip.Addr{}, err
-	}
+// dial tries the peer's addresses one after the other, each with its share of the time that is left.
+func (p *Peers) dial(ctx context.Context, peer Peer, addrs []netip.Addr) (net.Conn, netip.Addr, error) {
 	deadline, _ := ctx.Deadline() // each question has one
 	var errs []error
 	for i, addr := range addrs {

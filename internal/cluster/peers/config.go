@@ -31,6 +31,9 @@ type Config struct {
 	// Promised returns what this node has promised, which the others are told with each question for their state. Optional.
 	Promised func(jid string) storage.Epoch
 
+	// KeepConnections is for a node, which asks again and again. Without it each question has a connection of its own.
+	KeepConnections bool
+
 	// Timeout limits one question, its connection included, if the caller's context does not end earlier; default 30 s.
 	Timeout time.Duration
 	// LookupTimeout limits each look-up of a name, default 5 s.
@@ -44,7 +47,8 @@ type Config struct {
 	// MaxAnswer is the longest answer in bytes, default 4 MiB: a manifest of 100,000 segments has at most 2.6 MB.
 	MaxAnswer int
 
-	// Resolver, Interfaces and Dial are the network; default net.DefaultResolver, net.InterfaceAddrs and net.Dialer.
+	// Resolver, Interfaces and Dial are the network; default net.DefaultResolver, net.InterfaceAddrs and net.Dialer. What
+	// the first two have answered is then used for a second.
 	Resolver   Resolver
 	Interfaces func() ([]net.Addr, error)
 	Dial       func(ctx context.Context, network, address string) (net.Conn, error)
@@ -68,10 +72,11 @@ func (c Config) ensureDefaults() Config {
 	def(&c.VotePause, VoteInterval*3/2)
 	def(&c.MaxAnswer, 4<<20)
 	if c.Resolver == nil {
-		c.Resolver = net.DefaultResolver
+		c.Resolver = &recentResolver{Resolver: net.DefaultResolver}
 	}
 	if c.Interfaces == nil {
-		c.Interfaces = net.InterfaceAddrs
+		var own recent[[]net.Addr]
+		c.Interfaces = func() ([]net.Addr, error) { return own.get("", net.InterfaceAddrs) }
 	}
 	if c.Dial == nil {
 		c.Dial = (&net.Dialer{}).DialContext

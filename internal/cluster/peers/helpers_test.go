@@ -242,6 +242,7 @@ func client(t *testing.T, cfg Config, nodes ...Peer) *Peers {
 	if cfg.Interfaces == nil {
 		cfg.Interfaces = func() ([]net.Addr, error) { return nil, nil }
 	}
+	cfg.KeepConnections = true
 	p := New(cfg)
 	t.Cleanup(func() { _ = p.Close() })
 	return p

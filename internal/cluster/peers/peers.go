@@ -1,9 +1,9 @@
 // Package peers finds the other JournalNodes of a journal and asks them over RPC, as Java's
 // JournalNodeSyncer.getOtherJournalNodeAddrs, server.common.Util.getLoggerAddresses and InterQJournalProtocolTranslatorPB.
 //
-// The nodes are those of dfs.namenode.shared.edits.dir, in its three forms. Their names are resolved for each list and for each
-// connection, so that a node that moves is found; one whose name does not resolve stays in the list. Each question has a connection
-// of its own.
+// The nodes are those of dfs.namenode.shared.edits.dir, in its three forms. Their names are resolved for each question,
+// so that a node that moves is found; one whose name does not resolve stays in the list. A node's questions for all journals share
+// the connections that it keeps (connections.go).
 //
 // A node leaves itself out by address: its own and the port that it listens on. A port mapping defeats that, so calls also carry
 // the random id of the process as their client id, and a server that receives its own id answers with javaerr.SameNode.
@@ -76,33 +76,31 @@ type Peers struct {
 	ctx    context.Context // ends with Close
 	cancel context.CancelFunc
 
+	quorums   []nodeList // see allQuorums
+	keyErrors []error
+
 	assumed sync.Map // by the id of the journal
 	places  sync.Map // the same; see Place
 
 	mu       sync.Mutex              // guards what is below; never held during I/O
 	own      map[netip.AddrPort]bool // where other nodes turned out to be this one
 	mostSeen map[string]int          // see nodesEver
+	kept     map[route]*connection
 }
 
 // New returns a Peers that has not asked or resolved anything yet.
 func New(cfg Config) *Peers {
-	p := &Peers{cfg: cfg.ensureDefaults(), own: map[netip.AddrPort]bool{}, mostSeen: map[string]int{}}
+	p := &Peers{cfg: cfg.ensureDefaults(), own: map[netip.AddrPort]bool{}, mostSeen: map[string]int{}, kept: map[route]*connection{}}
+	p.quorums, p.keyErrors = allQuorums(cfg.SharedEdits)
 	p.ctx, p.cancel = context.WithCancel(context.Background())
 	return p
-}
-
-// Close ends all questions, which then fail with ErrClosed. It may be called more than once.
-func (p *Peers) Close() error {
-	p.cancel()
-	return nil
 }
 
 // Dialed returns the hosts by which the lists of all journals name this node. If it is none of them, as behind a translation of
 // addresses, it returns all hosts, and false.
 func (p *Peers) Dialed(ctx context.Context) (hosts []string, certain bool) {
-	quorums, _ := allQuorums(p.cfg.SharedEdits) // Journals has the errors
 	var all []string
-	for _, q := range quorums {
+	for _, q := range p.quorums {
 		nodes, _ := p.resolveAll(ctx, q.nodes)
 		for _, n := range nodes {
 			if all = append(all, n.peer.Host); n.self {
@@ -120,7 +118,7 @@ func (p *Peers) Dialed(ctx context.Context) (hosts []string, certain bool) {
 // Journals returns the journals that the configuration names, each once: by the paths of the URIs, with the nameservice if that is
 // certain. The errors are what is wrong with the keys.
 func (p *Peers) Journals() ([]Journal, []error) {
-	quorums, errs := allQuorums(p.cfg.SharedEdits)
+	quorums, errs := p.quorums, slices.Clone(p.keyErrors)
 	if err := p.checkResolver(); err != nil {
 		errs = append(errs, err)
 	}
@@ -198,7 +196,7 @@ func (p *Peers) quorum(j Journal) (nodeList, error) {
 	if a, ok := p.assumedFor(j.ID); ok {
 		j = a.like
 	}
-	q, err := quorumOf(p.cfg.SharedEdits, j)
+	q, err := p.quorumOf(j)
 	if err == nil {
 		err = p.checkResolver()
 	}

@@ -23,7 +23,8 @@ type nodeList struct {
 // quorumOf finds the nodes of a journal as its NameNodes do, not as Java's JournalNodeSyncer, to which the key without suffix hides
 // all others. Until a NameNode has named the nameservice, as those of 2.x never do, the path of the URI decides. A journal that no
 // key names gets the nodes of the key without suffix, as in Java.
-func quorumOf(s hadoopconf.SharedEdits, j Journal) (nodeList, error) {
+func (p *Peers) quorumOf(j Journal) (nodeList, error) {
+	s := p.cfg.SharedEdits
 	if j.Nameservice != "" {
 		q, err := nameserviceQuorum(s, j.Nameservice)
 		switch {
@@ -33,9 +34,8 @@ func quorumOf(s hadoopconf.SharedEdits, j Journal) (nodeList, error) {
 			return q, err
 		}
 	}
-	all, errs := allQuorums(s)
 	var found []nodeList
-	for _, q := range all {
+	for _, q := range p.quorums {
 		if q.journalID == j.ID && (len(found) == 0 || !slices.Equal(found[0].nodes, q.nodes)) {
 			found = append(found, q)
 		}
@@ -50,7 +50,7 @@ func quorumOf(s hadoopconf.SharedEdits, j Journal) (nodeList, error) {
 		return parseQuorum(keySharedEdits, s.Base)
 	}
 	err := fmt.Errorf("%w %s (%s)", ErrNotConfigured, j.ID, keySharedEdits)
-	return nodeList{}, errors.Join(append([]error{err}, errs...)...)
+	return nodeList{}, errors.Join(append([]error{err}, p.keyErrors...)...)
 }
 
 // allQuorums are those that the keys name, and what is wrong with the keys. The key without suffix comes first, unless each listed

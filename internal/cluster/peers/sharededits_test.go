@@ -94,7 +94,7 @@ func TestFormsOfConfiguration(t *testing.T) {
 			if c.named == "" {
 				c.named = c.j.ID
 			}
-			if q, err := quorumOf(c.conf, c.j); err != nil || q.journalID != c.named || q.key != keySharedEdits+c.key {
+			if q, err := New(Config{SharedEdits: c.conf}).quorumOf(c.j); err != nil || q.journalID != c.named || q.key != keySharedEdits+c.key {
 				t.Errorf("%+v, %v", q, err)
 			}
 			want := List{Nodes: len(strings.Fields(c.want))}

@@ -1,0 +1,83 @@
+package peers
+
+import (
+	"context"
+	"errors"
+	"net"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+// mutable is a connection whose other end can vanish without a word.
+type mutable struct {
+	net.Conn
+	mute atomic.Bool
+}
+
+func (c *mutable) Write(b []byte) (int, error) {
+	if c.mute.Load() {
+		return len(b), nil
+	}
+	return c.Conn.Write(b)
+}
+
+// TestKeptConnection: questions share one connection, also those that are refused. A node's restart costs no answer, and a connection
+// that has gone silent costs one.
+func TestKeptConnection(t *testing.T) {
+	n := serve(t, hadoop34)
+	var dials atomic.Int32
+	var last atomic.Pointer[mutable]
+	p := client(t, Config{Dial: func(ctx context.Context, network, address string) (net.Conn, error) {
+		nc, err := new(net.Dialer).DialContext(ctx, network, address)
+		dials.Add(1)
+		last.Store(&mutable{Conn: nc})
+		return last.Load(), err
+	}})
+	ask := func(ctx context.Context, answers bool, connections int32) {
+		if _, err := p.JournalState(ctx, n.peer(), ns1); (err == nil) != answers || dials.Load() != connections {
+			t.Errorf("%v after %d connections; want an answer: %t, after %d", err, dials.Load(), answers, connections)
+		}
+	}
+	ask(ctx, true, 1)
+	var asking sync.WaitGroup
+	for range 30 {
+		asking.Go(func() { ask(ctx, true, 1) })
+	}
+	asking.Wait()
+	n.set(func() { n.refusal = errors.New("not formatted") })
+	ask(ctx, false, 1)
+
+	n.srv.Close()
+	n = serveAt(t, hadoop34, n.addr.String())
+	ask(ctx, true, 2)
+
+	last.Load().mute.Store(true)
+	short, cancel := context.WithTimeout(ctx, 50*time.Millisecond)
+	defer cancel()
+	ask(short, false, 2)
+	ask(ctx, true, 3)
+}
+
+// TestRecent: a look-up is used for a second, and one that has failed is repeated at once.
+func TestRecent(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		names := newNames()
+		r := &recentResolver{Resolver: names}
+		want := func(count int) {
+			t.Helper()
+			if found, err := r.LookupNetIP(t.Context(), "ip", "jn"); len(found) != count {
+				t.Errorf("%v, %v", found, err)
+			}
+		}
+		want(0)
+		names.put("jn", "127.0.0.1")
+		want(1)
+		names.put("jn", "127.0.0.2")
+		want(1)
+		time.Sleep(recentFor)
+		want(2)
+	})
+}
