@@ -87,8 +87,9 @@ type Dir struct {
 	lostLock error // see keepLock
 	// suspicion is why a directory that is not formatted may be a damaged one.
 	suspicion  error
-	emptied    error   // see NoticeEmptied
-	refused    refusal // see putin.go
+	emptied    error      // see NoticeEmptied
+	refused    refusal    // see putin.go
+	inOrder    fileStamps // of the small files when CheckSmallFiles has last read them and found no fault
 	info       StorageInfo
 	vote       Vote
 	generation uint64

@@ -7,6 +7,7 @@ import (
 	"os"
 	"time"
 
+	"gojn/internal/base/inode"
 	"gojn/storage/smallfile"
 	"gojn/storage/vfs"
 )
@@ -52,6 +53,46 @@ func (d *Dir) CheckSmallFiles() error {
 	if d.state != Normal || d.before != nil {
 		return nil
 	}
+	if stamps, settled := d.stampSmallFiles(); !settled || stamps != d.inOrder {
+		if err := d.compareSmallFiles(); err != nil {
+			d.inOrder = fileStamps{}
+			return err
+		} else if settled {
+			d.inOrder = stamps
+		}
+	}
+	if segs := d.Segments(); len(segs) > 0 && segs[len(segs)-1].InProgress {
+		record := d.paxosPath(segs[len(segs)-1].First)
+		if info, err := d.data.Stat(record); err == nil && info.Size() == 0 {
+			return fmt.Errorf("%s is empty", record)
+		} else if err == nil {
+			if _, _, err := d.Paxos(segs[len(segs)-1].First); err != nil {
+				return fmt.Errorf("%s cannot be read: %w", record, err)
+			}
+		}
+	}
+	return nil
+}
+
+// fileStamps are those of VERSION and the epochs' files.
+type fileStamps [3]inode.Stamp
+
+// stampSmallFiles spares a node with many journals from reading these files every second. settled is false if one is missing, or is so
+// young that another change could get the same time.
+func (d *Dir) stampSmallFiles() (stamps fileStamps, settled bool) {
+	for i, name := range [...]string{d.segmentPath(versionName), d.promised.Path, d.writer.Path} {
+		info, err := d.data.Stat(name)
+		if err != nil {
+			return stamps, false
+		}
+		if stamps[i], settled = inode.StampOf(info); !settled || d.o.Now().Sub(stamps[i].Changed) < timeGrain {
+			return stamps, false
+		}
+	}
+	return stamps, true
+}
+
+func (d *Dir) compareSmallFiles() error {
 	if err := d.noticeOlderEpochs(); err != nil {
 		return err
 	}
@@ -75,16 +116,6 @@ func (d *Dir) CheckSmallFiles() error {
 			return fmt.Errorf("%s is gone", f.Path)
 		case now != known:
 			return fmt.Errorf("%s has %d, and the node has read or written %d", f.Path, now, known)
-		}
-	}
-	if segs := d.Segments(); len(segs) > 0 && segs[len(segs)-1].InProgress {
-		record := d.paxosPath(segs[len(segs)-1].First)
-		if info, err := d.data.Stat(record); err == nil && info.Size() == 0 {
-			return fmt.Errorf("%s is empty", record)
-		} else if err == nil {
-			if _, _, err := d.Paxos(segs[len(segs)-1].First); err != nil {
-				return fmt.Errorf("%s cannot be read: %w", record, err)
-			}
 		}
 	}
 	return nil
