@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-	"syscall"
 
 	"golang.org/x/sys/unix"
 )
@@ -69,18 +68,15 @@ func (osFS) Statfs(name string) (FSInfo, error) {
 
 // Access checks the rights of the effective user where the kernel can, else those of the real one, as Java's File.canWrite does.
 func (osFS) Access(name string) error {
-	info, err := os.Stat(name)
-	if err != nil {
-		return err
+	dir := name + "/" // so that a file gives ENOTDIR
+	if name == "" {
+		dir = name
 	}
-	if !info.IsDir() {
-		return &fs.PathError{Op: "access", Path: name, Err: syscall.ENOTDIR}
-	}
-	err = uninterrupted(func() error {
+	err := uninterrupted(func() error {
 		const rights = unix.R_OK | unix.W_OK | unix.X_OK
-		err := unix.Faccessat2(unix.AT_FDCWD, name, rights, unix.AT_EACCESS)
+		err := unix.Faccessat2(unix.AT_FDCWD, dir, rights, unix.AT_EACCESS)
 		if errors.Is(err, unix.ENOSYS) || errors.Is(err, unix.EPERM) { // before Linux 5.8, or under a filter from then
-			return unix.Access(name, rights) // unix.Faccessat would go by the mode, and miss an ACL
+			return unix.Access(dir, rights) // unix.Faccessat would go by the mode, and miss an ACL
 		}
 		return err
 	})
@@ -101,7 +97,7 @@ func (f osFile) OS() *os.File { return f.File }
 func (f osFile) Close() error { return processLocks.close(f.File) }
 
 func (f osFile) SyncData() error {
-	return f.control("fdatasync", unix.Fdatasync)
+	return f.control("fdatasync", fdatasync)
 }
 
 func (f osFile) Lock() error {

@@ -1,0 +1,7 @@
+//go:build nolinkname
+
+package vfs
+
+import "syscall"
+
+func fdatasync(fd int) error { return syscall.Fdatasync(fd) }
