@@ -4,7 +4,6 @@ import (
 	"context"
 	"io"
 	"log/slog"
-	"sync"
 	"time"
 
 	"golang.org/x/time/rate"
@@ -21,30 +20,15 @@ const firstRepairPause, lastRepairPause = time.Second, 5 * time.Minute
 // Watch is Run for a node that does not fetch what it lacks. Until ctx ends it looks for damage where a reader was given a
 // finalized segment, and repairs what is damaged.
 func Watch(ctx context.Context, node *jnserver.Node, log *slog.Logger) {
-	eachJournal(ctx, node, func(j *journal.Journal) { watch(ctx, j, nil, log.With("jid", j.ID())) })
-}
-
-// eachJournal calls do for each journal that is or gets open, on a goroutine of its own, until ctx ends and all have returned.
-func eachJournal(ctx context.Context, node *jnserver.Node, do func(*journal.Journal)) {
-	var running sync.WaitGroup
-	defer running.Wait()
-	known := make(map[*journal.Journal]bool)
-	everySecond(ctx, func() {
-		for _, j := range node.Journals() {
-			if !known[j] {
-				known[j] = true
-				running.Go(func() { do(j) })
-			}
-		}
+	everySecond(ctx, node, func(j *journal.Journal) []*task {
+		return []*task{checks(ctx, j, log.With("jid", j.ID())), repairs(ctx, j, nil)}
 	})
 }
 
-// watch finds and repairs the damage of one journal until ctx ends.
-func watch(ctx context.Context, j *journal.Journal, fetcher journal.SegmentFetcher, log *slog.Logger) {
-	var repairing sync.WaitGroup
-	repairing.Go(func() { repair(ctx, j, fetcher) })
+// checks finds the files that were put into a journal, and damage in those that it has served.
+func checks(ctx context.Context, j *journal.Journal, log *slog.Logger) *task {
 	limited := repeated(log)
-	everySecond(ctx, func() {
+	return &task{do: func() {
 		if err := j.CheckFiles(ctx); err != nil {
 			limited.LogCause(slog.LevelWarn, "files", err.Error(),
 				"cannot check the directory for files that were put in: trying again", "error", err)
@@ -53,19 +37,18 @@ func watch(ctx context.Context, j *journal.Journal, fetcher journal.SegmentFetch
 			limited.LogCause(slog.LevelWarn, "checking", err.Error(),
 				"a finalized segment is damaged, which cannot be recorded: trying again when it is read next", "error", err)
 		}
-	})
-	repairing.Wait()
+	}}
 }
 
-// repair repairs the damaged and missing segments of a journal until ctx ends. One that is only unverified is left to its recovery:
+// repairs repairs the damaged and missing segments of a journal. One that is only unverified is left to its recovery:
 // until then it shows that the disk has refused a write.
-func repair(ctx context.Context, j *journal.Journal, fetcher journal.SegmentFetcher) {
+func repairs(ctx context.Context, j *journal.Journal, fetcher journal.SegmentFetcher) *task {
 	type retry struct {
 		at    time.Time
 		pause time.Duration
 	}
 	failed := make(map[storage.TxID]retry)
-	everySecond(ctx, func() {
+	return &task{do: func() {
 		bad, before := j.Snapshot().Bad, failed
 		if len(bad) == 0 && len(failed) == 0 {
 			return
@@ -81,7 +64,7 @@ func repair(ctx context.Context, j *journal.Journal, fetcher journal.SegmentFetc
 			}
 			failed[first] = r
 		}
-	})
+	}}
 }
 
 // limitedFetcher downloads no faster than the limiter allows.

@@ -40,10 +40,10 @@ func (s *Syncer) newJournal(j *journal.Journal, configured []peers.Journal) *jou
 
 func (s *journalSyncer) update(do func(*Status)) { s.updateStatus(s.journal, do) }
 
-// run makes rounds until ctx ends.
-func (s *journalSyncer) run(ctx context.Context) {
+// rounds makes a round when one is due.
+func (s *journalSyncer) rounds(ctx context.Context) *task {
 	var next schedule
-	everySecond(ctx, func() {
+	return &task{do: func() {
 		if !next.due(time.Now(), s.journal.Snapshot()) {
 			return
 		}
@@ -56,10 +56,11 @@ func (s *journalSyncer) run(ctx context.Context) {
 			failed = failed || st.Missing > 0
 		})
 		next.ended(time.Now(), failed, waitingFor, s.cfg.Interval)
-	})
-	if err := s.journal.ClearSync(); err != nil {
-		s.log.Warn("the directory edits.sync cannot be removed; the next download removes what is left in it", "error", err)
-	}
+	}, end: func() {
+		if err := s.journal.ClearSync(); err != nil {
+			s.log.Warn("the directory edits.sync cannot be removed; the next download removes what is left in it", "error", err)
+		}
+	}}
 }
 
 // source is a node that has sent its manifest.

@@ -1,7 +1,7 @@
 // Package syncer fetches finalized segments that this node's journals lack from the other JournalNodes, as Java's
 // JournalNodeSyncer does in 3.x, and has damaged ones repaired (repair.go). What is missing and what may be moved in is decided in jnserver.
 //
-// Each journal has a goroutine that makes rounds (round.go): one as soon as the journal is formatted and open, then one every
+// Each journal makes rounds (round.go): one as soon as the journal is formatted and open, then one every
 // dfs.journalnode.sync.interval, and sooner after a failure or when something new is missing (schedule.go). A round asks all other
 // nodes at the same time what they have and fetches a few segments at once, newest first, each from any node whose copy is
 // good (fetch.go). Java asks one node a round, and ends the round at the first segment that fails. Newest first: what no image
@@ -57,8 +57,6 @@ type Config struct {
 
 const (
 	defaultDownloads = 4
-	// checkInterval is how often open journals are looked at, in memory, for one that is new or needs a round.
-	checkInterval = time.Second
 	// repeatInterval is how often a line about a problem that lasts is logged.
 	repeatInterval = time.Hour
 	// maxRepeated is how many such problems each journal keeps apart.
@@ -106,12 +104,9 @@ func (s *Syncer) Run(ctx context.Context) {
 			running.Go(func() { s.formatMissing(ctx, c) })
 		}
 	}
-	eachJournal(ctx, s.cfg.Node, func(j *journal.Journal) {
+	everySecond(ctx, s.cfg.Node, func(j *journal.Journal) []*task {
 		js := s.newJournal(j, configured)
-		var watching sync.WaitGroup
-		watching.Go(func() { watch(ctx, j, limitedFetcher{s.cfg.Fetcher, s.limiter}, js.log) })
-		js.run(ctx)
-		watching.Wait()
+		return []*task{js.rounds(ctx), checks(ctx, j, js.log), repairs(ctx, j, limitedFetcher{s.cfg.Fetcher, s.limiter})}
 	})
 }
 
@@ -127,20 +122,6 @@ func (s *Syncer) Once(ctx context.Context, j *journal.Journal) error {
 	js.ordered = true
 	_, err := js.round(ctx)
 	return errors.Join(err, j.ClearSync())
-}
-
-// everySecond calls do at once and then every second until ctx ends.
-func everySecond(ctx context.Context, do func()) {
-	tick := time.NewTicker(checkInterval)
-	defer tick.Stop()
-	for {
-		do()
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
-			return
-		}
-	}
 }
 
 // repeated returns a logger for problems that last.

@@ -151,8 +151,8 @@ func (d *Daemon) makeNode(o Options, s *hadoopconf.JournalNode, fsys vfs.FS, fet
 	}
 	d.opener = newJournalOpener(d.node, configured, d.stopping.Load, log)
 	d.self = selfwatch.New(selfwatch.Config{Node: d.node, Opened: d.opener.done, FS: fsys, EditsDirs: editsDirs(s, d.node), Scrub: s.Scrub,
-		Peers: d.peers, Fetcher: fetchers.Fetcher, Logger: log})
-	d.watch = peerwatch.New(peerwatch.Config{Node: d.node, Health: d.self.Health, Look: d.peers.Look, Glance: d.peers.Glance,
+		Logger: log})
+	d.watch = peerwatch.New(peerwatch.Config{Node: d.node, Peers: d.peers, Fetcher: fetchers.Fetcher, Look: d.peers.Look, Glance: d.peers.Glance,
 		Now: time.Now, Tick: time.Tick, Logger: log})
 	d.report = &health.Reporter{Node: d.node, Start: d.opener, Self: d.self, Peers: d.watch, Syncer: d.syncer, Access: d.access,
 		ServerTLS: d.serverTLS, ClientTLS: d.clientTLS, RPC: func() hadooprpc.Stats { return d.rpc.Stats() }, Stopping: d.stopping.Load,

@@ -28,7 +28,7 @@ func TestDownloads(t *testing.T) {
 	if got := shown(); len(got) != 0 {
 		t.Errorf("before it has tried: %v", got)
 	}
-	if n.self.TryDownloads(t.Context()) {
+	if n.watch.TryDownloads(t.Context()) {
 		t.Error("all went well")
 	}
 	got := shown()
@@ -43,7 +43,7 @@ func TestDownloads(t *testing.T) {
 		t.Errorf("the node is not degraded: %q", n.report.Health().Problems())
 	}
 	closed.end()
-	if !n.self.TryDownloads(t.Context()) || len(n.report.Health().Problems()) != 0 {
+	if !n.watch.TryDownloads(t.Context()) || len(n.report.Health().Problems()) != 0 {
 		t.Errorf("a node that is down makes this one degraded: %q", n.report.Health().Problems())
 	}
 }

@@ -189,7 +189,7 @@ func TestTruth_ForeignVersion(t *testing.T) {
 	q.restart(0)
 	<-q.nodes[0].opener.done
 	for _, n := range q.nodes {
-		n.self.CompareNamespace(t.Context(), n.node.Journals()[0])
+		n.watch.CompareNamespace(t.Context(), n.node.Journals()[0])
 	}
 	q.nodes[0].awaitProblem(t, "can never vote", "CID-other")
 	q.nodes[1].awaitProblem(t)

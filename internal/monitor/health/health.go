@@ -15,7 +15,7 @@ import (
 // Health is the answer of /health, with a fresh look at the disks that answer at once.
 func (r *Reporter) Health() servlet.Health {
 	r.Self.Inspect()
-	h := servlet.Health{Ready: !r.Stopping(), Release: r.Release.String(), Asked: r.Node.Asked(), Downloads: r.Self.Downloads(),
+	h := servlet.Health{Ready: !r.Stopping(), Release: r.Release.String(), Asked: r.Node.Asked(), Downloads: r.Peers.Downloads(),
 		LoginError: errorText(r.Access.Login().Problem)}
 	for _, j := range r.Peers.Health() {
 		h.Journals = append(h.Journals, journalHealth(j))

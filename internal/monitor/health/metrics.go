@@ -40,7 +40,7 @@ func (r *Reporter) Metrics() nodemetrics.State {
 		s.Journals = append(s.Journals, nodemetrics.Journal{
 			ID: h.JournalID, Healthy: h.OK(), Writing: h.Writing, Faults: h.Faults, OthersOut: r.Peers.OthersOut(h.JournalID),
 			InQuorum: slices.ContainsFunc(inQuorum.Journals, func(q servlet.JournalInQuorum) bool { return q.JournalID == h.JournalID && q.InQuorum }),
-			Nodes:    r.Self.Nodes(h.JournalID), DiskFails: h.DiskError != "", AskedForPurged: len(h.AskedForPurged),
+			Nodes:    r.Peers.Nodes(h.JournalID), DiskFails: h.DiskError != "", AskedForPurged: len(h.AskedForPurged),
 			OldestTxID: h.OldestTxID, LastPurge: h.LastPurge, PurgeOverdue: h.PurgeOverdue,
 			Snapshot: open[h.JournalID], Running: r.Self.CallLasts(h.JournalID),
 			Missing: sync.Missing, Waiting: sync.Waiting, Disputed: sync.Disputed, Fetched: sync.Synced, FetchFailed: sync.Failed,

@@ -1,7 +1,9 @@
 package peerwatch
 
 import (
+	"cmp"
 	"gojn/internal/cluster/quorum"
+	"gojn/internal/fault"
 	"gojn/jnserver"
 	"gojn/jnserver/journal"
 	"gojn/storage"
@@ -29,9 +31,12 @@ func (w *Watch) journals() []local {
 		open[j.ID()] = j
 	}
 	var list []local
-	for _, h := range w.cfg.Health() {
+	for _, h := range w.cfg.Node.Health() {
 		l := local{id: h.JournalID, health: h, journal: open[h.JournalID]}
 		l.snapshot = l.now() // first, as a segment's event comes before the snapshot that shows it
+		if m := w.known(l.id); m.own == l.snapshot.Info {
+			l.health.WriterError, l.health.Faults = cmp.Or(h.WriterError, m.foreign), h.Faults.With(fault.OtherCluster, m.foreign)
+		}
 		_, rolls := w.receives.Load(h.JournalID)
 		if n := len(h.Refused); rolls && n > 0 && h.Refused[n-1].Call == "startLogSegment" {
 			rolls = w.cfg.Now().Sub(h.Refused[n-1].Last) > rollTime // else the roll has failed here

@@ -72,30 +72,24 @@ func (w *Watch) serveVisits(ctx context.Context) {
 		case v := <-w.visits:
 			if now := w.cfg.Now(); !now.Before(next) {
 				next = now.Add(glancePause)
-				w.glanceAtAll(ctx, w.toGlanceAt(v.chosen))
+				w.glanceAtSome(ctx, v.chosen)
 			}
 			close(v.done)
 		}
 	}
 }
 
-func (w *Watch) toGlanceAt(chosen string) []local {
+func (w *Watch) glanceAtSome(ctx context.Context, chosen string) {
 	journals := slices.DeleteFunc(w.journals(), func(l local) bool { return !l.health.Formatted })
-	w.mu.Lock()
-	defer w.mu.Unlock()
 	asked := func(l local) time.Time {
-		if j := w.byID[l.id]; j != nil && l.id != chosen {
-			return j.glance.at.Add(1)
+		if l.id == chosen {
+			return time.Time{}
 		}
-		return time.Time{}
+		return w.known(l.id).glance.at.Add(1)
 	}
 	slices.SortStableFunc(journals, func(a, b local) int { return asked(a).Compare(asked(b)) })
-	return journals[:min(len(journals), atOnce)]
-}
-
-func (w *Watch) glanceAtAll(ctx context.Context, journals []local) {
 	var asking sync.WaitGroup
-	for _, l := range journals {
+	for _, l := range journals[:min(len(journals), atOnce)] {
 		asking.Go(func() { w.glanceAt(ctx, l) })
 	}
 	asking.Wait()
@@ -153,13 +147,8 @@ func (w *Watch) Progress(jid string) (list []servlet.PeerProgress, nodes int) {
 			self = standing{s.Formatted(), s.Info, s.Promised}
 		}
 	}
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	j := w.byID[jid]
-	switch {
-	case j == nil:
-		return nil, 0
-	case j.glance.self == self && w.cfg.Now().Sub(j.glance.at) <= glanceAge:
+	j := w.known(jid)
+	if j.glance.self == self && w.cfg.Now().Sub(j.glance.at) <= glanceAge {
 		return j.glance.progress, j.glance.others.Nodes // replaced, never changed in place
 	}
 	names := j.glance.others.Answers

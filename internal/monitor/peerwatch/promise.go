@@ -33,18 +33,16 @@ func (r *refusal) add(promised storage.Epoch, others quorum.Others, noWriter boo
 	}
 }
 
-// refusalOf is what is known of a journal that does not have the writer's segment open. mu is held.
-func (w *Watch) refusalOf(h jnserver.JournalHealth) refusal {
-	if j := w.byID[h.JournalID]; j != nil && j.state.promised == h.Promised && !h.Participation.Writing {
-		return j.refusal
+// refusalOf is what is known of a journal that does not have the writer's segment open.
+func (f findings) refusalOf(h jnserver.JournalHealth) refusal {
+	if f.state.promised == h.Promised && !h.Participation.Writing {
+		return f.refusal
 	}
 	return refusal{}
 }
 
 func (w *Watch) logPromise(l local) {
-	w.mu.Lock()
-	r := w.refusalOf(l.health)
-	if w.mu.Unlock(); r.lasted {
+	if r := w.known(l.id).refusalOf(l.health); r.lasted {
 		w.remedies.LogCause(slog.LevelWarn, l.id, r.text, "the journal has promised more than its writer's epoch: see remedy",
 			"jid", l.id, "remedy", r.text)
 	}

@@ -24,12 +24,10 @@ type Journal struct {
 
 // InQuorum has an entry for each journal, but those of other nodes. What is not known is a no.
 func (w *Watch) InQuorum() (list []Journal) {
-	journals, now := w.journals(), w.cfg.Now()
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	for _, l := range journals {
+	now := w.cfg.Now()
+	for _, l := range w.journals() {
 		var f findings
-		if j := w.byID[l.id]; j != nil && j.state == l.state() {
+		if j := w.known(l.id); j.state == l.state() {
 			f = j.findings
 		}
 		if now.Sub(f.at) >= validity && !f.lasts() {
@@ -52,9 +50,7 @@ func (w *Watch) InQuorum() (list []Journal) {
 
 // OthersOut is quorum.KnownOut by the last answers; -1 if there are none that are recent.
 func (w *Watch) OthersOut(jid string) int {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	if j := w.byID[jid]; j != nil && w.cfg.Now().Sub(j.outAt) < 2*busyPause {
+	if j := w.known(jid); w.cfg.Now().Sub(j.outAt) < 2*busyPause {
 		return j.out
 	}
 	return -1
@@ -116,14 +112,12 @@ func (f *findings) inQuorum(l local) (yes bool, _ fault.Kind, reason string) {
 // Health is that of this node's journals with what the other nodes add to it. It leaves out the journals that are only on other
 // nodes, although the configuration of this one names them.
 func (w *Watch) Health() (list []jnserver.JournalHealth) {
-	all := w.cfg.Health()
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	for _, h := range all {
-		if j := w.byID[h.JournalID]; j != nil && j.elsewhere() && !h.Formatted && len(h.Faults) == 0 {
+	for _, l := range w.journals() {
+		h, j := l.health, w.known(l.id)
+		if j.elsewhere() && !h.Formatted && len(h.Faults) == 0 {
 			continue
 		}
-		r := w.refusalOf(h)
+		r := j.refusalOf(h)
 		if h.Participation.Reason = cmp.Or(r.text, h.Participation.Reason); r.lasted {
 			h.Faults = h.Faults.With(fault.PromisedMore, errors.New(r.text))
 		}

@@ -1,14 +1,18 @@
 // Package peerwatch is the loop in which a node asks the other nodes of its journals: whether one that does not vote may again,
-// whether there is a writer and whether it writes without this node, and how far they are. So /in-quorum, the page and the metrics
-// are answered from memory. What the answers prove is decided in package quorum.
+// whether there is a writer and whether it writes without this node, how far they are, whether they are of the same cluster, and whether
+// segments can be downloaded from them. So /in-quorum, the page and the metrics are answered from memory. What the answers prove is
+// decided in package quorum.
 package peerwatch
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"gojn/servlet"
 	"log/slog"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"gojn/internal/base/loglimit"
@@ -41,9 +45,9 @@ const (
 
 // Config is what a Watch gets from outside. All of it is needed.
 type Config struct {
-	Node *jnserver.Node
-	// Health is Node.Health, with what else is known.
-	Health func() []jnserver.JournalHealth
+	Node    *jnserver.Node
+	Peers   *peers.Peers
+	Fetcher func(timeout time.Duration) *servlet.Fetcher
 	// Look is peers.Peers.Look. For the vote a journal asks its own journal.Peers.
 	Look func(ctx context.Context, jid string, since storage.TxID, earlier []quorum.Node) (quorum.Others, error)
 	// Glance is peers.Peers.Glance.
@@ -59,14 +63,16 @@ type Config struct {
 type Watch struct {
 	cfg      Config
 	slots    chan struct{}
+	fetcher  *servlet.Fetcher
 	visits   chan visit
 	remedies *loglimit.Logger
 	receives sync.Map // ids of the journals between TakesPart and TakesNoPart: a roll is no break
 	claiming sync.Map // ids of the journals that ask for their vote
 	electing sync.Map // the last election by the id of its journal
 
-	mu   sync.Mutex
-	byID map[string]*watched
+	mu        sync.Mutex
+	byID      map[string]*watched
+	downloads map[peers.Peer]servlet.Download
 }
 
 // election is a promise that a journal has made while it was in the quorum.
@@ -78,6 +84,7 @@ type election struct {
 // watched is what is kept of one journal.
 type watched struct {
 	findings
+	membership
 	asking     bool
 	next       time.Time
 	nextGlance time.Time     // while edits come
@@ -101,8 +108,8 @@ type findings struct {
 
 // New returns a Watch that has not asked yet.
 func New(cfg Config) *Watch {
-	return &Watch{cfg: cfg, slots: make(chan struct{}, atOnce), visits: make(chan visit),
-		remedies: loglimit.New(cfg.Logger, 10*time.Minute, 64, cfg.Now)}
+	return &Watch{cfg: cfg, slots: make(chan struct{}, atOnce), visits: make(chan visit), fetcher: cfg.Fetcher(downloadTimeout),
+		byID: map[string]*watched{}, remedies: loglimit.New(cfg.Logger, 10*time.Minute, 64, cfg.Now)}
 }
 
 // Listen must get the events of the node's journals.
@@ -124,6 +131,7 @@ func (w *Watch) Run(ctx context.Context) {
 	var asking sync.WaitGroup
 	defer asking.Wait()
 	asking.Go(func() { w.serveVisits(ctx) })
+	chores := []*chore{{do: w.checkMembers}, {do: w.checkDownloads, began: w.cfg.Now(), pause: downloadCheckDelay}}
 	for ticks := w.cfg.Tick(tick); ; {
 		w.cfg.Node.ReportStopped(rollTime)
 		journals := w.journals()
@@ -139,12 +147,43 @@ func (w *Watch) Run(ctx context.Context) {
 		for _, look := range w.due(journals) {
 			asking.Go(func() { look(ctx) })
 		}
+		for _, c := range chores {
+			if now := w.cfg.Now(); !c.busy.Load() && now.Sub(c.began) >= c.pause-tick/2 {
+				c.busy.Store(true)
+				asking.Go(func() {
+					defer c.busy.Store(false)
+					c.began, c.pause = now, c.do(ctx, c.pause)
+				})
+			}
+		}
 		select {
 		case <-ticks:
 		case <-ctx.Done():
 			return
 		}
 	}
+}
+
+// chore is a question that is repeated for the whole node. do gets the last pause and returns the next.
+type chore struct {
+	do    func(context.Context, time.Duration) time.Duration
+	busy  atomic.Bool
+	began time.Time
+	pause time.Duration
+}
+
+// known returns a copy of what is kept of a journal.
+func (w *Watch) known(jid string) watched {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return *cmp.Or(w.byID[jid], &watched{})
+}
+
+func (w *Watch) change(jid string, do func(*watched)) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.byID[jid] = cmp.Or(w.byID[jid], &watched{})
+	do(w.byID[jid])
 }
 
 // claimVote logs what an operator can do if the journal gets no vote, when that changes and every ten minutes.
@@ -167,10 +206,7 @@ func (w *Watch) due(journals []local) (looks []func(context.Context)) {
 	defer w.mu.Unlock()
 	byID := make(map[string]*watched, len(journals))
 	for _, l := range journals {
-		j := w.byID[l.id]
-		if j == nil {
-			j = &watched{}
-		}
+		j := cmp.Or(w.byID[l.id], &watched{})
 		if byID[l.id] = j; j.state.formatted != l.health.Formatted {
 			j.nextGlance, j.nextScan = now, now
 		}

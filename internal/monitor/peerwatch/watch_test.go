@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"gojn/servlet"
 	"log/slog"
 	"slices"
 	"strings"
@@ -51,7 +52,8 @@ func inBubble(t *testing.T, test func(s *site)) {
 		env := jt.NewEnv(vfs.NewMem(), jt.NoFetch)
 		env.Clock, env.Events, env.Peers = bubbleClock{}, func(jid string, e journal.Event) { s.Listen(jid, e) }, s
 		s.node = jnserver.NewNode(jnserver.Config{Env: env, EditsDir: jt.EditsDir, Named: []string{"ns1"}})
-		s.Watch = New(Config{Node: s.node, Health: s.node.Health, Look: s.Look, Glance: s.Glance,
+		s.Watch = New(Config{Node: s.node, Peers: peers.New(peers.Config{}), Fetcher: func(time.Duration) *servlet.Fetcher { return nil },
+			Look: s.Look, Glance: s.Glance,
 			Now: time.Now, Tick: time.Tick, Logger: slog.New(slog.DiscardHandler)})
 		ctx, stop := context.WithCancel(t.Context())
 		defer stop()

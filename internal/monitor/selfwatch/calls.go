@@ -1,7 +1,6 @@
 package selfwatch
 
 import (
-	"context"
 	"log/slog"
 	"sync/atomic"
 	"time"
@@ -9,12 +8,8 @@ import (
 	"gojn/jnserver/journal"
 )
 
-const (
-	// callInterval is how often the journals are looked at, in memory, for a call that lasts.
-	callInterval = 250 * time.Millisecond
-	// longCall is from when on a call is logged while it lasts.
-	longCall = time.Second
-)
+// longCall is from when on a call is logged while it lasts.
+const longCall = time.Second
 
 // callWatch logs calls that a disk holds up, while it does: a disk that hangs for good never ends them.
 type callWatch struct {
@@ -37,19 +32,6 @@ func newCallWatch(journals func() []*journal.Journal, log *slog.Logger) *callWat
 	w := &callWatch{journals: journals, log: log}
 	w.calls.Store(&map[string]lastingCall{})
 	return w
-}
-
-func (w *callWatch) run(ctx context.Context) {
-	tick := time.NewTicker(callInterval)
-	defer tick.Stop()
-	for {
-		w.look(time.Now())
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
-			return
-		}
-	}
 }
 
 // look notes which calls run, and then logs: the log may wait for the same disk.

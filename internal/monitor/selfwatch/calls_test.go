@@ -11,7 +11,7 @@ func TestLastingCall(t *testing.T) {
 	began := time.Unix(0, 0)
 	var c lastingCall
 	var reports []time.Duration
-	for passed := time.Duration(0); passed <= 3*time.Minute; passed += callInterval {
+	for passed := time.Duration(0); passed <= 3*time.Minute; passed += beat {
 		if c = c.seen("journal", 1, began.Add(passed)); c.report {
 			reports = append(reports, passed)
 		}

@@ -1,7 +1,6 @@
 package selfwatch
 
 import (
-	"context"
 	"log/slog"
 	"sync"
 	"time"
@@ -10,11 +9,8 @@ import (
 	"gojn/storage/vfs"
 )
 
-const (
-	diskInterval = 5 * time.Second
-	// diskPatience is how long a disk may take to tell its space before the log has it.
-	diskPatience = 10 * time.Second
-)
+// diskPatience is how long a disk may take to tell its space before the log has it.
+const diskPatience = 10 * time.Second
 
 // diskWatch measures the space below the edits directories, so that /metrics need not ask a disk, and announces a disk before it is
 // full.
@@ -43,24 +39,8 @@ func newDiskWatch(fsys vfs.FS, dirs []string, log *slog.Logger) *diskWatch {
 	return w
 }
 
-func (w *diskWatch) run(ctx context.Context) {
-	tick := time.NewTicker(diskInterval)
-	defer tick.Stop()
-	for {
-		for _, dir := range w.dirs {
-			w.look(dir)
-		}
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
-			return
-		}
-	}
-}
-
-// look begins to measure a disk unless it still owes an answer. The goroutine belongs to nobody: it may hang, and the node stops
-// without it.
-func (w *diskWatch) look(dir string) {
+// look gives to start the task that measures a disk, unless that still owes an answer.
+func (w *diskWatch) look(dir string, start func(task func())) {
 	w.mu.Lock()
 	d := w.disks[dir]
 	begin, waits := d.asked.IsZero(), time.Since(d.asked)
@@ -71,7 +51,7 @@ func (w *diskWatch) look(dir string) {
 	d.silent = d.silent || report
 	w.mu.Unlock() // the log may wait for the same disk, and a scrape must not
 	if begin {
-		go w.measure(dir)
+		start(func() { w.measure(dir) })
 	}
 	if report {
 		w.log.Error("the disk of an edits directory does not answer", "dir", dir, "waits_ms", waits.Milliseconds())

@@ -26,7 +26,13 @@ func TestDiskWatch(t *testing.T) {
 		})
 		w := newDiskWatch(fsys, []string{"/good", "/hangs"}, logging.NewLogger(log))
 		ctx, cancel := context.WithCancel(t.Context())
-		go w.run(ctx)
+		go func() {
+			for ; ctx.Err() == nil; time.Sleep(inspectInterval) {
+				for _, dir := range w.dirs {
+					w.look(dir, func(task func()) { go task() })
+				}
+			}
+		}()
 		count := func(text string, want int) {
 			t.Helper()
 			if n := len(log.Matching(text)); n != want {
@@ -50,6 +56,6 @@ func TestDiskWatch(t *testing.T) {
 		time.Sleep(time.Minute)
 		count("answers again", 1)
 		cancel()
-		synctest.Wait()
+		time.Sleep(inspectInterval)
 	})
 }

@@ -3,6 +3,7 @@ package selfwatch
 import (
 	"context"
 	"fmt"
+	"gojn/internal/base/sweep"
 	"log/slog"
 	"time"
 
@@ -29,12 +30,23 @@ func (w *Watch) Inspect() {
 }
 
 func (w *Watch) inspectNow() {
+	var tasks []func()
+	add := func(task func()) { tasks = append(tasks, task) }
+	for _, dir := range w.cfg.EditsDirs {
+		w.disks.look(dir, add)
+	}
 	ends := map[<-chan struct{}]time.Time{}
 	for _, j := range w.cfg.Node.Journals() {
-		done, began := w.cfg.Node.Inspect(j, func(task func()) { go task() }) // it belongs to nobody: the node stops without it
+		done, began := w.cfg.Node.Inspect(j, add)
 		ends[done] = began.Add(inspectWait)
 	}
+	sweep.Run(tasks, func(f func()) { go f() }) // they may hang, and the node stops without them
 	for done, limit := range ends {
+		select {
+		case <-done: // without a timer, which would wake a thread
+			continue
+		default:
+		}
 		select {
 		case <-done:
 		case <-time.After(time.Until(limit)):
@@ -42,12 +54,12 @@ func (w *Watch) inspectNow() {
 	}
 }
 
-// inspectAll inspects the journals until ctx ends, and logs what begins and ends. A journal logs its space itself.
+// inspectAll inspects until ctx ends, and logs what begins and ends. A journal logs its space itself.
 func (w *Watch) inspectAll(ctx context.Context) {
 	logged, opened := map[string]jnserver.JournalHealth{}, w.cfg.Opened
-	for {
+	for tick := time.Tick(inspectInterval); ; {
 		select {
-		case <-time.After(inspectInterval):
+		case <-tick:
 		case <-opened:
 			opened = nil
 		case <-ctx.Done():
@@ -56,7 +68,7 @@ func (w *Watch) inspectAll(ctx context.Context) {
 		w.Inspect()
 		for _, h := range w.cfg.Node.Health() {
 			if ctx.Err() == nil {
-				logFindings(w.cfg.Logger.With("jid", h.JournalID), logged[h.JournalID], h)
+				logFindings(w.cfg.Logger, logged[h.JournalID], h)
 				logged[h.JournalID] = h
 			}
 		}
@@ -70,17 +82,17 @@ func logFindings(log *slog.Logger, was, now jnserver.JournalHealth) {
 	}
 	switch {
 	case was.DiskError == nil && now.DiskError != nil:
-		fault("the disk of a journal takes no writes", "error", now.DiskError)
+		fault("the disk of a journal takes no writes", "jid", now.JournalID, "error", now.DiskError)
 	case was.DiskError != nil && now.DiskError == nil:
-		log.Info("the disk of a journal takes writes again")
+		log.Info("the disk of a journal takes writes again", "jid", now.JournalID)
 	}
 	switch {
 	case now.OpenError != nil && fmt.Sprint(was.OpenError) != now.OpenError.Error():
-		fault("a journal or one of its small files cannot be read", "error", now.OpenError)
+		fault("a journal or one of its small files cannot be read", "jid", now.JournalID, "error", now.OpenError)
 	case was.OpenError != nil && now.OpenError == nil:
-		log.Info("the journal and its small files are read again")
+		log.Info("the journal and its small files are read again", "jid", now.JournalID)
 	}
 	if was.Newest.Name == "" && now.Newest.Name != "" {
-		fault("the newest log segment is not on the disk as it was written", "name", now.Newest.Name, "reason", now.Newest.Reason)
+		fault("the newest log segment is not on the disk as it was written", "jid", now.JournalID, "name", now.Newest.Name, "reason", now.Newest.Reason)
 	}
 }

@@ -7,23 +7,25 @@ import (
 )
 
 const (
-	pauseInterval = 500 * time.Millisecond
+	// beat is how often the node looks at the clock, and in memory for calls that last.
+	beat = 500 * time.Millisecond
 	// shortPause and longPause are from when on a pause is logged, and as a warning (Java JvmPauseMonitor).
 	shortPause, longPause = time.Second, 10 * time.Second
 )
 
 // watchPauses logs until ctx ends when the process has stood still: a NameNode leaves such a node out, or ends, and no other log
-// has the cause.
-func watchPauses(ctx context.Context, now func() time.Time, log *slog.Logger) {
-	for {
+// has the cause. It calls look at each beat.
+func watchPauses(ctx context.Context, now func() time.Time, look func(time.Time), log *slog.Logger) {
+	for tick := time.Tick(beat); ; { // a ticker stays in step with those of the other loops, so that one wake-up serves all
 		before := now()
 		select {
-		case <-time.After(pauseInterval):
+		case <-tick:
 		case <-ctx.Done():
 			return
 		}
 		after := now()
-		logPause(log, after.Sub(before)-pauseInterval, after.Round(0).Sub(before.Round(0))-pauseInterval)
+		logPause(log, after.Sub(before)-beat, after.Round(0).Sub(before.Round(0))-beat)
+		look(after)
 	}
 }
 

@@ -18,7 +18,7 @@ func TestPauses(t *testing.T) {
 		var lost atomic.Int64
 		ctx, cancel := context.WithCancel(t.Context())
 		defer cancel()
-		go watchPauses(ctx, func() time.Time { return time.Now().Add(time.Duration(lost.Load())) }, logging.NewLogger(log))
+		go watchPauses(ctx, func() time.Time { return time.Now().Add(time.Duration(lost.Load())) }, func(time.Time) {}, logging.NewLogger(log))
 		for _, pause := range []time.Duration{0, 900 * time.Millisecond, 2 * time.Second, 25 * time.Second} {
 			lost.Add(int64(pause))
 			time.Sleep(time.Minute + time.Millisecond)

@@ -1,12 +1,10 @@
 // Package selfwatch has the loops in which a node looks at itself, to find what would fail the NameNode's next call before that comes.
 //
-//	inspect.go    each journal's disk and newest files, every second
+//	inspect.go    the probe of the disks and of each journal's newest files, every second
+//	disks.go      their free space; diskspace.go: when it is too little
 //	calls.go      calls that a disk holds up
-//	disks.go      free space; diskspace.go: when it is too little
-//	scrub.go      damage in finalized segments
-//	downloads.go  whether segments can be downloaded from the other nodes
-//	members.go    whether those are of the same cluster
 //	pauses.go     whether the process has stood still
+//	scrub.go      damage in finalized segments
 //	kept.go       the copies that formats have kept, and their end
 package selfwatch
 
@@ -18,11 +16,9 @@ import (
 
 	"golang.org/x/sync/singleflight"
 
-	"gojn/internal/cluster/peers"
 	"gojn/internal/config/hadoopconf"
 	"gojn/internal/monitor/nodemetrics"
 	"gojn/jnserver"
-	"gojn/servlet"
 	"gojn/storage/vfs"
 )
 
@@ -33,18 +29,14 @@ type Config struct {
 	FS        vfs.FS
 	EditsDirs []string
 	Scrub     hadoopconf.Scrub
-	Peers     *peers.Peers
-	Fetcher   func(timeout time.Duration) *servlet.Fetcher
 	Logger    *slog.Logger
 }
 
 // Watch keeps what the loops have found. Its methods may be called from any goroutine.
 type Watch struct {
-	cfg       Config
-	disks     *diskWatch
-	calls     *callWatch
-	downloads *downloadCheck
-	members   members
+	cfg   Config
+	disks *diskWatch
+	calls *callWatch
 
 	inspecting singleflight.Group
 	inspected  time.Time // only the function of inspecting uses it
@@ -52,17 +44,14 @@ type Watch struct {
 
 // New returns a Watch that has found nothing yet.
 func New(cfg Config) *Watch {
-	return &Watch{cfg: cfg, disks: newDiskWatch(cfg.FS, cfg.EditsDirs, cfg.Logger), calls: newCallWatch(cfg.Node.Journals, cfg.Logger),
-		downloads: newDownloadCheck(cfg.Peers, cfg.Fetcher(downloadTimeout), cfg.Logger)}
+	return &Watch{cfg: cfg, disks: newDiskWatch(cfg.FS, cfg.EditsDirs, cfg.Logger), calls: newCallWatch(cfg.Node.Journals, cfg.Logger)}
 }
 
 // Run runs the loops until ctx ends.
 func (w *Watch) Run(ctx context.Context) {
 	var loops sync.WaitGroup
-	for _, loop := range []func(context.Context){w.inspectAll, w.calls.run, w.disks.run, w.downloads.run, w.checkMembers} {
-		loops.Go(func() { loop(ctx) })
-	}
-	loops.Go(func() { watchPauses(ctx, time.Now, w.cfg.Logger) })
+	loops.Go(func() { w.inspectAll(ctx) })
+	loops.Go(func() { watchPauses(ctx, time.Now, w.calls.look, w.cfg.Logger) })
 	loops.Go(func() { tidyKept(ctx, w.cfg.Node.Journals, w.cfg.Logger) })
 	if w.cfg.Scrub.Bandwidth > 0 {
 		loops.Go(func() { scrub(ctx, w.cfg.Node.Journals, w.cfg.Scrub, w.cfg.Logger) })
@@ -75,9 +64,3 @@ func (w *Watch) Disks() []nodemetrics.Disk { return w.disks.metrics() }
 
 // CallLasts is how long the call has been seen that changes a journal, 0 if there is none.
 func (w *Watch) CallLasts(jid string) time.Duration { return w.calls.lasts(jid) }
-
-// Downloads returns the last try for each other node.
-func (w *Watch) Downloads() []servlet.Download { return w.downloads.results() }
-
-// TryDownloads tries each other node now, and reports whether all that are up have served.
-func (w *Watch) TryDownloads(ctx context.Context) bool { return w.downloads.checkAll(ctx) }

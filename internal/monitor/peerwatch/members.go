@@ -1,7 +1,6 @@
-package selfwatch
+package peerwatch
 
 import (
-	"cmp"
 	"context"
 	"slices"
 	"sync"
@@ -10,7 +9,6 @@ import (
 	"gojn/internal/cluster/peers"
 	"gojn/internal/cluster/quorum"
 	"gojn/internal/fault"
-	"gojn/jnserver"
 	"gojn/jnserver/journal"
 	"gojn/storage"
 )
@@ -18,12 +16,7 @@ import (
 // The other nodes are asked for their namespace a second after the start, and then after pauses that double up to memberInterval.
 const memberInterval = time.Minute
 
-// members is what is known of the nodes that the configuration names for each journal.
-type members struct {
-	mu   sync.Mutex
-	byID map[string]membership
-}
-
+// membership is what is known of the nodes that the configuration names for a journal.
 type membership struct {
 	// nodes is the most that there have been since the start: a name for all of them loses the addresses of those that are gone.
 	nodes int
@@ -32,44 +25,24 @@ type membership struct {
 	own     storage.StorageInfo
 }
 
-func (m *members) of(jid string) membership {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	return m.byID[jid]
-}
-
-func (m *members) set(jid string, to membership) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	if m.byID == nil {
-		m.byID = map[string]membership{}
-	}
-	m.byID[jid] = to
-}
-
-// checkMembers counts the nodes and compares namespaces until ctx ends. A NameNode names its cluster only when it becomes active, so
-// that after a restart the other nodes alone can tell that this one has another cluster's directory.
-func (w *Watch) checkMembers(ctx context.Context) {
+// checkMembers counts the nodes and compares namespaces, and returns the pause that follows the last one. A NameNode names its cluster
+// only when it becomes active, so that after a restart the other nodes alone can tell that this one has another cluster's directory.
+func (w *Watch) checkMembers(ctx context.Context, last time.Duration) time.Duration {
 	configured, _ := w.cfg.Peers.Journals() // the syncer logs what is wrong with the keys
-	for pause := time.Second; ; pause = min(2*pause, memberInterval) {
-		for _, j := range configured {
-			if list, err := w.cfg.Peers.Of(ctx, j); err == nil {
-				m := w.members.of(j.ID)
-				m.nodes = max(m.nodes, list.Nodes)
-				w.members.set(j.ID, m)
-			}
-		}
-		select {
-		case <-time.After(pause):
-		case <-ctx.Done():
-			return
-		}
-		for _, j := range w.cfg.Node.Journals() {
-			if w.CompareNamespace(ctx, j) {
-				pause = min(pause, 2*time.Second) // it may be a format that has not reached all nodes yet
-			}
+	for _, c := range configured {
+		if list, err := w.cfg.Peers.Of(ctx, c); err == nil {
+			w.change(c.ID, func(j *watched) { j.nodes = max(j.nodes, list.Nodes) })
 		}
 	}
+	if last == 0 {
+		return time.Second
+	}
+	for _, j := range w.cfg.Node.Journals() {
+		if w.CompareNamespace(ctx, j) {
+			last = min(last, 2*time.Second) // it may be a format that has not reached all nodes yet
+		}
+	}
+	return min(2*last, memberInterval)
 }
 
 // CompareNamespace asks the other nodes, and reports whether the journal is of another cluster than theirs. That ends when one of them
@@ -92,18 +65,21 @@ func (w *Watch) CompareNamespace(ctx context.Context, j *journal.Journal) bool {
 		asking.Go(func() { others[i], _ = w.cfg.Peers.StorageInfo(ctx, peer, asked) }) // Java before 3.5 has no such call
 	}
 	asking.Wait()
-	m := w.members.of(j.ID())
-	theirs, foreign := quorum.OtherNamespace(s.Info, others, list.Nodes)
-	if foreign {
-		was := m.foreign
-		if m.own, m.foreign = s.Info, otherNamespace(s, j.Kept(), theirs); was == nil || m.foreign.Error() != was.Error() {
-			w.cfg.Logger.Error("the journal is of another cluster than that of the other nodes", "jid", j.ID(), "error", m.foreign)
-		}
-	} else if m.own != s.Info || slices.ContainsFunc(others, func(o storage.StorageInfo) bool { return o.Namespace() == s.Info.Namespace() }) {
-		m.foreign = nil
+	var was, now error
+	if theirs, foreign := quorum.OtherNamespace(s.Info, others, list.Nodes); foreign {
+		now = otherNamespace(s, j.Kept(), theirs)
 	}
-	w.members.set(j.ID(), m)
-	return m.foreign != nil
+	agrees := slices.ContainsFunc(others, func(o storage.StorageInfo) bool { return o.Namespace() == s.Info.Namespace() })
+	w.change(j.ID(), func(m *watched) {
+		if was = m.foreign; now == nil && m.own == s.Info && !agrees {
+			now = was
+		}
+		m.own, m.foreign = s.Info, now
+	})
+	if now != nil && (was == nil || now.Error() != was.Error()) {
+		w.cfg.Logger.Error("the journal is of another cluster than that of the other nodes", "jid", j.ID(), "error", now)
+	}
+	return now != nil
 }
 
 // otherNamespace is the fault of a journal beside a majority with another namespace. If this node has a copy of that one, a format
@@ -123,18 +99,5 @@ func otherNamespace(s *journal.Snapshot, kept []storage.Kept, theirs storage.Sto
 		s.Root, s.Info.NamespaceID, s.Info.ClusterID, theirs.NamespaceID, theirs.ClusterID)
 }
 
-// Health is that of the node, with the journals that are not of the other nodes' cluster.
-func (w *Watch) Health() []jnserver.JournalHealth {
-	list := w.cfg.Node.Health()
-	for _, j := range w.cfg.Node.Journals() {
-		known := w.members.of(j.ID())
-		i := slices.IndexFunc(list, func(h jnserver.JournalHealth) bool { return h.JournalID == j.ID() })
-		if i >= 0 && known.own == j.Snapshot().Info {
-			list[i].WriterError, list[i].Faults = cmp.Or(list[i].WriterError, known.foreign), list[i].Faults.With(fault.OtherCluster, known.foreign)
-		}
-	}
-	return list
-}
-
 // Nodes is how many nodes the configuration names for a journal, 0 if that is not known.
-func (w *Watch) Nodes(jid string) int { return w.members.of(jid).nodes }
+func (w *Watch) Nodes(jid string) int { return w.known(jid).nodes }
