@@ -4,6 +4,7 @@
 #
 # It measures on three new file systems with a journal, as servers have them, in images below .cache. That needs root and 24 GiB.
 # BENCH_FS=xfs takes XFS for ext4; BENCH_DIRS=A,B,C takes three directories on disks of your own instead.
+# BENCH_ONLY=REGEXP runs only the rows whose names match, as they are printed during a run, and does not write the document.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
@@ -11,12 +12,17 @@ PATH=$PATH:/usr/sbin:/sbin
 
 case "${1:-}" in
 quick) flags=(-quick) sizes=(4 1 1) ;;
-'') flags=(-check -write docs/internals/performance.md) sizes=(20 2 2) ;;
+'') flags=(-check) sizes=(20 2 2) ;;
 *)
   echo "BENCH is '$1'; it must be quick or empty" >&2
   exit 2
   ;;
 esac
+if [ -n "${BENCH_ONLY:-}" ]; then
+  flags+=(-only "$BENCH_ONLY")
+elif [ -z "${1:-}" ]; then
+  flags+=(-write docs/internals/performance.md)
+fi
 case "${BENCH_FS:-ext4}" in
 ext4) mkfs=(mkfs.ext4 -q -E 'nodiscard,lazy_itable_init=0,lazy_journal_init=0') ;;
 xfs) mkfs=(mkfs.xfs -q -K) ;;

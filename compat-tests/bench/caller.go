@@ -78,11 +78,13 @@ func (c *caller) call(method string, request ...[]byte) (result []byte, took tim
 	if err != nil {
 		return nil, 0, fmt.Errorf("%s: %w", method, err)
 	}
+	if _, err := c.in.Discard(len(answer)); err != nil { // A refusal goes too, or the next call would get it again.
+		return nil, 0, err
+	}
 	if result, err = resultOf(answer); err != nil {
 		return nil, 0, fmt.Errorf("%s: %w", method, err)
 	}
-	_, err = c.in.Discard(len(answer))
-	return result, took, err
+	return result, took, nil
 }
 
 // appendFrame appends a length, then each message after its own length. The last message is given in parts.

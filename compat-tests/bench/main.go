@@ -58,6 +58,9 @@ func run(ctx context.Context, o options) (err error) {
 	if o.minimal != "" {
 		return runMinimal(o.minimal)
 	}
+	if o.only != "" && o.write != "" {
+		return errors.New("-only and -write exclude each other: the document would lose the other rows")
+	}
 	if _, err := exec.LookPath("strace"); err != nil {
 		return fmt.Errorf("strace is needed to count syncs: %w", err)
 	}
@@ -149,6 +152,9 @@ func measure(ctx context.Context, o options, disks []string, install *hadoop.Ins
 		if only.MatchString(sc.name) {
 			chosen = append(chosen, sc)
 		}
+	}
+	if len(chosen) == 0 {
+		return r, fmt.Errorf("the name of no scenario matches %q", o.only)
 	}
 	if slices.ContainsFunc(chosen, func(sc scenario) bool { return sc.group == hadoopClient }) {
 		if r.syncs, err = b.prepareHadoopClient(ctx, dir); err != nil {

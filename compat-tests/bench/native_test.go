@@ -1,10 +1,13 @@
 package main
 
 import (
+	"bufio"
 	"bytes"
 	"encoding/hex"
 	"errors"
+	"io"
 	"math"
+	"net"
 	"os"
 	"path/filepath"
 	"slices"
@@ -40,6 +43,21 @@ func TestResultOf(t *testing.T) {
 	}
 	if _, err := resultOf(good[:len(good)-1]); err == nil {
 		t.Error("half a result is taken")
+	}
+}
+
+// TestCaller_AfterRefusal: the call after a refused one gets its own answer.
+func TestCaller_AfterRefusal(t *testing.T) {
+	conn, server := net.Pipe()
+	defer conn.Close()
+	go func() { _, _ = io.Copy(io.Discard, server) }()
+	answers := appendFrame(nil, wire.Message{}.Int(1, 0).Int(2, 1), nil)
+	answers = appendFrame(answers, wire.Message{}.Int(1, 1).Int(2, 0), wire.Message{}.Bool(1, true))
+	c := caller{conn: conn, in: bufio.NewReader(bytes.NewReader(answers))}
+	for _, refused := range []bool{true, false} {
+		if _, _, err := c.call("isFormatted"); (err != nil) != refused {
+			t.Errorf("refused is %t, and the error %v", refused, err)
+		}
 	}
 }
 

@@ -9,6 +9,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"gojn/compat-tests/hadoop"
 )
 
 const (
@@ -47,7 +49,7 @@ func paced(s scale) []scenario {
 			},
 		})
 	}
-	return append(list, scenario{
+	return append(list, tailed(s), scenario{
 		name: pacedName + "a roll", group: nativeClient, writer: 1, rounds: s.rounds, warm: 1,
 		round: func(ctx context.Context, b *bench, on *side) (values, error) {
 			if err := b.openQuorum(ctx, on); err != nil {
@@ -62,34 +64,36 @@ func paced(s scale) []scenario {
 	})
 }
 
-// openQuorum starts the side's three servers, takes their journal and warms them up, unless it has done so.
-func (b *bench) openQuorum(ctx context.Context, on *side) error {
-	if on.writer != nil {
-		return nil
+// openQuorum starts the side's paced quorum, unless it has done so.
+func (b *bench) openQuorum(ctx context.Context, on *side) (err error) {
+	if on.writer == nil {
+		on.writer, err = b.startQuorum(ctx, on.kind, on.paced)
 	}
-	if err := on.paced.start(ctx); err != nil {
-		return err
+	return err
+}
+
+// startQuorum starts three servers, takes their journal and warms them up. The limit has no nodes, and gets minimal servers.
+func (b *bench) startQuorum(ctx context.Context, kind hadoop.Kind, quorum nodes) (*quorumWriter, error) {
+	if err := quorum.start(ctx); err != nil {
+		return nil, err
 	}
-	var addresses []string
-	for i, disk := range b.disks {
-		if on.kind != limitKind {
-			addresses = append(addresses, on.paced[i].RPC)
-			continue
+	addresses := quorum.addresses()
+	if kind == limitKind {
+		for _, disk := range b.disks {
+			address, err := b.startMinimal(disk)
+			if err != nil {
+				return nil, err
+			}
+			addresses = append(addresses, address)
 		}
-		address, err := b.startMinimal(disk)
-		if err != nil {
-			return err
-		}
-		addresses = append(addresses, address)
 	}
 	q, err := openQuorumWriter(ctx, addresses, pacedJournal)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	on.writer = q
 	_, errSmall := q.pace(4<<10, 3*b.scale.calls, 0)
 	_, errLarge := q.pace(64<<10, b.scale.calls/10, 0)
-	return errors.Join(errSmall, errLarge)
+	return q, errors.Join(errSmall, errLarge)
 }
 
 // quorumWriter writes as Hadoop's QuorumJournalManager does: each node has a queue, and a call is done when a majority has answered.
@@ -172,7 +176,7 @@ func (q *quorumWriter) write(size, calls int, interval time.Duration) (t timing,
 			return t, err
 		}
 		q.committed.Add(1)
-		t.Calls = append(t.Calls, took)
+		t.Calls, t.Ends = append(t.Calls, took), append(t.Ends, time.Now())
 	}
 	t.Wall = time.Since(from)
 	return t, q.all(func(int) error { return nil })

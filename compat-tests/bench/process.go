@@ -1,11 +1,13 @@
 package main
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
 	"strconv"
 	"strings"
+	"syscall"
 	"time"
 
 	"gojn/compat-tests/hadoop"
@@ -34,42 +36,57 @@ func withCPU(of nodes, round func() (timing, error)) (values, error) {
 func (n nodes) cpu() (time.Duration, error) {
 	var sum time.Duration
 	for _, node := range n {
-		used, err := cpuOf(node.PID())
+		used, err := threadsOf(node.PID())
 		if err != nil {
 			return 0, err
 		}
-		sum += used
+		sum += used.sum().cpu
 	}
 	return sum, nil
 }
 
-// cpuOf is the processor time of a process's threads, in nanoseconds as the scheduler counts it: utime and stime of
-// /proc/PID/stat come in steps of 10 ms. Threads that have ended are not in it; in these servers none does under load.
-func cpuOf(pid int) (time.Duration, error) {
+// usage is what the scheduler has counted. Its time is in nanoseconds: utime and stime of /proc/PID/stat come in steps of 10 ms.
+type usage struct {
+	cpu      time.Duration
+	switches int64 // how often a thread was given a processor
+}
+
+// threads holds the usage of threads by the names of their files.
+type threads map[string]usage
+
+func (t threads) sum() (all usage) {
+	for _, u := range t {
+		all.cpu, all.switches = all.cpu+u.cpu, all.switches+u.switches
+	}
+	return all
+}
+
+// threadsOf reads the threads of a process. Those that have ended are not among them; in these servers none does under load.
+func threadsOf(pid int) (threads, error) {
 	files, err := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/schedstat", pid))
 	if err != nil {
-		return 0, err
+		return nil, err
 	}
 	if len(files) == 0 {
-		return 0, fmt.Errorf("no schedstat of process %d: the kernel lacks CONFIG_SCHED_INFO, or it has ended", pid)
+		return nil, fmt.Errorf("no schedstat of process %d: the kernel lacks CONFIG_SCHED_INFO, or it has ended", pid)
 	}
-	var sum time.Duration
+	all := threads{}
 	for _, file := range files {
 		text, err := os.ReadFile(file)
-		if os.IsNotExist(err) {
+		if os.IsNotExist(err) || errors.Is(err, syscall.ESRCH) {
 			continue
 		}
 		if err != nil {
-			return 0, err
+			return nil, err
 		}
-		running, _, _ := strings.Cut(string(text), " ")
-		ns, err := strconv.ParseInt(running, 10, 64)
-		if err != nil {
-			return 0, fmt.Errorf("%s: %w", file, err)
+		var u usage
+		var waiting int64
+		if _, err := fmt.Sscan(string(text), &u.cpu, &waiting, &u.switches); err != nil {
+			return nil, fmt.Errorf("%s: %w", file, err)
 		}
-		sum += time.Duration(ns)
+		all[file] = u
 	}
-	return sum, nil
+	return all, nil
 }
 
 // memory is what /proc has about a process, in bytes.

@@ -35,8 +35,8 @@ func (r report) markdown() string {
 			fmt.Fprintf(&b, "%s\n\n", s.none)
 		}
 	}
-	b.WriteString("In all other times, rates and sizes gojn is ahead.\n")
-	for _, t := range []table{r.server(), r.hadoop(), r.startAndMemory()} {
+	b.WriteString("In all other times, rates and sizes that are compared, gojn is ahead.\n")
+	for _, t := range []table{r.server(), r.standby(), r.hadoop(), r.startAndMemory(), r.idle()} {
 		if len(t.lines) > 0 {
 			t.writeTo(&b)
 		}

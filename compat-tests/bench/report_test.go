@@ -89,6 +89,29 @@ func TestBetween(t *testing.T) {
 	}
 }
 
+// TestMarkdown_IdleAndStandby: connections and the lag after an acknowledgement are shown, and do not put ours behind.
+func TestMarkdown_IdleAndStandby(t *testing.T) {
+	quiet, tailing := row{scenario: idle(quick), series: map[quantity]series{}}, row{scenario: tailed(quick), series: map[quantity]series{}}
+	quiet.add(map[hadoop.Kind]values{
+		hadoop.Ours: {idleCPU: 900, wakeUps: 1000, newRPC: 450, newHTTP: 2},
+		hadoop.Java: {idleCPU: 200, wakeUps: 3000, newRPC: 0, newHTTP: 0},
+	})
+	tailing.add(map[hadoop.Kind]values{
+		hadoop.Ours: {p50: 500, lagP50: 20, lagP99: 300, readP50: 520, readP99: 4000},
+		hadoop.Java: {p50: 700, lagP50: 0, lagP99: 100, readP50: 690, readP99: 2000},
+	})
+	text := report{rows: []row{quiet, tailing}}.markdown()
+	for _, want := range []string{
+		"Java is ahead in:\n\n- idle with 30 journals: CPU\n- " + tailing.name + ": standby's p99\n\n",
+		"| idle with 30 journals | 900 / 200 | 1000 / 3000 | 450 / 0.00 | 2.00 / 0.00 |",
+		"| from its acknowledgement | 20.0 / 0.00 | 300 / 100 |\n| from its sending | 520 / 690 | 4000 / 2000 |",
+	} {
+		if !strings.Contains(text, want) {
+			t.Errorf("no %q in\n%s", want, text)
+		}
+	}
+}
+
 // TestMarkdown: each figure is in the report, which names the rows where Java is level or ahead; the chart is well-formed.
 func TestMarkdown(t *testing.T) {
 	r := report{

@@ -24,13 +24,9 @@ func (b *bench) run(ctx context.Context, list []scenario, progress io.Writer) ([
 		began := time.Now()
 		r := row{scenario: sc, series: map[quantity]series{}}
 		for i := -sc.warm; i < sc.rounds || i%sc.rounds > 0 || i == sc.rounds && standingAs([]row{r}, behind, false) != nil; i++ {
-			got := map[hadoop.Kind]values{}
-			for _, s := range order(b.sidesOf(sc), i) {
-				v, err := sc.round(ctx, b, s)
-				if err != nil {
-					return rows, fmt.Errorf("%s, %s: %w", sc.name, s.kind, err)
-				}
-				got[s.kind] = v
+			got, err := b.round(ctx, sc, i)
+			if err != nil {
+				return rows, fmt.Errorf("%s: %w", sc.name, err)
 			}
 			if i >= 0 {
 				r.add(got)
@@ -42,6 +38,22 @@ func (b *bench) run(ctx context.Context, list []scenario, progress io.Writer) ([
 		}
 	}
 	return rows, nil
+}
+
+// round makes round i of a scenario on all its sides.
+func (b *bench) round(ctx context.Context, sc scenario, i int) (map[hadoop.Kind]values, error) {
+	if sc.together != nil {
+		return sc.together(ctx, b)
+	}
+	got := map[hadoop.Kind]values{}
+	for _, s := range order(b.sidesOf(sc), i) {
+		v, err := sc.round(ctx, b, s)
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", s.kind, err)
+		}
+		got[s.kind] = v
+	}
+	return got, nil
 }
 
 // order is who goes first in round i.
@@ -69,7 +81,7 @@ func (r *row) add(got map[hadoop.Kind]values) {
 // brief is what is shown of a row while the run goes on.
 func (r *row) brief() string {
 	text := ""
-	for _, q := range []quantity{p50, p99, perCall, cpu, start, resident, settled, peak} {
+	for _, q := range []quantity{p50, p99, perCall, cpu, start, resident, settled, peak, readP50, readP99, idleCPU, wakeUps} {
 		if s, ok := r.series[q]; ok {
 			c := s.toJava()
 			text += fmt.Sprintf("  %s %.1f/%.1f=%.2f (%.2f to %.2f)", q, c.Ours, c.Other, c.Ratio, c.Low, c.High)

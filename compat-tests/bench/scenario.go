@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"gojn/compat-tests/hadoop"
 )
 
 // group says which table of the report a scenario belongs to.
@@ -16,6 +18,7 @@ const (
 	nativeClient              // batches of a client without cost of its own
 	secureClient              // the same client at secure nodes
 	nameNodes                 // operations of NameNodes
+	idleNodes                 // no calls at all
 )
 
 // scenario is one row: how one round of it runs on one side.
@@ -27,6 +30,8 @@ type scenario struct {
 	rounds int
 	warm   int // rounds before those that count, on each side
 	round  func(context.Context, *bench, *side) (values, error)
+	// together takes the place of round where all sides make theirs at the same time.
+	together func(context.Context, *bench) (map[hadoop.Kind]values, error)
 }
 
 // scale is how much of everything a run does.
@@ -40,16 +45,20 @@ type scale struct {
 	journals      []int // numbers of journals written at once
 	settle        time.Duration
 	paced         time.Duration // a round of such a scenario
+	idleSettle    time.Duration // from the last call to idle nodes until they are watched
+	idle          time.Duration // for how long they are watched
 }
 
 var (
 	full = scale{
 		rounds: 8, processRounds: 6, calls: 2000, warming: 100_000, segmentBytes: 256 << 20,
 		manifests: []int{1000, 50_000}, journals: []int{8, 32}, settle: 8 * time.Second, paced: 3 * time.Second,
+		idleSettle: 30 * time.Second, idle: time.Minute,
 	}
 	quick = scale{
 		rounds: 1, processRounds: 1, calls: 200, warming: 500, segmentBytes: 8 << 20,
 		manifests: []int{1000}, journals: []int{8, 32}, settle: time.Second,
+		idleSettle: 5 * time.Second, idle: 10 * time.Second,
 	}
 )
 
@@ -93,7 +102,7 @@ func scenarios(s scale) []scenario {
 				return b.client.measure(ctx, "manifest %s %d %d", on.channel(manifestJournal(n)), n, max(s.calls*100/n, 8))
 			}))
 	}
-	return slices.Concat(list, []scenario{recovery(s), starting(s), load(s)}, pairs(s))
+	return slices.Concat(list, []scenario{recovery(s), starting(s), load(s), idle(s)}, pairs(s))
 }
 
 // journals writes calls batches of size bytes to each journal, in a segment of their own.

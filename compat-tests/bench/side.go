@@ -15,20 +15,23 @@ import (
 
 // side is one implementation with its nodes.
 type side struct {
-	kind     hadoop.Kind
-	main     *hadoop.JournalNode // of all scenarios on a running node
-	quorum   nodes               // three
-	paced    nodes               // three that know each other, each on its disk
-	writer   *quorumWriter       // theirs, nil until it is needed
-	recovery *hadoop.JournalNode // over the large open segment, started for each round
-	fresh    *hadoop.JournalNode // over an empty directory, started for each round
-	counted  *hadoop.JournalNode // under strace, for the count of syncs
-	native   *hadoop.JournalNode // of the native client alone
-	guarded  *hadoop.JournalNode // wants tickets; nil until it is needed
-	secure   map[kerberos.Protection]*journalWriter
-	writers  []*journalWriter // the native client's, nil until they are needed
-	pair     *hadoop.Cluster  // two NameNodes over JournalNodes of their own, started when they are needed
-	loads    int              // that the pair has had
+	kind         hadoop.Kind
+	main         *hadoop.JournalNode // of all scenarios on a running node
+	quorum       nodes               // three
+	paced        nodes               // three that know each other, each on its disk
+	writer       *quorumWriter       // theirs, nil until it is needed
+	tailed       nodes               // like paced, and they keep edits in memory
+	tailedWriter *quorumWriter       // theirs, nil until it is needed
+	standby      *standby            // reads from them, nil until it is needed
+	recovery     *hadoop.JournalNode // over the large open segment, started for each round
+	fresh        *hadoop.JournalNode // over an empty directory, started for each round
+	counted      *hadoop.JournalNode // under strace, for the count of syncs
+	native       *hadoop.JournalNode // of the native client alone
+	guarded      *hadoop.JournalNode // wants tickets; nil until it is needed
+	secure       map[kerberos.Protection]*journalWriter
+	writers      []*journalWriter // the native client's, nil until they are needed
+	pair         *hadoop.Cluster  // two NameNodes over JournalNodes of their own, started when they are needed
+	loads        int              // that the pair has had
 }
 
 // bench is a run: the site, both sides, the client and what is on disk.
@@ -42,7 +45,7 @@ type bench struct {
 	client  client
 	fixture fixture
 	scale   scale
-	disks   []string       // three directories; the first has all but the second and third node of paced
+	disks   []string       // three directories; the first has all but the second and third node of paced and tailed
 	ends    []func() error // of the minimal servers
 }
 
@@ -70,7 +73,7 @@ func newSide(site *hadoop.Site, kind hadoop.Kind, binary string, jvm, disks []st
 		}
 		return j, err
 	}
-	var errs [7]error
+	var errs [8]error
 	s.main, errs[0] = node("main")
 	s.recovery, errs[1] = node("recovery")
 	s.fresh, errs[2] = node("fresh")
@@ -80,16 +83,21 @@ func newSide(site *hadoop.Site, kind hadoop.Kind, binary string, jvm, disks []st
 		j, err := node(fmt.Sprintf("quorum%d", i+1))
 		s.quorum, errs[5] = append(s.quorum, j), errors.Join(errs[5], err)
 	}
-	for i, disk := range disks {
-		j, err := node(fmt.Sprintf("paced%d", i+1))
-		if err != nil {
-			return nil, err
+	onDisks := func(name string, extra hadoop.Properties) (n nodes, err error) {
+		for i, disk := range disks {
+			j, err := node(fmt.Sprintf("%s%d", name, i+1))
+			if err != nil {
+				return nil, err
+			}
+			j.Edits, n = filepath.Join(disk, j.Name), append(n, j)
 		}
-		j.Edits, s.paced = filepath.Join(disk, j.Name), append(s.paced, j)
+		for _, j := range n {
+			err = errors.Join(err, j.Configure(extra.With(hadoop.Properties{"dfs.namenode.shared.edits.dir": n.uri(pacedJournal)})))
+		}
+		return n, err
 	}
-	for _, j := range s.paced {
-		errs[6] = errors.Join(errs[6], j.Configure(hadoop.Properties{"dfs.namenode.shared.edits.dir": s.paced.uri(pacedJournal)}))
-	}
+	s.paced, errs[6] = onDisks("paced", nil)
+	s.tailed, errs[7] = onDisks("tailed", hadoop.Properties{"dfs.ha.tail-edits.in-progress": "true"})
 	return s, errors.Join(errs[:]...)
 }
 
@@ -115,13 +123,18 @@ func (n nodes) stop() error {
 	return errors.Join(errs...)
 }
 
-// uri is what a NameNode would have in dfs.namenode.shared.edits.dir.
-func (n nodes) uri(jid string) string {
+// addresses are those of their RPC ports.
+func (n nodes) addresses() []string {
 	addresses := make([]string, len(n))
 	for i, node := range n {
 		addresses[i] = node.RPC
 	}
-	return "qjournal://" + strings.Join(addresses, ";") + "/" + jid
+	return addresses
+}
+
+// uri is what a NameNode would have in dfs.namenode.shared.edits.dir.
+func (n nodes) uri(jid string) string {
+	return "qjournal://" + strings.Join(n.addresses(), ";") + "/" + jid
 }
 
 // prepare brings a side to where its scenarios begin: journals formatted, the large files in place, the main node and the

@@ -17,6 +17,16 @@ const (
 	resident quantity = "resident" // MiB of VmRSS
 	settled  quantity = "settled"  // MiB of VmRSS some seconds later
 	peak     quantity = "peak"     // MiB of VmHWM
+
+	lagP50  quantity = "lag p50" // microseconds from a batch's acknowledgement until a standby has it
+	lagP99  quantity = "lag p99"
+	readP50 quantity = "read p50" // microseconds from the sending of a batch until a standby has it
+	readP99 quantity = "read p99"
+
+	idleCPU quantity = "idle CPU" // milliseconds of an idle node's processor time in a minute
+	wakeUps quantity = "wake-ups" // context switches of its threads in a minute
+	newRPC  quantity = "new RPC"  // connections that it makes to the RPC ports of the other nodes in a minute
+	newHTTP quantity = "new HTTP" // the same to their HTTP ports
 )
 
 // p99Calls is how many calls a round needs for its 99th percentile to be more than its maximum.
@@ -89,6 +99,7 @@ func quantile(values []float64, q float64) float64 {
 type timing struct {
 	Wall  time.Duration // from the first call to the last answer
 	Calls []time.Duration
+	Ends  []time.Time // of the calls; only a paced writer notes them
 }
 
 // values makes the quantities of a round; used is the server's processor time, 0 where it was not measured.

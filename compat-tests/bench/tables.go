@@ -42,6 +42,21 @@ func (r report) server() table {
 	return t
 }
 
+func (r report) standby() table {
+	t := table{
+		title: "A standby beside the writer",
+		text:  "Times in µs until the standby has a batch, gojn / Java. Only those from its sending are compared.",
+		heads: []string{"", "median", "99th percentile"},
+	}
+	for _, row := range r.rows {
+		if _, ok := row.series[lagP50]; ok {
+			t.add("from its acknowledgement", row.series[lagP50].cell(), row.series[lagP99].cell())
+			t.add("from its sending", row.series[readP50].cell(), row.series[readP99].cell())
+		}
+	}
+	return t
+}
+
 func (r report) hadoop() table {
 	t := table{
 		title: "Under Hadoop's client and NameNodes",
@@ -74,6 +89,20 @@ func (r report) startAndMemory() table {
 	}
 	for _, s := range r.syncs {
 		t.add("syncs of "+s.name, fmt.Sprintf("%.1f / %.1f", s.ours.perCall(), s.java.perCall()))
+	}
+	return t
+}
+
+func (r report) idle() table {
+	t := table{
+		title: "An idle node",
+		text:  "One node of three in a minute, gojn / Java. Its new connections to the other two are not compared.",
+		heads: []string{"", "CPU, ms", "wake-ups", "RPC connections", "HTTP connections"},
+	}
+	for _, row := range r.rows {
+		if row.group == idleNodes {
+			t.add(row.label(), row.series[idleCPU].cell(), row.series[wakeUps].cell(), row.series[newRPC].cell(), row.series[newHTTP].cell())
+		}
 	}
 	return t
 }

@@ -29,13 +29,15 @@ func (c comparison) standing() standing {
 	return level
 }
 
-// judged are the quantities in which ours must not be behind, with their names in the report.
+// judged are the quantities in which ours must not be behind, with their names in the report. Two kinds are only shown. A
+// standby's lag after the acknowledgement is near zero, and shrinks if the acknowledgement is late. And an idle Java node needs fewer
+// connections, since it does not watch the other nodes.
 var judged = []struct {
 	of   quantity
 	name string
 }{
 	{p50, "median"}, {p99, "p99"}, {perCall, "rate"}, {cpu, "CPU"}, {start, "time"}, {resident, "memory"}, {settled, "memory later"},
-	{peak, "most memory"},
+	{peak, "most memory"}, {readP50, "standby's median"}, {readP99, "standby's p99"}, {idleCPU, "CPU"}, {wakeUps, "wake-ups"},
 }
 
 // standingAs lists the rows that have quantities of that standing, with those and their ratios' ranges if wanted.

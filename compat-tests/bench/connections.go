@@ -1,0 +1,90 @@
+package main
+
+import (
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"net"
+	"sync"
+
+	"golang.org/x/sys/unix"
+)
+
+// connections counts the TCP connections that are begun in a network namespace, by the packets that ask for them.
+type connections struct {
+	*net.IPConn
+	mu     sync.Mutex
+	byPort map[string]int
+}
+
+// isolate moves the calling thread, which must be locked, into a new network namespace that has only loopback, and counts the
+// connections there until Close.
+func isolate() (*connections, error) {
+	if err := unix.Unshare(unix.CLONE_NEWNET); err != nil {
+		return nil, fmt.Errorf("making a network namespace: %w", err)
+	}
+	// Linux gives a raw socket a copy of each TCP packet.
+	conn, err := net.ListenIP("ip4:tcp", nil)
+	if err != nil {
+		return nil, err
+	}
+	raw, err := conn.SyscallConn()
+	if err == nil {
+		var setting error
+		err = raw.Control(func(fd uintptr) { setting = errors.Join(keepOnlySYN(int(fd)), loopbackUp(int(fd))) })
+		err = errors.Join(err, setting)
+	}
+	if err != nil {
+		return nil, errors.Join(err, conn.Close())
+	}
+	c := &connections{IPConn: conn, byPort: map[string]int{}}
+	go c.count()
+	return c, nil
+}
+
+// keepOnlySYN lets the kernel drop all other packets, which in a burst would fill the socket's buffer.
+func keepOnlySYN(fd int) error {
+	const flags, syn, ack = 13, 0x02, 0x10 // These are the place and two bits of the flags in TCP's header.
+	program := []unix.SockFilter{
+		{Code: unix.BPF_LDX | unix.BPF_B | unix.BPF_MSH}, // This loads the length of IP's header.
+		{Code: unix.BPF_LD | unix.BPF_B | unix.BPF_IND, K: flags},
+		{Code: unix.BPF_ALU | unix.BPF_AND | unix.BPF_K, K: syn | ack},
+		{Code: unix.BPF_JMP | unix.BPF_JEQ | unix.BPF_K, K: syn, Jf: 1},
+		{Code: unix.BPF_RET | unix.BPF_K, K: longestHeaders},
+		{Code: unix.BPF_RET | unix.BPF_K},
+	}
+	return unix.SetsockoptSockFprog(fd, unix.SOL_SOCKET, unix.SO_ATTACH_FILTER, &unix.SockFprog{Len: uint16(len(program)), Filter: &program[0]})
+}
+
+// longestHeaders is the most that the headers of IP and TCP take together.
+const longestHeaders = 120
+
+// loopbackUp switches loopback on in the namespace of a socket.
+func loopbackUp(fd int) error {
+	request, err := unix.NewIfreq("lo")
+	if err != nil {
+		return err
+	}
+	request.SetUint16(unix.IFF_UP)
+	return unix.IoctlIfreq(fd, unix.SIOCSIFFLAGS, request)
+}
+
+func (c *connections) count() {
+	header := make([]byte, longestHeaders)
+	for {
+		if _, _, err := c.ReadFrom(header); err != nil { // ReadFrom leaves out IP's header.
+			return
+		}
+		c.mu.Lock()
+		c.byPort[fmt.Sprint(binary.BigEndian.Uint16(header[2:]))]++
+		c.mu.Unlock()
+	}
+}
+
+// to returns how many connections have been begun to the port of an address.
+func (c *connections) to(address string) int {
+	_, port, _ := net.SplitHostPort(address) // It is the address of a listener.
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.byPort[port]
+}

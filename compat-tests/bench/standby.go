@@ -1,0 +1,166 @@
+package main
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"gojn/compat-tests/wire"
+)
+
+const (
+	// tailedSize and tailedRate are the batches of the writer beside a standby, which are those of the first paced scenario.
+	tailedSize, tailedRate = 4 << 10, 500
+	// tailedMost is how many transactions a standby asks for, the default of dfs.ha.tail-edits.qjm.rpc.max-txns.
+	tailedMost = 5000
+	// tailPause stands for a NameNode's own work between two questions. Without it the reader would take all processors.
+	tailPause = time.Millisecond
+)
+
+// tailed is the scenario of a paced writer beside a standby that tails in-progress edits. It has nodes of its own, since only these
+// keep edits in memory.
+func tailed(s scale) scenario {
+	return scenario{
+		name:  fmt.Sprintf("%s%d batches of %s a second, beside a standby", pacedName, tailedRate, bytesText(tailedSize)),
+		group: nativeClient, writer: 1, rounds: s.processRounds, warm: 2,
+		round: func(ctx context.Context, b *bench, on *side) (v values, err error) {
+			if on.standby == nil {
+				if on.tailedWriter, err = b.startQuorum(ctx, on.kind, on.tailed); err != nil {
+					return nil, err
+				}
+				if on.standby, err = dialStandby(ctx, on.tailed.addresses(), pacedJournal); err != nil {
+					return nil, err
+				}
+			}
+			return on.tailedWriter.paceBeside(ctx, on.standby, max(int(s.paced.Seconds()*tailedRate), p99Calls))
+		},
+	}
+}
+
+// paceBeside writes batches to a new segment while the standby reads them.
+func (q *quorumWriter) paceBeside(ctx context.Context, reader *standby, calls int) (values, error) {
+	if err := q.all(q.roll); err != nil {
+		return nil, err
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	var (
+		first   = q.committed.Load() + 1
+		had     []time.Time
+		errRead error
+		reading sync.WaitGroup
+	)
+	reading.Go(func() { had, errRead = reader.tail(ctx, first, calls) })
+	t, err := q.write(tailedSize, calls, time.Second/tailedRate)
+	if err != nil {
+		cancel()
+	}
+	defer time.AfterFunc(callerTimeout, cancel).Stop() // The nodes may never serve the last batch.
+	reading.Wait()
+	if err := errors.Join(err, errRead); err != nil {
+		return nil, err
+	}
+	return t.withStandby(had), nil
+}
+
+// withStandby makes the quantities of a round in which the standby had the batch of each call at the given time. It may have one
+// before the writer has the acknowledgement, which counts as no time.
+func (t timing) withStandby(had []time.Time) values {
+	var sinceAck, sinceSent []float64
+	for i, acknowledged := range t.Ends {
+		late := had[i].Sub(acknowledged)
+		sinceAck, sinceSent = append(sinceAck, micros(max(late, 0))), append(sinceSent, micros(t.Calls[i]+late))
+	}
+	v := t.values(0)
+	v[lagP50], v[lagP99] = median(sinceAck), quantile(sinceAck, 0.99)
+	v[readP50], v[readP99] = median(sinceSent), quantile(sinceSent, 0.99)
+	return v
+}
+
+// standby reads as QuorumJournalManager.selectRpcInputStreams does with onlyDurableTxns.
+type standby struct {
+	// count asks a node how many transactions it has from since on, and gets them.
+	count func(node int, since int64) (int64, error)
+	busy  []sync.Mutex // of each node: held during a call
+}
+
+func dialStandby(ctx context.Context, addresses []string, jid string) (*standby, error) {
+	var callers []*caller
+	for _, address := range addresses {
+		c, err := dialJournal(ctx, address)
+		if err != nil {
+			return nil, err
+		}
+		c.in = bufio.NewReaderSize(c.conn, longestAnswer+tailedMost*tailedSize)
+		callers = append(callers, c)
+	}
+	return &standby{busy: make([]sync.Mutex, len(callers)), count: func(node int, since int64) (int64, error) {
+		result, _, err := callers[node].call("getJournaledEdits", wire.Message{}.Bytes(1, wire.JournalID(jid)).Int(2, since).Int(3, tailedMost))
+		if err != nil {
+			return 0, err
+		}
+		fields, err := wire.Parse(result)
+		n, _ := fields.Int(1)
+		return n, err
+	}}, nil
+}
+
+// tail reads n transactions from first on, and returns when it had each.
+func (s *standby) tail(ctx context.Context, first int64, n int) (had []time.Time, err error) {
+	for len(had) < n {
+		more, err := s.ask(first + int64(len(had)))
+		if err != nil {
+			return nil, err
+		}
+		had = append(had, slices.Repeat([]time.Time{time.Now()}, int(more))...)
+		if err := pause(ctx, tailPause); err != nil {
+			return nil, fmt.Errorf("the standby has %d of %d batches: %w", len(had), n, err)
+		}
+	}
+	return had, nil
+}
+
+// ask asks all nodes, and returns how many transactions each node of the first majority that answers has. A node that is busy with
+// an earlier question gets this one afterwards, unless the others have answered it by then.
+//
+// A refusal is no answer, and without a majority a NameNode would turn to the manifests. Here that is an error, unless the nodes
+// only lag, which two can do one after the other: then nothing is new.
+func (s *standby) ask(since int64) (int64, error) {
+	type answer struct {
+		count int64
+		err   error
+	}
+	var over atomic.Bool
+	defer over.Store(true)
+	answers := make(chan answer, len(s.busy))
+	for i := range s.busy {
+		go func() {
+			s.busy[i].Lock()
+			defer s.busy[i].Unlock()
+			if !over.Load() {
+				count, err := s.count(i, since)
+				answers <- answer{count, err}
+			}
+		}()
+	}
+	var counts []int64
+	var errs []error
+	for range s.busy {
+		var remote *wire.RemoteError
+		if a := <-answers; a.err == nil {
+			counts = append(counts, a.count)
+		} else if !errors.As(a.err, &remote) || !strings.HasSuffix(remote.Class, "NewerTxnIdException") {
+			errs = append(errs, a.err)
+		}
+		if len(counts) > len(s.busy)/2 {
+			return slices.Min(counts), nil
+		}
+	}
+	return 0, errors.Join(errs...)
+}
