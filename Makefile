@@ -223,7 +223,7 @@ fresh-machine-test: ## the README's commands on the last commit, in a new Debian
 bench: ## the benchmarks
 	go test -run '^$$' -bench . -benchmem $$(go list ./... | grep -v /compat-tests)
 
-bench-java: ## ours beside Java's node, and under NameNodes, into docs/internals/performance.md (root, 15 to 20 min; BENCH=quick: a trial, only printed)
+bench-java: ## ours beside Java's node, and under NameNodes, into docs/internals/performance.md (root, 15 to 20 min; BENCH=quick or BENCH_ONLY=regexp: only printed)
 	@./scripts/bench-java.sh '$(BENCH)'
 
 ##@ What does not fit into CI, in parts of at most 45 minutes (root; scripts/setup.sh and scripts/setup-samba.sh install what they need)

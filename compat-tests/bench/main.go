@@ -100,7 +100,7 @@ func run(ctx context.Context, o options) (err error) {
 			return err
 		}
 	}
-	if failed := standingAs(r.rows, behind, true); o.check && len(failed) > 0 {
+	if failed := failures(r.rows...); o.check && len(failed) > 0 {
 		return fmt.Errorf("slower or larger than Java's beyond the noise:\n%s", strings.Join(failed, "\n"))
 	}
 	return nil

@@ -100,6 +100,9 @@ func TestMarkdown_IdleAndStandby(t *testing.T) {
 		hadoop.Ours: {p50: 500, lagP50: 20, lagP99: 300, readP50: 520, readP99: 4000},
 		hadoop.Java: {p50: 700, lagP50: 0, lagP99: 100, readP50: 690, readP99: 2000},
 	})
+	if failed := failures(quiet, tailing); len(failed) != 1 || !strings.HasPrefix(failed[0], tailing.name) {
+		t.Errorf("the check fails for %q", failed)
+	}
 	text := report{rows: []row{quiet, tailing}}.markdown()
 	for _, want := range []string{
 		"Java is ahead in:\n\n- idle with 30 journals: CPU\n- " + tailing.name + ": standby's p99\n\n",

@@ -23,7 +23,7 @@ func (b *bench) run(ctx context.Context, list []scenario, progress io.Writer) ([
 	for _, sc := range list {
 		began := time.Now()
 		r := row{scenario: sc, series: map[quantity]series{}}
-		for i := -sc.warm; i < sc.rounds || i%sc.rounds > 0 || i == sc.rounds && standingAs([]row{r}, behind, false) != nil; i++ {
+		for i := -sc.warm; i < sc.rounds || i%sc.rounds > 0 || i == sc.rounds && failures(r) != nil; i++ {
 			got, err := b.round(ctx, sc, i)
 			if err != nil {
 				return rows, fmt.Errorf("%s: %w", sc.name, err)

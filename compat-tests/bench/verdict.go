@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 )
 
@@ -38,6 +39,12 @@ var judged = []struct {
 }{
 	{p50, "median"}, {p99, "p99"}, {perCall, "rate"}, {cpu, "CPU"}, {start, "time"}, {resident, "memory"}, {settled, "memory later"},
 	{peak, "most memory"}, {readP50, "standby's median"}, {readP99, "standby's p99"}, {idleCPU, "CPU"}, {wakeUps, "wake-ups"},
+}
+
+// failures are the rows that fail the check. An idle node is not among them: ours watches its disk and the other nodes, and Java's
+// does nothing. The report says that Java is ahead there.
+func failures(rows ...row) []string {
+	return standingAs(slices.DeleteFunc(slices.Clone(rows), func(r row) bool { return r.group == idleNodes }), behind, true)
 }
 
 // standingAs lists the rows that have quantities of that standing, with those and their ratios' ranges if wanted.
