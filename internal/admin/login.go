@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"gojn/internal/config/hadoopconf"
+	"gojn/internal/config/krb5conf"
 	"gojn/internal/security/kerberos"
 	"gojn/internal/security/outgoing"
 	"gojn/internal/security/principals"
@@ -17,6 +18,7 @@ type logins struct {
 	node     *outgoing.Credentials // of this machine's JournalNode, if its keytab can be read
 	user     *outgoing.Credentials // of kinit, else node
 	noTicket error                 // why user is nil
+	krb5     *krb5conf.Config
 }
 
 // logIn does not fail: some pages need no ticket.
@@ -28,6 +30,7 @@ func logIn(s *hadoopconf.JournalNode) (l logins) {
 	if err != nil {
 		return logins{noTicket: fmt.Errorf("krb5.conf cannot be read: %w", err)}
 	}
+	l.krb5 = conf
 	nodes := s.Security.Principal.Value
 	if !strings.Contains(nodes, "@") {
 		nodes += "@" + conf.DefaultRealm()

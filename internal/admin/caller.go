@@ -1,0 +1,190 @@
+package admin
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"net"
+	"net/http"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+
+	"gojn/hadooprpc"
+	"gojn/internal/base/osuser"
+	"gojn/internal/config/hadoopconf"
+	"gojn/internal/config/krb5conf"
+	"gojn/internal/security/kerberos"
+	"gojn/internal/security/outgoing"
+	"gojn/internal/security/principals"
+	"gojn/internal/security/ssl"
+)
+
+// clientProtocol is that of hdfs dfs and dfsadmin. NamenodeProtocol has a roll too, but service authorization keeps it for NameNodes.
+const clientProtocol = "org.apache.hadoop.hdfs.protocol.ClientProtocol"
+
+// Caller is the user that Hadoop's client would be for NameNodes. Several goroutines may use it at once.
+type Caller struct {
+	User string
+
+	conf       *hadoopconf.Configuration
+	login      *kerberos.Login // nil without Kerberos
+	krb5       *krb5conf.Config
+	protection []string
+}
+
+// NewCaller is for site files that need not name JournalNodes. It accepts more protection than they ask for, but not less.
+func NewCaller(conf *hadoopconf.Configuration) (*Caller, error) {
+	if s := (&Site{Conf: conf}); !strings.EqualFold(s.Get("hadoop.security.authentication"), "kerberos") {
+		user, err := simpleUser()
+		if err != nil {
+			return nil, fmt.Errorf("set HADOOP_USER_NAME: %w", err)
+		}
+		return &Caller{User: user, conf: conf}, s.Err
+	}
+	settings, err := hadoopconf.ReadClient(conf)
+	if err != nil {
+		return nil, err
+	}
+	c := &Caller{conf: conf, protection: append(slices.Clone(settings.Security.Protection), "privacy")}
+	if slices.Contains(c.protection, "authentication") {
+		c.protection = append(c.protection, "integrity")
+	}
+	if c.krb5, err = settings.Security.LoadKrb5Conf(); err != nil {
+		return nil, err
+	}
+	if c.login, err = kerberos.LoginFromCache(os.Getenv, c.krb5); err != nil {
+		return nil, err
+	}
+	c.User = c.login.Principal()
+	return c, nil
+}
+
+func simpleUser() (string, error) {
+	if name := os.Getenv("HADOOP_USER_NAME"); name != "" {
+		return name, nil
+	}
+	me, err := osuser.Current()
+	if err != nil {
+		return "", err
+	}
+	return me.Name, nil
+}
+
+// Connect returns a client of a NameNode's ClientProtocol, and whether Kerberos is used. The connections end with ctx.
+func (c *Caller) Connect(ctx context.Context, n NameNode, dial func(context.Context, string) (net.Conn, error)) (*hadooprpc.Client, bool, error) {
+	conn, err := dial(ctx, n.Address)
+	if err != nil {
+		return nil, false, err
+	}
+	raw := conn
+	context.AfterFunc(ctx, func() { _ = raw.Close() })
+	if c.login != nil {
+		conn, err = hadooprpc.Authenticate(ctx, raw, nameNodeMechanism{c, n, raw.RemoteAddr()})
+	}
+	if errors.Is(err, hadooprpc.ErrNotSecure) {
+		const key = "ipc.client.fallback-to-simple-auth-allowed"
+		if strings.EqualFold((&Site{Conf: c.conf}).Get(key), "true") {
+			return (&Caller{User: c.User}).Connect(ctx, n, dial)
+		}
+		err = fmt.Errorf("%w, and %s is not true", err, key)
+	}
+	if err != nil {
+		return nil, false, err
+	}
+	client, err := hadooprpc.NewClient(conn, hadooprpc.ClientConfig{Protocol: clientProtocol, User: c.User})
+	return client, c.login != nil, err
+}
+
+// Post sends JSON to a service beside the NameNodes, such as a KMS, with the site's TLS and the user's ticket or name.
+func (c *Caller) Post(ctx context.Context, address string, body []byte) (status int, answer []byte, err error) {
+	settings, err := hadoopconf.ReadClient(c.conf)
+	if err != nil {
+		return 0, nil, err
+	}
+	req, err := http.NewRequestWithContext(ctx, http.MethodPost, address, bytes.NewReader(body))
+	if err != nil {
+		return 0, nil, err
+	}
+	query := req.URL.Query()
+	query.Set("user.name", c.User)
+	req.URL.RawQuery = query.Encode()
+	req.Header.Set("Content-Type", "application/json")
+	transport := &http.Transport{DisableKeepAlives: true}
+	if req.URL.Scheme == "https" {
+		stores := ssl.NewNodeClient(settings.HTTPSClient, slog.New(slog.DiscardHandler))
+		if transport.TLSClientConfig, err = stores.Config(ctx, req.URL.Hostname()); err != nil {
+			return 0, nil, err
+		}
+	}
+	var noTicket error // the service may need none
+	if c.login != nil {
+		noTicket = (&outgoing.Credentials{Login: c.login}).AddTicket(req)
+	}
+	resp, err := transport.RoundTrip(req)
+	if err != nil {
+		return 0, nil, err
+	}
+	defer resp.Body.Close()
+	if resp.StatusCode == http.StatusUnauthorized && noTicket != nil {
+		return 0, nil, noTicket
+	}
+	answer, err = io.ReadAll(io.LimitReader(resp.Body, 1<<20))
+	return resp.StatusCode, answer, err
+}
+
+// nameNodeMechanism is Kerberos with the principal that a NameNode has.
+type nameNodeMechanism struct {
+	*Caller
+	nameNode NameNode
+	at       net.Addr
+}
+
+// globs turns a quoted pattern of Hadoop's GlobPattern into a regular expression.
+var globs = strings.NewReplacer(`\*`, ".*", `\?`, ".", `\{`, "(", ",", "|", `\}`, ")", `\[!`, "[^", `\[`, "[", `\]`, "]")
+
+// Start takes the NameNode's word for its principal if that matches the site's pattern, which by default all do
+// (SaslRpcClient.getServerPrincipal). Otherwise it must be the configured one.
+func (m nameNodeMechanism) Start(ctx context.Context, offered []hadooprpc.Auth) (
+	chosen hadooprpc.Auth, session hadooprpc.ClientSession, token []byte, err error) {
+	const key = "dfs.namenode.kerberos.principal"
+	configured, realm, _ := strings.Cut((&Site{Conf: m.conf}).Get(key, m.nameNode.Nameservice, m.nameNode.ID), "@")
+	pattern, set, _ := m.conf.Trimmed(key + ".pattern")
+	if !slices.ContainsFunc(offered, func(a hadooprpc.Auth) bool { return a.Method == "KERBEROS" }) { // it offers SIMPLE, and perhaps TOKEN
+		return chosen, nil, nil, hadooprpc.ErrNotSecure
+	}
+	var servers []string
+	for _, auth := range offered {
+		for _, realm := range slices.Compact([]string{realm, ""}) { // without one, krb5.conf decides
+			name := auth.Protocol + "/" + auth.ServerID + "@"
+			matches, _ := regexp.MatchString("^("+globs.Replace(regexp.QuoteMeta(pattern))+")$", name+cmp.Or(realm, m.krb5.RealmOf(auth.ServerID)))
+			if auth.Method == "KERBEROS" && (matches || !set) {
+				servers = append(servers, name+realm)
+			}
+		}
+	}
+	if len(servers) == 0 {
+		_, own, _ := strings.Cut(m.User, "@")
+		servers = []string{configured + "@" + cmp.Or(realm, own)}
+		if at, ok := m.at.(*net.TCPAddr); ok && principals.NeedsHost(servers[0]) {
+			servers[0] = principals.WithHost(servers[0], principals.NameOf(ctx, at.AddrPort().Addr()))
+		}
+	}
+	k := &kerberos.ClientMechanism{Login: m.login}
+	for _, name := range m.protection {
+		k.Wanted = append(k.Wanted, kerberos.ProtectionOf(name))
+	}
+	var first error
+	for _, k.Server = range servers {
+		if chosen, session, token, err = k.Start(ctx, offered); err == nil {
+			return chosen, session, token, nil
+		}
+		first = cmp.Or(first, err)
+	}
+	return chosen, nil, nil, first
+}
