@@ -55,7 +55,7 @@ func quorumLogs(t *tool) (logs []edits.Log, err error) {
 
 // isBackup reports whether a name is that of a backup, or of a journal's directory in a local one.
 func isBackup(name string) bool {
-	if strings.HasPrefix(name, "hdfs:") || hasEntries(name) {
+	if backup.InHDFS(name) || hasEntries(name) {
 		return true
 	}
 	dirs, _ := os.ReadDir(name)

@@ -124,11 +124,7 @@ func (c *chain) append(ctx context.Context, head, e *entry, fill func(io.Writer)
 		if err := c.write(path.Join(tmp, e.name()+".zst"), func(w io.Writer) error { return c.pack(ctx, e, w, fill) }); err != nil {
 			return err
 		}
-		text, err := e.seal()
-		if err != nil {
-			return err
-		}
-		return writeText(c.store, tmp, entryFile, text)
+		return c.writeEntry(ctx, tmp, e)
 	})
 	if err != nil {
 		if other, _ := c.entry(e.Number); other != nil && other.hash != e.hash {
@@ -142,6 +138,22 @@ func (c *chain) append(ctx context.Context, head, e *entry, fill func(io.Writer)
 			_ = c.removeAll(path.Join(c.dir, name)) // or the next backup does
 			delete(c.partials, name)
 		}
+	}
+	return nil
+}
+
+// writeEntry completes a directory that has the file of e. A chain's first entry is read back before it counts, so no backup begins
+// on a target that can only be written. Each later run begins by reading entries.
+func (c *chain) writeEntry(ctx context.Context, dir string, e *entry) error {
+	text, err := e.seal()
+	if err == nil {
+		err = writeText(c.store, dir, entryFile, text)
+	}
+	if err != nil || e.Number != 1 {
+		return err
+	}
+	if err := cmp.Or(c.read(path.Join(dir, entryFile), new(entry).decode), c.unpackFrom(ctx, dir, e, io.Discard)); err != nil {
+		return fmt.Errorf("it was written, but cannot be read back: %w", err)
 	}
 	return nil
 }
@@ -176,7 +188,14 @@ func (c *chain) unpack(ctx context.Context, e *entry, w io.Writer) error {
 	if e.isTail() {
 		return c.unpackTail(ctx, e, w)
 	}
-	err := c.read(path.Join(c.dirOf(e.Number), e.name()+".zst"), func(r io.Reader) error {
+	if err := c.unpackFrom(ctx, c.dirOf(e.Number), e, w); err != nil {
+		return c.failure(e.Number, e.name(), err)
+	}
+	return nil
+}
+
+func (c *chain) unpackFrom(ctx context.Context, dir string, e *entry, w io.Writer) error {
+	return c.read(path.Join(dir, e.name()+".zst"), func(r io.Reader) error {
 		decoder, err := zstd.NewReader(r, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxWindow(64<<20))
 		if err != nil {
 			return err
@@ -188,10 +207,6 @@ func (c *chain) unpack(ctx context.Context, e *entry, w io.Writer) error {
 		}
 		return err
 	})
-	if err != nil {
-		return c.failure(e.Number, e.name(), err)
-	}
-	return nil
 }
 
 // summer counts and hashes what is written. All content passes through one, so this is where a copy notices the end of ctx.

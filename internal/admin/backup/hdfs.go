@@ -7,93 +7,132 @@ import (
 	"fmt"
 	"net"
 	"net/url"
-	"os"
 	"path"
+	"slices"
 	"strings"
 
-	"github.com/colinmarc/hdfs/v2"
-
 	"gojn/internal/admin"
-	"gojn/internal/base/osuser"
 	"gojn/internal/config/hadoopconf"
-	"gojn/internal/security/kerberos"
 )
 
-func openHDFS(ctx context.Context, place string, o hadoopconf.Options) (_ *Target, err error) {
-	defer catch(&err)
-	u, err := url.Parse(place)
-	if err != nil || u.Host == "" || u.Path == "" || u.User != nil || u.RawQuery+u.Fragment != "" {
-		return nil, refusef("%s: write hdfs://NAMESERVICE/PATH or hdfs://HOST:PORT/PATH", place)
-	}
+// InHDFS reports whether the name of a target is one that the site files resolve.
+func InHDFS(name string) bool {
+	return strings.HasPrefix(name, "hdfs:") || strings.HasPrefix(name, "viewfs:")
+}
+
+// hdfsPlace is what the site files say of a target.
+type hdfsPlace struct {
+	root        string
+	nameNodes   []admin.NameNode
+	caller      *admin.Caller
+	byHostname  bool     // dfs.client.use.datanode.hostname
+	protection  []string // dfs.data.transfer.protection, the preferred one first
+	keyProvider string
+}
+
+func openHDFS(ctx context.Context, name string, o hadoopconf.Options) (*Target, error) {
 	conf, err := hadoopconf.Load(o)
 	if err != nil {
 		return nil, err
 	}
-	options, err := clientOptions(&admin.Site{Conf: conf}, u.Host)
+	site := &admin.Site{Conf: conf}
+	p, err := findInHDFS(ctx, site, name)
+	if err = cmp.Or(site.Err, err); err == nil {
+		p.caller, err = admin.NewCaller(conf)
+	}
 	if err != nil {
-		return nil, err
+		return nil, fmt.Errorf("%s: %w", name, err)
 	}
-	if err := identify(ctx, &options, conf); err != nil {
-		return nil, fmt.Errorf("%s: %w", place, err)
-	}
-	s := newHDFSStore(ctx, options, path.Clean(u.Path))
+	s := newHDFSStore(ctx, p)
 	if err := s.do(func(*session) error { return nil }); err != nil {
-		return nil, errors.Join(fmt.Errorf("%s: %w", place, err), s.close())
+		return nil, errors.Join(fmt.Errorf("%s: %w", name, err), s.close())
 	}
-	return &Target{store: s, root: s.root, nameNodes: options.Addresses}, nil
+	t := &Target{store: s, root: p.root}
+	for _, n := range p.nameNodes {
+		t.nameNodes = append(t.nameNodes, n.Address)
+	}
+	return t, nil
 }
 
-// clientOptions chooses the NameNodes itself: the library would mix those of all nameservices.
-func clientOptions(s *admin.Site, authority string) (hdfs.ClientOptions, error) {
-	keys := make(map[string]string)
-	for _, key := range []string{"hadoop.security.authentication", "dfs.namenode.kerberos.principal", "dfs.data.transfer.protection",
-		"dfs.encrypt.data.transfer", "dfs.client.use.datanode.hostname"} {
-		keys[key] = s.Get(key, authority)
+func findInHDFS(ctx context.Context, s *admin.Site, name string) (p hdfsPlace, err error) {
+	u, err := url.Parse(name)
+	if err != nil || u.Path == "" || u.User != nil || u.RawQuery+u.Fragment != "" {
+		return p, refusef("write hdfs://NAMESERVICE/PATH or hdfs://HOST:PORT/PATH")
 	}
-	o := hdfs.ClientOptionsFromConf(keys)
-	for _, id := range s.NameNodeIDs(authority) {
-		key := "dfs.namenode.rpc-address." + authority + "." + id
-		if s.Get(key) == "" {
-			return o, cmp.Or(s.Err, refusef("%s is not set", key))
+	if fs, err := url.Parse(s.Get("fs.defaultFS")); err == nil && u.Host == "" && fs.Scheme == u.Scheme {
+		u.Host = fs.Host
+	}
+	if u.Path = path.Clean(u.Path); u.Scheme == "viewfs" {
+		if u, err = followMount(s, u); err != nil {
+			return p, err
 		}
-		o.Addresses = append(o.Addresses, admin.RPCAddress(s.Get(key)))
 	}
-	if len(o.Addresses) == 0 {
-		o.Addresses = []string{admin.RPCAddress(cmp.Or(s.Get("dfs.namenode.rpc-address."+authority), authority))}
+	if u.Host == "" {
+		return p, refusef("fs.defaultFS names no HDFS: write hdfs://NAMESERVICE/PATH or hdfs://HOST:PORT/PATH")
 	}
-	return o, s.Err
+	ns := u.Host
+	if u.Port() == "8020" && s.Get("dfs.client.failover.proxy.provider."+u.Hostname()) != "" {
+		ns = u.Hostname()
+	}
+	p.root, p.byHostname = u.Path, strings.EqualFold(s.Get("dfs.client.use.datanode.hostname", ns), "true")
+	p.protection = strings.Fields(strings.ReplaceAll(strings.ToLower(s.Get("dfs.data.transfer.protection", ns)), ",", " "))
+	if i := slices.IndexFunc(p.protection, func(level string) bool { return qops[level] == "" }); i >= 0 {
+		return p, refusef("dfs.data.transfer.protection has %q: set authentication, integrity or privacy", p.protection[i])
+	}
+	p.keyProvider = cmp.Or(s.Get("hadoop.security.key.provider.path"), s.Get("dfs.encryption.key.provider.uri"))
+	p.nameNodes, err = nameNodesOf(ctx, s, ns)
+	return p, err
 }
 
-// identify sets the user as Hadoop's client does.
-func identify(ctx context.Context, o *hdfs.ClientOptions, conf *hadoopconf.Configuration) error {
-	if o.KerberosClient == nil {
-		if o.User = os.Getenv("HADOOP_USER_NAME"); o.User != "" {
-			return nil
+// nameNodesOf returns those of a nameservice, or else the one with that address. Routers count as NameNodes.
+func nameNodesOf(ctx context.Context, s *admin.Site, ns string) (all []admin.NameNode, err error) {
+	ids := s.NameNodeIDs(ns)
+	if len(ids) == 0 {
+		return []admin.NameNode{{Nameservice: ns, Address: admin.RPCAddress(cmp.Or(s.Get("dfs.namenode.rpc-address."+ns), ns))}}, nil
+	}
+	for _, id := range ids {
+		text := s.Get("dfs.namenode.rpc-address." + ns + "." + id)
+		if text == "" {
+			continue
 		}
-		me, err := osuser.Current()
-		if err != nil {
-			return fmt.Errorf("set HADOOP_USER_NAME: %w", err)
+		host, port, _ := net.SplitHostPort(admin.RPCAddress(text))
+		hosts := []string{host}
+		if strings.EqualFold(s.Get("dfs.client.failover.resolve-needed."+ns), "true") {
+			if hosts, err = net.DefaultResolver.LookupHost(ctx, host); err != nil {
+				return nil, err
+			}
 		}
-		o.User = me.Name
-		return nil
+		for _, host := range hosts {
+			all = append(all, admin.NameNode{ID: id, Nameservice: ns, Address: net.JoinHostPort(host, port)})
+		}
 	}
-	settings, err := hadoopconf.ReadClient(conf)
-	if err != nil {
-		return err
+	if len(all) == 0 {
+		return nil, refusef("dfs.namenode.rpc-address.%s.%s is not set", ns, ids[0])
 	}
-	krb5, err := settings.Security.LoadKrb5Conf()
-	if err != nil {
-		return err
+	return all, nil
+}
+
+// followMount returns the place in HDFS that a mount table has for u (viewfs.InodeTree).
+func followMount(s *admin.Site, u *url.URL) (*url.URL, error) {
+	table := "fs.viewfs.mounttable." + cmp.Or(u.Hostname(), s.Get("fs.viewfs.mounttable.default.name.key"), "default") + "."
+	link, rest := cmp.Or(s.Get(table+"linkMergeSlash"), s.Get(table+"linkFallback")), u.Path
+	for _, p := range s.Conf.Properties() {
+		key, inTable := strings.CutPrefix(p.Key, table)
+		kind, mount, _ := strings.Cut(key, "/")
+		mount = path.Clean("/" + mount)
+		below, mounted := strings.CutPrefix(u.Path+"/", mount+"/")
+		switch {
+		case !inTable || !mounted && !strings.HasPrefix(kind, "linkRegex."):
+		case kind != "link.":
+			return nil, refusef("%s is not supported: name the place as hdfs://NAMESERVICE/PATH", p.Key)
+		case len(below) < len(rest): // the longest mount point
+			link, rest = s.Get(p.Key), below
+		}
 	}
-	login, err := kerberos.LoginFromCache(os.Getenv, krb5)
-	if err != nil {
-		return err
+	to, err := url.Parse(link)
+	if err != nil || to.Scheme != "hdfs" {
+		return nil, refusef("%s* has no link from there to hdfs://", table)
 	}
-	var services []string // as the library will name them
-	for _, address := range o.Addresses {
-		host, _, _ := net.SplitHostPort(address)
-		services = append(services, strings.Replace(o.KerberosServicePrincipleName, "/_HOST", "/"+host, 1))
-	}
-	o.KerberosClient, err = login.Client(ctx, services...)
-	return err
+	to.Path = path.Join("/", to.Path, rest)
+	return to, nil
 }

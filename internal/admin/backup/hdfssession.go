@@ -1,34 +1,48 @@
 package backup
 
 import (
-	"bufio"
+	"bytes"
+	"cmp"
 	"context"
+	"encoding/binary"
 	"errors"
 	"fmt"
-	"io"
 	"net"
+	"path"
 	"slices"
+	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/colinmarc/hdfs/v2"
+	"google.golang.org/protobuf/encoding/protowire"
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/known/emptypb"
+
+	"gojn/hadooprpc"
+	"gojn/hadooprpc/rpcpb"
+	"gojn/internal/admin"
 )
 
 const (
-	// The limits of each read and write of a connection. A DataNode gives up on the next of a pipeline after 65 s.
-	nameNodeTimeout = time.Minute
-	dataNodeTimeout = 75 * time.Second
+	nameNodeTimeout = time.Minute // of each call
 	// connectTimeout limits the search for the active NameNode, of which each has headStart before the next is asked too.
 	connectTimeout = 20 * time.Second
 	headStart      = 300 * time.Millisecond
 )
 
-// session is a client of the library with its connections. After a failure it is not used again: the library goes on with a
-// connection that has timed out or ended.
+// session is a client of the library for one NameNode, with its connections. After a failure it is not used again.
 type session struct {
 	*hdfs.Client
+	hdfsPlace
+	life  context.Context
 	end   context.CancelFunc // closes all connections, which the library does not
-	owner *hdfs.FileStatus   // of the target, or of the directory in which it will be
+	rpc   *hadooprpc.Client
+	owner *hdfs.FileStatus // of the target, or of the directory in which it will be
+
+	pipelines sync.Map    // by a file's name, the []dataNode of the block that is being written
+	cutOff    atomic.Bool // a connection to a DataNode has failed
 }
 
 // catch turns a panic into an error: the library trusts the lengths and optional fields of an answer.
@@ -38,127 +52,247 @@ func catch(err *error) {
 	}
 }
 
-// connect returns the first session that gets an answer, of one that begins with each NameNode. The library leaves a standby, but
-// waits for one that is frozen.
-func connect(ctx context.Context, o hdfs.ClientOptions, root string) (*session, error) {
+// errDenied is a NameNode's refusal of the connection.
+var errDenied = errors.New("access is denied")
+
+// connect returns a session with the first NameNode that answers as the active one.
+func (p *hdfsPlace) connect(ctx context.Context) (*session, error) {
 	type result struct {
 		*session
 		err error
 	}
-	search, stop := context.WithTimeoutCause(ctx, connectTimeout, fmt.Errorf("no active NameNode of %v answers", o.Addresses))
+	search, stop := context.WithTimeout(ctx, connectTimeout)
 	defer stop()
-	results := make(chan result)
-	for i := range o.Addresses {
-		own := o
-		own.Addresses = slices.Concat(o.Addresses[i:], o.Addresses[:i])
+	results, taken := make(chan result), make(chan struct{})
+	defer close(taken)
+	for i, n := range p.nameNodes {
 		go func() {
-			select {
-			case <-time.After(time.Duration(i) * headStart):
-			case <-search.Done():
-				return
+			s := &session{hdfsPlace: *p}
+			s.life, s.end = context.WithCancel(ctx)
+			keep := context.AfterFunc(search, s.end)
+			err := admin.Sleep(search, time.Duration(i)*headStart)
+			if err == nil {
+				err = s.open(n)
 			}
-			life, end := context.WithCancel(ctx)
-			keep := context.AfterFunc(search, end)
-			s := &session{end: end}
-			err := s.open(life, own, root)
-			keep()
+			if remote, ok := errors.AsType[*hadooprpc.RemoteError](err); ok && remote.Fatal && !notActive(remote) {
+				err = fmt.Errorf("%w: %s", errDenied, firstLine(remote.Message))
+			} else if ok {
+				err = errors.New(firstLine(remote.Message))
+			}
+			if !keep() {
+				err = errors.New("no answer")
+			}
+			if err != nil {
+				s.close()
+				s, err = nil, fmt.Errorf("NameNode %s: %w", n.Address, err)
+			}
 			select {
 			case results <- result{s, err}:
-				if err == nil {
-					return
-				}
-			case <-search.Done():
+			case <-taken:
+				s.close()
 			}
-			s.close()
 		}()
 	}
-	var err error
-	for range o.Addresses {
-		select {
-		case r := <-results:
-			if err = r.err; !transient(err) {
-				return r.session, err
-			}
-		case <-search.Done():
-			return nil, context.Cause(search)
+	var failures []string
+	denied := 0
+	for range p.nameNodes {
+		r := <-results
+		if errors.Is(r.err, errDenied) {
+			denied++
 		}
+		// A missing ticket cache must not pass for a missing entry.
+		if !transient(r.err) && !missing(r.err) && !errors.Is(r.err, errDenied) || denied == len(p.nameNodes) {
+			return r.session, r.err
+		}
+		failures = append(failures, r.err.Error())
 	}
-	return nil, err
+	return nil, errors.New(strings.Join(failures, "; "))
 }
 
-func (s *session) open(life context.Context, o hdfs.ClientOptions, root string) (err error) {
+func notActive(e *hadooprpc.RemoteError) bool {
+	return strings.HasSuffix(e.Class, ".StandbyException") || strings.HasSuffix(e.Class, ".ObserverRetryOnActiveException")
+}
+
+func (s *session) open(n admin.NameNode) (err error) {
 	defer catch(&err)
-	var left sync.Map // the library would go round for ever between NameNodes that take seconds to fail
-	o.NamenodeDialFunc = func(_ context.Context, _, address string) (net.Conn, error) {
-		if cause, again := left.LoadOrStore(address, fmt.Errorf("%s is not the active NameNode", address)); again {
-			return nil, cause.(error)
-		}
-		conn, err := dial(life, address, nameNodeTimeout)
-		if err != nil {
-			left.Store(address, err)
-			return nil, err
-		}
-		return excludingConn{conn}, nil
+	conn := &relay{session: s}
+	rpc, secure, err := s.caller.Connect(s.life, n, func(ctx context.Context, address string) (_ net.Conn, err error) {
+		conn.Conn, err = dialer.DialContext(ctx, "tcp", address)
+		return conn.Conn, err
+	})
+	if err != nil {
+		return err
 	}
-	o.DatanodeDialFunc = func(_ context.Context, _, address string) (net.Conn, error) {
-		return dial(life, address, dataNodeTimeout)
+	s.rpc = rpc
+	// An observer may answer reads from an old namespace, but not this. Other answers, as in safe mode, are those of an active one.
+	_, err = s.ask("renewLease", appendField(nil, 1, "journalnode"))
+	if remote, ok := errors.AsType[*hadooprpc.RemoteError](err); err != nil && (!ok || remote.Fatal || notActive(remote)) {
+		return err
+	}
+	defaults, err := s.ask("getServerDefaults", nil)
+	if err != nil {
+		return err
+	}
+	s.keyProvider = cmp.Or(string(field(field(defaults, 1), 9)), s.keyProvider) // the NameNode's word comes first
+	o := hdfs.ClientOptions{Addresses: []string{n.Address}, User: s.caller.User, UseDatanodeHostname: s.byHostname,
+		NamenodeReadTimeout: nameNodeTimeout, NamenodeWriteTimeout: nameNodeTimeout,
+		NamenodeDialFunc: func(context.Context, string, string) (net.Conn, error) { return conn, rpc.Err() },
+		DatanodeDialFunc: func(_ context.Context, _, address string) (net.Conn, error) { return s.dialDataNode(address) }}
+	// As in SaslDataTransferClient.send. The library takes the least that it may accept, and those names ascend.
+	if number(field(defaults, 1), 6) != 0 { // serverDefaults.encryptDataTransfer
+		o.DataTransferProtection = "privacy"
+	} else if secure && len(s.protection) > 0 {
+		o.DataTransferProtection, o.SkipSaslForPrivilegedDatanodePorts = slices.Min(s.protection), true
 	}
 	if s.Client, err = hdfs.NewClient(o); err != nil {
 		return err
 	}
-	if s.owner, err = s.ownerOf(root); err == nil {
-		_, err = s.ServerDefaults() // the library keeps them, without a lock
+	if err := s.findOwner(s.root); err != nil {
+		return err
+	}
+	_, err = s.ServerDefaults() // the library keeps them, without a lock
+	return err
+}
+
+// findOwner looks at dir or, if that is missing, at its nearest parent.
+func (s *session) findOwner(dir string) error {
+	info, err := s.Stat(dir)
+	if missing(err) && dir != "/" {
+		return s.findOwner(path.Dir(dir))
+	} else if err != nil {
+		return err
+	}
+	s.owner, _ = info.Sys().(*hdfs.FileStatus)
+	if zone, _ := s.ask("getEZForPath", appendField(nil, 1, dir)); field(zone, 1) != nil { // without an answer, cipherOf finds out
+		_, err = s.keyServers(number(field(zone, 1), 3))
 	}
 	return err
 }
 
 func (s *session) close() {
+	if s == nil {
+		return
+	}
 	if s.end(); s.Client != nil {
 		_ = s.Close()
 	}
 }
 
-func dial(life context.Context, address string, timeout time.Duration) (net.Conn, error) {
-	conn, err := (&net.Dialer{Timeout: 10 * time.Second}).DialContext(life, "tcp", address)
-	if err != nil {
+// ask makes a call of ClientNamenodeProtocol.proto.
+func (s *session) ask(method string, request []byte) ([]byte, error) {
+	var in, out emptypb.Empty // it keeps the fields that it does not know
+	if err := proto.Unmarshal(request, &in); err != nil {
 		return nil, err
 	}
-	return &boundedConn{conn, bufio.NewReaderSize(conn, 64<<10), timeout, context.AfterFunc(life, func() { _ = conn.Close() })}, nil
+	if err := s.rpc.Call(s.life, method, &in, &out); err != nil {
+		return nil, err
+	}
+	return proto.Marshal(&out)
 }
 
-// boundedConn ends at its first failure, so that one wait is not followed by another.
-type boundedConn struct {
+// forward is ask with what the library's calls lack, and without what it must not see.
+func (s *session) forward(method string, request []byte) ([]byte, error) {
+	switch method {
+	case "addBlock":
+		return s.addBlock(request)
+	case "create":
+		const createFlag, shouldReplicate = 4, 0x80 // also in a directory with erasure coding
+		flags := number(request, createFlag) | shouldReplicate
+		request = protowire.AppendVarint(protowire.AppendTag(slices.Clone(request), createFlag, protowire.VarintType), flags)
+	}
+	answer, err := s.ask(method, request)
+	switch first := field(answer, 1); {
+	case first == nil:
+	case method == "create" || method == "getFileInfo":
+		answer = appendField(nil, 1, string(without(first, fileEncryptionInfo)))
+	case method == "getBlockLocations": // clear underConstruction: the file of a backup that was killed counts as cut
+		answer = appendField(answer, 1, "\x18\x00")
+	}
+	return answer, err
+}
+
+// relay is the library's connection to a NameNode, and hands its calls to our own client. The library's would guess the NameNode's
+// principal from its address, and neither sign nor encrypt requests. Deadlines and Close reach the socket.
+type relay struct {
 	net.Conn
-	in      *bufio.Reader
-	timeout time.Duration
-	release func() bool
+	session *session
+	answer  bytes.Buffer
+	err     error
 }
 
-func (c *boundedConn) Read(p []byte) (int, error) {
-	if c.in.Buffered() == 0 {
-		_ = c.SetReadDeadline(time.Now().Add(c.timeout)) // fails only if Read does
+// Write gets each call at once: a length, two headers and the request.
+func (r *relay) Write(p []byte) (int, error) {
+	rest := p[min(4, len(p)):]
+	var parts [3][]byte
+	for i := range parts {
+		var n int
+		if parts[i], n = protowire.ConsumeBytes(rest); n < 0 {
+			return len(p), nil // the greeting
+		}
+		rest = rest[n:]
 	}
-	n, err := c.in.Read(p)
-	if errors.Is(err, io.EOF) { // the library takes that for the block's end, and asks the same DataNode again for ever
-		err = &net.OpError{Op: "read", Net: "tcp", Addr: c.RemoteAddr(), Err: errors.New("the connection has ended")}
+	id := uint32(protowire.DecodeZigZag(number(parts[0], 3)))
+	header := &rpcpb.RpcResponseHeaderProto{CallId: &id, Status: rpcpb.RpcResponseHeaderProto_SUCCESS.Enum()}
+	result, err := r.session.forward(string(field(parts[1], 1)), parts[2])
+	if remote, ok := errors.AsType[*hadooprpc.RemoteError](err); ok && notActive(remote) {
+		err = errors.New(firstLine(remote.Message))
+	} else if ok {
+		header.Status, header.ExceptionClassName, header.ErrorMsg, err = rpcpb.RpcResponseHeaderProto_ERROR.Enum(), &remote.Class, &remote.Message, nil
 	}
-	return n, c.closeAfter(err)
+	head, _ := proto.Marshal(header) // it has the required fields
+	answer := protowire.AppendBytes(protowire.AppendBytes(nil, head), result)
+	r.answer.Write(append(binary.BigEndian.AppendUint32(nil, uint32(len(answer))), answer...))
+	r.err = err
+	return len(p), nil
 }
 
-func (c *boundedConn) Write(p []byte) (int, error) {
-	_ = c.SetWriteDeadline(time.Now().Add(c.timeout))
-	n, err := c.Conn.Write(p)
-	return n, c.closeAfter(err)
-}
-
-func (c *boundedConn) closeAfter(err error) error {
-	if err != nil {
-		_ = c.Close()
+func (r *relay) Read(p []byte) (int, error) {
+	if r.err != nil {
+		return 0, r.err
 	}
-	return err
+	return r.answer.Read(p)
 }
 
-func (c *boundedConn) Close() error {
-	c.release()
-	return c.Conn.Close()
+// The library's messages are internal, so these work on the bytes of a protobuf message. They stop where it is malformed.
+
+func eachField(message []byte, visit func(n protowire.Number, whole, value []byte)) {
+	for {
+		n, kind, size := protowire.ConsumeField(message)
+		if size < 0 {
+			return
+		}
+		value := message[protowire.SizeTag(n):size]
+		if kind == protowire.BytesType {
+			value, _ = protowire.ConsumeBytes(value)
+		}
+		visit(n, message[:size], value)
+		message = message[size:]
+	}
+}
+
+func field(message []byte, wanted protowire.Number) (last []byte) {
+	eachField(message, func(n protowire.Number, _, value []byte) {
+		if n == wanted {
+			last = value
+		}
+	})
+	return last
+}
+
+func number(message []byte, n protowire.Number) uint64 {
+	value, _ := protowire.ConsumeVarint(field(message, n))
+	return value
+}
+
+func without(message []byte, unwanted protowire.Number) (rest []byte) {
+	eachField(message, func(n protowire.Number, whole, _ []byte) {
+		if n != unwanted {
+			rest = append(rest, whole...)
+		}
+	})
+	return rest
+}
+
+func appendField(message []byte, n protowire.Number, value string) []byte {
+	return protowire.AppendString(protowire.AppendTag(message, n, protowire.BytesType), value)
 }

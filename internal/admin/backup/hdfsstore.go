@@ -3,13 +3,12 @@ package backup
 import (
 	"cmp"
 	"context"
+	"crypto/cipher"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
 	"math"
-	"net"
-	"os"
 	"path"
 	"strings"
 	"sync"
@@ -23,11 +22,10 @@ import (
 	"gojn/internal/base/shell"
 )
 
-// hdfsStore counts a file as durable when it is closed and the NameNode knows its replicas: the library has no hsync.
+// hdfsStore counts a file as durable when it is closed and the NameNode knows its replicas.
 type hdfsStore struct {
-	ctx     context.Context
-	options hdfs.ClientOptions
-	root    string
+	ctx context.Context
+	hdfsPlace
 	pause   time.Duration // before the second try; it doubles
 	hurried atomic.Bool   // a call has failed for good: the next, perhaps of thousands, do not wait as long
 
@@ -39,28 +37,25 @@ type hdfsStore struct {
 
 const hdfsTries = 8
 
-func newHDFSStore(ctx context.Context, o hdfs.ClientOptions, root string) *hdfsStore {
+var errChecksums = errors.New("each replica has an invalid checksum")
+
+func newHDFSStore(ctx context.Context, p hdfsPlace) *hdfsStore {
 	life, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	release := context.AfterFunc(ctx, func() { time.AfterFunc(500*time.Millisecond, cancel) }) // time to remove what is half written
-	return &hdfsStore{ctx: ctx, options: o, root: root, pause: 100 * time.Millisecond, life: life, end: func() { release(); cancel() }}
+	return &hdfsStore{ctx: ctx, hdfsPlace: p, pause: 100 * time.Millisecond, life: life, end: func() { release(); cancel() }}
 }
 
 // transient reports whether err is not the answer of a working NameNode.
 func transient(err error) bool {
 	if remote := hdfs.Error(nil); errors.As(err, &remote) {
-		return strings.HasSuffix(remote.Exception(), ".RetriableException") || noDataNodeLeft(err)
+		return strings.HasSuffix(remote.Exception(), ".RetriableException")
 	}
-	for _, answer := range []error{fs.ErrNotExist, fs.ErrExist, fs.ErrPermission, fs.ErrInvalid, syscall.ENOTEMPTY} {
+	for _, answer := range []error{fs.ErrNotExist, fs.ErrExist, fs.ErrPermission, fs.ErrInvalid, syscall.ENOTEMPTY, errDenied} {
 		if errors.Is(err, answer) {
 			return false
 		}
 	}
 	return err != nil && !Refused(err)
-}
-
-func noDataNodeLeft(err error) bool {
-	remote := hdfs.Error(nil)
-	return errors.As(err, &remote) && strings.Contains(remote.Message(), "excluded in this operation")
 }
 
 // do calls op until its result is not transient, each time in a new session.
@@ -72,19 +67,28 @@ func (s *hdfsStore) do(op func(*session) error) error {
 				s.drop(c)
 			}
 		}
-		if c != nil && errors.Is(err, fs.ErrPermission) {
-			return unreadable{fmt.Errorf("%w: if another user has written there, run as the superuser: hdfs dfs -chown -R USER %s", err, shell.Quote(s.root))}
-		} else if !transient(err) {
-			return err
+		if transient(err) {
+			if try < hdfsTries && (try < 2 || !s.hurried.Load()) && admin.Sleep(s.ctx, s.pause<<(try-1)) == nil {
+				continue
+			}
+			s.hurried.Store(true)
 		}
-		if try < hdfsTries && (try < 2 || !s.hurried.Load()) && admin.Sleep(s.ctx, s.pause<<(try-1)) == nil {
-			continue
+		switch remote := hdfs.Error(nil); {
+		case err == nil:
+		case errors.As(err, &remote):
+			err = fmt.Errorf("%w: %s", err, firstLine(remote.Message()))
+		case errors.Is(err, fs.ErrPermission):
+			err = fmt.Errorf("%w: if another user has written there, run as the superuser: hdfs dfs -chown -R USER %s", err, shell.Quote(s.root))
+		case c != nil && err.Error() == "invalid checksum" && !c.cutOff.Load():
+			err = errChecksums
 		}
-		if s.hurried.Store(true); c == nil || errors.As(err, new(*net.OpError)) {
-			return unreadable{err}
-		}
-		return err
+		return unread(err)
 	}
+}
+
+func firstLine(message string) string {
+	line, _, _ := strings.Cut(message, "\n") // Java's stack follows
+	return fmt.Sprintf("%.300s", line)
 }
 
 func (s *session) call(op func(*session) error) (err error) {
@@ -96,7 +100,7 @@ func (s *hdfsStore) session() (*session, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.current == nil {
-		c, err := connect(s.life, s.options, s.root)
+		c, err := s.connect(s.life)
 		if err != nil {
 			return nil, err
 		}
@@ -156,11 +160,7 @@ func (s *hdfsStore) read(name string, use func(io.Reader) error) error {
 	if err := s.do(r.open); err != nil {
 		return err
 	}
-	err := use(r)
-	if err != nil && r.failure != nil { // in whatever words use has put it
-		return r.failure
-	}
-	return err
+	return useWatched(r, use)
 }
 
 // hdfsReader goes on where it was after a failure.
@@ -170,31 +170,27 @@ type hdfsReader struct {
 	offset  int64
 	session *session
 	file    *hdfs.FileReader
-	failure error
+	cipher  cipher.Stream // nil outside of encryption zones
 }
 
-// checkedRead is less than the 512 bytes that a checksum covers. Given room for those, the library reads into the caller's buffer
-// and, if the checksum is wrong, returns the bytes without an error. Given less, it checks first and turns to the next replica.
-const checkedRead = 256
-
 func (r *hdfsReader) Read(p []byte) (n int, err error) {
-	atEnd := false
-	r.failure = r.store.do(func(c *session) error {
+	err = r.store.do(func(c *session) error {
 		err := r.open(c)
-		for err == nil && n < len(p) {
-			var got int
-			got, err = r.file.Read(p[n:min(n+checkedRead, len(p))])
-			n, r.offset = n+got, r.offset+int64(got)
+		if err != nil {
+			return err
 		}
-		if atEnd = err == io.EOF && r.file != nil; atEnd { //nolint:errorlint // a wrapped one is the end of a connection
+		if n, err = r.file.Read(p); n > 0 || err == io.EOF { //nolint:errorlint // a wrapped one is the end of a connection
 			return nil
 		}
 		return err
 	})
-	if atEnd && n == 0 {
+	if r.cipher != nil {
+		r.cipher.XORKeyStream(p[:n], p[:n])
+	}
+	if r.offset += int64(n); err == nil && n == 0 && len(p) > 0 {
 		return 0, io.EOF
 	}
-	return n, r.failure
+	return n, err
 }
 
 func (r *hdfsReader) open(c *session) error {
@@ -202,10 +198,13 @@ func (r *hdfsReader) open(c *session) error {
 		return nil
 	}
 	r.reset()
-	f, err := c.Open(r.name)
-	if err == nil {
-		err = checkPlain(r.name, f.Stat())
+	if r.offset == 0 {
+		var err error
+		if r.cipher, err = c.cipherOf(r.name); err != nil {
+			return err
+		}
 	}
+	f, err := c.Open(r.name)
 	if err == nil {
 		_, err = f.Seek(r.offset, io.SeekStart)
 	}
@@ -220,31 +219,6 @@ func (r *hdfsReader) reset() {
 		_ = r.file.Close()
 	}
 	r.session, r.file = nil, nil
-}
-
-var errEncryptionZone = refusef("encryption zones are not supported: name a directory outside of them")
-
-// checkPlain refuses the files whose blocks the library would mistake for their content.
-func checkPlain(name string, info os.FileInfo) error {
-	switch status, _ := info.Sys().(*hdfs.FileStatus); {
-	case status.GetEcPolicy() != nil:
-		return refusef("%s: erasure coding is not supported: use a directory with hdfs ec -setPolicy -replicate", name)
-	case status.GetFileEncryptionInfo() != nil:
-		return errEncryptionZone
-	}
-	return nil
-}
-
-// ownerOf returns the status of name or, if that is missing, of its nearest parent.
-func (s *session) ownerOf(name string) (*hdfs.FileStatus, error) {
-	info, err := s.Stat(name)
-	if missing(err) && name != "/" {
-		return s.ownerOf(path.Dir(name))
-	} else if err != nil {
-		return nil, err
-	}
-	status, _ := info.Sys().(*hdfs.FileStatus)
-	return status, nil
 }
 
 // handOver does for a superuser what ownedFS does for root. Other users are denied it.
@@ -277,16 +251,13 @@ func (s *hdfsStore) mkdirAll(dir string) error {
 	return s.mkdir(dir)
 }
 
-// write goes through a local file: the library cannot recover a pipeline, so a failure means writing all again.
+// write goes through a local file, as a failure means writing all again.
 func (s *hdfsStore) write(name string, fill func(io.Writer) error) error {
-	spool, err := os.CreateTemp("", "journalnode")
+	spool, err := admin.TempFile()
 	if err != nil {
-		return fmt.Errorf("no place for a file on its way to HDFS, set TMPDIR: %w", err)
-	}
-	defer spool.Close()
-	if err := os.Remove(spool.Name()); err != nil {
 		return err
 	}
+	defer spool.Close()
 	if err := fill(spool); err != nil {
 		return err
 	}
@@ -308,10 +279,7 @@ func (s *hdfsStore) upload(c *session, name string, content io.Reader) (err erro
 		return err
 	}
 	f, err := c.CreateFile(name, defaults.Replication, defaults.BlockSize, fileMode)
-	var remote hdfs.Error
-	if errors.As(err, &remote) && remote.Exception() == "org.apache.hadoop.hdfs.UnknownCryptoProtocolVersionException" {
-		return errEncryptionZone
-	} else if err != nil {
+	if err != nil {
 		return err
 	}
 	defer func() {
@@ -319,12 +287,12 @@ func (s *hdfsStore) upload(c *session, name string, content io.Reader) (err erro
 			_ = f.Close() // it ends the library's goroutines
 		}
 	}()
-	info, err := c.Stat(name)
-	if err != nil {
+	stream, err := c.cipherOf(name)
+	if err := cmp.Or(err, c.handOver(name)); err != nil {
 		return err
 	}
-	if err := cmp.Or(checkPlain(name, info), c.handOver(name)); err != nil {
-		return err
+	if stream != nil {
+		content = cipher.StreamReader{S: stream, R: content}
 	}
 	if _, err = io.Copy(f, content); err == nil {
 		err = f.Close()
@@ -332,12 +300,8 @@ func (s *hdfsStore) upload(c *session, name string, content io.Reader) (err erro
 	for pause := 5 * time.Millisecond; hdfs.IsErrReplicating(err) && pause < nameNodeTimeout/2; pause *= 2 {
 		err = cmp.Or(admin.Sleep(s.ctx, pause), f.Close())
 	}
-	if noDataNodeLeft(err) {
-		excluded.forgive()
-	} else if pipeline := pipelineOf(f); transient(err) && len(pipeline) > 0 {
-		if _, failed := c.Stat(name); failed == nil { // else it was the NameNode, or the session's end
-			excluded.blame(pipeline, err)
-		}
+	if pipeline, found := c.pipelines.LoadAndDelete(name); found && hdfs.IsErrWritePipelineFailed(err) {
+		excluded.blame(c.life, pipeline.([]dataNode))
 	}
 	return err
 }

@@ -3,6 +3,7 @@ package backup
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/binary"
 	"errors"
@@ -11,17 +12,16 @@ import (
 	"io"
 	"net"
 	"strings"
-	"sync/atomic"
 	"testing"
 	"time"
 
-	"github.com/colinmarc/hdfs/v2"
 	"google.golang.org/protobuf/encoding/prototext"
 	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/reflect/protoregistry"
 
+	"gojn/internal/admin"
 	"gojn/internal/testing/nodetest"
 )
 
@@ -82,9 +82,9 @@ func fakeHDFS(t *testing.T, addBlock func(request []byte), dataNodes ...string) 
 	}
 	return serveTCP(t, func(in *bufio.Reader, conn net.Conn) {
 		_, _ = in.Discard(7)
-		for id, size := 0, uint32(0); binary.Read(in, binary.BigEndian, &size) == nil; id++ {
+		for id, size := -1, uint32(0); binary.Read(in, binary.BigEndian, &size) == nil; id++ {
 			call := make([]byte, size)
-			if _, err := io.ReadFull(in, call); err != nil || id == 0 { // the connection's context
+			if _, err := io.ReadFull(in, call); err != nil || id < 0 { // the connection's context
 				continue
 			}
 			_, n := protowire.ConsumeBytes(call)
@@ -127,7 +127,11 @@ func replica(t *testing.T, flip, cut int) string {
 }
 
 func storeAt(ctx context.Context, t *testing.T, nameNodes ...string) *hdfsStore {
-	s := newHDFSStore(ctx, hdfs.ClientOptions{Addresses: nameNodes, User: "u"}, "/saved")
+	p := hdfsPlace{root: "/saved", caller: &admin.Caller{User: "u"}}
+	for _, address := range nameNodes {
+		p.nameNodes = append(p.nameNodes, admin.NameNode{Address: address})
+	}
+	s := newHDFSStore(ctx, p)
 	s.pause = time.Microsecond
 	t.Cleanup(func() { _ = s.close() })
 	return s
@@ -156,6 +160,9 @@ func TestHDFSReadsAroundFaults(t *testing.T) {
 		"a dead DataNode":     {[]string{nodetest.FreePort(t), replica(t, -1, -1)}, "<nil> false"},
 		"no good replica":     {[]string{replica(t, 700, -1), replica(t, 701, -1)}, "invalid checksum true"},
 		"no DataNode":         {[]string{nodetest.FreePort(t)}, "connection refused false"},
+		"one bad, one away":   {[]string{nodetest.FreePort(t), replica(t, 700, -1)}, " false"},
+		"no location":         {nil, "no available datanodes false"},
+		"no DataNode's words": {[]string{serveTCP(t, func(in *bufio.Reader, conn net.Conn) { _, _ = conn.Write([]byte("\x01\xff")); frozen(in, conn) })}, " false"},
 	} {
 		err := readWhole(storeAt(t.Context(), t, fakeHDFS(t, nil, c.dataNodes...)))
 		if got := fmt.Sprint(err, " ", isDamage(err)); !strings.HasSuffix(got, c.want) {
@@ -174,20 +181,60 @@ func TestHDFSLeavesAFrozenNameNode(t *testing.T) {
 	}
 }
 
-// This also fails if a new version of the library has other fields than pipelineOf reads.
-func TestHDFSExcludesADeadDataNode(t *testing.T) {
-	t.Cleanup(func() { excluded.nodes = nil })
-	dead := nodetest.FreePort(t)
-	var naming atomic.Int32
-	s := storeAt(t.Context(), t, fakeHDFS(t, func(request []byte) {
-		m := message("hdfs.AddBlockRequestProto", "")
-		if err := proto.Unmarshal(request, m); err != nil {
-			t.Error(err)
-		} else if _, nodes, _ := strings.Cut(fmt.Sprint(m), "excludeNodes"); strings.Contains(nodes, dead) {
-			naming.Add(1)
+func TestHDFSExcludesDataNodes(t *testing.T) {
+	refusing := func() string { return serveTCP(t, func(in *bufio.Reader, _ net.Conn) { _, _ = in.ReadByte() }) }
+	for want, pipeline := range map[string][]string{
+		"-,2":       {refusing(), refusing(), nodetest.FreePort(t)}, // a dead one, wherever it is
+		"-,0,1,2,0": {refusing(), refusing(), refusing()},
+	} {
+		named := make(chan string, hdfsTries)
+		s := storeAt(t.Context(), t, fakeHDFS(t, func(request []byte) {
+			m, positions := message("hdfs.AddBlockRequestProto", ""), ""
+			if err := proto.Unmarshal(request, m); err != nil {
+				t.Error(err)
+			}
+			for i, address := range pipeline {
+				positions += strings.Repeat(fmt.Sprint(i), strings.Count(fmt.Sprint(m), address+`"`))
+			}
+			named <- cmp.Or(positions, "-")
+		}, pipeline...))
+		err := writeText(s, "/saved", "file", "text")
+		excluded.forgive()
+		var got []string
+		for len(named) > 0 {
+			got = append(got, <-named)
 		}
-	}, dead))
-	if err := writeText(s, "/saved", "file", "text"); err == nil || naming.Load() != hdfsTries-1 {
-		t.Errorf("%v; %d requests name it", err, naming.Load())
+		if err == nil || !strings.HasPrefix(strings.Join(got, ","), want) {
+			t.Errorf("%v; the requests name %v, want %s", err, got, want)
+		}
+	}
+}
+
+// The library gets the preferred level first, and no frame on which it would panic.
+func TestHDFSWatchesSASL(t *testing.T) {
+	step := func(text string) string {
+		return string(protowire.AppendBytes(nil, encoded("hdfs.DataTransferEncryptorMessageProto", text)))
+	}
+	challenge, done := step(`status:SUCCESS payload:'nonce="n",qop="auth,auth-int,auth-conf"'`), step("status:SUCCESS")
+	for _, c := range []struct{ levels, sent, want string }{
+		{"integrity privacy", challenge, `qop="auth-int,auth,auth-conf"`},
+		{"authentication", challenge + done + "\xff\xff\xff\xff", "\xff\xff\xff\xff"},
+		{"privacy", challenge + step("status:SUCCESS cipherOption{suite:AES_CTR_NOPADDING}") + "\xff\xff\xff\xff", "\xff\xff\xff\xff"},
+		{"privacy", challenge + done + "\xff\xff\xff\xff", "a frame of 4294967295 bytes"},
+		{"integrity", challenge + done + "\x00\x00\x00\x10sixteen bytes...\x00\x00\x00\x05short", "a frame of 5 bytes"},
+		{"privacy", challenge + step(`status:ERROR message:"the token has expired"`), "SASL: the token has expired"},
+		{"privacy", "", "dfs.data.transfer.protection"},
+	} {
+		s := &session{life: t.Context(), hdfsPlace: hdfsPlace{protection: strings.Fields(c.levels)}}
+		conn, err := s.dialDataNode(serveTCP(t, func(in *bufio.Reader, conn net.Conn) {
+			_, _ = in.Discard(4)
+			_, _ = io.WriteString(conn, c.sent)
+		}))
+		nodetest.Must(t, err)
+		_, err = io.WriteString(conn, "\xde\xad\xbe\xef")
+		nodetest.Must(t, err)
+		if got, err := io.ReadAll(conn); !strings.Contains(string(got)+err.Error(), c.want) {
+			t.Errorf("%s: %q, %v; want %q", c.levels, got, err, c.want)
+		}
 	}
 }

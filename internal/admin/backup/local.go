@@ -21,22 +21,22 @@ func (s localStore) list(dir string) (names []string, err error) {
 			names = append(names, e.Name())
 		}
 	}
-	return names, err
+	return names, unread(err)
 }
 
 func (s localStore) read(name string, use func(io.Reader) error) error {
 	f, err := s.fs.OpenFile(name, os.O_RDONLY, 0)
 	if err != nil {
-		return err
+		return unread(err)
 	}
 	defer f.Close()
-	return use(io.NewSectionReader(f, 0, math.MaxInt64))
+	return useWatched(io.NewSectionReader(f, 0, math.MaxInt64), use)
 }
 
 func (s localStore) size(name string) (int64, error) {
 	info, err := s.fs.Stat(name)
 	if err != nil {
-		return 0, err
+		return 0, unread(err)
 	}
 	return info.Size(), nil
 }

@@ -3,12 +3,11 @@ package backup
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
-	"os"
 	"strings"
 	"time"
 
+	"gojn/internal/admin"
 	"gojn/internal/admin/editops"
 	"gojn/storage/editlog"
 )
@@ -56,14 +55,11 @@ func latestTime(segment *io.SectionReader) (latest time.Time, err error) {
 
 // walkSaved is walk for a saved segment, which it checks first.
 func (c *chain) walkSaved(ctx context.Context, e *entry, visit func(operation) bool) error {
-	file, err := os.CreateTemp("", "journalnode")
+	file, err := admin.TempFile()
 	if err != nil {
-		return fmt.Errorf("no place for a segment, set TMPDIR: %w", err)
-	}
-	defer file.Close()
-	if err := os.Remove(file.Name()); err != nil {
 		return err
 	}
+	defer file.Close()
 	if err := c.unpack(ctx, e, file); err != nil {
 		return err
 	}

@@ -32,7 +32,7 @@ func Open(ctx context.Context, name string, conf hadoopconf.Options) (*Target, e
 
 // Open returns the target. It creates nothing.
 func (p *Place) Open(ctx context.Context) (*Target, error) {
-	if strings.HasPrefix(p.name, "hdfs:") {
+	if InHDFS(p.name) {
 		t, err := openHDFS(ctx, p.name, p.conf)
 		if err == nil {
 			t.ends = &p.ends

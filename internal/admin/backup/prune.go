@@ -67,7 +67,9 @@ var errPruned = errors.New("backup --keep has just removed it")
 // failure is the error for a file of an entry that cannot be read.
 func (c *chain) failure(number int, file string, err error) error {
 	if isDamage(err) && !errors.Is(err, context.Canceled) {
-		if names, _ := c.list(c.dir); latestStart(names).number > max(number, c.start.number) {
+		if names, failed := c.list(c.dir); failed != nil { // as after an unmount
+			err = unreadable{failed}
+		} else if latestStart(names).number > max(number, c.start.number) {
 			err = unreadable{errPruned}
 		}
 	}

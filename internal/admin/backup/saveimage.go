@@ -82,7 +82,7 @@ func (s *saver) saveImages(ctx context.Context, continues bool) error {
 		}
 		load := s.loading
 		s.loading = nil
-		if err := s.completeImage(load); err != nil {
+		if err := s.completeImage(ctx, load); err != nil {
 			return err
 		}
 	}
@@ -172,7 +172,7 @@ func (l *imageLoad) run(ctx context.Context, c *chain, template entry, sources [
 }
 
 // completeImage appends an image that has been written.
-func (s *saver) completeImage(load *imageLoad) error {
+func (s *saver) completeImage(ctx context.Context, load *imageLoad) error {
 	defer load.abandon()
 	for i, err := range load.failed {
 		switch {
@@ -190,7 +190,7 @@ func (s *saver) completeImage(load *imageLoad) error {
 	}
 	head := cmp.Or(s.head, new(entry))
 	e.Format, e.Number, e.Saved, e.Previous = entryFormat, head.Number+1, time.Now().UTC(), head.hash
-	err := s.chain.writeEntry(load.dir, e)
+	err := s.chain.writeEntry(ctx, load.dir, e)
 	if err == nil {
 		err = s.chain.renameDir(load.dir, s.chain.dirOf(e.Number))
 	}

@@ -113,28 +113,31 @@ func (c *chain) unpackTail(ctx context.Context, e *entry, w io.Writer) error {
 			return nil
 		}
 		if missing(err) && !began {
-			if from = c.successor(from); from != nil {
+			next, failed := c.successor(from)
+			if from = next; from != nil {
 				continue
+			} else if failed != nil && !isDamage(failed) {
+				err = failed
 			}
 		}
 		return fmt.Errorf("the tail: %s: %w", e.name(), err)
 	}
 }
 
-func (c *chain) successor(tail *entry) *entry {
+func (c *chain) successor(tail *entry) (*entry, error) {
 	if !tail.isTail() {
-		return nil
+		return nil, nil
 	}
-	if e, _ := c.newestTail(tail.Last); e != nil && e.First == tail.First {
-		return e
+	if e, err := c.newestTail(tail.Last); e != nil && e.First == tail.First || err != nil && !isDamage(err) {
+		return e, err
 	}
-	grown, _ := c.since()
+	grown, err := c.since()
 	for _, e := range grown {
 		if !e.isImage() && e.First == tail.First {
-			return e
+			return e, nil
 		}
 	}
-	return nil
+	return nil, err
 }
 
 // begins reports whether r begins with the content of e.
@@ -153,7 +156,7 @@ func (c *chain) writeTail(ctx context.Context, segment, e *entry, fill func(io.W
 			if err := c.write(path.Join(tmp, e.name()+".zst"), func(w io.Writer) error { return c.pack(ctx, e, w, fill) }); err != nil {
 				return err
 			}
-			return c.writeEntry(tmp, e)
+			return c.writeEntry(ctx, tmp, e)
 		})
 	}
 	if err != nil {
@@ -163,14 +166,6 @@ func (c *chain) writeTail(ctx context.Context, segment, e *entry, fill func(io.W
 		return fmt.Errorf("saving the open segment: %w", err)
 	}
 	return nil
-}
-
-func (c *chain) writeEntry(dir string, e *entry) error {
-	text, err := e.seal()
-	if err != nil {
-		return err
-	}
-	return writeText(c.store, dir, entryFile, text)
 }
 
 // dropTails removes those up to a transaction that is saved elsewhere, but keeps that very one if it is the tail.

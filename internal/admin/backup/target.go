@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"cmp"
 	"crypto/rand"
 	"errors"
 	"fmt"
@@ -8,6 +9,7 @@ import (
 	"io/fs"
 	"path"
 	"slices"
+	"syscall"
 )
 
 // Only the owner may read a backup: images and edits have the keys of delegation tokens.
@@ -17,7 +19,7 @@ const (
 )
 
 // store is a file system with absolute paths. What mkdir, mkdirAll, write and renameDir have done is durable when they return.
-// Several goroutines may use it at once.
+// The errors of list, read and size have passed unread. Several goroutines may use it at once.
 type store interface {
 	// list returns the directories in dir, sorted.
 	list(dir string) ([]string, error)
@@ -112,6 +114,36 @@ func missing(err error) bool { return errors.Is(err, fs.ErrNotExist) }
 type unreadable struct{ error }
 
 func (e unreadable) Unwrap() error { return e.error }
+
+// unread marks an error of a store, unless it says that the file is not there or has wrong bytes.
+func unread(err error) error {
+	if err == nil || missing(err) || errors.Is(err, errChecksums) || errors.Is(err, syscall.ENOTDIR) || errors.Is(err, syscall.EISDIR) {
+		return err
+	}
+	return unreadable{err}
+}
+
+// useWatched returns the error of r rather than what use has made of it, which may sound like damage.
+func useWatched(r io.Reader, use func(io.Reader) error) error {
+	w := &watched{Reader: r}
+	if err := use(w); err != nil {
+		return cmp.Or(unread(w.failure), err)
+	}
+	return nil
+}
+
+type watched struct {
+	io.Reader
+	failure error
+}
+
+func (w *watched) Read(p []byte) (int, error) {
+	n, err := w.Reader.Read(p)
+	if err != nil && err != io.EOF {
+		w.failure = err
+	}
+	return n, err
+}
 
 // isDamage reports whether a failure to read an entry is that entry's.
 func isDamage(err error) bool { return err != nil && !errors.As(err, new(unreadable)) }

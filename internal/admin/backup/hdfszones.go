@@ -1,0 +1,86 @@
+package backup
+
+import (
+	"cmp"
+	"context"
+	"crypto/aes"
+	"crypto/cipher"
+	"encoding/base64"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"regexp"
+	"strings"
+)
+
+// The library could ask a KMS itself, but only without a time limit, the site's trust store and our Kerberos, and only for keys of
+// 128 bits. So it is not told that a file is encrypted.
+
+// The numbers of fields of HdfsFileStatusProto.
+const fileEncryptionInfo, ecPolicy = 15, 17
+
+var kmsURI = regexp.MustCompile(`^kms://(https?)@([^:/]+)(:\d+)?(/.*)?$`)
+
+// keyServers returns the URLs of the KMS, or refuses a zone with that CipherSuiteProto.
+func (s *session) keyServers(suite uint64) (urls []string, err error) {
+	const aesCTR = 2
+	m := kmsURI.FindStringSubmatch(s.keyProvider)
+	switch {
+	case m == nil:
+		return nil, refusef("an encryption zone needs kms:// in hadoop.security.key.provider.path, and %q is not supported", s.keyProvider)
+	case suite != aesCTR:
+		return nil, refusef("an encryption zone with another cipher than AES/CTR/NoPadding is not supported")
+	}
+	for host := range strings.SplitSeq(m[2], ";") {
+		urls = append(urls, m[1]+"://"+host+m[3]+strings.TrimSuffix(m[4], "/"))
+	}
+	return urls, nil
+}
+
+// cipherOf returns the stream with which a file is encrypted, nil outside of encryption zones. It refuses a file whose blocks the
+// library would mistake for its content.
+func (s *session) cipherOf(name string) (cipher.Stream, error) {
+	answer, err := s.ask("getFileInfo", appendField(nil, 1, name))
+	info := field(field(answer, 1), fileEncryptionInfo)
+	if field(field(answer, 1), ecPolicy) != nil {
+		return nil, refusef("%s is erasure-coded, which is not supported: copy the backup to a local directory with hdfs dfs -get", name)
+	} else if info == nil {
+		return nil, err
+	}
+	urls, err := s.keyServers(number(info, 1))
+	var key []byte
+	for _, url := range urls {
+		if key, err = s.decryptKey(url, info); err == nil {
+			break
+		}
+	}
+	if err != nil {
+		return nil, err
+	}
+	block, err := aes.NewCipher(key)
+	if iv := field(info, 4); err == nil && len(iv) == aes.BlockSize {
+		return cipher.NewCTR(block, iv), nil
+	}
+	return nil, cmp.Or(err, errors.New("the NameNode has sent no initialization vector for AES"))
+}
+
+// decryptKey asks a KMS for the key in a FileEncryptionInfoProto (KMSClientProvider.decryptEncryptedKey).
+func (s *session) decryptKey(kms string, info []byte) ([]byte, error) {
+	ctx, cancel := context.WithTimeout(s.life, nameNodeTimeout)
+	defer cancel()
+	request, _ := json.Marshal(map[string]any{"material": field(info, 3), "iv": field(info, 4), "name": string(field(info, 5))})
+	status, body, err := s.caller.Post(ctx, kms+"/v1/keyversion/"+url.PathEscape(string(field(info, 6)))+"/_eek?eek_op=decrypt", request)
+	if err != nil {
+		return nil, fmt.Errorf("KMS %s: %v", kms, err) //nolint:errorlint // a missing trust store must not pass for a missing entry
+	}
+	var answer struct {
+		Material        string
+		RemoteException struct{ Message string }
+	}
+	if json.Unmarshal(body, &answer) != nil || status != http.StatusOK {
+		return nil, fmt.Errorf("KMS %s gives no key: %d %s", kms, status, firstLine(cmp.Or(answer.RemoteException.Message, http.StatusText(status))))
+	}
+	return base64.RawURLEncoding.DecodeString(strings.TrimRight(answer.Material, "="))
+}

@@ -1,0 +1,105 @@
+package backup
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+	"strings"
+	"syscall"
+	"testing"
+
+	"gojn/storage/vfs"
+)
+
+// failingFS fails the reads for which fails is true.
+type failingFS struct {
+	vfs.FS
+	fails func() bool
+}
+
+type failingFile struct {
+	vfs.File
+	fails func() bool
+}
+
+func (f failingFS) OpenFile(name string, flag int, perm fs.FileMode) (vfs.File, error) {
+	if flag == os.O_RDONLY && f.fails() {
+		return nil, syscall.EACCES
+	}
+	file, err := f.FS.OpenFile(name, flag, perm)
+	return failingFile{file, f.fails}, err
+}
+
+func (f failingFS) ReadDir(name string) ([]fs.DirEntry, error) {
+	if f.fails() {
+		return nil, syscall.ESTALE
+	}
+	return f.FS.ReadDir(name)
+}
+
+func (f failingFS) Stat(name string) (fs.FileInfo, error) {
+	if f.fails() {
+		return nil, syscall.ENOTCONN
+	}
+	return f.FS.Stat(name)
+}
+
+func (f failingFile) ReadAt(p []byte, at int64) (int, error) {
+	if f.fails() {
+		return 0, syscall.EIO
+	}
+	return f.File.ReadAt(p, at)
+}
+
+// Whichever read of a whole backup fails, once or from then on, no command finds fault with the backup.
+func TestAFailureToReadIsNoDamage(t *testing.T) {
+	w := newWorld(t).set(0, ".1. .2. .3+")
+	w.wantSave("ok")
+	for name, command := range map[string]func() ([]string, error){
+		"verify": func() ([]string, error) { c, err := w.Verify(t.Context(), "ns1", noProgress); return c.Problems, err },
+		"list":   func() ([]string, error) { l, err := w.List(t.Context(), "ns1"); return l.Problems, err },
+		"restore": func() ([]string, error) {
+			p, err := w.plan("latest")
+			if err != nil {
+				return nil, err
+			}
+			return p.Warnings, nil
+		},
+		"backup": func() ([]string, error) {
+			if got := w.save(); strings.Contains(got, "damage") {
+				return nil, errors.New(got)
+			}
+			return append(w.saved.Notes, w.saved.Problems...), nil
+		},
+	} {
+		for _, lasting := range []bool{false, true} {
+			for at, reads := 1, 1; at <= reads+1; at++ {
+				reads = 0
+				w.Target = inMemory(failingFS{w.mem, func() bool { reads++; return reads == at || lasting && reads > at }})
+				if problems, err := command(); len(problems) > 0 || isDamage(err) {
+					t.Errorf("%s, read %d: %q, %v", name, at, problems, err)
+				}
+			}
+		}
+	}
+}
+
+type writeOnlyFS struct{ vfs.FS }
+
+func (f writeOnlyFS) OpenFile(name string, flag int, perm fs.FileMode) (vfs.File, error) {
+	file, err := f.FS.OpenFile(name, flag, perm)
+	return failingFile{file, func() bool { return strings.HasSuffix(name, ".zst") }}, err
+}
+
+// No backup begins, with a segment or with an image, on a target from which it cannot be read; also not in a second run.
+func TestFirstEntryIsReadBack(t *testing.T) {
+	for _, log := range []string{".1. .2+", ".1+"} {
+		w := newWorld(t).set(0, log)
+		w.Target = inMemory(writeOnlyFS{w.mem})
+		for range 2 {
+			if got := w.save(); !strings.HasPrefix(got, "failed") || !strings.Contains(got, "cannot be read back") {
+				t.Errorf("%s: %s", log, got)
+			}
+		}
+	}
+}
