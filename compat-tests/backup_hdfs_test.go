@@ -10,6 +10,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/colinmarc/hdfs/v2"
+
 	"gojn/compat-tests/hadoop"
 	"gojn/compat-tests/workload"
 )
@@ -35,6 +37,16 @@ func flipReplicas(t *testing.T, dir string) {
 	}
 }
 
+// addNoise makes 200 transactions that need two blocks in a backup.
+func addNoise(t *testing.T, client *hdfs.Client, dir string) {
+	t.Helper()
+	for i := range 200 {
+		value := make([]byte, 7500)
+		_, _ = rand.Read(value)
+		check(t, client.SetXAttr(dir, fmt.Sprint("user.noise", i%2), fmt.Sprintf("%x", value)))
+	}
+}
+
 // TestBackup_FaultsOfHDFS: a target with two replicas is read and written with a wrong bit in either, a frozen first NameNode and a
 // frozen or dead DataNode. The superuser's run leaves it its owner's, and it can be pruned.
 func TestBackup_FaultsOfHDFS(t *testing.T) {
@@ -51,14 +63,8 @@ func TestBackup_FaultsOfHDFS(t *testing.T) {
 		defer client.Close()
 		check(t, client.Mkdir("/backups", 0o755))
 		check(t, client.Chown("/backups", "keeper", "keepers"))
-		fill := func() { // a segment that needs two blocks
-			for range 100 {
-				value := make([]byte, 7500)
-				_, _ = rand.Read(value)
-				check(t, client.SetXAttr("/backups", "user.noise", fmt.Sprintf("%x", value)))
-				_, _ = rand.Read(value)
-				check(t, client.SetXAttr("/backups", "user.more", fmt.Sprintf("%x", value)))
-			}
+		fill := func() {
+			addNoise(t, client, "/backups")
 			p.typeOn(nn1, "hdfs dfsadmin -rollEdits")
 		}
 		const target = " -D dfs.ha.namenodes.ns1=nn2,nn1 hdfs://ns1/backups/saved\n"

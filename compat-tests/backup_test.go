@@ -92,11 +92,6 @@ func TestBackup_SecureToHDFS(t *testing.T) {
 			for f in $(ls restored/current/edits_* | head -n -1) restored/current/fsimage_*; do cmp $f nn1/name/current/${f##*/}; done
 			diff <(sort restored/current/VERSION) <(grep -v '^#' nn1/name/current/VERSION | sort)
 			(KRB5CCNAME=FILE:none journalnode backup $all local || test $? = 2) | grep 'run kinit'`
-		if site.Install.Release.Version != hadoop.Hadoop277.Version {
-			script += `
-			hdfs ec -setPolicy -path /saved -policy RS-6-3-1024k
-			(journalnode backup $all $target/coded || test $? = 1) | grep 'erasure coding is not supported'`
-		}
 		t.Log(p.typeOn(p.NameNodes[0], script))
 	}, releases(t)...)
 }

@@ -105,6 +105,8 @@ var releaseTable = func() map[string]in {
 		"TestBackup_AllIsLost":         {nil, only34},
 		"TestBackup_AllIsLostWithJava": {nil, both34},
 		"TestBackup_FaultsOfHDFS":      {nil, only34},
+		"TestBackup_Targets":           {nil, both34},
+		"TestBackup_SecureTargets":     {nil, only34},
 
 		"TestRestore_Steps":          {nil, append(hadoop.AllReleases(), hadoop.Hadoop324)},
 		"TestRestore_KeepsJournal":   {nil, both34},

@@ -18,7 +18,6 @@ var hdfsCommands = map[string]string{
 	"namenode": nameNodeClass,
 	"fsck":     "org.apache.hadoop.hdfs.tools.DFSck",
 	"dfs":      "org.apache.hadoop.fs.FsShell",
-	"ec":       "org.apache.hadoop.hdfs.tools.ECAdmin",
 }
 
 // WriteHDFS writes dir/hdfs: what Hadoop's script of that name does with the installation, which was fetched as jars and

@@ -55,3 +55,9 @@ func (p Properties) write(dir string) error {
 	}
 	return nil
 }
+
+// WriteConf makes a configuration directory of that name in the site, and returns its path.
+func (s *Site) WriteConf(name string, p Properties) (string, error) {
+	dir := filepath.Join(s.Dir, name)
+	return dir, p.write(dir)
+}
