@@ -40,6 +40,7 @@ type target struct {
 	fails, refused string
 	onlyOurs       bool
 	earlier        bool // 0cdd994 must write a backup. Each that it writes must restore
+	notEarlier     bool // 0cdd994 would ask a name server
 }
 
 // targets runs Hadoop's client, our commands and those of the release 0cdd994 side by side. The first NameNode of the pair is saved.
@@ -79,8 +80,10 @@ func newTargets(t *testing.T, ctx context.Context, site *hadoop.Site) *targets {
 }
 
 func (x *targets) driver(name string) *hadoop.Interactive {
-	x.writeFiles(filepath.Join(x.Dir, name+"-conf"), x.sslFiles()) // Hadoop looks for them on the class path
-	return must(x.Driver(x.ctx, name, "Targets", os.DirFS("java/targets"), x.Install.QuickJVM("700m"), nil))(x.t)
+	x.writeFiles(filepath.Join(x.Dir, name+"-conf"), x.sslFiles())                                            // Hadoop looks for them on the class path
+	x.writeFiles(x.Dir, map[string]string{"hosts": "127.0.0.1 localhost " + must(os.Hostname())(x.t) + "\n"}) // it asks no name server
+	flags := append(x.Install.QuickJVM("700m"), "-Djdk.net.hosts.file="+filepath.Join(x.Dir, "hosts"))
+	return must(x.Driver(x.ctx, name, "Targets", os.DirFS("java/targets"), flags, nil))(x.t)
 }
 
 func (x *targets) tool(conf, command string) {
@@ -201,6 +204,9 @@ func (x *targets) tryOurs(row target, place, dir, saved string) (note string, er
 		return nil
 	}
 	err = errors.Join(err, restore(dir))
+	if row.notEarlier {
+		return note, err
+	}
 	if code, out = x.run(row.user, x.backup(x.earlier)+place+dir+"-earlier"); code == 0 {
 		err = errors.Join(err, restore(dir+"-earlier"))
 	} else if row.earlier {
@@ -272,6 +278,8 @@ func TestBackup_SecureTargets(t *testing.T) {
 			x.compare(target{name: "a privileged port", client: keys{transferKey: "privacy"}})
 			x.serve(x.java, 1, keys{"dfs.datanode.address": privilegedAddress(), encryptKey: "true"})
 			x.compare(target{name: "a privileged port, encrypted", client: keys{transferKey: "privacy", encryptKey: ""}})
+		} else {
+			t.Log("privileged ports are left out: they need root")
 		}
 
 		// localhost is the short name of this one.
@@ -317,7 +325,7 @@ func TestBackup_Targets(t *testing.T) {
 		x.usePair()
 		nn2First := keys{"dfs.ha.namenodes.ns1": "nn2,nn1"}
 		x.compare(target{name: "a standby first, which answers reads", url: "hdfs://ns1/", client: nn2First},
-			target{name: "a nameservice with the default port", url: "hdfs://ns1:8020/"},
+			target{name: "a nameservice with the default port", url: "hdfs://ns1:8020/", notEarlier: true},
 			target{name: "a NameNode without an address", url: "hdfs://ns1/", client: keys{"dfs.ha.namenodes.ns1": "nn1,nn2,nn9"}},
 			target{name: "fs.defaultFS", url: "hdfs:///"})
 		if since3 {
@@ -348,6 +356,8 @@ func TestBackup_Targets(t *testing.T) {
 		if l, err := net.Listen("tcp", "127.0.0.1:8020"); err == nil {
 			forward(t, l, "127.0.0.1:"+x.ports[0], func(byte) bool { return true })
 			x.compare(target{name: "the default port", url: "hdfs://127.0.0.1/"})
+		} else {
+			t.Log("the default port is left out:", err)
 		}
 
 		byName := keys{"dfs.client.use.datanode.hostname": "true"}
