@@ -25,6 +25,9 @@ for ARCH in "$@"; do
     ./scripts/install.sh "$work" $prefix "$work/journalnode"
     cp "$work/copyright" "$work$prefix/share/doc/gojn/"
   done
+  # On the way back to release 0cdd994, rpm runs that one's gojn-switch before any script of ours. It would disable a stopped service
+  # whose unit it knows by the first line and does not find in /etc. One that it does not know it leaves to postremove.sh.
+  sed -i '1s/^# gojn as/# Packaged gojn as/' "$work/usr/share/gojn/hadoop-hdfs-journalnode.service"
   find "$work" -exec touch -d "@$SOURCE_DATE_EPOCH" {} +
 
   name=gojn-$VERSION-linux-$ARCH
