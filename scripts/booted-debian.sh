@@ -40,12 +40,14 @@ running_pid() { echo "$(sysd_state) $(pid)"; }
 program() { inside cat "/proc/$(pid)/comm"; }
 log() { inside journalctl --no-pager -o cat -u "$unit"; }
 
-# service_files lists all that the service has below /etc, except the site's settings.
+node() { echo "$(program) $(shows UnitFileState)"; }
+
+# service_files lists all that the service has below /etc and /usr/local/lib, except the site's settings.
 service_files() {
-  inside find /etc -path '/etc/[isr]*' -path "*$unit*" -printf '%p %y %u %m %l\n' -type f -exec sha256sum {} \; | sort
+  inside find /etc /usr/local \( -path '/etc/[isr]*' -o -path '/usr/local/lib/*' \) -path "*$unit*" -printf '%p %y %u %m %l\n' -type f -exec sha256sum {} \; | sort
 }
 
-drop_in() { # drop_in </etc or /usr/lib> <name> <line of [Service]>...
+drop_in() { # drop_in </etc, /usr/lib or the like> <name> <line of [Service]>...
   local dir=$1/systemd/system/$unit.service.d
   inside mkdir -p "$dir"
   printf '%s\n' '[Service]' "${@:3}" | inside tee "$dir/$2" >/dev/null
@@ -98,6 +100,46 @@ await() {
 
 # sysd is what systemctl says in one line, also where it ends with an error.
 sysd() { inside systemctl "$@" 2>&1 | tr '\n' ' '; }
+
+# edit [--full] types systemctl edit, which wants a terminal, and sets a variable in the service.
+edit() {
+  inside install /dev/stdin /root/editor < <(cat <<'END'
+#!/bin/sh
+for file; do :; done
+{ grep -q '^###' "$file" || cat "$file"; printf '[Service]\nEnvironment=EDITED=yes\n'; } >/root/edited
+cat /root/edited >"$file"
+END
+  )
+  inside env SYSTEMD_EDITOR=/root/editor script -qec "systemctl edit $* $unit" /dev/null </dev/null
+}
+edits() { shows Environment | grep -c EDITED; }
+
+start_anew() { # prints the program that a start brings, if any
+  inside systemctl stop $unit 2>/dev/null || true
+  inside systemctl reset-failed $unit 2>/dev/null || true
+  if inside systemctl start $unit 2>/dev/null; then program; else echo nothing; fi
+}
+
+# obeys <when> <program>: systemctl's commands mean to a running and enabled service what they mean to any.
+obeys() {
+  local option
+  for option in '' --runtime; do
+    inside systemctl mask $option $unit || true
+    expect "$1: after mask $option it does not start" nothing start_anew
+    inside systemctl unmask $option $unit
+    expect "after unmask it does" "$2" start_anew
+  done
+  for option in '' --full; do
+    edit $option
+    expect "edit $option changes it" "1 $2" echo "$(edits) $(start_anew)"
+    inside systemctl revert $unit
+    expect "revert undoes that, and no more" "0 $2" echo "$(edits) $(start_anew)"
+  done
+  inside systemctl disable $unit
+  expect "it can be disabled" "$2 disabled" node
+  inside systemctl preset $unit
+  expect "and preset" "$2 enabled" node
+}
 
 # debian makes the root of a release, once.
 debian() {

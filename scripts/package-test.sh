@@ -7,7 +7,8 @@ cd "$(dirname "$0")/.."
 . scripts/booted-debian.sh
 
 new=9999.0.0 # the version to upgrade to
-released=4046bf5d9802e8c05c119afd55f54b30796edcd2 # its packages have the unit below /usr
+# The releases, with the versions that their packages get here. The first has the unit below /usr, the second in /etc.
+declare -A released=([4046bf5]=0.0.0 [0cdd994]=0.0.0+1)
 packages=$scratch/packages
 
 manual_is_tested() {
@@ -20,6 +21,7 @@ manual_is_tested() {
 }
 
 build() {
+  local commit
   mkdir -p "$packages"
   git clone -q . "$scratch/one"
   block package | (cd "$scratch/one" && bash -eu)
@@ -33,9 +35,11 @@ build() {
   make -C "$scratch/one" package ARCHES=amd64
   mv "$scratch/one/dist" "$packages/new"
   stand_ins "$packages/bigtop"
-  git -C "$scratch/one" checkout -q $released
-  make -C "$scratch/one" package ARCHES=amd64 VERSION=0.0.0
-  mv "$scratch/one/dist" "$packages/released"
+  for commit in "${!released[@]}"; do
+    git -C "$scratch/one" checkout -q "$commit"
+    make -C "$scratch/one" package ARCHES=amd64 VERSION="${released[$commit]}"
+    mv "$scratch/one/dist" "$packages/$commit"
+  done
 
   mkdir "$scratch/archive"
   git archive HEAD | tar -x -C "$scratch/archive"
@@ -76,6 +80,7 @@ installs() {
   steps start
   expect "it serves a journal of the first release" "1 journal*: cut*" shows StatusText
   expect "as its user" "hdfs hdfs" inside stat -c '%U %G' "/proc/$(pid)"
+  obeys "$format, newly installed" journalnode
 }
 
 changes_to() { # changes_to <directory> <its version> <the version that runs>
@@ -98,43 +103,148 @@ changes_to() { # changes_to <directory> <its version> <the version that runs>
   await "with its journal" "1 journal*: cut*" shows StatusText
 }
 
+remove() { if [ "$format" = tarball ]; then steps remove-files; else steps "remove-$format"; fi; }
+
 is_removed() {
   local before
   before=$(data)
-  if [ "$format" = tarball ]; then steps remove-files; else steps "remove-$format"; fi
+  remove
   expect "removed, it is stopped" "inactive dead" sysd_state
   expect "no file is left" "" files
   expect "the edits and site files are as they were" "$(grep -v in_use.lock <<<"$before")" grep -v in_use.lock <(data)
 }
 
-add() { if [ "$format" = deb ]; then inside dpkg -i "/mnt/bigtop/$1.deb"; else inside rpm -i "/mnt/bigtop/$1.rpm"; fi; }
-node() { echo "$(program) $(shows UnitFileState)"; }
+add() { if [ "$format" = rpm ]; then inside rpm -i "/mnt/bigtop/$1.rpm"; else inside dpkg -i "/mnt/bigtop/$1.deb"; fi; }
+erase_bigtop() { if [ "$format" = rpm ]; then inside rpm --erase $unit; else inside dpkg --purge $unit; fi; }
 
-# from_release upgrades a running node of release 4046bf5, and goes back to that.
+put() { # put <old, new or a release> installs that
+  if [ "$format $1" = "tarball 4046bf5" ]; then
+    block tarball | grep -v gojn-switch | inside bash -euc 'cd /mnt/4046bf5; . /dev/stdin; systemctl daemon-reload'
+  else
+    steps "$format" "/mnt/$1"
+  fi
+}
+
+# from_release <release> upgrades a running node of that release, and goes back to it.
 from_release() {
   local before
-  if [ "$format" = tarball ]; then
-    block tarball | grep -v gojn-switch | inside bash -euc 'cd /mnt/released; . /dev/stdin; systemctl daemon-reload'
-  else
-    steps "$format" /mnt/released
-  fi
+  put "$1"
   steps start
   before=$(pid)
-  steps "$format" /mnt/old
-  expect "$format: the release's node runs through the upgrade" "active running $before" running_pid
+  put old
+  expect "$format: the node of $1 runs through the upgrade" "active running $before" running_pid
   expect "with the new unit" "*journalnode reload*" shows ExecReload
   expect "which reloads it" "" sysd reload $unit
   restart_machine
   await "and starts at boot" "gojn journalnode $old, *" running_version
-  if [ "$format" != tarball ]; then
+  obeys "upgraded from $1" journalnode
+  if [ "$format $1" != "tarball 4046bf5" ]; then
     before=$(pid)
-    steps "$format" /mnt/released
+    put "$1"
     expect "it runs through the downgrade" "active running $before" running_pid
-    expect "with the release's unit" "*/lib/systemd/system/$unit.service" shows FragmentPath
+    expect "the new unit is gone" "" inside find /usr/local -path '*/systemd/*' -name "$unit*"
+    put old
+    inside systemctl stop $unit
+    put "$1"
     restart_machine
-    await "which starts at boot" "gojn journalnode 0.0.0, *" running_version
+    await "stopped for a downgrade, it starts at boot" "gojn journalnode ${released[$1]}, *" running_version
   fi
   is_removed
+}
+
+# while_masked <release> [--runtime] upgrades a masked node, and goes back.
+while_masked() {
+  put "$1"
+  steps start
+  # Removed in favour of 4046bf5, Bigtop's package has left this.
+  inside install -D /dev/stdin /etc/init.d/$unit < <(cat packaging/linux/testdata/init)
+  inside systemctl mask --now "${@:2}" $unit
+  put old
+  expect "$format: masked under $*, it does not start after the upgrade" nothing start_anew
+  inside systemctl unmask "${@:2}" $unit
+  expect "unmasked, it does" "journalnode journalnode enabled" echo "$(start_anew) $(node)"
+  if [ "$format" != tarball ]; then
+    inside systemctl mask --now "${@:2}" $unit || true
+    put "$1"
+    expect "nor after the downgrade" nothing start_anew
+    inside systemctl unmask "${@:2}" $unit
+    expect "unmasked, it does" journalnode start_anew
+    put old
+  fi
+  inside rm /etc/init.d/$unit
+  is_removed
+}
+
+# over_bigtop: a service that was switched, by this version or by 0cdd994, stays gojn's until it is switched back.
+over_bigtop() {
+  local javas
+  add $unit
+  drop_in /usr/lib vendor.conf ExecStart= 'ExecStart=/bin/sleep 3601'
+  inside systemctl enable --now $unit
+  put old
+  obeys "$format, before the switch" sleep
+  javas=$(service_files)
+  inside gojn-switch to-gojn
+  obeys "after the switch" journalnode
+  inside gojn-switch to-java
+  obeys "after the switch back" sleep
+  expect "Java's service is as it was" "$javas" service_files
+
+  put 0cdd994
+  inside gojn-switch to-gojn
+  put old
+  obeys "switched by 0cdd994" journalnode
+  if [ "$format" != tarball ]; then
+    put 0cdd994
+    expect "it is gojn's after the downgrade" journalnode start_anew
+    inside gojn-switch to-java
+    expect "and that release switches back" "sleep enabled $javas" echo "$(node) $(service_files)"
+    inside gojn-switch to-gojn
+  else
+    inside cp /usr/local/share/gojn/$unit.service /etc/systemd/system/
+  fi
+  inside sed -i '/^\[Service\]/a Environment=EDITED=yes' /etc/systemd/system/$unit.service
+  put old
+  expect "an edited unit in /etc stays through the upgrade" "1 journalnode" echo "$(edits) $(start_anew)"
+  inside systemctl revert $unit
+  expect "and revert gives gojn's own" "0 journalnode" echo "$(edits) $(start_anew)"
+  if [ "$format" != tarball ]; then
+    edit --full
+    put 0cdd994
+    expect "it stays through a downgrade" "1 journalnode" echo "$(edits) $(start_anew)"
+    expect "and is gojn's to that release" "*already*" inside gojn-switch to-gojn
+    put old
+    inside systemctl revert $unit
+  fi
+
+  inside systemctl mask $unit || true
+  remove
+  expect "removed while masked, it leaves the mask" "inactive dead nothing" echo "$(sysd_state) $(start_anew)"
+  inside systemctl unmask $unit
+  expect "and Java's service below that" "sleep $javas" echo "$(start_anew) $(service_files)"
+  erase_bigtop
+  inside rm -r /usr/lib/systemd/system/$unit.service.d
+}
+
+# foreign_usr_local <mount option>: a /usr/local that other machines share, and that is not mounted when systemd reads its units.
+foreign_usr_local() {
+  add $unit
+  inside systemctl daemon-reload
+  inside systemctl enable --now $unit
+  inside mkdir -p /srv/shared
+  inside mount -o "bind,$1" /srv/shared /usr/local
+  put old
+  inside gojn-switch to-gojn
+  expect "$format: nothing is written to a /usr/local that is mounted $1" "" inside ls -A /srv/shared
+  obeys "there" journalnode
+  restart_machine
+  await "gojn starts at boot without it" "journalnode enabled" node
+  put 0cdd994
+  expect "and after a downgrade" "journalnode /etc/systemd/system/$unit.service" echo "$(start_anew) $(shows FragmentPath)"
+  remove
+  expect "removed, it gives the service back" "sleep enabled" node
+  erase_bigtop
+  expect "and leaves no file" "" files
 }
 
 # manager <directory> <argument>... runs apt-get or dnf with a repository of the packages in that directory alone.
@@ -160,9 +270,9 @@ beside_bigtop() {
   inside systemctl enable --now $unit
   before=$(pid) javas=$(service_files)
   if [ "$format" = rpm ]; then
-    expect "control: dnf would replace Bigtop's package by the release" "*replacing*$unit*" manager /mnt/released upgrade --assumeno
+    expect "control: dnf would replace Bigtop's package by the release" "*replacing*$unit*" manager /mnt/4046bf5 upgrade --assumeno
   else
-    expect "control: apt would remove Bigtop's package for the release" "*Remv $unit*" manager /mnt/released install --simulate gojn
+    expect "control: apt would remove Bigtop's package for the release" "*Remv $unit*" manager /mnt/4046bf5 install --simulate gojn
   fi
   manager /mnt/old $upgrade
   expect "$format: an upgrade of the machine does not bring gojn" "" inside sh -c 'command -v journalnode'
@@ -200,7 +310,7 @@ spares_site_unit() {
   before="$(running_pid) $(service_files)"
   expect "a site's own unit is named" "*$unit.service exists and stays*" steps "$format" /mnt/old
   expect "and left alone" "$before" echo "$(running_pid) $(service_files)"
-  if [ "$format" = tarball ]; then steps remove-files; else steps "remove-$format"; fi
+  remove
   expect "also by the removal" "$before" echo "$(running_pid) $(service_files)"
 }
 
@@ -208,12 +318,21 @@ walk() { # walk <format> [Debian package]...
   format=$1
   new_root "$release" "${@:2}"
   boot "$release" --bind-ro="$packages:/mnt"
-  [ "$format" = tarball ] || add hadoop-hdfs
+  add hadoop-hdfs
   installs
   changes_to /mnt/new $new "$old"
   changes_to /mnt/old "$old" $new
   is_removed
-  from_release
+  from_release 4046bf5
+  from_release 0cdd994
+  while_masked 4046bf5
+  while_masked 4046bf5 --runtime
+  while_masked 0cdd994 --runtime
+  over_bigtop
+  case $format in
+  deb) foreign_usr_local rw ;;
+  rpm) foreign_usr_local ro ;;
+  esac
   [ "$format" = tarball ] || beside_bigtop
   spares_site_unit
   halt

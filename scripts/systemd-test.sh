@@ -176,19 +176,18 @@ goes() {
 
 etc_unit=/etc/systemd/system/$unit.service
 switch() { inside gojn-switch "$@" 2>&1 && echo "code 0" || echo "code $?"; }
-node() { echo "$(program) $(shows UnitFileState)"; }
 
 # as_219 leaves out of the unit what systemd 219 ignores, as far as the start depends on it.
 as_219() {
   inside rm -r /var/lib/$unit
-  inside sed -i -e /^StateDirectory/d -e 's/@system-service //' $etc_unit
+  inside sed -i -e /^StateDirectory/d -e 's/@system-service //' "$(shows FragmentPath)"
   inside systemctl daemon-reload
   expect "it starts without StateDirectory and @system-service" "" sysd start $unit
   expect "and reloads" "" sysd reload $unit
   expect "and passes the check" "*code 0" switch check
   expect "an upgrade keeps an edited unit" "*was edited and stays*" switch install
   inside systemctl stop $unit
-  inside cp /usr/local/share/gojn/$unit.service $etc_unit
+  inside cp /usr/local/share/gojn/$unit.service "$(shows FragmentPath)"
   inside systemctl daemon-reload
 }
 
@@ -287,12 +286,76 @@ keeps_state() {
   expect "a stopped and disabled service stays so" "inactive dead disabled" echo "$(sysd_state) $(shows UnitFileState)"
   inside gojn-switch to-java
   expect "also on the way back" "inactive dead $javas" echo "$(sysd_state) $(service_files)"
-  inside rm -r $etc_unit $etc_unit.d /usr/lib/systemd/system/$unit.service.d
+  inside gojn-switch to-gojn --no-check
+  inside systemctl enable $unit
+  inside gojn-switch to-java
+  expect "enabled after the switch, it stays so" enabled shows UnitFileState
+  inside gojn-switch to-gojn --no-check
+  inside systemctl disable $unit
+  inside gojn-switch to-java
+  expect "and disabled" "$javas" service_files
+
+  inside gojn-switch to-gojn --no-check
+  inside systemctl mask $unit || true
+  expect "a masked gojn is not switched back" "*is masked*code 1" switch to-java
+  expect "nor does a removal put a site's unit in the mask's place" "*is masked*code 1" switch uninstall
+  inside systemctl unmask $unit
+  inside gojn-switch to-java
+  inside gojn-switch to-gojn --no-check
+  inside tee $etc_unit <packaging/linux/testdata/java.service >/dev/null
+  inside gojn-switch uninstall
+  expect "a removal finds gojn's unit below one that was put back" "" inside find /usr/local/lib -name "$unit*"
+  inside rm -r /etc/gojn
+  inside rm -r $etc_unit /usr/lib/systemd/system/$unit.service.d
   inside systemctl mask $unit
   inside gojn-switch install
   expect "a masked one is refused" "*is masked*code 1" switch to-gojn
   expect "and stays masked" masked shows LoadState
   inside systemctl unmask $unit
+  expect "unmasked, it is there" journalnode start_anew
+  inside gojn-switch uninstall
+}
+
+# elsewhere <prefix of Java's unit> <of its drop-in>: files that would outrank a unit in /usr/local, or be replaced by it.
+elsewhere() {
+  local java=$1/systemd/system/$unit.service
+  inside install -D -m 644 /dev/stdin "$java" < <(cat packaging/linux/testdata/java.service)
+  drop_in "$2" java.conf ExecStart= 'ExecStart=/bin/sleep 3601'
+  inside systemctl enable --now $unit
+  javas=$(service_files)
+  inside gojn-switch install
+  is_javas "an installation leaves a unit in $1 with a drop-in in $2"
+  inside gojn-switch to-gojn --no-check
+  obeys "switched from that" journalnode
+  inside gojn-switch to-java
+  is_javas "and it comes back"
+  inside systemctl disable --now $unit
+  inside rm -rf "$java" "$2/systemd/system/$unit.service.d"
+}
+
+exported() {
+  echo '/usr/local *(ro)' | inside tee /etc/exports >/dev/null
+  inside gojn-switch install
+  expect "other machines do not get the unit by NFS" /etc/systemd/system.attached/$unit.service shows FragmentPath
+  inside gojn-switch uninstall
+  inside rm /etc/exports
+}
+
+# no_other_place: systemd before 240 does not list system.attached, and /usr/local is a file system of its own.
+no_other_place() {
+  inside ln -s /bin/false /usr/local/bin/systemd-analyze
+  inside mount --bind /usr/local /usr/local
+  expect "with no other place the unit goes into /etc" "*the unit is in /etc/systemd/system, *code 0" switch install
+  expect "and is upgraded there" "*code 0 journalnode" echo "$(switch install) $(start_anew)"
+  inside systemctl mask --runtime $unit
+  expect "mask --runtime holds" nothing start_anew
+  inside systemctl unmask --runtime $unit
+  inside gojn-switch uninstall
+  inside systemctl mask $unit
+  expect "a mask is not replaced" "*is masked*code 0 nothing" echo "$(switch install) $(start_anew)"
+  inside systemctl unmask $unit
+  inside umount --lazy /usr/local
+  inside rm /usr/local/bin/systemd-analyze
 }
 
 # by_hand: the manual of release 4046bf5 had its unit copied into /etc, over that of Java's package.
@@ -357,6 +420,11 @@ for release in "${@:-bookworm}"; do
     switches
     interrupted
     keeps_state
+    elsewhere /usr/local/lib /usr/lib
+    elsewhere /usr/lib /usr/local/lib
+    elsewhere /usr/lib /run
+    exported
+    no_other_place
     by_hand
     init_script
     goes
