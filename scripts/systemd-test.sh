@@ -63,7 +63,7 @@ reloads() {
   inside systemctl stop $unit
 }
 
-# waits_for_journals: a journal whose segment does not open (a pipe without a writer) keeps it from being ready for a while,
+# waits_for_journals: a journal whose epoch cannot be read (a pipe without a writer) keeps it from being ready for a while,
 # not from serving.
 waits_for_journals() {
   local current=/data/1/journal/ns1/current
@@ -75,7 +75,7 @@ cTime=0
 storageType=JOURNAL_NODE
 layoutVersion=-66
 END
-  inside mkfifo "$current/edits_inprogress_0000000000000000001"
+  inside mkfifo "$current/last-promised-epoch"
   inside chown -R hdfs:hadoop /data/1/journal
   inside systemctl start --no-block "$unit"
   await "it serves while a journal opens" "HTTP/1.? 200*" ask 8480 /livez
@@ -83,7 +83,8 @@ END
   expect "and says so" "opening journals;*" shows StatusText
   await "it is ready all the same" "active running" sysd_state
   expect "and says what it waits for" "no journals yet; waiting for the disk of ns1;*" shows StatusText
-  inside timeout 20 dd if=/dev/null of="$current/edits_inprogress_0000000000000000001" 2>/dev/null || true
+  # shellcheck disable=SC2016
+  inside sh -c 'exec 3<>"$0" && rm "$0" && echo 1 >"$0" && echo 1 >&3' "$current/last-promised-epoch"
   await "then it has its journal" "1 journal*: ns1*" shows StatusText
   inside systemctl stop "$unit"
   inside rm -r /data/1/journal/ns1
