@@ -89,10 +89,10 @@ func (c *console) replaceLast() {
 	}
 	j.Kind = hadoop.Ours
 	check(c.t, j.Start(c.ctx))
-	c.want(0, "journalnode join --no-wait", "does not count yet")
+	c.want(0, "journalnode join --no-wait", "has not joined the quorum yet")
 	c.want(0, fmt.Sprintf("diff <(grep = %s/VERSION | sort) <(grep = %s/VERSION | sort)", c.nodes[0].Current(hadoop.JournalID), j.Current(hadoop.JournalID)))
 	c.write("finalize", "start", "write 2")
-	c.want(0, "journalnode join --max-wait 1m", "counts in the quorum")
+	c.want(0, "journalnode join --max-wait 1m", "has joined the quorum")
 }
 
 // TestCommands_JavaNodes: status, safe-to-restart, fsck and join work where all other nodes are Java's. A Java node that was restarted

@@ -64,7 +64,7 @@ func TestFsck_WayBack(t *testing.T) {
 		c.next.Kill()
 		c.start(nodeC)
 		c.fsck(nodeC, 1, "lost committed edits; the edits are on "+c.nodes[nodeC].RPC)
-		c.repair(nodeA, 0, "count as wiped")
+		c.repair(nodeA, 0, "keep this node out of failovers")
 		c.repair(nodeB, 0, "start a NameNode")
 		c.goesOnWithAll()
 
@@ -83,7 +83,7 @@ func TestFsck_WayBack(t *testing.T) {
 		}
 		c.start(c.all()...)
 		c.fsck(nodeC, 1, `went back.*\n.*START NO NAMENODE`)
-		c.repair(nodeA, 0, "count as wiped", "--went-back")
+		c.repair(nodeA, 0, "keep this node out of failovers", "--went-back")
 		c.repair(nodeB, 0, "start a NameNode", "--went-back")
 		c.goesOnWithAll()
 
@@ -99,7 +99,7 @@ func TestFsck_WayBack(t *testing.T) {
 		c.repair(nodeA, 1, "may have more edits")
 		c.repair(nodeB, 1, "may have more edits")
 		c.repair(nodeC, 0, "vote again")
-		c.fsck(nodeC, 1, "counts as wiped")
+		c.fsck(nodeC, 1, "is marked as wiped")
 		c.repair(nodeA, 0, "start a NameNode")
 		c.fsck(nodeC, 0, "in order")
 		c.goesOnWithAll()
@@ -128,7 +128,7 @@ func TestFsck_WayBack(t *testing.T) {
 			c.flipBit(c.openFile(n, first), first+5)
 		}
 		c.start(c.all()...)
-		c.repair(nodeA, 1, "count as wiped", "--accept-loss")
+		c.repair(nodeA, 1, "keep this node out of failovers", "--accept-loss")
 		c.repair(nodeB, 1, "namenode -recover", "--accept-loss")
 		c.repair(nodeC, 1, "namenode -recover", "--accept-loss")
 		must(c.next.Recover(c.ctx))(t)

@@ -31,7 +31,7 @@ func inQuorum(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		check(t, j.Stop())
 		check(t, j.Start(ctx))
 		if j.Kind == hadoop.Ours {
-			p.awaitQuorum(j, false, "may have the writer's segment open")
+			p.awaitQuorum(j, false, "may have the active NameNode's segment open")
 		}
 		p.roll()
 		if j.Kind == hadoop.Ours {
@@ -55,7 +55,7 @@ func inQuorum(t *testing.T, ctx context.Context, site *hadoop.Site) {
 	j := p.Journals[0]
 	check(t, j.Stop())
 	check(t, j.Start(ctx))
-	p.awaitQuorum(j, true, "there is no writer: 3 of 3 nodes")
+	p.awaitQuorum(j, true, "no NameNode is writing: 3 of 3 nodes")
 	must(p.HAAdmin(ctx, "-transitionToActive", "--forceactive", writer.ID))(t)
 	check(t, writer.WaitState(ctx, "active"))
 	p.awaitQuorum(j, true, "is open here")

@@ -39,7 +39,7 @@ groups:
           severity: critical
         annotations:
           summary: 'Cluster {{ $labels.cluster }}: too few JournalNodes take the edits of {{ or $labels.journal "any journal" }}'
-          description: 'Only {{ $value }} JournalNodes take edits, which is no majority: the next edit stops the active NameNode, or has.'
+          description: 'Only {{ $value }} JournalNodes take edits, which is less than a majority: the active NameNode stops at its next edit, or has already stopped.'
           runbook: docs/monitoring.md#journalquorumlost
       - alert: JournalNodesGone
         # For a cluster that is removed on purpose, silence this for a week, or add {cluster!="NAME"} before [7d].

@@ -41,7 +41,7 @@ func goodJournal(jid string) sampleJournal {
 	}
 	return sampleJournal{servlet.JournalHealth{JournalID: jid, Formatted: true, Writing: true, WritingSegment: &first,
 		Space: &servlet.Space{FreeBytes: 71 << 30, TotalBytes: 100 << 30, FreeInodes: 6e6}},
-		servlet.JournalInQuorum{JournalID: jid, InQuorum: true, Reason: "the writer's segment 4812332 is open here"},
+		servlet.JournalInQuorum{JournalID: jid, InQuorum: true, Reason: "the active NameNode's segment 4812332 is open here"},
 		servlet.PageJournal{Promised: 12, WriterEpoch: 12, Writer: "10.20.0.11", LastTxID: 4812790, LastWrite: pageTime.Add(-time.Second),
 			Segments: []servlet.SegmentRange{{State: servlet.Finalized, First: 3801122, Last: 4812331, Segments: 712},
 				{State: servlet.InProgress, First: 4812332, Last: 4812790, Segments: 1}},
@@ -89,7 +89,7 @@ func samplePages() map[string]servlet.Page {
 		"at offset 4711, after txid 4801145: the checksum is wrong"}}
 	h.Sync = &servlet.Sync{MissingSegments: 2}
 	s.inQuorum = servlet.JournalInQuorum{JournalID: "prod", Reason: "the writer sends heartbeats instead of edits; it writes here again after its next roll; " +
-		"jn2.example.com:8485 may have the writer's segment open"}
+		"jn2.example.com:8485 may have the active NameNode's segment open"}
 	j.Lag = 1318
 	j.Segments = []servlet.SegmentRange{{State: servlet.Finalized, First: 3801122, Last: 4500000, Segments: 500},
 		{State: servlet.Missing, First: 4500001, Last: 4520000}, {State: servlet.Finalized, First: 4520001, Last: 4801099, Segments: 122},
@@ -103,11 +103,11 @@ func samplePages() map[string]servlet.Page {
 
 	unformatted := emptyPage()
 	add(&unformatted, sampleJournal{health: servlet.JournalHealth{JournalID: "ns1", NotWriting: "it is not formatted here"},
-		inQuorum: servlet.JournalInQuorum{JournalID: "ns1", InQuorum: true, Reason: "there is no writer: 3 of 3 nodes have no segment open"}})
+		inQuorum: servlet.JournalInQuorum{JournalID: "ns1", InQuorum: true, Reason: "no NameNode is writing: 3 of 3 nodes have no segment open"}})
 	delete(unformatted.Journals, "ns1")
 
 	none := emptyPage()
-	none.InQuorum.Reason = "no journal is here, and there has been no writer"
+	none.InQuorum.Reason = "no journal is here, and no NameNode has written to this node"
 
 	hundred := emptyPage()
 	for i := range 100 {
@@ -142,12 +142,12 @@ func servePage(t *testing.T, p servlet.Page) string {
 // TestPage: at a glance the page says whether the node takes part, what is wrong first, and all that it knows of each journal.
 func TestPage(t *testing.T) {
 	for name, want := range map[string][]string{
-		"healthy": {"Takes part in the quorum", "The writer's segment 4812332 is open here", "71 GiB", "4812790", "10.20.0.11",
+		"healthy": {"Takes part in the quorum", "The active NameNode's segment 4812332 is open here", "71 GiB", "4812790", "10.20.0.11",
 			"712 finalized; in progress from 4812332.", "Highest: 240 ms at 20:28", "jn2.example.com:8485", "up to date"},
 		"degraded": {"Does not take part in the quorum", "The writer sends heartbeats", "Degraded: disk space, damaged segment", "3.0 MiB", "The disk is full", "at offset 4711",
 			"missing 4500001–4520000, 4802001–4803318; damaged 4801100–4801822", "2 segments to be fetched", "1318 ahead", "connection refused", "others may read"},
-		"unformatted": {"Ready for a writer", "There is no writer: 3 of 3 nodes", "It is not formatted here"},
-		"none":        {"No journals yet", "No journal is here, and there has been no writer"},
+		"unformatted": {"Ready for a NameNode", "No NameNode is writing: 3 of 3 nodes", "It is not formatted here"},
+		"none":        {"No journals yet", "No journal is here, and no NameNode has written to this node"},
 		"hundred":     {"Not in the quorum of 1 of 100 journals", "Degraded: 1 of 100 journals", "ns17", "does not vote", "ns42", "not in the quorum", "ns77", "lags", "ns0"},
 	} {
 		got := get(t, servePage(t, samplePages()[name])+"/")

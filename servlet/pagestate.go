@@ -57,7 +57,7 @@ func stateOf(p Page, h JournalHealth) journalState {
 	case !h.Formatted:
 		s.word = "not formatted"
 	default:
-		s.word = "no writer"
+		s.word = "no NameNode writes"
 	}
 	return s
 }

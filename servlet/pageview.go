@@ -145,7 +145,7 @@ func verdict(p Page) (headline, reason string, alarm bool) {
 	case writing:
 		headline = "Takes part in the quorum"
 	default:
-		headline = "Ready for a writer"
+		headline = "Ready for a NameNode"
 	}
 	margin := ""
 	for _, j := range p.Journals {

@@ -450,11 +450,11 @@ func (r *repairs) checkVoteBack(n *node, before, after storage.Contents) {
 
 // fsckPaths are what a repair does and refuses, by its words.
 var fsckPaths = []struct{ name, words string }{
-	{"a node counts as wiped", "count as wiped"},
+	{"a node counts as wiped", "keep this node out of failovers"},
 	{"segments are taken", "take txids"},
 	{"holes are filled", "fill the holes"},
 	{"the last segment is finalized", "finalize "},
-	{"no vote, as the node has only joined", "it does not vote, and the nodes"},
+	{"no vote, as the node has only joined", "this node does not vote, and too few nodes"},
 	{"no vote, as a node is silent", "may have more edits"},
 	{"no vote, as copies contradict each other", "contradicts that of"},
 	{"no vote, as committed txids are gone", "are committed, and no node has them"},

@@ -211,7 +211,7 @@ func (o *night) checkAgreement() {
 		}
 		answers := []bool{seen.InQuorum, q.InQuorum, strings.Contains(string(metrics), `gojn_journal_in_quorum{journal="ns"} 1`)}
 		if h.Replaced == nil { // else the headline is the format
-			answers = append(answers, regexp.MustCompile(`Takes part in the quorum|Ready for a writer`).Match(page))
+			answers = append(answers, regexp.MustCompile(`Takes part in the quorum|Ready for a NameNode`).Match(page))
 		}
 		if slices.Contains(answers, !q.InQuorum) {
 			o.fail(ruleAgree, "of %s, status, /in-quorum, the metric and the page say %v: %q, %q", history.Host(id), answers, seen.Problems, q.Reason)

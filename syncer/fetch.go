@@ -109,7 +109,7 @@ func (r *fetchRound) fetch(ctx context.Context, m journal.MissingSegment) {
 		default:
 			from.failures.Add(1)
 			r.repeated.Log(slog.LevelWarn, "fetching "+from.peer.String(),
-				"a segment cannot be fetched from this node: trying the other nodes", args...)
+				"a segment cannot be fetched from one of the other nodes: trying the rest", args...)
 		}
 	}
 	r.update(func(st *Status) { st.Failed++ })

@@ -20,23 +20,24 @@ import (
 func allowVoteCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "allow-vote",
-		Usage: "let a wiped journal vote, at the risk of losing edits",
-		UsageText: `journalnode allow-vote [--config DIR] [-D key=value]... [-conf FILE]... [--accept-loss] --reason TEXT JOURNAL
+		Usage: "let a wiped node take part in failovers again, at the risk of losing edits",
+		UsageText: `journalnode allow-vote [--config DIR] [-D key=value]... [-conf FILE]... [--accept-loss]
+   --reason TEXT JOURNAL
 
-Lets a journal vote that does not know what it has promised and acknowledged, because it is new or was emptied. /health shows this as
-voteError, and what to do. Run the command on the node's machine or in its container, as the user that runs the node. The node may run.
+A node whose directory is new or was emptied does not know what it has promised and acknowledged, so it does not vote: it takes no part in
+failovers. /health shows this as voteError. This command lets the node vote. Run it on the node's machine or in its container, as the
+node's user. The node may be running.
 
-It is needed only where the nodes that vote can never be a majority, for example after growing from one node to three, and then only on as
-many nodes as are missing. Everywhere else the journal votes again when a NameNode starts a log segment on the node. Therefore
-the command asks the other nodes (dfs.namenode.shared.edits.dir). It refuses if a NameNode could then become active without
-acknowledged edits, or if it cannot find that out.
+Usually the node votes again as soon as a NameNode starts a log segment on it. You need the command only if too few nodes vote to form a
+majority, for example after growing from one node to three, and only on as many nodes as the majority lacks.
 
-The configuration names the journals' directories, this node's address and the other nodes.`,
+The command asks the other nodes of dfs.namenode.shared.edits.dir. It refuses if a NameNode could then become active without acknowledged
+edits, or if it cannot rule that out.`,
 		Args: true,
 		Flags: append(configFlags(),
 			&cli.BoolFlag{Name: "accept-loss",
-				Usage: "do it anyway, if the other nodes are lost for good: EDITS THAT ONLY THEY HAVE ARE LOST"},
-			&cli.StringFlag{Name: "reason", Usage: "why: the node logs `TEXT` at each start until a NameNode has started a segment"}),
+				Usage: "allow the vote although other nodes are lost for good: EDITS THAT ONLY THEY HAVE ARE LOST"},
+			&cli.StringFlag{Name: "reason", Usage: "record `TEXT` as the reason; the node logs it at each start until a NameNode has started a segment"}),
 		Action: allowVote,
 	}
 }

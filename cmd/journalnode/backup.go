@@ -20,23 +20,25 @@ import (
 func backupCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "backup",
-		Usage: "save the edits and the NameNodes' images",
-		UsageText: `journalnode backup [--every DURATION] [--keep PERIOD] [--name-dir DIR]... [--journal NAME]... [--json] [--config DIR] TARGET
+		Usage: "back up the edits and the NameNodes' images",
+		UsageText: `journalnode backup [--every DURATION] [--keep PERIOD] [--name-dir DIR]... [--journal NAME]...
+   [--json] [--config DIR] TARGET
 journalnode backup --list [--journal NAME]... [--json] TARGET
 
-TARGET is a directory or hdfs://NAMESERVICE/PATH of another cluster. Each run adds what it lacks. The exit code is 0 if all that was
-acknowledged before can be restored, 1 if not or for a refusal, and 2 for a failure. With --every only a refusal ends the command.`,
+TARGET is a directory, or hdfs://NAMESERVICE/PATH in another cluster. Each run adds what the backup lacks. The exit code is 0 if every
+edit that was acknowledged before the run can be restored, 1 if not or if the command refuses, and 2 after an error. With --every the
+command keeps running after errors, and ends only if it refuses.`,
 		Args: true,
 		Flags: clusterFlags(append(keeperFlags(), targetConfigFlag(),
-			&cli.DurationFlag{Name: "every", DefaultText: "once", Usage: "keep running, and save each `DURATION`"},
+			&cli.DurationFlag{Name: "every", DefaultText: "once", Usage: "keep running, and save the new edits every `DURATION`"},
 			&cli.StringSliceFlag{Name: "name-dir", KeepSpace: true, DefaultText: "dfs.namenode.name.dir",
-				Usage: "a first backup also takes the older images in this `DIR` of a NameNode"})...),
+				Usage: "in the first backup, also save the older images in the NameNode directory `DIR`"})...),
 		Action: toolAction(1, saveJournals),
 	}
 }
 
 func targetConfigFlag() cli.Flag {
-	return &cli.StringFlag{Name: "target-config", Usage: "`DIR` with the site files for an hdfs:// target, if not those of --config"}
+	return &cli.StringFlag{Name: "target-config", Usage: "read the site files for an hdfs:// target in `DIR`, not in the directory of --config"}
 }
 
 // targetConf checks the arguments that name a backup's place.

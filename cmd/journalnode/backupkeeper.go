@@ -18,7 +18,7 @@ import (
 func keeperFlags() []cli.Flag {
 	return []cli.Flag{
 		&cli.BoolFlag{Name: "list", Usage: "save nothing; show what can be restored, without reading the data"},
-		&cli.StringFlag{Name: "keep", DefaultText: "all", Usage: "remove what no restore to the last `PERIOD` needs, such as 30d or 12h"},
+		&cli.StringFlag{Name: "keep", DefaultText: "all", Usage: "keep what a restore to any time in the last `PERIOD` (such as 30d or 12h) needs, and remove the rest"},
 		&cli.StringFlag{Name: "metrics-file", Usage: "write the backup's age to `FILE`, for the textfile collector of node_exporter"},
 	}
 }

@@ -26,11 +26,11 @@ func benchCommand() *cli.Command {
 		CustomHelpTemplate: subcommandsHelp,
 		Subcommands: []*cli.Command{{
 			Name:  "disk",
-			Usage: "measure the latency of small syncs",
+			Usage: "measure how long the disk takes to write and sync a small batch of edits",
 			UsageText: `journalnode bench disk [--duration DURATION] [--json] [--config DIR] [DIR]
 
-It writes a file of up to 64 MiB in DIR, by default dfs.journalnode.edits.dir, and removes it. A node on that disk is slower meanwhile.
-The exit code is 0 for good or usable, 1 for too slow or unsafe, and 2 for a failure.`,
+The command writes a file of up to 64 MiB in DIR, by default dfs.journalnode.edits.dir, and then removes the file. A node that uses the
+same disk is slower meanwhile. The exit code is 0 if the disk is good or usable, 1 if it is too slow or unsafe, and 2 after an error.`,
 			Args: true,
 			Flags: append([]cli.Flag{&cli.DurationFlag{Name: "duration", Value: 15 * time.Second, Usage: "measure for up to `DURATION`"}, jsonFlag()},
 				configFlags()...),

@@ -12,11 +12,12 @@ import (
 func checkCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "check",
-		Usage: "find out whether gojn would work on this machine, beside the node that runs",
+		Usage: "check whether gojn would work on this machine, without disturbing a running node",
 		UsageText: `journalnode check [--json] [--config DIR] [-D key=value]... [-conf FILE]...
 
-Run it as the service's user, with the options and the environment of a start; those of a JVM are accepted too. It changes nothing of
-the node that runs, and takes neither its ports nor its lock. It ends within 15 seconds. The exit code is 1 if a line has failed, else 0.`,
+Run the command as the service's user, with the options and the environment that the node would start with. JVM options are accepted too.
+The command does not change a running node, and takes neither its ports nor its lock. It ends within 15 seconds. The exit code is 1 if a
+check has failed, and otherwise 0.`,
 		Flags:  append([]cli.Flag{jsonFlag()}, configFlags()...),
 		Action: lenientAction(0, checkMachine),
 	}

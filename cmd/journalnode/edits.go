@@ -36,9 +36,9 @@ func editsCommand() *cli.Command {
 
 const editsSourceHelp = `
 
-SOURCE is a segment, which may be compressed with zstd, or - for standard input; a directory with segments, a journal's or
-NameNode's directory, or a directory with journals; a backup, also at hdfs://; or the word quorum for the running nodes. The default
-is dfs.journalnode.edits.dir. It is only read, and its node may be running.`
+SOURCE is a segment file, which may be compressed with zstd; "-" for standard input; a directory with segments or journals; a NameNode's
+directory; a backup, also at hdfs://; or the word "quorum" for the running nodes. The default is dfs.journalnode.edits.dir. The command
+only reads the source, so its node may be running.`
 
 // editsAction is toolAction for a command that may be stuck in a read or a write, which no signal ends: on a pipe, a terminal or a
 // disk that hangs. After Ctrl-C it gets a moment to tidy up, and is then left behind.
@@ -73,16 +73,16 @@ func txidFlags(more ...cli.Flag) []cli.Flag {
 // filterFlags are those of a command that can also choose operations by their content.
 func filterFlags(more ...cli.Flag) []cli.Flag {
 	return append([]cli.Flag{
-		&cli.StringFlag{Name: "from", Usage: "begin at `TXID|TIME`; a time has its zone, as in 2026-03-01T14:05Z"},
+		&cli.StringFlag{Name: "from", Usage: "begin at `TXID|TIME`; a time must include its zone, as in 2026-03-01T14:05Z"},
 		&cli.StringFlag{Name: "to", Usage: "end at `TXID|TIME`"},
-		&cli.StringSliceFlag{Name: "op", Usage: "only the operation `NAME`, such as OP_DELETE or delete,rename,rename_old"},
+		&cli.StringSliceFlag{Name: "op", Usage: "select only the operation `NAME`, such as OP_DELETE or delete,rename,rename_old"},
 		&cli.StringSliceFlag{Name: "path", KeepSpace: true,
-			Usage: "only operations on `SUBTREE`, and deletes, renames and snapshots of directories above it"},
+			Usage: "select only operations on `SUBTREE`, and deletes, renames and snapshots of directories above it"},
 	}, more...)
 }
 
 func layoutFlag() cli.Flag {
-	return &cli.IntFlag{Name: "layout", DefaultText: "none", Usage: "the layout `VERSION` of a segment whose header is damaged, such as -67"}
+	return &cli.IntFlag{Name: "layout", DefaultText: "none", Usage: "assume the layout `VERSION`, such as -67, for a segment whose header is damaged"}
 }
 
 // limits reads --from and --to.

@@ -12,12 +12,13 @@ func editsCutCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "cut",
 		Usage: "copy a range of transactions to a new segment",
-		UsageText: `journalnode edits cut [--from TXID] [--to TXID] --output FILE|DIR [--journal NAME] [--json] [SOURCE]...
+		UsageText: `journalnode edits cut [--from TXID] [--to TXID] --output FILE|DIR [--journal NAME] [--json]
+   [SOURCE]...
 
-Refuses, with exit code 1, if a transaction of the range is missing, or if the output exists or is in a node's directory.` + editsSourceHelp,
+The command refuses, with exit code 1, if a transaction of the range is missing, or if the output file exists or is in a node's directory.` + editsSourceHelp,
 		Args: true,
 		Flags: editsFlags(txidFlags(
-			&cli.StringFlag{Name: "output", Usage: "write the new `FILE`; in a directory it gets the name of a finalized segment"},
+			&cli.StringFlag{Name: "output", Usage: "write the new segment to `FILE`; in a directory, the file is named like a finalized segment"},
 			layoutFlag())...),
 		Action: editsAction(-1, cutEdits),
 	}

@@ -19,9 +19,9 @@ func editsDiffCommand() *cli.Command {
 		Usage: "compare the transactions of two files, directories, backups or nodes",
 		UsageText: `journalnode edits diff [--from TXID] [--to TXID] [--journal NAME]... [--json] A B
 
-A and B are sources as for "edits ls", or running nodes of dfs.namenode.shared.edits.dir: host, host:port or URL. With a node or
-the quorum only finalized segments are compared. The exit code is 0 if both have the same transactions and no damage or gap,
-else 1.`,
+A and B are sources as for "edits ls", or running nodes of dfs.namenode.shared.edits.dir, given as host, host:port or URL. If one of them
+is a node or the quorum, only finalized segments are compared. The exit code is 0 if A and B have the same transactions and no damage or
+gap, and otherwise 1.`,
 		Args:   true,
 		Flags:  editsFlags(txidFlags()...),
 		Action: editsAction(2, diffEdits),

@@ -17,18 +17,18 @@ func editsDumpCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "dump",
 		Usage: "print each operation as text, JSON, or the XML of hdfs oev",
-		UsageText: `journalnode edits dump [--format text|json|xml] [--op NAME]... [--path SUBTREE]... [--from TXID|TIME] [--to TXID|TIME]
-   [--journal NAME] [--follow | SOURCE...]
+		UsageText: `journalnode edits dump [--format text|json|xml] [--op NAME]... [--path SUBTREE]...
+   [--from TXID|TIME] [--to TXID|TIME] [--journal NAME] [--follow | SOURCE...]
 
-Text has a line for each operation: txid, time, opcode, path and the other fields. Damaged places are skipped and named on
-standard error, and the exit code is then 1. Several sources are read as one log, in the order of their txids.
+The text format has a line for each operation: txid, time, opcode, path and the other fields. The command skips damaged places and names
+them on standard error, and the exit code is then 1. Several sources are read as one log, in the order of their txids.
 
---follow prints the edits of the running nodes as soon as no recovery can drop them, from now on or from --from.` + editsSourceHelp,
+--follow prints each edit of the running nodes as soon as no recovery can drop it. It begins with the next edit, or at --from.` + editsSourceHelp,
 		Args: true,
 		Flags: editsFlags(filterFlags(
 			&cli.BoolFlag{Name: "follow", Usage: "print new edits of the running nodes until Ctrl-C or --to"},
-			&cli.StringFlag{Name: "format", Value: "text", Usage: "print `FORMAT`: text, json or xml"},
-			&cli.StringFlag{Name: "oev", Usage: "print the XML of Hadoop `MAJOR`, 2 or 3; by default of the one that writes the segment's layout"},
+			&cli.StringFlag{Name: "format", Value: "text", Usage: "print the operations as `FORMAT`: text, json or xml"},
+			&cli.StringFlag{Name: "oev", Usage: "print XML as Hadoop `MAJOR` (2 or 3) does; by default the segment's layout version decides"},
 			layoutFlag())...),
 		Action: editsAction(-1, dumpEdits),
 	}

@@ -19,7 +19,8 @@ func editsLsCommand() *cli.Command {
 		Usage: "list segments, and the gaps between them",
 		UsageText: `journalnode edits ls [--journal NAME]... [--json] [SOURCE]...
 
-Believes the names of finalized segments; verify reads them. The exit code is 1 if it finds something wrong.` + editsSourceHelp,
+The command takes the txids of a finalized segment from its file name; "edits verify" reads the contents. The exit code is 1 if something
+is wrong.` + editsSourceHelp,
 		Args:   true,
 		Flags:  editsFlags(),
 		Action: editsAction(-1, func(t *tool) error { return listEdits(t, edits.List, printEditsTable) }),
@@ -32,7 +33,7 @@ func editsVerifyCommand() *cli.Command {
 		Usage: "check the checksum and the order of every transaction",
 		UsageText: `journalnode edits verify [--journal NAME]... [--json] [SOURCE]...
 
-Names each damaged place and what can be saved. The exit code is 1 if it finds something wrong.` + editsSourceHelp,
+The command names each damaged place, and the transactions that can be saved. The exit code is 1 if something is wrong.` + editsSourceHelp,
 		Args:   true,
 		Flags:  editsFlags(),
 		Action: editsAction(-1, func(t *tool) error { return listEdits(t, edits.Verify, printEditsVerdict) }),

@@ -16,13 +16,14 @@ func editsStatsCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "stats",
 		Usage: "count operations by kind, directory, client and time",
-		UsageText: `journalnode edits stats [--depth N] [--top N] [--op NAME]... [--path SUBTREE]... [--from TXID|TIME] [--to TXID|TIME]
-   [--journal NAME] [--json] [SOURCE]...
+		UsageText: `journalnode edits stats [--depth N] [--top N] [--op NAME]... [--path SUBTREE]...
+   [--from TXID|TIME] [--to TXID|TIME] [--journal NAME] [--json] [SOURCE]...
 
-Shows what floods a log. With very many directories or clients their figures are approximate, and say so.` + editsSourceHelp,
+Use this command to find out what floods the edit log. If there are very many directories or clients, their figures are approximate, and
+the output says so.` + editsSourceHelp,
 		Args: true,
 		Flags: editsFlags(filterFlags(
-			&cli.IntFlag{Name: "depth", Value: 3, Usage: "count directories `N` levels deep"},
+			&cli.IntFlag{Name: "depth", Value: 3, Usage: "group the operations by directory, down to `N` levels"},
 			&cli.IntFlag{Name: "top", Value: 10, Usage: "show the `N` busiest directories and clients"},
 			layoutFlag())...),
 		Action: editsAction(-1, countEdits),

@@ -14,8 +14,8 @@ import (
 func configFlags() []cli.Flag {
 	return []cli.Flag{
 		&cli.StringFlag{Name: "config", EnvVars: []string{"HADOOP_CONF_DIR"},
-			Usage: "read core-site.xml and hdfs-site.xml in `DIR`; without one there are only built-in defaults"},
-		&cli.StringSliceFlag{Name: "D", Usage: "set `key=value`, in place of what any file says of the key"},
+			Usage: "read core-site.xml and hdfs-site.xml in `DIR`; without a directory, the built-in defaults apply"},
+		&cli.StringSliceFlag{Name: "D", Usage: "set `key=value`, which overrides the key's value in any file"},
 		&cli.StringSliceFlag{Name: "conf", Usage: "read `FILE` too, after the site files"},
 	}
 }

@@ -19,24 +19,28 @@ import (
 func fsckCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "fsck",
-		Usage: "check the segments of all nodes, or of a directory",
+		Usage: "check and repair the journal on all nodes, or in one node's directory",
 		UsageText: `journalnode fsck [--repair] [--journal NAME]... [--json] [--config DIR]
-journalnode fsck [--repair [--dry-run] [--from PATH]... [--went-back] [--accept-loss [--history-of NODE]]] [--journal NAME]... DIRECTORY
+journalnode fsck [--repair [--dry-run] [--from PATH]... [--went-back]
+   [--accept-loss [--history-of NODE]]] [--journal NAME]... DIRECTORY
 
-Reads each finalized segment from each node, checks ranges, checksums and epochs, and names the node that is wrong and the next command.
-With DIRECTORY, an edits directory or a journal's, it checks the files there instead, also while the node runs.
+The command reads each finalized segment from each node, and checks ranges, checksums and epochs. It names each faulty node and the
+command to run next. With DIRECTORY, which is an edits directory or one journal's directory, it checks the files there instead. The node
+may be running during a check.
 
---repair waits until running gojn nodes have replaced what is damaged or missing. With DIRECTORY the command repairs segments and all
-other files itself, for a stopped node of either kind; leave the others running. It prints its plan and keeps the old files.
-The exit code is 0 if nothing is wrong, or not any more; 1 if something is; 2 after an error.`,
+Without DIRECTORY, --repair waits until the running gojn nodes have replaced their damaged or missing segments. With DIRECTORY, the
+command itself repairs the segments and all other files of a gojn or Java node. Stop that node first, and leave the other nodes running.
+The command prints its plan and keeps the old files.
+
+The exit code is 0 if nothing is wrong or all was repaired, 1 if a fault remains, and 2 after an error.`,
 		Args: true,
-		Flags: clusterFlags(&cli.BoolFlag{Name: "repair", Usage: "repair what is found"},
-			&cli.BoolFlag{Name: "dry-run", Usage: "only print the plan"},
+		Flags: clusterFlags(&cli.BoolFlag{Name: "repair", Usage: "repair the faults that the check finds"},
+			&cli.BoolFlag{Name: "dry-run", Usage: "print the plan of the repair, and change nothing"},
 			&cli.StringSliceFlag{Name: "from", KeepSpace: true,
 				Usage: "also take segments from `PATH`: a NameNode's directory, a file in it, or a backup"},
-			&cli.BoolFlag{Name: "went-back", Usage: "the directory is an old copy, as from a snapshot: let it count as wiped"},
-			&cli.BoolFlag{Name: "accept-loss", Usage: "go on without what cannot be had: EDITS MAY BE LOST"},
-			&cli.StringFlag{Name: "history-of", Usage: "give up the edits that contradict those of `NODE`"},
+			&cli.BoolFlag{Name: "went-back", Usage: "treat the directory as an old copy, as from a snapshot: keep the node out of failovers until a NameNode writes to it again"},
+			&cli.BoolFlag{Name: "accept-loss", Usage: "repair even if some edits are in no copy that can be reached: EDITS MAY BE LOST"},
+			&cli.StringFlag{Name: "history-of", Usage: "if the nodes have two histories, keep that of `NODE` and give up the edits that contradict it"},
 			targetConfigFlag(), maxWaitFlag(3*time.Minute)),
 		Action: toolAction(1, checkJournals),
 	}

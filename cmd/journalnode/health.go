@@ -30,26 +30,28 @@ import (
 func healthCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "health",
-		Usage: "ask the running node whether all is well: exit code 0 or 1",
-		UsageText: `journalnode health [--in-quorum | --journals] [--json] [--config DIR] [-D key=value]... [-conf FILE]... [--url URL]... [--timeout DURATION]
+		Usage: "ask the running node whether it is healthy (exit code 0) or not (1)",
+		UsageText: `journalnode health [--in-quorum | --journals] [--json] [--config DIR] [-D key=value]...
+   [-conf FILE]... [--url URL]... [--timeout DURATION]
 
-Asks the running node for /health and prints one line. The exit code is 0 if all is well; it is 1 if not, if the node does not answer, and
-if an argument is wrong. For health checks of containers: no shell is needed.
+The command asks the running node for /health and prints one line. The exit code is 0 if the node is healthy, and 1 if it is not, if it
+does not answer, or if an argument is wrong. A container's health check can run the command without a shell.
 
-The node is asked at its dfs.journalnode.http-address, or with HTTPS_ONLY at its dfs.journalnode.https-address. Its certificate is not
-checked, because it is on this machine. With dfs.client.https.need-auth it gets the certificate of ssl.client.keystore.location if
-hadoop.ssl.require.client.cert is true, and else its own, which its trust store must then trust for clients.
+The node is asked at dfs.journalnode.http-address, or with HTTPS_ONLY at dfs.journalnode.https-address. The node's certificate is not
+checked, because the node is on this machine. With dfs.client.https.need-auth the command presents a certificate: that of
+ssl.client.keystore.location if hadoop.ssl.require.client.cert is true, and otherwise the node's own, which the node's trust store must
+then accept from clients.
 
-With --url other nodes are asked instead: each gets a line, and all must be well. The certificate of an https URL is checked as
-ssl-client.xml says.`,
+With --url the command asks the given nodes instead. It prints a line for each node, and all must be healthy. The certificate of an https
+URL is checked as ssl-client.xml says.`,
 		Flags: append(configFlags(),
 			&cli.BoolFlag{Name: "in-quorum",
-				Usage: "ask for /in-quorum instead, for rolling restarts: exit code 0 if the writer can count on this node, 1 if not or not known"},
+				Usage: "ask for /in-quorum instead, for rolling restarts: the exit code is 0 if the node is in the quorum, and 1 if not or if that is unknown"},
 			&cli.BoolFlag{Name: "journals",
-				Usage: "let only the journals decide the exit code, not the login or downloads: for checks that restart the node"},
+				Usage: "let only the journals decide the exit code, not the Kerberos login or downloads; use this in checks that restart the node"},
 			&cli.StringSliceFlag{Name: "url", Usage: "ask the node at `URL`, for example http://jn1:8480"},
 			jsonFlag(),
-			&cli.DurationFlag{Name: "timeout", Value: 5 * time.Second, Usage: "answer within `DURATION`, for example 500ms"}),
+			&cli.DurationFlag{Name: "timeout", Value: 5 * time.Second, Usage: "wait at most `DURATION` for the answer, for example 500ms"}),
 		Action: health,
 	}
 }
@@ -164,7 +166,7 @@ func askHealth(ctx context.Context, node nodeclient.Client, onlyJournals bool) (
 		}
 	}
 	if len(notWriting) > 0 {
-		text += "; not in the writer's segment: " + joinReasons(notWriting)
+		text += "; not in the active NameNode's segment: " + joinReasons(notWriting)
 	}
 	if faults := faultsOf(unused).Texts(); len(faults) > 0 {
 		text += "; faults of journals that no NameNode uses: " + joinReasons(faults)

@@ -52,7 +52,7 @@ func TestHealthCheckOfANode(t *testing.T) {
 				{nil, []string{"-conf", filepath.Join(conf, "hdfs-site.xml"), "--timeout=30s"}},
 				{[]string{"HADOOP_CONF_DIR=/not/there", "http_proxy=http://127.0.0.1:1"}, nodetest.Defines(keys)},
 			} {
-				if code, line := healthOf(t, way.env, way.args...); code != 0 || !strings.HasPrefix(line, "healthy: 1 journal in order; not in the writer's segment: ns1: ") {
+				if code, line := healthOf(t, way.env, way.args...); code != 0 || !strings.HasPrefix(line, "healthy: 1 journal in order; not in the active NameNode's segment: ns1: ") {
 					t.Errorf("%v %v: code %d, %q", way.env, way.args, code, line)
 				}
 			}
@@ -82,12 +82,12 @@ func TestHealthCheckAnswers(t *testing.T) {
 			{"jid":"b","status":"degraded","damagedSegments":[{"name":"edits_1-2","reason":"bad checksum"}]},
 			{"jid":"c","status":"degraded","spaceError":"the disk is full"}]}`),
 			1, "unhealthy: degraded (503 Service Unavailable): a: no VERSION; b: edits_1-2: bad checksum; c: the disk is full"},
-		{"outside the writer's segment", answers(200, `{"status":"ok","ready":true,"journals":[{"jid":"a","writing":true,"writerError":""},
+		{"outside the active NameNode's segment", answers(200, `{"status":"ok","ready":true,"journals":[{"jid":"a","writing":true,"writerError":""},
 			{"jid":"b","writing":false,"notWriting":"until the next roll","writerError":""}],"asked":["x","y"]}`), 0,
-			"healthy: 2 journals in order; not in the writer's segment: b: until the next roll; clients asked for journals that are not this node's: x; y"},
+			"healthy: 2 journals in order; not in the active NameNode's segment: b: until the next roll; clients asked for journals that are not this node's: x; y"},
 		{"a writer was refused", answers(503, `{"status":"degraded","ready":true,"journals":[{"jid":"b","notWriting":"refused"},
 			{"jid":"a","writerError":"not writable"}]}`), 1,
-			"unhealthy: degraded (503 Service Unavailable): a: not writable; not in the writer's segment: b: refused"},
+			"unhealthy: degraded (503 Service Unavailable): a: not writable; not in the active NameNode's segment: b: refused"},
 		{"names that a terminal obeys", answers(503, `{"status":"degraded","ready":true,"journals":[{"jid":"a\u202eb\u009b31m\u001b[2J\u2028\u200bc",
 			"openError":"x\ty"}]}`), 1, `): a\u202eb\u009b31m\x1b[2J \u200bc: x y`},
 		{"other fields", answers(200, `{"more":[[{"a":[1,{}]}],null],"status":"ok","ready":true,"journals":[{"jid":"a","sync":{"x":[2]}}]}`),

@@ -20,13 +20,15 @@ func joinCommand() *cli.Command {
 		Usage: "bring this machine's new, replaced or emptied node into the quorum",
 		UsageText: `journalnode join [--dry-run] [--roll | --no-wait] [--journal NAME]... [--json] [--config DIR]
 
-Run it on the node's machine as the node's user, before or after the node has started. It formats each journal like those of the other
-nodes, fetches their segments, and waits until a NameNode has started a segment here: only then does the node vote. It deletes nothing,
-and can be run again after Ctrl-C. --roll asks the active NameNode for that segment, which needs an HDFS superuser.
+Run the command on the node's machine as the node's user, before or after the node has started. It formats each journal like those of the
+other nodes, fetches their segments, and waits until a NameNode has started a segment on this node. Only then does the node take part in
+failovers. --roll asks the active NameNode for that segment, which needs an HDFS superuser. The command deletes nothing, and you can run
+it again after Ctrl-C.
 
-The exit code is 0 if the node counts, or with --dry-run and --no-wait if nothing was refused; 1 if not; 2 after an error.`,
-		Flags: clusterFlags(&cli.BoolFlag{Name: "dry-run", Usage: "print what would be done"},
-			&cli.BoolFlag{Name: "no-wait", Usage: "end when the segments are here: for a node that the NameNodes do not know yet"},
+The exit code is 0 if the node has joined the quorum, 1 if not, and 2 after an error. With --dry-run or --no-wait it is 0 if nothing was
+refused.`,
+		Flags: clusterFlags(&cli.BoolFlag{Name: "dry-run", Usage: "print what would be done, and change nothing"},
+			&cli.BoolFlag{Name: "no-wait", Usage: "end as soon as the segments are fetched; use this for a node that the NameNodes do not know yet"},
 			rollFlag(), maxWaitFlag(10*time.Minute)),
 		Action: toolAction(0, joinQuorum),
 	}
@@ -94,9 +96,9 @@ func printJoin(t *tool, plans []*join.Plan, dryRun bool) {
 		case dryRun:
 			t.linef("%s: would %s", p.Journal, steps(p))
 		case p.Counts:
-			t.linef("%s: %s counts in the quorum", p.Journal, p.Node)
+			t.linef("%s: %s has joined the quorum", p.Journal, p.Node)
 		default:
-			t.linef("%s: %s does not count yet", p.Journal, p.Node)
+			t.linef("%s: %s has not joined the quorum yet", p.Journal, p.Node)
 		}
 		if p.Next != "" {
 			t.linef("%s: next: %s", p.Journal, p.Next)

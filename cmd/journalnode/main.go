@@ -64,6 +64,7 @@ func newApp(stdout, stderr io.Writer) *cli.App {
 		ExitErrHandler:            func(*cli.Context, error) {}, // execute prints errors
 	}
 	for _, c := range withSubcommands(app.Commands) {
+		c.UsageText = fillHelp(c.UsageText)
 		c.SkipFlagParsing = true // parseArguments does it
 		c.HideHelp = true        // withCommand finds --help; "help" after a command is an argument
 	}

@@ -17,13 +17,13 @@ import (
 func reloadCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "reload",
-		Usage: "make the running node read its access lists and key stores again, and wait for the result",
+		Usage: "make the running node read its access lists and key stores again",
 		UsageText: `journalnode reload [--pid PID] [--timeout DURATION]
 
-It does what SIGHUP does. Run it as root or as the node's user; systemctl reload does. The exit code is 0 if all was applied, 1 if the node
-keeps something as it was, and 2 if the result is not known.`,
-		Flags: []cli.Flag{&cli.IntFlag{Name: "pid", EnvVars: []string{"MAINPID"}, Usage: "the node is the process `PID`"},
-			&cli.DurationFlag{Name: "timeout", Value: time.Minute, Usage: "wait for up to `DURATION`"}},
+The command does what SIGHUP does, and waits for the result. Run it as root or as the node's user, or use systemctl reload. The exit code
+is 0 if the node has applied all changes, 1 if it keeps an old setting, and 2 if the result is not known.`,
+		Flags: []cli.Flag{&cli.IntFlag{Name: "pid", EnvVars: []string{"MAINPID"}, Usage: "reload the node that runs as process `PID`"},
+			&cli.DurationFlag{Name: "timeout", Value: time.Minute, Usage: "wait at most `DURATION` for the result"}},
 		Action: toolAction(0, reload),
 	}
 }

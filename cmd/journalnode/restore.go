@@ -20,14 +20,16 @@ func restoreCommand() *cli.Command {
 		UsageText: `journalnode restore --to TXID|TIME|latest [--dry-run] [--yes] [--journal NAME] [--json] TARGET DIR
 journalnode restore --dry-run [--journal NAME]... [--json] TARGET
 
-The first form writes the new directory DIR and prints the Hadoop commands that follow; it does not change the cluster. With latest
-they keep a journal that continues the backup; otherwise they move it aside. The second form reads the whole backup and lists what it
-can restore. The exit code is 1 for damage, a gap or a refusal, and 2 for a failure.`,
+The first form writes the new NameNode directory DIR from the backup TARGET, and prints the Hadoop commands to run next. It does not
+change the cluster. With --to latest those commands keep a journal that continues the backup; otherwise they move the journal aside.
+
+The second form reads the whole backup and lists what can be restored. The exit code is 1 if the backup has damage or a gap or if the
+command refuses, and 2 after an error.`,
 		Args: true,
 		Flags: clusterFlags(
-			&cli.StringFlag{Name: "to", Usage: "the last `POINT` that is kept: a txid, a time such as 2026-03-01T14:05:00Z, or latest"},
-			&cli.BoolFlag{Name: "dry-run", Usage: "verify, and write nothing"},
-			&cli.BoolFlag{Name: "yes", Usage: "do not ask"},
+			&cli.StringFlag{Name: "to", Usage: "restore up to and including `POINT`: a txid, a time such as 2026-03-01T14:05:00Z, or latest"},
+			&cli.BoolFlag{Name: "dry-run", Usage: "verify the backup, and write nothing"},
+			&cli.BoolFlag{Name: "yes", Usage: "restore without asking for confirmation"},
 			targetConfigFlag(),
 		),
 		Action: toolAction(2, func(t *tool) error {

@@ -24,7 +24,7 @@ A command line that was written for Java's node also works: Hadoop's generic opt
 the class name are accepted. -Xmx sets a soft memory limit. 'start' and '-format' have no effect, and give a warning.
 With any other argument the node does not start.`,
 		Flags: append(configFlags(), &cli.BoolFlag{Name: "print-client-config",
-			Usage: "once the node serves, print the lines that the NameNodes' hdfs-site.xml needs"}),
+			Usage: "once the node has started, print the lines that the NameNodes' hdfs-site.xml needs"}),
 		Action: run,
 	}
 }

@@ -16,16 +16,18 @@ func safeToRestartCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "safe-to-restart",
 		Usage: "say whether the NameNodes keep their quorum while a node restarts",
-		UsageText: `journalnode safe-to-restart [--wait [--roll]] [--journal NAME]... [--json] [--config DIR] [NODE | --self]
+		UsageText: `journalnode safe-to-restart [--wait [--roll]] [--journal NAME]... [--json] [--config DIR]
+   [NODE | --self]
 
-NODE is a host or host:port of dfs.namenode.shared.edits.dir. The answer is yes if a majority receives the writer's edits without it.
-Without NODE all nodes must receive them. What is not known is a no. The exit code is 0 for yes, 1 for no, and 2 for a wrong argument.
+NODE is a host or host:port of dfs.namenode.shared.edits.dir. The answer is yes if the other nodes that receive the active NameNode's
+edits are a majority. Without NODE, all nodes must receive the edits. If the command cannot tell, the answer is no. The exit code is 0 for
+yes, 1 for no, and 2 for a wrong argument.
 
-A restarted node receives edits from the NameNode's next log segment on. --roll asks the active NameNode for one, if a majority can
-take it. That needs an HDFS superuser.`,
+A restarted node receives no edits until the NameNode starts its next log segment. --roll asks the active NameNode for a new segment,
+provided that a majority of the nodes can take the segment. --roll needs an HDFS superuser.`,
 		Args: true,
 		Flags: clusterFlags(&cli.BoolFlag{Name: "wait", Usage: "ask again until the answer is yes"}, rollFlag(), maxWaitFlag(10*time.Minute),
-			&cli.BoolFlag{Name: "self", Usage: "NODE is the one at this machine's dfs.journalnode.rpc-address"}),
+			&cli.BoolFlag{Name: "self", Usage: "ask about the node at this machine's dfs.journalnode.rpc-address"}),
 		Action: toolAction(1, safeToRestart),
 	}
 }
@@ -35,7 +37,7 @@ func maxWaitFlag(byDefault time.Duration) cli.Flag {
 }
 
 func rollFlag() cli.Flag {
-	return &cli.BoolFlag{Name: "roll", Usage: "while waiting, have the edits rolled for a node that needs a new segment"}
+	return &cli.BoolFlag{Name: "roll", Usage: "while waiting, ask the active NameNode to roll its edit log if a node needs a new segment"}
 }
 
 func safeToRestart(t *tool) error {

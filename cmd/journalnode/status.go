@@ -15,11 +15,11 @@ import (
 func statusCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "status",
-		Usage: "show what is wrong and what to type next, then all JournalNodes",
+		Usage: "show what is wrong, what to type next, and the state of all JournalNodes",
 		UsageText: `journalnode status [--journal NAME]... [--json] [--config DIR]
 
-Begin here when HDFS is in trouble. It asks all nodes of dfs.namenode.shared.edits.dir, gojn's and Java's, and the NameNodes of the site
-files. The exit code is 0 if nothing is wrong, 1 if something is, and 2 if the nodes are not known.`,
+Begin here when HDFS is in trouble. The command asks all nodes of dfs.namenode.shared.edits.dir, gojn's and Java's, and the NameNodes that
+the site files name. The exit code is 0 if nothing is wrong, 1 if something is wrong, and 2 if the command cannot tell which nodes to ask.`,
 		Flags:  clusterFlags(),
 		Action: toolAction(0, status),
 	}
@@ -82,15 +82,15 @@ func printCauses(t *tool, s admin.Status) {
 
 func nodeCount(s admin.Status) string {
 	in, good := s.InQuorum(), s.Dependable()
-	text := fmt.Sprintf("%d of %d nodes receive the writer's edits", in, len(s.Nodes))
+	text := fmt.Sprintf("%d of %d nodes receive the active NameNode's edits", in, len(s.Nodes))
 	if s.Idle {
-		text = fmt.Sprintf("there is no writer; %d of %d nodes are ready for one", good, len(s.Nodes))
+		text = fmt.Sprintf("no NameNode is writing; %d of %d nodes are ready", good, len(s.Nodes))
 	} else if good < in {
-		text += fmt.Sprintf(", but it can count on %d", good)
+		text += fmt.Sprintf(", but only %d can take its next write, roll and failover", good)
 	}
 	switch {
 	case good < s.Majority:
-		return fmt.Sprintf("NO QUORUM SEEN: %s, and it needs %d", text, s.Majority)
+		return fmt.Sprintf("NO QUORUM SEEN: %s, and a NameNode needs %d", text, s.Majority)
 	case good == s.Majority:
 		return text + "; none to spare"
 	}

@@ -102,17 +102,17 @@ func answer(yes bool) error {
 	return errNo
 }
 
-func jsonFlag() cli.Flag { return &cli.BoolFlag{Name: "json", Usage: "print JSON"} }
+func jsonFlag() cli.Flag { return &cli.BoolFlag{Name: "json", Usage: "print the result as JSON"} }
 
 func journalFlag() cli.Flag {
-	return &cli.StringSliceFlag{Name: "journal", Usage: "only the journal `NAME`, not all"}
+	return &cli.StringSliceFlag{Name: "journal", Usage: "work only on the journal `NAME`, not on all journals"}
 }
 
 // clusterFlags are those of a command that calls tool.cluster, after its own.
 func clusterFlags(own ...cli.Flag) []cli.Flag {
 	return slices.Concat(own, []cli.Flag{journalFlag(), jsonFlag(),
-		&cli.DurationFlag{Name: "timeout", Value: 10 * time.Second, Usage: "a node must answer within `DURATION`"},
-		&cli.StringSliceFlag{Name: "url", Usage: "on a secure cluster: `URL` of a node that does not have the configured HTTP port"},
+		&cli.DurationFlag{Name: "timeout", Value: 10 * time.Second, Usage: "wait at most `DURATION` for a node's answer"},
+		&cli.StringSliceFlag{Name: "url", Usage: "on a secure cluster, use `URL` for a node that does not listen on the configured HTTP port"},
 	}, configFlags())
 }
 

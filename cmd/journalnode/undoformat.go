@@ -17,17 +17,19 @@ func undoFormatCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "undo-format",
 		Usage: "bring back the journal that a format has replaced",
-		UsageText: `journalnode undo-format [--dry-run] [--accept-loss] [--copy ID] [--journal NAME]... [--json] [--config DIR]
+		UsageText: `journalnode undo-format [--dry-run] [--accept-loss] [--copy ID] [--journal NAME]... [--json]
+   [--config DIR]
 
-A format keeps what it replaces for a week, or until the space is needed. To bring that back, stop all NameNodes. Then, on one node after
-the other: stop the node, run this command on its machine as the node's user, and start the node. The command says which nodes are left,
-and what the NameNodes need.
+After a format, a node keeps a copy of the old journal for a week, or until the space is needed. To bring that journal back, stop all
+NameNodes. Then, on one node after the other: stop the node, run this command on its machine as the node's user, and start the node. The
+command says on which nodes it must still be run, and what the NameNodes need.
 
-It refuses unless a majority of the nodes has the journal or a copy. It keeps what it replaces, and lowers no promise. A node without a
-copy counts as wiped afterwards. The exit code is 0 if this node is done, 1 after a refusal, and 2 after an error.`,
-		Flags: clusterFlags(&cli.BoolFlag{Name: "dry-run", Usage: "print what would be done; the node may run"},
-			&cli.BoolFlag{Name: "accept-loss", Usage: "also if edits were written after the format: THOSE ARE TAKEN OUT OF THE JOURNAL"},
-			&cli.StringFlag{Name: "copy", Usage: "after several formats: bring back `ID`, not the journal with the most edits"}),
+The command refuses unless a majority of the nodes has the old journal or a copy. It keeps the journal that it replaces, and lowers no
+promised epoch. A node without a copy then takes no part in failovers until a NameNode writes to it again. The exit code is 0 if this node
+is done, 1 if the command refuses, and 2 after an error.`,
+		Flags: clusterFlags(&cli.BoolFlag{Name: "dry-run", Usage: "print what would be done, and change nothing; the node may be running"},
+			&cli.BoolFlag{Name: "accept-loss", Usage: "undo the format even if edits were written after it: THOSE EDITS ARE TAKEN OUT OF THE JOURNAL"},
+			&cli.StringFlag{Name: "copy", Usage: "after several formats, bring back the copy `ID`, not the copy with the most edits"}),
 		Action: toolAction(0, undoFormat),
 	}
 }

@@ -117,19 +117,19 @@ func (s Status) restart(going, others []NodeStatus) Restart {
 	keeps := fmt.Sprintf("%d of %d nodes, and needs %d", left, len(s.Nodes), s.Majority)
 	switch only := s.onlyOn(going, others); {
 	case s.Idle && len(s.those(func(n NodeStatus) bool { return n.InQuorum && n.Formatted })) == 0: // a hook would wait in vain
-		r.Safe, r.Reason = true, "there is no writer, and no node could serve one"
+		r.Safe, r.Reason = true, "no NameNode is writing, and no node is ready for a NameNode"
 	case r.Safe && len(only) > 0:
 		r.Safe, r.Reason = false, "no NameNode could start or take over that has not read txids "+ListRanges(only)+": no other node has them"
 	case r.Safe && idle:
-		r.Reason = "there is no writer"
+		r.Reason = "no NameNode is writing"
 	case r.Safe:
-		r.Reason = "the writer keeps " + keeps
+		r.Reason = "the active NameNode keeps " + keeps
 	case left >= s.Majority:
-		r.Reason = "without a name all nodes must be in the quorum"
+		r.Reason = "no node was named, so all nodes must be in the quorum"
 	case idle:
-		r.Reason = "no NameNode could become active: it could count on " + keeps
+		r.Reason = "no NameNode could become active: it could use only " + keeps
 	default:
-		r.Reason = "the active NameNode would stop at its next edit or roll: it could count on " + keeps
+		r.Reason = "the active NameNode would stop at its next edit or roll: it could use only " + keeps
 	}
 	if !r.Safe && len(out) > 0 {
 		r.Reason += "; " + strings.Join(out, "; ")

@@ -81,9 +81,9 @@ func (s Status) Dependable() int {
 func (s Status) MayRoll() error {
 	switch {
 	case s.Idle:
-		return fmt.Errorf("no writer has a segment open on %d nodes", s.Majority)
+		return fmt.Errorf("no NameNode has a segment open on %d nodes", s.Majority)
 	case s.Dependable() < s.Majority:
-		return fmt.Errorf("a roll would stop the NameNode: it can count on %d of %d nodes, and needs %d", s.Dependable(), len(s.Nodes), s.Majority)
+		return fmt.Errorf("a roll would stop the NameNode: it can use only %d of %d nodes, and needs %d", s.Dependable(), len(s.Nodes), s.Majority)
 	}
 	return nil
 }

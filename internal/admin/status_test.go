@@ -65,6 +65,6 @@ func TestJudge_TwoLooks(t *testing.T) {
 	}
 	rolling.Nodes[0].Writing, rolling.Nodes[1].Writing = WritingNo, WritingNo
 	if judge(later, rolling).Idle || judge(rolling, later).Idle || !judge(rolling, rolling).Idle {
-		t.Error("there is no writer only if both looks find none")
+		t.Error("no NameNode is writing only if both looks find none")
 	}
 }

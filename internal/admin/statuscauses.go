@@ -140,7 +140,7 @@ func (v sight) lost(l quorum.Loss) cause {
 	}
 	switch {
 	case l.Overwritten:
-		return cause{fmt.Sprintf("there are two histories: txids up to %d were committed and %s, but a later writer is at txid %d on %s",
+		return cause{fmt.Sprintf("there are two histories: txids up to %d were committed and %s, but a later NameNode is at txid %d on %s",
 			l.Committed, holders, l.Last, nodes), []Step{{Command: "journalnode fsck", Note: "stop all NameNodes first, unless you have rolled back"}}}
 	case l.Last >= l.Committed:
 		return cause{fmt.Sprintf("%s have forgotten an election, as if they went back to a snapshot. %s", nodes, warning), repair}
@@ -249,7 +249,7 @@ func (v sight) noActive(s *Status) cause {
 	standbys, starting := inState(v.nameNodes, NameNodeStandby), inState(v.nameNodes, NameNodeStarting)
 	switch {
 	case !s.Idle && !v.changed():
-		return cause{"no NameNode of the site files is active, and the writer may be another one",
+		return cause{"no NameNode of the site files is active, and a NameNode that they do not name may be writing",
 			[]Step{{Command: "hdfs haadmin -getAllServiceState", Note: "are these the site files of the NameNodes?"}}}
 	case len(standbys) > 0:
 		s.passing = true

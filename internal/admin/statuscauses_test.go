@@ -61,7 +61,7 @@ func TestCauses(t *testing.T) {
 		"both active":  {pair(active, active), nil, "both active", "host1 systemctl restart hadoop-hdfs-namenode"},
 		"deposed": {pair(active, down), changes{health("123", servlet.JournalHealth{LastCall: &servlet.WriterCall{Client: "10.0.0.2"}})},
 			"another one has written since", "host1 systemctl restart hadoop-hdfs-namenode"},
-		"old site files": {pair(down, down), changes{health("1", servlet.JournalHealth{LastCall: &servlet.WriterCall{Client: "10.0.0.7"}})}, "may be another one", "site files"},
+		"old site files": {pair(down, down), changes{health("1", servlet.JournalHealth{LastCall: &servlet.WriterCall{Client: "10.0.0.7"}})}, "do not name may be writing", "site files"},
 		"nodes first": {pair(down, down), changes{on("23", func(n *Node) { *n = Node{Peer: n.Peer, Address: n.Address, Error: "x", refused: true} })},
 			"does not run", "jn2 and jn3 systemctl start hadoop-hdfs-journalnode"},
 		"all restarted": {pair(active, standby), changes{on("123", func(n *Node) { n.Writing = WritingNo })},

@@ -59,7 +59,7 @@ func (v sight) notes(h History) []string {
 	}
 	add(states)
 	if h.LastCall != nil {
-		add([]string{fmt.Sprintf("the writer's last call came from %s %s", h.LastCall.Client, v.ago(h.LastCall.At))})
+		add([]string{fmt.Sprintf("the active NameNode's last call came from %s %s", h.LastCall.Client, v.ago(h.LastCall.At))})
 	}
 	if h.OldestTxID > 0 {
 		past = append(past, fmt.Sprintf("the edits begin at txid %d", h.OldestTxID))

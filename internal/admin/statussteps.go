@@ -79,7 +79,7 @@ func (v sight) remedy(r fault.Remedy, nodes []string) []Step {
 	}
 	start := Step{On: on, Command: "systemctl start " + fault.Unit}
 	if v.now.Count(func(n Node) bool { return n.Kind == Java }) > 0 {
-		start.Note = "a directory that now counts as wiped needs gojn: Java's node would vote at once"
+		start.Note = "a directory that is now marked as wiped needs gojn: Java's node would vote at once"
 	}
 	return []Step{{On: on, Command: "systemctl stop " + fault.Unit}, {on, r.Command, r.Note}, start}
 }
@@ -208,7 +208,7 @@ func (v sight) roll(s Status) []Step {
 	case noneActive(v.nameNodes):
 		return nil
 	case len(active) > 0:
-		return []Step{{v.hostOf(active[0]), "systemctl restart " + nameNodeUnit, "it has no majority for a roll. No edit is lost"}}
+		return []Step{{v.hostOf(active[0]), "systemctl restart " + nameNodeUnit, "the NameNode has no majority for a roll. No edit is lost"}}
 	}
 	return []Step{{"a NameNode", "systemctl restart " + nameNodeUnit, "one that becomes active takes all nodes in. No edit is lost"}}
 }

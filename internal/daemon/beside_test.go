@@ -162,7 +162,7 @@ func TestUnnamed_FaultsOnlyWarn(t *testing.T) {
 // TestUnnamed_WithAWriter: a restarted node is out of the quorum until the writer of a journal that the configuration does not name has
 // started a segment there, whether or not the node can ask the others about that journal.
 func TestUnnamed_WithAWriter(t *testing.T) {
-	reasons := map[string]string{sharedEdits: "may have the writer's segment open", sharedEdits + ".ns1": "no other node can be asked"}
+	reasons := map[string]string{sharedEdits: "may have the active NameNode's segment open", sharedEdits + ".ns1": "no other node can be asked"}
 	for key, reason := range reasons {
 		t.Run(key, func(t *testing.T) {
 			t.Parallel()
@@ -205,7 +205,7 @@ func TestUnnamed_WithAWriter(t *testing.T) {
 			c := nodetest.Dial(t, q.nodes[0].addr(), "ns2")
 			c.Epoch = 1
 			c.Must(c.StartSegment(2))
-			q.await(0, "ns2: the writer's segment 2 is open here")
+			q.await(0, "ns2: the active NameNode's segment 2 is open here")
 		})
 	}
 }

@@ -78,7 +78,7 @@ func (q *cluster) await(i int, part string) {
 func TestInQuorum_Nodes(t *testing.T) {
 	q := newTrio(t)
 	for i := range q.nodes {
-		q.await(i, "there is no writer")
+		q.await(i, "no NameNode is writing")
 		nodetest.Must(t, q.names[i].FormatNew())
 	}
 	q.writer()
@@ -93,7 +93,7 @@ func TestInQuorum_Nodes(t *testing.T) {
 			if yes {
 				t.Fatalf("node %d is in the quorum of an idle writer: %s", i, reason)
 			}
-			return strings.Contains(reason, "may have the writer's segment open")
+			return strings.Contains(reason, "may have the active NameNode's segment open")
 		})
 		first := uint64(i + 2)
 		q.segment(first)
@@ -103,7 +103,7 @@ func TestInQuorum_Nodes(t *testing.T) {
 		nodetest.Must(t, c.Finalize(4, 4)) // the NameNode steps down
 	}
 	q.restart(0)
-	q.await(0, "there is no writer")
+	q.await(0, "no NameNode is writing")
 	q.nodes[1].end()
 	q.restart(0)
 	q.await(0, "2 of 3 nodes")

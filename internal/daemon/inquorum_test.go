@@ -37,7 +37,7 @@ func TestInQuorum_SecondJournal(t *testing.T) {
 		}
 	}
 	for i := range q.nodes {
-		q.await(i, "ns2: does not count")
+		q.await(i, "ns2: is ignored")
 	}
 	for _, c := range second[1:] {
 		nodetest.Must(t, c.FormatNew())
@@ -61,6 +61,6 @@ func TestInQuorum_BrokenEverywhere(t *testing.T) {
 	}
 	q.segment(2)
 	for i := range q.nodes {
-		q.await(i, "ns2: does not count")
+		q.await(i, "ns2: is ignored")
 	}
 }

@@ -42,7 +42,7 @@ func TestStartsBesideADiskThatHangs(t *testing.T) {
 		t.Errorf("log:\n%s", log.Text())
 	}
 	addresses := "; RPC " + d.rpcAddr.String() + ", HTTP " + strings.TrimPrefix(d.webURL, "http://")
-	output := m.Until("STATUS=1 journal: ns2; outside the writer's segment: ns2; waiting for the disk of " + bad + addresses)
+	output := m.Until("STATUS=1 journal: ns2; outside the active NameNode's segment: ns2; waiting for the disk of " + bad + addresses)
 	if !strings.Contains(strings.Join(output, "\n"), "READY=1\n") {
 		t.Errorf("%q", output)
 	}
@@ -52,7 +52,7 @@ func TestStartsBesideADiskThatHangs(t *testing.T) {
 	}
 	c.Close()
 	g.letGo()
-	m.Until("STATUS=2 journals: ns1, ns2; outside the writer's segment: ns1, ns2" + addresses)
+	m.Until("STATUS=2 journals: ns1, ns2; outside the active NameNode's segment: ns1, ns2" + addresses)
 	d.stop(logging.NewLogger(log), nil)
 	m.Until("STOPPING=1")
 }

@@ -79,7 +79,7 @@ func checkVotes(r *Report, q admin.Quorum) {
 	}
 	for _, n := range q.Nodes {
 		if abstains(n) {
-			r.addf(n.Address, State, storage.Range{}, "it counts as wiped, and the nodes that vote are no majority").Next = repairWith("", onNode)
+			r.addf(n.Address, State, storage.Range{}, "the node is marked as wiped and does not vote, and too few nodes vote to form a majority").Next = repairWith("", onNode)
 		}
 	}
 }

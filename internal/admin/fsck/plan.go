@@ -115,7 +115,7 @@ func (p *plan) decide() quorum.RepairPlan {
 func (p *plan) planEpochs(decision quorum.RepairPlan) {
 	if decision.Wipe != "" {
 		p.addf(func(m *storage.Repairer) error { return m.Wipe(decision.Forgot, decision.Promise) },
-			"count as wiped, as %s: give up the vote, last-writer-epoch and recovery records, and keep the segments", decision.Wipe)
+			"%s: keep this node out of failovers until a NameNode writes to it again. Its edits stay; last-writer-epoch and recovery records go", decision.Wipe)
 	}
 	for _, r := range p.d.Records {
 		if r.Err != nil && decision.Wipe == "" {
@@ -164,7 +164,7 @@ func (p *plan) planVote(decision quorum.RepairPlan) {
 		}
 		_, remedy := others.Help(p.d.report.Journal)
 		p.next = nil
-		p.refusef(storage.Range{}, remedy, "it does not vote, and the nodes that do are no majority")
+		p.refusef(storage.Range{}, remedy, "this node does not vote, and too few nodes vote to form a majority")
 	case quorum.Unheard:
 		p.refusef(storage.Range{}, "start this node; then start or repair that one, and run 'journalnode fsck'. If it is lost for good, "+
 			repairWith("--accept-loss", root), needed, decision.Why)
@@ -176,7 +176,7 @@ func (p *plan) planVote(decision quorum.RepairPlan) {
 		p.planEnd(decision)
 		p.addf(func(m *storage.Repairer) error {
 			if !p.voteReturns() {
-				p.refusef(storage.Range{}, "remove the cause, and run the command again", "it does not vote while it lacks a segment")
+				p.refusef(storage.Range{}, "remove the cause, and run the command again", "this node does not vote while it lacks a segment")
 				return nil
 			}
 			if p.next = []string{checkAgain}; p.known.MayVote()+1 >= p.v.majority() {
@@ -186,7 +186,7 @@ func (p *plan) planVote(decision quorum.RepairPlan) {
 				return err
 			}
 			return m.GrantVote(time.Now().UTC().Format(time.RFC3339) + " journalnode fsck --repair")
-		}, "promise epoch %d and vote again: it has all edits, and the others are no majority", decision.Fence)
+		}, "promise epoch %d and let this node vote again: it has all edits, and too few other nodes vote to form a majority", decision.Fence)
 	}
 }
 

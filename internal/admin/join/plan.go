@@ -92,7 +92,7 @@ func (p *Plan) decide(ctx context.Context) error {
 	case !p.Format && admin.NamespaceOf(here.Info) != p.Namespace:
 		return fmt.Errorf("%s has %s, the other nodes %s: correct the configuration, or move it away", p.Dir, admin.NamespaceOf(here.Info), p.Namespace)
 	case p.self.Kind == admin.Java && p.self.Standing() != quorum.Informed:
-		return errors.New("this node is Java's, which would vote before it has the last edits: run gojn here until it counts")
+		return errors.New("this node is Java's, which would vote before it has the last edits: run gojn here until the node has joined the quorum")
 	case p.Format && p.self.Reachable && (err == nil || p.self.Formatted):
 		return fmt.Errorf("the running node has the emptied directory %s open: stop the node first", p.Dir)
 	}
@@ -124,7 +124,7 @@ func checkOthers(others []admin.Node, q admin.Quorum) error {
 		if unknown != nil {
 			return unknown
 		}
-		return errors.New("no other node has had a writer: their disks may not be mounted. In a new cluster run 'hdfs namenode -initializeSharedEdits'")
+		return errors.New("no NameNode has written to any other node: their disks may not be mounted. In a new cluster run 'hdfs namenode -initializeSharedEdits'")
 	}
 	if a, b, found := admin.Overlap(q.Segments()); found {
 		return fmt.Errorf("the nodes contradict each other, with segments %s and %s: run 'journalnode fsck'", a, b)

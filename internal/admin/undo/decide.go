@@ -68,7 +68,7 @@ func (u *undoing) refusal(ctx context.Context) string {
 		if u.plan.GivesUp {
 			parts = append(parts, quorum.WroteSince)
 		}
-		return "this node will count as wiped, so it comes last: first run the command on " + u.those(parts...)
+		return "this node will be marked as wiped, so it comes last: first run the command on " + u.those(parts...)
 	case u.running && !u.DryRun:
 		return "this node runs: stop it (" + stopNode + "), and run the command again"
 	}

@@ -172,16 +172,16 @@ func (s Stopped) distrust() string {
 	case s.WriterErr != nil:
 		return "last-writer-epoch is damaged"
 	case s.Contradiction() != nil:
-		return "its epochs contradict each other"
+		return "the node's epochs contradict each other"
 	case slices.ContainsFunc(s.Records, func(r storage.RecordFile) bool { return r.Err != nil && !s.FinalizedAt(r.Start) }):
 		return "a recovery record is damaged"
 	case s.Gone() != "":
 		return "files are gone"
 	case s.Withheld:
 	case s.WentBack:
-		return "it went back"
+		return "the directory went back to an old state"
 	case s.Lost:
-		return "it lacks what a majority once had"
+		return "the node lacks what a majority once had"
 	case s.AcceptLoss && s.Committed > s.end():
 		return "it has lost edits"
 	case s.AcceptLoss && s.Unfilled:

@@ -98,7 +98,7 @@ func stoppedOf(t *testing.T, words string) Stopped {
 // highest epoch that is known. No promise falls, and a committed txid only on an operator's order or if it cannot be used.
 func TestPlanRepair_Wiped(t *testing.T) {
 	const promise, writer, gone = "last-promised-epoch is damaged", "last-writer-epoch is damaged", "files are gone"
-	const contradict = "its epochs contradict each other"
+	const contradict = "the node's epochs contradict each other"
 	for words, want := range map[string]string{ // why it is wiped, whether a repair has taken its vote, and its promise
 		"":                                 " false 4",
 		"theirs=9":                         " false 4",
@@ -138,8 +138,8 @@ func TestPlanRepair_Wiped(t *testing.T) {
 		"segments=0 aside":    " false 4",
 
 		"foreign":                  "it is foreign true 4",
-		"wentBack":                 "it went back true 4",
-		"lost":                     "it lacks what a majority once had true 4",
+		"wentBack":                 "the directory went back to an old state true 4",
+		"lost":                     "the node lacks what a majority once had true 4",
 		"joined wentBack theirs=9": " false 9",
 		"repaired=2 lost":          " true 4",
 		"unfilled":                 " false 4",

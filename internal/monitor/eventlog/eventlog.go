@@ -56,12 +56,12 @@ func Listener(log *slog.Logger) journal.Listener {
 			}
 			log.Log(context.Background(), level, "a file with edits was altered", "path", e.Path, "what", e.What, "reason", e.Reason)
 		case journal.FileWaits:
-			repairs.Log(slog.LevelWarn, jid+" waits "+e.Name, "a file that was put in does not count, and is left as it is: "+
-				"remove it, or it counts from the next start on", "jid", jid, "name", e.Name, "reason", e.Reason)
+			repairs.Log(slog.LevelWarn, jid+" waits "+e.Name, "a file that was put in is not used, and is left as it is: "+
+				"remove the file, or the node will use it after its next start", "jid", jid, "name", e.Name, "reason", e.Reason)
 		case journal.FileAdopted:
 			log.Info("a file that was put in is a log segment now", "name", e.Name)
 		case journal.FileRejected:
-			log.Error("a file that was put in is rejected and renamed: remove it; if it must count, put it in while the node is stopped",
+			log.Error("a file that was put in is rejected and renamed: remove the file; if the node must use it, put it in while the node is stopped",
 				"name", e.Name, "suffix", storage.SuffixRejected, "reason", e.Reason)
 		case journal.SegmentBad:
 			log.Error("log segment is damaged: it will be repaired from other nodes", "first", e.First, "reason", e.Reason)
@@ -80,7 +80,7 @@ func Listener(log *slog.Logger) journal.Listener {
 		case journal.RecoveryAccepted:
 			log.Info("accepted recovery", "state", e.State, "epoch", e.Epoch, "downloaded", e.Downloaded, "url", e.From)
 		case journal.SourceFailed:
-			log.Warn("cannot download the segment of a recovery from this node: trying others", "state", e.State, "url", e.From, "error", e.Err)
+			log.Warn("cannot download the segment of a recovery from another node: trying the rest", "state", e.State, "url", e.From, "error", e.Err)
 		case journal.SpaceShort:
 			log.Error("not enough disk space", "problem", e.Problem, "free_bytes", e.Free.FreeBytes, "free_inodes", e.Free.FreeInodes,
 				"reserve_bytes", e.ReserveLeft)
@@ -100,9 +100,9 @@ func Listener(log *slog.Logger) journal.Listener {
 				log.Info("the journal votes again")
 			}
 		case journal.TakesPart:
-			log.Info("the journal receives edits: the writer's segment is open here", "first", e.First)
+			log.Info("the journal receives edits: the active NameNode's segment is open here", "first", e.First)
 		case journal.TakesNoPart:
-			log.Info("the journal receives no edits until the writer starts its next segment", "reason", e.Reason)
+			log.Info("the journal receives no edits until the active NameNode starts its next segment", "reason", e.Reason)
 		case journal.CallRefused:
 			refusals.Log(slog.LevelWarn, fmt.Sprintf("%.255s %s %s %s", jid, e.Call, e.Client, e.Cause), "request refused", "jid", jid,
 				"op", e.Call, "client", e.Client, "class", javaerr.ClassOf(e.Err), "error", e.Err)

@@ -31,7 +31,7 @@ func nodeInQuorum(journals []peerwatch.Journal, pending []string, refused jnserv
 		case j.InQuorum:
 			yes = append(yes, j.JournalID+": "+j.Reason)
 		case j.Unserved && serves:
-			yes = append(yes, j.JournalID+": does not count, as no majority can serve it")
+			yes = append(yes, j.JournalID+": is ignored, because no majority of the nodes can serve this journal")
 		default:
 			no = append(no, j.JournalID+": "+j.Reason)
 		}
@@ -48,7 +48,7 @@ func nodeInQuorum(journals []peerwatch.Journal, pending []string, refused jnserv
 	case len(yes) > 0:
 		result.Reason = firstReasons(yes)
 	default:
-		result.Reason = "no journal is here, and there has been no writer"
+		result.Reason = "no journal is here, and no NameNode has written to this node"
 	}
 	return result
 }

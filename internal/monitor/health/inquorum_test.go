@@ -14,7 +14,7 @@ import (
 func TestNodeInQuorum(t *testing.T) {
 	now := time.UnixMilli(1e12)
 	writes := peerwatch.Journal{JournalInQuorum: servlet.JournalInQuorum{JournalID: "a", InQuorum: true,
-		Reason: "the writer's segment 7 is open here"}}
+		Reason: "the active NameNode's segment 7 is open here"}}
 	waits := peerwatch.Journal{JournalInQuorum: servlet.JournalInQuorum{JournalID: "b", Reason: "not known yet"}}
 	unserved := peerwatch.Journal{JournalInQuorum: servlet.JournalInQuorum{JournalID: "c", Reason: "not formatted"}, Unserved: true}
 	refused := jnserver.TurnedAway{JournalID: "x", Client: "10.0.0.1", At: now.Add(-time.Minute)}
@@ -28,19 +28,19 @@ func TestNodeInQuorum(t *testing.T) {
 		yes     bool
 		reason  string
 	}{
-		{"nothing", nil, nil, jnserver.TurnedAway{}, true, "no journal is here, and there has been no writer"},
-		{"one", []peerwatch.Journal{writes}, nil, jnserver.TurnedAway{}, true, "a: the writer's segment 7 is open here"},
+		{"nothing", nil, nil, jnserver.TurnedAway{}, true, "no journal is here, and no NameNode has written to this node"},
+		{"one", []peerwatch.Journal{writes}, nil, jnserver.TurnedAway{}, true, "a: the active NameNode's segment 7 is open here"},
 		{"one of two", []peerwatch.Journal{writes, waits}, nil, jnserver.TurnedAway{}, false, "b: not known yet"},
 		{"nobody serves the other", []peerwatch.Journal{writes, unserved}, nil, jnserver.TurnedAway{}, true,
-			"a: the writer's segment 7 is open here; c: does not count, as no majority can serve it"},
+			"a: the active NameNode's segment 7 is open here; c: is ignored, because no majority of the nodes can serve this journal"},
 		{"nobody serves the only one", []peerwatch.Journal{unserved}, nil, jnserver.TurnedAway{}, false, "c: not formatted"},
 		{"one of three", []peerwatch.Journal{writes, waits, unserved}, nil, jnserver.TurnedAway{}, false, "b: not known yet"},
 		{"a start", []peerwatch.Journal{writes}, []string{"/data"}, jnserver.TurnedAway{}, false,
 			"not known yet: the start waits for the disk of /data"},
 		{"a writer of a journal that is not here", nil, nil, refused, false, "10.0.0.1 wants to write journal x, which is not here"},
-		{"long ago", nil, nil, late, true, "no journal is here, and there has been no writer"},
+		{"long ago", nil, nil, late, true, "no journal is here, and no NameNode has written to this node"},
 		{"many", []peerwatch.Journal{writes, writes, writes, writes, writes}, nil, jnserver.TurnedAway{}, true,
-			strings.Repeat("a: the writer's segment 7 is open here; ", 3) + "and 2 more"},
+			strings.Repeat("a: the active NameNode's segment 7 is open here; ", 3) + "and 2 more"},
 	} {
 		if got := nodeInQuorum(c.health, c.waiting, c.away, now); got.InQuorum != c.yes || got.Reason != c.reason || len(got.Journals) != len(c.health) {
 			t.Errorf("%s: %+v", c.name, got)

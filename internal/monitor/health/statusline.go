@@ -50,7 +50,7 @@ func journalsText(health []jnserver.JournalHealth) string {
 	}
 	text += ": " + shorten(append(bad, good...))
 	if len(notWriting) > 0 {
-		text += "; outside the writer's segment: " + shorten(notWriting)
+		text += "; outside the active NameNode's segment: " + shorten(notWriting)
 	}
 	return text
 }

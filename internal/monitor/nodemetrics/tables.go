@@ -18,7 +18,7 @@ func counter[T any](name, help string, value func(*T) float64, labels ...string)
 
 var nodeMetrics = []metric[State]{
 	gauge("gojn_ready", "1 if the node takes calls.", func(s *State) float64 { return is(s.Ready) }),
-	gauge("gojn_in_quorum", "1 if the writer can count on this JournalNode, as /in-quorum answers.",
+	gauge("gojn_in_quorum", "1 if this JournalNode is in the quorum, as /in-quorum answers.",
 		func(s *State) float64 { return is(s.InQuorum) }),
 	gauge("gojn_rpc_connections", "Open RPC connections.", func(s *State) float64 { return float64(s.RPC.Connections) }),
 	counter("gojn_rpc_connections_refused_total", "RPC connections that were refused because too many were open.",
@@ -29,7 +29,7 @@ var nodeMetrics = []metric[State]{
 	gauge("gojn_rpc_answer_bytes", "Answers that wait for their clients.", func(s *State) float64 { return float64(s.RPC.AnswerBytes) }),
 	gauge("gojn_edits_cache_bytes", "Memory of the edits that standby NameNodes read by RPC.",
 		func(s *State) float64 { return float64(s.EditsCacheUsed) }),
-	gauge("gojn_edits_cache_limit_bytes", "The most that it may be; 0 without dfs.ha.tail-edits.in-progress.",
+	gauge("gojn_edits_cache_limit_bytes", "The most memory that the edits cache may use; 0 without dfs.ha.tail-edits.in-progress.",
 		func(s *State) float64 { return float64(s.EditsCacheSize) }),
 	certificateEnd("server", func(s *State) float64 { return at(s.ServerCertificateEnd) }),
 	certificateEnd("client", func(s *State) float64 { return at(s.ClientCertificateEnd) }),
@@ -90,9 +90,9 @@ func committed(value func(*journal.Snapshot) float64) func(*Journal) float64 {
 
 var journalMetrics = []metric[Journal]{
 	gauge("gojn_journal_healthy", "1 if the journal is in order, as /health answers.", func(j *Journal) float64 { return is(j.Healthy) }, "journal"),
-	gauge("gojn_journal_in_quorum", "1 if the journal receives the edits of its writer, or has no writer.",
+	gauge("gojn_journal_in_quorum", "1 if the journal receives the active NameNode's edits, or if no NameNode is writing.",
 		func(j *Journal) float64 { return is(j.InQuorum) }, "journal"),
-	gauge("gojn_journal_writing", "1 if the writer's log segment is open here.", func(j *Journal) float64 { return is(j.Writing) }, "journal"),
+	gauge("gojn_journal_writing", "1 if the active NameNode's log segment is open here.", func(j *Journal) float64 { return is(j.Writing) }, "journal"),
 	gauge("gojn_journal_configured_nodes", "How many JournalNodes dfs.namenode.shared.edits.dir names for the journal.",
 		func(j *Journal) float64 { return ifKnown(int64(j.Nodes)) }, "journal"),
 	gauge("gojn_journal_other_nodes_out", "Other JournalNodes that cannot be reached from here, or are known to take no edits.",
@@ -152,9 +152,9 @@ func measured(value func(*Disk) float64) func(*Disk) float64 {
 var diskMetrics = []metric[Disk]{
 	gauge("gojn_disk_free_bytes", "Free space below an edits directory.", measured(func(d *Disk) float64 { return float64(d.FreeBytes) }), "directory"),
 	gauge("gojn_disk_size_bytes", "Size of that file system.", measured(func(d *Disk) float64 { return float64(d.TotalBytes) }), "directory"),
-	gauge("gojn_disk_free_inodes", "Free inodes of that file system, 0 also if it counts none.",
+	gauge("gojn_disk_free_inodes", "Free inodes of that file system; also 0 if it reports no inodes.",
 		measured(func(d *Disk) float64 { return float64(d.FreeInodes) }), "directory"),
-	gauge("gojn_disk_size_inodes", "All inodes of that file system, 0 if it counts none.",
+	gauge("gojn_disk_size_inodes", "All inodes of that file system; 0 if it reports no inodes.",
 		measured(func(d *Disk) float64 { return float64(d.TotalInodes) }), "directory"),
 	gauge("gojn_disk_full_in_seconds", "When the disk will be full at the rate of the last hours; +Inf if it does not fill up.",
 		measured(func(d *Disk) float64 {

@@ -91,7 +91,7 @@ func otherNamespace(s *journal.Snapshot, kept []storage.Kept, theirs storage.Sto
 		case k.Undo != nil:
 			return fault.HalfUndone.Errorf("a format is undone here, and not yet on most other nodes: 'journalnode status' names those that are left")
 		default:
-			return fault.HalfUndone.Errorf("most nodes have the journal that a format has replaced here, and this node is left").WithRemedy(s.Root)
+			return fault.HalfUndone.Errorf("most nodes have the journal that a format has replaced here, and the format must still be undone on this node").WithRemedy(s.Root)
 		}
 	}
 	return fault.OtherCluster.Errorf("this node can never vote: %s is of namespace %d of cluster %s, and most nodes have namespace %d "+

@@ -67,7 +67,7 @@ func (f *findings) inQuorum(l local) (yes bool, _ fault.Kind, reason string) {
 	writer := f.writer
 	writer.None = writer.None || alone && l.health.Promised == 0
 	if writer.None && l.health.Unused { // then its faults harm nobody
-		return true, "", "the configuration does not name it, and nothing shows a writer"
+		return true, "", "the configuration does not name it, and nothing shows that a NameNode writes to it"
 	}
 	verdict, why := writer.InQuorum(self)
 	all := l.with(f.others)
@@ -75,13 +75,13 @@ func (f *findings) inQuorum(l local) (yes bool, _ fault.Kind, reason string) {
 	open := slices.IndexFunc(f.others.Answers, mayWrite)
 	switch yes = verdict == quorum.Yes; {
 	case yes && p.Writing:
-		reason = fmt.Sprintf("the writer's segment %d is open here", p.First)
+		reason = fmt.Sprintf("the active NameNode's segment %d is open here", p.First)
 	case yes && !writer.None:
-		reason = "the writer has just finalized its segment here"
+		reason = "the active NameNode has just finalized its segment here"
 	case yes && alone:
-		reason = "there has never been a writer, and no other nodes are configured"
+		reason = "no NameNode has ever written here, and no other nodes are configured"
 	case yes:
-		reason = fmt.Sprintf("there is no writer: %d of %d nodes have no segment open", closed, f.others.Nodes)
+		reason = fmt.Sprintf("no NameNode is writing: %d of %d nodes have no segment open", closed, f.others.Nodes)
 	case slices.Contains(self.Faults, why):
 		reason = why.Text
 	case l.receives, why.Kind == fault.Unformatted:
@@ -91,13 +91,13 @@ func (f *findings) inQuorum(l local) (yes bool, _ fault.Kind, reason string) {
 	case f.at.IsZero():
 		why.Kind, reason = "", "not known yet: the other nodes are being asked; "+p.Reason
 	case alone:
-		reason = p.Reason + " (no other node can be asked whether there is a writer: dfs.namenode.shared.edits.dir is not set here)"
+		reason = p.Reason + " (no other node can be asked whether a NameNode is writing: dfs.namenode.shared.edits.dir is not set here)"
 	case f.err != nil:
 		reason = fmt.Sprintf("%s; the other nodes are not known: %v", p.Reason, f.err)
 	case quorum.NoWriter(f.others.Nodes, all) == quorum.Yes:
 		why.Kind, reason = "", "not known yet: the other nodes are asked again"
 	case open >= 0:
-		reason = fmt.Sprintf("%s; %s may have the writer's segment open", p.Reason, f.others.Answers[open].Name)
+		reason = fmt.Sprintf("%s; %s may have the active NameNode's segment open", p.Reason, f.others.Answers[open].Name)
 	default:
 		reason = fmt.Sprintf("%s; only %d of %d nodes report that they have no segment open", p.Reason, closed, f.others.Nodes)
 		for _, n := range all {

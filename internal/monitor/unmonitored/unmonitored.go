@@ -46,7 +46,7 @@ func sinks(confDir string) (warnings []string) {
 		if errors.Is(err, fs.ErrNotExist) {
 			continue
 		} else if err != nil {
-			return []string{fmt.Sprintf("cannot tell whether metrics sinks end: %v", err)}
+			return []string{fmt.Sprintf("cannot check for metrics sinks, which gojn does not support: %v", err)}
 		}
 		for _, key := range slices.Sorted(maps.Keys(p)) {
 			m := sinkKey.FindStringSubmatch(key)
@@ -80,7 +80,7 @@ func appenders(o hadoopconf.Options, m hadoopconf.Monitoring) (warnings []string
 	case errors.Is(err, fs.ErrNotExist):
 		path, p = "hadoop.root.logger", properties{"log4j.rootLogger": "${hadoop.root.logger}"}
 	case err != nil:
-		return []string{fmt.Sprintf("cannot tell whether log appenders end: %v", err)}
+		return []string{fmt.Sprintf("cannot check for log appenders that gojn does not support: %v", err)}
 	case strings.HasSuffix(path, ".xml"):
 		return []string{path + " is not read, and its appenders get no lines: set hadoop.root.logger and gojn.log.format"}
 	}
