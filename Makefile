@@ -148,6 +148,7 @@ fmt: ## fail if gofmt would change a file
 
 vet: ## go vet
 	for module in $(MODULES); do go vet -C $$module ./...; done
+	go vet -tags nolinkname ./storage/vfs
 
 lint: ## golangci-lint, pinned (2 min)
 	for module in $(MODULES); do go run -C $$module $(GOLANGCI) run ./...; done

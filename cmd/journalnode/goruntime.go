@@ -11,9 +11,8 @@ import (
 	"gojn/internal/daemon"
 )
 
-// minProcs is the least GOMAXPROCS. A goroutine in fdatasync keeps its processor until the runtime notices: with as few as the
-// machine has, writers of several journals wait for each other, and 8 journals on two CPUs lose a fifth of their writes per
-// second. More than eight gain nothing that can be measured.
+// minProcs is the least GOMAXPROCS. The runtime lets a goroutine compute for 10 ms while others wait, and the kernel does not: on two
+// CPUs that are busy with pages for monitoring, a batch takes three times as long with two processors as with eight.
 const minProcs = 8
 
 // tuneGo raises GOMAXPROCS to minProcs, unless the environment sets it.

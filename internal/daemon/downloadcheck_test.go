@@ -1,9 +1,13 @@
 package daemon
 
 import (
+	"context"
 	"encoding/json"
+	"log/slog"
+	"net"
 	"strings"
 	"testing"
+	"time"
 
 	"gojn/internal/testing/nodetest"
 	"gojn/servlet"
@@ -45,5 +49,26 @@ func TestDownloads(t *testing.T) {
 	closed.end()
 	if !n.watch.TryDownloads(t.Context()) || len(n.report.Health().Problems()) != 0 {
 		t.Errorf("a node that is down makes this one degraded: %q", n.report.Health().Problems())
+	}
+}
+
+// TestConnectionsAreKept: a node asks another one again and again over the same connection.
+func TestConnectionsAreKept(t *testing.T) {
+	other := complete(t, 10)
+	list := "qjournal://" + other.addr() + "/j1"
+	n, _ := on(t)
+	settings, _ := configure(t, nodetest.With(nodetest.Loopback(t.TempDir()), "dfs.namenode.shared.edits.dir", list))
+	dials := 0
+	asks := n.newPeers(settings, nil, func(ctx context.Context, network, address string) (net.Conn, error) {
+		dials++
+		return new(net.Dialer).DialContext(ctx, network, address)
+	}, slog.New(slog.DiscardHandler))
+	defer asks.Close()
+	for range 3 {
+		_, err := asks.Glance(t.Context(), "j1", time.Minute)
+		nodetest.Must(t, err)
+	}
+	if dials != 1 {
+		t.Errorf("%d connections", dials)
 	}
 }

@@ -222,3 +222,15 @@ func TestSyncDirWhereThereIsNone(t *testing.T) {
 		t.Errorf("a name that cannot be opened: %v", err)
 	}
 }
+
+// TestOSSyncDataFails: the error of fdatasync reaches the caller.
+func TestOSSyncDataFails(t *testing.T) {
+	f, err := vfs.OS().OpenFile(os.DevNull, os.O_RDWR, 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer f.Close()
+	if err := f.SyncData(); !errors.Is(err, syscall.EINVAL) {
+		t.Error(err)
+	}
+}
