@@ -54,10 +54,11 @@ func (d *Dir) CheckSmallFiles() error {
 		return nil
 	}
 	if stamps, settled := d.stampSmallFiles(); !settled || stamps != d.inOrder {
+		d.inOrder = fileStamps{}
 		if err := d.compareSmallFiles(); err != nil {
-			d.inOrder = fileStamps{}
 			return err
-		} else if settled {
+		}
+		if settled {
 			d.inOrder = stamps
 		}
 	}

@@ -2,6 +2,7 @@ package peerwatch
 
 import (
 	"cmp"
+
 	"gojn/internal/cluster/quorum"
 	"gojn/internal/fault"
 	"gojn/jnserver"

@@ -8,12 +8,13 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"gojn/servlet"
 	"log/slog"
 	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"gojn/servlet"
 
 	"gojn/internal/base/loglimit"
 	"gojn/internal/cluster/peers"
@@ -131,7 +132,7 @@ func (w *Watch) Run(ctx context.Context) {
 	var asking sync.WaitGroup
 	defer asking.Wait()
 	asking.Go(func() { w.serveVisits(ctx) })
-	chores := []*chore{{do: w.checkMembers}, {do: w.checkDownloads, began: w.cfg.Now(), pause: downloadCheckDelay}}
+	chores := []*chore{{do: w.checkMembers}, {do: w.checkDownloads, ended: w.cfg.Now(), pause: downloadCheckDelay}}
 	for ticks := w.cfg.Tick(tick); ; {
 		w.cfg.Node.ReportStopped(rollTime)
 		journals := w.journals()
@@ -148,11 +149,12 @@ func (w *Watch) Run(ctx context.Context) {
 			asking.Go(func() { look(ctx) })
 		}
 		for _, c := range chores {
-			if now := w.cfg.Now(); !c.busy.Load() && now.Sub(c.began) >= c.pause-tick/2 {
+			if !c.busy.Load() && w.cfg.Now().Sub(c.ended) >= c.pause-tick/2 { // at the nearest tick
 				c.busy.Store(true)
 				asking.Go(func() {
 					defer c.busy.Store(false)
-					c.began, c.pause = now, c.do(ctx, c.pause)
+					c.pause = c.do(ctx, c.pause)
+					c.ended = w.cfg.Now()
 				})
 			}
 		}
@@ -168,7 +170,7 @@ func (w *Watch) Run(ctx context.Context) {
 type chore struct {
 	do    func(context.Context, time.Duration) time.Duration
 	busy  atomic.Bool
-	began time.Time
+	ended time.Time
 	pause time.Duration
 }
 

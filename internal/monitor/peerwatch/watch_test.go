@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"gojn/servlet"
 	"log/slog"
 	"slices"
 	"strings"
@@ -12,6 +11,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"gojn/servlet"
 
 	"gojn/internal/cluster/peers"
 	"gojn/internal/cluster/quorum"

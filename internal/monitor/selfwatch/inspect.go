@@ -3,9 +3,10 @@ package selfwatch
 import (
 	"context"
 	"fmt"
-	"gojn/internal/base/sweep"
 	"log/slog"
 	"time"
+
+	"gojn/internal/base/sweep"
 
 	"gojn/jnserver"
 )
