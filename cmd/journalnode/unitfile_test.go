@@ -84,7 +84,8 @@ func TestUnitFileOnSystemd219(t *testing.T) {
 		LimitNPROC OOMScoreAdjust NoNewPrivileges CapabilityBoundingSet SystemCallFilter WantedBy`)
 	since := map[string]int{ // the version that brought a key, or a key with the start of its value
 		"PrivateDevices=yes": 209, "SystemCallArchitectures=native": 209, "SystemCallErrorNumber=E": 209, "RestrictAddressFamilies=AF_": 211,
-		"ProtectSystem=full": 214, "TasksMax=": 227, "WorkingDirectory=-": 227, "MemoryDenyWriteExecute=": 231, "RestrictRealtime=": 231,
+		"ProtectSystem=full": 214, "AssertPathIsSymbolicLink=": 218,
+		"TasksMax=": 227, "WorkingDirectory=-": 227, "MemoryDenyWriteExecute=": 231, "RestrictRealtime=": 231,
 		"ProtectKernelTunables=": 232, "ProtectKernelModules=": 232, "ProtectControlGroups=": 232, "RestrictNamespaces=": 233,
 		"StateDirectory=": 235, "StateDirectoryMode=": 235, "LockPersonality=": 235, "RestrictSUIDSGID=": 242,
 	}
