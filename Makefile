@@ -38,7 +38,7 @@ REPORT        = go run -C internal/tools ./testreport
 UNIT          = $$(go list ./... | grep -v -e /compat-tests -e /crash-tests -e /sim-tests)
 # The packages whose tests run several goroutines at once.
 CONCURRENT   := ./hadooprpc/... ./jnserver ./jnserver/editscache ./servlet ./syncer \
-  ./internal/daemon $(addprefix ./internal/base/,logging loglimit longlock) $(addprefix ./internal/cluster/,nodeclient peers) \
+  ./internal/daemon $(addprefix ./internal/base/,logging loglimit longlock sweep) $(addprefix ./internal/cluster/,nodeclient peers) \
   $(addprefix ./internal/monitor/,nodemetrics peerwatch rpcmetrics selfwatch) \
   $(addprefix ./internal/security/,access authorize kerberos ssl)
 # And the tests of jnserver/journal that do; the others there take minutes under the race detector.
