@@ -55,7 +55,10 @@ func inQuorum(t *testing.T, ctx context.Context, site *hadoop.Site) {
 	j := p.Journals[0]
 	check(t, j.Stop())
 	check(t, j.Start(ctx))
-	p.awaitQuorum(j, true, "no NameNode is writing: 3 of 3 nodes")
+	p.awaitQuorum(j, true, "no NameNode is writing")
+	if !p.newest(p.Journals[1]).InProgress { // a NameNode that steps down drops its calls to a node that lags, the finalization too
+		p.awaitQuorum(j, true, "no NameNode is writing: 3 of 3 nodes")
+	}
 	must(p.HAAdmin(ctx, "-transitionToActive", "--forceactive", writer.ID))(t)
 	check(t, writer.WaitState(ctx, "active"))
 	p.awaitQuorum(j, true, "is open here")
