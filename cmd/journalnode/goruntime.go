@@ -11,9 +11,9 @@ import (
 	"gojn/internal/daemon"
 )
 
-// minProcs is the least GOMAXPROCS. The runtime lets a goroutine compute for 10 ms while others wait, and the kernel does not: on two
-// CPUs that are busy with pages for monitoring, a batch takes three times as long with two processors as with eight.
-const minProcs = 8
+// minProcs is the least GOMAXPROCS. The runtime lets a goroutine compute for 10 ms while others wait, so on a single CPU one download or
+// scan would hold up each batch. More processors than CPUs lengthen the slowest batches of many journals.
+const minProcs = 2
 
 // tuneGo raises GOMAXPROCS to minProcs, unless the environment sets it.
 func tuneGo(lookupEnv func(string) (string, bool)) {
