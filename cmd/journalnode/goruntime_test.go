@@ -11,14 +11,14 @@ import (
 
 // TestTuneGo: GOMAXPROCS is at least minProcs, unless the environment sets it.
 func TestTuneGo(t *testing.T) {
-	before := runtime.GOMAXPROCS(2)
+	before := runtime.GOMAXPROCS(1)
 	t.Cleanup(func() { runtime.GOMAXPROCS(before) })
 	env := func(set bool) func(string) (string, bool) {
-		return func(name string) (string, bool) { return "2", set && name == "GOMAXPROCS" }
+		return func(name string) (string, bool) { return "1", set && name == "GOMAXPROCS" }
 	}
 	tuneGo(env(true))
-	if got := runtime.GOMAXPROCS(0); got != 2 {
-		t.Errorf("GOMAXPROCS is %d although the environment sets it to 2", got)
+	if got := runtime.GOMAXPROCS(0); got != 1 {
+		t.Errorf("GOMAXPROCS is %d although the environment sets it to 1", got)
 	}
 	tuneGo(env(false))
 	if got := runtime.GOMAXPROCS(0); got != minProcs {
