@@ -7,14 +7,16 @@ import (
 	"runtime"
 	"testing"
 	"time"
+
+	"gojn/compat-tests/hadoop"
 )
 
 // TestConnections: each connection counts once, for the port that it goes to.
 func TestConnections(t *testing.T) {
 	runtime.LockOSThread() // The thread ends with the test, and the namespace with it.
 	opened, err := isolate()
-	if errors.Is(err, os.ErrPermission) {
-		t.Skip(err)
+	if errors.Is(err, os.ErrPermission) && !hadoop.Required() {
+		t.Skipf("a network namespace needs root: %v", err)
 	} else if err != nil {
 		t.Fatal(err)
 	}
