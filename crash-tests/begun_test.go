@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"gojn/storage"
+	"gojn/internal/core/storage"
 	"gojn/storage/vfs"
 )
 

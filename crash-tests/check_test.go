@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"gojn/storage"
+	"gojn/internal/core/storage"
 	"gojn/storage/vfs"
 )
 

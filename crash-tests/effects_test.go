@@ -3,7 +3,7 @@ package crashtests
 import (
 	"slices"
 
-	"gojn/storage"
+	"gojn/internal/core/storage"
 )
 
 // outcome is what is known of a call.

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"syscall"
 
-	"gojn/storage"
+	"gojn/internal/core/storage"
 	"gojn/storage/vfs"
 )
 

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"gojn/storage"
+	"gojn/internal/core/storage"
 	"gojn/storage/editlog"
 	"gojn/storage/vfs"
 )

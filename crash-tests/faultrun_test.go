@@ -6,7 +6,8 @@ import (
 	"math/rand/v2"
 	"strings"
 
-	"gojn/storage"
+	"gojn/internal/core/storage"
+	"gojn/storage/reserve"
 	"gojn/storage/vfs"
 )
 
@@ -139,7 +140,7 @@ func (r *faultRun) clear(answer error, hit []vfs.Op) error {
 	if len(hit) == 0 {
 		return nil // a consequence of what failed before, such as a tail that is lost
 	}
-	if r.w.reserve != (storage.Reserve{}) && vfs.NoSpace(answer) && strings.HasSuffix(hit[0].Path, "/gojn.reserve") {
+	if r.w.reserve != (reserve.Size{}) && vfs.NoSpace(answer) && strings.HasSuffix(hit[0].Path, "/gojn.reserve") {
 		return nil // the disk was full before, which the answer says; health says why the reserve did not help
 	}
 	text := answer.Error()

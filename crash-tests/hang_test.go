@@ -10,8 +10,8 @@ import (
 	"go.uber.org/goleak"
 
 	"gojn/hadooprpc"
+	"gojn/internal/core/storage"
 	pb "gojn/qjournalpb"
-	"gojn/storage"
 	"gojn/storage/vfs"
 )
 

@@ -14,10 +14,10 @@ import (
 	"gojn/hadooprpc"
 	"gojn/hadooprpc/rpctest"
 	"gojn/internal/base/jmx"
+	"gojn/internal/core/storage"
 	"gojn/jnserver"
 	"gojn/jnserver/journal"
 	"gojn/servlet"
-	"gojn/storage"
 	"gojn/storage/vfs"
 )
 

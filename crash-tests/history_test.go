@@ -8,7 +8,7 @@ import (
 	"sync"
 	"testing"
 
-	"gojn/storage"
+	"gojn/internal/core/storage"
 	"gojn/storage/vfs"
 )
 

@@ -3,7 +3,7 @@ package crashtests
 import (
 	"fmt"
 
-	"gojn/storage"
+	"gojn/internal/core/storage"
 )
 
 // The calls of a random history, most of them good ones, as a NameNode makes them.

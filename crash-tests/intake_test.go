@@ -9,8 +9,8 @@ import (
 	"syscall"
 	"testing"
 
+	"gojn/internal/core/storage"
 	"gojn/jnserver/journal"
-	"gojn/storage"
 	"gojn/storage/smallfile"
 	"gojn/storage/vfs"
 )

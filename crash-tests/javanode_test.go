@@ -4,7 +4,7 @@ import (
 	"errors"
 	"os"
 
-	"gojn/storage"
+	"gojn/internal/core/storage"
 	"gojn/storage/editlog"
 	"gojn/storage/vfs"
 )

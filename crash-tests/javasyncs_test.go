@@ -17,9 +17,9 @@ import (
 
 	"google.golang.org/protobuf/encoding/protodelim"
 
+	"gojn/internal/core/storage"
 	"gojn/jnserver/journal"
 	"gojn/qjournalpb"
-	"gojn/storage"
 	"gojn/storage/editlog"
 	"gojn/storage/vfs"
 )

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"gojn/internal/core/storage"
 	"gojn/jnserver/journal"
-	"gojn/storage"
 )
 
 // The RPCs that change state, by Java's names.

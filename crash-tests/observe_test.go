@@ -8,8 +8,8 @@ import (
 	"io/fs"
 	"slices"
 
+	"gojn/internal/core/storage"
 	"gojn/jnserver/journal"
-	"gojn/storage"
 	"gojn/storage/vfs"
 )
 

@@ -9,7 +9,7 @@ import (
 	"sync"
 	"syscall"
 
-	"gojn/storage"
+	"gojn/internal/core/storage"
 	"gojn/storage/vfs"
 )
 

@@ -9,9 +9,9 @@ import (
 	"slices"
 
 	"gojn/internal/cluster/quorum"
+	"gojn/internal/core/storage"
 	"gojn/jnserver/journal"
 	"gojn/jnserver/journaltest"
-	"gojn/storage"
 )
 
 // damage changes a bit of the last transaction of a finalized segment, durably, in all its names. From then on that is what was

@@ -1,7 +1,5 @@
 package crashtests
 
-import "gojn/storage"
-
 // reserving are histories of a journal that keeps space for a full disk, with room for one small file in it: what finds none
 // gives it back, and the next segment, or copy, makes it again. The other scenarios do without, as it promises nothing.
 func reserving() []scenario {
@@ -33,7 +31,7 @@ func full(n int) step {
 // reserve restarts the node with a reserve.
 func reserve() step {
 	return step{"reserve", func(w *world) error {
-		w.reserve = storage.Reserve{Promises: 64 << 10}
+		w.reserve = reserve.Size{Promises: 64 << 10}
 		return w.restart()
 	}}
 }

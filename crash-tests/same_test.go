@@ -10,7 +10,7 @@ import (
 	"slices"
 	"sync"
 
-	"gojn/storage"
+	"gojn/internal/core/storage"
 	"gojn/storage/vfs"
 )
 

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"gojn/storage"
+	"gojn/internal/core/storage"
 )
 
 // scenario is a history of RPCs. Its setup is not cut: other scenarios do that.

@@ -5,7 +5,7 @@ import (
 	"os"
 	"slices"
 
-	"gojn/storage"
+	"gojn/internal/core/storage"
 )
 
 const small = 10

@@ -7,7 +7,7 @@ import (
 	"maps"
 	"slices"
 
-	"gojn/storage"
+	"gojn/internal/core/storage"
 )
 
 // state is one way in which a journal may stand, as far as asking and answering tell. Values are not changed once they

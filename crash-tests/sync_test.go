@@ -5,8 +5,9 @@ import (
 	"fmt"
 	"slices"
 
+	"gojn/internal/addition/fetch"
+	"gojn/internal/core/storage"
 	"gojn/jnserver/journal"
-	"gojn/storage"
 )
 
 // opSync is no RPC: it is what the syncer does with segments that other nodes have finalized.
@@ -53,7 +54,7 @@ func (w *world) sync(size int, ends ...storage.TxID) error {
 }
 
 // fill does what a round of the syncer does, except for the end of the downloads.
-func (w *world) fill(c call) (ready []*storage.SyncDownload, err error) {
+func (w *world) fill(c call) (ready []*fetch.Download, err error) {
 	base, err := w.j.SyncBase()
 	if err != nil {
 		return nil, err

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"gojn/storage"
+	"gojn/internal/core/storage"
 )
 
 // takeOver does what goOn does, with a node whose disk has failed meanwhile and works again: in the same process, and

@@ -9,8 +9,9 @@ import (
 	"time"
 
 	"gojn/internal/cluster/quorum"
+	"gojn/internal/core/storage"
 	"gojn/jnserver/journal"
-	"gojn/storage"
+	"gojn/storage/reserve"
 	"gojn/storage/vfs"
 )
 
@@ -34,7 +35,7 @@ type world struct {
 	j       *journal.Journal
 	model   *model
 	synced  bool // dfs.namenode.edits.noeditlogchannelflush
-	reserve storage.Reserve
+	reserve reserve.Size
 	epoch   storage.Epoch
 	serial  int64
 	tell    storage.TxID // the committed txid that the next requests carry; 0: none

@@ -4,8 +4,8 @@ import (
 	"time"
 
 	"gojn/hadooprpc"
+	"gojn/internal/core/storage"
 	"gojn/jnserver/journal"
-	"gojn/storage"
 )
 
 // WriterCall is a call of a writer, or of a NameNode that is about to be one.

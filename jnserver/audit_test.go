@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"gojn/internal/base/javaerr"
+	"gojn/internal/core/storage"
 	"gojn/jnserver"
-	"gojn/storage"
 	"gojn/storage/vfs"
 )
 

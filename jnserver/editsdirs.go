@@ -8,8 +8,8 @@ import (
 	"path"
 	"slices"
 
+	"gojn/internal/core/storage"
 	"gojn/jnserver/journal"
-	"gojn/storage"
 )
 
 // EditsDirs returns the directories that journals may lie in, each once, sorted. One that is not absolute is left out: it is

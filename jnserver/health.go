@@ -6,9 +6,9 @@ import (
 	"slices"
 	"time"
 
+	"gojn/internal/core/storage"
 	"gojn/internal/fault"
 	"gojn/jnserver/journal"
-	"gojn/storage"
 )
 
 // JournalHealth is the state of one journal for health checks.

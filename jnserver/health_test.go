@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"gojn/jnserver/journal"
-	"gojn/storage"
+	"gojn/storage/reserve"
 	"gojn/storage/vfs"
 )
 
@@ -26,7 +26,7 @@ func TestHealthOfAFullDisk(t *testing.T) {
 		}
 		return nil
 	}), noFetch)
-	cfg.Reserve = storage.DefaultReserve
+	cfg.Reserve = reserve.DefaultSize
 	cfg.EditsDirByNameservice = map[string]string{"ns2": "/data/2"}
 	n := newNode(t, cfg)
 	writers := map[string]*writer{}

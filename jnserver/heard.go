@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"gojn/internal/cluster/quorum"
+	"gojn/internal/core/storage"
 	"gojn/jnserver/journal"
-	"gojn/storage"
 )
 
 // heardAfter is how long another node's promise must have been above this one's. In an election that works this node has caught up by

@@ -7,8 +7,8 @@ import (
 
 	"gojn/hadooprpc"
 	"gojn/internal/cluster/quorum"
+	"gojn/internal/core/storage"
 	pb "gojn/qjournalpb"
-	"gojn/storage"
 )
 
 // journalStateMethod is getJournalState. Another gojn node that repairs a segment asks for that in the same call, which then reads

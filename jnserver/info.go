@@ -9,8 +9,8 @@ import (
 	"unicode/utf16"
 
 	"gojn/internal/base/jmx"
+	"gojn/internal/core/storage"
 	"gojn/jnserver/journal"
-	"gojn/storage"
 )
 
 // NodeInfo is what JournalNodeInfo shows besides the journals.

@@ -8,9 +8,10 @@ import (
 	"time"
 
 	"gojn/internal/base/javaerr"
+	"gojn/internal/core/storage"
 	"gojn/internal/fault"
 	"gojn/jnserver/journal"
-	"gojn/storage"
+	"gojn/storage/smallfile"
 	"gojn/storage/vfs"
 )
 
@@ -114,7 +115,7 @@ func unreadable(err error, root string) error {
 	case errors.Is(err, vfs.ErrLocked), errors.Is(err, storage.ErrLostLock):
 		kind = fault.NoAccess
 	}
-	if empty, ok := errors.AsType[*storage.EmptyFileError](err); ok { // Java's words do not say so
+	if empty, ok := errors.AsType[*smallfile.EmptyError](err); ok { // Java's words do not say so
 		err = fmt.Errorf("%s is empty", empty.Path)
 	}
 	f := kind.Errorf("%w", err)

@@ -9,10 +9,10 @@ import (
 	"testing/synctest"
 	"time"
 
+	"gojn/internal/core/storage"
 	"gojn/jnserver"
 	"gojn/jnserver/journal"
 	jt "gojn/jnserver/journaltest"
-	"gojn/storage"
 	"gojn/storage/vfs"
 )
 

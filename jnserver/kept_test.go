@@ -4,9 +4,9 @@ import (
 	"syscall"
 	"testing"
 
+	"gojn/internal/core/storage"
 	"gojn/jnserver/journal"
 	"gojn/jnserver/journaltest"
-	"gojn/storage"
 	"gojn/storage/vfs"
 )
 

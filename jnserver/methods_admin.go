@@ -5,9 +5,9 @@ import (
 	"fmt"
 
 	"gojn/hadooprpc"
+	"gojn/internal/core/storage"
 	"gojn/jnserver/journal"
 	pb "gojn/qjournalpb"
-	"gojn/storage"
 )
 
 // Calls of an administrator's command, which carry no epoch.

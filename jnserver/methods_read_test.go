@@ -7,7 +7,7 @@ import (
 	"sync"
 	"testing"
 
-	"gojn/storage"
+	"gojn/internal/core/storage"
 	"gojn/storage/vfs"
 )
 

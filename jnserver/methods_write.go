@@ -7,9 +7,9 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"gojn/internal/base/javaerr"
+	"gojn/internal/core/storage"
 	"gojn/jnserver/journal"
 	pb "gojn/qjournalpb"
-	"gojn/storage"
 )
 
 // Calls of the NameNode that writes, or is about to.

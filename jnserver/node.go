@@ -9,9 +9,9 @@ import (
 	"sync"
 	"time"
 
+	"gojn/internal/core/storage"
 	"gojn/jnserver/editscache"
 	"gojn/jnserver/journal"
-	"gojn/storage"
 )
 
 // Config is what a Node is made of. It is not changed afterwards.

@@ -8,9 +8,9 @@ import (
 	"sync"
 	"testing"
 
+	"gojn/internal/core/storage"
 	"gojn/jnserver"
 	"gojn/jnserver/journal"
-	"gojn/storage"
 	"gojn/storage/vfs"
 )
 

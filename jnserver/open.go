@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"gojn/internal/base/javaerr"
+	"gojn/internal/core/storage"
 	"gojn/jnserver/journal"
-	"gojn/storage"
 )
 
 // Clients choose ids and nameservices: what a node remembers of them is bounded.

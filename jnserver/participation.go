@@ -7,8 +7,8 @@ import (
 	"sync"
 	"time"
 
+	"gojn/internal/core/storage"
 	"gojn/jnserver/journal"
-	"gojn/storage"
 )
 
 // Participation is whether this node takes part in what a journal's writer writes.

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
+	"gojn/internal/core/storage"
 	"gojn/jnserver/journal"
-	"gojn/storage"
 )
 
 // A NameNode whose image is older than the oldest edits asks for them once and ends: "There appears to be a gap in the edit log".

@@ -10,9 +10,9 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"gojn/internal/base/javaerr"
+	"gojn/internal/core/storage"
 	"gojn/jnserver/journal"
 	pb "gojn/qjournalpb"
-	"gojn/storage"
 )
 
 // Where the configuration names journals, any other one may be a copy that an operator has set aside, or that of a nameservice which
@@ -26,7 +26,7 @@ func (n *Node) unnamed(jid string) bool {
 
 // readUnnamed reads a journal without its lock. The error is why the journal could not name its promise if it were open.
 func (n *Node) readUnnamed(root string) (storage.Contents, error) {
-	c, err := storage.ReadContents(n.cfg.FS, root)
+	c, err := storage.ViewOf(n.cfg.FS, root).Contents()
 	if errors.Is(err, storage.ErrInterrupted) { // whose text promises more of a start
 		err = javaerr.New(javaerr.IOException,
 			"%s is in the middle of an upgrade, rollback or format, which a NameNode's call completes or undoes", root)

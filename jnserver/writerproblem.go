@@ -1,8 +1,8 @@
 package jnserver
 
 import (
+	"gojn/internal/core/storage"
 	"gojn/jnserver/journal"
-	"gojn/storage"
 )
 
 // writerProblem is a refusal of a writer whose cause an operator has to remove. Of path, unformatted and foreign one is set.

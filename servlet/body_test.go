@@ -14,8 +14,8 @@ import (
 	"testing"
 	"time"
 
+	"gojn/internal/core/storage"
 	"gojn/servlet"
-	"gojn/storage"
 )
 
 // spyListener's connections tell whether the body came as a file, the one shape that net.TCPConn hands to sendfile(2).

@@ -15,7 +15,7 @@ import (
 
 	"gojn/internal/base/compat"
 	"gojn/internal/base/jmx"
-	"gojn/storage"
+	"gojn/internal/core/storage"
 )
 
 // Journals is what /getJournal needs of the node. Its methods are called by many goroutines at once and may block on a

@@ -11,7 +11,7 @@ import (
 	"strconv"
 
 	"gojn/internal/base/javaerr"
-	"gojn/storage"
+	"gojn/internal/core/storage"
 )
 
 // OffsetHeader is in the answer to /getJournal?offset=N, which Java's node does not know: the body is the file from that byte on,

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
+	"gojn/internal/addition/formatcopy"
 	"gojn/internal/fault"
-	"gojn/storage"
 )
 
 // Health is the answer of /health. It comes at once, also while a disk hangs.
@@ -84,7 +84,7 @@ type JournalHealth struct {
 	// Replaced is the format that has replaced the journal with the most edits since the last undo, for as long as that is kept.
 	Replaced *Format `json:"replaced,omitempty"`
 	// Kept are the copies of what formats have replaced, the oldest first.
-	Kept []storage.Kept `json:"kept,omitempty"`
+	Kept []formatcopy.Record `json:"kept,omitempty"`
 }
 
 // WriterCall is a call of the NameNode at the address Client, without port.

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"gojn/storage"
+	"gojn/internal/addition/formatcopy"
 )
 
 // journalState is what is said of a journal, in a row and in full.
@@ -129,7 +129,7 @@ func (s journalState) view(only bool, now time.Time) journalView {
 	v.Problems = problemsOf(s.health)
 	if s.open {
 		v.Facts = journalFacts(s.details, now)
-		if k, ok := storage.Replaced(s.health.Kept); ok {
+		if k, ok := formatcopy.Replaced(s.health.Kept); ok {
 			v.Facts = append(v.Facts, fact{Name: "Kept copy", Value: shown(k.Name), Note: "of the journal before the last format"})
 		}
 		v.Strip = stripOf(s.details.Segments, s.health.Sync)

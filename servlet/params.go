@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"gojn/internal/base/javaerr"
-	"gojn/storage"
+	"gojn/internal/core/storage"
 )
 
 // params are the parameters of a query. As in Java's getParameter the first value of a name counts, a name without "="

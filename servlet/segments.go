@@ -4,7 +4,7 @@ import (
 	"encoding/json"
 	"net/http"
 
-	"gojn/storage"
+	"gojn/internal/core/storage"
 )
 
 // Segments is the answer of /segments?jid=..: a journal's manifest, for operators, whom a secure cluster refuses by RPC.

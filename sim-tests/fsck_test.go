@@ -14,8 +14,8 @@ import (
 	"time"
 
 	"gojn/internal/admin/fsck"
+	"gojn/internal/core/storage"
 	"gojn/sim-tests/history"
-	"gojn/storage"
 	"gojn/storage/editlog"
 	"gojn/storage/smallfile"
 	"gojn/storage/vfs"
@@ -298,7 +298,7 @@ func (r *repairs) promiseIsElsewhere(n *node) bool {
 
 // restore brings a snapshot of a node's machine back.
 func (r *repairs) restore(n *node, snapshot *vfs.Mem) {
-	if c, err := storage.ReadContents(snapshot, journalDir); err != nil || c.VersionErr != nil || !votes(c) {
+	if c, err := storage.ViewOf(snapshot, journalDir).Contents(); err != nil || c.VersionErr != nil || !votes(c) {
 		return
 	}
 	n.crash(history.Stop)
@@ -345,7 +345,7 @@ func (n *node) put(name string, content []byte) {
 
 // contents is what the node's small files say; that it does not vote if they cannot be read.
 func (n *node) contents() storage.Contents {
-	c, err := storage.ReadContents(n.disk.content(), journalDir)
+	c, err := storage.ViewOf(n.disk.content(), journalDir).Contents()
 	c.Withheld = c.Withheld || err != nil
 	return c
 }

@@ -10,8 +10,8 @@ import (
 	"strconv"
 	"time"
 
+	"gojn/internal/core/storage"
 	"gojn/sim-tests/history"
-	"gojn/storage"
 	"gojn/storage/vfs"
 )
 

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"sync"
 
+	"gojn/internal/core/storage"
 	"gojn/sim-tests/history"
-	"gojn/storage"
 )
 
 // ledger is what the NameNodes were told and the nodes have finalized. All of it must fit into one log.

@@ -20,8 +20,8 @@ import (
 	"gojn/internal/admin/fsck"
 	"gojn/internal/admin/undo"
 	"gojn/internal/config/hadoopconf"
+	"gojn/internal/core/storage"
 	"gojn/sim-tests/history"
-	"gojn/storage"
 )
 
 const (

@@ -9,10 +9,12 @@ import (
 	"sync"
 	"time"
 
+	"gojn/internal/addition/formatcopy"
 	"gojn/internal/admin/undo"
+
+	"gojn/internal/core/storage"
 	pb "gojn/qjournalpb"
 	"gojn/sim-tests/history"
-	"gojn/storage"
 )
 
 const ruleUndone = "a format that has reached all nodes can be undone"
@@ -34,7 +36,7 @@ func (w *world) mistakenFormat(s history.Step) string {
 	wrong, whole := w.namespace(), true
 	old.NamespaceID = int32(wrong.GetStorageInfo().GetNamespceID())
 	for _, n := range nodes {
-		here, _ := storage.Summarize(n.disk.content(), journalDir)
+		here, _ := storage.ViewOf(n.disk.content(), journalDir).Summarize()
 		space, _ := n.disk.content().Statfs("/")
 		old.Writer, whole = max(old.Writer, here.Writer), whole && here.Votes && here.Last > 0 && space.FreeBytes > 1<<20
 		// A copy whose epochs the format has failed to read counts as that of a node that could not vote.
@@ -65,7 +67,7 @@ func (w *world) mistakenFormat(s history.Step) string {
 	if n := nodes[random.IntN(w.size)]; random.IntN(3) == 0 && touched[n.id] { // as for lack of space
 		whole = false
 		n.crash(history.Stop)
-		kept, _ := storage.ReadKept(n.disk.content(), journalDir)
+		kept, _ := formatcopy.Read(n.disk.content(), journalDir)
 		for _, k := range kept {
 			_ = n.disk.content().RemoveAll(journalDir + "/" + k.Name)
 		}

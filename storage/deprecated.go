@@ -1,13 +1,234 @@
+// This file keeps code compiling that was written against a release, in which this package kept the directory of a journal. Nothing in
+// gojn uses it. Each name leads to what the release's documentation describes.
+
+//nolint:revive // forwards have no comments of their own
 package storage
 
 import (
-	"errors"
-	"fmt"
+	"io"
 	"io/fs"
+	"time"
 
+	"gojn/internal/addition"
+	"gojn/internal/addition/fetch"
+	"gojn/internal/addition/formatcopy"
+	"gojn/internal/addition/putin"
+	"gojn/internal/addition/stopped"
 	"gojn/storage/editlog"
 	"gojn/storage/reserve"
+	"gojn/storage/smallfile"
+	"gojn/storage/vfs"
+
+	core "gojn/internal/core/storage"
 )
+
+// Options are where a journal is and what it may use.
+//
+// Deprecated: use journal.Env.
+type Options struct {
+	FS           vfs.FS
+	Root         string
+	CurrentPerm  fs.FileMode
+	LockOwner    string
+	Now          func() time.Time
+	SyncedWrites bool
+	Reserve      reserve.Size
+	Padding      int
+	GrowAhead    func() float64
+	FreeKept     func() bool
+}
+
+// Dir is one journal's directory, locked for this process.
+//
+// Deprecated: use journal.Journal.
+type Dir struct {
+	coreDir
+	all *addition.Dir
+}
+
+// Open opens the journal at o.Root.
+//
+// Deprecated: use journal.OpenJournal.
+func Open(o Options) (*Dir, error) {
+	d, err := addition.Open(core.Options{FS: o.FS, Root: o.Root, CurrentPerm: o.CurrentPerm, LockOwner: o.LockOwner, Now: o.Now,
+		SyncedWrites: o.SyncedWrites, Padding: o.Padding, GrowAhead: o.GrowAhead}, o.Reserve, o.FreeKept)
+	if err != nil {
+		return nil, err
+	}
+	return &Dir{d, d}, nil
+}
+
+// coreDir are the released methods that the core still has.
+type coreDir interface {
+	AbandonUpgrade() (bool, error)
+	BeginPurge(keep, open TxID) (*Purging, error)
+	CanRollBack(target int32) (bool, error)
+	CheckNewest(w *SegmentWriter) (Segment, error)
+	Close() error
+	Committed() (TxID, bool, error)
+	CompleteAccept(r PaxosRecord) (renamed bool, err error)
+	CreateDownload(first TxID, e Epoch) (*Download, error)
+	CurrentDir() string
+	DeletePaxos(first TxID) error
+	Discard(start TxID) (aside []string, err error)
+	DropMissing(missing []Segment) ([]Segment, error)
+	EndPurge(p *Purging) PurgeResult
+	Finalize(s Segment, last TxID) error
+	FinalizeUpgrade() error
+	Find(first TxID) (Segment, bool, error)
+	Format(info StorageInfo, force bool) error
+	FormatBy(info StorageInfo, force bool, by Origin, last TxID) error
+	FormatLikePeer(info StorageInfo) error
+	Generation() uint64
+	GrantVote(note string) error
+	Info() StorageInfo
+	Inspect(s Segment) *Damage
+	LatestSegment(keep ...TxID) (seg Segment, scan editlog.Scan, ok bool, err error)
+	LostLock() error
+	MidUpgrade() bool
+	Missing(segs []Segment) ([]Segment, error)
+	OpenSegment(s Segment) (*SegmentReader, error)
+	Paxos(first TxID) (PaxosRecord, bool, error)
+	PreUpgrade() error
+	Present(s Segment) error
+	Problem() error
+	PromisedEpoch() (Epoch, error)
+	Purge(keep, open TxID) (PurgeResult, error)
+	ReadCTime() (int64, error)
+	Reopen()
+	Rollback() (bool, error)
+	Root() string
+	Scan(s Segment) (editlog.Scan, error)
+	Scrub(s Segment, pace func(bytes int) bool) *Damage
+	Segments() []Segment
+	SetAside(s Segment, suffix string) error
+	SetCommitted(t TxID) error
+	SetPaxos(r PaxosRecord) error
+	SetPromisedEpoch(e Epoch) error
+	SetWriterEpoch(e Epoch) error
+	Settle() error
+	Sound(s Segment) bool
+	Stands(found *Damage) bool
+	StartSegment(first TxID, layout int32) (*SegmentWriter, error)
+	State() State
+	Statfs() (vfs.FSInfo, error)
+	Suspicion() error
+	Upgrade(info StorageInfo) error
+	Vote() Vote
+	WriterEpoch() (Epoch, error)
+}
+
+func (d *Dir) BeginPromotion(downloads []*SyncDownload) (*Promotion, error) {
+	return d.all.Downloads.BeginPromotion(downloads)
+}
+func (d *Dir) BeginSync(first, last TxID) (*SyncDownload, error) {
+	return d.all.Downloads.BeginSync(first, last)
+}
+func (d *Dir) CheckAccess() error              { return d.all.Disk.CheckAccess() }
+func (d *Dir) CheckRoom(info vfs.FSInfo) error { return d.all.Room.CheckRoom(info) }
+func (d *Dir) CheckSmallFiles() error          { return d.all.Disk.CheckSmallFiles() }
+func (d *Dir) ClearSync() error                { return d.all.Downloads.ClearSync() }
+func (d *Dir) EndPromotion(p *Promotion) (refused []error, aside []Segment, err error) {
+	return d.all.Downloads.EndPromotion(p)
+}
+func (d *Dir) EndSync(w *SyncDownload) error         { return d.all.Downloads.EndSync(w) }
+func (d *Dir) FreeKept() bool                        { return d.all.Copies.Free() }
+func (d *Dir) Kept() []Kept                          { return d.all.Copies.Kept() }
+func (d *Dir) Modified(s Segment) (time.Time, error) { return d.all.Disk.Modified(s) }
+func (d *Dir) Probe() error                          { return d.all.Disk.Probe() }
+func (d *Dir) PromoteSynced(downloads []*SyncDownload) (refused []error, aside []Segment, err error) {
+	return d.all.Downloads.PromoteSynced(downloads)
+}
+func (d *Dir) TidyKept(written bool, goOn func() bool) (dropped []Dropped, err error) {
+	return d.all.Copies.Tidy(written, goOn)
+}
+func (d *Dir) TryWrite(refused error) (err error)   { return d.all.Disk.TryWrite(refused) }
+func (d *Dir) UndoFormat(u Undo, by Origin) error   { return d.all.Copies.UndoFormat(u, by) }
+func (d *Dir) Reserve() reserve.State               { return d.all.Room.State() }
+func (d *Dir) ReplaceDamaged(w *SyncDownload) error { return fetch.ReplaceDamaged(w) } //nolint:staticcheck // deprecated together
+
+func CheckBaseDir(fsys vfs.FS, dir string) error { return core.CheckBaseDir(fsys, dir) }
+func CheckFinalized(s Segment, r io.ReaderAt, size int64) (editlog.Scan, error) {
+	return core.CheckFinalized(s, r, size)
+}
+func CheckPutIn(s Segment, segs []Segment, committed TxID, read func() (vfs.File, editlog.Scan, error)) error {
+	return putin.Check(s, segs, committed, read)
+}
+func CompareRanges(a, b Range) int { return core.CompareRanges(a, b) }
+func CreateSegment(fsys vfs.FS, dir string, first TxID, layout int32, syncedWrites bool) (*SegmentWriter, error) {
+	return core.CreateSegment(fsys, dir, first, layout, syncedWrites)
+}
+func DownloadName(first TxID, e Epoch) string       { return core.DownloadName(first, e) }
+func Examine(fsys vfs.FS, root string) (e Examined) { return core.ViewOf(fsys, root).Examine() }
+func FinalizedName(first, last TxID) string         { return core.FinalizedName(first, last) }
+func InProgressName(first TxID) string              { return core.InProgressName(first) }
+func NewIntake(d *Dir) *Intake                      { return putin.NewIntake(d.all.Guard) }
+func NewRepair(d *Dir, s Segment, urgent bool) (*Repair, error) {
+	return d.all.Downloads.BeginReplacement(s, urgent)
+}
+func NewRepairer(fsys vfs.FS, root, lockOwner string, now time.Time) (*Repairer, error) {
+	return stopped.Lock(fsys, root, lockOwner, now)
+}
+func OpenAsItIs(fsys vfs.FS, root string, s Segment) (*SegmentReader, error) {
+	return core.ViewOf(fsys, root).OpenAsItIs(s)
+}
+func ParseAsideName(name string) (first TxID, suffix string, ok bool) {
+	return core.ParseAsideName(name)
+}
+func ParseDownloadName(name string) (first TxID, e Epoch, ok bool) {
+	return core.ParseDownloadName(name)
+}
+func ParsePaxosName(name string) (first TxID, ok bool) { return core.ParsePaxosName(name) }
+func ParseSegmentName(name string) (Segment, bool)     { return core.ParseSegmentName(name) }
+func PaxosName(first TxID) string                      { return core.PaxosName(first) }
+func ReadAccepted(fsys vfs.FS, root string, first TxID) (PaxosRecord, bool, error) {
+	return core.ViewOf(fsys, root).ReadAccepted(first)
+}
+func ReadContents(fsys vfs.FS, root string) (c Contents, err error) {
+	return core.ViewOf(fsys, root).Contents()
+}
+func ReadKept(fsys vfs.FS, root string) ([]Kept, error) { return formatcopy.Read(fsys, root) }
+func ReadNameNodeVersion(fsys vfs.FS, dir string) (StorageInfo, error) {
+	return core.ReadNameNodeVersion(fsys, dir)
+}
+func Replaced(kept []Kept) (most Kept, found bool) { return formatcopy.Replaced(kept) }
+func Summarize(fsys vfs.FS, root string) (s Summary, _ error) {
+	return core.ViewOf(fsys, root).Summarize()
+}
+
+type (
+	Contents       = core.Contents
+	Download       = core.Download
+	Examined       = core.Examined
+	PaxosRecord    = core.PaxosRecord
+	Purging        = core.Purging
+	RecordFile     = core.RecordFile
+	SegmentWriter  = core.SegmentWriter
+	Bounds         = putin.Bounds
+	Decided        = putin.Decided
+	Intake         = putin.Intake
+	Newcomer       = putin.Newcomer
+	Rejection      = putin.Rejection
+	EmptyFileError = smallfile.EmptyError
+	Promotion      = fetch.Promotion
+	Repair         = fetch.Replacement
+	Repairer       = stopped.Dir
+)
+
+const KeepFor = formatcopy.KeepFor
+
+var ErrInterrupted = core.ErrInterrupted
+
+// Renew makes sure that a segment is Sound.
+//
+// Deprecated: Scan does.
+func (d *Dir) Renew(s Segment, _ editlog.Scan) error {
+	if d.Sound(s) {
+		return nil
+	}
+	_, err := d.Scan(s)
+	return err
+}
 
 // Reserve is the size of the space that a journal keeps for a full disk.
 //
@@ -77,57 +298,4 @@ func (d *Dir) FileName(first TxID) string {
 		return seg.Name
 	}
 	return InProgressName(first)
-}
-
-// disputedError is ErrDisputed with the words of its cause alone: they name the transaction.
-type disputedError struct{ cause error }
-
-func (e *disputedError) Error() string   { return e.cause.Error() }
-func (e *disputedError) Unwrap() []error { return []error{ErrDisputed, e.cause} }
-
-// Compare looks for all transactions that can still be read in the damaged file of this segment in the verified download, and
-// returns how many there are. The error wraps ErrDisputed if one is missing there or is another one, or if it is not clear what can
-// be read, and ErrSyncSkipped if there is no such file any more. Like Verify it may be called from any one goroutine.
-//
-// Deprecated: use a Repair.
-func (w *SyncDownload) Compare() (same int64, err error) {
-	if w.err != nil {
-		return 0, w.err
-	}
-	if !w.verified {
-		return 0, illegalState("The download of %s is not whole and checked", w.Name)
-	}
-	here, info, err := w.d.openToCompare(w.d.segmentPath(w.Name))
-	if errors.Is(err, fs.ErrNotExist) {
-		return 0, fmt.Errorf("%w: the damaged file %s was removed", ErrSyncSkipped, w.Name)
-	}
-	if err != nil {
-		return 0, err
-	}
-	defer func() { _ = here.Close() }()
-	there, _, err := w.d.openToCompare(w.path)
-	if err != nil {
-		return 0, err
-	}
-	defer func() { _ = there.Close() }()
-	same, err = editlog.Compare(here, info.Size(), there, w.off) //nolint:staticcheck // deprecated together
-	switch {
-	case errors.Is(err, editlog.ErrDiffers), errors.Is(err, editlog.ErrUnclear):
-		return same, &disputedError{err}
-	case err != nil:
-		return same, err
-	}
-	w.replaces = info
-	return same, nil
-}
-
-// ReplaceDamaged puts a download in the place of the damaged file that Compare has compared it with, as Repair.Install does. The
-// download is not ended.
-//
-// Deprecated: use a Repair.
-func (d *Dir) ReplaceDamaged(w *SyncDownload) error {
-	if w.err == nil && w.replaces == nil {
-		return illegalState("The download of %s was not compared with the damaged file", w.Name)
-	}
-	return w.replace(onProof("it has all that can be read of that file"), "")
 }

@@ -1,7 +1,8 @@
 package storage
 
-// For the tests in package storage_test.
+import core "gojn/internal/core/storage"
+
 var (
-	AppendPaxos = appendPaxos
-	ParsePaxos  = parsePaxos
+	AppendPaxos = core.AppendPaxos
+	ParsePaxos  = core.ParsePaxos
 )

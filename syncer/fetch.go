@@ -9,9 +9,10 @@ import (
 	"sync/atomic"
 	"time"
 
+	"gojn/internal/addition/fetch"
 	"gojn/internal/cluster/peers"
+	"gojn/internal/core/storage"
 	"gojn/jnserver/journal"
-	"gojn/storage"
 )
 
 const (
@@ -95,7 +96,7 @@ func (r *fetchRound) fetch(ctx context.Context, m journal.MissingSegment) {
 			return
 		case ctx.Err() != nil:
 			return
-		case errors.Is(err, storage.ErrSyncSkipped), errors.Is(err, journal.ErrNotCommitted):
+		case errors.Is(err, fetch.ErrSyncSkipped), errors.Is(err, journal.ErrNotCommitted):
 			r.update(func(st *Status) { st.Missing-- }) // it came by other means, or the next round decides again
 			return
 		case errors.Is(err, storage.ErrNotTheSegment):
@@ -154,10 +155,10 @@ func (r *fetchRound) fetchFrom(ctx context.Context, m journal.MissingSegment, fr
 	return nil
 }
 
-func (r *fetchRound) moveIn(w *storage.SyncDownload) error {
+func (r *fetchRound) moveIn(w *fetch.Download) error {
 	r.promoting.Lock()
 	defer r.promoting.Unlock()
-	refused, err := r.journal.PromoteSynced([]*storage.SyncDownload{w}, r.committed)
+	refused, err := r.journal.PromoteSynced([]*fetch.Download{w}, r.committed)
 	if err != nil {
 		return err
 	}
@@ -166,7 +167,7 @@ func (r *fetchRound) moveIn(w *storage.SyncDownload) error {
 
 // checkLocal ends the round for an error of this node. One that is about the copy, or a segment that is not needed, is none.
 func (r *fetchRound) checkLocal(err error) error {
-	for _, other := range []error{storage.ErrSyncSkipped, storage.ErrNotTheSegment, storage.ErrDisputed, journal.ErrNotCommitted} {
+	for _, other := range []error{fetch.ErrSyncSkipped, storage.ErrNotTheSegment, storage.ErrDisputed, journal.ErrNotCommitted} {
 		if errors.Is(err, other) {
 			return err
 		}
@@ -183,7 +184,7 @@ func (r *fetchRound) logResult(err error, took time.Duration) {
 	switch {
 	case err != nil:
 		level := slog.LevelError
-		if errors.Is(err, storage.ErrNoRoomToSync) {
+		if errors.Is(err, fetch.ErrNoRoomToSync) {
 			level = slog.LevelWarn
 		}
 		r.repeated.LogCause(level, "fetching", err.Error(),

@@ -9,8 +9,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"gojn/internal/core/storage"
 	"gojn/jnserver/journal"
-	"gojn/storage"
 	"gojn/storage/vfs"
 	"gojn/syncer"
 )

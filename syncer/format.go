@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"gojn/internal/cluster/peers"
-	"gojn/storage"
+	"gojn/internal/core/storage"
 )
 
 // formatMissing formats a configured journal that is not formatted here like that of another node

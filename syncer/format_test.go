@@ -5,7 +5,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"gojn/storage"
+	"gojn/internal/core/storage"
 	"gojn/syncer"
 )
 

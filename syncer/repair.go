@@ -8,9 +8,9 @@ import (
 
 	"golang.org/x/time/rate"
 
+	"gojn/internal/core/storage"
 	"gojn/jnserver"
 	"gojn/jnserver/journal"
-	"gojn/storage"
 )
 
 // A repair that has failed is tried again after a pause that doubles between these two: it may download each node's copy. A

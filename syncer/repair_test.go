@@ -13,7 +13,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"gojn/storage"
+	"gojn/internal/core/storage"
 	"gojn/storage/vfs"
 	"gojn/syncer"
 )

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"gojn/internal/cluster/peers"
+	"gojn/internal/core/storage"
 	"gojn/jnserver/journal"
-	"gojn/storage"
 	"gojn/storage/editlog"
 )
 

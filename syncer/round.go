@@ -16,8 +16,8 @@ import (
 	"gojn/internal/base/loglimit"
 	"gojn/internal/base/longlock"
 	"gojn/internal/cluster/peers"
+	"gojn/internal/core/storage"
 	"gojn/jnserver/journal"
-	"gojn/storage"
 )
 
 // journalSyncer fetches the segments of one journal.

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
+	"gojn/internal/core/storage"
 	"gojn/jnserver/journal"
-	"gojn/storage"
 )
 
 const (

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"gojn/internal/base/jmx"
+	"gojn/internal/core/storage"
 	"gojn/jnserver/journal"
-	"gojn/storage"
 )
 
 // Status is which segments a journal lacks, and how fetching them goes.

@@ -21,9 +21,9 @@ import (
 
 	"gojn/internal/base/loglimit"
 	"gojn/internal/cluster/peers"
+	"gojn/internal/core/storage"
 	"gojn/jnserver"
 	"gojn/jnserver/journal"
-	"gojn/storage"
 )
 
 // Peers asks the other nodes; *peers.Peers does.

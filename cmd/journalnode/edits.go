@@ -17,7 +17,7 @@ import (
 	"gojn/internal/admin/editops"
 	"gojn/internal/admin/edits"
 	"gojn/internal/config/hadoopconf"
-	"gojn/storage"
+	"gojn/internal/core/storage"
 	"gojn/storage/editlog"
 )
 

@@ -13,7 +13,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"gojn/internal/admin/fsck"
-	"gojn/storage"
+	"gojn/internal/core/storage"
 )
 
 func fsckCommand() *cli.Command {

@@ -4,7 +4,7 @@ import (
 	"context"
 	"fmt"
 
-	"gojn/storage"
+	"gojn/internal/core/storage"
 )
 
 // Counters change when a node gets an edit or a new writer. Those of Java's node are up to ten seconds old.

@@ -8,7 +8,7 @@ import (
 	"os"
 
 	"gojn/internal/cluster/peers"
-	"gojn/storage"
+	"gojn/internal/core/storage"
 	"gojn/storage/editlog"
 )
 

@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"gojn/internal/cluster/peers"
-	"gojn/storage"
+	"gojn/internal/core/storage"
 )
 
 // nameNodeTimeout is the most that NameNodes may delay an answer about the JournalNodes.

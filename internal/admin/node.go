@@ -18,9 +18,9 @@ import (
 	"gojn/internal/cluster/nodeclient"
 	"gojn/internal/cluster/peers"
 	"gojn/internal/cluster/quorum"
+	"gojn/internal/core/storage"
 	"gojn/internal/fault"
 	"gojn/servlet"
-	"gojn/storage"
 )
 
 // Kind is whose JournalNode a node is; "" if that is not known.

@@ -16,8 +16,8 @@ import (
 
 	"gojn/internal/cluster/peers"
 	"gojn/internal/cluster/quorum"
+	"gojn/internal/core/storage"
 	"gojn/servlet"
-	"gojn/storage"
 	"gojn/storage/editlog"
 )
 

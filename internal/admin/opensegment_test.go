@@ -12,9 +12,9 @@ import (
 
 	"gojn/internal/admin"
 	"gojn/internal/config/hadoopconf"
+	"gojn/internal/core/storage"
 	"gojn/internal/daemon"
 	"gojn/internal/testing/nodetest"
-	"gojn/storage"
 	"gojn/storage/editlog"
 	"gojn/storage/vfs"
 )

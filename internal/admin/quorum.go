@@ -9,7 +9,7 @@ import (
 
 	"gojn/internal/cluster/peers"
 	"gojn/internal/cluster/quorum"
-	"gojn/storage"
+	"gojn/internal/core/storage"
 )
 
 // Quorum is what the nodes of a journal have said at about the same time.

@@ -3,7 +3,7 @@ package admin
 import (
 	"testing"
 
-	"gojn/storage"
+	"gojn/internal/core/storage"
 )
 
 // TestCommitted: without a node's word, a segment is committed if another one follows or most nodes have finalized it.

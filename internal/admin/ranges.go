@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"gojn/storage"
+	"gojn/internal/core/storage"
 )
 
 // Finalized returns the ranges of those segments that are.

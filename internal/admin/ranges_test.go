@@ -3,7 +3,7 @@ package admin
 import (
 	"testing"
 
-	"gojn/storage"
+	"gojn/internal/core/storage"
 )
 
 func TestListRanges(t *testing.T) {

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"gojn/internal/cluster/peers"
+	"gojn/internal/core/storage"
 	"gojn/internal/fault"
-	"gojn/storage"
 )
 
 // The pause after a request to roll doubles: a node that the NameNode cannot reach or does not know waits in vain after each roll.

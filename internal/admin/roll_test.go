@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"gojn/hadooprpc"
+	"gojn/internal/core/storage"
 	"gojn/internal/testing/nodetest"
 	"gojn/servlet"
-	"gojn/storage"
 )
 
 // rollerForTest counts the calls, which end with fail, and keeps the notes.

@@ -12,7 +12,7 @@ import (
 
 	"gojn/hadooprpc"
 	"gojn/internal/cluster/peers"
-	"gojn/storage"
+	"gojn/internal/core/storage"
 )
 
 const rollByHand = "or run 'hdfs dfsadmin -rollEdits'"

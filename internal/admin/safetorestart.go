@@ -10,8 +10,8 @@ import (
 
 	"gojn/internal/cluster/peers"
 	"gojn/internal/cluster/quorum"
+	"gojn/internal/core/storage"
 	"gojn/internal/fault"
-	"gojn/storage"
 )
 
 // Restart is whether a node may be restarted, as far as one journal is concerned.

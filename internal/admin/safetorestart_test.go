@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"gojn/internal/cluster/peers"
+	"gojn/internal/core/storage"
 	"gojn/servlet"
-	"gojn/storage"
 )
 
 // TestSafeToRestart: a writer must keep a majority; without a name every node must be in the quorum.

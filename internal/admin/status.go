@@ -11,8 +11,8 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"gojn/internal/cluster/peers"
+	"gojn/internal/core/storage"
 	"gojn/internal/fault"
-	"gojn/storage"
 )
 
 const (

@@ -7,10 +7,11 @@ import (
 
 	"github.com/dustin/go-humanize/english"
 
+	"gojn/internal/addition/formatcopy"
 	"gojn/internal/cluster/quorum"
+	"gojn/internal/core/storage"
 	"gojn/internal/fault"
 	"gojn/servlet"
-	"gojn/storage"
 )
 
 // cause is a fault of a journal as a whole, and the way out. The zero value is none.
@@ -77,7 +78,7 @@ func (v sight) formatted(s *Status) cause {
 	case len(plan.Left) > 0:
 		text = fmt.Sprintf("the format is undone on %s; %s %s left", list(plan.Done), list(plan.Left), english.PluralWord(len(plan.Left), "is", "are"))
 		if v.now.Count(func(n Node) bool {
-			return slices.ContainsFunc(n.Keeper().Kept, func(k storage.Kept) bool { return k.Undo != nil })
+			return slices.ContainsFunc(n.Keeper().Kept, func(k formatcopy.Record) bool { return k.Undo != nil })
 		}) == 0 {
 			text = "a format has reached only " + list(plan.Left)
 		}
@@ -291,7 +292,7 @@ func (v sight) noStandby() cause {
 	if len(active) == 1 && len(down) > 0 && len(inState(v.nameNodes, NameNodeStandby, NameNodeStarting, NameNodeUnknown)) == 0 {
 		next := v.startNameNodes(down)
 		if v.mostSay(func(h *servlet.JournalHealth) bool {
-			return slices.ContainsFunc(h.Kept, func(k storage.Kept) bool { return k.Undo != nil })
+			return slices.ContainsFunc(h.Kept, func(k formatcopy.Record) bool { return k.Undo != nil })
 		}) {
 			next = slices.Insert(next, 0, Step{next[0].On, bootstrapStandby, "if the format that was undone has replaced its directory too"})
 		}

@@ -7,8 +7,8 @@ import (
 
 	"github.com/dustin/go-humanize"
 
+	"gojn/internal/core/storage"
 	"gojn/servlet"
-	"gojn/storage"
 )
 
 // History is the latest of what has happened to a journal. Only gojn's nodes tell the times, and only those since their start.

@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"gojn/internal/cluster/quorum"
+	"gojn/internal/core/storage"
 	"gojn/internal/fault"
 	"gojn/servlet"
-	"gojn/storage"
 )
 
 // sight is all that a Status is made from: two looks at the nodes, which may be the same, and one at the NameNodes before the second.

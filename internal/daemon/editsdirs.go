@@ -7,8 +7,8 @@ import (
 	"slices"
 
 	"gojn/internal/config/hadoopconf"
+	"gojn/internal/core/storage"
 	"gojn/jnserver"
-	"gojn/storage"
 	"gojn/storage/vfs"
 )
 

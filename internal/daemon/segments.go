@@ -4,9 +4,9 @@ import (
 	"context"
 	"slices"
 
+	"gojn/internal/core/storage"
 	"gojn/jnserver"
 	"gojn/servlet"
-	"gojn/storage"
 )
 
 // segments gives /getJournal the segments of the journals. Packages servlet and jnserver do not know each other.

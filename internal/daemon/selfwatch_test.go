@@ -13,9 +13,9 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"gojn/internal/core/storage"
 	"gojn/internal/testing/nodetest"
 	pb "gojn/qjournalpb"
-	"gojn/storage"
 	"gojn/storage/vfs"
 )
 

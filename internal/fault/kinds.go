@@ -78,3 +78,6 @@ var table = []row{
 	{NoTicket, Minor, "no Kerberos ticket", check},
 	{NoDownloads, Minor, "no downloads", check},
 }
+
+// Roll ends the sentence of a remedy.
+const Roll = "roll the edits while this node runs (hdfs dfsadmin -rollEdits)"

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"testing"
 
-	"gojn/storage"
+	"gojn/internal/core/storage"
 )
 
 // BenchmarkEditsCacheStore is what a batch of operations of 200 bytes costs its writer beside the disk.

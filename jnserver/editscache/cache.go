@@ -8,7 +8,7 @@ import (
 	"math"
 	"sync"
 
-	"gojn/storage"
+	"gojn/internal/core/storage"
 	"gojn/storage/editlog"
 )
 

@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"gojn/internal/base/javaerr"
-	"gojn/storage"
+	"gojn/internal/core/storage"
 	"gojn/storage/editlog"
 )
 

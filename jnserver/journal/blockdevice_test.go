@@ -8,8 +8,8 @@ import (
 	"os"
 	"testing"
 
+	"gojn/internal/core/storage"
 	"gojn/jnserver/journal"
-	"gojn/storage"
 	"gojn/storage/editlog"
 	"gojn/storage/vfs"
 	"gojn/storage/vfs/vfstest"

@@ -13,8 +13,8 @@ import (
 	"strings"
 	"testing"
 
+	"gojn/internal/core/storage"
 	"gojn/jnserver/journal"
-	"gojn/storage"
 	"gojn/storage/editlog"
 	"gojn/storage/vfs"
 )

@@ -13,9 +13,9 @@ import (
 	"testing"
 
 	"gojn/internal/base/javaerr"
+	"gojn/internal/core/storage"
 	"gojn/jnserver/editscache"
 	"gojn/jnserver/journal"
-	"gojn/storage"
 	"gojn/storage/editlog"
 	"gojn/storage/vfs"
 )

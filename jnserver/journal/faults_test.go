@@ -9,8 +9,9 @@ import (
 	"strings"
 	"testing"
 
+	"gojn/internal/core/storage"
 	"gojn/jnserver/journal"
-	"gojn/storage"
+	"gojn/storage/reserve"
 	"gojn/storage/vfs"
 )
 
@@ -132,7 +133,7 @@ func failCall(t *testing.T, prepare, call journalCall, n int, fault error) bool 
 	if strings.Contains(t.Name(), "without") {
 		accepted = 8 // it is downloaded all the same if the segment became bad
 	}
-	env.Reserve = storage.Reserve{Promises: 64 << 10}
+	env.Reserve = reserve.Size{Promises: 64 << 10}
 	j, w := written(t, env)
 	must(t, prepare(t, j, w))
 	promised := j.Snapshot().Promised

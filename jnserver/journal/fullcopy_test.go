@@ -9,9 +9,10 @@ import (
 	"syscall"
 	"testing"
 
+	"gojn/internal/core/storage"
 	"gojn/jnserver/journal"
-	"gojn/storage"
 	"gojn/storage/editlog"
+	"gojn/storage/reserve"
 	"gojn/storage/vfs"
 )
 
@@ -46,7 +47,7 @@ func TestCopyOnAFullDisk(t *testing.T) {
 				}
 				return n, nil
 			}))
-			env.Reserve = storage.DefaultReserve
+			env.Reserve = reserve.DefaultSize
 			j = openJournal(t, env)
 			w := newWriter(t, j, 2)
 			err := j.AcceptRecovery(t.Context(), w.Info(), journal.SegmentState{Start: 4, End: 9, InProgress: true}, "copy")

@@ -6,8 +6,8 @@ import (
 	"syscall"
 	"testing"
 
+	"gojn/internal/core/storage"
 	"gojn/jnserver/journal"
-	"gojn/storage"
 	"gojn/storage/reserve"
 	"gojn/storage/vfs"
 )

@@ -14,9 +14,9 @@ import (
 	"testing"
 	"time"
 
+	"gojn/internal/core/storage"
 	"gojn/jnserver/journal"
 	"gojn/jnserver/journaltest"
-	"gojn/storage"
 	"gojn/storage/vfs"
 )
 

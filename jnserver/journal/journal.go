@@ -1,32 +1,27 @@
+// Package journal is one journal of a JournalNode, put together of the core (internal/core/journal), which does all that a NameNode asks
+// for, and of gojn's additions (internal/addition). It has no rule of its own.
 package journal
 
 import (
 	"context"
-	"errors"
-	"io"
 	"io/fs"
-	"strings"
-	"sync/atomic"
 	"time"
 
-	"gojn/internal/base/javaerr"
-	"gojn/internal/base/longlock"
+	"gojn/internal/addition"
+	"gojn/internal/addition/fetch"
+	"gojn/internal/addition/formatcopy"
+	"gojn/internal/addition/fulldisk"
+	"gojn/internal/addition/inspect"
+	"gojn/internal/addition/putin"
+	"gojn/internal/addition/repair"
+	"gojn/internal/cluster/quorum"
+	"gojn/internal/core/storage"
 	"gojn/jnserver/editscache"
-	"gojn/storage"
+	"gojn/storage/reserve"
 	"gojn/storage/vfs"
+
+	core "gojn/internal/core/journal"
 )
-
-// Clock is the only clock that a journal reads.
-type Clock interface{ Now() time.Time }
-
-// SegmentFetcher downloads a segment from a peer for acceptRecovery. Its errors carry the class that Java would answer.
-type SegmentFetcher interface {
-	// CheckURL refuses an address that Fetch could never use (java.net.MalformedURLException).
-	CheckURL(url string) error
-	// Fetch writes the whole body to dst and returns its length; a body that is not as long as announced is an error. If
-	// the node has no such segment, the error wraps fs.ErrNotExist.
-	Fetch(ctx context.Context, url string, dst io.Writer) (int64, error)
-}
 
 // Env is what a journal gets from outside. FS, Clock, Fetcher and LockOwner are needed.
 type Env struct {
@@ -49,12 +44,12 @@ type Env struct {
 	// Background runs a task beside its caller, on a goroutine of its own; nil: the caller runs it.
 	Background func(task func())
 	// Reserve is the space that each journal keeps for what must be written to a full disk; the zero value is none.
-	Reserve storage.Reserve
-	// Padding is storage.Options.Padding.
+	Reserve reserve.Size
+	// Padding is the size with which a segment begins; 0 means Java's 1 MiB.
 	Padding int
-	// GrowAhead is storage.Options.GrowAhead for a journal. It must not wait.
+	// GrowAhead is at which part of a step, from 0 to below 1, a segment of that journal grows. It must not wait.
 	GrowAhead func(jid string) float64
-	// FreeKept is storage.Options.FreeKept.
+	// FreeKept is Journal.FreeKept of the other journals on this disk; nil: there are none.
 	FreeKept func() bool
 	// WatchFiles is for a running node: files that an operator puts in are looked at, see CheckFiles. Otherwise they count from
 	// the next start on.
@@ -63,62 +58,26 @@ type Env struct {
 	Edits *editscache.Cache
 }
 
-// ErrClosed is the error of calls on a closed journal.
-var ErrClosed = errors.New("the journal is closed: the JournalNode is stopping")
-
-// Journal is one namespace's log on this node (Java org.apache.hadoop.hdfs.qjournal.server.Journal). Its methods may be
-// called by many goroutines at once: those that change something run one at a time, in mu; those on Snapshot never wait.
+// Journal is one namespace's log on this node. Its methods may be called by many goroutines at once. Those of a NameNode's calls are
+// the core's; those that are declared here lead to the additions, which describe them in full.
 type Journal struct {
-	jid   string
-	env   Env
-	edits *editscache.Journal // nil: off; changed with mu held
-
-	snapshot atomic.Pointer[Snapshot]
-	closed   atomic.Bool           // set with mu held
-	noClaim  atomic.Pointer[error] // see NoClaim
-	served   served                // see CheckServed
-	running  running               // see Running
-	arrivals arrivals              // see AwaitChanges
-	intake   intake                // see CheckFiles
-
-	mu     longlock.Mutex // guards all below
-	loaded bool           // all below was taken from dir; false while the directory cannot be served
-	dir    *storage.Dir
-	fence  fence
-	// epochErr and committedErr are why a file could not be read; every call that needs the value fails with it, as in
-	// Java, and tries to read the file again.
-	epochErr, committedErr error
-	open                   *openSegment // nil: no segment open
-	// lastOpened is the first txid of the segment that this process opened last; purge must not set it aside as stale.
-	lastOpened storage.TxID
-	// highest is the last transaction that readers may see; highestIn is the first one of the segment that holds it.
-	highest, highestIn storage.TxID
-	// passed is the first transaction of a segment in progress that a later writer has left behind, InvalidTxID if none
-	// is known.
-	passed storage.TxID
-	trust  segmentTrust
-	// keepFrom is the highest minTxIdToKeep that a writer has purged up to.
-	keepFrom  storage.TxID
-	lastWrite time.Time
-	space     Space
-	full      fullDisk
-	toldVote  storage.Vote // by the last event
+	*coreJournal
+	copies    *formatcopy.Copies
+	gaps      *fetch.Gaps
+	repairer  *repair.Repairer
+	watcher   *putin.Watcher // nil without Env.WatchFiles
+	inspector *inspect.Inspector
+	scrubber  *inspect.Scrubber
 }
 
-// openSegment is the segment that this process is writing.
-type openSegment struct {
-	first, next storage.TxID
-	layout      int32
-	w           *storage.SegmentWriter
-}
+type coreJournal = core.Journal
 
 // OpenJournal opens the journal in root, finishing whatever an interrupted upgrade, rollback or recovery left. A root that
-// does not exist gives an unformatted journal and creates nothing. Nothing is opened for appending: after a restart a
-// segment in progress is never continued, the writer has to roll (Java Journal constructor).
+// does not exist gives an unformatted journal and creates nothing.
 func OpenJournal(env Env, jid, root string) (*Journal, error) {
 	o := storage.Options{
 		FS: env.FS, Root: root, CurrentPerm: env.CurrentPerm, LockOwner: env.LockOwner,
-		Now: env.Clock.Now, SyncedWrites: env.SyncedWrites, Reserve: env.Reserve, Padding: env.Padding, FreeKept: env.FreeKept,
+		Now: env.Clock.Now, SyncedWrites: env.SyncedWrites, Padding: env.Padding,
 	}
 	if env.Events != nil {
 		o.Altered = func(a storage.Alteration) { env.Events(jid, FileAltered(a)) }
@@ -126,87 +85,99 @@ func OpenJournal(env Env, jid, root string) (*Journal, error) {
 	if env.GrowAhead != nil {
 		o.GrowAhead = func() float64 { return env.GrowAhead(jid) }
 	}
-	dir, err := storage.Open(o)
+	dir, err := addition.Open(o, env.Reserve, env.FreeKept)
 	if err != nil {
 		return nil, err
 	}
-	j := &Journal{jid: jid, env: env, dir: dir, edits: env.Edits.Journal()}
-	j.intake.Intake, j.intake.turn = storage.NewIntake(dir), make(chan struct{}, 1)
-	if err := j.reload(); err != nil {
-		_ = dir.Close() // the reason why the journal cannot be used is err
+	j := &Journal{copies: dir.Copies}
+	j.coreJournal, err = core.Open(core.Env{
+		Clock: env.Clock, Fetcher: env.Fetcher, Peers: env.Peers, Within: env.Within, Events: env.Events, Background: env.Background,
+		Edits: env.Edits, Add: func(a core.Access) core.Additions { return j.add(a, dir, env) },
+	}, jid, dir.Dir)
+	if err != nil {
 		return nil, err
 	}
-	j.measure()
-	j.tellSpace()
-	j.publish()
 	return j, nil
 }
 
-// ID is the journal's id.
-func (j *Journal) ID() string { return j.jid }
-
-// Snapshot is the journal's published state. It never waits.
-func (j *Journal) Snapshot() *Snapshot { return j.snapshot.Load() }
-
-// Close gives the open segment up and releases the directory's lock. It waits for the call in flight; later ones that need
-// the directory for themselves are refused, as another process may have it by then. A second Close does nothing.
-func (j *Journal) Close() error {
-	j.lookBeforeClose()
-	j.mu.Lock()
-	defer j.mu.Unlock()
-	j.closed.Store(true)
-	j.abortSegment("the node stops")
-	j.edits.Clear()
-	return j.dir.Close()
+func (j *Journal) add(a core.Access, dir *addition.Dir, env Env) core.Additions {
+	space := fulldisk.NewWatch(a, dir.Room)
+	j.gaps, j.repairer = fetch.NewGaps(a, dir.Downloads, dir.Copies.BesideNamesake), repair.New(a, dir, env.Holders)
+	j.inspector, j.scrubber = inspect.New(a, dir.Disk, space), inspect.NewScrubber(a, dir.Dir)
+	additions := core.Additions{Space: space, Served: j.scrubber.Served}
+	if env.Holders != nil {
+		additions.Repairs = j.repairer
+	}
+	if env.WatchFiles {
+		j.watcher = putin.NewWatcher(a, dir.Guard)
+		additions.Intake = j.watcher
+	}
+	return additions
 }
 
-// reload takes all state from the directory, as after a restart: used on open and after format and rollback.
-func (j *Journal) reload() error {
-	j.abortSegment("its directory is read again")
-	j.edits.Clear()
-	j.fence = fence{serial: -1}
-	j.lastOpened = storage.InvalidTxID
-	j.highest, j.highestIn = 0, storage.InvalidTxID
-	j.trust = segmentTrust{written: make(map[storage.TxID]written)}
-	j.keepFrom, j.passed = 0, storage.InvalidTxID
-	j.lastWrite = time.Time{}
-	j.loaded = false
-	j.readFence()
-	if j.dir.State() != storage.Normal {
+// SyncBase is to be taken before other nodes are asked for their segments.
+func (j *Journal) SyncBase() (SyncBase, error) { return j.gaps.SyncBase() }
+
+// PlanSync returns what is missing here of what other nodes offer.
+func (j *Journal) PlanSync(offers []SyncOffer) (SyncPlan, error) { return j.gaps.PlanSync(offers) }
+
+// BeginSync begins to fetch a segment. EndSync must follow.
+func (j *Journal) BeginSync(base SyncBase, r storage.Range) (*fetch.Download, error) {
+	return j.gaps.BeginSync(base, r)
+}
+
+// PromoteSynced moves verified downloads in. refused has for each why it was left out, nil if it is here now.
+func (j *Journal) PromoteSynced(downloads []*fetch.Download, peersCommitted storage.TxID) (refused []error, err error) {
+	return j.gaps.PromoteSynced(downloads, peersCommitted)
+}
+
+// EndSync ends a download, whether it was moved in or not.
+func (j *Journal) EndSync(w *fetch.Download) error { return j.gaps.EndSync(w) }
+
+// ClearSync removes the directory of the downloads, if there is none (Java JournalNodeSyncer.stopSync).
+func (j *Journal) ClearSync() error { return j.gaps.ClearSync() }
+
+// Repair tries once to repair the segment at first from the copies of Env.Holders. fetcher may be nil for Env.Fetcher.
+func (j *Journal) Repair(ctx context.Context, first storage.TxID, fetcher SegmentFetcher) error {
+	return j.repairer.Repair(ctx, first, fetcher)
+}
+
+// Holder is what this node says of the segment at first to another one that repairs it.
+func (j *Journal) Holder(first storage.TxID) quorum.Holder { return j.repairer.Holder(first) }
+
+// OpenCopy is OpenSegment for another node that repairs its copy.
+func (j *Journal) OpenCopy(first storage.TxID) (*storage.SegmentReader, error) {
+	return j.repairer.OpenCopy(first)
+}
+
+// CheckFiles decides on the files that an operator has put into the directory. Without Env.WatchFiles it does nothing.
+func (j *Journal) CheckFiles(ctx context.Context) error {
+	if j.watcher == nil {
 		return nil
 	}
-	if err := j.showLast(); err != nil {
-		return err
-	}
-	if err := j.recallWriter(); err != nil {
-		return err
-	}
-	j.loaded = true
-	return nil
+	return j.watcher.CheckFiles(ctx)
 }
 
-// setHighest makes last, in the segment that starts at first, the highest transaction.
-func (j *Journal) setHighest(first, last storage.TxID) { j.highest, j.highestIn = last, first }
-
-func (j *Journal) background(task func()) {
-	if j.env.Background == nil {
-		task()
-		return
-	}
-	j.env.Background(task)
+// Inspect looks for what would fail the next write, roll or recovery. It calls answered when the disk has answered.
+func (j *Journal) Inspect(trial Trial, answered func()) Findings {
+	return j.inspector.Inspect(trial, answered)
 }
 
-func (j *Journal) emit(e Event) {
-	if j.env.Events != nil {
-		j.env.Events(j.jid, e)
-	}
+// CheckServed reads the finalized segments again that readers were given since the last call, and records damage.
+func (j *Journal) CheckServed(ctx context.Context) error { return j.scrubber.CheckServed(ctx) }
+
+// Scrub reads a finalized segment from the disk, and records damage. pace is called with the size of each read, and may end it.
+func (j *Journal) Scrub(seg storage.Segment, pace func(bytes int) bool) error {
+	return j.scrubber.Scrub(seg, pace)
 }
 
-// CheckJournalID is Java's QuorumJournalManager.checkJournalId as every JournalNode entry point applies it; a NUL, which no
-// file name can hold, is refused besides.
-func CheckJournalID(jid string) error {
-	if jid == "" || strings.ContainsAny(jid, "/\x00") || jid[0] == '.' {
-		return javaerr.New(javaerr.IllegalArgument, "bad journal id: %s", jid)
-	}
-	return nil
+// Kept returns the copies of what formats and their undos have replaced, the oldest first. It never waits.
+func (j *Journal) Kept() []formatcopy.Record { return j.copies.Kept() }
+
+// FreeKept deletes a few files of such a copy, and reports whether there were any.
+func (j *Journal) FreeKept() bool { return j.copies.Free() }
+
+// TidyKept deletes the copies that are too old or too many, and, if edits are written to this disk, those whose space is needed.
+func (j *Journal) TidyKept(ctx context.Context, written bool) ([]formatcopy.Dropped, error) {
+	return j.copies.Tidy(written, func() bool { return ctx.Err() == nil })
 }

@@ -7,14 +7,15 @@ import (
 	"testing"
 	"time"
 
+	"gojn/internal/addition/fetch"
 	"gojn/internal/base/javaerr"
+	"gojn/internal/core/storage"
 	"gojn/jnserver/journal"
-	"gojn/storage"
 	"gojn/storage/vfs"
 )
 
 // fetched is a download of the segment first to last that was verified.
-func fetched(t testing.TB, j *journal.Journal, first, last storage.TxID) *storage.SyncDownload {
+func fetched(t testing.TB, j *journal.Journal, first, last storage.TxID) *fetch.Download {
 	t.Helper()
 	base, err := j.SyncBase()
 	must(t, err)
@@ -30,7 +31,7 @@ func fetched(t testing.TB, j *journal.Journal, first, last storage.TxID) *storag
 func syncIn(t testing.TB, j *journal.Journal, peersCommitted, first, last storage.TxID) error {
 	t.Helper()
 	w := fetched(t, j, first, last)
-	refused, err := j.PromoteSynced([]*storage.SyncDownload{w}, peersCommitted)
+	refused, err := j.PromoteSynced([]*fetch.Download{w}, peersCommitted)
 	must(t, err)
 	must(t, j.EndSync(w))
 	return refused[0]
@@ -96,10 +97,10 @@ func TestSync_BesideAWriter(t *testing.T) {
 	j, w := written(t, env) // 1-3 finalized, 4 open with 4-8
 	w.Committed = 20
 	must(t, j.Heartbeat(w.Info()))
-	if err := syncIn(t, j, 90, 4, 8); !errors.Is(err, storage.ErrSyncSkipped) {
+	if err := syncIn(t, j, 90, 4, 8); !errors.Is(err, fetch.ErrSyncSkipped) {
 		t.Errorf("the open one: %v", err)
 	}
-	if err := syncIn(t, j, 90, 9, 12); !errors.Is(err, storage.ErrSyncSkipped) {
+	if err := syncIn(t, j, 90, 9, 12); !errors.Is(err, fetch.ErrSyncSkipped) {
 		t.Errorf("after the open one: %v", err)
 	}
 	must(t, j.Write(w.Info(), writes(4, 9, 10))) // and then this node was away
@@ -132,9 +133,9 @@ func TestSync_Outdated(t *testing.T) {
 	j, w := written(t, newEnv(vfs.NewMem(), noFetch))
 	base, err := j.SyncBase()
 	must(t, err)
-	refused := func(what string, w *storage.SyncDownload) {
+	refused := func(what string, w *fetch.Download) {
 		t.Helper()
-		if refused, err := j.PromoteSynced([]*storage.SyncDownload{w}, 90); err != nil || !errors.Is(refused[0], storage.ErrSyncSkipped) {
+		if refused, err := j.PromoteSynced([]*fetch.Download{w}, 90); err != nil || !errors.Is(refused[0], fetch.ErrSyncSkipped) {
 			t.Errorf("%s: %v, %v", what, refused, err)
 		}
 		must(t, j.EndSync(w))
@@ -156,7 +157,7 @@ func TestSync_Outdated(t *testing.T) {
 	r := formatRequest()
 	r.Force = &force
 	must(t, j.Format(r))
-	if _, err := j.BeginSync(base, storage.Range{First: 9, Last: 12}); !errors.Is(err, storage.ErrSyncSkipped) {
+	if _, err := j.BeginSync(base, storage.Range{First: 9, Last: 12}); !errors.Is(err, fetch.ErrSyncSkipped) {
 		t.Errorf("offered before the format: %v", err)
 	}
 }
@@ -221,7 +222,7 @@ func TestSync_WriterGoesOn(t *testing.T) {
 	g.Armed.Store(true)
 	done := make(chan error, 1)
 	go func() {
-		refused, err := j.PromoteSynced([]*storage.SyncDownload{d}, 20)
+		refused, err := j.PromoteSynced([]*fetch.Download{d}, 20)
 		done <- errors.Join(err, refused[0])
 	}()
 	<-g.Arrived
@@ -344,11 +345,11 @@ func TestSync_Bounds(t *testing.T) {
 	w := &writer{Epoch: 1, Committed: 30}
 	must(t, j.StartLogSegment(w.Info(), 20, layout))
 	must(t, j.PurgeLogsOlderThan(w.Info(), 3))
-	if err := syncIn(t, j, storage.InvalidTxID, 10, 20); !errors.Is(err, storage.ErrSyncSkipped) || !strings.Contains(err.Error(), "has segment 20 open") {
+	if err := syncIn(t, j, storage.InvalidTxID, 10, 20); !errors.Is(err, fetch.ErrSyncSkipped) || !strings.Contains(err.Error(), "has segment 20 open") {
 		t.Errorf("up to the open segment: %v", err)
 	}
 	first := fetched(t, j, 1, 3)
-	for _, downloads := range [][]*storage.SyncDownload{{first}, {first, fetched(t, j, 4, 6)}} {
+	for _, downloads := range [][]*fetch.Download{{first}, {first, fetched(t, j, 4, 6)}} {
 		_, err := j.PromoteSynced(downloads, storage.InvalidTxID)
 		must(t, err)
 	}

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"gojn/internal/base/javaerr"
-	"gojn/storage"
+	"gojn/internal/core/storage"
 )
 
 // walkModel has the answers of one journal by the rules of Java's Journal: no files, no faults, segments as ranges of txids. Each method

@@ -14,9 +14,10 @@ import (
 	"testing"
 	"time"
 
+	"gojn/internal/addition/fetch"
 	"gojn/internal/base/javaerr"
+	"gojn/internal/core/storage"
 	"gojn/jnserver/journal"
-	"gojn/storage"
 	"gojn/storage/editlog"
 	"gojn/storage/vfs"
 )
@@ -559,7 +560,7 @@ func TestWhatOtherNodesGet(t *testing.T) {
 func TestRepairTakesTheLastRoom(t *testing.T) {
 	c := newNodes(t, disk{file: wrongBit(one(6), 2)}, disk{file: one(6)}, off)
 	c.all[0].mem.SetInfo(vfs.FSInfo{Kind: "mem", TotalBytes: 1 << 30, FreeBytes: 20 << 20, FreeInodes: 1 << 20})
-	if err := c.all[0].Repair(t.Context(), 1, nil); !errors.Is(err, storage.ErrNoRoomToSync) {
+	if err := c.all[0].Repair(t.Context(), 1, nil); !errors.Is(err, fetch.ErrNoRoomToSync) {
 		t.Errorf("without a recovery: %v", err)
 	}
 	if end := c.recover(); end != 6 {

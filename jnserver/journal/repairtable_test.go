@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"gojn/storage"
+	"gojn/internal/core/storage"
 	"gojn/storage/editlog"
 )
 

@@ -6,8 +6,9 @@ import (
 	"strings"
 	"testing"
 
+	"gojn/internal/addition/fetch"
+	"gojn/internal/core/storage"
 	"gojn/jnserver/journal"
-	"gojn/storage"
 	"gojn/storage/vfs"
 )
 
@@ -99,7 +100,7 @@ func TestReplace_Refused(t *testing.T) {
 		want error
 	}{
 		{name: "disputed", copy: differs, want: storage.ErrDisputed},
-		{name: "repaired", want: storage.ErrSyncSkipped, do: func(t *testing.T, j *journal.Journal) {
+		{name: "repaired", want: fetch.ErrSyncSkipped, do: func(t *testing.T, j *journal.Journal) {
 			must(t, replace(t, j, segmentFile(4, 8)))
 		}},
 	} {

@@ -9,9 +9,10 @@ import (
 	"testing"
 
 	"gojn/internal/base/javaerr"
+	"gojn/internal/core/storage"
 	"gojn/jnserver/journal"
-	"gojn/storage"
 	"gojn/storage/editlog"
+	"gojn/storage/reserve"
 	"gojn/storage/vfs"
 )
 
@@ -23,7 +24,7 @@ func fullJournal(t *testing.T, short error) (*vfs.Mem, *journal.Journal, *writer
 	mem = everything(mem)
 	copied := append(segmentFile(4, 9), bytes.Repeat([]byte{editlog.OpInvalid}, 1<<20)...)
 	env := newEnv(mem, fetchBytes(copied))
-	env.Reserve = storage.DefaultReserve
+	env.Reserve = reserve.DefaultSize
 	var events []journal.Event
 	env.Events = func(_ string, e journal.Event) {
 		switch e.(type) {
@@ -134,7 +135,7 @@ func TestReserveFails(t *testing.T) {
 		}
 		return nil
 	}), noFetch)
-	env.Reserve = storage.DefaultReserve
+	env.Reserve = reserve.DefaultSize
 	j, w := written(t, env)
 	wantSpace(t, j, "no space is kept for a full disk: ", "gojn.reserve", errDisk.Error())
 	broken = false
@@ -158,7 +159,7 @@ func TestNoFalseAlarm(t *testing.T) {
 		env := newEnv(mem, fetchBytes(append(segmentFile(4, 9), bytes.Repeat([]byte{editlog.OpInvalid}, 1<<20)...)))
 		j, _ := written(t, env)
 		must(t, j.Close())
-		env.Reserve = storage.DefaultReserve
+		env.Reserve = reserve.DefaultSize
 		env.Events = func(_ string, e journal.Event) {
 			if s, ok := e.(journal.SpaceShort); ok {
 				t.Errorf("%s: %v", name, s.Problem)
@@ -173,7 +174,7 @@ func TestNoFalseAlarm(t *testing.T) {
 	must(t, j.Close())
 	mem.SetSpace(1<<40, 1<<20, syscall.ENOSPC)
 	env := newEnv(mem, noFetch)
-	env.Reserve = storage.DefaultReserve
+	env.Reserve = reserve.DefaultSize
 	wantSpace(t, openJournal(t, env))
 }
 
@@ -190,7 +191,7 @@ func TestLockOnAFullDisk(t *testing.T) {
 		mem.SetSpace(used, inodes+10, syscall.ENOSPC)
 		if restart {
 			env := newEnv(mem, noFetch)
-			env.Reserve = storage.DefaultReserve
+			env.Reserve = reserve.DefaultSize
 			j = openJournal(t, env)
 		}
 		newWriter(t, j, 2)

@@ -4,10 +4,11 @@ import (
 	"errors"
 	"testing"
 
+	"gojn/internal/addition/formatcopy"
 	"gojn/internal/base/javaerr"
+	"gojn/internal/core/storage"
 	"gojn/jnserver/journal"
 	"gojn/jnserver/journaltest"
-	"gojn/storage"
 	"gojn/storage/vfs"
 )
 
@@ -23,7 +24,7 @@ func TestSync_AfterUndo(t *testing.T) {
 	must(t, j.Close())
 	d, err := storage.Open(storage.Options{FS: env.FS, Root: root, Now: env.Clock.Now})
 	must(t, err)
-	must(t, d.UndoFormat(storage.Undo{Of: k.Holds, Reused: true, Promised: 8}, storage.Origin{}))
+	must(t, d.UndoFormat(formatcopy.Undo{Of: k.Holds, Reused: true, Promised: 8}, storage.Origin{}))
 	must(t, d.Close())
 
 	j = openJournal(t, env)
@@ -49,7 +50,7 @@ func TestRepair_AfterUndo(t *testing.T) {
 	must(t, a.Close())
 	d, err := storage.Open(storage.Options{FS: a.mem, Root: journalRoot, Now: journaltest.NewClock().Now})
 	must(t, err)
-	must(t, errors.Join(d.UndoFormat(storage.Undo{Of: k.Holds, From: k.Name, Reused: true, Promised: 8}, storage.Origin{}), d.Close()))
+	must(t, errors.Join(d.UndoFormat(formatcopy.Undo{Of: k.Holds, From: k.Name, Reused: true, Promised: 8}, storage.Origin{}), d.Close()))
 	writeTo(t, a.mem, openFile, wrongBit(one(6), 2))
 	a.start()
 	wantError(t, a.Repair(t.Context(), 1, nil), javaerr.IOException, "a format was undone here")

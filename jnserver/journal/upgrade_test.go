@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"testing"
 
+	"gojn/internal/core/storage"
 	"gojn/jnserver/journal"
-	"gojn/storage"
 	"gojn/storage/vfs"
 )
 

@@ -7,10 +7,9 @@ import (
 	"testing"
 
 	"gojn/internal/base/javaerr"
-	"gojn/internal/cluster/quorum"
+	"gojn/internal/core/storage"
 	"gojn/jnserver"
 	"gojn/jnserver/journal"
-	"gojn/storage"
 	"gojn/storage/vfs"
 )
 
@@ -343,10 +342,10 @@ func TestWhichPromisesAreLearned(t *testing.T) {
 		must(t, j.Close())
 		raised := recordEvents[journal.PromiseRaised](&env)
 		j = openJournal(t, env)
-		for _, peers.Highest = range []storage.Epoch{5, 5, 4, quorum.MaxLearned + 1, quorum.MaxLearned} {
+		for _, peers.Highest = range []storage.Epoch{5, 5, 4, storage.MaxLearned + 1, storage.MaxLearned} {
 			hear(j, peers.Highest)
 		}
-		if got := *raised; len(got) != 2 || got[0].New != 5 || got[1].New != quorum.MaxLearned {
+		if got := *raised; len(got) != 2 || got[0].New != 5 || got[1].New != storage.MaxLearned {
 			t.Errorf("%s: %+v", name, got)
 		}
 		if name == "asking" && !errors.Is(j.NoClaim(), peers.Promised) {
@@ -386,7 +385,7 @@ func TestAllowVote(t *testing.T) {
 		wantCommitted          storage.TxID
 	}{
 		{2, 3, nil, 9}, {3, 3, new(storage.TxID(9)), 9}, {4, 4, new(storage.TxID(5)), 5},
-		{quorum.MaxLearned, quorum.MaxLearned, new(storage.TxID(10)), 9}, {quorum.MaxLearned + 1, 3, nil, 9},
+		{storage.MaxLearned, storage.MaxLearned, new(storage.TxID(10)), 9}, {storage.MaxLearned + 1, 3, nil, 9},
 	} {
 		j, _, env := wipedJournal(t, nil)
 		must(t, j.Heartbeat((&writer{Epoch: 3, Committed: 9}).Info()))

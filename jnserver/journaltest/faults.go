@@ -5,7 +5,7 @@ import (
 	"sync/atomic"
 	"syscall"
 
-	"gojn/storage"
+	"gojn/internal/core/storage"
 	"gojn/storage/vfs"
 )
 

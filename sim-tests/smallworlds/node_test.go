@@ -15,10 +15,10 @@ import (
 	"time"
 
 	"gojn/internal/cluster/quorum"
+	"gojn/internal/core/storage"
 	"gojn/jnserver/editscache"
 	"gojn/jnserver/journal"
 	"gojn/jnserver/journaltest"
-	"gojn/storage"
 	"gojn/storage/editlog"
 	"gojn/storage/vfs"
 )
@@ -296,7 +296,7 @@ func (n *node) fetchFinalized(ctx context.Context, in input) error {
 		err = w.Verify()
 	}
 	if err == nil {
-		_, err = n.journal.PromoteSynced([]*storage.SyncDownload{w}, storage.InvalidTxID)
+		_, err = n.journal.PromoteSynced([]*fetch.Download{w}, storage.InvalidTxID)
 	}
 	return errors.Join(err, n.journal.EndSync(w), n.journal.ClearSync())
 }
@@ -346,7 +346,7 @@ func (n *node) files(mem *vfs.Mem) (files []file, ok bool) {
 		if !is || !slices.Contains(n.journal.Snapshot().Segments, s) {
 			continue
 		}
-		record, _, _ := storage.ReadAccepted(mem, journaltest.Root, s.First) // none until the accepted copy has its name
+		record, _, _ := storage.ViewOf(mem, journaltest.Root).ReadAccepted(s.First) // none until the accepted copy has its name
 		f := file{name: s.Name, first: txid(s.First), acceptedIn: uint8(record.AcceptedIn), acceptedEnd: txid(record.End)}
 		if !s.InProgress {
 			f.last = txid(s.Last)

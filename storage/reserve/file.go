@@ -13,6 +13,8 @@ import (
 	"os"
 	"path"
 
+	"gojn/internal/core/storage"
+
 	"gojn/storage/vfs"
 )
 
@@ -37,17 +39,7 @@ var DefaultSize = Size{Promises: 1 << 20, Segment: 3 << 19}
 func (s Size) total() int64 { return s.Promises + s.Segment }
 
 // State is what is left of the space.
-type State struct {
-	Path       string
-	Want, Left int64 // bytes
-	// Missing: the file was not made yet. That happens when the first segment starts.
-	Missing bool
-	// Err is why the file could not be filled the last time, nil if it could.
-	Err error
-}
-
-// Short reports whether the file should be full and is not.
-func (s State) Short() bool { return s.Err != nil || !s.Missing && s.Left < s.Want }
+type State = storage.ReserveState
 
 // File is the file that holds the space. One goroutine at a time may use it.
 type File struct {

@@ -22,13 +22,13 @@ import (
 	"gojn/internal/cluster/peers"
 	"gojn/internal/cluster/quorum"
 	"gojn/internal/config/hadoopconf"
+	"gojn/internal/core/storage"
 	"gojn/internal/daemon"
 	"gojn/internal/security/access"
 	"gojn/internal/security/outgoing"
 	"gojn/internal/security/ssl"
 	"gojn/jnserver"
 	"gojn/jnserver/journal"
-	"gojn/storage"
 	"gojn/storage/smallfile"
 	"gojn/storage/vfs"
 )
@@ -85,7 +85,7 @@ func Grant(s *hadoopconf.JournalNode, r Request, log *slog.Logger) (result strin
 	} else if !errors.Is(err, vfs.ErrLocked) {
 		return "", err
 	}
-	c, err := storage.ReadContents(r.FS, r.Root)
+	c, err := storage.ViewOf(r.FS, r.Root).Contents()
 	own := quorum.Files{Contents: c}
 	newest, writing := own.Open()
 	switch {

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"gojn/internal/admin"
-	"gojn/storage"
+	"gojn/internal/core/storage"
 )
 
 // askAll asks the NameNodes and the JournalNodes, and returns when the latter were asked. A machine that hangs costs one timeout: both

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"gojn/storage"
+	"gojn/internal/core/storage"
 )
 
 // catalog is the entries of a chain that can be read, without their content.

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"gojn/internal/admin"
-	"gojn/storage"
+	"gojn/internal/core/storage"
 )
 
 // JournalUse is what the steps of a restore do with the journal.

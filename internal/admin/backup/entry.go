@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"gojn/internal/admin"
-	"gojn/storage"
+	"gojn/internal/core/storage"
 )
 
 const (

@@ -16,8 +16,8 @@ import (
 
 	"gojn/internal/admin"
 	"gojn/internal/config/hadoopconf"
+	"gojn/internal/core/storage"
 	"gojn/internal/testing/nodetest"
-	"gojn/storage"
 	"gojn/storage/editlog"
 	"gojn/storage/vfs"
 )

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"gojn/storage"
+	"gojn/internal/core/storage"
 )
 
 // Listing is what a journal's backup can restore if its files are whole.

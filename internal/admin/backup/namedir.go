@@ -16,7 +16,7 @@ import (
 	"strings"
 
 	"gojn/internal/admin"
-	"gojn/storage"
+	"gojn/internal/core/storage"
 	"gojn/storage/smallfile"
 )
 

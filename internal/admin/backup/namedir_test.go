@@ -7,8 +7,8 @@ import (
 	"path/filepath"
 	"testing"
 
+	"gojn/internal/core/storage"
 	"gojn/internal/testing/nodetest"
-	"gojn/storage"
 )
 
 // TestNameDir: a first backup takes the older images of a NameNode's directory, if they are whole, of the cluster's history, and lead

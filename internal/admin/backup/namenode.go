@@ -17,7 +17,7 @@ import (
 
 	"gojn/internal/admin"
 	"gojn/internal/cluster/peers"
-	"gojn/storage"
+	"gojn/internal/core/storage"
 )
 
 // nameNode is a NameNode's web server.

@@ -11,7 +11,7 @@ import (
 	"gojn/internal/admin"
 	"gojn/internal/cluster/peers"
 	"gojn/internal/cluster/quorum"
-	"gojn/storage"
+	"gojn/internal/core/storage"
 )
 
 // segmentAt returns the name of a node's segment that begins with first, "" if it has none.

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"gojn/internal/admin/editops"
-	"gojn/storage"
+	"gojn/internal/core/storage"
 )
 
 // Point is where a restore ends.

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"gojn/internal/core/storage"
 	"gojn/internal/testing/nodetest"
-	"gojn/storage"
 )
 
 func TestPoints(t *testing.T) {

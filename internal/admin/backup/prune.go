@@ -9,7 +9,7 @@ import (
 	"slices"
 	"time"
 
-	"gojn/storage"
+	"gojn/internal/core/storage"
 )
 
 // start is where a chain begins. Prune records it in a directory beside the entries before it removes any:

@@ -12,8 +12,8 @@ import (
 	"testing"
 	"time"
 
+	"gojn/internal/core/storage"
 	"gojn/internal/testing/nodetest"
-	"gojn/storage"
 	"gojn/storage/vfs"
 )
 

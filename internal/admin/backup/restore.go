@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"gojn/internal/config/hadoopconf"
-	"gojn/storage"
+	"gojn/internal/core/storage"
 	"gojn/storage/editlog"
 	"gojn/storage/smallfile"
 	"gojn/storage/vfs"

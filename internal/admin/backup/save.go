@@ -12,7 +12,7 @@ import (
 
 	"gojn/internal/admin"
 	"gojn/internal/cluster/peers"
-	"gojn/storage"
+	"gojn/internal/core/storage"
 )
 
 // Source is a journal to save.

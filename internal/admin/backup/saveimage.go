@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"gojn/internal/cluster/peers"
-	"gojn/storage"
+	"gojn/internal/core/storage"
 )
 
 // imageSource is where an image can be had.

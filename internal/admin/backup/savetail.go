@@ -8,7 +8,7 @@ import (
 	"os"
 
 	"gojn/internal/admin"
-	"gojn/storage"
+	"gojn/internal/core/storage"
 )
 
 // openSegment is what has been read of the segment in progress, with its bytes in a temporary file.

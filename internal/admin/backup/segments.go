@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"gojn/storage"
+	"gojn/internal/core/storage"
 )
 
 // Edits reads the segments of a journal's backup for other commands. Its Target must stay open.

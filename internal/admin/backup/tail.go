@@ -14,7 +14,7 @@ import (
 
 	"github.com/klauspost/compress/zstd"
 
-	"gojn/storage"
+	"gojn/internal/core/storage"
 )
 
 // The tail is the beginning of the segment in progress. It is an entry without a number, in a directory that is named for its last

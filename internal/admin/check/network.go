@@ -17,12 +17,12 @@ import (
 	"gojn/hadooprpc"
 	"gojn/internal/base/javaerr"
 	"gojn/internal/cluster/peers"
+	"gojn/internal/core/storage"
 	"gojn/internal/daemon/listen"
 	"gojn/internal/fault"
 	"gojn/internal/security/outgoing"
 	"gojn/internal/security/ssl"
 	"gojn/servlet"
-	"gojn/storage"
 )
 
 func (c *checker) addresses(ctx context.Context, s *subject, others *peers.Peers) {
@@ -124,7 +124,9 @@ func (c *checker) peers(ctx context.Context, s *subject, others *peers.Peers, fe
 
 // predecessor asks the node that runs at this one's address, if there is one: its journal must be the one that was checked.
 func (c *checker) predecessor(ctx context.Context, s *subject, others *peers.Peers, self peers.Peer, j peers.Journal) {
-	formatted := func(dir string) bool { return storage.Examine(c.fsys, filepath.Join(dir, j.ID)).Info.NamespaceID != 0 }
+	formatted := func(dir string) bool {
+		return storage.ViewOf(c.fsys, filepath.Join(dir, j.ID)).Examine().Info.NamespaceID != 0
+	}
 	if slices.ContainsFunc(c.editsDirs(), formatted) {
 		return
 	}

@@ -8,7 +8,7 @@ import (
 	"io/fs"
 	"math"
 
-	"gojn/storage"
+	"gojn/internal/core/storage"
 	"gojn/storage/editlog"
 )
 

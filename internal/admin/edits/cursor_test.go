@@ -8,9 +8,9 @@ import (
 	"strings"
 	"testing"
 
+	"gojn/internal/core/storage"
 	"gojn/internal/testing/nodetest"
 	"gojn/jnserver/journaltest"
-	"gojn/storage"
 )
 
 type files = map[string][]byte

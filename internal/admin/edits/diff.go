@@ -7,7 +7,7 @@ import (
 	"fmt"
 
 	"gojn/internal/admin/editops"
-	"gojn/storage"
+	"gojn/internal/core/storage"
 )
 
 // A Relation is how two logs compare on some transactions.

@@ -8,7 +8,7 @@ import (
 	"io"
 
 	"gojn/internal/admin/editops"
-	"gojn/storage"
+	"gojn/internal/core/storage"
 )
 
 // XML is the format of the oev whose major release writes the log's layout version.

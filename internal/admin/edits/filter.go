@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"gojn/internal/admin/editops"
-	"gojn/storage"
+	"gojn/internal/core/storage"
 	"gojn/storage/editlog"
 )
 

@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"gojn/internal/admin/editops"
+	"gojn/internal/core/storage"
 	"gojn/internal/testing/nodetest"
-	"gojn/storage"
 	"gojn/storage/editlog"
 )
 

@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"gojn/storage"
+	"gojn/internal/core/storage"
 )
 
 // A Listing is the segments of a log, and what is wrong with them.

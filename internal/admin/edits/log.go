@@ -15,7 +15,7 @@ import (
 	"strings"
 
 	"gojn/internal/admin"
-	"gojn/storage"
+	"gojn/internal/core/storage"
 )
 
 // A Log is one file, or the segments of one journal in files, a directory or a backup, or on nodes.

@@ -3,7 +3,7 @@ package edits
 import (
 	"fmt"
 
-	"gojn/storage"
+	"gojn/internal/core/storage"
 )
 
 // maxListed bounds each list of problems or ranges in a result: a file can have millions.

@@ -11,7 +11,7 @@ import (
 
 	"gojn/internal/admin"
 	"gojn/internal/cluster/peers"
-	"gojn/storage"
+	"gojn/internal/core/storage"
 	"gojn/storage/editlog"
 )
 

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"io"
 
-	"gojn/storage"
+	"gojn/internal/core/storage"
 )
 
 // Saved is the segments of a backup.

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"gojn/internal/admin"
-	"gojn/storage"
+	"gojn/internal/core/storage"
 )
 
 // TestWhichNodeIsWrong: epochs and ranges are judged by what most nodes have.

@@ -10,7 +10,7 @@ import (
 
 	"gojn/internal/cluster/copyset"
 	"gojn/internal/cluster/quorum"
-	"gojn/storage"
+	"gojn/internal/core/storage"
 	"gojn/storage/editlog"
 	"gojn/storage/vfs"
 )

@@ -14,7 +14,7 @@ import (
 
 	"gojn/internal/admin"
 	"gojn/internal/cluster/quorum"
-	"gojn/storage"
+	"gojn/internal/core/storage"
 	"gojn/storage/editlog"
 	"gojn/storage/vfs"
 )
@@ -193,7 +193,7 @@ func checkNamesTwice(fsys vfs.FS, root string) *directory {
 func checkNames(fsys vfs.FS, root string) *directory {
 	d := &directory{fs: fsys, root: root, report: newReport(filepath.Base(root))}
 	r := &d.report
-	switch d.Contents, d.unreadable = storage.ReadContents(fsys, root); {
+	switch d.Contents, d.unreadable = storage.ViewOf(fsys, root).Contents(); {
 	case errors.Is(d.unreadable, storage.ErrInterrupted):
 		r.addf(root, State, storage.Range{}, "%v", d.unreadable).Next = "start the node, and run " + commandOn("fsck", root)
 		return d

@@ -9,7 +9,7 @@ import (
 
 	"gojn/internal/base/javaerr"
 	"gojn/internal/base/shell"
-	"gojn/storage"
+	"gojn/internal/core/storage"
 )
 
 // Report is the result for one journal.

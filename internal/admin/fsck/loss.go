@@ -6,7 +6,7 @@ import (
 
 	"gojn/internal/admin"
 	"gojn/internal/cluster/quorum"
-	"gojn/storage"
+	"gojn/internal/core/storage"
 )
 
 func answers(nodes []admin.Node) []quorum.Node { return admin.Quorum{Nodes: nodes}.Answers() }

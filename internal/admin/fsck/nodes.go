@@ -12,7 +12,7 @@ import (
 
 	"gojn/internal/admin"
 	"gojn/internal/cluster/peers"
-	"gojn/storage"
+	"gojn/internal/core/storage"
 )
 
 // Nodes reads each finalized segment from each node, and compares the copies. A gojn node checks what it has sent and replaces what

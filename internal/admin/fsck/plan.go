@@ -6,9 +6,10 @@ import (
 	"slices"
 	"time"
 
+	"gojn/internal/addition/stopped"
 	"gojn/internal/admin"
 	"gojn/internal/cluster/quorum"
-	"gojn/storage"
+	"gojn/internal/core/storage"
 )
 
 // plan is the repair of one directory. While it is made, d loses the segments and the committed txid that are given up.
@@ -36,11 +37,11 @@ type plan struct {
 
 type step struct {
 	text string
-	do   func(context.Context, *storage.Repairer) error
+	do   func(context.Context, *stopped.Dir) error
 }
 
-func (p *plan) addf(do func(*storage.Repairer) error, format string, args ...any) {
-	p.steps = append(p.steps, step{fmt.Sprintf(format, args...), func(_ context.Context, m *storage.Repairer) error { return do(m) }})
+func (p *plan) addf(do func(*stopped.Dir) error, format string, args ...any) {
+	p.steps = append(p.steps, step{fmt.Sprintf(format, args...), func(_ context.Context, m *stopped.Dir) error { return do(m) }})
 }
 
 func (p *plan) refusef(txids storage.Range, next, format string, args ...any) {
@@ -73,11 +74,11 @@ func (p *plan) make(ctx context.Context) {
 	decision := p.decide()
 	p.planEpochs(decision)
 	if version != nil { // after the vote is gone, which another cluster's directory must not use here
-		p.addf(func(m *storage.Repairer) error { return m.SetVersion(*version) }, "write VERSION with %s: the edits are this journal's", *version)
+		p.addf(func(m *stopped.Dir) error { return m.SetVersion(*version) }, "write VERSION with %s: the edits are this journal's", *version)
 	}
 	p.planCommitted(decision)
 	for _, s := range slices.Backward(wrong) { // the first one shows that there is more to do
-		p.addf(func(m *storage.Repairer) error { return m.RemoveSegment(s) }, "GIVE UP %s", s.Name)
+		p.addf(func(m *stopped.Dir) error { return m.RemoveSegment(s) }, "GIVE UP %s", s.Name)
 	}
 	p.planSegments(decision.Vote.Needed())
 	if !decision.Vote.Needed() {
@@ -114,21 +115,21 @@ func (p *plan) decide() quorum.RepairPlan {
 // planEpochs takes the vote where it must, and has a node without one promise what the others have.
 func (p *plan) planEpochs(decision quorum.RepairPlan) {
 	if decision.Wipe != "" {
-		p.addf(func(m *storage.Repairer) error { return m.Wipe(decision.Forgot, decision.Promise) },
+		p.addf(func(m *stopped.Dir) error { return m.Wipe(decision.Forgot, decision.Promise) },
 			"%s: keep this node out of failovers until a NameNode writes to it again. Its edits stay; last-writer-epoch and recovery records go", decision.Wipe)
 	}
 	for _, r := range p.d.Records {
 		if r.Err != nil && decision.Wipe == "" {
-			p.addf(func(m *storage.Repairer) error { return m.RemoveRecord(r.Start) }, "remove paxos/%d: its segment is finalized", r.Start)
+			p.addf(func(m *stopped.Dir) error { return m.RemoveRecord(r.Start) }, "remove paxos/%d: its segment is finalized", r.Start)
 		}
 	}
 	if decision.Promise > p.d.Promised {
-		p.addf(func(m *storage.Repairer) error { return m.SetPromise(decision.Promise) }, "promise epoch %d, the highest that is known", decision.Promise)
+		p.addf(func(m *stopped.Dir) error { return m.SetPromise(decision.Promise) }, "promise epoch %d, the highest that is known", decision.Promise)
 	}
 }
 
 func (p *plan) planCommitted(decision quorum.RepairPlan) {
-	set := func(m *storage.Repairer) error { return m.SetCommitted(decision.Committed) }
+	set := func(m *stopped.Dir) error { return m.SetCommitted(decision.Committed) }
 	switch {
 	case decision.Committed == storage.InvalidTxID:
 		return
@@ -174,7 +175,7 @@ func (p *plan) planVote(decision quorum.RepairPlan) {
 		p.refusef(storage.Range{}, withoutEnd(root), needed, decision.Why)
 	default:
 		p.planEnd(decision)
-		p.addf(func(m *storage.Repairer) error {
+		p.addf(func(m *stopped.Dir) error {
 			if !p.voteReturns() {
 				p.refusef(storage.Range{}, "remove the cause, and run the command again", "this node does not vote while it lacks a segment")
 				return nil

@@ -23,9 +23,9 @@ import (
 	"gojn/internal/admin"
 	"gojn/internal/cluster/peers"
 	"gojn/internal/config/hadoopconf"
+	"gojn/internal/core/storage"
 	"gojn/internal/daemon"
 	"gojn/internal/testing/nodetest"
-	"gojn/storage"
 	"gojn/storage/editlog"
 	"gojn/storage/vfs"
 )
@@ -263,7 +263,7 @@ func (h holding) describes(mem *vfs.Mem) (err error) {
 		}
 		want["last-promised-epoch"], want["last-writer-epoch"] = got["last-promised-epoch"], got["last-writer-epoch"]
 	}
-	if c, readErr := storage.ReadContents(mem, memRoot); readErr == nil && c.VersionErr == nil && c.Info == h.info {
+	if c, readErr := storage.ViewOf(mem, memRoot).Contents(); readErr == nil && c.VersionErr == nil && c.Info == h.info {
 		want["VERSION"] = got["VERSION"]
 	}
 	for name := range maps.Keys(got) {

@@ -10,9 +10,11 @@ import (
 	"slices"
 	"strings"
 
+	"gojn/internal/addition/putin"
+	"gojn/internal/addition/stopped"
 	"gojn/internal/admin"
 	"gojn/internal/cluster/quorum"
-	"gojn/storage"
+	"gojn/internal/core/storage"
 	"gojn/storage/editlog"
 	"gojn/storage/vfs"
 )
@@ -61,7 +63,7 @@ func picked(o offer) bool {
 func checkPutIn(ctx context.Context, o offer, known []storage.Segment, committed storage.TxID) error {
 	var opened copies
 	defer func() { opened.close() }()
-	return storage.CheckPutIn(o.segment, known, committed, func() (vfs.File, editlog.Scan, error) {
+	return putin.Check(o.segment, known, committed, func() (vfs.File, editlog.Scan, error) {
 		h, err := o.hold(ctx)
 		if err != nil {
 			return nil, editlog.Scan{}, err
@@ -103,7 +105,7 @@ func (p *plan) planSegments(all bool) {
 	if len(wanted) > 0 {
 		slices.Sort(sources)
 		text := fmt.Sprintf("take txids %s from %s", admin.ListRanges(wanted), strings.Join(slices.Compact(sources), " or "))
-		p.steps = append(p.steps, step{text, func(ctx context.Context, m *storage.Repairer) error {
+		p.steps = append(p.steps, step{text, func(ctx context.Context, m *stopped.Dir) error {
 			defer p.Progress(len(wanted), len(wanted))
 			for i, r := range wanted {
 				p.Progress(i, len(wanted))
@@ -116,13 +118,13 @@ func (p *plan) planSegments(all bool) {
 	}
 	for _, s := range d.Segments {
 		if s.InProgress && d.FinalizedAt(s.First) && slices.Contains(d.damaged, s) {
-			p.addf(func(m *storage.Repairer) error { return m.RemoveSegment(s) }, "remove %s: the segment is finalized", s.Name)
+			p.addf(func(m *stopped.Dir) error { return m.RemoveSegment(s) }, "remove %s: the segment is finalized", s.Name)
 		}
 	}
 }
 
 // fetch installs one segment. The error is that of the disk here; all else is a refusal.
-func (p *plan) fetch(ctx context.Context, m *storage.Repairer, r storage.Range, here []offer) error {
+func (p *plan) fetch(ctx context.Context, m *stopped.Dir, r storage.Range, here []offer) error {
 	own, _ := holdAll(ctx, here)
 	defer own.close()
 	others, errs := holdAll(ctx, p.decided[r])
@@ -157,7 +159,7 @@ func (p *plan) fetch(ctx context.Context, m *storage.Repairer, r storage.Range, 
 }
 
 // install lets a finalized segment replace the one in progress, as a start would after an interruption.
-func (p *plan) install(m *storage.Repairer, s storage.Segment, write func(io.Writer) error) error {
+func (p *plan) install(m *stopped.Dir, s storage.Segment, write func(io.Writer) error) error {
 	if err := m.Install(s, write); err != nil {
 		return err
 	}
@@ -245,7 +247,7 @@ func (p *plan) planTail() {
 		return
 	}
 	if write := p.filledTail(); write != nil {
-		p.addf(func(m *storage.Repairer) error { return m.Install(open, write) }, "fill the holes of %s from other copies", open.Name)
+		p.addf(func(m *stopped.Dir) error { return m.Install(open, write) }, "fill the holes of %s from other copies", open.Name)
 	} else if !p.AcceptLoss {
 		p.refusef(storage.Range{}, "start all nodes and a NameNode, which cuts off a torn batch; or "+repairWith("--from NAME_DIR", p.d.root)+
 			"; if that does not help, add --accept-loss on each node", "no source has what %s has lost", open.Name)
@@ -257,7 +259,7 @@ func (p *plan) planEnd(decision quorum.RepairPlan) {
 	first := p.known.Tail.First
 	if decision.End < first {
 		if open, damaged := p.damagedOpen(); damaged && open.First == first {
-			p.addf(func(m *storage.Repairer) error { return m.RemoveSegment(open) }, "GIVE UP %s, in which nothing can be read", open.Name)
+			p.addf(func(m *stopped.Dir) error { return m.RemoveSegment(open) }, "GIVE UP %s, in which nothing can be read", open.Name)
 		}
 		return
 	}
@@ -269,7 +271,7 @@ func (p *plan) planEnd(decision quorum.RepairPlan) {
 	if write == nil {
 		write = p.tail.furthest().asItIs
 	}
-	p.addf(func(m *storage.Repairer) error {
+	p.addf(func(m *stopped.Dir) error {
 		if !p.voteReturns() {
 			return nil
 		}

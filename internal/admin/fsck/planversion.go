@@ -8,8 +8,9 @@ import (
 	"maps"
 	"slices"
 
+	"gojn/internal/addition/stopped"
 	"gojn/internal/admin"
-	"gojn/storage"
+	"gojn/internal/core/storage"
 )
 
 // findVersion returns the VERSION that replaces the directory's, nil if that is right. ok: the plan goes on.
@@ -37,7 +38,7 @@ func (p *plan) findVersion(ctx context.Context) (_ *storage.StorageInfo, ok bool
 		}
 		return &info, true
 	case p.AcceptLoss:
-		p.addf((*storage.Repairer).MoveAside, "MOVE ASIDE all files: nothing proves that they are this journal's")
+		p.addf((*stopped.Dir).MoveAside, "MOVE ASIDE all files: nothing proves that they are this journal's")
 		p.next = []string{"run 'journalnode join' as the node's user, and start the node"}
 	default:
 		p.stopf("mount the right disk; or move its files aside: "+repairWith("--accept-loss", d.root),

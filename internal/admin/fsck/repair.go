@@ -8,9 +8,10 @@ import (
 	"slices"
 	"time"
 
+	"gojn/internal/addition/stopped"
 	"gojn/internal/admin"
+	"gojn/internal/core/storage"
 	"gojn/jnserver"
-	"gojn/storage"
 	"gojn/storage/vfs"
 )
 
@@ -32,7 +33,7 @@ type Repair struct {
 // and the vote comes last, so that the node can start, or the repair go on, after an interruption.
 func (o Repair) Directory(ctx context.Context, root string) (_ Report, err error) {
 	o.FS = cmp.Or(o.FS, filesOf(o.Cluster))
-	var m *storage.Repairer
+	var m *stopped.Dir
 	if !o.DryRun {
 		if m, err = o.lock(root); err != nil {
 			return Report{}, err
@@ -69,12 +70,12 @@ func (o Repair) Directory(ctx context.Context, root string) (_ Report, err error
 	return p.finish(r), err
 }
 
-func (o Repair) lock(root string) (*storage.Repairer, error) {
+func (o Repair) lock(root string) (*stopped.Dir, error) {
 	fsys, err := asOwner(o.FS, root)
 	if err != nil {
 		return nil, err
 	}
-	m, err := storage.NewRepairer(fsys, root, jnserver.LockOwner(), time.Now())
+	m, err := stopped.Lock(fsys, root, jnserver.LockOwner(), time.Now())
 	if errors.Is(err, vfs.ErrLocked) {
 		return nil, fmt.Errorf("a node has %s open: stop it", root)
 	}

@@ -10,7 +10,7 @@ import (
 	"gojn/internal/admin"
 	"gojn/internal/cluster/peers"
 	"gojn/internal/cluster/quorum"
-	"gojn/storage"
+	"gojn/internal/core/storage"
 	"gojn/storage/vfs"
 )
 

@@ -14,7 +14,7 @@ import (
 	"gojn/internal/admin"
 	"gojn/internal/cluster/quorum"
 	"gojn/internal/config/hadoopconf"
-	"gojn/storage"
+	"gojn/internal/core/storage"
 	"gojn/storage/vfs"
 )
 
@@ -83,7 +83,7 @@ func (p *Plan) decide(ctx context.Context) error {
 	if err := cmp.Or(storage.CheckNodeType(p.cluster.FS, p.Dir), checkDir(p.cluster.FS, p.Dir)); err != nil {
 		return err
 	}
-	here := storage.Examine(p.cluster.FS, p.Dir)
+	here := storage.ViewOf(p.cluster.FS, p.Dir).Examine()
 	p.Format = here.Info.NamespaceID == 0
 	_, err := p.cluster.FS.Stat(p.Dir)
 	switch {

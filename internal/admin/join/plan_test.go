@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"gojn/internal/admin"
-	"gojn/storage"
+	"gojn/internal/core/storage"
 )
 
 // TestCheckOthers: a node joins only if those that answer have every acknowledged edit that is left.

@@ -12,11 +12,13 @@ import (
 	"slices"
 	"time"
 
+	"gojn/internal/addition"
+	"gojn/internal/addition/formatcopy"
 	"gojn/internal/admin"
 	"gojn/internal/cluster/peers"
 	"gojn/internal/cluster/quorum"
+	"gojn/internal/core/storage"
 	"gojn/jnserver"
-	"gojn/storage"
 	"gojn/storage/reserve"
 	"gojn/storage/vfs"
 )
@@ -45,8 +47,8 @@ type Result struct {
 	// Refused is why nothing is done; "" if the undo is safe.
 	Refused string `json:"refused,omitempty"`
 	// Undo is nil if this node needs none. Kept is where the journal is that it has replaced.
-	Undo *storage.Undo `json:"undo,omitempty"`
-	Kept string        `json:"kept,omitempty"`
+	Undo *formatcopy.Undo `json:"undo,omitempty"`
+	Kept string           `json:"kept,omitempty"`
 	// Notes are what could not be checked, Next what an operator has still to do.
 	Notes []string `json:"notes,omitempty"`
 	Next  []string `json:"next,omitempty"`
@@ -112,7 +114,7 @@ func (u *undoing) run(ctx context.Context) (named bool, err error) {
 	}
 	u.Result = Result{Journal: u.journal.ID, Node: selves[0].Address, Dir: filepath.Join(c.Settings.DirFor(u.journal.Nameservice), u.journal.ID)}
 	u.self, u.running = slices.IndexFunc(q.Nodes, func(n admin.Node) bool { return n.Peer == selves[0].Peer }), selves[0].Reachable
-	var dir *storage.Dir
+	var dir *addition.Dir
 	if !u.DryRun && !u.running {
 		if dir, err = u.open(); errors.Is(err, vfs.ErrLocked) {
 			u.running = true
@@ -131,10 +133,10 @@ func (u *undoing) run(ctx context.Context) (named bool, err error) {
 	if err := ctx.Err(); err != nil {
 		return true, err
 	}
-	if err := dir.UndoFormat(*u.Undo, u.By); err != nil {
+	if err := dir.Copies.UndoFormat(*u.Undo, u.By); err != nil {
 		return true, fmt.Errorf("%w; nothing is lost: run the command again when that is fixed", err)
 	}
-	if kept := dir.Kept(); len(kept) > 0 {
+	if kept := dir.Copies.Kept(); len(kept) > 0 {
 		u.Kept, u.Undo = filepath.Join(u.Dir, kept[len(kept)-1].Name), kept[len(kept)-1].Undo
 	}
 	return true, nil
@@ -142,7 +144,7 @@ func (u *undoing) run(ctx context.Context) (named bool, err error) {
 
 // open locks the directory. It refuses to make files that the node could not open, or that would lie below the mount point of a
 // missing disk.
-func (u *undoing) open() (*storage.Dir, error) {
+func (u *undoing) open() (*addition.Dir, error) {
 	err := admin.CheckOwner(u.cluster.FS, u.Dir)
 	if errors.Is(err, fs.ErrNotExist) {
 		err = admin.CheckOwner(u.cluster.FS, filepath.Dir(u.Dir))
@@ -150,8 +152,8 @@ func (u *undoing) open() (*storage.Dir, error) {
 	if err != nil {
 		return nil, err
 	}
-	return storage.Open(storage.Options{FS: u.cluster.FS, Root: u.Dir, CurrentPerm: u.cluster.Settings.EditsDirPerm,
-		LockOwner: jnserver.LockOwner(), Now: time.Now, Reserve: reserve.DefaultSize})
+	return addition.Open(storage.Options{FS: u.cluster.FS, Root: u.Dir, CurrentPerm: u.cluster.Settings.EditsDirPerm,
+		LockOwner: jnserver.LockOwner(), Now: time.Now}, reserve.DefaultSize, nil)
 }
 
 // look reads this node from its disk, and the others from their answers.
@@ -159,8 +161,8 @@ func (u *undoing) look(ctx context.Context, q admin.Quorum) (err error) {
 	for i, n := range q.Nodes {
 		keeper, node := quorum.Keeper{Name: n.Address}, Node{Address: n.Address, java: n.Kind == admin.Java}
 		if i == u.self {
-			if keeper.Now, err = storage.Summarize(u.cluster.FS, u.Dir); err == nil {
-				keeper.Kept, err = storage.ReadKept(u.cluster.FS, u.Dir)
+			if keeper.Now, err = storage.ViewOf(u.cluster.FS, u.Dir).Summarize(); err == nil {
+				keeper.Kept, err = formatcopy.Read(u.cluster.FS, u.Dir)
 			}
 			if err != nil {
 				return err

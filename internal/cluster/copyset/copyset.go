@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"gojn/internal/cluster/quorum"
-	"gojn/storage"
+	"gojn/internal/core/storage"
 	"gojn/storage/editlog"
 )
 

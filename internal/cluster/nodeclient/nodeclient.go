@@ -13,8 +13,8 @@ import (
 	"net/url"
 	"syscall"
 
+	"gojn/internal/core/storage"
 	"gojn/servlet"
-	"gojn/storage"
 )
 
 // maxAnswer bounds what is read of an answer, in bytes.

@@ -12,8 +12,8 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"gojn/hadooprpc"
+	"gojn/internal/core/storage"
 	pb "gojn/qjournalpb"
-	"gojn/storage"
 )
 
 // State is the answer to getJournalState.

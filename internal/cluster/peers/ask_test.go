@@ -10,8 +10,8 @@ import (
 
 	"gojn/hadooprpc"
 	"gojn/internal/base/javaerr"
+	"gojn/internal/core/storage"
 	pb "gojn/qjournalpb"
-	"gojn/storage"
 )
 
 // TestQuestions: what each question sends, what its answer becomes, and what of a long error is kept.

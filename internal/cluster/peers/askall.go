@@ -13,9 +13,9 @@ import (
 	"gojn/hadooprpc"
 	"gojn/internal/base/javaerr"
 	"gojn/internal/cluster/quorum"
+	"gojn/internal/core/storage"
 	"gojn/internal/fault"
 	pb "gojn/qjournalpb"
-	"gojn/storage"
 )
 
 var (
@@ -31,12 +31,12 @@ func (p *Peers) voters(ctx context.Context, j Journal) ([]node, error) {
 	}
 	if err != nil {
 		return nil, remediedError{err, "set " + keySharedEdits + " in this node's hdfs-site.xml as the NameNodes have it, and restart " +
-			"the node: then it can ask the others; or " + quorum.Roll}
+			"the node: then it can ask the others; or " + fault.Roll}
 	}
 	nodes, unknown := p.resolveAll(ctx, q.nodes)
 	if len(unknown) > 0 {
 		err := fmt.Errorf("%w: %s does not resolve", errUnresolved, strings.Join(unknown, ", "))
-		return nil, remediedError{err, "make the names resolve, or " + quorum.Roll}
+		return nil, remediedError{err, "make the names resolve, or " + fault.Roll}
 	}
 	p.notePlace(j.ID, nodes)
 	return nodes, nil

@@ -11,8 +11,8 @@ import (
 
 	"gojn/internal/base/osuser"
 	"gojn/internal/config/hadoopconf"
+	"gojn/internal/core/storage"
 	pb "gojn/qjournalpb"
-	"gojn/storage"
 )
 
 // Config is which nodes there are and how they are asked. The zero value of a field means its default.

@@ -5,7 +5,7 @@ import (
 	"math"
 	"net/url"
 
-	"gojn/storage"
+	"gojn/internal/core/storage"
 )
 
 // Download is a request for a segment: all that nodes and commands ask of /getJournal (Java GetJournalEditServlet.buildPath).

@@ -17,8 +17,8 @@ import (
 
 	"gojn/hadooprpc"
 	"gojn/internal/base/javaerr"
+	"gojn/internal/core/storage"
 	pb "gojn/qjournalpb"
-	"gojn/storage"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }

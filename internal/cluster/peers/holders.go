@@ -8,8 +8,8 @@ import (
 	"sync"
 
 	"gojn/internal/cluster/quorum"
+	"gojn/internal/core/storage"
 	pb "gojn/qjournalpb"
-	"gojn/storage"
 )
 
 // Holders asks all other nodes, at the same time, what they have of the segment at first. They get no call of a writer.

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"gojn/internal/config/hadoopconf"
-	"gojn/storage"
+	"gojn/internal/core/storage"
 )
 
 // TestHolders: of Java's nodes the manifest says what they have of a segment, they get only questions, and each counts once. The

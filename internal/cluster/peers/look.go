@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"gojn/internal/cluster/quorum"
-	"gojn/storage"
+	"gojn/internal/core/storage"
 )
 
 // Look asks all other nodes of a journal, at the same time, about its writer and how far they are. The answers are shorter the nearer

@@ -11,7 +11,7 @@ import (
 	"gojn/internal/base/javaerr"
 	"gojn/internal/cluster/quorum"
 	"gojn/internal/config/hadoopconf"
-	"gojn/storage"
+	"gojn/internal/core/storage"
 )
 
 // TestLook: only a node that is known to have no segment open counts as such, and each counts once.

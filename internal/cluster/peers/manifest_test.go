@@ -1,14 +1,15 @@
 package peers
 
 import (
+	"cmp"
 	"slices"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
 	"google.golang.org/protobuf/proto"
 
+	"gojn/internal/core/storage"
 	pb "gojn/qjournalpb"
-	"gojn/storage"
 )
 
 // TestNewManifest: segments in progress are left out, and a list that overlaps or is out of order is refused.

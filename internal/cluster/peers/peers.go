@@ -22,7 +22,7 @@ import (
 	"sync"
 
 	"gojn/internal/config/hadoopconf"
-	"gojn/storage"
+	"gojn/internal/core/storage"
 )
 
 // Journal names a journal to other nodes.

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"gojn/storage"
+	"gojn/internal/core/storage"
 )
 
 // TestSources: a segment can be fetched from the nodes that list exactly its range, in the order of the configuration.

@@ -4,8 +4,8 @@ import (
 	"context"
 
 	"gojn/internal/cluster/quorum"
+	"gojn/internal/core/storage"
 	pb "gojn/qjournalpb"
-	"gojn/storage"
 )
 
 // Report is all that a node says of a journal by RPC.

@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"gojn/internal/base/javaerr"
+	"gojn/internal/core/storage"
 	pb "gojn/qjournalpb"
-	"gojn/storage"
 )
 
 // TestReport: the end of a node's log is found wherever the question begins, with and without an open segment.

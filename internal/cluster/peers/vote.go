@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"gojn/internal/cluster/quorum"
-	"gojn/storage"
+	"gojn/internal/core/storage"
 )
 
 // VoteInterval is how often a node that does not vote has to call NothingPromised. The pause of that call follows from it.

@@ -15,8 +15,8 @@ import (
 	"gojn/hadooprpc"
 	"gojn/internal/base/javaerr"
 	"gojn/internal/config/hadoopconf"
+	"gojn/internal/core/storage"
 	pb "gojn/qjournalpb"
-	"gojn/storage"
 )
 
 // said is how a node answers.

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"gojn/internal/cluster/quorum"
-	"gojn/storage"
+	"gojn/internal/core/storage"
 )
 
 // Voters asks all other nodes of the journal what they count for, on behalf of this node, from a command; self is its address

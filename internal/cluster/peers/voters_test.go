@@ -8,8 +8,8 @@ import (
 
 	"gojn/internal/cluster/quorum"
 	"gojn/internal/config/hadoopconf"
+	"gojn/internal/core/storage"
 	pb "gojn/qjournalpb"
-	"gojn/storage"
 )
 
 // TestVoters: a gojn node answers what it counts for; a Java node counts by its last writer's epoch, not by its promise.

@@ -3,7 +3,7 @@ package quorum
 import (
 	"slices"
 
-	"gojn/storage"
+	"gojn/internal/core/storage"
 )
 
 // Holder is what a node says of one segment.

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"gojn/internal/cluster/quorum"
-	"gojn/storage"
+	"gojn/internal/core/storage"
 )
 
 // file has the transactions 1 to last, and after them a hole that is garbled or looks unwritten.

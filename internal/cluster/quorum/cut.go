@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"gojn/storage"
+	"gojn/internal/core/storage"
 )
 
 // Cut is whether this node may give up what it cannot repair of a segment in progress.

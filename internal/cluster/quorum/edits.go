@@ -3,7 +3,7 @@ package quorum
 import (
 	"slices"
 
-	"gojn/storage"
+	"gojn/internal/core/storage"
 )
 
 // Committed is the last transaction that is known to be committed: a node says so, which those of 2.x never do; or a writer has

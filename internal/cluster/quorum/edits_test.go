@@ -3,7 +3,7 @@ package quorum
 import (
 	"testing"
 
-	"gojn/storage"
+	"gojn/internal/core/storage"
 )
 
 // TestCommitted: a transaction is committed if a node says so, a segment follows it, or most nodes that have had a writer have

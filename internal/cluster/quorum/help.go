@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"gojn/internal/base/shell"
+	"gojn/internal/fault"
 )
 
 // Standing is what a JournalNode counts for when a NameNode wants to become the writer.
@@ -63,16 +64,13 @@ func HelpFor(others []Standing) Help {
 	return AllowVote
 }
 
-// Roll ends the sentence of a remedy.
-const Roll = "roll the edits while this node runs (hdfs dfsadmin -rollEdits)"
-
 // remedy is what an operator can do, as a sentence without its first capital. silent are the nodes that do not answer.
 func (h Help) remedy(jid string, silent []string) string {
 	switch h {
 	case RollEdits:
-		return Roll + ", or start a NameNode if none is active: the other nodes are a majority without this one"
+		return fault.Roll + ", or start a NameNode if none is active: the other nodes are a majority without this one"
 	case StartOthers:
-		return "start " + strings.Join(silent, " and ") + ", with the journal formatted; then " + Roll
+		return "start " + strings.Join(silent, " and ") + ", with the journal formatted; then " + fault.Roll
 	case AllowVote:
 		return "run " + shell.Cite("journalnode allow-vote --reason TEXT "+shell.Quote(jid)) + ": the nodes that know the edits are no majority"
 	}

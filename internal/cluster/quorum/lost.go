@@ -1,6 +1,6 @@
 package quorum
 
-import "gojn/storage"
+import "gojn/internal/core/storage"
 
 // Loss is a majority of voting nodes that lacks what a majority once had. They could elect a writer without acknowledged edits.
 type Loss struct {

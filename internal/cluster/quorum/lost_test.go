@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"testing"
 
-	"gojn/storage"
+	"gojn/internal/core/storage"
 )
 
 // TestWentBack: if a majority of voting nodes lacks a committed txid, or the promise to a writer, their disks have gone back.

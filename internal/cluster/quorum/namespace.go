@@ -1,6 +1,6 @@
 package quorum
 
-import "gojn/storage"
+import "gojn/internal/core/storage"
 
 // OtherNamespace returns the namespace that a majority of all nodes have, if that is not own: no NameNode that they elect gets this
 // node's vote. others are the answers of the other nodes, the zero value for one that is not formatted or has not answered.

@@ -3,7 +3,7 @@ package quorum
 import (
 	"testing"
 
-	"gojn/storage"
+	"gojn/internal/core/storage"
 )
 
 // TestOtherNamespace: a node is in the wrong cluster if a majority of all nodes agree on another namespace.

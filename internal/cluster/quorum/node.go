@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"strings"
 
+	"gojn/internal/core/storage"
 	"gojn/internal/fault"
-	"gojn/storage"
 )
 
 // Node is what one node has answered about a journal. Numbers are 0 if they are not known.

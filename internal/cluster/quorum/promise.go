@@ -3,7 +3,7 @@ package quorum
 import (
 	"fmt"
 
-	"gojn/storage"
+	"gojn/internal/core/storage"
 )
 
 // The rules for a node that has promised more than its writer's epoch. It refuses that writer, and the next one too unless that has
@@ -15,7 +15,7 @@ const maxLead = 1 << 20
 // PassesOn reports whether a node that has promised own names another node's promise to a NameNode in place of its own. That cannot
 // be unsafe: a NameNode uses the number only to choose its epoch, and any epoch that a majority then promises will do.
 func PassesOn(own, heard storage.Epoch) bool {
-	return own > 0 && heard > own && heard-own <= maxLead && heard < MaxLearned
+	return own > 0 && heard > own && heard-own <= maxLead && heard < storage.MaxLearned
 }
 
 // PromisedTooMuch decides whether a majority serves a writer that a node with this promise refuses, and returns the writer's epoch.

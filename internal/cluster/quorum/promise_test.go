@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"gojn/storage"
+	"gojn/internal/core/storage"
 )
 
 // TestPassesOn: a node names another's higher promise to a NameNode, unless it has never promised anything or the number is absurd.
@@ -15,7 +15,7 @@ func TestPassesOn(t *testing.T) {
 		want       bool
 	}{
 		{3, 4, true}, {3, 1003, true}, {3, 3 + maxLead, true}, {3, 4 + maxLead, false}, {3, 3, false}, {3, 2, false}, {0, 7, false},
-		{3, -1, false}, {3, math.MinInt64, false}, {3, math.MaxInt64, false}, {MaxLearned - 1, MaxLearned, false},
+		{3, -1, false}, {3, math.MinInt64, false}, {3, math.MaxInt64, false}, {storage.MaxLearned - 1, storage.MaxLearned, false},
 	} {
 		if got := PassesOn(c.own, c.heard); got != c.want {
 			t.Errorf("%+v", c)

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"gojn/storage"
+	"gojn/internal/core/storage"
 )
 
 // The rules for the repair of a stopped node. It guesses no epoch: a node in doubt counts as wiped, and keeps its segments.
@@ -206,7 +206,7 @@ func (s Stopped) highestEpoch(wiped bool) storage.Epoch {
 	for _, n := range s.heard() {
 		known = append(known, n.Promised)
 	}
-	known = slices.DeleteFunc(known, func(e storage.Epoch) bool { return e > MaxLearned })
+	known = slices.DeleteFunc(known, func(e storage.Epoch) bool { return e > storage.MaxLearned })
 	return slices.Max(append(known, s.Promised))
 }
 

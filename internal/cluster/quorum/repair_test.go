@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"gojn/storage"
+	"gojn/internal/core/storage"
 )
 
 // stoppedOf makes a node of three that is in order, and changes it by words. It has promised epoch 4, has segment 1-10, and 11 to 15 from

@@ -3,7 +3,7 @@ package quorum
 import (
 	"slices"
 
-	"gojn/storage"
+	"gojn/internal/core/storage"
 )
 
 // Held is one node's copy of the segment in progress. Each node was asked before any copy was read, and again after its own.

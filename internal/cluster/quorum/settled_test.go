@@ -3,7 +3,7 @@ package quorum
 import (
 	"testing"
 
-	"gojn/storage"
+	"gojn/internal/core/storage"
 )
 
 // TestSettled: a transaction of a segment in progress is settled if a majority of voting nodes has synced it for one writer, and none

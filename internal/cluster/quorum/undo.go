@@ -5,7 +5,8 @@ import (
 	"fmt"
 	"slices"
 
-	"gojn/storage"
+	"gojn/internal/addition/formatcopy"
+	"gojn/internal/core/storage"
 )
 
 // The rules for undoing a format. Each acknowledged edit is on a majority. So none is lost if a majority comes back with all that
@@ -16,7 +17,7 @@ type Keeper struct {
 	Name   string
 	Silent bool
 	Now    storage.Summary
-	Kept   []storage.Kept // the oldest first
+	Kept   []formatcopy.Record // the oldest first
 }
 
 // Replaced is a journal that a format has replaced. It is known by what it held, never by a clock: nodes may have lost it to
@@ -28,7 +29,7 @@ type Replaced struct {
 	// with the same writer's epoch, and a node without one does not show which of the two it has.
 	Reused bool `json:"namespaceReused"`
 	// Format is the record of that copy; zero if it was brought back already.
-	Format storage.Kept `json:"format,omitzero"`
+	Format formatcopy.Record `json:"format,omitzero"`
 }
 
 // ID is the same on all nodes.
@@ -86,7 +87,7 @@ func AllReplaced(nodes []Keeper) (all []Replaced) {
 	for _, r := range found {
 		for _, n := range nodes { // one may have missed the format that reused it
 			old, reused := n.lostToNamesake(r.Of.Namespace)
-			undone := slices.ContainsFunc(n.Kept, func(k storage.Kept) bool { return k.Undo != nil && k.Undo.Reused && k.Undo.Of == r.Of })
+			undone := slices.ContainsFunc(n.Kept, func(k formatcopy.Record) bool { return k.Undo != nil && k.Undo.Reused && k.Undo.Of == r.Of })
 			r.Reused = r.Reused || undone || reused && old.Writer == r.Of.Writer
 		}
 		if !slices.ContainsFunc(all, func(o Replaced) bool { return o.Reused == r.Reused && o.is(r.Of) }) {
@@ -172,7 +173,7 @@ func (n Keeper) part(r Replaced, namesake bool) Part {
 }
 
 func (n Keeper) partWithoutCopy(r Replaced, namesake bool) Part {
-	var undo *storage.Undo // the last one, unless a format has replaced this namespace since
+	var undo *formatcopy.Undo // the last one, unless a format has replaced this namespace since
 	formatted := false
 	for _, k := range n.Kept {
 		if k.Undo != nil {
@@ -287,8 +288,8 @@ func (p UndoPlan) Votes(node int) bool {
 
 // For returns what a node has to do. It promises the most that any node has, in either journal. Until the plan is Back that is
 // also above all writers' epochs, which fences a NameNode that was overlooked.
-func (p UndoPlan) For(node int) storage.Undo {
-	u := storage.Undo{Of: p.replaced.Of, Reused: p.replaced.Reused, Wiped: !p.Votes(node)}
+func (p UndoPlan) For(node int) formatcopy.Undo {
+	u := formatcopy.Undo{Of: p.replaced.Of, Reused: p.replaced.Reused, Wiped: !p.Votes(node)}
 	for at, n := range p.nodes {
 		journals := []storage.Summary{n.Now}
 		if i, twins := n.copyOf(p.replaced); i >= 0 {
@@ -297,10 +298,10 @@ func (p UndoPlan) For(node int) storage.Undo {
 			}
 		}
 		for _, s := range journals {
-			if !p.Back && s.Writer < MaxLearned {
+			if !p.Back && s.Writer < storage.MaxLearned {
 				u.Promised = max(u.Promised, s.Writer+1)
 			}
-			if s.Promised <= MaxLearned {
+			if s.Promised <= storage.MaxLearned {
 				u.Promised = max(u.Promised, s.Promised)
 			}
 		}

@@ -6,7 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"gojn/storage"
+	"gojn/internal/addition/formatcopy"
+	"gojn/internal/core/storage"
 )
 
 // keeperOf makes a node of the journals that it has had, the oldest first, each of which a format has replaced by the next one. "-" is a
@@ -34,15 +35,15 @@ func keeperOf(text string) Keeper {
 		"begun":   {Namespace: two, Votes: true, Promised: 1, Writer: 1},
 		"fetched": {Namespace: two, Votes: true, First: 1, Last: 5},
 		"again":   {Namespace: two, Votes: true, Promised: 9, Writer: 9, First: 100, Last: 105},
-		"high":    {Namespace: two, Votes: true, Promised: MaxLearned, Writer: MaxLearned},
+		"high":    {Namespace: two, Votes: true, Promised: storage.MaxLearned, Writer: storage.MaxLearned},
 		"bare":    {First: 1, Last: 100},
 	}
 	n := Keeper{Silent: text == "-"}
 	for i, word := range strings.Fields(text) {
 		word, reused := strings.CutSuffix(word, "=")
-		k := storage.Kept{Name: fmt.Sprint("copy", i), At: time.Unix(int64(i), 0), Holds: n.Now, For: journals[word].Namespace}
+		k := formatcopy.Record{Name: fmt.Sprint("copy", i), At: time.Unix(int64(i), 0), Holds: n.Now, For: journals[word].Namespace}
 		if word == "undone" || word == "wiped" {
-			k.Undo = &storage.Undo{Of: journals["old"], Reused: reused, Wiped: word == "wiped", Promised: 8}
+			k.Undo = &formatcopy.Undo{Of: journals["old"], Reused: reused, Wiped: word == "wiped", Promised: 8}
 		}
 		if n.Now = journals[word]; i > 0 {
 			n.Kept = append(n.Kept, k)
@@ -133,7 +134,7 @@ func TestPlanUndo(t *testing.T) {
 		"old begun":                             "1 yes gives up + copy1 8",
 		"old fetched":                           "1 yes gives up + copy1 8",
 		"old again":                             "1 yes gives up + copy1 10",
-		"old high":                              fmt.Sprint("1 yes gives up + copy1 ", MaxLearned),
+		"old high":                              fmt.Sprint("1 yes gives up + copy1 ", storage.MaxLearned),
 		"old new, new old, new":                 "1 yes ++- copy1 8",
 		"old new, lag old new, new":             "1 yes ++- copy1 8",
 	} {

@@ -3,14 +3,9 @@ package quorum
 import (
 	"fmt"
 	"slices"
-
-	"gojn/storage"
 )
 
 // The rules for a node that does not vote, because it has no record of what it promised and acknowledged.
-
-// MaxLearned bounds what is promised because other nodes report it: after the largest number no epoch is left.
-const MaxLearned = storage.Epoch(1) << 48
 
 // NothingPromised decides whether the cluster is new, so that the node may vote: a majority, the node not counted, has never
 // promised anything. The text is why not.

@@ -3,8 +3,8 @@ package quorum
 import (
 	"slices"
 
+	"gojn/internal/core/storage"
 	"gojn/internal/fault"
-	"gojn/storage"
 )
 
 // NoWriter decides whether no writer can write at this moment: a majority has no segment open. An idle NameNode is a writer too: it

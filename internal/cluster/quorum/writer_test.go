@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"gojn/internal/core/storage"
 	"gojn/internal/fault"
-	"gojn/storage"
 )
 
 // working is nodes that all have txids 1 to 15 of the writer of epoch 2, a letter for each. w: its segment is open, i: none is,

@@ -11,9 +11,9 @@ import (
 	"gojn/internal/base/javaerr"
 	"gojn/internal/base/logging"
 	"gojn/internal/base/loglimit"
+	"gojn/internal/core/storage"
 	"gojn/jnserver"
 	"gojn/jnserver/journal"
-	"gojn/storage"
 )
 
 // SlowSync is from when on a write is logged (Java Journal.WARN_SYNC_MILLIS_THRESHOLD).

@@ -4,11 +4,12 @@ import (
 	"errors"
 	"slices"
 
+	"gojn/internal/addition/formatcopy"
+	"gojn/internal/core/storage"
 	"gojn/internal/fault"
 	"gojn/jnserver"
 	"gojn/jnserver/journal"
 	"gojn/servlet"
-	"gojn/storage"
 	"gojn/syncer"
 )
 
@@ -41,7 +42,7 @@ func (r *Reporter) Health() servlet.Health {
 // addFromJournal adds what only an open journal has.
 func (r *Reporter) addFromJournal(h *servlet.JournalHealth, j *journal.Journal) {
 	h.Kept, h.Locked = j.Kept(), j.Snapshot().State != storage.NonExistent
-	if k, ok := storage.Replaced(h.Kept); ok {
+	if k, ok := formatcopy.Replaced(h.Kept); ok {
 		h.Replaced = &servlet.Format{User: k.User, Client: k.Client, At: k.At, ClusterID: k.Holds.ClusterID, LastTxID: int64(k.Holds.Last)}
 	}
 }

@@ -3,9 +3,9 @@ package health
 import (
 	"slices"
 
+	"gojn/internal/core/storage"
 	"gojn/jnserver/journal"
 	"gojn/servlet"
-	"gojn/storage"
 )
 
 // maxRanges is how many ranges of a journal are shown, the last ones: each gap makes two.

@@ -1,13 +1,14 @@
 package health
 
 import (
+	"cmp"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
 
+	"gojn/internal/core/storage"
 	"gojn/jnserver/journal"
 	"gojn/servlet"
-	"gojn/storage"
 )
 
 // TestSegmentRanges: segments in the same state are one range, and what is committed and not here is missing.

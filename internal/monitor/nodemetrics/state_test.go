@@ -4,8 +4,8 @@ import (
 	"maps"
 	"testing"
 
+	"gojn/internal/core/storage"
 	"gojn/jnserver/journal"
-	"gojn/storage"
 )
 
 // TestSegments: each segment counts once, a damaged one as damaged.

@@ -4,10 +4,10 @@ import (
 	"cmp"
 
 	"gojn/internal/cluster/quorum"
+	"gojn/internal/core/storage"
 	"gojn/internal/fault"
 	"gojn/jnserver"
 	"gojn/jnserver/journal"
-	"gojn/storage"
 )
 
 // local is a journal on this node at one moment.

@@ -6,11 +6,12 @@ import (
 	"sync"
 	"time"
 
+	"gojn/internal/addition/formatcopy"
 	"gojn/internal/cluster/peers"
 	"gojn/internal/cluster/quorum"
+	"gojn/internal/core/storage"
 	"gojn/internal/fault"
 	"gojn/jnserver/journal"
-	"gojn/storage"
 )
 
 // The other nodes are asked for their namespace a second after the start, and then after pauses that double up to memberInterval.
@@ -84,7 +85,7 @@ func (w *Watch) CompareNamespace(ctx context.Context, j *journal.Journal) bool {
 
 // otherNamespace is the fault of a journal beside a majority with another namespace. If this node has a copy of that one, a format
 // or its undo has come between them.
-func otherNamespace(s *journal.Snapshot, kept []storage.Kept, theirs storage.StorageInfo) error {
+func otherNamespace(s *journal.Snapshot, kept []formatcopy.Record, theirs storage.StorageInfo) error {
 	for _, k := range slices.Backward(kept) {
 		switch {
 		case k.Holds.Namespace != theirs.Namespace():

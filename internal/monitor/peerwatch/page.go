@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"gojn/internal/cluster/quorum"
+	"gojn/internal/core/storage"
 	"gojn/servlet"
-	"gojn/storage"
 )
 
 // A glance is one question to each other node, which it answers from memory. It is taken when somebody looks at the page.

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"gojn/internal/cluster/quorum"
+	"gojn/internal/core/storage"
 	"gojn/jnserver"
-	"gojn/storage"
 )
 
 // electionTime is more than passes between the first and the last promise of an election among nodes that work, and than

@@ -19,9 +19,9 @@ import (
 	"gojn/internal/base/loglimit"
 	"gojn/internal/cluster/peers"
 	"gojn/internal/cluster/quorum"
+	"gojn/internal/core/storage"
 	"gojn/jnserver"
 	"gojn/jnserver/journal"
-	"gojn/storage"
 )
 
 const (

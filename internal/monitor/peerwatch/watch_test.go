@@ -16,11 +16,11 @@ import (
 
 	"gojn/internal/cluster/peers"
 	"gojn/internal/cluster/quorum"
+	"gojn/internal/core/storage"
 	"gojn/internal/fault"
 	"gojn/jnserver"
 	"gojn/jnserver/journal"
 	jt "gojn/jnserver/journaltest"
-	"gojn/storage"
 	"gojn/storage/vfs"
 )
 

@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"gojn/internal/config/hadoopconf"
+	"gojn/internal/core/storage"
 	"gojn/jnserver/journal"
 	"gojn/jnserver/journaltest"
-	"gojn/storage"
 	"gojn/storage/vfs"
 )
 

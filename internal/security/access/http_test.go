@@ -19,12 +19,12 @@ import (
 	"gojn/internal/base/compat"
 	"gojn/internal/base/javaerr"
 	"gojn/internal/config/hadoopconf"
+	"gojn/internal/core/storage"
 	"gojn/internal/security/httpauth"
 	"gojn/internal/security/kerberos"
 	"gojn/internal/security/kerberos/kerberostest"
 	"gojn/internal/testing/nodetest"
 	"gojn/servlet"
-	"gojn/storage"
 )
 
 const kerberosData = "../kerberos/testdata/"

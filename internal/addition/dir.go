@@ -1,0 +1,40 @@
+// Package addition opens a journal's directory with all that gojn adds to Java's node. Each addition is a package below this one. It
+// is called through storage.Additions and journal.Additions of the core, and reaches the core through storage.Access and
+// journal.Access. The core imports none of them.
+package addition
+
+import (
+	"gojn/internal/addition/fetch"
+	"gojn/internal/addition/formatcopy"
+	"gojn/internal/addition/fulldisk"
+	"gojn/internal/addition/inspect"
+	"gojn/internal/addition/putin"
+	"gojn/internal/core/storage"
+	"gojn/storage/reserve"
+)
+
+// Dir is a journal's directory with its additions.
+type Dir struct {
+	*storage.Dir
+	Copies    *formatcopy.Copies
+	Room      *fulldisk.Room
+	Guard     *putin.Guard
+	Downloads *fetch.Downloads
+	Disk      *inspect.Disk
+}
+
+// Open is storage.Open. size is the space to keep for what must be written to a full disk, which is taken with the first segment.
+// freeOthers is Copies.Free of the other journals on this disk; nil if there are none.
+func Open(o storage.Options, size reserve.Size, freeOthers func() bool) (_ *Dir, err error) {
+	d := new(Dir)
+	o.Add = func(a storage.Access) storage.Additions {
+		d.Copies, d.Guard = formatcopy.New(a), putin.NewGuard(a)
+		d.Room = fulldisk.NewRoom(a, size, func() bool { return d.Copies.Free() || freeOthers != nil && freeOthers() })
+		d.Downloads, d.Disk = fetch.NewDownloads(a, d.Room, d.Guard), inspect.NewDisk(a, d.Room, d.Guard)
+		return storage.Additions{Room: d.Room, Copies: d.Copies, PutIn: d.Guard}
+	}
+	if d.Dir, err = storage.Open(o); err != nil {
+		return nil, err
+	}
+	return d, nil
+}

@@ -1,0 +1,72 @@
+package fulldisk
+
+import (
+	"os"
+
+	"gojn/storage/editlog"
+	"gojn/storage/vfs"
+)
+
+// recoveryCopy is the file of a recovery's download, which is written from front to end. Once the disk is full it uses the
+// reserve, and padding is written only if data follows it.
+type recoveryCopy struct {
+	vfs.File
+	freeSpace func(error) bool
+	padding   []byte
+	full      bool
+	stored    int64 // bytes in the file
+	dataEnd   int64 // after the last byte that is no padding
+}
+
+// keptPadding is stored after the last data all the same: a transaction's checksum may end with bytes that look like padding.
+const keptPadding = 64
+
+// CreateCopy creates the file of a recovery's download. It is written by the goroutine that uses the Dir.
+func (r *Room) CreateCopy(name string) (vfs.File, error) {
+	freeSpace := r.reserve.ForCopy()
+	for {
+		f, err := r.reserve.FS.OpenFile(name, os.O_RDWR|os.O_CREATE|os.O_TRUNC, 0o666)
+		if err == nil {
+			return &recoveryCopy{File: f, freeSpace: freeSpace, padding: r.d.Padding()}, nil
+		}
+		if !freeSpace(err) {
+			return nil, err
+		}
+	}
+}
+
+func (c *recoveryCopy) Truncate(size int64) error {
+	c.stored, c.dataEnd = min(c.stored, size), min(c.dataEnd, size)
+	return c.File.Truncate(c.stored)
+}
+
+func (c *recoveryCopy) WriteAt(p []byte, off int64) (int, error) {
+	data := len(p)
+	for data > 0 && p[data-1] == editlog.OpInvalid {
+		data--
+	}
+	if data > 0 {
+		c.dataEnd = off + int64(data)
+	}
+	for {
+		end := off + int64(len(p))
+		if c.full {
+			end = min(end, c.dataEnd+keptPadding)
+		}
+		if c.stored >= end {
+			return len(p), nil
+		}
+		part := c.padding[:min(max(off-c.stored, 0), int64(len(c.padding)))] // what was left out before
+		if c.stored >= off {
+			part = p[c.stored-off:]
+		}
+		n, err := c.File.WriteAt(part[:min(int64(len(part)), end-c.stored)], c.stored)
+		c.stored += int64(n)
+		switch {
+		case vfs.NoSpace(err) && !c.full:
+			c.full = true
+		case err != nil && !c.freeSpace(err):
+			return int(max(c.stored-off, 0)), err
+		}
+	}
+}

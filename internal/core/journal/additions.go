@@ -1,0 +1,67 @@
+package journal
+
+import (
+	"context"
+
+	"gojn/internal/core/storage"
+)
+
+// Additions are where a journal calls what gojn adds to Java's node (internal/addition). Each may be nil. A journal without them does
+// all that a NameNode asks for: it takes no part in the recovery of a damaged segment, and files that are put in count from the next
+// start on.
+type Additions struct {
+	Repairs Repairs
+	Intake  Intake
+	Space   SpaceWatch
+	// Served is told of each finalized segment that a reader is given. It must be quick.
+	Served func(first storage.TxID)
+}
+
+// Repairs repairs segments from the copies of other nodes.
+type Repairs interface {
+	// ForRecovery tries to repair a segment that cannot be trusted, while the recovery of that epoch waits. The journal's lock is not
+	// held.
+	ForRecovery(ctx context.Context, first storage.TxID, epoch storage.Epoch)
+	// Refill writes a damaged download from url again, without its holes. The lock is held.
+	Refill(ctx context.Context, d *storage.Download, accept SegmentState, url string) error
+}
+
+// Intake looks for files that an operator has put in. Only OwnChange is called with the journal's lock held.
+type Intake interface {
+	// Look comes before a call that must know of all segments.
+	Look()
+	// LookForGap comes before a manifest from since on.
+	LookForGap(since storage.TxID)
+	BeforeClose()
+	// OwnChange is called before a segment is started or finalized, and what it returns afterwards.
+	OwnChange() (done func())
+}
+
+// SpaceWatch keeps Snapshot.Space. It is called with the journal's lock held.
+type SpaceWatch interface {
+	// AfterCall is told the result of each call that changes something. begins: the call has opened or formatted the journal, or has
+	// started a segment.
+	AfterCall(op string, begins bool, err error)
+	Space() Space
+}
+
+func (a *Additions) fillIn() {
+	if a.Intake == nil {
+		a.Intake = none{}
+	}
+	if a.Space == nil {
+		a.Space = none{}
+	}
+	if a.Served == nil {
+		a.Served = func(storage.TxID) {}
+	}
+}
+
+type none struct{}
+
+func (none) Look()                         {}
+func (none) LookForGap(storage.TxID)       {}
+func (none) BeforeClose()                  {}
+func (none) OwnChange() func()             { return func() {} }
+func (none) AfterCall(string, bool, error) {}
+func (none) Space() Space                  { return Space{} }

@@ -1,0 +1,36 @@
+package journal
+
+import (
+	"slices"
+
+	"gojn/internal/core/storage"
+)
+
+// DiscardSegments sets aside every segment from start on and takes the committed txid back to start-1, for the rollback of
+// a rolling upgrade (Java Journal.discardSegments). It carries no epoch: the caller has stopped all writers.
+func (j *Journal) DiscardSegments(start storage.TxID) error {
+	return j.withLock("discardSegments", func() error {
+		if err := j.abandonUpgrade("segments from txid " + start.String() + " on are discarded"); err != nil {
+			return err
+		}
+		j.edits.Clear() // transactions will be written again
+		aside, err := j.dir.Discard(start)
+		for _, name := range aside {
+			j.emit(SegmentSetAside{Name: name, Suffix: storage.SuffixTrash})
+		}
+		if j.open != nil && slices.Contains(aside, storage.InProgressName(j.open.first)) {
+			j.abortSegment("segments from txid " + start.String() + " on are discarded")
+		}
+		j.forgetRemoved(func(first storage.TxID, _ written) bool { return first >= start })
+		j.writtenAgainFrom(start)
+		j.readFence()
+		if j.open != nil || err != nil && len(aside) == 0 {
+			return err // the open segment begins below start and goes on; or nothing was set aside
+		}
+		j.setHighest(storage.InvalidTxID, 0)
+		if lerr := j.showLast(); err == nil {
+			err = lerr
+		}
+		return err
+	})
+}

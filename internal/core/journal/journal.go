@@ -1,0 +1,184 @@
+package journal
+
+import (
+	"context"
+	"errors"
+	"io"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"gojn/internal/base/javaerr"
+	"gojn/internal/base/longlock"
+	"gojn/internal/core/storage"
+	"gojn/jnserver/editscache"
+)
+
+// Clock is the only clock that a journal reads.
+type Clock interface{ Now() time.Time }
+
+// SegmentFetcher downloads a segment from a peer for acceptRecovery. Its errors carry the class that Java would answer.
+type SegmentFetcher interface {
+	// CheckURL refuses an address that Fetch could never use (java.net.MalformedURLException).
+	CheckURL(url string) error
+	// Fetch writes the whole body to dst and returns its length; a body that is not as long as announced is an error. If
+	// the node has no such segment, the error wraps fs.ErrNotExist.
+	Fetch(ctx context.Context, url string, dst io.Writer) (int64, error)
+}
+
+// Env is what a journal gets from outside. Clock and Fetcher are needed.
+type Env struct {
+	Clock   Clock
+	Fetcher SegmentFetcher
+	// Peers are the other nodes; nil: none are known.
+	Peers Peers
+	// Within bounds what is asked of them (context.WithTimeout); nil: not at all.
+	Within func(context.Context, time.Duration) (context.Context, context.CancelFunc)
+	Events Listener
+	// Background runs a task beside its caller, on a goroutine of its own; nil: the caller runs it.
+	Background func(task func())
+	// Edits is the memory for getJournaledEdits, which all journals of the process share; nil: none, the call is refused.
+	Edits *editscache.Cache
+	// Add, if set, is called once, before the journal is loaded.
+	Add func(Access) Additions
+}
+
+// ErrClosed is the error of calls on a closed journal.
+var ErrClosed = errors.New("the journal is closed: the JournalNode is stopping")
+
+// Journal is one namespace's log on this node (Java org.apache.hadoop.hdfs.qjournal.server.Journal). Its methods may be
+// called by many goroutines at once: those that change something run one at a time, in mu; those on Snapshot never wait.
+type Journal struct {
+	jid   string
+	env   Env
+	add   Additions
+	edits *editscache.Journal // nil: off; changed with mu held
+
+	snapshot atomic.Pointer[Snapshot]
+	closed   atomic.Bool           // set with mu held
+	noClaim  atomic.Pointer[error] // see NoClaim
+	running  running               // see Running
+	arrivals arrivals              // see AwaitChanges
+
+	mu     longlock.Mutex // guards all below
+	loaded bool           // all below was taken from dir; false while the directory cannot be served
+	dir    *storage.Dir
+	fence  fence
+	// epochErr and committedErr are why a file could not be read; every call that needs the value fails with it, as in
+	// Java, and tries to read the file again.
+	epochErr, committedErr error
+	open                   *openSegment // nil: no segment open
+	// lastOpened is the first txid of the segment that this process opened last; purge must not set it aside as stale.
+	lastOpened storage.TxID
+	// highest is the last transaction that readers may see; highestIn is the first one of the segment that holds it.
+	highest, highestIn storage.TxID
+	// passed is the first transaction of a segment in progress that a later writer has left behind, InvalidTxID if none
+	// is known.
+	passed storage.TxID
+	trust  segmentTrust
+	// keepFrom is the highest minTxIdToKeep that a writer has purged up to.
+	keepFrom  storage.TxID
+	lastWrite time.Time
+	toldVote  storage.Vote // by the last event
+}
+
+// openSegment is the segment that this process is writing.
+type openSegment struct {
+	first, next storage.TxID
+	layout      int32
+	w           *storage.SegmentWriter
+}
+
+// Open loads the journal in dir, which it closes with itself, also after an error. Nothing is opened for appending: after a restart a
+// segment in progress is never continued, the writer has to roll (Java Journal constructor).
+func Open(env Env, jid string, dir *storage.Dir) (*Journal, error) {
+	j := &Journal{jid: jid, env: env, dir: dir, edits: env.Edits.Journal()}
+	if env.Add != nil {
+		j.add = env.Add(Access{j})
+	}
+	j.add.fillIn()
+	if err := j.reload(); err != nil {
+		_ = dir.Close() // the reason why the journal cannot be used is err
+		return nil, err
+	}
+	j.add.Space.AfterCall("open", true, nil)
+	j.publish()
+	return j, nil
+}
+
+// ID is the journal's id.
+func (j *Journal) ID() string { return j.jid }
+
+// Snapshot is the journal's published state. It never waits.
+func (j *Journal) Snapshot() *Snapshot { return j.snapshot.Load() }
+
+// Close gives the open segment up and releases the directory's lock. It waits for the call in flight; later ones that need
+// the directory for themselves are refused, as another process may have it by then. A second Close does nothing.
+func (j *Journal) Close() error {
+	j.add.Intake.BeforeClose()
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	j.closed.Store(true)
+	j.abortSegment("the node stops")
+	j.edits.Clear()
+	return j.dir.Close()
+}
+
+// reload takes all state from the directory, as after a restart: used on open and after format and rollback.
+func (j *Journal) reload() error {
+	j.abortSegment("its directory is read again")
+	j.edits.Clear()
+	j.fence = fence{serial: -1}
+	j.lastOpened = storage.InvalidTxID
+	j.highest, j.highestIn = 0, storage.InvalidTxID
+	j.trust = segmentTrust{written: make(map[storage.TxID]written)}
+	j.keepFrom, j.passed = 0, storage.InvalidTxID
+	j.lastWrite = time.Time{}
+	j.loaded = false
+	j.readFence()
+	if j.dir.State() != storage.Normal {
+		return nil
+	}
+	if err := j.showLast(); err != nil {
+		return err
+	}
+	if err := j.recallWriter(); err != nil {
+		return err
+	}
+	j.loaded = true
+	return nil
+}
+
+// setHighest makes last, in the segment that starts at first, the highest transaction.
+func (j *Journal) setHighest(first, last storage.TxID) { j.highest, j.highestIn = last, first }
+
+func (j *Journal) background(task func()) {
+	if j.env.Background == nil {
+		task()
+		return
+	}
+	j.env.Background(task)
+}
+
+// within is Env.Within.
+func (j *Journal) within(ctx context.Context, limit time.Duration) (context.Context, context.CancelFunc) {
+	if j.env.Within == nil {
+		return context.WithCancel(ctx)
+	}
+	return j.env.Within(ctx, limit)
+}
+
+func (j *Journal) emit(e Event) {
+	if j.env.Events != nil {
+		j.env.Events(j.jid, e)
+	}
+}
+
+// CheckJournalID is Java's QuorumJournalManager.checkJournalId as every JournalNode entry point applies it; a NUL, which no
+// file name can hold, is refused besides.
+func CheckJournalID(jid string) error {
+	if jid == "" || strings.ContainsAny(jid, "/\x00") || jid[0] == '.' {
+		return javaerr.New(javaerr.IllegalArgument, "bad journal id: %s", jid)
+	}
+	return nil
+}

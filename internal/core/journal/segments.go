@@ -1,0 +1,268 @@
+package journal
+
+import (
+	"context"
+	"strings"
+
+	"gojn/internal/base/javaerr"
+	"gojn/internal/core/storage"
+	"gojn/storage/editlog"
+)
+
+// StartLogSegment opens a new segment (Java Journal.startLogSegment). The writer's epoch is durable before the file exists,
+// so that a crash never shows the new file with the old epoch. layout is what the file's header says; 0 means that the
+// request had none, and the VERSION's is used.
+func (j *Journal) StartLogSegment(r RequestInfo, first storage.TxID, layout int32) error {
+	return j.withWriter(context.Background(), opStart, r, func() error {
+		defer j.add.Intake.OwnChange()()
+		if err := j.begin(r); err != nil {
+			return err
+		}
+		if first < 0 {
+			return refuse(javaerr.IllegalArgument, "Bad txid %d to start a log segment at", first)
+		}
+		j.abortSegment("the writer starts segment " + first.String())
+		if err := j.abandonUpgrade("the writer starts segment " + first.String()); err != nil {
+			return err
+		}
+		if err := j.checkStart(first); err != nil {
+			return err
+		}
+		j.noteWriter(r.Epoch)
+		if err := j.noteCommittedBefore(r, first); err != nil {
+			return err
+		}
+		if j.fence.writer != r.Epoch {
+			if err := j.dir.SetWriterEpoch(r.Epoch); err != nil {
+				return err
+			}
+			j.fence.writer = r.Epoch
+		}
+		if err := j.dir.DeletePaxos(first); err != nil {
+			return err
+		}
+		if layout == 0 {
+			layout = j.dir.Info().LayoutVersion
+		}
+		// What was here is given up now, whatever becomes of the new file.
+		j.edits.DropFrom(first)
+		j.trust.forget(first)
+		if j.highestIn == first { // it was the one transaction of that file
+			j.setHighest(storage.InvalidTxID, first-1)
+		}
+		w, err := j.dir.StartSegment(first, layout)
+		if err != nil {
+			return err
+		}
+		j.open = &openSegment{first: first, next: first, layout: layout, w: w}
+		j.lastOpened = first
+		j.writtenAgainFrom(first)
+		j.emit(SegmentStarted{First: first, LayoutVersion: layout, Epoch: r.Epoch, Client: r.Client})
+		return nil
+	})
+}
+
+// writtenAgainFrom forgets what was known of the transactions from first on, which a NameNode will write again after the rollback of
+// a rolling upgrade, a restore, or a segment that no majority began.
+func (j *Journal) writtenAgainFrom(first storage.TxID) {
+	j.keepFrom = min(j.keepFrom, first)
+	if j.passed >= first {
+		j.passed = storage.InvalidTxID
+	}
+}
+
+// noteCommittedBefore is for a segment that a writer may start. All before it is committed. A journal that gets its vote back by the
+// segment records that, since it may be all that it can show a recovery of what it has lost: the segment does not count while it is
+// empty. A NameNode ends a recovery that stops below a node's committed txid, but checks nothing if no node has a segment. So this
+// refuses a new writer that begins there. Java accepts it, and refuses the writer's second batch.
+func (j *Journal) noteCommittedBefore(r RequestInfo, first storage.TxID) error {
+	switch committed := j.fence.committedTxID(); {
+	case !r.HasCommitted && first <= committed && first > 0: // else this node lags behind the writer
+		return refuse(javaerr.IllegalState, "Can't start a log segment at txid %d: txid %d is committed", first, committed)
+	case !j.dir.Vote().Withheld && j.dir.PutIn() == nil || first <= max(committed+1, 1):
+		return nil
+	}
+	if err := j.dir.SetCommitted(first - 1); err != nil {
+		return err
+	}
+	j.fence.committed, j.fence.committedKnown = first-1, true
+	return nil
+}
+
+// lastStarted is the first transaction of the last segment that is in progress here, or was set aside as empty; InvalidTxID if there
+// is none. Nothing else shows that a writer has started a segment in which it has written nothing.
+func (j *Journal) lastStarted() (storage.TxID, error) {
+	entries, err := j.dir.FS().ReadDir(j.dir.CurrentDir())
+	last := storage.InvalidTxID
+	for _, e := range entries {
+		if seg, ok := storage.ParseSegmentName(strings.TrimSuffix(e.Name(), storage.SuffixEmpty)); ok && seg.InProgress {
+			last = max(last, seg.First)
+		}
+	}
+	return last, err
+}
+
+func (j *Journal) checkStart(first storage.TxID) error {
+	seg, found, err := j.find(first)
+	if err != nil {
+		return err
+	}
+	if !found {
+		if had, ok := j.trust.written[first]; ok {
+			return refuse(javaerr.IllegalState, "Log segment %d is gone but this node has acknowledged txid %d in it", first, had.last)
+		}
+		return nil
+	}
+	var scan editlog.Scan
+	if seg.InProgress {
+		if scan, err = j.scan(seg); err != nil {
+			return err
+		}
+		if j.trust.lost(first, scanEnd(scan)) {
+			return refuse(javaerr.IllegalState, "Log segment %s ends at txid %s on disk but this node has acknowledged txid %d in it",
+				j.path(seg), scanEnd(scan), j.trust.written[first].last)
+		}
+	}
+	return checkStartOver(j.dir.CurrentDir(), seg, scan)
+}
+
+// FinalizeLogSegment gives a segment its final name (Java Journal.finalizeLogSegment). Of a segment that is open here the
+// end is known; any other is scanned, and its end must be exactly the one asked for. Everything is synced before the
+// rename, which Java does not do. Repeating it is fine.
+func (j *Journal) FinalizeLogSegment(r RequestInfo, first, last storage.TxID) error {
+	return j.withLock("finalizeLogSegment", func() error {
+		defer j.add.Intake.OwnChange()()
+		if err := j.begin(r); err != nil {
+			return err
+		}
+		if last < first {
+			return refuse(javaerr.IllegalArgument, "Bad range to finalize: %d to %d", first, last) // Java would make edits_5-4
+		}
+		closed := j.open != nil && j.open.first == first // its end is known: this process wrote it
+		if closed {
+			if err := j.closeSegment(last); err != nil {
+				return err
+			}
+		}
+		seg, found, err := j.find(first)
+		if err != nil {
+			return err
+		}
+		if !found {
+			return refuse(javaerr.JournalOutOfSync, "No log file to finalize at transaction ID %d", first)
+		}
+		if !seg.InProgress {
+			if err := checkRefinalize(j.dir.CurrentDir(), seg, last); err != nil {
+				return err
+			}
+			return j.dir.DeletePaxos(first)
+		}
+		if err := j.abandonUpgrade("the writer finalizes segment " + first.String()); err != nil {
+			return err
+		}
+		if !closed {
+			if err := j.checkFinalize(seg, last); err != nil {
+				return err
+			}
+		}
+		if err := j.dir.Finalize(seg, last); err != nil {
+			j.distrust(first, err)
+			return err
+		}
+		j.trust.finalized(first, last)
+		if last >= j.highest {
+			j.setHighest(first, last)
+		}
+		j.emit(SegmentFinalized{First: first, Last: last})
+		return j.dir.DeletePaxos(first)
+	})
+}
+
+// closeSegment closes the open segment for finalizing it. The segment is closed even if the end is wrong, as in Java.
+func (j *Journal) closeSegment(last storage.TxID) error {
+	p := j.position()
+	w := j.open.w
+	j.open = nil
+	if err := w.Close(); err != nil {
+		j.distrust(p.first, err)
+		return err
+	}
+	return checkFinalizeOpen(p, last)
+}
+
+func (j *Journal) checkFinalize(seg storage.Segment, last storage.TxID) error {
+	if bad, ok := j.trust.of(seg.First); ok && bad.Trust == Damaged {
+		return refuse(javaerr.IOException, "Refusing to finalize log segment %s, which is %s here: %s", j.path(seg), bad.Trust, bad.Reason)
+	}
+	scan, err := j.scan(seg)
+	if err != nil {
+		return err
+	}
+	if err := checkFinalizeScanned(j.path(seg), seg, scan, last); err != nil {
+		return err
+	}
+	if bad, ok := j.trust.of(seg.First); ok {
+		return refuse(javaerr.IOException, "Refusing to finalize log segment %s, which is %s here: %s", j.path(seg), bad.Trust, bad.Reason)
+	}
+	return nil
+}
+
+func (j *Journal) path(s storage.Segment) string { return j.dir.CurrentDir() + "/" + s.Name }
+
+// abortSegment is Java's Journal.abortCurSegment: the file keeps its padding. What was acknowledged without a sync, a
+// lagging tail, is synced now; if that fails the segment cannot be trusted.
+func (j *Journal) abortSegment(reason string) {
+	if j.open == nil {
+		return
+	}
+	first, last := j.open.first, j.open.next-1
+	j.distrust(first, j.open.w.Abort())
+	j.open = nil
+	j.emit(SegmentAborted{First: first, Last: last, Reason: reason})
+}
+
+// checkStartOver decides whether a segment may be started where a file with that first txid exists already
+// (Java Journal.startLogSegment): only over an in-progress file that holds exactly its START_LOG_SEGMENT transaction, which
+// a writer left that died at once. scan is of the existing file, and unused if it is finalized.
+func checkStartOver(dir string, s storage.Segment, scan editlog.Scan) error {
+	if !s.InProgress {
+		return refuse(javaerr.IllegalState, "Already have a finalized segment %s beginning at %d", editLogFile(dir, s, s.Last, false), s.First)
+	}
+	end := scanEnd(scan)
+	if end == s.First && scan.Tail != editlog.TailDamaged {
+		return nil
+	}
+	return refuse(javaerr.IllegalState, "The log file %s seems to contain valid transactions", editLogFile(dir, s, end, scan.CorruptHeader))
+}
+
+// checkFinalizeOpen is the check of Java's Journal.finalizeLogSegment on the segment that is open here.
+func checkFinalizeOpen(p position, end storage.TxID) error {
+	if p.next != end+1 {
+		return refuse(javaerr.JournalOutOfSync, "Trying to finalize in-progress log segment %d to end at txid %d but only written up to txid %d",
+			p.first, end, p.next-1)
+	}
+	return nil
+}
+
+// checkFinalizeScanned is the check of Java's Journal.finalizeLogSegment on a segment that this process has not just
+// written: its end on disk must be exactly the one asked for. A damaged file is never finalized.
+func checkFinalizeScanned(path string, s storage.Segment, scan editlog.Scan, end storage.TxID) error {
+	if got := scanEnd(scan); got != end {
+		return refuse(javaerr.JournalOutOfSync,
+			"Trying to finalize in-progress log segment %d to end at txid %d but log %s on disk only contains up to txid %d",
+			s.First, end, path, got)
+	}
+	if scan.Tail == editlog.TailDamaged {
+		return refuse(javaerr.IOException, "Refusing to finalize log segment %s, which is damaged at offset %d: %s", path, scan.BadOffset, scan.Reason)
+	}
+	return nil
+}
+
+// checkRefinalize is the check of Java's Journal.finalizeLogSegment on a finalized segment: repeating it is fine.
+func checkRefinalize(dir string, s storage.Segment, end storage.TxID) error {
+	if s.Last != end {
+		return refuse(javaerr.IllegalArgument, "Trying to re-finalize already finalized log %s with different endTxId %d",
+			editLogFile(dir, s, s.Last, false), end)
+	}
+	return nil
+}

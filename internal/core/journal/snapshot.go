@@ -1,0 +1,147 @@
+package journal
+
+import (
+	"errors"
+	"fmt"
+	"time"
+
+	"gojn/internal/base/javaerr"
+	"gojn/internal/core/storage"
+	"gojn/internal/fault"
+	"gojn/storage/vfs"
+)
+
+// Snapshot is a journal as readers see it: consistent in itself, immutable, loaded without waiting for a disk or a writer.
+type Snapshot struct {
+	Root  string
+	State storage.State
+	Info  storage.StorageInfo
+	// Problem is why a journal that has something on disk is not served; nil if there is no such reason.
+	Problem error
+	// Suspicion is why a journal that is not formatted may have lost its VERSION.
+	Suspicion error
+	// Vote is whether this node takes part in elections and recoveries.
+	Vote storage.Vote
+	// PutIn is why it does not, whatever Vote says, and what to do: see storage.Dir.PutIn.
+	PutIn    error
+	Promised storage.Epoch
+	Writer   storage.Epoch
+	// EpochErr is why an epoch file could not be read; the epochs are not valid then.
+	EpochErr error
+	// Committed is a lower bound of what is committed, if CommittedKnown. CommittedErr: the file is unreadable.
+	Committed      storage.TxID
+	CommittedKnown bool
+	CommittedErr   error
+	// Segments are the files of current/, sorted by first transaction.
+	Segments []storage.Segment
+	// Highest is the last transaction written here that readers may see: synced, or known to be committed. 0 if none.
+	Highest storage.TxID
+	// HighestIn is the first transaction of the segment that holds Highest; InvalidTxID if none is here any more.
+	HighestIn storage.TxID
+	// Writing is the first transaction of the open segment, if IsWriting.
+	Writing   storage.TxID
+	IsWriting bool
+	// KeepFrom is the first transaction that writers still need here, as far as they have purged since the start; 0 if never.
+	KeepFrom storage.TxID
+	// Bad are the segments that cannot be trusted here, see Trust.
+	Bad []BadSegment
+	// Disputes are the files that another node's segment, or one beside them, contradicts. They stay as they are.
+	Disputes []storage.Damage
+	// LastWrite is when the last batch was written by this process; zero if none was.
+	LastWrite time.Time
+	// Space is what is known of the space on the disk.
+	Space Space
+	// generation changes when the directory's content is replaced (storage.Dir.Generation).
+	generation uint64
+	// passed is that of the Journal, overheard that of its fence.
+	passed, overheard storage.TxID
+}
+
+// Space is what a journal knows of the space below its directory: as of its last inspection, its last segment, its last
+// refusal for lack of space or its opening, since asking a disk that hangs would make health wait for it.
+type Space struct {
+	// Problem is why the journal takes no edits, or may soon write no promise; nil if neither is so.
+	Problem error
+	Reserve storage.ReserveState
+	// Free is what the file system said at AsOf; AsOf is zero if it never said anything.
+	Free vfs.FSInfo
+	AsOf time.Time
+}
+
+// Full reports whether Problem is a lack of space, and not only a reserve that cannot be made.
+func (s Space) Full() bool {
+	f, _ := errors.AsType[fault.Fault](s.Problem)
+	return f.Kind == fault.DiskFull
+}
+
+// Formatted reports whether the journal can be used (Java JNStorage.isFormatted).
+func (s *Snapshot) Formatted() bool { return s.State == storage.Normal }
+
+// Votes reports whether this node takes part in elections and recoveries.
+func (s *Snapshot) Votes() bool { return !s.Vote.Withheld && s.PutIn == nil }
+
+// CommittedTxID is Committed with Hadoop's sentinel for "unknown".
+func (s *Snapshot) CommittedTxID() storage.TxID {
+	if !s.CommittedKnown {
+		return storage.InvalidTxID
+	}
+	return s.Committed
+}
+
+// Lag is how many transactions are known to be committed and are not here.
+func (s *Snapshot) Lag() int64 {
+	if !s.CommittedKnown || s.Committed == 0 {
+		return 0
+	}
+	return max(int64(s.Committed-s.Highest), 0)
+}
+
+func (s *Snapshot) checkFormatted(jid string) error {
+	if s.Formatted() {
+		return nil
+	}
+	text := fmt.Sprintf("Journal %s not formatted ; journal id: %s", storageDirectory(s.Root), jid)
+	if s.Problem != nil {
+		text += " (" + s.Problem.Error() + ")"
+	}
+	return &javaerr.Error{Class: javaerr.JournalNotFormatted, Message: text, Cause: s.Problem}
+}
+
+// publish makes the journal's present state visible to readers. Called with mu held, after each change.
+func (j *Journal) publish() {
+	j.tellVote()
+	j.snapshot.Store(j.state())
+}
+
+func (j *Journal) state() *Snapshot {
+	s := &Snapshot{
+		Root:           j.dir.Root(),
+		State:          j.dir.State(),
+		Info:           j.dir.Info(),
+		Problem:        j.dir.Problem(),
+		Suspicion:      j.dir.Suspicion(),
+		Vote:           j.dir.Vote(),
+		PutIn:          j.dir.PutIn(),
+		Disputes:       j.dir.Disputes(),
+		Promised:       j.fence.promised,
+		Writer:         j.fence.writer,
+		EpochErr:       j.epochErr,
+		Committed:      j.fence.committed,
+		CommittedKnown: j.fence.committedKnown,
+		CommittedErr:   j.committedErr,
+		Segments:       j.dir.Segments(),
+		Highest:        j.highest,
+		HighestIn:      j.highestIn,
+		KeepFrom:       j.keepFrom,
+		Bad:            j.trust.bad,
+		LastWrite:      j.lastWrite,
+		Space:          j.add.Space.Space(),
+		generation:     j.dir.Generation(),
+		passed:         j.passed,
+		overheard:      j.fence.overheard,
+	}
+	if j.open != nil {
+		s.Writing, s.IsWriting = j.open.first, true
+	}
+	return s
+}

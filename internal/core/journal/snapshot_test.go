@@ -1,0 +1,131 @@
+package journal
+
+import (
+	"fmt"
+	"testing"
+
+	"gojn/internal/core/storage"
+)
+
+func finalized(first, last storage.TxID) storage.Segment {
+	return storage.Segment{First: first, Last: last}
+}
+
+func inProgress(first storage.TxID) storage.Segment {
+	return storage.Segment{First: first, Last: storage.InvalidTxID, InProgress: true}
+}
+
+// upTo is a snapshot whose last segment has the highest transaction.
+func upTo(highest storage.TxID, segments ...storage.Segment) *Snapshot {
+	return &Snapshot{Segments: segments, Highest: highest, HighestIn: segments[len(segments)-1].First}
+}
+
+// TestSnapshot_Bounds: the txids for which each question about the segments is answered with yes.
+func TestSnapshot_Bounds(t *testing.T) {
+	whole, gap := upTo(9, finalized(2, 3), finalized(4, 6), inProgress(7)), upTo(9, finalized(1, 3), inProgress(4), finalized(7, 9))
+	lags, open := upTo(3, finalized(1, 3)), upTo(5, finalized(1, 3), inProgress(4))
+	lags.Committed, lags.CommittedKnown = 4, true
+	finalizedAt := func(tx storage.TxID) bool { _, ok := whole.segmentAt(tx, false); return ok }
+	for name, c := range map[string]struct {
+		is   func(storage.TxID) bool
+		want string
+	}{
+		"finalized":                      {whole.finalized, "[2 3 4 5 6]"},
+		"a finalized segment begins":     {finalizedAt, "[2 4]"},
+		"inside the one in progress":     {whole.insideInProgress, "[8 9]"},
+		"the newest is finalized":        {gap.insideInProgress, "[]"},
+		"a gap before the first":         {whole.hasGap, "[1]"},
+		"a gap where an end was missed":  {gap.hasGap, "[1 2 3 4 5 6]"},
+		"a gap up to the committed txid": {lags.hasGap, "[1 2 3 4]"},
+		"no gap in an open segment":      {open.hasGap, "[]"},
+	} {
+		var got []storage.TxID
+		for tx := storage.TxID(1); tx <= 12; tx++ {
+			if c.is(tx) {
+				got = append(got, tx)
+			}
+		}
+		if fmt.Sprint(got) != c.want {
+			t.Errorf("%s: %v, want %s", name, got, c.want)
+		}
+	}
+}
+
+// TestSnapshot_CheckEnd: the highest txid is the end of the log unless a later segment is in progress that this process does not write.
+func TestSnapshot_CheckEnd(t *testing.T) {
+	for _, c := range []struct {
+		highest, writing storage.TxID
+		isEnd            bool
+	}{{9, 0, true}, {8, 9, true}, {8, 0, false}, {8, 4, false}} {
+		s := upTo(c.highest, inProgress(9))
+		s.Writing, s.IsWriting = c.writing, c.writing > 0
+		if err := s.checkEnd(); (err == nil) != c.isEnd {
+			t.Errorf("%+v: %v", c, err)
+		}
+	}
+}
+
+// TestHighestFollowsItsSegment: what happens to the segment with the highest txid moves that txid, and so does a segment that
+// reaches it. An earlier segment does not.
+func TestHighestFollowsItsSegment(t *testing.T) {
+	const none = storage.InvalidTxID
+	for name, c := range map[string]struct {
+		change      func(*Journal)
+		in, highest storage.TxID
+	}{
+		"cut":                              {func(j *Journal) { j.repaired(4, 6, false) }, 4, 6},
+		"cut to its first txid":            {func(j *Journal) { j.repaired(4, 4, false) }, 4, 4},
+		"cut to nothing":                   {func(j *Journal) { j.repaired(4, 3, false) }, none, 3},
+		"an earlier one is cut to nothing": {func(j *Journal) { j.repaired(1, 0, false) }, 4, 8},
+		"a later one is repaired":          {func(j *Journal) { j.repaired(8, 8, false) }, 8, 8},
+		"removed":                          {func(j *Journal) { j.dropped([]storage.Segment{finalized(4, 8)}) }, none, 8},
+		"an earlier one is removed":        {func(j *Journal) { j.dropped([]storage.Segment{finalized(1, 3)}) }, 4, 8},
+		"an earlier one is verified":       {func(j *Journal) { j.verified(1, 8) }, 4, 8},
+	} {
+		j := &Journal{highestIn: 4, highest: 8}
+		j.trust = segmentTrust{written: map[storage.TxID]written{}, bad: []BadSegment{{First: 1, Trust: Unverified}}}
+		if c.change(j); j.highestIn != c.in || j.highest != c.highest {
+			t.Errorf("%s: txid %d in segment %d", name, j.highest, j.highestIn)
+		}
+	}
+}
+
+// TestPassedSegmentIsWrittenAgain: a segment that a writer has left behind stays stale until its txids are written again.
+func TestPassedSegmentIsWrittenAgain(t *testing.T) {
+	for first, want := range map[storage.TxID]storage.TxID{1: storage.InvalidTxID, 4: storage.InvalidTxID, 5: 4} {
+		j := &Journal{passed: 4}
+		if j.writtenAgainFrom(first); j.passed != want {
+			t.Errorf("from txid %d on: %d", first, j.passed)
+		}
+	}
+}
+
+// TestFinalizedForgets: a finalized segment ends the doubt about itself, and about earlier finalized ones that are only unverified.
+func TestFinalizedForgets(t *testing.T) {
+	for _, c := range []struct {
+		BadSegment
+		stays bool
+	}{
+		{BadSegment{First: 4, Trust: Damaged}, false},
+		{BadSegment{First: 1, Trust: Unverified, offered: true}, false},
+		{BadSegment{First: 1, Trust: Unverified}, true},
+		{BadSegment{First: 1, Trust: Damaged, offered: true}, true},
+		{BadSegment{First: 9, Trust: Unverified, offered: true}, true},
+	} {
+		trust := segmentTrust{bad: []BadSegment{c.BadSegment}}
+		if trust.finalized(4, 8); (len(trust.bad) == 1) != c.stays {
+			t.Errorf("%+v: %v", c, trust.bad)
+		}
+	}
+}
+
+// TestServedIsBounded: what readers were given takes bounded memory if nobody checks it.
+func TestServedIsBounded(t *testing.T) {
+	var s served
+	for first := range storage.TxID(mostServed + 1) {
+		s.add(first)
+	}
+	if got := len(s.take()); got != mostServed {
+		t.Errorf("%d are remembered", got)
+	}
+}

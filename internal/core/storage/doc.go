@@ -1,0 +1,23 @@
+// Package storage keeps the directory of one journal: the layout and files of Hadoop's
+// org.apache.hadoop.hdfs.qjournal.server.JNStorage, so that a Java JournalNode can take the directory over and hand it back.
+//
+//	on disk                                                         handled by
+//	in_use.lock                                                     lock.go
+//	current/VERSION                                                 versionfile.go
+//	current/last-promised-epoch, last-writer-epoch, committed-txid  epochs.go, package smallfile
+//	current/edits_*                                                 index.go, segments.go, segmentwriter.go, package editlog
+//	current/edits_inprogress_N.epoch=E                              recoverydownload.go, draft.go
+//	current/paxos/                                                  paxos.go
+//	previous/, previous.tmp/, finalized.tmp/                        upgrade.go
+//	removed.tmp/                                                    rollback.go
+//	formatted.tmp/, current.tmp/                                    format.go
+//	gojn.vote                                                       vote.go
+//
+// A View reads a directory, Files changes it, and a Dir is both for the process that has its lock. startup.go completes or undoes what
+// a crash interrupted. supersede.go decides between two files of one segment. Each rename, cut and removal of what has transactions
+// goes through alter.go. additions.go and access.go are the border to what gojn adds to Java's node, whose files are described in the
+// packages below internal/addition.
+//
+// The package does no networking and no logging, starts no goroutine, and uses only the clock and the file system (package vfs)
+// that it is given.
+package storage

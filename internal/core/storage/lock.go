@@ -1,0 +1,129 @@
+package storage
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+
+	"gojn/internal/base/javaerr"
+	"gojn/storage/vfs"
+)
+
+const lockName = "in_use.lock"
+
+// lockAttempts is how often a lock file that was removed meanwhile is opened again: each time another Java node has exited.
+const lockAttempts = 10
+
+// Lock locks in_use.lock for this process and writes owner ("pid@host") into it (Java
+// Storage.StorageDirectory.tryLock). The lock lasts until the file is closed. The file is not removed then, as Java does: another
+// process may have opened it already, and would hold a lock on a file without a name.
+//
+// Every change needs this lock, so the directory of a NameNode or a DataNode is refused here, before the file is made.
+func (f Files) Lock(owner string) (vfs.File, error) {
+	fsys, root := f.fs, f.root
+	if err := CheckNodeType(fsys, root); err != nil {
+		return nil, err
+	}
+	name := root + "/" + lockName
+	for range lockAttempts {
+		file, err := fsys.OpenFile(name, os.O_RDWR|os.O_CREATE, 0o666)
+		if err == nil {
+			var held bool
+			if held, err = tryLock(fsys, file, name, owner); held {
+				return file, nil
+			}
+			_ = file.Close()
+		}
+		if errors.Is(err, vfs.ErrLocked) {
+			return nil, &javaerr.Error{
+				Class:   javaerr.IOException,
+				Message: fmt.Sprintf("Cannot lock storage %s. The directory is already locked", root),
+				Cause:   err,
+			}
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	return nil, javaerr.New(javaerr.IOException,
+		"Cannot lock storage %s. %s was replaced %d times while it was being locked", root, lockName, lockAttempts)
+}
+
+// tryLock locks f; held is false if f is not the file at name by then, because a Java node that exited has removed it.
+func tryLock(fsys vfs.FS, f vfs.File, name, owner string) (held bool, err error) {
+	if err := f.Lock(); err != nil {
+		return false, err
+	}
+	if there, err := isAt(fsys, f, name); err != nil || !there {
+		return false, err
+	}
+	if err := f.Truncate(0); err != nil {
+		return false, err
+	}
+	if _, err := f.WriteAt([]byte(owner), 0); err != nil && !vfs.NoSpace(err) { // the text is only informative
+		return false, err
+	}
+	return true, nil
+}
+
+// isAt reports whether f is the file at name.
+func isAt(fsys vfs.FS, f vfs.File, name string) (bool, error) {
+	mine, err := f.Stat()
+	if err != nil {
+		return false, err
+	}
+	there, err := fsys.Stat(name)
+	if errors.Is(err, fs.ErrNotExist) {
+		return false, nil
+	}
+	return err == nil && fsys.SameFile(mine, there), err
+}
+
+// ErrLostLock is wrapped by the error of a change before which in_use.lock was found removed or replaced: another process may
+// have the directory. Nothing is changed until Reopen has taken the lock again and read the directory.
+var ErrLostLock = errors.New("in_use.lock is not the file that was locked")
+
+// keepLock returns an error unless in_use.lock is still the file that this process has locked. It comes before a promise, a new
+// segment and the end of an upgrade. If the lock is lost, the Dir does nothing until Reopen has taken it again.
+func (d *Dir) keepLock() error {
+	if err := d.checkLocked(); err != nil {
+		return err
+	}
+	if there, err := d.lockInPlace(); there || err != nil {
+		return err
+	}
+	_ = d.lock.Close()
+	d.lock = nil
+	d.lostLock = &javaerr.Error{
+		Class:   javaerr.IOException,
+		Message: fmt.Sprintf("%s of %s was removed or replaced while this journal held it", lockName, d.root),
+		Cause:   ErrLostLock,
+	}
+	d.unload(d.lostLock)
+	return d.lostLock
+}
+
+// lockInPlace reports whether in_use.lock is still the file that this process has locked.
+func (d *Dir) lockInPlace() (bool, error) { return isAt(d.fs, d.lock, d.Path(lockName)) }
+
+// LostLock is why the lock that this Dir once had is not held, nil if it is or never was.
+func (d *Dir) LostLock() error { return d.lostLock }
+
+// relock takes a lost lock again and reads the directory, which another process may have changed.
+func (d *Dir) relock() error {
+	lock, err := d.Lock(d.o.LockOwner)
+	if err != nil {
+		d.lostLock = err
+		d.unload(err)
+		return err
+	}
+	return d.locked(lock)
+}
+
+// locked reads the directory under a new lock.
+func (d *Dir) locked(lock vfs.File) error {
+	d.lock, d.lostLock = lock, nil
+	d.statuses.Clear()
+	return d.load()
+}

@@ -1,0 +1,224 @@
+package storage
+
+import (
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"io/fs"
+	"strings"
+
+	"google.golang.org/protobuf/proto"
+
+	"gojn/internal/base/javaerr"
+	"gojn/qjournalpb"
+	"gojn/storage/smallfile"
+)
+
+// PaxosRecord is what acceptRecovery promised for the segment that begins at Start (Java PersistedRecoveryPaxosData).
+type PaxosRecord struct {
+	Start, End TxID
+	InProgress bool
+	AcceptedIn Epoch // the epoch of the writer that ran the recovery
+}
+
+// appendPaxos appends the content of a record's file: the delimited message, then its text form (Journal.persistPaxosData).
+func appendPaxos(b []byte, r PaxosRecord) ([]byte, error) {
+	start, end, accepted := uint64(r.Start), uint64(r.End), uint64(r.AcceptedIn)
+	msg, err := proto.Marshal(&qjournalpb.PersistedRecoveryPaxosData{
+		SegmentState: &qjournalpb.SegmentStateProto{
+			StartTxId: &start, EndTxId: &end, IsInProgress: &r.InProgress,
+		},
+		AcceptedInEpoch: &accepted,
+	})
+	if err != nil {
+		return nil, err
+	}
+	b = binary.AppendUvarint(b, uint64(len(msg)))
+	b = append(append(b, msg...), '\n')
+	return append(append(b, r.text()...), '\n'), nil
+}
+
+// text is protobuf's text form as Java prints it; that of Go's library varies on purpose.
+func (r PaxosRecord) text() string {
+	return fmt.Sprintf("segmentState {\n  startTxId: %d\n  endTxId: %d\n  isInProgress: %t\n}\nacceptedInEpoch: %d\n",
+		uint64(r.Start), uint64(r.End), r.InProgress, uint64(r.AcceptedIn))
+}
+
+// parsePaxos reads the record of the segment at first (Journal.getPersistedPaxosData). The message has no checksum, so the text
+// after it, which Java ignores, must not contradict it.
+func parsePaxos(data []byte, first TxID) (PaxosRecord, error) {
+	if len(data) == 0 {
+		return PaxosRecord{}, illegalState("Bad persisted data for segment %d: null", first)
+	}
+	size, n := binary.Uvarint(data)
+	if n <= 0 || size > uint64(len(data)-n) {
+		return PaxosRecord{}, javaerr.New(javaerr.InvalidProtocolBuffer, "While parsing a protocol message, the input "+
+			"ended unexpectedly in the middle of a field: recovery record of segment %d", first)
+	}
+	var msg qjournalpb.PersistedRecoveryPaxosData
+	if err := proto.Unmarshal(data[n:n+int(size)], &msg); err != nil {
+		return PaxosRecord{}, javaerr.New(javaerr.InvalidProtocolBuffer, "recovery record of segment %d: %w", first, err)
+	}
+	state := msg.GetSegmentState()
+	r := PaxosRecord{
+		Start:      TxID(state.GetStartTxId()),
+		End:        TxID(state.GetEndTxId()),
+		InProgress: state.GetIsInProgress(),
+		AcceptedIn: Epoch(msg.GetAcceptedInEpoch()),
+	}
+	if r.Start != first {
+		return PaxosRecord{}, illegalState("Bad persisted data for segment %d: %s", first, r.text())
+	}
+	if key := contradiction(r.text(), string(data[n+int(size):])); key != "" {
+		return PaxosRecord{}, &contradictionError{illegalState(
+			"Bad persisted data for segment %d: its text has another %s than: %s", first, key, r.text())}
+	}
+	return r, nil
+}
+
+// contradiction returns the first key whose value in text differs from that in own; "" if text has another form or is empty.
+func contradiction(own, text string) (key string) {
+	values := make(map[string]string)
+	for line := range strings.Lines(own) {
+		if key, value, ok := strings.Cut(strings.TrimSpace(line), ": "); ok {
+			values[key] = value
+		}
+	}
+	for line := range strings.Lines(text) {
+		key, value, _ := strings.Cut(strings.TrimSpace(line), ": ")
+		if want, known := values[key]; known && value != want {
+			return key
+		}
+	}
+	return ""
+}
+
+func (v View) paxosDir() string     { return v.CurrentDir() + "/" + PaxosDirName }
+func (f Files) makePaxosDir() error { return MkdirDurable(f.fs, f.paxosDir()) }
+
+// PaxosPath is the path of the record of the segment at first.
+func (v View) PaxosPath(first TxID) string { return v.paxosDir() + "/" + PaxosName(first) }
+
+// ListRecords lists the segments that have a recovery record, good or bad.
+func (v View) ListRecords() ([]TxID, error) {
+	entries, err := v.fs.ReadDir(v.paxosDir())
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, invalidDir(v.paxosDir(), err)
+	}
+	var txids []TxID
+	for _, e := range entries {
+		if first, ok := ParsePaxosName(e.Name()); ok && e.Name() == PaxosName(first) && !e.IsDir() {
+			txids = append(txids, first)
+		}
+	}
+	return txids, nil
+}
+
+// Paxos reads the record of the segment that begins at first; false if there is none. A record that is empty or of another
+// segment is an IllegalStateException, one that cannot be decoded an InvalidProtocolBufferException. The answer is durable: a sync
+// that failed earlier is repeated first.
+func (d *Dir) Paxos(first TxID) (PaxosRecord, bool, error) {
+	if err := d.settlePaxos(); err != nil {
+		return PaxosRecord{}, false, err
+	}
+	return d.ReadRecord(first)
+}
+
+// ReadRecord is Dir.Paxos for a record that may not be durable.
+func (v View) ReadRecord(first TxID) (PaxosRecord, bool, error) {
+	data, err := smallfile.Read(v.fs, v.PaxosPath(first))
+	if errors.Is(err, fs.ErrNotExist) {
+		return PaxosRecord{}, false, nil
+	}
+	if err != nil {
+		return PaxosRecord{}, false, err
+	}
+	r, err := parsePaxos(data, first)
+	return r, err == nil, err
+}
+
+// ReadAccepted is ReadRecord for another node that repairs its copy. It is an error while the copy that was accepted has not taken the
+// segment's place.
+func (v View) ReadAccepted(first TxID) (PaxosRecord, bool, error) {
+	r, found, err := v.ReadRecord(first)
+	if !found {
+		return r, false, err
+	}
+	halfDone, err := Exists(v.fs, v.SegmentPath(DownloadName(first, r.AcceptedIn)))
+	if halfDone {
+		err = illegalState("The recovery of segment %d is under way", first)
+	}
+	return r, err == nil, err
+}
+
+// ErrContradiction is wrapped by the error of Paxos if Java would accept the record, but its text contradicts it.
+var ErrContradiction = errors.New("the recovery record contradicts itself")
+
+// contradictionError is ErrContradiction with the class and message of its cause.
+type contradictionError struct{ cause error }
+
+func (e *contradictionError) Error() string   { return e.cause.Error() }
+func (e *contradictionError) Unwrap() []error { return []error{e.cause, ErrContradiction} }
+
+// SetPaxos writes or replaces the record of r.Start, durably. After an error the old or the new one is there as a whole, and a
+// power cut may change which, until Paxos returns it. A missing paxos/ is made, as by a 3.x JournalNode; 2.7 fails without it.
+func (d *Dir) SetPaxos(r PaxosRecord) error {
+	if err := errors.Join(d.checkLocked(), d.settle()); err != nil {
+		return err
+	}
+	data, err := appendPaxos(nil, r)
+	if err != nil {
+		return err
+	}
+	there, err := Exists(d.fs, d.paxosDir())
+	if err != nil {
+		return err
+	}
+	if !there {
+		if err := d.makePaxosDir(); err != nil {
+			d.unsettled = true // a power cut may remove it
+			return err
+		}
+	}
+	renamed, err := smallfile.Replace(d.fs, d.PaxosPath(r.Start), data)
+	if renamed {
+		d.paxosUnsynced = err != nil
+	}
+	return err
+}
+
+// DeletePaxos removes the record of the segment at first, if there is one, durably: a record that came back would apply to the
+// next segment that is written there. The renames that the next start would repeat with it are synced first.
+func (d *Dir) DeletePaxos(first TxID) error {
+	if err := errors.Join(d.checkLocked(), d.settle()); err != nil {
+		return err
+	}
+	err := d.fs.Remove(d.PaxosPath(first))
+	if errors.Is(err, fs.ErrNotExist) && !d.paxosUnsynced {
+		return nil
+	}
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	return d.syncPaxos()
+}
+
+// settlePaxos repeats a sync of paxos/ that failed. It comes before everything that depends on a record.
+func (d *Dir) settlePaxos() error {
+	if !d.paxosUnsynced {
+		return nil
+	}
+	return d.syncPaxos()
+}
+
+func (d *Dir) syncPaxos() error {
+	err := d.fs.SyncDir(d.paxosDir())
+	if errors.Is(err, fs.ErrNotExist) {
+		err = nil // no directory, no entries
+	}
+	d.paxosUnsynced = err != nil
+	return err
+}

@@ -1,0 +1,104 @@
+package storage
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+	"slices"
+
+	"gojn/storage/vfs"
+)
+
+// View reads the directory of a journal. It takes no lock, changes nothing and remembers nothing, so any goroutine or process may use
+// one beside a running node.
+type View struct {
+	fs   vfs.FS
+	root string
+}
+
+// ViewOf returns the View of the journal in root.
+func ViewOf(fsys vfs.FS, root string) View { return View{fsys, root} }
+
+// FS is the file system of the directory.
+func (v View) FS() vfs.FS { return v.fs }
+
+// Root is the journal's directory.
+func (v View) Root() string { return v.root }
+
+// Path is the path of a name in the root.
+func (v View) Path(name string) string { return v.root + "/" + name }
+
+// CurrentDir is the directory of segments and VERSION below the root.
+func (v View) CurrentDir() string { return v.Path(CurrentName) }
+
+// SegmentPath is the path of a name in current/.
+func (v View) SegmentPath(name string) string { return v.CurrentDir() + "/" + name }
+
+// ReadVersion reads and checks current/VERSION.
+func (v View) ReadVersion() (StorageInfo, error) { return readVersion(v.fs, v.root, v.CurrentDir()) }
+
+// ListSegments reads the segments of current/ from disk.
+func (v View) ListSegments() ([]Segment, error) {
+	entries, err := v.readCurrent()
+	return segmentsOf(entries), err
+}
+
+// readCurrent fails as Java's FileUtil.listFiles does.
+func (v View) readCurrent() ([]fs.DirEntry, error) {
+	entries, err := v.fs.ReadDir(v.CurrentDir())
+	if err != nil {
+		return nil, invalidDir(v.CurrentDir(), err)
+	}
+	return entries, nil
+}
+
+// segmentsOf picks the segments out of a listing (Java FileJournalManager.matchEditLogs, except for directories that have a
+// segment's name) and sorts them.
+func segmentsOf(entries []fs.DirEntry) []Segment {
+	segs := make([]Segment, 0, len(entries))
+	for _, e := range entries {
+		if s, ok := ParseSegmentName(e.Name()); ok && !e.IsDir() {
+			segs = append(segs, s)
+		}
+	}
+	slices.SortFunc(segs, CompareSegments)
+	return segs
+}
+
+// Present looks whether the file of a segment is still there, fs.ErrNotExist if not: what is Sound needs no other look before it is
+// relied upon.
+func (v View) Present(s Segment) error {
+	_, err := v.fs.Stat(v.SegmentPath(s.Name))
+	return err
+}
+
+// IsFile reports whether a file of current/ is the one that info is of, and has not been written to since.
+func (v View) IsFile(name string, info fs.FileInfo) (bool, error) {
+	now, err := v.fs.Stat(v.SegmentPath(name))
+	if errors.Is(err, fs.ErrNotExist) {
+		return false, nil
+	}
+	return err == nil && v.fs.SameFile(info, now) && info.Size() == now.Size() && info.ModTime().Equal(now.ModTime()), err
+}
+
+// OpenToRead opens a file, and returns what it is at that moment.
+func (v View) OpenToRead(path string) (vfs.File, fs.FileInfo, error) {
+	f, err := v.fs.OpenFile(path, os.O_RDONLY, 0)
+	if err != nil {
+		return nil, nil, err
+	}
+	info, err := f.Stat()
+	if err != nil {
+		return nil, nil, errors.Join(err, f.Close())
+	}
+	return f, info, nil
+}
+
+// OpenAsItIs opens the file of a segment, whatever is known of it.
+func (v View) OpenAsItIs(s Segment) (*SegmentReader, error) {
+	f, info, err := v.OpenToRead(v.SegmentPath(s.Name))
+	if err != nil {
+		return nil, err
+	}
+	return &SegmentReader{Segment: s, File: f, Size: info.Size(), Visible: info.Size()}, nil
+}

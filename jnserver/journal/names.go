@@ -1,0 +1,108 @@
+package journal
+
+import (
+	"gojn/internal/addition/fetch"
+	"gojn/internal/addition/inspect"
+	"gojn/internal/addition/repair"
+	"gojn/internal/core/storage"
+
+	core "gojn/internal/core/journal"
+)
+
+// The arguments and results of the core's methods.
+//
+//nolint:revive // described there
+type (
+	BadSegment     = core.BadSegment
+	Batch          = core.Batch
+	Clock          = core.Clock
+	Event          = core.Event
+	FormatRequest  = core.FormatRequest
+	Listener       = core.Listener
+	Manifest       = core.Manifest
+	ManifestLog    = core.ManifestLog
+	Peers          = core.Peers
+	Permission     = core.Permission
+	PromisePeers   = core.PromisePeers
+	RecoveryAnswer = core.RecoveryAnswer
+	RequestInfo    = core.RequestInfo
+	SegmentFetcher = core.SegmentFetcher
+	SegmentState   = core.SegmentState
+	Snapshot       = core.Snapshot
+	Space          = core.Space
+	Trust          = core.Trust
+)
+
+// The events, which the core declares.
+//
+//nolint:revive // described there
+type (
+	CallRefused      = core.CallRefused
+	EditsCacheLost   = core.EditsCacheLost
+	EditsWritten     = core.EditsWritten
+	FileAdopted      = core.FileAdopted
+	FileAltered      = core.FileAltered
+	FileRejected     = core.FileRejected
+	FileWaits        = core.FileWaits
+	PromiseRaised    = core.PromiseRaised
+	Purged           = core.Purged
+	PurgedAsked      = core.PurgedAsked
+	RecoveryAccepted = core.RecoveryAccepted
+	RecoveryPrepared = core.RecoveryPrepared
+	RepairFailed     = core.RepairFailed
+	RequestRefused   = core.RequestRefused
+	SegmentAborted   = core.SegmentAborted
+	SegmentBad       = core.SegmentBad
+	SegmentCut       = core.SegmentCut
+	SegmentFinalized = core.SegmentFinalized
+	SegmentRepaired  = core.SegmentRepaired
+	SegmentSetAside  = core.SegmentSetAside
+	SegmentStarted   = core.SegmentStarted
+	SegmentSynced    = core.SegmentSynced
+	SegmentTrusted   = core.SegmentTrusted
+	SegmentsVanished = core.SegmentsVanished
+	SourceFailed     = core.SourceFailed
+	SpaceBack        = core.SpaceBack
+	SpaceShort       = core.SpaceShort
+	TakesNoPart      = core.TakesNoPart
+	TakesPart        = core.TakesPart
+	UpgradeAbandoned = core.UpgradeAbandoned
+	VoteGranted      = core.VoteGranted
+	VoteWithheld     = core.VoteWithheld
+)
+
+// The arguments and results of the additions' methods.
+//
+//nolint:revive // described there
+type (
+	MissingSegment = fetch.MissingSegment
+	SegmentRange   = fetch.SegmentRange
+	SyncBase       = fetch.SyncBase
+	SyncOffer      = fetch.SyncOffer
+	SyncPlan       = fetch.SyncPlan
+	Findings       = inspect.Findings
+	Trial          = inspect.Trial
+	Holders        = repair.Holders
+)
+
+// The values of Trust.
+const (
+	OK         = core.OK
+	Unverified = core.Unverified
+	Damaged    = core.Damaged
+	Missing    = core.Missing
+)
+
+// The errors of calls on a closed journal, and of a download that is not known to be committed.
+var (
+	ErrClosed       = core.ErrClosed
+	ErrNotCommitted = fetch.ErrNotCommitted
+)
+
+// CheckJournalID is Java's QuorumJournalManager.checkJournalId.
+func CheckJournalID(jid string) error { return core.CheckJournalID(jid) }
+
+// CheckNamespace is Java's JNStorage.checkConsistentNamespace.
+func CheckNamespace(root string, have, want storage.StorageInfo) error {
+	return core.CheckNamespace(root, have, want)
+}
