@@ -58,7 +58,7 @@ type skippedSync struct {
 }
 
 // outsideModel begin the names of the files with syncs that no call of a NameNode reaches. Their packages' tests answer for them.
-var outsideModel = []string{intakeFiles, "storage/exchange", "storage/keeper", "storage/repairer", "storage/inspect"}
+var outsideModel = []string{intakeFiles, "addition/formatcopy/", "addition/stopped/", "addition/inspect/"}
 
 // checkComplete checks that each call in the product ran, and that knownHarmless lists only what runs and is harmless.
 func checkComplete(t *testing.T, tr trace, all []*skippedSync) {
@@ -96,22 +96,22 @@ func TestSkippedSyncMustRun(t *testing.T) {
 var knownHarmless = func() map[string]string {
 	const ours = "what a node of ours has finalized was durable before; for Java's, which was not, storage has " +
 		"TestUnsyncedSegmentIsWrittenFirst"
-	const copied = "syncdir Dir.syncCurrent < Dir.change < Dir.changeSynced < Dir.change < Dir.replaceByCopy < Dir.rewrite < Dir.Scan < "
+	const copied = "syncdir Files.syncCurrent < Dir.change < Dir.changeSynced < Dir.change < Dir.replaceByCopy < Dir.rewrite < Dir.Scan < "
 	const download = "sync writeDurably < Dir.rewriteInPlace < Dir.CompleteAccept < "
-	const ofCopy = "it is for the copy that a format keeps, which the model does not have; storage has TestExchangeCut"
+	const ofCopy = "it is for the copy that a format keeps, which the model does not have; formatcopy has TestExchangeCut"
 	const format = " < Dir.format < Dir.formatAs < Dir.FormatBy < Journal.Format"
 	return map[string]string{
-		"sync smallfile.writeSynced < smallfile.ReplaceUnsynced < smallfile.Replace < Dir.prepareCopy" + format: ofCopy,
-		"syncdir Dir.move < Dir.exchange" + format:                                                              ofCopy,
-		"syncdir Dir.move < Dir.finishExchange < Dir.exchange" + format:                                         ofCopy,
-		"syncdir Dir.move < Dir.finishExchange < Dir.completeExchange < Dir.reload < Dir.load":                  ofCopy,
+		"sync smallfile.writeSynced < smallfile.ReplaceUnsynced < smallfile.Replace < Copies.prepareCopy < Copies.Keep" + format: ofCopy,
+		"syncdir Copies.move < Copies.exchange < Copies.Keep" + format:                                                           ofCopy,
+		"syncdir Copies.move < Copies.finishExchange < Copies.exchange < Copies.Keep" + format:                                   ofCopy,
+		"syncdir Copies.move < Copies.finishExchange < Copies.Complete < Dir.reload < Dir.load":                                  ofCopy,
 
 		copied + "Dir.supersede":            ours,
 		download + "Dir.completeAccepts":    "a download of ours is durable before it has its name; for Java's, storage has TestFoundDownloadIsDurable",
 		download + "Journal.recoveryAnswer": "the same",
 		"syncdir smallfile.Replace < smallfile.PersistentLong.Write < Dir.raisePromise < Dir.undoPreUpgrade < Dir.recover < Dir.reload < Dir.load": "doRollback " +
-			"needs it; here the directory becomes current/, which the start syncs before it is over (Dir.syncVisible)",
-		"syncdir smallfile.Replace < Dir.noteRefusal < Dir.reject < Dir.supersedeFound < Dir.loadNormal < Dir.reload < Dir.load": "it is " +
+			"needs it; here the directory becomes current/, which the start syncs before it is over (Files.SyncVisible)",
+		"syncdir smallfile.Replace < Guard.noteRefusal < Guard.reject < Guard.SetAside < Dir.supersedeFound < Dir.loadNormal < Dir.reload < Dir.load": "it is " +
 			"for epochs that an operator puts in, which the model does not have",
 	}
 }()

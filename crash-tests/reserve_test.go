@@ -1,11 +1,13 @@
 package crashtests
 
+import "gojn/storage/reserve"
+
 // reserving are histories of a journal that keeps space for a full disk, with room for one small file in it: what finds none
 // gives it back, and the next segment, or copy, makes it again. The other scenarios do without, as it promises nothing.
 func reserving() []scenario {
-	kept := steps([]step{reserve()}, oneFinal())
+	kept := steps([]step{withReserve()}, oneFinal())
 	return []scenario{
-		{"a reserve is made", steps([]step{reserve()}, formatted()), []step{start(1), write(1, 1, 3, small), finalize(1, 3)}},
+		{"a reserve is made", steps([]step{withReserve()}, formatted()), []step{start(1), write(1, 1, 3, small), finalize(1, 3)}},
 		{"a failover with a reserve", kept, []step{newEpoch(2), prepare(4), accept(4, 6, true, small), finalize(4, 6), start(7),
 			write(7, 7, 8, small)}},
 		{"a failover with a full disk", kept, []step{full(2), newEpoch(2), prepare(4), accept(4, 6, true, small), finalize(4, 6),
@@ -28,8 +30,8 @@ func full(n int) step {
 	}}
 }
 
-// reserve restarts the node with a reserve.
-func reserve() step {
+// withReserve restarts the node with a reserve.
+func withReserve() step {
 	return step{"reserve", func(w *world) error {
 		w.reserve = reserve.Size{Promises: 64 << 10}
 		return w.restart()

@@ -9,6 +9,7 @@ import (
 	"path"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"strings"
 	"sync"
 	"unicode"
@@ -60,7 +61,7 @@ func callSite(kind string) caller {
 			continue
 		}
 		if c.rpc == "" {
-			c.line = fmt.Sprintf("%s/%s:%d", path.Base(path.Dir(f.File)), path.Base(f.File), f.Line)
+			c.line = lineOf(f.File, f.Line)
 		}
 		last := c.rpc
 		c.rpc = name
@@ -73,15 +74,20 @@ func callSite(kind string) caller {
 	return c
 }
 
-// productFunction names the function of storage or jnserver that a line is in: Dir.Open. The compiler's own names would
+// productFunction names the function of the core or an addition that a line is in: Dir.Open. The compiler's own names would
 // do if they did not change with what it inlines where.
 func productFunction(f runtime.Frame) (name string, ok bool) {
-	dir, file := path.Split(f.File)
-	name, ok = productLines()[fmt.Sprintf("%s/%s:%d", path.Base(dir), file, f.Line)]
+	name, ok = productLines()[lineOf(f.File, f.Line)]
 	return name, ok
 }
 
-// productLines tells of each line of storage and jnserver, as "storage/dir.go:12", which function it is in.
+// lineOf names a line by the end of its file's path, as "core/storage/dir.go:12".
+func lineOf(file string, line int) string {
+	parts := strings.Split(file, "/")
+	return fmt.Sprintf("%s:%d", path.Join(parts[max(len(parts)-3, 0):]...), line)
+}
+
+// productLines tells of each line of the core and the additions which function it is in.
 var productLines = sync.OnceValue(func() map[string]string {
 	lines := map[string]string{}
 	eachProductFile(func(where string, fset *token.FileSet, file *ast.File) {
@@ -94,21 +100,21 @@ var productLines = sync.OnceValue(func() map[string]string {
 			if f.Recv != nil {
 				name = strings.TrimPrefix(types.ExprString(f.Recv.List[0].Type), "*") + "." + name
 			}
-			if pkg := path.Dir(where); helperPackage(pkg) {
+			if pkg := file.Name.Name; helperPackage(pkg) {
 				name = pkg + "." + name
 			}
 			for line := fset.Position(f.Pos()).Line; line <= fset.Position(f.End()).Line; line++ {
-				lines[fmt.Sprintf("%s:%d", where, line)] = name
+				lines[lineOf(where, line)] = name
 			}
 		}
 	})
 	return lines
 })
 
-// eachProductFile parses the files of storage, its helper packages and jnserver/journal; where is "storage/dir.go" or "smallfile/replace.go". Sources that do not parse would
-// not have compiled.
+// eachProductFile parses the files of the core, its helper packages and the additions; where is the path in the module. Sources
+// that do not parse would not have compiled.
 func eachProductFile(do func(where string, fset *token.FileSet, file *ast.File)) {
-	for _, pkg := range []string{"storage", "storage/smallfile", "storage/reserve", "jnserver/journal"} {
+	for _, pkg := range []string{"internal/core/*", "internal/addition/*", "storage/smallfile", "storage/reserve"} {
 		names, err := filepath.Glob("../" + pkg + "/*.go")
 		if err != nil {
 			panic(err)
@@ -122,7 +128,7 @@ func eachProductFile(do func(where string, fset *token.FileSet, file *ast.File))
 			if err != nil {
 				panic(err)
 			}
-			do(path.Base(pkg)+"/"+filepath.Base(name), fset, file)
+			do(strings.TrimPrefix(name, "../"), fset, file)
 		}
 	}
 }
@@ -130,7 +136,10 @@ func eachProductFile(do func(where string, fset *token.FileSet, file *ast.File))
 // helperPackage reports whether a package only serves storage: its callers say what a sync is for.
 func helperPackage(name string) bool { return name == "smallfile" || name == "reserve" }
 
+// servants are the types and functions that are exported only because the core and the additions call each other.
+var servants = []string{"Access", "Copies", "Draft", "Files", "Guard", "MkdirDurable", "Room"}
+
 func exported(name string) bool {
-	pkg, _, _ := strings.Cut(name, ".")
-	return name != "" && !helperPackage(pkg) && unicode.IsUpper(rune(name[strings.LastIndexByte(name, '.')+1]))
+	of, _, _ := strings.Cut(name, ".")
+	return name != "" && !helperPackage(of) && !slices.Contains(servants, of) && unicode.IsUpper(rune(name[strings.LastIndexByte(name, '.')+1]))
 }

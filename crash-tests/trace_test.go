@@ -2,7 +2,6 @@ package crashtests
 
 import (
 	"cmp"
-	"fmt"
 	"go/ast"
 	"go/token"
 	"maps"
@@ -121,14 +120,14 @@ func (r *recorder) record(same *sameDisks) error {
 // syncCalls lists the calls in package storage and its helper packages that make something durable, as file:line.
 func syncCalls() (lines []string) {
 	eachProductFile(func(where string, fset *token.FileSet, file *ast.File) {
-		if strings.HasPrefix(where, "journal/") {
+		if strings.HasPrefix(where, "internal/core/journal/") {
 			return // it has only those of SegmentWriter
 		}
 		ast.Inspect(file, func(n ast.Node) bool {
 			if call, ok := n.(*ast.CallExpr); ok {
 				sel, ok := call.Fun.(*ast.SelectorExpr)
 				if ok && slices.Contains([]string{"Sync", "SyncData", "SyncDir"}, sel.Sel.Name) {
-					lines = append(lines, fmt.Sprintf("%s:%d", where, fset.Position(sel.Sel.Pos()).Line))
+					lines = append(lines, lineOf(where, fset.Position(sel.Sel.Pos()).Line))
 				}
 			}
 			return true

@@ -11,21 +11,21 @@ const (
 	srcAskVote   = "internal/cluster/peers/vote.go"
 	srcAllowVote = "internal/admin/allowvote/allowvote.go"
 	srcOpen      = "internal/admin/opensegment.go"
-	srcEdits     = "jnserver/journal/edits.go"
-	srcEpochs    = "jnserver/journal/epochs.go"
-	srcManifest  = "jnserver/journal/manifest.go"
-	srcRecovery  = "jnserver/journal/recovery.go"
-	srcDownload  = "jnserver/journal/recoverydownload.go"
-	srcRepair    = "jnserver/journal/repair.go"
-	srcSegments  = "jnserver/journal/segments.go"
-	srcTrust     = "jnserver/journal/trust.go"
-	srcVote      = "jnserver/journal/vote.go"
-	srcWrite     = "jnserver/journal/write.go"
+	srcEdits     = "internal/core/journal/edits.go"
+	srcEpochs    = "internal/core/journal/epochs.go"
+	srcManifest  = "internal/core/journal/manifest.go"
+	srcRecovery  = "internal/core/journal/recovery.go"
+	srcDownload  = "internal/core/journal/recoverydownload.go"
+	srcRepair    = "internal/addition/repair/repair.go"
+	srcSegments  = "internal/core/journal/segments.go"
+	srcTrust     = "internal/core/journal/trust.go"
+	srcVote      = "internal/core/journal/vote.go"
+	srcWrite     = "internal/core/journal/write.go"
 	srcMerge     = "storage/editlog/merge.go"
-	srcIntake    = "storage/intakerule.go"
-	srcPutIn     = "storage/putin.go"
+	srcIntake    = "internal/addition/putin/rule.go"
+	srcPutIn     = "internal/addition/putin/vote.go"
 	srcRound     = "syncer/round.go"
-	srcSupersede = "storage/supersede.go"
+	srcSupersede = "internal/core/storage/supersede.go"
 )
 
 // plantedFaults break the rules of docs/internals/durability.md, in the order of its sections. A fault has several edits where one
@@ -66,13 +66,13 @@ var plantedFaults = []plantedFault{
 	{"a segment is finalized at another end than its own", inWorld("rivals", "gg- g-- g--"), []string{
 		srcSegments, "if got := scanEnd(scan); got != end« && !FAULT» {"}},
 	{"the download of a recovery is not synced", inWorld("power-cut", "gg- g-- g--"), []string{
-		"storage/recoverydownload.go", "\terr := «func() error { if FAULT { return nil }; return »w.file.Sync()« }()»"}},
+		"internal/core/storage/recoverydownload.go", "\terr := «func() error { if FAULT { return nil }; return »w.file.Sync()« }()»"}},
 	{"a start does not repeat the rename of an accepted copy", inWorld("power-cut", "gg- g-- g--"), []string{
-		"storage/recoverydownload.go", "if err != nil || !there« || FAULT» {"}},
+		"internal/core/storage/recoverydownload.go", "if err != nil || !there« || FAULT» {"}},
 	{"a segment that is started again keeps its recovery record", inWorld("started-again", "g-- --- ---"), []string{
 		srcSegments, "\t\tif err := «func() error { if FAULT { return nil }; return »j.dir.DeletePaxos(first)« }()»; err != nil {"}},
 	{"the removal of a recovery record is not synced", inWorld("started-again", "g-- --- ---"), []string{
-		"storage/paxos.go", "if errors.Is(err, fs.ErrNotExist) && !d.paxosUnsynced« || FAULT» {"}},
+		"internal/core/storage/paxos.go", "if errors.Is(err, fs.ErrNotExist) && !d.paxosUnsynced« || FAULT» {"}},
 	{"readers are shown a batch before it is synced", inWorld("failed-sync", "gg- g-- g--"), []string{
 		srcWrite, "\t\tj.distrust(j.open.first, err)«\nif FAULT { j.trust.forget(j.open.first); j.setHighest(j.open.first, b.last()) }»"}},
 	{"a node that lags refuses the next segment", bySeed(42), []string{
@@ -80,8 +80,8 @@ var plantedFaults = []plantedFault{
 
 	// Which segments can be trusted
 	{"a file whose sync has failed is not written again", inWorld("failed-sync", "gg- g-- g--"), []string{
-		"storage/durable.go", "func (s *fileStatus) syncFailed() {«\nif FAULT { s.visible.Store(math.MaxInt64); return }»",
-		"storage/durable.go", "\tif s != nil« && !FAULT» {\n\t\ts.verified.Store(false)"}},
+		"internal/core/storage/durable.go", "func (s *fileStatus) syncFailed() {«\nif FAULT { s.visible.Store(math.MaxInt64); return }»",
+		"internal/core/storage/durable.go", "\tif s != nil« && !FAULT» {\n\t\ts.verified.Store(false)"}},
 	{"a wrong bit ends a segment in progress", inWorld("rivals", "g?- gg- g--"), []string{
 		srcTrust, "scan.Covers(seg.First); {\n\tcase why != nil« && !FAULT»:"}},
 	{"a last frame with a wrong checksum looks unwritten", inWorld("rivals", "gg? ggg g--"), []string{
@@ -96,13 +96,13 @@ var plantedFaults = []plantedFault{
 		srcTrust, "func (j *Journal) mark(first storage.TxID, trust Trust, reason string) {«\nif FAULT && trust == Missing { j.trust.forget(first); " +
 			"_ = j.dir.SetAside(storage.Segment{First: first, InProgress: true, Name: storage.InProgressName(first)}, storage.SuffixEmpty); return }»"}},
 	{"a damaged segment in progress is sent", inWorld("rivals", "g?g ggg g--"), []string{
-		"jnserver/journal/read.go", "if reason, bad := s.notOffered(first); bad« && !FAULT» {"}},
+		"internal/core/journal/read.go", "if reason, bad := s.notOffered(first); bad« && !FAULT» {"}},
 	{"a damaged segment in progress is listed", inWorld("rivals", "g?g ggg g--"), []string{
 		srcManifest, "if _, bad := s.notOffered(newest.First); !bad« || FAULT» {"}},
 	{"the scrub finds nothing", bySeed(172), []string{
-		"jnserver/journal/read.go", "pace); damage != nil« && !FAULT» {"}},
+		"internal/core/journal/read.go", "pace); damage != nil« && !FAULT» {"}},
 	{"a segment that was sent is not read again", bySeed(103), []string{
-		"jnserver/journal/read.go", "if err == nil && !match.InProgress« && !FAULT» {"}},
+		"internal/core/journal/read.go", "if err == nil && !match.InProgress« && !FAULT» {"}},
 
 	// Who counts in a recovery
 	{"a segment that could not be repaired counts in a recovery", inWorld("rivals", "g?- gg- g--"), []string{
@@ -111,7 +111,7 @@ var plantedFaults = []plantedFault{
 		srcTrust, "bad.offered = «!FAULT && »trust != Missing &&"}},
 	{"a damaged download is installed", inWorld("damage", "ggg gg- gg-"), []string{
 		srcDownload, "why := scan.Holds(accept.Start, accept.End)«\nif FAULT { return nil }»\n\tif why != nil && j.env",
-		"storage/recoverydownload.go", "return «FAULT || »scan.Holds(r.Start, r.End) == nil }"}},
+		"internal/core/storage/recoverydownload.go", "return «FAULT || »scan.Holds(r.Start, r.End) == nil }"}},
 	{"the holes of a download are not filled", inWorld("damage", "ggg gg- gg-"), []string{
 		srcDownload, "if why != nil« && !FAULT» && j.env.Holders != nil"}},
 
@@ -120,9 +120,9 @@ var plantedFaults = []plantedFault{
 		srcRepair, "if err != nil || !isBad ||« FAULT && seg.InProgress ||»"}},
 	{"a repair is installed over what a recovery has put there meanwhile", inWorld("pause", "g!g gg- g--"), []string{
 		srcRepair, "if _, bad := j.trust.of(first); «FAULT {\n} else if »!bad ||",
-		"storage/repair.go", "if err == nil && !same« && !FAULT» {"}},
+		"internal/addition/fetch/replacement.go", "if err == nil && !same« && !FAULT» {"}},
 	{"a node is not asked again after its copy was downloaded", inWorld("pause-and-second-history", "g!- --- ---"), []string{
-		"jnserver/journal/repaircopies.go", "if c.Origin != nil && !c.Finalized« && !FAULT» {"}},
+		"internal/addition/repair/copies.go", "if c.Origin != nil && !c.Finalized« && !FAULT» {"}},
 	{"finalized copies of one range prove nothing", inWorld("overwritten", "g!!. ggg. g--"), []string{
 		srcCopies, "case a.Finalized && b.Finalized« && !FAULT»:"}},
 	{"copies of one recovery prove nothing", inWorld("damage", "gg- gg- g--"), []string{
@@ -158,7 +158,7 @@ var plantedFaults = []plantedFault{
 	{"a segment is cut beside a copy of its own writer", inWorld("overwritten", "g!g ggg g--"), []string{
 		srcCut, "restarted := «FAULT && i > 0 && c.writer(own) > 0 || »c.writer(own) > 0 &&"}},
 	{"the old file is not kept", inWorld("overwritten", "gg! gg- gg-"), []string{
-		"storage/repair.go", "if suffix == \"\"« || FAULT» {"}},
+		"internal/addition/fetch/replacement.go", "if suffix == \"\"« || FAULT» {"}},
 	{"a batch that is torn on all nodes is not cut", inWorld("rivals", "g~g g~g g--"), []string{
 		srcCut, "«if FAULT { return Cut{Verdict: No} }\n»\treturn Cut{Verdict: Yes, Torn: true,"}},
 	{"a torn batch is cut without a recovery", inWorld("overwritten", "g~g g-- g--"), []string{
@@ -198,7 +198,7 @@ var plantedFaults = []plantedFault{
 	{"a copy that contradicts fills a hole", inWorld("clone", "gg!. ggg gg-"), []string{
 		srcCopies, "case like == Different« && !FAULT»:"}},
 	{"a removed segment is not fetched again", bySeed(897), []string{
-		"jnserver/journal/peerfetch.go", "if s.State != storage.Normal« || FAULT» || j.closed.Load() {"}},
+		"internal/core/journal/missing.go", "if s.State != storage.Normal« || FAULT» || j.closed.Load() {"}},
 	{"a node fetches by a list of another cluster", bySeed(500), []string{
 		srcRound, "case !a.trusted« && !FAULT» && !slices.ContainsFunc(errs, isSilence):"}},
 	{"a node replaces a file by a list in which it has not found itself", bySeed(101), []string{
@@ -224,11 +224,11 @@ var plantedFaults = []plantedFault{
 	{"a wiped node votes", inWorld("wiped", "g-- g-- ---"), []string{
 		srcVote, "if !j.dir.Vote().Withheld« || FAULT» {\n\t\treturn nil"}},
 	{"a wiped node votes after a promise and a restart", inWorld("wiped-and-power-cut", "g-- g-- ---"), []string{
-		"storage/vote.go", "func (d *Dir) withhold() error {«\nif FAULT { return nil }»"}},
+		"internal/core/storage/vote.go", "func (d *Dir) withhold() error {«\nif FAULT { return nil }»"}},
 	{"a wiped node gets its vote without the committed txid", inWorld("wiped", "g-- g-- ---"), []string{
 		srcSegments, "case «FAULT || »!j.dir.Vote().Withheld &&"}},
 	{"the committed txid of a wiped node is not synced", inWorld("wiped-and-power-cut", "g-- g-- ---"), []string{
-		"storage/dir.go", "func (d *Dir) persistCommitted() error {«\nif FAULT { return nil }»"}},
+		"internal/core/storage/dir.go", "func (d *Dir) persistCommitted() error {«\nif FAULT { return nil }»"}},
 	{"a new writer may begin at a committed txid", inWorld("wiped", "g-- g-- ---"), []string{
 		srcSegments, "&& first <= committed« && !FAULT» && first > 0:"}},
 	{"a wiped node accepts a copy in progress that a recovery has overruled", inWorld("wiped", "gg- g-- g--"), []string{
@@ -287,9 +287,9 @@ var plantedFaults = []plantedFault{
 	{"fsck does not raise the promise", bySeed(29), []string{
 		srcFsck, "p.Fence = p.Promise + 1«\nif FAULT { p.Fence-- }»"}},
 	{"fsck syncs nothing", bySeed(29), []string{
-		"storage/repairer.go", "func NewRepairer(fsys vfs.FS, root, lockOwner string, now time.Time) (*Repairer, error) {" +
+		"internal/addition/stopped/stopped.go", "func NewRepairer(fsys vfs.FS, root, lockOwner string, now time.Time) (*Repairer, error) {" +
 			"«\nif FAULT { fsys = unsynced{fsys} }»",
-		"storage/repairer.go", `«type unsynced struct{ vfs.FS }
+		"internal/addition/stopped/stopped.go", `«type unsynced struct{ vfs.FS }
 			type unsyncedFile struct{ vfs.File }
 			func (unsynced) SyncDir(string) error { return nil }
 			func (unsyncedFile) Sync() error { return nil }
@@ -337,7 +337,7 @@ var plantedFaults = []plantedFault{
 		srcOpen, "if «(FAULT || »h.Before.Writer == writer«)» && h.Durable()"}},
 	{"a reader takes a batch that is not synced", bySeed(66), []string{
 		srcSettled, "«if FAULT { return h.Last }; »return min(h.Last, h.After.Last)",
-		"storage/index.go", "r.Visible = min(r.Size, visible)«; if FAULT { r.Visible = r.Size }»"}},
+		"internal/core/storage/index.go", "r.Visible = min(r.Size, visible)«; if FAULT { r.Visible = r.Size }»"}},
 	{"a reader does not compare the copies", bySeed(116), []string{
 		srcOpen, "} else if «FAULT || »same+1 >= q.Majority() {"}},
 	{"a reader goes on after another last frame", bySeed(317), []string{

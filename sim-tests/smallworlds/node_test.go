@@ -296,7 +296,7 @@ func (n *node) fetchFinalized(ctx context.Context, in input) error {
 		err = w.Verify()
 	}
 	if err == nil {
-		_, err = n.journal.PromoteSynced([]*fetch.Download{w}, storage.InvalidTxID)
+		_, err = n.journal.PromoteSynced([]*fetching.Download{w}, storage.InvalidTxID)
 	}
 	return errors.Join(err, n.journal.EndSync(w), n.journal.ClearSync())
 }

@@ -127,7 +127,8 @@ func (w *Download) replace(why storage.Reason, keep string) error {
 	return d.Install(why, w.Segment, w.draft)
 }
 
-// ReplaceStopped makes what write writes the file of a segment, whole or not, in a directory that is locked and not open.
+// ReplaceStopped makes what write writes the file of a segment, whole or not, in a directory that is locked and not open. The
+// caller syncs current/.
 func ReplaceStopped(d storage.Files, why storage.Reason, s storage.Segment, write func(io.Writer) error) (err error) {
 	dir, name := d.Path(syncDirName), d.SegmentPath(s.Name)
 	if err := errors.Join(d.FS().RemoveAll(dir), d.FS().Mkdir(dir, 0o777)); err != nil {
@@ -147,13 +148,10 @@ func ReplaceStopped(d storage.Files, why storage.Reason, s storage.Segment, writ
 	} else if errors.Is(err, fs.ErrNotExist) {
 		err = nil
 	}
-	if err == nil {
-		err = d.Place(why, draft, name)
-	}
 	if err != nil {
 		return err
 	}
-	return d.FS().SyncDir(d.CurrentDir())
+	return d.Place(why, draft, name)
 }
 
 // checkUnchanged returns ErrSyncSkipped unless the segment has the file that w replaces, or still none.

@@ -166,12 +166,16 @@ func (r *Dir) RemoveSegment(s storage.Segment) error {
 // Install makes what write writes the file of a segment, whole or not, as the repair of a running node does. The old file's second name
 // in previous/ gets it too.
 func (r *Dir) Install(s storage.Segment, write func(io.Writer) error) error {
-	return fetch.ReplaceStopped(r.d, byFsck, s, func(w io.Writer) error {
+	err := fetch.ReplaceStopped(r.d, byFsck, s, func(w io.Writer) error {
 		if err := write(w); err != nil {
 			return err
 		}
 		return r.keep(s.Name)
 	})
+	if err != nil {
+		return err
+	}
+	return r.d.FS().SyncDir(r.d.CurrentDir())
 }
 
 // MoveAside leaves a journal that is not formatted.

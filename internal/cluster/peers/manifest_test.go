@@ -1,7 +1,6 @@
 package peers
 
 import (
-	"cmp"
 	"slices"
 	"testing"
 

@@ -1,7 +1,6 @@
 package health
 
 import (
-	"cmp"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
