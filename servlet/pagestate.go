@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"gojn/internal/addition/formatcopy"
+	"gojn/internal/cluster/quorum"
 )
 
 // journalState is what is said of a journal, in a row and in full.
@@ -70,7 +71,7 @@ func (j PageJournal) margin() string {
 			out++
 		}
 	}
-	switch spare := j.Nodes - out - (j.Nodes/2 + 1); {
+	switch spare := j.Nodes - out - quorum.Majority(j.Nodes); {
 	case out == 0 || j.Nodes == 0 || spare > 0:
 		return ""
 	case spare == 0:

@@ -66,7 +66,7 @@ var plantedFaults = []plantedFault{
 	{"a segment is finalized at another end than its own", inWorld("rivals", "gg- g-- g--"), []string{
 		srcSegments, "if got := scanEnd(scan); got != end« && !FAULT» {"}},
 	{"the download of a recovery is not synced", inWorld("power-cut", "gg- g-- g--"), []string{
-		"internal/core/storage/recoverydownload.go", "\terr := «func() error { if FAULT { return nil }; return »w.file.Sync()« }()»"}},
+		"internal/core/storage/draft.go", "if w.err = «func() error { if FAULT && w.fs == nil { return nil }; return »w.file.Sync()« }()»;"}},
 	{"a start does not repeat the rename of an accepted copy", inWorld("power-cut", "gg- g-- g--"), []string{
 		"internal/core/storage/recoverydownload.go", "if err != nil || !there« || FAULT» {"}},
 	{"a segment that is started again keeps its recovery record", inWorld("started-again", "g-- --- ---"), []string{
@@ -100,7 +100,7 @@ var plantedFaults = []plantedFault{
 	{"a damaged segment in progress is listed", inWorld("rivals", "g?g ggg g--"), []string{
 		srcManifest, "if _, bad := s.notOffered(newest.First); !bad« || FAULT» {"}},
 	{"the scrub finds nothing", bySeed(172), []string{
-		"internal/core/journal/read.go", "pace); damage != nil« && !FAULT» {"}},
+		"internal/addition/inspect/scrub.go", "pace); damage != nil« && !FAULT» {"}},
 	{"a segment that was sent is not read again", bySeed(103), []string{
 		"internal/core/journal/read.go", "if err == nil && !match.InProgress« && !FAULT» {"}},
 
@@ -110,16 +110,16 @@ var plantedFaults = []plantedFault{
 	{"a damaged finalized segment is hidden", inWorld("rivals", "g?g. ggg g--"), []string{
 		srcTrust, "bad.offered = «!FAULT && »trust != Missing &&"}},
 	{"a damaged download is installed", inWorld("damage", "ggg gg- gg-"), []string{
-		srcDownload, "why := scan.Holds(accept.Start, accept.End)«\nif FAULT { return nil }»\n\tif why != nil && j.env",
+		srcDownload, "why := scan.Holds(accept.Start, accept.End)«\nif FAULT { return nil }»\n\tif why != nil && j.add",
 		"internal/core/storage/recoverydownload.go", "return «FAULT || »scan.Holds(r.Start, r.End) == nil }"}},
 	{"the holes of a download are not filled", inWorld("damage", "ggg gg- gg-"), []string{
-		srcDownload, "if why != nil« && !FAULT» && j.env.Holders != nil"}},
+		srcDownload, "if why != nil« && !FAULT» && j.add.Repairs != nil"}},
 
 	// Repair
 	{"a segment in progress is not repaired", inWorld("rivals", "g?g ggg g--"), []string{
-		srcRepair, "if err != nil || !isBad ||« FAULT && seg.InProgress ||»"}},
+		srcRepair, "r.segment == nil« || FAULT && r.segment.InProgress» {"}},
 	{"a repair is installed over what a recovery has put there meanwhile", inWorld("pause", "g!g gg- g--"), []string{
-		srcRepair, "if _, bad := j.trust.of(first); «FAULT {\n} else if »!bad ||",
+		srcRepair, "if «FAULT {\n} else if »!p.j.IsUntrusted(first) ||",
 		"internal/addition/fetch/replacement.go", "if err == nil && !same« && !FAULT» {"}},
 	{"a node is not asked again after its copy was downloaded", inWorld("pause-and-second-history", "g!- --- ---"), []string{
 		"internal/addition/repair/copies.go", "if c.Origin != nil && !c.Finalized« && !FAULT» {"}},
@@ -228,7 +228,7 @@ var plantedFaults = []plantedFault{
 	{"a wiped node gets its vote without the committed txid", inWorld("wiped", "g-- g-- ---"), []string{
 		srcSegments, "case «FAULT || »!j.dir.Vote().Withheld &&"}},
 	{"the committed txid of a wiped node is not synced", inWorld("wiped-and-power-cut", "g-- g-- ---"), []string{
-		"internal/core/storage/dir.go", "func (d *Dir) persistCommitted() error {«\nif FAULT { return nil }»"}},
+		"internal/core/storage/epochs.go", "func (d *Dir) persistCommitted() error {«\nif FAULT { return nil }»"}},
 	{"a new writer may begin at a committed txid", inWorld("wiped", "g-- g-- ---"), []string{
 		srcSegments, "&& first <= committed« && !FAULT» && first > 0:"}},
 	{"a wiped node accepts a copy in progress that a recovery has overruled", inWorld("wiped", "gg- g-- g--"), []string{
@@ -287,7 +287,7 @@ var plantedFaults = []plantedFault{
 	{"fsck does not raise the promise", bySeed(29), []string{
 		srcFsck, "p.Fence = p.Promise + 1«\nif FAULT { p.Fence-- }»"}},
 	{"fsck syncs nothing", bySeed(29), []string{
-		"internal/addition/stopped/stopped.go", "func NewRepairer(fsys vfs.FS, root, lockOwner string, now time.Time) (*Repairer, error) {" +
+		"internal/addition/stopped/stopped.go", "func Lock(fsys vfs.FS, root, lockOwner string, now time.Time) (_ *Dir, err error) {" +
 			"«\nif FAULT { fsys = unsynced{fsys} }»",
 		"internal/addition/stopped/stopped.go", `«type unsynced struct{ vfs.FS }
 			type unsyncedFile struct{ vfs.File }
@@ -297,7 +297,7 @@ var plantedFaults = []plantedFault{
 				f, err := u.FS.OpenFile(name, flag, perm)
 				return unsyncedFile{f}, err
 			}
-			»func NewRepairer(`}},
+			»func Lock(`}},
 	{"fsck gives a vote to a node that has only joined", bySeed(1443), []string{
 		srcFsck, "case !forgot« && !FAULT»:"}},
 	{"fsck finalizes a segment beside a majority that votes", bySeed(1401), []string{
@@ -311,9 +311,9 @@ var plantedFaults = []plantedFault{
 
 	// Files that an operator puts in
 	{"a running node adopts a file whose end is not decided", inWorld("put-in", "ggg ggg gg-"), []string{
-		srcIntake, "func misfit(s Segment, segs []Segment, had bool, b Bounds) error {«\nif FAULT && !s.InProgress { return nil }»"}},
+		srcIntake, "func misfit(s storage.Segment, segs []storage.Segment, had bool, b Bounds) error {«\nif FAULT && !s.InProgress { return nil }»"}},
 	{"a file that conflicts is not renamed", inWorld("put-in", "ggg ggg gg-"), []string{
-		srcIntake, "return conflicts« && !FAULT» && !d.vote.Withheld"}},
+		srcIntake, "return conflicts« && !FAULT» && !g.d.Vote().Withheld"}},
 	{"a start believes a file that cuts a segment short", inWorld("put-in", "ggg ggg gg-"), []string{
 		srcSupersede, "if err == nil && c.goesOn« && !FAULT» &&"}},
 	{"a file that does not show its end is adopted", inWorld("put-in-older", "ggg ggg ---"), []string{
@@ -321,11 +321,11 @@ var plantedFaults = []plantedFault{
 	{"a node votes while a newer file waits", bySeed(114), []string{
 		srcPutIn, "len(waiting) > 0« && !FAULT» {"}},
 	{"a node votes with epochs that were put in beside a rejected file", bySeed(115), []string{
-		srcPutIn, "if d.epochsWerePutIn()« && !FAULT» {"}},
+		srcPutIn, "if g.epochsWerePutIn()« && !FAULT» {"}},
 	{"a restart forgets at which epoch a file was rejected", bySeed(115), []string{
 		srcPutIn, "if !found« || FAULT» {"}},
 	{"a restart believes an older writer's epoch that was put in", bySeed(125), []string{
-		srcPutIn, "if d.lowered(&d.writer)« && !FAULT» {"}},
+		srcPutIn, "if g.lowered(storage.WriterName)« && !FAULT» {"}},
 
 	// Reading the open segment
 	{"a reader does not ask a second time", bySeed(358), []string{

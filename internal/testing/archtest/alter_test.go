@@ -11,49 +11,50 @@ import (
 )
 
 // destroyers are the names by which code renames, cuts or removes a file.
-var destroyers = []string{"Rename", "Remove", "RemoveAll", "Truncate", "O_TRUNC", "removeIfThere", "Create", "WriteFile"}
+var destroyers = []string{"Rename", "Remove", "RemoveAll", "Truncate", "O_TRUNC", "RemoveIfThere", "Create", "WriteFile"}
 
 // withJournals are the packages, with those below them, that work in the directories of journals.
-var withJournals = []string{"gojn/storage", "gojn/jnserver", "gojn/syncer", "gojn/servlet", "gojn/internal/daemon", "gojn/internal/monitor",
+var withJournals = []string{"gojn/internal/core", "gojn/internal/addition", "gojn/storage", "gojn/jnserver", "gojn/syncer", "gojn/servlet", "gojn/internal/daemon", "gojn/internal/monitor",
 	"gojn/internal/cluster", "gojn/internal/admin/allowvote", "gojn/internal/admin/fsck", "gojn/internal/admin/join", "gojn/internal/admin/undo"}
 
 // withoutJournals are those among them that are the file system itself, or know only of files without transactions.
 var withoutJournals = []string{"gojn/storage/vfs", "gojn/storage/smallfile", "gojn/storage/reserve", "gojn/jnserver/editscache",
-	"gojn/jnserver/journaltest"}
+	"gojn/jnserver/journaltest", "gojn/internal/core/journal/coretest", "gojn/internal/core/storage/storagetest"}
 
 // mayDestroy has each function that uses one of destroyers, and why what it changes has no transaction that counts.
 var mayDestroy = map[string]string{
 	"storage.alter":         "it is the one that takes the reason",
-	"storage.removeIfThere": "its callers are listed here",
+	"storage.RemoveIfThere": "its callers are listed here",
 
-	"storage.DeletePaxos":       "a recovery record",
-	"storage.purgePaxos":        "a recovery record",
-	"storage.loadVote":          "gojn.vote",
-	"storage.grantVote":         "gojn.vote",
-	"storage.writerCame":        "gojn.vote",
-	"storage.forgetVote":        "gojn.vote",
-	"storage.loadRefusal":       "gojn.refused",
-	"storage.endRefusal":        "gojn.refused",
-	"storage.Probe":             "gojn.trial",
-	"storage.TryWrite":          "gojn.trial",
-	"storage.tryLock":           "in_use.lock",
-	"storage.Upgrade":           "the VERSION that it has just written",
-	"storage.drop":              "the record of a format's copy",
-	"storage.createSegment":     "the segment that it has just begun, without a transaction",
-	"storage.replaceByCopy":     "its own copy, before that has the segment's name",
-	"storage.copyDurably":       "its own copy, before that has the segment's name",
-	"storage.createCopy":        "a recovery's download that no record names",
-	"storage.Truncate":          "a recovery's download that no record names",
-	"storage.MoveTo":            "a recovery's download that no record names",
-	"storage.Finish":            "a recovery's download that no record names",
-	"storage.Abandon":           "a recovery's download that no record names",
-	"storage.beginDownload":     "what is in edits.sync/",
-	"storage.EndSync":           "what is in edits.sync/",
-	"storage.ClearSync":         "what is in edits.sync/",
-	"storage.replaceInPrevious": "what is in edits.sync/",
-	"fsck.fetched":              "its own temporary file",
-	"join.Fill":                 "the directory that it has just filled, before a node has seen it",
-	"jnserver.roll":             "it truncates a duration",
+	"storage.DeletePaxos":     "a recovery record",
+	"storage.purgePaxos":      "a recovery record",
+	"storage.loadVote":        "gojn.vote",
+	"storage.grantVote":       "gojn.vote",
+	"storage.writerCame":      "gojn.vote",
+	"storage.forgetVote":      "gojn.vote",
+	"putin.Load":              "gojn.refused",
+	"putin.BeforeWriter":      "gojn.refused",
+	"inspect.Probe":           "gojn.trial",
+	"inspect.TryWrite":        "gojn.trial",
+	"storage.tryLock":         "in_use.lock",
+	"storage.Upgrade":         "the VERSION that it has just written",
+	"formatcopy.drop":         "the record of a format's copy",
+	"storage.createSegment":   "the segment that it has just begun, without a transaction",
+	"storage.replaceByCopy":   "its own copy, before that has the segment's name",
+	"storage.copyDurably":     "its own copy, before that has the segment's name",
+	"storage.CreateCopy":      "a recovery's download that no record names",
+	"fulldisk.CreateCopy":     "a recovery's download that no record names",
+	"fulldisk.Truncate":       "a recovery's download that no record names",
+	"storage.empty":           "a recovery's download that no record names",
+	"storage.Abandon":         "a recovery's download that no record names",
+	"fetch.ReplaceStopped":    "what is in edits.sync/",
+	"fetch.beginDownload":     "what is in edits.sync/",
+	"fetch.EndSync":           "what is in edits.sync/",
+	"fetch.ClearSync":         "what is in edits.sync/",
+	"fetch.replaceInPrevious": "what is in edits.sync/",
+	"fsck.fetched":            "its own temporary file",
+	"join.Fill":               "the directory that it has just filled, before a node has seen it",
+	"jnserver.roll":           "it truncates a duration",
 }
 
 // TestOneFunctionAltersEdits: each rename, cut or removal of a file that has transactions goes through storage's alter, which takes the

@@ -26,41 +26,49 @@ var layers = [][]string{
 	{"internal/monitor"},
 	{"internal/security", "syncer"},
 	{"jnserver"},
+	{"internal/addition/repair", "storage"},
 	{"internal/cluster"},
 	{"servlet"},
-	{"hadooprpc", "storage", "internal/config"},
+	{"internal/cluster/quorum"},
+	{"internal/addition"},
+	{"storage/reserve"},
+	{"internal/core"},
+	{"jnserver/editscache"},
+	{"storage/smallfile"},
+	{"hadooprpc", "storage/editlog", "storage/vfs", "internal/config"},
 	{"internal/fault"},
-	{"qjournalpb", "internal/base"},
+	{"qjournalpb", "internal/base", "internal/testing/frame", "internal/testing/recovery"},
 }
 
-// placeOf returns the directory of layers that a package is in, and its layer; -1 if there is none.
+// placeOf returns the innermost directory of layers that a package is in, and its layer; -1 if there is none.
 func placeOf(pkg string) (dir string, layer int) {
+	layer = -1
 	for i, dirs := range layers {
-		for _, dir := range dirs {
-			if strings.HasPrefix(pkg+"/", "gojn/"+dir+"/") {
-				return dir, i
+		for _, d := range dirs {
+			if strings.HasPrefix(pkg+"/", "gojn/"+d+"/") && len(d) > len(dir) {
+				dir, layer = d, i
 			}
 		}
 	}
-	return "", -1
+	return dir, layer
 }
 
 // only is all that some packages may import of this module. Those of compat-tests judge the product, so they share no code with it.
 var only = map[string][]string{
-	"gojn/compat-tests/oracle":     {},
-	"gojn/compat-tests/wire":       {},
+	"gojn/compat-tests/oracle":     {"gojn/internal/testing/frame"},
+	"gojn/compat-tests/wire":       {"gojn/internal/testing/frame", "gojn/internal/testing/recovery"},
 	"gojn/hadooprpc":               {"gojn/hadooprpc/rpcpb", "gojn/internal/base/loglimit"},
-	"gojn/internal/cluster/quorum": {"gojn/storage", "gojn/internal/fault", "gojn/internal/base/shell"},
+	"gojn/internal/cluster/quorum": {"gojn/internal/core/storage", "gojn/internal/addition/formatcopy", "gojn/internal/fault", "gojn/internal/base/shell"},
 	"gojn/storage/editlog":         {},
 }
 
 // forbidden are packages that a package must not use, because it has a seam for them.
 var forbidden = map[string][]string{
-	"gojn/storage":                    append([]string{"net", "net/http", "log", "log/slog", "context"}, nondeterministic...),
+	"gojn/internal/core/storage":      append([]string{"net", "net/http", "log", "log/slog", "context"}, nondeterministic...),
 	"gojn/storage/editlog":            append([]string{"os", "time", "net", "net/http", "log", "log/slog", "context", "sync"}, nondeterministic...),
 	"gojn/jnserver":                   append([]string{"gojn/servlet", "gojn/internal/cluster/peers", "net/http", "log", "log/slog"}, nondeterministic...),
 	"gojn/jnserver/editscache":        append([]string{"net", "net/http", "log", "log/slog", "context"}, nondeterministic...),
-	"gojn/jnserver/journal":           append([]string{"gojn/servlet", "gojn/internal/cluster/peers", "gojn/hadooprpc", "net/http", "log", "log/slog"}, nondeterministic...),
+	"gojn/internal/core/journal":      append([]string{"gojn/servlet", "gojn/internal/cluster/peers", "gojn/hadooprpc", "net/http", "log", "log/slog"}, nondeterministic...),
 	"gojn/hadooprpc":                  {"net/http"},
 	"gojn/internal/cluster/quorum":    append([]string{"os", "time", "net", "net/http", "log", "log/slog", "context", "sync"}, nondeterministic...),
 	"gojn/internal/monitor/peerwatch": {"os", "net", "net/http"},
@@ -107,14 +115,25 @@ func badImports(pkg string, file *ast.File) []string {
 				problems = append(problems, pkg+" must not import "+path)
 			}
 		}
+		if path == "gojn/storage" {
+			problems = append(problems, pkg+" must not import "+path+": it only keeps released names")
+		}
 		if strings.HasPrefix(path, "github.com/jcmturner/") && !strings.HasPrefix(pkg, "gojn/internal/security/kerberos") {
 			problems = append(problems, pkg+" must not import "+path+": gojn/internal/security/kerberos has it")
 		}
-		if slices.Contains(forbidden[pkg], path) {
+		if slices.Contains(forbidden[likeCore(pkg)], path) {
 			problems = append(problems, pkg+" must not import "+path+": it has a seam for that")
 		}
 	}
 	return problems
+}
+
+// likeCore returns the package whose seams pkg must keep: an addition has those of the journal.
+func likeCore(pkg string) string {
+	if strings.HasPrefix(pkg, "gojn/internal/addition") || pkg == "gojn/jnserver/journal" {
+		return "gojn/internal/core/journal"
+	}
+	return pkg
 }
 
 func imports(file *ast.File) map[string]string {
@@ -141,16 +160,18 @@ func TestBadImports(t *testing.T) {
 		pkg, imports string
 		want         int
 	}{
-		{"gojn/storage", `"os"; "time"; "gojn/storage/vfs"; "gojn/storage/editlog"`, 0},
-		{"gojn/storage", `"gojn/jnserver"`, 1},
-		{"gojn/storage", `x "gojn/jnserver"; . "gojn/servlet"; _ "gojn/hadooprpc"`, 3},
-		{"gojn/storage", `"log/slog"`, 1},
-		{"gojn/storage", `"math/rand/v2"; "golang.org/x/sync/errgroup"; "path/filepath"`, 3},
+		{"gojn/internal/core/storage", `"os"; "time"; "gojn/storage/vfs"; "gojn/storage/editlog"`, 0},
+		{"gojn/internal/core/storage", `"gojn/jnserver"`, 1},
+		{"gojn/internal/core/storage", `x "gojn/jnserver"; . "gojn/servlet"; _ "gojn/hadooprpc"`, 3},
+		{"gojn/internal/core/storage", `"log/slog"`, 1},
+		{"gojn/internal/core/storage", `"math/rand/v2"; "golang.org/x/sync/errgroup"; "path/filepath"`, 3},
 		{"gojn/storage/editlog", `"time"; "os"`, 2},
 		{"gojn/jnserver", `"gojn/servlet"; "net/http"; "net"`, 2},
 		{"gojn/servlet", `"gojn/jnserver"; "net/http"`, 1},
 		{"gojn/internal/monitor/health", `"gojn/internal/monitor/selfwatch"; "gojn/internal/daemon/listen"`, 1},
-		{"gojn/internal/cluster/quorum", `"gojn/storage"; "gojn/internal/cluster/peers"`, 1},
+		{"gojn/internal/cluster/quorum", `"gojn/internal/core/storage"; "gojn/internal/cluster/peers"`, 1},
+		{"gojn/internal/core/journal", `"gojn/internal/addition/fetch"; "gojn/storage/reserve"; "gojn/internal/cluster/quorum"`, 3},
+		{"gojn/jnserver", `"gojn/storage"`, 1},
 		{"gojn/elsewhere", ``, 1},
 	} {
 		_, file := parse(t, "import ("+c.imports+")")

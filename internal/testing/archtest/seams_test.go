@@ -11,7 +11,7 @@ import (
 
 // deterministic are the packages that take the time and the file system from outside and start no goroutine: simulations
 // rely on it.
-var deterministic = []string{"gojn/storage", "gojn/storage/editlog", "gojn/storage/reserve", "gojn/storage/smallfile",
+var deterministic = []string{"gojn/internal/core/storage", "gojn/internal/core/journal", "gojn/storage/editlog", "gojn/storage/reserve", "gojn/storage/smallfile",
 	"gojn/jnserver"}
 
 // nondeterministic are packages whose every use would be a way around the seams.
@@ -34,7 +34,7 @@ var values = map[string][]string{
 func TestDeterministicPackages(t *testing.T) {
 	seen := make(map[string]bool)
 	walk(t, func(pkg string, fset *token.FileSet, file *ast.File, name string) {
-		if !slices.Contains(deterministic, pkg) {
+		if !slices.Contains(deterministic, likeCore(pkg)) {
 			return
 		}
 		seen[pkg] = true

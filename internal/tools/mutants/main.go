@@ -36,15 +36,24 @@ type part struct {
 	testedIn []string
 }
 
-const quorum, journal, storage, fsck = "internal/cluster/quorum", "jnserver/journal", "storage", "internal/admin/fsck"
+const (
+	quorum, fsck     = "internal/cluster/quorum", "internal/admin/fsck"
+	journal, storage = "internal/core/journal", "internal/core/storage"
+	fetch, putin     = "internal/addition/fetch", "internal/addition/putin"
+	// additions and whole have the tests of a directory and of a journal with all additions.
+	additions, whole = "internal/addition", "jnserver/journal"
+)
 
 var parts = []part{
 	{dir: quorum, testedIn: []string{quorum}},
-	{dir: "internal/cluster/copyset", testedIn: []string{journal}},
-	{dir: journal, testedIn: []string{journal}, files: strings.Fields(`await edits epochs fetchplan intake manifest peerfetch read recovery
-		recoverydownload repair repaircopies segments trust vote write`)},
-	{dir: storage, testedIn: []string{storage, journal}, files: strings.Fields(`alter durable epochs intakerule paxos putin
-		recoverydownload repair segmentwriter supersede vote`)},
+	{dir: "internal/cluster/copyset", testedIn: []string{whole}},
+	{dir: journal, testedIn: []string{journal, whole}, files: strings.Fields(`access await edits epochs manifest missing read recovery
+		recoverydownload segments trust vote write`)},
+	{dir: storage, testedIn: []string{storage, journal, fetch, putin, additions, whole}, files: strings.Fields(`alter draft durable epochs
+		paxos recoverydownload segmentwriter supersede vote`)},
+	{dir: fetch, testedIn: []string{fetch, additions, whole}, files: strings.Fields(`gaps plan replacement`)},
+	{dir: putin, testedIn: []string{putin, additions, whole}, files: strings.Fields(`rule vote watcher`)},
+	{dir: "internal/addition/repair", testedIn: []string{whole}},
 	{dir: fsck, testedIn: []string{fsck}, files: strings.Fields(`plan planhistory plansegments planversion`)},
 }
 

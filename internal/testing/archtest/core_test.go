@@ -1,0 +1,44 @@
+package archtest
+
+import (
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// TestCoreStandsAlone: the core and its tests are built without any addition, and without the packages that put the two together.
+func TestCoreStandsAlone(t *testing.T) {
+	out, err := exec.CommandContext(t.Context(), "go", "list", "-test", "-deps", "gojn/internal/core/...").Output()
+	if err != nil || !strings.Contains(string(out), "gojn/internal/core/journal.test") {
+		t.Fatalf("go list: %v\n%s", err, out)
+	}
+	_, core := placeOf("gojn/internal/core")
+	for line := range strings.Lines(string(out)) {
+		pkg := strings.Fields(line)[0]
+		if _, layer := placeOf(pkg); layer >= 0 && layer < core && !strings.HasPrefix(pkg, "gojn/internal/testing/") {
+			t.Errorf("the core or its tests need %s", pkg)
+		}
+	}
+}
+
+// TestCoreIsListed: the manual's list of the core has each of its files once, and no other.
+func TestCoreIsListed(t *testing.T) {
+	_, list, _ := strings.Cut(read(t, root+"docs/internals/architecture.md"), "\n## The core\n")
+	list, _, _ = strings.Cut(list, "\n## ")
+	var listed []string
+	for _, row := range regexp.MustCompile("(?m)^\\| \\d+ \\| (journal|storage) \\| ([^|]*)").FindAllStringSubmatch(list, -1) {
+		for _, name := range regexp.MustCompile(`\w+\.go`).FindAllString(row[2], -1) {
+			listed = append(listed, root+"internal/core/"+row[1]+"/"+name)
+		}
+	}
+	files, _ := filepath.Glob(root + "internal/core/*/*.go") // the pattern is good
+	files = slices.DeleteFunc(files, func(name string) bool {
+		return strings.HasSuffix(name, "_test.go") || filepath.Base(name) == "deprecated.go"
+	})
+	if slices.Sort(listed); !slices.Equal(listed, files) {
+		t.Errorf("architecture.md lists\n%v\nand the core has\n%v", listed, files)
+	}
+}
