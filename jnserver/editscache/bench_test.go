@@ -4,18 +4,18 @@ import (
 	"fmt"
 	"testing"
 
-	"gojn/internal/core/storage"
+	"gojn/storage/editlog"
 )
 
 // BenchmarkEditsCacheStore is what a batch of operations of 200 bytes costs its writer beside the disk.
 func BenchmarkEditsCacheStore(b *testing.B) {
-	for _, count := range []storage.TxID{1, 50, 2600} {
+	for _, count := range []editlog.TxID{1, 50, 2600} {
 		b.Run(fmt.Sprintf("%d operations", count), func(b *testing.B) {
 			c := New(32 << 20).Journal()
 			batch := ops(1, count, 200)
 			b.SetBytes(int64(len(batch)))
 			b.ReportAllocs()
-			next := storage.TxID(1)
+			next := editlog.TxID(1)
 			for b.Loop() {
 				b.StopTimer()
 				renumber(batch, next)
@@ -28,7 +28,7 @@ func BenchmarkEditsCacheStore(b *testing.B) {
 }
 
 // renumber gives operations of 200 bytes the txids from first on.
-func renumber(batch []byte, first storage.TxID) {
+func renumber(batch []byte, first editlog.TxID) {
 	for at := 0; at < len(batch); at += 200 {
 		for i := range 8 {
 			batch[at+5+i] = byte(uint64(first) >> (56 - 8*i))
@@ -40,10 +40,10 @@ func renumber(batch []byte, first storage.TxID) {
 // BenchmarkEditsCacheRetrieve looks up so many of 100,000 operations, in the middle of a chunk.
 func BenchmarkEditsCacheRetrieve(b *testing.B) {
 	c := New(64 << 20).Journal()
-	for tx := storage.TxID(1); tx < 100_000; tx += 100 {
+	for tx := editlog.TxID(1); tx < 100_000; tx += 100 {
 		c.put(tx, tx+99, 200)
 	}
-	for _, count := range []storage.TxID{1, 5000} {
+	for _, count := range []editlog.TxID{1, 5000} {
 		b.Run(fmt.Sprintf("%d operations", count), func(b *testing.B) {
 			b.ReportAllocs()
 			for b.Loop() {

@@ -8,7 +8,6 @@ import (
 	"math"
 	"sync"
 
-	"gojn/internal/core/storage"
 	"gojn/storage/editlog"
 )
 
@@ -28,7 +27,7 @@ type Cache struct {
 type block struct {
 	journal     *Journal
 	place       *list.Element // in Cache.blocks
-	first, next storage.TxID
+	first, next editlog.TxID
 	data        []byte
 	size        int64 // of the allocation
 }
@@ -56,7 +55,7 @@ type Journal struct {
 	warned bool // Store has reported a batch that it cannot keep, and has kept none since
 
 	layout int32
-	began  storage.TxID // the first transaction since the cache was last empty, evicted or not
+	began  editlog.TxID // the first transaction since the cache was last empty, evicted or not
 	blocks []*block
 }
 
@@ -71,7 +70,7 @@ func (c *Cache) Journal() *Journal {
 // Store adds a copy of a batch (Java storeEdits). A batch that does not follow the last one, or is of another layout version,
 // replaces what the journal has; one that cannot be kept leaves it empty. The result is the reason for that, to be logged; of
 // several batches in a row that cannot be kept only the first gives one.
-func (j *Journal) Store(layout int32, first storage.TxID, count int64, records []byte) (lost string) {
+func (j *Journal) Store(layout int32, first editlog.TxID, count int64, records []byte) (lost string) {
 	if j == nil {
 		return ""
 	}
@@ -85,7 +84,7 @@ func (j *Journal) Store(layout int32, first storage.TxID, count int64, records [
 	}
 	j.warned = false
 
-	c, next := j.cache, first+storage.TxID(count)
+	c, next := j.cache, first+editlog.TxID(count)
 	var data []byte
 	if len(records) > c.blockSize { // copied without the lock, as it may take long
 		data = make([]byte, len(records))
@@ -122,7 +121,7 @@ func (j *Journal) Store(layout int32, first storage.TxID, count int64, records [
 }
 
 // check returns why a batch cannot be kept: it must fit, and be cut into operations later.
-func (j *Journal) check(layout int32, first storage.TxID, count int64, records []byte) error {
+func (j *Journal) check(layout int32, first editlog.TxID, count int64, records []byte) error {
 	if !editlog.HasLengths(layout) {
 		return fmt.Errorf("operations of layout version %d have no length", layout)
 	}
@@ -165,7 +164,7 @@ func (c *Cache) remove(b *block) {
 func (j *Journal) Clear() { j.DropFrom(math.MinInt64) }
 
 // DropFrom forgets the transactions from first on.
-func (j *Journal) DropFrom(first storage.TxID) {
+func (j *Journal) DropFrom(first editlog.TxID) {
 	if j == nil {
 		return
 	}
@@ -174,7 +173,7 @@ func (j *Journal) DropFrom(first storage.TxID) {
 	j.dropFrom(first)
 }
 
-func (j *Journal) dropFrom(first storage.TxID) {
+func (j *Journal) dropFrom(first editlog.TxID) {
 	last := j.last()
 	for ; last != nil && last.first >= first; last = j.last() {
 		j.blocks[len(j.blocks)-1] = nil

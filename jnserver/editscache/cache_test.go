@@ -12,12 +12,11 @@ import (
 	"testing"
 
 	"gojn/internal/base/javaerr"
-	"gojn/internal/core/storage"
 	"gojn/storage/editlog"
 )
 
 // op is an operation with a body of n bytes; what is in it depends on the seed too.
-func op(tx storage.TxID, n int, seed byte) []byte {
+func op(tx editlog.TxID, n int, seed byte) []byte {
 	b := binary.BigEndian.AppendUint32([]byte{7}, uint32(8+n+4))
 	b = binary.BigEndian.AppendUint64(b, uint64(tx))
 	body := len(b)
@@ -29,38 +28,38 @@ func op(tx storage.TxID, n int, seed byte) []byte {
 }
 
 // ops are the operations first to last, all of size bytes.
-func ops(first, last storage.TxID, size int) (b []byte) {
+func ops(first, last editlog.TxID, size int) (b []byte) {
 	for tx := first; tx <= last; tx++ {
 		b = append(b, op(tx, size-editlog.MinFrameLen, 0)...)
 	}
 	return b
 }
 
-func (j *Journal) put(first, last storage.TxID, size int) string {
+func (j *Journal) put(first, last editlog.TxID, size int) string {
 	return j.Store(-67, first, int64(last-first+1), ops(first, last, size))
 }
 
 // naiveCache is what a cache could hold if it had no capacity.
 type naiveCache struct {
 	layout int32
-	first  storage.TxID
+	first  editlog.TxID
 	ops    [][]byte
 }
 
-func (n *naiveCache) end() storage.TxID { return n.first + storage.TxID(len(n.ops)) - 1 }
+func (n *naiveCache) end() editlog.TxID { return n.first + editlog.TxID(len(n.ops)) - 1 }
 
-func (n *naiveCache) store(layout int32, first storage.TxID, batch [][]byte) {
+func (n *naiveCache) store(layout int32, first editlog.TxID, batch [][]byte) {
 	if len(n.ops) == 0 || n.layout != layout || n.end()+1 != first {
 		*n = naiveCache{layout: layout, first: first}
 	}
 	n.ops = append(n.ops, batch...)
 }
 
-func (n *naiveCache) dropFrom(first storage.TxID) {
+func (n *naiveCache) dropFrom(first editlog.TxID) {
 	n.ops = n.ops[:max(0, min(len(n.ops), int(first-n.first)))]
 }
 
-func (n *naiveCache) bytes(since storage.TxID, count int64) []byte {
+func (n *naiveCache) bytes(since editlog.TxID, count int64) []byte {
 	b := editlog.AppendHeader(nil, n.layout)
 	for i := range count {
 		b = append(b, n.ops[int64(since-n.first)+i]...)
@@ -117,18 +116,18 @@ func TestAnswersAreWhatWasStored(t *testing.T) {
 				}
 				clear(joined) // the cache has its own copy
 			case dice < 60:
-				first := n.first + storage.TxID(r.IntN(len(n.ops)+2))
+				first := n.first + editlog.TxID(r.IntN(len(n.ops)+2))
 				j.DropFrom(first)
 				n.dropFrom(first)
 			case dice < 61:
 				j.Clear()
 				n.dropFrom(n.first)
 			default:
-				since := n.first - 1 + storage.TxID(r.IntN(len(n.ops)+3))
+				since := n.first - 1 + editlog.TxID(r.IntN(len(n.ops)+3))
 				if len(j.blocks) > 0 && r.IntN(3) > 0 {
-					since = j.blocks[0].first + storage.TxID(r.IntN(int(n.end()-j.blocks[0].first)+1))
+					since = j.blocks[0].first + editlog.TxID(r.IntN(int(n.end()-j.blocks[0].first)+1))
 				}
-				last := min(since+storage.TxID(r.IntN(20)), max(n.end(), since))
+				last := min(since+editlog.TxID(r.IntN(20)), max(n.end(), since))
 				e, err := j.Retrieve(since, last)
 				if held := len(j.blocks) > 0 && since >= j.blocks[0].first && since <= n.end(); held != (err == nil) {
 					t.Fatalf("seed %d: %d to %d of %d to %d: %v", seed, since, last, n.first, n.end(), err)
@@ -141,7 +140,7 @@ func TestAnswersAreWhatWasStored(t *testing.T) {
 				if want := n.bytes(since, e.Count); !bytes.Equal(got, want) || e.Bytes != int64(len(want)) {
 					t.Fatalf("seed %d: %d from %d on: %d bytes, want %d", seed, e.Count, since, len(got), len(want))
 				}
-				if end := since + storage.TxID(e.Count) - 1; end != last || e.Newest != (end == n.end()) {
+				if end := since + editlog.TxID(e.Count) - 1; end != last || e.Newest != (end == n.end()) {
 					t.Fatalf("seed %d: an answer of %d to %d ends at %d, the cache at %d: %t", seed, since, last, end, n.end(), e.Newest)
 				}
 				answers, copies = append(answers, e.Parts...), append(copies, got)
@@ -160,20 +159,20 @@ func TestAnswersAreWhatWasStored(t *testing.T) {
 }
 
 // randomBatch returns a batch that mostly goes on where n ends, seldom one of another layout, after a gap or with a long operation.
-func randomBatch(r *rand.Rand, n *naiveCache, longest int) (layout int32, first storage.TxID, batch [][]byte) {
+func randomBatch(r *rand.Rand, n *naiveCache, longest int) (layout int32, first editlog.TxID, batch [][]byte) {
 	layout, first = n.layout, n.end()+1
 	if layout == 0 || r.IntN(60) == 0 {
 		layout = -60 - int32(r.IntN(8))
 	}
 	if r.IntN(40) == 0 {
-		first += storage.TxID(r.IntN(5))
+		first += editlog.TxID(r.IntN(5))
 	}
 	for k := range 1 + r.IntN(6) {
 		size := r.IntN(60)
 		if r.IntN(200) == 0 {
 			size = r.IntN(longest)
 		}
-		batch = append(batch, op(first+storage.TxID(k), size, byte(r.IntN(256))))
+		batch = append(batch, op(first+editlog.TxID(k), size, byte(r.IntN(256))))
 	}
 	return layout, first, batch
 }
@@ -182,7 +181,7 @@ func randomBatch(r *rand.Rand, n *naiveCache, longest int) (layout int32, first 
 func TestCacheMisses(t *testing.T) {
 	const size = 100
 	evicting := func(c *Journal) { // of which the last 15 stay
-		for tx := storage.TxID(10); tx < 40; tx++ {
+		for tx := editlog.TxID(10); tx < 40; tx++ {
 			c.put(tx, tx, size)
 		}
 	}
@@ -192,7 +191,7 @@ func TestCacheMisses(t *testing.T) {
 	const empty = "Cache is empty; either it was never written to or the last write overflowed the cache capacity."
 	for name, tc := range map[string]struct {
 		history func(c *Journal)
-		since   storage.TxID
+		since   editlog.TxID
 		text    string
 		amount  int64
 	}{
@@ -269,7 +268,7 @@ func TestOldestGoFirst(t *testing.T) {
 	c := New(8 << 20)
 	idle, busy := c.Journal(), c.Journal()
 	idle.put(1, 100, 200)
-	next := storage.TxID(1)
+	next := editlog.TxID(1)
 	write := func(bytes int) {
 		for range bytes / 20_000 {
 			busy.put(next, next+99, 200)
@@ -293,7 +292,7 @@ func TestOldestGoFirst(t *testing.T) {
 func TestMostMemoryHoldsEdits(t *testing.T) {
 	for _, sizes := range [][]int{{50}, {300}, {1900}, {2100}, {5000}, {40_000}, {200_000}, {100, 3000}, {100, 100, 5000}, {100, 20_000}} {
 		j := New(2 << 20).Journal()
-		for tx := storage.TxID(1); tx < 1000 || j.blocks[0].first == 1; tx++ {
+		for tx := editlog.TxID(1); tx < 1000 || j.blocks[0].first == 1; tx++ {
 			j.put(tx, tx, sizes[int(tx)%len(sizes)])
 		}
 		payload := 0
@@ -309,12 +308,12 @@ func TestMostMemoryHoldsEdits(t *testing.T) {
 // TestEditsAnswerSize: an answer has all that was asked for, however many bytes that is, as with Java.
 func TestEditsAnswerSize(t *testing.T) {
 	j := New(64 << 20).Journal()
-	for tx := storage.TxID(1); tx <= 20_000; tx += 100 {
+	for tx := editlog.TxID(1); tx <= 20_000; tx += 100 {
 		j.put(tx, tx+99, 300)
 	}
 	j.put(20_001, 20_001, 5<<20)
 	j.put(20_002, 20_003, 300)
-	for since, want := range map[storage.TxID]int64{1: 20_003, 10_051: 9953, 20_001: 3, 20_002: 2} {
+	for since, want := range map[editlog.TxID]int64{1: 20_003, 10_051: 9953, 20_001: 3, 20_002: 2} {
 		e, err := j.Retrieve(since, 20_003)
 		if err != nil || e.Count != want {
 			t.Errorf("%d from %d on, want %d (%v)", e.Count, since, want, err)
@@ -334,32 +333,32 @@ func TestConcurrentReaders(t *testing.T) {
 		c := shared.Journal()
 		writers.Go(func() {
 			r := rand.New(rand.NewPCG(1, 2))
-			next, size := storage.TxID(1), 90
+			next, size := editlog.TxID(1), 90
 			for range 1000 {
 				switch r.IntN(40) {
 				case 0:
-					next -= storage.TxID(r.IntN(20))
+					next -= editlog.TxID(r.IntN(20))
 					next = max(next, 1)
 					size = 50 + r.IntN(100) // what is dropped is written again, with other bytes
 					c.DropFrom(next)
 				case 1:
 					c.Clear()
 				}
-				n := storage.TxID(1 + r.IntN(30))
+				n := editlog.TxID(1 + r.IntN(30))
 				c.put(next, next+n-1, size)
 				next += n
 			}
 		})
 		readers.Go(func() {
 			r := rand.New(rand.NewPCG(3, 4))
-			since := storage.TxID(1)
+			since := editlog.TxID(1)
 			for {
 				select {
 				case <-stop:
 					return
 				default:
 				}
-				e, err := c.Retrieve(since, since+storage.TxID(r.IntN(100)))
+				e, err := c.Retrieve(since, since+editlog.TxID(r.IntN(100)))
 				if err != nil {
 					if _, scanErr := fmt.Sscanf(err.Error(), "Oldest txn ID available in the cache is %d,", &since); scanErr != nil {
 						since = 1
@@ -372,7 +371,7 @@ func TestConcurrentReaders(t *testing.T) {
 					t.Errorf("%d from %d on: %+v, %v", e.Count, since, s, err)
 					return
 				}
-				since += storage.TxID(e.Count)
+				since += editlog.TxID(e.Count)
 			}
 		})
 	}

@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"gojn/internal/base/javaerr"
-	"gojn/internal/core/storage"
 	"gojn/storage/editlog"
 )
 
@@ -30,7 +29,7 @@ type Miss struct {
 }
 
 // NewMiss returns a Miss with a formatted text.
-func NewMiss(distance storage.TxID, format string, args ...any) *Miss {
+func NewMiss(distance editlog.TxID, format string, args ...any) *Miss {
 	return &Miss{text: fmt.Sprintf(format, args...), Distance: int64(distance)}
 }
 
@@ -41,7 +40,7 @@ func (m *Miss) JavaClass() string { return string(javaerr.CacheMiss) }
 
 // Retrieve returns the transactions from since to last, or the first of them if not all are here (Java retrieveEdits).
 // The error is a *Miss, or an IOException if last is below since.
-func (j *Journal) Retrieve(since, last storage.TxID) (Edits, error) {
+func (j *Journal) Retrieve(since, last editlog.TxID) (Edits, error) {
 	layout, blocks, newest, err := j.find(since, last)
 	if err != nil {
 		return Edits{}, err
@@ -65,12 +64,12 @@ func (j *Journal) Retrieve(since, last storage.TxID) (Edits, error) {
 		e.Bytes += int64(len(data))
 		e.Holds += b.size
 	}
-	e.Newest = since+storage.TxID(e.Count) == newest+1
+	e.Newest = since+editlog.TxID(e.Count) == newest+1
 	return e, nil
 }
 
 // find returns copies of the blocks for an answer, and the newest transaction.
-func (j *Journal) find(since, last storage.TxID) (layout int32, found []block, newest storage.TxID, err error) {
+func (j *Journal) find(since, last editlog.TxID) (layout int32, found []block, newest editlog.TxID, err error) {
 	j.cache.mu.Lock()
 	defer j.cache.mu.Unlock()
 	if len(j.blocks) == 0 {
@@ -91,7 +90,7 @@ func (j *Journal) find(since, last storage.TxID) (layout int32, found []block, n
 	if err != nil {
 		return 0, nil, 0, err
 	}
-	at, _ := slices.BinarySearchFunc(j.blocks, since+1, func(b *block, next storage.TxID) int { return cmp.Compare(b.next, next) })
+	at, _ := slices.BinarySearchFunc(j.blocks, since+1, func(b *block, next editlog.TxID) int { return cmp.Compare(b.next, next) })
 	for ; at < len(j.blocks) && j.blocks[at].first <= last; at++ {
 		found = append(found, *j.blocks[at])
 	}

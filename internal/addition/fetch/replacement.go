@@ -180,7 +180,7 @@ func keepAside(d storage.Files, why storage.Reason, path, suffix string) error {
 	if err := d.FS().Link(path, path+suffix); err != nil {
 		return err
 	}
-	return d.FS().SyncDir(d.CurrentDir())
+	return d.SyncCurrent()
 }
 
 // replaceInPrevious replaces each link to the damaged file in previous/ by one to the download. There the segment may have the

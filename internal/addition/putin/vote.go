@@ -187,7 +187,7 @@ func (g *Guard) BeforeWriter() error {
 	if err := g.writeBack(storage.WriterName); err != nil {
 		return err
 	}
-	if err := errors.Join(d.RemoveIfThere(d.SegmentPath(RefusedName)), d.FS().SyncDir(d.CurrentDir())); err != nil {
+	if err := errors.Join(d.RemoveIfThere(d.SegmentPath(RefusedName)), d.SyncCurrent()); err != nil {
 		return err
 	}
 	g.refused = refusal{}

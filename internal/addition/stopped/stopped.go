@@ -175,7 +175,7 @@ func (r *Dir) Install(s storage.Segment, write func(io.Writer) error) error {
 	if err != nil {
 		return err
 	}
-	return r.d.FS().SyncDir(r.d.CurrentDir())
+	return r.d.SyncCurrent()
 }
 
 // MoveAside leaves a journal that is not formatted.

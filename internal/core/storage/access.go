@@ -62,7 +62,7 @@ func (a Access) NoteDispute(err error, from string) { a.noteDispute(err, from) }
 
 // SyncNames syncs current/. If that fails it is repeated before the next decision.
 func (a Access) SyncNames() error {
-	err := a.syncCurrent()
+	err := a.SyncCurrent()
 	a.unsynced = a.unsynced || err != nil
 	return err
 }

@@ -106,5 +106,7 @@ func (f Files) RemoveIfThere(name string) error {
 	return err
 }
 
-func (f Files) syncRoot() error    { return f.fs.SyncDir(f.root) }
-func (f Files) syncCurrent() error { return f.fs.SyncDir(f.CurrentDir()) }
+func (f Files) syncRoot() error { return f.fs.SyncDir(f.root) }
+
+// SyncCurrent makes the names in current/ durable.
+func (f Files) SyncCurrent() error { return f.fs.SyncDir(f.CurrentDir()) }

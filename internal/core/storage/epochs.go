@@ -83,7 +83,7 @@ func (d *Dir) persistCommitted() error {
 	if err := d.committed.Persist(); err != nil {
 		return err
 	}
-	return d.syncCurrent()
+	return d.SyncCurrent()
 }
 
 func (d *Dir) setEpoch(f *smallfile.PersistentLong, e Epoch) error {

@@ -31,7 +31,7 @@ func (d *Dir) change(do func() error, update func([]Segment) []Segment) error {
 		if err := do(); err != nil {
 			return err
 		}
-		return d.syncCurrent()
+		return d.SyncCurrent()
 	}, update)
 }
 
@@ -73,7 +73,7 @@ func (d *Dir) settle() error {
 	if d.settled() {
 		return nil
 	}
-	err := d.syncCurrent()
+	err := d.SyncCurrent()
 	d.unsynced = err != nil
 	if err == nil {
 		_, err = d.showArrived()

@@ -83,7 +83,7 @@ func (w *Download) Finish() error {
 	}
 	err := FilesOf(w.d.fs, w.d.root).Place(OnCall("acceptRecovery"), w.draft, w.path) // no Alteration: it is no segment yet
 	if err == nil {
-		err = w.d.syncCurrent()
+		err = w.d.SyncCurrent()
 	}
 	w.draft.err, w.finished = err, err == nil
 	return err

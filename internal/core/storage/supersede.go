@@ -213,7 +213,7 @@ func (d *Dir) showArrived() (aside []Segment, err error) {
 		d.arrived = Without(twins, d.Segments())
 	}
 	if len(aside) > 0 { // a start could not always tell that it may repeat the renames
-		syncErr := d.syncCurrent()
+		syncErr := d.SyncCurrent()
 		d.unsynced, err = syncErr != nil, errors.Join(err, syncErr)
 	}
 	return aside, err

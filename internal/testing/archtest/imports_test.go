@@ -32,10 +32,10 @@ var layers = [][]string{
 	{"internal/cluster/quorum"},
 	{"internal/addition"},
 	{"storage/reserve"},
-	{"internal/core"},
+	{"internal/core", "hadooprpc", "internal/config"},
 	{"jnserver/editscache"},
 	{"storage/smallfile"},
-	{"hadooprpc", "storage/editlog", "storage/vfs", "internal/config"},
+	{"storage/editlog", "storage/vfs"},
 	{"internal/fault"},
 	{"qjournalpb", "internal/base", "internal/testing/frame", "internal/testing/recovery"},
 }
