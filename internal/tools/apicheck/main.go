@@ -1,6 +1,10 @@
 // Command apicheck fails if code that compiles with the exported packages of an earlier commit does not compile with those of the
 // working tree. It writes a Go file that uses everything the earlier commit exports, with its types, and lets the compiler look at
-// it: an alias, a forwarding method and a new method of an interface are no change for a caller.
+// it. An alias and a forwarding method are no change for a caller. Another value or type of a constant is one, and so is a new method
+// of an interface that a caller can implement: one whose methods are all exported and have only types that a caller can write.
+//
+// A type of an internal package that the commit exports by an alias is checked under that alias, with its fields and methods. Of a
+// signature or a field with any other internal or unexported type, only the name is checked.
 //
 //	go run -C internal/tools ./apicheck COMMIT
 //
@@ -25,7 +29,7 @@ import (
 
 const advice = `
 What commit %.7s exports must go on compiling. Add what is missing to deprecated.go of its package: an alias or a forwarding function or
-method, with the comment "// Deprecated: use X."
+method, with the comment "// Deprecated: use X." Give a constant its value and type back. Put a new method into a new interface.
 `
 
 func main() {
@@ -136,7 +140,7 @@ func compile(repo, tmp, source string) (string, error) {
 	if err != nil && !bytes.Contains(out, []byte("use.go:")) { // the packages themselves do not compile
 		return "", fmt.Errorf("%w\n%s", err, out)
 	}
-	return readable(string(out)), nil
+	return readable(string(out), source), nil
 }
 
 func run(dir, name string, args ...string) (string, error) {

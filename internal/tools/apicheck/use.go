@@ -1,46 +1,76 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
+	"go/constant"
 	"go/types"
 	"maps"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 )
 
 // uses is Go source that uses exported names.
 type uses struct {
-	imports map[string]bool
+	imports map[string]*types.Package  // by the name that the file gives them
+	aliases map[*types.TypeName]string // the exported alias of each type that a caller cannot write otherwise
 	lines   strings.Builder
 }
 
+// helpers are what the checks of constants need. Only an untyped constant can be assigned to one of these types.
+const helpers = `
+type untypedBool bool
+type untypedString string
+type untypedNumber complex128
+func addressOf[T any](v T) *T { return &v }
+`
+
 // useAll returns a Go file that uses everything that the packages export.
 func useAll(packages []*types.Package) string {
-	u := &uses{imports: make(map[string]bool)}
+	u := &uses{imports: make(map[string]*types.Package), aliases: make(map[*types.TypeName]string)}
+	var exported []types.Object
 	for _, p := range packages {
 		for _, name := range p.Scope().Names() {
 			if object := p.Scope().Lookup(name); object.Exported() {
-				u.object(object)
+				exported = append(exported, object)
+				u.noteAlias(object)
 			}
 		}
 	}
+	for _, object := range exported {
+		u.object(object)
+	}
 	var file strings.Builder
 	file.WriteString("package apiuse\n\n")
-	for _, path := range slices.Sorted(maps.Keys(u.imports)) {
-		if strings.Contains(u.lines.String(), alias(path)+".") {
-			fmt.Fprintf(&file, "import %s %q\n", alias(path), path)
+	for _, name := range slices.Sorted(maps.Keys(u.imports)) {
+		if strings.Contains(u.lines.String(), name+".") {
+			fmt.Fprintf(&file, "import %s %q\n", name, u.imports[name].Path())
 		}
 	}
-	return file.String() + u.lines.String()
+	return file.String() + helpers + u.lines.String()
+}
+
+// noteAlias remembers o if it is the first alias of a type that a caller cannot write by its own name.
+func (u *uses) noteAlias(o types.Object) {
+	if name, ok := o.(*types.TypeName); !ok || !name.IsAlias() {
+		return
+	}
+	target, ok := types.Unalias(o.Type()).(*types.Named)
+	if !ok || target.Obj().Pkg() == nil || target.TypeArgs().Len() > 0 {
+		return
+	}
+	if unnameable.MatchString(u.name(target.Obj())) && u.aliases[target.Obj()] == "" {
+		u.aliases[target.Obj()] = u.name(o)
+	}
 }
 
 func (u *uses) object(o types.Object) {
-	name := alias(o.Pkg().Path()) + "." + o.Name()
-	u.imports[o.Pkg().Path()] = true
+	name := u.name(o)
 	switch o := o.(type) {
 	case *types.Const:
-		u.add("const _ = %s", name)
+		u.constant(name, o)
 	case *types.Var:
 		u.typed(o.Type(), "var _ *%s = &"+name, "var _ = &"+name)
 	case *types.Func:
@@ -51,9 +81,58 @@ func (u *uses) object(o types.Object) {
 		}
 	case *types.TypeName:
 		u.add("var _ %s", name)
-		if !o.IsAlias() { // otherwise its members are those of another name
-			u.members(name, o.Type())
+		t := types.Unalias(o.Type())
+		if _, named := t.(*types.Named); !named || u.text(t) == name { // otherwise its members are those of another name
+			u.members(name, t)
 		}
+	}
+}
+
+// constant uses a constant with its value and its type. If the value differs, the map has the key false twice.
+func (u *uses) constant(name string, c *types.Const) {
+	u.add("const _ = %s", name)
+	u.add("var _ = map[bool]int{false: 0, %s == %s: 1}"+remark+"the value of %[1]s was %[3]s", name, literal(c.Val()), c.Val())
+	was := remark + "the type of " + name + " was "
+	basic, ok := c.Type().(*types.Basic)
+	if !ok || basic.Info()&types.IsUntyped == 0 {
+		u.typed(c.Type(), "var _ *%s = addressOf("+name+")"+was+"%[1]s", "")
+		return
+	}
+	was += basic.Name()
+	switch {
+	case basic.Info()&types.IsBoolean != 0:
+		u.add("const _ untypedBool = %s%s", name, was)
+	case basic.Info()&types.IsString != 0:
+		u.add("const _ untypedString = %s%s", name, was)
+	default: // zero fits into the default type, which the value need not
+		u.add("const _ untypedNumber = %s * 0%s", name, was)
+		u.add("var _ *%s = addressOf(%s * 0)%s", types.Default(basic), name, was)
+	}
+}
+
+// literal is an expression with exactly that value.
+func literal(v constant.Value) string {
+	switch v.Kind() {
+	case constant.Float: // it may be written as a fraction of two integers
+		return "1.0*" + v.ExactString()
+	case constant.Complex:
+		return "complex(" + literal(constant.Real(v)) + ", " + literal(constant.Imag(v)) + ")"
+	default:
+		return v.ExactString()
+	}
+}
+
+// implement uses a value with just the methods of an interface as that interface, if a caller can declare such a value.
+func (u *uses) implement(name string, i *types.Interface) {
+	var methods []string
+	for m := range i.Methods() {
+		if !m.Exported() {
+			return
+		}
+		methods = append(methods, m.Name()+strings.TrimPrefix(u.text(m.Type()), "func"))
+	}
+	if list := strings.Join(methods, "; "); !unnameable.MatchString(list) {
+		u.add("func _(x interface{ %s }) %s { return x }"+remark+"callers may implement %[2]s", list, name)
 	}
 }
 
@@ -73,6 +152,7 @@ func (u *uses) members(name string, t types.Type) {
 	pointer := t
 	switch under := t.Underlying().(type) {
 	case *types.Interface:
+		u.implement(name, under)
 	case *types.Struct:
 		for f := range under.Fields() {
 			if f.Exported() {
@@ -108,12 +188,30 @@ func (u *uses) typed(t types.Type, with, without string) {
 	}
 }
 
-// text is the type as the file writes it.
+// qualified is a name with its package, as the file writes it.
+var qualified = regexp.MustCompile(`\bgojn_\w+\.\w+`)
+
+// text is the type as the file writes it. What a caller cannot write by its own name is written by its exported alias, if it has one.
 func (u *uses) text(t types.Type) string {
-	return types.TypeString(t, func(p *types.Package) string {
-		u.imports[p.Path()] = true
-		return alias(p.Path())
+	return qualified.ReplaceAllStringFunc(types.TypeString(t, u.qualifier), func(s string) string {
+		from, name, _ := strings.Cut(s, ".")
+		if !unnameable.MatchString(s) || u.imports[from] == nil {
+			return s
+		}
+		o, ok := u.imports[from].Scope().Lookup(name).(*types.TypeName)
+		if ok && o.IsAlias() {
+			return u.text(types.Unalias(o.Type()))
+		}
+		return cmp.Or(u.aliases[o], s)
 	})
+}
+
+// name is the object's own name with its package.
+func (u *uses) name(o types.Object) string { return u.qualifier(o.Pkg()) + "." + o.Name() }
+
+func (u *uses) qualifier(p *types.Package) string {
+	u.imports[alias(p.Path())] = p
+	return alias(p.Path())
 }
 
 func (u *uses) add(format string, args ...any) { fmt.Fprintf(&u.lines, format+"\n", args...) }
@@ -124,12 +222,24 @@ func alias(path string) string {
 }
 
 var (
-	position = regexp.MustCompile(`(?m)^\S*use\.go:\d+:\d+: `)
+	position = regexp.MustCompile(`(?m)^\S*use\.go:(\d+):\d+: (.*)$`)
 	imported = regexp.MustCompile(`\bgojn_(\w+)\.`)
 )
 
-// readable is the compiler's output without positions, with packages as they are called usually.
-func readable(out string) string {
-	out = position.ReplaceAllString(out, "  ")
+// remark begins what a line of the file says to the reader if the compiler complains of it.
+const remark = " // apicheck: "
+
+// readable is the compiler's output for source with remarks in place of positions, and with packages as they are called usually.
+func readable(out, source string) string {
+	lines := strings.Split(source, "\n")
+	out = position.ReplaceAllStringFunc(out, func(s string) string {
+		m := position.FindStringSubmatch(s)
+		if n, err := strconv.Atoi(m[1]); err == nil && n >= 1 && n <= len(lines) {
+			if _, said, ok := strings.Cut(lines[n-1], remark); ok {
+				return "  " + said + ": " + m[2]
+			}
+		}
+		return "  " + m[2]
+	})
 	return imported.ReplaceAllStringFunc(out, func(s string) string { return strings.ReplaceAll(strings.TrimPrefix(s, "gojn_"), "_", "/") })
 }

@@ -50,3 +50,12 @@ func (*S) Close() error { return nil }
 		t.Errorf("unexported names are used:\n%s", got)
 	}
 }
+
+// TestReadable: a complaint begins with the remark of its line, since the compiler's words do not name a constant that has changed.
+func TestReadable(t *testing.T) {
+	source := "package apiuse\nvar _ = 0" + remark + "the value of gojn_a_b.C was 1\n"
+	got := readable("x/use.go:2:9: duplicate key\nx/use.go:1:1: undefined: gojn_a.F\n", source)
+	if want := "  the value of a/b.C was 1: duplicate key\n  undefined: a.F\n"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
