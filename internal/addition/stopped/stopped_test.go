@@ -1,0 +1,42 @@
+package stopped_test
+
+import (
+	"errors"
+	"testing"
+	"time"
+
+	"gojn/internal/addition/dirtest"
+	"gojn/internal/addition/stopped"
+	"gojn/internal/core/storage"
+	st "gojn/internal/core/storage/storagetest"
+	"gojn/storage/vfs"
+)
+
+// TestPromiseKeepsTheMarkOfARepair: a node that is started between the steps of a repair leaves the note that the repair has taken its vote.
+func TestPromiseKeepsTheMarkOfARepair(t *testing.T) {
+	mem := st.Formatted(t).Remove("current/last-promised-epoch").Settled()
+	r, err := stopped.Lock(mem, st.RootDir, "a test", time.Time{})
+	st.Must(t, err)
+	st.Must(t, errors.Join(r.Wipe(true, 3), r.Close()))
+	d := dirtest.MustOpen(t, mem)
+	st.Must(t, errors.Join(d.SetPromisedEpoch(2), d.Close()))
+	if c, err := storage.ViewOf(mem, st.RootDir).Contents(); err != nil || !c.Withheld || !c.Forgot || c.ForgotAt != 3 {
+		t.Errorf("%+v, %v", c, err)
+	}
+}
+
+// TestJournalWithANameNodesVersion: a journal into which a NameNode's VERSION was copied is damaged, and can be locked for a repair.
+func TestJournalWithANameNodesVersion(t *testing.T) {
+	disk := st.NewDisk(t).Served("3.4.2").Put("current/VERSION", "storageType=NAME_NODE\n")
+	r, err := stopped.Lock(disk.Mem, st.RootDir, "1@host", st.FixedNow())
+	st.Must(t, err)
+	st.Must(t, r.Close())
+}
+
+// TestOthersDirectoryIsNotRepaired: the directory of a NameNode or a DataNode is not locked for a repair, and no addition changes it.
+func TestOthersDirectoryIsNotRepaired(t *testing.T) {
+	dirtest.Rig.LeavesOthersAlone(t, func(fsys vfs.FS) error {
+		_, err := stopped.Lock(fsys, st.RootDir, "1@host", st.FixedNow())
+		return err
+	})
+}

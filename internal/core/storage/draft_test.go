@@ -1,0 +1,42 @@
+package storage_test
+
+import (
+	"errors"
+	"testing"
+
+	"gojn/internal/core/storage"
+	st "gojn/internal/core/storage/storagetest"
+)
+
+// TestDraft: only a finished draft gets its name, and nothing is written to one after Finish or after an error.
+func TestDraft(t *testing.T) {
+	const from, to = st.RootDir + "/draft", st.RootDir + "/placed"
+	for _, fails := range []string{"", "writeat", "sync"} {
+		mem := st.NewDisk(t).Settled()
+		fsys, failing := st.FailingAt(mem, fails, "draft")
+		files := storage.FilesOf(fsys, st.RootDir)
+		w, why := storage.NewDraft(fsys, from), storage.OnCall("a test")
+		_, err := w.Write([]byte("edits"))
+		st.Must(t, err)
+		if files.Place(why, w, to) == nil || st.Has(t, mem, to) {
+			t.Fatal("a draft that is not finished was placed")
+		}
+
+		*failing = true
+		_, writeErr := w.Write(nil)
+		if err := errors.Join(writeErr, w.Finish()); (err == nil) != (fails == "") || w.Finished() != (fails == "") {
+			t.Errorf("%q fails: %v, finished: %t", fails, err, w.Finished())
+		}
+		*failing = false
+		if n, err := w.Write([]byte("more")); n != 0 || err == nil || st.ReadFrom(t, mem, from) != "edits" {
+			t.Errorf("%q fails: %d more bytes were written: %v", fails, n, err)
+		}
+		if w.Finish() == nil {
+			t.Errorf("%q fails: a second Finish succeeds", fails)
+		}
+		if err := files.Place(why, w, to); (err == nil) != (fails == "") || st.Has(t, mem, to) != (fails == "") {
+			t.Errorf("%q fails: placed: %v", fails, err)
+		}
+		st.Must(t, w.Close())
+	}
+}

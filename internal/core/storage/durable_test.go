@@ -1,0 +1,348 @@
+package storage_test
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"os"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"gojn/internal/core/storage"
+	st "gojn/internal/core/storage/storagetest"
+	"gojn/internal/testing/frame"
+	"gojn/storage/editlog"
+	"gojn/storage/vfs"
+)
+
+// evictions are what becomes of pages that a failed sync has lost.
+var evictions = map[string]func() bool{
+	"kept in memory": nil,
+	"evicted":        func() bool { return true },
+	"some evicted":   everySecond(),
+}
+
+func everySecond() func() bool {
+	n := 0
+	return func() bool { n++; return n%2 == 0 }
+}
+
+// endOnDisk is where a segment in progress at 10 would end after a power cut.
+func endOnDisk(t *testing.T, mem *vfs.Mem) editlog.Scan {
+	t.Helper()
+	data := []byte(st.ReadFrom(t, mem.CrashClone(nil), st.RootDir+"/"+st.InProgress(10)))
+	scan, err := editlog.ScanSegment(bytes.NewReader(data), int64(len(data)))
+	st.Must(t, err)
+	return scan
+}
+
+// TestScanMakesDurable: after a failed sync, also of an earlier process, whatever Scan returns of the segment is on the disk, and readers
+// get that and no more.
+func TestScanMakesDurable(t *testing.T) {
+	for name, evict := range evictions {
+		for _, restart := range []bool{false, true} {
+			t.Run(fmt.Sprintf("%s, restart %t", name, restart), func(t *testing.T) {
+				mem, d, ops := st.LostSyncDir(t, evict)
+				if restart {
+					st.Must(t, d.Close())
+					d = st.MustOpen(t, mem)
+				}
+				s, _, err := d.Find(10)
+				st.Must(t, err)
+				if d.Sound(s) {
+					t.Error("sound after a failed sync")
+				}
+				if r, err := d.OpenSegment(s); err == nil {
+					t.Errorf("readers are shown %d bytes of what may not last", r.Visible)
+				}
+				scan, err := d.Scan(s)
+				st.Must(t, err)
+				if scan.End < 10 || !d.Sound(s) {
+					t.Errorf("the scan ends at %d, sound %t", scan.End, d.Sound(s))
+				}
+				if left := endOnDisk(t, mem); left.End != scan.End {
+					t.Errorf("scanned up to %d, a power cut leaves %d", scan.End, left.End)
+				}
+				r, err := d.OpenSegment(s)
+				st.Must(t, err)
+				defer r.File.Close()
+				if shown, err := editlog.ScanSegment(r.File, r.Visible); err != nil || shown.End != scan.End {
+					t.Errorf("readers get up to %d, %v; scanned up to %d", shown.End, err, scan.End)
+				}
+				*ops = nil
+				again, err := d.Scan(s)
+				if err != nil || again != scan {
+					t.Errorf("the second scan: %+v, %v", again, err)
+				}
+				for _, op := range *ops {
+					if op.Kind == "writeat" {
+						t.Errorf("written again: %v", op)
+					}
+				}
+				st.Must(t, d.Finalize(s, scan.End))
+			})
+		}
+	}
+}
+
+// TestUnsyncedSegmentIsWrittenFirst: a segment that another process wrote and did not sync is durable once it was scanned.
+func TestUnsyncedSegmentIsWrittenFirst(t *testing.T) {
+	for _, name := range []string{st.InProgress(10), st.Finalized(10, 12)} {
+		t.Run(name, func(t *testing.T) {
+			mem := st.Formatted(t).Settled()
+			st.WriteTo(t, mem, st.RootDir+"/"+name, []byte(st.SegmentFile(10, 12)))
+			d := st.MustOpen(t, mem)
+			s, _, err := d.Find(10)
+			st.Must(t, err)
+			for range 2 {
+				if scan, err := d.Scan(s); err != nil || scan.End != 12 || !d.Sound(s) {
+					t.Errorf("ends at %d, sound %t, %v", scan.End, d.Sound(s), err)
+				}
+			}
+			if got := st.ReadFrom(t, mem.CrashClone(nil), st.RootDir+"/"+name); got != st.SegmentFile(10, 12) {
+				t.Errorf("%d bytes are durable", len(got))
+			}
+		})
+	}
+}
+
+// TestScanFails: a Scan whose operation failed returns an error or what is on the disk, keeps what was synced before, and succeeds
+// the next time, also on a full disk, where the segment is written in place.
+func TestScanFails(t *testing.T) {
+	for name, evict := range evictions {
+		for _, full := range []bool{false, true} {
+			t.Run(fmt.Sprintf("%s, full disk %t", name, full), func(t *testing.T) {
+				for n := 1; scanFailsAt(t, evict, full, n); n += st.Sampled {
+				}
+			})
+		}
+	}
+}
+
+// scanFailsAt reports whether there is an n-th operation.
+func scanFailsAt(t *testing.T, evict func() bool, full bool, n int) bool {
+	t.Helper()
+	mem, d, _ := st.LostSyncDir(t, evict)
+	st.Must(t, d.Close())
+	count, hit := n, false // from when it is 0 again
+	d = st.MustOpen(t, vfs.Inject(mem, func(vfs.Op) error {
+		if count++; count != n {
+			return nil
+		}
+		hit = true
+		return &vfs.Lost{Err: st.ErrRefused}
+	}))
+	if full {
+		bytes, inodes := mem.Used()
+		mem.SetSpace(bytes, inodes, syscall.ENOSPC)
+	}
+	s, _, err := d.Find(10)
+	st.Must(t, err)
+	count, hit = 0, false
+	scan, err := d.Scan(s)
+	if !hit {
+		st.Must(t, err)
+		if n < 8 {
+			t.Errorf("only %d operations", n)
+		}
+		return false
+	}
+	if (err == nil) != d.Sound(s) || err != nil && !errors.Is(err, storage.ErrUnproven) {
+		t.Errorf("operation %d: sound %t after %v", n, d.Sound(s), err)
+	}
+	if left := endOnDisk(t, mem); left.End < 10 || err == nil && left.End != scan.End {
+		t.Errorf("operation %d: scanned up to %d, %v; a power cut leaves %d", n, scan.End, err, left.End)
+	}
+	count = n // none fails from now on
+	again, err := d.Scan(s)
+	st.Must(t, err)
+	if left := endOnDisk(t, mem); again.End < 10 || left.End != again.End {
+		t.Errorf("operation %d: the second try scans up to %d, a power cut leaves %d", n, again.End, left.End)
+	}
+	return true
+}
+
+// TestFoundDownloadIsDurable: the download of an accept that another process left takes the segment's place only if it is whole on the
+// disk, not in the page cache alone.
+func TestFoundDownloadIsDurable(t *testing.T) {
+	for name, evict := range evictions {
+		t.Run(name, func(t *testing.T) {
+			mem := st.Formatted(t).Settled()
+			mem.SetEviction(evict)
+			d := st.MustOpen(t, mem)
+			st.Must(t, d.SetPaxos(st.Accepted))
+			f, err := vfs.Inject(mem, func(op vfs.Op) error {
+				if op.Kind == "sync" {
+					return &vfs.Lost{Err: st.ErrRefused}
+				}
+				return nil
+			}).OpenFile(downloadPath, os.O_RDWR|os.O_CREATE, 0o644)
+			st.Must(t, err)
+			_, err = f.WriteAt([]byte(st.SegmentFile(7, 8)), 0)
+			st.Must(t, err)
+			if f.Sync() == nil {
+				t.Fatal("no error")
+			}
+			st.Must(t, f.Close())
+			renamed, err := d.CompleteAccept(st.Accepted)
+			st.Must(t, err)
+			st.Must(t, d.Settle())
+			left := st.ReadFrom(t, mem.CrashClone(nil), st.RootDir+"/"+st.InProgress(7))
+			if (left == st.SegmentFile(7, 8)) != renamed {
+				t.Errorf("renamed %t, a power cut leaves %d bytes", renamed, len(left))
+			}
+		})
+	}
+}
+
+// TestNewFileIsHidden: a reader that looked a segment up before it was started again gets nothing of the new file before that is
+// published.
+func TestNewFileIsHidden(t *testing.T) {
+	mem := st.Formatted(t).Settled()
+	var d *storage.Dir
+	var old storage.Segment
+	var early []*storage.SegmentReader
+	d = st.MustOpen(t, vfs.Inject(mem, func(op vfs.Op) error {
+		if d == nil || old.Name == "" || op.Kind != "syncdir" && op.Kind != "writeat" {
+			return nil
+		}
+		if r, err := d.OpenSegment(old); err == nil {
+			early = append(early, r)
+		}
+		return nil
+	}))
+	w, err := d.StartSegment(10, -67)
+	st.Must(t, err)
+	st.Must(t, w.Append(frame.Run(10, 10)))
+	st.Must(t, w.Sync())
+	w.Publish()
+	st.Must(t, w.Abort())
+	s, _, err := d.Find(10)
+	st.Must(t, err)
+	r, err := d.OpenSegment(s)
+	st.Must(t, err)
+	if scan, err := editlog.ScanSegment(r.File, r.Visible); err != nil || scan.End != 10 {
+		t.Fatalf("before: up to %d, %v", scan.End, err)
+	}
+	old = s
+	w, err = d.StartSegment(10, -67)
+	st.Must(t, err)
+	st.Must(t, w.Append(frame.Run(10, 11)))
+	old = storage.Segment{}
+	now, err := d.OpenSegment(s)
+	st.Must(t, err)
+	for _, r := range append(early, now) {
+		if r.Visible > editlog.HeaderLen {
+			t.Errorf("a reader is shown %d bytes of a file that is being made", r.Visible)
+		}
+	}
+	st.Must(t, w.Sync())
+	w.Publish()
+	now, err = d.OpenSegment(s)
+	st.Must(t, err)
+	if scan, err := editlog.ScanSegment(now.File, now.Visible); err != nil || scan.End != 11 {
+		t.Errorf("published: up to %d, %v", scan.End, err)
+	}
+}
+
+// TestFileIsReadOnce: after a start the last segment is read once, until its file is changed or replaced. It needs a file system with
+// times of changes.
+func TestFileIsReadOnce(t *testing.T) {
+	for name, change := range map[string]func(t *testing.T, file string, info os.FileInfo){
+		"written to": func(t *testing.T, file string, info os.FileInfo) {
+			st.Must(t, os.WriteFile(file, []byte(st.SegmentFile(7, 8)+"\xff"), 0o644))
+			st.Must(t, os.Truncate(file, info.Size()))
+			st.Must(t, os.Chtimes(file, time.Time{}, info.ModTime().Add(time.Second)))
+		},
+		"longer": func(t *testing.T, file string, info os.FileInfo) {
+			st.Must(t, os.WriteFile(file, []byte(st.SegmentFile(7, 8)+strings.Repeat("\xff", 100)), 0o644))
+			st.Must(t, os.Chtimes(file, time.Time{}, info.ModTime()))
+		},
+		"replaced": func(t *testing.T, file string, info os.FileInfo) {
+			st.Must(t, os.WriteFile(file+".new", []byte(st.SegmentFile(7, 8)), 0o644))
+			st.Must(t, os.Truncate(file+".new", info.Size()))
+			st.Must(t, os.Chtimes(file+".new", time.Time{}, info.ModTime()))
+			st.Must(t, os.Rename(file+".new", file))
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			o := st.OsOptions(t.TempDir())
+			d, err := storage.Open(o)
+			st.Must(t, err)
+			st.Must(t, d.Format(st.FixtureInfo, false))
+			st.Must(t, d.Close())
+			file := o.Root + "/" + st.InProgress(7)
+			st.Must(t, os.WriteFile(file, []byte(st.SegmentFile(7, 9)), 0o644))
+			reads := 0
+			o.FS = vfs.Inject(vfs.OS(), func(op vfs.Op) error {
+				if op.Kind == "readat" && strings.HasPrefix(op.Path, file) {
+					reads++
+				}
+				return nil
+			})
+			d, err = storage.Open(o)
+			st.Must(t, err)
+			defer func() { st.Must(t, d.Close()) }()
+			ends := func(want storage.TxID) {
+				t.Helper()
+				_, scan, ok, err := d.LatestSegment()
+				if err != nil || !ok || scan.End != want {
+					t.Errorf("the last segment ends at %d, %t, %v, want %d", scan.End, ok, err, want)
+				}
+			}
+			ends(9)
+			if reads == 0 {
+				t.Error("it was not read at all")
+			}
+			reads = 0
+			ends(9)
+			ends(9)
+			if reads > 0 {
+				t.Errorf("read again, %d times", reads)
+			}
+			info, err := os.Stat(file)
+			st.Must(t, err)
+			change(t, file, info)
+			ends(8)
+		})
+	}
+}
+
+// TestCopyLeavesRoom: a segment of another process is copied if that leaves a twentieth of the disk, and else written over itself.
+func TestCopyLeavesRoom(t *testing.T) {
+	const total = 20 << 20
+	enough := total/20 + uint64(len(st.SegmentFile(7, 9)))
+	for _, free := range []uint64{enough, enough - 1} {
+		mem, copied := st.Formatted(t).Settled(), false
+		mem.SetInfo(vfs.FSInfo{Kind: "mem", TotalBytes: total, FreeBytes: free, FreeInodes: 1 << 20})
+		d := st.MustOpen(t, vfs.Inject(mem, func(op vfs.Op) error { copied = copied || op.Kind == "rename"; return nil }))
+		if _, err := d.Scan(d.Segments()[2]); err != nil || copied != (free == enough) {
+			t.Errorf("%d bytes are free: copied: %t, %v", free, copied, err)
+		}
+	}
+}
+
+// TestLongSegmentIsCopiedWhole: a copy that takes several writes and syncs has every byte.
+func TestLongSegmentIsCopiedWhole(t *testing.T) {
+	content := st.SegmentFile(7, 9) + strings.Repeat("\xff", 8<<20)
+	mem := st.Formatted(t).Put(st.InProgress(7), content).Settled()
+	d := st.MustOpen(t, mem)
+	if _, err := d.Scan(d.Segments()[2]); err != nil || st.ReadFrom(t, mem, st.RootDir+"/"+st.InProgress(7)) != content {
+		t.Errorf("the copy differs: %v", err)
+	}
+}
+
+// TestOnlyTheLastFinalizedIsRemembered: what is known of finalized files does not grow with each roll.
+func TestOnlyTheLastFinalizedIsRemembered(t *testing.T) {
+	d := st.MustOpen(t, st.Formatted(t).Settled())
+	segs := d.Segments()
+	for _, s := range segs[:2] {
+		_, err := d.Scan(s)
+		st.Must(t, err)
+	}
+	if d.Sound(segs[0]) || !d.Sound(segs[1]) {
+		t.Errorf("sound: %t, %t", d.Sound(segs[0]), d.Sound(segs[1]))
+	}
+}

@@ -1,0 +1,181 @@
+package storage_test
+
+import (
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"path"
+	"strings"
+	"syscall"
+	"testing"
+
+	"gojn/internal/core/storage"
+	st "gojn/internal/core/storage/storagetest"
+	"gojn/storage/vfs"
+)
+
+// TestUnreadableRecordStopsOnlyItsRecovery: a recovery record that cannot be read fails the recovery of its segment, not promises.
+func TestUnreadableRecordStopsOnlyItsRecovery(t *testing.T) {
+	mem := st.Formatted(t).Settled()
+	d0 := st.MustOpen(t, mem)
+	st.Must(t, d0.SetPaxos(st.Accepted))
+	st.Must(t, d0.Close())
+	d := st.MustOpen(t, vfs.Inject(mem, func(op vfs.Op) error {
+		if op.Kind == "readat" && path.Base(path.Dir(op.Path)) == "paxos" {
+			return syscall.EIO
+		}
+		return nil
+	}))
+	if _, err := d.PromisedEpoch(); err != nil {
+		t.Errorf("the promise: %v", err)
+	}
+}
+
+// TestOpenCopiesEpochsThatJavaDidNotComeTo: a start completes the copy of the epochs that Journal.doUpgrade makes last, so that
+// a crash of a Java node loses no promise.
+func TestOpenCopiesEpochsThatJavaDidNotComeTo(t *testing.T) {
+	hint := func(n int64) string { return string(binary.BigEndian.AppendUint64(nil, uint64(n))) }
+	for _, before := range []string{"previous", "previous.tmp"} {
+		tests := []struct {
+			name             string
+			disk             func(d *st.Disk)
+			promised, writer storage.Epoch
+			committed        storage.TxID
+		}{
+			{"nothing copied", func(d *st.Disk) {
+				d.Remove("current/last-promised-epoch").Remove("current/last-writer-epoch").Remove("current/committed-txid")
+			}, 3, 3, 18},
+			{"promise copied", func(d *st.Disk) {
+				d.Remove("current/last-writer-epoch").Put("current/committed-txid", "")
+			}, 3, 3, 18},
+			{"both epochs copied", func(d *st.Disk) { d.Remove("current/committed-txid") }, 3, 3, 18},
+			{"all copied, and gone on", func(d *st.Disk) {
+				d.Put("current/last-promised-epoch", "8\n").Put("current/last-writer-epoch", "8\n").
+					Put("current/committed-txid", hint(25))
+			}, 8, 8, 25},
+			{"served by Java without the promise", func(d *st.Disk) {
+				d.Put("current/last-promised-epoch", "1\n").Remove("current/last-writer-epoch")
+			}, 1, 0, 18},
+			{"formatted since, for another namespace", func(d *st.Disk) {
+				d.Remove("current/last-promised-epoch").Remove("current/last-writer-epoch").Remove("current/committed-txid").
+					Put("current/VERSION", strings.Replace(version(d), "1073741825", "77", 1))
+			}, 0, 0, storage.InvalidTxID},
+			{"formatted since, for another cluster", func(d *st.Disk) {
+				d.Remove("current/last-promised-epoch").Remove("current/last-writer-epoch").Remove("current/committed-txid").
+					Put("current/VERSION", strings.Replace(version(d), "CID-", "DIC-", 1))
+			}, 0, 0, storage.InvalidTxID},
+		}
+		for _, tt := range tests {
+			t.Run(before+"/"+tt.name, func(t *testing.T) {
+				d := st.NewDisk(t).Served("3.4.2").CopyDir("current", before)
+				tt.disk(d)
+				dir := st.MustOpen(t, d.Settled())
+				st.WantPromised(t, dir, tt.promised)
+				st.WantCommitted(t, dir, tt.committed)
+				if e, err := dir.WriterEpoch(); err != nil || e != tt.writer {
+					t.Errorf("writer %v %v, want %v", e, err, tt.writer)
+				}
+			})
+		}
+	}
+}
+
+// TestPromiseAfterFailedSync: a promise whose sync failed is durable when it is acknowledged later, also after an abandoned upgrade or a
+// failed rollback.
+func TestPromiseAfterFailedSync(t *testing.T) {
+	upgrade := func(d *storage.Dir) error { return errors.Join(d.PreUpgrade(), d.Upgrade(st.UpgradedInfo)) }
+	for _, c := range []struct {
+		name          string
+		before, after func(d *storage.Dir) error
+		fail          string // the operation that fails in after
+	}{
+		{"at once", nil, nil, ""},
+		{"abandoned upgrade", nil, (*storage.Dir).PreUpgrade, ""},
+		{"failed rollback", upgrade, st.Rollback, "rename previous"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			mem, fail := st.Formatted(t).Settled(), ""
+			d := st.MustOpen(t, vfs.Inject(mem, func(op vfs.Op) error {
+				if op.Kind+" "+path.Base(op.Path) == fail {
+					return syscall.EIO
+				}
+				return nil
+			}))
+			if c.before != nil {
+				st.Must(t, c.before(d))
+			}
+			fail = "syncdir current"
+			if err := d.SetPromisedEpoch(12); !errors.Is(err, syscall.EIO) {
+				t.Fatalf("the promise: %v", err)
+			}
+			if fail = c.fail; c.after != nil {
+				if err := c.after(d); (err != nil) != (c.fail != "") {
+					t.Fatalf("after the promise: %v", err)
+				}
+			}
+			fail = ""
+			st.Must(t, d.SetPromisedEpoch(12))
+			st.WantPromised(t, st.MustOpen(t, mem.CrashClone(nil)), 12)
+		})
+	}
+}
+
+// epochsAfterOpen is what a start makes of the three small files.
+func epochsAfterOpen(fsys vfs.FS) string {
+	d, err := storage.Open(st.Options(fsys))
+	if err != nil {
+		return "fails"
+	}
+	defer d.Close()
+	promised, promisedErr := d.PromisedEpoch()
+	writer, writerErr := d.WriterEpoch()
+	committed, _, committedErr := d.Committed()
+	if errors.Join(promisedErr, writerErr, committedErr) != nil || d.State() != storage.Normal {
+		return "fails"
+	}
+	return fmt.Sprintf("%d %d %d, votes: %t", promised, writer, committed, !d.Vote().Withheld)
+}
+
+// TestOnlyMissingEpochsAreCopied: the start after an upgrade takes from previous/ only the files that are missing, never a promise that is
+// not there, and does not depend on previous/ otherwise.
+func TestOnlyMissingEpochsAreCopied(t *testing.T) {
+	const promise, writer, committed = "/last-promised-epoch", "/last-writer-epoch", "/committed-txid"
+	for name, c := range map[string]struct {
+		change func(*st.Disk)
+		want   string
+	}{
+		"the writer's epoch":                {func(d *st.Disk) { d.Remove("current" + writer) }, "5 4 8, votes: true"},
+		"the committed txid":                {func(d *st.Disk) { d.Remove("current"+committed).Put("current"+writer, "5\n") }, "5 5 8, votes: true"},
+		"an empty promise":                  {func(d *st.Disk) { d.Put("current"+promise, "") }, "fails"},
+		"an empty writer's epoch":           {func(d *st.Disk) { d.Put("current"+writer, "") }, "fails"},
+		"nothing, and previous/ is damaged": {func(d *st.Disk) { d.Put("previous"+writer, "x") }, "5 4 8, votes: true"},
+		"another promise than a damaged one": {func(d *st.Disk) {
+			d.Put("previous"+promise, "x").Put("current"+promise, "0\n").Remove("current" + writer)
+		}, "0 0 8, votes: true"},
+		"no promise in either": {func(d *st.Disk) {
+			d.Remove("current" + promise).Remove("previous" + promise).Remove("current" + writer).Remove("previous" + writer)
+		}, "0 0 8, votes: false"},
+	} {
+		d := st.Formatted(t).CopyDir("current", "previous")
+		c.change(d)
+		if got := epochsAfterOpen(d.Settled()); got != c.want {
+			t.Errorf("%s: %s, want %s", name, got, c.want)
+		}
+	}
+
+	d := st.Formatted(t).CopyDir("current", "previous").Remove("current" + promise).Remove("current" + writer)
+	refusing := vfs.Inject(d.Settled(), func(op vfs.Op) error {
+		if op.Kind == "rename" && strings.HasSuffix(op.To, writer) {
+			return syscall.EIO
+		}
+		return nil
+	})
+	if got := epochsAfterOpen(refusing); got != "fails" {
+		t.Errorf("the writer's epoch cannot be written: %s", got)
+	}
+
+	mem := st.Formatted(t).Remove("current"+promise).Remove("current"+writer).CopyDir("current", "previous").Remove(st.Finalized(1, 3)).Settled()
+	if got := epochsAfterOpen(mem); st.Has(t, mem, st.RootDir+"/current"+promise) {
+		t.Errorf("emptied, and no promise in either: one was made up: %s", got)
+	}
+}

@@ -1,0 +1,6 @@
+package storage
+
+var (
+	AppendPaxos = appendPaxos
+	ParsePaxos  = parsePaxos
+)

@@ -1,0 +1,50 @@
+package storage_test
+
+import (
+	"slices"
+	"testing"
+
+	"gojn/internal/core/storage"
+	st "gojn/internal/core/storage/storagetest"
+)
+
+// TestNodesGrowApart: nodes that get the same batches never grow their files for the same one, from the first step on. A segment begins
+// with 1 MiB, and the step follows the size of the batches, up to 1 MiB.
+func TestNodesGrowApart(t *testing.T) {
+	for _, c := range []struct{ batch, step int64 }{{4 << 10, 256 << 10}, {20_000, 512 << 10}, {64 << 10, 1 << 20}, {200_000, 1 << 20}} {
+		var all []int64 // the batches for which a node has grown
+		for _, ahead := range []float64{0, 1.0 / 3, 2.0 / 3} {
+			g, batch := st.StartGrowing(t, storage.Open, ahead, st.Enough), make([]byte, c.batch)
+			size, step := g.Size(), int64(0)
+			if size != 1<<20 {
+				t.Errorf("a segment begins with %d bytes", size)
+			}
+			for i := range 5 << 20 / c.batch {
+				st.Must(t, g.Append(batch))
+				if now := g.Size(); now != size {
+					size, step, all = now, now-size, append(all, i)
+				}
+				if size-g.Offset() >= 2<<20 {
+					t.Fatalf("batches of %d: %d bytes of padding", c.batch, size-g.Offset())
+				}
+			}
+			if step != c.step {
+				t.Errorf("batches of %d: a step of %d, want %d", c.batch, step, c.step)
+			}
+		}
+		if slices.Sort(all); len(slices.Compact(slices.Clone(all))) != len(all) {
+			t.Errorf("batches of %d: nodes grow for the same one: %v", c.batch, all)
+		}
+	}
+}
+
+// TestLargeBatchesDoNotGrowAhead: under batches that saturate a disk the file gets no padding that the next batch writes again.
+func TestLargeBatchesDoNotGrowAhead(t *testing.T) {
+	g, batch := st.StartGrowing(t, storage.Open, 2.0/3, st.Enough), make([]byte, 512<<10)
+	for i := range 24 {
+		st.Must(t, g.Append(batch))
+		if padding := g.Size() - g.Offset(); i >= 16 && padding >= 256<<10 {
+			t.Fatalf("batch %d leaves %d bytes of padding", i, padding)
+		}
+	}
+}

@@ -1,0 +1,180 @@
+package storage_test
+
+import (
+	"errors"
+	"io"
+	"io/fs"
+	"slices"
+	"sync"
+	"testing"
+
+	"gojn/internal/core/storage"
+	st "gojn/internal/core/storage/storagetest"
+	"gojn/storage/vfs"
+)
+
+// TestSegmentsAreSnapshots: a list of segments that was returned never changes.
+func TestSegmentsAreSnapshots(t *testing.T) {
+	d := st.MustOpen(t, st.Formatted(t).Settled())
+	type snapshot struct{ got, copied []storage.Segment }
+	var taken []snapshot
+	take := func() { taken = append(taken, snapshot{d.Segments(), slices.Clone(d.Segments())}) }
+	take()
+	st.Write(t, d, 2, 2) // not at the end
+	take()
+	s, _, err := d.Find(2)
+	st.Must(t, err)
+	st.Must(t, d.SetAside(s, storage.SuffixEmpty))
+	take()
+	st.Finalize(t, d, 7, 9)
+	take()
+	for first := storage.TxID(10); first < 30; first++ {
+		st.Write(t, d, first, first)
+		take()
+		st.Finalize(t, d, first, first)
+		take()
+	}
+	_, err = d.Purge(8, storage.InvalidTxID)
+	st.Must(t, err)
+	take()
+	_, err = d.Discard(20)
+	st.Must(t, err)
+	take()
+	for i, s := range taken {
+		if !slices.Equal(s.got, s.copied) {
+			t.Errorf("snapshot %d was changed: %v, was %v", i, s.got, s.copied)
+		}
+	}
+	want := []storage.Segment{{First: 7, Last: 9, Name: storage.FinalizedName(7, 9)}}
+	for first := storage.TxID(10); first < 20; first++ {
+		want = append(want, storage.Segment{First: first, Last: first, Name: storage.FinalizedName(first, first)})
+	}
+	if !slices.Equal(d.Segments(), want) {
+		t.Errorf("in the end: %v", d.Segments())
+	}
+}
+
+// TestIndexIsNotListedAgain: a change of one segment does not read the directory.
+func TestIndexIsNotListedAgain(t *testing.T) {
+	lists := 0
+	d := st.MustOpen(t, vfs.Inject(st.Formatted(t).Settled(), func(op vfs.Op) error {
+		if op.Kind == "readdir" {
+			lists++
+		}
+		return nil
+	}))
+	lists = 0
+	st.Finalize(t, d, 7, 9)
+	st.Write(t, d, 10, 10)
+	s, _, err := d.Find(10)
+	st.Must(t, err)
+	st.Must(t, d.SetAside(s, storage.SuffixEmpty))
+	r := storage.PaxosRecord{Start: 10, End: 12, InProgress: true, AcceptedIn: 5}
+	download, err := d.CreateDownload(10, 5)
+	st.Must(t, err)
+	_, err = download.Write([]byte(st.SegmentFile(10, 12)))
+	st.Must(t, err)
+	_, err = download.Scan()
+	st.Must(t, err)
+	st.Must(t, download.Finish())
+	st.Must(t, d.SetPaxos(r))
+	st.Must(t, download.Promote(r))
+	st.Finalize(t, d, 10, 12)
+	if lists != 0 {
+		t.Errorf("listed %d times", lists)
+	}
+}
+
+// TestOpenSegmentFollowsARename: a reader gets a segment that is finalized between its lookup and its open.
+func TestOpenSegmentFollowsARename(t *testing.T) {
+	mem := st.Formatted(t).Settled()
+	d := st.MustOpen(t, mem)
+	before, _, err := d.Find(7)
+	st.Must(t, err)
+	check := func(what string) {
+		r, err := d.OpenSegment(before)
+		if err != nil {
+			t.Fatalf("%s: %v", what, err)
+		}
+		defer func() { _ = r.File.Close() }()
+		data, err := io.ReadAll(io.NewSectionReader(r.File, 0, r.Size))
+		if err != nil || string(data) != st.SegmentFile(7, 9) || r.Name != storage.FinalizedName(7, 9) || r.Last != 9 {
+			t.Errorf("%s: %v %d bytes %v", what, r.Segment, len(data), err)
+		}
+	}
+	st.Must(t, mem.Rename(st.RootDir+"/"+st.InProgress(7), st.RootDir+"/"+st.Finalized(7, 9)))
+	check("renamed, and the index does not know")
+	st.Must(t, mem.Remove(st.RootDir+"/"+st.Finalized(7, 9)))
+	if _, err := d.OpenSegment(before); !errors.Is(err, fs.ErrNotExist) {
+		t.Errorf("gone: %v", err)
+	}
+}
+
+// TestReadersBesideAWriter: readers open the last segment while a writer rolls.
+func TestReadersBesideAWriter(t *testing.T) {
+	d := st.MustOpen(t, st.Formatted(t).Settled())
+	if _, _, _, err := d.LatestSegment(); err != nil { // one in progress is for readers once it was read from the medium
+		t.Fatal(err)
+	}
+	done := make(chan struct{})
+	var readers sync.WaitGroup
+	for range 2 {
+		readers.Go(func() {
+			for {
+				select {
+				case <-done:
+					return
+				default:
+				}
+				segs := d.Segments()
+				last := segs[len(segs)-1]
+				r, err := d.OpenSegment(last)
+				if err != nil {
+					t.Errorf("%s: %v", last.Name, err)
+					return
+				}
+				if r.First != last.First {
+					t.Errorf("asked for %s, got %s", last.Name, r.Name)
+				}
+				_ = r.File.Close()
+			}
+		})
+	}
+	for first := storage.TxID(10); first < 60; first++ {
+		st.Write(t, d, first, first)
+		st.Finalize(t, d, first, first)
+	}
+	close(done)
+	readers.Wait()
+}
+
+// manySegments is a journal of 50,000 finalized segments, as frequent rolls leave it, in memory.
+func manySegments(b *testing.B) *vfs.Mem {
+	disk := st.Formatted(b)
+	for first := storage.TxID(10); first <= 500_000; first += 10 {
+		disk.Put(st.Finalized(first, first+9), "")
+	}
+	return disk.Settled()
+}
+
+func BenchmarkOpen50000Segments(b *testing.B) {
+	mem := manySegments(b)
+	b.ReportAllocs()
+	for b.Loop() {
+		d, err := storage.Open(st.Options(mem))
+		st.Must(b, err)
+		st.Must(b, d.Close())
+	}
+}
+
+// BenchmarkRollAmong50000Segments writes and finalizes one segment.
+func BenchmarkRollAmong50000Segments(b *testing.B) {
+	d := st.MustOpen(b, manySegments(b))
+	first := storage.TxID(1_000_001)
+	b.ReportAllocs()
+	for b.Loop() {
+		st.Write(b, d, first, first)
+		st.Finalize(b, d, first, first)
+		first++
+	}
+}

@@ -1,0 +1,73 @@
+package storage_test
+
+import (
+	"fmt"
+	"testing"
+
+	"gojn/internal/base/javaerr"
+	"gojn/internal/core/storage"
+	st "gojn/internal/core/storage/storagetest"
+)
+
+// TestDropMissing: finalized segments whose files were removed leave the index, unless the directory is another one than was opened, as
+// under a volume that was mounted over it.
+func TestDropMissing(t *testing.T) {
+	for _, c := range []struct {
+		name  string
+		cover func(*st.Disk)
+		left  string // in the index
+		words string // of the error
+	}{
+		{"removed", func(d *st.Disk) { d.Remove(st.Finalized(1, 3)).Remove(st.Finalized(4, 6)) }, "[7]", ""},
+		{"another root", func(d *st.Disk) { d.Remove("").Mkdir("current") }, "[1 4 7]", "in_use.lock of " + st.RootDir},
+		{"another's root", func(d *st.Disk) {
+			d.CopyDir("current", "../new/current").Remove("").Rename("../new", "").Put("in_use.lock", "1@x")
+			d.Remove(st.Finalized(1, 3))
+		}, "[1 4 7]", "in_use.lock of " + st.RootDir},
+		{"an empty current/", func(d *st.Disk) { d.Remove("current").Mkdir("current") }, "[1 4 7]", "Directory " + st.RootDir},
+		{"another's current/", func(d *st.Disk) {
+			d.Remove("current").Put("current/VERSION", "namespaceID=1\nstorageType=JOURNAL_NODE\ncTime=0\nclusterID=CID-x\nlayoutVersion=-67\n")
+		}, "[1 4 7]", st.CurrentDir + " was replaced: VERSION says lv=-67;cid=CID-x;nsid=1;c=0"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			mem := st.Formatted(t).Settled()
+			d := st.MustOpen(t, mem)
+			c.cover(st.DiskOn(t, mem))
+			missing, err := d.Missing(d.Segments())
+			st.Must(t, err)
+			gone, err := d.DropMissing(missing)
+			if c.words != "" {
+				st.WantError(t, err, javaerr.ClassOf(err), c.words)
+			} else {
+				st.Must(t, err)
+			}
+			var left []storage.TxID
+			for _, s := range d.Segments() {
+				left = append(left, s.First)
+			}
+			if fmt.Sprint(left) != c.left || len(gone)+len(left) != 3 {
+				t.Errorf("left %v, gone %v, want %s left", left, gone, c.left)
+			}
+		})
+	}
+}
+
+// TestPutBack: a removed segment whose file is put back counts again from the next start on, and is not taken for one that was verified.
+func TestPutBack(t *testing.T) {
+	mem := st.Formatted(t).Settled()
+	d := st.MustOpen(t, mem)
+	files := st.DiskOn(t, mem)
+	files.Rename(st.Finalized(4, 6), "../kept")
+	missing, err := d.Missing(d.Segments())
+	st.Must(t, err)
+	gone, err := d.DropMissing(missing)
+	st.Must(t, err)
+	files.Rename("../kept", st.Finalized(4, 6))
+	if more, err := d.Missing(d.Segments()); len(gone) != 1 || len(more) != 0 || err != nil || len(d.Segments()) != 2 {
+		t.Errorf("gone %v, then %v, %v; left %v", gone, more, err, d.Segments())
+	}
+	st.Must(t, d.Close())
+	if d = st.MustOpen(t, mem); len(d.Segments()) != 3 || d.Sound(gone[0]) {
+		t.Errorf("after a start: %v", d.Segments())
+	}
+}

@@ -1,0 +1,148 @@
+package storage_test
+
+import (
+	"errors"
+	"os"
+	"strings"
+	"syscall"
+	"testing"
+
+	"gojn/internal/base/javaerr"
+	"gojn/internal/core/storage"
+	st "gojn/internal/core/storage/storagetest"
+)
+
+// FuzzPaxosRecord: what was read and written again reads the same.
+func FuzzPaxosRecord(f *testing.F) {
+	real, err := os.ReadFile(st.Testdata(f, "hadoop-3.4.2/current/paxos/16"))
+	if err != nil {
+		f.Fatal(err)
+	}
+	f.Add(real, int64(16))
+	f.Add([]byte{}, int64(1))
+	f.Add([]byte{0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0x01, 0x0a}, int64(1))
+	f.Fuzz(func(t *testing.T, data []byte, first int64) {
+		r, err := storage.ParsePaxos(data, storage.TxID(first))
+		if err != nil {
+			return
+		}
+		if r.Start != storage.TxID(first) {
+			t.Fatalf("record of %d taken for %d", r.Start, first)
+		}
+		b, err := storage.AppendPaxos(nil, r)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if again, err := storage.ParsePaxos(b, storage.TxID(first)); err != nil || again != r {
+			t.Fatalf("%+v became %+v %v", r, again, err)
+		}
+	})
+}
+
+// TestPaxosErrors: a bad recovery record is refused with the class of Java's Journal.getPersistedPaxosData.
+func TestPaxosErrors(t *testing.T) {
+	good, err := storage.AppendPaxos(nil, storage.PaxosRecord{Start: 16, End: 19, AcceptedIn: 2})
+	if err != nil {
+		t.Fatal(err)
+	}
+	tests := []struct {
+		name  string
+		data  string
+		first storage.TxID
+		class javaerr.Class
+		words string
+	}{
+		{"empty", "", 16, javaerr.IllegalState, "Bad persisted data for segment 16: null"},
+		{"another segment", string(good), 17, javaerr.IllegalState,
+			"Bad persisted data for segment 17: segmentState {\n  startTxId: 16\n  endTxId: 19\n  isInProgress: false\n}\n" +
+				"acceptedInEpoch: 2\n"},
+		{"cut off", string(good[:8]), 16, javaerr.InvalidProtocolBuffer, "While parsing a protocol message"},
+		{"length without an end", strings.Repeat("\x80", 20), 16, javaerr.InvalidProtocolBuffer, "While parsing"},
+		{"huge length", "\xff\xff\xff\xff\x07abc", 16, javaerr.InvalidProtocolBuffer, "While parsing"},
+		{"required field missing", "\x02\x10\x02", 16, javaerr.InvalidProtocolBuffer, "recovery record of segment 16"},
+		{"garbage", "\x03\xff\xff\xff", 16, javaerr.InvalidProtocolBuffer, "recovery record of segment 16"},
+		{"no message at all", "\x00\n", 16, javaerr.InvalidProtocolBuffer, "recovery record of segment 16"},
+	}
+	for _, tt := range tests {
+		_, err := storage.ParsePaxos([]byte(tt.data), tt.first)
+		if err == nil || javaerr.ClassOf(err) != tt.class || !strings.HasPrefix(err.Error(), tt.words) {
+			t.Errorf("%s: %s %v, want %s %s", tt.name, javaerr.ClassOf(err), err, tt.class, tt.words)
+		}
+	}
+	if r, err := storage.ParsePaxos(append(good, "whatever"...), 16); err != nil || r.End != 19 {
+		t.Errorf("what follows the message was looked at: %v %v", r, err)
+	}
+}
+
+// TestReturnedRecordIsDurable: a recovery record whose last sync failed is not returned before it is durable, also after an abandoned
+// upgrade.
+func TestReturnedRecordIsDurable(t *testing.T) {
+	change := map[string]func(d *storage.Dir) error{
+		"written":   func(d *storage.Dir) error { return d.SetPaxos(storage.PaxosRecord{Start: 1, End: 6, AcceptedIn: 6}) },
+		"replaced":  func(d *storage.Dir) error { return d.SetPaxos(storage.PaxosRecord{Start: 7, End: 9, AcceptedIn: 6}) },
+		"removed":   func(d *storage.Dir) error { return d.DeletePaxos(7) },
+		"purged":    func(d *storage.Dir) error { _, err := d.Purge(10, 7); return err },
+		"discarded": func(d *storage.Dir) error { _, err := d.Discard(7); return err },
+		"written, and an upgrade abandoned": func(d *storage.Dir) error {
+			return d.SetPaxos(storage.PaxosRecord{Start: 1, End: 6, AcceptedIn: 6})
+		},
+	}
+	for name, do := range change {
+		t.Run(name, func(t *testing.T) {
+			mem := st.Formatted(t).Settled()
+			fsys, failing := st.FailingAt(mem, "syncdir", "paxos")
+			d := st.MustOpen(t, fsys)
+			st.Must(t, d.SetPaxos(st.Accepted))
+			*failing = true
+			if err := do(d); !errors.Is(err, syscall.EIO) {
+				t.Fatalf("the change: %v", err)
+			}
+			for _, first := range []storage.TxID{1, 7} {
+				if r, ok, err := d.Paxos(first); !errors.Is(err, syscall.EIO) {
+					t.Errorf("while the disk fails: %+v %v %v", r, ok, err)
+				}
+			}
+			*failing = false
+			if strings.Contains(name, "upgrade") {
+				st.Must(t, d.PreUpgrade())
+				_, err := d.AbandonUpgrade()
+				st.Must(t, err)
+			}
+			for _, first := range []storage.TxID{1, 7} {
+				r, ok, err := d.Paxos(first)
+				st.Must(t, err)
+				left, leftOK, err := st.MustOpen(t, mem.CrashClone(nil)).Paxos(first)
+				st.Must(t, err)
+				if r != left || ok != leftOK {
+					t.Errorf("returned %+v %v, a power cut leaves %+v %v", r, ok, left, leftOK)
+				}
+			}
+		})
+	}
+}
+
+// TestRecordInNewPaxosDir: if the sync of a new paxos/ failed, the next record syncs it first.
+func TestRecordInNewPaxosDir(t *testing.T) {
+	mem := st.Formatted(t).Remove("current/paxos").Settled()
+	fsys, failing := st.FailingAt(mem, "syncdir", "current")
+	d := st.MustOpen(t, fsys)
+	*failing = true
+	if err := d.SetPaxos(st.Accepted); !errors.Is(err, syscall.EIO) {
+		t.Fatalf("the directory: %v", err)
+	}
+	*failing = false
+	st.Must(t, d.SetPaxos(st.Accepted))
+	if r, ok, err := st.MustOpen(t, mem.CrashClone(nil)).Paxos(7); err != nil || !ok || r != st.Accepted {
+		t.Errorf("a power cut leaves %+v %v %v", r, ok, err)
+	}
+}
+
+// TestPaxosCutShort: a record that ends in its length, or one byte before the end of its message, has Java's words for that.
+func TestPaxosCutShort(t *testing.T) {
+	whole, err := storage.AppendPaxos(nil, st.Accepted)
+	st.Must(t, err)
+	for _, data := range [][]byte{{0x80}, whole[:whole[0]]} {
+		_, err := storage.ParsePaxos(data, 7)
+		st.WantError(t, err, javaerr.InvalidProtocolBuffer, "While parsing a protocol message, the input ended unexpectedly")
+	}
+}

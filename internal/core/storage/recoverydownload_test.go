@@ -1,0 +1,227 @@
+package storage_test
+
+import (
+	"errors"
+	"io/fs"
+	"slices"
+	"testing"
+
+	"gojn/internal/base/javaerr"
+	"gojn/internal/core/storage"
+	st "gojn/internal/core/storage/storagetest"
+	"gojn/storage/vfs"
+)
+
+const downloadPath = st.CurrentDir + "/edits_inprogress_0000000000000000007.epoch=5"
+
+// recovery is a download for the accept of segment 7.
+type recovery struct {
+	t    *testing.T
+	mem  *vfs.Mem
+	d    *storage.Dir
+	w    *storage.Download
+	read int    // operations
+	fail string // the kind of operation that fails
+}
+
+// newRecovery writes content in pieces, where an earlier attempt has left a longer file.
+func newRecovery(t *testing.T, content string) *recovery {
+	t.Helper()
+	r := &recovery{t: t, mem: st.Formatted(t).Put("current/"+storage.DownloadName(7, 5)+".part", st.SegmentFile(7, 20)).Settled()}
+	r.d = st.MustOpen(t, vfs.Inject(r.mem, func(op vfs.Op) error {
+		if op.Kind == "readat" {
+			r.read++
+		}
+		if op.Kind == r.fail {
+			return &vfs.Torn{Bytes: 2, Err: errInjected}
+		}
+		return nil
+	}))
+	var err error
+	r.w, err = r.d.CreateDownload(7, 5)
+	st.Must(t, err)
+	for piece := range slices.Chunk([]byte(content), 9) {
+		_, err := r.w.Write(piece)
+		st.Must(t, err)
+	}
+	return r
+}
+
+func (r *recovery) scan() {
+	_, err := r.w.Scan()
+	st.Must(r.t, err)
+}
+
+// finish does all that comes before the rename.
+func (r *recovery) finish() {
+	r.scan()
+	st.Must(r.t, r.w.Finish())
+	st.Must(r.t, r.d.SetPaxos(st.Accepted))
+	r.read = 0
+}
+
+// want checks the segment, now and after a power cut.
+func (r *recovery) want(segment string) {
+	r.t.Helper()
+	if s, ok, err := r.d.Find(7); err != nil || !ok || s != st.OpenSegment {
+		r.t.Errorf("found %v %v %v", s, ok, err)
+	}
+	for _, mem := range []*vfs.Mem{r.mem, r.mem.CrashClone(nil)} {
+		if got := st.ReadFrom(r.t, mem, st.RootDir+"/"+st.InProgress(7)); got != segment {
+			r.t.Errorf("segment of %d bytes, want %d", len(got), len(segment))
+		}
+	}
+}
+
+// TestPromote: an accepted download durably takes the segment's place, without being read again.
+func TestPromote(t *testing.T) {
+	r := newRecovery(t, st.SegmentFile(7, 8))
+	r.finish()
+	st.Must(t, r.w.Promote(st.Accepted))
+	if r.read > 0 {
+		t.Errorf("%d reads", r.read)
+	}
+	r.want(st.SegmentFile(7, 8))
+	if err := r.w.Promote(st.Accepted); !errors.Is(err, fs.ErrClosed) {
+		t.Errorf("twice: %v", err)
+	}
+	st.Must(t, r.w.Abandon())
+	r.fail = "syncdir" // the record goes only after a sync of the rename
+	if err := r.d.DeletePaxos(7); err == nil {
+		t.Error("the record was removed without a sync")
+	}
+	r.fail = ""
+	r.want(st.SegmentFile(7, 8))
+}
+
+// TestCompleteAccept: an accept whose rename failed is completed later, once, if the download is what was accepted.
+func TestCompleteAccept(t *testing.T) {
+	r := newRecovery(t, st.SegmentFile(7, 8))
+	r.finish()
+	r.fail = "rename"
+	if err := r.w.Promote(st.Accepted); err == nil {
+		t.Fatal("no error")
+	}
+	r.fail = ""
+	st.Must(t, r.w.Abandon())
+	for _, want := range []bool{true, false} {
+		if renamed, err := r.d.CompleteAccept(st.Accepted); err != nil || renamed != want {
+			t.Errorf("renamed %t, %v", renamed, err)
+		}
+	}
+	r.want(st.SegmentFile(7, 8))
+
+	r = newRecovery(t, st.SegmentFile(8, 8))
+	r.finish()
+	if renamed, err := r.d.CompleteAccept(st.Accepted); renamed || err != nil {
+		t.Errorf("a segment that begins at txid 8: renamed %t, %v", renamed, err)
+	}
+	r.want(st.SegmentFile(7, 9))
+}
+
+// TestPromoteRefusals: a download that was not finished, checked and accepted does not take the segment's place, and is kept.
+func TestPromoteRefusals(t *testing.T) {
+	const unfinished, other = "The download of segment 7 is not finished and checked", " is not what was accepted: "
+	for _, c := range []struct {
+		name    string
+		content string
+		prepare func(r *recovery)
+		record  storage.PaxosRecord
+		words   string
+	}{
+		{"not scanned", st.SegmentFile(7, 8), func(r *recovery) { st.Must(t, r.w.Finish()) }, st.Accepted, unfinished},
+		{"not finished", st.SegmentFile(7, 8), (*recovery).scan, st.Accepted, unfinished},
+		{"written to after the scan", st.SegmentFile(7, 8), func(r *recovery) {
+			r.scan()
+			_, err := r.w.Write([]byte("x"))
+			st.Must(t, errors.Join(err, r.w.Finish()))
+		}, st.Accepted, unfinished},
+		{"another end", st.SegmentFile(7, 9), (*recovery).finish, st.Accepted, "The download of segment 7 in epoch 5 up to txid 9" + other},
+		{"another epoch", st.SegmentFile(7, 8), (*recovery).finish, storage.PaxosRecord{Start: 7, End: 8, AcceptedIn: 6},
+			"The download of segment 7 in epoch 5 up to txid 8" + other},
+		{"another segment", st.SegmentFile(7, 8), (*recovery).finish, storage.PaxosRecord{Start: 1, End: 8, AcceptedIn: 5},
+			"The download of segment 7 in epoch 5 up to txid 8" + other},
+		{"no transactions", st.SegmentFile(7, 6), (*recovery).finish, storage.PaxosRecord{Start: 7, End: 0, AcceptedIn: 5},
+			"The download of segment 7 in epoch 5 up to txid 0" + other},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			r := newRecovery(t, c.content)
+			c.prepare(r)
+			st.WantError(t, r.w.Promote(c.record), javaerr.IllegalState, c.words)
+			r.want(st.SegmentFile(7, 9))
+			if !st.Has(t, r.mem, downloadPath) && !st.Has(t, r.mem, downloadPath+".part") {
+				t.Error("the download is gone")
+			}
+		})
+	}
+	r := newRecovery(t, st.SegmentFile(7, 8))
+	r.finish()
+	st.Must(t, r.d.Finalize(st.OpenSegment, 9))
+	st.WantError(t, r.w.Promote(st.Accepted), javaerr.IllegalState, "Segment 7 was finalized before")
+	r = newRecovery(t, st.SegmentFile(7, 8))
+	r.finish()
+	st.Must(t, r.d.Close())
+	st.WantError(t, r.w.Promote(st.Accepted), javaerr.IOException, "Directory "+st.RootDir+" is not locked by this journal")
+	if st.ReadFrom(t, r.mem, st.RootDir+"/"+st.InProgress(7)) != st.SegmentFile(7, 9) {
+		t.Error("the segment was replaced")
+	}
+}
+
+// TestAbandon: an abandoned download is removed unless its record may count, and cannot be used any further.
+func TestAbandon(t *testing.T) {
+	for name, c := range map[string]struct {
+		prepare func(r *recovery)
+		kept    bool
+	}{
+		"written":  {func(*recovery) {}, false},
+		"finished": {func(r *recovery) { st.Must(t, r.w.Finish()) }, false},
+		"recorded": {(*recovery).finish, true},
+		"after an earlier recovery": {func(r *recovery) {
+			st.Must(t, errors.Join(r.w.Finish(), r.d.SetPaxos(storage.PaxosRecord{Start: 7, End: 9, InProgress: true, AcceptedIn: 4})))
+		}, false},
+		"not synced": {func(r *recovery) {
+			if r.fail = "sync"; r.w.Finish() == nil {
+				t.Error("it is finished")
+			}
+			r.fail = ""
+		}, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := newRecovery(t, st.SegmentFile(7, 8))
+			c.prepare(r)
+			st.Must(t, errors.Join(r.w.Abandon(), r.w.Abandon()))
+			if st.Has(t, r.mem, downloadPath) != c.kept || st.Has(t, r.mem, downloadPath+".part") {
+				t.Errorf("left are %q", st.Names(t, r.mem, st.CurrentDir))
+			}
+			_, err := r.w.Write([]byte("x"))
+			for _, err := range []error{err, r.w.Finish(), r.w.Promote(st.Accepted)} {
+				if !errors.Is(err, fs.ErrClosed) {
+					t.Errorf("after Abandon: %v", err)
+				}
+			}
+			r.want(st.SegmentFile(7, 9))
+		})
+	}
+}
+
+// TestDownloadAgain: a second download leaves a finished one alone until it is finished itself, and a failed write ends it.
+func TestDownloadAgain(t *testing.T) {
+	r := newRecovery(t, st.SegmentFile(7, 8))
+	r.finish()
+	again, err := r.d.CreateDownload(7, 5)
+	st.Must(t, err)
+	r.fail = "writeat"
+	for range 2 { // the second time without a fault
+		if _, err := again.Write([]byte("abcd")); !errors.Is(err, errInjected) {
+			t.Errorf("write: %v", err)
+		}
+		r.fail = ""
+	}
+	if err := again.Finish(); !errors.Is(err, errInjected) {
+		t.Errorf("finish: %v", err)
+	}
+	st.Must(t, again.Abandon())
+	if got := st.ReadFrom(t, r.mem, downloadPath); got != st.SegmentFile(7, 8) {
+		t.Errorf("the finished one has %d bytes", len(got))
+	}
+}

@@ -1,0 +1,82 @@
+package storage_test
+
+import (
+	"errors"
+	"path"
+	"testing"
+
+	"gojn/internal/core/storage"
+	st "gojn/internal/core/storage/storagetest"
+	"gojn/storage/vfs"
+)
+
+// TestFormatAfterAFailedRollback: a format after a failed rollback first completes or undoes that.
+func TestFormatAfterAFailedRollback(t *testing.T) {
+	mem := st.NewDisk(t).Served("3.4.2").CopyDir("current", "previous").Settled()
+	armed, broken := true, false
+	d := st.MustOpen(t, vfs.Inject(mem, func(op vfs.Op) error {
+		broken = broken || op.Kind == "rename" && path.Base(op.To) == "current"
+		if armed && broken {
+			return errors.New("the disk fails")
+		}
+		return nil
+	}))
+	if ok, err := d.Rollback(); ok || err == nil {
+		t.Fatalf("rollback %v %v", ok, err)
+	}
+	if d.State() == storage.Normal || d.Problem() == nil {
+		t.Errorf("%v %v", d.State(), d.Problem())
+	}
+	st.WantTop(t, mem, "in_use.lock", "previous", "removed.tmp")
+	d2 := st.MustOpen(t, st.Everything(mem)) // a restart finds the old state
+	st.WantServed(t, d2, []string{"1-3", "4-8", "9-15", "16-19"}, 3, 18)
+
+	armed = false
+	other := st.FixtureInfo
+	other.NamespaceID = 42
+	st.Must(t, d.Format(other, true))
+	st.WantEmptyJournal(t, d, other)
+	st.WantTop(t, mem, "current", "in_use.lock", "previous")
+}
+
+// TestRollbackRepeatedAfterKill: a rollback that is repeated after a kill keeps the promise through a power cut at any
+// operation.
+func TestRollbackRepeatedAfterKill(t *testing.T) {
+	mem := st.Formatted(t).Settled()
+	kill, killed, cut := false, false, []*vfs.Mem(nil)
+	fs := vfs.Inject(mem, func(op vfs.Op) error {
+		if kill && op.Kind == "syncdir" && path.Base(op.Path) == "previous" {
+			killed = true
+		}
+		if killed && kill {
+			return errors.New("killed")
+		}
+		if killed {
+			cut = append(cut, mem.CrashClone(nil))
+		}
+		return nil
+	})
+	d := st.MustOpen(t, fs)
+	st.Must(t, d.PreUpgrade())
+	info := st.FixtureInfo
+	info.CTime++
+	st.Must(t, d.Upgrade(info))
+	st.Must(t, d.SetPromisedEpoch(12)) // acknowledged, durable in current/
+	kill = true
+	if _, err := d.Rollback(); err == nil || !killed {
+		t.Fatal("not killed")
+	}
+	_ = d.Close()
+	kill = false
+	d = st.MustOpen(t, fs)
+	if e, err := d.PromisedEpoch(); err != nil || e != 12 {
+		t.Fatal(e, err)
+	}
+	_, err := d.Rollback()
+	st.Must(t, err)
+	for i, left := range cut {
+		if e, err := st.MustOpen(t, left).PromisedEpoch(); err != nil || e != 12 {
+			t.Errorf("promised 12, a power cut before operation %d leaves %d %v; there: %v", i, e, err, st.Names(t, left, st.RootDir))
+		}
+	}
+}

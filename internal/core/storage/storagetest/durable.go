@@ -1,0 +1,43 @@
+package storagetest
+
+import (
+	"errors"
+	"testing"
+
+	"gojn/internal/core/storage"
+	"gojn/internal/testing/frame"
+	"gojn/storage/vfs"
+)
+
+// ErrRefused is the error of a sync that loses data.
+var ErrRefused = errors.New("the disk refuses the data")
+
+// LostSyncDir is a journal whose segment 10 was written up to 12, while the disk refused what came after 10: the page cache shows
+// what the disk lacks. ops records what is done from then on.
+func LostSyncDir(t *testing.T, evict func() bool) (mem *vfs.Mem, d *storage.Dir, ops *[]vfs.Op) {
+	t.Helper()
+	mem = Formatted(t).Settled()
+	mem.SetEviction(evict)
+	refuse := false
+	ops = new([]vfs.Op)
+	d = MustOpen(t, vfs.Inject(mem, func(op vfs.Op) error {
+		*ops = append(*ops, op)
+		if refuse && op.Kind == "syncdata" {
+			return &vfs.Lost{Err: ErrRefused}
+		}
+		return nil
+	}))
+	w, err := d.StartSegment(10, -67)
+	Must(t, err)
+	Must(t, w.Append(frame.Run(10, 10)))
+	Must(t, w.Sync())
+	Must(t, w.Append(frame.Run(11, 12)))
+	refuse = true
+	if err := w.Sync(); !errors.Is(err, storage.ErrSyncFailed) {
+		t.Fatalf("Sync: %v", err)
+	}
+	Must(t, w.Abort())
+	refuse = false
+	*ops = nil
+	return mem, d, ops
+}

@@ -1,0 +1,140 @@
+package storagetest
+
+import (
+	"errors"
+	"io"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"syscall"
+	"testing"
+
+	"gojn/internal/core/storage"
+	"gojn/internal/testing/frame"
+	"gojn/storage/editlog"
+	"gojn/storage/vfs"
+)
+
+// WriteTo writes a file and makes its directory, without a sync.
+func WriteTo(t testing.TB, fsys vfs.FS, name string, data []byte) {
+	t.Helper()
+	Must(t, fsys.MkdirAll(path.Dir(name), 0o755))
+	f, err := fsys.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o644)
+	Must(t, err)
+	if len(data) > 0 {
+		_, err = f.WriteAt(data, 0)
+		Must(t, err)
+	}
+	Must(t, f.Close())
+}
+
+// ReadFrom returns the content of a file.
+func ReadFrom(t testing.TB, fsys vfs.FS, name string) string {
+	t.Helper()
+	f, err := fsys.OpenFile(name, os.O_RDONLY, 0)
+	Must(t, err)
+	defer func() { _ = f.Close() }()
+	info, err := f.Stat()
+	Must(t, err)
+	data, err := io.ReadAll(io.NewSectionReader(f, 0, info.Size()))
+	Must(t, err)
+	return string(data)
+}
+
+// Tree is everything below dir: files with their content, directories with a "/" after the name.
+func Tree(t testing.TB, fsys vfs.FS, dir string) map[string]string {
+	t.Helper()
+	out := map[string]string{}
+	var walk func(rel string)
+	walk = func(rel string) {
+		entries, err := fsys.ReadDir(path.Join(dir, rel))
+		Must(t, err)
+		for _, e := range entries {
+			name := path.Join(rel, e.Name())
+			if e.IsDir() {
+				out[name+"/"] = ""
+				walk(name)
+			} else {
+				out[name] = ReadFrom(t, fsys, path.Join(dir, name))
+			}
+		}
+	}
+	walk("")
+	return out
+}
+
+// Names lists a directory.
+func Names(t testing.TB, fsys vfs.FS, dir string) []string {
+	t.Helper()
+	entries, err := fsys.ReadDir(dir)
+	Must(t, err)
+	var out []string
+	for _, e := range entries {
+		out = append(out, e.Name())
+	}
+	return out
+}
+
+// Has reports whether a name exists.
+func Has(t testing.TB, fsys vfs.FS, name string) bool {
+	t.Helper()
+	_, err := fsys.Stat(name)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		t.Fatal(err)
+	}
+	return err == nil
+}
+
+// SegmentFile is a whole segment without padding.
+func SegmentFile(first, last storage.TxID) string {
+	return string(append(editlog.AppendHeader(nil, -67), frame.Run(first, last)...))
+}
+
+// OtherEdit is another operation with that txid, of the same length.
+func OtherEdit(tx storage.TxID) string { return string(frame.Encode(4, tx, []byte("body"))) }
+
+// Finalized is the name of a finalized segment below RootDir.
+func Finalized(first, last storage.TxID) string {
+	return "current/" + storage.FinalizedName(first, last)
+}
+
+// InProgress is the name of a segment in progress below RootDir.
+func InProgress(first storage.TxID) string { return "current/" + storage.InProgressName(first) }
+
+// Hurt changes a bit in the transaction after first of a finalized segment.
+func Hurt(t testing.TB, mem *vfs.Mem, dir string, first, last storage.TxID) {
+	t.Helper()
+	content := []byte(SegmentFile(first, last))
+	content[editlog.HeaderLen+frame.Len+15] ^= 1
+	f, err := mem.OpenFile(dir+"/"+storage.FinalizedName(first, last), os.O_RDWR, 0)
+	Must(t, err)
+	_, err = f.WriteAt(content, 0)
+	Must(t, errors.Join(err, f.Sync(), f.Close()))
+}
+
+// Fill leaves a file system free bytes and inodes.
+func Fill(mem *vfs.Mem, freeBytes, freeInodes int64) {
+	bytes, inodes := mem.Used()
+	mem.SetSpace(bytes+freeBytes, inodes+freeInodes, syscall.ENOSPC)
+}
+
+// Enough is more free bytes than any test needs.
+const Enough = 1 << 30
+
+// Empty takes the limits off a file system.
+func Empty(mem *vfs.Mem) { mem.SetSpace(0, 0, nil) }
+
+// Testdata is the path of a name in storage/testdata, from any package of the module.
+func Testdata(t testing.TB, name string) string {
+	t.Helper()
+	dir, err := os.Getwd()
+	Must(t, err)
+	for !Has(t, vfs.OS(), filepath.Join(dir, "go.mod")) {
+		if dir == filepath.Dir(dir) {
+			t.Fatal("there is no go.mod above the working directory")
+		}
+		dir = filepath.Dir(dir)
+	}
+	return filepath.Join(dir, "storage", "testdata", name)
+}

@@ -1,0 +1,35 @@
+package storagetest
+
+import (
+	"testing"
+	"time"
+
+	"gojn/internal/core/storage"
+	"gojn/storage/vfs"
+)
+
+// Growing is a segment of a node that grows ahead by a part of a step.
+type Growing struct {
+	*storage.SegmentWriter
+	t   *testing.T
+	Mem *vfs.Mem
+}
+
+// StartGrowing starts a segment; free is the room that it finds.
+func StartGrowing(t *testing.T, open func(storage.Options) (*storage.Dir, error), ahead float64, free int64) *Growing {
+	t.Helper()
+	g := &Growing{t: t, Mem: Formatted(t).Settled()}
+	d, err := open(storage.Options{FS: g.Mem, Root: RootDir, LockOwner: "1@jn", Now: time.Now, GrowAhead: func() float64 { return ahead }})
+	Must(t, err)
+	Fill(g.Mem, free, 100)
+	g.SegmentWriter = StartSegment(t, d, 10)
+	t.Cleanup(func() { _, _ = g.Abort(), d.Close() })
+	return g
+}
+
+// Size is the length of the file, with its padding.
+func (g *Growing) Size() int64 {
+	info, err := g.Mem.Stat(CurrentDir + "/" + storage.InProgressName(10))
+	Must(g.t, err)
+	return info.Size()
+}

@@ -1,0 +1,278 @@
+package storagetest
+
+import (
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"syscall"
+	"testing"
+
+	"gojn/internal/core/storage"
+	"gojn/storage/vfs"
+)
+
+// View is what a journal's directory contains.
+type View struct {
+	State            storage.State
+	Info             storage.StorageInfo
+	Promised, Writer storage.Epoch
+	Committed        storage.TxID
+	Segments         string
+	Ends             string // where each segment's transactions end
+	Paxos            string
+	CanRollBack      string
+	Vote             storage.Vote
+}
+
+// viewOf reads a Dir. The committed txid is a hint and is looked at only where a step makes it durable.
+func viewOf(t *testing.T, d *storage.Dir, withCommitted bool) View {
+	t.Helper()
+	v := View{State: d.State(), Info: d.Info(), Committed: storage.InvalidTxID, Segments: fmt.Sprint(SegmentNames(d)),
+		Vote: d.Vote()}
+	var err error
+	v.Promised, err = d.PromisedEpoch()
+	Must(t, err)
+	v.Writer, err = d.WriterEpoch()
+	Must(t, err)
+	if withCommitted {
+		c, known, err := d.Committed()
+		Must(t, err)
+		if known {
+			v.Committed = c
+		}
+	}
+	for _, first := range []storage.TxID{1, 4, 7, 10} {
+		r, ok, err := d.Paxos(first)
+		Must(t, err)
+		if ok {
+			v.Paxos += fmt.Sprint(r)
+		}
+	}
+	for _, s := range d.Segments() {
+		scan, err := d.Scan(s)
+		Must(t, err)
+		v.Ends += fmt.Sprint(scan.End, " ")
+	}
+	if d.State() == storage.Normal {
+		ok, err := d.CanRollBack(FixtureInfo.LayoutVersion)
+		v.CanRollBack = fmt.Sprint(ok, err)
+	}
+	return v
+}
+
+// Rig runs the same trials on the core alone and on a directory with additions. D is the opened directory.
+type Rig[D any] struct {
+	// Open opens a directory; if reserved, with a reserve for a full disk where D can have one.
+	Open func(o storage.Options, reserved bool) (D, error)
+	// Core is the core of an opened directory.
+	Core func(D) *storage.Dir
+	// WantReserve checks that the reserve is whole.
+	WantReserve func(t *testing.T, what string, d D)
+}
+
+// Alone is the Rig of the core without additions.
+var Alone = Rig[*storage.Dir]{
+	Open:        func(o storage.Options, _ bool) (*storage.Dir, error) { return storage.Open(o) },
+	Core:        func(d *storage.Dir) *storage.Dir { return d },
+	WantReserve: func(*testing.T, string, *storage.Dir) {},
+}
+
+// open opens the journal at RootDir until the test ends.
+func (r Rig[D]) open(t *testing.T, fsys vfs.FS, reserved bool) D {
+	t.Helper()
+	d, err := r.Open(Options(fsys), reserved)
+	Must(t, err)
+	t.Cleanup(func() { _ = r.Core(d).Close() })
+	return d
+}
+
+// Scenarios are the changes that the core makes by itself.
+func (r Rig[D]) Scenarios() (all []Scenario[D]) {
+	for _, s := range coreScenarios() {
+		all = append(all, Scenario[D]{Name: s.Name, Before: s.Before, Run: func(d D) error { return s.Run(r.Core(d)) },
+			Between: s.Between, WithCommitted: s.WithCommitted, Midway: s.Midway, Retried: s.Retried})
+	}
+	return all
+}
+
+// OnDisk is the view of a Dir that is opened on a disk.
+func (r Rig[D]) OnDisk(t *testing.T, what string, mem *vfs.Mem, withCommitted bool) View {
+	t.Helper()
+	d, err := r.Open(Options(mem), false)
+	if err != nil {
+		t.Fatalf("%s: Open: %v", what, err)
+	}
+	defer func() { _ = r.Core(d).Close() }()
+	return viewOf(t, r.Core(d), withCommitted)
+}
+
+// Arena is a journal on which one scenario runs, with a hook, if not nil, before each operation of the run itself. Its reserve, if it
+// has one, is full.
+func (r Rig[D]) Arena(t *testing.T, s Scenario[D], reserved bool, hook func(mem *vfs.Mem, n int) error) (
+	mem *vfs.Mem, d D, run func() error,
+) {
+	t.Helper()
+	mem = Formatted(t).Settled()
+	armed, n := false, 0
+	d = r.open(t, vfs.Inject(mem, func(vfs.Op) error {
+		if !armed || hook == nil {
+			return nil
+		}
+		n++
+		return hook(mem, n)
+	}), reserved)
+	if reserved {
+		w, err := r.Core(d).CreateDownload(1, 1) // fills the reserve, and leaves nothing else
+		Must(t, err)
+		Must(t, w.Abandon())
+		r.WantReserve(t, "at first", d)
+	}
+	if s.Before != nil {
+		s.Before(t, mem, r.Core(d))
+	}
+	if reserved {
+		Must(t, mem.SyncDir(RootDir))
+		Must(t, mem.SyncDir(CurrentDir))
+	}
+	return mem, d, func() error {
+		armed = true
+		defer func() { armed = false }()
+		return s.Run(d)
+	}
+}
+
+// States are the views before and after a scenario, as a fresh Open after a power cut has them.
+func (r Rig[D]) States(t *testing.T, s Scenario[D]) (old, new View) {
+	t.Helper()
+	mem, _, run := r.Arena(t, s, false, nil)
+	old = r.OnDisk(t, "before", mem.CrashClone(nil), s.WithCommitted)
+	Must(t, run())
+	return old, r.OnDisk(t, "after", mem.CrashClone(nil), s.WithCommitted)
+}
+
+// failsAt fails one operation; false if there are fewer.
+func (r Rig[D]) failsAt(t *testing.T, s Scenario[D], fail int, sticky bool, fault error, old, new View) bool {
+	t.Helper()
+	reserved, fired := vfs.NoSpace(fault), false
+	mem, d, run := r.Arena(t, s, reserved, func(_ *vfs.Mem, n int) error {
+		if n == fail || sticky && n > fail {
+			fired = true
+			return fault
+		}
+		return nil
+	})
+	err := run()
+	if !fired {
+		Must(t, err)
+		return false
+	}
+	r.checkFailed(t, s, fail, sticky, mem, d, err, old, new)
+	if r.Core(d).Reopen(); reserved && r.Core(d).State() == storage.Normal {
+		r.mayStart(t, d, fail)
+	}
+	return true
+}
+
+// PowerCuts cuts the power before each operation of each scenario.
+func (r Rig[D]) PowerCuts(t *testing.T, scenarios []Scenario[D]) {
+	for _, s := range scenarios {
+		t.Run(s.Name, func(t *testing.T) {
+			old, new := r.States(t, s)
+			if old == new && s.Name != "PreUpgrade" && s.Name != "CompleteAccept" {
+				t.Fatalf("the scenario changes nothing: %+v", old)
+			}
+			random := rand.New(rand.NewPCG(1, 2))
+			var cuts []*vfs.Mem
+			_, _, run := r.Arena(t, s, false, func(mem *vfs.Mem, n int) error {
+				cuts = append(cuts, mem.CrashClone(nil), Everything(mem))
+				for range 3 {
+					cuts = append(cuts, mem.CrashClone(func() bool { return random.IntN(2) == 0 }))
+				}
+				return nil
+			})
+			Must(t, run())
+			for i, cut := range cuts {
+				what := fmt.Sprintf("power cut %d before operation %d", i%5, i/5+1)
+				if v := r.OnDisk(t, what, cut, s.WithCommitted); !s.Allows(old, new, v) {
+					t.Fatalf("%s:\n%+v\nis neither\n%+v\nnor\n%+v", what, v, old, new)
+				}
+			}
+		})
+	}
+}
+
+// FailingOperations fails each operation of each scenario.
+func (r Rig[D]) FailingOperations(t *testing.T, scenarios []Scenario[D]) {
+	for _, s := range scenarios {
+		for fault, sticky := range map[error]bool{syscall.EIO: false, syscall.ENOSPC: true} {
+			t.Run(fmt.Sprintf("%s/%v", s.Name, fault), func(t *testing.T) {
+				old, new := r.States(t, s)
+				for fail := 1; r.failsAt(t, s, fail, sticky, fault, old, new); fail += Sampled {
+				}
+			})
+		}
+	}
+}
+
+func (r Rig[D]) checkFailed(
+	t *testing.T, s Scenario[D], fail int, sticky bool, mem *vfs.Mem, opened D, err error, old, new View,
+) {
+	t.Helper()
+	d, what := r.Core(opened), fmt.Sprintf("operation %d failed", fail)
+	disk := r.OnDisk(t, what, Everything(mem), s.WithCommitted)
+	if !s.Allows(old, new, disk) {
+		t.Fatalf("%s: %v: the disk\n%+v\nis neither\n%+v\nnor\n%+v", what, err, disk, old, new)
+	}
+	if err == nil {
+		if durable := r.OnDisk(t, what, mem.CrashClone(nil), s.WithCommitted); durable != new {
+			t.Fatalf("%s, the call did not, and after a power cut there is\n%+v\nnot\n%+v", what, durable, new)
+		}
+		return
+	}
+	if d.Problem() == nil {
+		_, _, findErr := d.Find(1) // lets the index settle
+		Must(t, findErr)
+		v := viewOf(t, d, s.WithCommitted)
+		if s.Midway {
+			v.CanRollBack, v.Ends = disk.CanRollBack, disk.Ends
+			if v.Vote.Withheld { // until the call is repeated
+				v.Vote = disk.Vote
+			}
+			if sticky && v.Info == old.Info {
+				v.Info = disk.Info
+			}
+		}
+		if errors.Is(err, storage.ErrSyncFailed) { // then the disk counts, not the page cache: TestScanMakesDurable
+			v.Ends = disk.Ends
+		}
+		if v != disk {
+			t.Fatalf("%s: %v: memory\n%+v\ndisk\n%+v", what, err, v, disk)
+		}
+	} else if d.State() == storage.Normal {
+		t.Fatalf("%s: served with the problem %v", what, d.Problem())
+	}
+	if !s.Retried || errors.Is(err, storage.ErrSyncFailed) {
+		return
+	}
+	if err := s.Run(opened); err != nil {
+		t.Fatalf("%s, then the second try: %v", what, err)
+	}
+	if v := r.OnDisk(t, what, mem.CrashClone(nil), s.WithCommitted); v != new {
+		t.Fatalf("%s, and the second try left\n%+v\nnot\n%+v", what, v, new)
+	}
+}
+
+// mayStart starts a segment, and the reserve is whole then.
+func (r Rig[D]) mayStart(t *testing.T, opened D, fail int) {
+	t.Helper()
+	d := r.Core(opened)
+	if _, err := d.AbandonUpgrade(); err != nil {
+		t.Fatalf("operation %d: %v", fail, err)
+	}
+	w, err := d.StartSegment(100, -67)
+	if err != nil {
+		t.Fatalf("operation %d failed, and later: %v", fail, err)
+	}
+	Must(t, w.Abort())
+	r.WantReserve(t, fmt.Sprintf("operation %d failed, and later", fail), opened)
+}

@@ -1,0 +1,179 @@
+package storagetest
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"testing"
+
+	"gojn/internal/core/storage"
+	"gojn/storage/vfs"
+)
+
+// Scenario is one change of a journal, tried with each of its operations failing and with a power cut before each.
+type Scenario[D any] struct {
+	Name   string
+	Before func(t *testing.T, mem *vfs.Mem, d *storage.Dir) // done before anything fails
+	Run    func(d D) error
+	// Between reports whether a view that is neither the old nor the new one is right too; nil: there is none.
+	Between       func(old, new, v View) bool
+	WithCommitted bool
+	Midway        bool // the Dir may have the old state where the next Open completes the new one
+	Retried       bool // Run may be repeated after an error, and then reaches the new state
+}
+
+// Allows reports whether the change may leave v.
+func (s Scenario[D]) Allows(old, new, v View) bool {
+	return v == old || v == new || s.Between != nil && s.Between(old, new, v)
+}
+
+// coreScenarios are the changes that the core makes by itself.
+func coreScenarios() []Scenario[*storage.Dir] {
+	find := func(d *storage.Dir, first storage.TxID) (storage.Segment, error) {
+		s, ok, err := d.Find(first)
+		if err == nil && !ok {
+			err = errors.New("no segment")
+		}
+		return s, err
+	}
+	setRecord := func(t *testing.T, _ *vfs.Mem, d *storage.Dir) { Must(t, d.SetPaxos(Accepted)) }
+	setPromisedRecord := func(t *testing.T, mem *vfs.Mem, d *storage.Dir) {
+		setRecord(t, mem, d)
+		Must(t, d.SetPromisedEpoch(6))
+	}
+	download := func(t *testing.T, _ *vfs.Mem, d *storage.Dir) {
+		w, err := d.CreateDownload(7, 5)
+		Must(t, err)
+		_, err = w.Write([]byte(SegmentFile(7, 8)))
+		Must(t, err)
+		Must(t, w.Finish())
+	}
+	// A lagging node writes committed batches without a sync (HDFS-3885).
+	unsynced := func(t *testing.T, mem *vfs.Mem, _ *storage.Dir) {
+		WriteTo(t, mem, RootDir+"/"+InProgress(7), []byte(SegmentFile(7, 10)))
+	}
+	other := storage.StorageInfo{LayoutVersion: -66, NamespaceID: 42, ClusterID: "CID-other", CTime: 1}
+	preUpgrade := func(t *testing.T, _ *vfs.Mem, d *storage.Dir) { Must(t, d.PreUpgrade()) }
+	upgrade := func(t *testing.T, mem *vfs.Mem, d *storage.Dir) {
+		preUpgrade(t, mem, d)
+		Must(t, d.Upgrade(UpgradedInfo))
+	}
+	return append(VoteScenarios(), []Scenario[*storage.Dir]{
+		{Name: "SetPromisedEpoch", Retried: true, Run: func(d *storage.Dir) error { return d.SetPromisedEpoch(6) }},
+		{Name: "SetWriterEpoch", Retried: true, Run: func(d *storage.Dir) error { return d.SetWriterEpoch(5) }},
+		{Name: "SetPaxos", Retried: true, Run: func(d *storage.Dir) error { return d.SetPaxos(Accepted) }},
+		{Name: "SetPaxos over another", Retried: true, Before: setPromisedRecord, Run: func(d *storage.Dir) error {
+			return d.SetPaxos(storage.PaxosRecord{Start: 7, End: 9, InProgress: true, AcceptedIn: 6})
+		}},
+		{Name: "DeletePaxos", Retried: true, Before: setRecord, Run: func(d *storage.Dir) error { return d.DeletePaxos(7) }},
+		{Name: "StartSegment", Retried: true, Run: func(d *storage.Dir) error {
+			w, err := d.StartSegment(10, -67)
+			if err != nil {
+				return err
+			}
+			return w.Abort()
+		}},
+		{Name: "Finalize", Retried: true, Before: unsynced, Run: func(d *storage.Dir) error {
+			s, err := find(d, 7)
+			if err != nil || !s.InProgress {
+				return err
+			}
+			return d.Finalize(s, 10)
+		}, Between: func(old, _, v View) bool { // the unsynced batch may or may not be there
+			return v.Segments == old.Segments && (v.Ends == "3 6 9 " || v.Ends == "3 6 10 ")
+		}},
+		{Name: "SetAside", Run: func(d *storage.Dir) error {
+			s, ok, err := d.Find(7)
+			if err != nil || !ok {
+				return err
+			}
+			return d.SetAside(s, storage.SuffixStale)
+		}, Retried: true},
+		{Name: "Discard", WithCommitted: true, Retried: true, Before: setRecord, Run: func(d *storage.Dir) error {
+			_, err := d.Discard(4)
+			return err
+		}, Between: func(_, new, v View) bool {
+			// The committed txid is lowered first; segments go from the last one down.
+			return v.Committed <= new.Committed && slices.Contains([]string{
+				fmt.Sprint([]string{storage.FinalizedName(1, 3), storage.FinalizedName(4, 6), storage.InProgressName(7)}),
+				fmt.Sprint([]string{storage.FinalizedName(1, 3), storage.FinalizedName(4, 6)}),
+				fmt.Sprint([]string{storage.FinalizedName(1, 3)}),
+			}, v.Segments)
+		}},
+		{Name: "Purge", Retried: true, Before: func(t *testing.T, _ *vfs.Mem, d *storage.Dir) {
+			Must(t, d.SetPaxos(storage.PaxosRecord{Start: 4, End: 6, AcceptedIn: 2}))
+		}, Run: func(d *storage.Dir) error {
+			r, err := d.Purge(7, 7)
+			for _, f := range r.Failed {
+				err = errors.Join(err, f.Err)
+			}
+			return err
+		}, Between: func(_, _, v View) bool {
+			// Single files are gone; what is kept is whole.
+			return v.State == storage.Normal && v.Segments[len(v.Segments)-1] == ']'
+		}},
+		{Name: "CompleteAccept", Retried: true, Midway: true,
+			Before: func(t *testing.T, mem *vfs.Mem, d *storage.Dir) { download(t, mem, d); setRecord(t, mem, d) },
+			Run:    func(d *storage.Dir) error { _, err := d.CompleteAccept(Accepted); return err }},
+		{Name: "a whole accept", Midway: true, Run: func(d *storage.Dir) error {
+			w, err := d.CreateDownload(7, 5)
+			if err != nil {
+				return err
+			}
+			if _, err = w.Write([]byte(SegmentFile(7, 8))); err == nil {
+				_, err = w.Scan()
+			}
+			if err == nil {
+				err = w.Finish()
+			}
+			if err == nil {
+				err = d.SetPaxos(Accepted)
+			}
+			if err != nil {
+				return errors.Join(err, w.Abandon())
+			}
+			return w.Promote(Accepted)
+		}, Retried: true},
+		{Name: "Format", Run: func(d *storage.Dir) error { return d.Format(FixtureInfo, true) },
+			WithCommitted: true, Retried: true},
+		{Name: "Format beside previous", Before: upgrade, Run: func(d *storage.Dir) error { return d.Format(other, true) },
+			WithCommitted: true, Retried: true},
+		{Name: "Format beside previous.tmp", Before: preUpgrade,
+			Run: func(d *storage.Dir) error { return d.Format(other, true) }, WithCommitted: true, Midway: true},
+		{Name: "Format of an empty journal", Before: func(t *testing.T, _ *vfs.Mem, d *storage.Dir) { Must(t, d.Format(other, true)) },
+			Run: func(d *storage.Dir) error { return d.Format(FixtureInfo, true) }, WithCommitted: true, Retried: true},
+		{Name: "PreUpgrade", Run: (*storage.Dir).PreUpgrade, WithCommitted: true},
+		{Name: "Upgrade", Before: preUpgrade, Run: func(d *storage.Dir) error { return d.Upgrade(UpgradedInfo) },
+			WithCommitted: true, Midway: true},
+		{Name: "FinalizeUpgrade", Before: upgrade, Run: (*storage.Dir).FinalizeUpgrade, WithCommitted: true, Retried: true},
+		{Name: "Rollback", Before: upgrade, Run: func(d *storage.Dir) error { _, err := d.Rollback(); return err },
+			WithCommitted: true, Retried: true},
+	}...)
+}
+
+// VoteScenarios are the changes that give a vote back, and those that must not.
+func VoteScenarios() []Scenario[*storage.Dir] {
+	setPromise := func(d *storage.Dir) error { return d.SetPromisedEpoch(7) }
+	setWriter := func(d *storage.Dir) error { return d.SetWriterEpoch(7) }
+	grant := func(note string) func(d *storage.Dir) error {
+		return func(d *storage.Dir) error { return d.GrantVote(note) }
+	}
+	return []Scenario[*storage.Dir]{
+		{Name: "a promise of the wiped", Before: Wiped, Run: setPromise, Retried: true, Midway: true},
+		{Name: "a writer comes to the wiped", Before: Promised, Run: setWriter, Retried: true, Midway: true},
+		{Name: "GrantVote", Before: Wiped, Run: grant(""), Retried: true, Midway: true},
+		{Name: "GrantVote after a promise", Before: Promised, Run: grant(""), Retried: true, Midway: true},
+		{Name: "GrantVote by hand", Before: Wiped, Run: grant("root: a new cluster"), Retried: true, Midway: true,
+			Between: func(old, new, v View) bool { return v.Vote == old.Vote && v.Promised == new.Promised }},
+		{Name: "GrantVote by hand after a promise", Before: Promised, Run: grant("root"), Retried: true, Midway: true},
+		{Name: "Format of the wiped", Before: Promised, Run: func(d *storage.Dir) error { return d.Format(UpgradedInfo, true) },
+			WithCommitted: true, Retried: true, Midway: true, Between: func(_, new, v View) bool {
+				v.Vote.Withheld = false // the mark goes last
+				return v == new
+			}},
+		{Name: "Upgrade of the wiped", Before: func(t *testing.T, mem *vfs.Mem, d *storage.Dir) {
+			Wiped(t, mem, d)
+			Must(t, d.PreUpgrade())
+		}, Run: func(d *storage.Dir) error { return d.Upgrade(UpgradedInfo) }, WithCommitted: true, Midway: true},
+	}
+}

@@ -1,0 +1,89 @@
+package storage_test
+
+import (
+	"fmt"
+	"path"
+	"syscall"
+	"testing"
+
+	"gojn/internal/core/storage"
+	st "gojn/internal/core/storage/storagetest"
+	"gojn/internal/testing/frame"
+	"gojn/storage/vfs"
+)
+
+// TestCutShort: a longer segment completes a finalized one only if it ends just before the next.
+func TestCutShort(t *testing.T) {
+	segs := []storage.Segment{{First: 1, Last: 5}, {First: 10, Last: 12}}
+	for last := storage.TxID(4); last <= 12; last++ {
+		if _, ok := storage.CutShort(segs, storage.Range{First: 1, Last: last}); ok != (last == 9) {
+			t.Errorf("1-%d: %t", last, ok)
+		}
+	}
+}
+
+// TestFinalizedBesideInProgress: what a start makes of finalized files beside those in progress, each pair by itself. Segment 7-9 is in
+// progress, and 20-22 with a finalized file of the same edits.
+func TestFinalizedBesideInProgress(t *testing.T) {
+	ended := st.SegmentFile(7, 7) + string(frame.Encode(23, 8, nil))
+	other := st.SegmentFile(7, 7) + st.OtherEdit(8)
+	for name, c := range map[string]struct {
+		change     func(*st.Disk)
+		unreadable bool   // the file in progress
+		want       string // the segments from 7 on, and the number of disputes
+	}{
+		"shorter, before the next": {change: func(d *st.Disk) {
+			d.Put(st.Finalized(7, 8), st.SegmentFile(7, 8)).Put(st.Finalized(9, 19), st.SegmentFile(9, 19))
+		}, want: "[7-8 9-19 20-22] 0"},
+		"shorter, and ended": {change: func(d *st.Disk) {
+			d.Put(st.InProgress(7), ended+string(frame.Run(9, 9))).Put(st.Finalized(7, 8), ended)
+		}, want: "[7-8 20-22] 0"},
+		"shorter":     {change: func(d *st.Disk) { d.Put(st.Finalized(7, 8), st.SegmentFile(7, 8)) }, want: "[7 20-22] 0"},
+		"other edits": {change: func(d *st.Disk) { d.Put(st.Finalized(7, 8), other) }, want: "[7 7-8 20-22] 1"},
+		"other edits in both": {change: func(d *st.Disk) {
+			d.Put(st.Finalized(7, 8), other).Put(st.Finalized(20, 22), st.SegmentFile(20, 21)+st.OtherEdit(22))
+		}, want: "[7 7-8 20 20-22] 2"},
+		"another first transaction, and no more": {change: func(d *st.Disk) {
+			d.Put(st.InProgress(7), st.SegmentFile(7, 6)+st.OtherEdit(7)).Put(st.Finalized(7, 9), st.SegmentFile(7, 9))
+		}, want: "[7-9 20-22] 0"},
+		"nothing can be read here": {change: func(d *st.Disk) { d.Put(st.Finalized(7, 9), st.SegmentFile(7, 9)) }, unreadable: true, want: "[7-9 20-22] 0"},
+	} {
+		files := st.Formatted(t).Put(st.InProgress(20), st.SegmentFile(20, 22)).Put(st.Finalized(20, 22), st.SegmentFile(20, 22))
+		c.change(files)
+		d := st.MustOpen(t, vfs.Inject(files.Settled(), func(op vfs.Op) error {
+			if c.unreadable && op.Kind == "readat" && path.Base(op.Path) == storage.InProgressName(7) {
+				return syscall.EIO
+			}
+			return nil
+		}))
+		var got []string
+		for _, s := range d.Segments()[2:] {
+			if s.InProgress {
+				got = append(got, s.First.String())
+			} else {
+				got = append(got, storage.Range{First: s.First, Last: s.Last}.String())
+			}
+		}
+		if fmt.Sprint(got, len(d.Disputes())) != c.want {
+			t.Errorf("%s: %v, %d disputes; want %s", name, got, len(d.Disputes()), c.want)
+		}
+	}
+}
+
+// TestMendedBesideOneInProgress: a finalized file that was damaged beside one in progress, and is whole again, stays; the other is replaced.
+func TestMendedBesideOneInProgress(t *testing.T) {
+	mem := st.Formatted(t).Settled()
+	files := st.DiskOn(t, mem)
+	whole := st.ReadFrom(t, mem, files.Path(st.Finalized(4, 6)))
+	files.Put("current/"+storage.InProgressName(4), whole).Put(st.Finalized(4, 6), whole[:len(whole)-1])
+	d := st.MustOpen(t, mem)
+	if _, _, err := d.Find(4); err == nil {
+		t.Fatal("it is not known which of the two counts, and one was found")
+	}
+	files.Put(st.Finalized(4, 6), whole)
+	_, err := d.Discard(7)
+	st.Must(t, err)
+	if s, ok, err := d.Find(4); err != nil || !ok || s.InProgress || d.Present(s) != nil {
+		t.Errorf("the mended one: %v, %t, %v", s, ok, err)
+	}
+}

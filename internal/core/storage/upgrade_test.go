@@ -1,0 +1,316 @@
+package storage_test
+
+import (
+	"errors"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+
+	"gojn/internal/base/javaerr"
+	"gojn/internal/core/storage"
+	st "gojn/internal/core/storage/storagetest"
+	"gojn/storage/vfs"
+)
+
+// TestUpgradeFamily: an upgrade keeps edits, epochs and the committed txid, can be rolled back without losing a promise, and
+// can be finalized.
+func TestUpgradeFamily(t *testing.T) {
+	d := st.Formatted(t).Put("current/"+storage.InProgressName(2)+".trash", "trash").Put("current/edits.d/x", "").
+		Put("current/paxos/7", "")
+	mem := d.Settled()
+	dir := st.MustOpen(t, mem)
+	segs := st.SegmentNames(dir)
+	old := st.Tree(t, mem, st.CurrentDir)
+
+	wantRollBack(t, dir, -67, false, "")
+	st.Must(t, dir.PreUpgrade())
+	st.WantTop(t, mem, "current", "in_use.lock", "previous.tmp")
+	if dir.State() != storage.Normal || dir.Info() != st.FixtureInfo {
+		t.Errorf("after preupgrade: %v %v", dir.State(), dir.Info())
+	}
+	// Hard links of all files named edits*, regular files only; no VERSION.
+	var links []string
+	for name := range old {
+		if strings.HasPrefix(name, "edits") && !strings.Contains(name, "/") {
+			links = append(links, name)
+		}
+	}
+	st.WantSet(t, "current/", st.Names(t, mem, st.CurrentDir), links)
+	a, _ := mem.Stat(st.CurrentDir + "/" + segs[0])
+	b, _ := mem.Stat(st.RootDir + "/previous.tmp/" + segs[0])
+	if !mem.SameFile(a, b) {
+		t.Error("not hard links")
+	}
+	st.WantError(t, dir.PreUpgrade(), javaerr.IllegalState,
+		"Previous.tmp directory must not exist for preupgrade.Consider restarting for recovery.")
+	// In between the old state counts, for a restart too.
+	for _, x := range []*storage.Dir{dir, st.MustOpen(t, mem.CrashClone(nil))} {
+		st.WantPromised(t, x, 5)
+		st.WantCommitted(t, x, 8)
+		wantRollBack(t, x, -67, false, "")
+		if ctime, err := x.ReadCTime(); err != nil || ctime != st.FixtureInfo.CTime {
+			t.Errorf("cTime %v %v", ctime, err)
+		}
+	}
+
+	st.Must(t, dir.Upgrade(st.UpgradedInfo))
+	st.WantTop(t, mem, "current", "in_use.lock", "previous")
+	want := st.FixtureInfo
+	want.LayoutVersion, want.CTime = -99, 1600000000000
+	for _, x := range []*storage.Dir{dir, st.MustOpen(t, mem.CrashClone(nil))} {
+		if x.State() != storage.Normal || x.Info() != want || !slices.Equal(st.SegmentNames(x), segs) {
+			t.Errorf("after upgrade: %v %v %v", x.State(), x.Info(), st.SegmentNames(x))
+		}
+		st.WantPromised(t, x, 5)
+		st.WantCommitted(t, x, 8)
+		if e, err := x.WriterEpoch(); err != nil || e != 4 {
+			t.Errorf("writer %v %v", e, err)
+		}
+	}
+	if got := st.Names(t, mem, st.CurrentDir+"/paxos"); len(got) != 0 {
+		t.Errorf("recovery records were copied: %v", got)
+	}
+	if ctime, err := dir.ReadCTime(); err != nil || ctime != want.CTime {
+		t.Errorf("cTime %v %v", ctime, err)
+	}
+	st.WantError(t, dir.Upgrade(st.UpgradedInfo), javaerr.IllegalState, "previous directory must not exist for upgrade.")
+	st.WantError(t, dir.PreUpgrade(), javaerr.IllegalState, "Previous directory must not exist for preupgrade.")
+	wantRollBack(t, dir, -67, true, "")
+	wantRollBack(t, dir, -66, false, "Cannot rollback to storage version -67 using this version of the NameNode, which uses "+
+		"storage version -66. Please use the previous version of HDFS to perform the rollback.")
+
+	upgraded := st.Everything(mem)
+	st.Must(t, dir.SetPromisedEpoch(9))
+	if ok, err := dir.Rollback(); err != nil || !ok {
+		t.Fatalf("rollback %v %v", ok, err)
+	}
+	st.WantTop(t, mem, "current", "in_use.lock")
+	for _, x := range []*storage.Dir{dir, st.MustOpen(t, mem.CrashClone(nil))} {
+		if x.State() != storage.Normal || x.Info() != st.FixtureInfo || !slices.Equal(st.SegmentNames(x), segs) {
+			t.Errorf("after rollback: %v %v %v", x.State(), x.Info(), st.SegmentNames(x))
+		}
+		st.WantPromised(t, x, 9) // a promise does not go back
+		st.WantCommitted(t, x, 8)
+	}
+	if ok, err := dir.Rollback(); ok || err != nil {
+		t.Errorf("second rollback %v %v", ok, err)
+	}
+	st.WantError(t, dir.Upgrade(st.UpgradedInfo), javaerr.IllegalState, "previous.tmp directory must exist for upgrade.")
+
+	dir = st.MustOpen(t, upgraded)
+	for range 2 {
+		st.Must(t, dir.FinalizeUpgrade())
+		st.WantTop(t, upgraded, "current", "in_use.lock")
+	}
+	wantRollBack(t, dir, -67, false, "")
+	if dir.Info() != want {
+		t.Errorf("after finalize: %v", dir.Info())
+	}
+}
+
+func wantRollBack(t *testing.T, d *storage.Dir, target int32, want bool, words string) {
+	t.Helper()
+	ok, err := d.CanRollBack(target)
+	if words != "" {
+		st.WantError(t, err, javaerr.IOException, words)
+		return
+	}
+	if ok != want || err != nil {
+		t.Errorf("can roll back to %d: %v %v, want %v", target, ok, err, want)
+	}
+}
+
+// TestUpgradeWritesUnknownValues: an upgrade writes missing epochs as 0 and a missing committed txid as -12345, as Java does.
+func TestUpgradeWritesUnknownValues(t *testing.T) {
+	mem := st.NewDisk(t).Served("3.4.2").Remove("current/last-promised-epoch").Remove("current/last-writer-epoch").
+		Put("current/committed-txid", "").Settled()
+	d := st.MustOpen(t, mem)
+	st.Must(t, d.PreUpgrade())
+	st.Must(t, d.Upgrade(st.UpgradedInfo))
+	for name, want := range map[string]string{
+		"last-promised-epoch": "0\n", "last-writer-epoch": "0\n", "committed-txid": "\xff\xff\xff\xff\xff\xff\xcf\xc7",
+	} {
+		if got := st.ReadFrom(t, mem, st.CurrentDir+"/"+name); got != want {
+			t.Errorf("%s: %q", name, got)
+		}
+	}
+	st.WantCommitted(t, d, storage.InvalidTxID)
+}
+
+// TestEpochsBeforeVersion: the epochs and the committed txid of an upgraded current/ are durable before its VERSION: a Java
+// node that takes over does not copy them.
+func TestEpochsBeforeVersion(t *testing.T) {
+	mem := st.Formatted(t).Settled()
+	seen := false
+	d := st.MustOpen(t, vfs.Inject(mem, func(op vfs.Op) error {
+		if op.Kind == "rename" && op.To == st.CurrentDir+"/VERSION" {
+			seen = true
+			cut := mem.CrashClone(nil)
+			for name, want := range map[string]string{
+				"last-promised-epoch": "5\n", "last-writer-epoch": "4\n", "committed-txid": "\x00\x00\x00\x00\x00\x00\x00\x08",
+			} {
+				if got := st.ReadFrom(t, cut, st.CurrentDir+"/"+name); got != want {
+					t.Errorf("%s: %q", name, got)
+				}
+			}
+		}
+		return nil
+	}))
+	st.Must(t, d.PreUpgrade())
+	st.Must(t, d.Upgrade(st.UpgradedInfo))
+	if !seen {
+		t.Error("VERSION was not written")
+	}
+}
+
+// TestUpgradeRefusals: a refused call of an upgrade changes nothing.
+func TestUpgradeRefusals(t *testing.T) {
+	tests := []struct {
+		name  string
+		disk  func(d *st.Disk)
+		call  func(d *storage.Dir) error
+		class javaerr.Class
+		words string
+	}{
+		{"preupgrade without current", func(d *st.Disk) { d.Remove("current") }, (*storage.Dir).PreUpgrade,
+			javaerr.IllegalState, "Current directory must exist for preupgrade."},
+		{"preupgrade with an unreadable promise", func(d *st.Disk) { d.Put("current/last-promised-epoch", "abc") },
+			(*storage.Dir).PreUpgrade, javaerr.IOException, "java.lang.NumberFormatException: For input string: \"abc\""},
+		{"upgrade without preupgrade", func(*st.Disk) {}, func(d *storage.Dir) error { return d.Upgrade(st.UpgradedInfo) },
+			javaerr.IllegalState, "previous.tmp directory must exist for upgrade."},
+		{"rollback to another namespace", func(d *st.Disk) {
+			d.CopyDir("current", "previous").Put("previous/VERSION", strings.Replace(version(d), "1073741825", "77", 1))
+		}, st.Rollback, javaerr.InconsistentFSState,
+			"Directory " + st.RootDir + " is in an inconsistent state: namespaceID is incompatible with others."},
+		{"rollback to another cluster", func(d *st.Disk) {
+			d.CopyDir("current", "previous").Put("previous/VERSION", strings.Replace(version(d), "CID-", "DIC-", 1))
+		}, st.Rollback, javaerr.InconsistentFSState,
+			"Directory " + st.RootDir + " is in an inconsistent state: cluster Id is incompatible with others."},
+		{"rollback to nothing", func(d *st.Disk) { d.Mkdir("previous") }, st.Rollback, javaerr.InconsistentFSState,
+			"Directory " + st.RootDir + " is in an inconsistent state: file VERSION has layoutVersion missing."},
+		{"can roll back to nothing", func(d *st.Disk) { d.Mkdir("previous") }, canRollBack, javaerr.InconsistentFSState,
+			"Directory " + st.RootDir + " is in an inconsistent state: file VERSION has layoutVersion missing."},
+		{"can roll back without VERSION", func(d *st.Disk) { d.Remove("current/VERSION") }, canRollBack,
+			javaerr.InconsistentFSState,
+			"Directory " + st.RootDir + " is in an inconsistent state: file VERSION has layoutVersion missing."},
+		{"cTime without current", func(d *st.Disk) { d.Remove("current") }, readCTime, javaerr.FileNotFound,
+			st.CurrentDir + "/VERSION (No such file or directory)"},
+		{"cTime without VERSION", func(d *st.Disk) { d.Remove("current/VERSION") }, readCTime, javaerr.InconsistentFSState,
+			"Directory " + st.RootDir + " is in an inconsistent state: file VERSION has layoutVersion missing."},
+	}
+	for _, tt := range tests {
+		t.Run(tt.name, func(t *testing.T) {
+			d := st.NewDisk(t).Served("3.4.2")
+			tt.disk(d)
+			mem := d.Settled()
+			dir := st.MustOpen(t, mem)
+			before := st.Tree(t, mem, st.RootDir)
+			st.WantError(t, tt.call(dir), tt.class, tt.words)
+			after := st.Tree(t, mem, st.RootDir)
+			for name, content := range before {
+				if after[name] != content {
+					t.Errorf("%s was changed", name)
+				}
+			}
+			if len(after) != len(before) {
+				t.Errorf("%d entries, were %d", len(after), len(before))
+			}
+		})
+	}
+}
+
+func canRollBack(d *storage.Dir) error { _, err := d.CanRollBack(-67); return err }
+
+func readCTime(d *storage.Dir) error { _, err := d.ReadCTime(); return err }
+
+// TestPromiseSurvivesACrashInTheUpgrade: a promise that a Java node made between doPreUpgrade and doUpgrade is kept when a
+// start brings the old state back.
+func TestPromiseSurvivesACrashInTheUpgrade(t *testing.T) {
+	mem := st.Formatted(t).Settled()
+	st.Must(t, st.MustOpen(t, mem).PreUpgrade())
+	st.WriteTo(t, mem, st.CurrentDir+"/last-promised-epoch", []byte("77\n"))
+	st.WantPromised(t, st.MustOpen(t, st.Everything(mem)), 77)
+}
+
+// TestNewWriterAbandonsTheUpgrade: a new writer between PreUpgrade and Upgrade writes into the old state, which is the one that
+// a restart finds.
+func TestNewWriterAbandonsTheUpgrade(t *testing.T) {
+	for name, call := range map[string]func(d *storage.Dir) error{
+		"a promise":           func(d *storage.Dir) error { return d.SetPromisedEpoch(6) },
+		"the promise again":   func(d *storage.Dir) error { return d.SetPromisedEpoch(5) },
+		"a writer's epoch":    func(d *storage.Dir) error { return d.SetWriterEpoch(5) },
+		"as the caller wants": func(d *storage.Dir) error { _, err := d.AbandonUpgrade(); return err },
+	} {
+		t.Run(name, func(t *testing.T) {
+			mem := st.Formatted(t).Settled()
+			d := st.MustOpen(t, mem)
+			before := st.Alone.OnDisk(t, "before", mem.CrashClone(nil), true)
+			st.Must(t, d.PreUpgrade())
+			st.Must(t, call(d))
+			st.WantTop(t, mem, "current", "in_use.lock")
+			after := st.Alone.OnDisk(t, "after", mem.CrashClone(nil), true)
+			switch name {
+			case "a promise":
+				before.Promised = 6
+			case "a writer's epoch":
+				before.Writer = 5
+			}
+			if after != before {
+				t.Errorf("after a restart\n%+v\nnot\n%+v", after, before)
+			}
+			st.WantError(t, d.Upgrade(st.UpgradedInfo), javaerr.IllegalState, "previous.tmp directory must exist for upgrade.")
+			st.Must(t, d.PreUpgrade())
+			st.Must(t, d.Upgrade(st.UpgradedInfo))
+			st.WantTop(t, mem, "current", "in_use.lock", "previous")
+		})
+	}
+}
+
+// TestFinalizeUpgradeRepeated: previous/ is not emptied before its new name is durable, also if the call is repeated after a
+// failed sync.
+func TestFinalizeUpgradeRepeated(t *testing.T) {
+	mem := st.Formatted(t).Settled()
+	fsys, failing := st.FailingAt(mem, "syncdir", "ns1")
+	d := st.MustOpen(t, fsys)
+	st.Must(t, d.PreUpgrade())
+	info := st.FixtureInfo
+	info.CTime++
+	st.Must(t, d.Upgrade(info))
+	*failing = true
+	for range 2 {
+		if err := d.FinalizeUpgrade(); !errors.Is(err, syscall.EIO) {
+			t.Fatalf("finalize: %v", err)
+		}
+	}
+	for i := range 64 {
+		n := uint32(i)
+		c := mem.CrashReordered(func() bool { n = n*1103515245 + 12345; return n>>16&3 != 0 })
+		if !st.Has(t, c, st.RootDir+"/previous") {
+			continue
+		}
+		if !st.Has(t, c, st.RootDir+"/previous/VERSION") {
+			d, err := storage.Open(st.Options(c))
+			st.Must(t, err)
+			_, err = d.CanRollBack(info.LayoutVersion)
+			t.Errorf("cut %d: previous/ is back without VERSION; canRollBack: %v; doPreUpgrade: %v", i, err, d.PreUpgrade())
+			_ = d.Close()
+			break
+		}
+	}
+}
+
+// TestUpgradeFamilyWithoutARoot: for a missing journal the calls of an upgrade have Java's errors and create nothing.
+func TestUpgradeFamilyWithoutARoot(t *testing.T) {
+	mem := vfs.NewMem()
+	d := st.MustOpen(t, mem)
+	st.WantError(t, d.PreUpgrade(), javaerr.IllegalState, "Current directory must exist for preupgrade.")
+	st.WantError(t, d.Upgrade(st.UpgradedInfo), javaerr.IllegalState, "previous.tmp directory must exist for upgrade.")
+	st.Must(t, d.FinalizeUpgrade())
+	if ok, err := d.Rollback(); ok || err != nil {
+		t.Errorf("rollback %v %v", ok, err)
+	}
+	if got := st.Names(t, mem, "/"); len(got) != 0 {
+		t.Errorf("created %v", got)
+	}
+}

@@ -1,0 +1,124 @@
+package storage_test
+
+import (
+	"errors"
+	"testing"
+
+	"gojn/internal/core/storage"
+	st "gojn/internal/core/storage/storagetest"
+	"gojn/storage/vfs"
+)
+
+// TestVoteLasts: a withheld, restored or granted vote is the same after a power cut.
+func TestVoteLasts(t *testing.T) {
+	withheld, votes := storage.Vote{Withheld: true}, storage.Vote{}
+	want := map[string]storage.Vote{
+		"a promise of the wiped": withheld, "a writer comes to the wiped": votes,
+		"GrantVote": votes, "GrantVote after a promise": votes, "GrantVote by hand": {Granted: "root: a new cluster"},
+		"GrantVote by hand after a promise": {Granted: "root"}, "Format of the wiped": votes, "Upgrade of the wiped": withheld,
+	}
+	for _, s := range st.VoteScenarios() {
+		t.Run(s.Name, func(t *testing.T) {
+			expected, listed := want[s.Name]
+			if !listed {
+				t.Fatal("nothing is expected of this scenario")
+			}
+			mem, d, run := st.Alone.Arena(t, s, false, nil)
+			st.Must(t, run())
+			st.WantVote(t, "at once", d, expected)
+			st.WantVote(t, "after a power cut", st.MustOpen(t, mem.CrashClone(nil)), expected)
+		})
+	}
+}
+
+// TestVoteOfJavasDirectory: a directory with a promise votes, also without a writer's epoch; one without a promise does not.
+func TestVoteOfJavasDirectory(t *testing.T) {
+	mem := st.Formatted(t).Settled()
+	st.Must(t, mem.Remove(st.CurrentDir+"/last-writer-epoch"))
+	st.WantVote(t, "promised", st.MustOpen(t, st.Everything(mem)), storage.Vote{})
+	st.Must(t, mem.Remove(st.CurrentDir+"/last-promised-epoch"))
+	st.WantVote(t, "not promised", st.MustOpen(t, st.Everything(mem)), storage.Vote{Withheld: true})
+}
+
+// TestVoteAfterJavaServed: a withheld vote is restored if a Java node has served a writer meanwhile.
+func TestVoteAfterJavaServed(t *testing.T) {
+	mem := st.Formatted(t).Settled()
+	d := st.MustOpen(t, mem)
+	st.Promised(t, mem, d)
+	st.Must(t, d.Close())
+	st.WriteTo(t, mem, st.CurrentDir+"/last-writer-epoch", []byte("8\n"))
+	st.WriteTo(t, mem, st.CurrentDir+"/last-promised-epoch", []byte("8\n"))
+	st.WantVote(t, "after Java's writer", st.MustOpen(t, mem), storage.Vote{})
+	if _, err := mem.Stat(st.RootDir + "/gojn.vote"); err == nil {
+		t.Error("the mark stayed")
+	}
+}
+
+// TestVoteMarkCannotBeRead: a gojn.vote with unknown content withholds the vote.
+func TestVoteMarkCannotBeRead(t *testing.T) {
+	for _, text := range []string{"", "granted", "yes\n", "\x00"} {
+		mem := st.Formatted(t).Settled()
+		st.Must(t, mem.Remove(st.CurrentDir+"/last-writer-epoch"))
+		st.WriteTo(t, mem, st.RootDir+"/gojn.vote", []byte(text))
+		st.WantVote(t, text, st.MustOpen(t, mem), storage.Vote{Withheld: true})
+	}
+}
+
+// TestGrantIsOneLine: a note of several lines is stored as one.
+func TestGrantIsOneLine(t *testing.T) {
+	mem := st.Formatted(t).Settled()
+	d := st.MustOpen(t, mem)
+	st.Wiped(t, mem, d)
+	st.Must(t, d.GrantVote("by root\nwithheld\t"))
+	st.WantVote(t, "granted", st.MustOpen(t, mem.CrashClone(nil)), storage.Vote{Granted: "by root withheld"})
+}
+
+// TestPromisesWithoutAVote: the vote is marked as withheld once, a promise may be repeated, and it stays when the vote is granted. A
+// second grant changes nothing.
+func TestPromisesWithoutAVote(t *testing.T) {
+	mem, marked := st.Formatted(t).Remove("current/last-promised-epoch").Remove("current/last-writer-epoch").Settled(), 0
+	d := st.MustOpen(t, vfs.Inject(mem, func(op vfs.Op) error {
+		if op.To == st.RootDir+"/gojn.vote" {
+			marked++
+		}
+		return nil
+	}))
+	st.Must(t, errors.Join(d.SetPromisedEpoch(7), d.SetPromisedEpoch(7), d.GrantVote(""), d.GrantVote("again"), d.Close()))
+	if marked != 1 {
+		t.Errorf("gojn.vote was written %d times", marked)
+	}
+	d = st.MustOpen(t, mem)
+	st.WantVote(t, "after a restart", d, storage.Vote{})
+	st.WantPromised(t, d, 7)
+}
+
+// TestFormatRemovesTheMark: a NameNode's format gives the vote back also where it keeps no copy, which would take the mark along.
+func TestFormatRemovesTheMark(t *testing.T) {
+	d := st.MustOpen(t, st.NewDisk(t).Put("gojn.vote", "withheld\n").Settled())
+	st.Must(t, d.Format(st.FixtureInfo, false))
+	st.WantVote(t, "after the format", d, storage.Vote{})
+}
+
+// TestNoticeVote: only a gojn.vote that withholds changes the vote, and only that of a formatted journal which is not between the halves of
+// an upgrade.
+func TestNoticeVote(t *testing.T) {
+	const file = st.RootDir + "/gojn.vote"
+	for name, c := range map[string]struct {
+		text    string
+		prepare func(*vfs.Mem, *storage.Dir)
+		want    storage.Vote
+	}{
+		"withheld":        {"withheld\n", func(*vfs.Mem, *storage.Dir) {}, storage.Vote{Withheld: true}},
+		"granted":         {"granted by ann\n", func(*vfs.Mem, *storage.Dir) {}, storage.Vote{}},
+		"half an upgrade": {"granted by ann\n", func(_ *vfs.Mem, d *storage.Dir) { st.Must(t, d.PreUpgrade()) }, storage.Vote{}},
+		"emptied":         {"withheld\n", func(mem *vfs.Mem, d *storage.Dir) { st.Must(t, mem.RemoveAll(st.CurrentDir)); d.NoticeEmptied() }, storage.Vote{}},
+	} {
+		mem := st.Formatted(t).Settled()
+		d := st.MustOpen(t, mem)
+		st.Must(t, d.FormatBy(st.FixtureInfo, true, storage.Origin{}, 0))
+		c.prepare(mem, d)
+		st.WriteTo(t, mem, file, []byte(c.text))
+		d.NoticeVote()
+		st.WantVote(t, name, d, c.want)
+	}
+}
