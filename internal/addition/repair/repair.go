@@ -213,7 +213,7 @@ func (p *Repairer) install(r *repairing, with replacement) error {
 	was, now := r.All[0], p.ownCopy(r)
 	if !p.j.IsUntrusted(first) || now.End() != was.End() ||
 		cuts && (now.Promised != was.Promised || now.Had != was.Had) {
-		return fmt.Errorf("%w: a NameNode has come meanwhile", fetch.ErrSyncSkipped)
+		return fmt.Errorf("%w: a writer has come meanwhile", fetch.ErrSyncSkipped)
 	}
 	name, keep := r.segment.Name, storage.SuffixStale
 	if with.finalize || r.segment.Gone {
