@@ -1,14 +1,11 @@
 package journal_test
 
 import (
-	"errors"
 	"fmt"
 	"math/rand/v2"
 	"strings"
 	"testing"
 
-	"gojn/internal/base/javaerr"
-	"gojn/internal/core/storage"
 	"gojn/jnserver"
 	"gojn/jnserver/journal"
 	"gojn/storage/vfs"
@@ -67,17 +64,6 @@ func smallFiles() []smallFile {
 			return fmt.Sprintf("%v accepted in %d", answer.Segment, answer.AcceptedIn), err
 		}, map[string]string{"": "", string(noise(4096)): "", "\xff\xff\xff\xff\x7f": ""}},
 	}
-}
-
-// smallFileDisk is what the ended process has left.
-func smallFileDisk(t *testing.T) *vfs.Mem {
-	t.Helper()
-	mem := vfs.NewMem()
-	j, _ := written(t, newEnv(mem, noFetch))
-	w := newWriter(t, j, 12)
-	must(t, j.AcceptRecovery(t.Context(), w.Info(), journal.SegmentState{Start: 4, End: 8, InProgress: true}, "x"))
-	must(t, j.Close())
-	return everything(mem)
 }
 
 // try starts a node where the file has another content. A refusal leaves the file as it is, shows in health, and ends in the running
@@ -154,43 +140,4 @@ func TestEachDamagedByteOfAFile(t *testing.T) {
 			}
 		})
 	}
-}
-
-// TestAcceptReplacesDamagedRecord: a record whose two parts contradict each other keeps the node out of the recovery until the next
-// accept, which replaces it.
-func TestAcceptReplacesDamagedRecord(t *testing.T) {
-	mem := smallFileDisk(t)
-	change(t, mem, journalRoot+"/current/paxos/4", func(b []byte) []byte {
-		return []byte(strings.Replace(string(b), "endTxId: 8", "endTxId: 9", 1))
-	})
-	j := openJournal(t, newEnv(mem, noFetch))
-	w := newWriter(t, j, 13)
-	if answer, err := j.PrepareRecovery(w.Info(), 4); err == nil {
-		t.Errorf("prepareRecovery answers %v", answer.Segment)
-	}
-	accept := journal.SegmentState{Start: 4, End: 8, InProgress: true}
-	must(t, j.AcceptRecovery(t.Context(), w.Info(), accept, "x"))
-	wantPrepared(t, j, w, accept)
-}
-
-// TestLostLock: a node whose in_use.lock was removed changes nothing while another one has the directory, and goes on after that one.
-func TestLostLock(t *testing.T) {
-	mem := vfs.NewMem()
-	j, w := written(t, newEnv(mem, noFetch))
-	must(t, mem.Remove(journalRoot+"/in_use.lock"))
-	other, err := journal.OpenJournal(newEnv(mem, noFetch), "ns1", journalRoot)
-	must(t, err)
-	before := describe(other)
-	_, _, err = j.NewEpoch(fixtureInfo, 2, "10.0.0.1")
-	wantError(t, err, javaerr.IOException, "already locked")
-	wantError(t, j.StartLogSegment(w.Info(), 9, layout), javaerr.IOException, "already locked")
-	if after := describe(other); after != before {
-		t.Errorf("the other node had %s and has %s", before, after)
-	}
-	_, _, err = other.NewEpoch(fixtureInfo, 7, "10.0.0.1")
-	must(t, errors.Join(err, other.Close()))
-	if _, _, err := j.NewEpoch(fixtureInfo, 7, "10.0.0.1"); err == nil {
-		t.Error("the other node's promise was made again")
-	}
-	must(t, j.StartLogSegment(newWriter(t, j, storage.Epoch(8)).Info(), 9, layout))
 }

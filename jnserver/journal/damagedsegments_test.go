@@ -8,8 +8,6 @@ import (
 	"hash/crc32"
 	"maps"
 	"math/rand/v2"
-	"os"
-	"runtime"
 	"strings"
 	"testing"
 
@@ -93,19 +91,6 @@ func (c damageCase) clone(t *testing.T, padding int) *damageCase {
 	c.t, c.mem = t, everything(c.mem)
 	c.env.FS = c.mem
 	return &c
-}
-
-// change rewrites a file in place: it stays the same file for those that have it open.
-func change(t testing.TB, fsys vfs.FS, name string, damage func(b []byte) []byte) {
-	t.Helper()
-	b := damage(readFrom(t, fsys, name))
-	f, err := fsys.OpenFile(name, os.O_RDWR, 0)
-	must(t, err)
-	must(t, f.Truncate(int64(len(b))))
-	if len(b) > 0 {
-		_, err = f.WriteAt(b, 0)
-	}
-	must(t, errors.Join(err, f.Close()))
 }
 
 // readable is where the transactions end that a NameNode reads from a segment, and whether whole frames of later ones follow. It does
@@ -349,28 +334,5 @@ func TestEachDamagedByte(t *testing.T) {
 				base.clone(t, 40).run(func(b []byte) []byte { return b[:off] })
 			})
 		}
-	}
-}
-
-// TestDamageTakesNoMemory: a length in a damaged file does not make a recovery allocate that much.
-func TestDamageTakesNoMemory(t *testing.T) {
-	c := newDamageCase(t, damagedLeft, 4)
-	change(t, c.mem, c.file, func(b []byte) []byte {
-		binary.BigEndian.PutUint32(b[editlog.HeaderLen+frameLen+1:], editlog.MaxOpSize-5)
-		return b
-	})
-	f, err := c.mem.OpenFile(c.file, os.O_RDWR, 0)
-	must(t, err)
-	must(t, errors.Join(f.Truncate(60<<20), f.Close())) // a hole, so that the length is possible
-	var before, after runtime.MemStats
-	runtime.ReadMemStats(&before)
-	j := openJournal(t, c.env)
-	answer, err := j.PrepareRecovery(newWriter(t, j, 2).Info(), 4)
-	runtime.ReadMemStats(&after)
-	if err == nil {
-		t.Errorf("prepareRecovery answers %v, %v", answer.Segment, err)
-	}
-	if took := after.TotalAlloc - before.TotalAlloc; took > 16<<20 {
-		t.Errorf("%d bytes were allocated", took)
 	}
 }

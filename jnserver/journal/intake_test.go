@@ -2,10 +2,8 @@ package journal_test
 
 import (
 	"context"
-	"encoding/binary"
 	"errors"
 	"fmt"
-	"hash/crc32"
 	"path"
 	"slices"
 	"strings"
@@ -13,6 +11,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"gojn/internal/testing/frame"
 
 	"gojn/internal/core/storage"
 	"gojn/jnserver/journal"
@@ -89,8 +89,7 @@ func (n *watched) put(first, last storage.TxID) {
 
 // putEnded puts in a segment that its writer has ended with OP_END_LOG_SEGMENT.
 func (n *watched) putEnded(first, last storage.TxID) {
-	end := binary.BigEndian.AppendUint64([]byte{23, 0, 0, 0, 12}, uint64(last))
-	end = binary.BigEndian.AppendUint32(end, crc32.ChecksumIEEE(end))
+	end := frame.Encode(23, last, nil)
 	writeTo(n.t, n.mem, finalPath(first, last), append(segmentFile(first, last-1), end...))
 }
 
@@ -633,4 +632,14 @@ func TestWaitingFileIsRemoved(t *testing.T) {
 	if n.tick(5); has(t, n.mem, currentDir+"gojn.refused") || !n.j.Snapshot().Votes() {
 		t.Errorf("%v, %v", names(t, n.mem, currentDir), n.j.VoteError())
 	}
+}
+
+// TestClosedJournalDoesNotLook: the checks that a node repeats do nothing in a directory that another process may have by then.
+func TestClosedJournalDoesNotLook(t *testing.T) {
+	n := newWatched(t)
+	_, err := readSegment(t, n.j, 1)
+	must(t, errors.Join(err, n.j.Close()))
+	n.hook = func(op vfs.Op) error { t.Errorf("%+v", op); return nil }
+	must(t, errors.Join(n.j.CheckFiles(t.Context()), n.j.DropMissing(), n.j.CheckServed(t.Context())))
+	n.hook = nil
 }

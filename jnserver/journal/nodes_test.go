@@ -58,8 +58,6 @@ type disk struct {
 	down      bool
 }
 
-const currentDir = journalRoot + "/current/"
-
 var openFile = currentDir + storage.InProgressName(1)
 
 func newNodes(t testing.TB, disks ...disk) *nodes {

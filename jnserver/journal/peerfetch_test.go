@@ -7,6 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"gojn/internal/core/journal/coretest"
+
 	"gojn/internal/addition/fetch"
 	"gojn/internal/base/javaerr"
 	"gojn/internal/core/storage"
@@ -243,63 +245,6 @@ func TestSync_WriterGoesOn(t *testing.T) {
 	}
 }
 
-// TestDropMissingInParts: the search for missing files lists the directory without the lock, and looks at 500 files in one hold of it.
-func TestDropMissingInParts(t *testing.T) {
-	const segments, most = 1200, 500
-	mem := vfs.NewMem()
-	file := func(i int) string {
-		return fmt.Sprintf("%s/current/%s", journalRoot, storage.FinalizedName(storage.TxID(i), storage.TxID(i)))
-	}
-	j := openJournal(t, newEnv(mem, noFetch))
-	must(t, j.Format(formatRequest()))
-	must(t, j.Close())
-	for i := range segments {
-		writeTo(t, mem, file(i+1), segmentFile(storage.TxID(i+1), storage.TxID(i+1)))
-	}
-	w := &writer{Epoch: 1}
-	listed, looked, longest, missing, failing := 0, 0, 0, 0, false
-	env := newEnv(vfs.Inject(mem, func(op vfs.Op) error {
-		switch {
-		case j == nil: // it is being opened
-		case op.Kind == "readdir":
-			listed++
-			must(t, j.Heartbeat(w.Info())) // which needs the lock
-		case failing && strings.HasSuffix(op.Path, "/VERSION"):
-			failing = false
-			return errDisk
-		case op.Kind == "stat" && strings.HasSuffix(op.Path, "/in_use.lock"): // once for each hold
-			looked = 0
-		case op.Kind == "stat" && strings.Contains(op.Path, "/edits_"):
-			looked++
-			longest = max(longest, looked)
-		}
-		return nil
-	}), noFetch)
-	env.Events = func(_ string, e journal.Event) {
-		if e, ok := e.(journal.SegmentsVanished); ok {
-			missing += len(e.Segments)
-		}
-	}
-	j = nil
-	j = openJournal(t, env)
-	*w = *newWriter(t, j, 1)
-	for i := range segments {
-		must(t, mem.Rename(file(i+1), fmt.Sprint("/kept", i+1)))
-	}
-	failing = true
-	if err := j.DropMissing(); !errors.Is(err, errDisk) {
-		t.Errorf("the first part has failed: %v", err)
-	}
-	listed = 0
-	must(t, j.DropMissing())
-	if left := j.Snapshot().Segments; len(left) != 0 || missing != segments {
-		t.Errorf("all were removed, %d are reported, the journal has %v", missing, left)
-	}
-	if listed != 1 || longest != most {
-		t.Errorf("listed %d times, %d files looked at in one go", listed, longest)
-	}
-}
-
 // TestSync_AfterARollback: a segment below the limit of an earlier purge is fetched once a rollback or a restore has taken the txids
 // back there.
 func TestSync_AfterARollback(t *testing.T) {
@@ -339,7 +284,7 @@ func TestSync_Overheard(t *testing.T) {
 // refused does not hide those after it.
 func TestSync_Bounds(t *testing.T) {
 	env := newEnv(vfs.NewMem(), noFetch)
-	synced := recordEvents[journal.SegmentSynced](&env)
+	synced := coretest.RecordEvents[journal.SegmentSynced](&env.Events)
 	j := openJournal(t, env)
 	must(t, j.Format(formatRequest()))
 	w := &writer{Epoch: 1, Committed: 30}
@@ -356,4 +301,24 @@ func TestSync_Bounds(t *testing.T) {
 	if got := *synced; len(got) != 2 || got[0].Last != 3 || got[1].Last != 6 {
 		t.Errorf("%+v", got)
 	}
+}
+
+// TestFetchedSegmentCausesNoMiss: a segment that is fetched in the place of an old one in progress leaves later edits in memory.
+func TestFetchedSegmentCausesNoMiss(t *testing.T) {
+	j, w := written(t, withEdits(newEnv(vfs.NewMem(), noFetch), 1<<20))
+	w.Committed = 12
+	must(t, j.StartLogSegment(w.Info(), 13, layout))
+	must(t, j.Write(w.Info(), writes(13, 13, 15)))
+	must(t, syncIn(t, j, storage.InvalidTxID, 4, 12))
+	wantEdits(t, j, 13, 100, 15)
+}
+
+// TestShortAnswerIsAMiss: an answer may end before a fetched segment only if no more was asked for.
+func TestShortAnswerIsAMiss(t *testing.T) {
+	j, w := written(t, withEdits(newEnv(vfs.NewMem(), noFetch), 1<<20))
+	w.Committed = 9
+	must(t, j.FinalizeLogSegment(w.Info(), 4, 8))
+	must(t, syncIn(t, j, storage.InvalidTxID, 9, 9))
+	wantEdits(t, j, 7, 2, 8)
+	wantNoEdits(t, j, 7, javaerr.CacheMiss, "more is finalized")
 }

@@ -2,7 +2,6 @@ package journal_test
 
 import (
 	"bytes"
-	"errors"
 	"os"
 	"slices"
 	"strings"
@@ -313,17 +312,6 @@ func TestAlterationsAreReported(t *testing.T) {
 	}
 	if !slices.Equal(got, want) {
 		t.Errorf("got\n%s", strings.Join(got, "\n"))
-	}
-}
-
-// TestRemovedDirectoryIsReported: the log has the removal of the directory from before an upgrade.
-func TestRemovedDirectoryIsReported(t *testing.T) {
-	env := newEnv(vfs.NewMem(), noFetch)
-	altered := recordEvents[journal.FileAltered](&env)
-	j, _ := written(t, env)
-	must(t, errors.Join(j.DoPreUpgrade(), j.DoUpgrade(upgradedInfo), j.DoFinalize()))
-	if last := (*altered)[len(*altered)-1]; last.Path != journalRoot+"/finalized.tmp" || last.What != "removed" {
-		t.Errorf("%+v", last)
 	}
 }
 

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"strings"
-	"syscall"
 	"testing"
 
 	"gojn/internal/core/storage"
@@ -12,86 +11,6 @@ import (
 	"gojn/jnserver/journaltest"
 	"gojn/storage/vfs"
 )
-
-// TestReadersSeeWhatWasAnswered: /getJournal never sends more of an open segment than was answered, and so is durable here or known to be
-// committed (HDFS-17710).
-func TestReadersSeeWhatWasAnswered(t *testing.T) {
-	for name, synced := range map[string]bool{"fdatasync": false, "O_DSYNC": true} {
-		t.Run(name, func(t *testing.T) {
-			var (
-				j        *journal.Journal
-				fail     string // the kind of operation that fails on the segment
-				answered storage.TxID
-				within   bool
-				looked   int
-			)
-			look := func(when string) {
-				for _, first := range []storage.TxID{4, 20} {
-					scan, err := readSegment(t, j, first)
-					if err == nil && scan.HasTxns() && scan.End > answered {
-						t.Errorf("before %s a reader sees txid %d, answered is %d", when, scan.End, answered)
-					}
-					if err == nil && scan.HasTxns() {
-						looked++
-					}
-				}
-			}
-			fs := vfs.Inject(vfs.NewMem(), func(op vfs.Op) error {
-				if j == nil || within {
-					return nil
-				}
-				within = true
-				look(op.Kind)
-				within = false
-				if op.Kind == fail {
-					return syscall.EIO
-				}
-				return nil
-			})
-			env := newEnv(fs, noFetch)
-			env.SyncedWrites = synced
-			opened, w := written(t, env)
-			answered = 8
-			j = opened
-			write := func(last storage.TxID) {
-				t.Helper()
-				must(t, j.Write(w.Info(), writes(4, answered+1, last)))
-				answered = last
-				if scan, err := readSegment(t, j, 4); err != nil || scan.End != last {
-					t.Errorf("answered is %d, a reader sees %d, %v", last, scan.End, err)
-				}
-			}
-			write(9)
-			w.Committed = 12
-			write(12) // lagging: not synced, and visible
-			write(13)
-			fail = "writeat"
-			if err := j.Write(w.Info(), writes(4, 14, 15)); err == nil {
-				t.Fatal("a failed write was answered")
-			}
-			fail = ""
-			if scan, err := readSegment(t, j, 4); err != nil || scan.End != 13 {
-				t.Errorf("after a failed write a reader sees %d, %v", scan.End, err)
-			}
-			w = newWriter(t, j, w.Epoch+1)
-			if scan, err := readSegment(t, j, 4); err != nil || scan.End != 13 {
-				t.Errorf("in the next epoch a reader sees %d, %v", scan.End, err)
-			}
-			must(t, j.FinalizeLogSegment(w.Info(), 4, 13))
-			// Readers of a segment that is started again get nothing of the new file.
-			must(t, j.StartLogSegment(w.Info(), 20, layout))
-			must(t, j.Write(w.Info(), writes(20, 20, 20)))
-			answered = 20
-			must(t, j.StartLogSegment(w.Info(), 20, layout))
-			answered = 13
-			must(t, j.Write(w.Info(), writes(20, 20, 20)))
-			answered = 20
-			if looked < 20 {
-				t.Errorf("looked at %d segments only", looked)
-			}
-		})
-	}
-}
 
 // TestWhatIsReadAgain: a finalized segment is read again after a reader got it, and by the scrub, unless its damage is known. One in
 // progress is not.
@@ -148,5 +67,40 @@ func TestRepairedEpochIsBelieved(t *testing.T) {
 	writeTo(t, n.mem, currentDir+"last-promised-epoch", []byte("5\n"))
 	if epoch, err := n.j.LastPromisedEpoch(); err != nil || epoch != 5 {
 		t.Errorf("%d, %v", epoch, err)
+	}
+}
+
+// TestPurgeKeepsKnownDamage: a purge that leaves a damaged segment leaves what is known of it.
+func TestPurgeKeepsKnownDamage(t *testing.T) {
+	n := newWatched(t)
+	flip(t, n.mem, finalPath(4, 6), 20)
+	must(t, n.j.Scrub(n.j.Snapshot().Segments[1], func(int) bool { return true }))
+	must(t, n.j.PurgeLogsOlderThan(n.w.Info(), 5))
+	wantBad(t, n.j, finalPath(4, 6), journal.Damaged)
+}
+
+// TestServedIsBounded: what readers were given takes bounded memory if nobody checks it.
+func TestServedIsBounded(t *testing.T) {
+	const most = 4096
+	n := newWatched(t)
+	must(t, n.j.Close())
+	for first := storage.TxID(10); first <= 10+most; first++ {
+		n.put(first, first)
+	}
+	n.restart()
+	for first := storage.TxID(10); first <= 10+most; first++ {
+		r, err := n.j.OpenSegment(first, false)
+		must(t, err)
+		must(t, r.File.Close())
+	}
+	remembered := 0
+	n.hook = func(op vfs.Op) error {
+		if op.Kind == "open" && strings.HasPrefix(op.Path, currentDir+"edits") {
+			remembered++
+		}
+		return nil
+	}
+	if must(t, n.j.CheckServed(t.Context())); remembered != most {
+		t.Errorf("%d are remembered", remembered)
 	}
 }

@@ -651,3 +651,12 @@ func TestRepairAndPowerCut(t *testing.T) {
 		})
 	}
 }
+
+// TestAcceptedFileIsGone: a node that has the record of a recovery and not its file abstains, and knows the segment as damaged.
+func TestAcceptedFileIsGone(t *testing.T) {
+	c := newNodes(t, disk{accepted: accepted(4, 5)}, off, off)
+	a := c.all[0]
+	c.promise()
+	_, err := a.PrepareRecovery(a.info(), 1)
+	wantError(t, err, javaerr.IOException, "what is on disk is nothing; not repaired: ")
+}

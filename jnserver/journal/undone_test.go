@@ -4,6 +4,9 @@ import (
 	"errors"
 	"testing"
 
+	"gojn/internal/addition"
+	"gojn/storage/reserve"
+
 	"gojn/internal/addition/formatcopy"
 	"gojn/internal/base/javaerr"
 	"gojn/internal/core/storage"
@@ -22,9 +25,9 @@ func TestSync_AfterUndo(t *testing.T) {
 	must(t, j.Format(format))
 	k, root := j.Kept()[0], j.Snapshot().Root
 	must(t, j.Close())
-	d, err := storage.Open(storage.Options{FS: env.FS, Root: root, Now: env.Clock.Now})
+	d, err := addition.Open(storage.Options{FS: env.FS, Root: root, Now: env.Clock.Now}, reserve.Size{}, nil)
 	must(t, err)
-	must(t, d.UndoFormat(formatcopy.Undo{Of: k.Holds, Reused: true, Promised: 8}, storage.Origin{}))
+	must(t, d.Copies.UndoFormat(formatcopy.Undo{Of: k.Holds, Reused: true, Promised: 8}, storage.Origin{}))
 	must(t, d.Close())
 
 	j = openJournal(t, env)
@@ -48,9 +51,9 @@ func TestRepair_AfterUndo(t *testing.T) {
 	must(t, a.Format(format))
 	k := a.Kept()[0]
 	must(t, a.Close())
-	d, err := storage.Open(storage.Options{FS: a.mem, Root: journalRoot, Now: journaltest.NewClock().Now})
+	d, err := addition.Open(storage.Options{FS: a.mem, Root: journalRoot, Now: journaltest.NewClock().Now}, reserve.Size{}, nil)
 	must(t, err)
-	must(t, errors.Join(d.UndoFormat(formatcopy.Undo{Of: k.Holds, From: k.Name, Reused: true, Promised: 8}, storage.Origin{}), d.Close()))
+	must(t, errors.Join(d.Copies.UndoFormat(formatcopy.Undo{Of: k.Holds, From: k.Name, Reused: true, Promised: 8}, storage.Origin{}), d.Close()))
 	writeTo(t, a.mem, openFile, wrongBit(one(6), 2))
 	a.start()
 	wantError(t, a.Repair(t.Context(), 1, nil), javaerr.IOException, "a format was undone here")

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"testing"
 
+	"gojn/internal/core/journal"
+
 	"gojn/internal/core/storage"
 )
 
@@ -30,11 +32,11 @@ func TestPlanSync(t *testing.T) {
 	prog := func(first storage.TxID) storage.Segment {
 		return storage.Segment{First: first, Last: none, InProgress: true}
 	}
-	known := func(c storage.TxID, s ...storage.Segment) Snapshot {
-		return Snapshot{Segments: s, Committed: c, CommittedKnown: true}
+	known := func(c storage.TxID, s ...storage.Segment) journal.Snapshot {
+		return journal.Snapshot{Segments: s, Committed: c, CommittedKnown: true}
 	}
-	wiped := Snapshot{Vote: storage.Vote{Withheld: true}}
-	writing := func(s Snapshot, first storage.TxID) Snapshot {
+	wiped := journal.Snapshot{Vote: storage.Vote{Withheld: true}}
+	writing := func(s journal.Snapshot, first storage.TxID) journal.Snapshot {
 		s.Writing, s.IsWriting = first, true
 		return s
 	}
@@ -42,21 +44,21 @@ func TestPlanSync(t *testing.T) {
 	unreadable.CommittedErr = errors.New("cannot be read")
 	purged := known(100, fin(21, 30))
 	purged.KeepFrom = 15
-	hurt := func(s Snapshot, firsts ...storage.TxID) Snapshot {
+	hurt := func(s journal.Snapshot, firsts ...storage.TxID) journal.Snapshot {
 		for _, first := range firsts {
-			s.Bad = append(s.Bad, BadSegment{First: first, Trust: Damaged})
+			s.Bad = append(s.Bad, journal.BadSegment{First: first, Trust: journal.Damaged})
 		}
 		return s
 	}
 	unverified := known(30, fin(1, 3))
-	unverified.Bad = []BadSegment{{First: 1, Trust: Unverified, offered: true}}
+	unverified.Bad = []journal.BadSegment{{First: 1, Trust: journal.Unverified}}
 	recovering := hurt(known(30, fin(1, 3)), 1)
 	recovering.Promised, recovering.Writer = 2, 1
 	oddName := hurt(known(30, fin(1, 3)), 1)
 	oddName.Segments = []storage.Segment{{First: 1, Last: 3, Name: "edits_1-3"}}
 	for _, c := range []struct {
 		name   string
-		s      Snapshot
+		s      journal.Snapshot
 		offers []SyncOffer
 		want   string
 	}{
@@ -69,7 +71,7 @@ func TestPlanSync(t *testing.T) {
 			"[4-8[0]] [9-12[0]] [] 8"},
 		{"a wiped node relies on a peer", wiped, []SyncOffer{offer(none, 1, 3, 4, 6), offer(4, 1, 3)},
 			"[1-3[0 1]] [4-6[0]] [] 4"},
-		{"one that was formatted does not rely on peers", Snapshot{}, []SyncOffer{offer(4, 1, 3)}, "[] [1-3[0]] [] -12345"},
+		{"one that was formatted does not rely on peers", journal.Snapshot{}, []SyncOffer{offer(4, 1, 3)}, "[] [1-3[0]] [] -12345"},
 		{"a wiped node between 2.7 peers waits for a writer", wiped, []SyncOffer{offer(none, 1, 3)},
 			"[] [1-3[0]] [] -12345"},
 		{"an unreadable committed-txid", unreadable, []SyncOffer{offer(90, 1, 3)}, "[] [1-3[0]] [] -12345"},
@@ -110,7 +112,7 @@ func TestPlanSync(t *testing.T) {
 		{"the lowest and the highest txid", known(30), []SyncOffer{offer(30, 0, 2, 40, maxSyncTxID, 40, maxSyncTxID+1)},
 			fmt.Sprintf("[0-2[0]] [40-%d[0]] [] 30", maxSyncTxID)},
 	} {
-		p := planSync(&c.s, c.offers)
+		p := planSync(journal.State{Snapshot: &c.s}, c.offers)
 		got := fmt.Sprintf("%v %v %v %d", withSources(p.Fetch), withSources(p.Waiting), withSources(p.Disputed), p.Committed)
 		if len(p.Replace) > 0 {
 			got += fmt.Sprint(" replace ", withSources(p.Replace))
@@ -123,11 +125,30 @@ func TestPlanSync(t *testing.T) {
 
 // TestPlanSync_OddRanges: an impossible range on one node disputes no segment of the others.
 func TestPlanSync_OddRanges(t *testing.T) {
-	s := Snapshot{Committed: 100, CommittedKnown: true}
+	s := journal.Snapshot{Committed: 100, CommittedKnown: true}
 	good := offer(100, 1, 30, 31, 60, 61, 100)
 	for _, odd := range []SyncOffer{offer(100, 1, 1<<40), offer(100, 1, 1<<62), offer(100, 1<<63-1, 1<<63-1), offer(100, -5, 7), offer(100, 9, 8)} {
-		if plan := planSync(&s, []SyncOffer{good, good, odd}); len(plan.Fetch) != 3 || len(plan.Disputed) != 0 {
+		if plan := planSync(journal.State{Snapshot: &s}, []SyncOffer{good, good, odd}); len(plan.Fetch) != 3 || len(plan.Disputed) != 0 {
 			t.Errorf("%v: fetch %v, disputed %v", odd.Segments, plan.Fetch, plan.Disputed)
+		}
+	}
+}
+
+// TestInsideInProgress: only the newest segment has txids inside it, and only while it is in progress.
+func TestInsideInProgress(t *testing.T) {
+	for want, segments := range map[string][]storage.Segment{
+		"[8 9]": {{First: 2, Last: 3}, {First: 4, Last: 6}, {First: 7, Last: storage.InvalidTxID, InProgress: true}},
+		"[]":    {{First: 1, Last: 3}, {First: 4, Last: storage.InvalidTxID, InProgress: true}, {First: 7, Last: 9}},
+	} {
+		s := journal.State{Snapshot: &journal.Snapshot{Segments: segments, Highest: 9, HighestIn: 7}}
+		var got []storage.TxID
+		for tx := storage.TxID(1); tx <= 12; tx++ {
+			if insideInProgress(s, tx) {
+				got = append(got, tx)
+			}
+		}
+		if fmt.Sprint(got) != want {
+			t.Errorf("%v: %v, want %s", segments, got, want)
 		}
 	}
 }

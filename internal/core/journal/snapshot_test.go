@@ -22,22 +22,14 @@ func upTo(highest storage.TxID, segments ...storage.Segment) *Snapshot {
 
 // TestSnapshot_Bounds: the txids for which each question about the segments is answered with yes.
 func TestSnapshot_Bounds(t *testing.T) {
-	whole, gap := upTo(9, finalized(2, 3), finalized(4, 6), inProgress(7)), upTo(9, finalized(1, 3), inProgress(4), finalized(7, 9))
-	lags, open := upTo(3, finalized(1, 3)), upTo(5, finalized(1, 3), inProgress(4))
-	lags.Committed, lags.CommittedKnown = 4, true
+	whole := upTo(9, finalized(2, 3), finalized(4, 6), inProgress(7))
 	finalizedAt := func(tx storage.TxID) bool { _, ok := whole.segmentAt(tx, false); return ok }
 	for name, c := range map[string]struct {
 		is   func(storage.TxID) bool
 		want string
 	}{
-		"finalized":                      {whole.finalized, "[2 3 4 5 6]"},
-		"a finalized segment begins":     {finalizedAt, "[2 4]"},
-		"inside the one in progress":     {whole.insideInProgress, "[8 9]"},
-		"the newest is finalized":        {gap.insideInProgress, "[]"},
-		"a gap before the first":         {whole.hasGap, "[1]"},
-		"a gap where an end was missed":  {gap.hasGap, "[1 2 3 4 5 6]"},
-		"a gap up to the committed txid": {lags.hasGap, "[1 2 3 4]"},
-		"no gap in an open segment":      {open.hasGap, "[]"},
+		"finalized":                  {whole.finalized, "[2 3 4 5 6]"},
+		"a finalized segment begins": {finalizedAt, "[2 4]"},
 	} {
 		var got []storage.TxID
 		for tx := storage.TxID(1); tx <= 12; tx++ {
@@ -73,11 +65,11 @@ func TestHighestFollowsItsSegment(t *testing.T) {
 		change      func(*Journal)
 		in, highest storage.TxID
 	}{
-		"cut":                              {func(j *Journal) { j.repaired(4, 6, false) }, 4, 6},
-		"cut to its first txid":            {func(j *Journal) { j.repaired(4, 4, false) }, 4, 4},
-		"cut to nothing":                   {func(j *Journal) { j.repaired(4, 3, false) }, none, 3},
-		"an earlier one is cut to nothing": {func(j *Journal) { j.repaired(1, 0, false) }, 4, 8},
-		"a later one is repaired":          {func(j *Journal) { j.repaired(8, 8, false) }, 8, 8},
+		"cut":                              {func(j *Journal) { Access{j}.Repaired(4, 6) }, 4, 6},
+		"cut to its first txid":            {func(j *Journal) { Access{j}.Repaired(4, 4) }, 4, 4},
+		"cut to nothing":                   {func(j *Journal) { Access{j}.Repaired(4, 3) }, none, 3},
+		"an earlier one is cut to nothing": {func(j *Journal) { Access{j}.Repaired(1, 0) }, 4, 8},
+		"a later one is repaired":          {func(j *Journal) { Access{j}.Repaired(8, 8) }, 8, 8},
 		"removed":                          {func(j *Journal) { j.dropped([]storage.Segment{finalized(4, 8)}) }, none, 8},
 		"an earlier one is removed":        {func(j *Journal) { j.dropped([]storage.Segment{finalized(1, 3)}) }, 4, 8},
 		"an earlier one is verified":       {func(j *Journal) { j.verified(1, 8) }, 4, 8},
@@ -116,16 +108,5 @@ func TestFinalizedForgets(t *testing.T) {
 		if trust.finalized(4, 8); (len(trust.bad) == 1) != c.stays {
 			t.Errorf("%+v: %v", c, trust.bad)
 		}
-	}
-}
-
-// TestServedIsBounded: what readers were given takes bounded memory if nobody checks it.
-func TestServedIsBounded(t *testing.T) {
-	var s served
-	for first := range storage.TxID(mostServed + 1) {
-		s.add(first)
-	}
-	if got := len(s.take()); got != mostServed {
-		t.Errorf("%d are remembered", got)
 	}
 }

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"gojn/internal/core/journal"
 	"gojn/internal/core/storage"
-	"gojn/jnserver/journal"
 	"gojn/storage/vfs"
 )
 

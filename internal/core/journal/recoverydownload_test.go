@@ -9,8 +9,10 @@ import (
 	"testing"
 	"time"
 
+	"gojn/internal/core/journal/coretest"
+
 	"gojn/internal/base/javaerr"
-	"gojn/jnserver/journal"
+	"gojn/internal/core/journal"
 	"gojn/storage/vfs"
 )
 
@@ -55,7 +57,7 @@ func TestRecoveryFromAnotherSource(t *testing.T) {
 					from = e.From
 				}
 			}
-			failed := recordEvents[journal.SourceFailed](&env)
+			failed := coretest.RecordEvents[journal.SourceFailed](&env.Events)
 			j := openJournal(t, env)
 			must(t, j.Format(formatRequest()))
 			w := newWriter(t, j, 3)

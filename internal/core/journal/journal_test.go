@@ -5,8 +5,11 @@ import (
 	"strings"
 	"testing"
 
+	"gojn/internal/core/journal/coretest"
+	"gojn/internal/core/storage"
+
 	"gojn/internal/base/javaerr"
-	"gojn/jnserver/journal"
+	"gojn/internal/core/journal"
 	"gojn/storage/vfs"
 )
 
@@ -81,9 +84,9 @@ func TestCheckJournalID(t *testing.T) {
 // TestEventsOfATakeover: each step is reported once, and nothing that has not happened.
 func TestEventsOfATakeover(t *testing.T) {
 	env := withEdits(newEnv(vfs.NewMem(), noFetch), 1<<20)
-	lost, aborted, prepared := recordEvents[journal.EditsCacheLost](&env), recordEvents[journal.SegmentAborted](&env),
-		recordEvents[journal.RecoveryPrepared](&env)
-	aside := recordEvents[journal.SegmentSetAside](&env)
+	lost, aborted, prepared := coretest.RecordEvents[journal.EditsCacheLost](&env.Events), coretest.RecordEvents[journal.SegmentAborted](&env.Events),
+		coretest.RecordEvents[journal.RecoveryPrepared](&env.Events)
+	aside := coretest.RecordEvents[journal.SegmentSetAside](&env.Events)
 	j, _ := written(t, env)
 	w := newWriter(t, j, 2)
 	wantPrepared(t, j, w, journal.SegmentState{Start: 4, End: 8, InProgress: true})
@@ -96,12 +99,24 @@ func TestEventsOfATakeover(t *testing.T) {
 	}
 }
 
-// TestClosedJournalDoesNotLook: the checks that a node repeats do nothing in a directory that another process may have by then.
-func TestClosedJournalDoesNotLook(t *testing.T) {
-	n := newWatched(t)
-	_, err := readSegment(t, n.j, 1)
-	must(t, errors.Join(err, n.j.Close()))
-	n.hook = func(op vfs.Op) error { t.Errorf("%+v", op); return nil }
-	must(t, errors.Join(n.j.CheckFiles(t.Context()), n.j.DropMissing(), n.j.CheckServed(t.Context())))
-	n.hook = nil
+// TestLostLock: a node whose in_use.lock was removed changes nothing while another one has the directory, and goes on after that one.
+func TestLostLock(t *testing.T) {
+	mem := vfs.NewMem()
+	j, w := written(t, newEnv(mem, noFetch))
+	must(t, mem.Remove(journalRoot+"/in_use.lock"))
+	other, err := coretest.OpenJournal(newEnv(mem, noFetch), "ns1", journalRoot)
+	must(t, err)
+	before := describe(other)
+	_, _, err = j.NewEpoch(fixtureInfo, 2, "10.0.0.1")
+	wantError(t, err, javaerr.IOException, "already locked")
+	wantError(t, j.StartLogSegment(w.Info(), 9, layout), javaerr.IOException, "already locked")
+	if after := describe(other); after != before {
+		t.Errorf("the other node had %s and has %s", before, after)
+	}
+	_, _, err = other.NewEpoch(fixtureInfo, 7, "10.0.0.1")
+	must(t, errors.Join(err, other.Close()))
+	if _, _, err := j.NewEpoch(fixtureInfo, 7, "10.0.0.1"); err == nil {
+		t.Error("the other node's promise was made again")
+	}
+	must(t, j.StartLogSegment(newWriter(t, j, storage.Epoch(8)).Info(), 9, layout))
 }

@@ -9,8 +9,8 @@ import (
 	"testing"
 
 	"gojn/internal/base/javaerr"
+	"gojn/internal/core/journal"
 	"gojn/internal/core/storage"
-	"gojn/jnserver/journal"
 	"gojn/storage/editlog"
 	"gojn/storage/vfs"
 )

@@ -8,8 +8,8 @@ import (
 	"testing"
 
 	"gojn/internal/base/javaerr"
+	"gojn/internal/core/journal"
 	"gojn/internal/core/storage"
-	"gojn/jnserver/journal"
 	"gojn/storage/vfs"
 )
 
@@ -130,15 +130,6 @@ func TestAcceptOfAnEarlierSegment(t *testing.T) {
 	}
 }
 
-// TestAcceptedFileIsGone: a node that has the record of a recovery and not its file abstains, and knows the segment as damaged.
-func TestAcceptedFileIsGone(t *testing.T) {
-	c := newNodes(t, disk{accepted: accepted(4, 5)}, off, off)
-	a := c.all[0]
-	c.promise()
-	_, err := a.PrepareRecovery(a.info(), 1)
-	wantError(t, err, javaerr.IOException, "what is on disk is nothing; not repaired: ")
-}
-
 // TestAcceptBeforeAStartedSegment: a copy in progress is refused only if the node lacks the segment, and a writer has the one after the
 // committed txid in progress here.
 func TestAcceptBeforeAStartedSegment(t *testing.T) {
@@ -169,4 +160,21 @@ func TestAcceptBeforeAStartedSegment(t *testing.T) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
+}
+
+// TestAcceptReplacesDamagedRecord: a record whose two parts contradict each other keeps the node out of the recovery until the next
+// accept, which replaces it.
+func TestAcceptReplacesDamagedRecord(t *testing.T) {
+	mem := smallFileDisk(t)
+	change(t, mem, journalRoot+"/current/paxos/4", func(b []byte) []byte {
+		return []byte(strings.Replace(string(b), "endTxId: 8", "endTxId: 9", 1))
+	})
+	j := openJournal(t, newEnv(mem, noFetch))
+	w := newWriter(t, j, 13)
+	if answer, err := j.PrepareRecovery(w.Info(), 4); err == nil {
+		t.Errorf("prepareRecovery answers %v", answer.Segment)
+	}
+	accept := journal.SegmentState{Start: 4, End: 8, InProgress: true}
+	must(t, j.AcceptRecovery(t.Context(), w.Info(), accept, "x"))
+	wantPrepared(t, j, w, accept)
 }

@@ -1,16 +1,21 @@
 package journal_test
 
 import (
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"io/fs"
+	"os"
+	"runtime"
 	"strings"
 	"syscall"
 	"testing"
 
+	"gojn/storage/editlog"
+
 	"gojn/internal/base/javaerr"
+	"gojn/internal/core/journal"
 	"gojn/internal/core/storage"
-	"gojn/jnserver/journal"
 	"gojn/storage/vfs"
 )
 
@@ -50,58 +55,6 @@ func TestLostTransactions(t *testing.T) {
 			wantPrepared(t, j, w, accept)
 			must(t, j.FinalizeLogSegment(w.Info(), 4, 8))
 		})
-	}
-}
-
-// wantAbstains lets the next writer come: segment 4 is the last one here, but there is nothing to be had of it.
-func wantAbstains(t *testing.T, j *journal.Journal, trust journal.Trust) *writer {
-	t.Helper()
-	if last, ok, err := j.NewEpoch(fixtureInfo, 2, "10.0.0.1"); err != nil || !ok || last != 4 {
-		t.Errorf("newEpoch answers segment %d, %t, %v; want 4, which was written here", last, ok, err)
-	}
-	w := &writer{Epoch: 2}
-	for range 2 {
-		_, err := j.PrepareRecovery(w.Info(), 4)
-		wantError(t, err, javaerr.IOException, "takes no part in the recovery")
-	}
-	if bad := j.Snapshot().Bad; len(bad) != 1 || bad[0].First != 4 || bad[0].Trust != trust {
-		t.Errorf("bad segments %+v, want 4, which is %s", bad, trust)
-	}
-	if err := j.StartLogSegment(w.Info(), 4, layout); err == nil {
-		t.Error("started over")
-	}
-	for end := storage.TxID(4); end < 8; end++ {
-		if err := j.FinalizeLogSegment(w.Info(), 4, end); err == nil {
-			t.Errorf("finalized at txid %d", end)
-		}
-	}
-	if m, err := j.EditLogManifest(4, true); err != nil || len(m.Logs) > 0 {
-		t.Errorf("the manifest is %v, %v", m, err)
-	}
-	if _, err := readSegment(t, j, 4); err == nil {
-		t.Error("sent to a reader")
-	}
-	return w
-}
-
-// wantPrepared checks that a recovery gets segment 4 in this state, readers get the same, and the node trusts it.
-func wantPrepared(t *testing.T, j *journal.Journal, w *writer, want journal.SegmentState) {
-	t.Helper()
-	answer, err := j.PrepareRecovery(w.Info(), 4)
-	if err != nil || answer.Segment == nil || *answer.Segment != want {
-		t.Fatalf("prepareRecovery answers %v, %v, want %v", answer.Segment, err, want)
-	}
-	if scan, err := readSegment(t, j, 4); err != nil || scan.End != want.End {
-		t.Errorf("readers get up to %d, %v, want %v", scan.End, err, want)
-	}
-	m, err := j.EditLogManifest(4, true)
-	must(t, err)
-	segments := j.Snapshot().Segments
-	if last := segments[len(segments)-1]; last.First == 4 && (len(m.Logs) != 1 || m.Logs[0].Last != want.End) {
-		t.Errorf("the manifest is %s, want %v", m, want)
-	}
-	if bad := j.Snapshot().Bad; len(bad) > 0 {
-		t.Errorf("bad segments %+v", bad)
 	}
 }
 
@@ -341,18 +294,15 @@ func TestMissingFoundByListing(t *testing.T) {
 	wantError(t, err, javaerr.IOException, "acknowledged txid 8")
 }
 
-func wantBad(t *testing.T, j *journal.Journal, name string, trust journal.Trust) {
-	t.Helper()
-	if bad := j.Snapshot().Bad; len(bad) != 1 || currentDir+bad[0].Name != name || bad[0].Trust != trust {
-		t.Fatalf("bad are %+v, want %s %s", bad, name, trust)
-	}
-}
-
 // TestDamagedStaysDamaged: a damaged finalized segment needs no copy for a recovery. When its file is gone the node abstains.
 func TestDamagedStaysDamaged(t *testing.T) {
 	mem := vfs.NewMem()
-	j, _ := damaged(t, newEnv(mem, noFetch), mem, true)
-	w := newWriter(t, j, 2)
+	j, w := written(t, newEnv(mem, noFetch))
+	w.Committed = 8
+	must(t, errors.Join(j.FinalizeLogSegment(w.Info(), 4, 8), j.Heartbeat(w.Info()), j.Close()))
+	flip(t, mem, finalizedPath, 8+frameLen+14)
+	j = openJournal(t, newEnv(mem, noFetch))
+	w = newWriter(t, j, 2)
 	wantBad(t, j, finalizedPath, journal.Damaged)
 	must(t, accept(t, j, w, 4, 8))
 	must(t, j.FinalizeLogSegment(w.Info(), 4, 8))
@@ -377,40 +327,53 @@ func TestOpenSegmentIsRemoved(t *testing.T) {
 
 // TestFileIsGoneWhenItIsOpened: a finalized segment that is still in the list, and has no file to read, is not offered.
 func TestFileIsGoneWhenItIsOpened(t *testing.T) {
-	n := newWatched(t)
-	n.hook = func(op vfs.Op) error {
-		if op.Kind == "open" && op.Path == finalPath(7, 9) {
+	mem := vfs.NewMem()
+	j, w := written(t, newEnv(mem, noFetch))
+	w.Committed = 8
+	must(t, errors.Join(j.FinalizeLogSegment(w.Info(), 4, 8), j.Close()))
+	j = openJournal(t, newEnv(vfs.Inject(mem, func(op vfs.Op) error {
+		if op.Kind == "open" && op.Path == finalizedPath {
 			return fs.ErrNotExist
 		}
 		return nil
+	}), noFetch))
+	wantBad(t, j, finalizedPath, journal.Missing)
+	if m, err := j.EditLogManifest(0, true); err != nil || len(m.Logs) != 1 || m.Logs[0].First != 1 || m.Logs[0].Last != 3 {
+		t.Errorf("the manifest is %s, %v", m, err)
 	}
-	n.restart()
-	wantBad(t, n.j, finalPath(7, 9), journal.Missing)
-	n.wantManifest("[1,3] [4,6]")
-}
-
-// TestPurgeKeepsKnownDamage: a purge that leaves a damaged segment leaves what is known of it.
-func TestPurgeKeepsKnownDamage(t *testing.T) {
-	n := newWatched(t)
-	flip(t, n.mem, finalPath(4, 6), 20)
-	must(t, n.j.Scrub(n.j.Snapshot().Segments[1], func(int) bool { return true }))
-	must(t, n.j.PurgeLogsOlderThan(n.w.Info(), 5))
-	wantBad(t, n.j, finalPath(4, 6), journal.Damaged)
 }
 
 // TestGarbageAtTheEnd: a last frame with a wrong checksum is damage, unless a recovery has ended the segment just before it. Readers
 // get no txid of a segment that is damaged from its start.
 func TestGarbageAtTheEnd(t *testing.T) {
 	for name, c := range map[string]struct {
-		disk
-		damaged bool
+		last, accepted storage.TxID
+		damaged        bool
 	}{
-		"accepted before it": {disk{file: wrongBit(one(5), 5), accepted: accepted(4, 5)}, false},
-		"accepted with it":   {disk{file: wrongBit(one(5), 5), accepted: accepted(5, 5)}, true},
-		"not accepted":       {disk{file: wrongBit(one(5), 5)}, true},
-		"the only frame":     {disk{file: wrongBit(one(1), 1)}, true},
+		"accepted before it": {5, 4, false},
+		"accepted with it":   {5, 5, true},
+		"not accepted":       {5, 0, true},
+		"the only frame":     {1, 0, true},
 	} {
-		if s := newNodes(t, c.disk).all[0].Snapshot(); (len(s.Bad) > 0) != c.damaged || s.Highest < 0 {
+		env := newEnv(vfs.NewMem(), noFetch)
+		j := openJournal(t, env)
+		must(t, j.Format(formatRequest()))
+		w := newWriter(t, j, 1)
+		must(t, errors.Join(j.StartLogSegment(w.Info(), 1, layout), j.Write(w.Info(), writes(1, 1, c.last))))
+		if c.accepted > 0 {
+			newWriter(t, j, 5)
+		}
+		must(t, j.Close())
+		if c.accepted > 0 {
+			dir, err := storage.Open(storage.Options{FS: env.FS, Root: journalRoot})
+			must(t, err)
+			must(t, errors.Join(dir.SetPaxos(storage.PaxosRecord{Start: 1, End: c.accepted, InProgress: true, AcceptedIn: 5}), dir.Close()))
+		}
+		change(t, env.FS, currentDir+storage.InProgressName(1), func(b []byte) []byte {
+			b[editlog.HeaderLen+int(c.last-1)*frameLen+12] ^= 0x40
+			return b
+		})
+		if s := openJournal(t, env).Snapshot(); (len(s.Bad) > 0) != c.damaged || s.Highest < 0 {
 			t.Errorf("%s: %+v, the highest txid is %d", name, s.Bad, s.Highest)
 		}
 	}
@@ -434,5 +397,31 @@ func TestBadSegmentWhy(t *testing.T) {
 	first := b.Why()
 	if b.NotRepaired = errors.New("jn2 is silent\njn3 too"); first != b.Reason || b.Why() != "a wrong bit; not repaired: jn2 is silent jn3 too" {
 		t.Errorf("%q, then %q", first, b.Why())
+	}
+}
+
+// TestDamageTakesNoMemory: a length in a damaged file does not make a recovery allocate that much.
+func TestDamageTakesNoMemory(t *testing.T) {
+	mem := vfs.NewMem()
+	env := newEnv(mem, noFetch)
+	earlier, _ := written(t, env)
+	must(t, earlier.Close())
+	change(t, mem, inProgressPath, func(b []byte) []byte {
+		binary.BigEndian.PutUint32(b[editlog.HeaderLen+frameLen+1:], editlog.MaxOpSize-5)
+		return b
+	})
+	f, err := mem.OpenFile(inProgressPath, os.O_RDWR, 0)
+	must(t, err)
+	must(t, errors.Join(f.Truncate(60<<20), f.Close())) // a hole, so that the length is possible
+	var before, after runtime.MemStats
+	runtime.ReadMemStats(&before)
+	j := openJournal(t, env)
+	answer, err := j.PrepareRecovery(newWriter(t, j, 2).Info(), 4)
+	runtime.ReadMemStats(&after)
+	if err == nil {
+		t.Errorf("prepareRecovery answers %v, %v", answer.Segment, err)
+	}
+	if took := after.TotalAlloc - before.TotalAlloc; took > 16<<20 {
+		t.Errorf("%d bytes were allocated", took)
 	}
 }

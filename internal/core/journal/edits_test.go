@@ -12,41 +12,14 @@ import (
 	"syscall"
 	"testing"
 
+	"gojn/internal/core/journal/coretest"
+
 	"gojn/internal/base/javaerr"
+	"gojn/internal/core/journal"
 	"gojn/internal/core/storage"
-	"gojn/jnserver/editscache"
-	"gojn/jnserver/journal"
 	"gojn/storage/editlog"
 	"gojn/storage/vfs"
 )
-
-func withEdits(env journal.Env, capacity int64) journal.Env {
-	env.Edits = editscache.New(capacity)
-	return env
-}
-
-// wantEdits asks for edits and wants those from since to last.
-func wantEdits(t *testing.T, j *journal.Journal, since storage.TxID, most int32, last storage.TxID) {
-	t.Helper()
-	e, err := j.JournaledEdits(since, most)
-	if err != nil {
-		t.Errorf("%d, at most %d: %v", since, most, err)
-		return
-	}
-	if want := segmentFile(since, last); !bytes.Equal(bytes.Join(e.Parts, nil), want) || e.Count != int64(last-since)+1 {
-		t.Errorf("%d, at most %d: %d transactions, want up to %d", since, most, e.Count, last)
-	}
-}
-
-func wantNoEdits(t *testing.T, j *journal.Journal, since storage.TxID, class javaerr.Class, part string) {
-	t.Helper()
-	e, err := j.JournaledEdits(since, 100)
-	if err == nil {
-		t.Errorf("%d: %d transactions, want %s: ..%s..", since, e.Count, class, part)
-	} else if javaerr.ClassOf(err) != class || !strings.Contains(err.Error(), part) {
-		t.Errorf("%d: got %s: %v, want %s: ..%s..", since, javaerr.ClassOf(err), err, class, part)
-	}
-}
 
 // TestJournaledEdits: what a NameNode gets for each since and each maximum, beside one segment and over two (Java
 // Journal.getJournaledEdits).
@@ -241,16 +214,6 @@ func TestFailoverCausesNoMiss(t *testing.T) {
 	wantAll(10)
 }
 
-// TestFetchedSegmentCausesNoMiss: a segment that is fetched in the place of an old one in progress leaves later edits in memory.
-func TestFetchedSegmentCausesNoMiss(t *testing.T) {
-	j, w := written(t, withEdits(newEnv(vfs.NewMem(), noFetch), 1<<20))
-	w.Committed = 12
-	must(t, j.StartLogSegment(w.Info(), 13, layout))
-	must(t, j.Write(w.Info(), writes(13, 13, 15)))
-	must(t, syncIn(t, j, storage.InvalidTxID, 4, 12))
-	wantEdits(t, j, 13, 100, 15)
-}
-
 func committing(r journal.RequestInfo, txid storage.TxID) journal.RequestInfo {
 	r.Committed, r.HasCommitted = txid, true
 	return r
@@ -343,7 +306,7 @@ func TestEditsAfterARestart(t *testing.T) {
 // /getJournal does, and not more than the snapshot shows.
 func TestEditsAreTheLogs(t *testing.T) {
 	served := 0
-	for seed := range uint64(15 / sampled) {
+	for seed := range uint64(15 / coretest.Sampled) {
 		r := rand.New(rand.NewPCG(seed, 7))
 		var fails string
 		fsys := vfs.Inject(vfs.NewMem(), func(op vfs.Op) error {
@@ -366,7 +329,7 @@ func TestEditsAreTheLogs(t *testing.T) {
 		}
 		var sides []*side
 		for _, jid := range []string{"ns1", "ns2"} {
-			j, err := journal.OpenJournal(env, jid, editsDir+"/"+jid)
+			j, err := coretest.OpenJournal(env, jid, editsDir+"/"+jid)
 			must(t, err)
 			t.Cleanup(func() { _ = j.Close() })
 			must(t, j.Format(formatRequest()))
@@ -428,7 +391,7 @@ func TestEditsAreTheLogs(t *testing.T) {
 			}
 		}
 	}
-	if served < 1000/sampled {
+	if served < 1000/coretest.Sampled {
 		t.Errorf("%d answers: the histories test little", served)
 	}
 }
@@ -488,14 +451,4 @@ func TestStaleSegmentAfterAnEmptyOne(t *testing.T) {
 			t.Errorf("the manifest is %#v, %v", m, err)
 		}
 	}
-}
-
-// TestShortAnswerIsAMiss: an answer may end before a fetched segment only if no more was asked for.
-func TestShortAnswerIsAMiss(t *testing.T) {
-	j, w := written(t, withEdits(newEnv(vfs.NewMem(), noFetch), 1<<20))
-	w.Committed = 9
-	must(t, j.FinalizeLogSegment(w.Info(), 4, 8))
-	must(t, syncIn(t, j, storage.InvalidTxID, 9, 9))
-	wantEdits(t, j, 7, 2, 8)
-	wantNoEdits(t, j, 7, javaerr.CacheMiss, "more is finalized")
 }

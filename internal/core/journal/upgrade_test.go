@@ -1,11 +1,14 @@
 package journal_test
 
 import (
+	"errors"
 	"fmt"
 	"testing"
 
+	"gojn/internal/core/journal/coretest"
+
+	"gojn/internal/core/journal"
 	"gojn/internal/core/storage"
-	"gojn/jnserver/journal"
 	"gojn/storage/vfs"
 )
 
@@ -19,10 +22,7 @@ type upgradeStep struct {
 	repeat func(t *testing.T, j *journal.Journal, isUpgraded bool)
 }
 
-var (
-	oldCTime     = fixtureInfo.CTime
-	upgradedInfo = storage.StorageInfo{LayoutVersion: layout, CTime: oldCTime + 1}
-)
+var oldCTime = fixtureInfo.CTime
 
 // upgradedAndWritten is an upgraded journal with edits that a rollback takes away.
 func upgradedAndWritten(t *testing.T, j *journal.Journal, w *writer) {
@@ -150,5 +150,16 @@ func (s *upgradeStep) reopened(t *testing.T, disk *vfs.Mem) {
 	must(t, j.Close())
 	if s := openJournal(t, newEnv(disk.CrashClone(nil), noFetch)).Snapshot(); !s.Formatted() || s.Highest != next+2 || s.Promised != 9 {
 		t.Errorf("after one more power cut: %v, ends at txid %d, promised %d", s.State, s.Highest, s.Promised)
+	}
+}
+
+// TestRemovedDirectoryIsReported: the log has the removal of the directory from before an upgrade.
+func TestRemovedDirectoryIsReported(t *testing.T) {
+	env := newEnv(vfs.NewMem(), noFetch)
+	altered := coretest.RecordEvents[journal.FileAltered](&env.Events)
+	j, _ := written(t, env)
+	must(t, errors.Join(j.DoPreUpgrade(), j.DoUpgrade(upgradedInfo), j.DoFinalize()))
+	if last := (*altered)[len(*altered)-1]; last.Path != journalRoot+"/finalized.tmp" || last.What != "removed" {
+		t.Errorf("%+v", last)
 	}
 }

@@ -2,14 +2,15 @@ package journal_test
 
 import (
 	"bytes"
-	"encoding/binary"
 	"fmt"
-	"hash/crc32"
 	"os"
 	"testing"
 
+	"gojn/internal/core/journal/coretest"
+	"gojn/internal/testing/frame"
+
+	"gojn/internal/core/journal"
 	"gojn/internal/core/storage"
-	"gojn/jnserver/journal"
 	"gojn/storage/editlog"
 	"gojn/storage/vfs"
 	"gojn/storage/vfs/vfstest"
@@ -37,7 +38,7 @@ func deviceRefuses(t *testing.T, d *vfstest.Disk, kind vfstest.FileSystem, resta
 	root := d.Dir + "/ns1"
 	env := newEnv(vfs.OS(), noFetch)
 	env.SyncedWrites = synced
-	j, err := journal.OpenJournal(env, "ns1", root)
+	j, err := coretest.OpenJournal(env, "ns1", root)
 	must(t, err)
 	defer func() { _ = j.Close() }()
 	must(t, j.Format(formatRequest()))
@@ -64,7 +65,7 @@ func deviceRefuses(t *testing.T, d *vfstest.Disk, kind vfstest.FileSystem, resta
 	d.Mend()
 	if restart {
 		must(t, j.Close())
-		j, err = journal.OpenJournal(env, "ns1", root)
+		j, err = coretest.OpenJournal(env, "ns1", root)
 		must(t, err)
 		defer func() { _ = j.Close() }()
 	}
@@ -85,7 +86,7 @@ func deviceRefuses(t *testing.T, d *vfstest.Disk, kind vfstest.FileSystem, resta
 	must(t, j.Close())
 
 	d.PowerCut(there)
-	j, err = journal.OpenJournal(env, "ns1", root)
+	j, err = coretest.OpenJournal(env, "ns1", root)
 	must(t, err)
 	defer func() { _ = j.Close() }()
 	after, err := j.PrepareRecovery(newWriter(t, j, 3).Info(), 1)
@@ -117,9 +118,5 @@ func wantLyingCache(t *testing.T, file string, last storage.TxID) {
 
 // frameOf is a good frame of size bytes.
 func frameOf(tx storage.TxID, size int) []byte {
-	b := []byte{3}
-	b = binary.BigEndian.AppendUint32(b, uint32(size-5))
-	b = binary.BigEndian.AppendUint64(b, uint64(tx))
-	b = append(b, make([]byte, size-17)...)
-	return binary.BigEndian.AppendUint32(b, crc32.ChecksumIEEE(b))
+	return frame.Encode(3, tx, make([]byte, size-editlog.MinFrameLen))
 }

@@ -10,9 +10,11 @@ import (
 	"strings"
 	"testing"
 
+	"gojn/internal/core/journal/coretest"
+
 	"gojn/internal/base/javaerr"
+	"gojn/internal/core/journal"
 	"gojn/internal/core/storage"
-	"gojn/jnserver/journal"
 	"gojn/storage/vfs"
 )
 
@@ -82,7 +84,7 @@ func (w *walk) reopen() {
 		}
 		return fetchBytes(segmentFile(first, w.source))(ctx, url, dst)
 	})
-	j, err := journal.OpenJournal(newEnv(w.mem, fetch), "ns1", journalRoot)
+	j, err := coretest.OpenJournal(newEnv(w.mem, fetch), "ns1", journalRoot)
 	must(w.t, err)
 	w.j = j
 }

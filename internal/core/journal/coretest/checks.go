@@ -1,0 +1,158 @@
+package coretest
+
+import (
+	"bytes"
+	"slices"
+	"strings"
+	"testing"
+
+	"gojn/internal/base/javaerr"
+	"gojn/internal/core/journal"
+	"gojn/internal/core/storage"
+	"gojn/storage/vfs"
+)
+
+// WantAbstains lets the next writer come: segment 4 is the last one here, but there is nothing to be had of it.
+func WantAbstains(t *testing.T, j Journal, trust journal.Trust) *Writer {
+	t.Helper()
+	if last, ok, err := j.NewEpoch(Info, 2, "10.0.0.1"); err != nil || !ok || last != 4 {
+		t.Errorf("newEpoch answers segment %d, %t, %v; want 4, which was written here", last, ok, err)
+	}
+	w := &Writer{Epoch: 2}
+	for range 2 {
+		_, err := j.PrepareRecovery(w.Info(), 4)
+		WantError(t, err, javaerr.IOException, "takes no part in the recovery")
+	}
+	if bad := j.Snapshot().Bad; len(bad) != 1 || bad[0].First != 4 || bad[0].Trust != trust {
+		t.Errorf("bad segments %+v, want 4, which is %s", bad, trust)
+	}
+	if err := j.StartLogSegment(w.Info(), 4, Layout); err == nil {
+		t.Error("started over")
+	}
+	for end := storage.TxID(4); end < 8; end++ {
+		if err := j.FinalizeLogSegment(w.Info(), 4, end); err == nil {
+			t.Errorf("finalized at txid %d", end)
+		}
+	}
+	if m, err := j.EditLogManifest(4, true); err != nil || len(m.Logs) > 0 {
+		t.Errorf("the manifest is %v, %v", m, err)
+	}
+	if _, err := ReadSegment(t, j, 4); err == nil {
+		t.Error("sent to a reader")
+	}
+	return w
+}
+
+// WantPrepared checks that a recovery gets segment 4 in this state, readers get the same, and the node trusts it.
+func WantPrepared(t *testing.T, j Journal, w *Writer, want journal.SegmentState) {
+	t.Helper()
+	answer, err := j.PrepareRecovery(w.Info(), 4)
+	if err != nil || answer.Segment == nil || *answer.Segment != want {
+		t.Fatalf("prepareRecovery answers %v, %v, want %v", answer.Segment, err, want)
+	}
+	if scan, err := ReadSegment(t, j, 4); err != nil || scan.End != want.End {
+		t.Errorf("readers get up to %d, %v, want %v", scan.End, err, want)
+	}
+	m, err := j.EditLogManifest(4, true)
+	Must(t, err)
+	segments := j.Snapshot().Segments
+	if last := segments[len(segments)-1]; last.First == 4 && (len(m.Logs) != 1 || m.Logs[0].Last != want.End) {
+		t.Errorf("the manifest is %s, want %v", m, want)
+	}
+	if bad := j.Snapshot().Bad; len(bad) > 0 {
+		t.Errorf("bad segments %+v", bad)
+	}
+}
+
+// WantBad checks that the file at that path is the only bad segment.
+func WantBad(t *testing.T, j Journal, name string, trust journal.Trust) {
+	t.Helper()
+	if bad := j.Snapshot().Bad; len(bad) != 1 || CurrentDir+bad[0].Name != name || bad[0].Trust != trust {
+		t.Fatalf("bad are %+v, want %s %s", bad, name, trust)
+	}
+}
+
+// WantEdits asks for edits and wants those from since to last.
+func WantEdits(t *testing.T, j Journal, since storage.TxID, most int32, last storage.TxID) {
+	t.Helper()
+	e, err := j.JournaledEdits(since, most)
+	if err != nil {
+		t.Errorf("%d, at most %d: %v", since, most, err)
+		return
+	}
+	if want := SegmentFile(since, last); !bytes.Equal(bytes.Join(e.Parts, nil), want) || e.Count != int64(last-since)+1 {
+		t.Errorf("%d, at most %d: %d transactions, want up to %d", since, most, e.Count, last)
+	}
+}
+
+// CheckAgainstDisk compares what the journal shows with its files and with what a new process makes of them. An epoch whose write
+// failed at its last step may count there already.
+func CheckAgainstDisk(t *testing.T, what string, j Journal, mem *vfs.Mem, open Opener) {
+	t.Helper()
+	s, d := j.Snapshot(), open(t, Everything(mem), NoFetch).Snapshot()
+	if s.State != d.State || s.Info != d.Info || s.Promised > d.Promised || s.Writer > d.Writer {
+		t.Errorf("%sthe journal is %v %v, promised %d, writer %d; for a new process %v %v, promised %d, writer %d", what,
+			s.State, s.Info, s.Promised, s.Writer, d.State, d.Info, d.Promised, d.Writer)
+	}
+	var onDisk, shown []string
+	for _, name := range Names(t, mem, Root+"/current") {
+		if _, ok := storage.ParseSegmentName(name); ok {
+			onDisk = append(onDisk, name)
+		}
+	}
+	for _, seg := range s.Segments {
+		shown = append(shown, seg.Name)
+	}
+	if slices.Sort(shown); s.Formatted() && !slices.Equal(onDisk, shown) {
+		t.Errorf("%sthe journal shows %v, on disk are %v", what, shown, onDisk)
+	}
+	CheckReadable(t, what, j)
+}
+
+// CheckReadable reads what the manifest promises of the segment in progress.
+func CheckReadable(t *testing.T, what string, j Journal) {
+	t.Helper()
+	m, err := j.EditLogManifest(0, true)
+	if err != nil {
+		return
+	}
+	for _, log := range m.Logs {
+		if !log.InProgress {
+			continue
+		}
+		scan, err := ReadSegment(t, j, log.First)
+		if err != nil || !scan.HasTxns() || scan.End < log.Last {
+			t.Errorf("%sthe manifest promises %s, the file has %d-%d, %v", what, log, scan.First, scan.End, err)
+		}
+	}
+}
+
+// WantWithheld looks at what a journal says of its vote, and what it does.
+func WantWithheld(t testing.TB, j Journal, want bool) {
+	t.Helper()
+	s := j.Snapshot()
+	if s.Vote.Withheld != want {
+		t.Fatalf("vote %+v, want withheld: %t", s.Vote, want)
+	}
+	if !want {
+		return
+	}
+	before := s.Promised
+	if _, _, err := j.NewEpoch(s.Info, before+1, "10.0.0.1"); err == nil || !strings.Contains(err.Error(), "does not know what it has promised") {
+		t.Fatalf("newEpoch: %v", err)
+	}
+	if after := j.Snapshot().Promised; after != before {
+		t.Fatalf("the refused newEpoch left the promise %d", after)
+	}
+}
+
+// WantNoEdits asks for edits and wants an error of that class.
+func WantNoEdits(t *testing.T, j Journal, since storage.TxID, class javaerr.Class, part string) {
+	t.Helper()
+	e, err := j.JournaledEdits(since, 100)
+	if err == nil {
+		t.Errorf("%d: %d transactions, want %s: ..%s..", since, e.Count, class, part)
+	} else if javaerr.ClassOf(err) != class || !strings.Contains(err.Error(), part) {
+		t.Errorf("%d: got %s: %v, want %s: ..%s..", since, javaerr.ClassOf(err), err, class, part)
+	}
+}

@@ -1,0 +1,73 @@
+package journal_test
+
+import (
+	"io/fs"
+	"syscall"
+
+	"gojn/internal/core/journal/coretest"
+	"gojn/jnserver/editscache"
+)
+
+// Short names for what most tests use.
+const (
+	currentDir     = coretest.CurrentDir
+	editsDir       = coretest.EditsDir
+	finalizedPath  = coretest.FinalizedPath
+	frameLen       = coretest.FrameLen
+	inProgressPath = coretest.InProgressPath
+	journalRoot    = coretest.Root
+	layout         = coretest.Layout
+	raceEnabled    = coretest.Race
+)
+
+type (
+	failing   = coretest.Fault
+	fakePeers = coretest.Peers
+	fetchFunc = coretest.FetchFunc
+	writer    = coretest.Writer
+)
+
+var (
+	change        = coretest.Change
+	checkReadable = coretest.CheckReadable
+	cut           = coretest.Truncate
+	errDisk       = coretest.ErrDisk
+	everything    = coretest.Everything
+	fetchBytes    = coretest.FetchBytes
+	fixtureInfo   = coretest.Info
+	flip          = coretest.Flip
+	formatRequest = coretest.FormatRequest
+	frameWith     = coretest.FrameWith
+	frames        = coretest.Frames
+	has           = coretest.Exists
+	must          = coretest.Must
+	names         = coretest.Names
+	newEnv        = coretest.NewEnv
+	newGate       = coretest.NewGate
+	newWriter     = coretest.NewWriter
+	noFetch       = coretest.NoFetch
+	openJournal   = coretest.Open
+	readFrom      = coretest.ReadFile
+	readSegment   = coretest.ReadSegment
+	segmentFile   = coretest.SegmentFile
+	smallFileDisk = coretest.Accepted
+	upgradedInfo  = coretest.UpgradedInfo
+	wantAbstains  = coretest.WantAbstains
+	wantBad       = coretest.WantBad
+	wantEdits     = coretest.WantEdits
+	wantError     = coretest.WantError
+	wantNoEdits   = coretest.WantNoEdits
+	wantPrepared  = coretest.WantPrepared
+	wantWithheld  = coretest.WantWithheld
+	wipedJournal  = coretest.Wiped
+	writeTo       = coretest.WriteFile
+	writes        = coretest.Writes
+	written       = coretest.Written
+)
+
+var errFull = &fs.PathError{Op: "write", Path: "x", Err: syscall.ENOSPC}
+
+func withEdits(env coretest.Env, capacity int64) coretest.Env {
+	env.Edits = editscache.New(capacity)
+	return env
+}

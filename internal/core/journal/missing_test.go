@@ -1,0 +1,69 @@
+package journal_test
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"testing"
+
+	"gojn/internal/core/journal"
+	"gojn/internal/core/storage"
+	"gojn/storage/vfs"
+)
+
+// TestDropMissingInParts: the search for missing files lists the directory without the lock, and looks at 500 files in one hold of it.
+func TestDropMissingInParts(t *testing.T) {
+	const segments, most = 1200, 500
+	mem := vfs.NewMem()
+	file := func(i int) string {
+		return fmt.Sprintf("%s/current/%s", journalRoot, storage.FinalizedName(storage.TxID(i), storage.TxID(i)))
+	}
+	j := openJournal(t, newEnv(mem, noFetch))
+	must(t, j.Format(formatRequest()))
+	must(t, j.Close())
+	for i := range segments {
+		writeTo(t, mem, file(i+1), segmentFile(storage.TxID(i+1), storage.TxID(i+1)))
+	}
+	w := &writer{Epoch: 1}
+	listed, looked, longest, missing, failing := 0, 0, 0, 0, false
+	env := newEnv(vfs.Inject(mem, func(op vfs.Op) error {
+		switch {
+		case j == nil: // it is being opened
+		case op.Kind == "readdir":
+			listed++
+			must(t, j.Heartbeat(w.Info())) // which needs the lock
+		case failing && strings.HasSuffix(op.Path, "/VERSION"):
+			failing = false
+			return errDisk
+		case op.Kind == "stat" && strings.HasSuffix(op.Path, "/in_use.lock"): // once for each hold
+			looked = 0
+		case op.Kind == "stat" && strings.Contains(op.Path, "/edits_"):
+			looked++
+			longest = max(longest, looked)
+		}
+		return nil
+	}), noFetch)
+	env.Events = func(_ string, e journal.Event) {
+		if e, ok := e.(journal.SegmentsVanished); ok {
+			missing += len(e.Segments)
+		}
+	}
+	j = nil
+	j = openJournal(t, env)
+	*w = *newWriter(t, j, 1)
+	for i := range segments {
+		must(t, mem.Rename(file(i+1), fmt.Sprint("/kept", i+1)))
+	}
+	failing = true
+	if err := j.DropMissing(); !errors.Is(err, errDisk) {
+		t.Errorf("the first part has failed: %v", err)
+	}
+	listed = 0
+	must(t, j.DropMissing())
+	if left := j.Snapshot().Segments; len(left) != 0 || missing != segments {
+		t.Errorf("all were removed, %d are reported, the journal has %v", missing, left)
+	}
+	if listed != 1 || longest != most {
+		t.Errorf("listed %d times, %d files looked at in one go", listed, longest)
+	}
+}

@@ -1,0 +1,90 @@
+package journal_test
+
+import (
+	"syscall"
+	"testing"
+
+	"gojn/internal/core/journal"
+	"gojn/internal/core/storage"
+	"gojn/storage/vfs"
+)
+
+// TestReadersSeeWhatWasAnswered: /getJournal never sends more of an open segment than was answered, and so is durable here or known to be
+// committed (HDFS-17710).
+func TestReadersSeeWhatWasAnswered(t *testing.T) {
+	for name, synced := range map[string]bool{"fdatasync": false, "O_DSYNC": true} {
+		t.Run(name, func(t *testing.T) {
+			var (
+				j        *journal.Journal
+				fail     string // the kind of operation that fails on the segment
+				answered storage.TxID
+				within   bool
+				looked   int
+			)
+			look := func(when string) {
+				for _, first := range []storage.TxID{4, 20} {
+					scan, err := readSegment(t, j, first)
+					if err == nil && scan.HasTxns() && scan.End > answered {
+						t.Errorf("before %s a reader sees txid %d, answered is %d", when, scan.End, answered)
+					}
+					if err == nil && scan.HasTxns() {
+						looked++
+					}
+				}
+			}
+			fs := vfs.Inject(vfs.NewMem(), func(op vfs.Op) error {
+				if j == nil || within {
+					return nil
+				}
+				within = true
+				look(op.Kind)
+				within = false
+				if op.Kind == fail {
+					return syscall.EIO
+				}
+				return nil
+			})
+			env := newEnv(fs, noFetch)
+			env.SyncedWrites = synced
+			opened, w := written(t, env)
+			answered = 8
+			j = opened
+			write := func(last storage.TxID) {
+				t.Helper()
+				must(t, j.Write(w.Info(), writes(4, answered+1, last)))
+				answered = last
+				if scan, err := readSegment(t, j, 4); err != nil || scan.End != last {
+					t.Errorf("answered is %d, a reader sees %d, %v", last, scan.End, err)
+				}
+			}
+			write(9)
+			w.Committed = 12
+			write(12) // lagging: not synced, and visible
+			write(13)
+			fail = "writeat"
+			if err := j.Write(w.Info(), writes(4, 14, 15)); err == nil {
+				t.Fatal("a failed write was answered")
+			}
+			fail = ""
+			if scan, err := readSegment(t, j, 4); err != nil || scan.End != 13 {
+				t.Errorf("after a failed write a reader sees %d, %v", scan.End, err)
+			}
+			w = newWriter(t, j, w.Epoch+1)
+			if scan, err := readSegment(t, j, 4); err != nil || scan.End != 13 {
+				t.Errorf("in the next epoch a reader sees %d, %v", scan.End, err)
+			}
+			must(t, j.FinalizeLogSegment(w.Info(), 4, 13))
+			// Readers of a segment that is started again get nothing of the new file.
+			must(t, j.StartLogSegment(w.Info(), 20, layout))
+			must(t, j.Write(w.Info(), writes(20, 20, 20)))
+			answered = 20
+			must(t, j.StartLogSegment(w.Info(), 20, layout))
+			answered = 13
+			must(t, j.Write(w.Info(), writes(20, 20, 20)))
+			answered = 20
+			if looked < 20 {
+				t.Errorf("looked at %d segments only", looked)
+			}
+		})
+	}
+}
