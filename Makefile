@@ -41,7 +41,7 @@ CONCURRENT   := ./hadooprpc/... ./jnserver ./jnserver/editscache ./servlet ./syn
   ./internal/daemon $(addprefix ./internal/base/,logging loglimit longlock sweep) $(addprefix ./internal/cluster/,nodeclient peers) \
   $(addprefix ./internal/monitor/,nodemetrics peerwatch rpcmetrics selfwatch) \
   $(addprefix ./internal/security/,access authorize kerberos ssl)
-# And the tests of jnserver/journal that do; the others there take minutes under the race detector.
+# And the tests of a journal that do; the others there take minutes under the race detector.
 CONCURRENT_JOURNAL := Unanswered|OwnFiles|HangingDisk|Sync_WriterGoesOn|PurgeIsAnsweredFirst|NodesRepairEachOther|TestRunning
 
 # The parts of `make long`. None takes more than 45 minutes.
@@ -120,7 +120,7 @@ test-race: ## the same under the race detector (7 min; needs a C compiler)
 
 test-race-short: ## only the packages whose tests run goroutines side by side (3 min; needs a C compiler)
 	CGO_ENABLED=1 $(TEST) -race -short -p 3 $(CONCURRENT) | $(REPORT)
-	CGO_ENABLED=1 $(TEST) -race -run '$(CONCURRENT_JOURNAL)' ./jnserver/journal | $(REPORT)
+	CGO_ENABLED=1 $(TEST) -race -run '$(CONCURRENT_JOURNAL)' ./jnserver/journal ./internal/core/journal | $(REPORT)
 
 crash: ## power cuts, failing and hanging disks, each sync taken away: all of them (5 min; CRASH=regexp)
 	go test -v -timeout 20m -run '$(CRASH)' ./crash-tests | grep -vE '^=== |^ +--- PASS'

@@ -116,10 +116,14 @@ func (w *Download) replace(why storage.Reason, keep string) error {
 	if err := w.checkVerified(); err != nil {
 		return err
 	}
-	if err := w.checkUnchanged(); err != nil {
+	if err := checkUnchanged(d.View, w.Segment, w.replaces); err != nil {
 		return err
 	}
-	if w.replaces != nil {
+	if w.replaces == nil { // a format, too, leaves no such file
+		if err := w.checkCurrent(); err != nil {
+			return err
+		}
+	} else {
 		if err := errors.Join(keepAside(d.Files, why, name, keep), replaceInPrevious(d.Files, why, w.First, w.replaces, w.draft)); err != nil {
 			return err
 		}
@@ -136,35 +140,38 @@ func ReplaceStopped(d storage.Files, why storage.Reason, s storage.Segment, writ
 	}
 	draft := storage.NewDraft(d.FS(), dir+"/"+s.Name+".repair")
 	defer func() { err = errors.Join(err, draft.Close(), d.FS().RemoveAll(dir)) }()
+	old, err := d.FS().Stat(name)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
 	if err := write(draft); err != nil {
 		return err
 	}
 	if err := draft.Finish(); err != nil {
 		return err
 	}
-	old, err := d.FS().Stat(name)
-	if err == nil {
-		err = replaceInPrevious(d, why, s.First, old, draft)
-	} else if errors.Is(err, fs.ErrNotExist) {
-		err = nil
-	}
-	if err != nil {
+	if err := checkUnchanged(d.View, s, old); err != nil {
 		return err
+	}
+	if old != nil {
+		if err := replaceInPrevious(d, why, s.First, old, draft); err != nil {
+			return err
+		}
 	}
 	return d.Place(why, draft, name)
 }
 
-// checkUnchanged returns ErrSyncSkipped unless the segment has the file that w replaces, or still none.
-func (w *Download) checkUnchanged() error {
+// checkUnchanged returns ErrSyncSkipped unless the segment has the file old, or still none if that is nil.
+func checkUnchanged(d storage.View, s storage.Segment, old fs.FileInfo) error {
 	var same bool
 	var err error
-	if w.replaces != nil {
-		same, err = w.of.d.IsFile(w.Name, w.replaces)
-	} else if err = w.of.d.Present(w.Segment); errors.Is(err, fs.ErrNotExist) {
-		same, err = w.generation == w.of.d.Generation(), nil
+	if old != nil {
+		same, err = d.IsFile(s.Name, old)
+	} else if err = d.Present(s); errors.Is(err, fs.ErrNotExist) {
+		same, err = true, nil
 	}
-	if err == nil && !same { // a format, too, leaves no such file
-		err = fmt.Errorf("%w: the damaged file %s was removed or changed", ErrSyncSkipped, w.Name)
+	if err == nil && !same {
+		err = fmt.Errorf("%w: the damaged file %s was removed or changed", ErrSyncSkipped, s.Name)
 	}
 	return err
 }

@@ -169,13 +169,14 @@ func (c *Copies) Complete() (done bool, err error) {
 // copy. No promise falls. Whether that is safe depends on the other nodes: see quorum.PlanUndo. A crash or an error leaves the
 // old state or the new one.
 func (c *Copies) UndoFormat(u Undo, by storage.Origin) error {
-	return c.d.Exchange(func() error {
-		if u.From != "" && !slices.ContainsFunc(c.Kept(), func(k Record) bool { return k.Name == u.From }) {
-			return fmt.Errorf("%s has no copy %s", c.d.Root(), u.From)
-		}
-		c.Unload() // a full disk must not cost the copy that comes back
-		return c.undoFormat(u, by)
-	})
+	if err := c.d.TakeRoot(); err != nil {
+		return err
+	}
+	if u.From != "" && !slices.ContainsFunc(c.Kept(), func(k Record) bool { return k.Name == u.From }) {
+		return fmt.Errorf("%s has no copy %s", c.d.Root(), u.From)
+	}
+	c.Unload() // a full disk must not cost the copy that comes back
+	return c.d.Exchange(func() error { return c.undoFormat(u, by) })
 }
 
 func (c *Copies) undoFormat(u Undo, by storage.Origin) (err error) {

@@ -166,8 +166,14 @@ func (r *Dir) RemoveSegment(s storage.Segment) error {
 // Install makes what write writes the file of a segment, whole or not, as the repair of a running node does. The old file's second name
 // in previous/ gets it too.
 func (r *Dir) Install(s storage.Segment, write func(io.Writer) error) error {
+	if err := r.d.CheckLock(r.lock); err != nil {
+		return err
+	}
 	err := fetch.ReplaceStopped(r.d, byFsck, s, func(w io.Writer) error {
 		if err := write(w); err != nil {
+			return err
+		}
+		if err := r.d.CheckLock(r.lock); err != nil { // a node may have been started during the download
 			return err
 		}
 		return r.keep(s.Name)

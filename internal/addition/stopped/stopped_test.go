@@ -40,3 +40,22 @@ func TestOthersDirectoryIsNotRepaired(t *testing.T) {
 		return err
 	})
 }
+
+// TestNodeStartsDuringInstall: a repair replaces no segment if its lock was removed, or the file was changed, while it wrote the copy.
+func TestNodeStartsDuringInstall(t *testing.T) {
+	segment := storage.Range{First: 4, Last: 6}.Segment()
+	path := st.RootDir + "/current/" + segment.Name
+	for name, want := range map[string]error{st.RootDir + "/in_use.lock": storage.ErrLostLock, path: fetch.ErrSyncSkipped} {
+		mem := st.Formatted(t).Settled()
+		r, err := stopped.Lock(mem, st.RootDir, "a test", st.FixedNow())
+		st.Must(t, err)
+		err = r.Install(segment, func(w io.Writer) error {
+			_, err := w.Write([]byte("copy"))
+			return errors.Join(err, mem.Remove(name))
+		})
+		if info, statErr := mem.Stat(path); !errors.Is(err, want) || statErr == nil && info.Size() == int64(len("copy")) {
+			t.Errorf("without %s: %v, want %v and no copy", name, err, want)
+		}
+		st.Must(t, r.Close())
+	}
+}

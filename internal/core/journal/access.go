@@ -141,6 +141,7 @@ func (a Access) NotRepaired(first storage.TxID, why error) {
 	if i := slices.IndexFunc(a.trust.bad, func(b BadSegment) bool { return b.First == first }); i >= 0 {
 		a.trust.bad = slices.Clone(a.trust.bad)
 		a.trust.bad[i].NotRepaired = why
+		a.publish()
 		a.emit(RepairFailed{Name: a.trust.bad[i].Name, Err: why})
 	}
 }

@@ -144,15 +144,17 @@ func (a Access) Install(why Reason, s Segment, draft *Draft) error {
 // MakeEmpty makes dir the current/ of an empty journal that does not vote, durably.
 func (a Access) MakeEmpty(dir string, info StorageInfo) error { return a.makeEmpty(dir, info, false) }
 
-// Exchange runs a change that puts another journal in the place of current/, and then reads the directory again. A missing root is
-// created and locked first.
-func (a Access) Exchange(change func() error) error {
+// TakeRoot comes before Exchange. It creates and locks a missing root, and undoes half an upgrade.
+func (a Access) TakeRoot() error {
 	if err := a.createRoot(); err != nil {
 		return err
 	}
-	if _, err := a.AbandonUpgrade(); err != nil {
-		return err
-	}
+	_, err := a.AbandonUpgrade()
+	return err
+}
+
+// Exchange runs a change that puts another journal in the place of current/, and then reads the directory again.
+func (a Access) Exchange(change func() error) error {
 	err := a.leaveCurrent()
 	if err == nil {
 		a.statuses.Clear() // the names will belong to other files

@@ -9,7 +9,7 @@ import (
 
 // Additions are where a Dir calls what gojn adds to Java's node (internal/addition). A Dir without them is a whole journal's directory:
 // it keeps no space for a full disk, its formats delete what they replace, and files that are put in count from the next start on.
-// All calls come from the goroutine that uses the Dir.
+// If there are any, all three are needed. All calls come from the goroutine that uses the Dir.
 type Additions struct {
 	Room   Room
 	Copies Copies

@@ -84,22 +84,30 @@ func isAt(fsys vfs.FS, f vfs.File, name string) (bool, error) {
 // have the directory. Nothing is changed until Reopen has taken the lock again and read the directory.
 var ErrLostLock = errors.New("in_use.lock is not the file that was locked")
 
+// CheckLock returns an error unless in_use.lock is still the file that Lock has returned.
+func (f Files) CheckLock(lock vfs.File) error {
+	if there, err := isAt(f.fs, lock, f.Path(lockName)); there || err != nil {
+		return err
+	}
+	return &javaerr.Error{
+		Class:   javaerr.IOException,
+		Message: fmt.Sprintf("%s of %s was removed or replaced while this journal held it", lockName, f.root),
+		Cause:   ErrLostLock,
+	}
+}
+
 // keepLock returns an error unless in_use.lock is still the file that this process has locked. It comes before a promise, a new
 // segment and the end of an upgrade. If the lock is lost, the Dir does nothing until Reopen has taken it again.
 func (d *Dir) keepLock() error {
 	if err := d.checkLocked(); err != nil {
 		return err
 	}
-	if there, err := d.lockInPlace(); there || err != nil {
+	err := d.CheckLock(d.lock)
+	if !errors.Is(err, ErrLostLock) {
 		return err
 	}
 	_ = d.lock.Close()
-	d.lock = nil
-	d.lostLock = &javaerr.Error{
-		Class:   javaerr.IOException,
-		Message: fmt.Sprintf("%s of %s was removed or replaced while this journal held it", lockName, d.root),
-		Cause:   ErrLostLock,
-	}
+	d.lock, d.lostLock = nil, err
 	d.unload(d.lostLock)
 	return d.lostLock
 }
