@@ -50,7 +50,7 @@ func (n *Node) heartbeat(_ context.Context, c call, _ *pb.HeartbeatRequestProto)
 	err := c.journal.Heartbeat(c.writer)
 	if err == nil && c.writer.Epoch == c.journal.Snapshot().Writer {
 		// Java's IPCLoggerChannel sends a heartbeat in place of the edits that it holds back until the next roll.
-		n.writerLeft(c.journal.ID(), "the writer sends heartbeats instead of edits; it writes here again after its next roll")
+		n.writerLeft(c.journal.ID(), "the active NameNode sends heartbeats instead of edits; it writes here again after its next roll")
 	}
 	return &pb.HeartbeatResponseProto{}, err
 }

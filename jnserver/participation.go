@@ -64,7 +64,7 @@ func (w *writers) of(jid string) *writerState {
 }
 
 func newWriterState() *writerState {
-	const reason = "no writer has started a segment here since the node started; the next roll does"
+	const reason = "no NameNode has started a segment here since the node started; the next roll does"
 	return &writerState{Participation: Participation{Reason: reason}}
 }
 
@@ -125,7 +125,7 @@ func (w *writers) listen(jid string, e journal.Event) journal.Event {
 		}
 	case journal.SegmentFinalized:
 		if s := w.of(jid); s.Writing && s.First == e.First {
-			s.Participation = Participation{Reason: fmt.Sprintf("the writer has finalized segment %d and not started another one here", e.First)}
+			s.Participation = Participation{Reason: fmt.Sprintf("the active NameNode has finalized segment %d and not started another one here", e.First)}
 			s.finalized = w.clock.Now()
 		}
 	case journal.SegmentsVanished:

@@ -54,7 +54,7 @@ type JournalHealth struct {
 	SpaceError string `json:"spaceError,omitempty"`
 	// DiskError is why the disk takes no write although it has room: it hangs, or is read-only.
 	DiskError string `json:"diskError,omitempty"`
-	// PromiseError says that the journal has promised more than its writer's epoch, and what to do. No roll ends that.
+	// PromiseError says that the journal has promised more than the active NameNode's epoch, and what to do. No roll ends that.
 	PromiseError string `json:"promiseError,omitempty"`
 	Space        *Space `json:"space,omitempty"` // nil: not known
 	Sync         *Sync  `json:"sync,omitempty"`  // nil: gaps are not filled from other nodes

@@ -88,7 +88,7 @@ func samplePages() map[string]servlet.Page {
 	h.DamagedSegments = []servlet.DamagedSegment{{Name: "edits_0000000000004801100-0000000000004801822", Reason: "edits_0000000000004801100-0000000000004801822 is damaged " +
 		"at offset 4711, after txid 4801145: the checksum is wrong"}}
 	h.Sync = &servlet.Sync{MissingSegments: 2}
-	s.inQuorum = servlet.JournalInQuorum{JournalID: "prod", Reason: "the writer sends heartbeats instead of edits; it writes here again after its next roll; " +
+	s.inQuorum = servlet.JournalInQuorum{JournalID: "prod", Reason: "the active NameNode sends heartbeats instead of edits; it writes here again after its next roll; " +
 		"jn2.example.com:8485 may have the active NameNode's segment open"}
 	j.Lag = 1318
 	j.Segments = []servlet.SegmentRange{{State: servlet.Finalized, First: 3801122, Last: 4500000, Segments: 500},
@@ -144,7 +144,7 @@ func TestPage(t *testing.T) {
 	for name, want := range map[string][]string{
 		"healthy": {"Takes part in the quorum", "The active NameNode's segment 4812332 is open here", "71 GiB", "4812790", "10.20.0.11",
 			"712 finalized; in progress from 4812332.", "Highest: 240 ms at 20:28", "jn2.example.com:8485", "up to date"},
-		"degraded": {"Does not take part in the quorum", "The writer sends heartbeats", "Degraded: disk space, damaged segment", "3.0 MiB", "The disk is full", "at offset 4711",
+		"degraded": {"Does not take part in the quorum", "The active NameNode sends heartbeats", "Degraded: disk space, damaged segment", "3.0 MiB", "The disk is full", "at offset 4711",
 			"missing 4500001–4520000, 4802001–4803318; damaged 4801100–4801822", "2 segments to be fetched", "1318 ahead", "connection refused", "others may read"},
 		"unformatted": {"Ready for a NameNode", "No NameNode is writing: 3 of 3 nodes", "It is not formatted here"},
 		"none":        {"No journals yet", "No journal is here, and no NameNode has written to this node"},

@@ -241,7 +241,7 @@ func attributes(r slog.Record) (text string) {
 var repairPaths = []struct{ name, message, detail string }{
 	{"holes filled from other nodes", "a damaged segment was repaired", "peers=10."},
 	{"a decided copy replaces one in progress", "the end of a damaged segment was cut off", "has decided on"},
-	{"cut for a later writer", "the end of a damaged segment was cut off", "from a later writer"},
+	{"cut for a later writer", "the end of a damaged segment was cut off", "from a later NameNode"},
 	{"torn batch cut", "the end of a damaged segment was cut off", "each hole looks unwritten"},
 	{"repair fails, and is tried again", "a damaged segment cannot be repaired", ""},
 	{"holes of a recovery's download filled", "cannot download the segment of a recovery", "come from other copies"},

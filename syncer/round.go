@@ -219,7 +219,7 @@ func (s *Syncer) nameFor(jid string, configured []peers.Journal) peers.Journal {
 func (s *journalSyncer) logUnfetched(plan journal.SyncPlan, sources []*source) {
 	if len(plan.Waiting) > 0 {
 		first := plan.Waiting[0]
-		s.repeated.Log(slog.LevelInfo, "waiting", "segments of other nodes are not fetched before a writer reports that they are committed",
+		s.repeated.Log(slog.LevelInfo, "waiting", "segments of other nodes are not fetched before the active NameNode reports that they are committed",
 			"segments", len(plan.Waiting), "first", first.First, "last", first.Last, "committed", plan.Committed)
 	} else {
 		s.repeated.Solved("waiting")

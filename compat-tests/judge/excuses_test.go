@@ -48,7 +48,7 @@ func excuseOf(c call, at circumstances) excuse {
 		return noVote
 	case at.unformatted && strings.Contains(c.Error, "JournalNotFormattedException"):
 		return emptied
-	case at.forgot && at.otherSilent && is("cannot rule out that the writer", "startLogSegment", "acceptRecovery"):
+	case at.forgot && at.otherSilent && is("cannot rule out that the NameNode", "startLogSegment", "acceptRecovery"):
 		return cannotAsk
 	case at.forgot && at.fenced && is("is less than the last promised epoch", "startLogSegment", "acceptRecovery"):
 		return fencedElsewhere

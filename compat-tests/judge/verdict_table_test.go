@@ -104,7 +104,7 @@ func TestWordsAloneExcuseNothing(t *testing.T) {
 	}{
 		{"newEpoch", "takes no part in elections and recoveries", circumstances{forgot: true}, circumstances{}, noVote},
 		{
-			"startLogSegment", "cannot rule out that the writer",
+			"startLogSegment", "cannot rule out that the NameNode",
 			circumstances{forgot: true, otherSilent: true}, circumstances{forgot: true}, cannotAsk,
 		},
 		{

@@ -55,7 +55,7 @@ func TestWiped_FencedWriter(t *testing.T) {
 	down := q.nodes[2].addr()
 	q.nodes[2].end()
 	q.start(0)
-	wantRefusal(t, q.names[0].StartSegment(2), "cannot rule out that the writer of epoch 1 is fenced", "start "+down)
+	wantRefusal(t, q.names[0].StartSegment(2), "cannot rule out that the NameNode of epoch 1 is fenced", "start "+down)
 	wantRefusal(t, q.names[0].Accept(nodetest.SegmentState(1, 1, false), q.nodes[1].webURL+"/getJournal"), "cannot rule out")
 	q.start(2)
 	wantRefusal(t, q.names[0].StartSegment(2), "less than the last promised epoch 2")

@@ -305,7 +305,7 @@ func TestRepairChecksAgain(t *testing.T) {
 				javaerr.IOException, "rename")
 			a.hook = nil
 		}
-		wantError(t, a.Repair(t.Context(), 1, nil), javaerr.IOException, "a writer has come meanwhile")
+		wantError(t, a.Repair(t.Context(), 1, nil), javaerr.IOException, "a NameNode has come meanwhile")
 	})
 	t.Run("it is trusted again", func(t *testing.T) {
 		c := newNodes(t, disk{}, off, off)

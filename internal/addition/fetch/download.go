@@ -121,7 +121,7 @@ func (w *Download) checkRoom() error {
 		return err
 	}
 	if least := storage.LeftToWriters(info); info.FreeBytes < least {
-		return javaerr.New(javaerr.IOException, "%w: %d bytes are free on the file system of %s, and %d are left to the writer",
+		return javaerr.New(javaerr.IOException, "%w: %d bytes are free on the file system of %s, and %d are left to the active NameNode",
 			ErrNoRoomToSync, info.FreeBytes, d.Root(), least)
 	}
 	return nil

@@ -139,7 +139,7 @@ func mayPromote(s journal.State, w *Download, peersCommitted storage.TxID) error
 	case insideInProgress(s, w.First):
 		return fmt.Errorf("%s: %w: segment %d, in progress here, has its first txid", w.Name, ErrSyncSkipped, s.HighestIn)
 	case s.IsWriting && w.Last >= s.Writing:
-		return fmt.Errorf("%s: %w: a writer has segment %d open", w.Name, ErrSyncSkipped, s.Writing)
+		return fmt.Errorf("%s: %w: a NameNode has segment %d open", w.Name, ErrSyncSkipped, s.Writing)
 	}
 	return nil
 }

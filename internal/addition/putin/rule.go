@@ -180,7 +180,7 @@ func (g *Guard) reject(name string, why error) error {
 		return err
 	}
 	path := g.d.SegmentPath(name)
-	return g.d.Move(storage.OnProof("it must not count, as %v", why), path, path+storage.SuffixRejected)
+	return g.d.Move(storage.OnProof("it must not be used, as %v", why), path, path+storage.SuffixRejected)
 }
 
 // reject renames the files of done.Rejected, and leaves only those in the list that it has renamed.
@@ -188,7 +188,7 @@ func (in *Intake) reject(done *Decided) (err error) {
 	done.Rejected = slices.DeleteFunc(done.Rejected, func(r Rejection) bool {
 		failed := in.guard.reject(r.Name, r.Reason)
 		if failed != nil && !errors.Is(failed, fs.ErrNotExist) {
-			err = fmt.Errorf("%s must not count, as %w, and cannot be renamed: %w", r.Name, r.Reason, failed)
+			err = fmt.Errorf("%s must not be used, as %w, and cannot be renamed: %w", r.Name, r.Reason, failed)
 		}
 		return failed != nil
 	})

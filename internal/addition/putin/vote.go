@@ -57,7 +57,7 @@ func (g *Guard) Objection() error {
 		if g.refused.name == storage.WriterName {
 			return fault.EpochPutIn.Errorf("%s was put in over the node's own epoch %d", d.SegmentPath(storage.WriterName), g.refused.writer).WithRemedy(d.Root())
 		}
-		f := fault.FileRejected.Errorf("its epochs were put in beside %s, which does not count", d.SegmentPath(g.refused.name))
+		f := fault.FileRejected.Errorf("its epochs were put in beside %s, which is not used", d.SegmentPath(g.refused.name))
 		f.File = strings.TrimSuffix(g.refused.name, storage.SuffixRejected)
 		return f.WithRemedy(d.Root())
 	}

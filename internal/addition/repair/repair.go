@@ -188,7 +188,7 @@ func (r *repairing) find(ctx context.Context, info storage.StorageInfo) (with re
 	for _, i := range r.Decided(r.epoch != 0) {
 		merge, merged, err := r.Merge(i, r.All[i].End())
 		if merged.Complete || err != nil {
-			decided := quorum.Cut{Verdict: quorum.Yes, Reason: r.All[i].Node + " has the copy that a writer has decided on"}
+			decided := quorum.Cut{Verdict: quorum.Yes, Reason: r.All[i].Node + " has the copy that a NameNode has decided on"}
 			return replacement{merge: merge, Merged: merged, finalize: r.All[i].Finalized, cut: decided}, err
 		}
 	}
@@ -213,7 +213,7 @@ func (p *Repairer) install(r *repairing, with replacement) error {
 	was, now := r.All[0], p.ownCopy(r)
 	if !p.j.IsUntrusted(first) || now.End() != was.End() ||
 		cuts && (now.Promised != was.Promised || now.Had != was.Had) {
-		return fmt.Errorf("%w: a writer has come meanwhile", fetch.ErrSyncSkipped)
+		return fmt.Errorf("%w: a NameNode has come meanwhile", fetch.ErrSyncSkipped)
 	}
 	name, keep := r.segment.Name, storage.SuffixStale
 	if with.finalize || r.segment.Gone {

@@ -2,8 +2,11 @@ package stopped_test
 
 import (
 	"errors"
+	"io"
 	"testing"
 	"time"
+
+	"gojn/internal/addition/fetch"
 
 	"gojn/internal/addition/dirtest"
 	"gojn/internal/addition/stopped"

@@ -321,7 +321,7 @@ func TestWriterDisprovesNewCluster(t *testing.T) {
 		t.Errorf("a writer without a majority: %v", err)
 	}
 	highest, err := votingClient(t, Config{}, append(nodes, serveVote(t, pb.VoteInformed))...).NothingPromised(ctx, "ns1")
-	if err == nil || !strings.Contains(err.Error(), "a writer has been there") || highest != 5 {
+	if err == nil || !strings.Contains(err.Error(), "a NameNode has written there") || highest != 5 {
 		t.Errorf("an old node with edits: %d, %v", highest, err)
 	}
 }

@@ -31,7 +31,7 @@ func (c Copies) MayCut(last storage.TxID, end int64, epoch storage.Epoch) Cut {
 		// No writer starts a segment again if a majority has any of this one.
 		restarted := c.writer(own) > 0 && c.writer(peer) > c.writer(own)
 		if restarted && peer.Content != nil && peer.Content.Has(c.First) && c.Compare(0, i) != Different {
-			return Cut{Verdict: Yes, Reason: peer.Node + " has the segment from a later writer"}
+			return Cut{Verdict: Yes, Reason: peer.Node + " has the segment from a later NameNode"}
 		}
 	}
 	return c.tornOnAll(last, end, epoch)
@@ -53,7 +53,7 @@ func (c Copies) tornOnAll(last storage.TxID, end int64, epoch storage.Epoch) Cut
 		{func(n Copy) bool { return n.Finalized || n.MovedOn }, Cut{Verdict: No, Reason: "has finalized the segment, or a later one"}},
 		{func(n Copy) bool { return n.End() >= next }, Cut{Verdict: No, Reason: "has accepted it in a recovery"}},
 		{func(n Copy) bool { return n.Had >= next }, Cut{Verdict: No, Reason: "knows that it was written"}},
-		{func(n Copy) bool { return n.Content != nil && n.Content.Has(next) }, Cut{Verdict: No, Reason: "has it, perhaps from another writer"}},
+		{func(n Copy) bool { return n.Content != nil && n.Content.Has(next) }, Cut{Verdict: No, Reason: "has it, perhaps from another NameNode"}},
 		{func(n Copy) bool { return n.Complete && !torn(n) }, Cut{Verdict: No, Reason: "has damage that no power cut leaves"}},
 		{func(n Copy) bool { return n.Promised > epoch }, Cut{Verdict: No, Reason: "has promised a later epoch"}},
 		{func(n Copy) bool { return !n.Votes }, Cut{Verdict: Unknown, Reason: "was wiped, and may have had it"}},

@@ -22,7 +22,7 @@ const (
 )
 
 func (s Standing) String() string {
-	return [...]string{"does not answer", "does not vote", "votes and has never had a writer", "votes and has had a writer"}[s]
+	return [...]string{"does not answer", "does not vote", "votes, and no NameNode has written to it", "votes, and a NameNode has written to it"}[s]
 }
 
 // Help is what gives a journal that does not vote its vote back.
@@ -74,7 +74,7 @@ func (h Help) remedy(jid string, silent []string) string {
 	case AllowVote:
 		return "run " + shell.Cite("journalnode allow-vote --reason TEXT "+shell.Quote(jid)) + ": the nodes that know the edits are no majority"
 	}
-	return "bring the old directories back, which may be on a disk that is not mounted: no node that votes has had a writer. If the " +
+	return "bring the old directories back, which may be on a disk that is not mounted: no NameNode has written to a node that votes. If the " +
 		"cluster is new, or they are lost for good, do as 'journalnode status' says"
 }
 

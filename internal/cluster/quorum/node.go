@@ -45,7 +45,7 @@ func (n Node) String() string {
 	case n.Standing == Abstains:
 		text += ", does not vote"
 	case n.hadWriter():
-		text += ", a writer has been there"
+		text += ", a NameNode has written there"
 	}
 	return text
 }

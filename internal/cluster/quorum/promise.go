@@ -6,7 +6,7 @@ import (
 	"gojn/internal/core/storage"
 )
 
-// The rules for a node that has promised more than its writer's epoch. It refuses that writer, and the next one too unless that has
+// The rules for a node that has promised more than the active NameNode's epoch. It refuses that writer, and the next one too unless that has
 // heard of the promise: a NameNode adds one to the highest promise of the first majority that answers.
 
 // maxLead is by how much another node's promise can be above one's own and still be the work of NameNodes or of a careful operator.
@@ -36,7 +36,7 @@ func PromisedTooMuch(promised storage.Epoch, o Others) (verdict Verdict, writer 
 // PromiseRemedy says what brings such a node back. One election does if every majority has a node that names the promise.
 func PromiseRemedy(promised, writer storage.Epoch, o Others) string {
 	const failOver = "fail over (hdfs haadmin -failover), or restart the only NameNode"
-	text := fmt.Sprintf("has promised epoch %d and refuses the writer of epoch %d. No roll ends that", promised, writer)
+	text := fmt.Sprintf("has promised epoch %d and refuses the NameNode of epoch %d. No roll ends that", promised, writer)
 	switch naming := 1 + count(o.Answers, func(n Node) bool { return n.Names >= promised }); {
 	case !PassesOn(writer, promised):
 		return text + ". No NameNode has chosen that number, and the next one may take it over: stop this node, move the journal's " +

@@ -51,9 +51,9 @@ func (f Files) Gone() string {
 	case !f.HasPromise && (len(f.Segments) > 0 || f.Committed > 0):
 		return "last-promised-epoch is missing: gojn does not vote without it, and Java's node would as if it had promised nothing"
 	case writing && !accepted && f.Writer == 0 && f.WriterErr == nil && !f.Marked:
-		return "last-writer-epoch is missing, although a writer has started " + open.Name
+		return "last-writer-epoch is missing, although a NameNode has started " + open.Name
 	case f.Writer > 0 && len(f.Segments) == 0 && !f.Aside:
-		return fmt.Sprintf("it has no segment, although the writer of epoch %d has started one", f.Writer)
+		return fmt.Sprintf("it has no segment, although the NameNode of epoch %d has started one", f.Writer)
 	}
 	return ""
 }

@@ -293,7 +293,7 @@ func (j *Journal) checkUndecided(accept SegmentState) error {
 	if started, err := j.lastStarted(); err != nil || started != next {
 		return err
 	}
-	return refuse(javaerr.IOException, "Cannot accept segment %s: a writer has started segment %d here, so a node that this recovery "+
+	return refuse(javaerr.IOException, "Cannot accept segment %s: a NameNode has started segment %d here, so a node that this recovery "+
 		"has not heard has finalized it. To fix it, start the other nodes", accept, next)
 }
 

@@ -120,7 +120,7 @@ func (j *Journal) withWriter(ctx context.Context, op string, r RequestInfo, call
 	return j.withLock(op, func() error {
 		// The call names no namespace, and Java's node would have done it before that format or rollback.
 		if before.Vote.Withheld && before.generation != j.dir.Generation() {
-			return refuse(javaerr.IOException, "The journal was replaced while this node asked the others about the writer of epoch %d", r.Epoch)
+			return refuse(javaerr.IOException, "The journal was replaced while this node asked the others about the NameNode of epoch %d", r.Epoch)
 		}
 		if err := j.checkPromises(r, heard); err != nil {
 			return err
@@ -175,7 +175,7 @@ func (j *Journal) checkPromises(r RequestInfo, heard promises) error {
 	if err := j.begin(r); err != nil { // as any refused call, it raises the promise
 		return err
 	}
-	return refuse(javaerr.IOException, "This node does not know what it has promised, and cannot rule out that the writer of epoch %d "+
+	return refuse(javaerr.IOException, "This node does not know what it has promised, and cannot rule out that the NameNode of epoch %d "+
 		"is fenced. To fix it, %s (%w)", r.Epoch, voteRemedy(storage.Vote{}, heard.err), heard.err)
 }
 

@@ -305,7 +305,7 @@ func TestVoteDoesNotBringBackADroppedBatch(t *testing.T) {
 		j = openJournal(t, newEnv(mem.CrashClone(nil), fetchBytes(segmentFile(4, end))))
 		w := newWriter(t, j, 2)
 		state := journal.SegmentState{Start: 4, End: end, InProgress: true}
-		wantError(t, j.AcceptRecovery(t.Context(), w.Info(), state, "url"), javaerr.IOException, "a writer has started segment 9 here")
+		wantError(t, j.AcceptRecovery(t.Context(), w.Info(), state, "url"), javaerr.IOException, "a NameNode has started segment 9 here")
 		if state.InProgress = false; end == 8 {
 			must(t, j.AcceptRecovery(t.Context(), w.Info(), state, "url"))
 		}

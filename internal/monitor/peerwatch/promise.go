@@ -14,7 +14,7 @@ import (
 // the others need to pass a promise on.
 const electionTime = 8 * time.Second
 
-// refusal is what shows that a journal has promised more than its writer's epoch.
+// refusal is what shows that a journal has promised more than the active NameNode's epoch.
 type refusal struct {
 	since  time.Time // of the first look that showed it; zero if none has
 	text   string
@@ -43,7 +43,7 @@ func (f findings) refusalOf(h jnserver.JournalHealth) refusal {
 
 func (w *Watch) logPromise(l local) {
 	if r := w.known(l.id).refusalOf(l.health); r.lasted {
-		w.remedies.LogCause(slog.LevelWarn, l.id, r.text, "the journal has promised more than its writer's epoch: see remedy",
+		w.remedies.LogCause(slog.LevelWarn, l.id, r.text, "the journal has promised more than the active NameNode's epoch: see remedy",
 			"jid", l.id, "remedy", r.text)
 	}
 }

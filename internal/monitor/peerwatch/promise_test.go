@@ -31,7 +31,7 @@ func TestPromiseError(t *testing.T) {
 		jt.NewWriter(s.t, s.journal, 1001)
 		s.promiseStays(electionTime, "")
 		time.Sleep(openPause)
-		s.promiseStays(time.Minute, "has promised epoch 1001 and refuses the writer of epoch 1. No roll ends that, one election does")
+		s.promiseStays(time.Minute, "has promised epoch 1001 and refuses the NameNode of epoch 1. No roll ends that, one election does")
 		s.want(false, "one election does")
 		s.answer(silent)
 		s.promiseStays(time.Minute, "of epoch 1.")
