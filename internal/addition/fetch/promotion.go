@@ -138,7 +138,7 @@ func (w *Download) fitsIn(segs []storage.Segment) error {
 	if err := cmp.Or(w.checkVerified(), w.checkCurrent()); err != nil {
 		return err
 	}
-	if short, ok := storage.CutShort(segs, storage.Range{w.First, w.Last}); ok && w.compared[short] != nil {
+	if short, ok := storage.CutShort(segs, storage.Range{First: w.First, Last: w.Last}); ok && w.compared[short] != nil {
 		segs = storage.Without(segs, []storage.Segment{short})
 	}
 	s, overlaps := storage.Overlapping(segs, w.Segment)
