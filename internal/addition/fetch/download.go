@@ -237,7 +237,7 @@ func (all *Downloads) EndSync(w *Download) error {
 func (all *Downloads) ClearSync() error {
 	d := all.d
 	if len(all.syncing) > 0 || d.CheckLocked() != nil {
-		return nil
+		return nil //nolint:nilerr // the directory may be another process's
 	}
 	all.syncing = nil
 	return d.FS().RemoveAll(d.Path(syncDirName))

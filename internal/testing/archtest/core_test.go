@@ -29,7 +29,7 @@ func TestCoreIsListed(t *testing.T) {
 	_, list, _ := strings.Cut(read(t, root+"docs/internals/architecture.md"), "\n## The core\n")
 	list, _, _ = strings.Cut(list, "\n## ")
 	var listed []string
-	for _, row := range regexp.MustCompile("(?m)^\\| \\d+ \\| (journal|storage) \\| ([^|]*)").FindAllStringSubmatch(list, -1) {
+	for _, row := range regexp.MustCompile(`(?m)^\| \d+ \| (journal|storage) \| ([^|]*)`).FindAllStringSubmatch(list, -1) {
 		for _, name := range regexp.MustCompile(`\w+\.go`).FindAllString(row[2], -1) {
 			listed = append(listed, root+"internal/core/"+row[1]+"/"+name)
 		}
