@@ -14,6 +14,7 @@ import (
 	"syscall"
 	"time"
 
+	fetching "gojn/internal/addition/fetch"
 	"gojn/internal/cluster/quorum"
 	"gojn/internal/core/storage"
 	"gojn/jnserver/editscache"
