@@ -3,12 +3,14 @@ package simtests
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"gojn/internal/testing/recovery"
 	pb "gojn/qjournalpb"
 	"gojn/sim-tests/history"
 )
@@ -256,8 +258,6 @@ func (w *writer) recover(p *plan) error {
 	return w.recoverSegment(p, last)
 }
 
-type recoveryAnswer = answer[*pb.PrepareRecoveryResponseProto]
-
 // recoverSegment is recoverUnclosedSegment.
 func (w *writer) recoverSegment(p *plan, first uint64) error {
 	prepared, err := quorumCall(w, p, "prepareRecovery", toRecover, func(c *channel) (*pb.PrepareRecoveryResponseProto, error) {
@@ -272,15 +272,18 @@ func (w *writer) recoverSegment(p *plan, first uint64) error {
 	if err != nil {
 		return err
 	}
-	best := slices.MaxFunc(prepared, compareForRecovery)
+	var copies []recovery.Copy
+	for _, a := range prepared {
+		copies = append(copies, recovery.CopyOf(a.value))
+	}
+	chosen, err := recovery.Choose(copies)
+	if errors.Is(err, recovery.ErrCommittedLost) { // that finalized copies end alike is for the ledger to check
+		return err
+	}
+	best := prepared[chosen]
 	state := best.value.GetSegmentState()
 	if state == nil {
 		return nil
-	}
-	for _, a := range prepared {
-		if committed := a.value.LastCommittedTxId; committed != nil && int64(*committed) > int64(state.GetEndTxId()) {
-			return fmt.Errorf("the recovery would end at txid %d, but %s has seen %d committed", state.GetEndTxId(), history.Host(a.node), *committed)
-		}
 	}
 	from := "http://" + address(w.world.base+best.node, httpPort).String() + w.segmentPage(int64(first))
 	w.source.Store(int64(best.node + 1))
@@ -296,20 +299,6 @@ func (w *writer) recoverSegment(p *plan, first uint64) error {
 		return causedBy{best.node, err}
 	}
 	return nil
-}
-
-// compareForRecovery is SegmentRecoveryComparator. Its assertion that finalized copies end alike is the ledger's.
-func compareForRecovery(a, b recoveryAnswer) int {
-	rank := func(r *pb.PrepareRecoveryResponseProto) []uint64 {
-		switch s := r.GetSegmentState(); {
-		case s == nil:
-			return []uint64{0}
-		case s.GetIsInProgress():
-			return []uint64{1, max(r.GetAcceptedInEpoch(), r.GetLastWriterEpoch()), s.GetEndTxId()}
-		}
-		return []uint64{2}
-	}
-	return slices.Compare(rank(a.value), rank(b.value))
 }
 
 func (w *writer) finalize(p *plan, first, last int64, need need) error {

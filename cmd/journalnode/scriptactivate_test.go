@@ -9,6 +9,7 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"gojn/internal/testing/nodetest"
+	"gojn/internal/testing/recovery"
 	pb "gojn/qjournalpb"
 )
 
@@ -52,36 +53,26 @@ func (s *scriptNodes) elect(ts *testscript.TestScript, nodes []*scriptNode) (vot
 }
 
 func (s *scriptNodes) recoverSegment(ts *testscript.TestScript, voters []*scriptNode, first uint64) error {
-	type answer struct {
-		*pb.PrepareRecoveryResponseProto
-		node *scriptNode
-	}
-	var answers []answer
+	var states []*pb.SegmentStateProto
+	var copies []recovery.Copy
 	for _, n := range voters {
 		resp, err := n.writer.Prepare(first)
 		if err != nil {
 			return err
 		}
-		answers = append(answers, answer{resp, n})
+		states, copies = append(states, resp.GetSegmentState()), append(copies, recovery.CopyOf(resp))
 	}
-	rank := func(a answer) []uint64 {
-		switch state := a.GetSegmentState(); {
-		case state == nil:
-			return nil
-		case !state.GetIsInProgress():
-			return []uint64{2}
-		}
-		return []uint64{1, max(a.GetAcceptedInEpoch(), a.GetLastWriterEpoch()), a.GetSegmentState().GetEndTxId()}
+	best, err := recovery.Choose(copies)
+	if err != nil {
+		return err
 	}
-	best := slices.MaxFunc(answers, func(a, b answer) int { return slices.Compare(rank(a), rank(b)) })
-	state := best.GetSegmentState()
-	for _, a := range answers {
-		if committed := int64(a.GetLastCommittedTxId()); committed > int64(state.GetEndTxId()) {
-			return fmt.Errorf("txid %d is committed", committed)
+	state := states[best]
+	for _, c := range copies {
+		if state == nil && c.Committed > 0 { // no voter has the segment, so Choose has nothing to check
+			return fmt.Errorf("txid %d is committed", c.Committed)
 		}
 	}
-	web := ts.Getenv(fmt.Sprint("URL", slices.Index(s.nodes, best.node)+1))
-	var err error
+	web := ts.Getenv(fmt.Sprint("URL", slices.Index(s.nodes, voters[best])+1))
 	for _, n := range voters {
 		err = cmp.Or(err, n.writer.Accept(state, fmt.Sprintf("%s/getJournal?jid=ns1&segmentTxId=%d&inProgressOk=true", web, first)))
 	}

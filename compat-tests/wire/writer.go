@@ -8,6 +8,8 @@ import (
 	"net/url"
 	"slices"
 	"sync"
+
+	"gojn/internal/testing/recovery"
 )
 
 // ErrNoMajority says that too few nodes have answered a call without an error.
@@ -75,7 +77,7 @@ func (w *Writer) recoverSegment(ctx context.Context, first int64, states []reply
 	if err != nil {
 		return result, err
 	}
-	var copies []segmentCopy
+	var copies []recovery.Copy
 	for _, r := range replies {
 		c, err := copyOf(r)
 		if err != nil {
@@ -83,18 +85,13 @@ func (w *Writer) recoverSegment(ctx context.Context, first int64, states []reply
 		}
 		copies, result.Prepared = append(copies, c), append(result.Prepared, r.node)
 	}
-	copies = copies[:w.majority()]
-	best := slices.MaxFunc(copies, compareCopies)
-	if best.state == nil {
-		return result, nil
+	chosen, err := recovery.Choose(copies[:w.majority()])
+	best, last := replies[chosen], copies[chosen].Last
+	if err != nil {
+		return result, fmt.Errorf("segment %d of node %d: %w", first, best.node, err)
 	}
-	for _, c := range copies {
-		if c.finalized && c.last != best.last {
-			return result, fmt.Errorf("segment %d is finalized at %d and at %d", first, c.last, best.last)
-		}
-		if c.committed > best.last {
-			return result, fmt.Errorf("the best copy ends at %d, but node %d has seen txid %d committed", best.last, c.node, c.committed)
-		}
+	if last == 0 {
+		return result, nil
 	}
 	source := slices.IndexFunc(states, func(r reply) bool { return r.node == best.node })
 	if source < 0 {
@@ -103,46 +100,19 @@ func (w *Writer) recoverSegment(ctx context.Context, first int64, states []reply
 	n := w.Namespace
 	from := fmt.Sprintf("%s/getJournal?jid=%s&segmentTxId=%d&storageInfo=%s&inProgressOk=true", states[source].Text(3), w.Journal, first,
 		url.QueryEscape(fmt.Sprintf("%d:%d:%d:%s", n.LayoutVersion, n.NamespaceID, n.CTime, n.ClusterID)))
-	if _, err := w.call(ctx, "acceptRecovery", w.info().Bytes(2, best.state).String(3, from)); err != nil {
+	if _, err := w.call(ctx, "acceptRecovery", w.info().Bytes(2, best.Bytes[1][0]).String(3, from)); err != nil {
 		return result, err
 	}
-	w.segment, result.Last = first, best.last
-	return result, w.Finalize(ctx, best.last)
+	w.segment, result.Last = first, last
+	return result, w.Finalize(ctx, last)
 }
 
-// segmentCopy is an answer to prepareRecovery.
-type segmentCopy struct {
-	node                   int
-	state                  []byte // SegmentStateProto; nil: the node lacks the segment
-	finalized              bool
-	epoch, last, committed int64
-}
-
-func copyOf(r reply) (segmentCopy, error) {
-	c := segmentCopy{node: r.node, epoch: max(r.int(2), r.int(3)), committed: r.int(4)}
-	if len(r.Bytes[1]) == 0 {
-		return c, nil
-	}
-	c.state = r.Bytes[1][0]
-	state, err := Parse(c.state)
+// copyOf reads an answer to prepareRecovery.
+func copyOf(r reply) (recovery.Copy, error) {
+	state, err := Parse([]byte(r.Text(1)))
+	last, _ := state.Int(2)
 	open, _ := state.Int(3)
-	c.last, _ = state.Int(2)
-	c.finalized = open == 0
-	return c, err
-}
-
-// compareCopies is SegmentRecoveryComparator.
-func compareCopies(a, b segmentCopy) int {
-	rank := func(c segmentCopy) int {
-		switch {
-		case c.state == nil:
-			return 0
-		case c.finalized:
-			return 2
-		}
-		return 1
-	}
-	return cmp.Or(cmp.Compare(rank(a), rank(b)), cmp.Compare(a.epoch, b.epoch), cmp.Compare(a.last, b.last))
+	return recovery.Copy{Last: last, InProgress: open != 0, AcceptedIn: r.int(2), WriterEpoch: r.int(3), Committed: r.int(4)}, err
 }
 
 // Start starts a segment.

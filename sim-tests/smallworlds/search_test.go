@@ -1,10 +1,12 @@
 package smallworlds
 
 import (
-	"cmp"
+	"errors"
 	"fmt"
 	"hash/maphash"
 	"slices"
+
+	"gojn/internal/testing/recovery"
 )
 
 // The NameNodes: two rivals, one that comes when they have ended, and the former writer.
@@ -396,12 +398,14 @@ func (x *search) answered(s situation, d delivery, out outcome) {
 		x.goOn(s, d)
 		return
 	}
-	order, committed := compareVotes(n.vote, out.vote), max(n.vote.committed, out.vote.committed)
+	first, second := n.vote.asCopy(), out.vote.asCopy()
+	order := recovery.Compare(first, second)
 	choose := func(s situation, node int, v vote) {
 		if v.end > 0 {
 			s.links[node].source |= bit
 		}
-		if s.nameNodes[d.from].vote = (vote{end: v.end, inProgress: v.inProgress}); v.end == 0 || v.end >= committed { // else it gives up
+		s.nameNodes[d.from].vote = vote{end: v.end, inProgress: v.inProgress}
+		if !errors.Is(recovery.Check(v.asCopy(), first, second), recovery.ErrCommittedLost) { // else it gives up
 			x.goOn(s, d)
 		}
 	}
@@ -413,18 +417,8 @@ func (x *search) answered(s situation, d delivery, out outcome) {
 	}
 }
 
-// compareVotes is SegmentRecoveryComparator.
-func compareVotes(a, b vote) int {
-	rank := func(v vote) int {
-		switch {
-		case v.end == 0:
-			return 0
-		case !v.inProgress:
-			return 1 << 16
-		}
-		return int(v.epoch)<<8 + int(v.end)
-	}
-	return cmp.Compare(rank(a), rank(b))
+func (v vote) asCopy() recovery.Copy {
+	return recovery.Copy{Last: int64(v.end), InProgress: v.inProgress, WriterEpoch: int64(v.epoch), Committed: int64(v.committed)}
 }
 
 // goOn lets a NameNode that has the answers of a majority make its next call.
