@@ -26,6 +26,7 @@ type scriptCommand = func(ts *testscript.TestScript, neg bool, args []string)
 //	exits CODE COMMAND...   exec, and want that exit code
 //	flip FILE OFFSET        invert a byte
 //	forge FILE FIRST N      write a segment with N transactions that no node has
+//	json PATH FIELD=VALUE   want such an object in the output of --json; see jsonCommand
 //	reformat NODES ID       format them by force for that namespace, whose writer has epoch 1
 //	tree DIR                print name, time and hash of each file
 //
@@ -45,7 +46,7 @@ func TestScripts(t *testing.T) {
 			return nil
 		},
 		Cmds: map[string]scriptCommand{"exits": exits, "flip": flip, "forge": forge, "tree": tree, "nodes": nodesCommand, "reformat": reformat,
-			"namenode": nameNodeCommand, "namenodes": nameNodesCommand, "appears": appears, "fetch": fetchPage},
+			"namenode": nameNodeCommand, "namenodes": nameNodesCommand, "appears": appears, "fetch": fetchPage, "json": jsonCommand},
 	})
 }
 
