@@ -6,7 +6,6 @@ import (
 	"context"
 	bin "encoding/binary"
 	"flag"
-	"hash/crc32"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -17,6 +16,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"gojn/compat-tests/hadoop"
+	"gojn/internal/testing/frame"
 )
 
 var recordEdits = flag.Bool("edits.record", false, "replace the recordings of internal/admin/editops")
@@ -161,10 +161,7 @@ func hadoopUnits(units []uint16) string {
 func segmentOfOps(ops []string) []byte {
 	b := []byte("\xff\xff\xff\xc1\x00\x00\x00\x00")
 	for i, op := range ops {
-		start := len(b)
-		b = bin.BigEndian.AppendUint32(append(b, op[0]), uint32(len(op)+11))
-		b = append(bin.BigEndian.AppendUint64(b, uint64(i+1)), op[1:]...)
-		b = bin.BigEndian.AppendUint32(b, crc32.ChecksumIEEE(b[start:]))
+		b = frame.Append(b, op[0], i+1, []byte(op[1:]))
 	}
 	return b
 }

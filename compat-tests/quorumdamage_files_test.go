@@ -14,6 +14,7 @@ import (
 
 	"gojn/compat-tests/hadoop"
 	"gojn/compat-tests/wire"
+	"gojn/internal/testing/frame"
 )
 
 // threeSegments writes and finalizes 1-10, 11-20 and 21-30.
@@ -144,7 +145,7 @@ func TestQuorumDamage_LargeOperation(t *testing.T) {
 			q := newBareQuorum(t, hadoop.Properties{"gojn.compat.release": "2.7"})
 			w := q.takeOver(0)
 			check(t, q.begin(w, 1))
-			check(t, q.send(w, 2, wire.Op(opSetXAttr, 2, bytes.Repeat([]byte("0123456789"), largeOperation/10))))
+			check(t, q.send(w, 2, frame.Encode(opSetXAttr, 2, bytes.Repeat([]byte("0123456789"), largeOperation/10))))
 			if last == 3 {
 				check(t, q.end(w, 3))
 				check(t, q.sends(nodeA, 1, q.content(1, 3)))

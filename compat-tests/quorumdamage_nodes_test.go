@@ -17,6 +17,7 @@ import (
 	"gojn/compat-tests/hadoop"
 	"gojn/compat-tests/oracle"
 	"gojn/compat-tests/wire"
+	"gojn/internal/testing/frame"
 )
 
 // The three nodes of a history.
@@ -283,7 +284,7 @@ func (q *bareQuorum) begin(w *wire.Writer, first int64) error {
 	if err := w.Start(q.ctx, first); err != nil {
 		return err
 	}
-	return q.send(w, first, wire.Op(wire.OpStartLogSegment, first, nil))
+	return q.send(w, first, frame.Encode(wire.OpStartLogSegment, first, nil))
 }
 
 // batch writes transactions of some 350 bytes: in a segment from txid 1 on, 11-20 cross the first page border.
@@ -298,7 +299,7 @@ func (q *bareQuorum) batch(w *wire.Writer, first, last int64) error {
 
 // end writes the last transaction of a segment and finalizes it.
 func (q *bareQuorum) end(w *wire.Writer, last int64) error {
-	if err := q.send(w, last, wire.Op(wire.OpEndLogSegment, last, nil)); err != nil {
+	if err := q.send(w, last, frame.Encode(wire.OpEndLogSegment, last, nil)); err != nil {
 		return err
 	}
 	return w.Finalize(q.ctx, last)

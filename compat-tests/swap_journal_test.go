@@ -5,7 +5,6 @@ import (
 	bin "encoding/binary" // the package has a binary of its own
 	"errors"
 	"fmt"
-	"hash/crc32"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -16,6 +15,7 @@ import (
 	"gojn/compat-tests/hadoop"
 	"gojn/compat-tests/oracle"
 	"gojn/compat-tests/wire"
+	"gojn/internal/testing/frame"
 )
 
 // swapNode is a running node and a connection to it, which one goroutine uses at a time.
@@ -145,14 +145,12 @@ func mkdirs(first int64, n int) []byte {
 	var all []byte
 	for txid := first; txid < first+int64(n); txid++ {
 		path := fmt.Sprintf("/tx/%d", txid)
-		op := bin.BigEndian.AppendUint64([]byte{3, 0, 0, 0, 0}, uint64(txid))
-		op = bin.BigEndian.AppendUint64(op, uint64(16385+txid)) // inode
+		op := bin.BigEndian.AppendUint64(nil, uint64(16385+txid)) // inode
 		op = append(bin.BigEndian.AppendUint16(op, uint16(len(path))), path...)
 		op = bin.BigEndian.AppendUint64(op, uint64(namespace.CTime))                      // modified
 		op = bin.BigEndian.AppendUint64(op, uint64(namespace.CTime))                      // accessed
 		op = append(op, "\x08testuser\x09testgroup\x01\xff"+"\x00\x00\x00\x00"+"\x00"...) // no ACL, no attributes
-		bin.BigEndian.PutUint32(op[1:], uint32(len(op)-5+4))
-		all = append(all, bin.BigEndian.AppendUint32(op, crc32.ChecksumIEEE(op))...)
+		all = frame.Append(all, 3, txid, op)
 	}
 	return all
 }

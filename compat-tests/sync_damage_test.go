@@ -3,9 +3,7 @@ package compat_test
 import (
 	"bytes"
 	"context"
-	"encoding/hex"
 	"fmt"
-	"hash/crc32"
 	"io"
 	"net/http"
 	"os"
@@ -15,6 +13,7 @@ import (
 
 	"gojn/compat-tests/hadoop"
 	"gojn/compat-tests/oracle"
+	"gojn/internal/testing/frame"
 )
 
 // TestSync_DamagedSegments: a damaged segment is replaced by another node's copy if that has the same transactions. One that holds, after
@@ -97,17 +96,14 @@ func (s *syncTrio) replaceLast(n *hadoop.JournalNode, name string) {
 		if segment.Name != name {
 			continue
 		}
-		last := bytes.Clone(segment.Frames[len(segment.Frames)-1].Bytes)
+		last := segment.Frames[len(segment.Frames)-1]
 		path := filepath.Join(n.Current(hadoop.JournalID), name)
 		data := must(os.ReadFile(path))(s.t)
-		at := bytes.Index(data, last)
+		at := bytes.Index(data, last.Bytes)
 		if at < 0 {
 			s.t.Fatalf("%s: the last operation is not there", path)
 		}
-		last[0]++ // the opcode
-		end := len(last) - 4
-		last = append(last[:end], must(hex.DecodeString(fmt.Sprintf("%08x", crc32.ChecksumIEEE(last[:end]))))(s.t)...)
-		copy(data[at:], last)
+		copy(data[at:], frame.Encode(last.Bytes[0]+1, last.TxID, last.Bytes[13:len(last.Bytes)-4])) // another opcode
 		check(s.t, os.WriteFile(path, data, 0o644))
 		return
 	}

@@ -5,6 +5,7 @@ import (
 	"os"
 
 	"gojn/internal/core/storage"
+	"gojn/internal/testing/frame"
 	"gojn/storage/editlog"
 	"gojn/storage/vfs"
 )
@@ -86,7 +87,7 @@ func (n *javaNode) journal(first, last, committed storage.TxID) error {
 	if err := n.commit(committed); err != nil {
 		return err
 	}
-	records := javaFrames(first, last)
+	records := frame.Run[storage.TxID](first, last)
 	if _, err := n.open.WriteAt(records, n.end); err != nil {
 		return err
 	}

@@ -5,7 +5,6 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"hash/crc32"
 	"io"
 	"io/fs"
 	"maps"
@@ -18,6 +17,7 @@ import (
 	"google.golang.org/protobuf/encoding/protodelim"
 
 	"gojn/internal/core/storage"
+	"gojn/internal/testing/frame"
 	"gojn/jnserver/journal"
 	"gojn/qjournalpb"
 	"gojn/storage/editlog"
@@ -39,19 +39,9 @@ func javaLong(n int64) []byte { return fmt.Appendf(nil, "%d\n", n) }
 
 func javaHint(t storage.TxID) []byte { return binary.BigEndian.AppendUint64(nil, uint64(t)) }
 
-// javaFrames are good frames of the transactions first to last.
-func javaFrames(first, last storage.TxID) (out []byte) {
-	for tx := first; tx <= last; tx++ {
-		b := binary.BigEndian.AppendUint32([]byte{3}, 8+4+4)
-		b = append(binary.BigEndian.AppendUint64(b, uint64(tx)), "body"...)
-		out = append(out, binary.BigEndian.AppendUint32(b, crc32.ChecksumIEEE(b))...)
-	}
-	return out
-}
-
 // javaSegment is a whole segment without padding.
 func javaSegment(first, last storage.TxID) []byte {
-	return append(editlog.AppendHeader(nil, javaLayout), javaFrames(first, last)...)
+	return append(editlog.AppendHeader(nil, javaLayout), frame.Run[storage.TxID](first, last)...)
 }
 
 // javaRecord is paxos/<first> without the text for people after it.
@@ -312,7 +302,7 @@ func (n *ourNode) startLogSegment(_ storage.Epoch, first storage.TxID) error {
 
 func (n *ourNode) journal(first, last, committed storage.TxID) error {
 	return n.Write(n.request(committed), journal.Batch{
-		Segment: n.segment, First: first, Count: int64(last - first + 1), Records: javaFrames(first, last),
+		Segment: n.segment, First: first, Count: int64(last - first + 1), Records: frame.Run[storage.TxID](first, last),
 	})
 }
 

@@ -2,7 +2,6 @@ package crashtests
 
 import (
 	"encoding/binary"
-	"hash/crc32"
 	"io/fs"
 	"os"
 	"strings"
@@ -10,6 +9,7 @@ import (
 	"syscall"
 
 	"gojn/internal/core/storage"
+	"gojn/internal/testing/frame"
 	"gojn/storage/vfs"
 )
 
@@ -66,15 +66,12 @@ func (p *process) die() {
 // arguments, other ones for others.
 func frames(first, last storage.TxID, size int) []byte {
 	out := make([]byte, 0, int(last-first+1)*(frameHead+size+4))
+	body := make([]byte, size)
 	for tx := first; tx <= last; tx++ {
-		from := len(out)
-		out = append(out, 3)
-		out = binary.BigEndian.AppendUint32(out, uint32(8+size+4))
-		out = binary.BigEndian.AppendUint64(out, uint64(tx))
-		for i := range size {
-			out = append(out, byte(int(tx)*31+size*7+i*13)|1)
+		for i := range body {
+			body[i] = byte(int(tx)*31+size*7+i*13) | 1
 		}
-		out = binary.BigEndian.AppendUint32(out, crc32.ChecksumIEEE(out[from:]))
+		out = frame.Append(out, 3, tx, body)
 	}
 	return out
 }

@@ -2,9 +2,7 @@ package jnserver_test
 
 import (
 	"context"
-	"encoding/binary"
 	"fmt"
-	"hash/crc32"
 	"io"
 	"os"
 	"strings"
@@ -12,6 +10,7 @@ import (
 
 	"gojn/internal/base/javaerr"
 	"gojn/internal/core/storage"
+	"gojn/internal/testing/frame"
 	pb "gojn/qjournalpb"
 	"gojn/storage/vfs"
 )
@@ -142,10 +141,7 @@ func errorMatrix(c *rpcClient, url string, journaled bool) []replayCall {
 // mkdirSized are operations of the lengths that the captured ones had: 73 bytes for txids of one digit, 74 for those of two.
 func mkdirSized(first, last storage.TxID) (all []byte) {
 	for tx := first; tx <= last; tx++ {
-		b := binary.BigEndian.AppendUint32([]byte{3}, uint32(73+len(tx.String())-1-5))
-		b = binary.BigEndian.AppendUint64(b, uint64(tx))
-		b = append(b, make([]byte, 56+len(tx.String())-1)...)
-		all = append(all, binary.BigEndian.AppendUint32(b, crc32.ChecksumIEEE(b))...)
+		all = frame.Append(all, 3, tx, make([]byte, 56+len(tx.String())-1))
 	}
 	return all
 }

@@ -3,10 +3,8 @@ package syncer_test
 import (
 	"bytes"
 	"context"
-	"encoding/binary"
 	"errors"
 	"fmt"
-	"hash/crc32"
 	"io"
 	"log/slog"
 	"net/url"
@@ -22,6 +20,7 @@ import (
 	"gojn/internal/cluster/peers"
 	"gojn/internal/cluster/quorum"
 	"gojn/internal/core/storage"
+	"gojn/internal/testing/frame"
 	"gojn/jnserver"
 	"gojn/jnserver/journal"
 	"gojn/storage/editlog"
@@ -40,11 +39,7 @@ func segmentFile(first, last storage.TxID) []byte {
 func segmentOf(first storage.TxID, bodies ...string) []byte {
 	out := editlog.AppendHeader(nil, -67)
 	for i, body := range bodies {
-		b := []byte{3}
-		b = binary.BigEndian.AppendUint32(b, uint32(8+len(body)+4))
-		b = binary.BigEndian.AppendUint64(b, uint64(first)+uint64(i))
-		b = append(b, body...)
-		out = append(out, binary.BigEndian.AppendUint32(b, crc32.ChecksumIEEE(b))...)
+		out = frame.Append(out, 3, first+storage.TxID(i), []byte(body))
 	}
 	return out
 }

@@ -2,10 +2,8 @@ package main
 
 import (
 	"context"
-	"encoding/binary"
 	"errors"
 	"fmt"
-	"hash/crc32"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -14,6 +12,7 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 
 	"gojn/compat-tests/wire"
+	"gojn/internal/testing/frame"
 )
 
 // nativeName begins the names of the scenarios in which the native client writes to one node.
@@ -204,9 +203,5 @@ func (w *journalWriter) write(batch []byte) (time.Duration, error) {
 
 // stamp writes what a JournalNode looks at: opcode, length, txid, and CRC at the end.
 func stamp(batch []byte, txid int64) {
-	batch[0] = 3
-	binary.BigEndian.PutUint32(batch[1:], uint32(len(batch)-5))
-	binary.BigEndian.PutUint64(batch[5:], uint64(txid))
-	end := len(batch) - 4
-	binary.BigEndian.PutUint32(batch[end:], crc32.ChecksumIEEE(batch[:end]))
+	frame.Append(batch[:0], 3, txid, batch[13:len(batch)-4]) // in place: the body stays where it is
 }

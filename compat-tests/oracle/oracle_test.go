@@ -1,9 +1,7 @@
 package oracle_test
 
 import (
-	"encoding/binary"
 	"fmt"
-	"hash/crc32"
 	"maps"
 	"os"
 	"path/filepath"
@@ -12,22 +10,17 @@ import (
 	"testing"
 
 	"gojn/compat-tests/oracle"
+	"gojn/internal/testing/frame"
 )
 
-// frame is one transaction (FSEditLogOp.Writer.writeOp).
-func frame(txid int64, body string) []byte {
-	op := []byte{3}
-	op = binary.BigEndian.AppendUint32(op, uint32(8+len(body)+4))
-	op = binary.BigEndian.AppendUint64(op, uint64(txid))
-	op = append(op, body...)
-	return binary.BigEndian.AppendUint32(op, crc32.ChecksumIEEE(op))
-}
+// mkdir is one transaction.
+func mkdir(txid int64, body string) []byte { return frame.Encode(3, txid, []byte(body)) }
 
 // segment is a header and the transactions from first to last; body may depend on the txid.
 func segment(first, last int64, body func(int64) string) []byte {
 	data := []byte{0xff, 0xff, 0xff, 0xbd, 0, 0, 0, 0}
 	for txid := first; txid <= last; txid++ {
-		data = append(data, frame(txid, body(txid))...)
+		data = append(data, mkdir(txid, body(txid))...)
 	}
 	return data
 }
@@ -68,7 +61,7 @@ func TestReadJournal_Damage(t *testing.T) {
 	flipped := slices.Clone(good)
 	flipped[len(flipped)-6] ^= 1 // in the last body
 	renumbered := segment(1, 2, plain)
-	renumbered = append(renumbered, frame(4, "op")...)
+	renumbered = append(renumbered, mkdir(4, "op")...)
 	tests := []struct {
 		name, file string
 		data       []byte

@@ -58,7 +58,7 @@ func Dial(ctx context.Context, address, protocol, user string) (*Client, error) 
 	copy(c.id[:], "compat-test-wire")
 	userInfo := Message{}.String(1, user)
 	context := Message{}.Bytes(2, userInfo).String(3, protocol)
-	out := append([]byte("hrpc\x09\x00\x00"), frame(c.header(-3, -1), context)...)
+	out := append([]byte("hrpc\x09\x00\x00"), packet(c.header(-3, -1), context)...)
 	if _, err := conn.Write(out); err != nil {
 		return nil, errors.Join(err, conn.Close())
 	}
@@ -73,8 +73,8 @@ func (c *Client) header(callID, retry int64) Message {
 	return Message{}.Int(1, 2).Int(2, 0).Sint(3, callID).Bytes(4, c.id[:]).Sint(5, retry)
 }
 
-// frame is a length and varint-delimited messages.
-func frame(messages ...Message) []byte {
+// packet is a length and varint-delimited messages.
+func packet(messages ...Message) []byte {
 	var body []byte
 	for _, m := range messages {
 		body = protowire.AppendBytes(body, m)
@@ -95,7 +95,7 @@ func (c *Client) CallAs(protocol string, version int64, method string, request M
 	callID := c.next
 	c.next++
 	name := Message{}.String(1, method).String(2, protocol).Int(3, version)
-	if _, err := c.conn.Write(frame(c.header(callID, 0), name, request)); err != nil {
+	if _, err := c.conn.Write(packet(c.header(callID, 0), name, request)); err != nil {
 		return nil, fmt.Errorf("%s: %w", method, err)
 	}
 	var length [4]byte

@@ -2,7 +2,8 @@ package wire
 
 import (
 	"encoding/binary"
-	"hash/crc32"
+
+	"gojn/internal/testing/frame"
 )
 
 // Namespace is what a NameNode says of itself.
@@ -45,7 +46,7 @@ func Mkdir(txid int64, path string) []byte {
 	body = append(body, path...)
 	body = append(body, make([]byte, 16)...)
 	body = append(body, "\x08testuser\x09testgroup\x01\xff\x00\x00\x00\x00\x00"...)
-	return Op(3, txid, body)
+	return frame.Encode(3, txid, body)
 }
 
 // The opcodes of the first and the last transaction of a segment, which have no body.
@@ -53,10 +54,3 @@ const (
 	OpEndLogSegment   = 23
 	OpStartLogSegment = 24
 )
-
-// Op returns the frame of a transaction: opcode, length, txid, body and checksum.
-func Op(opcode byte, txid int64, body []byte) []byte {
-	op := binary.BigEndian.AppendUint32([]byte{opcode}, uint32(8+len(body)+4))
-	op = append(binary.BigEndian.AppendUint64(op, uint64(txid)), body...)
-	return binary.BigEndian.AppendUint32(op, crc32.ChecksumIEEE(op))
-}

@@ -2,10 +2,8 @@ package editscache
 
 import (
 	"bytes"
-	"encoding/binary"
 	"errors"
 	"fmt"
-	"hash/crc32"
 	"math/rand/v2"
 	"strings"
 	"sync"
@@ -13,19 +11,17 @@ import (
 
 	"gojn/internal/base/javaerr"
 	"gojn/internal/core/storage"
+	"gojn/internal/testing/frame"
 	"gojn/storage/editlog"
 )
 
 // op is an operation with a body of n bytes; what is in it depends on the seed too.
 func op(tx storage.TxID, n int, seed byte) []byte {
-	b := binary.BigEndian.AppendUint32([]byte{7}, uint32(8+n+4))
-	b = binary.BigEndian.AppendUint64(b, uint64(tx))
-	body := len(b)
-	b = append(b, make([]byte, n)...)
+	body := make([]byte, n)
 	if n > 0 {
-		b[body], b[len(b)-1] = seed, ^seed
+		body[0], body[n-1] = seed, ^seed
 	}
-	return binary.BigEndian.AppendUint32(b, crc32.ChecksumIEEE(b))
+	return frame.Encode(7, tx, body)
 }
 
 // ops are the operations first to last, all of size bytes.

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"testing"
 
+	"gojn/internal/testing/frame"
 	"gojn/storage/editlog"
 )
 
@@ -14,7 +15,7 @@ import (
 func batch(first editlog.TxID, count int) []byte {
 	var b []byte
 	for i := range count {
-		b = append(b, frame(byte(i%70), first+editlog.TxID(i), make([]byte, i%50))...)
+		b = append(b, frame.Encode(byte(i%70), first+editlog.TxID(i), make([]byte, i%50))...)
 	}
 	return b
 }

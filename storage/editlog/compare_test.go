@@ -9,13 +9,14 @@ import (
 	"syscall"
 	"testing"
 
+	"gojn/internal/testing/frame"
 	"gojn/storage/editlog"
 )
 
 // ops are good frames of the transactions first to last; the body of each has its txid.
 func ops(first, last editlog.TxID) (list [][]byte) {
 	for tx := first; tx <= last; tx++ {
-		list = append(list, frame(3, tx, fmt.Appendf(nil, "mkdir %d", tx)))
+		list = append(list, frame.Encode(3, tx, fmt.Appendf(nil, "mkdir %d", tx)))
 	}
 	return list
 }
@@ -31,10 +32,10 @@ func TestCompare(t *testing.T) {
 	at := func(tx int) int { return editlog.HeaderLen + size*(tx-4) }
 	edited := func(edit func(b []byte) []byte) []byte { return edit(bytes.Clone(whole)) }
 	flipped := func(at int) []byte { return edited(func(b []byte) []byte { b[at] ^= 0x10; return b }) }
-	other := func(tx editlog.TxID) []byte { return frame(3, tx, []byte("mkdir X")) } // of the same length
+	other := func(tx editlog.TxID) []byte { return frame.Encode(3, tx, []byte("mkdir X")) } // of the same length
 	large := func(end string) []byte {
 		list := ops(4, 9)
-		list[3] = frame(3, 7, append(bytes.Repeat([]byte("large"), 200_000), end...))
+		list[3] = frame.Encode(3, 7, append(bytes.Repeat([]byte("large"), 200_000), end...))
 		return segment(list...)
 	}
 	for _, c := range []struct {
@@ -67,7 +68,7 @@ func TestCompare(t *testing.T) {
 		{name: "another operation after the damage", want: editlog.ErrDiffers, message: fmt.Sprintf("txid 9 at offset %d is another", at(9)), same: 4,
 			damaged: edited(func(b []byte) []byte { copy(b[at(9):], other(9)); b[at(7)+15] ^= 1; return b })},
 		{name: "one that is longer", want: editlog.ErrDiffers, message: "txid 9", same: 5,
-			damaged: append(bytes.Clone(whole[:at(9)]), frame(3, 9, []byte("mkdir 99"))...)},
+			damaged: append(bytes.Clone(whole[:at(9)]), frame.Encode(3, 9, []byte("mkdir 99"))...)},
 		{name: "a transaction after the last", want: editlog.ErrDiffers, message: "txid 10 at offset " + fmt.Sprint(at(10)) + " is missing", same: 6,
 			damaged: append(bytes.Clone(whole), ops(10, 10)[0]...)},
 		{name: "a transaction before the first", want: editlog.ErrDiffers, message: "txid 3", same: 5,

@@ -8,6 +8,7 @@ import (
 	"hash/crc32"
 	"testing"
 
+	"gojn/internal/testing/frame"
 	"gojn/storage/editlog"
 )
 
@@ -22,7 +23,7 @@ func TestAppendHeader(t *testing.T) {
 
 // withLength makes a frame whose length field is n and whose CRC is right over what is there.
 func withLength(n uint32, body []byte) []byte {
-	b := frame(3, 7, body)
+	b := frame.Encode(3, 7, body)
 	binary.BigEndian.PutUint32(b[1:], n)
 	binary.BigEndian.PutUint32(b[len(b)-4:], crc32.ChecksumIEEE(b[:len(b)-4]))
 	return b
@@ -30,7 +31,7 @@ func withLength(n uint32, body []byte) []byte {
 
 // TestParseFrame: a frame is accepted only with a possible length and its CRC.
 func TestParseFrame(t *testing.T) {
-	good := frame(3, 7, []byte("body"))
+	good := frame.Encode(3, 7, []byte("body"))
 	badCRC := append([]byte(nil), good...)
 	badCRC[14] ^= 1
 	for _, c := range []struct {
@@ -40,10 +41,10 @@ func TestParseFrame(t *testing.T) {
 	}{
 		{"whole", good, nil},
 		{"more after it", append(append([]byte(nil), good...), 1, 2, 3), nil},
-		{"no body", frame(0, 7, nil), nil},
-		{"unknown opcode", frame(0xFE, 7, nil), nil},
-		{"negative txid", frame(3, -7, nil), nil},
-		{"above the default of dfs.namenode.max.op.size", frame(3, 7, make([]byte, 53_000_000)), nil},
+		{"no body", frame.Encode(0, 7, nil), nil},
+		{"unknown opcode", frame.Encode(0xFE, 7, nil), nil},
+		{"negative txid", frame.Encode(3, -7, nil), nil},
+		{"above the default of dfs.namenode.max.op.size", frame.Encode(3, 7, make([]byte, 53_000_000)), nil},
 		{"longer than any request", withLength(0x7FFFFFFB, nil), editlog.ErrLength},
 		{"length 11", withLength(11, nil), editlog.ErrLength},
 		{"length -1", withLength(0xFFFFFFFF, nil), editlog.ErrLength},
@@ -85,7 +86,7 @@ func FuzzParseFrame(f *testing.F) {
 	seg := readSegment(f, "../testdata/hadoop-3.4.2/current/edits_0000000000000000001-0000000000000000003")
 	f.Add(seg[8:], uint16(20))
 	f.Add(seg[8:81], uint16(575))
-	f.Add(frame(0, 1, nil), uint16(0))
+	f.Add(frame.Encode(0, 1, nil), uint16(0))
 	f.Add(padding(20), uint16(0))
 	f.Fuzz(func(t *testing.T, b []byte, bit uint16) {
 		fr, err := editlog.ParseFrame(b)

@@ -3,8 +3,6 @@ package editlog_test
 import (
 	"bytes"
 	"compress/gzip"
-	"encoding/binary"
-	"hash/crc32"
 	"io"
 	"os"
 	"path/filepath"
@@ -13,15 +11,6 @@ import (
 
 	"gojn/storage/editlog"
 )
-
-// frame makes a good frame.
-func frame(op byte, txid editlog.TxID, body []byte) []byte {
-	b := []byte{op}
-	b = binary.BigEndian.AppendUint32(b, uint32(8+len(body)+4))
-	b = binary.BigEndian.AppendUint64(b, uint64(txid))
-	b = append(b, body...)
-	return binary.BigEndian.AppendUint32(b, crc32.ChecksumIEEE(b))
-}
 
 // segment makes a file of the newest layout with the given parts after its header.
 func segment(parts ...[]byte) []byte {

@@ -6,13 +6,14 @@ import (
 	"slices"
 	"testing"
 
+	"gojn/internal/testing/frame"
 	"gojn/storage/editlog"
 )
 
 // TestMerge: a hole is filled from a copy of the same history, and from any other only with a frame that is recognized in it.
 func TestMerge(t *testing.T) {
 	list := ops(1, 4)
-	list[2] = frame(3, 3, bytes.Repeat([]byte("large"), 200_000))
+	list[2] = frame.Encode(3, 3, bytes.Repeat([]byte("large"), 200_000))
 	whole := segment(list...)
 	with := func(i int, change func(frame []byte) []byte) []byte {
 		changed := slices.Clone(list)
@@ -23,9 +24,9 @@ func TestMerge(t *testing.T) {
 	sum := func(f []byte) []byte { f[len(f)-1] ^= 1; return f }
 	both := func(f []byte) []byte { return body(sum(f)) }
 	// A client's data may look like a frame.
-	forged := frame(3, 2, frame(3, 2, []byte("forged")))
+	forged := frame.Encode(3, 2, frame.Encode(3, 2, []byte("forged")))
 	forged[0]++
-	misdirected := func(f []byte) []byte { copy(f[100:], frame(3, 900, []byte("of another file"))); return f }
+	misdirected := func(f []byte) []byte { copy(f[100:], frame.Encode(3, 900, []byte("of another file"))); return f }
 	for name, c := range map[string]struct {
 		base, same, other []byte
 		last, want        editlog.TxID
@@ -38,7 +39,7 @@ func TestMerge(t *testing.T) {
 		"not known":                {base: with(2, both), other: whole, last: 4, want: 2},
 		"the end is not covered":   {base: with(3, both), same: segment(list[:3]...), last: editlog.InvalidTxID, want: 3},
 		"a later txid in a hole":   {base: with(2, misdirected), same: whole, last: editlog.InvalidTxID, want: 4, complete: true},
-		"a later txid after a cut": {base: segment(list[0], frame(3, 9, nil)), same: whole, last: editlog.InvalidTxID, want: 4},
+		"a later txid after a cut": {base: segment(list[0], frame.Encode(3, 9, nil)), same: whole, last: editlog.InvalidTxID, want: 4},
 		"a later txid that moved into a hole": {base: segment(list[0], list[1], list[2][:50], list[3]), same: segment(list[:3]...),
 			last: editlog.InvalidTxID, want: 3},
 		"a frame within a frame": {base: segment(list[0], forged, list[2], list[3]), last: 4, want: 1},
@@ -83,7 +84,7 @@ func FuzzMerge(f *testing.F) {
 // begins in that sector looks cut short.
 func TestEarlierSectorIsNotTorn(t *testing.T) {
 	large := bytes.Repeat([]byte("large"), 400)
-	file := segment(frame(24, 1, nil), frame(3, 2, large), frame(3, 3, large), padding(4096))
+	file := segment(frame.Encode(24, 1, nil), frame.Encode(3, 2, large), frame.Encode(3, 3, large), padding(4096))
 	copy(file[3072:], file[:512])
 	if c := readCopy(t, file, 1); c.Has(3) || c.TornAfter(2) {
 		t.Errorf("txid 3 can be read: %t; it looks torn: %t", c.Has(3), c.TornAfter(2))
@@ -92,8 +93,8 @@ func TestEarlierSectorIsNotTorn(t *testing.T) {
 
 // The first sector of an older segment, with a transaction that goes on in the next one, is not this segment's torn batch.
 func TestOlderSegmentIsNotTorn(t *testing.T) {
-	older := segment(frame(24, 1, nil), frame(3, 2, bytes.Repeat([]byte("large"), 200)))
-	file := segment(frame(24, 3, nil), padding(4096))
+	older := segment(frame.Encode(24, 1, nil), frame.Encode(3, 2, bytes.Repeat([]byte("large"), 200)))
+	file := segment(frame.Encode(24, 3, nil), padding(4096))
 	copy(file, older[:512])
 	if readCopy(t, file, 3).TornAfter(2) {
 		t.Error("it looks torn")
@@ -103,7 +104,7 @@ func TestOlderSegmentIsNotTorn(t *testing.T) {
 // One hole has a wrong bit in txid 2, which another copy has, and then txid 3.
 func TestTornAt(t *testing.T) {
 	large := bytes.Repeat([]byte("large"), 200)
-	end := len(segment(frame(24, 1, nil), frame(3, 2, []byte("small"))))
+	end := len(segment(frame.Encode(24, 1, nil), frame.Encode(3, 2, []byte("small"))))
 	for name, c := range map[string]struct {
 		spoil func(file []byte)
 		want  bool
@@ -113,7 +114,8 @@ func TestTornAt(t *testing.T) {
 		"with a wrong bit":     {func(file []byte) { file[600] ^= 1 }, false},
 		"torn, then wrong bit": {func(file []byte) { copy(file[512:], padding(512)); file[2600] ^= 1 }, false},
 	} {
-		file := segment(frame(24, 1, nil), frame(3, 2, []byte("small")), frame(3, 3, large), frame(3, 4, large), frame(3, 5, large), padding(4096))
+		file := segment(frame.Encode(24, 1, nil), frame.Encode(3, 2, []byte("small")),
+			frame.Encode(3, 3, large), frame.Encode(3, 4, large), frame.Encode(3, 5, large), padding(4096))
 		if name == "torn, and the last" {
 			file = append(file[:2560], padding(1024)...)
 		}

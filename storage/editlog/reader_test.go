@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"gojn/internal/testing/frame"
 	"gojn/storage/editlog"
 )
 
@@ -28,7 +29,7 @@ func readAll(t *testing.T, file io.ReaderAt, size int) string {
 		if errors.Is(err, io.EOF) {
 			return strings.Join(seen, " ")
 		}
-		if err != nil || !bytes.Equal(b, frame(f.Op, f.TxID, f.Body(b))) {
+		if err != nil || !bytes.Equal(b, frame.Encode(f.Op, f.TxID, f.Body(b))) {
 			t.Fatalf("after %v: frame %+v, error %v", seen, f, err)
 		}
 		seen = append(seen, f.TxID.String())
@@ -36,14 +37,14 @@ func readAll(t *testing.T, file io.ReaderAt, size int) string {
 }
 
 func TestReader(t *testing.T) {
-	one, two, three, junk := frame(3, 1, nil), frame(3, 2, nil), frame(3, 3, nil), []byte("junk")
+	one, two, three, junk := frame.Encode(3, 1, nil), frame.Encode(3, 2, nil), frame.Encode(3, 3, nil), []byte("junk")
 	for _, c := range []struct {
 		name string
 		file []byte
 		want string
 	}{
 		{"padded", segment(one, two, padding(99)), "1 2"},
-		{"long frame", segment(one, frame(3, 2, padding(1<<20)), three), "1 2 3"},
+		{"long frame", segment(one, frame.Encode(3, 2, padding(1<<20)), three), "1 2 3"},
 		{"torn", segment(one, two[:9]), "1 torn@25"},
 		{"two places", segment(one, junk, two, junk, three), "1 damaged@25 2 damaged@46 3"},
 		{"repeated", segment(one, two, one, two, three), "1 2 damaged@42 3"},
@@ -62,7 +63,7 @@ type readAtFunc func([]byte, int64) (int, error)
 func (f readAtFunc) ReadAt(b []byte, off int64) (int, error) { return f(b, off) }
 
 func TestReaderSkipsUnreadablePages(t *testing.T) {
-	file := segment(frame(3, 1, padding(4096-25)), frame(3, 2, padding(4096-17)), frame(3, 3, nil))
+	file := segment(frame.Encode(3, 1, padding(4096-25)), frame.Encode(3, 2, padding(4096-17)), frame.Encode(3, 3, nil))
 	for bad, want := range map[int64]string{4096: "1 damaged@4096 3", 8192: "1 2 damaged@8192"} {
 		disk := readAtFunc(func(b []byte, off int64) (int, error) {
 			if off < bad+4096 && bad < off+int64(len(b)) {
@@ -77,9 +78,9 @@ func TestReaderSkipsUnreadablePages(t *testing.T) {
 }
 
 func TestReaderOvertakenByWriter(t *testing.T) {
-	file := segment(frame(3, 1, nil), padding(1<<20))
+	file := segment(frame.Encode(3, 1, nil), padding(1<<20))
 	disk := readAtFunc(func(b []byte, off int64) (int, error) {
-		defer copy(file[25:], append(frame(3, 2, make([]byte, 300<<10)), frame(3, 3, nil)...))
+		defer copy(file[25:], append(frame.Encode(3, 2, make([]byte, 300<<10)), frame.Encode(3, 3, nil)...))
 		return bytes.NewReader(file).ReadAt(b, off)
 	})
 	if got := readAll(t, disk, len(file)); got != "1 2 3" {
@@ -89,7 +90,7 @@ func TestReaderOvertakenByWriter(t *testing.T) {
 
 // FuzzReader checks that a Reader ends, and that it agrees with ScanSegment up to the first damage.
 func FuzzReader(f *testing.F) {
-	f.Add(segment(frame(3, 1, nil), []byte("junk"), frame(3, 2, nil), padding(9)))
+	f.Add(segment(frame.Encode(3, 1, nil), []byte("junk"), frame.Encode(3, 2, nil), padding(9)))
 	f.Fuzz(func(t *testing.T, file []byte) {
 		seen := append(strings.Fields(readAll(t, bytes.NewReader(file), len(file))), "clean@0")
 		s, err := editlog.ScanSegment(bytes.NewReader(file), int64(len(file)))

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"gojn/internal/testing/frame"
 	"gojn/storage/editlog"
 )
 
@@ -17,7 +18,7 @@ func TestScanHeader(t *testing.T) {
 	at := func(layout int32, parts ...[]byte) []byte {
 		return append(editlog.AppendHeader(nil, layout), bytes.Join(parts, nil)...)
 	}
-	op := frame(3, 1, nil)
+	op := frame.Encode(3, 1, nil)
 	for _, c := range []struct {
 		name    string
 		in      []byte
@@ -47,11 +48,11 @@ func TestScanHeader(t *testing.T) {
 
 // TestScanTail: a good frame after bad bytes means damage, none means a torn write.
 func TestScanTail(t *testing.T) {
-	one, two, three := frame(3, 1, []byte("one")), frame(3, 2, []byte("two")), frame(0, 3, []byte("three"))
+	one, two, three := frame.Encode(3, 1, []byte("one")), frame.Encode(3, 2, []byte("two")), frame.Encode(0, 3, []byte("three"))
 	torn := two[:len(two)-2]
 	badTwo := append([]byte(nil), two...)
 	badTwo[len(badTwo)-1] ^= 0x55
-	big := frame(9, 3, make([]byte, 300<<10)) // longer than what is read at once
+	big := frame.Encode(9, 3, make([]byte, 300<<10)) // longer than what is read at once
 	badBig := append([]byte(nil), big...)
 	badBig[200<<10] ^= 1
 	for _, c := range []struct {
@@ -70,16 +71,17 @@ func TestScanTail(t *testing.T) {
 		{"a good one after zeros", segment(one, make([]byte, 4096), three), 1, editlog.TailDamaged},
 		{"bad CRC, then a good one", segment(one, badTwo, three), 1, editlog.TailDamaged},
 		{"bad CRC last", segment(one, badTwo), 1, editlog.TailTorn},
-		{"what follows is older", segment(frame(3, 9, nil), badTwo, three), 9, editlog.TailTorn},
-		{"what follows is absurdly far ahead", segment(one, badTwo, frame(3, 1<<50, nil)), 1, editlog.TailTorn},
+		{"what follows is older", segment(frame.Encode(3, 9, nil), badTwo, three), 9, editlog.TailTorn},
+		{"what follows is absurdly far ahead", segment(one, badTwo, frame.Encode(3, 1<<50, nil)), 1, editlog.TailTorn},
 		{"big good one", segment(one, two, big, padding(10)), 3, editlog.TailClean},
 		{"big one with a bad CRC", segment(one, two, badBig), 2, editlog.TailTorn},
 		{"big one after a bad one", segment(one, badTwo, big), 1, editlog.TailDamaged},
 		{"big one torn", segment(one, two, big[:290<<10]), 2, editlog.TailTorn},
-		{"txids near the end of their range", segment(frame(3, 1<<62, nil), badTwo, frame(3, 1<<62+5, nil)), 1 << 62, editlog.TailDamaged},
-		{"range almost used up", segment(frame(3, 1<<63-9, nil), badTwo, frame(3, 1<<63-2, nil)), 1<<63 - 9, editlog.TailDamaged},
-		{"largest txid", segment(frame(3, 1<<63-1, nil), badTwo, three), 1<<63 - 1, editlog.TailTorn},
-		{"negative txid", segment(frame(3, -5, nil), badTwo, three), -5, editlog.TailDamaged},
+		{"txids near the end of their range", segment(frame.Encode(3, 1<<62, nil), badTwo, frame.Encode(3, 1<<62+5, nil)),
+			1 << 62, editlog.TailDamaged},
+		{"range almost used up", segment(frame.Encode(3, 1<<63-9, nil), badTwo, frame.Encode(3, 1<<63-2, nil)), 1<<63 - 9, editlog.TailDamaged},
+		{"largest txid", segment(frame.Encode(3, 1<<63-1, nil), badTwo, three), 1<<63 - 1, editlog.TailTorn},
+		{"negative txid", segment(frame.Encode(3, -5, nil), badTwo, three), -5, editlog.TailDamaged},
 	} {
 		s := scan(t, c.in)
 		if s.End != c.end || s.Tail != c.tail {
@@ -90,11 +92,11 @@ func TestScanTail(t *testing.T) {
 
 // TestScanFindsFrameAtEveryOffset: a good frame after bad bytes is found at any offset.
 func TestScanFindsFrameAtEveryOffset(t *testing.T) {
-	lost, good := frame(3, 2, []byte("lost")), frame(3, 3, []byte("found"))
+	lost, good := frame.Encode(3, 2, []byte("lost")), frame.Encode(3, 3, []byte("found"))
 	lost[15] ^= 1
 	const piece = 256 << 10
 	for gap := piece - 64; gap < piece+16; gap++ {
-		b := segment(frame(3, 1, nil), lost, padding(gap), good)
+		b := segment(frame.Encode(3, 1, nil), lost, padding(gap), good)
 		if s := scan(t, b); s.Tail != editlog.TailDamaged || s.End != 1 {
 			t.Fatalf("gap of %d: %+v", gap, s)
 		}
@@ -107,7 +109,7 @@ func TestScanLongSegment(t *testing.T) {
 	var b []byte
 	var txid editlog.TxID = 1000
 	for b = segment(); len(b) < 3<<20; txid++ {
-		b = append(b, frame(byte(txid%200), txid, make([]byte, r.IntN(3000)))...)
+		b = append(b, frame.Encode(byte(txid%200), txid, make([]byte, r.IntN(3000)))...)
 	}
 	want := editlog.Scan{LayoutVersion: -67, Txns: int64(txid - 1000), First: 1000, End: txid - 1, EndOffset: int64(len(b))}
 	if got := scan(t, append(b, padding(1<<20)...)); got != want {
@@ -131,7 +133,7 @@ func (c *countingReader) ReadAt(b []byte, off int64) (int, error) {
 func TestScanOfHostileFileIsBounded(t *testing.T) {
 	// Every 16 bytes the head of a frame of 1 MiB; the bytes between cannot start one.
 	head := []byte{3, 0, 0x10, 0, 0, 0, 0, 0, 0, 0, 0, 0, 2, 0xFF, 0xFF, 0xFF}
-	hostile := segment(frame(3, 1, nil), bytes.Repeat(head, 8<<20/len(head)))
+	hostile := segment(frame.Encode(3, 1, nil), bytes.Repeat(head, 8<<20/len(head)))
 	r := &countingReader{ReaderAt: bytes.NewReader(hostile)}
 	s, err := editlog.ScanSegment(r, int64(len(hostile)))
 	if err != nil || s.Tail != editlog.TailDamaged || s.End != 1 || !strings.Contains(s.Reason, "given up") {
@@ -152,7 +154,7 @@ func TestScanOfRandomTail(t *testing.T) {
 		for i := 0; i < len(garbage); i += 8 {
 			binary.NativeEndian.PutUint64(garbage[i:], r.Uint64())
 		}
-		if s := scan(t, segment(frame(3, 1, nil), garbage)); s.Tail != editlog.TailTorn || s.End != 1 {
+		if s := scan(t, segment(frame.Encode(3, 1, nil), garbage)); s.Tail != editlog.TailTorn || s.End != 1 {
 			t.Errorf("behind a prefix: %+v", s)
 		}
 		if s := scan(t, segment(garbage)); s.Tail != editlog.TailTorn || s.HasTxns() {
@@ -164,7 +166,7 @@ func TestScanOfRandomTail(t *testing.T) {
 // TestScanOfFileShorterThanSize: a file that is shorter than expected, as its padding was cut off meanwhile, is read to its
 // end.
 func TestScanOfFileShorterThanSize(t *testing.T) {
-	b := segment(frame(3, 1, nil), frame(3, 2, nil))
+	b := segment(frame.Encode(3, 1, nil), frame.Encode(3, 2, nil))
 	want := scan(t, b)
 	for _, extra := range []int64{1, 8, 17, 1 << 20} {
 		got, err := editlog.ScanSegment(bytes.NewReader(b), int64(len(b))+extra)
@@ -197,13 +199,13 @@ func (f failingReader) ReadAt(b []byte, off int64) (int, error) {
 
 // TestScanReportsReadErrors: a read error is returned, never taken for the end of the log.
 func TestScanReportsReadErrors(t *testing.T) {
-	big := frame(3, 3, make([]byte, 600<<10))
+	big := frame.Encode(3, 3, make([]byte, 600<<10))
 	lost := append([]byte(nil), big...)
 	lost[700] ^= 1
 	for name, b := range map[string][]byte{
-		"frames":  segment(frame(3, 1, nil), big, frame(3, 4, make([]byte, 1000))),
-		"padding": segment(frame(3, 1, nil), padding(2<<20)),
-		"search":  segment(frame(3, 1, nil), lost, padding(300<<10), []byte{1}),
+		"frames":  segment(frame.Encode(3, 1, nil), big, frame.Encode(3, 4, make([]byte, 1000))),
+		"padding": segment(frame.Encode(3, 1, nil), padding(2<<20)),
+		"search":  segment(frame.Encode(3, 1, nil), lost, padding(300<<10), []byte{1}),
 	} {
 		for at := int64(0); at < int64(len(b)); at += 50000 {
 			if _, err := editlog.ScanSegment(failingReader{bytes.NewReader(b), at}, int64(len(b))); !errors.Is(err, errDisk) {

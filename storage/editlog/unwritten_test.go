@@ -5,6 +5,7 @@ import (
 	"math/rand/v2"
 	"testing"
 
+	"gojn/internal/testing/frame"
 	"gojn/storage/editlog"
 )
 
@@ -49,7 +50,7 @@ func TestPowerCutIsAlwaysTorn(t *testing.T) {
 			for i := range body { // as in operations, many bytes are those of padding
 				body[i] = []byte{0, 0xFF, byte(random.IntN(256))}[random.IntN(3)]
 			}
-			if file = append(file, frame(byte(random.IntN(3)), tx, body)...); tx == acknowledged {
+			if file = append(file, frame.Encode(byte(random.IntN(3)), tx, body)...); tx == acknowledged {
 				before = len(file)
 			}
 		}
@@ -72,8 +73,8 @@ func TestPowerCutIsAlwaysTorn(t *testing.T) {
 
 // TestCovers: a segment in progress counts as it is if its transactions are in order and what follows them looks unwritten.
 func TestCovers(t *testing.T) {
-	long := frame(3, 2, bytes.Repeat([]byte("x"), 1500))
-	one := frame(3, 1, nil)
+	long := frame.Encode(3, 2, bytes.Repeat([]byte("x"), 1500))
+	one := frame.Encode(3, 1, nil)
 	withSector := func(fill byte) []byte {
 		file := segment(one, long, padding(1000))
 		copy(file[512:], bytes.Repeat([]byte{fill}, 512))
@@ -93,7 +94,7 @@ func TestCovers(t *testing.T) {
 		"garbage":                      {segment(one, bytes.Repeat([]byte{1, 2, 3}, 50), padding(1000)), false},
 		"data and no header":           {append(make([]byte, 512), long[:100]...), false},
 		"without the first txid":       {segment(long), false},
-		"without a txid in the middle": {segment(one, frame(3, 3, nil)), false},
+		"without a txid in the middle": {segment(one, frame.Encode(3, 3, nil)), false},
 	} {
 		if err := scan(t, c.file).Covers(1); (err == nil) != c.covers {
 			t.Errorf("%s: %v", name, err)
@@ -105,7 +106,7 @@ func TestCovers(t *testing.T) {
 func TestHolds(t *testing.T) {
 	of := func(ids ...editlog.TxID) (file []byte) {
 		for _, id := range ids {
-			file = append(file, frame(3, id, nil)...)
+			file = append(file, frame.Encode(3, id, nil)...)
 		}
 		return segment(file)
 	}
@@ -122,7 +123,7 @@ func TestHolds(t *testing.T) {
 		"too long":        {of(4, 5, 6, 7), false},
 		"begins later":    {of(5, 6), false},
 		"empty":           {nil, false},
-		"a large one":     {segment(frame(3, 4, nil), frame(3, 5, make([]byte, 53_000_000)), frame(3, 6, nil)), true},
+		"a large one":     {segment(frame.Encode(3, 4, nil), frame.Encode(3, 5, make([]byte, 53_000_000)), frame.Encode(3, 6, nil)), true},
 	} {
 		if err := scan(t, c.file).Holds(4, 6); (err == nil) != c.whole {
 			t.Errorf("%s: %v", name, err)

@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/binary"
 	"fmt"
-	"hash/crc32"
 	"net/http"
 	"net/http/httptest"
 	"slices"
@@ -17,6 +16,7 @@ import (
 	"gojn/internal/admin"
 	"gojn/internal/config/hadoopconf"
 	"gojn/internal/core/storage"
+	"gojn/internal/testing/frame"
 	"gojn/internal/testing/nodetest"
 	"gojn/storage/editlog"
 	"gojn/storage/vfs"
@@ -38,9 +38,7 @@ func segment(first storage.TxID, operations string) []byte {
 		case '0' <= c && c <= '9':
 			op, body = 2, append(binary.BigEndian.AppendUint64([]byte("\x00\x02/d"), uint64(c-'0')*1000), 0, 0, 0, 0, 0, 0)
 		}
-		frame := binary.BigEndian.AppendUint32([]byte{op}, uint32(12+len(body)))
-		frame = append(binary.BigEndian.AppendUint64(frame, uint64(first)+uint64(i)), body...)
-		b = binary.BigEndian.AppendUint32(append(b, frame...), crc32.ChecksumIEEE(frame))
+		b = frame.Append(b, op, first+storage.TxID(i), body)
 	}
 	return b
 }

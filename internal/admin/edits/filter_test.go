@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"encoding/binary"
-	"hash/crc32"
 	"io"
 	"runtime"
 	"strings"
@@ -13,6 +12,7 @@ import (
 
 	"gojn/internal/admin/editops"
 	"gojn/internal/core/storage"
+	"gojn/internal/testing/frame"
 	"gojn/internal/testing/nodetest"
 	"gojn/storage/editlog"
 )
@@ -41,10 +41,7 @@ func addOp(path string, second int, client [16]byte, blocks int) string {
 func segmentOf(ops ...string) []byte {
 	b := editlog.AppendHeader(nil, -67)
 	for i, op := range ops {
-		start := len(b)
-		b = binary.BigEndian.AppendUint32(append(b, op[0]), uint32(len(op)+11))
-		b = append(binary.BigEndian.AppendUint64(b, uint64(i+1)), op[1:]...)
-		b = binary.BigEndian.AppendUint32(b, crc32.ChecksumIEEE(b[start:]))
+		b = frame.Append(b, op[0], i+1, []byte(op[1:]))
 	}
 	return b
 }

@@ -5,7 +5,6 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"hash/crc32"
 	"log/slog"
 	"maps"
 	"net/http"
@@ -25,6 +24,7 @@ import (
 	"gojn/internal/config/hadoopconf"
 	"gojn/internal/core/storage"
 	"gojn/internal/daemon"
+	"gojn/internal/testing/frame"
 	"gojn/internal/testing/nodetest"
 	"gojn/storage/editlog"
 	"gojn/storage/vfs"
@@ -98,18 +98,17 @@ func holdingOf(words string) holding {
 func edits(first, last, hole, otherFrom storage.TxID, ended bool) string {
 	file := editlog.AppendHeader(nil, nodetest.LayoutVersion)
 	for tx := first; tx <= last; tx++ {
-		frame := nodetest.Frames(uint64(tx), 1, 10)
+		op := nodetest.Frames(uint64(tx), 1, 10)
 		if otherFrom > 0 && tx >= otherFrom {
-			frame = nodetest.Frames(uint64(tx), 1, 11)
+			op = nodetest.Frames(uint64(tx), 1, 11)
 		}
 		if ended && tx == last {
-			frame = binary.BigEndian.AppendUint64([]byte{23, 0, 0, 0, 12}, uint64(tx))
-			frame = binary.BigEndian.AppendUint32(frame, crc32.ChecksumIEEE(frame))
+			op = frame.Encode(23, tx, nil)
 		}
 		if tx == hole {
-			frame[20] ^= 1
+			op[20] ^= 1
 		}
-		file = append(file, frame...)
+		file = append(file, op...)
 	}
 	return string(file)
 }

@@ -1,10 +1,8 @@
 package fsck
 
 import (
-	"encoding/binary"
 	"errors"
 	"fmt"
-	"hash/crc32"
 	"io/fs"
 	"maps"
 	"os"
@@ -17,6 +15,7 @@ import (
 	"gojn/internal/admin"
 	"gojn/internal/base/shell"
 	"gojn/internal/core/storage"
+	"gojn/internal/testing/frame"
 	"gojn/internal/testing/nodetest"
 	"gojn/storage/editlog"
 	"gojn/storage/vfs"
@@ -177,8 +176,7 @@ func TestRepair_AsRoot(t *testing.T) {
 // TestRepair_From: a NameNode's file is taken only where its end is decided, as one that an operator puts in.
 func TestRepair_From(t *testing.T) {
 	short, ended := storage.FinalizedName(11, 12), storage.FinalizedName(11, 13)
-	end := []byte{23, 0, 0, 0, 12, 0, 0, 0, 0, 0, 0, 0, 13}
-	end = binary.BigEndian.AppendUint32(end, crc32.ChecksumIEEE(end))
+	end := frame.Encode(23, 13, nil)
 	for _, c := range []struct {
 		name, content, committed string
 		taken                    bool

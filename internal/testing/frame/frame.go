@@ -12,9 +12,15 @@ const Len = 21
 
 // Encode is one transaction as a NameNode writes it: opcode, length, txid, body and checksum.
 func Encode[T ~int64 | ~uint64 | ~int](op byte, txid T, body []byte) []byte {
-	b := binary.BigEndian.AppendUint32([]byte{op}, uint32(8+len(body)+4))
+	return Append(nil, op, txid, body)
+}
+
+// Append adds the frame of Encode to b. It allocates nothing if b has room.
+func Append[T ~int64 | ~uint64 | ~int](b []byte, op byte, txid T, body []byte) []byte {
+	at := len(b)
+	b = binary.BigEndian.AppendUint32(append(b, op), uint32(8+len(body)+4))
 	b = append(binary.BigEndian.AppendUint64(b, uint64(txid)), body...)
-	return binary.BigEndian.AppendUint32(b, crc32.ChecksumIEEE(b))
+	return binary.BigEndian.AppendUint32(b, crc32.ChecksumIEEE(b[at:]))
 }
 
 // Run is good frames of the transactions first to last.

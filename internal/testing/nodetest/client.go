@@ -3,9 +3,7 @@ package nodetest
 
 import (
 	"context"
-	"encoding/binary"
 	"encoding/json"
-	"hash/crc32"
 	"io"
 	"net"
 	"net/http"
@@ -16,6 +14,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"gojn/hadooprpc"
+	"gojn/internal/testing/frame"
 	"gojn/jnserver"
 	pb "gojn/qjournalpb"
 )
@@ -164,15 +163,12 @@ func (c *Client) Write(n, size int) {
 // Frames are n edits as a NameNode encodes them; the body belongs to no operation that exists.
 func Frames(first uint64, n, size int) []byte {
 	var out []byte
+	body := make([]byte, size)
+	for k := range body {
+		body[k] = byte(first) + byte(k)
+	}
 	for i := range n {
-		at := len(out)
-		out = append(out, 200)
-		out = binary.BigEndian.AppendUint32(out, uint32(12+size))
-		out = binary.BigEndian.AppendUint64(out, first+uint64(i))
-		for k := range size {
-			out = append(out, byte(first)+byte(k))
-		}
-		out = binary.BigEndian.AppendUint32(out, crc32.ChecksumIEEE(out[at:]))
+		out = frame.Append(out, 200, first+uint64(i), body)
 	}
 	return out
 }
