@@ -21,12 +21,12 @@ import (
 
 // ignored are the fields that decide nothing in these worlds, and would only tell equal states apart.
 var ignored = map[string]bool{
-	"Journal.env": true, "Dir.o": true, // the same for all
+	"Journal.env": true, "Dir.o": true, "Repairer.holders": true, // the same for all
 	"Journal.arrivals": true, "Journal.running": true, // they count calls
 	"fence.serial":    true,                             // but see printer.node
-	"Journal.served":  true,                             // for CheckServed
+	"Scrubber.served": true,                             // for CheckServed
 	"fence.overheard": true, "Snapshot.overheard": true, // for the syncer
-	"Journal.lastWrite": true, "Snapshot.LastWrite": true, "Journal.space": true, "Snapshot.Space": true, // for health
+	"Journal.lastWrite": true, "Snapshot.LastWrite": true, "Watch.space": true, "Snapshot.Space": true, // for health
 	"BadSegment.Reason": true, "BadSegment.NotRepaired": true, "Journal.noClaim": true, // for messages
 }
 
