@@ -94,6 +94,9 @@ func rulesIn(dir string) ([]string, error) {
 			if calls(f, "inPlace") {
 				ci, long = "–", "3.4.2"
 			}
+			if calls(f, "onlyLong") {
+				ci = "–"
+			}
 			rows = append(rows, fmt.Sprintf("| %s | `%s` | %s | %s |\n", strings.TrimSuffix(rule, "."), f.Name.Name, ci, long))
 		}
 	}

@@ -14,6 +14,8 @@ import (
 	"testing"
 	"time"
 
+	"gojn/internal/testing/recovery"
+
 	"gojn/internal/cluster/quorum"
 	"gojn/internal/core/storage"
 	"gojn/jnserver/journal"
@@ -213,16 +215,12 @@ func (c *nodes) prepare(first int) (votes []vote) {
 
 // best is SegmentRecoveryComparator.
 func best(votes []vote) vote {
-	rank := func(v vote) []int64 {
-		switch {
-		case v.Segment == nil:
-			return []int64{0}
-		case !v.Segment.InProgress:
-			return []int64{2}
-		}
-		return []int64{1, int64(max(v.LastWriter, v.AcceptedIn)), int64(v.Segment.End)}
-	}
-	return slices.MaxFunc(votes, func(a, b vote) int { return slices.Compare(rank(a), rank(b)) })
+	return slices.MaxFunc(votes, func(a, b vote) int { return recovery.Compare(a.copy(), b.copy()) })
+}
+
+func (v vote) copy() recovery.Copy {
+	return recovery.Copy{Last: int64(v.end()), InProgress: v.Segment != nil && v.Segment.InProgress,
+		AcceptedIn: int64(v.AcceptedIn), WriterEpoch: int64(v.LastWriter)}
 }
 
 func (v vote) end() storage.TxID {
