@@ -34,7 +34,7 @@ func TestJudge(t *testing.T) {
 	}{
 		{func(n *Node) { n.Last = 14 }, 2, "is behind, at txid 14 of 15"},
 		{func(n *Node) { n.Writing = WritingUnknown }, 2, "has written nothing"},
-		{func(n *Node) { n.Writer, n.Last = 1, 99 }, 2, "an earlier writer"},
+		{func(n *Node) { n.Writer, n.Last = 1, 99 }, 2, "an earlier NameNode"},
 		{func(n *Node) { n.Promised = 3 }, 2, "refuses the NameNode of epoch 2"},
 		{func(n *Node) { n.Error = "/jmx hangs" }, 2, "/jmx hangs"},
 		{func(n *Node) { n.Writing, n.Health = WritingNo, &servlet.JournalHealth{VoteError: "wiped"} }, 2, "wiped"},

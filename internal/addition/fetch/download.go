@@ -168,7 +168,8 @@ func (w *Download) Verify() error {
 
 // twins are the files here with the download's first transaction, except a segment of its name, which it never replaces.
 func (w *Download) twins() []storage.Segment {
-	return storage.With(storage.Without(storage.SegmentsAt(w.of.d.Segments(), w.First), []storage.Segment{w.Segment}), storage.SegmentsAt(w.of.putIn.Waiting(), w.First)...)
+	others := storage.Without(storage.SegmentsAt(w.of.d.Segments(), w.First), []storage.Segment{w.Segment})
+	return storage.With(others, storage.SegmentsAt(w.of.putIn.Waiting(), w.First)...)
 }
 
 // checkCompared returns ErrSyncSkipped unless the twins are as Verify has found them.

@@ -119,14 +119,14 @@ func (w *Download) replace(why storage.Reason, keep string) error {
 	if err := checkUnchanged(d.View, w.Segment, w.replaces); err != nil {
 		return err
 	}
-	if w.replaces == nil { // a format, too, leaves no such file
-		if err := w.checkCurrent(); err != nil {
-			return err
-		}
+	var err error
+	if w.replaces == nil {
+		err = w.checkCurrent() // a format, too, leaves no such file
 	} else {
-		if err := errors.Join(keepAside(d.Files, why, name, keep), replaceInPrevious(d.Files, why, w.First, w.replaces, w.draft)); err != nil {
-			return err
-		}
+		err = errors.Join(keepAside(d.Files, why, name, keep), replaceInPrevious(d.Files, why, w.First, w.replaces, w.draft))
+	}
+	if err != nil {
+		return err
 	}
 	return d.Install(why, w.Segment, w.draft)
 }
