@@ -107,7 +107,7 @@ func (f fault) overlay(dir string) (string, error) {
 	}
 	replace := make(map[string]string)
 	for i, r := range f.replacements {
-		source, text, err := find(filepath.Join(repo, "jnserver"), r.old)
+		source, text, err := find(filepath.Join(repo, "internal", "core"), r.old)
 		if err != nil {
 			return "", fmt.Errorf("fault %s: %w", f.name, err)
 		}
