@@ -24,7 +24,7 @@ type fault struct {
 	fails        []failure
 }
 
-// replacement changes a source file of jnserver/: the one that has the old text, which must stand there exactly once.
+// replacement changes a source file of the core: the one that has the old text, which must stand there exactly once.
 type replacement struct{ old, new string }
 
 // failure is a method that must fail with the fault. Its failure must contain a text: another one shows nothing.

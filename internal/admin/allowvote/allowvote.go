@@ -94,7 +94,7 @@ func Grant(s *hadoopconf.JournalNode, r Request, log *slog.Logger) (result strin
 	case !c.Withheld:
 		return "nothing to do: the journal in " + r.Root + " votes", nil
 	case writing && !r.AcceptLoss && !slices.ContainsFunc(c.Records, func(f storage.RecordFile) bool { return f.Start == newest.First && f.Err == nil }):
-		return "", fmt.Errorf("%s has no writer's epoch, so a recovery would prefer any other node's copy, however short. Instead, stop the "+
+		return "", fmt.Errorf("%s has no last-writer-epoch, so a recovery would prefer any other node's copy, however short. Instead, stop the "+
 			"node and run %s", newest.Name, shell.Cite("journalnode fsck --repair "+shell.Quote(r.Root)))
 	}
 	others, atRisk, refusal := askOthers(s, jid, r.Dial)

@@ -164,7 +164,7 @@ func (s *saver) run(ctx context.Context, t *Target, progress func(done, total in
 
 const imagePending = "nothing can be restored until the image is saved"
 
-var errUnsettled = errors.New("no majority of the nodes shows them as one writer's, continuing the backup")
+var errUnsettled = errors.New("no majority of the nodes shows them as one NameNode's, continuing the backup")
 
 // end is the last of the segments and the tail.
 func (s *saver) end() *entry {

@@ -82,7 +82,7 @@ func (u *undoing) noMajority() string {
 	case u.plan.Possible == quorum.Unknown:
 		return text + ". Start " + u.those(quorum.IsSilent) + ", and run the command again"
 	case slices.Contains(u.plan.Parts, quorum.HasTwins):
-		text = "two journals with this namespace and writer's epoch were replaced, and the nodes could mix them up"
+		text = "two journals with this namespace and last-writer-epoch were replaced, and the nodes could mix them up"
 	case slices.Contains(u.plan.Parts, quorum.WroteOn):
 		text += ". The NameNode that was active has written on after the format, so only its own directory has all edits"
 	}
