@@ -57,7 +57,7 @@ func TestReplace_Previous(t *testing.T) {
 	for _, name := range []string{storage.FinalizedName(4, 6), storage.InProgressName(4)} {
 		t.Run(name, func(t *testing.T) {
 			mem := st.Formatted(t).Settled()
-			mended := func(disk *vfs.Mem, path string) bool {
+			repaired := func(disk *vfs.Mem, path string) bool {
 				return st.ReadFrom(t, disk, st.RootDir+path) == st.SegmentFile(4, 6)
 			}
 			var cuts []*vfs.Mem
@@ -74,7 +74,7 @@ func TestReplace_Previous(t *testing.T) {
 			}
 			st.Must(t, mem.SyncDir(st.RootDir+"/previous"))
 			st.Hurt(t, mem, st.CurrentDir, 4, 6)
-			if mended(mem, "/previous/"+name) {
+			if repaired(mem, "/previous/"+name) {
 				t.Fatal("previous/ has a file of its own")
 			}
 			armed = true
@@ -82,16 +82,16 @@ func TestReplace_Previous(t *testing.T) {
 			armed = false
 			cuts = append(cuts, mem.CrashClone(nil))
 			for i, cut := range cuts {
-				if mended(cut, "/"+st.Finalized(4, 6)) && !mended(cut, "/previous/"+name) {
+				if repaired(cut, "/"+st.Finalized(4, 6)) && !repaired(cut, "/previous/"+name) {
 					t.Fatalf("power cut %d leaves the damage in previous/ alone, where it is not looked for", i)
 				}
 			}
-			if last := cuts[len(cuts)-1]; !mended(last, "/"+st.Finalized(4, 6)) ||
+			if last := cuts[len(cuts)-1]; !repaired(last, "/"+st.Finalized(4, 6)) ||
 				fmt.Sprint(st.Names(t, last, st.RootDir+"/previous")) != fmt.Sprint(st.Names(t, cuts[0], st.RootDir+"/previous")) {
 				t.Errorf("previous/ has %v", st.Names(t, last, st.RootDir+"/previous"))
 			}
 			st.Must(t, st.Rollback(d.Dir))
-			if !mended(mem, "/current/"+name) {
+			if !repaired(mem, "/current/"+name) {
 				t.Error("the rollback has brought the damage back")
 			}
 		})

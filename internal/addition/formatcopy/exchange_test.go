@@ -20,7 +20,7 @@ var (
 	somebody = storage.Origin{User: "hdfs", Client: "10.0.0.9"}
 )
 
-// journalIn is what belongs to the journal in dir, but for the promise, which an undo raises.
+// journalIn is what belongs to the journal in dir, except the promise, which an undo raises.
 func journalIn(t *testing.T, mem *vfs.Mem, dir string) map[string]string {
 	files := st.Tree(t, mem, dir)
 	maps.DeleteFunc(files, func(name, _ string) bool {

@@ -11,7 +11,7 @@ import (
 	"gojn/storage/vfs"
 )
 
-// TestAnyCallEndsAFault: after a change failed on a disk that could not be read either, the first call on the mended disk makes the
+// TestAnyCallEndsAFault: after a change failed on a disk that could not be read either, the first call on the repaired disk makes the
 // journal serve what is there.
 func TestAnyCallEndsAFault(t *testing.T) {
 	upgraded := fixtureInfo

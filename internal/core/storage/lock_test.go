@@ -120,7 +120,7 @@ func TestLostLockIsTakenWithWhatOthersDid(t *testing.T) {
 	}
 	d.Reopen()
 	if e, err := d.PromisedEpoch(); err != nil || e != 7 || len(d.Segments()) != 1 || d.Segments()[0].InProgress {
-		t.Errorf("mended: promised %d, %v, segments %v", e, err, d.Segments())
+		t.Errorf("repaired: promised %d, %v, segments %v", e, err, d.Segments())
 	}
 	if s := st.ReadFrom(t, vfs.OS(), root+"/current/last-promised-epoch"); s != "7\n" {
 		t.Errorf("the promise of 7 is now %q", s)

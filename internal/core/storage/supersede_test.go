@@ -84,6 +84,6 @@ func TestMendedBesideOneInProgress(t *testing.T) {
 	_, err := d.Discard(7)
 	st.Must(t, err)
 	if s, ok, err := d.Find(4); err != nil || !ok || s.InProgress || d.Present(s) != nil {
-		t.Errorf("the mended one: %v, %t, %v", s, ok, err)
+		t.Errorf("the repaired one: %v, %t, %v", s, ok, err)
 	}
 }
