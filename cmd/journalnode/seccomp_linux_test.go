@@ -62,7 +62,7 @@ type callFilter struct {
 	numbers map[string]uint32
 }
 
-// masked writes the filter into a file. Each mask is a system call that fails, and its error, such as faccessat2=ENOSYS.
+// masked writes the filter into a file. Each mask is a system call that fails, and its error, such as faccessat2=ENOSYS, or "kill".
 // The mask linux=3.10 takes away all that this kernel lacks.
 func (f callFilter) masked(t *testing.T, masks ...string) string {
 	t.Helper()
@@ -85,7 +85,10 @@ func (f callFilter) masked(t *testing.T, masks ...string) string {
 			continue
 		}
 		name, errno, _ := strings.Cut(mask, "=")
-		refuse := answer(unix.SECCOMP_RET_ERRNO | errorNumber(t, errno))
+		refuse := answer(unix.SECCOMP_RET_KILL_PROCESS)
+		if errno != "kill" {
+			refuse = answer(unix.SECCOMP_RET_ERRNO | errorNumber(t, errno))
+		}
 		n, ok := f.numbers[name]
 		if !ok {
 			t.Fatalf("there is no system call %s", name)
