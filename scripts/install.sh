@@ -31,6 +31,6 @@ put 755 share/gojn/hadoop/bin/java <packaging/hadoop/bin/java
 for file in packaging/hadoop/*.sh monitoring/{alerts.yml,dashboard.json,prometheus.yml}; do
   put 644 "share/gojn/${file#packaging/}" <"$file"
 done
-for file in LICENSE {README,CHANGELOG,CONTRIBUTING}.md docs/*.{md,png} docs/internals/*.{md,svg}; do
+for file in LICENSE {README,CHANGELOG,CONTRIBUTING,SECURITY}.md docs/*.{md,png} docs/internals/*.{md,svg}; do
   put 644 "share/doc/gojn/$file" <"$file"
 done

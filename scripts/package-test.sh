@@ -30,8 +30,8 @@ build() {
   (umask 077 && git clone -q . "$scratch/two" && TZ=Asia/Tokyo make -C "$scratch/two" package)
   expect "another place, time and umask give the same bytes" "" diff -r "$packages/old" "$scratch/two/dist"
   expect "three files for each processor" $((3 * $(wc -w <<<"$ARCHES"))) grep -c gojn "$packages/old/SHA256SUMS"
-  git -C "$scratch/one" tag --list | xargs -r git -C "$scratch/one" tag --delete
-  git -C "$scratch/one" tag "v$new"
+  echo $new >"$scratch/one/VERSION"
+  git -C "$scratch/one" -c user.name=test -c user.email=test@example.com commit -qam "Release $new"
   make -C "$scratch/one" package ARCHES=amd64
   mv "$scratch/one/dist" "$packages/new"
   stand_ins "$packages/bigtop"
@@ -45,6 +45,7 @@ build() {
   git archive HEAD | tar -x -C "$scratch/archive"
   make -C "$scratch/archive" package ARCHES=amd64
   expect "an archive knows its version and commit" "gojn journalnode $old, revision $(git rev-parse HEAD), *" "$scratch/archive/bin/journalnode" version
+  expect "and gives the packages of a clone" "" sh -c 'cd "$0" && sha256sum --check --quiet --ignore-missing "$1"' "$scratch/archive/dist" "$packages/old/SHA256SUMS"
 }
 
 contents() {
@@ -52,7 +53,9 @@ contents() {
   for arch in $ARCHES; do
     deb=$(echo "$packages"/old/*_"$arch".deb)
     dpkg-deb -x "$deb" "$scratch/$arch"
-    expect "$arch: the binary" "*GOARCH=$arch*vcs.revision=$(git rev-parse HEAD)*" go version -m "$scratch/$arch/usr/bin/journalnode"
+    expect "$arch: the binary" "*GOARCH=$arch*" go version -m "$scratch/$arch/usr/bin/journalnode"
+    grep -q "$(git rev-parse HEAD)" "$scratch/$arch/usr/bin/journalnode" || fail "$arch: the binary lacks its commit"
+    expect "$arch: the deb's version" "$old-1" dpkg-deb --field "$deb" Version
     for field in Provides Conflicts Replaces Breaks; do
       expect "$arch: no $field" "" dpkg-deb --field "$deb" $field
     done

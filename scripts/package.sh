@@ -18,7 +18,7 @@ cp -r packaging/linux/. "$work"
 mkdir "$work/dist"
 
 for ARCH in "$@"; do
-  target=(env CGO_ENABLED=0 GOOS=linux GOARCH="$ARCH" GOAMD64=v1 GOARM64=v8.0 GOFLAGS=-buildvcs=auto)
+  target=(env CGO_ENABLED=0 GOOS=linux GOARCH="$ARCH" GOAMD64=v1 GOARM64=v8.0 GOFLAGS=-buildvcs=false)
   "${target[@]}" go build -trimpath -ldflags "$ldflags" -o "$work/journalnode" ./cmd/journalnode
   "${target[@]}" ./scripts/licenses.sh >"$work/copyright"
   for prefix in /usr /usr/local; do

@@ -2,6 +2,7 @@ apiVersion: v2
 name: gojn
 description: A quorum of HDFS JournalNodes that stays writable while its pods are replaced
 type: application
-version: 0.1.0
+version: 1.0.0-dev
+appVersion: 1.0.0-dev
 kubeVersion: ">=1.27.0-0" # unhealthyPodEvictionPolicy
 keywords: [hadoop, hdfs, journalnode]
