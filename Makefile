@@ -44,17 +44,15 @@ CONCURRENT   := ./hadooprpc/... ./jnserver ./jnserver/editscache ./servlet ./syn
 # And the tests of a journal that do; the others there take minutes under the race detector.
 CONCURRENT_JOURNAL := Unanswered|OwnFiles|HangingDisk|Sync_WriterGoesOn|PurgeIsAnsweredFirst|NodesRepairEachOther|TestRunning
 
-# The parts of `make long`. None takes more than 45 minutes.
-LONG_HADOOP  := long-ha long-mixed long-minority long-upgrade long-swap long-secure long-tail long-damage long-outage long-backup long-other
-LONG_REST    := long-go long-fuzz long-docker long-suites-3.4 long-suites-other
-LONG         := long-sim long-worlds long-mutants long-judge $(LONG_HADOOP) long-install $(LONG_REST)
+# The parts of `make long` that scripts/long-compat.sh runs.
+LONG_HADOOP  := $(addprefix long-,claims ha mixed minority upgrade swap secure tail damage outage backup other life)
 
 .PHONY: help build run demo clean install package docker-image docker-prepare docker-up docker-down
 .PHONY: test test-unit test-race test-race-short crash sim sim-faults fuzz crash-long
 .PHONY: compat hadoop-tools kill-long hadoop-suites hadoop-suites-ci
 .PHONY: docker-test systemd-test package-test switch-test kubernetes-test fresh-machine-test
 .PHONY: fmt vet lint api vuln generate verify-generate picture tidy-check bench bench-java
-.PHONY: long $(LONG) long-compat long-rest soak
+.PHONY: long release-check soak $(shell grep -oE '^long-[a-z0-9.-]+' $(MAKEFILE_LIST))
 
 help:
 	@echo 'Times are those of two cores with warm caches.'
@@ -62,11 +60,12 @@ help:
 
 ##@ Build and run
 
+# Go's own stamp depends on tags and on untracked files, so that one commit would give different binaries.
 build: ## build the binary, bin/journalnode
-	go build -trimpath -ldflags '$(LDFLAGS)' -o $(BIN) ./cmd/journalnode
+	go build -trimpath -buildvcs=false -ldflags '$(LDFLAGS)' -o $(BIN) ./cmd/journalnode
 
 # Only if a source is newer: after `make build`, `sudo make install` needs no Go.
-$(BIN): go.mod go.sum $(shell find cmd hadooprpc internal jnserver qjournalpb servlet storage syncer -name testdata -prune -o -type f -print)
+$(BIN): VERSION go.mod go.sum $(shell find cmd hadooprpc internal jnserver qjournalpb servlet storage syncer -name testdata -prune -o -type f -print)
 	$(MAKE) build
 
 run: build ## build and start a JournalNode for this machine alone: data under ./data, RPC 127.0.0.1:8485, HTTP 127.0.0.1:8480
@@ -227,70 +226,91 @@ bench: ## the benchmarks
 bench-java: ## ours beside Java's node, and under NameNodes, into docs/internals/performance.md (root, 15 to 20 min; BENCH=quick or BENCH_ONLY=regexp: only printed)
 	@./scripts/bench-java.sh '$(BENCH)'
 
-##@ What does not fit into CI, in parts of at most 45 minutes (root; scripts/setup.sh and scripts/setup-samba.sh install what they need)
+##@ What does not fit into CI (root)
 
-long: ## all the parts below, one after the other; the end lists their results and times (5 h)
-	@./scripts/long.sh $(LONG)
+long: ## all parts that have not passed on this code, each on the last commit, into docs/internals/evidence.md (hours; PARTS='ha tail')
+	./scripts/setup.sh
+	@go run -C internal/tools ./long $(PARTS)
 
-long-sim: ## 30,000 histories of the simulation, 3,000 bad nights, and its planted faults
-	$(MAKE) sim HISTORIES=30000
-	go test ./sim-tests -run '^TestNights$$' -v -timeout 20m -sim.nights=3000
-	$(MAKE) sim-faults
+release-check: ## the parts that find most: each claim of the README, and the clusters in containers (1 h)
+	@$(MAKE) long PARTS='claims newcomer figures docker'
 
-long-worlds: ## every order of the calls in each small world
-	go test ./sim-tests/smallworlds -v -timeout 45m -count 1 -worlds.all
+soak: hadoop-tools ## a day: the fuzz targets for 5 minutes each, the compat tests five times, and under the race detector
+	$(MAKE) -k fuzz $(LONG_HADOOP) FUZZTIME=5m ROUNDS=5
+	COMPAT=required CGO_ENABLED=1 go test -race -timeout 2h ./compat-tests/...
 
-long-mutants: ## mutants of the rules: each fails a test or is listed as equivalent (MUTANTS='-resume -quick -only REGEXP')
-	go run -C internal/tools ./mutants -gremlins $(GREMLINS) $(MUTANTS)
+# internal/tools/long takes the parts and their descriptions from here. Split one that takes more than 30 minutes.
+##@ The parts. By these names they test the working tree and are not recorded (those with NameNodes: TESTS=regexp, ROUNDS=n)
 
-long-judge: hadoop-tools ## 300 histories on Java's nodes and on mixes with ours, by Hadoop's client, and the model against that client
-	COMPAT=required COMPAT_LONG=1 go test ./compat-tests/judge/... -v -timeout 45m -count 1
+long-%: export COMPAT := required
 
-# scripts/long-compat.sh says which test is in which part.
-long-ha: ## pairs of NameNodes: failovers, kills, split brain, full disks, more nodes
-long-mixed: ## those scenarios on two of our nodes and one of Java's
-long-minority: ## and on one of ours and two of Java's
-long-upgrade: ## upgrades and rollbacks
-long-swap: ## the change from Java's nodes to ours and back
-long-secure: ## Kerberos and HTTPS (also needs Samba: scripts/setup-samba.sh)
+long-claims: ## the README's reasons to switch, a failover on each release, and the way to gojn and back
+long-ha: ## pairs of NameNodes: failovers, kills, split brain, checkpoints, full disks
+long-mixed: ## those scenarios on two gojn nodes and one of Java's
+long-minority: ## those scenarios on one gojn node and two of Java's
+long-upgrade: ## upgrades and rollbacks of HDFS
+long-swap: ## nodes that are added, removed, moved, or replaced by the other kind
+long-secure: ## Kerberos and HTTPS, also with Samba as domain controller
 long-tail: ## standbys and observers that read the open segment
 long-damage: ## damaged files, lost disks, recoveries, missing segments, kills
-long-outage: ## HDFS is down, and status and fsck lead back
+long-outage: ## outages of HDFS, from which status and fsck lead back
 long-backup: ## backups and restores
-long-other: ## each test of compat-tests that is in no other part
+long-other: ## calls, pages and metrics beside a Java node's; the JDK's Kerberos; directories of earlier versions
+long-life: ## one cluster for an hour under load and faults, from Java's nodes to gojn and back: nothing is lost, nothing leaks
 $(LONG_HADOOP): hadoop-tools
+	$(if $(filter long-secure,$@),./scripts/setup-samba.sh)
+	$(if $(filter long-claims,$@),go test ./crash-tests -v -run '^(TestJavaSyncsLoseWhatWasPromised|TestPowerCutAtEachOperation)$$')
 	@./scripts/long-compat.sh $(@:long-%=%) '$(TESTS)' -timeout $$((90 * $(ROUNDS)))m -parallel $(SIDE_BY_SIDE) -count $(ROUNDS)
 
-long-install: ## each way of installing, from an empty root
-	COMPAT=required $(MAKE) systemd-test package-test switch-test fresh-machine-test DEBIAN='bullseye bookworm trixie'
-	COMPAT=required COMPAT_LONG=1 $(MAKE) kubernetes-test
-	$(MAKE) vet lint MODULES=packaging/helm/test
+long-judge: hadoop-tools ## 300 histories under Hadoop's client, on Java's nodes and on mixes with gojn
+	COMPAT=required COMPAT_LONG=1 go test ./compat-tests/judge -v -timeout 45m -count 1 -run '^TestHistories$$'
 
-long-go: ## the unit tests, also under the race detector, and the crash tests, all at full size
-	COMPAT=required $(MAKE) test-unit test-race crash
+long-model: hadoop-tools ## the simulation's model against Hadoop's client, and each known difference from Java's node
+	COMPAT=required COMPAT_LONG=1 go test ./compat-tests/judge -v -timeout 45m -count 1 -skip '^TestHistories$$'
+
+long-suites-2.7: ## Hadoop's own tests of 2.7.7
+	$(MAKE) hadoop-suites RELEASE=2.7.7
+
+long-suites-3.4: ## Hadoop's own tests of 3.4.2, which must also find planted faults
+	$(MAKE) hadoop-suites RELEASE=3.4.2 NEGATIVE=too
+
+long-suites-3.5: ## Hadoop's own tests of 3.5.0
+	$(MAKE) hadoop-suites RELEASE=3.5.0
+
+long-go: ## the unit tests at full size, also under the race detector, and all power cuts
+	$(MAKE) -k test-unit test-race crash
 	go test -run '^$$' -bench WriterUnderIdleFlood -count 3 ./hadooprpc
 
-long-fuzz: fuzz ## the fuzz targets
+long-sim: ## 30,000 simulated histories, 3,000 bad nights, and the planted faults
+	SIM_FAULTS=1 go test ./sim-tests -v -timeout 45m -sim.histories=30000 -sim.nights=3000
 
-long-docker: build ## the image, and a cluster of containers with each release
-	for release in 3.4.2 2.7.7 3.5.0; do COMPAT=required ./scripts/docker-test.sh $$release; done
+long-worlds: ## every order of the calls in most small worlds
+	go test ./sim-tests/smallworlds -v -timeout 45m -count 1 -worlds.all -skip '/^rivals'
 
-long-suites-3.4: ## Hadoop's own tests of 3.4.2, and planted faults
-	COMPAT=required $(MAKE) hadoop-suites RELEASE=3.4.2 NEGATIVE=too
+long-rivals: ## every order of the calls in the small worlds of two rival recoveries
+	go test ./sim-tests/smallworlds -v -timeout 45m -count 1 -worlds.all -run '/^rivals'
 
-long-suites-other: ## those of 2.7.7 and 3.5.0
-	COMPAT=required $(MAKE) hadoop-suites RELEASE=2.7.7,3.5.0
+# MUTANTS='-resume -quick -only REGEXP' is for writing tests against the survivors.
+long-mutants-core: ## mutants of the core's rules: each fails a test or is listed as equivalent
+	go run -C internal/tools ./mutants -gremlins $(GREMLINS) -only '^internal/core/' $(MUTANTS)
 
-##@ Several of those parts at once
+long-mutants-other: ## mutants of the rules between nodes, of repairs and of fsck
+	go run -C internal/tools ./mutants -gremlins $(GREMLINS) -only '^internal/(cluster|addition|admin)/' $(MUTANTS)
 
-# One package at a time: of several, go test prints nothing before the end.
-long-compat: hadoop-tools ## all tests against real Hadoop on every release (3 h; TESTS=regexp, ROUNDS=n)
-	for package in $$(go list ./compat-tests/...); do \
-	  COMPAT=required COMPAT_LONG=1 go test -v -timeout $$((4 * $(ROUNDS)))h -parallel $(SIDE_BY_SIDE) -count $(ROUNDS) -run '$(TESTS)' $$package; done
+long-fuzz: fuzz ## each fuzz target for 30 seconds
 
-long-rest: ## long-go, long-fuzz, long-docker and long-suites-*
-	@./scripts/long.sh $(LONG_REST)
+long-newcomer: ## the README's commands on a new Debian, the demo, and the switch under systemd beside a NameNode
+	$(MAKE) -k fresh-machine-test demo switch-test DEBIAN=trixie
 
-soak: ## a day: the fuzz targets for 5 minutes each, the compat tests five times, and under the race detector
-	$(MAKE) long FUZZTIME=5m ROUNDS=5
-	COMPAT=required CGO_ENABLED=1 go test -race -timeout 2h ./compat-tests/...
+long-figures: ## the README's figures: none may be worse than Java's
+	$(MAKE) bench-java BENCH_ONLY='^one node, 150 B, one writer|^memory after|^start to first|^NameNode, 1 client'
+
+long-docker: build ## the image, and a cluster of containers with each of 2.7.7, 3.4.2 and 3.5.0
+	for release in 3.4.2 2.7.7 3.5.0; do ./scripts/docker-test.sh $$release; done
+
+long-packages: ## the unit, deb, rpm and tarball on Debian 11, 12 and 13; two builds give the same bytes
+	$(MAKE) -k systemd-test package-test DEBIAN='bullseye bookworm trixie'
+
+long-kubernetes: ## the Helm chart under a real control plane, and rollouts under a writer
+	COMPAT_LONG=1 $(MAKE) kubernetes-test
+	$(MAKE) vet lint MODULES=packaging/helm/test

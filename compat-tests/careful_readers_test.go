@@ -6,6 +6,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -39,8 +40,8 @@ func frontOfBAndDiskOfC(c *damagedCluster) {
 	c.nodes[nodeC].Edits = filepath.Join(c.disk.dir, "edits")
 }
 
-// hang makes each write to the disk wait until the test ends. A process that waits so cannot be killed before.
-func (d *smallDisk) hang() {
+// hang makes each write to the disk wait until thaw is called or the test ends. A process that waits so cannot be killed before.
+func (d *smallDisk) hang() (thaw func()) {
 	d.t.Helper()
 	if out, err := exec.Command("fsfreeze", "--freeze", d.dir).CombinedOutput(); err != nil {
 		if hadoop.Required() {
@@ -48,7 +49,9 @@ func (d *smallDisk) hang() {
 		}
 		d.t.Skipf("no file system can be frozen here: %v: %s", err, out)
 	}
-	d.t.Cleanup(func() { run(d.t, "fsfreeze", "--unfreeze", d.dir) })
+	thaw = sync.OnceFunc(func() { run(d.t, "fsfreeze", "--unfreeze", d.dir) })
+	d.t.Cleanup(thaw)
+	return thaw
 }
 
 // onlyCTakesBatch lets the writer send the transaction of droppedDir, and returns its txid. A, B and the writer are killed when C has it,

@@ -5,6 +5,7 @@
 //	what runs in CI and what in make long                  releases; rules writes docs/internals/rules.md
 //	what tests share                                       main, cluster, nothinglost, purging, consumers, journalclient, smalldisk
 //	a pair of NameNodes: failovers, kills, more nodes      ha_*, mixed (with Java's nodes); lostwrites is the control
+//	one cluster for an hour                                life*
 //	two pairs on the same nodes                            ha_nameservices
 //	a standby or observer that reads the open segment      tail_*, ha_tailing
 //	the answers to calls, beside a Java node's             matrix*, editscache, stream, fencing

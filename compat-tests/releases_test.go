@@ -25,6 +25,7 @@ var releaseTable = func() map[string]in {
 	)
 	return map[string]in{
 		"TestHA_ByHand":                   {only27, withBetween},
+		"TestRealLife":                    {nil, only34},
 		"TestHA_ByController":             {only34, every},
 		"TestHA_QuorumLost":               {nil, every},
 		"TestHA_JournalsKilled":           {nil, every},
@@ -173,6 +174,9 @@ func releases(t *testing.T) []hadoop.Release {
 func onlyLong(t *testing.T) {
 	t.Helper()
 	if !long() {
+		if saysCI(t) {
+			t.Fatal("rules.md says that CI runs this test: give it a row in releaseTable or withoutRow")
+		}
 		t.Skip("only with COMPAT_LONG=1, as in make long")
 	}
 }

@@ -9,7 +9,9 @@ import (
 	"go/parser"
 	"go/token"
 	"os"
+	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -18,8 +20,11 @@ import (
 )
 
 //go:generate go test -run ^TestRulesDocument$ -update .
+//go:generate go test -C ../internal/tools ./long -run ^TestRecordIsCurrent$ -update
 
 var update = flag.Bool("update", false, "write docs/internals/rules.md")
+
+const rulesFile = "../docs/internals/rules.md"
 
 const rulesIntro = `# What the tests guarantee
 
@@ -27,7 +32,7 @@ const rulesIntro = `# What the tests guarantee
 
 Each row is the first sentence of a test's comment. The tests against real Hadoop run on some releases in CI and on more with ` +
 	"`make long`" + `.
-For those, "all" stands for 2.7.7, 3.4.2 and 3.5.0.
+For those, "all" stands for 2.7.7, 3.4.2 and 3.5.0. [Evidence](evidence.md) has the last result of each part.
 [Testing](testing.md#what-runs-where) says which samples CI takes, and what happens to a test that cannot run.
 `
 
@@ -43,6 +48,7 @@ var withoutRow = map[string][2]string{
 	"TestUpgradeAndBack":           {"36cef15", "all"},
 	"TestSecure_Samba":             {"–", "3.4.2"},
 	"TestCareful_ShorterCopyInGap": {"–", "yes"},
+	"TestPlantedFaults":            {"–", "yes"},
 	"TestSecure_Manual":            {"3.4.2", "3.4.2"},
 }
 
@@ -55,17 +61,16 @@ func TestRulesDocument(t *testing.T) {
 		{"Power cuts and broken disks", "../crash-tests"},
 		{"A whole quorum", "../sim-tests"},
 	} {
-		fmt.Fprintf(&b, "\n## %s\n\n| rule | test | CI | make long |\n| --- | --- | --- | --- |\n", part.title)
+		fmt.Fprintf(&b, "\n## %s\n\n| rule | test | CI | make long | part |\n| --- | --- | --- | --- | --- |\n", part.title)
 		for _, row := range must(rulesIn(part.dir))(t) {
 			b.WriteString(row)
 		}
 	}
-	name := filepath.Join("..", "docs", "internals", "rules.md")
 	if *update {
-		check(t, errors.Join(os.MkdirAll(filepath.Dir(name), 0o755), os.WriteFile(name, []byte(b.String()), 0o644)))
+		check(t, os.WriteFile(rulesFile, []byte(b.String()), 0o644))
 	}
-	if text, err := os.ReadFile(name); err != nil || string(text) != b.String() {
-		t.Errorf("%s is not up to date (%v); run make generate", name, err)
+	if text, err := os.ReadFile(rulesFile); err != nil || string(text) != b.String() {
+		t.Errorf("%s is not up to date (%v); run make generate", rulesFile, err)
 	}
 }
 
@@ -97,10 +102,38 @@ func rulesIn(dir string) ([]string, error) {
 			if calls(f, "onlyLong") {
 				ci = "–"
 			}
-			rows = append(rows, fmt.Sprintf("| %s | `%s` | %s | %s |\n", strings.TrimSuffix(rule, "."), f.Name.Name, ci, long))
+			part, err := partOf(dir, f.Name.Name)
+			if err != nil {
+				return nil, err
+			}
+			rows = append(rows, fmt.Sprintf("| %s | `%s` | %s | %s | %s |\n", strings.TrimSuffix(rule, "."), f.Name.Name, ci, long, part))
 		}
 	}
 	return rows, nil
+}
+
+// partOf returns the part of make long that runs a test.
+func partOf(dir, test string) (string, error) {
+	if part, ok := map[string]string{"docker": "docker", "earlier": "other", "../crash-tests": "go", "../sim-tests": "sim"}[dir]; ok {
+		return part, nil
+	}
+	out, err := exec.Command("../scripts/long-compat.sh", "--part-of", test).Output()
+	if err != nil {
+		return "", err
+	}
+	part := strings.TrimSpace(string(out))
+	makefile, err := os.ReadFile("../Makefile")
+	if !regexp.MustCompile(`(?m)^LONG_HADOOP .*\b` + part + `\b`).Match(makefile) {
+		return "", errors.Join(err, fmt.Errorf("%s is in the part %s, which the Makefile's LONG_HADOOP lacks", test, part))
+	}
+	return part, nil
+}
+
+// saysCI reports whether rules.md says that CI runs a test.
+func saysCI(t *testing.T) bool {
+	t.Helper()
+	_, row, found := strings.Cut(string(must(os.ReadFile(rulesFile))(t)), "| `"+t.Name()+"` | ")
+	return found && !strings.HasPrefix(row, "–")
 }
 
 func calls(f *ast.FuncDecl, name string) bool {

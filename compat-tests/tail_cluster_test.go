@@ -80,11 +80,16 @@ func (c *tailing) start() {
 	aside.Wait()
 	check(c.t, observer)
 	if c.Observer != nil {
-		sources := must(fs.Sub(observerSources, "java"))(c.t)
-		c.clients = must(c.Driver(c.ctx, "clients", "org.apache.hadoop.hdfs.server.namenode.ha.ObserverClient", sources,
-			c.Install.QuickJVM("256m"), c.Properties(),
-			hadoop.NameService, c.Observer.RPC))(c.t)
+		c.startClients()
 	}
+}
+
+// startClients starts the JVM of the observer's clients, which wait for a command.
+func (c *tailing) startClients() {
+	c.t.Helper()
+	sources := must(fs.Sub(observerSources, "java"))(c.t)
+	c.clients = must(c.Driver(c.ctx, "clients", "org.apache.hadoop.hdfs.server.namenode.ha.ObserverClient", sources,
+		c.Install.QuickJVM("256m"), c.Properties(), hadoop.NameService, c.Observer.RPC))(c.t)
 }
 
 // do sends the observer's clients a command.

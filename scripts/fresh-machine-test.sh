@@ -56,5 +56,6 @@ serves 'journalnode --config /etc/hadoop/conf'
 expect "the manual's installation from source" "*$version" as_user "$(block source)"
 expect "leaves nothing of root's in the clone" "" as_user 'find . -user root'
 
-readme 'make test' || fail "make test"
+# The tests that need other programs or root must say so and step aside here. long-go runs them.
+readme 'make test' | sed 's/^SKIPPED/not on a bare machine:/' || fail "make test"
 verdict

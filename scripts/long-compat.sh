@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Runs one part of compat-tests on every release: scripts/long-compat.sh <part> <regexp of tests> [option of go test]...
-# With the part "list" it prints each test with its part.
+# scripts/long-compat.sh --part-of <test>... prints the part of each test.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
@@ -8,10 +8,13 @@ cd "$(dirname "$0")/.."
 # the Makefile's LONG_HADOOP.
 part_of() {
   case $1 in
+    TestWiped_JavaLosesEdits | TestWiped_NodeDoesNotVote | TestQuorumDamage_NameNodeAfterWrongBit | TestQuorumDamage_DisksFilledByRolls | \
+      TestTroubleshooting | TestReadme | TestHA_ByHand | TestHA_RollingReplacement | TestSwap_InPlace) echo claims ;;
+    TestRealLife) echo life ;;
     TestHA_MixedQuorum) echo mixed ;;
     TestHA_MixedMinority) echo minority ;;
     *Upgrade*) echo upgrade ;;
-    *RollingReplacement | TestSwap_*) echo swap ;;
+    TestHA_MoreNodes* | TestHA_FewerNodes | TestHA_MovedNode | *RollingReplacement | TestSwap_*) echo swap ;;
     *Secure* | TestHTTPS_*) echo secure ;;
     TestTroubleshooting* | TestStatus_* | TestFsck_* | TestHA_Promised* | TestHA_GapInEditLog) echo outage ;;
     TestBackup_* | TestRestore_*) echo backup ;;
@@ -22,26 +25,28 @@ part_of() {
   esac
 }
 
+if [ "$1" = --part-of ]; then
+  for test in "${@:2}"; do part_of "$test"; done
+  exit
+fi
+
 part=$1 regexp=${2:-.}
-targets=" $(sed -n 's/^LONG_HADOOP *:= //p' Makefile) "
 listed=$(go test ./compat-tests -list "$regexp")
 tests=()
 for test in $(grep '^Test' <<<"$listed"); do
-  its=$(part_of "$test")
-  [[ $targets == *" long-$its "* ]] || { echo "$test is in the part $its, which the Makefile's LONG_HADOOP lacks" >&2 && exit 1; }
-  [ "$part" != list ] || echo "long-$its $test"
-  [ "$part" != "$its" ] || tests+=("$test")
+  [ "$part" != "$(part_of "$test")" ] || tests+=("$test")
 done
-[ "$part" != list ] || exit 0
 
 export COMPAT=required COMPAT_LONG=1
+code=0
 if [ ${#tests[@]} -gt 0 ]; then
-  go test ./compat-tests -v -run "^($(IFS='|' && echo "${tests[*]}"))\$" "${@:3}"
+  go test ./compat-tests -v -run "^($(IFS='|' && echo "${tests[*]}"))\$" "${@:3}" || code=1
 else
   echo "SKIPPED long-$part: none of its tests matches $regexp"
 fi
 if [ "$part" = other ]; then
-  # The directories below, except the judge, which is long-judge. One at a time: of several, go test prints nothing before the end.
-  packages=$(go list ./compat-tests/... | grep -vE '/compat-tests(/judge(/.*)?)?$')
-  for package in $packages; do go test "$package" -v -run "$regexp" "${@:3}"; done
+  # The directories below, except those that have their own parts. One at a time: of several, go test prints nothing before the end.
+  packages=$(go list ./compat-tests/... | grep -vE '/compat-tests(/docker|/judge(/.*)?)?$')
+  for package in $packages; do go test "$package" -v -run "$regexp" "${@:3}" || code=1; done
 fi
+exit $code

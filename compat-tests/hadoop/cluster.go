@@ -43,7 +43,7 @@ type Cluster struct {
 	Observer    *NameNode // nil without the option
 	DataNode    *Process
 	ZooKeeper   *Process
-	Controllers [2]*Process
+	Controllers [3]*Process // of AllNameNodes
 
 	options     ClusterOptions
 	service     string // the nameservice and its journal in a federation; else empty
@@ -178,7 +178,7 @@ func (c *Cluster) haProperties() Properties {
 		p["ha.zookeeper.session-timeout.ms"] = "10000"
 		p["ha.health-monitor.check-interval.ms"] = "500"
 		p["ha.health-monitor.connect-retry-interval.ms"] = "500"
-		for _, n := range c.NameNodes {
+		for _, n := range c.AllNameNodes() {
 			p["dfs.ha.zkfc.port"+suffix+"."+n.ID] = portOf(n.zkfc)
 		}
 	}
@@ -285,9 +285,9 @@ func (c *Cluster) StartDataNode(ctx context.Context, nameNodes ...*NameNode) err
 	return nil
 }
 
-// StartController starts the failover controller of NameNode i (0 or 1).
+// StartController starts the failover controller of NameNode i of [Cluster.AllNameNodes].
 func (c *Cluster) StartController(i int) error {
-	n := c.NameNodes[i]
+	n := c.AllNameNodes()[i]
 	var err error
 	c.Controllers[i], err = c.startJava("zkfc-"+n.ID, javaCommand{
 		conf: n.conf, heap: "64m", class: "org.apache.hadoop.hdfs.tools.DFSZKFailoverController",

@@ -2,7 +2,6 @@ package main
 
 import (
 	"fmt"
-	"regexp"
 	"strings"
 )
 
@@ -35,15 +34,13 @@ func parseResults(text string) ([]result, error) {
 	return results, nil
 }
 
-// tooSlow is how JUnit reports a method that took longer than it may, for which a busy machine is enough.
-var tooSlow = regexp.MustCompile(`\btimed out after \d+`)
 
 // failures divides failed methods into those that get a second attempt and others. A class that fails as a whole gets none.
 func (c testClass) failures(results []result) (again, final []result) {
 	for _, r := range results {
 		switch {
 		case r.outcome != "fail":
-		case !strings.HasPrefix(r.method, "(") && (c.flaky[r.function()] != "" || tooSlow.MatchString(r.reason)):
+		case !strings.HasPrefix(r.method, "(") && c.flaky[r.function()] != "":
 			again = append(again, r)
 		default:
 			final = append(final, r)

@@ -1,0 +1,276 @@
+package compat_test
+
+import (
+	"context"
+	"flag"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"slices"
+	"testing"
+	"time"
+
+	"gojn/compat-tests/hadoop"
+)
+
+var (
+	lifeSpan = flag.Duration("life.span", time.Hour, "for how long TestRealLife runs; all its events need 12 minutes")
+	lifeSeed = flag.Uint64("life.seed", 1, "the order, the victims and the lengths of its faults")
+)
+
+// lifeKeys are those of all processes. Rolls, checkpoints and purges come by themselves, every few seconds or minutes.
+var lifeKeys = tailKeys.With(hadoop.Properties{
+	"dfs.ha.log-roll.period":                "10",
+	"dfs.namenode.checkpoint.txns":          "5000",
+	"dfs.namenode.checkpoint.check.period":  "5",
+	"dfs.namenode.num.extra.edits.retained": "5000",
+	"dfs.journalnode.sync.interval":         "15000",
+	"dfs.journalnode.edit-cache-size.bytes": "262144", // so that it is full within the first quarter
+})
+
+// lifePause is that of each client after an operation. The namespace of an hour can then be read whole in minutes.
+const lifePause = 150 * time.Millisecond
+
+// life is a cluster that is left running.
+type life struct {
+	*tailing
+	random *rand.Rand
+	disks  []*smallDisk // of the JournalNodes
+	backup *hadoop.Process
+	done   map[string]int // how often each event has happened
+}
+
+// TestRealLife: for an hour of kills, pauses and hanging disks under load, with failover controllers, an observer and a backup, while
+// the quorum goes from Java's nodes to ours and back, nothing acknowledged is lost and a node uses no more at the end than at first.
+func TestRealLife(t *testing.T) {
+	if control() {
+		t.Skip("it goes from Java's nodes to ours")
+	}
+	onReleases(t, realLife, releases(t)...)
+}
+
+func realLife(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	l := startLife(t, ctx, site)
+	steady := l.Journals[0] // is ours for longest, and is never killed
+	changes := []struct {
+		percent time.Duration // of the span
+		node    int
+		to      hadoop.Kind
+	}{{2, 0, hadoop.Ours}, {8, 1, hadoop.Ours}, {14, 2, hadoop.Ours}, {84, 2, hadoop.Java}, {90, 1, hadoop.Java}, {96, 0, hadoop.Java}}
+	var used []usage
+	var next []string
+	events := l.events()
+	for began := time.Now(); time.Since(began) < *lifeSpan || len(changes) > 0; {
+		if len(changes) > 0 && time.Since(began) >= *lifeSpan*changes[0].percent/100 {
+			l.replace(l.Journals[changes[0].node], changes[0].to)
+			changes = changes[1:]
+		} else {
+			if len(next) == 0 {
+				next = slices.Sorted(maps.Keys(events))
+				l.random.Shuffle(len(next), func(a, b int) { next[a], next[b] = next[b], next[a] })
+			}
+			t.Logf("%v: %s", time.Since(began).Round(time.Second), next[0])
+			events[next[0]]()
+			l.done[next[0]]++
+			next = next[1:]
+		}
+		l.heal()
+		if steady.Kind == hadoop.Ours {
+			used = append(used, usageOf(t, steady))
+		}
+	}
+	t.Log("events:", l.done)
+	if len(l.done) < len(events) {
+		t.Error("some events have not happened")
+	}
+	t.Logf("%s after each event (KiB, descriptors, goroutines): %v", steady.Name, used)
+	report(t, steady.Name, leaks(used))
+	l.examine()
+}
+
+func startLife(t *testing.T, ctx context.Context, site *hadoop.Site) *life {
+	p := newPair(t, ctx, site, hadoop.ClusterOptions{
+		Journals: []hadoop.Kind{hadoop.Java, hadoop.Java, hadoop.Java}, AutomaticFailover: true, Observer: true, NameNodes: lifeKeys,
+	})
+	l := &life{tailing: &tailing{pair: p}, random: rand.New(rand.NewPCG(*lifeSeed, 0)), done: map[string]int{}}
+	for _, j := range p.Journals {
+		disk := newDiskOfSize(t, "ext4", "2g")
+		l.disks, j.Edits = append(l.disks, disk), filepath.Join(disk.dir, "edits")
+		check(t, j.Configure(p.Properties()))
+	}
+	check(t, p.StartJournals(ctx))
+	check(t, p.StartZooKeeper(ctx))
+	must(p.NameNodes[0].Run(ctx, "-format", "-nonInteractive", "-clusterId", hadoop.ClusterID))(t)
+	check(t, p.FormatZK(ctx))
+	for _, n := range p.AllNameNodes()[1:] {
+		check(t, os.CopyFS(n.Directory(), os.DirFS(p.NameNodes[0].Directory())))
+	}
+	for i, n := range p.AllNameNodes() {
+		l.startNameNode(n)
+		check(t, p.StartController(i))
+		if i == 0 {
+			check(t, n.WaitState(ctx, "active"))
+		}
+	}
+	check(t, p.StartDataNode(ctx, p.AllNameNodes()...))
+	l.startClients()
+	l.do("start /observed %d %d", observerClients, 2*lifePause.Milliseconds())
+	p.startLoad(lifePause, p.Addresses()...)
+	l.backup = must(p.Shell("backup", p.Dir, "exec "+journalnode(t)+" backup --every 10s saved"+p.urls(),
+		"HADOOP_CONF_DIR="+filepath.Join(p.Dir, p.NameNodes[0].ID, "conf")))(t)
+	return l
+}
+
+func (l *life) startNameNode(n *hadoop.NameNode) {
+	l.t.Helper()
+	if n == l.Observer {
+		check(l.t, n.Start(l.ctx, "-observer"))
+	} else {
+		check(l.t, n.Start(l.ctx))
+	}
+}
+
+// events are the faults, of which only one happens at a time.
+func (l *life) events() map[string]func() {
+	follower := func() *hadoop.NameNode { return l.followers()[l.random.IntN(2)] }
+	pause := func(p *hadoop.Process) {
+		check(l.t, p.Pause(l.ctx))
+		defer p.Resume()
+		l.endure()
+	}
+	return map[string]func(){
+		"a JournalNode is killed": func() {
+			j := l.Journals[1+l.random.IntN(2)]
+			j.Kill()
+			l.endure()
+			check(l.t, j.Start(l.ctx))
+		},
+		"a JournalNode pauses": func() { pause(l.Journals[l.random.IntN(3)].Process) },
+		"a disk hangs": func() {
+			defer l.disks[l.random.IntN(3)].hang()()
+			l.endure()
+		},
+		"the active NameNode is killed": func() { l.killActive(func(*hadoop.NameNode, *hadoop.NameNode) {}) },
+		"the active NameNode is killed while a disk hangs": func() {
+			dead, next := l.roles()
+			thaw := l.disks[l.random.IntN(3)].hang()
+			dead.Kill()
+			check(l.t, next.WaitState(l.ctx, "active"))
+			l.moreDone(50)
+			thaw()
+			l.startNameNode(dead)
+			check(l.t, dead.WaitState(l.ctx, "standby"))
+		},
+		"an orderly failover": func() {
+			active, standby := l.roles()
+			must(l.HAAdmin(l.ctx, "-failover", active.ID, standby.ID))(l.t)
+			check(l.t, standby.WaitState(l.ctx, "active"))
+		},
+		"the standby or the observer is killed": func() {
+			n := follower()
+			n.Kill()
+			l.endure()
+			l.startNameNode(n)
+			check(l.t, n.WaitState(l.ctx, map[bool]string{true: "observer", false: "standby"}[n == l.Observer]))
+		},
+		"the standby or the observer pauses": func() { pause(follower().Process) },
+	}
+}
+
+// endure lets a fault last, at times for longer than the 20 s after which a NameNode gives a call up. The clients must get on.
+func (l *life) endure() {
+	l.t.Helper()
+	before := l.load.Done()
+	time.Sleep(time.Duration(3+l.random.IntN(30)) * time.Second)
+	if l.load.Done() == before {
+		l.t.Error("no operation was acknowledged meanwhile")
+	}
+}
+
+// replace starts the other kind of node on the same directory and ports.
+func (l *life) replace(j *hadoop.JournalNode, kind hadoop.Kind) {
+	l.t.Helper()
+	l.t.Logf("%s becomes %s", j.Name, kind)
+	check(l.t, j.Stop())
+	j.Kind = kind
+	check(l.t, j.Start(l.ctx))
+}
+
+// heal waits until all JournalNodes write a segment that has begun since the fault, and all NameNodes have caught up. No process may
+// have ended by itself.
+func (l *life) heal() {
+	l.t.Helper()
+	processes := append([]*hadoop.Process{l.backup, l.DataNode, l.ZooKeeper}, l.Controllers[:]...)
+	for _, n := range l.AllNameNodes() {
+		processes = append(processes, n.Process)
+	}
+	for _, j := range l.Journals {
+		processes = append(processes, j.Process)
+	}
+	l.moreDone(20)
+	since := must(l.active().LastTxID())(l.t)
+	l.eventually("all JournalNodes write a new segment", func() bool {
+		for _, p := range processes {
+			if !p.Running() {
+				l.t.Fatalf("%s has ended\n%s", p.Name, p.Tail(40))
+			}
+		}
+		return !slices.ContainsFunc(l.Journals, func(j *hadoop.JournalNode) bool {
+			for e := range readDirectory(l.t, j).edits {
+				if e.last == 0 && e.first > since {
+					return false
+				}
+			}
+			return true
+		})
+	})
+	l.follow(20)
+}
+
+// examine stops the clients, and looks for all that was acknowledged in each NameNode, on the JournalNodes' disks and in the backup.
+func (l *life) examine() {
+	l.t.Helper()
+	l.stopLoad()
+	l.do("stop")
+	l.do("verify")
+	l.checkReads()
+	check(l.t, l.clients.End())
+
+	active := l.active()
+	last := must(active.LastTxID())(l.t)
+	var v findings
+	for _, n := range l.AllNameNodes() {
+		check(l.t, n.WaitTxID(l.ctx, last, followPatience))
+		l.examineNamespace(&v, n)
+	}
+	check(l.t, l.backup.Stop())
+	l.t.Log(l.backup.Tail(10))
+	restored := filepath.Join(l.t.TempDir(), "name")
+	l.typeOn(active, fmt.Sprintf("journalnode backup saved%[1]s && journalnode restore --dry-run saved && "+
+		"journalnode restore --yes%[1]s --to %d saved %s", l.urls(), last, restored))
+
+	for _, p := range l.Controllers {
+		p.Kill() // or the standby would take over
+	}
+	for _, n := range l.AllNameNodes() {
+		check(l.t, n.Stop())
+	}
+	if l.purged = must(active.Images())(l.t)[0] + 1; firstOnAny(l.copies()) == 1 {
+		l.t.Error("nothing was purged")
+	}
+	l.examineEdits(&v, last)
+
+	single := l.NameNodes[0]
+	check(l.t, l.DataNode.Stop())
+	check(l.t, os.RemoveAll(single.Directory()))
+	check(l.t, os.CopyFS(single.Directory(), os.DirFS(restored)))
+	check(l.t, l.ConfigureSingle())
+	check(l.t, single.Start(l.ctx))
+	check(l.t, l.StartDataNode(l.ctx, single))
+	check(l.t, single.WaitState(l.ctx, "active"))
+	l.t.Log("from the backup:")
+	l.examineNamespace(&v, single)
+	v.report(l.t)
+}

@@ -1,0 +1,108 @@
+// Command long runs parts of the long tests and writes their results into docs/internals/evidence.md.
+//
+//	go run -C internal/tools ./long [PART...]
+//
+// A part is a target of the Makefile whose name begins with long-, and the comment after its ## says what it shows. Without arguments
+// all parts are meant. A part that has passed on the same code is left out. Those that have not passed on any code come first, so
+// that a run which was interrupted goes on where it stopped, also after a fix.
+//
+// Each part runs in a new clone of the commit that is HEAD when it begins. Work in the repository does not disturb it, and changes that
+// are not committed are not tested.
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/signal"
+	"slices"
+	"strings"
+	"syscall"
+)
+
+func main() {
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
+	err := run(ctx, repository("../.."), os.Args[1:], os.Stdout)
+	stop()
+	if err != nil {
+		fmt.Fprintln(os.Stderr, "long:", err)
+		os.Exit(1)
+	}
+}
+
+// run returns an error unless all the named parts have passed on the code of HEAD, now or before.
+func run(ctx context.Context, repo repository, names []string, out io.Writer) error {
+	all, err := repo.parts()
+	if err != nil {
+		return err
+	}
+	chosen, err := choose(all, names)
+	if err != nil {
+		return err
+	}
+	known, err := repo.update(nil)
+	if err != nil {
+		return err
+	}
+	for _, name := range inOrder(chosen, known) {
+		if last := known[name]; last.outcome == passed && repo.sameCode(last.commit) {
+			fmt.Fprintf(out, "=== %s has passed on the same code\n", name)
+			continue
+		}
+		fmt.Fprintf(out, "=== %s\n", name)
+		r, err := repo.try(ctx, name, out)
+		if err != nil {
+			return fmt.Errorf("%s is not recorded: %w", name, err)
+		}
+		if known, err = repo.update(results{name: r}); err != nil {
+			return err
+		}
+	}
+	var left []string
+	for _, name := range chosen {
+		r := known[name]
+		fmt.Fprintf(out, "=== %s: %s on %s in %d min\n", name, r.outcome, r.commit, r.minutes)
+		if r.outcome != passed {
+			left = append(left, name)
+		}
+	}
+	if left != nil {
+		return fmt.Errorf("%s did not pass; the output is in %s", strings.Join(left, ", "), logDir)
+	}
+	return nil
+}
+
+// choose returns the names, or those of all parts if there are none.
+func choose(all []part, names []string) ([]string, error) {
+	var known []string
+	for _, p := range all {
+		known = append(known, p.name)
+	}
+	for _, name := range names {
+		if !slices.Contains(known, name) {
+			return nil, fmt.Errorf("there is no part %s, only %s", name, strings.Join(known, " "))
+		}
+	}
+	if len(known) == 0 {
+		return nil, errors.New("the Makefile has no parts")
+	}
+	if len(names) == 0 {
+		return known, nil
+	}
+	return names, nil
+}
+
+// inOrder puts the parts that have passed after the others.
+func inOrder(names []string, known results) []string {
+	var first, last []string
+	for _, name := range names {
+		if known[name].outcome == passed {
+			last = append(last, name)
+		} else {
+			first = append(first, name)
+		}
+	}
+	return append(first, last...)
+}

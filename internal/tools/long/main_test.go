@@ -1,0 +1,142 @@
+package main
+
+import (
+	"context"
+	"flag"
+	"os"
+	"regexp"
+	"strings"
+	"testing"
+)
+
+// project is a repository whose parts say that they have run.
+type project struct {
+	repository
+	t *testing.T
+}
+
+const makefile = `long-good: ## the first
+	@echo ran good
+long-fixed: ## the second
+	@echo ran fixed; sh script
+long-last: ## the third
+	@echo ran last $(TESTS)
+`
+
+func newProject(t *testing.T, script string) project {
+	p := project{repository(t.TempDir()), t}
+	if _, err := p.git("init", "-q"); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.MkdirAll(p.path("docs/internals"), 0o755); err != nil {
+		t.Fatal(err)
+	}
+	p.write(".gitignore", "/.cache\n")
+	p.write("Makefile", makefile)
+	p.write("script", script)
+	p.commit()
+	return p
+}
+
+func (p project) write(name, text string) {
+	if err := os.WriteFile(p.path(name), []byte(text), 0o644); err != nil {
+		p.t.Fatal(err)
+	}
+}
+
+func (p project) commit() {
+	for _, args := range []string{"add -A", "-c user.name=a -c user.email=a@example.com -c commit.gpgsign=false commit -qm change"} {
+		if _, err := p.git(strings.Fields(args)...); err != nil {
+			p.t.Fatal(err)
+		}
+	}
+}
+
+// runs checks which parts a run makes, in which order, and whether it succeeds.
+func (p project) runs(want string, succeeds bool, names ...string) {
+	p.t.Helper()
+	var out strings.Builder
+	err := run(p.t.Context(), p.repository, names, &out)
+	var ran []string
+	for _, m := range regexp.MustCompile(`(?m)^ran (.*)`).FindAllStringSubmatch(out.String(), -1) {
+		ran = append(ran, m[1])
+	}
+	if got := strings.Join(ran, " "); got != want || succeeds != (err == nil) {
+		p.t.Errorf("it ran %q with the error %v, want %q and success %v", got, err, want, succeeds)
+	}
+}
+
+func (p project) records(patterns ...string) {
+	p.t.Helper()
+	text, err := os.ReadFile(p.path(recordFile))
+	for _, pattern := range patterns {
+		if !regexp.MustCompile(pattern).Match(text) {
+			p.t.Errorf("the record (%v) lacks %q:\n%s", err, pattern, text)
+		}
+	}
+}
+
+func TestGoesOnAfterAFix(t *testing.T) {
+	t.Setenv("TESTS", "fewer")
+	p := newProject(t, "echo '--- FAIL: TestX (0.1s)'; false")
+	p.runs("good fixed last", false)
+	p.records(`2 of 3 parts`, `\| fixed \| the second \| failed \| [0-9a-f]{8} \| 20\d\d-\d\d-\d\d \| 1 \|`, "- fixed: `--- FAIL: TestX`")
+	p.commit() // only the record
+	p.write("script", "true")
+	p.runs("fixed", false) // the fix is not committed
+	p.commit()
+	p.runs("fixed good last", true)
+	p.records(`3 of 3 parts`, `\| last .*\n$`)
+	p.runs("", true)
+}
+
+func TestSkippedIsNotPassed(t *testing.T) {
+	for _, line := range []string{"    --- SKIP: TestX/2.7.7", "SKIPPED TestX: no root", "testing: warning: no tests to run"} {
+		p := newProject(t, "echo '"+line+"'")
+		p.runs("fixed", false, "fixed")
+		p.runs("good", true, "good")
+		p.records(`1 of 3 parts`, `\| fixed .* incomplete`, `\| last .* not run`, "- fixed: `"+strings.TrimSpace(line)+"`")
+		p.runs("fixed last", false)
+	}
+}
+
+func TestUnknownPart(t *testing.T) { newProject(t, "").runs("", false, "good", "god") }
+
+// interrupter cancels when the part has begun to wait.
+type interrupter context.CancelFunc
+
+func (cancel interrupter) Write(text []byte) (int, error) {
+	if strings.Contains(string(text), "waiting") {
+		cancel()
+	}
+	return len(text), nil
+}
+
+func TestInterruptIsNoResult(t *testing.T) {
+	p := newProject(t, "echo wait''ing; exec sleep 5")
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	if err := run(ctx, p.repository, nil, interrupter(cancel)); err == nil {
+		t.Error("it succeeds")
+	}
+	p.records(`\| good .* passed`, `\| fixed .* not run`, `\| last .* not run`)
+}
+
+var update = flag.Bool("update", false, "write the record again, with the parts of the Makefile")
+
+// TestRecordIsCurrent: the committed record has the parts of the Makefile.
+func TestRecordIsCurrent(t *testing.T) {
+	repo := repository("../../..")
+	if *update {
+		if _, err := repo.update(nil); err != nil {
+			t.Fatal(err)
+		}
+	}
+	parts, err := repo.parts()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if text, err := os.ReadFile(repo.path(recordFile)); err != nil || string(text) != page(parts, parse(string(text))) {
+		t.Errorf("%s is not up to date (%v); run make generate", recordFile, err)
+	}
+}

@@ -1,0 +1,121 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"math"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"syscall"
+	"time"
+)
+
+const logDir = ".cache/long"
+
+// repository is the path of a clone's top directory.
+type repository string
+
+func (repo repository) path(name string) string { return filepath.Join(string(repo), name) }
+
+func (repo repository) git(args ...string) (string, error) {
+	out, err := exec.Command("git", append([]string{"-C", string(repo)}, args...)...).CombinedOutput()
+	if err != nil {
+		return "", fmt.Errorf("git %s: %w: %s", args[0], err, out)
+	}
+	return strings.TrimSpace(string(out)), nil
+}
+
+// sameCode reports whether HEAD differs from a commit in nothing but the record. The manual counts as code, as tests type its commands.
+func (repo repository) sameCode(commit string) bool {
+	_, err := repo.git("diff", "--quiet", commit, "HEAD", "--", ".", ":!"+recordFile)
+	return err == nil
+}
+
+// try runs a part. An error means that it has no result, as after an interrupt.
+func (repo repository) try(ctx context.Context, name string, out io.Writer) (r result, err error) {
+	dir, err := os.MkdirTemp("", "gojn-long-")
+	if err != nil {
+		return r, err
+	}
+	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
+	if r.commit, err = repo.cloneInto(dir); err != nil {
+		return r, err
+	}
+	log, err := os.Create(repo.path(logDir + "/" + name + ".log"))
+	if err != nil {
+		return r, err
+	}
+	defer log.Close()
+
+	began := time.Now()
+	cmd := exec.CommandContext(ctx, "make", "--no-print-directory", "long-"+name)
+	cmd.Dir, cmd.Env, cmd.Stdout = dir, environment(), io.MultiWriter(log, out)
+	cmd.Stderr, cmd.SysProcAttr = cmd.Stdout, &syscall.SysProcAttr{Setpgid: true}
+	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGINT) } // as Ctrl-C, so that scripts clean up
+	cmd.WaitDelay = time.Minute
+	err = cmd.Run()
+	if exit := new(*exec.ExitError); ctx.Err() != nil || err != nil && !errors.As(err, exit) {
+		return r, errors.Join(ctx.Err(), err)
+	}
+	r.date, r.minutes = began.UTC().Format(time.DateOnly), int(math.Ceil(time.Since(began).Minutes()))
+	output, err := os.ReadFile(log.Name())
+	r.outcome, r.remarks = judge(string(output), cmd.ProcessState.Success())
+	return r, err
+}
+
+// cloneInto checks HEAD out in an empty directory, which shares the repository's downloads, and returns that commit.
+func (repo repository) cloneInto(dir string) (string, error) {
+	cache, err := filepath.Abs(repo.path(".cache"))
+	if err != nil {
+		return "", err
+	}
+	if _, err := repo.git("clone", "-q", ".", dir); err != nil {
+		return "", err
+	}
+	// Some tests run as other users.
+	if err := errors.Join(os.Chmod(dir, 0o755), os.MkdirAll(repo.path(logDir), 0o755), os.Symlink(cache, dir+"/.cache")); err != nil {
+		return "", err
+	}
+	return repository(dir).git("rev-parse", "--short=8", "HEAD")
+}
+
+// environment leaves out what would make a part run fewer tests or another binary, and lets go test take no result from its cache.
+func environment() []string {
+	narrowing := strings.Fields("MAKEFLAGS TESTS CRASH CLASSES CORE MUTANTS FUZZTIME ROUNDS SEED CONTROL GOJN_JOURNALNODE ARCHES BENCH")
+	env := slices.DeleteFunc(os.Environ(), func(entry string) bool {
+		name, _, _ := strings.Cut(entry, "=")
+		return slices.Contains(narrowing, name)
+	})
+	return append(env, "COMPAT=required", "GOFLAGS="+os.Getenv("GOFLAGS")+" -trimpath -count=1")
+}
+
+// These are the lines of go test, of testreport, of the scripts and of Hadoop's suites.
+var (
+	skipLine   = regexp.MustCompile(`(?m)^ *(--- SKIP: \S+|SKIPPED\b.*|testing: warning: no tests to run)`)
+	failLine   = regexp.MustCompile(`(?m)^(--- FAIL: \S+)`)
+	repeatLine = regexp.MustCompile(`(?m)^(.* passed at the second attempt)`)
+)
+
+// judge reads the output of a part.
+func judge(output string, success bool) (o outcome, remarks []string) {
+	for _, pattern := range []*regexp.Regexp{failLine, skipLine, repeatLine} {
+		for _, m := range pattern.FindAllStringSubmatch(output, -1) {
+			if remark := strings.ReplaceAll(m[1], "`", "'"); !slices.Contains(remarks, remark) {
+				remarks = append(remarks, remark)
+			}
+		}
+	}
+	switch {
+	case !success:
+		return failed, remarks
+	case skipLine.MatchString(output):
+		return incomplete, remarks
+	}
+	return passed, remarks
+}
