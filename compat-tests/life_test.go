@@ -16,7 +16,7 @@ import (
 )
 
 var (
-	lifeSpan = flag.Duration("life.span", time.Hour, "for how long TestRealLife runs; all its events need 12 minutes")
+	lifeSpan = flag.Duration("life.span", time.Hour, "for how long TestRealLife runs; all its events need five minutes")
 	lifeSeed = flag.Uint64("life.seed", 1, "the order, the victims and the lengths of its faults")
 )
 
@@ -26,6 +26,7 @@ var lifeKeys = tailKeys.With(hadoop.Properties{
 	"dfs.namenode.checkpoint.txns":          "5000",
 	"dfs.namenode.checkpoint.check.period":  "5",
 	"dfs.namenode.num.extra.edits.retained": "5000",
+	"dfs.namenode.accesstime.precision":     "0", // or the last check would write
 	"dfs.journalnode.sync.interval":         "15000",
 	"dfs.journalnode.edit-cache-size.bytes": "262144", // so that it is full within the first quarter
 })
@@ -236,13 +237,19 @@ func (l *life) examine() {
 	l.do("stop")
 	l.do("verify")
 	l.checkReads()
-	check(l.t, l.clients.End())
 
 	active := l.active()
 	last := must(active.LastTxID())(l.t)
-	var v findings
-	for _, n := range l.AllNameNodes() {
+	for _, n := range l.followers() {
 		check(l.t, n.WaitTxID(l.ctx, last, followPatience))
+	}
+	var v findings
+	// An observer answers only Hadoop's own client.
+	if difference := firstDifference(l.dump(active), l.dump(l.Observer)); difference != "" {
+		v.add("namespace of the observer", 0, difference)
+	}
+	check(l.t, l.clients.End())
+	for _, n := range l.NameNodes {
 		l.examineNamespace(&v, n)
 	}
 	check(l.t, l.backup.Stop())

@@ -25,8 +25,8 @@ func usageOf(t *testing.T, j *hadoop.JournalNode) (u usage) {
 	return u
 }
 
-// leaks names what is not level between the medians of the first and the last quarter of the samples. An hour has some 300 rolls, 80
-// faults and 30 checkpoints, so the margins are below what one descriptor or goroutine lost at any of these would add.
+// leaks names what is not level between the medians of the first and the last quarter of the samples. An hour has some 300 rolls, 150
+// faults and 50 checkpoints, so the margins are below what one descriptor or goroutine lost at any of these would add.
 func leaks(samples []usage) (problems []string) {
 	quarter := len(samples) / 4
 	if quarter < 2 {
