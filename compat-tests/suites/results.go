@@ -34,7 +34,6 @@ func parseResults(text string) ([]result, error) {
 	return results, nil
 }
 
-
 // failures divides failed methods into those that get a second attempt and others. A class that fails as a whole gets none.
 func (c testClass) failures(results []result) (again, final []result) {
 	for _, r := range results {
