@@ -6,9 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"gojn/internal/addition/fetch"
-
 	"gojn/internal/addition/dirtest"
+	"gojn/internal/addition/fetch"
 	"gojn/internal/addition/stopped"
 	"gojn/internal/core/storage"
 	st "gojn/internal/core/storage/storagetest"
@@ -61,4 +60,30 @@ func TestNodeStartsDuringInstall(t *testing.T) {
 		}
 		st.Must(t, r.Close())
 	}
+}
+
+// TestInstallDuringAnUpgrade: the segment's second name in previous/ gets the copy too, and a segment that was missing gets none there.
+func TestInstallDuringAnUpgrade(t *testing.T) {
+	mem := st.Formatted(t).Settled()
+	d := dirtest.MustOpen(t, mem)
+	st.Must(t, errors.Join(d.PreUpgrade(), d.Upgrade(st.UpgradedInfo), d.Close()))
+	r, err := stopped.Lock(mem, st.RootDir, "a test", st.FixedNow())
+	st.Must(t, err)
+	segment := storage.Range{First: 4, Last: 6}.Segment()
+	installs := func(text, inPrevious string) {
+		t.Helper()
+		st.Must(t, r.Install(segment, func(w io.Writer) error {
+			_, err := io.WriteString(w, text)
+			return err
+		}))
+		for dir, want := range map[string]string{"/current/": text, "/previous/": inPrevious} {
+			if got := st.ReadFrom(t, mem, st.RootDir+dir+segment.Name); got != want {
+				t.Errorf("%s has %q, want %q", dir, got, want)
+			}
+		}
+	}
+	installs("first", "first")
+	st.Must(t, r.RemoveSegment(segment))
+	installs("second", "first")
+	st.Must(t, r.Close())
 }

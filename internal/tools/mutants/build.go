@@ -157,10 +157,12 @@ func build(p part, files map[string]string, dir string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	args := []string{"test", "-c", "-trimpath", "-vet=off", "-overlay", overlay, "-gcflags", "./" + p.dir + "=-e", "-ldflags=-s -w", "-o", dir + "/"}
-	for _, tested := range p.testedIn {
-		args = append(args, "./"+tested)
+	for _, tested := range p.testedIn { // one at a time, as some have the same name
+		out, err := exec.Command("go", "test", "-c", "-trimpath", "-vet=off", "-overlay", overlay, "-gcflags", "./"+p.dir+"=-e", "-ldflags=-s -w",
+			"-o", testBinary(dir, tested), "./"+tested).CombinedOutput()
+		if err != nil {
+			return string(out), err
+		}
 	}
-	out, err := exec.Command("go", args...).CombinedOutput()
-	return string(out), err
+	return "", nil
 }

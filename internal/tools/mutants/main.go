@@ -40,6 +40,7 @@ const (
 	quorum, fsck     = "internal/cluster/quorum", "internal/admin/fsck"
 	journal, storage = "internal/core/journal", "internal/core/storage"
 	fetch, putin     = "internal/addition/fetch", "internal/addition/putin"
+	stopped          = "internal/addition/stopped"
 	// additions and whole have the tests of a directory and of a journal with all additions.
 	additions, whole = "internal/addition", "jnserver/journal"
 )
@@ -51,8 +52,8 @@ var parts = []part{
 		recoverydownload segments trust vote write`)},
 	{dir: storage, testedIn: []string{storage, journal, fetch, putin, additions, whole}, files: strings.Fields(`alter draft durable epochs
 		paxos recoverydownload segmentwriter supersede vote`)},
-	{dir: fetch, testedIn: []string{fetch, additions, whole}, files: strings.Fields(`gaps plan replacement`)},
-	{dir: putin, testedIn: []string{putin, additions, whole}, files: strings.Fields(`rule vote watcher`)},
+	{dir: fetch, testedIn: []string{fetch, stopped, additions, whole}, files: strings.Fields(`gaps plan replacement`)},
+	{dir: putin, testedIn: []string{putin, additions, whole, fsck}, files: strings.Fields(`rule vote watcher`)},
 	{dir: "internal/addition/repair", testedIn: []string{whole}},
 	{dir: fsck, testedIn: []string{fsck}, files: strings.Fields(`plan planhistory plansegments planversion`)},
 }

@@ -168,4 +168,6 @@ func (t test) run(bin, env string) (time.Duration, error) {
 	return cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime(), nil
 }
 
-func testBinary(bin, dir string) string { return filepath.Join(bin, filepath.Base(dir)+".test") }
+func testBinary(bin, dir string) string {
+	return filepath.Join(bin, strings.ReplaceAll(dir, "/", "-")+".test")
+}
