@@ -4,3 +4,5 @@ var (
 	AppendPaxos = appendPaxos
 	ParsePaxos  = parsePaxos
 )
+
+func (w *SegmentWriter) SetSpare(spare func() bool) { w.spare = spare }

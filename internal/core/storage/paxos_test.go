@@ -3,6 +3,7 @@ package storage_test
 import (
 	"errors"
 	"os"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -144,5 +145,29 @@ func TestPaxosCutShort(t *testing.T) {
 	for _, data := range [][]byte{{0x80}, whole[:whole[0]]} {
 		_, err := storage.ParsePaxos(data, 7)
 		st.WantError(t, err, javaerr.InvalidProtocolBuffer, "While parsing a protocol message, the input ended unexpectedly")
+	}
+}
+
+// TestListRecords: only a file with the very name of a record is one.
+func TestListRecords(t *testing.T) {
+	mem := st.Formatted(t).Put("current/paxos/7", "").Put("current/paxos/08", "").Put("current/paxos/9.tmp", "").Mkdir("current/paxos/10").Settled()
+	if got, err := storage.ViewOf(mem, st.RootDir).ListRecords(); err != nil || !slices.Equal(got, []storage.TxID{7}) {
+		t.Errorf("%v, %v", got, err)
+	}
+}
+
+// TestReadAccepted: a record counts for other nodes only when its download has taken the segment's place.
+func TestReadAccepted(t *testing.T) {
+	record := storage.PaxosRecord{Start: 16, End: 19, AcceptedIn: 2}
+	data, err := storage.AppendPaxos(nil, record)
+	st.Must(t, err)
+	mem := st.Formatted(t).Put("current/paxos/16", string(data)).Settled()
+	view := storage.ViewOf(mem, st.RootDir)
+	if got, found, err := view.ReadAccepted(16); got != record || !found || err != nil {
+		t.Errorf("%+v, %v, %v", got, found, err)
+	}
+	st.WriteTo(t, mem, st.CurrentDir+"/"+storage.DownloadName(16, 2), nil)
+	if _, found, err := view.ReadAccepted(16); found || err == nil {
+		t.Errorf("beside its download: %v, %v", found, err)
 	}
 }

@@ -366,3 +366,17 @@ func TestSegmentWithoutRoomToGrow(t *testing.T) {
 		t.Errorf("%d attempts: %v", attempts, err)
 	}
 }
+
+// TestSegmentGrowsIntoSparedSpace: on a full disk a batch is written if something can be spared for it.
+func TestSegmentGrowsIntoSparedSpace(t *testing.T) {
+	full := false
+	w := createSegment(t, vfs.Inject(emptyCurrent(t), func(op vfs.Op) error {
+		if full && op.Kind == "writeat" {
+			return syscall.ENOSPC
+		}
+		return nil
+	}), st.CurrentDir, 1, false)
+	full = true
+	w.SetSpare(func() bool { full = false; return true })
+	st.Must(t, w.Append(make([]byte, editlog.PreallocateSize)))
+}

@@ -2,6 +2,7 @@ package storage_test
 
 import (
 	"fmt"
+	"os"
 	"path"
 	"syscall"
 	"testing"
@@ -9,6 +10,7 @@ import (
 	"gojn/internal/core/storage"
 	st "gojn/internal/core/storage/storagetest"
 	"gojn/internal/testing/frame"
+	"gojn/storage/editlog"
 	"gojn/storage/vfs"
 )
 
@@ -85,5 +87,46 @@ func TestMendedBesideOneInProgress(t *testing.T) {
 	st.Must(t, err)
 	if s, ok, err := d.Find(4); err != nil || !ok || s.InProgress || d.Present(s) != nil {
 		t.Errorf("the repaired one: %v, %t, %v", s, ok, err)
+	}
+}
+
+// TestEndsSegment: only the last transaction itself counts, not the bytes of an end within it, and not another operation without a body.
+func TestEndsSegment(t *testing.T) {
+	const end, start = 23, 24
+	for name, c := range map[string]struct {
+		last []byte
+		want bool
+	}{
+		"an end": {frame.Encode(end, 5, nil), true}, "a start": {frame.Encode(start, 5, nil), false},
+		"the end of another txid": {frame.Encode(end, 4, nil), false},
+	} {
+		mem := st.NewDisk(t).Put("file", string(c.last)).Settled()
+		file, err := mem.OpenFile(st.RootDir+"/file", os.O_RDONLY, 0)
+		st.Must(t, err)
+		if got := storage.EndsSegment(file, editlog.Scan{End: 5, EndOffset: int64(len(c.last))}); got != c.want {
+			t.Errorf("%s: %v", name, got)
+		}
+		st.Must(t, file.Close())
+	}
+}
+
+// TestFailedSyncAfterSuperseding: the sync of a segment that was set aside is repeated before the next change, so that it cannot come back.
+func TestFailedSyncAfterSuperseding(t *testing.T) {
+	mem := st.Formatted(t).Settled()
+	fsys, failing := st.FailingAt(mem, "syncdir", "current")
+	d, whole := st.MustOpen(t, fsys), storage.Range{First: 7, Last: 9}.Segment()
+	st.WriteTo(t, mem, st.CurrentDir+"/"+whole.Name, []byte(st.SegmentFile(7, 9)))
+	*failing = true
+	if aside, err := (storage.Access{Dir: d}).Adopt([]storage.Segment{whole}); len(aside) != 1 || err == nil {
+		t.Fatalf("%v is set aside: %v", aside, err)
+	}
+	record := storage.PaxosRecord{Start: 10, End: 11, AcceptedIn: 1}
+	if d.SetPaxos(record) == nil {
+		t.Error("a record is written while the sync still fails")
+	}
+	*failing = false
+	st.Must(t, d.SetPaxos(record))
+	if st.Has(t, mem.CrashClone(nil), st.RootDir+"/"+st.InProgress(7)) {
+		t.Error("the segment in progress comes back after a power cut")
 	}
 }

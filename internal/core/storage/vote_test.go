@@ -122,3 +122,36 @@ func TestNoticeVote(t *testing.T) {
 		st.WantVote(t, name, d, c.want)
 	}
 }
+
+// TestPromiseIsBroughtBack: a journal that has lost only the file of its promise votes again when an operator puts that back.
+func TestPromiseIsBroughtBack(t *testing.T) {
+	const file = st.CurrentDir + "/last-promised-epoch"
+	mem := st.Formatted(t).Settled()
+	promise := st.ReadFrom(t, mem, file)
+	st.Must(t, mem.Remove(file))
+	d := st.MustOpen(t, mem)
+	st.WantVote(t, "without the file", d, storage.Vote{Withheld: true})
+	st.WriteTo(t, mem, file, []byte(promise))
+	_, err := d.PromisedEpoch()
+	st.Must(t, err)
+	st.WantVote(t, "with the file", d, storage.Vote{})
+}
+
+// TestWhichWriterRestoresTheVote: epoch 0 is no writer's, and a writer restores the vote only once the committed txid is durable.
+func TestWhichWriterRestoresTheVote(t *testing.T) {
+	mem := st.Formatted(t).Remove("current/last-promised-epoch").Remove("current/last-writer-epoch").Settled()
+	var broken error
+	d := st.MustOpen(t, vfs.Inject(mem, func(op vfs.Op) error {
+		if op.Path == st.CurrentDir+"/committed-txid" {
+			return broken
+		}
+		return nil
+	}))
+	st.Must(t, errors.Join(d.SetPromisedEpoch(7), d.SetCommitted(9), d.SetWriterEpoch(0)))
+	st.WantVote(t, "after epoch 0", d, storage.Vote{Withheld: true})
+	broken = errors.New("the disk fails")
+	if err := d.SetWriterEpoch(7); !errors.Is(err, broken) {
+		t.Errorf("the committed txid cannot be written: %v", err)
+	}
+	st.WantVote(t, "after the failure", d, storage.Vote{Withheld: true})
+}
