@@ -281,8 +281,11 @@ long-go: ## the unit tests at full size, also under the race detector, and all p
 	$(MAKE) -k test-unit test-race crash
 	go test -run '^$$' -bench WriterUnderIdleFlood -count 3 ./hadooprpc
 
-long-sim: ## 30,000 simulated histories, 3,000 bad nights, and the planted faults
-	SIM_FAULTS=1 go test ./sim-tests -v -timeout 45m -sim.histories=30000 -sim.nights=3000
+long-sim: ## 30,000 simulated histories of whole quorums
+	$(MAKE) sim HISTORIES=30000
+
+long-nights: ## 3,000 bad nights with an operator, each history that once failed, and the planted faults
+	SIM_FAULTS=1 go test ./sim-tests -v -timeout 45m -count 1 -skip '^TestHistories$$' -sim.nights=3000
 
 long-worlds: ## every order of the calls in most small worlds
 	go test ./sim-tests/smallworlds -v -timeout 45m -count 1 -worlds.all -skip '/^rivals'

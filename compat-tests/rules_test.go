@@ -114,7 +114,10 @@ func rulesIn(dir string) ([]string, error) {
 
 // partOf returns the part of make long that runs a test.
 func partOf(dir, test string) (string, error) {
-	if part, ok := map[string]string{"docker": "docker", "earlier": "other", "../crash-tests": "go", "../sim-tests": "sim"}[dir]; ok {
+	if test == "TestHistories" {
+		return "sim", nil
+	}
+	if part, ok := map[string]string{"docker": "docker", "earlier": "other", "../crash-tests": "go", "../sim-tests": "nights"}[dir]; ok {
 		return part, nil
 	}
 	out, err := exec.Command("../scripts/long-compat.sh", "--part-of", test).Output()

@@ -98,7 +98,7 @@ const intro = `# Evidence
 <!-- Written by make long. -->
 
 This page has the last result of each part of the [long tests](testing.md#the-long-tests). A part in which a test was skipped is
-incomplete. [Rules](rules.md) says which test is in which part.
+incomplete. [Rules](rules.md) says which test is in which part. The minutes are those of the clock, also if parts ran at the same time.
 
 `
 
