@@ -19,7 +19,8 @@ func usageOf(t *testing.T, j *hadoop.JournalNode) (u usage) {
 	u[1] = len(must(os.ReadDir(fmt.Sprintf("/proc/%d/fd", j.PID())))(t))
 	request := must(http.NewRequestWithContext(t.Context(), http.MethodGet, "http://"+j.HTTP+"/stacks", nil))(t)
 	request.Close = true
-	answer := must(http.DefaultClient.Do(request))(t)
+	answer, err := http.DefaultClient.Do(request)
+	check(t, err)
 	defer answer.Body.Close()
 	must(fmt.Fscanf(answer.Body, "Process Thread Dump: \n%d active threads", &u[2]))(t)
 	return u
