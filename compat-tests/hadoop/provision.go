@@ -74,7 +74,12 @@ func cacheRoot() (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return filepath.Join(root, ".cache", "hadoop"), nil
+	cache := filepath.Join(root, ".cache")
+	// An archive of classes names its jars, so they must not be reached through a link of a clone that will be removed.
+	if target, err := filepath.EvalSymlinks(cache); err == nil {
+		cache = target
+	}
+	return filepath.Join(cache, "hadoop"), nil
 }
 
 // Provision returns the release's installation, fetching it with Maven if the cache does not hold it yet. Concurrent
