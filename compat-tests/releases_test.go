@@ -93,6 +93,8 @@ var releaseTable = func() map[string]in {
 		"TestQuorumDamage_NameNodeAfterOperator":            {nil, both34},
 		"TestQuorumDamage_NameNodeLargeOperation":           {nil, only27},
 
+		"TestTroubleshooting_LastNodeLagged": {nil, both34},
+
 		"TestCareful_DirectoryCopiedIn":     {only34, both34},
 		"TestCareful_ColdCopy":              {nil, both34},
 		"TestCareful_HungPromise":           {nil, both34},

@@ -93,6 +93,12 @@ func (o *operator) work() {
 	check(o.t, o.write(10))
 }
 
+// awaitAll waits for the node that the NameNode has not waited for. What becomes of a harm depends on whether one lags.
+func (o *operator) awaitAll() {
+	o.t.Helper()
+	journalSet{o.t, o.ctx, o.Journals}.written(must(o.writer.LastTxID())(o.t), nodeA, nodeB, nodeC)
+}
+
 func (o *operator) requireAllEdits() {
 	o.t.Helper()
 	for _, path := range o.acknowledged {
@@ -131,7 +137,7 @@ var nextSteps = regexp.MustCompile(`(?m)^  next(?:, on (.*))?:\n((?:      .*\n)+
 // follow types what status says until that finds nothing wrong.
 func (o *operator) follow() {
 	o.t.Helper()
-	for range 7 {
+	for range 10 { // the longest way has seven steps
 		text, ok := o.status()
 		if ok {
 			o.writer, _ = o.roles()

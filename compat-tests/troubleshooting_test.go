@@ -128,13 +128,12 @@ var nights = []night{
 		return o.standbyFails()
 	}},
 	{"snapshots", "", func(o *operator) *hadoop.NameNode {
-		// A node that lags knows of edits that it lacks, which status words differently.
-		journalSet{o.t, o.ctx, o.Journals}.written(must(o.writer.LastTxID())(o.t), nodeB, nodeC)
 		snapshots := o.t.TempDir()
 		for _, j := range o.Journals[1:] {
 			run(o.t, "cp", "-a", j.Edits, filepath.Join(snapshots, j.Name))
 		}
 		o.work()
+		o.awaitAll()
 		for _, n := range o.NameNodes {
 			n.Kill()
 		}
@@ -219,6 +218,7 @@ func TestTroubleshooting(t *testing.T) {
 
 func (o *operator) live(n night) {
 	o.work()
+	o.awaitAll()
 	failed := n.harm(o)
 	if !strings.Contains(failed.FullLog(), n.logged) || !strings.Contains(o.page, n.logged) {
 		o.t.Errorf("the page and the log of %s must have %q:\n%s", failed.ID, n.logged, lastErrors(failed))
@@ -250,6 +250,30 @@ func (o *operator) requireAsOnPage(name string) {
 			return
 		}
 	}
+}
+
+// TestTroubleshooting_LastNodeLagged: if two nodes lose their disks while the third is behind, the commands of status bring the last edits
+// from the NameNode that wrote them to all nodes and to the standby.
+func TestTroubleshooting_LastNodeLagged(t *testing.T) {
+	if control() {
+		t.Skip("Java's node has no such commands")
+	}
+	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+		o := newOperator(t, ctx, site)
+		o.work()
+		o.awaitAll()
+		o.Journals[0].Kill()
+		check(t, o.write(3))
+		for _, n := range o.NameNodes {
+			n.Kill()
+		}
+		o.whileStopped(o.Journals[1:], func(current string) { check(t, os.RemoveAll(filepath.Dir(current))) })
+		check(t, o.Journals[0].Start(ctx))
+		o.follow()
+		must(o.HAAdmin(ctx, "-failover", o.writer.ID, o.standby().ID))(t)
+		o.writer = o.standby()
+		o.requireAllEdits()
+	}, releases(t)...)
 }
 
 // TestTroubleshooting_AllSections: each output of status on the page is that of a night.

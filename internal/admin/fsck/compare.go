@@ -90,10 +90,12 @@ func checkRanges(r *Report, q admin.Quorum, n admin.Node, end storage.TxID) {
 
 // parting returns the first segment, of a or b, that the names of the other one's segments contradict.
 func parting(a, b admin.Node) (at storage.Range, found bool) {
-	all := slices.Compact(slices.SortedFunc(slices.Values(slices.Concat(a.Segments, b.Segments)), storage.CompareRanges))
-	at, _, found = admin.Overlap(all)
+	at, _, found = admin.Overlap(admin.Finalized(withoutCutShort(listedBy(a, b))))
 	for _, pair := range [][2]admin.Node{{a, b}, {b, a}} {
 		n := pair[0]
+		if both, _, twice := admin.Overlap(n.Segments); twice && (!found || both.First < at.First) {
+			at, found = both, true
+		}
 		sure := n.Segment // a later writer may have cut off what that of the segment in progress has not called committed
 		if n.Promised == n.Writer && n.Writer > 0 {
 			sure = max(sure, min(n.Last, n.Committed))

@@ -26,6 +26,8 @@ type plan struct {
 	nodes []Source // the others of this namespace
 	// decided are the finalized segments that other nodes have, or that may be taken from From.
 	decided map[storage.Range][]offer
+	// short are the files, here and on other nodes, that one of decided completes.
+	short map[storage.Range][]offer
 	// rejected are the files of From that may not.
 	rejected Report
 	// tail are the files of known.Tail, the directory's own first.

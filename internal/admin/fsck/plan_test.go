@@ -310,6 +310,29 @@ func TestPlan_Finalized(t *testing.T) {
 	})
 }
 
+// TestPlan_CutShort: a whole segment replaces a shorter finalized one only if it ends just before the next and has the same edits.
+func TestPlan_CutShort(t *testing.T) {
+	const short, long = "1-5 6-9 11+15", "1-5 6-10 11+15"
+	runPlans(t, false, map[string]planCase{
+		"a NameNode's":           {own: short, others: short + "," + short, from: "6-10", want: long, saysNot: "refused"},
+		"another node's":         {own: short, others: long + "," + short, want: long, saysNot: "refused"},
+		"it has the longer":      {own: long, others: short + "," + short, from: "6-10", saysNot: "refused"},
+		"it has neither":         {own: "1-5 11+15", others: long + "," + short, want: long},
+		"only others have gone":  {own: "1-5 6-9", others: short + "," + short, from: "6-10", want: "1-5 6-10"},
+		"a node lags in it":      {own: short, others: short + ", 1-5 6+7", from: "6-10", want: long},
+		"a gap would stay":       {own: "1-5 6-8 11+15", others: "1-5, 1-5", from: "6-9", says: "it overlaps"},
+		"no segment follows":     {own: "1-5 6-9", others: "1-5, 1-5", from: "6-10.", says: "it overlaps"},
+		"a segment is between":   {own: short, others: short + "," + short, from: "6-10 10-10", want: short + " 10-10", says: "it overlaps"},
+		"a damaged one":          {own: short, others: short + "," + short, from: "6-10!7", acceptLoss: true, says: "no source has a whole copy"},
+		"other edits":            {own: short, others: "1-5, 1-5", from: "6-10~8", acceptLoss: true, says: "does not complete"},
+		"than those of a node":   {own: "1-5 11+15", others: short + ", 1-5", from: "6-10~8", says: "does not complete"},
+		"which are not sent":     {own: "1-5 11+15", others: "1-5 6-9?, 1-5", from: "6-10", says: "refused: b: "},
+		"a node's other edits":   {own: short, others: "1-5 6-10~8, 1-5", says: "from txid 6 on it has another history than b"},
+		"whose history is taken": {own: short, others: "1-5 6-10~8 c=10, 1-5", historyOf: "b", want: "wiped 1-5 6-10~8"},
+		"it has both":            {own: short + " 6-10", others: long + "," + long, says: "than its own other segments"},
+	})
+}
+
 // TestPlan_Tail: the segment in progress is filled only from copies of that segment that do not contradict each other. A node gets its vote
 // back with the longest copy that a node has, finalized, and only if it lacks no segment.
 func TestPlan_Tail(t *testing.T) {
@@ -347,8 +370,8 @@ func TestPlan_Tail(t *testing.T) {
 func TestPlan_History(t *testing.T) {
 	const all = "1-5 6-10 11+15"
 	runPlans(t, false, map[string]planCase{
-		"other ranges":                     {own: "1-5 6-9", others: all + "," + all, says: "from txid 6 on it has another history than b"},
-		"other ranges, and earlier edits":  {own: noWriter + "1-5~3 6-9", others: all + "," + all, says: "from txid 1 on"},
+		"other ranges":                     {own: "1-5 6-9 10-10", others: all + "," + all, says: "from txid 6 on it has another history than b"},
+		"other ranges, and earlier edits":  {own: noWriter + "1-5~3 6-9 10-10", others: all + "," + all, says: "from txid 1 on"},
 		"other edits, in doubt":            {own: noWriter + "1-5 6-10~8 11+15~13", others: all + "," + all, says: "from txid 6 on"},
 		"other edits, in no doubt":         {own: "1-5 6-10~8 11+15~13", others: all + ", 1-5~3", saysNot: "refused"},
 		"in a file that is to be replaced": {own: "1-5 6+8~7", others: "1-5 6-10, 1-5 6-10", says: "from txid 6 on"},

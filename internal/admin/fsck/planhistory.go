@@ -79,6 +79,13 @@ func (p *plan) firstContradiction(ctx context.Context) (from storage.TxID, other
 				note(differs.First, n.Address)
 			}
 		}
+		for r := range p.short {
+			long, _ := holdAll(ctx, offers(p.nodes[i])[r])
+			if errors.Is(checkCompletes(ctx, long, p.ownShort(r)), editlog.ErrDiffers) {
+				note(r.First, n.Address)
+			}
+			long.close()
+		}
 		// With only its first transaction a segment may be started again, also in another layout.
 		if writing && (inDoubt || p.supersedes(open) && p.d.last > open.First) {
 			both, _ := holdAll(ctx, []offer{{p.own(), open}, {p.nodes[i], open}})

@@ -46,13 +46,31 @@ func (p *plan) findDecided(ctx context.Context) {
 		if r.Last < oldest && !slices.ContainsFunc(from[r], picked) {
 			continue
 		}
-		if why := checkPutIn(ctx, from[r][0], known, p.committed()); why != nil {
+		with := append(slices.Clone(known), r.Segment())
+		sortSegments(with)
+		beside := storage.WithoutFunc(known, func(s storage.Segment) bool {
+			long, short := completion(with, s)
+			return short && long == r
+		})
+		if why := checkPutIn(ctx, from[r][0], beside, p.committed()); why != nil {
 			p.rejected.addf(from[r][0].String(), Refused, r, "%s is not taken: %v", from[r][0].segment.Name, why)
 			continue
 		}
-		p.decided[r], known = from[r], append(known, r.Segment())
-		sortSegments(known)
+		p.decided[r], known = from[r], with
 	}
+	here := offers(p.own())
+	p.short = map[storage.Range][]offer{}
+	for _, s := range known {
+		if long, ok := completion(known, s); ok {
+			p.short[long] = slices.Concat(p.short[long], here[rangeOf(s)], p.decided[rangeOf(s)])
+			delete(p.decided, rangeOf(s))
+		}
+	}
+}
+
+// ownShort returns the directory's file that the segment r completes, if it has one.
+func (p *plan) ownShort(r storage.Range) []offer {
+	return slices.DeleteFunc(slices.Clone(p.short[r]), func(o offer) bool { return o.String() != p.d.root })
 }
 
 func picked(o offer) bool {
@@ -137,13 +155,15 @@ func (p *plan) fetch(ctx context.Context, m *stopped.Dir, r storage.Range, here 
 		}
 	}
 	write := c.whole(r.Last)
-	switch {
+	switch mismatch := checkCompletes(ctx, all, p.short[r]); {
+	case mismatch != nil:
+		p.refusef(r, "name the NameNode that wrote the next segment with --from; or "+chooseHistory(p.d.root), "%v", mismatch)
 	case c.dispute != nil:
 		p.refusef(r, commandOn("edits diff NODE", p.d.root)+"; if the damaged file is wrong, "+repairWith("--accept-loss", p.d.root),
 			"%v", c.dispute)
 	case write == nil && len(here) > 0:
 		return nil
-	case write == nil && p.AcceptLoss && len(all) > 0:
+	case write == nil && p.AcceptLoss && len(all) > 0 && len(p.short[r]) == 0:
 		return p.install(m, r.Segment(), all.furthest().asItIs)
 	case len(all) == 0:
 		p.refusef(r, "remove the cause, and run the command again", "%v", errors.Join(errs...))
@@ -158,9 +178,17 @@ func (p *plan) fetch(ctx context.Context, m *stopped.Dir, r storage.Range, here 
 	return nil
 }
 
-// install lets a finalized segment replace the one in progress, as a start would after an interruption.
+// install lets a finalized segment replace the one in progress, as a start would after an interruption. A shorter finalized one goes
+// first, when the new file is written: with both a manifest would fail.
 func (p *plan) install(m *stopped.Dir, s storage.Segment, write func(io.Writer) error) error {
-	if err := m.Install(s, write); err != nil {
+	err := m.Install(s, func(w io.Writer) error {
+		err := write(w)
+		if short := p.ownShort(rangeOf(s)); err == nil && len(short) > 0 {
+			return m.RemoveSegment(short[0].segment)
+		}
+		return err
+	})
+	if err != nil {
 		return err
 	}
 	for _, twin := range p.d.Segments {

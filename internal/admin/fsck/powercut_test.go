@@ -100,6 +100,8 @@ func TestRepair_PowerCut(t *testing.T) {
 			Repair{Cluster: cluster}, "votes true, promised 5, writer 0, committed 12, 3 segments" + whole + finalized + " whole: true"},
 		"it went back": {nil,
 			Repair{Cluster: cluster, WentBack: true}, "votes true, promised 5, writer 0, committed 12, 3 segments" + whole + finalized + " whole: true"},
+		"a segment is cut short": {map[string]string{segmentB: remove, storage.FinalizedName(6, 9): segment(6, 4)},
+			Repair{}, "votes true, promised 4, writer 3, committed 12, 3 segments" + whole + segmentOpen + " whole: true"},
 		"it is moved aside": {map[string]string{"VERSION": "", segmentA: remove, segmentB: remove}, Repair{AcceptLoss: true}, "refuses"},
 	} {
 		t.Run(name, func(t *testing.T) {
