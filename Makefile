@@ -43,6 +43,11 @@ CONCURRENT   := ./hadooprpc/... ./jnserver ./jnserver/editscache ./servlet ./syn
   $(addprefix ./internal/security/,access authorize kerberos ssl)
 # And the tests of a journal that do; the others there take minutes under the race detector.
 CONCURRENT_JOURNAL := Unanswered|OwnFiles|HangingDisk|Sync_WriterGoesOn|PurgeIsAnsweredFirst|NodesRepairEachOther|TestRunning
+# These skip themselves under the race detector, as they measure memory or have one goroutine.
+NOT_RACED    := TestAnnouncedMemory TestRepairAndPowerCut TestNightOnAFullDisk TestNightEnds TestDamagedSegments TestEachDamagedByte \
+  TestRepairTable TestEachDamagedByteOfAFile
+# The tests that make long runs under another kernel.
+ELSEWHERE    := ^$$
 
 # The parts of `make long` that scripts/long-compat.sh runs.
 LONG_HADOOP  := $(addprefix long-,claims ha mixed minority upgrade swap secure tail damage outage backup other life)
@@ -111,11 +116,11 @@ test: ## unit tests, crash tests and the simulation's fixed seeds; the longest t
 	$(TEST) ./sim-tests/... | $(REPORT)
 
 test-unit: ## the unit tests, with all of each table (3 min)
-	$(TEST) -p 4 $(UNIT) | $(REPORT)
+	$(TEST) -p 4 -skip '$(ELSEWHERE)' $(UNIT) | $(REPORT)
 	cd internal/tools && $(TEST) ./... | go run ./testreport
 
 test-race: ## the same under the race detector (7 min; needs a C compiler)
-	CGO_ENABLED=1 $(TEST) -race $(UNIT) | $(REPORT)
+	CGO_ENABLED=1 $(TEST) -race -skip '^($(subst $() ,|,$(NOT_RACED)))$$|$(ELSEWHERE)' $(UNIT) | $(REPORT)
 
 test-race-short: ## only the packages whose tests run goroutines side by side (3 min; needs a C compiler)
 	CGO_ENABLED=1 $(TEST) -race -short -p 3 $(CONCURRENT) | $(REPORT)
@@ -278,7 +283,8 @@ long-suites-3.5: ## Hadoop's own tests of 3.5.0
 	$(MAKE) hadoop-suites RELEASE=3.5.0
 
 long-go: ## the unit tests at full size, also under the race detector, and all power cuts
-	$(MAKE) -k test-unit test-race crash
+	$(MAKE) -k test-unit test-race crash ELSEWHERE='/^f2fs$$$$'
+	./scripts/f2fs-test.sh
 	go test -run '^$$' -bench WriterUnderIdleFlood -count 3 ./hadooprpc
 
 long-sim: ## 30,000 simulated histories of whole quorums

@@ -20,14 +20,14 @@ import (
 // cache shows more and a later fsync succeeds. It needs root and the mkfs commands.
 func TestBlockDeviceThatRefusesWrites(t *testing.T) {
 	for i, kind := range vfstest.FileSystems() {
+		if kind.Options == "data=journal" {
+			continue // edits go to the file system's journal first, so the blocks that must refuse are unknown
+		}
 		for _, how := range []struct{ restart, synced bool }{{restart: true}, {}, {synced: true}, {restart: true, synced: true}} {
 			if how.synced != how.restart && i > 0 || raceEnabled && how.synced {
 				continue
 			}
 			t.Run(fmt.Sprintf("%s/restart=%t/O_DSYNC=%t", kind.Name, how.restart, how.synced), func(t *testing.T) {
-				if kind.Options == "data=journal" {
-					t.Skip("edits go to the file system's journal first, whose blocks are unknown")
-				}
 				deviceRefuses(t, vfstest.NewDisk(t, kind), kind, how.restart, how.synced)
 			})
 		}
