@@ -50,7 +50,7 @@ NOT_RACED    := TestAnnouncedMemory TestRepairAndPowerCut TestNightOnAFullDisk T
 ELSEWHERE    := ^$$
 
 # The parts of `make long` that scripts/long-compat.sh runs.
-LONG_HADOOP  := $(addprefix long-,claims ha mixed minority upgrade swap secure tail damage outage backup other life)
+LONG_HADOOP  := $(addprefix long-,claims ha mixed minority upgrade swap secure tail tail-mixed damage outage backup other life)
 
 .PHONY: help build run demo clean install package docker-image docker-prepare docker-up docker-down
 .PHONY: test test-unit test-race test-race-short crash sim sim-faults fuzz crash-long
@@ -257,6 +257,7 @@ long-upgrade: ## upgrades and rollbacks of HDFS
 long-swap: ## nodes that are added, removed, moved, or replaced by the other kind
 long-secure: ## Kerberos and HTTPS, also with Samba as domain controller
 long-tail: ## standbys and observers that read the open segment
+long-tail-mixed: ## the same on quorums of gojn nodes and Java's
 long-damage: ## damaged files, lost disks, recoveries, missing segments, kills
 long-outage: ## outages of HDFS, from which status and fsck lead back
 long-backup: ## backups and restores

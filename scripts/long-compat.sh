@@ -18,6 +18,7 @@ part_of() {
     *Secure* | TestHTTPS_*) echo secure ;;
     TestTroubleshooting* | TestStatus_* | TestFsck_* | TestHA_Promised* | TestHA_GapInEditLog) echo outage ;;
     TestBackup_* | TestRestore_*) echo backup ;;
+    TestTail_MixedQuorum) echo tail-mixed ;;
     *Tail*) echo tail ;;
     TestHA_*) echo ha ;;
     *Damage* | TestWiped_* | TestRecovery_* | TestSync_* | TestKill_* | TestCareful_*) echo damage ;;
