@@ -119,17 +119,15 @@ func (f *fencing) logged() []int {
 
 // requireRefused checks, of a NameNode that has ended, what the nodes and it say of its end: they have refused its
 // write because of its epoch, by their logs from the given lengths on, and so it says itself. It leaves as soon as two
-// have answered, so the call to the third may be cut off; each of the three is asked again, in its name.
+// have answered, so the call to the third may be cut off; each of the three is asked again, in its name. The write can be
+// any call: a NameNode that was stopped in a roll ends over that.
 func (f *fencing) requireRefused(n *hadoop.NameNode, old, promised int64, logged []int) {
 	f.t.Helper()
 	reason := fmt.Sprintf("IPC's epoch %d is less than the last promised epoch %d", old, promised)
 	refused := 0
 	for i, j := range f.Journals {
-		for line := range strings.Lines(j.FullLog()[logged[i]:]) {
-			if strings.Contains(line, reason) && (j.Kind == hadoop.Java || strings.Contains(line, "op=journal ")) {
-				refused++
-				break
-			}
+		if strings.Contains(j.FullLog()[logged[i]:], reason) {
+			refused++
 		}
 	}
 	f.t.Logf("%s: its write was refused by %d nodes: %s", n.ID, refused, reason)
