@@ -170,7 +170,8 @@ func (o options) jobs(ctx context.Context, dir string) ([]job, error) {
 func runAll(ctx context.Context, jobs []job, sideBySide int) ([]string, error) {
 	var (
 		workers  sync.WaitGroup
-		mu       sync.Mutex // of what follows, and of the lines
+		machine  sync.RWMutex // a job that runs alone has it for itself
+		mu       sync.Mutex   // of what follows, and of the lines
 		problems []string
 		failed   error
 	)
@@ -178,7 +179,13 @@ func runAll(ctx context.Context, jobs []job, sideBySide int) ([]string, error) {
 	for range sideBySide {
 		workers.Go(func() {
 			for j := range next {
+				share := machine.RLocker()
+				if j.class.alone {
+					share = &machine
+				}
+				share.Lock()
 				found, line, err := j.check(ctx)
+				share.Unlock()
 				mu.Lock()
 				fmt.Println(line)
 				problems = append(problems, found...)

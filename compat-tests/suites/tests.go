@@ -20,6 +20,7 @@ type testClass struct {
 	name   string // with its package
 	core   bool   // -core runs it
 	kill   bool   // its nodes are ended by SIGKILL
+	alone  bool   // no other class runs beside it
 	budget time.Duration
 	// skip are methods that are not run, and flaky those that get a second attempt, each with the reason.
 	skip, flaky map[string]string
@@ -92,12 +93,14 @@ func (c *testClass) set(word string) error {
 		c.core = true
 	case word == "kill":
 		c.kill = true
+	case word == "alone":
+		c.alone = true
 	case isBudget:
 		n, err := strconv.Atoi(seconds)
 		c.budget = time.Duration(n) * time.Second
 		return err
 	default:
-		return fmt.Errorf("%q is none of core, kill, budget=seconds", word)
+		return fmt.Errorf("%q is none of core, kill, alone, budget=seconds", word)
 	}
 	return nil
 }

@@ -99,12 +99,13 @@ func environment() []string {
 var (
 	skipLine   = regexp.MustCompile(`(?m)^ *(--- SKIP: \S+|SKIPPED\b.*|testing: warning: no tests to run)`)
 	failLine   = regexp.MustCompile(`(?m)^(--- FAIL: \S+)`)
+	suiteLine  = regexp.MustCompile(`(?m)^  (\d+\.[\d.]+ Test[\w#]+)`)
 	repeatLine = regexp.MustCompile(`(?m)^(.* passed at the second attempt)`)
 )
 
 // judge reads the output of a part.
 func judge(output string, success bool) (o outcome, remarks []string) {
-	for _, pattern := range []*regexp.Regexp{failLine, skipLine, repeatLine} {
+	for _, pattern := range []*regexp.Regexp{failLine, suiteLine, skipLine, repeatLine} {
 		for _, m := range pattern.FindAllStringSubmatch(output, -1) {
 			if remark := strings.ReplaceAll(m[1], "`", "'"); !slices.Contains(remarks, remark) {
 				remarks = append(remarks, remark)
