@@ -298,11 +298,17 @@ long-worlds: ## every order of the calls in most small worlds
 	go test ./sim-tests/smallworlds -v -timeout 45m -count 1 -worlds.all -skip '/^rivals'
 
 long-rivals: ## every order of the calls in the small worlds of two rival recoveries
-	go test ./sim-tests/smallworlds -v -timeout 45m -count 1 -worlds.all -run '/^rivals'
+	go test ./sim-tests/smallworlds -v -timeout 45m -count 1 -worlds.all -run '/^rivals' -skip '/-[23]$$'
+
+long-rivals-rest: ## the rest of those worlds, in which a first transaction is damaged
+	go test ./sim-tests/smallworlds -v -timeout 45m -count 1 -worlds.all -run '/^rivals.*-[23]$$'
 
 # MUTANTS='-resume -quick -only REGEXP' is for writing tests against the survivors.
-long-mutants-core: ## mutants of the core's rules: each fails a test or is listed as equivalent
-	go run -C internal/tools ./mutants -gremlins $(GREMLINS) -only '^internal/core/' $(MUTANTS)
+long-mutants-journal: ## mutants of a journal's rules: each fails a test or is listed as equivalent
+	go run -C internal/tools ./mutants -gremlins $(GREMLINS) -only '^internal/core/journal/' $(MUTANTS)
+
+long-mutants-storage: ## mutants of the rules of its directory
+	go run -C internal/tools ./mutants -gremlins $(GREMLINS) -only '^internal/core/storage/' $(MUTANTS)
 
 long-mutants-other: ## mutants of the rules between nodes, of repairs and of fsck
 	go run -C internal/tools ./mutants -gremlins $(GREMLINS) -only '^internal/(cluster|addition|admin)/' $(MUTANTS)

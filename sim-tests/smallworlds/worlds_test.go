@@ -41,7 +41,8 @@ var worlds = []*world{
 		rows: table("g?~", false), sample: []string{"g~g g-- g--"},
 	},
 	{name: "rivals-first-damaged-1", lastCalls: [2]kind{finalize, finalize}, rows: firstDamaged[:len(firstDamaged)/2]},
-	{name: "rivals-first-damaged-2", lastCalls: [2]kind{finalize, finalize}, rows: firstDamaged[len(firstDamaged)/2:]},
+	{name: "rivals-first-damaged-2", lastCalls: [2]kind{finalize, finalize}, rows: firstDamaged[len(firstDamaged)/2 : len(firstDamaged)*3/4]},
+	{name: "rivals-first-damaged-3", lastCalls: [2]kind{finalize, finalize}, rows: firstDamaged[len(firstDamaged)*3/4:]},
 	{
 		// A frame of which nothing is left needs the proofs of a repair.
 		name: "overwritten", lastCalls: [2]kind{finalize}, idleRepairs: true,
@@ -149,7 +150,7 @@ var worlds = []*world{
 	},
 }
 
-// firstDamaged are most rows of the table. Each half has a processor.
+// firstDamaged are most rows of the table. Three worlds share them, as a world has one processor. The later rows take longer.
 var firstDamaged = table("g?~", true)
 
 // tornAfterTheAnswer are rows in which each copy of an acknowledged batch looks torn, and something else shows that it was written.
