@@ -1,6 +1,7 @@
 package jnserver_test
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 	"testing"
@@ -55,5 +56,21 @@ func TestParticipationEvents(t *testing.T) {
 	want("another writer", "none: epoch 2 was promised")
 	if p := n.Health()[0].Participation; p.Writing || p.Reason != "epoch 2 was promised" {
 		t.Errorf("%+v", p)
+	}
+}
+
+// TestNoPartWithoutAFormat: a call that finds the directory emptied gives the open segment up, which can take no more edits.
+func TestNoPartWithoutAFormat(t *testing.T) {
+	mem := vfs.NewMem()
+	n := newNode(t, newConfig(mem, noFetch))
+	c := nameNode(t, newClient(t, n), "ns1")
+	_, _, _ = c.format(false, nil), c.newEpoch(1, nil), c.start(1, 1)
+	root := n.Journals()[0].Snapshot().Root
+	if err := errors.Join(mem.RemoveAll(root+"/current"), mem.RemoveAll(root+"/in_use.lock")); err != nil || !n.Health()[0].Participation.Writing {
+		t.Fatalf("%v, %+v", err, n.Health())
+	}
+	_ = c.newEpoch(2, nil)
+	if h := n.Health()[0]; h.Formatted || h.Participation.Writing || h.Participation.Reason == "" {
+		t.Errorf("%+v", h)
 	}
 }

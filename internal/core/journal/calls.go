@@ -80,7 +80,11 @@ func (j *Journal) ensureLoaded() error {
 		j.abortSegment(err.Error())
 		return err
 	}
-	if j.loaded || j.dir.State() != storage.Normal {
+	if j.loaded {
+		return nil
+	}
+	if j.dir.State() != storage.Normal {
+		j.abortSegment("its directory is not formatted or cannot be read")
 		return nil
 	}
 	return j.reload()
