@@ -74,7 +74,7 @@ func (v sight) formatted(s *Status) cause {
 	}
 	plan := quorum.PlanLikelyUndo(keepers)
 	var text string
-	switch written := v.now.Count(func(n Node) bool { return n.Health != nil && n.Health.Replaced != nil && n.Writer > 0 }) > 0; {
+	switch {
 	case len(plan.Left) > 0:
 		text = fmt.Sprintf("the format is undone on %s; %s %s left", list(plan.Done), list(plan.Left), english.PluralWord(len(plan.Left), "is", "are"))
 		if v.now.Count(func(n Node) bool {
@@ -84,7 +84,7 @@ func (v sight) formatted(s *Status) cause {
 		}
 	case s.Replaced == nil:
 		return cause{}
-	case written && v.otherCluster().text == "":
+	case v.writtenSinceFormat() && v.otherCluster().text == "":
 		s.Notes = append(s.Notes, s.Replaced.String()+"; 'journalnode undo-format' can bring them back")
 		return cause{}
 	case plan.Copy != "":
@@ -97,6 +97,14 @@ func (v sight) formatted(s *Status) cause {
 		return cause{text, v.stepsForNodes(*s, s.Nodes)}
 	}
 	return cause{text, v.stepsForUndo(plan)}
+}
+
+// writtenSinceFormat reports whether a writer has come after the last format. A node with a copy and a writer does not prove that if a
+// majority is as the format has left it: that node has missed the format, and its copy is from an earlier one.
+func (v sight) writtenSinceFormat() bool {
+	hasCopy := func(n Node) bool { return n.Health != nil && n.Health.Replaced != nil }
+	return v.now.Count(func(n Node) bool { return hasCopy(n) && n.Writer > 0 }) > 0 &&
+		v.now.Count(func(n Node) bool { return hasCopy(n) && n.Standing() == quorum.Blank && n.Last == 0 }) < v.now.Majority()
 }
 
 // allWiped is the loss of each directory that has had a writer. The nodes may have fetched the finalized segments from each other.

@@ -37,9 +37,10 @@ func TestCauses(t *testing.T) {
 	}
 	purged := on("123", func(n *Node) { n.Segments = n.Segments[1:] })
 	format := &servlet.Format{User: "ann", Client: "10.0.0.9", ClusterID: "CID-1", LastTxID: 99}
-	formatted := on("123", func(n *Node) {
+	blank := func(n *Node) {
 		n.Health, n.Namespace, n.Writer, n.Writing, n.Segments, n.Segment, n.Last = &servlet.JournalHealth{Replaced: format}, Namespace{8, "CID-2"}, 0, WritingNo, nil, 0, 0
-	})
+	}
+	formatted := on("123", blank)
 	asks := servlet.JournalHealth{AskedForPurged: []servlet.PurgedRequest{{Client: "10.0.0.2", From: 3}}}
 	type changes = []func(*sight)
 	for name, c := range map[string]struct {
@@ -86,6 +87,8 @@ func TestCauses(t *testing.T) {
 			"nn2 needs the edits from txid 3 on, but those before 6 are purged", "host2 hdfs namenode -bootstrapStandby"},
 		"stale and dead":  {pair(active, down), changes{purged, health("1", asks)}, "nn2 needs the edits from txid 3 on", "host2 hdfs namenode -bootstrapStandby"},
 		"format":          {pair(down, down), changes{formatted}, "ann at 10.0.0.9 formatted the journal", "undo-format"},
+		"format, missed by a node with an older copy": {pair(down, down), changes{health("3", servlet.JournalHealth{Replaced: format}),
+			on("12", blank)}, "formatted the journal", "undo-format"},
 		"format, written": {pair(down, standby), changes{formatted, on("123", func(n *Node) { n.Writer = 1 })}, "formatted the journal", "undo-format"},
 	} {
 		q := working(3)
