@@ -70,10 +70,11 @@ func (o *night) followNext() string {
 
 // mayHaveLostEdits reports whether a transaction has no good copy, or the nodes cannot rule that out.
 func (o *night) mayHaveLostEdits() bool {
-	return o.firstLost() > 0 || o.ledger.imageTxID() > 0 && o.hasHole() || !o.undamaged() || !slices.ContainsFunc(o.nodes[:o.size], func(n *node) bool { return n.contents().Writer > 0 })
+	return o.firstLost() > 0 || o.hasHole() || !o.undamaged() || !slices.ContainsFunc(o.nodes[:o.size], func(n *node) bool { return n.contents().Writer > 0 })
 }
 
-// hasHole reports whether each node lacks a segment after an older one. status cannot know that no NameNode needs it.
+// hasHole reports whether each node lacks a finalized segment after an older one. status cannot know that no NameNode needs it. A copy
+// that is still in progress does not count: its node has missed the recovery, which may have chosen other edits.
 func (o *night) hasHole() bool {
 	ends := map[storage.TxID]bool{}
 	var firsts []storage.TxID
@@ -241,7 +242,7 @@ func (o *night) giveUpAndVote(n *node, note string, acceptLoss bool) error {
 	last, _ := strconv.ParseInt(found[1], 10, 64)
 	log := o.ledger.before(math.MaxInt64)
 	if lost := o.firstLost(); log.entries[last+1].bytes != nil {
-		if lost > last+1 || lost == 0 && last >= log.image {
+		if lost > max(last, log.image)+1 || lost == 0 && last >= log.image {
 			return fmt.Errorf("it gives up txid %d, which a node has", last+1)
 		}
 		if log.segments[log.entries[last+1].segment] > 0 && log.entries[last+1].segment <= last || last < log.image {

@@ -9,6 +9,7 @@ import (
 	"os"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -213,6 +214,9 @@ func (o *night) checkAgreement() {
 		if h.Replaced == nil { // else the headline is the format
 			answers = append(answers, regexp.MustCompile(`Takes part in the quorum|Ready for a NameNode`).Match(page))
 		}
+		if remembersMore(q.Reason, s) {
+			answers = answers[1:]
+		}
 		if slices.Contains(answers, !q.InQuorum) {
 			o.fail(ruleAgree, "of %s, status, /in-quorum, the metric and the page say %v: %q, %q", history.Host(id), answers, seen.Problems, q.Reason)
 		}
@@ -224,4 +228,16 @@ func (o *night) checkAgreement() {
 			o.count("night: the reports agree on " + string(f.Kind))
 		}
 	}
+}
+
+var behind = regexp.MustCompile(`is behind, at txid \d+ of (\d+)`)
+
+// remembersMore reports whether a node knows that it lacks a transaction which no node shows any more. status cannot know that.
+func remembersMore(reason string, s admin.Status) bool {
+	found := behind.FindStringSubmatch(reason)
+	if found == nil {
+		return false
+	}
+	last, _ := strconv.ParseInt(found[1], 10, 64)
+	return !slices.ContainsFunc(s.Nodes, func(n admin.NodeStatus) bool { return int64(n.Last) >= last })
 }
