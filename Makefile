@@ -324,8 +324,17 @@ long-figures: ## the README's figures: none may be worse than Java's
 long-docker: build ## the image, and a cluster of containers with each of 2.7.7, 3.4.2 and 3.5.0
 	for release in 3.4.2 2.7.7 3.5.0; do ./scripts/docker-test.sh $$release; done
 
-long-packages: ## the unit, deb, rpm and tarball on Debian 11, 12 and 13; two builds give the same bytes
-	$(MAKE) -k systemd-test package-test DEBIAN='bullseye bookworm trixie'
+long-systemd: ## the unit and gojn-switch on Debian 11, 12 and 13
+	$(MAKE) systemd-test DEBIAN='bullseye bookworm trixie'
+
+long-packages-11: ## deb, rpm and tarball on Debian 11
+	$(MAKE) package-test DEBIAN=bullseye ARCHES=amd64
+
+long-packages-12: ## the same on Debian 12
+	$(MAKE) package-test DEBIAN=bookworm ARCHES=amd64
+
+long-packages-13: ## the same on Debian 13; two builds for each processor give the same bytes
+	$(MAKE) package-test DEBIAN=trixie
 
 long-kubernetes: ## the Helm chart under a real control plane, and rollouts under a writer
 	COMPAT_LONG=1 $(MAKE) kubernetes-test

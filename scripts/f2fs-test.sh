@@ -1,13 +1,7 @@
 #!/usr/bin/env bash
-# Runs the tests on f2fs, which many kernels lack, in Debian's User-mode Linux. That kernel is a process without a network, and sees this
-# machine's files read-only.
+# Runs the tests on f2fs, which many kernels lack, in User-mode Linux. That sees this machine's files read-only.
 set -euo pipefail
 cd "$(dirname "$0")/.."
-
-if ! command -v linux.uml >/dev/null || ! command -v modprobe >/dev/null; then
-  apt-get update -q
-  DEBIAN_FRONTEND=noninteractive apt-get install -yq --no-install-recommends user-mode-linux kmod
-fi
 
 dir=$(mktemp -d)
 trap 'rm -rf "$dir"' EXIT
@@ -25,7 +19,5 @@ sleep 60
 END
 chmod +x "$dir/init"
 
-# At its end that kernel signals its whole process group, so it gets a session of its own.
-setsid --wait timeout -s KILL 300 linux.uml mem=1G rootfstype=hostfs ro init="$dir/init" con=null con0=null,fd:1 quiet uml_dir="$dir" \
-  </dev/null 2>&1 | tr -d '\r' | tee "$dir/output" || true
+./scripts/user-mode-linux.sh ro init="$dir/init" | tee "$dir/output"
 grep -q '^f2fs is in order$' "$dir/output"

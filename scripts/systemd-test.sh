@@ -18,17 +18,31 @@ comes_up() {
   expect "it is the user's process" "hdfs hdfs" inside stat -c '%U %G' "/proc/$(pid)"
   expect "in the group hadoop, too" "*[[:space:]]$(inside getent group hadoop | cut -d: -f3) *" inside grep ^Groups "/proc/$(pid)/status"
   expect "it has no capabilities" "0000000000000000" inside awk '/^CapBnd/ {print $2}' "/proc/$(pid)/status"
-  if may_raise_limits; then
-    expect "its descriptors" "131072" inside awk '/Max open files/ {print $5}' "/proc/$(pid)/limits"
-    expect "it is spared by the kernel" "-900" inside cat "/proc/$(pid)/oom_score_adj"
-  else
-    echo "SKIPPED its limits: root has no CAP_SYS_RESOURCE here"
-  fi
   expect "/health is 200" "HTTP/1.? 200*" ask 8480 /health
   expect "the RPC port answers" "*Hadoop IPC port*" ask 8485 /
   expect "the command finds it well" "*in order*" inside journalnode health --config /etc/hadoop/conf
 }
-may_raise_limits() { (($((16#$(awk '/^CapBnd/ {print $2}' /proc/self/status))) >> 24 & 1)); }
+
+# limits: systemd can raise them only with CAP_SYS_RESOURCE, which root lacks in many containers. So the system boots once under a kernel of its own.
+limits() {
+  power_off
+  cat >"$work/root/etc/systemd/system/limits.service" <<END
+[Unit]
+Requires=$unit.service
+After=$unit.service
+SuccessAction=poweroff-immediate
+FailureAction=poweroff-immediate
+[Service]
+Type=oneshot
+ExecStart=/bin/sh -c 'cd /proc/\$\$(systemctl show -P MainPID $unit) && cat comm limits oom_score_adj >/limits'
+END
+  ./scripts/user-mode-linux.sh rw rootflags="$work/root" init=/lib/systemd/systemd systemd.unit=limits.service >"$work/console"
+  [ -e "$work/root/limits" ] || cat "$work/console"
+  expect "its descriptors" "journalnode*Max open files +( )131072 +( )131072 *" cat "$work/root/limits"
+  expect "it is spared by the kernel" "-900" tail -n 1 "$work/root/limits"
+  rm -f "$work/root/limits" "$work/root/etc/systemd/system/limits.service"
+  boot "${booted_with[@]}"
+}
 
 stops() {
   local before
@@ -408,6 +422,7 @@ for release in "${@:-bookworm}"; do
   began=$SECONDS
   if boot "$release"; then
     comes_up
+    limits
     stops
     reloads
     as_219
