@@ -72,7 +72,8 @@ func startMock(t *testing.T, byUDP, byTCP int32) *mockKDC {
 				return
 			}
 			if m.tcp.Add(1); byTCP != silent {
-				_, _ = c.Write(append(binary.BigEndian.AppendUint32(nil, uint32(len(answer(byTCP)))), answer(byTCP)...))
+				b := answer(byTCP) // its length depends on the time in it
+				_, _ = c.Write(append(binary.BigEndian.AppendUint32(nil, uint32(len(b))), b...))
 			}
 			_, _ = io.Copy(io.Discard, c)
 			_ = c.Close()
