@@ -49,8 +49,8 @@ func (p *plan) findDecided(ctx context.Context) {
 		with := append(slices.Clone(known), r.Segment())
 		sortSegments(with)
 		beside := storage.WithoutFunc(known, func(s storage.Segment) bool {
-			long, short := completion(with, s)
-			return short && long == r
+			_, short := completion(with, s)
+			return short
 		})
 		if why := checkPutIn(ctx, from[r][0], beside, p.committed()); why != nil {
 			p.rejected.addf(from[r][0].String(), Refused, r, "%s is not taken: %v", from[r][0].segment.Name, why)
