@@ -208,10 +208,10 @@ hadoop-suites-ci: ## a quick part of it: the core classes of 3.4.2 and 2.7.7, an
 docker-test: ## test the image and a cluster of containers with Hadoop RELEASE; starts an engine if there is none (3 min; root)
 	@./scripts/docker-test.sh '$(RELEASE)'
 
-systemd-test: ## the unit file in a booted Debian (2 min; root; DEBIAN='bullseye bookworm trixie')
+systemd-test: ## the unit file in a booted Debian (4 min; root; DEBIAN='bullseye bookworm trixie')
 	./scripts/systemd-test.sh $(DEBIAN)
 
-package-test: ## deb, rpm and tarball of the last commit, installed, upgraded and removed there (7 min; root; DEBIAN=, ARCHES=)
+package-test: ## deb, rpm and tarball of the last commit, installed, upgraded and removed there (17 min; root; DEBIAN=, ARCHES=)
 	ARCHES='$(ARCHES)' ./scripts/package-test.sh $(DEBIAN)
 
 switch-test: hadoop-tools ## the manual's way from Java's service to gojn and back, there, under a NameNode that writes (3 min; root, JDK 17, Maven)
