@@ -144,24 +144,26 @@ func TestFatalFailsAllCalls(t *testing.T) {
 
 // TestAbandonedCall: a late response to a call whose context has ended does not disturb later calls.
 func TestAbandonedCall(t *testing.T) {
-	g := newGate()
-	s := serverOf(map[string]handler{"hang": g.handle, "echo": echo})
-	c := rpctest.New(t, s, testClient)
-	ctx, cancel := context.WithCancel(context.Background())
-	done := make(chan error, 1)
-	go func() { done <- c.Call(ctx, "hang", &request{Protocol: proto.String("")}, &response{}) }()
-	receive(t, g.entered, "call at the gate")
-	cancel()
-	if err := receive(t, done, "end of the call"); !errors.Is(err, context.Canceled) {
-		t.Errorf("got %v", err)
-	}
-	close(g.open)
-	waitFor(t, func() bool { return s.Stats().Running == 0 })
-	for range 3 {
-		if _, err := call(c, "echo", "x"); err != nil {
-			t.Error(err)
+	synctest.Test(t, func(t *testing.T) {
+		g := newGate()
+		c := rpctest.New(t, serverOf(map[string]handler{"hang": g.handle, "echo": echo}), testClient)
+		ctx, cancel := context.WithCancel(context.Background())
+		done := make(chan error, 1)
+		go func() { done <- c.Call(ctx, "hang", &request{Protocol: proto.String("")}, &response{}) }()
+		receive(t, g.entered, "call at the gate")
+		synctest.Wait() // the server can have the request before the client's write returns, and until then cancel ends the connection
+		cancel()
+		if err := receive(t, done, "end of the call"); !errors.Is(err, context.Canceled) {
+			t.Errorf("got %v", err)
 		}
-	}
+		close(g.open)
+		synctest.Wait()
+		for range 3 {
+			if _, err := call(c, "echo", "x"); err != nil {
+				t.Error(err)
+			}
+		}
+	})
 }
 
 // TestPings: after PingInterval of silence with a call under way, and only then (ipc.ping.interval).
