@@ -34,16 +34,12 @@ func parseResults(text string) ([]result, error) {
 	return results, nil
 }
 
-// failures divides failed methods into those that get a second attempt and others. A class that fails as a whole gets none.
-func (c testClass) failures(results []result) (again, final []result) {
+// failures returns the results of the methods and classes that have failed.
+func failures(results []result) (failed []result) {
 	for _, r := range results {
-		switch {
-		case r.outcome != "fail":
-		case !strings.HasPrefix(r.method, "(") && c.flaky[r.function()] != "":
-			again = append(again, r)
-		default:
-			final = append(final, r)
+		if r.outcome == "fail" {
+			failed = append(failed, r)
 		}
 	}
-	return again, final
+	return failed
 }

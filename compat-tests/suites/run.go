@@ -10,7 +10,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"runtime"
-	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -47,21 +46,7 @@ func (j job) check(ctx context.Context) (problems []string, line string, err err
 		return problems, fmt.Sprintf("%4.0fs %s with the fault %s: %d not found", time.Since(start).Seconds(), label, j.fault.name,
 			len(problems)), nil
 	}
-	again, failed := j.class.failures(results)
-	for _, r := range again {
-		k := j
-		k.methods, k.dir = []string{r.function()}, j.dir+"-"+r.function()
-		second, problem, err := k.run(ctx)
-		if err != nil {
-			return nil, label + ": " + err.Error(), err
-		}
-		if problem != "" || slices.ContainsFunc(second, func(r result) bool { return r.outcome == "fail" }) {
-			failed = append(failed, r)
-		} else {
-			fmt.Printf("%s passed at the second attempt. At first %s\n", label, r)
-		}
-	}
-	for _, r := range failed {
+	for _, r := range failures(results) {
 		problems = append(problems, fmt.Sprintf("%s %s [%s]", j.install.release.Version, r, j.dir))
 	}
 	if nodes, _ := filepath.Glob(filepath.Join(j.dir, "nodes", "*")); len(nodes) == 0 && problem == "" {

@@ -22,8 +22,7 @@ type testClass struct {
 	kill   bool   // its nodes are ended by SIGKILL
 	alone  bool   // no other class runs beside it
 	budget time.Duration
-	// skip are methods that are not run, and flaky those that get a second attempt, each with the reason.
-	skip, flaky map[string]string
+	skip   map[string]string // the methods that are not run, each with the reason
 }
 
 // simple is the name without its package.
@@ -43,7 +42,7 @@ func testsOf(version string) ([]testClass, error) {
 	return classes, nil
 }
 
-// parseTests reads lines "class word...", each followed by indented lines "skip method: reason" or "flaky method: reason".
+// parseTests reads lines "class word...", each followed by indented lines "skip method: reason".
 func parseTests(text string) ([]testClass, error) {
 	var classes []testClass
 	for n, line := range strings.Split(text, "\n") {
@@ -55,7 +54,7 @@ func parseTests(text string) ([]testClass, error) {
 		if strings.HasPrefix(line, "\t") {
 			err = addMethod(classes, line)
 		} else {
-			c := testClass{name: words[0], budget: usualBudget, skip: make(map[string]string), flaky: make(map[string]string)}
+			c := testClass{name: words[0], budget: usualBudget, skip: make(map[string]string)}
 			for _, word := range words[1:] {
 				err = errors.Join(err, c.set(word))
 			}
@@ -72,17 +71,10 @@ func parseTests(text string) ([]testClass, error) {
 func addMethod(classes []testClass, line string) error {
 	method, reason, _ := strings.Cut(strings.TrimSpace(line), ": ")
 	kind, method, _ := strings.Cut(method, " ")
-	if len(classes) == 0 || method == "" || reason == "" {
-		return errors.New("not \"skip method: reason\" or \"flaky method: reason\" after a class")
+	if len(classes) == 0 || kind != "skip" || method == "" || reason == "" {
+		return errors.New("not \"skip method: reason\" after a class")
 	}
-	switch c := classes[len(classes)-1]; kind {
-	case "skip":
-		c.skip[method] = reason
-	case "flaky":
-		c.flaky[method] = reason
-	default:
-		return fmt.Errorf("%q is neither skip nor flaky", kind)
-	}
+	classes[len(classes)-1].skip[method] = reason
 	return nil
 }
 

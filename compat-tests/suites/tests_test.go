@@ -30,12 +30,12 @@ func TestLists(t *testing.T) {
 
 // TestParseTests: a line that is not understood is an error, not a class without its rules.
 func TestParseTests(t *testing.T) {
-	classes, err := parseTests("# comment\n\na.TestA core kill alone budget=30\n\tskip x: why\n\tflaky y: why: this\na.TestB\n")
+	classes, err := parseTests("# comment\n\na.TestA core kill alone budget=30\n\tskip x: why\n\tskip y: why: this\na.TestB\n")
 	if err != nil || len(classes) != 2 {
 		t.Fatalf("%v, %v", classes, err)
 	}
 	a, b := classes[0], classes[1]
-	if !a.core || !a.kill || !a.alone || a.budget != 30*time.Second || a.skip["x"] != "why" || a.flaky["y"] != "why: this" {
+	if !a.core || !a.kill || !a.alone || a.budget != 30*time.Second || a.skip["x"] != "why" || a.skip["y"] != "why: this" {
 		t.Errorf("%+v", a)
 	}
 	if b.simple() != "TestB" || b.core || b.alone || b.budget != usualBudget {

@@ -78,9 +78,10 @@ func (p project) records(patterns ...string) {
 
 func TestGoesOnAfterAFix(t *testing.T) {
 	t.Setenv("TESTS", "fewer")
-	p := newProject(t, "echo '--- FAIL: TestX (0.1s)'; echo '  3.5.0 TestY#testZ: timed out'; false")
+	p := newProject(t, "echo '--- FAIL: TestX (0.1s)'; echo '    --- FAIL: TestX/y (0.1s)'; echo '  3.5.0 TestY#testZ: timed out'; false")
 	p.runs("good fixed last", false)
 	p.records(`2 of 3 parts`, `\| fixed \| the second \| failed \| [0-9a-f]{8} \| 20\d\d-\d\d-\d\d \| 1 \|`, "- fixed: `--- FAIL: TestX`")
+	p.records("- fixed: `--- FAIL: TestX/y`")
 	p.records("- fixed: `3.5.0 TestY#testZ`")
 	p.commit() // only the record
 	p.write("script", "true")

@@ -30,7 +30,7 @@ type result struct {
 	outcome      outcome
 	commit, date string
 	minutes      int
-	remarks      []string // the tests that have failed, were skipped or were repeated
+	remarks      []string // the tests that have failed or were skipped
 }
 
 // results are by the part's name.
@@ -123,7 +123,7 @@ func page(parts []part, all results) string {
 	text := fmt.Sprintf("%s**%d of %d parts have passed.**\n\n| part | what it runs | result | commit | date | minutes |\n"+
 		"| --- | --- | --- | --- | --- | ---: |\n%s", intro, good, len(parts), &rows)
 	if remarks.Len() > 0 {
-		text += "\n## Tests that failed, were skipped or were repeated\n\n" + remarks.String()
+		text += "\n## Tests that failed or were skipped\n\n" + remarks.String()
 	}
 	return text
 }

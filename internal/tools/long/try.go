@@ -97,15 +97,14 @@ func environment() []string {
 
 // These are the lines of go test, of testreport, of the scripts and of Hadoop's suites.
 var (
-	skipLine   = regexp.MustCompile(`(?m)^ *(--- SKIP: \S+|SKIPPED\b.*|testing: warning: no tests to run)`)
-	failLine   = regexp.MustCompile(`(?m)^(--- FAIL: \S+)`)
-	suiteLine  = regexp.MustCompile(`(?m)^  (\d+\.[\d.]+ Test[\w#]+)`)
-	repeatLine = regexp.MustCompile(`(?m)^(.* passed at the second attempt)`)
+	skipLine  = regexp.MustCompile(`(?m)^ *(--- SKIP: \S+|SKIPPED\b.*|testing: warning: no tests to run)`)
+	failLine  = regexp.MustCompile(`(?m)^ *(--- FAIL: \S+)`)
+	suiteLine = regexp.MustCompile(`(?m)^  (\d+\.[\d.]+ Test[\w#]+)`)
 )
 
 // judge reads the output of a part.
 func judge(output string, success bool) (o outcome, remarks []string) {
-	for _, pattern := range []*regexp.Regexp{failLine, suiteLine, skipLine, repeatLine} {
+	for _, pattern := range []*regexp.Regexp{failLine, suiteLine, skipLine} {
 		for _, m := range pattern.FindAllStringSubmatch(output, -1) {
 			if remark := strings.ReplaceAll(m[1], "`", "'"); !slices.Contains(remarks, remark) {
 				remarks = append(remarks, remark)
