@@ -12,6 +12,7 @@ import (
 var ownNames = []string{
 	"gojn.reserve",                             // space for promises on a full disk; it stays
 	"gojn.vote",                                // of a node that was wiped; says nothing beside a writer's epoch
+	"gojn.next/",                               // files for the next segment
 	"edits.sync/",                              // segments on their way from other nodes; also of Java's 3.x
 	"formatted.tmp/",                           // what a format puts in the place of current/
 	"gojn.replaced.1/",                         // a copy that a format keeps, half made or half deleted
@@ -23,7 +24,8 @@ var ownNames = []string{
 	"current/last-writer-epoch.tmp",            // as Java
 	"current/paxos/4.tmp",                      // as Java
 	"current/paxos/7.tmp",                      // of a record that is not there
-	"current/" + inProgress4 + ".renewed",      // a copy of what the medium has
+	"current/" + inProgress4 + ".renewed",      // a copy of a segment, as releases up to 1.0.0 name it
+	"current/gojn.renewed",                     // the same today
 	"current/" + inProgress4 + ".epoch=1.part", // a download that goes on
 	"current/" + inProgress4 + ".epoch=1",      // a download without a record, as Java
 	"current/" + inProgress1 + ".renewed",      // of a segment that is finalized

@@ -96,7 +96,7 @@ func TestSkippedSyncMustRun(t *testing.T) {
 var knownHarmless = func() map[string]string {
 	const ours = "what a node of ours has finalized was durable before; for Java's, which was not, storage has " +
 		"TestUnsyncedSegmentIsWrittenFirst"
-	const copied = "syncdir Files.SyncCurrent < Dir.change < Dir.changeSynced < Dir.change < Dir.replaceByCopy < Dir.rewrite < Dir.Scan < "
+	const copied = "syncdir Files.SyncCurrent < Dir.change < Dir.changeSynced < Dir.change < Dir.EndRewrite < Dir.rewrite < Dir.Scan < "
 	const download = "sync writeDurably < Dir.rewriteInPlace < Dir.CompleteAccept < "
 	const ofCopy = "it is for the copy that a format keeps, which the model does not have; formatcopy has TestExchangeCut"
 	const format = " < Dir.format < Dir.formatAs < Dir.FormatBy < Journal.Format"

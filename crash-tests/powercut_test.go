@@ -210,7 +210,7 @@ func (w *world) lookOn() error {
 	if !snapshot.Formatted() {
 		return nil
 	}
-	m, err := w.j.EditLogManifest(0, true)
+	m, err := w.j.EditLogManifest(0, !w.slow || snapshot.Highest > 0) // or the reader would wait
 	if err != nil {
 		return fmt.Errorf("getEditLogManifest: %w", err)
 	}

@@ -26,6 +26,8 @@ func reserving() []scenario {
 func full(n int) step {
 	return step{"the disk is full", func(w *world) error {
 		w.fs.full = n
+		w.j.FreeKept() // the prepared segment
+		w.j.FreeKept() // and epoch, which need no room
 		return nil
 	}}
 }

@@ -141,5 +141,8 @@ var servants = []string{"Access", "Copies", "Draft", "Files", "Guard", "MkdirDur
 
 func exported(name string) bool {
 	of, _, _ := strings.Cut(name, ".")
+	if of == "Rewrite" || name == "Dir.EndRewrite" { // steps of Dir.Scan, whose caller says what they are for
+		return false
+	}
 	return name != "" && !helperPackage(of) && !slices.Contains(servants, of) && unicode.IsUpper(rune(name[strings.LastIndexByte(name, '.')+1]))
 }

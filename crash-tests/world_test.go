@@ -29,21 +29,24 @@ var nsInfo = storage.StorageInfo{
 // answered. Each of its methods makes one RPC, tells the model what is asked before and what was answered after, and
 // returns the answer's error. A world belongs to one goroutine.
 type world struct {
-	damaged storage.TxID   // the finalized segment in which a step has changed a bit
-	holder  *quorum.Holder // the other node's copy for a repair
-	fs      *process       // around what newWorld was given
-	j       *journal.Journal
-	model   *model
-	synced  bool // dfs.namenode.edits.noeditlogchannelflush
-	reserve reserve.Size
-	epoch   storage.Epoch
-	serial  int64
-	tell    storage.TxID // the committed txid that the next requests carry; 0: none
-	peer    []byte       // the segment that another node offers in acceptRecovery
-	purgeOK bool         // the last purge could remove all that it wanted to
-	later   bool         // what belongs into the background waits
-	waiting []func()     // that
-	purges  []call       // whose files it removes
+	damaged       storage.TxID   // the finalized segment in which a step has changed a bit
+	holder        *quorum.Holder // the other node's copy for a repair
+	fs            *process       // around what newWorld was given
+	j             *journal.Journal
+	model         *model
+	synced        bool // dfs.namenode.edits.noeditlogchannelflush
+	reserve       reserve.Size
+	epoch         storage.Epoch
+	serial        int64
+	tell          storage.TxID // the committed txid that the next requests carry; 0: none
+	peer          []byte       // the segment that another node offers in acceptRecovery
+	purgeOK       bool         // the last purge could remove all that it wanted to
+	later         bool         // what belongs into the background waits
+	waiting       []func()     // that
+	purges        []call       // whose files it removes
+	held          *[]func()    // if set, it collects all other tasks for the background
+	slow          bool         // the last segment is still being verified, see slowStart
+	startedSlowly bool
 }
 
 // newWorld opens a journal that was never formatted, on a file system where only "/" and what fsys brings exists.
@@ -87,13 +90,29 @@ func (w *world) env() journal.Env {
 	}
 }
 
-// background runs a task at once, or when removePurged is called.
+// background runs a task at once, or when removePurged is called, or after the call that has begun it.
 func (w *world) background(task func()) {
-	if w.later {
+	switch {
+	case w.later:
 		w.waiting = append(w.waiting, task)
-	} else {
+	case w.held != nil:
+		*w.held = append(*w.held, task)
+	default:
 		task()
 	}
+}
+
+// holding runs do, and returns a function that runs what do has left for the background.
+func (w *world) holding(do func() error) (rest func(), err error) {
+	var tasks []func()
+	w.held = &tasks
+	err = do()
+	w.held = nil
+	return func() {
+		for _, task := range tasks {
+			task()
+		}
+	}, err
 }
 
 type stillClock struct{}
@@ -139,8 +158,9 @@ func (w *world) info() journal.RequestInfo {
 
 func (w *world) call(c call, rpc func() error) error {
 	w.model.ask(c)
-	err := rpc()
+	rest, err := w.holding(rpc)
 	w.model.answered(err)
+	rest()
 	return err
 }
 

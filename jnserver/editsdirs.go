@@ -10,6 +10,8 @@ import (
 
 	"gojn/internal/core/storage"
 	"gojn/jnserver/journal"
+
+	core "gojn/internal/core/journal"
 )
 
 // EditsDirs returns the directories that journals may lie in, each once, sorted. One that is not absolute is left out: it is
@@ -140,6 +142,7 @@ func (n *Node) OpenFound(f Found) error {
 	}
 	j, err := n.open(f.JournalID, func() string { return f.Dir }, false)
 	if err == nil {
+		core.AwaitOpen(j.Snapshot())
 		err = j.Snapshot().Problem
 	}
 	return err

@@ -37,7 +37,7 @@ func (n *Node) Protocols() []*hadooprpc.Protocol {
 		Methods: map[string]hadooprpc.Method{
 			"isFormatted":        n.afterChanges(withQueue(memoryQueue, method(n, n.isFormatted))),
 			"getJournalState":    n.afterChanges(n.journalStateMethod()),
-			"getEditLogManifest": n.afterChanges(withQueue(memoryQueue, method(n, n.getEditLogManifest))),
+			"getEditLogManifest": n.afterChanges(withQueue(memoryQueue, method(n, n.getReadableManifest))),
 			"getJournaledEdits":  n.afterChanges(withQueue(memoryQueue, method(n, n.getJournaledEdits))),
 			"getJournalCTime":    withQueue(diskQueue, method(n, n.getJournalCTime)),
 			"canRollBack":        withQueue(diskQueue, method(n, n.canRollBack)),

@@ -51,6 +51,16 @@ func vote(s *journal.Snapshot) pb.Vote {
 	return pb.VoteInformed
 }
 
+// getReadableManifest gives a NameNode no manifest of a directory that cannot be read, as Java's node, which lists it. The NameNode reads
+// only from the first majority that answers, in which this node may be the only one that names a segment.
+func (n *Node) getReadableManifest(ctx context.Context, c call, r *pb.GetEditLogManifestRequestProto) (*pb.GetEditLogManifestResponseProto, error) {
+	answer, err := n.getEditLogManifest(ctx, c, r)
+	if err == nil && fromNameNode(c.Call) {
+		err = storage.ViewOf(n.cfg.FS, c.journal.Snapshot().Root).CheckReadable()
+	}
+	return answer, err
+}
+
 func (n *Node) getEditLogManifest(_ context.Context, c call, r *pb.GetEditLogManifestRequestProto) (*pb.GetEditLogManifestResponseProto, error) {
 	m, err := c.journal.EditLogManifest(storage.TxID(r.GetSinceTxId()), r.GetInProgressOk())
 	if last := len(m.Logs) - 1; last >= 0 && m.Logs[last].Stale && fromNameNode(c.Call) {

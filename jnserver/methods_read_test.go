@@ -3,8 +3,11 @@ package jnserver_test
 import (
 	"bytes"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
+	"syscall"
 	"testing"
 
 	"gojn/internal/core/storage"
@@ -61,4 +64,41 @@ func TestEditsBesideTheWriter(t *testing.T) {
 	}
 	close(stop)
 	readers.Wait()
+}
+
+// TestManifestOfAFailedDisk: a NameNode gets no manifest from a node that cannot read its directory. One that only cannot write serves.
+func TestManifestOfAFailedDisk(t *testing.T) {
+	changes := []string{"writeat", "sync", "syncdata", "syncdir", "rename", "remove", "mkdir", "access"}
+	for name, tc := range map[string]struct {
+		fails []string
+		err   error
+		want  string
+	}{
+		"XFS has shut down":  {[]string{"stat", "open"}, syscall.EIO, "FAIL java.io.IOException Invalid directory or I/O error"},
+		"ext4 has shut down": {[]string{"open"}, syscall.EIO, "FAIL java.io.IOException Invalid directory or I/O error"},
+		"forbidden":          {[]string{"stat", "open"}, syscall.EACCES, "FAIL java.io.IOException Invalid directory or I/O error"},
+		"VERSION forbidden":  {[]string{"open"}, syscall.EACCES, "OK"},
+		"read-only":          {changes, syscall.EROFS, "OK"},
+		"full":               {changes, syscall.ENOSPC, "OK"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			var failed atomic.Bool
+			c := nameNode(t, newClient(t, newNode(t, newConfig(vfs.Inject(vfs.NewMem(), func(op vfs.Op) error {
+				if failed.Load() && slices.Contains(tc.fails, op.Kind) {
+					return tc.err
+				}
+				return nil
+			}), noFetch))), "ns1")
+			_, _, _, _ = c.format(false, nil), c.newEpoch(1, nil), c.start(1, 1), c.edits(c.info(1, -1), 1, 1, 3)
+			before := c.manifest(1, true)
+			failed.Store(true)
+			if got := c.manifest(1, true); !strings.HasPrefix(got, tc.want) {
+				t.Errorf("got %s, want %s", got, tc.want)
+			}
+			failed.Store(false)
+			if got := c.manifest(1, true); got != before {
+				t.Errorf("afterwards: got %s, want %s", got, before)
+			}
+		})
+	}
 }

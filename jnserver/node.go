@@ -12,6 +12,8 @@ import (
 	"gojn/internal/core/storage"
 	"gojn/jnserver/editscache"
 	"gojn/jnserver/journal"
+
+	core "gojn/internal/core/journal"
 )
 
 // Config is what a Node is made of. It is not changed afterwards.
@@ -108,7 +110,7 @@ func (n *Node) Close() error {
 	n.closed = true
 	n.mu.Unlock()
 	var errs []error
-	for _, j := range n.Journals() {
+	for _, j := range n.allJournals() {
 		errs = append(errs, j.Close())
 	}
 	return errors.Join(errs...)
@@ -116,6 +118,11 @@ func (n *Node) Close() error {
 
 // Journals returns the journals that are open, sorted by id.
 func (n *Node) Journals() []*journal.Journal {
+	return slices.DeleteFunc(n.allJournals(), func(j *journal.Journal) bool { return core.Opening(j.Snapshot()) })
+}
+
+// allJournals also has the journals that take a writer's calls while they are still being opened.
+func (n *Node) allJournals() []*journal.Journal {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	list := make([]*journal.Journal, 0, len(n.journals))

@@ -30,6 +30,9 @@ const (
 // reserveName is the space that our node keeps beside current/ for a full disk.
 const reserveName = "gojn.reserve"
 
+// preparedName is the directory in which our node prepares the next segment.
+const preparedName = "gojn.next"
+
 // keptPrefix begins the names of the copies that our node keeps of what a format has replaced.
 const keptPrefix = "gojn.replaced."
 
@@ -47,11 +50,14 @@ func ReadTree(root string) (Tree, error) {
 		if err != nil || rel == "." {
 			return err
 		}
+		if entry.Name() == "gojn.renewed" { // our node's copy of the last segment, just after a start, a discard or a rollback
+			return nil
+		}
 		info, err := entry.Info()
 		switch {
 		case err != nil:
 			return err
-		case entry.IsDir() && strings.HasPrefix(rel, keptPrefix):
+		case entry.IsDir() && strings.HasPrefix(rel, keptPrefix), rel == preparedName:
 			return fs.SkipDir
 		case entry.IsDir():
 			tree[rel+"/"] = info.Mode().Perm().String()

@@ -24,12 +24,12 @@ type Dir struct {
 }
 
 // Open is storage.Open. size is the space to keep for what must be written to a full disk, which is taken with the first segment.
-// freeOthers is Copies.Free of the other journals on this disk; nil if there are none.
+// freeOthers is FreePrepared and Copies.Free of the other journals on this disk; nil if there are none.
 func Open(o storage.Options, size reserve.Size, freeOthers func() bool) (_ *Dir, err error) {
 	d := new(Dir)
 	o.Add = func(a storage.Access) storage.Additions {
 		d.Copies, d.Guard = formatcopy.New(a), putin.NewGuard(a)
-		d.Room = fulldisk.NewRoom(a, size, func() bool { return d.Copies.Free() || freeOthers != nil && freeOthers() })
+		d.Room = fulldisk.NewRoom(a, size, func() bool { return a.FreePrepared() || d.Copies.Free() || freeOthers != nil && freeOthers() })
 		d.Downloads, d.Disk = fetch.NewDownloads(a, d.Room, d.Guard), inspect.NewDisk(a, d.Room, d.Guard)
 		return storage.Additions{Room: d.Room, Copies: d.Copies, PutIn: d.Guard}
 	}

@@ -47,6 +47,9 @@ var leftNames = map[string]bool{
 	"edits.sync/":                     true, // 3.x
 	"edits.sync/edits_N-N":            true,
 	"edits.sync/edits_N-N.previous":   false,
+	"gojn.next/":                      false,
+	"gojn.next/epoch":                 false,
+	"gojn.next/segment":               false,
 	"gojn.vote":                       false,
 	"gojn.vote.tmp":                   false,
 	"current/last-promised-epoch.tmp": true,
@@ -54,7 +57,7 @@ var leftNames = map[string]bool{
 
 	"current/edits_inprogress_N.epoch=N":      true,
 	"current/edits_inprogress_N.epoch=N.part": false,
-	"current/edits_inprogress_N.renewed":      false,
+	"current/gojn.renewed":                    false,
 	"current/edits_inprogress_N.stale":        true,
 	"current/edits_inprogress_N.trash":        true,
 	"current/edits_inprogress_N.empty":        true,
@@ -93,7 +96,7 @@ func TestLeftNames(t *testing.T) {
 	}
 }
 
-// lookDuringCopy looks while a copy takes the place of a segment of which a sync failed.
+// lookDuringCopy looks while a copy takes the place of a segment of which a sync failed, and while files are prepared.
 func lookDuringCopy(t *testing.T, look func(*vfs.Mem)) {
 	t.Helper()
 	mem, d, _ := st.LostSyncDir(t, nil)
@@ -106,6 +109,8 @@ func lookDuringCopy(t *testing.T, look func(*vfs.Mem)) {
 	st.Must(t, err)
 	_, err = again.Scan(s)
 	st.Must(t, err)
+	again.PrepareWriterEpoch(9)
+	again.PrepareSegment(-67)
 }
 
 // emptyScenario sets a segment without a transaction aside.

@@ -21,6 +21,8 @@ type night struct {
 	w     *writer
 	first storage.TxID // of the open segment
 	last  storage.TxID // acknowledged
+
+	purging bool
 }
 
 func newNight(t *testing.T, short error) *night {
@@ -30,7 +32,11 @@ func newNight(t *testing.T, short error) *night {
 	n.mem.SetSpace(6<<20, 10_000, short)
 	n.env = newEnv(n.mem, noFetch)
 	n.env.Reserve = reserve.DefaultSize
-	n.env.Background = func(func()) {} // purges are answered, and their files stay as long as they may
+	n.env.Background = func(task func()) {
+		if !n.purging { // purges are answered, and their files stay as long as they may
+			task()
+		}
+	}
 	n.j = openJournal(t, n.env)
 	must(t, n.j.Format(formatRequest()))
 	n.w = &writer{}
@@ -104,10 +110,16 @@ func (n *night) fillByRolls(size int) {
 
 func (n *night) reserveLeft() int64 { return n.j.Snapshot().Space.Reserve.Left }
 
+func (n *night) purge(keep storage.TxID) {
+	n.purging = true
+	must(n.t, n.j.PurgeLogsOlderThan(n.w.Info(), keep))
+	n.purging = false
+}
+
 // saveNamespace ends the segment, purges and starts another.
 func (n *night) saveNamespace(keep storage.TxID) error {
 	n.end()
-	must(n.t, n.j.PurgeLogsOlderThan(n.w.Info(), keep))
+	n.purge(keep)
 	return n.start()
 }
 
@@ -169,12 +181,12 @@ func TestCheckpointOnAFullDisk(t *testing.T) {
 	must(t, n.failover())
 	n.untilRefused(n.roll) // the last blocks
 	must(t, n.failover())
-	must(t, n.j.PurgeLogsOlderThan(n.w.Info(), 0))
+	n.purge(0)
 	if err := n.roll(); !vfs.NoSpace(err) {
 		t.Fatalf("a roll: %v", err)
 	}
 	must(t, n.failover())
-	must(t, n.j.PurgeLogsOlderThan(n.w.Info(), n.first))
+	n.purge(n.first)
 	must(t, n.roll())
 	n.goesOn()
 }

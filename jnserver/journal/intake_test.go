@@ -415,7 +415,9 @@ func TestOwnFilesAreNoStrangers(t *testing.T) {
 	n.restart()
 	must(t, n.j.PurgeLogsOlderThan(n.w.Info(), 7))
 	n.tick(31)
-	later[0]()
+	for _, task := range later {
+		task()
+	}
 	n.env.Background = nil
 	n.restart()
 

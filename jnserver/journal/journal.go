@@ -41,7 +41,8 @@ type Env struct {
 	LockOwner string
 	// SyncedWrites is dfs.namenode.edits.noeditlogchannelflush: segments are opened O_DSYNC and not synced by call.
 	SyncedWrites bool
-	// Background runs a task beside its caller, on a goroutine of its own; nil: the caller runs it.
+	// Background runs a task beside its caller, on a goroutine of its own; nil: the caller runs it, and no files are prepared for
+	// the next segment.
 	Background func(task func())
 	// Reserve is the space that each journal keeps for what must be written to a full disk; the zero value is none.
 	Reserve reserve.Size
@@ -62,6 +63,7 @@ type Env struct {
 // the core's; those that are declared here lead to the additions, which describe them in full.
 type Journal struct {
 	*coreJournal
+	dir       *storage.Dir
 	copies    *formatcopy.Copies
 	gaps      *fetch.Gaps
 	repairer  *repair.Repairer
@@ -89,7 +91,7 @@ func OpenJournal(env Env, jid, root string) (*Journal, error) {
 	if err != nil {
 		return nil, err
 	}
-	j := &Journal{copies: dir.Copies}
+	j := &Journal{dir: dir.Dir, copies: dir.Copies}
 	j.coreJournal, err = core.Open(core.Env{
 		Clock: env.Clock, Fetcher: env.Fetcher, Peers: env.Peers, Within: env.Within, Events: env.Events, Background: env.Background,
 		Edits: env.Edits, Add: func(a core.Access) core.Additions { return j.add(a, dir, env) },
@@ -174,8 +176,8 @@ func (j *Journal) Scrub(seg storage.Segment, pace func(bytes int) bool) error {
 // Kept returns the copies of what formats and their undos have replaced, the oldest first. It never waits.
 func (j *Journal) Kept() []formatcopy.Record { return j.copies.Kept() }
 
-// FreeKept deletes a few files of such a copy, and reports whether there were any.
-func (j *Journal) FreeKept() bool { return j.copies.Free() }
+// FreeKept deletes a file that was prepared for the next segment, or a few files of such a copy, and reports whether there were any.
+func (j *Journal) FreeKept() bool { return j.dir.FreePrepared() || j.copies.Free() }
 
 // TidyKept deletes the copies that are too old or too many, and, if edits are written to this disk, those whose space is needed.
 func (j *Journal) TidyKept(ctx context.Context, written bool) ([]formatcopy.Dropped, error) {

@@ -3,6 +3,7 @@ package journal_test
 import (
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -24,13 +25,8 @@ func TestPurgeIsAnsweredFirst(t *testing.T) {
 		}
 		return nil
 	}), noFetch)
-	removed := make(chan struct{}, 2)
-	env.Background = func(task func()) {
-		go func() {
-			task()
-			removed <- struct{}{}
-		}()
-	}
+	var background sync.WaitGroup
+	env.Background = background.Go
 	var events []journal.Purged // guarded by the journal's lock
 	env.Events = func(_ string, e journal.Event) {
 		if p, ok := e.(journal.Purged); ok {
@@ -67,8 +63,7 @@ func TestPurgeIsAnsweredFirst(t *testing.T) {
 	if late.Stop() {
 		close(g.Open)
 	}
-	<-removed
-	<-removed
+	background.Wait()
 	must(t, j.Heartbeat(w.Info())) // so that the events are seen here
 	var deleted []string
 	for _, p := range events {

@@ -211,6 +211,10 @@ func (r *File) grow(want int64) (err error) {
 			return err
 		}
 	}
+	if good == want && r.left == want { // nothing is written, so the first roll after a start waits for no sync of this file
+		r.known, r.verified = true, true
+		return nil
+	}
 	if good < r.left {
 		if err := f.Truncate(good); err != nil {
 			return err

@@ -26,6 +26,12 @@ func freedSpace(fsys vfs.FS, err error) bool {
 	return ok && f.FreeSpace(err)
 }
 
+// preparer is a file system that may have synced a file beforehand. MovePrepared reports whether it had one with that content, and has
+// given it the name.
+type preparer interface {
+	MovePrepared(name string, data []byte) bool
+}
+
 // Replace gives the file name the content data: it writes <name>.tmp, syncs it, renames it and syncs the directory, which
 // Java's AtomicFileOutputStream does not. When it returns nil the new content is durable. After an error readers see the old
 // or the new content as a whole; if renamed is true it is the new one, and a power cut may bring the old one back.
@@ -43,6 +49,9 @@ func Replace(fsys vfs.FS, name string, data []byte) (renamed bool, err error) {
 
 // ReplaceUnsynced is Replace without the sync of the directory, which is left to the caller.
 func ReplaceUnsynced(fsys vfs.FS, name string, data []byte) error {
+	if p, ok := fsys.(preparer); ok && p.MovePrepared(name, data) {
+		return nil
+	}
 	tmp := name + TmpSuffix
 	for {
 		err := writeSynced(fsys, tmp, data)

@@ -22,7 +22,8 @@ import (
 // syncDirName is beside current/; Java uses the same (JNStorage.getOrCreateTemporaryEditsDir).
 const syncDirName = "edits.sync"
 
-// syncRoomStep is after how many bytes a download looks again whether there is room.
+// syncRoomStep is after how many bytes a download looks again whether there is room. It also syncs then, so that the writer's
+// syncs on the same disk never wait for a whole segment.
 const syncRoomStep = 8 << 20
 
 // ErrNoRoomToSync is wrapped by the error of a download that would leave too little space.
@@ -133,7 +134,10 @@ func (w *Download) Write(p []byte) (int, error) {
 		return 0, w.err
 	}
 	if w.draft.Size()-w.looked >= syncRoomStep {
-		if w.err = w.checkRoom(); w.err != nil {
+		if w.err = w.checkRoom(); w.err == nil && !w.urgent {
+			w.err = w.draft.Flush()
+		}
+		if w.err != nil {
 			return 0, w.err
 		}
 		w.looked = w.draft.Size()

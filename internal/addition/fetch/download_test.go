@@ -127,3 +127,21 @@ func TestSync_Failed(t *testing.T) {
 	}
 	st.Must(t, dirtest.SyncIn(d, 10, 12))
 }
+
+// TestSync_InSteps: a long download is synced on its way, so that a writer's sync never waits for all of it.
+func TestSync_InSteps(t *testing.T) {
+	syncs := 0
+	d := dirtest.MustOpen(t, vfs.Inject(st.Formatted(t).Mem, func(op vfs.Op) error {
+		if op.Kind == "sync" && strings.Contains(op.Path, "edits.sync") {
+			syncs++
+		}
+		return nil
+	}))
+	w, err := d.Downloads.BeginSync(10, 12)
+	for n := 0; err == nil && n < 20; n++ {
+		_, err = w.Write(make([]byte, 1<<20))
+	}
+	if err != nil || syncs != 2 {
+		t.Errorf("20 MiB were synced %d times: %v", syncs, err)
+	}
+}

@@ -32,9 +32,13 @@ type SyncBase struct {
 	generation uint64
 }
 
-// SyncBase is to be taken before others are asked. It is a JournalNotFormattedException while the journal is not formatted.
+// SyncBase is to be taken before others are asked. It is a JournalNotFormattedException while the journal is not formatted. It
+// waits while the last segment is being verified, as that decides what is missing.
 func (g *Gaps) SyncBase() (SyncBase, error) {
-	s := g.j.Published()
+	s, err := g.j.Verified()
+	if err != nil {
+		return SyncBase{}, err
+	}
 	return SyncBase{Info: s.Info, generation: s.Generation}, s.CheckFormatted(g.j.ID())
 }
 

@@ -41,7 +41,7 @@ func (r *Room) ForPromises() vfs.FS { return reserve.FS{FS: r.reserve.FS, File: 
 // Measure reads the length of the reserve.
 func (r *Room) Measure() { r.reserve.Stat() }
 
-// Spare deletes a little of a format's copy.
+// Spare deletes a prepared file, or a little of a format's copy.
 func (r *Room) Spare() bool { return r.reserve.Spare() }
 
 // BeforeEdits fills the reserve, and returns an error if too little of it is there for promises.

@@ -66,6 +66,13 @@ func (p *Repairer) OpenCopy(first storage.TxID) (*storage.SegmentReader, error) 
 	return p.j.OpenSegment(first, true)
 }
 
+// NeededToFinalize asks the other nodes, and decides by quorum.FinalizedWithout. A node that cannot ask takes itself for not needed, as
+// it is in every restart of one node.
+func (p *Repairer) NeededToFinalize(ctx context.Context, first storage.TxID) bool {
+	others, nodes, _ := p.holders.Holders(ctx, p.j.ID(), p.j.Published().Info, first) // a silent node has not finalized it
+	return nodes > 0 && !quorum.FinalizedWithout(others, nodes)
+}
+
 // gathering is the copies of one segment that a repair has so far. It does not need the journal's lock.
 type gathering struct {
 	*copyset.Set

@@ -182,3 +182,18 @@ func (h Holder) End() storage.TxID {
 	}
 	return storage.InvalidTxID
 }
+
+// FinalizedWithout reports whether a writer has finalized a segment without this node: others that are a majority of all nodes have it
+// so, or one of them has a later segment.
+func FinalizedWithout(others []Holder, nodes int) bool {
+	finalized := 0
+	for _, h := range others {
+		if h.MovedOn {
+			return true
+		}
+		if h.Finalized {
+			finalized++
+		}
+	}
+	return finalized >= Majority(nodes)
+}

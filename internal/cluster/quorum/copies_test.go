@@ -158,3 +158,23 @@ func TestMayCut(t *testing.T) {
 		}
 	}
 }
+
+// TestFinalizedWithout: a writer needs no further answer to finalizeLogSegment once a majority has finalized, or a node has a later segment.
+func TestFinalizedWithout(t *testing.T) {
+	done := quorum.Holder{Finalized: true}
+	for _, c := range []struct {
+		others []quorum.Holder
+		nodes  int
+		want   bool
+	}{
+		{nil, 1, false},
+		{[]quorum.Holder{done, {}}, 3, false},
+		{[]quorum.Holder{done, done}, 3, true},
+		{[]quorum.Holder{done, done}, 5, false},
+		{[]quorum.Holder{{MovedOn: true}}, 5, true},
+	} {
+		if got := quorum.FinalizedWithout(c.others, c.nodes); got != c.want {
+			t.Errorf("%+v: %t", c, got)
+		}
+	}
+}

@@ -37,6 +37,15 @@ func (s State) CheckFormatted(jid string) error { return s.checkFormatted(jid) }
 // Published is the state that readers see.
 func (a Access) Published() State { return stateOf(a.Snapshot()) }
 
+// Verified is Published once no segment is being verified. The error is ErrClosed.
+func (a Access) Verified() (State, error) {
+	s, err := a.waitWhile(context.Background(), verifiesAny)
+	if err != nil {
+		return State{}, err
+	}
+	return stateOf(s), nil
+}
+
 // Env is what the journal was opened with.
 func (a Access) Env() Env { return a.env }
 
@@ -58,7 +67,7 @@ func (a Access) Change(call func() error) error { return a.withLockSilent(opSync
 // Hold is Change for what runs whatever the directory's state is, also after Close.
 func (a Access) Hold(call func()) {
 	a.mu.Lock()
-	defer a.mu.Unlock()
+	defer a.unlock()
 	if call(); !a.Closed() {
 		a.publish()
 	}

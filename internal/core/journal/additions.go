@@ -24,6 +24,9 @@ type Repairs interface {
 	ForRecovery(ctx context.Context, first storage.TxID, epoch storage.Epoch)
 	// Refill writes a damaged download from url again, without its holes. The lock is held.
 	Refill(ctx context.Context, d *storage.Download, accept SegmentState, url string) error
+	// NeededToFinalize reports whether the other nodes' answers show that a writer may be waiting for this node to finalize the segment.
+	// The lock is not held.
+	NeededToFinalize(ctx context.Context, first storage.TxID) bool
 }
 
 // Intake looks for files that an operator has put in. Only OwnChange is called with the journal's lock held.

@@ -1,6 +1,7 @@
 package journal
 
 import (
+	"context"
 	"errors"
 
 	"gojn/internal/core/storage"
@@ -15,16 +16,19 @@ const (
 )
 
 // withLock runs a NameNode's call that changes something: alone, with its result published before it returns, and with Java's
-// suffix on its refusals.
-func (j *Journal) withLock(op string, call func() error) error {
+// suffix on its refusals. waits says for which verification the call waits before it takes the lock, see verify.go.
+func (j *Journal) withLock(op string, waits func(*Snapshot) bool, call func() error) error {
 	defer j.arrivals.end(j.arrivals.begin())
+	if _, err := j.waitWhile(context.Background(), waits); err != nil {
+		return err
+	}
 	// A recovery needs a newest segment that was put back, and must not leave another end of its segment beside it. The other two take
 	// segments from a listing.
 	if op == "newEpoch" || op == "doPreUpgrade" || op == "discardSegments" {
 		j.add.Intake.Look()
 	}
 	j.mu.Lock()
-	defer j.mu.Unlock()
+	defer j.unlock()
 	err := j.runLocked(op, call)
 	if err != nil && !errors.Is(err, ErrClosed) {
 		j.emit(RequestRefused{Op: op, Err: err})
@@ -35,7 +39,7 @@ func (j *Journal) withLock(op string, call func() error) error {
 // withLockSilent is withLock for what the node does on its own, again and again: there is no event, and no reader waits.
 func (j *Journal) withLockSilent(op string, call func() error) error {
 	j.mu.Lock()
-	defer j.mu.Unlock()
+	defer j.unlock()
 	return j.runLocked(op, call)
 }
 

@@ -22,6 +22,7 @@
 //	read.go, manifest.go, edits.go   what NameNodes read: /getJournal, getEditLogManifest, getJournaledEdits
 //	purge.go, discard.go, format.go, upgrade.go, vote.go, missing.go
 //	calls.go                         how a changing call runs: under the lock, with the directory in order, published at its end
+//	verify.go, prepare.go            what is done beside the lock: the last segment's rewrite, the next segment's files
 //	await.go                         what a NameNode's question waits for
 //	snapshot.go, events.go           what readers, health, metrics and the log see
 //	additions.go, access.go          where the journal calls what gojn adds to Java's node, and what those additions may do to it
@@ -29,7 +30,8 @@
 // # Shape
 //
 // A Journal is deterministic: it starts no goroutine and reads no clock but the one it is given, and each call runs to completion
-// on its caller's goroutine; only the deletion of purged files and a look for files that were put in go to Env.Background.
-// Calls that change something hold Journal.mu; those that only ask load a published Snapshot and wait
-// for nothing, except a manifest with a gap; AwaitChanges comes before a NameNode's. The rules are functions on values, beside the calls that apply them.
+// on its caller's goroutine. Only the work of verify.go and prepare.go, the deletion of purged files and a look for files that were put
+// in go to Env.Background. Calls that change something hold Journal.mu. Those that only ask load a published Snapshot, and wait only for
+// a verification or, if a manifest has a gap, for a look; AwaitChanges comes before a NameNode's. The rules are functions on values,
+// beside the calls that apply them.
 package journal

@@ -1,6 +1,7 @@
 package journal
 
 import (
+	"context"
 	"slices"
 
 	"gojn/internal/base/javaerr"
@@ -9,8 +10,8 @@ import (
 )
 
 // JournaledEdits returns up to most transactions from since on that are in memory (Java Journal.getJournaledEdits), of those that
-// readers may see: each is durable here or known to be committed. It waits for no disk and no writer, needs no formatted journal,
-// and has no epoch: a NameNode asks all nodes and takes what enough of them have.
+// readers may see: each is durable here or known to be committed. It waits only until a start has found the log's end, needs no formatted
+// journal, and has no epoch: a NameNode asks all nodes and takes what enough of them have.
 //
 // If since follows the last transaction here, nothing is new. A node that lags must not answer so, as the standby would believe
 // the answers of a majority and wait until the next roll: if it knows that since is committed, it answers a NewerTxnIdException
@@ -23,7 +24,10 @@ func (j *Journal) JournaledEdits(since storage.TxID, most int32) (editscache.Edi
 		return editscache.Edits{}, javaerr.New(javaerr.IOException, "The journal edits cache is not enabled, which is a requirement "+
 			"to fetch journaled edits via RPC. Please enable it via dfs.ha.tail-edits.in-progress")
 	}
-	s := j.Snapshot()
+	s, err := j.waitWhile(context.Background(), endUnknown)
+	if err != nil {
+		return editscache.Edits{}, err
+	}
 	next := s.Highest + 1
 	if since > next || since == next && s.CommittedKnown && since <= s.Committed {
 		return editscache.Edits{}, javaerr.New(javaerr.NewerTxnID,
@@ -76,10 +80,14 @@ func (j *Journal) keepEdits(b batch, records []byte) {
 //
 // A promise alone proves nothing: until the recovery all nodes are so, and Java's serve what they have.
 func (j *Journal) noteWriter(epoch storage.Epoch) {
-	if epoch == j.fence.writer || j.passed == j.highestIn {
+	last := j.highestIn
+	if j.rewrite != nil {
+		last = max(last, j.rewrite.First)
+	}
+	if epoch == j.fence.writer || j.passed == last {
 		return
 	}
-	if seg, ok := j.Snapshot().segmentAt(j.highestIn, true); ok && seg.InProgress {
+	if seg, ok := j.Snapshot().segmentAt(last, true); ok && seg.InProgress {
 		j.passed = seg.First
 		j.edits.DropFrom(max(j.fence.committedTxID()+1, seg.First))
 	}

@@ -186,7 +186,7 @@ func (j *Journal) raisePromise(e storage.Epoch, client string) error {
 // NewEpoch promises that no request of a lower epoch will be accepted any more (Java Journal.newEpoch). It answers the
 // first txid of the last segment here, if there is one. The promise is durable when it returns.
 func (j *Journal) NewEpoch(info storage.StorageInfo, epoch storage.Epoch, client string) (lastSegment storage.TxID, ok bool, err error) {
-	err = j.withLock("newEpoch", func() error {
+	err = j.withLock("newEpoch", verifiesLast, func() error {
 		if err := j.checkEpochs(); err != nil {
 			return err
 		}
@@ -206,5 +206,8 @@ func (j *Journal) NewEpoch(info storage.StorageInfo, epoch storage.Epoch, client
 		lastSegment, _, ok, err = j.lastSegment()
 		return err
 	})
+	if err == nil { // a NameNode waits six times as long for this call as for startLogSegment
+		j.prepare(info.LayoutVersion)
+	}
 	return lastSegment, ok, err
 }

@@ -46,7 +46,7 @@ func (r FormatRequest) Forced() bool { return forceFormat(r.Force, r.SoftwareVer
 // Format makes the journal empty and belong to a namespace (Java Journal.format). Unlike Java it keeps the directory's lock
 // throughout, and forgets everything that it knew of the old content. For a copy of that, see storage.Copies.
 func (j *Journal) Format(r FormatRequest) error {
-	return j.withLock(opFormat, func() error {
+	return j.withLock(opFormat, endUnknown, func() error {
 		if r.Info.NamespaceID == 0 {
 			return javaerr.New(javaerr.IllegalState, "can't format with uninitialized namespace info: %s;bpid=%s", r.Info, r.BlockPoolID)
 		}
@@ -62,7 +62,7 @@ func (j *Journal) Format(r FormatRequest) error {
 // FormatLikePeer formats a journal that was not formatted after what another node says of itself (HDFS-16690,
 // dfs.journalnode.enable.sync.format). Its vote is withheld: it may be one that was emptied.
 func (j *Journal) FormatLikePeer(info storage.StorageInfo) error {
-	return j.withLock(opFormat, func() error {
+	return j.withLock(opFormat, never, func() error {
 		if info.NamespaceID == 0 {
 			return javaerr.New(javaerr.IllegalState, "a peer's namespace is not initialized: %s", info)
 		}

@@ -35,7 +35,8 @@ type Env struct {
 	// Within bounds what is asked of them (context.WithTimeout); nil: not at all.
 	Within func(context.Context, time.Duration) (context.Context, context.CancelFunc)
 	Events Listener
-	// Background runs a task beside its caller, on a goroutine of its own; nil: the caller runs it.
+	// Background runs a task beside its caller, on a goroutine of its own; nil: the caller runs it, and no files are prepared for
+	// the next segment.
 	Background func(task func())
 	// Edits is the memory for getJournaledEdits, which all journals of the process share; nil: none, the call is refused.
 	Edits *editscache.Cache
@@ -80,6 +81,11 @@ type Journal struct {
 	keepFrom  storage.TxID
 	lastWrite time.Time
 	toldVote  storage.Vote // by the last event
+
+	rewrite     *storage.Rewrite // of the verification under way; nil if there is none
+	layout      int32            // of the last segment, 0 if that is not known
+	preparedFor preparation
+	afterUnlock []func() // tasks that unlock gives to Env.Background
 }
 
 // openSegment is the segment that this process is writing.
@@ -97,7 +103,10 @@ func Open(env Env, jid string, dir *storage.Dir) (*Journal, error) {
 		j.add = env.Add(Access{j})
 	}
 	j.add.fillIn()
+	j.mu.Lock()
+	defer j.unlock()
 	if err := j.reload(); err != nil {
+		j.closed.Store(true)
 		_ = dir.Close() // the reason why the journal cannot be used is err
 		return nil, err
 	}
@@ -121,6 +130,9 @@ func (j *Journal) Close() error {
 	j.closed.Store(true)
 	j.abortSegment("the node stops")
 	j.edits.Clear()
+	if s := *j.Snapshot(); s.outdated != nil {
+		j.show(&s) // wakes those who wait for a verification
+	}
 	return j.dir.Close()
 }
 
@@ -134,6 +146,7 @@ func (j *Journal) reload() error {
 	j.trust = segmentTrust{written: make(map[storage.TxID]written)}
 	j.keepFrom, j.passed = 0, storage.InvalidTxID
 	j.lastWrite = time.Time{}
+	j.rewrite, j.layout, j.preparedFor = nil, 0, preparation{}
 	j.loaded = false
 	j.readFence()
 	if j.dir.State() != storage.Normal {
@@ -151,6 +164,16 @@ func (j *Journal) reload() error {
 
 // setHighest makes last, in the segment that starts at first, the highest transaction.
 func (j *Journal) setHighest(first, last storage.TxID) { j.highest, j.highestIn = last, first }
+
+// unlock releases mu, and starts the tasks that were planned while it was held. They take mu themselves.
+func (j *Journal) unlock() {
+	tasks := j.afterUnlock
+	j.afterUnlock = nil
+	j.mu.Unlock()
+	for _, task := range tasks {
+		j.background(task)
+	}
+}
 
 func (j *Journal) background(task func()) {
 	if j.env.Background == nil {

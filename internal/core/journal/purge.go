@@ -12,7 +12,7 @@ import (
 // event and is no error, as in Java.
 func (j *Journal) PurgeLogsOlderThan(r RequestInfo, min storage.TxID) error {
 	var purge *storage.Purging
-	err := j.withLock("purgeLogs", func() (err error) {
+	err := j.withLock("purgeLogs", never, func() (err error) {
 		if err := j.begin(r); err != nil {
 			return err
 		}

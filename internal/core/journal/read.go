@@ -1,6 +1,7 @@
 package journal
 
 import (
+	"context"
 	"fmt"
 	"io/fs"
 
@@ -8,9 +9,10 @@ import (
 	"gojn/internal/core/storage"
 )
 
-// LastPromisedEpoch is Java's Journal.getLastPromisedEpoch after checkFormatted, from the snapshot.
+// LastPromisedEpoch is Java's Journal.getLastPromisedEpoch after checkFormatted, from the snapshot. It waits until a start has found
+// the log's end, which other nodes and commands get in the same answer.
 func (j *Journal) LastPromisedEpoch() (storage.Epoch, error) {
-	s, err := j.readable()
+	s, err := j.readable(endUnknown)
 	if err != nil {
 		return 0, err
 	}
@@ -21,7 +23,7 @@ func (j *Journal) LastPromisedEpoch() (storage.Epoch, error) {
 // a gap is the directory looked at first, for a file that an operator has put in.
 func (j *Journal) EditLogManifest(since storage.TxID, inProgressOK bool) (Manifest, error) {
 	j.add.Intake.LookForGap(since)
-	s, err := j.readable()
+	s, err := j.readable(func(s *Snapshot) bool { return inProgressOK && endUnknown(s) })
 	if err != nil {
 		return Manifest{}, err
 	}
@@ -30,8 +32,11 @@ func (j *Journal) EditLogManifest(since storage.TxID, inProgressOK bool) (Manife
 
 // readable is the snapshot for a question. Only while a small file of the journal could not be read does it look at the
 // disk again, so that a repaired file is believed without a restart.
-func (j *Journal) readable() (*Snapshot, error) {
-	s := j.Snapshot()
+func (j *Journal) readable(waits func(*Snapshot) bool) (*Snapshot, error) {
+	s, err := j.waitWhile(context.Background(), waits)
+	if err != nil {
+		return nil, err
+	}
 	if err := s.checkFormatted(j.jid); err != nil {
 		return nil, err
 	}
@@ -53,7 +58,12 @@ func (j *Journal) readable() (*Snapshot, error) {
 // OpenSegment opens the segment that begins exactly at first, for /getJournal. The error is fs.ErrNotExist if there is
 // none, or only one in progress and inProgressOK is false. One in progress that cannot be trusted is no source.
 func (j *Journal) OpenSegment(first storage.TxID, inProgressOK bool) (*storage.SegmentReader, error) {
-	s := j.Snapshot()
+	s, err := j.waitWhile(context.Background(), func(s *Snapshot) bool {
+		return inProgressOK && s.verifying.covers(first) && storage.InProgressAt(s.Segments, first).Name != ""
+	})
+	if err != nil {
+		return nil, err
+	}
 	if !s.Formatted() {
 		return nil, javaerr.New(javaerr.IOException, "Invalid directory or I/O error occurred for dir: %s/current", s.Root)
 	}

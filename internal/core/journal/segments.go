@@ -13,7 +13,7 @@ import (
 // so that a crash never shows the new file with the old epoch. layout is what the file's header says; 0 means that the
 // request had none, and the VERSION's is used.
 func (j *Journal) StartLogSegment(r RequestInfo, first storage.TxID, layout int32) error {
-	return j.withWriter(context.Background(), opStart, r, func() error {
+	return j.withWriter(context.Background(), opStart, r, first, func() error {
 		defer j.add.Intake.OwnChange()()
 		if err := j.begin(r); err != nil {
 			return err
@@ -55,7 +55,7 @@ func (j *Journal) StartLogSegment(r RequestInfo, first storage.TxID, layout int3
 			return err
 		}
 		j.open = &openSegment{first: first, next: first, layout: layout, w: w}
-		j.lastOpened = first
+		j.lastOpened, j.layout = first, layout
 		j.writtenAgainFrom(first)
 		j.emit(SegmentStarted{First: first, LayoutVersion: layout, Epoch: r.Epoch, Client: r.Client})
 		return nil
@@ -130,7 +130,9 @@ func (j *Journal) checkStart(first storage.TxID) error {
 // end is known; any other is scanned, and its end must be exactly the one asked for. Everything is synced before the
 // rename, which Java does not do. Repeating it is fine.
 func (j *Journal) FinalizeLogSegment(r RequestInfo, first, last storage.TxID) error {
-	return j.withLock("finalizeLogSegment", func() error {
+	defer j.arrivals.end(j.arrivals.begin())
+	j.awaitToFinalize(first)
+	return j.withLock("finalizeLogSegment", never, func() error {
 		defer j.add.Intake.OwnChange()()
 		if err := j.begin(r); err != nil {
 			return err
@@ -191,6 +193,9 @@ func (j *Journal) closeSegment(last storage.TxID) error {
 }
 
 func (j *Journal) checkFinalize(seg storage.Segment, last storage.TxID) error {
+	if err := j.checkVerified(seg); err != nil {
+		return err
+	}
 	if bad, ok := j.trust.of(seg.First); ok && bad.Trust == Damaged {
 		return refuse(javaerr.IOException, "Refusing to finalize log segment %s, which is %s here: %s", j.path(seg), bad.Trust, bad.Reason)
 	}

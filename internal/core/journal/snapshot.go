@@ -55,6 +55,10 @@ type Snapshot struct {
 	generation uint64
 	// passed is that of the Journal, overheard that of its fence.
 	passed, overheard storage.TxID
+	// While a segment is being verified, outdated is closed as soon as the journal has a newer snapshot. See verify.go.
+	verifying verification
+	outdated  chan struct{}
+	of        *Journal
 }
 
 // Space is what a journal knows of the space below its directory: as of its last inspection, its last segment, its last
@@ -110,7 +114,17 @@ func (s *Snapshot) checkFormatted(jid string) error {
 // publish makes the journal's present state visible to readers. Called with mu held, after each change.
 func (j *Journal) publish() {
 	j.tellVote()
-	j.snapshot.Store(j.state())
+	j.show(j.state())
+}
+
+// show replaces the snapshot, and wakes those who wait for that.
+func (j *Journal) show(s *Snapshot) {
+	if j.rewrite != nil {
+		s.verifying, s.outdated, s.of = verification{j.rewrite.Segment}, make(chan struct{}), j
+	}
+	if old := j.snapshot.Swap(s); old != nil && old.outdated != nil {
+		close(old.outdated)
+	}
 }
 
 func (j *Journal) state() *Snapshot {

@@ -1,6 +1,7 @@
 package journal
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -273,6 +274,7 @@ func (j *Journal) lastSegment() (first, end storage.TxID, ok bool, err error) {
 		}
 	}
 	first, end = seg.First, scanEnd(scan)
+	j.layout = cmp.Or(j.layout, scan.LayoutVersion)
 	if ok && !seg.InProgress {
 		end = seg.Last
 		j.trust.written[first] = written{end, true}
@@ -286,13 +288,4 @@ func (j *Journal) lastSegment() (first, end storage.TxID, ok bool, err error) {
 		j.markMissing(first)
 	}
 	return first, end, ok, nil
-}
-
-// showLast makes the end of the last segment the highest transaction.
-func (j *Journal) showLast() error {
-	first, end, ok, err := j.lastSegment()
-	if ok && end >= j.highest {
-		j.setHighest(first, end)
-	}
-	return err
 }

@@ -61,7 +61,7 @@ func TestLostTransactions(t *testing.T) {
 // refusing is a disk that loses what segments sync while *refuse is set, and goes on to show it, as ext4 does.
 func refusing(mem *vfs.Mem, refuse *bool) vfs.FS {
 	return vfs.Inject(mem, func(op vfs.Op) error {
-		if *refuse && (op.Kind == "sync" || op.Kind == "syncdata") && strings.Contains(op.Path, "edits_") {
+		if *refuse && (op.Kind == "sync" || op.Kind == "syncdata") && hasEdits(op.Path) {
 			return &vfs.Lost{Err: errDisk}
 		}
 		return nil
@@ -138,7 +138,7 @@ func TestUnreadableFinalizedSegment(t *testing.T) {
 			must(t, j.FinalizeLogSegment(w.Info(), 4, 8))
 			must(t, j.Close())
 			j = openJournal(t, newEnv(vfs.Inject(mem, func(op vfs.Op) error {
-				if failing && op.Kind == "readat" && strings.Contains(op.Path, "edits_") {
+				if failing && op.Kind == "readat" && hasEdits(op.Path) {
 					return errDisk
 				}
 				return nil
@@ -425,3 +425,6 @@ func TestDamageTakesNoMemory(t *testing.T) {
 		t.Errorf("%d bytes were allocated", took)
 	}
 }
+
+// hasEdits reports whether a file is a segment, or the copy that a rewrite makes of one.
+func hasEdits(path string) bool { return strings.Contains(path, "edits_") || path == renewedPath }

@@ -5,7 +5,7 @@ import "gojn/internal/core/storage"
 // DoPreUpgrade moves current/ to previous.tmp and links the edits into a new one (Java NNUpgradeUtil.doPreUpgrade). The
 // journal goes on to count as formatted, as in Java, and the old state counts until DoUpgrade or a new writer comes.
 func (j *Journal) DoPreUpgrade() error {
-	return j.withLock("doPreUpgrade", func() error {
+	return j.withLock("doPreUpgrade", verifiesAny, func() error {
 		if err := j.dir.PreUpgrade(); err != nil {
 			return err
 		}
@@ -28,7 +28,7 @@ func (j *Journal) abandonUpgrade(reason string) error {
 // DoUpgrade completes an upgrade (Java Journal.doUpgrade): the new VERSION, previous/, and the epochs and the committed
 // txid carried over, durably before the new VERSION counts.
 func (j *Journal) DoUpgrade(info storage.StorageInfo) error {
-	return j.withLock("doUpgrade", func() error {
+	return j.withLock("doUpgrade", never, func() error {
 		err := j.dir.Upgrade(info)
 		// The fence stays as it was: an upgrade ends no epoch, and the serial numbers of this one go on.
 		j.readFence()
@@ -38,12 +38,12 @@ func (j *Journal) DoUpgrade(info storage.StorageInfo) error {
 
 // DoFinalize removes previous/ (Java NNUpgradeUtil.doFinalize). It is fine if there is none.
 func (j *Journal) DoFinalize() error {
-	return j.withLock("doFinalize", j.dir.FinalizeUpgrade)
+	return j.withLock("doFinalize", never, j.dir.FinalizeUpgrade)
 }
 
 // DoRollback brings previous/ back (Java Journal.doRollback). It is fine if there is none.
 func (j *Journal) DoRollback() error {
-	return j.withLock("doRollback", func() error {
+	return j.withLock("doRollback", never, func() error {
 		return j.replacing("rollback", func() error {
 			_, err := j.dir.Rollback()
 			return err

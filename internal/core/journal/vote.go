@@ -114,10 +114,15 @@ func (j *Journal) ClaimVote(ctx context.Context) {
 
 // withWriter is withLock for the calls that let a writer in. Its other calls need a segment that one of these has put here, or
 // acknowledge nothing new.
-func (j *Journal) withWriter(ctx context.Context, op string, r RequestInfo, call func() error) error {
+func (j *Journal) withWriter(ctx context.Context, op string, r RequestInfo, first storage.TxID, call func() error) error {
 	before := j.Snapshot()
+	if before.Vote.Withheld { // the answers of the other nodes must not grow old while the call waits
+		if _, err := j.waitWhile(ctx, verifies(first)); err != nil {
+			return err
+		}
+	}
 	heard := j.askPromises(ctx)
-	return j.withLock(op, func() error {
+	return j.withLock(op, verifies(first), func() error {
 		// The call names no namespace, and Java's node would have done it before that format or rollback.
 		if before.Vote.Withheld && before.generation != j.dir.Generation() {
 			return refuse(javaerr.IOException, "The journal was replaced while this node asked the others about the NameNode of epoch %d", r.Epoch)

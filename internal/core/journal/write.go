@@ -20,7 +20,7 @@ type Batch struct {
 // write if the batch is known to be committed. After a failed write or sync the segment is given up: a second sync of the
 // same pages proves nothing.
 func (j *Journal) Write(r RequestInfo, b Batch) error {
-	return j.withLock("journal", func() error {
+	return j.withLock("journal", never, func() error {
 		if err := j.begin(r); err != nil {
 			return err
 		}
@@ -71,6 +71,7 @@ func (j *Journal) append(b batch, records []byte) error {
 	j.setHighest(j.open.first, b.last())
 	j.trust.written[j.open.first] = written{last: b.last()}
 	j.lastWrite = now
+	j.prepareSoon()
 	j.emit(EditsWritten{First: b.first, Txns: b.count, Bytes: len(records), Took: now.Sub(start), Synced: synced, Lagging: !sync})
 	return nil
 }
@@ -78,7 +79,13 @@ func (j *Journal) append(b batch, records []byte) error {
 // Heartbeat carries epoch, serial and committed txid while the writer has no edits for this node (Java Journal.heartbeat).
 // Unlike Java it refuses an unformatted journal, where Java would create epoch files.
 func (j *Journal) Heartbeat(r RequestInfo) error {
-	return j.withLock("heartbeat", func() error { return j.begin(r) })
+	return j.withLock("heartbeat", never, func() error {
+		err := j.begin(r)
+		if err == nil {
+			j.prepareSoon()
+		}
+		return err
+	})
 }
 
 // batch is one Write as the checks see it.

@@ -66,7 +66,7 @@ func (s State) String() string {
 }
 
 // Dir is one journal's directory, locked for this process (Java JNStorage, with the files that Journal keeps beside it).
-// Except for the methods of View, and Segments, Missing, OpenSegment, Sound, Inspect, Scrub, ReadCTime, CanRollBack and Statfs, it
+// Except for the methods of View, ReadCTime, CanRollBack, Statfs and those that say so, it
 // is used by one goroutine at a time. What a method changed is durable when it returns nil, except where it says otherwise; after an
 // error the disk holds the old or the new state, and so does the Dir. What changes the directory is refused with an IOException
 // while this Dir does not hold its lock: before Format has made or taken over a root that was not there at Open, while the lock is
@@ -107,6 +107,9 @@ type Dir struct {
 	paxosUnsynced bool
 	purges        []*Purging // under way, the earliest first
 	urgent        bool       // the next segment is needed for a NameNode to become active, see Room
+	rewriting     *Rewrite   // under way; nil if none is
+
+	nextSegment, nextWriter *preparedFile // see prepared.go
 }
 
 // Open opens the journal at o.Root for this process alone. In this order it decides whether there is anything to open,
@@ -119,6 +122,7 @@ type Dir struct {
 // lock and complains of that from then on.
 func Open(o Options) (*Dir, error) {
 	d := &Dir{Files: Files{ViewOf(o.FS, o.Root), o.Altered}, data: o.FS, o: o}
+	d.nextSegment, d.nextWriter = d.preparedFile("segment"), d.preparedFile("epoch")
 	if d.add = (Additions{none{o.FS}, none{}, nothingPutIn{}}); o.Add != nil {
 		d.add = o.Add(Access{d})
 	}
@@ -133,6 +137,9 @@ func Open(o Options) (*Dir, error) {
 		return nil, err
 	}
 	d.lock = lock
+	if left, _ := Exists(d.data, d.Path(preparedDirName)); left {
+		d.removePrepared()
+	}
 	d.add.Room.Measure()
 	if err := d.load(); err != nil {
 		return nil, errors.Join(err, d.Close())
@@ -145,6 +152,7 @@ func Open(o Options) (*Dir, error) {
 func (d *Dir) Close() error {
 	d.add.Copies.Unload()
 	d.add.PutIn.BeforeClose()
+	d.closePrepared()
 	err := d.leaveCurrent()
 	if d.lock != nil {
 		err = errors.Join(err, d.lock.Close())

@@ -7,10 +7,12 @@
 //	current/last-promised-epoch, last-writer-epoch, committed-txid  epochs.go, package smallfile
 //	current/edits_*                                                 index.go, segments.go, segmentwriter.go, package editlog
 //	current/edits_inprogress_N.epoch=E                              recoverydownload.go, draft.go
+//	current/gojn.renewed                                            rewrite.go
 //	current/paxos/                                                  paxos.go
 //	previous/, previous.tmp/, finalized.tmp/                        upgrade.go
 //	removed.tmp/                                                    rollback.go
 //	formatted.tmp/, current.tmp/                                    format.go
+//	gojn.next/                                                      prepared.go
 //	gojn.vote                                                       vote.go
 //
 // A View reads a directory, Files changes it, and a Dir is both for the process that has its lock. startup.go completes or undoes what

@@ -65,14 +65,21 @@ func (w *Draft) empty() error {
 	return w.err
 }
 
-// Finish makes the content durable and closes the file.
-func (w *Draft) Finish() error {
+// Flush makes the disk take what was written so far, so that other files' syncs need not wait for all of it at the end.
+func (w *Draft) Flush() error {
 	if err := w.open(); err != nil {
 		return err
 	}
-	if w.err = w.file.Sync(); w.err == nil {
-		w.file, w.err = nil, w.file.Close()
+	w.err = w.file.Sync()
+	return w.err
+}
+
+// Finish makes the content durable and closes the file.
+func (w *Draft) Finish() error {
+	if err := w.Flush(); err != nil {
+		return err
 	}
+	w.file, w.err = nil, w.file.Close()
 	w.finished = w.err == nil
 	return w.err
 }

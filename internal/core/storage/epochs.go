@@ -124,7 +124,7 @@ type epochFiles struct {
 // resetNumbers drops what is cached of the three files of current/.
 func (d *Dir) resetNumbers() {
 	d.promised = smallfile.PersistentLong{FS: d.fs, Path: d.CurrentDir() + "/" + PromisedName}
-	d.writer = smallfile.PersistentLong{FS: d.fs, Path: d.CurrentDir() + "/" + WriterName}
+	d.writer = smallfile.PersistentLong{FS: withPrepared{d.fs, d.nextWriter}, Path: d.CurrentDir() + "/" + WriterName}
 	d.committed = smallfile.BestEffortLong{FS: d.fs, Path: d.CurrentDir() + "/" + CommittedName, Missing: int64(InvalidTxID)}
 }
 

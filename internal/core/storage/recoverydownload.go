@@ -153,7 +153,7 @@ func (d *Dir) CompleteAccept(r PaxosRecord) (renamed bool, err error) {
 		}
 		return false, d.DeletePaxos(r.Start)
 	}
-	found, err := d.rewriteInPlace(tmp) // another process may have written it, and not synced
+	found, err := d.rewriteInPlace(tmp, nil) // another process may have written it, and not synced
 	if err != nil || !holds(found.Scan, r) {
 		return false, err
 	}

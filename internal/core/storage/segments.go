@@ -26,22 +26,31 @@ func (d *Dir) LatestSegment(keep ...TxID) (seg Segment, scan editlog.Scan, ok bo
 		if err != nil {
 			return last, editlog.Scan{}, true, err
 		}
-		empty := last.InProgress && !scan.HasTxns() && scan.Covers(last.First) == nil
-		if !empty || slices.Contains(keep, last.First) {
+		if !IsEmpty(last, scan) || slices.Contains(keep, last.First) {
 			return last, scan, true, nil
 		}
-		if promised, _ := d.PromisedEpoch(); d.vote.Withheld && promised == 0 { // an operator's cp may have just begun it
-			continue
-		}
-		if d.add.Room.NearlyFull() {
-			d.cutPadding(last, scan)
-		}
-		// Not synced: an empty one that comes back is set aside again.
-		if err := d.SetAside(last, SuffixEmpty); err != nil {
+		if err := d.SetEmptyAside(last, scan); err != nil {
 			return Segment{}, editlog.Scan{}, false, err
 		}
 	}
 	return Segment{}, editlog.Scan{}, false, nil
+}
+
+// IsEmpty reports whether a segment is in progress, and its scan shows neither a transaction nor damage.
+func IsEmpty(s Segment, scan editlog.Scan) bool {
+	return s.InProgress && !scan.HasTxns() && scan.Covers(s.First) == nil
+}
+
+// SetEmptyAside renames a segment that IsEmpty, unless an operator's cp may have just begun it. The rename is not synced: an empty
+// segment that comes back is set aside again.
+func (d *Dir) SetEmptyAside(s Segment, scan editlog.Scan) error {
+	if promised, _ := d.PromisedEpoch(); d.vote.Withheld && promised == 0 {
+		return nil
+	}
+	if d.add.Room.NearlyFull() {
+		d.cutPadding(s, scan)
+	}
+	return d.SetAside(s, SuffixEmpty)
 }
 
 // StartSegment creates edits_inprogress_<first>, or empties the one that is there, and puts it in the index. Whether that
@@ -51,8 +60,10 @@ func (d *Dir) StartSegment(first TxID, layout int32) (*SegmentWriter, error) {
 	if err := errors.Join(d.keepLock(), d.settle(), d.finishPurges(first)); err != nil {
 		return nil, err
 	}
-	name := InProgressName(first)
-	if s := (Segment{First: first, Last: InvalidTxID, InProgress: true, Name: name}); !d.owns(s) && d.Present(s) == nil {
+	name, next := InProgressName(first), d.nextSegment
+	if s := (Segment{First: first, Last: InvalidTxID, InProgress: true, Name: name}); d.owns(s) {
+		next = nil
+	} else if d.Present(s) == nil {
 		return nil, illegalState("The log file %s was put in while this node runs, and may contain valid transactions", d.SegmentPath(name))
 	}
 	if err := d.add.PutIn.BeforeWriter(); err != nil {
@@ -72,7 +83,7 @@ func (d *Dir) StartSegment(first TxID, layout int32) (*SegmentWriter, error) {
 	create := func() (err error) {
 		d.statusOf(name).replaced()
 		err = d.add.Room.CreateSegment(d.urgent, d.o.padding(), func(size int) (err error) {
-			w, err = createSegment(d.data, d.alterer, d.CurrentDir(), first, firstBlock(layout)[:size], d.o.SyncedWrites)
+			w, err = createSegment(d.data, d.alterer, next, d.CurrentDir(), first, firstBlock(layout)[:size], d.o.SyncedWrites)
 			return err
 		})
 		if err == nil {

@@ -77,12 +77,16 @@ type SegmentWriter struct {
 // With syncedWrites (Hadoop's dfs.namenode.edits.noeditlogchannelflush) each Append is durable when it returns and Sync
 // does nothing.
 func CreateSegment(fsys vfs.FS, dir string, first TxID, layout int32, syncedWrites bool) (*SegmentWriter, error) {
-	return createSegment(fsys, nil, dir, first, firstBlock(layout), syncedWrites)
+	return createSegment(fsys, nil, nil, dir, first, firstBlock(layout), syncedWrites)
 }
 
-func createSegment(fsys vfs.FS, a alterer, dir string, first TxID, block []byte, syncedWrites bool) (*SegmentWriter, error) {
+// createSegment uses next, if that is ready. It must be nil if a file has the name.
+func createSegment(fsys vfs.FS, a alterer, next *preparedFile, dir string, first TxID, block []byte, syncedWrites bool) (*SegmentWriter, error) {
 	path := dir + "/" + InProgressName(first)
-	flag := os.O_RDWR | os.O_CREATE | os.O_EXCL
+	flag, prepared := os.O_RDWR, next != nil && next.moveTo(path, block)
+	if !prepared {
+		flag |= os.O_CREATE | os.O_EXCL
+	}
 	if syncedWrites {
 		flag |= vfs.ODSync
 	}
@@ -93,24 +97,29 @@ func createSegment(fsys vfs.FS, a alterer, dir string, first TxID, block []byte,
 		}
 		file, err = fsys.OpenFile(path, flag, 0o666)
 	}
+	if err != nil && prepared {
+		err = errors.Join(err, fsys.Remove(path))
+	}
 	if err != nil {
 		return nil, err
 	}
 	w := &SegmentWriter{alterer: a, file: file, first: first, syncless: syncedWrites, growth: growth{unit: minStep}, status: new(fileStatus)}
 	w.status.verified.Store(true)
 	w.status.visible.Store(editlog.HeaderLen)
-	if err := w.begin(fsys, dir, block); err != nil {
+	if err := w.begin(fsys, dir, block, prepared); err != nil {
 		return nil, errors.Join(err, file.Close(), fsys.Remove(path))
 	}
 	return w, nil
 }
 
-func (w *SegmentWriter) begin(fsys vfs.FS, dir string, block []byte) error {
-	if _, err := vfs.Preallocate(w.file, block, 0); err != nil {
-		return err
-	}
-	if err := w.file.SyncData(); err != nil {
-		return err
+func (w *SegmentWriter) begin(fsys vfs.FS, dir string, block []byte, prepared bool) error {
+	if !prepared {
+		if _, err := vfs.Preallocate(w.file, block, 0); err != nil {
+			return err
+		}
+		if err := w.file.SyncData(); err != nil {
+			return err
+		}
 	}
 	w.size = int64(len(block))
 	w.offset.Store(editlog.HeaderLen)

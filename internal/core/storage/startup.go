@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"io/fs"
+	"slices"
 	"strings"
 
 	"gojn/internal/base/javaerr"
@@ -106,6 +107,7 @@ func (d *Dir) load() error {
 // unload makes the Dir show nothing of the directory, and Problem return the reason.
 func (d *Dir) unload(problem error) {
 	d.stopPurges()
+	d.stopRewrite()
 	d.add.Copies.Unload()
 	d.add.PutIn.Unload()
 	d.arrived = nil
@@ -116,6 +118,7 @@ func (d *Dir) unload(problem error) {
 // leaveCurrent ends what still uses current/, before another directory takes its place or another process its lock.
 func (d *Dir) leaveCurrent() error {
 	d.stopPurges()
+	d.stopRewrite()
 	return d.committed.Close()
 }
 
@@ -240,6 +243,9 @@ func (d *Dir) loadNormal() (err error) {
 	}
 	if err := d.add.PutIn.Load(entries); err != nil {
 		return err
+	}
+	if slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return e.Name() == renewedName }) {
+		_ = d.RemoveIfThere(d.SegmentPath(renewedName)) // or the next Rewrite does
 	}
 	segs := segmentsOf(entries)
 	twins := beside(segs, segs)

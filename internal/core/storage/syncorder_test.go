@@ -20,7 +20,7 @@ func TestOrderOfSyncs(t *testing.T) {
 	record := storage.PaxosRecord{Start: 7, End: 8, InProgress: true, AcceptedIn: 5}
 	next := st.InProgress(10)
 	copied := []string{ // what another process wrote is written once more
-		"writeat " + seg + ".renewed", "sync " + seg + ".renewed", "rename " + seg + ".renewed " + seg, "syncdir current"}
+		"writeat current/gojn.renewed", "sync current/gojn.renewed", "rename current/gojn.renewed " + seg, "syncdir current"}
 	written := func(d *storage.Dir) *storage.SegmentWriter {
 		w, err := d.StartSegment(10, -67)
 		st.Must(t, err)

@@ -78,7 +78,27 @@ func (v View) IsFile(name string, info fs.FileInfo) (bool, error) {
 	if errors.Is(err, fs.ErrNotExist) {
 		return false, nil
 	}
-	return err == nil && v.fs.SameFile(info, now) && info.Size() == now.Size() && info.ModTime().Equal(now.ModTime()), err
+	return err == nil && unchanged(v.fs, info, now), err
+}
+
+func unchanged(fsys vfs.FS, before, now fs.FileInfo) bool {
+	return fsys.SameFile(before, now) && before.Size() == now.Size() && before.ModTime().Equal(now.ModTime())
+}
+
+// CheckReadable returns the error of Java's listing if current/ cannot be searched, or its file system has failed. A disk that is full
+// or read-only passes.
+func (v View) CheckReadable() error {
+	if _, err := v.fs.Stat(v.CurrentDir() + "/."); err != nil {
+		return invalidDir(v.CurrentDir(), err)
+	}
+	// An ext4 that has shut down still answers a stat. No reader needs VERSION itself, so it may be missing or forbidden.
+	f, err := v.fs.OpenFile(v.SegmentPath(VersionName), os.O_RDONLY, 0)
+	if err == nil {
+		_ = f.Close()
+	} else if !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, fs.ErrPermission) {
+		return invalidDir(v.CurrentDir(), err)
+	}
+	return nil
 }
 
 // OpenToRead opens a file, and returns what it is at that moment.

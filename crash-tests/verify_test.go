@@ -1,0 +1,33 @@
+package crashtests
+
+// verifying are histories in which a writer goes on while a restarted node still rewrites its last segment.
+func verifying() []scenario {
+	finalized := steps(oneFinal(), []step{finalize(4, 6)})
+	lagging := steps(oneFinal(), []step{tell(9), write(4, 7, 9, small)})
+	return []scenario{
+		{"a roll during the rewrite", oneFinal(), []step{slowStart(start(8), write(8, 8, 9, small)), finalize(8, 9)}},
+		{"an empty segment during the rewrite", lagging, []step{slowStart(start(10)), newEpoch(2), prepare(4), finalize(4, 9)}},
+		{"two rolls during the rewrite of a finalized one", finalized,
+			[]step{slowStart(start(7), write(7, 7, 8, small), finalize(7, 8), start(9)), write(9, 9, 9, small)}},
+		{"a takeover during the rewrite", oneFinal(),
+			[]step{slowStart(start(8), write(8, 8, 9, small), newEpoch(2), prepare(8), accept(8, 10, true, 30)), finalize(8, 10)}},
+	}
+}
+
+// slowStart is kill, but the new process rewrites its last segment only after the steps meanwhile, which must not need it. A step that
+// is repeated after a fault leaves them out.
+func slowStart(meanwhile ...step) step {
+	return step{kill().name, func(w *world) error {
+		if w.startedSlowly {
+			return w.kill()
+		}
+		w.slow, w.startedSlowly = true, true
+		rewrite, err := w.holding(w.kill)
+		if err == nil {
+			err = w.run(meanwhile)
+		}
+		rewrite()
+		w.slow = false
+		return err
+	}}
+}

@@ -1,0 +1,175 @@
+package journal
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"gojn/internal/base/javaerr"
+	"gojn/internal/core/storage"
+)
+
+// The last segment that another process has left is written once more before it counts (storage.Rewrite). That takes as long as the
+// disk needs for the whole file, so it runs beside the journal's lock. A writer's later segments do not wait for it. Every call and
+// question that needs the segment does, and then gets the answer that it would have got after a slower start.
+
+// verification is the rewrite that runs beside the lock; the zero value if there is none.
+type verification struct{ storage.Segment }
+
+// covers reports whether the segment at first is being verified, or may be next because the later ones are empty.
+func (v verification) covers(first storage.TxID) bool { return v.Name != "" && first <= v.First }
+
+// Conditions on a snapshot for which a call or a question waits.
+
+func never(*Snapshot) bool { return false }
+
+func verifiesAny(s *Snapshot) bool { return s.verifying.Name != "" }
+
+// verifiesLast: the last segment that has transactions is not verified.
+func verifiesLast(s *Snapshot) bool { return s.verifying.covers(s.HighestIn) }
+
+// endUnknown: that segment is also in progress, so that Highest is too low.
+func endUnknown(s *Snapshot) bool { return verifiesLast(s) && s.verifying.InProgress }
+
+func verifies(first storage.TxID) func(*Snapshot) bool {
+	return func(s *Snapshot) bool { return s.verifying.covers(first) }
+}
+
+// Opening reports whether a journal is still finding out where its log ends, and no writer has gone on. Monitoring treats it as not
+// open yet, and so shows no txid that is too low.
+func Opening(s *Snapshot) bool { return endUnknown(s) && !s.IsWriting }
+
+// AwaitOpen returns when the journal of a snapshot is no longer Opening, or is closed.
+func AwaitOpen(s *Snapshot) {
+	if Opening(s) {
+		_, _ = s.of.waitWhile(context.Background(), Opening)
+	}
+}
+
+// waitWhile returns the first snapshot for which one of those conditions is false.
+func (j *Journal) waitWhile(ctx context.Context, waits func(*Snapshot) bool) (*Snapshot, error) {
+	for {
+		s := j.Snapshot()
+		if !waits(s) {
+			return s, nil
+		}
+		if j.closed.Load() {
+			return nil, ErrClosed
+		}
+		select {
+		case <-s.outdated:
+		case <-ctx.Done():
+			return nil, ctx.Err()
+		}
+	}
+}
+
+// showLast makes the end of the last segment the highest transaction, now or at the end of its verification. Only a journal that is
+// being opened leaves that end unknown, as Opening takes it out of monitoring.
+func (j *Journal) showLast() error {
+	if err := j.dir.Settle(); err != nil {
+		return err
+	}
+	if segs := j.dir.Segments(); len(segs) > 0 {
+		if last := segs[len(segs)-1]; !j.dir.Sound(last) && (!last.InProgress || j.Snapshot() == nil) {
+			j.beginVerification(last)
+			return nil
+		}
+	}
+	first, end, ok, err := j.lastSegment()
+	if ok && end >= j.highest {
+		j.setHighest(first, end)
+	}
+	return err
+}
+
+// beginVerification has a segment rewritten in the background. The name of a finalized one says where it ends.
+func (j *Journal) beginVerification(seg storage.Segment) {
+	if !seg.InProgress && j.highestIn < seg.First {
+		j.trust.written[seg.First] = written{seg.Last, true}
+		j.setHighest(seg.First, seg.Last)
+	}
+	r := j.dir.BeginRewrite(seg)
+	j.rewrite = r
+	j.afterUnlock = append(j.afterUnlock, func() {
+		defer r.Close()
+		r.Run()
+		j.mu.Lock()
+		defer j.unlock()
+		if j.rewrite == r && !j.closed.Load() {
+			j.endVerification(r)
+			j.publish()
+		}
+	})
+}
+
+// endVerification does for one segment what lastSegment does, and goes on with the segment before an empty one.
+func (j *Journal) endVerification(r *storage.Rewrite) {
+	seg := r.Segment
+	j.rewrite = nil
+	scan, err := j.dir.EndRewrite(r)
+	switch {
+	case !storage.Contains(j.dir.Segments(), seg): // it was purged, or a finalized file has replaced it
+		if j.highestIn == storage.InvalidTxID {
+			j.verifyBefore(seg)
+		}
+	case errors.Is(err, storage.ErrRewriteStopped), err != nil && j.dir.Sound(seg): // in the second case a repair was quicker
+		j.beginVerification(seg)
+	case err == nil && storage.IsEmpty(seg, scan):
+		_ = j.dir.SetEmptyAside(seg, scan) // or the next newEpoch does
+		j.verifyBefore(seg)
+	default:
+		j.assess(seg, scan, err)
+		if end := scanEnd(scan); seg.InProgress && j.highestIn < seg.First && end >= j.highest {
+			j.setHighest(seg.First, end)
+		}
+		j.layout = cmp.Or(j.layout, scan.LayoutVersion)
+	}
+}
+
+// verifyBefore begins the verification of the segment before later, if there is one.
+func (j *Journal) verifyBefore(later storage.Segment) {
+	segs := j.dir.Segments()
+	at, _ := slices.BinarySearchFunc(segs, later, storage.CompareSegments)
+	if at == 0 {
+		return
+	}
+	seg := segs[at-1]
+	if seg.InProgress && j.highestIn < seg.First { // as in recallWriter
+		j.passed = seg.First
+	}
+	j.beginVerification(seg)
+}
+
+// finalizePause is how long finalizeLogSegment waits for a verification before it asks, and asks again, whether it is still needed.
+const finalizePause = 2 * time.Second
+
+// awaitToFinalize waits for the verification of a segment in progress as long as the writer may need this node's answer. Hadoop's client
+// sends the next startLogSegment only after that answer, so a longer wait would keep this node out of the quorum.
+func (j *Journal) awaitToFinalize(first storage.TxID) {
+	for {
+		pause, cancel := j.within(context.Background(), finalizePause)
+		_, err := j.waitWhile(pause, func(s *Snapshot) bool { return s.verifying.InProgress && s.verifying.covers(first) })
+		cancel()
+		if err == nil || errors.Is(err, ErrClosed) || j.add.Repairs == nil {
+			return
+		}
+		asking, cancel := j.within(context.Background(), finalizePause)
+		needed := j.add.Repairs.NeededToFinalize(asking, first)
+		cancel()
+		if !needed {
+			return
+		}
+	}
+}
+
+// checkVerified refuses to finalize a segment for which awaitToFinalize has stopped waiting.
+func (j *Journal) checkVerified(seg storage.Segment) error {
+	if j.rewrite == nil || j.rewrite.Segment != seg {
+		return nil
+	}
+	return refuse(javaerr.JournalOutOfSync, "Log segment %s is still being verified after this node's start, and is left to the other nodes",
+		j.path(seg))
+}

@@ -1,0 +1,273 @@
+package journal_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"gojn/internal/base/javaerr"
+	"gojn/internal/core/journal"
+	"gojn/internal/core/storage"
+	"gojn/jnserver/editscache"
+	"gojn/storage/vfs"
+
+	ct "gojn/internal/core/journal/coretest"
+)
+
+const renewedPath = ct.CurrentDir + "gojn.renewed"
+
+// slowStart is a journal that was restarted after Fill. The sync of its first rewrite stands still until finish.
+type slowStart struct {
+	*journal.Journal
+	journal.Repairs
+	mem    *vfs.Mem
+	w      *ct.Writer
+	gate   *ct.Gate
+	needed atomic.Bool
+}
+
+func (s *slowStart) NeededToFinalize(context.Context, storage.TxID) bool { return s.needed.Load() }
+
+// withSlowStart runs a test on a clock of its own. before, which may be nil, makes the last calls of the earlier process.
+func withSlowStart(t *testing.T, before func(*testing.T, *journal.Journal, *ct.Writer), test func(*testing.T, *slowStart)) {
+	t.Helper()
+	synctest.Test(t, func(t *testing.T) {
+		s := &slowStart{mem: vfs.NewMem(), gate: ct.NewGate()}
+		if s.Journal, s.w = written(t, newEnv(s.mem, noFetch)); before != nil {
+			before(t, s.Journal, s.w)
+		}
+		must(t, s.Close())
+		env := newEnv(vfs.Inject(s.mem, func(op vfs.Op) error {
+			if op.Kind == "sync" && op.Path == renewedPath {
+				s.gate.Pass()
+			}
+			return nil
+		}), noFetch)
+		env.Background, env.Within, env.Edits = func(task func()) { go task() }, context.WithTimeout, editscache.New(1<<20)
+		env.Add = func(journal.Access) journal.Additions { return journal.Additions{Repairs: s} }
+		s.gate.Armed.Store(true)
+		s.Journal = openJournal(t, env)
+		<-s.gate.Arrived
+		test(t, s)
+	})
+}
+
+func (s *slowStart) finish() {
+	close(s.gate.Open)
+	synctest.Wait()
+}
+
+// waiting begins a call, and checks that it has not returned a minute later.
+func waiting(t *testing.T, call func() error) <-chan error {
+	t.Helper()
+	result := make(chan error, 1)
+	go func() { result <- call() }()
+	if time.Sleep(time.Minute); len(result) > 0 {
+		t.Errorf("the call has not waited")
+	}
+	return result
+}
+
+func wantValue(got, want any, err error) error {
+	if err == nil && fmt.Sprint(got) != fmt.Sprint(want) {
+		return fmt.Errorf("got %v, want %v", got, want)
+	}
+	return err
+}
+
+func (s *slowStart) lists(inProgress bool, want string) error {
+	m, err := s.EditLogManifest(1, inProgress)
+	return wantValue(m.Logs, want, err)
+}
+
+func finalizeFour(t *testing.T, j *journal.Journal, w *ct.Writer) {
+	t.Helper()
+	must(t, j.FinalizeLogSegment(w.Info(), 4, 8))
+}
+
+// TestVerification_WriterGoesOn: the rewrite of the last segment after a start holds up neither a writer's next segment, nor the
+// readers and recoveries of that segment. It shows no file that looks like a segment.
+func TestVerification_WriterGoesOn(t *testing.T) {
+	withSlowStart(t, nil, func(t *testing.T, s *slowStart) {
+		names := slices.DeleteFunc(ct.Names(t, s.mem, ct.Root+"/current"), func(name string) bool { return !strings.HasPrefix(name, "edits") })
+		must(t, wantValue(names, []string{storage.FinalizedName(1, 3), storage.InProgressName(4)}, nil))
+		must(t, s.lists(false, "[[1,3]]"))
+		opened := waiting(t, func() error { journal.AwaitOpen(s.Snapshot()); return nil })
+		reader := waiting(t, func() error { return s.lists(true, "[[1,3] [10,11]]") })
+		must(t, s.Heartbeat(s.w.Info()))
+		must(t, s.StartLogSegment(s.w.Info(), 10, ct.Layout))
+		must(t, <-opened)
+		must(t, s.Write(s.w.Info(), writes(10, 10, 11)))
+		must(t, <-reader)
+		w := ct.NewWriter(t, s, 2)
+		answer, err := s.PrepareRecovery(w.Info(), 10)
+		must(t, wantValue(answer.Segment, journal.SegmentState{Start: 10, End: 11, InProgress: true}, err))
+		must(t, s.FinalizeLogSegment(w.Info(), 10, 11))
+		s.finish()
+		scan, err := ct.ReadSegment(t, s, 4)
+		must(t, wantValue([]storage.TxID{scan.End, s.Snapshot().Highest}, "[8 11]", err))
+	})
+}
+
+// TestVerification_NoShorterLog: whoever needs the segment that is being rewritten waits, and then hears all of it. A stop ends the wait.
+func TestVerification_NoShorterLog(t *testing.T) {
+	whole := journal.SegmentState{Start: 4, End: 8, InProgress: true}
+	for name, call := range map[string]func(*testing.T, *slowStart) error{
+		"manifest": func(_ *testing.T, s *slowStart) error { return s.lists(true, "[[1,3] [4,8]]") },
+		"getJournalState": func(_ *testing.T, s *slowStart) error {
+			_, err := s.LastPromisedEpoch()
+			return wantValue(s.Snapshot().Highest, 8, err)
+		},
+		"getJournaledEdits": func(_ *testing.T, s *slowStart) error {
+			_, err := s.JournaledEdits(9, 10)
+			return err
+		},
+		"getJournal": func(t *testing.T, s *slowStart) error {
+			scan, err := ct.ReadSegment(t, s, 4)
+			return wantValue(scan.End, 8, err)
+		},
+		"newEpoch": func(_ *testing.T, s *slowStart) error {
+			last, _, err := s.NewEpoch(ct.Info, 2, "")
+			return wantValue(last, 4, err)
+		},
+		"prepareRecovery": func(_ *testing.T, s *slowStart) error {
+			answer, err := s.PrepareRecovery(s.w.Info(), 4)
+			return wantValue(answer.Segment, whole, err)
+		},
+		"acceptRecovery": func(t *testing.T, s *slowStart) error { return s.AcceptRecovery(t.Context(), s.w.Info(), whole, "") },
+		"finalizeLogSegment": func(_ *testing.T, s *slowStart) error {
+			s.needed.Store(true)
+			return s.FinalizeLogSegment(s.w.Info(), 4, 8)
+		},
+		"discardSegments": func(_ *testing.T, s *slowStart) error { return s.DiscardSegments(9) },
+		"doPreUpgrade":    func(_ *testing.T, s *slowStart) error { return s.DoPreUpgrade() },
+		"format": func(_ *testing.T, s *slowStart) error {
+			return s.Format(journal.FormatRequest{Info: ct.Info, Force: new(true)})
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withSlowStart(t, nil, func(t *testing.T, s *slowStart) {
+				result := waiting(t, func() error { return call(t, s) })
+				s.finish()
+				must(t, <-result)
+			})
+			withSlowStart(t, nil, func(t *testing.T, s *slowStart) {
+				defer s.finish()
+				result := waiting(t, func() error { return call(t, s) })
+				must(t, s.Close())
+				if err := <-result; !errors.Is(err, journal.ErrClosed) || ct.Exists(t, s.mem, renewedPath) {
+					t.Errorf("after the stop: %v, and %v", err, ct.Names(t, s.mem, ct.Root+"/current"))
+				}
+			})
+		})
+	}
+}
+
+// TestVerification_IdleWriter: nothing unverified is finalized. Once the writer has its majority elsewhere, the call is refused, as the
+// next segment queues behind it.
+func TestVerification_IdleWriter(t *testing.T) {
+	withSlowStart(t, nil, func(t *testing.T, s *slowStart) {
+		s.needed.Store(true)
+		result := waiting(t, func() error { return s.FinalizeLogSegment(s.w.Info(), 4, 8) })
+		s.needed.Store(false)
+		ct.WantError(t, <-result, javaerr.JournalOutOfSync, "still being verified")
+		must(t, s.StartLogSegment(s.w.Info(), 9, ct.Layout))
+		s.finish()
+		ct.WantPrepared(t, s, ct.NewWriter(t, s, 2), journal.SegmentState{Start: 4, End: 8, InProgress: true})
+	})
+}
+
+// No reader waits for a finalized segment, and its rewrite does not make the journal forget a later one.
+func TestVerification_Finalized(t *testing.T) {
+	withSlowStart(t, finalizeFour, func(t *testing.T, s *slowStart) {
+		must(t, s.lists(true, "[[1,3] [4,8]]"))
+		must(t, wantValue(s.Snapshot().Highest, 8, nil))
+		finalizeFour(t, s.Journal, s.w)
+		must(t, s.StartLogSegment(s.w.Info(), 9, ct.Layout))
+		must(t, s.Write(s.w.Info(), writes(9, 9, 9)))
+		must(t, s.FinalizeLogSegment(s.w.Info(), 9, 9))
+		s.finish()
+		s.gate.Arrived = make(chan struct{})
+		s.gate.Armed.Store(true)
+		if ct.NewWriter(t, s, 2); !s.gate.Armed.Load() {
+			t.Error("the segment that this process has written was written again")
+		}
+	})
+}
+
+// A discard has 60 seconds on every node, and does not wait for the rewrite of the segment that it leaves as the last.
+func TestVerification_AfterDiscard(t *testing.T) {
+	withSlowStart(t, nil, func(t *testing.T, s *slowStart) {
+		s.finish()
+		s.gate = ct.NewGate()
+		s.gate.Armed.Store(true)
+		must(t, s.DiscardSegments(4))
+		<-s.gate.Arrived
+		must(t, wantValue(s.Snapshot().Highest, 3, nil))
+		s.finish()
+	})
+}
+
+func TestVerification_EmptySegmentIsStartedAgain(t *testing.T) {
+	withSlowStart(t, func(t *testing.T, j *journal.Journal, w *ct.Writer) {
+		finalizeFour(t, j, w)
+		must(t, j.StartLogSegment(w.Info(), 9, ct.Layout))
+	}, func(t *testing.T, s *slowStart) {
+		result := waiting(t, func() error { return s.StartLogSegment(s.w.Info(), 9, ct.Layout) })
+		s.finish()
+		must(t, <-result)
+		must(t, wantValue(s.Snapshot().Highest, 8, nil))
+	})
+}
+
+// A later writer that calls during the rewrite makes the segment stale, as one that calls afterwards does.
+func TestVerification_LaterWriter(t *testing.T) {
+	withSlowStart(t, nil, func(t *testing.T, s *slowStart) {
+		must(t, s.Heartbeat((&ct.Writer{Epoch: 2, Committed: 8}).Info()))
+		s.finish()
+		m, err := s.EditLogManifest(4, true)
+		must(t, err)
+		must(t, wantValue(m.Logs[0].Stale, true, nil))
+	})
+}
+
+// TestVerification_FileChanges: the copy of a rewrite is installed only if the segment's file is unchanged.
+func TestVerification_FileChanges(t *testing.T) {
+	withSlowStart(t, nil, func(t *testing.T, s *slowStart) {
+		ct.WriteFile(t, s.mem, ct.InProgressPath, ct.SegmentFile(4, 12))
+		s.finish()
+		ct.WantBad(t, s, ct.InProgressPath, journal.Unverified)
+		ct.WantPrepared(t, s, ct.NewWriter(t, s, 2), journal.SegmentState{Start: 4, End: 12, InProgress: true})
+	})
+	withSlowStart(t, nil, func(t *testing.T, s *slowStart) {
+		must(t, s.PurgeLogsOlderThan(s.w.Info(), 20))
+		s.finish()
+		if ct.Exists(t, s.mem, ct.InProgressPath) || ct.Exists(t, s.mem, renewedPath) || len(s.Snapshot().Bad) > 0 {
+			t.Errorf("after a purge: %v, bad are %v", ct.Names(t, s.mem, ct.Root+"/current"), s.Snapshot().Bad)
+		}
+	})
+}
+
+// The recovery of a later segment may need a rewrite of its own. Neither copy gets the other segment's name.
+func TestVerification_SecondRewrite(t *testing.T) {
+	withSlowStart(t, nil, func(t *testing.T, s *slowStart) {
+		for _, first := range []storage.TxID{10, 11} {
+			must(t, s.StartLogSegment(s.w.Info(), first, ct.Layout))
+			must(t, s.Write(s.w.Info(), writes(first, first, first)))
+			must(t, s.FinalizeLogSegment(s.w.Info(), first, first))
+		}
+		_, err := s.PrepareRecovery(s.w.Info(), 10)
+		must(t, err)
+		s.finish()
+		for first, last := range map[storage.TxID]storage.TxID{4: 8, 10: 10} {
+			scan, err := ct.ReadSegment(t, s, first)
+			must(t, wantValue(scan.End, last, err))
+		}
+	})
+}

@@ -1,0 +1,225 @@
+package storage
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"sync/atomic"
+
+	"gojn/storage/editlog"
+	"gojn/storage/vfs"
+)
+
+const (
+	// renewedName is the copy that a Rewrite makes in current/. Scripts and Hadoop's tests take every edits_* there for a segment.
+	renewedName = "gojn.renewed"
+	// syncStep is how much of a long file is written between two syncs, so that a writer's sync on the same disk never waits for a
+	// whole segment.
+	syncStep = 8 << 20
+)
+
+// ErrRewriteStopped is the error of EndRewrite if the directory was closed or read again, or another Rewrite has begun. It says
+// nothing of the segment.
+var ErrRewriteStopped = errors.New("the rewrite of the segment was stopped")
+
+// A Rewrite makes a segment Sound. It puts a durable copy in the segment's place, byte by byte as the page cache shows it, and scans
+// the copy. Without space or inodes for a copy it writes the same bytes over themselves. A Dir has one Rewrite at a time.
+type Rewrite struct {
+	Segment
+	d         *Dir
+	stopped   atomic.Bool
+	lastFinal string // of the Dir, at the beginning
+
+	source vfs.File
+	info   fs.FileInfo // what the segment's file must still be at the end
+	target vfs.File    // nil if the segment is rewritten in place
+	found  scanned
+	err    error
+}
+
+// rewrite is a whole Rewrite on the caller's goroutine.
+func (d *Dir) rewrite(s Segment) (editlog.Scan, error) {
+	r := d.BeginRewrite(s)
+	defer r.Close()
+	r.Run()
+	return d.EndRewrite(r)
+}
+
+// BeginRewrite opens the files for the Rewrite of a segment that is not being written. Run, EndRewrite and Close must follow, and
+// EndRewrite returns any error.
+func (d *Dir) BeginRewrite(s Segment) *Rewrite {
+	r := &Rewrite{Segment: s, d: d, err: errors.Join(d.checkLocked(), d.settle())}
+	d.stopRewrite()
+	d.rewriting, r.lastFinal = r, d.lastFinal
+	if r.err == nil {
+		r.source, r.info, r.err = d.OpenToRead(d.SegmentPath(s.Name))
+	}
+	copiedIn := s.InProgress && d.vote.Withheld // an operator's cp may still be writing to the file
+	if r.err != nil || copiedIn || !d.roomToCopy(r.info.Size()) {
+		return r
+	}
+	if target, err := d.createRenewed(); err == nil {
+		r.target = target
+	} else if !vfs.NoSpace(err) {
+		r.err = err
+	}
+	return r
+}
+
+// createRenewed never reuses a file, as a stopped Rewrite may still be writing to it.
+func (d *Dir) createRenewed() (vfs.File, error) {
+	const flag = os.O_RDWR | os.O_CREATE | os.O_EXCL
+	path := d.SegmentPath(renewedName)
+	f, err := d.data.OpenFile(path, flag, 0o666)
+	if errors.Is(err, fs.ErrExist) {
+		if err = d.RemoveIfThere(path); err == nil {
+			return d.data.OpenFile(path, flag, 0o666)
+		}
+	}
+	return f, err
+}
+
+// Run writes and scans the bytes, which takes as long as the disk needs for the whole segment. It changes no name, and may be called
+// from any goroutine beside all that the Dir is used for.
+func (r *Rewrite) Run() {
+	if r.err != nil {
+		return
+	}
+	if r.target != nil {
+		if r.err = writeDurably(r.target, r.source, r.info.Size(), &r.stopped); r.err == nil {
+			r.found, r.err = scanOpen(r.target) // the copy counts: pages of the source may be given up at any time
+		}
+		if !vfs.NoSpace(r.err) {
+			r.err = errors.Join(r.err, r.target.Close())
+			return
+		}
+		_ = r.target.Truncate(0) // the writers need the space
+		_ = r.target.Close()
+		r.target = nil
+	}
+	r.found, r.err = r.d.rewriteInPlace(r.d.SegmentPath(r.Name), &r.stopped)
+	r.info = r.found.info
+}
+
+// EndRewrite installs the copy, unless the segment's file has changed, and returns what Scan does. After an error the segment is as it
+// was, or the copy that may not last.
+func (d *Dir) EndRewrite(r *Rewrite) (editlog.Scan, error) {
+	if d.rewriting != r {
+		return editlog.Scan{}, ErrRewriteStopped
+	}
+	defer d.stopRewrite()
+	if r.err != nil {
+		return editlog.Scan{}, &unprovenError{r.err}
+	}
+	if same, err := d.IsFile(r.Name, r.info); !same {
+		if err == nil {
+			err = errors.Join(fmt.Errorf("%s has changed while it was written again", d.SegmentPath(r.Name)), d.Present(r.Segment))
+		}
+		return editlog.Scan{}, &unprovenError{err}
+	}
+	if !r.InProgress && !r.holds(r.found.Scan) { // what is damaged stays as it is: a repair finds its link in previous/
+		return r.found.Scan, nil
+	}
+	if r.target != nil {
+		why := OnProof("it is a durable copy of that file, byte by byte").AsRoutine()
+		rename := func() error {
+			if d.rewriting != r { // change has settled the index, which may need the Rewrite of another segment
+				return ErrRewriteStopped
+			}
+			return d.alter(why, renaming(d.fs, d.SegmentPath(renewedName), d.SegmentPath(r.Name)))
+		}
+		if err := d.change(rename, func(segs []Segment) []Segment { return segs }); err != nil {
+			return editlog.Scan{}, &unprovenError{err}
+		}
+		d.rewriting = nil
+	}
+	switch {
+	case r.InProgress:
+		d.setVerified(r.Name)
+	case d.lastFinal == r.lastFinal:
+		d.setFinal(r.Name)
+	default: // the writer has finalized a later segment meanwhile, which is the one to remember
+		return r.found.Scan, nil
+	}
+	d.statusOf(r.Name).scanned = &r.found
+	return r.found.Scan, nil
+}
+
+// Close closes the replaced file, and so frees its blocks and pages. That takes time too, and may be done on any goroutine.
+func (r *Rewrite) Close() {
+	if r.source != nil {
+		_ = r.source.Close() // it was only read
+	}
+}
+
+// stopRewrite ends the Rewrite under way, if there is one, and removes its copy. It does not wait for Run.
+func (d *Dir) stopRewrite() {
+	if d.rewriting == nil {
+		return
+	}
+	d.rewriting.stopped.Store(true)
+	d.rewriting = nil
+	if d.lock != nil {
+		_ = d.RemoveIfThere(d.SegmentPath(renewedName)) // or the next Rewrite or start does
+	}
+}
+
+// rewriteInPlace writes what a file holds over itself, so that the kernel has to write it, and scans it then. A power cut on the
+// way changes nothing of what was durable.
+func (d *Dir) rewriteInPlace(name string, stopped *atomic.Bool) (found scanned, err error) {
+	f, size, err := d.openSized(name, os.O_RDWR)
+	if err != nil {
+		return scanned{}, err
+	}
+	defer func() { err = errors.Join(err, f.Close()) }()
+	if err := writeDurably(f, f, size, stopped); err != nil {
+		return scanned{}, err
+	}
+	return scanOpen(f)
+}
+
+func (d *Dir) openSized(name string, flag int) (vfs.File, int64, error) {
+	f, err := d.data.OpenFile(name, flag, 0)
+	if err != nil {
+		return nil, 0, err
+	}
+	info, err := f.Stat()
+	if err != nil {
+		return nil, 0, errors.Join(err, f.Close())
+	}
+	return f, info.Size(), nil
+}
+
+// LeftToWriters is what copies and downloads leave free of a file system, for those edits that only a NameNode can bring: a twentieth
+// of it, and 1 GiB at most.
+func LeftToWriters(info vfs.FSInfo) uint64 { return min(info.TotalBytes/20, 1<<30) }
+
+// roomToCopy reports whether a copy leaves enough space to the writers. If that is not known the copy finds out.
+func (d *Dir) roomToCopy(size int64) bool {
+	info, err := d.data.Statfs(d.root)
+	return err != nil || info.FreeBytes >= LeftToWriters(info)+uint64(size)
+}
+
+// writeDurably writes the first size bytes of source to the same place of target, and syncs them. stopped may be nil.
+func writeDurably(target, source vfs.File, size int64, stopped *atomic.Bool) error {
+	buf := make([]byte, min(size, editlog.PreallocateSize))
+	for off := int64(0); ; {
+		for end := min(off+syncStep, size); off < end; {
+			part := buf[:min(int64(len(buf)), end-off)]
+			if n, err := source.ReadAt(part, off); n < len(part) {
+				return err
+			}
+			if stopped != nil && stopped.Load() {
+				return ErrRewriteStopped
+			}
+			if _, err := target.WriteAt(part, off); err != nil {
+				return err
+			}
+			off += int64(len(part))
+		}
+		if err := target.Sync(); err != nil || off == size {
+			return err
+		}
+	}
+}

@@ -1,0 +1,194 @@
+package journal_test
+
+import (
+	"bytes"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+
+	"gojn/internal/core/storage"
+	"gojn/jnserver/journal"
+	"gojn/storage/editlog"
+	"gojn/storage/reserve"
+	"gojn/storage/vfs"
+
+	ct "gojn/internal/core/journal/coretest"
+)
+
+const preparedDir = journalRoot + "/gojn.next"
+
+// counted is a running node's journal whose syncs are counted. What belongs into the background runs between the calls.
+type counted struct {
+	*journal.Journal
+	t      *testing.T
+	mem    *vfs.Mem
+	env    journal.Env
+	w      *writer
+	syncs  []string
+	tasks  []func()
+	refuse func(vfs.Op) error
+}
+
+// newCounted leaves segment 1 open, with txid 1.
+func newCounted(t *testing.T) *counted {
+	t.Helper()
+	c := &counted{t: t, mem: vfs.NewMem(), w: &writer{}, refuse: func(vfs.Op) error { return nil }}
+	c.env = newEnv(vfs.Inject(c.mem, func(op vfs.Op) error {
+		if strings.HasPrefix(op.Kind, "sync") {
+			c.syncs = append(c.syncs, op.Path)
+		}
+		return c.refuse(op)
+	}), noFetch)
+	c.env.Reserve, c.env.Background = reserve.DefaultSize, func(task func()) { c.tasks = append(c.tasks, task) }
+	c.Journal = openJournal(t, c.env)
+	must(t, c.Format(formatRequest()))
+	c.want(6, c.newEpoch()) // two each for the promise and the reserve, one for each prepared file
+	c.start(2, 1, layout)
+	return c
+}
+
+// want checks the call that has just returned err.
+func (c *counted) want(syncs int, err error) {
+	c.t.Helper()
+	if must(c.t, err); len(c.syncs) != syncs {
+		c.t.Errorf("the call has synced %q, want %d syncs", c.syncs, syncs)
+	}
+	c.rest()
+}
+
+func (c *counted) rest() {
+	for ; len(c.tasks) > 0; c.tasks = c.tasks[1:] {
+		c.tasks[0]()
+	}
+	c.syncs = nil
+}
+
+func (c *counted) newEpoch() error {
+	c.rest()
+	c.w = &writer{Epoch: c.w.Epoch + 1}
+	_, _, err := c.NewEpoch(fixtureInfo, c.w.Epoch, "10.0.0.1")
+	return err
+}
+
+// start starts a segment, checks what a power cut leaves of that, and writes the first transaction.
+func (c *counted) start(syncs int, first storage.TxID, layout int32) {
+	c.t.Helper()
+	c.want(syncs, c.StartLogSegment(c.w.Info(), first, layout))
+	disk, header := c.mem.CrashClone(nil), editlog.AppendHeader(nil, layout)
+	want := slices.Concat(header, bytes.Repeat([]byte{editlog.OpInvalid}, editlog.PreallocateSize-len(header)))
+	if !bytes.Equal(ct.ReadFile(c.t, disk, ct.CurrentDir+storage.InProgressName(first)), want) {
+		c.t.Errorf("segment %d is not a header of layout %d with padding", first, layout)
+	}
+	if got := string(ct.ReadFile(c.t, disk, ct.CurrentDir+storage.WriterName)); got != c.w.Epoch.String()+"\n" {
+		c.t.Errorf("the writer's epoch is %q, want %d", got, c.w.Epoch)
+	}
+	c.want(1, c.Write(c.w.Info(), writes(first, first, first)))
+}
+
+func (c *counted) restart() {
+	if must(c.t, c.Close()); has(c.t, c.mem, preparedDir) {
+		c.t.Error("a stop has left the prepared files")
+	}
+	c.Journal = openJournal(c.t, c.env)
+	c.rest()
+}
+
+// TestSyncsOfEachCall: in a roll or a takeover, also just after a restart, no call with a deadline of 20 seconds has more than two syncs.
+func TestSyncsOfEachCall(t *testing.T) {
+	c := newCounted(t)
+	recovers := func(first storage.TxID) {
+		t.Helper()
+		answer, err := c.PrepareRecovery(c.w.Info(), first)
+		c.want(0, err)
+		c.want(2, c.AcceptRecovery(t.Context(), c.w.Info(), *answer.Segment, ""))
+		c.want(2, c.FinalizeLogSegment(c.w.Info(), first, first))
+	}
+	c.want(2, c.FinalizeLogSegment(c.w.Info(), 1, 1))
+	c.start(1, 2, layout)
+
+	c.want(3, c.newEpoch())
+	recovers(2)
+	c.start(2, 3, layout)
+
+	// In a rolling upgrade the segments have an older layout than the NameNode.
+	c.restart()
+	c.start(2, 4, layout+1)
+	c.restart()
+	c.want(4, c.newEpoch())
+	recovers(4)
+	c.start(2, 5, layout+1)
+
+	// The node comes from Java, and has missed an election.
+	must(t, c.mem.Remove(journalRoot+"/"+reserve.FileName))
+	c.restart()
+	c.w = &writer{Epoch: 9}
+	c.want(2, c.Heartbeat(c.w.Info()))
+	c.want(0, c.Heartbeat(c.w.Info()))
+	c.start(2, 6, layout+1)
+}
+
+// TestPreparedFiles: a prepared file is used only as this process has synced it, and only for its epoch or layout version.
+func TestPreparedFiles(t *testing.T) {
+	failing := func(kind string, err error) func(*counted) {
+		return func(c *counted) {
+			must(c.t, c.mem.RemoveAll(preparedDir))
+			c.refuse = func(op vfs.Op) error {
+				if op.Kind == kind && strings.HasPrefix(op.Path, preparedDir) {
+					return err
+				}
+				return nil
+			}
+			must(c.t, c.newEpoch())
+		}
+	}
+	for name, tc := range map[string]struct {
+		harm   func(*counted)
+		layout int32
+		syncs  int
+	}{
+		"another layout":      {func(*counted) {}, layout - 1, 3},
+		"another epoch":       {func(c *counted) { c.w.Epoch++ }, layout, 5},
+		"removed":             {func(c *counted) { must(c.t, c.mem.RemoveAll(preparedDir)) }, layout, 4},
+		"changed":             {func(c *counted) { ct.WriteFile(c.t, c.mem, preparedDir+"/segment", ct.SegmentFile(2, 5)) }, layout, 3},
+		"a failed sync":       {failing("sync", &vfs.Lost{Err: errDisk}), layout, 4},
+		"another file system": {failing("rename", syscall.EXDEV), layout, 4},
+		"another process": {func(c *counted) {
+			c.restart()
+			ct.WriteFile(c.t, c.mem, preparedDir+"/epoch", []byte("2\n"))
+		}, layout, 4},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := newCounted(t)
+			must(t, c.newEpoch())
+			tc.harm(c)
+			c.rest()
+			c.start(tc.syncs, 2, tc.layout)
+		})
+	}
+}
+
+// TestPreparedFileYields: on a full disk the prepared segment gives its space to edits, to the reserve and to other journals.
+func TestPreparedFileYields(t *testing.T) {
+	for name, needs := range map[string]func(*counted) bool{
+		"edits": func(c *counted) bool {
+			return c.Write(c.w.Info(), journal.Batch{Segment: 1, First: 2, Count: 1, Records: frameWith(2, strings.Repeat("x", 1<<20))}) == nil
+		},
+		"the reserve": func(c *counted) bool {
+			return c.newEpoch() == nil && c.StartLogSegment(c.w.Info(), 2, layout) == nil && !c.Snapshot().Space.Reserve.Short()
+		},
+		"another journal": func(c *counted) bool { return c.FreeKept() },
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := newCounted(t)
+			if info, err := c.mem.Stat(preparedDir); err != nil || info.Mode().Perm() != 0o700 {
+				t.Fatalf("the directory of the prepared files: %v, %v", info, err)
+			}
+			used, _ := c.mem.Used()
+			c.mem.SetSpace(used, 10_000, syscall.ENOSPC)
+			if !needs(c) || has(t, c.mem, preparedDir+"/segment") {
+				t.Errorf("the space was not given: %+v", c.Snapshot().Space)
+			}
+		})
+	}
+}
