@@ -233,6 +233,8 @@ func (seg segment) differs(f file, v view, tolerant bool) error {
 	last := seg.lastIn(f)
 	listed := slices.IndexFunc(v.manifest.Logs, func(l journal.ManifestLog) bool { return l.First == f.First })
 	switch {
+	case f.refused != nil && !v.disk && f.InProgress && f.First < v.HighestIn: // only a recovery gets an older one that a process has left
+		return nil
 	case last < seg.least:
 		return fmt.Errorf("%s: only the transactions up to %d are there as they were written", seg, last)
 	case f.refused != nil && seg.final && !tolerant:

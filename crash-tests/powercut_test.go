@@ -113,6 +113,7 @@ func (e *explorer) stage(s scenario) (mem *vfs.Mem, w *world, hook *func(vfs.Op)
 	}))
 	if err == nil {
 		err = w.run(s.setup)
+		_ = mem.SyncDir(journalRoot + "/gojn.next") // if it exists: cutAt loses only the first few pieces singly
 	}
 	if err != nil {
 		err = fmt.Errorf("setup: %w", err)
@@ -163,7 +164,7 @@ func (e *explorer) cutAt(s scenario, where string, mem *vfs.Mem, w *world) {
 		return
 	}
 	luck := []func() bool{nil, func() bool { return true }}
-	for lost := 1; lost <= 3; lost++ {
+	for lost := 1; lost <= 5; lost++ { // two may be the names of gojn.next/ and its file
 		luck = append(luck, allBut(lost))
 	}
 	for range e.parts {

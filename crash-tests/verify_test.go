@@ -5,6 +5,7 @@ func verifying() []scenario {
 	finalized := steps(oneFinal(), []step{finalize(4, 6)})
 	lagging := steps(oneFinal(), []step{tell(9), write(4, 7, 9, small)})
 	return []scenario{
+		{"a recovery after the rewrite", lagging, []step{kill(), prepare(4)}},
 		{"a roll during the rewrite", oneFinal(), []step{slowStart(start(8), write(8, 8, 9, small)), finalize(8, 9)}},
 		{"an empty segment during the rewrite", lagging, []step{slowStart(start(10)), newEpoch(2), prepare(4), finalize(4, 9)}},
 		{"two rolls during the rewrite of a finalized one", finalized,

@@ -69,7 +69,7 @@ func (n *Node) Health() []JournalHealth {
 		byID[jid] = JournalHealth{OpenError: unreadable(err, n.rootOf(jid))}
 	}
 	notOpen, open := n.foundIDs(), make(map[string]*journal.Journal)
-	for _, j := range n.Journals() { // after the others: one of them may have been opened meanwhile
+	for _, j := range n.allJournals() { // after the others: one of them may have been opened meanwhile
 		s := j.Snapshot()
 		open[j.ID()] = j
 		byID[j.ID()] = JournalHealth{

@@ -66,7 +66,7 @@ var plantedFaults = []plantedFault{
 	{"a segment is finalized at another end than its own", inWorld("rivals", "gg- g-- g--"), []string{
 		srcSegments, "if got := scanEnd(scan); got != end« && !FAULT» {"}},
 	{"the download of a recovery is not synced", inWorld("power-cut", "gg- g-- g--"), []string{
-		"internal/core/storage/draft.go", "if w.err = «func() error { if FAULT && w.fs == nil { return nil }; return »w.file.Sync()« }()»;"}},
+		"internal/core/storage/draft.go", "w.err = «func() error { if FAULT && w.fs == nil { return nil }; return »w.file.Sync()« }()»\n"}},
 	{"a start does not repeat the rename of an accepted copy", inWorld("power-cut", "gg- g-- g--"), []string{
 		"internal/core/storage/recoverydownload.go", "if err != nil || !there« || FAULT» {"}},
 	{"a segment that is started again keeps its recovery record", inWorld("started-again", "g-- --- ---"), []string{

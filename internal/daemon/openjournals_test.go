@@ -56,3 +56,27 @@ func TestStartsBesideADiskThatHangs(t *testing.T) {
 	d.stop(logging.NewLogger(log), nil)
 	m.Until("STOPPING=1")
 }
+
+// TestWriterBesideTheRewrite: while the rewrite of the last segment stands still, monitoring shows the journal as not open, and none of its
+// txids. The writer's next segment ends that.
+func TestWriterBesideTheRewrite(t *testing.T) {
+	keys := nodetest.Loopback(t.TempDir())
+	before := startHere(t, vfs.OS(), keys)
+	epoch := writeSegments(t, before).Epoch
+	before.end()
+	g := newDiskGate(func(op vfs.Op) bool { return op.Kind == "sync" && strings.HasSuffix(op.Path, "gojn.renewed") })
+	n := startHere(t, g.on(vfs.OS()), keys)
+	defer g.letGo()
+	<-g.waiting
+	n.awaitProblem(t, "not open yet")
+	if _, beans := nodetest.Get(t, n.webURL+"/jmx"); strings.Contains(beans, "LastWrittenTxId") {
+		t.Error("the journal has a bean before its end is known")
+	}
+	c := nodetest.Dial(t, n.addr(), "ns1")
+	c.Epoch = epoch
+	if err := c.Finalize(31, 31); err == nil || !strings.Contains(err.Error(), "still being verified") {
+		t.Errorf("finalizeLogSegment: %v", err)
+	}
+	c.Must(c.StartSegment(32))
+	n.awaitProblem(t)
+}

@@ -21,13 +21,13 @@ func (r *Reporter) Health() servlet.Health {
 	for _, j := range r.Peers.Health() {
 		h.Journals = append(h.Journals, journalHealth(j))
 	}
-	for _, name := range r.Start.Overdue() {
-		notOpen(&h, name)
-	}
 	for _, j := range r.Node.Journals() {
 		if i := indexOf(h, j.ID()); i >= 0 {
 			r.addFromJournal(&h.Journals[i], j)
 		}
+	}
+	for _, name := range r.Start.Overdue() {
+		notOpen(&h, name)
 	}
 	if r.Syncer != nil {
 		for _, status := range r.Syncer.Status() {
@@ -98,7 +98,8 @@ func notOpen(h *servlet.Health, name string) {
 		i = len(h.Journals)
 		h.Journals = append(h.Journals, servlet.JournalHealth{JournalID: name})
 	}
-	if j := &h.Journals[i]; !j.Formatted && j.OpenError == "" {
+	j := &h.Journals[i]
+	if served := j.Formatted && (j.Locked || j.Unused); !served && j.OpenError == "" {
 		j.OpenError, j.NotWriting, j.Faults = reason, reason, j.Faults.With(fault.DiskFails, errors.New(reason))
 	}
 }
