@@ -83,7 +83,8 @@ func TestSandbox(t *testing.T) {
 		c := nodetest.Dial(t, p.rpc, "ns1")
 		nodetest.Must(t, c.Format())
 		c.NewEpoch()
-		if err := c.StartSegment(1); err == nil || !strings.Contains(err.Error(), "fdatasync") {
+		c.Must(c.StartSegment(1))
+		if err := c.Journal(1, 1, 1, 10); err == nil || !strings.Contains(err.Error(), "fdatasync") {
 			t.Errorf("a filter that refuses fdatasync: %v", err)
 		}
 	})

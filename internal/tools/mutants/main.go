@@ -49,9 +49,9 @@ var parts = []part{
 	{dir: quorum, testedIn: []string{quorum}},
 	{dir: "internal/cluster/copyset", testedIn: []string{whole}},
 	{dir: journal, testedIn: []string{journal, whole}, files: strings.Fields(`access await edits epochs manifest missing read recovery
-		recoverydownload segments trust vote write`)},
+		prepare recoverydownload segments trust verify vote write`)},
 	{dir: storage, testedIn: []string{storage, journal, fetch, putin, additions, whole}, files: strings.Fields(`alter draft durable epochs
-		paxos recoverydownload segmentwriter supersede vote`)},
+		paxos prepared recoverydownload rewrite segmentwriter supersede vote`)},
 	{dir: fetch, testedIn: []string{fetch, stopped, additions, whole}, files: strings.Fields(`gaps plan replacement`)},
 	{dir: putin, testedIn: []string{putin, additions, whole, fsck}, files: strings.Fields(`rule vote watcher`)},
 	{dir: "internal/addition/repair", testedIn: []string{whole}},
