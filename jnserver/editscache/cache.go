@@ -3,7 +3,6 @@
 package editscache
 
 import (
-	"container/list"
 	"fmt"
 	"math"
 	"sync"
@@ -11,22 +10,20 @@ import (
 	"gojn/storage/editlog"
 )
 
-// Cache is the memory that all journals of a node share. When it is full, the oldest edits go first, whichever journal has
-// them. Memory that an answer still refers to is not counted once its edits have gone.
+// Cache is the memory that all journals of a node share. When it is full, the oldest edits of the largest journal go first,
+// and uncommitted edits last. Memory that an answer still refers to is not counted once its edits have gone.
 type Cache struct {
 	capacity  int64
 	blockSize int
 
-	mu     sync.Mutex // held for look-ups and for copies of up to blockSize bytes; also guards the blocks of the journals
-	used   int64
-	blocks list.List // of *block, the oldest first
+	mu      sync.Mutex // held for look-ups and for copies of up to blockSize bytes; also guards the blocks of the journals
+	used    int64
+	victims victims
 }
 
 // block is memory that holds one batch, or several small ones: transactions first to next-1 of one journal. The bytes in data
 // never change, as answers refer to them; later batches are appended while there is capacity.
 type block struct {
-	journal     *Journal
-	place       *list.Element // in Cache.blocks
 	first, next editlog.TxID
 	data        []byte
 	size        int64 // of the allocation
@@ -57,6 +54,8 @@ type Journal struct {
 	layout int32
 	began  editlog.TxID // the first transaction since the cache was last empty, evicted or not
 	blocks []*block
+	used   int64 // the sum of the blocks' sizes
+	place  int   // in Cache.victims
 }
 
 // Journal returns an empty part for one more journal, nil if c is nil.
@@ -64,7 +63,7 @@ func (c *Cache) Journal() *Journal {
 	if c == nil {
 		return nil
 	}
-	return &Journal{cache: c}
+	return &Journal{cache: c, place: nowhere}
 }
 
 // Store adds a copy of a batch (Java storeEdits). A batch that does not follow the last one, or is of another layout version,
@@ -116,7 +115,7 @@ func (j *Journal) Store(layout int32, first editlog.TxID, count int64, records [
 		}
 		data = append(make([]byte, 0, size), records...)
 	}
-	c.add(&block{journal: j, first: first, next: next, data: data, size: int64(cap(data))})
+	c.add(j, &block{first: first, next: next, data: data, size: int64(cap(data))})
 	return lost
 }
 
@@ -142,24 +141,6 @@ func (j *Journal) last() *block {
 	return j.blocks[len(j.blocks)-1]
 }
 
-// add links a block, after the oldest ones have made room. c.mu is held.
-func (c *Cache) add(b *block) {
-	for c.used+b.size > c.capacity {
-		oldest := c.blocks.Front().Value.(*block)
-		oldest.journal.blocks[0] = nil
-		oldest.journal.blocks = oldest.journal.blocks[1:]
-		c.remove(oldest)
-	}
-	c.used += b.size
-	b.place = c.blocks.PushBack(b)
-	b.journal.blocks = append(b.journal.blocks, b)
-}
-
-func (c *Cache) remove(b *block) {
-	c.used -= b.size
-	c.blocks.Remove(b.place)
-}
-
 // Clear forgets everything.
 func (j *Journal) Clear() { j.DropFrom(math.MinInt64) }
 
@@ -178,7 +159,7 @@ func (j *Journal) dropFrom(first editlog.TxID) {
 	for ; last != nil && last.first >= first; last = j.last() {
 		j.blocks[len(j.blocks)-1] = nil
 		j.blocks = j.blocks[:len(j.blocks)-1]
-		j.cache.remove(last)
+		j.cache.resized(j, -last.size)
 	}
 	if last != nil && last.next > first {
 		end := editlog.Skip(last.data, int64(first-last.first))

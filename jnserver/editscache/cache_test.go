@@ -70,6 +70,7 @@ func checkCache(t *testing.T, c *Cache, journals []*Journal, naive []naiveCache)
 	var used int64
 	count := 0
 	for i, j := range journals {
+		before := used
 		for k, b := range j.blocks {
 			if k > 0 && b.first != j.blocks[k-1].next {
 				t.Fatalf("journal %d: a block from %d on follows %d", i, b.first, j.blocks[k-1].next-1)
@@ -78,14 +79,19 @@ func checkCache(t *testing.T, c *Cache, journals []*Journal, naive []naiveCache)
 				t.Fatalf("journal %d: %v", i, err)
 			}
 			used += b.size
+		}
+		if len(j.blocks) > 0 {
 			count++
+			if j.used != used-before || c.victims[j.place] != j || c.victims.Less(j.place, 0) {
+				t.Fatalf("journal %d has %d bytes, counted %d, and is victim %d", i, used-before, j.used, j.place)
+			}
 		}
 		if n := &naive[i]; len(j.blocks) > 0 && (j.blocks[0].first < n.first || j.last().next != n.end()+1 || j.began > j.blocks[0].first) {
 			t.Fatalf("journal %d holds %d to %d since %d, the naive one %d to %d", i, j.blocks[0].first, j.last().next-1, j.began, n.first, n.end())
 		}
 	}
-	if c.used != used || used > c.capacity || c.blocks.Len() != count {
-		t.Fatalf("%d blocks of %d bytes, counted %d of %d, capacity %d", count, used, c.blocks.Len(), c.used, c.capacity)
+	if c.used != used || used > c.capacity || len(c.victims) != count {
+		t.Fatalf("%d journals of %d bytes, counted %d of %d, capacity %d", count, used, len(c.victims), c.used, c.capacity)
 	}
 }
 
@@ -257,31 +263,6 @@ func TestStoreReportsLoss(t *testing.T) {
 	off.Clear()
 	if lost := off.Store(-67, 1, 1, nil); lost != "" {
 		t.Errorf("a cache that is off reports %q", lost)
-	}
-}
-
-// TestOldestGoFirst: all journals share the capacity, and the oldest edits make room, whichever journal has them.
-func TestOldestGoFirst(t *testing.T) {
-	c := New(8 << 20)
-	idle, busy := c.Journal(), c.Journal()
-	idle.put(1, 100, 200)
-	next := storage.TxID(1)
-	write := func(bytes int) {
-		for range bytes / 20_000 {
-			busy.put(next, next+99, 200)
-			next += 100
-		}
-	}
-	write(7 << 20)
-	if e, err := idle.Retrieve(1, 100); err != nil || e.Count != 100 {
-		t.Errorf("before the cache is full: %d transactions, %v", e.Count, err)
-	}
-	write(2 << 20)
-	if _, err := idle.Retrieve(1, 100); err == nil {
-		t.Error("the oldest edits are still there")
-	}
-	if e, err := busy.Retrieve(next-30_000, next-1); err != nil || c.Used() > c.Capacity() {
-		t.Errorf("the newest 6 MB: %d transactions, %v, %d bytes used", e.Count, err, c.Used())
 	}
 }
 
