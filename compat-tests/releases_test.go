@@ -62,6 +62,7 @@ var releaseTable = func() map[string]in {
 		"TestTail_CutOff":                 {nil, since3},
 		"TestTail_Latency":                {nil, only34},
 		"TestTail_FullDisk":               {nil, since3},
+		"TestTail_BesideBusyNameservice":  {nil, only34},
 		"TestTail_MixedQuorum":            {nil, since3},
 		"TestSecure_Refusals":             {only34, every},
 		"TestSecure_TicketsEnd":           {nil, every},

@@ -1,0 +1,62 @@
+package compat_test
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+
+	"gojn/compat-tests/hadoop"
+	"gojn/compat-tests/workload"
+)
+
+// TestTail_BesideBusyNameservice: the standby of a quiet nameservice gets its last edit, which no node knows to be committed, after
+// another nameservice has written more than the cache holds, as with Java's nodes. The cache has its default size.
+func TestTail_BesideBusyNameservice(t *testing.T) {
+	t.Parallel()
+	for _, release := range releases(t) {
+		on := func(name string, kind hadoop.Kind) {
+			parallelCase(t, release.Version+" "+name, func(t *testing.T) {
+				ctx := deadline(t)
+				besideBusyNameservice(t, ctx, newSite(t, ctx, release), kind)
+			})
+		}
+		if !control() {
+			on("ours", hadoop.Ours)
+		}
+		on("Java", hadoop.Java)
+	}
+}
+
+func besideBusyNameservice(t *testing.T, ctx context.Context, site *hadoop.Site, kind hadoop.Kind) {
+	const busyBytes, editBytes = 40 << 20, 32_000
+	options := hadoop.ClusterOptions{Journals: slices.Repeat([]hadoop.Kind{kind}, 3), Binary: journalnode(t),
+		NameNodes: calmTailing.With(hadoop.Properties{"dfs.namenode.fs-limits.max-xattr-size": "32768"})}
+	clusters := must(site.Federation(options, cacheKeys(nil), "quiet", "busy"))(t)
+	check(t, clusters[0].StartJournals(ctx))
+	activate := func(cluster *hadoop.Cluster) *damagedCluster {
+		c := &damagedCluster{journalSet: journalSet{t: t, ctx: ctx, nodes: cluster.Journals},
+			cluster: cluster, writer: cluster.NameNodes[0], next: cluster.NameNodes[1]}
+		must(c.writer.Run(ctx, "-format", "-nonInteractive", "-clusterId", hadoop.ClusterID))(t)
+		check(t, os.CopyFS(c.next.Directory(), os.DirFS(c.writer.Directory())))
+		check(t, c.startActive(c.writer))
+		return c
+	}
+	quiet, busy := activate(clusters[0]), activate(clusters[1])
+	last := quiet.mkdir(quiet.writer, "/only")
+
+	client := must(workload.Connect(busy.writer.RPC))(t)
+	defer client.Close()
+	for i := range busyBytes / editBytes {
+		check(t, client.SetXAttr("/", "user.noise", fmt.Sprint(i, strings.Repeat("x", editBytes))))
+	}
+
+	check(t, quiet.next.Start(ctx))
+	check(t, quiet.next.WaitTxID(ctx, last, followPatience))
+	quiet.shows(quiet.next, quiet.made)
+	if now := must(quiet.writer.LastTxID())(t); now != last {
+		t.Errorf("the quiet nameservice has gone on from txid %d to %d: this shows nothing", last, now)
+	}
+}
