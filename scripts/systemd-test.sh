@@ -77,18 +77,17 @@ reloads() {
   inside systemctl stop $unit
 }
 
+wiped_journal() { # wiped_journal <its current directory> makes a journal that is formatted and has no epochs
+  inside mkdir -p "$1"
+  printf '%s\n' namespaceID=4711 clusterID=CID-test cTime=0 storageType=JOURNAL_NODE layoutVersion=-66 | inside tee "$1/VERSION" >/dev/null
+  inside chown -R hdfs:hadoop /data/1/journal
+}
+
 # waits_for_journals: a journal whose epoch cannot be read (a pipe without a writer) keeps it from being ready for a while,
 # not from serving.
 waits_for_journals() {
   local current=/data/1/journal/ns1/current
-  inside mkdir -p "$current"
-  inside tee "$current/VERSION" >/dev/null <<'END'
-namespaceID=4711
-clusterID=CID-test
-cTime=0
-storageType=JOURNAL_NODE
-layoutVersion=-66
-END
+  wiped_journal $current
   inside mkfifo "$current/last-promised-epoch"
   inside chown -R hdfs:hadoop /data/1/journal
   inside systemctl start --no-block "$unit"
@@ -257,6 +256,58 @@ switches() {
   is_javas "and go with it"
 }
 
+# withheld_vote: Java's node does not start on a journal that does not vote. The directory is a nameservice's, named with a variable.
+withheld_vote() {
+  local edits=/data/1/journal/of-ns2 before
+  local current=$edits/ns2/current
+  inside cp /etc/hadoop/conf/hdfs-site.xml /root/good.xml
+  # shellcheck disable=SC2016
+  site_xml dfs.nameservices ns1,ns2 dfs.journalnode.edits.dir /data/1/journal/below disk /data/1 dfs.journalnode.edits.dir.ns2 '${disk}/journal/of-ns2'
+  wiped_journal $current
+  echo 'JOURNALNODE_ARGS=-D dfs.journalnode.rpc-address=127.0.0.1:eight' | inside tee /etc/default/$unit >/dev/null
+  expect "undoing a failed switch only warns" "*gojn does not start*can lose acknowledged edits*Java's node runs*code 1" switch to-gojn --no-check
+  is_javas "and goes back"
+  inside rm /etc/default/$unit
+
+  inside gojn-switch to-gojn --no-check
+  before=$(pid)
+  expect "the way back is refused" "*$edits/ns2 does not vote*nothing was changed*--roll*--accept-loss*code 1" switch to-java
+  expect "before gojn is stopped" "active running $before" running_pid
+  inside chmod -x /usr/local/bin/journalnode
+  expect "also if nothing can name the directories" "*cannot name its edits directories*code 1" switch to-java
+  site_xml dfs.nameservices ns1,ns2 dfs.journalnode.edits.dir /data/1/journal/below dfs.journalnode.edits.dir.ns2 $edits
+  expect "the site files name them if gojn cannot run" "*$edits/ns2 does not vote*code 1" switch to-java
+  inside chmod +x /usr/local/bin/journalnode
+  expect "the refusal has an override" "*does not vote*Java's node runs*code 0" switch to-java --accept-loss
+  is_javas "which goes back"
+
+  inside gojn-switch to-gojn --no-check
+  drop_in /etc kill.conf "ExecStopPost=+/bin/sh -c 'kill -KILL \$\$(cat /run/switch.pid)'"
+  inside sh -c 'echo $$ >/run/switch.pid && exec gojn-switch to-java --accept-loss' || true
+  await "an interrupted way back is refused too" "*does not vote*to-gojn puts gojn back*code 1" switch to-java
+  inside rm /etc/gojn/$unit.service.d/kill.conf
+  inside gojn-switch to-gojn
+  expect "a removal succeeds" "*does not vote*stopped and disabled*code 0" switch uninstall
+  expect "and Java's node does not start" "inactive dead disabled $etc_unit" echo "$(sysd_state) $(shows UnitFileState) $(shows FragmentPath)"
+
+  echo 5 | inside runuser -u hdfs tee $current/last-{promised,writer}-epoch >/dev/null
+  inside systemctl enable --now $unit
+  inside gojn-switch to-gojn --no-check
+  drop_in /etc copy.conf "ExecStop=/bin/sh -c 'echo 4 >$current/last-writer-epoch'"
+  expect "a vote that is lost at the stop counts" "*does not vote*gojn runs*stays gojn's*code 1" switch to-java
+  is_gojns "and gojn runs again"
+  inside rm $etc_unit.d/copy.conf
+  inside systemctl daemon-reload
+  inside cp $current/gojn.refused $current/last-writer-epoch
+  inside chmod -x /usr/local/bin/journalnode
+  expect "with the vote it goes back, also if gojn cannot run" "!(*vote*)" switch to-java
+  is_javas "to what was there"
+  inside chmod +x /usr/local/bin/journalnode
+  expect "no look leaves a unit" "" inside find /run -maxdepth 3 -name 'gojn-check*'
+  inside rm -r $edits
+  inside mv /root/good.xml /etc/hadoop/conf/hdfs-site.xml
+}
+
 # killed <n> <argument>... kills gojn-switch before its nth change, and fails if it has ended before.
 killed() {
   inside sh -c "echo $1 >/run/left"
@@ -409,6 +460,14 @@ init_script() {
   inside gojn-switch to-java
   expect "the script runs again" "active running $javas" echo "$(sysd_state) $(service_files)"
   inside gojn-switch to-gojn
+  wiped_journal /data/1/journal/below/ns1/current
+  inside rm -r /etc/gojn/java # as if gojn had been here first
+  expect "a removal beside a withheld vote" "*does not vote*stopped and disabled*code 0" switch uninstall
+  expect "keeps the script from starting at boot" "" inside find /etc -name "S??$unit"
+  inside rm -r /data/1/journal/below/ns1
+  inside systemctl enable $unit
+  inside systemctl start $unit
+  inside gojn-switch to-gojn
   inside rm /etc/init.d/$unit
   inside update-rc.d $unit remove
   expect "without Java's service there is no way back" "*install its package first*code 1" switch to-java
@@ -434,6 +493,7 @@ for release in "${@:-bookworm}"; do
     [ "$failed" = 0 ] || log | tail -n 60
     sites_own
     switches
+    withheld_vote
     interrupted
     keeps_state
     elsewhere /usr/local/lib /usr/lib

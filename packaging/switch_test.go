@@ -1,0 +1,163 @@
+package packaging_test
+
+import (
+	"fmt"
+	"maps"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"gojn/internal/addition"
+	st "gojn/internal/core/storage/storagetest"
+	"gojn/storage/reserve"
+	"gojn/storage/vfs"
+)
+
+// inSwitch calls a function of gojn-switch, and returns what it prints.
+func inSwitch(t *testing.T, function string, args ...string) string {
+	t.Helper()
+	functions, _, ok := strings.Cut(read(t, "systemd/gojn-switch"), "\ncase $* in\n")
+	if !ok {
+		t.Fatal("the end of the functions in gojn-switch was not found")
+	}
+	out, err := exec.Command("sh", append([]string{"-c", functions + "\n\"$@\"", "sh", function}, args...)...).CombinedOutput()
+	if err != nil {
+		t.Fatalf("%s: %v: %s", function, err, out)
+	}
+	return string(out)
+}
+
+// files are contents by name.
+type files map[string]string
+
+func (f files) write(t *testing.T, dir string) {
+	t.Helper()
+	for name, text := range f {
+		name = filepath.Join(dir, name)
+		st.Must(t, os.MkdirAll(filepath.Dir(name), 0o755))
+		st.Must(t, os.WriteFile(name, []byte(text), 0o644))
+	}
+}
+
+// vary returns each of the states without the file, and with each of its contents.
+func vary(states []files, name string, contents ...string) []files {
+	all := slices.Clone(states)
+	for _, state := range states {
+		for _, text := range contents {
+			with := maps.Clone(state)
+			with[name] = text
+			all = append(all, with)
+		}
+	}
+	return all
+}
+
+const version = "namespaceID=4711\nclusterID=CID-test\ncTime=0\nstorageType=JOURNAL_NODE\nlayoutVersion=-66\n"
+
+func voteStates() []files {
+	states := []files{{"current/VERSION": version}}
+	states = vary(states, "current/last-promised-epoch", "10\n")
+	states = vary(states, "current/last-writer-epoch", "0\n", "9\n", "+10\r\n")
+	states = vary(states, "gojn.vote", "withheld\n", "withheld by fsck, at epoch 3\n", "granted lost disks\n", "granted\n", "")
+	states = vary(states, "current/gojn.refused", "0\n", "9\n", "10\n", "x")
+	states = vary(states, st.Finalized(1, 3)+".rejected", "")
+	for _, dir := range []string{"previous.tmp", "removed.tmp"} { // an interrupted upgrade, and an interrupted rollback
+		state := files{dir + "/VERSION": version}
+		if dir == "removed.tmp" {
+			state["previous/VERSION"] = version
+		}
+		states = append(states, vary(vary([]files{state}, dir+"/last-promised-epoch", "10\n"), "gojn.vote", "withheld\n")...)
+	}
+	return append(states, files{"gojn.vote": "withheld\n"}, // not formatted
+		files{"current/VERSION": version, "current/last-promised-epoch": "1\n", "current/last-writer-epoch": "", "gojn.vote": "withheld\n"})
+}
+
+// nodeWithholds reports whether a node that starts on these files withholds its vote.
+func nodeWithholds(t *testing.T, state files) bool {
+	t.Helper()
+	disk := st.DiskOn(t, vfs.NewMem())
+	for name, text := range state {
+		disk.Mkdir(filepath.Dir(name)).Put(name, text)
+	}
+	d, err := addition.Open(st.Options(disk.Mem), reserve.Size{}, nil)
+	if err != nil {
+		t.Fatalf("%q: %v", state, err)
+	}
+	defer d.Close()
+	return d.Vote().Withheld || d.PutIn() != nil
+}
+
+// TestSwitchReadsTheVote: gojn-switch objects to Java's node on exactly those journals whose vote a gojn node withholds after a start.
+func TestSwitchReadsTheVote(t *testing.T) {
+	top, states := t.TempDir(), voteStates()
+	dirs := []string{filepath.Join(top, "edits"), filepath.Join(top, "other edits"), filepath.Join(top, "missing")}
+	journal := func(i int) string { return filepath.Join(dirs[i%2], fmt.Sprint("ns", i)) }
+	for i, state := range states {
+		state.write(t, journal(i))
+	}
+	files{"a file": "", "name/current/VERSION": strings.Replace(version, "JOURNAL_NODE", "NAME_NODE", 1)}.write(t, dirs[0])
+	said, withheld := inSwitch(t, "objections", strings.Join(dirs, "/\n")), 0
+	for i, state := range states {
+		want := nodeWithholds(t, state)
+		if got := strings.Contains(said, journal(i)+" does not vote"); got != want {
+			t.Errorf("the script objects: %t; the node withholds its vote: %t; the files: %q", got, want, state)
+		}
+		if want {
+			withheld++
+		}
+	}
+	if lines := strings.Count(said, "\n"); lines != withheld || withheld == 0 || withheld == len(states) {
+		t.Errorf("the script prints %d lines, and %d of %d journals do not vote", lines, withheld, len(states))
+	}
+}
+
+// TestSwitchFindsTheDirectories: gojn-switch takes the edits directories from the check and from the site files. If gojn cannot run and
+// the site files do not spell all of them out, it does not guess.
+func TestSwitchFindsTheDirectories(t *testing.T) {
+	const key = "dfs.journalnode.edits.dir"
+	property := func(name, value string) string {
+		return "<property>\r\n\t<name>" + name + "</name>\n<value>\n " + value + " </value></property>\n"
+	}
+	plain := property(key, "/a")
+	for name, tc := range map[string]struct{ checked, args, site, want string }{
+		"nameservices":    {site: plain + property(key+".ns2", "/b c") + property(key+".perm", "700"), want: "/a,/b c"},
+		"comments":        {site: "<!--" + property(key, "/old") + "-->" + plain + "<!-- x -->", want: "/a"},
+		"the value first": {site: "<property><value>/a</value><name>" + key + "</name></property>", want: "/a"},
+		"other keys": {site: plain + property("x", "${"+key+"}/x") +
+			"<property><name>y</name><value>/y</value><description>see " + key + "</description></property>", want: "/a"},
+		"options":         {args: "-D " + key + "=/b -D" + key + ".ns2=/c -D" + key + ".perm=700", site: plain, want: "/b,/c,/a"},
+		"another file":    {args: "-conf more.xml", site: plain, want: "unknown,/a"},
+		"a variable":      {site: plain + property(key+".ns2", "/${disk}/b"), want: "/a,unknown"},
+		"an include":      {site: `<xi:include href="more.xml"/>` + plain, want: "unknown,/a"},
+		"attributes":      {site: plain + `<property name="` + key + `.ns2" value="/b"/>`, want: "/a,unknown"},
+		"no key":          {want: "unknown"},
+		"the check fails": {checked: "failed   configuration: directory /x: bad\n", site: property(key, "${disk}"), want: "unknown"},
+		"the check knows": {checked: "ok       directory /b: ext4\nfailed   directory /c d: full: make room\n",
+			site: plain + property(key+".ns2", "${disk}"), want: "/b,/c d,/a"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			dir := t.TempDir()
+			files{"lines": tc.checked, "settings": fmt.Sprintf("HADOOP_CONF_DIR=%s\nJOURNALNODE_ARGS=%q\n", dir, tc.args),
+				"hdfs-site.xml": "<configuration>" + tc.site + "</configuration>"}.write(t, dir)
+			dirs := strings.TrimSpace(inSwitch(t, "edits_dirs", dir+"/lines", dir+"/settings"))
+			if got := strings.ReplaceAll(dirs, "\n", ","); got != tc.want {
+				t.Errorf("got %q, want %q", got, tc.want)
+			}
+		})
+	}
+}
+
+// TestSwitchObjectsInDoubt: gojn-switch objects to Java's node if an edits directory is unknown, or it or a journal cannot be read.
+func TestSwitchObjectsInDoubt(t *testing.T) {
+	dir := t.TempDir()
+	loop := filepath.Join(dir, "loop") // not even root can read it
+	st.Must(t, os.Symlink(loop, loop))
+	for _, edits := range []string{"unknown", "", "relative", loop, dir} {
+		if said := inSwitch(t, "objections", edits); !strings.Contains(said, "the vote is unknown") {
+			t.Errorf("the objection to %q is %q", edits, said)
+		}
+	}
+}
