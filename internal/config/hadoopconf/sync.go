@@ -16,7 +16,8 @@ var (
 	tailInProgress = newKey(copies, Key{Name: "dfs.ha.tail-edits.in-progress", Default: "false", File: HDFSDefault, In27: NotIn27,
 		Doc: "`true`: the newest edits stay in memory, for standby and observer NameNodes that tail in-progress edits."}, value.Boolean)
 	cacheBytes = newKey(copies, Key{Name: "dfs.journalnode.edit-cache-size.bytes", File: HDFSDefault, In27: NotIn27, ReadLater: true,
-		Doc: "Bytes of edits that all journals together keep in memory (in Java: each journal). The process uses two to three times as much."},
+		Doc: "Bytes of edits that all journals together keep in memory (in Java: each journal). " +
+			"[Operations](operations.md#the-size-of-the-edits-cache) says which size to set, and how much memory that takes."},
 		value.Positive(value.New(value.ParseLong, value.Integer.Remedy)))
 	cacheFraction = newKey(copies, Key{Name: "dfs.journalnode.edit-cache-size.fraction", Default: "0.5f", File: HDFSDefault, In27: NotIn27,
 		ReadLater: true, Doc: "If the bytes are not set: the same as a fraction of 64 MiB, which stand for Java's heap."},
