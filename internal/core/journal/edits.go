@@ -18,7 +18,7 @@ import (
 // (HDFS-16659), and if it has a later segment whose end it does not know, a CacheMissException. Java does neither.
 //
 // A NameNode cannot tell a CacheMissException from a dead node: any two of three send it to the manifests, where a stale node may
-// mislead it. So a node that has all edits causes none that Java's would not, and only a stale one withholds any: see noteWriter.
+// mislead it. So only a stale node withholds edits that its cache holds: see noteWriter.
 func (j *Journal) JournaledEdits(since storage.TxID, most int32) (editscache.Edits, error) {
 	if j.edits == nil {
 		return editscache.Edits{}, javaerr.New(javaerr.IOException, "The journal edits cache is not enabled, which is a requirement "+
