@@ -78,16 +78,19 @@ func (j *Journal) showLast() error {
 			return nil
 		}
 	}
-	first, end, ok, err := j.lastSegment()
-	if ok && end >= j.highest {
+	first, end, _, err := j.lastSegment()
+	if end >= j.highest {
 		j.setHighest(first, end)
 	}
 	return err
 }
 
+// isLast reports whether no later segment is known to have a transaction.
+func (j *Journal) isLast(seg storage.Segment) bool { return j.highestIn <= seg.First }
+
 // beginVerification has a segment rewritten in the background. The name of a finalized one says where it ends.
 func (j *Journal) beginVerification(seg storage.Segment) {
-	if !seg.InProgress && j.highestIn < seg.First {
+	if !seg.InProgress && j.isLast(seg) {
 		j.trust.written[seg.First] = written{seg.Last, true}
 		j.setHighest(seg.First, seg.Last)
 	}
@@ -122,7 +125,7 @@ func (j *Journal) endVerification(r *storage.Rewrite) {
 		j.verifyBefore(seg)
 	default:
 		j.assess(seg, scan, err)
-		if end := scanEnd(scan); seg.InProgress && j.highestIn < seg.First && end >= j.highest {
+		if end := scanEnd(scan); seg.InProgress && j.isLast(seg) && end >= j.highest {
 			j.setHighest(seg.First, end)
 		}
 		j.layout = cmp.Or(j.layout, scan.LayoutVersion)
@@ -137,7 +140,7 @@ func (j *Journal) verifyBefore(later storage.Segment) {
 		return
 	}
 	seg := segs[at-1]
-	if seg.InProgress && j.highestIn < seg.First { // as in recallWriter
+	if j.isLast(seg) { // as in recallWriter; it means nothing for a finalized segment
 		j.passed = seg.First
 	}
 	j.beginVerification(seg)

@@ -108,7 +108,9 @@ func TestVerification_WriterGoesOn(t *testing.T) {
 		w := ct.NewWriter(t, s, 2)
 		answer, err := s.PrepareRecovery(w.Info(), 10)
 		must(t, wantValue(answer.Segment, journal.SegmentState{Start: 10, End: 11, InProgress: true}, err))
+		began := time.Now()
 		must(t, s.FinalizeLogSegment(w.Info(), 10, 11))
+		must(t, wantValue(time.Since(began), "0s", nil))
 		s.finish()
 		scan, err := ct.ReadSegment(t, s, 4)
 		must(t, wantValue([]storage.TxID{scan.End, s.Snapshot().Highest}, "[8 11]", err))
@@ -158,12 +160,13 @@ func TestVerification_NoShorterLog(t *testing.T) {
 				must(t, <-result)
 			})
 			withSlowStart(t, nil, func(t *testing.T, s *slowStart) {
-				defer s.finish()
 				result := waiting(t, func() error { return call(t, s) })
 				must(t, s.Close())
 				if err := <-result; !errors.Is(err, journal.ErrClosed) || ct.Exists(t, s.mem, renewedPath) {
 					t.Errorf("after the stop: %v, and %v", err, ct.Names(t, s.mem, ct.Root+"/current"))
 				}
+				s.finish()
+				must(t, wantValue(s.Snapshot().Bad, "[]", nil))
 			})
 		})
 	}
@@ -246,8 +249,10 @@ func TestVerification_FileChanges(t *testing.T) {
 		ct.WantPrepared(t, s, ct.NewWriter(t, s, 2), journal.SegmentState{Start: 4, End: 12, InProgress: true})
 	})
 	withSlowStart(t, nil, func(t *testing.T, s *slowStart) {
-		must(t, s.PurgeLogsOlderThan(s.w.Info(), 20))
+		must(t, s.StartLogSegment(s.w.Info(), 10, ct.Layout))
+		must(t, s.PurgeLogsOlderThan(s.w.Info(), 2))
 		s.finish()
+		must(t, wantValue(s.Snapshot().Highest, 3, nil))
 		if ct.Exists(t, s.mem, ct.InProgressPath) || ct.Exists(t, s.mem, renewedPath) || len(s.Snapshot().Bad) > 0 {
 			t.Errorf("after a purge: %v, bad are %v", ct.Names(t, s.mem, ct.Root+"/current"), s.Snapshot().Bad)
 		}
@@ -270,4 +275,28 @@ func TestVerification_SecondRewrite(t *testing.T) {
 			must(t, wantValue(scan.End, last, err))
 		}
 	})
+}
+
+// The old file may end with transactions that a recovery has dropped. They do not count beside the next writer's.
+func TestVerification_DroppedTail(t *testing.T) {
+	withSlowStart(t, nil, func(t *testing.T, s *slowStart) {
+		w := &ct.Writer{Epoch: 2}
+		must(t, s.StartLogSegment(w.Info(), 7, ct.Layout))
+		must(t, s.Write(w.Info(), writes(7, 7, 7)))
+		s.finish()
+		must(t, s.lists(true, "[[1,3] [7,7]]"))
+	})
+}
+
+// What this process has written needs no verification when a discard leaves it as the last segment.
+func TestVerification_NotOfOwnSegments(t *testing.T) {
+	j := openJournal(t, newEnv(vfs.NewMem(), noFetch))
+	must(t, j.Format(ct.FormatRequest()))
+	w := ct.NewWriter(t, j, 1)
+	for first := range storage.TxID(2) {
+		must(t, j.StartLogSegment(w.Info(), first, ct.Layout))
+		must(t, j.Write(w.Info(), writes(first, first, first)))
+	}
+	must(t, j.DiscardSegments(1))
+	must(t, wantValue(j.Snapshot().HighestIn, 0, nil))
 }
