@@ -104,7 +104,7 @@ func (s *side) beyondRepair(first int64) (nodes [nodeCount]bool) {
 	}
 	var reachable []segment
 	for node, up := range s.up {
-		if up && s.faults[node] != hangs && (s.mix[node] != javas || !s.harmed[node]) { // Java's does not hand out what it cannot read
+		if up && !s.faults[node].mute() && (s.mix[node] != javas || !s.harmed[node]) { // Java's does not hand out what it cannot read
 			reachable = append(reachable, s.segments(node)...)
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"runtime"
 	"strings"
 	"sync"
+	"time"
 	"unsafe"
 
 	"golang.org/x/sys/unix"
@@ -15,15 +16,22 @@ import (
 	"gojn/compat-tests/hadoop"
 )
 
-// disks lets the changes below a directory hang or fail, for all processes of a site. The kernel stops each system call that changes
-// a file and asks here (seccomp_unotify(2)). That needs neither root nor a mount, and a process that hangs so can be killed: nothing
-// stays behind if the test dies. write(2), which sockets use too, is not stopped. The sync that follows it is.
+// disks lets the files below a directory be slow, hang or fail, for all processes of a site. The kernel stops each system call on a
+// file and asks here (seccomp_unotify(2)). That needs neither root nor a mount, and a process that hangs so can be killed: nothing
+// stays behind if the test dies. read(2) and write(2), which sockets use too, are not stopped. The open before and the sync after are.
 type disks struct {
 	listener int
 
 	mu     sync.Mutex
-	faults map[string]fault    // by directory
+	closed bool
+	faulty map[string]disk     // by directory
 	held   map[string][]uint64 // the system calls that hang there
+}
+
+type disk struct {
+	fault
+	// syncTime counts for a slow one.
+	syncTime time.Duration
 }
 
 // fault is the state of a disk.
@@ -31,28 +39,52 @@ type fault int
 
 const (
 	works fault = iota
+	// slow delays each sync. Syncs at the same time do not wait for each other.
+	slow
+	// hangs holds each change.
 	hangs
 	// full fails all that needs space.
 	full
-	// dead fails each change. That is how a node in the driver's JVM gets out of a hang without making the change.
+	// dead fails all with EIO, as XFS does after a shutdown. That is also how a node in the driver's JVM gets out of a hang without
+	// making the change.
 	dead
 )
 
-// change says which argument of a system call is a descriptor and which a path, -1 if none is.
-type change struct {
-	fd, path   int
-	needsSpace bool
+// sound reports whether the disk does all that it is asked to.
+func (f fault) sound() bool { return f == works || f == slow }
+
+// mute reports whether other nodes can learn nothing about the disk's files.
+func (f fault) mute() bool { return f == hangs || f == dead }
+
+// effect is what a system call does to a disk. An open counts as reading, also one that creates a file.
+type effect int
+
+const (
+	reads effect = iota
+	changes
+	takesSpace
+	syncs
+)
+
+// operation says which argument of a system call is a descriptor and which a path, -1 if none is.
+type operation struct {
+	fd, path int
+	effect
 }
 
-func changes() map[int32]change {
-	all := map[int32]change{
-		unix.SYS_PWRITE64: {0, -1, true}, unix.SYS_FALLOCATE: {0, -1, true}, unix.SYS_FTRUNCATE: {0, -1, false},
-		unix.SYS_FSYNC: {0, -1, false}, unix.SYS_FDATASYNC: {0, -1, false}, unix.SYS_MKDIRAT: {0, 1, true},
-		unix.SYS_RENAMEAT: {0, 1, false}, unix.SYS_RENAMEAT2: {0, 1, false}, unix.SYS_LINKAT: {0, 1, true}, unix.SYS_UNLINKAT: {0, 1, false},
+func operations() map[int32]operation {
+	all := map[int32]operation{
+		unix.SYS_OPENAT: {0, 1, reads}, unix.SYS_NEWFSTATAT: {0, 1, reads}, unix.SYS_STATX: {0, 1, reads}, unix.SYS_FSTAT: {0, -1, reads},
+		unix.SYS_GETDENTS64: {0, -1, reads}, unix.SYS_PREAD64: {0, -1, reads},
+		unix.SYS_FTRUNCATE: {0, -1, changes}, unix.SYS_UNLINKAT: {0, 1, changes},
+		unix.SYS_RENAMEAT: {0, 1, changes}, unix.SYS_RENAMEAT2: {0, 1, changes},
+		unix.SYS_PWRITE64: {0, -1, takesSpace}, unix.SYS_FALLOCATE: {0, -1, takesSpace},
+		unix.SYS_MKDIRAT: {0, 1, takesSpace}, unix.SYS_LINKAT: {0, 1, takesSpace},
+		unix.SYS_FSYNC: {0, -1, syncs}, unix.SYS_FDATASYNC: {0, -1, syncs},
 	}
-	if runtime.GOARCH == "amd64" { // rename, mkdir, rmdir, link and unlink, which newer architectures lack
-		for _, number := range []int32{82, 83, 84, 86, 87} {
-			all[number] = change{-1, 0, number == 83 || number == 86}
+	if runtime.GOARCH == "amd64" { // stat, lstat, rename, mkdir, rmdir, link and unlink, which newer architectures lack
+		for number, e := range map[int32]effect{4: reads, 6: reads, 82: changes, 83: takesSpace, 84: changes, 86: takesSpace, 87: changes} {
+			all[number] = operation{-1, 0, e}
 		}
 	}
 	return all
@@ -77,7 +109,7 @@ type response struct {
 // watchDisks must be called before the site starts a process. The watch ends with the site.
 func watchDisks(site *hadoop.Site) (d *disks, err error) {
 	program := []unix.SockFilter{{Code: unix.BPF_LD | unix.BPF_W | unix.BPF_ABS}}
-	for number := range changes() {
+	for number := range operations() {
 		program = append(program, unix.SockFilter{Code: unix.BPF_JMP | unix.BPF_JEQ, K: uint32(number), Jf: 1},
 			unix.SockFilter{Code: unix.BPF_RET, K: unix.SECCOMP_RET_USER_NOTIF})
 	}
@@ -94,15 +126,20 @@ func watchDisks(site *hadoop.Site) (d *disks, err error) {
 			err = fmt.Errorf("seccomp with a listener: %w", errno)
 			return
 		}
-		d = &disks{listener: int(fd), faults: map[string]fault{}, held: map[string][]uint64{}}
+		d = &disks{listener: int(fd), faulty: map[string]disk{}, held: map[string][]uint64{}}
 		go d.serve()
 	})
 	return d, err
 }
 
 func (d *disks) serve() {
-	defer unix.Close(d.listener) //nolint:errcheck // nobody is left to ask
-	known := changes()
+	defer func() {
+		d.mu.Lock()
+		defer d.mu.Unlock()
+		d.closed = true
+		_ = unix.Close(d.listener) // nobody is left to ask
+	}()
+	known := operations()
 	for {
 		ready := []unix.PollFd{{Fd: int32(d.listener), Events: unix.POLLIN}}
 		if _, err := unix.Poll(ready, -1); errors.Is(err, unix.EINTR) {
@@ -126,23 +163,35 @@ func (d *disks) control(request uintptr, argument unsafe.Pointer) unix.Errno {
 	}
 }
 
-func (d *disks) decide(n notification, c change) {
+func (d *disks) decide(n notification, op operation) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	var errno unix.Errno
-	for dir, f := range d.faults {
+	for dir, state := range d.faulty {
 		switch {
-		case !strings.HasPrefix(n.path(c), dir):
-		case f == hangs:
+		case op.effect == reads && state.fault != dead, !strings.HasPrefix(n.path(op), dir):
+		case state.fault == slow && op.effect == syncs:
+			time.AfterFunc(state.syncTime, func() { d.release(n.id) })
+			return
+		case state.fault == hangs:
 			d.held[dir] = append(d.held[dir], n.id)
 			return
-		case f == dead:
+		case state.fault == dead:
 			errno = unix.EIO
-		case c.needsSpace:
+		case state.fault == full && op.effect == takesSpace:
 			errno = unix.ENOSPC
 		}
 	}
 	d.answer(n.id, errno)
+}
+
+// release lets a slow sync go on. The site may have ended meanwhile.
+func (d *disks) release(id uint64) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if !d.closed {
+		d.answer(id, 0)
+	}
 }
 
 func (d *disks) answer(id uint64, errno unix.Errno) {
@@ -154,33 +203,33 @@ func (d *disks) answer(id uint64, errno unix.Errno) {
 }
 
 // path returns the file of a system call, or the directory of a relative one.
-func (n notification) path(c change) string {
-	if c.path >= 0 {
+func (n notification) path(op operation) string {
+	if op.path >= 0 {
 		if memory, err := os.Open(fmt.Sprintf("/proc/%d/mem", n.thread)); err == nil {
 			defer memory.Close()
 			text := make([]byte, 512)
-			length, _ := memory.ReadAt(text, int64(n.parameters[c.path])) // the memory may end before
+			length, _ := memory.ReadAt(text, int64(n.parameters[op.path])) // the memory may end before
 			if path, _, _ := bytes.Cut(text[:length], []byte{0}); bytes.HasPrefix(path, []byte("/")) {
 				return string(path)
 			}
 		}
 	}
-	if c.fd < 0 {
+	if op.fd < 0 {
 		return ""
 	}
-	path, _ := os.Readlink(fmt.Sprintf("/proc/%d/fd/%d", n.thread, int32(n.parameters[c.fd])))
+	path, _ := os.Readlink(fmt.Sprintf("/proc/%d/fd/%d", n.thread, int32(n.parameters[op.fd])))
 	return path
 }
 
 // set gives a directory another state. What hangs there goes on, or fails if the disk is dead.
-func (d *disks) set(dir string, f fault) {
+func (d *disks) set(dir string, state disk) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if d.faults[dir] = f; f == works {
-		delete(d.faults, dir)
+	if d.faulty[dir] = state; state.fault == works {
+		delete(d.faulty, dir)
 	}
 	for _, id := range d.held[dir] {
-		d.answer(id, map[fault]unix.Errno{dead: unix.EIO}[f])
+		d.answer(id, map[fault]unix.Errno{dead: unix.EIO}[state.fault])
 	}
 	delete(d.held, dir)
 }

@@ -43,6 +43,10 @@ type request struct {
 	Far     []int    `json:"far,omitempty"`
 	Patient bool     `json:"patient"`
 	Mishaps []mishap `json:"mishaps,omitempty"`
+
+	// The calls to the Slow nodes have deadlines, which are shortened by Pace.
+	Slow []int `json:"slow,omitempty"`
+	Pace pace  `json:"pace"`
 }
 
 // mishap loses or holds a call or, if that Arrives, its answer. Kill: the node is killed then.
@@ -107,9 +111,9 @@ type call struct {
 	Method         string
 	Epoch, Segment int64
 	// Served: the node has done it. Lost: a mishap has taken the call or its answer. Silent: it waits for a disk that hangs, and
-	// is reported again when it has come back.
-	Arrived, Served, Lost, Silent bool
-	Error                         string
+	// is reported again when it has come back. Late: a node with a slow disk has answered after the deadline.
+	Arrived, Served, Lost, Silent, Late bool
+	Error                               string
 }
 
 // edit is java/Edit.java.

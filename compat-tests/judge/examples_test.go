@@ -90,7 +90,7 @@ func TestRareDifferences(t *testing.T) {
 		},
 	} {
 		court.java.extra, court.ours.extra = row.conf, row.conf
-		if tr := court.try(example(true, row.steps), allOurs, false); !slices.Equal(tr.verdicts, row.want) {
+		if tr := court.try(example(true, row.steps), allOurs, quickly); !slices.Equal(tr.verdicts, row.want) {
 			t.Errorf("%s: want %v\n%s", row.name, row.want, &tr.protocol)
 		} else if *show {
 			t.Log(&tr.protocol)
@@ -133,7 +133,7 @@ func TestEachExcuse(t *testing.T) {
 	}
 	court := newCourt(t, hadoop.Hadoop342, newBinaries(t))
 	for _, e := range excuses {
-		tr := court.try(example(false, examples[e].steps), allOurs, false)
+		tr := court.try(example(false, examples[e].steps), allOurs, quickly)
 		lost := tr.figures[historiesJavaLost] > 0
 		if !slices.Equal(tr.verdicts, []verdict{excused(e)}) || lost != examples[e].javaLoses {
 			t.Errorf("want %q, and a loss on Java's nodes: %v\n%s", e, examples[e].javaLoses, &tr.protocol)

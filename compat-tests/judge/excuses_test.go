@@ -26,8 +26,8 @@ type circumstances struct {
 	forgot bool
 	// unformatted: it was wiped or emptied, and has not joined.
 	unformatted bool
-	// otherSilent: another node is down or hangs, or its list is wrong. fenced: some node of its list has promised a later epoch than
-	// the call's.
+	// otherSilent: another node is down, hangs or has a dead disk, or its list is wrong. fenced: some node of its list has promised a
+	// later epoch than the call's.
 	otherSilent, fenced bool
 	// beyondRepair are the nodes whose copy of the call's segment has lost a transaction that no running node has.
 	beyondRepair [nodeCount]bool

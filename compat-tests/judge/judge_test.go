@@ -9,15 +9,18 @@
 // Both sides get the same substitutes for what processes cannot do:
 //
 //   - A power cut is a kill, and each kill comes at once. A kill or a disk error in a call loses the call or its answer.
-//   - A slow disk hangs, and a full one refuses each write in place too. The fault of a disk ends with its node's process, and before
-//     an administrator's step. A NameNode that needs the answer of a node that hangs gives up at once.
+//   - A slow disk delays fsync and fdatasync, but no write with O_DSYNC. Each call to its node has the NameNode's deadline, which
+//     begins when the call is sent: none waits in the client behind another. A disk whose one sync would miss a deadline hangs.
+//   - A disk that fails for good does so at once, for readers too, and fixing it restarts the node. A full one refuses each write in
+//     place too. The fault of a disk ends with its node's process, and before an administrator's step.
+//   - A NameNode that needs the answer of a node that hangs gives up at once.
 //   - A far node is heard last. A cut between a NameNode and a node loses the calls. A probe only ends the faults.
 //   - A node joins by a format that goes to it alone, and none formats itself: Java's cannot.
 //   - The calls of a standby and of an administrator are lost, not held.
 //   - Sleeps and the intervals of sync and scrub last a twentieth. Files have their full size, and no node stays down at the end.
 //
-// These steps are skipped and counted: pauses, failing disks, clocks, cuts between JournalNodes, all about a fourth or fifth node,
-// gojn's commands (undo-format, fsck --repair, backup, edits dump --follow), and with 2.10.2 a format by force.
+// These steps are skipped and counted: pauses, disks that fail once, clocks, cuts between JournalNodes, all about a fourth or fifth
+// node, gojn's commands (undo-format, fsck --repair, backup, edits dump --follow), and with 2.10.2 a format by force.
 package judge_test
 
 import (
@@ -64,7 +67,7 @@ func TestHistories(t *testing.T) {
 	seeds, end := map[string][]uint64{}, *firstSeed
 	for ; count > 0; end++ {
 		release, m := draw(end)
-		if history.Generate(end).Nodes == nodeCount && (!few || release.Version != hadoop.Hadoop2102.Version && !m.has(lastRelease)) {
+		if history.ForJudge(end).Nodes == nodeCount && (!few || release.Version != hadoop.Hadoop2102.Version && !m.has(lastRelease)) {
 			seeds[release.Version] = append(seeds[release.Version], end)
 			count--
 		}
@@ -97,7 +100,7 @@ func TestHistories(t *testing.T) {
 
 // decide tries the history of a seed on its mix, and fails the test if today's nodes are guilty.
 func (c court) decide(t *testing.T, seed uint64) figures {
-	h := history.Generate(seed)
+	h := history.ForJudge(seed)
 	_, m := draw(seed)
 	tr := c.hear(t, h, m)
 	if old := tr; old.conviction().guilty && m.has(lastRelease) {
@@ -122,7 +125,7 @@ func (c court) decide(t *testing.T, seed uint64) figures {
 		"-judge.seed=%d -judge.histories=1 -judge.shrink", v.finding, &tr.protocol, seed)
 	if smallest := tr; *shrink {
 		history.Shrink(h, func(smaller history.History) bool {
-			again := c.try(smaller, tr.ours.mix, tr.unhurried)
+			again := c.try(smaller, tr.ours.mix, tr.manner)
 			if again.conviction() == v {
 				smallest = again
 			}
@@ -137,16 +140,33 @@ func (c court) decide(t *testing.T, seed uint64) figures {
 // by then. If ours were behind in a history in which that can matter, the verdict is that of a second trial, with pauses. A loss
 // gets no second trial.
 func (c court) hear(t *testing.T, h history.History, m mix) *trial {
-	tr := c.try(h, m, false)
+	tr := c.tryInTime(t, h, m, quickly)
 	if v := tr.conviction(); v != oursRefused && v != oursStall || !slices.ContainsFunc(h.Steps, harms) {
 		return tr
 	}
-	again := c.try(h, m, true)
+	again := c.tryInTime(t, h, m, manner{unhurried: true, pace: tr.pace})
 	if !again.conviction().guilty {
 		t.Logf("passes only with pauses:\n%s", &tr.protocol)
 		again.figures["histories that passed only with pauses"]++
 	}
 	return again
+}
+
+// tryInTime tries a history again, calmly, if a call was late and the sides have parted. A busy machine can make any call miss a brisk
+// deadline, whereas too many syncs miss it at each pace. No delay excuses a loss, a misled standby or a node that has ended.
+func (c court) tryInTime(t *testing.T, h history.History, m mix, how manner) *trial {
+	tr := c.try(h, m, how)
+	if how.pace == calm || !tr.java.late && !tr.ours.late || !tr.parted() ||
+		slices.Contains([]verdict{oursLost, oursMisled, oursEnded}, tr.conviction()) {
+		return tr
+	}
+	if *show {
+		t.Logf("a call was late:\n%s", &tr.protocol)
+	}
+	how.pace = calm
+	tr = c.try(h, m, how)
+	tr.figures["histories that were tried again with longer deadlines"]++
+	return tr
 }
 
 func harms(s history.Step) bool {

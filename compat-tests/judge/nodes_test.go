@@ -21,6 +21,12 @@ const (
 	faster = 20
 )
 
+// pace is by how much slow syncs and a NameNode's deadlines are shortened.
+type pace int
+
+// Beside two syncs of history.SlowSync, a brisk deadline leaves the machine 180 ms, and a calm one 2.25 s.
+const brisk, calm pace = 50, 4
+
 // quorum is the JournalNodes of one side, and the driver whose NameNodes use them.
 type quorum struct {
 	driver
@@ -28,6 +34,7 @@ type quorum struct {
 	binaries      binaries
 	disks         *disks // nil if the kernel cannot do that
 	mix           mix
+	pace          pace
 	// conf is that of all nodes and NameNodes: what the history says, and extra.
 	conf, extra hadoop.Properties
 
@@ -65,7 +72,12 @@ func newQuorum(t *testing.T, site *hadoop.Site, name string, bin binaries, d *di
 
 // do sends a request about this quorum's nodes.
 func (q *quorum) do(r request) report {
-	r.Addresses = q.addresses()
+	r.Addresses, r.Pace = q.addresses(), q.pace
+	for node, f := range q.faults {
+		if f == slow {
+			r.Slow = append(r.Slow, node)
+		}
+	}
 	return q.driver.do(r)
 }
 
@@ -95,6 +107,9 @@ func (q *quorum) renew(site history.Site, m mix) {
 	}.With(q.extra)
 	if site.SyncEvery > 0 {
 		q.conf["dfs.journalnode.sync.interval"] = shortened(site.SyncEvery)
+	}
+	if site.BusyJournal {
+		q.conf["dfs.journalnode.edit-cache-size.bytes"] = strconv.Itoa(busyCache)
 	}
 	q.do(request{Action: "configure", Conf: q.conf})
 	for i := range q.nodes {
@@ -131,9 +146,9 @@ func (q *quorum) launch(i int, list []string) {
 	check(q.t, node.WaitServing(q.t.Context()))
 }
 
-// stop is SIGTERM, which Java's node does not handle. A node that hangs is killed.
+// stop is SIGTERM, which Java's node does not handle. A node whose disk hangs or is dead is killed.
 func (q *quorum) stop(i int) {
-	if q.mix[i] != javas && q.up[i] && q.faults[i] != hangs {
+	if q.mix[i] != javas && q.up[i] && !q.faults[i].mute() {
 		check(q.t, q.nodes[i].Stop())
 	}
 	q.kill(i)
@@ -150,25 +165,27 @@ func (q *quorum) kill(i int) {
 		node.Kill()
 	}
 	if q.faults[i] == hangs {
-		q.setDisk(i, dead)
+		q.setDisk(i, disk{fault: dead})
 	}
 	if q.mix[i] == javas {
 		q.do(request{Action: "kill", Node: i})
 		// A journal that could not be opened keeps its lock as long as the JVM lives.
-		check(q.t, os.RemoveAll(filepath.Join(node.Edits, journalID, "in_use.lock")))
+		for _, id := range []string{journalID, busyID} {
+			check(q.t, os.RemoveAll(filepath.Join(node.Edits, id, "in_use.lock")))
+		}
 	}
-	q.setDisk(i, works)
+	q.setDisk(i, disk{})
 	q.do(request{Action: "reconnect"})
 }
 
 // setDisk reports whether it has changed the state of a node's disk.
-func (q *quorum) setDisk(i int, f fault) bool {
-	was := q.faults[i]
-	if was == f {
+func (q *quorum) setDisk(i int, state disk) bool {
+	was, f := q.faults[i], state.fault
+	if was == f && f != slow {
 		return false
 	}
 	q.faults[i] = f
-	q.disks.set(q.nodes[i].Edits, f)
+	q.disks.set(q.nodes[i].Edits, state)
 	if f == hangs {
 		q.do(request{Action: "hang", Node: i})
 	} else if was == hangs {

@@ -50,7 +50,7 @@ func judgeReaderApart(ours outcome) verdict {
 // unwell returns the nodes that have a fault of their own in a step, or that it has not reached.
 func (s *side) unwell(calls []call) (nodes []int) {
 	for node := range nodeCount {
-		if !s.up[node] || s.faults[node] != works || s.stale[node] || s.forgot[node] || s.foreign[node] || s.harmed[node] ||
+		if !s.up[node] || !s.faults[node].sound() || s.stale[node] || s.forgot[node] || s.foreign[node] || s.harmed[node] ||
 			slices.ContainsFunc(calls, func(c call) bool { return c.Node == node && c.Lost }) {
 			nodes = append(nodes, node)
 		}

@@ -13,6 +13,7 @@ import (
 type side struct {
 	*quorum
 	ledger
+	busy      *busyJournal // nil if the history has none
 	namespace int
 	ctime     int64
 	// steps is the last one that each NameNode has begun, for the case that it waits.
@@ -34,7 +35,9 @@ type side struct {
 	// hung: a call has waited for a disk. blind: a NameNode has taken over without a majority's manifests. offered: a standby was
 	// answered by a node that is unaware. revived: a writer has read what was removed, beside a Java node, which keeps that in memory.
 	cloned, hung, blind, offered, revived bool
-	wounds                                []wound
+	// late: a call has missed its deadline.
+	late   bool
+	wounds []wound
 	// removed is the log before a discard or rollback, until a writer has sent a batch.
 	removed map[int64]edit
 	// destroyed are the txids of which the history has taken the last copy.
@@ -69,6 +72,9 @@ func newSide(q *quorum, site history.Site, m mix) *side {
 	if o := s.format(request{Order: inOrder}); o.State != done {
 		s.t.Fatalf("the first format of %s: %s", s.name, o)
 	}
+	if site.BusyJournal {
+		s.busy = newBusyJournal(q)
+	}
 	return s
 }
 
@@ -85,6 +91,16 @@ func (s *side) start(node int) {
 	}
 }
 
+// fixDisk reports whether a node's disk had a fault. A dead one must be mounted again, for which the node is restarted.
+func (s *side) fixDisk(node int) bool {
+	if s.faults[node] != dead {
+		return s.setDisk(node, disk{})
+	}
+	s.kill(node)
+	s.start(node)
+	return true
+}
+
 // catchUp lets the calls go on that have waited for a disk which no longer hangs.
 func (s *side) catchUp() {
 	for s.freed {
@@ -96,7 +112,7 @@ func (s *side) catchUp() {
 // endAll ends the NameNodes and the faults of disks, so that no call is on its way.
 func (s *side) endAll() {
 	for node := range nodeCount {
-		s.setDisk(node, works)
+		s.fixDisk(node)
 	}
 	s.catchUp()
 	s.do(request{Action: "endAll"})
@@ -243,7 +259,7 @@ func (s *side) forget(node int) {
 
 // join sends a format to that node alone: the clients of 2.x know none without force.
 func (s *side) join(node int) outcome {
-	if !s.unformatted[node] || !s.up[node] || s.faults[node] != works {
+	if !s.unformatted[node] || !s.up[node] || !s.faults[node].sound() {
 		return outcome{State: skipped}
 	}
 	return s.ask("formatEmpty", request{NameNode: history.NameNodes, Order: []int{node}})
@@ -337,7 +353,7 @@ func (s *side) note(c call, action string) answer {
 		a.Excuse = excuseOf(c, circumstances{
 			forgot:       s.forgot[c.Node],
 			unformatted:  s.unformatted[c.Node],
-			otherSilent:  s.lists[c.Node] != nil || slices.ContainsFunc(others, func(node int) bool { return !s.up[node] || s.faults[node] == hangs }),
+			otherSilent:  s.lists[c.Node] != nil || slices.ContainsFunc(others, func(node int) bool { return !s.up[node] || s.faults[node].mute() }),
 			fenced:       c.Epoch < slices.Max(s.promised[:]) || s.cloned,
 			overwritten:  overwritten(c.Node),
 			otherInDoubt: slices.ContainsFunc(others, func(node int) bool { return s.promised[node] < c.Epoch || overwritten(node) }),
@@ -349,7 +365,7 @@ func (s *side) note(c call, action string) answer {
 	if c.Method == "startLogSegment" || c.Method == "acceptRecovery" {
 		s.leftOut[c.Node] = a.Excuse
 	}
-	s.hung = s.hung || c.Silent
+	s.hung, s.late = s.hung || c.Silent, s.late || c.Late
 	switch c.Method {
 	case "journal", "startLogSegment":
 		if c.Method == "journal" && c.Arrived {

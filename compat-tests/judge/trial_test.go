@@ -19,13 +19,22 @@ const (
 	historiesJavaLost = "histories in which Java's lost an edit"
 )
 
+// manner is how much time a trial takes.
+type manner struct {
+	// unhurried: after a change to a node, the next NameNode waits for what the nodes do in the background.
+	unhurried bool
+	pace      pace
+}
+
+var quickly = manner{pace: brisk}
+
 // trial is one history on both sides, step by step.
 type trial struct {
 	java, ours *side
-	// unhurried: after a change to a node, the next NameNode waits for what the nodes do in the background.
-	unhurried, unsettled bool
-	cuts                 [history.NameNodes][nodeCount]bool
-	far                  []int
+	manner
+	unsettled bool
+	cuts      [history.NameNodes][nodeCount]bool
+	far       []int
 
 	// verdicts has the one with which the sides parted, and any later ones. The last of them may have ended the trial.
 	verdicts []verdict
@@ -33,8 +42,9 @@ type trial struct {
 	protocol strings.Builder
 }
 
-func (c court) try(h history.History, m mix, unhurried bool) *trial {
-	tr := &trial{java: newSide(c.java, h.Site, allJava), ours: newSide(c.ours, h.Site, m), unhurried: unhurried, figures: figures{}}
+func (c court) try(h history.History, m mix, how manner) *trial {
+	c.java.pace, c.ours.pace = how.pace, how.pace
+	tr := &trial{java: newSide(c.java, h.Site, allJava), ours: newSide(c.ours, h.Site, m), manner: how, figures: figures{}}
 	fmt.Fprintf(&tr.protocol, "seed %d: %s; ours: %s\n", h.Seed, h.Site, m)
 	broken := true
 	defer func() {
@@ -45,6 +55,10 @@ func (c court) try(h history.History, m mix, unhurried bool) *trial {
 	tr.conduct(h.Steps)
 	if tr.java.hung && tr.ours.hung {
 		tr.figures["histories in which calls waited for a disk on both sides"] = 1
+	}
+	if h.BusyJournal {
+		tr.figures["a busy journal: histories"] = 1
+		tr.both(func(s *side) { tr.figures["a busy journal: batches on the side "+s.name] = s.busy.batches })
 	}
 	tr.both(func(s *side) { s.end() })
 	broken = false
@@ -102,11 +116,10 @@ func (tr *trial) take(number int, step history.Step) {
 // possible reports whether processes can do a step, or something like it.
 func (tr *trial) possible(step history.Step) bool {
 	switch step.Kind {
-	case history.Pause, history.Grow, history.Remove, history.Repair, history.FailDisk, history.JumpClock, history.UndoFormat,
-		history.Backup, history.Follow:
+	case history.Pause, history.Grow, history.Remove, history.Repair, history.JumpClock, history.UndoFormat, history.Backup, history.Follow:
 		return false
-	case history.SlowDisk, history.HangDisk, history.FillDisk, history.FixDisk:
-		return tr.ours.disks != nil && step.Node < nodeCount
+	case history.SlowDisk, history.HangDisk, history.FillDisk, history.FailDisk, history.FixDisk:
+		return tr.ours.disks != nil && step.Node < nodeCount && (step.Kind != history.FailDisk || step.FailsForGood())
 	case history.Format, history.Initialize: // the client of 2.10 has no force, and its nodes refuse a format without
 		return tr.ours.release != hadoop.Hadoop2102.Version
 	case history.Heal, history.Sleep, history.Probe, history.Clone:
@@ -119,7 +132,8 @@ func (tr *trial) possible(step history.Step) bool {
 
 // mapped reports whether they do something like it.
 func mapped(step history.Step) bool {
-	return slices.Contains([]history.Kind{history.PowerCut, history.Cut, history.Sleep, history.Probe, history.SlowDisk, history.FillDisk}, step.Kind) ||
+	return slices.Contains([]history.Kind{history.PowerCut, history.Cut, history.Sleep, history.Probe, history.FailDisk, history.FillDisk}, step.Kind) ||
+		step.Kind == history.SlowDisk && step.For >= history.Deadline ||
 		step.Kind == history.Kill && step.N > 0 || step.Kind == history.Join && step.N == 0 ||
 		slices.ContainsFunc(step.Mishaps, func(m history.Mishap) bool { return m.Fate >= history.Killed })
 }
@@ -131,7 +145,7 @@ func (tr *trial) run(number int, step history.Step) bool {
 			time.Sleep(settle)
 		}
 		r := tr.request(number, step)
-		java, ours := tr.java.perform(step, r), tr.ours.perform(step, r)
+		java, ours := tr.java.performBesideBusy(step, r), tr.ours.performBesideBusy(step, r)
 		tr.unsettled = java.State == failed || ours.State == failed || len(r.Mishaps) > 0
 		return tr.compare(java, ours, false)
 	}
@@ -145,15 +159,10 @@ func (tr *trial) run(number int, step history.Step) bool {
 		tr.both(func(s *side) { s.start(step.Node) })
 	case history.Wipe, history.Empty, history.CopyIn, history.Snapshot, history.Revert, history.Mislist, history.Clone:
 		return tr.byHand(step)
-	case history.SlowDisk, history.HangDisk, history.FillDisk:
-		if !tr.java.up[step.Node] || !tr.ours.up[step.Node] {
-			return false
-		}
-		tr.both(func(s *side) {
-			s.setDisk(step.Node, map[bool]fault{true: full, false: hangs}[step.Kind == history.FillDisk])
-		})
+	case history.SlowDisk, history.HangDisk, history.FillDisk, history.FailDisk:
+		return tr.spoilDisk(step)
 	case history.FixDisk:
-		java, ours := tr.java.setDisk(step.Node, works), tr.ours.setDisk(step.Node, works)
+		java, ours := tr.java.fixDisk(step.Node), tr.ours.fixDisk(step.Node)
 		return java || ours
 	case history.Join:
 		return tr.compare(tr.java.join(step.Node), tr.ours.join(step.Node), false)
@@ -169,7 +178,7 @@ func (tr *trial) run(number int, step history.Step) bool {
 		tr.far = append(tr.far, step.Node)
 	case history.Probe:
 		for node := range nodeCount {
-			tr.both(func(s *side) { s.setDisk(node, works) })
+			tr.both(func(s *side) { s.fixDisk(node) })
 		}
 		fallthrough
 	case history.Heal:
@@ -180,6 +189,26 @@ func (tr *trial) run(number int, step history.Step) bool {
 	default:
 		tr.ours.t.Fatalf("the judge does not know the step %q", step.Kind)
 	}
+	return true
+}
+
+// spoilDisk gives a running node's disk a fault on both sides. A dead disk stays so.
+func (tr *trial) spoilDisk(step history.Step) bool {
+	if slices.ContainsFunc([]*side{tr.java, tr.ours}, func(s *side) bool { return !s.up[step.Node] || s.faults[step.Node] == dead }) {
+		return false
+	}
+	state := disk{fault: hangs}
+	switch {
+	case step.Kind == history.FillDisk:
+		state.fault = full
+	case step.Kind == history.FailDisk:
+		state.fault = dead
+		tr.figures["histories with a dead disk"] = 1
+	case step.Kind == history.SlowDisk && step.For < history.Deadline:
+		state = disk{slow, step.For / time.Duration(tr.pace)}
+		tr.figures[fmt.Sprintf("histories with syncs of %v", step.For)] = 1
+	}
+	tr.both(func(s *side) { s.setDisk(step.Node, state) })
 	return true
 }
 

@@ -198,6 +198,9 @@ func (g *generator) work() {
 	}
 }
 
+// standby is any NameNode but the active one.
+func (g *generator) standby() int { return (g.active + 1 + g.IntN(NameNodes-1)) % NameNodes }
+
 func (g *generator) start(node int) {
 	g.down[node] = false
 	g.add(Step{Kind: Start, Node: node})
@@ -302,7 +305,7 @@ func (g *generator) fault(kind Kind, node int) {
 // besideOneFault adds a standby that has read all, a fault of one node, and the work that must go on beside it.
 func (g *generator) besideOneFault() {
 	g.startAll()
-	standby, node := (g.active+1+g.IntN(NameNodes-1))%NameNodes, g.IntN(g.nodes)
+	standby, node := g.standby(), g.IntN(g.nodes)
 	g.add(g.nameNodeStep(Tail, standby))
 	fault := Step{Kind: oneOf(g, Kill, HangDisk, HangDisk, SlowDisk, FillDisk, Wipe, Far), Node: node, For: time.Second}
 	end := Step{Kind: FixDisk, Node: node}

@@ -42,6 +42,8 @@ type Site struct {
 	FullSize bool
 	// StaysDown is a node that is not started again when the faults stop, -1 if none is.
 	StaysDown int
+	// BusyJournal: the nodes have a second journal, which gets far more edits. Only ForJudge sets it; the simulation has one journal.
+	BusyJournal bool
 }
 
 // Step is one thing that happens. Its Kind says which fields count.
@@ -255,6 +257,9 @@ const (
 
 // ByNameNode reports whether NameNode, Order, Patient and Mishaps count for a step of this kind.
 func (k Kind) ByNameNode() bool { return k <= Initialize }
+
+// FailsForGood reports whether the step lets a disk fail until FixDisk.
+func (s Step) FailsForGood() bool { return s.Kind == FailDisk && s.Pick%2 == 1 }
 
 // Majority is how many of so many nodes a writer needs.
 func Majority(nodes int) int { return nodes/2 + 1 }

@@ -94,7 +94,7 @@ func (s Step) String() string {
 		text += " by a format without force"
 	case s.Kind == Join && s.N == 2:
 		text += " by a copy of VERSION"
-	case s.Kind == FailDisk && s.Pick%2 == 1:
+	case s.FailsForGood():
 		text += ", and from then on"
 	case s.Kind == UndoFormat && s.N == 1:
 		text += ", which had the same namespace"
@@ -125,7 +125,7 @@ func (s Site) String() string {
 	}{
 		{s.SyncEvery > 0, fmt.Sprintf("sync every %v", s.SyncEvery)}, {s.SyncFormat, "wiped nodes format themselves"},
 		{s.Tailing, "tailing in progress"}, {s.CatchUpInProgress, "also in a takeover"},
-		{s.SyncedWrites, "O_DSYNC"}, {s.FullSize, "files of full size"},
+		{s.SyncedWrites, "O_DSYNC"}, {s.FullSize, "files of full size"}, {s.BusyJournal, "a second, busy journal"},
 		{s.PeerDelay > 0, fmt.Sprintf("%v between nodes", s.PeerDelay)},
 		{s.StaysDown >= 0, Host(max(s.StaysDown, 0)) + " stays down at the end"},
 	} {

@@ -51,6 +51,7 @@ public final class Driver {
   }
 
   private void execute(Request r) throws Exception {
+    Deadlines.current = new Deadlines(r.slow, r.pace);
     Host host = hosts.computeIfAbsent(r.nameNode, number -> new Host());
     switch (r.action) {
       case "configure" -> conf = with(defaults, r.conf);

@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeoutException;
 import org.apache.hadoop.conf.Configuration;
 import org.apache.hadoop.hdfs.qjournal.protocol.QJournalProtocolProtos.SegmentStateProto;
 import org.apache.hadoop.hdfs.server.protocol.NamespaceInfo;
@@ -231,8 +232,15 @@ final class Network implements AsyncLogger.Factory {
   }
 
   private void transmit(Call call) {
+    Deadlines deadlines = Deadlines.current;
+    long began = System.nanoTime();
     try {
       call.answer = channels.get(call.note.node).send(call.method, call.args, call.note, call.arrives).get();
+      deadlines.check(call.note, System.nanoTime() - began);
+    } catch (TimeoutException e) {
+      call.failure = e;
+      call.note.error = e.getMessage();
+      call.note.late = true;
     } catch (ExecutionException e) {
       call.failure = e.getCause();
       call.note.error = call.failure.toString().split("\n\tat ")[0];

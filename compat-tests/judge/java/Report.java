@@ -27,6 +27,7 @@ final class Report {
     public boolean served;
     public boolean lost;
     public boolean silent;
+    public boolean late;
     public String error;
   }
 }

@@ -20,6 +20,8 @@ final class Request {
   public List<String> addresses;
   public List<Integer> order;
   public List<Integer> far = List.of();
+  public List<Integer> slow = List.of();
+  public int pace;
   public boolean patient;
   public boolean starts;
   public List<Mishap> mishaps = List.of();

@@ -1,0 +1,87 @@
+package judge_test
+
+import (
+	"context"
+	"slices"
+	"sync"
+
+	"gojn/compat-tests/wire"
+	"gojn/internal/testing/frame"
+	"gojn/sim-tests/history"
+)
+
+const (
+	busyID = "busy"
+	// busyCache is the size of the edits cache beside a busy journal. Half of it holds all that a history writes to its own journal.
+	busyCache = 512 << 10
+	busyBatch = busyCache / 4
+)
+
+// busyJournal is another nameservice on the same nodes. It is only a load: its writer starts again after an error, and nothing reads
+// its log.
+type busyJournal struct {
+	writer wire.Writer
+	// next is the next txid, 0 if no writer is active.
+	next int64
+	// batches counts those that a majority has acknowledged.
+	batches int
+}
+
+func newBusyJournal(q *quorum) *busyJournal {
+	j := &busyJournal{writer: wire.Writer{
+		Journal: busyID, Nodes: q.addresses(), Reach: inOrder,
+		Namespace: wire.Namespace{LayoutVersion: -63, NamespaceID: 4711, ClusterID: "CID-judge", SoftwareVersion: q.release},
+	}}
+	check(q.t, j.writer.Format(q.t.Context()))
+	check(q.t, j.segment(q.t.Context(), 1))
+	return j
+}
+
+// segment ends the open segment, purges those before it, and writes so many batches into a new one.
+func (j *busyJournal) segment(ctx context.Context, batches int) error {
+	next := j.next
+	if j.next = 0; next == 0 {
+		recovered, err := j.writer.Recover(ctx)
+		if err != nil {
+			return err
+		}
+		next = recovered.Last + 1
+	} else if err := j.writer.Finalize(ctx, next-1); err != nil {
+		return err
+	}
+	if err := j.writer.Purge(ctx, next-1); err != nil {
+		return err
+	}
+	if err := j.writer.Start(ctx, next); err != nil {
+		return err
+	}
+	const opDelete = 2
+	for range batches {
+		if err := j.writer.Write(ctx, next, frame.Encode(opDelete, next, make([]byte, busyBatch))); err != nil {
+			return err
+		}
+		next++
+		j.batches++
+	}
+	j.next = next
+	return nil
+}
+
+// performBesideBusy is perform, beside a roll and a batch of the busy journal if there is one. Before a standby reads, that journal
+// writes more than the cache holds. It rests in a step that may kill a node, as one in the driver's JVM cannot be killed within a call.
+func (s *side) performBesideBusy(step history.Step, r request) outcome {
+	if s.busy == nil {
+		return s.perform(step, r)
+	}
+	s.busy.writer.Nodes = s.addresses()
+	s.busy.writer.Reach = slices.DeleteFunc(slices.Clone(inOrder), func(node int) bool { return !s.up[node] || s.faults[node] == hangs })
+	if step.Kind == history.Tail {
+		_ = s.busy.segment(s.t.Context(), busyCache/busyBatch+1) // the history may have left it no majority
+	}
+	var beside sync.WaitGroup
+	defer beside.Wait()
+	if step.Kind < history.Upgrade && step.Kind != history.Resume && !slices.ContainsFunc(r.Mishaps, func(m mishap) bool { return m.Kill }) {
+		beside.Go(func() { _ = s.busy.segment(s.t.Context(), 1) })
+	}
+	return s.perform(step, r)
+}

@@ -1,0 +1,44 @@
+package judge_test
+
+import (
+	"testing"
+
+	"gojn/compat-tests/hadoop"
+	"gojn/sim-tests/history"
+)
+
+// TestFoundHistories keeps the histories in which seeds have found release 1.0.0 worse than Java's node, because a change of the
+// generator changes all seeds.
+func TestFoundHistories(t *testing.T) {
+	if !long() {
+		t.Skip("runs with COMPAT_LONG=1")
+	}
+	slowDisk := func(node int) history.Step {
+		return history.Step{Kind: history.SlowDisk, Node: node, For: history.SlowSync}
+	}
+	hearsBLast := by(1, history.Activate)
+	hearsBLast.Order = [...]int{c, a, b, 3, 4}
+	besideBusy := example(true, steps{by(0, history.Write), by(1, history.Tail)})
+	besideBusy.BusyJournal = true
+
+	court := newCourt(t, hadoop.Hadoop342, newBinaries(t))
+	for _, row := range []struct {
+		name string
+		history.History
+	}{
+		{"a node with a dead disk lists no segments", example(false, steps{
+			at(a, history.Stop), by(0, history.Roll), {Kind: history.FailDisk, Node: c, N: 1, Pick: 1}, by(0, history.Write),
+			at(a, history.Start), hearsBLast,
+		})},
+		{"a takeover and a roll on slow disks are in time", example(false, steps{
+			slowDisk(a), slowDisk(b), by(1, history.Activate), by(1, history.Roll),
+		})},
+		{"a busy journal leaves the last edit of a quiet one in the cache", besideBusy},
+	} {
+		if tr := court.hear(t, row.History, allOurs); tr.parted() {
+			t.Errorf("%s: the sides differ\n%s", row.name, &tr.protocol)
+		} else if *show {
+			t.Log(&tr.protocol)
+		}
+	}
+}
