@@ -74,7 +74,7 @@ type operation struct {
 
 func operations() map[int32]operation {
 	all := map[int32]operation{
-		unix.SYS_OPENAT: {0, 1, reads}, unix.SYS_NEWFSTATAT: {0, 1, reads}, unix.SYS_STATX: {0, 1, reads}, unix.SYS_FSTAT: {0, -1, reads},
+		unix.SYS_OPENAT: {0, 1, reads}, unix.SYS_NEWFSTATAT: {0, 1, reads}, unix.SYS_STATX: {0, 1, reads},
 		unix.SYS_GETDENTS64: {0, -1, reads}, unix.SYS_PREAD64: {0, -1, reads},
 		unix.SYS_FTRUNCATE: {0, -1, changes}, unix.SYS_UNLINKAT: {0, 1, changes},
 		unix.SYS_RENAMEAT: {0, 1, changes}, unix.SYS_RENAMEAT2: {0, 1, changes},
@@ -108,7 +108,14 @@ type response struct {
 
 // watchDisks must be called before the site starts a process. The watch ends with the site.
 func watchDisks(site *hadoop.Site) (d *disks, err error) {
-	program := []unix.SockFilter{{Code: unix.BPF_LD | unix.BPF_W | unix.BPF_ABS}}
+	// The C library's fstat is newfstatat with AT_EMPTY_PATH. It passes, because Java makes hundreds in each scan of a segment.
+	const load, numberAt, fourthArgumentAt = unix.BPF_LD | unix.BPF_W | unix.BPF_ABS, 0, 40
+	program := []unix.SockFilter{
+		{Code: load, K: numberAt}, {Code: unix.BPF_JMP | unix.BPF_JEQ, K: unix.SYS_NEWFSTATAT, Jf: 3},
+		{Code: load, K: fourthArgumentAt}, {Code: unix.BPF_JMP | unix.BPF_JSET, K: unix.AT_EMPTY_PATH, Jf: 1},
+		{Code: unix.BPF_RET, K: unix.SECCOMP_RET_ALLOW},
+		{Code: load, K: numberAt},
+	}
 	for number := range operations() {
 		program = append(program, unix.SockFilter{Code: unix.BPF_JMP | unix.BPF_JEQ, K: uint32(number), Jf: 1},
 			unix.SockFilter{Code: unix.BPF_RET, K: unix.SECCOMP_RET_USER_NOTIF})
