@@ -1,0 +1,87 @@
+package slowdisk
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"os/signal"
+	"path/filepath"
+	"time"
+
+	"golang.org/x/sys/unix"
+)
+
+const (
+	// serverFlag makes a program the server. One that does not call ServeIfAsked refuses the flag, and so does not start itself for ever.
+	serverFlag = "-serve-slow-disk"
+	// lastUsers is how long the server goes on for processes that still use the unmounted disk. Then they get errors.
+	lastUsers = 10 * time.Second
+)
+
+// ServeIfAsked serves a disk and ends the process, if [Mount] has started this process. Otherwise it does nothing.
+func ServeIfAsked() {
+	if len(os.Args) != 3 || os.Args[1] != serverFlag {
+		return
+	}
+	signal.Ignore(unix.SIGPIPE) // The owner may die before it reads a confirmation.
+	if err := serve(os.Args[2]); err != nil {
+		fmt.Fprintln(os.Stderr, err)
+		os.Exit(1)
+	}
+	os.Exit(0)
+}
+
+// serve keeps a disk mounted until the standard input ends. Whatever waits for the device is left to other programs.
+func serve(dir string) error {
+	scratch, err := os.MkdirTemp("", "gojn-slowdisk-")
+	if err != nil {
+		return err
+	}
+	defer func() { _ = os.RemoveAll(scratch) }() // It holds one empty file.
+	file := filepath.Join(scratch, "device")
+	d, err := newDevice(file)
+	if err != nil {
+		return err
+	}
+	ended := make(chan error, 1)
+	go func() { ended <- d.serve() }()
+	// Without lazy initialization, the kernel does not write tables of inodes beside the test.
+	err = run("mkfs.ext4", "-q", "-F", "-b", "4096", "-N", "8192", "-E", "nodiscard,lazy_itable_init=0,lazy_journal_init=1", file)
+	if err == nil {
+		err = run("mount", "-t", "ext4", "-o", "loop", file, dir)
+	}
+	// From here on only the loop device holds the file, and only the file system holds the loop device.
+	detached := unix.Unmount(file, unix.MNT_DETACH)
+	if err != nil {
+		return errors.Join(err, detached)
+	}
+	followSpeeds(d)
+	d.speed.Store(new(Speed))
+	unmounted := run("umount", "--lazy", dir)
+	select {
+	case err = <-ended:
+	case <-time.After(lastUsers):
+	}
+	return errors.Join(err, detached, unmounted)
+}
+
+// followSpeeds returns when the owner has closed the disk or has died.
+func followSpeeds(d *device) {
+	for speeds := json.NewDecoder(os.Stdin); ; {
+		var speed Speed
+		if speeds.Decode(&speed) != nil {
+			return
+		}
+		d.speed.Store(&speed)
+		fmt.Println()
+	}
+}
+
+func run(name string, args ...string) error {
+	if out, err := exec.Command(name, args...).CombinedOutput(); err != nil {
+		return fmt.Errorf("%s: %w: %s", name, err, out)
+	}
+	return nil
+}
