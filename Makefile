@@ -50,7 +50,7 @@ NOT_RACED    := TestAnnouncedMemory TestRepairAndPowerCut TestNightOnAFullDisk T
 ELSEWHERE    := ^$$
 
 # The parts of `make long` that scripts/long-compat.sh runs.
-LONG_HADOOP  := $(addprefix long-,claims ha mixed minority upgrade swap secure tail tail-mixed damage outage backup other life)
+LONG_HADOOP  := $(addprefix long-,claims ha mixed minority upgrade swap secure tail tail-mixed damage disks outage backup other life)
 
 .PHONY: help build run demo clean install package docker-image docker-prepare docker-up docker-down
 .PHONY: test test-unit test-race test-race-short crash sim sim-faults fuzz crash-long
@@ -228,7 +228,7 @@ fresh-machine-test: ## the README's commands on the last commit, in a new Debian
 bench: ## the benchmarks
 	go test -run '^$$' -bench . -benchmem $$(go list ./... | grep -v /compat-tests)
 
-bench-java: ## ours beside Java's node, and under NameNodes, into docs/internals/performance.md (root, 15 to 20 min; BENCH=quick or BENCH_ONLY=regexp: only printed)
+bench-java: ## ours beside Java's node, and under NameNodes, into docs/internals/performance.md (root, about 20 min; BENCH=quick or BENCH_ONLY=regexp: only printed)
 	@./scripts/bench-java.sh '$(BENCH)'
 
 ##@ What does not fit into CI (root)
@@ -248,6 +248,8 @@ soak: hadoop-tools ## a day: the fuzz targets for 5 minutes each, the compat tes
 ##@ The parts. By these names they test the working tree and are not recorded (those with NameNodes: TESTS=regexp, ROUNDS=n)
 
 long-%: export COMPAT := required
+# The disks are to use up the NameNode's deadlines, not other tests.
+long-disks: SIDE_BY_SIDE = 1
 
 long-claims: ## the README's reasons to switch, a failover on each release, and the way to gojn and back
 long-ha: ## pairs of NameNodes: failovers, kills, split brain, checkpoints, full disks
@@ -259,6 +261,7 @@ long-secure: ## Kerberos and HTTPS, also with Samba as domain controller
 long-tail: ## standbys and observers that read the open segment
 long-tail-mixed: ## the same on quorums of gojn nodes and Java's
 long-damage: ## damaged files, lost disks, recoveries, missing segments, kills
+long-disks: ## slow and failed disks under a NameNode's default deadlines
 long-outage: ## outages of HDFS, from which status and fsck lead back
 long-backup: ## backups and restores
 long-other: ## calls, pages and metrics beside a Java node's; the JDK's Kerberos; directories of earlier versions

@@ -18,6 +18,7 @@
 //	damaged files                                          damage (one node), quorumdamage_* (three), putback
 //	what a node does on its own harms no NameNode          careful_*
 //	full disks                                             diskfull, fullnight
+//	slow disks, and disks that fail                        disks_*
 //	Kerberos                                               secure*
 //	the commands of journalnode                            commands, backup*, restore, edits*, fsck, readme
 //	HDFS is down: status and the manual's way back         troubleshooting*, ha_gap
@@ -29,6 +30,7 @@
 //	workload   clients that write
 //	oracle     checks that nothing is lost
 //	wire       makes calls by hand
+//	slowdisk   a real file system on a slow device
 //	java       clients that use Hadoop's classes
 //	judge      the same histories on Java's nodes and on ours
 //	jdk        krb5.conf, keytabs and tickets beside the JDK's

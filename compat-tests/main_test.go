@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"gojn/compat-tests/hadoop"
+	"gojn/compat-tests/slowdisk"
 )
 
 // binary is our JournalNode, built once for all tests, or the one that GOJN_JOURNALNODE names.
@@ -33,6 +34,7 @@ type scenario func(t *testing.T, ctx context.Context, site *hadoop.Site)
 var scratch string
 
 func TestMain(m *testing.M) {
+	slowdisk.ServeIfAsked()
 	var err error
 	if scratch, err = os.MkdirTemp("", "gojn-compat-"); err != nil {
 		fmt.Fprintln(os.Stderr, err)

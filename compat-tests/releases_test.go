@@ -104,6 +104,13 @@ var releaseTable = func() map[string]in {
 		"TestCareful_EnabledAgain":          {nil, only34},
 		"TestCareful_GapBelowOldPurge":      {nil, only34},
 
+		"TestDisks_ShutDown":               {nil, only34},
+		"TestDisks_ReadOnly":               {nil, only34},
+		"TestDisks_SlowFlushes":            {nil, only34},
+		"TestDisks_RestartUnderBusyWriter": {nil, only34},
+		"TestDisks_RestartUnderIdleWriter": {nil, only34},
+		"TestDisks_RestartBeforeFinalize":  {nil, only34},
+
 		"TestBackup_UndoDelete":        {nil, []hadoop.Release{v27, v35}},
 		"TestBackup_SecureToHDFS":      {nil, only34},
 		"TestBackup_AllIsLost":         {nil, only34},

@@ -11,6 +11,7 @@ part_of() {
     TestWiped_JavaLosesEdits | TestWiped_NodeDoesNotVote | TestQuorumDamage_NameNodeAfterWrongBit | TestQuorumDamage_DisksFilledByRolls | \
       TestTroubleshooting | TestReadme | TestHA_ByHand | TestHA_RollingReplacement | TestSwap_InPlace) echo claims ;;
     TestRealLife) echo life ;;
+    TestDisks_*) echo disks ;;
     TestHA_MixedQuorum) echo mixed ;;
     TestHA_MixedMinority) echo minority ;;
     *Upgrade*) echo upgrade ;;

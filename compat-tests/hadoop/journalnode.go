@@ -98,6 +98,11 @@ func (j *JournalNode) Launch() (err error) {
 	return err
 }
 
+// WaitListening returns when the RPC port accepts connections, which is all that many scripts wait for.
+func (j *JournalNode) WaitListening(ctx context.Context) error {
+	return waitFor(ctx, "start "+j.Name, startTimeout, func() error { return dial(j.RPC) }, j.Process)
+}
+
 // WaitServing returns when the RPC port accepts connections and /jmx answers.
 func (j *JournalNode) WaitServing(ctx context.Context) error {
 	return waitFor(ctx, "start "+j.Name, startTimeout, func() error {

@@ -21,7 +21,7 @@ const (
 	InterQJournalProtocol = "org.apache.hadoop.hdfs.qjournal.protocol.InterQJournalProtocol"
 )
 
-// callTimeout bounds one call.
+// callTimeout is the Timeout of a new client.
 const callTimeout = 60 * time.Second
 
 // RemoteError is an error answer.
@@ -42,6 +42,8 @@ func (e *RemoteError) Error() string { return e.Class + ": " + e.FirstLine() }
 
 // Client is a connection for calls one at a time.
 type Client struct {
+	Timeout time.Duration // bounds one call
+
 	conn     net.Conn
 	protocol string
 	id       [16]byte
@@ -54,7 +56,7 @@ func Dial(ctx context.Context, address, protocol, user string) (*Client, error) 
 	if err != nil {
 		return nil, err
 	}
-	c := &Client{conn: conn, protocol: protocol}
+	c := &Client{Timeout: callTimeout, conn: conn, protocol: protocol}
 	copy(c.id[:], "compat-test-wire")
 	userInfo := Message{}.String(1, user)
 	context := Message{}.Bytes(2, userInfo).String(3, protocol)
@@ -89,7 +91,7 @@ func (c *Client) Call(method string, request Message) ([]byte, error) {
 
 // CallAs makes a call that names another protocol or version than the connection's.
 func (c *Client) CallAs(protocol string, version int64, method string, request Message) ([]byte, error) {
-	if err := c.conn.SetDeadline(time.Now().Add(callTimeout)); err != nil {
+	if err := c.conn.SetDeadline(time.Now().Add(c.Timeout)); err != nil {
 		return nil, err
 	}
 	callID := c.next

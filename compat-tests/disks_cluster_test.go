@@ -1,0 +1,125 @@
+package compat_test
+
+import (
+	"context"
+	"fmt"
+	"path/filepath"
+	"regexp"
+	"testing"
+	"time"
+
+	"gojn/compat-tests/hadoop"
+	"gojn/compat-tests/wire"
+	"gojn/compat-tests/workload"
+)
+
+// maxIdle is how long the NameNode keeps an unused connection, instead of 10 seconds. A call on a connection from before a node's
+// restart fails without reaching the node.
+const maxIdle = 500 * time.Millisecond
+
+// diskCluster is one NameNode with Hadoop's default deadlines over the nodes a, b and c. It has no standby, so only the test rolls.
+type diskCluster struct {
+	*pair
+	a, b, c      *hadoop.JournalNode
+	nameNode     *hadoop.NameNode
+	acknowledged []string // directories
+}
+
+func newDiskCluster(t *testing.T, ctx context.Context, site *hadoop.Site) *diskCluster {
+	t.Helper()
+	p := newPair(t, ctx, site, hadoop.ClusterOptions{NameNodes: hadoop.Properties{
+		"dfs.ha.log-roll.period": "-1", "dfs.namenode.fs-limits.max-xattr-size": "32768",
+		"dfs.namenode.enable.retrycache":    "false", // All clients of wire have one id, so their calls would be taken for repetitions.
+		"ipc.client.connection.maxidletime": fmt.Sprint(maxIdle.Milliseconds()),
+	}})
+	return &diskCluster{pair: p, a: p.Journals[0], b: p.Journals[1], c: p.Journals[2], nameNode: p.NameNodes[0]}
+}
+
+// place puts a node's journal on a disk that is already mounted, so that the node ends before the disk does.
+func (d *diskCluster) place(j *hadoop.JournalNode, disk string) {
+	d.t.Helper()
+	j.Edits = filepath.Join(disk, "edits")
+	check(d.t, j.Configure(nil))
+	d.t.Cleanup(func() {
+		if j.Process != nil {
+			j.Kill()
+		}
+	})
+}
+
+// begin starts the cluster, and returns when all nodes have an edit in the open segment.
+func (d *diskCluster) begin() {
+	d.t.Helper()
+	check(d.t, d.StartJournals(d.ctx))
+	must(d.nameNode.Run(d.ctx, "-format", "-nonInteractive", "-clusterId", hadoop.ClusterID))(d.t)
+	check(d.t, d.nameNode.Start(d.ctx))
+	d.step("the first activation", d.activate)
+	check(d.t, d.write())
+	for _, j := range d.Journals {
+		d.takesPart(j, 0)
+	}
+}
+
+// step logs how long something took, or ends the test with the reason for which the NameNode has ended.
+func (d *diskCluster) step(what string, do func() error) {
+	d.t.Helper()
+	began := time.Now()
+	if err := do(); err != nil {
+		reason := regexp.MustCompile(`Exiting with status.*`).FindString(d.nameNode.FullLog())
+		d.t.Fatalf("%s failed after %.1f s: %v\n%s", what, time.Since(began).Seconds(), err, reason)
+	}
+	d.t.Logf("%s took %.1f s", what, time.Since(began).Seconds())
+}
+
+// call calls the NameNode, and waits so long that only the NameNode's own deadlines decide.
+func (d *diskCluster) call(protocol, method string, request wire.Message) error {
+	conn, err := wire.Dial(d.ctx, d.nameNode.RPC, "org.apache.hadoop."+protocol, superuser(d.t))
+	if err != nil {
+		return err
+	}
+	defer conn.Close()
+	conn.Timeout = 5 * time.Minute
+	_, err = conn.Call(method, request)
+	return err
+}
+
+func (d *diskCluster) activate() error {
+	const requestByUser = 0
+	return d.call("ha.HAServiceProtocol", "transitionToActive", wire.Message{}.Bytes(1, wire.Message{}.Int(1, requestByUser)))
+}
+
+func (d *diskCluster) rollEdits() error { return d.call(clientProtocol, "rollEdits", nil) }
+
+// write makes one edit.
+func (d *diskCluster) write() error {
+	dir := fmt.Sprintf("/d%d", len(d.acknowledged))
+	if err := d.mkdirs(d.nameNode, dir); err != nil {
+		return err
+	}
+	d.acknowledged = append(d.acknowledged, dir)
+	return nil
+}
+
+// restartNameNode leaves a standby, which reads edits only from the JournalNodes.
+func (d *diskCluster) restartNameNode() error {
+	d.nameNode.Kill()
+	return d.nameNode.Start(d.ctx)
+}
+
+// requireAcknowledged checks that the NameNode has each edit that write has made.
+func (d *diskCluster) requireAcknowledged() {
+	d.t.Helper()
+	client := must(workload.Connect(d.nameNode.RPC))(d.t)
+	defer client.Close()
+	for _, dir := range d.acknowledged {
+		must(client.Stat(dir))(d.t)
+	}
+}
+
+// takeOver makes the standby active, and checks that it has all edits and can write.
+func (d *diskCluster) takeOver() {
+	d.t.Helper()
+	d.step("the takeover", d.activate)
+	d.requireAcknowledged()
+	d.step("an edit after the takeover", d.write)
+}

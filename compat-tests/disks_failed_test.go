@@ -1,0 +1,112 @@
+package compat_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"testing"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"gojn/compat-tests/hadoop"
+	"gojn/compat-tests/wire"
+	"gojn/storage/vfs/vfstest"
+)
+
+// TestDisks_ShutDown: a NameNode starts and becomes active although the first two nodes to answer are one that lacks a segment and one
+// whose XFS has shut down. If the second listed the segment, the NameNode would try to read it only there.
+func TestDisks_ShutDown(t *testing.T) { onReleases(t, diskShutsDown, releases(t)...) }
+
+func diskShutsDown(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	d := newDiskCluster(t, ctx, site)
+	disk := newFailingDisk(t, "xfs", "")
+	d.place(d.c, disk)
+	front := must(d.b.Front())(t)
+	t.Cleanup(func() { check(t, front.Close()) })
+	d.failAfterMissedRoll(func() { shutDownXFS(t, disk) })
+
+	front.Delay(2 * time.Second)
+	d.step("the NameNode's start", d.restartNameNode)
+	d.requireAcknowledged()
+	front.Delay(0)
+	d.takeOver()
+}
+
+// TestDisks_ReadOnly: a node whose ext4 has become read-only after an error goes on listing and sending its segments, so a NameNode
+// starts with edits that no other running node has.
+func TestDisks_ReadOnly(t *testing.T) { onReleases(t, diskBecomesReadOnly, releases(t)...) }
+
+func diskBecomesReadOnly(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	d := newDiskCluster(t, ctx, site)
+	disk := newFailingDisk(t, "ext4", "errors=remount-ro")
+	d.place(d.c, disk)
+	d.failAfterMissedRoll(func() { reportErrorToExt4(t, disk) })
+
+	check(t, d.b.Stop())
+	d.step("the NameNode's start", d.restartNameNode)
+	d.requireAcknowledged()
+	check(t, d.b.Start(ctx))
+	d.takeOver()
+}
+
+// failAfterMissedRoll lets a miss a roll, ends the NameNode by the failure of c's disk, and starts a again. The nodes do not know each
+// other, so a does not fetch the segment in a race with the next NameNode.
+func (d *diskCluster) failAfterMissedRoll(failDisk func()) {
+	d.t.Helper()
+	d.begin()
+	check(d.t, d.a.Stop())
+	check(d.t, d.write())
+	d.step("the roll", d.rollEdits)
+	// A standby asks like this all the time, so a node may have the answer in its memory.
+	reader := wire.Writer{Journal: d.JournalID(), Nodes: []string{d.c.RPC}}
+	must(reader.Manifest(d.ctx, 0))(d.t)
+	failDisk()
+	if d.write() == nil {
+		d.t.Fatal("an edit was acknowledged with one node down and one disk failed")
+	}
+	d.endsItself(d.nameNode)
+	check(d.t, d.a.Start(d.ctx))
+	if !d.c.Running() {
+		d.t.Fatal("the node on the failed disk has ended")
+	}
+}
+
+// newFailingDisk mounts a file system of the test's own and returns its root.
+func newFailingDisk(t *testing.T, name, options string) string {
+	t.Helper()
+	all := vfstest.FileSystems()
+	fs := all[slices.IndexFunc(all, func(fs vfstest.FileSystem) bool { return fs.Name == name })]
+	fs.Options, fs.Size = options, 128<<20
+	return vfstest.NewDisk(t, fs).Dir
+}
+
+// shutDownXFS does what XFS does when it cannot write its log.
+func shutDownXFS(t *testing.T, disk string) {
+	t.Helper()
+	const goingDown, noLogFlush = 0x8004587d, 2 // XFS_IOC_GOINGDOWN, XFS_FSOP_GOING_FLAGS_NOLOGFLUSH
+	root := must(os.Open(disk))(t)
+	defer root.Close()
+	check(t, unix.IoctlSetPointerInt(int(root.Fd()), goingDown, noLogFlush))
+	if _, err := os.ReadDir(disk); !errors.Is(err, unix.EIO) {
+		t.Fatalf("listing the disk gives %v, want EIO", err)
+	}
+}
+
+// reportErrorToExt4 makes the file system read-only. A remount cannot do that while a node has files open for writing.
+func reportErrorToExt4(t *testing.T, disk string) {
+	t.Helper()
+	var stat unix.Stat_t
+	check(t, unix.Stat(disk, &stat))
+	trigger := fmt.Sprintf("/sys/fs/ext4/%s/trigger_fs_error",
+		filepath.Base(must(os.Readlink(fmt.Sprintf("/sys/dev/block/%d:%d", unix.Major(stat.Dev), unix.Minor(stat.Dev))))(t)))
+	if err := os.WriteFile(trigger, []byte("a test of gojn"), 0); err != nil {
+		t.Skipf("no error can be reported to ext4 here: %v", err)
+	}
+	if err := os.Mkdir(filepath.Join(disk, "probe"), 0o755); !errors.Is(err, unix.EROFS) {
+		t.Fatalf("writing to the disk gives %v, want EROFS", err)
+	}
+}

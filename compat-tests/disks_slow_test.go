@@ -1,0 +1,235 @@
+package compat_test
+
+import (
+	"bytes"
+	"context"
+	byteorder "encoding/binary"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+	"golang.org/x/sys/unix"
+
+	"gojn/compat-tests/hadoop"
+	"gojn/compat-tests/slowdisk"
+	"gojn/compat-tests/wire"
+	"gojn/internal/testing/frame"
+	"gojn/internal/testing/nodetest"
+)
+
+// TestDisks_SlowFlushes: a NameNode takes over, writes and rolls while each flush of the device takes 3 seconds on two nodes of three.
+func TestDisks_SlowFlushes(t *testing.T) { onReleases(t, slowFlushes, releases(t)...) }
+
+func slowFlushes(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	d := newDiskCluster(t, ctx, site)
+	disks := []*slowdisk.Disk{d.onSlowDisk(d.a), d.onSlowDisk(d.b)}
+	d.introduce(nil)
+	d.begin()
+	for _, disk := range disks {
+		check(t, disk.SetSpeed(slowdisk.Speed{Flush: 3 * time.Second}))
+	}
+	d.step("the NameNode's start", d.restartNameNode)
+	d.takeOver()
+	d.step("the roll", d.rollEdits)
+	d.step("an edit after the roll", d.write)
+}
+
+// TestDisks_RestartUnderBusyWriter: a node on a slow disk that is restarted with 256 MB open, while the NameNode writes, can stand in for
+// another node 5 seconds after the next roll, and shows no stray file of edits.
+func TestDisks_RestartUnderBusyWriter(t *testing.T) {
+	onReleases(t, restartWithLargeSegment(func(d *diskCluster, restart func()) {
+		ctx, stop := context.WithCancel(d.ctx)
+		var writer errgroup.Group
+		writer.Go(func() error { return d.keepWriting(ctx) })
+		defer func() {
+			stop()
+			check(d.t, writer.Wait())
+		}()
+		restart()
+		d.step("the roll", d.rollEdits)
+	}), releases(t)...)
+}
+
+// TestDisks_RestartUnderIdleWriter: such a node can also stand in if the NameNode writes nothing between the restart and the roll. The
+// node's first call is then the batch that ends the segment. It refuses that, so the NameNode does not ask it to finalize.
+func TestDisks_RestartUnderIdleWriter(t *testing.T) {
+	onReleases(t, restartWithLargeSegment(func(d *diskCluster, restart func()) {
+		time.Sleep(4 * maxIdle)
+		restart()
+		d.step("the roll", d.rollEdits)
+	}), releases(t)...)
+}
+
+// TestDisks_RestartBeforeFinalize: such a node can also stand in if it is restarted after the segment's last batch, so that
+// startLogSegment queues behind finalizeLogSegment of the 256 MB. The other nodes are paused to hold the roll at that point.
+func TestDisks_RestartBeforeFinalize(t *testing.T) {
+	onReleases(t, restartWithLargeSegment(func(d *diskCluster, restart func()) {
+		t := d.t
+		last := must(d.nameNode.LastTxID())(t) + 1
+		check(t, errors.Join(d.b.Pause(d.ctx), d.c.Pause(d.ctx)))
+		var roll errgroup.Group
+		roll.Go(d.rollEdits)
+		nodetest.Poll(t, "the node has the segment's last batch", func() bool {
+			return bytes.Contains(d.endOfLargeSegment(d.a), frame.Encode(wire.OpEndLogSegment, last, nil))
+		})
+		time.Sleep(4 * maxIdle) // The node syncs and answers, and the NameNode closes the connection.
+		restart()
+		d.b.Resume()
+		d.c.Resume()
+		d.step("the rest of the roll", roll.Wait)
+		if strings.Contains(d.nameNode.FullLog(), fmt.Sprintf("failed to write txns %d-", last)) {
+			t.Fatal("a node has not acknowledged the last batch, so it was not asked to finalize: this shows nothing")
+		}
+		if control() { // Java's node logs the call, which shows that this history brings it about.
+			t.Cleanup(func() {
+				if !strings.Contains(d.a.FullLog(), "Validating log segment "+d.firstSegment(d.a)) {
+					t.Error("the restarted node was not asked to finalize: this shows nothing")
+				}
+			})
+		}
+	}), releases(t)...)
+}
+
+const largeSegmentBytes = 256_000_000
+
+// restartWithLargeSegment is a rolling restart that goes on to b soon after a is back and the edits are rolled.
+func restartWithLargeSegment(restartAndRoll func(d *diskCluster, restart func())) scenario {
+	return func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+		d := newDiskCluster(t, ctx, site)
+		disk := d.onSlowDisk(d.a)
+		d.introduce(nil)
+		d.begin()
+		d.step("filling the segment", d.fillSegment)
+		forbidStrayEdits(t, d.a.Current(d.JournalID()))
+
+		restartAndRoll(d, func() {
+			check(t, disk.SetSpeed(slowdisk.Speed{Flush: 300 * time.Millisecond, BytesPerSecond: 20_000_000}))
+			check(t, d.a.Stop())
+			dropFromPageCache(t, d.firstSegment(d.a))
+			check(t, d.a.Launch())
+			check(t, d.a.WaitListening(ctx))
+		})
+		time.Sleep(5 * time.Second)
+		check(t, d.b.Stop())
+		d.step("the first edit that needs the restarted node", d.write)
+		// The disk needs about that long to read and write the segment once, and no part of that may hold up the writer.
+		rewriting, cancel := context.WithTimeout(ctx, 25*time.Second)
+		defer cancel()
+		d.step("writing on", func() error { return d.keepWriting(rewriting) })
+
+		check(t, disk.SetSpeed(slowdisk.Speed{}))
+		d.step("the NameNode's start", d.restartNameNode)
+		d.takeOver()
+	}
+}
+
+// onSlowDisk gives the node a disk of its own, which is still at full speed.
+func (d *diskCluster) onSlowDisk(j *hadoop.JournalNode) *slowdisk.Disk {
+	t := d.t
+	t.Helper()
+	disk, err := slowdisk.Mount(t.TempDir())
+	if errors.Is(err, slowdisk.ErrUnsupported) || errors.Is(err, exec.ErrNotFound) && !hadoop.Required() {
+		t.Skip(err)
+	}
+	check(t, err)
+	t.Cleanup(func() { check(t, disk.Close()) })
+	d.place(j, disk.Dir)
+	t.Cleanup(func() { check(t, disk.SetSpeed(slowdisk.Speed{})) }) // A killed node ends only after its sync.
+	return disk
+}
+
+// keepWriting makes one edit after the other until the context ends.
+func (d *diskCluster) keepWriting(ctx context.Context) error {
+	var slowest time.Duration
+	for {
+		began := time.Now()
+		if err := d.write(); err != nil {
+			return err
+		}
+		slowest = max(slowest, time.Since(began))
+		select {
+		case <-ctx.Done():
+			d.t.Logf("the slowest edit took %.1f s", slowest.Seconds())
+			return nil
+		case <-time.After(gentle):
+		}
+	}
+}
+
+// fillSegment makes the first segment large on all nodes. It sets one attribute again and again, so the namespace stays small.
+func (d *diskCluster) fillSegment() error {
+	const valueBytes, atOnce, userNamespace, createOrReplace = 32_000, 50, 0, 3
+	attribute := wire.Message{}.Int(1, userNamespace).String(2, "ballast").Bytes(3, bytes.Repeat([]byte("x"), valueBytes))
+	request := wire.Message{}.String(1, "/").Bytes(2, attribute).Int(3, createOrReplace)
+	for written := int64(0); written < largeSegmentBytes; written += atOnce * valueBytes {
+		var calls errgroup.Group
+		for range atOnce {
+			calls.Go(func() error { return d.call(clientProtocol, "setXAttr", request) })
+		}
+		if err := calls.Wait(); err != nil {
+			return err
+		}
+		for _, j := range d.Journals { // The NameNode would leave out a node that is 10 MB behind.
+			nodetest.Poll(d.t, j.Name+" keeps up", func() bool { return must(os.Stat(d.firstSegment(j)))(d.t).Size() >= written })
+		}
+	}
+	if err := d.write(); err != nil {
+		return err
+	}
+	last := []byte(d.acknowledged[len(d.acknowledged)-1])
+	nodetest.Poll(d.t, "the slow node has the last edit", func() bool { return bytes.Contains(d.endOfLargeSegment(d.a), last) })
+	return nil
+}
+
+func (d *diskCluster) firstSegment(j *hadoop.JournalNode) string {
+	return filepath.Join(j.Current(d.JournalID()), fmt.Sprintf("edits_inprogress_%019d", 1))
+}
+
+// endOfLargeSegment reads the last edits of the segment that fillSegment has filled.
+func (d *diskCluster) endOfLargeSegment(j *hadoop.JournalNode) []byte {
+	d.t.Helper()
+	file := must(os.Open(d.firstSegment(j)))(d.t)
+	defer file.Close()
+	must(file.Seek(largeSegmentBytes, io.SeekStart))(d.t)
+	return must(io.ReadAll(file))(d.t)
+}
+
+// dropFromPageCache makes the next reader wait for the disk, as after a reboot. Otherwise that would depend on the machine's memory.
+func dropFromPageCache(t *testing.T, name string) {
+	t.Helper()
+	file := must(os.Open(name))(t)
+	defer file.Close()
+	check(t, unix.Fadvise(int(file.Fd()), 0, 0, unix.FADV_DONTNEED))
+}
+
+// forbidStrayEdits fails the test at its end if the directory has got a file edits_* that is no segment, for however short a time.
+func forbidStrayEdits(t *testing.T, dir string) {
+	t.Helper()
+	segment := regexp.MustCompile(`^edits_(\d+-\d+|inprogress_\d+)$`)
+	watch := must(unix.InotifyInit1(unix.IN_CLOEXEC | unix.IN_NONBLOCK))(t)
+	t.Cleanup(func() { check(t, unix.Close(watch)) })
+	must(unix.InotifyAddWatch(watch, dir, unix.IN_CREATE|unix.IN_MOVED_TO))(t)
+	t.Cleanup(func() {
+		events := make([]byte, 1<<20)
+		n, err := unix.Read(watch, events)
+		if err != nil {
+			t.Fatalf("no new file was seen in %s, not even the next segment: %v", dir, err)
+		}
+		for events = events[:n]; len(events) > 0; {
+			const header = unix.SizeofInotifyEvent // It ends with the length of the name.
+			end := header + byteorder.NativeEndian.Uint32(events[header-4:])
+			if name := unix.ByteSliceToString(events[header:end]); strings.HasPrefix(name, "edits_") && !segment.MatchString(name) {
+				t.Errorf("the stray file %s was seen in %s", name, dir)
+			}
+			events = events[end:]
+		}
+	})
+}
