@@ -4,6 +4,7 @@
 // Three clients make the calls: one without cost of its own (native.go, paced.go, caller.go), beside a server that does the least
 // possible (minimal.go); NameNodes (namenode.go); and Hadoop's own (client.go). The first also reads as a standby does
 // (standby.go), and leaves nodes idle (idle.go), whose connections are counted in a network namespace (connections.go).
+// Rolls, takeovers and restarts are also timed on a slow disk (slow.go).
 //
 // A scenario (scenario.go, processes.go) knows how one round of it runs on one side (side.go). The runner (run.go) alternates
 // the sides and collects one value per round and quantity; stats.go makes medians and ratios of them, verdict.go says who is

@@ -63,9 +63,8 @@ func writeSegment(name string, first, size int64) (last int64, err error) {
 	if err != nil {
 		return 0, err
 	}
-	path := "/bench/" + strings.Repeat("x", 60)
 	for txid := first; ; txid++ {
-		op := wire.Mkdir(txid, path)
+		op := smallEdit(txid)
 		if txid > first && int64(written+len(op)) > size {
 			break
 		}
@@ -84,6 +83,9 @@ func writeSegment(name string, first, size int64) (last int64, err error) {
 	}
 	return last, file.Sync()
 }
+
+// smallEdit is an operation of about 150 bytes.
+func smallEdit(txid int64) []byte { return wire.Mkdir(txid, "/bench/"+strings.Repeat("x", 60)) }
 
 func finalizedName(first, last int64) string { return fmt.Sprintf("edits_%019d-%019d", first, last) }
 

@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"gojn/compat-tests/hadoop"
+	"gojn/compat-tests/slowdisk"
 )
 
 // javaFlags are those of Java's JournalNodes and of the NameNodes: a heap as an operator would set it; Hadoop's script adds
@@ -35,6 +36,7 @@ type options struct {
 }
 
 func main() {
+	slowdisk.ServeIfAsked()
 	var o options
 	flag.BoolVar(&o.quick, "quick", false, "fewer rounds and calls, to see that everything works")
 	flag.BoolVar(&o.check, "check", false, "end with an error if ours is slower than Java's beyond the noise")
@@ -101,7 +103,7 @@ func run(ctx context.Context, o options) (err error) {
 		}
 	}
 	if failed := failures(r.rows...); o.check && len(failed) > 0 {
-		return fmt.Errorf("slower or larger than Java's beyond the noise:\n%s", strings.Join(failed, "\n"))
+		return fmt.Errorf("slower or larger than Java's, or than the row allows, beyond the noise:\n%s", strings.Join(failed, "\n"))
 	}
 	return nil
 }

@@ -130,6 +130,8 @@ type journalWriter struct {
 
 const writerEpoch = 1
 
+var namespace = wire.Namespace{LayoutVersion: layoutVersion, NamespaceID: 1, ClusterID: "CID-bench", CTime: 1, SoftwareVersion: "3.4.2"}
+
 // openWriter formats the journal and takes its epoch.
 func openWriter(ctx context.Context, address, jid string) (*journalWriter, error) {
 	c, err := dialJournal(ctx, address)
@@ -153,9 +155,6 @@ func (c *caller) writeTo(jid string) (*journalWriter, error) {
 
 // journal begins a request with the journal's id and its namespace.
 func (w *journalWriter) journal() wire.Message {
-	namespace := wire.Namespace{
-		LayoutVersion: layoutVersion, NamespaceID: 1, ClusterID: "CID-bench", CTime: 1, SoftwareVersion: "3.4.2",
-	}
 	return wire.Message{}.Bytes(1, wire.JournalID(w.jid)).Bytes(2, namespace.Message())
 }
 

@@ -115,6 +115,29 @@ func TestMarkdown_IdleAndStandby(t *testing.T) {
 	}
 }
 
+// TestFailures_SlowDisk: a roll may take twice Java's time, a takeover any time, and a restart no more than Java's. The report says that
+// Java is ahead all the same.
+func TestFailures_SlowDisk(t *testing.T) {
+	const roll, takeover, restart = 0, 1, 2
+	for _, c := range []struct {
+		scenario int
+		ours     float64
+		fails    bool
+	}{{roll, 200, false}, {roll, 220, true}, {takeover, 900, false}, {restart, 110, true}} {
+		r := one("", p50, c.ours, 100)
+		r.scenario = slow(quick)[c.scenario]
+		if failed := failures(r); (failed != nil) != c.fails {
+			t.Errorf("%s at %g%% of Java's time: the check fails for %q", r.name, c.ours, failed)
+		}
+		text := report{rows: []row{r}}.markdown()
+		for _, want := range []string{"Java is ahead in:\n\n- " + r.name + ": median", "| " + r.name + " | " + number(c.ours) + " / 100 |"} {
+			if !strings.Contains(text, want) {
+				t.Errorf("no %q in\n%s", want, text)
+			}
+		}
+	}
+}
+
 // TestMarkdown: each figure is in the report, which names the rows where Java is level or ahead; the chart is well-formed.
 func TestMarkdown(t *testing.T) {
 	r := report{

@@ -19,6 +19,7 @@ const (
 	secureClient              // the same client at secure nodes
 	nameNodes                 // operations of NameNodes
 	idleNodes                 // no calls at all
+	slowDisk                  // rolls, takeovers and restarts on a disk with slow flushes
 )
 
 // scenario is one row: how one round of it runs on one side.
@@ -30,6 +31,8 @@ type scenario struct {
 	rounds int
 	warm   int // rounds before those that count, on each side
 	round  func(context.Context, *bench, *side) (values, error)
+	// allowed is the multiple of Java's figures up to which the check passes; 0 stands for 1.
+	allowed float64
 	// together takes the place of round where all sides make theirs at the same time.
 	together func(context.Context, *bench) (map[hadoop.Kind]values, error)
 }
@@ -102,7 +105,7 @@ func scenarios(s scale) []scenario {
 				return b.client.measure(ctx, "manifest %s %d %d", on.channel(manifestJournal(n)), n, max(s.calls*100/n, 8))
 			}))
 	}
-	return slices.Concat(list, []scenario{recovery(s), starting(s), load(s), idle(s)}, pairs(s))
+	return slices.Concat(list, []scenario{recovery(s), starting(s), load(s), idle(s)}, pairs(s), slow(s))
 }
 
 // journals writes calls batches of size bytes to each journal, in a segment of their own.

@@ -72,6 +72,16 @@ func (r report) hadoop() table {
 	return t
 }
 
+func (r report) slow() table {
+	t := table{title: "On a slow disk", text: "Times of one node in µs, gojn / Java.", heads: []string{"", "median"}}
+	for _, row := range r.rows {
+		if row.group == slowDisk {
+			t.add(row.label(), row.series[p50].cell())
+		}
+	}
+	return t
+}
+
 func (r report) startAndMemory() table {
 	t := table{title: "Start, memory and syncs", heads: []string{"", "gojn / Java"}}
 	for _, row := range r.rows {

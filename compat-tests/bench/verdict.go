@@ -44,7 +44,30 @@ var judged = []struct {
 // failures are the rows that fail the check. An idle node is not among them: ours watches its disk and the other nodes, and Java's
 // does nothing. The report says that Java is ahead there.
 func failures(rows ...row) []string {
-	return standingAs(slices.DeleteFunc(slices.Clone(rows), func(r row) bool { return r.group == idleNodes }), behind, true)
+	var checked []row
+	for _, r := range rows {
+		if r.group != idleNodes {
+			checked = append(checked, r.besideAllowed())
+		}
+	}
+	return standingAs(checked, behind, true)
+}
+
+// besideAllowed returns the row with what it allows in the place of Java's figures.
+func (r row) besideAllowed() row {
+	if r.allowed == 0 {
+		return r
+	}
+	scaled := row{scenario: r.scenario, series: map[quantity]series{}}
+	scaled.name += fmt.Sprintf(", beside %g times Java's", r.allowed)
+	for q, s := range r.series {
+		s.Java = slices.Clone(s.Java)
+		for i := range s.Java {
+			s.Java[i] *= r.allowed
+		}
+		scaled.series[q] = s
+	}
+	return scaled
 }
 
 // standingAs lists the rows that have quantities of that standing, with those and their ratios' ranges if wanted.

@@ -1,0 +1,203 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"os"
+	"path/filepath"
+	"time"
+
+	"gojn/compat-tests/hadoop"
+	"gojn/compat-tests/slowdisk"
+	"gojn/compat-tests/wire"
+)
+
+const (
+	// slowName begins the names of the scenarios on a slow disk.
+	slowName  = "10 ms a flush, "
+	slowFlush = 10 * time.Millisecond
+	// Real rolls and takeovers are seconds to minutes apart, so each timed one comes after some batches and a rest.
+	slowBatches = 5
+	slowRest    = 300 * time.Millisecond
+)
+
+// slow lists the scenarios of one node on a disk whose flushes take most of the time.
+func slow(s scale) []scenario {
+	return []scenario{
+		// Ours makes names and epochs durable, which Java's node does not, so it may take longer for these two.
+		{name: slowName + "a roll", group: slowDisk, writer: 1, rounds: s.processRounds, allowed: 2, round: afterRests(openRolls)},
+		{name: slowName + "a takeover", group: slowDisk, writer: 1, rounds: s.processRounds, allowed: math.Inf(1), round: afterRests(openTakeovers)},
+		{
+			name:  slowName + "restart with " + bytesText(s.segmentBytes) + " open to first batch",
+			group: slowDisk, writer: 1, rounds: s.processRounds, round: restartToFirstBatch,
+		},
+	}
+}
+
+// slowNode is a node with a slow disk of its own.
+type slowNode struct {
+	*hadoop.JournalNode
+	disk *slowdisk.Disk
+}
+
+// startSlowNode starts a new node on a new disk, which is still at full speed. The caller closes the disk.
+func (b *bench) startSlowNode(ctx context.Context, kind hadoop.Kind) (n slowNode, err error) {
+	dir, err := os.MkdirTemp(b.disks[0], fmt.Sprintf("%s-slow-", kind))
+	if err != nil {
+		return n, err
+	}
+	if n.JournalNode, err = b.site.JournalNode(filepath.Base(dir), kind, b.binary, nil); err != nil {
+		return n, err
+	}
+	n.JVM, n.Edits = javaFlags, filepath.Join(dir, "edits")
+	if err := n.Configure(nil); err != nil {
+		return n, err
+	}
+	if n.disk, err = slowdisk.Mount(dir); err != nil {
+		return n, err
+	}
+	if err := n.Start(ctx); err != nil {
+		return n, errors.Join(err, n.disk.Close())
+	}
+	return n, nil
+}
+
+// repeated is a writer that does something to be timed again and again, with batches in between.
+type repeated struct{ timed, batch func() error }
+
+// afterRests makes the rounds of such a writer. Each side keeps its node, which is warmed up while the disk is still fast.
+func afterRests(open func(ctx context.Context, address string) (repeated, error)) func(context.Context, *bench, *side) (values, error) {
+	writers := map[*side]repeated{}
+	return func(ctx context.Context, b *bench, on *side) (values, error) {
+		if _, ok := writers[on]; !ok {
+			node, err := b.startSlowNode(ctx, on.kind)
+			if err != nil {
+				return nil, err
+			}
+			b.ends = append(b.ends, node.disk.Close)
+			if writers[on], err = open(ctx, node.RPC); err != nil {
+				return nil, err
+			}
+			_, err = writers[on].measure(ctx, b.scale.calls/20, 0)
+			if err := errors.Join(err, node.disk.SetSpeed(slowdisk.Speed{Flush: slowFlush})); err != nil {
+				return nil, err
+			}
+		}
+		return writers[on].measure(ctx, 5, slowRest)
+	}
+}
+
+func (r repeated) measure(ctx context.Context, times int, rest time.Duration) (values, error) {
+	var took []float64
+	for range times {
+		for range slowBatches {
+			if err := r.batch(); err != nil {
+				return nil, err
+			}
+		}
+		if err := pause(ctx, rest); err != nil {
+			return nil, err
+		}
+		from := time.Now()
+		if err := r.timed(); err != nil {
+			return nil, err
+		}
+		took = append(took, micros(time.Since(from)))
+	}
+	return values{p50: median(took)}, nil
+}
+
+// openRolls times all that a NameNode waits for in a roll, which includes a segment's last batch and the next one's first.
+func openRolls(ctx context.Context, address string) (repeated, error) {
+	w, err := openWriter(ctx, address, "slow")
+	if err != nil {
+		return repeated{}, err
+	}
+	batch := func() error { _, err := w.write(make([]byte, small)); return err }
+	return repeated{batch: batch, timed: func() error { return errors.Join(batch(), w.roll(), batch()) }}, w.roll()
+}
+
+func openTakeovers(ctx context.Context, address string) (repeated, error) {
+	w, err := openSoleWriter(ctx, address)
+	return repeated{batch: func() error { return w.batch(ctx, 1) }, timed: func() error { return w.takeOver(ctx) }}, err
+}
+
+// restartToFirstBatch times a node from its exec until it has acknowledged a batch in the writer's next segment. A NameNode does not ask
+// a node that has missed a batch to finalize the old segment.
+func restartToFirstBatch(ctx context.Context, b *bench, on *side) (v values, err error) {
+	node, err := b.startSlowNode(ctx, on.kind)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { // What the node still does must not run beside the other side's round.
+		if node.Process != nil {
+			node.Kill()
+		}
+		err = errors.Join(err, node.disk.Close())
+	}()
+	w, err := openSoleWriter(ctx, node.RPC)
+	for edits := b.scale.segmentBytes / int64(len(smallEdit(1))); err == nil && w.last < edits; {
+		err = w.batch(ctx, min(edits-w.last, 10_000))
+	}
+	if err := errors.Join(err, node.disk.SetSpeed(slowdisk.Speed{Flush: slowFlush}), node.Stop()); err != nil {
+		return nil, err
+	}
+	if err := readThrough(filepath.Join(node.Current(w.Journal), fmt.Sprintf("edits_inprogress_%019d", 1))); err != nil {
+		return nil, err
+	}
+	if err := node.Launch(); err != nil {
+		return nil, err
+	}
+	if err := node.WaitListening(ctx); err != nil {
+		return nil, err
+	}
+	if err := w.nextSegment(ctx); err != nil {
+		return nil, err
+	}
+	return values{p50: micros(time.Since(node.Started))}, nil
+}
+
+// soleWriter writes to a quorum of one node. Unlike a journalWriter it can recover, and it outlasts the node's restart.
+type soleWriter struct {
+	wire.Writer
+	last int64 // txid
+}
+
+// openSoleWriter formats a journal and opens its first segment.
+func openSoleWriter(ctx context.Context, address string) (*soleWriter, error) {
+	w := &soleWriter{Writer: wire.Writer{Journal: "slow", Namespace: namespace, Nodes: []string{address}, Reach: []int{0}}}
+	if err := w.Format(ctx); err != nil {
+		return nil, err
+	}
+	return w, w.takeOver(ctx)
+}
+
+func (w *soleWriter) takeOver(ctx context.Context) error {
+	recovered, err := w.Recover(ctx)
+	if err != nil {
+		return err
+	}
+	if recovered.Last != w.last {
+		return fmt.Errorf("the recovery ends at txid %d, want %d", recovered.Last, w.last)
+	}
+	return w.nextSegment(ctx)
+}
+
+// nextSegment starts a segment and writes its first batch.
+func (w *soleWriter) nextSegment(ctx context.Context) error {
+	if err := w.Start(ctx, w.last+1); err != nil {
+		return err
+	}
+	return w.batch(ctx, 1)
+}
+
+func (w *soleWriter) batch(ctx context.Context, edits int64) error {
+	first, frames := w.last+1, make([][]byte, edits)
+	for i := range frames {
+		w.last++
+		frames[i] = smallEdit(w.last)
+	}
+	return w.Write(ctx, first, frames...)
+}
