@@ -211,9 +211,10 @@ func dropFromPageCache(t *testing.T, name string) {
 }
 
 // forbidStrayEdits fails the test at its end if the directory has got a file edits_* that is no segment, for however short a time.
+// An open segment rightly becomes .stale when the node has fetched the finalized one.
 func forbidStrayEdits(t *testing.T, dir string) {
 	t.Helper()
-	segment := regexp.MustCompile(`^edits_(\d+-\d+|inprogress_\d+)$`)
+	segment := regexp.MustCompile(`^edits_(\d+-\d+|inprogress_\d+(\.stale)?)$`)
 	watch := must(unix.InotifyInit1(unix.IN_CLOEXEC | unix.IN_NONBLOCK))(t)
 	t.Cleanup(func() { check(t, unix.Close(watch)) })
 	must(unix.InotifyAddWatch(watch, dir, unix.IN_CREATE|unix.IN_MOVED_TO))(t)
