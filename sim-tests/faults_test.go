@@ -218,7 +218,8 @@ var plantedFaults = []plantedFault{
 	{"a committed txid beyond a file's end shows nothing after a restart", inWorld("restart", "gg- g-- g--"), []string{
 		srcManifest, "|| !current« && !FAULT» && m.Committed > s.Highest"}},
 	{"a restart forgets a writer whose segment is empty", inWorld("restart", "gg- g-- g--"), []string{
-		srcEdits, "started > first« && !FAULT» {"}},
+		srcEdits, "started > first« && !FAULT» {",
+		"internal/core/journal/verify.go", "if j.isLast(seg)« && !FAULT» {"}},
 
 	// A wiped node
 	{"a wiped node votes", inWorld("wiped", "g-- g-- ---"), []string{
