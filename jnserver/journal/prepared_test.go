@@ -192,3 +192,19 @@ func TestPreparedFileYields(t *testing.T) {
 		})
 	}
 }
+
+// Statfs knows nothing of quotas. So nothing is prepared while the reserve cannot be filled, whatever the reason is.
+func TestReserveBeforePreparedFiles(t *testing.T) {
+	c := newCounted(t)
+	must(t, c.mem.Remove(journalRoot+"/"+reserve.FileName))
+	c.restart()
+	c.refuse = func(op vfs.Op) error {
+		if op.Kind == "writeat" && strings.HasSuffix(op.Path, reserve.FileName) {
+			return errDisk
+		}
+		return nil
+	}
+	if must(t, c.newEpoch()); has(t, c.mem, preparedDir) {
+		t.Error("files were prepared")
+	}
+}
