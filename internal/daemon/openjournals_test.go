@@ -68,11 +68,14 @@ func TestWriterBesideTheRewrite(t *testing.T) {
 	n := startHere(t, g.on(vfs.OS()), keys)
 	defer g.letGo()
 	<-g.waiting
+	c := nodetest.Dial(t, n.addr(), "ns1")
+	if ok, err := c.IsFormatted(); !ok || err != nil {
+		t.Fatalf("isFormatted: %t, %v", ok, err)
+	}
 	n.awaitProblem(t, "not open yet")
 	if _, beans := nodetest.Get(t, n.webURL+"/jmx"); strings.Contains(beans, "LastWrittenTxId") {
 		t.Error("the journal has a bean before its end is known")
 	}
-	c := nodetest.Dial(t, n.addr(), "ns1")
 	c.Epoch = epoch
 	if err := c.Finalize(31, 31); err == nil || !strings.Contains(err.Error(), "still being verified") {
 		t.Errorf("finalizeLogSegment: %v", err)
