@@ -42,7 +42,7 @@ CONCURRENT   := ./hadooprpc/... ./jnserver ./jnserver/editscache ./servlet ./syn
   $(addprefix ./internal/monitor/,nodemetrics peerwatch rpcmetrics selfwatch) \
   $(addprefix ./internal/security/,access authorize kerberos ssl)
 # And the tests of a journal that do; the others there take minutes under the race detector.
-CONCURRENT_JOURNAL := Unanswered|OwnFiles|HangingDisk|Sync_WriterGoesOn|PurgeIsAnsweredFirst|NodesRepairEachOther|TestRunning
+CONCURRENT_JOURNAL := Unanswered|OwnFiles|HangingDisk|Sync_WriterGoesOn|PurgeIsAnsweredFirst|NodesRepairEachOther|TestRunning|TestVerification
 # These skip themselves under the race detector, as they measure memory or have one goroutine.
 NOT_RACED    := TestAnnouncedMemory TestRepairAndPowerCut TestNightOnAFullDisk TestNightEnds TestDamagedSegments TestEachDamagedByte \
   TestRepairTable TestEachDamagedByteOfAFile

@@ -533,6 +533,7 @@ func TestManifestBesideAHangingDisk(t *testing.T) {
 	}
 	n.restart()
 	n.open(10, 10)
+	running.Wait() // for the rewrite and the next segment, which must not meet the hook
 	n.hook = func(op vfs.Op) error {
 		if op.Kind == hangs {
 			gate.Pass()
