@@ -20,7 +20,8 @@ func (j *Journal) LastPromisedEpoch() (storage.Epoch, error) {
 }
 
 // EditLogManifest is what can be read here from since on (Java Journal.getEditLogManifest), from the snapshot. Only if that has
-// a gap is the directory looked at first, for a file that an operator has put in.
+// a gap is the directory looked at first, for a file that an operator has put in. With inProgressOK it waits until a start has
+// found the log's end.
 func (j *Journal) EditLogManifest(since storage.TxID, inProgressOK bool) (Manifest, error) {
 	j.add.Intake.LookForGap(since)
 	s, err := j.readable(func(s *Snapshot) bool { return inProgressOK && endUnknown(s) })

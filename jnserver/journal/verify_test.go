@@ -1,0 +1,30 @@
+package journal_test
+
+import (
+	"testing"
+	"testing/synctest"
+
+	"gojn/storage/vfs"
+)
+
+// TestVerification_FetchWaits: no segment is fetched before a start has found where the log ends here.
+func TestVerification_FetchWaits(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		env := newEnv(vfs.NewMem(), noFetch)
+		j, _ := written(t, env)
+		must(t, j.Close())
+		var rewrite func()
+		env.Background = func(task func()) { rewrite = task }
+		j = openJournal(t, env)
+		result := make(chan error, 1)
+		go func() {
+			_, err := j.SyncBase()
+			result <- err
+		}()
+		if synctest.Wait(); len(result) > 0 {
+			t.Error("the fetch has not waited")
+		}
+		rewrite()
+		must(t, <-result)
+	})
+}
