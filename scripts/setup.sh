@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Installs what the tests need and a machine may lack: a JDK 17 or later, Maven, a C compiler for the race detector,
 # systemd-analyze for the unit file, what the runbook's commands need, a KDC, file systems to format, a browser, tools for
-# network namespaces, nss_wrapper, and Prometheus. It does nothing where they are there.
+# network namespaces, nss_wrapper, an LDAP server, and Prometheus. It does nothing where they are there.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 PATH=$PATH:/usr/sbin:/sbin # mkfs
@@ -26,6 +26,7 @@ if [ ${#missing[@]} -gt 0 ]; then
   apt-get update -q
   DEBIAN_FRONTEND=noninteractive apt-get install -yq --no-install-recommends "${missing[@]}"
 fi
+command -v slapd >/dev/null || scripts/setup-server.sh slapd
 
 # Debian's package would start a service when it is installed: its files are enough, in .cache.
 if ! command -v promtool >/dev/null && [ ! -x .cache/prometheus/usr/bin/promtool ]; then

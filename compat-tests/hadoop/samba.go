@@ -32,18 +32,21 @@ type Domain struct {
 	System, Hadoop string
 }
 
-// Samba is a running domain controller, of which only the KDC and the name server are started.
-type Samba struct{ *Process }
+// Samba is a running domain controller, of which only the KDC, the name server and LDAP are started.
+type Samba struct {
+	*Process
+	kdc *KDC
+}
 
 // FindSamba says what is missing to run a domain controller in namespaces.
 func FindSamba() error {
 	for _, name := range []string{"samba", "samba-tool", "ldbadd"} {
 		if _, err := kdcTool(name); err != nil {
-			return fmt.Errorf("%w: scripts/setup-samba.sh installs it", err)
+			return fmt.Errorf("%w: scripts/setup-server.sh samba installs it", err)
 		}
 	}
 	if _, err := os.Stat("/usr/share/samba/setup/ad-schema"); err != nil {
-		return fmt.Errorf("%w: scripts/setup-samba.sh installs it", err)
+		return fmt.Errorf("%w: scripts/setup-server.sh samba installs it", err)
 	}
 	for _, name := range []string{"kinit", "ip"} {
 		if _, err := kdcTool(name); err != nil {
@@ -115,11 +118,11 @@ func (s *Site) SecureBySamba(ctx context.Context, r SecureRealm, d Domain) (*Sam
 	if k.process, err = s.launcher.start("samba", s.Dir, argv, func(cmd *exec.Cmd) { cmd.Env = append(os.Environ(), k.env...) }); err != nil {
 		return nil, err
 	}
-	serves := func() error { return errors.Join(dial(sambaIP+":88"), dial(sambaIP+":53")) }
+	serves := func() error { return errors.Join(dial(sambaIP+":88"), dial(sambaIP+":53"), dial(sambaIP+":389")) }
 	if err := waitFor(ctx, "start Samba", startTimeout, serves, k.process); err != nil {
 		return nil, err
 	}
-	return &Samba{k.process}, s.joinRealm(ctx, r)
+	return &Samba{k.process, k}, s.joinRealm(ctx, r)
 }
 
 // becomeMember sets up the namespaces: loopback alone, Samba as the name server, and the site's files in place of the machine's.
@@ -155,7 +158,8 @@ func (k *KDC) provision(ctx context.Context) error {
 	args := []string{"domain", "provision", "-s", sambaConf, "--targetdir=" + sambaHome, "--server-role=dc", "--realm=" + Realm, "--domain=EXAMPLE",
 		"--host-name=dc", "--host-ip=" + sambaIP, "--adminpass=" + sambaPassword}
 	for _, option := range []string{
-		"server services=kdc dns", "interfaces=" + sambaIP + "/8", "bind interfaces only=yes", "dns forwarder=",
+		"server services=kdc dns ldap", "ldap server require strong auth=no",
+		"interfaces=" + sambaIP + "/8", "bind interfaces only=yes", "dns forwarder=",
 		"pid directory=" + sambaHome, "ncalrpc dir=" + sambaHome + "/ncalrpc", "winbindd socket directory=" + sambaHome + "/winbindd",
 		// Not each file system has the extended attributes that the share sysvol wants.
 		"vfs objects=dfs_samba4 acl_xattr xattr_tdb", "xattr_tdb:file=" + sambaHome + "/xattr.tdb", "posix:eadb=" + sambaHome + "/eadb.tdb",
@@ -189,6 +193,22 @@ func (k *KDC) addAccount(ctx context.Context, principal string, aes bool) (keyta
 		return "", err
 	}
 	return keytab, k.run(ctx, "samba-tool", "domain", "exportkeytab", keytab, "-s", sambaConf, "--principal="+principal+"@"+Realm)
+}
+
+// Add adds entries to the directory.
+func (s *Samba) Add(ctx context.Context, ldif string) error {
+	path := filepath.Join(s.kdc.Dir, "entries.ldif")
+	if err := os.WriteFile(path, []byte(ldif), 0o600); err != nil {
+		return err
+	}
+	return s.kdc.run(ctx, "ldbadd", "--configfile="+sambaConf, "-H", sambaHome+"/private/sam.ldb", path)
+}
+
+// GroupMapping returns the keys with which a node finds groups in the directory, by Hadoop's default filters.
+func (s *Samba) GroupMapping() Properties {
+	const key = "hadoop.security.group.mapping"
+	return Properties{key: "org.apache.hadoop.security.LdapGroupsMapping", key + ".ldap.url": "ldap://" + sambaIP, key + ".ldap.base": "DC=example,DC=com",
+		key + ".ldap.bind.user": "Administrator@" + Realm, key + ".ldap.bind.password": sambaPassword}
 }
 
 // Ticket is what the KDC's log says of the encryption types of a ticket, by their numbers.

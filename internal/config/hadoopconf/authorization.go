@@ -1,10 +1,8 @@
 package hadoopconf
 
 import (
-	"errors"
 	"slices"
 	"strings"
-	"time"
 
 	"gojn/internal/base/compat"
 	"gojn/internal/config/value"
@@ -26,24 +24,7 @@ var (
 
 	proxyUser = newKey(authorization, Key{Name: "hadoop.proxyuser.<user>.*",
 		Doc: "`hosts`, `users`, `groups`: from where and for whom this user may act. NameNodes do not need it."}, value.Text)
-
-	groupMapping = newKey(authorization, Key{Name: "hadoop.security.group.mapping", Default: unixGroups, File: CoreDefault, Status: Refused,
-		Doc: "Groups are those of the system, found by the command `id`, or without it in /etc/group. Another class than " +
-			"JniBasedUnixGroupsMappingWithFallback, JniBasedUnixGroupsMapping and ShellBasedUnixGroupsMapping is refused if " +
-			"`hadoop.security.authorization` is on and a list names a group."}, value.Text)
-	groupsCache = newKey(authorization, Key{Name: "hadoop.security.groups.cache.secs", Default: "300", File: CoreDefault,
-		Doc: "Seconds after which a user's groups are looked up again. If that fails they are used ten times as long."}, value.Positive(value.Duration(time.Second)))
-	negativeCache = newKey(authorization, Key{Name: "hadoop.security.groups.negative-cache.secs", Default: "30", File: CoreDefault,
-		Doc: "Seconds after which a user without groups is looked up again. 0 or less: each time."}, value.Duration(time.Second))
-	groupTimeout = newKey(authorization, Key{Name: "hadoop.security.groups.shell.command.timeout", Default: "0s", File: CoreDefault, In27: NotIn27,
-		ReadLater: true, Doc: "How long a look-up may take, as in `10s`. 0, and more than 30 s, means 30 s."},
-		value.New(parseTime, "set a time like 10s"))
-	staticGroups = newKey(authorization, Key{Name: "hadoop.user.group.static.mapping.overrides", Default: "dr.who=;", File: CoreDefault,
-		Doc: "Groups of users that are not looked up: `user=group1,group2;user2=`."},
-		value.New(parseStaticGroups, "set user=group1,group2 and separate users by ;"))
 )
-
-const unixGroups = "org.apache.hadoop.security.JniBasedUnixGroupsMappingWithFallback"
 
 // serviceKeys are the lists of a protocol.
 type serviceKeys struct{ acl, blockedACL, hosts, blockedHosts typedKey[string] }
@@ -80,17 +61,6 @@ type Service struct {
 // ProxyUser is for whom a user may act, and from where (hadoop.proxyuser.<user>.*). An empty list has no user.
 type ProxyUser struct{ Users, Groups, Hosts Setting }
 
-// GroupMapping is how the groups of users are found (Java Groups).
-type GroupMapping struct {
-	CacheTime         time.Duration       // after which a user's groups are looked up again, more than 0
-	NegativeCacheTime time.Duration       // the same for a user without groups; 0: each time
-	Timeout           time.Duration       // of a look-up, more than 0
-	Static            map[string][]string // groups of users that are not looked up
-}
-
-// maxGroupTimeout limits what is unlimited in Java: the connection waits, and others with it.
-const maxGroupTimeout = 30 * time.Second
-
 func (r *reader) authorization() Authorization {
 	a := Authorization{Enabled: authorizationEnabled.read(r), ProxyUsers: r.proxyUsers()}
 	needsGroups := a.Enabled
@@ -104,34 +74,40 @@ func (r *reader) authorization() Authorization {
 		a.Services = r.services()
 	}
 	if needsGroups {
-		a.Groups = r.groupMapping(a.Enabled, r.listsWithGroups(a))
+		a.Groups = r.groupMapping(r.groupUse(a))
 	}
 	return a
 }
 
-// listsWithGroups returns the keys of the lists in use that name a group.
-func (r *reader) listsWithGroups(a Authorization) (keys []string) {
-	add := func(key, users, groups string) {
-		if _, named, _ := value.ParseACL(users, groups); len(named) > 0 {
-			keys = append(keys, key)
+// groupUse is which of the lists in use name a group.
+type groupUse struct {
+	authorizes        bool     // hadoop.security.authorization is on
+	allowing, blocked []string // the keys of these lists
+}
+
+func (r *reader) groupUse(a Authorization) groupUse {
+	use := groupUse{authorizes: a.Enabled}
+	add := func(keys *[]string, key, users, groups string) {
+		if _, named, _ := value.ParseACL(users, groups); len(named) > 0 && !slices.Contains(*keys, key) {
+			*keys = append(*keys, key)
 		}
 	}
-	var lists []Setting
-	for _, s := range a.Services {
-		lists = append(lists, s.ACL, s.BlockedACL)
-	}
-	if a.Enabled && r.secure {
-		lists = append(lists, setting(r, administrators))
-	}
-	for _, list := range lists {
+	addList := func(keys *[]string, list Setting) {
 		users, groups := value.SplitACL(list.Value)
-		add(list.Key, users, groups)
+		add(keys, list.Key, users, groups)
+	}
+	for _, s := range a.Services {
+		addList(&use.allowing, s.ACL)
+		addList(&use.blocked, s.BlockedACL)
+	}
+	if a.Enabled {
+		addList(&use.allowing, setting(r, administrators))
 	}
 	for _, u := range a.ProxyUsers {
-		add(u.Groups.Key, u.Users.Value, u.Groups.Value)
+		add(&use.allowing, u.Groups.Key, u.Users.Value, u.Groups.Value)
 	}
-	slices.Sort(keys)
-	return slices.Compact(keys)
+	slices.Sort(use.allowing)
+	return use
 }
 
 // services reads the lists, with hadoop-policy.xml after the other files and before -D (ServiceAuthorizationManager.refresh).
@@ -146,11 +122,7 @@ func (r *reader) services() []Service {
 		r.warn(authorizationEnabled.Key, "there is no "+r.policyFile()+" in the configuration directory: all users may connect whom no other "+
 			"security.* key excludes")
 	}
-	for _, w := range conf.warnings {
-		if !slices.Contains(r.warnings, w) {
-			r.warnings = append(r.warnings, w)
-		}
-	}
+	r.keep(conf.warnings...)
 	policy := &reader{Configuration: conf}
 	service := func(protocol string, keys serviceKeys, client typedKey[string]) Service {
 		orDefault := func(key, def typedKey[string]) Setting {
@@ -206,56 +178,4 @@ func (r *reader) proxyUsers() map[string]ProxyUser {
 		users[rest[:dot]] = u
 	})
 	return users
-}
-
-// groupMapping refuses another class than those of the system's groups if lists depend on it. Without authorization every client
-// may do anything, and what a proxy user may do makes no difference.
-func (r *reader) groupMapping(authorizes bool, lists []string) GroupMapping {
-	class := strings.TrimPrefix(groupMapping.read(r), "org.apache.hadoop.security.")
-	system := []string{"JniBasedUnixGroupsMappingWithFallback", "JniBasedUnixGroupsMapping", "ShellBasedUnixGroupsMapping"}
-	const unsupported = "this group mapping is not supported"
-	switch {
-	case slices.Contains(system, class) || len(lists) == 0:
-	case authorizes:
-		r.refuse(groupMapping.Name, unsupported+", and a group is named in "+strings.Join(lists, ", "),
-			"name users there in place of groups, or set "+unixGroups)
-	default:
-		r.warn(groupMapping.Key, unsupported+": hadoop.proxyuser.*.groups are groups of the system")
-	}
-	timeout := groupTimeout.read(r)
-	if timeout <= 0 || timeout > maxGroupTimeout {
-		timeout = maxGroupTimeout
-	}
-	return GroupMapping{CacheTime: groupsCache.read(r), NegativeCacheTime: max(0, negativeCache.read(r)), Timeout: timeout, Static: staticGroups.read(r)}
-}
-
-// parseTime reads a time with its unit, or a number of milliseconds.
-func parseTime(s string) (time.Duration, error) {
-	if d, err := value.Milliseconds.Parse(s); err == nil {
-		return d, nil
-	}
-	d, err := time.ParseDuration(strings.ToLower(value.Trim(s)))
-	if err != nil {
-		return 0, errors.New("not a time")
-	}
-	return d, nil
-}
-
-// parseStaticGroups is Java's Groups.parseStaticMapping: nothing is trimmed, and a part with two "=" is an error.
-func parseStaticGroups(s string) (map[string][]string, error) {
-	fields := func(s string, separator rune) []string {
-		return strings.FieldsFunc(s, func(r rune) bool { return r == separator })
-	}
-	static := map[string][]string{}
-	for _, mapping := range fields(s, ';') {
-		parts := fields(mapping, '=')
-		if len(parts) < 1 || len(parts) > 2 {
-			return nil, errors.New("not of the form user=group1,group2;user2=")
-		}
-		static[parts[0]] = nil
-		if len(parts) == 2 {
-			static[parts[0]] = fields(parts[1], ',')
-		}
-	}
-	return static, nil
 }

@@ -111,27 +111,6 @@ func TestPolicyFile(t *testing.T) {
 	}
 }
 
-// TestKey_GroupMapping: the node does not start if lists depend on groups that are not those of the system.
-func TestKey_GroupMapping(t *testing.T) {
-	const key, java = "hadoop.security.group.mapping", "org.apache.hadoop.security."
-	for _, class := range []string{"JniBasedUnixGroupsMappingWithFallback", "JniBasedUnixGroupsMapping", "ShellBasedUnixGroupsMapping"} {
-		read(t, r34, keyAuthorization, "true", key, java+class)
-	}
-	for _, class := range []string{java + "LdapGroupsMapping", "com.acme.Groups", java + "CompositeGroupsMapping"} {
-		read(t, r34, key, class) // not read
-		secure := kerberos(keyAuthorization, "true", key, class, "security.qjournal.service.protocol.acl", "hdfs", "hadoop.proxyuser.hive.groups", "*",
-			"security.interqjournal.service.protocol.acl", "hdfs *", "security.service.authorization.default.acl", " not-in-use")
-		if _, _, err := tryRead(t, r34, secure...); err != nil {
-			t.Errorf("no list names a group: %v", err)
-		}
-		for _, list := range []string{"security.qjournal.service.protocol.acl", "security.service.authorization.default.acl.blocked",
-			"dfs.cluster.administrators", "hadoop.proxyuser.hive.groups"} {
-			_, _, err := tryRead(t, r34, append(secure, list, "ann staff")...)
-			wantKeyError(t, err, key, class, "a group is named in "+list+";", true)
-		}
-	}
-}
-
 // TestKey_GroupTimes: groups have the configured times, and a look-up may take 30 s at most.
 func TestKey_GroupTimes(t *testing.T) {
 	groups := func(keys ...string) hadoopconf.GroupMapping {

@@ -194,7 +194,7 @@ func TestKey_AllObeyed(t *testing.T) {
 	before := readIn(t, dir, base...)
 	seen := map[string]bool{}
 	for _, k := range hadoopconf.Keys() {
-		if k.Status != hadoopconf.Obeyed {
+		if k.Status != hadoopconf.Obeyed || strings.HasPrefix(k.Name, keyMapping+".") { // these are read only for their class: TestKey_LDAP
 			continue
 		}
 		seen[k.Name] = true

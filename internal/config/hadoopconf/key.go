@@ -68,8 +68,8 @@ type section struct {
 }
 
 // sections are those of the site files, in the order of docs/configuration.md.
-var sections = []*section{journals, copies, rpcPort, httpPort, httpsPort, secureCluster, webAccess, authorization, logKeys,
-	monitoringKeys, unsupportedKeys, unusedKeys}
+var sections = []*section{journals, copies, rpcPort, httpPort, httpsPort, secureCluster, webAccess, authorization, groupKeys,
+	ldapKeys, logKeys, monitoringKeys, unsupportedKeys, unusedKeys}
 
 // Keys returns the keys of the site files, in the order in which they are documented.
 func Keys() []Key {

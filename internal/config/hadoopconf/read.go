@@ -122,8 +122,15 @@ func (r *reader) warn(k Key, text string) {
 	if !set {
 		value, source = k.DefaultOf(r.release), "the default"
 	}
-	if w := (Warning{Key: k.Name, Value: value, Source: source, Text: text}); !slices.Contains(r.warnings, w) {
-		r.warnings = append(r.warnings, w)
+	r.keep(Warning{Key: k.Name, Value: value, Source: source, Text: text})
+}
+
+// keep keeps warnings, each once.
+func (r *reader) keep(warnings ...Warning) {
+	for _, w := range warnings {
+		if !slices.Contains(r.warnings, w) {
+			r.warnings = append(r.warnings, w)
+		}
 	}
 }
 

@@ -62,10 +62,11 @@ func (a *rpcAccess) reload(s *hadoopconf.JournalNode) error {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), resolveTimeout)
 	defer cancel()
-	lookup, onlyFiles := authorize.SystemGroups()
-	groups := authorize.NewGroups(s.Authorization.Groups, a.ugi.timed(lookup), time.Now, func(user string, err error) {
+	failed := func(user string, err error) {
 		a.limited.Log(slog.LevelWarn, "groups: "+err.Error(), "cannot look up the groups of a user", "user", user, "error", err)
-	})
+	}
+	lookup, onlyFiles := authorize.NewLookup(s.Authorization.Groups, a.log, failed)
+	groups := authorize.NewGroups(s.Authorization.Groups, a.ugi.timed(lookup), time.Now, failed)
 	directory := authorize.Directory{Groups: groups.Of, NameOf: principals.NameOf,
 		Resolve: func(host string) ([]netip.Addr, error) { return a.resolve(ctx, host) },
 		Unknown: func(list hadoopconf.Setting, host string, err error) {
@@ -95,7 +96,7 @@ func (a *rpcAccess) reload(s *hadoopconf.JournalNode) error {
 // mayUseHTTP reports whether the HTTP port may be used from an address.
 func (a *rpcAccess) mayUseHTTP(from netip.Addr) bool { return a.lists.Load().http.Includes(from) }
 
-// groupsOf returns the groups of a user, none if they are unavailable.
+// groupsOf returns those groups of a user that can be found.
 func (a *rpcAccess) groupsOf(ctx context.Context, user string) []string {
 	groups, _ := a.lists.Load().groups.Of(ctx, user) // Groups logs errors
 	return groups

@@ -5,28 +5,30 @@ import (
 	"errors"
 	"maps"
 	"math"
-	"strings"
 	"sync"
 	"time"
-	"unicode"
 
 	"gojn/internal/config/hadoopconf"
 )
 
 const (
-	// lookups is how many run at the same time: each is a process, and clients may send any name.
+	// lookups is how many run at the same time: each is a process or a connection, and clients may send any name.
 	lookups = 8
 	// maxUsers is how many users without groups are remembered.
 	maxUsers = 10000
 	// staleFactor: groups that cannot be looked up again hold for this many times the cache time (Java Groups, expireAfterWrite).
 	staleFactor = 10
-	// maxName is the length of the longest user name in bytes (LOGIN_NAME_MAX of Linux).
+	// maxName is the length of the longest user name in bytes (LOGIN_NAME_MAX of Linux, and the limit of Active Directory).
 	maxName = 256
 )
 
-var errBusy = errors.New("too many users are being looked up")
+var (
+	errBusy     = errors.New("too many users are being looked up")
+	errLongName = errors.New("the user's name is too long")
+)
 
-// Lookup returns a user's groups in the system, none for an unknown user. It may block until ctx ends.
+// Lookup returns a user's groups, none for an unknown user. With an error it returns the groups that it has found, and the user may
+// have more. It may block until ctx ends.
 type Lookup func(ctx context.Context, user string) ([]string, error)
 
 // Groups looks up users' groups and remembers them (Java Groups). Its methods may be called from any goroutine.
@@ -44,11 +46,11 @@ type Groups struct {
 // membership is what is known about a user, guarded by Groups.mu.
 type membership struct {
 	groups []string
-	at     time.Time // when groups were found; zero: there are none
-	none   time.Time // until then the user is known to have none
+	at     time.Time // when groups were found; zero: there are none, or not all were found
+	none   time.Time // until then such a user is not looked up again
 	asking *answer   // the look-up that is running; nil: none
 
-	failure error // why the groups are unavailable until then; nil: there are none
+	failure error // why not all groups were found; nil: there are none
 }
 
 type answer struct {
@@ -66,14 +68,14 @@ func NewGroups(
 		users: map[string]*membership{}}
 }
 
-// Of returns a user's groups, nil if there are none. Concurrent calls for one user share one look-up; meanwhile earlier groups are
+// Of returns a user's groups, as a Lookup does. Concurrent calls for one user share one look-up; meanwhile earlier groups are
 // returned.
 func (g *Groups) Of(ctx context.Context, user string) ([]string, error) {
 	if groups, ok := g.conf.Static[user]; ok {
 		return groups, nil
 	}
-	if !possible(user) {
-		return nil, nil
+	if len(user) > maxName {
+		return nil, errLongName
 	}
 	g.mu.Lock()
 	now := g.now()
@@ -89,7 +91,7 @@ func (g *Groups) Of(ctx context.Context, user string) ([]string, error) {
 	switch {
 	case now.Before(m.none):
 		defer g.mu.Unlock()
-		return nil, m.failure
+		return m.groups, m.failure
 	case usable && (now.Sub(m.at) < g.conf.CacheTime || m.asking != nil):
 		defer g.mu.Unlock()
 		return m.groups, nil
@@ -115,12 +117,12 @@ func (g *Groups) Of(ctx context.Context, user string) ([]string, error) {
 	switch now = g.now(); {
 	case err == nil && len(groups) > 0:
 		m.groups, m.at = groups, now
-	case usable:
+	case usable && len(groups) == 0:
 		// The next call looks again. An unknown user is treated in the same way: id reports that for all users of a directory that
 		// is down.
 		groups, err = m.groups, nil
 	default:
-		m.groups, m.at = nil, time.Time{}
+		m.groups, m.at = groups, time.Time{}
 		if ctx.Err() == nil && !errors.Is(err, errBusy) {
 			m.none, m.failure = now.Add(g.conf.NegativeCacheTime), err
 		}
@@ -129,12 +131,6 @@ func (g *Groups) Of(ctx context.Context, user string) ([]string, error) {
 	m.asking = nil
 	close(asking.done)
 	return groups, err
-}
-
-// possible reports whether a system can have a user with such a name.
-func possible(user string) bool {
-	odd := func(r rune) bool { return r == ':' || unicode.IsControl(r) }
-	return user != "" && len(user) <= maxName && !strings.ContainsFunc(user, odd)
 }
 
 // usable reports whether a user's groups may still be used. g.mu is held.
@@ -156,9 +152,5 @@ func (g *Groups) ask(ctx context.Context, user string) ([]string, error) {
 	defer func() { <-g.slots }()
 	ctx, cancel := context.WithTimeout(ctx, g.conf.Timeout)
 	defer cancel()
-	groups, err := g.look(ctx, user)
-	if err != nil {
-		groups = nil
-	}
-	return groups, err
+	return g.look(ctx, user)
 }

@@ -72,7 +72,7 @@ func (p *Policy) Check(ctx context.Context, c Caller) error {
 	}
 	// Java fails for an anonymous user, whatever the lists are. A user whose groups are unknown may be in a blocked one.
 	if client != "" && c.User != client || c.ShortUser == "" || !r.allowed.allows(c, groupsOf) || r.blocked.allows(c, groupsOf) ||
-		missing != nil {
+		missing != nil && r.blocked.HasGroups() {
 		cause := ": denied by configured ACL"
 		switch {
 		case p.release == compat.Hadoop27:

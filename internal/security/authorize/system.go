@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 	"time"
+	"unicode"
 )
 
 // SystemGroups returns a look-up by the command id, which includes the sources of nsswitch.conf (SSSD, LDAP). Without id, as in a
@@ -47,6 +48,11 @@ func otherSource(nsswitch string, getenv func(string) string) string {
 	return ""
 }
 
+// possible reports whether a system can have a user with such a name.
+func possible(user string) bool {
+	return user != "" && !strings.ContainsFunc(user, func(r rune) bool { return r == ':' || unicode.IsControl(r) })
+}
+
 // numeric reports whether id reads a name as a number if no user has it, and returns another user's groups.
 func numeric(name string) bool { return strings.Trim(name, "+0123456789") == "" }
 
@@ -54,6 +60,9 @@ func numeric(name string) bool { return strings.Trim(name, "+0123456789") == "" 
 // Groups without a name are left out.
 func idGroups(path string) Lookup {
 	return func(ctx context.Context, name string) ([]string, error) {
+		if !possible(name) {
+			return nil, nil
+		}
 		if numeric(name) { // as the accounts of some directories are
 			if names, _, err := runID(ctx, path, "-un", name); err != nil || !slices.Equal(names, []string{name}) {
 				return nil, err

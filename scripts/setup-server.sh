@@ -1,26 +1,33 @@
 #!/usr/bin/env bash
-# Installs Debian's Samba for TestSecure_Samba, which only make long runs. None of its services starts, now or at the next boot. It does
-# nothing where the packages are there.
+# scripts/setup-server.sh slapd|samba installs a server of Debian's that tests start by themselves. None of its services starts, now or at
+# the next boot. It does nothing where the packages are there.
 set -euo pipefail
 
 installed() { [ "$(dpkg-query -W -f '${db:Status-Status}' "$1" 2>/dev/null)" = installed ]; }
 
+# Services that the machine has already are not this script's to disable.
 missing=() units=()
-for package in samba samba-ad-dc samba-ad-provision ldb-tools; do
+case ${1:-} in
+  slapd) packages=(slapd) units=(slapd) ;;
+  samba)
+    packages=(samba samba-ad-dc samba-ad-provision ldb-tools)
+    installed samba || units+=(smbd nmbd samba-ad-dc)
+    installed winbind || units+=(winbind)
+    ;;
+  *) echo "usage: $0 slapd|samba" >&2 && exit 2 ;;
+esac
+for package in "${packages[@]}"; do
   installed "$package" || missing+=("$package")
 done
 [ ${#missing[@]} -gt 0 ] || exit 0
-# Services that the machine has already are not this script's to disable.
-installed samba || units+=(smbd nmbd samba-ad-dc)
-installed winbind || units+=(winbind)
 
 # Debian's packages ask this file whether they may start a service.
 policy=/usr/sbin/policy-rc.d
 restore() {
   rm -f "$policy"
-  [ ! -e "$policy.before-samba" ] || mv "$policy.before-samba" "$policy"
+  [ ! -e "$policy.before-gojn" ] || mv "$policy.before-gojn" "$policy"
 }
-[ ! -e "$policy" ] || mv "$policy" "$policy.before-samba"
+[ ! -e "$policy" ] || mv "$policy" "$policy.before-gojn"
 trap restore EXIT
 printf '#!/bin/sh\nexit 101\n' >"$policy"
 chmod +x "$policy"

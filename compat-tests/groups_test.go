@@ -1,0 +1,348 @@
+package compat_test
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"gojn/compat-tests/hadoop"
+	"gojn/compat-tests/wire"
+)
+
+const (
+	keyMapping = "hadoop.security.group.mapping"
+	keyLDAP    = keyMapping + ".ldap"
+	keyAllowed = "security.qjournal.service.protocol.acl"
+	keyBlocked = keyAllowed + ".blocked"
+
+	ldapPassword = "only-for-tests"
+	oddUser      = "dö, (x)*"
+)
+
+// groupSite is our node and Java's, without Kerberos, so that a client may give any name.
+type groupSite struct {
+	*hadoop.Site
+	t     *testing.T
+	ctx   context.Context
+	nodes []*hadoop.JournalNode
+}
+
+func newGroupSite(t *testing.T, ctx context.Context, site *hadoop.Site) *groupSite {
+	g := &groupSite{Site: site, t: t, ctx: ctx}
+	for _, kind := range []hadoop.Kind{subject(), hadoop.Java} {
+		g.nodes = append(g.nodes, must(site.JournalNode(fmt.Sprint(kind, len(g.nodes)), kind, journalnode(t), nil))(t))
+	}
+	// 2.7 uses a class of the JDK that JDK 17 hides.
+	g.nodes[1].Under = []string{"env", "JDK_JAVA_OPTIONS=--add-exports=java.naming/com.sun.jndi.ldap=ALL-UNNAMED"}
+	return g
+}
+
+func (g *groupSite) store(name string) string {
+	return filepath.Join(must(hadoop.RepositoryRoot())(g.t), "internal", "config", "keystore", "testdata", name)
+}
+
+func (g *groupSite) file(name, text string) string {
+	path := filepath.Join(g.Dir, name)
+	check(g.t, os.WriteFile(path, []byte(text), 0o600))
+	return path
+}
+
+// slapd starts a server with testdata/directory.ldif, and returns the keys with which a node asks it.
+func (g *groupSite) slapd() (*hadoop.Slapd, hadoop.Properties) {
+	g.t.Helper()
+	needed(g.t, hadoop.FindSlapd())
+	server := must(g.StartSlapd(g.ctx, string(must(os.ReadFile("testdata/directory.ldif"))(g.t)), g.store("chain.pem")))(g.t)
+	return server, hadoop.Properties{keyMapping: hadoopSecurity + "LdapGroupsMapping"}.With(ldapKeys(
+		"url", "ldap://"+server.Address, "base", "dc=example,dc=com",
+		"bind.user", "cn=reader,dc=example,dc=com", "bind.password.file", g.file("password", ldapPassword+"\n"),
+		"search.filter.user", "(&(objectClass=account)(uid={0}))", "search.filter.group", "(objectClass=groupOfNames)"))
+}
+
+// ldapKeys returns name, value, name, value as properties, with the prefix of LDAP's keys.
+func ldapKeys(pairs ...string) hadoop.Properties {
+	keys := hadoop.Properties{}
+	for i := 0; i < len(pairs); i += 2 {
+		keys[keyLDAP+"."+pairs[i]] = pairs[i+1]
+	}
+	return keys
+}
+
+// listen returns the address of a server that accepts connections and never answers, and counts them.
+func (g *groupSite) listen() (net.Listener, *atomic.Int32) {
+	listener := must(net.Listen("tcp", "127.0.0.1:0"))(g.t)
+	g.t.Cleanup(func() { listener.Close() })
+	count := new(atomic.Int32)
+	go func() {
+		for {
+			conn, err := listener.Accept()
+			if err != nil {
+				return
+			}
+			count.Add(1)
+			defer conn.Close()
+		}
+	}()
+	return listener, count
+}
+
+// start restarts the nodes with authorization and a list of who is allowed.
+func (g *groupSite) start(what, allowed string, keys ...hadoop.Properties) {
+	g.t.Helper()
+	g.t.Log(what)
+	for _, n := range g.nodes {
+		g.launch(n, allowed, keys...)
+	}
+	for _, n := range g.nodes {
+		check(g.t, n.WaitServing(g.ctx))
+	}
+}
+
+func (g *groupSite) launch(n *hadoop.JournalNode, allowed string, keys ...hadoop.Properties) {
+	g.t.Helper()
+	if n.Process != nil {
+		n.Kill()
+	}
+	check(g.t, n.Configure(hadoop.Properties{"hadoop.security.authorization": "true", keyAllowed: allowed}.With(keys...)))
+	check(g.t, n.Launch())
+}
+
+func (g *groupSite) isAdmitted(n *hadoop.JournalNode, user string) bool {
+	g.t.Helper()
+	client := must(wire.Dial(g.ctx, n.RPC, wire.QJournalProtocol, user))(g.t)
+	defer client.Close()
+	_, err := client.Call("isFormatted", wire.Message{}.Bytes(1, wire.JournalID(hadoop.JournalID)))
+	if err != nil && !strings.Contains(err.Error(), "AuthorizationException") {
+		g.t.Fatalf("%s, %q: %v", n.Name, user, err)
+	}
+	return err == nil
+}
+
+// want checks that both nodes admit some users, or that both refuse them.
+func (g *groupSite) want(admitted bool, users ...string) {
+	g.t.Helper()
+	for _, n := range g.nodes {
+		for _, user := range users {
+			if g.isAdmitted(n, user) != admitted {
+				g.t.Errorf("%s admits %q: %t\n%s", n.Name, user, !admitted, n.Tail(4))
+			}
+		}
+	}
+}
+
+// TestGroups_LDAP: with groups from slapd over LDAPS, our node admits and refuses whom Java's does, and a name stays a value in a filter.
+func TestGroups_LDAP(t *testing.T) {
+	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+		g := newGroupSite(t, ctx, site)
+		server, keys := g.slapd()
+		g.start("LDAPS", "hdfs admins", keys, ldapKeys("url", "ldaps://"+server.TLSAddress, "ssl", "true",
+			"ssl.truststore", g.store("trust.jks"), "ssl.truststore.password.file", g.file("storepass", "storepass\n")))
+		g.want(true, "hdfs", "ann", "ANN", oddUser)
+		g.want(false, "bob", "nobody", "a*", "*", "ann)(uid=*", `\61nn`, "{0}")
+		check(t, server.Stop())
+		g.want(true, "hdfs", "ann")
+	}, releases(t)...)
+}
+
+// TestGroups_Searches: POSIX groups, memberOf, nesting, bases and filters of a site's own give the groups that they give in Java.
+func TestGroups_Searches(t *testing.T) {
+	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+		g := newGroupSite(t, ctx, site)
+		server, keys := g.slapd()
+		posix := ldapKeys("search.filter.user", "(&(objectClass=posixAccount)(uid={0}))", "search.filter.group", "(objectClass=posixGroup)",
+			"search.attr.member", "memberUid")
+		rule := func(name string) hadoop.Properties {
+			return ldapKeys("conversion.rule", name).With(hadoop.Properties{keyMapping: hadoopSecurity + "RuleBasedLdapGroupsMapping"})
+		}
+		for _, c := range []struct {
+			name, allowed     string
+			keys              hadoop.Properties
+			admitted, refused string
+		}{
+			{"no nesting", " everyone", nil, "cat", "ann bob"},
+			{"one level", " everyone", ldapKeys("search.group.hierarchy.levels", "1"), "cat bob", "ann"},
+			{"nine levels", " everyone", ldapKeys("search.group.hierarchy.levels", "9"), "cat bob ann", "nobody"},
+			{"memberOf, or else a search", " listed,everyone", ldapKeys("search.attr.memberof", "memberof"), "ann cat", "bob"},
+			{"memberOf in place of a search", " admins,staff", ldapKeys("search.attr.memberof", "memberOf"), "bob", "ann"},
+			{"nesting in place of memberOf", " listed,everyone", ldapKeys("search.attr.memberof", "memberOf", "search.group.hierarchy.levels", "1"),
+				"bob cat", "ann"},
+			{"POSIX by number", " wheel", posix, "ann cat", "bob"},
+			{"POSIX by name", " wheel", posix.With(ldapKeys("posix.attr.uid.name", "uid")), "ann bob", "cat"},
+			{"a pattern", " wheel,admins", ldapKeys("search.filter.group", "(|(memberUid={0})(member={1}))", "group.search.filter.pattern", "uid,userDN"),
+				"ann bob", "cat"},
+			{"two bases below a URL's", " admins,elsewhere", ldapKeys("url", "ldap://"+server.Address+"/dc=example%2Cdc=com", "userbase", "ou=people",
+				"groupbase", "ou=groups"), "ann", "cat"},
+			{"loose filters", " admins,staff", ldapKeys("search.filter.user", "uid={0}", "search.filter.group", `(& (objectClass=groupOfNames) (!(cn=\staff)) )`),
+				"ann", "bob"},
+			{"upper case", " ADMINS,staff", rule("to_upper"), "ann", "bob"},
+			{"a blocked group", "*", hadoop.Properties{keyBlocked: " admins"}, "bob hdfs", "ann ANN"},
+			{"no groups", "hdfs admins", hadoop.Properties{keyMapping: hadoopSecurity + "NullGroupsMapping"}, "hdfs", "ann"},
+		} {
+			g.start(c.name, c.allowed, keys, c.keys)
+			g.want(true, strings.Fields(c.admitted)...)
+			g.want(false, strings.Fields(c.refused)...)
+		}
+	}, releases(t)...)
+}
+
+// TestGroups_Servers: bind passwords, several users and servers, and a directory that is down or hangs have the effects that they have in Java.
+func TestGroups_Servers(t *testing.T) {
+	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+		g := newGroupSite(t, ctx, site)
+		server, keys := g.slapd()
+		hanging, connections := g.listen()
+		closed, _ := g.listen()
+		check(t, closed.Close())
+		silent, down := "ldap://"+hanging.Addr().String(), "ldap://"+closed.Addr().String()
+
+		g.start("a NameNode does not wait for LDAP", "hdfs admins", keys, ldapKeys("url", silent))
+		if g.want(true, "hdfs"); connections.Load() > 0 {
+			t.Error("LDAP was asked")
+		}
+		provider := "localjceks://file" + filepath.Join(site.Dir, "ldap.jceks")
+		check(t, site.StoreCredential(ctx, provider, keyLDAP+".bind.password", ldapPassword))
+		check(t, site.StoreCredential(ctx, provider, "other", ldapPassword))
+		stored := hadoop.Properties{"hadoop.security.credential.provider.path": provider}
+		for name, more := range map[string]hadoop.Properties{
+			"a password in clear text": ldapKeys("bind.password", ldapPassword, "bind.password.file", "/nowhere"),
+			"a stored password":        stored.With(ldapKeys("bind.password", "wrong", "bind.password.file", "/nowhere")),
+			"two users": stored.With(ldapKeys("bind.users", "a,b", "bind.users.a.bind.user", "cn=gone,dc=example,dc=com", "bind.users.a.bind.password", "x",
+				"bind.users.b.bind.user", "cn=reader,dc=example,dc=com", "bind.users.b.bind.password.alias", "other")),
+			"three servers": ldapKeys("url", down+", "+silent+",ldap://"+server.Address, "num.attempts.before.failover", "1",
+				"connection.timeout.ms", "3000", "read.timeout.ms", "3000"),
+		} {
+			g.start(name, " admins", keys, more)
+			g.want(true, "ann")
+			g.want(false, "bob")
+		}
+		for name, more := range map[string]hadoop.Properties{
+			"a wrong password":  ldapKeys("bind.password", "wrong"),
+			"anonymous":         ldapKeys("bind.user", "", "bind.password.file", ""),
+			"another authority": ldapKeys("url", "ldaps://"+server.TLSAddress, "ssl", "true", "ssl.truststore", g.store("rsa.jks")),
+			"LDAPS without its key, which ignores the trust store": ldapKeys("url", "ldaps://"+server.TLSAddress, "ssl.truststore", g.store("trust.jks")),
+		} {
+			g.start(name, "hdfs admins", keys, more)
+			g.want(true, "hdfs")
+			g.want(false, "ann")
+		}
+		g.start("a blocked group while LDAP is down", "hdfs staff", keys, ldapKeys("url", down), hadoop.Properties{keyBlocked: " admins"})
+		g.want(true, "hdfs")
+		g.want(false, "bob")
+	}, releases(t)...)
+}
+
+// TestGroups_Providers: CompositeGroupsMapping gives the groups that it gives in Java; with a mapping that gojn lacks it admits by name alone.
+func TestGroups_Providers(t *testing.T) {
+	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+		g := newGroupSite(t, ctx, site)
+		server, keys := g.slapd()
+		me := superuser(t)
+		mine := strings.TrimSpace(string(must(exec.CommandContext(ctx, "id", "-gn", me).Output())(t)))
+		const provider = keyMapping + ".provider."
+		composite := keys.With(hadoop.Properties{keyMapping: hadoopSecurity + "CompositeGroupsMapping", keyMapping + ".providers": "shell,names,posix,unset",
+			provider + "shell": hadoopSecurity + "ShellBasedUnixGroupsMapping", provider + "names": hadoopSecurity + "LdapGroupsMapping",
+			provider + "posix": hadoopSecurity + "LdapGroupsMapping", provider + "posix.ldap.search.attr.member": "memberUid",
+			provider + "posix.ldap.search.filter.user": "(&(objectClass=posixAccount)(uid={0}))", provider + "posix.ldap.search.filter.group": "(objectClass=posixGroup)"})
+		g.start("combined", " wheel,"+mine, composite)
+		g.want(true, me, "ann", "cat")
+		g.want(false, "bob")
+		g.start("the first that knows groups", " wheel,staff,"+mine, composite, hadoop.Properties{keyMapping + ".providers.combined": "false"})
+		g.want(true, me, "bob")
+		g.want(false, "ann", "cat")
+		check(t, server.Stop())
+		g.start("LDAP is down", " wheel,"+mine, composite)
+		g.want(true, me)
+		g.want(false, "ann")
+
+		netgroups := hadoop.Properties{keyMapping: hadoopSecurity + "ShellBasedUnixGroupsNetgroupMapping"}
+		g.start("netgroups", "hdfs "+mine, netgroups)
+		g.want(true, "hdfs")
+		g.want(false, "ann")
+		ours := g.nodes[0]
+		if g.isAdmitted(ours, me) || !strings.Contains(ours.FullLog(), "this group mapping is not supported") {
+			t.Errorf("with netgroups a group admits a user, or there is no warning:\n%s", ours.Tail(9))
+		}
+		g.launch(ours, "*", netgroups, hadoop.Properties{keyBlocked: " " + mine})
+		if ours.WaitServing(ctx) == nil || !strings.Contains(ours.FullLog(), "a group is named in "+keyBlocked) {
+			t.Errorf("with netgroups and a blocked group:\n%s", ours.Tail(9))
+		}
+	}, releases(t)...)
+}
+
+// activeDirectory has ann in admins, admins and bob in staff, and cat in no group.
+const activeDirectory = `dn: CN=Smith\, Ann (IT),CN=Users,DC=example,DC=com
+objectClass: user
+sAMAccountName: ann
+
+dn: CN=bob,CN=Users,DC=example,DC=com
+objectClass: user
+sAMAccountName: bob
+
+dn: CN=cat,CN=Users,DC=example,DC=com
+objectClass: user
+sAMAccountName: cat
+
+dn: CN=admins,CN=Users,DC=example,DC=com
+objectClass: group
+sAMAccountName: admins
+member: CN=Smith\, Ann (IT),CN=Users,DC=example,DC=com
+
+dn: CN=staff,CN=Users,DC=example,DC=com
+objectClass: group
+sAMAccountName: staff
+member: CN=admins,CN=Users,DC=example,DC=com
+member: CN=bob,CN=Users,DC=example,DC=com
+`
+
+// TestSecure_SambaGroups: with Hadoop's default filters, Samba's directory gives our node the groups that it gives Java's.
+func TestSecure_SambaGroups(t *testing.T) {
+	onlyLong(t)
+	t.Parallel()
+	needed(t, hadoop.FindSamba())
+	ctx := deadline(t)
+	site := newSite(t, ctx, hadoop.Hadoop342) // in the namespaces nothing can be fetched
+	if !hadoop.Isolated() {
+		passIsolated(t, ctx, site)
+		return
+	}
+	samba := must(site.SecureBySamba(ctx, hadoop.SecureRealm{Protection: "authentication", Web: "simple"},
+		hadoop.Domain{AES: true, System: memberConf, Hadoop: memberConf}))(t)
+	check(t, samba.Add(ctx, activeDirectory))
+	site.Realm = nil // the clients have no tickets
+	g := newGroupSite(t, ctx, site)
+	for _, c := range []struct {
+		name              string
+		keys              hadoop.Properties
+		admitted, refused string
+	}{
+		{"the defaults", nil, "bob", "ann cat b*"},
+		{"memberOf", ldapKeys("search.attr.memberof", "memberOf"), "bob", "ann cat"},
+		{"nesting", ldapKeys("search.group.hierarchy.levels", "1"), "ann bob", "cat"},
+		{"nesting by the server", ldapKeys("search.attr.member", "member:1.2.840.113556.1.4.1941:"), "ann bob", "cat"},
+	} {
+		g.start(c.name, " staff", samba.GroupMapping(), c.keys)
+		g.want(true, strings.Fields(c.admitted)...)
+		g.want(false, strings.Fields(c.refused)...)
+	}
+}
+
+// TestSecure_AmbariGroups: with Ambari's lists and groups from LDAP both nodes admit the NameNode, and show their pages to the administrators' group alone.
+func TestSecure_AmbariGroups(t *testing.T) {
+	inPlace(t, "kerberos", func(p *place) {
+		_, keys := (&groupSite{Site: p.Site, t: t, ctx: p.ctx}).slapd()
+		nodes := p.both(keys.With(hadoop.Properties{"hadoop.security.authorization": "true", "dfs.cluster.administrators": " admins",
+			"hadoop.proxyuser.HTTP.groups": "staff", "hadoop.proxyuser.HTTP.hosts": "*", "hadoop.security.instrumentation.requires.admin": "true"}))
+		p.admits(nodes, p.nameNode, true)
+		ann, bob := p.user("ann"), p.user("bob")
+		for _, n := range nodes {
+			p.wantPage(http.StatusOK, n, "/jmx?qry=a:b=c", ann)
+			p.wantPage(http.StatusForbidden, n, "/jmx?qry=a:b=c", bob)
+		}
+	})
+}

@@ -1,0 +1,170 @@
+package hadoopconf
+
+import (
+	"errors"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"gojn/internal/config/value"
+)
+
+var groupKeys = &section{title: "The groups of users", intro: "Groups are looked up only for a list that names a group."}
+
+var (
+	groupMapping = newKey(groupKeys, Key{Name: "hadoop.security.group.mapping", Default: unixGroups, File: CoreDefault, Status: Refused,
+		Doc: "Where groups come from, as a class of `org.apache.hadoop.security`: the system (JniBasedUnixGroupsMappingWithFallback, " +
+			"JniBasedUnixGroupsMapping, ShellBasedUnixGroupsMapping), a directory (LdapGroupsMapping, RuleBasedLdapGroupsMapping), several " +
+			"providers (CompositeGroupsMapping) or nowhere (NullGroupsMapping). [Other classes](security.md#groups) give no groups."}, value.Text)
+	groupProviders = newKey(groupKeys, Key{Name: "hadoop.security.group.mapping.providers", In27: CodeIn27,
+		Doc: "The names of the providers of CompositeGroupsMapping, separated by commas without blanks."}, untrimmedList)
+	groupsCombined = newKey(groupKeys, Key{Name: "hadoop.security.group.mapping.providers.combined", Default: "true", File: CoreDefault, In27: CodeIn27,
+		Doc: "`false`: a user has only the groups of the first provider that knows any."}, value.Boolean)
+	groupProvider = newKey(groupKeys, Key{Name: "hadoop.security.group.mapping.provider.<name>",
+		Doc: "The class of a provider. A key that continues with `.ldap.url` or the like replaces that key of LDAP for this provider."}, value.Text)
+	groupsCache = newKey(groupKeys, Key{Name: "hadoop.security.groups.cache.secs", Default: "300", File: CoreDefault,
+		Doc: "Seconds after which a user's groups are looked up again. If that fails they are used ten times as long."}, value.Positive(value.Duration(time.Second)))
+	negativeCache = newKey(groupKeys, Key{Name: "hadoop.security.groups.negative-cache.secs", Default: "30", File: CoreDefault,
+		Doc: "Seconds after which a user without groups is looked up again. 0 or less: each time."}, value.Duration(time.Second))
+	groupTimeout = newKey(groupKeys, Key{Name: "hadoop.security.groups.shell.command.timeout", Default: "0s", File: CoreDefault, In27: NotIn27,
+		ReadLater: true, Doc: "How long a look-up may take, as in `10s`. 0, and more than 30 s, means 30 s. With LDAP the limit is always 30 s."},
+		value.New(parseTime, "set a time like 10s"))
+	staticGroups = newKey(groupKeys, Key{Name: "hadoop.user.group.static.mapping.overrides", Default: "dr.who=;", File: CoreDefault,
+		Doc: "Groups of users that are not looked up: `user=group1,group2;user2=`."},
+		value.New(parseStaticGroups, "set user=group1,group2 and separate users by ;"))
+)
+
+const (
+	securityPackage = "org.apache.hadoop.security."
+	unixGroups      = securityPackage + "JniBasedUnixGroupsMappingWithFallback"
+
+	// maxGroupTimeout limits what is unlimited in Java: the connection waits, and others with it.
+	maxGroupTimeout = 30 * time.Second
+)
+
+// untrimmedList is a list as Configuration.getStrings reads it.
+var untrimmedList = value.New(func(s string) ([]string, error) { return fields(s, ','), nil }, "")
+
+// GroupMapping is how the groups of users are found (Java Groups).
+type GroupMapping struct {
+	Sources  []GroupSource // in the order in which they are asked; none: no user has groups
+	Combined bool          // a user has the groups of all sources, not only those of the first that knows any
+
+	CacheTime         time.Duration       // after which a user's groups are looked up again, more than 0
+	NegativeCacheTime time.Duration       // the same for a user without groups; 0: each time
+	Timeout           time.Duration       // of a look-up in all sources, more than 0
+	Static            map[string][]string // groups of users that are not looked up
+}
+
+// GroupSource is a directory, or the system if LDAP is nil (Java GroupMappingServiceProvider).
+type GroupSource struct{ LDAP *LDAP }
+
+func (r *reader) groupMapping(use groupUse) GroupMapping {
+	m := GroupMapping{CacheTime: groupsCache.read(r), NegativeCacheTime: max(0, negativeCache.read(r)), Timeout: groupTimeout.read(r),
+		Static: staticGroups.read(r)}
+	switch {
+	case len(use.allowing)+len(use.blocked) == 0:
+	case groupMapping.read(r) == securityPackage+"CompositeGroupsMapping":
+		m.Combined = groupsCombined.read(r)
+		m.Sources = r.providers(m.Combined, use)
+	default:
+		m.Sources, _ = r.groupSource(groupMapping, r.Configuration, use)
+	}
+	if m.Timeout <= 0 || m.Timeout > maxGroupTimeout || slices.ContainsFunc(m.Sources, func(s GroupSource) bool { return s.LDAP != nil }) {
+		m.Timeout = maxGroupTimeout
+	}
+	return m
+}
+
+// providers returns the sources of CompositeGroupsMapping.
+func (r *reader) providers(combined bool, use groupUse) (all []GroupSource) {
+	for _, name := range groupProviders.read(r) {
+		class := groupProvider.with(name)
+		if class.read(r) == "" {
+			r.warn(groupProviders.Key, "the provider '"+name+"' is left out, as in Java: the key '"+class.Name+"' is not set")
+			continue
+		}
+		sources, usable := r.groupSource(class, r.forProvider(class.Name), use)
+		if !usable && !combined {
+			break // for the users that this provider knows, Java's node ignores the groups of later ones
+		}
+		all = append(all, sources...)
+	}
+	return all
+}
+
+// forProvider returns the configuration of a provider: the site files, and over them the keys that begin with the key of its class
+// (CompositeGroupsMapping.prepareConf).
+func (c *Configuration) forProvider(classKey string) *Configuration {
+	own := *c
+	own.props = maps.Clone(c.site)
+	for key, p := range c.props {
+		if rest, ok := strings.CutPrefix(key, classKey+"."); ok {
+			own.props[groupMapping.Name+"."+rest] = p
+		}
+	}
+	return &own
+}
+
+// groupSource returns the source that a class stands for, with the keys of conf: none for NullGroupsMapping. If the source is not
+// usable, that was reported.
+func (r *reader) groupSource(class typedKey[string], conf *Configuration, use groupUse) (sources []GroupSource, usable bool) {
+	switch name := class.read(r); name {
+	case unixGroups, securityPackage + "JniBasedUnixGroupsMapping", securityPackage + "ShellBasedUnixGroupsMapping":
+		return []GroupSource{{}}, true
+	case securityPackage + "LdapGroupsMapping", securityPackage + "RuleBasedLdapGroupsMapping":
+		if directory := r.ldap(conf, use, name != securityPackage+"LdapGroupsMapping"); directory != nil {
+			return []GroupSource{{LDAP: directory}}, true
+		}
+	case securityPackage + "NullGroupsMapping":
+		return nil, true
+	default:
+		r.lackGroups(use, class.Key, "this group mapping is not supported", "set "+unixGroups+" or "+securityPackage+"LdapGroupsMapping")
+	}
+	return nil, false
+}
+
+// lackGroups reports a key that keeps gojn from finding groups that Java's node finds. A user without groups is only refused, unless
+// a list blocks groups: then the node would admit whom Java's node refuses, and so it does not start.
+func (r *reader) lackGroups(use groupUse, key Key, reason, remedy string) {
+	remedy = "name users there in place of groups, or " + remedy
+	if len(use.blocked) > 0 {
+		r.refuse(key.Name, reason+", and a group is named in "+strings.Join(use.blocked, ", "), remedy)
+		return
+	}
+	r.warn(key, reason+": a user whom only a group in "+strings.Join(use.allowing, ", ")+" would admit is refused; "+remedy)
+}
+
+// parseTime reads a time with its unit, or a number of milliseconds.
+func parseTime(s string) (time.Duration, error) {
+	if d, err := value.Milliseconds.Parse(s); err == nil {
+		return d, nil
+	}
+	d, err := time.ParseDuration(strings.ToLower(value.Trim(s)))
+	if err != nil {
+		return 0, errors.New("not a time")
+	}
+	return d, nil
+}
+
+// parseStaticGroups is Java's Groups.parseStaticMapping: nothing is trimmed, and a part with two "=" is an error.
+func parseStaticGroups(s string) (map[string][]string, error) {
+	static := map[string][]string{}
+	for _, mapping := range fields(s, ';') {
+		parts := fields(mapping, '=')
+		if len(parts) < 1 || len(parts) > 2 {
+			return nil, errors.New("not of the form user=group1,group2;user2=")
+		}
+		static[parts[0]] = nil
+		if len(parts) == 2 {
+			static[parts[0]] = fields(parts[1], ',')
+		}
+	}
+	return static, nil
+}
+
+// fields returns the parts of a text that are not empty, as Java's StringTokenizer does.
+func fields(s string, separator rune) []string {
+	return strings.FieldsFunc(s, func(r rune) bool { return r == separator })
+}

@@ -1,0 +1,207 @@
+package hadoopconf_test
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
+
+	"gojn/internal/config/hadoopconf"
+)
+
+const (
+	keyMapping  = "hadoop.security.group.mapping"
+	keyLDAP     = keyMapping + ".ldap."
+	keyACL      = "security.qjournal.service.protocol.acl"
+	keyProvider = "hadoop.security.credential.provider.path"
+	hadoopClass = "org.apache.hadoop.security."
+)
+
+// withLDAP returns settings in which a list names a group of LDAP, and more keys of LDAP without their prefix.
+func withLDAP(more ...string) []string {
+	kv := []string{keyAuthorization, "true", keyACL, "hdfs admins", keyMapping, hadoopClass + "LdapGroupsMapping", keyLDAP + "url", "ldap://dc"}
+	for i := 0; i < len(more); i += 2 {
+		kv = append(kv, keyLDAP+more[i], more[i+1])
+	}
+	return kv
+}
+
+func secretFile(t *testing.T, text string) string {
+	t.Helper()
+	return filepath.Join(confDir(t, map[string]string{"secret": text}), "secret")
+}
+
+// TestKey_LDAP: each key of LDAP has its place in the directory's settings.
+func TestKey_LDAP(t *testing.T) {
+	kv := withLDAP("url", "ldap://a, ldaps://b:3269/dc=x ldap://[::1]", "ssl", "true", "ssl.truststore", "/t", "ssl.truststore.password.file", secretFile(t, " tp\n"),
+		"ssl.keystore", "/k", "ssl.keystore.password", "kp", "bind.user", "cn=r", "bind.password", " p ", "base", "dc=x", "groupbase", "ou=g",
+		"search.filter.user", "(uid={0})", "search.filter.group", "(x={1})", "group.search.filter.pattern", "uid,userDN", "search.attr.member", "m",
+		"search.attr.memberof", "mo", "search.attr.group.name", "n", "search.group.hierarchy.levels", "2", "posix.attr.uid.name", "u", "posix.attr.gid.name", "g",
+		"conversion.rule", "TO_LOWER", "connection.timeout.ms", "1", "read.timeout.ms", "-1", "directory.search.timeout", "3", "num.attempts", "4",
+		"num.attempts.before.failover", "0", "ctx.factory.class", "com.sun.jndi.ldap.LdapCtxFactory")
+	groups := read(t, r34, append(kv, keyMapping, hadoopClass+"RuleBasedLdapGroupsMapping", "hadoop.security.groups.shell.command.timeout", "1s")...).Authorization.Groups
+	want := &hadoopconf.LDAP{
+		Servers: []hadoopconf.LDAPServer{{Address: "a:636", TLS: true}, {Address: "b:3269", TLS: true, Root: "dc=x"}, {Address: "[::1]:636", TLS: true}},
+		TLS: hadoopconf.HTTPSClient{HostnameVerifier: "STRICT", TrustStore: hadoopconf.KeyStore{Location: "/t", Type: "jks", Password: "tp"},
+			KeyStore: hadoopconf.KeyStore{Location: "/k", Type: "jks", Password: "kp"}},
+		Users: []hadoopconf.LDAPUser{{Name: "cn=r", Password: " p "}}, UserBase: "dc=x", GroupBase: "ou=g",
+		UserFilter: given(keyLDAP+"search.filter.user", "(uid={0})"), GroupFilter: given(keyLDAP+"search.filter.group", "(x={1})"),
+		FilterArguments: []string{"uid", "userDN"}, Levels: 2, Conversion: hadoopconf.ToLower, Member: "m", MemberOf: "mo", GroupName: "n", UID: "u", GID: "g",
+		ConnectTimeout: time.Millisecond, SearchTimeout: 3 * time.Millisecond, Attempts: 4, AttemptsBeforeFailover: 1,
+	}
+	if diff := cmp.Diff([]hadoopconf.GroupSource{{LDAP: want}}, groups.Sources, cmpopts.IgnoreFields(hadoopconf.KeyStore{}, "Key", "Source")); diff != "" {
+		t.Errorf("-want +got\n%s", diff)
+	}
+	if groups.Timeout != 30*time.Second {
+		t.Errorf("the limit of a look-up is %v", groups.Timeout)
+	}
+	if got := read(t, r34, kv...).Authorization.Groups.Sources[0].LDAP.Conversion; got != hadoopconf.NoConversion {
+		t.Errorf("LdapGroupsMapping has the rule %s", got)
+	}
+	old := read(t, r27, withLDAP("url", "ldap://a/dc=x,dc=y")...).Authorization.Groups.Sources[0].LDAP.Servers
+	if !slices.Equal(old, []hadoopconf.LDAPServer{{Address: "a:389", Root: "dc=x,dc=y"}}) {
+		t.Errorf("the URL of 2.7: %+v", old)
+	}
+}
+
+// TestKey_LDAPStoresOfJVM: without Hadoop's keys for the stores, the JVM's options count.
+func TestKey_LDAPStoresOfJVM(t *testing.T) {
+	j, _, err := hadoopconf.ReadJournalNode(mustLoad(t, hadoopconf.Options{Defines: inData(withLDAP("url", "ldaps://a", "ssl.truststore", "/needs-ssl")),
+		System: map[string]string{"javax.net.ssl.trustStore": "/t", "javax.net.ssl.trustStorePassword": "p"}}))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := j.Authorization.Groups.Sources[0].LDAP.TLS.TrustStore; got.Location != "/t" || got.Password != "p" {
+		t.Errorf("got %+v", got)
+	}
+}
+
+// TestKey_LDAPPasswords: a bind password is that of the alias, or else of the key, or else of the file.
+func TestKey_LDAPPasswords(t *testing.T) {
+	store, err := filepath.Abs("../keystore/testdata/hadoop-3.4.2.jceks")
+	if err != nil {
+		t.Fatal(err)
+	}
+	file := secretFile(t, "filed\n")
+	for want, kv := range map[string][]string{
+		"[{u storepass}]": append(withLDAP("bind.user", "u", "bind.password.alias", "ssl.server.keystore.password", "bind.password", "clear"),
+			keyProvider, "jceks://file"+store),
+		"[{u clear}]": withLDAP("bind.user", "u", "bind.password.alias", "none", "bind.password", "clear", "bind.password.file", "/nowhere"),
+		"[{u filed}]": append(withLDAP("bind.user", "u", "bind.password", "clear", "bind.password.file", file),
+			"hadoop.security.credential.clear-text-fallback", "false"),
+		"[{v filed}]": append(withLDAP("bind.user", "v", "bind.password.file", file), keyProvider, "jceks://hdfs/for-others.jceks"),
+		"[{ }]":       withLDAP(),
+		"[{a 1} {b filed}]": withLDAP("bind.user", "u", "bind.users", "x,y", "bind.users.x.bind.user", "a", "bind.users.x.bind.password", "1",
+			"bind.users.y.bind.user", "b", "bind.users.y.bind.password.file", file),
+	} {
+		if got := fmt.Sprint(read(t, r34, kv...).Authorization.Groups.Sources[0].LDAP.Users); got != want {
+			t.Errorf("got %s, want %s", got, want)
+		}
+	}
+}
+
+// TestKey_LDAPOnlyIfNeeded: LDAP's keys and files are not read unless a list in use names a group.
+func TestKey_LDAPOnlyIfNeeded(t *testing.T) {
+	secret := secretFile(t, "password")
+	base := kerberos(append(withLDAP("bind.user", "u", "bind.password.file", secret), keyACL, "hdfs", "hadoop.proxyuser.hive.groups", "*",
+		"security.interqjournal.service.protocol.acl", "hdfs *", "security.service.authorization.default.acl", " not-in-use")...)
+	reads := func(more ...string) (read bool) {
+		t.Helper()
+		c := mustLoad(t, hadoopconf.Options{Defines: inData(slices.Concat(base, more)), ReadFile: func(name string) ([]byte, error) {
+			read = read || name == secret
+			return os.ReadFile(name)
+		}})
+		if _, _, err := hadoopconf.ReadJournalNode(c); err != nil {
+			t.Fatal(err)
+		}
+		return read
+	}
+	if reads(keyLDAP+"num.attempts", "many") || reads(keyAuthorization, "false", keyACL, " admins") {
+		t.Error("the password was read without need")
+	}
+	for _, list := range []string{keyACL, "security.service.authorization.default.acl.blocked", "dfs.cluster.administrators", "hadoop.proxyuser.hive.groups"} {
+		if !reads(list, "ann staff") {
+			t.Errorf("the password was not read for %s", list)
+		}
+	}
+}
+
+// TestKey_LDAPErrors: what ends the start of Java's node ends ours, if lists are in force.
+func TestKey_LDAPErrors(t *testing.T) {
+	for _, c := range [][3]string{
+		{"url", "", "not configured"},
+		{"bind.password.file", "/nowhere", "Could not read password file"},
+		{"bind.users", "a", "not configured for user: a"},
+		{"search.group.hierarchy.levels", "many", ""},
+	} {
+		kv := withLDAP("bind.user", "u", c[0], c[1])
+		_, _, err := tryRead(t, r34, kv...)
+		wantKeyError(t, err, keyLDAP+c[0], c[1], c[2], false)
+		j, warnings, err := tryRead(t, r34, append(kv, keyAuthorization, "false", "hadoop.proxyuser.hive.groups", "users")...)
+		wantDefault(t, warnings, err, keyLDAP+c[0], c[1], "LDAP is not asked")
+		if len(j.Authorization.Groups.Sources) > 0 {
+			t.Errorf("%s: LDAP is asked", c[0])
+		}
+	}
+}
+
+// TestKey_GroupsThatAreMissing: where only Java's node can find the groups, ours warns, and does not start if a list blocks groups.
+func TestKey_GroupsThatAreMissing(t *testing.T) {
+	for _, c := range []struct {
+		key, value string
+		sources    int
+	}{
+		{keyMapping, "com.acme.Groups", 0},
+		{keyMapping, hadoopClass + "JniBasedUnixGroupsNetgroupMappingWithFallback", 0},
+		{keyLDAP + "ctx.factory.class", "com.acme.Factory", 0},
+		{keyLDAP + "conversion.rule", "to_title", 0},
+		{keyLDAP + "url", "ldap:///dc=example", 0},
+		{keyLDAP + "url", "ldap://a/dc=example,dc=com", 1},
+		{keyProvider, "jceks://hdfs/ldap.jceks", 1},
+	} {
+		kv := append(withLDAP("bind.user", "u"), keyMapping, hadoopClass+"RuleBasedLdapGroupsMapping", c.key, c.value)
+		j, warnings, err := tryRead(t, r34, kv...)
+		wantDefault(t, warnings, err, c.key, c.value, "only a group in "+keyACL+" would admit is refused")
+		if got := len(j.Authorization.Groups.Sources); got != c.sources {
+			t.Errorf("%s: %d sources", c.value, got)
+		}
+		_, _, err = tryRead(t, r34, append(kv, keyACL+".blocked", " banned")...)
+		wantKeyError(t, err, c.key, c.value, "a group is named in "+keyACL+".blocked;", true)
+		if _, warnings, err := tryRead(t, r34, append(kv, keyACL, "hdfs")...); err != nil || len(warningsFor(warnings, c.key)) > 0 {
+			t.Errorf("%s, and no list names a group: %v, %v", c.value, warnings, err)
+		}
+	}
+}
+
+// TestKey_GroupProviders: each provider has the site's keys below its own, and one that is missing hides those that it would precede.
+func TestKey_GroupProviders(t *testing.T) {
+	const provider = keyMapping + ".provider."
+	dir := confDir(t, map[string]string{"core-site.xml": site(append(withLDAP(), keyMapping, hadoopClass+"CompositeGroupsMapping",
+		provider+"shell", hadoopClass+"ShellBasedUnixGroupsMapping", provider+"null", hadoopClass+"NullGroupsMapping", provider+"acme", "com.acme.Groups",
+		provider+"ad", hadoopClass+"LdapGroupsMapping", provider+"ad2", hadoopClass+"LdapGroupsMapping", provider+"ad2.ldap.url", "ldap://second")...)})
+	for _, c := range [][3]string{
+		{"ad2,null,shell,unset, ad,ad", "true", "second:389 system dc:389"},
+		{"shell,acme,ad", "true", "system dc:389"},
+		{"shell,null,ad2,acme,ad", "false", "system second:389"},
+		{"", "true", ""},
+	} {
+		groups := readIn(t, dir, keyMapping+".providers", c[0], keyMapping+".providers.combined", c[1]).Authorization.Groups
+		var got []string
+		for _, source := range groups.Sources {
+			if source.LDAP == nil {
+				got = append(got, "system")
+			} else {
+				got = append(got, source.LDAP.Servers[0].Address)
+			}
+		}
+		if strings.Join(got, " ") != c[2] || groups.Combined != (c[1] == "true") {
+			t.Errorf("%q: %q, combined %t", c, got, groups.Combined)
+		}
+	}
+}

@@ -1,0 +1,292 @@
+package hadoopconf
+
+import (
+	"cmp"
+	"errors"
+	"net"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"gojn/internal/base/compat"
+	"gojn/internal/config/value"
+)
+
+const ldapPrefix = "hadoop.security.group.mapping.ldap"
+
+var ldapKeys = &section{title: "Groups from LDAP", intro: "These keys, and the files that they name, are read only if a list names a group."}
+
+// ldapKey declares a key whose name continues ldapPrefix.
+func ldapKey[T any](k Key, f value.Format[T]) typedKey[T] {
+	k.Name = ldapPrefix + k.Name
+	return newKey(ldapKeys, k, f)
+}
+
+var (
+	ldapURL = ldapKey(Key{Name: ".url",
+		Doc: "The servers, as in `ldap://dc1.example.com,ldaps://dc2.example.com:3269`. A URL must name its host. Required."}, value.Text)
+	ldapSSL = ldapKey(Key{Name: ".ssl", Default: "false", File: CoreDefault,
+		Doc: "`true`: every URL is LDAPS, with the following stores."}, value.Boolean)
+	ldapStore = ldapKey(Key{Name: ".ssl.<store>",
+		Doc: "`truststore` has the certificates that the servers' are checked against. Without it the JVM option `-Djavax.net.ssl.trustStore` " +
+			"counts, or else the system's authorities. `keystore` has a key for servers that ask for one."}, value.Text)
+	ldapStorePassword = ldapKey(Key{Name: ".ssl.<store>.password",
+		Doc: "The store's password. The same key with `.file` names a file that has it."}, value.Verbatim)
+
+	ldapBindUser = ldapKey(Key{Name: ".bind.user", Doc: "The user who searches. Without one the search is anonymous."}, value.Verbatim)
+	ldapPassword = ldapKey(Key{Name: ".bind.password",
+		Doc: "This user's password. The providers in `hadoop.security.credential.provider.path` are searched for this key first."}, value.Verbatim)
+	ldapPasswordAlias = ldapKey(Key{Name: ".bind.password.alias", In27: NotIn27,
+		Doc: "Another name under which a credential provider has the password."}, value.Text)
+	ldapPasswordFile = ldapKey(Key{Name: ".bind.password.file", Doc: "A file with the password, which is read if no other key gives one."}, value.Text)
+	ldapBindUsers    = ldapKey(Key{Name: ".bind.users", In27: NotIn27,
+		Doc: "Names for several such users, who are tried in turn while a server refuses them."}, untrimmedList)
+	_ = ldapKey(Key{Name: ".bind.users.<name>.bind.*", In27: NotIn27,
+		Doc: "`user`, `password`, `password.alias` and `password.file` of each of these users."}, value.Verbatim)
+
+	ldapBase       = ldapKey(Key{Name: ".base", Doc: "The entry below which users and groups are searched."}, value.Text)
+	ldapUserBase   = ldapKey(Key{Name: ".userbase", In27: NotIn27, Doc: "The same for users alone."}, value.Text)
+	ldapGroupBase  = ldapKey(Key{Name: ".groupbase", In27: NotIn27, Doc: "The same for groups alone."}, value.Text)
+	ldapUserFilter = ldapKey(Key{Name: ".search.filter.user", Default: "(&(objectClass=user)(sAMAccountName={0}))", File: CoreDefault,
+		Doc: "The filter that finds a user, with `{0}` for the name."}, value.Text)
+	ldapGroupFilter = ldapKey(Key{Name: ".search.filter.group", Default: "(objectClass=group)", File: CoreDefault,
+		Doc: "The filter that finds groups. Groups are POSIX groups if it contains `posixGroup` and the users' filter contains `posixAccount`."}, value.Text)
+	ldapFilterArguments = ldapKey(Key{Name: ".group.search.filter.pattern", In27: NotIn27,
+		Doc: "Attributes of the user, or `userDN`, for `{0}`, `{1}` and so on in the groups' filter. That filter alone then finds a user's groups."},
+		untrimmedList)
+	ldapMember = ldapKey(Key{Name: ".search.attr.member", Default: "member", File: CoreDefault,
+		Doc: "The attribute of a group that lists its members."}, value.Text)
+	ldapMemberOf = ldapKey(Key{Name: ".search.attr.memberof", In27: NotIn27,
+		Doc: "The attribute of a user that lists the groups, such as `memberOf`. It saves the second search."}, value.Text)
+	ldapGroupName = ldapKey(Key{Name: ".search.attr.group.name", Default: "cn", File: CoreDefault,
+		Doc: "The attribute that has a group's name."}, value.Text)
+	ldapLevels = ldapKey(Key{Name: ".search.group.hierarchy.levels", Default: "0", File: CoreDefault, In27: NotIn27,
+		Doc: "How many levels of groups that contain a user's groups count too. POSIX groups do not nest."}, value.Integer)
+	ldapUID = ldapKey(Key{Name: ".posix.attr.uid.name", Default: "uidNumber", File: CoreDefault,
+		Doc: "The attribute of a user whose value a POSIX group lists."}, value.Text)
+	ldapGID = ldapKey(Key{Name: ".posix.attr.gid.name", Default: "gidNumber", File: CoreDefault,
+		Doc: "The attribute that a user shares with the primary POSIX group."}, value.Text)
+	ldapConversion = ldapKey(Key{Name: ".conversion.rule", Default: "none", File: CoreDefault, In27: NotIn27,
+		Doc: "`to_upper` or `to_lower`: RuleBasedLdapGroupsMapping changes the case of the groups' names."}, value.Text)
+
+	ldapConnectTimeout = ldapKey(Key{Name: ".connection.timeout.ms", Default: "60000", File: CoreDefault, ReadLater: true,
+		Doc: "Milliseconds to wait for a connection. 0 or less: until the look-up ends, after 30 s."}, value.Milliseconds)
+	ldapReadTimeout = ldapKey(Key{Name: ".read.timeout.ms", Default: "60000", File: CoreDefault, ReadLater: true,
+		Doc: "The same for each answer."}, value.Milliseconds)
+	ldapSearchTimeout = ldapKey(Key{Name: ".directory.search.timeout", Default: "10000", File: CoreDefault,
+		Doc: "Milliseconds that the server may search. 0: no limit."}, value.Milliseconds)
+	ldapAttempts = ldapKey(Key{Name: ".num.attempts", Default: "3", File: CoreDefault, In27: NotIn27,
+		Doc: "How often a look-up is tried. Every server gets its turn, even if that takes more attempts."}, value.Positive(value.Integer))
+	ldapServerAttempts = ldapKey(Key{Name: ".num.attempts.before.failover", Default: "3", File: CoreDefault, In27: NotIn27,
+		Doc: "After how many failures the next server is asked."}, value.Integer)
+	ldapFactory = ldapKey(Key{Name: ".ctx.factory.class", Default: "com.sun.jndi.ldap.LdapCtxFactory", In27: NotIn27, Status: Refused,
+		Doc: "Another class is treated like [a group mapping that gojn does not have](security.md#groups)."}, value.Text)
+)
+
+// LDAP is a directory that has the groups of users (Java LdapGroupsMapping).
+type LDAP struct {
+	Servers []LDAPServer // at least one
+	TLS     HTTPSClient  // for the servers that have TLS
+	Users   []LDAPUser   // who searches: at least one, each in place of the one before if that is refused
+
+	UserBase, GroupBase     string
+	UserFilter, GroupFilter Setting
+	FilterArguments         []string // the attributes of a user that stand for {0} and so on in GroupFilter
+	Levels                  int      // of groups in groups
+	Conversion              Conversion
+	// The names of attributes. MemberOf may be "".
+	Member, MemberOf, GroupName, UID, GID string
+
+	ConnectTimeout, ReadTimeout, SearchTimeout time.Duration // 0: none
+	Attempts, AttemptsBeforeFailover           int           // at least 1
+}
+
+// LDAPServer is what a URL names.
+type LDAPServer struct {
+	Address string // host:port
+	TLS     bool
+	Root    string // the entry to which the bases are relative; "" for none
+}
+
+// LDAPUser is a user of a directory. The zero value is anonymous.
+type LDAPUser struct{ Name, Password string }
+
+// Conversion is how the names of groups are changed (Java RuleBasedLdapGroupsMapping.Rule).
+type Conversion string
+
+// The conversions.
+const (
+	NoConversion Conversion = "none"
+	ToUpper      Conversion = "to_upper"
+	ToLower      Conversion = "to_lower"
+)
+
+// ldapReader reads the keys of one directory.
+type ldapReader struct {
+	secrets
+	use     groupUse
+	lacking bool // the directory cannot be asked, which was reported
+}
+
+// ldap reads a directory from conf. It returns nil if it cannot be asked, and has then reported why.
+func (r *reader) ldap(conf *Configuration, use groupUse, ruleBased bool) *LDAP {
+	l := &ldapReader{secrets: secrets{reader: reader{Configuration: conf}}, use: use}
+	directory := l.directory(ruleBased)
+	r.keep(l.warnings...)
+	for _, err := range l.errs {
+		// Without authorization only hadoop.proxyuser.*.groups can name groups, and no NameNode depends on that.
+		if bad, ok := errors.AsType[*KeyError](err); ok && !use.authorizes {
+			r.keep(Warning{Key: bad.Key, Value: bad.Value, Source: bad.Source, Text: bad.Reason + ": LDAP is not asked; " + bad.Remedy})
+		} else {
+			r.fail(err)
+		}
+	}
+	if l.lacking || len(l.errs) > 0 {
+		return nil
+	}
+	return directory
+}
+
+func (l *ldapReader) directory(ruleBased bool) *LDAP {
+	r := &l.reader
+	base := func(key typedKey[string]) string {
+		if !r.isSet(key.Name) {
+			key = ldapBase
+		}
+		return key.read(r)
+	}
+	ssl := ldapSSL.read(r)
+	d := &LDAP{
+		Servers: l.servers(ssl), TLS: l.stores(ssl), Users: l.users(),
+		UserBase: base(ldapUserBase), GroupBase: base(ldapGroupBase),
+		UserFilter: setting(r, ldapUserFilter), GroupFilter: setting(r, ldapGroupFilter), FilterArguments: ldapFilterArguments.read(r),
+		Levels: ldapLevels.read(r), Conversion: NoConversion,
+		Member: ldapMember.read(r), MemberOf: ldapMemberOf.read(r), GroupName: ldapGroupName.read(r), UID: ldapUID.read(r), GID: ldapGID.read(r),
+		ConnectTimeout: max(0, ldapConnectTimeout.read(r)), ReadTimeout: max(0, ldapReadTimeout.read(r)),
+		SearchTimeout: max(0, ldapSearchTimeout.read(r)),
+		Attempts:      ldapAttempts.read(r), AttemptsBeforeFailover: max(1, ldapServerAttempts.read(r)),
+	}
+	if ruleBased {
+		d.Conversion = Conversion(strings.ToLower(ldapConversion.read(r)))
+		if !slices.Contains([]Conversion{NoConversion, ToUpper, ToLower}, d.Conversion) {
+			l.lack(ldapConversion.Key, "there is no such rule", "set none, to_upper or to_lower")
+		}
+	}
+	if class := ldapFactory.read(r); class != ldapFactory.Default {
+		l.lack(ldapFactory.Key, "Java classes are not run", "remove this key")
+	}
+	return d
+}
+
+// lack reports a key with which Java's node starts, and with which gojn cannot ask the directory.
+func (l *ldapReader) lack(key Key, reason, remedy string) {
+	l.lacking = true
+	l.lackGroups(l.use, key, reason, remedy)
+}
+
+func (l *ldapReader) servers(ssl bool) (servers []LDAPServer) {
+	const remedy = "set URLs like ldap://dc1.example.com:389"
+	text := ldapURL.read(&l.reader)
+	if l.release != compat.Hadoop27 || strings.Count(text, "://") > 1 { // 2.7 has one URL, whose path may be a DN with commas
+		text = strings.ReplaceAll(text, ",", " ")
+	}
+	urls := strings.Fields(text) // JNDI reads a list with blanks
+	if len(urls) == 0 {
+		l.invalid(ldapURL.Name, "", "LDAP URL(s) are not configured", remedy, nil)
+		return nil
+	}
+	var unusable []string
+	for _, text := range urls {
+		u, err := url.Parse(text)
+		if err != nil || u.Scheme != "ldap" && u.Scheme != "ldaps" || u.Hostname() == "" || u.User != nil || u.RawQuery != "" {
+			unusable = append(unusable, text)
+			continue
+		}
+		server, port := LDAPServer{TLS: ssl || u.Scheme == "ldaps", Root: strings.TrimPrefix(u.Path, "/")}, "389"
+		if server.TLS {
+			port = "636"
+		}
+		server.Address = net.JoinHostPort(u.Hostname(), cmp.Or(u.Port(), port))
+		servers = append(servers, server)
+	}
+	if len(unusable) > 0 {
+		l.lackGroups(l.use, ldapURL.Key, strings.Join(unusable, ", ")+" is no URL of LDAP that names a host", remedy)
+	}
+	l.lacking = l.lacking || len(servers) == 0
+	return servers
+}
+
+// stores returns the stores for LDAPS. As in Java, Hadoop's keys count only if ssl is set, and not for a URL with ldaps alone.
+func (l *ldapReader) stores(ssl bool) HTTPSClient {
+	store := func(name, property string) KeyStore {
+		if location := setting(&l.reader, ldapStore.with(name)); ssl && location.Value != "" {
+			password := ldapStorePassword.with(name)
+			file := typedKey[string]{Key{Name: password.Name + ".file"}, value.Text}
+			return KeyStore{Key: location.Key, Location: location.Value, Source: location.Source, Type: "jks", Password: l.password("", password, file)}
+		}
+		return KeyStore{Key: property, Location: l.system[property], Type: "jks", Password: l.system[property+"Password"]}
+	}
+	return HTTPSClient{TrustStore: store("truststore", "javax.net.ssl.trustStore"), KeyStore: store("keystore", "javax.net.ssl.keyStore"),
+		HostnameVerifier: "STRICT"}
+}
+
+// users returns who searches (LdapGroupsMapping.initializeBindUsers).
+func (l *ldapReader) users() (users []LDAPUser) {
+	names := ldapBindUsers.read(&l.reader)
+	if len(names) == 0 {
+		return []LDAPUser{l.user(ldapPrefix)}
+	}
+	for _, name := range names {
+		prefix := ldapBindUsers.Name + "." + name
+		if key := below(prefix, ldapBindUser).Name; !l.isSet(key) {
+			l.invalid(ldapBindUsers.Name, strings.Join(names, ","), "Bind username or password not configured for user: "+name, "set "+key, nil)
+		}
+		users = append(users, l.user(prefix))
+	}
+	return users
+}
+
+// below returns a key of LDAP with another prefix.
+func below(prefix string, key typedKey[string]) typedKey[string] {
+	key.Name = prefix + strings.TrimPrefix(key.Name, ldapPrefix)
+	return key
+}
+
+func (l *ldapReader) user(prefix string) LDAPUser {
+	user := LDAPUser{Name: below(prefix, ldapBindUser).read(&l.reader)}
+	if user.Name != "" {
+		user.Password = l.password(below(prefix, ldapPasswordAlias).read(&l.reader), below(prefix, ldapPassword), below(prefix, ldapPasswordFile))
+	}
+	return user
+}
+
+// password returns the first that is not empty of what the credential providers have under alias, of the key's password, and of the
+// file's text (LdapGroupsMapping.getPasswordForBindUser). As in Java, a provider that cannot be used is passed over.
+func (l *ldapReader) password(alias string, key, file typedKey[string]) string {
+	for _, name := range []string{alias, key.Name} {
+		if name == "" {
+			continue
+		}
+		password, _, err := l.provided(name)
+		if err != nil {
+			l.lackGroups(l.use, providerPath.Key, err.Error()+"; LDAP may need a password from it", "put LDAP's passwords into a provider that can be used")
+			break
+		}
+		if password != "" {
+			return password
+		}
+	}
+	if password := l.clearText(key); password != "" {
+		return password
+	}
+	path := file.read(&l.reader)
+	if path == "" {
+		return ""
+	}
+	data, err := l.options.ReadFile(path)
+	if err != nil {
+		l.invalid(file.Name, path, "Could not read password file: "+err.Error(), "let the node's user read it", err)
+	}
+	return value.Trim(string(data))
+}

@@ -1,0 +1,81 @@
+package ldapgroups
+
+import (
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/go-ldap/ldap/v3"
+
+	"gojn/internal/config/hadoopconf"
+)
+
+var (
+	// comparison is a part of a filter such as uid={0}, from its first character to the closing parenthesis.
+	comparison = regexp.MustCompile(`(?s)[^\s()&|!](?:\\.|[^\\()])*`)
+	// special is an escape or a placeholder in a comparison.
+	special = regexp.MustCompile(`(?s)\\[[:xdigit:]]{2}|\\.|\{\d+\}`)
+)
+
+// format returns a filter in the form of RFC 4515, with arguments as the values for {0}, {1} and so on; with nil arguments these stay as
+// they are. Like JNDI it accepts a filter without the outer parentheses, blanks between the parts, and LDAPv2's escapes such as \*.
+func format(pattern string, arguments []string) (string, error) {
+	if !strings.HasPrefix(pattern, "(") {
+		pattern = "(" + pattern + ")"
+	}
+	var filter strings.Builder
+	structure := func(text string) { filter.WriteString(strings.Join(strings.Fields(text), "")) }
+	end := 0
+	for _, at := range comparison.FindAllStringIndex(pattern, -1) {
+		structure(pattern[end:at[0]])
+		end = at[1]
+		attribute, value, ok := strings.Cut(pattern[at[0]:end], "=")
+		if !ok || strings.Contains(attribute, "{") || !strings.HasSuffix(filter.String(), "(") || !strings.HasPrefix(pattern[end:], ")") {
+			return "", fmt.Errorf("the filter %s has the part '%s', which is not of the form (attribute=value)", pattern, pattern[at[0]:end])
+		}
+		value, err := fill(value, arguments)
+		if err != nil {
+			return "", fmt.Errorf("the filter %s %w", pattern, err)
+		}
+		filter.WriteString(attribute + "=" + value)
+	}
+	structure(pattern[end:])
+	if _, err := ldap.CompileFilter(filter.String()); err != nil {
+		return "", fmt.Errorf("the filter %s cannot be read: %w", pattern, err)
+	}
+	return filter.String(), nil
+}
+
+// fill replaces the placeholders and the old escapes in the value of a comparison.
+func fill(value string, arguments []string) (filled string, err error) {
+	filled = special.ReplaceAllStringFunc(value, func(text string) string {
+		switch {
+		case text[0] == '\\' && len(text) == 3 && text[1] < 0x80, text[0] == '{' && arguments == nil:
+			return text
+		case text[0] == '\\':
+			return ldap.EscapeFilter(text[1:])
+		}
+		n, tooLarge := strconv.Atoi(text[1 : len(text)-1])
+		if tooLarge != nil || n >= len(arguments) {
+			err = fmt.Errorf("has no value for %s", text)
+			return ""
+		}
+		return ldap.EscapeFilter(arguments[n])
+	})
+	return filled, err
+}
+
+// checkFilters returns a *hadoopconf.KeyError for each filter that cannot be read.
+func checkFilters(conf hadoopconf.LDAP) error {
+	check := func(key hadoopconf.Setting, pattern string, arguments int) error {
+		if _, err := format(pattern, slices.Repeat([]string{"value"}, arguments)); err != nil {
+			return &hadoopconf.KeyError{Key: key.Key, Value: key.Value, Source: key.Source, Reason: err.Error(), Remedy: "set a filter like (objectClass=top)"}
+		}
+		return nil
+	}
+	pattern, attributes := search{LDAP: &conf}.groupPattern()
+	return errors.Join(check(conf.UserFilter, conf.UserFilter.Value, 1), check(conf.GroupFilter, pattern, len(attributes)))
+}

@@ -1,0 +1,49 @@
+package ldapgroups
+
+import (
+	"testing"
+
+	ber "github.com/go-asn1-ber/asn1-ber"
+	"github.com/go-ldap/ldap/v3"
+)
+
+// TestFormat: a filter is read as JNDI reads it, and one that cannot be read is an error.
+func TestFormat(t *testing.T) {
+	for pattern, want := range map[string]string{
+		"(uid={0})":                             `(uid=a\2a)`,
+		"uid={0},ou=people":                     `(uid=a\2a,ou=people)`,
+		"&(a=b)(c={0}*)":                        `(&(a=b)(c=a\2a*))`,
+		"(&\n  (cn=Domain Users )\n  (!(a=*)))": `(&(cn=Domain Users )(!(a=*)))`,
+		`(cn=\(x\)\2a\ä\{0})`:                   `(cn=\28x\29\2a\c3\a4{0})`,
+		"(m:1.2.840.113556.1.4.1941:={0}&|!)":   `(m:1.2.840.113556.1.4.1941:=a\2a&|!)`,
+		"":                                      "",
+		"(uid={1})":                             "",
+		"(uid={99999999999999999999})":          "",
+		"({0}=x)":                               "",
+		"(uid={0}":                              "",
+		"(uid)":                                 "",
+		"(&a=b(c=d))":                           "",
+		"(a=b)(c=d)":                            "",
+	} {
+		if got, err := format(pattern, []string{"a*"}); got != want || (err != nil) != (want == "") {
+			t.Errorf("%q: %q, %v; want %q", pattern, got, err, want)
+		}
+	}
+}
+
+// FuzzName: whatever a user's name is, it is one value of the filter.
+func FuzzName(f *testing.F) {
+	for _, name := range []string{"ann", "*", "a)(uid=*", `\2a`, "{0}", "{1}", "\x00", "\xff", " ä "} {
+		f.Add(name)
+	}
+	f.Fuzz(func(t *testing.T, name string) {
+		filter, err := format("(uid={0})", []string{name})
+		if err != nil {
+			t.Fatal(err)
+		}
+		packet, err := ldap.CompileFilter(filter)
+		if err != nil || packet.Tag != ber.Tag(ldap.FilterEqualityMatch) || packet.Children[1].Value != name {
+			t.Errorf("%q gives %s: %v", name, filter, err)
+		}
+	})
+}

@@ -1,0 +1,277 @@
+package ldapgroups_test
+
+import (
+	"bytes"
+	"context"
+	"crypto/tls"
+	"errors"
+	"io"
+	"log/slog"
+	"net"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	ber "github.com/go-asn1-ber/asn1-ber"
+	"github.com/go-ldap/ldap/v3"
+
+	"gojn/internal/config/hadoopconf"
+	"gojn/internal/security/ldapgroups"
+)
+
+const stores = "../../config/keystore/testdata/"
+
+// entry has the attributes of an entry, and its name as the attribute dn.
+type entry map[string][]string
+
+// server answers each search with the entries that are listed for its filter. compat-tests has real servers.
+type server struct {
+	entries map[string][]entry
+	code    int // of each search
+	binds   atomic.Int32
+}
+
+var people = map[string][]entry{
+	"(uid=ann)":                              {{"dn": {"uid=ann"}, "memberOf": {`CN=a\, b,ou=g`}, "uidNumber": {"7"}, "gidNumber": {"8"}}, {"dn": {"uid=another"}}},
+	"(&(objectClass=posixAccount)(uid=ann))": {{"dn": {"uid=ann"}, "uidnumber": {"7"}, "gidNumber": {"8"}}},
+	"(&(objectClass=posixGroup)(|(gidNumber=8)(member=7)))": {{"dn": {"cn=wheel"}, "cn": {"wheel"}}},
+	"(&(objectClass=group)(member=uid=ann))":                {{"dn": {"cn=one (x)"}, "cn": {"One", "alias"}}},
+	`(&(objectClass=group)(|(member=cn=one \28x\29)))`:      {{"dn": {"cn=two"}, "cn": {"two"}}},
+	"(&(objectClass=group)(|(member=cn=two)))":              {{"dn": {"cn=one (x)"}, "cn": {"One"}}, {"dn": {"cn=three"}, "cn": {"three"}}},
+	"(|(owner=uid=ann)(gidNumber=8))":                       {{"dn": {"cn=own"}, "cn": {"own"}}},
+}
+
+func text(s string) *ber.Packet {
+	return ber.NewString(ber.ClassUniversal, ber.TypePrimitive, ber.TagOctetString, s, "")
+}
+
+func constructed(class ber.Class, tag ber.Tag, children ...*ber.Packet) *ber.Packet {
+	p := ber.Encode(class, ber.TypeConstructed, tag, nil, "")
+	for _, child := range children {
+		p.AppendChild(child)
+	}
+	return p
+}
+
+func sequence(children ...*ber.Packet) *ber.Packet {
+	return constructed(ber.ClassUniversal, ber.TagSequence, children...)
+}
+
+func result(tag ber.Tag, code int) *ber.Packet {
+	return constructed(ber.ClassApplication, tag, ber.NewInteger(ber.ClassUniversal, ber.TypePrimitive, ber.TagEnumerated, code, ""), text(""), text(""))
+}
+
+func (s *server) serve(conn net.Conn) {
+	for {
+		request, err := ber.ReadPacket(conn)
+		if err != nil {
+			return
+		}
+		answer := func(p *ber.Packet) { _, _ = conn.Write(sequence(request.Children[0], p).Bytes()) }
+		op := request.Children[1]
+		if op.Tag == ldap.ApplicationBindRequest {
+			s.binds.Add(1)
+			code := ldap.LDAPResultInvalidCredentials
+			if op.Children[2].Data.String() == "right" {
+				code = 0
+			}
+			answer(result(ldap.ApplicationBindResponse, code))
+			continue
+		}
+		filter, _ := ldap.DecompileFilter(op.Children[6])
+		for _, e := range s.entries[filter] {
+			attributes := sequence()
+			for name, values := range e {
+				set := constructed(ber.ClassUniversal, ber.TagSet)
+				for _, value := range values {
+					set.AppendChild(text(value))
+				}
+				attributes.AppendChild(sequence(text(name), set))
+			}
+			answer(constructed(ber.ClassApplication, ldap.ApplicationSearchResultEntry, text(e["dn"][0]), attributes))
+		}
+		answer(result(ldap.ApplicationSearchResultDone, s.code))
+	}
+}
+
+func listen(t *testing.T, serve func(net.Conn)) hadoopconf.LDAPServer {
+	t.Helper()
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { listener.Close() })
+	go func() {
+		for {
+			conn, err := listener.Accept()
+			if err != nil {
+				return
+			}
+			go func() {
+				defer conn.Close()
+				serve(conn)
+			}()
+		}
+	}()
+	return hadoopconf.LDAPServer{Address: listener.Addr().String()}
+}
+
+func hang(conn net.Conn) { _, _ = io.Copy(io.Discard, conn) }
+
+func settings(servers ...hadoopconf.LDAPServer) hadoopconf.LDAP {
+	return hadoopconf.LDAP{Servers: servers, Users: []hadoopconf.LDAPUser{{Name: "cn=reader", Password: "right"}},
+		UserFilter: hadoopconf.Setting{Value: "(uid={0})"}, GroupFilter: hadoopconf.Setting{Value: "(objectClass=group)"},
+		Member: "member", GroupName: "cn", UID: "uidNumber", GID: "gidNumber", Attempts: 3, AttemptsBeforeFailover: 3}
+}
+
+func open(conf hadoopconf.LDAP) *ldapgroups.Directory {
+	return ldapgroups.New(conf, slog.New(slog.DiscardHandler))
+}
+
+func wantGroups(t *testing.T, ctx context.Context, d *ldapgroups.Directory, want ...string) {
+	t.Helper()
+	if got, err := d.Groups(ctx, "ann"); err != nil || !slices.Equal(got, want) {
+		t.Errorf("got %q, %v; want %q", got, err, want)
+	}
+}
+
+// wantError checks that a look-up fails with some words, and whether it would fail for Java's node too.
+func wantError(t *testing.T, ctx context.Context, conf hadoopconf.LDAP, words string, asInJava bool) {
+	t.Helper()
+	got, err := open(conf).Groups(ctx, "ann")
+	_, isFailure := errors.AsType[*ldapgroups.Failure](err)
+	if got != nil || err == nil || !strings.Contains(err.Error(), words) || isFailure != asInJava || strings.Contains(err.Error(), "right") {
+		t.Errorf("got %q, %v (%T); want %q, as in Java: %t", got, err, err, words, asInJava)
+	}
+}
+
+// TestSearches: each way to find groups sends its filter, and groups that contain each other count once.
+func TestSearches(t *testing.T) {
+	address := listen(t, (&server{entries: people}).serve)
+	for want, change := range map[string]func(*hadoopconf.LDAP){
+		"One":           func(*hadoopconf.LDAP) {},
+		"ONE":           func(c *hadoopconf.LDAP) { c.Conversion = hadoopconf.ToUpper },
+		"one":           func(c *hadoopconf.LDAP) { c.Conversion, c.MemberOf = hadoopconf.ToLower, "uidNumber" },
+		"a, b":          func(c *hadoopconf.LDAP) { c.MemberOf = "memberof" },
+		"One;two":       func(c *hadoopconf.LDAP) { c.MemberOf, c.Levels = "memberOf", 1 },
+		"One;two;three": func(c *hadoopconf.LDAP) { c.Levels = 1 << 30 },
+		"wheel": func(c *hadoopconf.LDAP) {
+			c.UserFilter.Value, c.GroupFilter.Value = "(&(objectClass=posixAccount)(uid={0}))", "(objectClass=posixGroup)"
+		},
+		"own": func(c *hadoopconf.LDAP) {
+			c.GroupFilter.Value, c.FilterArguments = "(|(owner={0})(gidNumber={1}))", []string{"userdn", "gidNumber"}
+		},
+		"": func(c *hadoopconf.LDAP) { c.UserFilter.Value = "(unknown={0})" },
+	} {
+		conf := settings(address)
+		change(&conf)
+		if err := open(conf).Check(); err != nil {
+			t.Error(err)
+		}
+		wantGroups(t, t.Context(), open(conf), strings.FieldsFunc(want, func(r rune) bool { return r == ';' })...)
+	}
+	wantGroups(t, t.Context(), open(settings(listen(t, (&server{entries: people, code: ldap.LDAPResultSizeLimitExceeded}).serve))), "One")
+}
+
+// TestFailover: the first look-up already reaches the server that answers, even behind one that hangs, and the next begins there.
+func TestFailover(t *testing.T) {
+	var asked atomic.Int32
+	d := open(settings(listen(t, func(net.Conn) { asked.Add(1) }), listen(t, hang), listen(t, (&server{entries: people}).serve)))
+	ctx, cancel := context.WithTimeout(t.Context(), 4*time.Second)
+	defer cancel()
+	wantGroups(t, ctx, d, "One")
+	wantGroups(t, t.Context(), d, "One")
+	if got := asked.Load(); got != 3 {
+		t.Errorf("the first server was asked %d times", got)
+	}
+}
+
+// TestBindUsers: after a refused user the next one binds, and a wrong password is not sent more often than Java sends it.
+func TestBindUsers(t *testing.T) {
+	s := &server{entries: people}
+	conf := settings(listen(t, s.serve), listen(t, s.serve))
+	conf.Users = slices.Insert(conf.Users, 0, hadoopconf.LDAPUser{Name: "cn=locked", Password: "wrong"})
+	d := open(conf)
+	wantGroups(t, t.Context(), d, "One")
+	wantGroups(t, t.Context(), d, "One")
+	if got := s.binds.Swap(0); got != 3 {
+		t.Errorf("%d binds for two look-ups", got)
+	}
+	conf.Users = conf.Users[:1]
+	wantError(t, t.Context(), conf, "the bind as 'cn=locked' failed", true)
+	if got := s.binds.Load(); got != 3 {
+		t.Errorf("%d binds with a wrong password", got)
+	}
+}
+
+// TestFailures: only what fails for Java's node too is a Failure.
+func TestFailures(t *testing.T) {
+	wantError(t, t.Context(), settings(listen(t, (&server{code: ldap.LDAPResultUnavailable}).serve)), "Unavailable", true)
+	silent := settings(listen(t, hang))
+	ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
+	defer cancel()
+	wantError(t, ctx, silent, "deadline exceeded", false)
+	silent.ReadTimeout = time.Millisecond
+	wantError(t, t.Context(), silent, "the bind", true)
+
+	huge := map[string][]entry{"(uid=ann)": slices.Repeat([]entry{{"dn": {strings.Repeat("x", 1<<20)}}}, 3)}
+	wantError(t, t.Context(), settings(listen(t, (&server{entries: huge}).serve)), "longer than", false)
+	conf := settings(listen(t, (&server{entries: people}).serve))
+	conf.GroupName = "name"
+	wantError(t, t.Context(), conf, "has no attribute name", true)
+	conf.FilterArguments = []string{"mail"}
+	wantError(t, t.Context(), conf, "has no attribute mail", false)
+	conf.UserFilter = hadoopconf.Setting{Key: "the.key", Value: "(uid={0}"}
+	wantError(t, t.Context(), conf, "the filter (uid={0}", false)
+	if err := open(conf).Check(); err == nil || !strings.Contains(err.Error(), "the.key") {
+		t.Errorf("the check of a bad filter: %v", err)
+	}
+}
+
+// TestTLS: a server needs a certificate of a trusted authority, for the name in its URL.
+func TestTLS(t *testing.T) {
+	certificate, err := tls.LoadX509KeyPair(stores+"chain.pem", stores+"chain.pem")
+	if err != nil {
+		t.Fatal(err)
+	}
+	address := listen(t, func(conn net.Conn) {
+		(&server{entries: people}).serve(tls.Server(conn, &tls.Config{Certificates: []tls.Certificate{certificate}}))
+	})
+	address.TLS = true
+	conf := settings(address)
+	wantError(t, t.Context(), conf, "not trusted", false)
+	conf.TLS.TrustStore = hadoopconf.KeyStore{Location: stores + "trust.jks", Type: "jks"}
+	wantGroups(t, t.Context(), open(conf), "One")
+	conf.TLS.TrustStore.Location += ".gone"
+	wantError(t, t.Context(), conf, "cannot be opened", false)
+	if open(conf).Check() == nil {
+		t.Error("the check passes without the trust store")
+	}
+}
+
+// FuzzAnswers: no answer of a server makes a look-up panic or hang.
+func FuzzAnswers(f *testing.F) {
+	id := func(n int) *ber.Packet {
+		return ber.NewInteger(ber.ClassUniversal, ber.TypePrimitive, ber.TagInteger, n, "")
+	}
+	bound := sequence(id(1), result(ldap.ApplicationBindResponse, 0)).Bytes()
+	f.Add([]byte("HTTP/1.1 400 Bad Request\r\n\r\n"), []byte{})
+	f.Add(sequence(id(1)).Bytes(), []byte{})
+	f.Add(sequence(id(1), sequence(id(0))).Bytes(), []byte{})
+	f.Add(bound, bytes.Repeat([]byte{0x30, 0x80}, 1000))
+	f.Add(bound, sequence(id(2), constructed(ber.ClassApplication, ldap.ApplicationSearchResultEntry, id(1), sequence(id(1)))).Bytes())
+	f.Add(bound, sequence(id(2), result(ldap.ApplicationSearchResultDone, 0), sequence(sequence(text(ldap.ControlTypePaging), text("x")))).Bytes())
+	f.Fuzz(func(t *testing.T, first, second []byte) {
+		conf := settings(listen(t, func(conn net.Conn) {
+			for _, answer := range [][]byte{first, second} {
+				if _, err := ber.ReadPacket(conn); err == nil {
+					_, _ = conn.Write(answer)
+				}
+			}
+		}))
+		conf.Attempts, conf.ReadTimeout = 1, 100*time.Millisecond
+		_, _ = open(conf).Groups(t.Context(), "ann")
+	})
+}

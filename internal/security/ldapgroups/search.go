@@ -1,0 +1,131 @@
+package ldapgroups
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/go-ldap/ldap/v3"
+
+	"gojn/internal/config/hadoopconf"
+)
+
+// search is the searches that find a user's groups.
+type search struct {
+	*hadoopconf.LDAP
+	find func(base, filter string, attributes []string) ([]*ldap.Entry, error)
+}
+
+// groups is Java's LdapGroupsMapping.doGetGroups.
+func (s search) groups(name string) ([]string, error) {
+	users, err := s.entries(s.UserBase, s.UserFilter.Value, name)
+	if err != nil || len(users) == 0 {
+		return nil, err
+	}
+	user := users[0]
+	if groups := s.listed(user); len(groups) > 0 && s.Levels <= 0 {
+		return groups, nil
+	}
+	filter, arguments, err := s.groupFilter(user)
+	if err != nil {
+		return nil, err
+	}
+	var groups []string
+	seen := map[string]bool{}
+	for level := 0; ; level++ {
+		found, err := s.entries(s.GroupBase, filter, arguments...)
+		if err != nil {
+			return nil, err
+		}
+		var members []string // of the next level
+		for _, group := range found {
+			name, err := attribute(group, s.GroupName)
+			if err != nil {
+				return nil, err
+			}
+			if !seen[group.DN] {
+				seen[group.DN] = true
+				groups, members = append(groups, name), append(members, group.DN)
+			}
+		}
+		if level >= s.Levels || s.isPOSIX() || len(members) == 0 {
+			return groups, nil
+		}
+		// Java leaves placeholders in the groups' filter as they are in this search.
+		filter, arguments = s.containing(members), nil
+	}
+}
+
+func (s search) entries(base, pattern string, arguments ...string) ([]*ldap.Entry, error) {
+	filter, err := format(pattern, arguments)
+	if err != nil {
+		return nil, doubt{err}
+	}
+	attributes := append([]string{s.GroupName, s.UID, s.GID, s.MemberOf}, s.FilterArguments...)
+	return s.find(base, filter, slices.DeleteFunc(attributes, func(name string) bool { return name == "" }))
+}
+
+// listed returns the groups that a user's entry lists, or none if one of them is not named by the attribute of groups' names.
+func (s search) listed(user *ldap.Entry) (groups []string) {
+	for _, text := range user.GetEqualFoldAttributeValues(s.MemberOf) {
+		dn, err := ldap.ParseDN(text)
+		if err != nil || len(dn.RDNs) == 0 || len(dn.RDNs[0].Attributes) != 1 || !strings.EqualFold(dn.RDNs[0].Attributes[0].Type, s.GroupName) {
+			return nil
+		}
+		groups = append(groups, dn.RDNs[0].Attributes[0].Value)
+	}
+	return groups
+}
+
+// groupFilter returns the filter that finds the groups which have a user as a member, and its arguments (LdapGroupsMapping.lookupGroup).
+func (s search) groupFilter(user *ldap.Entry) (filter string, arguments []string, err error) {
+	filter, attributes := s.groupPattern()
+	for _, name := range attributes {
+		argument := user.DN
+		if !strings.EqualFold(name, userDN) {
+			if argument, err = attribute(user, name); err != nil && len(s.FilterArguments) > 0 {
+				return "", nil, doubt{err} // Java's node fails in another way here, and refuses the user
+			} else if err != nil {
+				return "", nil, err
+			}
+		}
+		arguments = append(arguments, argument)
+	}
+	return filter, arguments, nil
+}
+
+// userDN stands for the name of a user's entry among the names of its attributes.
+const userDN = "userDN"
+
+// groupPattern returns the filter for a user's groups, and the attributes of the user for its placeholders.
+func (s search) groupPattern() (pattern string, attributes []string) {
+	switch {
+	case len(s.FilterArguments) > 0:
+		return s.GroupFilter.Value, s.FilterArguments
+	case s.isPOSIX():
+		return fmt.Sprintf("(&%s(|(%s={0})(%s={1})))", s.GroupFilter.Value, s.GID, s.Member), []string{s.GID, s.UID}
+	}
+	return fmt.Sprintf("(&%s(%s={0}))", s.GroupFilter.Value, s.Member), []string{userDN}
+}
+
+// containing returns the filter for the groups that have one of some entries as a member.
+func (s search) containing(members []string) string {
+	var filter strings.Builder
+	for _, dn := range members {
+		fmt.Fprintf(&filter, "(%s=%s)", s.Member, ldap.EscapeFilter(dn))
+	}
+	return fmt.Sprintf("(&%s(|%s))", s.GroupFilter.Value, &filter)
+}
+
+func (s search) isPOSIX() bool {
+	return strings.Contains(s.GroupFilter.Value, "posixGroup") && strings.Contains(s.UserFilter.Value, "posixAccount")
+}
+
+// attribute returns the first value of an attribute.
+func attribute(entry *ldap.Entry, name string) (string, error) {
+	values := entry.GetEqualFoldAttributeValues(name)
+	if len(values) == 0 {
+		return "", fmt.Errorf("the entry '%s' has no attribute %s", entry.DN, name)
+	}
+	return values[0], nil
+}
