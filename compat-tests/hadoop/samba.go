@@ -114,7 +114,8 @@ func (s *Site) SecureBySamba(ctx context.Context, r SecureRealm, d Domain) (*Sam
 	if err != nil {
 		return nil, err
 	}
-	argv := []string{path, "-s", sambaConf, "--foreground", "--no-process-group", "--model=single", "--debug-stdout", "--debuglevel=1 kerberos:3"}
+	argv := []string{path, "-s", sambaConf, "--foreground", "--no-process-group", "--model=single", "--debug-stdout", "--debuglevel=1 kerberos:3",
+		"--option=ldap server require strong auth=no"} // Hadoop binds with a password
 	if k.process, err = s.launcher.start("samba", s.Dir, argv, func(cmd *exec.Cmd) { cmd.Env = append(os.Environ(), k.env...) }); err != nil {
 		return nil, err
 	}
@@ -158,8 +159,7 @@ func (k *KDC) provision(ctx context.Context) error {
 	args := []string{"domain", "provision", "-s", sambaConf, "--targetdir=" + sambaHome, "--server-role=dc", "--realm=" + Realm, "--domain=EXAMPLE",
 		"--host-name=dc", "--host-ip=" + sambaIP, "--adminpass=" + sambaPassword}
 	for _, option := range []string{
-		"server services=kdc dns ldap", "ldap server require strong auth=no",
-		"interfaces=" + sambaIP + "/8", "bind interfaces only=yes", "dns forwarder=",
+		"server services=kdc dns ldap", "interfaces=" + sambaIP + "/8", "bind interfaces only=yes", "dns forwarder=",
 		"pid directory=" + sambaHome, "ncalrpc dir=" + sambaHome + "/ncalrpc", "winbindd socket directory=" + sambaHome + "/winbindd",
 		// Not each file system has the extended attributes that the share sysvol wants.
 		"vfs objects=dfs_samba4 acl_xattr xattr_tdb", "xattr_tdb:file=" + sambaHome + "/xattr.tdb", "posix:eadb=" + sambaHome + "/eadb.tdb",
