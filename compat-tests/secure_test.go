@@ -46,7 +46,8 @@ func securedClusters() []secured {
 	return append(all,
 		secured{hadoop.Hadoop2102, "privacy", "simple", ours},
 		secured{hadoop.Hadoop314, "authentication", "simple", mixed},
-		secured{hadoop.Hadoop336, "integrity", "kerberos", mixed})
+		secured{hadoop.Hadoop336, "integrity", "kerberos", mixed},
+		secured{hadoop.Hadoop343, "privacy", "kerberos", mixed})
 }
 
 // TestSecure_Quorum: a pair of NameNodes with Kerberos fails over without losing an acknowledged edit. CI runs one protection and quorum,

@@ -50,14 +50,15 @@ var (
 	Hadoop324  = Release{Version: "3.2.4", Layout: -65, artifacts: withClient, jvm: openJDK}
 	Hadoop336  = Release{Version: "3.3.6", Layout: -66, artifacts: withClient, jvm: openLang}
 	Hadoop342  = Release{Version: "3.4.2", Layout: -67, artifacts: withClient, jvm: openLang}
+	Hadoop343  = Release{Version: "3.4.3", Layout: -67, artifacts: withClient, jvm: openLang}
 	Hadoop350  = Release{Version: "3.5.0", Layout: -67, artifacts: withClient, jvm: openLang}
 )
 
-// Releases returns those that most scenarios run on, oldest first: the oldest and the two newest.
+// Releases returns those that most scenarios run on, oldest first: the oldest, and one of each of the two newest lines.
 func Releases() []Release { return []Release{Hadoop277, Hadoop342, Hadoop350} }
 
 // Between returns the releases between those that people run, oldest first.
-func Between() []Release { return []Release{Hadoop2102, Hadoop314, Hadoop336} }
+func Between() []Release { return []Release{Hadoop2102, Hadoop314, Hadoop336, Hadoop343} }
 
 // AllReleases returns those of [Releases] and of [Between].
 func AllReleases() []Release { return append(Releases(), Between()...) }
