@@ -136,6 +136,7 @@ var releaseTable = func() map[string]in {
 
 		"TestSwap_InPlace":          {only27, withBetween},
 		"TestSwap_KilledUnderLoad":  {nil, every},
+		"TestSwap_OtherDirectory":   {nil, only27},
 		"TestSwap_Locked":           {nil, every},
 		"TestReserve_JavaIgnoresIt": {nil, every},
 		"TestDamage_BesideJava":     {only34, every},

@@ -50,6 +50,7 @@ var withoutRow = map[string][2]string{
 	"TestCareful_ShorterCopyInGap": {"–", "yes"},
 	"TestPlantedFaults":            {"–", "yes"},
 	"TestSecure_Manual":            {"3.4.2", "3.4.2"},
+	"TestReleases_OwnJars":         {"–", "2.7 to 3.5"},
 }
 
 // TestRulesDocument: docs/internals/rules.md lists the rule of every compatibility and crash test.

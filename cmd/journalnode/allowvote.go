@@ -72,6 +72,9 @@ func grantVote(c *cli.Context) (string, error) {
 	if err != nil {
 		return "", err
 	}
+	if err := checkEditsDirs(c.App.ErrWriter, settings, jid); err != nil {
+		return "", err
+	}
 	root, err := allowvote.Root(settings, jid)
 	if err != nil {
 		return "", err

@@ -13,6 +13,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"gojn/internal/admin/fsck"
+	"gojn/internal/config/hadoopconf"
 	"gojn/internal/core/storage"
 )
 
@@ -93,6 +94,9 @@ func checkDirectory(t *tool) ([]fsck.Report, error) {
 	if len(roots) > 1 && (t.Bool("accept-loss") || t.Bool("went-back") || t.IsSet("from")) {
 		return nil, fmt.Errorf("%s has %d journals: name one with --journal", t.words[0], len(roots))
 	}
+	if err := checkConfigured(t, roots); err != nil {
+		return nil, err
+	}
 	cluster, err := t.cluster()
 	if err != nil { // a directory can be checked, and much be repaired, without the other nodes
 		if cluster = nil; t.Bool("repair") {
@@ -120,6 +124,33 @@ func checkDirectory(t *tool) ([]fsck.Report, error) {
 		}
 	}
 	return reports, nil
+}
+
+// checkConfigured is checkEditsDirs for those of the journals at roots that the node would use. Any other directory, such as that of
+// another release, is the operator's choice.
+func checkConfigured(t *tool, roots []string) error {
+	var s *hadoopconf.JournalNode
+	conf, err := hadoopconf.Load(t.conf)
+	if err == nil {
+		s, err = hadoopconf.ReadClient(conf)
+	}
+	if err != nil || len(s.OtherDirs) == 0 {
+		return nil //nolint:nilerr // a directory can be checked without the site files
+	}
+	var ids []string
+	for _, root := range roots {
+		root, err := filepath.Abs(root)
+		if err != nil {
+			return err
+		}
+		if slices.Contains(s.UsedDirs(), filepath.Dir(root)) {
+			ids = append(ids, filepath.Base(root))
+		}
+	}
+	if len(ids) == 0 {
+		return nil
+	}
+	return checkEditsDirs(t.App.ErrWriter, s, ids...)
 }
 
 // repairSource opens a value of --from for the journal at root.

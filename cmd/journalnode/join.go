@@ -38,7 +38,7 @@ func joinQuorum(t *tool) error {
 	if t.Bool("roll") && t.Bool("no-wait") {
 		return errors.New("give either --roll or --no-wait")
 	}
-	cluster, err := t.cluster()
+	cluster, err := t.localCluster()
 	if err != nil {
 		return err
 	}

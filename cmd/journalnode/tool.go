@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"log/slog"
 	"os"
 	"os/signal"
@@ -19,6 +20,9 @@ import (
 
 	"gojn/internal/admin"
 	"gojn/internal/base/javaerr"
+	"gojn/internal/config/hadoopconf"
+	"gojn/internal/daemon"
+	"gojn/storage/vfs"
 )
 
 // The exit codes of the commands for operators, besides 0.
@@ -131,6 +135,29 @@ func (t *tool) cluster() (*admin.Cluster, error) {
 		o.URLs = append(o.URLs, base)
 	}
 	return admin.Open(t.ctx, o)
+}
+
+// localCluster is cluster for a command that changes this machine's journals in the configured directories.
+func (t *tool) localCluster() (*admin.Cluster, error) {
+	c, err := t.cluster()
+	if err != nil {
+		return nil, err
+	}
+	var ids []string
+	for _, j := range c.Journals {
+		ids = append(ids, j.ID)
+	}
+	return c, checkEditsDirs(t.App.ErrWriter, c.Settings, ids...)
+}
+
+// checkEditsDirs returns an error if one of these journals is not where the settings say, but where another release keeps it. It
+// prints the warnings that a start would log.
+func checkEditsDirs(stderr io.Writer, s *hadoopconf.JournalNode, ids ...string) error {
+	warnings, err := daemon.CheckEditsDirs(s, vfs.OS(), ids...)
+	for _, w := range warnings {
+		fmt.Fprintln(stderr, "warning:", printable(w))
+	}
+	return err
 }
 
 // report prints the result: as JSON with --json, else by forPeople.

@@ -35,7 +35,7 @@ is done, 1 if the command refuses, and 2 after an error.`,
 }
 
 func undoFormat(t *tool) error {
-	cluster, err := t.cluster()
+	cluster, err := t.localCluster()
 	if err != nil {
 		return err
 	}

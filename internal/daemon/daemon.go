@@ -80,6 +80,14 @@ func (o Options) start(s *hadoopconf.JournalNode, conf *hadoopconf.Configuration
 	}
 	logDescriptors(s, log)
 	fsys = WarnWithoutDirSync(fsys, log)
+	doubts, err := CheckEditsDirs(s, fsys) // before a directory is made
+	if err != nil {
+		return nil, err
+	}
+	for _, w := range doubts {
+		log.Warn(w)
+	}
+	o.configWarnings = slices.Concat(o.configWarnings, doubts)
 	if err := o.checkStartDir(s, fsys, log); err != nil {
 		return nil, err
 	}

@@ -32,13 +32,10 @@ func (o Options) checkStartDir(s *hadoopconf.JournalNode, fsys vfs.FS, log *slog
 
 // startDirKey is the key that StartDir comes from.
 func startDirKey(s *hadoopconf.JournalNode) string {
-	const key = "dfs.journalnode.edits.dir"
-	for _, ns := range s.Nameservices {
-		if _, ok := s.EditsDirByNameservice[ns]; ok {
-			return key + "." + ns
-		}
+	if len(s.Nameservices) == 1 {
+		return s.DirKey(s.Nameservices[0])
 	}
-	return key
+	return s.DirKey("")
 }
 
 // checkOtherDir returns what checks the directories that checkStartDir has left out, if they exist.

@@ -51,6 +51,8 @@ type Configuration struct {
 	env      func(string) (string, bool)
 	system   map[string]string
 	options  Options // that it was loaded with, for Resource
+	// coreEditsDir is dfs.journalnode.edits.dir if only core-site.xml sets it, and not as final.
+	coreEditsDir *Property
 }
 
 // Warnings returns those of Load. They may contain secrets, which ReadJournalNode removes.

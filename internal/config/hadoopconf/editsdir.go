@@ -62,6 +62,19 @@ func (j *JournalNode) EditsDirUnused() bool {
 	return len(j.Nameservices) > 0
 }
 
+// UsedDirs returns the directories that have this node's journals, cleaned and sorted.
+func (j *JournalNode) UsedDirs() []string {
+	var dirs []string
+	for _, dir := range j.EditsDirByNameservice {
+		dirs = append(dirs, filepath.Clean(dir))
+	}
+	if !j.EditsDirUnused() {
+		dirs = append(dirs, filepath.Clean(j.EditsDir))
+	}
+	slices.Sort(dirs)
+	return slices.Compact(dirs)
+}
+
 // DirFor returns the directory of a nameservice's journals, which may be relative: see CheckJournalDir. A request may name no
 // nameservice (JournalNode.getLogDir).
 func (j *JournalNode) DirFor(nameservice string) string {
@@ -69,6 +82,14 @@ func (j *JournalNode) DirFor(nameservice string) string {
 		return dir
 	}
 	return j.EditsDir
+}
+
+// DirKey returns the key that DirFor comes from.
+func (j *JournalNode) DirKey(nameservice string) string {
+	if _, ok := j.EditsDirByNameservice[nameservice]; ok {
+		return editsDirOf.with(nameservice).Name
+	}
+	return editsDir.Name
 }
 
 // CheckJournalDir refuses a directory that is not absolute, in the words of JournalNode.validateAndCreateJournalDir.

@@ -17,6 +17,8 @@ type JournalNode struct {
 	// checked.
 	EditsDir              string
 	EditsDirByNameservice map[string]string
+	// OtherDirs are where Java's node may have kept the journals instead. daemon.CheckEditsDirs looks there.
+	OtherDirs []OtherDir
 	// Nameservices is dfs.internal.nameservices if that names any, else dfs.nameservices.
 	Nameservices []string
 	// EditsDirPerm is the mode of a journal's current directory when it is formatted. It may hold fs.ModeSticky. If EditsDirPermSet
@@ -113,6 +115,7 @@ func (r *reader) journalNode() *JournalNode {
 		Monitoring:             r.monitoring(),
 	}
 	j.SharedEdits = r.sharedEdits(j.Nameservices)
+	j.OtherDirs = r.otherDirs(j)
 	j.Authorization = r.authorization()
 	if mode := editsDirPerm.read(r); mode != nil {
 		j.EditsDirPerm, j.EditsDirPermSet = *mode, true

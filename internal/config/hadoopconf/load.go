@@ -43,7 +43,8 @@ type Options struct {
 	// ReadFile reads a whole file; nil: from disk, up to 16 MiB. Its errors satisfy fs.ErrNotExist for a missing file.
 	ReadFile func(name string) ([]byte, error)
 
-	policy string // a file of ConfDir that is read after Files
+	policy  string        // a file of ConfDir that is read after Files
+	version hadoopVersion // that gojn.compat.release names
 }
 
 // Load reads all files, in the order of Hadoop's Configuration and HdfsConfiguration. The error is a *sitexml.Error or a *KeyError.
@@ -65,11 +66,10 @@ func Load(o Options) (*Configuration, error) {
 		return c, nil
 	}
 	r := &reader{Configuration: c}
-	release := compatRelease.read(r)
-	if len(r.errs) > 0 || release == o.Release {
+	if o.version = compatRelease.read(r); len(r.errs) > 0 {
 		return c, errors.Join(r.errs...)
 	}
-	return o.load(release) // it decides which defaults there are
+	return o.load(o.version.release()) // it decides which defaults there are
 }
 
 func (o Options) load(release compat.Release) (*Configuration, error) {
@@ -79,6 +79,8 @@ func (o Options) load(release compat.Release) (*Configuration, error) {
 	if _, err := c.addSiteFile("core-site.xml"); err != nil {
 		return nil, err
 	}
+	inCore, set := c.props[editsDir.Name]
+	replaceable := set && !c.finals[editsDir.Name]
 	c.addDefaults(HDFSDefault, overridden)
 	found, err := c.addSiteFile("hdfs-site.xml")
 	if err != nil {
@@ -109,6 +111,10 @@ func (o Options) load(release compat.Release) (*Configuration, error) {
 	for _, kv := range o.Defines {
 		c.define(kv)
 	}
+	if p := c.props[editsDir.Name]; replaceable && (p.IsDefault() || p.Source() == inCore.Source()) {
+		c.coreEditsDir = &inCore
+	}
+	c.addVersionDefaults()
 	for key := range c.finals {
 		if p, set := c.props[key]; set {
 			p.Final = true

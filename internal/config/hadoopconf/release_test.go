@@ -63,6 +63,26 @@ func TestCompat_KeyInCoreSite(t *testing.T) {
 	}
 }
 
+// TestCompat_VersionDefaults: a default that changed between the releases of a line follows the version. A vendor's build, which has
+// later patches, is taken for the last of its line.
+func TestCompat_VersionDefaults(t *testing.T) {
+	const mechanism, bandwidth = "hadoop.security.auth_to_local.mechanism", "dfs.image.transfer.bandwidthPerSec"
+	for key, wants := range map[string]map[string]string{
+		mechanism: {"2.7.5": "hadoop", "2.7.3.2.6.5.0-292": "", "2.7": "", "2.x": "", "2.9.2": "", "2.10": "hadoop", "3.0.3": "mit",
+			"3.1.1": "mit", "3.1.1.3.1.5.0-152": "hadoop", "3.0.0-cdh6.3.2": "hadoop", "3.1.2": "hadoop", "3": "hadoop"},
+		bandwidth: {"2.10.2": "0", "3.0": "0", "3.1.1.3.1.5.0-152": "0", "3.3.0": "0", "3.3.1": "52428800", "3.3": "52428800", "3.x": "52428800"},
+	} {
+		for version, want := range wants {
+			if got, _, _ := mustLoad(t, hadoopconf.Options{Defines: defines("gojn.compat.release", version)}).Get(key); got != want {
+				t.Errorf("%s with %s: %q, want %q", key, version, got, want)
+			}
+		}
+	}
+	if j := read(t, r34, "gojn.compat.release", "3.2.4", bandwidth, "7"); j.ImageTransferBandwidth != 7 {
+		t.Errorf("the operator's value has become %d", j.ImageTransferBandwidth)
+	}
+}
+
 // TestKey_CompatRelease: gojn.compat.release is a version as people write it; with another value the node does not start.
 func TestKey_CompatRelease(t *testing.T) {
 	for value, want := range map[string]compat.Release{" 2.7 ": r27, "3.4": r34, "3.5": r34, "2.10.2": r27, "2.6.0-cdh5.16.2": r27,

@@ -1,0 +1,166 @@
+package daemon
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"gojn/internal/base/logging"
+	"gojn/internal/config/hadoopconf"
+	"gojn/internal/testing/nodetest"
+	"gojn/storage/vfs"
+)
+
+const editsDirKey = "dfs.journalnode.edits.dir"
+
+// withDirInCore returns the settings of a site whose core-site.xml has the edits directory /core, and hdfs-site.xml more keys.
+func withDirInCore(t *testing.T, more ...string) (*hadoopconf.JournalNode, *hadoopconf.Configuration) {
+	t.Helper()
+	keys := nodetest.With(nodetest.Loopback("/"), more...)
+	delete(keys, editsDirKey)
+	dir := nodetest.ConfDir(t, keys)
+	nodetest.WriteFile(t, filepath.Join(dir, "core-site.xml"), nodetest.SiteXML(map[string]string{editsDirKey: "/core"}))
+	conf, err := hadoopconf.Load(hadoopconf.Options{ConfDir: dir})
+	nodetest.Must(t, err)
+	s, _, err := hadoopconf.ReadJournalNode(conf)
+	nodetest.Must(t, err)
+	return s, conf
+}
+
+// withFiles returns a file system with these empty files. "~" stands for the default edits directory.
+func withFiles(t *testing.T, names string) vfs.FS {
+	t.Helper()
+	mem := vfs.NewMem()
+	for name := range strings.FieldsSeq(strings.ReplaceAll(names, "~", hadoopconf.DefaultEditsDir())) {
+		nodetest.Must(t, mem.MkdirAll(filepath.Dir(name), 0o755))
+		f, err := mem.OpenFile(name, os.O_CREATE|os.O_RDWR, 0o644)
+		nodetest.Must(t, err)
+		nodetest.Must(t, f.Close())
+	}
+	return mem
+}
+
+func formattedIn(root string) string {
+	return fmt.Sprintf(" %[1]s/current/VERSION %[1]s/current/last-promised-epoch ", root)
+}
+
+func editsIn(root string) string {
+	return formattedIn(root) + root + "/current/edits_inprogress_0000000000000000001 "
+}
+
+// verdictOf is what CheckEditsDirs has returned, as a word and the texts.
+func verdictOf(warnings []string, err error) string {
+	if err != nil {
+		return "refused: " + err.Error()
+	}
+	if len(warnings) > 0 {
+		return "warned: " + strings.Join(warnings, "\n")
+	}
+	return "fine"
+}
+
+// TestCheckEditsDirs: a node without edits refuses to start if only another release's directory has a journal, or may have one. A node
+// with edits starts, with a warning.
+func TestCheckEditsDirs(t *testing.T) {
+	const shared, release = "dfs.namenode.shared.edits.dir", "gojn.compat.release"
+	named := []string{shared, "qjournal://127.0.0.1:1/ns1"}
+	two := []string{"dfs.nameservices", "ns1,ns2", shared + ".ns1", "qjournal://127.0.0.1:1/ns1", shared + ".ns2", "qjournal://127.0.0.1:1/ns2"}
+	ownDir := append([]string{editsDirKey + ".ns1", "/one"}, two...)
+	for _, c := range []struct {
+		name, files, broken string
+		keys, ids           []string
+		want                string
+	}{
+		{name: "a fresh site", want: "fine"},
+		{name: "only its own", files: editsIn("~/ns1"), want: "fine"},
+		{name: "only the other", files: editsIn("/core/ns1"), want: "refused: journal ns1 is in /core, which Java's node of Hadoop 2.7 or 2.8 " +
+			"uses with these site files, and was not found in /tmp/hadoop/dfs/journalnode, which gojn uses: set gojn.compat.release"},
+		{name: "the other is only formatted", files: formattedIn("/core/ns1"), want: "refused"},
+		{name: "the other is being upgraded", files: "/core/ns1/previous.tmp/VERSION", want: "refused"},
+		{name: "the other is a NameNode's", files: "/core/nn/current/VERSION /core/nn/current/seen_txid /core/nn/current/fsimage_0 /core/a", want: "fine"},
+		{name: "an empty directory was left", files: editsIn("/core/ns1") + "~/ns1/in_use.lock", want: "refused"},
+		{name: "an empty journal was left", files: editsIn("/core/ns1") + formattedIn("~/ns1"), want: "refused: journal ns1 has edits in /core"},
+		{name: "a stranger's journal was left", files: editsIn("/core/ns1") + editsIn("~/trial"), keys: named, want: "refused"},
+		{name: "a stranger's journal in the other", files: editsIn("/core/trial") + editsIn("~/ns1"), keys: named, want: "warned"},
+		{name: "both", files: editsIn("/core/ns1") + editsIn("~/ns1"), want: "warned: journal ns1 is in /tmp/hadoop/dfs/journalnode, which gojn uses, and also in /core"},
+		{name: "both, for a command", files: editsIn("/core/ns1") + editsIn("~/ns1"), ids: []string{"ns1"}, want: "warned"},
+		{name: "one of two is missing", files: editsIn("/core/ns2") + editsIn("~/ns1"), keys: two, want: "warned: journal ns2"},
+		{name: "a command for the missing one", files: editsIn("/core/ns2") + editsIn("~/ns1"), keys: two, ids: []string{"ns2"}, want: "refused"},
+		{name: "a command for the other one", files: editsIn("/core/ns2") + editsIn("~/ns1"), keys: two, ids: []string{"ns1"}, want: "fine"},
+		{name: "3.4 decides", files: editsIn("/core/ns1"), keys: []string{release, "3.4"}, want: "fine"},
+		{name: "2.7 decides", files: editsIn("~/ns1"), keys: []string{release, "2.7"}, want: "fine"},
+		{name: "2.10 with gojn's directory", files: editsIn("/core/ns1"), keys: []string{release, "2.10.2"}, want: "fine"},
+		{name: "2.10 with Java's directory", files: editsIn("~/ns1"), keys: []string{release, "2.10.2"}, want: "refused"},
+		{name: "a nameservice's own is in use", files: editsIn("/one/ns1") + editsIn("~/ns2"), keys: ownDir, want: "fine"},
+		{name: "a nameservice's own was ignored", files: editsIn("~/ns1"), keys: ownDir, want: "refused"},
+		{name: "the other cannot be read", broken: "/core", want: "refused: the journals may be in /core"},
+		{name: "its journal cannot be read", files: editsIn("/core/ns1"), broken: "/core/ns1", want: "refused: the journals may be in /core"},
+		{name: "lost+found cannot be read", files: "/core/lost+found/1", broken: "/core/lost+found", want: "fine"},
+		{name: "it cannot be read beside edits", files: editsIn("~/ns1"), broken: "/core", want: "warned: the journals may be in /core"},
+		{name: "its own cannot be read", files: editsIn("~/ns1"), broken: "/one", keys: ownDir, want: "warned"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			s, _ := withDirInCore(t, c.keys...)
+			fsys := vfs.Inject(withFiles(t, c.files), func(op vfs.Op) error {
+				if c.broken != "" && strings.HasPrefix(op.Path, c.broken) {
+					return syscall.EACCES
+				}
+				return nil
+			})
+			if got := verdictOf(CheckEditsDirs(s, fsys, c.ids...)); !strings.HasPrefix(got, c.want) {
+				t.Errorf("got %s\nwant %s", got, c.want)
+			}
+		})
+	}
+}
+
+// TestCheckEditsDirs_DiskHangs: a disk that hangs delays only briefly a node that has its edits, and keeps one without edits from starting.
+func TestCheckEditsDirs_DiskHangs(t *testing.T) {
+	s, _ := withDirInCore(t)
+	for _, c := range []struct {
+		files, hangs, want string
+		takes              time.Duration
+	}{
+		{editsIn("~/ns1"), "/core", "warned", listTimeout},
+		{"", "/core", "refused", openTimeout},
+		{"", "/tmp", "fine", 0},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			fsys := vfs.Inject(withFiles(t, c.files), func(op vfs.Op) error {
+				if strings.HasPrefix(op.Path, c.hangs) {
+					<-t.Context().Done()
+				}
+				return nil
+			})
+			began := time.Now()
+			if got := verdictOf(CheckEditsDirs(s, fsys)); !strings.HasPrefix(got, c.want) || time.Since(began) != c.takes {
+				t.Errorf("%+v: %s after %v", c, got, time.Since(began))
+			}
+		})
+	}
+}
+
+// TestStart_WrongDirectory: a start that is refused makes no directory, and one with two copies logs the warning.
+func TestStart_WrongDirectory(t *testing.T) {
+	s, conf := withDirInCore(t)
+	fsys, log := withFiles(t, editsIn("/core/ns1")), nodetest.NewLog()
+	if _, err := testOptions.start(s, conf, fsys, logging.NewLogger(log)); err == nil {
+		t.Fatal("the node has started")
+	}
+	if _, err := fsys.Stat(s.EditsDir); !errors.Is(err, fs.ErrNotExist) {
+		t.Errorf("%s was made: %v", s.EditsDir, err)
+	}
+	d, err := testOptions.start(s, conf, withFiles(t, editsIn("/core/ns1")+editsIn("~/ns1")), logging.NewLogger(log))
+	nodetest.Must(t, err)
+	d.stop(logging.NewLogger(log), nil)
+	if len(log.Matching("level=WARN", "and also in /core")) != 1 {
+		t.Errorf("log:\n%s", log.Text())
+	}
+}
