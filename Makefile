@@ -267,7 +267,7 @@ long-backup: ## backups and restores
 long-other: ## calls, pages and metrics beside a Java node's; the JDK's Kerberos; directories of earlier versions
 long-life: ## one cluster for an hour under load and faults, from Java's nodes to gojn and back: nothing is lost, nothing leaks
 $(LONG_HADOOP): hadoop-tools
-	$(if $(filter long-secure,$@),./scripts/setup-samba.sh)
+	$(if $(filter long-secure,$@),./scripts/setup-server.sh samba)
 	$(if $(filter long-claims,$@),go test ./crash-tests -v -run '^(TestJavaSyncsLoseWhatWasPromised|TestPowerCutAtEachOperation)$$')
 	@./scripts/long-compat.sh $(@:long-%=%) '$(TESTS)' -timeout $$((90 * $(ROUNDS)))m -parallel $(SIDE_BY_SIDE) -count $(ROUNDS)
 
