@@ -167,12 +167,12 @@ func TestHTTPS_BadStores(t *testing.T) {
 		want           []string
 	}{
 		"no file":          {[]string{"ssl.server.keystore.location", "/not/there.jks"}, nil, []string{"ssl.server.keystore.location = '/not/there.jks'", "no such file"}},
-		"no key store":     {[]string{"ssl.server.keystore.location", bad}, nil, []string{bad, "not a JKS or PKCS12"}},
+		"no key store":     {[]string{"ssl.server.keystore.location", bad}, nil, []string{bad, "not a JKS, JCEKS or PKCS12"}},
 		"a directory":      {[]string{"ssl.server.keystore.location", filepath.Dir(bad)}, nil, []string{"cannot be read"}},
 		"wrong password":   {[]string{"ssl.server.keystore.password", "nonono"}, nil, []string{"wrong password", "ssl.server.keystore.password"}},
 		"wrong keypass":    {[]string{"ssl.server.keystore.keypassword", "nonono"}, nil, []string{"the key 'jn' cannot be read", "ssl.server.keystore.keypassword"}},
 		"no key in it":     {[]string{"ssl.server.keystore.location", nodetest.StorePath(t, "trust.jks")}, nil, []string{"no private key"}},
-		"a type":           {[]string{"ssl.server.keystore.type", "bcfks"}, nil, []string{"type 'bcfks' are not read", "ssl.server.keystore.type"}},
+		"a type":           {[]string{"ssl.server.keystore.type", "bcfks"}, nil, []string{"type 'bcfks' are not read", "keytool -importkeystore -srckeystore"}},
 		"trust store":      {[]string{"ssl.server.truststore.location", "/not/t.jks"}, nil, []string{"ssl.server.truststore.location = '/not/t.jks'", "no such file"}},
 		"trust store type": {[]string{"ssl.server.truststore.location", bad, "ssl.server.truststore.type", "dks"}, nil, []string{"type 'dks' are not read"}},
 		"the client's":     {nil, []string{"ssl.client.truststore.password", "nonono"}, []string{"ssl.client.truststore.location", "ssl-client.xml", "wrong password"}},

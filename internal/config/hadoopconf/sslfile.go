@@ -29,9 +29,10 @@ var (
 
 	storeLocation = typedKey[string]{Key{Name: "ssl.<store>.location"}, value.Text}
 	storeType     = newKey(sslFiles, Key{Name: "ssl.<store>.type", Default: "jks",
-		Doc: "For each of these four: `jks` or `pkcs12`, where the file decides which of the two it is; or `pem`, which Java does not have."}, value.Text)
+		Doc: "For each of these four: `jks`, `jceks` or `pkcs12`, where the file decides which of them it is; or `pem`, which Java does not have. " +
+			"Others, such as `bcfks`, are refused."}, value.Text)
 	storePassword = newKey(sslFiles, Key{Name: "ssl.<store>.password",
-		Doc: "Its password. A key store of type jks needs one; other stores only if they were made with one."}, value.Verbatim)
+		Doc: "Its password. A key store of type jks or jceks needs one; other stores only if they were made with one."}, value.Verbatim)
 	storeKeyPassword = newKey(sslFiles, Key{Name: "ssl.<store>.keypassword", Doc: "The password of the key, if it has another one."}, value.Verbatim)
 	storeKeyLocation = newKey(sslFiles, Key{Name: "ssl.<store>.keylocation",
 		Doc: "The file with the private key of a PEM file, not encrypted. Without it the key is in the same file. Java does not have this key."}, value.Text)
@@ -81,6 +82,9 @@ func (s KeyStore) PEM() bool { return strings.EqualFold(s.Type, "pem") }
 
 // Error returns what is wrong with a store as a *KeyError that names key, value and file.
 func (s KeyStore) Error(err error) error {
+	if other, ok := errors.AsType[*keystore.TypeError](err); ok {
+		return &KeyError{Key: s.Key, Value: s.Location, Source: s.Source, Reason: err.Error(), Remedy: other.Remedy(s.Location), Refused: true, Err: err}
+	}
 	prefix := strings.TrimSuffix(s.Key, "location")
 	keys := prefix + "type"
 	switch hasKey := strings.HasSuffix(prefix, "keystore."); {
@@ -138,7 +142,7 @@ func (f *sslFile) store(store string) KeyStore {
 	return s
 }
 
-// checkKeyStore refuses a key store without a location, or one of JKS without a password: Java does not open one.
+// checkKeyStore refuses a key store without a location, or one of JKS or JCEKS without a password: Java does not open one.
 func (f *sslFile) checkKeyStore(s KeyStore, why string) {
 	missing, remedy := s.Key, why
 	if s.Location != "" {

@@ -1,6 +1,7 @@
 package keystore
 
 import (
+	"bytes"
 	"crypto/sha1"
 	"encoding/binary"
 	"errors"
@@ -14,53 +15,80 @@ const digestSalt = "Mighty Aphrodite"
 // digest returns the last bytes of a JKS or JCEKS file, whose other bytes are body.
 func digest(password string, body []byte) []byte {
 	h := sha1.New()
-	for _, unit := range utf16.Encode([]rune(password)) {
-		h.Write([]byte{byte(unit >> 8), byte(unit)})
-	}
+	h.Write(javaChars(password))
 	h.Write([]byte(digestSalt))
 	h.Write(body)
 	return h.Sum(nil)
 }
 
-// checkJKS checks the lengths in a JKS file: the library allocates memory for any length that it reads.
-func checkJKS(data []byte) error { return walkEntries(data, nil) }
+// javaChars returns a password in UTF-16, the high byte first.
+func javaChars(password string) (chars []byte) {
+	for _, unit := range utf16.Encode([]rune(password)) {
+		chars = binary.BigEndian.AppendUint16(chars, unit)
+	}
+	return chars
+}
 
-// walkEntries reads the entries of a JKS or JCEKS file. secret reads each secret key, which only JCEKS has: the file does not
-// contain its length.
-func walkEntries(data []byte, secret func(alias string, f *frame) error) error {
+// entry is a private key with its certificates, a trusted certificate, or a secret key, which only JCEKS has.
+type entry struct {
+	alias        string
+	key          []byte   // encrypted; nil if it is no private key
+	certificates [][]byte // in DER
+	secret       *javaObject
+}
+
+// The kinds of entries.
+const (
+	privateKeyEntry = 1
+	trustedEntry    = 2
+	secretKeyEntry  = 3
+)
+
+// checkDigest checks the password of a JKS or JCEKS file that has at least a digest.
+func checkDigest(data []byte, password string) error {
+	if body := data[:len(data)-sha1.Size]; !bytes.Equal(digest(password, body), data[len(body):]) {
+		return fmt.Errorf("%w, or the store is damaged", ErrPassword)
+	}
+	return nil
+}
+
+// readEntries returns the entries of a JKS or JCEKS file. They point into it.
+func readEntries(data []byte) ([]entry, error) {
 	if len(data) < 12+sha1.Size {
-		return errors.New("damaged key store: too short")
+		return nil, errors.New("damaged key store: too short")
 	}
-	f := &frame{rest: data[4 : len(data)-sha1.Size]}
-	version, entries := f.uint32(), f.uint32()
+	f := &frame{rest: data[:len(data)-sha1.Size]}
+	magic, version, count := f.uint32(), f.uint32(), f.uint32()
 	if version != 1 && version != 2 {
-		return fmt.Errorf("a Java key store of version %d, which is not known", version)
+		return nil, fmt.Errorf("a Java key store of version %d, which is not known", version)
 	}
-	for ; entries > 0 && !f.short; entries-- {
-		tag := f.uint32()
-		alias := f.text()
+	var entries []entry
+	for ; count > 0 && !f.short; count-- {
+		tag, e := f.uint32(), entry{alias: f.text()}
 		f.skip(8) // its time
 		switch {
 		case f.short:
-		case tag == 1: // a private key
-			f.skip(f.uint32())
+		case tag == privateKeyEntry:
+			e.key = f.take(f.uint32())
 			for n := f.uint32(); n > 0 && !f.short; n-- {
-				f.certificate(version)
+				e.certificates = append(e.certificates, f.certificate(version))
 			}
-		case tag == 2: // a trusted certificate
-			f.certificate(version)
-		case tag == 3 && secret != nil:
-			if err := secret(alias, f); err != nil {
-				return err
+		case tag == trustedEntry:
+			e.certificates = [][]byte{f.certificate(version)}
+		case tag == secretKeyEntry && magic == jceksMagic:
+			var err error
+			if e.secret, err = readJavaObject(f); err != nil {
+				return nil, err
 			}
 		default:
-			return fmt.Errorf("damaged key store: an entry of kind %d", tag)
+			return nil, fmt.Errorf("damaged key store: an entry of kind %d", tag)
 		}
+		entries = append(entries, e)
 	}
 	if f.short || len(f.rest) > 0 {
-		return errors.New("damaged key store: its lengths do not add up")
+		return nil, errors.New("damaged key store: its lengths do not add up")
 	}
-	return nil
+	return entries, nil
 }
 
 // frame is the rest of a file. short is set when something extends beyond its end.
@@ -105,9 +133,9 @@ func (f *frame) uint32() uint32 {
 
 func (f *frame) text() string { return string(f.take(uint32(f.uint16()))) }
 
-func (f *frame) certificate(version uint32) {
+func (f *frame) certificate(version uint32) []byte {
 	if version == 2 {
 		f.text()
 	}
-	f.skip(f.uint32())
+	return f.take(f.uint32())
 }

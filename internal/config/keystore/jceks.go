@@ -10,6 +10,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 )
 
@@ -26,30 +27,19 @@ func Secret(data []byte, password, alias string) (secret string, found bool, err
 	if len(data) < 4+sha1.Size || binary.BigEndian.Uint32(data) != jceksMagic {
 		return "", false, wrongType(data, "a JCEKS key store")
 	}
-	if body := data[:len(data)-sha1.Size]; !bytes.Equal(digest(password, body), data[len(body):]) {
-		return "", false, fmt.Errorf("%w, or the store is damaged", ErrPassword)
-	}
-	sealed, err := sealedSecret(data, alias)
-	if err != nil || sealed == nil {
+	if err := checkDigest(data, password); err != nil {
 		return "", false, err
 	}
-	key, err := unseal(sealed, password)
+	entries, err := readEntries(data)
+	i := slices.IndexFunc(entries, func(e entry) bool { return e.secret != nil && strings.EqualFold(e.alias, alias) })
+	if i < 0 {
+		return "", false, err
+	}
+	key, err := unseal(entries[i].secret, password)
 	if err != nil {
 		return "", false, fmt.Errorf("the secret '%s' cannot be read: %w", alias, err)
 	}
 	return string(key), true, nil
-}
-
-// sealedSecret returns the entry of an alias, nil if there is none.
-func sealedSecret(data []byte, alias string) (sealed *javaObject, err error) {
-	err = walkEntries(data, func(name string, f *frame) error {
-		o, err := readJavaObject(f)
-		if strings.EqualFold(name, alias) {
-			sealed = o
-		}
-		return err
-	})
-	return sealed, err
 }
 
 const sealedBy = "PBEWithMD5AndTripleDES"
@@ -59,18 +49,10 @@ func unseal(sealed *javaObject, password string) ([]byte, error) {
 	if by, _ := sealed.fields["sealAlg"].(string); by != sealedBy {
 		return nil, fmt.Errorf("it is sealed by '%s', which is not supported; %s is", by, sealedBy)
 	}
-	var params struct {
-		Salt       []byte
-		Iterations int
+	plain, err := decryptJCEKS(sealed.bytes("encryptedContent"), sealed.bytes("encodedParams"), password)
+	if errors.Is(err, ErrPassword) {
+		err = fmt.Errorf("%w of the entry, which must be the store's", err)
 	}
-	if rest, err := asn1.Unmarshal(sealed.bytes("encodedParams"), &params); err != nil || len(rest) > 0 || len(params.Salt) != 8 ||
-		params.Iterations < 1 {
-		return nil, errors.New("damaged parameters of its password")
-	}
-	if params.Iterations > maxIterations {
-		return nil, fmt.Errorf("its password is hashed more than %d times, which is not supported", maxIterations)
-	}
-	plain, err := decryptPBE(sealed.bytes("encryptedContent"), password, [8]byte(params.Salt), params.Iterations)
 	if err != nil {
 		return nil, err
 	}
@@ -85,6 +67,21 @@ func unseal(sealed *javaObject, password string) ([]byte, error) {
 		return key.bytes("encoded"), nil
 	}
 	return nil, fmt.Errorf("an object of class %q, which is no secret", key.class)
+}
+
+// decryptJCEKS decrypts a secret or private key. parameters has the salt and the number of iterations, in DER.
+func decryptJCEKS(data, parameters []byte, password string) ([]byte, error) {
+	var params struct {
+		Salt       []byte
+		Iterations int
+	}
+	if rest, err := asn1.Unmarshal(parameters, &params); err != nil || len(rest) > 0 || len(params.Salt) != 8 || params.Iterations < 1 {
+		return nil, errors.New("damaged parameters of its password")
+	}
+	if params.Iterations > maxIterations {
+		return nil, fmt.Errorf("its password is hashed more than %d times, which is not supported", maxIterations)
+	}
+	return decryptPBE(data, password, [8]byte(params.Salt), params.Iterations)
 }
 
 // decryptPBE decrypts Java's PBEWithMD5AndTripleDES: each half of the salt gives half of key and initialization vector (JDK
@@ -116,7 +113,7 @@ func decryptPBE(data []byte, password string, salt [8]byte, iterations int) ([]b
 	padding := int(plain[len(plain)-1])
 	if padding < 1 || padding > des.BlockSize ||
 		!bytes.Equal(plain[len(plain)-padding:], bytes.Repeat([]byte{byte(padding)}, padding)) {
-		return nil, fmt.Errorf("%w of the entry, which must be the store's", ErrPassword)
+		return nil, ErrPassword
 	}
 	return plain[:len(plain)-padding], nil
 }

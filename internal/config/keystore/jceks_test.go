@@ -100,8 +100,11 @@ func TestDecryptPBE(t *testing.T) {
 func FuzzSecret(f *testing.F) {
 	seeds(f, "testdata/*.jceks")
 	f.Fuzz(func(_ *testing.T, data []byte) {
-		if sealed, err := sealedSecret(data, "ssl.server.keystore.password"); err == nil && sealed != nil {
-			_, _ = decryptPBE(sealed.bytes("encryptedContent"), "credpass", [8]byte{}, 1)
+		entries, _ := readEntries(data)
+		for _, e := range entries {
+			if e.secret != nil {
+				_, _ = decryptPBE(e.secret.bytes("encryptedContent"), "credpass", [8]byte{}, 1)
+			}
 		}
 		_, _ = readJavaObject(&frame{rest: data})
 	})

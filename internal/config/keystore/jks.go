@@ -3,68 +3,51 @@ package keystore
 import (
 	"bytes"
 	"crypto/sha1"
+	"crypto/subtle"
 	"crypto/tls"
 	"crypto/x509"
+	"crypto/x509/pkix"
+	"encoding/asn1"
 	"errors"
 	"fmt"
-
-	jks "github.com/pavlo-v-chernykh/keystore-go/v4"
+	"slices"
+	"strings"
 )
 
-// loadJKS opens a store. Without a password its digest is not checked.
-func loadJKS(data []byte, password string) (*jks.KeyStore, error) {
-	if err := checkJKS(data); err != nil {
-		return nil, err
+// loadJKS returns the entries of a JKS or JCEKS store, sorted by alias. Without a password its digest is not checked.
+func loadJKS(data []byte, password string) ([]entry, error) {
+	entries, err := readEntries(data)
+	if err == nil && password != "" {
+		err = checkDigest(data, password)
 	}
-	if _, err := latin1(password); err != nil {
-		return nil, err
-	}
-	body := data[:len(data)-sha1.Size]
-	if password != "" && !bytes.Equal(digest(password, body), data[len(body):]) {
-		return nil, fmt.Errorf("%w, or the store is damaged", ErrPassword)
-	}
-	store := jks.New(jks.WithCaseExactAliases(), jks.WithOrderedAliases())
-	// The library requires a digest, and accepts that of an empty password.
-	if err := store.Load(bytes.NewReader(append(bytes.Clone(body), digest("", body)...)), nil); err != nil {
-		return nil, err
-	}
-	return &store, nil
-}
-
-// latin1 returns a password as the library expects it: one byte for each character.
-func latin1(password string) ([]byte, error) {
-	var secret []byte
-	for _, r := range password {
-		if r > 0xFF {
-			return nil, errors.New("a password with characters beyond ISO 8859-1, which is not supported for a JKS store")
-		}
-		secret = append(secret, byte(r))
-	}
-	return secret, nil
-}
-
-func readJKSKeys(data []byte, password, keyPassword string) ([]tls.Certificate, error) {
-	store, err := loadJKS(data, password)
 	if err != nil {
 		return nil, err
 	}
-	secret, err := latin1(keyPassword)
+	slices.SortStableFunc(entries, func(a, b entry) int { return strings.Compare(a.alias, b.alias) })
+	return entries, nil
+}
+
+func readJKSKeys(data []byte, password, keyPassword string) ([]tls.Certificate, error) {
+	entries, err := loadJKS(data, password)
 	if err != nil {
 		return nil, err
 	}
 	var keys []tls.Certificate
 	var bad []error
-	for _, alias := range store.Aliases() {
-		if !store.IsPrivateKeyEntry(alias) {
+	for _, e := range entries {
+		if e.key == nil {
 			continue
 		}
-		entry, err := store.GetPrivateKeyEntry(alias, secret)
-		if err != nil {
-			return nil, fmt.Errorf("the key '%s' cannot be read: %w of the key, or the store is damaged", alias, ErrPassword)
+		der, err := recoverKey(e.key, keyPassword)
+		if errors.Is(err, ErrPassword) {
+			err = fmt.Errorf("%w of the key, or the store is damaged", err)
 		}
-		key, err := jksKey(entry)
 		if err != nil {
-			bad = append(bad, fmt.Errorf("the key '%s' cannot be used: %w", alias, err))
+			return nil, fmt.Errorf("the key '%s' cannot be read: %w", e.alias, err)
+		}
+		key, err := jksKey(der, e.certificates)
+		if err != nil {
+			bad = append(bad, fmt.Errorf("the key '%s' cannot be used: %w", e.alias, err))
 			continue
 		}
 		keys = append(keys, key)
@@ -75,14 +58,63 @@ func readJKSKeys(data []byte, password, keyPassword string) ([]tls.Certificate, 
 	return keys, nil // a JVM ignores keys that TLS cannot use, too
 }
 
-func jksKey(entry jks.PrivateKeyEntry) (tls.Certificate, error) {
-	key, err := parseKey(x509.ParsePKCS8PrivateKey(entry.PrivateKey))
+// How JKS and JCEKS encrypt private keys. A JCEKS store that was once a JKS store has keys of both kinds.
+var (
+	jksProtection   = asn1.ObjectIdentifier{1, 3, 6, 1, 4, 1, 42, 2, 17, 1, 1}
+	jceksProtection = asn1.ObjectIdentifier{1, 3, 6, 1, 4, 1, 42, 2, 19, 1}
+)
+
+// recoverKey returns a private key in PKCS #8 (JDK com.sun.crypto.provider.KeyProtector.recover).
+func recoverKey(protected []byte, password string) ([]byte, error) {
+	var info struct {
+		Algorithm pkix.AlgorithmIdentifier
+		Data      []byte
+	}
+	if _, err := asn1.Unmarshal(protected, &info); err != nil {
+		return nil, errors.New("it is damaged")
+	}
+	switch by := info.Algorithm.Algorithm; {
+	case by.Equal(jksProtection):
+		return decryptJKS(info.Data, password)
+	case !by.Equal(jceksProtection):
+		return nil, fmt.Errorf("it is encrypted by the algorithm %s, which is not supported", by)
+	}
+	plain, err := decryptJCEKS(info.Data, info.Algorithm.Parameters.FullBytes, password)
+	if err != nil {
+		return nil, err
+	}
+	if rest, err := asn1.Unmarshal(plain, &asn1.RawValue{}); err != nil || len(rest) > 0 { // the padding was right by chance
+		return nil, ErrPassword
+	}
+	return plain, nil
+}
+
+// decryptJKS decrypts a key that lies between a salt and a checksum. Each block of the key stream is the hash of the password and
+// the block before it (JDK sun.security.provider.KeyProtector).
+func decryptJKS(data []byte, password string) ([]byte, error) {
+	if len(data) < 2*sha1.Size {
+		return nil, errors.New("it is damaged")
+	}
+	chars, end := javaChars(password), len(data)-sha1.Size
+	stream, plain := [sha1.Size]byte(data), bytes.Clone(data[sha1.Size:end])
+	for block := range slices.Chunk(plain, sha1.Size) {
+		stream = sha1.Sum(slices.Concat(chars, stream[:]))
+		subtle.XORBytes(block, block, stream[:])
+	}
+	if sha1.Sum(slices.Concat(chars, plain)) != [sha1.Size]byte(data[end:]) {
+		return nil, ErrPassword
+	}
+	return plain, nil
+}
+
+func jksKey(der []byte, certificates [][]byte) (tls.Certificate, error) {
+	key, err := parseKey(x509.ParsePKCS8PrivateKey(der))
 	if err != nil {
 		return tls.Certificate{}, err
 	}
 	var chain []*x509.Certificate
-	for _, c := range entry.CertificateChain {
-		cert, err := parseCertificate(c.Content)
+	for _, c := range certificates {
+		cert, err := parseCertificate(c)
 		if err != nil {
 			return tls.Certificate{}, err
 		}
@@ -92,22 +124,17 @@ func jksKey(entry jks.PrivateKeyEntry) (tls.Certificate, error) {
 }
 
 func readJKSTrusted(data []byte, password string) (list []*x509.Certificate, unread []error, err error) {
-	store, err := loadJKS(data, password)
+	entries, err := loadJKS(data, password)
 	if err != nil {
 		return nil, nil, err
 	}
-	for _, alias := range store.Aliases() {
-		var der []byte
-		if entry, err := store.GetTrustedCertificateEntry(alias); err == nil {
-			der = entry.Certificate.Content
-		} else if chain, err := store.GetPrivateKeyEntryCertificateChain(alias); err == nil && len(chain) > 0 {
-			der = chain[0].Content
-		} else {
+	for _, e := range entries {
+		if len(e.certificates) == 0 {
 			continue
 		}
-		cert, err := parseCertificate(der)
+		cert, err := parseCertificate(e.certificates[0])
 		if err != nil {
-			unread = append(unread, fmt.Errorf("the certificate '%s': %w", alias, err))
+			unread = append(unread, fmt.Errorf("the certificate '%s': %w", e.alias, err))
 			continue
 		}
 		list = append(list, cert)

@@ -1,8 +1,8 @@
-// Package keystore reads Java key stores: JKS, and PKCS12, which keytool makes since Java 9; PEM files in their place; and the
-// passwords in the JCEKS stores of Hadoop's credential providers.
+// Package keystore reads Java key stores: JKS, JCEKS, and PKCS12, which keytool makes since Java 9; PEM files in their place; and
+// the passwords in the JCEKS stores of Hadoop's credential providers.
 //
 // A key store has keys with their certificate chains, trusted certificates, or both. As in a JVM (keystore.type.compat) the content
-// decides whether it is JKS or PKCS12, whichever of the two its type is.
+// decides whether it is JKS, JCEKS or PKCS12, whichever of these its type is.
 package keystore
 
 import (
@@ -23,12 +23,30 @@ const MaxSize = 16 << 20
 // ErrPassword is wrapped by errors that a wrong password may have caused.
 var ErrPassword = errors.New("wrong password")
 
-// CheckType returns an error unless the type of a store is jks, pkcs12 or pem, in any case.
+// TypeError is a type of stores that is not read.
+type TypeError struct{ Type string }
+
+func (e *TypeError) Error() string {
+	return fmt.Sprintf("key stores of type '%s' are not read; jks, jceks, pkcs12 and pem are", e.Type)
+}
+
+// Remedy says how to convert the store in a file.
+func (e *TypeError) Remedy(file string) string {
+	const convert = "convert it and set the type pkcs12"
+	if !strings.EqualFold(e.Type, "bcfks") {
+		return convert
+	}
+	return fmt.Sprintf("%s: keytool -importkeystore -srckeystore %s -srcstoretype BCFKS -destkeystore %[2]s.p12 -deststoretype PKCS12 "+
+		"-providerclass org.bouncycastle.jce.provider.BouncyCastleProvider -providerpath $HADOOP_HOME/share/hadoop/common/lib/bcprov-*.jar "+
+		"(with bc-fips.jar the class is org.bouncycastle.jcajce.provider.BouncyCastleFipsProvider)", convert, file)
+}
+
+// CheckType returns a *TypeError unless the type of a store is jks, jceks, pkcs12 or pem, in any case.
 func CheckType(kind string) error {
-	if strings.EqualFold(kind, "jks") || strings.EqualFold(kind, "pkcs12") || IsPEM(kind) {
+	if slices.Contains([]string{"jks", "jceks", "pkcs12"}, strings.ToLower(kind)) || IsPEM(kind) {
 		return nil
 	}
-	return fmt.Errorf("key stores of type '%s' are not read; jks, pkcs12 and pem are", kind)
+	return &TypeError{kind}
 }
 
 // ReadKeys returns the keys of a store that TLS can use, with their chains, sorted by alias. keyPassword protects the keys; "":
@@ -52,9 +70,8 @@ func ReadKeys(data []byte, password, keyPassword string) ([]tls.Certificate, err
 }
 
 // ReadTrusted returns the trusted certificates of a store: its trusted entries, and the first certificate of each key (JDK
-// sun.security.validator.TrustStoreUtil). Without a password a JKS store is not checked, as in Java. It is an error if there is no
-// certificate. Those that Go cannot parse, for example because of their curve, are left out: unread has an error for
-// each.
+// sun.security.validator.TrustStoreUtil). Without a password a JKS or JCEKS store is not checked, as in Java. It is an error if
+// there is no certificate. Those that Go cannot parse, for example because of their curve, are left out: unread has an error for each.
 func ReadTrusted(data []byte, password string) (list []*x509.Certificate, unread []error, err error) {
 	inJKS, err := isJKS(data)
 	if err != nil {
@@ -76,18 +93,18 @@ func ReadTrusted(data []byte, password string) (list []*x509.Certificate, unread
 	return list, unread, err
 }
 
-// isJKS reports whether a file is a JKS store; otherwise it is PKCS12.
+// isJKS reports whether a file is a JKS store, or one of JCEKS, which has the same layout; otherwise it is PKCS12.
 func isJKS(data []byte) (bool, error) {
 	if len(data) > MaxSize {
 		return false, fmt.Errorf("larger than %d bytes", MaxSize)
 	}
 	switch _, kind := describe(data); kind {
-	case "jks":
+	case "jks", "jceks":
 		return true, nil
 	case "pkcs12":
 		return false, nil
 	}
-	return false, wrongType(data, "a JKS or PKCS12 key store")
+	return false, wrongType(data, "a JKS, JCEKS or PKCS12 key store")
 }
 
 // withoutPanic turns a panic of a library over a damaged file into an error.
@@ -180,7 +197,7 @@ func describe(data []byte) (what, kind string) {
 	case magic == jksMagic:
 		return "a JKS key store", "jks"
 	case magic == jceksMagic:
-		return "a JCEKS key store", ""
+		return "a JCEKS key store", "jceks"
 	case bytes.Contains(data, []byte(pemBegin)):
 		return "a PEM file", "pem"
 	case data[0] != asn1Sequence:

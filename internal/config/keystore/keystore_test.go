@@ -22,7 +22,7 @@ func file(t *testing.T, name string) []byte {
 	return data
 }
 
-// TestKeysOfKeytool: keys that a JDK's keytool has stored are read (testdata/make.sh).
+// TestKeysOfKeytool: keys that a JDK's keytool has stored are read (testdata/make.sh and make-jceks.sh).
 func TestKeysOfKeytool(t *testing.T) {
 	for _, c := range []struct {
 		name, keyPassword, kind string
@@ -34,6 +34,8 @@ func TestKeysOfKeytool(t *testing.T) {
 		{"rsa.p12", "", "rsa", []string{"jn1.example.org"}, 1},
 		{"ec.p12", "storepass", "ec", []string{"jn1.example.org"}, 1},
 		{"chain.jks", "", "rsa", []string{"jn1.example.org", "Test CA"}, 1},
+		{"chain.jceks", "keypass", "rsa", []string{"jn1.example.org", "Test CA"}, 1},
+		{"once-jks.jceks", "", "ec", []string{"jn1.example.org"}, 1},
 		{"chain.p12", "", "rsa", []string{"jn1.example.org", "Test CA"}, 1},
 		{"trusting.p12", "", "rsa", []string{"jn1.example.org", "Test CA"}, 1},
 		{"two.jks", "", "rsa", []string{"jn1.example.org"}, 2},
@@ -72,7 +74,7 @@ func TestKeysRefused(t *testing.T) {
 	}{
 		"JKS, store password":   {file(t, "rsa.jks"), "keypass", "keypass", "wrong password", true},
 		"JKS, key password":     {file(t, "rsa.jks"), "storepass", "", "the key 'jn' cannot be read: wrong password", true},
-		"JKS, odd password":     {file(t, "rsa.jks"), "pass€", "", "beyond ISO 8859-1", false},
+		"JKS, odd password":     {file(t, "rsa.jks"), "pass€", "", "wrong password", true},
 		"JKS, a bit":            {damaged, "storepass", "keypass", "damaged", true},
 		"JKS, half":             {file(t, "rsa.jks")[:1000], "storepass", "keypass", "lengths do not add up", false},
 		"PKCS12, password":      {file(t, "rsa.p12"), "no", "", "wrong password", true},
@@ -81,8 +83,11 @@ func TestKeysRefused(t *testing.T) {
 		"JKS without a key":     {file(t, "trust.jks"), "storepass", "", "no private key", false},
 		"PKCS12 without a key":  {file(t, "trust.p12"), "storepass", "", "no private key", false},
 		"a DSA key":             {file(t, "dsa.jks"), "storepass", "", "the key 'jn' cannot be used", false},
-		"JCEKS":                 {file(t, "secret.jceks"), "storepass", "", "it is a JCEKS key store, not a JKS or PKCS12", false},
-		"PEM":                   {[]byte("-----BEGIN CERTIFICATE-----"), "storepass", "", "it is a PEM file, not a JKS or PKCS12 key store: set its type to pem", false},
+		"JCEKS without a key":   {file(t, "trust.jceks"), "storepass", "", "no private key", false},
+		"JCEKS, store password": {file(t, "chain.jceks"), "keypass", "keypass", "wrong password", true},
+		"JCEKS, key password":   {file(t, "chain.jceks"), "storepass", "", "the key 'jn' cannot be read: wrong password", true},
+		"JCEKS, half":           {file(t, "chain.jceks")[:1000], "storepass", "keypass", "lengths do not add up", false},
+		"PEM":                   {[]byte("-----BEGIN CERTIFICATE-----"), "storepass", "", "it is a PEM file, not a JKS, JCEKS or PKCS12 key store: set its type to pem", false},
 		"an empty file":         {nil, "storepass", "", "an empty file", false},
 		"a later JKS":           {append([]byte{0xFE, 0xED, 0xFE, 0xED, 0, 0, 0, 3}, make([]byte, 40)...), "x", "", "version 3", false},
 		"an entry of no kind":   {append([]byte{0xFE, 0xED, 0xFE, 0xED, 0, 0, 0, 2, 0, 0, 0, 1, 9, 9, 9, 9}, make([]byte, 40)...), "x", "", "kind", false},
@@ -116,7 +121,10 @@ func TestTrusted(t *testing.T) {
 		{"trust-nomac.p12", "", []string{"Test CA"}, ""},
 		{"trust-nomac.p12", "changeit", []string{"Test CA"}, ""},
 		{"trust.p12", "", nil, "wrong password"},
-		{"secret.jceks", "storepass", nil, "JCEKS"},
+		{"trust.jceks", "storepass", []string{"Test CA"}, ""},
+		{"trust.jceks", "", []string{"Test CA"}, ""},
+		{"trust.jceks", "no", nil, "wrong password"},
+		{"hadoop-3.4.2.jceks", "none", nil, "no trusted certificate"},
 	} {
 		list, _, err := ReadTrusted(file(t, c.name), c.password)
 		var names []string
@@ -130,9 +138,9 @@ func TestTrusted(t *testing.T) {
 	}
 }
 
-// TestCheckType: a store is of type jks, pkcs12 or pem, in any case.
+// TestCheckType: a store is of type jks, jceks, pkcs12 or pem, in any case.
 func TestCheckType(t *testing.T) {
-	for kind, good := range map[string]bool{"jks": true, "JKS": true, "PKCS12": true, "PEM": true, "jceks": false, "bcfks": false, "": false} {
+	for kind, good := range map[string]bool{"jks": true, "JKS": true, "PKCS12": true, "PEM": true, "JCEKS": true, "bcfks": false, "": false} {
 		if err := CheckType(kind); (err == nil) != good {
 			t.Errorf("%q: %v", kind, err)
 		}

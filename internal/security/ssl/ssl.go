@@ -20,7 +20,7 @@ import (
 // Store is a Java key store or a PEM file, with its passwords.
 type Store struct {
 	Location string // "": there is none
-	Type     string // jks, pkcs12 or pem
+	Type     string // jks, jceks, pkcs12 or pem
 	// KeyLocation is the file with the key of a PEM file; "": the PEM file has it.
 	KeyLocation string
 	Password    string
