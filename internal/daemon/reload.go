@@ -82,26 +82,44 @@ func (d *Daemon) reloadServerTLS(s *hadoopconf.JournalNode) error {
 	return d.serverTLS.Reload(s.HTTPS)
 }
 
-// siteFiles are the sizes and times of the configuration files: of those in use, and as they were seen last.
-type siteFiles struct{ inUse, last map[string]string }
+// siteFiles watches the configuration files.
+type siteFiles struct {
+	inUse, last map[string]string // sizes and times: of the files in use, and as they were seen last
+	needed      []string          // what the configuration consists of, with the files that it includes
+}
 
 func newSiteFiles(o hadoopconf.Options) siteFiles {
-	now := statSiteFiles(o)
-	return siteFiles{now, now}
+	var f siteFiles
+	f.look(o)
+	f.inUse = f.last
+	return f
+}
+
+// look finds out which files are needed now. While the files have a mistake, those that were needed before still are.
+func (f *siteFiles) look(o hadoopconf.Options) {
+	needed, complete := hadoopconf.NeededFiles(o)
+	if !complete {
+		needed = slices.Concat(needed, o.Files, f.needed)
+	}
+	slices.Sort(needed)
+	f.needed = slices.Compact(needed)
+	f.last = statSiteFiles(o, f.needed)
 }
 
 // changed reports a change once the files were the same twice, so that none is read while it is being written. While one is
 // missing it reports none: a directory that is not mounted must not remove the access lists. After removing a file on purpose,
-// send SIGHUP.
+// send SIGHUP; that is not needed for one of another directory that is no longer included.
 func (f *siteFiles) changed(o hadoopconf.Options) bool {
-	now := statSiteFiles(o)
-	settled := maps.Equal(now, f.last)
-	f.last = now
-	if !settled || maps.Equal(now, f.inUse) {
+	now := statSiteFiles(o, f.needed)
+	if !maps.Equal(now, f.last) {
+		f.look(o)
+		return false
+	}
+	if maps.Equal(now, f.inUse) {
 		return false
 	}
 	for name := range f.inUse {
-		if _, exists := now[name]; !exists {
+		if _, exists := now[name]; !exists && (slices.Contains(f.needed, name) || filepath.Dir(name) == filepath.Clean(o.ConfDir)) {
 			return false
 		}
 	}
@@ -109,9 +127,9 @@ func (f *siteFiles) changed(o hadoopconf.Options) bool {
 	return true
 }
 
-// statSiteFiles returns the size and time of each configuration file, except those that are included from other directories.
-func statSiteFiles(o hadoopconf.Options) map[string]string {
-	names := slices.Clone(o.Files)
+// statSiteFiles returns the size and time of the needed files and of all XML files of the configuration directory.
+func statSiteFiles(o hadoopconf.Options, needed []string) map[string]string {
+	names := slices.Clone(needed)
 	if o.ConfDir != "" {
 		entries, _ := os.ReadDir(o.ConfDir) // nil if it cannot be read
 		for _, e := range entries {

@@ -20,14 +20,15 @@ var releases = map[string]compat.Release{"2.7.7": compat.Hadoop27, "3.4.2": comp
 // differs has, by case or by case and release, the beginnings of keys that gojn reads otherwise: as 3.x does for 2.7 too, and with Unicode's
 // own punctuation for two old encodings.
 var differs = map[string][]string{
-	"loops/2.7.7":         {"t.self"},                     // 2.7 fails, 3.x keeps the text
-	"environment/2.7.7":   {"t."},                         // 2.7 does not know ${env.NAME}
-	"include-plain/2.7.7": {"t."},                         // 2.7 ignores an <include> without name space
-	"shortform/2.7.7":     {"t."},                         // 2.7 ignores <property name="" value=""/>
-	"text/2.7.7":          {"t.cdatatext", "t.textcdata"}, // 2.7 reads the first of several pieces of text
-	"unexpected/2.7.7":    {"t."},                         // 2.7 reads every element as a property
-	"encoding-gb2312":     {"t.a"},
-	"encoding-sjis":       {"t.a"},
+	"loops/2.7.7":            {"t.self"},                     // 2.7 fails, 3.x keeps the text
+	"environment/2.7.7":      {"t."},                         // 2.7 does not know ${env.NAME}
+	"include-plain/2.7.7":    {"t."},                         // 2.7 ignores an <include> without name space
+	"shortform/2.7.7":        {"t."},                         // 2.7 ignores <property name="" value=""/>
+	"entity-attribute/2.7.7": {"t."},                         // the same
+	"text/2.7.7":             {"t.cdatatext", "t.textcdata"}, // 2.7 reads the first of several pieces of text
+	"unexpected/2.7.7":       {"t."},                         // 2.7 reads every element as a property
+	"encoding-gb2312":        {"t.a"},
+	"encoding-sjis":          {"t.a"},
 }
 
 // TestJava: files mean the same as for Hadoop's own Configuration (testdata/java/README.md).

@@ -15,7 +15,7 @@ var declaredEncoding = regexp.MustCompile(`^<\?xml[^>]*?\sencoding\s*=\s*["']([^
 
 // toUTF8 returns a file in UTF-8, without byte order mark. Its encoding is that of the mark, else that of the first line, else
 // UTF-8. An invalid byte of UTF-8 is an error, as in Hadoop; in other encodings it becomes U+FFFD, with a warning.
-func (p *parser) toUTF8(raw []byte) ([]byte, error) {
+func (p *parser) toUTF8(path string, raw []byte) ([]byte, error) {
 	if bytes.HasPrefix(raw, []byte("\xff\xfe")) || bytes.HasPrefix(raw, []byte("\xfe\xff")) {
 		return unicode.UTF16(unicode.LittleEndian, unicode.ExpectBOM).NewDecoder().Bytes(raw)
 	}
@@ -26,28 +26,28 @@ func (p *parser) toUTF8(raw []byte) ([]byte, error) {
 	}
 	table, err := htmlindex.Get(name)
 	if err != nil || table == encoding.Replacement {
-		return nil, &Error{File: p.path, Line: 1,
+		return nil, &Error{File: path, Line: 1,
 			Err: fmt.Errorf("unsupported encoding %s: save the file as UTF-8 and name that in its first line", name)}
 	}
 	if table == unicode.UTF8 {
-		return raw, p.checkUTF8(raw)
+		return raw, checkUTF8(path, raw)
 	}
 	text, err := table.NewDecoder().Bytes(raw)
 	if err != nil {
-		return nil, &Error{File: p.path, Err: err}
+		return nil, &Error{File: path, Err: err}
 	}
 	if i := bytes.IndexRune(text, utf8.RuneError); i >= 0 {
 		p.Warn(fmt.Sprintf("configuration file %s, line %d: a byte that is not valid %s is read as '\uFFFD'; save the file as UTF-8 and "+
-			"name that in its first line", p.path, lineAt(text, i), name))
+			"name that in its first line", path, lineAt(text, i), name))
 	}
 	return text, nil
 }
 
-func (p *parser) checkUTF8(text []byte) error {
+func checkUTF8(path string, text []byte) error {
 	for i := 0; i < len(text); {
 		r, size := utf8.DecodeRune(text[i:])
 		if r == utf8.RuneError && size <= 1 {
-			return &Error{File: p.path, Line: lineAt(text, i), Err: fmt.Errorf("the byte 0x%02x is not valid UTF-8: save the file as UTF-8, or "+
+			return &Error{File: path, Line: lineAt(text, i), Err: fmt.Errorf("the byte 0x%02x is not valid UTF-8: save the file as UTF-8, or "+
 				`name its encoding in its first line, as in <?xml version="1.0" encoding="GBK"?>`, text[i])}
 		}
 		i += size

@@ -8,20 +8,16 @@ import (
 	"path/filepath"
 )
 
-// maxDepth is how deep files may include each other.
-const maxDepth = 32
+var errNotLocal = errors.New("only local files are included")
 
 // include reads the file that an <include> names: in the configuration directory, else beside the including file. If there is none,
 // the element needs a <fallback>. Hadoop also fetches http URLs; here a start does not depend on another server.
-func (p *parser) include(href string, line int) error {
+func (p *parser) include(href string) error {
 	if u, err := url.Parse(href); err == nil && len(u.Scheme) > 1 {
 		if u.Scheme != "file" {
-			return fmt.Errorf("include of %s: only local files are included", href)
+			return fmt.Errorf("include of %s: %w", href, errNotLocal)
 		}
 		href = u.Path
-	}
-	if p.depth == maxDepth {
-		return fmt.Errorf("files include each other more than %d deep (does a file include itself?)", maxDepth)
 	}
 	candidates := []string{href}
 	if !filepath.IsAbs(href) {
@@ -31,14 +27,15 @@ func (p *parser) include(href string, line int) error {
 		}
 	}
 	for _, path := range candidates {
-		included := &parser{Reader: p.Reader, path: path, depth: p.depth + 1}
-		err := included.parse()
-		if bad := (*Error)(nil); errors.As(err, &bad) && bad.Line == 0 {
-			if bad.File == path && errors.Is(err, fs.ErrNotExist) {
-				continue
-			}
-			return p.errorAt(line, fmt.Errorf("include of %s: %w", href, bad.Err))
+		raw, err := p.readIncluded(path)
+		if errors.Is(err, fs.ErrNotExist) {
+			continue
 		}
+		if err != nil {
+			return fmt.Errorf("include of %s: %w", href, err)
+		}
+		included := &parser{Reader: p.Reader, path: path, used: p.used}
+		err = included.parse(raw)
 		p.properties = append(p.properties, included.properties...)
 		return err
 	}

@@ -4,6 +4,7 @@ package sitexml
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/xml"
 	"errors"
 	"fmt"
@@ -52,17 +53,26 @@ func (e *Error) Unwrap() error { return e.Err }
 
 // Read returns the properties of a file and of those that it includes, in order. The error is an *Error.
 func (r Reader) Read(path string) ([]Property, error) {
-	p := &parser{Reader: r, path: path}
-	err := p.parse()
+	raw, err := r.ReadFile(path)
+	if err != nil {
+		return nil, &Error{File: path, Err: err}
+	}
+	p := &parser{Reader: r, path: path, used: &usage{bytes: len(raw)}}
+	err = p.parse(raw)
 	return p.properties, err
 }
 
-// parser reads one file.
+// parser reads one file with its entities.
 type parser struct {
 	Reader
 	path       string
-	depth      int // how many files include this one, one in the other
+	in         string // the file that is being read: path, or that of an entity
+	used       *usage
 	properties []Property
+
+	entities map[string]entity // the names of parameter entities begin with %
+	blanks   map[string]string // the same names, for decoders to leave out
+	unread   error             // why some declarations are missing
 
 	open     int  // elements that have begun and not ended
 	finished bool // the root element has ended
@@ -78,31 +88,26 @@ type parser struct {
 // encoding/xml refuses version 1.1.
 var declaration = regexp.MustCompile(`^<\?xml\s[^>]*>`)
 
-func (p *parser) parse() error {
-	raw, err := p.ReadFile(p.path)
-	if err != nil {
-		return &Error{File: p.path, Err: err}
-	}
-	text, err := p.toUTF8(raw)
+// source is the text of a file or of an entity, in UTF-8.
+type source struct {
+	path string
+	text []byte
+	line int // of path, if text is that of an entity that is used there; else 0
+}
+
+func (p *parser) decode(path string, raw []byte) (source, error) {
+	text, err := p.toUTF8(path, raw)
+	return source{path: path, text: declaration.ReplaceAll(text, nil)}, err
+}
+
+func (p *parser) parse(raw []byte) error {
+	s, err := p.decode(p.path, raw)
 	if err != nil {
 		return err
 	}
-	d := xml.NewDecoder(bytes.NewReader(declaration.ReplaceAll(text, nil)))
-	for {
-		line, _ := d.InputPos()
-		token, err := d.Token()
-		if errors.Is(err, io.EOF) {
-			break
-		}
-		if directive, ok := token.(xml.Directive); ok {
-			d.Entity = entities(string(directive))
-		}
-		if err == nil {
-			err = p.add(token, line)
-		}
-		if err != nil {
-			return p.errorAt(line, err)
-		}
+	p.in, p.entities, p.blanks = p.path, map[string]entity{}, map[string]string{}
+	if err := p.read(s); err != nil {
+		return err
 	}
 	if !p.finished {
 		return p.errorAt(1, errors.New("not well-formed XML: no root element"))
@@ -110,27 +115,45 @@ func (p *parser) parse() error {
 	return nil
 }
 
-func (p *parser) errorAt(line int, err error) error {
-	var syntax *xml.SyntaxError
-	if errors.As(err, &syntax) {
-		return &Error{File: p.path, Line: syntax.Line, Err: errors.New("not well-formed XML: " + syntax.Msg)}
+// read adds the tokens of a text. Each element that begins in it must end in it.
+func (p *parser) read(s source) error {
+	defer func(outer string) { p.in = outer }(p.in)
+	p.in = s.path
+	d := xml.NewDecoder(bytes.NewReader(s.text))
+	d.Entity = p.blanks
+	for {
+		line, _ := d.InputPos()
+		line, from := cmp.Or(s.line, line), d.InputOffset()
+		token, err := d.Token()
+		if errors.Is(err, io.EOF) {
+			return nil
+		}
+		if syntax, ok := errors.AsType[*xml.SyntaxError](err); ok {
+			syntax.Line = cmp.Or(s.line, syntax.Line)
+		}
+		if err == nil {
+			err = p.addWithEntities(token, s.text[from:d.InputOffset()], line)
+		}
+		if err != nil {
+			return p.errorAt(line, err)
+		}
 	}
-	if inner := (*Error)(nil); errors.As(err, &inner) { // of an included file
+}
+
+func (p *parser) errorAt(line int, err error) error {
+	if _, placed := errors.AsType[*Error](err); placed { // in an included file
 		return err
 	}
-	return &Error{File: p.path, Line: line, Err: err}
-}
-
-// entity is an <!ENTITY name "text"> of a DOCTYPE.
-var entity = regexp.MustCompile(`<!ENTITY\s+([\w:.-]+)\s+["']([^"'<&]*)["']\s*>`)
-
-func entities(doctype string) map[string]string {
-	found := map[string]string{}
-	for _, m := range entity.FindAllStringSubmatch(doctype, -1) {
-		found[m[1]] = m[2]
+	if syntax, ok := errors.AsType[*xml.SyntaxError](err); ok {
+		line, err = syntax.Line, errors.New("not well-formed XML: "+syntax.Msg)
+		if p.unread != nil && strings.Contains(syntax.Msg, "entity") {
+			err = fmt.Errorf("%w; it may be declared in %w", err, p.unread)
+		}
 	}
-	return found
+	return &Error{File: p.in, Line: line, Err: err}
 }
+
+var errOutside = errors.New("not well-formed XML: text outside the root element")
 
 func (p *parser) add(token xml.Token, line int) error {
 	switch t := token.(type) {
@@ -146,9 +169,11 @@ func (p *parser) add(token xml.Token, line int) error {
 		return p.end(t.Name.Local, line)
 	case xml.CharData:
 		if p.open == 0 && len(bytes.TrimSpace(t)) > 0 {
-			return errors.New("not well-formed XML: text outside the root element")
+			return errOutside
 		}
 		p.text.Write(t)
+	case xml.Directive:
+		return p.readDoctype(t, line)
 	}
 	return nil
 }
@@ -156,7 +181,7 @@ func (p *parser) add(token xml.Token, line int) error {
 func (p *parser) start(e xml.StartElement, line int) error {
 	switch e.Name.Local {
 	case "property":
-		p.property, p.named = Property{Origin: fmt.Sprintf("%s:%d", p.path, line)}, false
+		p.property, p.named = Property{Origin: fmt.Sprintf("%s:%d", p.in, line)}, false
 		for _, a := range e.Attr { // <property name="..." value="..."/>
 			p.set(a.Name.Local, strings.NewReplacer("\n", " ", "\t", " ").Replace(a.Value))
 		}
@@ -165,14 +190,14 @@ func (p *parser) start(e xml.StartElement, line int) error {
 	case "include":
 		for _, a := range e.Attr {
 			if a.Name.Local == "href" {
-				return p.include(a.Value, line)
+				return p.used.nested(func() error { return p.include(a.Value) })
 			}
 		}
 	case "fallback":
 		p.inFallback = true
 	default:
 		if p.open == 2 {
-			p.Warn(fmt.Sprintf("configuration file %s, line %d: the element <%s> is ignored; is it misspelt?", p.path, line, e.Name.Local))
+			p.Warn(fmt.Sprintf("configuration file %s, line %d: the element <%s> is ignored; is it misspelt?", p.in, line, e.Name.Local))
 		}
 	}
 	return nil

@@ -1,0 +1,2 @@
+<!DOCTYPE configuration [<!ENTITY x SYSTEM "x.ent">]>
+<configuration>&x;</configuration>

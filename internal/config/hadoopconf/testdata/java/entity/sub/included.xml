@@ -1,0 +1,2 @@
+<!DOCTYPE configuration [<!ENTITY own SYSTEM "own.ent">]>
+<configuration>&own;</configuration>

@@ -1,0 +1,93 @@
+package sitexml_test
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+
+	"gojn/internal/config/sitexml"
+)
+
+// readSite reads site.xml of a new directory, which has these files and the FIFO "pipe".
+func readSite(t *testing.T, files map[string]string) (warnings []string, err error) {
+	t.Helper()
+	dir := t.TempDir()
+	if err := syscall.Mkfifo(filepath.Join(dir, "pipe"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	for name, text := range files {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	_, err = sitexml.Reader{Dir: dir, ReadFile: os.ReadFile, Warn: func(text string) { warnings = append(warnings, text) }}.Read(filepath.Join(dir, "site.xml"))
+	return warnings, err
+}
+
+func withEntities(declarations, body string) string {
+	return "<!DOCTYPE configuration [" + declarations + "]>\n<configuration>" + body + "</configuration>"
+}
+
+// TestLimits: the limits on bytes, inclusions and depth hold for a site file and all that it includes together, in either way.
+func TestLimits(t *testing.T) {
+	const byEntity, byInclude = `<!ENTITY x SYSTEM "x.ent">`, "<include href='x.xml'/>"
+	large := strings.Repeat(" ", 6<<20)
+	tenfold := `<!ENTITY e0 "">`
+	for i := range 9 {
+		tenfold += fmt.Sprintf(`<!ENTITY e%d "%s">`, i+1, strings.Repeat(fmt.Sprintf("&e%d;", i), 10))
+	}
+	chain := func(depth int) map[string]string { // entities and includes in turn
+		files := map[string]string{"site.xml": include("1.xml")}
+		for i := 1; i < depth; i += 2 {
+			files[fmt.Sprint(i, ".xml")] = withEntities(fmt.Sprintf(`<!ENTITY x SYSTEM "%d.ent">`, i+1), "&x;")
+			files[fmt.Sprint(i+1, ".ent")] = ""
+			if i+1 < depth {
+				files[fmt.Sprint(i+1, ".ent")] = fmt.Sprintf("<include href='%d.xml'/>", i+2)
+			}
+		}
+		return files
+	}
+	for name, c := range map[string]struct {
+		files map[string]string
+		want  string
+	}{
+		"12 MiB": {map[string]string{"site.xml": withEntities(byEntity, "&x;"+byInclude), "x.ent": large, "x.xml": "<a/>" + large}, ""},
+		"18 MiB": {map[string]string{"site.xml": withEntities(byEntity, "&x;"+byInclude) + large, "x.ent": large, "x.xml": "<a/>" + large},
+			"more than 16 MiB together"},
+		"one file three times": {map[string]string{"site.xml": withEntities("", strings.Repeat(byInclude, 3)), "x.xml": "<a/>" + large},
+			"more than 16 MiB together"},
+		"tenfold":                 {map[string]string{"site.xml": withEntities(tenfold, "&e9;")}, "more than 100000 times"},
+		"tenfold in an attribute": {map[string]string{"site.xml": withEntities(tenfold, "<property name='&e9;'/>")}, "more than 100000 times"},
+		"32 deep":                 {chain(32), ""},
+		"34 deep":                 {chain(34), "more than 32 deep"},
+		"a loop of declarations":  {map[string]string{"site.xml": withEntities(`<!ENTITY % x SYSTEM "x.ent">%x;`, ""), "x.ent": "%x;"}, "more than 32 deep"},
+	} {
+		if _, err := readSite(t, c.files); (err == nil) != (c.want == "") || !strings.Contains(fmt.Sprint(err), c.want) {
+			t.Errorf("%s: %v, want %q", name, err, c.want)
+		}
+	}
+}
+
+// TestOnlyRegularLocalFiles: neither a FIFO nor another machine keeps the start waiting. A DTD that is not read ends the start only if
+// an entity is missing.
+func TestOnlyRegularLocalFiles(t *testing.T) {
+	entity := func(address string) string { return withEntities(`<!ENTITY x SYSTEM "`+address+`">`, "&x;") }
+	for _, c := range []struct{ text, want, warning string }{
+		{include("pipe"), "pipe is not a regular file", ""},
+		{entity("pipe"), "pipe is not a regular file", ""},
+		{entity("nosuch.ent"), "site.xml, line 2: the entity in nosuch.ent", ""},
+		{entity("http://localhost/x.ent"), "only local files are included", ""},
+		{entity("file://h.invalid/x.ent"), "only local files are included", ""},
+		{`<!DOCTYPE configuration SYSTEM "pipe"><configuration/>`, "", "pipe is not a regular file"},
+		{`<!DOCTYPE configuration SYSTEM "http://localhost/x.dtd"><configuration>&x;</configuration>`, "it may be declared in the DTD", "only local files"},
+	} {
+		warnings, err := readSite(t, map[string]string{"site.xml": c.text})
+		if (err == nil) != (c.want == "") || !strings.Contains(fmt.Sprint(err), c.want) ||
+			(warnings == nil) != (c.warning == "") || !strings.Contains(fmt.Sprint(warnings), c.warning) {
+			t.Errorf("%s: %v, warnings %q", c.text, err, warnings)
+		}
+	}
+}
