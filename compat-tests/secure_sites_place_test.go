@@ -34,7 +34,8 @@ type place struct {
 	t        *testing.T
 	ctx      context.Context
 	nameNode *kerberos.Login
-	tls      *tls.Config // of the test's HTTP client
+	tls      *tls.Config         // of the test's HTTP client
+	level    kerberos.Protection // of the test's calls
 }
 
 // inPlace runs the test again in namespaces with their own network, names and processes, and there calls scenario.
@@ -59,7 +60,7 @@ func inPlace(t *testing.T, web string, scenario func(p *place)) {
 		hosts += fmt.Sprintf("192.0.2.%d jn%[1]d.example.com\n", i)
 	}
 	check(t, syscall.Sethostname([]byte("localhost")))
-	p := &place{Site: site, t: t, ctx: ctx, tls: &tls.Config{InsecureSkipVerify: true}}
+	p := &place{Site: site, t: t, ctx: ctx, tls: &tls.Config{InsecureSkipVerify: true}, level: kerberos.Authentication}
 	run(t, "mount", "--bind", p.file("hosts", hosts), "/etc/hosts")
 	run(t, "mount", "--bind", p.file("resolv.conf", "nameserver 127.0.0.1\n"), "/etc/resolv.conf")
 	secure(t, ctx, site, hadoop.SecureRealm{Protection: "authentication", Web: web})
@@ -229,7 +230,7 @@ func (p *place) call(n *placeNode, who *kerberos.Login, protocol, method string,
 	}
 	defer nc.Close()
 	secure, err := hadooprpc.Authenticate(ctx, nc, &kerberos.ClientMechanism{Login: who, Server: n.principal + "@" + hadoop.Realm,
-		Wanted: []kerberos.Protection{kerberos.ProtectionOf("authentication")}})
+		Wanted: []kerberos.Protection{p.level}})
 	if err != nil {
 		return err
 	}

@@ -161,6 +161,16 @@ func TestSecureRPC(t *testing.T) {
 	wantSaid(t, "without a ticket", err, "SIMPLE authentication is not enabled")
 }
 
+// TestSecurePortProtection: with the resolver by port, the RPC port demands its own protection in place of hadoop.rpc.protection.
+func TestSecurePortProtection(t *testing.T) {
+	r, address := newRealm(t), nodetest.FreePort(t)
+	_, port, _ := strings.Cut(address, ":")
+	n := r.node("dfs.journalnode.rpc-address", address, "ingress.port.sasl.configured.ports", port, "ingress.port.sasl.prop."+port, "integrity",
+		"hadoop.security.saslproperties.resolver.class", "org.apache.hadoop.security.IngressPortBasedResolver")
+	wantSaid(t, "authentication", r.call(n, caller{}), "the server offers integrity")
+	wantSaid(t, "integrity", r.call(n, caller{level: kerberos.Integrity}), "")
+}
+
 // TestSecureStart: a keytab without the principal, and an empty cookie secret, end the start.
 func TestSecureStart(t *testing.T) {
 	r := newRealm(t)

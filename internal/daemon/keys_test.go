@@ -116,6 +116,8 @@ var effects = map[string]func(t *testing.T){
 	"dfs.cluster.administrators":                               inAccess,
 	"dfs.namenode.kerberos.principal":                          inAccess,
 	"hadoop.security.auth_to_local":                            inAccess,
+	"hadoop.http.staticuser.user":                              inAccess,
+	"dfs.web.ugi":                                              inAccess,
 	"hadoop.http.authentication.type":                          inAccess,
 	"hadoop.http.authentication.simple.anonymous.allowed":      inAccess,
 	"hadoop.http.authentication.signature.secret.file":         inAccess,
@@ -135,6 +137,13 @@ var effects = map[string]func(t *testing.T){
 	"dfs.namenode.kerberos.principal.<nameservice>.<namenode>": TestSecureFetchers,
 	"dfs.namenode.rpc-address":                                 TestSecureFetchers,
 	"dfs.namenode.rpc-address.<nameservice>.<namenode>":        TestSecureFetchers,
+
+	"hadoop.security.saslproperties.resolver.class":                                  TestSecurePortProtection,
+	"ingress.port.sasl.configured.ports":                                             TestSecurePortProtection,
+	"ingress.port.sasl.prop.<port>":                                                  TestSecurePortProtection,
+	"hadoop.http.authentication.multi-scheme-auth-handler.schemes":                   inAccess,
+	"hadoop.http.authentication.multi-scheme-auth-handler.schemes.negotiate.handler": inAccess,
+
 	"fs.defaultFS":             TestSecureFetchers,
 	"java.security.krb5.realm": TestSecureFixedRealm,
 	"java.security.krb5.kdc":   TestSecureFixedRealm,
@@ -148,7 +157,7 @@ var ownTests = []string{"dfs.journalnode.enable.sync", "dfs.journalnode.sync.", 
 	"dfs.http.policy", "dfs.https.", "dfs.client.https.", "hadoop.ssl.", "hadoop.security.", "security.", "hadoop.user.group.", "hadoop.proxyuser.",
 	"hadoop.http.authentication.", "gojn.http.", "gojn.getjournal.", "dfs.cluster.", "dfs.namenode.kerberos.", "dfs.journalnode.ke", "dfs.web.",
 	"hadoop.rpc.protection", "fs.defaultFS", "java.", "gojn.log.", "hadoop.root.logger", "hadoop.log.", "hadoop.http.logs.", "hadoop.jetty.",
-	"gojn.jmx.", "gojn.scrub."}
+	"gojn.jmx.", "gojn.scrub.", "ingress.", "hadoop.http.staticuser."}
 
 // TestObeyedKeys: each key that the table of configuration keys calls obeyed has an effect on a running node.
 func TestObeyedKeys(t *testing.T) {

@@ -25,9 +25,13 @@ var (
 		Doc: "Keytab with the key of this principal. Required with Kerberos."}, value.Text)
 	rpcProtection = newKey(secureCluster, Key{Name: "hadoop.rpc.protection", Default: "authentication", File: CoreDefault,
 		Doc: "Protection of RPC messages: `authentication` (none), `integrity` (signed) or `privacy` (encrypted). From a list the client chooses."},
-		value.New(parseProtection, "set authentication, integrity or privacy, or several with commas"))
-	saslResolver = newKey(secureCluster, Key{Name: "hadoop.security.saslproperties.resolver.class", Status: Refused,
-		Doc: "Not supported: the node does not start with it if Kerberos is on."}, value.Text)
+		protectionLevels)
+	saslResolver = newKey(secureCluster, Key{Name: "hadoop.security.saslproperties.resolver.class",
+		Doc: "`" + defaultResolver + "`, which changes nothing, or `" + portResolver + "`, which reads the next two keys. Other classes are refused."}, value.Text)
+	resolverPorts = newKey(secureCluster, Key{Name: "ingress.port.sasl.configured.ports",
+		Doc: "Ports with a protection of their own, separated by commas."}, value.Text)
+	portProtection = newKey(secureCluster, Key{Name: "ingress.port.sasl.prop.<port>", Default: "privacy",
+		Doc: "What the RPC port offers in place of `hadoop.rpc.protection`, if it is one of these ports."}, protectionLevels)
 	nameNodePrincipal = newKey(secureCluster, Key{Name: "dfs.namenode.kerberos.principal",
 		Doc: "The NameNodes' principal, as in `nn/_HOST@EXAMPLE.COM`. It may fetch edits. With `hadoop.security.authorization` no other principal " +
 			"may write journals."}, value.Text)
@@ -49,19 +53,21 @@ var (
 		Doc: "A principal that no rule turns into a simple name is refused (`hadoop`) or is the user name itself (`mit`)."}, value.OneOf("hadoop", "mit"))
 )
 
-// Security is the configuration of Kerberos. Without Kerberos nothing else is read.
+// Security is the configuration of Kerberos. Without Kerberos it only says who the administrators of the HTTP port are.
 type Security struct {
 	Kerberos bool
 	// Principal is the node's own. It may have _HOST in the place of the host, and no realm for the default one of krb5.conf.
 	Principal, Keytab Setting
-	Protection        []string   // "authentication", "integrity", "privacy": at least one, the preferred one first
-	AuthToLocal       Setting    // rules that turn principals into user names
-	Mechanism         string     // "hadoop" or "mit"
-	NameNodes         []NameNode // that may fetch edits
-	AdminsOnly        bool       // /jmx, /conf and /stacks are for Administrators, an access list
-	Administrators    Setting
-	Web               WebAuthentication
-	Fixed             krb5conf.Fixed
+	// Protection is what the node and the commands accept as clients, and Offered what the RPC port accepts: at least one of
+	// "authentication", "integrity" and "privacy", the preferred one first.
+	Protection, Offered []string
+	AuthToLocal         Setting    // rules that turn principals into user names
+	Mechanism           string     // "hadoop" or "mit"
+	NameNodes           []NameNode // that may fetch edits
+	AdminsOnly          bool       // /jmx, /conf and /stacks are for Administrators, an access list
+	Administrators      Setting
+	Web                 WebAuthentication
+	Fixed               krb5conf.Fixed
 }
 
 // LoadKrb5Conf reads krb5.conf.
@@ -75,17 +81,15 @@ type NameNode struct{ Principal, Host string }
 func (r *reader) security() Security {
 	if r.secure = r.kerberos(); !r.secure {
 		r.warnOpenPages()
-		return Security{}
-	}
-	if saslResolver.read(r) != "" {
-		r.refuse(saslResolver.Name, "a class that chooses the protection of each client is not supported",
-			"remove the key: "+rpcProtection.Name+" applies to all clients then")
+		if !authorizationEnabled.read(r) {
+			return Security{}
+		}
+		return Security{AdminsOnly: r.adminsOnly(), Administrators: setting(r, administrators), Web: r.webWithoutKerberos()}
 	}
 	s := Security{
 		Kerberos:       true,
 		Principal:      r.principal(journalNodePrincipal),
 		Keytab:         setting(r, journalNodeKeytab),
-		Protection:     rpcProtection.read(r),
 		AuthToLocal:    setting(r, authToLocal),
 		Mechanism:      authToLocalMechanism.read(r),
 		NameNodes:      r.nameNodes(),
@@ -93,6 +97,7 @@ func (r *reader) security() Security {
 		Administrators: setting(r, administrators),
 		Web:            r.webAuthentication(),
 	}
+	s.Protection, s.Offered = r.protection()
 	if realm, kdcs := fixedRealm.read(r), strings.Fields(strings.ReplaceAll(fixedKDCs.read(r), ":", " ")); realm != "" && len(kdcs) > 0 {
 		s.Fixed = krb5conf.Fixed{Realm: realm, KDCs: kdcs}
 	}
@@ -150,20 +155,6 @@ func (r *reader) principal(key typedKey[string]) Setting {
 		r.invalid(s.Key, s.Value, err.Error(), "write it like service/_HOST@EXAMPLE.COM", err)
 	}
 	return s
-}
-
-// parseProtection is SaslPropertiesResolver.setConf. With an empty list Java's node starts, but no client can connect.
-func parseProtection(text string) ([]string, error) {
-	levels := value.ParseStrings(strings.ToLower(text))
-	for _, level := range levels {
-		if !slices.Contains([]string{"authentication", "integrity", "privacy"}, level) {
-			levels = nil
-		}
-	}
-	if len(levels) == 0 {
-		return nil, errors.New("not a list of levels of protection")
-	}
-	return levels, nil
 }
 
 // nameNodes returns those of all nameservices (DFSUtil.getAllNnPrincipals).

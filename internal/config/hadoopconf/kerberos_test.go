@@ -67,7 +67,7 @@ func TestKey_Security(t *testing.T) {
 	for _, r := range []compat.Release{r27, r34} {
 		plain := read(t, r, kerberos()...).Security
 		want := security{Kerberos: true, Principal: given(keyPrincipal, "jn/_HOST@X"), Keytab: given(keyKeytab, "/jn.keytab"),
-			Protection: []string{"authentication"}, AuthToLocal: hadoopconf.Setting{Key: "hadoop.security.auth_to_local"},
+			Protection: []string{"authentication"}, Offered: []string{"authentication"}, AuthToLocal: hadoopconf.Setting{Key: "hadoop.security.auth_to_local"},
 			Mechanism: map[compat.Release]string{r27: "mit", r34: "hadoop"}[r], Administrators: hadoopconf.Setting{Key: "dfs.cluster.administrators"},
 			Web: plain.Web}
 		if diff := cmp.Diff(want, plain); diff != "" {
@@ -79,7 +79,9 @@ func TestKey_Security(t *testing.T) {
 		}{
 			{[]string{keyPrincipal, " hdfs/h1.example.com@Y\n"}, func(s *security) { s.Principal = given(keyPrincipal, "hdfs/h1.example.com@Y") }},
 			{[]string{keyPrincipal, "jn/_HOST"}, func(s *security) { s.Principal = given(keyPrincipal, "jn/_HOST") }}, // krb5.conf has the realm
-			{[]string{"hadoop.rpc.protection", "Privacy , integrity,"}, func(s *security) { s.Protection = []string{"privacy", "integrity"} }},
+			{[]string{"hadoop.rpc.protection", "Privacy , integrity,"}, func(s *security) {
+				s.Protection, s.Offered = []string{"privacy", "integrity"}, []string{"privacy", "integrity"}
+			}},
 			{[]string{"hadoop.security.auth_to_local", "\n    " + rules + "\n"}, func(s *security) { s.AuthToLocal = given("hadoop.security.auth_to_local", rules) }},
 			{[]string{"hadoop.security.auth_to_local.mechanism", "MIT"}, func(s *security) { s.Mechanism = "mit" }},
 			// DFSUtil.getAllNnPrincipals.
@@ -150,5 +152,39 @@ func TestKey_Security(t *testing.T) {
 		if want := map[bool]string{true: "jn/_HOST@X", false: "nn/_HOST@X"}[strings.HasSuffix(s.Protocol, ".InterQJournalProtocol")]; s.Client != want {
 			t.Errorf("%s is for %q, want %q", s.Protocol, s.Client, want)
 		}
+	}
+}
+
+// TestKey_SaslResolver: the resolver by port decides what the RPC port offers, privacy unless it says otherwise. As a client the node also
+// accepts that, but never less than hadoop.rpc.protection allows.
+func TestKey_SaslResolver(t *testing.T) {
+	const class, ports, own = "hadoop.security.saslproperties.resolver.class", "ingress.port.sasl.configured.ports", "ingress.port.sasl.prop.8485"
+	const plain, byPort = "org.apache.hadoop.security.SaslPropertiesResolver", "org.apache.hadoop.security.IngressPortBasedResolver"
+	for _, r := range []compat.Release{r27, r34} {
+		for _, c := range []struct {
+			set               []string
+			offered, accepted string
+			warnings          int
+		}{
+			{[]string{class, plain, ports, "8485"}, "integrity", "integrity", 0},
+			{[]string{ports, "8485"}, "integrity", "integrity", 0},
+			{[]string{class, byPort}, "integrity", "integrity", 0},
+			{[]string{class, byPort, ports, "8020", own, "privacy"}, "integrity", "integrity", 0},
+			{[]string{class, " " + byPort, ports, "8020,, 8485"}, "privacy", "integrity,privacy", 0},
+			{[]string{class, byPort, ports, "08485", own, "authentication"}, "privacy", "integrity,privacy", 0},
+			{[]string{class, byPort, ports, "8485", own, "authentication,PRIVACY"}, "authentication,privacy", "integrity,privacy", 0},
+			{[]string{class, byPort, ports, "8485", own, "authentication"}, "authentication", "integrity", 1},
+		} {
+			j, warnings, err := tryRead(t, r, kerberos(append(c.set, "hadoop.rpc.protection", "integrity")...)...)
+			if err != nil || len(warnings) != c.warnings {
+				t.Errorf("%v, %q: warnings %v, error %v", r, c.set, warnings, err)
+			} else if s := j.Security; strings.Join(s.Offered, ",") != c.offered || strings.Join(s.Protection, ",") != c.accepted {
+				t.Errorf("%v, %q: offers %q, accepts %q", r, c.set, s.Offered, s.Protection)
+			}
+		}
+		_, _, err := tryRead(t, r, kerberos(class, byPort, ports, "8485;8020")...)
+		wantKeyError(t, err, ports, "8485;8020", "is not a port", false)
+		_, _, err = tryRead(t, r, kerberos(class, byPort, ports, "8485", own, "none")...)
+		wantKeyError(t, err, own, "none", "not a list of levels", false)
 	}
 }

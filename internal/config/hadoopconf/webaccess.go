@@ -1,7 +1,9 @@
 package hadoopconf
 
 import (
+	"cmp"
 	"errors"
+	"slices"
 	"strings"
 	"time"
 
@@ -14,8 +16,12 @@ var webAccess = &section{title: "Who may use the HTTP port, with Kerberos"}
 var (
 	webType = newKey(webAccess, Key{Name: "hadoop.http.authentication.type", Default: "simple", File: CoreDefault,
 		Doc: "`kerberos`: all pages need a ticket, except those for probes. So with Knox's `JWTRedirectAuthenticationHandler`, also of browsers. " +
-			"`simple`: the node believes the `user.name` in the URL. Before release 3.3 it needs `AuthenticationFilterInitializer` in " +
+			"`multi-scheme`: see the next two keys. `simple`: the node believes the `user.name` in the URL. Before release 3.3 it needs `AuthenticationFilterInitializer` in " +
 			"`hadoop.http.filter.initializers`."}, value.Text)
+	webSchemes = newKey(webAccess, Key{Name: "hadoop.http.authentication.multi-scheme-auth-handler.schemes",
+		Doc: "With `multi-scheme`: the schemes, separated by commas. `Negotiate` must be one of them; the others are not offered."}, value.Text)
+	negotiateHandler = newKey(webAccess, Key{Name: "hadoop.http.authentication.multi-scheme-auth-handler.schemes.negotiate.handler",
+		Doc: "With `multi-scheme`: `kerberos`, or Knox's handler."}, value.Text)
 	anonymousAllowed = newKey(webAccess, Key{Name: "hadoop.http.authentication.simple.anonymous.allowed", Default: "true", File: CoreDefault,
 		Doc: "With `simple`: requests without `user.name` are served."}, value.Boolean)
 	editsTicket = newKey(webAccess, Key{Name: "gojn.getjournal.needs-ticket", Default: "auto", In27: NotIn27,
@@ -43,7 +49,10 @@ var (
 	requiresAdmin = newKey(webAccess, Key{Name: "hadoop.security.instrumentation.requires.admin", Default: "false", File: CoreDefault,
 		Doc: "`true`: only administrators see `/jmx`, `/prom`, `/metrics`, `/segments`, `/conf` and `/stacks`. Needs `hadoop.security.authorization`."}, value.Boolean)
 	administrators = newKey(webAccess, Key{Name: "dfs.cluster.administrators", File: HDFSDefault,
-		Doc: "The administrators, who alone see `/logs` if there is authorization, and with Kerberos `/logLevel`: `user1,user2 group1,group2`, or `*` for all."}, value.Verbatim)
+		Doc: "The administrators, who alone see `/logs` and `/logLevel` if there is authorization: `user1,user2 group1,group2`, or `*` for all."}, value.Verbatim)
+	staticUser = newKey(webAccess, Key{Name: "hadoop.http.staticuser.user", Default: "dr.who", File: CoreDefault,
+		Doc: "Without Kerberos and before release 3.3: the user of a request [without a name](security.md#the-http-port)."}, value.Verbatim)
+	oldStaticUser = newKey(webAccess, Key{Name: "dfs.web.ugi", Doc: "Its part before the first comma replaces the key above."}, value.Verbatim)
 )
 
 // WebAuthentication is how clients of the HTTP port prove who they are.
@@ -58,6 +67,9 @@ type WebAuthentication struct {
 	Validity          time.Duration
 	CookieDomain      string
 	PersistentCookie  bool
+	// ByName and StaticUser are for a cluster without Kerberos: whether user.name is believed, and the user of all other requests, if any.
+	ByName     bool
+	StaticUser string
 }
 
 // EditsTicket is gojn.getjournal.needs-ticket.
@@ -83,36 +95,76 @@ func (r *reader) webAuthentication() WebAuthentication {
 	filtered := true // by hadoop.http.authentication.type
 	if r.release != compat.Hadoop34 {
 		principals, keytabs = principals[1:], keytabs[1:]
-		initializers, _, _ := r.Trimmed("hadoop.http.filter.initializers") // warnUnsupported has the error
+		initializers, _, _ := r.Trimmed(filterInitializers) // warnUnsupported has the error
 		filtered = strings.Contains(initializers, "AuthenticationFilterInitializer")
 		if w.Edits == TicketAuto {
 			w.Edits = TicketAlways
 		}
 	}
-	w.Kerberos = filtered && r.webNeedsKerberos()
-	w.Knox = w.Kerberos && strings.HasSuffix(strings.ToLower(webType.read(r)), knoxHandler)
+	if filtered {
+		handler := r.webHandler()
+		w.Kerberos, w.Knox = handler != simpleHandler, handler == knoxHandler
+	}
 	w.Keytab = r.firstSet(keytabs...)
 	w.Principal = r.checkHTTPPrincipal(r.firstSet(principals...), w.Kerberos || w.Edits == TicketAlways)
 	return w
 }
 
-const knoxHandler = "jwtredirectauthenticationhandler"
+// The handlers that are supported, as handlerOf names them. Knox's sends browsers to its own login, and is Kerberos for all others; what
+// a client is, it says itself.
+const (
+	simpleHandler   = "simple"
+	kerberosHandler = "kerberos"
+	multiHandler    = "multi-scheme"
+	knoxHandler     = "jwtredirectauthenticationhandler"
+)
 
-// webNeedsKerberos is AuthenticationHandlerUtil.getAuthenticationHandlerClassName. Knox's handler sends browsers to its own login,
-// and is Kerberos for all others; what a client is, it says itself.
-func (r *reader) webNeedsKerberos() bool {
-	switch strings.TrimPrefix(strings.ToLower(webType.read(r)), "org.apache.hadoop.security.authentication.server.") {
-	case "kerberos", "kerberosauthenticationhandler", knoxHandler:
-		return true
-	case "simple", "pseudoauthenticationhandler":
-	default:
-		if r.release != compat.Hadoop34 { // there it guards only pages that NameNodes do not need
-			r.warn(webType.Key, "other ways to authenticate are not supported: all pages need a Kerberos ticket")
-			return true
-		}
-		r.refuse(webType.Name, "other ways to authenticate are not supported", "set simple or kerberos")
+// handlerOf returns one name for a handler, which a key may name by its type or its class
+// (AuthenticationHandlerUtil.getAuthenticationHandlerClassName).
+func (r *reader) handlerOf(key typedKey[string]) string {
+	name := strings.TrimPrefix(strings.ToLower(key.read(r)), "org.apache.hadoop.security.authentication.server.")
+	return cmp.Or(map[string]string{"pseudoauthenticationhandler": simpleHandler, "kerberosauthenticationhandler": kerberosHandler,
+		"multischemeauthenticationhandler": multiHandler}[name], name)
+}
+
+// webHandler returns the handler that authenticates clients: simpleHandler, kerberosHandler or knoxHandler.
+func (r *reader) webHandler() string {
+	switch handler := r.handlerOf(webType); handler {
+	case simpleHandler, kerberosHandler, knoxHandler:
+		return handler
+	case multiHandler:
+		return r.handlerOfNegotiate()
 	}
-	return false
+	return r.otherHandler(webType.Key, "other ways to authenticate are not supported", "set simple or kerberos")
+}
+
+// handlerOfNegotiate is MultiSchemeAuthenticationHandler.init for the one scheme that NameNodes use. Cookies have the type of that
+// scheme's handler.
+func (r *reader) handlerOfNegotiate() string {
+	schemes := slices.DeleteFunc(value.ParseStrings(webSchemes.read(r)), func(s string) bool { return s == "" })
+	others := slices.DeleteFunc(slices.Clone(schemes), func(s string) bool { return strings.EqualFold(s, "Negotiate") })
+	handler := r.handlerOf(negotiateHandler)
+	switch {
+	case len(others) == len(schemes):
+		return r.otherHandler(webSchemes.Key, "of the schemes of multi-scheme only Negotiate is supported",
+			"add Negotiate, and set "+negotiateHandler.Name+" to kerberos")
+	case handler != kerberosHandler && handler != knoxHandler:
+		return r.otherHandler(negotiateHandler.Key, "for Negotiate only the handler of Kerberos is supported", "set kerberos")
+	case len(others) > 0:
+		r.warn(webSchemes.Key, "only Negotiate is offered: clients that use "+strings.Join(others, " or ")+" need a Kerberos ticket")
+	}
+	return handler
+}
+
+// otherHandler refuses a handler that is not supported. Before 3.3 it guards only pages that NameNodes do not need, so Kerberos
+// takes its place.
+func (r *reader) otherHandler(k Key, reason, remedy string) string {
+	if r.release != compat.Hadoop34 {
+		r.warn(k, reason+": all pages need a Kerberos ticket")
+		return kerberosHandler
+	}
+	r.refuse(k.Name, reason, remedy)
+	return simpleHandler
 }
 
 // firstSet returns the first of some keys that is set. Their defaults name no real principal or file.
@@ -149,19 +201,15 @@ func (r *reader) checkHTTPPrincipal(s Setting, needed bool) Setting {
 // adminsOnly is HttpServer2.isInstrumentationAccessAllowed: without authorization everybody is an administrator.
 func (r *reader) adminsOnly() bool { return requiresAdmin.read(r) && authorizationEnabled.read(r) }
 
-// warnOpenPages is for keys that restrict the HTTP port, which without Kerberos does not know its clients.
+// warnOpenPages is for keys that restrict the HTTP port, which without Kerberos only restricts the pages for administrators.
 func (r *reader) warnOpenPages() {
 	if r.isChanged(webType.Key) {
 		r.warn(webType.Key, "ignored without Kerberos: HTTP requests are not authenticated")
 	}
 	if !anonymousAllowed.read(r) {
-		r.warn(anonymousAllowed.Key, "ignored without Kerberos: HTTP requests without user.name are served")
+		r.warn(anonymousAllowed.Key, "ignored without Kerberos: HTTP requests without user.name are served, except for the administrators' pages")
 	}
-	switch {
-	case r.adminsOnly():
-		r.refuse(requiresAdmin.Name, "with "+authorizationEnabled.Name+" it restricts /jmx, /conf and /stacks to administrators, which is not "+
-			"supported without Kerberos", "set it to false")
-	case requiresAdmin.read(r):
-		r.warn(requiresAdmin.Key, "ignored without Kerberos: /jmx, /conf and /stacks are open to all")
+	if requiresAdmin.read(r) && !r.adminsOnly() {
+		r.warn(requiresAdmin.Key, "ignored without "+authorizationEnabled.Name+": /jmx, /conf and /stacks are open to all")
 	}
 }

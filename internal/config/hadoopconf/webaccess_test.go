@@ -1,6 +1,7 @@
 package hadoopconf_test
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -84,7 +85,7 @@ func TestKey_WebSecurity(t *testing.T) {
 	}
 }
 
-// TestKey_RequiresAdmin: pages can be restricted to administrators with Kerberos only (HttpServer2.isInstrumentationAccessAllowed).
+// TestKey_RequiresAdmin: pages can be restricted to administrators if there is authorization (HttpServer2.isInstrumentationAccessAllowed).
 func TestKey_RequiresAdmin(t *testing.T) {
 	for _, r := range []compat.Release{r27, r34} {
 		for authorization, closed := range map[string]bool{"true": true, "false": false} {
@@ -93,8 +94,9 @@ func TestKey_RequiresAdmin(t *testing.T) {
 				t.Errorf("%v, authorization %s: %t for %q", r, authorization, s.AdminsOnly, s.Administrators.Value)
 			}
 		}
-		_, _, err := tryRead(t, r, keyAuthorization, "true", keyRequiresAdmin, "true")
-		wantKeyError(t, err, keyRequiresAdmin, "true", "not supported without Kerberos", true)
+		if !read(t, r, keyAuthorization, "true", keyRequiresAdmin, "true").Security.AdminsOnly {
+			t.Errorf("%v: the pages are open without Kerberos", r)
+		}
 	}
 }
 
@@ -128,5 +130,58 @@ func TestOtherHandler(t *testing.T) {
 		"hadoop.http.filter.initializers", "org.apache.hadoop.security.AuthenticationFilterInitializer")...)
 	if err != nil || len(warnings) != 1 || !j.Security.Web.Kerberos {
 		t.Errorf("warnings %v, error %v", warnings, err)
+	}
+}
+
+// TestKey_MultiScheme: of the schemes of multi-scheme Negotiate is offered, with the handler that its own key names. Others draw a
+// warning. Without Negotiate by Kerberos the node does not start; before 3.3 it asks for tickets.
+func TestKey_MultiScheme(t *testing.T) {
+	const schemes, classes = keyHTTPAuth + "multi-scheme-auth-handler.schemes", "org.apache.hadoop.security.authentication.server."
+	const handler = schemes + ".negotiate.handler"
+	for _, c := range []struct {
+		kind, schemes, handler string
+		knox                   bool
+		warning, refused       string
+	}{
+		{"multi-scheme", "negotiate", "kerberos", false, "", ""},
+		{"Multi-Scheme", "basic, NEGOTIATE,,Digest", "Kerberos", false, "basic or Digest", ""},
+		{classes + "MultiSchemeAuthenticationHandler", "Negotiate", classes + "KerberosAuthenticationHandler", false, "", ""},
+		{"multi-scheme", "Negotiate", classes + "JWTRedirectAuthenticationHandler", true, "", ""},
+		{"multi-scheme", "Basic", "kerberos", false, "", schemes},
+		{"multi-scheme", "", "kerberos", false, "", schemes},
+		{"multi-scheme", "Negotiate", "simple", false, "", handler},
+		{"multi-scheme", "Negotiate", "com.acme.Handler", false, "", handler},
+		{"multi-scheme", "Negotiate", "", false, "", handler},
+	} {
+		keys := kerberos(keyHTTPAuth+"type", c.kind, schemes, c.schemes, handler, c.handler,
+			"hadoop.http.filter.initializers", "org.apache.hadoop.security.AuthenticationFilterInitializer")
+		for _, r := range []compat.Release{r27, r34} {
+			j, warnings, err := tryRead(t, r, keys...)
+			if c.refused != "" && r == r34 {
+				wantKeyError(t, err, c.refused, map[string]string{schemes: c.schemes, handler: c.handler}[c.refused], "is supported", true)
+				continue
+			}
+			if err != nil || !j.Security.Web.Kerberos || j.Security.Web.Knox != c.knox ||
+				(len(warnings) == 0) != (c.warning+c.refused == "") || !strings.Contains(fmt.Sprint(warnings), c.warning) {
+				t.Errorf("%v, %+v: warnings %v, error %v", r, c, warnings, err)
+			}
+		}
+	}
+}
+
+// TestKey_StaticUser: without Kerberos and before 3.3 all clients are the static user. If that may close /jmx to the commands, a warning
+// names the remedy.
+func TestKey_StaticUser(t *testing.T) {
+	closed := []string{keyAuthorization, "true", keyRequiresAdmin, "true"}
+	for want, keys := range map[string][]string{
+		"dr.who": nil, "ann": {"hadoop.http.staticuser.user", "ann"}, "cat": {"hadoop.http.staticuser.user", "ann", "dfs.web.ugi", "cat,staff"},
+	} {
+		for r, want := range map[compat.Release]string{r27: want, r34: ""} {
+			j, warnings, err := tryRead(t, r, append(keys, closed...)...)
+			warned := strings.Contains(fmt.Sprint(warningsFor(warnings, keyRequiresAdmin)), "AuthenticationFilterInitializer")
+			if err != nil || j.Security.Web.StaticUser != want || j.Security.Web.ByName != (r == r34) || warned != (r == r27) {
+				t.Errorf("%v, %q: warnings %v, error %v", r, keys, warnings, err)
+			}
+		}
 	}
 }

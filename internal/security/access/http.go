@@ -21,8 +21,10 @@ type httpAccess struct {
 	mayConnect func(netip.Addr) bool // gojn.http.hosts
 	// users authenticates the clients of Java's pages. Nil: they are for all, as without Kerberos and in 2.7.
 	users *httpauth.Filter
-	// byName believes the URL. Nil without Kerberos.
+	// byName believes the URL. Nil if Java's node would not, which is only so without Kerberos.
 	byName *httpauth.Filter
+	// staticUser is the user of a request without one; "" with Kerberos.
+	staticUser string
 	// tickets authenticates the clients of /getJournal, unless need says otherwise. Nil: it never does.
 	tickets      *httpauth.Filter
 	own          ownKeys
@@ -53,16 +55,19 @@ func (a *httpAccess) Admit(w http.ResponseWriter, r *http.Request) (*http.Reques
 	if from := addressOf(r); !slices.Contains(probePages, page) && !a.mayConnect(from) {
 		return r, a.deny(r, http.StatusForbidden, fmt.Sprintf("Host %s is not in gojn.http.hosts", from))
 	}
-	forAdmins := a.adminsOnly && slices.Contains(adminPages, page) || a.logsClosed && a.isLogPage(page)
+	forAdmins := a.adminsOnly && slices.Contains(adminPages, page) || a.logsClosed && isLogPage(page)
 	var user httpauth.User
 	if filter := a.filter(r.Context(), page, forAdmins); filter != nil {
 		var refused *httpauth.Refusal
 		if user, refused = filter.Authenticate(w, r); refused != nil {
 			return r, (*servlet.Denial)(refused)
 		}
-		if short, err := a.shortName(user.Principal); err == nil {
-			user.Short = short // with type simple, the URL has the whole principal
-		}
+	}
+	if user.Principal == "" && a.staticUser != "" {
+		user = httpauth.User{Short: a.staticUser, Principal: a.staticUser}
+	}
+	if user.Principal != "" {
+		user.Short = a.shortNameOf(user)
 	}
 	if forAdmins {
 		// HttpServer2.hasAdministratorAccess, with the messages of 3.x.
@@ -76,16 +81,27 @@ func (a *httpAccess) Admit(w http.ResponseWriter, r *http.Request) (*http.Reques
 	return r.WithContext(context.WithValue(r.Context(), userKey{}, user)), nil
 }
 
-// isLogPage reports whether a page shows or changes the log. /logLevel is none on a cluster without Kerberos, where no client has a name
-// (HttpServer2.isStaticUserAndNoneAuthType).
-func (a *httpAccess) isLogPage(page string) bool {
-	return page == "/logs" || strings.HasPrefix(page, "/logs/") || page == "/logLevel" && a.shortName != nil
+// shortNameOf returns the name of a user in the lists: with type simple, the URL may have a whole principal.
+func (a *httpAccess) shortNameOf(user httpauth.User) string {
+	shortName := a.shortName
+	if shortName == nil {
+		shortName = hadooprpc.SimpleShortName
+	}
+	if short, err := shortName(user.Principal); err == nil {
+		return short
+	}
+	return user.Short
+}
+
+// isLogPage reports whether a page shows or changes the log.
+func isLogPage(page string) bool {
+	return page == "/logs" || strings.HasPrefix(page, "/logs/") || page == "/logLevel"
 }
 
 // filter returns what authenticates the client of a page; nil: it needs no user.
 func (a *httpAccess) filter(ctx context.Context, page string, forAdmins bool) *httpauth.Filter {
 	switch {
-	case slices.Contains(openPages, page) && !forAdmins:
+	case !forAdmins && (a.shortName == nil || slices.Contains(openPages, page)):
 		return nil
 	case (page == "/getJournal" || forAdmins) && a.tickets != nil && !a.need.isOpen(ctx):
 		return a.tickets // a client can write any name into the URL

@@ -401,8 +401,8 @@ func admitted(h http.Handler, url string, headers ...string) int {
 	return http.StatusOK
 }
 
-// TestLogPages: with hadoop.security.authorization only administrators see /logs and change levels. Without Kerberos no client has a name:
-// /logLevel is open then, as in Java. Prometheus reads /metrics without a ticket.
+// TestLogPages: with hadoop.security.authorization only administrators see /logs and change levels. That holds without Kerberos
+// too. Prometheus reads /metrics without a ticket.
 func TestLogPages(t *testing.T) {
 	keys := []string{"dfs.cluster.administrators", "ann", "hadoop.http.authentication.type", "kerberos", "hadoop.security.authorization"}
 	_, closed, _ := secureWeb(t, compat.Hadoop34, append(keys, "true")...)
@@ -418,7 +418,7 @@ func TestLogPages(t *testing.T) {
 		{"/logs", 200, 403, 200, 403},
 		{"/logs/", 200, 403, 200, 403},
 		{"/logs/a/b.log", 200, 403, 200, 403},
-		{"/logLevel?log=root&level=DEBUG", 200, 403, 200, 200},
+		{"/logLevel?log=root&level=DEBUG", 200, 403, 200, 403},
 		{"/jmx", 200, 200, 200, 200},
 	} {
 		got := []int{admitted(closed, c.page, ticketOf("ann@EXAMPLE.COM")...), admitted(closed, c.page, ticketOf("cat@EXAMPLE.COM")...),
@@ -429,5 +429,59 @@ func TestLogPages(t *testing.T) {
 	}
 	if got := admitted(closed, "/metrics"); got != 200 {
 		t.Errorf("/metrics without a ticket: %d", got)
+	}
+}
+
+// TestMultiScheme: with multi-scheme all pages need a ticket, and the cookie is that of Kerberos.
+func TestMultiScheme(t *testing.T) {
+	const schemes = "hadoop.http.authentication.multi-scheme-auth-handler.schemes"
+	_, h, _ := secureWeb(t, compat.Hadoop34, "hadoop.http.authentication.type", "multi-scheme", schemes, "basic,negotiate",
+		schemes+".negotiate.handler", "kerberos")
+	w := ask(h, http.MethodGet, "/conf?user.name=ann", "Authorization", "Basic YW5uOng=")
+	if offered := w.Header().Values("WWW-Authenticate"); w.Code != 401 || !slices.Equal(offered, []string{"Negotiate"}) {
+		t.Errorf("with a password: %d, %q", w.Code, offered)
+	}
+	w = ask(h, http.MethodGet, "/conf", ticketOf("ann@EXAMPLE.COM")...)
+	if cookie := w.Header().Get("Set-Cookie"); w.Code != 200 || !strings.Contains(cookie, "&t=kerberos&") {
+		t.Errorf("with a ticket: %d, %s", w.Code, cookie)
+	}
+}
+
+// TestAdministratorsWithoutKerberos: the administrators' pages are for the user that Java's filters would name: from 3.3 on the one in the
+// URL, before that the static user, unless a filter reads the URL. Probes and edits stay open.
+func TestAdministratorsWithoutKerberos(t *testing.T) {
+	const filters, static = "hadoop.http.filter.initializers", "hadoop.http.staticuser.user"
+	const ofStatic, ofURL = "org.apache.hadoop.http.lib.StaticUserWebFilter", "org.apache.hadoop.security.AuthenticationFilterInitializer"
+	type answers [3]int // without a name, to ann, to cat
+	for _, c := range []struct {
+		keys     []string
+		old, now answers // 2.7 and 3.4
+	}{
+		{nil, answers{403, 403, 403}, answers{403, 200, 403}},
+		{[]string{static, "ann"}, answers{200, 200, 200}, answers{403, 200, 403}},
+		{[]string{static, "ann", "dfs.web.ugi", "cat,ann"}, answers{403, 403, 403}, answers{403, 200, 403}},
+		{[]string{static, "ann", filters, ofStatic + "," + ofURL}, answers{403, 200, 403}, answers{403, 200, 403}},
+		{[]string{static, "ann", filters, ofURL + ", " + ofStatic}, answers{200, 200, 403}, answers{403, 200, 403}},
+		{[]string{filters, ofURL, "hadoop.http.authentication.simple.anonymous.allowed", "false"}, answers{401, 200, 403}, answers{401, 200, 403}},
+		{[]string{filters, ofURL, "hadoop.http.authentication.type", "kerberos"}, answers{403, 403, 403}, answers{403, 403, 403}},
+		{[]string{static, "ann", filters, "com.acme.Filter," + ofStatic}, answers{403, 403, 403}, answers{403, 403, 403}},
+		{[]string{"dfs.cluster.administrators", " staff", "hadoop.user.group.static.mapping.overrides", "ann=;cat=staff;dr.who=staff"},
+			answers{200, 200, 200}, answers{403, 403, 200}},
+	} {
+		for release, want := range map[compat.Release]answers{compat.Hadoop27: c.old, compat.Hadoop34: c.now} {
+			_, h, _ := secureWeb(t, release, append([]string{"hadoop.security.authentication", "simple", "hadoop.security.authorization", "true",
+				"hadoop.security.instrumentation.requires.admin", "true", "dfs.cluster.administrators", "ann", "dfs.namenode.kerberos.principal", ""}, c.keys...)...)
+			for _, page := range []string{"/jmx", "/conf", "/stacks", "/metrics", "/segments", "/logs", "/logLevel"} {
+				got := answers{admitted(h, page), admitted(h, page+"?user.name=ann/h@X"), admitted(h, page+"?user.name=cat")}
+				if got != want {
+					t.Errorf("%v, %q, %s: %d, want %d", release, c.keys, page, got, want)
+				}
+			}
+			for _, page := range []string{"/livez", "/readyz", "/health", "/getJournal?jid=j1&segmentTxId=1"} {
+				if got := admitted(h, page); got != 200 {
+					t.Errorf("%v, %q, %s: %d", release, c.keys, page, got)
+				}
+			}
+		}
 	}
 }

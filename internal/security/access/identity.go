@@ -59,7 +59,7 @@ func newIdentity(s *hadoopconf.JournalNode, log *slog.Logger) (*identity, error)
 	if slices.Contains(conf.Types(krb5conf.ForSessions), krb5conf.RC4) {
 		log.Warn("krb5.conf permits session keys of RC4, which can be broken: give all principals keys of AES, and name only those in permitted_enctypes")
 	}
-	log.Info("Kerberos is on", "principal", id.principal, "keytab", id.keytab.Path(), "protection", strings.Join(s.Security.Protection, ","))
+	log.Info("Kerberos is on", "principal", id.principal, "keytab", id.keytab.Path(), "protection", strings.Join(s.Security.Offered, ","))
 	return id, nil
 }
 
@@ -179,7 +179,7 @@ func (id *identity) secure(server *hadooprpc.Server) {
 		return
 	}
 	server.ResolveUser = id.shortName
-	server.Mechanisms = []hadooprpc.Mechanism{kerberos.NewMechanism(id.principal, id.rpcAcceptor(), kerberos.ProtectionOf(id.settings.Protection...))}
+	server.Mechanisms = []hadooprpc.Mechanism{kerberos.NewMechanism(id.principal, id.rpcAcceptor(), kerberos.ProtectionOf(id.settings.Offered...))}
 }
 
 func (id *identity) rpcAcceptor() *kerberos.Acceptor {

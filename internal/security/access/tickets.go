@@ -27,10 +27,6 @@ func newHTTPAccess(s *hadoopconf.JournalNode, id *identity, rpc *rpcAccess, log 
 	a := &httpAccess{mayConnect: rpc.mayUseHTTP, adminsOnly: s.Security.AdminsOnly, logsClosed: s.Authorization.Enabled,
 		admins: authorize.ParseACL(s.Security.Administrators.Value),
 		groups: rpc.groupsOf, log: log, limited: loglimit.New(logging.Named(log, logging.HTTPServer), time.Minute, refusalKeys, time.Now)}
-	if id == nil {
-		return a, nil
-	}
-	a.shortName, a.ownPrincipal, a.nameNodes = id.shortName, id.principal, nameNodePrincipals(s.Security)
 	web := s.Security.Web
 	secret, err := signatureSecret(web.SecretFile, log)
 	if err != nil {
@@ -38,6 +34,14 @@ func newHTTPAccess(s *hadoopconf.JournalNode, id *identity, rpc *rpcAccess, log 
 	}
 	cookies := &httpauth.Cookies{Secret: secret, Validity: web.Validity, Domain: web.CookieDomain, Persistent: web.PersistentCookie,
 		Old: s.Release == compat.Hadoop27}
+	byName := &httpauth.Filter{Kind: httpauth.Simple, Anonymous: web.Anonymous, Cookies: cookies}
+	if id == nil {
+		if a.staticUser = web.StaticUser; web.ByName {
+			a.byName = byName
+		}
+		return a, nil
+	}
+	a.shortName, a.ownPrincipal, a.nameNodes, a.byName = id.shortName, id.principal, nameNodePrincipals(s.Security), byName
 	required := web.Kerberos || web.Edits == hadoopconf.TicketAlways
 	if required || web.Edits == hadoopconf.TicketAuto {
 		if err := a.acceptTickets(s, id, cookies, required); err != nil {
@@ -49,7 +53,6 @@ func newHTTPAccess(s *hadoopconf.JournalNode, id *identity, rpc *rpcAccess, log 
 	} else {
 		log.Warn(openEdits + ": gojn.getjournal.needs-ticket is false")
 	}
-	a.byName = &httpauth.Filter{Kind: httpauth.Simple, Anonymous: web.Anonymous, Cookies: cookies}
 	switch {
 	case web.Kerberos:
 		a.users = a.tickets

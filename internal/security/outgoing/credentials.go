@@ -7,18 +7,20 @@ import (
 	"net"
 	"net/http"
 	"net/netip"
+	"os"
 	"strings"
 
 	"gojn/hadooprpc"
+	"gojn/internal/base/osuser"
 	"gojn/internal/cluster/peers"
 	"gojn/internal/security/kerberos"
 	"gojn/internal/security/principals"
 )
 
-// Credentials identify a node or an operator to JournalNodes. Nil is for a cluster without Kerberos, and adds nothing.
+// Credentials identify a node or an operator to JournalNodes. Nil is for a cluster without Kerberos.
 type Credentials struct {
 	Login *kerberos.Login
-	// NodePrincipal is dfs.journalnode.kerberos.principal with its realm, and Protection hadoop.rpc.protection.
+	// NodePrincipal is dfs.journalnode.kerberos.principal with its realm, and Protection the levels to accept.
 	NodePrincipal string
 	Protection    []string
 }
@@ -67,16 +69,18 @@ func (c *Credentials) dial(ctx context.Context, network, address string) (net.Co
 }
 
 // AddTicket adds to an HTTP request a ticket, and the user name in the URL, which is all that a node reads whose
-// hadoop.http.authentication.type is simple. After an error the request has no ticket.
+// hadoop.http.authentication.type is simple. After an error the request has no ticket. Without Kerberos it only adds the name of
+// SimpleUser, for the administrators' pages.
 func (c *Credentials) AddTicket(req *http.Request) error {
 	if c == nil {
+		if user, err := SimpleUser(); err == nil { // most pages need no name
+			addUser(req, user)
+		}
 		return nil
 	}
 	// A Java node with Knox's handler takes a client for a browser, and sends it away, unless this has one of a few words.
 	req.Header.Set("User-Agent", "gojn (not a browser, like Java)")
-	query := req.URL.Query()
-	query.Set("user.name", c.Login.Principal())
-	req.URL.RawQuery = query.Encode()
+	addUser(req, c.Login.Principal())
 	host := req.URL.Hostname()
 	if address, err := netip.ParseAddr(host); err == nil { // tickets are for names
 		host = principals.NameOf(req.Context(), address)
@@ -86,4 +90,19 @@ func (c *Credentials) AddTicket(req *http.Request) error {
 		req.Header.Set("Authorization", "Negotiate "+base64.StdEncoding.EncodeToString(i.Token))
 	}
 	return err
+}
+
+func addUser(req *http.Request, user string) {
+	query := req.URL.Query()
+	query.Set("user.name", user)
+	req.URL.RawQuery = query.Encode()
+}
+
+// SimpleUser returns the user that Hadoop's client is on a cluster without Kerberos.
+func SimpleUser() (string, error) {
+	if name := os.Getenv("HADOOP_USER_NAME"); name != "" {
+		return name, nil
+	}
+	me, err := osuser.Current()
+	return me.Name, err
 }

@@ -40,8 +40,11 @@ func NewFetchers(s *hadoopconf.JournalNode, tls *ssl.NodeClient, as *Credentials
 // Fetcher makes a client whose connect and read timeouts are both timeout; 0: none.
 func (f *Fetchers) Fetcher(timeout time.Duration) *servlet.Fetcher {
 	timeout = hadoopconf.OrForever(timeout)
-	return &servlet.Fetcher{ConnectTimeout: timeout, ReadTimeout: timeout, TLS: f.tls.Config, Plain: f.plain, Dial: f.dial,
-		Identify: f.as.AddTicket}
+	fetcher := &servlet.Fetcher{ConnectTimeout: timeout, ReadTimeout: timeout, TLS: f.tls.Config, Plain: f.plain, Dial: f.dial}
+	if f.as != nil { // without Kerberos edits are for all
+		fetcher.Identify = f.as.AddTicket
+	}
+	return fetcher
 }
 
 // NewTLS checks the key stores at once if this node serves HTTPS, as the other nodes then do, too.

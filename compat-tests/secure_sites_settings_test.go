@@ -1,0 +1,222 @@
+package compat_test
+
+import (
+	"context"
+	"crypto/tls"
+	"fmt"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"gojn/compat-tests/hadoop"
+	"gojn/compat-tests/wire"
+	"gojn/internal/config/keystore"
+	"gojn/internal/security/kerberos"
+)
+
+// TestSecure_SaslResolvers: with the default resolver and with the one by port, a node accepts the levels of protection that Java's does.
+// It calls both kinds of nodes on a port that demands more than hadoop.rpc.protection.
+func TestSecure_SaslResolvers(t *testing.T) {
+	inPlace(t, "simple", func(p *place) {
+		const class, ports, own = "hadoop.security.saslproperties.resolver.class", "ingress.port.sasl.configured.ports", "ingress.port.sasl.prop.8485"
+		const byPort = hadoopSecurity + "IngressPortBasedResolver"
+		nodes := []*placeNode{p.node(1, hadoop.Ours, nil), p.node(2, hadoop.Java, nil)}
+		var settings hadoop.Properties
+		for _, c := range []struct {
+			keys hadoop.Properties
+			want kerberos.Protection
+		}{
+			{hadoop.Properties{class: hadoopSecurity + "SaslPropertiesResolver", ports: "8485"}, kerberos.Integrity},
+			{hadoop.Properties{class: byPort, ports: "8020", own: "privacy"}, kerberos.Integrity},
+			{hadoop.Properties{class: byPort, ports: "8485", own: "authentication,privacy"}, kerberos.Authentication | kerberos.Privacy},
+			{hadoop.Properties{class: byPort, ports: "8020, 8485"}, kerberos.Privacy},
+		} {
+			settings = c.keys.With(quorumOf(3), hadoop.Properties{"hadoop.rpc.protection": "integrity"})
+			for _, n := range nodes {
+				p.configure(n, settings)
+			}
+			p.start(nodes...)
+			for _, n := range nodes {
+				for _, p.level = range []kerberos.Protection{kerberos.Authentication, kerberos.Integrity, kerberos.Privacy} {
+					err := p.call(n, p.nameNode, qJournal, "isFormatted", wire.Message{}.Bytes(1, wire.JournalID(hadoop.JournalID)))
+					if (err == nil) != (c.want&p.level != 0) {
+						t.Errorf("%s, %v, %s: %v", n.Name, c.keys, p.level, err)
+					}
+				}
+			}
+		}
+		peer := p.node(3, hadoop.Ours, settings)
+		p.start(peer)
+		p.level = kerberos.Privacy
+		p.format(nodes[0], nodes[1], peer)
+		p.until("both peers have answered our node", func() bool { return untried(t, nodes[0].JournalNode, 2) == "" })
+	})
+}
+
+// TestSecure_MultiScheme: with multi-scheme both nodes are Kerberos to clients with a ticket, accept each other's cookies, and download from
+// each other. Ours does not offer the other scheme, and does not start without Negotiate.
+func TestSecure_MultiScheme(t *testing.T) {
+	inPlace(t, "multi-scheme", func(p *place) {
+		const schemes = "hadoop.http.authentication.multi-scheme-auth-handler.schemes"
+		settings := hadoop.Properties{
+			schemes: "Basic, negotiate", schemes + ".negotiate.handler": "kerberos", schemes + ".basic.handler": "ldap",
+			"hadoop.http.authentication.ldap.providerurl": "ldap://localhost:389", "hadoop.http.authentication.ldap.basedn": "dc=example,dc=com",
+			"hadoop.http.authentication.signature.secret.file": p.file("secret", "only for tests"),
+		}
+		nodes := p.both(settings)
+		ours, java := nodes[0], nodes[1]
+		p.logs(ours, "only Negotiate is offered")
+		p.format(nodes...)
+		p.write(1, nodes...)
+		alice := p.user("alice")
+		for _, n := range nodes {
+			p.wantPage(http.StatusUnauthorized, n, "/jmx?user.name=hdfs", nil)
+			p.wantPage(http.StatusOK, n, "/jmx", alice)
+			p.wantPage(http.StatusUnauthorized, n, segmentPage(1)+"&user.name=hdfs", nil)
+			p.wantPage(http.StatusForbidden, n, segmentPage(1), alice)
+			cookie := p.wantPage(http.StatusOK, n, segmentPage(1), p.nameNode).cookie
+			for _, other := range nodes {
+				p.wantPage(http.StatusOK, other, segmentPage(1), nil, "Cookie", cookie)
+			}
+		}
+		p.write(2, java)
+		check(t, p.download(ours, java, 2))
+		p.write(3, ours)
+		check(t, p.download(java, ours, 3))
+
+		p.configure(ours, settings.With(hadoop.Properties{schemes: "Basic"}))
+		if p.launch(ours); p.serves(ours) || !strings.Contains(ours.FullLog(), "only Negotiate is supported") {
+			t.Errorf("without Negotiate:\n%s", ours.Tail(5))
+		}
+	})
+}
+
+// TestSecure_JCEKS: with key and trust stores of JCEKS a node serves the clients that Java's serves. With one of BCFKS it does not start,
+// and the command in its message makes a store that both nodes serve with.
+func TestSecure_JCEKS(t *testing.T) {
+	inPlace(t, "simple", func(p *place) {
+		nodes := []*placeNode{p.node(1, hadoop.Ours, nil), p.node(2, hadoop.Java, nil)}
+		configure := func(n *placeNode, store, kind, keyPassword string) {
+			p.https(n, hadoop.Properties{"dfs.client.https.need-auth": "true"},
+				"keystore.location", store, "keystore.type", kind, "keystore.password", "storepass", "keystore.keypassword", keyPassword,
+				"truststore.location", p.store("trust.jceks"), "truststore.type", "jceks", "truststore.password", "storepass")
+		}
+		serve := func(store, kind, keyPassword string) {
+			for _, n := range nodes {
+				configure(n, store, kind, keyPassword)
+			}
+			p.start(nodes...)
+			for client, status := range map[string]int{"chain.jks": http.StatusOK, "ec.jks": 0} {
+				keys := must(keystore.ReadKeys(must(os.ReadFile(p.store(client)))(t), "storepass", ""))(t)
+				p.tls.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return &keys[0], nil }
+				for _, n := range nodes {
+					p.wantPage(status, n, "/jmx?qry=a:b=c", nil)
+				}
+			}
+		}
+		serve(p.store("chain.jceks"), "jceks", "keypass")
+
+		ours, store := nodes[0], p.file("keys.bcfks", string(must(os.ReadFile(p.store("chain.bcfks")))(t)))
+		configure(ours, store, "bcfks", "storepass")
+		p.launch(ours)
+		if p.serves(ours) {
+			t.Fatal("it starts with a store of BCFKS")
+		}
+		command := regexp.MustCompile(`keytool -importkeystore .*?bcprov-\*\.jar`).FindString(ours.FullLog())
+		command = strings.Replace(command, "$HADOOP_HOME/share/hadoop/common", p.Install.Dir(), 1)
+		run(t, "sh", "-c", command+" -srcstorepass storepass -deststorepass storepass")
+		serve(store+".p12", "pkcs12", "storepass")
+	})
+}
+
+// TestSecure_Entities: an access list in a file that the site files include as an entity admits whom Java's node admits. Our node follows a
+// change of that file.
+func TestSecure_Entities(t *testing.T) {
+	inPlace(t, "simple", func(p *place) {
+		nodes := []*placeNode{p.node(1, hadoop.Ours, byLists), p.node(2, hadoop.Java, byLists)}
+		admit := func(user string) {
+			p.file("list.ent", "<property><name>security.qjournal.service.protocol.acl</name><value>"+user+"</value></property>")
+		}
+		admit("alice")
+		for _, n := range nodes {
+			policy := `<!DOCTYPE configuration [<!ENTITY list SYSTEM "../../list.ent">]><configuration>&list;</configuration>`
+			check(t, os.WriteFile(filepath.Join(n.ConfDir(), "hadoop-policy.xml"), []byte(policy), 0o644))
+		}
+		p.start(nodes...)
+		alice, bob := p.user("alice"), p.user("bob")
+		p.admits(nodes, alice, true)
+		p.admits(nodes, bob, false)
+		admit("bob")
+		p.logs(nodes[0], "the site files have changed: access lists")
+		p.admits(nodes[:1], alice, false)
+		p.admits(nodes[:1], bob, true)
+	})
+}
+
+// TestSecure_AdministratorsWithoutKerberos: without Kerberos the pages for administrators are open to the requests for which Java's are, by
+// user.name and by the static user. The probes stay open, and status works for an administrator.
+func TestSecure_AdministratorsWithoutKerberos(t *testing.T) {
+	onlyLong(t)
+	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+		const filters, static = "hadoop.http.filter.initializers", "hadoop.http.staticuser.user"
+		const ofStatic, ofURL = "org.apache.hadoop.http.lib.StaticUserWebFilter", hadoopSecurity + "AuthenticationFilterInitializer"
+		secret := filepath.Join(site.Dir, "secret") // 2.7's filter does not start without one
+		check(t, os.WriteFile(secret, []byte("only for tests"), 0o600))
+		closed := sameRelease(site.Install).With(hadoop.Properties{"hadoop.security.authorization": "true", "dfs.cluster.administrators": "ann staff",
+			"hadoop.security.instrumentation.requires.admin": "true", "hadoop.user.group.static.mapping.overrides": "bob=staff;cat=;dr.who=",
+			"hadoop.http.authentication.signature.secret.file": secret})
+		for i, keys := range []hadoop.Properties{
+			nil,
+			{static: "ann"},
+			{static: "cat", "dfs.web.ugi": "bob,other"},
+			{static: "ann", filters: ofStatic + "," + ofURL},
+			{static: "ann", filters: ofURL + "," + ofStatic},
+			{filters: ofURL, "hadoop.http.authentication.simple.anonymous.allowed": "false"},
+		} {
+			java := must(site.JournalNode(fmt.Sprint("java", i), hadoop.Java, "", closed.With(keys)))(t)
+			ours := must(site.JournalNode(fmt.Sprint("ours", i), subject(), journalnode(t), closed.With(keys)))(t)
+			for _, n := range []*hadoop.JournalNode{ours, java} {
+				check(t, n.Launch())
+				check(t, n.WaitListening(ctx))
+			}
+			status := func(n *hadoop.JournalNode, page string) string { return get(ctx, "http://"+n.HTTP+page, nil)[:3] }
+			for _, page := range []string{"/jmx", "/conf", "/stacks", "/logLevel"} {
+				var got, want []string
+				for _, query := range []string{"", "?user.name=ann", "?user.name=ann/h@X", "?user.name=bob", "?user.name=cat"} {
+					got, want = append(got, status(ours, page+query)), append(want, status(java, page+query))
+				}
+				if t.Logf("%v, %s: Java %s", keys, page, want); fmt.Sprint(got) != fmt.Sprint(want) {
+					t.Errorf("%v, %s: ours %s", keys, page, got)
+				}
+			}
+			if !control() {
+				for _, probe := range []string{"/livez", "/readyz", "/health"} {
+					if got := status(ours, probe); got != "200" {
+						t.Errorf("%v, %s: %s", keys, probe, got)
+					}
+				}
+				wantStatusAs(t, ctx, "ann", ours, status(java, "/jmx?user.name=ann") == "200")
+			}
+			ours.Kill()
+			java.Kill()
+		}
+	}, hadoop.Hadoop277, hadoop.Hadoop342)
+}
+
+// wantStatusAs checks whether journalnode status, run by a user, can read a node's pages.
+func wantStatusAs(t *testing.T, ctx context.Context, user string, n *hadoop.JournalNode, reads bool) {
+	t.Helper()
+	check(t, os.MkdirAll(filepath.Join(n.Edits, hadoop.JournalID, "current"), 0o755))
+	version := "namespaceID=7\nclusterID=c\ncTime=0\nstorageType=JOURNAL_NODE\nlayoutVersion=-63\n"
+	check(t, os.WriteFile(filepath.Join(n.Edits, hadoop.JournalID, "current", "VERSION"), []byte(version), 0o644))
+	cmd := exec.CommandContext(ctx, journalnode(t), "status", "--config", n.ConfDir(), "-Ddfs.namenode.shared.edits.dir="+sharedEdits([]*hadoop.JournalNode{n}))
+	cmd.Env = append(os.Environ(), "HADOOP_USER_NAME="+user)
+	out, _ := cmd.CombinedOutput() // a quorum without a writer is not well
+	if !strings.Contains(string(out), "JOURNAL") || strings.Contains(string(out), "403 Forbidden") == reads {
+		t.Errorf("status as %s, to read /jmx: %t\n%s", user, reads, out)
+	}
+}
