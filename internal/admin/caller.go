@@ -16,7 +16,6 @@ import (
 	"strings"
 
 	"gojn/hadooprpc"
-	"gojn/internal/base/osuser"
 	"gojn/internal/config/hadoopconf"
 	"gojn/internal/config/krb5conf"
 	"gojn/internal/security/kerberos"
@@ -41,7 +40,7 @@ type Caller struct {
 // NewCaller is for site files that need not name JournalNodes. It accepts more protection than they ask for, but not less.
 func NewCaller(conf *hadoopconf.Configuration) (*Caller, error) {
 	if s := (&Site{Conf: conf}); !strings.EqualFold(s.Get("hadoop.security.authentication"), "kerberos") {
-		user, err := simpleUser()
+		user, err := outgoing.SimpleUser()
 		if err != nil {
 			return nil, fmt.Errorf("set HADOOP_USER_NAME: %w", err)
 		}
@@ -63,17 +62,6 @@ func NewCaller(conf *hadoopconf.Configuration) (*Caller, error) {
 	}
 	c.User = c.login.Principal()
 	return c, nil
-}
-
-func simpleUser() (string, error) {
-	if name := os.Getenv("HADOOP_USER_NAME"); name != "" {
-		return name, nil
-	}
-	me, err := osuser.Current()
-	if err != nil {
-		return "", err
-	}
-	return me.Name, nil
 }
 
 // Connect returns a client of a NameNode's ClientProtocol, and whether Kerberos is used. The connections end with ctx.

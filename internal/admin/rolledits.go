@@ -13,6 +13,7 @@ import (
 	"gojn/hadooprpc"
 	"gojn/internal/cluster/peers"
 	"gojn/internal/core/storage"
+	"gojn/internal/security/outgoing"
 )
 
 const rollByHand = "or run 'hdfs dfsadmin -rollEdits'"
@@ -50,7 +51,7 @@ func (c *Cluster) caller() (*Caller, error) {
 	if c.user != nil {
 		return &Caller{c.user.Login.Principal(), c.Conf, c.user.Login, c.krb5, c.Settings.Security.Protection}, nil
 	}
-	user, err := simpleUser()
+	user, err := outgoing.SimpleUser()
 	if err = cmp.Or(c.noTicket, err); err != nil {
 		return nil, fmt.Errorf("%w; %s", err, c.beSuperuser())
 	}

@@ -116,6 +116,10 @@ func (c Client) getJSON(ctx context.Context, page string, answer any, valid func
 	if err != nil {
 		return 0, err
 	}
+	if resp.StatusCode == http.StatusForbidden {
+		return resp.StatusCode, fmt.Errorf("%s answers %s: this host must be in gojn.http.hosts, and the user may have to be in "+
+			"dfs.cluster.administrators; without Kerberos HADOOP_USER_NAME sets the user", c.URL+page, resp.Status)
+	}
 	if err := json.Unmarshal(body, answer); err != nil || !valid() {
 		return resp.StatusCode, fmt.Errorf("%s answers %s, which is not a JournalNode's answer: %.80q", c.URL+page, resp.Status, body)
 	}

@@ -81,12 +81,12 @@ func (r *reader) authorization() Authorization {
 
 // groupUse is which of the lists in use name a group.
 type groupUse struct {
-	authorizes        bool     // hadoop.security.authorization is on
+	byProtocol        bool     // one is the list of a protocol, on which NameNodes may depend
 	allowing, blocked []string // the keys of these lists
 }
 
 func (r *reader) groupUse(a Authorization) groupUse {
-	use := groupUse{authorizes: a.Enabled}
+	var use groupUse
 	add := func(keys *[]string, key, users, groups string) {
 		if _, named, _ := value.ParseACL(users, groups); len(named) > 0 && !slices.Contains(*keys, key) {
 			*keys = append(*keys, key)
@@ -100,6 +100,7 @@ func (r *reader) groupUse(a Authorization) groupUse {
 		addList(&use.allowing, s.ACL)
 		addList(&use.blocked, s.BlockedACL)
 	}
+	use.byProtocol = len(use.allowing)+len(use.blocked) > 0
 	if a.Enabled {
 		addList(&use.allowing, setting(r, administrators))
 	}

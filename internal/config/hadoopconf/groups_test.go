@@ -132,7 +132,7 @@ func TestKey_LDAPOnlyIfNeeded(t *testing.T) {
 	}
 }
 
-// TestKey_LDAPErrors: what ends the start of Java's node ends ours, if lists are in force.
+// TestKey_LDAPErrors: what ends the start of Java's node ends ours, if the list of a protocol names a group.
 func TestKey_LDAPErrors(t *testing.T) {
 	for _, c := range [][3]string{
 		{"url", "", "not configured"},
@@ -143,7 +143,7 @@ func TestKey_LDAPErrors(t *testing.T) {
 		kv := withLDAP("bind.user", "u", c[0], c[1])
 		_, _, err := tryRead(t, r34, kv...)
 		wantKeyError(t, err, keyLDAP+c[0], c[1], c[2], false)
-		j, warnings, err := tryRead(t, r34, append(kv, keyAuthorization, "false", "hadoop.proxyuser.hive.groups", "users")...)
+		j, warnings, err := tryRead(t, r34, append(kv, keyACL, "hdfs", "dfs.cluster.administrators", " hdfs", "hadoop.proxyuser.hive.groups", "users")...)
 		wantDefault(t, warnings, err, keyLDAP+c[0], c[1], "LDAP is not asked")
 		if len(j.Authorization.Groups.Sources) > 0 {
 			t.Errorf("%s: LDAP is asked", c[0])

@@ -123,7 +123,7 @@ func (r *reader) httpsClient(policy HTTPPolicy) HTTPSClient {
 	}
 	f, err := r.sslFile(clientResource)
 	if f == nil { // SSLFactory.readSSLConfiguration
-		f = &sslFile{reader: reader{Configuration: r.Configuration}, name: "the site files"}
+		f = &sslFile{secrets: secrets{reader: reader{Configuration: r.Configuration}}, name: "the site files"}
 		f.fail(err)
 	}
 	c.TrustStore = f.store("client.truststore")

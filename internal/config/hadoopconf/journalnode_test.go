@@ -181,6 +181,11 @@ var samples = map[string]string{
 	"hadoop.jetty.logs.serve.aliases": "false",
 }
 
+// besideOthers are the keys that only count beside certain others. TestKey_SaslResolver, TestKey_MultiScheme, TestKey_StaticUser, TestKey_LDAP
+// and TestKey_GroupProviders have them.
+var besideOthers = []string{"hadoop.security.saslproperties.", "ingress.", "hadoop.http.authentication.multi-scheme", "hadoop.http.staticuser.", "dfs.web.ugi",
+	keyMapping + "."}
+
 // TestKey_AllObeyed: each obeyed key changes what is read, without a warning, in a file as on the command line.
 func TestKey_AllObeyed(t *testing.T) {
 	base := kerberos("dfs.journalnode.edits.dir", "/data${hadoop.tmp.dir}", "hadoop.security.authorization", "true", "dfs.nameservices", "ns0",
@@ -194,7 +199,7 @@ func TestKey_AllObeyed(t *testing.T) {
 	before := readIn(t, dir, base...)
 	seen := map[string]bool{}
 	for _, k := range hadoopconf.Keys() {
-		if k.Status != hadoopconf.Obeyed || strings.HasPrefix(k.Name, keyMapping+".") { // these are read only for their class: TestKey_LDAP
+		if k.Status != hadoopconf.Obeyed || slices.ContainsFunc(besideOthers, func(prefix string) bool { return strings.HasPrefix(k.Name, prefix) }) {
 			continue
 		}
 		seen[k.Name] = true

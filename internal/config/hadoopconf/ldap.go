@@ -135,8 +135,8 @@ func (r *reader) ldap(conf *Configuration, use groupUse, ruleBased bool) *LDAP {
 	directory := l.directory(ruleBased)
 	r.keep(l.warnings...)
 	for _, err := range l.errs {
-		// Without authorization only hadoop.proxyuser.*.groups can name groups, and no NameNode depends on that.
-		if bad, ok := errors.AsType[*KeyError](err); ok && !use.authorizes {
+		// The groups of administrators and of proxy users are no reason to keep a node from its NameNodes.
+		if bad, ok := errors.AsType[*KeyError](err); ok && !use.byProtocol {
 			r.keep(Warning{Key: bad.Key, Value: bad.Value, Source: bad.Source, Text: bad.Reason + ": LDAP is not asked; " + bad.Remedy})
 		} else {
 			r.fail(err)

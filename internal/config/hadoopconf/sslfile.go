@@ -100,10 +100,9 @@ func (s KeyStore) Error(err error) error {
 
 // sslFile reads a file by itself: the site files do not count for its keys.
 type sslFile struct {
-	reader
-	name      string
-	providers *credentials.Providers // nil until a password is looked up
-	failed    bool                   // a provider cannot be used, which was reported
+	secrets
+	name   string
+	failed bool // a provider cannot be used, which was reported
 }
 
 // sslFile opens the file that a key names, in the configuration directory: Java's class path has no other. It returns nil if there
@@ -114,7 +113,7 @@ func (r *reader) sslFile(key typedKey[string]) (*sslFile, error) {
 	if c == nil {
 		return nil, err
 	}
-	return &sslFile{reader: reader{Configuration: c, warnings: c.Warnings()}, name: name}, nil
+	return &sslFile{secrets: secrets{reader: reader{Configuration: c, warnings: c.Warnings()}}, name: name}, nil
 }
 
 // store reads the keys of a store, such as "server.keystore".
@@ -176,26 +175,7 @@ func (f *sslFile) password(key typedKey[string]) string {
 	if found {
 		return password
 	}
-	password = key.read(&f.reader)
-	if password != "" && !clearTextFallback.read(&f.reader) {
-		f.warn(clearTextFallback.Key, key.Name+" is set in clear text, and is not used")
-		return ""
-	}
-	return password
-}
-
-func (f *sslFile) provided(name string) (password string, found bool, err error) {
-	if f.providers == nil {
-		f.providers, err = credentials.New(providerPath.read(&f.reader), credentials.Environment{Getenv: f.env, ReadFile: f.options.ReadFile,
-			PasswordFile: providerPasswordFile.read(&f.reader), ConfDir: f.options.ConfDir})
-		if err != nil {
-			return "", false, err
-		}
-		if missing := f.providers.Missing(); len(missing) > 0 {
-			f.warn(providerPath.Key, "there is no file "+strings.Join(missing, ", ")+": as in Java it counts as a provider without passwords")
-		}
-	}
-	return f.providers.Password(name)
+	return f.clearText(key)
 }
 
 func (f *sslFile) badProvider(err error) {

@@ -11,7 +11,7 @@ import (
 var unsupportedKeys = &section{title: "Keys that are ignored with a warning", intro: "Java's JournalNode obeys these keys. A warning says so if " +
 	"they are set to another value than the default.", keys: withStatus(Warned, []Key{
 	{Name: "hadoop.http.filter.initializers", Default: "org.apache.hadoop.http.lib.StaticUserWebFilter", File: CoreDefault,
-		Doc: "Java filters are not run: there are no cross-origin headers and, without Kerberos, no HTTP authentication."},
+		Doc: "Java filters are not run: there are no cross-origin headers and, without Kerberos, no HTTP authentication except for the administrators' pages."},
 	{Name: "hadoop.http.cross-origin.enabled", Default: "false", File: CoreDefault, Doc: "Cross-origin headers are not sent."},
 	{Name: "hadoop.http.max.threads", Doc: "There is no pool of threads for HTTP requests."},
 	{Name: "hadoop.http.acceptor.count", Default: "-1", In27: NotIn27, Doc: "There are no acceptor threads."},
@@ -51,8 +51,6 @@ var unsupportedKeys = &section{title: "Keys that are ignored with a warning", in
 // unusedKeys make no difference to what gojn does.
 var unusedKeys = &section{title: "Keys without effect", keys: withStatus(Unused, []Key{
 	{Name: "io.file.buffer.size", Default: "4096", File: CoreDefault, Doc: "The kernel sends segments."},
-	{Name: "hadoop.http.staticuser.user", Default: "dr.who", File: CoreDefault,
-		Doc: "No page depends on the user of a request without a name."},
 	{Name: "hadoop.http.max.response.header.size", Default: "65536", In27: NotIn27, Doc: "No header of an answer is nearly as long."},
 	{Name: "hadoop.http.authentication.*", Doc: "For other ways to authenticate."},
 	{Name: "hadoop.http.cross-origin.*", Doc: "For cross-origin headers."},
