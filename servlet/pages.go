@@ -3,6 +3,8 @@ package servlet
 import (
 	"net/http"
 	"strings"
+
+	"gojn/internal/base/missing"
 )
 
 func (h *handler) robots(w http.ResponseWriter, _ *http.Request) {
@@ -11,5 +13,5 @@ func (h *handler) robots(w http.ResponseWriter, _ *http.Request) {
 
 // notBuilt answers for a page that only a Java node has.
 func (h *handler) notBuilt(w http.ResponseWriter, r *http.Request) {
-	h.sendError(w, r, http.StatusNotFound, strings.TrimSuffix(r.URL.Path, "/")+" is not supported by gojn")
+	h.sendError(w, r, http.StatusNotFound, missing.Profiler.Sprintf("%s is not supported by gojn", strings.TrimSuffix(r.URL.Path, "/")))
 }

@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"gojn/internal/base/missing"
 	"gojn/internal/config/keystore"
 )
 
@@ -29,9 +30,8 @@ type Environment struct {
 
 // Error is a provider that cannot be used. It contains no password.
 type Error struct {
-	Provider    string // as it was given
-	Unsupported bool   // gojn does not read this kind
-	Err         error
+	Provider string // as it was given
+	Err      error  // a *missing.Error if gojn does not read this kind
 }
 
 func (e *Error) Error() string {
@@ -59,7 +59,7 @@ func New(providers []string, env Environment) (*Providers, error) {
 	for _, provider := range providers {
 		path, err := localPath(provider)
 		if err != nil {
-			return nil, &Error{Provider: provider, Unsupported: true, Err: err}
+			return nil, &Error{Provider: provider, Err: err}
 		}
 		data, err := env.ReadFile(path)
 		if errors.Is(err, fs.ErrNotExist) {
@@ -103,11 +103,11 @@ func (p *Providers) Password(alias string) (password string, found bool, err err
 func localPath(provider string) (string, error) {
 	scheme, rest, _ := strings.Cut(provider, "://")
 	if scheme != "jceks" && scheme != "localjceks" {
-		return "", errors.New("its kind is not supported; jceks://file/PATH and localjceks://file/PATH are")
+		return "", missing.CredentialProvider.Errorf("its kind is not supported; jceks://file/PATH and localjceks://file/PATH are")
 	}
 	fileSystem, path, rooted := strings.Cut(rest, "/")
 	if fileSystem != "file" && fileSystem != "" || !rooted {
-		return "", errors.New("it names no local file, and others are not supported; " + scheme + "://file/PATH names a copy on this machine")
+		return "", missing.CredentialProvider.Errorf("it names no local file, and others are not supported; %s://file/PATH names a copy on this machine", scheme)
 	}
 	path, err := url.PathUnescape("/" + path)
 	if err != nil {

@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"strings"
 
+	"gojn/internal/base/missing"
 	"gojn/internal/config/credentials"
 	"gojn/internal/config/keystore"
 	"gojn/internal/config/value"
@@ -143,7 +144,7 @@ func (f *sslFile) store(store string) KeyStore {
 
 // checkKeyStore refuses a key store without a location, or one of JKS or JCEKS without a password: Java does not open one.
 func (f *sslFile) checkKeyStore(s KeyStore, why string) {
-	missing, remedy := s.Key, why
+	absent, remedy := s.Key, why
 	if s.Location != "" {
 		if s.Password != "" || s.PEM() || f.failed {
 			return
@@ -151,13 +152,13 @@ func (f *sslFile) checkKeyStore(s KeyStore, why string) {
 		if data, _ := f.options.ReadFile(s.Location); keystore.IsPKCS12(data) { // package ssl reports what cannot be read
 			return
 		}
-		missing = strings.TrimSuffix(s.Key, "location") + "password"
+		absent = strings.TrimSuffix(s.Key, "location") + "password"
 		remedy = "set it, or the store's type to pem if it is a PEM file"
 		if len(providerPath.read(&f.reader)) > 0 || !clearTextFallback.read(&f.reader) {
-			remedy = "no credential provider has it; hadoop credential create " + missing + " -provider PROVIDER puts it there"
+			remedy = "no credential provider has it; hadoop credential create " + absent + " -provider PROVIDER puts it there"
 		}
 	}
-	f.fail(&KeyError{Key: missing, Source: f.name, Reason: fmt.Sprintf("Property %s not specified", missing), Remedy: remedy})
+	f.fail(&KeyError{Key: absent, Source: f.name, Reason: fmt.Sprintf("Property %s not specified", absent), Remedy: remedy})
 }
 
 // password returns what the first credential provider has under a key's name, else the key's value (Configuration.getPassword).
@@ -179,8 +180,8 @@ func (f *sslFile) password(key typedKey[string]) string {
 }
 
 func (f *sslFile) badProvider(err error) {
-	if bad := (*credentials.Error)(nil); errors.As(err, &bad) && bad.Unsupported {
-		f.refuse(providerPath.Name, err.Error(), "remove it from the list, and put its passwords into one that is supported or into "+f.name)
+	if lack, ok := errors.AsType[*missing.Error](err); ok {
+		f.refuse(providerPath.Name, lack.Feature.Errorf("%w", err), "remove it from the list, and put its passwords into one that is supported or into "+f.name)
 		return
 	}
 	value, _, _ := f.Trimmed(providerPath.Name)

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"gojn/internal/base/compat"
+	"gojn/internal/base/missing"
 	"gojn/internal/config/value"
 )
 
@@ -151,7 +152,7 @@ func (r *reader) handlerOfNegotiate() string {
 	case handler != kerberosHandler && handler != knoxHandler:
 		return r.otherHandler(negotiateHandler.Key, "for Negotiate only the handler of Kerberos is supported", "set kerberos")
 	case len(others) > 0:
-		r.warn(webSchemes.Key, "only Negotiate is offered: clients that use "+strings.Join(others, " or ")+" need a Kerberos ticket")
+		r.warn(webSchemes.Key, missing.HTTPSchemes.Sprintf("only Negotiate is offered: clients that use %s need a Kerberos ticket", strings.Join(others, " or ")))
 	}
 	return handler
 }
@@ -160,10 +161,10 @@ func (r *reader) handlerOfNegotiate() string {
 // takes its place.
 func (r *reader) otherHandler(k Key, reason, remedy string) string {
 	if r.release != compat.Hadoop34 {
-		r.warn(k, reason+": all pages need a Kerberos ticket")
+		r.warn(k, missing.HTTPSchemes.Sprintf("%s: all pages need a Kerberos ticket", reason))
 		return kerberosHandler
 	}
-	r.refuse(k.Name, reason, remedy)
+	r.refuse(k.Name, missing.HTTPHandler.Errorf("%s", reason), remedy)
 	return simpleHandler
 }
 

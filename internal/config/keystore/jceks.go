@@ -12,6 +12,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"gojn/internal/base/missing"
 )
 
 // maxIterations is how often a password may be hashed, as in the JVM (com.sun.crypto.provider.KeyProtector,
@@ -47,7 +49,7 @@ const sealedBy = "PBEWithMD5AndTripleDES"
 // unseal decrypts a secret key (JDK com.sun.crypto.provider.KeyProtector.unseal).
 func unseal(sealed *javaObject, password string) ([]byte, error) {
 	if by, _ := sealed.fields["sealAlg"].(string); by != sealedBy {
-		return nil, fmt.Errorf("it is sealed by '%s', which is not supported; %s is", by, sealedBy)
+		return nil, missing.StoreAlgorithm.Errorf("it is sealed by '%s', which is not supported; %s is", by, sealedBy)
 	}
 	plain, err := decryptJCEKS(sealed.bytes("encryptedContent"), sealed.bytes("encodedParams"), password)
 	if errors.Is(err, ErrPassword) {
@@ -79,7 +81,7 @@ func decryptJCEKS(data, parameters []byte, password string) ([]byte, error) {
 		return nil, errors.New("damaged parameters of its password")
 	}
 	if params.Iterations > maxIterations {
-		return nil, fmt.Errorf("its password is hashed more than %d times, which is not supported", maxIterations)
+		return nil, missing.StoreAlgorithm.Errorf("its password is hashed more than %d times, which is not supported", maxIterations)
 	}
 	return decryptPBE(data, password, [8]byte(params.Salt), params.Iterations)
 }

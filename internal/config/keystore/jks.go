@@ -12,6 +12,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"gojn/internal/base/missing"
 )
 
 // loadJKS returns the entries of a JKS or JCEKS store, sorted by alias. Without a password its digest is not checked.
@@ -77,7 +79,7 @@ func recoverKey(protected []byte, password string) ([]byte, error) {
 	case by.Equal(jksProtection):
 		return decryptJKS(info.Data, password)
 	case !by.Equal(jceksProtection):
-		return nil, fmt.Errorf("it is encrypted by the algorithm %s, which is not supported", by)
+		return nil, missing.StoreAlgorithm.Errorf("it is encrypted by the algorithm %s, which is not supported", by)
 	}
 	plain, err := decryptJCEKS(info.Data, info.Algorithm.Parameters.FullBytes, password)
 	if err != nil {

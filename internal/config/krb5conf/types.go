@@ -1,10 +1,11 @@
 package krb5conf
 
 import (
-	"fmt"
 	"slices"
 	"strconv"
 	"strings"
+
+	"gojn/internal/base/missing"
 )
 
 // Type is an encryption type, by its number on the wire.
@@ -91,7 +92,7 @@ func (c *Config) readTypes() (map[Use][]Type, error) {
 			list = mitTypes(text)
 		}
 		if !slices.ContainsFunc(list, func(t Type) bool { return t != DES3 }) {
-			return nil, fmt.Errorf("%s names no encryption type that is supported: those of AES are, and rc4-hmac", use)
+			return nil, missing.EncryptionTypes.Errorf("%s names no encryption type that is supported: those of AES are, and rc4-hmac", use)
 		}
 		lists[use] = list
 	}

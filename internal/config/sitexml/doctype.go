@@ -7,6 +7,8 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+
+	"gojn/internal/base/missing"
 )
 
 const (
@@ -53,7 +55,7 @@ func (p *parser) declare(s source, line int) error {
 		case m != nil:
 			err = p.declareEntity(string(m[1])+string(m[2]), m[3], m[4], s.path)
 		case string(part) == "<![":
-			return errors.New("conditional sections are not supported")
+			return missing.XMLForm.Errorf("conditional sections are not supported")
 		case part[0] == '%':
 			if e, ok := p.entities[string(part[:len(part)-1])]; ok {
 				err = p.declareFrom(string(part), e, line)

@@ -6,9 +6,11 @@ import (
 	"io/fs"
 	"net/url"
 	"path/filepath"
+
+	"gojn/internal/base/missing"
 )
 
-var errNotLocal = errors.New("only local files are included")
+var errNotLocal error = missing.RemoteFile.Errorf("only local files are included")
 
 // include reads the file that an <include> names: in the configuration directory, else beside the including file. If there is none,
 // the element needs a <fallback>. Hadoop also fetches http URLs; here a start does not depend on another server.

@@ -8,13 +8,13 @@ import (
 	"crypto/subtle"
 	"encoding/binary"
 	"errors"
-	"fmt"
 	"hash"
 
 	"github.com/jcmturner/gokrb5/v8/crypto"
 	"github.com/jcmturner/gokrb5/v8/iana/etypeID"
 	"github.com/jcmturner/gokrb5/v8/types"
 
+	"gojn/internal/base/missing"
 	"gojn/internal/config/krb5conf"
 )
 
@@ -31,7 +31,7 @@ type direction struct {
 
 func newDirection(key types.EncryptionKey, usage uint32) (*direction, error) {
 	if t := krb5conf.Type(key.KeyType); t.Weak() {
-		return nil, fmt.Errorf("session keys of type %s are not supported: those of AES are, and rc4-hmac", t)
+		return nil, missing.EncryptionTypes.Errorf("session keys of type %s are not supported: those of AES are, and rc4-hmac", t)
 	}
 	kind, err := crypto.GetEtype(key.KeyType)
 	if err != nil {

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"gojn/internal/base/missing"
 	"gojn/internal/base/osuser"
 	"gojn/internal/config/krb5conf"
 )
@@ -37,7 +38,7 @@ func LoginFromCache(getenv func(string) string, conf *krb5conf.Config) (*Login, 
 		return l, nil
 	case !isFile:
 		kind, _, _ := strings.Cut(named, ":")
-		return nil, fmt.Errorf("ticket caches of type %s cannot be read; get a ticket into a file with: KRB5CCNAME=FILE:%s kinit", kind, standard)
+		return nil, missing.TicketCaches.Errorf("ticket caches of type %s cannot be read; get a ticket into a file with: KRB5CCNAME=FILE:%s kinit", kind, standard)
 	}
 	return nil, err
 }
