@@ -130,6 +130,10 @@ var releaseTable = func() map[string]in {
 		"TestSync_ThousandSegments": {nil, only34},
 		"TestSync_DamagedSegments":  {nil, every},
 
+		"TestCheck_BesideJava":    {only34, every},
+		"TestCheck_Version":       {nil, every},
+		"TestSecure_CheckVersion": {nil, both34},
+
 		"TestEdits_XMLAsViewer": {only34, every},
 		"TestEdits_EveryOpcode": {nil, every},
 		"TestEdits_Follow":      {nil, both34},

@@ -29,7 +29,8 @@ func TestSecure_Check(t *testing.T) {
 			}
 		}
 		want("ok +kerberos: jn/jn1.* logs in", "ok +kerberos: its keytab opens a ticket", "ok +kerberos: .*HTTP/jn1", "ok +journal",
-			"ok +peer jn2.*has sent .* of txids 1-1", "ok +peer jn3.*has sent .* of txids 1-1")
+			"ok +peer jn2.*has sent .* of txids 1-1", "ok +peer jn3.*has sent .* of txids 1-1", "ok +java: Hadoop 3.4.2 runs here",
+			"ok +version jn2", "ok +version jn3", "ok +monitoring: nothing ends")
 		p.write(2, java)
 
 		p.kadmin("cpw", "-randkey", "HTTP/"+peer.host)
@@ -38,5 +39,20 @@ func TestSecure_Check(t *testing.T) {
 		want("failed +kerberos: .*NameNodes could not read edits")
 		p.kadmin("cpw", "-randkey", java.principal)
 		want("failed +kerberos: .*cannot log in")
+	})
+}
+
+// TestSecure_CheckClosedPages: if Java's node shows its pages only to administrators, check warns of that, and finds the node's JMX port
+// by its process.
+func TestSecure_CheckClosedPages(t *testing.T) {
+	inPlace(t, "kerberos", func(p *place) { // JMX also opens a port on all addresses
+		java := p.node(1, hadoop.Java, hadoop.Properties{"hadoop.security.authorization": "true",
+			"hadoop.security.instrumentation.requires.admin": "true", "dfs.cluster.administrators": "nobody", "hadoop.security.auth_to_local": "DEFAULT"})
+		java.JVM = append(p.Install.QuickJVM("128m"), "-Dcom.sun.management.jmxremote.port=8004",
+			"-Dcom.sun.management.jmxremote.authenticate=false", "-Dcom.sun.management.jmxremote.ssl=false")
+		p.start(java)
+		krb5 := []string{"-Djava.security.krb5.conf=" + p.Realm.Config}
+		wantCheck(p.t, p.ctx, java.JournalNode, krb5, "warning +monitoring: .*port 8004 stays closed", "!ok +monitoring",
+			"warning +java: the pages of Java's node cannot be read .*403", "!ok +java")
 	})
 }

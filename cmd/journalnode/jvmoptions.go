@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"gojn/internal/config/hadoopconf"
+	"gojn/internal/monitor/unmonitored"
 )
 
 // Options of a JVM: alone, with a value after '=' or in the next argument, and by their prefix.
@@ -42,7 +43,7 @@ func skipJVMOption(arg string, next []string) (rest []string, skipped bool) {
 }
 
 // agentOption is an option that loads an agent into a JVM.
-var agentOption = regexp.MustCompile(`^-(javaagent:|agentlib:|agentpath:|Xrun)`)
+var agentOption = unmonitored.AgentOption
 
 // maxHeapOption is an option that limits a JVM's heap. Its groups are the number and the unit.
 var maxHeapOption = regexp.MustCompile(`^(?:-Xmx|-XX:MaxHeapSize=)(.*?)([kKmMgGtT]?)$`)

@@ -11,7 +11,9 @@ import (
 	"strconv"
 	"strings"
 
+	"gojn/internal/cluster/nodeclient"
 	"gojn/internal/cluster/peers"
+	"gojn/internal/cluster/quorum"
 	"gojn/internal/core/storage"
 	"gojn/storage/editlog"
 )
@@ -30,8 +32,10 @@ func (n Namespace) String() string {
 }
 
 // differs compares what is known of both.
-func (n Namespace) differs(o Namespace) bool {
-	return n.ClusterID != "" && o.ClusterID != "" && (n.ClusterID != o.ClusterID || n.ID != 0 && o.ID != 0 && n.ID != o.ID)
+func (n Namespace) differs(o Namespace) bool { return n.version().Foreign(o.version()) }
+
+func (n Namespace) version() quorum.Version {
+	return quorum.Version{StorageInfo: storage.StorageInfo{NamespaceID: n.ID, ClusterID: n.ClusterID}}
 }
 
 // NamespaceOf is the namespace that a VERSION file names.
@@ -41,16 +45,27 @@ func NamespaceOf(info storage.StorageInfo) Namespace {
 
 var namespaceInRefusal = regexp.MustCompile(`This node has namespaceId '(-?\d+) and clusterId '(.*?)' but the requesting node`)
 
-// Namespace asks a formatted node for its namespace. Before 3.5.0, and without RPC, the one answer that names it is that of
-// /getJournal to a client with another one (GetJournalEditServlet.checkStorageInfoOrSendError), which the node logs as a warning.
+// Namespace asks a formatted node for its namespace.
 func (c *Cluster) Namespace(ctx context.Context, n Node, j peers.Journal) (Namespace, error) {
 	if c.mayCall() {
 		if info, err := c.peers.StorageInfo(ctx, n.Peer, j); !errors.Is(err, peers.ErrNoStorageInfo) {
 			return NamespaceOf(info), err
 		}
 	}
+	ctx, cancel := context.WithTimeout(ctx, c.options.Timeout)
+	defer cancel()
+	client, err := c.HTTP(ctx, n.URL)
+	if err != nil {
+		return Namespace{}, err
+	}
+	return namespaceByRefusal(ctx, client, j.ID)
+}
+
+// namespaceByRefusal is for nodes before 3.5.0, and for those that cannot be called. They name a journal's namespace when /getJournal
+// refuses a client with another one (GetJournalEditServlet.checkStorageInfoOrSendError), which they log as a warning.
+func namespaceByRefusal(ctx context.Context, client nodeclient.Client, jid string) (Namespace, error) {
 	other := storage.StorageInfo{ClusterID: "asking-for-the-namespace"}
-	status, body, err := c.beginningOf(ctx, n, peers.Download{JournalID: j.ID, Of: &other}.Page())
+	status, body, err := beginningOf(ctx, client, peers.Download{JournalID: jid, Of: &other}.Page())
 	if err != nil {
 		return Namespace{}, err
 	}
@@ -59,7 +74,7 @@ func (c *Cluster) Namespace(ctx context.Context, n Node, j peers.Journal) (Names
 		return Namespace{int32(id), m[2]}, err
 	}
 	return Namespace{}, fmt.Errorf("%s/getJournal answers %d %s: on a secure cluster only the HDFS superuser may read edits",
-		n.URL, status, http.StatusText(status))
+		client.URL, status, http.StatusText(status))
 }
 
 // StorageInfo asks a node that has edits for all that its VERSION says. It needs RPC. Nodes before 3.5.0 do not report the layout
@@ -85,7 +100,13 @@ func (c *Cluster) StorageInfo(ctx context.Context, n Node, j peers.Journal) (sto
 	if newest == 0 && len(n.Segments) > 0 {
 		newest = n.Segments[len(n.Segments)-1].First
 	}
-	status, body, err := c.beginningOf(ctx, n, peers.Download{JournalID: j.ID, First: newest}.Page())
+	ctx, cancel := context.WithTimeout(ctx, c.options.Timeout)
+	defer cancel()
+	client, err := c.HTTP(ctx, n.URL)
+	if err != nil {
+		return info, err
+	}
+	status, body, err := beginningOf(ctx, client, peers.Download{JournalID: j.ID, First: newest}.Page())
 	if err != nil {
 		return info, err
 	}
@@ -98,13 +119,7 @@ func (c *Cluster) StorageInfo(ctx context.Context, n Node, j peers.Journal) (sto
 }
 
 // beginningOf reads the first 4 KiB of a page.
-func (c *Cluster) beginningOf(ctx context.Context, n Node, page string) (status int, body string, err error) {
-	ctx, cancel := context.WithTimeout(ctx, c.options.Timeout)
-	defer cancel()
-	client, err := c.HTTP(ctx, n.URL)
-	if err != nil {
-		return 0, "", err
-	}
+func beginningOf(ctx context.Context, client nodeclient.Client, page string) (status int, body string, err error) {
 	resp, err := client.Get(ctx, page)
 	if err != nil {
 		return 0, "", err

@@ -55,7 +55,7 @@ type Node struct {
 	Kind    Kind   `json:"kind,omitempty"`
 	Release string `json:"release,omitempty"` // of Hadoop; older Java nodes do not report it
 	Version string `json:"version,omitempty"`
-	// Namespace is that of its VERSION. Java's nodes name at most the cluster.
+	// Namespace is that of its VERSION. Only Diagnose asks Java's nodes for more than the cluster.
 	Namespace Namespace `json:"namespace,omitzero"`
 
 	Formatted bool          `json:"formatted"`
@@ -73,6 +73,8 @@ type Node struct {
 	// Health is that of a gojn node.
 	Health *servlet.JournalHealth `json:"health,omitempty"`
 
+	version    quorum.Version
+	versionErr error      // why Diagnose has not got all of version
 	degraded   fault.List // of a gojn node, besides its journals
 	process    string     // see peers.Report
 	sameAs     string     // an earlier address of the list that leads to the same node
@@ -179,7 +181,7 @@ func (c *Cluster) ask(ctx context.Context, peer peers.Peer, j peers.Journal) (No
 		case rpcErr == nil:
 			if n.takeReport(r); n.Kind == Gojn {
 				info, _ := c.peers.StorageInfo(ctx, peer, j) // else /jmx may name the cluster
-				n.Namespace = NamespaceOf(info)
+				n.Namespace, n.version = NamespaceOf(info), quorum.Whole(info)
 			}
 		case !answered || remote.Class != hadooprpc.ClassAuthorization:
 			n.Error = strings.TrimPrefix(strings.TrimPrefix(rpcErr.Error(), "JournalNode "+n.Address+": "), "getJournalState: ")

@@ -96,10 +96,12 @@ func (s Status) those(is func(NodeStatus) bool) []NodeStatus {
 func (c *Cluster) Status(ctx context.Context) ([]Status, error) { return c.ofAll(ctx, c.StatusOf) }
 
 // Diagnose is Status for those who are alarmed by it: it waits for a failover or a purge that may be under way, up to the timeout.
+// It also compares all of each node's VERSION.
 func (c *Cluster) Diagnose(ctx context.Context) ([]Status, error) {
 	return c.ofAll(ctx, func(ctx context.Context, j peers.Journal) (Status, error) {
+		look := c.lookAtVersions()
 		for began, again := time.Now(), false; ; again = true {
-			s, err := c.StatusOf(ctx, j)
+			s, err := c.statusBy(ctx, j, look)
 			if err != nil || s.OK() || time.Since(began) > c.options.Timeout || !s.passing && (again || !s.mayBePurging()) {
 				return s, err
 			}
@@ -133,9 +135,13 @@ func (c *Cluster) ofAll(ctx context.Context, statusOf func(context.Context, peer
 // StatusOf looks at a journal. Nodes answer at different moments, so one that seems to be behind is asked again: it must reach
 // what the others had the first time. No cause, and no lack of a writer, is believed at the first look.
 func (c *Cluster) StatusOf(ctx context.Context, j peers.Journal) (Status, error) {
+	return c.statusBy(ctx, j, c.lookForTwins)
+}
+
+func (c *Cluster) statusBy(ctx context.Context, j peers.Journal, look func(context.Context, peers.Journal) (Quorum, error)) (Status, error) {
 	asked := make(chan []NameNode, 1)
 	go func() { asked <- c.AskNameNodes(ctx, j) }()
-	first, err := c.lookForTwins(ctx, j)
+	first, err := look(ctx, j)
 	seen := sight{first: first, now: first, nameNodes: <-asked, dir: filepath.Join(c.Settings.DirFor(j.Nameservice), j.ID), at: time.Now()}
 	began, status := seen.at, seen.judge()
 	for again := false; err == nil && ((status.Idle || len(status.Causes) > 0) && !again || status.mayCatchUp(time.Since(began))); again = true {
@@ -145,7 +151,7 @@ func (c *Cluster) StatusOf(ctx context.Context, j peers.Journal) (Status, error)
 		if noneActive(seen.nameNodes) { // a yes may rest on that
 			seen.nameNodes = c.AskNameNodes(ctx, j)
 		}
-		seen.now, err = c.lookForTwins(ctx, j)
+		seen.now, err = look(ctx, j)
 		status = seen.judge()
 	}
 	return status, err

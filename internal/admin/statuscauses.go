@@ -23,7 +23,7 @@ type cause struct {
 // explain adds the causes, the notes and the next steps. The nodes are put right before a NameNode is started, except for faults
 // that stop none.
 func (v sight) explain(s *Status, loss quorum.Loss) {
-	s.Causes, s.Next, s.Notes = []string{}, []Step{}, v.notes(s.History)
+	s.Causes, s.Next, s.Notes = []string{}, []Step{}, append(v.notes(s.History), v.versionNotes()...)
 	add := func(all ...cause) {
 		for _, c := range all {
 			if c.text != "" {
@@ -48,7 +48,8 @@ func (v sight) explain(s *Status, loss quorum.Loss) {
 			return
 		}
 	}
-	add(v.deposed(s), cause{next: v.stepsForNodes(*s, s.those(func(n NodeStatus) bool { return !n.Dependable }))}, v.doomed(s), v.purged(*s))
+	add(v.deposed(s), cause{next: v.stepsForNodes(*s, s.those(func(n NodeStatus) bool { return !n.Dependable }))}, v.divided(),
+		v.doomed(s), v.purged(*s))
 	if s.Dependable() >= s.Majority { // else that is why no NameNode is active
 		add(v.scarce(*s), v.noActive(s), v.noStandby())
 	}

@@ -5,11 +5,14 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"net/url"
 	"slices"
 	"strings"
 	"sync"
 	"time"
 
+	"gojn/internal/admin/javanode"
+	"gojn/internal/cluster/nodeclient"
 	"gojn/internal/cluster/peers"
 	"gojn/internal/config/hadoopconf"
 	"gojn/internal/daemon"
@@ -31,7 +34,7 @@ type Verdict string
 // The verdicts.
 const (
 	OK      Verdict = "ok"
-	Warning Verdict = "warning" // the node works, but not in all as Java's does
+	Warning Verdict = "warning" // the node works, but not in all as Java's does; or this could not be examined
 	Failed  Verdict = "failed"  // it would not start, or would fail a NameNode later
 )
 
@@ -53,6 +56,8 @@ type subject struct {
 	mu   sync.Mutex
 	list []Finding
 	done bool
+	// partial is set once something could not be examined.
+	partial bool
 }
 
 func (s *subject) addf(v Verdict, format string, args ...any) {
@@ -75,9 +80,20 @@ func (s *subject) failedf(err error, format string, args ...any) bool {
 	return err != nil
 }
 
-// okf adds a line if nothing has failed.
+// unexaminedf adds a warning about what could not be examined. The subject then gets no line from okf.
+func (s *subject) unexaminedf(format string, args ...any) {
+	s.addf(Warning, format, args...)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.partial = true
+}
+
+// okf adds a line if all was examined and nothing has failed.
 func (s *subject) okf(format string, args ...any) {
-	if !slices.ContainsFunc(s.findings(), func(f Finding) bool { return f.Verdict == Failed }) {
+	s.mu.Lock()
+	partial := s.partial
+	s.mu.Unlock()
+	if !partial && !slices.ContainsFunc(s.findings(), func(f Finding) bool { return f.Verdict == Failed }) {
 		s.addf(OK, format, args...)
 	}
 }
@@ -106,8 +122,15 @@ func (s *subject) Handle(_ context.Context, r slog.Record) error {
 // checker is one run of Run.
 type checker struct {
 	daemon.Options
+	conf     *hadoopconf.Configuration
 	settings *hadoopconf.JournalNode
 	fsys     vfs.FS
+	proc     javanode.Proc
+
+	// These are set once the node's identity is known. replaced waits for findRunning.
+	tls         *ssl.NodeClient
+	credentials *outgoing.Credentials
+	replaced    func() *running
 
 	mu       sync.Mutex
 	subjects []*subject
@@ -115,7 +138,8 @@ type checker struct {
 }
 
 // subjectOrder is that of the lines.
-var subjectOrder = []string{"configuration", "directory", "journal", "addresses", "access", "kerberos", "certificates", "peers", "peer", "monitoring"}
+var subjectOrder = []string{"configuration", "java", "directory", "journal", "addresses", "access", "kerberos", "certificates", "peers", "peer",
+	"version", "monitoring"}
 
 // start runs a part beside the others. Its name begins with a word of subjectOrder.
 func (c *checker) start(name string, check func(*subject)) { c.run(&subject{name: name}, check) }
@@ -135,8 +159,10 @@ func (c *checker) run(s *subject, check func(*subject)) {
 // Run finds out whether a node would work with these options, by the code that a node runs. Another node may be running with
 // them meanwhile: it takes none of its ports and locks, and writes only a scratch file. What has not answered after limit
 // has failed, and is left running.
-func Run(ctx context.Context, o daemon.Options) []Finding {
-	c := &checker{Options: o}
+func Run(ctx context.Context, o daemon.Options) []Finding { return runWith(ctx, o, "/proc") }
+
+func runWith(ctx context.Context, o daemon.Options, proc javanode.Proc) []Finding {
+	c := &checker{Options: o, proc: proc}
 	patient, cancel := context.WithTimeoutCause(ctx, patience, fmt.Errorf("no answer within %v", patience))
 	defer cancel()
 	c.start("configuration", func(s *subject) { c.configuration(patient, s) })
@@ -157,7 +183,12 @@ func (c *checker) findings() (all []Finding) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	rank := func(s *subject) int { return slices.Index(subjectOrder, strings.Fields(s.name)[0]) }
-	slices.SortStableFunc(c.subjects, func(a, b *subject) int { return rank(a) - rank(b) })
+	slices.SortStableFunc(c.subjects, func(a, b *subject) int {
+		if rank(a) == rank(b) && strings.HasPrefix(a.name, "version") { // these start as the peers answer
+			return strings.Compare(a.name, b.name)
+		}
+		return rank(a) - rank(b)
+	})
 	for _, s := range c.subjects {
 		s.mu.Lock()
 		list := slices.Clone(s.list)
@@ -181,10 +212,10 @@ func (c *checker) configuration(ctx context.Context, s *subject) {
 	for _, w := range c.Warnings {
 		s.addf(Warning, "%s", w)
 	}
-	conf, err := hadoopconf.Load(c.Conf)
-	if err == nil {
+	var err error
+	if c.conf, err = hadoopconf.Load(c.Conf); err == nil {
 		var warnings []hadoopconf.Warning
-		c.settings, warnings, err = hadoopconf.ReadJournalNode(conf)
+		c.settings, warnings, err = hadoopconf.ReadJournalNode(c.conf)
 		for _, w := range warnings {
 			s.addf(Warning, "%s", w)
 		}
@@ -200,11 +231,10 @@ func (c *checker) configuration(ctx context.Context, s *subject) {
 		return
 	}
 	s.okf("it can be read; the rules are those of Hadoop %s (gojn.compat.release)", c.settings.Release)
-	for _, dir := range c.editsDirs() {
+	for _, dir := range editsDirs(c.settings) {
 		c.start("directory "+dir, func(s *subject) { c.directory(ctx, s, dir) })
 	}
 	c.start("access", func(s *subject) { c.access(ctx, s) })
-	c.start("monitoring", c.monitoring)
 }
 
 // access starts the parts that need the node's identity.
@@ -212,19 +242,32 @@ func (c *checker) access(ctx context.Context, s *subject) {
 	settings := *c.settings // New adds the realm
 	rules, err := access.New(&settings, s.log())
 	if s.failedf(err, "") {
-		s.addf(Warning, "addresses, tickets, certificates and peers were not checked: correct this, and run the check again")
+		s.addf(Warning, "Java's node, addresses, tickets, certificates, peers and monitoring were not checked: correct this, and run the check again")
 		return
 	}
 	s.okf("the access lists can be read")
-	client := ssl.NewNodeClient(settings.HTTPSClient, slog.New(slog.DiscardHandler))
-	others := rules.Credentials().Peers(peers.Config{SharedEdits: settings.SharedEdits, Listen: peers.ListenAddress(ctx, settings.RPC.Listen()),
+	c.tls, c.credentials = ssl.NewNodeClient(settings.HTTPSClient, slog.New(slog.DiscardHandler)), rules.Credentials()
+	others := c.credentials.Peers(peers.Config{SharedEdits: settings.SharedEdits, Listen: peers.ListenAddress(ctx, settings.RPC.Listen()),
 		Process: peers.NewProcess(), Logger: s.log()})
+	c.replaced = sync.OnceValue(func() *running { return c.findRunning(ctx, others) })
+	c.start("java", func(s *subject) { c.java(ctx, s) })
+	c.start("monitoring", func(s *subject) { c.monitoring(ctx, s) })
 	c.start("addresses", func(s *subject) { c.addresses(ctx, s, others) })
 	c.start("kerberos", func(s *subject) { checkTickets(ctx, s, rules, others) })
 	c.start("certificates", func(s *subject) { c.certificates(ctx, s, others) })
 	c.start("peers", func(s *subject) {
-		c.peers(ctx, s, others, outgoing.NewFetchers(&settings, client, rules.Credentials(), nil, s.log()).Fetcher(patience))
+		c.peers(ctx, s, others, outgoing.NewFetchers(&settings, c.tls, c.credentials, nil, s.log()).Fetcher(patience))
 	})
+}
+
+// web returns a client of a node's pages, with this node's certificate and ticket.
+func (c *checker) web(ctx context.Context, base string) (nodeclient.Client, error) {
+	client := nodeclient.Client{URL: base, Identify: c.credentials.AddTicket}
+	u, err := url.Parse(base)
+	if err == nil && u.Scheme == "https" {
+		client.TLS, err = c.tls.Config(ctx, u.Hostname())
+	}
+	return client, err
 }
 
 func checkTickets(ctx context.Context, s *subject, rules *access.Rules, others *peers.Peers) {

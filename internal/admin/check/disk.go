@@ -20,6 +20,7 @@ import (
 	"gojn/internal/admin/fsck"
 	"gojn/internal/base/shell"
 	"gojn/internal/cluster/peers"
+	"gojn/internal/config/hadoopconf"
 	"gojn/internal/core/storage"
 	"gojn/internal/daemon"
 	"gojn/internal/fault"
@@ -33,10 +34,10 @@ import (
 // readingTime is for how long a journal's segments are read, the newest first.
 const readingTime = 3 * time.Second
 
-func (c *checker) editsDirs() []string {
-	dirs := slices.Collect(maps.Values(c.settings.EditsDirByNameservice))
-	if !c.settings.EditsDirUnused() {
-		dirs = append(dirs, c.settings.EditsDir)
+func editsDirs(settings *hadoopconf.JournalNode) []string {
+	dirs := slices.Collect(maps.Values(settings.EditsDirByNameservice))
+	if !settings.EditsDirUnused() {
+		dirs = append(dirs, settings.EditsDir)
 	}
 	slices.Sort(dirs)
 	return slices.Compact(dirs)
@@ -143,6 +144,9 @@ func checkJournal(ctx context.Context, s *subject, root string) {
 		} else {
 			s.add(Failed, fault.Unreadable.Errorf("%s", f.Reason).WithRemedy(root))
 		}
+	}
+	if report.Copies < segments && (reading.Err() != nil || len(report.Findings) == 0) {
+		s.unexaminedf("only %d of %d segments were read, the newest first: journalnode fsck %s reads all", report.Copies, segments, shell.Quote(root))
 	}
 	s.okf("its state is in order, and %d of %d segments were read whole", report.Copies, segments)
 }

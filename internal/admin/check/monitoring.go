@@ -1,19 +1,110 @@
 package check
 
 import (
+	"context"
 	"net"
+	"net/netip"
+	"slices"
+	"strconv"
+	"strings"
 
+	"gojn/internal/admin/javanode"
+	"gojn/internal/config/hadoopconf"
 	"gojn/internal/daemon/listen"
 	"gojn/internal/monitor/jmxexporter"
+	"gojn/internal/monitor/unmonitored"
 )
 
-// monitoring has the warnings of a start about monitoring that ends. The agent of the running node keeps its port.
-func (c *checker) monitoring(s *subject) {
+// monitoring has the warnings of a start about monitoring that ends, and those for what only Java's node has. The agent of the running
+// node keeps its port.
+func (c *checker) monitoring(ctx context.Context, s *subject) {
+	r := c.replaced()
+	var served []int
 	listen.Exporters{Conf: c.Conf, Agents: c.Agents, AnyPort: true}.Open(c.settings, s.log(), func(e *jmxexporter.Exporter, l net.Listener) {
 		_ = l.Close() // nobody knows its port
-		s.okf("port %d is served as by jmx_exporter, with the rules of %s", e.Port, e.File)
+		before := len(s.findings())
+		r.examinePort(ctx, s, Warning, hadoopconf.SocketAddress{Host: e.Host, Port: e.Port})
+		if served = append(served, e.Port); len(s.findings()) == before {
+			s.okf("port %d is served as by jmx_exporter, with the rules of %s", e.Port, e.File)
+		}
 	})
+	switch {
+	case r.gojn:
+	case !r.java():
+		s.unexaminedf("the agents, JMX options and ports of a Java node were not examined: if gojn is to replace one, look for them in hadoop-env.sh")
+	default:
+		named := slices.Concat(served, c.javaAgents(s, r.options(), served), c.javaProperties(s, r))
+		c.javaPorts(s, r, named)
+	}
 	if len(s.findings()) == 0 {
 		s.okf("nothing ends")
+	}
+}
+
+// javaAgents warns of the agents that only Java's node has, and returns the ports of its exporters.
+func (c *checker) javaAgents(s *subject, options []string, served []int) (ports []int) {
+	for _, option := range options {
+		name, argument, _ := strings.Cut(option, "=")
+		jar, isExporter := strings.CutPrefix(name, "-javaagent:")
+		if isExporter {
+			_, isExporter = jmxexporter.Identify(jar)
+		}
+		switch a, err := jmxexporter.ParseAgent(argument); {
+		case isExporter && err == nil:
+			if ports = append(ports, a.Port); !slices.Contains(served, a.Port) && !slices.Contains(c.Agents, option) {
+				s.addf(Warning, "Java's node serves jmx_exporter on port %d, and gojn would not: set gojn.jmx.exporter=%s, or give gojn the same "+
+					"-javaagent, as Hadoop's scripts do", a.Port, argument)
+			}
+		case unmonitored.AgentOption.MatchString(option):
+			s.addf(Warning, "%s", unmonitored.Agent(option))
+		}
+	}
+	return ports
+}
+
+// javaProperties has the warnings that gojn would have with the properties of Java's node, and returns the ports of its JMX.
+func (c *checker) javaProperties(s *subject, r *running) (ports []int) {
+	theirs, o, m := r.properties(), c.Conf, c.settings.Monitoring
+	if o.System = theirs; r.site != nil && r.site.confDir != "" && !javanode.SameFile(r.site.confDir, o.ConfDir) {
+		o.ConfDir = r.site.confDir
+	}
+	if logger := theirs[keyRootLogger]; logger != "" {
+		if with, err := readSettings(c.Conf, hadoopconf.KV{Key: keyRootLogger, Value: logger}); err == nil {
+			m = with.Monitoring
+		}
+		if m.Appender != c.settings.Monitoring.Appender && m.Appender != "" {
+			s.addf(Warning, "Java's node logs to the appender %s, and gojn would not: if something reads that log, give gojn the same "+
+				"-Dhadoop.root.logger, -Dhadoop.log.dir and -Dhadoop.log.file, as Hadoop's scripts do", m.Appender)
+		}
+	}
+	for _, w := range unmonitored.Warnings(o, m) {
+		s.addf(Warning, "%s", w)
+	}
+	for _, name := range []string{"port", "rmi.port", "local.port"} {
+		if port, err := strconv.Atoi(theirs["com.sun.management.jmxremote."+name]); err == nil {
+			ports = append(ports, port)
+		}
+	}
+	return ports
+}
+
+const keyRootLogger = "hadoop.root.logger"
+
+// javaPorts warns of the ports of Java's node that no other line has named.
+func (c *checker) javaPorts(s *subject, r *running, named []int) {
+	if r.process == nil || r.process.Hidden != nil || r.noListeners != nil {
+		s.unexaminedf("the other ports of Java's node were not examined: list them as root with ss -ltnp")
+		return
+	}
+	ports := listen.Ports(c.settings)
+	if r.site != nil {
+		ports = append(ports, listen.Ports(r.site.settings)...)
+	}
+	for _, p := range ports {
+		named = append(named, p.Address.Port)
+	}
+	rest := slices.DeleteFunc(slices.Clone(r.process.Listens), func(a netip.AddrPort) bool { return slices.Contains(named, int(a.Port())) })
+	if len(rest) > 0 {
+		s.addf(Warning, "Java's node also listens on %s, as JMX and agents do, and gojn would not: make sure that nothing needs that", joinAddresses(rest))
 	}
 }

@@ -1,16 +1,13 @@
 package check
 
 import (
-	"log/slog"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 
-	"gojn/internal/daemon"
 	"gojn/internal/daemon/listen"
 	"gojn/internal/testing/nodetest"
-	"gojn/storage/vfs"
 )
 
 // TestMonitoring: each warning of a start about monitoring is one line, and the port of the running agent is no obstacle.
@@ -31,15 +28,16 @@ func TestMonitoring(t *testing.T) {
 		{[]string{agent + rulesFile("rules: ["), "-agentlib:jdwp"}, "journalnode.sink.g.class=G",
 			[]string{"warning the sink g", "warning -agentlib:jdwp", "warning " + listen.ExporterClosed}},
 	} {
-		o := daemon.Options{CheckFileSystem: func(vfs.FS, string, *slog.Logger) {}}
-		o.Agents, o.Conf.ConfDir = c.agents, nodetest.ConfDir(t, nodetest.Loopback(t.TempDir()))
-		o.OpenFileSystem = func(*slog.Logger) (vfs.FS, error) { return vfs.OS(), nil }
+		m := newMachine(t)
+		m.java(100, m.conf, []int{rpcPort})
+		o := m.options()
+		o.Agents = c.agents
 		nodetest.WriteFile(t, filepath.Join(o.Conf.ConfDir, "hadoop-metrics2.properties"), c.sinks)
-		all := Run(t.Context(), o)
+		all := runWith(t.Context(), o, m.proc)
 		for _, want := range c.want {
 			verdict, text, _ := strings.Cut(want, " ")
 			got := slices.DeleteFunc(slices.Clone(all), func(f Finding) bool {
-				return !strings.Contains(f.Text, text) || f.Verdict == OK && f.Subject != "monitoring"
+				return !strings.Contains(f.Text, text) || (f.Verdict == OK || f.Subject == "java") && f.Subject != "monitoring"
 			})
 			if len(got) != 1 || got[0].Subject != "monitoring" || got[0].Verdict != Verdict(verdict) {
 				t.Errorf("%s: %v", want, got)

@@ -17,7 +17,6 @@ import (
 	"gojn/hadooprpc"
 	"gojn/internal/base/javaerr"
 	"gojn/internal/cluster/peers"
-	"gojn/internal/core/storage"
 	"gojn/internal/daemon/listen"
 	"gojn/internal/fault"
 	"gojn/internal/security/outgoing"
@@ -30,6 +29,7 @@ func (c *checker) addresses(ctx context.Context, s *subject, others *peers.Peers
 	var listens []string
 	for _, p := range ports {
 		listens = append(listens, p.Address.String())
+		c.replaced().examinePort(ctx, s, Failed, p.Address)
 		p.Address.Port = 0 // the running node has its own
 		if l, err := p.Open(nil); !s.failedf(err, "") {
 			_ = l.Close()
@@ -39,6 +39,11 @@ func (c *checker) addresses(ctx context.Context, s *subject, others *peers.Peers
 	if hosts, certain := others.Dialed(ctx); len(hosts) > 0 && !certain {
 		s.addf(Warning, "none of %s is this machine with the port %d: correct dfs.namenode.shared.edits.dir or dfs.journalnode.rpc-address, "+
 			"unless addresses are translated", strings.Join(hosts, ", "), c.settings.RPC.Address.Port)
+	}
+	for _, name := range names {
+		if _, err := net.DefaultResolver.LookupNetIP(ctx, "ip", name); err != nil {
+			s.unexaminedf("the node's name has no address here (%v): make sure that the NameNodes reach it by that name", err)
+		}
 	}
 	s.failedf(listen.Unreachable(ctx, ports, names, net.DefaultResolver), "")
 	s.okf("the node is %s, and can listen on %s", strings.Join(names, ", "), strings.Join(listens, ", "))
@@ -105,7 +110,8 @@ func (c *checker) peers(ctx context.Context, s *subject, others *peers.Peers, fe
 		list, err := others.Of(ctx, j)
 		all, _ := others.All(ctx, j)
 		if err != nil {
-			continue // it was among errs
+			s.addf(Warning, "%v", err)
+			continue
 		}
 		for i, twin := range others.Twins(ctx, all, func(int) string { return "" }) {
 			s.add(Failed, fault.ListedTwice.Errorf("%s is the same node as %s", all[i], twin).WithRemedy(""))
@@ -122,15 +128,24 @@ func (c *checker) peers(ctx context.Context, s *subject, others *peers.Peers, fe
 	}
 }
 
-// predecessor asks the node that runs at this one's address, if there is one: its journal must be the one that was checked.
+// predecessor looks at the node that runs at this one's address, if there is one: its journal must be the one that was checked.
 func (c *checker) predecessor(ctx context.Context, s *subject, others *peers.Peers, self peers.Peer, j peers.Journal) {
-	formatted := func(dir string) bool {
-		return storage.ViewOf(c.fsys, filepath.Join(dir, j.ID)).Examine().Info.NamespaceID != 0
-	}
-	if slices.ContainsFunc(c.editsDirs(), formatted) {
+	if c.ownVersion(j).NamespaceID != 0 {
 		return
 	}
-	if _, err := others.JournalState(ctx, self, j); err == nil {
+	has := false
+	switch r := c.replaced(); {
+	case r.process != nil && slices.ContainsFunc(r.process.Journals, func(root string) bool { return filepath.Base(root) == j.ID }):
+		has = true
+	case r.pages != nil: // they also name an empty directory as a journal
+		_, err := c.fsys.Stat(filepath.Join(c.settings.DirFor(j.Nameservice), j.ID))
+		has = err != nil && slices.Contains(r.pages.Journals, j.ID)
+	case r.gojn, len(c.settings.Nameservices) < 2 && len(c.settings.EditsDirByNameservice) == 0:
+		// With other settings a call can make Java's node create the edits directory of a nameservice.
+		_, err := others.JournalState(ctx, self, j)
+		has = err == nil
+	}
+	if has {
 		s.addf(Failed, "the node that runs here has this journal, and no edits directory has it: give the check that node's "+
 			"dfs.journalnode.edits.dir, which may be on its command line")
 	} else {
@@ -146,7 +161,8 @@ func (c *checker) peer(ctx context.Context, s *subject, others *peers.Peers, fet
 		s.addf(Warning, "it does not have the journal: run journalnode join there, unless the cluster is new")
 		return
 	case remote != nil && c.settings.Security.Kerberos && (remote.Class == hadooprpc.ClassNoSuchProtocol || strings.HasPrefix(remote.Message, "Unknown protocol")):
-		s.addf(Warning, "a secure Java node of 2.x answers only NameNodes, so no download was tried: nothing is repaired from it until it is replaced too")
+		s.unexaminedf("a secure Java node of 2.x answers only NameNodes, so no download was tried: nothing is repaired from it until it is replaced too")
+		c.startVersion(ctx, nil, "", peer, j)
 		return
 	case remote != nil:
 		s.failedf(err, "; it must admit this node's user or principal: see its hadoop-policy.xml")
@@ -154,6 +170,7 @@ func (c *checker) peer(ctx context.Context, s *subject, others *peers.Peers, fet
 	case s.failedf(err, "; start it, or let this machine reach it: while it is down, this node must not be stopped"):
 		return
 	}
+	c.startVersion(ctx, others, state.URL, peer, j)
 	what, err := download(ctx, others, fetcher, peer, j, state.URL)
 	if !s.failedf(err, "; a failover may need that: correct its HTTP port, the certificate or the ticket") {
 		s.okf("it answers by RPC, and %s", what)

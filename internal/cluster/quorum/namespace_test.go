@@ -25,3 +25,30 @@ func TestOtherNamespace(t *testing.T) {
 		}
 	}
 }
+
+// TestVersion: another namespace or cluster is foreign, what an upgrade changes is drift, and what is not known is neither.
+func TestVersion(t *testing.T) {
+	whole := func(id int32, cluster string, cTime int64, layout int32) Version {
+		return Whole(storage.StorageInfo{NamespaceID: id, ClusterID: cluster, CTime: cTime, LayoutVersion: layout})
+	}
+	own := whole(1, "A", 7, -64)
+	for _, c := range []struct {
+		other   Version
+		foreign bool
+		drift   string
+	}{
+		{own, false, ""},
+		{whole(0, "", 0, 0), false, ""},
+		{whole(0, "A", 0, 0), false, ""},
+		{whole(0, "B", 0, 0), true, ""},
+		{whole(2, "A", 7, -64), true, ""},
+		{whole(1, "B", 8, -63), true, ""},
+		{whole(1, "A", 0, 0), false, "cTime 7 and not 0"},
+		{whole(1, "A", 8, -63), false, "cTime 7 and not 8, layoutVersion -64 and not -63"},
+		{Version{StorageInfo: storage.StorageInfo{NamespaceID: 1, ClusterID: "A"}}, false, ""},
+	} {
+		if own.Foreign(c.other) != c.foreign || c.other.Foreign(own) != c.foreign || own.Drift(c.other) != c.drift {
+			t.Errorf("%+v: foreign %t, drift %q", c.other, own.Foreign(c.other), own.Drift(c.other))
+		}
+	}
+}

@@ -27,6 +27,9 @@ func Warnings(o hadoopconf.Options, m hadoopconf.Monitoring) []string {
 	return slices.Concat(remote, sinks(o.ConfDir), appenders(o, m))
 }
 
+// AgentOption matches an option that loads an agent into a JVM.
+var AgentOption = regexp.MustCompile(`^-(javaagent:|agentlib:|agentpath:|Xrun)`)
+
 // Agent is the warning for an option that loads an agent. It leaves out the agent's arguments, which may hold a secret.
 func Agent(option string) string {
 	name, _, _ := strings.Cut(option, "=")

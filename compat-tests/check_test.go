@@ -1,0 +1,159 @@
+package compat_test
+
+import (
+	"context"
+	"fmt"
+	"io/fs"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"gojn/compat-tests/hadoop"
+	"gojn/compat-tests/wire"
+	"gojn/internal/testing/nodetest"
+)
+
+// wantCheck runs journalnode check with a node's site files. It must print the lines, except those that begin with !, and fail only if
+// the first one does.
+func wantCheck(t *testing.T, ctx context.Context, j *hadoop.JournalNode, defines []string, lines ...string) {
+	t.Helper()
+	cmd := exec.CommandContext(ctx, journalnode(t), append([]string{"check", "--config", j.ConfDir()}, defines...)...)
+	out, _ := cmd.CombinedOutput()
+	t.Logf("%s", out)
+	if cmd.ProcessState.Success() == strings.HasPrefix(lines[0], "failed") {
+		t.Errorf("%v, want %q", cmd.ProcessState, lines[0])
+	}
+	for _, line := range lines {
+		if pattern, missing := strings.CutPrefix(line, "!"); regexp.MustCompile("(?m)^"+pattern).Match(out) == missing {
+			t.Errorf("want %q", line)
+		}
+	}
+}
+
+// namesBelow lists all files and directories.
+func namesBelow(t *testing.T, dir string) (names string) {
+	t.Helper()
+	check(t, fs.WalkDir(os.DirFS(dir), ".", func(path string, _ fs.DirEntry, err error) error {
+		names += path + "\n"
+		return err
+	}))
+	return names
+}
+
+// TestCheck_BesideJava: journalnode check names what gojn would do otherwise than the Java node that runs with the same site files, and
+// disturbs neither that node nor another one.
+func TestCheck_BesideJava(t *testing.T) {
+	if control() {
+		t.Skip("Java's node has no such command")
+	}
+	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+		const secret = "do-not-print"
+		release, debugger := site.Install.Release.Version, nodetest.FreePort(t)
+		j := must(site.JournalNode("jn1", hadoop.Java, "", hadoop.Properties{"site.token": secret}))(t)
+		neighbour := must(site.JournalNode("neighbour", hadoop.Java, "", nil))(t)
+		j.JVM = append(site.Install.QuickJVM("128m"), "-agentlib:jdwp=transport=dt_socket,server=y,suspend=n,address="+debugger,
+			"-Djavax.net.ssl.keyStorePassword="+secret)
+		neighbour.JVM = append(site.Install.QuickJVM("128m"), "-Duser.timezone=Asia/Tokyo")
+		check(t, neighbour.Launch())
+		check(t, j.Start(ctx))
+		check(t, neighbour.WaitServing(ctx))
+		dialJournal(t, ctx, j).must("format", wire.Message{}.Bytes(1, wire.JournalID(hadoop.JournalID)).Bytes(2, namespace.Message()))
+		before, sameRelease := namesBelow(t, j.Edits), []string{"-Dgojn.compat.release=" + release}
+
+		wantCheck(t, ctx, j, sameRelease, fmt.Sprintf("ok +java: Hadoop %s runs here with pid %d,", release, j.PID()), "ok +addresses",
+			"warning +monitoring: -agentlib:jdwp has no effect", "warning +monitoring: .*also listens on "+debugger+",", "!ok +monitoring",
+			"!.*timezone", "!.*"+secret)
+		if release == hadoop.Hadoop277.Version {
+			wantCheck(t, ctx, j, nil, "warning +java: .*set gojn.compat.release=2.7.7$")
+		}
+
+		// The site files have changed since the node's start, and name a stale copy of its directory.
+		stale := filepath.Join(site.Dir, "stale")
+		check(t, os.CopyFS(stale, os.DirFS(j.Edits)))
+		check(t, j.Configure(hadoop.Properties{"dfs.journalnode.edits.dir": stale, "dfs.cluster.administrators": secret}))
+		wantCheck(t, ctx, j, sameRelease, "failed +java: .*set dfs.journalnode.edits.dir to "+j.Edits+"$",
+			"warning +java: .*other values .* for dfs.cluster.administrators:", "!.*"+secret)
+		check(t, j.Configure(hadoop.Properties{"dfs.journalnode.rpc-address": nodetest.FreePort(t)}))
+		wantCheck(t, ctx, j, sameRelease, "failed +java: gojn would serve RPC on .*, and Java's node listens on .*"+j.RPC)
+		if after := namesBelow(t, j.Edits); after != before || strings.Contains(j.FullLog(), "Debugger failed to attach") {
+			t.Errorf("the node was disturbed:\n%s\n%s", after, j.Tail(10))
+		}
+
+		// Only 2.x takes the directory from core-site.xml, and it has none for each nameservice.
+		if release == hadoop.Hadoop277.Version {
+			check(t, j.Stop())
+			addresses := []string{"dfs.journalnode.rpc-address", j.RPC, "dfs.journalnode.http-address", j.HTTP}
+			nodetest.WriteFile(t, filepath.Join(j.ConfDir(), "hdfs-site.xml"), siteText(addresses...))
+			nodetest.WriteFile(t, filepath.Join(j.ConfDir(), "core-site.xml"), siteText("dfs.journalnode.edits.dir", j.Edits))
+			check(t, j.Start(ctx))
+			wantCheck(t, ctx, j, nil, "failed +java: Java's node has its edits in "+j.Edits+", .*: set gojn.compat.release=2.7.7$")
+			wantCheck(t, ctx, j, sameRelease, "ok +java")
+
+			check(t, j.Stop())
+			check(t, j.Configure(hadoop.Properties{"dfs.nameservices": "ns1", "dfs.journalnode.edits.dir.ns1": stale}))
+			check(t, j.Start(ctx))
+			wantCheck(t, ctx, j, nil, "failed +java: Java's node has its edits in "+j.Edits+", and gojn would have them in "+stale)
+		}
+
+		j.Kill()
+		wantCheck(t, ctx, j, sameRelease, fmt.Sprintf("warning +java: .*pid %d .*was not compared", neighbour.PID()), "!ok +java",
+			"!ok +monitoring", "!.*timezone")
+	}, releases(t)...)
+}
+
+// setVersion changes a line of a node's VERSION.
+func setVersion(t *testing.T, j *hadoop.JournalNode, key, value string) {
+	t.Helper()
+	name := filepath.Join(j.Current(hadoop.JournalID), "VERSION")
+	text := regexp.MustCompile("(?m)^"+key+"=.*").ReplaceAll(must(os.ReadFile(name))(t), []byte(key+"="+value))
+	check(t, os.WriteFile(name, text, 0o644))
+}
+
+// TestCheck_Version: check and status fail for a node with another namespace than Java's nodes have, and warn of another cTime.
+func TestCheck_Version(t *testing.T) {
+	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+		c := newConsole(t, ctx, site, hadoop.Java, hadoop.Java, hadoop.Java)
+		first, last := c.nodes[0], c.nodes[2]
+		same := "ok +version " + first.RPC
+		if site.Install.Release.Version == hadoop.Hadoop277.Version {
+			same = "warning +version " + first.RPC + ".*does not tell its layoutVersion"
+		}
+		wantCheck(t, ctx, last, nil, same)
+		restartWith := func(key, value string) {
+			check(t, last.Stop())
+			setVersion(t, last, key, value)
+			check(t, last.Start(ctx))
+			c.write("finalize", "start", "write 2")
+		}
+
+		restartWith("cTime", "77")
+		wantCheck(t, ctx, last, nil, "warning +version "+first.RPC+".*cTime 77 and not", "!ok +version")
+		c.want(0, "journalnode safe-to-restart --wait --max-wait 1m") // Java's node takes edits with that VERSION
+		c.want(0, "journalnode status", "the VERSION of "+last.RPC+" has cTime 77 and not")
+
+		restartWith("namespaceID", "4711")
+		wantCheck(t, ctx, last, nil, "failed +version "+first.RPC+".*VERSION of namespace 4711")
+		c.want(1, "journalnode status", last.RPC+": has the VERSION of namespace 4711")
+		_, err := dialJournal(t, ctx, last).call("newEpoch",
+			wire.Message{}.Bytes(1, wire.JournalID(hadoop.JournalID)).Bytes(2, namespace.Message()).Int(3, 9))
+		if err == nil || !strings.Contains(err.Error(), "Incompatible namespaceID") {
+			t.Errorf("Java's node with that VERSION, in an election: %v", err)
+		}
+	}, releases(t)...)
+}
+
+// TestSecure_CheckVersion: on a secure cluster too, check fails for another cluster's VERSION, although a node of 2.x answers no call.
+func TestSecure_CheckVersion(t *testing.T) {
+	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+		secure(t, ctx, site, hadoop.SecureRealm{Protection: "privacy", Web: "kerberos"})
+		c := newConsole(t, ctx, site, hadoop.Java, hadoop.Ours, hadoop.Ours)
+		java, last := c.nodes[0], c.nodes[2]
+		check(t, last.Stop())
+		setVersion(t, last, "clusterID", "CID-other")
+		// In a real cluster all nodes have the configured HTTP port.
+		c.want(1, "journalnode check -D dfs.journalnode.http-address="+java.HTTP, "failed +version "+java.RPC+".*of cluster CID-other")
+	}, releases(t)...)
+}

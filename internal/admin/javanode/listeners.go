@@ -1,0 +1,65 @@
+package javanode
+
+import (
+	"bufio"
+	"encoding/binary"
+	"encoding/hex"
+	"errors"
+	"io/fs"
+	"net/netip"
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+)
+
+// Listener is a TCP socket that listens.
+type Listener struct {
+	Address netip.AddrPort
+	UID     int
+	inode   string
+}
+
+// Listeners returns those of all processes that share this one's network.
+func (proc Proc) Listeners() ([]Listener, error) {
+	v4, err := readListeners(filepath.Join(string(proc), "self/net/tcp"))
+	v6, err6 := readListeners(filepath.Join(string(proc), "self/net/tcp6"))
+	if errors.Is(err6, fs.ErrNotExist) { // the kernel has no IPv6
+		err6 = nil
+	}
+	return append(v4, v6...), errors.Join(err, err6)
+}
+
+func readListeners(name string) (all []Listener, err error) {
+	const address, state, uid, inode, listening = 1, 3, 7, 9, "0A"
+	f, err := os.Open(name)
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+	lines := bufio.NewScanner(f)
+	for lines.Scan() {
+		if column := strings.Fields(lines.Text()); len(column) > inode && column[state] == listening {
+			l := Listener{Address: parseAddress(column[address]), inode: column[inode]}
+			if l.UID, err = strconv.Atoi(column[uid]); err == nil && l.Address.IsValid() {
+				all = append(all, l)
+			}
+		}
+	}
+	return all, lines.Err()
+}
+
+// parseAddress reads an address such as 0100007F:2125. The kernel prints each four bytes as a number of this machine.
+func parseAddress(text string) netip.AddrPort {
+	host, port, _ := strings.Cut(text, ":")
+	raw, errHost := hex.DecodeString(host)
+	number, errPort := strconv.ParseUint(port, 16, 16)
+	if errHost != nil || errPort != nil {
+		return netip.AddrPort{}
+	}
+	for i := 0; i+4 <= len(raw); i += 4 {
+		binary.NativeEndian.PutUint32(raw[i:], binary.BigEndian.Uint32(raw[i:]))
+	}
+	ip, _ := netip.AddrFromSlice(raw) // not valid with another length
+	return netip.AddrPortFrom(ip.Unmap(), uint16(number))
+}

@@ -1,0 +1,114 @@
+package javanode
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+
+	"gojn/internal/cluster/nodeclient"
+)
+
+// maxPage bounds what is read of a page, in bytes.
+const maxPage = 16 << 20
+
+// Pages is what /jmx and /conf say of a JournalNode. Options, Properties and Conf may hold secrets.
+type Pages struct {
+	PID        int    // in the node's own container
+	Release    string // of Hadoop; "" if it is not known
+	Options    []string
+	Properties map[string]string
+	ClassPath  []string
+	Journals   []string // the names of those that are formatted
+	Conf       map[string]Value
+}
+
+// Value is that of a key, with its variables replaced.
+type Value struct {
+	Text    string
+	Default bool // of Hadoop's own files
+	Hidden  bool // as a secret
+	// Unknown: the node has put its own value in the place of the site's.
+	Unknown bool
+}
+
+// ReadPages asks a node. Its errors have nothing of a page's text.
+func ReadPages(ctx context.Context, client nodeclient.Client) (*Pages, error) {
+	var info struct {
+		Beans []struct{ Version, JournalsStatus string }
+	}
+	var runtime struct {
+		Beans []struct {
+			Name, ClassPath  string
+			InputArguments   []string
+			SystemProperties []struct{ Key, Value string }
+		}
+	}
+	var conf struct {
+		Properties []struct{ Key, Value, Resource string }
+	}
+	if err := get(ctx, client, "/jmx?qry=Hadoop:service=JournalNode,name=JournalNodeInfo", &info); err != nil {
+		return nil, err
+	}
+	if err := get(ctx, client, "/jmx?qry=java.lang:type=Runtime", &runtime); err != nil {
+		return nil, err
+	}
+	if len(info.Beans) != 1 || len(runtime.Beans) != 1 {
+		return nil, fmt.Errorf("%s/jmx does not have the beans of a JournalNode in a JVM", client.URL)
+	}
+	if err := get(ctx, client, "/conf?format=json", &conf); err != nil {
+		return nil, err
+	}
+	var journals map[string]struct{ Formatted string }
+	if json.Unmarshal([]byte(info.Beans[0].JournalsStatus), &journals) != nil || len(conf.Properties) == 0 {
+		return nil, errors.New(client.URL + " does not name its journals or its configuration")
+	}
+	jvm := runtime.Beans[0]
+	p := &Pages{Options: jvm.InputArguments, Properties: map[string]string{}, Conf: map[string]Value{}}
+	pid, _, _ := strings.Cut(jvm.Name, "@")
+	p.PID, _ = strconv.Atoi(pid) // 0 with a JVM that names itself otherwise
+	for _, property := range jvm.SystemProperties {
+		p.Properties[property.Key] = property.Value
+	}
+	p.ClassPath = absolute(p.Properties["user.dir"], jvm.ClassPath)
+	if p.Release, _, _ = strings.Cut(info.Beans[0].Version, ","); p.Release == "" { // the bean of 2.x has none
+		p.Release = Release(p.ClassPath)
+	}
+	p.Journals = slices.DeleteFunc(slices.Sorted(maps.Keys(journals)), func(jid string) bool { return journals[jid].Formatted != "true" })
+	for _, c := range conf.Properties {
+		p.Conf[c.Key] = Value{Text: strings.TrimSpace(c.Value), Default: strings.HasSuffix(c.Resource, "-default.xml"),
+			Hidden:  c.Value == "<redacted>" || c.Value == "******",
+			Unknown: c.Resource == "programmatically" || c.Resource == "programatically"} //nolint:misspell // as in 2.x
+	}
+	return p, nil
+}
+
+// get asks for JSON in both ways: 2.x reads the parameter format, and 3.x the header.
+func get(ctx context.Context, client nodeclient.Client, page string, answer any) error {
+	identify := client.Identify
+	client.Identify = func(req *http.Request) error {
+		if req.Header.Set("Accept", "application/json"); identify == nil {
+			return nil
+		}
+		return identify(req)
+	}
+	resp, err := client.Get(ctx, page)
+	if err != nil {
+		return err
+	}
+	defer resp.Body.Close()
+	path, _, _ := strings.Cut(page, "?")
+	if resp.StatusCode != http.StatusOK {
+		return fmt.Errorf("%s%s answers %d %s", client.URL, path, resp.StatusCode, http.StatusText(resp.StatusCode))
+	}
+	if json.NewDecoder(io.LimitReader(resp.Body, maxPage)).Decode(answer) != nil {
+		return fmt.Errorf("%s%s does not send the JSON of a JournalNode", client.URL, path)
+	}
+	return nil
+}

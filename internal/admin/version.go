@@ -1,0 +1,154 @@
+package admin
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"strconv"
+	"sync"
+
+	"gojn/internal/cluster/nodeclient"
+	"gojn/internal/cluster/peers"
+	"gojn/internal/cluster/quorum"
+	"gojn/internal/core/storage"
+)
+
+// DriftRemedy follows what quorum.Version.Drift has found.
+const DriftRemedy = "that is usual during an upgrade of HDFS and stops no write; finalize the upgrade or roll it back, or else find out which " +
+	"node has missed one"
+
+// AskVersion asks a node that has the journal for its VERSION. rpc is nil if the node cannot be called. Java's nodes before 3.4 may not
+// tell their layout version, and tell cTime only by RPC. With an error, the result has what is known all the same.
+func AskVersion(ctx context.Context, rpc *peers.Peers, web nodeclient.Client, peer peers.Peer, j peers.Journal) (quorum.Version, error) {
+	if rpc != nil {
+		if info, err := rpc.StorageInfo(ctx, peer, j); !errors.Is(err, peers.ErrNoStorageInfo) {
+			return quorum.Whole(info), err
+		}
+	}
+	// The bean comes first, as Java's node logs a warning for the other question. It does not say which VERSION is whose.
+	var info struct {
+		JournalsStatus string
+		StorageInfos   []string
+	}
+	_, _ = web.Bean(ctx, "JournalNodeInfo", &info) // it may be for administrators only
+	var told []storage.StorageInfo
+	for _, text := range info.StorageInfos {
+		if v, ok := parseStorageInfo(text); ok {
+			told = append(told, v)
+		}
+	}
+	if len(told) == 1 && info.JournalsStatus == fmt.Sprintf(`{%q:{"Formatted":"true"}}`, j.ID) {
+		return quorum.Whole(told[0]), nil
+	}
+	namespace, err := namespaceByRefusal(ctx, web, j.ID)
+	if err != nil {
+		return quorum.Version{}, err
+	}
+	v := namespace.version()
+	told = slices.Compact(slices.DeleteFunc(told, func(o storage.StorageInfo) bool { return quorum.Whole(o).Foreign(v) }))
+	switch {
+	case len(told) == 1:
+		return quorum.Whole(told[0]), nil
+	case rpc == nil:
+		return v, errors.New("it tells its cTime only by RPC")
+	}
+	v.CTime, err = rpc.CTime(ctx, peer, j)
+	v.HasCTime = err == nil
+	return v, err
+}
+
+var storageInfoField = regexp.MustCompile(`[{ ](\w+)=([^,}]*)`)
+
+// parseStorageInfo reads StorageInfo.toMapString; ok is false for a journal that is not formatted.
+func parseStorageInfo(text string) (info storage.StorageInfo, ok bool) {
+	fields := map[string]string{}
+	for _, m := range storageInfoField.FindAllStringSubmatch(text, -1) {
+		fields[m[1]] = m[2]
+	}
+	id, errID := strconv.ParseInt(fields["NamespaceId"], 10, 32)
+	layout, errLayout := strconv.ParseInt(fields["LayoutVersion"], 10, 32)
+	cTime, errTime := strconv.ParseInt(fields["CreationTime"], 10, 64)
+	return storage.StorageInfo{NamespaceID: int32(id), ClusterID: fields["ClusterId"], CTime: cTime, LayoutVersion: int32(layout)},
+		id != 0 && errors.Join(errID, errLayout, errTime) == nil
+}
+
+// lookAtVersions returns a lookForTwins that also asks for each VERSION. As that question can leave a warning in the log of Java's node,
+// a node is asked again only when its promise has changed, as it does by a format or an upgrade.
+func (c *Cluster) lookAtVersions() func(context.Context, peers.Journal) (Quorum, error) {
+	var last []Node
+	return func(ctx context.Context, j peers.Journal) (Quorum, error) {
+		q, err := c.lookForTwins(ctx, j)
+		if err != nil {
+			return q, err
+		}
+		var asking sync.WaitGroup
+		for i := range q.Nodes {
+			n := &q.Nodes[i]
+			if !n.Formatted || n.Error != "" || n.version.HasCTime {
+				continue
+			}
+			asking.Go(func() {
+				k := slices.IndexFunc(last, func(o Node) bool { return o.Peer == n.Peer && o.Promised == n.Promised && o.version.NamespaceID != 0 })
+				if k >= 0 {
+					n.version, n.versionErr = last[k].version, last[k].versionErr
+				} else {
+					n.version, n.versionErr = c.versionOf(ctx, *n, j)
+				}
+				if n.version.NamespaceID != 0 {
+					n.Namespace = NamespaceOf(n.version.StorageInfo)
+				}
+			})
+		}
+		asking.Wait()
+		last = q.Nodes
+		return q, nil
+	}
+}
+
+func (c *Cluster) versionOf(ctx context.Context, n Node, j peers.Journal) (quorum.Version, error) {
+	var rpc *peers.Peers
+	if c.mayCall() {
+		rpc = c.peers
+	}
+	ctx, cancel := context.WithTimeout(ctx, c.options.Timeout)
+	defer cancel()
+	web, err := c.HTTP(ctx, n.URL)
+	if err != nil {
+		return quorum.Version{}, err
+	}
+	return AskVersion(ctx, rpc, web, n.Peer, j)
+}
+
+// versionNotes name each node whose VERSION is not known, and the first two nodes that differ in what an upgrade changes.
+func (v sight) versionNotes() (notes []string) {
+	found := false
+	for i, n := range v.now.Nodes {
+		if n.versionErr != nil {
+			notes = append(notes, fmt.Sprintf("not all of the VERSION of %s could be compared: %v", n.Address, n.versionErr))
+		}
+		for _, o := range v.now.Nodes[:i] {
+			if drift := n.version.Drift(o.version); drift != "" && !found {
+				notes, found = append(notes, fmt.Sprintf("the VERSION of %s has %s as on %s: %s", n.Address, drift, o.Address, DriftRemedy)), true
+			}
+		}
+	}
+	return notes
+}
+
+// divided is a journal whose nodes have different namespaces, of which none counts as the journal's.
+func (v sight) divided() cause {
+	if v.namespace().ClusterID != "" {
+		return cause{}
+	}
+	for _, n := range v.now.Nodes {
+		if i := slices.IndexFunc(v.now.Nodes, func(o Node) bool { return o.Foreign(n.Namespace) }); i >= 0 {
+			o := v.now.Nodes[i]
+			return cause{fmt.Sprintf("%s has the VERSION of %s, and %s that of %s", n.Address, n.Namespace, o.Address, o.Namespace),
+				[]Step{{"a NameNode", "cat NAME_DIR/current/VERSION",
+					"NAME_DIR: its dfs.namenode.name.dir. Nodes with another namespace have a wrong directory: format nothing"}}}
+		}
+	}
+	return cause{}
+}

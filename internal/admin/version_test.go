@@ -1,0 +1,60 @@
+package admin
+
+import (
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+
+	"gojn/internal/cluster/nodeclient"
+	"gojn/internal/cluster/peers"
+	"gojn/internal/cluster/quorum"
+	"gojn/internal/core/storage"
+)
+
+// TestAskVersion: of the VERSIONs in a Java node's bean only the journal's counts, and without the bean cTime stays unknown.
+func TestAskVersion(t *testing.T) {
+	const (
+		own   = `"{LayoutVersion=-66, ClusterId=CID-1, NamespaceId=7, CreationTime=5}"`
+		other = `"{LayoutVersion=-63, ClusterId=CID-2, NamespaceId=8, CreationTime=6}"`
+		one   = `{"ns1":{"Formatted":"true"}}`
+		two   = `{"ns1":{"Formatted":"true"},"ns2":{"Formatted":"true"}}`
+	)
+	whole := quorum.Whole(storage.StorageInfo{NamespaceID: 7, ClusterID: "CID-1", CTime: 5, LayoutVersion: -66})
+	for _, c := range []struct {
+		journals, infos string
+		want            quorum.Version
+		refusals        int
+	}{
+		{one, own, whole, 0},
+		{two, other + "," + own, whole, 1},
+		{two, other, Namespace{7, "CID-1"}.version(), 1},
+		{one, `"{NamespaceId=x"`, Namespace{7, "CID-1"}.version(), 1},
+	} {
+		refusals := 0
+		node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if r.URL.Path == "/jmx" {
+				_, _ = fmt.Fprintf(w, `{"beans":[{"JournalsStatus":%q,"StorageInfos":[%s]}]}`, c.journals, c.infos)
+				return
+			}
+			refusals++
+			http.Error(w, "This node has namespaceId '7 and clusterId 'CID-1' but the requesting node expected", http.StatusForbidden)
+		}))
+		got, err := AskVersion(t.Context(), nil, nodeclient.Client{URL: node.URL}, peers.Peer{}, peers.Journal{ID: "ns1"})
+		if node.Close(); got != c.want || (err == nil) != c.want.HasCTime || refusals != c.refusals {
+			t.Errorf("%s: %+v, %v, %d refusals", c.infos, got, err, refusals)
+		}
+	}
+}
+
+// TestDivided: nodes with different namespaces are a fault even if none has a majority.
+func TestDivided(t *testing.T) {
+	v := sight{now: Quorum{Nodes: []Node{{Address: "a", Namespace: Namespace{1, "A"}}, {Address: "b", Namespace: Namespace{2, "A"}}, {Address: "c"}}}}
+	if got := v.divided().text; !strings.Contains(got, "a has the VERSION of namespace 1") {
+		t.Errorf("divided: %q", got)
+	}
+	if v.now.Nodes[2].Namespace = (Namespace{1, "A"}); v.divided().text != "" {
+		t.Errorf("with a majority: %q", v.divided().text)
+	}
+}
