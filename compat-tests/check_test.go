@@ -70,6 +70,12 @@ func TestCheck_BesideJava(t *testing.T) {
 			wantCheck(t, ctx, j, nil, "warning +java: .*set gojn.compat.release=2.7.7$")
 		}
 
+		if long() { // it takes the seconds for which check waits for the pages
+			check(t, j.Pause(ctx))
+			wantCheck(t, ctx, j, sameRelease, "warning +java: the pages of Java's node cannot be read", "warning +monitoring: -agentlib:jdwp")
+			j.Resume()
+		}
+
 		// The site files have changed since the node's start, and name a stale copy of its directory.
 		stale := filepath.Join(site.Dir, "stale")
 		check(t, os.CopyFS(stale, os.DirFS(j.Edits)))

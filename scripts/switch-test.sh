@@ -87,7 +87,7 @@ writer=$!
 await "it writes" true more_than 10
 before=$(service_files) java=$(pid) name_node=$(inside systemctl show -P MainPID nn)
 
-expect "there and back are six commands" 6 grep -vc '^sha256sum' <(block deb && block replace operations && block back operations)
+expect "there and back are seven commands" 7 grep -vc '^sha256sum' <(block deb && block replace operations && block back operations)
 steps deb /mnt/dist
 expect "the package leaves Java's node alone" "active running $java" running_pid
 runbook replace

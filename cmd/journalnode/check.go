@@ -16,8 +16,8 @@ func checkCommand() *cli.Command {
 		UsageText: `journalnode check [--json] [--config DIR] [-D key=value]... [-conf FILE]...
 
 Run the command as the service's user, with the options and the environment that the node would start with. JVM options are accepted too.
-The command does not change a running node, and takes neither its ports nor its lock. It ends within 15 seconds. The exit code is 1 if a
-check has failed, and otherwise 0.`,
+If Java's node runs here, the command names what gojn would do otherwise. It does not change a running node, and takes neither its ports
+nor its lock. What it cannot examine is a warning. It ends within 15 seconds. The exit code is 1 if a check has failed, and otherwise 0.`,
 		Flags:  append([]cli.Flag{jsonFlag()}, configFlags()...),
 		Action: lenientAction(0, checkMachine),
 	}

@@ -17,6 +17,7 @@ func TestThereAndBack(t *testing.T) {
 		m.run(m.daemon + " start journalnode")
 		java := m.awaitJava("journalnode")
 
+		m.manual("before")
 		m.manual("enable" + m.suffix)
 		m.manual("restart" + m.suffix)
 		m.awaitEnd(java)
