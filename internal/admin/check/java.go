@@ -231,7 +231,7 @@ func (c *checker) compareAddresses(ctx context.Context, s *subject, r *running) 
 		case i < 0:
 			s.addf(verdict, "gojn would serve %s on %s, and Java's node listens on %s: set %s-address as that node has it",
 				strings.ToUpper(p.Server), own, joinAddresses(theirs), key)
-		case own.Addr().IsUnspecified() != theirs[i].Addr().IsUnspecified():
+		case own.Addr() != theirs[i].Addr(): // one is a wildcard; :: also takes IPv6, and 0.0.0.0 does not
 			s.addf(Warning, "gojn would serve %s on %s, and Java's node does on %s: set %s-bind-host to %s", strings.ToUpper(p.Server), own,
 				theirs[i], key, theirs[i].Addr())
 		}

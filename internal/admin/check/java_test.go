@@ -19,6 +19,8 @@ import (
 // The ports of a machine's node are only in its /proc: nothing listens on them, and nothing connects to them.
 const rpcPort, webPort = 8485, 8480
 
+var loopback = binary.NativeEndian.Uint32([]byte{127, 0, 0, 1})
+
 // machine is a site with a /proc of its own.
 type machine struct {
 	t           *testing.T
@@ -54,7 +56,7 @@ func (m *machine) link(pid int, name, target string) {
 
 // listen adds a socket whose inode is its port.
 func (m *machine) listen(port int) {
-	m.sockets += fmt.Sprintf("0: %08X:%04X 00000000:0000 0A 0:0 0:0 0 %d 0 %[2]d\n", binary.NativeEndian.Uint32([]byte{127, 0, 0, 1}), port, os.Geteuid())
+	m.sockets += fmt.Sprintf("0: %08X:%04X 00000000:0000 0A 0:0 0:0 0 %d 0 %[2]d\n", loopback, port, os.Geteuid())
 	m.write("self/net/tcp", m.sockets)
 }
 
@@ -115,6 +117,10 @@ func TestJava(t *testing.T) {
 		}, []string{"failed java: .*journal /before/ns1 open"}},
 		"port": {func(m *machine) { m.java(100, m.conf, []int{9485}, "-- -D dfs.journalnode.rpc-address=127.0.0.1:9485") },
 			[]string{"failed java: gojn would serve RPC on 127.0.0.1:8485, and Java's node listens on 127.0.0.1:9485"}},
+		"wildcard": {func(m *machine) {
+			m.java(100, m.conf, own)
+			m.write("self/net/tcp", strings.Replace(m.sockets, fmt.Sprintf("%08X:", loopback), "00000000:", 1))
+		}, []string{"warning java: .*set dfs.journalnode.rpc-bind-host to 0.0.0.0$", "!failed"}},
 		"port taken": {func(m *machine) {
 			m.java(100, m.conf, own)
 			m.listen(webPort)

@@ -34,7 +34,10 @@ func (c *checker) siteOfProcess(p *javanode.Process) (*javaSite, error) {
 	site := &javaSite{release: javanode.Release(slices.Concat(p.Jars, p.ClassPath())), confDir: javanode.ConfDir(p.ClassPath())}
 	// Unlike gojn, Java's node takes no keys from the JVM's options or from the environment.
 	o, _, _ := hadoopconf.ParseGenericOptions(p.Arguments)
-	o.ConfDir, o.Environ, o.System = cmp.Or(site.confDir, c.Conf.ConfDir), []string{}, map[string]string{}
+	o.ConfDir, o.Environ, o.System = site.confDir, []string{}, map[string]string{}
+	if site.confDir == "" { // gojn's site stands in, which a container has in its environment
+		o.ConfDir, o.Environ = c.Conf.ConfDir, c.Conf.Environ
+	}
 	if p.Hidden == nil {
 		o.System["user.dir"] = p.Dir
 		o.Env = func(name string) (string, bool) {

@@ -75,7 +75,7 @@ func forbidden(port int) bool {
 	if err != nil {
 		return false // opening the port 0 has failed too
 	}
-	defer unix.Close(fd)
+	defer func() { _ = unix.Close(fd) }()
 	_ = unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_REUSEADDR, 1)
 	return errors.Is(unix.Bind(fd, &unix.SockaddrInet4{Port: port, Addr: [4]byte{127, 0, 0, 1}}), unix.EACCES)
 }
