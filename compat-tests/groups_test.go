@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -136,6 +137,15 @@ func (g *groupSite) want(admitted bool, users ...string) {
 	}
 }
 
+// wantCheck checks that the command check prints a line for our node.
+func (g *groupSite) wantCheck(line string) {
+	g.t.Helper()
+	out, err := exec.CommandContext(g.ctx, journalnode(g.t), "check", "--config", g.nodes[0].ConfDir()).CombinedOutput()
+	if err != nil || !regexp.MustCompile(line).Match(out) {
+		g.t.Errorf("check has no line %s: %v\n%s", line, err, out)
+	}
+}
+
 // TestGroups_LDAP: with groups from slapd over LDAPS, our node admits and refuses whom Java's does, and a name stays a value in a filter.
 func TestGroups_LDAP(t *testing.T) {
 	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
@@ -145,8 +155,10 @@ func TestGroups_LDAP(t *testing.T) {
 			"ssl.truststore", g.store("trust.jks"), "ssl.truststore.password.file", g.file("storepass", "storepass\n")))
 		g.want(true, "hdfs", "ann", "ANN", oddUser)
 		g.want(false, "bob", "nobody", "a*", "*", "ann)(uid=*", `\61nn`, "{0}")
+		g.wantCheck(`(?m)^ok +access: LDAP answers`)
 		check(t, server.Stop())
 		g.want(true, "hdfs", "ann")
+		g.wantCheck(`(?m)^warning +access: groups cannot be looked up .*connection refused`)
 	}, releases(t)...)
 }
 

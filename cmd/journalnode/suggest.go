@@ -7,6 +7,8 @@ import (
 
 	"github.com/urfave/cli/v2"
 	"github.com/xrash/smetrics"
+
+	"gojn/internal/base/missing"
 )
 
 // usageError is the error for a mistake in the command line.
@@ -29,7 +31,7 @@ const minSimilarity = 0.8
 // have no least similarity.
 func unknownArgument(command *cli.Command, arg string) error {
 	name, _, _ := strings.Cut(arg, "=")
-	text := fmt.Sprintf("unknown argument %q", arg)
+	text := missing.Argument.Sprintf("unknown argument %q", arg)
 	if advice := adviceFor[name]; advice != "" {
 		return usageError(text + ": " + advice)
 	}

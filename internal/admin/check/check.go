@@ -18,6 +18,7 @@ import (
 	"gojn/internal/daemon"
 	"gojn/internal/fault"
 	"gojn/internal/security/access"
+	"gojn/internal/security/ldapgroups"
 	"gojn/internal/security/outgoing"
 	"gojn/internal/security/ssl"
 	"gojn/storage/vfs"
@@ -231,7 +232,14 @@ func (c *checker) configuration(ctx context.Context, s *subject) {
 		return
 	}
 	s.okf("it can be read; the rules are those of Hadoop %s (gojn.compat.release)", c.settings.Release)
-	for _, dir := range editsDirs(c.settings) {
+	c.start("configuration", func(s *subject) {
+		warnings, err := daemon.CheckEditsDirs(c.settings, c.fsys)
+		s.failedf(err, "")
+		for _, w := range warnings {
+			s.addf(Warning, "%s", w)
+		}
+	})
+	for _, dir := range c.settings.UsedDirs() {
 		c.start("directory "+dir, func(s *subject) { c.directory(ctx, s, dir) })
 	}
 	c.start("access", func(s *subject) { c.access(ctx, s) })
@@ -250,6 +258,11 @@ func (c *checker) access(ctx context.Context, s *subject) {
 	others := c.credentials.Peers(peers.Config{SharedEdits: settings.SharedEdits, Listen: peers.ListenAddress(ctx, settings.RPC.Listen()),
 		Process: peers.NewProcess(), Logger: s.log()})
 	c.replaced = sync.OnceValue(func() *running { return c.findRunning(ctx, others) })
+	for _, source := range settings.Authorization.Groups.Sources {
+		if source.LDAP != nil {
+			c.start("access", func(s *subject) { checkLDAP(ctx, s, *source.LDAP) })
+		}
+	}
 	c.start("java", func(s *subject) { c.java(ctx, s) })
 	c.start("monitoring", func(s *subject) { c.monitoring(ctx, s) })
 	c.start("addresses", func(s *subject) { c.addresses(ctx, s, others) })
@@ -268,6 +281,16 @@ func (c *checker) web(ctx context.Context, base string) (nodeclient.Client, erro
 		client.TLS, err = c.tls.Config(ctx, u.Hostname())
 	}
 	return client, err
+}
+
+// checkLDAP searches for a user, as a connection would. The directory need not have that user.
+func checkLDAP(ctx context.Context, s *subject, conf hadoopconf.LDAP) {
+	if _, err := ldapgroups.New(conf, s.log()).Groups(ctx, "hdfs"); err != nil {
+		s.addf(Warning, "groups cannot be looked up (%v), and a user whom only a group would admit is refused: check the server and the keys "+
+			"hadoop.security.group.mapping.ldap.*", err)
+		return
+	}
+	s.okf("LDAP answers a search for a user")
 }
 
 func checkTickets(ctx context.Context, s *subject, rules *access.Rules, others *peers.Peers) {

@@ -6,10 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"maps"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"time"
 
@@ -20,7 +18,6 @@ import (
 	"gojn/internal/admin/fsck"
 	"gojn/internal/base/shell"
 	"gojn/internal/cluster/peers"
-	"gojn/internal/config/hadoopconf"
 	"gojn/internal/core/storage"
 	"gojn/internal/daemon"
 	"gojn/internal/fault"
@@ -33,15 +30,6 @@ import (
 
 // readingTime is for how long a journal's segments are read, the newest first.
 const readingTime = 3 * time.Second
-
-func editsDirs(settings *hadoopconf.JournalNode) []string {
-	dirs := slices.Collect(maps.Values(settings.EditsDirByNameservice))
-	if !settings.EditsDirUnused() {
-		dirs = append(dirs, settings.EditsDir)
-	}
-	slices.Sort(dirs)
-	return slices.Compact(dirs)
-}
 
 func (c *checker) directory(ctx context.Context, s *subject, dir string) {
 	at := dir // the directory, or that in which a start would make it

@@ -186,7 +186,7 @@ func (c *checker) compareOpenJournals(s *subject, r *running) {
 		return
 	}
 	for _, root := range r.process.Journals {
-		if !slices.ContainsFunc(append(editsDirs(c.settings), c.settings.EditsDir), func(dir string) bool {
+		if !slices.ContainsFunc(append(c.settings.UsedDirs(), c.settings.EditsDir), func(dir string) bool {
 			return javanode.SameFile(filepath.Join(dir, filepath.Base(root)), root) || linksTo(dir, root)
 		}) {
 			s.addf(Failed, "Java's node has the journal %s open, which is in none of gojn's edits directories: set dfs.journalnode.edits.dir to %s",

@@ -97,7 +97,7 @@ func (c *checker) search(ctx context.Context, others *peers.Peers) *running {
 		}
 	}
 	holders := map[int]bool{}
-	for _, dir := range editsDirs(c.settings) {
+	for _, dir := range c.settings.UsedDirs() {
 		roots, _ := fsck.Roots(dir, nil) // there may be none
 		for _, root := range roots {
 			if pid, locked := lockHolder(root); locked {
@@ -147,8 +147,8 @@ func (c *checker) tie(ctx context.Context, p *javanode.Process, own []netip.Addr
 	if overlapsAny(own[0], p.Listens) {
 		tie |= byRPCPort
 	}
-	if locks || known && p.Hidden == nil && slices.ContainsFunc(editsDirs(site.settings), func(dir string) bool {
-		return containsDir(editsDirs(c.settings), dir)
+	if locks || known && p.Hidden == nil && slices.ContainsFunc(site.settings.UsedDirs(), func(dir string) bool {
+		return containsDir(c.settings.UsedDirs(), dir)
 	}) {
 		tie |= byDirectory
 	}

@@ -21,7 +21,7 @@ import (
 
 // ownVersion is the zero value if no edits directory has the journal. A NameNode need not name its nameservice, so any of them may count.
 func (c *checker) ownVersion(j peers.Journal) storage.StorageInfo {
-	dirs := editsDirs(c.settings)
+	dirs := c.settings.UsedDirs()
 	if likely := c.settings.DirFor(j.Nameservice); slices.Contains(dirs, likely) {
 		dirs = slices.Insert(dirs, 0, likely)
 	}

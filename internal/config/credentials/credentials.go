@@ -111,7 +111,7 @@ func localPath(provider string) (string, error) {
 	}
 	path, err := url.PathUnescape("/" + path)
 	if err != nil {
-		return "", fmt.Errorf("invalid URI: %w", err)
+		return "", missing.CredentialProvider.Errorf("invalid URI: %w", err)
 	}
 	return path, nil
 }

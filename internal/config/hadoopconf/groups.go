@@ -14,7 +14,7 @@ import (
 var groupKeys = &section{title: "The groups of users", intro: "Groups are looked up only for a list that names a group."}
 
 var (
-	groupMapping = newKey(groupKeys, Key{Name: "hadoop.security.group.mapping", Default: unixGroups, File: CoreDefault, Status: Refused,
+	groupMapping = newKey(groupKeys, Key{Name: "hadoop.security.group.mapping", Default: unixGroups, File: CoreDefault,
 		Doc: "Where groups come from, as a class of `org.apache.hadoop.security`: the system (JniBasedUnixGroupsMappingWithFallback, " +
 			"JniBasedUnixGroupsMapping, ShellBasedUnixGroupsMapping), a directory (LdapGroupsMapping, RuleBasedLdapGroupsMapping), several " +
 			"providers (CompositeGroupsMapping) or nowhere (NullGroupsMapping). [Other classes](security.md#groups) give no groups."}, value.Text)

@@ -184,7 +184,7 @@ var samples = map[string]string{
 // besideOthers are the keys that only count beside certain others. TestKey_SaslResolver, TestKey_MultiScheme, TestKey_StaticUser, TestKey_LDAP
 // and TestKey_GroupProviders have them.
 var besideOthers = []string{"hadoop.security.saslproperties.", "ingress.", "hadoop.http.authentication.multi-scheme", "hadoop.http.staticuser.", "dfs.web.ugi",
-	keyMapping + "."}
+	keyMapping}
 
 // TestKey_AllObeyed: each obeyed key changes what is read, without a warning, in a file as on the command line.
 func TestKey_AllObeyed(t *testing.T) {

@@ -14,6 +14,7 @@ import (
 	"slices"
 	"strings"
 
+	"gojn/internal/base/missing"
 	"gojn/internal/config/hadoopconf"
 )
 
@@ -21,7 +22,7 @@ import (
 func Warnings(o hadoopconf.Options, m hadoopconf.Monitoring) []string {
 	var remote []string
 	if port := o.System["com.sun.management.jmxremote.port"]; port != "" {
-		remote = []string{fmt.Sprintf("-Dcom.sun.management.jmxremote.port has no effect, and port %s stays closed: "+
+		remote = []string{missing.RemoteJMX.Sprintf("-Dcom.sun.management.jmxremote.port has no effect, and port %s stays closed: "+
 			"read the same beans from /jmx on the HTTP port, or set gojn.jmx.exporter for Prometheus", port)}
 	}
 	return slices.Concat(remote, sinks(o.ConfDir), appenders(o, m))
@@ -34,9 +35,9 @@ var AgentOption = regexp.MustCompile(`^-(javaagent:|agentlib:|agentpath:|Xrun)`)
 func Agent(option string) string {
 	name, _, _ := strings.Cut(option, "=")
 	if strings.HasPrefix(name, "-javaagent:") {
-		return name + " has no effect, as gojn is no JVM: read /metrics or /jmx on the HTTP port; if it is jmx_exporter, set gojn.jmx.exporter"
+		return missing.JVMAgents.Sprintf("%s has no effect, as gojn is no JVM: read /metrics or /jmx on the HTTP port; if it is jmx_exporter, set gojn.jmx.exporter", name)
 	}
-	return name + " has no effect, as gojn is no JVM: /stacks on the HTTP port shows what the node does, /metrics where its time goes"
+	return missing.JVMAgents.Sprintf("%s has no effect, as gojn is no JVM: /stacks on the HTTP port shows what the node does, /metrics where its time goes", name)
 }
 
 var sinkKey = regexp.MustCompile(`^journalnode\.sink\.([^.*]+)\..`)
@@ -57,7 +58,7 @@ func sinks(confDir string) (warnings []string) {
 				continue
 			}
 			if class := cmp.Or(p["journalnode.sink."+m[1]+".class"], p["*.sink."+m[1]+".class"]); class != "" {
-				warnings = append(warnings, fmt.Sprintf("%s: the sink %s (%s) gets no metrics: "+
+				warnings = append(warnings, missing.MetricsSinks.Sprintf("%s: the sink %s (%s) gets no metrics: "+
 					"let the monitoring fetch /jmx, /prom or /metrics from the HTTP port", path, m[1], class))
 			}
 		}
@@ -109,7 +110,7 @@ func appenders(o hadoopconf.Options, m hadoopconf.Monitoring) (warnings []string
 			if seen = append(seen, name); class != "" {
 				name += " (" + class + ")"
 			}
-			warnings = append(warnings, fmt.Sprintf("%s: the appender %s gets no lines: gojn has one log, on standard error or in the file "+
+			warnings = append(warnings, missing.Appenders.Sprintf("%s: the appender %s gets no lines: gojn has one log, on standard error or in the file "+
 				"of hadoop.root.logger; let journald, rsyslog or a log shipper pass it on", path, name))
 		}
 	}
