@@ -78,7 +78,7 @@ func ldapKeys(pairs ...string) hadoop.Properties {
 // listen returns the address of a server that accepts connections and never answers, and counts them.
 func (g *groupSite) listen() (net.Listener, *atomic.Int32) {
 	listener := must(net.Listen("tcp", "127.0.0.1:0"))(g.t)
-	g.t.Cleanup(func() { listener.Close() })
+	g.t.Cleanup(func() { _ = listener.Close() })
 	count := new(atomic.Int32)
 	go func() {
 		for {

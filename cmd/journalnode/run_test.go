@@ -90,12 +90,12 @@ func TestStartFailures(t *testing.T) {
 				return []string{"hadoop.security.authorization", "true", "security.qjournal.service.protocol.hosts", "10.0.0.0/99"}
 			},
 			want: words("security.qjournal.service.protocol.hosts = '10.0.0.0/99'", "Could not parse [10.0.0.0/99]", "set addresses")},
-		{name: "groups of a directory",
+		{name: "blocked groups of a vendor's mapping",
 			keys: func(*testing.T) []string {
 				return []string{"hadoop.security.authorization", "true",
-					"hadoop.security.group.mapping", "org.apache.hadoop.security.LdapGroupsMapping", "security.qjournal.service.protocol.acl", "hdfs hadoop"}
+					"hadoop.security.group.mapping", "com.acme.Groups", "security.qjournal.service.protocol.acl.blocked", "hdfs hadoop"}
 			},
-			want: words("hadoop.security.group.mapping = 'org.apache.hadoop.security.LdapGroupsMapping'", "not supported", "name users")},
+			want: words("hadoop.security.group.mapping = 'com.acme.Groups'", "not supported", "name users")},
 		{name: "HTTPS without ssl-server.xml",
 			keys: func(*testing.T) []string { return []string{"dfs.http.policy", "HTTPS_ONLY"} },
 			want: words("dfs.https.server.keystore.resource = 'ssl-server.xml'", "no such file: no configuration directory is given")},

@@ -60,7 +60,7 @@ func TestDirectoryDown(t *testing.T) {
 	defer listener.Close()
 	go func() {
 		if conn, err := listener.Accept(); err == nil {
-			conn.Close()
+			_ = conn.Close()
 		}
 	}()
 	directory := &hadoopconf.LDAP{Servers: []hadoopconf.LDAPServer{{Address: listener.Addr().String()}}, Users: []hadoopconf.LDAPUser{{}},

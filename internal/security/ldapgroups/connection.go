@@ -46,13 +46,13 @@ func (d *Directory) connect(ctx context.Context, server hadoopconf.LDAPServer) (
 	var conn net.Conn = c.wire
 	if server.TLS {
 		if conn, err = d.handshake(ctx, c.wire, server.Address); err != nil {
-			raw.Close()
+			_ = raw.Close()
 			return nil, doubt{err} // the JVM has its own authorities and protocols
 		}
 	}
 	c.ldap = ldap.NewConn(conn, server.TLS)
 	c.ldap.Start()
-	c.stop = context.AfterFunc(ctx, func() { raw.Close() })
+	c.stop = context.AfterFunc(ctx, func() { _ = raw.Close() })
 	return c, nil
 }
 
@@ -75,8 +75,8 @@ func (d *Directory) handshake(ctx context.Context, raw net.Conn, address string)
 
 func (c *connection) close() {
 	c.stop()
-	c.wire.Close() // first, since the library waits for a write that may hang
-	c.ldap.Close()
+	_ = c.wire.Close() // first, since the library waits for a write that may hang
+	_ = c.ldap.Close()
 }
 
 func (c *connection) bind(as hadoopconf.LDAPUser) error {

@@ -102,7 +102,7 @@ func listen(t *testing.T, serve func(net.Conn)) hadoopconf.LDAPServer {
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { listener.Close() })
+	t.Cleanup(func() { _ = listener.Close() })
 	go func() {
 		for {
 			conn, err := listener.Accept()
