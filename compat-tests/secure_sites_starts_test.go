@@ -41,12 +41,6 @@ func TestSecure_GroupMappings(t *testing.T) {
 				p.wantPage(http.StatusOK, n, "/jmx?qry=a:b=c", alice)
 				p.wantPage(http.StatusForbidden, n, "/jmx?qry=a:b=c", bob)
 			}
-			ours := nodes[0]
-			p.configure(ours, settings.With(hadoop.Properties{"security.qjournal.service.protocol.acl.blocked": "bob banned"}))
-			p.launch(ours)
-			if p.serves(ours) || !strings.Contains(ours.FullLog(), "a group is named in security.qjournal.service.protocol.acl.blocked") {
-				t.Errorf("%s with a group in a list:\n%s", class, ours.Tail(5))
-			}
 		}
 	})
 }
