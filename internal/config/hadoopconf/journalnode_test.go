@@ -168,6 +168,7 @@ var samples = map[string]string{
 	"hadoop.security.instrumentation.requires.admin":           "true",
 	"dfs.cluster.administrators":                               "ann",
 
+	"gojn.compat.monitoring":    "true",
 	"gojn.jmx.exporter":         "9404:/etc/rules.yaml",
 	"gojn.jmx.exporter.version": "0.20.0",
 

@@ -4,7 +4,13 @@ import "gojn/internal/config/value"
 
 var monitoringKeys = &section{title: "Monitoring"}
 
+// MonitoringKey is the key by which a site has its log4j.properties and hadoop-metrics2.properties obeyed.
+const MonitoringKey = "gojn.compat.monitoring"
+
 var (
+	asInJava = newKey(monitoringKeys, Key{Name: MonitoringKey, Default: "false",
+		Doc: "`true`: the log [follows log4j.properties](log.md#by-log4jproperties), and metrics go to " +
+			"[the sinks of hadoop-metrics2.properties](monitoring.md#sinks). Otherwise the node warns of what it ignores in these files."}, value.Boolean)
 	jmxExporter = newKey(monitoringKeys, Key{Name: "gojn.jmx.exporter",
 		Doc: "`[HOST:]PORT:RULES`: serve that port [as jmx_exporter's agent does](monitoring.md#in-place-of-jmx_exporter) with the file RULES. " +
 			"It takes the place of that agent's `-javaagent` option."}, value.Text)
@@ -15,13 +21,14 @@ var (
 
 // Monitoring is what takes the place of the agents and appenders of Java's node.
 type Monitoring struct {
+	AsInJava                  bool   // MonitoringKey is set
 	Exporter, ExporterVersion string // as they are written
 	// RootLogger is hadoop.root.logger, "" if it is not set. Appender is the one that gojn takes of it, "" if the value is wrong.
 	RootLogger, Appender string
 }
 
 func (r *reader) monitoring() Monitoring {
-	m := Monitoring{Exporter: jmxExporter.read(r), ExporterVersion: jmxExporterVersion.read(r), Appender: console}
+	m := Monitoring{AsInJava: asInJava.read(r), Exporter: jmxExporter.read(r), ExporterVersion: jmxExporterVersion.read(r), Appender: console}
 	if text, set, _ := r.Get(rootLogger.Name); set { // log reports what is wrong with it
 		to, _ := parseRootLogger(text)
 		m.RootLogger, m.Appender = text, to.appender

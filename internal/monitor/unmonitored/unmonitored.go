@@ -3,12 +3,10 @@
 package unmonitored
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
 	"maps"
-	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -16,6 +14,7 @@ import (
 
 	"gojn/internal/base/missing"
 	"gojn/internal/config/hadoopconf"
+	"gojn/internal/config/properties"
 )
 
 // Warnings returns one for each thing that ends. Hadoop's own files and scripts give none.
@@ -25,7 +24,7 @@ func Warnings(o hadoopconf.Options, m hadoopconf.Monitoring) []string {
 		remote = []string{missing.RemoteJMX.Sprintf("-Dcom.sun.management.jmxremote.port has no effect, and port %s stays closed: "+
 			"read the same beans from /jmx on the HTTP port, or set gojn.jmx.exporter for Prometheus", port)}
 	}
-	return slices.Concat(remote, sinks(o.ConfDir), appenders(o, m))
+	return slices.Concat(remote, sinks(o, m), appenders(o, m))
 }
 
 // AgentOption matches an option that loads an agent into a JVM.
@@ -40,33 +39,6 @@ func Agent(option string) string {
 	return missing.JVMAgents.Sprintf("%s has no effect, as gojn is no JVM: /stacks on the HTTP port shows what the node does, /metrics where its time goes", name)
 }
 
-var sinkKey = regexp.MustCompile(`^journalnode\.sink\.([^.*]+)\..`)
-
-// sinks follows MetricsConfig: only the first file counts, and a key with * is a default for the sinks that the node's own keys name.
-func sinks(confDir string) (warnings []string) {
-	for _, name := range []string{"hadoop-metrics2-journalnode.properties", "hadoop-metrics2.properties"} {
-		path := inDir(confDir, name)
-		p, err := readProperties(path)
-		if errors.Is(err, fs.ErrNotExist) {
-			continue
-		} else if err != nil {
-			return []string{fmt.Sprintf("cannot check for metrics sinks, which gojn does not support: %v", err)}
-		}
-		for _, key := range slices.Sorted(maps.Keys(p)) {
-			m := sinkKey.FindStringSubmatch(key)
-			if m == nil {
-				continue
-			}
-			if class := cmp.Or(p["journalnode.sink."+m[1]+".class"], p["*.sink."+m[1]+".class"]); class != "" {
-				warnings = append(warnings, missing.MetricsSinks.Sprintf("%s: the sink %s (%s) gets no metrics: "+
-					"let the monitoring fetch /jmx, /prom or /metrics from the HTTP port", path, m[1], class))
-			}
-		}
-		break
-	}
-	return slices.Compact(warnings)
-}
-
 // ownLogger matches the loggers of log4j that get lines of a JournalNode.
 var ownLogger = regexp.MustCompile(`^log4j\.(?:rootLogger|rootCategory|(?:logger|category)\.(?:` +
 	`org(?:\.apache(?:\.hadoop(?:\.hdfs)?)?)?|http\.requests\.journal|` +
@@ -79,10 +51,10 @@ func appenders(o hadoopconf.Options, m hadoopconf.Monitoring) (warnings []string
 	} else if named != "" {
 		path = inDir(o.ConfDir, named)
 	}
-	p, err := readProperties(path)
+	p, err := properties.ReadFile(path)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		path, p = "hadoop.root.logger", properties{"log4j.rootLogger": "${hadoop.root.logger}"}
+		path, p = "hadoop.root.logger", properties.Properties{"log4j.rootLogger": "${hadoop.root.logger}"}
 	case err != nil:
 		return []string{fmt.Sprintf("cannot check for log appenders that gojn does not support: %v", err)}
 	case strings.HasSuffix(path, ".xml"):
@@ -100,9 +72,9 @@ func appenders(o hadoopconf.Options, m hadoopconf.Monitoring) (warnings []string
 		if !ownLogger.MatchString(key) {
 			continue
 		}
-		for _, name := range strings.Split(p.expanded(key), ",")[1:] { // after the level
+		for _, name := range strings.Split(p.Expanded(key), ",")[1:] { // after the level
 			name = strings.TrimSpace(name)
-			class := p.expanded("log4j.appender." + name)
+			class := p.Expanded("log4j.appender." + name)
 			kind := class[strings.LastIndex(class, ".")+1:]
 			if slices.Contains(seen, name) || kind == "NullAppender" || kind == "EventCounter" || kind == "ConsoleAppender" && m.Appender == "console" {
 				continue
@@ -123,43 +95,4 @@ func inDir(confDir, name string) string {
 		return ""
 	}
 	return filepath.Join(confDir, name)
-}
-
-// properties are those of a file of java.util.Properties, as far as names of classes and loggers need: escapes stay as they are.
-type properties map[string]string
-
-var (
-	comment      = regexp.MustCompile(`(?m)^[ \t]*[#!].*$`)
-	continuation = regexp.MustCompile(`\\\r?\n[ \t]*`)
-	property     = regexp.MustCompile(`(?m)^[ \t]*([^\s=:]+)[ \t]*[=:]?(.*)$`)
-	variable     = regexp.MustCompile(`\$\{[^}]*\}`)
-)
-
-const maxFileSize = 1 << 20
-
-func readProperties(path string) (properties, error) {
-	if info, err := os.Stat(path); err != nil {
-		return nil, err
-	} else if !info.Mode().IsRegular() || info.Size() > maxFileSize {
-		return nil, fmt.Errorf("%s is not a regular file of at most %d bytes", path, maxFileSize)
-	}
-	text, err := os.ReadFile(path)
-	p := properties{}
-	for _, m := range property.FindAllSubmatch(continuation.ReplaceAll(comment.ReplaceAll(text, nil), nil), -1) {
-		p[string(m[1])] = strings.TrimSpace(string(m[2]))
-	}
-	return p, err
-}
-
-// expanded is a value with ${key} replaced. Keys may refer to each other in a circle.
-func (p properties) expanded(key string) string {
-	text := p[key]
-	for range 20 {
-		at := variable.FindStringIndex(text)
-		if at == nil {
-			break
-		}
-		text = text[:at[0]] + p[text[at[0]+2:at[1]-1]] + text[at[1]:]
-	}
-	return text
 }
