@@ -57,6 +57,7 @@ var releaseTable = func() map[string]in {
 		"TestHA_OperatorsDay":             {nil, every},
 		"TestCommands_JavaNodes":          {nil, every},
 		"TestSecure_Commands":             {nil, every},
+		"TestLog4j":                       {only34, every},
 		"TestGroups_LDAP":                 {only34, every},
 		"TestGroups_Searches":             {nil, since3},
 		"TestGroups_Servers":              {nil, only34},

@@ -2,6 +2,7 @@ package logging
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -16,10 +17,18 @@ type File struct {
 	// Daily: at the first line of a day the lines of the last one go to Path.2006-01-02 (DRFA, DailyRollingFileAppender). Nothing is
 	// deleted.
 	Daily bool
+	// DatePattern replaces that suffix, in the form of Java's SimpleDateFormat. The file is renamed whenever the suffix changes.
+	DatePattern string
 	// MaxSize and MaxBackups are for the others (RFA, RollingFileAppender): a file of MaxSize bytes becomes Path.1, and what was
 	// there Path.2, up to MaxBackups.
 	MaxSize    int64
 	MaxBackups int
+}
+
+// Suffix returns what follows Path in the name of a daily file with the lines of a time.
+func (f File) Suffix(t time.Time) string {
+	d, _ := parseDate(cmp.Or(f.DatePattern, "'.'yyyy-MM-dd"))
+	return d.format(t)
 }
 
 // fileWriter writes to a File. It looks at the path before it writes: a file that was moved away, as logrotate does, is made again,
@@ -80,9 +89,8 @@ func (f *fileWriter) prepare() (size int64, err error) {
 // rotate renames the file if that is due, and reports whether it did. If it cannot be renamed the log goes on in it, as in log4j.
 func (f *fileWriter) rotate(info fs.FileInfo) bool {
 	if f.Daily {
-		const day = time.DateOnly
-		last := info.ModTime().Format(day)
-		return info.Size() > 0 && last != time.Now().Format(day) && os.Rename(f.Path, f.Path+"."+last) == nil
+		last := f.Suffix(info.ModTime())
+		return info.Size() > 0 && last != f.Suffix(time.Now()) && os.Rename(f.Path, f.Path+last) == nil
 	}
 	if info.Size() < f.MaxSize {
 		return false

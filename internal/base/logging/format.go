@@ -2,6 +2,7 @@ package logging
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -21,14 +22,14 @@ const (
 )
 
 // newFormat returns what writes records to w in a format, each with one call of Write. It leaves levels to handler.
-func newFormat(f Format, w io.Writer) slog.Handler {
+func newFormat(c Config, w io.Writer) slog.Handler {
 	o := &slog.HandlerOptions{Level: slog.Level(math.MinInt32), ReplaceAttr: replaceAttr}
-	switch f {
+	switch c.Format {
 	case JSON:
 		o.ReplaceAttr = replaceAttrJSON
 		return slog.NewJSONHandler(w, o)
 	case Hadoop:
-		return newLayout(w)
+		return newLayout(cmp.Or(c.Pattern, HadoopPattern), w)
 	default:
 		return slog.NewTextHandler(w, o)
 	}
@@ -70,7 +71,7 @@ func shortenAttr(_ []string, a slog.Attr) slog.Attr {
 	return a
 }
 
-// layout writes records as Hadoop's log4j.properties has them. The attributes follow the message, as in the text format; the lines of a
+// layout writes records by a pattern of log4j. The attributes follow the message, as in the text format; the lines of a
 // stack follow that, each after a tab as in Java, so that no line but the first looks like an entry.
 type layout struct {
 	name  string
@@ -80,14 +81,17 @@ type layout struct {
 
 // layoutLine is the record that is being written.
 type layoutLine struct {
-	w     io.Writer
+	w       io.Writer
+	pattern pattern
+
 	mu    sync.Mutex
 	text  bytes.Buffer
 	stack string
 }
 
-func newLayout(w io.Writer) *layout {
+func newLayout(conversionPattern string, w io.Writer) *layout {
 	line := &layoutLine{w: w}
+	line.pattern, _ = parsePattern(conversionPattern)
 	return &layout{name: JournalNode, line: line,
 		attrs: slog.NewTextHandler(&line.text, &slog.HandlerOptions{Level: slog.Level(math.MinInt32), ReplaceAttr: line.replaceAttr})}
 }
@@ -123,13 +127,13 @@ func (l *layout) Handle(ctx context.Context, r slog.Record) error {
 	text := &l.line.text
 	text.Reset()
 	l.line.stack = ""
-	fmt.Fprintf(text, "%s %s %s: %s ", r.Time.Format("2006-01-02 15:04:05,000"), nameOf(r.Level), l.name, oneLine(r.Message))
 	if err := l.attrs.Handle(ctx, r); err != nil { // not possible
 		return err
 	}
-	if line, ok := bytes.CutSuffix(text.Bytes(), []byte(" \n")); ok { // no attributes
-		text.Truncate(len(line))
-		text.WriteByte('\n')
+	e := event{Record: r, logger: l.name, message: strings.TrimSuffix(oneLine(r.Message)+" "+strings.TrimSuffix(text.String(), "\n"), " ")}
+	text.Reset()
+	for _, part := range l.line.pattern {
+		text.WriteString(part(e))
 	}
 	for line := range strings.Lines(l.line.stack) {
 		text.WriteString("\t" + oneLine(strings.TrimSpace(line)) + "\n")

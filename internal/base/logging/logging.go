@@ -7,6 +7,8 @@ import (
 	"context"
 	"io"
 	"log/slog"
+	"maps"
+	"os"
 	"sync/atomic"
 	"time"
 
@@ -20,30 +22,37 @@ type Format string
 const (
 	Text   Format = "text"   // key=value, of slog.TextHandler
 	JSON   Format = "json"   // an object on each line
-	Hadoop Format = "hadoop" // Hadoop's log4j.properties: %d{ISO8601} %p %c: %m%n
+	Hadoop Format = "hadoop" // by a pattern of log4j
 )
 
 // Config is how a node logs. The zero value is Text at INFO to standard error.
 type Config struct {
-	Format Format
-	Level  slog.Level // of the root logger
-	File   File       // without a path the log goes to standard error
+	Format  Format
+	Pattern string // of the format Hadoop, as log4j's ConversionPattern; "": HadoopPattern
+	File    File   // without a path the log goes to the console
+	Stdout  bool   // the console is standard output
+
+	Level     slog.Level            // of the root logger
+	Levels    map[string]slog.Level // of other loggers, by their names
+	Threshold slog.Leveler          // lines below it are left out, whatever the levels are; may be nil
 }
 
 // Log is the log of a process. Its methods may be called from any goroutine.
 type Log struct {
-	levels levels
-	counts [4]atomic.Int64 // of lines, by countOf
-	queue  *queue          // nil: lines are written at once
-	logger *slog.Logger
+	levels    levels
+	threshold slog.Leveler
+	counts    [4]atomic.Int64 // of lines, by countOf
+	queue     *queue          // nil: lines are written at once
+	logger    *slog.Logger
 	// changes logs changes of levels, whatever the levels are, and once a minute for each client, logger and level.
 	changes *loglimit.Logger
 }
 
 // New returns a Log that writes each line to w at once, as commands and tests need it.
 func New(c Config, w io.Writer) *Log {
-	l := &Log{levels: newLevels(c.Level)}
-	l.logger = slog.New(&handler{Handler: newFormat(c.Format, w), log: l, level: l.levels.of(JournalNode)})
+	l := &Log{levels: newLevels(c.Level), threshold: c.Threshold}
+	maps.Copy(l.levels.own, c.Levels)
+	l.logger = slog.New(&handler{Handler: newFormat(c, w), log: l, level: l.levels.of(JournalNode)})
 	format := Named(l.logger, levelServlet).Handler().(*handler).Handler
 	l.changes = loglimit.New(slog.New(&handler{Handler: format, log: l, level: &slog.LevelVar{}}), time.Minute, 100, time.Now)
 	return l
@@ -52,14 +61,17 @@ func New(c Config, w io.Writer) *Log {
 // Start returns a Log that writes in the background until Close. If its file cannot be written, stderr has the reason.
 func Start(c Config, stderr io.Writer) *Log {
 	w, failed := stderr, func(error) {}
+	if c.Stdout {
+		w = os.Stdout
+	}
 	if c.File.Path != "" {
 		w = &fileWriter{File: c.File}
-		plain := slog.New(newFormat(c.Format, stderr))
+		plain := slog.New(newFormat(c, stderr))
 		failed = func(err error) { plain.Error("the log file cannot be written: lines wait in memory", "error", err) }
 	}
 	q := newQueue(w, failed, func(lines int) []byte {
 		var text bytes.Buffer
-		slog.New(newFormat(c.Format, &text)).Error("log lines were dropped: the disk or the reader of the log was too slow", "lines", lines)
+		slog.New(newFormat(c, &text)).Error("log lines were dropped: the disk or the reader of the log was too slow", "lines", lines)
 		return text.Bytes()
 	})
 	l := New(c, q)
@@ -124,7 +136,9 @@ func Named(log *slog.Logger, name string) *slog.Logger {
 	return slog.New(&handler{Handler: format, log: h.log, level: h.log.levels.of(name)})
 }
 
-func (h *handler) Enabled(_ context.Context, level slog.Level) bool { return level >= h.level.Level() }
+func (h *handler) Enabled(_ context.Context, level slog.Level) bool {
+	return level >= h.level.Level() && (h.log.threshold == nil || level >= h.log.threshold.Level())
+}
 
 func (h *handler) Handle(ctx context.Context, r slog.Record) error {
 	h.log.count(r.Level)

@@ -41,7 +41,7 @@ const (
 	MetricsSinks Feature = "the sinks of `hadoop-metrics2.properties`"
 	RemoteJMX    Feature = "remote JMX"
 	JVMAgents    Feature = "agents of the JVM, except [jmx_exporter](monitoring.md#in-place-of-jmx_exporter)"
-	Appenders    Feature = "the appenders of log4j, except for [one log](log.md#format-place-and-level)"
+	Appenders    Feature = "log4j's appenders, layouts and options, except those of [one log](log.md#by-log4jproperties)"
 	Profiler     Feature = "the page `/prof`"
 	TicketCaches Feature = "ticket caches of the types `KEYRING` and `KCM`, for the commands"
 )

@@ -43,7 +43,7 @@ func TestJournalNodeDefaults(t *testing.T) {
 	if err != nil || len(warnings) != 1 || !strings.Contains(warnings[0].String(), "below /tmp") {
 		t.Fatalf("warnings %v, error %v", warnings, err)
 	}
-	if diff := cmp.Diff(want, got); diff != "" {
+	if diff := cmp.Diff(want, got, cmpopts.IgnoreFields(hadoopconf.Monitoring{}, "LogVariables")); diff != "" {
 		t.Errorf("-want +got\n%s", diff)
 	}
 }

@@ -1,7 +1,9 @@
 package hadoopconf
 
 import (
+	"cmp"
 	"log/slog"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -11,7 +13,8 @@ import (
 	"gojn/internal/config/value"
 )
 
-var logKeys = &section{title: "Log", intro: "Hadoop's scripts pass the keys `hadoop.root.logger` and `hadoop.log.*` with `-D`. log4j.properties is read only to warn of further appenders."}
+var logKeys = &section{title: "Log", intro: "Hadoop's scripts pass the keys `hadoop.root.logger` and `hadoop.log.*` with `-D`. With `" + MonitoringKey + "` " +
+	"they are the variables of log4j.properties."}
 
 var (
 	logFormat = newKey(logKeys, Key{Name: "gojn.log.format",
@@ -26,7 +29,7 @@ var (
 		Doc: "Name of the log file. Without a value hadoop-USER-journalnode-HOST.log, as Hadoop's scripts name it."}, value.Text)
 	logFileSize = newKey(logKeys, Key{Name: "hadoop.log.maxfilesize", Default: "256MB", ReadLater: true,
 		Doc: "`RFA`: size from which on the file is renamed to FILE.1, in bytes or with KB, MB or GB."},
-		value.Positive(value.New(parseFileSize, "set a size like 256MB")))
+		value.Positive(value.FileSize))
 	logBackups = newKey(logKeys, Key{Name: "hadoop.log.maxbackupindex", Default: "20", ReadLater: true,
 		Doc: "`RFA`: how many renamed files are kept."}, value.Integer)
 	logsServed = newKey(logKeys, Key{Name: "hadoop.http.logs.enabled", Default: "true", File: CoreDefault, In27: NotIn27,
@@ -43,13 +46,18 @@ type Log struct {
 }
 
 // ReadLog returns how the node logs even if it cannot start with the configuration: ReadJournalNode has the errors.
-func ReadLog(c *Configuration) Log {
-	return (&reader{Configuration: c}).log()
+func ReadLog(c *Configuration) (Log, Monitoring) {
+	r := &reader{Configuration: c}
+	return r.log(), r.monitoring()
 }
 
 func (r *reader) log() Log {
+	l := Log{Config: logging.Config{Format: logging.Format(logFormat.read(r))}}
+	if asInJava.read(r) {
+		r = &reader{Configuration: r.Configuration} // no warnings: log4j.properties may have other appenders, and the directory
+	}
 	to := rootLogger.read(r)
-	l := Log{Config: logging.Config{Format: logging.Format(logFormat.read(r)), Level: to.level}}
+	l.Level = to.level
 	if to.appender == console {
 		return l
 	}
@@ -61,12 +69,7 @@ func (r *reader) log() Log {
 		r.warn(rootLogger.Key, "no directory is known for the log file: the log goes to standard error; set hadoop.log.dir")
 		return l
 	}
-	file := logFile.read(r)
-	if file == "" {
-		host, _ := os.Hostname()
-		file = "hadoop-" + r.system["hadoop.id.str"] + "-journalnode-" + host + ".log"
-	}
-	l.File = logging.File{Path: filepath.Join(dir, file), Daily: to.appender == dailyFile, MaxSize: logFileSize.read(r), MaxBackups: logBackups.read(r)}
+	l.File = logging.File{Path: filepath.Join(dir, r.logFileName()), Daily: to.appender == dailyFile, MaxSize: logFileSize.read(r), MaxBackups: logBackups.read(r)}
 	if l.Format == "" {
 		l.Format = logging.Hadoop
 	}
@@ -74,6 +77,23 @@ func (r *reader) log() Log {
 		l.ServedDir, l.Aliases = dir, logAliases.read(r)
 	}
 	return l
+}
+
+func (r *reader) logFileName() string {
+	host, _ := os.Hostname()
+	return cmp.Or(logFile.read(r), "hadoop-"+r.system["hadoop.id.str"]+"-journalnode-"+host+".log")
+}
+
+// logVariables returns the system properties that Hadoop's scripts would give to log4j.
+func (r *reader) logVariables() map[string]string {
+	variables := maps.Clone(r.system)
+	for _, k := range logKeys.keys {
+		if text, _, _ := r.Trimmed(k.Name); r.isSet(k.Name) { // log reports what is wrong with it
+			variables[k.Name] = text
+		}
+	}
+	variables[logFile.Name] = r.logFileName()
+	return variables
 }
 
 // The appenders of Hadoop's log4j.properties that a daemon's root logger has.
@@ -103,20 +123,4 @@ func parseRootLogger(s string) (l levelAndAppender, err error) {
 	}
 	l.appender = parts[known]
 	return l, nil
-}
-
-// parseFileSize is log4j's OptionConverter.toFileSize.
-func parseFileSize(s string) (int64, error) {
-	s = strings.ToUpper(value.Trim(s))
-	unit := int64(1)
-	for i, suffix := range []string{"KB", "MB", "GB"} {
-		if number, ok := strings.CutSuffix(s, suffix); ok {
-			s, unit = number, 1<<(10*(i+1))
-		}
-	}
-	n, err := value.ParseLong(value.Trim(s))
-	if err == nil && n > 1<<62/unit {
-		err = value.DefaultError("too large")
-	}
-	return n * unit, err
 }

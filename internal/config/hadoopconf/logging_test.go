@@ -55,7 +55,7 @@ func TestLog(t *testing.T) {
 		if diff := cmp.Diff(c.want, all.Log); diff != "" {
 			t.Errorf("%s: -want +got\n%s", name, diff)
 		}
-		if got := hadoopconf.ReadLog(conf); got != all.Log {
+		if got, _ := hadoopconf.ReadLog(conf); !cmp.Equal(got, all.Log) {
 			t.Errorf("%s: ReadLog: %+v", name, got)
 		}
 	}

@@ -1,6 +1,9 @@
 package hadoopconf
 
-import "gojn/internal/config/value"
+import (
+	"gojn/internal/base/logging"
+	"gojn/internal/config/value"
+)
 
 var monitoringKeys = &section{title: "Monitoring"}
 
@@ -23,15 +26,18 @@ var (
 type Monitoring struct {
 	AsInJava                  bool   // MonitoringKey is set
 	Exporter, ExporterVersion string // as they are written
-	// RootLogger is hadoop.root.logger, "" if it is not set. Appender is the one that gojn takes of it, "" if the value is wrong.
-	RootLogger, Appender string
+	// Appender is the one that gojn takes of hadoop.root.logger without log4j.properties, "" if the value is wrong.
+	Appender     string
+	LogFormat    logging.Format    // "" unless the site has chosen one
+	LogVariables map[string]string // what ${name} in log4j.properties finds first
 }
 
 func (r *reader) monitoring() Monitoring {
-	m := Monitoring{AsInJava: asInJava.read(r), Exporter: jmxExporter.read(r), ExporterVersion: jmxExporterVersion.read(r), Appender: console}
+	m := Monitoring{AsInJava: asInJava.read(r), Exporter: jmxExporter.read(r), ExporterVersion: jmxExporterVersion.read(r), Appender: console,
+		LogFormat: logging.Format(logFormat.read(r)), LogVariables: r.logVariables()}
 	if text, set, _ := r.Get(rootLogger.Name); set { // log reports what is wrong with it
 		to, _ := parseRootLogger(text)
-		m.RootLogger, m.Appender = text, to.appender
+		m.Appender = to.appender
 	}
 	return m
 }

@@ -28,6 +28,7 @@ var (
 	Integer        = Format[int]{ParseInt, "set a whole number"}
 	Milliseconds   = Format[time.Duration]{parseMilliseconds, "set a whole number"}
 	BytesPerSecond = Format[int64]{parseBandwidth, "set a number of bytes, if need be with k, m, g, t, p or e"}
+	FileSize       = Format[int64]{parseFileSize, "set a size like 256MB"}
 	BindHost       = Format[string]{parseBindHost, "set a host name or an address without port"}
 )
 

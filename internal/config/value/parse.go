@@ -141,3 +141,19 @@ func ParseACL(userText, groupText string) (users, groups []string, all bool) {
 	}
 	return ParseStringSet(userText), ParseStringSet(groupText), false
 }
+
+// parseFileSize is log4j's OptionConverter.toFileSize.
+func parseFileSize(s string) (int64, error) {
+	s = strings.ToUpper(Trim(s))
+	unit := int64(1)
+	for i, suffix := range []string{"KB", "MB", "GB"} {
+		if number, ok := strings.CutSuffix(s, suffix); ok {
+			s, unit = number, 1<<(10*(i+1))
+		}
+	}
+	n, err := ParseLong(Trim(s))
+	if err == nil && n > 1<<62/unit {
+		err = DefaultError("too large")
+	}
+	return n * unit, err
+}

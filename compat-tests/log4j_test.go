@@ -1,0 +1,68 @@
+package compat_test
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"gojn/compat-tests/hadoop"
+	"gojn/compat-tests/wire"
+)
+
+// siteLog4j is a site's own file. Its variables come from JAVA_TOOL_OPTIONS for Java's node, and from the site files for ours.
+const siteLog4j = `log4j.rootLogger=INFO, SITE
+log4j.logger.org.apache.hadoop.hdfs.qjournal.server.JournalNode=WARN
+log4j.appender.SITE=org.apache.log4j.RollingFileAppender
+log4j.appender.SITE.File=${hadoop.log.dir}/site.log
+log4j.appender.SITE.MaxFileSize=200
+log4j.appender.SITE.MaxBackupIndex=999
+log4j.appender.SITE.layout=org.apache.log4j.PatternLayout
+log4j.appender.SITE.layout.ConversionPattern=%d{ISO8601} - %-5p [%t:%C{1}@%L] (%F:%M) %c{1} - %m%n
+`
+
+// shipped is the pattern by which a log shipper parses that layout. Its groups are the level and the logger.
+var shipped = regexp.MustCompile(`^\d{4}-\d\d-\d\d \d\d:\d\d:\d\d,\d{3} - (INFO |WARN |ERROR) \[[^\]]+:[\w$]+@\d+\] \([\w. -]+:[a-zA-Z$_<][\w$>]*\) (\w+) - `)
+
+// TestLog4j: with the same log4j.properties, our node and Java's write and rotate the same file, with lines of the same levels and layout.
+func TestLog4j(t *testing.T) {
+	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+		start := func(name string, kind hadoop.Kind, keys hadoop.Properties) (*hadoop.JournalNode, string) {
+			logs := filepath.Join(site.Dir, name+"-logs")
+			j := must(site.JournalNode(name, kind, journalnode(t), keys.With(hadoop.Properties{"hadoop.log.dir": logs})))(t)
+			check(t, os.WriteFile(filepath.Join(j.ConfDir(), "log4j.properties"), []byte(siteLog4j), 0o644))
+			j.Under = []string{"env", "JAVA_TOOL_OPTIONS=-Dhadoop.log.dir=" + logs}
+			check(t, j.Start(ctx))
+			writer := &wire.Writer{Nodes: []string{j.RPC}, Reach: []int{0}, Journal: hadoop.JournalID, Namespace: namespace}
+			check(t, writer.Format(ctx))
+			check(t, j.Stop())
+			return j, logs
+		}
+		for _, kind := range []hadoop.Kind{subject(), hadoop.Java} {
+			_, logs := start("log-"+string(kind), kind, hadoop.Properties{"gojn.compat.monitoring": "true"})
+			files := must(filepath.Glob(filepath.Join(logs, "site.log*")))(t)
+			entries, stopped := 0, false
+			for _, name := range files {
+				for line := range strings.Lines(string(must(os.ReadFile(name))(t))) {
+					m := shipped.FindStringSubmatch(line)
+					if m == nil && (kind == hadoop.Ours || strings.HasPrefix(line, "20")) || m != nil && m[1] == "INFO " && m[2] == "JournalNode" {
+						t.Errorf("%s has the line %q", kind, line)
+					} else if m != nil {
+						entries, stopped = entries+1, stopped || m[1] == "ERROR" && strings.Contains(line, " - RECEIVED SIGNAL 15: SIGTERM")
+					}
+				}
+			}
+			t.Logf("%s: the shipper's pattern matches %d entries in %d files", kind, entries, len(files))
+			if len(files) < 2 || entries < 3 || !stopped {
+				t.Errorf("%s has %d entries in %q, and that of the stop: %t", kind, entries, files, stopped)
+			}
+		}
+		if j, logs := start("log-without-key", hadoop.Ours, nil); !control() {
+			if _, err := os.Stat(logs); err == nil || !regexp.MustCompile(`level=WARN .*layout.*levels, file .*gojn.compat.monitoring=true`).MatchString(j.FullLog()) {
+				t.Errorf("without the key the file is obeyed, or there is no warning:\n%s", j.Tail(20))
+			}
+		}
+	}, releases(t)...)
+}

@@ -1,0 +1,144 @@
+package log4j_test
+
+import (
+	"log/slog"
+	"math"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"gojn/internal/base/logging"
+	"gojn/internal/config/hadoopconf"
+	"gojn/internal/monitor/log4j"
+	"gojn/internal/testing/nodetest"
+)
+
+// likeStock has the kinds of lines that Hadoop's own log4j.properties has.
+const likeStock = `hadoop.root.logger=INFO,console
+hadoop.log.dir=.
+hadoop.log.file=hadoop.log
+hadoop.log.maxfilesize=256MB
+hadoop.log.maxbackupindex=20
+log4j.rootLogger=${hadoop.root.logger}, EventCounter
+log4j.threshold=ALL
+log4j.appender.RFA=org.apache.log4j.RollingFileAppender
+log4j.appender.RFA.File=${hadoop.log.dir}/${hadoop.log.file}
+log4j.appender.RFA.MaxFileSize=${hadoop.log.maxfilesize}
+log4j.appender.RFA.MaxBackupIndex=${hadoop.log.maxbackupindex}
+log4j.appender.RFA.layout=org.apache.log4j.PatternLayout
+log4j.appender.RFA.layout.ConversionPattern=%d{ISO8601} %p %c: %m%n
+log4j.appender.DRFA=org.apache.log4j.DailyRollingFileAppender
+log4j.appender.DRFA.File=${hadoop.log.dir}/${hadoop.log.file}
+log4j.appender.DRFA.DatePattern=.yyyy-MM-dd
+log4j.appender.DRFA.layout=org.apache.log4j.PatternLayout
+log4j.appender.DRFA.layout.ConversionPattern=%d{ISO8601} %p %c: %m%n
+log4j.appender.console=org.apache.log4j.ConsoleAppender
+log4j.appender.console.target=System.err
+log4j.appender.console.layout=org.apache.log4j.PatternLayout
+log4j.appender.console.layout.ConversionPattern=%d{ISO8601} %p %c{2}: %m%n
+hadoop.security.logger=INFO,NullAppender
+log4j.category.SecurityLogger=${hadoop.security.logger}
+log4j.logger.org.apache.hadoop.hdfs.server.namenode.FSNamesystem.audit=WARN,RFAAUDIT
+log4j.logger.http.requests.s3gateway=INFO,requests
+#log4j.logger.org.apache.hadoop=INFO,off
+`
+
+const (
+	obey    = hadoopconf.MonitoringKey + "=true "
+	scripts = "hadoop.log.dir=/logs hadoop.log.file=jn.log hadoop.root.logger=INFO,RFA "
+)
+
+// site returns the settings of a node with a log4j.properties, unless text is "", and with -D options.
+func site(t *testing.T, text, defines string) (hadoopconf.Options, hadoopconf.Monitoring) {
+	t.Helper()
+	o := hadoopconf.Options{ConfDir: t.TempDir(), System: map[string]string{}}
+	if text != "" {
+		nodetest.WriteFile(t, filepath.Join(o.ConfDir, "log4j.properties"), text)
+	}
+	nodetest.WriteFile(t, filepath.Join(o.ConfDir, "other.xml"), "<log4j:configuration/>")
+	for _, define := range strings.Fields(strings.ReplaceAll(defines, "DIR", o.ConfDir)) {
+		key, value, _ := strings.Cut(define, "=")
+		o.System[key], o.Defines = value, append(o.Defines, hadoopconf.KV{Key: key, Value: value})
+	}
+	conf, err := hadoopconf.Load(o)
+	nodetest.Must(t, err)
+	_, m := hadoopconf.ReadLog(conf)
+	return o, m
+}
+
+// TestConfig: the log is that of the root logger's first file or else of its console, with log4j's defaults and Hadoop's variables.
+func TestConfig(t *testing.T) {
+	const own = "log4j.appender.F=org.apache.log4j.RollingFileAppender\nlog4j.appender.F.file=/a//b.log\nlog4j.appender.F.layout=org.apache.log4j.PatternLayout\n"
+	usual := func(file logging.File) logging.Config {
+		return logging.Config{Format: logging.Hadoop, Pattern: logging.HadoopPattern, File: file, Threshold: slog.Level(math.MinInt32),
+			Levels: map[string]slog.Level{"SecurityLogger": slog.LevelInfo}}
+	}
+	asJSON := usual(logging.File{Path: "/logs/jn.log", MaxSize: 256 << 20, MaxBackups: 20})
+	asJSON.Format = logging.JSON
+	for _, c := range []struct {
+		text, defines string
+		want          logging.Config
+	}{
+		{likeStock + "hadoop.log.maxfilesize=1KB", scripts + "hadoop.log.maxbackupindex=3", usual(logging.File{Path: "/logs/jn.log", MaxSize: 1 << 10, MaxBackups: 3})},
+		{likeStock, scripts + "hadoop.root.logger=INFO,console,DRFA", usual(logging.File{Path: "/logs/jn.log", Daily: true, DatePattern: ".yyyy-MM-dd", MaxSize: math.MaxInt64})},
+		{likeStock, scripts + "gojn.log.format=json", asJSON},
+		{own + "log4j.rootCategory=warn, K, F\nlog4j.appender.F.Threshold=DEBUG\nlog4j.threshold=TRACE\nlog4j.logger.org.apache.hadoop.ipc=DEBUG\nlog4j.logger.org=INHERITED", "",
+			logging.Config{Format: logging.Hadoop, Pattern: "%m%n", File: logging.File{Path: "/a/b.log", MaxSize: 10 << 20, MaxBackups: 1}, Level: slog.LevelWarn,
+				Threshold: slog.LevelDebug, Levels: map[string]slog.Level{"org.apache.hadoop.ipc": slog.LevelDebug}}},
+		{"log4j.rootLogger=INFO,out\nlog4j.appender.out=org.apache.log4j.ConsoleAppender", "", logging.Config{Format: logging.Hadoop, Pattern: logging.HadoopPattern, Stdout: true}},
+	} {
+		got, ok := log4j.Config(site(t, c.text, obey+c.defines))
+		if diff := cmp.Diff(c.want, got); !ok || diff != "" {
+			t.Errorf("%s: %t, -want +got\n%s", c.defines, ok, diff)
+		}
+		if _, ok := log4j.Config(site(t, c.text, c.defines)); ok {
+			t.Errorf("%s: the file is obeyed without the key", c.defines)
+		}
+	}
+	for _, text := range []string{"", "log4j.rootLogger=INFO,K\nlog4j.appender.K=a.Kafka"} {
+		if _, ok := log4j.Config(site(t, text, obey)); ok {
+			t.Errorf("%q is obeyed", text)
+		}
+	}
+}
+
+// TestWarnings: all that is ignored of the node's log is named, with the key if that would help.
+func TestWarnings(t *testing.T) {
+	const rfa = "\nlog4j.appender.RFA."
+	for _, c := range []struct {
+		name, text, defines string
+		want                []string
+	}{
+		{"no file", "", "", nil},
+		{"no file for the key", "", obey, []string{"there is no log4j.properties"}},
+		{"stock", likeStock, scripts + "hadoop.security.logger=INFO,RFAS", nil},
+		{"stock by days", likeStock, scripts + "hadoop.root.logger=DEBUG,DRFA", nil},
+		{"stock and obeyed", likeStock, obey + scripts, nil},
+		{"stock on the console", likeStock, "", []string{"its layout %d{ISO8601} %p %c{2}: %m%n: set " + hadoopconf.MonitoringKey + "=true"}},
+		{"a chosen format", likeStock, "gojn.log.format=text", nil},
+		{"a pattern", likeStock + rfa + "layout.ConversionPattern=%Y %m%n", scripts, []string{"its layout %Y %m%n: set"}},
+		{"a level and a size", likeStock + "log4j.logger.org.apache.hadoop.ipc=WARN\nhadoop.log.maxfilesize=1GB", scripts, []string{"its levels, rotation: set"}},
+		{"a file", likeStock + rfa + "File=/other.log", scripts, []string{"its file /other.log: set"}},
+		{"what is not built", likeStock + rfa + "layout.ConversionPattern=%Y %m%n" + rfa + "Append=false" + rfa + "Encoding=UTF-8" + rfa + "MaxFileSize=big" +
+			"\nlog4j.logger.org=LOUD", obey + scripts, []string{"%Y in the pattern", "option append", "cannot be read", "level LOUD"}},
+		{"another layout", likeStock + rfa + "layout=a.JSON", obey + scripts, []string{"layout 'a.JSON'"}},
+		{"weeks", likeStock + "log4j.appender.DRFA.DatePattern=.yyyy-ww", obey + scripts + "hadoop.root.logger=INFO,DRFA", []string{"field ww in the DatePattern"}},
+		{"no appender", likeStock + "log4j.appender.K=a.Kafka", obey + "hadoop.root.logger=INFO,K", []string{"no console or file appender", "appender K (a.Kafka)"}},
+		{"appenders in the key", "", "hadoop.root.logger=INFO,RFA,console,SYSLOG", []string{"appender console", "appender SYSLOG"}},
+		{"the key has its own warning", likeStock, "hadoop.root.logger=INFO,SYSLOG", nil},
+		{"appenders in the file", likeStock + "log4j.rootLogger=${hadoop.root.logger},K\nlog4j.appender.K=a.Kafka\n" +
+			"log4j.logger.org.apache.hadoop.hdfs.qjournal=INFO,K,Q", scripts + "hadoop.security.logger=INFO,DRFAS", []string{"appender DRFAS", "appender K (a.Kafka)", "appender Q"}},
+		{"XML", likeStock, obey + "log4j.configuration=file:DIR/other.xml", []string{"other.xml is in XML"}},
+		{"a circle", "a=${a}${a}\nlog4j.rootLogger=${a}", "", nil},
+	} {
+		got := log4j.Warnings(site(t, c.text, c.defines))
+		for i := range max(len(got), len(c.want)) {
+			if len(got) != len(c.want) || !strings.Contains(got[i], c.want[i]) {
+				t.Errorf("%s: %q, want %q", c.name, got, c.want)
+				break
+			}
+		}
+	}
+}
