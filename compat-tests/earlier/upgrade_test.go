@@ -16,7 +16,7 @@ import (
 )
 
 // versions are the first release, and main as it stood at each later milestone.
-var versions = []string{"36cef15", "01e5d33", "ac85e2b", "2e918cf", "5a716ba", "a2374a4", "4046bf5", "0cdd994"}
+var versions = []string{"36cef15", "01e5d33", "ac85e2b", "2e918cf", "5a716ba", "a2374a4", "4046bf5", "0cdd994", "86cd5cc"}
 
 // TestUpgradeAndBack: this version and an earlier one take over each other's directories after a kill -9, with all edits, promises and
 // withheld votes, and a writer goes on there.
@@ -124,16 +124,20 @@ func wantSegment(t *testing.T, j *journal, first int64) {
 	}
 }
 
-// buildEarlier skips the test in a tarball or a shallow clone. CI may have such a tree, and no installation changes that, so
-// COMPAT=required makes it a failure only together with COMPAT_LONG=1.
 func buildEarlier(t *testing.T, commit string) (command string) {
 	command = filepath.Join(t.TempDir(), "journalnode")
-	err := hadoop.BuildEarlier(t.Context(), commit, command)
+	checkHistory(t, hadoop.BuildEarlier(t.Context(), commit, command))
+	return command
+}
+
+// checkHistory skips the test in a tarball or a shallow clone. CI may have such a tree, and no installation changes that, so
+// COMPAT=required makes it a failure only together with COMPAT_LONG=1.
+func checkHistory(t *testing.T, err error) {
+	t.Helper()
 	if errors.Is(err, hadoop.ErrNoHistory) && (!hadoop.Required() || os.Getenv("COMPAT_LONG") != "1") {
 		t.Skip(err)
 	}
 	check(t, err)
-	return command
 }
 
 func check(t *testing.T, err error) {

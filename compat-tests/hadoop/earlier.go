@@ -10,11 +10,28 @@ import (
 	"strings"
 )
 
-// ErrNoHistory is the error of BuildEarlier in a tarball or a shallow clone.
+// ErrNoHistory is the error of BuildEarlier and UnpackEarlier in a tarball or a shallow clone.
 var ErrNoHistory = errors.New("earlier versions are built from the history, which this tree lacks: use a full clone, or git fetch --unshallow")
 
 // BuildEarlier compiles ./cmd/journalnode as it was at a commit, to the absolute path out.
 func BuildEarlier(ctx context.Context, commit, out string) error {
+	dir, err := os.MkdirTemp("", "gojn-"+commit+"-")
+	if err != nil {
+		return err
+	}
+	defer func() { _ = os.RemoveAll(dir) }()
+	if err := UnpackEarlier(ctx, commit, dir); err != nil {
+		return err
+	}
+	build := exec.CommandContext(ctx, "go", "build", "-C", dir, "-trimpath", "-buildvcs=false", "-o", out, "./cmd/journalnode")
+	if output, err := build.CombinedOutput(); err != nil {
+		return fmt.Errorf("build %s: %w\n%s", commit, err, output)
+	}
+	return nil
+}
+
+// UnpackEarlier writes the files of a commit into a directory.
+func UnpackEarlier(ctx context.Context, commit, dir string) error {
 	root, err := RepositoryRoot()
 	if err != nil {
 		return err
@@ -29,14 +46,9 @@ func BuildEarlier(ctx context.Context, commit, out string) error {
 	if strings.TrimSpace(string(shallow)) != "false" {
 		return ErrNoHistory
 	}
-	dir, err := os.MkdirTemp("", "gojn-"+commit+"-")
-	if err != nil {
-		return err
-	}
-	defer func() { _ = os.RemoveAll(dir) }()
-	const script = `git -C "$0" archive "$1" | tar -x -C "$2" && go build -C "$2" -trimpath -buildvcs=false -o "$3" ./cmd/journalnode`
-	if output, err := exec.CommandContext(ctx, "bash", "-o", "pipefail", "-c", script, root, commit, dir, out).CombinedOutput(); err != nil {
-		return fmt.Errorf("build %s: %w\n%s", commit, err, output)
+	const script = `git -C "$0" archive "$1" | tar -x -C "$2"`
+	if output, err := exec.CommandContext(ctx, "bash", "-o", "pipefail", "-c", script, root, commit, dir).CombinedOutput(); err != nil {
+		return fmt.Errorf("unpack %s: %w\n%s", commit, err, output)
 	}
 	return nil
 }

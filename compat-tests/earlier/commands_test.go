@@ -1,0 +1,207 @@
+package main
+
+import (
+	"encoding/json"
+	"flag"
+	"fmt"
+	"maps"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"gojn/compat-tests/hadoop"
+)
+
+var recording = flag.Bool("record", false, "run each release's scripts against its own binary, and write testdata/fields-COMMIT.txt if it is missing")
+
+// scripted are the releases that have scripts in cmd/journalnode/testdata/script, the latest first. The first release has none.
+var scripted = []string{"86cd5cc", "0cdd994", "4046bf5"}
+
+// correction is a line of a release's script that expects a wrong result, and what stands in its place.
+type correction struct {
+	releases, script string
+	old, new         string // old is a whole line, or several; it must occur once
+	reason           string
+}
+
+// corrections are all the results that have changed. A result that was merely less useful does not belong here.
+var corrections = []correction{}
+
+// TestCommands: the command scripts of each release pass against today's binary, by exit codes, files and JSON, and each field of
+// JSON that the release printed is still there with its type. The wording of texts may change.
+func TestCommands(t *testing.T) {
+	today := os.Getenv("GOJN_JOURNALNODE")
+	if today == "" {
+		today = filepath.Join(t.TempDir(), "journalnode")
+		check(t, hadoop.BuildJournalNode(t.Context(), today))
+	}
+	for i, commit := range scripted {
+		if i > 0 && os.Getenv("COMPAT_LONG") == "" {
+			break
+		}
+		t.Run(commit, func(t *testing.T) {
+			promised := filepath.Join("testdata", "fields-"+commit+".txt")
+			if *recording {
+				fields := runScripts(t, commit, buildEarlier(t, commit), nil)
+				if _, err := os.Stat(promised); err != nil {
+					check(t, os.WriteFile(promised, []byte(strings.Join(slices.Sorted(maps.Keys(fields)), "\n")+"\n"), 0o644))
+				}
+				return
+			}
+			fields := runScripts(t, commit, today, corrections)
+			for field := range strings.Lines(read(t, promised)) {
+				if field = strings.TrimSpace(field); !fields[field] {
+					t.Errorf("no JSON has %s any more", field)
+				}
+			}
+		})
+	}
+}
+
+func read(t *testing.T, name string) string {
+	t.Helper()
+	text, err := os.ReadFile(name)
+	check(t, err)
+	return string(text)
+}
+
+// builds is the line with which a release's tests compile their binary.
+var builds = regexp.MustCompile(`exec\.Command\("go", "build", .*"-o", executable, "\."\)`)
+
+// runScripts runs a release's own TestScripts with another binary, and returns the fields of the JSON that this has printed.
+func runScripts(t *testing.T, commit, binary string, corrections []correction) map[string]bool {
+	tree, printed := t.TempDir(), t.TempDir()
+	checkHistory(t, hadoop.UnpackEarlier(t.Context(), commit, tree))
+	dir := filepath.Join(tree, "cmd", "journalnode")
+	rewrite := func(name string, change func(string) string) {
+		check(t, os.WriteFile(name, []byte(change(read(t, name))), 0o644))
+	}
+	rewrite(filepath.Join(dir, "main_test.go"), func(text string) string {
+		if len(builds.FindAllString(text, -1)) != 1 {
+			t.Fatal("the tests of this release build their binary in an unknown way")
+		}
+		return builds.ReplaceAllLiteralString(text, `exec.Command("cp", os.Getenv("GOJN_JOURNALNODE"), executable)`)
+	})
+	for _, c := range corrections {
+		if strings.Contains(c.releases, commit) {
+			rewrite(filepath.Join(dir, "testdata", "script", c.script+".txtar"), func(text string) string {
+				if n := strings.Count(text, "\n"+c.old+"\n"); n != 1 || c.reason == "" {
+					t.Fatalf("%s has %q %d times, or the correction has no reason", c.script, c.old, n)
+				}
+				return strings.Replace(text, "\n"+c.old+"\n", "\n"+c.new+"\n", 1)
+			})
+		}
+	}
+	scripts, _ := filepath.Glob(filepath.Join(dir, "testdata", "script", "*.txtar")) // the pattern is good
+	for _, name := range scripts {
+		rewrite(name, func(text string) string { return withoutWording(text, filepath.Join(printed, filepath.Base(name))) })
+	}
+	test := exec.CommandContext(t.Context(), "go", "test", "-C", dir, "-trimpath", "-vet=off", "-count=1", "-parallel=4", "-run=^TestScripts$")
+	test.Env = append(os.Environ(), "GOJN_JOURNALNODE="+binary)
+	if out, err := test.CombinedOutput(); err != nil || len(scripts) == 0 {
+		t.Errorf("%d scripts: %v\n%s", len(scripts), err, out)
+	}
+	return fieldsIn(t, printed)
+}
+
+var (
+	assertion = regexp.MustCompile(`^(?:! )?(stdout|stderr) `)
+	// prints matches a line after which stdout and stderr are new.
+	prints = regexp.MustCompile(`^(?:\[\S+\] )?(?:! )?(?:exec|exits|wait|tree|fetch|nodes activate)\b`)
+	// printsJSON has the command of a line that prints nothing but JSON, such as "edits dump".
+	printsJSON = regexp.MustCompile(`^(?:! )?(?:exec|exits \d+) journalnode .*?\b(status|safe-to-restart|health|check|fsck|join|allow-vote|undo-format|` +
+		`backup|restore|reload|version|bench|edits \w+)\b`)
+	asksForJSON = regexp.MustCompile(` --(?:json|format json)(?: |$)`)
+)
+
+// withoutWording returns a script that no longer looks at the texts which journalnode prints for people. It also copies each output in
+// JSON to a file whose name begins with prefix and ends with the command.
+func withoutWording(script, prefix string) string {
+	var out strings.Builder
+	ours, isJSON := false, false // whether journalnode has printed last, and JSON
+	commands, files, hasFiles := strings.Cut(script, "\n-- ")
+	for i, line := range strings.Split(commands, "\n") {
+		if m := assertion.FindStringSubmatch(line); m != nil && ours && (!isJSON || m[1] == "stderr") {
+			continue
+		}
+		out.WriteString(line + "\n")
+		if !prints.MatchString(line) {
+			continue
+		}
+		m := printsJSON.FindStringSubmatch(line)
+		ours = strings.Contains(line, "journalnode") || strings.HasPrefix(line, "wait")
+		if isJSON = m != nil && asksForJSON.MatchString(line) && !strings.HasSuffix(line, "&"); isJSON {
+			fmt.Fprintf(&out, "cp stdout '%s-%d.%s'\n", prefix, i, m[1])
+		}
+	}
+	if hasFiles {
+		out.WriteString("-- " + files)
+	}
+	return out.String()
+}
+
+// fieldsIn returns the fields of the outputs in a directory, as in "status: .journals[].jid string".
+func fieldsIn(t *testing.T, dir string) map[string]bool {
+	fields := map[string]bool{}
+	entries, err := os.ReadDir(dir)
+	check(t, err)
+	for _, e := range entries {
+		for values := json.NewDecoder(strings.NewReader(read(t, filepath.Join(dir, e.Name())))); values.More(); {
+			var value any
+			if err := values.Decode(&value); err != nil {
+				t.Fatalf("%s: %v", e.Name(), err)
+			}
+			addFields(fields, filepath.Ext(e.Name())[1:]+": ", value)
+		}
+	}
+	return fields
+}
+
+func addFields(fields map[string]bool, path string, value any) {
+	switch value := value.(type) {
+	case map[string]any:
+		for name, field := range value {
+			addFields(fields, path+"."+name, field)
+		}
+	case []any:
+		for _, element := range value {
+			addFields(fields, path+"[]", element)
+		}
+	case nil:
+	default:
+		fields[fmt.Sprintf("%s %T", path, value)] = true
+	}
+}
+
+// TestWithoutWording: only what a script expects of texts for people is left out.
+func TestWithoutWording(t *testing.T) {
+	got := withoutWording(`exits 1 journalnode status
+stdout 'behind'
+! stderr .
+exec journalnode --json edits ls jn1
+stdout '"first": 1'
+stderr 'note'
+json . ok=true
+tree jn1
+! stdout trial
+-- file --
+stdout kept
+`, "/out")
+	const want = `exits 1 journalnode status
+exec journalnode --json edits ls jn1
+cp stdout '/out-3.edits ls'
+stdout '"first": 1'
+json . ok=true
+tree jn1
+! stdout trial
+-- file --
+stdout kept
+`
+	if got != want {
+		t.Errorf("got\n%s", got)
+	}
+}
