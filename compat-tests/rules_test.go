@@ -45,6 +45,7 @@ var withoutRow = map[string][2]string{
 	"TestHA_RollingUpgrade":        {"–", "2.10.2 to 3.4.2"},
 	"TestSecure_Quorum":            {"3.4.2", versions(hadoop.AllReleases())},
 	"TestSecure_Downloads":         {"–", "all"},
+	"TestCommands":                 {"86cd5cc", "all"},
 	"TestUpgradeAndBack":           {"36cef15", "all"},
 	"TestSecure_Samba":             {"–", "3.4.2"},
 	"TestCareful_ShorterCopyInGap": {"–", "yes"},

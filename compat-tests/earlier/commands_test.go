@@ -16,20 +16,29 @@ import (
 	"gojn/compat-tests/hadoop"
 )
 
-var recording = flag.Bool("record", false, "run each release's scripts against its own binary, and write testdata/fields-COMMIT.txt if it is missing")
+var recording = flag.Bool("record", false, "run each release's scripts against its own binary, and write testdata/fields-COMMIT.txt")
 
 // scripted are the releases that have scripts in cmd/journalnode/testdata/script, the latest first. The first release has none.
 var scripted = []string{"86cd5cc", "0cdd994", "4046bf5"}
 
-// correction is a line of a release's script that expects a wrong result, and what stands in its place.
+// correction is a line of a release's script that expects a wrong result or one that is not promised, and what stands in its place.
 type correction struct {
 	releases, script string
 	old, new         string // old is a whole line, or several; it must occur once
 	reason           string
 }
 
-// corrections are all the results that have changed. A result that was merely less useful does not belong here.
-var corrections = []correction{}
+// corrections are all such lines. A result that was merely less useful does not belong here.
+var corrections = []correction{
+	{"4046bf5", "scrub", "nodes logged 1 'a damaged segment was replaced'", "nodes logged 1 'a damaged segment was repaired'",
+		"it waits for the wording of a line in the log"},
+	{"4046bf5", "backup", "appears saved/ns1/0000000004.partial-*/fsimage*", "appears saved/ns1/image.partial-*/fsimage*",
+		"it waits for a temporary directory, whose name no command prints"},
+	{"86cd5cc", "edits_mistakes", "exits 2 journalnode edits dump --path '/t/*' good", "exec journalnode edits dump --path '/t/*' good",
+		"HDFS allows this name, and earlier releases matched it"},
+	{"86cd5cc", "edits_mistakes", "exits 2 journalnode edits stats --path '/t/{a,b}' good", "exec journalnode edits stats --path '/t/{a,b}' good",
+		"HDFS allows this name, and earlier releases matched it"},
+}
 
 // TestCommands: the command scripts of each release pass against today's binary, by exit codes, files and JSON, and each field of
 // JSON that the release printed is still there with its type. The wording of texts may change.
@@ -46,10 +55,7 @@ func TestCommands(t *testing.T) {
 		t.Run(commit, func(t *testing.T) {
 			promised := filepath.Join("testdata", "fields-"+commit+".txt")
 			if *recording {
-				fields := runScripts(t, commit, buildEarlier(t, commit), nil)
-				if _, err := os.Stat(promised); err != nil {
-					check(t, os.WriteFile(promised, []byte(strings.Join(slices.Sorted(maps.Keys(fields)), "\n")+"\n"), 0o644))
-				}
+				recordFields(t, promised, runScripts(t, commit, buildEarlier(t, commit), nil))
 				return
 			}
 			fields := runScripts(t, commit, today, corrections)
@@ -60,6 +66,14 @@ func TestCommands(t *testing.T) {
 			}
 		})
 	}
+}
+
+// recordFields keeps only the fields that each recording has seen, since some depend on timing.
+func recordFields(t *testing.T, name string, fields map[string]bool) {
+	if before, err := os.ReadFile(name); err == nil {
+		maps.DeleteFunc(fields, func(field string, _ bool) bool { return !slices.Contains(strings.Split(string(before), "\n"), field) })
+	}
+	check(t, os.WriteFile(name, []byte(strings.Join(slices.Sorted(maps.Keys(fields)), "\n")+"\n"), 0o644))
 }
 
 func read(t *testing.T, name string) string {
@@ -165,6 +179,9 @@ func addFields(fields map[string]bool, path string, value any) {
 	switch value := value.(type) {
 	case map[string]any:
 		for name, field := range value {
+			if strings.Contains(name, ":") {
+				name = "ADDRESS"
+			}
 			addFields(fields, path+"."+name, field)
 		}
 	case []any:
