@@ -72,7 +72,7 @@ func (o *Op) Decode(layout int32, opcode byte, body []byte) error {
 }
 
 // Time returns when the operation happened by the NameNode's clock, in UTC. Creating, closing, truncating, concatenating,
-// renaming and deleting have a time, as have new tokens, rolling upgrades and, from layout -66, snapshots. The times of
+// renaming and deleting have a time, as have new tokens, rolling upgrades and, from Hadoop 3.3.0, snapshots. The times of
 // OP_TIMES are the client's choice and do not count. Times need not rise with txids: clocks are set, and NameNodes fail over.
 func (o *Op) Time() (time.Time, bool) {
 	if o.millis <= 0 {

@@ -88,6 +88,19 @@ func TestDecodeRejectsOtherLengths(t *testing.T) {
 	}
 }
 
+// An earlier layout may have the field that a later one has added.
+func TestDecodeLaterFields(t *testing.T) {
+	var later, earlier Op
+	for _, r := range recorded(t, "layout-67") {
+		for layout := int32(-63); layout > -67; layout-- {
+			err := errors.Join(later.Decode(r.layout, r.Op, r.body), earlier.Decode(layout, r.Op, r.body))
+			if got, want := earlier.Append(nil, Text, 1), later.Append(nil, Text, 1); err != nil || !bytes.Equal(got, want) {
+				t.Errorf("layout %d: %s, want %s; %v", layout, got, want, err)
+			}
+		}
+	}
+}
+
 func TestDecodeBoundsItsMemory(t *testing.T) {
 	body := append([]byte("\x00\x00\x00\x20\x00\x00"), make([]byte, 2<<21+14)...) // 2^21 empty sources
 	var o Op

@@ -195,7 +195,7 @@ func (d *decoder) addOrClose() {
 		client[0].bytes, client[1].bytes, client[2].number = d.utf8(), d.utf8(), d.int8()
 		d.number("STORAGE_POLICY_ID", d.int8())
 		d.hide(xattrs, XML2|XML3)
-		if d.layout <= erasureCodingLayout {
+		if d.hasLastField(erasureCodingLayout, 1) {
 			d.number("ERASURE_CODING_POLICY_ID", d.int8())
 		} else {
 			d.absent("ERASURE_CODING_POLICY_ID")
@@ -222,12 +222,20 @@ func (d *decoder) snapshot(names ...string) {
 	for _, name := range names {
 		d.string(name, d.utf8())
 	}
-	if d.layout <= snapshotTimeLayout {
+	if d.hasLastField(snapshotTimeLayout, 8) {
 		d.when("MTIME", d.int64())
 	} else {
 		d.absent("MTIME")
 	}
 	d.rpcIDs()
+}
+
+// hasLastField reports whether a field of size bytes, which the layout since has added, precedes the ids that end the operation.
+// Some releases write it under earlier layouts too: 3.3.0 the time of a snapshot, and the first releases of Hadoop 3 the erasure
+// coding policy of a file during a rolling upgrade. The length tells, because the ids have only two lengths, which are 16 bytes apart.
+func (d *decoder) hasLastField(since int32, size int) bool {
+	ids := len(d.rest) - size
+	return d.layout <= since || ids == emptyRPCIDsLen || ids == emptyRPCIDsLen+clientIDLen
 }
 
 // legacyLength adds a field that Hadoop 1 stored and oev still prints.

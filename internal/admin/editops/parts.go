@@ -16,13 +16,18 @@ var (
 	renameOptions = []string{"NONE", "OVERWRITE", "TO_TRASH"}
 )
 
+const (
+	clientIDLen    = 16
+	emptyRPCIDsLen = 6 // the length of the client's id, and the call
+)
+
 // rpcIDs reads the client and the call that the NameNode's retry cache keeps.
 func (d *decoder) rpcIDs() {
 	client, hidden := d.utf8(), Format(0)
 	if len(client) == 0 {
 		hidden = Text
-	} else if len(client) != 16 {
-		d.fail("a client id of %d bytes instead of 16", len(client))
+	} else if len(client) != clientIDLen {
+		d.fail("a client id of %d bytes instead of %d", len(client), clientIDLen)
 	}
 	d.add("RPC_CLIENTID", kindUUID, hidden).bytes = client
 	d.add("RPC_CALLID", kindNumber, hidden).number = d.int32()
