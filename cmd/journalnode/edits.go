@@ -60,7 +60,9 @@ func editsAction(maxWords int, do func(*tool) error) cli.ActionFunc {
 	})
 }
 
-func editsFlags(own ...cli.Flag) []cli.Flag { return clusterFlags(append(own, targetConfigFlag())...) }
+func editsFlags(own ...cli.Flag) []cli.Flag {
+	return clusterFlags(append(own, targetConfigFlag(), preferBackupFlag())...)
+}
 
 // txidFlags are strings: the library would read a txid that is pasted from a file name, with its zeros, as octal.
 func txidFlags(more ...cli.Flag) []cli.Flag {
@@ -141,6 +143,19 @@ func addFilters(t *tool, f *edits.Filter) error {
 	return nil
 }
 
+// noteUnmatched gives a hint for each value of --path for which nothing was found.
+func noteUnmatched(t *tool, paths []editops.Subtree) {
+	for _, p := range paths {
+		if p.LooksLikePattern() {
+			t.notef("note: --path %s: nothing of that name was found; %s", p, noPatterns)
+		} else {
+			t.notef("note: --path %s: nothing was found", p)
+		}
+	}
+}
+
+const noPatterns = "the path is taken as it is typed and not as a pattern, and a directory chooses all below it"
+
 // operationsOf has words of hdfs dfs and of the audit log that are not like the names of their operations.
 var operationsOf = map[string]string{"rm": "delete", "mv": "rename,rename_old", "create": "add", "put": "add", "chmod": "set_permissions",
 	"chown": "set_owner", "settimes": "times", "createsymlink": "symlink"}
@@ -163,13 +178,16 @@ func unknownOperation(name string) error {
 func findLogs(t *tool, paths ...string) (logs []edits.Log, err error) {
 	named := len(paths) > 0
 	if !named {
+		if t.Bool("prefer-backup") {
+			return nil, errors.New("--prefer-backup needs the directory as an argument")
+		}
 		if paths, err = configuredEditsDirs(t); err != nil {
 			return nil, err
 		}
 	}
 	for _, path := range paths {
 		find := edits.Find
-		if named {
+		if named || isBackup(path) && edits.BelongsToNode(path) {
 			find = func(name string) ([]edits.Log, error) { return logsAt(t, name) }
 		}
 		found, err := find(path)

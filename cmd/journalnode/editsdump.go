@@ -45,9 +45,17 @@ func dumpEdits(t *tool) error {
 	}
 	if t.Bool("follow") {
 		s.Tell = func(p edits.Problem) { t.notef("%s", p) }
+		for _, p := range s.Paths {
+			if p.LooksLikePattern() { // there may be no end at which to say so
+				t.notef("note: --path %s: %s", p, noPatterns)
+			}
+		}
 	}
 	found, err := edits.Dump(t.ctx, t.App.Writer, s, format)
 	printEditsProblems(found, "", t.notef)
+	if err == nil {
+		noteUnmatched(t, found.Unmatched)
+	}
 	return cmp.Or(editsRefusal(t, err), answer(found.OK))
 }
 

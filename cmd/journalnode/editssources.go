@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/urfave/cli/v2"
+
 	"gojn/internal/admin/backup"
 	"gojn/internal/admin/edits"
 )
@@ -27,7 +29,7 @@ func logsAt(t *tool, name string) (logs []edits.Log, err error) {
 		return []edits.Log{edits.Stream("standard input", func() (io.ReadCloser, error) { return io.NopCloser(t.App.Reader), nil })}, nil
 	case isQuorum(name):
 		return quorumLogs(t)
-	case isBackup(name):
+	case readsBackup(t, name):
 		saved, err := openSaved(t, name, t.StringSlice("journal"))
 		for _, s := range saved {
 			logs = append(logs, edits.InBackup(s.place, s.journal, s))
@@ -51,6 +53,23 @@ func quorumLogs(t *tool) (logs []edits.Log, err error) {
 		logs = append(logs, l)
 	}
 	return logs, nil
+}
+
+func preferBackupFlag() cli.Flag {
+	return &cli.BoolFlag{Name: "prefer-backup", Usage: "if a node's directory also holds a backup, read the backup and not the node's segments"}
+}
+
+// readsBackup reports whether a name is read as a backup. Earlier releases could write one into a node's directory. The node's segments
+// come first there, or else the backup would hide their damage.
+func readsBackup(t *tool, name string) bool {
+	if !isBackup(name) {
+		return false
+	}
+	if t.Bool("prefer-backup") || !edits.BelongsToNode(name) {
+		return true
+	}
+	t.notef("note: %s holds a node's segments and also a backup; the node's segments are read, and --prefer-backup reads the backup", name)
+	return false
 }
 
 // isBackup reports whether a name is that of a backup, or of a journal's directory in a local one.

@@ -42,6 +42,7 @@ func countEdits(t *tool) error {
 	if err != nil {
 		return err
 	}
+	noteUnmatched(t, r.Unmatched)
 	return cmp.Or(t.report(r, func() { printEditsStats(t, r) }), answer(r.OK))
 }
 

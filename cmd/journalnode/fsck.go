@@ -12,6 +12,7 @@ import (
 	"github.com/dustin/go-humanize/english"
 	"github.com/urfave/cli/v2"
 
+	"gojn/internal/admin/edits"
 	"gojn/internal/admin/fsck"
 	"gojn/internal/config/hadoopconf"
 	"gojn/internal/core/storage"
@@ -42,13 +43,13 @@ The exit code is 0 if nothing is wrong or all was repaired, 1 if a fault remains
 			&cli.BoolFlag{Name: "went-back", Usage: "treat the directory as an old copy, as from a snapshot: keep the node out of failovers until a NameNode writes to it again"},
 			&cli.BoolFlag{Name: "accept-loss", Usage: "repair even if some edits are in no copy that can be reached: EDITS MAY BE LOST"},
 			&cli.StringFlag{Name: "history-of", Usage: "if the nodes have two histories, keep that of `NODE` and give up the edits that contradict it"},
-			targetConfigFlag(), maxWaitFlag(3*time.Minute)),
+			targetConfigFlag(), preferBackupFlag(), maxWaitFlag(3*time.Minute)),
 		Action: toolAction(1, checkJournals),
 	}
 }
 
 func checkJournals(t *tool) error {
-	for _, flag := range []string{"dry-run", "from", "went-back", "accept-loss", "history-of"} {
+	for _, flag := range []string{"dry-run", "from", "prefer-backup", "went-back", "accept-loss", "history-of"} {
 		if t.IsSet(flag) && (!t.Bool("repair") || len(t.words) == 0) {
 			return fmt.Errorf("--%s needs --repair and the directory of a stopped node", flag)
 		}
@@ -155,12 +156,15 @@ func checkConfigured(t *tool, roots []string) error {
 
 // repairSource opens a value of --from for the journal at root.
 func repairSource(t *tool, path, root string) (fsck.Source, error) {
-	if !isBackup(path) {
-		return fsck.OpenPath(path)
-	}
 	root, err := filepath.Abs(root)
 	if err != nil {
 		return nil, err
+	}
+	if !readsBackup(t, path) {
+		if journal := filepath.Join(path, filepath.Base(root)); edits.IsEditsDir(path) && edits.BelongsToNode(journal) {
+			path = journal
+		}
+		return fsck.OpenPath(path)
 	}
 	saved, err := openSaved(t, path, []string{filepath.Base(root)})
 	if err != nil {

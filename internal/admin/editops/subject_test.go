@@ -44,9 +44,30 @@ func TestOpcode(t *testing.T) {
 }
 
 func TestSubtreeWithEscapes(t *testing.T) {
-	for text, name := range map[string]string{`/t/\*`: "/t/*", `/t/\[a\]`: "/t/[a]", `/t/\{a}`: "/t/{a}", `/t/a\b`: `/t/a\b`} {
-		if s, err := ParseSubtree(text); err != nil || !(&Op{path: []byte(name)}).Touches(s) {
-			t.Errorf("%s does not choose %s: %v", text, name, err)
+	for text, unescaped := range map[string]string{
+		`/t/\*`: "/t/*", `/t/\[a\]`: "/t/[a]", `/t/\{a}`: "/t/{a}", `/t/\\?`: `/t/\?`, `/t/😀\*`: "/t/😀*", `/t/a\b`: `/t/a\b`,
+		"/t/*": "/t/*", "/t/a[1]": "/t/a[1]", "/t/${date}": "/t/${date}", "/t/?": "/t/?", `/t/a\`: `/t/a\`,
+	} {
+		s, err := ParseSubtree(text)
+		for name, want := range map[string]bool{text: true, unescaped: true, "/t/a": false, "/t/a1": false, "/t/ab": false} {
+			if o := (Op{path: []byte(name)}); err != nil || o.Touches(s) != want || o.Confirms(s) != want {
+				t.Errorf("%s chooses %s: want %t; %v", text, name, want, err)
+			}
 		}
+	}
+}
+
+func TestConfirms(t *testing.T) {
+	var o Op
+	if err := o.Decode(-67, opDelete, []byte(utf("/a[1]")+someTime+noCall)); err != nil {
+		t.Fatal(err)
+	}
+	for text, want := range map[string]bool{"/a[1]": true, "/a[1]/b": true, `/a\[1]/b`: true, "/b": false} {
+		if s, _ := ParseSubtree(text); o.Confirms(s) != want {
+			t.Errorf("%s: want %t", text, want)
+		}
+	}
+	if s, _ := ParseSubtree("/a[1]/*"); !o.Touches(s) || o.Confirms(s) {
+		t.Errorf("deleting its parent must touch %s and not confirm it", s)
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"path"
 	"regexp"
+	"slices"
 	"strings"
 	"unicode/utf16"
 	"unicode/utf8"
@@ -12,8 +13,11 @@ import (
 
 // A Subtree is a path and all below it.
 type Subtree struct {
-	// forms have no final slash. Protobuf has UTF-8, the other operations DeprecatedUTF8, which differs above U+FFFF.
+	text string
+	// forms are the bytes that operations may have for the path.
 	forms [][]byte
+	// decoys are the forms of a path that no file has, and that is the same up to the last character of a pattern.
+	decoys [][]byte
 }
 
 var (
@@ -22,18 +26,33 @@ var (
 	escaped = regexp.MustCompile(`\\([*?[\]{}])`)
 )
 
-// ParseSubtree reads an absolute path in HDFS. It refuses what hdfs dfs would take for a pattern, which would choose nothing here.
+// special are the characters that begin a pattern unless they are escaped.
+const special = "*?[{"
+
+// ParseSubtree reads an absolute path in HDFS, in which each character stands for itself. A path that is escaped as for hdfs dfs,
+// such as /a\[1\], also stands for the path without those backslashes.
 func ParseSubtree(text string) (Subtree, error) {
 	switch m := uri.FindStringSubmatch(text); {
 	case m != nil:
 		return Subtree{}, fmt.Errorf("%q is a URI: write only its path, %q, and choose the nameservice with --journal", text, "/"+m[1])
 	case !path.IsAbs(text):
 		return Subtree{}, fmt.Errorf("%q is not an absolute path, such as /user/ann", text)
-	case strings.ContainsAny(escaped.ReplaceAllString(text, ""), "*?[{"):
-		return Subtree{}, fmt.Errorf("%q is a pattern: name a directory, which chooses all below it, or put a backslash before "+
-			"each *, ?, [ and { that is part of a name", text)
 	}
-	text = strings.TrimSuffix(path.Clean(escaped.ReplaceAllString(text, "$1")), "/")
+	s := Subtree{text: text, forms: formsOf(text)}
+	if plain := escaped.ReplaceAllString(text, "$1"); plain != text {
+		s.forms = append(s.forms, formsOf(plain)...)
+	}
+	if strings.ContainsAny(escaped.ReplaceAllString(text, ""), special) {
+		last := strings.LastIndexAny(text, special)
+		s.decoys = formsOf(text[:last] + ":") // HDFS allows no colon in a name
+	}
+	return s, nil
+}
+
+// formsOf returns a path without a final slash in its encodings. Protobuf has UTF-8, the other operations DeprecatedUTF8, which differs
+// above U+FFFF.
+func formsOf(text string) [][]byte {
+	text = strings.TrimSuffix(path.Clean(text), "/")
 	var deprecated []byte
 	for _, r := range text {
 		if r <= 0xFFFF {
@@ -45,19 +64,24 @@ func ParseSubtree(text string) (Subtree, error) {
 		}
 	}
 	if string(deprecated) == text {
-		return Subtree{[][]byte{deprecated}}, nil
+		return [][]byte{deprecated}
 	}
-	return Subtree{[][]byte{deprecated, []byte(text)}}, nil
+	return [][]byte{deprecated, []byte(text)}
 }
 
+// String returns the path as it was typed.
+func (s Subtree) String() string { return s.text }
+
+// LooksLikePattern reports whether hdfs dfs would take the path for a pattern.
+func (s Subtree) LooksLikePattern() bool { return s.decoys != nil }
+
 // Touches reports whether the operation names a path in the subtree, or deletes, moves or snapshots a directory above it.
-func (o *Op) Touches(s Subtree) bool {
-	for _, root := range s.forms {
-		if o.touches(root) {
-			return true
-		}
-	}
-	return false
+func (o *Op) Touches(s Subtree) bool { return slices.ContainsFunc(s.forms, o.touches) }
+
+// Confirms reports whether the operation touches the subtree, and shows that what looks like a pattern in its path is a name.
+// Deleting /logs touches /logs/*, but does not confirm it.
+func (o *Op) Confirms(s Subtree) bool {
+	return o.Touches(s) && !slices.ContainsFunc(s.decoys, o.touches)
 }
 
 func (o *Op) touches(root []byte) bool {

@@ -81,6 +81,7 @@ type scan struct {
 
 func newScan(ctx context.Context, s Selection) *scan {
 	c := &scan{cursor: newCursor(ctx, s.Log, s.Within), s: s, lastLayout: s.Layout}
+	c.Unmatched = slices.Clone(s.Paths)
 	if c.tell = s.Tell; !s.From.IsZero() {
 		c.side = before
 	}
@@ -136,6 +137,9 @@ func (c *scan) choose(it *item) error {
 	if chosen && len(c.s.Paths) > 0 {
 		if chosen = slices.ContainsFunc(c.s.Paths, c.op.Touches); err != nil {
 			c.reportUndecoded(it, err, "; --path leaves all such out", true)
+		}
+		if chosen {
+			c.Unmatched = slices.DeleteFunc(c.Unmatched, c.op.Confirms)
 		}
 	}
 	t, hasTime := c.op.Time()

@@ -3,6 +3,7 @@ package edits
 import (
 	"fmt"
 
+	"gojn/internal/admin/editops"
 	"gojn/internal/core/storage"
 )
 
@@ -39,6 +40,8 @@ type Findings struct {
 	OK       bool      `json:"ok"` // all problems are harmless
 	Problems []Problem `json:"problems"`
 	Unlisted int       `json:"unlistedProblems,omitempty"`
+	// Unmatched are the paths of the Filter that no chosen kind of operation has confirmed.
+	Unmatched []editops.Subtree `json:"-"`
 
 	tell func(Problem) // if not nil, gets them in place of Problems
 }
