@@ -27,7 +27,7 @@ const recordedEdits = "../internal/admin/editops/testdata"
 func TestEdits_XMLAsViewer(t *testing.T) {
 	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		pattern := "layout-6?"
-		if major(site) == "2" {
+		if major(site.Install.Release) == "2" {
 			pattern = "layout-63"
 		}
 		files := must(filepath.Glob(filepath.Join(must(filepath.Abs(recordedEdits))(t), pattern)))(t)
@@ -42,9 +42,9 @@ func TestEdits_XMLAsViewer(t *testing.T) {
 		for i, file := range files {
 			if *recordEdits && file != characters {
 				recordSegment(t, file)
-				recordView(t, filepath.Base(file)+".oev"+major(site)+".xml.gz", views[i])
+				recordView(t, filepath.Base(file)+".oev"+major(site.Install.Release)+".xml.gz", views[i])
 			}
-			sameXML(t, site, file, views[i])
+			sameXML(t, site.Install.Release, file, must(os.ReadFile(views[i]))(t))
 		}
 	}, releases(t)...)
 }
@@ -52,17 +52,8 @@ func TestEdits_XMLAsViewer(t *testing.T) {
 // TestEdits_EveryOpcode: "edits dump" agrees with "hdfs oev" on a segment in which a NameNode has just logged every kind of operation.
 func TestEdits_EveryOpcode(t *testing.T) {
 	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
-		release := site.Install.Release
-		site.Install = must(hadoop.ProvisionWith(ctx, release, "-edits", []string{
-			"org.apache.hadoop:hadoop-common:" + release.Version + ":tests",
-			"org.apache.hadoop:hadoop-hdfs:" + release.Version + ":tests",
-			"junit:junit:4.13.2", "org.junit.jupiter:junit-jupiter:5.13.4", "org.mockito:mockito-core:4.11.0",
-		}, nil))(t)
-		driver := must(site.Driver(ctx, "record", "org.apache.hadoop.hdfs.server.namenode.RecordEdits", os.DirFS("java/edits"),
-			[]string{"-Xmx1g", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"}, hadoop.Properties{
-				"dfs.namenode.fs-limits.min-block-size": "0",
-			}))(t)
-		must(driver.Do(ctx, site.Dir))(t)
+		site.Install = must(withTestClasses(ctx, site.Install.Release))(t)
+		logEveryOpcode(t, ctx, site)
 		files := must(filepath.Glob(filepath.Join(site.Dir, "layout-6?")))(t)
 		if len(files) == 0 {
 			t.Fatal("the driver wrote no segment")
@@ -71,20 +62,37 @@ func TestEdits_EveryOpcode(t *testing.T) {
 			if *recordEdits {
 				recordSegment(t, files[i])
 			}
-			sameXML(t, site, files[i], view)
+			sameXML(t, site.Install.Release, files[i], must(os.ReadFile(view))(t))
 		}
 	}, releases(t)...)
 }
 
-func major(site *hadoop.Site) string { return site.Install.Release.Version[:1] }
+func withTestClasses(ctx context.Context, release hadoop.Release) (*hadoop.Installation, error) {
+	return hadoop.ProvisionWith(ctx, release, "-edits", []string{
+		"org.apache.hadoop:hadoop-common:" + release.Version + ":tests",
+		"org.apache.hadoop:hadoop-hdfs:" + release.Version + ":tests",
+		"junit:junit:4.13.2", "org.junit.jupiter:junit-jupiter:5.13.4", "org.mockito:mockito-core:4.11.0",
+	}, nil)
+}
 
-func sameXML(t *testing.T, site *hadoop.Site, segment, view string) {
+// logEveryOpcode writes the segments of RecordEdits into the directory of a site that is installed [withTestClasses].
+func logEveryOpcode(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	driver := must(site.Driver(ctx, "record", "org.apache.hadoop.hdfs.server.namenode.RecordEdits", os.DirFS("java/edits"),
+		[]string{"-Xmx1g", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"}, hadoop.Properties{
+			"dfs.namenode.fs-limits.min-block-size": "0",
+		}))(t)
+	must(driver.Do(ctx, site.Dir))(t)
+}
+
+func major(release hadoop.Release) string { return release.Version[:1] }
+
+func sameXML(t *testing.T, release hadoop.Release, segment string, want []byte) {
 	t.Helper()
 	if control() {
 		t.Skip("Java's node has no such command")
 	}
-	got, err := exec.Command(journalnode(t), "edits", "dump", "--format", "xml", "--oev", major(site), segment).CombinedOutput()
-	if want := must(os.ReadFile(view))(t); err != nil || !bytes.Equal(got, want) {
+	got, err := exec.Command(journalnode(t), "edits", "dump", "--format", "xml", "--oev", major(release), segment).CombinedOutput()
+	if err != nil || !bytes.Equal(got, want) {
 		t.Errorf("%s: error %v; -oev +dump:\n%.3000s", filepath.Base(segment), err,
 			cmp.Diff(strings.Split(string(want), "\n"), strings.Split(string(got), "\n")))
 	}

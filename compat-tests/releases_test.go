@@ -138,9 +138,10 @@ var releaseTable = func() map[string]in {
 		"TestCheck_Version":       {nil, every},
 		"TestSecure_CheckVersion": {nil, both34},
 
-		"TestEdits_XMLAsViewer": {only34, every},
-		"TestEdits_EveryOpcode": {nil, every},
-		"TestEdits_Follow":      {nil, both34},
+		"TestEdits_XMLAsViewer":   {only34, every},
+		"TestEdits_EveryOpcode":   {nil, every},
+		"TestEdits_FirstReleases": {nil, hadoop.FirstOfEachLine()},
+		"TestEdits_Follow":        {nil, both34},
 
 		"TestSwap_InPlace":          {only27, withBetween},
 		"TestSwap_KilledUnderLoad":  {nil, every},

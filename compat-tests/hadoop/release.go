@@ -62,3 +62,16 @@ func Between() []Release { return []Release{Hadoop2102, Hadoop314, Hadoop336, Ha
 
 // AllReleases returns those of [Releases] and of [Between].
 func AllReleases() []Release { return append(Releases(), Between()...) }
+
+// FirstOfEachLine returns the first release of each minor line, oldest first. The bytes of operations have changed in those.
+func FirstOfEachLine() []Release {
+	first := func(version string, like Release) Release {
+		like.Version = version
+		return like
+	}
+	v330, v340 := first("3.3.0", Hadoop336), first("3.4.0", Hadoop342)
+	v330.Layout = Hadoop324.Layout
+	v340.pinned = []string{"com.fasterxml.jackson.core:jackson-core:2.12.7"}
+	return []Release{first("2.7.0", Hadoop277), first("2.8.0", Hadoop2102), first("2.9.0", Hadoop2102), first("2.10.0", Hadoop2102),
+		first("3.0.0", Hadoop314), first("3.1.0", Hadoop314), first("3.2.0", Hadoop324), v330, v340, Hadoop350}
+}

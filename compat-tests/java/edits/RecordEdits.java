@@ -47,10 +47,11 @@ public class RecordEdits {
     File segment = new File(helper.generateEdits());
     Files.copy(segment.toPath(), new File(dir, "layout" + current).toPath());
 
-    // Hadoop 3 can write the earlier layouts, for rolling upgrades.
-    for (int layout = -64; layout > current; layout--) {
+    // Hadoop 3 can write the earlier layouts, for rolling upgrades. That of Hadoop 2 has its own name, since not every oev can read it back.
+    for (int layout = -63; layout > current; layout--) {
+      File copy = new File(dir, layout == -63 ? "upgrade-63" : "layout" + layout);
       try (EditLogFileInputStream in = new EditLogFileInputStream(segment);
-          EditLogFileOutputStream out = new EditLogFileOutputStream(new Configuration(), new File(dir, "layout" + layout), 1 << 20)) {
+          EditLogFileOutputStream out = new EditLogFileOutputStream(new Configuration(), copy, 1 << 20)) {
         out.create(layout);
         for (FSEditLogOp op; (op = in.readOp()) != null; ) {
           out.write(op);
