@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
 	"slices"
 	"time"
@@ -160,11 +161,15 @@ func repairSource(t *tool, path, root string) (fsck.Source, error) {
 	if err != nil {
 		return nil, err
 	}
-	if !readsBackup(t, path) {
-		if journal := filepath.Join(path, filepath.Base(root)); edits.IsEditsDir(path) && edits.BelongsToNode(journal) {
-			path = journal
-		}
-		return fsck.OpenPath(path)
+	node := path
+	if journal := filepath.Join(path, filepath.Base(root)); edits.IsEditsDir(path) && edits.BelongsToNode(journal) {
+		node = journal
+	}
+	// A journal cannot repair itself, and --accept-loss would give up edits that the backup has.
+	if itself := sameDir(node, root) || sameDir(node, filepath.Join(root, "current")); itself && isBackup(path) {
+		t.notef("note: %s holds the journal that is repaired and also a backup; the backup is read", path)
+	} else if !readsBackup(t, path) {
+		return fsck.OpenPath(node)
 	}
 	saved, err := openSaved(t, path, []string{filepath.Base(root)})
 	if err != nil {
@@ -174,6 +179,12 @@ func repairSource(t *tool, path, root string) (fsck.Source, error) {
 		t.notef("%s: %s", saved[0].place, problem)
 	}
 	return fsck.InBackup(saved[0].place, saved[0]), nil
+}
+
+func sameDir(a, b string) bool {
+	infoA, errA := os.Stat(a)
+	infoB, errB := os.Stat(b)
+	return errA == nil && errB == nil && os.SameFile(infoA, infoB)
 }
 
 func printPlan(t *tool, r fsck.Report) {
