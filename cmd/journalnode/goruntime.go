@@ -6,8 +6,6 @@ import (
 	"os"
 	"runtime"
 	"runtime/debug"
-	"syscall"
-	"time"
 
 	"gojn/internal/config/hadoopconf"
 	"gojn/internal/daemon"
@@ -17,13 +15,9 @@ import (
 // scan would hold up each batch. More processors than CPUs lengthen the slowest batches of many journals.
 const minProcs = 2
 
-// timerSlack is how late the kernel may wake a thread that sleeps for a time; Linux's default is 50 µs. After each fdatasync the runtime's
-// monitor thread wakes and sleeps again in steps of 20 µs, which costs a tenth of a batch. No timer of the node is that exact.
-const timerSlack = time.Millisecond
-
-// tuneGo sets timerSlack, and raises GOMAXPROCS to minProcs unless the environment sets it.
+// tuneGo raises GOMAXPROCS to minProcs, unless the environment sets it. It asks nothing of the kernel, as a site's limits or its filter of
+// system calls may stop a process for that.
 func tuneGo(lookupEnv func(string) (string, bool)) {
-	_, _, _ = syscall.AllThreadsSyscall(syscall.SYS_PRCTL, syscall.PR_SET_TIMERSLACK, uintptr(timerSlack), 0) // a build with cgo does without
 	if _, set := lookupEnv("GOMAXPROCS"); !set && runtime.GOMAXPROCS(0) < minProcs {
 		runtime.GOMAXPROCS(minProcs)
 	}

@@ -4,8 +4,6 @@ import (
 	"runtime"
 	"slices"
 	"strings"
-	"sync"
-	"syscall"
 	"testing"
 
 	"gojn/internal/testing/nodetest"
@@ -70,21 +68,5 @@ func TestMemoryLimit(t *testing.T) {
 				t.Errorf("limit %.0f and warnings %q, want %.0f and %q", got, warnings, c.want, c.warning)
 			}
 		})
-	}
-}
-
-// TestTimerSlack: tuneGo gives its slack also to the threads that were there before, such as the runtime's monitor.
-func TestTimerSlack(t *testing.T) {
-	want := uintptr(timerSlack)
-	if _, _, errno := syscall.AllThreadsSyscall(syscall.SYS_PRCTL, syscall.PR_SET_TIMERSLACK, 50_000, 0); errno == syscall.ENOTSUP {
-		want, _, _ = syscall.RawSyscall(syscall.SYS_PRCTL, syscall.PR_GET_TIMERSLACK, 0, 0) // with cgo it stays as it is
-	}
-	runtime.LockOSThread() // so that tuneGo runs on another thread
-	defer runtime.UnlockOSThread()
-	var other sync.WaitGroup
-	other.Go(func() { tuneGo(func(string) (string, bool) { return "", true }) })
-	other.Wait()
-	if got, _, _ := syscall.RawSyscall(syscall.SYS_PRCTL, syscall.PR_GET_TIMERSLACK, 0, 0); got != want {
-		t.Errorf("the slack is %d ns, want %d", got, want)
 	}
 }

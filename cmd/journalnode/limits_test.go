@@ -3,6 +3,7 @@ package main
 import (
 	"net"
 	"os/exec"
+	"syscall"
 	"testing"
 
 	"gojn/internal/testing/nodetest"
@@ -35,5 +36,21 @@ func TestIdleConnectionsLeaveDescriptors(t *testing.T) {
 	}
 	if len(p.log.Await(t, p.done, 1, "silent ones are closed to make room for others", "limit=128")) != 1 {
 		t.Errorf("it is not logged:\n%s", p.log.Text())
+	}
+}
+
+// TestNoQueuedSignals: a command and a node run where no signal can be queued, as when another process of the user has used up the limit.
+func TestNoQueuedSignals(t *testing.T) {
+	limited := func(args ...string) *process {
+		return launchBy(t, nil, exec.Command("prlimit", append([]string{"--sigpending=0", executable}, args...)...))
+	}
+	if p := limited("version"); p.exit() != 0 {
+		t.Errorf("version: %s\n%s", p.cmd.ProcessState, p.log.Text())
+	}
+	p := limited(nodetest.Defines(nodetest.Loopback(t.TempDir()))...).up()
+	nodetest.Dial(t, p.rpc, "ns1").Write(3, 100)
+	nodetest.Must(t, p.cmd.Process.Signal(syscall.SIGTERM))
+	if code := p.exit(); code != 143 {
+		t.Errorf("stopped with code %d:\n%s", code, p.log.Text())
 	}
 }

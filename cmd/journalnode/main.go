@@ -25,7 +25,6 @@ const exitStartFailed = daemon.ExitStartFailed
 
 func main() {
 	tuneGo(os.LookupEnv)
-	shortenTimeSlice(os.LookupEnv)
 	args, err := ownArguments(os.Args, os.Getenv)
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "journalnode:", err)

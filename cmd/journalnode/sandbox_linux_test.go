@@ -40,6 +40,18 @@ func TestSandbox(t *testing.T) {
 		t.Run(kernel.name, func(t *testing.T) { stopAllAndRecover(t, filter.masked(t, strings.Fields(kernel.lacks)...)) })
 	}
 
+	t.Run("a site's own unit that kills", func(t *testing.T) {
+		kills := killing(t, "@resources", "@privileged", "@mount", "@debug", "@cpu-emulation", "@obsolete", "@keyring", "@memlock", "@setuid",
+			"sched_getattr")
+		stopAllAndRecover(t, kills)
+		if p := launchFiltered(t, kills, "version"); p.exit() != 0 {
+			t.Errorf("version: %s\n%s", p.cmd.ProcessState, p.log.Text())
+		}
+		if p := launchFiltered(t, killing(t, "@basic-io"), "version"); p.exit() != -1 {
+			t.Errorf("a filter that kills for a write: %s", p.cmd.ProcessState)
+		}
+	})
+
 	t.Run("systemd 219", func(t *testing.T) {
 		named := filterOf(t, unitFile, false)
 		stopAllAndRecover(t, named.masked(t, "linux=3.10"))

@@ -4,11 +4,13 @@ import (
 	"bytes"
 	"encoding/binary"
 	"fmt"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
 	"runtime"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -114,7 +116,8 @@ func launchFiltered(t *testing.T, filter string, args ...string) *process {
 	t.Helper()
 	self, err := os.Executable()
 	nodetest.Must(t, err)
-	return launchBy(t, nil, &exec.Cmd{Path: self, Args: append([]string{filteredName, filter, executable}, args...)})
+	env := []string{"NOTIFY_SOCKET=" + filepath.Join(t.TempDir(), "notify")} // as in a unit of Type=notify; nothing listens there
+	return launchBy(t, env, &exec.Cmd{Path: self, Args: append([]string{filteredName, filter, executable}, args...)})
 }
 
 func errorNumber(t *testing.T, name string) uint32 {
@@ -144,9 +147,8 @@ func systemCallNumbers(t *testing.T) map[string]uint32 {
 	return numbers
 }
 
-// filterOf is the filter of the unit file. Sets of system calls are those of the systemd that is installed; without knowsSets they
-// are ignored, as by systemd 219.
-func filterOf(t *testing.T, unit string, knowsSets bool) callFilter {
+// systemdSets are the sets of system calls that the installed systemd knows. A set may name other sets.
+func systemdSets(t *testing.T) map[string][]string {
 	t.Helper()
 	out, err := exec.Command("systemd-analyze", "syscall-filter").Output()
 	nodetest.Must(t, err)
@@ -160,6 +162,31 @@ func filterOf(t *testing.T, unit string, knowsSets bool) callFilter {
 			sets[set] = append(sets[set], name)
 		}
 	}
+	return sets
+}
+
+// killing returns the file of a filter that ends a process for these calls and sets of calls, as SystemCallFilter=~NAMES does.
+func killing(t *testing.T, names ...string) string {
+	t.Helper()
+	sets, all := systemdSets(t), callFilter{refusal: "ENOSYS", numbers: systemCallNumbers(t)}
+	all.allowed = slices.Collect(maps.Keys(all.numbers))
+	var masks []string
+	for ; len(names) > 0; names = names[1:] {
+		if _, ok := all.numbers[names[0]]; ok {
+			masks = append(masks, names[0]+"=kill")
+		} else if strings.HasPrefix(names[0], "@") && len(sets[names[0]]) == 0 {
+			t.Fatalf("systemd has no set %s", names[0])
+		}
+		names = append(names, sets[names[0]]...)
+	}
+	return all.masked(t, masks...)
+}
+
+// filterOf is the filter of the unit file. Sets of system calls are those of the systemd that is installed; without knowsSets they
+// are ignored, as by systemd 219.
+func filterOf(t *testing.T, unit string, knowsSets bool) callFilter {
+	t.Helper()
+	sets := systemdSets(t)
 	f := callFilter{numbers: systemCallNumbers(t)}
 	var allow func(names []string)
 	allow = func(names []string) {
