@@ -58,7 +58,7 @@ func (n *Node) CheckNamed(jid, nsID string) error {
 	if err != nil {
 		n.mu.Lock()
 		defer n.mu.Unlock()
-		n.rememberID(jid, err, false)
+		n.rememberID(dir, jid, err, false)
 	}
 	return err
 }

@@ -56,6 +56,8 @@ type JournalHealth struct {
 	LastPurge  time.Time
 	// AskedForPurged are the NameNodes that need edits before OldestTxID.
 	AskedForPurged []PurgedRequest
+
+	root string // the journal's directory, "" if it is not known yet
 }
 
 // Health returns the state of every journal that is open, could not be opened when it was last asked for, is named by the
@@ -80,6 +82,7 @@ func (n *Node) Health() []JournalHealth {
 			Space:      s.Space,
 			Promised:   max(s.Promised, s.Writer),
 			OldestTxID: oldestTxID(s),
+			root:       s.Root,
 		}
 		notOpen = slices.DeleteFunc(notOpen, func(jid string) bool { return jid == j.ID() })
 	}
@@ -87,6 +90,9 @@ func (n *Node) Health() []JournalHealth {
 	for _, jid := range sortedKeys(byID) {
 		h := byID[jid]
 		h.JournalID, h.Unused = jid, n.unnamed(jid)
+		if h.root == "" {
+			h.root = n.rootOf(jid)
+		}
 		n.writers.addTo(&h, open[jid])
 		h.Faults = h.faults(open[jid])
 		switch {
@@ -123,14 +129,17 @@ func (h JournalHealth) faults(j *journal.Journal) (list fault.List) {
 	return list
 }
 
-// rootOf is the directory of a journal that is not open, as far as that is known without a disk.
+// rootOf is the directory of a journal that is not open, "" if that depends on the nameservice of the next call.
 func (n *Node) rootOf(jid string) string {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if dirs := n.onDisk[jid]; len(dirs) == 1 {
-		return path.Join(dirs[0], jid)
+	if dir, ok := n.failedIn[jid]; ok {
+		return path.Join(dir, jid)
 	}
-	return path.Join(cmp.Or(n.cfg.EditsDirByNameservice[jid], n.cfg.EditsDir), jid)
+	if len(n.cfg.EditsDirByNameservice) == 0 {
+		return path.Join(n.cfg.EditsDir, jid)
+	}
+	return ""
 }
 
 // Asked returns ids of journals that calls have named and that are neither on this node's disk nor named by its configuration. They

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"unicode/utf16"
@@ -28,6 +29,9 @@ func (n *Node) infoBean(info NodeInfo, journals []*journal.Journal) jmx.Bean {
 	for _, jid := range n.askedIDs() {
 		open[jid] = storage.StorageInfo{}
 	}
+	n.mu.Lock()
+	maps.Copy(open, n.closedInfo)
+	n.mu.Unlock()
 	for _, j := range journals {
 		open[j.ID()] = j.Snapshot().Info
 	}

@@ -193,6 +193,7 @@ func WriterBeans(journals []JournalHealth) []jmx.Bean {
 				{Name: "NotWriting", Value: h.Participation.Reason},
 				{Name: "WriterError", Value: problem},
 				{Name: "CallsRefused", Value: h.RefusedCalls},
+				{Name: "Directory", Value: h.root},
 			},
 		})
 	}

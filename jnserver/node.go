@@ -65,6 +65,10 @@ type Node struct {
 	onDisk       map[string][]string // the formatted journals that FindJournals saw, and the edits directories that they lie in
 	// leftOpen has the promises of the unnamed journals that had a segment in progress at the start.
 	leftOpen map[string]storage.Epoch
+	// closedInfo has the VERSION that each unnamed journal had at the start.
+	closedInfo map[string]storage.StorageInfo
+	// failedIn has the edits directory in which each journal of failed was looked for.
+	failedIn map[string]string
 }
 
 var errNodeClosed = errors.New("the JournalNode is stopping")
@@ -84,6 +88,8 @@ func NewNode(cfg Config) *Node {
 		asked:        make(map[string]bool),
 		listed:       make(map[string]bool),
 		onDisk:       make(map[string][]string),
+		closedInfo:   make(map[string]storage.StorageInfo),
+		failedIn:     make(map[string]string),
 		leftOpen:     make(map[string]storage.Epoch),
 	}
 	if cfg.EditsCache > 0 {

@@ -138,21 +138,22 @@ func (n *Node) openIn(dir, jid string, o *opening, keep bool) {
 	}
 	if o.err == nil {
 		delete(n.failed, jid)
+		delete(n.failedIn, jid)
 		if keep || o.j.Snapshot().State != storage.NonExistent {
 			n.journals[jid] = o.j
 			delete(n.asked, jid)
 			return
 		}
 	}
-	n.rememberID(jid, problem, exists)
+	n.rememberID(dir, jid, problem, exists)
 }
 
 // rememberID remembers the id of a journal that is not open, and for Health why, if it is on disk or the configuration names it: in
 // an edits directory that cannot be searched any id fails. n.mu is held.
-func (n *Node) rememberID(jid string, problem error, exists bool) {
+func (n *Node) rememberID(dir, jid string, problem error, exists bool) {
 	if problem != nil && (exists || n.onDisk[jid] != nil || slices.Contains(n.cfg.Named, jid)) {
 		if _, known := n.failed[jid]; known || len(n.failed) < maxIDs {
-			n.failed[jid] = problem
+			n.failed[jid], n.failedIn[jid] = problem, dir
 		}
 	} else if len(n.asked) < maxIDs && len(jid) <= maxFileName {
 		n.asked[jid] = true

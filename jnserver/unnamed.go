@@ -40,9 +40,12 @@ func (n *Node) readUnnamed(root string) (storage.Contents, error) {
 // readFound is OpenFound for a journal that stays closed.
 func (n *Node) readFound(f Found) error {
 	c, err := n.readUnnamed(path.Join(f.Dir, f.JournalID))
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if c.VersionErr == nil {
+		n.closedInfo[f.JournalID] = c.Info
+	}
 	if slices.ContainsFunc(c.Segments, func(s storage.Segment) bool { return s.InProgress }) {
-		n.mu.Lock()
-		defer n.mu.Unlock()
 		n.leftOpen[f.JournalID] = max(c.Promised, c.Writer)
 	}
 	return cmp.Or(err, c.CommittedErr)

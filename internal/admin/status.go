@@ -4,8 +4,9 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"path/filepath"
 	"slices"
+	"strings"
+	"sync"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -96,20 +97,43 @@ func (s Status) those(is func(NodeStatus) bool) []NodeStatus {
 func (c *Cluster) Status(ctx context.Context) ([]Status, error) { return c.ofAll(ctx, c.StatusOf) }
 
 // Diagnose is Status for those who are alarmed by it: it waits for a failover or a purge that may be under way, up to the timeout.
-// It also compares all of each node's VERSION.
+// It also compares all of each node's VERSION, and asks for the directories that the next steps need.
 func (c *Cluster) Diagnose(ctx context.Context) ([]Status, error) {
 	return c.ofAll(ctx, func(ctx context.Context, j peers.Journal) (Status, error) {
 		look := c.lookAtVersions()
 		for began, again := time.Now(), false; ; again = true {
-			s, err := c.statusBy(ctx, j, look)
-			if err != nil || s.OK() || time.Since(began) > c.options.Timeout || !s.passing && (again || !s.mayBePurging()) {
+			s, seen, err := c.statusBy(ctx, j, look)
+			if err != nil {
 				return s, err
+			}
+			if s.OK() || time.Since(began) > c.options.Timeout || !s.passing && (again || !s.mayBePurging()) {
+				return c.withDirs(ctx, s, seen), nil
 			}
 			if err := Sleep(ctx, lookPause/2); err != nil {
 				return s, err
 			}
 		}
 	})
+}
+
+// withDirs puts the nodes' own directories into the next steps, if these name any.
+func (c *Cluster) withDirs(ctx context.Context, s Status, seen sight) Status {
+	if !slices.ContainsFunc(s.Next, func(step Step) bool { return strings.Contains(step.Note, unknownEditsDir) }) {
+		return s
+	}
+	var mu sync.Mutex
+	var asking sync.WaitGroup
+	seen.dirs = map[string]string{}
+	for _, n := range seen.now.Nodes {
+		asking.Go(func() {
+			dir := c.JournalDir(ctx, n, seen.now.Journal)
+			mu.Lock()
+			defer mu.Unlock()
+			seen.dirs[n.Address] = dir
+		})
+	}
+	asking.Wait()
+	return seen.judge()
 }
 
 // mayBePurging reports whether a node lacks the oldest segments, which the others may be about to delete too.
@@ -135,14 +159,15 @@ func (c *Cluster) ofAll(ctx context.Context, statusOf func(context.Context, peer
 // StatusOf looks at a journal. Nodes answer at different moments, so one that seems to be behind is asked again: it must reach
 // what the others had the first time. No cause, and no lack of a writer, is believed at the first look.
 func (c *Cluster) StatusOf(ctx context.Context, j peers.Journal) (Status, error) {
-	return c.statusBy(ctx, j, c.lookForTwins)
+	s, _, err := c.statusBy(ctx, j, c.lookForTwins)
+	return s, err
 }
 
-func (c *Cluster) statusBy(ctx context.Context, j peers.Journal, look func(context.Context, peers.Journal) (Quorum, error)) (Status, error) {
+func (c *Cluster) statusBy(ctx context.Context, j peers.Journal, look func(context.Context, peers.Journal) (Quorum, error)) (Status, sight, error) {
 	asked := make(chan []NameNode, 1)
 	go func() { asked <- c.AskNameNodes(ctx, j) }()
 	first, err := look(ctx, j)
-	seen := sight{first: first, now: first, nameNodes: <-asked, dir: filepath.Join(c.Settings.DirFor(j.Nameservice), j.ID), at: time.Now()}
+	seen := sight{first: first, now: first, nameNodes: <-asked, at: time.Now()}
 	began, status := seen.at, seen.judge()
 	for again := false; err == nil && ((status.Idle || len(status.Causes) > 0) && !again || status.mayCatchUp(time.Since(began))); again = true {
 		if err = Sleep(ctx, lookPause); err != nil {
@@ -154,7 +179,7 @@ func (c *Cluster) statusBy(ctx context.Context, j peers.Journal, look func(conte
 		seen.now, err = look(ctx, j)
 		status = seen.judge()
 	}
-	return status, err
+	return status, seen, err
 }
 
 // mayCatchUp reports whether it is too early to say of a node that it is not in the quorum.

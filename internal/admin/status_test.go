@@ -21,8 +21,11 @@ func working(nodes int) Quorum {
 	return q
 }
 
+// told are the directories of working's nodes.
+var told = map[string]string{"jn1:8485": "/jn/ns1", "jn2:8485": "/jn/ns1", "jn3:8485": "/jn/ns1"}
+
 func judge(first, now Quorum, nameNodes ...NameNode) Status {
-	return sight{first: first, now: now, nameNodes: nameNodes, dir: "/jn/ns1"}.judge()
+	return sight{first: first, now: now, nameNodes: nameNodes, dirs: told}.judge()
 }
 
 // TestJudge: a node is in the quorum if it has all edits of the newest writer and its segment open.

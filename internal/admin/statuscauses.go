@@ -60,7 +60,7 @@ func (v sight) listedTwice(s Status) cause {
 	for _, n := range s.Nodes {
 		if f, found := n.Faults.Find(fault.ListedTwice); found {
 			return cause{fmt.Sprintf("%s and %s lead to one node, which refuses one of a NameNode's two calls", n.sameAs, n.Address),
-				v.remedy(f.Remedy(v.dir), nil)}
+				v.remedyIn(f.Remedy, nil)}
 		}
 	}
 	return cause{}
@@ -144,7 +144,7 @@ func (v sight) lost(l quorum.Loss) cause {
 		holders = list(l.Holders) + " " + english.PluralWord(len(l.Holders), "has", "have") + " them"
 	}
 	const warning = "Start no NameNode: they are a majority, and it could go on without acknowledged edits"
-	repair := v.remedy(fault.Fault{Kind: fault.WentBack}.Remedy(v.dir), l.Nodes)
+	repair := v.remedyIn(fault.Fault{Kind: fault.WentBack}.Remedy, l.Nodes)
 	if len(l.Holders) == 0 {
 		repair = v.repairFromNameNode(l.Nodes)
 	}
@@ -194,7 +194,7 @@ func (v sight) scarce(s Status) cause {
 		lacking := s.those(func(n NodeStatus) bool { return len(r.Without(n.Gaps)) == 0 })
 		if noneActive(v.nameNodes) && s.Idle && len(lacking) >= s.Majority {
 			return cause{fmt.Sprintf("most nodes lack txids %s: a NameNode that has not read them may find a gap in the edit log", r),
-				v.remedy(fault.Fault{Kind: fault.WentBack}.Remedy(v.dir), addresses(lacking))}
+				v.remedyIn(fault.Fault{Kind: fault.WentBack}.Remedy, addresses(lacking))}
 		}
 	}
 	return cause{}

@@ -78,6 +78,10 @@ func TestCauses(t *testing.T) {
 		"files gone": {pair(down, down), changes{on("23", func(n *Node) { n.Segment, n.Last, n.Committed = 0, 10, 14 })},
 			"jn2:8485 and jn3:8485 have lost edits: they end at txid 10 and know that those up to 14 are committed; jn1:8485 has them",
 			"jn2 and jn3, in turn journalnode fsck --repair /jn/ns1"},
+		"other directories": {pair(down, down), changes{on("23", func(n *Node) { n.Segment, n.Last, n.Committed = 0, 10, 14 }),
+			func(v *sight) { v.dirs = map[string]string{"jn1:8485": "/jn/ns1", "jn2:8485": "/disk 2/ns1"} }}, "have lost edits",
+			"{jn2 journalnode fsck --repair '/disk 2/ns1' } {jn2 systemctl start hadoop-hdfs-journalnode } {jn3 systemctl stop hadoop-hdfs-journalnode } " +
+				"{jn3 journalnode fsck --repair EDITS_DIR/ns1 EDITS_DIR: the node's"},
 		"snapshots": {pair(down, down), changes{on("23", func(n *Node) { n.Segments, n.Segment, n.Last = n.Segments[:1], 6, 7 })},
 			"jn2:8485 and jn3:8485 went back, as to a snapshot: they lack the committed txids 8-10; jn1:8485 has them. Start no NameNode", "fsck --repair"},
 		"all went back": {pair(down, standby), changes{on("123", func(n *Node) { n.Segments, n.Segment, n.Last = n.Segments[:1], 6, 7 })},
@@ -92,7 +96,7 @@ func TestCauses(t *testing.T) {
 		"format, written": {pair(down, standby), changes{formatted, on("123", func(n *Node) { n.Writer = 1 })}, "formatted the journal", "undo-format"},
 	} {
 		q := working(3)
-		v := sight{first: q, now: q, nameNodes: c.nameNodes, dir: "/jn/ns1"}
+		v := sight{first: q, now: q, nameNodes: c.nameNodes, dirs: told}
 		for _, change := range c.changes {
 			change(&v)
 		}

@@ -16,7 +16,7 @@ import (
 type sight struct {
 	first, now Quorum
 	nameNodes  []NameNode
-	dir        string // the journal's, by this machine's site files
+	dirs       map[string]string // the journal's directory by a node's address, where the node has told it
 	at         time.Time
 }
 

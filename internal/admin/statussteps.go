@@ -3,8 +3,9 @@ package admin
 import (
 	"cmp"
 	"fmt"
-	"path/filepath"
+	"path"
 	"slices"
+	"strings"
 
 	"gojn/internal/base/shell"
 	"gojn/internal/cluster/quorum"
@@ -15,6 +16,9 @@ import (
 const nameNodeUnit = "hadoop-hdfs-namenode"
 
 const bootstrapStandby = "hdfs namenode -bootstrapStandby -force"
+
+// unknownEditsDir stands in a step for the edits directory of a node that has not told it.
+const unknownEditsDir = "EDITS_DIR"
 
 // Step is a command for an operator.
 type Step struct {
@@ -65,7 +69,31 @@ func (v sight) stepsFor(s Status, first NodeStatus) []Step {
 	case fault.Damaged, fault.LacksSegments:
 		nodes = nil // on any machine
 	}
-	return v.remedy(f.Remedy(v.dir), nodes)
+	return v.remedyIn(f.Remedy, nodes)
+}
+
+// remedyIn is remedy for one that may name the journal's directory, which need not be the same on all nodes.
+func (v sight) remedyIn(in func(dir string) fault.Remedy, nodes []string) (steps []Step) {
+	on := func(node string) fault.Remedy {
+		if dir := v.dirs[node]; dir != "" {
+			return in(dir)
+		}
+		r := in(path.Join(unknownEditsDir, v.now.Journal.ID))
+		if strings.Contains(r.Command+r.Note, unknownEditsDir) {
+			r.Note = strings.TrimPrefix(r.Note+". "+unknownEditsDir+": the node's dfs.journalnode.edits.dir, which it has not told", ". ")
+		}
+		return r
+	}
+	if len(nodes) == 0 {
+		return v.remedy(on(""), nil)
+	}
+	for nodes = slices.Clone(nodes); len(nodes) > 0; {
+		r := on(nodes[0])
+		alike := slices.DeleteFunc(slices.Clone(nodes), func(node string) bool { return on(node) != r })
+		steps = append(steps, v.remedy(r, alike)...)
+		nodes = slices.DeleteFunc(nodes, func(node string) bool { return on(node) == r })
+	}
+	return steps
 }
 
 // remedy is the steps of a remedy on some nodes. Those that are stopped for it ask the others, so they take turns.
@@ -114,23 +142,30 @@ func (v sight) hostOf(n NameNode) string {
 
 // repairFromNameNode is the repair of nodes for edits that no node may have.
 func (v sight) repairFromNameNode(nodes []string) []Step {
-	return v.remedy(fault.Remedy{Command: "journalnode fsck --repair --from NAME_DIR " + shell.Quote(v.dir), Stopped: true,
-		Note: "NAME_DIR: a copy of dfs.namenode.name.dir of the last active NameNode. If that lacks those edits too, --accept-loss gives " +
-			"up what clients did in them"}, nodes)
+	return v.remedyIn(func(dir string) fault.Remedy {
+		return fault.Remedy{Command: "journalnode fsck --repair --from NAME_DIR " + shell.Quote(dir), Stopped: true,
+			Note: "NAME_DIR: a copy of dfs.namenode.name.dir of the last active NameNode. If that lacks those edits too, --accept-loss gives " +
+				"up what clients did in them"}
+	}, nodes)
 }
 
 // stepsForJoin formats nodes like the others, which join does only by those that have had a writer.
 func (v sight) stepsForJoin(s Status, nodes []string) []Step {
 	switch formatted := s.those(func(n NodeStatus) bool { return n.Formatted && n.worst().Kind != fault.Emptied }); {
 	case v.now.Count(func(n Node) bool { return n.Standing() == quorum.Informed }) > 0:
-		join := quorum.NotFormatted.Remedy(v.dir)
-		join.Stopped = v.now.Count(func(n Node) bool { return slices.Contains(nodes, n.Address) && n.Health != nil && n.Health.Locked }) > 0
-		return v.remedy(join, nodes)
+		locked := v.now.Count(func(n Node) bool { return slices.Contains(nodes, n.Address) && n.Health != nil && n.Health.Locked }) > 0
+		return v.remedyIn(func(dir string) fault.Remedy {
+			join := quorum.NotFormatted.Remedy(dir)
+			join.Stopped = locked
+			return join
+		}, nodes)
 	case len(formatted) >= s.Majority: // they come first
 		return v.stepsForNodes(s, formatted)
 	}
-	return []Step{{list(v.hosts(nodes)), "df " + shell.Quote(filepath.Dir(v.dir)), "mount the disks. Only if the journal is new or lost for good: " +
-		"hdfs namenode -initializeSharedEdits -force, on the NameNode that was active last; edits that it does not have are lost"}}
+	return v.remedyIn(func(dir string) fault.Remedy {
+		return fault.Remedy{Command: "df " + shell.Quote(path.Dir(dir)), Note: "mount the disks. Only if the journal is new or lost for good: " +
+			"hdfs namenode -initializeSharedEdits -force, on the NameNode that was active last; edits that it does not have are lost"}
+	}, nodes)
 }
 
 // helpFor is what helps a node that does not vote.
@@ -150,7 +185,7 @@ func (v sight) stepsForVote(s Status) []Step {
 	// One with a segment in progress has lost only its epochs. An earlier gojn does not say whether it was repaired, and must be stopped.
 	earlier := len(n.Health.Faults) == 0
 	if n.Segment > 0 || earlier && v.now.Count(func(o Node) bool { return !o.Votes && o.Segment > 0 }) > 0 {
-		return v.remedy(fault.Fault{Kind: fault.UnderRepair}.Remedy(v.dir), []string{n.Address})
+		return v.remedyIn(fault.Fault{Kind: fault.UnderRepair}.Remedy, []string{n.Address})
 	}
 	command := "journalnode allow-vote --reason 'lost disks' "
 	if s.helpFor(n) != quorum.AllowVote {
@@ -178,7 +213,7 @@ func (v sight) stepsForUndo(p quorum.Undoing) (steps []Step) {
 	if !p.Back {
 		steps = []Step{{On: "each NameNode", Command: "systemctl stop " + nameNodeUnit, Note: "if that was a mistake; else start a NameNode"}}
 	}
-	undo := fault.Fault{Kind: fault.HalfUndone}.Remedy(v.dir)
+	undo := fault.Fault{Kind: fault.HalfUndone}.Remedy("") // it names no directory
 	if p.Copy != "" {
 		undo.Command += " --copy " + p.Copy
 	}

@@ -1,0 +1,49 @@
+package admin
+
+import (
+	"testing"
+
+	"gojn/internal/admin/javanode"
+	"gojn/internal/cluster/peers"
+)
+
+// TestDirInConf: a node's configuration counts only where it leaves no doubt which key the node reads.
+func TestDirInConf(t *testing.T) {
+	for _, c := range []struct{ release, nameservice, all, own, want string }{
+		{"3.4.2", "a", "/all/", "", "/all/ns1"},
+		{"3.4.2", "a", "/all", "/own", "/own/ns1"},
+		{"3.4.2", "b", "/all", "/own", "/all/ns1"},
+		{"3.4.2", "", "/all", "/own", ""},
+		{"3.4.2", "", "/all", "/all", "/all/ns1"},
+		{"2.7.7", "a", "/all", "/own", "/all/ns1"},
+		{"3.0.2", "a", "/all", "/own", "/all/ns1"},
+		{"", "a", "/all", "/own", ""},
+		{"", "a", "/all", "", "/all/ns1"},
+		{"2.7.7", "a", "", "", ""},
+		{"3.4.2", "a", "/${unknown}", "", ""},
+	} {
+		const key = "dfs.journalnode.edits.dir"
+		pages := &javanode.Pages{Release: c.release, Conf: map[string]javanode.Value{key: {Text: c.all}, key + ".perm": {Text: "700"}}}
+		if c.own != "" {
+			pages.Conf[key+".a"] = javanode.Value{Text: c.own}
+		}
+		if got := dirInConf(pages, Java, peers.Journal{ID: "ns1", Nameservice: c.nameservice}); got != c.want {
+			t.Errorf("%+v: %q", c, got)
+		}
+	}
+}
+
+// TestDirInError: an error names the directory only by a whole path of one of the journal's files.
+func TestDirInError(t *testing.T) {
+	for text, want := range map[string]string{
+		"/data/1/ns1/current/last-promised-epoch, which is empty":      "/data/1/ns1",
+		"open /data/ns1/in_use.lock: permission denied":                "/data/ns1",
+		"open /my disk/ns1/current/VERSION: permission denied":         "",
+		"open /data/ns1.bak/current/VERSION: permission denied":        "",
+		"http://jn1:8480/ns1/current answers 404, which is not a page": "",
+	} {
+		if got := dirInError(Node{Error: text}, "ns1"); got != want {
+			t.Errorf("%s: %q", text, got)
+		}
+	}
+}
