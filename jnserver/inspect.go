@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"gojn/internal/addition/inspect"
 	"gojn/internal/base/javaerr"
 	"gojn/internal/core/storage"
 	"gojn/internal/fault"
@@ -24,8 +25,6 @@ const (
 	downloadPatience = 2 * time.Minute
 	// trialPause is how often a disk that has refused a call is tried.
 	trialPause = 5 * time.Second
-	// purgePatience is how long a journal may have more edits than NameNodes keep. They make a checkpoint each hour by default.
-	purgePatience = 48 * time.Hour
 )
 
 // inspection is what is known of a journal's directory; mu of writers guards it.
@@ -90,7 +89,7 @@ func (in *inspection) addTo(h *JournalHealth, s *journal.Snapshot, op string, no
 	for _, d := range s.Disputes {
 		h.Bad = append(slices.Clip(h.Bad), journal.BadSegment{First: d.First, Name: d.Name, Reason: d.Reason, Trust: journal.Damaged})
 	}
-	h.PurgeOverdue = !in.Surplus.IsZero() && now.Sub(in.Surplus) > purgePatience && now.Sub(h.LastPurge) > purgePatience
+	h.PurgeOverdue = !in.Surplus.IsZero() && now.Sub(in.Surplus) > inspect.PurgePatience && now.Sub(h.LastPurge) > inspect.PurgePatience
 }
 
 // patience is how long the inspection may last, while the call op runs, before that is the disk's fault.

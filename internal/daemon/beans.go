@@ -10,9 +10,9 @@ import (
 	"gojn/jnserver"
 )
 
-// beans are what /jmx and /prom show, in the order of the answer. They are made from memory.
+// beans are what /jmx and /prom show, in the order of the answer. They wait for no disk that hangs.
 func (d *Daemon) beans(process *jmx.Process, conf hadoopconf.HTTPServer) []jmx.Bean {
-	beans := slices.Concat(d.node.Beans(d.info), jnserver.WriterBeans(d.watch.Health()))
+	beans := slices.Concat(d.node.Beans(d.info), d.report.ClosedBeans(), jnserver.WriterBeans(d.watch.Health()))
 	if d.syncer != nil {
 		beans = append(beans, d.syncer.Beans()...)
 	}

@@ -164,7 +164,7 @@ func (d *Daemon) makeNode(o Options, s *hadoopconf.JournalNode, fsys vfs.FS, fet
 		Now: time.Now, Tick: time.Tick, Logger: log})
 	d.report = &health.Reporter{Node: d.node, Start: d.opener, Self: d.self, Peers: d.watch, Syncer: d.syncer, Access: d.access,
 		ServerTLS: d.serverTLS, ClientTLS: d.clientTLS, RPC: func() hadooprpc.Stats { return d.rpc.Stats() }, Stopping: d.stopping.Load,
-		Info: d.info, Release: s.Release, Began: d.began, Warnings: o.configWarnings}
+		Info: d.info, Release: s.Release, Began: d.began, Warnings: o.configWarnings, NamesJournals: len(configured) > 0}
 	d.nodeMetrics = nodemetrics.New(o.Version, d.report.Metrics)
 }
 

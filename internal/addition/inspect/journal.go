@@ -84,6 +84,9 @@ func (in *Inspector) Inspect(trial Trial, answered func()) (f Findings) {
 // transactions or 10,000 segments before that (dfs.namenode.num.extra.edits.retained, max.extra.edits.segments.retained).
 const keptTxns, keptSegments = 3_000_000, 10_500
 
+// PurgePatience is how long a journal may have more edits than NameNodes keep. They make a checkpoint each hour by default.
+const PurgePatience = 48 * time.Hour
+
 // firstSurplus returns the first finalized segment that is more than NameNodes keep. Most of the oldest one may be needless.
 func firstSurplus(segs []storage.Segment) (storage.Segment, bool) {
 	if len(segs) < 2 {

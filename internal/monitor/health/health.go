@@ -5,25 +5,33 @@ import (
 	"slices"
 
 	"gojn/internal/addition/formatcopy"
+	"gojn/internal/addition/inspect"
 	"gojn/internal/core/storage"
 	"gojn/internal/fault"
 	"gojn/jnserver"
-	"gojn/jnserver/journal"
 	"gojn/servlet"
 	"gojn/syncer"
 )
 
 // Health is the answer of /health, with a fresh look at the disks that answer at once.
-func (r *Reporter) Health() servlet.Health {
+func (r *Reporter) Health() servlet.Health { return r.health(r.Self.Closed()) }
+
+func (r *Reporter) health(closed map[string]inspect.Closed) servlet.Health {
 	r.Self.Inspect()
 	h := servlet.Health{Ready: !r.Stopping(), Release: r.Release.String(), Asked: r.Node.Asked(), Downloads: r.Peers.Downloads(),
 		LoginError: errorText(r.Access.Login().Problem)}
 	for _, j := range r.Peers.Health() {
+		c, isClosed := closed[j.JournalID]
+		if isClosed {
+			addFromClosed(&j, c)
+		}
 		h.Journals = append(h.Journals, journalHealth(j))
+		addKept(&h.Journals[len(h.Journals)-1], c.Kept)
 	}
 	for _, j := range r.Node.Journals() {
 		if i := indexOf(h, j.ID()); i >= 0 {
-			r.addFromJournal(&h.Journals[i], j)
+			h.Journals[i].Locked = j.Snapshot().State != storage.NonExistent
+			addKept(&h.Journals[i], j.Kept())
 		}
 	}
 	for _, name := range r.Start.Overdue() {
@@ -39,9 +47,9 @@ func (r *Reporter) Health() servlet.Health {
 	return h
 }
 
-// addFromJournal adds what only an open journal has.
-func (r *Reporter) addFromJournal(h *servlet.JournalHealth, j *journal.Journal) {
-	h.Kept, h.Locked = j.Kept(), j.Snapshot().State != storage.NonExistent
+// addKept adds the copies that formats have kept.
+func addKept(h *servlet.JournalHealth, kept []formatcopy.Record) {
+	h.Kept = kept
 	if k, ok := formatcopy.Replaced(h.Kept); ok {
 		h.Replaced = &servlet.Format{User: k.User, Client: k.Client, At: k.At, ClusterID: k.Holds.ClusterID, LastTxID: int64(k.Holds.Last)}
 	}

@@ -12,7 +12,8 @@ import (
 
 // Metrics is what /metrics shows besides what was counted. It waits for no disk that hangs.
 func (r *Reporter) Metrics() nodemetrics.State {
-	health, inQuorum, login := r.Health(), r.InQuorum(), r.Access.Login()
+	closed := r.Self.Closed()
+	health, inQuorum, login := r.health(closed), r.InQuorum(), r.Access.Login()
 	s := nodemetrics.State{
 		Ready: health.Ready, InQuorum: inQuorum.InQuorum, Disks: r.Self.Disks(), RPC: r.RPC(),
 		ClientCertificateEnd: r.ClientTLS.NotAfter(), TicketEnd: login.TicketEnd,
@@ -33,8 +34,12 @@ func (r *Reporter) Metrics() nodemetrics.State {
 		}
 	}
 	for _, h := range health.Journals {
-		if path.IsAbs(h.JournalID) {
-			continue // an edits directory that is not listed yet: see notOpen
+		c, isClosed := closed[h.JournalID]
+		if path.IsAbs(h.JournalID) || c.Gone { // the first is an edits directory that is not listed yet: see notOpen
+			continue
+		}
+		if isClosed = isClosed && open[h.JournalID] == nil; isClosed {
+			open[h.JournalID] = &c.Snapshot
 		}
 		sync := synced[h.JournalID]
 		s.Journals = append(s.Journals, nodemetrics.Journal{
@@ -43,8 +48,14 @@ func (r *Reporter) Metrics() nodemetrics.State {
 			Nodes:    r.Peers.Nodes(h.JournalID), DiskFails: h.DiskError != "", AskedForPurged: len(h.AskedForPurged),
 			OldestTxID: h.OldestTxID, LastPurge: h.LastPurge, PurgeOverdue: h.PurgeOverdue,
 			Snapshot: open[h.JournalID], Running: r.Self.CallLasts(h.JournalID),
+			Closed: isClosed, EndUnknown: isClosed && !c.EndKnown, Absent: !h.Formatted && h.OpenError == "", Needed: r.needed(h),
 			Missing: sync.Missing, Waiting: sync.Waiting, Disputed: sync.Disputed, Fetched: sync.Synced, FetchFailed: sync.Failed,
 		})
 	}
 	return s
+}
+
+// needed reports whether something shows that a journal is a NameNode's, and no copy that an operator has set aside on a few nodes.
+func (r *Reporter) needed(h servlet.JournalHealth) bool {
+	return r.NamesJournals && !h.Unused || h.LastCall != nil || r.Peers.OnMajority(h.JournalID)
 }

@@ -29,6 +29,9 @@ type Reporter struct {
 	RPC       func() hadooprpc.Stats
 	Stopping  func() bool
 
+	// NamesJournals: the configuration names at least one journal.
+	NamesJournals bool
+
 	Info     jnserver.NodeInfo
 	Release  compat.Release
 	Began    time.Time

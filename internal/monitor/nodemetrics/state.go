@@ -33,8 +33,14 @@ type Journal struct {
 	ID string
 	// Healthy and InQuorum are as in /health and /in-quorum. Writing: the writer's segment is open here.
 	Healthy, InQuorum, Writing bool
-	Snapshot                   *journal.Snapshot // nil: it is not open
+	Snapshot                   *journal.Snapshot // nil: it is neither open nor Closed
 	Running                    time.Duration     // how long the call has lasted that changes it now
+	// Closed: Snapshot is what the directory shows without its lock. EndUnknown: that does not show where the edits end.
+	Closed, EndUnknown bool
+	// Absent: nothing of it is on the disk.
+	Absent bool
+	// Needed: the configuration names it, a NameNode has called for it, or a majority of the nodes has it.
+	Needed bool
 	// Nodes is how many JournalNodes the configuration names for it, 0 if none.
 	Nodes int
 	// OthersOut is how many of them besides this one are known to take no edits; negative if they were not asked.
@@ -126,13 +132,21 @@ func at(t time.Time) float64 {
 	return float64(t.Unix())
 }
 
-// segments are the segments of a journal by state. Only what is open here can be counted.
+// segments are the segments of a journal by state. What is not known is left out: of a closed journal only the files are counted.
 func segments(j *Journal) map[string]int {
-	n := map[string]int{"finalized": 0, "in_progress": 0, "damaged": 0, "missing": j.Missing, "waiting": j.Waiting, "disputed": j.Disputed}
+	if !j.Absent && (j.Snapshot == nil || !j.Snapshot.Formatted()) {
+		return nil
+	}
+	n := map[string]int{"finalized": 0, "in_progress": 0}
+	if !j.Closed {
+		n["damaged"], n["missing"], n["waiting"], n["disputed"] = 0, j.Missing, j.Waiting, j.Disputed
+	}
 	if j.Snapshot == nil {
 		return n
 	}
-	n["damaged"] = len(j.Snapshot.Bad)
+	if len(j.Snapshot.Bad) > 0 {
+		n["damaged"] = len(j.Snapshot.Bad)
+	}
 	for _, s := range j.Snapshot.Segments {
 		switch {
 		case slices.ContainsFunc(j.Snapshot.Bad, func(b journal.BadSegment) bool { return b.Name == s.Name }): // counted

@@ -11,6 +11,7 @@ import (
 // TestSegments: each segment counts once, a damaged one as damaged.
 func TestSegments(t *testing.T) {
 	got := segments(&Journal{Missing: 2, Snapshot: &journal.Snapshot{
+		State:    storage.Normal,
 		Segments: []storage.Segment{{Name: "a"}, {Name: "b"}, {Name: "c"}, {Name: "d", InProgress: true}},
 		Bad:      []journal.BadSegment{{Name: "b"}},
 	}})

@@ -52,13 +52,23 @@ func certificateEnd(use string, value func(*State) float64) metric[State] {
 		prometheus.Labels{"use": use}), prometheus.GaugeValue, value}
 }
 
-// ofSnapshot leaves a metric out while the journal is not open, or not formatted.
+// ofSnapshot leaves a metric out while the journal cannot be read, or is not formatted.
 func ofSnapshot(value func(*journal.Snapshot) float64) func(*Journal) float64 {
 	return func(j *Journal) float64 {
 		if j.Snapshot == nil || !j.Snapshot.Formatted() {
 			return unknown
 		}
 		return value(j.Snapshot)
+	}
+}
+
+// ofEnd leaves a metric out while it is not known where the journal's edits end.
+func ofEnd(value func(*Journal) float64) func(*Journal) float64 {
+	return func(j *Journal) float64 {
+		if j.EndUnknown {
+			return unknown
+		}
+		return value(j)
 	}
 }
 
@@ -93,6 +103,8 @@ var journalMetrics = []metric[Journal]{
 	gauge("gojn_journal_in_quorum", "1 if the journal receives the active NameNode's edits, or if no NameNode is writing.",
 		func(j *Journal) float64 { return is(j.InQuorum) }, "journal"),
 	gauge("gojn_journal_writing", "1 if the active NameNode's log segment is open here.", func(j *Journal) float64 { return is(j.Writing) }, "journal"),
+	gauge("gojn_journal_needed", "1 if the configuration names the journal, a NameNode has called for it, or a majority of the nodes is known to have it.",
+		func(j *Journal) float64 { return is(j.Needed) }, "journal"),
 	gauge("gojn_journal_configured_nodes", "How many JournalNodes dfs.namenode.shared.edits.dir names for the journal.",
 		func(j *Journal) float64 { return ifKnown(int64(j.Nodes)) }, "journal"),
 	gauge("gojn_journal_other_nodes_out", "Other JournalNodes that cannot be reached from here, or are known to take no edits.",
@@ -114,11 +126,11 @@ var journalMetrics = []metric[Journal]{
 	gauge("gojn_journal_votes", "1 if the node takes part in elections and recoveries.",
 		ofSnapshot(func(s *journal.Snapshot) float64 { return is(s.Votes()) }), "journal"),
 	gauge("gojn_journal_last_written_txid", "The last transaction that is durable here.",
-		ofSnapshot(func(s *journal.Snapshot) float64 { return float64(s.Highest) }), "journal"),
+		ofEnd(ofSnapshot(func(s *journal.Snapshot) float64 { return float64(s.Highest) })), "journal"),
 	gauge("gojn_journal_committed_txid", "The last transaction that is known to be on a majority of the nodes.",
 		committed(func(s *journal.Snapshot) float64 { return float64(s.Committed) }), "journal"),
 	gauge("gojn_journal_lag_transactions", "How many transactions are committed and not here.",
-		committed(func(s *journal.Snapshot) float64 { return float64(s.Lag()) }), "journal"),
+		ofEnd(committed(func(s *journal.Snapshot) float64 { return float64(s.Lag()) })), "journal"),
 	gauge("gojn_journal_promised_epoch", "The epoch of the NameNode that may write.",
 		epoch(func(s *journal.Snapshot) float64 { return float64(s.Promised) }), "journal"),
 	gauge("gojn_journal_writer_epoch", "The epoch of the NameNode that has written here last.",

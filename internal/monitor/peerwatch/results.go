@@ -56,6 +56,18 @@ func (w *Watch) OthersOut(jid string) int {
 	return -1
 }
 
+// OnMajority reports whether the last answers show that a majority of the nodes has a journal which this node has.
+func (w *Watch) OnMajority(jid string) bool {
+	j := w.known(jid)
+	have := 1
+	for _, n := range j.others.Answers {
+		if n.Error == "" && !n.Unformatted {
+			have++
+		}
+	}
+	return j.others.Nodes > 0 && !j.others.Elsewhere && have >= quorum.Majority(j.others.Nodes)
+}
+
 // unserved is quorum.Unserved, if the answers are recent.
 func (f *findings) unserved(l local) bool {
 	return !f.at.IsZero() && f.err == nil && quorum.Unserved(f.others.Nodes, l.with(f.others))

@@ -1,6 +1,7 @@
 // Package selfwatch has the loops in which a node looks at itself, to find what would fail the NameNode's next call before that comes.
 //
 //	inspect.go    the probe of the disks and of each journal's newest files, every second
+//	closed.go     what the directories of closed journals show
 //	disks.go      their free space; diskspace.go: when it is too little
 //	calls.go      calls that a disk holds up
 //	pauses.go     whether the process has stood still
@@ -37,6 +38,8 @@ type Watch struct {
 	cfg   Config
 	disks *diskWatch
 	calls *callWatch
+
+	closed closedWatch
 
 	inspecting singleflight.Group
 	inspected  time.Time // only the function of inspecting uses it

@@ -1,0 +1,55 @@
+package health
+
+import (
+	"cmp"
+	"errors"
+	"maps"
+	"slices"
+	"time"
+
+	"gojn/internal/addition/inspect"
+	"gojn/internal/base/javaerr"
+	"gojn/internal/base/jmx"
+	"gojn/internal/fault"
+	"gojn/jnserver"
+)
+
+// addFromClosed adds to the health of a closed journal what its directory shows.
+func addFromClosed(h *jnserver.JournalHealth, c inspect.Closed) {
+	s := &c.Snapshot
+	if h.Space, h.DiskError = s.Space, c.Disk; c.Gone {
+		h.Formatted, h.Participation.Reason = false, "it is no longer on the disk"
+	}
+	if err := cmp.Or(s.Problem, s.EpochErr, s.CommittedErr); err != nil {
+		h.Formatted, h.OpenError = s.Formatted(), fault.OfRead(err).Errorf("%s", javaerr.Plain(err.Error()))
+	} else if !s.Votes() {
+		h.VoteError = errors.New("it does not vote: its directory does not show what it has promised")
+	}
+	if len(s.Segments) > 0 {
+		h.OldestTxID = s.Segments[0].First
+	}
+	h.PurgeOverdue = !c.Surplus.IsZero() && time.Since(c.Surplus) > inspect.PurgePatience
+	h.Faults = h.Faults.With(fault.DiskFails, h.DiskError).With(fault.Unreadable, h.OpenError).With(fault.Wiped, h.VoteError)
+}
+
+// ClosedBeans returns Hadoop's bean Journal-<jid> of each closed journal, with the attributes that do not count calls. A journal of which
+// one is not known has no bean, as with Java's node before the first call: the commands then have the journal opened.
+func (r *Reporter) ClosedBeans() (beans []jmx.Bean) {
+	closed := r.Self.Closed()
+	for _, jid := range slices.Sorted(maps.Keys(closed)) {
+		s := closed[jid].Snapshot
+		if !closed[jid].EndKnown || s.EpochErr != nil {
+			continue
+		}
+		beans = append(beans, jmx.Bean{Name: "Hadoop:service=JournalNode,name=Journal-" + jid, ModelerType: "Journal-" + jid, Attrs: []jmx.Attr{
+			{Name: "tag.Context", Value: "dfs"},
+			{Name: "tag.JournalId", Value: jid},
+			{Name: "tag.Hostname", Value: r.Info.HostName},
+			{Name: "LastWrittenTxId", Value: int64(s.Highest)},
+			{Name: "LastPromisedEpoch", Value: int64(s.Promised)},
+			{Name: "LastWriterEpoch", Value: int64(s.Writer)},
+			{Name: "CurrentLagTxns", Value: jnserver.CurrentLagTxns(&s)},
+		}})
+	}
+	return beans
+}

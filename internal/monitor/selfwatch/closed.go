@@ -1,0 +1,109 @@
+package selfwatch
+
+import (
+	"maps"
+	"path"
+	"slices"
+	"sync"
+	"time"
+
+	"gojn/internal/addition/inspect"
+	"gojn/internal/core/storage"
+	"gojn/internal/fault"
+	"gojn/jnserver"
+	"gojn/storage/vfs"
+)
+
+const (
+	// closedPause is the least time between two readings of a closed journal. Each lists all of its segments.
+	closedPause = 10 * time.Second
+	// closedPatience is how long a reading may last before that is the disk's fault.
+	closedPatience = 20 * time.Second
+)
+
+// Closed returns what the directories show of the journals that stay closed because the configuration does not name them, by id. They are
+// read only when somebody asks. Behind a slow disk the answer is the reading before, or the zero value.
+func (w *Watch) Closed() map[string]inspect.Closed {
+	roots := map[string]string{}
+	for _, f := range w.cfg.Node.Found() {
+		roots[f.JournalID] = path.Join(f.Dir, f.JournalID)
+	}
+	for _, j := range w.cfg.Node.Journals() {
+		delete(roots, j.ID())
+	}
+	if len(roots) > 0 {
+		health := w.cfg.Node.Health()
+		maps.DeleteFunc(roots, func(jid, _ string) bool {
+			return !slices.ContainsFunc(health, func(h jnserver.JournalHealth) bool { return h.JournalID == jid && h.Unused && h.OpenError == nil })
+		})
+	}
+	return w.closed.read(w.cfg.FS, roots, time.Now())
+}
+
+// closedWatch keeps the readings of closed journals.
+type closedWatch struct {
+	mu   sync.Mutex // never held during I/O
+	byID map[string]*closedReading
+}
+
+type closedReading struct {
+	last  inspect.Closed
+	began time.Time     // of the one under way, or the last
+	done  chan struct{} // closed at the end of that one
+}
+
+func (r *closedReading) running() bool {
+	select {
+	case <-r.done:
+		return false
+	default:
+		return r.done != nil
+	}
+}
+
+// read begins the readings that are due, one at a time for each journal, and waits a moment for them.
+func (w *closedWatch) read(fsys vfs.FS, roots map[string]string, now time.Time) map[string]inspect.Closed {
+	ends := map[chan struct{}]time.Time{}
+	w.mu.Lock()
+	if w.byID == nil {
+		w.byID = map[string]*closedReading{}
+	}
+	for jid, root := range roots {
+		if w.byID[jid] == nil {
+			w.byID[jid] = &closedReading{}
+		}
+		r := w.byID[jid]
+		if !r.running() && now.Sub(r.began) >= closedPause {
+			before, done := r.last, make(chan struct{})
+			r.began, r.done = now, done
+			go func() { // it may hang, and the node stops without it
+				defer close(done)
+				found := inspect.ReadClosed(storage.ViewOf(fsys, root), before, now)
+				w.mu.Lock()
+				defer w.mu.Unlock()
+				r.last = found
+			}()
+		}
+		ends[r.done] = time.Now().Add(r.began.Add(inspectWait).Sub(now))
+	}
+	w.mu.Unlock()
+	for done, limit := range ends {
+		select {
+		case <-done:
+		case <-time.After(time.Until(limit)):
+		}
+	}
+
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	all := make(map[string]inspect.Closed, len(roots))
+	for jid, root := range roots {
+		r := w.byID[jid]
+		all[jid] = r.last
+		if waits := now.Sub(r.began); r.running() && waits >= closedPatience {
+			all[jid] = inspect.Closed{Disk: fault.DiskFails.Errorf("the disk of %s hangs or is frozen: it has not answered for %s", root,
+				waits.Truncate(time.Second))}
+		}
+	}
+	return all
+}
