@@ -12,14 +12,37 @@ groups:
           max by (cluster) (gojn_journal_configured_nodes)
           or (max by (cluster) (last_over_time(gojn_journal_configured_nodes[1d])) and cluster:journalnode_targets:count)
           or cluster:journalnode_targets:count
+      # A journal is stray, like a copy ns1.bak, if for a week no node has needed it and no majority has had it. It needs no quorum.
+      - record: cluster_journal:needed:bool
+        expr: |
+          max by (cluster, journal) (gojn_journal_needed) == 1
+          or count by (cluster, journal) (gojn_journal_needed) > bool on (cluster) group_left () floor(cluster:journalnodes:count / 2)
+      # While most targets are down that may only be unknown, so then all journals count if none is known to be needed.
+      - record: cluster_journal:stray:bool
+        expr: |
+          max_over_time(cluster_journal:needed:bool[7d]) == bool 0
+          unless on (cluster) (2 * sum by (cluster) (1 - up{job="journalnode"}) >= cluster:journalnodes:count
+            unless on (cluster) max_over_time(cluster_journal:needed:bool[7d]) == 1)
       # 1 if a target takes the edits of a journal: the writer has not left it out, or there is no writer, and its disk works.
+      # A node of an earlier version does not say what it needs, so none of its journals is stray.
       - record: instance_journal:receiving:bool
-        expr: gojn_journal_in_quorum * (gojn_journal_running_call_seconds < bool 20)
+        expr: |
+          gojn_journal_in_quorum * (gojn_journal_running_call_seconds < bool 20)
+          unless on (cluster, journal) (cluster_journal:stray:bool == 1
+            unless on (cluster, journal) (gojn_journal_in_quorum unless gojn_journal_needed))
       - record: cluster_journal:receiving_journalnodes:sum
         expr: sum by (cluster, journal) (instance_journal:receiving:bool)
       # How many are known to take none: by the targets' own answers, or by what one of them knows of the others if that is more.
+      # Where the nodes cannot ask each other about a journal, a target that does not have it is out too. The label "by" only keeps the
+      # two counts apart, so that max can take the greater one.
       - record: cluster_journal:out_targets:sum
-        expr: sum by (cluster, journal) (1 - instance_journal:receiving:bool) + on (cluster) group_left () sum by (cluster) (1 - up{job="journalnode"})
+        expr: |
+          max by (cluster, journal) (
+            label_replace(sum by (cluster, journal) (1 - instance_journal:receiving:bool)
+              + on (cluster) group_left () sum by (cluster) (1 - up{job="journalnode"}), "by", "answers", "", "")
+            or label_replace((cluster:journalnodes:count < cluster:journalnode_targets:count or cluster:journalnode_targets:count)
+              - on (cluster) group_right () cluster_journal:receiving_journalnodes:sum
+              unless on (cluster, journal) gojn_journal_configured_nodes, "by", "absence", "", ""))
       - record: cluster_journal:out_journalnodes:max
         expr: |
           max by (cluster, journal) (gojn_journal_other_nodes_out + 1 - instance_journal:receiving:bool) > cluster_journal:out_targets:sum

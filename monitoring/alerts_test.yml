@@ -391,3 +391,69 @@ tests:
         exp_samples:
           - labels: '{alertname="JournalNotRolled", cluster="stuck"}'
             value: 1
+
+  - name: a copy on one node raises nothing, whether or not the node can ask the others, and also while another node restarts
+    interval: 1m
+    input_series:
+      - {series: 'up{job="journalnode", cluster="asks", instance="a"}', values: '1x60'}
+      - {series: 'up{job="journalnode", cluster="asks", instance="b"}', values: '1x20 0x5 1x40'}
+      - {series: 'up{job="journalnode", cluster="asks", instance="c"}', values: '1x60'}
+      - {series: 'gojn_journal_in_quorum{job="journalnode", cluster="asks", instance="a", journal="ns1.bak"}', values: '1x60'}
+      - {series: 'gojn_journal_running_call_seconds{job="journalnode", cluster="asks", instance="a", journal="ns1.bak"}', values: '0x60'}
+      - {series: 'gojn_journal_needed{job="journalnode", cluster="asks", instance="a", journal="ns1.bak"}', values: '0x60'}
+      - {series: 'gojn_journal_configured_nodes{job="journalnode", cluster="asks", instance="a", journal="ns1.bak"}', values: '3x60'}
+      - {series: 'gojn_journal_other_nodes_out{job="journalnode", cluster="asks", instance="a", journal="ns1.bak"}', values: '2x60'}
+      - {series: 'up{job="journalnode", cluster="alone", instance="a"}', values: '1x60'}
+      - {series: 'up{job="journalnode", cluster="alone", instance="b"}', values: '1x60'}
+      - {series: 'up{job="journalnode", cluster="alone", instance="c"}', values: '1x60'}
+      - {series: 'gojn_journal_in_quorum{job="journalnode", cluster="alone", instance="a", journal="ns1.bak"}', values: '0x60'}
+      - {series: 'gojn_journal_running_call_seconds{job="journalnode", cluster="alone", instance="a", journal="ns1.bak"}', values: '0x60'}
+      - {series: 'gojn_journal_needed{job="journalnode", cluster="alone", instance="a", journal="ns1.bak"}', values: '0x60'}
+    promql_expr_test:
+      - expr: 'count_over_time(ALERTS{alertstate="firing"}[1h])'
+        eval_time: 1h
+
+  - name: a journal that the configuration does not name, after most nodes go down, lose it, or were never seen
+    interval: 1m
+    input_series:
+      - {series: 'up{job="journalnode", cluster="down", instance="a"}', values: '1x60'}
+      - {series: 'up{job="journalnode", cluster="down", instance="b"}', values: '1x10 0x50'}
+      - {series: 'up{job="journalnode", cluster="down", instance="c"}', values: '1x10 0x50'}
+      - {series: 'gojn_journal_in_quorum{job="journalnode", cluster="down", instance="a", journal="ns2"}', values: '1x60'}
+      - {series: 'gojn_journal_running_call_seconds{job="journalnode", cluster="down", instance="a", journal="ns2"}', values: '0x60'}
+      - {series: 'gojn_journal_needed{job="journalnode", cluster="down", instance="a", journal="ns2"}', values: '0x60'}
+      - {series: 'gojn_journal_in_quorum{job="journalnode", cluster="down", instance="b", journal="ns2"}', values: '1x10 stale'}
+      - {series: 'gojn_journal_running_call_seconds{job="journalnode", cluster="down", instance="b", journal="ns2"}', values: '0x10 stale'}
+      - {series: 'gojn_journal_needed{job="journalnode", cluster="down", instance="b", journal="ns2"}', values: '0x10 stale'}
+      - {series: 'gojn_journal_in_quorum{job="journalnode", cluster="down", instance="c", journal="ns2"}', values: '1x10 stale'}
+      - {series: 'gojn_journal_running_call_seconds{job="journalnode", cluster="down", instance="c", journal="ns2"}', values: '0x10 stale'}
+      - {series: 'gojn_journal_needed{job="journalnode", cluster="down", instance="c", journal="ns2"}', values: '0x10 stale'}
+      - {series: 'up{job="journalnode", cluster="lost", instance="a"}', values: '1x60'}
+      - {series: 'up{job="journalnode", cluster="lost", instance="b"}', values: '1x60'}
+      - {series: 'up{job="journalnode", cluster="lost", instance="c"}', values: '1x60'}
+      - {series: 'gojn_journal_in_quorum{job="journalnode", cluster="lost", instance="a", journal="ns2"}', values: '1x60'}
+      - {series: 'gojn_journal_running_call_seconds{job="journalnode", cluster="lost", instance="a", journal="ns2"}', values: '0x60'}
+      - {series: 'gojn_journal_needed{job="journalnode", cluster="lost", instance="a", journal="ns2"}', values: '0x60'}
+      - {series: 'gojn_journal_in_quorum{job="journalnode", cluster="lost", instance="b", journal="ns2"}', values: '1x10 stale'}
+      - {series: 'gojn_journal_running_call_seconds{job="journalnode", cluster="lost", instance="b", journal="ns2"}', values: '0x10 stale'}
+      - {series: 'gojn_journal_needed{job="journalnode", cluster="lost", instance="b", journal="ns2"}', values: '0x10 stale'}
+      - {series: 'up{job="journalnode", cluster="java", instance="a"}', values: '1x60'}
+      - {series: 'gojn_journal_in_quorum{job="journalnode", cluster="java", instance="a", journal="ns2"}', values: '1x60'}
+      - {series: 'gojn_journal_running_call_seconds{job="journalnode", cluster="java", instance="a", journal="ns2"}', values: '0x60'}
+      - {series: 'gojn_journal_needed{job="journalnode", cluster="java", instance="a", journal="ns2"}', values: '1x10 0x50'}
+      - {series: 'gojn_journal_configured_nodes{job="journalnode", cluster="java", instance="a", journal="ns2"}', values: '3x60'}
+      - {series: 'gojn_journal_other_nodes_out{job="journalnode", cluster="java", instance="a", journal="ns2"}', values: '0x10 2x50'}
+      - {series: 'up{job="journalnode", cluster="unseen", instance="a"}', values: '1x60'}
+      - {series: 'up{job="journalnode", cluster="unseen", instance="b"}', values: '0x60'}
+      - {series: 'up{job="journalnode", cluster="unseen", instance="c"}', values: '0x60'}
+      - {series: 'gojn_journal_in_quorum{job="journalnode", cluster="unseen", instance="a", journal="ns2"}', values: '1x60'}
+      - {series: 'gojn_journal_running_call_seconds{job="journalnode", cluster="unseen", instance="a", journal="ns2"}', values: '0x60'}
+      - {series: 'gojn_journal_needed{job="journalnode", cluster="unseen", instance="a", journal="ns2"}', values: '0x60'}
+    promql_expr_test:
+      - expr: 'count by (alertname, cluster, journal) (ALERTS{alertstate="firing", severity="critical"})'
+        eval_time: 50m
+        exp_samples:
+          - {labels: '{alertname="JournalQuorumLost", cluster="down", journal="ns2"}', value: 1}
+          - {labels: '{alertname="JournalQuorumLost", cluster="lost", journal="ns2"}', value: 1}
+          - {labels: '{alertname="JournalQuorumLost", cluster="java", journal="ns2"}', value: 1}
+          - {labels: '{alertname="JournalQuorumLost", cluster="unseen", journal="ns2"}', value: 1}
