@@ -14,6 +14,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dustin/go-humanize/english"
+
 	"gojn/compat-tests/hadoop"
 	"gojn/compat-tests/wire"
 )
@@ -112,7 +114,11 @@ func (o *operator) requireAllEdits() {
 // status is typed on the first JournalNode's machine.
 func (o *operator) status() (text string, ok bool) {
 	o.t.Helper()
-	output, err := exec.CommandContext(o.ctx, journalnode(o.t), "status", "--timeout=5s", "--config", o.Journals[0].ConfDir()).CombinedOutput()
+	args := []string{"status", "--timeout=5s", "--config", o.Journals[0].ConfDir()}
+	for _, j := range o.Journals { // in a real cluster all serve HTTP on the configured port
+		args = append(args, "--url", "http://"+j.HTTP)
+	}
+	output, err := exec.CommandContext(o.ctx, journalnode(o.t), args...).CombinedOutput()
 	if exit, failed := errors.AsType[*exec.ExitError](err); err != nil && (!failed || exit.ExitCode() != 1) {
 		o.t.Fatalf("status: %v\n%s", err, output)
 	}
@@ -129,7 +135,25 @@ func (o *operator) asInManual(status string) string {
 	for _, n := range o.NameNodes {
 		status = strings.ReplaceAll(status, n.RPC, n.ID)
 	}
-	return status
+	return joinSteps(status + "\n")
+}
+
+// joinSteps joins the steps that are the same on several nodes, as status does where the nodes have their edits at the same path.
+func joinSteps(status string) string {
+	for blocks := nextSteps.FindAllStringSubmatch(status, -1); len(blocks) > 0; {
+		steps, old, on := blocks[0][2], "", []string{}
+		for ; len(blocks) > 0 && blocks[0][2] == steps; blocks = blocks[1:] {
+			old, on = old+blocks[0][0], append(on, blocks[0][1])
+		}
+		machines := english.WordSeries(on, "and")
+		if strings.Contains(steps, "systemctl stop") {
+			machines += ", in turn"
+		}
+		if len(on) > 1 {
+			status = strings.Replace(status, old, "  next, on "+machines+":\n"+steps, 1)
+		}
+	}
+	return strings.TrimSuffix(status, "\n")
 }
 
 var nextSteps = regexp.MustCompile(`(?m)^  next(?:, on (.*))?:\n((?:      .*\n)+)`)
@@ -178,7 +202,7 @@ func (o *operator) machines(on string) (all []string) {
 	return all
 }
 
-// enter types a command on a machine. In a real cluster all nodes have their edits at the same path.
+// enter types a command on a machine.
 func (o *operator) enter(machine, command string) {
 	o.t.Helper()
 	var node *hadoop.JournalNode
@@ -186,7 +210,6 @@ func (o *operator) enter(machine, command string) {
 	var conf string
 	if i := slices.IndexFunc(o.Journals, func(j *hadoop.JournalNode) bool { return j.RPC == machine }); i >= 0 {
 		node, conf = o.Journals[i], o.Journals[i].ConfDir()
-		command = strings.ReplaceAll(command, o.Journals[0].Edits, node.Edits)
 	} else {
 		name = o.NameNodes[slices.IndexFunc(o.NameNodes[:], func(n *hadoop.NameNode) bool { return n.RPC == machine })]
 		conf = filepath.Join(o.Dir, name.ID, "conf")

@@ -38,6 +38,7 @@ func Nodes(ctx context.Context, c *admin.Cluster, j peers.Journal, wait time.Dur
 		// A roll or a purge may have come between the nodes' answers, so nothing is reported before a second look.
 		if r.OK() || !first && (time.Now().After(deadline) || !check.repairsItself(q, r)) {
 			check.advise(q, r, wait > 0)
+			check.nameDirs(ctx, q, r)
 			return r, context.Cause(ctx)
 		}
 		pause := 200 * time.Millisecond
