@@ -3,9 +3,12 @@ package backup
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"slices"
+	"syscall"
 	"time"
 
 	"gojn/internal/core/storage"
@@ -18,32 +21,57 @@ type catalog struct {
 	runs     [][]*entry
 	good     map[*entry]bool // for those whose content has been checked
 	problems []string
-	// unread are the numbers of the entries whose entry.json is damaged, ascending.
+	// unread are the numbers of the entries whose entry.json is damaged or skipped, ascending.
 	unread []int
 	// tailErr is why a tail that reaches beyond the runs is not among them.
 	tailErr error
+	// skips is set for a restore, which may not need the files that cannot be read. skipped has their errors.
+	skips     bool
+	skipped   []error
+	unreached int // see maxUnreached
 }
 
 func (t *Target) catalog(ctx context.Context, journal string) (*catalog, error) {
-	return t.catalogUntil(ctx, journal, func(*entry) bool { return false })
+	return t.catalogUntil(ctx, journal, false, nil)
 }
 
-// catalogUntil ends with the first entry for which last is true.
-func (t *Target) catalogUntil(ctx context.Context, journal string, last func(*entry) bool) (*catalog, error) {
+// catalogUntil ends with the first entry for which last is true, unless last is nil.
+func (t *Target) catalogUntil(ctx context.Context, journal string, skips bool, last func(*entry) bool) (*catalog, error) {
 	return despitePruning(func() (*catalog, error) {
 		chain, err := t.chain(journal)
 		if err != nil {
 			return nil, err
 		}
-		c := &catalog{chain: chain, good: make(map[*entry]bool)}
+		c := &catalog{chain: chain, good: make(map[*entry]bool), skips: skips}
 		return c, c.load(ctx, last)
 	})
 }
 
-func (c *catalog) load(ctx context.Context, last func(*entry) bool) error {
-	if err := c.checkStart(); isDamage(err) {
+// maxUnreached is how many files a restore skips for errors that may be those of the whole target. Each can cost a timeout.
+const maxUnreached = 20
+
+// goesOnAfter records the failure to read a file, and reports whether the command can go on without that file.
+func (c *catalog) goesOnAfter(err error) bool {
+	if isDamage(err) {
 		c.problems = append(c.problems, err.Error())
-	} else if err != nil {
+		return true
+	}
+	if !c.skips || errors.Is(err, errPruned) {
+		return false
+	}
+	if !errors.Is(err, fs.ErrPermission) && !errors.Is(err, syscall.EIO) {
+		if c.unreached++; c.unreached > maxUnreached {
+			return false
+		}
+	}
+	if len(c.skipped) == 0 || c.skipped[0].Error() != err.Error() { // checkStart reads the first entry too
+		c.skipped = append(c.skipped, err)
+	}
+	return true
+}
+
+func (c *catalog) load(ctx context.Context, last func(*entry) bool) error {
+	if err := c.checkStart(); err != nil && !c.goesOnAfter(err) {
 		return err
 	}
 	before, next := new(entry), c.start.number
@@ -56,11 +84,12 @@ func (c *catalog) load(ctx context.Context, last func(*entry) bool) error {
 		}
 		next = number + 1
 		e, err := c.entry(number)
-		if isDamage(err) {
-			c.problems, c.unread = append(c.problems, err.Error()), append(c.unread, number)
+		if err != nil {
+			if !c.goesOnAfter(err) {
+				return err
+			}
+			c.unread = append(c.unread, number)
 			continue
-		} else if err != nil {
-			return err
 		}
 		if e.Previous != before.hash && before.Number == number-1 {
 			c.problems = append(c.problems, brokenLink(e).Error())
@@ -69,7 +98,7 @@ func (c *catalog) load(ctx context.Context, last func(*entry) bool) error {
 			c.runs = append(c.runs, nil)
 		}
 		c.runs[len(c.runs)-1], before = append(c.runs[len(c.runs)-1], e), e
-		if last(e) {
+		if last != nil && last(e) {
 			return nil
 		}
 	}
@@ -83,11 +112,12 @@ func (c *catalog) addTail() error {
 			continue
 		}
 		tail, err := c.tailAfter(e)
-		if isDamage(err) {
-			c.problems, c.tailErr = append(c.problems, err.Error()), err
-			return nil
-		} else if tail != nil {
+		switch {
+		case tail != nil:
 			c.runs[len(c.runs)-1] = append(c.runs[len(c.runs)-1], tail)
+		case err == nil:
+		case errors.Is(err, errTailAlone) && len(c.skipped) > 0, c.goesOnAfter(err): // it may follow an entry that was skipped
+			c.tailErr, err = err, nil
 		}
 		return err
 	}
@@ -104,12 +134,10 @@ func (c *catalog) check(ctx context.Context, entries []*entry, progress func(don
 			err := c.unpack(ctx, e, io.Discard)
 			if ctx.Err() != nil {
 				return false, context.Cause(ctx)
-			} else if err != nil && !isDamage(err) {
+			} else if err != nil && !c.goesOnAfter(err) {
 				return false, err
 			}
-			if c.good[e] = err == nil; err != nil {
-				c.problems = append(c.problems, err.Error())
-			}
+			c.good[e] = err == nil
 		}
 		all = all && c.good[e]
 	}
@@ -126,7 +154,7 @@ type Span struct {
 	images, segments []*entry
 }
 
-// spans leaves out the entries that are known to be damaged, and images whose next segments were pruned.
+// spans leaves out the entries that are damaged or skipped, and images whose next segments were pruned.
 func (c *catalog) spans() []Span {
 	spans := []Span{}
 	for _, run := range c.runs {

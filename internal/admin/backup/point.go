@@ -107,6 +107,8 @@ func (c *catalog) txidAt(ctx context.Context, at time.Time) (storage.TxID, []str
 			}
 			return 0, nil, refusef("these operations have no time, and may be before or after %s: %s; name the last txid to keep: %s; %s",
 				text, b.list(), b.choices(), offer)
+		case !slices.ContainsFunc(run, func(e *entry) bool { return !e.isImage() && e.First <= b.known+1 }): // only an image is known
+			return 0, nil, refusef("the operations after txid %d are missing, and may be before %s; %s", b.known, text, c.offer())
 		case len(b.between) > 0:
 			return b.known, []string{fmt.Sprintf("These operations have no time, and are left out: %s. To keep some, name a txid up to %d.",
 				b.list(), b.later-1)}, nil

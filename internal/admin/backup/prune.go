@@ -107,7 +107,7 @@ func (t *Target) prune(ctx context.Context, journal string, keep time.Duration, 
 	limit := present.Add(-keep)
 	young := func(at time.Time) bool { return at.After(limit) && !at.After(now.Add(clockSlack)) }
 	recent := func(e *entry) bool { return young(e.Saved) || young(e.Latest) }
-	c, err := t.catalogUntil(ctx, journal, recent)
+	c, err := t.catalogUntil(ctx, journal, false, recent)
 	if err != nil {
 		return result, err
 	}

@@ -45,17 +45,17 @@ func (t *Target) Plan(ctx context.Context, journal string, to Point, dir string,
 	if _, err := os.Lstat(dir); !missing(err) {
 		return nil, cmp.Or(err, refusef("%s exists: name a new directory", dir))
 	}
-	c, err := t.catalog(ctx, journal)
+	c, err := t.catalogUntil(ctx, journal, true, nil)
 	if err != nil {
 		return nil, err
 	}
 	p := &Plan{Journal: journal, Dir: dir, Use: JournalReplaced, chain: c.chain}
 	if p.TxID, p.Warnings, err = c.resolve(ctx, to); err != nil {
-		return nil, err
+		return nil, c.unlessSkipped(err)
 	}
-	for good := false; !good; { // an earlier image may replace a damaged one
+	for good := false; !good; { // an earlier image may replace one that is damaged or cannot be read
 		if p.entries = c.needed(p.TxID); p.entries == nil {
-			return nil, c.lacks(p.TxID, to)
+			return nil, c.unlessSkipped(c.lacks(p.TxID, to))
 		}
 		if good, err = c.check(ctx, p.entries, progress); err != nil {
 			return nil, err
@@ -85,7 +85,7 @@ func (t *Target) Plan(ctx context.Context, journal string, to Point, dir string,
 		p.entries, p.Segments = p.entries[:last], p.Segments-1
 	}
 	s.use = p.Use
-	p.Warnings, p.Steps = append(p.warnings(c.problems), p.Warnings...), s.steps()
+	p.Warnings, p.Steps = append(p.warnings(c), p.Warnings...), s.steps()
 	return p, context.Cause(ctx)
 }
 
@@ -113,6 +113,22 @@ func (c *catalog) lacks(txid storage.TxID, to Point) error {
 	return refusef("the backup has no image at or below txid %d with all transactions up to it; %s", txid, c.offer())
 }
 
+// unlessSkipped returns a refusal only if all files could be read. Otherwise the backup may well have the point, and the restore has
+// failed: another user or a later try may succeed.
+func (c *catalog) unlessSkipped(err error) error {
+	if !Refused(err) || len(c.skipped) == 0 {
+		return err
+	}
+	err = c.skipped[len(c.skipped)-1] // the later a file is met, the likelier it is the one that was needed
+	if more := len(c.skipped) - 1; more > 0 {
+		err = fmt.Errorf("%w (and %d more that cannot be read)", err, more)
+	}
+	if len(c.spans()) == 0 {
+		return err
+	}
+	return fmt.Errorf("%w; the rest of the backup is not known to reach that point: with --to TXID %s", err, c.offer())
+}
+
 // needed returns the newest image that leads to txid and the segments after it, nil if there is none.
 func (c *catalog) needed(txid storage.TxID) []*entry {
 	for _, s := range c.spans() {
@@ -136,7 +152,7 @@ func (c *catalog) offer() string {
 	return strings.Join(append([]string{offer}, c.problems[:min(len(c.problems), 5)]...), "; ")
 }
 
-func (p *Plan) warnings(damage []string) []string {
+func (p *Plan) warnings(c *catalog) []string {
 	list := []string{}
 	if p.Use != JournalKept {
 		list = append(list, "Blocks that were already deleted do not come back: their files will have missing blocks.",
@@ -145,8 +161,11 @@ func (p *Plan) warnings(damage []string) []string {
 	if slices.ContainsFunc(p.entries, func(e *entry) bool { return e.Layout != p.entries[0].Layout }) {
 		list = append(list, "Image and edits have different layout versions, as during a rolling upgrade: the NameNode may refuse them.")
 	}
-	for _, problem := range damage {
+	for _, problem := range c.problems {
 		list = append(list, "The backup is damaged elsewhere: "+problem)
+	}
+	for _, err := range c.skipped {
+		list = append(list, fmt.Sprintf("A file that this restore does not need cannot be read: %v", err))
 	}
 	return list
 }

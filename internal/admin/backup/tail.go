@@ -73,8 +73,10 @@ func (c *chain) tailAfter(segment *entry) (*entry, error) {
 	if grown, err := c.since(); err != nil || len(grown) > 0 {
 		return nil, err
 	}
-	return nil, fmt.Errorf("the tail with txids %v does not follow entry %d: entries are missing", e.Range, segment.Number)
+	return nil, fmt.Errorf("the tail with txids %v does not follow entry %d: %w", e.Range, segment.Number, errTailAlone)
 }
+
+var errTailAlone = errors.New("entries are missing")
 
 // since returns the entries that another process has appended since the chain was listed.
 func (c *chain) since() (entries []*entry, err error) {

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"io/fs"
 	"os"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -63,7 +64,7 @@ func TestAFailureToReadIsNoDamage(t *testing.T) {
 			if err != nil {
 				return nil, err
 			}
-			return p.Warnings, nil
+			return slices.DeleteFunc(p.Warnings, func(text string) bool { return strings.Contains(text, "does not need") }), nil
 		},
 		"backup": func() ([]string, error) {
 			if got := w.save(); strings.Contains(got, "damage") {

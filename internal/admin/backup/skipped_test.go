@@ -1,0 +1,101 @@
+package backup
+
+import (
+	"fmt"
+	"io/fs"
+	"regexp"
+	"strings"
+	"syscall"
+	"testing"
+
+	"gojn/internal/testing/nodetest"
+	"gojn/storage/vfs"
+)
+
+// deniedFS fails to open the files whose names match.
+type deniedFS struct {
+	vfs.FS
+	names *regexp.Regexp
+	err   error
+	tries *int
+}
+
+func (f deniedFS) OpenFile(name string, flag int, perm fs.FileMode) (vfs.File, error) {
+	if f.names.MatchString(name) {
+		*f.tries++
+		return nil, f.err
+	}
+	return f.FS.OpenFile(name, flag, perm)
+}
+
+// A restore does without a file that cannot be read if the rest is known to reach the point. Otherwise it fails: it neither restores
+// less nor calls the backup damaged.
+func TestRestoreSkipsWhatCannotBeRead(t *testing.T) {
+	w := twoImages(t)
+	w.set(7, ".1. .2. .3. .4. .5+").wantSave("ok") // entry 6 is 10-12, and the tail 13-14
+	for _, c := range []struct{ names, to, want string }{
+		{"01/entry.json", "latest", "14 from 7"},
+		{"fsimage_0*7", "latest", "14 from 0"},
+		{"fsimage_0*0.zst", "latest", "14 from 7"},
+		{"fsimage_0*7", "8", "8 from 0"},
+		{"fsimage_0*7", "1970-01-01T00:00:04Z", "11 from 0"},
+		{"06/entry.json", "9", "9 from 7"},
+		{"tail/.*json", "12", "12 from 7"},
+		{"tail/.*zst", "12", "12 from 7"},
+		{"fsimage", "latest", "fails"},
+		{"06/entry.json", "latest", "fails: with --to TXID it can restore txids 0-9"},
+		{"06/edits", "latest", "fails: with --to TXID it can restore txids 0-9"},
+		{"06/entry.json", "1970-01-01T00:00:04Z", "fails"},
+		{"tail/.*json", "latest", "fails: with --to TXID it can restore txids 0-12"},
+		{"tail/.*zst", "latest", "fails: with --to TXID it can restore txids 0-12"},
+		{"entry.json", "5", "fails"},
+	} {
+		for _, errno := range []error{syscall.EACCES, syscall.EIO} {
+			tries := 0
+			w.Target = inMemory(deniedFS{w.mem, regexp.MustCompile(c.names), errno, &tries})
+			p, err := w.plan(c.to)
+			if hint, fails := strings.CutPrefix(c.want, "fails"); fails {
+				if err == nil || Refused(err) || isDamage(err) || !strings.HasSuffix(err.Error(), hint) {
+					t.Errorf("%v: %v", c, err)
+				}
+				continue
+			}
+			if err != nil {
+				t.Errorf("%v: %v", c, err)
+				continue
+			}
+			warnings := strings.Join(p.Warnings, "\n")
+			if got := fmt.Sprint(p.TxID, " from ", p.Image); got != c.want || strings.Contains(warnings, "damaged") ||
+				strings.Contains(warnings, errno.Error()) != (tries > 0) {
+				t.Errorf("%v: %s; %s", c, got, warnings)
+			}
+			nodetest.Must(t, p.Write(t.Context(), noProgress))
+		}
+	}
+}
+
+// An image that was saved before a time does not stand for the segment before it that cannot be read.
+func TestTimeAfterASkippedSegment(t *testing.T) {
+	w := newWorld(t)
+	w.set(0, ".1.").wantSave("ok")
+	w.set(3, ".1. .2.").wantSave("ok")
+	w.set(3, ".1. .2. .9.").wantSave("ok")
+	w.Target = inMemory(deniedFS{w.mem, regexp.MustCompile("03/entry.json"), syscall.EIO, new(int)})
+	c, err := w.catalogUntil(t.Context(), "ns1", true, nil)
+	nodetest.Must(t, err)
+	at, _ := ParseTime("1970-01-01T00:00:05Z")
+	c.runs[1][0].Saved = at
+	if txid, _, err := c.txidAt(t.Context(), at); err == nil {
+		t.Errorf("txid %d", txid)
+	}
+}
+
+func TestRestoreGivesUpATargetThatIsGone(t *testing.T) {
+	w := newWorld(t)
+	w.set(0, strings.Repeat(".1. ", 2*maxUnreached)).wantSave("ok")
+	tries := 0
+	w.Target = inMemory(deniedFS{w.mem, regexp.MustCompile(""), syscall.ETIMEDOUT, &tries})
+	if _, err := w.plan("latest"); err == nil || isDamage(err) || tries != maxUnreached+1 {
+		t.Errorf("%v after %d tries", err, tries)
+	}
+}
