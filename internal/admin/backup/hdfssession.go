@@ -18,7 +18,6 @@ import (
 	"github.com/colinmarc/hdfs/v2"
 	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/proto"
-	"google.golang.org/protobuf/types/known/emptypb"
 
 	"gojn/hadooprpc"
 	"gojn/hadooprpc/rpcpb"
@@ -26,8 +25,8 @@ import (
 )
 
 const (
-	nameNodeTimeout = time.Minute // of each call
-	// connectTimeout limits the search for the active NameNode, of which each has headStart before the next is asked too.
+	nameNodeTimeout = time.Minute // of each try of a call
+	// connectTimeout limits each call in the search for the active NameNode, of which each has headStart before the next is asked too.
 	connectTimeout = 20 * time.Second
 	headStart      = 300 * time.Millisecond
 )
@@ -36,10 +35,9 @@ const (
 type session struct {
 	*hdfs.Client
 	hdfsPlace
-	life  context.Context
-	end   context.CancelFunc // closes all connections, which the library does not
-	rpc   *hadooprpc.Client
-	owner *hdfs.FileStatus // of the target, or of the directory in which it will be
+	*line
+	end   context.CancelFunc // ends the line's life, and so closes all connections, which the library does not
+	owner *hdfs.FileStatus   // of the target, or of the directory in which it will be
 
 	pipelines sync.Map    // by a file's name, the []dataNode of the block that is being written
 	cutOff    atomic.Bool // a connection to a DataNode has failed
@@ -56,25 +54,25 @@ func catch(err *error) {
 var errDenied = errors.New("access is denied")
 
 // connect returns a session with the first NameNode that answers as the active one.
-func (p *hdfsPlace) connect(ctx context.Context) (*session, error) {
+func (p *hdfsStore) connect(ctx context.Context) (*session, error) {
 	type result struct {
 		*session
 		err error
 	}
-	search, stop := context.WithTimeout(ctx, connectTimeout)
+	search, stop := context.WithCancel(ctx)
 	defer stop()
 	results, taken := make(chan result), make(chan struct{})
 	defer close(taken)
 	for i, n := range p.nameNodes {
 		go func() {
-			s := &session{hdfsPlace: *p}
+			s := &session{hdfsPlace: p.hdfsPlace, line: &line{user: p.caller, nameNode: n, pause: p.pause, putOffs: &p.putOffs[i], timeout: connectTimeout}}
 			s.life, s.end = context.WithCancel(ctx)
 			keep := context.AfterFunc(search, s.end)
 			err := admin.Sleep(search, time.Duration(i)*headStart)
 			if err == nil {
-				err = s.open(n)
+				err = s.open()
 			}
-			if remote, ok := errors.AsType[*hadooprpc.RemoteError](err); ok && remote.Fatal && !notActive(remote) {
+			if remote, ok := errors.AsType[*hadooprpc.RemoteError](err); ok && remote.Fatal && !notActive(remote) && !putOff("", err) {
 				err = fmt.Errorf("%w: %s", errDenied, firstLine(remote.Message))
 			} else if ok {
 				err = errors.New(firstLine(remote.Message))
@@ -113,20 +111,11 @@ func notActive(e *hadooprpc.RemoteError) bool {
 	return strings.HasSuffix(e.Class, ".StandbyException") || strings.HasSuffix(e.Class, ".ObserverRetryOnActiveException")
 }
 
-func (s *session) open(n admin.NameNode) (err error) {
+func (s *session) open() (err error) {
 	defer catch(&err)
-	conn := &relay{session: s}
-	rpc, secure, err := s.caller.Connect(s.life, n, func(ctx context.Context, address string) (_ net.Conn, err error) {
-		conn.Conn, err = dialer.DialContext(ctx, "tcp", address)
-		return conn.Conn, err
-	})
-	if err != nil {
-		return err
-	}
-	s.rpc = rpc
 	// An observer may answer reads from an old namespace, but not this. Other answers, as in safe mode, are those of an active one.
 	_, err = s.ask("renewLease", appendField(nil, 1, "journalnode"))
-	if remote, ok := errors.AsType[*hadooprpc.RemoteError](err); err != nil && (!ok || remote.Fatal || notActive(remote)) {
+	if remote, ok := errors.AsType[*hadooprpc.RemoteError](err); err != nil && (!ok || remote.Fatal || notActive(remote) || putOff("renewLease", err)) {
 		return err
 	}
 	defaults, err := s.ask("getServerDefaults", nil)
@@ -134,14 +123,14 @@ func (s *session) open(n admin.NameNode) (err error) {
 		return err
 	}
 	s.keyProvider = cmp.Or(string(field(field(defaults, 1), 9)), s.keyProvider) // the NameNode's word comes first
-	o := hdfs.ClientOptions{Addresses: []string{n.Address}, User: s.caller.User, UseDatanodeHostname: s.byHostname,
-		NamenodeReadTimeout: nameNodeTimeout, NamenodeWriteTimeout: nameNodeTimeout,
-		NamenodeDialFunc: func(context.Context, string, string) (net.Conn, error) { return conn, rpc.Err() },
+	conn := &relay{Conn: s.socket, session: s}
+	o := hdfs.ClientOptions{Addresses: []string{s.nameNode.Address}, User: s.caller.User, UseDatanodeHostname: s.byHostname,
+		NamenodeDialFunc: func(context.Context, string, string) (net.Conn, error) { return conn, conn.err },
 		DatanodeDialFunc: func(_ context.Context, _, address string) (net.Conn, error) { return s.dialDataNode(address) }}
 	// As in SaslDataTransferClient.send. The library takes the least that it may accept, and those names ascend.
 	if number(field(defaults, 1), 6) != 0 { // serverDefaults.encryptDataTransfer
 		o.DataTransferProtection = "privacy"
-	} else if secure && len(s.protection) > 0 {
+	} else if s.secure && len(s.protection) > 0 {
 		o.DataTransferProtection, o.SkipSaslForPrivilegedDatanodePorts = slices.Min(s.protection), true
 	}
 	if s.Client, err = hdfs.NewClient(o); err != nil {
@@ -151,6 +140,9 @@ func (s *session) open(n admin.NameNode) (err error) {
 		return err
 	}
 	_, err = s.ServerDefaults() // the library keeps them, without a lock
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.timeout = nameNodeTimeout
 	return err
 }
 
@@ -178,18 +170,6 @@ func (s *session) close() {
 	}
 }
 
-// ask makes a call of ClientNamenodeProtocol.proto.
-func (s *session) ask(method string, request []byte) ([]byte, error) {
-	var in, out emptypb.Empty // it keeps the fields that it does not know
-	if err := proto.Unmarshal(request, &in); err != nil {
-		return nil, err
-	}
-	if err := s.rpc.Call(s.life, method, &in, &out); err != nil {
-		return nil, err
-	}
-	return proto.Marshal(&out)
-}
-
 // forward is ask with what the library's calls lack, and without what it must not see.
 func (s *session) forward(method string, request []byte) ([]byte, error) {
 	switch method {
@@ -212,7 +192,7 @@ func (s *session) forward(method string, request []byte) ([]byte, error) {
 }
 
 // relay is the library's connection to a NameNode, and hands its calls to our own client. The library's would guess the NameNode's
-// principal from its address, and neither sign nor encrypt requests. Deadlines and Close reach the socket.
+// principal from its address, and neither sign nor encrypt requests. The library sets no deadlines: the line has its own.
 type relay struct {
 	net.Conn
 	session *session

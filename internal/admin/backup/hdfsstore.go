@@ -10,6 +10,7 @@ import (
 	"io/fs"
 	"math"
 	"path"
+	"regexp"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -18,6 +19,7 @@ import (
 
 	"github.com/colinmarc/hdfs/v2"
 
+	"gojn/hadooprpc"
 	"gojn/internal/admin"
 	"gojn/internal/base/shell"
 )
@@ -26,8 +28,9 @@ import (
 type hdfsStore struct {
 	ctx context.Context
 	hdfsPlace
-	pause   time.Duration // before the second try; it doubles
-	hurried atomic.Bool   // a call has failed for good: the next, perhaps of thousands, do not wait as long
+	pause   time.Duration  // before the second try; it doubles
+	hurried atomic.Bool    // a call has failed for good: the next, perhaps of thousands, do not wait as long
+	putOffs []atomic.Int32 // see line; one for each of nameNodes
 
 	life    context.Context // of the connections
 	end     func()
@@ -42,7 +45,8 @@ var errChecksums = errors.New("each replica has an invalid checksum")
 func newHDFSStore(ctx context.Context, p hdfsPlace) *hdfsStore {
 	life, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	release := context.AfterFunc(ctx, func() { time.AfterFunc(500*time.Millisecond, cancel) }) // time to remove what is half written
-	return &hdfsStore{ctx: ctx, hdfsPlace: p, pause: 100 * time.Millisecond, life: life, end: func() { release(); cancel() }}
+	return &hdfsStore{ctx: ctx, hdfsPlace: p, pause: 100 * time.Millisecond, putOffs: make([]atomic.Int32, len(p.nameNodes)),
+		life: life, end: func() { release(); cancel() }}
 }
 
 // transient reports whether err is not the answer of a working NameNode.
@@ -81,10 +85,16 @@ func (s *hdfsStore) do(op func(*session) error) error {
 			err = fmt.Errorf("%w: if another user has written there, run as the superuser: hdfs dfs -chown -R USER %s", err, shell.Quote(s.root))
 		case c != nil && err.Error() == "invalid checksum" && !c.cutOff.Load():
 			err = errChecksums
+		case lessProtected.MatchString(err.Error()):
+			err = fmt.Errorf("%w; the target offers less protection than the site files ask for: "+
+				"if its cluster has other site files, name their directory with --target-config", err)
 		}
 		return unread(err)
 	}
 }
+
+// lessProtected matches the errors of a target that offers too little for calls, too little for data, or no Kerberos.
+var lessProtected = regexp.MustCompile("No common protection layer|negotiating data protection: invalid qop|" + hadooprpc.ErrNotSecure.Error())
 
 func firstLine(message string) string {
 	line, _, _ := strings.Cut(message, "\n") // Java's stack follows
@@ -306,8 +316,29 @@ func (s *hdfsStore) upload(c *session, name string, content io.Reader) (err erro
 	return err
 }
 
+// renameDir may lose the answer to a rename that was carried out. Hadoop's client then gets it from the NameNode's retry cache; here the
+// directory's id shows it.
 func (s *hdfsStore) renameDir(from, to string) error {
-	return s.do(func(c *session) error { return c.Rename(from, to) })
+	var id uint64
+	return s.do(func(c *session) (err error) {
+		if id == 0 {
+			if id, err = c.idOf(from); err != nil {
+				return err
+			}
+		} else if there, err := c.idOf(to); there == id || err != nil && !missing(err) {
+			return err
+		}
+		return c.Rename(from, to)
+	})
+}
+
+func (s *session) idOf(name string) (uint64, error) {
+	info, err := s.Stat(name)
+	if err != nil {
+		return 0, err
+	}
+	status, _ := info.Sys().(*hdfs.FileStatus)
+	return status.GetFileId(), nil
 }
 
 func (s *hdfsStore) removeAll(dir string) error {

@@ -64,13 +64,24 @@ var blockContent = bytes.Repeat([]byte("0123456789"), 400)
 
 // fakeHDFS is a NameNode whose files all have one block on these DataNodes. addBlock sees each such request.
 func fakeHDFS(t *testing.T, addBlock func(request []byte), dataNodes ...string) string {
+	return scriptedHDFS(t, func(method string, request []byte) string {
+		if method == "addBlock" {
+			addBlock(request)
+		}
+		return ""
+	}, dataNodes...)
+}
+
+// scriptedHDFS is fakeHDFS with a function that sees each call. It returns the fields of an error's header, "" for the usual answer, or
+// "lost" for none.
+func scriptedHDFS(t *testing.T, see func(method string, request []byte) string, dataNodes ...string) string {
 	block := fmt.Sprintf(`b{poolId:"p" blockId:1 generationStamp:1 numBytes:%d} offset:0 corrupt:false
 		blockToken{identifier:"" password:"" kind:"" service:""}`, len(blockContent))
 	for _, address := range dataNodes {
 		_, port, _ := net.SplitHostPort(address)
 		block += fmt.Sprintf(` locs{id{ipAddr:"127.0.0.1" hostName:"h" datanodeUuid:%q xferPort:%s infoPort:0 ipcPort:0}}`, address, port)
 	}
-	file := fmt.Sprintf(`fs{fileType:IS_FILE path:"" length:%d permission{perm:0} owner:"u" group:"g" modification_time:0 access_time:0}`,
+	file := fmt.Sprintf(`fs{fileType:IS_FILE path:"" length:%d permission{perm:0} owner:"u" group:"g" modification_time:0 access_time:0 fileId:7}`,
 		len(blockContent))
 	answers := map[string][]byte{
 		"getFileInfo": encoded("hdfs.GetFileInfoResponseProto", file), "create": encoded("hdfs.CreateResponseProto", file),
@@ -90,12 +101,19 @@ func fakeHDFS(t *testing.T, addBlock func(request []byte), dataNodes ...string) 
 			_, n := protowire.ConsumeBytes(call)
 			header, m := protowire.ConsumeBytes(call[n:])
 			method, _ := protowire.ConsumeString(header[1:])
-			if request, _ := protowire.ConsumeBytes(call[n+m:]); method == "addBlock" {
-				addBlock(request)
+			request, _ := protowire.ConsumeBytes(call[n+m:])
+			status := cmp.Or(see(method, request), "status:SUCCESS")
+			if status == "lost" {
+				return
 			}
-			answer := protowire.AppendBytes(nil, encoded("common.RpcResponseHeaderProto", fmt.Sprint("status:SUCCESS callId:", id)))
-			answer = protowire.AppendBytes(answer, answers[method])
+			answer := protowire.AppendBytes(nil, encoded("common.RpcResponseHeaderProto", fmt.Sprint(status, " callId:", id)))
+			if status == "status:SUCCESS" {
+				answer = protowire.AppendBytes(answer, answers[method])
+			}
 			_, _ = conn.Write(append(binary.BigEndian.AppendUint32(nil, uint32(len(answer))), answer...))
+			if strings.Contains(status, "FATAL") {
+				return
+			}
 		}
 	})
 }
@@ -225,7 +243,7 @@ func TestHDFSWatchesSASL(t *testing.T) {
 		{"privacy", challenge + step(`status:ERROR message:"the token has expired"`), "SASL: the token has expired"},
 		{"privacy", "", "dfs.data.transfer.protection"},
 	} {
-		s := &session{life: t.Context(), hdfsPlace: hdfsPlace{protection: strings.Fields(c.levels)}}
+		s := &session{line: &line{life: t.Context()}, hdfsPlace: hdfsPlace{protection: strings.Fields(c.levels)}}
 		conn, err := s.dialDataNode(serveTCP(t, func(in *bufio.Reader, conn net.Conn) {
 			_, _ = in.Discard(4)
 			_, _ = io.WriteString(conn, c.sent)

@@ -1,0 +1,99 @@
+package backup
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"gojn/hadooprpc"
+	"gojn/internal/testing/nodetest"
+)
+
+func refused(status, class, message string) string {
+	return fmt.Sprintf("status:%s exceptionClassName:%q errorMsg:%q", status, class, message)
+}
+
+const retriable = "org.apache.hadoop.ipc.RetriableException"
+
+// Each call is made again by itself, so a NameNode that takes only one call in four is enough.
+func TestHDFSWaitsForABusyNameNode(t *testing.T) {
+	for _, busy := range []string{
+		refused("FATAL", retriable, "Server too busy - disconnecting"),
+		refused("ERROR", retriable, "Server too busy"),
+		refused("FATAL", "org.apache.hadoop.ipc.StandbyException", "Server too busy - disconnect and failover"),
+	} {
+		var calls atomic.Int32
+		s := storeAt(t.Context(), t, scriptedHDFS(t, func(string, []byte) string {
+			if calls.Add(1)%4 != 0 {
+				return busy
+			}
+			return ""
+		}, replica(t, -1, -1)))
+		if err := errors.Join(readWhole(s), s.renameDir("/saved/a", "/saved/b"), s.removeAll("/saved/b")); err != nil {
+			t.Errorf("%s: %v", busy, err)
+		}
+	}
+}
+
+func TestHDFSGivesUp(t *testing.T) {
+	for _, c := range []struct {
+		answer, want string
+		calls        int32
+	}{
+		{refused("FATAL", retriable, "Server too busy"), "Server too busy", maxPutOff + hdfsTries},
+		{refused("FATAL", "org.apache.hadoop.security.authorize.AuthorizationException", "not you"), "access is denied: not you", 1},
+	} {
+		var calls atomic.Int32
+		err := readWhole(storeAt(t.Context(), t, scriptedHDFS(t, func(string, []byte) string { calls.Add(1); return c.answer })))
+		if err == nil || isDamage(err) || !strings.HasSuffix(err.Error(), c.want) || strings.Count(err.Error(), "denied") != strings.Count(c.want, "denied") ||
+			calls.Load() != c.calls {
+			t.Errorf("%v after %d calls; want %v", err, calls.Load(), c)
+		}
+	}
+}
+
+func TestHDFSIsReadInSafeMode(t *testing.T) {
+	var renewals atomic.Int32
+	err := readWhole(storeAt(t.Context(), t, scriptedHDFS(t, func(method string, _ []byte) string {
+		if method != "renewLease" {
+			return ""
+		}
+		renewals.Add(1)
+		return refused("ERROR", retriable, "org.apache.hadoop.hdfs.server.namenode.SafeModeException: Cannot renew lease")
+	}, replica(t, -1, -1))))
+	if err != nil || renewals.Load() != 1 {
+		t.Errorf("%v after %d renewals", err, renewals.Load())
+	}
+}
+
+func TestPutOff(t *testing.T) {
+	for class, want := range map[string]bool{"a.NotReplicatedYetException": true, "a.RetryStartFileException": true, retriable: true,
+		"a.StandbyException": false, "a.SafeModeException": false, "java.io.IOException": false} {
+		if putOff("create", &hadooprpc.RemoteError{Class: class}) != want {
+			t.Errorf("%s: want %t", class, want)
+		}
+	}
+}
+
+// A rename whose answer is lost has succeeded if that very directory has the new name.
+func TestHDFSLosesTheAnswerToARename(t *testing.T) {
+	for _, carriedOut := range []bool{true, false} {
+		var renames atomic.Int32
+		s := storeAt(t.Context(), t, scriptedHDFS(t, func(method string, request []byte) string {
+			gone := refused("ERROR", "java.io.FileNotFoundException", "no such file")
+			switch {
+			case method == "rename2" && renames.Add(1) == 1:
+				return "lost"
+			case method == "rename2" && carriedOut, method == "getFileInfo" && !carriedOut && string(field(request, 1)) == "/saved/b":
+				return gone
+			}
+			return ""
+		}))
+		nodetest.Must(t, s.renameDir("/saved/a", "/saved/b"))
+		if (renames.Load() == 1) != carriedOut {
+			t.Errorf("carried out: %t; %d renames", carriedOut, renames.Load())
+		}
+	}
+}
