@@ -23,6 +23,7 @@ func InHDFS(name string) bool {
 // hdfsPlace is what the site files say of a target.
 type hdfsPlace struct {
 	root        string
+	host        string // as it is named in hdfs://; "" for viewfs://
 	nameNodes   []admin.NameNode
 	caller      *admin.Caller
 	byHostname  bool     // dfs.client.use.datanode.hostname
@@ -43,11 +44,18 @@ func openHDFS(ctx context.Context, name string, o hadoopconf.Options) (*Target, 
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", name, err)
 	}
+	mounted := func(dir string) error {
+		if p.host == "" {
+			return nil
+		}
+		return mountedElsewhere(site, p.host, dir)
+	}
 	s := newHDFSStore(ctx, p)
 	if err := s.do(func(*session) error { return nil }); err != nil {
-		return nil, errors.Join(fmt.Errorf("%s: %w", name, err), s.close())
+		return nil, errors.Join(withMount(fmt.Errorf("%s: %w", name, err), mounted(p.root)), s.close())
 	}
-	t := &Target{store: s, root: p.root}
+	t := &Target{store: s, root: p.root, mounted: mounted(p.root)}
+	t.misplaced = func(from Source) error { return cmp.Or(t.mounted, mounted(path.Join(p.root, from.Journal.ID))) }
 	for _, n := range p.nameNodes {
 		t.nameNodes = append(t.nameNodes, n.Address)
 	}
@@ -66,6 +74,8 @@ func findInHDFS(ctx context.Context, s *admin.Site, name string) (p hdfsPlace, e
 		if u, err = followMount(s, u); err != nil {
 			return p, err
 		}
+	} else {
+		p.host = u.Host
 	}
 	if u.Host == "" {
 		return p, refusef("fs.defaultFS names no HDFS: write hdfs://NAMESERVICE/PATH or hdfs://HOST:PORT/PATH")
@@ -112,26 +122,46 @@ func nameNodesOf(ctx context.Context, s *admin.Site, ns string) (all []admin.Nam
 	return all, nil
 }
 
-// followMount returns the place in HDFS that a mount table has for u (viewfs.InodeTree).
-func followMount(s *admin.Site, u *url.URL) (*url.URL, error) {
-	table := "fs.viewfs.mounttable." + cmp.Or(u.Hostname(), s.Get("fs.viewfs.mounttable.default.name.key"), "default") + "."
-	link, rest := cmp.Or(s.Get(table+"linkMergeSlash"), s.Get(table+"linkFallback")), u.Path
+// withMount adds to the failure to find a backup that the target's name is a mount point. It stays a failure.
+func withMount(err, mounted error) error {
+	if err == nil || mounted == nil {
+		return err
+	}
+	return fmt.Errorf("%w; %s", err, mounted.Error())
+}
+
+const mountTables = "fs.viewfs.mounttable."
+
+// findMount returns the link that a mount table has for dir, "" if it has none, and the path below it (viewfs.InodeTree).
+func findMount(s *admin.Site, name, dir string) (link, rest string, err error) {
+	table := mountTables + name + "."
+	link, rest = cmp.Or(s.Get(table+"linkMergeSlash"), s.Get(table+"linkFallback")), dir
 	for _, p := range s.Conf.Properties() {
 		key, inTable := strings.CutPrefix(p.Key, table)
 		kind, mount, _ := strings.Cut(key, "/")
 		mount = path.Clean("/" + mount)
-		below, mounted := strings.CutPrefix(u.Path+"/", mount+"/")
+		below, mounted := strings.CutPrefix(dir+"/", mount+"/")
 		switch {
 		case !inTable || !mounted && !strings.HasPrefix(kind, "linkRegex."):
 		case kind != "link.":
-			return nil, refusef("%s is not supported: name the place as hdfs://NAMESERVICE/PATH", p.Key)
+			return "", "", refusef("%s is not supported: name the place as hdfs://NAMESERVICE/PATH", p.Key)
 		case len(below) < len(rest): // the longest mount point
 			link, rest = s.Get(p.Key), below
 		}
 	}
+	return link, rest, nil
+}
+
+// followMount returns the place in HDFS that a mount table has for u.
+func followMount(s *admin.Site, u *url.URL) (*url.URL, error) {
+	table := cmp.Or(u.Hostname(), s.Get(mountTables+"default.name.key"), "default")
+	link, rest, err := findMount(s, table, u.Path)
+	if err != nil {
+		return nil, err
+	}
 	to, err := url.Parse(link)
 	if err != nil || to.Scheme != "hdfs" {
-		return nil, refusef("%s* has no link from there to hdfs://", table)
+		return nil, refusef("%s%s.* has no link from there to hdfs://", mountTables, table)
 	}
 	to.Path = path.Join("/", to.Path, rest)
 	return to, nil

@@ -43,7 +43,8 @@ func (p *Place) Open(ctx context.Context) (*Target, error) {
 		return nil, err
 	}
 	root, err := filepath.Abs(p.name)
-	return &Target{store: localStore{ownedFS{vfs.OS(), root, os.Geteuid()}}, root: root, ends: &p.ends}, err
+	return &Target{store: localStore{ownedFS{vfs.OS(), root, os.Geteuid()}}, root: root, ends: &p.ends,
+		misplaced: func(from Source) error { return amongNodeFiles(root, from) }}, err
 }
 
 // In returns the target in a directory of another file system than the machine's.

@@ -110,6 +110,11 @@ func (s *saver) run(ctx context.Context, t *Target, progress func(done, total in
 	} else if err != nil {
 		return err
 	}
+	if s.head == nil {
+		if err := t.checkNew(s.Source); err != nil {
+			return err
+		}
+	}
 	asked, err := s.askAll(ctx, t)
 	if err != nil {
 		return err

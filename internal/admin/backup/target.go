@@ -42,6 +42,9 @@ type Target struct {
 	root      string
 	nameNodes []string // the RPC addresses, of a target in HDFS
 	ends      *ends    // of its Place, if it has one
+	// misplaced, if not nil, says why no backup of a journal should begin here. mounted is that for any journal, of a target in HDFS.
+	misplaced func(Source) error
+	mounted   error
 }
 
 // Close ends the target's connections.
@@ -49,6 +52,11 @@ func (t *Target) Close() error { return t.close() }
 
 // Journals returns the journals that have entries, at least one. wanted limits them unless it is empty.
 func (t *Target) Journals(wanted []string) ([]string, error) {
+	found, err := t.journals(wanted)
+	return found, withMount(err, t.mounted)
+}
+
+func (t *Target) journals(wanted []string) ([]string, error) {
 	names, err := t.list(t.root)
 	if err != nil {
 		return nil, err
