@@ -17,6 +17,7 @@ import (
 	"strings"
 	"time"
 
+	"gojn/internal/base/httperr"
 	"gojn/internal/base/javaerr"
 )
 
@@ -148,6 +149,12 @@ func refusal(rawURL string, resp *http.Response) error {
 		return nil
 	}
 	_, reason, _ := strings.Cut(resp.Status, " ")
+	// Java's node reports only the phrase, in which a later Jetty has no message. That of 404 would add nothing.
+	if resp.StatusCode != http.StatusNotFound && (reason == "" || strings.HasPrefix(reason, http.StatusText(resp.StatusCode))) {
+		if message := httperr.Read(resp).String(); !strings.Contains(reason, message) {
+			reason = strings.TrimPrefix(fmt.Sprintf("%s: %.300s", reason, message), ": ")
+		}
+	}
 	err := javaerr.New(javaerr.HTTPGetFailed,
 		"Image transfer servlet at %s failed with status code %d\nResponse message:\n%s", rawURL, resp.StatusCode, reason)
 	if resp.StatusCode == http.StatusNotFound {

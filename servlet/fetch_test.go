@@ -84,6 +84,7 @@ func TestFetchErrors(t *testing.T) {
 			"Image transfer servlet at URL failed with status code 404\nResponse message:\nNot Found"},
 		{"HTTP/1.1 403 This node has namespaceId\r\nContent-Length: 0\r\n\r\n", javaerr.HTTPGetFailed,
 			"failed with status code 403\nResponse message:\nThis node has namespaceId"},
+		{"HTTP/1.1 403 Forbidden\r\n\r\n<title>Error 403 Only Namenode</title>", javaerr.HTTPGetFailed, "message:\nForbidden: Only Namenode"},
 		{"HTTP/1.1 204 No Content\r\n\r\n", javaerr.HTTPGetFailed, "status code 204"},
 		{"HTTP/1.1 206 Partial\r\nContent-Length: 5\r\n\r\nhello", javaerr.HTTPGetFailed, "status code 206"},
 		{"HTTP/1.1 302 Found\r\nLocation: file:///etc/passwd\r\nContent-Length: 0\r\n\r\n", javaerr.HTTPGetFailed, "status code 302"},

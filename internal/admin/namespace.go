@@ -4,13 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"html"
 	"io"
 	"net/http"
 	"regexp"
 	"strconv"
 	"strings"
 
+	"gojn/internal/base/httperr"
 	"gojn/internal/cluster/nodeclient"
 	"gojn/internal/cluster/peers"
 	"gojn/internal/cluster/quorum"
@@ -58,23 +58,90 @@ func (c *Cluster) Namespace(ctx context.Context, n Node, j peers.Journal) (Names
 	if err != nil {
 		return Namespace{}, err
 	}
-	return namespaceByRefusal(ctx, client, j.ID)
+	named, err := namespaceByRefusal(ctx, client, j.ID)
+	if !errors.Is(err, errLostLetters) {
+		return named, err
+	}
+	var guesses []storage.StorageInfo // the NameNodes show the id
+	for _, n := range c.AskNameNodes(ctx, j) {
+		if n.ClusterID != "" {
+			guesses = append(guesses, storage.StorageInfo{NamespaceID: named.ID, ClusterID: n.ClusterID})
+		}
+	}
+	if v, found := firstAccepted(ctx, client, j.ID, guesses); found {
+		return NamespaceOf(v), nil
+	}
+	return Namespace{}, err
 }
+
+var errLostLetters = errors.New("its refusal has lost letters of the cluster's id")
 
 // namespaceByRefusal is for nodes before 3.5.0, and for those that cannot be called. They name a journal's namespace when /getJournal
 // refuses a client with another one (GetJournalEditServlet.checkStorageInfoOrSendError), which they log as a warning.
+//
+// If the refusal has no text, or has lost letters of the cluster's id, the node is asked whether it accepts what /jmx shows.
 func namespaceByRefusal(ctx context.Context, client nodeclient.Client, jid string) (Namespace, error) {
 	other := storage.StorageInfo{ClusterID: "asking-for-the-namespace"}
-	status, body, err := beginningOf(ctx, client, peers.Download{JournalID: jid, Of: &other}.Page())
+	resp, err := client.Get(ctx, peers.Download{JournalID: jid, Of: &other}.Page())
 	if err != nil {
 		return Namespace{}, err
 	}
-	if m := namespaceInRefusal.FindStringSubmatch(html.UnescapeString(body)); m != nil {
-		id, err := strconv.ParseInt(m[1], 10, 32)
-		return Namespace{int32(id), m[2]}, err
+	defer resp.Body.Close()
+	page, err := io.ReadAll(io.LimitReader(resp.Body, 4<<10))
+	if err != nil {
+		return Namespace{}, err
 	}
-	return Namespace{}, fmt.Errorf("%s/getJournal answers %d %s: on a secure cluster only the HDFS superuser may read edits",
-		client.URL, status, http.StatusText(status))
+	m := httperr.Of(resp, page).Find(namespaceInRefusal)
+	if resp.StatusCode == http.StatusForbidden && (m == nil || httperr.Garbled(m[2])) {
+		if v, found := firstAccepted(ctx, client, jid, shownVersions(ctx, client)); found {
+			return NamespaceOf(v), nil
+		}
+	}
+	if m == nil {
+		return Namespace{}, fmt.Errorf("%s/getJournal answers %d %s: on a secure cluster only the HDFS superuser may read edits",
+			client.URL, resp.StatusCode, http.StatusText(resp.StatusCode))
+	}
+	id, err := strconv.ParseInt(m[1], 10, 32)
+	named := Namespace{int32(id), m[2]}
+	if err == nil && strings.Contains(named.ClusterID, "?") {
+		if _, found := firstAccepted(ctx, client, jid, []storage.StorageInfo{named.version().StorageInfo}); !found {
+			err = fmt.Errorf("%s/getJournal: %w %q", client.URL, errLostLetters, named.ClusterID)
+		}
+	}
+	return named, err
+}
+
+// ShownVersion returns a journal's VERSION if the node shows it in /jmx, as gojn does and Java's node from 3.4.0 on. It needs no RPC.
+func (c *Cluster) ShownVersion(ctx context.Context, n Node, jid string) (_ storage.StorageInfo, found bool) {
+	ctx, cancel := context.WithTimeout(ctx, c.options.Timeout)
+	defer cancel()
+	client, err := c.HTTP(ctx, n.URL)
+	if err != nil {
+		return storage.StorageInfo{}, false
+	}
+	return firstAccepted(ctx, client, jid, shownVersions(ctx, client))
+}
+
+// shownVersions returns those of all journals of a node, which does not say whose each is.
+func shownVersions(ctx context.Context, client nodeclient.Client) (all []storage.StorageInfo) {
+	var bean struct{ StorageInfos []string }
+	_, _ = client.Bean(ctx, "JournalNodeInfo", &bean) // without it there are none
+	for _, text := range bean.StorageInfos {
+		if v, ok := parseStorageInfo(text); ok {
+			all = append(all, v)
+		}
+	}
+	return all
+}
+
+// firstAccepted returns the first guess with which a node lets a client look for a segment of the journal.
+func firstAccepted(ctx context.Context, client nodeclient.Client, jid string, guesses []storage.StorageInfo) (storage.StorageInfo, bool) {
+	for _, v := range guesses {
+		if status, _, _ := beginningOf(ctx, client, peers.Download{JournalID: jid, Of: &v}.Page()); status == http.StatusNotFound {
+			return v, true
+		}
+	}
+	return storage.StorageInfo{}, false
 }
 
 // StorageInfo asks a node that has edits for all that its VERSION says. It needs RPC. Nodes before 3.5.0 do not report the layout

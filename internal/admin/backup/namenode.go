@@ -5,17 +5,15 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"html"
 	"io"
 	"maps"
 	"net/http"
-	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
 	"gojn/internal/admin"
+	"gojn/internal/base/httperr"
 	"gojn/internal/cluster/peers"
 	"gojn/internal/core/storage"
 )
@@ -27,8 +25,8 @@ type nameNode struct {
 	timeout  time.Duration
 	rpc, url string
 
-	identity Identity     // look sets the block pool, askVersion the rest
-	layout   int32        // 0 before askVersion
+	identity Identity     // look sets the block pool, learnVersion the rest
+	layout   int32        // 0 before learnVersion
 	image    storage.TxID // the newest
 }
 
@@ -50,12 +48,11 @@ func configuredNameNodes(c *admin.Cluster, j peers.Journal) ([]*nameNode, error)
 	return all, s.Err
 }
 
-// page is an answer with the beginning of its body.
+// page is an answer without its body.
 type page struct {
-	status int
-	reason string // the status line, with the code
-	header http.Header
-	body   []byte
+	status  int
+	message httperr.Text // of an error
+	header  http.Header
 }
 
 func get(ctx context.Context, c *admin.Cluster, timeout time.Duration, base, path string) (page, error) {
@@ -72,7 +69,7 @@ func get(ctx context.Context, c *admin.Cluster, timeout time.Duration, base, pat
 	defer resp.Body.Close()
 	// Enough for a small segment with its padding: Java logs each client that leaves early.
 	body, err := io.ReadAll(io.LimitReader(resp.Body, 2<<20))
-	return page{resp.StatusCode, resp.Status, resp.Header, body}, err
+	return page{resp.StatusCode, httperr.Of(resp, body), resp.Header}, err
 }
 
 func (n *nameNode) attribute(ctx context.Context, name string) (value string, err error) {
@@ -101,28 +98,6 @@ func (n *nameNode) look(ctx context.Context) (err error) {
 	n.identity.BlockPoolID, n.Release, n.image = values[0], values[1], info.MostRecentCheckpointTxID
 	n.Dirs = append(slices.Sorted(maps.Keys(info.Active)), slices.Sorted(maps.Keys(info.Failed))...)
 	return nil
-}
-
-var storageInfoInRefusal = regexp.MustCompile(`has storage info (-\d+):(-?\d+):(\d+):(.*?) but the secondary`)
-
-// askVersion gets the rest of the VERSION file. The one page that has it is the refusal of a client with another one
-// (ImageServlet.validateRequest), which the NameNode logs as a warning: so it is asked only before an image is saved.
-func (n *nameNode) askVersion(ctx context.Context) error {
-	p, err := get(ctx, n.cluster, n.timeout, n.url, imagePage(n.image)+"&storageInfo=journalnode-backup-asks-for-it")
-	if err != nil {
-		return err
-	}
-	// 3.x has the text only in the status line.
-	m := storageInfoInRefusal.FindStringSubmatch(p.reason + "\n" + html.UnescapeString(string(p.body)))
-	if m == nil {
-		return fmt.Errorf("%s/imagetransfer answers %.60q: on a secure cluster run kinit as one of dfs.cluster.administrators",
-			n.url, p.reason)
-	}
-	layout, err1 := strconv.ParseInt(m[1], 10, 32)
-	id, err2 := strconv.ParseInt(m[2], 10, 32)
-	cTime, err3 := strconv.ParseInt(m[3], 10, 64)
-	n.layout, n.identity.ID, n.identity.CTime, n.identity.ClusterID = int32(layout), int32(id), cTime, m[4]
-	return errors.Join(err1, err2, err3)
 }
 
 func imagePage(txid storage.TxID) string {

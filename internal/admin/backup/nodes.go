@@ -27,7 +27,7 @@ func (s *saver) segmentAt(ctx context.Context, n admin.Node, first storage.TxID)
 		}
 		err = errors.New("/getJournal is forbidden: on a secure cluster only the HDFS superuser may read edits")
 	}
-	return "", cmp.Or(err, fmt.Errorf("/getJournal answers %.200s", p.reason))
+	return "", cmp.Or(err, fmt.Errorf("/getJournal answers %d %.200s", p.status, p.message))
 }
 
 // drop leaves a node out for the rest of this backup.

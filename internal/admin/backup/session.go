@@ -23,14 +23,14 @@ type Session struct {
 func (s *Session) once() bool { return s.Open == nil }
 
 // askVersion asks a NameNode once for each image, which may wait for many rounds: it logs a warning each time.
-func (s *Session) askVersion(ctx context.Context, n *nameNode) error {
+func (s *saver) askVersion(ctx context.Context, n *nameNode) error {
 	if value, found := s.versions.Load(n.ID); found {
 		if was := value.(nameNode); was.image == n.image && was.identity.BlockPoolID == n.identity.BlockPoolID && was.Release == n.Release {
 			n.identity, n.layout = was.identity, was.layout
 			return nil
 		}
 	}
-	err := n.askVersion(ctx)
+	err := s.learnVersion(ctx, n)
 	if err == nil {
 		s.versions.Store(n.ID, *n)
 	}
