@@ -303,8 +303,8 @@ func TestBackup_SecureTargets(t *testing.T) {
 			t.Errorf("a backup that Hadoop's client has erasure-coded: %d, %s", code, out)
 		}
 		x.compare(target{name: "another pattern", client: anyHost.With(keys{principalKey + ".pattern": "hdfs/*"}), fails: "invalid Kerberos principal"},
-			target{name: "more protection of data than there is", client: keys{transferKey: "privacy"}, fails: "data protection"},
-			target{name: "more protection of calls than there is", client: keys{rpcKey: "privacy"}, fails: "No common protection layer"})
+			target{name: "more protection of data than there is", client: keys{transferKey: "privacy"}, fails: "--target-config"},
+			target{name: "more protection of calls than there is", client: keys{rpcKey: "privacy"}, fails: "--target-config"})
 
 		x.serve(x.driver("simple"), 1, keys{"hadoop.security.authentication": "simple", "dfs.permissions.enabled": "false"})
 		client := keys{"hadoop.security.authentication": "kerberos", transferKey: "privacy"}

@@ -122,6 +122,10 @@ var releaseTable = func() map[string]in {
 		"TestBackup_FaultsOfHDFS":      {nil, only34},
 		"TestBackup_Targets":           {nil, both34},
 		"TestBackup_SecureTargets":     {nil, only34},
+		"TestBackup_BusyTarget":        {nil, only34},
+		"TestBackup_MountedTarget":     {nil, only34},
+
+		"TestBackup_RefusalsWithoutText": {nil, both34},
 
 		"TestRestore_Steps":          {nil, append(hadoop.AllReleases(), hadoop.Hadoop324)},
 		"TestRestore_KeepsJournal":   {nil, both34},

@@ -31,6 +31,7 @@ import org.apache.hadoop.util.ToolRunner;
  * <p>One command per line of standard input, one answer per line of standard output:
  * serve CONF DATANODES ends the last cluster, starts a new one, and answers the ports of its RPC, HTTP and first DataNode |
  * route CONF starts a router | kms DIRECTORY starts a KMS | stop ends the DataNodes | zone CONF DIRECTORY BITS | tool CONF CLASS ARGUMENTS |
+ * lock and unlock take and free the namespace's lock | refused answers how many calls the full queue has refused |
  * try CONF URL USER writes a file below URL and reads it, and answers "works" or the failure; USER is a name, or the keytab of hdfs.
  */
 public class Targets {
@@ -65,6 +66,20 @@ public class Targets {
     if (words[0].equals("stop")) {
       stopDataNodes();
       return "";
+    }
+    if (words[0].equals("lock")) {
+      nameNode.getNamesystem().writeLock();
+      return "";
+    }
+    if (words[0].equals("unlock")) {
+      nameNode.getNamesystem().writeUnlock();
+      return "";
+    }
+    if (words[0].equals("refused")) {
+      Object metrics = ((org.apache.hadoop.hdfs.server.namenode.NameNodeRpcServer) nameNode.getRpcServer()).getClientRpcServer().getRpcMetrics();
+      java.lang.reflect.Field count = metrics.getClass().getDeclaredField("rpcClientBackoff");
+      count.setAccessible(true);
+      return "" + ((org.apache.hadoop.metrics2.lib.MutableCounterLong) count.get(metrics)).value();
     }
     if (words[0].equals("kms")) {
       return startKMS(words[1]);

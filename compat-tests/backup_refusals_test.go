@@ -1,0 +1,139 @@
+package compat_test
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
+	"strings"
+	"sync"
+	"testing"
+
+	"gojn/compat-tests/hadoop"
+	"gojn/compat-tests/wire"
+	"gojn/internal/testing/nodetest"
+)
+
+// TestBackup_BusyTarget: backup and restore get through to a NameNode whose call queue is full, and which then closes the connection.
+func TestBackup_BusyTarget(t *testing.T) {
+	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+		x := newTargets(t, ctx, site)
+		address := nodetest.FreePort(t)
+		_, port, _ := strings.Cut(address, ":")
+		x.serve(x.java, 1, hadoop.Properties{"fs.defaultFS": "hdfs://localhost:" + port, "ipc." + port + ".backoff.enable": "true",
+			"dfs.namenode.handler.count": "1", "ipc.server.handler.queue.size": "1"})
+		place := " --target-config " + x.conf(x.keys) + " hdfs://" + address + "/saved"
+		ours := journalnode(t)
+		for _, command := range []string{x.backup(ours) + place, ours + " restore --yes --to 200" + place + " back; diff -r wanted back"} {
+			// The one handler waits for the namespace's lock, and the one place in the queue is taken.
+			must(x.java.Do(ctx, "lock"))(t)
+			var callers sync.WaitGroup
+			busy := make(chan error, 3)
+			for range cap(busy) {
+				callers.Go(func() {
+					conn, err := wire.Dial(ctx, address, "org.apache.hadoop.hdfs.protocol.ClientProtocol", "other")
+					if err == nil {
+						defer conn.Close()
+						_, err = conn.Call("getFileInfo", []byte("\x0a\x01/"))
+					}
+					busy <- err
+				})
+			}
+			if err := <-busy; !strings.Contains(fmt.Sprint(err), "too busy") {
+				t.Fatalf("the queue is not full: %v", err)
+			}
+			ended := make(chan string, 1)
+			go func() { code, out := x.run("", command); ended <- fmt.Sprint(code, " ", out) }()
+			refused := func() string { return must(x.java.Do(ctx, "refused"))(t) }
+			for range 4 {
+				before := refused()
+				nodetest.Poll(t, "a call that is refused", func() bool { return len(ended) > 0 || refused() != before })
+			}
+			must(x.java.Do(ctx, "unlock"))(t)
+			callers.Wait()
+			if result := <-ended; !strings.HasPrefix(result, "0 ") {
+				t.Errorf("%s: %s", command, result)
+			}
+		}
+	}, releases(t)...)
+}
+
+// TestBackup_MountedTarget: if fs.hdfs.impl gives hdfs:// a mount table, no backup begins beneath a mount point, where Hadoop's client
+// does not see it. The name that the refusal offers leads where that client looks, and a backup beneath the mount point goes on.
+func TestBackup_MountedTarget(t *testing.T) {
+	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+		x := newTargets(t, ctx, site)
+		x.serve(x.java, 1, nil)
+		const table = "fs.viewfs.mounttable.localhost."
+		plain, ours := x.conf(x.keys), journalnode(t)
+		x.tool(plain, "fs.FsShell -mkdir /real")
+		conf := x.conf(x.keys.With(hadoop.Properties{"fs.hdfs.impl": "org.apache.hadoop.fs.viewfs.ViewFileSystemOverloadScheme",
+			"fs.viewfs.overload.scheme.target.hdfs.impl": "org.apache.hadoop.hdfs.DistributedFileSystem", "fs.hdfs.impl.disable.cache": "true",
+			table + "link./mount": "hdfs://localhost:{rpc}/real", table + "linkFallback": "hdfs://localhost:{rpc}/"}))
+		want := func(code int, text, command, conf, place string) {
+			t.Helper()
+			if got, out := x.run("", command+" --target-config "+conf+" "+x.withPorts(place)); got != code || !strings.Contains(out, x.withPorts(text)) {
+				t.Errorf("%s %s exits %d: %s", command, place, got, out)
+			}
+		}
+		want(1, "to hdfs://localhost:{rpc}/real/new", x.backup(ours), conf, "hdfs://localhost:{rpc}/mount/new")
+		want(0, "", x.backup(ours), conf, "viewfs://localhost:{rpc}/mount/new")
+		x.tool(conf, "fs.FsShell -test -e /mount/new/ns1/0000000001/entry.json")
+		want(2, "ViewFileSystemOverloadScheme", ours+" restore --dry-run", conf, "hdfs://localhost:{rpc}/mount/new")
+		want(0, "", x.backup(ours), conf, "hdfs://localhost:{rpc}/real/new")
+		want(0, "", x.backup(ours), conf, "hdfs://localhost:{rpc}/unmounted")
+
+		want(0, "", x.backup(ours), plain, "hdfs://localhost:{rpc}/mount/old")
+		x.tool(x.conf(x.Properties()), "hdfs.tools.DFSAdmin -rollEdits")
+		want(0, `"segments": 1`, x.backup(ours)+" --json", conf, "hdfs://localhost:{rpc}/mount/old")
+		want(0, "", ours+" restore --dry-run", conf, "hdfs://localhost:{rpc}/mount/old")
+	}, releases(t)...)
+}
+
+// withoutErrorTexts returns the address of a proxy that sends errors with the standard reason phrase, as Jetty 12 does, and no page.
+func withoutErrorTexts(t *testing.T, address string) string {
+	proxy := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: address})
+	proxy.ModifyResponse = func(resp *http.Response) error {
+		if resp.StatusCode != http.StatusOK {
+			_, _ = io.Copy(io.Discard, resp.Body)
+			_ = resp.Body.Close()
+			resp.Body = http.NoBody
+			resp.Header.Del("Content-Length")
+		}
+		return nil
+	}
+	server := httptest.NewServer(proxy)
+	t.Cleanup(server.Close)
+	return server.Listener.Addr().String()
+}
+
+// TestBackup_RefusalsWithoutText: a backup has the NameNode's VERSION although the cluster's id is not ASCII, and although no error of
+// the NameNode has a text.
+func TestBackup_RefusalsWithoutText(t *testing.T) {
+	if control() {
+		t.Skip("needs our commands")
+	}
+	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+		kind := hadoop.Java
+		if site.Install.Release.Version == hadoop.Hadoop277.Version { // that node escapes such an id in a request, and then refuses it
+			kind = hadoop.Ours
+		}
+		p := newPair(t, ctx, site, hadoop.ClusterOptions{Journals: []hadoop.Kind{kind}})
+		nn1 := p.NameNodes[0]
+		check(t, p.StartJournals(ctx))
+		p.typeOn(nn1, "LC_ALL=C.UTF-8 hdfs namenode -format -nonInteractive -clusterId кластер")
+		check(t, nn1.Start(ctx))
+		must(p.HAAdmin(ctx, "-transitionToActive", "--forceactive", "nn1"))(t)
+		script := "grep -F 'clusterID=\\u043A' nn1/name/current/VERSION; hdfs dfsadmin -rollEdits\n"
+		for i, flag := range []string{"", "-D dfs.namenode.http-address.ns1.nn1=" + withoutErrorTexts(t, nn1.HTTP)} {
+			script += fmt.Sprintf(`journalnode backup %s %s saved%d
+				journalnode restore --yes --to 2 saved%[3]d restored%[3]d >/dev/null
+				diff <(sort restored%[3]d/current/VERSION) <(grep -v '^#' nn1/name/current/VERSION | sort)
+				`, p.urls(), flag, i)
+		}
+		t.Log(p.typeOn(nn1, script+"journalnode fsck "+p.urls()))
+	}, releases(t)...)
+}
