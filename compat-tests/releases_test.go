@@ -123,6 +123,10 @@ var releaseTable = func() map[string]in {
 		"TestBackup_FaultsOfHDFS":      {nil, only34},
 		"TestBackup_Targets":           {nil, both34},
 		"TestBackup_SecureTargets":     {nil, only34},
+		"TestBackup_BusyTarget":        {nil, only34},
+		"TestBackup_MountedTarget":     {nil, only34},
+
+		"TestBackup_RefusalsWithoutText": {nil, both34},
 
 		"TestRestore_Steps":          {nil, append(hadoop.AllReleases(), hadoop.Hadoop324)},
 		"TestRestore_KeepsJournal":   {nil, both34},
@@ -139,9 +143,10 @@ var releaseTable = func() map[string]in {
 		"TestCheck_Version":       {nil, every},
 		"TestSecure_CheckVersion": {nil, both34},
 
-		"TestEdits_XMLAsViewer": {only34, every},
-		"TestEdits_EveryOpcode": {nil, every},
-		"TestEdits_Follow":      {nil, both34},
+		"TestEdits_XMLAsViewer":   {only34, every},
+		"TestEdits_EveryOpcode":   {nil, every},
+		"TestEdits_FirstReleases": {nil, hadoop.FirstOfEachLine()},
+		"TestEdits_Follow":        {nil, both34},
 
 		"TestSwap_InPlace":          {only27, withBetween},
 		"TestSwap_KilledUnderLoad":  {nil, every},
