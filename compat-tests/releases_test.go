@@ -156,6 +156,7 @@ var releaseTable = func() map[string]in {
 		"TestRPC_ErrorMatrix":       {only34, since3},
 		"TestRPC_EditsCache":        {only34, since3},
 		"TestBeans_MoveAsJavas":     {nil, every},
+		"TestJps_ListsAsJava":       {nil, both34},
 		"TestExporter_AsJavasAgent": {nil, both34},
 		"TestProm_NamesOfJava":      {only34, since3},
 	}

@@ -13,6 +13,8 @@ import (
 	"gojn/internal/monitor/unmonitored"
 )
 
+const javaMainClass = "org.apache.hadoop.hdfs.qjournal.server.JournalNode"
+
 // Options of a JVM: alone, with a value after '=' or in the next argument, and by their prefix.
 var (
 	jvmOptions = []string{"-server", "-client", "-d64", "-showversion", "--show-version", "-verbose", "-verbosegc", "-noverify",
@@ -30,7 +32,7 @@ func skipJVMOption(arg string, next []string) (rest []string, skipped bool) {
 	property, isProperty := strings.CutPrefix(arg, "-D")
 	name, _, _ := strings.Cut(arg, "=")
 	switch {
-	case arg == "", arg == "--", arg == "journalnode", arg == "org.apache.hadoop.hdfs.qjournal.server.JournalNode":
+	case arg == "", arg == "--", arg == "journalnode", arg == javaMainClass:
 		return next, true
 	case slices.Contains(jvmWithValue, arg):
 		return next[min(1, len(next)):], true

@@ -47,6 +47,10 @@ func run(c *cli.Context) error {
 	if c.Bool("print-client-config") {
 		o.Started = func(rpc net.Addr, webURL string) { printClientConfig(c.App.Writer, rpc, webURL) }
 	}
+	if p, listed := asJVM(c.Args().Slice()); listed {
+		remove := listInJps(p, &o)
+		defer remove()
+	}
 	code, err := daemon.Run(o, c.App.ErrWriter)
 	if err != nil {
 		return err

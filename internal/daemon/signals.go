@@ -19,7 +19,7 @@ import (
 //
 //	SIGTERM, SIGINT  stop the node
 //	SIGHUP           reads the configuration again; from a terminal that is closed it stops the node
-//	SIGQUIT          writes the stacks of all goroutines to standard error
+//	SIGQUIT          writes the stacks of all goroutines to standard error, unless a tool such as jstack has sent it
 //	SIGPIPE          does nothing, as in a JVM: the node goes on if what reads its log has ended
 //
 // SIGABRT is the Go runtime's: it writes the stacks and ends the process.
@@ -48,7 +48,9 @@ func catchSignals(stacks io.Writer, version string) *signals {
 	signal.Notify(s.quit, syscall.SIGQUIT) // a JVM handles it even if it was ignored
 	go func() {
 		for range s.quit {
-			dumpStacks(stacks, version)
+			if !toolAttaches() {
+				dumpStacks(stacks, version)
+			}
 		}
 	}()
 	return s
@@ -70,6 +72,25 @@ func hasTerminal() bool {
 		_, err := unix.IoctlGetInt(fd, unix.TIOCGPGRP)
 		return err == nil
 	})
+}
+
+// toolAttaches reports whether a tool of the JDK is trying to attach. It makes a file, and then sends SIGQUIT again and again for some
+// seconds, at which a JVM writes nothing. An older file is that of a tool that was killed.
+func toolAttaches() bool {
+	found := make(chan bool, 1)
+	go func() { found <- slices.ContainsFunc([]string{".", "/tmp"}, hasAttachFile) }()
+	select {
+	case is := <-found:
+		return is
+	case <-time.After(time.Second): // the stacks are most needed when a disk hangs
+		return false
+	}
+}
+
+func hasAttachFile(dir string) bool {
+	var file unix.Stat_t
+	return unix.Lstat(fmt.Sprintf("%s/.attach_pid%d", dir, os.Getpid()), &file) == nil &&
+		(file.Uid == 0 || int(file.Uid) == os.Geteuid()) && time.Since(time.Unix(file.Mtim.Unix())).Abs() < time.Minute
 }
 
 // dumpStacks writes the stacks of all goroutines after the first lines of a JVM's thread dump.

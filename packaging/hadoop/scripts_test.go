@@ -37,6 +37,22 @@ func TestThereAndBack(t *testing.T) {
 	})
 }
 
+// TestListedForJps: the scripts start a node that has the file for jps, and their stop removes it.
+func TestListedForJps(t *testing.T) {
+	eachRelease(t, func(t *testing.T, m *machine) {
+		m.manual("enable" + m.suffix)
+		m.run(m.daemon + " start journalnode")
+		pid := m.awaitGojn(1)
+		file := fmt.Sprintf("/tmp/hsperfdata_%s/%d", strings.TrimSpace(m.run("id -un")), pid)
+		nodetest.Poll(t, "the file names the class", func() bool { return strings.Contains(read(file), ".server.JournalNode\x00") })
+		m.run(m.daemon + " stop journalnode")
+		m.awaitEnd(pid)
+		if read(file) != "" {
+			t.Errorf("%s is left", file)
+		}
+	})
+}
+
 // TestStatus: hdfs --daemon status tells a running node from a stopped and a crashed one, which starts again.
 func TestStatus(t *testing.T) {
 	const status = "hdfs --daemon status journalnode"

@@ -1,0 +1,50 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"gojn/internal/testing/nodetest"
+)
+
+// TestAsJVM: jps lists the node only with the arguments of Hadoop's scripts, unless the last of a JVM's flags hides it.
+func TestAsJVM(t *testing.T) {
+	for line, want := range map[string]bool{
+		"":                              false,
+		"--config /c":                   false,
+		"CLASS":                         false,
+		"-Dproc_journalnode":            false,
+		"CLASS -Dproc_journalnode":      false,
+		"-Dproc_journalnode -XX: CLASS": true,
+		"-Dproc_journalnode -XX:-UsePerfData CLASS":                                    false,
+		"-Dproc_journalnode -XX:-UsePerfData -XX:+UsePerfData CLASS":                   true,
+		"-Dproc_journalnode -XX:+PerfDisableSharedMem -XX:+UsePerfData CLASS":          false,
+		"-Dproc_journalnode -XX:+PerfDisableSharedMem -XX:-PerfDisableSharedMem CLASS": true,
+	} {
+		if _, got := asJVM(strings.Fields(strings.ReplaceAll(line, "CLASS", javaMainClass))); got != want {
+			t.Errorf("%q: listed is %t", line, got)
+		}
+	}
+}
+
+// TestAttach: the SIGQUIT of a tool that attaches writes no stacks, and the file of a tool that was killed does not silence later ones.
+func TestAttach(t *testing.T) {
+	p := launch(t, nil, nodetest.Defines(nodetest.Loopback(t.TempDir()))...).up()
+	file := fmt.Sprintf("%s/.attach_pid%d", p.cmd.Dir, p.cmd.Process.Pid)
+	nodetest.WriteFile(t, file, "")
+	for range 20 {
+		nodetest.Must(t, p.cmd.Process.Signal(syscall.SIGQUIT))
+		nodetest.Get(t, p.web+"/livez")
+	}
+	if got := p.log.Matching("Full thread dump"); len(got) > 0 {
+		t.Errorf("%d dumps", len(got))
+	}
+	old := time.Now().Add(-time.Hour)
+	nodetest.Must(t, errors.Join(os.Chtimes(file, old, old), p.cmd.Process.Signal(syscall.SIGQUIT)))
+	p.log.Await(t, p.done, 1, "Full thread dump")
+}

@@ -1,0 +1,44 @@
+package jps
+
+import (
+	"encoding/binary"
+	"os"
+)
+
+const (
+	headerSize      = 32
+	entryHeaderSize = 20
+)
+
+var order = binary.LittleEndian
+
+// vmName is the first entry of the file, by which a node knows the files of other gojn nodes.
+var vmName = entry("java.property.java.vm.name", "gojn")
+
+// encode returns the file in version 2.0 of HotSpot's format. It lacks sun.rt.jvmCapabilities, so that jstack and the like refuse to
+// attach and send no signal.
+func encode(p Process) []byte {
+	entries := [][]byte{vmName, entry("java.property.java.vm.version", p.Version), entry("sun.rt.javaCommand", p.Command),
+		entry("java.rt.vmArgs", p.Options), entry("java.rt.vmFlags", "")}
+	file := make([]byte, headerSize)
+	for _, e := range entries {
+		file = append(file, e...)
+	}
+	copy(file, []byte{0xca, 0xfe, 0xc0, 0xc0, 1, 2, 0, 1}) // the magic number, little-endian, version 2.0, ready to be read
+	order.PutUint32(file[8:], uint32(len(file)))
+	order.PutUint32(file[24:], headerSize)
+	order.PutUint32(file[28:], uint32(len(entries)))
+	return pad(file, os.Getpagesize()) // a JVM maps only whole pages
+}
+
+func entry(name, value string) []byte {
+	e := pad(append(make([]byte, entryHeaderSize), name+"\x00"+value+"\x00"...), 8)
+	order.PutUint32(e, uint32(len(e)))
+	order.PutUint32(e[4:], entryHeaderSize)
+	order.PutUint32(e[8:], uint32(len(value)+1))
+	copy(e[12:], []byte{'B', 1, 5, 1}) // bytes, supported, a string, constant
+	order.PutUint32(e[16:], uint32(entryHeaderSize+len(name)+1))
+	return e
+}
+
+func pad(b []byte, unit int) []byte { return append(b, make([]byte, (unit-len(b)%unit)%unit)...) }

@@ -1,0 +1,112 @@
+package jps
+
+import (
+	"bytes"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"golang.org/x/sys/unix"
+
+	"gojn/internal/testing/nodetest"
+)
+
+var content = encode(Process{Command: "a.Main start", Options: "-Dsecret=1", Version: "1.2"})
+
+// kept keeps a file until the returned function is called.
+func kept(t *testing.T, dir, name string) (stop func()) {
+	t.Helper()
+	stopped, result := make(chan struct{}), make(chan error)
+	go func() { result <- keep(dir, name, content, stopped) }()
+	nodetest.Poll(t, "the file is written", func() bool {
+		got, _ := os.ReadFile(filepath.Join(dir, name))
+		return bytes.Equal(got, content)
+	})
+	return func() {
+		close(stopped)
+		nodetest.Must(t, <-result)
+	}
+}
+
+// keepBriefly is a start and a stop.
+func keepBriefly(dir, name string) error {
+	stop := make(chan struct{})
+	close(stop)
+	return keep(dir, name, content, stop)
+}
+
+func wantFiles(t *testing.T, dir string, want ...string) {
+	t.Helper()
+	entries, err := os.ReadDir(dir)
+	nodetest.Must(t, err)
+	if !slices.EqualFunc(entries, want, func(e os.DirEntry, name string) bool { return e.Name() == name }) {
+		t.Errorf("%s has %v, want %v", dir, entries, want)
+	}
+}
+
+func newDir(t *testing.T) string {
+	dir := filepath.Join(t.TempDir(), "hsperfdata_hdfs")
+	nodetest.Must(t, os.Mkdir(dir, 0o755))
+	return dir
+}
+
+// TestKeep: only the user can read the file. Another node leaves it alone, even one with the same pid in another container.
+func TestKeep(t *testing.T) {
+	dir := filepath.Join(t.TempDir(), "new")
+	stop := kept(t, dir, "7")
+	if info, err := os.Stat(dir + "/7"); err != nil || info.Mode() != 0o600 {
+		t.Errorf("%v, %v", info, err)
+	}
+	nodetest.Must(t, keepBriefly(dir, "8"))
+	if err := keepBriefly(dir, "7"); !os.IsExist(err) {
+		t.Errorf("with the same pid: %v", err)
+	}
+	wantFiles(t, dir, "7")
+	stop()
+	wantFiles(t, dir)
+}
+
+// TestStaleFiles: a start removes the files of killed nodes, whoever has their pids now, and any file with its own pid. Those of JVMs stay.
+func TestStaleFiles(t *testing.T) {
+	dir := newDir(t)
+	nodetest.WriteFile(t, dir+"/1", string(content))
+	nodetest.WriteFile(t, dir+"/2", strings.Repeat("a JVM's", 1000))
+	nodetest.WriteFile(t, dir+"/3", "")
+	nodetest.Must(t, unix.Mkfifo(dir+"/4", 0o600))
+	nodetest.WriteFile(t, dir+"/7", strings.Repeat("a dead JVM's", 1000))
+	defer kept(t, dir, "7")()
+	wantFiles(t, dir, "2", "3", "4", "7")
+}
+
+// TestUnsafePlaces: nothing is written through a link, or into a directory that another user controls.
+func TestUnsafePlaces(t *testing.T) {
+	for name, spoil := range map[string]func(dir, elsewhere string) error{
+		"the directory is a link": func(dir, elsewhere string) error {
+			_ = os.Remove(dir)
+			return os.Symlink(elsewhere, dir)
+		},
+		"the file is a link":  func(dir, elsewhere string) error { return os.Symlink(elsewhere+"/7", dir+"/7") },
+		"the group may write": func(dir, _ string) error { return os.Chmod(dir, 0o775) },
+		"another owner":       func(dir, _ string) error { return os.Chown(dir, os.Geteuid()+1, -1) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			dir, elsewhere := newDir(t), newDir(t)
+			err := spoil(dir, elsewhere)
+			if os.IsPermission(err) {
+				t.Skip("needs root")
+			}
+			nodetest.Must(t, err)
+			if err := keepBriefly(dir, "7"); err == nil || !strings.Contains(err.Error(), dir) {
+				t.Errorf("the error is %v", err)
+			}
+			wantFiles(t, elsewhere)
+		})
+	}
+}
+
+// TestHang: work that hangs holds up neither the start nor the stop.
+func TestHang(t *testing.T) {
+	inBackground(func(<-chan struct{}) { <-t.Context().Done() })()
+}
