@@ -48,3 +48,10 @@ func TestAttach(t *testing.T) {
 	nodetest.Must(t, errors.Join(os.Chtimes(file, old, old), p.cmd.Process.Signal(syscall.SIGQUIT)))
 	p.log.Await(t, p.done, 1, "Full thread dump")
 }
+
+// TestUnlisted: a node that finds no name for its user warns and serves. It does not take $USER for the name.
+func TestUnlisted(t *testing.T) {
+	args := append(nodetest.Defines(nodetest.Loopback(t.TempDir())), "-Dproc_journalnode", javaMainClass)
+	p := launch(t, []string{"USER=another", "PATH=" + t.TempDir()}, args...).up()
+	p.log.Await(t, p.done, 1, "level=WARN", "jps will not list this node", "finds no name")
+}

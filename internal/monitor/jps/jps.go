@@ -5,14 +5,12 @@ import (
 	"bytes"
 	"fmt"
 	"os"
-	"os/user"
+	"os/exec"
 	"strconv"
 	"strings"
 	"time"
 
 	"golang.org/x/sys/unix"
-
-	"gojn/internal/base/osuser"
 )
 
 const (
@@ -56,13 +54,13 @@ func inBackground(work func(stop <-chan struct{})) func() {
 	}
 }
 
-// userName refuses what $USER, which stands in for a user without a name, may wrongly hold.
+// userName asks the system, as a JVM does. Package osuser may answer with $USER, which can name somebody else.
 func userName() (string, error) {
-	u, err := osuser.Current()
-	if local, _ := user.Lookup(u.Name); strings.Contains(u.Name, "/") || local != nil && local.Uid != strconv.Itoa(os.Geteuid()) {
-		return "", fmt.Errorf("%q is not the name of the user with the id %d", u.Name, os.Geteuid())
+	name, err := exec.Command("id", "-un").Output()
+	if err != nil {
+		return "", fmt.Errorf("'id -un' finds no name for the user with the id %d: %w", os.Geteuid(), err)
 	}
-	return u.Name, err
+	return strings.TrimSpace(string(name)), nil
 }
 
 // keep has a file with this content in the directory at path until stop is closed.
