@@ -39,7 +39,7 @@ UNIT          = $$(go list ./... | grep -v -e /compat-tests -e /crash-tests -e /
 # The packages whose tests run several goroutines at once.
 CONCURRENT   := ./hadooprpc/... ./jnserver ./jnserver/editscache ./servlet ./syncer \
   ./internal/daemon $(addprefix ./internal/base/,logging loglimit longlock sweep) $(addprefix ./internal/cluster/,nodeclient peers) \
-  $(addprefix ./internal/monitor/,nodemetrics peerwatch rpcmetrics selfwatch) \
+  $(addprefix ./internal/monitor/,metricsinks nodemetrics peerwatch rpcmetrics selfwatch) \
   $(addprefix ./internal/security/,access authorize kerberos ssl)
 # And the tests of a journal that do; the others there take minutes under the race detector.
 CONCURRENT_JOURNAL := Unanswered|OwnFiles|HangingDisk|Sync_WriterGoesOn|PurgeIsAnsweredFirst|NodesRepairEachOther|TestRunning|TestVerification
@@ -268,6 +268,7 @@ long-other: ## calls, pages and metrics beside a Java node's; the JDK's Kerberos
 long-life: ## one cluster for an hour under load and faults, from Java's nodes to gojn and back: nothing is lost, nothing leaks
 $(LONG_HADOOP): hadoop-tools
 	$(if $(filter long-secure,$@),./scripts/setup-server.sh samba)
+	$(if $(filter long-other,$@),./scripts/setup-server.sh carbon)
 	$(if $(filter long-claims,$@),go test ./crash-tests -v -run '^(TestJavaSyncsLoseWhatWasPromised|TestPowerCutAtEachOperation)$$')
 	@./scripts/long-compat.sh $(@:long-%=%) '$(TESTS)' -timeout $$((90 * $(ROUNDS)))m -parallel $(SIDE_BY_SIDE) -count $(ROUNDS)
 

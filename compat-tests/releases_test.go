@@ -157,6 +157,7 @@ var releaseTable = func() map[string]in {
 		"TestRPC_EditsCache":        {only34, since3},
 		"TestBeans_MoveAsJavas":     {nil, every},
 		"TestExporter_AsJavasAgent": {nil, both34},
+		"TestSinks_AsJavas":         {nil, both34},
 		"TestProm_NamesOfJava":      {only34, since3},
 	}
 }()

@@ -12,11 +12,16 @@ import (
 
 // beans are what /jmx and /prom show, in the order of the answer. They are made from memory.
 func (d *Daemon) beans(process *jmx.Process, conf hadoopconf.HTTPServer) []jmx.Bean {
+	return d.beansWith(process, conf, d.rpcBeans())
+}
+
+// beansWith returns all beans, with those of the RPC server as given.
+func (d *Daemon) beansWith(process *jmx.Process, conf hadoopconf.HTTPServer, rpc []jmx.Bean) []jmx.Bean {
 	beans := slices.Concat(d.node.Beans(d.info), jnserver.WriterBeans(d.watch.Health()))
 	if d.syncer != nil {
 		beans = append(beans, d.syncer.Beans()...)
 	}
-	beans = slices.Concat(beans, d.rpcBeans(), []jmx.Bean{d.access.Bean(d.info.HostName)}, process.Beans(time.Now()))
+	beans = slices.Concat(beans, rpc, []jmx.Bean{d.access.Bean(d.info.HostName)}, process.Beans(time.Now()))
 	if conf.Metrics {
 		beans = append(beans, d.http.Bean(process.Name, process.Hostname, d.webPort()))
 	}

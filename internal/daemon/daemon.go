@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"gojn/hadooprpc"
+	"gojn/internal/base/jmx"
 	"gojn/internal/cluster/peers"
 	"gojn/internal/config/hadoopconf"
 	"gojn/internal/daemon/listen"
@@ -42,6 +43,7 @@ type Daemon struct {
 	node    *jnserver.Node
 	rpc     *hadooprpc.Server
 	metrics *rpcmetrics.Metrics
+	means   jmx.Means // shares the other averages between the pages and the sinks
 	http    *servlet.Server
 	rpcAddr net.Addr
 	webURL  string
@@ -122,6 +124,7 @@ func (o Options) start(s *hadoopconf.JournalNode, conf *hadoopconf.Configuration
 	for _, loop := range append(d.loops(s, log), exporters...) {
 		d.running.Go(func() { loop(watching) })
 	}
+	d.startSinks(watching, o, s, conf, log)
 	d.serveHTTP(web)
 	d.serve("RPC", func() error { return d.rpc.Serve(rpc) }, hadooprpc.ErrServerClosed)
 	dir, ok := s.StartDir()
@@ -172,6 +175,10 @@ func (d *Daemon) makeNode(o Options, s *hadoopconf.JournalNode, fsys vfs.FS, fet
 func (d *Daemon) makeServers(s *hadoopconf.JournalNode, conf *hadoopconf.Configuration, log *slog.Logger) servlet.Config {
 	pages := d.handlerConfig(s, conf, log)
 	pages.Access = d.access.HTTP()
+	if s.Monitoring.AsInJava {
+		d.means.Except = "Rpc" // these have intervals, and rpcmetrics gives each sink its own
+		pages.Beans = d.means.Reader(pages.Beans)
+	}
 	d.http = newHTTPServer(s, pages, log)
 	d.metrics = newRPCMetrics(s, d.node, d.info.HostName, d.began)
 	d.rpc = newRPCServer(s, d.node, d.metrics, log)

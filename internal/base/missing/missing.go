@@ -38,7 +38,7 @@ const (
 	HTTPSchemes  Feature = "the schemes of `multi-scheme` other than `Negotiate`, and before 3.3 other handlers. Clients need a Kerberos ticket"
 	JavaKeys     Feature = "servlet filters, RPC call queues and schedulers, and [some other keys](configuration.md#keys-that-are-ignored-with-a-warning)"
 	NameResolver Feature = "a class of the site's own in `dfs.namenode.edits.qjournals.resolver.impl`"
-	MetricsSinks Feature = "the sinks of `hadoop-metrics2.properties`"
+	MetricsSinks Feature = "the sinks of `hadoop-metrics2.properties`, except [those for Graphite, StatsD and files](monitoring.md#sinks)"
 	RemoteJMX    Feature = "remote JMX"
 	JVMAgents    Feature = "agents of the JVM, except [jmx_exporter](monitoring.md#in-place-of-jmx_exporter)"
 	Appenders    Feature = "the appenders of log4j, except for [one log](log.md#format-place-and-level)"

@@ -1,0 +1,35 @@
+package daemon
+
+import (
+	"cmp"
+	"context"
+	"log/slog"
+	"strconv"
+	"time"
+
+	"gojn/internal/base/jmx"
+	"gojn/internal/base/logging"
+	"gojn/internal/config/hadoopconf"
+	"gojn/internal/monitor/metricsinks"
+	"gojn/internal/monitor/rpcmetrics"
+)
+
+// startSinks feeds the sinks of hadoop-metrics2.properties until ctx ends. The stop does not wait for them. Each sink has averages of its
+// own, and takes nothing from those of /jmx.
+func (d *Daemon) startSinks(ctx context.Context, o Options, s *hadoopconf.JournalNode, conf *hadoopconf.Configuration, log *slog.Logger) {
+	if !s.Monitoring.AsInJava {
+		return
+	}
+	sinks, _ := metricsinks.Read(o.Conf, true)           // startExporters logs the warnings
+	release, _, _ := conf.Trimmed("gojn.compat.release") // s.Release does not tell 3.3 from 3.4, whose tags differ
+	port, _ := strconv.Atoi(portOf(d.rpcAddr))
+	for _, sink := range sinks {
+		process := &jmx.Process{Name: "JournalNode", Hostname: d.info.HostName, Started: d.began,
+			SessionID: s.HTTP.MetricsSession, LogLines: func() jmx.LogLines { return jmx.LogLines(logging.Of(log).Counts()) }}
+		rpc := d.metrics.Reader()
+		beans := d.means.Reader(func() []jmx.Bean {
+			return d.beansWith(process, s.HTTP, rpc(rpcmetrics.Gauges{Port: port, Stats: d.rpc.Stats(), Users: d.rpc.Users()}, time.Now()))
+		})
+		go sink.Run(ctx, beans, cmp.Or(release, s.Release.String()), log)
+	}
+}

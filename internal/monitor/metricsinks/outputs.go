@@ -1,0 +1,114 @@
+package metricsinks
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"math"
+	"net"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+	"unicode"
+
+	"gojn/internal/base/jmx"
+)
+
+// output is what differs between the classes of sinks.
+type output struct {
+	to   string // for the log
+	open func(context.Context) (io.WriteCloser, error)
+	// format returns the texts of a record. Each is written by itself, and so is one datagram.
+	format func(r *jmx.Record, now time.Time) []string
+}
+
+var outputs = map[string]func(*config) output{sinkPackage + "GraphiteSink": graphite, sinkPackage + "StatsDSink": statsD, sinkPackage + "FileSink": file}
+
+// field replaces what would end a field or a line: blanks, control characters, and the separators of a format. Clients choose the names
+// of journals and users.
+func field(text, separators string) string {
+	return strings.Map(func(r rune) rune {
+		if unicode.IsSpace(r) || unicode.IsControl(r) || strings.ContainsRune(separators, r) {
+			return '_'
+		}
+		return r
+	}, text)
+}
+
+func (c *config) address(hostKey, portKey string) string {
+	return net.JoinHostPort(cmp.Or(strings.Trim(c.text(hostKey, ""), "[]"), "localhost"), strconv.FormatInt(c.number(portKey, "", math.MaxUint16), 10))
+}
+
+func graphite(c *config) output {
+	address, prefix := c.address("server_host", "server_port"), c.text("metrics_prefix", "")
+	return output{address, func(ctx context.Context) (io.WriteCloser, error) {
+		return (&net.Dialer{Timeout: patience}).DialContext(ctx, "tcp", address)
+	}, func(r *jmx.Record, now time.Time) []string {
+		path := r.Tag("Context") + "." + r.Name
+		for _, t := range r.Tags {
+			if !t.Null {
+				path += "." + t.Name + "=" + t.Value
+			}
+		}
+		path = field(prefix, "") + "." + field(path, ";")
+		var lines strings.Builder
+		for _, m := range r.Metrics {
+			fmt.Fprintf(&lines, "%s.%s %s %d\n", path, field(m.Name, ";"), m.Value, now.Unix())
+		}
+		return []string{lines.String()}
+	}}
+}
+
+// statsD ignores host.name. So does Java in effect, as each record has the tag Hostname.
+func statsD(c *config) output {
+	address, service := c.address("server.host", "server.port"), c.text("service.name", "null")
+	skipHost := slices.Contains([]string{"true", "yes", "on", "y", "t"}, strings.ToLower(c.text("skip.hostname", "")))
+	return output{address, func(context.Context) (io.WriteCloser, error) {
+		to, err := net.ResolveUDPAddr("udp", address) // prefers IPv4, as Java does
+		if err != nil {
+			return nil, err
+		}
+		return net.DialUDP("udp", nil, to)
+	}, func(r *jmx.Record, _ time.Time) (datagrams []string) {
+		path := cmp.Or(r.Tag("ProcessName"), service) + "." + r.Tag("Context") + "." + r.Name + "."
+		if host, _, _ := strings.Cut(r.Tag("Hostname"), "."); !skipHost {
+			path = host + "." + path
+		}
+		for _, m := range r.Metrics {
+			kind := "|g"
+			if m.IsCounter {
+				kind = "|c"
+			}
+			datagrams = append(datagrams, field(path+m.Name, ":|")+":"+m.Value+kind)
+		}
+		return datagrams
+	}}
+}
+
+// standardOutput is never closed.
+type standardOutput struct{ io.Writer }
+
+func (standardOutput) Close() error { return nil }
+
+// file appends, whereas Java empties the file at its start: a wrong name must not destroy a file.
+func file(c *config) output {
+	name := c.text("filename", "")
+	return output{cmp.Or(name, "standard output"), func(context.Context) (io.WriteCloser, error) {
+		if name == "" {
+			return standardOutput{os.Stdout}, nil
+		}
+		return os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o644)
+	}, func(r *jmx.Record, now time.Time) []string {
+		var fields []string
+		for _, t := range r.Tags {
+			fields = append(fields, t.Name+"="+field(t.Value, ""))
+		}
+		for _, m := range r.Metrics {
+			fields = append(fields, field(m.Name, "")+"="+m.Value)
+		}
+		return []string{fmt.Sprintf("%d %s.%s: %s\n", now.UnixMilli(), r.Tag("Context"), r.Name, strings.Join(fields, ", "))}
+	}}
+}
