@@ -9,7 +9,7 @@
 //	two pairs on the same nodes                            ha_nameservices
 //	a standby or observer that reads the open segment      tail_*, ha_tailing
 //	the answers to calls, beside a Java node's             matrix*, editscache, stream, fencing
-//	HTTP and metrics, beside a Java node's                 http, https, loglevel, beans*, prom, exporter
+//	HTTP and metrics, beside a Java node's                 http, https, loglevel, beans*, prom, exporter, sinks
 //	a directory that goes from one kind to the other       swap*, reserve; rolling* under load, by the manual's commands
 //	upgrade and rollback, also rolling                     upgrade_stream, ha_upgrade*
 //	recoveries and their downloads                         recovery*, ha_recovery

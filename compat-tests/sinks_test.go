@@ -19,7 +19,8 @@ import (
 	"gojn/internal/testing/nodetest"
 )
 
-// sinksFile is the same for both nodes. Each has its own collectors, which the included file names.
+// sinksFile is the same for both nodes. Each has its own collectors, which the included file names. The sink with a
+// capital does not find its filename.
 const sinksFile = `include = places.properties
 package = org.apache.hadoop.metrics2
 *.period = 1
@@ -106,32 +107,45 @@ func TestSinks_AsJavas(t *testing.T) {
 		if len(problems) > 0 {
 			t.Errorf("%d differences:\n%s", len(problems), strings.Join(problems[:min(len(problems), 100)], "\n"))
 		}
-		t.Logf("%d names have come from Java's node", len(want))
+		var lacking []string
+		for name := range want {
+			if strings.HasPrefix(name, "all ") && notSent.MatchString(name) {
+				lacking = append(lacking, metricOf(name))
+			}
+		}
+		t.Logf("%d names have come from Java's node; these are not compared: %v", len(want), slices.Sorted(slices.Values(lacking)))
 	}, releases(t)...)
 }
 
 func sinkDifferences(ours, java map[string]bool, release hadoop.Release) (problems []string) {
 	names := slices.Sorted(maps.Keys(java))
-	for _, sink := range []string{"carbon .*TxnsWritten$", "statsd .*TxnsWritten=22", "all .*TxnsWritten=22", "context", "glob", "regex", "tags"} {
+	old := release.Version == hadoop.Hadoop277.Version
+	sinks := []string{"carbon .*TxnsWritten$", "all .*TxnsWritten=22", "context", "glob", "regex", "tags"}
+	if !old { // 2.7 has no StatsDSink
+		sinks = append(sinks, "statsd .*TxnsWritten=22")
+	}
+	for _, sink := range sinks {
 		if !slices.ContainsFunc(names, regexp.MustCompile("^"+sink).MatchString) {
 			problems = append(problems, "Java's node has sent nothing like "+sink)
 		}
 	}
-	unfiltered := map[string]bool{}
+	known := map[string]bool{}
 	for _, name := range names {
-		if unfiltered[name[strings.LastIndexAny(name, ". ")+1:]] = true; !ours[name] && !notSent.MatchString(name) {
+		if known[metricOf(name)] = true; !ours[name] && !notSent.MatchString(name) {
 			problems = append(problems, "missing: "+name)
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(ours)) {
 		// Our beans have the attributes of 3.x for 2.7 too. Nothing else may be added, least of all what a filter keeps back.
-		later := release.Version == hadoop.Hadoop277.Version && !unfiltered[name[strings.LastIndexAny(name, ". ")+1:]]
+		later := old && (strings.HasPrefix(name, "statsd ") || !known[metricOf(name)])
 		if !java[name] && !onlyOurs.MatchString(name) && !later {
 			problems = append(problems, "only ours: "+name)
 		}
 	}
 	return problems
 }
+
+func metricOf(name string) string { return name[strings.LastIndexAny(name, ". ")+1:] }
 
 // collectors are those of one node.
 type collectors struct {

@@ -1,7 +1,6 @@
 package daemon
 
 import (
-	"cmp"
 	"context"
 	"log/slog"
 	"strconv"
@@ -20,8 +19,7 @@ func (d *Daemon) startSinks(ctx context.Context, o Options, s *hadoopconf.Journa
 	if !s.Monitoring.AsInJava {
 		return
 	}
-	sinks, _ := metricsinks.Read(o.Conf, true)           // startExporters logs the warnings
-	release, _, _ := conf.Trimmed("gojn.compat.release") // s.Release does not tell 3.3 from 3.4, whose tags differ
+	sinks, _ := metricsinks.Read(o.Conf, true) // startExporters logs the warnings
 	port, _ := strconv.Atoi(portOf(d.rpcAddr))
 	for _, sink := range sinks {
 		process := &jmx.Process{Name: "JournalNode", Hostname: d.info.HostName, Started: d.began,
@@ -30,6 +28,6 @@ func (d *Daemon) startSinks(ctx context.Context, o Options, s *hadoopconf.Journa
 		beans := d.means.Reader(func() []jmx.Bean {
 			return d.beansWith(process, s.HTTP, rpc(rpcmetrics.Gauges{Port: port, Stats: d.rpc.Stats(), Users: d.rpc.Users()}, time.Now()))
 		})
-		go sink.Run(ctx, beans, cmp.Or(release, s.Release.String()), log)
+		go sink.Run(ctx, beans, conf, log)
 	}
 }

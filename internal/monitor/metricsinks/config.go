@@ -9,7 +9,6 @@ import (
 	"io/fs"
 	"maps"
 	"math"
-	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -65,19 +64,9 @@ func readFirst(o hadoopconf.Options) (path string, lists properties.Lists, err e
 	if o.ConfDir == "" {
 		return "", nil, nil
 	}
-	if o.Env == nil {
-		o.Env = os.LookupEnv
-	}
 	for _, name := range []string{"hadoop-metrics2-journalnode.properties", "hadoop-metrics2.properties"} {
 		path = filepath.Join(o.ConfDir, name)
-		lists, err = properties.ReadLists(path, func(variable string) (string, bool) {
-			kind, name, _ := strings.Cut(variable, ":")
-			if kind == "env" {
-				return o.Env(name)
-			}
-			value, set := o.System[name]
-			return value, set && kind == "sys"
-		})
+		lists, err = properties.ReadLists(path, o.Variable)
 		if !errors.Is(err, fs.ErrNotExist) {
 			return path, lists, err
 		}

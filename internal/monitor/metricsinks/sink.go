@@ -11,6 +11,7 @@ import (
 
 	"gojn/internal/base/jmx"
 	"gojn/internal/base/loglimit"
+	"gojn/internal/config/hadoopconf"
 )
 
 const (
@@ -32,11 +33,9 @@ type Sink struct {
 // laterTags are the tags that Hadoop has only from 3.x on, with that x. Graphite's names contain the tags.
 var laterTags = map[string]int{"serverName": 2, "JournalId": 4}
 
-// Run sends the beans once in each period until ctx ends, with the tags of a release of Hadoop such as 3.3.6. It keeps nothing for later:
+// Run sends the beans once in each period until ctx ends, with the tags of the release that conf names. It keeps nothing for later:
 // what cannot be sent is lost. Do not wait for Run to return, as nothing interrupts a disk that hangs.
-func (s *Sink) Run(ctx context.Context, beans func() []jmx.Bean, release string, log *slog.Logger) {
-	var major, minor int
-	_, _ = fmt.Sscanf(release, "%d.%d", &major, &minor) // the key's reader has checked it
+func (s *Sink) Run(ctx context.Context, beans func() []jmx.Bean, conf *hadoopconf.Configuration, log *slog.Logger) {
 	log = log.With("sink", s.name, "to", s.output.to)
 	log.Info("a sink gets metrics", "period", s.period)
 	limited := loglimit.New(log, complainEvery, 1, time.Now)
@@ -55,10 +54,7 @@ func (s *Sink) Run(ctx context.Context, beans func() []jmx.Bean, release string,
 		var texts []string
 		now := time.Now()
 		for _, r := range jmx.Records(beans()) {
-			r.Tags = slices.DeleteFunc(r.Tags, func(t jmx.Tag) bool {
-				since, later := laterTags[t.Name]
-				return later && (major < 3 || major == 3 && minor < since)
-			})
+			r.Tags = slices.DeleteFunc(r.Tags, func(t jmx.Tag) bool { return laterTags[t.Name] > 0 && conf.Before3(laterTags[t.Name]) })
 			if s.selection.apply(&r) {
 				texts = append(texts, s.output.format(&r, now)...)
 			}

@@ -1,0 +1,145 @@
+package metricsinks
+
+import (
+	"context"
+	"io"
+	"net"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"gojn/internal/base/jmx"
+	"gojn/internal/base/logging"
+	"gojn/internal/config/hadoopconf"
+	"gojn/internal/testing/nodetest"
+)
+
+// read reads a file with the sink s, in whose lines S. stands for that sink's prefix.
+func read(t *testing.T, class string, lines ...string) ([]*Sink, []string) {
+	t.Helper()
+	o := hadoopconf.Options{ConfDir: t.TempDir(), System: map[string]string{"site": "north"}}
+	text := strings.Join(append(lines, "S.class="+sinkPackage+class), "\n")
+	nodetest.WriteFile(t, filepath.Join(o.ConfDir, "hadoop-metrics2.properties"), strings.ReplaceAll(text, "S.", "journalnode.sink.s."))
+	return Read(o, true)
+}
+
+func one(t *testing.T, class string, lines ...string) *Sink {
+	t.Helper()
+	sinks, warnings := read(t, class, lines...)
+	if len(sinks) != 1 || warnings != nil {
+		t.Fatalf("%q: %d sinks, %q", lines, len(sinks), warnings)
+	}
+	return sinks[0]
+}
+
+func bean(source, context, jid string, metrics ...jmx.Attr) jmx.Bean {
+	return jmx.Bean{ModelerType: source, Attrs: append([]jmx.Attr{{Name: "tag.Context", Value: context}, {Name: "tag.JournalId", Value: jid},
+		{Name: "tag.SessionId"}, {Name: "tag.Hostname", Value: "jn1.example"}}, metrics...)}
+}
+
+func beans() []jmx.Bean {
+	return []jmx.Bean{bean("Journal-ns1", "dfs", "ns1", jmx.Attr{Name: "a", Value: 1}, jmx.Attr{Name: "b", Value: 1}),
+		bean("JvmMetrics", "jvm", "", jmx.Attr{Name: "c", Value: 1}), bean("MetricsSystem,sub=Stats", "metricssystem", "", jmx.Attr{Name: "d", Value: 1})}
+}
+
+// TestFormats: each class has Java's format, in which a client's name stays one field.
+func TestFormats(t *testing.T) {
+	r := jmx.Records([]jmx.Bean{bean("Journal-x", "dfs", "a b\nc\u2028;", jmx.Attr{Name: "N:|", Value: jmx.Counter(2)}, jmx.Attr{Name: "Avg", Value: 1e7})})[0]
+	const path = "north.dfs.JournalNode.Context=dfs.JournalId=a_b_c__.Hostname=jn1.example."
+	for class, want := range map[string][]string{
+		"GraphiteSink": {path + "N:| 2 5\n" + path + "Avg 1.0E7 5\n"},
+		"StatsDSink":   {"jn1.null.dfs.JournalNode.N__:2|c", "jn1.null.dfs.JournalNode.Avg:1.0E7|g"},
+		"FileSink":     {"5000 dfs.JournalNode: Context=dfs, JournalId=a_b_c_;, SessionId=null, Hostname=jn1.example, N:|=2, Avg=1.0E7\n"},
+	} {
+		s := one(t, class, "S.server_port=1", "S.server.port=1", "S.metrics_prefix=${sys:site}")
+		if got := s.output.format(&r, time.Unix(5, 0)); !slices.Equal(got, want) {
+			t.Errorf("%s: %q", class, got)
+		}
+	}
+}
+
+// TestFilters: a sink gets what the filters of the system, the sources and the sink let through.
+func TestFilters(t *testing.T) {
+	for lines, want := range map[string]string{
+		"":                               "abcd",
+		"*.context=jvm":                  "c",
+		"*.metric.filter.exclude=a":      "abcd",
+		"S.metric.filter.exclude=a,b":    "bcd",
+		`S.metric.filter.include={a\,c}`: "ac",
+		"S.metric.filter.include=a S.metric.filter.exclude=[!d]":                              "ad",
+		"S.source.filter.include=Journal-???":                                                 "ab",
+		"S.record.filter.exclude=JournalNode":                                                 "cd",
+		"S.record.filter.exclude.tags=JournalId:ns*,Context:jvm,SessionId:*":                  "d",
+		"S.metric.filter.include=a|d *.metric.filter.class=" + filterPackage + "RegexFilter":  "ad",
+		"journalnode.*.source.filter.exclude=*":                                               "d",
+		"journalnode.source.metric.filter.exclude=* journalnode.source.JvmMetrics.anything=1": "c",
+	} {
+		s, got := one(t, "FileSink", strings.Fields(lines)...), ""
+		for _, r := range jmx.Records(beans()) {
+			if s.selection.apply(&r) {
+				for _, m := range r.Metrics {
+					got += m.Name
+				}
+			}
+		}
+		if got != want {
+			t.Errorf("%s: %q, want %q", lines, got, want)
+		}
+	}
+}
+
+// TestRefusals: a sink whose settings cannot be obeyed gets nothing, and the warning names the cause.
+func TestRefusals(t *testing.T) {
+	for line, want := range map[string]string{
+		"S.metric.filter.class=a.Own":             "a.Own",
+		"journalnode.*.source.filter.class=a.Own": "a.Own",
+		"S.metric.filter.exclude={a,b}":           `"{a"`,
+		"S.metric.filter.exclude=[a":              `"[a"`,
+		"S.record.filter.exclude.tags=x":          "TAG:PATTERN",
+		"S.metric.filter.exclude=${sys:unset}":    "${sys:unset}",
+		"*.period=0":                              "period",
+		"include=none":                            "none",
+	} {
+		if sinks, warnings := read(t, "FileSink", line); sinks != nil || len(warnings) != 1 || !strings.Contains(warnings[0], want) {
+			t.Errorf("%s: %d sinks, %q", line, len(sinks), warnings)
+		}
+	}
+}
+
+// TestPeriods: a sink has its own period, unless periodMillis makes Java's timer miss it.
+func TestPeriods(t *testing.T) {
+	for lines, want := range map[string]time.Duration{"": 10, "*.period=60": 60, "*.period=60 S.period=7 journalnode.sink.t.period=3": 7,
+		"*.periodMillis=100": 10, "S.period=2 S.periodMillis=3000": 6} {
+		if got := one(t, "FileSink", strings.Fields(lines)...).period; got != want*time.Second {
+			t.Errorf("%s: %v", lines, got)
+		}
+	}
+}
+
+// TestRun: a collector that is down and then hangs costs one warning in ten minutes. It then gets metrics again, with the release's tags.
+func TestRun(t *testing.T) {
+	s := one(t, "GraphiteSink", "S.server_port=1")
+	conf, err := hadoopconf.Load(hadoopconf.Options{Defines: []hadoopconf.KV{{Key: "gojn.compat.release", Value: "3.3.6"}}})
+	nodetest.Must(t, err)
+	synctest.Test(t, func(t *testing.T) {
+		began, log, got := time.Now(), nodetest.NewLog(), nodetest.NewLog()
+		s.output.open = func(context.Context) (io.WriteCloser, error) {
+			if time.Since(began) < 5*time.Minute {
+				return nil, net.ErrClosed
+			}
+			near, far := net.Pipe()
+			if time.Since(began) > 15*time.Minute {
+				go func() { _, _ = io.Copy(got, far) }()
+			}
+			return near, nil
+		}
+		go s.Run(t.Context(), beans, conf, logging.NewLogger(log))
+		time.Sleep(30 * time.Minute)
+		if len(log.Matching("level=WARN")) != 2 || len(got.Matching(".dfs.JournalNode.Context=dfs.Hostname=jn1.example.a 1 ")) < 80 {
+			t.Errorf("the log has\n%sand the collector\n%.300s", log.Text(), got.Text())
+		}
+	})
+}
