@@ -42,6 +42,7 @@ journalnode.sink.context.filename = ${out}/context
 journalnode.sink.context.context = dfs, jvm
 journalnode.sink.glob.filename = ${out}/glob
 journalnode.sink.glob.source.filter.include = {Journal-n?1\,Ugi[!x]etrics}
+journalnode.sink.glob.source.filter.exclude = *
 journalnode.sink.glob.metric.filter.include = Syncs60s*
 journalnode.sink.glob.metric.filter.exclude = Syncs*, Txns*
 journalnode.sink.regex.filename = ${out}/regex
@@ -76,9 +77,9 @@ CACHE_QUERY_PORT = 0
 
 var (
 	// notSent are the names that the manual lists as not arriving.
-	notSent = regexp.MustCompile(`[. ](Sink_|Gc(Count|TimeMillis).|GcNum|GcTotalExtra|GcTimePercentage)`)
-	// onlyOurs are names that Java's node of some release lacks.
-	onlyOurs = regexp.MustCompile(`[. ](Gc(Count|TimeMillis)Concurrent|Log(Fatal|Error|Warn|Info))`)
+	notSent = regexp.MustCompile(`[. ](Sink_|Gc(Count|TimeMillis).)`)
+	// onlyOurs are Go's collector, the counts of log lines, which 3.x lacks, and methods that Java shows only after their first call.
+	onlyOurs = regexp.MustCompile(`[. ](Gc(Count|TimeMillis)Concurrent|Log(Fatal|Error|Warn|Info)|\w*(FromJournal|GetStorageInfo))`)
 	// ofThisNode are the parts of names that differ between two nodes, or from one moment to the next.
 	ofThisNode = regexp.MustCompile(`(port=)\d+|(PerUser=)\{[^}]*\}`)
 	// followsCalls are the metrics whose values are compared.
@@ -107,13 +108,7 @@ func TestSinks_AsJavas(t *testing.T) {
 		if len(problems) > 0 {
 			t.Errorf("%d differences:\n%s", len(problems), strings.Join(problems[:min(len(problems), 100)], "\n"))
 		}
-		var lacking []string
-		for name := range want {
-			if strings.HasPrefix(name, "all ") && notSent.MatchString(name) {
-				lacking = append(lacking, metricOf(name))
-			}
-		}
-		t.Logf("%d names have come from Java's node; these are not compared: %v", len(want), slices.Sorted(slices.Values(lacking)))
+		t.Logf("%d names have come from Java's node", len(want))
 	}, releases(t)...)
 }
 
