@@ -164,6 +164,7 @@ var releaseTable = func() map[string]in {
 		"TestBeans_MoveAsJavas":     {nil, every},
 		"TestJps_ListsAsJava":       {nil, both34},
 		"TestExporter_AsJavasAgent": {nil, both34},
+		"TestSinks_AsJavas":         {nil, both34},
 		"TestProm_NamesOfJava":      {only34, since3},
 	}
 }()

@@ -22,6 +22,7 @@ import (
 	"gojn/internal/config/hadoopconf"
 	"gojn/internal/config/krb5conf"
 	"gojn/internal/daemon/listen"
+	"gojn/internal/monitor/metricsinks"
 )
 
 // giveGojn is the remedy for an option or a variable that only Java's node has.
@@ -126,7 +127,7 @@ func (c *checker) compareRelease(s *subject, site *javaSite) *hadoopconf.Journal
 	switch {
 	case err != nil:
 		s.addf(Warning, "Java's node is Hadoop %s, and by its rules the configuration cannot be read: %v", site.release, err)
-	case theirs.Release != c.settings.Release, !sameValues(conf, c.conf):
+	case theirs.Release != c.settings.Release, !sameValues(conf, c.conf), c.settings.Monitoring.AsInJava && !metricsinks.SameNames(conf, c.conf):
 		s.addf(Warning, "Java's node is Hadoop %s, and gojn would follow the rules or defaults of another release: set %s=%s", site.release,
 			keyRelease, site.release)
 		return theirs

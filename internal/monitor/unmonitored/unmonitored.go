@@ -3,7 +3,6 @@
 package unmonitored
 
 import (
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -11,6 +10,7 @@ import (
 	"gojn/internal/base/missing"
 	"gojn/internal/config/hadoopconf"
 	"gojn/internal/monitor/log4j"
+	"gojn/internal/monitor/metricsinks"
 )
 
 // Warnings returns one for each thing that ends. Hadoop's own files and scripts give none.
@@ -20,7 +20,8 @@ func Warnings(o hadoopconf.Options, m hadoopconf.Monitoring) []string {
 		remote = []string{missing.RemoteJMX.Sprintf("-Dcom.sun.management.jmxremote.port has no effect, and port %s stays closed: "+
 			"read the same beans from /jmx on the HTTP port, or set gojn.jmx.exporter for Prometheus", port)}
 	}
-	return slices.Concat(remote, sinks(o, m), log4j.Warnings(o, m))
+	_, sinks := metricsinks.Read(o, m.AsInJava)
+	return slices.Concat(remote, sinks, log4j.Warnings(o, m))
 }
 
 // AgentOption matches an option that loads an agent into a JVM.
@@ -33,12 +34,4 @@ func Agent(option string) string {
 		return missing.JVMAgents.Sprintf("%s has no effect, as gojn is no JVM: read /metrics or /jmx on the HTTP port; if it is jmx_exporter, set gojn.jmx.exporter", name)
 	}
 	return missing.JVMAgents.Sprintf("%s has no effect, as gojn is no JVM: /stacks on the HTTP port shows what the node does, /metrics where its time goes", name)
-}
-
-// inDir is the path of a file in the configuration directory; without one, of no file.
-func inDir(confDir, name string) string {
-	if confDir == "" {
-		return ""
-	}
-	return filepath.Join(confDir, name)
 }

@@ -1,0 +1,33 @@
+package daemon
+
+import (
+	"context"
+	"log/slog"
+	"strconv"
+	"time"
+
+	"gojn/internal/base/jmx"
+	"gojn/internal/base/logging"
+	"gojn/internal/config/hadoopconf"
+	"gojn/internal/monitor/metricsinks"
+	"gojn/internal/monitor/rpcmetrics"
+)
+
+// startSinks feeds the sinks of hadoop-metrics2.properties until ctx ends. The stop does not wait for them. Each sink has averages of its
+// own, and takes nothing from those of /jmx.
+func (d *Daemon) startSinks(ctx context.Context, o Options, s *hadoopconf.JournalNode, conf *hadoopconf.Configuration, log *slog.Logger) {
+	if !s.Monitoring.AsInJava {
+		return
+	}
+	sinks, _ := metricsinks.Read(o.Conf, true) // startExporters logs the warnings
+	port, _ := strconv.Atoi(portOf(d.rpcAddr))
+	for _, sink := range sinks {
+		process := &jmx.Process{Name: "JournalNode", Hostname: d.info.HostName, Started: d.began,
+			SessionID: s.HTTP.MetricsSession, LogLines: func() jmx.LogLines { return jmx.LogLines(logging.Of(log).Counts()) }}
+		rpc := d.metrics.Reader()
+		beans := d.means.Reader(func() []jmx.Bean {
+			return d.beansWith(process, s.HTTP, rpc(rpcmetrics.Gauges{Port: port, Stats: d.rpc.Stats(), Users: d.rpc.Users()}, time.Now()))
+		})
+		go sink.Run(ctx, beans, conf, log)
+	}
+}
