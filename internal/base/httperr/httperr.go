@@ -1,7 +1,7 @@
 // Package httperr reads the text of an HTTP error of Hadoop's daemons.
 //
-// Jetty 6 has the message in the reason phrase and on the error page. Jetty 9.4 has it on the page, but for a NameNode's images only
-// in the phrase. Jetty 12 and net/http send the standard phrase. Jetty writes ISO 8859-1, and loses other letters.
+// Jetty 6 has the message in the reason phrase and on the error page. Jetty 9.4 has it on the page; a NameNode's refusal of an image
+// has it only in the phrase. Jetty 12 and net/http send the standard phrase. Jetty writes ISO 8859-1, and loses other letters.
 package httperr
 
 import (
