@@ -16,6 +16,7 @@ import (
 	"gojn/internal/base/javaerr"
 	"gojn/internal/config/hadoopconf"
 	"gojn/internal/core/storage"
+	"gojn/internal/testing/ports"
 	pb "gojn/qjournalpb"
 )
 
@@ -46,8 +47,15 @@ func voters(t *testing.T, process []byte, list ...said) []Peer {
 			n.refusal = javaerr.New(javaerr.JournalNotFormatted, "Journal Storage Directory root= /x not formatted")
 		case silent:
 			n.hang = make(chan struct{})
-		case down:
-			n.srv.Close()
+		case down: // a port that was just closed may be given to another test's server
+			free := ports.New()
+			t.Cleanup(free.Close)
+			port, err := free.Next()
+			if err != nil {
+				t.Fatal(err)
+			}
+			peers = append(peers, Peer{"127.0.0.1", port})
+			continue
 		case denies:
 			n.refusal = javaerr.New(hadooprpc.ClassAuthorization, "Protocol is not known")
 		case abstains:
