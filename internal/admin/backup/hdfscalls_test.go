@@ -6,6 +6,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"gojn/hadooprpc"
 	"gojn/internal/testing/nodetest"
@@ -94,6 +95,23 @@ func TestHDFSLosesTheAnswerToARename(t *testing.T) {
 		nodetest.Must(t, s.renameDir("/saved/a", "/saved/b"))
 		if (renames.Load() == 1) != carriedOut {
 			t.Errorf("carried out: %t; %d renames", carriedOut, renames.Load())
+		}
+	}
+}
+
+// A failover may take longer than other failures are waited for.
+func TestHDFSWaitsForAFailover(t *testing.T) {
+	for standbyFor, succeeds := range map[int32]bool{hdfsTries + 2: true, 1000: false} {
+		var calls atomic.Int32
+		s := storeAt(t.Context(), t, scriptedHDFS(t, func(string, []byte) string {
+			if calls.Add(1) <= standbyFor {
+				return refused("ERROR", "org.apache.hadoop.ipc.StandbyException", "Operation category WRITE is not supported in state standby")
+			}
+			return ""
+		}))
+		s.pause = time.Microsecond
+		if err := s.renameDir("/saved/a", "/saved/b"); (err == nil) != succeeds {
+			t.Errorf("a standby for %d calls: %v", standbyFor, err)
 		}
 	}
 }

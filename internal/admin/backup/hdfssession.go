@@ -74,6 +74,8 @@ func (p *hdfsStore) connect(ctx context.Context) (*session, error) {
 			}
 			if remote, ok := errors.AsType[*hadooprpc.RemoteError](err); ok && remote.Fatal && !notActive(remote) && !putOff("", err) {
 				err = fmt.Errorf("%w: %s", errDenied, firstLine(remote.Message))
+			} else if ok && notActive(remote) && !putOff("", err) {
+				err = failingOver{errors.New(firstLine(remote.Message))}
 			} else if ok {
 				err = errors.New(firstLine(remote.Message))
 			}
@@ -92,7 +94,7 @@ func (p *hdfsStore) connect(ctx context.Context) (*session, error) {
 		}()
 	}
 	var failures []string
-	denied := 0
+	denied, standby := 0, false
 	for range p.nameNodes {
 		r := <-results
 		if errors.Is(r.err, errDenied) {
@@ -102,10 +104,17 @@ func (p *hdfsStore) connect(ctx context.Context) (*session, error) {
 		if !transient(r.err) && !missing(r.err) && !errors.Is(r.err, errDenied) || denied == len(p.nameNodes) {
 			return r.session, r.err
 		}
-		failures = append(failures, r.err.Error())
+		failures, standby = append(failures, r.err.Error()), standby || errors.As(r.err, &failingOver{})
 	}
-	return nil, errors.New(strings.Join(failures, "; "))
+	err := errors.New(strings.Join(failures, "; "))
+	if standby {
+		err = failingOver{err}
+	}
+	return nil, err
 }
+
+// failingOver is the error of a search that has found a standby and no active NameNode.
+type failingOver struct{ error }
 
 func notActive(e *hadooprpc.RemoteError) bool {
 	return strings.HasSuffix(e.Class, ".StandbyException") || strings.HasSuffix(e.Class, ".ObserverRetryOnActiveException")

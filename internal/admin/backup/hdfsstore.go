@@ -38,7 +38,8 @@ type hdfsStore struct {
 	current *session
 }
 
-const hdfsTries = 8
+// A call is tried for about 13 seconds. While a standby may become active it is tried for about three minutes, no less than by Hadoop's client.
+const hdfsTries, failoverTries = 8, maxPutOff + 1
 
 var errChecksums = errors.New("each replica has an invalid checksum")
 
@@ -72,7 +73,11 @@ func (s *hdfsStore) do(op func(*session) error) error {
 			}
 		}
 		if transient(err) {
-			if try < hdfsTries && (try < 2 || !s.hurried.Load()) && admin.Sleep(s.ctx, s.pause<<(try-1)) == nil {
+			tries := hdfsTries
+			if errors.As(err, &failingOver{}) {
+				tries = failoverTries
+			}
+			if try < tries && (try < 2 || !s.hurried.Load()) && admin.Sleep(s.ctx, min(s.pause<<(try-1), s.pause*maxPauses)) == nil {
 				continue
 			}
 			s.hurried.Store(true)
