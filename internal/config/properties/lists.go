@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 )
 
@@ -39,10 +40,7 @@ type listReader struct {
 }
 
 func (r *listReader) read(path string) error {
-	if _, err := ReadFile(path); err != nil { // it refuses pipes and large files
-		return err
-	}
-	text, err := os.ReadFile(path)
+	text, err := readText(path)
 	if err != nil {
 		return err
 	}
@@ -75,13 +73,30 @@ func (r *listReader) read(path string) error {
 	return nil
 }
 
+// The escapes of a value decide where its list is split, so the lines are not read by smallfile.ParseProperties, which replaces them.
 var (
+	lineEnds = strings.NewReplacer("\r\n", "\n", "\r", "\n")
+	// line is a comment, or a property with the lines that continue it.
+	line      = regexp.MustCompile(`(?s)[#!][^\n]*|(?:\\.|[^\s\\])(?:\\.|[^\n\\])*`)
+	property  = regexp.MustCompile(`(?s)^((?:\\.|[^\s=:\\])*)\s*[=:]?(.*)`)
+	escape    = regexp.MustCompile(`(?s)\\(?:u[[:xdigit:]]{4}|.)`)
 	continued = regexp.MustCompile(`(?s)\\\n[ \t\f]*|(\\.)`)
 	// valueEscape leaves the backslash before other characters, as in \d.
 	valueEscape = regexp.MustCompile(`\\(?:u[[:xdigit:]]{4}|[tnrf:#=!\\'"])`)
 	element     = regexp.MustCompile(`(?s)((?:\\.|[^,])*),`)
 	listEscape  = regexp.MustCompile(`\\([,\\])`)
 )
+
+func unescape(text string) string {
+	return escape.ReplaceAllStringFunc(text, func(s string) string {
+		if len(s) == len(`\u0000`) || strings.Contains("tnrf", s[1:]) {
+			if r, _, _, err := strconv.UnquoteChar(s, 0); err == nil {
+				return string(r)
+			}
+		}
+		return s[1:]
+	})
+}
 
 func split(text string) (values []string) {
 	for _, m := range element.FindAllStringSubmatch(valueEscape.ReplaceAllStringFunc(text, unescape)+" ,", -1) {

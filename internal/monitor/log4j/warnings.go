@@ -22,23 +22,23 @@ var ownLogger = regexp.MustCompile(`^log4j\.(?:rootLogger|rootCategory|(?:logger
 	`(?:SecurityLogger|org\.apache\.hadoop\.(?:hdfs\.qjournal|ipc|http|security))(?:\..*)?))$`)
 
 // byKeys describes the log that the node has without log4j.properties, by the keys hadoop.root.logger and hadoop.log.*.
-const byKeys = `
-hadoop.root.logger=INFO,console
-hadoop.log.maxfilesize=256MB
-hadoop.log.maxbackupindex=20
-log4j.rootLogger=${hadoop.root.logger}
-log4j.appender.console=` + console + `
-log4j.appender.RFA=` + rollingFile + `
-log4j.appender.RFA.File=${hadoop.log.dir}/${hadoop.log.file}
-log4j.appender.RFA.MaxFileSize=${hadoop.log.maxfilesize}
-log4j.appender.RFA.MaxBackupIndex=${hadoop.log.maxbackupindex}
-log4j.appender.DRFA=` + dailyFile + `
-log4j.appender.DRFA.File=${hadoop.log.dir}/${hadoop.log.file}
-`
+var byKeys = properties.Properties{
+	"hadoop.root.logger":                "INFO,console",
+	"hadoop.log.maxfilesize":            "256MB",
+	"hadoop.log.maxbackupindex":         "20",
+	"log4j.rootLogger":                  "${hadoop.root.logger}",
+	"log4j.appender.console":            console,
+	"log4j.appender.RFA":                rollingFile,
+	"log4j.appender.RFA.File":           "${hadoop.log.dir}/${hadoop.log.file}",
+	"log4j.appender.RFA.MaxFileSize":    "${hadoop.log.maxfilesize}",
+	"log4j.appender.RFA.MaxBackupIndex": "${hadoop.log.maxbackupindex}",
+	"log4j.appender.DRFA":               dailyFile,
+	"log4j.appender.DRFA.File":          "${hadoop.log.dir}/${hadoop.log.file}",
+}
 
 // Warnings returns one for each thing in log4j.properties that the node ignores. Hadoop's own file gives none for a log in a file.
 func Warnings(o hadoopconf.Options, m hadoopconf.Monitoring) []string {
-	own := newFile("hadoop.root.logger", properties.Parse([]byte(byKeys)), o, m)
+	own := newFile("hadoop.root.logger", maps.Clone(byKeys), o, m)
 	f, err := open(o, m)
 	if errors.Is(err, fs.ErrNotExist) {
 		if own.warnOfAppenders(m.Appender, m); m.AsInJava {
