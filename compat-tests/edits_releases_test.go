@@ -100,7 +100,7 @@ func compareFirst(t *testing.T, release hadoop.Release, dir string, views []stri
 
 // siteOf is newSite for an installation that starts too few JVMs to pay for an archive of its classes.
 func siteOf(t *testing.T, install *hadoop.Installation) *hadoop.Site {
-	site := must(hadoop.NewSite(must(os.MkdirTemp(keepDir(t), "site-"))(t), install))(t)
+	site := must(hadoop.NewSite(siteDir(t), install))(t)
 	t.Cleanup(func() {
 		if site.Close(); t.Failed() {
 			for _, log := range site.Logs(25) {

@@ -38,7 +38,7 @@ type victim struct {
 // killSite is a site for processes that are started by the hundred: when the test fails it shows the last logs only.
 func killSite(t *testing.T, install *hadoop.Installation, nodes func() []*victim) *hadoop.Site {
 	t.Helper()
-	dir := must(os.MkdirTemp(keepDir(t), "site-"))(t)
+	dir := siteDir(t)
 	site := must(hadoop.NewSite(dir, install))(t)
 	t.Cleanup(func() {
 		site.Close()

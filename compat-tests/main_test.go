@@ -1,6 +1,7 @@
 package compat_test
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -95,9 +96,7 @@ func newSite(t *testing.T, ctx context.Context, release hadoop.Release) *hadoop.
 	if release.Version != hadoop.Hadoop324.Version { // of which too few JVMs are started to pay for it
 		install = must(install.WithArchive(ctx))(t)
 	}
-	dir, err := os.MkdirTemp(keepDir(t), "site-")
-	check(t, err)
-	site, err := hadoop.NewSite(dir, install)
+	site, err := hadoop.NewSite(siteDir(t), install)
 	check(t, err)
 	t.Cleanup(func() {
 		site.Close()
@@ -110,12 +109,16 @@ func newSite(t *testing.T, ctx context.Context, release hadoop.Release) *hadoop.
 	return site
 }
 
-// keepDir is COMPAT_KEEP if that is set, to look at directories and logs after a run.
-func keepDir(t *testing.T) string {
-	if dir := os.Getenv("COMPAT_KEEP"); dir != "" {
-		return dir
-	}
-	return t.TempDir()
+// siteDir makes the directory of a site. Its logs are kept if the test fails. With COMPAT_KEEP the whole directory stays in any case.
+func siteDir(t *testing.T) string {
+	t.Helper()
+	dir := must(os.MkdirTemp(cmp.Or(os.Getenv("COMPAT_KEEP"), t.TempDir()), "site-"))(t)
+	t.Cleanup(func() {
+		if t.Failed() {
+			fmt.Fprintln(t.Output(), hadoop.KeepLogs(t.Name(), dir))
+		}
+	})
+	return dir
 }
 
 // journalnode returns the path of our binary, or nothing in a control run.

@@ -204,7 +204,7 @@ func newBareQuorumIn(t *testing.T, keys hadoop.Properties, dirs ...string) *bare
 	if control() {
 		t.Skip("Java's nodes are the control of TestQuorumDamage_NameNode*")
 	}
-	site := must(hadoop.NewSite(must(os.MkdirTemp(keepDir(t), "site-"))(t), nil))(t)
+	site := must(hadoop.NewSite(siteDir(t), nil))(t)
 	t.Cleanup(func() {
 		site.Close()
 		if t.Failed() {

@@ -83,6 +83,11 @@ func run(ctx context.Context, o options) (err error) {
 		}
 		defer func() { err = errors.Join(err, os.RemoveAll(disks[i])) }()
 	}
+	defer func() {
+		if err != nil && ctx.Err() == nil {
+			fmt.Println(hadoop.KeepLogs("bench", disks[0]))
+		}
+	}()
 	if o.binary == "" {
 		o.binary = filepath.Join(disks[0], "journalnode")
 		err = hadoop.BuildJournalNode(ctx, o.binary)

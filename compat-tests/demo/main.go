@@ -64,7 +64,12 @@ func demonstrate(ctx context.Context, n *narrator) (err error) {
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
+	defer func() {
+		if err != nil && ctx.Err() == nil {
+			fmt.Println(hadoop.KeepLogs("demo", dir))
+		}
+		err = errors.Join(err, os.RemoveAll(dir))
+	}()
 	binary := os.Getenv("GOJN_JOURNALNODE")
 	if binary == "" {
 		binary = filepath.Join(dir, "journalnode")

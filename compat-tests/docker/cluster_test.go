@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"os"
 	"path/filepath"
 	"strconv"
 	"strings"
@@ -59,9 +60,14 @@ func up(t *testing.T) *cluster {
 
 	t.Cleanup(func() {
 		if t.Failed() {
-			for _, s := range c.service {
+			logs := filepath.Join(c.site.Dir, "logs")
+			for name, s := range c.service {
 				t.Log(s.logs(30))
+				if err := errors.Join(os.MkdirAll(logs, 0o755), os.WriteFile(filepath.Join(logs, name+".log"), []byte(s.logs(-1)), 0o644)); err != nil {
+					t.Log(err)
+				}
 			}
+			t.Log(hadoop.KeepLogs(t.Name(), c.site.Dir))
 		}
 		must(manual(context.WithoutCancel(ctx), "down", "COMPOSE_PROJECT_NAME="+project))(t)
 	})

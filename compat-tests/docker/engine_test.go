@@ -113,7 +113,7 @@ func (c *container) wantStopped() {
 	}
 }
 
-// logs returns the last lines that it printed.
+// logs returns the last lines that it printed, or all if lines is negative.
 func (c *container) logs(lines int) string {
 	cmd := exec.CommandContext(context.WithoutCancel(c.ctx), "docker", "logs", "--tail", fmt.Sprint(lines), c.id)
 	text, err := cmd.CombinedOutput()

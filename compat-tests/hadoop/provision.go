@@ -70,6 +70,12 @@ func cacheRoot() (string, error) {
 	if dir := os.Getenv("GOJN_HADOOP_CACHE"); dir != "" {
 		return filepath.Abs(dir)
 	}
+	cache, err := repositoryCache()
+	return filepath.Join(cache, "hadoop"), err
+}
+
+// repositoryCache is .cache in the repository.
+func repositoryCache() (string, error) {
 	root, err := RepositoryRoot()
 	if err != nil {
 		return "", err
@@ -79,7 +85,7 @@ func cacheRoot() (string, error) {
 	if target, err := filepath.EvalSymlinks(cache); err == nil {
 		cache = target
 	}
-	return filepath.Join(cache, "hadoop"), nil
+	return cache, nil
 }
 
 // Provision returns the release's installation, fetching it with Maven if the cache does not hold it yet. Concurrent

@@ -109,7 +109,11 @@ func newCourt(t *testing.T, release hadoop.Release, bin binaries) court {
 	}
 	site, err := hadoop.NewSite(dir, install)
 	check(t, err)
-	t.Cleanup(site.Close)
+	t.Cleanup(func() {
+		if site.Close(); t.Failed() {
+			t.Log(hadoop.KeepLogs(t.Name(), dir))
+		}
+	})
 	disks, err := watchDisks(site)
 	if err != nil && long() {
 		t.Fatal(err)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"flag"
 	"os"
+	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -90,6 +91,23 @@ func TestGoesOnAfterAFix(t *testing.T) {
 	p.runs("fixed good last", true)
 	p.records(`3 of 3 parts`, `\| last .*\n$`)
 	p.runs("", true)
+}
+
+func TestFailureOutlivesTheNextRun(t *testing.T) {
+	p := newProject(t, "mkdir testdata; echo the cause | tee testdata/input; false")
+	p.runs("fixed", false, "fixed")
+	p.write("script", "true")
+	p.commit()
+	p.runs("fixed", true, "fixed")
+	for _, name := range []string{"output.log", "testdata/input"} {
+		kept, _ := filepath.Glob(p.path(failedDir + "/*/" + name))
+		if len(kept) != 1 {
+			t.Fatalf("%s is kept as %q, want once", name, kept)
+		}
+		if text, err := os.ReadFile(kept[0]); !strings.Contains(string(text), "the cause") {
+			t.Errorf("%s has %q: %v", name, text, err)
+		}
+	}
 }
 
 func TestSkippedIsNotPassed(t *testing.T) {

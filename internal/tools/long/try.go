@@ -16,7 +16,12 @@ import (
 	"time"
 )
 
-const logDir = ".cache/long"
+const (
+	// logDir has the output of each part's last run.
+	logDir = ".cache/long"
+	// failedDir has a directory for each run that has failed. The tests with Hadoop keep the logs of their processes there too.
+	failedDir = ".cache/failed"
+)
 
 // repository is the path of a clone's top directory.
 type repository string
@@ -66,7 +71,31 @@ func (repo repository) try(ctx context.Context, name string, out io.Writer) (r r
 	r.date, r.minutes = began.UTC().Format(time.DateOnly), int(math.Ceil(time.Since(began).Minutes()))
 	output, err := os.ReadFile(log.Name())
 	r.outcome, r.remarks = judge(string(output), cmd.ProcessState.Success())
+	if err == nil && r.outcome == failed {
+		kept, err := repo.keep(began.UTC().Format("20060102T150405")+"-long-"+name, output, repository(dir))
+		if fmt.Fprintf(out, "=== the output of %s is kept in %s\n", name, kept); err != nil {
+			fmt.Fprintln(out, "=== not all could be kept:", err)
+		}
+	}
 	return r, err
+}
+
+// keep saves the output of a failed part from the next run, with the new files of its clone, such as the input that a fuzz target has found.
+func (repo repository) keep(name string, output []byte, clone repository) (kept string, err error) {
+	if err := os.MkdirAll(repo.path(failedDir), 0o755); err != nil {
+		return "", err
+	}
+	dir, err := os.MkdirTemp(repo.path(failedDir), name+"-*")
+	if err != nil {
+		return "", err
+	}
+	files, err := clone.git("ls-files", "-z", "--others", "--exclude-standard")
+	for file := range strings.FieldsFuncSeq(files, func(r rune) bool { return r == 0 }) {
+		data, readErr := os.ReadFile(clone.path(file))
+		to := filepath.Join(dir, file)
+		err = errors.Join(err, readErr, os.MkdirAll(filepath.Dir(to), 0o755), os.WriteFile(to, data, 0o644))
+	}
+	return filepath.Join(failedDir, filepath.Base(dir)), errors.Join(err, os.WriteFile(filepath.Join(dir, "output.log"), output, 0o644))
 }
 
 // cloneInto checks HEAD out in an empty directory, which shares the repository's downloads, and returns that commit.

@@ -42,6 +42,7 @@ func newCluster(t *testing.T, install *hadoop.Installation) *cluster {
 	t.Cleanup(func() {
 		if t.Failed() {
 			t.Log(strings.Join(c.site.Logs(12), "\n"))
+			t.Log(hadoop.KeepLogs(t.Name(), c.site.Dir))
 		}
 		c.site.Close()
 	})
