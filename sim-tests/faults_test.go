@@ -326,7 +326,7 @@ var plantedFaults = []plantedFault{
 	{"a restart forgets at which epoch a file was rejected", bySeed(115), []string{
 		srcPutIn, "if !found« || FAULT» {"}},
 	{"a restart believes an older writer's epoch that was put in", bySeed(125), []string{
-		srcPutIn, "if g.lowered(storage.WriterName)« && !FAULT» {"}},
+		srcPutIn, "if d.Lowered(storage.WriterName)« && !FAULT» {"}},
 
 	// Reading the open segment
 	{"a reader does not ask a second time", bySeed(358), []string{

@@ -16,6 +16,8 @@ import (
 // Dir is a journal's directory with its additions.
 type Dir struct {
 	*storage.Dir
+	// Access is for the additions that are made with the journal. None of them is given the Dir.
+	Access    storage.Access
 	Copies    *formatcopy.Copies
 	Room      *fulldisk.Room
 	Guard     *putin.Guard
@@ -28,7 +30,7 @@ type Dir struct {
 func Open(o storage.Options, size reserve.Size, freeOthers func() bool) (_ *Dir, err error) {
 	d := new(Dir)
 	o.Add = func(a storage.Access) storage.Additions {
-		d.Copies, d.Guard = formatcopy.New(a), putin.NewGuard(a)
+		d.Access, d.Copies, d.Guard = a, formatcopy.New(a), putin.NewGuard(a)
 		d.Room = fulldisk.NewRoom(a, size, func() bool { return a.FreePrepared() || d.Copies.Free() || freeOthers != nil && freeOthers() })
 		d.Downloads, d.Disk = fetch.NewDownloads(a, d.Room, d.Guard), inspect.NewDisk(a, d.Room, d.Guard)
 		return storage.Additions{Room: d.Room, Copies: d.Copies, PutIn: d.Guard}

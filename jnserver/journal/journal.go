@@ -104,8 +104,9 @@ func OpenJournal(env Env, jid, root string) (*Journal, error) {
 
 func (j *Journal) add(a core.Access, dir *addition.Dir, env Env) core.Additions {
 	space := fulldisk.NewWatch(a, dir.Room)
-	j.gaps, j.repairer = fetch.NewGaps(a, dir.Downloads, dir.Copies.BesideNamesake), repair.New(a, dir, env.Holders)
-	j.inspector, j.scrubber = inspect.New(a, dir.Disk, space), inspect.NewScrubber(a, dir.Dir)
+	j.gaps = fetch.NewGaps(a, dir.Downloads, dir.Copies.BesideNamesake)
+	j.repairer = repair.New(a, dir.Access, dir.Downloads, dir.Copies, env.Holders)
+	j.inspector, j.scrubber = inspect.New(a, dir.Disk, space), inspect.NewScrubber(a, dir.Access)
 	additions := core.Additions{Space: space, Served: j.scrubber.Served}
 	if env.Holders != nil {
 		additions.Repairs = j.repairer

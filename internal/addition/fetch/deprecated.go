@@ -71,7 +71,7 @@ func (g *Gaps) ReplaceDamaged(w *Download, peersCommitted storage.TxID) error {
 		if err := g.j.CheckUsable(); err != nil {
 			return err
 		}
-		if !slices.Contains(g.j.Snapshot().Damaged(), storage.Range{First: w.First, Last: w.Last}) {
+		if !slices.Contains(g.j.Published().Damaged(), storage.Range{First: w.First, Last: w.Last}) {
 			return fmt.Errorf("%w: %s is not damaged any more", ErrSyncSkipped, w.Name)
 		}
 		if err := mayPromote(g.j.State(), w, peersCommitted); err != nil {

@@ -116,14 +116,14 @@ func (w *Download) replace(why storage.Reason, keep string) error {
 	if err := w.checkVerified(); err != nil {
 		return err
 	}
-	if err := checkUnchanged(d.View, w.Segment, w.replaces); err != nil {
+	if err := checkUnchanged(d, w.Segment, w.replaces); err != nil {
 		return err
 	}
 	var err error
 	if w.replaces == nil {
 		err = w.checkCurrent() // a format, too, leaves no such file
 	} else {
-		err = errors.Join(keepAside(d.Files, why, name, keep), replaceInPrevious(d.Files, why, w.First, w.replaces, w.draft))
+		err = errors.Join(keepAside(d, why, name, keep), replaceInPrevious(d, why, w.First, w.replaces, w.draft))
 	}
 	if err != nil {
 		return err
@@ -150,7 +150,7 @@ func ReplaceStopped(d storage.Files, why storage.Reason, s storage.Segment, writ
 	if err := draft.Finish(); err != nil {
 		return err
 	}
-	if err := checkUnchanged(d.View, s, old); err != nil {
+	if err := checkUnchanged(d, s, old); err != nil {
 		return err
 	}
 	if old != nil {
@@ -161,8 +161,20 @@ func ReplaceStopped(d storage.Files, why storage.Reason, s storage.Segment, writ
 	return d.Place(why, draft, name)
 }
 
+// directory is the storage.Access of a running node, or the storage.Files of a stopped node.
+type directory interface {
+	FS() vfs.FS
+	Path(name string) string
+	IsFile(name string, info fs.FileInfo) (bool, error)
+	Present(s storage.Segment) error
+	Move(why storage.Reason, from, to string) error
+	Delete(why storage.Reason, path string) error
+	RemoveIfThere(path string) error
+	SyncCurrent() error
+}
+
 // checkUnchanged returns ErrSyncSkipped unless the segment has the file old, or still none if that is nil.
-func checkUnchanged(d storage.View, s storage.Segment, old fs.FileInfo) error {
+func checkUnchanged(d directory, s storage.Segment, old fs.FileInfo) error {
 	var same bool
 	var err error
 	if old != nil {
@@ -177,7 +189,7 @@ func checkUnchanged(d storage.View, s storage.Segment, old fs.FileInfo) error {
 }
 
 // keepAside gives a file a second name, durably, unless suffix is empty.
-func keepAside(d storage.Files, why storage.Reason, path, suffix string) error {
+func keepAside(d directory, why storage.Reason, path, suffix string) error {
 	if suffix == "" {
 		return nil
 	}
@@ -193,7 +205,7 @@ func keepAside(d storage.Files, why storage.Reason, path, suffix string) error {
 // replaceInPrevious replaces each link to the damaged file in previous/ by one to the download. There the segment may have the
 // name that it had in progress. It is not synced by itself: a journaling file system does that with the rename that follows, and
 // damage that came back would be found again after a rollback.
-func replaceInPrevious(d storage.Files, why storage.Reason, first storage.TxID, damaged fs.FileInfo, draft *storage.Draft) error {
+func replaceInPrevious(d directory, why storage.Reason, first storage.TxID, damaged fs.FileInfo, draft *storage.Draft) error {
 	previous := d.Path(storage.PreviousName)
 	entries, err := d.FS().ReadDir(previous)
 	if errors.Is(err, fs.ErrNotExist) {

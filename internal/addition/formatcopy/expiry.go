@@ -180,7 +180,7 @@ func (k *Copies) removeOne() (size int64, err error) {
 	for {
 		name := k.doomed[len(k.doomed)-1]
 		info, statErr := k.d.Data().FS().Stat(name)
-		if err = k.d.Data().Delete(why, name); err == nil || errors.Is(err, fs.ErrNotExist) {
+		if err = k.d.DeleteData(why, name); err == nil || errors.Is(err, fs.ErrNotExist) {
 			k.doomed = k.doomed[:len(k.doomed)-1]
 			if statErr == nil {
 				size = info.Size()

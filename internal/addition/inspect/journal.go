@@ -50,7 +50,7 @@ func (in *Inspector) Inspect(trial Trial, answered func()) (f Findings) {
 	f.Disk = in.disk.Probe()
 	free, freeErr := in.disk.Statfs()
 	asOf := in.disk.Now()
-	if seg, ok := firstSurplus(in.j.Snapshot().Segments); ok {
+	if seg, ok := firstSurplus(in.j.Published().Segments); ok {
 		f.Surplus, _ = in.disk.Modified(seg) // it may have been purged just now
 	}
 	answered()

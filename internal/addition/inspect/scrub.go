@@ -11,14 +11,14 @@ import (
 // Scrubber finds damage in the finalized segments of one running journal.
 type Scrubber struct {
 	j journal.Access
-	d *storage.Dir
+	d storage.Access
 
 	mu     sync.Mutex            // held for a look into memory
 	served map[storage.TxID]bool // segments that readers were given, until CheckServed looks at them
 }
 
 // NewScrubber returns the Scrubber of a journal.
-func NewScrubber(j journal.Access, d *storage.Dir) *Scrubber { return &Scrubber{j: j, d: d} }
+func NewScrubber(j journal.Access, d storage.Access) *Scrubber { return &Scrubber{j: j, d: d} }
 
 // CheckServed reads the finalized segments again that readers were given since the last call, so that damage is known here as
 // soon as a NameNode has met it. They are in memory mostly. No call of a writer waits for that.

@@ -94,7 +94,7 @@ func (g *Guard) BeforeClose() { _ = g.NoticeOlderEpochs() }
 // writer's epoch is not: it vouches for the newest segment, and the same copy may replace that by an earlier writer's.
 func (g *Guard) NoticeOlderEpochs() error {
 	d := g.d
-	if !d.Steady() || !g.lowered(storage.WriterName) && !g.lowered(storage.PromisedName) {
+	if !d.Steady() || !d.Lowered(storage.WriterName) && !d.Lowered(storage.PromisedName) {
 		return nil
 	}
 	if info, err := d.ReadVersion(); err != nil || info != d.Info() {
@@ -103,32 +103,12 @@ func (g *Guard) NoticeOlderEpochs() error {
 	if err := d.CheckLocked(); err != nil {
 		return err
 	}
-	if g.lowered(storage.WriterName) {
+	if d.Lowered(storage.WriterName) {
 		if err := g.noteRefusal(storage.WriterName); err != nil {
 			return err
 		}
 	}
-	return g.writeBack(storage.PromisedName)
-}
-
-// lowered reports whether the file of that name has a lower epoch than this process has read or written.
-func (g *Guard) lowered(name string) bool {
-	own, known := g.d.Remembered(name)
-	if !known {
-		return false
-	}
-	there, found, err := smallfile.ReadPersistentLong(g.d.FS(), g.d.SegmentPath(name))
-	return err == nil && found && storage.Epoch(there) < own
-}
-
-// writeBack keeps the value in memory if it fails, which PersistentLong.Write does not.
-func (g *Guard) writeBack(name string) error {
-	if !g.lowered(name) {
-		return nil
-	}
-	own, _ := g.d.Remembered(name)
-	_, err := smallfile.Replace(g.d.FS(), g.d.SegmentPath(name), smallfile.FormatLong(int64(own)))
-	return err
+	return d.WriteBack(storage.PromisedName)
 }
 
 // noteRefusal records the node's own epoch. name is the file that does not count.
@@ -184,7 +164,7 @@ func (g *Guard) BeforeWriter() error {
 	if err := errors.Join(d.CheckLocked(), d.PersistCommitted()); err != nil {
 		return err
 	}
-	if err := g.writeBack(storage.WriterName); err != nil {
+	if err := d.WriteBack(storage.WriterName); err != nil {
 		return err
 	}
 	if err := errors.Join(d.RemoveIfThere(d.SegmentPath(RefusedName)), d.SyncCurrent()); err != nil {

@@ -12,8 +12,8 @@ import (
 	"io"
 	"time"
 
-	"gojn/internal/addition"
 	"gojn/internal/addition/fetch"
+	"gojn/internal/addition/formatcopy"
 	"gojn/internal/cluster/quorum"
 	"gojn/internal/core/journal"
 	"gojn/internal/core/storage"
@@ -34,14 +34,16 @@ var errNotPromised = errors.New("the recovery has not reached all nodes")
 
 // Repairer repairs the segments of one journal. It is journal.Repairs. Its methods may be called from any goroutine.
 type Repairer struct {
-	j       journal.Access
-	d       *addition.Dir
-	holders Holders
+	j         journal.Access
+	d         storage.Access
+	downloads *fetch.Downloads
+	copies    *formatcopy.Copies
+	holders   Holders
 }
 
 // New returns the Repairer of a journal. Without holders it repairs nothing, and only answers other nodes.
-func New(j journal.Access, d *addition.Dir, holders Holders) *Repairer {
-	return &Repairer{j, d, holders}
+func New(j journal.Access, d storage.Access, downloads *fetch.Downloads, copies *formatcopy.Copies, holders Holders) *Repairer {
+	return &Repairer{j, d, downloads, copies, holders}
 }
 
 // Repair tries once to repair the segment at first, if it is one of Snapshot.Bad. fetcher downloads the copies; nil: Env.Fetcher
@@ -125,7 +127,7 @@ func (p *Repairer) repair(ctx context.Context, first storage.TxID, epoch storage
 	if err != nil {
 		return err
 	}
-	if epoch == 0 && p.d.Copies.BesideNamesake(p.j.Published().Writer) {
+	if epoch == 0 && p.copies.BesideNamesake(p.j.Published().Writer) {
 		return errors.New("a format was undone here, and other nodes may still have the journal that it made: start a NameNode")
 	}
 	if r.gathering, err = p.newGathering(files, first, own, fetcher); err != nil {
@@ -149,13 +151,13 @@ func (p *Repairer) beginRepair(first storage.TxID, r *repairing) (_ *fetch.Repla
 	if r.segment, err = p.j.FindUntrusted(first); r.segment == nil {
 		return nil, err
 	}
-	return p.d.Downloads.BeginReplacement(r.segment.Segment, r.epoch != 0)
+	return p.downloads.BeginReplacement(r.segment.Segment, r.epoch != 0)
 }
 
 // endRepair removes the files of a repair. What that fails at, the next download removes.
 func (p *Repairer) endRepair(files *fetch.Replacement) {
 	if files.End() == nil {
-		_ = p.d.Downloads.ClearSync()
+		_ = p.downloads.ClearSync()
 	}
 }
 
@@ -218,7 +220,7 @@ func (p *Repairer) install(r *repairing, with replacement) error {
 	name, keep := r.segment.Name, storage.SuffixStale
 	if with.finalize || r.segment.Gone {
 		download := r.files.AsFinalized(with.Last)
-		refused, aside, err := p.d.Downloads.PromoteSynced([]*fetch.Download{download})
+		refused, aside, err := p.downloads.PromoteSynced([]*fetch.Download{download})
 		if now, _, _ := p.d.Find(first); now != download.Segment { // else only what follows the rename has failed
 			return errors.Join(append(refused, err, fetch.ErrSyncSkipped)...)
 		}
@@ -257,7 +259,7 @@ func (p *Repairer) Refill(ctx context.Context, d *storage.Download, accept journ
 	if err != nil {
 		return err
 	}
-	files, err := p.d.Downloads.BeginReplacement(seg, true)
+	files, err := p.downloads.BeginReplacement(seg, true)
 	if err != nil {
 		return err
 	}

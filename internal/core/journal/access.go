@@ -8,22 +8,22 @@ import (
 	"gojn/internal/core/storage"
 )
 
-// Access is a journal with the operations that only additions need. They are all the ways in which an addition changes what the journal
-// knows. None of them touches an epoch, the committed txid or the open segment.
-type Access struct{ *Journal }
+// Access is all that an addition gets of a Journal. None of its methods runs a NameNode's call, or lets the caller set an epoch or the
+// committed txid, or write to the open segment.
+type Access struct{ j *Journal }
 
-// State is a Snapshot with what only additions need of it.
+// State is a Snapshot with the fields and methods that only additions need.
 type State struct {
 	*Snapshot
 	// Generation is storage.Dir.Generation.
 	Generation uint64
-	// Overheard is the most that a NameNode with too low an epoch has called committed, 0 if none has.
+	// Overheard is the highest committed txid in the calls that were refused for too low an epoch, or 0 if there was no such call.
 	Overheard storage.TxID
 }
 
 func stateOf(s *Snapshot) State { return State{s, s.generation, s.overheard} }
 
-// SegmentAt is the segment that begins at first. A finalized one beats one in progress.
+// SegmentAt is the segment that begins at first. A finalized segment is preferred to a segment in progress.
 func (s State) SegmentAt(first storage.TxID) (storage.Segment, bool) { return s.segmentAt(first, true) }
 
 // IsDamaged reports whether the segment at first is known to be Damaged.
@@ -32,81 +32,93 @@ func (s State) IsDamaged(first storage.TxID) bool { return s.isDamaged(first) }
 // CheckFormatted returns a JournalNotFormattedException unless the journal of that id is formatted.
 func (s State) CheckFormatted(jid string) error { return s.checkFormatted(jid) }
 
-// These may be called from any goroutine.
+// The following methods may be called from any goroutine.
+
+// ID is Journal.ID.
+func (a Access) ID() string { return a.j.ID() }
+
+// OpenSegment is Journal.OpenSegment.
+func (a Access) OpenSegment(first storage.TxID, inProgressOK bool) (*storage.SegmentReader, error) {
+	return a.j.OpenSegment(first, inProgressOK)
+}
+
+// DropMissing is Journal.DropMissing, which takes the journal's lock.
+func (a Access) DropMissing() error { return a.j.DropMissing() }
 
 // Published is the state that readers see.
-func (a Access) Published() State { return stateOf(a.Snapshot()) }
+func (a Access) Published() State { return stateOf(a.j.Snapshot()) }
 
-// Verified is Published once no segment is being verified. The error is ErrClosed.
+// Verified waits until no segment is being verified, and then returns Published. The only error is ErrClosed.
 func (a Access) Verified() (State, error) {
-	s, err := a.waitWhile(context.Background(), verifiesAny)
+	s, err := a.j.waitWhile(context.Background(), verifiesAny)
 	if err != nil {
 		return State{}, err
 	}
 	return stateOf(s), nil
 }
 
-// Env is what the journal was opened with.
-func (a Access) Env() Env { return a.env }
+// Env has the Fetcher and the Within of the journal's Env. It lacks the other fields, so that no addition can change the edits cache.
+func (a Access) Env() Env { return Env{Fetcher: a.j.env.Fetcher, Within: a.j.env.Within} }
 
 // Closed reports whether Close was called.
-func (a Access) Closed() bool { return a.closed.Load() }
+func (a Access) Closed() bool { return a.j.closed.Load() }
 
 // Within is Env.Within.
 func (a Access) Within(ctx context.Context, limit time.Duration) (context.Context, context.CancelFunc) {
-	return a.within(ctx, limit)
+	return a.j.within(ctx, limit)
 }
 
 // Background is Env.Background.
-func (a Access) Background(task func()) { a.background(task) }
+func (a Access) Background(task func()) { a.j.background(task) }
 
-// Change runs a call alone, with the directory in order, and publishes its result. The call runs once more if it has found the
-// directory's lock lost.
-func (a Access) Change(call func() error) error { return a.withLockSilent(opSync, call) }
+// Change runs call under the journal's lock once the directory is loaded, and publishes the new state. call runs a second time if it has
+// found that in_use.lock was lost.
+func (a Access) Change(call func() error) error { return a.j.withLockSilent(opSync, call) }
 
-// Hold is Change for what runs whatever the directory's state is, also after Close.
+// Hold is like Change, but runs call whatever the directory's state is, and also after Close.
 func (a Access) Hold(call func()) {
-	a.mu.Lock()
-	defer a.unlock()
+	a.j.mu.Lock()
+	defer a.j.unlock()
 	if call(); !a.Closed() {
-		a.publish()
+		a.j.publish()
 	}
 }
 
-// The rest needs the journal's lock: it is for use within Change and Hold.
+// All other methods need the journal's lock. They are for use within Change and Hold.
 
 // State is the state at this moment.
-func (a Access) State() State { return stateOf(a.state()) }
+func (a Access) State() State { return stateOf(a.j.state()) }
 
-// CheckUsable returns an error if the journal is not formatted, or its small files cannot be read.
-func (a Access) CheckUsable() error { return a.checkUsable() }
+// CheckUsable returns an error if the journal is not formatted, or if its epochs or its committed txid cannot be read.
+func (a Access) CheckUsable() error { return a.j.checkUsable() }
 
 // Emit reports an event.
-func (a Access) Emit(e Event) { a.emit(e) }
+func (a Access) Emit(e Event) { a.j.emit(e) }
 
-// Refresh notices that the directory was emptied, that a small file was repaired, or that the vote was taken.
+// Refresh notices that the directory was emptied, that the file of an epoch or of the committed txid was repaired, or that the vote
+// was withdrawn.
 func (a Access) Refresh() {
-	if a.noticeEmptied(); a.dir.State() != storage.Normal {
+	if a.j.noticeEmptied(); a.j.dir.State() != storage.Normal {
 		return
 	}
-	if a.epochErr != nil || a.committedErr != nil {
-		a.readFence()
+	if a.j.epochErr != nil || a.j.committedErr != nil {
+		a.j.readFence()
 	}
-	a.dir.NoticeVote()
+	a.j.dir.NoticeVote()
 }
 
 // CheckNewest is storage.Dir.CheckNewest with the open segment.
 func (a Access) CheckNewest() (storage.Segment, error) {
-	if a.open == nil {
-		return a.dir.CheckNewest(nil)
+	if a.j.open == nil {
+		return a.j.dir.CheckNewest(nil)
 	}
-	return a.dir.CheckNewest(a.open.w)
+	return a.j.dir.CheckNewest(a.j.open.w)
 }
 
 // Untrusted is a segment that cannot be trusted and is not being written.
 type Untrusted struct {
 	storage.Segment
-	// Gone: it is finalized, and has no file.
+	// Gone is set if the segment is finalized and has no file.
 	Gone bool
 	// End is where the segment must end, InvalidTxID if only its file can tell.
 	End storage.TxID
@@ -114,20 +126,20 @@ type Untrusted struct {
 
 // FindUntrusted returns the segment at first, nil unless it is Untrusted.
 func (a Access) FindUntrusted(first storage.TxID) (*Untrusted, error) {
-	seg, here, err := a.find(first)
+	seg, here, err := a.j.find(first)
 	if err != nil || !a.IsUntrusted(first) {
 		return nil, err
 	}
-	if bad, _ := a.trust.of(first); !here {
+	if bad, _ := a.j.trust.of(first); !here {
 		seg, _ = storage.ParseSegmentName(bad.Name)
 	}
 	u := &Untrusted{Segment: seg, Gone: !here && !seg.InProgress, End: seg.Last}
 	if seg.InProgress {
-		record, accepted, err := a.paxos(first)
+		record, accepted, err := a.j.paxos(first)
 		if err != nil {
 			return nil, err
 		}
-		if had, ok := a.trust.written[first]; accepted {
+		if had, ok := a.j.trust.written[first]; accepted {
 			u.End = record.End
 		} else if ok {
 			u.End = had.last
@@ -138,52 +150,52 @@ func (a Access) FindUntrusted(first storage.TxID) (*Untrusted, error) {
 
 // IsUntrusted reports whether the segment at first is Untrusted, without a look at the disk.
 func (a Access) IsUntrusted(first storage.TxID) bool {
-	_, bad := a.trust.of(first)
-	return bad && (a.open == nil || a.open.first != first)
+	_, bad := a.j.trust.of(first)
+	return bad && (a.j.open == nil || a.j.open.first != first)
 }
 
 // MarkDamaged records that the file of a finalized segment is damaged.
-func (a Access) MarkDamaged(first storage.TxID, reason string) { a.mark(first, Damaged, reason) }
+func (a Access) MarkDamaged(first storage.TxID, reason string) { a.j.mark(first, Damaged, reason) }
 
-// NotRepaired records why the repair of the segment at first has failed, unless that can be trusted by now.
+// NotRepaired records why the repair of the segment at first has failed, unless the segment can be trusted by now.
 func (a Access) NotRepaired(first storage.TxID, why error) {
-	if i := slices.IndexFunc(a.trust.bad, func(b BadSegment) bool { return b.First == first }); i >= 0 {
-		a.trust.bad = slices.Clone(a.trust.bad)
-		a.trust.bad[i].NotRepaired = why
-		a.publish()
-		a.emit(RepairFailed{Name: a.trust.bad[i].Name, Err: why})
+	if i := slices.IndexFunc(a.j.trust.bad, func(b BadSegment) bool { return b.First == first }); i >= 0 {
+		a.j.trust.bad = slices.Clone(a.j.trust.bad)
+		a.j.trust.bad[i].NotRepaired = why
+		a.j.publish()
+		a.j.emit(RepairFailed{Name: a.j.trust.bad[i].Name, Err: why})
 	}
 }
 
-// Arrived records a finalized segment whose whole file has come from elsewhere.
+// Arrived records a finalized segment whose whole file has come from another node or from an operator.
 func (a Access) Arrived(first, last storage.TxID) {
-	a.trust.finalized(first, last)
-	if last >= a.highest || a.highestIn == first {
-		a.setHighest(first, last)
+	a.j.trust.finalized(first, last)
+	if last >= a.j.highest || a.j.highestIn == first {
+		a.j.setHighest(first, last)
 	}
 }
 
-// Superseded records segments in progress that finalized ones have replaced.
+// Superseded records segments in progress that finalized segments have replaced.
 func (a Access) Superseded(aside []storage.Segment) {
 	for _, s := range aside {
-		if a.highestIn == s.First { // else the cache has gone on to later segments
-			a.edits.DropFrom(s.First) // what it held was decided elsewhere
+		if a.j.highestIn == s.First { // Otherwise the edits cache has gone on to later segments.
+			a.j.edits.DropFrom(s.First) // A recovery on other nodes may have dropped the cached edits.
 		}
-		a.emit(SegmentSetAside{Name: s.Name, Suffix: storage.SuffixStale})
+		a.j.emit(SegmentSetAside{Name: s.Name, Suffix: storage.SuffixStale})
 	}
 }
 
 // Repaired records a segment in progress whose file is whole up to last now.
 func (a Access) Repaired(first, last storage.TxID) {
-	a.trust.forget(first)
+	a.j.trust.forget(first)
 	if last < first {
-		if a.highestIn == first {
-			a.setHighest(storage.InvalidTxID, first-1)
+		if a.j.highestIn == first {
+			a.j.setHighest(storage.InvalidTxID, first-1)
 		}
 		return
 	}
-	a.trust.written[first] = written{last: last}
-	if a.highestIn == first || last >= a.highest {
-		a.setHighest(first, last)
+	a.j.trust.written[first] = written{last: last}
+	if a.j.highestIn == first || last >= a.j.highest {
+		a.j.setHighest(first, last)
 	}
 }

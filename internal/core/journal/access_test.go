@@ -13,8 +13,8 @@ func TestRefreshSeesARepairedFile(t *testing.T) {
 		mem, file := smallFileDisk(t), currentDir+"/"+name
 		good := readFrom(t, mem, file)
 		writeTo(t, mem, file, []byte("bad"))
-		j := journal.Access{Journal: openJournal(t, newEnv(mem, noFetch))}
-		fault := func() error { return cmp.Or(j.Snapshot().EpochErr, j.Snapshot().CommittedErr) }
+		j := journal.AccessOf(openJournal(t, newEnv(mem, noFetch)))
+		fault := func() error { return cmp.Or(j.Published().EpochErr, j.Published().CommittedErr) }
 		if fault() == nil {
 			t.Fatalf("%s: the damage is not found", name)
 		}

@@ -6,9 +6,9 @@ import (
 	"gojn/internal/core/storage"
 )
 
-// Additions are where a journal calls what gojn adds to Java's node (internal/addition). Each may be nil. A journal without them does
-// all that a NameNode asks for: it takes no part in the recovery of a damaged segment, and files that are put in count from the next
-// start on.
+// Additions are the interfaces through which a journal calls the features that Java's node lacks (internal/addition). Each field may be
+// nil. A journal without additions still serves all calls of a NameNode, but it takes no part in the recovery of a damaged segment, and
+// files that an operator puts in count from the next start on.
 type Additions struct {
 	Repairs Repairs
 	Intake  Intake
@@ -22,28 +22,28 @@ type Repairs interface {
 	// ForRecovery tries to repair a segment that cannot be trusted, while the recovery of that epoch waits. The journal's lock is not
 	// held.
 	ForRecovery(ctx context.Context, first storage.TxID, epoch storage.Epoch)
-	// Refill writes a damaged download from url again, without its holes. The lock is held.
+	// Refill replaces the damaged transactions of a download from url by those of other nodes. The journal's lock is held.
 	Refill(ctx context.Context, d *storage.Download, accept SegmentState, url string) error
 	// NeededToFinalize reports whether the other nodes' answers show that a writer may be waiting for this node to finalize the segment.
-	// The lock is not held.
+	// The journal's lock is not held.
 	NeededToFinalize(ctx context.Context, first storage.TxID) bool
 }
 
 // Intake looks for files that an operator has put in. Only OwnChange is called with the journal's lock held.
 type Intake interface {
-	// Look comes before a call that must know of all segments.
+	// Look is called before a NameNode's call that must know of all segments.
 	Look()
-	// LookForGap comes before a manifest from since on.
+	// LookForGap is called before a manifest is made of the segments from the txid since on.
 	LookForGap(since storage.TxID)
 	BeforeClose()
-	// OwnChange is called before a segment is started or finalized, and what it returns afterwards.
+	// OwnChange is called before a segment is started or finalized, and done is called afterwards.
 	OwnChange() (done func())
 }
 
-// SpaceWatch keeps Snapshot.Space. It is called with the journal's lock held.
+// SpaceWatch provides Snapshot.Space. It is called with the journal's lock held.
 type SpaceWatch interface {
-	// AfterCall is told the result of each call that changes something. begins: the call has opened or formatted the journal, or has
-	// started a segment.
+	// AfterCall is told the result of each call that changes something. begins is set if the call has opened or formatted the journal,
+	// or has started a segment.
 	AfterCall(op string, begins bool, err error)
 	Space() Space
 }

@@ -8,17 +8,18 @@ import (
 	"gojn/storage/vfs"
 )
 
-// A node changes only what is its own, and only on an order or a proof. So each rename, cut and removal of a file or directory that
-// may have transactions goes through alter, which needs the reason. internal/testing/archtest checks that in the source.
+// A node changes only its own files, and only on the order of a NameNode or an operator, or with a proof that no edit is lost. So each
+// rename, truncation and removal of a file or directory that may have transactions goes through alter, which needs the reason.
+// internal/testing/archtest checks that rule in the source.
 
-// Alteration is such a change, after it was made.
+// Alteration is a rename, truncation or removal that was made.
 type Alteration struct {
 	Path string
-	// What was done to it, such as "removed".
+	// What says what was done to the file, such as "removed".
 	What string
 	// Reason is a NameNode's call, an operator's command, or the proof that nothing is lost.
 	Reason string
-	// Routine is a change that loses nothing or comes many at a time, as in each roll, purge and fetch.
+	// Routine is set if the change loses nothing or is one of many, as in each roll, purge and fetch.
 	Routine bool
 }
 
@@ -28,7 +29,7 @@ type Reason struct {
 	routine bool
 }
 
-// OnCall is the order of a NameNode's call. It also covers what completes or undoes that call after a crash.
+// OnCall is the order of a NameNode's call. It also covers the steps that complete or undo that call after a crash.
 func OnCall(method string) Reason { return Reason{text: "a NameNode has called " + method} }
 
 // OnCommand is the order of an operator.
@@ -44,10 +45,10 @@ func (r Reason) AsRoutine() Reason { return Reason{r.text, true} }
 type step struct {
 	fs   vfs.FS
 	path string
-	to   string   // a rename, which replaces what has that name
-	file vfs.File // a cut, to size bytes
+	to   string   // a rename, which replaces any file of that name
+	file vfs.File // a truncation, to size bytes
 	size int64
-	tree bool // a removal with all that is in it; it may be missing
+	tree bool // the removal of a whole directory, which may be missing
 }
 
 func renaming(fsys vfs.FS, from, to string) step { return step{fs: fsys, path: from, to: to} }

@@ -124,7 +124,7 @@ func Open(o Options) (*Dir, error) {
 	d := &Dir{Files: Files{ViewOf(o.FS, o.Root), o.Altered}, data: o.FS, o: o}
 	d.nextSegment, d.nextWriter = d.preparedFile("segment"), d.preparedFile("epoch")
 	if d.add = (Additions{none{o.FS}, none{}, nothingPutIn{}}); o.Add != nil {
-		d.add = o.Add(Access{d})
+		d.add = o.Add(Access{&d.View, d})
 	}
 	d.fs = d.add.Room.ForPromises()
 	d.resetNumbers()

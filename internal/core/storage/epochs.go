@@ -13,22 +13,22 @@ import (
 // The epochs and the committed txid lie in files beside the segments. An upgrade, a rollback and a format put another directory in
 // the place of current/, and must not lose a promise.
 
-// PromisedEpoch is the newest epoch that a writer was promised, 0 if none was. It is an IOException if a higher one is known
-// here as the writer's, or from a recovery record: each of these was promised before, so one of the files is damaged.
+// PromisedEpoch is the newest epoch that a writer was promised, 0 if none was. It returns an IOException if the writer's epoch or
+// the epoch of a recovery record is higher: those epochs were promised before, so one of the files is damaged.
 func (d *Dir) PromisedEpoch() (Epoch, error) {
 	afresh := !d.promised.Cached()
 	if afresh {
-		d.writer.Uncache() // the two are compared as they are now
+		d.writer.Uncache() // Both epochs are compared as their files have them now.
 	}
 	promised, err := d.epoch(&d.promised, func(before *epochFiles) int64 { return before.promised })
 	if err != nil {
 		return 0, err
 	}
 	if err := d.checkPromise(promised); err != nil {
-		d.promised.Uncache() // until one of them is repaired
+		d.promised.Uncache() // Each call reads the files again until the damaged file is repaired.
 		return 0, err
 	}
-	if afresh && d.vote.Withheld && d.before == nil { // the file may have been brought back
+	if afresh && d.vote.Withheld && d.before == nil { // An operator may have brought last-promised-epoch back.
 		d.vote, err = d.loadVote()
 	}
 	return promised, err
@@ -59,8 +59,8 @@ func (d *Dir) epoch(f *smallfile.PersistentLong, old func(*epochFiles) int64) (E
 	return Epoch(n), err
 }
 
-// SetWriterEpoch is SetPromisedEpoch for the writer's epoch. A withheld vote is given back with it: the writer has a majority
-// that knows what this journal may have lost. The committed txid, which says how much that is, is made durable before.
+// SetWriterEpoch is SetPromisedEpoch for the writer's epoch. It also gives a withheld vote back, because the writer has a majority
+// that knows the edits which this journal may have lost. The committed txid, which says how far those edits reach, is made durable first.
 func (d *Dir) SetWriterEpoch(e Epoch) error {
 	if d.vote.Withheld {
 		if err := d.persistCommitted(); err != nil {
@@ -96,6 +96,39 @@ func (d *Dir) setEpoch(f *smallfile.PersistentLong, e Epoch) error {
 	return f.Set(int64(e))
 }
 
+// remembered returns the epoch that is cached for the file PromisedName or WriterName, and false if none is.
+func (d *Dir) remembered(name string) (Epoch, bool) {
+	f := &d.promised
+	if name == WriterName {
+		f = &d.writer
+	}
+	if !f.Cached() {
+		return 0, false
+	}
+	e, _ := f.Get() // A cached value has no error.
+	return Epoch(e), true
+}
+
+// lowered reports whether the file of that name has a lower epoch than this process has read or written.
+func (d *Dir) lowered(name string) bool {
+	own, known := d.remembered(name)
+	if !known {
+		return false
+	}
+	there, found, err := smallfile.ReadPersistentLong(d.fs, d.SegmentPath(name))
+	return err == nil && found && Epoch(there) < own
+}
+
+// writeBack replaces a lowered epoch by the remembered epoch. It avoids PersistentLong.Write, which forgets the cached value if it fails.
+func (d *Dir) writeBack(name string) error {
+	if !d.lowered(name) {
+		return nil
+	}
+	own, _ := d.remembered(name)
+	_, err := smallfile.Replace(d.fs, d.SegmentPath(name), smallfile.FormatLong(int64(own)))
+	return err
+}
+
 // Committed is the newest txid known to be committed; false if none is (no file, an empty one, or Java's -12345 in it).
 // It does not create the file. After a power cut it may be older than it was.
 func (d *Dir) Committed() (TxID, bool, error) {
@@ -115,13 +148,13 @@ func (d *Dir) SetCommitted(t TxID) error {
 	return d.committed.Set(int64(t))
 }
 
-// epochFiles is the content of the three files of a directory.
+// epochFiles is the content of a directory's last-promised-epoch, last-writer-epoch and committed-txid.
 type epochFiles struct {
 	promised, writer int64
-	committed        int64 // InvalidTxID: unknown
+	committed        int64 // InvalidTxID if it is not known
 }
 
-// resetNumbers drops what is cached of the three files of current/.
+// resetNumbers drops the cached epochs and the cached committed txid.
 func (d *Dir) resetNumbers() {
 	d.promised = smallfile.PersistentLong{FS: d.fs, Path: d.CurrentDir() + "/" + PromisedName}
 	d.writer = smallfile.PersistentLong{FS: withPrepared{d.fs, d.nextWriter}, Path: d.CurrentDir() + "/" + WriterName}
@@ -139,7 +172,7 @@ func readEpochFiles(fsys vfs.FS, dir string) (e epochFiles, err error) {
 	return e, err
 }
 
-// writeEpochFiles writes all three files into a directory that is not in use yet. The caller syncs the directory.
+// writeEpochFiles writes both epochs and the committed txid into a directory that is not in use yet. The caller syncs the directory.
 func writeEpochFiles(fsys vfs.FS, dir string, e epochFiles) error {
 	if err := smallfile.WriteBestEffortLong(fsys, dir+"/"+CommittedName, e.committed); err != nil {
 		return err
@@ -179,8 +212,8 @@ func (v View) checkAbove(promised, writer Epoch) error {
 	return nil
 }
 
-// raisePromise raises the promised epoch of the directory to, durably, to that of from. It writes an equal value too: an earlier
-// attempt may have ended before its sync.
+// raisePromise durably raises the promised epoch in the directory "to" to the promised epoch in the directory "from". It writes an equal
+// value too: an earlier attempt may have ended before its sync.
 func (d *Dir) raisePromise(from, to string) error {
 	made, _, err := smallfile.ReadPersistentLong(d.fs, from+"/"+PromisedName)
 	if err != nil {
@@ -191,7 +224,7 @@ func (d *Dir) raisePromise(from, to string) error {
 	if err != nil || !found && made == 0 {
 		return err
 	}
-	if !found { // which edits were acknowledged there is not known
+	if !found { // A directory that has lost its promise may also have lost acknowledged edits.
 		if err := d.markWithheld(); err != nil {
 			return err
 		}
@@ -201,8 +234,8 @@ func (d *Dir) raisePromise(from, to string) error {
 
 // completeEpochs completes an upgrade in which a Java node died: Journal.doUpgrade copies the promised epoch, the writer's epoch
 // and the committed txid, in this order, after VERSION and previous/ are in place. The copy is incomplete if the promise is
-// missing, or if it is still the old one and a later file is missing. If previous/ has another namespace the journal was formatted
-// since. A file that is there but cannot be read is left to the calls that need it.
+// missing, or if it equals the promise in previous/ and one of the two later files is missing. If previous/ has another namespace, the
+// journal was formatted since. A file that is there but cannot be read is left to the calls that need it.
 func (d *Dir) completeEpochs() error {
 	from := d.Path(PreviousName)
 	if there, err := Exists(d.fs, from); err != nil || !there {
@@ -238,7 +271,7 @@ func (d *Dir) completeEpochs() error {
 	if err != nil {
 		return err
 	}
-	if !linked { // current/ was emptied since
+	if !linked { // current/ was emptied after the upgrade.
 		return d.raisePromise(from, d.CurrentDir())
 	}
 	if committed {
@@ -251,7 +284,7 @@ func (d *Dir) completeEpochs() error {
 		return err
 	}
 	if there, err := Exists(d.fs, from+"/"+PromisedName); err != nil || !there {
-		return err // see vote.go
+		return err // A journal without a promise must not get one here, as it would then vote. See vote.go.
 	}
 	_, err = smallfile.Replace(d.fs, d.CurrentDir()+"/"+PromisedName, smallfile.FormatLong(old.promised))
 	return err
@@ -275,8 +308,8 @@ func (d *Dir) hasAllEdits(from string) (bool, error) {
 	return true, nil
 }
 
-// missingEpochFiles reports which of the three files current/ lacks. An empty committed-txid counts as missing: Java creates one
-// by reading.
+// missingEpochFiles reports which of the epochFiles current/ lacks. An empty committed-txid counts as missing, because Java's node creates
+// the empty file when it reads the value.
 func (d *Dir) missingEpochFiles() (promise, writer, committed bool, err error) {
 	var sizes [3]int64
 	for i, name := range []string{PromisedName, WriterName, CommittedName} {

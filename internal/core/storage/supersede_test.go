@@ -117,7 +117,7 @@ func TestFailedSyncAfterSuperseding(t *testing.T) {
 	d, whole := st.MustOpen(t, fsys), storage.Range{First: 7, Last: 9}.Segment()
 	st.WriteTo(t, mem, st.CurrentDir+"/"+whole.Name, []byte(st.SegmentFile(7, 9)))
 	*failing = true
-	if aside, err := (storage.Access{Dir: d}).Adopt([]storage.Segment{whole}); len(aside) != 1 || err == nil {
+	if aside, err := storage.AccessOf(d).Adopt([]storage.Segment{whole}); len(aside) != 1 || err == nil {
 		t.Fatalf("%v is set aside: %v", aside, err)
 	}
 	record := storage.PaxosRecord{Start: 10, End: 11, AcceptedIn: 1}

@@ -10,7 +10,7 @@ import (
 )
 
 // View reads the directory of a journal. It takes no lock, changes nothing and remembers nothing, so any goroutine or process may use
-// one beside a running node.
+// a View beside a running node.
 type View struct {
 	fs   vfs.FS
 	root string
@@ -43,7 +43,7 @@ func (v View) ListSegments() ([]Segment, error) {
 	return segmentsOf(entries), err
 }
 
-// readCurrent fails as Java's FileUtil.listFiles does.
+// readCurrent lists current/, and fails as Java's FileUtil.listFiles does.
 func (v View) readCurrent() ([]fs.DirEntry, error) {
 	entries, err := v.fs.ReadDir(v.CurrentDir())
 	if err != nil {
@@ -65,14 +65,13 @@ func segmentsOf(entries []fs.DirEntry) []Segment {
 	return segs
 }
 
-// Present looks whether the file of a segment is still there, fs.ErrNotExist if not: what is Sound needs no other look before it is
-// relied upon.
+// Present returns fs.ErrNotExist if the file of a segment is gone. A segment that is Sound needs no other check before it is relied upon.
 func (v View) Present(s Segment) error {
 	_, err := v.fs.Stat(v.SegmentPath(s.Name))
 	return err
 }
 
-// IsFile reports whether a file of current/ is the one that info is of, and has not been written to since.
+// IsFile reports whether a file of current/ is still the file that info describes, and has not been written to since.
 func (v View) IsFile(name string, info fs.FileInfo) (bool, error) {
 	now, err := v.fs.Stat(v.SegmentPath(name))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -101,7 +100,7 @@ func (v View) CheckReadable() error {
 	return nil
 }
 
-// OpenToRead opens a file, and returns what it is at that moment.
+// OpenToRead opens a file, and also returns its FileInfo at that moment.
 func (v View) OpenToRead(path string) (vfs.File, fs.FileInfo, error) {
 	f, err := v.fs.OpenFile(path, os.O_RDONLY, 0)
 	if err != nil {
@@ -114,7 +113,7 @@ func (v View) OpenToRead(path string) (vfs.File, fs.FileInfo, error) {
 	return f, info, nil
 }
 
-// OpenAsItIs opens the file of a segment, whatever is known of it.
+// OpenAsItIs opens the file of a segment, even if the segment is damaged or not verified.
 func (v View) OpenAsItIs(s Segment) (*SegmentReader, error) {
 	f, info, err := v.OpenToRead(v.SegmentPath(s.Name))
 	if err != nil {

@@ -1,0 +1,84 @@
+package archtest
+
+import (
+	"go/ast"
+	"go/token"
+	"maps"
+	"path"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+
+	"gojn/internal/core/journal"
+	"gojn/internal/core/storage"
+)
+
+// TestAccessHidesTheCore: an addition cannot reach the Journal or the Dir through Access, so a call such as SetPromisedEpoch does not compile.
+func TestAccessHidesTheCore(t *testing.T) {
+	hidden := []reflect.Type{reflect.TypeFor[*journal.Journal](), reflect.TypeFor[*storage.Dir](), reflect.TypeFor[storage.Files](),
+		reflect.TypeFor[*storage.Files]()}
+	for _, access := range []reflect.Type{reflect.TypeFor[journal.Access](), reflect.TypeFor[storage.Access]()} {
+		for field := range access.Fields() {
+			if field.IsExported() || field.Anonymous && field.Type != reflect.TypeFor[*storage.View]() {
+				t.Errorf("%v exports or embeds %v: forward the methods that an addition needs", access, field.Type)
+			}
+		}
+		for method := range access.Methods() {
+			for result := range method.Type.Outs() {
+				if slices.Contains(hidden, result) {
+					t.Errorf("%v.%s returns a %v", access, method.Name, result)
+				}
+			}
+		}
+	}
+}
+
+// besideAccess are the names by which an addition could get more of the core than Access, or write a file such as last-promised-epoch.
+var besideAccess = map[string][]string{
+	"gojn/internal/addition":     {"Dir", "Open"},
+	"gojn/internal/core/journal": {"Journal", "Open"},
+	"gojn/internal/core/storage": {"Dir", "Open", "Files", "FilesOf"},
+	"gojn/storage/smallfile":     {"Replace", "ReplaceUnsynced", "PersistentLong", "BestEffortLong", "WriteBestEffortLong"},
+}
+
+// mayGoBeside has each package or function of the additions that uses one of those names, and why no open journal is changed by that.
+var mayGoBeside = map[string]string{
+	"dirtest":                "it is for tests",
+	"stopped":                "the node is stopped",
+	"fetch.ReplaceStopped":   "the node is stopped",
+	"formatcopy.prepareCopy": "it writes the record of a format's copy",
+	"formatcopy.undoFormat":  "it changes the copy before that becomes the journal",
+	"putin.noteRefusal":      "it writes gojn.refused",
+}
+
+// TestAdditionsUseOnlyAccess: no addition is handed the Journal or the Dir in another way, or writes the epochs of an open journal itself.
+func TestAdditionsUseOnlyAccess(t *testing.T) {
+	unused := maps.Clone(mayGoBeside)
+	walk(t, func(pkg string, fset *token.FileSet, file *ast.File, _ string) {
+		if !strings.HasPrefix(pkg, "gojn/internal/addition/") {
+			return
+		}
+		paths := imports(file)
+		for _, decl := range file.Decls {
+			name := path.Base(pkg)
+			if f, ok := decl.(*ast.FuncDecl); ok && mayGoBeside[name] == "" {
+				name += "." + f.Name.Name
+			}
+			for n := range ast.Preorder(decl) {
+				use, ok := n.(*ast.SelectorExpr)
+				if !ok {
+					continue
+				}
+				if x, ok := use.X.(*ast.Ident); ok && slices.Contains(besideAccess[paths[x.Name]], use.Sel.Name) {
+					if delete(unused, name); mayGoBeside[name] == "" {
+						t.Errorf("%s: %s uses %s.%s: go through Access, or give the reason in mayGoBeside", fset.Position(n.Pos()), name, x, use.Sel)
+					}
+				}
+			}
+		}
+	})
+	for name := range unused {
+		t.Errorf("%s is in mayGoBeside without need", name)
+	}
+}
