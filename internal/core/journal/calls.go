@@ -9,10 +9,19 @@ import (
 
 // How a call that changes something runs.
 
+// The names of the calls that get special treatment. Packages jnserver and selfwatch compare the name that Running returns with
+// string literals, so the values must not change.
 const (
-	opFormat = "format"
-	opStart  = "startLogSegment"
-	opSync   = "sync"
+	opAccept     = "acceptRecovery"
+	opDiscard    = "discardSegments"
+	opFinalize   = "finalizeLogSegment"
+	opFormat     = "format"
+	opHeartbeat  = "heartbeat"
+	opJournal    = "journal"
+	opNewEpoch   = "newEpoch"
+	opPreUpgrade = "doPreUpgrade"
+	opStart      = "startLogSegment"
+	opSync       = "sync"
 )
 
 // withLock runs a NameNode's call that changes something: alone, with its result published before it returns, and with Java's
@@ -24,7 +33,7 @@ func (j *Journal) withLock(op string, waits func(*Snapshot) bool, call func() er
 	}
 	// A recovery needs a newest segment that was put back, and must not leave another end of its segment beside it. The other two take
 	// segments from a listing.
-	if op == "newEpoch" || op == "doPreUpgrade" || op == "discardSegments" {
+	if op == opNewEpoch || op == opPreUpgrade || op == opDiscard {
 		j.add.Intake.Look()
 	}
 	j.mu.Lock()

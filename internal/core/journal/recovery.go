@@ -195,7 +195,7 @@ func (j *Journal) AcceptRecovery(ctx context.Context, r RequestInfo, accept Segm
 	if err := j.env.Fetcher.CheckURL(fromURL); err != nil {
 		return err
 	}
-	return j.withWriter(ctx, "acceptRecovery", r, accept.Start, func() error {
+	return j.withWriter(ctx, opAccept, r, accept.Start, func() error {
 		if err := j.begin(r); err != nil {
 			return err
 		}

@@ -132,7 +132,7 @@ func (j *Journal) checkStart(first storage.TxID) error {
 func (j *Journal) FinalizeLogSegment(r RequestInfo, first, last storage.TxID) error {
 	defer j.arrivals.end(j.arrivals.begin())
 	j.awaitToFinalize(first)
-	return j.withLock("finalizeLogSegment", never, func() error {
+	return j.withLock(opFinalize, never, func() error {
 		defer j.add.Intake.OwnChange()()
 		if err := j.begin(r); err != nil {
 			return err

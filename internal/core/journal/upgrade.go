@@ -5,7 +5,7 @@ import "gojn/internal/core/storage"
 // DoPreUpgrade moves current/ to previous.tmp and links the edits into a new one (Java NNUpgradeUtil.doPreUpgrade). The
 // journal goes on to count as formatted, as in Java, and the old state counts until DoUpgrade or a new writer comes.
 func (j *Journal) DoPreUpgrade() error {
-	return j.withLock("doPreUpgrade", verifiesAny, func() error {
+	return j.withLock(opPreUpgrade, verifiesAny, func() error {
 		if err := j.dir.PreUpgrade(); err != nil {
 			return err
 		}
