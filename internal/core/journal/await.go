@@ -6,13 +6,13 @@ import (
 	"sync"
 )
 
-// arrivals are the NameNodes' changing calls that have not ended, also those that wait for the journal's lock or for a look at the
-// directory. A call costs no allocation unless a reader waits for it.
+// arrivals tracks the NameNodes' unfinished calls that change the journal, including calls that still wait for the journal's lock or for
+// Intake.Look. Tracking a call allocates nothing unless a reader waits for it.
 type arrivals struct {
-	mu      sync.Mutex // held for no I/O
+	mu      sync.Mutex // never held during I/O
 	last    uint64
-	pending []uint64      // ascending
-	ended   chan struct{} // closed at the next end; nil if nobody waits
+	pending []uint64      // the numbers of the unfinished calls, ascending
+	ended   chan struct{} // closed when the next call ends; nil if nobody waits
 }
 
 func (a *arrivals) begin() (number uint64) {
@@ -34,8 +34,12 @@ func (a *arrivals) end(number uint64) {
 	}
 }
 
-// AwaitChanges returns when the NameNodes' changing calls that have arrived so far have ended, or with the error of ctx. Later
-// calls do not hold it up, and it holds up no call.
+// AwaitChanges waits for the end of the NameNodes' calls that change the journal and have already arrived. If ctx ends first, it returns
+// the error of ctx. Later calls do not delay it, and it delays no call.
+//
+// The server calls it before answering a NameNode from the snapshot, which has the effect of Java's synchronized getters. A NameNode goes
+// on with the first majority that answers. Without the wait, a node whose disk hangs would always be in that majority, with an outdated
+// state.
 //
 // It comes before each answer from the snapshot to a NameNode, as Java's synchronized getters do. A NameNode goes on with the first
 // majority that answers. A node whose disk hangs would always be among the first, with a state that the others have left behind.

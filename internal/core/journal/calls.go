@@ -7,7 +7,7 @@ import (
 	"gojn/internal/core/storage"
 )
 
-// How a call that changes something runs.
+// This file has the steps that are common to all calls that change a journal.
 
 // The names of the calls that get special treatment. Packages jnserver and selfwatch compare the name that Running returns with
 // string literals, so the values must not change.
@@ -24,15 +24,17 @@ const (
 	opSync       = "sync"
 )
 
-// withLock runs a NameNode's call that changes something: alone, with its result published before it returns, and with Java's
-// suffix on its refusals. waits says for which verification the call waits before it takes the lock, see verify.go.
+// withLock runs a NameNode's call that changes the journal. It holds mu during the call, publishes a new snapshot before it returns, and
+// adds Java's suffix to a refusal. It takes mu only once waits is false, that is, once the segment that the call needs is verified (see
+// verify.go).
 func (j *Journal) withLock(op string, waits func(*Snapshot) bool, call func() error) error {
 	defer j.arrivals.end(j.arrivals.begin())
 	if _, err := j.waitWhile(context.Background(), waits); err != nil {
 		return err
 	}
-	// A recovery needs a newest segment that was put back, and must not leave another end of its segment beside it. The other two take
-	// segments from a listing.
+	// These calls must know of segment files that an operator has put in. The recovery that follows newEpoch needs the newest segment, and
+	// must not finalize it beside a file of the same segment with another last txid. doPreUpgrade and discardSegments list the directory,
+	// and would otherwise pick up files that nobody has checked.
 	if op == opNewEpoch || op == opPreUpgrade || op == opDiscard {
 		j.add.Intake.Look()
 	}
@@ -45,7 +47,8 @@ func (j *Journal) withLock(op string, waits func(*Snapshot) bool, call func() er
 	return err
 }
 
-// withLockSilent is withLock for what the node does on its own, again and again: there is no event, and no reader waits.
+// withLockSilent is like withLock, but for the node's own work, which is often retried. It waits for no verification, emits no
+// RequestRefused event, and does not delay AwaitChanges.
 func (j *Journal) withLockSilent(op string, call func() error) error {
 	j.mu.Lock()
 	defer j.unlock()
@@ -60,15 +63,15 @@ func (j *Journal) runLocked(op string, call func() error) error {
 		return ErrClosed
 	}
 	var err error
-	if op != opFormat { // which may be what repairs the directory
+	if op != opFormat { // a format may be what repairs the directory
 		err = j.ensureLoaded()
 	}
 	if err == nil {
-		if j.open == nil { // readers are shown the segments as they are, whichever call comes first after a fault
-			_ = j.dir.Settle() // a call that needs the list fails with the reason
+		if j.open == nil { // after a disk fault, any call brings the readers' list of segments up to date
+			_ = j.dir.Settle() // a call that needs the list gets the error itself
 		}
 		err = named(j.jid, call())
-		if errors.Is(err, storage.ErrLostLock) { // the call begins again, after everything was read again
+		if errors.Is(err, storage.ErrLostLock) { // in_use.lock was lost: reload the state and repeat the call
 			if err = j.ensureLoaded(); err == nil {
 				err = named(j.jid, call())
 			}
@@ -82,8 +85,8 @@ func (j *Journal) runLocked(op string, call func() error) error {
 	return err
 }
 
-// ensureLoaded takes the state from a directory that could not be read, or not be served, until now: without its promises
-// and its end it must not be written. What a change failed at on its way is tried again first.
+// ensureLoaded loads the journal's state if the directory could not be read or served until now. A journal must not be written while its
+// promised epoch and its last txid are unknown. If an earlier change failed halfway, the directory is reopened first.
 func (j *Journal) ensureLoaded() error {
 	if j.dir.Problem() != nil || j.dir.Suspicion() != nil {
 		j.dir.Reopen()
@@ -103,7 +106,7 @@ func (j *Journal) ensureLoaded() error {
 	return j.reload()
 }
 
-// checkUsable refuses calls on an unformatted journal, and on one whose small files cannot be read, with the reason.
+// checkUsable returns an error if the journal is not formatted, or if an epoch file or committed-txid cannot be read.
 func (j *Journal) checkUsable() error {
 	if err := j.checkEpochs(); err != nil {
 		return err
@@ -127,8 +130,8 @@ func (j *Journal) checkFormatted() error {
 	return s.checkFormatted(j.jid)
 }
 
-// noticeEmptied forgets a journal whose files an operator has removed. Its old promise would make new nodes take themselves for wiped
-// ones. mu is held.
+// noticeEmptied resets the journal's state if an operator has removed its files. If the node went on reporting the old promised epoch, the
+// other nodes of a new cluster would conclude that they had been wiped. mu is held.
 func (j *Journal) noticeEmptied() {
 	if j.dir.NoticeEmptied() {
 		j.dir.Reopen()

@@ -25,7 +25,7 @@ func (j *Journal) DiscardSegments(start storage.TxID) error {
 		j.writtenAgainFrom(start)
 		j.readFence()
 		if j.open != nil || err != nil && len(aside) == 0 {
-			return err // the open segment begins below start and goes on; or nothing was set aside
+			return err // the open segment begins below start and stays open, or Discard failed before it renamed a file
 		}
 		j.setHighest(storage.InvalidTxID, 0)
 		if lerr := j.showLast(); err == nil {

@@ -9,16 +9,17 @@ import (
 	"gojn/jnserver/editscache"
 )
 
-// JournaledEdits returns up to most transactions from since on that are in memory (Java Journal.getJournaledEdits), of those that
-// readers may see: each is durable here or known to be committed. It waits only until a start has found the log's end, needs no formatted
-// journal, and has no epoch: a NameNode asks all nodes and takes what enough of them have.
+// JournaledEdits returns up to most transactions from the edits cache, beginning at txid since (Java Journal.getJournaledEdits). Each of
+// them is durable here or known to be committed. The call waits only while the last txid is still unknown after a restart. It needs no
+// formatted journal and carries no epoch: a NameNode asks all nodes and takes the transactions that enough of them have.
 //
-// If since follows the last transaction here, nothing is new. A node that lags must not answer so, as the standby would believe
-// the answers of a majority and wait until the next roll: if it knows that since is committed, it answers a NewerTxnIdException
-// (HDFS-16659), and if it has a later segment whose end it does not know, a CacheMissException. Java does neither.
+// If since follows this node's last transaction, the answer is empty, which means that there are no new edits. A node that lags must not
+// give that answer, because the standby would believe a majority of empty answers and wait until the next roll. So the node returns a
+// NewerTxnIdException if it knows that since is committed (HDFS-16659), and a CacheMissException if it has a later segment whose end it
+// does not know. Java does neither.
 //
-// A NameNode cannot tell a CacheMissException from a dead node: any two of three send it to the manifests, where a stale node may
-// mislead it. So only a stale node withholds edits that its cache holds: see noteWriter.
+// A NameNode cannot tell a CacheMissException from a dead node. If two of three nodes fail in either way, it falls back to the manifests,
+// where a node that has missed a recovery may mislead it. So only such a stale node withholds cached edits: see noteWriter.
 func (j *Journal) JournaledEdits(since storage.TxID, most int32) (editscache.Edits, error) {
 	if j.edits == nil {
 		return editscache.Edits{}, javaerr.New(javaerr.IOException, "The journal edits cache is not enabled, which is a requirement "+
@@ -52,8 +53,8 @@ func (s *Snapshot) finalized(tx storage.TxID) bool {
 	})
 }
 
-// checkEnd returns an error if the highest transaction may not be the end of the log here: the journal is not served, the node was
-// wiped, or a later segment is in progress that this process does not write.
+// checkEnd returns a cache miss if Highest may not be the last transaction that this node has acknowledged: the journal is not served, the
+// node was wiped, or there is a later in-progress segment that this process is not writing.
 func (s *Snapshot) checkEnd() error {
 	if s.Vote.Withheld || s.Problem != nil || s.Suspicion != nil {
 		return editscache.NewMiss(0, "Highest txn ID available in the cache is %d, and this node may have lost later ones.", s.Highest)
@@ -67,18 +68,21 @@ func (s *Snapshot) checkEnd() error {
 	return nil
 }
 
-// keepEdits caches a batch, once it is as durable as its answer needs and before readers see it. mu is held.
+// keepEdits adds a batch to the edits cache. It is called after the batch is written and, if necessary, synced, and before the snapshot
+// shows the batch to readers. mu is held.
 func (j *Journal) keepEdits(b batch, records []byte) {
 	if lost := j.edits.Store(j.open.layout, b.first, b.count, records); lost != "" {
 		j.emit(EditsCacheLost{Reason: lost})
 	}
 }
 
-// noteWriter comes before a writer's committed txid is taken or its segment is started. Both show that its recovery is over. If an
-// earlier writer's segment is still in progress here, this node has missed that recovery, which may have dropped the last batch and
-// given its txids to other edits. From then on NameNodes get neither that batch nor that file.
+// noteWriter is called before the journal stores a writer's committed txid or starts its segment. Either shows that the writer has finished
+// its recovery. If an earlier writer's segment is still in progress here, this node has missed that recovery, which may have dropped the
+// last batch and given its txids to other edits. From then on the cache does not serve that batch, and a NameNode's manifest does not list
+// that segment.
 //
-// A promise alone proves nothing: until the recovery all nodes are so, and Java's serve what they have.
+// A higher promised epoch alone does not show a missed recovery. Between newEpoch and the recovery, every node has the earlier writer's
+// segment in progress, and Java's nodes serve it.
 func (j *Journal) noteWriter(epoch storage.Epoch) {
 	last := j.highestIn
 	if j.rewrite != nil {
@@ -93,8 +97,8 @@ func (j *Journal) noteWriter(epoch storage.Epoch) {
 	}
 }
 
-// recallWriter is noteWriter after a start. A writer that has started a segment here and has not written in it has left its epoch, so
-// its next calls would pass for those of the writer of the file before.
+// recallWriter restores the finding of noteWriter after a restart. A writer that started a segment here and left it empty has still set
+// last-writer-epoch, so noteWriter would mistake it for the writer of the previous in-progress segment.
 func (j *Journal) recallWriter() error {
 	segments := j.dir.Segments()
 	if len(segments) == 0 || !segments[len(segments)-1].InProgress {

@@ -8,7 +8,7 @@ import (
 	"gojn/internal/core/storage"
 )
 
-// RequestInfo says who writes and in which order (Java qjournal.protocol.RequestInfo).
+// RequestInfo identifies the writer of a request and gives the order of its requests (Java qjournal.protocol.RequestInfo).
 type RequestInfo struct {
 	JournalID string
 	// NameServiceID selects the base directory of a journal that is not open yet; "" from 2.x clients.
@@ -19,12 +19,12 @@ type RequestInfo struct {
 	// Committed is the last transaction that a quorum has acknowledged, if HasCommitted.
 	Committed    storage.TxID
 	HasCommitted bool
-	// Client is the peer's address without port, for messages.
+	// Client is the caller's address without the port, for messages.
 	Client string
 }
 
-// fence is what decides whether a request may act: the two durable epochs, the serial number of the current epoch and the
-// committed transaction. A value; nothing here does I/O.
+// fence is the state that decides whether a request is accepted: the promised epoch, the writer's epoch, the IPC serial number and the
+// committed txid. It is a plain value and does no I/O.
 type fence struct {
 	promised storage.Epoch
 	writer   storage.Epoch
@@ -33,9 +33,10 @@ type fence struct {
 	serial         int64
 	committed      storage.TxID
 	committedKnown bool
-	// overheard is the most that a writer with too low an epoch has called committed, 0 if none. That is true whoever says it, but
-	// the writer may be one from before a rollback. So it stays in memory, and only lets finalized segments of other nodes in: a node
-	// that has promised more than the active writer hears nothing else.
+	// overheard is the highest committed txid in a request that was refused for its low epoch, 0 if there was none. A node that has
+	// promised an epoch above the active writer's learns of new edits only in this way. A committed txid is valid whatever the sender's
+	// epoch, but the sender may date from before a rollback. So the value is kept only in memory, and is used only to fetch finalized
+	// segments from other nodes.
 	overheard storage.TxID
 }
 
@@ -47,8 +48,8 @@ func (f fence) committedTxID() storage.TxID {
 	return f.committed
 }
 
-// admission is what a request changes before, or without, being allowed to act. The marks stay even if err refuses the
-// request, or a later check does: a refused call still raises the promise and consumes its serial number.
+// admission lists the changes that a request makes to the fence. They apply even if err or a later check refuses the request: a refused
+// call still raises the promised epoch and consumes its serial number.
 type admission struct {
 	raisePromise bool // make r.Epoch durable and forget the serial, before anything else
 	takeSerial   bool
@@ -56,7 +57,8 @@ type admission struct {
 	err          error
 }
 
-// admit is Java's Journal.checkRequest: it does not only check. The order of the checks is part of the protocol.
+// admit is Java's Journal.checkRequest. That method also changes state; admit returns those changes for begin to apply. The order of the
+// checks is part of the protocol.
 func admit(f fence, r RequestInfo) admission {
 	var a admission
 	if r.Epoch < f.promised {
@@ -95,7 +97,7 @@ func checkWriter(f fence, r RequestInfo) error {
 	return nil
 }
 
-// checkNewEpoch is Java's Journal.newEpoch: an equal epoch is refused too, since two NameNodes that race with one number
+// checkNewEpoch is the check of Java's Journal.newEpoch. It refuses an equal epoch too, because two NameNodes that propose the same epoch
 // must not both win.
 func checkNewEpoch(promised, proposed storage.Epoch) error {
 	if proposed <= promised {
@@ -122,8 +124,8 @@ func storageDirectory(root string) string {
 	return fmt.Sprintf("Storage Directory root= %s; location= null", root)
 }
 
-// readFence loads the two epochs and the committed txid. Errors are kept, not returned: they belong to the calls that need
-// the value.
+// readFence loads the two epochs and the committed txid. It stores errors in epochErr and committedErr, so that only the calls that need
+// the unreadable value fail.
 func (j *Journal) readFence() {
 	j.epochErr, j.committedErr, j.fence.overheard = nil, nil, 0
 	if j.dir.State() != storage.Normal {
@@ -141,8 +143,8 @@ func (j *Journal) readFence() {
 	}
 }
 
-// begin is the start of every call that changes something and carries a RequestInfo, after the journal is locked: formatted?,
-// then admit and the marks that it leaves, durable.
+// begin is the first step of every call that carries a RequestInfo. It checks that the journal is usable, and applies the changes that
+// admit returns. A higher promised epoch is made durable; the committed txid is only written. mu is held.
 func (j *Journal) begin(r RequestInfo) error {
 	if err := j.checkUsable(); err != nil {
 		return err
@@ -169,7 +171,7 @@ func (j *Journal) begin(r RequestInfo) error {
 	return a.err
 }
 
-// raisePromise makes a new promise durable, then believes it, and forgets the old epoch's serial numbers.
+// raisePromise makes a new promised epoch durable, and only then sets it in memory and resets the IPC serial number.
 func (j *Journal) raisePromise(e storage.Epoch, client string) error {
 	old := j.fence.promised
 	if err := j.abandonUpgrade("epoch " + strconv.FormatInt(int64(e), 10) + " is promised"); err != nil {
@@ -206,7 +208,7 @@ func (j *Journal) NewEpoch(info storage.StorageInfo, epoch storage.Epoch, client
 		lastSegment, _, ok, err = j.lastSegment()
 		return err
 	})
-	if err == nil { // a NameNode waits six times as long for this call as for startLogSegment
+	if err == nil { // prepare the files now: a NameNode's timeout for newEpoch is six times that for startLogSegment
 		j.prepare(info.LayoutVersion)
 	}
 	return lastSegment, ok, err

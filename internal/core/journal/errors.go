@@ -8,8 +8,8 @@ import (
 	"gojn/storage/editlog"
 )
 
-// refusal is an error of the Journal class in Java 3.x, which ends its messages with the journal's id. Rules are functions
-// on values and do not know the id; Journal.named adds it in one place.
+// refusal is an error that Java's Journal class would throw. In 3.x that class ends its messages with the journal's id. The functions that
+// check requests do not know the id, so the function named adds it in one place.
 type refusal struct{ err *javaerr.Error }
 
 func (r *refusal) Error() string     { return r.err.Message }
@@ -29,7 +29,7 @@ func named(jid string, err error) error {
 	return &javaerr.Error{Class: r.err.Class, Message: r.err.Message + " ; journal id: " + jid, Cause: r.err.Cause}
 }
 
-// scanEnd is a scan's end with Hadoop's sentinel for "no transaction".
+// scanEnd returns the last txid that a scan has found, or InvalidTxID if it has found no transaction.
 func scanEnd(s editlog.Scan) storage.TxID {
 	if !s.HasTxns() {
 		return storage.InvalidTxID

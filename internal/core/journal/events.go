@@ -7,15 +7,16 @@ import (
 	"gojn/storage/vfs"
 )
 
-// Event is something that happened in a journal, typed, for logs and metrics. The core and its additions emit events and know neither.
+// Event is something that happened in a journal. Listeners turn events into log lines and metrics, so that the core and its additions
+// depend on neither.
 type Event interface{ event() }
 
-// Listener takes events. It is called on the goroutine of the call that caused the event, under the journal's lock: it must
-// be quick and must not call the journal.
+// Listener receives events. It is called on the goroutine that caused the event, for most events under the journal's lock, so it must be
+// quick and must not call the journal.
 type Listener func(jid string, e Event)
 
 type (
-	// EditsWritten is one acknowledged batch. Took is write and sync together, Synced the sync alone.
+	// EditsWritten reports an acknowledged batch. Took is the duration of the write and the sync together, Synced that of the sync.
 	EditsWritten struct {
 		First   storage.TxID
 		Txns    int64
@@ -24,7 +25,7 @@ type (
 		Synced  time.Duration
 		Lagging bool // at or below the committed txid: not synced yet
 	}
-	// PromiseRaised is a new promised epoch, durable.
+	// PromiseRaised reports that a new promised epoch is durable.
 	PromiseRaised struct {
 		Old, New storage.Epoch
 		Client   string
@@ -43,12 +44,12 @@ type (
 		First, Last storage.TxID
 		Reason      string
 	}
-	// SegmentsVanished are finalized segments, one or more, whose files were removed while this process ran.
+	// SegmentsVanished reports one or more finalized segments whose files were removed while this process ran.
 	SegmentsVanished struct{ Segments []storage.Segment }
 	// SegmentSetAside is a segment file that was renamed out of the log.
 	SegmentSetAside struct{ Name, Suffix string }
-	// FileAltered is a rename, cut or removal of what has transactions, with its reason. It comes without the journal's lock if a
-	// purge or a format has left the file to be deleted later.
+	// FileAltered reports that a file with transactions was renamed, truncated or removed, and why. It is emitted without the journal's
+	// lock if a purge or a format has left the file to be deleted later.
 	FileAltered storage.Alteration
 	// SegmentSynced is a finalized segment that was fetched from another node and is durable here.
 	SegmentSynced struct {
@@ -60,98 +61,99 @@ type (
 		First  storage.TxID
 		Reason string
 	}
-	// SegmentTrusted is a SegmentBad no more: everything that was acknowledged of it up to End was found on the disk.
+	// SegmentTrusted reports that a segment can be trusted again after SegmentBad: its transactions up to End were read from the disk.
 	SegmentTrusted struct{ First, End storage.TxID }
 	// RecoveryPrepared is an answer to prepareRecovery.
 	RecoveryPrepared struct {
 		First  storage.TxID
 		Answer RecoveryAnswer
 	}
-	// RecoveryAccepted is an accepted segment state; Downloaded: a copy was fetched from From.
+	// RecoveryAccepted reports a successful acceptRecovery. If Downloaded is set, the segment was fetched from the URL From.
 	RecoveryAccepted struct {
 		State      SegmentState
 		Epoch      storage.Epoch
 		Downloaded bool
 		From       string
 	}
-	// SourceFailed is a node from which an accepted segment could not be downloaded; others are tried.
+	// SourceFailed reports that acceptRecovery could not download the segment from the URL From. Any remaining nodes are tried next.
 	SourceFailed struct {
 		State SegmentState
 		From  string
 		Err   error
 	}
-	// SpaceShort is a disk that is full, or a reserve for it that is not whole; emitted again when that changes.
+	// SpaceShort reports that the disk is full, or that the reserve file is incomplete. It is emitted again when the problem changes.
 	SpaceShort struct {
 		Problem     error
 		Free        vfs.FSInfo
 		ReserveLeft int64 // bytes
 	}
-	// SpaceBack is the end of SpaceShort.
+	// SpaceBack reports that the problem of the last SpaceShort is over.
 	SpaceBack struct{ Free vfs.FSInfo }
-	// EditsCacheLost is what getJournaledEdits cannot answer from any more although it was acknowledged here: NameNodes read it
-	// by HTTP.
+	// EditsCacheLost reports that acknowledged edits are missing from the cache of getJournaledEdits. NameNodes read them by HTTP.
 	EditsCacheLost struct{ Reason string }
-	// UpgradeAbandoned is an upgrade of which only the first half was done when a new writer began: the state before it is
-	// back.
+	// UpgradeAbandoned reports that the effect of doPreUpgrade was undone, because a NameNode went on without calling doUpgrade.
 	UpgradeAbandoned struct{ Reason string }
-	// VoteWithheld is a journal that does not know what it has promised, emitted once when that is found.
+	// VoteWithheld reports that the journal does not know what it has promised, and so does not vote. It is emitted once, when the journal
+	// finds that out.
 	VoteWithheld struct{}
-	// VoteGranted is the end of VoteWithheld; Note is that of the operator who decided so, emitted at each start until a writer has
-	// come, and "" if it was a writer or the other nodes.
+	// VoteGranted reports that the journal votes again. If an operator allowed that, Note is the operator's note, and the event is repeated
+	// at each restart until a writer has come. Note is "" if a writer or the other nodes' answers restored the vote.
 	VoteGranted struct{ Note string }
-	// RequestRefused is a change of an open journal that ended with an error.
+	// RequestRefused reports that a call to change an open journal has failed.
 	RequestRefused struct {
 		Op  string
 		Err error
 	}
-	// CallRefused is an RPC that ended with an error, also one that was answered from memory or for a journal that is not here.
-	// It comes after the call, without the journal's lock.
+	// CallRefused reports any RPC call that has failed, including a read-only call and a call for a journal that this node lacks. It is
+	// emitted after the call, without the journal's lock.
 	CallRefused struct {
 		Call   string // the method
-		Client string // its address without port
+		Client string // the caller's address without the port
 		Err    error
-		// Cause is the same for refusals of one writer whose words differ in their numbers only, and not long.
+		// Cause is a short key that is the same for a writer's refusals whose messages differ only in their numbers.
 		Cause string
 	}
-	// TakesPart is a journal in which the writer's segment is open now and was not. It does not come with a roll.
+	// TakesPart reports that the node has begun or resumed storing the writer's edits, with segment First. An ordinary roll does not emit
+	// it.
 	TakesPart struct{ First storage.TxID }
-	// TakesNoPart is the end of TakesPart.
+	// TakesNoPart reports that the node has stopped storing the writer's edits.
 	TakesNoPart struct{ Reason string }
-	// Purged is what purgeLogs removed. It comes when that has ended, after the answer.
+	// Purged reports which files purgeLogs has removed. It is emitted when the removal has ended, which the call does not wait for.
 	Purged struct {
 		Min    storage.TxID
 		Result storage.PurgeResult
 	}
-	// PurgedAsked is a NameNode that needs the edits from From on, while those here begin at Oldest. The event comes after the call,
-	// without the journal's lock.
+	// PurgedAsked reports that a NameNode has asked for the edits from txid From on, but this node's edits begin at Oldest. It is emitted
+	// after the call, without the journal's lock.
 	PurgedAsked struct {
-		Client       string // its address without port
+		Client       string // the NameNode's address without the port
 		From, Oldest storage.TxID
 	}
-	// SegmentRepaired is a segment whose file was replaced by one that is whole up to Last. Filled transactions came from the nodes
-	// From.
+	// SegmentRepaired reports that a segment's file was replaced by one that is intact up to txid Last. Filled is the number of
+	// transactions that came from other nodes, and From names those nodes.
 	SegmentRepaired struct {
 		Name   string
 		Last   storage.TxID
 		Filled int64
 		From   string
 	}
-	// SegmentCut is a segment in progress that has lost what it had after Last, for Reason. Kept is the name of the old file.
+	// SegmentCut reports that an in-progress segment was truncated after txid Last. Kept is the name under which the old file is kept.
 	SegmentCut struct {
 		Name, Kept string
 		Last       storage.TxID
 		Reason     string
 	}
-	// RepairFailed is a segment that stays as it is for now.
+	// RepairFailed reports that an attempt to repair a segment has failed. The segment stays as it is for now.
 	RepairFailed struct {
 		Name string
 		Err  error
 	}
-	// FileAdopted is a finalized segment that an operator has put in, or over a damaged one. It is whole and durable.
+	// FileAdopted reports that the journal now uses a finalized segment that an operator has put in, possibly over a damaged file. The new
+	// file is intact and durable.
 	FileAdopted struct{ Name string }
 	// FileRejected is a file that an operator has put in and that was renamed to Name + storage.SuffixRejected.
 	FileRejected struct{ Name, Reason string }
-	// FileWaits is a file that an operator has put in and that does not count before the next start, unless Reason ends.
+	// FileWaits reports a file that an operator has put in and that is ignored until the next restart, or until Reason no longer applies.
 	FileWaits struct{ Name, Reason string }
 )
 

@@ -8,8 +8,8 @@ import (
 	"gojn/internal/core/storage"
 )
 
-// forceFormat resolves the optional force of a format request (HDFS-11112): obeyed if given; without it a client below 2.9
-// formats over existing data, as 2.x did, and a later one does not (HDFS-11112).
+// forceFormat reports whether a format request may replace existing data. The optional force flag decides if it is present (HDFS-11112).
+// Without it, only a client older than 2.9 replaces data, as those releases always did.
 func forceFormat(force *bool, softwareVersion string) bool {
 	if force != nil {
 		return *force
@@ -22,7 +22,7 @@ func forceFormat(force *bool, softwareVersion string) bool {
 	maj, errMajor := strconv.Atoi(major)
 	mnr, errMinor := strconv.Atoi(minor)
 	if errMajor != nil || errMinor != nil {
-		return false // a version that cannot be read is no licence to delete
+		return false // never delete data for a client whose version cannot be parsed
 	}
 	return maj < 2 || maj == 2 && mnr < 9
 }
@@ -34,17 +34,17 @@ type FormatRequest struct {
 	BlockPoolID     string
 	SoftwareVersion string
 	Force           *bool // nil: the client did not say
-	// Emptied: another node has promised something, so that this one has lost what it had. It is formatted without a vote.
+	// Emptied means that another node has promised an epoch, so this node must have lost its data. It does not vote after the format.
 	Emptied bool
-	// By is who asks for it.
+	// By identifies the client that asks for the format.
 	By storage.Origin
 }
 
-// Forced reports whether what is here is to be replaced.
+// Forced reports whether the format may replace existing data.
 func (r FormatRequest) Forced() bool { return forceFormat(r.Force, r.SoftwareVersion) }
 
-// Format makes the journal empty and belong to a namespace (Java Journal.format). Unlike Java it keeps the directory's lock
-// throughout, and forgets everything that it knew of the old content. For a copy of that, see storage.Copies.
+// Format empties the journal and assigns it to a namespace (Java Journal.format). Unlike Java it keeps the directory's lock throughout, and
+// drops all in-memory state of the old journal. See storage.Copies for the copy that is kept of the old files.
 func (j *Journal) Format(r FormatRequest) error {
 	return j.withLock(opFormat, endUnknown, func() error {
 		if r.Info.NamespaceID == 0 {
@@ -59,8 +59,8 @@ func (j *Journal) Format(r FormatRequest) error {
 	})
 }
 
-// FormatLikePeer formats a journal that was not formatted after what another node says of itself (HDFS-16690,
-// dfs.journalnode.enable.sync.format). Its vote is withheld: it may be one that was emptied.
+// FormatLikePeer formats an unformatted journal with the storage info of another node (HDFS-16690, dfs.journalnode.enable.sync.format). The
+// journal does not vote afterwards, because it may have been wiped.
 func (j *Journal) FormatLikePeer(info storage.StorageInfo) error {
 	return j.withLock(opFormat, never, func() error {
 		if info.NamespaceID == 0 {
@@ -73,8 +73,8 @@ func (j *Journal) FormatLikePeer(info storage.StorageInfo) error {
 	})
 }
 
-// replacing runs a change that puts another content into the directory, and then takes all state from there, also if it
-// failed on its way. A refusal changes nothing: the open segment stays open.
+// replacing runs a change that replaces the directory's content, and then reloads the journal's state, even if the change failed halfway.
+// If the change has replaced nothing, as when it was refused, the open segment stays open.
 func (j *Journal) replacing(reason string, change func() error) error {
 	generation := j.dir.Generation()
 	err := change()
@@ -85,8 +85,7 @@ func (j *Journal) replacing(reason string, change func() error) error {
 	return j.reloadAfter(err)
 }
 
-// reloadAfter takes all state from the directory again after it was replaced, and returns the first of err and what the
-// reload met.
+// reloadAfter reloads the journal's state after the directory's content was replaced. It returns err, or the reload's error if err is nil.
 func (j *Journal) reloadAfter(err error) error {
 	if rerr := j.reload(); err == nil {
 		return rerr

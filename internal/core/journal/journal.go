@@ -17,7 +17,7 @@ import (
 // Clock is the only clock that a journal reads.
 type Clock interface{ Now() time.Time }
 
-// SegmentFetcher downloads a segment from a peer for acceptRecovery. Its errors carry the class that Java would answer.
+// SegmentFetcher downloads a segment from a peer for acceptRecovery. Its errors carry the class of the exception that Java would throw.
 type SegmentFetcher interface {
 	// CheckURL refuses an address that Fetch could never use (java.net.MalformedURLException).
 	CheckURL(url string) error
@@ -26,19 +26,19 @@ type SegmentFetcher interface {
 	Fetch(ctx context.Context, url string, dst io.Writer) (int64, error)
 }
 
-// Env is what a journal gets from outside. Clock and Fetcher are needed.
+// Env holds a journal's dependencies. Clock and Fetcher are required.
 type Env struct {
 	Clock   Clock
 	Fetcher SegmentFetcher
-	// Peers are the other nodes; nil: none are known.
+	// Peers asks the other nodes. It is nil if none are known.
 	Peers Peers
-	// Within bounds what is asked of them (context.WithTimeout); nil: not at all.
+	// Within sets a timeout, as context.WithTimeout does, for example on requests to other nodes. If it is nil, no timeout is set.
 	Within func(context.Context, time.Duration) (context.Context, context.CancelFunc)
 	Events Listener
-	// Background runs a task beside its caller, on a goroutine of its own; nil: the caller runs it, and no files are prepared for
-	// the next segment.
+	// Background runs a task on a new goroutine. If it is nil, tasks run on the caller's goroutine, and no files are prepared for the next
+	// segment.
 	Background func(task func())
-	// Edits is the memory for getJournaledEdits, which all journals of the process share; nil: none, the call is refused.
+	// Edits is the cache for getJournaledEdits, which all journals of the process share. If it is nil, that call is refused.
 	Edits *editscache.Cache
 	// Add, if set, is called once, before the journal is loaded.
 	Add func(Access) Additions
@@ -47,13 +47,13 @@ type Env struct {
 // ErrClosed is the error of calls on a closed journal.
 var ErrClosed = errors.New("the journal is closed: the JournalNode is stopping")
 
-// Journal is one namespace's log on this node (Java org.apache.hadoop.hdfs.qjournal.server.Journal). Its methods may be
-// called by many goroutines at once: those that change something run one at a time, in mu; those on Snapshot never wait.
+// Journal is one namespace's log on this node (Java org.apache.hadoop.hdfs.qjournal.server.Journal). Its methods may be called by many
+// goroutines at once. Methods that change the journal run one at a time, under mu. The methods of a Snapshot never wait.
 type Journal struct {
 	jid   string
 	env   Env
 	add   Additions
-	edits *editscache.Journal // nil: off; changed with mu held
+	edits *editscache.Journal // nil if the cache is disabled; changed with mu held
 
 	snapshot atomic.Pointer[Snapshot]
 	closed   atomic.Bool           // set with mu held
@@ -61,29 +61,28 @@ type Journal struct {
 	running  running               // see Running
 	arrivals arrivals              // see AwaitChanges
 
-	mu     longlock.Mutex // guards all below
-	loaded bool           // all below was taken from dir; false while the directory cannot be served
+	mu     longlock.Mutex // guards all fields below
+	loaded bool           // the fields below were loaded from dir; false while the directory cannot be served
 	dir    *storage.Dir
 	fence  fence
-	// epochErr and committedErr are why a file could not be read; every call that needs the value fails with it, as in
-	// Java, and tries to read the file again.
+	// epochErr and committedErr are the errors of reading the epoch files and committed-txid. A call that needs the value reads the file
+	// again, and fails if the error persists, as in Java.
 	epochErr, committedErr error
 	open                   *openSegment // nil: no segment open
 	// lastOpened is the first txid of the segment that this process opened last; purge must not set it aside as stale.
 	lastOpened storage.TxID
-	// highest is the last transaction that readers may see; highestIn is the first one of the segment that holds it.
+	// highest is the last txid that readers may see; highestIn is the first txid of the segment that holds it.
 	highest, highestIn storage.TxID
-	// passed is the first transaction of a segment in progress that a later writer has left behind, InvalidTxID if none
-	// is known.
+	// passed is the first txid of an in-progress segment whose recovery this node has missed, InvalidTxID if none is known. See noteWriter.
 	passed storage.TxID
 	trust  segmentTrust
 	// keepFrom is the highest minTxIdToKeep that a writer has purged up to.
 	keepFrom  storage.TxID
 	lastWrite time.Time
-	toldVote  storage.Vote // by the last event
+	toldVote  storage.Vote // the vote as tellVote last reported it
 
-	rewrite     *storage.Rewrite // of the verification under way; nil if there is none
-	layout      int32            // of the last segment, 0 if that is not known
+	rewrite     *storage.Rewrite // the verification that is running; nil if there is none
+	layout      int32            // the layout version of the last segment, 0 if unknown
 	preparedFor preparation
 	afterUnlock []func() // tasks that unlock gives to Env.Background
 }
@@ -95,8 +94,8 @@ type openSegment struct {
 	w           *storage.SegmentWriter
 }
 
-// Open loads the journal in dir, which it closes with itself, also after an error. Nothing is opened for appending: after a restart a
-// segment in progress is never continued, the writer has to roll (Java Journal constructor).
+// Open loads the journal in dir (Java Journal constructor). The journal owns dir: Close closes it, and so does Open if it fails. No segment
+// is opened for appending: after a restart an in-progress segment is never continued, and the writer has to roll.
 func Open(env Env, jid string, dir *storage.Dir) (*Journal, error) {
 	j := &Journal{jid: jid, env: env, dir: dir, edits: env.Edits.Journal()}
 	if env.Add != nil {
@@ -121,8 +120,8 @@ func (j *Journal) ID() string { return j.jid }
 // Snapshot is the journal's published state. It never waits.
 func (j *Journal) Snapshot() *Snapshot { return j.snapshot.Load() }
 
-// Close gives the open segment up and releases the directory's lock. It waits for the call in flight; later ones that need
-// the directory for themselves are refused, as another process may have it by then. A second Close does nothing.
+// Close waits for the running call, aborts the open segment and releases the directory's lock. Later calls that would change the directory
+// are refused, because another process may own it by then. A second Close does nothing.
 func (j *Journal) Close() error {
 	j.add.Intake.BeforeClose()
 	j.mu.Lock()
@@ -131,12 +130,13 @@ func (j *Journal) Close() error {
 	j.abortSegment("the node stops")
 	j.edits.Clear()
 	if s := *j.Snapshot(); s.outdated != nil {
-		j.show(&s) // wakes those who wait for a verification
+		j.show(&s) // wakes the calls that wait for a verification
 	}
 	return j.dir.Close()
 }
 
-// reload takes all state from the directory, as after a restart: used on open and after format and rollback.
+// reload drops the in-memory state and loads it from the directory, as a restart would. It runs in Open, after a format or a rollback, and
+// after the directory was reopened.
 func (j *Journal) reload() error {
 	j.abortSegment("its directory is read again")
 	j.edits.Clear()
@@ -197,8 +197,8 @@ func (j *Journal) emit(e Event) {
 	}
 }
 
-// CheckJournalID is Java's QuorumJournalManager.checkJournalId as every JournalNode entry point applies it; a NUL, which no
-// file name can hold, is refused besides.
+// CheckJournalID is Java's QuorumJournalManager.checkJournalId, which every JournalNode entry point applies. Unlike Java it also refuses a
+// NUL byte, which no file name can hold.
 func CheckJournalID(jid string) error {
 	if jid == "" || strings.ContainsAny(jid, "/\x00") || jid[0] == '.' {
 		return javaerr.New(javaerr.IllegalArgument, "bad journal id: %s", jid)

@@ -10,7 +10,7 @@ import (
 	"gojn/internal/core/storage"
 )
 
-// Manifest is what can be read here (Java RemoteEditLogManifest).
+// Manifest lists the segments that can be read from this node (Java RemoteEditLogManifest).
 type Manifest struct {
 	Logs []ManifestLog
 	// Committed is InvalidTxID if unknown; it is always sent, as NameNodes of 3.x need it.
@@ -21,8 +21,9 @@ type Manifest struct {
 type ManifestLog struct {
 	First, Last storage.TxID
 	InProgress  bool
-	// Stale is in progress, and a writer has gone on without it. NameNodes are not told of it: they would read it up to the committed
-	// txid, which may stand for other edits. Any majority has a node with all that is committed.
+	// Stale marks an in-progress segment that a writer has gone on without. It is left out of a NameNode's manifest: the NameNode would
+	// read it up to the committed txid, but other edits may have been committed at those txids. Leaving it out is safe, because every
+	// majority includes a node that has all committed edits.
 	Stale bool
 }
 
@@ -31,10 +32,10 @@ func (l ManifestLog) String() string { return fmt.Sprintf("[%d,%d]", l.First, l.
 // Finalized is the manifest of all finalized segments.
 func (s *Snapshot) Finalized() (Manifest, error) { return manifest(s, 0, false) }
 
-// manifest is Java's Journal.getEditLogManifest and FileJournalManager.getRemoteEditLogs over a snapshot: the finalized
-// segments by their names, also damaged ones, and at most one in-progress segment, the newest, if it is
-// after all finalized ones and holds the highest transaction that readers may see. Java lists every in-progress file, fails
-// when two overlap, and takes the highest txid for the end of the first one, whatever holds it.
+// manifest is Java's Journal.getEditLogManifest and FileJournalManager.getRemoteEditLogs, applied to a snapshot. It lists the finalized
+// segments, even damaged ones, with the ranges in their file names. Of the in-progress segments it lists only the newest, and only if that
+// segment follows all finalized ones and holds the highest txid that readers may see. Java lists every in-progress file, fails when two
+// overlap, and reports the highest txid as the end of the first such file, whichever file holds that txid.
 func manifest(s *Snapshot, since storage.TxID, inProgressOK bool) (Manifest, error) {
 	m := Manifest{Committed: s.CommittedTxID()}
 	if s.CommittedErr != nil {
@@ -49,7 +50,7 @@ func manifest(s *Snapshot, since storage.TxID, inProgressOK bool) (Manifest, err
 		}
 		last = max(last, seg.Last)
 		if _, bad := s.notOffered(seg.First); bad {
-			continue // no source: it would be refused
+			continue // OpenSegment would refuse this segment
 		}
 		if seg.First >= since || since <= seg.Last {
 			if m.Logs == nil {

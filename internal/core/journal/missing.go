@@ -6,11 +6,12 @@ import (
 	"gojn/internal/core/storage"
 )
 
-// LookedAtOnce is how many files are looked at under one hold of the journal's lock.
+// LookedAtOnce is the largest number of files that are checked without releasing the journal's lock.
 const LookedAtOnce = 500
 
-// DropMissing takes finalized segments out of the log whose files were removed, so that they are fetched again; Java's syncer
-// lists the directory in each round. No writer waits for the listing, nor for more than some of the files.
+// DropMissing forgets the finalized segments whose files were removed, so that the syncer fetches them again; Java's syncer lists the
+// directory in each round. The listing runs without the journal's lock, and the lock is then held for LookedAtOnce files at a time, so that
+// the writer does not wait long.
 func (j *Journal) DropMissing() error {
 	s := j.Snapshot()
 	if s.State != storage.Normal || j.closed.Load() {
@@ -40,7 +41,7 @@ func (j *Journal) DropMissing() error {
 	return err
 }
 
-// find is storage.Dir.Find for a caller that relies on the answer: it looks whether a finalized segment still has its file.
+// find is like storage.Dir.Find, but also checks that the file of a finalized segment still exists.
 func (j *Journal) find(first storage.TxID) (storage.Segment, bool, error) {
 	seg, ok, err := j.dir.Find(first)
 	if err != nil || !ok || seg.InProgress {
@@ -52,7 +53,7 @@ func (j *Journal) find(first storage.TxID) (storage.Segment, bool, error) {
 		j.emit(SegmentsVanished{Segments: gone})
 		return storage.Segment{}, false, err
 	}
-	if err == nil { // between the halves of an upgrade nothing is dropped
+	if err == nil { // the file may still be gone: DropMissing drops nothing between doPreUpgrade and doUpgrade
 		err = j.dir.Present(seg)
 	}
 	return seg, err == nil, err

@@ -6,22 +6,22 @@ import (
 	"gojn/internal/core/storage"
 )
 
-// Peers asks the other nodes of a journal. It is used by many goroutines at once; its calls wait for the network, within ctx
-// and limits of their own.
+// Peers asks the other nodes of a journal. It is used by many goroutines at once. Its methods wait for the network until ctx ends or their
+// own timeouts expire.
 type Peers interface {
-	// NothingPromised is nil if more than half of all nodes of the journal, this one not counted, have just said that they
-	// never promised anything. Else the error names each answer, or why none came. highest is the highest epoch that one
-	// of them has promised, 0 if none says so.
+	// NothingPromised returns a nil error if other nodes that form a majority of all nodes have just answered that they never promised an
+	// epoch. Otherwise the error lists each node's answer, or why it gave none. highest is the highest promised epoch in the answers, 0 if
+	// there is none.
 	NothingPromised(ctx context.Context, jid string) (highest storage.Epoch, err error)
-	// Sources are the addresses where other nodes serve the finalized segment of exactly that range; none if no node has it.
+	// Sources returns the URLs at which other nodes serve the finalized segment with exactly that range.
 	Sources(ctx context.Context, jid string, info storage.StorageInfo, first, last storage.TxID) []string
 }
 
-// PromisePeers are Peers that can rule out a higher promise. With other Peers, a journal that does not vote accepts a writer
-// however few nodes have answered.
+// PromisePeers are Peers that can tell whether enough nodes have answered to rule out a higher promised epoch. If Env.Peers does not
+// implement this interface, a journal that does not vote accepts a writer however few nodes have answered.
 type PromisePeers interface {
 	Peers
-	// HighestPromise asks now, and returns the highest epoch that another node has promised. An error means that too few have
-	// answered to rule out a higher one; highest is that of those that did.
+	// HighestPromise asks the other nodes now, and returns the highest promised epoch in their answers, even with an error. An error means
+	// that too few nodes have answered to rule out a higher epoch.
 	HighestPromise(ctx context.Context, jid string) (highest storage.Epoch, err error)
 }

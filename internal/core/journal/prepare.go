@@ -6,15 +6,15 @@ import (
 	"gojn/internal/core/storage"
 )
 
-// preparation is the state in which the files for the next startLogSegment were last prepared. Each state gets one attempt, so that
-// a batch or heartbeat costs only a comparison.
+// preparation identifies the promised epoch and the segment during which the files for the next startLogSegment were last prepared. There
+// is one attempt for each such pair, so that further batches and heartbeats cost only a comparison.
 type preparation struct {
 	promised storage.Epoch
 	after    storage.TxID // Journal.lastOpened
 }
 
-// prepareSoon has the files for the next startLogSegment made in the background. It follows a segment's first batch, with which the
-// roll is over, and the heartbeats that a node gets while it waits for the next roll. mu is held.
+// prepareSoon schedules prepare to run in the background. It takes effect after a segment's first batch, which completes the roll, or after
+// a heartbeat that the node gets while it waits for the next roll. mu is held.
 func (j *Journal) prepareSoon() {
 	if now := (preparation{j.fence.promised, j.lastOpened}); now != j.preparedFor {
 		j.preparedFor = now
@@ -22,10 +22,11 @@ func (j *Journal) prepareSoon() {
 	}
 }
 
-// prepare makes the files for the next startLogSegment; no call or question waits for their syncs. layout is the NameNode's own layout
-// version, or 0. That of the last segment comes first, as a NameNode keeps it until a rolling upgrade is finalized.
+// prepare creates the files for the next startLogSegment. It syncs them without holding mu, so that no other call waits. layout is the
+// NameNode's own layout version, or 0. The layout version of the last segment takes precedence, because a NameNode keeps writing that
+// version until a rolling upgrade is finalized.
 func (j *Journal) prepare(layout int32) {
-	if j.env.Background == nil { // a batch would wait for it
+	if j.env.Background == nil { // the syncs would delay the answer to a batch
 		return
 	}
 	j.mu.Lock()

@@ -6,10 +6,10 @@ import (
 	"gojn/internal/core/storage"
 )
 
-// PurgeLogsOlderThan removes what is wholly below min (Java Journal.purgeLogsOlderThan, RPC purgeLogs); storage.Dir.BeginPurge
-// decides which files that are. When it returns readers do not see the purged segments. Their files are removed in the background,
-// as a writer sends nothing to this node before it has the answer; the event comes after that. What could not be removed is in the
-// event and is no error, as in Java.
+// PurgeLogsOlderThan removes the segments that lie wholly below txid min (Java Journal.purgeLogsOlderThan, RPC purgeLogs);
+// storage.Dir.BeginPurge chooses the files. When it returns, readers no longer see the purged segments. Their files are removed in the
+// background, because the writer sends nothing to this node until it has the answer. The Purged event follows the removal. A file that
+// could not be removed is reported in that event and does not fail the call, as in Java.
 func (j *Journal) PurgeLogsOlderThan(r RequestInfo, min storage.TxID) error {
 	var purge *storage.Purging
 	err := j.withLock("purgeLogs", never, func() (err error) {
@@ -34,7 +34,7 @@ func (j *Journal) PurgeLogsOlderThan(r RequestInfo, min storage.TxID) error {
 	return err
 }
 
-// endPurge removes the files of a purge. Only its end takes the lock.
+// endPurge removes the files of a purge without holding mu, and then takes mu to record the result.
 func (j *Journal) endPurge(purge *storage.Purging, min storage.TxID) {
 	purge.RemoveFiles()
 	j.mu.Lock()

@@ -9,8 +9,8 @@ import (
 	"gojn/internal/core/storage"
 )
 
-// LastPromisedEpoch is Java's Journal.getLastPromisedEpoch after checkFormatted, from the snapshot. It waits until a start has found
-// the log's end, which other nodes and commands get in the same answer.
+// LastPromisedEpoch returns the promised epoch from the snapshot (Java Journal.getLastPromisedEpoch after checkFormatted). After a restart
+// it waits until the last txid is known, because getJournalState also reports that txid to other nodes and to commands.
 func (j *Journal) LastPromisedEpoch() (storage.Epoch, error) {
 	s, err := j.readable(endUnknown)
 	if err != nil {
@@ -19,9 +19,9 @@ func (j *Journal) LastPromisedEpoch() (storage.Epoch, error) {
 	return s.Promised, s.EpochErr
 }
 
-// EditLogManifest is what can be read here from since on (Java Journal.getEditLogManifest), from the snapshot. Only if that has
-// a gap is the directory looked at first, for a file that an operator has put in. With inProgressOK it waits until a start has
-// found the log's end.
+// EditLogManifest lists the readable segments from txid since on (Java Journal.getEditLogManifest). It answers from the snapshot. Only if
+// the segments have a gap does it first search the directory for a file that an operator has put in. With inProgressOK, it waits after a
+// restart until the last txid is known.
 func (j *Journal) EditLogManifest(since storage.TxID, inProgressOK bool) (Manifest, error) {
 	j.add.Intake.LookForGap(since)
 	s, err := j.readable(func(s *Snapshot) bool { return inProgressOK && endUnknown(s) })
@@ -31,8 +31,8 @@ func (j *Journal) EditLogManifest(since storage.TxID, inProgressOK bool) (Manife
 	return manifest(s, since, inProgressOK)
 }
 
-// readable is the snapshot for a question. Only while a small file of the journal could not be read does it look at the
-// disk again, so that a repaired file is believed without a restart.
+// readable returns the snapshot for a read-only call. It goes to the disk only if an epoch file or committed-txid was unreadable, so that a
+// repaired file takes effect without a restart.
 func (j *Journal) readable(waits func(*Snapshot) bool) (*Snapshot, error) {
 	s, err := j.waitWhile(context.Background(), waits)
 	if err != nil {
@@ -45,7 +45,7 @@ func (j *Journal) readable(waits func(*Snapshot) bool) (*Snapshot, error) {
 		return s, nil
 	}
 	if !j.mu.TryLock() {
-		return s, nil // a question waits for no writer: the error of before is the answer
+		return s, nil // a read-only call does not wait for mu, so it reports the earlier error
 	}
 	defer j.mu.Unlock()
 	if j.closed.Load() {
@@ -56,8 +56,8 @@ func (j *Journal) readable(waits func(*Snapshot) bool) (*Snapshot, error) {
 	return j.Snapshot(), nil
 }
 
-// OpenSegment opens the segment that begins exactly at first, for /getJournal. The error is fs.ErrNotExist if there is
-// none, or only one in progress and inProgressOK is false. One in progress that cannot be trusted is no source.
+// OpenSegment opens the segment that begins exactly at first, for /getJournal. The error wraps fs.ErrNotExist if there is no such segment,
+// or if it is in progress and inProgressOK is false. An in-progress segment that cannot be trusted is refused.
 func (j *Journal) OpenSegment(first storage.TxID, inProgressOK bool) (*storage.SegmentReader, error) {
 	s, err := j.waitWhile(context.Background(), func(s *Snapshot) bool {
 		return inProgressOK && s.verifying.covers(first) && storage.InProgressAt(s.Segments, first).Name != ""
@@ -82,7 +82,7 @@ func (j *Journal) OpenSegment(first storage.TxID, inProgressOK bool) (*storage.S
 	return r, err
 }
 
-// segmentAt is the segment that begins at first. A finalized one beats one in progress.
+// segmentAt returns the segment that begins at first. It prefers a finalized segment to one in progress.
 func (s *Snapshot) segmentAt(first storage.TxID, inProgressOK bool) (match storage.Segment, ok bool) {
 	for _, seg := range s.Segments {
 		if seg.First == first && (!seg.InProgress || inProgressOK && !ok) {

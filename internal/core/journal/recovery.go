@@ -11,7 +11,7 @@ import (
 
 // RecoveryAnswer is the answer to prepareRecovery.
 type RecoveryAnswer struct {
-	// Segment is what is here of the segment, or what was accepted for it earlier; nil if there is nothing.
+	// Segment is the state of this node's copy, or the state that an earlier recovery has accepted. It is nil if there is no copy.
 	Segment *SegmentState
 	// AcceptedIn is the epoch in which Segment was accepted, if HasAccepted.
 	AcceptedIn  storage.Epoch
@@ -27,9 +27,9 @@ func (j *Journal) PrepareRecovery(r RequestInfo, first storage.TxID) (RecoveryAn
 	return j.PrepareRecoveryContext(context.Background(), r, first)
 }
 
-// PrepareRecoveryContext returns what this node has of a segment (Java Journal.prepareRecovery). One that cannot be trusted is
-// repaired first. If that fails and it is in progress, the answer is an IOException, and so the node takes no part. What it
-// reports of a segment in progress is durable.
+// PrepareRecoveryContext returns the state of this node's copy of a segment (Java Journal.prepareRecovery). A segment that cannot be
+// trusted is repaired first. If the repair fails and the segment is in progress or missing, the call returns an IOException, so the node
+// abstains from the recovery. The reported transactions of an in-progress segment are durable.
 func (j *Journal) PrepareRecoveryContext(ctx context.Context, r RequestInfo, first storage.TxID) (answer RecoveryAnswer, err error) {
 	const op = "prepareRecovery"
 	repair := false
@@ -42,7 +42,7 @@ func (j *Journal) PrepareRecoveryContext(ctx context.Context, r RequestInfo, fir
 		if err := j.checkVote(); err != nil {
 			return err
 		}
-		// The half-made directory has no recovery records: what was accepted earlier would be missing.
+		// After doPreUpgrade, current/ has no recovery records, so the answer would omit what an earlier recovery has accepted.
 		if err := j.abandonUpgrade(reason); err != nil {
 			return err
 		}
@@ -69,7 +69,7 @@ func (j *Journal) PrepareRecoveryContext(ctx context.Context, r RequestInfo, fir
 	return answer, nil
 }
 
-// prepared reports an answer, unless there is an error instead.
+// prepared emits RecoveryPrepared if err is nil, and returns err.
 func (j *Journal) prepared(first storage.TxID, answer RecoveryAnswer, err error) error {
 	if err == nil {
 		j.emit(RecoveryPrepared{First: first, Answer: answer})
@@ -77,7 +77,7 @@ func (j *Journal) prepared(first storage.TxID, answer RecoveryAnswer, err error)
 	return err
 }
 
-// recoveryAnswer completes an accept that was interrupted, and looks at the segment.
+// recoveryAnswer completes an interrupted acceptRecovery, if there is one, and builds the answer to prepareRecovery.
 func (j *Journal) recoveryAnswer(first storage.TxID) (answer RecoveryAnswer, err error) {
 	record, accepted, err := j.paxos(first)
 	if err != nil {
@@ -117,7 +117,7 @@ func (j *Journal) recoveryAnswer(first storage.TxID) (answer RecoveryAnswer, err
 	return answer, nil
 }
 
-// paxos reads the recovery record of a segment; Java prints a record that does not fit its name with the journal's id.
+// paxos reads the recovery record of a segment. If the record does not match its file name, the error gets the journal's id, as in Java.
 func (j *Journal) paxos(first storage.TxID) (storage.PaxosRecord, bool, error) {
 	record, ok, err := j.dir.Paxos(first)
 	if err != nil && javaerr.ClassOf(err) == javaerr.IllegalState {
@@ -126,9 +126,10 @@ func (j *Journal) paxos(first storage.TxID) (storage.PaxosRecord, bool, error) {
 	return record, ok, err
 }
 
-// stateForRecovery is what this node has of a segment, nil for nothing. It is an error where the node must abstain, as the segment
-// cannot be trusted here (see Trust). What is left of a damaged one in progress is no answer, not even with a committed txid after
-// it: that trails the last acknowledged batch, so a node that has just reached it would win the recovery, and the batch be lost.
+// stateForRecovery returns the state of this node's copy of a segment, or nil if there is no copy. It returns an error if the node must
+// abstain because the copy cannot be trusted (see Trust). The readable part of a damaged in-progress segment is never reported, not even
+// together with a higher committed txid. The committed txid trails the last acknowledged batch, so a copy that just reaches it could win
+// the recovery, and that batch would be lost.
 func (j *Journal) stateForRecovery(first storage.TxID) (*SegmentState, error) {
 	state, err := j.examine(first)
 	bad, isBad := j.trust.of(first)
@@ -138,7 +139,7 @@ func (j *Journal) stateForRecovery(first storage.TxID) (*SegmentState, error) {
 	if bad.offered && state != nil && !state.InProgress {
 		return state, nil
 	}
-	if err != nil { // what fails now, not what has failed first
+	if err != nil { // report the current error instead of the first one
 		bad.Reason = err.Error()
 	}
 	if bad.NotRepaired != nil {
@@ -148,9 +149,9 @@ func (j *Journal) stateForRecovery(first storage.TxID) (*SegmentState, error) {
 		j.dir.CurrentDir(), bad.Name, bad.Trust, bad.Reason)
 }
 
-// examine reads a segment and decides whether it can be trusted (Java Journal.getSegmentInfo). What it finds is on the disk, and
-// readers are shown nothing else. It is nil if there is no file or no transaction in it. An empty file is set aside, unless this
-// process has written more.
+// examine returns the state of a segment and updates its Trust (Java Journal.getSegmentInfo). The transactions that it reports are durable,
+// and readers see no others. The state is nil if there is no file, or if an in-progress file has no transaction. Such an empty file is set
+// aside, unless it is damaged or this process has written transactions to it.
 func (j *Journal) examine(first storage.TxID) (*SegmentState, error) {
 	seg, exists, err := j.find(first)
 	if err != nil {
@@ -182,15 +183,15 @@ func (j *Journal) examine(first storage.TxID) (*SegmentState, error) {
 	if err := j.dir.SetAside(seg, storage.SuffixEmpty); err != nil {
 		return nil, err
 	}
-	j.trust.forget(first) // what was unverified was never acknowledged
+	j.trust.forget(first) // the file may have been Unverified, but nothing in it was acknowledged
 	j.emit(SegmentSetAside{Name: seg.Name, Suffix: storage.SuffixEmpty})
 	return nil, nil
 }
 
-// AcceptRecovery brings a segment to the state that the recovering writer has chosen (Java Journal.acceptRecovery),
-// downloading it from fromURL if what is here differs. The order is: the copy complete, scanned and durable; the paxos
-// record, which is the commit point; the rename. A crash after the record is finished by CompleteAccept on the next open or
-// prepareRecovery.
+// AcceptRecovery brings a segment to the state that the recovering writer has chosen (Java Journal.acceptRecovery). If the local copy
+// differs, it downloads the segment from fromURL. The download is first scanned and synced. Then the recovery record is written to paxos/,
+// which is the commit point. Last, the download is renamed over the segment. After a crash between the last two steps,
+// storage.Dir.CompleteAccept does the rename at the next start or prepareRecovery.
 func (j *Journal) AcceptRecovery(ctx context.Context, r RequestInfo, accept SegmentState, fromURL string) error {
 	if err := j.env.Fetcher.CheckURL(fromURL); err != nil {
 		return err
@@ -239,8 +240,8 @@ func (j *Journal) AcceptRecovery(ctx context.Context, r RequestInfo, accept Segm
 	})
 }
 
-// replaced forgets what was known of a segment whose file gave way to an accepted copy. If the highest transaction was in
-// it, or no later segment is here, that is now the copy's end, whatever the old file had held.
+// replaced drops the cached edits and the Trust of a segment whose file was replaced by an accepted copy. If the segment held the highest
+// txid or is the last segment, the copy's end becomes the highest txid, wherever the old file ended.
 func (j *Journal) replaced(r storage.PaxosRecord) {
 	j.edits.DropFrom(r.Start)
 	j.trust.forget(r.Start)
@@ -250,13 +251,13 @@ func (j *Journal) replaced(r storage.PaxosRecord) {
 	}
 }
 
-// planAccept looks at what is here and applies the rules, in Java's order.
+// planAccept examines the local copy and its recovery record, and applies the checks of acceptRecovery in Java's order.
 func (j *Journal) planAccept(r RequestInfo, accept SegmentState) (acceptPlan, error) {
 	if err := checkAcceptRange(accept); err != nil {
 		return acceptPlan{}, err
 	}
 	record, accepted, err := j.paxos(accept.Start)
-	if err != nil && !errors.Is(err, storage.ErrContradiction) { // such a one is replaced: whatever it said is of no later epoch
+	if err != nil && !errors.Is(err, storage.ErrContradiction) { // a contradictory record is replaced: it cannot be of a later epoch
 		return acceptPlan{}, err
 	}
 	if accepted {
@@ -266,7 +267,7 @@ func (j *Journal) planAccept(r RequestInfo, accept SegmentState) (acceptPlan, er
 	}
 	state, err := j.examine(accept.Start)
 	_, bad := j.trust.of(accept.Start)
-	if err != nil && !bad { // of a segment known to be bad nothing is needed: a copy replaces it
+	if err != nil && !bad { // an untrusted segment need not be readable: the download replaces it
 		return acceptPlan{}, err
 	}
 	if state == nil && !bad && accept.InProgress {
@@ -275,16 +276,17 @@ func (j *Journal) planAccept(r RequestInfo, accept SegmentState) (acceptPlan, er
 		}
 	}
 	if state == nil && bad {
-		// Nothing can be read of what was here. It still held something, which must not be cut off below the committed txid.
+		// The local copy is unreadable but did hold transactions, so acceptRules must still check that no committed txid is cut off.
 		state = &SegmentState{Start: accept.Start, End: accept.Start - 1, InProgress: true}
 	}
 	return acceptRules(j.fence, accept, state, bad, j.highest)
 }
 
-// checkUndecided refuses a copy in progress of a segment that this node lacks, if a writer has started the next one here after all
-// that is committed. A majority had finalized the segment then, and a recovery that hears one of them chooses its copy. So one has
-// forgotten, as this node if it was wiped and has got its vote by that start. The copy may have a batch that was dropped, at txids
-// that were acknowledged with other edits. Java accepts it.
+// checkUndecided refuses an in-progress copy of a segment that this node lacks, if a writer has started a later segment here, directly
+// after the committed txid. By then a majority had finalized the segment, and a recovery that hears any node of that majority chooses the
+// finalized copy. So one of those nodes must have lost its copy: for example this node, if it was wiped and regained its vote through that
+// startLogSegment. The in-progress copy may contain a dropped batch, at txids that were later acknowledged with other edits. Java accepts
+// the copy.
 func (j *Journal) checkUndecided(accept SegmentState) error {
 	next := j.fence.committedTxID() + 1
 	if next <= accept.Start {
@@ -304,7 +306,7 @@ func describe(s *SegmentState) string {
 	return s.String()
 }
 
-// SegmentState is what two nodes agree on in a recovery (Java SegmentStateProto).
+// SegmentState is the range and status of a segment, on which the nodes agree in a recovery (Java SegmentStateProto).
 type SegmentState struct {
 	Start, End storage.TxID
 	InProgress bool
@@ -317,22 +319,22 @@ func (s SegmentState) String() string {
 	return fmt.Sprintf("startTxId: %d endTxId: %d isInProgress: %t", s.Start, s.End, s.InProgress)
 }
 
-// acceptPlan is how an accepted state is brought about: what is here now, and whether a copy must be fetched.
+// acceptPlan says what acceptRecovery must do to reach the accepted state.
 type acceptPlan struct {
 	download bool
-	highest  storage.TxID // the highest written txid once it is done
+	highest  storage.TxID // the highest written txid after the call has succeeded
 }
 
 // checkAcceptRange is the first check of Java's Journal.acceptRecovery.
 func checkAcceptRange(accept SegmentState) error {
-	// Java takes a negative start, and then makes a file whose name it cannot read back.
+	// Java accepts a negative start, and then creates a file whose name it cannot parse.
 	if accept.End <= 0 || accept.End < accept.Start || accept.Start < 0 {
 		return refuse(javaerr.IllegalArgument, "bad recovery state for segment %d: %s", accept.Start, accept)
 	}
 	return nil
 }
 
-// checkPaxosOrder is the second: what was accepted in a later epoch stays.
+// checkPaxosOrder is the second check of Java's Journal.acceptRecovery: a recovery record of a later epoch is never replaced.
 func checkPaxosOrder(previous storage.PaxosRecord, accept SegmentState, epoch storage.Epoch) error {
 	if previous.AcceptedIn <= epoch {
 		return nil
@@ -341,9 +343,9 @@ func checkPaxosOrder(previous storage.PaxosRecord, accept SegmentState, epoch st
 	return refuse(javaerr.Assertion, "Bad paxos transition, out-of-order epochs.\nOld: %s\nNew: %s", paxosText(previous), paxosText(proposed))
 }
 
-// acceptRules are the remaining rules of Java's Journal.acceptRecovery. current is the segment as it is on disk, nil if there is
-// none; bad: it cannot be trusted, so that a copy replaces one in progress even if the end is the same. The new highest txid is
-// for after success; Java takes it before the download and keeps it if that fails.
+// acceptRules applies the remaining rules of Java's Journal.acceptRecovery. current is the segment as it is on disk, nil if there is none.
+// bad means that the segment cannot be trusted; an in-progress segment is then downloaded even if it has the accepted end. The plan's
+// highest txid applies only after success, whereas Java sets it before the download and keeps it if the download fails.
 func acceptRules(f fence, accept SegmentState, current *SegmentState, bad bool, highest storage.TxID) (acceptPlan, error) {
 	plan := acceptPlan{highest: highest}
 	if current == nil {
@@ -356,7 +358,7 @@ func acceptRules(f fence, accept SegmentState, current *SegmentState, bad bool, 
 	}
 	plan.download = true
 	committed := f.committedTxID()
-	// A damaged file once held more than its prefix, so every committed transaction from its start on counts as held.
+	// A damaged file once held more than can be read now, so assume that it held every committed transaction from its start on.
 	held := current.contains(committed) || bad && committed > accept.End
 	if held && !accept.contains(committed) {
 		return plan, refuse(javaerr.Assertion, "Cannot replace segment %s with new segment %s: would discard already-committed txn %d",

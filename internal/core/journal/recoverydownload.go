@@ -11,8 +11,9 @@ import (
 	"gojn/internal/core/storage"
 )
 
-// download fetches a segment beside the log and makes it durable, from where the writer says, or, if that fails, from another
-// node: what is finalized there with exactly the accepted range is committed, so it cannot differ. from is where it came from.
+// download fetches a segment into a temporary file, syncs it, and returns the URL that it came from. It tries fromURL, which the writer has
+// chosen. If that source fails, it tries the nodes that have finalized exactly the accepted range: their copies are committed, so they
+// cannot differ.
 func (j *Journal) download(ctx context.Context, accept SegmentState, epoch storage.Epoch, fromURL string) (
 	d *storage.Download, from string, err error,
 ) {
@@ -40,12 +41,12 @@ func (j *Journal) download(ctx context.Context, accept SegmentState, epoch stora
 	return nil, fromURL, err
 }
 
-// fetchError is a download that failed for the sake of its source: another one may do.
+// fetchError marks a download that failed because of its source, so that another source is worth trying.
 type fetchError struct{ error }
 
 func (e *fetchError) Unwrap() error { return e.error }
 
-// localWriter remembers whether it was the writing that failed.
+// localWriter records a write error, to tell a failure of the local disk from a failure of the source.
 type localWriter struct {
 	io.Writer
 	err error
@@ -59,8 +60,7 @@ func (w *localWriter) Write(p []byte) (n int, err error) {
 	return n, err
 }
 
-// downloadFrom fetches a segment from one source. Its content must be whole and end exactly where the accepted state does: Java
-// does not look.
+// downloadFrom fetches a segment from one source. The file must be intact and end exactly at the accepted txid. Java checks neither.
 func (j *Journal) downloadFrom(ctx context.Context, accept SegmentState, epoch storage.Epoch, url string) (*storage.Download, error) {
 	d, err := j.dir.CreateDownload(accept.Start, epoch)
 	if err != nil {
@@ -83,8 +83,8 @@ func (j *Journal) downloadFrom(ctx context.Context, accept SegmentState, epoch s
 	return d, nil
 }
 
-// checkDownload checks a download, and fills its holes from this node's copy and from those of the others. The source may be
-// Java's node, which does not look for damage, or one that has not met it yet.
+// checkDownload checks a download, and fills its holes from this node's copy and the other nodes' copies. A download can have holes because
+// the source may be a Java node, which does not look for damage, or a gojn node that has not found the damage yet.
 func (j *Journal) checkDownload(ctx context.Context, d *storage.Download, accept SegmentState, url string) error {
 	scan, err := d.Scan()
 	if err != nil {
@@ -107,5 +107,6 @@ func (j *Journal) checkDownload(ctx context.Context, d *storage.Download, accept
 	return nil
 }
 
-// OtherSources is how long other sources are tried: by then the writer has given up, and its successor waits for the journal.
+// OtherSources limits how long acceptRecovery tries other nodes than the chosen source. The call holds the journal's lock, for which the
+// next writer waits once this writer has given up.
 const OtherSources = time.Minute

@@ -9,9 +9,9 @@ import (
 	"gojn/storage/editlog"
 )
 
-// StartLogSegment opens a new segment (Java Journal.startLogSegment). The writer's epoch is durable before the file exists,
-// so that a crash never shows the new file with the old epoch. layout is what the file's header says; 0 means that the
-// request had none, and the VERSION's is used.
+// StartLogSegment opens a new segment (Java Journal.startLogSegment). The writer's epoch is durable before the file exists, so that a crash
+// never leaves the new file with the old epoch. layout is the layout version for the file's header. If it is 0, the request had none, and
+// the layout version in VERSION is used.
 func (j *Journal) StartLogSegment(r RequestInfo, first storage.TxID, layout int32) error {
 	return j.withWriter(context.Background(), opStart, r, first, func() error {
 		defer j.add.Intake.OwnChange()()
@@ -44,10 +44,10 @@ func (j *Journal) StartLogSegment(r RequestInfo, first storage.TxID, layout int3
 		if layout == 0 {
 			layout = j.dir.Info().LayoutVersion
 		}
-		// What was here is given up now, whatever becomes of the new file.
+		// Forget any old segment at this txid now, even if creating the new file fails.
 		j.edits.DropFrom(first)
 		j.trust.forget(first)
-		if j.highestIn == first { // it was the one transaction of that file
+		if j.highestIn == first { // the highest txid was the old segment's only transaction
 			j.setHighest(storage.InvalidTxID, first-1)
 		}
 		w, err := j.dir.StartSegment(first, layout)
@@ -62,8 +62,8 @@ func (j *Journal) StartLogSegment(r RequestInfo, first storage.TxID, layout int3
 	})
 }
 
-// writtenAgainFrom forgets what was known of the transactions from first on, which a NameNode will write again after the rollback of
-// a rolling upgrade, a restore, or a segment that no majority began.
+// writtenAgainFrom resets keepFrom and passed for the txids from first on. A NameNode writes such txids again after the rollback of a
+// rolling upgrade, after a restore, or after a segment that no majority has started.
 func (j *Journal) writtenAgainFrom(first storage.TxID) {
 	j.keepFrom = min(j.keepFrom, first)
 	if j.passed >= first {
@@ -71,13 +71,16 @@ func (j *Journal) writtenAgainFrom(first storage.TxID) {
 	}
 }
 
-// noteCommittedBefore is for a segment that a writer may start. All before it is committed. A journal that gets its vote back by the
-// segment records that, since it may be all that it can show a recovery of what it has lost: the segment does not count while it is
-// empty. A NameNode ends a recovery that stops below a node's committed txid, but checks nothing if no node has a segment. So this
-// refuses a new writer that begins there. Java accepts it, and refuses the writer's second batch.
+// noteCommittedBefore applies the rule that all txids before a new segment are committed. A journal that regains its vote through this
+// segment stores first-1 as its committed txid. Recoveries ignore the segment while it is empty, so that txid may be the only sign of the
+// edits that the node has lost.
+//
+// A NameNode aborts a recovery that would end below a node's committed txid, but checks nothing if no node has a segment. So
+// noteCommittedBefore also refuses a new writer whose segment begins at or below the committed txid. Java accepts the segment, and refuses
+// the writer's second batch.
 func (j *Journal) noteCommittedBefore(r RequestInfo, first storage.TxID) error {
 	switch committed := j.fence.committedTxID(); {
-	case !r.HasCommitted && first <= committed && first > 0: // else this node lags behind the writer
+	case !r.HasCommitted && first <= committed && first > 0: // if the request has a committed txid, this node merely lags behind the writer
 		return refuse(javaerr.IllegalState, "Can't start a log segment at txid %d: txid %d is committed", first, committed)
 	case !j.dir.Vote().Withheld && j.dir.PutIn() == nil || first <= max(committed+1, 1):
 		return nil
@@ -126,9 +129,9 @@ func (j *Journal) checkStart(first storage.TxID) error {
 	return checkStartOver(j.dir.CurrentDir(), seg, scan)
 }
 
-// FinalizeLogSegment gives a segment its final name (Java Journal.finalizeLogSegment). Of a segment that is open here the
-// end is known; any other is scanned, and its end must be exactly the one asked for. Everything is synced before the
-// rename, which Java does not do. Repeating it is fine.
+// FinalizeLogSegment gives a segment its final name (Java Journal.finalizeLogSegment). The segment must end exactly at last. The end of the
+// open segment is known; any other segment is scanned. Unlike in Java, the whole file is synced before the rename. The call may be
+// repeated.
 func (j *Journal) FinalizeLogSegment(r RequestInfo, first, last storage.TxID) error {
 	defer j.arrivals.end(j.arrivals.begin())
 	j.awaitToFinalize(first)
@@ -140,7 +143,7 @@ func (j *Journal) FinalizeLogSegment(r RequestInfo, first, last storage.TxID) er
 		if last < first {
 			return refuse(javaerr.IllegalArgument, "Bad range to finalize: %d to %d", first, last) // Java would make edits_5-4
 		}
-		closed := j.open != nil && j.open.first == first // its end is known: this process wrote it
+		closed := j.open != nil && j.open.first == first // the open segment needs no scan: this process wrote it
 		if closed {
 			if err := j.closeSegment(last); err != nil {
 				return err
@@ -214,8 +217,8 @@ func (j *Journal) checkFinalize(seg storage.Segment, last storage.TxID) error {
 
 func (j *Journal) path(s storage.Segment) string { return j.dir.CurrentDir() + "/" + s.Name }
 
-// abortSegment is Java's Journal.abortCurSegment: the file keeps its padding. What was acknowledged without a sync, a
-// lagging tail, is synced now; if that fails the segment cannot be trusted.
+// abortSegment closes the open segment and leaves its padding in place (Java Journal.abortCurSegment). Batches that were acknowledged
+// without a sync (see mustSync) are synced now. If that sync fails, the segment cannot be trusted.
 func (j *Journal) abortSegment(reason string) {
 	if j.open == nil {
 		return
@@ -226,9 +229,9 @@ func (j *Journal) abortSegment(reason string) {
 	j.emit(SegmentAborted{First: first, Last: last, Reason: reason})
 }
 
-// checkStartOver decides whether a segment may be started where a file with that first txid exists already
-// (Java Journal.startLogSegment): only over an in-progress file that holds exactly its START_LOG_SEGMENT transaction, which
-// a writer left that died at once. scan is of the existing file, and unused if it is finalized.
+// checkStartOver decides whether a segment may be started although a file with that first txid exists (Java Journal.startLogSegment). The
+// file must be in progress and hold only its START_LOG_SEGMENT transaction, as when a writer died right after starting it. scan is the scan
+// of that file, and is unused if the file is finalized.
 func checkStartOver(dir string, s storage.Segment, scan editlog.Scan) error {
 	if !s.InProgress {
 		return refuse(javaerr.IllegalState, "Already have a finalized segment %s beginning at %d", editLogFile(dir, s, s.Last, false), s.First)
@@ -263,7 +266,7 @@ func checkFinalizeScanned(path string, s storage.Segment, scan editlog.Scan, end
 	return nil
 }
 
-// checkRefinalize is the check of Java's Journal.finalizeLogSegment on a finalized segment: repeating it is fine.
+// checkRefinalize is the check of Java's Journal.finalizeLogSegment on a finalized segment: a repeated call must name the same end.
 func checkRefinalize(dir string, s storage.Segment, end storage.TxID) error {
 	if s.Last != end {
 		return refuse(javaerr.IllegalArgument, "Trying to re-finalize already finalized log %s with different endTxId %d",

@@ -11,7 +11,7 @@ import (
 	"gojn/storage/vfs"
 )
 
-// Snapshot is a journal as readers see it: consistent in itself, immutable, loaded without waiting for a disk or a writer.
+// Snapshot is the state of a journal as readers see it. It is consistent and immutable, and getting it waits for no disk or writer.
 type Snapshot struct {
 	Root  string
 	State storage.State
@@ -22,30 +22,32 @@ type Snapshot struct {
 	Suspicion error
 	// Vote is whether this node takes part in elections and recoveries.
 	Vote storage.Vote
-	// PutIn is why it does not, whatever Vote says, and what to do: see storage.Dir.PutIn.
+	// PutIn is set if files that an operator has put in keep the node from voting, whatever Vote says. It names the reason and the remedy:
+	// see storage.Dir.PutIn.
 	PutIn    error
 	Promised storage.Epoch
 	Writer   storage.Epoch
 	// EpochErr is why an epoch file could not be read; the epochs are not valid then.
 	EpochErr error
-	// Committed is a lower bound of what is committed, if CommittedKnown. CommittedErr: the file is unreadable.
+	// Committed is a lower bound of the committed txid, valid if CommittedKnown. CommittedErr is set if committed-txid is unreadable.
 	Committed      storage.TxID
 	CommittedKnown bool
 	CommittedErr   error
-	// Segments are the files of current/, sorted by first transaction.
+	// Segments are the segment files in current/, sorted by first txid.
 	Segments []storage.Segment
 	// Highest is the last transaction written here that readers may see: synced, or known to be committed. 0 if none.
 	Highest storage.TxID
-	// HighestIn is the first transaction of the segment that holds Highest; InvalidTxID if none is here any more.
+	// HighestIn is the first txid of the segment that holds Highest, or InvalidTxID if no segment here holds it.
 	HighestIn storage.TxID
 	// Writing is the first transaction of the open segment, if IsWriting.
 	Writing   storage.TxID
 	IsWriting bool
-	// KeepFrom is the first transaction that writers still need here, as far as they have purged since the start; 0 if never.
+	// KeepFrom is the highest minTxIdToKeep of a purge since the journal was loaded, 0 if there was none. It is lowered when earlier txids
+	// are written again.
 	KeepFrom storage.TxID
 	// Bad are the segments that cannot be trusted here, see Trust.
 	Bad []BadSegment
-	// Disputes are the files that another node's segment, or one beside them, contradicts. They stay as they are.
+	// Disputes are the files that a finalized segment contradicts, on another node or on this one. The node leaves them unchanged.
 	Disputes []storage.Damage
 	// LastWrite is when the last batch was written by this process; zero if none was.
 	LastWrite time.Time
@@ -53,7 +55,7 @@ type Snapshot struct {
 	Space Space
 	// generation changes when the directory's content is replaced (storage.Dir.Generation).
 	generation uint64
-	// passed is that of the Journal, overheard that of its fence.
+	// passed and overheard are copies of Journal.passed and fence.overheard.
 	passed, overheard storage.TxID
 	// While a segment is being verified, outdated is closed as soon as the journal has a newer snapshot. See verify.go.
 	verifying verification
@@ -61,13 +63,13 @@ type Snapshot struct {
 	of        *Journal
 }
 
-// Space is what a journal knows of the space below its directory: as of its last inspection, its last segment, its last
-// refusal for lack of space or its opening, since asking a disk that hangs would make health wait for it.
+// Space is what a journal knows of the free space on its disk. It is updated when the journal is opened or inspected, starts a segment, or
+// refuses a call for lack of space. Health checks use this stored value, so that they do not wait for a disk that hangs.
 type Space struct {
-	// Problem is why the journal takes no edits, or may soon write no promise; nil if neither is so.
+	// Problem is why the journal accepts no edits, or may soon be unable to record a promised epoch. Otherwise it is nil.
 	Problem error
 	Reserve storage.ReserveState
-	// Free is what the file system said at AsOf; AsOf is zero if it never said anything.
+	// Free is what the file system reported at the time AsOf. AsOf is zero if there has been no report.
 	Free vfs.FSInfo
 	AsOf time.Time
 }
@@ -117,7 +119,7 @@ func (j *Journal) publish() {
 	j.show(j.state())
 }
 
-// show replaces the snapshot, and wakes those who wait for that.
+// show replaces the snapshot, and wakes the calls that wait in waitWhile.
 func (j *Journal) show(s *Snapshot) {
 	if j.rewrite != nil {
 		s.verifying, s.outdated, s.of = verification{j.rewrite.Segment}, make(chan struct{}), j

@@ -13,25 +13,25 @@ import (
 	"gojn/storage/editlog"
 )
 
-// Trust is what this node knows of the file of a segment. Recoveries, the manifest, /getJournal, the filling of gaps and health go
-// by it, and only mark and verified change it for a file that stays.
+// Trust is what this node knows about the integrity of a segment's file. Recoveries, the manifest, /getJournal, the syncer and health
+// checks all depend on it. The method mark lowers it, and verified restores it. It is reset when the file is replaced or purged.
 //
-//	            | recoveries and readers get it | it ends with
+//	            | served to recoveries, readers | becomes OK through
 //	OK          | yes                           |
-//	Unverified  | if finalized                  | a sync that works: prepareRecovery writes the file again first
-//	Damaged     | if finalized                  | a repair, or the copy of a recovery
-//	Missing     | no                            | the same, or the file when it is back
+//	Unverified  | if finalized                  | a successful sync: prepareRecovery rewrites the file first
+//	Damaged     | if finalized                  | a repair, or the download of acceptRecovery
+//	Missing     | no                            | a repair, that download, or the return of the file
 //
-// A recovery that gets nothing gets an error: this node abstains, so that a recovery chooses among those that have the
-// transactions. The name of a finalized file says where it ends, whatever is left of it, and a NameNode checks what it reads: if
-// no node sent it, "namenode -recover" would lose all of it.
+// If a segment is not served, prepareRecovery returns an error. The node thus abstains, and the NameNode chooses among the nodes that have
+// the transactions. A finalized segment is served even if it is damaged, because its name still says where it ends, and a NameNode checks
+// what it reads. If no node served the file, "namenode -recover" would lose the whole segment.
 type Trust int
 
 const (
-	// OK means that the file has all that was acknowledged here of the segment, or that its name says.
+	// OK means that the file has every transaction that this node has acknowledged in it or, if it is finalized, that its name covers.
 	OK Trust = iota
-	// Unverified means that a sync has failed, or the file could not be written once more after a start: the page cache may show
-	// what the disk lacks.
+	// Unverified means that a sync has failed, or that the file could not be rewritten after a restart. The page cache may then show data
+	// that the disk lacks.
 	Unverified
 	// Damaged means that transactions that were written are changed or lost.
 	Damaged
@@ -50,7 +50,7 @@ type BadSegment struct {
 	// NotRepaired is why the last repair has failed, nil before the first. It wraps storage.ErrDisputed if another node's copy
 	// contradicts this one.
 	NotRepaired error
-	// offered: it is finalized and has a file, so that recoveries and readers get it all the same.
+	// offered means that the segment is finalized and its file exists, so it is still served to recoveries and readers.
 	offered bool
 }
 
@@ -67,14 +67,14 @@ func (s *Snapshot) isDamaged(first storage.TxID) bool {
 	return slices.ContainsFunc(s.Bad, func(b BadSegment) bool { return b.First == first && b.Trust == Damaged })
 }
 
-// Damaged are the finalized segments, ascending, whose files are known to be damaged.
+// Damaged returns the ranges of the finalized segments whose files are known to be damaged, in ascending order.
 func (s *Snapshot) Damaged() []storage.Range {
 	if len(s.Bad) == 0 {
 		return nil
 	}
 	var list []storage.Range
 	for _, seg := range s.Segments {
-		// Java may have left a name without the zeros, which no copy would replace.
+		// Java may have left a file name without leading zeros. A fetched copy gets the usual name, and would not replace that file.
 		if s.isDamaged(seg.First) && !seg.InProgress && seg.Name == storage.FinalizedName(seg.First, seg.Last) {
 			list = append(list, storage.Range{First: seg.First, Last: seg.Last})
 		}
@@ -82,7 +82,7 @@ func (s *Snapshot) Damaged() []storage.Range {
 	return list
 }
 
-// notOffered returns the reason if readers do not get the segment at first.
+// notOffered reports whether the segment at first is withheld from readers, and why.
 func (s *Snapshot) notOffered(first storage.TxID) (reason string, bad bool) {
 	for _, b := range s.Bad {
 		if b.First == first && !b.offered {
@@ -92,21 +92,21 @@ func (s *Snapshot) notOffered(first storage.TxID) (reason string, bad bool) {
 	return "", false
 }
 
-// segmentTrust is what a journal remembers of its segments beside their files.
+// segmentTrust is a journal's in-memory record of where its segments must end and which of them cannot be trusted.
 type segmentTrust struct {
-	// written are the segments that this process has written or finalized, by their first transactions: those in progress, and the
-	// last finalized one. Recoveries are about nothing before that. A file that ends earlier has lost transactions.
+	// written has the ends of the segments that this process has written or finalized, keyed by first txid. A file that ends earlier has
+	// lost transactions. Only in-progress segments and the last finalized one are kept, because no recovery concerns older ones.
 	written map[storage.TxID]written
 	bad     []BadSegment // replaced, never changed in place: snapshots share it
 }
 
-// written is up to which transaction this node has had a segment.
+// written records the last txid that this node has had in a segment.
 type written struct {
 	last      storage.TxID
 	finalized bool
 }
 
-// of is the segment at first if it cannot be trusted.
+// of returns the entry for the segment at first, and whether that segment is untrusted.
 func (t *segmentTrust) of(first storage.TxID) (BadSegment, bool) {
 	i := slices.IndexFunc(t.bad, func(b BadSegment) bool { return b.First == first })
 	if i < 0 {
@@ -121,7 +121,8 @@ func (t *segmentTrust) lost(first, end storage.TxID) bool {
 	return known && had.last > end
 }
 
-// finalized records a segment that is complete here. Earlier ones that are unverified are forgotten: no recovery will ask.
+// finalized records that a segment is finalized and intact. It forgets earlier finalized segments that are Unverified, because no recovery
+// will ask for them.
 func (t *segmentTrust) finalized(first, last storage.TxID) {
 	t.bad = slices.DeleteFunc(slices.Clone(t.bad), func(b BadSegment) bool {
 		return b.First == first || b.offered && b.Trust == Unverified && b.First < first
@@ -135,13 +136,14 @@ func (t *segmentTrust) finalized(first, last storage.TxID) {
 	t.written = map[storage.TxID]written{first: {last, true}}
 }
 
-// forget drops all that is known of a segment whose file gave way to another one.
+// forget drops all records of a segment whose file was replaced or deliberately removed.
 func (t *segmentTrust) forget(first storage.TxID) {
 	delete(t.written, first)
 	t.bad = slices.DeleteFunc(slices.Clone(t.bad), func(b BadSegment) bool { return b.First == first })
 }
 
-// forgetRemoved drops what is known of those segments without a file that were taken out of the log on purpose.
+// forgetRemoved forgets each segment that has no file and for which onPurpose is true, so that a purged or discarded segment is not
+// reported as Missing.
 func (j *Journal) forgetRemoved(onPurpose func(first storage.TxID, had written) bool) {
 	known := maps.Clone(j.trust.written)
 	for _, b := range j.trust.bad {
@@ -156,8 +158,8 @@ func (j *Journal) forgetRemoved(onPurpose func(first storage.TxID, had written) 
 	}
 }
 
-// assess decides the Trust of a segment by what reading it from the disk has shown, a scan or an error. What is Damaged does not
-// become OK again: it may be read well the next time, but something else may have changed.
+// assess sets the Trust of a segment from the result of scanning its file. A good scan does not make a Damaged segment OK again: the
+// damaged place may be readable this time, but other bytes may have changed.
 func (j *Journal) assess(seg storage.Segment, scan editlog.Scan, err error) {
 	switch {
 	case err != nil:
@@ -186,8 +188,8 @@ func (j *Journal) assessInProgress(seg storage.Segment, scan editlog.Scan) {
 	}
 }
 
-// knowsEnd reports whether it is known apart from the file where a segment in progress must end: this process has written it, or
-// a recovery has ended it at end.
+// knowsEnd reports whether the journal knows, without relying on the file, where an in-progress segment must end. It does if this process
+// has written the segment, or if a recovery record ends the segment at end.
 func (j *Journal) knowsEnd(first, end storage.TxID) bool {
 	if _, had := j.trust.written[first]; had {
 		return true
@@ -196,7 +198,7 @@ func (j *Journal) knowsEnd(first, end storage.TxID) bool {
 	return err == nil && (accepted && record.End == end || !accepted && j.lastOpened == first)
 }
 
-// distrust records what an error of writing, syncing or reading says of a segment. Most say nothing of it.
+// distrust lowers the Trust of a segment if an error of writing, syncing or reading casts doubt on its file. Most errors do not.
 func (j *Journal) distrust(first storage.TxID, err error) {
 	switch {
 	case errors.Is(err, editlog.ErrFeatureFlags), errors.Is(err, editlog.ErrOldLayout): // no NameNode writes such a header
@@ -213,7 +215,8 @@ func (j *Journal) markMissing(first storage.TxID) {
 	j.mark(first, Missing, fmt.Sprintf("%s is gone but this node has acknowledged txid %s", j.fileName(first), j.trust.written[first].last))
 }
 
-// mark keeps the first reason, unless more is known now.
+// mark records that a segment cannot be trusted. An existing entry and its reason are kept unless the new state is more serious, in the
+// order Unverified, Missing, Damaged.
 func (j *Journal) mark(first storage.TxID, trust Trust, reason string) {
 	before, known := j.trust.of(first)
 	if known && (before.Trust == trust || before.Trust == Damaged || trust == Unverified) {
@@ -229,19 +232,19 @@ func (j *Journal) mark(first storage.TxID, trust Trust, reason string) {
 	j.emit(SegmentBad{First: first, Reason: reason})
 }
 
-// verified ends that a segment is Unverified or Missing, as it was read from the disk up to end.
+// verified makes an Unverified or Missing segment OK again, after its file was read from the disk up to txid end.
 func (j *Journal) verified(first, end storage.TxID) {
 	if bad, known := j.trust.of(first); !known || bad.Trust == Damaged {
 		return
 	}
 	j.trust.bad = slices.DeleteFunc(slices.Clone(j.trust.bad), func(b BadSegment) bool { return b.First == first })
-	if end > j.highest { // as after a restart
+	if end > j.highest { // a restart would find this end too
 		j.setHighest(first, end)
 	}
 	j.emit(SegmentTrusted{First: first, End: end})
 }
 
-// fileName is the name of the file of the segment at first, also if that was removed.
+// fileName returns the file name of the segment at first, even if the file was removed.
 func (j *Journal) fileName(first storage.TxID) string {
 	if seg, ok, err := j.dir.Find(first); ok && err == nil {
 		return seg.Name
@@ -252,16 +255,17 @@ func (j *Journal) fileName(first storage.TxID) string {
 	return storage.InProgressName(first)
 }
 
-// scan reads a segment that is not being written from the disk, and decides its Trust.
+// scan reads a segment from the disk and sets its Trust. The segment must not be open for writing.
 func (j *Journal) scan(seg storage.Segment) (editlog.Scan, error) {
 	scan, err := j.dir.Scan(seg)
 	j.assess(seg, scan, err)
 	return scan, err
 }
 
-// lastSegment finds the last segment that has transactions, and sets empty ones aside (Java Journal.scanStorageForLatestEdits).
-// What it found up to end is durable, whoever wrote it. One that this process has written counts as here also if its file is
-// damaged or gone, with end as InvalidTxID: its recovery is asked for, and this node abstains.
+// lastSegment finds the last segment that has transactions, and sets empty ones aside (Java Journal.scanStorageForLatestEdits). The
+// transactions up to end are durable, whichever process wrote them. A segment that this process has written is returned even if its file is
+// damaged or gone, so that the NameNode recovers that segment and this node abstains. end is InvalidTxID if the file is gone, or is in
+// progress and has no readable transaction.
 func (j *Journal) lastSegment() (first, end storage.TxID, ok bool, err error) {
 	seg, scan, ok, err := j.dir.LatestSegment(slices.Collect(maps.Keys(j.trust.written))...)
 	if !ok && err != nil {
@@ -269,7 +273,7 @@ func (j *Journal) lastSegment() (first, end storage.TxID, ok bool, err error) {
 	}
 	if ok {
 		j.assess(seg, scan, err)
-		if _, bad := j.trust.of(seg.First); err != nil && !bad { // it says nothing of the segment, as a lack of descriptors
+		if _, bad := j.trust.of(seg.First); err != nil && !bad { // the error is not the file's fault, such as a lack of descriptors
 			return 0, storage.InvalidTxID, false, err
 		}
 	}

@@ -2,8 +2,8 @@ package journal
 
 import "gojn/internal/core/storage"
 
-// DoPreUpgrade moves current/ to previous.tmp and links the edits into a new one (Java NNUpgradeUtil.doPreUpgrade). The
-// journal goes on to count as formatted, as in Java, and the old state counts until DoUpgrade or a new writer comes.
+// DoPreUpgrade moves current/ to previous.tmp and hard-links the segments into a new current/ (Java NNUpgradeUtil.doPreUpgrade). The
+// journal stays formatted, as in Java. The state in previous.tmp remains the valid one until DoUpgrade; see abandonUpgrade.
 func (j *Journal) DoPreUpgrade() error {
 	return j.withLock(opPreUpgrade, verifiesAny, func() error {
 		if err := j.dir.PreUpgrade(); err != nil {
@@ -14,9 +14,9 @@ func (j *Journal) DoPreUpgrade() error {
 	})
 }
 
-// abandonUpgrade brings the old state back if only the first half of an upgrade was done, because a writer goes on: what it
-// wrote into the half-made directory would be thrown away by the next start, acknowledged or not. An upgrading NameNode
-// writes nothing between the halves; but doPreUpgrade names no epoch, and one may come late, from a writer that is gone.
+// abandonUpgrade undoes a doPreUpgrade that no doUpgrade has followed. It is called before a writer changes the journal, because the next
+// restart would discard everything in the incomplete current/, even acknowledged edits. An upgrading NameNode writes nothing between the
+// two calls. But doPreUpgrade carries no epoch, so it may arrive late, from a NameNode that is no longer the writer.
 func (j *Journal) abandonUpgrade(reason string) error {
 	was, err := j.dir.AbandonUpgrade()
 	if was && err == nil {
@@ -25,12 +25,12 @@ func (j *Journal) abandonUpgrade(reason string) error {
 	return err
 }
 
-// DoUpgrade completes an upgrade (Java Journal.doUpgrade): the new VERSION, previous/, and the epochs and the committed
-// txid carried over, durably before the new VERSION counts.
+// DoUpgrade completes an upgrade (Java Journal.doUpgrade). It carries the epochs and the committed txid over into the new current/ and
+// makes them durable. Then it writes the new VERSION and renames previous.tmp to previous/.
 func (j *Journal) DoUpgrade(info storage.StorageInfo) error {
 	return j.withLock("doUpgrade", never, func() error {
 		err := j.dir.Upgrade(info)
-		// The fence stays as it was: an upgrade ends no epoch, and the serial numbers of this one go on.
+		// Unlike reload, readFence keeps the IPC serial number: an upgrade does not end the epoch.
 		j.readFence()
 		return err
 	})
@@ -51,9 +51,9 @@ func (j *Journal) DoRollback() error {
 	})
 }
 
-// CanRollBack reports whether there is a previous/ of the wanted layout version to go back to (Java
-// NNUpgradeUtil.canRollBack). All nodes must answer the same, so an error is an error and never false. It reads the disk but
-// waits for no writer.
+// CanRollBack reports whether there is a previous/ with the target layout version (Java NNUpgradeUtil.canRollBack). The NameNode requires
+// the same answer from all nodes, so a failure is returned as an error and never as a plain false. CanRollBack reads the disk, but does not
+// take the journal's lock.
 func (j *Journal) CanRollBack(target int32) (bool, error) {
 	if j.closed.Load() {
 		return false, ErrClosed
@@ -62,8 +62,8 @@ func (j *Journal) CanRollBack(target int32) (bool, error) {
 	return can, named(j.jid, err)
 }
 
-// CTime is the cTime of current/VERSION, read afresh (Java Journal.getJournalCTime). It needs no formatted journal, reads the
-// disk and waits for no writer.
+// CTime reads the cTime from current/VERSION on disk (Java Journal.getJournalCTime). It needs no formatted journal, and does not take the
+// journal's lock.
 func (j *Journal) CTime() (int64, error) {
 	if j.closed.Load() {
 		return 0, ErrClosed

@@ -11,34 +11,35 @@ import (
 	"gojn/internal/core/storage"
 )
 
-// The last segment that another process has left is written once more before it counts (storage.Rewrite). That takes as long as the
-// disk needs for the whole file, so it runs beside the journal's lock. A writer's later segments do not wait for it. Every call and
-// question that needs the segment does, and then gets the answer that it would have got after a slower start.
+// The last segment that an earlier process has left is verified before it is trusted: the file is rewritten and synced (storage.Rewrite).
+// That takes as long as the disk needs for the whole file, so it runs in the background, without the journal's lock. Calls for later
+// segments do not wait for it. A call that needs the segment waits, and then gets the same answer as if the rewrite had been part of the
+// node's start.
 
-// verification is the rewrite that runs beside the lock; the zero value if there is none.
+// verification is the segment that is being rewritten in the background, or the zero value if there is none.
 type verification struct{ storage.Segment }
 
 // covers reports whether the segment at first is being verified, or may be next because the later ones are empty.
 func (v verification) covers(first storage.TxID) bool { return v.Name != "" && first <= v.First }
 
-// Conditions on a snapshot for which a call or a question waits.
+// The following functions are conditions for waitWhile. A call waits as long as its condition is true.
 
 func never(*Snapshot) bool { return false }
 
 func verifiesAny(s *Snapshot) bool { return s.verifying.Name != "" }
 
-// verifiesLast: the last segment that has transactions is not verified.
+// verifiesLast reports whether the last segment that has transactions is still waiting to be verified.
 func verifiesLast(s *Snapshot) bool { return s.verifying.covers(s.HighestIn) }
 
-// endUnknown: that segment is also in progress, so that Highest is too low.
+// endUnknown reports whether the last segment is being verified and is in progress, so that Highest may be too low.
 func endUnknown(s *Snapshot) bool { return verifiesLast(s) && s.verifying.InProgress }
 
 func verifies(first storage.TxID) func(*Snapshot) bool {
 	return func(s *Snapshot) bool { return s.verifying.covers(first) }
 }
 
-// Opening reports whether a journal is still finding out where its log ends, and no writer has gone on. Monitoring treats it as not
-// open yet, and so shows no txid that is too low.
+// Opening reports whether a journal does not know its last txid yet and has no open segment. Monitoring treats such a journal as not open
+// yet, so that it never shows a txid that is too low.
 func Opening(s *Snapshot) bool { return endUnknown(s) && !s.IsWriting }
 
 // AwaitOpen returns when the journal of a snapshot is no longer Opening, or is closed.
@@ -48,7 +49,8 @@ func AwaitOpen(s *Snapshot) {
 	}
 }
 
-// waitWhile returns the first snapshot for which one of those conditions is false.
+// waitWhile blocks while waits is true, and returns the first snapshot for which it is false. waits must be true only during a
+// verification, because only then does a new snapshot wake the caller.
 func (j *Journal) waitWhile(ctx context.Context, waits func(*Snapshot) bool) (*Snapshot, error) {
 	for {
 		s := j.Snapshot()
@@ -66,8 +68,9 @@ func (j *Journal) waitWhile(ctx context.Context, waits func(*Snapshot) bool) (*S
 	}
 }
 
-// showLast makes the end of the last segment the highest transaction, now or at the end of its verification. Only a journal that is
-// being opened leaves that end unknown, as Opening takes it out of monitoring.
+// showLast sets the highest txid to the end of the last segment, either now or when that segment is verified. An in-progress segment is
+// verified in the background only during Open. Later it is scanned at once, because an unknown end would hide a running journal from
+// monitoring (see Opening).
 func (j *Journal) showLast() error {
 	if err := j.dir.Settle(); err != nil {
 		return err
@@ -88,7 +91,7 @@ func (j *Journal) showLast() error {
 // isLast reports whether no later segment is known to have a transaction.
 func (j *Journal) isLast(seg storage.Segment) bool { return j.highestIn <= seg.First }
 
-// beginVerification has a segment rewritten in the background. The name of a finalized one says where it ends.
+// beginVerification schedules the rewrite of a segment in the background. The end of a finalized segment is known at once, from its name.
 func (j *Journal) beginVerification(seg storage.Segment) {
 	if !seg.InProgress && j.isLast(seg) {
 		j.trust.written[seg.First] = written{seg.Last, true}
@@ -108,20 +111,21 @@ func (j *Journal) beginVerification(seg storage.Segment) {
 	})
 }
 
-// endVerification does for one segment what lastSegment does, and goes on with the segment before an empty one.
+// endVerification applies the result of a rewrite, as lastSegment applies that of a scan. If the segment is empty, the previous segment is
+// verified next.
 func (j *Journal) endVerification(r *storage.Rewrite) {
 	seg := r.Segment
 	j.rewrite = nil
 	scan, err := j.dir.EndRewrite(r)
 	switch {
-	case !storage.Contains(j.dir.Segments(), seg): // it was purged, or a finalized file has replaced it
+	case !storage.Contains(j.dir.Segments(), seg): // the segment was purged, or a finalized file has replaced it
 		if j.highestIn == storage.InvalidTxID {
 			j.verifyBefore(seg)
 		}
-	case errors.Is(err, storage.ErrRewriteStopped), err != nil && j.dir.Sound(seg): // in the second case a repair was quicker
+	case errors.Is(err, storage.ErrRewriteStopped), err != nil && j.dir.Sound(seg): // in the second case a repair has replaced the file
 		j.beginVerification(seg)
 	case err == nil && storage.IsEmpty(seg, scan):
-		_ = j.dir.SetEmptyAside(seg, scan) // or the next newEpoch does
+		_ = j.dir.SetEmptyAside(seg, scan) // if this fails, the next newEpoch sets the file aside
 		j.verifyBefore(seg)
 	default:
 		j.assess(seg, scan, err)
@@ -140,13 +144,14 @@ func (j *Journal) verifyBefore(later storage.Segment) {
 		return
 	}
 	seg := segs[at-1]
-	if j.isLast(seg) { // as in recallWriter; it means nothing for a finalized segment
+	if j.isLast(seg) { // a writer has started a later segment, as in recallWriter; passed is ignored for a finalized segment
 		j.passed = seg.First
 	}
 	j.beginVerification(seg)
 }
 
-// finalizePause is how long finalizeLogSegment waits for a verification before it asks, and asks again, whether it is still needed.
+// finalizePause is how long finalizeLogSegment waits for a verification each time before it asks the other nodes whether the writer still
+// needs this node. It is also the timeout for their answers.
 const finalizePause = 2 * time.Second
 
 // awaitToFinalize waits for the verification of a segment in progress as long as the writer may need this node's answer. Hadoop's client

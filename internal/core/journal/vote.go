@@ -10,9 +10,9 @@ import (
 	"gojn/internal/fault"
 )
 
-// checkVote refuses what would count as a vote of this node in an election or a recovery, if it has no record of what it has
-// promised and acknowledged (storage.Vote). Java votes with 0 and nothing: with nodes 1 and 3 having acknowledged a
-// transaction, 1 wiped and 3 down, a recovery from 1 and 2 loses it.
+// checkVote refuses newEpoch and prepareRecovery if this node has no record of what it has promised and acknowledged (storage.Vote), or if
+// an operator's files put that record in doubt. A wiped Java node answers with epoch 0 and no segments, which can lose edits: if nodes 1
+// and 3 have acknowledged a transaction, 1 is wiped and 3 is down, then a recovery from 1 and 2 drops the transaction.
 func (j *Journal) checkVote() error {
 	j.dir.NoticeVote()
 	if err := j.dir.PutIn(); err != nil {
@@ -28,7 +28,7 @@ func filesPutIn(why error) error {
 	return refuse(javaerr.IOException, "This node takes no part in elections and recoveries: %w", why)
 }
 
-// voteWithheld names what helps in the case at hand, as far as noClaim, the answer of the other nodes, knows it.
+// voteWithheld returns the refusal of a node that does not vote, with a remedy. noClaim is the result of Journal.NoClaim.
 func voteWithheld(root string, vote storage.Vote, noClaim error) error {
 	kind, why := fault.Wiped, "was emptied, or was not formatted by a NameNode"
 	if vote.Forgot {
@@ -42,7 +42,8 @@ func voteWithheld(root string, vote storage.Vote, noClaim error) error {
 	return refuse(javaerr.IOException, "%w (%w)", f, noClaim)
 }
 
-// voteRemedy is what an operator can do, by the other nodes' answer. That does not show what a repaired node has.
+// voteRemedy tells an operator how to restore the vote, based on the other nodes' answers in noClaim. It ignores them for a node that fsck
+// has repaired, because they do not show which edits that node still has.
 func voteRemedy(vote storage.Vote, noClaim error) string {
 	var known interface{ Remedy() string }
 	switch {
@@ -66,7 +67,7 @@ func (j *Journal) VoteError() error {
 	return voteWithheld(s.Root, s.Vote, j.NoClaim())
 }
 
-// VoteRemedy is what helps a journal that does not vote, "" if it votes.
+// VoteRemedy tells an operator how to restore the journal's vote. It returns "" if the journal votes.
 func (j *Journal) VoteRemedy() string {
 	switch s := j.Snapshot(); {
 	case s.PutIn != nil:
@@ -77,10 +78,10 @@ func (j *Journal) VoteRemedy() string {
 	return voteRemedy(j.Snapshot().Vote, j.NoClaim())
 }
 
-// ClaimVote gives a withheld vote back if the other nodes say that nothing was ever promised, as in a cluster that has
-// never had a writer. If one of them has promised something, it is promised here too: a fenced writer stays so, and the next
-// NameNode that asks this node first does not propose an epoch that is taken. The question goes out without the journal's
-// lock. Nothing is asked if the vote is not withheld.
+// ClaimVote restores a withheld vote if the other nodes answer that they have never promised an epoch, as in a cluster that has never had a
+// writer. If one of them has promised an epoch, this node promises it too. A fenced writer then stays fenced, and a NameNode that hears
+// this node first does not propose an epoch that is taken. The other nodes are asked without the journal's lock, and only if the vote is
+// withheld.
 func (j *Journal) ClaimVote(ctx context.Context) {
 	if s := j.Snapshot(); !s.Vote.Withheld || s.EpochErr != nil || j.env.Peers == nil {
 		return
@@ -112,18 +113,20 @@ func (j *Journal) ClaimVote(ctx context.Context) {
 	}
 }
 
-// withWriter is withLock for the calls that let a writer in. Its other calls need a segment that one of these has put here, or
-// acknowledge nothing new.
+// withWriter is withLock for startLogSegment and acceptRecovery. A journal that does not vote first asks the other nodes whether they have
+// fenced the writer. The writer's other calls need no such check: they either need a segment that one of these two calls has created, or
+// acknowledge no new edits.
 func (j *Journal) withWriter(ctx context.Context, op string, r RequestInfo, first storage.TxID, call func() error) error {
 	before := j.Snapshot()
-	if before.Vote.Withheld { // the answers of the other nodes must not grow old while the call waits
+	if before.Vote.Withheld { // wait for the verification first, so that the other nodes' answers are fresh
 		if _, err := j.waitWhile(ctx, verifies(first)); err != nil {
 			return err
 		}
 	}
 	heard := j.askPromises(ctx)
 	return j.withLock(op, verifies(first), func() error {
-		// The call names no namespace, and Java's node would have done it before that format or rollback.
+		// A format or rollback has overtaken the call, which Java's node would have run first. The call names no namespace, so no later
+		// check would keep it out of the new journal.
 		if before.Vote.Withheld && before.generation != j.dir.Generation() {
 			return refuse(javaerr.IOException, "The journal was replaced while this node asked the others about the NameNode of epoch %d", r.Epoch)
 		}
@@ -134,10 +137,10 @@ func (j *Journal) withWriter(ctx context.Context, op string, r RequestInfo, firs
 	})
 }
 
-// promises is what the other nodes have answered for one call of a writer.
+// promises is the result of asking the other nodes for their promised epochs, for one call of a writer.
 type promises struct {
 	highest storage.Epoch
-	err     error // too few have answered
+	err     error // set if too few nodes have answered
 }
 
 var errNotAsked = errors.New("the other nodes were not asked yet")
@@ -145,7 +148,7 @@ var errNotAsked = errors.New("the other nodes were not asked yet")
 // askPromises asks the other nodes what they have promised, if this journal has forgotten its own promises. mu is not held.
 func (j *Journal) askPromises(ctx context.Context) promises {
 	if !j.Snapshot().Vote.Withheld || j.env.Peers == nil {
-		return promises{err: errNotAsked} // it counts if a rollback or a format takes the vote before the call has the lock
+		return promises{err: errNotAsked} // refuses the call if a rollback or a format withholds the vote before the call gets mu
 	}
 	var heard promises
 	if peers, ok := j.env.Peers.(PromisePeers); ok {
@@ -156,8 +159,8 @@ func (j *Journal) askPromises(ctx context.Context) promises {
 	return heard
 }
 
-// checkPromises refuses a writer that may have been fenced by a promise which this journal has forgotten. Java accepts it: with
-// one more node that missed the election, it acknowledges txids a second time. mu is held.
+// checkPromises refuses a writer that may have been fenced by a promise which this journal has forgotten. Java's node accepts such a
+// writer, and together with a node that missed the election it then acknowledges txids a second time. mu is held.
 func (j *Journal) checkPromises(r RequestInfo, heard promises) error {
 	if !j.dir.Vote().Withheld || j.env.Peers == nil {
 		return nil
@@ -165,7 +168,7 @@ func (j *Journal) checkPromises(r RequestInfo, heard promises) error {
 	if err := j.checkEpochs(); err != nil {
 		return err
 	}
-	// A promise would undo an upgrade between its halves, which a fenced writer must not cause.
+	// Between doPreUpgrade and doUpgrade, raising the promised epoch would abandon the upgrade. A fenced writer must not cause that.
 	if heard.highest > j.fence.promised && heard.highest <= storage.MaxLearned && !j.dir.MidUpgrade() {
 		if err := j.raisePromise(heard.highest, "other JournalNodes"); err != nil {
 			return err
@@ -177,14 +180,14 @@ func (j *Journal) checkPromises(r RequestInfo, heard promises) error {
 	if heard.err == nil {
 		return nil
 	}
-	if err := j.begin(r); err != nil { // as any refused call, it raises the promise
+	if err := j.begin(r); err != nil { // like any refused call, this one still raises the promised epoch
 		return err
 	}
 	return refuse(javaerr.IOException, "This node does not know what it has promised, and cannot rule out that the NameNode of epoch %d "+
 		"is fenced. To fix it, %s (%w)", r.Epoch, voteRemedy(storage.Vote{}, heard.err), heard.err)
 }
 
-// LearnPromise promises what other nodes have promised, if this journal does not vote and has promised less.
+// LearnPromise raises the promised epoch to e, which another node has promised. It does nothing if this journal votes.
 func (j *Journal) LearnPromise(e storage.Epoch) error {
 	return j.withLockSilent("vote", func() error {
 		if !j.dir.Vote().Withheld || j.epochErr != nil || e <= j.fence.promised || e > storage.MaxLearned {
@@ -194,14 +197,14 @@ func (j *Journal) LearnPromise(e storage.Epoch) error {
 	})
 }
 
-// WasEmptied reports whether an unformatted journal is one that was emptied: another node has promised something. A format without
-// force, as of namenode -initializeSharedEdits, is refused by all nodes that have something, and done by the one that has
-// lost it: it is no proof then that there was nothing.
+// WasEmptied reports whether the journal is unformatted although another node has promised an epoch, which means that this node was wiped.
+// A format without force, as from namenode -initializeSharedEdits, is refused by the nodes that have data but succeeds on a wiped node. So
+// such a format does not prove that the journal is new.
 func (j *Journal) WasEmptied(ctx context.Context) bool {
 	if j.env.Peers == nil {
 		return false
 	}
-	_ = j.withLockSilent(opFormat, func() error { // it may have been emptied since the last Inspect; the format meets any error again
+	_ = j.withLockSilent(opFormat, func() error { // the directory may have just been emptied; Format will meet any error again
 		j.noticeEmptied()
 		return nil
 	})
@@ -212,13 +215,14 @@ func (j *Journal) WasEmptied(ctx context.Context) bool {
 	return highest > 0
 }
 
-// Permission is an operator's word that a journal may vote although it does not know what it has promised.
+// Permission is an operator's decision that a journal may vote although it does not know what it has promised.
 type Permission struct {
-	// Note is who gives it, when and why.
+	// Note says who gave the permission, when and why.
 	Note string
-	// Promised is the highest promise of another node. A journal that votes asks nobody, and would accept a writer that they have fenced.
+	// Promised is the highest epoch that another node has promised. A journal that votes no longer asks the other nodes, so without this
+	// epoch it would accept a writer that they have fenced.
 	Promised storage.Epoch
-	// GiveUp, if not nil, replaces a higher committed txid, for which every recovery would fail.
+	// GiveUp, if not nil, is the txid to which the committed txid is lowered. While lost edits count as committed, every recovery fails.
 	GiveUp *storage.TxID
 }
 
@@ -243,7 +247,8 @@ func (j *Journal) AllowVote(p Permission) error {
 	})
 }
 
-// NoClaim is why a withheld vote could not be given back when the others were last asked, nil if they were not.
+// NoClaim returns the reason why ClaimVote could not restore the vote when it last asked the other nodes. It returns nil if there was no
+// such reason, or if ClaimVote has not asked yet.
 func (j *Journal) NoClaim() error {
 	if err := j.noClaim.Load(); err != nil {
 		return *err
@@ -251,7 +256,7 @@ func (j *Journal) NoClaim() error {
 	return nil
 }
 
-// tellVote emits what has changed of the vote since the last time. mu is held.
+// tellVote emits VoteWithheld or VoteGranted if the vote has changed since the last call. mu is held.
 func (j *Journal) tellVote() {
 	now := j.dir.Vote()
 	if now == j.toldVote {

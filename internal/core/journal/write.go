@@ -28,7 +28,7 @@ func (j *Journal) Write(r RequestInfo, b Batch) error {
 			return err
 		}
 		if b.Count == 0 {
-			return nil // 3.x: only the committed txid counts
+			return nil // as in Hadoop 3.x, an empty batch only updates the committed txid
 		}
 		rule := batch{segment: b.Segment, first: b.First, count: b.Count}
 		if b.Count < 0 || rule.last() < b.First {
@@ -55,7 +55,7 @@ func (j *Journal) append(b batch, records []byte) error {
 		err = j.open.w.Sync()
 	}
 	if err != nil {
-		// A failed write leaves what was written before as it is, and abortSegment syncs it; after a failed sync that is not known.
+		// A failed write leaves the earlier batches intact, and abortSegment syncs them. After a failed sync they may not be on the disk.
 		j.distrust(j.open.first, err)
 		j.abortSegment(err.Error())
 		return err
@@ -104,8 +104,8 @@ type position struct {
 	next  storage.TxID // the transaction that the next batch must begin with
 }
 
-// checkBatch is the order checks of Java's Journal.journal. abort: the open segment must be closed, as the writer
-// means another one. A wrong txid leaves it open.
+// checkBatch checks the order of batches, as Java's Journal.journal does. abort means that the open segment must be closed, because the
+// writer is writing another segment. A batch with a wrong first txid leaves the segment open.
 func checkBatch(p position, b batch) (abort bool, err error) {
 	switch {
 	case !p.open:
@@ -119,8 +119,8 @@ func checkBatch(p position, b batch) (abort bool, err error) {
 	return false, nil
 }
 
-// mustSync is HDFS-3885: a batch at or below the committed txid is on a quorum already and may stay unsynced here for now.
-// committed is the value after this request's own committed txid was taken.
+// mustSync reports whether a batch must be synced before the answer. A batch at or below the committed txid is already on a quorum, and may
+// stay unsynced for now (HDFS-3885). committed must include the committed txid of the batch's own request.
 func mustSync(committed storage.TxID, b batch) bool { return b.last() > committed }
 
 func (j *Journal) position() position {
