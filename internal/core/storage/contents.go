@@ -12,8 +12,8 @@ import (
 	"gojn/storage/vfs"
 )
 
-// Contents is what each small file of a journal's directory says, also where others cannot be read, and the names of its segments.
-// A number is 0 if its file is missing or has an error.
+// Contents holds the values of the small files in a journal's directory, and the list of its segments. Each file is read even if other
+// files cannot be. A number is 0 if its file is missing or cannot be read.
 type Contents struct {
 	Info             StorageInfo
 	Promised, Writer Epoch
@@ -23,12 +23,13 @@ type Contents struct {
 	VersionErr, PromisedErr, WriterErr, CommittedErr error
 	// Records are the recovery records.
 	Records []RecordFile
-	// Withheld: it does not vote. Marked: gojn.vote says that, or that it was given the vote. Forgot: a repair has taken a vote that
-	// it had, when it knew of the epoch ForgotAt.
+	// Withheld is true if the journal does not vote. Marked is true if gojn.vote exists and still applies, whether it withholds or grants
+	// the vote. Forgot is true if fsck --repair has withdrawn a vote that the journal had; ForgotAt is the epoch that the repair knew of at
+	// that time.
 	Withheld, Marked, Forgot bool
 	ForgotAt                 Epoch
 	Segments                 []Segment
-	// Aside: a segment in progress was set aside, as a recovery does with an empty one.
+	// Aside is true if current/ has a segment that was set aside as .empty, .stale or .trash, as a recovery does with an empty segment.
 	Aside bool
 
 	listErr, recordsErr, voteErr error
@@ -36,14 +37,15 @@ type Contents struct {
 
 // RecordFile is a file in paxos/.
 type RecordFile struct {
-	PaxosRecord // only Start, if there is an error
+	PaxosRecord // only Start is set if Err is not nil
 	Err         error
 }
 
 // ErrInterrupted is wrapped by the error of View.Contents if a start has to complete or undo something first.
 var ErrInterrupted = errors.New("is in the middle of an upgrade, rollback or format, which the next start completes or undoes")
 
-// Contents reads the directory for a command. The error is why the directory as a whole cannot be judged.
+// Contents reads the directory for an operator's command. It returns an error only if the directory as a whole cannot be judged; the errors
+// of single files are in the result.
 func (v View) Contents() (Contents, error) {
 	c := v.read()
 	for _, name := range []string{PreviousTmpName, RemovedTmpName, finalizedTmpName, checkpointTmpName, FormattedTmpName} {
@@ -59,8 +61,9 @@ func (v View) Contents() (Contents, error) {
 	return c, cmp.Or(c.listErr, c.recordsErr, c.voteErr)
 }
 
-// read reads all that it can. A running node changes the files meanwhile, so the committed txid is read before the segments are listed,
-// and the promise, which a node raises before the other epochs, after those.
+// read reads every file that it can. A running node may change the files meanwhile, so the order matters. The committed txid is read before
+// the segments are listed. The promised epoch is read after the writer's epoch and the recovery records, because a node raises the promised
+// epoch first.
 func (v View) read() (c Contents) {
 	c.Info, c.VersionErr = v.ReadVersion()
 	committed, err := smallfile.ReadBestEffortLong(v.fs, v.SegmentPath(CommittedName), int64(InvalidTxID))
@@ -106,7 +109,7 @@ type Examined struct {
 	// Info is the zero value if VERSION is missing or damaged.
 	Info     StorageInfo
 	Segments []Segment
-	// Problems are with the directories, VERSION, the epochs, the committed txid and recovery records.
+	// Problems are the errors found in the directories, VERSION, the epochs, the committed txid and the recovery records.
 	Problems []error
 }
 
@@ -133,7 +136,7 @@ func (v View) Examine() (e Examined) {
 	return e
 }
 
-// Summary is what the names and the small files of a journal say.
+// Summary describes a journal from its small files and the names of its segments.
 type Summary struct {
 	Namespace
 	LayoutVersion int32 `json:"layoutVersion"`
@@ -142,7 +145,7 @@ type Summary struct {
 	Votes    bool  `json:"votes"`
 	Promised Epoch `json:"promisedEpoch"`
 	Writer   Epoch `json:"writerEpoch"`
-	// First and Last are where its segments begin and end, 0 if it has none.
+	// First and Last are the first and the last txid of the journal's segments, or 0 if there are no segments.
 	First TxID `json:"firstTxId"`
 	Last  TxID `json:"lastTxId"`
 }
@@ -152,8 +155,8 @@ func (s Summary) Info() StorageInfo {
 	return StorageInfo{LayoutVersion: s.LayoutVersion, NamespaceID: s.NamespaceID, ClusterID: s.ClusterID, CTime: s.CTime}
 }
 
-// Summarize counts a segment in progress as one transaction. What is missing or damaged is left out, and so is what the disk fails to
-// read; only that is an error.
+// Summarize returns the journal's Summary. It reads no segment, so an in-progress segment counts as one transaction. The values of missing,
+// damaged and unreadable files are left out, but only a file system's failure to read is returned as an error.
 func (v View) Summarize() (Summary, error) {
 	c := v.read()
 	s := Summary{Namespace: c.Info.Namespace(), LayoutVersion: c.Info.LayoutVersion, CTime: c.Info.CTime, Promised: c.Promised, Writer: c.Writer}

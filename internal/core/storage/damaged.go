@@ -12,26 +12,26 @@ import (
 	"gojn/storage/vfs"
 )
 
-// Damage is what is wrong with the file of a finalized segment.
+// Damage describes what is wrong with the file of a segment.
 type Damage struct {
 	Segment
 	Reason string
 	info   fs.FileInfo // of the file that was read
 }
 
-// Inspect reads the file of a finalized segment as it is sent to readers, and returns nil if it has all that its name says, or
-// if it could not be opened. It takes as long as the disk does, and may be called from any goroutine.
+// Inspect checks the file of a finalized segment through the page cache, as readers get it. It returns nil if the file has all transactions
+// in the segment's name, or if the file cannot be opened. It reads the whole file, and may be called from any goroutine.
 func (d *Dir) Inspect(s Segment) *Damage {
 	f, info, err := d.OpenToRead(d.SegmentPath(s.Name))
 	if err != nil {
-		return nil // removed, or no descriptor is free: that says nothing of its content
+		return nil // the file was removed, or no descriptor is free; neither shows damage
 	}
 	defer func() { _ = f.Close() }()
 	return inspect(s, f, info)
 }
 
-// Scrub is Inspect of what the disk has, as far as the kernel drops its cached pages. pace is called with the size of each read; if
-// it returns false, Scrub ends and has found nothing.
+// Scrub is like Inspect, but first asks the kernel to drop the file's cached pages, so that the bytes come from the disk. It calls pace
+// with the size of each read. If pace returns false, Scrub stops and returns nil.
 func (d *Dir) Scrub(s Segment, pace func(bytes int) bool) *Damage {
 	f, info, err := d.OpenToRead(d.SegmentPath(s.Name))
 	if err != nil {
@@ -71,7 +71,7 @@ func inspect(s Segment, r io.ReaderAt, info fs.FileInfo) *Damage {
 	return &Damage{Segment: s, info: info, Reason: fmt.Sprintf("the finalized file %s cannot be read: %v", s.Name, err)}
 }
 
-// NotWhole says of a segment's file what editlog.Scan.Holds or Covers says of "it".
+// NotWhole returns the message of an error from editlog.Scan.Holds or Covers, with the file's name in place of the leading "it".
 func (s Segment) NotWhole(why error) string {
 	text := s.Name + strings.TrimPrefix(why.Error(), "it")
 	if s.InProgress {
@@ -86,11 +86,11 @@ func (d *Dir) Stands(found *Damage) bool {
 	return err == nil && same && slices.Contains(d.Segments(), found.Segment)
 }
 
-// ErrNotTheSegment is wrapped by the error of CheckFinalized if a copy is not the segment, whole and good.
+// ErrNotTheSegment is wrapped by the error of CheckFinalized if a copy of a segment is incomplete or damaged, or has other txids.
 var ErrNotTheSegment = errors.New("what was received is not the segment")
 
-// CheckFinalized scans a copy of a finalized segment. The error is that of reading, or wraps ErrNotTheSegment unless the copy has
-// each transaction of s once.
+// CheckFinalized scans a copy of the finalized segment s. Unless the copy has each transaction of s exactly once, the error wraps
+// ErrNotTheSegment. A read error is returned as it is.
 func CheckFinalized(s Segment, r io.ReaderAt, size int64) (editlog.Scan, error) {
 	scan, err := editlog.ScanSegment(r, size)
 	switch {
@@ -105,7 +105,7 @@ func CheckFinalized(s Segment, r io.ReaderAt, size int64) (editlog.Scan, error) 
 	return scan, &BadCopyError{Name: s.Name, Reason: err}
 }
 
-// BadCopyError is ErrNotTheSegment with what CheckFinalized has found.
+// BadCopyError wraps ErrNotTheSegment and the defect that CheckFinalized has found.
 type BadCopyError struct {
 	Name   string
 	Reason error

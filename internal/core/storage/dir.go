@@ -12,25 +12,26 @@ import (
 	"gojn/storage/vfs"
 )
 
-// Options are where a journal is and what it may use.
+// Options configures a Dir.
 type Options struct {
 	FS   vfs.FS
 	Root string // absolute path of the journal's directory, <edits.dir>/<jid>
 	// CurrentPerm is set on current/ by Format (dfs.journalnode.edits.dir.perm); 0 leaves it to the umask, as 2.7 does.
 	CurrentPerm fs.FileMode
-	LockOwner   string           // "pid@host", written into in_use.lock for people
+	LockOwner   string           // "pid@host", written into in_use.lock for operators to read
 	Now         func() time.Time // dates the comment line of VERSION
 	// SyncedWrites opens segments so that each write is durable (dfs.namenode.edits.noeditlogchannelflush).
 	SyncedWrites bool
-	// Padding is the size with which a segment begins, and a bound on the steps by which it grows. 0 or more than Java's 1 MiB means
-	// that; the simulation takes less, to be fast.
+	// Padding is the initial size of a segment's file, and the largest step by which the file grows. If it is 0 or above Java's 1 MiB, 1
+	// MiB is used. The simulation sets a smaller value in order to run fast.
 	Padding int
-	// GrowAhead is asked for each segment: it grows when less than that part of a step, from 0 to below 1, is left of its padding.
-	// The nodes of a journal should differ in it. nil: 0.
+	// GrowAhead is called once for each new segment, and returns a fraction in [0, 1). The file grows when its remaining padding is less
+	// than that fraction of a step. The nodes of a journal should use different fractions; see growth.go. If GrowAhead is nil, the fraction
+	// is 0.
 	GrowAhead func() float64
-	// Altered, if set, is told each Alteration. It must be quick, and may be called from any goroutine.
+	// Altered, if set, is called after each Alteration. It must be quick, and may be called from any goroutine.
 	Altered func(Alteration)
-	// Add, if set, is called once, before the directory is looked at.
+	// Add, if set, creates the Dir's additions. Open calls it once, before it reads the directory.
 	Add func(Access) Additions
 }
 
@@ -41,13 +42,14 @@ func (o Options) padding() int {
 	return min(max(o.Padding, SmallBlock), editlog.PreallocateSize)
 }
 
-// State is what a journal's directory is to this process (Java Storage.StorageState, after recovery).
+// State is the state of a journal's directory as this process sees it (Java Storage.StorageState, after recovery).
 type State int
 
 const (
-	// NonExistent means that the root is missing, no directory or not to be used, and not locked; see Dir.Problem.
+	// NonExistent means that the root is missing, is not a directory or is not accessible. The root is not locked. See Dir.Problem.
 	NonExistent State = iota
-	// NotFormatted means that the root is locked and has no VERSION, whatever else there is; see Dir.Problem.
+	// NotFormatted means that current/ has no VERSION, whatever other files it has. It is also the state after the directory could not be
+	// read again or its lock was lost. See Dir.Problem.
 	NotFormatted
 	// Normal means that the root is locked and VERSION was read.
 	Normal
@@ -66,60 +68,62 @@ func (s State) String() string {
 }
 
 // Dir is one journal's directory, locked for this process (Java JNStorage, with the files that Journal keeps beside it).
-// Except for the methods of View, ReadCTime, CanRollBack, Statfs and those that say so, it
-// is used by one goroutine at a time. What a method changed is durable when it returns nil, except where it says otherwise; after an
-// error the disk holds the old or the new state, and so does the Dir. What changes the directory is refused with an IOException
-// while this Dir does not hold its lock: before Format has made or taken over a root that was not there at Open, while the lock is
-// lost, and after Close.
+//
+// Only one goroutine at a time may use a Dir. The exceptions are the methods of View, ReadCTime, CanRollBack, Statfs, and methods whose
+// comment says so. Unless a method says otherwise, its changes are durable when it returns nil. After an error the disk holds the old or
+// the new state, and so does the Dir.
+//
+// Methods that change the directory fail with an IOException while the Dir does not hold the lock: before Format has created or taken over
+// a root that was missing at Open, while the lock is lost, and after Close.
 type Dir struct {
-	Files        // on Room.ForPromises, for all but the edits' own bytes
-	data  vfs.FS // for those bytes, and for other goroutines: Options.FS
+	Files        // uses Room.ForPromises; for everything except writing edits
+	data  vfs.FS // Options.FS; for writing edits, and for use by other goroutines
 	o     Options
 	add   Additions
-	lock  vfs.File // in_use.lock; nil while the root does not exist, while it is lost, and after Close
+	lock  vfs.File // in_use.lock; nil while the root does not exist, while the lock is lost, and after Close
 	state State
-	// problem is why the state is not what the disk may hold: an unusable root, or a change that failed half way.
+	// problem is why the directory is not served although it may hold a journal; see Problem.
 	problem  error
 	lostLock error // see keepLock
-	// suspicion is why a directory that is not formatted may be a damaged one.
+	// suspicion is the evidence that an unformatted directory is really a damaged journal; see Suspicion.
 	suspicion  error
 	emptied    error // see NoticeEmptied
 	info       StorageInfo
 	vote       Vote
 	generation uint64
-	// before is what the old state in previous.tmp/ says, between PreUpgrade and Upgrade; current/ says nothing yet.
+	// before holds the epochs and the committed txid of previous.tmp/ between PreUpgrade and Upgrade, while the new current/ does not have
+	// them yet. It is nil at all other times.
 	before *epochFiles
 
 	promised  smallfile.PersistentLong // last-promised-epoch
 	writer    smallfile.PersistentLong // last-writer-epoch
 	committed smallfile.BestEffortLong // committed-txid
 
-	segments  atomic.Pointer[[]Segment] // see index.go
-	unsettled bool                      // current/ may have changed in a way that segments does not show, or not durably
-	unsynced  bool                      // segments is right, but a rename in current/ may not last
-	arrived   []Segment                 // files of current/ that are no part of segments before their names are durable, see Access.MoveIn
-	unlisted  []Segment                 // not in segments, but this process's if they have a file, see relist
-	vanished  []Segment                 // finalized ones that left segments as their files were removed, see Access.Had
+	segments  atomic.Pointer[[]Segment] // the index; see index.go
+	unsettled bool                      // current/ may have changes that are not in the index, or are not durable
+	unsynced  bool                      // the index is right, but a change in current/ may not be durable
+	arrived   []Segment                 // new segments that join the index once their names are durable; see Access.MoveIn
+	unlisted  []Segment                 // segments outside the index whose files, if any, this process owns; see relist
+	vanished  []Segment                 // finalized segments that left the index because their files were gone; see Access.Had
 	disputes  []Damage                  // see supersede.go
 	statuses  sync.Map                  // file name in current/ to *fileStatus, see durable.go
-	lastFinal string                    // the finalized segment that has one
-	// paxosUnsynced: a record was written or removed, but the sync of paxos/ failed.
+	lastFinal string                    // name of the latest finalized segment in statuses; see setFinal
+	// paxosUnsynced is true if a recovery record was written or removed, but the sync of paxos/ failed.
 	paxosUnsynced bool
-	purges        []*Purging // under way, the earliest first
+	purges        []*Purging // the purges under way, the earliest first
 	urgent        bool       // the next segment is needed for a NameNode to become active, see Room
-	rewriting     *Rewrite   // under way; nil if none is
+	rewriting     *Rewrite   // the Rewrite under way, or nil
 
 	nextSegment, nextWriter *preparedFile // see prepared.go
 }
 
-// Open opens the journal at o.Root for this process alone. In this order it decides whether there is anything to open,
-// takes in_use.lock, completes or undoes an upgrade, rollback or finalize that a crash interrupted, reads VERSION, lists
-// the segments and completes accepted recoveries whose segment was not yet renamed. A root that does not exist is no
-// error, is not locked, and nothing is created.
+// Open opens the journal at o.Root for this process alone. It checks that the root is usable, takes in_use.lock, completes or undoes a
+// format, upgrade, rollback or finalize that a crash interrupted, reads VERSION, lists the segments, and completes accepted recoveries
+// whose download was not yet renamed, in this order. If the root does not exist, Open succeeds without locking or creating anything.
 //
-// Where Java serves a recovered directory only after a second restart (JNStorage.analyzeAndRecoverStorage does not look
-// again), Open serves it at once. After an error nothing stays locked, and the error is the real reason; Java leaks the
-// lock and complains of that from then on.
+// Open serves a recovered directory at once. Java needs a second restart, because JNStorage.analyzeAndRecoverStorage does not analyze the
+// directory again. If Open fails it releases the lock, so each attempt reports the real cause. Java leaks the lock, and from then on
+// reports that the directory is already locked.
 func Open(o Options) (*Dir, error) {
 	d := &Dir{Files: Files{ViewOf(o.FS, o.Root), o.Altered}, data: o.FS, o: o}
 	d.nextSegment, d.nextWriter = d.preparedFile("segment"), d.preparedFile("epoch")
@@ -161,34 +165,36 @@ func (d *Dir) Close() error {
 	return err
 }
 
-// State returns whether the journal is formatted. It changes only by Format and by a failed upgrade step or rollback.
+// State returns the state of the directory. It can change when the directory is read again (see Generation), when the lock is lost, and in
+// NoticeEmptied.
 func (d *Dir) State() State { return d.state }
 
-// Problem returns why a journal with something on disk is not served: its root is no directory or may not be read, written
-// and searched, or a change failed half way and could not be undone. nil otherwise.
+// Problem returns why the journal is not served although its root exists, or nil. For example, the root is not an accessible directory, the
+// lock was lost, or a change failed half way and could not be undone.
 func (d *Dir) Problem() error { return d.problem }
 
-// Suspicion returns why a journal that is not formatted may have lost its VERSION: there are segments, or this process has read one.
-// nil otherwise.
+// Suspicion returns an error if an unformatted journal seems to have lost its VERSION: current/ has segments, or this process has read a
+// VERSION there earlier. Otherwise it returns nil.
 func (d *Dir) Suspicion() error { return d.suspicion }
 
-// Info is what VERSION says; the zero value unless the state is Normal.
+// Info returns the content of VERSION, or the zero value if the state is not Normal.
 func (d *Dir) Info() StorageInfo { return d.info }
 
 // MidUpgrade reports whether PreUpgrade was done and Upgrade was not.
 func (d *Dir) MidUpgrade() bool { return d.before != nil }
 
-// steady reports whether the directory is formatted and current/ is the state that counts.
+// steady reports whether the directory is formatted and is not between PreUpgrade and Upgrade.
 func (d *Dir) steady() bool { return d.state == Normal && d.before == nil }
 
-// Generation changes whenever all that the Dir knows was read from disk again, because the directory was or may have been
-// replaced: by Format, Upgrade, AbandonUpgrade and Rollback, by a PreUpgrade that failed, also by those of them that failed
-// after they had begun, and when one of them, FinalizeUpgrade or Reopen first has to repair or lock what was not usable until
-// then; and by Discard. A call that was refused, a failed one that had changed nothing yet, and a PreUpgrade that went well
-// leave it.
-// Whoever keeps something of this journal in memory compares it: equal values mean that nothing was replaced in between.
-// The value itself says nothing; it is not kept on disk.
+// Generation returns a number that changes whenever the journal's content may have been replaced. A caller that keeps state of the journal
+// in memory compares two values: if they are equal, nothing was replaced in between. The number has no other meaning, and is not kept on
+// disk.
+//
+// The number changes in Discard, and each time the Dir reads the whole directory again. Format, Upgrade, AbandonUpgrade, Rollback and
+// Access.Exchange do that, even if they fail while they exchange directories, and so does a PreUpgrade that fails half way. These methods,
+// FinalizeUpgrade and Reopen may also have to repair or lock an unusable directory first, and then read it again. The number stays the same
+// after a refused call, a call that failed before it changed anything, and a successful PreUpgrade.
 func (d *Dir) Generation() uint64 { return d.generation }
 
-// Statfs returns the space left where the journal is.
+// Statfs returns the size and the free space of the journal's file system.
 func (d *Dir) Statfs() (vfs.FSInfo, error) { return d.fs.Statfs(d.root) }

@@ -6,13 +6,13 @@ import (
 	"strings"
 )
 
-// Discard cuts the journal off before start (Java Journal.discardSegments, FileJournalManager.discardSegments): segments
-// that begin at or after start are renamed to .trash, and the committed txid becomes start-1, which may be less than it
-// was. A finalized segment that contains start and begins before it is an IllegalStateException, and nothing is changed.
-// An unformatted journal is refused. aside names the files that were renamed.
+// Discard drops all transactions from start on (Java Journal.discardSegments, FileJournalManager.discardSegments). Segments that begin at
+// or after start are renamed to .trash, and the committed txid becomes start-1, even if that lowers it. If a finalized segment contains
+// start and begins before it, Discard returns an IllegalStateException and discards nothing. An unformatted journal is refused. aside has
+// the old names of the renamed segments.
 //
-// Unlike Java it also removes the recovery records and downloads at or after start, as they could bring a segment back.
-// What could over-report goes first: a lower committed txid is durable before the first rename.
+// Unlike Java, Discard also removes the recovery records and downloads at or after start, as they could bring a segment back. The lower
+// committed txid is durable before the first rename, so that after a crash the node never reports a discarded txid as committed.
 func (d *Dir) Discard(start TxID) (aside []string, err error) {
 	if d.state != Normal {
 		return nil, invalidDir(d.CurrentDir(), d.problem)
@@ -23,7 +23,8 @@ func (d *Dir) Discard(start TxID) (aside []string, err error) {
 	if err := d.finishPurges(start); err != nil {
 		return nil, err
 	}
-	d.supersedeFound(beside(With(d.Segments(), d.unlisted...), d.Segments())) // they may be the last segment afterwards
+	// First resolve each pair of a finalized and an in-progress file with the same first txid: the pair may become the last segment.
+	d.supersedeFound(beside(With(d.Segments(), d.unlisted...), d.Segments()))
 	segs := d.Segments()
 	for _, s := range segs {
 		if s.First < start && s.Last >= start {
@@ -31,7 +32,7 @@ func (d *Dir) Discard(start TxID) (aside []string, err error) {
 				start, s.JavaString(d.CurrentDir()))
 		}
 	}
-	d.generation++ // what is on its way here may be of the discarded history
+	d.generation++ // a segment that is being fetched may hold discarded transactions
 	d.vanished = nil
 	if err := d.lowerCommitted(start - 1); err != nil {
 		return nil, err
@@ -44,8 +45,8 @@ func (d *Dir) Discard(start TxID) (aside []string, err error) {
 	}
 	left := segs
 	err = d.change(func() error {
-		defer func() { d.publish(left) }() // also after an error: what was moved here has not vanished
-		// From the end, so that a crash leaves no hole.
+		defer func() { d.publish(left) }() // also after an error, or relist would record the renamed segments as vanished
+		// Rename the last segment first, so that a crash leaves no gap in the log.
 		for i := len(segs) - 1; i >= 0 && segs[i].First >= start; i-- {
 			name := d.SegmentPath(segs[i].Name)
 			if err := d.alter(onDiscard, renaming(d.fs, name, name+SuffixTrash)); err != nil {
@@ -63,7 +64,7 @@ func (d *Dir) Discard(start TxID) (aside []string, err error) {
 
 var onDiscard = OnCall("discardSegments")
 
-// discardUnlisted renames the files from start on that are not in the index, as the next start would count them.
+// discardUnlisted renames to .trash the segment files from start on that are not in the index, because the next start would use them.
 func (d *Dir) discardUnlisted(start TxID) error {
 	listed, err := d.ListSegments()
 	if err != nil {
@@ -74,14 +75,14 @@ func (d *Dir) discardUnlisted(start TxID) error {
 			if err := d.alter(onDiscard, renaming(d.fs, name, name+SuffixTrash)); err != nil {
 				return err
 			}
-			d.unsynced = true // before what stands beside it goes
+			d.unsynced = true // this rename must be durable before the segments of the index are renamed
 		}
 	}
 	return nil
 }
 
-// lowerCommitted makes durable that the committed txid is not above limit. It syncs even if that is so already: an earlier
-// attempt may have failed at its sync.
+// lowerCommitted lowers the committed txid to limit if it is higher, and syncs the file. It syncs even if the value was low enough already,
+// because an earlier attempt may have failed at its sync.
 func (d *Dir) lowerCommitted(limit TxID) error {
 	committed, known, err := d.Committed()
 	if err != nil {
@@ -95,8 +96,8 @@ func (d *Dir) lowerCommitted(limit TxID) error {
 	return d.committed.Persist()
 }
 
-// discardLeftovers removes the records and downloads of recoveries of segments at or after start, and those segments that were
-// set aside as empty: they would say that a writer has come so far.
+// discardLeftovers removes the recovery records, downloads and .empty files of the segments at or after start. An .empty file would suggest
+// that a writer has reached its txid.
 func (d *Dir) discardLeftovers(start TxID) error {
 	records, err := d.ListRecords()
 	if err != nil {
@@ -109,7 +110,7 @@ func (d *Dir) discardLeftovers(start TxID) error {
 			}
 		}
 	}
-	if err := d.settlePaxos(); err != nil { // an earlier attempt may have removed some
+	if err := d.settlePaxos(); err != nil { // an earlier attempt may have removed records and failed to sync paxos/
 		return err
 	}
 	entries, err := d.readCurrent()

@@ -15,10 +15,10 @@
 //	gojn.next/                                                      prepared.go
 //	gojn.vote                                                       vote.go
 //
-// A View reads a directory, Files changes it, and a Dir is both for the process that has its lock. startup.go completes or undoes what
-// a crash interrupted. supersede.go decides between two files of one segment. Each rename, cut and removal of what has transactions
-// goes through alter.go. additions.go and access.go are the border to what gojn adds to Java's node, whose files are described in the
-// packages below internal/addition.
+// A View reads a directory, Files changes it, and a Dir does both for the process that holds the directory's lock. startup.go completes or
+// undoes an operation that a crash interrupted. supersede.go decides between two files of one segment. A file or directory that holds
+// transactions is renamed, truncated or removed only through alter.go. additions.go and access.go connect this package to the features that
+// gojn adds to Java's node. The packages below internal/addition describe the files of those features.
 //
 // The package does no networking and no logging, starts no goroutine, and uses only the clock and the file system (package vfs)
 // that it is given.

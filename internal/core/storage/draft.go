@@ -20,7 +20,7 @@ type Draft struct {
 	finished bool
 }
 
-// NewDraft returns a draft whose first Write creates the file at path. No file that is there is written to.
+// NewDraft returns a draft whose first Write creates the file at path. That Write fails if the file already exists.
 func NewDraft(fsys vfs.FS, path string) *Draft { return &Draft{fs: fsys, path: path} }
 
 // Path is where the draft is written.
@@ -65,7 +65,7 @@ func (w *Draft) empty() error {
 	return w.err
 }
 
-// Flush makes the disk take what was written so far, so that other files' syncs need not wait for all of it at the end.
+// Flush syncs the bytes written so far. Calling it regularly avoids one long sync at the end, which would delay the syncs of other files.
 func (w *Draft) Flush() error {
 	if err := w.open(); err != nil {
 		return err
@@ -93,7 +93,7 @@ func (w *Draft) Close() (err error) {
 	return err
 }
 
-// Place gives a finished draft the name to. The caller syncs the directory.
+// Place renames a finished draft to the path to. The caller syncs the directory.
 func (f Files) Place(why Reason, w *Draft, to string) error {
 	if w.err != nil || !w.finished {
 		return cmp.Or(w.err, illegalState("%s is not whole and durable", w.path))

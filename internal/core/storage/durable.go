@@ -11,32 +11,32 @@ import (
 	"gojn/storage/vfs"
 )
 
-// What this node says of a segment must be on the disk, and the page cache does not prove that: after a sync that the disk
-// refused, the kernel calls the pages clean, goes on showing them for a while, and the next sync succeeds without writing
-// anything. A restarted process does not even know that there was such a sync. So a segment that this process did not write
-// without an error is written once more before this node reports it, as a copy that takes its place: what the copy holds, this
-// process has written and synced. It asks nothing of the kernel that a file system or a sandbox may refuse.
+// The transactions that this node reports must be on the disk, and reading them through the page cache does not prove that they are. After
+// a failed sync the kernel marks the pages as clean and keeps serving them for a while, and the next sync succeeds without writing
+// anything. A restarted process does not even know that a sync has failed. So unless this process has written a segment without an error,
+// it replaces the file with a copy that it has written and synced itself, before it reports the segment. This method needs no kernel
+// feature that a file system or a sandbox may refuse.
 
-// fileStatus is what this process knows of the file of a segment. The goroutine that uses the Dir, or the writer, changes it; any
-// may read it.
+// fileStatus is what this process knows about the file of a segment. Only the goroutine that uses the Dir or the SegmentWriter changes it.
+// Any goroutine may read verified and visible.
 type fileStatus struct {
-	// verified: written or rewritten by this process, and each write and sync so far succeeded.
+	// verified is true if this process has written or rewritten the file, and each write and sync so far has succeeded.
 	verified atomic.Bool
-	// visible is how much of a file in progress readers may be shown, in bytes from its start: what the writer has published,
-	// all of a verified one that is not being written, and nothing of any other.
+	// visible is how many bytes at the start of an in-progress file readers may see. For a file that a SegmentWriter has written, these are
+	// the published bytes. A rewritten or downloaded file is visible as a whole. After a failed sync no byte is visible.
 	visible atomic.Int64
-	// scanned is what Scan has found in the file, nil if it has not read it. Only the goroutine that uses the Dir looks at it.
+	// scanned is the cached result of Scan, or nil if Scan has not read the file. Only the goroutine that uses the Dir accesses it.
 	scanned *scanned
 }
 
-// scanned is what a file held, and which file that was.
+// scanned is the result of a scan, with the metadata of the scanned file.
 type scanned struct {
 	editlog.Scan
 	info fs.FileInfo
 }
 
-// stillScanned reports whether a segment still has the file that was scanned, and that was not written to since. Where files have
-// no time of change that is not known.
+// stillScanned reports whether name still refers to the file that was scanned, and the file has not been modified since. It returns false
+// on a file system without modification times.
 func (d *Dir) stillScanned(name string, found *scanned) bool {
 	if found == nil || found.info.ModTime().IsZero() {
 		return false
@@ -45,37 +45,37 @@ func (d *Dir) stillScanned(name string, found *scanned) bool {
 	return err == nil && same
 }
 
-// failed records an error while writing or replacing the file. What readers were shown they may go on seeing.
+// failed marks the file as unverified, after an error or while it is being replaced. The bytes that readers could see stay visible.
 func (s *fileStatus) failed() {
 	if s != nil {
 		s.verified.Store(false)
 	}
 }
 
-// syncFailed records that the page cache may show what the disk lacks.
+// syncFailed marks the file as unverified and hides it from readers, because the page cache may hold bytes that the disk lacks.
 func (s *fileStatus) syncFailed() {
 	s.visible.Store(0)
 	s.verified.Store(false)
 }
 
-// replaced records that another file, which is being written, may get the name.
+// replaced marks the file as unverified and hides it from readers, because a new segment is about to be written under its name.
 func (s *fileStatus) replaced() {
 	if s != nil {
 		s.syncFailed()
 	}
 }
 
-// ErrUnproven is wrapped by the error of Scan if the segment is neither one that this process wrote without any error nor could
-// be written to the disk once more, or if its file is gone. What the page cache shows of it says nothing.
+// ErrUnproven is wrapped by the error of Scan if a segment is not Sound and could not be rewritten, or if its file is gone or unreadable.
+// The page cache then proves nothing about which transactions are on the disk.
 var ErrUnproven = errors.New("the segment could not be made durable")
 
-// unprovenError is ErrUnproven with the words of its cause alone: they name operation and file already.
+// unprovenError wraps ErrUnproven but has only the message of its cause, which already names the operation and the file.
 type unprovenError struct{ cause error }
 
 func (e *unprovenError) Error() string   { return e.cause.Error() }
 func (e *unprovenError) Unwrap() []error { return []error{ErrUnproven, e.cause} }
 
-// statusOf is nil for a file that this process has not touched yet.
+// statusOf returns the status of a file in current/, or nil if this process keeps no status for the file.
 func (d *Dir) statusOf(name string) *fileStatus {
 	if s, ok := d.statuses.Load(name); ok {
 		return s.(*fileStatus)
@@ -83,7 +83,7 @@ func (d *Dir) statusOf(name string) *fileStatus {
 	return nil
 }
 
-// setVerified records that all of a file that is not being written was written by this process and synced.
+// setVerified records that this process has written and synced the whole file. The file must not be open for writing.
 func (d *Dir) setVerified(name string) {
 	s := new(fileStatus)
 	s.visible.Store(math.MaxInt64)
@@ -91,7 +91,8 @@ func (d *Dir) setVerified(name string) {
 	d.statuses.Store(name, s)
 }
 
-// setFinal records a verified finalized segment. The one before is forgotten: recoveries are about the last one.
+// setFinal records that a finalized segment is verified. It drops the status of the previous finalized segment, because recoveries concern
+// only the last segment.
 func (d *Dir) setFinal(name string) {
 	if d.lastFinal != name {
 		d.statuses.Delete(d.lastFinal)
@@ -108,17 +109,19 @@ func (d *Dir) visible(name string) int64 {
 	return 0
 }
 
-// Sound reports whether the disk is known to have the segment as it is read: this process has written it, or Scan has, without an
-// error so far. It may be called from any goroutine.
+// Sound reports whether the bytes that a read of the segment returns are known to be on the disk: this process has written or rewritten the
+// file, without an error so far. It may be called from any goroutine.
 func (d *Dir) Sound(s Segment) bool {
 	status := d.statusOf(s.Name)
 	return status != nil && status.verified.Load()
 }
 
-// Scan reads a segment that is not being written and finds where its transactions end. What it finds is on the disk: one that is
-// not Sound is first written once more, also one that was finalized by another process, as Java's node finalizes without a sync. If
-// that fails the error wraps ErrUnproven, and so it does if one that is Sound cannot be read: it is Sound no more. A file is read
-// once: until it is replaced or written to, what was found then is the answer.
+// Scan reads a segment that is not being written, and finds where its transactions end. To be sure that those transactions are on the disk,
+// it first rewrites a segment that is not Sound. That includes a segment that another process has finalized, because Java's node finalizes
+// without a sync.
+//
+// The error wraps ErrUnproven if the rewrite fails, or if a Sound segment cannot be read, which is then no longer Sound. The result for a
+// Sound segment is cached until its file is replaced or modified.
 func (d *Dir) Scan(s Segment) (editlog.Scan, error) {
 	if !d.Sound(s) {
 		return d.rewrite(s)
@@ -130,8 +133,8 @@ func (d *Dir) Scan(s Segment) (editlog.Scan, error) {
 	found, opened, err := d.scanFile(s.Name)
 	switch {
 	case opened && err != nil || errors.Is(err, fs.ErrNotExist):
-		// Its pages were given up since, and the disk does not have them, or the file was removed. That it could not
-		// be opened for lack of descriptors says nothing of it.
+		// Either the kernel has evicted the file's pages and the disk cannot return them, or the file was removed. Other failures to open
+		// the file, such as a lack of descriptors, say nothing about its content.
 		status.failed()
 		return editlog.Scan{}, &unprovenError{err}
 	case err != nil:
@@ -154,7 +157,7 @@ func (d *Dir) scanFile(name string) (found scanned, opened bool, err error) {
 
 // scanOpen scans a file that is not being written.
 func scanOpen(f vfs.File) (scanned, error) {
-	info, err := f.Stat() // first: what is written while it is read is found out later
+	info, err := f.Stat() // before the scan, so that a write during the scan is noticed later
 	if err != nil {
 		return scanned{}, err
 	}
@@ -162,5 +165,5 @@ func scanOpen(f vfs.File) (scanned, error) {
 	return scanned{scan, info}, err
 }
 
-// holds reports whether a finalized segment has all that its name says.
+// holds reports whether the scan of a finalized segment has found exactly the transactions in the segment's name.
 func (s Segment) holds(scan editlog.Scan) bool { return scan.Holds(s.First, s.Last) == nil }

@@ -7,23 +7,23 @@ import (
 	"gojn/storage/smallfile"
 )
 
-// Format makes the journal empty and its namespace info (Java Journal.format, JNStorage.format). A missing root is created and
-// locked. Without force a current/ that has any entry is refused with InconsistentFSStateException; with force it is replaced, and
-// offered to Copies.Keep. edits.sync/ stays. A NameNode formats all nodes at once, so
-// earlier promises are void and the journal may vote.
+// Format creates an empty journal for the namespace in info (Java Journal.format, JNStorage.format). A missing root is created and locked.
+// Without force, a current/ that has any entry is refused with an InconsistentFSStateException. With force, the old current/ is offered to
+// Copies.Keep and replaced. edits.sync/ stays. A NameNode formats all nodes at once, so earlier promises are void and the journal may vote.
 //
-// The new state is made beside the old one and then takes its place, so a crash or an error leaves one of the two, and the
-// call may be repeated.
+// The new directory is built beside current/ and then takes its place. So a crash or an error leaves either the old or the new journal, and
+// the call may be repeated.
 func (d *Dir) Format(info StorageInfo, force bool) error { return d.FormatBy(info, force, Origin{}, 0) }
 
-// FormatBy is Format with what the copy's record says: who asks for it, and the journal's last transaction.
+// FormatBy is like Format, and also tells Copies.Keep who has asked for the format and the old journal's last txid. Both are recorded with
+// the copy of the old journal.
 func (d *Dir) FormatBy(info StorageInfo, force bool, by Origin, last TxID) error {
 	return d.formatAs(formatting{info: info, force: force, mayVote: true, by: by, last: last})
 }
 
-// Origin is who replaces a journal.
+// Origin identifies the caller that replaces a journal.
 type Origin struct {
-	// User is as the client has named itself; only Kerberos verifies it. Client is its host.
+	// User is the user name that the client has sent; only Kerberos verifies it. Client is the client's host.
 	User   string `json:"user"`
 	Client string `json:"client"`
 }
@@ -55,7 +55,7 @@ func (d *Dir) formatAs(f formatting) error {
 	if err := d.createRoot(); err != nil {
 		return err
 	}
-	if f.force { // the state that counts is the one to keep
+	if f.force { // in the middle of an upgrade, the journal to keep a copy of is in previous.tmp/
 		if _, err := d.AbandonUpgrade(); err != nil {
 			return err
 		}
@@ -73,7 +73,8 @@ func (d *Dir) formatAs(f formatting) error {
 	return errors.Join(formatErr, d.load())
 }
 
-// createRoot makes the root, durably, and locks it. A root that exists is synced too: an earlier attempt may have failed there.
+// createRoot creates the root, durably, and locks it. The entry of an existing root is synced too, because an earlier attempt may have
+// failed at that sync.
 func (d *Dir) createRoot() error {
 	if err := mkdirAllDurable(d.fs, d.root); err != nil {
 		return err
@@ -88,10 +89,10 @@ func (d *Dir) createRoot() error {
 	return d.locked(lock) // another process may have made the directory and formatted it
 }
 
-// format builds the new state in formatted.tmp/, durably, and exchanges it for the old one. Unless Copies.Keep does
-// that, it renames current/ to current.tmp/ and then formatted.tmp/ to current/.
-// A crash between the renames is completed by completeFormat. Deleting or filling current/ in place could leave VERSION without
-// its promises, or a directory that no start accepts. The load that follows syncs the renames before current.tmp/ is deleted.
+// format builds the new journal in formatted.tmp/, durably, and exchanges it for the old journal. Unless Copies.Keep provides the exchange,
+// format renames current/ to current.tmp/ and then formatted.tmp/ to current/. After a crash between the renames, completeFormat does the
+// second rename. Emptying or filling current/ in place could leave a VERSION without its promised epoch, or a directory that no start
+// accepts. The load that follows syncs the renames before current.tmp/ is deleted.
 func (d *Dir) format(f formatting, hasCurrent bool) error {
 	if err := d.leaveCurrent(); err != nil {
 		return err
@@ -128,7 +129,7 @@ func (d *Dir) format(f formatting, hasCurrent bool) error {
 	return d.forgetVote()
 }
 
-// makeEmpty makes dir an empty journal, durably, VERSION last.
+// makeEmpty durably creates dir with the files of an empty journal. It writes VERSION last.
 func (d *Dir) makeEmpty(dir string, info StorageInfo, mayVote bool) error {
 	if err := MkdirDurable(d.fs, dir); err != nil {
 		return err
@@ -152,8 +153,8 @@ func (d *Dir) makeEmpty(dir string, info StorageInfo, mayVote bool) error {
 	return writeVersion(d.fs, dir, info, d.o.Now())
 }
 
-// forgetPrevious writes epochs of 0 and an unknown committed txid if the state before an upgrade is kept beside current/: the
-// next Open copies missing files from there (completeEpochs).
+// forgetPrevious writes epochs of 0 and an unknown committed txid into dir if previous/ or previous.tmp/ exists. If those files were
+// missing, the next Open would copy the old values from previous/ (completeEpochs).
 func (d *Dir) forgetPrevious(dir string) error {
 	for _, name := range []string{PreviousName, PreviousTmpName} {
 		there, err := Exists(d.fs, d.Path(name))
@@ -167,9 +168,9 @@ func (d *Dir) forgetPrevious(dir string) error {
 	return nil
 }
 
-// completeFormat completes a format that ended between its two renames. It runs before Java's rules, which would bring an older
-// state back or refuse the directory. In all other cases formatted.tmp/ is garbage. previous.tmp/ and removed.tmp/ belong to an
-// upgrade or rollback, whose recovery also moves current/ to current.tmp/.
+// completeFormat completes a format that was interrupted between its two renames; in all other cases formatted.tmp/ is garbage. It runs
+// before analyze, whose rules from Java would bring an older state back or refuse the directory. It does nothing if previous.tmp/ or
+// removed.tmp/ exists: these belong to an upgrade or a rollback, and undoing an upgrade also renames current/ to current.tmp/.
 func (d *Dir) completeFormat() (done bool, err error) {
 	for _, look := range []struct {
 		name  string

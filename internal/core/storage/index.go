@@ -9,12 +9,12 @@ import (
 	"gojn/internal/base/javaerr"
 )
 
-// The index is the list of segments in current/, in memory: an immutable slice sorted by (First, Last, Name) behind an
-// atomic pointer. One writer replaces it after each change of its own; a change costs one copy of the slice, which is two
-// megabytes for 50,000 segments and happens once per roll. Readers may use a slice for as long as they like.
+// The index is the list of segments in current/, in memory: an immutable slice sorted by (First, Last, Name) behind an atomic pointer. The
+// goroutine that uses the Dir replaces the slice after each change that it makes. A change costs one copy of the slice, which is two
+// megabytes for 50,000 segments, and a roll makes two changes. Readers may keep a slice for as long as they like.
 
-// Segments lists the segments of current/, sorted by first and then last txid; none if the journal is not formatted. The
-// slice is never changed afterwards and must not be changed by the caller. It may be called from any goroutine.
+// Segments returns the index: the segments of current/, sorted by first and then last txid. An unformatted journal has no segments. The
+// slice never changes, and the caller must not change it. Segments may be called from any goroutine.
 func (d *Dir) Segments() []Segment {
 	if p := d.segments.Load(); p != nil {
 		return *p
@@ -24,8 +24,8 @@ func (d *Dir) Segments() []Segment {
 
 func (d *Dir) publish(segs []Segment) { d.segments.Store(&segs) }
 
-// change runs do, which changes entries of current/, and makes the changes durable; update then brings the index up to
-// date. After an error it is not known what was done: the directory is listed again, now or before its next use.
+// change calls do, which changes entries of current/, syncs current/, and then applies update to the index. After an error it is not known
+// which entries have changed, so current/ is listed again, at once or before the next use of the index.
 func (d *Dir) change(do func() error, update func([]Segment) []Segment) error {
 	return d.changeSynced(func() error {
 		if err := do(); err != nil {
@@ -35,7 +35,7 @@ func (d *Dir) change(do func() error, update func([]Segment) []Segment) error {
 	}, update)
 }
 
-// changeSynced is change for a do that makes its changes durable itself, or need not.
+// changeSynced is like change, but does not sync current/. Either do syncs it, or the change need not be durable yet.
 func (d *Dir) changeSynced(do func() error, update func([]Segment) []Segment) error {
 	if err := d.checkLocked(); err != nil {
 		return err
@@ -53,8 +53,7 @@ func (d *Dir) changeSynced(do func() error, update func([]Segment) []Segment) er
 	return nil
 }
 
-// Settle makes up for a listing of current/, or a sync of it, that failed or was left for later; every method that needs it
-// does so itself. It does nothing if there is nothing to make up for.
+// Settle performs any sync or listing of current/ that has failed or was postponed. Methods that need an exact index do this themselves.
 func (d *Dir) Settle() error {
 	if d.settled() {
 		return nil
@@ -67,8 +66,9 @@ func (d *Dir) Settle() error {
 
 func (d *Dir) settled() bool { return !d.unsettled && !d.unsynced && len(d.arrived) == 0 }
 
-// settle brings the index and the disk together after a change that failed or was not synced: what is visible is made durable, then
-// listed, unless only the sync was left. Everything that decides by the index calls it first.
+// settle makes the index agree with the disk after a change that failed or was not synced. It syncs current/, adds the segments in
+// d.arrived to the index, and lists current/ again if the index may be wrong. Every method that bases a decision on the index calls settle
+// first.
 func (d *Dir) settle() error {
 	if d.settled() {
 		return nil
@@ -88,10 +88,10 @@ func (d *Dir) settle() error {
 	return nil
 }
 
-// relist takes the index from the directory, unless another volume is over it. Files that this process cannot have
-// made stay out: they were put in, see PutIn.
+// relist rebuilds the index from a listing of current/. It fails if the directory was replaced, as when another volume is mounted over it.
+// Files that this process does not own stay out of the index: an operator has put them in; see PutIn.
 func (d *Dir) relist() error {
-	if d.steady() { // else VERSION is elsewhere
+	if d.steady() { // otherwise current/ may have no VERSION to compare
 		if err := d.checkSameDir(); err != nil {
 			return err
 		}
@@ -100,26 +100,27 @@ func (d *Dir) relist() error {
 	if err != nil {
 		return err
 	}
-	for _, p := range d.purges { // their files may be there still
+	for _, p := range d.purges { // the files of purged segments may still exist
 		segs = Without(segs, p.segments)
 	}
 	segs = WithoutFunc(segs, func(s Segment) bool { return !d.owns(s) })
 	d.forgetFiles(FinalizedNotIn(d.Segments(), segs))
-	// One in progress that was removed may be put back, and nothing else could stand for it.
+	// This process keeps owning an in-progress segment whose file was removed: an operator may put the file back, and no other file could
+	// replace it.
 	d.unlisted = With(beside(segs, segs), WithoutFunc(Without(d.Segments(), segs), func(s Segment) bool { return !s.InProgress })...)
-	d.arrived = Without(d.arrived, Without(d.arrived, segs)) // those that are there still
+	d.arrived = Without(d.arrived, Without(d.arrived, segs)) // keep the segments whose files still exist
 	d.publish(Without(Without(segs, d.arrived), beside(segs, segs)))
 	return nil
 }
 
-// owns reports whether a file with the name of s is this process's, or was there when the directory was read.
+// owns reports whether a file with the name of s was created or adopted by this process, or was there when the directory was loaded.
 func (d *Dir) owns(s Segment) bool {
 	return Contains(d.Segments(), s) || Contains(d.arrived, s) || Contains(d.unlisted, s) ||
 		slices.ContainsFunc(d.purges, func(p *Purging) bool { return Contains(p.segments, s) })
 }
 
-// Find looks a segment up by its first txid. Two with the same one are an IllegalStateException
-// (FileJournalManager.getLogFile).
+// Find looks a segment up by its first txid (FileJournalManager.getLogFile). If several segments begin at that txid, it returns an
+// IllegalStateException.
 func (d *Dir) Find(first TxID) (Segment, bool, error) {
 	if err := d.settle(); err != nil {
 		return Segment{}, false, err
@@ -139,16 +140,16 @@ func (d *Dir) Find(first TxID) (Segment, bool, error) {
 		d.CurrentDir(), first, strings.Join(texts, ", "))
 }
 
-// OpenSegment opens a segment for reading. Size and Visible are as of now. If a segment in progress was finalized since s
-// was looked up, its finalized file is opened. One in progress that is neither written here nor Sound is refused with an
-// IOException: the page cache may show more of it than is on the disk. It may be called from any goroutine,
-// at any time; fs.ErrNotExist is wrapped if the segment is gone.
+// OpenSegment opens a segment for reading. The reader's Size and Visible are fixed at this moment. If an in-progress segment was finalized
+// since s was looked up, its finalized file is opened. An in-progress segment that this process has neither written nor rewritten, or whose
+// sync has failed, is refused with an IOException: the page cache may show more transactions than the disk has. If the segment is gone, the
+// error wraps fs.ErrNotExist. OpenSegment may be called from any goroutine, at any time.
 func (d *Dir) OpenSegment(s Segment) (*SegmentReader, error) {
 	r, err := d.openSegment(s)
 	if err == nil || !s.InProgress {
 		return r, err
 	}
-	// The rename is visible a little before the index has it, hence the listing.
+	// List the directory, because Finalize renames the file shortly before it updates the index.
 	segs, listErr := d.ListSegments()
 	if listErr != nil {
 		return nil, listErr
@@ -158,14 +159,15 @@ func (d *Dir) OpenSegment(s Segment) (*SegmentReader, error) {
 			return d.openSegment(other)
 		}
 	}
-	if !slices.ContainsFunc(segs, named(s.Name)) { // set aside
+	if !slices.ContainsFunc(segs, named(s.Name)) { // the segment was set aside or removed
 		return nil, &fs.PathError{Op: "open", Path: d.SegmentPath(s.Name), Err: fs.ErrNotExist}
 	}
 	return nil, err
 }
 
 func (d *Dir) openSegment(s Segment) (_ *SegmentReader, err error) {
-	hidden := s.InProgress && d.visible(s.Name) == 0 // then Scan may put a copy in the place of the file that is opened
+	// Check before opening too: Scan may replace a hidden file with a verified copy after the old file was opened here.
+	hidden := s.InProgress && d.visible(s.Name) == 0
 	f, err := d.fs.OpenFile(d.SegmentPath(s.Name), 0, 0)
 	if err != nil {
 		return nil, err
@@ -181,7 +183,7 @@ func (d *Dir) openSegment(s Segment) (_ *SegmentReader, err error) {
 	}
 	r := &SegmentReader{Segment: s, File: f, Size: info.Size(), Visible: info.Size()}
 	if s.InProgress {
-		// Asked for after the file was opened: a writer that puts another file under the name hides it first.
+		// Check after opening the file: StartSegment hides a name from readers before it creates another file under that name.
 		visible := d.visible(s.Name)
 		if visible == 0 || hidden {
 			return nil, javaerr.New(javaerr.IOException, "log segment %s is not known to be on the disk since the start", s.Name)

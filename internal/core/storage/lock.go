@@ -12,14 +12,14 @@ import (
 
 const lockName = "in_use.lock"
 
-// lockAttempts is how often a lock file that was removed meanwhile is opened again: each time another Java node has exited.
+// lockAttempts limits how often Lock opens in_use.lock. Another attempt is needed only if an exiting Java node has just removed the file.
 const lockAttempts = 10
 
-// Lock locks in_use.lock for this process and writes owner ("pid@host") into it (Java
-// Storage.StorageDirectory.tryLock). The lock lasts until the file is closed. The file is not removed then, as Java does: another
-// process may have opened it already, and would hold a lock on a file without a name.
+// Lock locks in_use.lock for this process and writes owner ("pid@host") into it (Java Storage.StorageDirectory.tryLock). The lock lasts
+// until the file is closed. Unlike Java, gojn does not remove the file then: another process may have opened it already, and would hold a
+// lock on a file without a name.
 //
-// Every change needs this lock, so the directory of a NameNode or a DataNode is refused here, before the file is made.
+// Every change needs this lock, so Lock is the place that refuses the directory of a NameNode or a DataNode, before it creates the file.
 func (f Files) Lock(owner string) (vfs.File, error) {
 	fsys, root := f.fs, f.root
 	if err := CheckNodeType(fsys, root); err != nil {
@@ -50,7 +50,7 @@ func (f Files) Lock(owner string) (vfs.File, error) {
 		"Cannot lock storage %s. %s was replaced %d times while it was being locked", root, lockName, lockAttempts)
 }
 
-// tryLock locks f; held is false if f is not the file at name by then, because a Java node that exited has removed it.
+// tryLock locks f and writes owner into it. held is false if name no longer refers to f, because an exiting Java node has removed it.
 func tryLock(fsys vfs.FS, f vfs.File, name, owner string) (held bool, err error) {
 	if err := f.Lock(); err != nil {
 		return false, err
@@ -80,8 +80,8 @@ func isAt(fsys vfs.FS, f vfs.File, name string) (bool, error) {
 	return err == nil && fsys.SameFile(mine, there), err
 }
 
-// ErrLostLock is wrapped by the error of a change before which in_use.lock was found removed or replaced: another process may
-// have the directory. Nothing is changed until Reopen has taken the lock again and read the directory.
+// ErrLostLock is wrapped by the error of a method that finds in_use.lock removed or replaced, so that another process may be using the
+// directory. The Dir changes nothing until Reopen has taken the lock again and read the directory.
 var ErrLostLock = errors.New("in_use.lock is not the file that was locked")
 
 // CheckLock returns an error unless in_use.lock is still the file that Lock has returned.
@@ -96,8 +96,9 @@ func (f Files) CheckLock(lock vfs.File) error {
 	}
 }
 
-// keepLock returns an error unless in_use.lock is still the file that this process has locked. It comes before a promise, a new
-// segment and the end of an upgrade. If the lock is lost, the Dir does nothing until Reopen has taken it again.
+// keepLock returns an error unless in_use.lock is still the file that this process has locked. It is called before an epoch or the vote is
+// written, a segment is started or an upgrade is abandoned. If the lock is lost, the Dir does nothing until Reopen has taken the lock
+// again.
 func (d *Dir) keepLock() error {
 	if err := d.checkLocked(); err != nil {
 		return err
@@ -115,7 +116,7 @@ func (d *Dir) keepLock() error {
 // lockInPlace reports whether in_use.lock is still the file that this process has locked.
 func (d *Dir) lockInPlace() (bool, error) { return isAt(d.fs, d.lock, d.Path(lockName)) }
 
-// LostLock is why the lock that this Dir once had is not held, nil if it is or never was.
+// LostLock returns why this Dir has lost its lock or cannot take it again. It returns nil if the Dir holds the lock or has never lost it.
 func (d *Dir) LostLock() error { return d.lostLock }
 
 // relock takes a lost lock again and reads the directory, which another process may have changed.

@@ -8,8 +8,8 @@ import (
 	"gojn/internal/base/javaerr"
 )
 
-// Missing lists current/ and returns the finalized segments of segs, an earlier answer of Segments, that have no file there. It
-// changes nothing and may be called from any goroutine; what was purged or replaced since is missing too.
+// Missing lists current/ and returns the finalized segments of segs, an earlier result of Segments, that have no file there. These include
+// segments that were purged or replaced in the meantime. It changes nothing and may be called from any goroutine.
 func (d *Dir) Missing(segs []Segment) ([]Segment, error) {
 	listed, err := d.ListSegments()
 	if err != nil {
@@ -18,9 +18,9 @@ func (d *Dir) Missing(segs []Segment) ([]Segment, error) {
 	return FinalizedNotIn(segs, listed), nil
 }
 
-// DropMissing takes those of missing out of the index that have no file now, and returns them: they can be fetched from other
-// nodes. It looks at each file, so callers with many pass some at a time. It is an IOException, and nothing is changed, if the
-// directory is not the one that was opened, as when another volume was mounted over it.
+// DropMissing takes the given segments out of the index if their files are still missing, so that they can be fetched from other nodes. It
+// returns the dropped segments. It calls stat for each file, so a caller with many segments should pass a few at a time. It returns an
+// IOException and changes nothing if the directory was replaced, as when another volume is mounted over it.
 func (d *Dir) DropMissing(missing []Segment) ([]Segment, error) {
 	if !d.steady() || len(missing) == 0 {
 		return nil, nil
@@ -39,7 +39,7 @@ func (d *Dir) DropMissing(missing []Segment) ([]Segment, error) {
 	return gone, nil
 }
 
-// forgetFiles drops what is known of files that were removed: another one may get the name.
+// forgetFiles records that the files of these segments are gone. It drops their statuses, because other files may get the same names.
 func (d *Dir) forgetFiles(gone []Segment) {
 	for _, s := range gone {
 		d.statuses.Delete(s.Name)
@@ -47,8 +47,8 @@ func (d *Dir) forgetFiles(gone []Segment) {
 	d.vanished, d.unlisted = With(d.vanished, gone...), Without(d.unlisted, gone)
 }
 
-// checkSameDir returns an error if the root or current/ is not this journal's any more: in_use.lock is not the file that was
-// locked, or VERSION says something else.
+// checkSameDir returns an error if the root or current/ no longer belongs to this journal: in_use.lock is not the file that was locked, or
+// the content of VERSION has changed.
 func (d *Dir) checkSameDir() error {
 	inPlace, err := d.lockInPlace()
 	if err != nil {
@@ -67,8 +67,8 @@ func (d *Dir) checkSameDir() error {
 	return nil
 }
 
-// CheckNewest returns the newest segment, and an error if its file is gone. If w, which may be nil, writes it, the file must also
-// be w's, with all that was written.
+// CheckNewest returns the newest segment, and an error if its file is gone. If w is not nil, it checks the segment that w writes: the name
+// must then still refer to w's file, and the file must not be shorter than w.Offset.
 func (d *Dir) CheckNewest(w *SegmentWriter) (Segment, error) {
 	segs := d.Segments()
 	if !d.steady() || d.unsettled || len(segs) == 0 {

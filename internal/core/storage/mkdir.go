@@ -33,7 +33,7 @@ func CheckBaseDir(fsys vfs.FS, dir string) error {
 	if err == nil {
 		return nil
 	}
-	// Access does not report which of the three rights is missing.
+	// Access does not report whether the read, write or search permission is missing.
 	if _, err := fsys.ReadDir(dir); err != nil {
 		return diskError("Directory is not readable", dir, err)
 	}
@@ -56,7 +56,8 @@ func Exists(fsys vfs.FS, name string) (bool, error) {
 	return err == nil, err
 }
 
-// MkdirDurable creates a directory and syncs its entry, also if it exists: the process that made it may have died before that.
+// MkdirDurable creates a directory and syncs its parent. It syncs even if the directory exists, because the process that created the
+// directory may have died before its own sync.
 func MkdirDurable(fsys vfs.FS, name string) error {
 	if err := fsys.Mkdir(name, 0o777); err != nil && !errors.Is(err, fs.ErrExist) {
 		return err

@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// Every file name of a journal's directory is made and read here. Names must stay as Java's
-// (NNStorage.getInProgressEditsFileName, getFinalizedEditsFileName, FileJournalManager), so that it can take over.
+// This file builds and parses the file names that gojn shares with Java's node (NNStorage.getInProgressEditsFileName,
+// getFinalizedEditsFileName, FileJournalManager). They must not change, or Java's node could not take over the directory.
 
 // Names in a journal's directory, besides those of the segments.
 const (
@@ -18,7 +18,7 @@ const (
 	WriterName        = "last-writer-epoch"
 	CommittedName     = "committed-txid"
 	CurrentTmpName    = "current.tmp"   // a current/ on its way to deletion
-	FormattedTmpName  = "formatted.tmp" // what Format will put in the place of current/; Java does not know the name
+	FormattedTmpName  = "formatted.tmp" // the new current/ while Format builds it; Java does not know the name
 	PreviousName      = "previous"
 	PreviousTmpName   = "previous.tmp"
 	RemovedTmpName    = "removed.tmp"
@@ -27,14 +27,14 @@ const (
 	checkpointTmpName = "lastcheckpoint.tmp"
 )
 
-// Suffixes of segment files that were set aside. Such a file is no segment any more.
+// Suffixes of segment files that were set aside. A file with such a suffix is no longer treated as a segment.
 const (
 	SuffixEmpty   = ".empty"   // a segment in progress without any transaction
 	SuffixTrash   = ".trash"   // cut off by discardSegments
-	SuffixStale   = ".stale"   // left open by a writer that has moved on; set aside by purgeLogs
-	SuffixTorn    = ".torn"    // as it was before a recovery cut off a batch that a power cut had torn
+	SuffixStale   = ".stale"   // left open by a writer that has moved on, or replaced by another copy of the segment
+	SuffixTorn    = ".torn"    // the file as it was before a recovery cut off a batch that a power cut had torn
 	SuffixCorrupt = ".corrupt" // written by NameNodes only; ignored and purged here
-	// SuffixRejected marks a file that an operator put in and that must not count.
+	// SuffixRejected marks a file that an operator has put into current/ and that must not be used.
 	SuffixRejected = ".rejected"
 )
 
@@ -60,11 +60,11 @@ func DownloadName(first TxID, e Epoch) string {
 	return InProgressName(first) + downloadInfix + e.String()
 }
 
-// PaxosName is the name of a segment's record in paxos/: the first txid without padding.
+// PaxosName is the name of a segment's recovery record in paxos/: the first txid without leading zeros.
 func PaxosName(first TxID) string { return strconv.FormatInt(int64(first), 10) }
 
-// ParseSegmentName returns the segment, finalized or in progress, that has this file name; false if none has. Padding is not
-// required, as in FileJournalManager.matchEditLogs; numbers above the largest int64 make it no segment.
+// ParseSegmentName returns the finalized or in-progress segment that has this file name, or false if it is not a segment's name. As in
+// FileJournalManager.matchEditLogs, the txids need no leading zeros, but they must fit into an int64.
 func ParseSegmentName(name string) (Segment, bool) {
 	if digits, ok := strings.CutPrefix(name, inProgressPrefix); ok {
 		first, ok := parseTxID(digits)
@@ -92,9 +92,9 @@ func ParseDownloadName(name string) (first TxID, e Epoch, ok bool) {
 	return first, Epoch(n), okFirst && okEpoch
 }
 
-// ParseAsideName returns the first txid and the suffix of a file that began as a segment in progress and is none any more:
-// set aside, or a download of an acceptRecovery. It takes what Java 3.x takes when it purges
-// (FileJournalManager.EDITS_INPROGRESS_STALE_REGEX): any suffix on one line that does not end in a blank.
+// ParseAsideName parses a name of the form edits_inprogress_<first><suffix>, which belongs to a segment that was set aside or to a download
+// of acceptRecovery. It accepts the names that Java 3.x purges (FileJournalManager.EDITS_INPROGRESS_STALE_REGEX): the suffix may be any
+// text that has no line break and does not end in white space.
 func ParseAsideName(name string) (first TxID, suffix string, ok bool) {
 	rest, ok := strings.CutPrefix(name, inProgressPrefix)
 	if !ok {
@@ -109,7 +109,7 @@ func ParseAsideName(name string) (first TxID, suffix string, ok bool) {
 	return first, suffix, true
 }
 
-// ParsePaxosName is the inverse of PaxosName; zero padding is taken too, as Java's purge of paxos/ does.
+// ParsePaxosName is the inverse of PaxosName. It also accepts leading zeros, as Java's purge of paxos/ does.
 func ParsePaxosName(name string) (first TxID, ok bool) { return parseTxID(name) }
 
 // parseTxID reads Java's (\d+) followed by Long.parseLong: ASCII digits only, no sign.

@@ -14,7 +14,8 @@ import (
 	"gojn/storage/smallfile"
 )
 
-// PaxosRecord is what acceptRecovery promised for the segment that begins at Start (Java PersistedRecoveryPaxosData).
+// PaxosRecord is a recovery record: the state that acceptRecovery has accepted for the segment that begins at Start (Java
+// PersistedRecoveryPaxosData).
 type PaxosRecord struct {
 	Start, End TxID
 	InProgress bool
@@ -38,7 +39,7 @@ func appendPaxos(b []byte, r PaxosRecord) ([]byte, error) {
 	return append(append(b, r.text()...), '\n'), nil
 }
 
-// text is protobuf's text form as Java prints it; that of Go's library varies on purpose.
+// text returns the record in protobuf's text format, as Java prints it. The output of Go's protobuf library is unstable on purpose.
 func (r PaxosRecord) text() string {
 	return fmt.Sprintf("segmentState {\n  startTxId: %d\n  endTxId: %d\n  isInProgress: %t\n}\nacceptedInEpoch: %d\n",
 		uint64(r.Start), uint64(r.End), r.InProgress, uint64(r.AcceptedIn))
@@ -76,7 +77,8 @@ func parsePaxos(data []byte, first TxID) (PaxosRecord, error) {
 	return r, nil
 }
 
-// contradiction returns the first key whose value in text differs from that in own; "" if text has another form or is empty.
+// contradiction compares own, the text form of the decoded record, with the text from the file. It returns the first key whose values
+// differ, or "" if there is no such key, as when text is empty or has another format.
 func contradiction(own, text string) (key string) {
 	values := make(map[string]string)
 	for line := range strings.Lines(own) {
@@ -99,7 +101,7 @@ func (f Files) makePaxosDir() error { return MkdirDurable(f.fs, f.paxosDir()) }
 // PaxosPath is the path of the record of the segment at first.
 func (v View) PaxosPath(first TxID) string { return v.paxosDir() + "/" + PaxosName(first) }
 
-// ListRecords lists the segments that have a recovery record, good or bad.
+// ListRecords returns the first txids of the segments that have a recovery record. It does not check the records.
 func (v View) ListRecords() ([]TxID, error) {
 	entries, err := v.fs.ReadDir(v.paxosDir())
 	if errors.Is(err, fs.ErrNotExist) {
@@ -117,9 +119,9 @@ func (v View) ListRecords() ([]TxID, error) {
 	return txids, nil
 }
 
-// Paxos reads the record of the segment that begins at first; false if there is none. A record that is empty or of another
-// segment is an IllegalStateException, one that cannot be decoded an InvalidProtocolBufferException. The answer is durable: a sync
-// that failed earlier is repeated first.
+// Paxos reads the recovery record of the segment that begins at first, and returns false if there is no record. It returns an
+// IllegalStateException if the record is empty or belongs to another segment, and an InvalidProtocolBufferException if it cannot be
+// decoded. The result is durable: if an earlier sync of paxos/ has failed, Paxos repeats it first.
 func (d *Dir) Paxos(first TxID) (PaxosRecord, bool, error) {
 	if err := d.settlePaxos(); err != nil {
 		return PaxosRecord{}, false, err
@@ -127,7 +129,7 @@ func (d *Dir) Paxos(first TxID) (PaxosRecord, bool, error) {
 	return d.ReadRecord(first)
 }
 
-// ReadRecord is Dir.Paxos for a record that may not be durable.
+// ReadRecord is like Dir.Paxos, but does not sync, so the record that it returns may not be durable.
 func (v View) ReadRecord(first TxID) (PaxosRecord, bool, error) {
 	data, err := smallfile.Read(v.fs, v.PaxosPath(first))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -140,8 +142,8 @@ func (v View) ReadRecord(first TxID) (PaxosRecord, bool, error) {
 	return r, err == nil, err
 }
 
-// ReadAccepted is ReadRecord for another node that repairs its copy. It is an error while the copy that was accepted has not taken the
-// segment's place.
+// ReadAccepted is like ReadRecord, but fails while the accepted download has not yet replaced the segment's file, because until then the
+// record does not describe that file. It is used to answer another node that repairs its copy of the segment.
 func (v View) ReadAccepted(first TxID) (PaxosRecord, bool, error) {
 	r, found, err := v.ReadRecord(first)
 	if !found {
@@ -154,17 +156,19 @@ func (v View) ReadAccepted(first TxID) (PaxosRecord, bool, error) {
 	return r, err == nil, err
 }
 
-// ErrContradiction is wrapped by the error of Paxos if Java would accept the record, but its text contradicts it.
+// ErrContradiction is wrapped by the error of Paxos if the text in a record's file contradicts the binary message. Java would accept such a
+// record.
 var ErrContradiction = errors.New("the recovery record contradicts itself")
 
-// contradictionError is ErrContradiction with the class and message of its cause.
+// contradictionError wraps ErrContradiction, but has the Java class and the message of its cause.
 type contradictionError struct{ cause error }
 
 func (e *contradictionError) Error() string   { return e.cause.Error() }
 func (e *contradictionError) Unwrap() []error { return []error{e.cause, ErrContradiction} }
 
-// SetPaxos writes or replaces the record of r.Start, durably. After an error the old or the new one is there as a whole, and a
-// power cut may change which, until Paxos returns it. A missing paxos/ is made, as by a 3.x JournalNode; 2.7 fails without it.
+// SetPaxos durably writes or replaces the recovery record of the segment at r.Start. After an error the file holds either the whole old
+// record or the whole new record, and a power cut may still change which, until Paxos has returned the record. SetPaxos creates paxos/ if
+// it is missing, as a 3.x JournalNode does; 2.7 fails in that case.
 func (d *Dir) SetPaxos(r PaxosRecord) error {
 	if err := errors.Join(d.checkLocked(), d.settle()); err != nil {
 		return err
@@ -179,7 +183,7 @@ func (d *Dir) SetPaxos(r PaxosRecord) error {
 	}
 	if !there {
 		if err := d.makePaxosDir(); err != nil {
-			d.unsettled = true // a power cut may remove it
+			d.unsettled = true // paxos/ may exist without being durable
 			return err
 		}
 	}
@@ -190,8 +194,9 @@ func (d *Dir) SetPaxos(r PaxosRecord) error {
 	return err
 }
 
-// DeletePaxos removes the record of the segment at first, if there is one, durably: a record that came back would apply to the
-// next segment that is written there. The renames that the next start would repeat with it are synced first.
+// DeletePaxos removes the recovery record of the segment at first, if it exists. The removal is durable, because a record that came back
+// after a power cut would apply to the next segment written at that txid. Pending renames in current/ are synced first: without the record,
+// the next start could not repeat the rename of the accepted download.
 func (d *Dir) DeletePaxos(first TxID) error {
 	if err := errors.Join(d.checkLocked(), d.settle()); err != nil {
 		return err
@@ -206,7 +211,7 @@ func (d *Dir) DeletePaxos(first TxID) error {
 	return d.syncPaxos()
 }
 
-// settlePaxos repeats a sync of paxos/ that failed. It comes before everything that depends on a record.
+// settlePaxos repeats a failed sync of paxos/. It must be called before any decision that depends on a recovery record.
 func (d *Dir) settlePaxos() error {
 	if !d.paxosUnsynced {
 		return nil
@@ -217,7 +222,7 @@ func (d *Dir) settlePaxos() error {
 func (d *Dir) syncPaxos() error {
 	err := d.fs.SyncDir(d.paxosDir())
 	if errors.Is(err, fs.ErrNotExist) {
-		err = nil // no directory, no entries
+		err = nil // without paxos/ there is nothing to sync
 	}
 	d.paxosUnsynced = err != nil
 	return err

@@ -11,21 +11,24 @@ import (
 	"gojn/storage/vfs"
 )
 
-// A NameNode gives startLogSegment 20 seconds. The call needs up to two new files, the writer's epoch and the segment, and each needs
-// a sync of its content and then one of its name. So the contents are synced beforehand, outside current/, and the call only renames
-// the files, in the same order. A prepared file means nothing until then. Without one, the call makes the file itself.
+// A NameNode gives startLogSegment 20 seconds. The call needs up to two new files, last-writer-epoch and the segment, and each file needs a
+// sync of its content and then a sync of the directory. So the contents are written and synced beforehand, outside current/, and the call
+// only renames the files, in the usual order. A prepared file has no effect until it is renamed. If no file was prepared, the call creates
+// the file itself.
 
-// preparedDirName is beside current/. Only the node's user may enter it: who opened a file there could read the edits later.
+// preparedDirName is the directory of the prepared files, beside current/. Only the node's user may enter it, because anyone who opened the
+// prepared segment could later read the edits through that descriptor.
 const preparedDirName = "gojn.next"
 
-// preparedFile is one of the two files. Its methods may be called from any goroutine, and only prepare and end wait for another.
+// preparedFile is the prepared segment or the prepared last-writer-epoch. Its methods may be called from any goroutine. Only prepare and
+// end wait for mu; moveTo and free give up if mu is held.
 type preparedFile struct {
 	fs        vfs.FS
 	dir, path string
 
-	mu      longlock.Mutex // guards the file and all below
+	mu      longlock.Mutex // guards the file and the fields below
 	content []byte         // what this process has written and synced; nil if the file is not ready
-	info    fs.FileInfo    // of the file, after that
+	info    fs.FileInfo    // the file's metadata after that sync
 	used    bool           // the directory may exist
 	ended   bool
 }
@@ -43,7 +46,8 @@ func (p *preparedFile) has(content []byte) bool {
 	return err == nil && unchanged(p.fs, p.info, now)
 }
 
-// prepare reports no error: the call that needs the file meets the cause itself.
+// prepare writes and syncs the file, unless it is ready already. It reports no error: the call that needs the file then creates the file
+// itself, and gets the error if the cause persists.
 func (p *preparedFile) prepare(content []byte) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -61,7 +65,7 @@ func (p *preparedFile) write() (err error) {
 	if err := p.fs.Mkdir(p.dir, 0o700); err != nil && !errors.Is(err, fs.ErrExist) {
 		return err
 	}
-	// After a power cut an old name may be a second link to what has become a segment, so the file is never truncated.
+	// After a power cut, a leftover file here may be a second link to a file that has become a segment. So it is removed, never truncated.
 	if err := unlessMissing(p.fs.Remove(p.path)); err != nil {
 		return err
 	}
@@ -104,7 +108,7 @@ func (p *preparedFile) free() bool {
 	return ready && p.fs.Remove(p.path) == nil
 }
 
-// end keeps the file from being made or used again, and reports whether it was ever made.
+// end keeps the file from being prepared or used again, and reports whether this process has ever tried to prepare it.
 func (p *preparedFile) end() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -112,20 +116,21 @@ func (p *preparedFile) end() bool {
 	return p.used
 }
 
-// RoomToPrepare reports whether files may be prepared. The reserve comes first, so it is filled here and not in startLogSegment.
+// RoomToPrepare reports whether files may be prepared. The reserve for a full disk has priority over prepared files, so RoomToPrepare fills
+// it first, which also takes that work out of startLogSegment.
 func (d *Dir) RoomToPrepare() bool {
 	room := d.add.Room
 	return d.steady() && d.lock != nil && !room.NearlyFull() && room.BeforeEdits() == nil && !room.NearlyFull()
 }
 
-// PrepareSegment saves the next StartSegment of that layout version a sync. It may be called from any goroutine.
+// PrepareSegment prepares the file for the next StartSegment with that layout version, which then needs one sync less. It may be called
+// from any goroutine.
 func (d *Dir) PrepareSegment(layout int32) { d.nextSegment.prepare(firstBlock(layout)[:d.o.padding()]) }
 
-// PrepareWriterEpoch saves SetWriterEpoch of that epoch a sync. It may be called from any goroutine.
+// PrepareWriterEpoch prepares the file for SetWriterEpoch(e), which then needs one sync less. It may be called from any goroutine.
 func (d *Dir) PrepareWriterEpoch(e Epoch) { d.nextWriter.prepare(smallfile.FormatLong(int64(e))) }
 
-// FreePrepared gives the space of a prepared file to whatever has found none, and reports whether there was such a file. It may be
-// called from any goroutine.
+// FreePrepared removes one prepared file to make room on a full disk, and reports whether it did. It may be called from any goroutine.
 func (d *Dir) FreePrepared() bool { return d.nextSegment.free() || d.nextWriter.free() }
 
 // closePrepared leaves no prepared file behind for the next process.
@@ -135,7 +140,7 @@ func (d *Dir) closePrepared() {
 	}
 }
 
-// removePrepared may fail without harm, as no process uses the files of another.
+// removePrepared removes gojn.next/. A failure does no harm, because a process uses only the files that it has prepared itself.
 func (d *Dir) removePrepared() { _ = d.data.RemoveAll(d.Path(preparedDirName)) }
 
 // withPrepared is a file system on which package smallfile uses a prepared file in place of a temporary one.
@@ -146,7 +151,7 @@ type withPrepared struct {
 
 func (w withPrepared) MovePrepared(name string, data []byte) bool { return w.file.moveTo(name, data) }
 
-// FreeSpace passes on the other optional method that package smallfile looks for.
+// FreeSpace forwards to the wrapped file system. Package smallfile looks for this optional method, which embedding would hide.
 func (w withPrepared) FreeSpace(err error) bool {
 	f, ok := w.FS.(interface{ FreeSpace(error) bool })
 	return ok && f.FreeSpace(err)

@@ -28,20 +28,21 @@ type PurgeFailure struct {
 // Purge deletes what is not needed to replay the log from keep on (Java 3.x FileJournalManager.purgeLogsOlderThan and
 // JNStorage.purgeDataOlderThan; keep is minTxIdToKeep):
 //
-//   - finalized segments whose first and last txid are below keep; never one that contains keep;
-//   - segments in progress, and what was one (.empty, .trash, .stale, .corrupt, downloads), that begin below keep;
+//   - finalized segments whose first and last txid are below keep, so never the segment that contains keep;
+//   - in-progress segments that begin below keep, including those set aside (.empty, .trash, .stale, .corrupt) and downloads;
 //   - recovery records of segments below keep, with left-over .tmp files.
 //
-// A segment in progress at or above keep is renamed to .stale if a later one is here. Java renames the last one, too, if this
-// process has not opened it; but a writer purges whenever an image was made, and the last one may be its own, left by a restart
-// of this node, with transactions that were acknowledged. open is the first txid of the segment that this process has open or
-// opened last, InvalidTxID if none; that one stays, even below keep, where Java would delete it under the writer's hands.
-// edits_<a>-<b>.trash stays, as in Java.
+// An in-progress segment at or above keep is renamed to .stale if a later segment exists. Java also renames the last segment, unless the
+// process has opened it. But a NameNode purges after every checkpoint, and after a restart of this node the last segment may be the
+// NameNode's current segment, with acknowledged transactions.
 //
-// A file that cannot be deleted or renamed is listed in Failed and the rest goes on. The error is one of listing or
-// syncing a directory.
+// open is the first txid of the segment that this process has open or opened last, or InvalidTxID. While that segment is in progress it
+// stays, even below keep, where Java would delete the file that is being written. edits_<a>-<b>.trash stays, as in Java.
 //
-// It is BeginPurge, RemoveFiles and EndPurge in one, and takes as long as the disk does for each file.
+// A file that cannot be deleted or renamed is listed in Failed, and the purge continues. Purge returns an error only if the lock is not
+// held, or a directory cannot be listed or synced.
+//
+// Purge calls BeginPurge, RemoveFiles and EndPurge, so it waits until all files are deleted.
 func (d *Dir) Purge(keep, open TxID) (PurgeResult, error) {
 	p, err := d.BeginPurge(keep, open)
 	if err != nil {
@@ -52,25 +53,25 @@ func (d *Dir) Purge(keep, open TxID) (PurgeResult, error) {
 	return r, errors.Join(p.err, d.Settle())
 }
 
-// Purging is a purge whose segments have left the index and whose files are being removed. Until EndPurge no listing brings them
-// back. A crash, Close, or whatever replaces current/ cuts it short: what is left is then there, without a hole, for the next
-// purge.
+// Purging is a purge whose segments have left the index and whose files are being removed. Until EndPurge, no listing of current/ brings
+// those segments back into the index. A crash, Close, or a replacement of current/ stops the purge early. The remaining segments then have
+// no gap, and the next purge deletes them.
 type Purging struct {
 	// Stale are the segments in progress that were renamed to <name>.stale.
 	Stale []string
 
 	d        *Dir
 	keep     TxID
-	earlier  *Purging  // its files go first; nil if none was under way
-	segments []Segment // all that left the index to be removed, sorted
-	asides   []string  // files that are no segments any more
+	earlier  *Purging  // the purge that was already under way, or nil; its files are removed first
+	segments []Segment // the segments that this purge has taken out of the index, sorted
+	asides   []string  // names of the set-aside files and downloads that EndPurge removes
 
-	mu     longlock.Mutex // held for each operation in current/, and guards what is below
-	over   bool           // nothing is changed in current/ any more
-	left   []Segment      // of segments
-	stuck  []stuck        // of segments
+	mu     longlock.Mutex // held for each operation in current/; guards the fields below
+	over   bool           // the purge was stopped, and must not change current/ any more
+	left   []Segment      // the segments whose files are still to be removed
+	stuck  []stuck        // the segments whose files could not be removed
 	result PurgeResult
-	err    error // of listing or syncing current/
+	err    error // the errors of listing or syncing current/
 }
 
 // stuck is a segment whose file could not be removed.
@@ -109,7 +110,8 @@ func (d *Dir) BeginPurge(keep, open TxID) (*Purging, error) {
 	return p, nil
 }
 
-// purgeInProgress deletes or renames segments in progress. There are few. What a power cut brings back the next purge takes.
+// purgeInProgress deletes or renames in-progress segments. It does so at once, because there are few of them. It does not sync: if a power
+// cut brings a file back, the next purge handles the file again.
 func (d *Dir) purgeInProgress(p *Purging, open TxID) {
 	segs := d.Segments()
 	d.publish(WithoutFunc(segs, func(s Segment) bool {
@@ -131,8 +133,8 @@ func (d *Dir) purgeInProgress(p *Purging, open TxID) {
 	}))
 }
 
-// RemoveFiles removes the files of the purged segments, the oldest first, so that a crash leaves no hole. It takes as long as the
-// disk does. It may be called from any goroutine, beside all that the Dir is used for.
+// RemoveFiles removes the files of the purged segments, the oldest first, so that a crash leaves no gap in the log. It can take long, and
+// may be called from any goroutine, concurrently with any use of the Dir.
 func (p *Purging) RemoveFiles() {
 	p.removeAll()
 	p.change(func() { p.failed(p.d.data.SyncDir(p.d.CurrentDir())) })
@@ -145,7 +147,7 @@ func (p *Purging) RemoveFiles() {
 	p.change(func() { p.failed(err) })
 }
 
-// change does something in current/, unless that is over.
+// change calls do with mu held, unless the purge was stopped.
 func (p *Purging) change(do func()) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -189,13 +191,15 @@ func (p *Purging) failed(err error) {
 	}
 }
 
-// EndPurge returns what became of a purge, after its RemoveFiles. Segments whose files could not be removed are in the index again.
+// EndPurge completes a purge after RemoveFiles, and returns its result. It removes the old set-aside files and downloads, and puts segments
+// whose files could not be removed back into the index.
 func (d *Dir) EndPurge(p *Purging) PurgeResult {
 	p.change(func() {
 		d.purges = slices.DeleteFunc(d.purges, func(o *Purging) bool { return o == p })
 		var back []Segment
 		for _, s := range p.stuck {
-			if vfs.NoSpace(s.err) { // with the reserve; on a full disk no writer is kept waiting
+			// Try again on d.fs, which may use the reserve. That delays no writer, because a full disk takes no edits anyway.
+			if vfs.NoSpace(s.err) {
 				s.err = p.remove(d.fs, s.Name)
 				d.unsynced = true
 			}
@@ -211,7 +215,7 @@ func (d *Dir) EndPurge(p *Purging) PurgeResult {
 		for _, name := range p.asides {
 			if first, _, ok := ParseDownloadName(name); ok {
 				if accepted, err := Exists(d.fs, d.PaxosPath(first)); accepted || err != nil {
-					continue // since BeginPurge, which has removed the records
+					continue // BeginPurge has removed the old records, so a recovery has accepted this segment since
 				}
 			}
 			if err := p.remove(d.fs, name); err != nil {
@@ -223,8 +227,8 @@ func (d *Dir) EndPurge(p *Purging) PurgeResult {
 	return p.result
 }
 
-// finishPurges removes what is left of purged segments that reach to first or beyond, before anything is written there: a crash
-// would bring them back beside it.
+// finishPurges removes the remaining files of each purge that has a segment ending at or after first. It is called before a segment is
+// written at that txid: otherwise a crash would bring the purged segments back beside the new segment.
 func (d *Dir) finishPurges(first TxID) error {
 	for _, p := range d.purges {
 		if !slices.ContainsFunc(p.segments, func(s Segment) bool { return s.Last >= first }) {
@@ -243,11 +247,11 @@ func (d *Dir) finishPurges(first TxID) error {
 // freePurged removes the files of all purges that are under way, for a segment that needs their space.
 func (d *Dir) freePurged() error {
 	d.purges[len(d.purges)-1].removeAll()
-	d.unsynced = true // a journaling file system hands the blocks out after a commit
+	d.unsynced = true // a journaling file system reuses freed blocks only after a commit, which the sync forces
 	return d.settle()
 }
 
-// stopPurges cuts short what is under way.
+// stopPurges stops all purges that are under way, and leaves their remaining files.
 func (d *Dir) stopPurges() {
 	for _, p := range d.purges {
 		p.change(func() { p.over = true })
@@ -255,7 +259,7 @@ func (d *Dir) stopPurges() {
 	d.purges = nil
 }
 
-// purgePaxos deletes old records (JNStorage.purgeMatching with PAXOS_DIR_PURGE_REGEXES). A missing paxos/ has none.
+// purgePaxos deletes the recovery records below keep (JNStorage.purgeMatching with PAXOS_DIR_PURGE_REGEXES). paxos/ may be missing.
 func (d *Dir) purgePaxos(r *PurgeResult, keep TxID) error {
 	entries, err := d.fs.ReadDir(d.paxosDir())
 	if errors.Is(err, fs.ErrNotExist) {

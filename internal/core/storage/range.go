@@ -13,7 +13,7 @@ type Range struct {
 
 func (r Range) String() string { return fmt.Sprintf("%d-%d", r.First, r.Last) }
 
-// Segment is the finalized segment of that range.
+// Segment returns the finalized segment that covers exactly r.
 func (r Range) Segment() Segment {
 	return Segment{First: r.First, Last: r.Last, Name: FinalizedName(r.First, r.Last)}
 }
@@ -23,7 +23,7 @@ func CompareRanges(a, b Range) int {
 	return cmp.Or(cmp.Compare(a.First, b.First), cmp.Compare(a.Last, b.Last))
 }
 
-// Without returns the parts of r that none of the ascending segments has.
+// Without returns the parts of r that no segment covers. The segments must be in ascending order.
 func (r Range) Without(segments []Range) []Range {
 	var gaps []Range
 	for _, s := range segments {
@@ -44,5 +44,5 @@ func (r Range) Without(segments []Range) []Range {
 	return gaps
 }
 
-// Overlaps reports whether the two have a transaction in common.
+// Overlaps reports whether r and o have a transaction in common.
 func (r Range) Overlaps(o Range) bool { return r.First <= o.Last && o.First <= r.Last }

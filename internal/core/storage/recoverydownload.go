@@ -8,25 +8,24 @@ import (
 	"gojn/storage/editlog"
 )
 
-// Download is a segment that acceptRecovery fetches from another node, under a name of its own until the recovery record
-// is durable (Journal.syncLog). Its file has DownloadName only once it is whole and durable; until then it is a garbage file
-// beside it. Write and Scan touch nothing but that file, so that any one goroutine may do them; the rest belongs to the one that
-// uses the Dir.
+// Download is a segment that acceptRecovery fetches from another node (Journal.syncLog). It keeps a temporary name until the recovery
+// record is durable. The file gets its DownloadName only once it is complete and durable; until then its name also has partSuffix. Write
+// and Scan touch only that file, so any one goroutine may call them. The other methods belong to the goroutine that uses the Dir.
 type Download struct {
 	d        *Dir
 	first    TxID
 	epoch    Epoch
-	path     string // once it is finished
+	path     string // the file's path after Finish
 	draft    *Draft
-	scan     *editlog.Scan // of all that was written; nil if it was not scanned since
+	scan     *editlog.Scan // the result of Scan; nil if the file was not scanned since the last write
 	finished bool
 }
 
-// partSuffix ends the name of a download that is not finished. Purge removes a forgotten one, and so does Java's.
+// partSuffix ends the name of an unfinished download. Purge removes a leftover file with this suffix, and so does Java's purge.
 const partSuffix = ".part"
 
-// CreateDownload begins what Finish makes edits_inprogress_<first>.epoch=<e>. One of an earlier attempt that was finished
-// stays until then: a recovery record may rely on it.
+// CreateDownload begins a download, which Finish will name edits_inprogress_<first>.epoch=<e>. If an earlier attempt has left a finished
+// download of that name, that file stays until Finish, because a recovery record may rely on it.
 func (d *Dir) CreateDownload(first TxID, e Epoch) (*Download, error) {
 	if err := d.checkLocked(); err != nil {
 		return nil, err
@@ -81,7 +80,8 @@ func (w *Download) Finish() error {
 	if err := w.draft.Finish(); err != nil {
 		return err
 	}
-	err := FilesOf(w.d.fs, w.d.root).Place(OnCall("acceptRecovery"), w.draft, w.path) // no Alteration: it is no segment yet
+	// The rename is not reported as an Alteration, because the file is not a segment yet.
+	err := FilesOf(w.d.fs, w.d.root).Place(OnCall("acceptRecovery"), w.draft, w.path)
 	if err == nil {
 		err = w.d.SyncCurrent()
 	}
@@ -89,8 +89,8 @@ func (w *Download) Finish() error {
 	return err
 }
 
-// Abandon closes and removes the file. It may follow Finish, but a finished download stays if a recovery record of its
-// epoch is there: then the write of the record failed at its last sync, and may count after a crash.
+// Abandon closes and removes the file. It may be called after Finish, but it keeps a finished download if a recovery record of the same
+// epoch exists. In that case SetPaxos has failed only at its last sync, and the record may take effect after a crash.
 func (w *Download) Abandon() error {
 	err := w.draft.Close()
 	if w.finished {
@@ -104,11 +104,12 @@ func (w *Download) Abandon() error {
 	return errors.Join(err, w.d.RemoveIfThere(w.path+partSuffix))
 }
 
-// Promote does the last step of acceptRecovery (Journal.completeHalfDoneAcceptRecovery) with a download of this process:
-// it renames it over edits_inprogress_<start>. The download must have been scanned and finished, and r be its record, which
-// SetPaxos has made durable; the file is not read again. nil means that it is the segment now; if a power cut takes the
-// rename back, the next Open repeats it, as the record and the download last. After an error CompleteAccept, at the latest on
-// the next Open, tries again with what is there.
+// Promote does the last step of acceptRecovery (Journal.completeHalfDoneAcceptRecovery): it renames the download over
+// edits_inprogress_<start>, without reading the file again. The download must have been scanned and finished, and r must be its recovery
+// record, which SetPaxos has made durable.
+//
+// If Promote returns nil, the download has become the segment. If a power cut undoes the rename, the next Open repeats it, since the record
+// and the download are durable. After an error CompleteAccept tries again with the files on disk, at the latest in the next Open.
 func (w *Download) Promote(r PaxosRecord) error {
 	d := w.d
 	if err := errors.Join(d.checkLocked(), d.settle()); err != nil {
@@ -133,11 +134,12 @@ func (w *Download) Promote(r PaxosRecord) error {
 	return nil
 }
 
-// CompleteAccept is Promote for a download that was found on disk: an earlier call or process came to write the record r and no
-// further. renamed: the download is the segment now. Where Java renames whatever is there, the file is written once more and
-// scanned, and one that does not end at r.End, left by an attempt of Java that was cut off, is not used; and a segment that was
-// finalized meanwhile is worth more than the record: then record and download are dropped, while Java would be left with two
-// segments at one txid.
+// CompleteAccept is like Promote, but for a download that is found on disk: an earlier call or process has written the recovery record r
+// and stopped before the rename. It reports whether the download has now become the segment.
+//
+// Java renames whatever file it finds. CompleteAccept first rewrites and scans the file, and does not use it unless it ends at r.End,
+// because an interrupted attempt of Java's node can leave an incomplete file. If the segment has been finalized meanwhile, CompleteAccept
+// removes the record and the download, where Java would be left with two segments at one txid.
 func (d *Dir) CompleteAccept(r PaxosRecord) (renamed bool, err error) {
 	if err := errors.Join(d.checkLocked(), d.settle()); err != nil {
 		return false, err
@@ -153,7 +155,7 @@ func (d *Dir) CompleteAccept(r PaxosRecord) (renamed bool, err error) {
 		}
 		return false, d.DeletePaxos(r.Start)
 	}
-	found, err := d.rewriteInPlace(tmp, nil) // another process may have written it, and not synced
+	found, err := d.rewriteInPlace(tmp, nil) // another process may have written the file without syncing it
 	if err != nil || !holds(found.Scan, r) {
 		return false, err
 	}
@@ -164,11 +166,11 @@ func (d *Dir) CompleteAccept(r PaxosRecord) (renamed bool, err error) {
 	return true, nil
 }
 
-// holds reports whether a download has what was accepted.
+// holds reports whether a scanned download has exactly the transactions that the recovery record names.
 func holds(scan editlog.Scan, r PaxosRecord) bool { return scan.Holds(r.Start, r.End) == nil }
 
-// promote makes the download at tmp the segment in progress at r.Start. While the record is there a crash costs nothing, so
-// the rename is synced by whatever changes or decides next.
+// promote makes the download at tmp the in-progress segment at r.Start. It leaves the sync of the rename to the next settle: as long as the
+// recovery record exists, a start can repeat the rename after a crash.
 func (d *Dir) promote(r PaxosRecord, tmp string) error {
 	name, why := InProgressName(r.Start), OnCall("acceptRecovery")
 	if err := d.finishPurges(r.Start); err != nil {
@@ -177,7 +179,7 @@ func (d *Dir) promote(r PaxosRecord, tmp string) error {
 	if err := d.setAsideOthers(why, r.Start, name); err != nil {
 		return err
 	}
-	d.statusOf(name).failed() // until it is known which file has the name
+	d.statusOf(name).failed() // the segment is unverified until it is known which file has its name
 	rename := func() error { return d.alter(why, renaming(d.fs, tmp, d.SegmentPath(name))) }
 	err := d.changeSynced(rename, func(segs []Segment) []Segment {
 		return With(segs, Segment{First: r.Start, Last: InvalidTxID, InProgress: true, Name: name})
@@ -186,10 +188,10 @@ func (d *Dir) promote(r PaxosRecord, tmp string) error {
 	return err
 }
 
-// completeAccepts does CompleteAccept for each download in a listing of current/ whose record is there: a crash came
-// between the two. Java leaves it to the next prepareRecovery, and shows the old segment until then. Other downloads are
-// garbage that purge removes. It does not hinder opening if one fails: whatever asks for that segment's recovery tries
-// again and gets the error.
+// completeAccepts calls CompleteAccept for each download in a listing of current/ that has a recovery record, which means that a crash came
+// between writing the record and renaming the download. Java leaves the rename to the next prepareRecovery, and serves the old segment
+// until then. Downloads without a record are garbage that a purge removes. An error does not keep the journal from opening: the next
+// recovery of that segment tries again and gets the error.
 func (d *Dir) completeAccepts(entries []fs.DirEntry) {
 	for _, e := range entries {
 		first, epoch, ok := ParseDownloadName(e.Name())

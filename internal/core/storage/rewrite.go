@@ -12,33 +12,35 @@ import (
 )
 
 const (
-	// renewedName is the copy that a Rewrite makes in current/. Scripts and Hadoop's tests take every edits_* there for a segment.
+	// renewedName is the name of the copy that a Rewrite makes in current/. It does not begin with edits_, because scripts and Hadoop's
+	// tests treat every such file as a segment.
 	renewedName = "gojn.renewed"
 	// syncStep is how much of a long file is written between two syncs, so that a writer's sync on the same disk never waits for a
 	// whole segment.
 	syncStep = 8 << 20
 )
 
-// ErrRewriteStopped is the error of EndRewrite if the directory was closed or read again, or another Rewrite has begun. It says
-// nothing of the segment.
+// ErrRewriteStopped is the error of EndRewrite if the directory was closed or read again, or another Rewrite has begun. It does not mean
+// that anything is wrong with the segment.
 var ErrRewriteStopped = errors.New("the rewrite of the segment was stopped")
 
-// A Rewrite makes a segment Sound. It puts a durable copy in the segment's place, byte by byte as the page cache shows it, and scans
-// the copy. Without space or inodes for a copy it writes the same bytes over themselves. A Dir has one Rewrite at a time.
+// A Rewrite makes a segment Sound. It copies the file byte for byte as the page cache shows it, syncs and scans the copy, and renames the
+// copy over the segment. If the disk has no space or inode for a copy, it overwrites the file in place with the same bytes. A Dir has one
+// Rewrite at a time.
 type Rewrite struct {
 	Segment
 	d         *Dir
 	stopped   atomic.Bool
-	lastFinal string // of the Dir, at the beginning
+	lastFinal string // Dir.lastFinal when the Rewrite began
 
 	source vfs.File
-	info   fs.FileInfo // what the segment's file must still be at the end
+	info   fs.FileInfo // metadata of the segment's file, which must be unchanged at EndRewrite
 	target vfs.File    // nil if the segment is rewritten in place
 	found  scanned
 	err    error
 }
 
-// rewrite is a whole Rewrite on the caller's goroutine.
+// rewrite runs all steps of a Rewrite on the caller's goroutine.
 func (d *Dir) rewrite(s Segment) (editlog.Scan, error) {
 	r := d.BeginRewrite(s)
 	defer r.Close()
@@ -67,7 +69,7 @@ func (d *Dir) BeginRewrite(s Segment) *Rewrite {
 	return r
 }
 
-// createRenewed never reuses a file, as a stopped Rewrite may still be writing to it.
+// createRenewed creates the file for the copy. It never reuses an existing file, as a stopped Rewrite may still be writing to that file.
 func (d *Dir) createRenewed() (vfs.File, error) {
 	const flag = os.O_RDWR | os.O_CREATE | os.O_EXCL
 	path := d.SegmentPath(renewedName)
@@ -80,21 +82,21 @@ func (d *Dir) createRenewed() (vfs.File, error) {
 	return f, err
 }
 
-// Run writes and scans the bytes, which takes as long as the disk needs for the whole segment. It changes no name, and may be called
-// from any goroutine beside all that the Dir is used for.
+// Run writes, syncs and scans the whole segment, which can take long. It changes no directory entry, and may be called from any goroutine,
+// concurrently with any use of the Dir.
 func (r *Rewrite) Run() {
 	if r.err != nil {
 		return
 	}
 	if r.target != nil {
 		if r.err = writeDurably(r.target, r.source, r.info.Size(), &r.stopped); r.err == nil {
-			r.found, r.err = scanOpen(r.target) // the copy counts: pages of the source may be given up at any time
+			r.found, r.err = scanOpen(r.target) // scan the copy: the kernel may evict the source's pages at any time
 		}
 		if !vfs.NoSpace(r.err) {
 			r.err = errors.Join(r.err, r.target.Close())
 			return
 		}
-		_ = r.target.Truncate(0) // the writers need the space
+		_ = r.target.Truncate(0) // free the space for new edits
 		_ = r.target.Close()
 		r.target = nil
 	}
@@ -102,8 +104,8 @@ func (r *Rewrite) Run() {
 	r.info = r.found.info
 }
 
-// EndRewrite installs the copy, unless the segment's file has changed, and returns what Scan does. After an error the segment is as it
-// was, or the copy that may not last.
+// EndRewrite installs the copy, unless the segment's file has changed, and returns the same results as Scan. After an error the segment's
+// name refers either to the old file, or to the copy, whose rename may not be durable.
 func (d *Dir) EndRewrite(r *Rewrite) (editlog.Scan, error) {
 	if d.rewriting != r {
 		return editlog.Scan{}, ErrRewriteStopped
@@ -118,13 +120,14 @@ func (d *Dir) EndRewrite(r *Rewrite) (editlog.Scan, error) {
 		}
 		return editlog.Scan{}, &unprovenError{err}
 	}
-	if !r.InProgress && !r.holds(r.found.Scan) { // what is damaged stays as it is: a repair finds its link in previous/
+	// A damaged finalized file is not replaced with the copy, so that a repair can still recognize its hard link in previous/.
+	if !r.InProgress && !r.holds(r.found.Scan) {
 		return r.found.Scan, nil
 	}
 	if r.target != nil {
 		why := OnProof("it is a durable copy of that file, byte by byte").AsRoutine()
 		rename := func() error {
-			if d.rewriting != r { // change has settled the index, which may need the Rewrite of another segment
+			if d.rewriting != r { // d.change calls settle first, which may have rewritten another segment
 				return ErrRewriteStopped
 			}
 			return d.alter(why, renaming(d.fs, d.SegmentPath(renewedName), d.SegmentPath(r.Name)))
@@ -139,14 +142,14 @@ func (d *Dir) EndRewrite(r *Rewrite) (editlog.Scan, error) {
 		d.setVerified(r.Name)
 	case d.lastFinal == r.lastFinal:
 		d.setFinal(r.Name)
-	default: // the writer has finalized a later segment meanwhile, which is the one to remember
+	default: // a later segment was finalized meanwhile, and setFinal would drop its status
 		return r.found.Scan, nil
 	}
 	d.statusOf(r.Name).scanned = &r.found
 	return r.found.Scan, nil
 }
 
-// Close closes the replaced file, and so frees its blocks and pages. That takes time too, and may be done on any goroutine.
+// Close closes the replaced file, and so frees its blocks and pages. That can be slow, so Close may be called from any goroutine.
 func (r *Rewrite) Close() {
 	if r.source != nil {
 		_ = r.source.Close() // it was only read
@@ -161,12 +164,12 @@ func (d *Dir) stopRewrite() {
 	d.rewriting.stopped.Store(true)
 	d.rewriting = nil
 	if d.lock != nil {
-		_ = d.RemoveIfThere(d.SegmentPath(renewedName)) // or the next Rewrite or start does
+		_ = d.RemoveIfThere(d.SegmentPath(renewedName)) // if this fails, the next Rewrite or start removes the copy
 	}
 }
 
-// rewriteInPlace writes what a file holds over itself, so that the kernel has to write it, and scans it then. A power cut on the
-// way changes nothing of what was durable.
+// rewriteInPlace overwrites a file with its own content, which forces the kernel to write every page, and then syncs and scans the file. A
+// power cut in the middle changes no byte that was already durable.
 func (d *Dir) rewriteInPlace(name string, stopped *atomic.Bool) (found scanned, err error) {
 	f, size, err := d.openSized(name, os.O_RDWR)
 	if err != nil {
@@ -191,11 +194,12 @@ func (d *Dir) openSized(name string, flag int) (vfs.File, int64, error) {
 	return f, info.Size(), nil
 }
 
-// LeftToWriters is what copies and downloads leave free of a file system, for those edits that only a NameNode can bring: a twentieth
-// of it, and 1 GiB at most.
+// LeftToWriters returns how many bytes of a file system copies and downloads must leave free for the NameNodes' new edits: a twentieth of
+// its size, and at most 1 GiB.
 func LeftToWriters(info vfs.FSInfo) uint64 { return min(info.TotalBytes/20, 1<<30) }
 
-// roomToCopy reports whether a copy leaves enough space to the writers. If that is not known the copy finds out.
+// roomToCopy reports whether a copy of size bytes would leave enough space for new edits. If the free space is unknown it returns true, and
+// the attempt to copy shows whether there is room.
 func (d *Dir) roomToCopy(size int64) bool {
 	info, err := d.data.Statfs(d.root)
 	return err != nil || info.FreeBytes >= LeftToWriters(info)+uint64(size)

@@ -6,8 +6,9 @@ import (
 	"gojn/internal/base/javaerr"
 )
 
-// CanRollBack reports whether Rollback would bring back a state of the layout version target (Java NNUpgradeUtil.canRollBack).
-// Without previous/ it is false, or the error of reading VERSION. Any layout version is read; Java refuses newer ones than its own.
+// CanRollBack reports whether Rollback would restore a state with the layout version target (Java NNUpgradeUtil.canRollBack). Without
+// previous/ it returns false, with an error if the current VERSION cannot be read. It reads a VERSION of any layout version, whereas Java
+// refuses layout versions newer than its own.
 func (d *Dir) CanRollBack(target int32) (bool, error) {
 	there, err := Exists(d.fs, d.Path(PreviousName))
 	if err != nil {
@@ -32,9 +33,9 @@ func (d *Dir) CanRollBack(target int32) (bool, error) {
 	return true, nil
 }
 
-// Rollback replaces current/ by previous/ (Java NNUpgradeUtil.doRollBack); false if there is no previous/. A previous state that
-// could not be served is refused before anything is changed. The promised epoch does not go back: it is written into previous/
-// first. If a step fails, the next start completes or undoes the rollback.
+// Rollback replaces current/ with previous/ (Java NNUpgradeUtil.doRollBack), and returns false if there is no previous/. If the VERSION of
+// previous/ is unreadable or belongs to another namespace, Rollback fails before it changes anything. The promised epoch does not go back:
+// it is written into previous/ first. If a step fails, the rollback is completed or undone, at the latest by the next start.
 func (d *Dir) Rollback() (bool, error) {
 	if err := d.reopen(); err != nil {
 		return false, err
@@ -70,12 +71,12 @@ func (d *Dir) Rollback() (bool, error) {
 		rollErr = d.renameInRoot(why, PreviousName, CurrentName)
 	}
 	if rollErr == nil {
-		rollErr = d.syncRoot() // before anything of the old state is removed
+		rollErr = d.syncRoot() // the renames must be durable before removed.tmp/ is deleted
 	}
 	if rollErr == nil {
 		rollErr = d.removeInRoot(why, RemovedTmpName)
 	}
-	err = errors.Join(rollErr, d.load()) // which syncs the root
+	err = errors.Join(rollErr, d.load()) // load syncs the root
 	return err == nil, err
 }
 
@@ -93,8 +94,9 @@ func (d *Dir) checkRollbackTarget(previous string) error {
 	return nil
 }
 
-// ReadCTime reads the cTime from VERSION (Java Journal.getJournalCTime); between PreUpgrade and Upgrade, where Java fails and
-// leaves an empty VERSION, it is that of the old state. Without the file the error is a FileNotFoundException.
+// ReadCTime reads the cTime from VERSION (Java Journal.getJournalCTime). Between PreUpgrade and Upgrade it returns the cTime of
+// previous.tmp/, where Java fails and leaves an empty VERSION. The error is a FileNotFoundException if current/ is missing, and an
+// InconsistentFSStateException if only VERSION is missing.
 func (d *Dir) ReadCTime() (int64, error) {
 	dir, err := d.versionDir()
 	if err != nil {
@@ -110,7 +112,7 @@ func (d *Dir) ReadCTime() (int64, error) {
 	return v.number(keyCTime, 64)
 }
 
-// versionDir is the directory whose VERSION counts.
+// versionDir returns the directory that has the valid VERSION: previous.tmp/ between PreUpgrade and Upgrade, and otherwise current/.
 func (d *Dir) versionDir() (string, error) {
 	for _, name := range []string{CurrentName, PreviousTmpName} {
 		there, err := Exists(d.fs, d.Path(name)+"/"+VersionName)

@@ -6,9 +6,9 @@ import (
 	"strings"
 )
 
-// Lists of segments are sorted by first and last txid and name, and never changed: each change makes a new one.
+// The functions in this file take lists of segments that are sorted by CompareSegments. They never modify a list, but return a new list.
 
-// CompareSegments is that order.
+// CompareSegments orders segments by first txid, then by last txid, then by name.
 func CompareSegments(a, b Segment) int {
 	if a.First != b.First {
 		return cmp.Compare(a.First, b.First)
@@ -16,10 +16,10 @@ func CompareSegments(a, b Segment) int {
 	if a.Last != b.Last {
 		return cmp.Compare(a.Last, b.Last)
 	}
-	return strings.Compare(a.Name, b.Name) // the names are compared only where they decide: they are long
+	return strings.Compare(a.Name, b.Name) // names are long, so they are compared only to break a tie
 }
 
-// Without is segs without those of gone.
+// Without returns the segments of segs that are not in gone.
 func Without(segs, gone []Segment) []Segment {
 	out := make([]Segment, 0, len(segs))
 	for _, s := range gone {
@@ -30,7 +30,7 @@ func Without(segs, gone []Segment) []Segment {
 	return append(out, segs...)
 }
 
-// WithoutFunc is segs without those for which gone returns true.
+// WithoutFunc returns the segments of segs for which gone returns false.
 func WithoutFunc(segs []Segment, gone func(Segment) bool) []Segment {
 	out := make([]Segment, 0, len(segs))
 	for _, s := range segs {
@@ -49,7 +49,7 @@ func Contains(segs []Segment, s Segment) bool {
 
 func named(name string) func(Segment) bool { return func(s Segment) bool { return s.Name == name } }
 
-// With is segs and more, each once.
+// With returns the union of segs and more, which must both be sorted.
 func With(segs []Segment, more ...Segment) []Segment {
 	out := make([]Segment, 0, len(segs)+len(more))
 	for _, s := range more {
@@ -62,7 +62,7 @@ func With(segs []Segment, more ...Segment) []Segment {
 	return append(out, segs...)
 }
 
-// FinalizedNotIn are the finalized segments of segs that other lacks.
+// FinalizedNotIn returns the finalized segments of segs that are not in other.
 func FinalizedNotIn(segs, other []Segment) []Segment {
 	var missing []Segment
 	for _, s := range segs {
@@ -76,7 +76,7 @@ func FinalizedNotIn(segs, other []Segment) []Segment {
 	return missing
 }
 
-// SegmentsAt are those that begin at first.
+// SegmentsAt returns the segments that begin at the txid first.
 func SegmentsAt(segs []Segment, first TxID) []Segment {
 	from, _ := slices.BinarySearchFunc(segs, first, func(s Segment, t TxID) int { return cmp.Compare(s.First, t) })
 	to := from
@@ -86,7 +86,7 @@ func SegmentsAt(segs []Segment, first TxID) []Segment {
 	return segs[from:to]
 }
 
-// NextAfter is where the first segment after first begins, InvalidTxID if there is none.
+// NextAfter returns the lowest txid above first at which a segment begins, or InvalidTxID if there is no such segment.
 func NextAfter(segs []Segment, first TxID) TxID {
 	at, _ := slices.BinarySearchFunc(segs, first+1, func(s Segment, t TxID) int { return cmp.Compare(s.First, t) })
 	if at == len(segs) {
@@ -100,7 +100,7 @@ func finalizedAt(segs []Segment, first TxID) bool {
 	return slices.ContainsFunc(SegmentsAt(segs, first), func(s Segment) bool { return !s.InProgress })
 }
 
-// lastFinalized is the zero value if there is none.
+// lastFinalized returns the last finalized segment, or the zero value if no segment is finalized.
 func lastFinalized(segs []Segment) Segment {
 	for _, s := range slices.Backward(segs) {
 		if !s.InProgress {
@@ -110,8 +110,9 @@ func lastFinalized(segs []Segment) Segment {
 	return Segment{}
 }
 
-// Overlapping finds a segment that a finalized one must not stand beside: a finalized one with a transaction of it, or one in
-// progress that begins within it. One in progress with the same beginning is replaced, and of an earlier one the end is not known.
+// Overlapping finds a segment that conflicts with the finalized segment final: a finalized segment that shares a txid with final, or an
+// in-progress segment that begins inside final. An in-progress segment with the same first txid is no conflict, because final replaces it.
+// Nor is an earlier in-progress segment, because its end is not known.
 func Overlapping(segs []Segment, final Segment) (Segment, bool) {
 	from, _ := slices.BinarySearchFunc(segs, final.First, func(s Segment, t TxID) int { return cmp.Compare(s.First, t) })
 	for _, s := range segs[from:] {

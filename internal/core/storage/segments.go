@@ -9,14 +9,15 @@ import (
 	"gojn/storage/editlog"
 )
 
-// This file changes single segments of current/. Renames are durable when they return; an index that failed changes left
-// uncertain is read again from disk.
+// This file changes single segments of current/. A rename is durable when its method returns, except a rename to .empty. After a failed
+// change the index is read again from disk.
 
-// LatestSegment finds the last segment that has transactions (Journal.scanStorageForLatestEdits). From the last segment
-// down, finalized ones too, it scans; one in progress without transactions is renamed to .empty, and the next is
-// tried. One that begins with damage is not set aside, nor is a finalized one that has lost what its name promises, as Java would,
-// nor are those that begin at one of keep: it is the answer, with a scan that says so. If the last one cannot be scanned it is
-// returned with the error.
+// LatestSegment finds the last segment that has transactions (Journal.scanStorageForLatestEdits). It scans the segments backwards,
+// including finalized segments, and renames each empty in-progress segment that it passes to .empty.
+//
+// Unlike Java, it does not set aside a segment that is damaged before its first transaction, a finalized segment that has lost its
+// transactions, or a segment whose first txid is in keep. It returns such a segment with its scan. If a segment cannot be scanned, it
+// returns that segment with the error.
 func (d *Dir) LatestSegment(keep ...TxID) (seg Segment, scan editlog.Scan, ok bool, err error) {
 	if err := d.settle(); err != nil {
 		return Segment{}, editlog.Scan{}, false, err
@@ -41,8 +42,8 @@ func IsEmpty(s Segment, scan editlog.Scan) bool {
 	return s.InProgress && !scan.HasTxns() && scan.Covers(s.First) == nil
 }
 
-// SetEmptyAside renames a segment that IsEmpty, unless an operator's cp may have just begun it. The rename is not synced: an empty
-// segment that comes back is set aside again.
+// SetEmptyAside renames a segment for which IsEmpty is true to .empty. It does nothing on a wiped node that has promised no epoch, where an
+// operator may have just begun to copy the file in. The rename is not synced: if a power cut undoes it, the segment is set aside again.
 func (d *Dir) SetEmptyAside(s Segment, scan editlog.Scan) error {
 	if promised, _ := d.PromisedEpoch(); d.vote.Withheld && promised == 0 {
 		return nil
@@ -53,9 +54,9 @@ func (d *Dir) SetEmptyAside(s Segment, scan editlog.Scan) error {
 	return d.SetAside(s, SuffixEmpty)
 }
 
-// StartSegment creates edits_inprogress_<first>, or empties the one that is there, and puts it in the index. Whether that
-// may be done is the caller's decision, except for a file that was put in: that is an IllegalStateException. layout is the value
-// for the header. For a disk that is full, see Room.
+// StartSegment creates edits_inprogress_<first> with the given layout version in its header, and adds it to the index. It replaces an
+// existing file of that name, so the caller must have checked that this is safe. But if an operator has put that file in while the node
+// runs, StartSegment returns an IllegalStateException. For a full disk, see Room.
 func (d *Dir) StartSegment(first TxID, layout int32) (*SegmentWriter, error) {
 	if err := errors.Join(d.keepLock(), d.settle(), d.finishPurges(first)); err != nil {
 		return nil, err
@@ -89,7 +90,7 @@ func (d *Dir) StartSegment(first TxID, layout int32) (*SegmentWriter, error) {
 		if err == nil {
 			d.urgent = false
 			w.room, w.spare, w.growth = d.add.Room.BeforeEdits, d.add.Room.Spare, d.o.growth(w.size)
-			d.statuses.Store(name, w.status) // before the index has it
+			d.statuses.Store(name, w.status) // before readers can find the segment in the index
 		}
 		return err
 	}
@@ -102,8 +103,8 @@ func (d *Dir) StartSegment(first TxID, layout int32) (*SegmentWriter, error) {
 	return w, nil
 }
 
-// setAsideOthers moves a segment in progress at first out of the way that has another name than ours: Java takes names
-// without the padding too, and two segments at one txid would make every later lookup fail.
+// setAsideOthers renames to .trash each in-progress segment that begins at first but does not have the given name. Java also accepts names
+// without leading zeros, and two segments at one txid would make every later lookup fail.
 func (d *Dir) setAsideOthers(why Reason, first TxID, name string) error {
 	for _, s := range SegmentsAt(d.Segments(), first) {
 		if s.InProgress && s.Name != name {
@@ -117,9 +118,9 @@ func (d *Dir) setAsideOthers(why Reason, first TxID, name string) error {
 
 var onFinalize = OnCall("finalizeLogSegment").AsRoutine()
 
-// Finalize makes a segment in progress, which is not being written any more, the finalized segment s.First to last
-// (FileJournalManager.finalizeLogSegment). What it holds is durable before the rename: see Scan. That last is its real end is
-// the caller's knowledge.
+// Finalize renames an in-progress segment that is no longer being written to the finalized segment from s.First to last
+// (FileJournalManager.finalizeLogSegment). The file's content is durable before the rename; see Scan. The caller must have checked that the
+// segment really ends at last.
 func (d *Dir) Finalize(s Segment, last TxID) error {
 	if err := errors.Join(d.checkLocked(), d.settle()); err != nil {
 		return err
@@ -138,7 +139,8 @@ func (d *Dir) Finalize(s Segment, last TxID) error {
 			return err
 		}
 	}
-	if status := d.statusOf(s.Name); status != nil && status.scanned != nil && d.add.Room.NearlyFull() { // its writer did not close it
+	// A file that had to be scanned was not closed by its SegmentWriter, so it may still have its padding.
+	if status := d.statusOf(s.Name); status != nil && status.scanned != nil && d.add.Room.NearlyFull() {
 		scan, err := d.Scan(s)
 		if err != nil {
 			return err
@@ -161,10 +163,10 @@ func (d *Dir) Finalize(s Segment, last TxID) error {
 	return err
 }
 
-// SetAside renames a segment so that it is one no more: suffix is .empty, .trash, .stale or .corrupt. An older file of
-// that name is replaced (EditLogFile.renameSelf).
+// SetAside appends suffix (.empty, .trash, .stale or .corrupt) to the name of a segment's file, and takes the segment out of the index. An
+// older file with the new name is replaced (EditLogFile.renameSelf).
 func (d *Dir) SetAside(s Segment, suffix string) error {
-	if suffix == SuffixEmpty { // one that a power cut brings back is set aside again
+	if suffix == SuffixEmpty { // no sync: if a power cut undoes the rename, the empty segment is set aside again
 		return d.setAside(OnProof("it has no transaction"), s, suffix, d.changeSynced)
 	}
 	return d.setAside(Reason{text: "the caller of SetAside has ordered it"}, s, suffix, d.change)
@@ -183,8 +185,8 @@ func (d *Dir) setAside(why Reason, s Segment, suffix string, change func(do func
 // diskBlock is the unit in which file systems free space, as a rule.
 const diskBlock = 4 << 10
 
-// cutPadding frees the blocks of a segment that hold nothing but padding; with room on the disk they stay, as in Java. No block
-// with a transaction is touched, so it needs no sync, and an error only means that nothing was freed.
+// cutPadding frees the blocks of a segment that hold nothing but padding. It is called only on a nearly full disk; otherwise the padding
+// stays, as in Java. No block with a transaction is touched, so no sync is needed, and an error only means that no space was freed.
 func (d *Dir) cutPadding(s Segment, scan editlog.Scan) {
 	if scan.Tail != editlog.TailClean {
 		return

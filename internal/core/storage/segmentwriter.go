@@ -13,17 +13,17 @@ import (
 	"gojn/storage/vfs"
 )
 
-// padding is what a segment begins with, after its header, and grows by at most at a time. It is never written to.
+// padding is 1 MiB of 0xFF, from which the padding of all segments is written. It must not be modified.
 var padding = bytes.Repeat([]byte{editlog.OpInvalid}, editlog.PreallocateSize)
 
-// lastFirst is the first block of the segment that was created last: all have the same layout version, except for the time
-// of an upgrade, and a block made for each roll would be most of what a node allocates.
+// lastFirst caches the last result of firstBlock. One entry is enough, because all segments have the same layout version except during an
+// upgrade. Without the cache, a new block for each roll would be most of the memory that a node allocates.
 var lastFirst atomic.Pointer[struct {
 	layout int32
 	block  []byte
 }]
 
-// firstBlock is a header and padding. Nobody writes to it.
+// firstBlock returns the initial content of a segment: a header followed by padding. The caller must not modify it.
 func firstBlock(layout int32) []byte {
 	if last := lastFirst.Load(); last != nil && last.layout == layout {
 		return last.block
@@ -37,22 +37,22 @@ func firstBlock(layout int32) []byte {
 	return block
 }
 
-// ErrSegmentFailed is wrapped by every error of a SegmentWriter after its first one.
+// ErrSegmentFailed is wrapped by the errors of Append, Sync and Close after an earlier write or sync of the SegmentWriter has failed.
 var ErrSegmentFailed = errors.New("an earlier operation on this segment failed")
 
-// ErrSyncFailed is wrapped by the error of a SegmentWriter's Sync, Close or Abort, and by those of all later calls, if what
-// was appended could not be synced. Nobody knows then what of it is on disk. Without it in the error of Append, everything
-// below Offset is as good as Abort says.
+// ErrSyncFailed is wrapped by the error of a SegmentWriter's Sync, Close or Abort if the file could not be synced, and by the errors of all
+// later calls. It is then unknown which of the appended bytes are on disk. If an error of Append does not wrap ErrSyncFailed, a successful
+// Abort still makes the bytes below Offset durable.
 var ErrSyncFailed = errors.New("the segment could not be synced")
 
-// SegmentWriter appends to the segment in progress (Java namenode.EditLogFileOutputStream). Its file has what Java's has at each
-// moment, header, records and 0xFF, but grows at other points (growth.go), and begins with less on a full disk.
+// SegmentWriter appends to the in-progress segment (Java namenode.EditLogFileOutputStream). Like Java's file, its file always consists of a
+// header, records and 0xFF padding. But the file grows at other offsets (see growth.go), and starts smaller on a full disk.
 //
-// After an error of Append or Sync the writer is failed for good: what the kernel could not write once it may report as
-// written by a repeated fsync, and after a torn batch nothing can be read. Only Close and Abort still do something: after
-// a failed Append they sync what was appended before it, after a failed Sync they never try again.
+// After an error of Append or Sync the SegmentWriter has failed for good: a repeated fsync may report success for pages that the kernel
+// could not write, and no transaction after a torn batch can be read. Only Close and Abort still have an effect. After a failed Append they
+// sync the earlier batches; after a failed Sync they do not sync again.
 //
-// The methods belong to one goroutine; Offset and Synced may be read by any.
+// Only one goroutine at a time may use a SegmentWriter, except that any goroutine may call Offset and Synced.
 type SegmentWriter struct {
 	alterer  alterer
 	file     vfs.File
@@ -60,19 +60,19 @@ type SegmentWriter struct {
 	syncless bool  // the file is open with O_DSYNC
 	size     int64 // of the file, padding included
 	growth   growth
-	failed   error // first error of Append or Sync
-	unsynced bool  // that was, or since then there was, a failed sync
+	failed   error // the error of the failed write or sync; see fail
+	unsynced bool  // a sync has failed
 	closed   bool
-	room     func() error // nil, or comes before the file grows
-	spare    func() bool  // nil, or makes room for that and reports whether it could
+	room     func() error // if set, is called before the file grows, and may refuse that
+	spare    func() bool  // if set, tries to free disk space and reports whether it did
 	status   *fileStatus
 	offset   atomic.Int64
 	synced   atomic.Int64
 }
 
-// CreateSegment creates <dir>/edits_inprogress_<first> with a header of the given layout version and padding up to 1 MiB.
-// File and name are durable when it returns. A file of that name is removed first, not truncated: it may be hard-linked
-// into previous/ or be open for a reader. After an error no new file is left, as far as it can be removed.
+// CreateSegment creates <dir>/edits_inprogress_<first> with a header of the given layout version and padding up to 1 MiB. The file and its
+// name are durable when it returns. An existing file of that name is removed first, not truncated: it may be hard-linked into previous/ or
+// be open for a reader. After an error the new file is removed if possible.
 //
 // With syncedWrites (Hadoop's dfs.namenode.edits.noeditlogchannelflush) each Append is durable when it returns and Sync
 // does nothing.
@@ -80,7 +80,8 @@ func CreateSegment(fsys vfs.FS, dir string, first TxID, layout int32, syncedWrit
 	return createSegment(fsys, nil, nil, dir, first, firstBlock(layout), syncedWrites)
 }
 
-// createSegment uses next, if that is ready. It must be nil if a file has the name.
+// createSegment is like CreateSegment, but renames the prepared file next into place if that file is ready. next must be nil if a file with
+// the segment's name exists.
 func createSegment(fsys vfs.FS, a alterer, next *preparedFile, dir string, first TxID, block []byte, syncedWrites bool) (*SegmentWriter, error) {
 	path := dir + "/" + InProgressName(first)
 	flag, prepared := os.O_RDWR, next != nil && next.moveTo(path, block)
@@ -130,15 +131,15 @@ func (w *SegmentWriter) begin(fsys vfs.FS, dir string, block []byte, prepared bo
 // First is the txid in the segment's name.
 func (w *SegmentWriter) First() TxID { return w.first }
 
-// Offset is the end of the last batch that was written whole, 8 for none.
+// Offset returns the file offset after the last completely written batch. Before the first batch it is the length of the header.
 func (w *SegmentWriter) Offset() int64 { return w.offset.Load() }
 
-// Synced is the end of what is known to be durable.
+// Synced returns the offset up to which the file is known to be durable.
 func (w *SegmentWriter) Synced() int64 { return w.synced.Load() }
 
-// Append writes the records of one batch after the last one, as they are, with one write. If the file is too short, 0xFF is appended
-// to it first (EditLogFileOutputStream.preallocate). They are durable after Sync only, unless the segment has synced writes. After an
-// error the file may hold a part of them after Offset.
+// Append writes the records of one batch after the previous batch, unchanged and with a single write. If the file is too short, it is first
+// extended with 0xFF (EditLogFileOutputStream.preallocate). The records are durable only after Sync, unless the segment has synced writes.
+// After an error the file may hold a part of the batch after Offset.
 func (w *SegmentWriter) Append(records []byte) error {
 	if err := w.usable(); err != nil {
 		return err
@@ -160,7 +161,8 @@ func (w *SegmentWriter) Append(records []byte) error {
 	return nil
 }
 
-// grow makes the file long enough for a batch that ends at end. Where there is no room for more than that, it does without.
+// grow makes the file long enough for a batch that ends at the offset end. If the disk has no room to grow ahead of need, the file grows
+// only as far as the batch requires.
 func (w *SegmentWriter) grow(batch, end int64) error {
 	wanted := w.growth.wanted(batch, end)
 	if w.size >= wanted || w.size >= end && w.growth.ahead == 0 {
@@ -191,7 +193,7 @@ func (w *SegmentWriter) pad(size int64) error {
 		block := padding[:min(size-w.size, int64(len(padding)))]
 		if _, err := vfs.Preallocate(w.file, block, w.size); err != nil {
 			if vfs.NoSpace(err) {
-				// The part that fitted would keep the disk's last blocks from the next writer.
+				// Remove the padding that did fit, or it would occupy the disk's last blocks, which the next NameNode needs.
 				_ = w.alterer.alter(OnProof("the disk is full, and only padding follows").AsRoutine(), cutting(w.file, w.size))
 			}
 			return err
@@ -201,11 +203,11 @@ func (w *SegmentWriter) pad(size int64) error {
 	return nil
 }
 
-// Publish lets readers of the file see what was appended (SegmentReader.Visible). Before it they cannot, so that the caller
-// decides when a batch is durable, or else known to be committed. Java has no such thing: HDFS-17710.
+// Publish lets readers of the file see the batches appended so far (SegmentReader.Visible). It is a separate step so that the caller can
+// hide a batch until it is durable or known to be committed. Java's node has no such step; see HDFS-17710.
 func (w *SegmentWriter) Publish() { w.status.visible.Store(w.Offset()) }
 
-// Sync makes durable what was appended (fdatasync). It does nothing if all of it is.
+// Sync makes the appended batches durable (fdatasync). It does nothing if they are durable already.
 func (w *SegmentWriter) Sync() error {
 	if err := w.usable(); err != nil {
 		return err
@@ -225,15 +227,15 @@ func (w *SegmentWriter) sync() error {
 	return nil
 }
 
-// syncError is ErrSyncFailed with the words of its cause alone: they name operation and file already.
+// syncError wraps ErrSyncFailed but has only the message of its cause, which already names the operation and the file.
 type syncError struct{ cause error }
 
 func (e *syncError) Error() string   { return e.cause.Error() }
 func (e *syncError) Unwrap() []error { return []error{ErrSyncFailed, e.cause} }
 
-// Close cuts the padding off, syncs the file and closes it (EditLogFileOutputStream.close; the sync is ours). The caller
-// may rename it then, see Dir.Finalize. If the padding cannot be cut off, or the writer failed before, Close does
-// what Abort does, and the error has the first one again: without ErrSyncFailed in it, what is below Offset is durable.
+// Close cuts the padding off, syncs the file and closes it (EditLogFileOutputStream.close, which does not sync). The caller may then rename
+// the file; see Dir.Finalize. If the padding cannot be cut off, or an earlier call has failed, Close acts like Abort and returns an error
+// that wraps the original failure. Unless that error wraps ErrSyncFailed, the bytes below Offset are durable.
 func (w *SegmentWriter) Close() error {
 	if w.closed {
 		return w.usable()
@@ -254,7 +256,7 @@ func (w *SegmentWriter) Close() error {
 	return w.close()
 }
 
-// checkSize finds out that the file was shortened: cutting the padding off would make it longer, with zeros.
+// checkSize returns an error if the file has become shorter than Offset. Truncating such a file to Offset would fill it up with zeros.
 func (w *SegmentWriter) checkSize() error {
 	info, err := w.file.Stat()
 	if err == nil && info.Size() < w.Offset() {
@@ -263,10 +265,10 @@ func (w *SegmentWriter) checkSize() error {
 	return err
 }
 
-// Abort closes the file and leaves it as it is, padding included, for a recovery (EditLogFileOutputStream.abort). What was
-// appended whole and is not synced yet is synced first, after a failed Append too: batches that were acknowledged without a
-// sync may be among it. Nothing is tried after a failed Sync. If Abort returns nil after a failed Append, what is below
-// Offset is durable. A second Abort or one after Close does nothing.
+// Abort closes the file and leaves it as it is, padding included, for a recovery (EditLogFileOutputStream.abort). It first syncs the
+// completely written batches, because some may have been acknowledged without a sync. It does so even after a failed Append, and a nil
+// result then means that the bytes below Offset are durable. After a failed Sync it does not sync again. Abort does nothing if the file is
+// already closed.
 func (w *SegmentWriter) Abort() error {
 	if w.closed {
 		return nil
@@ -297,14 +299,14 @@ func (w *SegmentWriter) usable() error {
 	return nil
 }
 
-// fail keeps the first error, for later calls.
+// fail marks the SegmentWriter as failed, and keeps err for later calls to return.
 func (w *SegmentWriter) fail(err error) error {
 	w.failed = err
 	w.status.failed()
 	return err
 }
 
-// syncFailed is fail for a sync, which counts for more than the failed Append that may have come before it.
+// syncFailed records a failed sync. Its error replaces that of an earlier failed Append, because a failed sync is more serious.
 func (w *SegmentWriter) syncFailed(err error) error {
 	w.unsynced = true
 	w.status.syncFailed()

@@ -11,10 +11,10 @@ import (
 	"gojn/internal/fault"
 )
 
-// What a start does before it serves a directory: Java's StorageDirectory.analyzeStorage and doRecover, and the completion of
-// a format (format.go) and of the epochs that an upgrade carries over (epochs.go).
+// This file has the steps that a start takes before it serves a directory: Java's StorageDirectory.analyzeStorage and doRecover, the
+// completion of an interrupted format (format.go), and the copying of epochs that an interrupted upgrade has left out (epochs.go).
 
-// diskState is which state the names below a root stand for (Java Storage.StorageState).
+// diskState is the state of a journal as the directory entries in its root show it (Java Storage.StorageState).
 type diskState int
 
 const (
@@ -27,8 +27,8 @@ const (
 	diskCompleteFinalize
 )
 
-// rootUsable is the first part of analyzeStorage: a root that is missing, is no directory or cannot be written is NON_EXISTENT
-// and is not locked. reason is nil if it is missing.
+// rootUsable is the first part of analyzeStorage: a root that is missing, is not a directory or cannot be written is NON_EXISTENT and is
+// not locked. reason is nil if the root is merely missing.
 func (d *Dir) rootUsable() (usable bool, reason error) {
 	info, err := d.fs.Stat(d.root)
 	switch {
@@ -71,7 +71,7 @@ func (v View) analyze() (diskState, error) {
 		return diskNotFormatted, nil
 	case temps > 1:
 		return 0, inconsistent(root, "too many temporary directories.")
-	case found[checkpointTmpName]: // Java moves it over current/, but only a NameNode makes one
+	case found[checkpointTmpName]: // Java renames this directory to current/, but only a NameNode creates it
 		return 0, inconsistent(root, "%s exists, which a JournalNode never makes.", checkpointTmpName)
 	case finalizedTmp && hasPrevious:
 		return 0, inconsistent(root, "previous and finalized.tmp cannot exist together.")
@@ -104,7 +104,7 @@ func (d *Dir) load() error {
 	return err
 }
 
-// unload makes the Dir show nothing of the directory, and Problem return the reason.
+// unload makes the Dir appear unformatted and without segments. Problem then returns the given error.
 func (d *Dir) unload(problem error) {
 	d.stopPurges()
 	d.stopRewrite()
@@ -115,7 +115,8 @@ func (d *Dir) unload(problem error) {
 	d.publish(nil)
 }
 
-// leaveCurrent ends what still uses current/, before another directory takes its place or another process its lock.
+// leaveCurrent stops the purges and the Rewrite under way, and closes committed-txid. It is called before current/ is replaced or read
+// again, and before the lock is released.
 func (d *Dir) leaveCurrent() error {
 	d.stopPurges()
 	d.stopRewrite()
@@ -132,7 +133,8 @@ func (d *Dir) Reopen() {
 	_ = d.reopen()
 }
 
-// reopen comes before each change of the directories, so that none is built on one that failed half way.
+// reopen reads the directory again if the lock was lost or a change has failed half way. It is called before a format, an upgrade step or a
+// rollback, so that they never build on a half-finished change.
 func (d *Dir) reopen() error {
 	if d.lostLock != nil {
 		return d.relock()
@@ -177,7 +179,7 @@ func (d *Dir) reload() error {
 			return err
 		}
 	}
-	if completed { // removeLeftovers deletes what it could be repeated from
+	if completed { // sync first: removeLeftovers deletes the directories that are needed to repeat the completion
 		if err := d.SyncVisible(); err != nil {
 			return err
 		}
@@ -208,10 +210,10 @@ func (v View) lostVersion() error {
 	return nil
 }
 
-// SyncVisible makes the names in the journal's directories durable. A process that was killed, or whose sync failed, may have
-// left renames that a power cut undoes, together with all that is built on them.
+// SyncVisible makes the entries of the root, current/ and paxos/ durable. A process that was killed, or whose sync failed, may have left
+// unsynced renames. A power cut would undo those renames, and all later changes that depend on them.
 func (f Files) SyncVisible() error {
-	for _, dir := range []string{f.root, f.CurrentDir(), f.paxosDir()} { // each within the one before
+	for _, dir := range []string{f.root, f.CurrentDir(), f.paxosDir()} { // nested, so the loop ends at the first missing directory
 		info, err := f.fs.Stat(dir)
 		if errors.Is(err, fs.ErrNotExist) || err == nil && !info.IsDir() {
 			return nil
@@ -245,7 +247,7 @@ func (d *Dir) loadNormal() (err error) {
 		return err
 	}
 	if slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return e.Name() == renewedName }) {
-		_ = d.RemoveIfThere(d.SegmentPath(renewedName)) // or the next Rewrite does
+		_ = d.RemoveIfThere(d.SegmentPath(renewedName)) // if this fails, the next Rewrite removes the file
 	}
 	segs := segmentsOf(entries)
 	twins := beside(segs, segs)
@@ -264,8 +266,8 @@ func (d *Dir) removeLeftovers() {
 	}
 }
 
-// recover completes or undoes what was interrupted (StorageDirectory.doRecover). A crash within it leaves the same state or a
-// later one. The caller makes it durable.
+// recover completes or undoes an interrupted upgrade, rollback or finalize (StorageDirectory.doRecover). A crash during recover leaves the
+// same diskState or a later one. The caller syncs the changes.
 func (d *Dir) recover(disk diskState) error {
 	switch disk {
 	case diskCompleteUpgrade:
@@ -304,8 +306,8 @@ func (d *Dir) undoPreUpgrade() error {
 	return d.renameInRoot(why, PreviousTmpName, CurrentName)
 }
 
-// renameInRoot is durable once the root is synced. Two renames that share a name need no sync in between: the second cannot
-// reach the disk without the first.
+// renameInRoot renames an entry of the root. The rename is durable once the root is synced. Two renames that share a name need no sync in
+// between: the second cannot reach the disk without the first.
 func (d *Dir) renameInRoot(why Reason, from, to string) error {
 	return d.alter(why, renaming(d.fs, d.Path(from), d.Path(to)))
 }
@@ -314,11 +316,12 @@ func (d *Dir) removeInRoot(why Reason, name string) error {
 	return d.alter(why, removingAll(d.fs, d.Path(name)))
 }
 
-// NoticeEmptied reports whether an operator has emptied the directory of a formatted journal, or has put its VERSION back since. After
-// Reopen the Dir shows what a start would find. Until the journal is back or formatted, Suspicion says what has happened.
+// NoticeEmptied reports whether an operator has emptied the directory of a formatted journal, or has put VERSION back into a directory that
+// was emptied. The caller then calls Reopen, which reads the directory as a start would. Until the journal is restored or formatted,
+// Suspicion reports that the directory was emptied.
 func (d *Dir) NoticeEmptied() bool {
 	if d.state == NotFormatted && d.emptied != nil {
-		back, _ := Exists(d.data, d.SegmentPath(VersionName)) // the next look tries again
+		back, _ := Exists(d.data, d.SegmentPath(VersionName)) // after an error, the next call tries again
 		return back
 	}
 	if !d.steady() {
@@ -330,7 +333,7 @@ func (d *Dir) NoticeEmptied() bool {
 		}
 	}
 	d.emptied = fault.Emptied.Errorf("%s is gone: the directory was emptied while the node runs", d.SegmentPath(VersionName))
-	if d.keepLock() == nil || d.state == Normal { // else it has unloaded the Dir
+	if d.keepLock() == nil || d.state == Normal { // otherwise keepLock has already unloaded the Dir
 		d.unload(d.emptied)
 	}
 	return true

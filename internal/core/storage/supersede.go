@@ -10,18 +10,20 @@ import (
 	"gojn/storage/vfs"
 )
 
-// Two segments of one first transaction make every later lookup fail. A fetch, an operator, Java's syncer and a crash of ours put a
-// finalized one beside one in progress. The finalized one is left out of the index until supersede has set the other one aside.
+// Two segments with the same first txid make every later lookup of that txid fail. Yet a fetch from another node, an operator, Java's
+// JournalNodeSyncer or a crash of this node can leave a finalized segment beside an in-progress segment. The finalized segment stays out of
+// the index until supersede has set the in-progress segment aside.
 //
-// That needs the same bytes at each txid that both have. Names, namespace and epochs are also those of a copy of the cluster, and of
-// a node that has missed a rollback. What the file in progress has after the other's end is a tail that a recovery has dropped.
+// That is allowed only if the two files have the same bytes at each txid that both contain. Matching names, namespace and epochs prove
+// nothing, because they also match on a cloned cluster and on a node that has missed a rollback. Any transactions that the in-progress file
+// has beyond the end of the finalized segment were dropped by a recovery.
 
-// beside are the finalized segments of a list that have the same first transaction as one in progress in segs.
+// beside returns the finalized segments of list that have the same first txid as an in-progress segment of segs.
 func beside(list, segs []Segment) []Segment {
 	return WithoutFunc(list, func(s Segment) bool { return s.InProgress || InProgressAt(segs, s.First).Name == "" })
 }
 
-// InProgressAt is the zero value if no segment in progress begins at first.
+// InProgressAt returns the in-progress segment that begins at first, or the zero value if there is no such segment.
 func InProgressAt(segs []Segment, first TxID) Segment {
 	for _, s := range SegmentsAt(segs, first) {
 		if s.InProgress {
@@ -31,8 +33,8 @@ func InProgressAt(segs []Segment, first TxID) Segment {
 	return Segment{}
 }
 
-// CutShort returns the finalized segment of segs that r completes, if there is one: both begin alike, and only r reaches the next
-// segment. It is the last file of a NameNode that died, put in by an operator.
+// CutShort returns the finalized segment of segs, if any, that is a shortened version of r: both begin at the same txid, but only r reaches
+// the next segment. Such a file is the last segment of a NameNode that died, which an operator has copied into the journal.
 func CutShort(segs []Segment, r Range) (Segment, bool) {
 	same := SegmentsAt(segs, r.First)
 	if len(same) != 1 || same[0].InProgress || same[0].Last >= r.Last || NextAfter(segs, r.First) != r.Last+1 {
@@ -41,18 +43,18 @@ func CutShort(segs []Segment, r Range) (Segment, bool) {
 	return same[0], true
 }
 
-// ErrDisputed is wrapped where another copy is not used because it contradicts what can still be read here.
+// ErrDisputed is wrapped by the error for a copy of a segment that is refused because it contradicts the readable part of the local file.
 var ErrDisputed = errors.New("the copy contradicts what can still be read of the damaged segment")
 
-// Comparison is what Compare has found out about a file here.
+// Comparison is what Compare has found out about the local file.
 type Comparison struct {
 	Info fs.FileInfo
-	// goesOn: it has the transaction after the other's last.
+	// goesOn is true if the local file has the transaction that follows the end of the finalized segment.
 	goesOn bool
 }
 
-// Compare compares the file of own with the finalized segment other, whose file is at path. The error wraps ErrDisputed if they have
-// other bytes at a txid, or if it is not clear what own has.
+// Compare compares the file of the local segment own with the finalized segment other, whose file is at path. The error wraps ErrDisputed
+// if the files have different bytes at some txid, or if it is unclear which transactions own has.
 func (v View) Compare(own, other Segment, path string) (c Comparison, err error) {
 	here, info, err := v.OpenToRead(v.SegmentPath(own.Name))
 	if err != nil {
@@ -77,7 +79,7 @@ func (v View) Compare(own, other Segment, path string) (c Comparison, err error)
 	switch {
 	case theirs.Unreadable() != nil:
 		return c, theirs.Unreadable()
-	case err != nil && mine.Unreadable() != nil: // what the disk has failed to read may seem to differ
+	case err != nil && mine.Unreadable() != nil: // a read error can make equal files seem to differ
 		return c, mine.Unreadable()
 	case !errors.Is(err, editlog.ErrDiffers):
 		return c, err
@@ -90,7 +92,7 @@ func (v View) Compare(own, other Segment, path string) (c Comparison, err error)
 	return c, &disputeError{own: own, other: other, cause: err}
 }
 
-// disputeError is ErrDisputed for a file here that a finalized segment contradicts.
+// disputeError says that a finalized segment contradicts a local file. It wraps ErrDisputed.
 type disputeError struct {
 	own, other Segment
 	cause      error
@@ -105,7 +107,7 @@ func (e *disputeError) Error() string {
 
 func (e *disputeError) Unwrap() []error { return []error{ErrDisputed, e.cause} }
 
-// noteDispute records err if it is a dispute. from says where the other file is.
+// noteDispute records err for Disputes if it is a disputeError. from tells the operator where the contradicting file is.
 func (d *Dir) noteDispute(err error, from string) {
 	if e, ok := errors.AsType[*disputeError](err); ok {
 		reason := fmt.Sprintf("%v. The second is %s, and neither is changed: one of them is of a copy of this cluster, or of a history "+
@@ -115,20 +117,22 @@ func (d *Dir) noteDispute(err error, from string) {
 	}
 }
 
-// Disputes returns the files here that a finalized segment contradicts, for as long as they are here.
+// Disputes returns the local files that a finalized segment contradicts. A file is reported for as long as it is in the index or in
+// PutIn.Waiting.
 func (d *Dir) Disputes() []Damage {
 	return slices.DeleteFunc(slices.Clone(d.disputes), func(o Damage) bool {
 		return !Contains(d.Segments(), o.Segment) && !Contains(d.add.PutIn.Waiting(), o.Segment)
 	})
 }
 
-// supersedeFound is supersede for finalized segments that a start has found beside those in progress. Nothing says who has put
-// them there. One that would cut transactions off must show that it ends the segment; if it cannot, it is treated as
-// one that was put in while the node runs.
+// supersedeFound compares finalized segments that a start has found with the in-progress segments beside them, and calls supersede. The
+// origin of the finalized files is unknown. So a finalized file that would cut off transactions must prove that the segment ends there: it
+// must reach the next segment or end with OP_END_LOG_SEGMENT. Otherwise it is treated like a file that an operator has put in while the
+// node runs.
 func (d *Dir) supersedeFound(finals []Segment) {
 	for _, final := range finals {
 		c, err := d.Compare(InProgressAt(d.Segments(), final.First), final, d.SegmentPath(final.Name))
-		if errors.Is(err, ErrDisputed) { // as in Java, lookups fail: which of the two counts is not known
+		if errors.Is(err, ErrDisputed) { // either file may be right, so both are listed and lookups fail, as in Java
 			d.noteDispute(err, "beside it")
 			d.publish(With(d.Segments(), final))
 			continue
@@ -142,7 +146,7 @@ func (d *Dir) supersedeFound(finals []Segment) {
 		if err == nil {
 			_, _ = d.supersede([]Segment{final})
 		}
-		if !Contains(d.Segments(), final) { // until that works, the one in progress counts
+		if !Contains(d.Segments(), final) { // the in-progress segment stays in use until a later attempt succeeds
 			d.unlisted = With(d.unlisted, final)
 		}
 	}
@@ -170,9 +174,9 @@ func EndsSegment(file vfs.File, scan editlog.Scan) bool {
 	return err == nil && b[0] == opEndLogSegment && frame.TxID == scan.End
 }
 
-// supersede puts finalized segments into the index in place of those in progress with the same first transaction, which it renames
-// to .stale, without their recovery records. The caller has compared them. A finalized one that has lost what its name says
-// supersedes nothing. The renames are not synced.
+// supersede puts finalized segments into the index in place of the in-progress segments with the same first txid. It removes the recovery
+// records of those segments, renames the in-progress files to .stale, and returns the renamed segments. The caller must have compared the
+// files. A finalized file that lacks transactions of its range supersedes nothing. The renames are not synced.
 func (d *Dir) supersede(finals []Segment) (aside []Segment, err error) {
 	for _, final := range finals {
 		if !d.Sound(final) {
@@ -180,12 +184,13 @@ func (d *Dir) supersede(finals []Segment) (aside []Segment, err error) {
 			if err != nil {
 				return aside, err
 			}
-			if !final.holds(scan) { // then lookups fail: which of the two counts is not known
+			if !final.holds(scan) { // either file may be right, so both are listed and lookups fail
 				d.publish(With(d.Segments(), final))
 				continue
 			}
 		}
-		if err := d.DeletePaxos(final.First); err != nil { // first, as a segment that is still there is tried again
+		// Remove the record first: after a failure, supersede is tried again only if the in-progress segment still exists.
+		if err := d.DeletePaxos(final.First); err != nil {
 			return aside, err
 		}
 		inProgress := func(s Segment) bool { return s.InProgress && s.First == final.First }
@@ -204,7 +209,8 @@ func (d *Dir) supersede(finals []Segment) (aside []Segment, err error) {
 	return aside, nil
 }
 
-// showArrived puts segments into the index whose names are durable now.
+// showArrived moves the segments of d.arrived into the index; their names must be durable by now. It returns the in-progress segments that
+// they have superseded.
 func (d *Dir) showArrived() (aside []Segment, err error) {
 	twins := beside(d.arrived, d.Segments())
 	d.publish(With(d.Segments(), Without(d.arrived, twins)...))
@@ -212,7 +218,7 @@ func (d *Dir) showArrived() (aside []Segment, err error) {
 	if aside, err = d.supersede(twins); err != nil {
 		d.arrived = Without(twins, d.Segments())
 	}
-	if len(aside) > 0 { // a start could not always tell that it may repeat the renames
+	if len(aside) > 0 { // sync now: after a power cut, a start could not always prove that it may repeat the renames
 		syncErr := d.SyncCurrent()
 		d.unsynced, err = syncErr != nil, errors.Join(err, syncErr)
 	}

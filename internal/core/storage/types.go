@@ -14,7 +14,7 @@ type TxID = editlog.TxID
 // InvalidTxID is Hadoop's HdfsServerConstants.INVALID_TXID; see editlog.InvalidTxID.
 const InvalidTxID = editlog.InvalidTxID
 
-// Epoch numbers one writer's term. 0 means that none was ever promised.
+// Epoch numbers one writer's term. 0 means that no epoch was ever promised.
 type Epoch int64
 
 func (e Epoch) String() string { return strconv.FormatInt(int64(e), 10) }
@@ -33,13 +33,13 @@ func (s StorageInfo) String() string {
 	return fmt.Sprintf("lv=%d;cid=%s;nsid=%d;c=%d", s.LayoutVersion, s.ClusterID, s.NamespaceID, s.CTime)
 }
 
-// Namespace is the part of VERSION by which a node accepts a NameNode.
+// Namespace is the part of VERSION that must match for a node to accept a NameNode.
 type Namespace struct {
 	NamespaceID int32  `json:"namespaceID"`
 	ClusterID   string `json:"clusterID"`
 }
 
-// Namespace returns whose edits the journal has.
+// Namespace returns the namespace ID and the cluster ID.
 func (s StorageInfo) Namespace() Namespace { return Namespace{s.NamespaceID, s.ClusterID} }
 
 // Segment is one edits file of current/, as its name describes it (Java FileJournalManager.EditLogFile). It is a plain value.
@@ -54,21 +54,21 @@ type Segment struct {
 type SegmentReader struct {
 	Segment
 	File vfs.File
-	// Size is the number of bytes to send, fixed when the file was opened. If the file shrinks afterwards (a finalize cuts
-	// the padding off), what is missing up to Size was 0xFF padding.
+	// Size is the number of bytes to send, fixed when the file was opened. The file may shrink afterwards, because finalizing a segment
+	// cuts off its padding. The bytes that are then missing up to Size were all 0xFF.
 	Size int64
-	// Visible is how many of them are the file's, at most Size. Behind them the reader gets 0xFF: the file has padding there,
-	// or a batch that is being written and not durable yet.
+	// Visible is the number of bytes to take from the file, at most Size. The remaining bytes are sent as 0xFF: the file has padding there,
+	// or a batch that is being written and is not durable yet.
 	Visible int64
 }
 
-// ReserveState is what is left of the space that is kept for a full disk.
+// ReserveState describes gojn.reserve, the file that holds space back for use on a full disk.
 type ReserveState struct {
 	Path       string
 	Want, Left int64 // bytes
-	// Missing: the file was not made yet. That happens when the first segment starts.
+	// Missing is true if the file has not been created yet. It is created for the journal's first segment.
 	Missing bool
-	// Err is why the file could not be filled the last time, nil if it could.
+	// Err is the error of the last attempt to fill the file, or nil if that attempt succeeded.
 	Err error
 }
 

@@ -13,12 +13,11 @@ import (
 //	Upgrade          current/ gets its epochs and VERSION; previous.tmp/ becomes previous/
 //	FinalizeUpgrade  previous/ is deleted, or Rollback puts it back
 //
-// Each step is durable before the next; startup.go completes or undoes what a crash interrupts. If this Dir does not hold the
-// lock, Java's checks of the directories still come first, and nothing is changed.
+// Each step is durable before the next; startup.go completes or undoes a step that a crash interrupts. If this Dir does not hold the lock,
+// a step changes nothing, but still makes Java's checks of the directories first, so that it fails with Java's error.
 
-// PreUpgrade is Java's NNUpgradeUtil.doPreUpgrade: the new current/ has hard links to all files whose names start with "edits",
-// and nothing else. Until Upgrade the old state is the one that counts, see AbandonUpgrade. If a step fails the old state is
-// brought back.
+// PreUpgrade is Java's NNUpgradeUtil.doPreUpgrade: the new current/ has hard links to all files whose names start with "edits", and nothing
+// else. Until Upgrade, the valid state is the old state in previous.tmp/; see AbandonUpgrade. If a step fails, the old state is restored.
 func (d *Dir) PreUpgrade() error {
 	if err := d.checkUpgradeDirs(
 		dirRule{CurrentName, true, "Current directory must exist for preupgrade."},
@@ -31,7 +30,7 @@ func (d *Dir) PreUpgrade() error {
 	if err := d.checkLocked(); err != nil {
 		return err
 	}
-	// No start accepts a previous/ beside what a finalization has left when it failed.
+	// Remove the finalized.tmp/ of a failed FinalizeUpgrade first: a start refuses a root that has it beside previous/ or previous.tmp/.
 	left, err := Exists(d.fs, d.Path(finalizedTmpName))
 	if left {
 		err = d.FinalizeUpgrade()
@@ -44,19 +43,20 @@ func (d *Dir) PreUpgrade() error {
 	}
 	before, err := readEpochFiles(d.fs, d.CurrentDir())
 	if err != nil {
-		return err // before anything is moved
+		return err // nothing has been renamed yet
 	}
 	if err := d.leaveCurrent(); err != nil {
 		return err
 	}
 	if err := d.preUpgrade(); err != nil {
-		return errors.Join(err, d.load()) // which undoes it
+		return errors.Join(err, d.load()) // load undoes the partial change
 	}
 	d.before = &before
 	return nil
 }
 
-// preUpgrade syncs only the two directories: the links count once Upgrade has synced them.
+// preUpgrade renames current/ and links the edits files into a new current/. It syncs only the root: the links need not be durable until
+// Upgrade, which syncs them.
 func (d *Dir) preUpgrade() error {
 	tmp := d.Path(PreviousTmpName)
 	if err := d.renameInRoot(OnCall("doPreUpgrade"), CurrentName, PreviousTmpName); err != nil {
@@ -82,9 +82,9 @@ func (d *Dir) preUpgrade() error {
 	return nil
 }
 
-// AbandonUpgrade brings the old state back if PreUpgrade was done and Upgrade was not, and reports whether that was so.
-// SetPromisedEpoch and SetWriterEpoch call it: acknowledged edits in a current/ without VERSION would be deleted by the next
-// Open, as by Java's RECOVER_UPGRADE. The Upgrade of the earlier writer then fails.
+// AbandonUpgrade restores the old state if PreUpgrade was done and Upgrade was not, and reports whether that was the case. SetPromisedEpoch
+// and SetWriterEpoch call it, because the next Open would delete acknowledged edits in a current/ without VERSION, as Java's
+// RECOVER_UPGRADE does. The doUpgrade of the NameNode that began the upgrade then fails.
 func (d *Dir) AbandonUpgrade() (bool, error) {
 	if d.before == nil {
 		return false, nil
@@ -120,18 +120,18 @@ func (d *Dir) Upgrade(info StorageInfo) error {
 	if err := d.carryEpochs(d.Path(PreviousTmpName)); err != nil {
 		return err
 	}
-	if err := d.makePaxosDir(); err != nil { // which syncs all names in current/
+	if err := d.makePaxosDir(); err != nil { // this also syncs all names in current/
 		return err
 	}
 	if err := writeVersion(d.fs, d.CurrentDir(), upgraded, d.o.Now()); err != nil {
 		_ = d.fs.Remove(d.CurrentDir() + "/" + VersionName) // a VERSION would mean that the upgrade was completed
 		return err
 	}
-	return errors.Join(d.renameInRoot(OnCall("doUpgrade"), PreviousTmpName, PreviousName), d.load()) // which syncs the root
+	return errors.Join(d.renameInRoot(OnCall("doUpgrade"), PreviousTmpName, PreviousName), d.load()) // load syncs the root
 }
 
-// carryEpochs writes the epochs and the committed txid of the old state into current/, missing ones as 0 and unknown as Java
-// does. A higher committed txid that came since is kept.
+// carryEpochs copies the epochs and the committed txid from the directory from into current/. As in Java, a missing epoch is written as 0,
+// and a missing committed txid as unknown. If a higher committed txid has arrived since PreUpgrade, it is kept.
 func (d *Dir) carryEpochs(from string) error {
 	epochs, err := readEpochFiles(d.fs, from)
 	if err != nil {
@@ -175,7 +175,7 @@ func (d *Dir) FinalizeUpgrade() error {
 	if err := d.checkLocked(); err != nil {
 		return err
 	}
-	if err := d.syncRoot(); err != nil || !there { // also for an earlier call whose sync failed
+	if err := d.syncRoot(); err != nil || !there { // sync in any case: an earlier call may have failed at this sync
 		return err
 	}
 	return d.removeInRoot(OnCall("doFinalize"), finalizedTmpName)
@@ -185,7 +185,7 @@ func (d *Dir) FinalizeUpgrade() error {
 type dirRule struct {
 	name    string
 	exists  bool
-	message string // Java's
+	message string // Java's message if the rule is broken
 }
 
 func (d *Dir) checkUpgradeDirs(rules ...dirRule) error {

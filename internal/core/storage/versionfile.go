@@ -19,11 +19,11 @@ const (
 	nodeType = "JOURNAL_NODE"
 	// javaDate is the form of java.util.Date.toString.
 	javaDate = "Mon Jan 02 15:04:05 MST 2006"
-	// versionLimit is the largest VERSION that is read; the last value of a key counts, so a part would not do.
+	// versionLimit is the size above which VERSION is refused. Reading only a part would be wrong, because the last value of a key wins.
 	versionLimit = 1 << 20
 )
 
-// The other values of storageType, and names that only those nodes have beside VERSION.
+// The storageType of a NameNode and of a DataNode, each with a file name or prefix that only that kind of node has beside VERSION.
 const (
 	nameNodeType, seenName        = "NAME_NODE", "seen_txid"
 	dataNodeType, blockPoolPrefix = "DATA_NODE", "BP-"
@@ -68,7 +68,7 @@ func readVersion(fsys vfs.FS, root, dir string) (StorageInfo, error) {
 type versionFile struct {
 	root, path string
 	props      map[string]string
-	empty      bool // after a crash, or since a Java JournalNode that reads a missing file creates it
+	empty      bool // the file has 0 bytes: after a crash, or because Java's node creates a missing VERSION when it reads it
 }
 
 func openVersion(fsys vfs.FS, root, dir string) (versionFile, error) {
@@ -124,8 +124,8 @@ func incompatible(root, kind string) error {
 	return inconsistent(root, "Incompatible node types: storageType=%s but StorageDirectory type=%s", nodeType, kind)
 }
 
-// CheckNodeType returns an error if root is the directory of a NameNode or a DataNode, and nil for all else, also for what cannot be read.
-// It takes no lock and changes nothing.
+// CheckNodeType returns an error if root is the directory of a NameNode or a DataNode. It returns nil for any other directory, including
+// one that cannot be read. It takes no lock and changes nothing.
 func CheckNodeType(fsys vfs.FS, root string) error {
 	// During an upgrade, a rollback or a checkpoint current/ may be missing or empty.
 	for _, name := range []string{CurrentName, PreviousTmpName, PreviousName, RemovedTmpName, finalizedTmpName, checkpointTmpName} {
@@ -138,8 +138,8 @@ func CheckNodeType(fsys vfs.FS, root string) error {
 	return nil
 }
 
-// nodeTypeOf returns the kind of node whose state is in dir, "" if nothing shows that. Unless VERSION is a JournalNode's, the other files
-// come first: VERSION may be damaged, or a NameNode's that an operator has copied into a journal.
+// nodeTypeOf returns the storageType of the node that dir belongs to, or "" if no file shows it. Unless VERSION says JOURNAL_NODE, the
+// names of the other files take precedence: VERSION may be damaged, or an operator may have copied a NameNode's VERSION into a journal.
 func nodeTypeOf(fsys vfs.FS, root, dir string) string {
 	v, _ := openVersion(fsys, root, dir)
 	kind := v.props[keyStorageType]

@@ -10,39 +10,43 @@ import (
 	"gojn/storage/smallfile"
 )
 
-// A directory that was wiped has lost its promises and acknowledged edits. If it voted, a new writer could find a majority that
-// lacks those edits. So a journal without last-promised-epoch does not vote until a writer has started a segment in it: that writer
-// has a majority elsewhere, and last-writer-epoch shows it, also if a Java node served it. A NameNode's format proves that there is
-// nothing to lose: Format writes a promise of 0, which Java does not.
+// A node whose directory was wiped has lost its promises and its acknowledged edits. If it voted, that is, answered newEpoch and
+// prepareRecovery, a new writer could find a majority that lacks those edits. So a journal without last-promised-epoch does not vote until
+// a writer has started a segment in it. That writer was elected by a majority of other nodes. last-writer-epoch shows that a writer has
+// come, even if Java's node served the directory at the time. After a NameNode's format there are no edits to lose, so Format writes a
+// promised epoch of 0, which Java does not.
 
-// VoteName is a file beside current/ with voteWithheld, written before a promise that does not restore the vote, or with
-// voteGranted and an operator's note. It counts until there is a writer's epoch. Java's nodes ignore it.
+// VoteName is a file beside current/ that records whether the journal may vote. It holds either voteWithheld, which is written before a
+// wiped journal's first promise so that the promise does not restore the vote, or voteGranted and an operator's note. The file applies
+// until last-writer-epoch is above 0. Java's nodes ignore it.
 const VoteName = "gojn.vote"
 
 const (
 	voteWithheld = "withheld"
 	voteGranted  = "granted"
-	// voteForgot withholds the vote like any other text that does not begin with voteGranted.
+	// voteForgot is the text that fsck --repair writes. Like any text that does not begin with voteGranted, it withholds the vote.
 	voteForgot = voteWithheld + " by fsck, at epoch %d\n"
 )
 
-// MaxLearned bounds what is promised because other nodes report it: after the largest number no epoch is left.
+// MaxLearned is the highest epoch that a node promises only because another node reports it. Without a limit, a wrong report of the largest
+// number would leave no epoch for the next writer.
 const MaxLearned = Epoch(1) << 48
 
-// Vote reports whether this journal may take part in elections and recoveries.
+// Vote says whether a journal may take part in elections and recoveries.
 type Vote struct {
-	// Withheld: what was promised and acknowledged here before is not known.
+	// Withheld is true if the journal must not vote, because it does not know which epochs it has promised and which edits it has
+	// acknowledged.
 	Withheld bool
-	// Forgot: it is a repair that has taken the vote, as in Contents.
+	// Forgot is true if it was fsck --repair that withdrew the vote; see Contents.Forgot.
 	Forgot bool
-	// Granted is the note of the operator who let it vote nevertheless, until a writer has started a segment here.
+	// Granted is the note of the operator who has restored the vote. It is kept until a writer has started a segment on this node.
 	Granted string
 }
 
-// Vote reports whether the journal may vote; the zero value, it may, unless the state is Normal.
+// Vote returns whether the journal may vote. If the state is not Normal it returns the zero value, which does not withhold the vote.
 func (d *Dir) Vote() Vote { return d.vote }
 
-// PutIn returns why the journal must not vote whatever Vote says, nil if there is no such reason: see PutIn.Objection.
+// PutIn returns an error if files that an operator has put in keep the journal from voting, regardless of Vote; see PutIn.Objection.
 func (d *Dir) PutIn() error { return d.add.PutIn.Objection() }
 
 // loadVote reads the vote of a formatted directory.
@@ -54,24 +58,26 @@ func (d *Dir) loadVote() (Vote, error) {
 	return vote, err
 }
 
-// NoticeVote takes the vote if gojn.vote was put in after the promise that it belongs to, as by a copy of a wiped node's directory.
+// NoticeVote withholds the vote if a gojn.vote that says so has appeared since the vote was read. That happens when an operator copies a
+// wiped node's directory in, and last-promised-epoch arrives before gojn.vote.
 func (d *Dir) NoticeVote() {
 	if !d.steady() || d.vote.Withheld {
 		return
 	}
-	if d.writer.Cached() { // else readVote reads the file: Get might write it
+	if d.writer.Cached() { // an uncached Get might write last-writer-epoch, so that case is left to readVote
 		if writer, _ := d.writer.Get(); writer > 0 {
 			return
 		}
 	}
-	if there, _ := Exists(d.data, d.Path(VoteName)); there { // one that cannot be read is met at the next start
+	if there, _ := Exists(d.data, d.Path(VoteName)); there { // if the file cannot be read, the next start reports the error
 		if vote, _, err := d.readVote(); err == nil && vote.Withheld {
 			d.vote = vote
 		}
 	}
 }
 
-// readVote changes nothing. outdated: a writer has come since the file was written.
+// readVote reads the vote from disk, and changes nothing. outdated is true if gojn.vote no longer applies, because a writer has started a
+// segment since the file was written.
 func (v View) readVote() (_ Vote, outdated bool, _ error) {
 	promised, err := Exists(v.fs, v.SegmentPath(PromisedName))
 	if err != nil || !promised {
@@ -94,7 +100,8 @@ func (v View) readVote() (_ Vote, outdated bool, _ error) {
 	return Vote{Withheld: true, Forgot: forgot == 1}, false, nil
 }
 
-// withhold comes before each write of a promise, so that the promise does not restore a withheld vote.
+// withhold records a withheld vote in gojn.vote. It is called before last-promised-epoch is written, because the existence of that file
+// would otherwise restore the vote.
 func (d *Dir) withhold() error {
 	if !d.vote.Withheld {
 		return nil
@@ -103,14 +110,15 @@ func (d *Dir) withhold() error {
 		return err
 	}
 	if there, err := Exists(d.fs, d.promised.Path); err != nil || there {
-		return err // an earlier promise has done it
+		return err // gojn.vote was already written before an earlier promise
 	}
 	return d.markWithheld()
 }
 
-// markWithheld keeps the words of a repair that was interrupted before its promise: only by those does the next one give the vote back.
+// markWithheld writes a gojn.vote that withholds the vote. It keeps the text of an fsck --repair that was interrupted before it wrote the
+// promised epoch, because the next repair restores the vote only if it finds that text.
 func (d *Dir) markWithheld() error {
-	text, _ := smallfile.Read(d.fs, d.Path(VoteName)) // one that cannot be read is replaced
+	text, _ := smallfile.Read(d.fs, d.Path(VoteName)) // an unreadable file is replaced
 	if !strings.HasPrefix(string(text), voteWithheld) {
 		text = []byte(voteWithheld + "\n")
 	}
@@ -118,8 +126,9 @@ func (d *Dir) markWithheld() error {
 	return err
 }
 
-// GrantVote restores a withheld vote, durably: because nothing was ever promised, or, with a note, because an operator decided
-// so. The note, one line, is kept until a writer has started a segment. Promises stay. It does nothing if the vote is not withheld.
+// GrantVote durably restores a withheld vote. The note is empty if the reason is that no epoch was ever promised. Otherwise it describes an
+// operator's decision, and is kept as one line until a writer has started a segment. The promised epoch does not change. GrantVote does
+// nothing if the vote is not withheld.
 func (d *Dir) GrantVote(note string) error {
 	if err := d.keepLock(); err != nil {
 		return err
@@ -135,13 +144,13 @@ func (d *Dir) GrantVote(note string) error {
 	return nil
 }
 
-// WriteVote is Dir.GrantVote for a directory that is not open.
+// WriteVote is like Dir.GrantVote, but works on a directory that is not open as a Dir.
 func (f Files) WriteVote(note string) error {
 	return f.grantVote(strings.Map(printable, note), &smallfile.PersistentLong{FS: f.fs, Path: f.SegmentPath(PromisedName)})
 }
 
-// WriteNoVote withholds the vote of a directory that is not open, for as long as it has no writer's epoch. forgot and known are what
-// Contents.Forgot and ForgotAt will say.
+// WriteNoVote withholds the vote of a directory that is not open as a Dir, for as long as the directory has no writer's epoch. If forgot is
+// true, Contents will report Forgot, with known as ForgotAt.
 func (f Files) WriteNoVote(forgot bool, known Epoch) error {
 	vote := voteWithheld + "\n"
 	if forgot {
@@ -151,7 +160,8 @@ func (f Files) WriteNoVote(forgot bool, known Epoch) error {
 	return err
 }
 
-// grantVote writes a missing promise last, since that is what restores the vote.
+// grantVote records the note in gojn.vote, or removes that file if the note is empty. A missing last-promised-epoch is created only after
+// the note is written, because creating it restores the vote.
 func (f Files) grantVote(note string, promise *smallfile.PersistentLong) error {
 	name := f.Path(VoteName)
 	if note != "" {
@@ -178,10 +188,11 @@ func (d *Dir) writerCame() {
 		return
 	}
 	d.vote = Vote{}
-	_ = d.fs.Remove(d.Path(VoteName)) // or the next Open does
+	_ = d.fs.Remove(d.Path(VoteName)) // if this fails, the next Open removes the file
 }
 
-// forgetVote removes the file after a NameNode's format. The new current/ must be durable before that.
+// forgetVote removes gojn.vote after a NameNode's format. It syncs the root first, so that a power cut cannot bring the old current/ back
+// without gojn.vote.
 func (d *Dir) forgetVote() error {
 	name := d.Path(VoteName)
 	if there, err := Exists(d.fs, name); err != nil || !there {
@@ -190,7 +201,7 @@ func (d *Dir) forgetVote() error {
 	if err := d.syncRoot(); err != nil {
 		return err
 	}
-	return d.fs.Remove(name) // the load that follows syncs it
+	return d.fs.Remove(name) // the load that follows syncs the removal
 }
 
 func printable(r rune) rune {
