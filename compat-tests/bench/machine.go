@@ -23,9 +23,12 @@ func gather(ctx context.Context, disks []string, install *hadoop.Installation, j
 	if err != nil {
 		return nil, err
 	}
-	commit, err := output(ctx, root, "git", "describe", "--always", "--dirty", "--abbrev=12")
+	version, err := output(ctx, root, "./scripts/version.sh")
 	if err != nil {
 		return nil, err
+	}
+	if release, _, changed := strings.Cut(version, "+"); changed {
+		version = release + " with later changes"
 	}
 	java, err := output(ctx, root, "java", "-version")
 	if err != nil {
@@ -41,7 +44,7 @@ func gather(ctx context.Context, disks []string, install *hadoop.Installation, j
 	}
 	return facts{
 		{"date", time.Now().UTC().Format("2006-01-02")},
-		{"gojn", commit + ", built with " + runtime.Version()},
+		{"gojn", version + ", built with " + runtime.Version()},
 		{"Hadoop", install.Release.Version + ", " + firstLine(java) + ", " + strings.Join(jvm, " ")},
 		{"machine", fmt.Sprintf("%d CPUs, %s, %s of memory, Linux %s", runtime.NumCPU(), cpuModel(), memoryText(),
 			strings.TrimSpace(string(kernel)))},
