@@ -71,6 +71,8 @@ func readRunbook(t *testing.T) *runbook {
 	if fences := strings.Count(text, "```sh"); fences != len(b.blocks) || len(b.blocks) == 0 {
 		t.Fatalf("the runbook has %d blocks of commands, %d of them with a name", fences, len(b.blocks))
 	}
+	// Nothing is installed here, so the shell reads the file that scripts/install.sh copies.
+	b.blocks["functions"] = strings.ReplaceAll(b.blocks["functions"], "/usr/share/gojn/", "'"+root+"'/packaging/")
 	return b
 }
 

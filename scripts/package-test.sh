@@ -55,6 +55,8 @@ contents() {
     dpkg-deb -x "$deb" "$scratch/$arch"
     expect "$arch: the binary" "*GOARCH=$arch*" go version -m "$scratch/$arch/usr/bin/journalnode"
     grep -q "$(git rev-parse HEAD)" "$scratch/$arch/usr/bin/journalnode" || fail "$arch: the binary lacks its commit"
+    expect "$arch: the functions that the manual loads" "has_list*safe_mode_ends" \
+      bash -euc "$(block functions operations | sed "s|/usr/|$scratch/$arch&|" && echo declare -F has_list safe_mode_ends)"
     expect "$arch: the deb's version" "$old-1" dpkg-deb --field "$deb" Version
     for field in Provides Conflicts Replaces Breaks; do
       expect "$arch: no $field" "" dpkg-deb --field "$deb" $field

@@ -1,0 +1,30 @@
+# shellcheck shell=bash
+# Functions for the steps of docs/operations.md that give the NameNodes a new list of JournalNodes. Source this file in bash, and set
+# NS and NODES as that page says.
+
+# has_list NAMENODE waits until the NameNode at this HTTP address runs with the JournalNodes of NODES. With HTTPS, write
+# https://nn1:9871 and export CURL_CA_BUNDLE.
+has_list() {
+  local left=300 want list node
+  want=$(wc -w <<<"$NODES")
+  until curl -sf -m 10 --negotiate -u : "$1/jmx?qry=Hadoop:service=NameNode,name=NameNodeInfo" |
+    sed -nE 's/.*QJM to \[([^]]*)\].*/\1/p' | awk -F, -v want="$want" 'NF == want { found = 1 } END { exit !found }'; do
+    left=$((left - 1))
+    [ "$left" -gt 0 ] || { echo "$1 does not run, or has another list"; return 1; }
+    sleep 1
+  done
+  list=$(curl -sf -m 10 --negotiate -u : "$1/conf" | grep -o "qjournal://[^<]*/$NS")
+  for node in $NODES; do
+    [[ $list =~ [/\;]"$node"[.:\;/] ]] || { echo "$1 has another list: $list"; return 1; }
+  done
+}
+
+# safe_mode_ends waits until the NameNodes have left safe mode. A standby stays in it until a roll has told it which blocks were deleted.
+safe_mode_ends() {
+  local code=124
+  while [ "$code" = 124 ]; do
+    hdfs dfsadmin -rollEdits || return
+    timeout 1m hdfs dfsadmin -safemode wait && code=0 || code=$?
+  done
+  return "$code"
+}
