@@ -31,6 +31,13 @@ put 755 share/gojn/hadoop/bin/java <packaging/hadoop/bin/java
 for file in packaging/namenode-functions.sh packaging/hadoop/*.sh monitoring/{alerts.yml,dashboard.json,prometheus.yml}; do
   put 644 "share/gojn/${file#packaging/}" <"$file"
 done
-for file in LICENSE {README,CHANGELOG,CONTRIBUTING,SECURITY}.md docs/*.{md,png} docs/internals/*.{md,svg}; do
+for file in LICENSE docs/*.png docs/internals/*.svg; do
   put 644 "share/doc/gojn/$file" <"$file"
+done
+# rules.md is an index of the tests, and of no use without them. Links to files that are not installed become text.
+for file in {README,CHANGELOG,CONTRIBUTING,SECURITY}.md docs/*.md docs/internals/*.md; do
+  [ "$file" != docs/internals/rules.md ] || continue
+  sed -E -e 's,\[([^][]*)\]\(([a-z./]*/)?rules\.md[^)]*\),\1 (docs/internals/rules.md in the source),g' \
+    -e 's,\[([^][]*)\]\(\.\./packaging/[^)]*\),\1,g' \
+    -e 's,\]\(\.\./monitoring([/)]),](../../../gojn/monitoring\1,g' "$file" | put 644 "share/doc/gojn/$file"
 done

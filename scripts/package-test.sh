@@ -48,6 +48,14 @@ build() {
   expect "and gives the packages of a clone" "" sh -c 'cd "$0" && sha256sum --check --quiet --ignore-missing "$1"' "$scratch/archive/dist" "$packages/old/SHA256SUMS"
 }
 
+# dead_links <directory> prints the links of the pages there that lead to no file.
+dead_links() {
+  local page target
+  grep -roE --include='*.md' '\]\([[:alnum:]_./-]+[#)]' "$1" | sed 's/:](/:/; s/.$//' | while IFS=: read -r page target; do
+    [ -e "${page%/*}/$target" ] || echo "$page: $target"
+  done
+}
+
 contents() {
   local arch deb field module
   for arch in $ARCHES; do
@@ -57,6 +65,8 @@ contents() {
     grep -q "$(git rev-parse HEAD)" "$scratch/$arch/usr/bin/journalnode" || fail "$arch: the binary lacks its commit"
     expect "$arch: the functions that the manual loads" "has_list*safe_mode_ends" \
       bash -euc "$(block functions operations | sed "s|/usr/|$scratch/$arch&|" && echo declare -F has_list safe_mode_ends)"
+    expect "$arch: no index of the tests" "" find "$scratch/$arch" -name rules.md
+    expect "$arch: no dead link in the manual" "" dead_links "$scratch/$arch/usr/share/doc/gojn"
     expect "$arch: the deb's version" "$old-1" dpkg-deb --field "$deb" Version
     for field in Provides Conflicts Replaces Breaks; do
       expect "$arch: no $field" "" dpkg-deb --field "$deb" $field
