@@ -44,8 +44,9 @@ as_user 'git clone -q file:///srv/gojn.git'
 version="gojn journalnode $(as_user scripts/version.sh), revision $(git rev-parse HEAD), *"
 
 serves 'make run'
+# shellcheck disable=SC2016 # the inner shell expands it
 as_user 'make clean && make install PREFIX=/opt/gojn DESTDIR="$HOME/staged files"'
-expect "make install builds a binary that knows its version" "$version" as_user '~/"staged files"/opt/gojn/bin/journalnode version'
+expect "make install builds a binary that knows its version" "$version" as_user 'exec ~/"staged files"/opt/gojn/bin/journalnode version'
 expect "its unit names PREFIX alone" "ExecStart=/opt/gojn/bin/journalnode *" as_user 'grep -rh ^ExecStart ~/"staged files"/opt/gojn/share/gojn'
 
 readme 'make build'

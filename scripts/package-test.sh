@@ -45,6 +45,7 @@ build() {
   git archive HEAD | tar -x -C "$scratch/archive"
   make -C "$scratch/archive" package ARCHES=amd64
   expect "an archive knows its version and commit" "gojn journalnode $old, revision $(git rev-parse HEAD), *" "$scratch/archive/bin/journalnode" version
+  # shellcheck disable=SC2016 # the inner shell expands it
   expect "and gives the packages of a clone" "" sh -c 'cd "$0" && sha256sum --check --quiet --ignore-missing "$1"' "$scratch/archive/dist" "$packages/old/SHA256SUMS"
 }
 
@@ -360,6 +361,7 @@ hadoop_steps() {
   inside runuser -u "$1" -- env PATH="/opt/$hadoop/bin:/opt/$hadoop/sbin:/usr/bin:/bin" bash -euc "cd /; $commands" </dev/null
 }
 
+# shellcheck disable=SC2016 # the inner shell expands it
 daemon() { inside sh -c 'ps -o user=,args= -p "$(cat /run/hadoop/hadoop-hdfs-journalnode.pid)"'; }
 checked() { hadoop_steps hdfs check && echo passes; }
 
@@ -372,6 +374,7 @@ under_scripts() { # under_scripts <stand-in> <the suffix of its blocks>
   hadoop_steps root "disable-$2"
   hadoop_steps hdfs "restart-$2"
   await "and Java's node again" "hdfs *jvm -Dproc_journalnode*" daemon
+  # shellcheck disable=SC2016 # the inner shell expands it
   expect "the .log file has gojn's start and stop" "*JournalNode is up*SHUTDOWN_MSG*" \
     inside sh -c 'cd /var/log/hadoop && cat "hadoop-hdfs-journalnode-$(hostname).log" && rm ./*.log'
 }
