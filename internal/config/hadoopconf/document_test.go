@@ -44,7 +44,7 @@ func document() string {
 		for _, k := range s.keys {
 			def := shown(k.Default)
 			if k.ByRelease {
-				def += "; with 2.7 " + shown(k.Default27)
+				def += "; with 2.x " + shown(k.Default27)
 			}
 			fmt.Fprintf(&b, "| `%s` | %s | %s |\n", k.Name, def, k.Doc)
 		}

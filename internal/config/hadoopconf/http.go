@@ -31,13 +31,13 @@ var (
 	nanFilter = newKey(httpPort, Key{Name: "hadoop.http.jmx.nan-filter.enabled", Default: "false", File: CoreDefault, In27: NotIn27,
 		Doc: "`true`: `/jmx` prints 0.0 in place of NaN, which is not JSON."}, value.Boolean)
 	httpMetrics = newKey(httpPort, Key{Name: "hadoop.http.metrics.enabled", Default: "true", File: CoreDefault, In27: NotIn27,
-		Doc: "`/jmx` has the bean `HttpServer2-<port>`, except if `gojn.compat.release` is 2.7."}, value.Boolean)
+		Doc: "`/jmx` has the bean `HttpServer2-<port>`, unless `gojn.compat.release` is 2.x."}, value.Boolean)
 	metricsSession = newKey(httpPort, Key{Name: "dfs.metrics.session-id",
 		Doc: "The tag SessionId of the JVM metrics in `/jmx` and `/prom`."}, value.Text)
 	prometheus = newKey(httpPort, Key{Name: "hadoop.prometheus.endpoint.enabled", Default: "false", File: CoreDefault, In27: NotIn27,
 		Doc: "`true`: `/prom` has Hadoop's metrics for Prometheus, with the names of Java's node."}, value.Boolean)
 	xFrameEnabled = newKey(httpPort, Key{Name: "dfs.xframe.enabled", Default: "true", File: HDFSDefault, In27: NotIn27,
-		Doc: "Every answer has the header X-FRAME-OPTIONS, except if `gojn.compat.release` is 2.7."}, value.Boolean)
+		Doc: "Every answer has the header X-FRAME-OPTIONS, unless `gojn.compat.release` is 2.x."}, value.Boolean)
 	xFrameValue = newKey(httpPort, Key{Name: "dfs.xframe.value", Default: "SAMEORIGIN", File: HDFSDefault, In27: NotIn27, ReadLater: true,
 		Doc: "Its value: `DENY`, `SAMEORIGIN` or `ALLOW-FROM`."}, value.OneOf("DENY", "SAMEORIGIN", "ALLOW-FROM"))
 )

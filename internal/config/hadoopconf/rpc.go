@@ -14,7 +14,7 @@ var (
 	rpcBindHost = newKey(rpcPort, Key{Name: "dfs.journalnode.rpc-bind-host", File: HDFSDefault, In27: NotIn27,
 		Doc: "Host to listen on, if it is another one."}, value.BindHost)
 	handlerCount = newKey(rpcPort, Key{Name: "dfs.journalnode.handler.count", Default: "5", File: HDFSDefault, In27: NotIn27,
-		Doc: "How many calls run at the same time."}, value.Positive(value.Integer))
+		Doc: "How many calls of each journal run at the same time."}, value.Positive(value.Integer))
 	maxDataLength = newKey(rpcPort, Key{Name: "ipc.maximum.data.length", Default: "134217728", File: CoreDefault,
 		Doc: "Bytes of the longest request. A longer one closes the connection."}, value.Positive(value.Integer))
 	maxResponseSize = newKey(rpcPort, Key{Name: "ipc.server.max.response.size", Default: "1048576", File: CoreDefault, In27: CodeIn27,
