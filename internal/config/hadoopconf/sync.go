@@ -21,7 +21,7 @@ var (
 			"[Operations](operations.md#the-size-of-the-edits-cache) says which size to set, and how much memory that takes."},
 		value.Positive(value.New(value.ParseLong, value.Integer.Remedy)))
 	cacheFraction = newKey(copies, Key{Name: "dfs.journalnode.edit-cache-size.fraction", Default: "0.5f", File: HDFSDefault, In27: NotIn27,
-		ReadLater: true, Doc: "If the bytes are not set: the same as a fraction of 64 MiB, which stand for Java's heap."},
+		ReadLater: true, Doc: "Without the key above, the cache has this fraction of 64 MiB (in Java: of the heap)."},
 		value.New(parseFraction, "set a number between 0 and 1"))
 
 	imageTransferBandwidth = newKey(copies, Key{Name: "dfs.image.transfer.bandwidthPerSec", Default: "52428800", File: HDFSDefault,
@@ -33,9 +33,9 @@ var (
 	enableSync = newKey(copies, Key{Name: "dfs.journalnode.enable.sync", Default: "true", File: HDFSDefault, In27: NotIn27, Default27: "false",
 		ByRelease: true, Doc: "The node fetches finalized segments that it lacks from the other JournalNodes. Damaged ones are repaired in any case."}, value.Boolean)
 	syncFormat = newKey(copies, Key{Name: "dfs.journalnode.enable.sync.format", Default: "false", In27: NotIn27,
-		Doc: "A journal that is not formatted is formatted like that of a node that has edits. It has no vote then. Hadoop 3.5 has this key."}, value.Boolean)
+		Doc: "`true`: an unformatted journal formats itself like another node's that has edits, as in Hadoop 3.5. It does not vote yet."}, value.Boolean)
 	syncInterval = newKey(copies, Key{Name: "dfs.journalnode.sync.interval", Default: "120000", File: HDFSDefault, In27: NotIn27, ReadLater: true,
-		Doc: "Milliseconds between two rounds."}, value.Positive(value.Milliseconds))
+		Doc: "Milliseconds between two searches for missing segments."}, value.Positive(value.Milliseconds))
 	syncTimeout = newKey(copies, Key{Name: "dfs.edit.log.transfer.timeout", Default: "30000", File: HDFSDefault, In27: NotIn27, ReadLater: true,
 		Doc: "Milliseconds that these downloads may take to connect and for each read. 0 or less: no limit."}, value.Milliseconds)
 	syncBandwidth = newKey(copies, Key{Name: "dfs.edit.log.transfer.bandwidthPerSec", Default: "0", File: HDFSDefault, In27: NotIn27,
@@ -44,8 +44,8 @@ var (
 	sharedEditsDir = newKey(copies, Key{Name: "dfs.namenode.shared.edits.dir",
 		Doc: "The JournalNodes of this node's journals, as the NameNodes have them: `qjournal://jn1:8485;jn2:8485;jn3:8485/ns1`."}, value.Text)
 	sharedEditsDirOf = newKey(copies, Key{Name: "dfs.namenode.shared.edits.dir.<nameservice>",
-		Doc: "The same for one nameservice, in place of the key above. Until a NameNode has named the nameservice, it is for the journal in " +
-			"the URI's path."}, value.Text)
+		Doc: "The same for one nameservice, in place of the key above. Until a NameNode connects, the node applies this key to the " +
+			"journal whose name ends the URI."}, value.Text)
 	_ = newKey(copies, Key{Name: "dfs.namenode.shared.edits.dir.<nameservice>.<namenode>",
 		Doc: "The same for one NameNode. It counts, in place of both keys above, if all NameNodes of the nameservice have the same value."}, value.Text)
 	nameNodesOf  = newKey(copies, Key{Name: "dfs.ha.namenodes.<nameservice>", Doc: "The NameNodes of a nameservice."}, value.List)

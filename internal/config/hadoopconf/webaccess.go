@@ -16,7 +16,7 @@ var webAccess = &section{title: "Who may use the HTTP port, with Kerberos"}
 
 var (
 	webType = newKey(webAccess, Key{Name: "hadoop.http.authentication.type", Default: "simple", File: CoreDefault,
-		Doc: "`kerberos`: all pages need a ticket, except those for probes. So with Knox's `JWTRedirectAuthenticationHandler`, also of browsers. " +
+		Doc: "`kerberos`: all pages need a ticket, except those for probes. Knox's `JWTRedirectAuthenticationHandler` is treated as `kerberos`. " +
 			"`multi-scheme`: see the next two keys. `simple`: the node believes the `user.name` in the URL. Before release 3.3 it needs `AuthenticationFilterInitializer` in " +
 			"`hadoop.http.filter.initializers`."}, value.Text)
 	webSchemes = newKey(webAccess, Key{Name: "hadoop.http.authentication.multi-scheme-auth-handler.schemes",
