@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"go/ast"
 	"go/token"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -14,69 +15,66 @@ import (
 	"strings"
 )
 
-// switchFile is added to a package with mutants. MUTANT is the name of the one that is active. With MUTANT_CALLS, each function
-// writes its name into that file at its first call.
+// switchFile is added to a package with mutants. MUTANT is the name of the one that is active. With MUTANTS_REACHED, the id of each mutant
+// is written into that file when its place is first reached.
 const switchFile = `package %s
 
 import (
 	"os"
-	"sync"
+	"sync/atomic"
 )
 
 var (
-	activeMutant, mutantCalls = os.Getenv("MUTANT"), os.Getenv("MUTANT_CALLS")
-	mutantCalled              sync.Map
+	activeMutant, mutantsReached = os.Getenv("MUTANT"), os.Getenv("MUTANTS_REACHED")
+	mutantNoted                  [%d]atomic.Bool
 )
 
-func mutantIn(function string) string {
-	if mutantCalls == "" {
-		return activeMutant
+func mutantAt(index int, id string) {
+	if mutantsReached != "" {
+		noteMutant(index, id)
 	}
-	if _, called := mutantCalled.Load(function); !called {
-		mutantCalled.Store(function, true)
-		f, err := os.OpenFile(mutantCalls, os.O_WRONLY|os.O_APPEND, 0)
-		if err != nil {
-			panic(err)
-		}
-		defer f.Close()
-		if _, err := f.WriteString(function + "\n"); err != nil {
-			panic(err)
-		}
+}
+
+func noteMutant(index int, id string) {
+	if mutantNoted[index].Load() || mutantNoted[index].Swap(true) {
+		return
 	}
-	return ""
+	f, err := os.OpenFile(mutantsReached, os.O_WRONLY|os.O_APPEND, 0)
+	if err != nil {
+		panic(err)
+	}
+	defer f.Close()
+	if _, err := f.WriteString(id + "\n"); err != nil {
+		panic(err)
+	}
 }
 `
 
-// mutated returns a piece of the mutant's file that has its token. Gremlins changes the syntax tree, so a new operator has the
-// operands of the old one, whatever its precedence.
+// mutated returns a piece of the mutant's file that has its change.
 func (m *mutant) mutated(from, to token.Pos) string {
-	s := m.file
-	if e, ok := m.node.(*ast.BinaryExpr); ok {
-		return s.between(from, e.Pos()) + "((" + s.of(e.X) + ")" + m.to + "(" + s.of(e.Y) + "))" + s.between(e.End(), to)
-	}
-	return s.between(from, m.at) + m.to + s.between(m.at+token.Pos(len(m.from)), to)
+	return m.file.between(from, m.node.Pos()) + m.text + m.file.between(m.node.End(), to)
 }
 
 // withMutants returns a file with a copy of a function for each of its mutants. The function begins by calling the copy that is
-// active. The compiler names a copy by its index in mutants.
+// active. mutants are those of the file's package, and the compiler names a copy by that package and the index.
 func (s *source) withMutants(mutants []*mutant) string {
 	var text, copies strings.Builder
+	cases, inserted := map[token.Pos]string{}, map[token.Pos]string{}
+	for i, m := range mutants {
+		if fn := m.fn; m.file == s && fn != nil && m.outcome != invalid {
+			name := fmt.Sprint("mutant", i)
+			cases[fn.Body.Lbrace+1] += fmt.Sprintf("case %q: %s;", m.name, s.forward(fn, name))
+			inserted[m.reach.Pos()] += fmt.Sprintf(`mutantAt(%d, "%d");`, i, m.id())
+			fmt.Fprintf(&copies, "//line %s-%s:1\n%s%s%s\n", s.syntax.Name, name, s.between(fn.Pos(), fn.Name.Pos()), name, m.mutated(fn.Name.End(), fn.End()))
+		}
+	}
+	for at, all := range cases {
+		inserted[at] = "switch activeMutant {" + all + "};" + inserted[at]
+	}
 	done := s.syntax.FileStart
-	for _, decl := range s.syntax.Decls {
-		fn, ok := decl.(*ast.FuncDecl)
-		if !ok {
-			continue
-		}
-		fmt.Fprintf(&text, "%s switch mutantIn(%q) {", s.between(done, fn.Body.Lbrace+1), s.function(fn))
-		for i, m := range mutants {
-			if m.fn == fn {
-				name := fmt.Sprint("mutant", i)
-				fmt.Fprintf(&text, "case %q: %s;", m.name, s.forward(fn, name))
-				fmt.Fprintf(&copies, "//line %s:1\n%s%s%s\n", name, s.between(fn.Pos(), fn.Name.Pos()), name, m.mutated(fn.Name.End(), fn.End()))
-			}
-		}
-		text.WriteString("};")
-		done = fn.Body.Lbrace + 1
+	for _, at := range slices.Sorted(maps.Keys(inserted)) {
+		text.WriteString(s.between(done, at) + inserted[at])
+		done = at
 	}
 	return text.String() + s.between(done, s.syntax.FileEnd) + copies.String()
 }
@@ -111,37 +109,42 @@ func (s *source) forward(fn *ast.FuncDecl, name string) string {
 	return "return " + call
 }
 
-var errorInCopy = regexp.MustCompile(`(?m)^\S*\bmutant(\d+):\d+`)
+var errorInCopy = regexp.MustCompile(`(?m)^\S*?(\w+)-mutant(\d+):\d+`)
 
-// buildAll compiles the tests of a part into dir, with those mutants of todo that are in functions. It marks those that do not compile.
-// The files of all parts report their calls, so that one measurement of a slow test serves each part.
-func buildAll(p part, all, todo []*mutant, dir string) error {
-	for {
-		todo = slices.DeleteFunc(slices.Clone(todo), func(m *mutant) bool { return m.outcome == invalid })
+// buildAll compiles the tests of some packages into dir, and marks the mutants that do not compile. The binaries have all mutants that are
+// in functions, whichever are chosen, so that the next run finds the packages in Go's cache.
+func buildAll(tested []string, all []*mutant, dir string) error {
+	byPackage := map[string][]*mutant{}
+	for _, m := range all {
+		byPackage[m.file.syntax.Name.Name] = append(byPackage[m.file.syntax.Name.Name], m)
+	}
+	for len(tested) > 0 {
 		files := map[string]string{}
 		for _, m := range all {
-			if files[m.file.path] == "" {
-				files[m.file.path] = m.file.withMutants(todo)
-				files[m.part.dir+"/mutantswitch.go"] = fmt.Sprintf(switchFile, m.file.syntax.Name.Name)
+			if name := m.file.syntax.Name.Name; files[m.file.path] == "" {
+				files[m.file.path] = m.file.withMutants(byPackage[name])
+				files[m.part.dir+"/mutantswitch.go"] = fmt.Sprintf(switchFile, name, len(byPackage[name]))
 			}
 		}
-		out, err := build(p, files, dir)
+		out, err := build(tested[0], files, dir)
 		if err == nil {
-			return nil
+			tested = tested[1:]
+			continue
 		}
 		refused := errorInCopy.FindAllStringSubmatch(out, -1)
 		if refused == nil {
-			return fmt.Errorf("building the tests of %s: %w\n%s", p.dir, err, out)
+			return fmt.Errorf("building the tests of %s: %w\n%s", tested[0], err, out)
 		}
 		for _, match := range refused {
-			i, _ := strconv.Atoi(match[1])
-			todo[i].outcome = invalid
+			i, _ := strconv.Atoi(match[2])
+			byPackage[match[1]][i].outcome = invalid
 		}
 	}
+	return nil
 }
 
-// build compiles the tests of a part into dir, with other texts for some files, and returns the compiler's messages.
-func build(p part, files map[string]string, dir string) (string, error) {
+// build compiles the tests of a package into dir, with other texts for some files, and returns the compiler's messages.
+func build(tested string, files map[string]string, dir string) (string, error) {
 	replace := map[string]string{}
 	for path, text := range files {
 		replace[path] = filepath.Join(dir, strings.ReplaceAll(path, "/", "-"))
@@ -157,12 +160,7 @@ func build(p part, files map[string]string, dir string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	for _, tested := range p.testedIn { // one at a time, as some have the same name
-		out, err := exec.Command("go", "test", "-c", "-trimpath", "-vet=off", "-overlay", overlay, "-gcflags", "./"+p.dir+"=-e", "-ldflags=-s -w",
-			"-o", testBinary(dir, tested), "./"+tested).CombinedOutput()
-		if err != nil {
-			return string(out), err
-		}
-	}
-	return "", nil
+	out, err := exec.Command("go", "test", "-c", "-trimpath", "-vet=off", "-overlay", overlay, "-gcflags=./...=-e -dwarf=false", "-ldflags=-s -w",
+		"-o", testBinary(dir, tested), "./"+tested).CombinedOutput()
+	return string(out), err
 }

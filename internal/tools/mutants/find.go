@@ -2,14 +2,11 @@ package main
 
 import (
 	"cmp"
-	"encoding/json"
 	"fmt"
 	"go/ast"
 	"go/parser"
 	"go/token"
-	"os"
-	"os/exec"
-	"path/filepath"
+	"hash/crc32"
 	"slices"
 	"strings"
 )
@@ -24,89 +21,33 @@ const (
 	survived outcome = "survived"
 )
 
-// mutant is a file in which one token is replaced.
+// mutant is a file in which one operator is replaced, or one statement is removed.
 type mutant struct {
-	// name has the file, the function and the text around the token, and so stays the same when lines move.
-	name     string
-	part     part
-	file     *source
-	fn       *ast.FuncDecl // nil outside of functions
-	node     ast.Node      // the innermost one that has the token
-	line     int
-	at       token.Pos
-	from, to string
-	listed   bool
-	outcome  outcome
-	killer   string // the test
+	// name has the file, the function and the text around the change, and so stays the same when lines move.
+	name string
+	part part
+	file *source
+	fn   *ast.FuncDecl // nil outside of functions
+	node ast.Node      // what is changed
+	text string        // what stands in the node's place
+	at   token.Pos
+	line int
+	// reach is a statement that a test must run to notice the mutant.
+	reach   ast.Node
+	listed  bool
+	outcome outcome
+	killer  string // the test
 }
 
-// replacements has what gremlins puts in a token's place, for each type in its report. The report itself does not say that.
-var replacements = map[string]map[string]string{
-	"ARITHMETIC_BASE":         {"+": "-", "-": "+", "*": "/", "/": "*", "%": "*"},
-	"CONDITIONALS_BOUNDARY":   {"<": "<=", "<=": "<", ">": ">=", ">=": ">"},
-	"CONDITIONALS_NEGATION":   {"==": "!=", "!=": "==", "<": ">=", "<=": ">", ">": "<=", ">=": "<"},
-	"INCREMENT_DECREMENT":     {"++": "--", "--": "++"},
-	"INVERT_ASSIGNMENTS":      {"+=": "-=", "-=": "+=", "*=": "/=", "/=": "*="},
-	"INVERT_LOGICAL":          {"&&": "||", "||": "&&"},
-	"INVERT_LOOPCTRL":         {"break": "continue", "continue": "break"},
-	"REMOVE_SELF_ASSIGNMENTS": {"+=": "=", "-=": "=", "*=": "=", "/=": "=", "|=": "=", "&=": "="},
-}
+// id is short enough to be kept for each test that reaches the mutant. If two mutants share an id, they only get more tests.
+func (m *mutant) id() uint32 { return crc32.ChecksumIEEE([]byte(m.name)) }
 
-// mutation is an entry of gremlins' report.
-type mutation struct {
-	Type         string
-	Line, Column int
-}
-
-// find asks gremlins for the mutants of a part. Its operators on bits are left out: here they make sizes and flags, not rules. Its
-// inverted negatives would repeat arithmetic mutants.
-func find(p part, tmp string) ([]*mutant, error) {
-	output := filepath.Join(tmp, "gremlins.json")
-	cmd := exec.Command("go", "run", *gremlins, "unleash", "--dry-run", "--output", output, "--exclude-files", "/", "--invert-negatives=false",
-		"--invert-logical", "--invert-loopctrl", "--invert-assignments", "--remove-self-assignments", "./"+p.dir)
-	cmd.Env = append(os.Environ(), "GOFLAGS=-trimpath -vet=off -run=^$") // even a dry run starts go test, for a coverage that is not needed
-	if out, err := cmd.CombinedOutput(); err != nil {
-		return nil, fmt.Errorf("gremlins in %s: %w\n%s", p.dir, err, out)
-	}
-	data, err := os.ReadFile(output)
-	if err != nil {
-		return nil, err
-	}
-	var found struct {
-		Files []struct {
-			Name      string `json:"file_name"`
-			Mutations []mutation
-		}
-	}
-	if err := json.Unmarshal(data, &found); err != nil {
-		return nil, err
-	}
-	byFile := map[string][]mutation{}
-	files := slices.Clone(p.files)
-	for _, f := range found.Files {
-		name := strings.TrimSuffix(f.Name, ".go")
-		if byFile[name] = f.Mutations; p.files == nil {
-			files = append(files, name)
-		}
-	}
-	slices.Sort(files)
-	var all []*mutant
-	for _, name := range files {
-		path := p.dir + "/" + name + ".go"
-		text, err := os.ReadFile(path)
-		if err != nil {
-			return nil, err
-		}
-		mutants, err := mutantsOf(p, path, string(text), byFile[name])
-		if err != nil {
-			return nil, err
-		}
-		all = append(all, mutants...)
-	}
-	if len(all) == 0 {
-		return nil, fmt.Errorf("gremlins has found no mutant in %s", p.dir)
-	}
-	return all, nil
+// replacements has what is put in an operator's place. The operators on bits are left out: here they make sizes and flags, not rules.
+var replacements = map[string][]string{
+	"+": {"-"}, "-": {"+"}, "*": {"/"}, "/": {"*"}, "%": {"*"}, "++": {"--"}, "--": {"++"},
+	"<": {"<=", ">="}, "<=": {"<", ">"}, ">": {">=", "<="}, ">=": {">", "<"}, "==": {"!="}, "!=": {"=="},
+	"+=": {"-=", "="}, "-=": {"+=", "="}, "*=": {"/=", "="}, "/=": {"*=", "="}, "|=": {"="}, "&=": {"="},
+	"&&": {"||"}, "||": {"&&"}, "break": {"continue"}, "continue": {"break"},
 }
 
 // source is a parsed file.
@@ -132,45 +73,155 @@ func (s *source) function(fn *ast.FuncDecl) string {
 	return s.path + " " + strings.TrimPrefix(s.of(fn.Recv.List[0].Type), "*") + "." + fn.Name.Name
 }
 
-func mutantsOf(p part, path, text string, mutations []mutation) ([]*mutant, error) {
+// mutantsOf returns the mutants of a file, in the order of its text.
+func mutantsOf(p part, path, text string) ([]*mutant, error) {
 	set := token.NewFileSet()
 	syntax, err := parser.ParseFile(set, path, text, parser.SkipObjectResolution)
 	if err != nil {
 		return nil, err
 	}
-	file, lines := &source{path, text, syntax}, set.File(syntax.Pos())
-	slices.SortFunc(mutations, func(a, b mutation) int { return cmp.Or(a.Line-b.Line, a.Column-b.Column, cmp.Compare(a.Type, b.Type)) })
+	file := &source{path, text, syntax}
 	var mutants []*mutant
+	ast.PreorderStack(syntax, nil, func(n ast.Node, parents []ast.Node) bool {
+		found, statement := file.replaced(n), innermostStatement(n, parents)
+		if p.statements && n == statement {
+			found = append(found, file.removed(n, parents)...)
+		}
+		for _, m := range found {
+			m.fn, _ = parents[1].(*ast.FuncDecl)
+			m.part, m.file, m.node, m.line, m.reach = p, file, n, set.Position(m.at).Line, cmp.Or(m.reach, statement)
+			if m.name = file.function(m.fn) + ": " + m.name; m.reach == nil { // It is in a type, such as the length of an array.
+				m.fn = nil
+			}
+		}
+		mutants = append(mutants, found...)
+		return true
+	})
+	slices.SortStableFunc(mutants, func(a, b *mutant) int { return cmp.Compare(a.at, b.at) })
 	seen := map[string]int{}
-	for _, mu := range mutations {
-		m := &mutant{part: p, file: file, line: mu.Line, at: lines.LineStart(mu.Line) + token.Pos(mu.Column-1)}
-		ast.Inspect(syntax, func(n ast.Node) bool {
-			if n == nil || m.at < n.Pos() || m.at >= n.End() {
-				return false
-			}
-			if fn, ok := n.(*ast.FuncDecl); ok {
-				m.fn = fn
-			}
-			m.node = n
-			return true
-		})
-		rest := file.between(m.at, m.node.End())
-		for from, to := range replacements[mu.Type] {
-			if strings.HasPrefix(rest, from) && len(from) > len(m.from) {
-				m.from, m.to = from, to
-			}
-		}
-		if m.from == "" {
-			return nil, fmt.Errorf("%s:%d:%d: no replacement is known for %s", path, mu.Line, mu.Column, mu.Type)
-		}
-		const words = 3 // on each side
-		before, after := strings.Fields(file.between(m.node.Pos(), m.at)), strings.Fields(rest[len(m.from):])
-		around := slices.Concat(before[max(0, len(before)-words):], []string{"{" + m.from + " to " + m.to + "}"}, after[:min(words, len(after))])
-		m.name = file.function(m.fn) + ": " + strings.Join(around, " ")
+	for _, m := range mutants {
 		if seen[m.name]++; seen[m.name] > 1 {
 			m.name += fmt.Sprintf(" (%d)", seen[m.name])
 		}
-		mutants = append(mutants, m)
 	}
 	return mutants, nil
+}
+
+// innermostStatement returns n or its closest parent that stands in a list of statements, or nil if there is none.
+func innermostStatement(n ast.Node, parents []ast.Node) ast.Node {
+	for _, parent := range slices.Backward(parents) {
+		var list []ast.Stmt
+		switch parent := parent.(type) {
+		case *ast.BlockStmt:
+			list = parent.List
+		case *ast.CaseClause:
+			list = parent.Body
+		case *ast.CommClause:
+			list = parent.Body
+		}
+		switch n := n.(type) {
+		case *ast.CaseClause, *ast.CommClause:
+		case ast.Stmt:
+			if slices.Contains(list, n) {
+				return n
+			}
+		}
+		n = parent
+	}
+	return nil
+}
+
+// replaced returns the mutants in which the node has another operator.
+func (s *source) replaced(n ast.Node) (mutants []*mutant) {
+	var at token.Pos
+	var operator token.Token
+	switch n := n.(type) {
+	case *ast.BinaryExpr:
+		at, operator = n.OpPos, n.Op
+	case *ast.UnaryExpr:
+		at, operator = n.OpPos, n.Op
+	case *ast.AssignStmt:
+		at, operator = n.TokPos, n.Tok
+	case *ast.IncDecStmt:
+		at, operator = n.TokPos, n.Tok
+	case *ast.BranchStmt:
+		at, operator = n.TokPos, n.Tok
+	}
+	from := operator.String()
+	for _, to := range replacements[from] {
+		left, right := s.between(n.Pos(), at), s.between(at+token.Pos(len(from)), n.End())
+		text := left + to + right
+		if e, ok := n.(*ast.BinaryExpr); ok { // The new operator has the operands of the old one, whatever its precedence.
+			text = "((" + s.of(e.X) + ")" + to + "(" + s.of(e.Y) + "))"
+		}
+		const words = 3 // on each side
+		before, after := strings.Fields(left), strings.Fields(right)
+		around := slices.Concat(before[max(0, len(before)-words):], []string{"{" + from + " to " + to + "}"}, after[:min(words, len(after))])
+		mutants = append(mutants, &mutant{name: strings.Join(around, " "), text: text, at: at})
+	}
+	return mutants
+}
+
+// removed returns the mutant that lacks the statement, if that is a call, an assignment, a check, or the last call of a function that returns
+// only an error. Declarations stay, and loops and other branches lose their statements one by one.
+func (s *source) removed(n ast.Node, parents []ast.Node) []*mutant {
+	m := &mutant{text: "if false {" + s.of(n) + "}", at: n.Pos()} // Its variables still count as used.
+	switch n := n.(type) {
+	case *ast.ExprStmt, *ast.IncDecStmt, *ast.SendStmt, *ast.DeferStmt:
+	case *ast.AssignStmt:
+		if n.Tok == token.DEFINE {
+			return nil
+		}
+	case *ast.IfStmt:
+		if n.Init == nil && (n.Else != nil || !leaves(n.Body)) {
+			return nil
+		}
+		if n.Init == nil && !calls(n.Cond) {
+			m.reach = n.Body.List[0]
+		}
+	case *ast.ReturnStmt:
+		if !calls(n) || !s.returnsOnlyError(parents[len(parents)-2]) {
+			return nil
+		}
+		m.text += "; return nil"
+	default:
+		return nil
+	}
+	line, _, _ := strings.Cut(s.of(n), "\n")
+	line, _, _ = strings.Cut(line, " //")
+	words := strings.Fields(strings.TrimSuffix(line, "{"))
+	m.name = "{without} " + strings.Join(words[:min(8, len(words))], " ")
+	return []*mutant{m}
+}
+
+// leaves reports whether a block ends with return, break or continue.
+func leaves(block *ast.BlockStmt) bool {
+	if len(block.List) == 0 {
+		return false
+	}
+	switch block.List[len(block.List)-1].(type) {
+	case *ast.ReturnStmt, *ast.BranchStmt:
+		return true
+	}
+	return false
+}
+
+func calls(n ast.Node) bool {
+	for n := range ast.Preorder(n) {
+		if _, ok := n.(*ast.CallExpr); ok {
+			return true
+		}
+	}
+	return false
+}
+
+func (s *source) returnsOnlyError(function ast.Node) bool {
+	var results *ast.FieldList
+	switch f := function.(type) {
+	case *ast.FuncDecl:
+		results = f.Type.Results
+	case *ast.FuncLit:
+		results = f.Type.Results
+	}
+	return results.NumFields() == 1 && s.of(results.List[0].Type) == "error"
 }

@@ -1,12 +1,12 @@
-// Command mutants shows that the tests notice small changes of the rules. The mutation tester gremlins chooses the mutants, each of
-// which has one other operator. A mutant must make a test fail, or be listed in equivalent.txt with the reason why none can.
+// Command mutants shows that the tests notice small changes of the rules. A mutant has one other operator or, in the core, lacks one
+// statement. It must make a test fail, or be listed in equivalent.txt with the reason why none does.
 //
-//	go run -C internal/tools ./mutants -gremlins github.com/go-gremlins/gremlins/cmd/gremlins@VERSION
+//	go run -C internal/tools ./mutants
 //
-// Gremlins itself would compile a package and run all its tests for each mutant, which takes hours. This command compiles all mutants
-// into one binary, and runs only the tests that call the mutant's function, the cheapest first. It changes no file of the repository.
+// The usual mutation testers compile a package and run all its tests for each mutant, which would take days. This command compiles all
+// mutants into one binary, and runs only the tests that reach the mutant's statement, the cheapest first. It changes no file of the repository.
 //
-// While writing tests for the survivors, use -resume, -quick and -only.
+// While writing tests for the survivors, use -resume, -only, and -tests or -within.
 package main
 
 import (
@@ -27,55 +27,22 @@ import (
 	"time"
 )
 
-// part is a package with rules.
-type part struct {
-	dir string
-	// files are those that decide something of docs/internals/durability.md; nil means all.
-	files []string
-	// testedIn are the packages whose tests count.
-	testedIn []string
-}
-
-const (
-	quorum, fsck     = "internal/cluster/quorum", "internal/admin/fsck"
-	journal, storage = "internal/core/journal", "internal/core/storage"
-	fetch, putin     = "internal/addition/fetch", "internal/addition/putin"
-	stopped          = "internal/addition/stopped"
-	// additions and whole have the tests of a directory and of a journal with all additions.
-	additions, whole = "internal/addition", "jnserver/journal"
-)
-
-var parts = []part{
-	{dir: quorum, testedIn: []string{quorum}},
-	{dir: "internal/cluster/copyset", testedIn: []string{whole}},
-	{dir: journal, testedIn: []string{journal, whole}, files: strings.Fields(`access await edits epochs manifest missing read recovery
-		prepare recoverydownload segments trust verify vote write`)},
-	{dir: storage, testedIn: []string{storage, journal, fetch, putin, additions, whole}, files: strings.Fields(`alter draft durable epochs
-		paxos prepared recoverydownload rewrite segmentwriter supersede vote`)},
-	{dir: fetch, testedIn: []string{fetch, stopped, additions, whole}, files: strings.Fields(`gaps plan replacement`)},
-	{dir: putin, testedIn: []string{putin, additions, whole, fsck}, files: strings.Fields(`rule vote watcher`)},
-	{dir: "internal/addition/repair", testedIn: []string{whole}},
-	{dir: fsck, testedIn: []string{fsck}, files: strings.Fields(`plan planhistory plansegments planversion`)},
-}
-
 const (
 	listFile   = "internal/tools/mutants/equivalent.txt"
+	exemptFile = "internal/tools/mutants/exempt.txt"
 	recordFile = ".cache/mutants.json"
 )
 
 var (
-	gremlins = flag.String("gremlins", "", "the `package@version` of gremlins")
-	only     = flag.String("only", "", "run only the mutants whose names match this `regexp`")
-	resume   = flag.Bool("resume", false, "believe the last run: try only the mutants that it has left or not reached")
-	quick    = flag.Bool("quick", false, "leave out the slow tests, so that more mutants may be left")
-	workers  = flag.Int("p", runtime.NumCPU(), "the number of mutants that run at a time")
+	only      = flag.String("only", "", "run only the mutants whose names match this `regexp`")
+	onlyTests = flag.String("tests", "", "run only the tests whose names match this `regexp`, so that more mutants may be left")
+	within    = flag.Duration("within", 0, "run only the tests that need at most this CPU `time`, so that more mutants may be left")
+	resume    = flag.Bool("resume", false, "believe the last run: try only the mutants that it has left or not reached")
+	workers   = flag.Int("p", runtime.NumCPU(), "the number of mutants that run at a time")
 )
 
 func main() {
-	if flag.Parse(); *gremlins == "" {
-		flag.Usage()
-		os.Exit(2)
-	}
+	flag.Parse()
 	if err := run(); err != nil {
 		fmt.Fprintln(os.Stderr, "mutants:", err)
 		os.Exit(1)
@@ -88,14 +55,14 @@ func run() error {
 	if err != nil {
 		return err
 	}
-	if err := os.Chdir("../.."); err != nil {
-		return err
-	}
-	text, err := os.ReadFile(listFile)
+	tests, err := regexp.Compile(*onlyTests)
 	if err != nil {
 		return err
 	}
-	listed, err := parseList(string(text))
+	if err := os.Chdir("../.."); err != nil {
+		return err
+	}
+	all, listed, err := findAll()
 	if err != nil {
 		return err
 	}
@@ -109,47 +76,42 @@ func run() error {
 		return err
 	}
 
-	var all []*mutant
-	for _, p := range parts {
-		mutants, err := find(p, tmp)
-		if err != nil {
-			return err
-		}
-		for _, m := range mutants {
-			m.listed = listed[m.name]
-			if last := rec.Outcomes[m.name]; chosen.MatchString(m.name) {
-				m.outcome = pending
-				if last == killed && !m.listed || last == survived && m.listed || last == invalid {
-					m.outcome = last
-				}
+	for _, m := range all {
+		if last := rec.Outcomes[m.name]; chosen.MatchString(m.name) {
+			m.outcome, m.killer = pending, rec.Killers[m.name]
+			if last == killed && !m.listed || last == survived && m.listed {
+				m.outcome = last
 			}
 		}
-		all = append(all, mutants...)
+		if rec.Outcomes[m.name] == invalid {
+			m.outcome = invalid
+		}
 	}
-	for _, p := range parts {
-		todo := slices.DeleteFunc(slices.Clone(all), func(m *mutant) bool { return m.part.dir != p.dir || m.outcome != pending })
-		if len(todo) == 0 {
-			continue
-		}
-		fmt.Printf("%s: %d mutants\n", p.dir, len(todo))
-		if err := try(p, all, todo, tmp, rec); err != nil {
-			return err
-		}
+	if err := try(all, tests, tmp, rec); err != nil {
+		return err
 	}
 	err = report(os.Stdout, all, listed)
 	fmt.Printf("It took %v.\n", time.Since(began).Round(time.Second))
 	return err
 }
 
-// parseList returns the names in the list of equivalent mutants. Each paragraph there is a reason, as a comment, and its mutants.
-func parseList(text string) (map[string]bool, error) {
+func readList(file string) (map[string]bool, error) {
+	text, err := os.ReadFile(file)
+	if err != nil {
+		return nil, err
+	}
+	return parseList(file, string(text))
+}
+
+// parseList returns the names in a list of mutants or files. Each paragraph there is a reason, as a comment, and its names.
+func parseList(file, text string) (map[string]bool, error) {
 	listed, explained := map[string]bool{}, false
 	for line := range strings.Lines(text) {
 		switch line = strings.TrimSpace(line); {
 		case line == "" || line[0] == '#':
 			explained = line != ""
 		case !explained:
-			return nil, fmt.Errorf("%s has no reason for %s", listFile, line)
+			return nil, fmt.Errorf("%s has no reason for %s", file, line)
 		default:
 			listed[line] = true
 		}
@@ -204,13 +166,13 @@ func report(w io.Writer, all []*mutant, listed map[string]bool) error {
 	if err := table.Flush(); err != nil || wrong == 0 {
 		return err
 	}
-	return fmt.Errorf("%d need a test, the removal of dead code, or a change of %s", wrong, listFile)
+	return fmt.Errorf("%d need a test or a change of %s", wrong, listFile)
 }
 
 // record is what -resume takes from the last run.
 type record struct {
 	Outcomes map[string]outcome
-	// Killers are the tests that have failed, for whoever doubts an outcome.
+	// Killers are the tests that have failed, for whoever doubts an outcome. Each run tries them first, also without -resume.
 	Killers map[string]string
 	// Slow are the slow tests by package and name. The others are measured again, as they may have changed.
 	Slow map[string]test
@@ -219,13 +181,17 @@ type record struct {
 func loadRecord() (*record, error) {
 	rec := &record{Outcomes: map[string]outcome{}, Killers: map[string]string{}, Slow: map[string]test{}}
 	data, err := os.ReadFile(recordFile)
-	if !*resume || errors.Is(err, fs.ErrNotExist) {
+	if errors.Is(err, fs.ErrNotExist) {
 		return rec, nil
 	}
 	if err != nil {
 		return nil, err
 	}
-	return rec, json.Unmarshal(data, rec)
+	if err = json.Unmarshal(data, rec); !*resume {
+		clear(rec.Outcomes)
+		clear(rec.Slow)
+	}
+	return rec, err
 }
 
 func (r *record) save() error {
@@ -233,11 +199,12 @@ func (r *record) save() error {
 	if err == nil {
 		err = os.MkdirAll(filepath.Dir(recordFile), 0o755)
 	}
+	tmp := fmt.Sprint(recordFile, ".", os.Getpid()) // Other parts of make long may run at the same time.
 	if err == nil {
-		err = os.WriteFile(recordFile+".tmp", data, 0o644)
+		err = os.WriteFile(tmp, data, 0o644)
 	}
 	if err != nil {
 		return err
 	}
-	return os.Rename(recordFile+".tmp", recordFile)
+	return os.Rename(tmp, recordFile)
 }

@@ -3,6 +3,7 @@ package main
 import (
 	"fmt"
 	"os"
+	"regexp"
 	"strings"
 	"testing"
 )
@@ -18,6 +19,26 @@ func name(s string) string { return s + "!" }
 func either(a, b, c bool) bool { return a || b || c }
 
 func untested(n int) bool { return n == 0 }
+
+const most = 2 + 1
+
+func save(closed, full bool, write, sync func() error) error {
+	n := 0
+	if closed { // a comment
+		return nil
+	}
+	if full {
+		return nil
+	}
+	switch {
+	case write == nil:
+		n = 1
+	default:
+		defer write()
+	}
+	_ = n
+	return sync()
+}
 `
 
 const rulesTest = `package rules
@@ -26,6 +47,15 @@ import "testing"
 
 func TestRules(t *testing.T) {
 	if !limit(2).allows("", 1) || name("a") != "a!" || !either(true, false, false) {
+		t.Fail()
+	}
+}
+
+func TestSave(t *testing.T) {
+	calls := 0
+	call := func() error { calls++; return nil }
+	save(true, false, call, call)
+	if save(false, false, call, call); calls != most-1 {
 		t.Fail()
 	}
 }
@@ -42,13 +72,7 @@ func TestOutcomes(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	at := func(kind, text string) mutation {
-		before, _, _ := strings.Cut(rules, text)
-		return mutation{kind, 1 + strings.Count(before, "\n"), len(before) - strings.LastIndex(before, "\n")}
-	}
-	p := part{dir: "rules", testedIn: []string{"rules"}}
-	all, err := mutantsOf(p, "rules/rules.go", rules, []mutation{at("CONDITIONALS_BOUNDARY", "<"), at("CONDITIONALS_NEGATION", "<"),
-		at("ARITHMETIC_BASE", "+"), at("INVERT_LOGICAL", "|| c"), at("CONDITIONALS_NEGATION", "==")})
+	all, err := mutantsOf(part{dir: "rules", testedIn: []string{"rules"}, statements: true}, "rules/rules.go", rules)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -56,7 +80,7 @@ func TestOutcomes(t *testing.T) {
 		m.outcome = pending
 	}
 	rec, _ := loadRecord() // without -resume it is empty
-	if err := try(p, all, all, t.TempDir(), rec); err != nil {
+	if err := try(all, regexp.MustCompile(""), t.TempDir(), rec); err != nil {
 		t.Fatal(err)
 	}
 	var got strings.Builder
@@ -66,8 +90,17 @@ func TestOutcomes(t *testing.T) {
 	const want = `rules/rules.go limit.allows: len(n) {< to <=} int(l): survived
 rules/rules.go limit.allows: len(n) {< to >=} int(l): killed
 rules/rules.go name: s {+ to -} "!": does not compile
+rules/rules.go either: a {|| to &&} b: killed
 rules/rules.go either: a || b {|| to &&} c: killed
 rules/rules.go untested: n {== to !=} 0: survived
+rules/rules.go: 2 {+ to -} 1: killed
+rules/rules.go save: {without} if closed: killed
+rules/rules.go save: {without} if full: survived
+rules/rules.go save: write {== to !=} nil: killed
+rules/rules.go save: {without} n = 1: survived
+rules/rules.go save: {without} defer write(): killed
+rules/rules.go save: {without} _ = n: survived
+rules/rules.go save: {without} return sync(): killed
 `
 	if got.String() != want {
 		t.Errorf("%swant\n%s", &got, want)
@@ -89,12 +122,25 @@ func TestReport(t *testing.T) {
 		{killed, "# why\nother\n", "no such mutant: other"},
 	} {
 		var out strings.Builder
-		listed, err := parseList(c.list)
+		listed, err := parseList(listFile, c.list)
 		if err == nil {
 			err = report(&out, []*mutant{{name: "m", line: 7, outcome: c.outcome, listed: listed["m"]}}, listed)
 		}
 		if (err == nil) != (c.want == "") || !strings.Contains(fmt.Sprint(&out, err), c.want) {
 			t.Errorf("%+v: %v\n%s", c, err, &out)
 		}
+	}
+}
+
+// TestListsAreCurrent: each file of the core and the additions has mutants or is exempt, and both lists name only what exists.
+func TestListsAreCurrent(t *testing.T) {
+	t.Chdir("../../..")
+	all, listed, err := findAll()
+	var out strings.Builder
+	if err == nil {
+		err = report(&out, all, listed)
+	}
+	if err != nil {
+		t.Errorf("%v\n%s", err, &out)
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"syscall"
@@ -26,20 +27,30 @@ var mounts = regexp.MustCompile(`^(TestBlockDeviceThatRefusesWrites|TestPromises
 type test struct {
 	Dir, Name string
 	CPU       time.Duration
-	Calls     []string
+	Reaches   []uint32 // the ids of mutants, sorted
 }
 
-// try gives each mutant of todo its outcome.
-func try(p part, all, todo []*mutant, tmp string, rec *record) error {
-	if err := buildAll(p, all, todo, tmp); err != nil {
+func (t test) String() string { return t.Dir + " " + t.Name }
+
+// try gives each mutant that is pending its outcome, by the tests whose names match.
+func try(all []*mutant, names *regexp.Regexp, tmp string, rec *record) error {
+	todo := slices.DeleteFunc(slices.Clone(all), func(m *mutant) bool { return m.outcome != pending })
+	var tested []string
+	for _, m := range todo {
+		tested = append(tested, m.part.testedIn...)
+	}
+	tested = slices.Compact(slices.Sorted(slices.Values(tested)))
+	if err := buildAll(tested, all, tmp); err != nil {
 		return err
 	}
-	tests, err := measure(p, tmp, rec)
+	tests, err := measure(tested, names, tmp, rec)
 	if err != nil {
 		return err
 	}
+	fmt.Printf("Trying %d mutants with %d tests.\n", len(todo), len(tests))
 	var mu sync.Mutex
 	var failure error
+	var saved time.Time
 	var running sync.WaitGroup
 	queue := make(chan *mutant)
 	for range max(1, *workers) {
@@ -52,7 +63,9 @@ func try(p part, all, todo []*mutant, tmp string, rec *record) error {
 				}
 				mu.Lock()
 				rec.Outcomes[m.name], rec.Killers[m.name] = m.outcome, m.killer
-				failure = cmp.Or(failure, err, rec.save())
+				if failure = cmp.Or(failure, err); time.Since(saved) > 10*time.Second {
+					failure, saved = cmp.Or(failure, rec.save()), time.Now()
+				}
 				mu.Unlock()
 			}
 		})
@@ -62,81 +75,115 @@ func try(p part, all, todo []*mutant, tmp string, rec *record) error {
 	}
 	close(queue)
 	running.Wait()
-	return failure
+	return cmp.Or(failure, rec.save())
 }
 
-// measure runs each test of a part without a mutant, and returns them, the cheapest first.
-func measure(p part, bin string, rec *record) ([]test, error) {
+// measure runs the tests of some packages without a mutant, and returns them, the cheapest first.
+func measure(tested []string, names *regexp.Regexp, bin string, rec *record) ([]test, error) {
 	var tests []test
-	calls := filepath.Join(bin, "calls")
-	for _, dir := range p.testedIn {
-		names, err := exec.Command(testBinary(bin, dir), "-test.list", "^(Test|Fuzz|Example)").Output()
+	for _, dir := range tested {
+		listed, err := exec.Command(testBinary(bin, dir), "-test.list", "^(Test|Fuzz|Example)").Output()
 		if err != nil {
 			return nil, fmt.Errorf("listing the tests of %s: %w", dir, err)
 		}
-		for _, name := range slices.DeleteFunc(strings.Fields(string(names)), mounts.MatchString) {
-			t, known := rec.Slow[dir+" "+name]
-			if !known {
-				if err := os.WriteFile(calls, nil, 0o644); err != nil {
-					return nil, err
-				}
-				t = test{Dir: dir, Name: name, CPU: time.Minute}
-				if t.CPU, err = t.run(bin, "MUTANT_CALLS="+calls); err != nil {
-					return nil, fmt.Errorf("%s of %s fails without a mutant: %w", name, dir, err)
-				}
-				called, err := os.ReadFile(calls)
-				if err != nil {
-					return nil, err
-				}
-				if t.Calls = strings.Split(string(called), "\n"); t.CPU >= slow {
-					rec.Slow[dir+" "+name] = t
-				}
+		for name := range strings.FieldsSeq(string(listed)) {
+			if mounts.MatchString(name) || !names.MatchString(name) {
+				continue
 			}
-			tests = append(tests, t)
+			t := test{Dir: dir, Name: name, CPU: time.Minute}
+			if known, ok := rec.Slow[t.String()]; ok && names.String() == "" {
+				t = known
+			} else if err := t.measure(bin); err != nil {
+				return nil, errors.Join(err, rec.save())
+			}
+			if tests = append(tests, t); t.CPU >= slow {
+				rec.Slow[t.String()] = t
+			} else {
+				delete(rec.Slow, t.String())
+			}
 		}
 	}
 	slices.SortFunc(tests, func(a, b test) int { return cmp.Compare(a.CPU, b.CPU) })
 	return tests, nil
 }
 
-// try runs tests until one fails twice in a row. A mutant that is listed as equivalent gets only the quick ones.
-// A quick test that kills moves to the front, as the next mutant is close to this one.
+func (t *test) measure(bin string) (err error) {
+	file := filepath.Join(bin, "reached")
+	if err := os.WriteFile(file, nil, 0o644); err != nil {
+		return err
+	}
+	if t.CPU, err = t.run(bin, "MUTANTS_REACHED="+file); err != nil {
+		return fmt.Errorf("%s fails without a mutant: %w", t, err)
+	}
+	reached, err := os.ReadFile(file)
+	for line := range strings.FieldsSeq(string(reached)) {
+		id, _ := strconv.ParseUint(line, 10, 32) // It has only digits.
+		t.Reaches = append(t.Reaches, uint32(id))
+	}
+	slices.Sort(t.Reaches)
+	return err
+}
+
+// try runs tests until one fails twice in a row. A quick test that kills moves to the front of tests, as the next mutant is close to this one.
 func (m *mutant) try(tests []test, bin string) (outcome, error) {
-	if m.fn == nil { // a constant cannot be switched, so it needs binaries of its own
+	if m.fn == nil { // A constant cannot be switched, so it needs binaries of its own.
 		var err error
 		if bin, err = os.MkdirTemp(bin, ""); err != nil {
 			return pending, err
 		}
 		defer func() { _ = os.RemoveAll(bin) }()
-		out, err := build(m.part, map[string]string{m.file.path: m.mutated(m.file.syntax.FileStart, m.file.syntax.FileEnd)}, bin)
-		if err != nil && strings.Contains(out, ".go:") {
-			return invalid, nil
-		}
-		if err != nil {
-			return pending, fmt.Errorf("building %s: %w\n%s", m.name, err, out)
-		}
 	}
-	for i, t := range tests {
-		if t.CPU >= slow && (*quick || m.listed) || m.fn != nil && !slices.Contains(t.Calls, m.file.function(m.fn)) {
-			continue
+	for _, t := range m.choose(tests) {
+		if _, err := os.Stat(testBinary(bin, t.Dir)); err != nil && m.fn == nil {
+			out, err := build(t.Dir, map[string]string{m.file.path: m.mutated(m.file.syntax.FileStart, m.file.syntax.FileEnd)}, bin)
+			if err != nil && strings.Contains(out, ".go:") {
+				return invalid, nil
+			}
+			if err != nil {
+				return pending, fmt.Errorf("building %s: %w\n%s", m.name, err, out)
+			}
 		}
 		_, err := t.run(bin, "MUTANT="+m.name)
 		if err != nil && !errors.Is(err, errEndless) {
 			_, err = t.run(bin, "MUTANT="+m.name)
 		}
 		if _, failed := errors.AsType[*exec.ExitError](err); failed {
-			if t.CPU < slow {
-				copy(tests[1:i+1], tests)
-				tests[0] = t
+			if m.killer = t.String(); t.CPU < slow {
+				toFront(tests, m.killer)
 			}
-			m.killer = t.Name
 			return killed, nil
 		}
 		if err != nil {
 			return pending, err
 		}
 	}
+	m.killer = ""
 	return survived, nil
+}
+
+// choose returns the tests that may notice the mutant, first the test that has killed it in an earlier run. A mutant that is listed as
+// equivalent gets only the quick ones.
+func (m *mutant) choose(tests []test) []test {
+	id := m.id()
+	tests = slices.DeleteFunc(slices.Clone(tests), func(t test) bool {
+		_, reaches := slices.BinarySearch(t.Reaches, id)
+		return !slices.Contains(m.part.testedIn, t.Dir) || m.fn != nil && !reaches || t.CPU >= slow && m.listed || *within > 0 && t.CPU > *within
+	})
+	if m.fn == nil { // Each further package has to be compiled.
+		slices.SortStableFunc(tests, func(a, b test) int {
+			return slices.Index(m.part.testedIn, a.Dir) - slices.Index(m.part.testedIn, b.Dir)
+		})
+	}
+	toFront(tests, m.killer)
+	return tests
+}
+
+func toFront(tests []test, name string) {
+	if i := slices.IndexFunc(tests, func(t test) bool { return t.String() == name }); i > 0 {
+		t := tests[i]
+		copy(tests[1:i+1], tests)
+		tests[0] = t
+	}
 }
 
 var errEndless = errors.New("it does not end")

@@ -1,0 +1,109 @@
+package main
+
+import (
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+)
+
+// part is a package with rules.
+type part struct {
+	dir string
+	// testedIn are the packages whose tests count.
+	testedIn []string
+	// statements adds the mutants that lack a statement.
+	statements bool
+}
+
+const (
+	quorum, copyset      = "internal/cluster/quorum", "internal/cluster/copyset"
+	fsck, backup         = "internal/admin/fsck", "internal/admin/backup"
+	journal, storage     = "internal/core/journal", "internal/core/storage"
+	fetch, putin         = "internal/addition/fetch", "internal/addition/putin"
+	formatcopy, fulldisk = "internal/addition/formatcopy", "internal/addition/fulldisk"
+	stopped              = "internal/addition/stopped"
+	// additions and whole have the tests of a directory and of a journal with all additions.
+	additions, whole = "internal/addition", "jnserver/journal"
+)
+
+// Each file below roots has mutants unless exempt.txt names it, so that a new file or package cannot be forgotten.
+var roots = []string{"internal/core", additions, quorum, copyset, fsck, backup}
+
+var parts = []part{
+	{dir: journal, testedIn: []string{journal, whole}, statements: true},
+	{dir: storage, testedIn: []string{storage, journal, fetch, putin, formatcopy, fulldisk, stopped, additions, whole}, statements: true},
+	{dir: fetch, testedIn: []string{fetch, stopped, additions, whole}},
+	{dir: formatcopy, testedIn: []string{formatcopy, additions, whole}},
+	{dir: fulldisk, testedIn: []string{fulldisk, whole}},
+	{dir: putin, testedIn: []string{putin, additions, whole, fsck}},
+	{dir: "internal/addition/repair", testedIn: []string{whole}},
+	{dir: stopped, testedIn: []string{stopped, formatcopy, fsck}},
+	{dir: quorum, testedIn: []string{quorum}},
+	{dir: copyset, testedIn: []string{whole}},
+	{dir: fsck, testedIn: []string{fsck}},
+	{dir: backup, testedIn: []string{backup}},
+}
+
+// findAll returns all mutants, and the names in the list of equivalent ones.
+func findAll() (all []*mutant, listed map[string]bool, err error) {
+	if listed, err = readList(listFile); err != nil {
+		return nil, nil, err
+	}
+	files, err := filesToMutate()
+	if err != nil {
+		return nil, nil, err
+	}
+	for _, file := range files {
+		i := slices.IndexFunc(parts, func(p part) bool { return p.dir == path.Dir(file) })
+		if i < 0 {
+			return nil, nil, fmt.Errorf("the package of %s is neither in the table of parts nor in %s", file, exemptFile)
+		}
+		text, err := os.ReadFile(file)
+		if err != nil {
+			return nil, nil, err
+		}
+		mutants, err := mutantsOf(parts[i], file, string(text))
+		if err != nil {
+			return nil, nil, err
+		}
+		all = append(all, mutants...)
+	}
+	for _, m := range all {
+		m.listed = listed[m.name]
+	}
+	return all, listed, nil
+}
+
+func filesToMutate() (files []string, err error) {
+	exempt, err := readList(exemptFile)
+	if err != nil {
+		return nil, err
+	}
+	for _, root := range roots {
+		err := filepath.WalkDir(root, func(name string, e fs.DirEntry, err error) error {
+			switch {
+			case err != nil:
+				return err
+			case exempt[name] || e.Name() == "testdata":
+				if delete(exempt, name); e.IsDir() {
+					return fs.SkipDir
+				}
+			case strings.HasSuffix(name, ".go") && !strings.HasSuffix(name, "_test.go"):
+				files = append(files, name)
+			}
+			return nil
+		})
+		if err != nil {
+			return nil, err
+		}
+	}
+	if len(exempt) > 0 {
+		return nil, fmt.Errorf("%s names what is not there: %v", exemptFile, slices.Sorted(maps.Keys(exempt)))
+	}
+	return files, nil
+}
