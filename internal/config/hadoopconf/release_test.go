@@ -43,10 +43,6 @@ func TestCompat_EnableSync(t *testing.T) {
 	underBoth(t, nil, false, true, func(j *hadoopconf.JournalNode) any { return j.Sync.Enabled })
 }
 
-// TestCompat_ConfServlet: the format of /conf depends on the Accept header with 3.4 only.
-func TestCompat_ConfServlet(t *testing.T) {
-}
-
 // TestCompat_DownloadTLS: downloads use TLS 1.2 at most with 2.7.
 func TestCompat_DownloadTLS(t *testing.T) {
 	underBoth(t, nil, uint16(tls.VersionTLS12), uint16(tls.VersionTLS13), func(j *hadoopconf.JournalNode) any { return j.HTTPSClient.MaxVersion })
