@@ -65,13 +65,14 @@ stand_ins() { # stand_ins <directory> builds those for Bigtop's packages
   mkdir -p "$1"
   for format in deb rpm; do
     for stand_in in hadoop-hdfs $unit; do
-      go run -C packaging/linux/testdata "$NFPM" package --config $stand_in.yaml --packager $format --target "$1/$stand_in.$format"
+      go run -C packaging/linux/testdata "$NFPM" package --config "$stand_in.yaml" --packager $format --target "$1/$stand_in.$format"
     done
   done
 }
 
 # ask sends a request to a port of the node and prints the answer; the RPC port has one for HTTP, too.
 ask() { # ask <port> <path>
+  # shellcheck disable=SC2016 # the inner shell expands the variables
   in_net timeout 10 bash -c 'exec 3<>/dev/tcp/127.0.0.1/$0; printf "GET %s HTTP/1.0\r\nHost: localhost\r\n\r\n" "$1" >&3; cat <&3' \
     "$1" "$2" 2>/dev/null || true
 }
@@ -93,7 +94,7 @@ expect() {
 # await is expect, once it comes true.
 await() {
   local what=$1 pattern=$2 end=$((SECONDS + patience))
-  # shellcheck disable=SC2053
+  # shellcheck disable=SC2053 # it is a pattern
   until [[ $("${@:3}" 2>&1 || true) == $pattern ]] || [ $SECONDS -ge $end ]; do sleep 0.1; done
   expect "$@"
 }
@@ -146,6 +147,7 @@ debian() {
   local root=$cache/$1
   [ ! -d "$root" ] || return 0
   local mirror
+  # shellcheck disable=SC2016 # apt-get fills in the field
   mirror=${DEBIAN_MIRROR:-$(apt-get indextargets --format '$(REPO_URI)' 'Label: Debian' | sed -n 1p)} # or else debootstrap's own
   echo "making a root of Debian $1 in $root"
   mkdir -p "$cache"
@@ -171,7 +173,7 @@ new_root() {
 boot() {
   booted_with=("$@")
   # Our own view of the cgroups, in a group of our own: the machine may have none, or those of version 1.
-  # shellcheck disable=SC2016
+  # shellcheck disable=SC2016 # the inner shell expands the variables
   unshare -m --propagation private bash -euc '
     umount -R /sys/fs/cgroup 2>/dev/null || true
     mount -t cgroup2 cgroup2 /sys/fs/cgroup
@@ -190,7 +192,6 @@ boot() {
       return 1
     fi
     sleep 0.2
-    # shellcheck disable=SC2009
     leader=$(ps -o pid= --ppid "$nspawn" | head -n 1 | tr -d ' ') || true # it may have no child yet
     [ -z "$leader" ] || state=$(inside systemctl is-system-running 2>/dev/null || true)
   done
@@ -207,7 +208,7 @@ power_off() {
     kill -KILL "$nspawn" 2>/dev/null || true
     wait "$nspawn" 2>/dev/null || true
     nspawn=
-    # shellcheck disable=SC2016
+    # shellcheck disable=SC2016 # the inner shell expands the variables
     unshare -m --propagation private bash -c '
       umount -R /sys/fs/cgroup 2>/dev/null
       mount -t cgroup2 cgroup2 /sys/fs/cgroup || exit 0

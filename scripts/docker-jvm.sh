@@ -25,7 +25,7 @@ trap 'exit 130' INT
 trap 'exit 143' TERM
 
 echo "making $image with debootstrap" >&2
-if ! debootstrap --variant=minbase --include=openjdk-17-jre-headless bookworm "$root" ${DEBIAN_MIRROR:-} >"$root.log" 2>&1; then
+if ! debootstrap --variant=minbase --include=openjdk-17-jre-headless bookworm "$root" ${DEBIAN_MIRROR:+"$DEBIAN_MIRROR"} >"$root.log" 2>&1; then
   tail -n 30 "$root.log" >&2
   exit 1
 fi

@@ -38,6 +38,7 @@ cleanup() {
   exit "$code"
 }
 
+# shellcheck disable=SC2086 # each id is an argument
 remove() { # remove <filter>: normally there is nothing, the tests have removed it
   local filter=$1 ids
   ids=$(docker ps -aq --filter "$filter") && [ -z "$ids" ] || docker rm -fv $ids >/dev/null || true

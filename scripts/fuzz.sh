@@ -4,6 +4,7 @@ set -eu
 found=0
 for pkg in $(go list ./...); do
   dir=$(go list -f '{{.Dir}}' "$pkg")
+  # shellcheck disable=SC2013 # a function's name is one word
   for target in $(grep -hoE '^func (Fuzz[A-Za-z0-9_]+)' "$dir"/*_test.go 2>/dev/null | awk '{print $2}' | sort -u); do
     found=$((found + 1))
     echo "== $pkg $target"

@@ -35,6 +35,7 @@ fi
 part=$1 regexp=${2:-.}
 listed=$(go test ./compat-tests -list "$regexp")
 tests=()
+# shellcheck disable=SC2013 # a test's name is one word
 for test in $(grep '^Test' <<<"$listed"); do
   [ "$part" != "$(part_of "$test")" ] || tests+=("$test")
 done

@@ -17,6 +17,7 @@ comes_up() {
   expect "the status shows them" "*Status: \"no journals yet; RPC*" sysd status --no-pager "$unit"
   expect "it is the user's process" "hdfs hdfs" inside stat -c '%U %G' "/proc/$(pid)"
   expect "in the group hadoop, too" "*[[:space:]]$(inside getent group hadoop | cut -d: -f3) *" inside grep ^Groups "/proc/$(pid)/status"
+  # shellcheck disable=SC2016 # awk reads the field
   expect "it has no capabilities" "0000000000000000" inside awk '/^CapBnd/ {print $2}' "/proc/$(pid)/status"
   expect "/health is 200" "HTTP/1.? 200*" ask 8480 /health
   expect "the RPC port answers" "*Hadoop IPC port*" ask 8485 /
@@ -96,7 +97,7 @@ waits_for_journals() {
   expect "and says so" "opening journals;*" shows StatusText
   await "it is ready all the same" "active running" sysd_state
   expect "and says what it waits for" "no journals yet; waiting for the disk of ns1;*" shows StatusText
-  # shellcheck disable=SC2016
+  # shellcheck disable=SC2016 # the inner shell expands the variables
   inside sh -c 'exec 3<>"$0" && rm "$0" && echo 1 >"$0" && echo 1 >&3' "$current/last-promised-epoch"
   await "then it has its journal" "1 journal*: ns1*" shows StatusText
   inside systemctl stop "$unit"
@@ -261,7 +262,7 @@ withheld_vote() {
   local edits=/data/1/journal/of-ns2 before
   local current=$edits/ns2/current
   inside cp /etc/hadoop/conf/hdfs-site.xml /root/good.xml
-  # shellcheck disable=SC2016
+  # shellcheck disable=SC2016 # the node expands the variable
   site_xml dfs.nameservices ns1,ns2 dfs.journalnode.edits.dir /data/1/journal/below disk /data/1 dfs.journalnode.edits.dir.ns2 '${disk}/journal/of-ns2'
   wiped_journal $current
   echo 'JOURNALNODE_ARGS=-D dfs.journalnode.rpc-address=127.0.0.1:eight' | inside tee /etc/default/$unit >/dev/null

@@ -6,7 +6,7 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 
 # git archive fills these in. %f is the subject with dashes for all that is unsafe here.
-# shellcheck disable=SC2016
+# shellcheck disable=SC2016 # these are not variables of the shell
 commit='$Format:%H$' time='$Format:%ct$' subject='$Format:%f$' dirty=
 if [ -e .git ] && head=$(git log -1 --no-show-signature --format='%H %ct %f' 2>/dev/null); then
   read -r commit time subject <<<"$head"

@@ -1,4 +1,4 @@
-# shellcheck shell=bash disable=SC2034
+# shellcheck shell=bash disable=SC2034 # Hadoop's scripts read the variables
 # Makes the scripts of Hadoop 2 run gojn as the JournalNode. Source this file in the last line of hadoop-env.sh.
 
 # Hadoop 2 has no hook for subcommands, but every start ends in bin/hdfs (hdfs.distro in HDP), which reads hadoop-env.sh with the

@@ -1,4 +1,4 @@
-# shellcheck shell=bash disable=SC2034
+# shellcheck shell=bash disable=SC2034 # Hadoop's scripts read the variables
 # Makes the scripts of Hadoop 3 run gojn as the JournalNode. Link this file into $HADOOP_CONF_DIR/shellprofile.d.
 
 # bin/hdfs calls this in place of its own case for the subcommand. The pid file, the logs and the options stay its work.

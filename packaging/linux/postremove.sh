@@ -32,7 +32,7 @@ else
   [ ! -e $placed ] || sed -i "$translate" $placed
 fi
 
-for link in "$etc"/*.wants/$unit "$etc"/*.requires/$unit; do
+for link in "$etc"/*.wants/"$unit" "$etc"/*.requires/"$unit"; do
   [ ! -L "$link" ] || ln -sfn $to "$link"
 done
 for file in $files; do

@@ -3,7 +3,7 @@
 # and a JDK's keytool. $2 and $3 are the directories of jars of Hadoop 3.4.2 and 2.7.7 that compat-tests/fetch prints.
 set -eu
 cd "$1"
-new=$2/lib/* old=$3/lib/*
+new="$2/lib/*" old="$3/lib/*"
 export LC_ALL=C.UTF-8
 unset HADOOP_CREDSTORE_PASSWORD
 # The password is hashed 10,000 times, the least that the JDK takes, for the sake of the tests; in keytool's store 200,000, the default.

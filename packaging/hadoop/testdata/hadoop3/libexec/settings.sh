@@ -1,3 +1,4 @@
+# shellcheck shell=bash disable=SC2034 # the scripts that source this file read its variables
 # What each script of Hadoop 3 does first. A script that another one calls reads the profiles again, but not hadoop-env.sh.
 top=$(cd "$(dirname "$0")/.." && pwd)
 HADOOP_DAEMON_MODE=default level=INFO
@@ -10,9 +11,11 @@ while [[ $1 == --* ]]; do
   esac
   shift 2
 done
+# shellcheck source=/dev/null # the test writes that file
 [[ $HADOOP_ENV_PROCESSED ]] || . "$HADOOP_CONF_DIR/hadoop-env.sh" ""
 export HADOOP_ENV_PROCESSED=true
 for profile in {"$top/libexec","$HADOOP_CONF_DIR"}/shellprofile.d/*.sh; do
+  # shellcheck source=/dev/null # the test chooses the profiles
   [[ -f $profile ]] && . "$profile"
 done
 JAVA=$JAVA_HOME/bin/java
