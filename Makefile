@@ -55,7 +55,7 @@ LONG_HADOOP  := $(addprefix long-,claims ha mixed minority upgrade swap secure t
 
 .PHONY: help build run demo clean install package docker-image docker-prepare docker-up docker-down
 .PHONY: test test-unit test-race test-race-short crash sim sim-faults fuzz crash-long
-.PHONY: compat hadoop-tools kill-long hadoop-suites hadoop-suites-ci
+.PHONY: compat hadoop-tools kill-long hadoop-suites
 .PHONY: docker-test systemd-test package-test switch-test kubernetes-test fresh-machine-test
 .PHONY: fmt vet lint api vuln generate verify-generate picture tidy-check bench bench-java
 .PHONY: long release-check soak $(shell grep -oE '^long-[a-z0-9.-]+' $(MAKEFILE_LIST))
@@ -196,13 +196,10 @@ kill-long: hadoop-tools build ## kill -9 of nodes under Hadoop's client, all rel
 	    -kill.rounds=200 | grep --line-buffered -vE '^=== ') || exit 1; \
 	  seed=$$((seed + 1)); done
 
-SUITES = go build -buildvcs=false -o bin/hadoop-suites ./compat-tests/suites && bin/hadoop-suites -side-by-side $(SIDE_BY_SIDE)
 hadoop-suites: ## Hadoop's own tests over our binary (20 min; root; RELEASE=, CLASSES=regexp, CORE=1, NEGATIVE=too|only: planted faults, CONTROL=1: Java's node, 1 h)
-	@$(SUITES) $(if $(filter file,$(origin RELEASE)),,-release '$(RELEASE)') $(if $(CLASSES),-classes '$(CLASSES)') $(if $(CORE),-core) \
-	  $(if $(CONTROL),-java) $(if $(NEGATIVE),-faults '$(NEGATIVE)')
-
-hadoop-suites-ci: ## a quick part of it: the core classes of 3.4.2 and 2.7.7, and planted faults (4 min)
-	@$(SUITES) -release 3.4.2,2.7.7 -core -faults too -dir .cache/hadoop-suites
+	@go build -buildvcs=false -o bin/hadoop-suites ./compat-tests/suites
+	@bin/hadoop-suites -side-by-side $(SIDE_BY_SIDE) $(if $(filter file,$(origin RELEASE)),,-release '$(RELEASE)') \
+	  $(if $(CLASSES),-classes '$(CLASSES)') $(if $(CORE),-core) $(if $(CONTROL),-java) $(if $(NEGATIVE),-faults '$(NEGATIVE)')
 
 ##@ Tests of the ways to install
 
