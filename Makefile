@@ -57,7 +57,7 @@ LONG_HADOOP  := $(addprefix long-,claims ha mixed minority upgrade swap secure t
 .PHONY: test test-unit test-race test-race-short crash sim sim-faults fuzz crash-long
 .PHONY: compat hadoop-tools kill-long hadoop-suites
 .PHONY: docker-test systemd-test package-test switch-test kubernetes-test fresh-machine-test
-.PHONY: fmt vet lint api vuln generate verify-generate picture tidy-check bench bench-java
+.PHONY: fmt vet shellcheck lint api vuln generate verify-generate picture tidy-check bench bench-java
 .PHONY: long release-check soak $(shell grep -oE '^long-[a-z0-9.-]+' $(MAKEFILE_LIST))
 
 help:
@@ -155,7 +155,10 @@ vet: ## go vet
 	for module in $(MODULES); do go vet -C $$module ./...; done
 	go vet -tags nolinkname ./storage/vfs
 
-lint: ## golangci-lint, pinned (2 min)
+shellcheck: ## shellcheck on every shell script; skipped with the reason where it is not installed (10 s)
+	@./scripts/shellcheck.sh
+
+lint: shellcheck ## that, and golangci-lint, pinned (2 min)
 	for module in $(MODULES); do go run -C $$module $(GOLANGCI) run ./...; done
 
 api: ## fail if code written against the exported API of a release does not compile (20 s)

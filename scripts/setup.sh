@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Installs what the tests need and a machine may lack: a JDK 17 or later, Maven, a C compiler for the race detector,
 # systemd-analyze for the unit file, what the runbook's commands need, a KDC, file systems to format, a browser, tools for
-# network namespaces, nss_wrapper, an LDAP server, and Prometheus. It does nothing where they are there.
+# network namespaces, nss_wrapper, an LDAP server, shellcheck, and Prometheus. It does nothing where they are there.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 PATH=$PATH:/usr/sbin:/sbin # mkfs
@@ -16,7 +16,7 @@ missing=()
 has_jdk || missing+=(openjdk-17-jdk-headless)
 for pair in mvn:maven gcc:gcc git:git make:make curl:curl scp:openssh-client systemd-analyze:systemd \
   krb5kdc:krb5-kdc kadmin.local:krb5-admin-server kinit:krb5-user mkfs.ext4:e2fsprogs mkfs.xfs:xfsprogs mkfs.btrfs:btrfs-progs mkfs.f2fs:f2fs-tools \
-  chromium:chromium pgrep:procps ip:iproute2 iptables-restore:iptables openssl:openssl; do
+  chromium:chromium pgrep:procps ip:iproute2 iptables-restore:iptables openssl:openssl shellcheck:shellcheck; do
   command -v "${pair%%:*}" >/dev/null || missing+=("${pair#*:}")
 done
 [ -e /usr/include/stdlib.h ] || missing+=(libc6-dev)
