@@ -25,7 +25,7 @@ BIN          := bin/journalnode
 PREFIX       ?= /usr/local
 ARCHES       ?= amd64 arm64
 DEBIAN       ?= bookworm
-MODULES      ?= . packaging/helm/test# that vet and lint look at
+MODULES      ?= . internal/tools packaging/helm/test# that vet, lint and vuln look at
 
 IMAGE        ?= gojn/journalnode
 RELEASE      ?= 3.4.2
@@ -154,18 +154,21 @@ fmt: ## fail if gofmt would change a file
 vet: ## go vet
 	for module in $(MODULES); do go vet -C $$module ./...; done
 	go vet -tags nolinkname ./storage/vfs
+	go vet -tags faultfs ./cmd/journalnode
 
 shellcheck: ## shellcheck on every shell script; skipped with the reason where it is not installed (10 s)
 	@./scripts/shellcheck.sh
 
 lint: shellcheck ## that, and golangci-lint, pinned (2 min)
 	for module in $(MODULES); do go run -C $$module $(GOLANGCI) run ./...; done
+	go run $(GOLANGCI) run --build-tags nolinkname ./storage/vfs
+	go run $(GOLANGCI) run --build-tags faultfs ./cmd/journalnode
 
 api: ## fail if code written against the exported API of a release does not compile (20 s)
 	@./scripts/api.sh $(RELEASED)
 
 vuln: ## govulncheck, pinned; skipped with the reason where its database cannot be reached (1 min)
-	@./scripts/vuln.sh $(GOVULNCHECK)
+	@for module in $(MODULES); do ./scripts/vuln.sh $(GOVULNCHECK) $$module; done
 
 generate: ## write the generated files again: protobuf messages, tables and pages of docs (10 s)
 	go generate ./...
