@@ -158,6 +158,8 @@ type Refusal struct {
 type DamagedSegment struct {
 	Name   string `json:"name"`
 	Reason string `json:"reason"`
+	// RepairFailed says that the last attempt to repair the file has failed. Versions up to 1.0.0 say that only in Reason.
+	RepairFailed bool `json:"repairFailed,omitempty"`
 }
 
 // AllFaults are the Faults. Of an earlier version's answer they are guessed from the other fields.

@@ -52,7 +52,9 @@ func TestDamagedSegment(t *testing.T) {
 		path := filepath.Join(current, "edits_0000000000000000005-0000000000000000008")
 		damageServed(t, n, path, "5")
 		n.log.Await(t, nil, 1, "a damaged segment cannot be repaired", filepath.Base(path), "127.0.0.1:1")
-		if answer, health := nodetest.Get(t, n.webURL+"/health"); answer.StatusCode != http.StatusServiceUnavailable || !strings.Contains(health, "not repaired: no copy") {
+		answer, health := nodetest.Get(t, n.webURL+"/health")
+		saysSo := strings.Contains(health, `"repairFailed": true`) && strings.Contains(health, "not repaired: no copy") // fsck of 1.0.0 reads the words
+		if answer.StatusCode != http.StatusServiceUnavailable || !saysSo {
 			t.Errorf("%d %s", answer.StatusCode, health)
 		}
 	})

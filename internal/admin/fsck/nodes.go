@@ -13,6 +13,7 @@ import (
 	"gojn/internal/admin"
 	"gojn/internal/cluster/peers"
 	"gojn/internal/core/storage"
+	"gojn/servlet"
 )
 
 // Nodes reads each finalized segment from each node, and compares the copies. A gojn node checks what it has sent and replaces what
@@ -82,8 +83,17 @@ func (c *nodeCheck) repairsItself(q admin.Quorum, r Report) bool {
 			if f.Problem == Missing {
 				return n.Health.Sync != nil && c.hasSource(q, f.Range)
 			}
-			return c.hasSource(q, f.Range) || !strings.Contains(f.Reason, "not repaired") // damaged copies may fill each other's holes
+			return c.hasSource(q, f.Range) || !repairFailed(n, f.Range) // damaged copies may fill each other's holes
 		})
+	})
+}
+
+// repairFailed reports whether a gojn node has tried in vain to repair a finalized segment.
+func repairFailed(n admin.Node, txids storage.Range) bool {
+	const earlierWords = "; not repaired: " // versions up to 1.0.0 do not send the field
+	return slices.ContainsFunc(n.Health.DamagedSegments, func(d servlet.DamagedSegment) bool {
+		s, ok := storage.ParseSegmentName(d.Name)
+		return ok && s.First == txids.First && s.Last == txids.Last && (d.RepairFailed || strings.Contains(d.Reason, earlierWords))
 	})
 }
 

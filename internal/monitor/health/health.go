@@ -86,7 +86,7 @@ func journalHealth(j jnserver.JournalHealth) servlet.JournalHealth {
 			FreeInodes: j.Space.Free.FreeInodes, TotalInodes: j.Space.Free.TotalInodes, ReserveBytes: j.Space.Reserve.Left, AsOf: j.Space.AsOf.UTC()}
 	}
 	for _, b := range j.Bad {
-		h.DamagedSegments = append(h.DamagedSegments, servlet.DamagedSegment{Name: b.Name, Reason: b.Why()})
+		h.DamagedSegments = append(h.DamagedSegments, servlet.DamagedSegment{Name: b.Name, Reason: b.Why(), RepairFailed: b.NotRepaired != nil})
 	}
 	return h
 }
