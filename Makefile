@@ -164,7 +164,7 @@ lint: shellcheck ## that, and golangci-lint, pinned (2 min)
 	go run $(GOLANGCI) run --build-tags nolinkname ./storage/vfs
 	go run $(GOLANGCI) run --build-tags faultfs ./cmd/journalnode
 
-api: ## fail if code written against the exported API of a release does not compile (20 s)
+api: ## fail if code written against the exported API of a release does not compile, or if a new name is exported (20 s)
 	@./scripts/api.sh $(RELEASED)
 
 vuln: ## govulncheck, pinned; skipped with the reason where its database cannot be reached (1 min)

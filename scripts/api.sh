@@ -1,9 +1,10 @@
 #!/usr/bin/env bash
-# Checks that code written against the exported API of each named commit compiles. A shallow clone fetches the commit from origin.
-# Where that fails, and in a tarball, the check is skipped with the reason.
+# Checks that code written against the exported API of each named commit compiles, and that nothing else is exported. A shallow clone
+# fetches the commit from origin. Where that fails, and in a tarball, the check is skipped with the reason.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
+present=()
 for commit in "$@"; do
   if [ ! -e .git ]; then
     echo "SKIPPED the API of ${commit:0:7}: this tree has no history"
@@ -11,6 +12,12 @@ for commit in "$@"; do
     ! git fetch -q --depth=1 origin "$commit"; then
     echo "SKIPPED the API of ${commit:0:7}: this shallow clone lacks the commit and cannot fetch it"
   else
-    go run -C internal/tools ./apicheck "$commit"
+    present+=("$commit")
   fi
 done
+if [ ${#present[@]} -eq $# ]; then
+  go run -C internal/tools ./apicheck "$@"
+else
+  echo "SKIPPED the search for new exported names: it needs every release"
+  [ ${#present[@]} -eq 0 ] || go run -C internal/tools ./apicheck -allow-new "${present[@]}"
+fi

@@ -6,7 +6,9 @@
 // A type of an internal package that the commit exports by an alias is checked under that alias, with its fields and methods. Of a
 // signature or a field with any other internal or unexported type, only the name is checked.
 //
-//	go run -C internal/tools ./apicheck COMMIT
+// It also fails if the working tree exports a name that none of the commits has, unless unreleased.txt gives the reason for it.
+//
+//	go run -C internal/tools ./apicheck [-allow-new] COMMIT...
 //
 // COMMIT is a full hash. A shallow clone fetches it from origin.
 package main
@@ -15,6 +17,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"errors"
+	"flag"
 	"fmt"
 	"go/importer"
 	"go/token"
@@ -24,6 +27,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 )
 
@@ -32,25 +36,32 @@ What commit %.7s exports must go on compiling. Add what is missing to deprecated
 method, with the comment "// Deprecated: use X." Give a constant its value and type back. Put a new method into a new interface.
 `
 
+const adviceOnNames = `
+A name that a release exports must stay for good. Unexport a new one, or move it below internal/. A method or field of an internal
+type counts too if an exported type embeds that type or is an alias of it. The names that cannot be avoided are listed with their
+reasons in internal/tools/apicheck/unreleased.txt.
+`
+
 func main() {
-	if len(os.Args) != 2 {
-		fmt.Fprintln(os.Stderr, "usage: apicheck COMMIT")
+	allowNew := flag.Bool("allow-new", false, "do not look for new names, since some releases are not among the commits")
+	flag.Parse()
+	if flag.NArg() == 0 {
+		fmt.Fprintln(os.Stderr, "usage: apicheck [-allow-new] COMMIT...")
 		os.Exit(2)
 	}
-	problems, err := check(os.Args[1])
+	problems, err := check(flag.Args(), *allowNew)
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "apicheck:", err)
 		os.Exit(2)
 	}
 	if problems != "" {
 		fmt.Print(problems)
-		fmt.Printf(advice, os.Args[1])
 		os.Exit(1)
 	}
 }
 
-// check returns the compiler's complaints.
-func check(commit string) (string, error) {
+// check returns the complaints of the first check that fails, with advice.
+func check(commits []string, allowNew bool) (string, error) {
 	top, err := run("", "git", "rev-parse", "--show-toplevel")
 	if err != nil {
 		return "", err
@@ -60,16 +71,37 @@ func check(commit string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	defer os.RemoveAll(tmp)
-	old := filepath.Join(tmp, "old")
-	if err := extract(repo, commit, old); err != nil {
-		return "", err
+	defer func() { _ = os.RemoveAll(tmp) }()
+	var released []*types.Package
+	for _, commit := range commits {
+		old := filepath.Join(tmp, commit)
+		if err := extract(repo, commit, old); err != nil {
+			return "", err
+		}
+		packages, err := load(old)
+		if err != nil {
+			return "", err
+		}
+		problems, err := compile(repo, tmp, useAll(packages))
+		if err != nil {
+			return "", err
+		}
+		if problems != "" {
+			return problems + fmt.Sprintf(advice, commit), nil
+		}
+		released = append(released, packages...)
 	}
-	packages, err := load(old)
+	if allowNew {
+		return "", nil
+	}
+	now, err := load(repo)
 	if err != nil {
 		return "", err
 	}
-	return compile(repo, tmp, useAll(packages))
+	if problems := checkNames(exportedNames(released), exportedNames(now), unreleased); len(problems) > 0 {
+		return "  " + strings.Join(problems, "\n  ") + "\n" + adviceOnNames, nil
+	}
+	return "", nil
 }
 
 // extract puts the files of a commit into dir.
@@ -92,18 +124,20 @@ func extract(repo, commit, dir string) error {
 
 // load returns the packages of the module in dir that others may import, without generated ones.
 func load(dir string) ([]*types.Package, error) {
-	list, err := run(dir, "go", "list", "-export", "-deps", "-f", "{{.ImportPath}}\t{{.Export}}\t{{if .Module}}{{.Module.Main}}{{end}}", "./...")
+	all, err := run(dir, "go", "list", "-find", "-f", "{{if .GoFiles}}{{.ImportPath}}{{end}}", "./...") // some have only tests
+	if err != nil {
+		return nil, err
+	}
+	public := slices.DeleteFunc(strings.Fields(all), private.MatchString)
+	// Without -trimpath, a release would be compiled again in each temporary directory.
+	list, err := run(dir, "go", append([]string{"list", "-trimpath", "-export", "-deps", "-f", "{{.ImportPath}}\t{{.Export}}"}, public...)...)
 	if err != nil {
 		return nil, err
 	}
 	exports := make(map[string]string)
-	var public []string
 	for line := range strings.Lines(list) {
-		f := strings.Split(strings.TrimSuffix(line, "\n"), "\t")
-		exports[f[0]] = f[1]
-		if len(f) == 3 && f[2] == "true" && f[1] != "" && !private.MatchString(f[0]) { // a package of tests alone has no export data
-			public = append(public, f[0])
-		}
+		path, file, _ := strings.Cut(strings.TrimSuffix(line, "\n"), "\t")
+		exports[path] = file
 	}
 	from := importer.ForCompiler(token.NewFileSet(), "gc", func(path string) (io.ReadCloser, error) { return os.Open(exports[path]) })
 	var packages []*types.Package
@@ -130,7 +164,7 @@ func compile(repo, tmp, source string) (string, error) {
 	if err := errors.Join(os.WriteFile(file, []byte(source), 0o644), os.WriteFile(overlay, replace, 0o644)); err != nil {
 		return "", err
 	}
-	cmd := exec.Command("go", "build", "-gcflags=-e", "-overlay", overlay, "./internal/apiuse")
+	cmd := exec.Command("go", "build", "-trimpath", "-gcflags=-e", "-overlay", overlay, "./internal/apiuse")
 	cmd.Dir = repo
 	out, err := cmd.CombinedOutput()
 	var exit *exec.ExitError
