@@ -218,8 +218,21 @@ power_off() {
 
 restart_machine() { power_off && boot "${booted_with[@]}"; }
 
-# halt also takes its traces away.
+# keep_logs saves what the booted system has logged.
+keep_logs() {
+  [ -n "${work:-}" ] || return 0
+  local kept
+  mkdir -p .cache/failed
+  kept=$(mktemp -d ".cache/failed/$(date -u +%Y%m%dT%H%M%S)-$(basename "$0" .sh)-XXXXXX")
+  [ -z "${nspawn:-}" ] || inside timeout "$patience" journalctl --no-pager -o short-iso-precise >"$kept/journal.log" 2>&1 || true
+  cp -r "$work/root/var/log" "$kept" || true
+  find "$work" "$scratch" -maxdepth 1 -type f -exec cp -t "$kept" {} + || true
+  echo "The whole logs are in $kept"
+}
+
+# halt is power_off, and also removes the system's files.
 halt() {
+  [ "$failed" = 0 ] || keep_logs
   power_off
   [ -z "${work:-}" ] || rm -rf --one-file-system "$work"
   work=
@@ -239,5 +252,5 @@ fi
 cache=${GOJN_DEBIAN_CACHE:-$PWD/.cache/debian}
 name=gojn-systemd-$$
 scratch=$(mktemp -d) # for the test's own files
-trap 'halt; rm -rf "$scratch"' EXIT
+trap '[ $? = 0 ] || failed=1; halt; rm -rf "$scratch"' EXIT
 trap 'exit 130' INT TERM HUP
