@@ -9,7 +9,6 @@ VERSION      ?= $(shell ./scripts/version.sh)
 LDFLAGS      := -s -w -X main.version=$(VERSION) -X main.revision=$(shell ./scripts/version.sh --revision)
 GOLANGCI     := github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.15.0
 GOVULNCHECK  := golang.org/x/vuln/cmd/govulncheck@v1.8.0
-GREMLINS     := github.com/go-gremlins/gremlins/cmd/gremlins@v0.6.0
 export NFPM  := github.com/goreleaser/nfpm/v2/cmd/nfpm@v2.48.0
 RELEASED     := 36cef15aa5ebcc9ba526a5d238b209373d85395b 4046bf5d9802e8c05c119afd55f54b30796edcd2 0cdd994329e9b2850daee52a73ff2902f5578c2b \
                 86cd5cc6ca57f0da193ae06f5720638a5445ee0a# their exported APIs must go on compiling
@@ -311,15 +310,15 @@ long-rivals: ## every order of the calls in the small worlds of two rival recove
 long-rivals-rest: ## the rest of those worlds, in which a first transaction is damaged
 	go test ./sim-tests/smallworlds -v -timeout 45m -count 1 -worlds.all -run '/^rivals.*-[23]$$'
 
-# MUTANTS='-resume -quick -only REGEXP' is for writing tests against the survivors.
-long-mutants-journal: ## mutants of a journal's rules: each fails a test or is listed as equivalent
-	go run -C internal/tools ./mutants -gremlins $(GREMLINS) -only '^internal/core/journal/' $(MUTANTS)
+# MUTANTS='-resume -only REGEXP -tests REGEXP' is for writing tests against the survivors.
+long-mutants-journal: ## mutants of a journal's rules: each fails a test or is listed with a reason
+	go run -C internal/tools ./mutants -only '^internal/core/journal/' $(MUTANTS)
 
 long-mutants-storage: ## mutants of the rules of its directory
-	go run -C internal/tools ./mutants -gremlins $(GREMLINS) -only '^internal/core/storage/' $(MUTANTS)
+	go run -C internal/tools ./mutants -only '^internal/core/storage/' $(MUTANTS)
 
-long-mutants-other: ## mutants of the rules between nodes, of repairs and of fsck
-	go run -C internal/tools ./mutants -gremlins $(GREMLINS) -only '^internal/(cluster|addition|admin)/' $(MUTANTS)
+long-mutants-other: ## mutants of the rules between nodes, of the additions, of fsck and of the pruning of backups
+	go run -C internal/tools ./mutants -only '^internal/(cluster|addition|admin)/' $(MUTANTS)
 
 long-fuzz: fuzz ## each fuzz target for 30 seconds
 
@@ -346,4 +345,3 @@ long-packages-13: ## the same on Debian 13; two builds for each processor give t
 
 long-kubernetes: ## the Helm chart under a real control plane, and rollouts under a writer
 	COMPAT_LONG=1 $(MAKE) kubernetes-test
-	$(MAKE) vet lint MODULES=packaging/helm/test

@@ -25,12 +25,13 @@ import (
 )
 
 var (
-	activeMutant, mutantsReached = os.Getenv("MUTANT"), os.Getenv("MUTANTS_REACHED")
-	mutantNoted                  [%d]atomic.Bool
+	activeMutant      = os.Getenv("MUTANT")
+	mutantsReached, _ = os.OpenFile(os.Getenv("MUTANTS_REACHED"), os.O_WRONLY|os.O_APPEND, 0) // before a test becomes another user
+	mutantNoted       [%d]atomic.Bool
 )
 
 func mutantAt(index int, id string) {
-	if mutantsReached != "" {
+	if mutantsReached != nil {
 		noteMutant(index, id)
 	}
 }
@@ -39,12 +40,7 @@ func noteMutant(index int, id string) {
 	if mutantNoted[index].Load() || mutantNoted[index].Swap(true) {
 		return
 	}
-	f, err := os.OpenFile(mutantsReached, os.O_WRONLY|os.O_APPEND, 0)
-	if err != nil {
-		panic(err)
-	}
-	defer f.Close()
-	if _, err := f.WriteString(id + "\n"); err != nil {
+	if _, err := mutantsReached.WriteString(id + "\n"); err != nil {
 		panic(err)
 	}
 }

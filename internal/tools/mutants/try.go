@@ -191,11 +191,14 @@ var errEndless = errors.New("it does not end")
 // run runs the test in a process of its own, and returns its CPU time. A loop is ended by a limit on that time, which a busy machine
 // does not change, and a wait by a far higher one on the clock.
 func (t test) run(bin, env string) (time.Duration, error) {
-	tmp, err := os.MkdirTemp(bin, "")
+	tmp, err := os.MkdirTemp("", "mutant")
 	if err != nil {
 		return 0, err
 	}
 	defer func() { _ = os.RemoveAll(tmp) }()
+	if err := os.Chmod(tmp, 0o755); err != nil { // Some tests become another user.
+		return 0, err
+	}
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute+100*t.CPU)
 	defer cancel()
 	limit := (2*time.Second + 10*t.CPU).Round(time.Second)
