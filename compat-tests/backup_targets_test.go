@@ -239,7 +239,7 @@ func privilegedAddress() string {
 }
 
 // TestBackup_SecureTargets: with each protection of data and calls, each way to name a NameNode, erasure coding and encryption zones,
-// backup and restore work where Hadoop's client does, and a backup of 0cdd994 restores.
+// backup and restore work where Hadoop's client does, and a backup of gojn's third release restores.
 // What cannot be read is not called damaged.
 func TestBackup_SecureTargets(t *testing.T) {
 	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
