@@ -1,8 +1,6 @@
 package compat_test
 
 import (
-	"errors"
-	"io/fs"
 	"slices"
 	"testing"
 
@@ -38,15 +36,9 @@ func (h nameNodeHistory) besideJava(t *testing.T, mixes ...[]hadoop.Kind) {
 // shows checks that a NameNode, which may be a standby, has all of some directories and none of the others.
 func (c *damagedCluster) shows(n *hadoop.NameNode, all []string, none ...string) {
 	c.t.Helper()
-	client := must(workload.Connect(n.RPC))(c.t)
-	defer client.Close()
-	has := func(dir string) bool {
-		_, err := client.Stat(dir)
-		if !errors.Is(err, fs.ErrNotExist) {
-			check(c.t, err)
-		}
-		return err == nil
-	}
+	view := workload.View(n.RPC, nil) // A plain client gives a standby up after a second.
+	defer view.Close()
+	has := func(dir string) bool { return must(view.Has(dir))(c.t) }
 	if lost := slices.DeleteFunc(slices.Clone(all), has); len(lost) > 0 {
 		c.t.Errorf("%s lacks %d of %d acknowledged directories: %v", n.ID, len(lost), len(all), lost)
 	}

@@ -47,7 +47,7 @@ func dial(ctx context.Context, network, address string) (net.Conn, error) {
 }
 
 // Connect returns a client of the NameNodes at the addresses, as the user that HADOOP_USER_NAME names (Hadoop's own
-// variable), else as the one who runs the test: one of them must be who runs the NameNodes.
+// variable), else as the one who runs the test: one of them must be who runs the NameNodes. To read a standby, use View.
 func Connect(addresses ...string) (*hdfs.Client, error) { return ConnectAs(nil, addresses...) }
 
 // ConnectAs is Connect to a secure cluster, whose NameNodes are nn/_HOST, if login is not nil.

@@ -1,6 +1,7 @@
 package workload
 
 import (
+	"errors"
 	"os"
 	"path"
 	"strings"
@@ -95,6 +96,18 @@ func (n *NameNode) list(dir string, depth int, all map[string]oracle.Node) error
 		}
 	}
 	return nil
+}
+
+// Has reports whether a file or directory exists.
+func (n *NameNode) Has(name string) (found bool, err error) {
+	err = n.ask(func(client *hdfs.Client) error {
+		_, err := client.Stat(name)
+		if found = err == nil; errors.Is(err, os.ErrNotExist) {
+			return nil
+		}
+		return err
+	})
+	return found, err
 }
 
 // Read returns a file's bytes.
