@@ -197,3 +197,25 @@ func TestLockOnAFullDisk(t *testing.T) {
 		newWriter(t, j, 2)
 	}
 }
+
+// TestUnreadableWhileFinalized: on a full disk a recovered segment is read once more, to cut off its padding. If that fails, the segment
+// is neither finalized nor trusted until it can be read again.
+func TestUnreadableWhileFinalized(t *testing.T) {
+	c := newCounted(t)
+	used, inodes := c.mem.Used()
+	c.mem.SetSpace(used, inodes+10, syscall.ENOSPC)
+	must(t, c.newEpoch())
+	checked := false
+	c.refuse = func(op vfs.Op) error {
+		checked = checked || path.Base(op.Path) == storage.FinalizedName(1, 1)
+		if checked && op.Kind == "readat" {
+			return syscall.EIO
+		}
+		return nil
+	}
+	if err := c.FinalizeLogSegment(c.w.Info(), 1, 1); !errors.Is(err, syscall.EIO) || len(c.Snapshot().Bad) != 1 {
+		t.Errorf("%v, bad are %v", err, c.Snapshot().Bad)
+	}
+	c.refuse = func(vfs.Op) error { return nil }
+	must(t, c.FinalizeLogSegment(c.w.Info(), 1, 1))
+}

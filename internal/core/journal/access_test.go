@@ -2,9 +2,14 @@ package journal_test
 
 import (
 	"cmp"
+	"errors"
+	"syscall"
 	"testing"
 
 	"gojn/internal/core/journal"
+	"gojn/internal/core/journal/coretest"
+	"gojn/internal/core/storage"
+	"gojn/storage/vfs"
 )
 
 // TestRefreshSeesARepairedFile: a small file that an operator has repaired ends its fault without a call from a NameNode.
@@ -15,7 +20,7 @@ func TestRefreshSeesARepairedFile(t *testing.T) {
 		writeTo(t, mem, file, []byte("bad"))
 		j := journal.AccessOf(openJournal(t, newEnv(mem, noFetch)))
 		fault := func() error { return cmp.Or(j.Published().EpochErr, j.Published().CommittedErr) }
-		if fault() == nil {
+		if fault() == nil || j.Change(j.CheckUsable) == nil {
 			t.Fatalf("%s: the damage is not found", name)
 		}
 		writeTo(t, mem, file, good)
@@ -23,5 +28,63 @@ func TestRefreshSeesARepairedFile(t *testing.T) {
 		if err := fault(); err != nil {
 			t.Errorf("%s: %v", name, err)
 		}
+	}
+}
+
+// TestEndOfAnUntrustedSegment: a repair must reach the end that an earlier repair has reached. No repair begins while the recovery record
+// cannot be read.
+func TestEndOfAnUntrustedSegment(t *testing.T) {
+	f := failingOn("open", "/paxos/4")
+	j, _ := written(t, newEnv(vfs.Inject(vfs.NewMem(), f.Hook), noFetch))
+	newWriter(t, j, 2)
+	a := journal.AccessOf(j)
+	a.Hold(func() {
+		a.Repaired(4, 7)
+		a.MarkDamaged(4, "a wrong bit")
+		if u, err := a.FindUntrusted(4); err != nil || u == nil || u.End != 7 {
+			t.Errorf("%+v, %v", u, err)
+		}
+		f.Armed = true
+		_, err := a.FindUntrusted(4)
+		wantCause(t, err, syscall.EIO)
+	})
+}
+
+// TestFailedRepairIsShown: the log and a new snapshot have the reason at once, and earlier snapshots do not change.
+func TestFailedRepairIsShown(t *testing.T) {
+	env := newEnv(vfs.NewMem(), noFetch)
+	failed := coretest.RecordEvents[journal.RepairFailed](&env.Events)
+	j, _ := written(t, env)
+	a := journal.AccessOf(j)
+	a.Hold(func() { a.MarkDamaged(1, "a wrong bit") })
+	earlier := j.Snapshot()
+	a.Hold(func() {
+		a.NotRepaired(1, errDisk)
+		wantCause(t, a.Published().Bad[0].NotRepaired, errDisk)
+	})
+	must(t, earlier.Bad[0].NotRepaired)
+	wantEvents(t, failed, journal.RepairFailed{Name: storage.FinalizedName(1, 3), Err: errDisk})
+}
+
+// TestRefreshSeesAnEmptiedDirectory: the journal stops reporting its old promise at once. The call fails if another process has taken
+// the directory.
+func TestRefreshSeesAnEmptiedDirectory(t *testing.T) {
+	for _, taken := range []bool{false, true} {
+		env := newEnv(vfs.NewMem(), noFetch)
+		j, _ := written(t, env)
+		must(t, errors.Join(env.FS.RemoveAll(journalRoot), env.FS.Mkdir(journalRoot, 0o755)))
+		var want error
+		if taken {
+			openJournal(t, env)
+			want = vfs.ErrLocked
+		}
+		a := journal.AccessOf(j)
+		wantCause(t, a.Change(func() error {
+			a.Refresh()
+			if s := a.Published(); s.Formatted() || s.Promised != 0 || !errors.Is(s.Problem, want) {
+				t.Errorf("%v, promised %d, problem %v", s.State, s.Promised, s.Problem)
+			}
+			return nil
+		}), want)
 	}
 }

@@ -4,9 +4,12 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"syscall"
 	"testing"
 
+	"gojn/internal/base/javaerr"
 	"gojn/internal/core/journal"
+	"gojn/internal/core/journal/coretest"
 	"gojn/internal/core/storage"
 	"gojn/storage/vfs"
 )
@@ -62,4 +65,90 @@ func TestAnyCallEndsAFault(t *testing.T) {
 			}
 		})
 	}
+}
+
+// TestAnyCallListsAgain: a segment that got its final name just before the disk failed is listed after the next heartbeat.
+func TestAnyCallListsAgain(t *testing.T) {
+	mem := vfs.NewMem()
+	f := &failing{Armed: true, Match: func(vfs.Op) bool { return has(t, mem, finalizedPath) }}
+	j, w := written(t, newEnv(vfs.Inject(mem, f.Hook), noFetch))
+	wantCause(t, j.FinalizeLogSegment(w.Info(), 4, 8), syscall.EIO)
+	f.Armed = false
+	must(t, j.Heartbeat(w.Info()))
+	m, err := j.EditLogManifest(1, false)
+	must(t, wantValue(m.Logs, "[[1,3] [4,8]]", err))
+}
+
+// TestCallOutlastsARemovedLock: the call that finds in_use.lock removed takes the lock again, and then does its work.
+func TestCallOutlastsARemovedLock(t *testing.T) {
+	mem := vfs.NewMem()
+	j, _ := written(t, newEnv(mem, noFetch))
+	must(t, mem.Remove(journalRoot+"/in_use.lock"))
+	newWriter(t, j, 2)
+	wantPromised(t, j, 2)
+}
+
+// TestUnreadableDirectoryEndsTheSegment: a journal that cannot read its directory any more closes its segment, and tells the log and the
+// writer why.
+func TestUnreadableDirectoryEndsTheSegment(t *testing.T) {
+	mem := vfs.NewMem()
+	f := &failing{Armed: true, Match: func(vfs.Op) bool { return has(t, mem, journalRoot+"/previous.tmp") }}
+	env := newEnv(vfs.Inject(mem, f.Hook), noFetch)
+	aborted := coretest.RecordEvents[journal.SegmentAborted](&env.Events)
+	j, w := written(t, env)
+	wantCause(t, j.DoPreUpgrade(), syscall.EIO)
+	wantEvents(t, aborted, journal.SegmentAborted{First: 4, Last: 8, Reason: "its directory is not formatted or cannot be read"})
+	wantError(t, j.Heartbeat(w.Info()), javaerr.JournalNotFormatted, fmt.Sprintf("not formatted ; journal id: ns1 (%v)", j.Snapshot().Problem))
+	_, err := j.OpenSegment(1, true)
+	wantError(t, err, javaerr.IOException, "Invalid directory or I/O error")
+}
+
+// TestRefusedCallsLeaveTheWriterAlone: a call that is fenced, malformed or of another namespace is refused and reported. It changes no
+// file, and the writer goes on in its segment.
+func TestRefusedCallsLeaveTheWriterAlone(t *testing.T) {
+	env := newEnv(vfs.NewMem(), noFetch)
+	refused := coretest.RecordEvents[journal.RequestRefused](&env.Events)
+	j, w := written(t, env)
+	before, fenced := describe(j), &writer{}
+	want := func(op string, err error, class javaerr.Class, part string) {
+		t.Helper()
+		wantError(t, err, class, part)
+		wantEvents(t, refused, journal.RequestRefused{Op: op, Err: err})
+		*refused = nil
+	}
+	_, _, err := j.NewEpoch(storage.StorageInfo{NamespaceID: 7}, 2, "")
+	want("newEpoch", err, javaerr.IOException, "Incompatible namespaceID")
+	want("purgeLogs", j.PurgeLogsOlderThan(fenced.Info(), 4), javaerr.IOException, "less than the last promised epoch")
+	want("acceptRecovery", accept(t, j, fenced, 4, 8), javaerr.IOException, "less than the last promised epoch")
+	want("startLogSegment", j.StartLogSegment(w.Info(), -1, layout), javaerr.IllegalArgument, "Bad txid -1")
+	want("finalizeLogSegment", j.FinalizeLogSegment(w.Info(), 9, 9), javaerr.JournalOutOfSync, "No log file to finalize")
+	want("format", j.Format(formatRequest()), javaerr.InconsistentFSState, "not empty")
+	want("format", j.Format(journal.FormatRequest{BlockPoolID: "BP-1", Force: new(true)}), javaerr.IllegalState, ";bpid=BP-1")
+	want("format", j.FormatLikePeer(storage.StorageInfo{}), javaerr.IllegalState, "not initialized")
+	want("format", j.FormatLikePeer(fixtureInfo), javaerr.IllegalState, "is formatted")
+	must(t, wantValue(describe(j), before, nil))
+	must(t, j.Write(w.Info(), writes(4, 9, 9)))
+}
+
+// TestNoDecisionWithoutTheFile: a call that cannot look at a file that it needs fails with the disk's error, and changes nothing.
+func TestNoDecisionWithoutTheFile(t *testing.T) {
+	f := &failing{}
+	j, _ := written(t, newEnv(vfs.Inject(vfs.NewMem(), f.Hook), fetchBytes(segmentFile(4, 9))))
+	w := newWriter(t, j, 2)
+	before, download := describe(j), func() error { return accept(t, j, w, 4, 9) }
+	for _, c := range []struct {
+		kind, file string
+		call       func() error
+	}{
+		{"stat", storage.FinalizedName(1, 3), func() error { return j.StartLogSegment(w.Info(), 1, layout) }},
+		{"open", inProgressPath, func() error { return j.FinalizeLogSegment(w.Info(), 4, 8) }},
+		{"open", inProgressPath, download}, {"open", "/paxos/4", download}, {"open", ".part", download}, {"readat", ".part", download},
+	} {
+		f.Armed, f.Match = true, failingOn(c.kind, c.file).Match
+		if err := c.call(); !errors.Is(err, syscall.EIO) || describe(j) != before {
+			t.Fatalf("%s %s: %v, and the journal is %s", c.kind, c.file, err, describe(j))
+		}
+	}
+	f.Armed = false
+	must(t, download())
 }

@@ -158,6 +158,13 @@ func TestEditsAfter(t *testing.T) {
 		"rolled back": {[]change{func(t *testing.T, j *journal.Journal, _ *writer) {
 			must(t, errors.Join(j.DoPreUpgrade(), j.DoUpgrade(fixtureInfo), j.DoRollback()))
 		}}, 0},
+		"superseded": {[]change{func(_ *testing.T, j *journal.Journal, _ *writer) {
+			a := journal.AccessOf(j)
+			a.Hold(func() { a.Superseded(j.Snapshot().Segments[1:]) })
+		}}, 3},
+		"a recovery of an earlier segment": {[]change{func(t *testing.T, j *journal.Journal, w *writer) {
+			must(t, errors.Join(j.StartLogSegment(w.Info(), 9, layout), j.Write(w.Info(), writes(9, 9, 9))))
+		}, accept(8)}, 8},
 		"an odd batch": {[]change{func(t *testing.T, j *journal.Journal, w *writer) {
 			must(t, j.Write(w.Info(), journal.Batch{Segment: 4, First: 9, Count: 2, Records: frames(9, 9)}))
 		}}, 0},
@@ -172,6 +179,7 @@ func TestEditsAfter(t *testing.T) {
 				copied = 12
 			}
 			env := withEdits(newEnv(vfs.NewMem(), fetchBytes(segmentFile(4, copied))), 1<<20)
+			lost := coretest.RecordEvents[journal.EditsCacheLost](&env.Events)
 			j, w := written(t, env)
 			for _, change := range tc.changes {
 				change(t, j, w)
@@ -180,6 +188,9 @@ func TestEditsAfter(t *testing.T) {
 				wantEdits(t, j, 1, 100, tc.last)
 			} else if e, err := j.JournaledEdits(1, 100); err == nil && e.Count > 0 {
 				t.Errorf("%d transactions are served", e.Count)
+			}
+			if (len(*lost) > 0) != strings.HasSuffix(name, " batch") {
+				t.Errorf("reported as lost: %v", *lost)
 			}
 			if used := env.Edits.Used(); (used > 0) != (tc.last > 0) {
 				t.Errorf("%d bytes are used", used)

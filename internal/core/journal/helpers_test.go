@@ -1,11 +1,18 @@
 package journal_test
 
 import (
+	"errors"
 	"io/fs"
+	"slices"
+	"strings"
 	"syscall"
+	"testing"
 
+	"gojn/internal/core/journal"
 	"gojn/internal/core/journal/coretest"
+	"gojn/internal/core/storage"
 	"gojn/jnserver/editscache"
+	"gojn/storage/vfs"
 )
 
 // Short names for what most tests use.
@@ -70,4 +77,28 @@ var errFull = &fs.PathError{Op: "write", Path: "x", Err: syscall.ENOSPC}
 func withEdits(env coretest.Env, capacity int64) coretest.Env {
 	env.Edits = editscache.New(capacity)
 	return env
+}
+
+// failingOn fails the operations of one kind on the paths with that end, once it is armed.
+func failingOn(kind, end string) *failing {
+	return &failing{Match: func(op vfs.Op) bool { return op.Kind == kind && strings.HasSuffix(op.Path, end) }}
+}
+
+func wantCause(t *testing.T, err, cause error) {
+	t.Helper()
+	if !errors.Is(err, cause) {
+		t.Errorf("got %v, want %v", err, cause)
+	}
+}
+
+func wantEvents[E comparable](t *testing.T, got *[]E, want ...E) {
+	t.Helper()
+	if !slices.Equal(*got, want) {
+		t.Errorf("events %+v, want %+v", *got, want)
+	}
+}
+
+func prepareError(j *journal.Journal, w *writer, first storage.TxID) error {
+	_, err := j.PrepareRecovery(w.Info(), first)
+	return err
 }

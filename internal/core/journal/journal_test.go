@@ -3,7 +3,9 @@ package journal_test
 import (
 	"errors"
 	"strings"
+	"syscall"
 	"testing"
+	"time"
 
 	"gojn/internal/core/journal/coretest"
 	"gojn/internal/core/storage"
@@ -110,6 +112,9 @@ func TestLostLock(t *testing.T) {
 	_, _, err = j.NewEpoch(fixtureInfo, 2, "10.0.0.1")
 	wantError(t, err, javaerr.IOException, "already locked")
 	wantError(t, j.StartLogSegment(w.Info(), 9, layout), javaerr.IOException, "already locked")
+	if j.Snapshot().IsWriting {
+		t.Error("a segment stays open in the other node's directory")
+	}
 	if after := describe(other); after != before {
 		t.Errorf("the other node had %s and has %s", before, after)
 	}
@@ -119,4 +124,79 @@ func TestLostLock(t *testing.T) {
 		t.Error("the other node's promise was made again")
 	}
 	must(t, j.StartLogSegment(newWriter(t, j, storage.Epoch(8)).Info(), 9, layout))
+}
+
+// toldAdditions records what a journal tells its additions when it is opened and closed.
+type toldAdditions struct {
+	journal.Intake
+	told []string
+}
+
+func (a *toldAdditions) BeforeClose()                         { a.told = append(a.told, "close") }
+func (a *toldAdditions) AfterCall(op string, _ bool, _ error) { a.told = append(a.told, op) }
+func (*toldAdditions) Space() journal.Space                   { return journal.Space{} }
+
+// TestOpenAndClose: a journal that cannot be loaded releases its directory, and is closed to its additions. A journal that can be loaded
+// tells them of its start and its end. Neither leaves a file open.
+func TestOpenAndClose(t *testing.T) {
+	mem, f, files := smallFileDisk(t), failingOn("readdir", "/current"), 0
+	env := newEnv(vfs.Inject(mem, func(op vfs.Op) error {
+		if op.Path == inProgressPath {
+			files += map[string]int{"open": 1, "close": -1}[op.Kind]
+		}
+		return f.Hook(op)
+	}), noFetch)
+	var access journal.Access
+	env.Add = func(a journal.Access) journal.Additions {
+		access, f.Armed = a, true
+		return journal.Additions{}
+	}
+	if _, err := coretest.OpenJournal(env, "ns1", journalRoot); !errors.Is(err, syscall.EIO) || !access.Closed() {
+		t.Errorf("%v, closed: %t", err, access.Closed())
+	}
+	f.Armed = false
+	add := &toldAdditions{}
+	env.Add = func(journal.Access) journal.Additions { return journal.Additions{Intake: add, Space: add} }
+	must(t, openJournal(t, env).Close())
+	must(t, wantValue(add.told, "[open close]", nil))
+	must(t, wantValue(files, 0, nil))
+}
+
+// TestRollbackIsLikeARestart: after a rollback the journal remembers no purge, no write and no segment that it has opened.
+func TestRollbackIsLikeARestart(t *testing.T) {
+	j, w := written(t, newEnv(vfs.NewMem(), noFetch))
+	must(t, errors.Join(j.DoPreUpgrade(), j.DoUpgrade(upgradedInfo), j.PurgeLogsOlderThan(w.Info(), 4), j.DoRollback()))
+	if s := j.Snapshot(); s.KeepFrom != 0 || !s.LastWrite.IsZero() {
+		t.Errorf("kept from txid %d, last written at %v", s.KeepFrom, s.LastWrite)
+	}
+	must(t, j.PurgeLogsOlderThan(w.Info(), 9))
+	must(t, wantValue(j.Snapshot().Segments, "[]", nil))
+}
+
+// TestEventsOfAWriter: each segment and each batch is reported, with the time that the write and the sync have taken. An empty batch only
+// moves the committed txid.
+func TestEventsOfAWriter(t *testing.T) {
+	clock := coretest.NewClock()
+	env := newEnv(vfs.Inject(vfs.NewMem(), func(op vfs.Op) error {
+		if op.Path == inProgressPath {
+			clock.Advance(map[string]time.Duration{"writeat": time.Second, "syncdata": time.Minute}[op.Kind])
+		}
+		return nil
+	}), noFetch)
+	env.Clock = clock
+	started := coretest.RecordEvents[journal.SegmentStarted](&env.Events)
+	batches := coretest.RecordEvents[journal.EditsWritten](&env.Events)
+	finalized := coretest.RecordEvents[journal.SegmentFinalized](&env.Events)
+	j, w := written(t, env)
+	*started, *batches = nil, nil
+	must(t, j.Write(w.Info(), writes(4, 9, 10)))
+	w.Committed = 10
+	must(t, j.Write(w.Info(), journal.Batch{}))
+	if s := j.Snapshot(); s.Committed != 10 || !s.LastWrite.Equal(clock.Now()) {
+		t.Errorf("committed %d, last written at %v", s.Committed, s.LastWrite)
+	}
+	must(t, j.StartLogSegment(w.Info(), 11, layout))
+	wantEvents(t, batches, journal.EditsWritten{First: 9, Txns: 2, Bytes: 2 * frameLen, Took: time.Minute + time.Second, Synced: time.Minute})
+	wantEvents(t, started, journal.SegmentStarted{First: 11, LayoutVersion: layout, Epoch: 1, Client: "10.0.0.1"})
+	wantEvents(t, finalized, journal.SegmentFinalized{First: 1, Last: 3})
 }

@@ -4,9 +4,12 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"syscall"
 	"testing"
 
+	"gojn/internal/base/javaerr"
 	"gojn/internal/core/journal"
+	"gojn/internal/core/journal/coretest"
 	"gojn/internal/core/storage"
 	"gojn/storage/vfs"
 )
@@ -65,5 +68,22 @@ func TestDropMissingInParts(t *testing.T) {
 	}
 	if listed != 1 || longest != most {
 		t.Errorf("listed %d times, %d files looked at in one go", listed, longest)
+	}
+}
+
+// TestCallFindsAMissingFile: a search that cannot list the directory fails. A call that misses a file reports that file as the search does,
+// and the segment cannot be started again.
+func TestCallFindsAMissingFile(t *testing.T) {
+	f := failingOn("readdir", "/current")
+	env := newEnv(vfs.Inject(vfs.NewMem(), f.Hook), noFetch)
+	vanished := coretest.RecordEvents[journal.SegmentsVanished](&env.Events)
+	j, w := written(t, env)
+	must(t, errors.Join(j.FinalizeLogSegment(w.Info(), 4, 8), env.FS.Remove(finalizedPath)))
+	f.Armed = true
+	wantCause(t, j.DropMissing(), syscall.EIO)
+	f.Armed = false
+	wantError(t, j.StartLogSegment(w.Info(), 4, layout), javaerr.IllegalState, "is gone but this node has acknowledged txid 8")
+	if in := j.Snapshot().HighestIn; len(*vanished) != 1 || in != storage.InvalidTxID {
+		t.Errorf("reported are %v, the highest txid is in segment %d", *vanished, in)
 	}
 }

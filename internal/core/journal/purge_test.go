@@ -1,9 +1,11 @@
 package journal_test
 
 import (
+	"errors"
 	"testing"
 
 	"gojn/internal/base/javaerr"
+	"gojn/internal/core/journal"
 	"gojn/internal/core/storage"
 	"gojn/storage/vfs"
 )
@@ -41,4 +43,34 @@ func TestPurgeForgetsNothingElse(t *testing.T) {
 	if answer, err := j.PrepareRecovery(w.Info(), 4); err != nil || answer.Segment != nil {
 		t.Errorf("after its purge: %+v, %v", answer, err)
 	}
+}
+
+// TestPurgeOfAMissingSegment: a node abstains for a missing segment until a purge would have removed the file.
+func TestPurgeOfAMissingSegment(t *testing.T) {
+	for file, keeps := range map[string]storage.TxID{inProgressPath: 4, finalizedPath: 8} {
+		mem := vfs.NewMem()
+		j, w := written(t, newEnv(mem, noFetch))
+		if file == finalizedPath {
+			finalizeFour(t, j, w)
+		}
+		must(t, errors.Join(mem.Remove(file), j.DoPreUpgrade(), j.DoUpgrade(upgradedInfo))) // which lists the directory
+		must(t, j.PurgeLogsOlderThan(w.Info(), keeps))
+		wantError(t, prepareError(j, w, 4), javaerr.IOException, "acknowledged txid 8")
+		must(t, errors.Join(j.PurgeLogsOlderThan(w.Info(), keeps+1), prepareError(j, w, 4)))
+	}
+}
+
+// TestPurgeOfAnOldSegment: a file that cannot be removed is listed again. The damage of a purged file is forgotten.
+func TestPurgeOfAnOldSegment(t *testing.T) {
+	f := failingOn("remove", storage.FinalizedName(1, 3))
+	j, w := written(t, newEnv(vfs.Inject(vfs.NewMem(), f.Hook), noFetch))
+	finalizeFour(t, j, w)
+	f.Armed = true
+	must(t, j.PurgeLogsOlderThan(w.Info(), 4))
+	must(t, wantValue(len(j.Snapshot().Segments), 2, nil))
+	f.Armed = false
+	a := journal.AccessOf(j)
+	a.Hold(func() { a.MarkDamaged(1, "a wrong bit") })
+	must(t, j.PurgeLogsOlderThan(w.Info(), 4))
+	must(t, wantValue(j.Snapshot().Bad, "[]", nil))
 }

@@ -88,3 +88,13 @@ func TestReadersSeeWhatWasAnswered(t *testing.T) {
 		})
 	}
 }
+
+// TestClosedJournalReadsNoEpoch: an unreadable epoch is not read again after Close, when another process may have the directory.
+func TestClosedJournalReadsNoEpoch(t *testing.T) {
+	mem := smallFileDisk(t)
+	writeTo(t, mem, currentDir+storage.PromisedName, []byte("bad"))
+	j := openJournal(t, newEnv(mem, noFetch))
+	must(t, j.Close())
+	_, err := j.LastPromisedEpoch()
+	wantCause(t, err, journal.ErrClosed)
+}

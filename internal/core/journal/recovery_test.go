@@ -3,6 +3,7 @@ package journal_test
 import (
 	"errors"
 	"fmt"
+	"io/fs"
 	"slices"
 	"strings"
 	"testing"
@@ -57,8 +58,9 @@ func TestPrepareCompletesAccept(t *testing.T) {
 			if s := j.Snapshot(); s.Highest != 8 {
 				t.Errorf("the highest txid is %d although the copy is not in its place", s.Highest)
 			}
-			fails = "syncdir"
 			w := newWriter(t, j, 3)
+			wantCause(t, prepareError(j, w, 4), errDisk)
+			fails = "syncdir"
 			_, err = j.PrepareRecovery(w.Info(), 4)
 			wantError(t, err, javaerr.IOException, errDisk.Error())
 			checkReadable(t, "after the rename, ", j)
@@ -96,6 +98,9 @@ func TestAcceptAgain(t *testing.T) {
 	must(t, accept(t, j, newWriter(t, j, 2), 4, 8))
 	w := newWriter(t, j, 3)
 	must(t, accept(t, j, w, 4, 9))
+	if answer, err := j.PrepareRecovery(w.Info(), 4); err != nil || !answer.HasAccepted || answer.AcceptedIn != 3 {
+		t.Errorf("%+v, %v", answer, err)
+	}
 	record := readFrom(t, mem, currentDir+"paxos/4")
 	must(t, j.FinalizeLogSegment(w.Info(), 4, 9))
 	writeTo(t, mem, currentDir+"paxos/4", record)
@@ -177,4 +182,59 @@ func TestAcceptReplacesDamagedRecord(t *testing.T) {
 	accept := journal.SegmentState{Start: 4, End: 8, InProgress: true}
 	must(t, j.AcceptRecovery(t.Context(), w.Info(), accept, "x"))
 	wantPrepared(t, j, w, accept)
+}
+
+// pickyFetcher refuses an empty address.
+type pickyFetcher struct{ fetchFunc }
+
+func (pickyFetcher) CheckURL(url string) error {
+	if url == "" {
+		return fs.ErrInvalid
+	}
+	return nil
+}
+
+// TestAcceptIsChecked: nothing is accepted from a malformed address, with a bad range, or over the record of a later epoch.
+func TestAcceptIsChecked(t *testing.T) {
+	mem := vfs.NewMem()
+	j, w := written(t, newEnv(mem, pickyFetcher{noFetch}))
+	wantCause(t, j.AcceptRecovery(t.Context(), w.Info(), journal.SegmentState{Start: 4, End: 8}, ""), fs.ErrInvalid)
+	wantError(t, accept(t, j, w, 4, 3), javaerr.IllegalArgument, "bad recovery state")
+	writeTo(t, mem, currentDir+"paxos/4", readFrom(t, smallFileDisk(t), currentDir+"paxos/4"))
+	wantError(t, accept(t, j, w, 4, 8), javaerr.Assertion, "out-of-order epochs")
+}
+
+// TestAcceptBeforeAnEmptySegment: an accepted copy holds the highest txid if the only later segment is empty.
+func TestAcceptBeforeAnEmptySegment(t *testing.T) {
+	j, w := written(t, newEnv(vfs.NewMem(), fetchBytes(segmentFile(9, 12))))
+	must(t, errors.Join(j.StartLogSegment(w.Info(), 13, layout), accept(t, j, w, 9, 12)))
+	must(t, wantValue(j.Snapshot().Highest, 12, nil))
+}
+
+// TestPrepareReadsNoSoundSegment: a takeover does not wait for the reading of a segment that this process has finalized.
+func TestPrepareReadsNoSoundSegment(t *testing.T) {
+	f := failingOn("open", finalizedPath)
+	j, w := written(t, newEnv(vfs.Inject(vfs.NewMem(), f.Hook), noFetch))
+	finalizeFour(t, j, w)
+	f.Armed = true
+	must(t, prepareError(j, w, 4))
+}
+
+// TestPrepareOfAnEmptySegment: a node abstains, with the latest error, while it cannot read an empty segment. Then it sets the file aside,
+// and has no doubt left.
+func TestPrepareOfAnEmptySegment(t *testing.T) {
+	file := currentDir + storage.InProgressName(9)
+	f := &failing{}
+	env := newEnv(vfs.Inject(vfs.NewMem(), f.Hook), noFetch)
+	j, w := written(t, env)
+	must(t, j.StartLogSegment(w.Info(), 9, layout))
+	for _, kind := range []string{"readat", "open", "rename"} {
+		f.Armed, f.Match = true, failingOn(kind, file).Match
+		wantError(t, prepareError(j, w, 9), javaerr.IOException, kind+" "+file)
+	}
+	f.Armed = false
+	must(t, prepareError(j, w, 9))
+	if !has(t, env.FS, file+storage.SuffixEmpty) {
+		t.Error(names(t, env.FS, currentDir))
+	}
 }

@@ -71,6 +71,11 @@ func TestRecoveryFromAnotherSource(t *testing.T) {
 			if len(c.sources) == 0 && len(*failed) > 0 || len(asked) > 1 && (len(*failed) == 0 || (*failed)[0].From != named) {
 				t.Errorf("the named source is reported if others are tried, and else is in the answer: %+v", *failed)
 			}
+			for _, url := range asked[1:] {
+				if slices.ContainsFunc(*failed, func(e journal.SourceFailed) bool { return e.From == url }) == (url == from) {
+					t.Errorf("%s was asked, and reported are %+v", url, *failed)
+				}
+			}
 			if err == nil {
 				must(t, j.FinalizeLogSegment(w.Info(), 1, 4))
 			}

@@ -10,6 +10,7 @@ import (
 
 	"gojn/internal/base/javaerr"
 	"gojn/internal/core/journal"
+	"gojn/internal/core/journal/coretest"
 	"gojn/internal/core/storage"
 	"gojn/storage/editlog"
 	"gojn/storage/vfs"
@@ -130,6 +131,7 @@ func TestFinalizeLostTransactions(t *testing.T) {
 	w := newWriter(t, j, 2)
 	cut(t, mem, inProgressPath, 8+3*frameLen)
 	wantError(t, j.FinalizeLogSegment(w.Info(), 4, 6), javaerr.IOException, "acknowledged txid 8")
+	wantError(t, j.FinalizeLogSegment(w.Info(), 4, 8), javaerr.IOException, "which is damaged here")
 	if bad := j.Snapshot().Bad; len(bad) != 1 || !has(t, mem, inProgressPath) {
 		t.Errorf("bad segments %v, files %v", bad, names(t, mem, journalRoot+"/current"))
 	}
@@ -166,6 +168,10 @@ func TestStartAfterUnreadableEnd(t *testing.T) {
 func TestWritersCallsAreChecked(t *testing.T) {
 	j, w := written(t, newEnv(vfs.NewMem(), noFetch))
 	wantError(t, j.Write(w.Info(), journal.Batch{Segment: 4, First: 9, Count: math.MaxInt64}), javaerr.IllegalArgument, "Bad number")
+	w.Epoch++
+	wantError(t, j.Write(w.Info(), writes(4, 9, 9)), javaerr.IOException, "is not the current writer epoch")
+	wantError(t, j.FinalizeLogSegment(w.Info(), 4, 9), javaerr.JournalOutOfSync, "only written up to txid 8")
+	wantError(t, j.FinalizeLogSegment(w.Info(), 4, 9), javaerr.JournalOutOfSync, "on disk only contains up to txid 8")
 	wantError(t, j.FinalizeLogSegment(w.Info(), 1, 2), javaerr.IllegalArgument, "re-finalize")
 	wantError(t, j.StartLogSegment(w.Info(), 1, layout), javaerr.IllegalState, "Already have a finalized segment")
 	wantError(t, j.StartLogSegment(w.Info(), 4, layout), javaerr.IllegalState, "seems to contain valid transactions")
@@ -214,5 +220,33 @@ func TestFinalizeBetweenTheHalvesOfAnUpgrade(t *testing.T) {
 	}
 	if err := j.FinalizeLogSegment(w.Info(), 1, 3); !errors.Is(err, fs.ErrNotExist) {
 		t.Error(err)
+	}
+}
+
+// TestStartOverLostTransactions: a segment that has lost all acknowledged transactions but its first is not started again.
+func TestStartOverLostTransactions(t *testing.T) {
+	mem := vfs.NewMem()
+	j, w := written(t, newEnv(mem, noFetch))
+	cut(t, mem, inProgressPath, 8+frameLen)
+	wantError(t, j.StartLogSegment(w.Info(), 4, layout), javaerr.IllegalState, "acknowledged txid 8")
+}
+
+// TestWhatEndsTheOpenSegment: each call after which the writer must not append closes the open segment, and the log has the reason.
+func TestWhatEndsTheOpenSegment(t *testing.T) {
+	var j *journal.Journal
+	var w *writer
+	for reason, call := range map[string]func() error{
+		"the NameNode starts segment 9": func() error { return j.StartLogSegment(w.Info(), 9, layout) },
+		"recovery of segment 1":         func() error { return prepareError(j, w, 1) },
+		"recovery of segment 4":         func() error { return accept(t, j, w, 4, 8) },
+		"format":                        func() error { return j.Format(journal.FormatRequest{Info: fixtureInfo, Force: new(true)}) },
+		"upgrade":                       func() error { return j.DoPreUpgrade() },
+		"the node stops":                func() error { return j.Close() },
+	} {
+		env := newEnv(vfs.NewMem(), noFetch)
+		aborted := coretest.RecordEvents[journal.SegmentAborted](&env.Events)
+		j, w = written(t, env)
+		must(t, call())
+		wantEvents(t, aborted, journal.SegmentAborted{First: 4, Last: 8, Reason: reason})
 	}
 }

@@ -1,10 +1,12 @@
 package journal
 
 import (
+	"errors"
 	"fmt"
 	"testing"
 
 	"gojn/internal/core/storage"
+	"gojn/internal/fault"
 )
 
 func finalized(first, last storage.TxID) storage.Segment {
@@ -107,6 +109,36 @@ func TestFinalizedForgets(t *testing.T) {
 		trust := segmentTrust{bad: []BadSegment{c.BadSegment}}
 		if trust.finalized(4, 8); (len(trust.bad) == 1) != c.stays {
 			t.Errorf("%+v: %v", c, trust.bad)
+		}
+	}
+}
+
+// TestFinalizedKeepsLaterEnds: when an earlier segment is finalized, the node still knows what it has acknowledged in a later segment.
+func TestFinalizedKeepsLaterEnds(t *testing.T) {
+	trust := segmentTrust{written: map[storage.TxID]written{4: {last: 9}, 9: {last: 12}}}
+	if trust.finalized(4, 8); trust.lost(4, 8) || !trust.lost(9, 11) {
+		t.Errorf("%+v", trust.written)
+	}
+}
+
+// TestSnapshot_Lag: the lag counts the transactions that are known to be committed and are not here.
+func TestSnapshot_Lag(t *testing.T) {
+	for _, c := range []struct {
+		committed storage.TxID
+		known     bool
+		want      int64
+	}{{11, true, 3}, {6, true, 0}, {11, false, 0}} {
+		if got := (&Snapshot{Highest: 8, Committed: c.committed, CommittedKnown: c.known}).Lag(); got != c.want {
+			t.Errorf("%+v: %d", c, got)
+		}
+	}
+}
+
+// TestSpace_Full: only a lack of space counts as a full disk.
+func TestSpace_Full(t *testing.T) {
+	for i, problem := range []error{fault.DiskFull.Errorf("no space"), errors.New("no reserve"), nil} {
+		if full := (Space{Problem: problem}).Full(); full != (i == 0) {
+			t.Errorf("%v: %t", problem, full)
 		}
 	}
 }

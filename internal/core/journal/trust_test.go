@@ -15,6 +15,7 @@ import (
 
 	"gojn/internal/base/javaerr"
 	"gojn/internal/core/journal"
+	"gojn/internal/core/journal/coretest"
 	"gojn/internal/core/storage"
 	"gojn/storage/vfs"
 )
@@ -36,6 +37,7 @@ func TestLostTransactions(t *testing.T) {
 		{"without a transaction", false, cutTo(8), journal.Damaged},
 		{"with the first transaction", false, cutTo(8 + frameLen), journal.Damaged},
 		{"without the last transactions", false, cutTo(8 + 3*frameLen), journal.Damaged},
+		{"with flags in the header", false, func(mem vfs.FS, file string) { flip(t, mem, file, 7) }, journal.Damaged},
 		{"removed", false, remove, journal.Missing},
 		{"finalized, removed", true, remove, journal.Missing},
 	} {
@@ -122,7 +124,7 @@ func TestLostUnsyncedBatch(t *testing.T) {
 	w = newWriter(t, j, 2)
 	refuse = false
 	_, err := j.PrepareRecovery(w.Info(), 4)
-	wantError(t, err, javaerr.IOException, "acknowledged txid 10")
+	wantError(t, err, javaerr.IOException, "acknowledged txid 10; before that: ")
 	accept := journal.SegmentState{Start: 4, End: 10, InProgress: true}
 	must(t, j.AcceptRecovery(t.Context(), w.Info(), accept, "x"))
 	wantPrepared(t, j, w, accept)
@@ -428,3 +430,41 @@ func TestDamageTakesNoMemory(t *testing.T) {
 
 // hasEdits reports whether a file is a segment, or the copy that a rewrite makes of one.
 func hasEdits(path string) bool { return strings.Contains(path, "edits_") || path == renewedPath }
+
+// TestLastSegmentIsRemembered: a node abstains if it loses the finalized segment that a start or a discard has found to be the last.
+func TestLastSegmentIsRemembered(t *testing.T) {
+	env := newEnv(vfs.NewMem(), noFetch)
+	j, w := written(t, env)
+	must(t, errors.Join(j.StartLogSegment(w.Info(), 9, layout), j.Write(w.Info(), writes(9, 9, 9))))
+	must(t, errors.Join(j.FinalizeLogSegment(w.Info(), 4, 8), j.DiscardSegments(9), env.FS.Rename(finalizedPath, "/kept")))
+	w.Committed = 8
+	wantError(t, prepareError(j, w, 4), javaerr.IOException, "acknowledged txid 8")
+	must(t, errors.Join(j.Close(), env.FS.Rename("/kept", finalizedPath)))
+	j = openJournal(t, env)
+	must(t, env.FS.Remove(finalizedPath))
+	wantError(t, prepareError(j, w, 4), javaerr.IOException, "acknowledged txid 8")
+}
+
+// TestMissingFileReturns: a finalized segment whose file is back in the list is trusted again, and the log says so.
+func TestMissingFileReturns(t *testing.T) {
+	env := newEnv(vfs.NewMem(), noFetch)
+	trusted := coretest.RecordEvents[journal.SegmentTrusted](&env.Events)
+	j, w := written(t, env)
+	finalizeFour(t, j, w)
+	must(t, errors.Join(env.FS.Rename(finalizedPath, "/kept"), j.DoPreUpgrade())) // the next call lists the directory
+	wantError(t, prepareError(j, w, 4), javaerr.IOException, "is missing here")
+	must(t, errors.Join(env.FS.Rename("/kept", finalizedPath), j.DoPreUpgrade()))
+	wantPrepared(t, j, w, journal.SegmentState{Start: 4, End: 8})
+	wantEvents(t, trusted, journal.SegmentTrusted{First: 4, End: 8})
+}
+
+// TestGarbageAfterWhatWasAcknowledged: a frame with a wrong checksum is no damage if it follows the last frame that this process has
+// acknowledged, also in a segment that the writer has left.
+func TestGarbageAfterWhatWasAcknowledged(t *testing.T) {
+	mem := vfs.NewMem()
+	j, w := written(t, newEnv(mem, noFetch))
+	must(t, j.StartLogSegment(w.Info(), 10, layout))
+	writeTo(t, mem, inProgressPath, segmentFile(4, 9))
+	flip(t, mem, inProgressPath, editlog.HeaderLen+5*frameLen+14)
+	wantPrepared(t, j, w, journal.SegmentState{Start: 4, End: 8, InProgress: true})
+}

@@ -163,3 +163,51 @@ func TestRemovedDirectoryIsReported(t *testing.T) {
 		t.Errorf("%+v", last)
 	}
 }
+
+// TestWriterAbandonsAnUpgrade: a call that follows doPreUpgrade in place of doUpgrade undoes the upgrade first, or a restart would undo
+// the call. The log says so once.
+func TestWriterAbandonsAnUpgrade(t *testing.T) {
+	var j *journal.Journal
+	var w *writer
+	for reason, call := range map[string]func() error{
+		"epoch 2 is promised":                   func() error { return j.Heartbeat(journal.RequestInfo{Epoch: 2}) },
+		"the NameNode starts segment 9":         func() error { return j.StartLogSegment(w.Info(), 9, layout) },
+		"the NameNode finalizes segment 4":      func() error { return j.FinalizeLogSegment(w.Info(), 4, 8) },
+		"recovery of segment 1":                 func() error { return prepareError(j, w, 1) },
+		"recovery of segment 4":                 func() error { return accept(t, j, w, 4, 8) },
+		"segments from txid 4 on are discarded": func() error { return j.DiscardSegments(4) },
+	} {
+		env := newEnv(vfs.NewMem(), noFetch)
+		abandoned := coretest.RecordEvents[journal.UpgradeAbandoned](&env.Events)
+		j, w = written(t, env)
+		must(t, errors.Join(j.DoPreUpgrade(), call()))
+		wantEvents(t, abandoned, journal.UpgradeAbandoned{Reason: reason})
+		if has(t, env.FS, journalRoot+"/previous.tmp") {
+			t.Errorf("%s, and the upgrade goes on", reason)
+		}
+	}
+}
+
+// TestUpgradeShowsWhatItCarries: after an upgrade the journal shows the epoch that it has carried over, even if it could not read that
+// epoch at its start.
+func TestUpgradeShowsWhatItCarries(t *testing.T) {
+	mem := smallFileDisk(t)
+	writeTo(t, mem, currentDir+storage.PromisedName, []byte("bad"))
+	j := openJournal(t, newEnv(mem, noFetch))
+	writeTo(t, mem, currentDir+storage.PromisedName, []byte("12\n"))
+	must(t, errors.Join(j.DoPreUpgrade(), j.DoUpgrade(upgradedInfo)))
+	must(t, wantValue(j.Snapshot().Promised, 12, j.Snapshot().EpochErr))
+}
+
+// TestUpgradeOfARestoredDirectory: a journal that was empty at its start, and that doUpgrade finds restored, knows where its log ends.
+func TestUpgradeOfARestoredDirectory(t *testing.T) {
+	mem := vfs.NewMem()
+	j, _ := written(t, newEnv(mem, noFetch))
+	must(t, errors.Join(j.DoPreUpgrade(), j.Close(), mem.Rename(journalRoot, "/kept"), mem.Mkdir(journalRoot, 0o755)))
+	j = openJournal(t, newEnv(mem, noFetch))
+	for _, dir := range []string{"/current", "/previous.tmp"} {
+		must(t, mem.Rename("/kept"+dir, journalRoot+dir))
+	}
+	must(t, j.DoUpgrade(upgradedInfo))
+	must(t, wantValue(j.Snapshot().Highest, 8, nil))
+}

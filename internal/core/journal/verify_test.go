@@ -134,6 +134,10 @@ func TestVerification_NoShorterLog(t *testing.T) {
 			scan, err := ct.ReadSegment(t, s, 4)
 			return wantValue(scan.End, 8, err)
 		},
+		"the syncer": func(_ *testing.T, s *slowStart) error {
+			_, err := journal.AccessOf(s.Journal).Verified()
+			return err
+		},
 		"newEpoch": func(_ *testing.T, s *slowStart) error {
 			last, _, err := s.NewEpoch(ct.Info, 2, "")
 			return wantValue(last, 4, err)
@@ -178,7 +182,9 @@ func TestVerification_IdleWriter(t *testing.T) {
 	withSlowStart(t, nil, func(t *testing.T, s *slowStart) {
 		s.needed.Store(true)
 		result := waiting(t, func() error { return s.FinalizeLogSegment(s.w.Info(), 4, 8) })
+		reader := waiting(t, func() error { return s.AwaitChanges(t.Context()) })
 		s.needed.Store(false)
+		must(t, <-reader)
 		ct.WantError(t, <-result, javaerr.JournalOutOfSync, "still being verified")
 		must(t, s.StartLogSegment(s.w.Info(), 9, ct.Layout))
 		s.finish()

@@ -4,7 +4,9 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"syscall"
 	"testing"
+	"testing/synctest"
 
 	"gojn/internal/core/journal/coretest"
 
@@ -434,4 +436,84 @@ func TestWasEmptied(t *testing.T) {
 			t.Errorf("%+v", c)
 		}
 	}
+}
+
+// TestFormatOfAnEmptiedNode: a journal notices before a format that it was emptied while it ran, and does not vote after that format.
+func TestFormatOfAnEmptiedNode(t *testing.T) {
+	env := newEnv(vfs.NewMem(), noFetch)
+	env.Peers = &fakePeers{Highest: 1}
+	j, _ := written(t, env)
+	must(t, env.FS.RemoveAll(journalRoot+"/current"))
+	r := formatRequest()
+	r.Emptied = j.WasEmptied(t.Context())
+	must(t, j.Format(r))
+	wantWithheld(t, j, true)
+}
+
+// TestClaimThatFails: an absurd promise of another node or a failing disk leaves the vote withheld, and the journal names that reason. An
+// answer that changes nothing does not wait for the journal's lock.
+func TestClaimThatFails(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		peers, f := &fakePeers{Highest: storage.MaxLearned + 1}, failingOn("rename", "")
+		_, mem, env := wipedJournal(t, peers)
+		env.FS = vfs.Inject(everything(mem), f.Hook)
+		j := openJournal(t, env)
+		journal.AccessOf(j).Hold(func() { j.ClaimVote(t.Context()) })
+		wantError(t, j.VoteError(), javaerr.IOException, "which no NameNode gets to")
+		peers.Highest, f.Armed = 0, true
+		j.ClaimVote(t.Context())
+		wantCause(t, j.NoClaim(), syscall.EIO)
+	})
+}
+
+// TestRepairedNodeSaysSo: a journal whose vote fsck has withdrawn does not claim that it was emptied. Its refusal ends with the remedy.
+func TestRepairedNodeSaysSo(t *testing.T) {
+	j, mem, env := wipedJournal(t, nil)
+	must(t, errors.Join(j.LearnPromise(3), j.Close()))
+	writeTo(t, mem, journalRoot+"/"+storage.VoteName, []byte("withheld by fsck, at epoch 3\n"))
+	j = openJournal(t, env)
+	if err := j.VoteError(); err == nil || !strings.HasSuffix(err.Error(), "was repaired. To fix it, "+j.VoteRemedy()) {
+		t.Error(err)
+	}
+}
+
+// TestPromiseOfARefusedWriter: a journal without a vote promises the epoch of a writer that it cannot check. It refuses a fenced writer
+// also in the middle of an upgrade, and never replaces an unreadable promise with that of the other nodes, which may be lower.
+func TestPromiseOfARefusedWriter(t *testing.T) {
+	peers := &fakePeers{Unheard: errors.New("jn3 is silent")}
+	j, mem, env := wipedJournal(t, peers)
+	w := &writer{Epoch: 3}
+	wantCause(t, j.StartLogSegment(w.Info(), 1, layout), peers.Unheard)
+	wantPromised(t, j, 3)
+
+	peers.Highest, peers.Unheard = 4, nil
+	must(t, j.DoPreUpgrade())
+	wantError(t, j.StartLogSegment(w.Info(), 1, layout), javaerr.IOException, "less than the last promised epoch 4")
+	must(t, errors.Join(j.DoUpgrade(upgradedInfo), j.DoFinalize(), j.Close()))
+
+	f := failingOn("open", storage.PromisedName)
+	env.FS, peers.Highest = vfs.Inject(mem, f.Hook), 2
+	env.Add = func(journal.Access) journal.Additions { f.Armed = true; return journal.Additions{} }
+	j = openJournal(t, env)
+	wantCause(t, j.StartLogSegment(w.Info(), 1, layout), syscall.EIO)
+	f.Armed = false
+	wantError(t, j.StartLogSegment(journal.RequestInfo{Epoch: 2}, 1, layout), javaerr.IOException, "less than the last promised epoch 3")
+}
+
+// TestWriterIsCheckedAfterTheVerification: a journal without a vote refuses a writer that was fenced while its call waited for the rewrite
+// of a segment.
+func TestWriterIsCheckedAfterTheVerification(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		peers := &fakePeers{}
+		j, mem, env := wipedJournal(t, peers)
+		must(t, j.Close())
+		writeTo(t, mem, inProgressPath, segmentFile(4, 8))
+		var verify func()
+		env.Background = func(task func()) { verify = task }
+		j = openJournal(t, env)
+		result := waiting(t, func() error { return accept(t, j, &writer{Epoch: 3}, 4, 8) })
+		peers.Highest = 4
+		verify()
+		wantError(t, <-result, javaerr.IOException, "less than the last promised epoch 4")
+	})
 }
