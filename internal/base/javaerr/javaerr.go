@@ -45,7 +45,11 @@ type Error struct {
 // New makes an Error; %w in format sets the cause, as in fmt.Errorf.
 func New(class Class, format string, args ...any) *Error {
 	err := fmt.Errorf(format, args...)
-	return &Error{Class: class, Message: err.Error(), Cause: errors.Unwrap(err)}
+	cause := errors.Unwrap(err)
+	if several, ok := err.(interface{ Unwrap() []error }); ok {
+		cause = errors.Join(several.Unwrap()...)
+	}
+	return &Error{Class: class, Message: err.Error(), Cause: cause}
 }
 
 func (e *Error) Error() string { return e.Message }

@@ -1,6 +1,16 @@
 package javaerr
 
-import "testing"
+import (
+	"errors"
+	"io"
+	"testing"
+)
+
+func TestNewKeepsEachCause(t *testing.T) {
+	if err := New(IOException, "%w (%w)", io.EOF, io.ErrShortWrite); !errors.Is(err, io.EOF) || !errors.Is(err, io.ErrShortWrite) {
+		t.Errorf("the cause of %q is %v", err, err.Cause)
+	}
+}
 
 func TestPlain(t *testing.T) {
 	const number = "java.lang.NumberFormatException: "

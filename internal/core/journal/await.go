@@ -40,9 +40,6 @@ func (a *arrivals) end(number uint64) {
 // The server calls it before answering a NameNode from the snapshot, which has the effect of Java's synchronized getters. A NameNode goes
 // on with the first majority that answers. Without the wait, a node whose disk hangs would always be in that majority, with an outdated
 // state.
-//
-// It comes before each answer from the snapshot to a NameNode, as Java's synchronized getters do. A NameNode goes on with the first
-// majority that answers. A node whose disk hangs would always be among the first, with a state that the others have left behind.
 func (j *Journal) AwaitChanges(ctx context.Context) error {
 	a := &j.arrivals
 	a.mu.Lock()

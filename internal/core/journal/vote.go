@@ -39,7 +39,7 @@ func voteWithheld(root string, vote storage.Vote, noClaim error) error {
 	if noClaim == nil {
 		return refuse(javaerr.IOException, "%w", f)
 	}
-	return refuse(javaerr.IOException, "%w (%w)", f, noClaim)
+	return refuse(javaerr.IOException, "%w (%s)", f, noClaim.Error()) // An error of another node must not count as this node's.
 }
 
 // voteRemedy tells an operator how to restore the vote, based on the other nodes' answers in noClaim. It ignores them for a node that fsck

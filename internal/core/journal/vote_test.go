@@ -13,6 +13,7 @@ import (
 	"gojn/internal/base/javaerr"
 	"gojn/internal/core/journal"
 	"gojn/internal/core/storage"
+	"gojn/internal/fault"
 	"gojn/storage/vfs"
 )
 
@@ -516,4 +517,18 @@ func TestWriterIsCheckedAfterTheVerification(t *testing.T) {
 		verify()
 		wantError(t, <-result, javaerr.IOException, "less than the last promised epoch 4")
 	})
+}
+
+// TestRepairedNodeKeepsItsFault: a repaired journal is not reported as wiped after it has asked the other nodes for its vote.
+func TestRepairedNodeKeepsItsFault(t *testing.T) {
+	j, mem, env := wipedJournal(t, &fakePeers{Promised: errors.New("jn2 has promised epoch 3")})
+	must(t, errors.Join(j.LearnPromise(3), j.Close()))
+	writeTo(t, mem, journalRoot+"/"+storage.VoteName, []byte("withheld by fsck, at epoch 3\n"))
+	j = openJournal(t, env)
+	for claims := range 2 {
+		if f, _ := errors.AsType[fault.Fault](j.VoteError()); f.Kind != fault.UnderRepair {
+			t.Errorf("after %d claims the kind is %q", claims, f.Kind)
+		}
+		j.ClaimVote(t.Context())
+	}
 }
