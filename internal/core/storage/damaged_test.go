@@ -1,9 +1,12 @@
 package storage_test
 
 import (
+	"errors"
+	"strings"
 	"syscall"
 	"testing"
 
+	"gojn/internal/core/storage"
 	st "gojn/internal/core/storage/storagetest"
 	"gojn/storage/vfs"
 )
@@ -25,5 +28,23 @@ func TestInspect_Unreadable(t *testing.T) {
 		if found := d.Inspect(seg); (found != nil) != want {
 			t.Errorf("%s fails: %+v", kind, found)
 		}
+	}
+}
+
+// TestInspectAndScrub: both checks name a file's defect and leave no file open. A scrub that is stopped, or finds no file, reports nothing.
+func TestInspectAndScrub(t *testing.T) {
+	d := openHooked(t, st.Formatted(t).Put(st.Finalized(4, 6), st.SegmentFile(4, 5)))
+	s, files, goOn := finalizedFrom(4, 6), d.files, func(int) bool { return true }
+	for _, found := range []*storage.Damage{d.Inspect(s), d.Scrub(s, goOn)} {
+		if found == nil || !strings.HasPrefix(found.Reason, "the finalized file "+s.Name) || strings.Contains(found.Reason, "cannot be read") {
+			t.Errorf("a short file: %+v", found)
+		}
+	}
+	stopped, gone := d.Scrub(s, func(int) bool { return false }), d.Scrub(finalizedFrom(10, 12), goOn)
+	if stopped != nil || gone != nil || d.files != files {
+		t.Errorf("stopped: %v, without a file: %v, %d files left open", stopped, gone, d.files-files)
+	}
+	if got := st.OpenSegment.NotWhole(errors.New("it is short")); got != st.OpenSegment.Name+" is short" {
+		t.Errorf("a segment in progress: %s", got)
 	}
 }

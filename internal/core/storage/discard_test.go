@@ -7,6 +7,7 @@ import (
 	"syscall"
 	"testing"
 
+	"gojn/internal/base/javaerr"
 	"gojn/internal/core/storage"
 	st "gojn/internal/core/storage/storagetest"
 	"gojn/storage/vfs"
@@ -123,5 +124,42 @@ func TestDiscardRemovesEmptySegments(t *testing.T) {
 		if got := st.Has(t, mem, st.RootDir+"/"+name(first)); got != want {
 			t.Errorf("%s is there: %t, want %t", name(first), got, want)
 		}
+	}
+}
+
+// TestDiscardReportsEachError: a discard fails if any of its operations does, and then has not raised the committed txid. After a second
+// attempt no power cut brings a segment or a recovery record back.
+func TestDiscardReportsEachError(t *testing.T) {
+	disk := st.Formatted(t).Put(st.InProgress(10), st.SegmentFile(10, 11)).Put("current/paxos/10", "")
+	discard := func(d *hookedDir) error { return errorOfPair(d.Discard(10)) }
+	failEachHooked(t, func() *hookedDir { return openHooked(t, disk) }, discard, func(d *hookedDir, op vfs.Op, err error) {
+		d.wantEIO(err)
+		st.WantCommitted(t, d.Dir, 8)
+		if err := discard(d); err != nil || d.hasAfterCut(st.InProgress(10)) || d.hasAfterCut("current/paxos/10") {
+			t.Errorf("%v has failed, and the second attempt leaves a file: %v", op, err)
+		}
+	})
+}
+
+// TestDiscardOutsideTheIndex: a discard also covers segments that are being fetched or purged, and files that were put in. Those files
+// are durably gone before a segment of the index goes, so that a crash leaves no gap.
+func TestDiscardOutsideTheIndex(t *testing.T) {
+	d := openHooked(t, st.Formatted(t))
+	st.Must(t, d.moveIn(10, 12))
+	st.WantError(t, errorOfPair(d.Discard(11)), javaerr.IllegalState, "Cannot discard from txid 11")
+
+	d.disk.Put(st.Finalized(10, 11), "").Put(st.Finalized(13, 15), "")
+	st.Must(t, d.SyncCurrent())
+	d.hook = func(op vfs.Op) error {
+		if op.Path == d.Path(st.Finalized(10, 12)) && (d.hasAfterCut(st.Finalized(10, 11)) || d.hasAfterCut(st.Finalized(13, 15))) {
+			return errors.New("a file that was put in is still on the disk")
+		}
+		return nil
+	}
+	st.Must(t, errorOfPair(d.Discard(10)))
+
+	st.Must(t, errors.Join(errorOfPair(d.BeginPurge(7, 7)), errorOfPair(d.Discard(5))))
+	if d.hasAfterCut(st.Finalized(4, 6)) {
+		t.Error("a purged segment brings discarded transactions back")
 	}
 }

@@ -2,6 +2,7 @@ package storage_test
 
 import (
 	"errors"
+	"io/fs"
 	"testing"
 
 	"gojn/internal/core/storage"
@@ -38,5 +39,19 @@ func TestDraft(t *testing.T) {
 			t.Errorf("%q fails: placed: %v", fails, err)
 		}
 		st.Must(t, w.Close())
+	}
+}
+
+// TestDraftClosesItsFile: a draft that is finished or closed holds no file, and reports an error of closing it.
+func TestDraftClosesItsFile(t *testing.T) {
+	for _, end := range []func(*storage.Draft) error{(*storage.Draft).Finish, (*storage.Draft).Close} {
+		d := openHooked(t, st.NewDisk(t))
+		w := storage.NewDraft(d.FS(), d.Path("draft"))
+		st.Must(t, errorOfPair(w.Write([]byte("edits"))))
+		d.fail("close", "draft")
+		d.wantEIO(end(w))
+		if _, err := w.ReadAt(make([]byte, 1), 0); !errors.Is(err, fs.ErrClosed) || w.Finished() {
+			t.Errorf("a later read: %v, finished: %t", err, w.Finished())
+		}
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"gojn/internal/base/javaerr"
 	"gojn/internal/core/storage"
 	st "gojn/internal/core/storage/storagetest"
 	"gojn/internal/testing/frame"
@@ -344,5 +345,51 @@ func TestOnlyTheLastFinalizedIsRemembered(t *testing.T) {
 	}
 	if d.Sound(segs[0]) || !d.Sound(segs[1]) {
 		t.Errorf("sound: %t, %t", d.Sound(segs[0]), d.Sound(segs[1]))
+	}
+}
+
+// TestVerificationEnds: a segment is no longer verified once another file may have its name.
+func TestVerificationEnds(t *testing.T) {
+	s := st.OpenSegment
+	for name, replace := range map[string]func(*hookedDir){
+		"a format":           func(d *hookedDir) { st.Must(t, d.Format(st.FixtureInfo, true)) },
+		"an exchange":        func(d *hookedDir) { st.Must(t, d.access.Exchange(func() error { return nil })) },
+		"an operator's file": func(d *hookedDir) { d.access.Forget(s) },
+		"an adoption": func(d *hookedDir) {
+			d.disk.Rename(st.InProgress(7), st.Finalized(7, 9))
+			st.Must(t, errorOfPair(d.access.Adopt([]storage.Segment{finalizedFrom(7, 9)})))
+		},
+		"a failed repair": func(d *hookedDir) {
+			d.fail("syncdir", "current")
+			d.wantEIO(d.access.Install(storage.OnCall("a test"), s, d.draft(7, 9)))
+		},
+		"a failed start of the segment": func(d *hookedDir) {
+			d.fail("writeat", st.InProgress(7))
+			d.wantEIO(errorOfPair(d.StartSegment(7, -67)))
+		},
+		"a lost lock": func(d *hookedDir) {
+			d.disk.Remove("in_use.lock")
+			st.WantError(t, d.SetPromisedEpoch(6), javaerr.IOException, "in_use.lock")
+			d.Reopen()
+		},
+	} {
+		d := openHooked(t, st.Formatted(t))
+		st.Must(t, errorOfPair(d.Scan(s)))
+		if replace(d); d.Sound(s) {
+			t.Errorf("the segment is still verified after %s", name)
+		}
+	}
+}
+
+// TestVerifiedSegmentCannotBeRead: an error of a segment's open file ends its verification. A failure to open the file does not.
+func TestVerifiedSegmentCannotBeRead(t *testing.T) {
+	for _, kind := range []string{"open", "fstat", "readat", "close"} {
+		d := openHooked(t, st.Formatted(t))
+		st.Must(t, errorOfPair(d.Scan(st.OpenSegment)))
+		d.fail(kind, st.InProgress(7))
+		d.wantEIO(errorOfPair(d.Scan(st.OpenSegment)))
+		if got := d.Sound(st.OpenSegment); got != (kind == "open") {
+			t.Errorf("%s fails: verified: %t", kind, got)
+		}
 	}
 }

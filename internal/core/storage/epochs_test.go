@@ -179,3 +179,70 @@ func TestOnlyMissingEpochsAreCopied(t *testing.T) {
 		t.Errorf("emptied, and no promise in either: one was made up: %s", got)
 	}
 }
+
+// TestUnreadableEpochsAreNotGuessed: no promise is reported that cannot be compared with the other epochs, and no rollback drops a
+// promise that cannot be read.
+func TestUnreadableEpochsAreNotGuessed(t *testing.T) {
+	d := openHooked(t, st.Formatted(t).CopyDir("current", "previous"))
+	d.fail("readat", "current/last-writer-epoch")
+	d.wantEIO(errorOfPair(d.PromisedEpoch()))
+	d.fail("readdir", "current/paxos")
+	d.wantEIO(errorOfPair(d.PromisedEpoch()))
+	d.fail("readat", "current/last-promised-epoch")
+	d.wantEIO(st.Rollback(d.Dir))
+}
+
+// TestCopyOfEpochsFails: a start that cannot copy the epochs of an interrupted upgrade fails, and the next start copies them.
+func TestCopyOfEpochsFails(t *testing.T) {
+	disk := st.Formatted(t).CopyDir("current", "previous")
+	failEachHooked(t, func() *hookedDir {
+		d := openHooked(t, disk)
+		st.Must(t, d.Close())
+		d.disk.Remove("current/last-promised-epoch").Remove("current/last-writer-epoch")
+		return d
+	}, func(d *hookedDir) error {
+		opened, err := storage.Open(d.options)
+		if err == nil {
+			d.Dir = opened
+		}
+		return err
+	}, func(d *hookedDir, op vfs.Op, err error) {
+		if err != nil || d.State() == storage.NonExistent {
+			d.Dir = st.MustOpen(t, d.disk.Mem)
+		} else if op.Kind == "readdir" && op.Path == d.Path("previous") {
+			t.Error("the epochs were copied although the segments could not be compared")
+		}
+		st.WantPromised(t, d.Dir, 5)
+		if e, err := d.WriterEpoch(); err != nil || e != 4 {
+			t.Errorf("%v has failed: the writer's epoch is %d, %v", op, e, err)
+		}
+	})
+}
+
+// TestNoVoteWithAnUnreadPromise: a promise that is put into a wiped journal gives no vote while the node still goes by its own promise.
+func TestNoVoteWithAnUnreadPromise(t *testing.T) {
+	d := openHooked(t, st.Formatted(t))
+	st.Wiped(t, d.disk.Mem, d.Dir)
+	st.WantPromised(t, d.Dir, 0)
+	d.disk.Put("current/last-promised-epoch", "5\n")
+	st.WantPromised(t, d.Dir, 0)
+	st.WantVote(t, "beside the file", d.Dir, storage.Vote{Withheld: true})
+}
+
+// TestWriteBack: an epoch that the node has read is written back over a lower epoch, and never over a higher epoch.
+func TestWriteBack(t *testing.T) {
+	for name, own := range map[string]string{storage.PromisedName: "5\n", storage.WriterName: "4\n"} {
+		d := openHooked(t, st.Formatted(t))
+		if e, known := d.access.Remembered(name); known {
+			t.Errorf("%s is remembered as %d before it was read", name, e)
+		}
+		st.WantPromised(t, d.Dir, 5)
+		for put, want := range map[string]string{"1\n": own, "9\n": "9\n"} {
+			d.disk.Put("current/"+name, put)
+			st.Must(t, d.access.WriteBack(name))
+			if got := d.disk.Read("current/" + name); got != want {
+				t.Errorf("%s: %q has become %q, want %q", name, put, got, want)
+			}
+		}
+	}
+}

@@ -1,6 +1,7 @@
 package storage_test
 
 import (
+	"errors"
 	"maps"
 	"slices"
 	"strings"
@@ -211,5 +212,42 @@ func TestFormatLikePeerOfAnotherNode(t *testing.T) {
 	st.Must(t, d.PreUpgrade())
 	if err := d.FormatLikePeer(st.FixtureInfo); err == nil {
 		t.Error("a directory in the middle of an upgrade was formatted after a peer")
+	}
+}
+
+// TestFormatStopsAtAnError: a format keeps the old journal if it cannot close that journal's files, or cannot look for previous/.
+func TestFormatStopsAtAnError(t *testing.T) {
+	for kind, name := range map[string]string{"close": "current/committed-txid", "stat": "previous"} {
+		d := openHooked(t, st.Formatted(t))
+		st.WantCommitted(t, d.Dir, 8)
+		d.fail(kind, name)
+		d.wantEIO(d.Format(st.FixtureInfo, true))
+		if !d.has(st.InProgress(7)) {
+			t.Errorf("%s of %s has failed, and the journal is gone", kind, name)
+		}
+	}
+}
+
+// TestFormatUndoesAPreUpgrade: a format in the middle of an upgrade leaves no state to roll back to.
+func TestFormatUndoesAPreUpgrade(t *testing.T) {
+	d := openHooked(t, st.Formatted(t))
+	st.Must(t, errors.Join(d.PreUpgrade(), d.Format(st.FixtureInfo, true)))
+	st.WantTop(t, d.disk.Mem, "current", "in_use.lock")
+}
+
+// TestOnlyANewNodeFormatsItself: a node with the directories of an upgrade is not formatted like another node. When a new node is, the
+// log gives that as the reason.
+func TestOnlyANewNodeFormatsItself(t *testing.T) {
+	var log []storage.Alteration
+	d := openHooked(t, st.NewDisk(t), func(o *storage.Options) { o.Altered = func(a storage.Alteration) { log = append(log, a) } })
+	for _, name := range []string{"previous", "previous.tmp"} {
+		d.disk.Mkdir(name)
+		st.WantError(t, d.FormatLikePeer(st.FixtureInfo), javaerr.InconsistentFSState,
+			"Directory "+st.RootDir+" is in an inconsistent state: "+name+" exists")
+		d.disk.Remove(name)
+	}
+	st.Must(t, d.FormatLikePeer(st.FixtureInfo))
+	if len(log) != 1 || !strings.Contains(log[0].Reason, "like that of another node") {
+		t.Errorf("the log has %+v", log)
 	}
 }

@@ -48,3 +48,33 @@ func TestLargeBatchesDoNotGrowAhead(t *testing.T) {
 		}
 	}
 }
+
+// TestGrowthAtItsLimits: a step that holds sixteen batches is long enough, a fraction outside [0, 1) counts as 0, and a segment that began
+// on a full disk grows by the shortest step.
+func TestGrowthAtItsLimits(t *testing.T) {
+	steady := append([]int{128 << 10}, slices.Repeat([]int{16 << 10}, 56)...) // The average is 16 KiB from the first batch on.
+	for name, c := range map[string]struct {
+		ahead      float64
+		firstBlock int
+		batches    []int
+		size       int64
+	}{
+		"sixteen batches in a step": {0, 0, steady, 1280 << 10},
+		"a fraction of 1":           {1, 0, steady, 1280 << 10},
+		"three batches in a step":   {0, 0, []int{(1 << 20) / 3 * 8}, 3 << 20},
+		"a full disk":               {0, storage.SmallBlock, []int{200_000}, 256 << 10},
+	} {
+		d := openHooked(t, st.Formatted(t), func(o *storage.Options) { o.Padding, o.GrowAhead = 0, func() float64 { return c.ahead } })
+		d.added.firstBlock = c.firstBlock
+		w := st.StartSegment(t, d.Dir, 10)
+		for _, n := range c.batches {
+			st.Must(t, w.Append(make([]byte, n)))
+		}
+		info, err := d.FS().Stat(d.Path(st.InProgress(10)))
+		st.Must(t, err)
+		if info.Size() != c.size {
+			t.Errorf("%s: %d bytes, want %d", name, info.Size(), c.size)
+		}
+		st.Must(t, w.Abort())
+	}
+}

@@ -5,9 +5,12 @@ import (
 	"io"
 	"io/fs"
 	"slices"
+	"strings"
 	"sync"
+	"syscall"
 	"testing"
 
+	"gojn/internal/base/javaerr"
 	"gojn/internal/core/storage"
 	st "gojn/internal/core/storage/storagetest"
 	"gojn/storage/vfs"
@@ -176,5 +179,84 @@ func BenchmarkRollAmong50000Segments(b *testing.B) {
 		st.Write(b, d, first, first)
 		st.Finalize(b, d, first, first)
 		first++
+	}
+}
+
+// TestIndexAfterAFailedSync: the index shows a rename whose sync has failed. No other change is made until a sync has succeeded, and
+// then the sync is not repeated again.
+func TestIndexAfterAFailedSync(t *testing.T) {
+	d := openHooked(t, st.Formatted(t))
+	st.Must(t, errorOfPair(d.Scan(st.OpenSegment)))
+	d.fail("syncdir", "current")
+	d.wantEIO(d.Finalize(st.OpenSegment, 9))
+	if !storage.Contains(d.Segments(), finalizedFrom(7, 9)) {
+		t.Errorf("the index has %v", d.Segments())
+	}
+	d.wantEIO(d.SetAside(finalizedFrom(1, 3), storage.SuffixStale))
+	d.wantIndex(1, 4, 7)
+	d.wantEIO(d.access.SyncNames())
+	d.hook = nil
+	st.Must(t, d.Settle())
+	d.fail("syncdir", "current")
+	st.Must(t, errors.Join(d.Settle(), d.Close(), d.Settle()))
+}
+
+// TestListingAfterAFailedChange: the new index has neither removed files nor files that were put in, and the node remembers which
+// segments were its own. A fetched segment whose file is gone is forgotten.
+func TestListingAfterAFailedChange(t *testing.T) {
+	d := openHooked(t, st.Formatted(t))
+	d.disk.Remove(st.Finalized(4, 6)).Remove(st.InProgress(7)).Put(st.Finalized(20, 22), "")
+	d.failChange()
+	d.wantIndex(1)
+	if !d.access.Had(finalizedFrom(4, 6)) || !d.access.Owns(st.OpenSegment) {
+		t.Error("a removed segment is forgotten")
+	}
+	st.Must(t, d.moveIn(10, 12))
+	d.disk.Remove(st.Finalized(10, 12))
+	d.fail("syncdir", "current")
+	d.wantEIO(errorOfPair(d.access.ShowMovedIn(nil, syscall.EIO)))
+	if d.access.Owns(finalizedFrom(10, 12)) {
+		t.Error("a fetched segment without a file still waits for the index")
+	}
+}
+
+// TestIndexOutlastsAFailedListing: the index stays as it is while current/ cannot be listed, may be another journal's, or is not locked.
+func TestIndexOutlastsAFailedListing(t *testing.T) {
+	for kind, name := range map[string]string{"readdir": "current", "readat": "current/VERSION"} {
+		d := openHooked(t, st.Formatted(t))
+		d.fail(kind, name)
+		d.failChange()
+		d.wantEIO(d.Settle())
+		d.wantIndex(1, 4, 7)
+		st.Must(t, d.Close())
+		st.WantError(t, d.Settle(), javaerr.IOException, "Directory "+st.RootDir+" is not locked")
+	}
+}
+
+// TestOpenSegmentRefusals: a reader never gets an unverified file, even if a verified copy replaces the file meanwhile. The error tells a
+// removed segment from a failing disk, and no file stays open.
+func TestOpenSegmentRefusals(t *testing.T) {
+	for _, c := range []struct {
+		before string // the operation before which do runs
+		do     func(*hookedDir) error
+		words  string
+	}{
+		{"fstat", func(d *hookedDir) error { return errorOfPair(d.Scan(st.OpenSegment)) }, "not known to be on the disk"},
+		{"fstat", func(*hookedDir) error { return syscall.EIO }, syscall.EIO.Error()},
+		{"readdir", func(*hookedDir) error { return syscall.EIO }, "Invalid directory or I/O error"},
+		{"readdir", func(d *hookedDir) error { return d.SetAside(st.OpenSegment, storage.SuffixStale) }, fs.ErrNotExist.Error()},
+	} {
+		d := openHooked(t, st.Formatted(t))
+		files := d.files
+		d.hook = func(op vfs.Op) error {
+			if op.Kind != c.before {
+				return nil
+			}
+			d.hook = nil
+			return c.do(d)
+		}
+		if _, err := d.OpenSegment(st.OpenSegment); err == nil || !strings.Contains(err.Error(), c.words) || d.files != files {
+			t.Errorf("got %v, want %q; %d files left open", err, c.words, d.files-files)
+		}
 	}
 }

@@ -267,3 +267,13 @@ func TestNothingIsChangedAfterClose(t *testing.T) {
 // TestOthersDirectoryIsLeftAlone: the directory of a NameNode or a DataNode is neither locked nor changed, in whatever step of an upgrade
 // or rollback it is, and also if it appears after the journal was opened.
 func TestOthersDirectoryIsLeftAlone(t *testing.T) { st.Alone.LeavesOthersAlone(t) }
+
+// TestLostLockIsHeldByAnother: a node that cannot take its lost lock again says why, and leaves no file open.
+func TestLostLockIsHeldByAnother(t *testing.T) {
+	d := openHooked(t, st.Formatted(t))
+	st.MustOpen(t, d.disk.Remove("in_use.lock").Mem)
+	st.WantError(t, d.SetPromisedEpoch(6), javaerr.IOException, "in_use.lock")
+	if d.Reopen(); !errors.Is(d.Problem(), vfs.ErrLocked) || d.files != 0 {
+		t.Errorf("%v, with %d open files", d.Problem(), d.files)
+	}
+}

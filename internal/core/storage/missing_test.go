@@ -2,6 +2,8 @@ package storage_test
 
 import (
 	"fmt"
+	"strings"
+	"syscall"
 	"testing"
 
 	"gojn/internal/base/javaerr"
@@ -69,5 +71,51 @@ func TestPutBack(t *testing.T) {
 	st.Must(t, d.Close())
 	if d = st.MustOpen(t, mem); len(d.Segments()) != 3 || d.Sound(gone[0]) {
 		t.Errorf("after a start: %v", d.Segments())
+	}
+}
+
+// TestMissingSegmentsAreForgotten: a failed listing makes no segment missing. Missing segments are dropped in any order and lose their
+// verification. The node remembers having had them until a purge covers them.
+func TestMissingSegmentsAreForgotten(t *testing.T) {
+	d := openHooked(t, st.Formatted(t))
+	older, newer := finalizedFrom(1, 3), finalizedFrom(4, 6)
+	st.Must(t, errorOfPair(d.Scan(newer)))
+	d.fail("readdir", "current")
+	d.wantEIO(errorOfPair(d.Missing(d.Segments())))
+	d.hook = nil
+	d.disk.Remove(st.Finalized(1, 3)).Remove(st.Finalized(4, 6))
+	st.Must(t, errorOfPair(d.DropMissing([]storage.Segment{newer, older})))
+	d.wantIndex(7)
+	st.Must(t, errorOfPair(d.Purge(6, 7)))
+	if d.Sound(newer) || d.access.Had(older) || !d.access.Had(newer) {
+		t.Errorf("verified: %t, remembered: %t and %t", d.Sound(newer), d.access.Had(older), d.access.Had(newer))
+	}
+}
+
+// TestCheckNewest: the node notices that the file of its open or newest segment was removed or replaced, except during an upgrade.
+func TestCheckNewest(t *testing.T) {
+	open, newest := st.InProgress(10), st.InProgress(20)
+	for i, c := range []struct {
+		writing bool
+		harm    func(*hookedDir)
+		first   storage.TxID
+		words   string
+	}{
+		{false, func(*hookedDir) {}, 20, "<nil>"},
+		{true, func(*hookedDir) {}, 10, "<nil>"},
+		{false, func(d *hookedDir) { d.disk.Remove(newest) }, 20, "was removed"},
+		{true, func(d *hookedDir) { d.disk.Rename(newest, open) }, 10, "was replaced"},
+		{true, func(d *hookedDir) { d.fail("stat", open) }, 10, syscall.EIO.Error()},
+		{false, func(d *hookedDir) { st.Must(t, d.PreUpgrade()) }, 0, "<nil>"},
+	} {
+		d := openHooked(t, st.Formatted(t).Put(newest, ""))
+		var w *storage.SegmentWriter
+		if c.writing {
+			w = st.StartSegment(t, d.Dir, 10)
+		}
+		c.harm(d)
+		if s, err := d.CheckNewest(w); s.First != c.first || !strings.Contains(fmt.Sprint(err), c.words) {
+			t.Errorf("case %d: segment %d, %v; want %d, %s", i, s.First, err, c.first, c.words)
+		}
 	}
 }

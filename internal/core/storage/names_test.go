@@ -147,3 +147,13 @@ func FuzzNames(f *testing.F) {
 		}
 	})
 }
+
+// TestNamesNeedTheirPrefix: a file whose name does not begin with edits_ is neither served nor purged.
+func TestNamesNeedTheirPrefix(t *testing.T) {
+	_, segment := storage.ParseSegmentName("1-3")
+	_, _, download := storage.ParseDownloadName("1.epoch=2")
+	_, _, aside := storage.ParseAsideName("1.empty")
+	if segment || download || aside {
+		t.Errorf("a segment: %t, a download: %t, set aside: %t", segment, download, aside)
+	}
+}

@@ -171,3 +171,24 @@ func TestReadAccepted(t *testing.T) {
 		t.Errorf("beside its download: %v, %v", found, err)
 	}
 }
+
+// TestRecordsOnAFailingDisk: a disk's error does not pass for a missing, damaged or removed recovery record. A paxos/ that is gone needs
+// no sync.
+func TestRecordsOnAFailingDisk(t *testing.T) {
+	d := openHooked(t, st.Formatted(t))
+	st.Must(t, d.SetPaxos(st.Accepted))
+	d.fail("readat", "current/paxos/7")
+	_, _, err := d.ReadAccepted(7)
+	d.wantEIO(err)
+	d.fail("stat", "current/paxos")
+	d.wantEIO(d.SetPaxos(st.Accepted))
+	d.fail("readdir", "current/paxos")
+	d.wantEIO(errorOfPair(d.Purge(4, 7)))
+	d.fail("remove", "current/paxos/7")
+	d.wantEIO(d.DeletePaxos(7))
+	d.fail("syncdir", "current/paxos")
+	d.wantEIO(d.DeletePaxos(7))
+	d.hook = nil
+	d.disk.Remove("current/paxos")
+	st.Must(t, d.DeletePaxos(7))
+}

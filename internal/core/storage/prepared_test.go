@@ -1,10 +1,12 @@
 package storage_test
 
 import (
+	"syscall"
 	"testing"
 
 	"gojn/internal/core/storage"
 	st "gojn/internal/core/storage/storagetest"
+	"gojn/storage/vfs"
 )
 
 // TestPreparedFilesNeedTheLock: a directory that is closed may be another process's, so nothing is prepared or removed in it.
@@ -24,4 +26,42 @@ func TestPreparedFilesNeedTheLock(t *testing.T) {
 	if there, err := storage.Exists(mem, st.RootDir+"/gojn.next/epoch"); !there {
 		t.Errorf("the other process's file is gone: %v", err)
 	}
+}
+
+// TestFailedPreparation: a file whose preparation has failed is closed and removed. If it cannot be removed, it is still not used.
+func TestFailedPreparation(t *testing.T) {
+	const name = "gojn.next/epoch"
+	d := openHooked(t, st.Formatted(t))
+	files := d.files
+	for _, kind := range []string{"open", "writeat", "sync", "fstat", "close"} {
+		d.fail(kind, name)
+		if d.PrepareWriterEpoch(5); d.has(name) || d.files != files {
+			t.Errorf("%s fails: the file is left: %t, %d files left open", kind, d.has(name), d.files-files)
+		}
+	}
+	d.hook = func(op vfs.Op) error {
+		if op.Kind != "close" {
+			return nil
+		}
+		d.fail("remove", name)
+		return syscall.EIO
+	}
+	d.PrepareWriterEpoch(5)
+	st.Must(t, d.SetWriterEpoch(5))
+	if !d.has(name) {
+		t.Error("the file was used")
+	}
+}
+
+// TestPreparingAgain: a later epoch replaces the prepared epoch, until the directory is closed.
+func TestPreparingAgain(t *testing.T) {
+	d := openHooked(t, st.Formatted(t))
+	d.PrepareWriterEpoch(6)
+	d.PrepareWriterEpoch(7)
+	if got := d.disk.Read("gojn.next/epoch"); got != "7\n" {
+		t.Errorf("%q is prepared", got)
+	}
+	st.Must(t, d.Close())
+	d.PrepareWriterEpoch(8)
+	st.WantTop(t, d.disk.Mem, "current", "in_use.lock")
 }

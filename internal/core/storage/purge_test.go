@@ -6,6 +6,7 @@ import (
 	"path"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 
 	"gojn/internal/core/storage"
@@ -244,5 +245,94 @@ func TestPurgeCutShort(t *testing.T) {
 	}
 	if left := fmt.Sprint(len(st.MustOpen(t, st.Everything(mem)).Segments())); left != "6" {
 		t.Errorf("%s segments are left", left)
+	}
+}
+
+// TestPurgeAtItsBound: a purge deletes no file that begins at the txid to keep. The names of the deleted files are no longer the node's.
+func TestPurgeAtItsBound(t *testing.T) {
+	for _, name := range []string{st.InProgress(7), st.Finalized(7, 6)} {
+		d := openHooked(t, st.Formatted(t).Remove(st.InProgress(7)).Put(name, "").Put(st.InProgress(10), ""))
+		r, err := d.Purge(7, 10)
+		st.Must(t, err)
+		st.WantSet(t, "deleted", r.Deleted, []string{storage.FinalizedName(1, 3), storage.FinalizedName(4, 6)})
+		if d.access.Owns(finalizedFrom(1, 3)) {
+			t.Error("a purged segment is still the node's own")
+		}
+	}
+}
+
+// TestPurgeAfterOneError: a purge reports a failed sync or listing, repeats a removal that lacked space, and is durable in each case.
+func TestPurgeAfterOneError(t *testing.T) {
+	for _, c := range []struct {
+		kind        string
+		fault, want error
+		failed      int
+	}{{"syncdir", syscall.EIO, syscall.EIO, 1}, {"readdir", syscall.EIO, syscall.EIO, 1}, {"remove", syscall.ENOSPC, nil, 0}} {
+		d := openHooked(t, st.Formatted(t))
+		d.hook = func(op vfs.Op) error {
+			if op.Kind != c.kind || path.Base(op.Path) == storage.PaxosDirName {
+				return nil
+			}
+			d.hook = nil
+			return c.fault
+		}
+		r, err := d.Purge(4, 7)
+		if back := d.hasAfterCut(st.Finalized(1, 3)); !errors.Is(err, c.want) || len(r.Failed) != c.failed || back {
+			t.Errorf("%s fails: %+v, %v; the segment comes back: %t", c.kind, r, err, back)
+		}
+	}
+}
+
+// TestPurgeOfAsideFiles: a purge keeps a download that a recovery has accepted meanwhile, goes on, and reports a file that it cannot remove.
+func TestPurgeOfAsideFiles(t *testing.T) {
+	download, stuck := "current/"+storage.DownloadName(1, 5), st.InProgress(4)+storage.SuffixEmpty
+	d := openHooked(t, st.Formatted(t).Put(download, "").Put(stuck, ""))
+	p, err := d.BeginPurge(7, 7)
+	st.Must(t, errors.Join(err, d.SetPaxos(storage.PaxosRecord{Start: 1, End: 3, AcceptedIn: 5})))
+	d.fail("remove", stuck)
+	p.RemoveFiles()
+	if r := d.EndPurge(p); len(r.Failed) != 1 || r.Failed[0].Name != path.Base(stuck) || !d.has(download) {
+		t.Errorf("%+v, the download is kept: %t", r, d.has(download))
+	}
+}
+
+// TestPurgedFileIsInTheWay: no segment is written at a txid that a purged file still has. An older file that cannot be removed is no obstacle.
+func TestPurgedFileIsInTheWay(t *testing.T) {
+	d := openHooked(t, st.Formatted(t))
+	st.Must(t, errors.Join(errorOfPair(d.BeginPurge(4, 7)), errorOfPair(d.BeginPurge(7, 7))))
+	d.fail("remove", st.Finalized(4, 6))
+	d.wantEIO(errorOfPair(d.StartSegment(6, -67)))
+	st.Must(t, d.access.FinishPurges(7))
+}
+
+// TestStoppedPurgeIsForgotten: the segments that a stopped purge has left stay in the index.
+func TestStoppedPurgeIsForgotten(t *testing.T) {
+	d := openHooked(t, st.Formatted(t))
+	st.Must(t, errors.Join(errorOfPair(d.BeginPurge(7, 7)), d.PreUpgrade(), d.Upgrade(st.UpgradedInfo)))
+	d.failChange()
+	d.wantIndex(1, 4, 7)
+}
+
+// TestSegmentAfterAPurge: the next segment can get the space of a purge that is under way. That segment may also use the reserve if the
+// purge came between two segments, as in saveNamespace.
+func TestSegmentAfterAPurge(t *testing.T) {
+	for name, c := range map[string]struct {
+		disk   *st.Disk
+		urgent bool
+	}{
+		"in a segment":     {st.Formatted(t), false},
+		"between segments": {st.Formatted(t).Remove(st.InProgress(7)), true},
+		"without segments": {st.Formatted(t).Remove(st.InProgress(7)).Remove(st.Finalized(4, 6)).Remove(st.Finalized(1, 3)), false},
+	} {
+		d := openHooked(t, c.disk)
+		st.Must(t, errorOfPair(d.BeginPurge(4, 7)))
+		d.added.beforeSegment = func(urgent bool, finishPurges func() error) error {
+			err := finishPurges()
+			if left := d.hasAfterCut(st.Finalized(1, 3)); urgent != c.urgent || left {
+				t.Errorf("%s: urgent: %t, the purged file is on the disk: %t", name, urgent, left)
+			}
+			return err
+		}
+		st.Write(t, d.Dir, 10, 10)
 	}
 }
