@@ -2,6 +2,7 @@ package storage_test
 
 import (
 	"errors"
+	"io"
 	"io/fs"
 	"slices"
 	"testing"
@@ -136,6 +137,10 @@ func TestPromoteRefusals(t *testing.T) {
 			_, err := r.w.Write([]byte("x"))
 			st.Must(t, errors.Join(err, r.w.Finish()))
 		}, st.Accepted, unfinished},
+		{"moved away after the scan", st.SegmentFile(7, 8), func(r *recovery) {
+			r.scan()
+			st.Must(t, errors.Join(r.w.MoveTo(io.Discard), r.w.Finish()))
+		}, st.Accepted, unfinished},
 		{"another end", st.SegmentFile(7, 9), (*recovery).finish, st.Accepted, "The download of segment 7 in epoch 5 up to txid 9" + other},
 		{"another epoch", st.SegmentFile(7, 8), (*recovery).finish, storage.PaxosRecord{Start: 7, End: 8, AcceptedIn: 6},
 			"The download of segment 7 in epoch 5 up to txid 8" + other},
@@ -224,4 +229,65 @@ func TestDownloadAgain(t *testing.T) {
 	if got := st.ReadFrom(t, r.mem, downloadPath); got != st.SegmentFile(7, 8) {
 		t.Errorf("the finished one has %d bytes", len(got))
 	}
+}
+
+// download returns a scanned and finished download for a recovery record.
+func (d *spiedDir) download(r storage.PaxosRecord) *storage.Download {
+	d.t.Helper()
+	w, err := d.CreateDownload(r.Start, r.AcceptedIn)
+	st.Must(d.t, err)
+	_, writeErr := w.Write([]byte(st.SegmentFile(r.Start, r.End)))
+	_, err = w.Scan()
+	st.Must(d.t, errors.Join(writeErr, err, w.Finish()))
+	return w
+}
+
+// TestAcceptedCopyIsSound: an accepted copy needs no rewrite. After a failed rename the segment is not trusted, as either file may have
+// its name.
+func TestAcceptedCopyIsSound(t *testing.T) {
+	d := spyOnFormatted(t)
+	st.Must(t, d.download(st.Accepted).Promote(st.Accepted))
+	d.wantSound(st.OpenSegment, true)
+	w := d.download(st.Accepted)
+	d.fail("rename")
+	d.wantErr(w.Promote(st.Accepted), errSpied)
+	d.wantSound(st.OpenSegment, false)
+	d.hook = nil
+	_, err := d.CompleteAccept(st.Accepted)
+	st.Must(t, err)
+	d.wantSound(st.OpenSegment, true)
+}
+
+// TestAcceptedCopyGetsNoTwin: an accepted copy is not put beside a finalized file that was just fetched, or that a purge has yet to remove.
+func TestAcceptedCopyGetsNoTwin(t *testing.T) {
+	d := spyOnFormatted(t)
+	w, fetched := d.download(st.Accepted), d.moveIn(7, 9)
+	st.WantError(t, w.Promote(st.Accepted), javaerr.IllegalState, "Segment 7 was finalized before")
+
+	d = spyOnFormatted(t)
+	d.download(st.Accepted)
+	d.moveIn(7, 9)
+	_, err := d.CompleteAccept(st.Accepted)
+	st.Must(t, err)
+	d.wantAt(7, fetched)
+
+	_, err = d.BeginPurge(7, 7)
+	old := storage.PaxosRecord{Start: 4, End: 5, InProgress: true, AcceptedIn: 5}
+	st.Must(t, errors.Join(err, d.download(old).Promote(old)))
+	if d.has(st.Finalized(4, 6)) {
+		t.Error("the purged file is still there")
+	}
+}
+
+// TestAbandonedDownloadIsOver: an abandoned download cannot be read, even if it is empty, and leaves a later finished download alone.
+func TestAbandonedDownloadIsOver(t *testing.T) {
+	d := spyOnFormatted(t)
+	w, err := d.CreateDownload(7, 5)
+	st.Must(t, err)
+	st.Must(t, errors.Join(w.Finish(), w.Abandon()))
+	_, err = w.Scan()
+	d.wantErr(err, fs.ErrClosed)
+	d.wantErr(w.MoveTo(io.Discard), fs.ErrClosed)
+	later := d.download(st.Accepted)
+	st.Must(t, errors.Join(w.Abandon(), later.Promote(st.Accepted)))
 }

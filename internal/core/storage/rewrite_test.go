@@ -26,3 +26,69 @@ func TestRewriteReplacesALeftCopy(t *testing.T) {
 		t.Errorf("no new copy has replaced the segment; the old copy is there: %t", there)
 	}
 }
+
+const rewritesCopy = "current/gojn.renewed"
+
+// TestRewriteReportsEachFailure: a rewrite, by a copy or in place, returns each error of the disk, and leaves no copy and no open file.
+func TestRewriteReportsEachFailure(t *testing.T) {
+	for _, free := range []int64{st.Enough, 0} {
+		spiedCall{
+			before: func(d *spiedDir) error { st.Fill(d.disk.Mem, free, 100); return nil },
+			run:    (*spiedDir).scanOpenSegment, harmless: "statfs .|close current/edits.*|remove " + rewritesCopy,
+			after: func(d *spiedDir, failed string, err error) {
+				if d.wantSound(st.OpenSegment, err == nil); d.has(rewritesCopy) {
+					t.Errorf("%s has failed, and the copy stays", failed)
+				}
+			},
+		}.failEach(t)
+	}
+}
+
+// TestRewriteRunsOutOfSpace: a copy that fills the disk gives its space back at once, and the segment is rewritten in place.
+func TestRewriteRunsOutOfSpace(t *testing.T) {
+	d := spyOnDisk(t, st.Formatted(t).Put(st.InProgress(7), st.SegmentFile(7, 500)))
+	d.disk.Mem.SetClock(st.FixedNow) // The rewrite changes the file's modification time.
+	r := d.BeginRewrite(st.OpenSegment)
+	defer r.Close()
+	st.Fill(d.disk.Mem, 4096, 100)
+	r.Run()
+	if n := len(d.disk.Read(rewritesCopy)); n > 0 {
+		t.Errorf("the copy keeps %d bytes", n)
+	}
+	if _, err := d.EndRewrite(r); err != nil || d.disk.Read(st.InProgress(7)) != st.SegmentFile(7, 500) {
+		t.Errorf("the segment is not rewritten as it was: %v", err)
+	}
+}
+
+// TestRewriteKeepsADamagedFile: a damaged finalized file is neither trusted nor replaced, so a repair still finds its link in previous/.
+func TestRewriteKeepsADamagedFile(t *testing.T) {
+	d := spyOnFormatted(t)
+	st.Hurt(t, d.disk.Mem, st.CurrentDir, 4, 6)
+	if _, err := d.Scan(d.Segments()[1]); err != nil || d.did("rename") {
+		t.Errorf("%v, after %q", err, d.ops)
+	}
+	d.wantSound(d.Segments()[1], false)
+}
+
+// TestLaterRewriteStopsTheEarlier: once another rewrite has begun, a rewrite writes and installs nothing, and does not disturb the other.
+func TestLaterRewriteStopsTheEarlier(t *testing.T) {
+	d := spyOnFormatted(t)
+	earlier, later := d.BeginRewrite(d.Segments()[0]), d.BeginRewrite(d.Segments()[1])
+	defer earlier.Close()
+	defer later.Close()
+	if earlier.Run(); d.did("writeat") {
+		t.Error("the stopped rewrite writes")
+	}
+	_, err := d.EndRewrite(earlier)
+	d.wantErr(err, storage.ErrRewriteStopped)
+	later.Run()
+	_, err = d.EndRewrite(later)
+	st.Must(t, err)
+
+	last := d.BeginRewrite(d.Segments()[0])
+	defer last.Close()
+	last.Run()
+	storage.AccessOf(d.Dir).Forget(d.moveIn(7, 9)) // EndRewrite itself has to rewrite this file first.
+	_, err = d.EndRewrite(last)
+	d.wantErr(err, storage.ErrRewriteStopped)
+}

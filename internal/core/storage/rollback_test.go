@@ -5,6 +5,7 @@ import (
 	"path"
 	"testing"
 
+	"gojn/internal/base/javaerr"
 	"gojn/internal/core/storage"
 	st "gojn/internal/core/storage/storagetest"
 	"gojn/storage/vfs"
@@ -79,4 +80,36 @@ func TestRollbackRepeatedAfterKill(t *testing.T) {
 			t.Errorf("promised 12, a power cut before operation %d leaves %d %v; there: %v", i, e, err, st.Names(t, left, st.RootDir))
 		}
 	}
+}
+
+// TestRollbackQuestionsReportEachFailure: canRollBack and getJournalCTime answer nothing from a VERSION that cannot be read or has no
+// layout version.
+func TestRollbackQuestionsReportEachFailure(t *testing.T) {
+	spiedCall{run: func(d *spiedDir) error { _, err := d.CanRollBack(-67); return err }}.failEach(t)
+	spiedCall{run: func(d *spiedDir) error { _, err := d.ReadCTime(); return err }}.failEach(t)
+	d := spyOnFormatted(t)
+	d.disk.Put("current/VERSION", "cTime=5\n")
+	_, err := d.ReadCTime()
+	st.WantError(t, err, javaerr.InconsistentFSState, "Directory "+st.RootDir+" is in an inconsistent state: file VERSION has layoutVersion")
+}
+
+// TestRollbackIsDurableBeforeItDeletes: a rollback deletes the newer state only when no power cut can bring that state back. It trusts no
+// file of the older state.
+func TestRollbackIsDurableBeforeItDeletes(t *testing.T) {
+	d := spyOnFormatted(t)
+	st.Must(t, errors.Join(d.upgrade(), d.scanOpenSegment()))
+	d.hook = func(op string) error {
+		if op == "removeall removed.tmp" {
+			st.WantTop(t, d.disk.Mem.CrashClone(nil), "current", "in_use.lock", "removed.tmp")
+		}
+		return nil
+	}
+	st.Must(t, d.rollBack())
+	d.wantSound(st.OpenSegment, false)
+}
+
+// TestRollbackToAStateWithoutIDs: a namespace ID of 0 and an empty cluster ID in previous/ fit any journal.
+func TestRollbackToAStateWithoutIDs(t *testing.T) {
+	text := storage.FormatVersion(storage.StorageInfo{LayoutVersion: -60}, st.FixedNow())
+	st.Must(t, spyOnDisk(t, st.Formatted(t).CopyDir("current", "previous").Put("previous/VERSION", string(text))).rollBack())
 }

@@ -1,6 +1,7 @@
 package storage_test
 
 import (
+	"strings"
 	"testing"
 
 	"gojn/internal/core/storage"
@@ -71,5 +72,83 @@ func TestStartSegmentReplacesAShortName(t *testing.T) {
 	}
 	if !st.Has(t, mem, st.CurrentDir+"/edits_inprogress_7.trash") {
 		t.Error("the old file is gone")
+	}
+}
+
+// TestLatestSegmentSeesAFetchedOne: a segment that was just moved in counts for the answer to newEpoch.
+func TestLatestSegmentSeesAFetchedOne(t *testing.T) {
+	d := spyOnFormatted(t)
+	fetched := d.moveIn(10, 12)
+	if s, _, _, err := d.LatestSegment(); err != nil || s != fetched {
+		t.Errorf("latest %v, %v", s, err)
+	}
+}
+
+// TestEmptySegmentOfAWipedNode: a wiped node sets an empty segment aside only after a promise, as an operator may be copying the file in.
+// A later file of that name is not trusted.
+func TestEmptySegmentOfAWipedNode(t *testing.T) {
+	d := spyOnDisk(t, diskWithoutEpochs(t).Put(st.InProgress(7), st.SegmentFile(7, 6)))
+	for _, promised := range []bool{false, true} {
+		if _, _, _, err := d.LatestSegment(); err != nil || d.has(st.InProgress(7)+".empty") != promised {
+			t.Errorf("promised %t: %v, %v", promised, st.SegmentNames(d.Dir), err)
+		}
+		st.Must(t, d.SetPromisedEpoch(6))
+	}
+	d.wantSound(st.OpenSegment, false)
+}
+
+// TestFinalizeCutsOnlyPadding: on a nearly full disk, finalizing frees whole blocks of padding, and only under the directory's lock. It
+// does not read a segment that its writer has closed.
+func TestFinalizeCutsOnlyPadding(t *testing.T) {
+	padded := st.SegmentFile(7, 9) + strings.Repeat("\xff", 8192)
+	for name, c := range map[string]struct {
+		content     string
+		closed, cut bool
+	}{
+		"padding":              {content: padded, cut: true},
+		"one block":            {content: padded[:4096]},
+		"an edit after a hole": {content: padded + st.OtherEdit(20)},
+		"no lock":              {content: padded, closed: true},
+	} {
+		d := spyOnDisk(t, st.Formatted(t).Put(st.InProgress(7), c.content))
+		d.added.nearlyFull = true
+		if st.Must(t, d.scanOpenSegment()); c.closed {
+			st.Must(t, d.Close())
+		}
+		if err := d.Finalize(st.OpenSegment, 9); (err != nil) != c.closed || d.did("truncate") != c.cut {
+			t.Errorf("%s: %v, after %q", name, err, d.ops)
+		}
+	}
+	d := spyOnFormatted(t)
+	d.added.nearlyFull = true
+	st.Write(t, d.Dir, 10, 12)
+	if st.Finalize(t, d.Dir, 10, 12); d.did("readat") {
+		t.Error("a roll reads its segment")
+	}
+}
+
+// TestFinalizeReportsEachFailure: finalizing ignores only a failure to cut the padding off. A later file with the old name is not trusted.
+func TestFinalizeReportsEachFailure(t *testing.T) {
+	spiedCall{
+		before:   func(d *spiedDir) error { d.added.nearlyFull = true; return d.scanOpenSegment() },
+		run:      func(d *spiedDir) error { return d.Finalize(st.OpenSegment, 9) },
+		harmless: "(open|fstat|close) " + st.InProgress(7),
+		after: func(d *spiedDir, _ string, err error) {
+			if err == nil {
+				d.wantSound(st.OpenSegment, false)
+			}
+		},
+	}.failEach(t)
+}
+
+// TestStartSegmentMustClearItsPlace: a segment is not started while an older file of that txid cannot be removed or set aside. A prepared
+// file does not silently replace the older file.
+func TestStartSegmentMustClearItsPlace(t *testing.T) {
+	for op, name := range map[string]string{"remove ": st.InProgress(7), "rename ": "current/edits_inprogress_7"} {
+		d := spyOnDisk(t, st.Formatted(t).Remove(st.InProgress(7)).Put(name, st.SegmentFile(7, 7)))
+		d.PrepareSegment(-67)
+		d.fail(op + name)
+		_, err := d.StartSegment(7, -67)
+		d.wantErr(err, errSpied)
 	}
 }

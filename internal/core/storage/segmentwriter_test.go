@@ -380,3 +380,51 @@ func TestSegmentGrowsIntoSparedSpace(t *testing.T) {
 	w.SetSpare(func() bool { full = false; return true })
 	st.Must(t, w.Append(make([]byte, editlog.PreallocateSize)))
 }
+
+// TestClosedSegmentWriter: closing a segment makes all batches durable. Later calls fail without touching the file.
+func TestClosedSegmentWriter(t *testing.T) {
+	d := spyOnFormatted(t)
+	w := st.StartSegment(t, d.Dir, 10)
+	st.Must(t, errors.Join(w.Append([]byte("batch")), w.Close()))
+	d.ops = nil
+	for _, err := range []error{w.Close(), w.Sync(), w.Append([]byte("batch"))} {
+		d.wantErr(err, fs.ErrClosed)
+	}
+	if w.Synced() != w.Offset() || len(d.ops) > 0 {
+		t.Errorf("%d of %d bytes are synced; the later calls did %q", w.Synced(), w.Offset(), d.ops)
+	}
+}
+
+// TestSegmentIsUnsoundAfterAFailure: after a failed write or close, a segment must be rewritten before the node reports it.
+func TestSegmentIsUnsoundAfterAFailure(t *testing.T) {
+	for _, op := range []string{"writeat", "close"} {
+		d := spyOnFormatted(t)
+		w := st.StartSegment(t, d.Dir, 7)
+		d.fail(op)
+		d.wantErr(errors.Join(w.Append([]byte("batch")), w.Abort()), errSpied)
+		d.wantSound(st.OpenSegment, false)
+	}
+}
+
+// TestSegmentStopsGrowingAhead: a segment that has found no room to grow ahead does not try that again with each batch.
+func TestSegmentStopsGrowingAhead(t *testing.T) {
+	d := spyOnFormatted(t)
+	w := st.StartSegment(t, d.Dir, 10)
+	st.Fill(d.disk.Mem, 0, 100)
+	st.Must(t, w.Append(make([]byte, storage.SmallBlock*3/4)))
+	st.Empty(d.disk.Mem)
+	st.Must(t, errors.Join(w.Append([]byte("batch")), w.Abort()))
+	if n := len(d.disk.Read(st.InProgress(10))); n != storage.SmallBlock {
+		t.Errorf("the file has grown to %d bytes", n)
+	}
+}
+
+// TestSegmentThatCannotBeOpenedGoes: a prepared file that cannot be opened under the segment's name does not stay as a segment.
+func TestSegmentThatCannotBeOpenedGoes(t *testing.T) {
+	d := spyOnFormatted(t)
+	d.PrepareSegment(-67)
+	d.fail("open " + st.InProgress(10))
+	_, err := d.StartSegment(10, -67)
+	d.wantErr(err, errSpied)
+	d.wantAt(10, storage.Segment{})
+}

@@ -449,3 +449,112 @@ func version(d *st.Disk) string {
 	// 2.7.7 wrote its own -63; make the fixtures alike, so that one replacement fits both.
 	return strings.Replace(d.Read("current/VERSION"), "-63", "-67", 1)
 }
+
+// leftoverRemovals are the operations whose errors a reading of the directory ignores.
+const leftoverRemovals = "removeall (formatted|current|finalized.tmp).tmp"
+
+// TestRereadingReportsEachFailure: a directory that cannot be read in full, here while an upgrade is undone, is not served in part.
+func TestRereadingReportsEachFailure(t *testing.T) {
+	spiedCall{
+		before: func(d *spiedDir) error {
+			d.disk.Put("current.tmp/left", "")
+			return errors.Join(d.PreUpgrade(), d.SetCommitted(9))
+		},
+		run:      func(d *spiedDir) error { _, err := d.AbandonUpgrade(); return err },
+		harmless: leftoverRemovals,
+		after: func(d *spiedDir, failed string, _ error) {
+			if d.Problem() != nil && (len(d.Segments()) > 0 || d.Info() != storage.StorageInfo{} || d.added.loaded || d.added.putIn.loaded) {
+				t.Errorf("%s has failed, and left %v, %v, %+v", failed, d.Segments(), d.Info(), d.added)
+			}
+		},
+	}.failEach(t)
+}
+
+// TestStartThatCannotRecover: a start fails if an interrupted exchange cannot be completed, or if a temporary directory is still there
+// after the recovery.
+func TestStartThatCannotRecover(t *testing.T) {
+	d := spyOnFormatted(t)
+	st.Must(t, errors.Join(d.PreUpgrade(), d.Close()))
+	d.added.completeErr = errSpied
+	d.wantErr(d.start(), errSpied)
+	d.added.completeErr, d.hook = nil, func(op string) error {
+		if op == "rename previous.tmp" {
+			d.disk.Mkdir("finalized.tmp")
+		}
+		return nil
+	}
+	st.WantError(t, d.start(), javaerr.InconsistentFSState, "Directory "+st.RootDir+" is in an inconsistent state: it is still between")
+}
+
+// TestStartRemovesARewritesCopy: the copy of an interrupted rewrite does not keep its space.
+func TestStartRemovesARewritesCopy(t *testing.T) {
+	if spyOnDisk(t, st.Formatted(t).Put(rewritesCopy, "half")).has(rewritesCopy) {
+		t.Error("the copy is still there")
+	}
+}
+
+// TestReopenOfAServedJournal: a journal without a problem is not read again.
+func TestReopenOfAServedJournal(t *testing.T) {
+	d := spyOnFormatted(t)
+	if d.Reopen(); len(d.ops) > 0 {
+		t.Errorf("it did %q", d.ops)
+	}
+}
+
+func (d *spiedDir) loseLock() error {
+	d.disk.Remove("in_use.lock")
+	d.wantErr(storage.AccessOf(d.Dir).KeepLock(), storage.ErrLostLock)
+	return nil
+}
+
+// TestJournalThatIsGoneIsForgotten: after the loss of the lock or of current/, no segment is listed, not even one that was just fetched.
+// The additions forget their files before the directory is read again.
+func TestJournalThatIsGoneIsForgotten(t *testing.T) {
+	for _, lose := range []func(*spiedDir) error{(*spiedDir).loseLock, func(d *spiedDir) error {
+		return storage.AccessOf(d.Dir).Exchange(func() error { return d.disk.Mem.RemoveAll(st.CurrentDir) })
+	}} {
+		d := spyOnFormatted(t)
+		d.moveIn(10, 12)
+		d.hook = func(op string) error {
+			if op == "syncdir ." && (d.added.loaded || d.added.putIn.loaded) {
+				t.Errorf("the additions are loaded: %+v", d.added)
+			}
+			return nil
+		}
+		st.Must(t, lose(d))
+		d.wantAt(1, storage.Segment{})
+		d.wantAt(10, storage.Segment{})
+	}
+}
+
+// TestSlowWorkEndsWithItsDirectory: a purge and a rewrite change nothing once current/ is replaced or its lock is lost.
+func TestSlowWorkEndsWithItsDirectory(t *testing.T) {
+	for name, c := range map[string]struct{ before, leave func(*spiedDir) error }{
+		"doPreUpgrade":         {nil, (*spiedDir).PreUpgrade},
+		"doRollback":           {(*spiedDir).upgrade, (*spiedDir).rollBack},
+		"an abandoned upgrade": {(*spiedDir).PreUpgrade, func(d *spiedDir) error { return d.SetPromisedEpoch(6) }},
+		"a lost lock":          {nil, (*spiedDir).loseLock},
+	} {
+		d := spyOnFormatted(t)
+		if c.before != nil {
+			st.Must(t, c.before(d))
+		}
+		p, err := d.BeginPurge(7, 7)
+		st.Must(t, err)
+		r := d.BeginRewrite(st.OpenSegment)
+		r.Run()
+		d.hook = func(op string) error {
+			if op == "syncdir ." {
+				p.RemoveFiles()
+			}
+			return nil
+		}
+		st.Must(t, c.leave(d))
+		p.RemoveFiles()
+		_, err = d.EndRewrite(r)
+		r.Close()
+		if deleted := d.EndPurge(p).Deleted; len(deleted) > 0 || !errors.Is(err, storage.ErrRewriteStopped) {
+			t.Errorf("%s: the purge has deleted %v, and the rewrite returns %v", name, deleted, err)
+		}
+	}
+}

@@ -1,9 +1,11 @@
 package storage_test
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"path"
+	"strings"
 	"syscall"
 	"testing"
 
@@ -128,5 +130,56 @@ func TestFailedSyncAfterSuperseding(t *testing.T) {
 	st.Must(t, d.SetPaxos(record))
 	if st.Has(t, mem.CrashClone(nil), st.RootDir+"/"+st.InProgress(7)) {
 		t.Error("the segment in progress comes back after a power cut")
+	}
+}
+
+// TestFailedSupersedingIsRepeated: if the recovery record or the segment in progress cannot be taken away, the next lookup does that.
+func TestFailedSupersedingIsRepeated(t *testing.T) {
+	for _, op := range []string{"remove current/paxos/7", "rename"} {
+		d := spyOnFormatted(t)
+		st.Must(t, errors.Join(d.scanOpenSegment(), d.SetPaxos(st.Accepted)))
+		fetched := d.moveIn(7, 9)
+		d.fail(op)
+		d.wantErr(d.Settle(), errSpied)
+		d.hook = nil
+		d.wantAt(7, fetched)
+		if d.wantSound(st.OpenSegment, false); d.has("current/paxos/7") {
+			t.Errorf("%s: the record stays", op)
+		}
+	}
+}
+
+// TestSupersedingAtAFailingStart: whichever operation of a start fails, one of two files with the same edits is served. A finalized file
+// that could not be rewritten is not taken for one that an operator has put in.
+func TestSupersedingAtAFailingStart(t *testing.T) {
+	ended, final := st.SegmentFile(7, 7)+string(frame.Encode(23, 8, nil)), storage.Range{First: 7, Last: 8}.Segment()
+	spiedCall{
+		before: func(d *spiedDir) error {
+			d.disk.Put(st.InProgress(7), ended+string(frame.Run(9, 9))).Put(st.Finalized(7, 8), ended)
+			return d.Close()
+		},
+		run: (*spiedDir).start, harmless: ".*",
+		after: func(d *spiedDir, failed string, err error) {
+			if err != nil || d.Problem() != nil {
+				return
+			}
+			if _, ok, err := d.Find(7); !ok || failed == "sync "+rewritesCopy && !storage.AccessOf(d.Dir).Owns(final) {
+				t.Errorf("%s has failed: found %t, %v", failed, ok, err)
+			}
+		},
+	}.failEach(t)
+}
+
+// TestCompareWithAnUnclearFile: a file that is damaged in too many places agrees with no other. That is a dispute only for the local file.
+func TestCompareWithAnUnclearFile(t *testing.T) {
+	final := storage.Range{First: 7, Last: 9}.Segment()
+	for name, disputed := range map[string]bool{st.InProgress(7): true, "fetched": false} {
+		d := spyOnFormatted(t)
+		d.disk.Put("fetched", st.SegmentFile(7, 9)).Put(name, st.SegmentFile(7, 7)+strings.Repeat(st.OtherEdit(7), 5000))
+		_, err := d.Compare(st.OpenSegment, final, d.Path("fetched"))
+		d.wantErr(err, editlog.ErrUnclear)
+		if errors.Is(err, storage.ErrDisputed) != disputed || strings.Contains(fmt.Sprint(err), "cannot be compared") != disputed {
+			t.Errorf("%s: %v", name, err)
+		}
 	}
 }

@@ -54,6 +54,8 @@ func TestOrderOfSyncs(t *testing.T) {
 		}, roll(slices.Concat([]string{"truncate " + next, "sync " + next}, copied, []string{"rename " + seg + " " + fin, "syncdir current"})...)},
 		{"set aside", func(d *storage.Dir) error { return d.SetAside(find(d, 7), ".stale") },
 			[]string{"rename " + seg + " " + seg + ".stale", "syncdir current"}},
+		{"set aside as empty", func(d *storage.Dir) error { return d.SetAside(find(d, 7), ".empty") },
+			[]string{"rename " + seg + " " + seg + ".empty"}},
 		{"accept", func(d *storage.Dir) error {
 			w, err := d.CreateDownload(7, 5)
 			st.Must(t, err)

@@ -314,3 +314,73 @@ func TestUpgradeFamilyWithoutARoot(t *testing.T) {
 		t.Errorf("created %v", got)
 	}
 }
+
+// TestUpgradeStepsReportEachFailure: each step of an upgrade returns each error of the disk. A doUpgrade that fails before its rename
+// leaves no VERSION, and may be repeated.
+func TestUpgradeStepsReportEachFailure(t *testing.T) {
+	spiedCall{run: (*spiedDir).PreUpgrade, after: func(d *spiedDir, failed string, _ error) {
+		if d.added.spared {
+			t.Errorf("%s has failed, and files were given up although the disk has space", failed)
+		}
+	}}.failEach(t)
+	upgrade := func(d *spiedDir) error { return d.Upgrade(st.UpgradedInfo) }
+	spiedCall{before: (*spiedDir).PreUpgrade, run: upgrade, harmless: leftoverRemovals, after: func(d *spiedDir, failed string, _ error) {
+		if !d.MidUpgrade() {
+			return
+		}
+		if d.has("current/VERSION") {
+			t.Errorf("%s has failed, and VERSION stays", failed)
+		}
+		st.Must(t, upgrade(d))
+	}}.failEach(t)
+	spiedCall{before: (*spiedDir).upgrade, run: (*spiedDir).FinalizeUpgrade}.failEach(t)
+}
+
+// TestUpgradeKeepsALaterCommitted: a committed txid that arrives between doPreUpgrade and doUpgrade is kept, also by a repeated doUpgrade.
+func TestUpgradeKeepsALaterCommitted(t *testing.T) {
+	spiedCall{
+		before:   func(d *spiedDir) error { return errors.Join(d.PreUpgrade(), d.SetCommitted(9)) },
+		run:      func(d *spiedDir) error { return d.Upgrade(st.UpgradedInfo) },
+		harmless: leftoverRemovals,
+		after: func(d *spiedDir, failed string, _ error) {
+			if strings.HasSuffix(failed, " current/committed-txid") && !strings.HasPrefix(failed, "stat") {
+				st.Must(t, d.Upgrade(st.UpgradedInfo))
+			}
+			st.WantCommitted(t, d.Dir, 9)
+		},
+	}.failEach(t)
+}
+
+// TestStepsAfterAHalfDoneUpgrade: if doUpgrade has failed at its rename, the next step completes the upgrade first.
+func TestStepsAfterAHalfDoneUpgrade(t *testing.T) {
+	halfDone := func() *spiedDir {
+		d := spyOnFormatted(t)
+		d.fail("rename previous.tmp")
+		d.wantErr(d.upgrade(), errSpied)
+		d.hook = nil
+		return d
+	}
+	st.WantError(t, halfDone().PreUpgrade(), javaerr.IllegalState, "Previous directory must not exist")
+	for _, step := range []func(*spiedDir) error{(*spiedDir).FinalizeUpgrade, (*spiedDir).rollBack} {
+		d := halfDone()
+		st.Must(t, step(d))
+		st.WantTop(t, d.disk.Mem, "current", "in_use.lock")
+	}
+}
+
+// TestUpgradeAfterAFailedFinalize: doPreUpgrade removes a finalized.tmp/, which a start would refuse beside previous.tmp/.
+func TestUpgradeAfterAFailedFinalize(t *testing.T) {
+	d := spyOnFormatted(t)
+	d.disk.CopyDir("current", "finalized.tmp")
+	st.Must(t, d.PreUpgrade())
+	st.WantTop(t, d.disk.Mem, "current", "in_use.lock", "previous.tmp")
+}
+
+// TestPreviousStaysWithoutCurrent: if current/ is gone, doFinalize and doRollback leave the only remaining state alone.
+func TestPreviousStaysWithoutCurrent(t *testing.T) {
+	d := spyOnFormatted(t)
+	d.disk.Rename("current", "previous")
+	st.WantError(t, d.FinalizeUpgrade(), javaerr.IllegalState, "Current directory must exist.")
+	st.WantError(t, d.rollBack(), javaerr.IllegalState, "Current directory must exist for rollback.")
+	st.WantTop(t, d.disk.Mem, "in_use.lock", "previous")
+}

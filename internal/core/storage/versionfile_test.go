@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"errors"
 	"strings"
 	"testing"
 	"time"
@@ -96,4 +97,12 @@ func FuzzVersion(f *testing.F) {
 			t.Fatalf("read %+v, wrote, read %+v %v", info, again, err)
 		}
 	})
+}
+
+// TestJournalsVersionDecidesTheNodeType: a directory with a JournalNode's VERSION is a journal, even with a NameNode's file and no promise.
+func TestJournalsVersionDecidesTheNodeType(t *testing.T) {
+	fsys := versionOn("storageType=JOURNAL_NODE\n")
+	if err := errors.Join(fsys.Link("/r/current/VERSION", "/r/current/seen_txid"), CheckNodeType(fsys, "/r")); err != nil {
+		t.Error(err)
+	}
 }

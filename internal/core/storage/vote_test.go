@@ -155,3 +155,56 @@ func TestWhichWriterRestoresTheVote(t *testing.T) {
 	}
 	st.WantVote(t, "after the failure", d, storage.Vote{Withheld: true})
 }
+
+func diskWithoutEpochs(t *testing.T) *st.Disk {
+	return st.Formatted(t).Remove("current/last-promised-epoch").Remove("current/last-writer-epoch")
+}
+
+// TestVoteNeedsTheLock: a node that has lost its lock neither grants nor withholds the vote of the directory.
+func TestVoteNeedsTheLock(t *testing.T) {
+	for _, call := range []func(*spiedDir) error{
+		func(d *spiedDir) error { return d.GrantVote("by ann") },
+		func(d *spiedDir) error { return d.SetPromisedEpoch(7) },
+	} {
+		d := spyOnDisk(t, diskWithoutEpochs(t))
+		d.disk.Remove("in_use.lock")
+		d.wantErr(call(d), storage.ErrLostLock)
+		st.WantTop(t, d.disk.Mem, "current")
+	}
+}
+
+// TestOldGrantDoesNotCount: a promise does not revive a grant from before current/ was wiped. A writer removes gojn.vote, and the node
+// then no longer looks for that file.
+func TestOldGrantDoesNotCount(t *testing.T) {
+	d := spyOnDisk(t, diskWithoutEpochs(t).Put("gojn.vote", "granted by ann\n"))
+	st.Must(t, errors.Join(d.SetPromisedEpoch(7), d.Close(), d.start()))
+	st.WantVote(t, "after a restart", d.Dir, storage.Vote{Withheld: true})
+	st.Must(t, d.SetWriterEpoch(7))
+	st.WantTop(t, d.disk.Mem, "current", "in_use.lock")
+	d.ops = nil
+	if d.NoticeVote(); len(d.ops) > 0 {
+		t.Errorf("it did %q", d.ops)
+	}
+}
+
+// TestGrantOnAStoppedNode: a vote that was granted on a stopped node counts at the next start, and outlasts an upgrade.
+func TestGrantOnAStoppedNode(t *testing.T) {
+	disk := diskWithoutEpochs(t)
+	st.Must(t, storage.FilesOf(disk.Mem, st.RootDir).WriteVote("by\nann"))
+	d := spyOnDisk(t, disk)
+	st.Must(t, d.upgrade())
+	st.WantVote(t, "after the upgrade", d.Dir, storage.Vote{Granted: "by ann"})
+}
+
+// TestMarkOutlastsTheOldJournal: a format removes gojn.vote only when no power cut can bring the wiped journal back.
+func TestMarkOutlastsTheOldJournal(t *testing.T) {
+	d := spyOnDisk(t, diskWithoutEpochs(t))
+	st.Must(t, d.SetPromisedEpoch(7))
+	d.hook = func(op string) error {
+		if op == "remove gojn.vote" {
+			st.WantEmptyJournal(t, st.MustOpen(t, d.disk.Mem.CrashClone(nil)), st.UpgradedInfo)
+		}
+		return nil
+	}
+	st.Must(t, d.Format(st.UpgradedInfo, true))
+}

@@ -1,0 +1,38 @@
+package storage_test
+
+import (
+	"io/fs"
+	"testing"
+
+	"gojn/internal/core/storage"
+	st "gojn/internal/core/storage/storagetest"
+	"gojn/storage/vfs"
+)
+
+// TestViewReportsEachFailure: a reader gets each error of the disk, and no file stays open.
+func TestViewReportsEachFailure(t *testing.T) {
+	spiedCall{run: (*spiedDir).CheckReadable, harmless: "close .*"}.failEach(t)
+	spiedCall{run: func(d *spiedDir) error { _, err := d.ListSegments(); return err }}.failEach(t)
+	spiedCall{run: func(d *spiedDir) error {
+		r, err := d.OpenAsItIs(st.OpenSegment)
+		if err != nil {
+			return err
+		}
+		return r.File.Close()
+	}}.failEach(t)
+}
+
+// TestReadersNeedNoVersion: a directory is readable although its VERSION is missing or forbidden, but not without current/.
+func TestReadersNeedNoVersion(t *testing.T) {
+	for _, err := range []error{fs.ErrNotExist, fs.ErrPermission} {
+		st.Must(t, storage.ViewOf(vfs.Inject(st.Formatted(t).Mem, func(op vfs.Op) error {
+			if op.Kind == "open" {
+				return err
+			}
+			return nil
+		}), st.RootDir).CheckReadable())
+	}
+	if storage.ViewOf(st.NewDisk(t).Mem, st.RootDir).CheckReadable() == nil {
+		t.Error("a directory without current/ is readable")
+	}
+}
