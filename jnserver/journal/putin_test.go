@@ -5,6 +5,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 
 	"gojn/internal/base/javaerr"
@@ -337,4 +338,76 @@ func TestWhichFilesLeaveTheVote(t *testing.T) {
 	n.w.Epoch++
 	n.open(10, 10)
 	want("a writer has come", true)
+}
+
+// TestCopiedBackIsVerified: a segment that an operator has copied back is made durable before a recovery relies on it, although this
+// process has written an earlier file of that name.
+func TestCopiedBackIsVerified(t *testing.T) {
+	for _, how := range []string{"emptied", "discarded"} {
+		mem, files, name := vfs.NewMem(), oldDirectory(t), storage.InProgressName(4)
+		j, _ := written(t, newEnv(mem, noFetch))
+		if how == "emptied" {
+			must(t, mem.RemoveAll(journalRoot+"/current"))
+			j.Inspect(journal.Trial{}, func() {})
+			for other, data := range files {
+				if other != name {
+					writeTo(t, mem, currentDir+other, data)
+				}
+			}
+		} else {
+			must(t, j.DiscardSegments(4))
+		}
+		f, err := mem.OpenFile(currentDir+name, os.O_WRONLY|os.O_CREATE, 0o644)
+		must(t, err)
+		_, err = f.WriteAt(files[name], 0) // cp does not sync.
+		must(t, err)
+		must(t, f.Close())
+		if how == "discarded" {
+			must(t, j.DoPreUpgrade())
+			must(t, j.DoUpgrade(j.Snapshot().Info))
+		}
+		w := newWriter(t, j, 2)
+		_, err = j.PrepareRecovery(w.Info(), 4)
+		must(t, err)
+		must(t, j.FinalizeLogSegment(w.Info(), 4, 8))
+		if got := readFrom(t, mem.CrashClone(nil), finalPath(4, 8)); !bytes.HasPrefix(got, segmentFile(4, 8)) {
+			t.Errorf("%s: after a power cut the finalized segment has %d bytes", how, len(got))
+		}
+	}
+}
+
+// TestSegmentThatIsPutBack: if an operator puts the file of a segment in progress back, the node does not vote without it, and no writer
+// overwrites it. That also holds if current/ was listed after a failed sync while the file was away.
+func TestSegmentThatIsPutBack(t *testing.T) {
+	for listings := range 3 {
+		mem, armed, name := vfs.NewMem(), false, currentDir+storage.InProgressName(1)
+		env := newEnv(vfs.Inject(mem, func(op vfs.Op) error {
+			if armed && op.Kind == "syncdir" {
+				armed = false
+				return syscall.EIO
+			}
+			return nil
+		}), noFetch)
+		env.WatchFiles = true
+		j := openJournal(t, env)
+		must(t, j.Format(formatRequest()))
+		w := newWriter(t, j, 1)
+		must(t, j.StartLogSegment(w.Info(), 1, layout))
+		must(t, j.Write(w.Info(), writes(1, 1, 5)))
+		must(t, j.Close())
+		j = openJournal(t, env)
+		must(t, mem.Rename(name, "/kept"))
+		for range listings {
+			armed = true
+			must(t, j.PurgeLogsOlderThan(w.Info(), 1))
+			must(t, j.PurgeLogsOlderThan(w.Info(), 1))
+		}
+		must(t, mem.Rename("/kept", name))
+		if last, _, err := j.NewEpoch(fixtureInfo, 2, ""); err == nil && last != 1 {
+			t.Errorf("%d listings: the last segment is %d", listings, last)
+		}
+		if w.Epoch = 2; j.StartLogSegment(w.Info(), 1, layout) == nil {
+			t.Errorf("%d listings: acknowledged edits were overwritten", listings)
+		}
+	}
 }

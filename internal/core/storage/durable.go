@@ -5,6 +5,7 @@ import (
 	"io/fs"
 	"math"
 	"os"
+	"slices"
 	"sync/atomic"
 
 	"gojn/storage/editlog"
@@ -99,6 +100,16 @@ func (d *Dir) setFinal(name string) {
 	}
 	d.lastFinal = name
 	d.setVerified(name)
+}
+
+// forgetUnindexed drops the status of each file that has left the index. It is called before the directory is read again, because a file
+// that has the same name by then may be an operator's copy that was never synced.
+func (d *Dir) forgetUnindexed() {
+	for name := range d.statuses.Range {
+		if !slices.ContainsFunc(d.Segments(), named(name.(string))) {
+			d.statuses.Delete(name)
+		}
+	}
 }
 
 // visible is how many bytes of a file in progress readers may be shown. It may be called from any goroutine.

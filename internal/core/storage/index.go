@@ -105,9 +105,8 @@ func (d *Dir) relist() error {
 	}
 	segs = WithoutFunc(segs, func(s Segment) bool { return !d.owns(s) })
 	d.forgetFiles(FinalizedNotIn(d.Segments(), segs))
-	// This process keeps owning an in-progress segment whose file was removed: an operator may put the file back, and no other file could
-	// replace it.
-	d.unlisted = With(beside(segs, segs), WithoutFunc(Without(d.Segments(), segs), func(s Segment) bool { return !s.InProgress })...)
+	// An in-progress segment whose file is gone is no longer owned. If the file comes back it counts as put in, so no writer overwrites it.
+	d.unlisted = beside(segs, segs)
 	d.arrived = Without(d.arrived, Without(d.arrived, segs)) // keep the segments whose files still exist
 	d.publish(Without(Without(segs, d.arrived), beside(segs, segs)))
 	return nil

@@ -202,14 +202,14 @@ func TestIndexAfterAFailedSync(t *testing.T) {
 }
 
 // TestListingAfterAFailedChange: the new index has neither removed files nor files that were put in, and the node remembers which
-// segments were its own. A fetched segment whose file is gone is forgotten.
+// finalized segments were its own. A fetched segment whose file is gone is forgotten.
 func TestListingAfterAFailedChange(t *testing.T) {
 	d := openHooked(t, st.Formatted(t))
 	d.disk.Remove(st.Finalized(4, 6)).Remove(st.InProgress(7)).Put(st.Finalized(20, 22), "")
 	d.failChange()
 	d.wantIndex(1)
-	if !d.access.Had(finalizedFrom(4, 6)) || !d.access.Owns(st.OpenSegment) {
-		t.Error("a removed segment is forgotten")
+	if !d.access.Had(finalizedFrom(4, 6)) || d.access.Owns(st.OpenSegment) {
+		t.Error("a removed finalized segment is forgotten, or a removed segment in progress is still owned")
 	}
 	st.Must(t, d.moveIn(10, 12))
 	d.disk.Remove(st.Finalized(10, 12))

@@ -152,6 +152,7 @@ func (d *Dir) reload() error {
 	d.add.Copies.Unload()
 	d.add.PutIn.Unload()
 	d.resetNumbers()
+	d.forgetUnindexed()
 	d.unsettled, d.unsynced, d.paxosUnsynced, d.before, d.suspicion = false, false, false, nil, nil
 	d.state, d.info, d.vote = NotFormatted, StorageInfo{}, Vote{}
 	d.arrived, d.unlisted, d.vanished, d.disputes = nil, nil, nil, nil
