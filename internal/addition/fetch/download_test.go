@@ -9,6 +9,7 @@ import (
 
 	"gojn/internal/addition/dirtest"
 	"gojn/internal/addition/fetch"
+	"gojn/internal/base/javaerr"
 	"gojn/internal/core/storage"
 	st "gojn/internal/core/storage/storagetest"
 	"gojn/storage/vfs"
@@ -138,10 +139,31 @@ func TestSync_InSteps(t *testing.T) {
 		return nil
 	}))
 	w, err := d.Downloads.BeginSync(10, 12)
-	for n := 0; err == nil && n < 20; n++ {
+	for n := 0; err == nil && n < 17; n++ {
 		_, err = w.Write(make([]byte, 1<<20))
 	}
 	if err != nil || syncs != 2 {
-		t.Errorf("20 MiB were synced %d times: %v", syncs, err)
+		t.Errorf("17 MiB were synced %d times: %v", syncs, err)
+	}
+}
+
+// TestSync_NoSuchRange: no download begins for a range that no segment can have.
+func TestSync_NoSuchRange(t *testing.T) {
+	d := dirtest.MustOpen(t, st.Formatted(t).Mem)
+	for _, first := range []storage.TxID{-1, 13} {
+		_, err := d.Downloads.BeginSync(first, 12)
+		st.WantError(t, err, javaerr.IllegalState, "There is no segment")
+	}
+}
+
+// TestSync_ClearedTooEarly: edits.sync/ stays while a download runs, and after the directory's lock is released.
+func TestSync_ClearedTooEarly(t *testing.T) {
+	mem := st.Formatted(t).Mem
+	d := dirtest.MustOpen(t, mem)
+	w, err := dirtest.Fetched(d, 10, 12)
+	st.Must(t, err)
+	st.Must(t, errors.Join(d.Downloads.ClearSync(), d.Downloads.EndSync(w), d.Close(), d.Downloads.ClearSync()))
+	if !st.Has(t, mem, dirtest.SyncDir) {
+		t.Error("edits.sync is gone")
 	}
 }

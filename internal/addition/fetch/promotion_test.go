@@ -3,11 +3,13 @@ package fetch_test
 import (
 	"errors"
 	"fmt"
+	"strings"
 	"testing"
 
 	"gojn/internal/addition"
 	"gojn/internal/addition/dirtest"
 	"gojn/internal/addition/fetch"
+	"gojn/internal/addition/putin"
 	"gojn/internal/core/storage"
 	st "gojn/internal/core/storage/storagetest"
 	"gojn/storage/vfs"
@@ -166,5 +168,48 @@ func TestPromotion_SyncFails(t *testing.T) {
 	}
 	if _, ok, err := dirtest.MustOpen(t, mem.CrashClone(nil)).Find(10); err != nil || !ok {
 		t.Errorf("after a power cut: %v, %v", ok, err)
+	}
+}
+
+// TestPromotion_CutShort: a download replaces a segment that was cut short only if it was compared with that very file.
+func TestPromotion_CutShort(t *testing.T) {
+	short := st.Finalized(10, 11)
+	for file, want := range map[string]string{"unchanged": "<nil>", "away": "overlaps it", "changed": "has changed since"} {
+		disk := st.Formatted(t).Put(short, st.SegmentFile(10, 11)).Put(st.Finalized(13, 15), st.SegmentFile(13, 15))
+		d := dirtest.MustOpen(t, disk.Mem)
+		if file == "away" {
+			disk.Remove(short)
+		}
+		w, err := dirtest.Fetched(d, 10, 12)
+		st.Must(t, err)
+		if file != "unchanged" {
+			disk.Put(short, "other edits")
+		}
+		refused, _, err := d.Downloads.PromoteSynced([]*fetch.Download{w})
+		if err != nil || !strings.Contains(fmt.Sprint(refused), want) || st.Has(t, disk.Mem, disk.Path(short)) == (file == "unchanged") {
+			t.Errorf("the file was %s: %v, %v, segments %v", file, refused, err, st.SegmentNames(d.Dir))
+		}
+	}
+}
+
+// TestPromotion_BesideWaitingFiles: of the files that were put in with its first txid, a download rejects all shorter ones and no other.
+func TestPromotion_BesideWaitingFiles(t *testing.T) {
+	disk := st.Formatted(t)
+	d := dirtest.MustOpen(t, disk.Mem)
+	rejected := map[storage.TxID]bool{21: false, 22: true, 23: true, 24: false, 25: false}
+	for last := range rejected {
+		disk.Put(st.Finalized(20, last), st.SegmentFile(20, last))
+	}
+	in := putin.NewIntake(d.Guard)
+	files, _, err := in.Find(nil, true)
+	st.Must(t, err)
+	_, err = in.Decide(files, putin.Bounds{Writing: storage.InvalidTxID})
+	st.Must(t, err)
+	disk.Remove(st.Finalized(20, 21))
+	st.Must(t, dirtest.SyncIn(d, 20, 24))
+	for last, want := range rejected {
+		if st.Has(t, disk.Mem, disk.Path(st.Finalized(20, last))+storage.SuffixRejected) != want {
+			t.Errorf("20-%d is rejected: %t", last, !want)
+		}
 	}
 }

@@ -1,6 +1,8 @@
 package formatcopy_test
 
 import (
+	"errors"
+	"fmt"
 	"maps"
 	"math/rand/v2"
 	"strings"
@@ -205,5 +207,50 @@ func TestGenerationOfAnExchange(t *testing.T) {
 		if err := d.Format(st.FixtureInfo, true); (err != nil) != fails || d.Generation() == before {
 			t.Errorf("the exchange fails: %t: %v, generation %d", fails, err, d.Generation())
 		}
+	}
+}
+
+// TestUndoFails: an undo reports each rename that fails, and the next start has one of the two journals with the highest promise.
+func TestUndoFails(t *testing.T) {
+	formatted := upgraded(t, "old").Settled()
+	d := dirtest.MustOpen(t, formatted)
+	st.Must(t, errors.Join(d.Format(mistaken, true), d.SetPromisedEpoch(8)))
+	for at := 1; ; at++ {
+		mem, renames := st.Everything(formatted), 0
+		d := dirtest.MustOpen(t, vfs.Inject(mem, func(op vfs.Op) error {
+			if op.Kind == "rename" {
+				if renames++; renames == at {
+					return syscall.EIO
+				}
+			}
+			return nil
+		}))
+		if err := d.Copies.UndoFormat(dirtest.UndoOf(d), somebody); errors.Is(err, syscall.EIO) != (at <= renames) {
+			t.Errorf("rename %d of %d: %v", at, renames, err)
+		}
+		st.WantPromised(t, dirtest.MustOpen(t, mem.CrashClone(nil)).Dir, 8)
+		if at > renames {
+			return
+		}
+	}
+}
+
+// TestUndecidedExchange: a format that has not moved current/ is not completed, also beside the copy of an earlier one.
+func TestUndecidedExchange(t *testing.T) {
+	mem, d := withCopy(t, 0, func(*storage.Options) {})
+	st.DiskOn(t, mem).CopyDir("current", storage.FormattedTmpName)
+	if done, err := d.Copies.Complete(); done || err != nil {
+		t.Errorf("completed: %t, %v", done, err)
+	}
+}
+
+// TestReasonOfAnExchange: the report of a moved journal says whether a format or its undo has moved it.
+func TestReasonOfAnExchange(t *testing.T) {
+	var reports []storage.Alteration
+	_, d := withCopy(t, 0, func(o *storage.Options) { o.Altered = func(a storage.Alteration) { reports = append(reports, a) } })
+	ofFormat := fmt.Sprint(reports)
+	st.Must(t, d.Copies.UndoFormat(dirtest.UndoOf(d), somebody))
+	if strings.Contains(ofFormat, "undo-format") || !strings.Contains(fmt.Sprint(reports), "undo-format") {
+		t.Errorf("after the format %s, after the undo %v", ofFormat, reports)
 	}
 }

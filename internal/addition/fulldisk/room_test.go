@@ -329,3 +329,29 @@ func TestGrowthOnAFullDisk(t *testing.T) {
 		t.Errorf("a small segment has grown to %d bytes", g.Size())
 	}
 }
+
+// TestRoomForARoll: beside a whole reserve a roll needs an inode and a segment's first block, as far as the file system counts them. With
+// less it waits for the purges, and fails with them.
+func TestRoomForARoll(t *testing.T) {
+	mem := st.Formatted(t).Settled()
+	d := dirtest.OpenReserved(t, mem, dirtest.SmallReserve)
+	st.Must(t, d.Room.BeforeSegment(false, nil))
+	block := uint64(len(d.Access.Padding()))
+	for info, enough := range map[vfs.FSInfo]bool{
+		{}:                              true,
+		{TotalInodes: 9}:                false,
+		{TotalInodes: 9, FreeInodes: 1}: true,
+		{TotalBytes: 1 << 30, FreeBytes: block - 1}: false,
+		{TotalBytes: 1 << 30, FreeBytes: block}:     true,
+	} {
+		if err := d.Room.CheckRoom(info); (err == nil) != enough {
+			t.Errorf("%+v: %v", info, err)
+		}
+	}
+	for free, want := range map[uint64]error{block: nil, block - 1: syscall.EIO} {
+		mem.SetInfo(vfs.FSInfo{TotalBytes: 1 << 30, FreeBytes: free})
+		if err := d.Room.BeforeSegment(false, func() error { return syscall.EIO }); !errors.Is(err, want) {
+			t.Errorf("%d bytes are free: %v, want %v", free, err, want)
+		}
+	}
+}

@@ -37,3 +37,13 @@ func TestOlderEpochs(t *testing.T) {
 	d = dirtest.MustOpen(t, mem)
 	want("its own epoch is back", false)
 }
+
+// TestPromiseThatWasPutIn: a journal that does not vote may promise the epoch that was put in, and no lower one.
+func TestPromiseThatWasPutIn(t *testing.T) {
+	disk := st.Formatted(t).Remove("current/last-promised-epoch").Remove("current/last-writer-epoch")
+	d := dirtest.MustOpen(t, disk.Mem)
+	disk.Put("current/last-promised-epoch", "9\n")
+	if lower, same := d.Guard.BeforePromise(8), d.Guard.BeforePromise(9); lower == nil || same != nil {
+		t.Errorf("epoch 8: %v; epoch 9: %v", lower, same)
+	}
+}

@@ -3,6 +3,8 @@ package stopped_test
 import (
 	"errors"
 	"io"
+	"slices"
+	"syscall"
 	"testing"
 	"time"
 
@@ -86,4 +88,49 @@ func TestInstallDuringAnUpgrade(t *testing.T) {
 	st.Must(t, r.RemoveSegment(segment))
 	installs("second", "first")
 	st.Must(t, r.Close())
+}
+
+// TestSetPromise: a repair replaces a promise that is lower, damaged or missing, and no other.
+func TestSetPromise(t *testing.T) {
+	const name = "current/last-promised-epoch"
+	for old, want := range map[string]string{"4\n": "5\n", "5\n": "5\n", "6\n": "6\n", "x": "5\n", "none": "0\n"} {
+		disk, epoch := st.Formatted(t).Put(name, old), storage.Epoch(5)
+		if old == "none" {
+			disk, epoch = disk.Remove(name), 0
+		}
+		r := stopped.Of(storage.FilesOf(disk.Mem, st.RootDir), st.FixedNow())
+		st.Must(t, r.SetPromise(epoch))
+		if got := st.ReadFrom(t, disk.Mem, disk.Path(name)); got != want || old == want && r.Kept() != "" {
+			t.Errorf("%q has become %q, and is kept in %q", old, got, r.Kept())
+		}
+	}
+}
+
+// TestRemovalsKeepTheFile: a removal reports each change of the disk that fails. Once it has succeeded, the file is durably among the kept ones.
+func TestRemovalsKeepTheFile(t *testing.T) {
+	segment := storage.Range{First: 4, Last: 6}.Segment()
+	for keptIn, remove := range map[string]func(*stopped.Dir) error{
+		"/":         func(r *stopped.Dir) error { return r.RemoveSegment(segment) },
+		"/current/": (*stopped.Dir).MoveAside,
+	} {
+		for at, count := 1, 0; at <= count+1; at++ {
+			mem := st.Formatted(t).Settled()
+			count = 0
+			r := stopped.Of(storage.FilesOf(vfs.Inject(mem, func(op vfs.Op) error {
+				if slices.Contains([]string{"mkdir", "link", "rename", "remove", "syncdir"}, op.Kind) {
+					if count++; count == at {
+						return syscall.EIO
+					}
+				}
+				return nil
+			}), st.RootDir), st.FixedNow())
+			err := remove(r)
+			if (err != nil) != (at <= count) {
+				t.Fatalf("%s, operation %d of %d: %v", keptIn, at, count, err)
+			}
+			if cut := mem.CrashClone(nil); err == nil && (st.Has(t, cut, st.CurrentDir+"/"+segment.Name) || !st.Has(t, cut, r.Kept()+keptIn+segment.Name)) {
+				t.Errorf("after a power cut the segment is not in %s alone", r.Kept()+keptIn)
+			}
+		}
+	}
 }

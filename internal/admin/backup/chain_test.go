@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"strings"
@@ -54,5 +55,96 @@ func TestAppendSurvivesFaults(t *testing.T) {
 				t.Fatalf("operation %d: %v", at, names)
 			}
 		}
+	}
+}
+
+func chainIn(t *testing.T, target *Target) *chain {
+	t.Helper()
+	c, err := target.chain("ns1")
+	nodetest.Must(t, err)
+	return c
+}
+
+func headOf(t *testing.T, c *chain) *entry {
+	t.Helper()
+	e, err := c.head()
+	nodetest.Must(t, err)
+	return e
+}
+
+// failingAll is a target in which each operation of a kind fails.
+func failingAll(mem *vfs.Mem, kind string) *Target {
+	return inMemory(vfs.Inject(mem, func(op vfs.Op) error {
+		if op.Kind == kind {
+			return syscall.EIO
+		}
+		return nil
+	}))
+}
+
+// TestAppendedEntry: an entry records both sizes of its file, and removes only the unfinished entries that nobody can complete.
+func TestAppendedEntry(t *testing.T) {
+	target := extend(t, inMemory(vfs.NewMem()), "1-3@0")
+	for number := 1; number <= 3; number++ {
+		nodetest.Must(t, target.mkdir(fmt.Sprintf("/saved/ns1/%010d.partial-x", number)))
+	}
+	c, e := chainIn(t, target), &entry{Range: txids(4, 6)}
+	const size = 300_000 // several blocks
+	nodetest.Must(t, c.append(t.Context(), headOf(t, c), e, copyOf(io.LimitReader(strings.NewReader(strings.Repeat("x", size)), size))))
+	if packed, err := c.size(c.dirOf(2) + "/" + e.name() + ".zst"); err != nil || e.Packed != packed || e.Size != size {
+		t.Errorf("%+v for a file of %d bytes, %v", e, packed, err)
+	}
+	if names, _ := c.list(c.dir); fmt.Sprint(names) != "[0000000001 0000000002 0000000003.partial-x]" {
+		t.Errorf("the target has %v", names)
+	}
+}
+
+// TestOnlyFirstEntryIsReadBack: no backup begins on a target that cannot be read. Later entries are not read back.
+func TestOnlyFirstEntryIsReadBack(t *testing.T) {
+	c := chainIn(t, failingAll(vfs.NewMem(), "readat"))
+	if err := c.append(t.Context(), nil, new(entry), copyOf(strings.NewReader("x"))); !errors.Is(err, syscall.EIO) {
+		t.Errorf("the first entry: %v", err)
+	}
+	nodetest.Must(t, c.append(t.Context(), &entry{Number: 1}, new(entry), copyOf(strings.NewReader("x"))))
+}
+
+// TestForeignDirectories: a directory with a name that no backup gives is no entry, start or tail, and is never pruned.
+func TestForeignDirectories(t *testing.T) {
+	target := extend(t, inMemory(vfs.NewMem()), "1-3@0")
+	for _, name := range []string{"0000000000", "7", "notes", start{1, 5}.name(), "tail/99"} {
+		nodetest.Must(t, target.mkdirAll("/saved/ns1/"+name))
+	}
+	c := chainIn(t, target)
+	if _, tails, err := c.tails(); err != nil || len(tails) > 0 || len(c.numbers) != 1 || len(c.pruned) > 0 || c.start.image != 0 {
+		t.Errorf("%+v with the tails %v, %v", c, tails, err)
+	}
+}
+
+// TestHeadIsRemembered: a process notices the loss of the last entry also if it has only read that entry.
+func TestHeadIsRemembered(t *testing.T) {
+	target := extend(t, inMemory(vfs.NewMem()), "1-3@0")
+	target.ends = new(ends)
+	headOf(t, chainIn(t, target))
+	nodetest.Must(t, target.removeAll("/saved/ns1"))
+	if _, err := target.chain("ns1"); err == nil {
+		t.Error("the loss is not noticed")
+	}
+}
+
+// TestWalkBack: a backup depends on each entry of its last stretch and on their hashes, and on no earlier entry.
+func TestWalkBack(t *testing.T) {
+	for lost, want := range map[int]string{0: "[3 2] <nil>", 1: "[3 2] <nil>", 2: "[3] entry 2: "} {
+		c := chainIn(t, extend(t, inMemory(vfs.NewMem()), "1-3@0 7-9@0 10-12@0"))
+		nodetest.Must(t, c.removeAll(c.dirOf(lost)))
+		var visited []int
+		err := c.walkBack(headOf(t, c), func(e *entry) bool { visited = append(visited, e.Number); return true })
+		if got := fmt.Sprint(visited, err); !strings.HasPrefix(got, want) {
+			t.Errorf("without entry %d: %s, want %s", lost, got, want)
+		}
+	}
+	c := chainIn(t, extend(t, inMemory(vfs.NewMem()), "1-3@0"))
+	err := c.walkBack(&entry{Number: 2, Stretch: 1, Range: txids(4, 6)}, func(*entry) bool { return true })
+	if !Refused(err) || !strings.Contains(err.Error(), "entry 2 does not follow entry 1") {
+		t.Errorf("another hash: %v", err)
 	}
 }

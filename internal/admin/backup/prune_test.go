@@ -2,6 +2,7 @@ package backup
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -96,6 +97,9 @@ func TestPrune(t *testing.T) {
 		{"a gap that goes", "1-3@0 0@0 7-9@1 9@1 10-12@40", 40, "", "[9-12] []"},
 		{"a gap that stays", "1-3@0 0@0 4-6@1 6@1 10-12@2 12@20 13-15@40", 40, "", "[6-6 12-15] [gap: txids 7-11"},
 		{"an older image that was saved later", "1-3@0 4-6@0 7-9@0 9@0 2@1 10-12@40", 40, "", "[9-12] []"},
+		{"an image just before its stretch", "1-3@0 0@0 7-9@1 6@1 10-12@40", 40, "", "[6-12] []"},
+		{"a young image after old segments", "1-3@0 0@0 4-6@1 6@1 7-9@2 9@20 10-12@40", 40, "", "[6-12] []"},
+		{"a day without operations", "1-3@0 0@0 4-6@10 6@10 7-9@39", 40, "", "[6-9] []"},
 		{"the clock jumps ahead", threeImages + " 16-18@9000/45 18@9000", 9000, "", "[6-18] []"},
 		{"the clock is set back", threeImages, -9000, "", "[0-15] []"},
 		{"the clock was behind", "1-3@-900/20 0@-900 4-6@-900/21 6@-900 7-9@40", 40, "", "[0-9] []"},
@@ -256,4 +260,37 @@ func TestBackupOf4046bf5(t *testing.T) {
 	plan, err := w.plan("8")
 	nodetest.Must(t, err)
 	nodetest.Must(t, plan.Write(t.Context(), noProgress))
+}
+
+// TestStartIsNotRecorded: Prune fails if it cannot record a new start, and records none if nothing can go.
+func TestStartIsNotRecorded(t *testing.T) {
+	mem := vfs.NewMem()
+	target := extend(t, inMemory(mem), threeImages)
+	if p, err := prune(t, failingAll(mem, "rename"), 40); !errors.Is(err, syscall.EIO) || p.Entries != 0 {
+		t.Errorf("%+v, %v", p, err)
+	}
+	_, err := prune(t, target, 39)
+	if names, _ := target.list("/saved/ns1"); err != nil || len(names) != 8 {
+		t.Errorf("%v, %v", names, err)
+	}
+}
+
+// TestReadingAgainEnds: a reader gives up when another process has pruned five times, and an interruption is not blamed on that process.
+func TestReadingAgainEnds(t *testing.T) {
+	tries := 0
+	if _, err := despitePruning(func() (int, error) {
+		if tries++; tries > 5 {
+			return 0, nil
+		}
+		return 0, errPruned
+	}); !errors.Is(err, errPruned) {
+		t.Errorf("%d tries: %v", tries, err)
+	}
+	target := extend(t, inMemory(vfs.NewMem()), threeImages)
+	c := chainIn(t, target)
+	_, err := prune(t, target, 40)
+	nodetest.Must(t, err)
+	if err := c.failure(1, entryFile, context.Canceled); !errors.Is(err, context.Canceled) {
+		t.Error(err)
+	}
 }

@@ -3,14 +3,18 @@ package backup
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
 	"os"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
+	"gojn/internal/core/storage"
+	st "gojn/internal/core/storage/storagetest"
 	"gojn/internal/testing/nodetest"
 	"gojn/storage/vfs"
 )
@@ -170,5 +174,73 @@ func TestLargeImage(t *testing.T) {
 	}
 	if p, err := w.plan("latest"); err != nil || p.Image != 3 || p.TxID != 8 || len(verify(t, w.Target).Problems) > 0 {
 		t.Errorf("%+v, %v", p, err)
+	}
+}
+
+// addTailTo saves a tail with a transaction for each byte of content.
+func addTailTo(t *testing.T, c *chain, content string) (*entry, error) {
+	t.Helper()
+	head := headOf(t, c)
+	e := &entry{Range: txids(head.Last+1, head.Last+storage.TxID(len(content)))}
+	return e, c.writeTail(t.Context(), head, e, copyOf(strings.NewReader(content)))
+}
+
+// TestMisplacedTail: a second backup is refused the same tail, and neither a renamed tail nor a numbered entry counts as one.
+func TestMisplacedTail(t *testing.T) {
+	c := chainIn(t, extend(t, inMemory(vfs.NewMem()), "1-3@0"))
+	_, err := addTailTo(t, c, "ab")
+	nodetest.Must(t, err)
+	if _, err := addTailTo(t, c, "cd"); !Refused(err) {
+		t.Errorf("a second backup: %v", err)
+	}
+	for _, move := range [][2]string{{c.tailDir(5), c.tailDir(2)}, {c.dirOf(1), c.tailDir(3)}} {
+		nodetest.Must(t, c.renameDir(move[0], move[1]))
+		if _, err := c.newestTail(0); !strings.Contains(fmt.Sprint(err), "saved as another entry") {
+			t.Errorf("%v: %v", move, err)
+		}
+	}
+}
+
+// TestTailOfAGrownChain: entries and a tail that were saved after a reader's listing are no damage, and a tail is found in its own segment.
+func TestTailOfAGrownChain(t *testing.T) {
+	target := extend(t, inMemory(vfs.NewMem()), "1-3@0")
+	c := chainIn(t, target)
+	_, err := addTailTo(t, chainIn(t, extend(t, target, "4-6@0 7-9@0")), "ab")
+	nodetest.Must(t, err)
+	if e, err := c.tailAfter(headOf(t, c)); e != nil || err != nil {
+		t.Errorf("the tail: %+v, %v", e, err)
+	}
+	if e, err := c.successor(&entry{Range: txids(7, 8)}); err != nil || e == nil || e.Number != 3 {
+		t.Errorf("the successor: %+v, %v", e, err)
+	}
+}
+
+// TestUnpackTailFails: a tail with other bytes or without its file is damage, and a target that cannot be read is not. Only a missing file
+// is looked for elsewhere.
+func TestUnpackTailFails(t *testing.T) {
+	mem := vfs.NewMem()
+	c := chainIn(t, extend(t, inMemory(mem), "1-3@0"))
+	e, err := addTailTo(t, c, "ab")
+	nodetest.Must(t, err)
+	other := *e
+	other.SHA256 = "other"
+	if err := c.unpack(t.Context(), &other, io.Discard); !isDamage(err) {
+		t.Errorf("other bytes: %v", err)
+	}
+	_, err = addTailTo(t, c, "abc")
+	nodetest.Must(t, err)
+	fsys, failing := st.FailingAt(mem, "open", e.name()+".zst")
+	c.store, *failing = localStore{fsys}, true
+	if err := c.unpack(t.Context(), e, io.Discard); !errors.Is(err, syscall.EIO) {
+		t.Errorf("a file that cannot be opened: %v", err)
+	}
+	*failing = false
+	nodetest.Must(t, c.removeAll(c.tailsDir()))
+	if err := c.unpack(t.Context(), e, io.Discard); !missing(err) {
+		t.Errorf("no file: %v", err)
+	}
+	c.store = failingAll(mem, "readdir").store
+	if err := c.unpack(t.Context(), e, io.Discard); !errors.Is(err, syscall.EIO) {
+		t.Errorf("no file and no listing: %v", err)
 	}
 }

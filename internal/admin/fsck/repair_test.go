@@ -218,3 +218,47 @@ func TestDue(t *testing.T) {
 		t.Errorf("due up to %d", got)
 	}
 }
+
+// TestRepair_OnlyThePlan: a dry run takes no step of its plan.
+func TestRepair_OnlyThePlan(t *testing.T) {
+	root, o := newJournal(t, map[string]string{"committed-txid": "12"}), newRepair(t)
+	o.DryRun = true
+	if r, err := o.Directory(t.Context(), root); err != nil || len(r.Plan) == 0 || check(t, root).OK() {
+		t.Errorf("%+v, %v", r, err)
+	}
+}
+
+// TestRepair_Advice: a report does not advise what was just tried or refused, and names a rejected file only if it would have helped.
+func TestRepair_Advice(t *testing.T) {
+	some := storage.Range{First: 6, Last: 10}
+	damaged, loss := Finding{Problem: Damaged, Range: some}, Repair{AcceptLoss: true}
+	about := func(first, last storage.TxID) Report {
+		return Report{Findings: []Finding{{Range: storage.Range{First: first, Last: last}}}}
+	}
+	const same, onEach = "as before", "start this node, and do the same on each other one"
+	noCopy := withoutCopy("/j")
+	for name, c := range map[string]struct {
+		p     plan
+		found Finding
+		next  string
+		added int
+	}{
+		"a dry run":             {plan{Repair: Repair{DryRun: true}}, damaged, same, 0},
+		"unchecked":             {plan{refused: about(6, 10)}, Finding{Problem: Unchecked, Range: some}, same, 1},
+		"refused":               {plan{refused: about(6, 10)}, damaged, "", 1},
+		"another is refused":    {plan{refused: about(1, 5)}, damaged, noCopy, 1},
+		"all is refused":        {plan{refused: about(0, 0), stopped: true}, damaged, "", 1},
+		"a damaged end":         {plan{}, Finding{Problem: Damaged}, same, 0},
+		"the end is given up":   {plan{Repair: loss}, Finding{Problem: Damaged}, onEach, 0},
+		"more than the end":     {plan{Repair: loss}, damaged, noCopy, 0},
+		"a file with its first": {plan{rejected: about(1, 6)}, damaged, noCopy, 1},
+		"a file with its last":  {plan{rejected: about(10, 12)}, damaged, noCopy, 1},
+		"an earlier file":       {plan{rejected: about(1, 5)}, damaged, noCopy, 0},
+		"repaired without it":   {plan{rejected: about(6, 10)}, Finding{Range: some, Repaired: true}, same, 0},
+	} {
+		c.p.d, c.found.Next = &directory{root: "/j"}, same
+		if got := c.p.finish(Report{Findings: []Finding{c.found}}).Findings; got[0].Next != c.next || len(got) != 1+c.added {
+			t.Errorf("%s: %+v", name, got)
+		}
+	}
+}

@@ -1,0 +1,39 @@
+package journal_test
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"testing"
+
+	"gojn/internal/addition/repair"
+	"gojn/internal/cluster/quorum"
+	core "gojn/internal/core/journal"
+	"gojn/internal/core/journal/coretest"
+	"gojn/internal/core/storage"
+	"gojn/storage/vfs"
+)
+
+// finalizedOn answers that so many others of all nodes have finalized a segment.
+type finalizedOn struct{ others, nodes int }
+
+func (f finalizedOn) Holders(context.Context, string, storage.StorageInfo, storage.TxID) ([]quorum.Holder, int, error) {
+	return slices.Repeat([]quorum.Holder{{Finalized: true}}, f.others), f.nodes, nil
+}
+
+func (finalizedOn) Holder(context.Context, string, string, storage.TxID) (quorum.Holder, error) {
+	return quorum.Holder{}, errors.ErrUnsupported
+}
+
+// TestNeededToFinalize: a node is needed until a majority has finalized the segment without it, unless it does not know the other nodes.
+func TestNeededToFinalize(t *testing.T) {
+	var access core.Access
+	env := coretest.NewEnv(vfs.NewMem(), nil)
+	env.Add = func(a core.Access) core.Additions { access = a; return core.Additions{} }
+	coretest.Open(t, env)
+	for answers, want := range map[finalizedOn]bool{{1, 3}: true, {2, 3}: false, {0, 0}: false} {
+		if got := repair.New(access, storage.Access{}, nil, nil, answers).NeededToFinalize(t.Context(), 1); got != want {
+			t.Errorf("%+v: needed %t", answers, got)
+		}
+	}
+}
