@@ -14,7 +14,7 @@ import (
 
 // TestAccessNoticesALostLock: an addition learns that in_use.lock was removed, and the directory closes the removed file.
 func TestAccessNoticesALostLock(t *testing.T) {
-	d := openHooked(t, st.Formatted(t))
+	d := openSpied(t, st.Formatted(t))
 	d.fail("fstat", "in_use.lock")
 	d.wantEIO(d.access.CheckSameDir())
 	d.hook = nil
@@ -27,26 +27,26 @@ func TestAccessNoticesALostLock(t *testing.T) {
 
 // TestAccessSyncs: what an addition has synced survives a power cut. The directory repeats a failed sync of the names.
 func TestAccessSyncs(t *testing.T) {
-	for name, sync := range map[string]func(*hookedDir) error{
-		"SyncCurrent":      func(d *hookedDir) error { return d.access.SyncCurrent() },
-		"PersistCommitted": func(d *hookedDir) error { return d.access.PersistCommitted() },
-		"SetAsideFor": func(d *hookedDir) error {
+	for name, sync := range map[string]func(*spiedDir) error{
+		"SyncCurrent":      func(d *spiedDir) error { return d.access.SyncCurrent() },
+		"PersistCommitted": func(d *spiedDir) error { return d.access.PersistCommitted() },
+		"SetAsideFor": func(d *spiedDir) error {
 			return d.access.SetAsideFor(storage.OnCall("a test"), st.OpenSegment, storage.SuffixStale)
 		},
-		"Settle": func(d *hookedDir) error {
+		"Settle": func(d *spiedDir) error {
 			d.fail("syncdir", "current")
 			d.wantEIO(d.access.SyncNames())
 			d.hook = nil
 			return d.access.Settle()
 		},
-		"ShowMovedIn": func(d *hookedDir) error {
+		"ShowMovedIn": func(d *spiedDir) error {
 			d.fail("syncdir", "current")
 			d.wantEIO(d.access.SyncNames())
 			d.hook = nil
 			return errorOfPair(d.access.ShowMovedIn(nil, nil))
 		},
 	} {
-		d := openHooked(t, st.Formatted(t).Remove("current/committed-txid"))
+		d := openSpied(t, st.Formatted(t).Remove("current/committed-txid"))
 		st.Must(t, d.SetCommitted(9))
 		if err := sync(d); err != nil || !d.hasAfterCut("current/committed-txid") {
 			t.Errorf("%s has not made a new name durable: %v", name, err)
@@ -59,7 +59,7 @@ func TestAccessSyncs(t *testing.T) {
 func TestMovedInSegments(t *testing.T) {
 	moved := []storage.Segment{finalizedFrom(10, 12), finalizedFrom(13, 15)}
 	for _, synced := range []error{nil, syscall.EIO} {
-		d := openHooked(t, st.Formatted(t))
+		d := openSpied(t, st.Formatted(t))
 		st.Must(t, errors.Join(d.moveIn(10, 12), d.moveIn(13, 15)))
 		want := []storage.TxID{1, 4, 7, 10, 13}
 		if synced != nil {
@@ -76,7 +76,7 @@ func TestMovedInSegments(t *testing.T) {
 
 // TestMoveInDespiteAnError: a fetched segment joins the index if its rename reports an error but has taken effect, as it can on NFS.
 func TestMoveInDespiteAnError(t *testing.T) {
-	d := openHooked(t, st.Formatted(t))
+	d := openSpied(t, st.Formatted(t))
 	d.hook = func(op vfs.Op) error {
 		if op.Kind == "rename" {
 			return errors.Join(syscall.EIO, d.disk.Mem.Rename(op.Path, op.To))
@@ -89,7 +89,7 @@ func TestMoveInDespiteAnError(t *testing.T) {
 
 // TestAccessNotesADispute: the operator hears of a contradicting copy that an addition has found.
 func TestAccessNotesADispute(t *testing.T) {
-	d := openHooked(t, st.Formatted(t).Put("copy", st.SegmentFile(7, 8)+st.OtherEdit(9)))
+	d := openSpied(t, st.Formatted(t).Put("copy", st.SegmentFile(7, 8)+st.OtherEdit(9)))
 	d.access.NoteDispute(errorOfPair(d.Compare(st.OpenSegment, finalizedFrom(7, 9), d.Path("copy"))), "on jn2")
 	if got := d.Disputes(); len(got) != 1 || !strings.Contains(got[0].Reason, "on jn2") {
 		t.Errorf("disputes: %v", got)
@@ -98,7 +98,7 @@ func TestAccessNotesADispute(t *testing.T) {
 
 // TestTakeRoot: before an exchange a missing root is created and locked, and an unfinished upgrade is undone.
 func TestTakeRoot(t *testing.T) {
-	d := openHooked(t, st.NewDisk(t).Remove(""))
+	d := openSpied(t, st.NewDisk(t).Remove(""))
 	st.Must(t, errors.Join(d.access.TakeRoot(), d.access.CheckLocked()))
 	st.Must(t, errors.Join(d.Format(st.FixtureInfo, false), d.PreUpgrade(), d.access.TakeRoot()))
 	st.WantTop(t, d.disk.Mem, "current", "in_use.lock")

@@ -13,7 +13,7 @@ import (
 // TestContentsOfFiles: a command gets the committed txid, each recovery record or its error, and the vote. A damaged promise is still a
 // promise, and gojn.vote applies only until a writer has come.
 func TestContentsOfFiles(t *testing.T) {
-	d := openHooked(t, st.Formatted(t))
+	d := openSpied(t, st.Formatted(t))
 	st.Must(t, d.SetPaxos(st.Accepted))
 	d.disk.Put("current/paxos/4", "").Put("current/last-promised-epoch", "x").Put(storage.VoteName, "withheld\n")
 	c, err := d.Contents()
@@ -71,14 +71,14 @@ func TestJudgingADirectory(t *testing.T) {
 
 // TestSummaryOfAFailingDisk: a disk's error does not pass for a journal without a promise.
 func TestSummaryOfAFailingDisk(t *testing.T) {
-	d := openHooked(t, st.Formatted(t))
+	d := openSpied(t, st.Formatted(t))
 	d.fail("readat", "current/last-promised-epoch")
 	d.wantEIO(errorOfPair(d.Summarize()))
 }
 
 // TestReadNameNodeVersion: a namespace is taken from the VERSION of a NameNode or a JournalNode, but not from that of a DataNode.
 func TestReadNameNodeVersion(t *testing.T) {
-	d := openHooked(t, st.Formatted(t))
+	d := openSpied(t, st.Formatted(t))
 	text := d.disk.Read("current/VERSION")
 	for kind, want := range map[string]bool{"JOURNAL_NODE": true, "NAME_NODE": true, "DATA_NODE": false} {
 		d.disk.Put("current/VERSION", strings.ReplaceAll(text, "JOURNAL_NODE", kind))

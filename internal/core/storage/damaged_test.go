@@ -33,7 +33,7 @@ func TestInspect_Unreadable(t *testing.T) {
 
 // TestInspectAndScrub: both checks name a file's defect and leave no file open. A scrub that is stopped, or finds no file, reports nothing.
 func TestInspectAndScrub(t *testing.T) {
-	d := openHooked(t, st.Formatted(t).Put(st.Finalized(4, 6), st.SegmentFile(4, 5)))
+	d := openSpied(t, st.Formatted(t).Put(st.Finalized(4, 6), st.SegmentFile(4, 5)))
 	s, files, goOn := finalizedFrom(4, 6), d.files, func(int) bool { return true }
 	for _, found := range []*storage.Damage{d.Inspect(s), d.Scrub(s, goOn)} {
 		if found == nil || !strings.HasPrefix(found.Reason, "the finalized file "+s.Name) || strings.Contains(found.Reason, "cannot be read") {

@@ -269,7 +269,7 @@ func TestGenerationOfARootThatCame(t *testing.T) {
 // TestOpenTakesStock: a start removes the files that an earlier process has prepared, and measures the reserve. A journal without a root
 // has promised nothing.
 func TestOpenTakesStock(t *testing.T) {
-	d := openHooked(t, st.Formatted(t).Put("gojn.next/epoch", "6\n"))
+	d := openSpied(t, st.Formatted(t).Put("gojn.next/epoch", "6\n"))
 	st.WantTop(t, d.disk.Mem, "current", "in_use.lock")
 	if d.added.measured != 1 {
 		t.Errorf("the reserve was measured %d times", d.added.measured)

@@ -131,8 +131,8 @@ func TestDiscardRemovesEmptySegments(t *testing.T) {
 // attempt no power cut brings a segment or a recovery record back.
 func TestDiscardReportsEachError(t *testing.T) {
 	disk := st.Formatted(t).Put(st.InProgress(10), st.SegmentFile(10, 11)).Put("current/paxos/10", "")
-	discard := func(d *hookedDir) error { return errorOfPair(d.Discard(10)) }
-	failEachHooked(t, func() *hookedDir { return openHooked(t, disk) }, discard, func(d *hookedDir, op vfs.Op, err error) {
+	discard := func(d *spiedDir) error { return errorOfPair(d.Discard(10)) }
+	failEachOp(t, func() *spiedDir { return openSpied(t, disk) }, discard, func(d *spiedDir, op vfs.Op, err error) {
 		d.wantEIO(err)
 		st.WantCommitted(t, d.Dir, 8)
 		if err := discard(d); err != nil || d.hasAfterCut(st.InProgress(10)) || d.hasAfterCut("current/paxos/10") {
@@ -144,7 +144,7 @@ func TestDiscardReportsEachError(t *testing.T) {
 // TestDiscardOutsideTheIndex: a discard also covers segments that are being fetched or purged, and files that were put in. Those files
 // are durably gone before a segment of the index goes, so that a crash leaves no gap.
 func TestDiscardOutsideTheIndex(t *testing.T) {
-	d := openHooked(t, st.Formatted(t))
+	d := openSpied(t, st.Formatted(t))
 	st.Must(t, d.moveIn(10, 12))
 	st.WantError(t, errorOfPair(d.Discard(11)), javaerr.IllegalState, "Cannot discard from txid 11")
 

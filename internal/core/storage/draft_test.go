@@ -45,7 +45,7 @@ func TestDraft(t *testing.T) {
 // TestDraftClosesItsFile: a draft that is finished or closed holds no file, and reports an error of closing it.
 func TestDraftClosesItsFile(t *testing.T) {
 	for _, end := range []func(*storage.Draft) error{(*storage.Draft).Finish, (*storage.Draft).Close} {
-		d := openHooked(t, st.NewDisk(t))
+		d := openSpied(t, st.NewDisk(t))
 		w := storage.NewDraft(d.FS(), d.Path("draft"))
 		st.Must(t, errorOfPair(w.Write([]byte("edits"))))
 		d.fail("close", "draft")

@@ -351,29 +351,29 @@ func TestOnlyTheLastFinalizedIsRemembered(t *testing.T) {
 // TestVerificationEnds: a segment is no longer verified once another file may have its name.
 func TestVerificationEnds(t *testing.T) {
 	s := st.OpenSegment
-	for name, replace := range map[string]func(*hookedDir){
-		"a format":           func(d *hookedDir) { st.Must(t, d.Format(st.FixtureInfo, true)) },
-		"an exchange":        func(d *hookedDir) { st.Must(t, d.access.Exchange(func() error { return nil })) },
-		"an operator's file": func(d *hookedDir) { d.access.Forget(s) },
-		"an adoption": func(d *hookedDir) {
+	for name, replace := range map[string]func(*spiedDir){
+		"a format":           func(d *spiedDir) { st.Must(t, d.Format(st.FixtureInfo, true)) },
+		"an exchange":        func(d *spiedDir) { st.Must(t, d.access.Exchange(func() error { return nil })) },
+		"an operator's file": func(d *spiedDir) { d.access.Forget(s) },
+		"an adoption": func(d *spiedDir) {
 			d.disk.Rename(st.InProgress(7), st.Finalized(7, 9))
 			st.Must(t, errorOfPair(d.access.Adopt([]storage.Segment{finalizedFrom(7, 9)})))
 		},
-		"a failed repair": func(d *hookedDir) {
+		"a failed repair": func(d *spiedDir) {
 			d.fail("syncdir", "current")
-			d.wantEIO(d.access.Install(storage.OnCall("a test"), s, d.draft(7, 9)))
+			d.wantEIO(d.access.Install(storage.OnCall("a test"), s, d.draft(d.FS(), "draft", 7, 9)))
 		},
-		"a failed start of the segment": func(d *hookedDir) {
+		"a failed start of the segment": func(d *spiedDir) {
 			d.fail("writeat", st.InProgress(7))
 			d.wantEIO(errorOfPair(d.StartSegment(7, -67)))
 		},
-		"a lost lock": func(d *hookedDir) {
+		"a lost lock": func(d *spiedDir) {
 			d.disk.Remove("in_use.lock")
 			st.WantError(t, d.SetPromisedEpoch(6), javaerr.IOException, "in_use.lock")
 			d.Reopen()
 		},
 	} {
-		d := openHooked(t, st.Formatted(t))
+		d := openSpied(t, st.Formatted(t))
 		st.Must(t, errorOfPair(d.Scan(s)))
 		if replace(d); d.Sound(s) {
 			t.Errorf("the segment is still verified after %s", name)
@@ -384,7 +384,7 @@ func TestVerificationEnds(t *testing.T) {
 // TestVerifiedSegmentCannotBeRead: an error of a segment's open file ends its verification. A failure to open the file does not.
 func TestVerifiedSegmentCannotBeRead(t *testing.T) {
 	for _, kind := range []string{"open", "fstat", "readat", "close"} {
-		d := openHooked(t, st.Formatted(t))
+		d := openSpied(t, st.Formatted(t))
 		st.Must(t, errorOfPair(d.Scan(st.OpenSegment)))
 		d.fail(kind, st.InProgress(7))
 		d.wantEIO(errorOfPair(d.Scan(st.OpenSegment)))

@@ -183,7 +183,7 @@ func TestOnlyMissingEpochsAreCopied(t *testing.T) {
 // TestUnreadableEpochsAreNotGuessed: no promise is reported that cannot be compared with the other epochs, and no rollback drops a
 // promise that cannot be read.
 func TestUnreadableEpochsAreNotGuessed(t *testing.T) {
-	d := openHooked(t, st.Formatted(t).CopyDir("current", "previous"))
+	d := openSpied(t, st.Formatted(t).CopyDir("current", "previous"))
 	d.fail("readat", "current/last-writer-epoch")
 	d.wantEIO(errorOfPair(d.PromisedEpoch()))
 	d.fail("readdir", "current/paxos")
@@ -195,18 +195,18 @@ func TestUnreadableEpochsAreNotGuessed(t *testing.T) {
 // TestCopyOfEpochsFails: a start that cannot copy the epochs of an interrupted upgrade fails, and the next start copies them.
 func TestCopyOfEpochsFails(t *testing.T) {
 	disk := st.Formatted(t).CopyDir("current", "previous")
-	failEachHooked(t, func() *hookedDir {
-		d := openHooked(t, disk)
+	failEachOp(t, func() *spiedDir {
+		d := openSpied(t, disk)
 		st.Must(t, d.Close())
 		d.disk.Remove("current/last-promised-epoch").Remove("current/last-writer-epoch")
 		return d
-	}, func(d *hookedDir) error {
+	}, func(d *spiedDir) error {
 		opened, err := storage.Open(d.options)
 		if err == nil {
 			d.Dir = opened
 		}
 		return err
-	}, func(d *hookedDir, op vfs.Op, err error) {
+	}, func(d *spiedDir, op vfs.Op, err error) {
 		if err != nil || d.State() == storage.NonExistent {
 			d.Dir = st.MustOpen(t, d.disk.Mem)
 		} else if op.Kind == "readdir" && op.Path == d.Path("previous") {
@@ -221,7 +221,7 @@ func TestCopyOfEpochsFails(t *testing.T) {
 
 // TestNoVoteWithAnUnreadPromise: a promise that is put into a wiped journal gives no vote while the node still goes by its own promise.
 func TestNoVoteWithAnUnreadPromise(t *testing.T) {
-	d := openHooked(t, st.Formatted(t))
+	d := openSpied(t, st.Formatted(t))
 	st.Wiped(t, d.disk.Mem, d.Dir)
 	st.WantPromised(t, d.Dir, 0)
 	d.disk.Put("current/last-promised-epoch", "5\n")
@@ -232,7 +232,7 @@ func TestNoVoteWithAnUnreadPromise(t *testing.T) {
 // TestWriteBack: an epoch that the node has read is written back over a lower epoch, and never over a higher epoch.
 func TestWriteBack(t *testing.T) {
 	for name, own := range map[string]string{storage.PromisedName: "5\n", storage.WriterName: "4\n"} {
-		d := openHooked(t, st.Formatted(t))
+		d := openSpied(t, st.Formatted(t))
 		if e, known := d.access.Remembered(name); known {
 			t.Errorf("%s is remembered as %d before it was read", name, e)
 		}

@@ -218,7 +218,7 @@ func TestFormatLikePeerOfAnotherNode(t *testing.T) {
 // TestFormatStopsAtAnError: a format keeps the old journal if it cannot close that journal's files, or cannot look for previous/.
 func TestFormatStopsAtAnError(t *testing.T) {
 	for kind, name := range map[string]string{"close": "current/committed-txid", "stat": "previous"} {
-		d := openHooked(t, st.Formatted(t))
+		d := openSpied(t, st.Formatted(t))
 		st.WantCommitted(t, d.Dir, 8)
 		d.fail(kind, name)
 		d.wantEIO(d.Format(st.FixtureInfo, true))
@@ -230,7 +230,7 @@ func TestFormatStopsAtAnError(t *testing.T) {
 
 // TestFormatUndoesAPreUpgrade: a format in the middle of an upgrade leaves no state to roll back to.
 func TestFormatUndoesAPreUpgrade(t *testing.T) {
-	d := openHooked(t, st.Formatted(t))
+	d := openSpied(t, st.Formatted(t))
 	st.Must(t, errors.Join(d.PreUpgrade(), d.Format(st.FixtureInfo, true)))
 	st.WantTop(t, d.disk.Mem, "current", "in_use.lock")
 }
@@ -239,7 +239,7 @@ func TestFormatUndoesAPreUpgrade(t *testing.T) {
 // log gives that as the reason.
 func TestOnlyANewNodeFormatsItself(t *testing.T) {
 	var log []storage.Alteration
-	d := openHooked(t, st.NewDisk(t), func(o *storage.Options) { o.Altered = func(a storage.Alteration) { log = append(log, a) } })
+	d := openSpied(t, st.NewDisk(t), func(o *storage.Options) { o.Altered = func(a storage.Alteration) { log = append(log, a) } })
 	for _, name := range []string{"previous", "previous.tmp"} {
 		d.disk.Mkdir(name)
 		st.WantError(t, d.FormatLikePeer(st.FixtureInfo), javaerr.InconsistentFSState,

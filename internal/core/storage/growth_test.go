@@ -64,7 +64,7 @@ func TestGrowthAtItsLimits(t *testing.T) {
 		"three batches in a step":   {0, 0, []int{(1 << 20) / 3 * 8}, 3 << 20},
 		"a full disk":               {0, storage.SmallBlock, []int{200_000}, 256 << 10},
 	} {
-		d := openHooked(t, st.Formatted(t), func(o *storage.Options) { o.Padding, o.GrowAhead = 0, func() float64 { return c.ahead } })
+		d := openSpied(t, st.Formatted(t), func(o *storage.Options) { o.Padding, o.GrowAhead = 0, func() float64 { return c.ahead } })
 		d.added.firstBlock = c.firstBlock
 		w := st.StartSegment(t, d.Dir, 10)
 		for _, n := range c.batches {

@@ -185,7 +185,7 @@ func BenchmarkRollAmong50000Segments(b *testing.B) {
 // TestIndexAfterAFailedSync: the index shows a rename whose sync has failed. No other change is made until a sync has succeeded, and
 // then the sync is not repeated again.
 func TestIndexAfterAFailedSync(t *testing.T) {
-	d := openHooked(t, st.Formatted(t))
+	d := openSpied(t, st.Formatted(t))
 	st.Must(t, errorOfPair(d.Scan(st.OpenSegment)))
 	d.fail("syncdir", "current")
 	d.wantEIO(d.Finalize(st.OpenSegment, 9))
@@ -204,7 +204,7 @@ func TestIndexAfterAFailedSync(t *testing.T) {
 // TestListingAfterAFailedChange: the new index has neither removed files nor files that were put in, and the node remembers which
 // finalized segments were its own. A fetched segment whose file is gone is forgotten.
 func TestListingAfterAFailedChange(t *testing.T) {
-	d := openHooked(t, st.Formatted(t))
+	d := openSpied(t, st.Formatted(t))
 	d.disk.Remove(st.Finalized(4, 6)).Remove(st.InProgress(7)).Put(st.Finalized(20, 22), "")
 	d.failChange()
 	d.wantIndex(1)
@@ -223,7 +223,7 @@ func TestListingAfterAFailedChange(t *testing.T) {
 // TestIndexOutlastsAFailedListing: the index stays as it is while current/ cannot be listed, may be another journal's, or is not locked.
 func TestIndexOutlastsAFailedListing(t *testing.T) {
 	for kind, name := range map[string]string{"readdir": "current", "readat": "current/VERSION"} {
-		d := openHooked(t, st.Formatted(t))
+		d := openSpied(t, st.Formatted(t))
 		d.fail(kind, name)
 		d.failChange()
 		d.wantEIO(d.Settle())
@@ -238,15 +238,15 @@ func TestIndexOutlastsAFailedListing(t *testing.T) {
 func TestOpenSegmentRefusals(t *testing.T) {
 	for _, c := range []struct {
 		before string // the operation before which do runs
-		do     func(*hookedDir) error
+		do     func(*spiedDir) error
 		words  string
 	}{
-		{"fstat", func(d *hookedDir) error { return errorOfPair(d.Scan(st.OpenSegment)) }, "not known to be on the disk"},
-		{"fstat", func(*hookedDir) error { return syscall.EIO }, syscall.EIO.Error()},
-		{"readdir", func(*hookedDir) error { return syscall.EIO }, "Invalid directory or I/O error"},
-		{"readdir", func(d *hookedDir) error { return d.SetAside(st.OpenSegment, storage.SuffixStale) }, fs.ErrNotExist.Error()},
+		{"fstat", func(d *spiedDir) error { return errorOfPair(d.Scan(st.OpenSegment)) }, "not known to be on the disk"},
+		{"fstat", func(*spiedDir) error { return syscall.EIO }, syscall.EIO.Error()},
+		{"readdir", func(*spiedDir) error { return syscall.EIO }, "Invalid directory or I/O error"},
+		{"readdir", func(d *spiedDir) error { return d.SetAside(st.OpenSegment, storage.SuffixStale) }, fs.ErrNotExist.Error()},
 	} {
-		d := openHooked(t, st.Formatted(t))
+		d := openSpied(t, st.Formatted(t))
 		files := d.files
 		d.hook = func(op vfs.Op) error {
 			if op.Kind != c.before {

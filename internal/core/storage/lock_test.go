@@ -270,7 +270,7 @@ func TestOthersDirectoryIsLeftAlone(t *testing.T) { st.Alone.LeavesOthersAlone(t
 
 // TestLostLockIsHeldByAnother: a node that cannot take its lost lock again says why, and leaves no file open.
 func TestLostLockIsHeldByAnother(t *testing.T) {
-	d := openHooked(t, st.Formatted(t))
+	d := openSpied(t, st.Formatted(t))
 	st.MustOpen(t, d.disk.Remove("in_use.lock").Mem)
 	st.WantError(t, d.SetPromisedEpoch(6), javaerr.IOException, "in_use.lock")
 	if d.Reopen(); !errors.Is(d.Problem(), vfs.ErrLocked) || d.files != 0 {

@@ -77,7 +77,7 @@ func TestPutBack(t *testing.T) {
 // TestMissingSegmentsAreForgotten: a failed listing makes no segment missing. Missing segments are dropped in any order and lose their
 // verification. The node remembers having had them until a purge covers them.
 func TestMissingSegmentsAreForgotten(t *testing.T) {
-	d := openHooked(t, st.Formatted(t))
+	d := openSpied(t, st.Formatted(t))
 	older, newer := finalizedFrom(1, 3), finalizedFrom(4, 6)
 	st.Must(t, errorOfPair(d.Scan(newer)))
 	d.fail("readdir", "current")
@@ -97,18 +97,18 @@ func TestCheckNewest(t *testing.T) {
 	open, newest := st.InProgress(10), st.InProgress(20)
 	for i, c := range []struct {
 		writing bool
-		harm    func(*hookedDir)
+		harm    func(*spiedDir)
 		first   storage.TxID
 		words   string
 	}{
-		{false, func(*hookedDir) {}, 20, "<nil>"},
-		{true, func(*hookedDir) {}, 10, "<nil>"},
-		{false, func(d *hookedDir) { d.disk.Remove(newest) }, 20, "was removed"},
-		{true, func(d *hookedDir) { d.disk.Rename(newest, open) }, 10, "was replaced"},
-		{true, func(d *hookedDir) { d.fail("stat", open) }, 10, syscall.EIO.Error()},
-		{false, func(d *hookedDir) { st.Must(t, d.PreUpgrade()) }, 0, "<nil>"},
+		{false, func(*spiedDir) {}, 20, "<nil>"},
+		{true, func(*spiedDir) {}, 10, "<nil>"},
+		{false, func(d *spiedDir) { d.disk.Remove(newest) }, 20, "was removed"},
+		{true, func(d *spiedDir) { d.disk.Rename(newest, open) }, 10, "was replaced"},
+		{true, func(d *spiedDir) { d.fail("stat", open) }, 10, syscall.EIO.Error()},
+		{false, func(d *spiedDir) { st.Must(t, d.PreUpgrade()) }, 0, "<nil>"},
 	} {
-		d := openHooked(t, st.Formatted(t).Put(newest, ""))
+		d := openSpied(t, st.Formatted(t).Put(newest, ""))
 		var w *storage.SegmentWriter
 		if c.writing {
 			w = st.StartSegment(t, d.Dir, 10)

@@ -175,7 +175,7 @@ func TestReadAccepted(t *testing.T) {
 // TestRecordsOnAFailingDisk: a disk's error does not pass for a missing, damaged or removed recovery record. A paxos/ that is gone needs
 // no sync.
 func TestRecordsOnAFailingDisk(t *testing.T) {
-	d := openHooked(t, st.Formatted(t))
+	d := openSpied(t, st.Formatted(t))
 	st.Must(t, d.SetPaxos(st.Accepted))
 	d.fail("readat", "current/paxos/7")
 	_, _, err := d.ReadAccepted(7)

@@ -31,7 +31,7 @@ func TestPreparedFilesNeedTheLock(t *testing.T) {
 // TestFailedPreparation: a file whose preparation has failed is closed and removed. If it cannot be removed, it is still not used.
 func TestFailedPreparation(t *testing.T) {
 	const name = "gojn.next/epoch"
-	d := openHooked(t, st.Formatted(t))
+	d := openSpied(t, st.Formatted(t))
 	files := d.files
 	for _, kind := range []string{"open", "writeat", "sync", "fstat", "close"} {
 		d.fail(kind, name)
@@ -55,7 +55,7 @@ func TestFailedPreparation(t *testing.T) {
 
 // TestPreparingAgain: a later epoch replaces the prepared epoch, until the directory is closed.
 func TestPreparingAgain(t *testing.T) {
-	d := openHooked(t, st.Formatted(t))
+	d := openSpied(t, st.Formatted(t))
 	d.PrepareWriterEpoch(6)
 	d.PrepareWriterEpoch(7)
 	if got := d.disk.Read("gojn.next/epoch"); got != "7\n" {

@@ -251,7 +251,7 @@ func TestPurgeCutShort(t *testing.T) {
 // TestPurgeAtItsBound: a purge deletes no file that begins at the txid to keep. The names of the deleted files are no longer the node's.
 func TestPurgeAtItsBound(t *testing.T) {
 	for _, name := range []string{st.InProgress(7), st.Finalized(7, 6)} {
-		d := openHooked(t, st.Formatted(t).Remove(st.InProgress(7)).Put(name, "").Put(st.InProgress(10), ""))
+		d := openSpied(t, st.Formatted(t).Remove(st.InProgress(7)).Put(name, "").Put(st.InProgress(10), ""))
 		r, err := d.Purge(7, 10)
 		st.Must(t, err)
 		st.WantSet(t, "deleted", r.Deleted, []string{storage.FinalizedName(1, 3), storage.FinalizedName(4, 6)})
@@ -268,7 +268,7 @@ func TestPurgeAfterOneError(t *testing.T) {
 		fault, want error
 		failed      int
 	}{{"syncdir", syscall.EIO, syscall.EIO, 1}, {"readdir", syscall.EIO, syscall.EIO, 1}, {"remove", syscall.ENOSPC, nil, 0}} {
-		d := openHooked(t, st.Formatted(t))
+		d := openSpied(t, st.Formatted(t))
 		d.hook = func(op vfs.Op) error {
 			if op.Kind != c.kind || path.Base(op.Path) == storage.PaxosDirName {
 				return nil
@@ -286,7 +286,7 @@ func TestPurgeAfterOneError(t *testing.T) {
 // TestPurgeOfAsideFiles: a purge keeps a download that a recovery has accepted meanwhile, goes on, and reports a file that it cannot remove.
 func TestPurgeOfAsideFiles(t *testing.T) {
 	download, stuck := "current/"+storage.DownloadName(1, 5), st.InProgress(4)+storage.SuffixEmpty
-	d := openHooked(t, st.Formatted(t).Put(download, "").Put(stuck, ""))
+	d := openSpied(t, st.Formatted(t).Put(download, "").Put(stuck, ""))
 	p, err := d.BeginPurge(7, 7)
 	st.Must(t, errors.Join(err, d.SetPaxos(storage.PaxosRecord{Start: 1, End: 3, AcceptedIn: 5})))
 	d.fail("remove", stuck)
@@ -298,7 +298,7 @@ func TestPurgeOfAsideFiles(t *testing.T) {
 
 // TestPurgedFileIsInTheWay: no segment is written at a txid that a purged file still has. An older file that cannot be removed is no obstacle.
 func TestPurgedFileIsInTheWay(t *testing.T) {
-	d := openHooked(t, st.Formatted(t))
+	d := openSpied(t, st.Formatted(t))
 	st.Must(t, errors.Join(errorOfPair(d.BeginPurge(4, 7)), errorOfPair(d.BeginPurge(7, 7))))
 	d.fail("remove", st.Finalized(4, 6))
 	d.wantEIO(errorOfPair(d.StartSegment(6, -67)))
@@ -307,7 +307,7 @@ func TestPurgedFileIsInTheWay(t *testing.T) {
 
 // TestStoppedPurgeIsForgotten: the segments that a stopped purge has left stay in the index.
 func TestStoppedPurgeIsForgotten(t *testing.T) {
-	d := openHooked(t, st.Formatted(t))
+	d := openSpied(t, st.Formatted(t))
 	st.Must(t, errors.Join(errorOfPair(d.BeginPurge(7, 7)), d.PreUpgrade(), d.Upgrade(st.UpgradedInfo)))
 	d.failChange()
 	d.wantIndex(1, 4, 7)
@@ -324,7 +324,7 @@ func TestSegmentAfterAPurge(t *testing.T) {
 		"between segments": {st.Formatted(t).Remove(st.InProgress(7)), true},
 		"without segments": {st.Formatted(t).Remove(st.InProgress(7)).Remove(st.Finalized(4, 6)).Remove(st.Finalized(1, 3)), false},
 	} {
-		d := openHooked(t, c.disk)
+		d := openSpied(t, c.disk)
 		st.Must(t, errorOfPair(d.BeginPurge(4, 7)))
 		d.added.beforeSegment = func(urgent bool, finishPurges func() error) error {
 			err := finishPurges()

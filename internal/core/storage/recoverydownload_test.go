@@ -249,7 +249,7 @@ func TestAcceptedCopyIsSound(t *testing.T) {
 	st.Must(t, d.download(st.Accepted).Promote(st.Accepted))
 	d.wantSound(st.OpenSegment, true)
 	w := d.download(st.Accepted)
-	d.fail("rename")
+	d.failPrefix("rename")
 	d.wantErr(w.Promote(st.Accepted), errSpied)
 	d.wantSound(st.OpenSegment, false)
 	d.hook = nil
@@ -261,12 +261,12 @@ func TestAcceptedCopyIsSound(t *testing.T) {
 // TestAcceptedCopyGetsNoTwin: an accepted copy is not put beside a finalized file that was just fetched, or that a purge has yet to remove.
 func TestAcceptedCopyGetsNoTwin(t *testing.T) {
 	d := spyOnFormatted(t)
-	w, fetched := d.download(st.Accepted), d.moveIn(7, 9)
+	w, fetched := d.download(st.Accepted), d.fetch(7, 9)
 	st.WantError(t, w.Promote(st.Accepted), javaerr.IllegalState, "Segment 7 was finalized before")
 
 	d = spyOnFormatted(t)
 	d.download(st.Accepted)
-	d.moveIn(7, 9)
+	d.fetch(7, 9)
 	_, err := d.CompleteAccept(st.Accepted)
 	st.Must(t, err)
 	d.wantAt(7, fetched)

@@ -88,7 +88,7 @@ func TestLaterRewriteStopsTheEarlier(t *testing.T) {
 	last := d.BeginRewrite(d.Segments()[0])
 	defer last.Close()
 	last.Run()
-	storage.AccessOf(d.Dir).Forget(d.moveIn(7, 9)) // EndRewrite itself has to rewrite this file first.
+	d.access.Forget(d.fetch(7, 9)) // EndRewrite itself has to rewrite this file first.
 	_, err = d.EndRewrite(last)
 	d.wantErr(err, storage.ErrRewriteStopped)
 }

@@ -98,8 +98,8 @@ func TestRollbackQuestionsReportEachFailure(t *testing.T) {
 func TestRollbackIsDurableBeforeItDeletes(t *testing.T) {
 	d := spyOnFormatted(t)
 	st.Must(t, errors.Join(d.upgrade(), d.scanOpenSegment()))
-	d.hook = func(op string) error {
-		if op == "removeall removed.tmp" {
+	d.hook = func(op vfs.Op) error {
+		if opText(op) == "removeall removed.tmp" {
 			st.WantTop(t, d.disk.Mem.CrashClone(nil), "current", "in_use.lock", "removed.tmp")
 		}
 		return nil

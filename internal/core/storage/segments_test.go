@@ -78,7 +78,7 @@ func TestStartSegmentReplacesAShortName(t *testing.T) {
 // TestLatestSegmentSeesAFetchedOne: a segment that was just moved in counts for the answer to newEpoch.
 func TestLatestSegmentSeesAFetchedOne(t *testing.T) {
 	d := spyOnFormatted(t)
-	fetched := d.moveIn(10, 12)
+	fetched := d.fetch(10, 12)
 	if s, _, _, err := d.LatestSegment(); err != nil || s != fetched {
 		t.Errorf("latest %v, %v", s, err)
 	}
@@ -147,7 +147,7 @@ func TestStartSegmentMustClearItsPlace(t *testing.T) {
 	for op, name := range map[string]string{"remove ": st.InProgress(7), "rename ": "current/edits_inprogress_7"} {
 		d := spyOnDisk(t, st.Formatted(t).Remove(st.InProgress(7)).Put(name, st.SegmentFile(7, 7)))
 		d.PrepareSegment(-67)
-		d.fail(op + name)
+		d.failPrefix(op + name)
 		_, err := d.StartSegment(7, -67)
 		d.wantErr(err, errSpied)
 	}

@@ -400,7 +400,7 @@ func TestSegmentIsUnsoundAfterAFailure(t *testing.T) {
 	for _, op := range []string{"writeat", "close"} {
 		d := spyOnFormatted(t)
 		w := st.StartSegment(t, d.Dir, 7)
-		d.fail(op)
+		d.failPrefix(op)
 		d.wantErr(errors.Join(w.Append([]byte("batch")), w.Abort()), errSpied)
 		d.wantSound(st.OpenSegment, false)
 	}
@@ -423,7 +423,7 @@ func TestSegmentStopsGrowingAhead(t *testing.T) {
 func TestSegmentThatCannotBeOpenedGoes(t *testing.T) {
 	d := spyOnFormatted(t)
 	d.PrepareSegment(-67)
-	d.fail("open " + st.InProgress(10))
+	d.failPrefix("open " + st.InProgress(10))
 	_, err := d.StartSegment(10, -67)
 	d.wantErr(err, errSpied)
 	d.wantAt(10, storage.Segment{})

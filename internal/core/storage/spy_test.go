@@ -1,6 +1,7 @@
 package storage_test
 
 import (
+	"cmp"
 	"errors"
 	"io/fs"
 	"os"
@@ -8,6 +9,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 
 	"gojn/internal/core/storage"
@@ -15,15 +17,18 @@ import (
 	"gojn/storage/vfs"
 )
 
-// spiedDir is a Dir with small segments whose file operations a test can see and fail. It must have closed all files when the test ends.
+// spiedDir is a Dir with small segments whose file operations and additions a test can see and control.
 type spiedDir struct {
 	*storage.Dir
-	t     *testing.T
-	disk  *st.Disk
-	added spiedAdditions
-	ops   []string // such as "sync current/VERSION"; the root is "."
-	hook  func(op string) error
-	files int // how many are open
+	t       *testing.T
+	access  storage.Access
+	disk    *st.Disk
+	options storage.Options
+	added   spiedAdditions
+	ops     []string           // Each operation is noted here as its opText.
+	hook    func(vfs.Op) error // It runs before each file operation, unless it is nil.
+	fault   error              // The operations that the helpers fail return this error.
+	files   int                // This many files are open.
 }
 
 var errSpied = errors.New("the spied disk fails")
@@ -31,21 +36,11 @@ var errSpied = errors.New("the spied disk fails")
 // spyOnFormatted opens a Formatted disk.
 func spyOnFormatted(t *testing.T) *spiedDir { return spyOnDisk(t, st.Formatted(t)) }
 
+// spyOnDisk opens a directory whose segments grow ahead and whose fault is errSpied. It must have closed all files when the test ends.
 func spyOnDisk(t *testing.T, disk *st.Disk) *spiedDir {
 	t.Helper()
-	d := &spiedDir{t: t, disk: st.DiskOn(t, disk.Settled())}
-	d.added.FS = spiedFS{vfs.Inject(d.disk.Mem, func(op vfs.Op) error {
-		if op.Kind == "close" {
-			d.files--
-		}
-		text := op.Kind + " " + path.Clean("."+strings.TrimPrefix(op.Path, st.RootDir))
-		if d.ops = append(d.ops, text); d.hook == nil {
-			return nil
-		}
-		return d.hook(text)
-	}), &d.files}
-	st.Must(t, d.start())
-	d.ops = nil
+	d := openSpied(t, disk, func(o *storage.Options) { o.GrowAhead = func() float64 { return 0.5 } })
+	d.fault = errSpied
 	t.Cleanup(func() {
 		d.hook = nil
 		if err := d.Close(); err != nil || d.files != 0 {
@@ -55,28 +50,65 @@ func spyOnDisk(t *testing.T, disk *st.Disk) *spiedDir {
 	return d
 }
 
-// start opens the directory, which must be closed.
-func (d *spiedDir) start() error {
-	o := st.Options(d.added.FS)
-	o.Padding, o.GrowAhead = storage.SmallBlock, func() float64 { return 0.5 }
-	o.Add = func(storage.Access) storage.Additions {
+// openSpied opens a directory with the given changes to its options. Its fault is EIO.
+func openSpied(t *testing.T, disk *st.Disk, change ...func(*storage.Options)) *spiedDir {
+	t.Helper()
+	d := &spiedDir{t: t, disk: st.DiskOn(t, disk.Settled()), fault: syscall.EIO}
+	d.added.FS = vfs.Inject(spiedFS{d.disk.Mem, &d.files}, func(op vfs.Op) error {
+		if op.Kind == "close" {
+			d.files--
+		}
+		if d.ops = append(d.ops, opText(op)); d.hook == nil {
+			return nil
+		}
+		return d.hook(op)
+	})
+	d.options = st.Options(d.added.FS)
+	d.options.Padding = storage.SmallBlock
+	d.options.Add = func(storage.Access) storage.Additions {
 		return storage.Additions{Room: &d.added, Copies: &d.added, PutIn: &d.added.putIn}
 	}
-	opened, err := storage.Open(o)
+	for _, c := range change {
+		c(&d.options)
+	}
+	st.Must(t, d.start())
+	d.ops = nil
+	t.Cleanup(func() { _ = d.Close() })
+	return d
+}
+
+// opText describes an operation, as in "sync current/VERSION". The root is ".".
+func opText(op vfs.Op) string {
+	return op.Kind + " " + path.Clean("."+strings.TrimPrefix(op.Path, st.RootDir))
+}
+
+// start opens the directory, which must be closed.
+func (d *spiedDir) start() error {
+	opened, err := storage.Open(d.options)
 	if err == nil {
-		d.Dir = opened
+		d.Dir, d.access = opened, storage.AccessOf(opened)
 	}
 	return err
 }
 
-// fail makes the operations fail that begin with prefix.
-func (d *spiedDir) fail(prefix string) {
-	d.hook = func(op string) error {
-		if strings.HasPrefix(op, prefix) {
-			return errSpied
+// failIf makes the matching operations fail, until the hook is changed.
+func (d *spiedDir) failIf(matches func(vfs.Op) bool) {
+	d.hook = func(op vfs.Op) error {
+		if matches(op) {
+			return d.fault
 		}
 		return nil
 	}
+}
+
+// fail makes one kind of operation fail on exactly one name below the root.
+func (d *spiedDir) fail(kind, name string) {
+	d.failIf(func(op vfs.Op) bool { return op.Kind == kind && op.Path == d.disk.Path(name) })
+}
+
+// failPrefix makes the operations fail whose opText begins with prefix.
+func (d *spiedDir) failPrefix(prefix string) {
+	d.failIf(func(op vfs.Op) bool { return strings.HasPrefix(opText(op), prefix) })
 }
 
 func (d *spiedDir) did(prefix string) bool {
@@ -84,6 +116,25 @@ func (d *spiedDir) did(prefix string) bool {
 }
 
 func (d *spiedDir) has(name string) bool { return st.Has(d.t, d.disk.Mem, d.disk.Path(name)) }
+
+func (d *spiedDir) hasAfterCut(name string) bool {
+	return st.Has(d.t, d.disk.Mem.CrashClone(nil), d.disk.Path(name))
+}
+
+func (d *spiedDir) wantEIO(err error) {
+	d.t.Helper()
+	if !errors.Is(err, syscall.EIO) {
+		d.t.Fatalf("got %v, want the disk's error", err)
+	}
+}
+
+// wantIndex checks the first txids of the segments in the index.
+func (d *spiedDir) wantIndex(want ...storage.TxID) {
+	d.t.Helper()
+	if !slices.EqualFunc(d.Segments(), want, func(s storage.Segment, first storage.TxID) bool { return s.First == first }) {
+		d.t.Fatalf("the index has %v, want segments at %v", st.SegmentNames(d.Dir), want)
+	}
+}
 
 func (d *spiedDir) wantErr(err, want error) {
 	d.t.Helper()
@@ -111,13 +162,59 @@ func (d *spiedDir) scanOpenSegment() error { _, err := d.Scan(st.OpenSegment); r
 func (d *spiedDir) rollBack() error        { return st.Rollback(d.Dir) }
 func (d *spiedDir) upgrade() error         { return errors.Join(d.PreUpgrade(), d.Upgrade(st.UpgradedInfo)) }
 
-// moveIn gives current/ a fetched segment that is not in the index yet.
-func (d *spiedDir) moveIn(first, last storage.TxID) storage.Segment {
+// moveIn gives the directory a finalized segment, as a fetch does.
+func (d *spiedDir) moveIn(first, last storage.TxID) error {
+	return d.access.MoveIn(storage.OnCall("a test"), finalizedFrom(first, last), d.draft(d.FS(), "draft", first, last))
+}
+
+// fetch moves a segment in on proof, from a draft that the hook does not see being written. The segment is not in the index yet.
+func (d *spiedDir) fetch(first, last storage.TxID) storage.Segment {
 	d.t.Helper()
-	s, draft := storage.Range{First: first, Last: last}.Segment(), storage.NewDraft(d.disk.Mem, d.Path("fetched"))
-	_, err := draft.Write([]byte(st.SegmentFile(first, last)))
-	st.Must(d.t, errors.Join(err, draft.Finish(), storage.AccessOf(d.Dir).MoveIn(storage.OnProof("it was fetched"), s, draft)))
+	s := finalizedFrom(first, last)
+	st.Must(d.t, d.access.MoveIn(storage.OnProof("it was fetched"), s, d.draft(d.disk.Mem, "fetched", first, last)))
 	return s
+}
+
+// draft writes a finished draft of a segment through fsys.
+func (d *spiedDir) draft(fsys vfs.FS, name string, first, last storage.TxID) *storage.Draft {
+	w := storage.NewDraft(fsys, d.Path(name))
+	_, err := w.Write([]byte(st.SegmentFile(first, last)))
+	st.Must(d.t, errors.Join(err, w.Finish()))
+	return w
+}
+
+// failChange makes a change fail, after which current/ is listed again.
+func (d *spiedDir) failChange() {
+	if d.SetAside(finalizedFrom(99, 99), storage.SuffixStale) == nil {
+		d.t.Fatal("a segment without a file was set aside")
+	}
+}
+
+func finalizedFrom(first, last storage.TxID) storage.Segment {
+	return storage.Range{First: first, Last: last}.Segment()
+}
+
+func errorOfPair[T any](_ T, err error) error { return err }
+
+// failEachOp fails each file operation of run in turn, on a new directory, and gives check that operation and the result of run.
+func failEachOp(t *testing.T, open func() *spiedDir, run func(*spiedDir) error, check func(*spiedDir, vfs.Op, error)) {
+	t.Helper()
+	for n := 1; ; n++ {
+		d, left, failed := open(), n, vfs.Op{}
+		d.ops = nil
+		d.failIf(func(op vfs.Op) bool {
+			if left--; left == 0 {
+				failed = op
+			}
+			return left == 0
+		})
+		err := run(d)
+		if d.hook = nil; left > 0 {
+			st.Must(t, err)
+			return
+		}
+		check(d, failed, err)
+	}
 }
 
 // spiedCall is a call that must return the error of each of its file operations.
@@ -135,30 +232,24 @@ func (c spiedCall) failEach(t *testing.T) {
 		c.disk = st.Formatted(t)
 	}
 	harmless := regexp.MustCompile("^(" + c.harmless + ")$")
-	for n := 1; ; n++ {
+	n := 0
+	failEachOp(t, func() *spiedDir {
+		n++
 		d := spyOnDisk(t, c.disk)
 		if c.before != nil {
 			st.Must(t, c.before(d))
 		}
-		d.ops, d.hook = nil, func(string) error {
-			if len(d.ops) == n {
-				return errSpied
-			}
-			return nil
-		}
-		err := c.run(d)
-		if d.hook = nil; len(d.ops) < n {
-			st.Must(t, err)
-			return
-		}
-		failed := d.ops[n-1]
+		return d
+	}, c.run, func(d *spiedDir, op vfs.Op, err error) {
+		t.Helper()
+		failed := opText(op)
 		if !errors.Is(err, errSpied) && (err != nil || !harmless.MatchString(failed)) {
 			t.Errorf("operation %d, %s, has failed, and the call returns %v", n, failed, err)
 		}
 		if c.after != nil {
 			c.after(d, failed, err)
 		}
-	}
+	})
 }
 
 type spiedFS struct {
@@ -178,31 +269,45 @@ func (s spiedFS) OpenFile(name string, flag int, perm fs.FileMode) (vfs.File, er
 type spiedAdditions struct {
 	FS                         vfs.FS
 	nearlyFull, spared, loaded bool
-	completeErr                error
+	measured                   int
+	firstBlock                 int // A new segment has this size, unless it is 0.
+	beforeSegment              func(urgent bool, finishPurges func() error) error
+	keepErr, completeErr       error
 	putIn                      spiedPutIn
 }
 
-func (a *spiedAdditions) ForPromises() vfs.FS                  { return a.FS }
-func (*spiedAdditions) Measure()                               {}
-func (*spiedAdditions) BeforeEdits() error                     { return nil }
-func (*spiedAdditions) BeforeSegment(bool, func() error) error { return nil }
-func (a *spiedAdditions) Spare() bool                          { a.spared = true; return false }
-func (a *spiedAdditions) NearlyFull() bool                     { return a.nearlyFull }
-func (a *spiedAdditions) Complete() (bool, error)              { return false, a.completeErr }
-func (a *spiedAdditions) Load()                                { a.loaded = true }
-func (a *spiedAdditions) Unload()                              { a.loaded = false }
+func (a *spiedAdditions) ForPromises() vfs.FS     { return a.FS }
+func (a *spiedAdditions) Measure()                { a.measured++ }
+func (*spiedAdditions) BeforeEdits() error        { return nil }
+func (a *spiedAdditions) Spare() bool             { a.spared = true; return false }
+func (a *spiedAdditions) NearlyFull() bool        { return a.nearlyFull }
+func (a *spiedAdditions) Complete() (bool, error) { return false, a.completeErr }
+func (a *spiedAdditions) Load()                   { a.loaded = true }
+func (a *spiedAdditions) Unload()                 { a.loaded = false }
 
-func (*spiedAdditions) CreateSegment(_ bool, n int, create func(int) error) error { return create(n) }
+func (a *spiedAdditions) BeforeSegment(urgent bool, finishPurges func() error) error {
+	if a.beforeSegment == nil {
+		return nil
+	}
+	return a.beforeSegment(urgent, finishPurges)
+}
 
-func (*spiedAdditions) Keep(storage.StorageInfo, storage.Origin, storage.TxID) (func() error, error) {
-	return nil, nil
+func (a *spiedAdditions) CreateSegment(_ bool, size int, create func(int) error) error {
+	return create(cmp.Or(a.firstBlock, size))
+}
+
+func (a *spiedAdditions) Keep(storage.StorageInfo, storage.Origin, storage.TxID) (func() error, error) {
+	return nil, a.keepErr
 }
 
 func (a *spiedAdditions) CreateCopy(name string) (vfs.File, error) {
 	return a.FS.OpenFile(name, os.O_RDWR|os.O_CREATE|os.O_TRUNC, 0o666)
 }
 
-type spiedPutIn struct{ loaded bool }
+type spiedPutIn struct {
+	loaded    bool
+	writerErr error
+}
 
 func (p *spiedPutIn) Load([]fs.DirEntry) error        { p.loaded = true; return nil }
 func (p *spiedPutIn) Unload()                         { p.loaded = false }
@@ -210,5 +315,5 @@ func (*spiedPutIn) Waiting() []storage.Segment        { return nil }
 func (*spiedPutIn) Objection() error                  { return nil }
 func (*spiedPutIn) SetAside(storage.Segment) bool     { return false }
 func (*spiedPutIn) BeforePromise(storage.Epoch) error { return nil }
-func (*spiedPutIn) BeforeWriter() error               { return nil }
+func (p *spiedPutIn) BeforeWriter() error             { return p.writerErr }
 func (*spiedPutIn) BeforeClose()                      {}

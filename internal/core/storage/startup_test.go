@@ -477,8 +477,8 @@ func TestStartThatCannotRecover(t *testing.T) {
 	st.Must(t, errors.Join(d.PreUpgrade(), d.Close()))
 	d.added.completeErr = errSpied
 	d.wantErr(d.start(), errSpied)
-	d.added.completeErr, d.hook = nil, func(op string) error {
-		if op == "rename previous.tmp" {
+	d.added.completeErr, d.hook = nil, func(op vfs.Op) error {
+		if opText(op) == "rename previous.tmp" {
 			d.disk.Mkdir("finalized.tmp")
 		}
 		return nil
@@ -503,7 +503,7 @@ func TestReopenOfAServedJournal(t *testing.T) {
 
 func (d *spiedDir) loseLock() error {
 	d.disk.Remove("in_use.lock")
-	d.wantErr(storage.AccessOf(d.Dir).KeepLock(), storage.ErrLostLock)
+	d.wantErr(d.access.KeepLock(), storage.ErrLostLock)
 	return nil
 }
 
@@ -511,12 +511,12 @@ func (d *spiedDir) loseLock() error {
 // The additions forget their files before the directory is read again.
 func TestJournalThatIsGoneIsForgotten(t *testing.T) {
 	for _, lose := range []func(*spiedDir) error{(*spiedDir).loseLock, func(d *spiedDir) error {
-		return storage.AccessOf(d.Dir).Exchange(func() error { return d.disk.Mem.RemoveAll(st.CurrentDir) })
+		return d.access.Exchange(func() error { return d.disk.Mem.RemoveAll(st.CurrentDir) })
 	}} {
 		d := spyOnFormatted(t)
-		d.moveIn(10, 12)
-		d.hook = func(op string) error {
-			if op == "syncdir ." && (d.added.loaded || d.added.putIn.loaded) {
+		d.fetch(10, 12)
+		d.hook = func(op vfs.Op) error {
+			if opText(op) == "syncdir ." && (d.added.loaded || d.added.putIn.loaded) {
 				t.Errorf("the additions are loaded: %+v", d.added)
 			}
 			return nil
@@ -543,8 +543,8 @@ func TestSlowWorkEndsWithItsDirectory(t *testing.T) {
 		st.Must(t, err)
 		r := d.BeginRewrite(st.OpenSegment)
 		r.Run()
-		d.hook = func(op string) error {
-			if op == "syncdir ." {
+		d.hook = func(op vfs.Op) error {
+			if opText(op) == "syncdir ." {
 				p.RemoveFiles()
 			}
 			return nil

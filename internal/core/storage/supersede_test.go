@@ -138,8 +138,8 @@ func TestFailedSupersedingIsRepeated(t *testing.T) {
 	for _, op := range []string{"remove current/paxos/7", "rename"} {
 		d := spyOnFormatted(t)
 		st.Must(t, errors.Join(d.scanOpenSegment(), d.SetPaxos(st.Accepted)))
-		fetched := d.moveIn(7, 9)
-		d.fail(op)
+		fetched := d.fetch(7, 9)
+		d.failPrefix(op)
 		d.wantErr(d.Settle(), errSpied)
 		d.hook = nil
 		d.wantAt(7, fetched)
@@ -163,7 +163,7 @@ func TestSupersedingAtAFailingStart(t *testing.T) {
 			if err != nil || d.Problem() != nil {
 				return
 			}
-			if _, ok, err := d.Find(7); !ok || failed == "sync "+rewritesCopy && !storage.AccessOf(d.Dir).Owns(final) {
+			if _, ok, err := d.Find(7); !ok || failed == "sync "+rewritesCopy && !d.access.Owns(final) {
 				t.Errorf("%s has failed: found %t, %v", failed, ok, err)
 			}
 		},

@@ -355,7 +355,7 @@ func TestUpgradeKeepsALaterCommitted(t *testing.T) {
 func TestStepsAfterAHalfDoneUpgrade(t *testing.T) {
 	halfDone := func() *spiedDir {
 		d := spyOnFormatted(t)
-		d.fail("rename previous.tmp")
+		d.failPrefix("rename previous.tmp")
 		d.wantErr(d.upgrade(), errSpied)
 		d.hook = nil
 		return d

@@ -200,8 +200,8 @@ func TestGrantOnAStoppedNode(t *testing.T) {
 func TestMarkOutlastsTheOldJournal(t *testing.T) {
 	d := spyOnDisk(t, diskWithoutEpochs(t))
 	st.Must(t, d.SetPromisedEpoch(7))
-	d.hook = func(op string) error {
-		if op == "remove gojn.vote" {
+	d.hook = func(op vfs.Op) error {
+		if opText(op) == "remove gojn.vote" {
 			st.WantEmptyJournal(t, st.MustOpen(t, d.disk.Mem.CrashClone(nil)), st.UpgradedInfo)
 		}
 		return nil
