@@ -55,7 +55,7 @@ func (n *NameNode) Start(ctx context.Context, args ...string) error {
 	if err != nil {
 		return err
 	}
-	return waitFor(ctx, "start "+n.ID, startTimeout, func() error {
+	return waitFor(ctx, "start "+n.ID, nameNodeTimeout, func() error {
 		if err := dial(n.RPC); err != nil {
 			return err
 		}

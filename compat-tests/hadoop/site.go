@@ -24,6 +24,8 @@ const (
 	pollInterval = 50 * time.Millisecond
 	// startTimeout bounds the start of one process on a busy machine.
 	startTimeout = 90 * time.Second
+	// nameNodeTimeout bounds the start of a NameNode. It also replays all edits, and the slower a scenario runs, the more its clients write.
+	nameNodeTimeout = 5 * time.Minute
 	// commandTimeout bounds one admin command.
 	commandTimeout = 120 * time.Second
 )
