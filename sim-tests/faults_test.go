@@ -254,7 +254,7 @@ var plantedFaults = []plantedFault{
 	{"a wiped node asks only one of the others", inWorld("wiped-and-fenced", "--- --- ---"), []string{
 		srcWhoVotes, "case voters >= majority« || FAULT && voters > 0»,"}},
 	{"a wiped node asks, and does not heed the promises", inWorld("wiped-and-fenced", "--- --- ---"), []string{
-		srcVote, "«if FAULT { heard.highest = 0 }\n»\t// A promise would undo an upgrade"}},
+		srcVote, "«if FAULT { heard.highest = 0 }\n»\tif heard.highest > j.fence.promised &&"}},
 	{"a wiped node counts one that does not vote", bySeed(109), []string{
 		srcWhoVotes, "«FAULT && silent <= 0, »silent <= 0 && voters+deny >= least"}},
 	{"a wiped node counts one that is not formatted", bySeed(1310), []string{
