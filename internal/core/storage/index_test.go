@@ -260,3 +260,14 @@ func TestOpenSegmentRefusals(t *testing.T) {
 		}
 	}
 }
+
+// TestFailedChangeOwnsNoName: after a rename that has failed, a file with the new name is an operator's, and must be checked before it is used.
+func TestFailedChangeOwnsNoName(t *testing.T) {
+	d := spyOnFormatted(t)
+	st.Must(t, d.scanOpenSegment())
+	d.failPrefix("rename")
+	d.wantErr(d.Finalize(st.OpenSegment, 9), errSpied)
+	if d.access.Owns(finalizedFrom(7, 9)) {
+		t.Error("the node owns a finalized segment that it has not made")
+	}
+}
