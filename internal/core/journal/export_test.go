@@ -1,4 +1,9 @@
 package journal
 
+import "gojn/internal/core/storage"
+
+// DirOf returns the directory of j.
+func DirOf(j *Journal) *storage.Dir { return j.dir }
+
 // AccessOf returns what an addition gets of j.
 func AccessOf(j *Journal) Access { return Access{j} }

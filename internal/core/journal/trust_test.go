@@ -445,17 +445,25 @@ func TestLastSegmentIsRemembered(t *testing.T) {
 	wantError(t, prepareError(j, w, 4), javaerr.IOException, "acknowledged txid 8")
 }
 
-// TestMissingFileReturns: a finalized segment whose file is back in the list is trusted again, and the log says so.
+// TestMissingFileReturns: a finalized segment whose file is back in the list is trusted again, and the log says so. That also holds
+// if the directory has verified the file before the recovery asks for it.
 func TestMissingFileReturns(t *testing.T) {
-	env := newEnv(vfs.NewMem(), noFetch)
-	trusted := coretest.RecordEvents[journal.SegmentTrusted](&env.Events)
-	j, w := written(t, env)
-	finalizeFour(t, j, w)
-	must(t, errors.Join(env.FS.Rename(finalizedPath, "/kept"), j.DoPreUpgrade())) // the next call lists the directory
-	wantError(t, prepareError(j, w, 4), javaerr.IOException, "is missing here")
-	must(t, errors.Join(env.FS.Rename("/kept", finalizedPath), j.DoPreUpgrade()))
-	wantPrepared(t, j, w, journal.SegmentState{Start: 4, End: 8})
-	wantEvents(t, trusted, journal.SegmentTrusted{First: 4, End: 8})
+	for _, verified := range []bool{false, true} {
+		env := newEnv(vfs.NewMem(), noFetch)
+		trusted := coretest.RecordEvents[journal.SegmentTrusted](&env.Events)
+		j, w := written(t, env)
+		finalizeFour(t, j, w)
+		must(t, errors.Join(env.FS.Rename(finalizedPath, "/kept"), j.DoPreUpgrade())) // the next call lists the directory
+		wantError(t, prepareError(j, w, 4), javaerr.IOException, "is missing here")
+		must(t, errors.Join(env.FS.Rename("/kept", finalizedPath), j.DoPreUpgrade()))
+		if verified {
+			_, err := journal.DirOf(j).AbandonUpgrade()
+			_, _, _, scanErr := journal.DirOf(j).LatestSegment()
+			must(t, errors.Join(err, scanErr))
+		}
+		wantPrepared(t, j, w, journal.SegmentState{Start: 4, End: 8})
+		wantEvents(t, trusted, journal.SegmentTrusted{First: 4, End: 8})
+	}
 }
 
 // TestGarbageAfterWhatWasAcknowledged: a frame with a wrong checksum is no damage if it follows the last frame that this process has
