@@ -114,12 +114,15 @@ func TestUnnamed_IsLeftAlone(t *testing.T) {
 		q.await(i, "ns1_bak: ")
 		wantHealthCode(t, n, http.StatusOK)
 	}
-	for i, n := range q.nodes {
+	for i := range q.nodes {
 		if after := listing(t, q.dir(i, "ns1_bak")); after != before[i] {
 			t.Errorf("%s\nhas become\n%s", before[i], after)
 		}
+	}
+	// The calls come last, because a node that has the journal open asks the other nodes for its namespace, which opens it there too.
+	for _, n := range q.nodes {
 		c := nodetest.Dial(t, n.addr(), "ns1_bak")
-		if c.NewEpoch(); c.Epoch != 2 {
+		if c.NewEpoch(); c.Epoch < 2 { // It is higher if the node has heard of the promise of the node before.
 			t.Errorf("epoch %d", c.Epoch)
 		}
 	}
