@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"testing"
 	"time"
 
 	"gojn/jnserver/journaltest"
@@ -38,7 +39,24 @@ func isKept(name string) bool {
 // printer makes the bytes by which states are compared.
 type printer struct {
 	out  []byte
-	seen map[uintptr]int
+	seen map[pointer]int
+}
+
+// pointer has a type because a struct and its first field have the same address.
+type pointer struct {
+	kind    reflect.Type
+	address uintptr
+}
+
+func TestFirstFieldDoesNotHideItsStruct(t *testing.T) {
+	fingerprint := func(second int) string {
+		s, p := &struct{ first, second int }{1, second}, printer{seen: map[pointer]int{}}
+		p.value(reflect.ValueOf([]any{&s.first, s}))
+		return string(p.out)
+	}
+	if fingerprint(1) == fingerprint(2) {
+		t.Error("two states count as one")
+	}
 }
 
 func (p *printer) number(n uint64) { p.out = binary.AppendUvarint(p.out, n) }
@@ -76,7 +94,7 @@ func (p *printer) disk(mem *vfs.Mem, dir string) {
 func (p *printer) node(n *node) {
 	p.disk(n.mem, journaltest.Root)
 	p.disk(n.mem.CrashClone(nil), journaltest.Root)
-	p.seen = map[uintptr]int{}
+	p.seen = map[pointer]int{}
 	j := reflect.ValueOf(n.journal)
 	p.value(j)
 	for _, c := range n.calls { // prepareRecovery looks whether another call was let in while it repaired
@@ -112,8 +130,9 @@ func (p *printer) value(v reflect.Value) {
 		if p.flag(v.IsNil()) {
 			return
 		}
-		if p.number(uint64(p.seen[v.Pointer()])); p.seen[v.Pointer()] == 0 {
-			p.seen[v.Pointer()] = len(p.seen) + 1
+		to := pointer{v.Type(), v.Pointer()}
+		if p.number(uint64(p.seen[to])); p.seen[to] == 0 {
+			p.seen[to] = len(p.seen) + 1
 			p.value(v.Elem())
 		}
 	case reflect.Interface:
@@ -147,7 +166,7 @@ func (p *printer) boxed(v reflect.Value) {
 func (p *printer) entries(m reflect.Value) {
 	byKey := map[string]reflect.Value{}
 	for key, value := range m.Seq2() {
-		k := printer{seen: map[uintptr]int{}}
+		k := printer{seen: map[pointer]int{}}
 		k.value(key)
 		byKey[string(k.out)] = value
 	}
