@@ -13,7 +13,8 @@ import (
 const TimeGrain = 2 * time.Second
 
 // Access is all that an addition gets of a Dir: the methods of View, which only read, and the methods in this file. None of them lets the
-// caller choose an epoch or the committed txid, grant the vote, or run a NameNode's call.
+// caller choose an epoch or the committed txid, grant the vote, or run a NameNode's call. View.FS does allow any write, so
+// internal/testing/archtest lists the additions that replace or remove files themselves.
 type Access struct {
 	*view
 	d *Dir
