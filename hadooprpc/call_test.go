@@ -230,7 +230,7 @@ func TestQueuedCallOfClosedConnection(t *testing.T) {
 	receive(t, g.entered, "call at the gate")
 	waitFor(t, func() bool { return s.Stats().Queued == 2 })
 	_ = r.Close()
-	waitFor(t, func() bool { return closed.Load() == 1 })
+	waitFor(t, func() bool { return closed.Load() == 1 && dropped.Load() == 2 })
 	close(g.open)
 	waitFor(t, func() bool { return s.Stats().Running == 0 })
 	if len(g.entered) != 0 || dropped.Load() != 2 {
