@@ -116,6 +116,7 @@ func TestLinger(t *testing.T) {
 func TestFatalIsSeen(t *testing.T) {
 	s := serverOf(nil)
 	s.Mechanisms = []hadooprpc.Mechanism{fakeMechanism{}}
+	s.LingerTimeout = 30 * time.Second // the client closes
 	addr := serveTCP(t, s)
 	for range 20 {
 		nc, err := net.Dial("tcp", addr)

@@ -82,6 +82,10 @@ func TestSentByTheKernel(t *testing.T) {
 		if !bytes.Equal(got.body, content) {
 			t.Error("wrong bytes")
 		}
+		// The last chunk is counted after its client has it.
+		for deadline := time.Now().Add(10 * time.Second); spy.byFile.Load() < size-512 && time.Now().Before(deadline); {
+			time.Sleep(time.Millisecond)
+		}
 		if n := spy.byFile.Load(); n != size-512 || spy.other.Load() != 0 {
 			t.Errorf("bandwidth %d: %d bytes sent as a file, %d otherwise", bandwidth, n, spy.other.Load())
 		}

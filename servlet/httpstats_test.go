@@ -36,7 +36,7 @@ func TestHTTPStats(t *testing.T) {
 			}
 			http.Error(w, "no", http.StatusInternalServerError) // with a newline
 		}
-	})})
+	}), CloseTimeout: time.Minute})
 	done := make(chan error, 1)
 	go func() { done <- s.Serve(l) }()
 	get := func(path string) {

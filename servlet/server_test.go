@@ -120,7 +120,7 @@ func TestSlowHead(t *testing.T) {
 // TestSlowBody: a client that does not send its announced body is disconnected.
 func TestSlowBody(t *testing.T) {
 	_, base := start(t, servlet.ServerConfig{Handler: servlet.NewHandler(servlet.Config{Journals: &journals{},
-		StallTimeout: 250 * time.Millisecond})})
+		StallTimeout: 2 * time.Second})}) // also the time for writing the answer
 	for _, announce := range []string{"Content-Length: 1000", "Transfer-Encoding: chunked"} {
 		_, r := rawRequest(t, base, "GET /livez HTTP/1.1\r\nHost: x\r\n"+announce+"\r\n\r\n")
 		if got := readAnswer(t, r); got != "200 ok\n" {
@@ -237,7 +237,7 @@ func TestClose(t *testing.T) {
 // TestCloseWhileFull: Close also ends a Serve that waits for room.
 func TestCloseWhileFull(t *testing.T) {
 	entered := make(chan struct{})
-	s, base := start(t, servlet.ServerConfig{MaxConns: 1, Handler: http.HandlerFunc(
+	s, base := start(t, servlet.ServerConfig{MaxConns: 1, CloseTimeout: time.Minute, Handler: http.HandlerFunc(
 		func(_ http.ResponseWriter, r *http.Request) {
 			close(entered)
 			<-r.Context().Done()
@@ -265,7 +265,7 @@ func (l *failingListener) Accept() (net.Conn, error) {
 // TestAcceptFails: a connection that cannot be accepted is logged and does not end the server.
 func TestAcceptFails(t *testing.T) {
 	var log bytes.Buffer
-	s := servlet.NewServer(servlet.ServerConfig{Logger: slog.New(slog.NewTextHandler(&log, nil)),
+	s := servlet.NewServer(servlet.ServerConfig{Logger: slog.New(slog.NewTextHandler(&log, nil)), CloseTimeout: time.Minute,
 		Handler: http.HandlerFunc(func(http.ResponseWriter, *http.Request) {})})
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

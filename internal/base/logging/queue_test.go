@@ -103,9 +103,11 @@ func TestStart_NoFile(t *testing.T) {
 		t.Fatal(err)
 	}
 	var stderr bytes.Buffer
-	l := Start(Config{File: File{Path: filepath.Join(notDir, "a.log"), MaxSize: 1 << 20}}, &stderr)
-	l.Logger().Info("a line")
-	l.Close()
+	synctest.Test(t, func(*testing.T) { // where closeTimeout does not pass while the queue works
+		l := Start(Config{File: File{Path: filepath.Join(notDir, "a.log"), MaxSize: 1 << 20}}, &stderr)
+		l.Logger().Info("a line")
+		l.Close()
+	})
 	if !strings.Contains(stderr.String(), "the log file cannot be written") || !strings.Contains(stderr.String(), "not a directory") {
 		t.Errorf("stderr: %s", stderr.String())
 	}

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"gojn/hadooprpc"
@@ -199,19 +200,22 @@ func TestVotePause(t *testing.T) {
 		{context.Canceled, func(_ *Peers, cancel context.CancelFunc) { cancel() }},
 		{ErrClosed, func(p *Peers, _ context.CancelFunc) { _ = p.Close() }},
 	} {
-		p := votingClient(t, Config{VotePause: time.Hour}, nodes...)
-		began, cancel := context.WithCancel(ctx)
-		defer cancel()
-		done := make(chan error)
-		go func() {
-			_, err := p.NothingPromised(began, "ns1")
-			done <- err
-		}()
-		time.Sleep(50 * time.Millisecond) // mostly it waits for the pause then; the outcome is the same for the questions
-		end.by(p, cancel)
-		if err := <-done; !errors.Is(err, end.with) {
-			t.Errorf("%v, want %v", err, end.with)
-		}
+		synctest.Test(t, func(t *testing.T) {
+			p := votingClient(t, Config{VotePause: time.Hour}, nodes...)
+			p.cfg.KeepConnections = false // Wait does not return while a socket is being read
+			began, cancel := context.WithCancel(ctx)
+			defer cancel()
+			done := make(chan error)
+			go func() {
+				_, err := p.NothingPromised(began, "ns1")
+				done <- err
+			}()
+			synctest.Wait() // until the pause has begun
+			end.by(p, cancel)
+			if err := <-done; !errors.Is(err, end.with) {
+				t.Errorf("%v, want %v", err, end.with)
+			}
+		})
 	}
 }
 
