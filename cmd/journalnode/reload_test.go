@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"gojn/hadooprpc"
+	"gojn/internal/daemon"
 	"gojn/internal/testing/nodetest"
 	"gojn/jnserver"
 )
@@ -35,6 +36,8 @@ func TestReload(t *testing.T) {
 		}
 	}
 	pid := p.cmd.Process.Pid
+	// The node opens its socket after it has logged that it is up.
+	nodetest.Poll(t, "the node takes requests", func() bool { return daemon.Reload(t.Context(), pid) == nil })
 	policy(map[string]string{nodetest.QJournalACL: "nn"})
 	reload(exec.Command(executable, "reload"), pid, 0, "up to date", "nn")
 	policy(map[string]string{nodetest.QJournalACL: "hdfs", "security.qjournal.service.protocol.hosts": "10.0.0.0/99"})

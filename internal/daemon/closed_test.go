@@ -52,6 +52,7 @@ func TestUnnamed_ShowsItsDirectory(t *testing.T) {
 	if slices.ContainsFunc(closed, regexp.MustCompile(`damaged|missing|waiting|disputed`).MatchString) {
 		t.Errorf("it counts what it cannot know: %q", closed)
 	}
+	nodetest.Poll(t, "the open journal is inspected", func() bool { return n.journalHealth().Space != nil }) // /health waits only a moment
 	if _, body := nodetest.Get(t, n.webURL+"/health"); strings.Count(body, `"oldestTxId"`) != 2 || strings.Count(body, `"reserveBytes"`) != 2 {
 		t.Errorf("/health: %s", body)
 	}

@@ -34,9 +34,9 @@ func effectHandlerCount(t *testing.T) {
 				results <- c.Call("getJournalCTime", &pb.GetJournalCTimeRequestProto{Jid: c.ID()}, &pb.GetJournalCTimeResponseProto{})
 			}()
 		}
-		nodetest.Poll(t, "all calls are read", func() bool {
+		nodetest.Poll(t, "all calls are read, and the handlers are busy", func() bool {
 			s := n.rpc.Stats()
-			return s.Running+s.Queued == calls
+			return s.Running+s.Queued == calls && s.Running >= handlers // a call counts as queued until it has taken its place
 		})
 		if s := n.rpc.Stats(); s.Running != handlers {
 			t.Errorf("%d handlers: %d calls run, %d wait", handlers, s.Running, s.Queued)

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"gojn/internal/testing/nodetest"
 	"gojn/storage/vfs"
@@ -47,12 +48,15 @@ func TestMetricsPage(t *testing.T) {
 	}
 
 	hanging.Store(true)
-	done := make(chan error, 1)
+	done, began := make(chan error, 1), time.Now()
 	go func() { done <- c.Journal(1, 4, 1, 10) }()
 	for op := (vfs.Op{}); op.Kind != "syncdata"; {
 		op = <-disk.waiting
 	}
-	want(`gojn_journal_running_call_seconds{journal="ns1"} 0.`)
+	nodetest.Poll(t, "for how long the call has run", func() bool {
+		seconds := families(t, scrape())["gojn_journal_running_call_seconds"].GetMetric()[0].GetGauge().GetValue()
+		return seconds > 0 && seconds <= time.Since(began).Seconds()
+	})
 	n.log.Await(t, nil, 1, "a call has not ended yet", "jid=ns1", "op=journal")
 	disk.letGo()
 	nodetest.Must(t, <-done)

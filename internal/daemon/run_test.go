@@ -162,6 +162,7 @@ func TestStopCutsCallInFlight(t *testing.T) {
 					t.Logf("cut: %v", err)
 				}
 			}
+			nodetest.Must(t, h.Daemon.node.Close()) // waits for the disk, for which goleak has only half a second
 			h.running.Wait()
 		})
 	}
