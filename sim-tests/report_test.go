@@ -36,7 +36,7 @@ func (r *report) text(took time.Duration) string {
 	return strings.Join(lines, "\n")
 }
 
-// checkReached fails for a step, a fate or a repair that none of many histories has: the seeds then pass for the wrong reason.
+// checkReached fails for a step, a fate, a delay or a repair that none of many histories has: the seeds then pass for the wrong reason.
 func (r *report) checkReached(t *testing.T) {
 	t.Helper()
 	var all []string
@@ -46,6 +46,9 @@ func (r *report) checkReached(t *testing.T) {
 		}
 		for fate := range history.Fates {
 			all = append(all, "fault: "+fate.String())
+		}
+		for _, point := range slowPoints {
+			all = append(all, heldAt(point[0]))
 		}
 	}
 	if r.histories >= 30000 { // the rarest come once in some thousand

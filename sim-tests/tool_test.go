@@ -112,9 +112,16 @@ var (
 	forPromise   = regexp.MustCompile(`getJournalState`)
 	forSegments  = regexp.MustCompile(`getEditLogManifest`)
 	forWriter    = regexp.MustCompile(`^GET /jmx\S*JournalNodeInfo`) // the last one before the writer's epoch
-	forOpen      = regexp.MustCompile(`^GET /getJournal\S*segmentTxId=[1-9]\d*(&storageInfo=[^& ]*)?(&offset=\d+)? `)
+	forOpen      = regexp.MustCompile(`^GET /getJournal([?&](jid|segmentTxId|storageInfo|offset|user\.name)=[^& ]*)+ `)
 	forFinalized = regexp.MustCompile(`^GET /getJournal\S*inProgressOk=false`)
 )
+
+// slowPoints are the requests at which a tool may be held, some with a request that must come first.
+var slowPoints = [][2]*regexp.Regexp{{forOpen}, {forOpen}, {forOpen}, {forOpen}, {forFinalized}, {forPromise}, {forSegments}, {forWriter},
+	{forPromise, forOpen}, {forSegments, forOpen}, {forWriter, forOpen}}
+
+// heldAt is what a report counts for a held request. A pattern that no longer fits the product's requests is never counted.
+func heldAt(request *regexp.Regexp) string { return "held: " + request.String() }
 
 // beSlow holds the tool during the Step.N steps after it has come to a point that Step.Pick chooses.
 func (t *tool) beSlow(s history.Step) {
@@ -122,9 +129,7 @@ func (t *tool) beSlow(s history.Step) {
 		return
 	}
 	random := rand.New(rand.NewPCG(s.Pick, 2))
-	points := [][2]*regexp.Regexp{{forOpen}, {forOpen}, {forOpen}, {forOpen}, {forFinalized}, {forPromise}, {forSegments}, {forWriter},
-		{forPromise, forOpen}, {forSegments, forOpen}, {forWriter, forOpen}}
-	point := points[random.IntN(len(points))]
+	point := slowPoints[random.IntN(len(slowPoints))]
 	d, all := newDelay(point[0], point[1], s.N), random.IntN(3) > 0
 	for i := range d.nodes {
 		d.nodes[i] = all || random.IntN(2) == 0
@@ -206,6 +211,7 @@ func (c slowConn) Write(request []byte) (int, error) {
 	holds := d != nil && d.after == nil && d.nodes[to] && d.request.Match(request)
 	if t.mu.Unlock(); holds {
 		t.world.trace(" %s is held before it asks %s for %s", t.name, history.Host(to), d.request)
+		t.world.count(heldAt(d.request))
 		d.hit()
 		select {
 		case <-d.over:
