@@ -21,6 +21,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
+import org.apache.hadoop.util.VersionInfo;
 
 /** An operating system process that runs a JournalNode. It does not outlive this JVM, however that ends. */
 final class NodeProcess {
@@ -62,6 +63,11 @@ final class NodeProcess {
     List<String> argv = new ArrayList<>(List.of("setpriv", "--pdeathsig", "KILL", "--"));
     argv.addAll(Settings.control() ? control(confDir) : List.of(
         Settings.required("node"), "--config", confDir.getPath()));
+    // Earlier methods of a class leave journals in the default directory. A node that is not told the release takes
+    // them for those of Hadoop 2, which ignores a nameservice's own directory, and refuses to start.
+    if (!Settings.control() && VersionInfo.getVersion().startsWith("3.")) {
+      argv.addAll(List.of("-D", "gojn.compat.release=" + VersionInfo.getVersion()));
+    }
     File log = new File(dir, "log");
     ProcessBuilder builder = new ProcessBuilder(argv).redirectError(ProcessBuilder.Redirect.appendTo(log));
     if (!Settings.control()) {
