@@ -202,7 +202,7 @@ var journalFiles = regexp.MustCompile(`^(VERSION|committed-txid|last-promised-ep
 	`edits_\d+-\d+|edits_inprogress_\d+)$`)
 
 // clutter are the files in a journal's directory that are neither segments nor its state. A recovery record is its
-// state.
+// state, and so are the two files that a running node has prepared for the next segment.
 func clutter(root string) ([]string, error) {
 	var found []string
 	list := func(dir string, known *regexp.Regexp) error {
@@ -218,7 +218,8 @@ func clutter(root string) ([]string, error) {
 		return err
 	}
 	for dir, known := range map[string]*regexp.Regexp{
-		root:                                    regexp.MustCompile(`^(current|in_use\.lock|gojn\.reserve)$`),
+		root:                                    regexp.MustCompile(`^(current|in_use\.lock|gojn\.reserve|gojn\.next)$`),
+		filepath.Join(root, "gojn.next"):        regexp.MustCompile(`^(segment|epoch)$`),
 		filepath.Join(root, "current"):          journalFiles,
 		filepath.Join(root, "current", "paxos"): regexp.MustCompile(`^\d+$`),
 	} {
