@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"gojn/internal/core/storage"
+	"gojn/internal/testing/nodetest"
 	"gojn/servlet"
 )
 
@@ -83,9 +84,7 @@ func TestSentByTheKernel(t *testing.T) {
 			t.Error("wrong bytes")
 		}
 		// The last chunk is counted after its client has it.
-		for deadline := time.Now().Add(10 * time.Second); spy.byFile.Load() < size-512 && time.Now().Before(deadline); {
-			time.Sleep(time.Millisecond)
-		}
+		nodetest.Poll(t, "the kernel has sent the file", func() bool { return spy.byFile.Load() >= size-512 })
 		if n := spy.byFile.Load(); n != size-512 || spy.other.Load() != 0 {
 			t.Errorf("bandwidth %d: %d bytes sent as a file, %d otherwise", bandwidth, n, spy.other.Load())
 		}
