@@ -193,6 +193,30 @@ func TestPreparedFileYields(t *testing.T) {
 	}
 }
 
+// TestPreparedSegmentIsRoom: a disk is not reported as full while the prepared segment has the space or the inode that a roll needs.
+func TestPreparedSegmentIsRoom(t *testing.T) {
+	for name, tc := range map[string]struct {
+		bytes, inodes int64 // free beside the prepared segment
+		kept, full    bool
+	}{
+		"room for one more": {bytes: 1 << 20, inodes: 1, kept: true},
+		"no bytes":          {bytes: 0, inodes: 1},
+		"no inode":          {bytes: 1 << 20, inodes: 0},
+		"too little for it": {bytes: -4096, inodes: 1, full: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := newCounted(t)
+			used, inodes := c.mem.Used()
+			c.mem.SetSpace(used+tc.bytes, inodes+tc.inodes, syscall.ENOSPC)
+			c.Inspect(journal.Trial{}, func() {})
+			space, kept := c.Snapshot().Space, has(t, c.mem, preparedDir+"/segment")
+			if space.Full() != tc.full || kept != tc.kept {
+				t.Errorf("the prepared segment is kept: %t, and the problem is: %v", kept, space.Problem)
+			}
+		})
+	}
+}
+
 // Statfs knows nothing of quotas. So nothing is prepared while the reserve cannot be filled, whatever the reason is.
 func TestReserveBeforePreparedFiles(t *testing.T) {
 	c := newCounted(t)

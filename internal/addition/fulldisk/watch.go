@@ -58,6 +58,10 @@ func (w *Watch) Inspected(free vfs.FSInfo, asOf time.Time) {
 	if !asOf.Before(w.space.AsOf) { // else a call has asked since
 		w.space.Free, w.space.AsOf = free, asOf
 	}
+	// The prepared files may hold the very space that the next segment seems to lack.
+	for w.room.CheckRoom(w.space.Free) != nil && w.room.d.FreePrepared() {
+		w.measure()
+	}
 	w.noRoom = w.room.CheckRoom(w.space.Free)
 }
 
