@@ -53,6 +53,9 @@ func TestBeans_MoveAsJavas(t *testing.T) {
 			if want != 0 {
 				moved++
 			}
+			if strings.HasSuffix(name, "TimeMax") { // The slowest request may have come before the first reading.
+				got = moves[0][name].farthest
+			}
 			if got != want && !slices.Contains(notMeasured, name) && !likely(name, got, want) {
 				t.Errorf("%s: ours moved by %v, Java's by %v", name, got, want)
 			}
