@@ -2,6 +2,7 @@ import java.io.BufferedReader;
 import java.io.InputStreamReader;
 import java.io.PrintStream;
 import java.lang.reflect.Constructor;
+import java.lang.reflect.Field;
 import java.security.PrivilegedExceptionAction;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -18,7 +19,9 @@ import org.apache.hadoop.hdfs.HdfsConfiguration;
 import org.apache.hadoop.hdfs.protocol.HdfsConstants.DatanodeReportType;
 import org.apache.hadoop.hdfs.server.datanode.DataNode;
 import org.apache.hadoop.hdfs.server.namenode.NameNode;
+import org.apache.hadoop.ipc.Server;
 import org.apache.hadoop.metrics2.lib.DefaultMetricsSystem;
+import org.apache.hadoop.metrics2.lib.MutableCounterLong;
 import org.apache.hadoop.net.StandardSocketFactory;
 import org.apache.hadoop.security.UserGroupInformation;
 import org.apache.hadoop.service.Service;
@@ -76,10 +79,8 @@ public class Targets {
       return "";
     }
     if (words[0].equals("refused")) {
-      Object metrics = ((org.apache.hadoop.hdfs.server.namenode.NameNodeRpcServer) nameNode.getRpcServer()).getClientRpcServer().getRpcMetrics();
-      java.lang.reflect.Field count = metrics.getClass().getDeclaredField("rpcClientBackoff");
-      count.setAccessible(true);
-      return "" + ((org.apache.hadoop.metrics2.lib.MutableCounterLong) count.get(metrics)).value();
+      Server server = (Server) field(nameNode.getRpcServer(), "clientRpcServer");
+      return "" + ((MutableCounterLong) field(server.getRpcMetrics(), "rpcClientBackoff")).value();
     }
     if (words[0].equals("kms")) {
       return startKMS(words[1]);
@@ -173,5 +174,12 @@ public class Targets {
     } catch (Exception e) {
       return e.toString();
     }
+  }
+
+  /** Reads a field that is not public, or whose class is not public in every release. */
+  private static Object field(Object owner, String name) throws ReflectiveOperationException {
+    Field field = owner.getClass().getDeclaredField(name);
+    field.setAccessible(true);
+    return field.get(owner);
   }
 }
