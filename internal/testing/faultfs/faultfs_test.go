@@ -44,6 +44,10 @@ func TestForgetLosesTheLastWrites(t *testing.T) {
 	}
 	check(t, reader.Close())
 	left(t, path, "aabb") // closing a reader makes nothing durable
+	if fsys.Remove(path+".missing") == nil {
+		t.Error("a missing file was removed")
+	}
+	left(t, path, "aabb")
 	check(t, fsys.Rename(path, path+"2"))
 	left(t, path+"2", "aabbccddee")
 	_, err = file.WriteAt([]byte("ff"), 10)

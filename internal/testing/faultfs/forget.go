@@ -116,7 +116,11 @@ func (f *forgetFS) Rename(oldName, newName string) error {
 	return f.change(func() error { return f.FS.Rename(oldName, newName) })
 }
 
+// Remove keeps holding the writes if there is nothing to remove, because the node probes its disk in that way.
 func (f *forgetFS) Remove(name string) error {
+	if _, err := f.FS.Stat(name); err != nil {
+		return f.FS.Remove(name)
+	}
 	return f.change(func() error { return f.FS.Remove(name) })
 }
 
