@@ -80,8 +80,8 @@ var (
 	notSent = regexp.MustCompile(`[. ](Sink_|Gc(Count|TimeMillis).)`)
 	// onlyOurs are Go's collector, the counts of log lines, which 3.x lacks, and methods that Java shows only after their first call.
 	onlyOurs = regexp.MustCompile(`[. ](Gc(Count|TimeMillis)Concurrent|Log(Fatal|Error|Warn|Info)|\w*(FromJournal|GetStorageInfo))`)
-	// beforeCalls is a record without metrics, which a node writes only if a period ends before its first call.
-	beforeCalls = regexp.MustCompile(`^all rpcdetailed\..* $`)
+	// beforeCalls is a difference in a record without metrics, which a node writes only if a period ends before its first call.
+	beforeCalls = regexp.MustCompile(`: all rpcdetailed\..* $`)
 	// ofThisNode are the parts of names that differ between two nodes, or from one moment to the next.
 	ofThisNode = regexp.MustCompile(`(port=)\d+|(PerUser=)\{[^}]*\}`)
 	// followsCalls are the metrics whose values are compared.
@@ -128,18 +128,18 @@ func sinkDifferences(ours, java map[string]bool, release hadoop.Release) (proble
 	}
 	known := map[string]bool{}
 	for _, name := range names {
-		if known[metricOf(name)] = true; !ours[name] && !notSent.MatchString(name) && !beforeCalls.MatchString(name) {
+		if known[metricOf(name)] = true; !ours[name] && !notSent.MatchString(name) {
 			problems = append(problems, "missing: "+name)
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(ours)) {
 		// Our beans have the attributes of 3.x for 2.7 too. Nothing else may be added, least of all what a filter keeps back.
 		later := old && (strings.HasPrefix(name, "statsd ") || !known[metricOf(name)])
-		if !java[name] && !onlyOurs.MatchString(name) && !beforeCalls.MatchString(name) && !later {
+		if !java[name] && !onlyOurs.MatchString(name) && !later {
 			problems = append(problems, "only ours: "+name)
 		}
 	}
-	return problems
+	return slices.DeleteFunc(problems, beforeCalls.MatchString)
 }
 
 func metricOf(name string) string { return name[strings.LastIndexAny(name, ". ")+1:] }

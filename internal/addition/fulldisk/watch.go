@@ -53,12 +53,12 @@ func (w *Watch) measure() {
 	}
 }
 
-// Inspected takes what the file system has said to an inspection that did not hold the journal's lock.
+// Inspected takes what the file system has said to an inspection that did not hold the journal's lock. If that is too little for a
+// roll, it removes the prepared files and measures again, because they may hold the space that the next segment seems to lack.
 func (w *Watch) Inspected(free vfs.FSInfo, asOf time.Time) {
 	if !asOf.Before(w.space.AsOf) { // else a call has asked since
 		w.space.Free, w.space.AsOf = free, asOf
 	}
-	// The prepared files may hold the very space that the next segment seems to lack.
 	for w.room.CheckRoom(w.space.Free) != nil && w.room.d.FreePrepared() {
 		w.measure()
 	}
