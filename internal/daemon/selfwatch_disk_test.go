@@ -33,12 +33,20 @@ func TestTruth_RealDisk(t *testing.T) {
 
 			filler := filepath.Join(dir, "filler")
 			f, err := os.OpenFile(filler, os.O_WRONLY|os.O_CREATE|os.O_SYNC, 0o600)
-			for block := make([]byte, 256<<10); err == nil; { // XFS refuses a long write while it has room for short ones
-				_, err = f.Write(block)
-			}
-			if _ = f.Close(); !vfs.NoSpace(err) {
-				t.Fatal(err)
-			}
+			nodetest.Must(t, err)
+			defer func() { _ = f.Close() }() // if the test ends early
+			// A node that finds the disk full removes its prepared files, so their space must be filled too.
+			nodetest.Poll(t, "the journal has a problem", func() bool {
+				var err error
+				for block := make([]byte, 256<<10); err == nil; { // XFS refuses a long write while it has room for short ones
+					_, err = f.Write(block)
+				}
+				if !vfs.NoSpace(err) {
+					t.Fatal(err)
+				}
+				return len(n.journalHealth().Problems()) > 0
+			})
+			nodetest.Must(t, f.Close())
 			t.Logf("%+v", n.journalHealth().Space)
 			n.awaitProblem(t, "the disk is full")
 			nodetest.Must(t, os.Remove(filler))
