@@ -3,6 +3,7 @@ package compat_test
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -71,12 +72,25 @@ func (p *pair) acknowledged(active *hadoop.NameNode) int64 {
 // endsItself waits for the end of a NameNode that has lost its quorum: Hadoop's exit code 1, after the reason.
 func (p *pair) endsItself(n *hadoop.NameNode) {
 	p.t.Helper()
+	p.endsItselfFor(n, lostQuorum)
+}
+
+// A NameNode logs lostQuorum if a call to its journal fails. It logs overtaken if another NameNode has begun the next segment between
+// this one's recovery and its first write (FSEditLog.openForWrite).
+const (
+	lostQuorum = "failed for required journal"
+	overtaken  = "when there is a stream available for read"
+)
+
+// endsItselfFor waits for a NameNode to end with Hadoop's exit code 1, after it has logged one of the reasons.
+func (p *pair) endsItselfFor(n *hadoop.NameNode, reasons ...string) {
+	p.t.Helper()
 	ctx, cancel := context.WithTimeout(p.ctx, time.Minute)
 	defer cancel()
 	if code := must(n.ExitCode(ctx))(p.t); code != 1 {
 		p.t.Errorf("%s ended with %d, want 1, by itself", n.ID, code)
 	}
-	if text := n.FullLog(); !strings.Contains(text, "failed for required journal") {
+	if text := n.FullLog(); !slices.ContainsFunc(reasons, func(reason string) bool { return strings.Contains(text, reason) }) {
 		p.t.Errorf("%s ended for another reason than its journal: %s", n.ID, n.Tail(10))
 	}
 }

@@ -155,7 +155,7 @@ func (f *fencing) forceBoth() {
 		switch acknowledged := f.mkdir(n); {
 		case !acknowledged:
 			loser = n
-			f.endsItself(n)
+			f.endsItselfFor(n, lostQuorum, overtaken)
 		case commands[i] != nil:
 			f.t.Errorf("%s goes on: %v", n.ID, commands[i])
 			fallthrough
