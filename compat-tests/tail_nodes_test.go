@@ -62,6 +62,18 @@ func (c *tailing) standsStill(node *hadoop.JournalNode) {
 	node.Resume()
 	c.follow(60)
 	p.end(c.others(node)...)
+	c.catchesUp(node)
+}
+
+// catchesUp stops the clients until a node has all batches that the active NameNode has queued for it. The NameNode sends them one by
+// one, which can take longer than its deadline on a busy machine, so it cannot spare another node until then.
+func (c *tailing) catchesUp(node *hadoop.JournalNode) {
+	c.t.Helper()
+	c.stopLoad()
+	last := must(c.active().LastTxID())(c.t)
+	c.eventually(node.Name+" catches up", func() bool { return c.metrics(node).LastWrittenTxID >= last })
+	c.startLoad(gentle, c.Addresses()...)
+	c.follow(settle)
 }
 
 // others are all JournalNodes but one.
