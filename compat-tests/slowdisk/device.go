@@ -73,7 +73,7 @@ func (d *device) serve() error {
 	for {
 		switch err := d.serveOne(buffer); {
 		case err == nil, errors.Is(err, unix.EINTR), errors.Is(err, unix.ENOENT): // ENOENT says that the request was withdrawn.
-		case errors.Is(err, unix.ENODEV):
+		case errors.Is(err, unix.ENODEV), errors.Is(err, unix.ECONNABORTED): // The latter comes if the mount ends during a read.
 			return nil
 		default:
 			return fmt.Errorf("serve FUSE: %w", err)
