@@ -28,7 +28,7 @@ func gather(ctx context.Context, disks []string, install *hadoop.Installation, j
 		return nil, err
 	}
 	if release, _, changed := strings.Cut(version, "+"); changed {
-		version = release + " with later changes"
+		version = "a development version of " + release // The figures of a release are measured before its commit exists.
 	}
 	java, err := output(ctx, root, "java", "-version")
 	if err != nil {
