@@ -22,7 +22,7 @@ const (
 	javas  build = "Java"
 	todays build = "gojn"
 	// lastRelease is built from the repository's history.
-	lastRelease build = "86cd5cc"
+	lastRelease build = "241f435"
 )
 
 // mix is the nodes of one side.
