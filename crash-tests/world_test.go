@@ -6,6 +6,7 @@ import (
 	"io"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"gojn/internal/cluster/quorum"
@@ -189,7 +190,14 @@ func (w *world) newEpoch(e storage.Epoch) error {
 func (w *world) start(first storage.TxID) error {
 	c := w.asked(opStart)
 	c.first = first
-	return w.call(c, func() error { return w.j.StartLogSegment(w.info(), first, layout) })
+	return w.call(c, func() error {
+		err := w.j.StartLogSegment(w.info(), first, layout)
+		// The writers here skip the txids that a crash has left in doubt, which no NameNode does.
+		if err != nil && strings.Contains(err.Error(), "allow-gap") && w.j.AllowGap(first) == nil {
+			return w.j.StartLogSegment(w.info(), first, layout)
+		}
+		return err
+	})
 }
 
 // write sends the transactions first to last in one batch, each with a body of size bytes.

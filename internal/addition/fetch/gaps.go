@@ -43,7 +43,7 @@ func (g *Gaps) SyncBase() (SyncBase, error) {
 }
 
 // PlanSync returns what is missing here of what other nodes offer, from the snapshot. It is a JournalNotFormattedException while
-// the journal is not formatted.
+// the journal is not formatted. An empty file that begins inside a missing segment disputes nothing, and is set aside.
 func (g *Gaps) PlanSync(offers []SyncOffer) (SyncPlan, error) {
 	s := g.j.Published()
 	if err := s.CheckFormatted(g.j.ID()); err != nil {
@@ -52,7 +52,17 @@ func (g *Gaps) PlanSync(offers []SyncOffer) (SyncPlan, error) {
 	if g.besideNamesake(s.Writer) {
 		offers = nil
 	}
-	return planSync(s, offers), nil
+	plan := planSync(s, offers)
+	for _, m := range plan.Disputed {
+		if inside, ok := storage.Overlapping(s.Segments, m.Segment()); !ok || !inside.InProgress {
+			continue
+		}
+		if err := g.j.Change(func() error { return g.j.SetEmptyAside(storage.Range{First: m.First + 1, Last: m.Last}) }); err != nil {
+			return SyncPlan{}, err
+		}
+		plan = planSync(g.j.Published(), offers)
+	}
+	return plan, nil
 }
 
 // BeginSync is Downloads.BeginSync. base was taken before others were asked who has the segment; if the directory was replaced since,

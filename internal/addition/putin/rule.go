@@ -16,7 +16,8 @@ import (
 // In a recovery a finalized segment beats every open one, so a file's name can cut acknowledged transactions off: a NameNode that
 // died has 1-19 where the nodes have acknowledged 20. A file is adopted only where its end is decided already:
 //
-//   - The next segment here begins right after it. No writer starts one before a majority has finalized what comes before it.
+//   - The next segment here begins right after it, and is not empty. A writer sends a transaction only if a majority has accepted
+//     that beginning.
 //   - It ends with OP_END_LOG_SEGMENT, after which its writer added nothing, and it is committed or below a later segment. Either of
 //     these alone is no proof: 1-19 is, too.
 //   - This process has had that very range.
@@ -139,6 +140,9 @@ func (in *Intake) objection(f *Newcomer, fit []storage.Segment, b Bounds) error 
 	}
 	had := in.d.Had(f.Segment)
 	why := misfit(f.Segment, in.d.Segments(), had, b)
+	if why == nil && !had && in.d.LooksEmpty(storage.InProgressAt(in.d.Segments(), f.Last+1)) {
+		why = errNoEnd
+	}
 	if _, conflicts := errors.AsType[conflictError](why); !conflicts && len(fit) > 0 {
 		if beside := misfit(f.Segment, fit, had, b); why != nil || !errors.Is(beside, errNoEnd) {
 			why = beside

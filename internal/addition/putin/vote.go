@@ -158,10 +158,10 @@ func (g *Guard) Load(entries []fs.DirEntry) error {
 // before the journal votes again.
 func (g *Guard) BeforeWriter() error {
 	d := g.d
-	if g.refused.name == "" {
+	if g.refused.name == "" && g.Objection() == nil {
 		return nil
 	}
-	if err := errors.Join(d.CheckLocked(), d.PersistCommitted()); err != nil {
+	if err := errors.Join(d.CheckLocked(), d.PersistCommitted()); err != nil || g.refused.name == "" {
 		return err
 	}
 	if err := d.WriteBack(storage.WriterName); err != nil {

@@ -218,6 +218,7 @@ func checkNames(fsys vfs.FS, root string) *directory {
 		}
 	}
 	finalized := admin.Finalized(d.Segments)
+	d.ignoreRefusedStart(finalized)
 	if a, b, found := admin.Overlap(finalized); found {
 		r.addf(root, Disputed, b, "it overlaps segment %s", a).Next = chooseHistory(root)
 	}
@@ -227,6 +228,19 @@ func checkNames(fsys vfs.FS, root string) *directory {
 		}
 	}
 	return d
+}
+
+// ignoreRefusedStart leaves out a last segment that is empty and follows no finalized one. The other nodes may have refused its writer, so it
+// proves nothing, and the node sets it aside when it starts.
+func (d *directory) ignoreRefusedStart(finalized []storage.Range) {
+	open, ok := d.Open()
+	if !ok || slices.ContainsFunc(finalized, func(r storage.Range) bool { return r.Last+1 == open.First }) ||
+		!storage.ViewOf(d.fs, d.root).LooksEmpty(open) {
+		return
+	}
+	if scan, err := d.checkFile(open); err == nil && storage.IsEmpty(open, scan) {
+		d.Segments, d.Aside = storage.Without(d.Segments, []storage.Segment{open}), true
+	}
 }
 
 // judge adds what is wrong with a directory that a node would serve.

@@ -175,6 +175,9 @@ func (a Access) Arrived(first, last storage.TxID) {
 	}
 }
 
+// SetEmptyAside sets the segments in progress aside that begin within r and have no transaction, unless they are open.
+func (a Access) SetEmptyAside(r storage.Range) error { return a.j.setEmptyAside(r) }
+
 // Superseded records segments in progress that finalized segments have replaced.
 func (a Access) Superseded(aside []storage.Segment) {
 	for _, s := range aside {

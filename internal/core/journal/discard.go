@@ -1,6 +1,7 @@
 package journal
 
 import (
+	"cmp"
 	"slices"
 
 	"gojn/internal/core/storage"
@@ -23,7 +24,9 @@ func (j *Journal) DiscardSegments(start storage.TxID) error {
 		}
 		j.forgetRemoved(func(first storage.TxID, _ written) bool { return first >= start })
 		j.writtenAgainFrom(start)
+		j.endTakeover()
 		j.readFence()
+		err = cmp.Or(err, j.readDiscarded())
 		if j.open != nil || err != nil && len(aside) == 0 {
 			return err // the open segment begins below start and stays open, or Discard failed before it renamed a file
 		}
@@ -33,4 +36,13 @@ func (j *Journal) DiscardSegments(start storage.TxID) error {
 		}
 		return err
 	})
+}
+
+// readDiscarded reads which txids were discarded, so that a snapshot can tell without the disk.
+func (j *Journal) readDiscarded() error {
+	runs, err := j.dir.ReadDiscarded()
+	if err == nil {
+		j.discarded = runs
+	}
+	return err
 }

@@ -181,6 +181,7 @@ func (j *Journal) raisePromise(e storage.Epoch, client string) error {
 		return err
 	}
 	j.fence.promised, j.fence.serial = e, -1
+	j.recovered = notRecovered
 	j.emit(PromiseRaised{Old: old, New: e, Client: client})
 	return nil
 }
@@ -206,7 +207,10 @@ func (j *Journal) NewEpoch(info storage.StorageInfo, epoch storage.Epoch, client
 		}
 		j.abortSegment(fmt.Sprintf("epoch %d was promised", epoch))
 		lastSegment, _, ok, err = j.lastSegment()
-		return err
+		if ok || err != nil {
+			return err
+		}
+		return j.recallRecovery()
 	})
 	if err == nil { // prepare the files now: a NameNode's timeout for newEpoch is six times that for startLogSegment
 		j.prepare(info.LayoutVersion)

@@ -81,6 +81,11 @@ type Journal struct {
 	lastWrite time.Time
 	toldVote  storage.Vote // the vote as tellVote last reported it
 
+	// These decide where a new writer may begin; see continuity.go.
+	recovered  recoveredEnd
+	gapAllowed storage.TxID        // InvalidTxID unless an operator has called AllowGap
+	discarded  []storage.Discarded // replaced, never changed in place: snapshots share it
+
 	rewrite     *storage.Rewrite // the verification that is running; nil if there is none
 	layout      int32            // the layout version of the last segment, 0 if unknown
 	preparedFor preparation
@@ -147,7 +152,8 @@ func (j *Journal) reload() error {
 	j.keepFrom, j.passed = 0, storage.InvalidTxID
 	j.lastWrite = time.Time{}
 	j.rewrite, j.layout, j.preparedFor = nil, 0, preparation{}
-	j.loaded = false
+	j.endTakeover()
+	j.loaded, j.discarded = false, nil
 	j.readFence()
 	if j.dir.State() != storage.Normal {
 		return nil
@@ -156,6 +162,12 @@ func (j *Journal) reload() error {
 		return err
 	}
 	if err := j.recallWriter(); err != nil {
+		return err
+	}
+	if err := j.recallRecovery(); err != nil {
+		return err
+	}
+	if err := j.readDiscarded(); err != nil {
 		return err
 	}
 	j.loaded = true

@@ -191,6 +191,7 @@ var walkOps = []struct {
 			first += storage.TxID(w.r.IntN(5))
 		}
 		w.note("start %d", first)
+		_ = w.j.AllowGap(first) // TestWhereASegmentMayBegin has the rules for gaps
 		r, want := w.info()
 		if want == "" {
 			want = w.m.start(r.Epoch, first, r.HasCommitted)

@@ -19,6 +19,7 @@ type walkModel struct {
 	open, next       storage.TxID // open 0: none
 	synced           storage.TxID // of the open segment
 	lastOpened       storage.TxID
+	recovered        storage.TxID // the end that the promised epoch has named before its first segment
 }
 
 type walkSegment struct {
@@ -47,7 +48,7 @@ func (m *walkModel) request(e storage.Epoch, serial int64, committed storage.TxI
 		return javaerr.IOException
 	}
 	if e > m.promised {
-		m.promised, m.serial = e, -1
+		m.promised, m.serial, m.recovered = e, -1, 0
 	}
 	if serial <= m.serial {
 		return javaerr.JournalOutOfSync
@@ -81,7 +82,7 @@ func (m *walkModel) newEpoch(e storage.Epoch) javaerr.Class {
 	if e <= m.promised {
 		return javaerr.IOException
 	}
-	m.promised, m.serial, m.open = e, -1, 0
+	m.promised, m.serial, m.open, m.recovered = e, -1, 0, 0
 	m.dropEmpties()
 	return ""
 }
@@ -113,14 +114,31 @@ func (m *walkModel) start(e storage.Epoch, first storage.TxID, hasCommitted bool
 	if s := m.segments[first]; s != nil && (s.finalized || s.end != first) || !hasCommitted && 0 < first && first <= m.committed {
 		return javaerr.IllegalState
 	}
-	m.writer = e
+	if !hasCommitted && first <= m.recovered {
+		return javaerr.IllegalState
+	}
+	for at, s := range m.segments {
+		overlapped := slices.ContainsFunc(m.firsts(), func(other storage.TxID) bool { return at < other && other < first })
+		if s.finalized && first <= s.end && (!hasCommitted || at < first && !overlapped) {
+			return javaerr.IllegalState
+		}
+	}
+	maps.DeleteFunc(m.segments, func(at storage.TxID, s *walkSegment) bool { return at > first && s.end < at })
+	m.writer, m.recovered = e, 0
 	delete(m.paxos, first)
 	m.segments[first] = &walkSegment{end: first - 1}
 	m.open, m.next, m.lastOpened, m.synced = first, first, first, first-1
 	return ""
 }
 
+func (m *walkModel) recovers(end storage.TxID) {
+	if m.promised != m.writer {
+		m.recovered = end
+	}
+}
+
 func (m *walkModel) finalize(first, last storage.TxID) javaerr.Class {
+	m.recovers(last)
 	validated := m.open == first
 	if validated {
 		m.open = 0
@@ -154,7 +172,7 @@ func (m *walkModel) inspect(first storage.TxID) *walkSegment {
 
 // prepare answers the segment, and the record if it counts; a record whose segment is gone keeps this node out.
 func (m *walkModel) prepare(first storage.TxID) (s *walkSegment, r walkRecord, accepted bool, class javaerr.Class) {
-	m.open = 0
+	m.open, m.recovered = 0, 0
 	s = m.inspect(first)
 	r, accepted = m.paxos[first]
 	if s != nil && s.finalized {
@@ -169,6 +187,7 @@ func (m *walkModel) prepare(first storage.TxID) (s *walkSegment, r walkRecord, a
 // accept makes the segment first-end; source is where the copy ends that is downloaded.
 func (m *walkModel) accept(e storage.Epoch, first, end storage.TxID, inProgress bool, source storage.TxID) javaerr.Class {
 	m.open = 0
+	m.recovers(end)
 	if end <= 0 || end < first {
 		return javaerr.IllegalArgument
 	}
@@ -203,6 +222,7 @@ func (m *walkModel) purge(min storage.TxID) {
 }
 
 func (m *walkModel) discard(start storage.TxID) javaerr.Class {
+	m.recovered = 0
 	for first, s := range m.segments {
 		if s.finalized && first < start && s.end >= start {
 			return javaerr.IllegalState
@@ -221,7 +241,7 @@ func (m *walkModel) discard(start storage.TxID) javaerr.Class {
 }
 
 func (m *walkModel) restart() {
-	m.open, m.serial, m.lastOpened = 0, -1, 0
+	m.open, m.serial, m.lastOpened, m.recovered = 0, -1, 0, 0
 	m.dropEmpties()
 }
 

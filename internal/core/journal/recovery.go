@@ -37,6 +37,7 @@ func (j *Journal) PrepareRecoveryContext(ctx context.Context, r RequestInfo, fir
 		if err := j.begin(r); err != nil {
 			return err
 		}
+		j.noteRecovery(r, recoveredEnd{end: first - 1}) // no other call follows if no node of the majority has the segment
 		reason := "recovery of segment " + first.String()
 		j.abortSegment(reason)
 		if err := j.checkVote(); err != nil {
@@ -69,8 +70,11 @@ func (j *Journal) PrepareRecoveryContext(ctx context.Context, r RequestInfo, fir
 	return answer, nil
 }
 
-// prepared emits RecoveryPrepared if err is nil, and returns err.
+// prepared emits RecoveryPrepared if err is nil, and returns err. If there is a copy to recover, only the next call says where it ends.
 func (j *Journal) prepared(first storage.TxID, answer RecoveryAnswer, err error) error {
+	if answer.Segment != nil {
+		j.recovered = notRecovered
+	}
 	if err == nil {
 		j.emit(RecoveryPrepared{First: first, Answer: answer})
 	}
@@ -200,6 +204,7 @@ func (j *Journal) AcceptRecovery(ctx context.Context, r RequestInfo, accept Segm
 		if err := j.begin(r); err != nil {
 			return err
 		}
+		j.noteRecovery(r, recoveredEnd{end: accept.End, chosen: true})
 		reason := "recovery of segment " + accept.Start.String()
 		j.abortSegment(reason)
 		if err := j.abandonUpgrade(reason); err != nil {

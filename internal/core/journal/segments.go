@@ -2,6 +2,7 @@ package journal
 
 import (
 	"context"
+	"math"
 	"strings"
 
 	"gojn/internal/base/javaerr"
@@ -29,7 +30,13 @@ func (j *Journal) StartLogSegment(r RequestInfo, first storage.TxID, layout int3
 			return err
 		}
 		j.noteWriter(r.Epoch)
-		if err := j.noteCommittedBefore(r, first); err != nil {
+		if err := j.checkContinues(r, first); err != nil {
+			return err
+		}
+		if err := j.setEmptyAside(storage.Range{First: first + 1, Last: math.MaxInt64}); err != nil {
+			return err
+		}
+		if err := j.noteCommittedBefore(first); err != nil {
 			return err
 		}
 		if j.fence.writer != r.Epoch {
@@ -57,6 +64,7 @@ func (j *Journal) StartLogSegment(r RequestInfo, first storage.TxID, layout int3
 		j.open = &openSegment{first: first, next: first, layout: layout, w: w}
 		j.lastOpened, j.layout = first, layout
 		j.writtenAgainFrom(first)
+		j.endTakeover()
 		j.emit(SegmentStarted{First: first, LayoutVersion: layout, Epoch: r.Epoch, Client: r.Client})
 		return nil
 	})
@@ -74,15 +82,8 @@ func (j *Journal) writtenAgainFrom(first storage.TxID) {
 // noteCommittedBefore applies the rule that all txids before a new segment are committed. A journal that regains its vote through this
 // segment stores first-1 as its committed txid. Recoveries ignore the segment while it is empty, so that txid may be the only sign of the
 // edits that the node has lost.
-//
-// A NameNode aborts a recovery that would end below a node's committed txid, but checks nothing if no node has a segment. So
-// noteCommittedBefore also refuses a new writer whose segment begins at or below the committed txid. Java accepts the segment, and refuses
-// the writer's second batch.
-func (j *Journal) noteCommittedBefore(r RequestInfo, first storage.TxID) error {
-	switch committed := j.fence.committedTxID(); {
-	case !r.HasCommitted && first <= committed && first > 0: // if the request has a committed txid, this node merely lags behind the writer
-		return refuse(javaerr.IllegalState, "Can't start a log segment at txid %d: txid %d is committed", first, committed)
-	case !j.dir.Vote().Withheld && j.dir.PutIn() == nil || first <= max(committed+1, 1):
+func (j *Journal) noteCommittedBefore(first storage.TxID) error {
+	if !j.dir.Vote().Withheld && j.dir.PutIn() == nil || first <= max(j.fence.committedTxID()+1, 1) {
 		return nil
 	}
 	if err := j.dir.SetCommitted(first - 1); err != nil {
@@ -143,6 +144,7 @@ func (j *Journal) FinalizeLogSegment(r RequestInfo, first, last storage.TxID) er
 		if last < first {
 			return refuse(javaerr.IllegalArgument, "Bad range to finalize: %d to %d", first, last) // Java would make edits_5-4
 		}
+		j.noteRecovery(r, recoveredEnd{end: last, chosen: true})
 		closed := j.open != nil && j.open.first == first // the open segment needs no scan: this process wrote it
 		if closed {
 			if err := j.closeSegment(last); err != nil {

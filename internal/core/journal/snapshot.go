@@ -49,6 +49,8 @@ type Snapshot struct {
 	Bad []BadSegment
 	// Disputes are the files that a finalized segment contradicts, on another node or on this one. The node leaves them unchanged.
 	Disputes []storage.Damage
+	// Discarded are the txids that rollbacks of rolling upgrades have dropped.
+	Discarded []storage.Discarded
 	// LastWrite is when the last batch was written by this process; zero if none was.
 	LastWrite time.Time
 	// Space is what is known of the space on the disk.
@@ -150,6 +152,7 @@ func (j *Journal) state() *Snapshot {
 		HighestIn:      j.highestIn,
 		KeepFrom:       j.keepFrom,
 		Bad:            j.trust.bad,
+		Discarded:      j.discarded,
 		LastWrite:      j.lastWrite,
 		Space:          j.add.Space.Space(),
 		generation:     j.dir.Generation(),

@@ -187,11 +187,17 @@ func (j *Journal) checkPromises(r RequestInfo, heard promises) error {
 		"is fenced. To fix it, %s (%w)", r.Epoch, voteRemedy(storage.Vote{}, heard.err), heard.err)
 }
 
+// errMidUpgrade refuses a change between doPreUpgrade and doUpgrade. It would abandon the upgrade, or go into a current/ that is not valid yet.
+var errMidUpgrade = errors.New("a NameNode is upgrading the journal: try again when it has finished, or restart this node if it has failed")
+
 // LearnPromise raises the promised epoch to e, which another node has promised. It does nothing if this journal votes.
 func (j *Journal) LearnPromise(e storage.Epoch) error {
 	return j.withLockSilent("vote", func() error {
 		if !j.dir.Vote().Withheld || j.epochErr != nil || e <= j.fence.promised || e > storage.MaxLearned {
 			return j.epochErr
+		}
+		if j.dir.MidUpgrade() {
+			return errMidUpgrade
 		}
 		return j.raisePromise(e, "other JournalNodes")
 	})
@@ -231,6 +237,9 @@ func (j *Journal) AllowVote(p Permission) error {
 	return j.withLockSilent("vote", func() error {
 		if err := j.checkUsable(); err != nil || !j.dir.Vote().Withheld {
 			return err
+		}
+		if j.dir.MidUpgrade() {
+			return errMidUpgrade
 		}
 		if p.Promised > j.fence.promised && p.Promised <= storage.MaxLearned {
 			if err := j.raisePromise(p.Promised, "other JournalNodes"); err != nil {

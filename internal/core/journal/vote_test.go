@@ -532,3 +532,19 @@ func TestRepairedNodeKeepsItsFault(t *testing.T) {
 		j.ClaimVote(t.Context())
 	}
 }
+
+// TestVoteDuringAnUpgrade: allow-vote between doPreUpgrade and doUpgrade is refused, and the upgrade goes on.
+func TestVoteDuringAnUpgrade(t *testing.T) {
+	j, _, _ := wipedJournal(t, nil)
+	p := journal.Permission{Note: "lost disks", Promised: 7}
+	must(t, j.DoPreUpgrade())
+	for _, err := range []error{j.AllowVote(p), j.LearnPromise(7)} {
+		if err == nil || !strings.Contains(err.Error(), "is upgrading the journal") {
+			t.Error(err)
+		}
+	}
+	must(t, j.DoUpgrade(j.Snapshot().Info))
+	wantWithheld(t, j, true)
+	must(t, j.AllowVote(p))
+	wantWithheld(t, j, false)
+}

@@ -137,7 +137,7 @@ func (d *Dir) supersedeFound(finals []Segment) {
 			d.publish(With(d.Segments(), final))
 			continue
 		}
-		if err == nil && c.goesOn && NextAfter(With(d.Segments(), finals...), final.First) != final.Last+1 && !d.endsSegment(final) {
+		if err == nil && c.goesOn && !d.reachesNext(final, With(d.Segments(), finals...)) && !d.endsSegment(final) {
 			if d.add.PutIn.SetAside(final) {
 				d.unsynced = true
 			}
@@ -150,6 +150,11 @@ func (d *Dir) supersedeFound(finals []Segment) {
 			d.unlisted = With(d.unlisted, final)
 		}
 	}
+}
+
+// reachesNext reports whether the segment of segs that follows s begins right after it, and is not empty.
+func (v View) reachesNext(s Segment, segs []Segment) bool {
+	return NextAfter(segs, s.First) == s.Last+1 && !v.LooksEmpty(InProgressAt(segs, s.Last+1))
 }
 
 // endsSegment reports whether the file of a segment can be read and ends with OP_END_LOG_SEGMENT.

@@ -6,6 +6,7 @@ import (
 	"os"
 	"slices"
 
+	"gojn/storage/editlog"
 	"gojn/storage/vfs"
 )
 
@@ -120,4 +121,19 @@ func (v View) OpenAsItIs(s Segment) (*SegmentReader, error) {
 		return nil, err
 	}
 	return &SegmentReader{Segment: s, File: f, Size: info.Size(), Visible: info.Size()}, nil
+}
+
+// LooksEmpty reports whether a segment is in progress and does not begin with a transaction. It reads only one block, so the file may
+// also be damaged. Such a segment does not show where the one before it ends: the other nodes may have refused its writer.
+func (v View) LooksEmpty(s Segment) bool {
+	if !s.InProgress {
+		return false
+	}
+	f, info, err := v.OpenToRead(v.SegmentPath(s.Name))
+	if err != nil {
+		return false
+	}
+	defer func() { _ = f.Close() }()
+	scan, err := editlog.ScanSegment(f, min(info.Size(), diskBlock))
+	return err == nil && !scan.HasTxns()
 }

@@ -1,0 +1,162 @@
+package journal_test
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"testing"
+
+	"gojn/internal/base/javaerr"
+	"gojn/internal/core/journal"
+	"gojn/internal/core/journal/coretest"
+	"gojn/internal/core/storage"
+	"gojn/storage/vfs"
+)
+
+// takeover is a journal and the NameNode that is about to start a segment on it.
+type takeover struct {
+	t   *testing.T
+	env coretest.Env
+	j   *journal.Journal
+	w   *writer
+}
+
+func newTakeover(t *testing.T) *takeover {
+	o := &takeover{t: t, env: coretest.NewEnv(vfs.NewMem(), fetchBytes(nil)), w: &writer{}}
+	o.j = openJournal(t, o.env)
+	must(t, o.j.Format(coretest.FormatRequest()))
+	return o
+}
+
+// do runs one step of a history, such as "write 1 3".
+func (o *takeover) do(step string) {
+	o.t.Helper()
+	var what string
+	var first, last storage.TxID
+	_, _ = fmt.Sscan(step, &what, &first, &last) // most steps have fewer words
+	j, w, dir := o.j, o.w, coretest.Root+"/current/"
+	switch what {
+	case "elect":
+		o.w = coretest.NewWriter(o.t, j, w.Epoch+1)
+	case "elect-elsewhere":
+		o.w = &writer{Epoch: w.Epoch + 1}
+	case "committed":
+		w.Committed = first
+	case "start":
+		must(o.t, j.StartLogSegment(w.Info(), first, layout))
+	case "write":
+		must(o.t, errors.Join(j.StartLogSegment(w.Info(), first, layout), j.Write(w.Info(), coretest.Writes(first, first, last))))
+	case "prepare":
+		_, _ = j.PrepareRecovery(w.Info(), first) // this node's part in a recovery may fail
+	case "accept":
+		_ = j.AcceptRecovery(o.t.Context(), w.Info(), journal.SegmentState{Start: first, End: last, InProgress: true}, "x")
+	case "finalize":
+		_ = j.FinalizeLogSegment(w.Info(), first, last)
+	case "discard":
+		must(o.t, j.DiscardSegments(first))
+	case "allow":
+		must(o.t, j.AllowGap(first))
+	case "file":
+		coretest.WriteFile(o.t, o.env.FS, dir+storage.FinalizedName(first, last), segmentFile(first, last))
+	case "remove":
+		must(o.t, o.env.FS.Remove(dir+storage.FinalizedName(first, last)))
+	case "wipe":
+		o.j, _, o.env = wipedJournal(o.t, nil)
+	case "restart":
+		must(o.t, j.Close())
+		o.j = openJournal(o.t, o.env)
+	default:
+		o.t.Fatalf("no such step: %s", step)
+	}
+}
+
+// TestWhereASegmentMayBegin: a node refuses a segment that would overwrite finalized edits, and a new writer that has applied what its
+// recovery or a rollback has dropped. It accepts any other gap, and a writer that it merely lags behind. A refusal changes no file.
+func TestWhereASegmentMayBegin(t *testing.T) {
+	const final, skips, discarded = "is finalized", "its recovery has not found", "a rollback has discarded"
+	type steps = []string
+	then := func(before steps, more ...string) steps { return slices.Concat(before, more) }
+	open := steps{"elect", "write 3 8"}
+	recovered := then(open, "elect", "prepare 3", "accept 3 8", "finalize 3 8")
+	rolledBack := then(recovered, "write 9 14", "finalize 9 14", "write 15 20", "discard 9")
+	afterRollback := then(rolledBack, "elect", "write 9 10", "elect", "finalize 9 10")
+	for name, c := range map[string]struct {
+		history steps
+		starts  map[storage.TxID]string // a part of the refusal; "" if the segment is accepted
+	}{
+		"after a recovery":         {recovered, map[storage.TxID]string{1: final, 4: final, 8: final, 9: "", 10: skips, 11: "", 100: ""}},
+		"and a restart":            {then(recovered, "restart"), map[storage.TxID]string{8: final, 9: "", 10: skips, 11: ""}},
+		"a writer that is not new": {then(recovered, "committed 1"), map[storage.TxID]string{2: "", 4: final, 8: final, 9: "", 10: ""}},
+		"the recovery is missed":   {then(open, "elect"), map[storage.TxID]string{8: "", 9: "", 10: ""}},
+		"its end is missed":        {then(open, "elect", "prepare 3"), map[storage.TxID]string{4: "", 8: "", 10: ""}},
+		"and the node restarted":   {then(open, "elect", "restart"), map[storage.TxID]string{4: "", 8: "", 10: ""}},
+		"the copy has failed":      {then(open, "elect", "accept 3 12"), map[storage.TxID]string{12: "has ended at txid 12", 13: "", 14: skips}},
+		"an earlier recovery":      {then(recovered, "elect-elsewhere"), map[storage.TxID]string{8: final, 10: ""}},
+		"an election alone":        {then(recovered, "elect"), map[storage.TxID]string{8: final, 10: ""}},
+		"a roll":                   {then(open, "finalize 3 8"), map[storage.TxID]string{10: ""}},
+		"a restart in a roll":      {then(open, "finalize 3 8", "restart"), map[storage.TxID]string{10: ""}},
+		"no copy to recover":       {then(recovered, "elect", "prepare 9"), map[storage.TxID]string{9: "", 10: skips}},
+		"others have that copy":    {then(recovered, "elect", "prepare 9", "finalize 9 9"), map[storage.TxID]string{10: "", 11: skips}},
+		"a new journal":            {steps{"elect"}, map[storage.TxID]string{1: "", 2: "", 50: ""}},
+		"an empty first segment":   {steps{"elect", "start 1", "elect"}, map[storage.TxID]string{1: "", 2: skips, 3: ""}},
+		"an empty later segment":   {then(open, "start 12", "elect", "restart"), map[storage.TxID]string{12: "", 13: skips}},
+		"the file is gone":         {then(open, "finalize 3 8", "remove 3 8"), map[storage.TxID]string{5: ""}},
+		"an overlap from Java": {then(open, "finalize 3 8", "file 1 20", "restart", "committed 8"),
+			map[storage.TxID]string{2: final, 8: final, 9: ""}},
+		"and a new writer": {then(open, "finalize 3 8", "file 1 20", "restart", "elect"), map[storage.TxID]string{9: final}},
+		"a wiped node":     {steps{"wipe", "elect-elsewhere", "finalize 3 8"}, map[storage.TxID]string{9: "", 10: skips, 20: "does not vote"}},
+
+		"a rollback":            {rolledBack, map[storage.TxID]string{9: ""}},
+		"within a recovery":     {then(recovered, "discard 3"), map[storage.TxID]string{3: ""}},
+		"after a rollback":      {afterRollback, map[storage.TxID]string{11: "", 12: discarded, 15: discarded, 21: discarded, 22: ""}},
+		"and after a restart":   {then(afterRollback, "restart", "elect", "finalize 9 10"), map[storage.TxID]string{21: discarded + " (txids 9-20)"}},
+		"a node that lags then": {then(rolledBack, "elect"), map[storage.TxID]string{15: ""}},
+
+		"an allowed gap":        {then(recovered, "allow 10", "elect", "finalize 3 8"), map[storage.TxID]string{8: final, 9: "", 10: ""}},
+		"allowed in a rollback": {then(afterRollback, "allow 15"), map[storage.TxID]string{14: discarded, 15: "", 16: discarded}},
+		"allowed only once":     {then(recovered, "allow 11", "write 9 9", "elect", "finalize 9 9"), map[storage.TxID]string{11: skips}},
+	} {
+		for first, refusal := range c.starts {
+			t.Run(fmt.Sprint(name, " at ", first), func(t *testing.T) {
+				o := newTakeover(t)
+				for _, step := range c.history {
+					o.do(step)
+				}
+				before := o.j.Snapshot()
+				err := o.j.StartLogSegment(o.w.Info(), first, layout)
+				if refusal == "" {
+					must(t, err)
+					return
+				}
+				coretest.WantError(t, err, javaerr.IllegalState, refusal)
+				if now := o.j.Snapshot(); now.Writer != before.Writer || !slices.Equal(now.Segments, before.Segments) {
+					t.Errorf("the writer's epoch is %d, and the segments are %v", now.Writer, now.Segments)
+				}
+			})
+		}
+	}
+}
+
+func TestAllowGapOverwritesNothing(t *testing.T) {
+	o := newTakeover(t)
+	for _, step := range []string{"elect", "write 1 8", "finalize 1 8"} {
+		o.do(step)
+	}
+	coretest.WantError(t, o.j.AllowGap(8), javaerr.IllegalArgument, "overwrite committed edits")
+	o.do("committed 12")
+	o.do("write 9 13")
+	coretest.WantError(t, o.j.AllowGap(12), javaerr.IllegalArgument, "overwrite committed edits")
+	must(t, o.j.Close())
+	coretest.WantError(t, openJournal(t, coretest.NewEnv(vfs.NewMem(), fetchBytes(nil))).AllowGap(5), javaerr.JournalNotFormatted, "")
+}
+
+// TestRefusedStartHidesNoSegment: the empty file of a writer that the other nodes have refused does not hide the next writer's segment.
+func TestRefusedStartHidesNoSegment(t *testing.T) {
+	o := newTakeover(t)
+	for _, step := range []string{"elect", "write 1 8", "finalize 1 8", "elect-elsewhere", "start 10", "elect-elsewhere", "write 9 12"} {
+		o.do(step)
+	}
+	if m, err := o.j.EditLogManifest(0, true); err != nil || fmt.Sprint(m.Logs) != "[[1,8] [9,12]]" {
+		t.Errorf("%v, %v", m, err)
+	}
+}

@@ -1,0 +1,83 @@
+package journal_test
+
+import (
+	"errors"
+	"fmt"
+	"testing"
+	"time"
+
+	"gojn/internal/core/journal/coretest"
+	"gojn/internal/core/storage"
+	"gojn/jnserver/journal"
+	"gojn/storage/vfs"
+)
+
+// missedRecovery returns a node that has txids 1-8 in progress, and has accepted a start at txid 8 which the other nodes have refused.
+func missedRecovery(t *testing.T) (*journal.Journal, journal.Env, *writer) {
+	mem := vfs.NewMem()
+	env := newEnv(mem, noFetch)
+	env.WatchFiles = true
+	mem.SetClock(env.Clock.Now)
+	j := openJournal(t, env)
+	must(t, j.Format(coretest.FormatRequest()))
+	first, misled := &writer{Epoch: 1}, &writer{Epoch: 2}
+	must(t, errors.Join(j.StartLogSegment(first.Info(), 1, layout), j.Write(first.Info(), coretest.Writes(1, 1, 8))))
+	must(t, j.StartLogSegment(misled.Info(), 8, layout))
+	return j, env, misled
+}
+
+// copyIn puts a finalized segment into the directory, and gives the node the time to decide on it.
+func copyIn(t *testing.T, j *journal.Journal, env journal.Env, first, last storage.TxID) {
+	clock := env.Clock.(*coretest.Clock)
+	clock.Advance(time.Minute)
+	coretest.WriteFile(t, env.FS, coretest.Root+"/current/"+storage.FinalizedName(first, last), segmentFile(first, last))
+	for range 3 {
+		must(t, j.CheckFiles(t.Context()))
+		clock.Advance(time.Minute)
+	}
+}
+
+// TestSync_BesideARefusedStart: an empty file does not keep a node from fetching the segment in which it begins. One with edits does.
+func TestSync_BesideARefusedStart(t *testing.T) {
+	for _, written := range []bool{false, true} {
+		j, env, misled := missedRecovery(t)
+		if written {
+			must(t, j.Write(misled.Info(), coretest.Writes(8, 8, 8)))
+		}
+		next := &writer{Epoch: 3, Committed: 8}
+		must(t, errors.Join(j.StartLogSegment(next.Info(), 9, layout), j.Write(next.Info(), coretest.Writes(9, 9, 9)), j.Close()))
+		j = openJournal(t, env)
+		plan, err := j.PlanSync([]journal.SyncOffer{{Segments: []storage.Range{{First: 1, Last: 8}}}})
+		if err != nil || len(plan.Fetch)+len(plan.Disputed) != 1 || (len(plan.Disputed) == 1) != written {
+			t.Fatalf("written %t: %+v, %v", written, plan, err)
+		}
+		if !written {
+			must(t, syncIn(t, j, 8, 1, 8))
+		}
+	}
+}
+
+// TestEmptySegmentProvesNoEnd: a file that is put in does not cut edits off because it ends where an empty segment begins.
+func TestEmptySegmentProvesNoEnd(t *testing.T) {
+	j, env, _ := missedRecovery(t)
+	copyIn(t, j, env, 1, 7)
+	must(t, j.Close())
+	if m, err := openJournal(t, env).EditLogManifest(0, true); err != nil || fmt.Sprint(m.Logs) != "[[1,8]]" {
+		t.Errorf("%v, %v", m, err)
+	}
+}
+
+// TestCommittedBesideAWaitingFile: a node that a waiting file has kept from voting syncs the committed txid before it votes again.
+func TestCommittedBesideAWaitingFile(t *testing.T) {
+	j, env, _ := missedRecovery(t)
+	coretest.NewWriter(t, j, 3)
+	copyIn(t, j, env, 20, 30)
+	if j.VoteError() == nil {
+		t.Fatal("the node votes")
+	}
+	must(t, errors.Join(j.StartLogSegment((&writer{Epoch: 3}).Info(), 41, layout), j.VoteError()))
+	env.FS = env.FS.(*vfs.Mem).CrashClone(nil)
+	if committed := openJournal(t, env).Snapshot().CommittedTxID(); committed != 40 {
+		t.Errorf("txid %d is committed after a power cut", committed)
+	}
+}
