@@ -11,6 +11,7 @@ const (
 	srcAskVote   = "internal/cluster/peers/vote.go"
 	srcAllowVote = "internal/admin/allowvote/allowvote.go"
 	srcOpen      = "internal/admin/opensegment.go"
+	srcContinues = "internal/core/journal/continuity.go"
 	srcEdits     = "internal/core/journal/edits.go"
 	srcEpochs    = "internal/core/journal/epochs.go"
 	srcManifest  = "internal/core/journal/manifest.go"
@@ -76,7 +77,14 @@ var plantedFaults = []plantedFault{
 	{"readers are shown a batch before it is synced", inWorld("failed-sync", "gg- g-- g--"), []string{
 		srcWrite, "\t\tj.distrust(j.open.first, err)«\nif FAULT { j.trust.forget(j.open.first); j.setHighest(j.open.first, b.last()) }»"}},
 	{"a node that lags refuses the next segment", bySeed(42), []string{
-		srcSegments, "case «(FAULT || »!r.HasCommitted«)» && first <= committed"}},
+		srcContinues, "; «(FAULT || »!r.HasCommitted«)» && first <= committed"}},
+	{"a segment may begin inside a finalized one", bySeed(25), []string{
+		srcContinues, "if s.InProgress || s.Last < first« || FAULT» {",
+		srcContinues, "if j.recovered.chosen« && !FAULT» && first"}},
+	{"a new writer may skip a txid", bySeed(41), []string{
+		srcContinues, "if first == end+2« && !FAULT» {"}},
+	{"a restart forgets where the recovery has ended", inWorld("misled", "g-- --- ---"), []string{
+		"internal/core/journal/journal.go", "«if FAULT { j.endTakeover() }\n»\tj.loaded = true"}},
 
 	// Which segments can be trusted
 	{"a file whose sync has failed is not written again", inWorld("failed-sync", "gg- g-- g--"), []string{
@@ -227,11 +235,11 @@ var plantedFaults = []plantedFault{
 	{"a wiped node votes after a promise and a restart", inWorld("wiped-and-power-cut", "g-- g-- ---"), []string{
 		"internal/core/storage/vote.go", "func (d *Dir) withhold() error {«\nif FAULT { return nil }»"}},
 	{"a wiped node gets its vote without the committed txid", inWorld("wiped", "g-- g-- ---"), []string{
-		srcSegments, "case «FAULT || »!j.dir.Vote().Withheld &&"}},
+		srcSegments, "if «FAULT || »!j.dir.Vote().Withheld &&"}},
 	{"the committed txid of a wiped node is not synced", inWorld("wiped-and-power-cut", "g-- g-- ---"), []string{
 		"internal/core/storage/epochs.go", "func (d *Dir) persistCommitted() error {«\nif FAULT { return nil }»"}},
 	{"a new writer may begin at a committed txid", inWorld("wiped", "g-- g-- ---"), []string{
-		srcSegments, "&& first <= committed« && !FAULT» && first > 0:"}},
+		srcContinues, "&& first <= committed« && !FAULT» && first > 0 {"}},
 	{"a wiped node accepts a copy in progress that a recovery has overruled", inWorld("wiped", "gg- g-- g--"), []string{
 		srcRecovery, "if next <= accept.Start« || FAULT» {"}},
 	{"a wiped node takes a cluster with a writer for a new one", inWorld("wiped", "g-- g-- ---"), []string{

@@ -66,6 +66,14 @@ func TestFoundBugs(t *testing.T) {
 		"a sector of the next segment in a finalized one kept that from being repaired": {Site: syncing, Steps: []Step{
 			by(0, Activate), by(0, Activate), {Kind: Write, N: 3, Pick: 2227}, {Kind: WrongPlace, Node: nodeB, N: 1, Pick: 11372217529002443304},
 		}},
+		"a standby that could not read the last batch took over inside the finalized segment": {Site: tailing, Steps: []Step{
+			by(0, Activate), by(0, Write), by(1, Tail), by(0, Write),
+			by(1, Activate, Mishap{Node: nodeA, Call: Reads}, Mishap{Node: nodeB, Call: Reads}),
+		}},
+		"a standby that had read a first transaction from one node took over after it with the others": {Site: tailing, Steps: []Step{
+			by(0, Activate), by(0, Roll, lost(nodeA, Begin), lost(nodeB, Begin)),
+			by(1, Tail, Mishap{Node: nodeA, Call: JournaledEdits}, Mishap{Node: nodeB, Call: JournaledEdits}), by(1, Activate, lost(nodeC, First)),
+		}},
 		"a node that had promised more than the writer's epoch fetched nothing": {Site: syncing, Steps: []Step{
 			by(0, Activate), by(0, Roll, lost(nodeC, First)), by(0, Write),
 			by(1, Activate, lost(nodeA, NewEpoch), lost(nodeB, NewEpoch)), by(1, Activate, lost(nodeA, NewEpoch), lost(nodeB, NewEpoch)),
@@ -87,13 +95,13 @@ func TestFoundBugs(t *testing.T) {
 }
 
 // TestUnawareNode: a standby that asks a node which has missed the election, before the next writer has reached that node, is offered
-// the node's dropped batch. It is so with Java's nodes, and the simulation excuses no other dropped edit.
+// the node's dropped batch. That node cannot know better, and the simulation excuses no other dropped edit.
 func TestUnawareNode(t *testing.T) {
 	missed := []Step{by(0, Activate), by(2, Tail), by(0, Write, lost(nodeA, First), lost(nodeB, First)), by(1, Activate, lost(nodeC, First))}
 	for want, then := range map[int][]Step{1: {by(2, Tail)}, 0: {by(1, Write), by(2, Tail)}} {
 		h := History{Site: Site{Nodes: 3, Tailing: true, ScrubEvery: 10 * time.Second, StaysDown: -1}, Steps: slices.Concat(missed, then)}
 		r := run(t, h, nil)
-		if got := r.Counts["as with Java's nodes: "+errUnawareNode.Error()]; r.Rule != "" || got != want {
+		if got := r.Counts[cannotKnow+errUnawareNode.Error()]; r.Rule != "" || got != want {
 			t.Errorf("excused %d times, want %d\n%s", got, want, describe(h, r))
 		}
 	}

@@ -28,7 +28,7 @@ func (w *world) takeSnapshot(n *node) {
 	}
 }
 
-// revert puts a snapshot back, and reports whether Java's nodes would lose nothing by that.
+// revert puts a snapshot back, and reports whether it has. No node can detect that, so it is skipped if it would lose an edit.
 func (w *world) revert(n *node) bool {
 	s := n.snapshot
 	if s == nil || s.replaced != w.replaced || s.size != w.size || !w.mayForget(n) || !w.allHaveWhatItHas(n) {

@@ -20,7 +20,7 @@ type ledger struct {
 	decided
 	writers map[uint64]*writer // by the epoch that a majority has promised them
 	begun   map[uint64]int64   // where each has begun to write
-	starts  map[uint64]int64   // where each was about to, after its recovery
+	starts  map[uint64]int64   // where each should, after its recovery
 	sent    map[string]uint64  // the last epoch in which a transaction with these bytes was sent
 	harmed  map[nodeSegment]bool
 	checked map[nodeSegment]fs.FileInfo // finalized files that were read
@@ -59,6 +59,7 @@ func newLedger(fail func(rule, format string, args ...any)) *ledger {
 const (
 	ruleKept      = "an acknowledged transaction is in every later log"
 	ruleFinalized = "finalized copies agree"
+	ruleNoGap     = "a writer leaves no gap"
 	ruleEpoch     = "an epoch has one writer"
 	ruleReader    = "a reader never sees what vanishes"
 )
@@ -124,7 +125,7 @@ func (l *ledger) sending(w *writer, frames ...history.Frame) {
 	defer l.mu.Unlock()
 	epoch := w.epoch.Load()
 	if l.starts[epoch] == 0 {
-		l.starts[epoch] = w.next
+		l.starts[epoch] = max(l.closed, l.image) + 1
 	}
 	for _, f := range frames {
 		l.sent[string(f.Bytes)] = max(l.sent[string(f.Bytes)], epoch)
@@ -145,8 +146,18 @@ func (l *ledger) droppedUnheard(s stream, f history.Frame) bool {
 	return false
 }
 
+// next is where a segment continues the log.
+func (l *ledger) next() int64 {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return max(l.closed, l.image) + 1
+}
+
 // began is called when a majority has started a writer's segment.
 func (l *ledger) began(w *writer) {
+	if w.segment > l.next() {
+		l.fail(ruleNoGap, "%s begins at txid %d, and no majority has finalized the txid before", w.nameNode.name(), w.segment)
+	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if epoch := w.epoch.Load(); l.begun[epoch] == 0 {

@@ -245,11 +245,20 @@ func (w *world) mayForget(n *node) bool {
 	return left >= history.Majority(w.size) && w.unfinished == nil
 }
 
-// endElections ends the NameNodes that wait for their epoch: see "One history is left" in docs/internals/durability.md.
+// endElections ends the NameNodes that wait for their epoch, or for a first segment at a wrong txid: see "One history is left" and "Where a
+// segment may begin" in docs/internals/durability.md.
 func (w *world) endElections() {
 	for _, nameNode := range w.nameNodes {
-		if nameNode.isBusy() && nameNode.writer.epoch.Load() == 0 {
+		switch a := nameNode.writer; {
+		case !nameNode.isBusy():
+		case a.epoch.Load() == 0:
 			nameNode.die()
+		case a.misled:
+			w.count(cannotKnow + errEndUnknown.Error())
+			nameNode.die()
+			nameNode.release(false)
+		default:
+			a.outlivedDisk = true
 		}
 	}
 }

@@ -90,6 +90,9 @@ func (w *world) withProgress(s history.Step) string {
 	switch source := n.writer.source.Load() - 1; {
 	case n.isBusy() && (source < 0 || well[source] != nil):
 		why = "it still waits"
+	case errors.Is(n.failure, errSkips), errors.Is(n.failure, errEndUnknown) && n.writer.next > w.ledger.next():
+		w.count("refused: " + errSkips.Error())
+		return outcome
 	case errors.Is(n.failure, errLagging), rule == ruleTakesOver && n.failure != nil && n.writer.heldBack:
 		w.count("as with Java's nodes: " + errLagging.Error())
 		return outcome
@@ -131,8 +134,6 @@ func (w *world) owed(s history.Step, well *wellNodes) string {
 	case s.Kind == history.Activate:
 		if s.N == 0 {
 			from = w.ledger.imageTxID() + 1
-		} else if n.unsure > 0 && n.unsure == from-1 { // it may have to read that again
-			from--
 		}
 		if w.eachMajorityHas(from, math.MaxInt64, *well) && w.epochWillDo(*well) {
 			return ruleTakesOver

@@ -41,7 +41,7 @@ var errUnawareNode = errors.New("a standby is offered a dropped batch by a node 
 // checkAware returns errUnawareNode if that is why a stream has these frames.
 func (w *writer) checkAware(s stream, frames []history.Frame) error {
 	if !s.uncommitted && slices.ContainsFunc(frames, func(f history.Frame) bool { return f.TxID > w.nameNode.applied && w.world.ledger.droppedUnheard(s, f) }) {
-		w.world.count("as with Java's nodes: " + errUnawareNode.Error())
+		w.world.count(cannotKnow + errUnawareNode.Error())
 		return errUnawareNode
 	}
 	return nil
@@ -65,12 +65,18 @@ func (w *world) hung() (hung [history.MaxNodes]bool) {
 	return hung
 }
 
+// errNotListed is the error that JournalSet.selectInputStreams only logs.
+var errNotListed = errors.New("no majority has listed its segments")
+
 // tail reads what follows that which the NameNode has, as EditLogTailer.doTailEdits, and returns how many transactions that were.
 func (w *writer) tail(p *plan, inProgressOK bool) (read int, err error) {
 	n := w.nameNode
 	n.applied = max(n.applied, w.world.ledger.imageTxID())
 	before := n.applied
 	segments, err := w.selectStreams(p, before+1, inProgressOK, true)
+	if err != nil {
+		return 0, fmt.Errorf("%w: %w", errNotListed, err)
+	}
 	for i := 0; i < len(segments) && err == nil; i++ {
 		err = w.readSegment(p, segments[i], before)
 	}
@@ -164,7 +170,7 @@ func (w *writer) streamsByRPC(p *plan, from int64, onlyDurable bool) (streams []
 	answers, err := quorumCall(w, p, "getJournaledEdits", toRead, func(c *channel) (*pb.GetJournaledEditsResponseProto, error) {
 		req := &pb.GetJournaledEditsRequestProto{Jid: journalID, SinceTxId: new(uint64(from)), MaxTxns: new(uint32(5000))}
 		resp := &pb.GetJournaledEditsResponseProto{}
-		err := c.call(p, "getJournaledEdits", req, resp)
+		err := c.call(p, history.JournaledEdits, req, resp)
 		if err != nil && !errors.Is(err, errLost) && c.node.running() != nil && !c.node.javaServes(from) {
 			w.missesInJava.Store(true)
 		}

@@ -27,7 +27,7 @@ func (w *world) mistakenFormat(s history.Step) string {
 	w.replaced++
 	random, nodes := rand.New(rand.NewPCG(s.Pick, 0)), w.nodes[:w.size]
 	for _, n := range w.nameNodes {
-		if n.isBusy() { // a recovery that hears a formatted node loses edits by itself, as with Java's nodes
+		if n.isBusy() { // the calls of a recovery name no namespace, so a formatted node answers them
 			n.die()
 			n.release(false)
 		}

@@ -77,14 +77,8 @@ func (n *nameNode) isBusy() bool {
 	}
 }
 
-// forgetUnsure takes back the last transaction that it has read if that was not committed, and reports whether it has.
-func (n *nameNode) forgetUnsure() bool {
-	was := n.unsure > 0 && n.unsure == n.applied
-	if n.unsure = 0; was {
-		n.applied--
-	}
-	return was
-}
+// isUnsure reports whether the last transaction that it has read was not committed then.
+func (n *nameNode) isUnsure() bool { return n.unsure > 0 && n.unsure == n.applied }
 
 // endsWithin reports whether its step does.
 func (n *nameNode) endsWithin(limit time.Duration) bool {
@@ -136,6 +130,9 @@ type writer struct {
 	epoch      atomic.Uint64
 	committed  atomic.Pointer[uint64] // nil before the first batch
 	promisedBy []int                  // the nodes whose promises it has heard
+	recovers   bool                   // one of them has named a segment
+	// misled: its first segment does not continue the log. outlivedDisk: a node has lost its disk since the election.
+	misled, outlivedDisk bool
 	// segment is the first transaction of the open segment, 0 if there is none.
 	segment, next int64
 }
@@ -181,32 +178,60 @@ func (w *writer) submit(c *channel, beside bool, call func()) {
 	}
 }
 
-// activate makes the NameNode active. before comes between the reading of the log and the first segment.
-func (w *writer) activate(p *plan, before func() error) error {
+// activate makes the NameNode active. before comes between the reading of the log and the first segment. Like a real NameNode it takes a
+// journal that no majority lists for one that has nothing more to read, and begins after whatever it has applied.
+func (w *writer) activate(p *plan, before func() error) (err error) {
+	n := w.nameNode
+	defer func() {
+		if err != nil && n.isUnsure() { // the next process does not have that transaction
+			n.applied--
+		}
+		n.unsure = 0
+	}()
 	if err := w.recover(p); err != nil {
 		return err
 	}
-	w.nameNode.forgetUnsure()
 	for read := 1; read > 0; {
-		var err error
-		if read, err = w.tail(p, w.world.CatchUpInProgress && !w.world.restarting); err != nil {
+		if read, err = w.tail(p, w.world.CatchUpInProgress && !w.world.restarting); err != nil && !errors.Is(err, errNotListed) {
 			return err
 		}
 	}
-	if w.nameNode.forgetUnsure() { // Hadoop's client would begin after it, and leave a gap on any nodes
-		return fmt.Errorf("the takeover has read a first transaction that is not committed: %w", errLagging)
+	if err := w.ctx.Err(); err != nil {
+		return err
 	}
 	if err := before(); err != nil {
 		return err
 	}
-	// FSEditLog.openForWrite. A NameNode goes on if no majority answers this; the model does not, as no node can help that.
-	w.next = w.nameNode.applied + 1
-	if streams, err := w.selectStreams(p, w.next, true, false); err != nil {
-		return err
-	} else if len(streams) > 0 {
+	w.next = n.applied + 1
+	if streams, _ := w.selectStreams(p, w.next, true, false); len(streams) > 0 { // FSEditLog.openForWrite
 		return w.moreToRead(streams[0][0])
 	}
-	return w.begin(p)
+	right := w.world.ledger.next()
+	skips := w.next > right
+	w.misled = w.next != right
+	if w.misled && (w.outlivedDisk || skips && w.looksNew()) {
+		w.world.count(cannotKnow + errEndUnknown.Error())
+		return errEndUnknown
+	}
+	if err = w.begin(p); err != nil && skips && n.isUnsure() {
+		return fmt.Errorf("%w: %w", errSkips, err)
+	}
+	return err
+}
+
+// cannotKnow begins the count of a history that docs/internals/durability.md lists as beyond any node's knowledge.
+const cannotKnow = "no node can know: "
+
+var (
+	// errSkips is the refusal of a NameNode that would leave a gap.
+	errSkips = errors.New("a takeover has read a first transaction that the recovery has dropped")
+	// errEndUnknown ends a NameNode that is at a wrong txid where too few nodes may know the right one.
+	errEndUnknown = errors.New("a takeover is at a wrong txid, and a node that has elected it is new or has lost its disk since")
+)
+
+// looksNew reports whether there was nothing to recover, and a node that has elected the writer has not even had an empty segment.
+func (w *writer) looksNew() bool {
+	return !w.recovers && slices.ContainsFunc(w.promisedBy, func(node int) bool { return !w.world.nodes[node].contents().Aside })
 }
 
 // moreToRead is the error of openForWrite, with the cause that Java's nodes would have given it too.
@@ -255,6 +280,7 @@ func (w *writer) recover(p *plan) error {
 	if last == 0 {
 		return nil
 	}
+	w.recovers = true
 	return w.recoverSegment(p, last)
 }
 

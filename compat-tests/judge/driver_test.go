@@ -59,9 +59,6 @@ type mishap struct {
 	Onward  bool   `json:"onward"`
 }
 
-// allReads is a name in a mishap that means each question of a reader in the step.
-const allReads history.Call = "reads"
-
 // mishapOf maps a mishap to what a process can suffer: a fault in the middle of a call comes before it or after it.
 func mishapOf(m history.Mishap, mayHold bool) mishap {
 	name := string(m.Call)

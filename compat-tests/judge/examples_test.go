@@ -76,7 +76,7 @@ func TestRareDifferences(t *testing.T) {
 		{
 			"a node that missed the election has an empty segment", nil,
 			steps{by(0, history.Roll, lost(history.Begin, a, b, c)...), by(1, history.Activate, slices.Concat(
-				lost(history.NewEpoch, c), lost(history.PrepareRecovery, c), lost("getJournaledEdits", a, b))...)},
+				lost(history.NewEpoch, c), lost(history.PrepareRecovery, c), lost(history.JournaledEdits, a, b))...)},
 			[]verdict{javaNoWriter},
 		},
 		{
@@ -86,7 +86,18 @@ func TestRareDifferences(t *testing.T) {
 		},
 		{
 			"a NameNode takes over in the middle of the log", nil,
-			steps{write(1, 20), tail, write(1, 20), write(1, 20), by(1, history.Activate, lost(allReads, a, b)...)}, []verdict{javaLost},
+			steps{write(1, 20), tail, write(1, 20), write(1, 20), by(1, history.Activate, lost(history.Reads, a, b)...)}, []verdict{javaLost},
+		},
+		{
+			"a NameNode takes over before the last batch", nil,
+			steps{write(1, 20), tail, write(1, 20), by(1, history.Activate, lost(history.Reads, a, b)...)}, []verdict{javaLost},
+		},
+		{
+			"a NameNode takes over after a first transaction that one node has", nil,
+			steps{
+				by(0, history.Roll, lost(history.Begin, a, b)...), by(1, history.Tail, lost(history.JournaledEdits, a, b)...),
+				by(1, history.Activate, without(c)),
+			}, []verdict{javaLost},
 		},
 	} {
 		court.java.extra, court.ours.extra = row.conf, row.conf

@@ -1,6 +1,7 @@
 // Package judge_test runs the histories of sim-tests/history on three of Java's JournalNodes and on a mix with one, two or three of
 // ours, step by step and by Hadoop's own client. A seed draws the mix, and the release of the client and of Java's nodes. Wherever
-// Java's keep an edit, give a writer or let a standby follow, the mix must, except for the refusals in excuses_test.go.
+// Java's keep an edit, give a writer or let a standby follow, the mix must, except for the refusals in excuses_test.go. Three nodes of
+// ours must lose no edit and leave no gap, whatever Java's do.
 //
 // The sides are compared until they first differ. From there on each is held against its own ledger, and only the activation at the
 // end is compared. Seeds with another number of nodes are left out. A history that fails with nodes of the last release in its mix,

@@ -16,6 +16,8 @@ type ledger struct {
 	// image is the last txid of the newest image, known the last one that each NameNode has read or written.
 	image int64
 	known [history.NameNodes]int64
+	// ahead is the last of the tailed edits that each NameNode has read, 0 if it has read none.
+	ahead [history.NameNodes]int64
 }
 
 func newLedger() ledger { return ledger{edits: map[int64]edit{}, tailed: map[int64]edit{}} }
@@ -48,6 +50,7 @@ func (l *ledger) firsts() (firsts []int64) {
 func (l *ledger) cut(txid int64) {
 	maps.DeleteFunc(l.edits, func(id int64, _ edit) bool { return id >= txid })
 	clear(l.tailed)
+	clear(l.ahead[:])
 	l.image = min(l.image, txid-1)
 	for i := range l.known {
 		l.known[i] = min(l.known[i], txid-1)
@@ -87,12 +90,22 @@ func (l *ledger) tail(nameNode int, edits []edit) (misled string) {
 	last := l.last()
 	for _, e := range edits {
 		if e.TxID > last {
-			l.tailed[e.TxID] = e
+			l.tailed[e.TxID], l.ahead[nameNode] = e, e.TxID
 		} else {
 			l.known[nameNode] = e.TxID
 		}
 	}
 	return ""
+}
+
+// takeOver returns the last txid that a standby has applied, acknowledged or not. If it fails, its next process has only the known edits.
+func (l *ledger) takeOver(nameNode int) int64 {
+	applied, ahead := max(l.image, l.known[nameNode]), l.ahead[nameNode]
+	l.ahead[nameNode] = 0
+	if _, undecided := l.tailed[ahead]; undecided && applied == l.last() {
+		return ahead
+	}
+	return applied
 }
 
 // begin is for a new writer's first txid. had is the last txid from before its election.

@@ -102,7 +102,7 @@ func buildModel(t *testing.T) func(history.History) []history.Outcome {
 }
 
 // compareWithModel returns the history up to the first step in which the client differs from the model, "" if it does in none. It stops
-// where Hadoop's client is unsafe and the model is not, see docs/internals/testing.md.
+// where the model ends a NameNode that no node can save, see docs/internals/testing.md.
 func compareWithModel(q *quorum, h history.History, model []history.Outcome, total figures) string {
 	s := newSide(q, h.Site, allOurs)
 	defer q.end()
@@ -126,23 +126,21 @@ func compareWithModel(q *quorum, h history.History, model []history.Outcome, tot
 		}
 		o := s.perform(step, new(trial).request(i+1, step))
 		fmt.Fprintf(&protocol, "       order %v, patient %t: %s\n", step.Order, step.Patient, o)
-		if s.blind {
-			total["histories left where a NameNode went on without a majority's manifests"]++
-			return ""
-		}
 		if strings.Contains(model[i].Error, "has not heard of the next writer") { // chance decides which answer the client reads
 			total["histories left where a standby was offered a dropped batch"]++
 			return ""
 		}
-		if strings.Contains(model[i].Error, "first transaction that is not committed") {
-			total["histories left where a takeover read a transaction that was not committed"]++
+		if strings.Contains(model[i].Error, "a node that has elected it is new") {
+			total["histories left where new nodes could not know the end of the log"]++
 			return ""
 		}
 		if got, want := inModelWords(o), model[i]; !sameOutcome(step, got, want) {
 			return fmt.Sprintf("%sthe client: %+v\nthe model:  %+v\n", &protocol, got, want)
 		}
 		total["steps compared: "+string(o.State)]++
-		if len(s.tailed) > 0 {
+		// Only a takeover right afterwards begins there: the judge's standby reads such edits again, and the model's does not.
+		takesOver := i+1 < len(h.Steps) && h.Steps[i+1].Kind == history.Activate && h.Steps[i+1].NameNode == step.NameNode
+		if len(s.tailed) > 0 && (step.Kind != history.Tail || !takesOver) {
 			total["histories left where a standby had read what was not acknowledged yet"]++
 			return ""
 		}

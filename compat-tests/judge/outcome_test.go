@@ -27,8 +27,9 @@ type outcome struct {
 	// Unwell and Unaware are what the side's methods of these names say. Hung: some call of the history has waited for a disk.
 	Unwell        []int
 	Unaware, Hung bool
-	// Unsafe says why Java's code may have caused a loss, "" if it cannot have.
+	// Unsafe says why no node of ours may have been able to prevent a loss, "" if there is no such reason. Mixed: a node is Java's.
 	Unsafe string
+	Mixed  bool
 }
 
 type answer struct {

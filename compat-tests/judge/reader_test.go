@@ -17,7 +17,7 @@ var (
 // judgeReader compares what the standbys got in a step, on sides that were alike until then.
 func judgeReader(java, ours outcome) verdict {
 	switch {
-	case ours.Misled != "" && java.Misled != "":
+	case ours.Misled != "" && java.Misled != "" && ours.Unaware:
 		return bothMisled
 	case ours.Misled != "":
 		return oursMisled

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"gojn/sim-tests/history"
 )
@@ -35,6 +36,8 @@ type side struct {
 	// hung: a call has waited for a disk. blind: a NameNode has taken over without a majority's manifests. offered: a standby was
 	// answered by a node that is unaware. revived: a writer has read what was removed, beside a Java node, which keeps that in memory.
 	cloned, hung, blind, offered, revived bool
+	// skipped: a writer has left a gap. droppedBatch: an unaware node had given it those txids.
+	skipped, droppedBatch bool
 	// late: a call has missed its deadline.
 	late   bool
 	wounds []wound
@@ -133,13 +136,14 @@ func (s *side) perform(step history.Step, r request) outcome {
 		}
 	}
 	if step.Kind == history.Activate && step.N == 0 {
-		s.known[r.NameNode] = 0
+		s.known[r.NameNode], s.ahead[r.NameNode] = 0, 0
 	}
 	r.TxID = s.image + 1
-	if step.Kind == history.Tail || step.Kind == history.Activate && step.N == 1 {
-		r.TxID = max(s.image, s.known[r.NameNode]) + 1
-	}
 	switch step.Kind {
+	case history.Tail:
+		r.TxID = max(s.image, s.known[r.NameNode]) + 1
+	case history.Activate:
+		r.TxID = s.takeOver(r.NameNode) + 1
 	case history.Purge:
 		return s.purge(r, step.N)
 	case history.Rollback:
@@ -215,7 +219,7 @@ func (s *side) format(r request) outcome {
 // formatted forgets what has happened to the journals that a format replaces.
 func (s *side) formatted() {
 	s.wounds, s.destroyed, s.beforeUpgrade, s.writerEpoch, s.blind = nil, map[int64]bool{}, nil, 0, false
-	s.removed, s.revived = nil, false
+	s.removed, s.revived, s.skipped, s.droppedBatch = nil, false, false, false
 	clear(s.tailed)
 	clear(s.overwritten[:])
 	clear(s.promised[:])
@@ -303,15 +307,37 @@ func (s *side) ask(action string, r request) (o outcome) {
 		s.ctime++
 	}
 	if o.elects() && len(all.Acknowledged) > 0 {
-		o.Loss = cmp.Or(o.Loss, s.begin(all.Acknowledged[0].TxID, step.had))
+		o.Loss = cmp.Or(o.Loss, s.begin(all.Acknowledged[0].TxID, step.had), s.gapBefore(all.Acknowledged[0].TxID))
 	}
 	loss, misled := s.enter(r.NameNode, all.Acknowledged)
 	o.Loss, o.Misled = cmp.Or(o.Loss, loss), cmp.Or(o.Misled, misled)
 	for _, c := range all.Calls {
 		o.Answers = append(o.Answers, s.note(c, action))
 	}
+	o.Mixed = s.mix.has(javas)
 	o.Deciding, o.Hung, o.Unsafe = s.rounds[cmp.Or(all.Blind, all.Round)], s.hung, s.unsafe()
 	return o
+}
+
+// gapBefore says which txid a new writer that begins at first has skipped, "" if none. The edits that it has read as a standby are in the
+// log from now on.
+func (s *side) gapBefore(first int64) string {
+	_, known := s.edits[first-1]
+	last := s.tailed[first-1]
+	for txid, e := range s.tailed {
+		if txid < first {
+			s.edits[txid] = e
+			delete(s.tailed, txid)
+		}
+	}
+	ends := func(file segment) bool {
+		return file.finalized && strings.HasSuffix(file.name, fmt.Sprintf("-%019d", first-1))
+	}
+	if known || first-1 == s.image || slices.ContainsFunc(inOrder, func(node int) bool { return slices.ContainsFunc(s.segments(node), ends) }) {
+		return ""
+	}
+	s.skipped, s.droppedBatch = true, s.offered && last.Op != "OP_START_LOG_SEGMENT"
+	return fmt.Sprintf("the new writer begins at txid %d, and no node has finalized the txid before", first)
 }
 
 // cameBack says which of the edits a discard or a rollback has removed, "" if none.
@@ -326,7 +352,8 @@ func (s *side) cameBack(edits []edit) string {
 
 const javaHarmed = "a Java node of the mix was damaged or wiped"
 
-// unsafe says why a loss on this side may be due to Java's code, "" if it cannot be.
+// unsafe says why a loss on this side may be due to a Java node, or to a history that durability.md lists as beyond a node's knowledge. It
+// returns "" otherwise.
 func (s *side) unsafe() string {
 	for node, b := range s.mix {
 		if b == javas && s.harmed[node] {
@@ -338,8 +365,10 @@ func (s *side) unsafe() string {
 		return "a Java node of the mix has served what was removed"
 	case s.foreign != [nodeCount]bool{}:
 		return "a node has missed a rollback"
-	case s.blind:
-		return "a NameNode has gone on without a majority's manifests"
+	case s.droppedBatch:
+		return "an unaware node has offered a dropped batch"
+	case (s.blind || s.skipped) && s.mix.has(javas):
+		return "a NameNode has taken over at a wrong txid, which a Java node of the mix accepts"
 	}
 	return ""
 }

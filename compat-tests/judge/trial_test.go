@@ -317,6 +317,8 @@ func (tr *trial) compare(java, ours outcome, last bool) bool {
 		for i := range tr.ours.known {
 			known := min(tr.java.known[i], tr.ours.known[i])
 			tr.java.known[i], tr.ours.known[i] = known, known
+			ahead := min(tr.java.ahead[i], tr.ours.ahead[i])
+			tr.java.ahead[i], tr.ours.ahead[i] = ahead, ahead
 		}
 	}
 	return true

@@ -27,6 +27,8 @@ func TestVerdicts(t *testing.T) {
 	}
 	losing := active(3)
 	losing.Loss = "txid 3"
+	losingBesideJava := losing
+	losingBesideJava.Mixed = true
 	unread, destroyed := stuck(failed), stuck(failed)
 	unread.Answers, destroyed.Destroyed = []answer{abstains}, true
 
@@ -39,7 +41,8 @@ func TestVerdicts(t *testing.T) {
 		{"no writer", stuck(failed), stuck(failed), verdict{}, verdict{}},
 		{"ours lose", active(5), losing, oursLost, oursLost},
 		{"ours lose where Java's give no writer", stuck(failed), losing, oursLost, oursLost},
-		{"both lose", losing, losing, bothLost, oursLost},
+		{"both lose", losing, losing, oursLost, oursLost},
+		{"both lose, ours beside a Java node", losing, losingBesideJava, bothLost, oursLost},
 		{"Java's lose", losing, active(5), javaLost, verdict{}},
 		{"only ours give a writer", stuck(failed), active(5), javaNoWriter, verdict{}},
 		{"a refusal", active(5), stuck(failed, served, lost, refused), oursRefused, oursRefused},
@@ -84,7 +87,8 @@ func TestVerdictsOnReaders(t *testing.T) {
 		{"Java's stall", upTo(3), upTo(5), javaBehind, verdict{}},
 		{"ours are misled", upTo(5), misled, oursMisled, oursMisled},
 		{"ours are misled by an unaware node, and Java's are not", upTo(5), byUnaware, oursMisled, misledAsJava},
-		{"both are misled", misled, byUnaware, bothMisled, misledAsJava},
+		{"both are misled", misled, misled, oursMisled, oursMisled},
+		{"both are misled by an unaware node", misled, byUnaware, bothMisled, misledAsJava},
 	} {
 		if got := judgeReader(c.java, c.ours); got != c.alike {
 			t.Errorf("%s: %+v, want %+v", c.name, got, c.alike)

@@ -19,7 +19,7 @@ var (
 	oursShorter = verdict{"Java's recovered an edit that ours did not, without an excuse", true}
 	oursEnded   = verdict{"a node of ours ended by itself", true}
 
-	bothLost     = verdict{finding: "both lost an edit"}
+	bothLost     = verdict{finding: "both lost an edit, ours beside a Java node or where no node can know better"}
 	javaLost     = verdict{finding: "Java's lost an edit"}
 	javaNoWriter = verdict{finding: "ours gave a writer and Java's did not"}
 	javaRefused  = verdict{finding: "ours went on and Java's did not"}
@@ -35,7 +35,7 @@ func excused(e excuse) verdict { return verdict{finding: "excused: " + string(e)
 func judge(java, ours outcome) verdict {
 	progress := func(o outcome) int { return slices.Index([]state{failed, skipped, waiting, done}, o.State) }
 	switch {
-	case ours.Loss != "" && java.Loss != "":
+	case ours.Loss != "" && java.Loss != "" && (ours.Mixed || ours.Unsafe != ""):
 		return bothLost
 	case ours.Loss != "":
 		return oursLost

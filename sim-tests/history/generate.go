@@ -32,10 +32,13 @@ func Generate(seed uint64) History {
 			g.anyFault()
 		}
 	}
-	h.Steps = g.steps
 	if g.chance(10) {
-		h.Steps = g.withUndoneFormat()
+		g.steps = g.withUndoneFormat()
 	}
+	if g.chance(15) {
+		g.misledTakeover()
+	}
+	h.Steps = g.steps
 	return h
 }
 

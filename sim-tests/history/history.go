@@ -221,7 +221,10 @@ const (
 	AcceptRecovery  Call = "acceptRecovery"
 	Finalize        Call = "finalizeLogSegment"
 	Manifest        Call = "getEditLogManifest"
+	JournaledEdits  Call = "getJournaledEdits"
 	StartSegment    Call = "startLogSegment"
+	// Reads is every Manifest and JournaledEdits of the step. They can only be Lost.
+	Reads Call = "reads"
 	// Begin is the journal call with the first transaction of a segment, Journal any other.
 	Begin      Call = "the segment's first batch"
 	Journal    Call = "journal"

@@ -58,9 +58,13 @@ func (x *search) checkFormerWriter(s *situation, d delivery) {
 	}
 }
 
-// checkActive: a majority starts a NameNode's segment only after all that is decided, unless a later one has come meanwhile.
+// checkActive: a majority starts a NameNode's segment only where its recovery has ended, and after all that is decided, unless a later
+// one has come meanwhile.
 func (x *search) checkActive(s *situation, d delivery) {
 	first := s.nameNodes[d.from].first
+	if s.nameNodes[d.from].misled {
+		x.fail(s, d, "the writer of epoch %d begins at txid %d, which does not continue the log", epochs[d.from], first)
+	}
 	followed := slices.ContainsFunc(s.nameNodes[d.from+1:], func(n nameNode) bool { return n.sent > newEpoch })
 	for at := first; at < lastTxid; at++ {
 		if e := s.log[at]; e.segment > 0 && (e.segment < first || !followed) {
@@ -150,7 +154,7 @@ func (x *search) checkReaders(s *situation, d delivery) {
 	for from, n := range s.nameNodes[:rivals] {
 		heard := int(d.from) == from && uint8(node.promised) == epochs[from] && s.waiting != d &&
 			(d.kind == start && node.writer == node.promised || d.kind > firstBatch && node.committed >= n.first)
-		for at := n.first; at > 0 && at < lastTxid; at++ {
+		for at := n.first; at > 0 && at < lastTxid && !n.misled; at++ {
 			if e := node.offered[at]; e.segment > 0 && e.segment < n.first && (heard || node.committed > find(node.files, e.segment).end()) {
 				x.fail(s, d, "a node that knows of the next writer offers a standby txid %d, which was dropped", at)
 			}

@@ -77,6 +77,11 @@ type nameNode struct {
 	vote    vote
 	// first is where its own segment begins, 0 until it has recovered.
 	first txid
+	// misled: that is not the txid after the end of its recovery.
+	misled bool
+	// outlivedDisk: a node was wiped during its recovery, and cannot know where that ends. No NameNode is misled in such a history, which
+	// durability.md lists under "Where a segment may begin".
+	outlivedDisk bool
 }
 
 // delivery is a call on its way through a node.
@@ -215,12 +220,13 @@ func (x *search) befall(s situation, at uint8) {
 		next.left.powerCuts--
 		happen(next, input{kind: powerCut})
 	}
-	if next := s; s.left.wipes > 0 {
+	if next := s; s.left.wipes > 0 && !slices.ContainsFunc(s.nameNodes[:], func(n nameNode) bool { return n.misled }) {
 		next.left.wipes--
 		for i, n := range s.nameNodes { // the history that "Which writer it accepts" leaves open
 			if n.sent == newEpoch {
 				next.links[at].counted &^= 1 << i
 			}
+			next.nameNodes[i].outlivedDisk = n.sent > newEpoch && n.sent < start && x.world.lastCalls[i] >= start
 		}
 		happen(next, input{kind: wipe})
 	}
@@ -435,5 +441,27 @@ func (x *search) goOn(s situation, d delivery) {
 		index := int(d.kind - firstBatch)
 		x.acknowledge(&s, d, n.first, n.first+txid(index), written(epochs[d.from], index))
 	}
+	if n.sent == start {
+		if x.calm == nil && x.world.lastCalls[d.from] >= start && !n.outlivedDisk {
+			x.mislead(s, d)
+		}
+		n.outlivedDisk = false
+	}
 	x.reach(s, d)
+}
+
+// mislead lets a rival begin where a real NameNode may, besides the right txid: before the last transaction, because it could not read
+// that, or after a first transaction that it has read from a node which the recovery has not heard.
+func (x *search) mislead(s situation, d delivery) {
+	n := &s.nameNodes[d.from]
+	right := n.first
+	n.misled = true
+	if right > 1 {
+		n.first = right - 1
+		x.reach(s, d)
+	}
+	if slices.ContainsFunc(s.nodes[:], func(node *state) bool { return find(node.files, right).txns[0].good() }) {
+		n.first = right + 1
+		x.reach(s, d)
+	}
 }

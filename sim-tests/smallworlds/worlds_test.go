@@ -106,6 +106,11 @@ var worlds = []*world{
 		rows: []string{"gg- g-- g--"}, sample: []string{"gg- g-- g--"},
 	},
 	{
+		// A rival begins one txid too early or too late, as in each world in which it gets that far.
+		name: "misled", lastCalls: [2]kind{start}, budget: budget{restarts: 1},
+		rows: []string{"g-- --- ---", "gg- gg- g--"}, sample: []string{"g-- --- ---", "gg- gg- g--"},
+	},
+	{
 		name: "power-cut", lastCalls: [2]kind{secondBatch}, budget: budget{powerCuts: 1},
 		rows: []string{"gg- g-- g--", "ggg gg- g--", "g-- --- ---"},
 	},
@@ -116,7 +121,7 @@ var worlds = []*world{
 	},
 	{
 		name: "wiped", lastCalls: [2]kind{secondBatch}, budget: budget{wipes: 1},
-		rows: []string{"gg- g-- g--", "g-- g-- ---", "ggg g~g g--"},
+		rows: []string{"gg- g-- g--", "g-- g-- ---", "g-- --- ---", "ggg g~g g--"},
 	},
 	{
 		name: "wiped-and-rivals", lastCalls: [2]kind{finalize, finalize}, budget: budget{wipes: 1},
