@@ -12,6 +12,7 @@ import (
 	"gojn/internal/admin/allowvote"
 	"gojn/internal/base/logging"
 	"gojn/internal/base/osuser"
+	"gojn/internal/config/hadoopconf"
 	"gojn/internal/daemon"
 	"gojn/jnserver/journal"
 	"gojn/storage/vfs"
@@ -64,24 +65,28 @@ func grantVote(c *cli.Context) (string, error) {
 	case len(args.words) > 1:
 		return "", unknownArgument(c.Command, args.words[1])
 	}
-	jid := args.words[0]
-	if err := journal.CheckJournalID(jid); err != nil {
-		return "", err
-	}
-	settings, err := daemon.ReadSettings(args.conf)
-	if err != nil {
-		return "", err
-	}
-	if err := checkEditsDirs(c.App.ErrWriter, settings, jid); err != nil {
-		return "", err
-	}
-	root, err := allowvote.Root(settings, jid)
+	settings, root, err := localJournal(c, args.conf, args.words[0])
 	if err != nil {
 		return "", err
 	}
 	note := fmt.Sprintf("%s %s: %s", time.Now().UTC().Format(time.RFC3339), currentUser(), reason)
 	request := allowvote.Request{FS: vfs.OS(), Root: root, Note: note, AcceptLoss: c.Bool("accept-loss")}
 	return allowvote.Grant(settings, request, logging.NewLogger(c.App.ErrWriter))
+}
+
+// localJournal returns the settings of this machine's node, and the directory of its journal.
+func localJournal(c *cli.Context, conf hadoopconf.Options, jid string) (settings *hadoopconf.JournalNode, root string, err error) {
+	if err := journal.CheckJournalID(jid); err != nil {
+		return nil, "", err
+	}
+	if settings, err = daemon.ReadSettings(conf); err != nil {
+		return nil, "", err
+	}
+	if err := checkEditsDirs(c.App.ErrWriter, settings, jid); err != nil {
+		return nil, "", err
+	}
+	root, err = allowvote.Root(settings, jid)
+	return settings, root, err
 }
 
 // currentUser is the user that runs the command, and the machine.

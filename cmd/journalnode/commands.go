@@ -19,6 +19,7 @@ func commands() []*cli.Command {
 		benchCommand(),
 		editsCommand(),
 		allowVoteCommand(),
+		allowGapCommand(),
 		completionCommand(),
 		manCommand(),
 		{Name: "version", Usage: "print the version", UsageText: "journalnode version", Action: printVersion},

@@ -17,11 +17,12 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"gojn/internal/core/storage"
 	"gojn/jnserver/journal"
 )
 
-// A signal has no answer and no arguments. So `journalnode reload` and `allow-vote` connect to sockets in Linux's abstract name space,
-// which need no directory, vanish with the process, and cannot be reached from another machine. The answer is done, or why not.
+// A signal has no answer and no arguments. So `journalnode reload`, `allow-vote` and `allow-gap` connect to sockets in Linux's abstract name
+// space, which need no directory, vanish with the process, and cannot be reached from another machine. The answer is done, or why not.
 const done = "ok"
 
 // localAddress has the PID namespace in it: the nodes of two containers on the host's network are both process 1.
@@ -102,12 +103,50 @@ func (d *Daemon) allowVote(request io.Reader) error {
 	if err := json.NewDecoder(request).Decode(&r); err != nil {
 		return err
 	}
+	j, err := d.journalIn(r.Root)
+	if err != nil {
+		return err
+	}
+	return j.AllowVote(r.Permission)
+}
+
+type gapRequest struct {
+	Root  string
+	First storage.TxID
+}
+
+// AllowGap makes the node with that process id let a new writer of its journal in root begin at first.
+func AllowGap(ctx context.Context, pid int, root string, first storage.TxID) error {
+	request, err := json.Marshal(gapRequest{root, first})
+	if err != nil {
+		return err
+	}
+	return askLocally(ctx, "allow-gap", pid, request)
+}
+
+func (d *Daemon) allowGap(request io.Reader, log *slog.Logger) error {
+	var r gapRequest
+	if err := json.NewDecoder(request).Decode(&r); err != nil {
+		return err
+	}
+	j, err := d.journalIn(r.Root)
+	if err != nil {
+		return err
+	}
+	if err := j.AllowGap(r.First); err != nil {
+		return err
+	}
+	log.Warn("an operator allows the next NameNode to leave a gap in the edit log", "jid", j.ID(), "first", r.First)
+	return nil
+}
+
+func (d *Daemon) journalIn(root string) (*journal.Journal, error) {
 	for _, j := range d.node.Journals() {
-		if filepath.Clean(j.Snapshot().Root) == r.Root {
-			return j.AllowVote(r.Permission)
+		if filepath.Clean(j.Snapshot().Root) == root {
+			return j, nil
 		}
 	}
-	return fmt.Errorf("the node has no journal open in %s", r.Root)
+	return nil, fmt.Errorf("the node has no journal open in %s", root)
 }
 
 func askLocally(ctx context.Context, command string, pid int, request []byte) error {

@@ -24,6 +24,7 @@ const siteFilesInterval = 4 * time.Second
 func (d *Daemon) reloadOn(hangups <-chan os.Signal, ticks <-chan time.Time, o hadoopconf.Options, log *slog.Logger) {
 	defer answerLocally("reload", func(io.Reader) error { return d.reload("journalnode reload", o, log) }, log)()
 	defer answerLocally("allow-vote", d.allowVote, log)()
+	defer answerLocally("allow-gap", func(request io.Reader) error { return d.allowGap(request, log) }, log)()
 	files := newSiteFiles(o)
 	for {
 		select {

@@ -1,5 +1,5 @@
 // Package allowvote lets a journal on this machine vote although it does not know what it has promised, if the other nodes' answers
-// allow that (quorum.HelpFor).
+// allow that (quorum.HelpFor). It also hands a running node the operator's other permission, for a gap.
 package allowvote
 
 import (
@@ -116,19 +116,36 @@ func Grant(s *hadoopconf.JournalNode, r Request, log *slog.Logger) (result strin
 	return "the journal in " + r.Root + " votes from now on" + then + lossWarning(refusal, atRisk), allow(p)
 }
 
-// tellNode hands the permission to the process that has written its id into in_use.lock.
+// tellNode hands the permission to the running node.
 func tellNode(r Request, p journal.Permission) error {
-	ctx, cancel := context.WithTimeoutCause(context.Background(), askTimeout, errors.New("the node does not answer: see its log"))
-	defer cancel()
-	owner, err := smallfile.Read(r.FS, path.Join(r.Root, "in_use.lock"))
-	var pid int
-	if _, unread := fmt.Sscanf(string(owner), "%d@", &pid); err == nil && unread == nil {
-		if err = daemon.AllowVote(ctx, pid, r.Root, p); !errors.Is(err, daemon.ErrNoSocket) {
-			return err
-		}
+	err := askOwner(r.FS, r.Root, func(ctx context.Context, pid int) error { return daemon.AllowVote(ctx, pid, r.Root, p) })
+	if !errors.Is(err, daemon.ErrNoSocket) {
+		return err
 	}
 	return fmt.Errorf("%s is locked by a process that takes no such request from here: run the command in the node's container, or stop the node",
 		r.Root)
+}
+
+// Gap tells the running node that a new writer of the journal in root may begin at first.
+func Gap(root string, first storage.TxID) error {
+	err := askOwner(vfs.OS(), root, func(ctx context.Context, pid int) error { return daemon.AllowGap(ctx, pid, root, first) })
+	if !errors.Is(err, daemon.ErrNoSocket) {
+		return err
+	}
+	return fmt.Errorf("no node that takes this request has %s open: start the node, and run the command on its machine or in its container. "+
+		"The Java JournalNode and gojn up to 1.1.0 accept any gap", root)
+}
+
+// askOwner calls ask for the process that has written its id into in_use.lock. The error is daemon.ErrNoSocket if there is none.
+func askOwner(fsys vfs.FS, root string, ask func(ctx context.Context, pid int) error) error {
+	ctx, cancel := context.WithTimeoutCause(context.Background(), askTimeout, errors.New("the node does not answer: see its log"))
+	defer cancel()
+	owner, err := smallfile.Read(fsys, path.Join(root, "in_use.lock"))
+	var pid int
+	if _, unread := fmt.Sscanf(string(owner), "%d@", &pid); err != nil || unread != nil {
+		return daemon.ErrNoSocket
+	}
+	return ask(ctx, pid)
 }
 
 // lossWarning is what --accept-loss may cost.

@@ -99,8 +99,8 @@ func (j *Journal) noteRecovery(r RequestInfo, end recoveredEnd) {
 // recallRecovery stands in for noteRecovery where no call says where the log ends: after a restart during a takeover, and after an election
 // that has found no transaction here. If the node is merely behind, it may refuse a good writer, but only until the next roll or election.
 func (j *Journal) recallRecovery() error {
-	if j.fence.promised == j.fence.writer || j.fence.writer == 0 && j.highest == 0 {
-		return nil
+	if j.fence.promised == j.fence.writer || j.fence.writer == 0 && j.highest == 0 || j.dir.Vote() != (storage.Vote{}) {
+		return nil // no takeover is under way, or this node is new and may have its promise from the others
 	}
 	started, err := j.lastStarted()
 	segs := j.dir.Segments()
