@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"gojn/internal/addition/formatcopy"
+	"gojn/internal/core/storage"
 	"gojn/internal/fault"
 )
 
@@ -85,6 +86,10 @@ type JournalHealth struct {
 	Replaced *Format `json:"replaced,omitempty"`
 	// Kept are the copies of what formats have replaced, the oldest first.
 	Kept []formatcopy.Record `json:"kept,omitempty"`
+	// Discarded are the txids that rollbacks of rolling upgrades have dropped, for as long as their files are kept.
+	Discarded []storage.Discarded `json:"discarded,omitempty"`
+	// Overlap makes the node degraded, but not the journal: checks that restart a node go by its journals, and all nodes have this fault at once.
+	Overlap *storage.Overlap `json:"overlap,omitempty"`
 }
 
 // WriterCall is a call of the NameNode at the address Client, without port.
@@ -200,9 +205,14 @@ func (h Health) FailedDownloads() []Download {
 	return slices.DeleteFunc(slices.Clone(h.Downloads), func(d Download) bool { return d.Error == "" || !d.Reachable })
 }
 
-// AllFaults are those of the node, whatever its journals are. It serves its writers all the same, and a restart does not help: it may
-// fail when a recovery needs another node's segment.
+// AllFaults are those that make no journal degraded. The node serves its writers all the same, and a restart does not help. It may fail a
+// standby, or a recovery that needs another node's segment.
 func (h Health) AllFaults() (list fault.List) {
+	for _, j := range h.Journals {
+		if j.Overlap != nil && !j.Unused {
+			list = append(list, fault.Overlap.Errorf("%s: %s; 'journalnode status' has the steps", j.JournalID, j.Overlap))
+		}
+	}
 	if h.LoginError != "" {
 		list = append(list, fault.NoTicket.Errorf("no Kerberos ticket: %s", h.LoginError))
 	}

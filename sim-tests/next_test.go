@@ -130,6 +130,12 @@ func (o *night) typeAll(steps []admin.Step) error {
 }
 
 func (o *night) typeOn(host int, step admin.Step) error {
+	if gate, rest, found := strings.Cut(step.Command, " && "); found && strings.HasPrefix(gate, "journalnode safe-to-restart") {
+		if err := o.awaitSafe(o.nodes[host]); err != nil {
+			return err
+		}
+		step.Command = rest
+	}
 	words := strings.Fields(step.Command)
 	o.count("night: types " + strings.Join(slices.DeleteFunc(slices.Clone(words), regexp.MustCompile(`\d|'`).MatchString), " "))
 	is := func(prefix string) bool { return strings.HasPrefix(step.Command, prefix) }
@@ -141,7 +147,8 @@ func (o *night) typeOn(host int, step admin.Step) error {
 		return errTold
 	case host < history.MaxNodes:
 		return o.typeOnNode(o.nodes[host], step)
-	case step == admin.RestartBackup, is("hdfs namenode -bootstrapStandby"): // each start here is from the newest image
+	case step == admin.RestartBackup, is("cp -a OWN_DIR"), strings.Contains(step.Command, " -safemode "),
+		is("hdfs namenode -bootstrapStandby"): // each start here is from the newest image
 	case is("systemctl") && last == "hadoop-hdfs-namenode":
 		for id, n := range o.nameNodes {
 			if host == operatorHost || host == history.MaxNodes+id {
@@ -176,6 +183,33 @@ func (o *night) typeOn(host int, step admin.Step) error {
 	return nil
 }
 
+// awaitSafe is safe-to-restart --wait --roll, with one roll.
+func (o *night) awaitSafe(n *node) error {
+	for rolled := false; ; rolled = true {
+		s, err := o.status(true)
+		if err != nil {
+			return err
+		}
+		answers, err := admin.SafeToRestart([]admin.Status{s}, address(n.host(), rpcPort).String())
+		if err != nil || answers[0].Safe {
+			return err
+		}
+		if rolled || s.MayRoll() != nil {
+			return errors.New(answers[0].Reason)
+		}
+		o.by(o.newestWriter().nameNode.id, history.Roll)
+	}
+}
+
+// isNeeded reports whether the active NameNode has a majority with the node, and none without it.
+func (o *night) isNeeded(n *node) bool {
+	a, well := o.newestWriter(), o.well(history.Step{})
+	if a == nil || o.servingNodes(a, &well) != history.Majority(o.size) || well[n.id] == nil {
+		return false
+	}
+	return !slices.ContainsFunc(a.channels, func(c *channel) bool { return well[c.node.id] == nil && c.isUsed() && c.node.running() != nil })
+}
+
 func (o *night) typeOnNode(n *node, step admin.Step) error {
 	is := func(prefix string) bool { return strings.HasPrefix(step.Command, prefix) }
 	mem, acceptLoss := n.disk.content(), strings.Contains(step.Command, "--accept-loss")
@@ -183,6 +217,9 @@ func (o *night) typeOnNode(n *node, step admin.Step) error {
 	case is("systemctl status"), is("dmesg"), is("df -h"):
 		n.disk.fix()
 	case is("systemctl"):
+		if words[1] != "start" && o.isNeeded(n) {
+			return errors.New("it costs the active NameNode its quorum")
+		}
 		if words[1] != "start" {
 			n.crash(history.Stop)
 		}

@@ -18,7 +18,7 @@ import (
 	"gojn/internal/core/storage"
 )
 
-// nameNodeTimeout is the most that NameNodes may delay an answer about the JournalNodes.
+// nameNodeTimeout is the most that a question to the NameNodes may delay an answer about the JournalNodes.
 const nameNodeTimeout = 3 * time.Second
 
 // NameNodeState is what a NameNode says of itself, or why it says nothing.
@@ -54,6 +54,8 @@ type NameNode struct {
 	ClusterID      string       `json:"clusterId,omitempty"`
 
 	Error string `json:"error,omitempty"`
+
+	own *ownList // nil unless a Status has found that it runs with other JournalNodes
 }
 
 // Name is the ID, or without HA the address.
@@ -68,8 +70,7 @@ func (n NameNode) Host() string {
 // AskNameNodes asks the NameNodes of a journal, all at once. There are none if the site files do not name them.
 func (c *Cluster) AskNameNodes(ctx context.Context, j peers.Journal) []NameNode {
 	all, _ := c.ConfiguredNameNodes(j) // a JournalNode's site files need not
-	limit := min(cmp.Or(c.options.Timeout, nameNodeTimeout), nameNodeTimeout)
-	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("no answer within %v", limit))
+	ctx, cancel := c.forNameNodes(ctx)
 	defer cancel()
 	var wg sync.WaitGroup
 	for i := range all {
@@ -77,6 +78,11 @@ func (c *Cluster) AskNameNodes(ctx context.Context, j peers.Journal) []NameNode 
 	}
 	wg.Wait()
 	return all
+}
+
+func (c *Cluster) forNameNodes(ctx context.Context) (context.Context, context.CancelFunc) {
+	limit := min(cmp.Or(c.options.Timeout, nameNodeTimeout), nameNodeTimeout)
+	return context.WithTimeoutCause(ctx, limit, fmt.Errorf("no answer within %v", limit))
 }
 
 func (c *Cluster) askNameNode(ctx context.Context, n *NameNode) {
@@ -163,26 +169,31 @@ var errNoBean = errors.New("the NameNode has not loaded its namespace yet")
 
 // NameNodeAttribute decodes one attribute of /jmx. A whole bean may list all DataNodes, and take the namespace's lock.
 func (c *Cluster) NameNodeAttribute(ctx context.Context, base, bean, name string, value any) error {
-	client, err := c.HTTP(ctx, base)
-	if err != nil {
-		return err
-	}
-	resp, err := client.Get(ctx, "/jmx?get=Hadoop:service=NameNode,name="+bean+"::"+name)
-	if err != nil {
-		return err
-	}
-	defer resp.Body.Close()
-	body, err := io.ReadAll(io.LimitReader(resp.Body, 1<<20))
+	body, status, err := c.nameNodePage(ctx, base, "/jmx?get=Hadoop:service=NameNode,name="+bean+"::"+name)
 	if err != nil {
 		return err
 	}
 	var answer struct{ Beans []map[string]json.RawMessage }
 	switch {
-	case resp.StatusCode != http.StatusOK || json.Unmarshal(body, &answer) != nil || answer.Beans == nil:
+	case status != http.StatusOK || json.Unmarshal(body, &answer) != nil || answer.Beans == nil:
 	case len(answer.Beans) == 0:
 		return errNoBean
 	case json.Unmarshal(answer.Beans[0][name], value) == nil:
 		return nil
 	}
-	return fmt.Errorf("%s/jmx has no %s (status %d)", base, name, resp.StatusCode)
+	return fmt.Errorf("%s/jmx has no %s (status %d)", base, name, status)
+}
+
+func (c *Cluster) nameNodePage(ctx context.Context, base, page string) (body []byte, status int, err error) {
+	client, err := c.HTTP(ctx, base)
+	if err != nil {
+		return nil, 0, err
+	}
+	resp, err := client.Get(ctx, page)
+	if err != nil {
+		return nil, 0, err
+	}
+	defer resp.Body.Close()
+	body, err = io.ReadAll(io.LimitReader(resp.Body, 4<<20))
+	return body, resp.StatusCode, err
 }

@@ -70,6 +70,8 @@ type Node struct {
 	// Segments are the finalized ones that the node sends, ascending, if they are Listed.
 	Segments []storage.Range `json:"-"`
 	Listed   bool            `json:"listed"`
+	// Overlap keeps a node from being Listed.
+	Overlap *storage.Overlap `json:"-"`
 	// Health is that of a gojn node.
 	Health *servlet.JournalHealth `json:"health,omitempty"`
 
@@ -141,6 +143,9 @@ func (n Node) faults() (list fault.List) {
 	case n.unformatted():
 		add(fault.Unformatted, quorum.NotFormatted.Text)
 	}
+	if n.Overlap != nil {
+		add(fault.Overlap, "has both "+n.Overlap.Older+" and "+n.Overlap.Newer)
+	}
 	if i := slices.IndexFunc(list, func(f fault.Fault) bool { return f.Text == n.damagedOpenSegment() }); i >= 0 && list[i].Kind == fault.Damaged {
 		list[i].Kind = fault.OpenDamaged // an earlier gojn does not say so
 	}
@@ -183,6 +188,8 @@ func (c *Cluster) ask(ctx context.Context, peer peers.Peer, j peers.Journal) (No
 				info, _ := c.peers.StorageInfo(ctx, peer, j) // else /jmx may name the cluster
 				n.Namespace, n.version = NamespaceOf(info), quorum.Whole(info)
 			}
+		case r.Overlap != nil: // HTTP tells the rest, as on a secure cluster
+			n.Overlap = r.Overlap
 		case !answered || remote.Class != hadooprpc.ClassAuthorization:
 			n.Error = strings.TrimPrefix(strings.TrimPrefix(rpcErr.Error(), "JournalNode "+n.Address+": "), "getJournalState: ")
 			lookup, failed := errors.AsType[*net.DNSError](rpcErr)
@@ -279,7 +286,11 @@ func (c *Cluster) askHTTP(ctx context.Context, n *Node, jid string) error {
 	if n.Kind != Java {
 		switch health, status, err := client.Health(ctx); {
 		case err == nil:
-			return n.takeHealth(ctx, client, health, jid)
+			err = n.takeHealth(ctx, client, health, jid)
+			if n.Overlap != nil { // its manifest leaves out a segment in progress that begins inside a finalized one
+				n.Listed, n.Segments, n.Last = false, nil, max(metrics.LastWrittenTxID, 0)
+			}
+			return err
 		case n.Kind == Gojn || status == 0:
 			return err
 		}
@@ -296,10 +307,11 @@ func (c *Cluster) askHTTP(ctx context.Context, n *Node, jid string) error {
 }
 
 func (n *Node) takeHealth(ctx context.Context, client nodeclient.Client, health servlet.Health, jid string) error {
-	n.Kind, n.Release, n.Writing, n.degraded = Gojn, health.Release, WritingNo, health.AllFaults()
+	n.Kind, n.Release, n.Writing = Gojn, health.Release, WritingNo
+	n.degraded = slices.DeleteFunc(health.AllFaults(), func(f fault.Fault) bool { return f.Kind == fault.Overlap }) // it is of one journal
 	if i := slices.IndexFunc(health.Journals, func(j servlet.JournalHealth) bool { return j.JournalID == jid }); i >= 0 {
 		n.Health = &health.Journals[i]
-		n.Votes = n.Formatted && n.Health.VoteError == ""
+		n.Votes, n.Overlap = n.Formatted && n.Health.VoteError == "", cmp.Or(n.Health.Overlap, n.Overlap)
 		if first := n.Health.WritingSegment; n.Health.Writing && first != nil {
 			n.Writing, n.Segment = WritingYes, cmp.Or(n.Segment, storage.TxID(*first))
 		}

@@ -18,8 +18,19 @@ type Quorum struct {
 	Nodes   []Node // in the order of the configuration
 }
 
-// Look asks all nodes of a journal. The error is why they are not known, that a ticket is needed, or the cause of ctx.
+// Look asks all nodes of a journal. The error is why they are not known, that a ticket is needed, or the cause of ctx. A node
+// with an Overlap has an Error, so that no command takes edits from it.
 func (c *Cluster) Look(ctx context.Context, j peers.Journal) (Quorum, error) {
+	q, err := c.look(ctx, j)
+	for i, n := range q.Nodes {
+		if n.Overlap != nil {
+			q.Nodes[i].Error = n.Overlap.String()
+		}
+	}
+	return q, err
+}
+
+func (c *Cluster) look(ctx context.Context, j peers.Journal) (Quorum, error) {
 	all, err := c.peers.All(ctx, j)
 	if err != nil {
 		return Quorum{}, err
@@ -32,12 +43,24 @@ func (c *Cluster) Look(ctx context.Context, j peers.Journal) (Quorum, error) {
 			return err
 		})
 	}
-	return q, cmp.Or(asking.Wait(), context.Cause(ctx))
+	err = asking.Wait()
+	q.ignoreRefusedStarts()
+	return q, cmp.Or(err, context.Cause(ctx))
 }
 
-// lookForTwins is Look that also finds the nodes which the list has twice, under two names.
+// ignoreRefusedStarts forgets each empty segment whose writer only a minority is known to have accepted. The other nodes may have refused it
+// for its txid, so it does not show that the txids before it are committed.
+func (q Quorum) ignoreRefusedStarts() {
+	for i, n := range q.Nodes {
+		if n.Last < n.Segment && q.Count(func(o Node) bool { return o.Writer == n.Writer }) < q.Majority() {
+			q.Nodes[i].Segment = 0
+		}
+	}
+}
+
+// lookForTwins is look that also finds the nodes which the list has twice, under two names.
 func (c *Cluster) lookForTwins(ctx context.Context, j peers.Journal) (Quorum, error) {
-	q, err := c.Look(ctx, j)
+	q, err := c.look(ctx, j)
 	var all []peers.Peer
 	for _, n := range q.Nodes {
 		all = append(all, n.Peer)

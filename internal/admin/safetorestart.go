@@ -110,16 +110,17 @@ func (s Status) restart(going, others []NodeStatus) Restart {
 			out, faults[n.Address] = append(out, n.Address+": "+n.Problems[0]), n.worst()
 		}
 	}
-	// An active NameNode has no segment open while it saves its namespace, and then needs a majority for the next.
-	idle := s.Idle && len(inState(s.NameNodes, NameNodeActive)) == 0
+	idle := !s.hasWriter()
 	r := Restart{Journal: s.Journal, Safe: quorum.MayStop(len(s.Nodes), staying, idle), Nodes: addresses(going), Faults: faults}
 	left := min(len(others)-len(out), max(s.Dependable()-oneIf(len(going) == 0), 0))
 	keeps := fmt.Sprintf("%d of %d nodes, and needs %d", left, len(s.Nodes), s.Majority)
-	switch only := s.onlyOn(going, others); {
+	switch only, cost := s.onlyOn(going, others), s.costsOwnMajority(going, others); {
 	case s.Idle && len(s.those(func(n NodeStatus) bool { return n.InQuorum && n.Formatted })) == 0: // a hook would wait in vain
 		r.Safe, r.Reason = true, "no NameNode is writing, and no node is ready for a NameNode"
 	case r.Safe && len(only) > 0:
 		r.Safe, r.Reason = false, "no NameNode could start or take over that has not read txids "+ListRanges(only)+": no other node has them"
+	case r.Safe && cost != "":
+		r.Safe, r.Reason = false, cost
 	case r.Safe && idle:
 		r.Reason = "no NameNode is writing"
 	case r.Safe:

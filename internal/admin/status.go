@@ -78,6 +78,9 @@ func (s Status) Dependable() int {
 	return len(s.those(func(n NodeStatus) bool { return n.Dependable }))
 }
 
+// hasWriter reports whether a NameNode needs a majority. An active one has no segment open while it saves its namespace.
+func (s Status) hasWriter() bool { return !s.Idle || len(inState(s.NameNodes, NameNodeActive)) > 0 }
+
 // MayRoll returns why the edits must not be rolled: a NameNode stops if no majority finalizes its segment and starts the next.
 func (s Status) MayRoll() error {
 	switch {
@@ -165,7 +168,8 @@ func (c *Cluster) StatusOf(ctx context.Context, j peers.Journal) (Status, error)
 
 func (c *Cluster) statusBy(ctx context.Context, j peers.Journal, look func(context.Context, peers.Journal) (Quorum, error)) (Status, sight, error) {
 	asked := make(chan []NameNode, 1)
-	go func() { asked <- c.AskNameNodes(ctx, j) }()
+	askNameNodes := func() []NameNode { return c.withOwnLists(ctx, j, c.AskNameNodes(ctx, j)) }
+	go func() { asked <- askNameNodes() }()
 	first, err := look(ctx, j)
 	seen := sight{first: first, now: first, nameNodes: <-asked, at: time.Now()}
 	began, status := seen.at, seen.judge()
@@ -174,7 +178,7 @@ func (c *Cluster) statusBy(ctx context.Context, j peers.Journal, look func(conte
 			break
 		}
 		if noneActive(seen.nameNodes) { // a yes may rest on that
-			seen.nameNodes = c.AskNameNodes(ctx, j)
+			seen.nameNodes = askNameNodes()
 		}
 		seen.now, err = look(ctx, j)
 		status = seen.judge()

@@ -34,13 +34,13 @@ func (v sight) explain(s *Status, loss quorum.Loss) {
 			}
 		}
 	}
-	graves := []cause{v.listedTwice(*s), v.formatted(s), v.otherCluster(), v.allWiped(*s)}
+	graves := []cause{v.listedTwice(*s), v.formatted(s), v.otherCluster(), v.allWiped(*s), v.overlap(*s)}
 	// Files that were put in may have what seems lost, and no NameNode becomes active before they count.
 	if !slices.ContainsFunc(s.Nodes, func(n NodeStatus) bool {
 		_, putIn := n.Faults.Find(fault.FileWaits, fault.FileRejected, fault.EpochPutIn)
 		return putIn && s.helpFor(n) != quorum.RollEdits
 	}) {
-		graves = append(graves, v.lost(loss), v.hole(*s))
+		graves = append(graves, v.lost(loss), v.ahead(*s), v.hole(*s))
 	}
 	for _, grave := range graves {
 		if grave.text != "" { // all else follows from it, and other advice may do harm
@@ -48,8 +48,8 @@ func (v sight) explain(s *Status, loss quorum.Loss) {
 			return
 		}
 	}
-	add(v.deposed(s), cause{next: v.stepsForNodes(*s, s.those(func(n NodeStatus) bool { return !n.Dependable }))}, v.divided(),
-		v.doomed(s), v.purged(*s))
+	add(v.deposed(s), cause{next: v.stepsForUndependable(*s)}, v.divided(), v.doomed(s), v.purged(*s))
+	add(v.otherLists(*s)...)
 	if s.Dependable() >= s.Majority { // else that is why no NameNode is active
 		add(v.scarce(*s), v.noActive(s), v.noStandby())
 	}
@@ -126,8 +126,7 @@ func (v sight) otherCluster() cause {
 		}
 		text, on := fmt.Sprintf("NameNode %s is of cluster %s, and the journal of cluster %s", n.Name(), n.ClusterID, own), v.hostOf(n)
 		if slices.ContainsFunc(v.nameNodes, func(o NameNode) bool { return o.ClusterID == own }) && n.State != NameNodeActive {
-			return cause{text, []Step{{on, "systemctl stop " + nameNodeUnit, "if it is meant to be a NameNode of this journal"},
-				{On: on, Command: bootstrapStandby}, {On: on, Command: "systemctl start " + nameNodeUnit}}}
+			return cause{text, rebuild(on, "if it is meant to be a NameNode of this journal", "")}
 		}
 		return cause{text, []Step{{on, "hdfs getconf -confKey dfs.namenode.shared.edits.dir",
 			"does it name these nodes? If so, one side was formatted or has a wrong directory: format nothing"}}}
@@ -148,6 +147,9 @@ func (v sight) lost(l quorum.Loss) cause {
 	if len(l.Holders) == 0 {
 		repair = v.repairFromNameNode(l.Nodes)
 	}
+	if v.working != nil { // what it has written is in no other copy
+		repair = []Step{{Command: "journalnode fsck", Note: "a NameNode is writing to these nodes: stop none of them before you know which history is right"}}
+	}
 	switch {
 	case l.Overwritten:
 		return cause{fmt.Sprintf("there are two histories: txids up to %d were committed and %s, but a later NameNode is at txid %d on %s",
@@ -160,32 +162,6 @@ func (v sight) lost(l quorum.Loss) cause {
 	}
 	return cause{fmt.Sprintf("%s have lost edits: they end at txid %d and know that those up to %d are committed; %s. %s", nodes, l.Last,
 		l.Committed, holders, warning), repair}
-}
-
-// hole is a range that no node has whole, and that a NameNode may have to read.
-func (v sight) hole(s Status) cause {
-	all := v.now.Segments()
-	if len(all) == 0 || v.now.Count(func(n Node) bool { return !n.Listed }) > 0 {
-		return cause{}
-	}
-	end := all[len(all)-1].Last
-	for _, n := range v.first.Nodes { // by the second look a majority has finalized what is before
-		end = max(end, n.Segment-1)
-	}
-	holes := storage.Range{First: s.OldestTxID, Last: end}.Without(slices.DeleteFunc(all, func(r storage.Range) bool {
-		return v.now.Count(func(n Node) bool { return n.Has(r) && !n.hasDamaged(r) }) == 0
-	}))
-	if len(holes) == 0 {
-		return cause{}
-	}
-	return cause{"no node has txids " + ListRanges(holes) + ": a NameNode that has not read them finds a gap in the edit log",
-		v.repairFromNameNode([]string{v.now.Nodes[0].Address})}
-}
-
-func (n Node) hasDamaged(r storage.Range) bool {
-	return n.Health != nil && slices.ContainsFunc(n.Health.DamagedSegments, func(d servlet.DamagedSegment) bool {
-		return d.Name == storage.FinalizedName(r.First, r.Last)
-	})
 }
 
 // scarce is a range that a majority lacks while no NameNode is active. One that starts reads from the first majority that answers.
@@ -217,10 +193,8 @@ func (v sight) doomed(s *Status) cause {
 func (v sight) purged(s Status) cause {
 	found := func(who, host string, from storage.TxID) cause {
 		return cause{fmt.Sprintf("%s needs the edits from txid %d on, but those before %d are purged (\"gap in the edit log\")", who, from, s.OldestTxID),
-			[]Step{{On: host, Command: bootstrapStandby,
-				Note: "with that NameNode stopped: it gets the image of the other one, which must run. Never -format or -recover. " +
-					"If no NameNode has those edits, they are lost: restore a backup"},
-				{On: host, Command: "systemctl start " + nameNodeUnit}}}
+			rebuild(host, "", "it gets the image of the other NameNode, which must run. Never -format or -recover. "+
+				"If no NameNode has those edits, they are lost: restore a backup")}
 	}
 	for _, n := range inState(v.nameNodes, NameNodeStandby, NameNodeObserver) {
 		if n.Error == "" && n.LastTxID+1 < s.OldestTxID && v.first.First() == s.OldestTxID &&
@@ -303,7 +277,7 @@ func (v sight) noStandby() cause {
 		if v.mostSay(func(h *servlet.JournalHealth) bool {
 			return slices.ContainsFunc(h.Kept, func(k formatcopy.Record) bool { return k.Undo != nil })
 		}) {
-			next = slices.Insert(next, 0, Step{next[0].On, bootstrapStandby, "if the format that was undone has replaced its directory too"})
+			next = slices.Insert(next, 0, bootstrap(next[0].On, "if the format that was undone has replaced its directory too")...)
 		}
 		return cause{"no standby NameNode runs: nothing can take over, rolls the edits or makes checkpoints", next}
 	}

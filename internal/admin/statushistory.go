@@ -74,7 +74,16 @@ func (v sight) notes(h History) []string {
 		past = append(past, "NOTHING HAS BEEN PURGED FOR DAYS: does the standby make checkpoints?")
 	}
 	add(past)
+	if all := v.discarded(); len(all) > 0 && v.isRecent(all[0]) {
+		add([]string{fmt.Sprintf("a rollback has discarded txids %s, the last of them written %s", all[0].Range, v.ago(all[0].Written)),
+			"each NameNode but the one that rolled back must have been bootstrapped since"})
+	}
 	return notes
+}
+
+// isRecent reports whether discarded edits are less than a week old, or the log has not passed their txids yet.
+func (v sight) isRecent(d storage.Discarded) bool {
+	return v.at.Sub(d.Written) < 7*24*time.Hour || v.now.Count(func(n Node) bool { return n.Last > d.Last }) == 0
 }
 
 func (n NameNode) describe() string {

@@ -18,6 +18,10 @@ type sight struct {
 	nameNodes  []NameNode
 	dirs       map[string]string // the journal's directory by a node's address, where the node has told it
 	at         time.Time
+	// working is the Status so far if a NameNode has its quorum, which the steps must leave it; otherwise nil.
+	working *Status
+	// makingSpare: the steps are those that must come before a node can be stopped.
+	makingSpare bool
 }
 
 // judge applies the rule of /in-quorum to each node, and finds what is wrong with them together.
@@ -27,10 +31,17 @@ func (v sight) judge() Status {
 	s := Status{Journal: v.now.Journal.ID, Majority: v.now.Majority(), NameNodes: append([]NameNode{}, v.nameNodes...), History: v.history(),
 		passing: v.changed()}
 	writer.None = writer.None || v.writerIsGone(s.LastCall)
-	namespace, loss := v.namespace(), v.loss()
 	s.Idle = writer.None
+	namespace, loss, unneeded := v.namespace(), v.loss(), slices.DeleteFunc(v.holes(), v.mayBeNeeded)
+	blamed := loss
+	if n, ahead := v.standbyAhead(); ahead && loss.Nodes == nil && v.suspectsNodes(s, n) {
+		blamed = v.loss(n)
+	}
 	for i, n := range v.now.Nodes {
-		node := NodeStatus{Node: n, Gaps: append([]storage.Range{}, v.now.Gaps(n)...), Faults: fault.List{}}
+		node := NodeStatus{Node: n, Gaps: []storage.Range{}, Faults: fault.List{}}
+		for _, gap := range v.now.Gaps(n) {
+			node.Gaps = append(node.Gaps, gap.Without(unneeded)...)
+		}
 		if n.Formatted {
 			node.Lag = max(int64(writer.Last-n.Last), 0)
 		}
@@ -41,7 +52,7 @@ func (v sight) judge() Status {
 				node.Faults = append(node.Faults, f)
 			}
 		}
-		node.compare(namespace, loss)
+		node.compare(namespace, blamed)
 		if _, explained := node.Faults.First(fault.Doubtful); verdict != quorum.Yes && !explained { // else that only follows from it
 			node.Faults = node.Faults.With(why.Kind, why)
 		}
@@ -52,7 +63,13 @@ func (v sight) judge() Status {
 	slices.SortStableFunc(s.Nodes, func(a, b NodeStatus) int {
 		return cmp.Or(falseFirst(a.InQuorum, b.InQuorum), falseFirst(a.Dependable, b.Dependable), falseFirst(len(a.Faults) == 0, len(b.Faults) == 0))
 	})
+	if s.hasWriter() && s.InQuorum() >= s.Majority {
+		v.working = &s
+	}
 	v.explain(&s, loss)
+	if len(unneeded) > 0 {
+		s.Notes = append(s.Notes, "no node has txids "+ListRanges(unneeded)+", but each NameNode has a later fsimage")
+	}
 	return s
 }
 
@@ -109,7 +126,8 @@ func (v sight) namespace() Namespace {
 }
 
 // loss leaves out the nodes of another namespace, and those that were just formatted: the old writer has told them its committed txid.
-func (v sight) loss() quorum.Loss {
+// What the standbys have applied counts as committed.
+func (v sight) loss(standbys ...NameNode) quorum.Loss {
 	namespace := v.namespace()
 	own := func(q Quorum) (answers []quorum.Node) {
 		for _, n := range q.Nodes {
@@ -121,12 +139,8 @@ func (v sight) loss() quorum.Loss {
 		return answers
 	}
 	witnesses := own(v.first)
-	if v.now.Count(func(n Node) bool { return n.Last > 0 && n.Writer > 0 }) > 0 { // else the journal may have been made for an image
-		for _, n := range inState(v.nameNodes, NameNodeStandby, NameNodeObserver) {
-			if n.ClusterID == namespace.ClusterID {
-				witnesses = append(witnesses, quorum.Node{Committed: n.LastTxID})
-			}
-		}
+	for _, n := range standbys {
+		witnesses = append(witnesses, quorum.Node{Committed: n.LastTxID})
 	}
 	return quorum.WentBack(len(v.now.Nodes), witnesses, own(v.now))
 }

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"path"
 	"slices"
-	"strings"
 
 	"gojn/internal/base/shell"
 	"gojn/internal/cluster/quorum"
@@ -14,8 +13,6 @@ import (
 
 // nameNodeUnit is the service of Hadoop's packages.
 const nameNodeUnit = "hadoop-hdfs-namenode"
-
-const bootstrapStandby = "hdfs namenode -bootstrapStandby -force"
 
 // unknownEditsDir stands in a step for the edits directory of a node that has not told it.
 const unknownEditsDir = "EDITS_DIR"
@@ -37,6 +34,11 @@ func (v sight) stepsForNodes(s Status, among []NodeStatus) []Step {
 		}
 	}
 	return nil
+}
+
+// stepsForUndependable is stepsForNodes for the nodes that a NameNode cannot count on.
+func (v sight) stepsForUndependable(s Status) []Step {
+	return v.stepsForNodes(s, s.those(func(n NodeStatus) bool { return !n.Dependable }))
 }
 
 // stepsFor puts a node's first fault right, on all nodes that have it: as the table of faults says, unless that depends on other nodes.
@@ -72,46 +74,6 @@ func (v sight) stepsFor(s Status, first NodeStatus) []Step {
 	return v.remedyIn(f.Remedy, nodes)
 }
 
-// remedyIn is remedy for one that may name the journal's directory, which need not be the same on all nodes.
-func (v sight) remedyIn(in func(dir string) fault.Remedy, nodes []string) (steps []Step) {
-	on := func(node string) fault.Remedy {
-		if dir := v.dirs[node]; dir != "" {
-			return in(dir)
-		}
-		r := in(path.Join(unknownEditsDir, v.now.Journal.ID))
-		if strings.Contains(r.Command+r.Note, unknownEditsDir) {
-			r.Note = strings.TrimPrefix(r.Note+". "+unknownEditsDir+": the node's dfs.journalnode.edits.dir, which it has not told", ". ")
-		}
-		return r
-	}
-	if len(nodes) == 0 {
-		return v.remedy(on(""), nil)
-	}
-	for nodes = slices.Clone(nodes); len(nodes) > 0; {
-		r := on(nodes[0])
-		alike := slices.DeleteFunc(slices.Clone(nodes), func(node string) bool { return on(node) != r })
-		steps = append(steps, v.remedy(r, alike)...)
-		nodes = slices.DeleteFunc(nodes, func(node string) bool { return on(node) == r })
-	}
-	return steps
-}
-
-// remedy is the steps of a remedy on some nodes. Those that are stopped for it ask the others, so they take turns.
-func (v sight) remedy(r fault.Remedy, nodes []string) []Step {
-	on := list(v.hosts(nodes))
-	if !r.Stopped {
-		return []Step{{on, r.Command, r.Note}}
-	}
-	if len(nodes) > 1 {
-		on += ", in turn"
-	}
-	start := Step{On: on, Command: "systemctl start " + fault.Unit}
-	if v.now.Count(func(n Node) bool { return n.Kind == Java }) > 0 {
-		start.Note = "a directory that is now marked as wiped needs gojn: Java's node would vote at once"
-	}
-	return []Step{{On: on, Command: "systemctl stop " + fault.Unit}, {on, r.Command, r.Note}, start}
-}
-
 func addresses(nodes []NodeStatus) (list []string) {
 	for _, n := range nodes {
 		list = append(list, n.Address)
@@ -142,11 +104,32 @@ func (v sight) hostOf(n NameNode) string {
 
 // repairFromNameNode is the repair of nodes for edits that no node may have.
 func (v sight) repairFromNameNode(nodes []string) []Step {
-	return v.remedyIn(func(dir string) fault.Remedy {
+	return v.remedyIn(repairFrom(". If that lacks those edits too, --accept-loss gives up what clients did in them"), nodes)
+}
+
+func repairFrom(otherwise string) func(dir string) fault.Remedy {
+	return func(dir string) fault.Remedy {
 		return fault.Remedy{Command: "journalnode fsck --repair --from NAME_DIR " + shell.Quote(dir), Stopped: true,
-			Note: "NAME_DIR: a copy of dfs.namenode.name.dir of the last active NameNode. If that lacks those edits too, --accept-loss gives " +
-				"up what clients did in them"}
-	}, nodes)
+			Note: "NAME_DIR: a copy of dfs.namenode.name.dir of the last active NameNode" + otherwise}
+	}
+}
+
+// bootstrap replaces the directories of a stopped NameNode. They may have the only copy of some edits.
+func bootstrap(on, note string) []Step {
+	return []Step{{on, "cp -a OWN_DIR OWN_DIR.$(date +%s)", "OWN_DIR: each of its dfs.namenode.name.dir and dfs.namenode.edits.dir"},
+		{on, "hdfs namenode -bootstrapStandby -force", note}}
+}
+
+// rebuild is bootstrap with a stop before it, on a condition unless that is "", and a start after it.
+func rebuild(on, condition, note string) []Step {
+	return slices.Concat([]Step{{on, "systemctl stop " + nameNodeUnit, condition}}, bootstrap(on, note),
+		[]Step{{On: on, Command: "systemctl start " + nameNodeUnit}})
+}
+
+// saveNamespace has one NameNode write an fsimage. By the nameservice, dfsadmin would call all of them.
+func saveNamespace(address string) []Step {
+	dfsadmin := "hdfs dfsadmin -fs hdfs://" + address
+	return []Step{{Command: dfsadmin + " -safemode enter"}, {Command: dfsadmin + " -saveNamespace"}, {Command: dfsadmin + " -safemode leave"}}
 }
 
 // stepsForJoin formats nodes like the others, which join does only by those that have had a writer.
@@ -211,6 +194,7 @@ func (v sight) stepsForUndo(p quorum.Undoing) (steps []Step) {
 		}
 	}
 	if !p.Back {
+		v.working = nil
 		steps = []Step{{On: "each NameNode", Command: "systemctl stop " + nameNodeUnit, Note: "if that was a mistake; else start a NameNode"}}
 	}
 	undo := fault.Fault{Kind: fault.HalfUndone}.Remedy("") // it names no directory
@@ -259,6 +243,7 @@ func (v sight) fileSystem() string {
 func (v sight) failover() []Step {
 	const note = "a roll does not help"
 	active, standbys := inState(v.nameNodes, NameNodeActive), inState(v.nameNodes, NameNodeStandby)
+	standbys = slices.DeleteFunc(standbys, func(n NameNode) bool { return n.own != nil }) // it may have no majority
 	switch {
 	case len(active) == 0:
 		return []Step{{Command: "hdfs haadmin -failover ACTIVE STANDBY", Note: note}}

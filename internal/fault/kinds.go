@@ -25,6 +25,7 @@ const (
 	OpenDamaged    Kind = "openSegmentDamaged"
 	NoReserve      Kind = "noReserve"
 	AwaitsRoll     Kind = "awaitsRoll"
+	Overlap        Kind = "overlappingSegments"
 	Damaged        Kind = "damagedSegment"
 	LacksSegments  Kind = "lacksSegments"
 	NoTicket       Kind = "noTicket"
@@ -73,6 +74,7 @@ var table = []row{
 	{OpenDamaged, Doubtful, "damaged segment", Remedy{}},
 	{NoReserve, Doubtful, "disk space", makeRoom},
 	{AwaitsRoll, Doubtful, "waits for a roll", Remedy{}},
+	{Overlap, Minor, "overlapping segments", Remedy{}},
 	{Damaged, Minor, "damaged segment", fetch},
 	{LacksSegments, Minor, "lacks segments", fetch},
 	{NoTicket, Minor, "no Kerberos ticket", check},

@@ -27,6 +27,8 @@ func checkStates(r *Report, q admin.Quorum) (readable []admin.Node) {
 	listed := q.Count(func(n admin.Node) bool { return n.Listed && n.Formatted })
 	for _, n := range q.Nodes {
 		switch {
+		case n.Overlap != nil:
+			r.addOverlap(n.Address, n.Overlap)
 		case n.Error != "":
 			r.addf(n.Address, Unchecked, storage.Range{}, "%s", n.Error).Next = afterError(n)
 		case n.Health != nil && n.Health.OpenError != "":

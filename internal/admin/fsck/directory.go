@@ -219,8 +219,8 @@ func checkNames(fsys vfs.FS, root string) *directory {
 	}
 	finalized := admin.Finalized(d.Segments)
 	d.ignoreRefusedStart(finalized)
-	if a, b, found := admin.Overlap(finalized); found {
-		r.addf(root, Disputed, b, "it overlaps segment %s", a).Next = chooseHistory(root)
+	if o := d.overlap(); o != nil {
+		r.addOverlap(root, o)
 	}
 	if len(finalized) > 0 {
 		for _, gap := range (storage.Range{First: finalized[0].First, Last: d.Segments[len(d.Segments)-1].First - 1}).Without(finalized) {
@@ -241,6 +241,11 @@ func (d *directory) ignoreRefusedStart(finalized []storage.Range) {
 	if scan, err := d.checkFile(open); err == nil && storage.IsEmpty(open, scan) {
 		d.Segments, d.Aside = storage.Without(d.Segments, []storage.Segment{open}), true
 	}
+}
+
+func (d *directory) overlap() *storage.Overlap {
+	newest, _ := d.Open()
+	return storage.FindOverlap(d.Segments, newest.First)
 }
 
 // judge adds what is wrong with a directory that a node would serve.

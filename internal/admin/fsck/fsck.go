@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"gojn/internal/admin"
 	"gojn/internal/base/javaerr"
 	"gojn/internal/base/shell"
 	"gojn/internal/core/storage"
@@ -106,8 +107,7 @@ func repairWith(flags, dir string) string {
 
 // withoutCopy is the next step for transactions that no node has.
 func withoutCopy(dir string) string {
-	return repairWith("--from NAME_DIR", dir) + "; if no NameNode has them either, 'hdfs dfsadmin -saveNamespace' in safe mode, or " +
-		"'hdfs namenode -recover' if none starts"
+	return repairWith("--from NAME_DIR", dir) + "; " + admin.IfNoCopy
 }
 
 // withoutEnd is withoutCopy for the newest transactions.
@@ -119,6 +119,14 @@ func withoutEnd(dir string) string {
 func chooseHistory(dir string) string {
 	return "start no NameNode, and compare with 'journalnode edits diff NODE NODE': most nodes may be wrong. Then stop all nodes whose " +
 		"history you give up, and run " + commandOn("fsck --repair --accept-loss --history-of NODE", dir) + " for each"
+}
+
+// afterOverlap is the next step for two segments of one node that share txids. No repair can choose between them.
+const afterOverlap = "'journalnode status', with all nodes running: its steps show the edits that are given up, and move one file aside"
+
+func (r *Report) addOverlap(where string, o *storage.Overlap) {
+	_, overwritten := o.Ranges()
+	r.addf(where, Disputed, overwritten, "%s", o).Next = afterOverlap
 }
 
 func and(names []string) string { return strings.Join(names, " and ") }

@@ -329,7 +329,7 @@ func TestPlan_CutShort(t *testing.T) {
 		"which are not sent":     {own: "1-5 11+15", others: "1-5 6-9?, 1-5", from: "6-10", says: "refused: b: "},
 		"a node's other edits":   {own: short, others: "1-5 6-10~8, 1-5", says: "from txid 6 on it has another history than b"},
 		"whose history is taken": {own: short, others: "1-5 6-10~8 c=10, 1-5", historyOf: "b", want: "wiped 1-5 6-10~8"},
-		"it has both":            {own: short + " 6-10", others: long + "," + long, says: "than its own other segments"},
+		"it has both":            {own: short + " 6-10", others: long + "," + long, says: "overlap, so no NameNode can read past them"},
 	})
 }
 

@@ -14,6 +14,10 @@ import (
 // Without HistoryOf it stops the plan at any contradiction: a repair would mix two histories.
 func (p *plan) findWrongHistory(ctx context.Context) (wrong []storage.Segment) {
 	d, v := p.d, p.v
+	if o := d.overlap(); o != nil && !slices.ContainsFunc(v.others, p.chosen) {
+		p.stopf(afterOverlap, "%s", o)
+		return nil
+	}
 	if p.HistoryOf != "" && !slices.ContainsFunc(v.others, p.chosen) {
 		p.stopf("name it as 'journalnode status' does, and start it", "%s is no other node of this journal that answers", p.HistoryOf)
 		return nil

@@ -159,6 +159,6 @@ func (u *undoing) next() (steps []string) {
 		}
 	}
 	return append(append(steps, last...), "then start a NameNode whose own directory was not formatted, and let it become active; on one that "+
-		"was formatted, or has run with the new journal, run 'hdfs namenode -bootstrapStandby -force' before it starts",
+		"was formatted, or has run with the new journal, copy its directories and run 'hdfs namenode -bootstrapStandby -force' before it starts",
 		fmt.Sprintf("last, on %s: '%s', as %s", admin.RestartBackup.On, admin.RestartBackup.Command, admin.RestartBackup.Note))
 }

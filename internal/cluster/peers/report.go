@@ -2,6 +2,8 @@ package peers
 
 import (
 	"context"
+	"fmt"
+	"strings"
 
 	"gojn/internal/cluster/quorum"
 	"gojn/internal/core/storage"
@@ -24,6 +26,8 @@ type Report struct {
 	Standing quorum.Standing
 	// Process is the same in all answers of one gojn process; "" for Java's node.
 	Process string
+	// Overlap is set if that is why the node has refused to list its finalized segments.
+	Overlap *storage.Overlap
 }
 
 // Report asks a node for its state and its finalized segments from since on. After an error it has what was answered before.
@@ -51,9 +55,21 @@ func (p *Peers) Report(ctx context.Context, peer Peer, j Journal, since storage.
 	err := p.addFinalized(ctx, &r, peer, j, since)
 	if err == nil {
 		err = p.addInProgress(ctx, &r, peer, j)
+	} else {
+		r.Overlap = overlapIn(err)
 	}
 	r.URL, _ = baseURL(peer, a.state.GetFromURL(), a.state.GetHttpPort()) // "" if it serves none
 	return r, err
+}
+
+// overlapIn returns the finalized segments that an error of Java's RemoteEditLogManifest.checkState names, nil for any other error.
+func overlapIn(err error) *storage.Overlap {
+	var older, newer storage.Range
+	_, logs, _ := strings.Cut(err.Error(), "Invalid log manifest (")
+	if n, _ := fmt.Sscanf(logs, "log [%d,%d] overlaps [%d,%d]", &newer.First, &newer.Last, &older.First, &older.Last); n < 4 {
+		return nil
+	}
+	return &storage.Overlap{Older: older.Segment().Name, Newer: newer.Segment().Name}
 }
 
 // addFinalized adds a node's finalized segments from since on, at least the last one.

@@ -131,3 +131,12 @@ func (p *Peers) addOwnAddress(peer Peer, at netip.Addr) {
 		p.cfg.Logger.Info("a configured JournalNode is this one itself", "peer", peer.String(), "address", at)
 	}
 }
+
+// Addresses returns those of a node, none if its name does not resolve.
+func (p *Peers) Addresses(ctx context.Context, peer Peer) (all []netip.AddrPort) {
+	addrs, _ := p.resolve(ctx, peer.Host)
+	for _, a := range addrs {
+		all = append(all, netip.AddrPortFrom(a, uint16(peer.Port)))
+	}
+	return all
+}

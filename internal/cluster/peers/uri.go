@@ -102,3 +102,9 @@ func isHostName(s string) bool {
 	}
 	return s != "" && s[0] != '-' && s[0] != '.'
 }
+
+// NodesOf returns the nodes that a qjournal URI names, none if it is not valid.
+func NodesOf(uri string) []Peer {
+	q, _ := parseQuorum("", uri)
+	return q.nodes
+}

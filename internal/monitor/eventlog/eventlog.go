@@ -108,7 +108,8 @@ func Listener(log *slog.Logger) journal.Listener {
 				"op", e.Call, "client", e.Client, "class", javaerr.ClassOf(e.Err), "error", e.Err)
 		case journal.PurgedAsked:
 			refusals.Log(slog.LevelWarn, jid+" purged "+e.Client, "a NameNode asks for edits that are purged: if it reports a gap in the "+
-				"edit log, run 'hdfs namenode -bootstrapStandby' there", "jid", jid, "client", e.Client, "from", e.From, "oldest", e.Oldest)
+				"edit log, copy its directories and run 'hdfs namenode -bootstrapStandby' there",
+				"jid", jid, "client", e.Client, "from", e.From, "oldest", e.Oldest)
 		case journal.Purged:
 			log.Info("purged", "keep_from", e.Min, "deleted", len(e.Result.Deleted), "set_aside", len(e.Result.Stale),
 				"failed", len(e.Result.Failed))

@@ -30,7 +30,9 @@ func (r *Reporter) health(closed map[string]inspect.Closed) servlet.Health {
 	}
 	for _, j := range r.Node.Journals() {
 		if i := indexOf(h, j.ID()); i >= 0 {
-			h.Journals[i].Locked = j.Snapshot().State != storage.NonExistent
+			s := j.Snapshot()
+			h.Journals[i].Locked = s.State != storage.NonExistent
+			h.Journals[i].Discarded, h.Journals[i].Overlap = s.Discarded, storage.FindOverlap(s.Segments, s.HighestIn)
 			addKept(&h.Journals[i], j.Kept())
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"path"
 	"slices"
 
+	"gojn/internal/fault"
 	"gojn/internal/monitor/nodemetrics"
 	"gojn/jnserver/journal"
 	"gojn/servlet"
@@ -40,6 +41,9 @@ func (r *Reporter) Metrics() nodemetrics.State {
 		}
 		if isClosed = isClosed && open[h.JournalID] == nil; isClosed {
 			open[h.JournalID] = &c.Snapshot
+		}
+		if h.Overlap != nil { // an alert restarts no node, so here it counts against the journal
+			h.Faults = h.Faults.With(fault.Overlap, fault.Overlap.Errorf("%s", h.Overlap))
 		}
 		sync := synced[h.JournalID]
 		s.Journals = append(s.Journals, nodemetrics.Journal{

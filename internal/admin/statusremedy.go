@@ -1,0 +1,96 @@
+package admin
+
+import (
+	"path"
+	"slices"
+	"strings"
+
+	"gojn/internal/fault"
+)
+
+// This file turns a remedy into steps on the nodes. Each step that stops a node comes from here, so that none costs a NameNode its quorum.
+
+// whenSafe goes before the stop of a node that a NameNode writes to. It brings back the node that was restarted before, and stops nothing
+// if another node has failed since the steps were printed.
+const whenSafe = "journalnode safe-to-restart --wait --roll --self && "
+
+// remedy is remedyIn for a remedy that names no directory.
+func (v sight) remedy(r fault.Remedy, nodes []string) []Step {
+	return v.remedyIn(func(string) fault.Remedy { return r }, nodes)
+}
+
+// remedyIn is the steps of a remedy on some nodes. It leaves out the nodes that a working NameNode cannot spare. If that leaves none, the
+// steps put the other nodes right first. If nothing can, as with a single node, they stop the NameNodes.
+func (v sight) remedyIn(in func(dir string) fault.Remedy, nodes []string) []Step {
+	if v.working == nil || len(nodes) == 0 || !stopsNode(in("")) {
+		return v.stepsOn(in, nodes)
+	}
+	if spare := slices.DeleteFunc(slices.Clone(nodes), v.working.needs); len(spare) > 0 {
+		return v.stepsOn(in, spare)
+	}
+	if v.makingSpare {
+		return nil
+	}
+	v.makingSpare = true
+	if first := v.stepsForUndependable(*v.working); len(first) > 0 {
+		return first
+	}
+	v.working = nil
+	return append([]Step{{"each NameNode", "systemctl stop " + nameNodeUnit, "HDFS is down for this repair: the active NameNode can spare no node"}},
+		v.stepsOn(in, nodes)...)
+}
+
+func stopsNode(r fault.Remedy) bool { return r.Stopped || r.Command == "systemctl restart "+fault.Unit }
+
+// uses reports whether the writer's edits go to the node at this address.
+func (s Status) uses(address string) bool {
+	return slices.ContainsFunc(s.Nodes, func(n NodeStatus) bool { return n.Address == address && n.InQuorum })
+}
+
+// needs reports whether the writer uses the node, and cannot count on a majority without it.
+func (s Status) needs(address string) bool {
+	return s.uses(address) && len(s.those(func(n NodeStatus) bool { return n.Address != address && n.Dependable })) < s.Majority
+}
+
+// stepsOn joins the nodes whose steps are the same. Those that are stopped for a remedy ask the others, so they take turns.
+func (v sight) stepsOn(in func(dir string) fault.Remedy, nodes []string) (steps []Step) {
+	if len(nodes) == 0 {
+		return v.stepsOnNode(in, "")
+	}
+	for nodes = slices.Clone(nodes); len(nodes) > 0; {
+		first := v.stepsOnNode(in, nodes[0])
+		alike := slices.DeleteFunc(slices.Clone(nodes), func(node string) bool { return !slices.Equal(v.stepsOnNode(in, node), first) })
+		on := list(v.hosts(alike))
+		if len(alike) > 1 && stopsNode(in("")) {
+			on += ", in turn"
+		}
+		for _, step := range first {
+			steps = append(steps, Step{on, step.Command, step.Note})
+		}
+		nodes = slices.DeleteFunc(nodes, func(node string) bool { return slices.Contains(alike, node) })
+	}
+	return steps
+}
+
+// stepsOnNode has the journal's directory of that node, which need not be the same on all.
+func (v sight) stepsOnNode(in func(dir string) fault.Remedy, node string) []Step {
+	r := in(v.dirs[node])
+	if v.dirs[node] == "" {
+		r = in(path.Join(unknownEditsDir, v.now.Journal.ID))
+		if strings.Contains(r.Command+r.Note, unknownEditsDir) {
+			r.Note = strings.TrimPrefix(r.Note+". "+unknownEditsDir+": the node's dfs.journalnode.edits.dir, which it has not told", ". ")
+		}
+	}
+	steps := []Step{{Command: r.Command, Note: r.Note}}
+	if r.Stopped {
+		start := Step{Command: "systemctl start " + fault.Unit}
+		if v.now.Count(func(n Node) bool { return n.Kind == Java }) > 0 {
+			start.Note = "a directory that is now marked as wiped needs gojn: Java's node would vote at once"
+		}
+		steps = []Step{{Command: "systemctl stop " + fault.Unit}, steps[0], start}
+	}
+	if stopsNode(r) && v.working != nil && v.working.uses(node) {
+		steps[0].Command = whenSafe + steps[0].Command
+	}
+	return steps
+}
