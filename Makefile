@@ -50,7 +50,7 @@ NOT_RACED    := TestAnnouncedMemory TestRepairAndPowerCut TestNightOnAFullDisk T
 ELSEWHERE    := ^$$
 
 # The parts of `make long` that scripts/long-compat.sh runs.
-LONG_HADOOP  := $(addprefix long-,claims ha mixed minority upgrade swap secure tail tail-mixed damage disks outage backup other life)
+LONG_HADOOP  := $(addprefix long-,claims ha mixed minority upgrade swap secure tail tail-mixed damage disks outage continuity backup other life)
 
 .PHONY: help build run demo clean install package docker-image docker-prepare docker-up docker-down
 .PHONY: test test-unit test-race test-race-short crash sim sim-faults fuzz crash-long
@@ -266,6 +266,7 @@ long-tail-mixed: ## the same on quorums of gojn nodes and Java's
 long-damage: ## damaged files, lost disks, recoveries, missing segments, kills
 long-disks: ## slow and failed disks under a NameNode's default deadlines
 long-outage: ## outages of HDFS, from which status and fsck lead back
+long-continuity: ## NameNodes that take over at a wrong txid, and the overlaps and gaps that Java's nodes leave
 long-backup: ## backups and restores
 long-other: ## calls, pages and metrics beside a Java node's; the JDK's Kerberos; directories of earlier versions
 long-life: ## one cluster for an hour under load and faults, from Java's nodes to gojn and back: nothing is lost, nothing leaks

@@ -101,6 +101,16 @@ var releaseTable = func() map[string]in {
 
 		"TestTroubleshooting_LastNodeLagged": {nil, both34},
 
+		"TestContinuity_LastBatchUnread":         {only34, since3},
+		"TestContinuity_FirstTransactionDropped": {nil, since3},
+		"TestContinuity_ImageAfterTheEnd":        {nil, only34},
+		"TestContinuity_MissedRollback":          {nil, both34},
+		"TestContinuity_StandbyAhead":            {nil, both34},
+		"TestContinuity_Overlap":                 {nil, only34},
+		"TestContinuity_OverlapWithoutActive":    {nil, only34},
+		"TestContinuity_Gap":                     {nil, only34},
+		"TestStatus_OldList":                     {nil, both34},
+
 		"TestCareful_DirectoryCopiedIn":     {only34, both34},
 		"TestCareful_ColdCopy":              {nil, both34},
 		"TestCareful_HungPromise":           {nil, both34},

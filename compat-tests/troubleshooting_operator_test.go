@@ -28,20 +28,27 @@ type operator struct {
 	disks        []*smallDisk // of the JournalNodes
 	acknowledged []string
 	writer       *hadoop.NameNode // the one that was active last
+	shown        string           // what the typed commands have printed
 	// byHand is what no command can say: it thaws a disk or makes room.
 	byHand func()
 }
 
-func newOperator(t *testing.T, ctx context.Context, site *hadoop.Site) *operator {
-	p := newPair(t, ctx, site, hadoop.ClusterOptions{NameNodes: hadoop.Properties{
+// unstartedOperator has a pair that is configured, and of which nothing runs yet.
+func unstartedOperator(t *testing.T, ctx context.Context, site *hadoop.Site, options hadoop.ClusterOptions) *operator {
+	options.NameNodes = hadoop.Properties{
 		"dfs.namenode.num.extra.edits.retained": "0", "dfs.ha.log-roll.period": "-1", "dfs.journalnode.enable.sync": "true",
 		"dfs.journalnode.sync.interval": "1000", "ipc.client.connect.max.retries": "1", "dfs.qjournal.write-txns.timeout.ms": "10000",
-	}})
-	o := &operator{pair: p, page: troubleshootingPage(t), bin: t.TempDir(), writer: p.NameNodes[0]}
-	for _, j := range p.Journals {
+	}.With(options.NameNodes)
+	p := newPair(t, ctx, site, options)
+	return &operator{pair: p, page: troubleshootingPage(t), bin: t.TempDir(), writer: p.NameNodes[0]}
+}
+
+// newOperator gives each JournalNode a disk of its own.
+func newOperator(t *testing.T, ctx context.Context, site *hadoop.Site) *operator {
+	o := unstartedOperator(t, ctx, site, hadoop.ClusterOptions{})
+	for _, j := range o.Journals {
 		disk := newDiskOfSize(t, "ext4", "128m")
 		o.disks, j.Edits = append(o.disks, disk), filepath.Join(disk.dir, "edits")
-		check(t, j.Configure(p.Properties()))
 		t.Cleanup(func() { // before the disk is unmounted
 			_ = exec.Command("fsfreeze", "-u", disk.dir).Run() // fails unless a test has left it frozen
 			if j.Process != nil {
@@ -49,13 +56,23 @@ func newOperator(t *testing.T, ctx context.Context, site *hadoop.Site) *operator
 			}
 		})
 	}
+	o.begin(nil)
+	return o
+}
+
+// begin starts all, and makes the writer active. Only the NameNodes get the properties.
+func (o *operator) begin(nameNodes hadoop.Properties) {
+	p, t, ctx := o.pair, o.t, o.ctx
+	for _, j := range p.Journals {
+		check(t, j.Configure(p.Properties()))
+	}
+	check(t, p.Reconfigure(nameNodes))
 	check(t, p.WriteHDFS(o.bin))
 	check(t, os.Symlink(journalnode(t), filepath.Join(o.bin, "journalnode")))
 	check(t, p.StartJournals(ctx))
 	must(o.writer.Run(ctx, "-format", "-nonInteractive", "-clusterId", hadoop.ClusterID))(t)
 	check(t, p.StartNameNodes(ctx))
 	must(p.HAAdmin(ctx, "-transitionToActive", "--forceactive", o.writer.ID))(t)
-	return o
 }
 
 func troubleshootingPage(t *testing.T) string {
@@ -114,15 +131,26 @@ func (o *operator) requireAllEdits() {
 // status is typed on the first JournalNode's machine.
 func (o *operator) status() (text string, ok bool) {
 	o.t.Helper()
-	args := []string{"status", "--timeout=5s", "--config", o.Journals[0].ConfDir()}
+	args := []string{"status", "--timeout=5s"}
 	for _, j := range o.Journals { // in a real cluster all serve HTTP on the configured port
 		args = append(args, "--url", "http://"+j.HTTP)
 	}
-	output, err := exec.CommandContext(o.ctx, journalnode(o.t), args...).CombinedOutput()
-	if exit, failed := errors.AsType[*exec.ExitError](err); err != nil && (!failed || exit.ExitCode() != 1) {
-		o.t.Fatalf("status: %v\n%s", err, output)
+	text, code := o.run(o.Journals[0], args...)
+	if code != 0 && code != 1 {
+		o.t.Fatalf("status ends with %d:\n%s", code, text)
 	}
-	return string(output), err == nil
+	return text, code == 0
+}
+
+// run runs a command of journalnode on a node's machine.
+func (o *operator) run(on *hadoop.JournalNode, args ...string) (text string, code int) {
+	o.t.Helper()
+	cmd := exec.CommandContext(o.ctx, journalnode(o.t), slices.Insert(args, 1, "--config", on.ConfDir())...)
+	output, err := cmd.CombinedOutput()
+	if _, exited := errors.AsType[*exec.ExitError](err); err != nil && !exited {
+		o.t.Fatal(err)
+	}
+	return string(output), cmd.ProcessState.ExitCode()
 }
 
 // asInManual gives the machines and directories the names that the manual has, and leaves out the table.
@@ -213,6 +241,13 @@ func (o *operator) enter(machine, command string) {
 	} else {
 		name = o.NameNodes[slices.IndexFunc(o.NameNodes[:], func(n *hadoop.NameNode) bool { return n.RPC == machine })]
 		conf = filepath.Join(o.Dir, name.ID, "conf")
+		command = strings.ReplaceAll(command, "OWN_DIR", name.Directory())
+	}
+	if gate, rest, found := strings.Cut(command, " && systemctl "); found {
+		if text, code := o.run(node, strings.Fields(gate)[1:]...); code != 0 {
+			o.t.Fatalf("%s: %s", gate, text)
+		}
+		command = "systemctl " + rest
 	}
 	switch command {
 	case "systemctl stop " + runbookService:
@@ -235,6 +270,7 @@ func (o *operator) enter(machine, command string) {
 		shell := must(o.Shell("typed", o.Dir, strings.ReplaceAll(command, "NAME_DIR", o.writer.Directory()), "PATH="+o.bin+":"+os.Getenv("PATH"),
 			"HADOOP_CONF_DIR="+conf, "TMPDIR="+o.t.TempDir(), "NS="+hadoop.JournalID, "JN_DIR="+cmp.Or(node, o.Journals[0]).Edits))(o.t)
 		output, err := shell.Result(o.ctx)
+		o.shown += output
 		if o.t.Logf("%.2000s", output); err != nil && !strings.HasPrefix(command, "journalnode ") { // ours say what is left to do
 			o.t.Fatal(err)
 		}

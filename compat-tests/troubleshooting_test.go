@@ -285,6 +285,9 @@ func TestTroubleshooting_AllSections(t *testing.T) {
 	for _, n := range nights {
 		lived = append(lived, n.name)
 	}
+	lived = append(lived, continuitySections...)
+	slices.Sort(shown)
+	slices.Sort(lived)
 	if !slices.Equal(shown, lived) {
 		t.Errorf("the page has %q, the test %q", shown, lived)
 	}

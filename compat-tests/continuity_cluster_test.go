@@ -1,0 +1,241 @@
+package compat_test
+
+import (
+	"bytes"
+	"context"
+	byteorder "encoding/binary"
+	"fmt"
+	"io"
+	"net"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"gojn/compat-tests/hadoop"
+	"gojn/compat-tests/wire"
+)
+
+// callFilter stands between the NameNodes and a JournalNode's RPC port, and loses the calls that a test chooses.
+type callFilter struct {
+	address string
+	loses   atomic.Pointer[func(call []byte) bool]
+}
+
+func newCallFilter(t *testing.T, node string) *callFilter {
+	l := must(net.Listen("tcp", "127.0.0.1:0"))(t)
+	t.Cleanup(func() { _ = l.Close() })
+	f := &callFilter{address: l.Addr().String()}
+	f.lose()
+	go func() {
+		for client, err := l.Accept(); err == nil; client, err = l.Accept() {
+			go f.pass(client, node)
+		}
+	}()
+	return f
+}
+
+// pass ends when either side does.
+func (f *callFilter) pass(client net.Conn, address string) {
+	defer client.Close()
+	node, err := net.Dial("tcp", address)
+	if err != nil {
+		return
+	}
+	defer node.Close()
+	go func() {
+		_, _ = io.Copy(client, node)
+		_ = client.Close()
+	}()
+	const preamble = 7
+	for _, err = io.CopyN(node, client, preamble); err == nil; {
+		var call bytes.Buffer
+		if _, err = io.CopyN(&call, client, 4); err == nil {
+			_, err = io.CopyN(&call, client, int64(byteorder.BigEndian.Uint32(call.Bytes())))
+		}
+		if err == nil && !(*f.loses.Load())(call.Bytes()) {
+			_, err = call.WriteTo(node)
+		}
+	}
+}
+
+// lose loses the calls of these methods from now on, and no others.
+func (f *callFilter) lose(methods ...string) {
+	f.loses.Store(new(func(call []byte) bool {
+		return slices.ContainsFunc(methods, func(method string) bool { return bytes.Contains(call, wire.Message{}.String(1, method)) })
+	}))
+}
+
+// loseAfter is lose, from the next call of a method on.
+func (f *callFilter) loseAfter(method string, methods ...string) {
+	f.loses.Store(new(func(call []byte) bool {
+		if bytes.Contains(call, []byte(method)) {
+			f.lose(methods...)
+		}
+		return false
+	}))
+}
+
+// misledPair is an operator whose standby tails the segment in progress, and can be brought to a wrong txid.
+type misledPair struct {
+	*operator
+	filters []*callFilter
+}
+
+// keepEdits keeps a checkpoint from purging what a test has spoiled.
+var keepEdits = hadoop.Properties{"dfs.namenode.num.extra.edits.retained": "1000000"}
+
+func newMisledPair(t *testing.T, ctx context.Context, site *hadoop.Site, kind hadoop.Kind) *misledPair {
+	m := &misledPair{operator: unstartedOperator(t, ctx, site, hadoop.ClusterOptions{
+		Journals: []hadoop.Kind{kind, kind, kind},
+		NameNodes: keepEdits.With(hadoop.Properties{
+			"dfs.ha.tail-edits.in-progress": "true", "dfs.qjournal.select-input-streams.timeout.ms": "3000",
+			"dfs.qjournal.parallel-read.num-threads": "100", // a lost call keeps its thread
+		}),
+	})}
+	var addresses []string
+	for i, j := range m.Journals {
+		m.filters = append(m.filters, newCallFilter(t, j.RPC))
+		addresses = append(addresses, m.filters[i].address)
+	}
+	m.begin(listOf(addresses...))
+	m.work()
+	m.awaitStandby()
+	return m
+}
+
+func listOf(addresses ...string) hadoop.Properties {
+	return hadoop.Properties{"dfs.namenode.shared.edits.dir": "qjournal://" + strings.Join(addresses, ";") + "/" + hadoop.JournalID}
+}
+
+func (m *misledPair) lose(methods ...string) {
+	for _, f := range m.filters {
+		f.lose(methods...)
+	}
+}
+
+// hideLastBatch lets the standby's reads time out, writes one more edit, and kills the active NameNode.
+func (m *misledPair) hideLastBatch() {
+	m.lose("getEditLogManifest", "getJournaledEdits")
+	time.Sleep(time.Second) // for a read that is on its way
+	check(m.t, m.write(1))
+	m.writer.Kill()
+}
+
+// dieInRoll kills the active NameNode when only C has the next segment's first transaction. The standby reads that by HTTP, and then C
+// stops. It returns the txid.
+func (m *misledPair) dieInRoll() int64 {
+	writer, first := m.writer, must(m.writer.LastTxID())(m.t)+2
+	m.filters[nodeA].loseAfter("startLogSegment", "journal", "getJournaledEdits")
+	m.filters[nodeB].loseAfter("startLogSegment", "journal", "getJournaledEdits", "getEditLogManifest")
+	if _, err := m.call(writer, "rollEdits", nil); err == nil {
+		m.t.Fatal("the roll has succeeded")
+	}
+	m.endsItself(writer)
+	check(m.t, m.standby().WaitTxID(m.ctx, first, time.Minute))
+	m.Journals[nodeC].Kill()
+	m.lose()
+	return first
+}
+
+func (o *operator) awaitStandby() {
+	o.t.Helper()
+	check(o.t, o.standby().WaitTxID(o.ctx, must(o.writer.LastTxID())(o.t), time.Minute))
+}
+
+// rollForStandby lets a standby that reads only finalized segments catch up.
+func (o *operator) rollForStandby() {
+	o.t.Helper()
+	must(o.call(o.writer, "rollEdits", nil))(o.t)
+	check(o.t, o.standby().WaitTxID(o.ctx, must(o.writer.LastTxID())(o.t)-1, time.Minute))
+}
+
+func (o *operator) requireShown(text string) {
+	o.t.Helper()
+	if !strings.Contains(o.shown, text) {
+		o.t.Errorf("no command has shown %s", text)
+	}
+}
+
+func (o *operator) activate(n *hadoop.NameNode) {
+	o.t.Helper()
+	must(o.HAAdmin(o.ctx, "-transitionToActive", "--forceactive", n.ID))(o.t)
+	o.writer = n
+}
+
+// requireRefused lets the standby try to take over. Its log and the manual must have the reason.
+func (o *operator) requireRefused(reason string) {
+	o.t.Helper()
+	if n := o.standbyFails(); !strings.Contains(n.FullLog(), reason) || !strings.Contains(o.page, reason) {
+		o.t.Fatalf("the page and the log of %s must have %q:\n%s", n.ID, reason, lastErrors(n))
+	}
+}
+
+// requireSays runs a command on the first node's machine.
+func (o *operator) requireSays(code int, command string, parts ...string) {
+	o.t.Helper()
+	text, got := o.run(o.Journals[0], strings.Fields(command)...)
+	if got != code || slices.ContainsFunc(parts, func(part string) bool { return !strings.Contains(text, part) }) {
+		o.t.Errorf("%s ends with %d, want %d and %q:\n%s", command, got, code, parts, text)
+	}
+}
+
+func (o *operator) saveNamespace(n *hadoop.NameNode) {
+	o.t.Helper()
+	const leave, enter = 1, 2
+	must(o.call(n, "setSafeMode", wire.Message{}.Int(1, enter)))(o.t)
+	must(o.call(n, "saveNamespace", nil))(o.t)
+	must(o.call(n, "setSafeMode", wire.Message{}.Int(1, leave)))(o.t)
+}
+
+// overrideAndActivate makes the standby active although it is ahead of the journal, as the manual says.
+func (o *operator) overrideAndActivate(first int64) {
+	o.t.Helper()
+	for _, j := range o.Journals {
+		if !j.Running() {
+			continue
+		}
+		if text, code := o.run(j, "allow-gap", hadoop.JournalID, fmt.Sprint(first)); code != 0 {
+			o.t.Fatal(text)
+		}
+	}
+	check(o.t, o.standby().Start(o.ctx))
+	o.activate(o.standby())
+}
+
+// switchToOurs replaces the nodes one by one under the active NameNode.
+func (o *operator) switchToOurs() {
+	o.t.Helper()
+	for _, j := range slices.Backward(o.Journals) {
+		j.Kill()
+		j.Kind = hadoop.Ours
+		check(o.t, j.Start(o.ctx))
+		o.work()
+	}
+	o.awaitAll()
+}
+
+// followBesideWriter is follow, which must not cost the active NameNode its process.
+func (o *operator) followBesideWriter() {
+	o.t.Helper()
+	process := o.writer.Process
+	o.follow()
+	check(o.t, o.write(1))
+	if o.writer.Process != process {
+		o.t.Error("the steps have ended the active NameNode")
+	}
+}
+
+// requireBothHaveAll starts both NameNodes again, and lets each show all acknowledged edits.
+func (o *operator) requireBothHaveAll() {
+	o.t.Helper()
+	for range o.NameNodes {
+		for _, n := range o.NameNodes {
+			stopIfRunning(n)
+		}
+		check(o.t, o.standby().Start(o.ctx))
+		o.activate(o.standby())
+		o.requireAllEdits()
+	}
+}

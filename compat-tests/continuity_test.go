@@ -1,0 +1,233 @@
+package compat_test
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"gojn/compat-tests/hadoop"
+	"gojn/compat-tests/wire"
+)
+
+// continuitySections are the outputs of status in docs/troubleshooting.md that the tests of this file compare.
+var continuitySections = []string{"rolled-back", "ahead", "overlap", "gap", "old-list"}
+
+// The causes in a refusal.
+const (
+	lacksEdits     = "The NameNode lacks edits, and would overwrite them"
+	notRecovered   = "which its recovery has not found"
+	discardedEdits = "which a rollback has discarded"
+)
+
+// onOurs runs a scenario that needs gojn's commands. The controls are the tests that begin on Java's nodes.
+func onOurs(t *testing.T, s scenario) {
+	t.Helper()
+	if control() {
+		t.Skip("Java's node has no such commands")
+	}
+	onReleases(t, s, releases(t)...)
+}
+
+// TestContinuity_LastBatchUnread: a standby whose reads time out in a failover does not become active without the last batch, and has every
+// edit after a restart.
+func TestContinuity_LastBatchUnread(t *testing.T) {
+	onOurs(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+		m := newMisledPair(t, ctx, site, hadoop.Ours)
+		m.hideLastBatch()
+		m.requireRefused(lacksEdits)
+		m.lose()
+		check(t, m.standby().Start(ctx))
+		m.activate(m.standby())
+		m.requireAllEdits()
+	})
+}
+
+// TestContinuity_FirstTransactionDropped: a standby that has read a first transaction which its recovery drops leaves no gap, and both
+// NameNodes start afterwards.
+func TestContinuity_FirstTransactionDropped(t *testing.T) {
+	onOurs(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+		m := newMisledPair(t, ctx, site, hadoop.Ours)
+		m.dieInRoll()
+		m.requireRefused(notRecovered)
+		m.requireBothHaveAll()
+		m.follow()
+	})
+}
+
+// TestContinuity_ImageAfterTheEnd: a NameNode that has that transaction in its fsimage becomes active after allow-gap, and the steps of
+// status bring the other one back.
+func TestContinuity_ImageAfterTheEnd(t *testing.T) {
+	onOurs(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+		m := newMisledPair(t, ctx, site, hadoop.Ours)
+		dropped := m.dieInRoll()
+		m.saveNamespace(m.standby())
+		m.requireRefused(notRecovered)
+		m.requireRefused(notRecovered) // a restart does not help
+		m.overrideAndActivate(dropped + 1)
+		m.followBesideWriter()
+		m.requireBothHaveAll()
+	})
+}
+
+// rolledBackPair has rolled an upgrade back, and has written since. Its standby runs from a checkpoint with discarded edits.
+func rolledBackPair(t *testing.T, ctx context.Context, site *hadoop.Site) *operator {
+	o := unstartedOperator(t, ctx, site, hadoop.ClusterOptions{NameNodes: keepEdits.With(hadoop.Properties{
+		"dfs.namenode.checkpoint.check.period": "1",
+	})})
+	o.begin(nil)
+	o.work()
+	(&rollingUpgrade{upgradePair: &upgradePair{pair: o.pair}}).prepare()
+	kept := len(o.acknowledged)
+	check(t, o.write(100))
+	o.rollForStandby()
+	o.saveNamespace(o.standby())
+	for _, n := range o.NameNodes {
+		n.Kill()
+	}
+	o.acknowledged = o.acknowledged[:kept]
+	check(t, o.writer.Start(ctx, "-rollingUpgrade", "rollback"))
+	o.activate(o.writer)
+	check(t, o.write(5))
+	check(t, o.standby().Start(ctx))
+	return o
+}
+
+// TestContinuity_MissedRollback: a standby with discarded edits does not become active, and the steps of status keep the edits since the
+// rollback.
+func TestContinuity_MissedRollback(t *testing.T) {
+	onOurs(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+		o := rolledBackPair(t, ctx, site)
+		o.writer.Kill()
+		o.requireRefused(discardedEdits)
+		o.follow()
+		o.requireBothHaveAll()
+	})
+}
+
+// TestContinuity_StandbyAhead: status blames a standby that has missed a rollback, and its steps leave the active NameNode alone; when the
+// nodes go back to a snapshot afterwards it names both causes, and allow-gap keeps the standby's edits.
+func TestContinuity_StandbyAhead(t *testing.T) {
+	onOurs(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+		o := rolledBackPair(t, ctx, site)
+		o.requireAsOnPage("rolled-back")
+		o.followBesideWriter()
+		if copies := must(filepath.Glob(o.standby().Directory() + ".*/current/fsimage_*"))(t); len(copies) == 0 {
+			t.Error("the standby's directory was not copied")
+		}
+
+		o.awaitAll()
+		for _, j := range o.Journals {
+			run(t, "cp", "-a", j.Current(hadoop.JournalID), j.Edits+".snapshot")
+		}
+		check(t, o.write(5))
+		o.rollForStandby()
+		o.writer.Kill()
+		o.whileStopped(o.Journals, func(current string) {
+			check(t, os.RemoveAll(current))
+			check(t, os.Rename(filepath.Dir(filepath.Dir(current))+".snapshot", current))
+		})
+		o.requireAsOnPage("ahead")
+		o.saveNamespace(o.standby())
+		last := must(o.standby().LastTxID())(t)
+		o.requireRefused(discardedEdits)
+		o.overrideAndActivate(last + 1)
+		o.followBesideWriter()
+		o.requireBothHaveAll()
+	})
+}
+
+// overlapOnJava lets Java's nodes lose an edit, and returns its path and the name of the older file.
+func overlapOnJava(t *testing.T, ctx context.Context, site *hadoop.Site) (m *misledPair, lost, older string) {
+	m = newMisledPair(t, ctx, site, hadoop.Java)
+	m.hideLastBatch()
+	m.activate(m.standby())
+	m.lose()
+	last := len(m.acknowledged) - 1
+	lost, m.acknowledged = m.acknowledged[last], m.acknowledged[:last]
+	if len(must(m.call(m.writer, "getFileInfo", wire.Message{}.String(1, lost)))(t)) > 0 {
+		t.Fatal("Java's nodes have kept the edit")
+	}
+	finalized := must(filepath.Glob(filepath.Join(m.Journals[0].Current(hadoop.JournalID), "edits_0*")))(t)
+	m.work()
+	return m, lost, filepath.Base(finalized[len(finalized)-1])
+}
+
+// TestContinuity_Overlap: health, status and fsck name the overlapping segments that Java's nodes have left, the probes and
+// safe-to-restart are unaffected, and the steps of status end the overlap beside the active NameNode.
+func TestContinuity_Overlap(t *testing.T) {
+	onOurs(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+		const warning = "Do not restart the active NameNode"
+		m, lost, older := overlapOnJava(t, ctx, site)
+		m.requireSays(1, "status", older, warning)
+		m.switchToOurs()
+		check(t, m.standby().Start(ctx))
+		for _, command := range []string{"health", "status", "fsck", "fsck " + m.Journals[0].Edits} {
+			m.requireSays(1, command, older, warning)
+		}
+		for _, command := range []string{"health --journals", "health --in-quorum", "safe-to-restart"} {
+			m.requireSays(0, command)
+		}
+		m.requireAsOnPage("overlap")
+		m.followBesideWriter()
+		m.requireShown(lost)
+		m.requireSays(0, "health")
+		m.requireBothHaveAll()
+	})
+}
+
+// TestContinuity_OverlapWithoutActive: if no NameNode runs any more, the steps of status cut the older segment short, and lose no other edit.
+func TestContinuity_OverlapWithoutActive(t *testing.T) {
+	onOurs(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+		m, lost, _ := overlapOnJava(t, ctx, site)
+		m.switchToOurs()
+		m.writer.Kill()
+		m.follow()
+		m.requireShown(lost)
+		m.requireBothHaveAll()
+	})
+}
+
+// TestContinuity_Gap: for the gap that Java's nodes have let a NameNode leave, status and fsck both name -saveNamespace, and both NameNodes
+// start after the steps of status.
+func TestContinuity_Gap(t *testing.T) {
+	onOurs(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+		m := newMisledPair(t, ctx, site, hadoop.Java)
+		skipped := m.dieInRoll()
+		m.activate(m.standby())
+		m.switchToOurs()
+		for _, command := range []string{"status", "fsck"} {
+			m.requireSays(1, command, fmt.Sprintf("has txids %d-%d", skipped, skipped), "--from NAME_DIR", "-saveNamespace")
+		}
+		m.requireAsOnPage("gap")
+		m.followBesideWriter()
+		m.requireBothHaveAll()
+	})
+}
+
+// TestStatus_OldList: status reports a standby that runs with an old list of JournalNodes, and safe-to-restart refuses only the nodes that
+// this standby needs.
+func TestStatus_OldList(t *testing.T) {
+	onOurs(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+		o := unstartedOperator(t, ctx, site, hadoop.ClusterOptions{})
+		o.begin(nil)
+		a, b, c := o.Journals[nodeA].RPC, o.Journals[nodeB].RPC, o.Journals[nodeC].RPC
+		retired := must(site.JournalNode("retired", hadoop.Ours, journalnode(t), nil))(t)
+		o.standby().Kill()
+		check(t, o.Reconfigure(listOf(a, b, retired.RPC)))
+		check(t, o.standby().Start(ctx))
+		check(t, o.Reconfigure(listOf(a, b, c)))
+		o.work()
+		o.awaitAll()
+		o.requireSays(1, "safe-to-restart "+a, "NameNode nn2", "only 1 of those, and needs 2")
+		o.requireSays(0, "safe-to-restart "+c)
+		o.requireAsOnPage("old-list")
+		o.followBesideWriter()
+		o.requireSays(0, "safe-to-restart "+a)
+		o.Journals[nodeA].Kill()
+		o.writer.Kill()
+		o.activate(o.standby())
+		o.requireAllEdits()
+	})
+}
