@@ -150,8 +150,11 @@ func overlapOnJava(t *testing.T, ctx context.Context, site *hadoop.Site) (m *mis
 		t.Fatal("Java's nodes have kept the edit")
 	}
 	finalized := must(filepath.Glob(filepath.Join(m.Journals[0].Current(hadoop.JournalID), "edits_0*")))(t)
+	older = filepath.Base(finalized[len(finalized)-1])
+	check(t, m.write(3))
+	m.requireSays(1, "status", older+" and edits_inprogress_")
 	m.work()
-	return m, lost, filepath.Base(finalized[len(finalized)-1])
+	return m, lost, older
 }
 
 // TestContinuity_Overlap: health, status and fsck name the overlapping segments that Java's nodes have left, the probes and

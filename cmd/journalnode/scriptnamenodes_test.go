@@ -21,7 +21,7 @@ import (
 // all nodes that run, if the user hdfs asks for that.
 //
 //	namenodes new N              after "nodes new": name nn1 ... in each core-site.xml, all down; $NN1 ... are their RPC addresses
-//	namenodes ID STATE [safemode] [txid=N] [checkpoint=N] [age=DURATION] [cluster=ID]
+//	namenodes ID STATE [safemode] [txid=N] [checkpoint=N] [age=DURATION] [cluster=ID] [list=NODE;...] [names=NODE;...]
 //
 // STATE is one of nodetest.NameNodeBeans, "down", or "noweb": only the RPC port is open. The age is the checkpoint's.
 type scriptNameNodes map[string]*scriptNameNode
@@ -50,6 +50,10 @@ func nameNodesCommand(ts *testscript.TestScript, _ bool, args []string) {
 			age, err := time.ParseDuration(value)
 			ts.Check(err)
 			beans.CheckpointTime = time.Now().Add(-age)
+		case "list":
+			beans.JournalNodes = value
+		case "names":
+			beans.Names = value
 		case "cluster":
 			beans.ClusterID = value
 		default:

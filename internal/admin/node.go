@@ -183,13 +183,13 @@ func (c *Cluster) ask(ctx context.Context, peer peers.Peer, j peers.Journal) (No
 		answered := errors.As(rpcErr, &remote)
 		n.Reachable, n.URL = rpcErr == nil || answered || r.Formatted, r.URL
 		switch {
+		case r.Overlap != nil: // HTTP tells the rest, as on a secure cluster
+			n.Overlap = r.Overlap
 		case rpcErr == nil:
 			if n.takeReport(r); n.Kind == Gojn {
 				info, _ := c.peers.StorageInfo(ctx, peer, j) // else /jmx may name the cluster
 				n.Namespace, n.version = NamespaceOf(info), quorum.Whole(info)
 			}
-		case r.Overlap != nil: // HTTP tells the rest, as on a secure cluster
-			n.Overlap = r.Overlap
 		case !answered || remote.Class != hadooprpc.ClassAuthorization:
 			n.Error = strings.TrimPrefix(strings.TrimPrefix(rpcErr.Error(), "JournalNode "+n.Address+": "), "getJournalState: ")
 			lookup, failed := errors.AsType[*net.DNSError](rpcErr)

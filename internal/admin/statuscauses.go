@@ -40,7 +40,10 @@ func (v sight) explain(s *Status, loss quorum.Loss) {
 		_, putIn := n.Faults.Find(fault.FileWaits, fault.FileRejected, fault.EpochPutIn)
 		return putIn && s.helpFor(n) != quorum.RollEdits
 	}) {
-		graves = append(graves, v.lost(loss), v.ahead(*s), v.hole(*s))
+		graves = append(graves, v.lost(loss), v.ahead(*s))
+		if !v.hasImageAfterHoles() {
+			graves = append(graves, v.hole(*s))
+		}
 	}
 	for _, grave := range graves {
 		if grave.text != "" { // all else follows from it, and other advice may do harm
@@ -51,7 +54,11 @@ func (v sight) explain(s *Status, loss quorum.Loss) {
 	add(v.deposed(s), cause{next: v.stepsForUndependable(*s)}, v.divided(), v.doomed(s), v.purged(*s))
 	add(v.otherLists(*s)...)
 	if s.Dependable() >= s.Majority { // else that is why no NameNode is active
-		add(v.scarce(*s), v.noActive(s), v.noStandby())
+		add(v.scarce(*s), v.noActive(s))
+		if v.hasImageAfterHoles() {
+			add(v.hole(*s))
+		}
+		add(v.noStandby())
 	}
 	add(cause{next: v.stepsForNodes(*s, s.those(func(n NodeStatus) bool { return n.Dependable }))})
 }
@@ -147,7 +154,7 @@ func (v sight) lost(l quorum.Loss) cause {
 	if len(l.Holders) == 0 {
 		repair = v.repairFromNameNode(l.Nodes)
 	}
-	if v.working != nil { // what it has written is in no other copy
+	if v.working != nil && !v.working.Idle { // what it has written is in no other copy
 		repair = []Step{{Command: "journalnode fsck", Note: "a NameNode is writing to these nodes: stop none of them before you know which history is right"}}
 	}
 	switch {

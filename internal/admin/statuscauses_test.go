@@ -3,9 +3,11 @@ package admin
 import (
 	"fmt"
 	"net/netip"
+	"slices"
 	"strings"
 	"testing"
 
+	"gojn/internal/core/storage"
 	"gojn/servlet"
 )
 
@@ -22,8 +24,23 @@ func pair(first, second NameNodeState) (all []NameNode) {
 	return all
 }
 
-// TestCauses: status names the cause that the others follow from, and the command that ends it.
-func TestCauses(t *testing.T) {
+// causeCase is a working cluster after some changes.
+type causeCase struct {
+	nameNodes   []NameNode
+	changes     []func(*sight)
+	cause, next string // parts of the first cause or problem, and of all steps; "": all is well
+}
+
+func (c causeCase) sight() sight {
+	q := working(3)
+	v := sight{first: q, now: q, nameNodes: slices.Clone(c.nameNodes), dirs: told}
+	for _, change := range c.changes {
+		change(&v)
+	}
+	return v
+}
+
+func causeCases() map[string]causeCase {
 	const active, standby, down, unknown = NameNodeActive, NameNodeStandby, NameNodeDown, NameNodeUnknown
 	on := func(nodes string, change func(*Node)) func(*sight) {
 		return func(v *sight) {
@@ -43,11 +60,36 @@ func TestCauses(t *testing.T) {
 	formatted := on("123", blank)
 	asks := servlet.JournalHealth{AskedForPurged: []servlet.PurgedRequest{{Client: "10.0.0.2", From: 3}}}
 	type changes = []func(*sight)
-	for name, c := range map[string]struct {
-		nameNodes   []NameNode
-		changes     changes
-		cause, next string // parts of the first cause or problem, and of all steps; "": all is well
-	}{
+	ahead := func(v *sight) { v.nameNodes[1].LastTxID = 30 }
+	discarded := health("12", servlet.JournalHealth{Discarded: []storage.Discarded{{Range: storage.Range{First: 11, Last: 30}}}})
+	hole := on("123", func(n *Node) { n.Segments = n.Segments[:1] })
+	saved := func(nameNode int) func(*sight) { return func(v *sight) { v.nameNodes[nameNode].CheckpointTxID = 10 } }
+	overlap := func(n *Node) {
+		n.Listed, n.Segments, n.Overlap = false, nil, &storage.Overlap{Older: "edits_1-5", Newer: "edits_5-10"}
+	}
+	afterRoll := on("123", func(n *Node) { n.Segment, n.Last, n.Writing = 0, 10, WritingNo })
+	return map[string]causeCase{
+		"rolled back": {pair(active, standby), changes{discarded}, "", ""},
+		"missed a rollback": {pair(active, standby), changes{discarded, ahead},
+			"nn2 has applied txid 30, and the journal ends at txid 15: it has edits that a rollback has discarded", "[{host2 systemctl stop hadoop-hdfs-namenode"},
+		"ahead without a discard": {pair(active, standby), changes{ahead}, "or the JournalNodes were restored", "host2:8020 -saveNamespace"},
+		"ahead without a writer":  {pair(down, standby), changes{discarded, ahead}, "or the JournalNodes were restored", "only after a rollback"},
+		"both are ahead": {pair(active, standby), changes{discarded, ahead, afterRoll, func(v *sight) { v.nameNodes[0].LastTxID = 30 }},
+			"has dropped, or jn1:8485, jn2:8485 and jn3:8485 went back", "--from NAME_DIR"},
+		"a first transaction": {pair(down, standby), changes{afterRoll, on("3", func(n *Node) { n.Segment, n.Last = 11, 11 }),
+			func(v *sight) { v.nameNodes[1].LastTxID = 11 }}, "no NameNode is active", "-transitionToActive"},
+		"a refused start": {pair(down, down), changes{afterRoll, on("123", func(n *Node) { n.Promised = 3 }),
+			on("3", func(n *Node) { n.Segment, n.Writer = 12, 3 }), func(v *sight) { v.now.ignoreRefusedStarts() }}, "no NameNode runs", "start"},
+		"committed too high":    {pair(active, standby), changes{on("3", func(n *Node) { n.Committed = 99 })}, "have lost edits", "[{ journalnode fsck a NameNode"},
+		"hole beside a writer":  {pair(active, standby), changes{hole}, "Do not restart the active NameNode", "host1:8020 -saveNamespace"},
+		"hole, one has saved":   {pair(active, down), changes{hole, saved(0)}, "no node has txids 6-10", "host2 hdfs namenode -bootstrapStandby"},
+		"hole, none is active":  {pair(standby, down), changes{hole, saved(0)}, "no NameNode is active", "-transitionToActive"},
+		"hole, both have saved": {pair(active, standby), changes{hole, saved(0), saved(1)}, "", ""},
+		"overlap":               {pair(active, standby), changes{on("123", overlap)}, "give up txids 5-5", "jn1, jn2 and jn3, in turn mv /jn/ns1/current/edits_1-5 "},
+		"overlap, not asked":    {nil, changes{on("123", overlap)}, "Do not restart", "each other NameNode hdfs namenode -bootstrapStandby"},
+		"overlap, no writer":    {pair(down, down), changes{on("123", overlap)}, "give up txids 5-5", "edits cut --to 4"},
+		"overlap on one node":   {pair(active, standby), changes{on("3", overlap)}, "without the second file", "jn3 mv /jn/ns1/current/edits_5-10 "},
+
 		"well":                 {pair(active, standby), nil, "", ""},
 		"not asked":            {nil, nil, "", ""},
 		"behind a firewall":    {pair(unknown, unknown), nil, "", ""},
@@ -94,13 +136,13 @@ func TestCauses(t *testing.T) {
 		"format, missed by a node with an older copy": {pair(down, down), changes{health("3", servlet.JournalHealth{Replaced: format}),
 			on("12", blank)}, "formatted the journal", "undo-format"},
 		"format, written": {pair(down, standby), changes{formatted, on("123", func(n *Node) { n.Writer = 1 })}, "formatted the journal", "undo-format"},
-	} {
-		q := working(3)
-		v := sight{first: q, now: q, nameNodes: c.nameNodes, dirs: told}
-		for _, change := range c.changes {
-			change(&v)
-		}
-		s := v.judge()
+	}
+}
+
+// TestCauses: status names the cause that the others follow from, and the command that ends it.
+func TestCauses(t *testing.T) {
+	for name, c := range causeCases() {
+		s := c.sight().judge()
 		first := append(append(s.Causes, s.Nodes[0].Problems...), "")[0]
 		if next := fmt.Sprint(s.Next); s.OK() != (c.cause == "") || !strings.Contains(first, c.cause) || !strings.Contains(next, c.next) {
 			t.Errorf("%s: %q, next %s; want %q, next %q", name, first, next, c.cause, c.next)
@@ -126,6 +168,22 @@ func TestWriterIsGone(t *testing.T) {
 		list, err := SafeToRestart([]Status{c.status}, "jn2")
 		if err != nil || c.status.Idle != c.gone || list[0].Safe != c.gone {
 			t.Errorf("%s: idle %t, %+v, %v", name, c.status.Idle, list, err)
+		}
+	}
+}
+
+func TestRecentDiscardIsMentioned(t *testing.T) {
+	for _, c := range []struct {
+		last      storage.TxID
+		days      int
+		mentioned bool
+	}{{14, 6, true}, {14, 8, false}, {15, 8, true}} {
+		v := causeCase{}.sight()
+		v.now.Nodes[0].Health = &servlet.JournalHealth{
+			Discarded: []storage.Discarded{{Range: storage.Range{First: 11, Last: c.last}, Written: v.at.AddDate(0, 0, -c.days)}},
+		}
+		if notes := fmt.Sprint(v.judge().Notes); strings.Contains(notes, "a rollback has discarded txids 11-") != c.mentioned {
+			t.Errorf("%+v: %s", c, notes)
 		}
 	}
 }

@@ -18,7 +18,7 @@ type sight struct {
 	nameNodes  []NameNode
 	dirs       map[string]string // the journal's directory by a node's address, where the node has told it
 	at         time.Time
-	// working is the Status so far if a NameNode has its quorum, which the steps must leave it; otherwise nil.
+	// working is the Status so far if a NameNode may have its quorum, which the steps must leave it; otherwise nil.
 	working *Status
 	// makingSpare: the steps are those that must come before a node can be stopped.
 	makingSpare bool
@@ -63,7 +63,7 @@ func (v sight) judge() Status {
 	slices.SortStableFunc(s.Nodes, func(a, b NodeStatus) int {
 		return cmp.Or(falseFirst(a.InQuorum, b.InQuorum), falseFirst(a.Dependable, b.Dependable), falseFirst(len(a.Faults) == 0, len(b.Faults) == 0))
 	})
-	if s.hasWriter() && s.InQuorum() >= s.Majority {
+	if s.hasWriter() && len(s.those(NodeStatus.mayBeUsed)) >= s.Majority {
 		v.working = &s
 	}
 	v.explain(&s, loss)

@@ -44,17 +44,24 @@ func (v sight) mayBeNeeded(r storage.Range) bool {
 	return len(v.nameNodes) == 0 || slices.ContainsFunc(v.nameNodes, func(n NameNode) bool { return n.CheckpointTxID < r.Last })
 }
 
+// hasImageAfterHoles reports whether some NameNode can do without all holes. They then stop only the other NameNodes.
+func (v sight) hasImageAfterHoles() bool {
+	holes := v.holes()
+	return len(holes) > 0 && slices.ContainsFunc(v.nameNodes, func(n NameNode) bool { return n.CheckpointTxID >= holes[len(holes)-1].Last })
+}
+
 // hole is a range that no node has whole, and that a NameNode may have to read. An active NameNode may be all that is left of it.
 func (v sight) hole(s Status) cause {
 	holes := slices.DeleteFunc(v.holes(), func(r storage.Range) bool { return !v.mayBeNeeded(r) })
 	if len(holes) == 0 {
 		return cause{}
 	}
-	text, end := "no node has txids "+ListRanges(holes)+": a NameNode that has not read them finds a gap in the edit log", holes[len(holes)-1].Last
+	text := "no node has txids " + ListRanges(holes) + ": a NameNode that has not read them finds a gap in the edit log"
+	end := holes[len(holes)-1].Last
 	repair := v.remedyIn(repairFrom("; "+IfNoCopy), []string{v.now.Nodes[0].Address})
 	active := inState(v.nameNodes, NameNodeActive)
 	if len(active) != 1 || s.MayRoll() != nil {
-		return cause{text, repair}
+		return cause{text + ", but one with a later fsimage can start", repair}
 	}
 	var next []Step
 	if active[0].CheckpointTxID < end {
@@ -167,10 +174,11 @@ func (v sight) discarded() (all []storage.Discarded) {
 	return all
 }
 
-// suspectsNodes reports whether the steps for a standby that is ahead repair the nodes. They never do while a NameNode writes to them.
+// suspectsNodes reports whether the steps for a standby that is ahead repair the nodes. They never do beside a writer that is behind it.
 func (v sight) suspectsNodes(s Status, standby NameNode) bool {
 	_, discarded := storage.DiscardOf(v.discarded(), standby.LastTxID)
-	return !s.hasWriter() && !discarded
+	return !s.hasWriter() && !discarded ||
+		slices.ContainsFunc(inState(v.nameNodes, NameNodeActive), func(n NameNode) bool { return n.LastTxID >= standby.LastTxID })
 }
 
 // ahead is a standby that has applied more than the journal has. Only a discard and a writer together show which of the two is wrong: the
@@ -182,7 +190,7 @@ func (v sight) ahead(s Status) cause {
 	}
 	loss, on := v.loss(n), v.hostOf(n)
 	text := fmt.Sprintf("NameNode %s has applied txid %d, and the journal ends at txid %d", n.Name(), n.LastTxID, loss.Last)
-	if d, discarded := storage.DiscardOf(v.discarded(), n.LastTxID); discarded && s.hasWriter() {
+	if d, discarded := storage.DiscardOf(v.discarded(), n.LastTxID); discarded && s.hasWriter() && !v.suspectsNodes(s, n) {
 		return cause{fmt.Sprintf("%s: it has edits that a rollback has discarded (txids %s), and must not take over", text, d.Range),
 			rebuild(on, "", "")}
 	}

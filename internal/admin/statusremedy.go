@@ -42,9 +42,12 @@ func (v sight) remedyIn(in func(dir string) fault.Remedy, nodes []string) []Step
 
 func stopsNode(r fault.Remedy) bool { return r.Stopped || r.Command == "systemctl restart "+fault.Unit }
 
-// uses reports whether the writer's edits go to the node at this address.
+// mayBeUsed also counts a node that only seems to be behind, as when another node has a wrong committed txid.
+func (n NodeStatus) mayBeUsed() bool { return n.InQuorum || n.Writing == WritingYes }
+
+// uses reports whether the writer's edits may go to the node at this address.
 func (s Status) uses(address string) bool {
-	return slices.ContainsFunc(s.Nodes, func(n NodeStatus) bool { return n.Address == address && n.InQuorum })
+	return slices.ContainsFunc(s.Nodes, func(n NodeStatus) bool { return n.Address == address && n.mayBeUsed() })
 }
 
 // needs reports whether the writer uses the node, and cannot count on a majority without it.

@@ -26,7 +26,7 @@ type Report struct {
 	Standing quorum.Standing
 	// Process is the same in all answers of one gojn process; "" for Java's node.
 	Process string
-	// Overlap is set if that is why the node has refused to list its finalized segments.
+	// Overlap is set if a manifest, or its refusal, shows one. The other fields then do not say where the log ends.
 	Overlap *storage.Overlap
 }
 
@@ -113,5 +113,7 @@ func (r *Report) addLogs(logs []*pb.RemoteEditLogProto) {
 	}
 	if open.First > r.Last {
 		r.InProgress, r.Last = open.First, max(r.Last, open.Last)
+	} else if n := len(r.Segments); n > 0 && open.First > r.Segments[n-1].First && open.Last > r.Last {
+		r.Overlap = &storage.Overlap{Older: r.Segments[n-1].Segment().Name, Newer: storage.InProgressName(open.First)}
 	}
 }

@@ -31,7 +31,14 @@ func (j *Journal) checkContinues(r RequestInfo, first storage.TxID) error {
 		return refuse(javaerr.IllegalState, cannotStart+"txid %d is committed"+lacksEdits, first, committed)
 	}
 	for _, s := range overwritten(j.dir.Segments(), first, !r.HasCommitted) {
-		if _, stillHere, err := j.find(s.First); stillHere || err != nil {
+		switch _, stillHere, err := j.find(s.First); {
+		case err != nil:
+			return err
+		case !stillHere:
+		case r.HasCommitted:
+			return refuse(javaerr.IllegalState, cannotStart+"%s is finalized. This node has another history than the NameNode: "+
+				"run 'journalnode fsck'", first, s.Name)
+		default:
 			return refuse(javaerr.IllegalState, cannotStart+"%s is finalized"+lacksEdits, first, s.Name)
 		}
 	}

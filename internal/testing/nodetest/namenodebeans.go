@@ -16,6 +16,8 @@ type NameNodeBeans struct {
 	TxID, Checkpoint int64
 	CheckpointTime   time.Time
 	ClusterID        string
+	// JournalNodes are the addresses in NameJournalStatus, and Names those in /conf, both with semicolons between them.
+	JournalNodes, Names string
 }
 
 func (n NameNodeBeans) ServeHTTP(w http.ResponseWriter, r *http.Request) {
@@ -24,6 +26,7 @@ func (n NameNodeBeans) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		"NameNodeStatus::State":            n.State,
 		"FSNamesystemState::FSState":       map[bool]string{true: "safeMode", false: "Operational"}[n.SafeMode],
 		"FSNamesystem::LastCheckpointTime": max(n.CheckpointTime.UnixMilli(), 0),
+		"NameNodeInfo::NameJournalStatus":  `[{"manager":"QJM to [` + strings.ReplaceAll(n.JournalNodes, ";", ", ") + `]"}]`,
 		"NameNodeInfo::ClusterId":          n.ClusterID,
 		"NameNodeInfo::JournalTransactionInfo": fmt.Sprintf(`{"LastAppliedOrWrittenTxId":"%d","MostRecentCheckpointTxId":"%d"}`,
 			n.TxID, n.Checkpoint),
@@ -36,6 +39,8 @@ func (n NameNodeBeans) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		w.WriteHeader(http.StatusForbidden)
 	case n.State == "starting":
 		fmt.Fprint(w, `{"beans": []}`)
+	case r.URL.Path == "/conf" && n.Names != "":
+		fmt.Fprintf(w, "<value>qjournal://%s/ns1</value>", n.Names)
 	case !known:
 		w.WriteHeader(http.StatusNotFound)
 	default:
