@@ -9,7 +9,8 @@ cd "$(dirname "$0")/.."
 part_of() {
   case $1 in
     TestWiped_JavaLosesEdits | TestWiped_NodeDoesNotVote | TestQuorumDamage_NameNodeAfterWrongBit | TestQuorumDamage_DisksFilledByRolls | \
-      TestTroubleshooting | TestReadme | TestHA_ByHand | TestHA_RollingReplacement | TestSwap_InPlace) echo claims ;;
+      TestTroubleshooting | TestReadme | TestHA_ByHand | TestHA_RollingReplacement | TestSwap_InPlace | \
+      TestContinuity_LastBatchUnread) echo claims ;;
     TestRealLife) echo life ;;
     TestDisks_*) echo disks ;;
     TestHA_MixedQuorum) echo mixed ;;
