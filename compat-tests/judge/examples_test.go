@@ -86,18 +86,14 @@ func TestRareDifferences(t *testing.T) {
 		},
 		{
 			"a NameNode takes over in the middle of the log", nil,
-			steps{write(1, 20), tail, write(1, 20), write(1, 20), by(1, history.Activate, lost(history.Reads, a, b)...)}, []verdict{javaLost},
-		},
-		{
-			"a NameNode takes over before the last batch", nil,
-			steps{write(1, 20), tail, write(1, 20), by(1, history.Activate, lost(history.Reads, a, b)...)}, []verdict{javaLost},
+			steps{write(1, 20), tail, write(1, 20), write(1, 20), by(1, history.Activate, lost(history.Reads, a, b)...)}, []verdict{excused(wrongTxID)},
 		},
 		{
 			"a NameNode takes over after a first transaction that one node has", nil,
 			steps{
 				by(0, history.Roll, lost(history.Begin, a, b)...), by(1, history.Tail, lost(history.JournaledEdits, a, b)...),
 				by(1, history.Activate, without(c)),
-			}, []verdict{javaLost},
+			}, []verdict{excused(wrongTxID)},
 		},
 	} {
 		court.java.extra, court.ours.extra = row.conf, row.conf
@@ -137,6 +133,10 @@ func TestEachExcuse(t *testing.T) {
 		unknownEnd: {true, slices.Concat(
 			steps{by(0, history.Write, without(c), hit(b, history.Journal, history.AnswerHeld))}, overwriteA,
 			steps{by(1, history.Activate, without(b)), by(0, history.Resume)})},
+		wrongTxID: {true, steps{
+			by(0, history.Write), by(1, history.Tail), by(0, history.Write),
+			by(1, history.Activate, history.Mishap{Node: a, Call: history.Reads}, history.Mishap{Node: b, Call: history.Reads}),
+		}},
 		damagedDownload: {false, steps{
 			by(0, history.Write, without(c)), by(0, history.Shutdown, hit(b, history.Finalize, history.Killed)),
 			{Kind: history.WrongBit, Node: a, Pick: 5}, by(0, history.Activate),
@@ -144,7 +144,7 @@ func TestEachExcuse(t *testing.T) {
 	}
 	court := newCourt(t, hadoop.Hadoop342, newBinaries(t))
 	for _, e := range excuses {
-		tr := court.try(example(false, examples[e].steps), allOurs, quickly)
+		tr := court.try(example(e == wrongTxID, examples[e].steps), allOurs, quickly)
 		lost := tr.figures[historiesJavaLost] > 0
 		if !slices.Equal(tr.verdicts, []verdict{excused(e)}) || lost != examples[e].javaLoses {
 			t.Errorf("want %q, and a loss on Java's nodes: %v\n%s", e, examples[e].javaLoses, &tr.protocol)

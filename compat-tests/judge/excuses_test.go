@@ -16,9 +16,10 @@ const (
 	damagedCopy     excuse = "a node abstains with a damaged copy"
 	unknownEnd      excuse = "a node abstains with an overwritten end"
 	damagedDownload excuse = "a node refuses a damaged download"
+	wrongTxID       excuse = "a segment does not continue the log"
 )
 
-var excuses = []excuse{noVote, emptied, cannotAsk, fencedElsewhere, damagedCopy, unknownEnd, damagedDownload}
+var excuses = []excuse{noVote, emptied, cannotAsk, fencedElsewhere, damagedCopy, unknownEnd, damagedDownload, wrongTxID}
 
 // circumstances are what the history has done when a node refuses a call. The node's own words prove none of them.
 type circumstances struct {
@@ -34,6 +35,8 @@ type circumstances struct {
 	// overwritten: the history has written over what follows the last transaction of its copy. otherInDoubt: another node has not
 	// promised the call's epoch, or is overwritten too.
 	overwritten, otherInDoubt bool
+	// misplaced: the call starts a segment inside one that a node has finalized, or after a txid that none has.
+	misplaced bool
 	// leftOut is the excuse with which it has refused the last startLogSegment or acceptRecovery.
 	leftOut excuse
 }
@@ -58,6 +61,8 @@ func excuseOf(c call, at circumstances) excuse {
 		return unknownEnd
 	case slices.Contains(at.beyondRepair[:], true) && is("cannot be used where txids", "acceptRecovery"):
 		return damagedDownload
+	case at.misplaced && is("Can't start a log segment", "startLogSegment"):
+		return wrongTxID
 	case is("JournalOutOfSyncException", "journal", "finalizeLogSegment"), is("is not the current writer epoch", "journal"),
 		at.leftOut == fencedElsewhere && is("is less than the last promised epoch", "journal", "finalizeLogSegment"):
 		return at.leftOut

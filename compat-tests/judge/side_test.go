@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 
 	"gojn/sim-tests/history"
@@ -307,7 +308,7 @@ func (s *side) ask(action string, r request) (o outcome) {
 		s.ctime++
 	}
 	if o.elects() && len(all.Acknowledged) > 0 {
-		o.Loss = cmp.Or(o.Loss, s.begin(all.Acknowledged[0].TxID, step.had), s.gapBefore(all.Acknowledged[0].TxID))
+		o.Loss = cmp.Or(o.Loss, s.begin(all.Acknowledged[0].TxID, step.had), s.checkBeginning(all.Acknowledged[0].TxID))
 	}
 	loss, misled := s.enter(r.NameNode, all.Acknowledged)
 	o.Loss, o.Misled = cmp.Or(o.Loss, loss), cmp.Or(o.Misled, misled)
@@ -319,24 +320,41 @@ func (s *side) ask(action string, r request) (o outcome) {
 	return o
 }
 
-// gapBefore says which txid a new writer that begins at first has skipped, "" if none. The edits that it has read as a standby are in the
+// checkBeginning says what is wrong with a new writer's first txid, "" if nothing is. The edits that it has read as a standby are in the
 // log from now on.
-func (s *side) gapBefore(first int64) string {
-	_, known := s.edits[first-1]
-	last := s.tailed[first-1]
+func (s *side) checkBeginning(first int64) string {
+	wrong := s.misplaced(first)
+	if last, tailed := s.tailed[first-1]; wrong != "" && tailed {
+		s.skipped, s.droppedBatch = true, s.offered && last.Op != "OP_START_LOG_SEGMENT"
+	}
 	for txid, e := range s.tailed {
 		if txid < first {
 			s.edits[txid] = e
 			delete(s.tailed, txid)
 		}
 	}
-	ends := func(file segment) bool {
-		return file.finalized && strings.HasSuffix(file.name, fmt.Sprintf("-%019d", first-1))
+	return wrong
+}
+
+// misplaced says why a segment at first would finalize a txid twice or leave a gap, "" if it would not.
+func (s *side) misplaced(first int64) string {
+	_, follows := s.edits[first-1]
+	for node := range nodeCount {
+		for _, file := range s.segments(node) {
+			_, digits, _ := strings.Cut(file.name, "-")
+			last, err := strconv.ParseInt(digits, 10, 64)
+			if err != nil || s.foreign[node] {
+				continue
+			}
+			if file.first < first && first <= last {
+				return fmt.Sprintf("the new writer begins at txid %d, inside %s", first, file.name)
+			}
+			follows = follows || last == first-1
+		}
 	}
-	if known || first-1 == s.image || slices.ContainsFunc(inOrder, func(node int) bool { return slices.ContainsFunc(s.segments(node), ends) }) {
+	if follows || first-1 == s.image {
 		return ""
 	}
-	s.skipped, s.droppedBatch = true, s.offered && last.Op != "OP_START_LOG_SEGMENT"
 	return fmt.Sprintf("the new writer begins at txid %d, and no node has finalized the txid before", first)
 }
 
@@ -387,6 +405,7 @@ func (s *side) note(c call, action string) answer {
 			overwritten:  overwritten(c.Node),
 			otherInDoubt: slices.ContainsFunc(others, func(node int) bool { return s.promised[node] < c.Epoch || overwritten(node) }),
 			beyondRepair: s.beyondRepair(c.Segment),
+			misplaced:    c.Method == "startLogSegment" && s.misplaced(c.Segment) != "",
 			leftOut:      s.leftOut[c.Node],
 		})
 	}

@@ -107,6 +107,7 @@ func TestWordsAloneExcuseNothing(t *testing.T) {
 		want          excuse
 	}{
 		{"newEpoch", "takes no part in elections and recoveries", circumstances{forgot: true}, circumstances{}, noVote},
+		{"startLogSegment", "Can't start a log segment", circumstances{misplaced: true}, circumstances{}, wrongTxID},
 		{
 			"startLogSegment", "cannot rule out that the NameNode",
 			circumstances{forgot: true, otherSilent: true}, circumstances{forgot: true}, cannotAsk,
