@@ -81,3 +81,15 @@ func TestCommittedBesideAWaitingFile(t *testing.T) {
 		t.Errorf("txid %d is committed after a power cut", committed)
 	}
 }
+
+// TestSegmentComesBackBeforeAnEmptyOne: a segment that this process has had needs no proof of its end.
+func TestSegmentComesBackBeforeAnEmptyOne(t *testing.T) {
+	j, env, _ := missedRecovery(t)
+	w := coretest.NewWriter(t, j, 3)
+	must(t, errors.Join(j.FinalizeLogSegment(w.Info(), 1, 8), j.StartLogSegment(w.Info(), 9, layout)))
+	must(t, errors.Join(env.FS.Remove(coretest.Root+"/current/"+storage.FinalizedName(1, 8)), j.DropMissing()))
+	copyIn(t, j, env, 1, 8)
+	if m, err := j.EditLogManifest(0, false); err != nil || fmt.Sprint(m.Logs) != "[[1,8]]" {
+		t.Errorf("%v, %v", m, err)
+	}
+}

@@ -53,16 +53,15 @@ func (g *Gaps) PlanSync(offers []SyncOffer) (SyncPlan, error) {
 		offers = nil
 	}
 	plan := planSync(s, offers)
+	if len(plan.Disputed) == 0 {
+		return plan, nil
+	}
 	for _, m := range plan.Disputed {
-		if inside, ok := storage.Overlapping(s.Segments, m.Segment()); !ok || !inside.InProgress {
-			continue
-		}
-		if err := g.j.Change(func() error { return g.j.SetEmptyAside(storage.Range{First: m.First + 1, Last: m.Last}) }); err != nil {
+		if err := g.j.Change(func() error { return g.j.SetEmptyAside(m.SegmentRange) }); err != nil {
 			return SyncPlan{}, err
 		}
-		plan = planSync(g.j.Published(), offers)
 	}
-	return plan, nil
+	return planSync(g.j.Published(), offers), nil
 }
 
 // BeginSync is Downloads.BeginSync. base was taken before others were asked who has the segment; if the directory was replaced since,

@@ -161,8 +161,11 @@ func (g *Guard) BeforeWriter() error {
 	if g.refused.name == "" && g.Objection() == nil {
 		return nil
 	}
-	if err := errors.Join(d.CheckLocked(), d.PersistCommitted()); err != nil || g.refused.name == "" {
+	if err := errors.Join(d.CheckLocked(), d.PersistCommitted()); err != nil {
 		return err
+	}
+	if g.refused.name == "" { // only a file waits
+		return nil
 	}
 	if err := d.WriteBack(storage.WriterName); err != nil {
 		return err

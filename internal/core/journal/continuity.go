@@ -1,8 +1,6 @@
 package journal
 
 import (
-	"slices"
-
 	"gojn/internal/base/javaerr"
 	"gojn/internal/core/storage"
 )
@@ -106,7 +104,7 @@ func (j *Journal) noteRecovery(r RequestInfo, end recoveredEnd) {
 // recallRecovery stands in for noteRecovery where no call says where the log ends: after a restart during a takeover, and after an election
 // that has found no transaction here. If the node is merely behind, it may refuse a good writer, but only until the next roll or election.
 func (j *Journal) recallRecovery() error {
-	if j.fence.promised == j.fence.writer || j.fence.writer == 0 && j.highest == 0 || j.dir.Vote() != (storage.Vote{}) {
+	if j.fence.promised == j.fence.writer || j.dir.Vote() != (storage.Vote{}) {
 		return nil // no takeover is under way, or this node is new and may have its promise from the others
 	}
 	started, err := j.lastStarted()
@@ -118,7 +116,7 @@ func (j *Journal) recallRecovery() error {
 	switch {
 	case last >= 0 && !segs[last].InProgress:
 		j.recovered.end = segs[last].Last
-	case started > 0 && (last < 0 || started > segs[last].First):
+	case started != storage.InvalidTxID && (last < 0 || started > segs[last].First):
 		j.recovered.end = started - 1
 	}
 	return err
@@ -147,13 +145,9 @@ func (j *Journal) AllowGap(first storage.TxID) error {
 // setEmptyAside sets the segments aside that begin within r and have no transaction. A node that has missed a recovery accepts a start
 // that the other nodes refuse, and the empty file would then hide the real segment or keep it from being fetched.
 func (j *Journal) setEmptyAside(r storage.Range) error {
-	for _, s := range slices.Backward(j.dir.Segments()) {
-		if s.First < r.First {
-			break
-		}
-		_, written := j.trust.written[s.First]
-		busy := j.open != nil && j.open.first == s.First || j.rewrite != nil && j.rewrite.First == s.First
-		if s.First > r.Last || written || busy || !j.dir.LooksEmpty(s) {
+	for _, s := range j.dir.Segments() {
+		open := j.open != nil && j.open.first == s.First
+		if s.First < r.First || s.First > r.Last || open || !j.dir.LooksEmpty(s) {
 			continue
 		}
 		if _, err := j.examine(s.First); err != nil {

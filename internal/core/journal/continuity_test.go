@@ -62,6 +62,11 @@ func (o *takeover) do(step string) {
 		must(o.t, o.env.FS.Remove(dir+storage.FinalizedName(first, last)))
 	case "wipe":
 		o.j, _, o.env = wipedJournal(o.t, nil)
+	case "heartbeat":
+		must(o.t, j.Heartbeat(w.Info()))
+	case "slow-restart":
+		o.env.Background = func(func()) {}
+		fallthrough
 	case "restart":
 		must(o.t, j.Close())
 		o.j = openJournal(o.t, o.env)
@@ -98,18 +103,20 @@ func TestWhereASegmentMayBegin(t *testing.T) {
 		"no copy to recover":       {then(recovered, "elect", "prepare 9"), map[storage.TxID]string{9: "", 10: skips}},
 		"others have that copy":    {then(recovered, "elect", "prepare 9", "finalize 9 9"), map[storage.TxID]string{10: "", 11: skips}},
 		"a new journal":            {steps{"elect"}, map[storage.TxID]string{1: "", 2: "", 50: ""}},
-		"an empty first segment":   {steps{"elect", "start 1", "elect"}, map[storage.TxID]string{1: "", 2: skips, 3: ""}},
+		"an empty first segment":   {steps{"elect", "start 1", "elect"}, map[storage.TxID]string{1: "", 2: "txid 1, which " + skips, 3: ""}},
+		"that is not verified yet": {steps{"elect", "start 1", "elect-elsewhere", "heartbeat", "slow-restart"}, map[storage.TxID]string{2: skips}},
 		"an empty later segment":   {then(open, "start 12", "elect", "restart"), map[storage.TxID]string{12: "", 13: skips}},
 		"the file is gone":         {then(open, "finalize 3 8", "remove 3 8"), map[storage.TxID]string{5: ""}},
 		"an overlap from Java": {then(open, "finalize 3 8", "file 1 20", "restart", "committed 8"),
 			map[storage.TxID]string{2: final, 8: final, 9: ""}},
-		"and a new writer": {then(open, "finalize 3 8", "file 1 20", "restart", "elect"), map[storage.TxID]string{9: final}},
-		"a wiped node":     {steps{"wipe", "elect-elsewhere", "finalize 3 8"}, map[storage.TxID]string{9: "", 10: skips, 20: "does not vote"}},
+		"only its beginning": {steps{"elect", "write 3 3", "file 1 20", "restart", "committed 2"}, map[storage.TxID]string{3: "another history"}},
+		"and a new writer":   {then(open, "finalize 3 8", "file 1 20", "restart", "elect"), map[storage.TxID]string{9: final}},
+		"a wiped node":       {steps{"wipe", "elect-elsewhere", "finalize 3 8"}, map[storage.TxID]string{9: "", 10: skips, 20: "does not vote"}},
 
 		"a rollback":            {rolledBack, map[storage.TxID]string{9: ""}},
 		"within a recovery":     {then(recovered, "discard 3"), map[storage.TxID]string{3: ""}},
 		"after a rollback":      {afterRollback, map[storage.TxID]string{11: "", 12: discarded, 15: discarded, 21: discarded, 22: ""}},
-		"and after a restart":   {then(afterRollback, "restart", "elect", "finalize 9 10"), map[storage.TxID]string{21: discarded + " (txids 9-20)"}},
+		"and after a restart":   {then(afterRollback, "restart", "elect", "finalize 9 10"), map[storage.TxID]string{21: "txid 20, which " + discarded}},
 		"a node that lags then": {then(rolledBack, "elect"), map[storage.TxID]string{15: ""}},
 
 		"an allowed gap":        {then(recovered, "allow 10", "elect", "finalize 3 8"), map[storage.TxID]string{8: final, 9: "", 10: ""}},
@@ -158,5 +165,24 @@ func TestRefusedStartHidesNoSegment(t *testing.T) {
 	}
 	if m, err := o.j.EditLogManifest(0, true); err != nil || fmt.Sprint(m.Logs) != "[[1,8] [9,12]]" {
 		t.Errorf("%v, %v", m, err)
+	}
+}
+
+// TestSetEmptyAside: only the empty segments within the range go, and never the open one.
+func TestSetEmptyAside(t *testing.T) {
+	o := newTakeover(t)
+	for _, step := range []string{"elect", "start 1", "start 2", "write 3 4", "start 5", "start 6", "start 7"} {
+		o.do(step)
+	}
+	a := journal.AccessOf(o.j)
+	for _, r := range []storage.Range{{First: 2, Last: 5}, {First: 7, Last: 9}} {
+		must(t, a.Change(func() error { return a.SetEmptyAside(r) }))
+	}
+	var left []storage.TxID
+	for _, s := range o.j.Snapshot().Segments {
+		left = append(left, s.First)
+	}
+	if fmt.Sprint(left) != "[1 3 6 7]" {
+		t.Error(left)
 	}
 }

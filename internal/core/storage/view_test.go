@@ -36,3 +36,9 @@ func TestReadersNeedNoVersion(t *testing.T) {
 		t.Error("a directory without current/ is readable")
 	}
 }
+
+func TestFileThatIsGoneDoesNotLookEmpty(t *testing.T) {
+	if storage.ViewOf(st.NewDisk(t).Mem, st.RootDir).LooksEmpty(st.OpenSegment) {
+		t.Error("it looks empty")
+	}
+}
