@@ -99,7 +99,8 @@ func (v sight) overlap(s Status) cause {
 	case s.MayRoll() != nil: // saving the namespace rolls the edits
 		return cause{text, append(next, v.stepsForUndependable(s)...)}
 	}
-	// A standby may have applied the end of the older file and have made checkpoints since, so no fsimage can be trusted.
+	// A standby may have applied the end of the older file and have made checkpoints since. So no fsimage can be trusted, and the
+	// standbys stop before they can upload another.
 	writer, standbys := "ACTIVE_NAMENODE:PORT", []string{"each other NameNode"}
 	if active := inState(v.nameNodes, NameNodeActive); len(active) == 1 {
 		writer, standbys = active[0].Address, nil
@@ -109,11 +110,12 @@ func (v sight) overlap(s Status) cause {
 			}
 		}
 	}
-	next = append(next, saveNamespace(writer)...)
+	var stops, bootstraps []Step
 	for _, on := range standbys {
-		next = append(next, rebuild(on, "", "")...)
+		steps := rebuild(on, "", "")
+		stops, bootstraps = append(stops, steps[0]), append(bootstraps, steps[1:]...)
 	}
-	return cause{text, append(next, v.remedyIn(moveAside(o.Older), holders)...)}
+	return cause{text, slices.Concat(next, stops, saveNamespace(writer), bootstraps, v.remedyIn(moveAside(o.Older), holders))}
 }
 
 // continuesAfter reports whether the node has a segment that begins right after the txid.

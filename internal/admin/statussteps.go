@@ -52,7 +52,7 @@ func (v sight) stepsFor(s Status, first NodeStatus) []Step {
 		// The files that were put in are made to count only if there is no other way: one of them may end before the last edit.
 		switch help := s.helpFor(first); {
 		case help == quorum.RollEdits && s.MayRoll() == nil && !first.InQuorum && !s.waitsForRoll(first): // it has learned too high a promise
-			return v.failover()
+			return v.failover(s)
 		case help == quorum.RollEdits:
 			return v.roll(s)
 		case f.Kind == fault.Wiped:
@@ -60,7 +60,7 @@ func (v sight) stepsFor(s Status, first NodeStatus) []Step {
 		}
 		nodes = []string{first.Address}
 	case fault.PromisedMore:
-		return v.failover()
+		return v.failover(s)
 	case fault.OpenSegmentCut, fault.OpenDamaged:
 		if s.Dependable() < s.Majority { // else the next segment, or a recovery, leaves it behind
 			return v.repairFromNameNode(nodes)
@@ -240,11 +240,12 @@ func (v sight) fileSystem() string {
 	return " -fs hdfs://" + v.nameNodes[0].Nameservice
 }
 
-func (v sight) failover() []Step {
+func (v sight) failover(s Status) []Step {
 	const note = "a roll does not help"
 	active, standbys := inState(v.nameNodes, NameNodeActive), inState(v.nameNodes, NameNodeStandby)
-	standbys = slices.DeleteFunc(standbys, func(n NameNode) bool { return n.own != nil }) // it may have no majority
 	switch {
+	case len(inState(s.withOtherLists(), NameNodeStandby)) > 0: // it may have no majority, so its own steps come first
+		return nil
 	case len(active) == 0:
 		return []Step{{Command: "hdfs haadmin -failover ACTIVE STANDBY", Note: note}}
 	case len(standbys) == 0:
