@@ -21,7 +21,7 @@ func TestReadDiscarded(t *testing.T) {
 		disk.Put("current/"+file[0], file[1])
 	}
 	ops := map[string]int{}
-	runs, err := storage.ViewOf(vfs.Inject(disk.Mem, func(op vfs.Op) error { ops[string(op.Kind)]++; return nil }), st.RootDir).ReadDiscarded()
+	runs, err := storage.ViewOf(vfs.Inject(disk.Mem, func(op vfs.Op) error { ops[op.Kind]++; return nil }), st.RootDir).ReadDiscarded()
 	if err != nil || fmt.Sprint(runs) != "[3-12 14-14]" || runs[0].Written.Unix() != 3 || ops["open"] != ops["close"] {
 		t.Fatalf("%v, %v, %v", runs, err, ops)
 	}
