@@ -214,7 +214,9 @@ func (o *night) checkAgreement() {
 		if h.Replaced == nil { // else the headline is the format
 			answers = append(answers, regexp.MustCompile(`Takes part in the quorum|Ready for a NameNode`).Match(page))
 		}
-		if remembersMore(q.Reason, s) {
+		// Only the manifests, which nodes do not ask of each other, may show that a node with a refused writer's segment is behind.
+		refusedStart := seen.Writing == admin.WritingYes && seen.Segment == 0 && o.newestWriter() == nil
+		if remembersMore(q.Reason, s) || refusedStart {
 			answers = answers[1:]
 		}
 		if slices.Contains(answers, !q.InQuorum) {
