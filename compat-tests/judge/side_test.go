@@ -317,6 +317,11 @@ func (s *side) ask(action string, r request) (o outcome) {
 	}
 	o.Mixed = s.mix.has(javas)
 	o.Deciding, o.Hung, o.Unsafe = s.rounds[cmp.Or(all.Blind, all.Round)], s.hung, s.unsafe()
+	// The refusal of a blind NameNode's segment decides, unless a node of ours has made it blind.
+	refused := slices.ContainsFunc(s.rounds[all.Round], func(a answer) bool { return a.Excuse == wrongTxID })
+	if refused && !slices.ContainsFunc(o.Deciding, func(a answer) bool { return !a.Lost && a.unexcused() }) {
+		o.Deciding = s.rounds[all.Round]
+	}
 	return o
 }
 
