@@ -94,7 +94,7 @@ func TestQuorumDamage_NoGoodCopyOfFinalizedSegment(t *testing.T) {
 // TestQuorumDamage_SegmentCopiedIn: a finalized segment that an operator copies into a gap is in the next manifest.
 func TestQuorumDamage_SegmentCopiedIn(t *testing.T) {
 	t.Parallel()
-	q := newBareQuorum(t, nil)
+	q := newBareQuorum(t, hadoop.Properties{"dfs.journalnode.enable.sync": "false"}) // or B may fetch the copy that A was given
 	q.threeSegments()
 	q.kill(q.all()...)
 	for _, n := range q.all() {
