@@ -2,6 +2,7 @@ package main
 
 import (
 	"encoding/xml"
+	"slices"
 	"strings"
 	"testing"
 
@@ -115,7 +116,7 @@ func TestMarkdown_IdleAndStandby(t *testing.T) {
 	}
 }
 
-// TestFailures_SlowDisk: a roll may take twice Java's time, a takeover any time, and a restart no more than Java's. The report says that
+// TestFailures_SlowDisk: a roll and a takeover may take twice Java's time, and a restart no more than Java's. The report says that
 // Java is ahead all the same.
 func TestFailures_SlowDisk(t *testing.T) {
 	const roll, takeover, restart = 0, 1, 2
@@ -123,7 +124,7 @@ func TestFailures_SlowDisk(t *testing.T) {
 		scenario int
 		ours     float64
 		fails    bool
-	}{{roll, 200, false}, {roll, 220, true}, {takeover, 900, false}, {restart, 110, true}} {
+	}{{roll, 200, false}, {roll, 220, true}, {takeover, 200, false}, {takeover, 220, true}, {restart, 110, true}} {
 		r := one("", p50, c.ours, 100)
 		r.scenario = slow(quick)[c.scenario]
 		if failed := failures(r); (failed != nil) != c.fails {
@@ -134,6 +135,18 @@ func TestFailures_SlowDisk(t *testing.T) {
 			if !strings.Contains(text, want) {
 				t.Errorf("no %q in\n%s", want, text)
 			}
+		}
+	}
+}
+
+// TestFailures_ManyJournals: with 32 journals only the 99th percentile may be longer than Java's.
+func TestFailures_ManyJournals(t *testing.T) {
+	all := scenarios(quick)
+	for q, fails := range map[quantity]bool{p99: false, p50: true, cpu: true, perCall: true} {
+		r := one("", q, 140, 100)
+		r.scenario = all[slices.IndexFunc(all, func(s scenario) bool { return strings.HasPrefix(s.name, "32 journals at once") })]
+		if failed := failures(r); (failed != nil) != fails {
+			t.Errorf("%v: the check fails for %q", q, failed)
 		}
 	}
 }

@@ -31,8 +31,8 @@ type scenario struct {
 	rounds int
 	warm   int // rounds before those that count, on each side
 	round  func(context.Context, *bench, *side) (values, error)
-	// allowed is the multiple of Java's figures up to which the check passes; 0 stands for 1.
-	allowed float64
+	// allowed has the multiple of Java's figure up to which the check passes, for the quantities where that is not 1.
+	allowed map[quantity]float64
 	// together takes the place of round where all sides make theirs at the same time.
 	together func(context.Context, *bench) (map[hadoop.Kind]values, error)
 }
@@ -93,7 +93,7 @@ func scenarios(s scale) []scenario {
 	for _, n := range s.journals {
 		row := running(fmt.Sprintf("%d journals at once, 150 B", n), journals(small, s.calls*2/n, journalNames(n)...))
 		if row.writer = n; n > 8 {
-			row.allowed = 1.5 // with more writers than CPUs, Java's 99th percentile is shorter
+			row.allowed = map[quantity]float64{p99: 1.5} // with more writers than CPUs, Java's 99th percentile is shorter
 		}
 		list = append(list, row)
 	}

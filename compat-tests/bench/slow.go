@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math"
 	"os"
 	"path/filepath"
 	"time"
@@ -25,10 +24,11 @@ const (
 
 // slow lists the scenarios of one node on a disk whose flushes take most of the time.
 func slow(s scale) []scenario {
+	twice := map[quantity]float64{p50: 2}
 	return []scenario{
 		// Ours makes names and epochs durable, which Java's node does not, so it may take longer for these two.
-		{name: slowName + "a roll", group: slowDisk, writer: 1, rounds: s.processRounds, allowed: 2, round: afterRests(openRolls)},
-		{name: slowName + "a takeover", group: slowDisk, writer: 1, rounds: s.processRounds, allowed: math.Inf(1), round: afterRests(openTakeovers)},
+		{name: slowName + "a roll", group: slowDisk, writer: 1, rounds: s.processRounds, allowed: twice, round: afterRests(openRolls)},
+		{name: slowName + "a takeover", group: slowDisk, writer: 1, rounds: s.processRounds, allowed: twice, round: afterRests(openTakeovers)},
 		{
 			name:  slowName + "restart with " + bytesText(s.segmentBytes) + " open to first batch",
 			group: slowDisk, writer: 1, rounds: s.processRounds, round: restartToFirstBatch,

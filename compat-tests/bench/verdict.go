@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 )
@@ -55,17 +56,19 @@ func failures(rows ...row) []string {
 
 // besideAllowed returns the row with what it allows in the place of Java's figures.
 func (r row) besideAllowed() row {
-	if r.allowed == 0 {
-		return r
-	}
-	scaled := row{scenario: r.scenario, series: map[quantity]series{}}
-	scaled.name += fmt.Sprintf(", beside %g times Java's", r.allowed)
-	for q, s := range r.series {
+	scaled := row{scenario: r.scenario, series: maps.Clone(r.series)}
+	for _, q := range judged {
+		s, measured := r.series[q.of]
+		factor, allowed := r.allowed[q.of]
+		if !measured || !allowed {
+			continue
+		}
+		scaled.name += fmt.Sprintf(", beside %g times Java's %s", factor, q.name)
 		s.Java = slices.Clone(s.Java)
 		for i := range s.Java {
-			s.Java[i] *= r.allowed
+			s.Java[i] *= factor
 		}
-		scaled.series[q] = s
+		scaled.series[q.of] = s
 	}
 	return scaled
 }

@@ -42,7 +42,7 @@ var faults = []fault{
 	{
 		name: "no-paxos-record", // acceptRecovery writes no recovery record
 		replacements: []replacement{{
-			old: "		if err := j.dir.SetPaxos(record); err != nil {\n",
+			old: "		if err := j.recordAccept(plan, record); err != nil {\n",
 			new: "		if err := error(nil); err != nil {\n",
 		}},
 		fails: []failure{

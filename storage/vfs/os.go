@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"slices"
+	"strings"
 
 	"golang.org/x/sys/unix"
 )
@@ -22,11 +24,22 @@ func (osFS) OpenFile(name string, flag int, perm fs.FileMode) (File, error) {
 	if processLocks.has(name) {
 		return nil, &fs.PathError{Op: "open", Path: name, Err: ErrLocked}
 	}
-	f, err := os.OpenFile(name, flag, perm)
+	f, err := openWithoutAtime(name, flag, perm)
 	if err != nil {
 		return nil, err
 	}
 	return osFile{File: f, synced: flag&ODSync == ODSync}, nil
+}
+
+// openWithoutAtime opens a file whose reads leave its access time alone. A new access time is a change of metadata: the read may wait
+// for the file system's journal, and the next sync has a commit to make. Linux allows O_NOATIME only to the file's owner.
+func openWithoutAtime(name string, flag int, perm fs.FileMode) (*os.File, error) {
+	f, err := os.OpenFile(name, flag|unix.O_NOATIME, perm)
+	if errors.Is(err, unix.EPERM) {
+		// With O_EXCL the file did not exist. It may now: Linux creates it first, and some file systems give it another owner.
+		return os.OpenFile(name, flag&^os.O_EXCL, perm)
+	}
+	return f, err
 }
 
 func (osFS) Mkdir(name string, perm fs.FileMode) error    { return os.Mkdir(name, perm) }
@@ -38,7 +51,17 @@ func (osFS) Link(oldName, newName string) error           { return os.Link(oldNa
 func (osFS) Chmod(name string, mode fs.FileMode) error    { return os.Chmod(name, mode) }
 func (osFS) Stat(name string) (fs.FileInfo, error)        { return os.Stat(name) }
 func (osFS) SameFile(a, b fs.FileInfo) bool               { return os.SameFile(a, b) }
-func (osFS) ReadDir(name string) ([]fs.DirEntry, error)   { return os.ReadDir(name) }
+
+func (osFS) ReadDir(name string) ([]fs.DirEntry, error) {
+	d, err := openWithoutAtime(name, os.O_RDONLY|unix.O_DIRECTORY, 0)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { _ = d.Close() }() // opened for reading only
+	entries, err := d.ReadDir(-1)
+	slices.SortFunc(entries, func(a, b fs.DirEntry) int { return strings.Compare(a.Name(), b.Name()) })
+	return entries, err
+}
 
 func (osFS) SyncDir(name string) error {
 	d, err := os.OpenFile(name, os.O_RDONLY|unix.O_DIRECTORY, 0)

@@ -14,6 +14,7 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 
 	"golang.org/x/sys/unix"
 
@@ -231,6 +232,39 @@ func TestOSSyncDataFails(t *testing.T) {
 	}
 	defer f.Close()
 	if err := f.SyncData(); !errors.Is(err, syscall.EINVAL) {
+		t.Error(err)
+	}
+}
+
+// TestOSKeepsAccessTimes: reading a file or a directory changes no metadata.
+func TestOSKeepsAccessTimes(t *testing.T) {
+	dir, longAgo := t.TempDir(), time.Unix(1_000_000, 0)
+	name := filepath.Join(dir, "a")
+	if err := errors.Join(os.WriteFile(name, []byte("a"), 0o600), os.Chtimes(name, longAgo, longAgo), os.Chtimes(dir, longAgo, longAgo)); err != nil {
+		t.Fatal(err)
+	}
+	f, err := vfs.OS().OpenFile(name, os.O_RDONLY, 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, errRead := f.ReadAt(make([]byte, 1), 0)
+	_, errList := vfs.OS().ReadDir(dir)
+	if err := errors.Join(errRead, errList, f.Close()); err != nil {
+		t.Fatal(err)
+	}
+	for _, path := range []string{name, dir} {
+		var stat unix.Stat_t
+		if err := unix.Stat(path, &stat); err != nil || stat.Atim.Sec != longAgo.Unix() {
+			t.Errorf("%s has the access time %d: %v", path, stat.Atim.Sec, err)
+		}
+	}
+}
+
+// TestOSReadsWhatOthersOwn: there Linux refuses O_NOATIME.
+func TestOSReadsWhatOthersOwn(t *testing.T) {
+	runtime.LockOSThread()   // never unlocked, so that the thread ends with the test
+	_ = unix.Setfsuid(54321) // only root needs that
+	if _, err := vfs.OS().ReadDir("/"); err != nil {
 		t.Error(err)
 	}
 }

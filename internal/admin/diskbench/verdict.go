@@ -9,6 +9,10 @@ type Verdict struct {
 	Reason string `json:"reason"`
 }
 
+// failoverKeys are those with which a failover still works at three seconds a flush; see TestDisks_SlowFlushesByController.
+const failoverKeys = ". Until then, failovers need longer timeouts in core-site.xml of the NameNodes: ha.health-monitor.rpc-timeout.ms=180000, " +
+	"ha.failover-controller.new-active.rpc-timeout.ms=180000 and ha.failover-controller.graceful-fence.rpc-timeout.ms=30000"
+
 // Judge takes the result of Measure, and what is wrong with the file system, "" if nothing is. Small syncs decide, and any stall.
 func Judge(runs []Run, caution string) Verdict {
 	small, longest := runs[0], time.Duration(0)
@@ -19,9 +23,9 @@ func Judge(runs []Run, caution string) Verdict {
 	case caution != "":
 		return Verdict{false, "unsafe", caution}
 	case longest > time.Second: // Journal.WARN_SYNC_MILLIS_THRESHOLD
-		return Verdict{false, "too slow", "a sync took over a second, and a NameNode ends itself when its quorum takes 20; give the edits a disk of their own"}
+		return Verdict{false, "too slow", "a sync took over a second, and a NameNode ends itself when its quorum takes 20; give the edits a disk of their own" + failoverKeys}
 	case small.P50 > 20*time.Millisecond || small.P99 > 100*time.Millisecond:
-		return Verdict{false, "too slow", "small syncs take over 20 ms, or one in a hundred over 100 ms; use an SSD, or a disk without other work"}
+		return Verdict{false, "too slow", "small syncs take over 20 ms, or one in a hundred over 100 ms; use an SSD, or a disk without other work" + failoverKeys}
 	case small.P50 > 2*time.Millisecond || small.P99 > 10*time.Millisecond:
 		return Verdict{true, "usable", "small syncs take over 2 ms, or one in a hundred over 10 ms; jobs with many small files will notice"}
 	case small.P50 < 20*time.Microsecond:

@@ -222,7 +222,7 @@ func (j *Journal) AcceptRecovery(ctx context.Context, r RequestInfo, accept Segm
 				return err
 			}
 		}
-		if err := j.dir.SetPaxos(record); err != nil {
+		if err := j.recordAccept(plan, record); err != nil {
 			if download != nil {
 				_ = download.Abandon() // err is what the caller must see
 			}
@@ -243,6 +243,15 @@ func (j *Journal) AcceptRecovery(ctx context.Context, r RequestInfo, accept Segm
 		j.emit(RecoveryAccepted{State: accept, Epoch: r.Epoch, Downloaded: plan.download, From: from})
 		return nil
 	})
+}
+
+// recordAccept makes the decision of a recovery durable. A finalized segment is that decision already: prepareRecovery reports it and
+// ignores a record, which would cost two syncs to write and one to remove. Java writes the record in any case.
+func (j *Journal) recordAccept(plan acceptPlan, record storage.PaxosRecord) error {
+	if plan.finalized {
+		return j.dir.DeletePaxos(record.Start) // also makes the segment's name durable, if the sync after its rename has failed
+	}
+	return j.dir.SetPaxos(record)
 }
 
 // replaced drops the cached edits and the Trust of a segment whose file was replaced by an accepted copy. If the segment held the highest
@@ -326,8 +335,9 @@ func (s SegmentState) String() string {
 
 // acceptPlan says what acceptRecovery must do to reach the accepted state.
 type acceptPlan struct {
-	download bool
-	highest  storage.TxID // the highest written txid after the call has succeeded
+	download  bool
+	finalized bool         // the accepted range is finalized here, and verified to be on the disk
+	highest   storage.TxID // the highest written txid after the call has succeeded
 }
 
 // checkAcceptRange is the first check of Java's Journal.acceptRecovery.
@@ -359,6 +369,7 @@ func acceptRules(f fence, accept SegmentState, current *SegmentState, bad bool, 
 		return plan, nil
 	}
 	if current.End == accept.End && (!bad || !current.InProgress) {
+		plan.finalized = !current.InProgress && !bad
 		return plan, nil
 	}
 	plan.download = true

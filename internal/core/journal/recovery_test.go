@@ -91,6 +91,21 @@ func TestAcceptWithoutRecord(t *testing.T) {
 	}
 }
 
+// TestAcceptOfAFinalizedRange: a range that is finalized here gets no recovery record, and loses an old one.
+func TestAcceptOfAFinalizedRange(t *testing.T) {
+	mem := vfs.NewMem()
+	j, _ := written(t, newEnv(mem, noFetch))
+	w := newWriter(t, j, 2)
+	must(t, accept(t, j, w, 4, 8))
+	record := readFrom(t, mem, currentDir+"paxos/4")
+	must(t, j.FinalizeLogSegment(w.Info(), 4, 8))
+	writeTo(t, mem, currentDir+"paxos/4", record)
+	must(t, accept(t, j, newWriter(t, j, 3), 4, 8))
+	if left := names(t, mem, currentDir+"paxos"); len(left) > 0 {
+		t.Errorf("paxos/ has %v", left)
+	}
+}
+
 // TestAcceptAgain: a later recovery replaces what an earlier one has accepted. Once that is finalized, the record does not count.
 func TestAcceptAgain(t *testing.T) {
 	mem := vfs.NewMem()
