@@ -191,12 +191,12 @@ func TestNoThrottle(t *testing.T) {
 	}
 }
 
-// TestDownloadLimits: too many downloads are refused with 503, and those of one journal leave room for others.
+// TestDownloadLimits: too many downloads wait, and those of one journal leave room for others.
 func TestDownloadLimits(t *testing.T) {
 	j, _ := oneSegment(t, pattern(100))
-	hanging := make(chan struct{}, 2)
+	hanging := make(chan struct{}, 5)
 	release := make(chan struct{})
-	j.byID["ns2"] = j.byID["ns1"]
+	j.byID["ns2"], j.byID["hangs"] = j.byID["ns1"], j.byID["ns1"]
 	j.identity = func(_ context.Context, jid string) (storage.StorageInfo, error) {
 		if jid == "hangs" {
 			hanging <- struct{}{}
@@ -205,28 +205,29 @@ func TestDownloadLimits(t *testing.T) {
 		return captured, nil
 	}
 	base := serve(t, servlet.Config{Journals: j, MaxDownloads: 3, MaxDownloadsPerJournal: 2})
-	done := make(chan answer, 2)
-	for range 2 {
+	done := make(chan answer, 5)
+	for range 5 {
 		go func() { done <- get(t, base+"/getJournal?jid=hangs&segmentTxId=1") }()
 	}
 	<-hanging
 	<-hanging
 	for url, want := range map[string]int{
-		"/getJournal?jid=hangs&segmentTxId=1": http.StatusServiceUnavailable,
-		"/getJournal?jid=ns1&segmentTxId=1":   http.StatusOK,
-		"/getJournal?jid=ns2&segmentTxId=1":   http.StatusOK,
-		"/health":                             http.StatusOK,
+		"/getJournal?jid=ns1&segmentTxId=1": http.StatusOK,
+		"/getJournal?jid=ns2&segmentTxId=1": http.StatusOK,
+		"/health":                           http.StatusOK,
 	} {
 		if got := get(t, base+url); got.status != want {
 			t.Errorf("%s: %d want %d", url, got.status, want)
 		}
 	}
-	close(release)
-	for range 2 {
-		<-done
+	if len(hanging) > 0 {
+		t.Error("a third download of the journal has begun")
 	}
-	if got := get(t, base+"/getJournal?jid=hangs&segmentTxId=1"); got.status == http.StatusServiceUnavailable {
-		t.Error("the room was not given back")
+	close(release)
+	for range 5 {
+		if got := <-done; got.status != http.StatusOK {
+			t.Errorf("a download that has waited: %d", got.status)
+		}
 	}
 }
 

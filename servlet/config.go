@@ -133,8 +133,7 @@ type Config struct {
 	// 60 s at most.
 	StallTimeout time.Duration
 	// MaxDownloads and MaxDownloadsPerJournal bound the /getJournal requests in progress, those that wait for a disk
-	// included; more are refused with 503. Defaults 128 and 32: a journal's readers are two to five NameNodes and the
-	// other JournalNodes.
+	// included; more wait. Defaults 384 and 256: Java's node has up to 250 threads for all requests.
 	MaxDownloads, MaxDownloadsPerJournal int
 
 	Logger *slog.Logger // default: discard
@@ -162,10 +161,10 @@ func (c Config) withDefaults() Config {
 		c.StallTimeout = maxBodyTime
 	}
 	if c.MaxDownloads <= 0 {
-		c.MaxDownloads = 128
+		c.MaxDownloads = 384
 	}
 	if c.MaxDownloadsPerJournal <= 0 {
-		c.MaxDownloadsPerJournal = 32
+		c.MaxDownloadsPerJournal = 256
 	}
 	if c.Logger == nil {
 		c.Logger = slog.New(slog.DiscardHandler)

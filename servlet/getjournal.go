@@ -32,9 +32,11 @@ func (h *handler) getJournal(w http.ResponseWriter, r *http.Request) {
 		h.failed(w, r, jid, javaerr.New(javaerr.IllegalArgument, "bad journal id: null"))
 		return
 	}
-	if !h.downloads.begin(jid) {
-		h.logRefusal(r, "a download was refused: too many are in progress", "jid", short(jid))
-		h.sendError(w, r, http.StatusServiceUnavailable, "too many downloads at once")
+	waits := func() {
+		h.logDownload(r, slog.LevelWarn, "waits", "a download waits: too many are in progress", "jid", short(jid))
+	}
+	if !h.downloads.begin(r.Context(), jid, waits) {
+		h.sendError(w, r, http.StatusServiceUnavailable, "too many downloads at once") // the client has stopped waiting
 		return
 	}
 	defer h.downloads.end(jid)
@@ -148,6 +150,7 @@ func short(s string) string {
 // sendSegment sends the headers and the body from offset on, and closes the file.
 func (h *handler) sendSegment(w http.ResponseWriter, r *http.Request, jid string, s *storage.SegmentReader, offset int64) {
 	defer func() { _ = s.File.Close() }() // opened for reading only
+	h.extendDeadline(w)
 	header := w.Header()
 	header.Set("Content-Type", plainText)
 	header.Set("Content-Length", strconv.FormatInt(s.Size-offset, 10))
@@ -162,7 +165,7 @@ func (h *handler) sendSegment(w http.ResponseWriter, r *http.Request, jid string
 	// TLS cannot use sendfile. A reader on this machine would have to copy pages itself that no cache holds: two processors that
 	// copy are faster.
 	if r.TLS != nil || h.conf.CopyToLocal && isLocal(r) {
-		b.buffer = make([]byte, min(max(s.Size, 1), chunkSize))
+		b.buffer = make([]byte, min(max(s.Size, 1), h.downloads.bufferSize()))
 	}
 	err := b.send()
 	key := jid + "/" + s.Name

@@ -137,6 +137,7 @@ func (h *handler) setCommonHeaders(w http.ResponseWriter) {
 
 // sendText sends a whole body. Errors of the client's connection are ignored.
 func (h *handler) sendText(w http.ResponseWriter, status int, contentType string, body []byte) {
+	h.extendDeadline(w) // the request may have waited
 	if contentType != "" {
 		w.Header().Set("Content-Type", contentType)
 	}

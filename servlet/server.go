@@ -21,9 +21,10 @@ type ServerConfig struct {
 	// For a new connection above that, the one is closed that has waited longest for a request, but a new one not within
 	// its first second; if none waits, the new connection does.
 	MaxConns int
-	// HeaderTimeout is how long a request's header may take to arrive. Default 10 s.
+	// HeaderTimeout is how long a request's header may take to arrive. Default 60 s.
 	HeaderTimeout time.Duration
-	// MaxHeaderBytes bounds a request's header (hadoop.http.max.request.header.size). Default and upper bound 64 KiB.
+	// MaxHeaderBytes bounds a request's header (hadoop.http.max.request.header.size). Default 64 KiB. Each connection may take
+	// that much memory.
 	MaxHeaderBytes int
 	// IdleTimeout closes a connection between requests. Default 60 s; smaller values than that have broken NameNodes that
 	// read edits (HDFS-15719).
@@ -44,13 +45,13 @@ type Server struct {
 	closeErr     error
 }
 
-// maxHeaderBytes is the most that MaxHeaderBytes may be: each connection may take that much memory.
+// maxHeaderBytes is Hadoop's default for the header of a request and of a response.
 const maxHeaderBytes = 64 << 10
 
 // NewServer makes a server. It starts no goroutine; Serve does, and Shutdown or Close ends them.
 func NewServer(conf ServerConfig) *Server {
 	setDefault(&conf.MaxConns, 512)
-	setDefault(&conf.HeaderTimeout, 10*time.Second)
+	setDefault(&conf.HeaderTimeout, 60*time.Second)
 	setDefault(&conf.MaxHeaderBytes, maxHeaderBytes)
 	setDefault(&conf.IdleTimeout, 60*time.Second)
 	setDefault(&conf.CloseTimeout, time.Second)
@@ -65,7 +66,7 @@ func NewServer(conf ServerConfig) *Server {
 		Handler:           s.stats.count(conf.Handler),
 		ReadHeaderTimeout: conf.HeaderTimeout,
 		IdleTimeout:       conf.IdleTimeout,
-		MaxHeaderBytes:    min(conf.MaxHeaderBytes, maxHeaderBytes),
+		MaxHeaderBytes:    conf.MaxHeaderBytes,
 		ConnState:         s.conns.observe,
 		ErrorLog:          log.New(newErrorLog(conf.Logger, time.Now), "", 0),
 	}

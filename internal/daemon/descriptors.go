@@ -9,8 +9,8 @@ import (
 
 const (
 	// httpDescriptors is the most that HTTP connections get; fileDescriptors is for segments, locks, listeners and logs.
-	httpDescriptors = 512
-	fileDescriptors = 512
+	httpDescriptors = 1024
+	fileDescriptors = 1024
 	// minDescriptors is what a node with a few journals and a few hundred clients needs.
 	minDescriptors = 8192
 )

@@ -11,8 +11,8 @@ import (
 // TestMaxRPCConnections: RPC connections get the file descriptors that HTTP and files leave, but at least half.
 func TestMaxRPCConnections(t *testing.T) {
 	for limit, want := range map[uint64]int{
-		1 << 20: 1<<20 - 1024, 8192: 7168, 2049: 1025, 2048: 1024, 2047: 1023, 1024: 512, 256: 128, 1: 1, 0: 1,
-		math.MaxUint64: 1<<30 - 1024,
+		1 << 20: 1<<20 - 2048, 8192: 6144, 4097: 2049, 4096: 2048, 4095: 2047, 1024: 512, 256: 128, 1: 1, 0: 1,
+		math.MaxUint64: 1<<30 - 2048,
 	} {
 		if got := maxRPCConnections(limit); got != want {
 			t.Errorf("of %d descriptors %d are for connections, want %d", limit, got, want)
@@ -20,9 +20,9 @@ func TestMaxRPCConnections(t *testing.T) {
 	}
 }
 
-// TestMaxHTTPConnections: HTTP connections get an eighth of the file descriptors, at most 512.
+// TestMaxHTTPConnections: HTTP connections get an eighth of the file descriptors, at most 1,024.
 func TestMaxHTTPConnections(t *testing.T) {
-	for limit, want := range map[uint64]int{1 << 20: 512, 4096: 512, 4095: 511, 1024: 128, 256: 32, 1: 1, 0: 1, math.MaxUint64: 512} {
+	for limit, want := range map[uint64]int{1 << 20: 1024, 8192: 1024, 8191: 1023, 1024: 128, 256: 32, 1: 1, 0: 1, math.MaxUint64: 1024} {
 		if got := maxHTTPConnections(limit); got != want {
 			t.Errorf("of %d descriptors %d are for HTTP, want %d", limit, got, want)
 		}

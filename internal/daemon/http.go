@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"time"
 
+	"gojn/internal/base/compat"
 	"gojn/internal/base/jmx"
 	"gojn/internal/base/logging"
 	"gojn/internal/config/hadoopconf"
@@ -14,8 +15,16 @@ import (
 	"gojn/servlet"
 )
 
-// minStall is the least time that a NameNode may pause while it reads a segment, for instance to apply edits.
-const minStall = time.Minute
+// clientPatience is how long a NameNode may pause before its request or while it reads a segment, for instance in a garbage collection.
+// In Jetty that is the idle timeout. Values below the default have broken NameNodes (HDFS-15719), and Hadoop 2 has Jetty 6, whose timeout is
+// fixed.
+func clientPatience(s *hadoopconf.JournalNode) time.Duration {
+	least := time.Minute
+	if s.Release == compat.Hadoop27 {
+		least = 200 * time.Second
+	}
+	return max(least, hadoopconf.OrForever(s.HTTP.IdleTimeout))
+}
 
 // httpPorts are the ports that dfs.http.policy wants.
 type httpPorts struct {
@@ -105,8 +114,7 @@ func (d *Daemon) handlerConfig(s *hadoopconf.JournalNode, conf *hadoopconf.Confi
 		Headers:      headers,
 		FilterNaN:    s.HTTP.JMXNaNFilter,
 		CopyToLocal:  true,
-		// In Jetty the idle timeout is also that of a client that does not read.
-		StallTimeout: max(minStall, hadoopconf.OrForever(s.HTTP.IdleTimeout)),
+		StallTimeout: clientPatience(s),
 		Logger:       logging.Named(log, logging.HTTPServer),
 		LogLevels:    logging.Of(log),
 		LogDir:       s.Log.ServedDir,
@@ -122,6 +130,7 @@ func newHTTPServer(s *hadoopconf.JournalNode, pages servlet.Config, log *slog.Lo
 	return servlet.NewServer(servlet.ServerConfig{
 		Handler:        servlet.NewHandler(pages),
 		MaxConns:       conns,
+		HeaderTimeout:  clientPatience(s),
 		IdleTimeout:    hadoopconf.OrForever(s.HTTP.IdleTimeout),
 		MaxHeaderBytes: s.HTTP.MaxRequestHeaderSize,
 		Logger:         logging.Named(log, logging.HTTPServer),

@@ -1,0 +1,41 @@
+package servlet
+
+import (
+	"context"
+	"testing"
+	"testing/synctest"
+)
+
+// TestWaitingDownloads: over 200 downloads run in a few MiB. Further ones take turns, and one that gives up leaves nothing behind.
+func TestWaitingDownloads(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		conf := Config{}.withDefaults()
+		l := newDownloadLimit(conf.MaxDownloads, conf.MaxDownloadsPerJournal)
+		gone, leave := context.WithCancel(t.Context())
+		leave()
+		var buffers int64
+		for _, jid := range []string{"a", "b"} {
+			for l.begin(gone, jid, func() {}) {
+				buffers += l.bufferSize()
+			}
+		}
+		if l.perJournal["a"] < 200 || l.perJournal["b"] < 100 || buffers > 16<<20 || len(l.waiting) > 0 {
+			t.Fatalf("downloads: %v with %d bytes, and %d wait", l.perJournal, buffers, len(l.waiting))
+		}
+		begun := make(chan string)
+		for _, jid := range []string{"a", "c", "d"} {
+			go func() {
+				if l.begin(t.Context(), jid, func() {}) {
+					begun <- jid
+				}
+			}()
+			synctest.Wait()
+		}
+		for _, step := range []struct{ ends, begins string }{{"b", "c"}, {"a", "a"}, {"c", "d"}} {
+			l.end(step.ends)
+			if got := <-begun; got != step.begins {
+				t.Errorf("%+v: %s has begun", step, got)
+			}
+		}
+	})
+}
