@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"context"
 	"fmt"
 	"net/http"
 	"os"
@@ -36,7 +37,8 @@ func logIn(s *hadoopconf.JournalNode) (l logins) {
 		nodes += "@" + conf.DefaultRealm()
 	}
 	if keytab, err := kerberos.OpenKeytab(s.Security.Keytab.Value); err == nil {
-		if own := principals.WithHost(nodes, principals.OwnName(s.RPC.Address.Host)); keytab.Has(own) {
+		own, _ := principals.WithOwnName(context.Background(), nodes, s.RPC.Address.Host) // without DNS the user's ticket may still do
+		if keytab.Has(own) {
 			l.node = &outgoing.Credentials{Login: kerberos.NewLogin(own, keytab, conf), NodePrincipal: nodes, Protection: s.Security.Protection}
 		}
 	}

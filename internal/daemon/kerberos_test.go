@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"net"
+	"net/netip"
 	"slices"
 	"strings"
 	"testing"
@@ -119,7 +120,7 @@ func wantSaid(t *testing.T, what string, err error, want string) {
 
 // TestSecureRPC: which principals may call, under which user name, and with which protection.
 func TestSecureRPC(t *testing.T) {
-	here := "jn/" + strings.ToLower(principals.OwnName("127.0.0.1"))
+	here := "jn/" + strings.ToLower(principals.NameOf(t.Context(), netip.MustParseAddr("127.0.0.1")))
 	r := newRealm(t, here)
 	const (
 		rules     = "hadoop.security.auth_to_local"

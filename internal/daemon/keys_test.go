@@ -163,8 +163,8 @@ var ownTests = []string{"dfs.journalnode.enable.sync", "dfs.journalnode.sync.", 
 // TestObeyedKeys: each key that the table of configuration keys calls obeyed has an effect on a running node.
 func TestObeyedKeys(t *testing.T) {
 	for _, k := range hadoopconf.Keys() {
-		if strings.HasPrefix(k.Name, "hadoop.security.group.mapping") {
-			continue // TestGroups_* in compat-tests have them, with real servers
+		if strings.HasPrefix(k.Name, "hadoop.security.group.mapping") || k.Name == "hadoop.security.groups.cache.background.reload" {
+			continue // TestGroups_* and TestLimits_CachedGroups in compat-tests have them, with real servers
 		}
 		if _, there := effects[k.Name]; (k.Status == hadoopconf.Obeyed) != there {
 			t.Errorf("%s is %s in the table and has an effect here: %t", k.Name, k.Status, there)

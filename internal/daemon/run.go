@@ -1,6 +1,7 @@
 package daemon
 
 import (
+	"context"
 	"fmt"
 	"io"
 	"log/slog"
@@ -9,9 +10,11 @@ import (
 	"syscall"
 	"time"
 
+	"gojn/internal/base/dns"
 	"gojn/internal/base/logging"
 	"gojn/internal/config/hadoopconf"
 	"gojn/internal/daemon/listen"
+	"gojn/internal/daemon/sdnotify"
 	"gojn/internal/security/outgoing"
 	"gojn/storage/reserve"
 	"gojn/storage/vfs"
@@ -83,12 +86,14 @@ func (o Options) run(conf *hadoopconf.Configuration, manager *systemd, signals *
 	if err != nil {
 		return 0, err
 	}
+	ended, end := context.WithCancel(context.Background())
+	defer end()
 	start := func() (*Daemon, error) {
 		fsys, err := o.OpenFileSystem(log)
 		if err != nil {
 			return nil, err
 		}
-		return o.start(settings, conf, fsys, log)
+		return untilDNSAnswers(ended, manager, log, func() (*Daemon, error) { return o.start(settings, conf, fsys, log) })
 	}
 	started := func(d *Daemon) {
 		manager.follow(d)
@@ -98,6 +103,27 @@ func (o Options) run(conf *hadoopconf.Configuration, manager *systemd, signals *
 		}
 	}
 	return runUntilSignal(start, started, signals.stop, log)
+}
+
+// dnsRetryInterval is the pause between two starts that fail for DNS.
+const dnsRetryInterval = 5 * time.Second
+
+// untilDNSAnswers repeats a start that fails because DNS does not answer. After a power cut the JournalNodes may well be up before the DNS
+// servers, and neither systemd nor Hadoop's scripts repeat a failed start.
+func untilDNSAnswers(ctx context.Context, manager *systemd, log *slog.Logger, start func() (*Daemon, error)) (*Daemon, error) {
+	for {
+		d, err := start()
+		if !dns.Failed(err) {
+			return d, err
+		}
+		log.Error("startup is waiting for DNS", "error", err)
+		manager.send(sdnotify.Status("waiting for DNS: " + err.Error()))
+		select {
+		case <-time.After(dnsRetryInterval):
+		case <-ctx.Done():
+			return nil, err
+		}
+	}
 }
 
 // Start starts a node inside another program, without signals, service manager and reloads: o.Conf is not read. stop is what SIGTERM does.

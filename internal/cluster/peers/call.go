@@ -24,7 +24,11 @@ const (
 // call makes one call and returns the address that answered. Its errors name the peer and wrap a
 // *hadooprpc.RemoteError, ErrMyself, ErrClosed, the cause of ctx, or why there is no connection.
 func (p *Peers) call(ctx context.Context, peer Peer, protocol, method string, req, resp proto.Message) (netip.Addr, error) {
-	at, err := p.ask(ctx, route{peer, protocol}, func(c *hadooprpc.Client) error {
+	r := route{peer, protocol}
+	if err := p.recentRefusal(r); err != nil {
+		return netip.Addr{}, err
+	}
+	at, err := p.ask(ctx, r, func(c *hadooprpc.Client) error {
 		proto.Reset(resp)
 		return c.Call(ctx, method, req, resp)
 	})
@@ -42,7 +46,9 @@ func (p *Peers) call(ctx context.Context, peer Peer, protocol, method string, re
 	case cause != nil && !errors.Is(err, cause):
 		err = fmt.Errorf("%w (%w)", cause, err)
 	}
-	return at, fmt.Errorf("JournalNode %s: %s: %w", peer, method, err)
+	err = fmt.Errorf("JournalNode %s: %s: %w", peer, method, err)
+	p.noteFailure(peer, err)
+	return at, err
 }
 
 func (p *Peers) connect(ctx context.Context, r route, addrs []netip.Addr) (*hadooprpc.Client, netip.Addr, error) {

@@ -9,6 +9,7 @@ import (
 	"os"
 	"time"
 
+	"gojn/internal/base/dns"
 	"gojn/internal/base/osuser"
 	"gojn/internal/config/hadoopconf"
 	"gojn/internal/core/storage"
@@ -36,7 +37,8 @@ type Config struct {
 
 	// Timeout limits one question, its connection included, if the caller's context does not end earlier; default 30 s.
 	Timeout time.Duration
-	// LookupTimeout limits each look-up of a name, default 5 s.
+	// LookupTimeout limits the wait for a name, so that one name cannot use up the 20 s of a NameNode's call. The look-up goes on. The
+	// default of 12 s allows for two silent DNS servers.
 	LookupTimeout time.Duration
 	// VoteTimeout limits each question of NothingPromised and HighestPromise, default 3 s; SourceTimeout each of Sources and Look,
 	// default 5 s.
@@ -47,7 +49,7 @@ type Config struct {
 	// MaxAnswer is the longest answer in bytes, default 4 MiB: a manifest of 100,000 segments has at most 2.6 MB.
 	MaxAnswer int
 
-	// Resolver, Interfaces and Dial are the network; default net.DefaultResolver, net.InterfaceAddrs and net.Dialer. What
+	// Resolver, Interfaces and Dial are the network; default dns.Shared, net.InterfaceAddrs and net.Dialer. What
 	// the first two have answered is then used for a second.
 	Resolver   Resolver
 	Interfaces func() ([]net.Addr, error)
@@ -66,13 +68,13 @@ func (c Config) ensureDefaults() Config {
 		c.User = User()
 	}
 	def(&c.Timeout, 30*time.Second)
-	def(&c.LookupTimeout, 5*time.Second)
+	def(&c.LookupTimeout, 12*time.Second)
 	def(&c.VoteTimeout, 3*time.Second)
 	def(&c.SourceTimeout, 5*time.Second)
 	def(&c.VotePause, VoteInterval*3/2)
 	def(&c.MaxAnswer, 4<<20)
 	if c.Resolver == nil {
-		c.Resolver = &recentResolver{Resolver: net.DefaultResolver}
+		c.Resolver = &recentResolver{Resolver: dns.Shared}
 	}
 	if c.Interfaces == nil {
 		var own recent[[]net.Addr]

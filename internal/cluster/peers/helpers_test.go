@@ -51,7 +51,7 @@ type jn struct {
 }
 
 // knows is which methods a release has.
-type knows struct{ inter, storageInfo bool }
+type knows struct{ inter, storageInfo, authorization bool }
 
 var (
 	hadoop27 = knows{}
@@ -69,6 +69,13 @@ func serveAt(t *testing.T, k knows, addr string) *jn {
 	}
 	n := &jn{addr: l.Addr().(*net.TCPAddr).AddrPort(), calls: map[string]int{}, from: "http://0.0.0.0:8480", port: 8480}
 	n.srv = &hadooprpc.Server{}
+	n.srv.Authorize = func(_ context.Context, id hadooprpc.Identity) error {
+		if !k.authorization || k.inter || id.Protocol != interQJournal {
+			return nil
+		}
+		n.set(func() { n.calls["refused"]++ })
+		return errors.New("Unknown protocol: " + id.Protocol)
+	}
 	n.srv.Register(&hadooprpc.Protocol{Name: qJournal, Version: 1, Methods: map[string]hadooprpc.Method{
 		"getJournalState":    hadooprpc.Unary(n.getJournalState, nil),
 		"getEditLogManifest": hadooprpc.Unary(n.getEditLogManifest, nil),

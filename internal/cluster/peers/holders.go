@@ -72,6 +72,7 @@ func (p *Peers) Holder(ctx context.Context, jid, name string, first storage.TxID
 
 // holder asks one node; URL is where it serves HTTP. Of a Java node, or an older gojn, the manifest says what it has finalized.
 func (p *Peers) holder(ctx context.Context, n node, j Journal, first storage.TxID) (h quorum.Holder, a answer) {
+	p.forgetRefusals()
 	ctx, cancel := p.within(ctx, p.cfg.SourceTimeout)
 	defer cancel()
 	req := &pb.GetJournalStateRequestProto{Jid: j.id(), NameServiceId: j.nameservice()}

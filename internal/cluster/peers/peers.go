@@ -79,8 +79,9 @@ type Peers struct {
 	quorums   []nodeList // see allQuorums
 	keyErrors []error
 
-	assumed sync.Map // by the id of the journal
-	places  sync.Map // the same; see Place
+	assumed  sync.Map // by the id of the journal
+	places   sync.Map // the same; see Place
+	refusals sync.Map // by Peer; see refusals.go
 
 	mu       sync.Mutex              // guards what is below; never held during I/O
 	own      map[netip.AddrPort]bool // where other nodes turned out to be this one
@@ -215,6 +216,7 @@ func (p *Peers) checkResolver() error {
 // configuration; none if no node answers in time that it has it, or if this node is not in the list.
 // journal.Peers has this method.
 func (p *Peers) Sources(ctx context.Context, jid string, info storage.StorageInfo, first, last storage.TxID) []string {
+	p.forgetRefusals()
 	ctx, cancel := p.within(ctx, p.cfg.SourceTimeout)
 	defer cancel()
 	j := p.journal(jid)

@@ -48,6 +48,7 @@ func (p *Peers) NothingPromised(ctx context.Context, jid string) (highest storag
 // promised, also beside an error. The error has each node's answer, and a method Remedy. If the configuration does not name the
 // journal's nodes there is nobody to wait for, and no error. journal.PromisePeers has this method.
 func (p *Peers) HighestPromise(ctx context.Context, jid string) (storage.Epoch, error) {
+	p.forgetRefusals()
 	ctx, cancel := p.within(ctx, time.Hour) // each step has its own limit
 	defer cancel()
 	j := p.journal(jid)

@@ -119,14 +119,14 @@ func TestKey_GroupTimes(t *testing.T) {
 	}
 	const cache, negative, timeout = "hadoop.security.groups.cache.secs", "hadoop.security.groups.negative-cache.secs",
 		"hadoop.security.groups.shell.command.timeout"
-	if g := groups(); g.CacheTime != 300*time.Second || g.NegativeCacheTime != 30*time.Second || g.Timeout != 30*time.Second {
+	if g := groups(); g.CacheTime != 300*time.Second || g.NegativeCacheTime != 30*time.Second || g.Timeout != 0 {
 		t.Errorf("the defaults are %+v", g)
 	}
 	if g := groups(cache, "7", negative, "-1", timeout, "2s"); g.CacheTime != 7*time.Second || g.NegativeCacheTime != 0 ||
 		g.Timeout != 2*time.Second {
 		t.Errorf("got %+v", g)
 	}
-	if g := groups(timeout, "1h"); g.Timeout != 30*time.Second {
+	if g := groups(timeout, "1h"); g.Timeout != time.Hour {
 		t.Errorf("an hour: %v", g.Timeout)
 	}
 	if g := groups(timeout, "500"); g.Timeout != 500*time.Millisecond {

@@ -3,7 +3,6 @@ package hadoopconf
 import (
 	"errors"
 	"maps"
-	"slices"
 	"strings"
 	"time"
 
@@ -26,10 +25,12 @@ var (
 		Doc: "The class of a provider. A key that continues with `.ldap.url` or the like replaces that key of LDAP for this provider."}, value.Text)
 	groupsCache = newKey(groupKeys, Key{Name: "hadoop.security.groups.cache.secs", Default: "300", File: CoreDefault,
 		Doc: "Seconds after which a user's groups are looked up again. If that fails they are used ten times as long."}, value.Positive(value.Duration(time.Second)))
+	backgroundReload = newKey(groupKeys, Key{Name: "hadoop.security.groups.cache.background.reload", Default: "false", File: CoreDefault,
+		Doc: "`true`: a connection does not wait for that look-up, but uses the cached groups."}, value.Boolean)
 	negativeCache = newKey(groupKeys, Key{Name: "hadoop.security.groups.negative-cache.secs", Default: "30", File: CoreDefault,
-		Doc: "Seconds after which a user without groups is looked up again. 0 or less: each time."}, value.Duration(time.Second))
+		Doc: "Seconds after which a user without groups is looked up again, and a failed look-up is repeated. 0 or less: each time."}, value.Duration(time.Second))
 	groupTimeout = newKey(groupKeys, Key{Name: "hadoop.security.groups.shell.command.timeout", Default: "0s", File: CoreDefault, In27: NotIn27,
-		ReadLater: true, Doc: "How long a look-up may take, as in `10s`. 0, and more than 30 s, means 30 s. With LDAP the limit is always 30 s."},
+		ReadLater: true, Doc: "How long the command `id` may take, as in `10s`. 0: until the look-up ends, after five minutes."},
 		value.New(parseTime, "set a time like 10s"))
 	staticGroups = newKey(groupKeys, Key{Name: "hadoop.user.group.static.mapping.overrides", Default: "dr.who=;", File: CoreDefault,
 		Doc: "Groups of users that are not looked up: `user=group1,group2;user2=`."},
@@ -39,9 +40,6 @@ var (
 const (
 	securityPackage = "org.apache.hadoop.security."
 	unixGroups      = securityPackage + "JniBasedUnixGroupsMappingWithFallback"
-
-	// maxGroupTimeout limits what is unlimited in Java: the connection waits, and others with it.
-	maxGroupTimeout = 30 * time.Second
 )
 
 // untrimmedList is a list as Configuration.getStrings reads it.
@@ -54,16 +52,20 @@ type GroupMapping struct {
 
 	CacheTime         time.Duration       // after which a user's groups are looked up again, more than 0
 	NegativeCacheTime time.Duration       // the same for a user without groups; 0: each time
-	Timeout           time.Duration       // of a look-up in all sources, more than 0
+	Timeout           time.Duration       // of a look-up in the system; 0 or less: none
+	BackgroundReload  bool                // cached groups are used while they are looked up again
 	Static            map[string][]string // groups of users that are not looked up
 }
 
 // GroupSource is a directory, or the system if LDAP is nil (Java GroupMappingServiceProvider).
-type GroupSource struct{ LDAP *LDAP }
+type GroupSource struct {
+	LDAP  *LDAP
+	Shell bool // Java's node is certain to ask the system by the command id
+}
 
 func (r *reader) groupMapping(use groupUse) GroupMapping {
 	m := GroupMapping{CacheTime: groupsCache.read(r), NegativeCacheTime: max(0, negativeCache.read(r)), Timeout: groupTimeout.read(r),
-		Static: staticGroups.read(r)}
+		BackgroundReload: backgroundReload.read(r), Static: staticGroups.read(r)}
 	switch {
 	case len(use.allowing)+len(use.blocked) == 0:
 	case groupMapping.read(r) == securityPackage+"CompositeGroupsMapping":
@@ -71,9 +73,6 @@ func (r *reader) groupMapping(use groupUse) GroupMapping {
 		m.Sources = r.providers(m.Combined, use)
 	default:
 		m.Sources, _ = r.groupSource(groupMapping, r.Configuration, use)
-	}
-	if m.Timeout <= 0 || m.Timeout > maxGroupTimeout || slices.ContainsFunc(m.Sources, func(s GroupSource) bool { return s.LDAP != nil }) {
-		m.Timeout = maxGroupTimeout
 	}
 	return m
 }
@@ -112,8 +111,10 @@ func (c *Configuration) forProvider(classKey string) *Configuration {
 // usable, that was reported.
 func (r *reader) groupSource(class typedKey[string], conf *Configuration, use groupUse) (sources []GroupSource, usable bool) {
 	switch name := class.read(r); name {
-	case unixGroups, securityPackage + "JniBasedUnixGroupsMapping", securityPackage + "ShellBasedUnixGroupsMapping":
+	case unixGroups, securityPackage + "JniBasedUnixGroupsMapping":
 		return []GroupSource{{}}, true
+	case securityPackage + "ShellBasedUnixGroupsMapping":
+		return []GroupSource{{Shell: true}}, true
 	case securityPackage + "LdapGroupsMapping", securityPackage + "RuleBasedLdapGroupsMapping":
 		if directory := r.ldap(conf, use, name != securityPackage+"LdapGroupsMapping"); directory != nil {
 			return []GroupSource{{LDAP: directory}}, true

@@ -45,10 +45,10 @@ func TestKey_LDAP(t *testing.T) {
 		"search.attr.memberof", "mo", "search.attr.group.name", "n", "search.group.hierarchy.levels", "2", "posix.attr.uid.name", "u", "posix.attr.gid.name", "g",
 		"conversion.rule", "TO_LOWER", "connection.timeout.ms", "1", "read.timeout.ms", "-1", "directory.search.timeout", "3", "num.attempts", "4",
 		"num.attempts.before.failover", "0", "ctx.factory.class", "com.sun.jndi.ldap.LdapCtxFactory")
-	groups := read(t, r34, append(kv, keyMapping, hadoopClass+"RuleBasedLdapGroupsMapping", "hadoop.security.groups.shell.command.timeout", "1s")...).Authorization.Groups
+	groups := read(t, r34, append(kv, keyMapping, hadoopClass+"RuleBasedLdapGroupsMapping")...).Authorization.Groups
 	want := &hadoopconf.LDAP{
 		Servers: []hadoopconf.LDAPServer{{Address: "a:636", TLS: true}, {Address: "b:3269", TLS: true, Root: "dc=x"}, {Address: "[::1]:636", TLS: true}},
-		TLS: hadoopconf.HTTPSClient{HostnameVerifier: "STRICT", TrustStore: hadoopconf.KeyStore{Location: "/t", Type: "jks", Password: "tp"},
+		TLS: hadoopconf.HTTPSClient{HostnameVerifier: "STRICT", KeyOptional: true, TrustStore: hadoopconf.KeyStore{Location: "/t", Type: "jks", Password: "tp"},
 			KeyStore: hadoopconf.KeyStore{Location: "/k", Type: "jks", Password: "kp"}},
 		Users: []hadoopconf.LDAPUser{{Name: "cn=r", Password: " p "}}, UserBase: "dc=x", GroupBase: "ou=g",
 		UserFilter: given(keyLDAP+"search.filter.user", "(uid={0})"), GroupFilter: given(keyLDAP+"search.filter.group", "(x={1})"),
@@ -58,15 +58,16 @@ func TestKey_LDAP(t *testing.T) {
 	if diff := cmp.Diff([]hadoopconf.GroupSource{{LDAP: want}}, groups.Sources, cmpopts.IgnoreFields(hadoopconf.KeyStore{}, "Key", "Source")); diff != "" {
 		t.Errorf("-want +got\n%s", diff)
 	}
-	if groups.Timeout != 30*time.Second {
-		t.Errorf("the limit of a look-up is %v", groups.Timeout)
+	if err := groups.Sources[0].LDAP.TLS.KeyStore.Error(os.ErrInvalid); !strings.Contains(err.Error(), keyLDAP+"ssl.keystore.password.file") {
+		t.Errorf("the remedy for a keystore: %v", err)
 	}
 	if got := read(t, r34, kv...).Authorization.Groups.Sources[0].LDAP.Conversion; got != hadoopconf.NoConversion {
 		t.Errorf("LdapGroupsMapping has the rule %s", got)
 	}
-	old := read(t, r27, withLDAP("url", "ldap://a/dc=x,dc=y")...).Authorization.Groups.Sources[0].LDAP.Servers
-	if !slices.Equal(old, []hadoopconf.LDAPServer{{Address: "a:389", Root: "dc=x,dc=y"}}) {
-		t.Errorf("the URL of 2.7: %+v", old)
+	list := read(t, r34, withLDAP("url", "ldap://a/dc=x,dc=y,ldap://b/dc=x,dc=z ldap://c", "num.attempts", "1")...).Authorization.Groups.Sources[0].LDAP
+	if list.Attempts != 2 ||
+		!slices.Equal(list.Servers, []hadoopconf.LDAPServer{{Address: "a:389", Root: "dc=x,dc=y"}, {Address: "b:389", Root: "dc=x,dc=z"}, {Address: "c:389"}}) {
+		t.Errorf("URLs with commas and spaces: %+v, %d attempts", list.Servers, list.Attempts)
 	}
 }
 
@@ -162,7 +163,7 @@ func TestKey_GroupsThatAreMissing(t *testing.T) {
 		{keyLDAP + "ctx.factory.class", "com.acme.Factory", 0},
 		{keyLDAP + "conversion.rule", "to_title", 0},
 		{keyLDAP + "url", "ldap:///dc=example", 0},
-		{keyLDAP + "url", "ldap://a/dc=example,dc=com", 1},
+		{keyLDAP + "url", "ldap://a/dc=example,b", 1},
 		{keyProvider, "jceks://hdfs/ldap.jceks", 1},
 	} {
 		kv := append(withLDAP("bind.user", "u"), keyMapping, hadoopClass+"RuleBasedLdapGroupsMapping", c.key, c.value)

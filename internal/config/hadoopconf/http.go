@@ -20,10 +20,11 @@ var (
 		Doc: "Machines that may use the HTTP and HTTPS ports: addresses, IPv4 ranges like 10.0.0.0/8, host names, or `*`. List the NameNodes, the " +
 			"other JournalNodes, monitoring, and 127.0.0.1 for `journalnode health`. Others get 403, except for `/livez` and `/readyz`."}, value.Text)
 	httpIdleTimeout = newKey(httpPort, Key{Name: "hadoop.http.idle_timeout.ms", Default: "60000", File: CoreDefault, In27: NotIn27,
-		Doc: "Milliseconds after which an idle connection is closed. A download ends if its client reads nothing for as long, but at least " +
-			"for 60 s. 0 or less: never."}, value.Milliseconds)
+		Default27: "200000", ByRelease: true,
+		Doc: "Milliseconds after which an idle connection is closed. A client may pause as long before its first request and in a download, " +
+			"and always as long as the default. 0 or less: never."}, value.Milliseconds)
 	maxRequestHeader = newKey(httpPort, Key{Name: "hadoop.http.max.request.header.size", Default: "65536", In27: NotIn27,
-		Doc: "Bytes that the header of a request may have, at most 65536."}, value.Positive(value.Integer))
+		Doc: "Bytes that the header of a request may have."}, value.Positive(value.Integer))
 	httpBacklog = newKey(httpPort, Key{Name: "hadoop.http.socket.backlog.size", Default: "500", In27: NotIn27,
 		Doc: "Length of the port's listen queue."}, value.Integer)
 	httpHeader = newKey(httpPort, Key{Name: "hadoop.http.header.<name>", In27: NotIn27,

@@ -76,6 +76,7 @@ func (s HTTPSServer) Listen() SocketAddress { return s.Address.WithHost(s.BindHo
 type HTTPSClient struct {
 	TrustStore       KeyStore // without a location the system's authorities are trusted
 	KeyStore         KeyStore // this node's key for servers that ask for one; without a location there is none
+	KeyOptional      bool     // a KeyStore with only certificates means that there is no key
 	HostnameVerifier string   // DEFAULT, DEFAULT_AND_LOCALHOST, STRICT, STRICT_IE6 or ALLOW_ALL
 	// MaxVersion is the latest TLS version, as in crypto/tls. With Hadoop 2.7 it is 1.2: its Jetty ends connections of TLS 1.3.
 	MaxVersion uint16

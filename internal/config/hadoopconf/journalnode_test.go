@@ -133,6 +133,7 @@ var samples = map[string]string{
 	"security.interqjournal.service.protocol.acl.blocked":   "guest",
 	"security.interqjournal.service.protocol.hosts":         "10.0.0.0/8",
 	"security.interqjournal.service.protocol.hosts.blocked": "10.0.0.1",
+	"hadoop.security.groups.cache.background.reload":        "true",
 	"hadoop.security.groups.cache.secs":                     "1",
 	"hadoop.security.groups.negative-cache.secs":            "0",
 	"hadoop.security.groups.shell.command.timeout":          "5s",

@@ -5,11 +5,11 @@ import (
 	"errors"
 	"net"
 	"net/url"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
 
-	"gojn/internal/base/compat"
 	"gojn/internal/config/value"
 )
 
@@ -30,7 +30,7 @@ var (
 		Doc: "`true`: every URL is LDAPS, with the following stores."}, value.Boolean)
 	ldapStore = ldapKey(Key{Name: ".ssl.<store>",
 		Doc: "`truststore` has the certificates that the servers' are checked against. Without it the JVM option `-Djavax.net.ssl.trustStore` " +
-			"counts, or else the system's authorities. `keystore` has a key for servers that ask for one."}, value.Text)
+			"counts, or else the system's authorities. `keystore` may have a key for servers that ask for one."}, value.Text)
 	ldapStorePassword = ldapKey(Key{Name: ".ssl.<store>.password",
 		Doc: "The store's password. The same key with `.file` names a file that has it."}, value.Verbatim)
 
@@ -71,15 +71,15 @@ var (
 		Doc: "`to_upper` or `to_lower`: RuleBasedLdapGroupsMapping changes the case of the groups' names."}, value.Text)
 
 	ldapConnectTimeout = ldapKey(Key{Name: ".connection.timeout.ms", Default: "60000", File: CoreDefault, ReadLater: true,
-		Doc: "Milliseconds to wait for a connection. 0 or less: until the look-up ends, after 30 s."}, value.Milliseconds)
+		Doc: "Milliseconds to wait for a connection, for TLS and for the bind. 0 or less: until the look-up ends, after five minutes."}, value.Milliseconds)
 	ldapReadTimeout = ldapKey(Key{Name: ".read.timeout.ms", Default: "60000", File: CoreDefault, ReadLater: true,
-		Doc: "The same for each answer."}, value.Milliseconds)
+		Doc: "The same for each answer to a search."}, value.Milliseconds)
 	ldapSearchTimeout = ldapKey(Key{Name: ".directory.search.timeout", Default: "10000", File: CoreDefault,
 		Doc: "Milliseconds that the server may search. 0: no limit."}, value.Milliseconds)
 	ldapAttempts = ldapKey(Key{Name: ".num.attempts", Default: "3", File: CoreDefault, In27: NotIn27,
-		Doc: "How often a look-up is tried. Every server gets its turn, even if that takes more attempts."}, value.Positive(value.Integer))
+		Doc: "How often a look-up is tried, on all servers together. Each server gets one attempt before any gets a second."}, value.Positive(value.Integer))
 	ldapServerAttempts = ldapKey(Key{Name: ".num.attempts.before.failover", Default: "3", File: CoreDefault, In27: NotIn27,
-		Doc: "After how many failures the next server is asked."}, value.Integer)
+		Doc: "Once all servers have failed, each gets this many attempts, its first included, before the next is asked again."}, value.Integer)
 	ldapFactory = ldapKey(Key{Name: ".ctx.factory.class", Default: "com.sun.jndi.ldap.LdapCtxFactory", In27: NotIn27, Status: Refused,
 		Doc: "Another class is treated like [a group mapping that gojn does not have](security.md#groups)."}, value.Text)
 )
@@ -167,6 +167,9 @@ func (l *ldapReader) directory(ruleBased bool) *LDAP {
 		SearchTimeout: max(0, ldapSearchTimeout.read(r)),
 		Attempts:      ldapAttempts.read(r), AttemptsBeforeFailover: max(1, ldapServerAttempts.read(r)),
 	}
+	for _, list := range splitLDAPURLs(ldapURL.read(r)) {
+		d.Attempts = max(d.Attempts, len(list)) // for Java's node the whole list is one attempt
+	}
 	if ruleBased {
 		d.Conversion = Conversion(strings.ToLower(ldapConversion.read(r)))
 		if !slices.Contains([]Conversion{NoConversion, ToUpper, ToLower}, d.Conversion) {
@@ -187,11 +190,7 @@ func (l *ldapReader) lack(key Key, reason, remedy string) {
 
 func (l *ldapReader) servers(ssl bool) (servers []LDAPServer) {
 	const remedy = "set URLs like ldap://dc1.example.com:389"
-	text := ldapURL.read(&l.reader)
-	if l.release != compat.Hadoop27 || strings.Count(text, "://") > 1 { // 2.7 has one URL, whose path may be a DN with commas
-		text = strings.ReplaceAll(text, ",", " ")
-	}
-	urls := strings.Fields(text) // JNDI reads a list with blanks
+	urls := slices.Concat(splitLDAPURLs(ldapURL.read(&l.reader))...)
 	if len(urls) == 0 {
 		l.invalid(ldapURL.Name, "", "LDAP URL(s) are not configured", remedy, nil)
 		return nil
@@ -217,6 +216,25 @@ func (l *ldapReader) servers(ssl bool) (servers []LDAPServer) {
 	return servers
 }
 
+// splitLDAPURLs splits at commas, as Hadoop does, and then each part at spaces, as JNDI does. A comma in the DN of a URL, as in
+// ldap://host/dc=example,dc=com, separates nothing: that is how the releases with only one URL read it, and no later one can use the pieces.
+func splitLDAPURLs(text string) (lists [][]string) {
+	var parts []string
+	for _, part := range fields(text, ',') {
+		if last := len(parts) - 1; last >= 0 && strings.Contains(parts[last], "=") && relativeDN.MatchString(part) {
+			parts[last] += "," + part
+		} else {
+			parts = append(parts, part)
+		}
+	}
+	for _, part := range parts {
+		lists = append(lists, strings.Fields(part))
+	}
+	return lists
+}
+
+var relativeDN = regexp.MustCompile(`^[\w.-]+=`)
+
 // stores returns the stores for LDAPS. As in Java, Hadoop's keys count only if ssl is set, and not for a URL with ldaps alone.
 func (l *ldapReader) stores(ssl bool) HTTPSClient {
 	store := func(name, property string) KeyStore {
@@ -228,7 +246,7 @@ func (l *ldapReader) stores(ssl bool) HTTPSClient {
 		return KeyStore{Key: property, Location: l.system[property], Type: "jks", Password: l.system[property+"Password"]}
 	}
 	return HTTPSClient{TrustStore: store("truststore", "javax.net.ssl.trustStore"), KeyStore: store("keystore", "javax.net.ssl.keyStore"),
-		HostnameVerifier: "STRICT"}
+		KeyOptional: true, HostnameVerifier: "STRICT"}
 }
 
 // users returns who searches (LdapGroupsMapping.initializeBindUsers).

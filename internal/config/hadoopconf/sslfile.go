@@ -89,6 +89,10 @@ func (s KeyStore) Error(err error) error {
 	prefix := strings.TrimSuffix(s.Key, "location")
 	keys := prefix + "type"
 	switch hasKey := strings.HasSuffix(prefix, "keystore."); {
+	case strings.HasPrefix(s.Key, ldapPrefix):
+		keys = s.Key + ".password or " + s.Key + ".password.file"
+	case strings.HasPrefix(s.Key, "javax."):
+		keys = s.Key + "Password"
 	case s.PEM() && hasKey:
 		keys = prefix + "keylocation and " + keys
 	case hasKey:

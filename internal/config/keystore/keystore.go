@@ -25,6 +25,9 @@ const MaxSize = 16 << 20
 // ErrPassword is wrapped by errors that a wrong password may have caused.
 var ErrPassword = errors.New("wrong password")
 
+// ErrNoKey is the error of ReadKeys for a store that has only certificates.
+var ErrNoKey = errors.New("there is no private key in it")
+
 // TypeError is a type of stores that is not read.
 type TypeError struct{ Type string }
 
@@ -66,7 +69,7 @@ func ReadKeys(data []byte, password, keyPassword string) ([]tls.Certificate, err
 	}
 	keys, err := withoutPanic(func() ([]tls.Certificate, error) { return read(data, password, keyPassword) })
 	if err == nil && len(keys) == 0 {
-		err = errors.New("there is no private key in it")
+		err = ErrNoKey
 	}
 	return keys, err
 }

@@ -5,6 +5,7 @@ package krb5conf
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"io/fs"
 	"regexp"
 	"strconv"
@@ -55,7 +56,9 @@ func Load(path string, o Options) (*Config, error) {
 		return nil, errors.New(path + ": " + err.Error())
 	}
 	if c.realm = cmp.Or(o.Realm, comment.ReplaceAllString(c.setting("default_realm"), "")); c.realm == "" && c.usesDNS("dns_lookup_realm", false) {
-		c.realm = c.realmByDNS()
+		if c.realm, err = c.realmByDNS(); err != nil {
+			return nil, fmt.Errorf("%s: %w", path, err)
+		}
 	}
 	return c, nil
 }

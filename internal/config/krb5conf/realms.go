@@ -10,6 +10,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"gojn/internal/base/dns"
 )
 
 // Resolver is the part of net.Resolver that is used.
@@ -115,9 +117,8 @@ func (c *Config) mapped(host string) string {
 }
 
 // realmByDNS returns the domain of this machine that names itself as a realm in the TXT record _kerberos, "" if none does.
-func (c *Config) realmByDNS() string {
-	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
-	defer cancel()
+// It returns an error if it finds none and DNS has left a question open.
+func (c *Config) realmByDNS() (realm string, failure error) {
 	host, _ := os.Hostname() // "" has no domain
 	_, domain, _ := strings.Cut(host, ".")
 	domains := []string{c.mapped(host), domain}
@@ -129,13 +130,16 @@ func (c *Config) realmByDNS() string {
 	}
 	for _, domain := range domains {
 		for at := domain; at != ""; _, at, _ = strings.Cut(at, ".") {
-			records, _ := c.resolver().LookupTXT(ctx, "_kerberos."+at+".")
+			records, err := c.resolver().LookupTXT(context.Background(), "_kerberos."+at+".")
+			if dns.Failed(err) {
+				failure = fmt.Errorf("it has no default_realm, and DNS does not answer: %w", err)
+			}
 			if i := slices.IndexFunc(records, func(r string) bool { return strings.EqualFold(r, domain) }); i >= 0 {
-				return records[i]
+				return records[i], nil
 			}
 		}
 	}
-	return ""
+	return "", failure
 }
 
 // Path returns the realms through which one trusts another, without these two, the client's nearest first: by capaths, else along

@@ -2,6 +2,8 @@
 package listen
 
 import (
+	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"net"
@@ -10,6 +12,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"gojn/internal/base/dns"
 	"gojn/internal/config/hadoopconf"
 )
 
@@ -81,7 +84,13 @@ func (p Port) Open(on Network) (net.Listener, error) {
 		return on(network, a.String())
 	}
 	l, err := net.Listen(network, a.String())
+	if lookup, ok := errors.AsType[*net.DNSError](err); ok && lookup.IsNotFound {
+		_, errAgain := dns.Shared.LookupNetIP(context.Background(), "ip", a.Host) // package net can mistake an outage for this answer
+		err = cmp.Or(errAgain, err)
+	}
 	switch {
+	case dns.Failed(err):
+		return nil, fmt.Errorf("cannot listen on %s (%s): %w; repair DNS, or add this name to /etc/hosts", a, keys, err)
 	case errors.Is(err, syscall.EADDRINUSE):
 		return nil, fmt.Errorf(inUse+" (%s): %w; stop the other process or set another port", a, keys, err)
 	case errors.Is(err, syscall.EACCES):

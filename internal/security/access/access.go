@@ -1,7 +1,7 @@
 // Package access decides who may use a node's two ports, and has the node's own Kerberos identity.
 //
 //	identity.go    the node's principal, keytabs, login and rules for user names
-//	rpc.go         which clients may open RPC connections
+//	rpc.go         which clients may open RPC connections; lists.go: the ACLs for that; hosts.go: the addresses of their hosts
 //	http.go        which may see which page; tickets.go: how they prove who they are; ticketneed.go: whether /getJournal needs that
 //	try.go         the same tickets for journalnode check
 //	ugimetrics.go  Hadoop's bean of logins and look-ups
@@ -41,15 +41,17 @@ func New(s *hadoopconf.JournalNode, log *slog.Logger) (r *Rules, err error) {
 	return r, err
 }
 
-// Run keeps the node logged in and watches its keytabs until ctx ends. dialed returns the names by which NameNodes know the node,
-// none if that is not configured; unless certain, only one of them is the node's.
+// Run keeps the node logged in, watches its keytabs and resolves the hosts of its ACLs until ctx ends, and then ends the look-ups of
+// groups. dialed returns the names by which NameNodes know the node, none if that is not configured; unless certain, only one of them is
+// the node's.
 func (r *Rules) Run(ctx context.Context, dialed func(context.Context) (hosts []string, certain bool)) {
-	if r.identity == nil {
-		return
-	}
 	var running sync.WaitGroup
-	running.Go(func() { r.identity.watch(ctx) })
-	r.http.need.watch(ctx, dialed)
+	if r.identity != nil {
+		running.Go(func() { r.identity.watch(ctx) })
+		running.Go(func() { r.http.need.watch(ctx, dialed) })
+	}
+	every(ctx, resolveInterval, nil, func() { r.rpc.resolveAgain(ctx) })
+	r.rpc.groups.Close()
 	running.Wait()
 }
 

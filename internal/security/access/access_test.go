@@ -6,13 +6,16 @@ import (
 	"fmt"
 	"net/netip"
 	"os"
+	"strings"
 	"testing"
 	"time"
 
+	"gojn/internal/base/dns"
 	"gojn/internal/base/jmx"
 	"gojn/internal/config/hadoopconf"
 	"gojn/internal/security/kerberos"
 	"gojn/internal/security/kerberos/kerberostest"
+	"gojn/internal/testing/dnstest"
 	"gojn/internal/testing/nodetest"
 )
 
@@ -22,7 +25,7 @@ func TestKeytabs_Watched(t *testing.T) {
 	log := nodetest.NewLog()
 	s := &identity{log: logger(log)}
 	path := k.Keytab()
-	_, err := s.openKeytab(hadoopconf.Setting{Value: path}, "jn/h1@EXAMPLE.COM")
+	_, _, err := s.openKeytab(hadoopconf.Setting{Value: path}, "jn/h1@EXAMPLE.COM", "")
 	nodetest.Must(t, err)
 	problems := map[*kerberos.Keytab]string{}
 	s.checkKeytabs(problems)
@@ -39,26 +42,58 @@ func TestKeytabs_Watched(t *testing.T) {
 	}
 }
 
-// TestReloadKeepsAddresses: while name servers do not answer, hosts in access lists keep their addresses.
-func TestReloadKeepsAddresses(t *testing.T) {
-	known := netip.MustParseAddr("127.0.0.1")
-	log := nodetest.NewLog()
-	g := &rpcAccess{log: logger(log), hosts: map[string][]netip.Addr{"nn1": {known}}}
-	ctx, cancel := context.WithCancel(t.Context())
-	cancel()
-	if got, err := g.resolve(ctx, "nn1"); err != nil || len(got) != 1 || got[0] != known {
-		t.Errorf("%v, %v", got, err)
+// TestHostsWhileDNSFails: a host in an ACL counts as soon as DNS has it, and keeps its address over a reload without DNS.
+func TestHostsWhileDNSFails(t *testing.T) {
+	server, log := dnstest.ForProcess(t), nodetest.NewLog()
+	server.Set("192.0.2.1", "nn1.gojn.test")
+	server.Fail(true)
+	settings := &hadoopconf.JournalNode{HTTPHosts: hadoopconf.Setting{Value: "nn1.gojn.test"}}
+	a, err := newRPCAccess(settings, nil, logger(log))
+	nodetest.Must(t, err)
+	want := func(address string, admitted bool) {
+		t.Helper()
+		a.resolveAgain(t.Context())
+		if a.mayUseHTTP(netip.MustParseAddr(address)) != admitted {
+			t.Errorf("%s is admitted: %t\n%s", address, !admitted, log.Text())
+		}
 	}
-	if got, err := g.resolve(ctx, "nn2"); err == nil {
-		t.Errorf("an unknown host is %v", got)
-	}
+	want("192.0.2.1", false)
+	server.Fail(false)
+	want("192.0.2.1", true)
+	server.Fail(true)
+	nodetest.Must(t, a.reload(settings))
+	want("192.0.2.1", true)
 	if len(log.Matching("it keeps its old addresses", "host=nn1")) != 1 {
 		t.Errorf("log:\n%s", log.Text())
 	}
+	server.Set("192.0.2.1", "")
+	server.Set("192.0.2.2", "nn1.gojn.test")
+	server.Fail(false)
+	want("192.0.2.1", false)
+	want("192.0.2.2", true)
 }
 
-// TestUGIMetrics: logins and their time count by result; failures to renew a login until the next success, and in total. Look-ups of
-// groups count if they had an answer.
+// TestOwnNameWhileDNSFails: a failure of DNS is not blamed on the keytab, and does not open /getJournal.
+func TestOwnNameWhileDNSFails(t *testing.T) {
+	at := hadoopconf.Setting{Value: kerberostest.New(t, "jn/jn1.gojn.test", "HTTP/jn1.gojn.test").Keytab()}
+	server := dnstest.ForProcess(t)
+	server.Fail(true)
+	id := &identity{}
+	if _, _, err := id.openKeytab(at, "jn/_HOST@EXAMPLE.COM", "192.0.2.1"); !dns.Failed(err) || strings.Contains(err.Error(), "keytab") {
+		t.Errorf("without DNS: %v", err)
+	}
+	keytab, _, err := id.openKeytab(at, "jn/jn1.gojn.test@EXAMPLE.COM", "192.0.2.1")
+	nodetest.Must(t, err)
+	if _, lacks := (ownKeys{keytab: keytab}).keyed(t.Context(), []string{"jn1.gojn"}, true); lacks != nil {
+		t.Errorf("a short name without DNS: %v", lacks)
+	}
+	server.Fail(false)
+	if _, _, err := id.openKeytab(at, "jn/_HOST@EXAMPLE.COM", "192.0.2.1"); err == nil || dns.Failed(err) {
+		t.Errorf("an address without a name: %v", err)
+	}
+}
+
+// TestUGIMetrics: logins and their time count by result; failures to renew a login until the next success, and in total.
 func TestUGIMetrics(t *testing.T) {
 	var m ugiMetrics
 	failure := errors.New("no answer of the KDC")
@@ -66,19 +101,9 @@ func TestUGIMetrics(t *testing.T) {
 	m.loggedIn(4*time.Millisecond, false, nil)
 	m.loggedIn(time.Millisecond, true, failure)
 	m.loggedIn(time.Millisecond, true, failure)
-	look := m.timed(func(_ context.Context, user string) ([]string, error) {
-		if user == "nobody" {
-			return nil, failure
-		}
-		return []string{"staff"}, nil
-	})
-	for _, user := range []string{"alice", "nobody", "bob"} {
-		if groups, err := look(context.Background(), user); (err == nil) != (len(groups) == 1) {
-			t.Errorf("%s: %q, %v", user, groups, err)
-		}
-	}
+	m.getGroups.Add(time.Millisecond)
 	want := map[string]float64{"LoginSuccessNumOps": 1, "LoginSuccessAvgTime": 4, "LoginFailureNumOps": 3, "LoginFailureAvgTime": 1,
-		"GetGroupsNumOps": 2, "RenewalFailures": 2, "RenewalFailuresTotal": 2}
+		"GetGroupsNumOps": 1, "RenewalFailures": 2, "RenewalFailuresTotal": 2}
 	counts(t, m.bean("h1"), want)
 	m.loggedIn(time.Millisecond, true, nil)
 	counts(t, m.bean("h1"), map[string]float64{"LoginSuccessNumOps": 2, "RenewalFailures": 0, "RenewalFailuresTotal": 2})

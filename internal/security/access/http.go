@@ -11,8 +11,10 @@ import (
 
 	"gojn/hadooprpc"
 	"gojn/internal/base/loglimit"
+	"gojn/internal/config/hadoopconf"
 	"gojn/internal/security/authorize"
 	"gojn/internal/security/httpauth"
+	"gojn/internal/security/principals"
 	"gojn/servlet"
 )
 
@@ -35,7 +37,7 @@ type httpAccess struct {
 	groups       func(ctx context.Context, user string) []string
 	shortName    func(principal string) (string, error) // nil without Kerberos: then all clients may read segments
 	ownPrincipal string
-	nameNodes    []string // principals
+	nameNodes    []hadoopconf.NameNode
 	log          *slog.Logger
 	limited      *loglimit.Logger
 }
@@ -123,8 +125,14 @@ func (a *httpAccess) MayFetch(r *http.Request) *servlet.Denial {
 			"getedit failed. java.io.IOException: Security enabled but user not authenticated by filter")
 	}
 	own, err := a.shortName(a.ownPrincipal)
-	if err == nil && user.Short == own || slices.Contains(a.nameNodes, user.Principal) || slices.Contains(a.nameNodes, user.Short) {
+	if err == nil && user.Short == own {
 		return nil
+	}
+	for _, node := range a.nameNodes {
+		principal, _ := principals.WithOwnName(r.Context(), node.Principal, node.Host) // if DNS fails, the next request asks again
+		if principal == user.Principal || principal == user.Short {
+			return nil
+		}
 	}
 	return a.deny(r, http.StatusForbidden, "Only Namenode and another JournalNode may access this servlet")
 }

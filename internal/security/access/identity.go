@@ -48,8 +48,7 @@ func newIdentity(s *hadoopconf.JournalNode, log *slog.Logger) (*identity, error)
 		return nil, err
 	}
 	id.settings = s.Security
-	id.principal = principals.WithHost(s.Security.Principal.Value, principals.OwnName(s.RPC.Address.Host))
-	if id.keytab, err = id.openKeytab(s.Security.Keytab, id.principal); err != nil {
+	if id.keytab, id.principal, err = id.openKeytab(s.Security.Keytab, s.Security.Principal.Value, s.RPC.Address.Host); err != nil {
 		return nil, err
 	}
 	id.login = kerberos.NewLogin(id.principal, id.keytab, conf)
@@ -63,23 +62,43 @@ func newIdentity(s *hadoopconf.JournalNode, log *slog.Logger) (*identity, error)
 	return id, nil
 }
 
-// openKeytab reads a keytab, which must have a key of the principal unless that is "".
-func (id *identity) openKeytab(at hadoopconf.Setting, principal string) (*kerberos.Keytab, error) {
+// openKeytab reads a keytab, and returns the principal that a pattern with _HOST stands for at the host of a configured address. The
+// keytab must have its key, unless the pattern is "". For dns.Failed, the error tells whether another try may succeed.
+func (id *identity) openKeytab(at hadoopconf.Setting, pattern, host string) (keytab *kerberos.Keytab, principal string, err error) {
 	bad := func(reason, remedy string, err error) error {
 		return &hadoopconf.KeyError{Key: at.Key, Value: at.Value, Source: at.Source, Reason: reason, Remedy: remedy, Err: err}
 	}
-	keytab, err := kerberos.OpenKeytab(at.Value)
+	principal, errDNS := principals.WithOwnName(context.Background(), pattern, host)
+	keytab, err = kerberos.OpenKeytab(at.Value)
 	switch {
 	case errors.Is(err, os.ErrPermission):
-		return nil, bad(err.Error(), "the file must belong to the user that the node runs as, with mode 0400", err)
+		return nil, "", bad(err.Error(), "the file must belong to the user that the node runs as, with mode 0400", err)
 	case err != nil:
-		return nil, bad(err.Error(), "make one with kadmin: ktadd -k "+at.Value+" "+principal, err)
+		return nil, "", bad(err.Error(), "make one with kadmin: ktadd -k "+at.Value+" "+principal, err)
+	case errDNS != nil && (!keytab.Has(principal) || qualifiedHost(keytab, principal) != ""):
+		return nil, "", fmt.Errorf("DNS does not answer, so _HOST in %s is not known: %w; repair DNS, or add this machine to /etc/hosts",
+			pattern, errDNS)
 	case principal != "" && !keytab.Has(principal):
-		return nil, bad("the keytab has no key of "+principal+", only of "+strings.Join(keytab.Principals(), ", "),
-			"name the right file, or the principal that it has", nil)
+		remedy := "name the right file, or the principal that it has"
+		if principal != pattern {
+			remedy += "; if _HOST stands for the wrong name, correct the node's address, DNS or /etc/hosts"
+		}
+		return nil, "", bad("the keytab has no key of "+principal+", only of "+strings.Join(keytab.Principals(), ", "), remedy, nil)
 	}
 	id.keytabs = append(id.keytabs, keytab)
-	return keytab, nil
+	return keytab, principal, nil
+}
+
+// qualifiedHost returns jn1.example.com for the principal jn/jn1 if the keytab has jn/jn1.example.com, and "" if it has no such principal.
+func qualifiedHost(keytab *kerberos.Keytab, principal string) string {
+	short, _, _ := strings.Cut(strings.ToLower(principal), "@")
+	for _, other := range keytab.Principals() {
+		if long, _, _ := strings.Cut(strings.ToLower(other), "@"); strings.HasPrefix(long, short+".") {
+			_, host, _ := strings.Cut(long, "/")
+			return host
+		}
+	}
+	return ""
 }
 
 // watchInterval is how often keytabs and the login are looked at. kerberos.Login decides when to ask the KDC.

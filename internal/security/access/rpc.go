@@ -5,22 +5,18 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"net"
 	"net/netip"
 	"sync/atomic"
 	"time"
 
 	"gojn/hadooprpc"
+	"gojn/internal/base/dns"
 	"gojn/internal/base/logging"
 	"gojn/internal/base/loglimit"
 	"gojn/internal/config/hadoopconf"
 	"gojn/internal/security/authorize"
-	"gojn/internal/security/principals"
 	"gojn/jnserver"
 )
-
-// resolveTimeout is how long the start waits for name servers to resolve the hosts of the access lists.
-const resolveTimeout = 20 * time.Second
 
 // refusalKeys is how many refusals of clients have a log line of their own in a minute.
 const refusalKeys = 1000
@@ -32,65 +28,19 @@ type rpcAccess struct {
 	log      *slog.Logger
 	limited  *loglimit.Logger
 	ugi      ugiMetrics
-	hosts    map[string][]netip.Addr // the addresses that names in the lists had last; only reload uses it
-}
-
-// accessLists are the lists of one configuration. They do not change.
-type accessLists struct {
-	groups  *authorize.Groups
-	proxies *authorize.Proxies
-	policy  *authorize.Policy  // nil: all may connect (hadoop.security.authorization)
-	http    authorize.Machines // from where the HTTP port may be used
+	groups   *authorize.Groups
+	callers  dns.Cache // the names of the addresses from which the expected principal has called
 }
 
 func newRPCAccess(s *hadoopconf.JournalNode, id *identity, log *slog.Logger) (*rpcAccess, error) {
-	a := &rpcAccess{identity: id, log: log, limited: loglimit.New(logging.Named(log, logging.Authorization), time.Minute, refusalKeys, time.Now), hosts: make(map[string][]netip.Addr)}
+	a := &rpcAccess{identity: id, log: log, limited: loglimit.New(logging.Named(log, logging.Authorization), time.Minute, refusalKeys, time.Now)}
+	a.groups = authorize.NewGroups(a.ugi.getGroups.Add, func(user string, err error) {
+		a.limited.Log(slog.LevelWarn, "groups: "+err.Error(), "cannot look up the groups of a user", "user", user, "error", err)
+	})
 	if id != nil {
 		id.login.Observe = a.ugi.loggedIn
 	}
 	return a, a.reload(s)
-}
-
-// reload applies the lists, the rules for user names, and the groups of users to new connections. After an error nothing has
-// changed.
-func (a *rpcAccess) reload(s *hadoopconf.JournalNode) error {
-	if err := a.identity.addRealm(s); err != nil {
-		return err
-	}
-	if before := a.lists.Load(); before != nil && (before.policy != nil) != s.Authorization.Enabled {
-		return NeedsRestart("hadoop.security.authorization")
-	}
-	ctx, cancel := context.WithTimeout(context.Background(), resolveTimeout)
-	defer cancel()
-	failed := func(user string, err error) {
-		a.limited.Log(slog.LevelWarn, "groups: "+err.Error(), "cannot look up the groups of a user", "user", user, "error", err)
-	}
-	lookup, onlyFiles := authorize.NewLookup(s.Authorization.Groups, a.log, failed)
-	groups := authorize.NewGroups(s.Authorization.Groups, a.ugi.timed(lookup), time.Now, failed)
-	directory := authorize.Directory{Groups: groups.Of, NameOf: principals.NameOf,
-		Resolve: func(host string) ([]netip.Addr, error) { return a.resolve(ctx, host) },
-		Unknown: func(list hadoopconf.Setting, host string, err error) {
-			a.log.Warn("cannot resolve a host in an access list: it is ignored until the lists are read again", "key", list.Key,
-				"host", host, "error", err)
-		}}
-	proxies, errProxies := authorize.NewProxies(s.Authorization, directory)
-	http, errHTTP := directory.Machines(s.HTTPHosts)
-	var policy *authorize.Policy
-	var errPolicy error
-	if s.Authorization.Enabled {
-		policy, errPolicy = authorize.NewPolicy(s.Authorization, directory)
-	}
-	if err := errors.Join(errProxies, errHTTP, errPolicy); err != nil {
-		return err
-	}
-	if onlyFiles && (proxies.NeedsGroups() || policy != nil && policy.NeedsGroups()) {
-		a.log.Warn("the command id is missing: only the groups in /etc/group are known")
-	}
-	if err := a.identity.reload(s); err != nil {
-		return err
-	}
-	a.lists.Store(&accessLists{groups, proxies, policy, http})
-	return nil
 }
 
 // mayUseHTTP reports whether the HTTP port may be used from an address.
@@ -98,21 +48,8 @@ func (a *rpcAccess) mayUseHTTP(from netip.Addr) bool { return a.lists.Load().htt
 
 // groupsOf returns those groups of a user that can be found.
 func (a *rpcAccess) groupsOf(ctx context.Context, user string) []string {
-	groups, _ := a.lists.Load().groups.Of(ctx, user) // Groups logs errors
+	groups, _ := a.groups.Of(ctx, user) // Groups logs errors
 	return groups
-}
-
-// resolve looks up a host. While name servers fail it keeps the addresses that it had: a reload must not lock out a NameNode.
-func (a *rpcAccess) resolve(ctx context.Context, host string) ([]netip.Addr, error) {
-	found, err := net.DefaultResolver.LookupNetIP(ctx, "ip", host)
-	if before, ok := a.hosts[host]; err != nil && ok {
-		a.log.Warn("cannot resolve a host in an access list: it keeps its old addresses", "host", host, "addresses", before, "error", err)
-		return before, nil
-	}
-	if err == nil {
-		a.hosts[host] = found
-	}
-	return found, err
 }
 
 // install makes the RPC server use the lists. It must be called before Serve.

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"net"
 	"net/netip"
 	"strings"
 	"sync"
@@ -20,12 +19,14 @@ const (
 	openEdits = "/getJournal sends edits to every client that writes user.name into the URL, as Java's node does"
 	// proofInterval is how often the node tries its own HTTP key, and proofPause the least time between two tries.
 	proofInterval, proofPause = time.Minute, 2 * time.Second
+	// nameWait is how long a decision waits for DNS to complete a short name. Downloads wait for the first decision.
+	nameWait = 15 * time.Second
 )
 
 // ownKeys are those of the HTTP port.
 type ownKeys struct {
 	keytab  *kerberos.Keytab
-	ownName string // where no list of nodes has another
+	ownHost string // of the RPC address; it gives the node's name where no list of nodes has one
 	// try gets a ticket for HTTP/host, and accepts it.
 	try func(ctx context.Context, host string) error
 }
@@ -132,11 +133,12 @@ func (n *ticketNeed) set(reason error) {
 // keyed returns the hosts for which NameNodes ask the KDC, or why the keytab lacks their keys.
 func (n ownKeys) keyed(ctx context.Context, dialed []string, certain bool) (hosts []string, lacks error) {
 	if len(dialed) == 0 {
-		dialed = []string{n.ownName}
+		own, _ := principals.OwnName(ctx, n.ownHost) // without DNS it may be the short name, which longName completes
+		dialed = []string{own}
 	}
 	for _, host := range dialed {
 		if !n.has(host) {
-			host = longName(ctx, host)
+			host = n.longName(ctx, host)
 		}
 		if n.has(host) {
 			hosts = append(hosts, strings.ToLower(host))
@@ -160,16 +162,22 @@ func (n ownKeys) has(host string) bool {
 }
 
 // longName is the name of an address, or a short name with its domain, as a JVM finds them (sun.security.krb5.PrincipalName).
-func longName(ctx context.Context, host string) string {
+// While DNS is down the keytab supplies the domain, so that an outage does not open /getJournal.
+func (n ownKeys) longName(ctx context.Context, host string) string {
 	if address, err := netip.ParseAddr(host); err == nil {
 		return principals.NameOf(ctx, address)
 	}
-	lookup, cancel := context.WithTimeout(ctx, 5*time.Second)
+	inKeytab := qualifiedHost(n.keytab, "HTTP/"+host)
+	if inKeytab == "" {
+		return host // no answer of DNS would lead to a key
+	}
+	ctx, cancel := context.WithTimeout(ctx, nameWait)
 	defer cancel()
-	if found, _ := net.DefaultResolver.LookupNetIP(lookup, "ip", host); len(found) > 0 {
-		if long := principals.NameOf(ctx, found[0]); strings.HasPrefix(strings.ToLower(long), strings.ToLower(host)+".") {
-			return long
-		}
+	switch long, err := principals.CanonicalName(ctx, host); {
+	case err != nil:
+		return inKeytab
+	case strings.HasPrefix(strings.ToLower(long), strings.ToLower(host)+"."):
+		return long
 	}
 	return host
 }

@@ -20,7 +20,6 @@ import (
 	"gojn/internal/security/authorize"
 	"gojn/internal/security/httpauth"
 	"gojn/internal/security/kerberos"
-	"gojn/internal/security/principals"
 )
 
 // newHTTPAccess reads the access rules. id is nil without Kerberos.
@@ -42,7 +41,7 @@ func newHTTPAccess(s *hadoopconf.JournalNode, id *identity, rpc *rpcAccess, log 
 		}
 		return a, nil
 	}
-	a.shortName, a.ownPrincipal, a.nameNodes, a.byName = id.shortName, id.principal, nameNodePrincipals(s.Security), byName
+	a.shortName, a.ownPrincipal, a.nameNodes, a.byName = id.shortName, id.principal, s.Security.NameNodes, byName
 	required := web.Kerberos || web.Edits == hadoopconf.TicketAlways
 	if required || web.Edits == hadoopconf.TicketAuto {
 		if err := a.acceptTickets(s, id, cookies, required); err != nil {
@@ -80,30 +79,21 @@ func signatureSecret(path string, log *slog.Logger) ([]byte, error) {
 	return secret, nil
 }
 
-func nameNodePrincipals(s hadoopconf.Security) []string {
-	names := make([]string, 0, len(s.NameNodes))
-	for _, node := range s.NameNodes {
-		names = append(names, principals.WithHost(node.Principal, principals.OwnName(node.Host)))
-	}
-	return names
-}
-
 // acceptTickets opens the keytab of the HTTP port. Unless tickets are required it needs no certain key, and each HTTP principal
 // that it has is served.
 func (a *httpAccess) acceptTickets(s *hadoopconf.JournalNode, id *identity, cookies *httpauth.Cookies, required bool) error {
-	web, own := s.Security.Web, ""
-	serves := func(p string) bool { return strings.HasPrefix(p, "HTTP/") }
+	web, pattern := s.Security.Web, ""
 	if name := web.Principal.Value; required && name != "" && name != "*" {
-		if !strings.Contains(name, "@") {
-			name += "@" + id.conf.DefaultRealm()
+		pattern = name
+		if !strings.Contains(pattern, "@") {
+			pattern += "@" + id.conf.DefaultRealm()
 		}
-		own = principals.WithHost(name, principals.OwnName(s.HTTP.Listen().Host))
-		serves = func(p string) bool { return p == own }
 	}
-	keytab, err := id.openKeytab(web.Keytab, own)
+	keytab, own, err := id.openKeytab(web.Keytab, pattern, s.HTTP.Listen().Host)
 	if err != nil {
 		return err
 	}
+	serves := func(p string) bool { return p == own || own == "" && strings.HasPrefix(p, "HTTP/") }
 	if has := keytab.Principals(); required && own == "" && !slices.ContainsFunc(has, serves) {
 		return &hadoopconf.KeyError{Key: web.Keytab.Key, Value: web.Keytab.Value, Source: web.Keytab.Source,
 			Reason: "the keytab has no key of an HTTP principal, only of " + strings.Join(has, ", "), Remedy: "name the right file"}
@@ -117,7 +107,7 @@ func (a *httpAccess) acceptTickets(s *hadoopconf.JournalNode, id *identity, cook
 	if web.Knox {
 		a.tickets.Kind = httpauth.AltKerberos
 	}
-	a.own = ownKeys{keytab, principals.OwnName(s.RPC.Address.Host), func(ctx context.Context, host string) error {
+	a.own = ownKeys{keytab, s.RPC.Address.Host, func(ctx context.Context, host string) error {
 		i, err := id.login.Negotiate(ctx, host)
 		if err != nil {
 			return err

@@ -43,5 +43,9 @@ func (r *Rules) TryTickets(ctx context.Context, dialed func(context.Context) ([]
 		web.What, web.Err = fmt.Sprintf("%s opens a ticket for HTTP/%s", own.keytab.Path(), host), own.try(ctx, host)
 		list = append(list, web)
 	}
+	if web.Optional && web.Err == nil {
+		list = append(list, Tried{What: "/getJournal requires a ticket although hadoop.http.authentication.type is simple, so a failover " +
+			"depends on a KDC; gojn.getjournal.needs-ticket=false avoids that, and gives the edits to anyone, as Java does from 3.3 on"})
+	}
 	return list
 }

@@ -1,13 +1,11 @@
 package access
 
 import (
-	"context"
 	"slices"
 	"sync/atomic"
 	"time"
 
 	"gojn/internal/base/jmx"
-	"gojn/internal/security/authorize"
 )
 
 // ugiMetrics counts logins with the node's keytab and look-ups of groups (Java UserGroupInformation.UgiMetrics).
@@ -29,18 +27,6 @@ func (m *ugiMetrics) loggedIn(took time.Duration, renewal bool, err error) {
 	if renewal {
 		m.renewalFailures.Add(1)
 		m.renewalFailuresTotal.Add(1)
-	}
-}
-
-// timed returns a look-up that is counted. Like Java's it leaves out those that fail.
-func (m *ugiMetrics) timed(look authorize.Lookup) authorize.Lookup {
-	return func(ctx context.Context, user string) ([]string, error) {
-		start := time.Now()
-		groups, err := look(ctx, user)
-		if err == nil {
-			m.getGroups.Add(time.Since(start))
-		}
-		return groups, err
 	}
 }
 

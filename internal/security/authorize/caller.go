@@ -41,8 +41,8 @@ func (d *Denied) Error() string { return d.Text }
 // Directory looks up users and machines.
 type Directory struct {
 	Groups func(ctx context.Context, user string) ([]string, error)
-	// NameOf returns the name of the machine that has an address.
-	NameOf func(ctx context.Context, address netip.Addr) string
+	// NameOf returns the name of the machine that has an address, as dns.Cache.NameOf does.
+	NameOf func(ctx context.Context, address netip.Addr, expected func(name string) bool) (string, error)
 	// Resolve returns the addresses of a host in a list. If it fails the host is ignored, and Unknown is called.
 	Resolve func(host string) ([]netip.Addr, error)
 	Unknown func(list hadoopconf.Setting, host string, err error)

@@ -3,8 +3,10 @@ package authorize
 import (
 	"context"
 	"errors"
+	"fmt"
 	"maps"
 	"math"
+	"reflect"
 	"sync"
 	"time"
 
@@ -16,141 +18,172 @@ const (
 	lookups = 8
 	// maxUsers is how many users without groups are remembered.
 	maxUsers = 10000
-	// staleFactor: groups that cannot be looked up again hold for this many times the cache time (Java Groups, expireAfterWrite).
-	staleFactor = 10
 	// maxName is the length of the longest user name in bytes (LOGIN_NAME_MAX of Linux, and the limit of Active Directory).
 	maxName = 256
+	// longestLookup ends a look-up that would hang for good. It is longer than a NameNode waits for any call, and than the three attempts
+	// of Hadoop's defaults for LDAP.
+	longestLookup = 5 * time.Minute
+	// reloadGrace is how long a caller waits for the look-up after a reload, where Java's node would answer from its cache.
+	reloadGrace = 2 * time.Second
 )
 
 var (
-	errBusy     = errors.New("too many users are being looked up")
+	errTooLong  = fmt.Errorf("the look-up has not ended within %v", longestLookup)
 	errLongName = errors.New("the user's name is too long")
 )
 
-// Lookup returns a user's groups, none for an unknown user. With an error it returns the groups that it has found, and the user may
-// have more. It may block until ctx ends.
-type Lookup func(ctx context.Context, user string) ([]string, error)
-
 // Groups looks up users' groups and remembers them (Java Groups). Its methods may be called from any goroutine.
 type Groups struct {
-	conf   hadoopconf.GroupMapping
-	look   Lookup
-	now    func() time.Time
-	failed func(user string, err error)
-	slots  chan struct{}
+	timed   func(time.Duration)
+	failed  func(user string, err error)
+	ctx     context.Context // of the look-ups, which outlast their callers
+	cancel  context.CancelFunc
+	running sync.WaitGroup
 
-	mu    sync.Mutex
-	users map[string]*membership
+	mu      sync.Mutex
+	mapping *mapping
 }
 
-// membership is what is known about a user, guarded by Groups.mu.
-type membership struct {
-	groups []string
-	at     time.Time // when groups were found; zero: there are none, or not all were found
-	none   time.Time // until then such a user is not looked up again
-	asking *answer   // the look-up that is running; nil: none
-
-	failure error // why not all groups were found; nil: there are none
+// mapping is one configuration with what was found by it. Groups.mu guards the maps.
+type mapping struct {
+	hadoopconf.GroupMapping
+	sources []Lookup
+	slots   chan struct{}
+	users   map[string]membership
+	asking  map[string]*lookup
 }
 
-type answer struct {
+type lookup struct {
 	done   chan struct{} // closed when the other fields are set
 	groups []string
 	err    error
 }
 
-// NewGroups returns an empty Groups. failed is called for each look-up that fails, unless its ctx has ended.
-func NewGroups(
-	conf hadoopconf.GroupMapping, look Lookup, now func() time.Time, failed func(user string, err error),
-) *Groups {
-	conf.CacheTime = min(conf.CacheTime, math.MaxInt64/staleFactor)
-	return &Groups{conf: conf, look: look, now: now, failed: failed, slots: make(chan struct{}, lookups),
-		users: map[string]*membership{}}
+// NewGroups returns a Groups that must be configured before it is used. timed is called for each look-up that gives an answer, and failed
+// for each source that fails.
+func NewGroups(timed func(time.Duration), failed func(user string, err error)) *Groups {
+	g := &Groups{timed: timed, failed: failed}
+	g.ctx, g.cancel = context.WithCancel(context.Background())
+	return g
 }
 
-// Of returns a user's groups, as a Lookup does. Concurrent calls for one user share one look-up; meanwhile earlier groups are
-// returned.
-func (g *Groups) Of(ctx context.Context, user string) ([]string, error) {
-	if groups, ok := g.conf.Static[user]; ok {
-		return groups, nil
-	}
-	if len(user) > maxName {
-		return nil, errLongName
-	}
-	g.mu.Lock()
-	now := g.now()
-	m := g.users[user]
-	if m == nil {
-		if len(g.users) >= maxUsers { // clients can invent names
-			maps.DeleteFunc(g.users, func(_ string, m *membership) bool { return m.asking == nil && !g.usable(m, now) })
-		}
-		m = &membership{}
-		g.users[user] = m
-	}
-	usable := g.usable(m, now)
-	switch {
-	case now.Before(m.none):
-		defer g.mu.Unlock()
-		return m.groups, m.failure
-	case usable && (now.Sub(m.at) < g.conf.CacheTime || m.asking != nil):
-		defer g.mu.Unlock()
-		return m.groups, nil
-	case m.asking != nil:
-		asking := m.asking
-		g.mu.Unlock()
-		select {
-		case <-asking.done:
-			return asking.groups, asking.err
-		case <-ctx.Done():
-			return nil, context.Cause(ctx)
-		}
-	}
-	asking := &answer{done: make(chan struct{})}
-	m.asking = asking
-	g.mu.Unlock()
-	groups, err := g.ask(ctx, user)
-	if err != nil && ctx.Err() == nil {
-		g.failed(user, err)
-	}
+// Configure sets the mapping, with a Lookup for each of its sources. Every user will be looked up again. If the sources are configured as
+// before, the cached groups stay for the case that this fails: any change of a site file reloads all nodes, also while LDAP is down.
+func (g *Groups) Configure(conf hadoopconf.GroupMapping, sources []Lookup) {
+	conf.CacheTime = min(conf.CacheTime, math.MaxInt64/staleFactor)
+	next := &mapping{conf, sources, make(chan struct{}, lookups), map[string]membership{}, map[string]*lookup{}}
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	switch now = g.now(); {
-	case err == nil && len(groups) > 0:
-		m.groups, m.at = groups, now
-	case usable && len(groups) == 0:
-		// The next call looks again. An unknown user is treated in the same way: id reports that for all users of a directory that
-		// is down.
-		groups, err = m.groups, nil
-	default:
-		m.groups, m.at = groups, time.Time{}
-		if ctx.Err() == nil && !errors.Is(err, errBusy) {
-			m.none, m.failure = now.Add(g.conf.NegativeCacheTime), err
+	if before := g.mapping; before != nil && before.Combined == conf.Combined && reflect.DeepEqual(before.Sources, conf.Sources) {
+		for user, known := range before.users {
+			known.reloaded = true
+			next.users[user] = known
 		}
 	}
-	asking.groups, asking.err = groups, err
-	m.asking = nil
-	close(asking.done)
-	return groups, err
+	g.mapping = next
 }
 
-// usable reports whether a user's groups may still be used. g.mu is held.
-func (g *Groups) usable(m *membership, now time.Time) bool {
-	return !m.at.IsZero() && now.Sub(m.at) < staleFactor*g.conf.CacheTime
+// Close ends the look-ups, and waits for them.
+func (g *Groups) Close() {
+	g.mu.Lock()
+	g.cancel()
+	g.mu.Unlock()
+	g.running.Wait()
 }
 
-// ask looks up a user. The time that it waits for other look-ups does not count.
-func (g *Groups) ask(ctx context.Context, user string) ([]string, error) {
-	wait := time.NewTimer(g.conf.Timeout)
-	defer wait.Stop()
+// Of returns a user's groups, none for an unknown user. With an error it returns the groups that were found, and the user may have more.
+// It may block until ctx ends. As in Java, of the callers for a user with cached groups only the one waits who begins the look-up, and
+// with BackgroundReload none does.
+func (g *Groups) Of(ctx context.Context, user string) ([]string, error) {
+	known, l, patience := g.consult(user)
+	if l == nil {
+		return known.groups, known.err
+	}
 	select {
-	case g.slots <- struct{}{}:
-	case <-wait.C:
-		return nil, errBusy
+	case <-l.done:
+		return l.groups, l.err
+	case <-time.After(patience):
+		return known.groups, known.err
 	case <-ctx.Done():
 		return nil, context.Cause(ctx)
 	}
-	defer func() { <-g.slots }()
-	ctx, cancel := context.WithTimeout(ctx, g.conf.Timeout)
+}
+
+// consult returns what is known of a user, and begins a look-up if one is due. If the caller must wait for it, consult returns that
+// too, and for how long.
+func (g *Groups) consult(user string) (known membership, l *lookup, patience time.Duration) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	m, now := g.mapping, time.Now()
+	if groups, ok := m.Static[user]; ok {
+		return membership{groups: groups}, nil, 0
+	}
+	known = m.users[user]
+	fresh := now.Before(known.due)
+	switch {
+	case len(user) > maxName:
+		return membership{err: errLongName}, nil, 0
+	case fresh && !known.reloaded:
+		return known, nil, 0
+	case g.ctx.Err() != nil:
+		return membership{err: g.ctx.Err()}, nil, 0
+	}
+	l, begun := m.asking[user]
+	if !begun {
+		l = g.begin(m, user)
+	}
+	usable := now.Before(known.expires) && (fresh || begun || m.BackgroundReload)
+	switch {
+	case !usable:
+		return known, l, hadoopconf.Forever
+	case known.reloaded:
+		return known, l, reloadGrace
+	}
+	return known, nil, 0
+}
+
+// begin starts a look-up. g.mu is held.
+func (g *Groups) begin(m *mapping, user string) *lookup {
+	l, known := &lookup{done: make(chan struct{})}, m.users[user]
+	m.asking[user] = l
+	g.running.Go(func() {
+		defer close(l.done)
+		found, err := g.lookUp(m, user, known)
+		g.mu.Lock()
+		defer g.mu.Unlock()
+		delete(m.asking, user)
+		if err != nil {
+			l.err = err
+			return
+		}
+		if now := time.Now(); len(m.users) >= maxUsers { // clients can invent names
+			maps.DeleteFunc(m.users, func(_ string, other membership) bool { return !now.Before(other.expires) })
+		}
+		m.users[user], l.groups, l.err = found, found.groups, found.err
+	})
+	return l
+}
+
+// lookUp asks the sources. An error means that it was cut short, by Close or by our own limit, which says nothing about the user.
+func (g *Groups) lookUp(m *mapping, user string, known membership) (membership, error) {
+	ctx, cancel := context.WithTimeoutCause(g.ctx, longestLookup, errTooLong)
 	defer cancel()
-	return g.look(ctx, user)
+	select {
+	case m.slots <- struct{}{}:
+		defer func() { <-m.slots }()
+	case <-ctx.Done():
+		return membership{}, context.Cause(ctx)
+	}
+	began := time.Now()
+	found := known.refreshed(m.GroupMapping, func(source int) ([]string, error) {
+		groups, err := m.sources[source](ctx, user)
+		if err != nil && !errors.Is(err, errUnknownUser) && g.ctx.Err() == nil {
+			g.failed(user, err)
+		}
+		return groups, err
+	})
+	if found.err == nil {
+		g.timed(time.Since(began))
+	}
+	return found, context.Cause(ctx)
 }

@@ -74,7 +74,7 @@ func answer(t *testing.T, release compat.Release, keys []hadoopconf.KV, words []
 	groups := map[string][]string{"ann": {"staff", "ops"}, "bob": {"staff"}}
 	ask := authorize.Directory{
 		Groups:  func(_ context.Context, user string) ([]string, error) { return groups[user], nil },
-		NameOf:  func(context.Context, netip.Addr) string { return "localhost" },
+		NameOf:  func(context.Context, netip.Addr, func(string) bool) (string, error) { return "localhost", nil },
 		Resolve: func(string) ([]netip.Addr, error) { return []netip.Addr{netip.MustParseAddr("127.0.0.1")}, nil },
 	}
 	rules, method := "RULE:[1:$1] RULE:[2:$1]", "SIMPLE"

@@ -60,10 +60,7 @@ func (p *Policy) Check(ctx context.Context, c Caller) error {
 	if !ok {
 		return denied("Unknown protocol: "+c.Protocol, c, ": not known here")
 	}
-	client := r.client
-	if principals.NeedsHost(client) {
-		client = principals.WithHost(client, p.ask.NameOf(ctx, c.Address))
-	}
+	client, errDNS := p.expectedClient(ctx, r, c)
 	var missing error
 	groupsOf := func(user string) []string {
 		groups, err := p.ask.Groups(ctx, user)
@@ -84,6 +81,9 @@ func (p *Policy) Check(ctx context.Context, c Caller) error {
 		if missing != nil {
 			d.Log += " (the user's groups are not known)"
 		}
+		if errDNS != nil {
+			d.Log += " (DNS does not answer, so the name of the caller's address is not known)"
+		}
 		return d
 	}
 	if !r.allowedHosts.Includes(c.Address) || r.blockedHosts.Includes(c.Address) {
@@ -91,6 +91,16 @@ func (p *Policy) Check(ctx context.Context, c Caller) error {
 			" from host = "+c.Address.String())
 	}
 	return nil
+}
+
+// expectedClient returns the only principal that may call from the caller's address, "" if any may. After an error of DNS it has the
+// address in place of the host, as in Java.
+func (p *Policy) expectedClient(ctx context.Context, r rule, c Caller) (string, error) {
+	if !principals.NeedsHost(r.client) {
+		return r.client, nil
+	}
+	host, err := p.ask.NameOf(ctx, c.Address, func(host string) bool { return principals.WithHost(r.client, host) == c.User })
+	return principals.WithHost(r.client, host), err
 }
 
 func denied(text string, c Caller, cause string) *Denied {

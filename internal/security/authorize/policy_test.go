@@ -144,7 +144,7 @@ func TestPolicyLog(t *testing.T) {
 		compat.Hadoop27: ", expected client Kerberos principal is nn/localhost@EXAMPLE.COM",
 	} {
 		p, err := authorize.NewPolicy(hadoopconf.Authorization{Release: release, Services: []hadoopconf.Service{s}},
-			authorize.Directory{NameOf: func(context.Context, netip.Addr) string { return "localhost" }})
+			authorize.Directory{NameOf: func(context.Context, netip.Addr, func(string) bool) (string, error) { return "localhost", nil }})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -9,50 +9,58 @@ import (
 	"gojn/internal/security/ldapgroups"
 )
 
-// NewLookup returns the look-up in the sources of a mapping (Java CompositeGroupsMapping). byFiles is that of SystemGroups, if the
-// system is one of them. failed is called for a look-up that fails in LDAP as it does for Java's node: that source then gives no
-// groups, and no error.
-func NewLookup(conf hadoopconf.GroupMapping, log *slog.Logger, failed func(user string, err error)) (look Lookup, byFiles bool) {
-	var sources []Lookup
+// Lookup returns the groups that one source has for a user. It may block until ctx ends.
+type Lookup func(ctx context.Context, user string) ([]string, error)
+
+// outage is an error after which Java's node takes the user to have no groups in a source. Any other error refuses the user if an ACL
+// blocks a group. An outage must not: HDFS would stop whenever LDAP is down.
+type outage struct{ error }
+
+func (o outage) Unwrap() error { return o.error }
+
+// errUnknownUser is what id says of a deleted user, but also of all users of a directory that is down.
+var errUnknownUser = errors.New("no such user")
+
+// Sources returns a Lookup for each source of a mapping. byFiles is that of SystemGroups, if the system is one of them.
+func Sources(conf hadoopconf.GroupMapping, log *slog.Logger) (sources []Lookup, byFiles bool) {
 	for _, source := range conf.Sources {
-		var look Lookup
-		if source.LDAP == nil {
-			look, byFiles = SystemGroups()
-		} else {
-			look = directoryGroups(*source.LDAP, log, failed)
+		if source.LDAP != nil {
+			sources = append(sources, directorySource(*source.LDAP, log))
+			continue
 		}
-		sources = append(sources, look)
+		var look Lookup
+		look, byFiles = SystemGroups()
+		sources = append(sources, systemSource(look, conf, source))
 	}
-	return inTurn(sources, conf.Combined), byFiles
+	return sources, byFiles
 }
 
-func directoryGroups(conf hadoopconf.LDAP, log *slog.Logger, failed func(user string, err error)) Lookup {
+func systemSource(look Lookup, conf hadoopconf.GroupMapping, source hadoopconf.GroupSource) Lookup {
+	timedOut := errors.New("no answer within hadoop.security.groups.shell.command.timeout")
+	if source.Shell { // otherwise Java's node may use JNI, which has no timeout and finds the groups
+		timedOut = outage{timedOut}
+	}
+	return func(ctx context.Context, user string) ([]string, error) {
+		ctx, cancel := context.WithTimeoutCause(ctx, hadoopconf.OrForever(conf.Timeout), timedOut)
+		defer cancel()
+		groups, err := look(ctx, user)
+		if err == nil && len(groups) == 0 {
+			return nil, outage{errUnknownUser}
+		}
+		return groups, err
+	}
+}
+
+func directorySource(conf hadoopconf.LDAP, log *slog.Logger) Lookup {
 	directory := ldapgroups.New(conf, log)
 	if err := directory.Check(); err != nil {
 		log.Warn("LDAP cannot be asked: users whose groups matter are refused", "error", err)
 	}
 	return func(ctx context.Context, user string) ([]string, error) {
 		groups, err := directory.Groups(ctx, user)
-		if _, asInJava := errors.AsType[*ldapgroups.Failure](err); asInJava {
-			// With a list of blocked groups an error would refuse the NameNodes, and HDFS would end whenever LDAP is down.
-			failed(user, err)
-			return nil, nil
+		if ldapgroups.FailsInJavaToo(err) {
+			return nil, outage{err}
 		}
 		return groups, err
-	}
-}
-
-// inTurn returns the groups of all sources if they are combined, and otherwise those of the first that knows any. In that case an error
-// ends the look-up too: the source might have known groups, and those of the next would not count.
-func inTurn(sources []Lookup, combined bool) Lookup {
-	return func(ctx context.Context, user string) (all []string, failures error) {
-		for _, look := range sources {
-			groups, err := look(ctx, user)
-			all, failures = append(all, groups...), errors.Join(failures, err)
-			if !combined && (len(all) > 0 || failures != nil) {
-				break
-			}
-		}
-		return all, failures
 	}
 }

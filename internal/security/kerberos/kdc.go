@@ -16,6 +16,7 @@ import (
 	"github.com/jcmturner/gokrb5/v8/iana/errorcode"
 	"github.com/jcmturner/gokrb5/v8/messages"
 
+	"gojn/internal/base/dns"
 	"gojn/internal/config/krb5conf"
 )
 
@@ -25,7 +26,7 @@ const (
 	headStart = time.Second
 	// resendAfter is the time between two datagrams to one KDC.
 	resendAfter = 2 * time.Second
-	// longestExchange limits the wait for all KDCs together.
+	// longestExchange limits the wait for all KDCs together: a recovery's download must have time left to try without a ticket.
 	longestExchange = 20 * time.Second
 	maxAnswer       = 1 << 20
 )
@@ -84,14 +85,14 @@ func (k *kdcs) routes(ctx context.Context, realm string, size int) ([]route, err
 
 // ask returns the first answer of a KDC. The error is a refusal, or says why none has answered.
 func (k *kdcs) ask(ctx context.Context, realm string, request []byte) ([]byte, error) {
-	ctx, cancel := context.WithTimeout(ctx, longestExchange)
-	var running sync.WaitGroup
-	defer running.Wait()
-	defer cancel()
 	routes, err := k.routes(ctx, realm, len(request))
 	if err != nil {
 		return nil, err
 	}
+	ctx, cancel := context.WithTimeout(ctx, longestExchange)
+	var running sync.WaitGroup
+	defer running.Wait()
+	defer cancel()
 	type result struct {
 		index  int
 		answer []byte
@@ -130,6 +131,8 @@ func (k *kdcs) ask(ctx context.Context, realm string, request []byte) ([]byte, e
 func cause(err error) error {
 	var op *net.OpError
 	switch {
+	case dns.Failed(err):
+		return errors.New("DNS does not answer for its name")
 	case errors.Is(err, net.ErrClosed), errors.Is(err, context.DeadlineExceeded), errors.Is(err, os.ErrDeadlineExceeded):
 		return errors.New("it is silent")
 	case errors.As(err, &op):
@@ -139,12 +142,12 @@ func cause(err error) error {
 }
 
 func (r route) ask(ctx context.Context, request []byte, patience time.Duration) ([]byte, error) {
-	ctx, cancel := context.WithTimeout(ctx, patience)
-	defer cancel()
-	conn, err := new(net.Dialer).DialContext(ctx, r.network, r.address)
+	conn, err := dns.Shared.Dial(ctx, r.network, r.address, patience)
 	if err != nil {
 		return nil, err
 	}
+	ctx, cancel := context.WithTimeout(ctx, patience)
+	defer cancel()
 	defer func() { _ = conn.Close() }()
 	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
 	exchange := byStream

@@ -1,20 +1,27 @@
 package ldapgroups
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"io"
 	"net"
+	"os"
 	"strings"
+	"sync"
 	"sync/atomic"
+	"syscall"
 	"time"
 
 	ber "github.com/go-asn1-ber/asn1-ber"
 	"github.com/go-ldap/ldap/v3"
 
+	"gojn/internal/base/dns"
 	"gojn/internal/config/hadoopconf"
+	"gojn/internal/security/ssl"
 )
 
 // maxAnswers is how many bytes a server may send for one look-up: enough for some ten thousand groups.
@@ -32,22 +39,19 @@ type connection struct {
 	stop      func() bool
 }
 
-// connect returns a connection that is cut when ctx ends.
+// connect returns a connection that is cut when ctx ends. As in JNDI, the connect timeout also applies to the handshake and the bind.
 func (d *Directory) connect(ctx context.Context, server hadoopconf.LDAPServer) (*connection, error) {
-	raw, err := (&net.Dialer{Timeout: d.conf.ConnectTimeout}).DialContext(ctx, "tcp", server.Address)
-	if unresolved := (*net.DNSError)(nil); errors.As(err, &unresolved) {
-		return nil, doubt{err} // Java's node has the resolver of the C library, which knows more sources
-	}
+	raw, err := dns.Shared.Dial(ctx, "tcp", server.Address, d.conf.ConnectTimeout)
 	if err != nil {
 		return nil, err
 	}
-	c := &connection{wire: &limitedConn{Conn: raw, timeout: d.conf.ReadTimeout}, root: server.Root,
+	c := &connection{wire: &limitedConn{Conn: raw, timeout: cmp.Or(d.conf.ConnectTimeout, d.conf.ReadTimeout)}, root: server.Root,
 		timeLimit: int((d.conf.SearchTimeout + time.Second - 1) / time.Second)}
 	var conn net.Conn = c.wire
 	if server.TLS {
 		if conn, err = d.handshake(ctx, c.wire, server.Address); err != nil {
 			_ = raw.Close()
-			return nil, doubt{err} // the JVM has its own authorities and protocols
+			return nil, err
 		}
 	}
 	c.ldap = ldap.NewConn(conn, server.TLS)
@@ -60,17 +64,32 @@ func (d *Directory) handshake(ctx context.Context, raw net.Conn, address string)
 	host, _, _ := net.SplitHostPort(address) // it was joined
 	config, err := d.stores.Config(ctx, host)
 	if err != nil {
-		return nil, err
+		return nil, javaMaySucceed{err}
+	}
+	verify := config.VerifyConnection
+	config.VerifyConnection = func(state tls.ConnectionState) error {
+		return cmp.Or(checkHostName(host, state.PeerCertificates[0]), verify(state))
 	}
 	conn := tls.Client(raw, config)
-	if err := conn.HandshakeContext(ctx); err != nil {
+	err = conn.HandshakeContext(ctx)
+	// A load balancer without servers hangs up. So does Active Directory if it has no cipher in common with the client.
+	hungUp := errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET) || errors.Is(err, syscall.EPIPE)
+	switch {
+	case err == nil:
+		d.spokeTLS.Store(true)
+		return conn, nil
+	case errors.As(err, &ssl.ExpiredError{}), errors.Is(err, os.ErrDeadlineExceeded), hungUp && d.spokeTLS.Load():
 		return nil, err
 	}
-	// Hadoop's verifiers accept a common name beside other names, and for an address. JNDI does not.
-	if leaf := conn.ConnectionState().PeerCertificates[0]; len(leaf.DNSNames) > 0 || net.ParseIP(host) != nil {
-		return conn, leaf.VerifyHostname(host)
+	return nil, javaMaySucceed{err} // the JVM has its own CA certificates and protocols
+}
+
+// checkHostName adds the rule of JNDI to Hadoop's verifiers, which accept a common name beside other names, and for an address.
+func checkHostName(host string, leaf *x509.Certificate) error {
+	if len(leaf.DNSNames) == 0 && net.ParseIP(host) == nil {
+		return nil
 	}
-	return conn, nil
+	return leaf.VerifyHostname(host)
 }
 
 func (c *connection) close() {
@@ -103,19 +122,31 @@ func (c *connection) find(base, filter string, attributes []string) ([]*ldap.Ent
 // limitedConn ends after maxAnswers bytes, and when the server is silent for too long.
 type limitedConn struct {
 	net.Conn
+	read atomic.Int64
+
+	mu      sync.Mutex
 	timeout time.Duration // 0: none
-	read    atomic.Int64
+}
+
+// setTimeout also applies to the Read in which the library is already waiting.
+func (c *limitedConn) setTimeout(timeout time.Duration) {
+	c.mu.Lock()
+	c.timeout = timeout
+	c.mu.Unlock()
+	c.extendDeadline()
+}
+
+func (c *limitedConn) extendDeadline() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	_ = c.SetReadDeadline(time.Now().Add(hadoopconf.OrForever(c.timeout))) // fails only if Read does
 }
 
 func (c *limitedConn) Read(p []byte) (int, error) {
 	if c.exhausted() {
 		return 0, io.ErrUnexpectedEOF
 	}
-	if c.timeout > 0 {
-		if err := c.SetReadDeadline(time.Now().Add(c.timeout)); err != nil {
-			return 0, err
-		}
-	}
+	c.extendDeadline()
 	n, err := c.Conn.Read(p)
 	c.read.Add(int64(n))
 	return n, err

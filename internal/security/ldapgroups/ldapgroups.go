@@ -9,6 +9,7 @@ import (
 	"log/slog"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -18,19 +19,19 @@ import (
 	"gojn/internal/security/ssl"
 )
 
-// Failure is a look-up that fails for Java's node too, which then takes the user to have no groups: a server refuses the connection or
-// the search, or does not answer within Hadoop's limits. After any other error Java's node might have found groups.
-type Failure struct{ Err error }
+// headStart is how long a server is alone with a look-up before the next one is asked too. Hadoop's default timeouts are a minute, and a
+// NameNode aborts after 20 seconds.
+const headStart = 5 * time.Second
 
-func (f *Failure) Error() string { return f.Err.Error() }
+// FailsInJavaToo reports whether a look-up would fail for Java's node too, which then takes the user to have no groups: the servers cannot
+// be reached, refuse the bind or the search, or do not answer within Hadoop's timeouts. After any other error Java's node might have found
+// a blocked group.
+func FailsInJavaToo(err error) bool { return err != nil && !errors.As(err, &javaMaySucceed{}) }
 
-// Unwrap returns the cause.
-func (f *Failure) Unwrap() error { return f.Err }
+// javaMaySucceed marks an error that Java's node might not have had.
+type javaMaySucceed struct{ error }
 
-// doubt marks an error that Java's node might not have had.
-type doubt struct{ error }
-
-func (d doubt) Unwrap() error { return d.error }
+func (e javaMaySucceed) Unwrap() error { return e.error }
 
 // Directory asks the servers of a directory. Its methods may be called from any goroutine.
 type Directory struct {
@@ -38,6 +39,8 @@ type Directory struct {
 	stores *ssl.NodeClient
 	// The indexes of the server and of the user that the next look-up begins with.
 	server, user atomic.Int64
+	// spokeTLS: a handshake has succeeded, so the servers have a protocol and a cipher in common with this node.
+	spokeTLS atomic.Bool
 }
 
 // New returns a Directory that has not read a store or opened a connection yet.
@@ -54,55 +57,69 @@ func (d *Directory) Check() error {
 	return errors.Join(errs...)
 }
 
-// Groups returns the groups of a user, none for an unknown one (LdapGroupsMapping.getGroupsSet). The servers share the time until the
-// deadline of ctx, so that one that hangs does not keep the others from being asked. The error may be a *Failure.
-func (d *Directory) Groups(ctx context.Context, user string) ([]string, error) {
-	servers := len(d.conf.Servers)
-	first := int(d.server.Load())
-	var last, doubted error
-	attempts, refusals := 0, 0
-	for turn := 0; (turn < servers || attempts < d.conf.Attempts) && refusals < d.conf.Attempts && ctx.Err() == nil; turn++ {
-		server := (first + turn) % servers
-		share, cancel := shareOf(ctx, servers-turn)
-		for range min(d.conf.Attempts, d.conf.AttemptsBeforeFailover) {
-			attempts++
-			bindUser := d.user.Load()
-			groups, err := d.try(share, d.conf.Servers[server], d.conf.Users[bindUser], user)
-			if err == nil {
-				cancel()
-				d.server.Store(int64(server))
-				return d.converted(groups), nil
-			}
-			last = fmt.Errorf("the LDAP server %s: %w", d.conf.Servers[server].Address, err)
-			if errors.As(err, &doubt{}) {
-				doubted = last
-			}
-			if ldap.IsErrorWithCode(err, ldap.LDAPResultInvalidCredentials) {
-				refusals++ // a directory locks an account after several
-				d.user.CompareAndSwap(bindUser, (bindUser+1)%int64(len(d.conf.Users)))
-			}
-			if share.Err() != nil || refusals == d.conf.Attempts {
-				break
-			}
-		}
-		cancel()
-	}
-	switch {
-	case doubted != nil:
-		return nil, doubted
-	case ctx.Err() != nil:
-		return nil, context.Cause(ctx)
-	}
-	return nil, &Failure{last}
+// attempt is the result of asking one server.
+type attempt struct {
+	server int
+	groups []string
+	err    error
 }
 
-// shareOf returns a context with an equal share of the time that ctx has left.
-func shareOf(ctx context.Context, shares int) (context.Context, context.CancelFunc) {
-	deadline, ok := ctx.Deadline()
-	if !ok || shares <= 1 {
-		return context.WithCancel(ctx)
+// Groups returns the groups of a user, none for an unknown one (LdapGroupsMapping.getGroupsSet). See FailsInJavaToo for the error.
+func (d *Directory) Groups(ctx context.Context, user string) ([]string, error) {
+	var running sync.WaitGroup
+	defer running.Wait()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+
+	order := newOrder(d.conf, int(d.server.Load()))
+	results := make(chan attempt, len(d.conf.Servers)) // no more attempts than that run at a time
+	var failure error
+	for pending := 0; ; {
+		if order.left > 0 && (pending == 0 || order.hasUntried()) {
+			server := order.next()
+			running.Go(func() { results <- d.ask(ctx, server, user) })
+			pending++
+		}
+		if pending == 0 {
+			d.server.Store(int64(order.next())) // there may be more servers than attempts
+			return nil, failure
+		}
+		select {
+		case <-time.After(headStart):
+		case result := <-results:
+			pending--
+			if result.err == nil {
+				d.server.Store(int64(result.server))
+				return d.converted(result.groups), nil
+			}
+			if ctx.Err() != nil {
+				return nil, javaMaySucceed{result.err}
+			}
+			if failure == nil || FailsInJavaToo(failure) {
+				failure = result.err
+			}
+			if isRefusedBind(result.err) && len(d.conf.Users) > 1 {
+				order.repeat(result.server) // it works, and may accept the next user
+			}
+		}
 	}
-	return context.WithTimeout(ctx, time.Until(deadline)/time.Duration(shares))
+}
+
+func isRefusedBind(err error) bool {
+	return ldap.IsErrorWithCode(err, ldap.LDAPResultInvalidCredentials)
+}
+
+// ask makes one attempt. If the server refuses the bind user, later attempts use the next one.
+func (d *Directory) ask(ctx context.Context, server int, user string) attempt {
+	bindUser := d.user.Load()
+	groups, err := d.try(ctx, d.conf.Servers[server], d.conf.Users[bindUser], user)
+	if isRefusedBind(err) {
+		d.user.CompareAndSwap(bindUser, (bindUser+1)%int64(len(d.conf.Users)))
+	}
+	if err != nil {
+		err = fmt.Errorf("the LDAP server %s: %w", d.conf.Servers[server].Address, err)
+	}
+	return attempt{server, groups, err}
 }
 
 // try looks up a user over a connection of its own. Look-ups are rare, and a firewall may forget a connection that is kept.
@@ -111,15 +128,16 @@ func (d *Directory) try(ctx context.Context, server hadoopconf.LDAPServer, as ha
 	if err == nil {
 		defer c.close()
 		if err = c.bind(as); err == nil {
+			c.wire.setTimeout(d.conf.ReadTimeout)
 			groups, err = search{LDAP: &d.conf, find: c.find}.groups(user)
 		}
 	}
 	switch {
 	case err == nil:
 	case ctx.Err() != nil:
-		err = doubt{fmt.Errorf("no answer in time: %w", context.Cause(ctx))}
+		err = javaMaySucceed{fmt.Errorf("no answer in time: %w", context.Cause(ctx))}
 	case c != nil && c.wire.exhausted():
-		err = doubt{fmt.Errorf("its answers are longer than %d bytes", maxAnswers)}
+		err = javaMaySucceed{fmt.Errorf("its answers are longer than %d bytes", maxAnswers)}
 	}
 	return groups, err
 }

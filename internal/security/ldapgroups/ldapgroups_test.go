@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"crypto/tls"
-	"errors"
 	"io"
 	"log/slog"
 	"net"
@@ -19,6 +18,8 @@ import (
 
 	"gojn/internal/config/hadoopconf"
 	"gojn/internal/security/ldapgroups"
+	"gojn/internal/testing/certtest"
+	"gojn/internal/testing/dnstest"
 )
 
 const stores = "../../config/keystore/testdata/"
@@ -141,7 +142,7 @@ func wantGroups(t *testing.T, ctx context.Context, d *ldapgroups.Directory, want
 func wantError(t *testing.T, ctx context.Context, conf hadoopconf.LDAP, words string, asInJava bool) {
 	t.Helper()
 	got, err := open(conf).Groups(ctx, "ann")
-	_, isFailure := errors.AsType[*ldapgroups.Failure](err)
+	isFailure := ldapgroups.FailsInJavaToo(err)
 	if got != nil || err == nil || !strings.Contains(err.Error(), words) || isFailure != asInJava || strings.Contains(err.Error(), "right") {
 		t.Errorf("got %q, %v (%T); want %q, as in Java: %t", got, err, err, words, asInJava)
 	}
@@ -179,13 +180,101 @@ func TestSearches(t *testing.T) {
 func TestFailover(t *testing.T) {
 	var asked atomic.Int32
 	d := open(settings(listen(t, func(net.Conn) { asked.Add(1) }), listen(t, hang), listen(t, (&server{entries: people}).serve)))
-	ctx, cancel := context.WithTimeout(t.Context(), 4*time.Second)
-	defer cancel()
-	wantGroups(t, ctx, d, "One")
 	wantGroups(t, t.Context(), d, "One")
-	if got := asked.Load(); got != 3 {
+	wantGroups(t, t.Context(), d, "One")
+	if got := asked.Load(); got != 1 {
 		t.Errorf("the first server was asked %d times", got)
 	}
+}
+
+// TestAttempts: attempts count in total, each server gets one before any gets a second, and the next look-up goes on with the rest.
+func TestAttempts(t *testing.T) {
+	for _, c := range []struct {
+		servers        string
+		attempts, runs int
+		want           string
+	}{{"a", 3, 1, "aaa"}, {"ab", 3, 1, "aba"}, {"ab", 7, 1, "abaabba"}, {"abc", 2, 2, "abca"}} {
+		asked := make(chan rune, 100)
+		conf := settings()
+		for _, name := range c.servers {
+			conf.Servers = append(conf.Servers, listen(t, func(net.Conn) { asked <- name }))
+		}
+		conf.Attempts = c.attempts
+		d := open(conf)
+		for range c.runs {
+			_, _ = d.Groups(t.Context(), "ann")
+		}
+		var got []rune
+		for len(asked) > 0 {
+			got = append(got, <-asked)
+		}
+		if string(got) != c.want {
+			t.Errorf("%+v: asked %s", c, string(got))
+		}
+	}
+}
+
+// TestTimeouts: the handshake and the bind have the connect timeout, and searches the read timeout.
+func TestTimeouts(t *testing.T) {
+	conf := settings(listen(t, hang))
+	conf.ConnectTimeout, conf.ReadTimeout = 20*time.Millisecond, time.Hour
+	wantError(t, t.Context(), conf, "", true)
+	conf.Servers[0].TLS = true
+	wantError(t, t.Context(), conf, "timeout", true)
+
+	conf = settings(listen(t, func(conn net.Conn) {
+		if request, err := ber.ReadPacket(conn); err == nil {
+			time.Sleep(20 * time.Millisecond)
+			_, _ = conn.Write(sequence(request.Children[0], result(ldap.ApplicationBindResponse, 0)).Bytes())
+			hang(conn)
+		}
+	}))
+	conf.ConnectTimeout, conf.ReadTimeout = time.Hour, time.Millisecond
+	wantError(t, t.Context(), conf, "the search", true)
+}
+
+// TestUnknownServer: Java's node cannot reach a server without an address either.
+func TestUnknownServer(t *testing.T) {
+	dnstest.ForProcess(t)
+	wantError(t, t.Context(), settings(hadoopconf.LDAPServer{Address: "ldap.gojn.test:389"}), "no such host", true)
+}
+
+// TestCertificates: an expired certificate fails in Java too, unless it also has an unknown CA or another host's name.
+func TestCertificates(t *testing.T) {
+	for _, c := range []struct {
+		address           string
+		life              time.Duration
+		trusted, asInJava bool
+		words             string
+	}{
+		{"127.0.0.1", -time.Hour, true, true, "expired"},
+		{"127.0.0.1", -time.Hour, false, false, "not trusted"},
+		{"127.0.0.2", -time.Hour, true, false, "not 127.0.0.1"},
+		{"127.0.0.2", time.Hour, true, false, "not 127.0.0.1"},
+	} {
+		chain, ca := certtest.Issue(t, "127.0.0.1", c.address, time.Now().Add(c.life))
+		conf := settings(listenTLS(t, chain, new(atomic.Bool)))
+		if c.trusted {
+			conf.TLS.TrustStore = hadoopconf.KeyStore{Location: ca, Type: "pem"}
+		}
+		wantError(t, t.Context(), conf, c.words, c.asInJava)
+	}
+}
+
+// listenTLS serves people with the key in a PEM file, or hangs up.
+func listenTLS(t *testing.T, chain string, hangUp *atomic.Bool) hadoopconf.LDAPServer {
+	t.Helper()
+	certificate, err := tls.LoadX509KeyPair(chain, chain)
+	if err != nil {
+		t.Fatal(err)
+	}
+	address := listen(t, func(conn net.Conn) {
+		if !hangUp.Load() {
+			(&server{entries: people}).serve(tls.Server(conn, &tls.Config{Certificates: []tls.Certificate{certificate}}))
+		}
+	})
+	address.TLS = true
+	return address
 }
 
 // TestBindUsers: after a refused user the next one binds, and a wrong password is not sent more often than Java sends it.
@@ -206,7 +295,7 @@ func TestBindUsers(t *testing.T) {
 	}
 }
 
-// TestFailures: only what fails for Java's node too is a Failure.
+// TestFailures: only some errors are known to be those of Java's node too.
 func TestFailures(t *testing.T) {
 	wantError(t, t.Context(), settings(listen(t, (&server{code: ldap.LDAPResultUnavailable}).serve)), "Unavailable", true)
 	silent := settings(listen(t, hang))
@@ -232,18 +321,18 @@ func TestFailures(t *testing.T) {
 
 // TestTLS: a server needs a certificate of a trusted authority, for the name in its URL.
 func TestTLS(t *testing.T) {
-	certificate, err := tls.LoadX509KeyPair(stores+"chain.pem", stores+"chain.pem")
-	if err != nil {
-		t.Fatal(err)
-	}
-	address := listen(t, func(conn net.Conn) {
-		(&server{entries: people}).serve(tls.Server(conn, &tls.Config{Certificates: []tls.Certificate{certificate}}))
-	})
-	address.TLS = true
-	conf := settings(address)
+	var hangUp atomic.Bool
+	conf := settings(listenTLS(t, stores+"chain.pem", &hangUp))
 	wantError(t, t.Context(), conf, "not trusted", false)
 	conf.TLS.TrustStore = hadoopconf.KeyStore{Location: stores + "trust.jks", Type: "jks"}
-	wantGroups(t, t.Context(), open(conf), "One")
+	conf.TLS.KeyStore, conf.TLS.KeyOptional = hadoopconf.KeyStore{Location: stores + "trust.jks", Type: "jks", Password: "storepass"}, true
+	d := open(conf)
+	wantGroups(t, t.Context(), d, "One")
+	hangUp.Store(true)
+	wantError(t, t.Context(), conf, "", false)
+	if _, err := d.Groups(t.Context(), "ann"); !ldapgroups.FailsInJavaToo(err) {
+		t.Errorf("a server that has spoken TLS before hangs up: %v", err)
+	}
 	conf.TLS.TrustStore.Location += ".gone"
 	wantError(t, t.Context(), conf, "cannot be opened", false)
 	if open(conf).Check() == nil {

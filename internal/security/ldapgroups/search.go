@@ -59,7 +59,7 @@ func (s search) groups(name string) ([]string, error) {
 func (s search) entries(base, pattern string, arguments ...string) ([]*ldap.Entry, error) {
 	filter, err := format(pattern, arguments)
 	if err != nil {
-		return nil, doubt{err}
+		return nil, javaMaySucceed{err}
 	}
 	attributes := append([]string{s.GroupName, s.UID, s.GID, s.MemberOf}, s.FilterArguments...)
 	return s.find(base, filter, slices.DeleteFunc(attributes, func(name string) bool { return name == "" }))
@@ -84,7 +84,7 @@ func (s search) groupFilter(user *ldap.Entry) (filter string, arguments []string
 		argument := user.DN
 		if !strings.EqualFold(name, userDN) {
 			if argument, err = attribute(user, name); err != nil && len(s.FilterArguments) > 0 {
-				return "", nil, doubt{err} // Java's node fails in another way here, and refuses the user
+				return "", nil, javaMaySucceed{err} // Java's node fails in another way here, and refuses the user
 			} else if err != nil {
 				return "", nil, err
 			}

@@ -6,6 +6,7 @@ import (
 	"net"
 	"time"
 
+	"gojn/internal/base/dns"
 	"gojn/internal/base/loglimit"
 	"gojn/internal/config/hadoopconf"
 	"gojn/internal/security/ssl"
@@ -25,6 +26,11 @@ type Fetchers struct {
 
 // NewFetchers returns them for a node. dial may be nil.
 func NewFetchers(s *hadoopconf.JournalNode, tls *ssl.NodeClient, as *Credentials, dial Dial, log *slog.Logger) *Fetchers {
+	if dial == nil {
+		dial = func(ctx context.Context, network, address string) (net.Conn, error) {
+			return dns.Shared.Dial(ctx, network, address, 0)
+		}
+	}
 	f := &Fetchers{tls: tls, as: as, dial: dial}
 	if !s.HTTPPolicy.HTTP() {
 		// As in Java it is fetched all the same: nodes are changed to HTTPS one after the other.

@@ -6,28 +6,22 @@ import (
 	"net/netip"
 	"os"
 	"slices"
-	"strings"
 	"time"
+
+	"gojn/internal/base/dns"
 )
 
-const lookupTimeout = 5 * time.Second
-
-// NameOf is the host name of an address, the address if it has none (InetAddress.getCanonicalHostName).
+// NameOf returns the host name of a server's address, or the address if no name is found (InetAddress.getCanonicalHostName).
 func NameOf(ctx context.Context, address netip.Addr) string {
-	ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
-	defer cancel()
-	address = address.Unmap()
-	if names, err := net.DefaultResolver.LookupAddr(ctx, address.String()); err == nil && len(names) > 0 {
-		return strings.TrimSuffix(names[0], ".")
-	}
-	return address.String()
+	name, _ := dns.Shared.NameOf(ctx, address, nil) // the caller's next connection asks again
+	return name
 }
 
 // LocalAddress returns an address of a host that this machine has, and from which it can reach another one.
 func LocalAddress(ctx context.Context, host string, to netip.Addr) (netip.Addr, bool) {
 	ctx, cancel := context.WithTimeout(ctx, time.Second) // a name that is slow to resolve must not use up a call's time
 	defer cancel()
-	found, _ := net.DefaultResolver.LookupNetIP(ctx, "ip", host) // without one the kernel chooses
+	found, _ := dns.Shared.LookupNetIP(ctx, "ip", host) // without one the kernel chooses
 	local, _ := net.InterfaceAddrs()
 	for _, a := range found {
 		a = a.Unmap()
@@ -40,26 +34,44 @@ func LocalAddress(ctx context.Context, host string, to netip.Addr) (netip.Addr, 
 }
 
 // OwnName is what _HOST means in this node's principals: the configured host of its address, or the name of this machine as
-// others see it (SecurityUtil.login with InetSocketAddress.getHostName).
-func OwnName(host string) string {
-	ctx := context.Background()
+// others see it (SecurityUtil.login with InetSocketAddress.getHostName). If DNS does not answer, it returns the error together with the
+// name that Java would go on with.
+func OwnName(ctx context.Context, host string) (string, error) {
 	address, err := netip.ParseAddr(host)
 	switch {
 	case host != "" && err != nil:
-		return host
+		return host, nil
 	case err == nil && !address.IsUnspecified():
-		return NameOf(ctx, address)
+		return dns.Shared.NameOf(ctx, address, nil)
 	}
 	own, err := os.Hostname()
 	if err != nil {
 		own = "localhost"
 	}
-	lookup, cancel := context.WithTimeout(ctx, lookupTimeout)
-	defer cancel()
-	if found, err := net.DefaultResolver.LookupNetIP(lookup, "ip", own); err == nil && len(found) > 0 {
-		if name := NameOf(ctx, found[0]); !strings.Contains(name, ":") && net.ParseIP(name) == nil {
-			return name
-		}
+	return CanonicalName(ctx, own)
+}
+
+// CanonicalName returns the name of a host's address. Without one it returns host, and the error too if DNS does not answer.
+func CanonicalName(ctx context.Context, host string) (string, error) {
+	found, err := dns.Shared.LookupNetIP(ctx, "ip", host)
+	if dns.Failed(err) {
+		return host, err
 	}
-	return own
+	if len(found) == 0 {
+		return host, nil
+	}
+	name, err := dns.Shared.NameOf(ctx, found[0], nil)
+	if name == found[0].Unmap().String() {
+		return host, err
+	}
+	return name, nil
+}
+
+// WithOwnName replaces _HOST in a principal by the result of OwnName, and returns its error. It asks DNS only if there is a _HOST.
+func WithOwnName(ctx context.Context, principal, host string) (string, error) {
+	if !NeedsHost(principal) {
+		return principal, nil
+	}
+	name, err := OwnName(ctx, host)
+	return WithHost(principal, name), err
 }

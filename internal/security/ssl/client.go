@@ -3,8 +3,12 @@ package ssl
 import (
 	"crypto/tls"
 	"crypto/x509"
+	"errors"
 	"fmt"
+	"slices"
 	"time"
+
+	"gojn/internal/config/keystore"
 )
 
 // ClientConfig configures a client. The zero value trusts the system's authorities.
@@ -13,6 +17,7 @@ type ClientConfig struct {
 	TrustStore Store
 	// KeyStore has the client's key, for servers that ask for one; without a location there is none.
 	KeyStore                               Store
+	KeyOptional                            bool // KeyStore may have only certificates
 	Verifier                               Verifier
 	MaxVersion                             uint16        // of TLS; 0: the latest
 	TrustReloadInterval, KeyReloadInterval time.Duration // 0: the store is read once
@@ -46,7 +51,11 @@ func NewClient(conf ClientConfig) (*Client, error) {
 			if conf.KeyStore.Location == "" {
 				return nil, nil
 			}
-			return conf.KeyStore.keys()
+			keys, err := conf.KeyStore.keys()
+			if conf.KeyOptional && errors.Is(err, keystore.ErrNoKey) {
+				return nil, nil
+			}
+			return keys, err
 		},
 		func(keys []tls.Certificate) []tls.Certificate { return keys })
 	if err != nil {
@@ -71,9 +80,33 @@ func (c *Client) TLS(host string) *tls.Config {
 	}
 }
 
+// ExpiredError is the refusal of a certificate whose only fault is its period of validity.
+type ExpiredError struct{ error }
+
+// Unwrap returns the cause.
+func (e ExpiredError) Unwrap() error { return e.error }
+
 func (c *Client) verify(host string, trusted *trust, chain []*x509.Certificate) error {
-	if err := trusted.verify(chain, x509.ExtKeyUsageServerAuth, c.now()); err != nil {
-		return fmt.Errorf("the certificate of %s is not trusted: %w", host, err)
+	err := trusted.verify(chain, x509.ExtKeyUsageServerAuth, c.now())
+	if err == nil {
+		return c.verifier.Check(host, chain[0])
 	}
-	return c.verifier.Check(host, chain[0])
+	err = fmt.Errorf("the certificate of %s is not trusted: %w", host, err)
+	if trusted.verify(chain, x509.ExtKeyUsageServerAuth, whenValid(chain, c.now())) == nil && c.verifier.Check(host, chain[0]) == nil {
+		return ExpiredError{err}
+	}
+	return err
+}
+
+// whenValid returns the moment nearest to now at which all certificates are valid, if there is one.
+func whenValid(chain []*x509.Certificate, now time.Time) time.Time {
+	for _, cert := range slices.Backward(chain) { // the server's own has the last word
+		if now.After(cert.NotAfter) {
+			now = cert.NotAfter
+		}
+		if now.Before(cert.NotBefore) {
+			now = cert.NotBefore
+		}
+	}
+	return now
 }

@@ -80,7 +80,7 @@ func (c *NodeClient) read(conf hadoopconf.HTTPSClient) (*Client, error) {
 	stores, err := NewClient(ClientConfig{
 		TrustStore: storeOf(conf.TrustStore), KeyStore: storeOf(conf.KeyStore), Verifier: Verifier(conf.HostnameVerifier),
 		TrustReloadInterval: conf.TrustReloadInterval, KeyReloadInterval: conf.KeyReloadInterval,
-		MaxVersion: conf.MaxVersion, Surroundings: Surroundings{Logger: c.log, KeysRead: c.set},
+		KeyOptional: conf.KeyOptional, MaxVersion: conf.MaxVersion, Surroundings: Surroundings{Logger: c.log, KeysRead: c.set},
 	})
 	if err != nil {
 		return nil, keyError(err, conf.KeyStore, conf.TrustStore)

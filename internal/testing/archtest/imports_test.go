@@ -37,7 +37,7 @@ var layers = [][]string{
 	{"storage/smallfile"},
 	{"storage/editlog", "storage/vfs"},
 	{"internal/fault"},
-	{"qjournalpb", "internal/base", "internal/testing/frame", "internal/testing/recovery"},
+	{"qjournalpb", "internal/base", "internal/testing/certtest", "internal/testing/dnstest", "internal/testing/frame", "internal/testing/recovery"},
 }
 
 // placeOf returns the innermost directory of layers that a package is in, and its layer; -1 if there is none.

@@ -1,0 +1,44 @@
+package dns_test
+
+import (
+	"net"
+	"net/netip"
+	"testing"
+
+	"gojn/internal/base/dns"
+	"gojn/internal/testing/dnstest"
+)
+
+// TestCache: a server that was reached is still reached and named while DNS fails, and a failure is not taken for an unknown name.
+func TestCache(t *testing.T) {
+	const name, address = "jn1.gojn.test", "127.0.0.77"
+	listener, err := net.Listen("tcp", address+":0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer listener.Close()
+	_, port, _ := net.SplitHostPort(listener.Addr().String())
+	server := dnstest.ForProcess(t)
+	var cache dns.Cache
+	want := func(wantName string, failed bool) {
+		t.Helper()
+		if got, err := cache.NameOf(t.Context(), netip.MustParseAddr(address), nil); got != wantName || (err != nil) != failed {
+			t.Errorf("the name is %q, %v", got, err)
+		}
+		conn, err := cache.Dial(t.Context(), "tcp", name+":"+port, 0)
+		if (err == nil) != (wantName == name) || dns.Failed(err) != failed {
+			t.Errorf("Dial: %v", err)
+		}
+		if err == nil {
+			_ = conn.Close()
+		}
+	}
+	want(address, false)
+	server.Fail(true)
+	want(address, true)
+	server.Fail(false)
+	server.Set(address, name)
+	want(name, false)
+	server.Fail(true)
+	want(name, false)
+}

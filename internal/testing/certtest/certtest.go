@@ -1,0 +1,43 @@
+// Package certtest makes certificates whose dates depend on the day of the test.
+package certtest
+
+import (
+	"crypto/ecdsa"
+	"crypto/elliptic"
+	"crypto/rand"
+	"crypto/x509"
+	"crypto/x509/pkix"
+	"encoding/pem"
+	"errors"
+	"net"
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+)
+
+// Issue writes two PEM files: a server's certificate for an IP address with its key, and the certificate of the new CA that has signed it.
+func Issue(t *testing.T, commonName, address string, notAfter time.Time) (serverFile, caFile string) {
+	t.Helper()
+	newKey := func() *ecdsa.PrivateKey {
+		key, _ := ecdsa.GenerateKey(elliptic.P256(), rand.Reader) // crypto/rand never fails
+		return key
+	}
+	encode := func(kind string, der []byte) []byte { return pem.EncodeToMemory(&pem.Block{Type: kind, Bytes: der}) }
+	caKey, key, notBefore := newKey(), newKey(), notAfter.AddDate(-1, 0, 0)
+	ca := &x509.Certificate{Subject: pkix.Name{CommonName: "a test's CA"}, NotBefore: notBefore, NotAfter: notAfter.AddDate(1, 0, 0),
+		IsCA: true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCertSign}
+	server := &x509.Certificate{Subject: pkix.Name{CommonName: commonName}, NotBefore: notBefore, NotAfter: notAfter,
+		IPAddresses: []net.IP{net.ParseIP(address)}}
+	caDER, errCA := x509.CreateCertificate(rand.Reader, ca, ca, caKey.Public(), caKey)
+	serverDER, errServer := x509.CreateCertificate(rand.Reader, server, ca, key.Public(), caKey)
+	keyDER, errKey := x509.MarshalPKCS8PrivateKey(key)
+	dir := t.TempDir()
+	serverFile, caFile = filepath.Join(dir, "server.pem"), filepath.Join(dir, "ca.pem")
+	err := errors.Join(errCA, errServer, errKey, os.WriteFile(caFile, encode("CERTIFICATE", caDER), 0o600),
+		os.WriteFile(serverFile, append(encode("CERTIFICATE", serverDER), encode("PRIVATE KEY", keyDER)...), 0o600))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return serverFile, caFile
+}

@@ -1,0 +1,124 @@
+// Package dnstest is a DNS server for tests, which can be slow, silent or broken.
+package dnstest
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"net/netip"
+	"sync"
+	"testing"
+	"time"
+
+	"golang.org/x/net/dns/dnsmessage"
+)
+
+// Server answers questions for A and PTR records by UDP. Its methods may be called from any goroutine.
+type Server struct {
+	conn net.PacketConn
+
+	mu      sync.Mutex
+	names   map[netip.Addr]string
+	delay   time.Duration
+	failing bool
+	asked   int
+}
+
+// Start serves at an address until the test ends.
+func Start(t *testing.T, address string) *Server {
+	t.Helper()
+	conn, err := net.ListenPacket("udp", address)
+	if err != nil {
+		t.Fatal(err)
+	}
+	s := &Server{conn: conn, names: map[netip.Addr]string{}}
+	t.Cleanup(func() { _ = conn.Close() })
+	go s.serve()
+	return s
+}
+
+// ForProcess starts the server that this process asks from now on. The test must not run in parallel with others.
+func ForProcess(t *testing.T) *Server {
+	t.Helper()
+	s, before := Start(t, "127.0.0.1:0"), net.DefaultResolver
+	net.DefaultResolver = &net.Resolver{PreferGo: true, Dial: func(context.Context, string, string) (net.Conn, error) {
+		return net.DialUDP("udp", nil, s.conn.LocalAddr().(*net.UDPAddr))
+	}}
+	t.Cleanup(func() { net.DefaultResolver = before })
+	return s
+}
+
+// Set gives an IPv4 address a name, or none for "".
+func (s *Server) Set(address, name string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.names[netip.MustParseAddr(address)] = name
+}
+
+// Delay holds back the answers to later questions. With a long delay the server is silent.
+func (s *Server) Delay(d time.Duration) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.delay = d
+}
+
+// Fail makes each answer SERVFAIL, or ends that.
+func (s *Server) Fail(failing bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.failing = failing
+}
+
+// Asked returns the number of questions so far.
+func (s *Server) Asked() int {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.asked
+}
+
+func (s *Server) serve() {
+	for packet := make([]byte, 1500); ; {
+		n, from, err := s.conn.ReadFrom(packet)
+		if err != nil {
+			return
+		}
+		var request dnsmessage.Message
+		if request.Unpack(packet[:n]) != nil || len(request.Questions) != 1 {
+			continue
+		}
+		response, delay := s.answer(request)
+		if data, err := response.Pack(); err == nil {
+			time.AfterFunc(delay, func() { _, _ = s.conn.WriteTo(data, from) })
+		}
+	}
+}
+
+func (s *Server) answer(request dnsmessage.Message) (response dnsmessage.Message, delay time.Duration) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.asked++
+	response.Header = dnsmessage.Header{ID: request.ID, Response: true, RecursionAvailable: true, RCode: dnsmessage.RCodeNameError}
+	response.Questions = request.Questions
+	if s.failing {
+		response.RCode = dnsmessage.RCodeServerFailure
+		return response, s.delay
+	}
+	q := request.Questions[0]
+	found := func(kind dnsmessage.Type, body dnsmessage.ResourceBody) {
+		response.RCode = dnsmessage.RCodeSuccess
+		if q.Type == kind {
+			header := dnsmessage.ResourceHeader{Name: q.Name, Class: q.Class, TTL: 3600}
+			response.Answers = append(response.Answers, dnsmessage.Resource{Header: header, Body: body})
+		}
+	}
+	for address, name := range s.names {
+		switch a := address.As4(); {
+		case name == "":
+		case q.Name.String() == name+".":
+			found(dnsmessage.TypeA, &dnsmessage.AResource{A: a})
+		case q.Name.String() == fmt.Sprintf("%d.%d.%d.%d.in-addr.arpa.", a[3], a[2], a[1], a[0]):
+			found(dnsmessage.TypePTR, &dnsmessage.PTRResource{PTR: dnsmessage.MustNewName(name + ".")})
+		}
+	}
+	return response, s.delay
+}
