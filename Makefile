@@ -50,7 +50,7 @@ NOT_RACED    := TestAnnouncedMemory TestRepairAndPowerCut TestNightOnAFullDisk T
 ELSEWHERE    := ^$$
 
 # The parts of `make long` that scripts/long-compat.sh runs.
-LONG_HADOOP  := $(addprefix long-,claims ha mixed minority upgrade swap secure tail tail-mixed damage disks outage continuity backup other life)
+LONG_HADOOP  := $(addprefix long-,claims ha mixed minority upgrade swap secure tail tail-mixed damage disks outage continuity limits backup other life)
 
 .PHONY: help build run demo clean install package docker-image docker-prepare docker-up docker-down
 .PHONY: test test-unit test-race test-race-short crash sim sim-faults fuzz crash-long
@@ -251,8 +251,8 @@ soak: hadoop-tools ## a day: the fuzz targets for 5 minutes each, the compat tes
 ##@ The parts. By these names they test the working tree and are not recorded (those with NameNodes: TESTS=regexp, ROUNDS=n)
 
 long-%: export COMPAT := required
-# The disks are to use up the NameNode's deadlines, not other tests.
-long-disks: SIDE_BY_SIDE = 1
+# The faults are to use up the NameNode's deadlines, not other tests.
+long-disks long-limits: SIDE_BY_SIDE = 1
 
 long-claims: ## the README's reasons to switch, a failover on each release, and the way to gojn and back
 long-ha: ## pairs of NameNodes: failovers, kills, split brain, checkpoints, full disks
@@ -266,12 +266,14 @@ long-tail-mixed: ## the same on quorums of gojn nodes and Java's
 long-damage: ## damaged files, lost disks, recoveries, missing segments, kills
 long-disks: ## slow and failed disks under a NameNode's default deadlines
 long-outage: ## outages of HDFS, from which status and fsck lead back
+long-limits: ## DNS, LDAP and the KDC that are slow or silent; many and slow HTTP readers
 long-continuity: ## NameNodes that take over at a wrong txid, and the overlaps and gaps that Java's nodes leave
 long-backup: ## backups and restores
 long-other: ## calls, pages and metrics beside a Java node's; the JDK's Kerberos; directories of earlier versions
 long-life: ## one cluster for an hour under load and faults, from Java's nodes to gojn and back: nothing is lost, nothing leaks
 $(LONG_HADOOP): hadoop-tools
 	$(if $(filter long-secure,$@),./scripts/setup-server.sh samba)
+	$(if $(filter long-limits,$@),./scripts/setup-server.sh nscd)
 	$(if $(filter long-other,$@),./scripts/setup-server.sh carbon)
 	$(if $(filter long-claims,$@),go test ./crash-tests -v -run '^(TestJavaSyncsLoseWhatWasPromised|TestPowerCutAtEachOperation)$$')
 	@./scripts/long-compat.sh $(@:long-%=%) '$(TESTS)' -timeout $$((90 * $(ROUNDS)))m -parallel $(SIDE_BY_SIDE) -count $(ROUNDS)

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -14,6 +15,7 @@ import (
 	"gojn/compat-tests/wire"
 	"gojn/compat-tests/workload"
 	"gojn/internal/security/kerberos"
+	"gojn/internal/testing/nodetest"
 )
 
 // clients is the number of concurrent HDFS clients of every load.
@@ -102,6 +104,21 @@ func (p *pair) startByHand() {
 	check(p.t, p.StartJournals(p.ctx))
 	must(p.NameNodes[0].Run(p.ctx, "-format", "-nonInteractive", "-clusterId", hadoop.ClusterID))(p.t)
 	p.activateAndJoin()
+}
+
+// startByController formats, and starts ZooKeeper and both NameNodes with their failover controllers. nn1 becomes active.
+func (p *pair) startByController() {
+	p.t.Helper()
+	check(p.t, p.StartJournals(p.ctx))
+	must(p.NameNodes[0].Run(p.ctx, "-format", "-nonInteractive", "-clusterId", hadoop.ClusterID))(p.t)
+	check(p.t, p.StartZooKeeper(p.ctx))
+	check(p.t, p.FormatZK(p.ctx))
+	check(p.t, p.NameNodes[0].Start(p.ctx))
+	check(p.t, p.StartController(0))
+	check(p.t, p.NameNodes[0].WaitState(p.ctx, "active"))
+	p.startStandby()
+	check(p.t, p.StartController(1))
+	nodetest.Poll(p.t, "the standby is in the election", func() bool { return strings.Contains(p.Controllers[1].FullLog(), "to standby state") })
 }
 
 // activateAndJoin starts the formatted nn1, makes it active, and adds nn2 and the DataNode.

@@ -83,9 +83,11 @@ func (d *diskCluster) call(protocol, method string, request wire.Message) error 
 	return err
 }
 
-func (d *diskCluster) activate() error {
+func (d *diskCluster) activate() error { return d.transition("transitionToActive") }
+
+func (d *diskCluster) transition(method string) error {
 	const requestByUser = 0
-	return d.call("ha.HAServiceProtocol", "transitionToActive", wire.Message{}.Bytes(1, wire.Message{}.Int(1, requestByUser)))
+	return d.call("ha.HAServiceProtocol", method, wire.Message{}.Bytes(1, wire.Message{}.Int(1, requestByUser)))
 }
 
 func (d *diskCluster) rollEdits() error { return d.call(clientProtocol, "rollEdits", nil) }

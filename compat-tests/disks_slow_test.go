@@ -40,6 +40,56 @@ func slowFlushes(t *testing.T, ctx context.Context, site *hadoop.Site) {
 	d.takeOver()
 	d.step("the roll", d.rollEdits)
 	d.step("an edit after the roll", d.write)
+	d.step("stepping down", func() error { return d.transition("transitionToStandby") })
+	d.takeOver() // the last segment is finalized
+}
+
+// TestDisks_SlowFlushesByController: with the timeouts that the manual names for slow disks, haadmin -failover fences no NameNode at 1.2
+// seconds a flush, and ZKFC replaces a dead one at its first try at 3 seconds.
+func TestDisks_SlowFlushesByController(t *testing.T) {
+	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+		fenced := filepath.Join(site.Dir, "fenced")
+		d := &diskCluster{pair: newPair(t, ctx, site, hadoop.ClusterOptions{AutomaticFailover: true, NameNodes: hadoop.Properties{
+			"ha.health-monitor.rpc-timeout.ms": "180000", "ha.failover-controller.new-active.rpc-timeout.ms": "180000",
+			hadoop.GracefulFenceTimeout: "30000", "dfs.ha.log-roll.period": "-1", "dfs.ha.fencing.methods": "shell(touch " + fenced + ")",
+		}})}
+		disks := []*slowdisk.Disk{d.onSlowDisk(d.Journals[0]), d.onSlowDisk(d.Journals[1])}
+		slowDown := func(flush time.Duration) {
+			for _, disk := range disks {
+				check(t, disk.SetSpeed(slowdisk.Speed{Flush: flush}))
+			}
+		}
+		d.introduce(nil)
+		d.startByController()
+		d.nameNode = d.NameNodes[0]
+		check(t, d.write())
+
+		slowDown(1200 * time.Millisecond)
+		d.nameNode = d.NameNodes[1]
+		d.step("the failover", func() error { _, err := d.HAAdmin(ctx, "-failover", "nn1", "nn2"); return err })
+		d.step("an edit", d.write)
+		if _, err := os.Stat(fenced); err == nil || !d.NameNodes[0].Running() {
+			t.Fatal("a healthy NameNode was fenced")
+		}
+
+		slowDown(3 * time.Second)
+		before := len(d.Controllers[0].FullLog())
+		d.nameNode.Kill()
+		d.nameNode = d.NameNodes[0]
+		d.step("the takeover", func() error {
+			for end := time.Now().Add(3 * time.Minute); time.Now().Before(end); time.Sleep(gentle) {
+				if _, after, _ := strings.Cut(d.Controllers[0].LogSince(before), "Trying to make"); strings.Contains(after, "to active state") {
+					return nil
+				}
+			}
+			return errors.New("no NameNode is active")
+		})
+		d.requireAcknowledged()
+		d.step("an edit", d.write)
+		if log := d.Controllers[0].LogSince(before); strings.Count(log, "Trying to make") != 1 || strings.Contains(log, "SERVICE_NOT_RESPONDING") {
+			t.Errorf("ZKFC has run into a timeout:\n%s", log)
+		}
+	}, releases(t)...)
 }
 
 // TestDisks_RestartUnderBusyWriter: a node on a slow disk that is restarted with 256 MB open, while the NameNode writes, can stand in for
@@ -164,12 +214,12 @@ func (d *diskCluster) keepWriting(ctx context.Context) error {
 	}
 }
 
-// fillSegment makes the first segment large on all nodes. It sets one attribute again and again, so the namespace stays small.
-func (d *diskCluster) fillSegment() error {
+// writeBallast adds to the first segment. It sets one attribute again and again, so the namespace stays small.
+func (d *diskCluster) writeBallast(size int64) error {
 	const valueBytes, atOnce, userNamespace, createOrReplace = 32_000, 50, 0, 3
 	attribute := wire.Message{}.Int(1, userNamespace).String(2, "ballast").Bytes(3, bytes.Repeat([]byte("x"), valueBytes))
 	request := wire.Message{}.String(1, "/").Bytes(2, attribute).Int(3, createOrReplace)
-	for written := int64(0); written < largeSegmentBytes; written += atOnce * valueBytes {
+	for written := int64(0); written < size; written += atOnce * valueBytes {
 		var calls errgroup.Group
 		for range atOnce {
 			calls.Go(func() error { return d.call(clientProtocol, "setXAttr", request) })
@@ -181,7 +231,12 @@ func (d *diskCluster) fillSegment() error {
 			nodetest.Poll(d.t, j.Name+" keeps up", func() bool { return must(os.Stat(d.firstSegment(j)))(d.t).Size() >= written })
 		}
 	}
-	if err := d.write(); err != nil {
+	return d.write()
+}
+
+// fillSegment makes the first segment large on all nodes.
+func (d *diskCluster) fillSegment() error {
+	if err := d.writeBallast(largeSegmentBytes); err != nil {
 		return err
 	}
 	last := []byte(d.acknowledged[len(d.acknowledged)-1])

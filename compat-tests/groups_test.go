@@ -58,8 +58,14 @@ func (g *groupSite) file(name, text string) string {
 // slapd starts a server with testdata/directory.ldif, and returns the keys with which a node asks it.
 func (g *groupSite) slapd() (*hadoop.Slapd, hadoop.Properties) {
 	g.t.Helper()
+	return g.slapdWith(g.store("chain.pem"))
+}
+
+// slapdWith is slapd with the key and the certificate of a PEM file.
+func (g *groupSite) slapdWith(pem string) (*hadoop.Slapd, hadoop.Properties) {
+	g.t.Helper()
 	needed(g.t, hadoop.FindSlapd())
-	server := must(g.StartSlapd(g.ctx, string(must(os.ReadFile("testdata/directory.ldif"))(g.t)), g.store("chain.pem")))(g.t)
+	server := must(g.StartSlapd(g.ctx, string(must(os.ReadFile("testdata/directory.ldif"))(g.t)), pem))(g.t)
 	return server, hadoop.Properties{keyMapping: hadoopSecurity + "LdapGroupsMapping"}.With(ldapKeys(
 		"url", "ldap://"+server.Address, "base", "dc=example,dc=com",
 		"bind.user", "cn=reader,dc=example,dc=com", "bind.password.file", g.file("password", ldapPassword+"\n"),
@@ -152,7 +158,8 @@ func TestGroups_LDAP(t *testing.T) {
 		g := newGroupSite(t, ctx, site)
 		server, keys := g.slapd()
 		g.start("LDAPS", "hdfs admins", keys, ldapKeys("url", "ldaps://"+server.TLSAddress, "ssl", "true",
-			"ssl.truststore", g.store("trust.jks"), "ssl.truststore.password.file", g.file("storepass", "storepass\n")))
+			"ssl.truststore", g.store("trust.jks"), "ssl.truststore.password.file", g.file("storepass", "storepass\n"),
+			"ssl.keystore", g.store("trust.jks"), "ssl.keystore.password", "storepass")) // with only certificates, as many sites have it
 		g.want(true, "hdfs", "ann", "ANN", oddUser)
 		g.want(false, "bob", "nobody", "a*", "*", "ann)(uid=*", `\61nn`, "{0}")
 		g.wantCheck(`(?m)^ok +access: LDAP answers`)

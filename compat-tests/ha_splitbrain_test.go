@@ -49,15 +49,7 @@ func splitBrainByController(t *testing.T, ctx context.Context, site *hadoop.Site
 	p := newPair(t, ctx, site, hadoop.ClusterOptions{
 		AutomaticFailover: true, NameNodes: hadoop.Properties{hadoop.GracefulFenceTimeout: stoppedFence},
 	})
-	check(t, p.StartJournals(ctx))
-	must(p.NameNodes[0].Run(ctx, "-format", "-nonInteractive", "-clusterId", hadoop.ClusterID))(t)
-	check(t, p.StartZooKeeper(ctx))
-	check(t, p.FormatZK(ctx))
-	check(t, p.NameNodes[0].Start(ctx))
-	check(t, p.StartController(0))
-	check(t, p.NameNodes[0].WaitState(ctx, "active"))
-	p.startStandby()
-	check(t, p.StartController(1))
+	p.startByController()
 	check(t, p.StartDataNode(ctx, p.NameNodes[:]...))
 	f := newFencing(p)
 

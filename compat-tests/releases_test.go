@@ -119,6 +119,16 @@ var releaseTable = func() map[string]in {
 		"TestCareful_EnabledAgain":          {nil, only34},
 		"TestCareful_GapBelowOldPurge":      {nil, only34},
 
+		"TestLimits_CachedGroups":   {only34, every},
+		"TestLimits_LDAPTimeouts":   {nil, only34},
+		"TestLimits_PeersOfHadoop2": {nil, []hadoop.Release{v27, hadoop.Hadoop2102}},
+		"TestLimits_DeletedUser":    {nil, only34},
+		"TestLimits_URLWithBase":    {nil, only27},
+		"TestLimits_ManyDownloads":  {nil, only34},
+		"TestLimits_SlowReaders":    {nil, both34},
+
+		"TestDisks_SlowFlushesByController": {nil, only34},
+
 		"TestDisks_ShutDown":               {nil, only34},
 		"TestDisks_ReadOnly":               {nil, only34},
 		"TestDisks_SlowFlushes":            {nil, only34},

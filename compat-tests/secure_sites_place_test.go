@@ -36,15 +36,22 @@ type place struct {
 	nameNode *kerberos.Login
 	tls      *tls.Config         // of the test's HTTP client
 	level    kerberos.Protection // of the test's calls
+	from     string              // the address that they come from
 }
 
 // inPlace runs the test again in namespaces with their own network, names and processes, and there calls scenario.
 func inPlace(t *testing.T, web string, scenario func(p *place)) {
 	t.Helper()
-	onlyLong(t)
 	if control() {
 		t.Skip("it has Java's node beside ours")
 	}
+	inPlaceWithSubject(t, web, scenario)
+}
+
+// inPlaceWithSubject is inPlace for a scenario in which Java's node can stand in for ours.
+func inPlaceWithSubject(t *testing.T, web string, scenario func(p *place)) {
+	t.Helper()
+	onlyLong(t)
 	t.Parallel()
 	ctx := deadline(t)
 	site := newSite(t, ctx, hadoop.Hadoop342) // outside too: only there can the release be fetched
@@ -60,7 +67,7 @@ func inPlace(t *testing.T, web string, scenario func(p *place)) {
 		hosts += fmt.Sprintf("192.0.2.%d jn%[1]d.example.com\n", i)
 	}
 	check(t, syscall.Sethostname([]byte("localhost")))
-	p := &place{Site: site, t: t, ctx: ctx, tls: &tls.Config{InsecureSkipVerify: true}, level: kerberos.Authentication}
+	p := &place{Site: site, t: t, ctx: ctx, tls: &tls.Config{InsecureSkipVerify: true}, level: kerberos.Authentication, from: "127.0.0.1"}
 	run(t, "mount", "--bind", p.file("hosts", hosts), "/etc/hosts")
 	run(t, "mount", "--bind", p.file("resolv.conf", "nameserver 127.0.0.1\n"), "/etc/resolv.conf")
 	secure(t, ctx, site, hadoop.SecureRealm{Protection: "authentication", Web: web})
@@ -220,11 +227,11 @@ func (p *place) logs(n *placeNode, text string) {
 	p.until(n.Name+" logs "+text, func() bool { return strings.Contains(n.FullLog(), text) })
 }
 
-// call makes one call on a new connection from localhost.
+// call makes one call on a new connection.
 func (p *place) call(n *placeNode, who *kerberos.Login, protocol, method string, request wire.Message) error {
 	ctx, cancel := context.WithTimeout(p.ctx, time.Minute)
 	defer cancel()
-	nc, err := (&net.Dialer{LocalAddr: &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)}}).DialContext(ctx, "tcp", n.RPC)
+	nc, err := (&net.Dialer{LocalAddr: &net.TCPAddr{IP: net.ParseIP(p.from)}}).DialContext(ctx, "tcp", n.RPC)
 	if err != nil {
 		return err
 	}

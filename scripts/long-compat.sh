@@ -12,6 +12,7 @@ part_of() {
       TestTroubleshooting | TestReadme | TestHA_ByHand | TestHA_RollingReplacement | TestSwap_InPlace | \
       TestContinuity_LastBatchUnread) echo claims ;;
     TestRealLife) echo life ;;
+    TestLimits_*) echo limits ;;
     TestDisks_*) echo disks ;;
     TestHA_MixedQuorum) echo mixed ;;
     TestHA_MixedMinority) echo minority ;;

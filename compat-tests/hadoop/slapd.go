@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 )
 
-// Slapd is a running OpenLDAP server for dc=example,dc=com, in which only users who have bound may search.
+// Slapd is a running OpenLDAP server for dc=example,dc=com, in which only users who have bound may search and write.
 type Slapd struct {
 	*Process
 	Address, TLSAddress string
@@ -34,7 +34,7 @@ TLSCertificateKeyFile %[2]s
 database mdb
 suffix "dc=example,dc=com"
 directory %[1]s
-access to * by users read by anonymous auth
+access to * by users write by anonymous auth
 `
 
 // StartSlapd serves the entries of an LDIF text on loopback. pem is the file with the key and the certificates for LDAPS.

@@ -1,0 +1,139 @@
+package compat_test
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"os/exec"
+	"regexp"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	goldap "github.com/go-ldap/ldap/v3"
+
+	"gojn/compat-tests/hadoop"
+	"gojn/internal/testing/nodetest"
+)
+
+// unreliable is a server that the test can make slow or silent.
+type unreliable interface {
+	Delay(d time.Duration)
+	Asked() int
+}
+
+// TestLimits_Outages: a secure pair with ZKFC goes on writing and failing over while DNS, LDAP and the KDC in turn are slow, silent and
+// back. The NameNodes connect anew for almost each batch. They have their names in /etc/hosts, and the JournalNodes have only DNS and nscd.
+func TestLimits_Outages(t *testing.T) {
+	inPlaceWithSubject(t, "simple", func(site *place) {
+		needed(t, hadoop.FindNscd())
+		names := site.nameServers()
+		names.Set("127.0.0.1", "localhost")
+		directory, keys := site.directoryWithSuperuser()
+		kdc := site.relayKDC()
+		p := newPair(t, site.ctx, site.Site, hadoop.ClusterOptions{AutomaticFailover: true,
+			NameNodes: hadoop.Properties{"ipc.client.connection.maxidletime": "200"}})
+		under := must(site.StartNscd(site.ctx, ""))(t)
+		for _, j := range p.Journals {
+			j.Under = under
+		}
+		p.introduce(keys.With(hadoop.Properties{keyBlocked: " admins", keyGroupsCache + ".secs": "15", keyGroupsCache + ".background.reload": "true",
+			"gojn.getjournal.needs-ticket": "false"})) // with the default, a failover depends on the KDC
+		p.startByController()
+		check(t, p.StartDataNode(p.ctx, p.NameNodes[:]...))
+		p.startLoad(time.Second, p.Addresses()...)
+		site.failOver(p)
+		site.failOver(p) // now each process has its tickets
+
+		for _, server := range []struct {
+			unreliable
+			name string
+		}{{names[0], "the first DNS server"}, {names, "DNS"}, {directory, "LDAP"}, {kdc, "the KDC"}} {
+			for _, delay := range []time.Duration{4 * time.Second, silence, 0} {
+				began, asked := time.Now(), server.Asked()
+				server.Delay(delay)
+				if !control() { // Java's node asks nscd, and does not start without a KDC
+					if server.unreliable == kdc { // only a node that starts has to log in
+						check(t, p.Journals[2].Stop())
+						check(t, p.Journals[2].Start(p.ctx))
+					}
+					site.until(server.name+" is asked", func() bool { return server.Asked() > asked })
+				}
+				site.failOver(p)
+				for delay == silence && time.Since(began) < 2*writeTimeout {
+					site.failOver(p)
+				}
+				t.Logf("%s with a delay of %v: %d requests in %.0f s", server.name, delay, server.Asked()-asked, time.Since(began).Seconds())
+			}
+		}
+		p.stopLoad()
+		p.checkNothingLost()
+	})
+}
+
+// directoryWithSuperuser starts LDAP behind a relay, with the group staff for the NameNodes' user, and returns a node's keys for it.
+func (p *place) directoryWithSuperuser() (*relay, hadoop.Properties) {
+	server, keys := (&groupSite{Site: p.Site, t: p.t, ctx: p.ctx}).slapd()
+	alias := goldap.NewModifyRequest("uid=bob,ou=people,dc=example,dc=com", nil)
+	alias.Add("uid", []string{"hdfs"})
+	check(p.t, editDirectory(p.t, server).Modify(alias))
+	front := newRelay(p.t, server.Address)
+	return front, keys.With(ldapKeys("url", "ldap://"+front.address))
+}
+
+// relayKDC puts a relay between the KDC and the processes that start from now on.
+func (p *place) relayKDC() *relay {
+	conf := string(must(os.ReadFile(p.Realm.Config))(p.t))
+	address := regexp.MustCompile(`127\.0\.0\.1:\d+`).FindString(conf)
+	front := newRelay(p.t, address)
+	check(p.t, os.WriteFile(p.Realm.Config, []byte(strings.Replace(conf, address, front.address, 1)), 0o644))
+	return front
+}
+
+// failOver lets the clients write before and after the call of haadmin -failover. That command would need the KDC for its own ticket.
+func (p *place) failOver(c *pair) {
+	p.t.Helper()
+	c.moreDone(2 * clients)
+	active, standby := c.roles()
+	port := c.Properties()["dfs.ha.zkfc.port."+hadoop.NameService+"."+standby.ID]
+	controller := &placeNode{JournalNode: &hadoop.JournalNode{RPC: "127.0.0.1:" + port}, principal: "nn/localhost"}
+	check(p.t, p.call(controller, p.nameNode, "org.apache.hadoop.ha.ZKFCProtocol", "gracefulFailover", nil))
+	check(p.t, standby.WaitState(p.ctx, "active"))
+	c.moreDone(2 * clients)
+	check(p.t, active.WaitState(p.ctx, "standby"))
+}
+
+// TestLimits_PeersOfHadoop2: our node's questions do not keep raising RpcAuthorizationFailures on peers with service authorization.
+func TestLimits_PeersOfHadoop2(t *testing.T) {
+	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+		p := newPair(t, ctx, site, hadoop.ClusterOptions{Journals: []hadoop.Kind{subject(), subject(), hadoop.Java}})
+		p.introduce(eagerSync.With(hadoop.Properties{"hadoop.security.authorization": "true", "gojn.compat.release": site.Install.Release.Version}))
+		check(t, p.StartJournals(ctx))
+		must(p.NameNodes[0].Run(ctx, "-format", "-nonInteractive", "-clusterId", hadoop.ClusterID))(t)
+		time.Sleep(25 * time.Second) // Java's metrics are up to ten seconds old
+		for _, j := range p.Journals {
+			_, port, _ := strings.Cut(j.RPC, ":")
+			failures := nodetest.Bean(t, "http://"+j.HTTP, "Hadoop:service=JournalNode,name=RpcActivityForPort"+port)["RpcAuthorizationFailures"]
+			t.Logf("%s has counted %v", j.Name, failures)
+			if must(strconv.Atoi(fmt.Sprint(failures)))(t) > 8 { // the first few questions of each peer come at the same time
+				t.Error("that is too many")
+			}
+		}
+	}, releases(t)...)
+}
+
+// TestLimits_CheckNamesTheKDC: where only gojn requires a ticket for the edits, check says what that costs, and names the key.
+func TestLimits_CheckNamesTheKDC(t *testing.T) {
+	inPlace(t, "simple", func(p *place) {
+		n := p.node(1, hadoop.Ours, nil)
+		for web, want := range map[string]bool{"simple": true, "kerberos": false} {
+			p.configure(n, hadoop.Properties{"hadoop.http.authentication.type": web})
+			cmd := exec.CommandContext(p.ctx, journalnode(t), "check", "--config", n.ConfDir())
+			cmd.Env = append(os.Environ(), "KRB5_CONFIG="+p.Realm.Config)
+			if out, err := cmd.CombinedOutput(); strings.Contains(string(out), "depends on a KDC; gojn.getjournal.needs-ticket") != want {
+				t.Errorf("%s: %v\n%s", web, err, out)
+			}
+		}
+	})
+}

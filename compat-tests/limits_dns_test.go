@@ -1,0 +1,156 @@
+package compat_test
+
+import (
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"gojn/compat-tests/hadoop"
+	"gojn/compat-tests/wire"
+	"gojn/internal/security/kerberos"
+	"gojn/internal/testing/dnstest"
+)
+
+const (
+	// silence is the delay of a server that does not answer.
+	silence = time.Hour
+	// writeTimeout is how long a NameNode waits for a batch, its connection included (dfs.qjournal.write-txns.timeout.ms).
+	writeTimeout = 20 * time.Second
+
+	nameNodeAddress = "127.0.0.9"
+)
+
+// nameServers are the two of a place's resolv.conf, which has the default timeouts.
+type nameServers [2]*dnstest.Server
+
+func (p *place) nameServers() nameServers {
+	p.file("resolv.conf", "search example.com\nnameserver 127.0.0.53\nnameserver 127.0.0.54\n")
+	run(p.t, "mount", "--bind", p.file("nsswitch.conf", "passwd: files\ngroup: files\nhosts: files dns\n"), "/etc/nsswitch.conf")
+	run(p.t, "mount", "-t", "tmpfs", "none", "/run") // hides an nscd of the machine
+	return nameServers{dnstest.Start(p.t, "127.0.0.53:53"), dnstest.Start(p.t, "127.0.0.54:53")}
+}
+
+func (s nameServers) Set(address, name string) {
+	for _, server := range s {
+		server.Set(address, name)
+	}
+}
+
+func (s nameServers) Delay(d time.Duration) {
+	for _, server := range s {
+		server.Delay(d)
+	}
+}
+
+func (s nameServers) Asked() int { return s[0].Asked() + s[1].Asked() }
+
+// nameNodeInDNS makes the test's calls come from nn1.example.com, which only DNS knows.
+func (p *place) nameNodeInDNS(servers nameServers) {
+	servers.Set(nameNodeAddress, "nn1.example.com")
+	p.from, p.nameNode = nameNodeAddress, p.user("nn/nn1.example.com")
+}
+
+func (p *place) isAdmitted(n *placeNode, who *kerberos.Login) bool {
+	return p.call(n, who, qJournal, "isFormatted", wire.Message{}.Bytes(1, wire.JournalID(hadoop.JournalID))) == nil
+}
+
+// inTime fails the test if a NameNode would have aborted before do returns.
+func inTime(t *testing.T, what string, do func()) {
+	t.Helper()
+	began := time.Now()
+	do()
+	took := time.Since(began)
+	t.Logf("%s took %.1f s", what, took.Seconds())
+	if took >= writeTimeout {
+		t.Errorf("%s: a NameNode would have aborted", what)
+	}
+}
+
+func (p *place) admitsNameNodeInTime(nodes []*placeNode) {
+	p.t.Helper()
+	for _, n := range nodes {
+		inTime(p.t, n.Name, func() { p.admits([]*placeNode{n}, p.nameNode, true) })
+	}
+}
+
+// TestLimits_FirstNameServerSilent: a NameNode that connects for the first time is admitted, also if it is the fifth host of an ACL.
+func TestLimits_FirstNameServerSilent(t *testing.T) {
+	inPlace(t, "simple", func(p *place) {
+		servers := p.nameServers()
+		p.nameNodeInDNS(servers)
+		var hosts string
+		for _, n := range []string{"2", "3", "4", "5"} {
+			servers.Set("127.0.1."+n, "nn"+n+".example.com")
+			hosts += "nn" + n + ".example.com,"
+		}
+		servers[0].Delay(silence)
+		nodes := p.both(hadoop.Properties{"security.qjournal.service.protocol.hosts": hosts + "nn1.example.com"})
+		p.logs(nodes[1], "IPC Server listener") // Java's node opens its port before it resolves the hosts
+		p.admitsNameNodeInTime(nodes)
+	})
+}
+
+// TestLimits_DNSDown: as Java's node does with nscd, ours admits a NameNode and downloads for a recovery while DNS is down. The name
+// holds only for its principal, and only until DNS has another answer.
+func TestLimits_DNSDown(t *testing.T) {
+	inPlace(t, "simple", func(p *place) {
+		needed(t, hadoop.FindNscd())
+		servers := p.nameServers()
+		p.nameNodeInDNS(servers)
+		servers.Set("192.0.2.1", "jn1.example.com")
+		servers.Set("192.0.2.2", "jn2.example.com")
+		ours, java := p.node(1, hadoop.Ours, nil), p.node(2, hadoop.Java, nil)
+		ours.Under = must(p.StartNscd(p.ctx, "127.0.0.1 localhost\n"))(t)
+		java.Under = ours.Under
+		p.start(ours, java)
+		p.format(ours, java)
+		for i, delay := range []time.Duration{0, silence} {
+			servers.Delay(delay)
+			p.admitsNameNodeInTime([]*placeNode{java, ours})
+			txid := int64(2*i + 1)
+			p.write(txid, java)
+			inTime(t, "our download", func() { check(t, p.download(ours, java, txid)) })
+			p.write(txid+1, ours)
+			inTime(t, "Java's download", func() { check(t, p.download(java, ours, txid+1)) })
+		}
+		other := p.user("nn/nn2.example.com")
+		p.admits([]*placeNode{ours}, other, false)
+
+		servers.Set(nameNodeAddress, "nn2.example.com")
+		servers.Delay(time.Second)
+		p.admits([]*placeNode{ours}, other, true)
+		p.admits([]*placeNode{ours}, p.nameNode, false)
+		servers.Set(nameNodeAddress, "")
+		p.until("an address without a name is refused", func() bool { return !p.isAdmitted(ours, other) })
+	})
+}
+
+// TestLimits_ShortHostName: a node finds its full name although the first DNS server is silent. Ours also waits for DNS to come back.
+func TestLimits_ShortHostName(t *testing.T) {
+	inPlace(t, "simple", func(p *place) {
+		servers := p.nameServers()
+		servers.Set("192.0.2.1", "jn1.example.com")
+		check(t, syscall.Sethostname([]byte("jn1")))
+		p.file("hosts", "127.0.0.1 localhost\n")
+		keys := hadoop.Properties{"dfs.journalnode.rpc-address": "0.0.0.0:8485", "dfs.journalnode.http-address": "0.0.0.0:8480",
+			"dfs.journalnode.keytab.file": p.add("jn/jn1.example.com")}
+		p.add("HTTP/jn1.example.com")
+		servers[0].Delay(silence)
+		var n *placeNode
+		for _, kind := range []hadoop.Kind{hadoop.Java, hadoop.Ours} {
+			n = p.node(1, kind, keys)
+			n.RPC = "192.0.2.1:8485"
+			p.start(n)
+			p.admits([]*placeNode{n}, p.nameNode, true)
+			check(t, n.Stop())
+		}
+		servers.Delay(silence)
+		p.launch(n)
+		p.logs(n, "DNS does not answer")
+		servers.Delay(0)
+		if !p.serves(n) || !p.isAdmitted(n, p.nameNode) || strings.Contains(n.FullLog(), "the keytab has no key") {
+			t.Error("the node has not waited for DNS")
+		}
+	})
+}

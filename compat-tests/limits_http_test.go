@@ -1,0 +1,104 @@
+package compat_test
+
+import (
+	"bufio"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"gojn/compat-tests/hadoop"
+	"gojn/internal/testing/frame"
+)
+
+// unbuffered is a size of a segment that the sockets' buffers cannot hold, so that a reader who pauses holds up the node.
+const unbuffered = 16_000_000
+
+// beginDownload connects, pauses, and asks for the first segment with a cookie of some size. It reads only the head of the response.
+func beginDownload(t *testing.T, n *hadoop.JournalNode, pause time.Duration, cookie int) (body io.Reader, err error) {
+	t.Helper()
+	conn := must(net.Dial("tcp", n.HTTP))(t)
+	t.Cleanup(func() { _ = conn.Close() })
+	check(t, conn.SetDeadline(time.Now().Add(5*time.Minute)))
+	time.Sleep(pause)
+	if _, err := fmt.Fprintf(conn, "GET %s HTTP/1.1\r\nHost: jn\r\nCookie: a=%s\r\n\r\n", segmentPage(1), strings.Repeat("x", cookie)); err != nil {
+		return nil, err
+	}
+	resp, err := http.ReadResponse(bufio.NewReader(conn), nil) //nolint:bodyclose // the connection is closed
+	if err != nil {
+		return nil, err
+	}
+	if resp.StatusCode != http.StatusOK {
+		return nil, errors.New(resp.Status)
+	}
+	return resp.Body, nil
+}
+
+// TestLimits_ManyDownloads: a NameNode starts and takes over while each node has 100 downloads whose readers pause.
+func TestLimits_ManyDownloads(t *testing.T) {
+	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+		d := newDiskCluster(t, ctx, site)
+		d.introduce(hadoop.Properties{"hadoop.http.idle_timeout.ms": "300000"})
+		d.begin()
+		check(t, errors.Join(d.writeBallast(unbuffered), d.rollEdits(), d.write()))
+		for _, j := range d.Journals {
+			var refused error
+			for range 100 {
+				_, err := beginDownload(t, j, 0, 0)
+				refused = cmp.Or(refused, err)
+			}
+			if refused != nil {
+				t.Errorf("%s: %v", j.Name, refused)
+			}
+			t.Logf("%s has %d MiB", j.Name, must(j.ResidentBytes())(t)>>20)
+		}
+		d.step("the NameNode's start", d.restartNameNode)
+		d.takeOver()
+	}, releases(t)...)
+}
+
+// TestLimits_SlowReaders: both nodes serve a late request, a large header with Hadoop's key, and as Hadoop 2 a reader that pauses long.
+func TestLimits_SlowReaders(t *testing.T) {
+	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+		type reader struct {
+			before, within time.Duration
+			cookie         int
+		}
+		readers := []reader{{before: 15 * time.Second}, {cookie: 90_000}}
+		if strings.HasPrefix(site.Install.Release.Version, "2.") {
+			readers = []reader{{before: 80 * time.Second}, {within: 80 * time.Second}}
+		}
+		var reading sync.WaitGroup
+		defer reading.Wait()
+		for _, kind := range []hadoop.Kind{hadoop.Java, subject()} {
+			keys := hadoop.Properties{"gojn.compat.release": site.Install.Release.Version, "hadoop.http.max.request.header.size": "131072"}
+			q := startBareQuorum(t, newSite(t, ctx, site.Install.Release), kind, keys, "")
+			w := q.takeOver(0)
+			check(t, q.begin(w, 1))
+			const opSetXAttr, parts = 43, 16
+			for txid := int64(2); txid < 2+parts; txid++ {
+				check(t, q.send(w, txid, frame.Encode(opSetXAttr, txid, make([]byte, unbuffered/parts))))
+			}
+			check(t, q.end(w, 2+parts))
+			for _, r := range readers {
+				reading.Go(func() {
+					body, err := beginDownload(t, q.nodes[0], r.before, r.cookie)
+					if err == nil {
+						time.Sleep(r.within)
+						_, err = io.Copy(io.Discard, body)
+					}
+					if err != nil {
+						t.Errorf("%s, %+v: %v", kind, r, err)
+					}
+				})
+			}
+		}
+	}, releases(t)...)
+}

@@ -1,0 +1,180 @@
+package compat_test
+
+import (
+	"context"
+	"io"
+	"net"
+	"path/filepath"
+	"slices"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	goldap "github.com/go-ldap/ldap/v3"
+
+	"gojn/compat-tests/hadoop"
+	"gojn/internal/testing/certtest"
+)
+
+const keyGroupsCache = "hadoop.security.groups.cache"
+
+// relay stands before a TCP server, and makes it slow or silent by holding back requests.
+type relay struct {
+	address      string
+	delay, asked atomic.Int64
+}
+
+func newRelay(t *testing.T, server string) *relay {
+	t.Helper()
+	listener := must(net.Listen("tcp", "127.0.0.1:0"))(t)
+	r := &relay{address: listener.Addr().String()}
+	t.Cleanup(func() {
+		r.Delay(0)
+		_ = listener.Close()
+	})
+	go func() {
+		for {
+			client, err := listener.Accept()
+			if err != nil {
+				return
+			}
+			go r.forward(client, server)
+		}
+	}()
+	return r
+}
+
+func (r *relay) Delay(d time.Duration) { r.delay.Store(int64(d)) }
+func (r *relay) Asked() int            { return int(r.asked.Load()) }
+
+func (r *relay) forward(client net.Conn, address string) {
+	defer client.Close()
+	server, err := net.Dial("tcp", address)
+	if err != nil {
+		return
+	}
+	defer server.Close()
+	go func() { _, _ = io.Copy(client, server) }()
+	for request := make([]byte, 64<<10); ; {
+		n, err := client.Read(request)
+		if err != nil {
+			return
+		}
+		r.asked.Add(1)
+		for began := time.Now(); time.Since(began) < time.Duration(r.delay.Load()); {
+			time.Sleep(gentle)
+		}
+		_, _ = server.Write(request[:n])
+	}
+}
+
+// wantInTime is want for a user who cannot wait longer than a NameNode.
+func (g *groupSite) wantInTime(admitted bool, user string) {
+	g.t.Helper()
+	for _, n := range slices.Backward(g.nodes) { // Java's first, so that a failure of ours has its control
+		inTime(g.t, n.Name+", "+user, func() {
+			if g.isAdmitted(n, user) != admitted {
+				g.t.Errorf("%s admits %q: %t\n%s", n.Name, user, !admitted, n.Tail(4))
+			}
+		})
+	}
+}
+
+// editDirectory returns a connection that may change a server's entries.
+func editDirectory(t *testing.T, server *hadoop.Slapd) *goldap.Conn {
+	t.Helper()
+	conn := must(goldap.DialURL("ldap://" + server.Address))(t)
+	t.Cleanup(func() { _ = conn.Close() })
+	check(t, conn.Bind("cn=reader,dc=example,dc=com", ldapPassword))
+	return conn
+}
+
+// TestLimits_CachedGroups: with background.reload, cached groups admit and block at once while LDAP hangs.
+func TestLimits_CachedGroups(t *testing.T) {
+	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+		g := newGroupSite(t, ctx, site)
+		server, keys := g.slapd()
+		front := newRelay(t, server.Address)
+		g.start("LDAP answers", "ann staff", keys, ldapKeys("url", "ldap://"+front.address),
+			hadoop.Properties{keyBlocked: " admins", keyGroupsCache + ".secs": "5", keyGroupsCache + ".background.reload": "true"})
+		g.want(true, "bob")
+		g.want(false, "ann")
+		front.Delay(silence)
+		time.Sleep(6 * time.Second)
+		g.wantInTime(true, "bob")
+		g.wantInTime(false, "ann")
+	}, releases(t)...)
+}
+
+// TestLimits_LDAPTimeouts: timeouts that are short enough for Java's node are short enough for ours.
+func TestLimits_LDAPTimeouts(t *testing.T) {
+	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+		g := newGroupSite(t, ctx, site)
+		_, keys := g.slapd()
+		silent := func() string { l, _ := g.listen(); return "ldap://" + l.Addr().String() }
+		for name, more := range map[string]hadoop.Properties{
+			"two URLs":               ldapKeys("url", silent()+","+silent(), "connection.timeout.ms", "4000", "read.timeout.ms", "4000"),
+			"only a connect timeout": ldapKeys("url", silent(), "connection.timeout.ms", "2000"),
+			"LDAPS":                  ldapKeys("url", silent(), "connection.timeout.ms", "2000", "ssl", "true"),
+		} {
+			g.start(name, "hdfs", keys, more, hadoop.Properties{keyBlocked: " admins"})
+			g.wantInTime(true, "hdfs")
+		}
+	}, releases(t)...)
+}
+
+// TestLimits_LDAPUnusable: a blocked group does not lock out a NameNode when LDAP's certificate has expired or its name is gone.
+func TestLimits_LDAPUnusable(t *testing.T) {
+	inPlace(t, "simple", func(p *place) {
+		servers := p.nameServers()
+		p.Realm = nil // the clients have no tickets
+		g := newGroupSite(t, p.ctx, p.Site)
+		expired, ca := certtest.Issue(t, "ldap", "127.0.0.1", time.Now().Add(-time.Hour))
+		trusted := filepath.Join(p.Dir, "trust.jks")
+		run(t, "keytool", "-importcert", "-noprompt", "-file", ca, "-storetype", "jks", "-keystore", trusted, "-storepass", "storepass")
+		server, keys := g.slapdWith(expired)
+		keys = keys.With(hadoop.Properties{keyBlocked: " admins", keyGroupsCache + ".secs": "3"})
+		g.start("an expired certificate", "hdfs staff", keys, ldapKeys("url", "ldaps://"+server.TLSAddress, "ssl", "true", "ssl.truststore", trusted))
+		g.want(true, "hdfs")
+		g.want(false, "bob")
+
+		_, port, _ := net.SplitHostPort(server.Address)
+		keys = keys.With(ldapKeys("url", "ldap://ldap.example.com:"+port))
+		servers.Set("127.0.0.1", "ldap.example.com")
+		g.start("the name is removed", "hdfs,ann", keys)
+		g.want(false, "ann")
+		servers.Set("127.0.0.1", "")
+		time.Sleep(4 * time.Second)
+		g.want(false, "ann")
+		g.want(true, "hdfs")
+		g.start("a start without the name", "hdfs staff", keys)
+		g.want(true, "hdfs")
+		g.want(false, "bob")
+	})
+}
+
+// TestLimits_DeletedUser: a user who was deleted in LDAP is refused after the cache time.
+func TestLimits_DeletedUser(t *testing.T) {
+	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+		g := newGroupSite(t, ctx, site)
+		server, keys := g.slapd()
+		g.start("LDAP answers", " staff", keys, hadoop.Properties{keyGroupsCache + ".secs": "3"})
+		g.want(true, "bob")
+		check(t, editDirectory(t, server).Del(goldap.NewDelRequest("uid=bob,ou=people,dc=example,dc=com", nil)))
+		time.Sleep(4 * time.Second)
+		g.isAdmitted(g.nodes[1], "bob") // Java's node still admits the connection that finds out
+		g.want(false, "bob")
+	}, releases(t)...)
+}
+
+// TestLimits_URLWithBase: the commas of a DN in the URL separate nothing. Java's node of 2.7 reads the key as that of 3.1.1 does.
+func TestLimits_URLWithBase(t *testing.T) {
+	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+		g := newGroupSite(t, ctx, site)
+		server, keys := g.slapd()
+		g.start("a DN in the URL", " staff", keys, ldapKeys("url", "ldap://"+server.Address+"/dc=example,dc=com", "base", ""),
+			hadoop.Properties{"gojn.compat.release": "3.1.1"})
+		g.want(true, "bob")
+		g.want(false, "ann")
+	}, releases(t)...)
+}
