@@ -66,3 +66,49 @@ func TestLog4j(t *testing.T) {
 		}
 	}, releases(t)...)
 }
+
+// severalAppenders has a console and a file as Kubernetes operators set them, a file in XML, and an audit file.
+const severalAppenders = `log4j.rootLogger=INFO, XML, FILE, CONSOLE
+log4j.category.SecurityLogger=INFO,RFAS
+log4j.additivity.SecurityLogger=false
+log4j.appender.XML=org.apache.log4j.FileAppender
+log4j.appender.XML.File=DIR/log.xml
+log4j.appender.XML.layout=org.apache.log4j.xml.XMLLayout
+log4j.appender.FILE=org.apache.log4j.FileAppender
+log4j.appender.FILE.File=DIR/log
+log4j.appender.FILE.layout=org.apache.log4j.PatternLayout
+log4j.appender.FILE.layout.ConversionPattern=file %m\n
+log4j.appender.CONSOLE=org.apache.log4j.ConsoleAppender
+log4j.appender.CONSOLE.layout=org.apache.log4j.PatternLayout
+log4j.appender.CONSOLE.layout.ConversionPattern=console %m%n
+log4j.appender.RFAS=org.apache.log4j.RollingFileAppender
+log4j.appender.RFAS.File=DIR/SecurityAuth-${user.name}.audit
+log4j.appender.RFAS.layout=org.apache.log4j.PatternLayout
+`
+
+// TestLog4j_Appenders: both nodes write to the console, the file and the audit file, and neither writes plain text into XML.
+func TestLog4j_Appenders(t *testing.T) {
+	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+		g := newGroupSite(t, ctx, site)
+		for _, n := range g.nodes {
+			dir := t.TempDir()
+			check(t, n.Configure(hadoop.Properties{"gojn.compat.monitoring": "true", "hadoop.security.authorization": "true"}))
+			check(t, os.WriteFile(filepath.Join(n.ConfDir(), "log4j.properties"), []byte(strings.ReplaceAll(severalAppenders, "DIR", dir)), 0o644))
+			check(t, n.Start(ctx))
+			g.isAdmitted(n, "ann")
+			check(t, n.Stop())
+			read := func(name string) string { text, _ := os.ReadFile(filepath.Join(dir, name)); return string(text) }
+			const admitted = "Authorization successful for ann"
+			for what, ok := range map[string]bool{
+				"the console":    strings.Contains(n.FullLog(), "\nconsole RECEIVED SIGNAL"),
+				"the file":       strings.Contains(read("log"), "\nfile RECEIVED SIGNAL") && !strings.Contains(read("log"), admitted),
+				"the audit file": strings.HasPrefix(read("SecurityAuth-"+superuser(t)+".audit"), admitted),
+				"the XML file":   strings.HasPrefix(read("log.xml")+"<", "<"),
+			} {
+				if !ok {
+					t.Errorf("%s: %s is wrong", n.Name, what)
+				}
+			}
+		}
+	}, releases(t)...)
+}

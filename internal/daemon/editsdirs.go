@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"slices"
 
+	"gojn/internal/base/mounts"
 	"gojn/internal/config/hadoopconf"
 	"gojn/internal/core/storage"
 	"gojn/jnserver"
@@ -24,7 +25,8 @@ func (o Options) checkStartDir(s *hadoopconf.JournalNode, fsys vfs.FS, log *slog
 		if cause := errors.Unwrap(err); cause != nil { // Hadoop's message does not have it
 			why = " (" + cause.Error() + ")"
 		}
-		return fmt.Errorf("%s = '%s': %w%s; name a directory that this user may create and write", startDirKey(s), dir, err, why)
+		return fmt.Errorf("%s = '%s': %w%s; %s", startDirKey(s), dir, err, why,
+			mounts.Remedy(err, dir, "name a directory that this user may create and write"))
 	}
 	o.CheckFileSystem(fsys, dir, log)
 	return nil

@@ -45,7 +45,7 @@ func (o Options) nodeConfig(
 		EditsDir:              s.EditsDir,
 		EditsDirByNameservice: s.EditsDirByNameservice,
 		EditsDirSpare:         s.EditsDirUnused(),
-		EditsCache:            editsCacheSize(s.Cache),
+		EditsCache:            CacheBytes(s.Cache),
 		HTTPURL:               webURL,
 		HTTPPort:              port,
 		Audit:                 eventlog.Audit(log),
@@ -60,8 +60,8 @@ func (systemClock) Now() time.Time { return time.Now() }
 // journals together keep 32 MiB of edits.
 const nominalHeap = 64 << 20
 
-// editsCacheSize is how many bytes of edits are kept for getJournaledEdits; 0 if dfs.ha.tail-edits.in-progress is not set.
-func editsCacheSize(c hadoopconf.EditsCache) int64 {
+// CacheBytes is how many bytes of edits are kept for getJournaledEdits; 0 if dfs.ha.tail-edits.in-progress is not set.
+func CacheBytes(c hadoopconf.EditsCache) int64 {
 	if !c.Enabled {
 		return 0
 	}

@@ -61,7 +61,7 @@ func effectEditCacheFraction(t *testing.T) {
 		{[]string{"dfs.journalnode.edit-cache-size.fraction", "0.25", "dfs.journalnode.edit-cache-size.bytes", "7"}, 7},
 	} {
 		settings, _ := configure(t, nodetest.With(nodetest.With(nodetest.Loopback(t.TempDir()), "dfs.ha.tail-edits.in-progress", "true"), c.keys...))
-		if got := editsCacheSize(settings.Cache); got != c.want {
+		if got := CacheBytes(settings.Cache); got != c.want {
 			t.Errorf("%q: %d bytes, want %d", c.keys, got, c.want)
 		}
 	}

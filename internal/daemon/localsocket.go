@@ -25,10 +25,13 @@ import (
 // space, which need no directory, vanish with the process, and cannot be reached from another machine. The answer is done, or why not.
 const done = "ok"
 
+// SocketPrefix begins the sockets' names in every release that has any.
+const SocketPrefix = "@gojn-"
+
 // localAddress has the PID namespace in it: the nodes of two containers on the host's network are both process 1.
 func localAddress(command string, pid int) *net.UnixAddr {
 	namespace, _ := os.Readlink("/proc/self/ns/pid") // without /proc both sides go without
-	return &net.UnixAddr{Net: "unix", Name: fmt.Sprintf("@gojn-%s-%d-%s", command, pid, namespace)}
+	return &net.UnixAddr{Net: "unix", Name: fmt.Sprintf(SocketPrefix+"%s-%d-%s", command, pid, namespace)}
 }
 
 // otherSide returns the process at the other end. Everybody can connect to such a socket, and can take its name.

@@ -1,7 +1,9 @@
 package daemon
 
 import (
+	"slices"
 	"strings"
+	"time"
 
 	"gojn/internal/base/logging"
 	"gojn/internal/config/hadoopconf"
@@ -19,14 +21,35 @@ func logConfig(conf *hadoopconf.Configuration, o hadoopconf.Options) logging.Con
 	}
 	byKeys, monitoring := hadoopconf.ReadLog(conf)
 	if c, ok := log4j.Config(o, monitoring); ok {
-		return c
+		return withConsoleIfNeeded(c)
 	}
 	return byKeys.Config
+}
+
+// withConsoleIfNeeded adds the console if the root logger has only files that cannot be written. They still get the lines once they can.
+func withConsoleIfNeeded(c logging.Config) logging.Config {
+	appenders, usable := c.Appenders(), make(chan bool, 1)
+	go func() {
+		usable <- slices.ContainsFunc(appenders, func(a logging.Appender) bool {
+			return a.OfRoot() && (a.File.Path == "" || a.File.CheckWritable() == nil)
+		})
+	}()
+	select {
+	case ok := <-usable:
+		if ok {
+			return c
+		}
+	case <-time.After(listTimeout): // the log's disk hangs
+	}
+	c.More = append(c.More, logging.Appender{Format: c.Format, Pattern: c.Pattern})
+	return c
 }
 
 // logStartFailure logs why the node did not start. It reports whether a person should be told on standard error, too: not if the log
 // goes there in a format for programs.
 func logStartFailure(log *logging.Log, c logging.Config, err error) (tell bool) {
 	log.Fatal("Failed to start journalnode: " + strings.ReplaceAll(err.Error(), "\n", " "))
-	return c.File.Path != "" || c.Stdout || c.Format == "" || c.Format == logging.Text
+	return !slices.ContainsFunc(c.Appenders(), func(a logging.Appender) bool {
+		return a.OfRoot() && a.File.Path == "" && !a.Stdout && (a.Format == logging.JSON || a.Format == logging.Hadoop)
+	})
 }

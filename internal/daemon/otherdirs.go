@@ -237,8 +237,10 @@ func (v *survey) doubts(other hadoopconf.OtherDir, ids []string) (doubts []doubt
 	}
 	if used := v.settings.UsedDirs(); there.err != nil && !v.isAmong(dir, used) {
 		lacks := func(jid string) bool { held, _ := v.own(jid); return held != holdsEdits }
+		// Any user can have made /tmp/hadoop, and a Java node of this user could not have entered it either.
+		foreign := other.ByDefault && errors.Is(there.err, fs.ErrPermission)
 		doubts = append(doubts, doubt{fmt.Sprintf("the journals may be in %s, and not in %s, which gojn uses; it cannot be read (%v): make it readable, or %s",
-			where, strings.Join(used, " or "), there.err, v.remedy(other, "")), len(ids) == 0 || slices.ContainsFunc(ids, lacks)})
+			where, strings.Join(used, " or "), there.err, v.remedy(other, "")), !foreign && (len(ids) == 0 || slices.ContainsFunc(ids, lacks))})
 	}
 	return doubts
 }

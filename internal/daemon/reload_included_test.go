@@ -9,8 +9,7 @@ import (
 	"gojn/internal/testing/nodetest"
 )
 
-// TestIncludedFilesChange: files that the site files include are watched wherever they are. One that is missing holds changes back for
-// as long as it is included.
+// TestIncludedFilesChange: files that the site files include are watched wherever they are.
 func TestIncludedFilesChange(t *testing.T) {
 	o, elsewhere := hadoopconf.Options{ConfDir: t.TempDir()}, t.TempDir()
 	site, entity, included := filepath.Join(o.ConfDir, "core-site.xml"), filepath.Join(elsewhere, "a.ent"), filepath.Join(elsewhere, "b.xml")
@@ -24,7 +23,7 @@ func TestIncludedFilesChange(t *testing.T) {
 		{included, "<configuration/>", false},
 		{entity, "<include href='" + included + "'><fallback/></include>", true},
 		{included, "<configuration></configuration>", true},
-		{included, "gone", false},
+		{included, "gone", true},
 		{entity, "  ", true},
 		{included, "<configuration/>", false},
 	} {
@@ -33,7 +32,7 @@ func TestIncludedFilesChange(t *testing.T) {
 		} else {
 			nodetest.WriteFile(t, step.file, step.text)
 		}
-		if early, settled := watch.changed(o), watch.changed(o); early || settled != step.want {
+		if early, settled := watch.changed(), watch.changed(); early || settled != step.want {
 			t.Errorf("step %d: %t, then %t", i, early, settled)
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -39,7 +40,7 @@ func TestReloadParts(t *testing.T) {
 	reload(n.reloadServerTLS, "dfs.http.policy has changed: restart")
 }
 
-// TestSiteFilesSettle: a changed configuration file is read once it has stopped changing; a removed one is not a change.
+// TestSiteFilesSettle: a changed configuration file is read once it has stopped changing.
 func TestSiteFilesSettle(t *testing.T) {
 	o := hadoopconf.Options{ConfDir: t.TempDir(), Files: []string{filepath.Join(t.TempDir(), "more")}}
 	watch := newSiteFiles(o)
@@ -57,7 +58,7 @@ func TestSiteFilesSettle(t *testing.T) {
 		{o.Files[0], "1", false},
 		{"", "", true},
 		{o.Files[0], "gone", false},
-		{"", "", false},
+		{"", "", true},
 		{o.Files[0], "back", false},
 		{"", "", true},
 	} {
@@ -66,13 +67,14 @@ func TestSiteFilesSettle(t *testing.T) {
 		} else if step.file != "" {
 			nodetest.WriteFile(t, step.file, step.text)
 		}
-		if got := watch.changed(o); got != step.want {
+		if got := watch.changed(); got != step.want {
 			t.Errorf("step %d: %t", i, got)
 		}
 	}
 }
 
-// TestSiteFilesChange: access lists follow the configuration files without a signal; a mistake in them changes nothing.
+// TestSiteFilesChange: access lists follow the configuration files without a signal; a mistake in them changes nothing, and a
+// missing file keeps its values until an explicit reload.
 func TestSiteFilesChange(t *testing.T) {
 	dir := nodetest.ConfDir(t, nodetest.With(nodetest.Loopback(t.TempDir()), "hadoop.security.authorization", "true"))
 	policy := func(text string) { nodetest.WriteFile(t, filepath.Join(dir, "hadoop-policy.xml"), text) }
@@ -83,7 +85,7 @@ func TestSiteFilesChange(t *testing.T) {
 	ticks, hangups, ended := make(chan time.Time), make(chan os.Signal), make(chan struct{})
 	go func() {
 		defer close(ended)
-		n.reloadOn(hangups, ticks, hadoopconf.Options{ConfDir: dir}, logging.NewLogger(log))
+		n.reloadOn(hangups, ticks, newSiteFiles(hadoopconf.Options{ConfDir: dir}), logging.NewLogger(log))
 	}()
 	tick := func() {
 		ticks <- time.Time{}
@@ -109,6 +111,33 @@ func TestSiteFilesChange(t *testing.T) {
 	if got := log.Matching("the site files have changed"); len(got) != 2 || !strings.Contains(got[1], "hadoop-policy.xml") {
 		t.Errorf("%q", got)
 	}
+
+	elsewhere := t.TempDir()
+	included, nested := filepath.Join(elsewhere, "included.xml"), filepath.Join(elsewhere, "nested.xml")
+	including := func(name string, keys map[string]string) string {
+		return strings.Replace(nodetest.SiteXML(keys), "</configuration>", "<include href='"+name+"'><fallback/></include></configuration>", 1)
+	}
+	nodetest.WriteFile(t, included, including(nested, map[string]string{nodetest.QJournalACL: "nn,ann,bob"}))
+	for _, change := range []func(){
+		func() { policy(including(included, nil)) },
+		func() { nodetest.Must(t, os.Remove(included)) },
+		func() { policy(including(included, map[string]string{nodetest.QJournalACL + ".blocked": "ann"})) },
+	} {
+		change()
+		tick()
+		tick()
+		may("bob", true)
+		may("hdfs", false)
+	}
+	may("ann", false)
+	log.Await(t, nil, 1, "its last values stay", included)
+	nodetest.WriteFile(t, nested, nodetest.SiteXML(map[string]string{nodetest.QJournalACL: "nn"}))
+	tick()
+	tick()
+	may("bob", false)
+	hangups <- syscall.SIGHUP
+	tick()
+	may("hdfs", true)
 	close(hangups)
 	<-ended
 }

@@ -86,6 +86,7 @@ func (o Options) run(conf *hadoopconf.Configuration, manager *systemd, signals *
 	if err != nil {
 		return 0, err
 	}
+	files := newSiteFiles(o.Conf) // they may change while the start waits
 	ended, end := context.WithCancel(context.Background())
 	defer end()
 	start := func() (*Daemon, error) {
@@ -97,7 +98,7 @@ func (o Options) run(conf *hadoopconf.Configuration, manager *systemd, signals *
 	}
 	started := func(d *Daemon) {
 		manager.follow(d)
-		go d.reloadOn(signals.reload, time.Tick(siteFilesInterval), o.Conf, log)
+		go d.reloadOn(signals.reload, time.Tick(siteFilesInterval), files, log)
 		if o.Started != nil {
 			o.Started(d.rpcAddr, d.webURL)
 		}

@@ -1,6 +1,7 @@
 package smallfile
 
 import (
+	"bytes"
 	"errors"
 	"strconv"
 	"strings"
@@ -39,15 +40,15 @@ func logicalLine(data []byte) (line, rest []byte) {
 	if len(line) == 0 || line[0] == '#' || line[0] == '!' {
 		return nil, rest
 	}
-	for continues(line) {
-		line = line[: len(line)-1 : len(line)-1] // the next append must not write into data
+	line = bytes.Clone(line) // append must not write into data
+	for next := line; continues(next); {
+		line = line[:len(line)-1]
 		if len(line) == 0 {
 			return nil, rest // there is nothing to continue: what follows begins a line of its own
 		}
 		if len(rest) == 0 {
 			break
 		}
-		var next []byte
 		next, rest = cutLine(rest)
 		line = append(line, trimBlanks(next)...)
 	}

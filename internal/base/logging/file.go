@@ -9,6 +9,8 @@ import (
 	"os"
 	"path/filepath"
 	"time"
+
+	"golang.org/x/sys/unix"
 )
 
 // File is a log file with the rotation that Hadoop's log4j.properties configures.
@@ -29,6 +31,22 @@ type File struct {
 func (f File) Suffix(t time.Time) string {
 	d, _ := parseDate(cmp.Or(f.DatePattern, "'.'yyyy-MM-dd"))
 	return d.format(t)
+}
+
+// CheckWritable returns why the file cannot be written, or cannot be created with its directories. It changes nothing.
+func (f File) CheckWritable() error {
+	if info, err := os.Stat(f.Path); err == nil && info.IsDir() {
+		return fmt.Errorf("%s: %w", f.Path, unix.EISDIR)
+	}
+	for path, rights := f.Path, uint32(unix.W_OK); ; path, rights = filepath.Dir(path), unix.W_OK|unix.X_OK {
+		err := unix.Access(path, rights)
+		if err == nil {
+			return nil
+		}
+		if !errors.Is(err, fs.ErrNotExist) || path == filepath.Dir(path) {
+			return fmt.Errorf("%s: %w", path, err)
+		}
+	}
 }
 
 // fileWriter writes to a File. It looks at the path before it writes: a file that was moved away, as logrotate does, is made again,

@@ -22,7 +22,7 @@ const (
 )
 
 // newFormat returns what writes records to w in a format, each with one call of Write. It leaves levels to handler.
-func newFormat(c Config, w io.Writer) slog.Handler {
+func newFormat(c Appender, w io.Writer) slog.Handler {
 	o := &slog.HandlerOptions{Level: slog.Level(math.MinInt32), ReplaceAttr: replaceAttr}
 	switch c.Format {
 	case JSON:

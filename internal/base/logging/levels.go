@@ -78,9 +78,11 @@ func (l *levels) effective(name string) slog.Level {
 		if level, ok := l.own[name]; ok {
 			return level
 		}
-		name = name[:max(0, strings.LastIndexByte(name, '.'))]
+		name = parentOf(name)
 	}
 }
+
+func parentOf(logger string) string { return logger[:max(0, strings.LastIndexByte(logger, '.'))] }
 
 func (l *levels) set(name string, level slog.Level) error {
 	l.mu.Lock()

@@ -9,6 +9,8 @@ import (
 	"log/slog"
 	"maps"
 	"os"
+	"slices"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -27,63 +29,106 @@ const (
 
 // Config is how a node logs. The zero value is Text at INFO to standard error.
 type Config struct {
-	Format  Format
-	Pattern string // of the format Hadoop, as log4j's ConversionPattern; "": HadoopPattern
-	File    File   // without a path the log goes to the console
-	Stdout  bool   // the console is standard output
+	Appender            // the root logger's first
+	More     []Appender // further ones of the root logger, and those of other loggers
+	// NotAdditive are the loggers whose lines do not go on to the appenders of the loggers above them.
+	NotAdditive []string
 
-	Level     slog.Level            // of the root logger
-	Levels    map[string]slog.Level // of other loggers, by their names
-	Threshold slog.Leveler          // lines below it are left out, whatever the levels are; may be nil
+	Level  slog.Level            // of the root logger
+	Levels map[string]slog.Level // of other loggers, by their names
+}
+
+// Appender is a place for lines, as in log4j.
+type Appender struct {
+	Format    Format
+	Pattern   string       // of the format Hadoop, as log4j's ConversionPattern; "": HadoopPattern
+	File      File         // without a path the lines go to the console
+	Stdout    bool         // the console is standard output
+	Threshold slog.Leveler // lines below it are left out, whatever the levels are; may be nil
+	Loggers   []string     // that have this appender, with "" for the root logger; nil: only that
+}
+
+// OfRoot reports whether the root logger has the appender.
+func (a Appender) OfRoot() bool { return a.Loggers == nil || slices.Contains(a.Loggers, root) }
+
+// Appenders returns all, the root logger's first one first.
+func (c Config) Appenders() []Appender { return append([]Appender{c.Appender}, c.More...) }
+
+// reaches reports whether the lines of a logger go to an appender.
+func (c Config) reaches(logger string, a Appender) bool {
+	for ; !slices.Contains(a.Loggers, logger); logger = parentOf(logger) {
+		if logger == root || slices.Contains(c.NotAdditive, logger) {
+			return logger == root && a.OfRoot()
+		}
+	}
+	return true
 }
 
 // Log is the log of a process. Its methods may be called from any goroutine.
 type Log struct {
-	levels    levels
-	threshold slog.Leveler
-	counts    [4]atomic.Int64 // of lines, by countOf
-	queue     *queue          // nil: lines are written at once
-	logger    *slog.Logger
+	config Config
+	levels levels
+	counts [4]atomic.Int64 // of lines, by countOf
+	queues []*queue        // none: lines are written at once
+	logger *slog.Logger
 	// changes logs changes of levels, whatever the levels are, and once a minute for each client, logger and level.
 	changes *loglimit.Logger
 }
 
 // New returns a Log that writes each line to w at once, as commands and tests need it.
-func New(c Config, w io.Writer) *Log {
-	l := &Log{levels: newLevels(c.Level), threshold: c.Threshold}
+func New(c Config, w io.Writer) *Log { return newLog(c, func(Appender) io.Writer { return w }) }
+
+func newLog(c Config, open func(Appender) io.Writer) *Log {
+	l := &Log{config: c, levels: newLevels(c.Level)}
 	maps.Copy(l.levels.own, c.Levels)
-	l.logger = slog.New(&handler{Handler: newFormat(c, w), log: l, level: l.levels.of(JournalNode)})
-	format := Named(l.logger, levelServlet).Handler().(*handler).Handler
-	l.changes = loglimit.New(slog.New(&handler{Handler: format, log: l, level: &slog.LevelVar{}}), time.Minute, 100, time.Now)
+	all := &handler{log: l}
+	for _, a := range c.Appenders() {
+		all.outputs = append(all.outputs, output{appender: &a, format: newFormat(a, open(a))})
+	}
+	l.logger = slog.New(all.named(JournalNode))
+	changes := all.named(levelServlet)
+	changes.level = &slog.LevelVar{}
+	l.changes = loglimit.New(slog.New(changes), time.Minute, 100, time.Now)
 	return l
 }
 
-// Start returns a Log that writes in the background until Close. If its file cannot be written, stderr has the reason.
+// Start returns a Log that writes in the background until Close. Each appender has its own queue, so that a disk that hangs does not
+// silence the console. If a file cannot be written, stderr has the reason.
 func Start(c Config, stderr io.Writer) *Log {
+	var queues []*queue
+	l := newLog(c, func(a Appender) io.Writer {
+		q := startQueue(a, stderr)
+		queues = append(queues, q)
+		return q
+	})
+	l.queues = queues
+	return l
+}
+
+func startQueue(a Appender, stderr io.Writer) *queue {
 	w, failed := stderr, func(error) {}
-	if c.Stdout {
+	if a.Stdout {
 		w = os.Stdout
 	}
-	if c.File.Path != "" {
-		w = &fileWriter{File: c.File}
-		plain := slog.New(newFormat(c, stderr))
+	if a.File.Path != "" {
+		w = &fileWriter{File: a.File}
+		plain := slog.New(newFormat(a, stderr))
 		failed = func(err error) { plain.Error("the log file cannot be written: lines wait in memory", "error", err) }
 	}
-	q := newQueue(w, failed, func(lines int) []byte {
+	return newQueue(w, failed, func(lines int) []byte {
 		var text bytes.Buffer
-		slog.New(newFormat(c, &text)).Error("log lines were dropped: the disk or the reader of the log was too slow", "lines", lines)
+		slog.New(newFormat(a, &text)).Error("log lines were dropped: the disk or the reader of the log was too slow", "lines", lines)
 		return text.Bytes()
 	})
-	l := New(c, q)
-	l.queue = q
-	return l
 }
 
 // Close waits for the lines that were logged, for a moment if the disk does not take them.
 func (l *Log) Close() {
-	if l.queue != nil {
-		l.queue.close()
+	var closing sync.WaitGroup
+	for _, q := range l.queues {
+		closing.Go(q.close)
 	}
+	closing.Wait()
 }
 
 // Logger returns the logger JournalNode. Named gives others.
@@ -114,43 +159,6 @@ func (l *Log) count(level slog.Level) {
 	if level >= slog.LevelInfo {
 		l.counts[min(int(level-slog.LevelInfo)/4, len(l.counts)-1)].Add(1)
 	}
-}
-
-// handler is a logger in log4j's sense: it has a name, and lets through what the level of that name allows.
-type handler struct {
-	slog.Handler
-	log   *Log
-	level *slog.LevelVar
-}
-
-// Named returns the logger of a name, with the attributes of log. One that does not come from this package stays as it is.
-func Named(log *slog.Logger, name string) *slog.Logger {
-	h, ok := log.Handler().(*handler)
-	if !ok {
-		return log
-	}
-	format := h.Handler
-	if l, ok := format.(*layout); ok {
-		format = l.named(name)
-	}
-	return slog.New(&handler{Handler: format, log: h.log, level: h.log.levels.of(name)})
-}
-
-func (h *handler) Enabled(_ context.Context, level slog.Level) bool {
-	return level >= h.level.Level() && (h.log.threshold == nil || level >= h.log.threshold.Level())
-}
-
-func (h *handler) Handle(ctx context.Context, r slog.Record) error {
-	h.log.count(r.Level)
-	return h.Handler.Handle(ctx, r)
-}
-
-func (h *handler) WithAttrs(attrs []slog.Attr) slog.Handler {
-	return &handler{h.Handler.WithAttrs(attrs), h.log, h.level}
-}
-
-func (h *handler) WithGroup(name string) slog.Handler {
-	return &handler{h.Handler.WithGroup(name), h.log, h.level}
 }
 
 // NewLogger returns the logger of the commands, which writes text to w.

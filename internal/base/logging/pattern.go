@@ -48,18 +48,24 @@ func parsePattern(text string) (p pattern, unbuilt []string) {
 		if field == nil {
 			field, lacks = func(event) string { return "" }, []string{m[0]}
 		}
-		least, _ := strconv.Atoi(m[1] + m[2]) // negative: the blanks follow
-		most, unlimited := strconv.Atoi(m[3])
-		p, unbuilt = append(p, func(e event) string {
-			s := field(e)
-			if unlimited == nil && utf8.RuneCountInString(s) > most { // log4j keeps the end
-				runes := []rune(s)
-				s = string(runes[len(runes)-most:])
-			}
-			return fmt.Sprintf("%*s", least, s)
-		}), append(unbuilt, lacks...)
+		unbuilt = append(unbuilt, lacks...)
+		p = append(p, withWidths(field, m[1]+m[2], m[3]))
 	}
 	return p, unbuilt
+}
+
+// withWidths pads a field to its least width, on the right if that is negative. Of a longer one than the greatest width log4j keeps the end.
+func withWidths(field func(event) string, leastText, mostText string) func(event) string {
+	least, _ := strconv.Atoi(leastText) // 0 without one
+	most, _ := strconv.Atoi(mostText)
+	return func(e event) string {
+		s := field(e)
+		if mostText != "" && utf8.RuneCountInString(s) > most {
+			runes := []rune(s)
+			s = string(runes[len(runes)-most:])
+		}
+		return fmt.Sprintf("%*s", least, s)
+	}
 }
 
 // conversion returns the field that a letter stands for, nil if it is not built. The class is the logger's name, and the file, method and

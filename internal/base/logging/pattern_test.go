@@ -38,7 +38,7 @@ func TestPattern(t *testing.T) {
 // TestPattern_Lines: a line has the caller's place, a client's text stays in it, and levels and the threshold decide what is logged.
 func TestPattern_Lines(t *testing.T) {
 	var out bytes.Buffer
-	log := New(Config{Format: Hadoop, Pattern: "%p (%F:%M(%L)) - %m.%n", Level: slog.LevelError, Threshold: slog.LevelInfo,
+	log := New(Config{Appender: Appender{Format: Hadoop, Pattern: "%p (%F:%M(%L)) - %m.%n", Threshold: slog.LevelInfo}, Level: slog.LevelError,
 		Levels: map[string]slog.Level{"org.apache.hadoop.ipc": slog.LevelDebug}}, &out).Logger()
 	log.Warn("below the root's level")
 	Named(log, RPCServer).Debug("below the threshold")
@@ -67,6 +67,6 @@ func TestFile_DatePattern(t *testing.T) {
 func FuzzPattern(f *testing.F) {
 	f.Add("%-999.999999999d{'''}%.0m%l%r%")
 	f.Fuzz(func(_ *testing.T, pattern string) {
-		New(Config{Format: Hadoop, Pattern: pattern}, &bytes.Buffer{}).Logger().Info("ä")
+		New(Config{Appender: Appender{Format: Hadoop, Pattern: pattern}}, &bytes.Buffer{}).Logger().Info("ä")
 	})
 }

@@ -67,6 +67,10 @@ func (q *queue) take() []byte {
 
 func (q *queue) run() {
 	defer close(q.done)
+	if file, ok := q.w.(*fileWriter); ok {
+		_, _ = file.prepare() // as in log4j the file exists before its first line, which reports any error
+		defer file.close()
+	}
 	for ended := false; !ended; {
 		select {
 		case <-q.more:
@@ -74,9 +78,6 @@ func (q *queue) run() {
 			ended = true
 		}
 		q.writeAll(q.take())
-	}
-	if c, ok := q.w.(*fileWriter); ok {
-		c.close()
 	}
 }
 

@@ -2,6 +2,7 @@ package hadoopconf
 
 import (
 	"errors"
+	"fmt"
 	"maps"
 	"strings"
 	"time"
@@ -68,7 +69,7 @@ func (r *reader) groupMapping(use groupUse) GroupMapping {
 		BackgroundReload: backgroundReload.read(r), Static: staticGroups.read(r)}
 	switch {
 	case len(use.allowing)+len(use.blocked) == 0:
-	case groupMapping.read(r) == securityPackage+"CompositeGroupsMapping":
+	case simpleName(groupMapping.read(r)) == "CompositeGroupsMapping":
 		m.Combined = groupsCombined.read(r)
 		m.Sources = r.providers(m.Combined, use)
 	default:
@@ -79,7 +80,13 @@ func (r *reader) groupMapping(use groupUse) GroupMapping {
 
 // providers returns the sources of CompositeGroupsMapping.
 func (r *reader) providers(combined bool, use groupUse) (all []GroupSource) {
-	for _, name := range groupProviders.read(r) {
+	const most = 32 // each gets a copy of the configuration
+	names := groupProviders.read(r)
+	if len(names) > most {
+		r.lackGroups(use, groupProviders.Key, fmt.Sprintf("more than %d providers are not supported", most), "name fewer")
+		return nil
+	}
+	for _, name := range names {
 		class := groupProvider.with(name)
 		if class.read(r) == "" {
 			r.warn(groupProviders.Key, "the provider '"+name+"' is left out, as in Java: the key '"+class.Name+"' is not set")
@@ -107,19 +114,22 @@ func (c *Configuration) forProvider(classKey string) *Configuration {
 	return &own
 }
 
+// simpleName lets a class of Hadoop be written with its package or without it.
+func simpleName(class string) string { return strings.TrimPrefix(class, securityPackage) }
+
 // groupSource returns the source that a class stands for, with the keys of conf: none for NullGroupsMapping. If the source is not
 // usable, that was reported.
 func (r *reader) groupSource(class typedKey[string], conf *Configuration, use groupUse) (sources []GroupSource, usable bool) {
-	switch name := class.read(r); name {
-	case unixGroups, securityPackage + "JniBasedUnixGroupsMapping":
+	switch name := simpleName(class.read(r)); name {
+	case simpleName(unixGroups), "JniBasedUnixGroupsMapping":
 		return []GroupSource{{}}, true
-	case securityPackage + "ShellBasedUnixGroupsMapping":
+	case "ShellBasedUnixGroupsMapping":
 		return []GroupSource{{Shell: true}}, true
-	case securityPackage + "LdapGroupsMapping", securityPackage + "RuleBasedLdapGroupsMapping":
-		if directory := r.ldap(conf, use, name != securityPackage+"LdapGroupsMapping"); directory != nil {
+	case "LdapGroupsMapping", "RuleBasedLdapGroupsMapping":
+		if directory := r.ldap(conf, use, name != "LdapGroupsMapping"); directory != nil {
 			return []GroupSource{{LDAP: directory}}, true
 		}
-	case securityPackage + "NullGroupsMapping":
+	case "NullGroupsMapping":
 		return nil, true
 	default:
 		r.lackGroups(use, class.Key, "this group mapping is not supported", "set "+unixGroups+" or "+securityPackage+"LdapGroupsMapping")

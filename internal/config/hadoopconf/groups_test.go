@@ -206,3 +206,17 @@ func TestKey_GroupProviders(t *testing.T) {
 		}
 	}
 }
+
+// TestKey_GroupMappingWithoutPackage: a class may be written as the manual writes it.
+func TestKey_GroupMappingWithoutPackage(t *testing.T) {
+	for _, class := range []string{"ShellBasedUnixGroupsMapping", "JniBasedUnixGroupsMapping", "JniBasedUnixGroupsMappingWithFallback", "LdapGroupsMapping"} {
+		for _, keys := range [][]string{{keyMapping, class}, {keyMapping, "CompositeGroupsMapping", keyMapping + ".providers", "a", keyMapping + ".provider.a", class}} {
+			if slices.Contains(keys, "a") && class == "LdapGroupsMapping" {
+				keys = append(keys, keyMapping+".provider.a.ldap.url", "ldap://dc")
+			}
+			if got := read(t, r34, append(withLDAP(), keys...)...).Authorization.Groups.Sources; len(got) != 1 {
+				t.Errorf("%q: %+v", keys, got)
+			}
+		}
+	}
+}

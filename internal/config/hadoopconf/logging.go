@@ -52,7 +52,8 @@ func ReadLog(c *Configuration) (Log, Monitoring) {
 }
 
 func (r *reader) log() Log {
-	l := Log{Config: logging.Config{Format: logging.Format(logFormat.read(r))}}
+	var l Log
+	l.Format = logging.Format(logFormat.read(r))
 	if asInJava.read(r) {
 		r = &reader{Configuration: r.Configuration} // no warnings: log4j.properties may have other appenders, and the directory
 	}
@@ -87,7 +88,7 @@ func (r *reader) logFileName() string {
 // logVariables returns the system properties that Hadoop's scripts would give to log4j.
 func (r *reader) logVariables() map[string]string {
 	variables := maps.Clone(r.system)
-	for _, k := range logKeys.keys {
+	for _, k := range append([]Key{{Name: "hadoop.security.logger"}}, logKeys.keys...) {
 		if text, _, _ := r.Trimmed(k.Name); r.isSet(k.Name) { // log reports what is wrong with it
 			variables[k.Name] = text
 		}

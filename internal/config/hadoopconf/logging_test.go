@@ -62,7 +62,7 @@ func TestLog(t *testing.T) {
 }
 
 func log(level slog.Level, format logging.Format, file logging.File) hadoopconf.Log {
-	l := hadoopconf.Log{Config: logging.Config{Level: level, Format: format, File: file}}
+	l := hadoopconf.Log{Config: logging.Config{Level: level, Appender: logging.Appender{Format: format, File: file}}}
 	if file.Path != "" {
 		l.ServedDir, l.Aliases = file.Path[:strings.LastIndexByte(file.Path, '/')], true
 	}

@@ -14,6 +14,8 @@ type OtherDir struct {
 	Releases string // such as "2.7 or 2.8"
 	// Named is set if gojn.compat.release names one of these releases.
 	Named bool
+	// ByDefault is set if it is Hadoop's default below /tmp, and no key names it.
+	ByDefault bool
 }
 
 // otherDirs returns the directories of the releases that gojn.compat.release does not rule out. Releases differ in two ways: from 2.9
@@ -44,6 +46,8 @@ func (r *reader) otherDirs(j *JournalNode) []OtherDir {
 	var others []OtherDir
 	for _, d := range dirs {
 		if filepath.IsAbs(d.Dir) && slices.ContainsFunc(own, func(dir string) bool { return filepath.Clean(dir) != filepath.Clean(d.Dir) }) {
+			inCore := r.coreEditsDir != nil && d.Dir == before29
+			d.ByDefault = d.Dir == editsDir.Default && !inCore && (r.coreEditsDir != nil || !r.isSet(editsDir.Name))
 			others = append(others, d)
 		}
 	}

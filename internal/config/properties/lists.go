@@ -5,19 +5,15 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"regexp"
-	"slices"
-	"strconv"
 	"strings"
 )
 
-// Lists are the keys of a file as Apache's commons-configuration reads them: commas separate values, and a repeated key adds more.
+// Lists are the keys of a file as Apache's commons-configuration 2 reads them: commas separate values, and a repeated key adds more.
 type Lists map[string][]string
 
-// Files may include each other in a circle, and so may variables.
-const maxIncludes, maxVariables = 32, 20
+const maxIncludes = 32
 
-// ReadLists reads a file with those that it includes. A variable is a key, or else a name that outside knows, such as env:HOME; an unknown
+// ReadLists reads a file with those that it includes. A variable is a name that outside knows, such as env:HOME, or else a key; an unknown
 // variable stays as it is. The error satisfies fs.ErrNotExist only if the first file is missing.
 func ReadLists(path string, outside func(name string) (string, bool)) (Lists, error) {
 	r := listReader{lists: Lists{}, outside: outside}
@@ -30,6 +26,9 @@ func ReadLists(path string, outside func(name string) (string, bool)) (Lists, er
 			expanded[key] = append(expanded[key], r.expand(v))
 		}
 	}
+	if r.budget.err != nil {
+		return nil, r.budget.err
+	}
 	return expanded, nil
 }
 
@@ -37,91 +36,95 @@ type listReader struct {
 	lists    Lists
 	outside  func(string) (string, bool)
 	includes int
+	budget   budget
 }
 
 func (r *listReader) read(path string) error {
-	text, err := readText(path)
+	data, err := readText(path)
 	if err != nil {
 		return err
 	}
-	for _, l := range line.FindAllString(lineEnds.Replace(strings.TrimPrefix(string(text), "\ufeff")), -1) {
-		if l[0] == '#' || l[0] == '!' {
-			continue
+	for line := range propertyLines(data) {
+		key, value, err := parseLine(line)
+		if err != nil {
+			return fmt.Errorf("%s: %w", path, err)
 		}
-		m := property.FindStringSubmatch(continued.ReplaceAllString(l, "$1"))
-		key, values := unescape(m[1]), split(m[2])
 		optional := strings.EqualFold(key, "includeoptional")
-		if !optional && !strings.EqualFold(key, "include") {
-			r.lists[key] = append(r.lists[key], values...)
-			continue
-		}
-		for _, name := range values {
-			if name = strings.TrimPrefix(r.expand(name), "file:"); !filepath.IsAbs(name) {
-				name = filepath.Join(filepath.Dir(path), name)
+		r.budget.spend(key, 0)
+		for element := range elements(value) {
+			if !r.budget.spend(element, 0) {
+				return r.budget.err
 			}
-			if r.includes++; r.includes > maxIncludes {
-				return fmt.Errorf("more than %d files are included", maxIncludes)
-			}
-			switch err := r.read(name); {
-			case !errors.Is(err, os.ErrNotExist) && err != nil:
+			if !optional && !strings.EqualFold(key, "include") {
+				r.lists[key] = append(r.lists[key], element)
+			} else if err := r.include(path, r.expand(element), optional); err != nil {
 				return err
-			case err != nil && !optional:
-				return fmt.Errorf("%s includes %s, which does not exist", path, name)
 			}
 		}
 	}
 	return nil
 }
 
-// The escapes of a value decide where its list is split, so the lines are not read by smallfile.ParseProperties, which replaces them.
-var (
-	lineEnds = strings.NewReplacer("\r\n", "\n", "\r", "\n")
-	// line is a comment, or a property with the lines that continue it.
-	line      = regexp.MustCompile(`(?s)[#!][^\n]*|(?:\\.|[^\s\\])(?:\\.|[^\n\\])*`)
-	property  = regexp.MustCompile(`(?s)^((?:\\.|[^\s=:\\])*)\s*[=:]?(.*)`)
-	escape    = regexp.MustCompile(`(?s)\\(?:u[[:xdigit:]]{4}|.)`)
-	continued = regexp.MustCompile(`(?s)\\\n[ \t\f]*|(\\.)`)
-	// valueEscape leaves the backslash before other characters, as in \d.
-	valueEscape = regexp.MustCompile(`\\(?:u[[:xdigit:]]{4}|[tnrf:#=!\\'"])`)
-	element     = regexp.MustCompile(`(?s)((?:\\.|[^,])*),`)
-	listEscape  = regexp.MustCompile(`\\([,\\])`)
-)
-
-func unescape(text string) string {
-	return escape.ReplaceAllStringFunc(text, func(s string) string {
-		if len(s) == len(`\u0000`) || strings.Contains("tnrf", s[1:]) {
-			if r, _, _, err := strconv.UnquoteChar(s, 0); err == nil {
-				return string(r)
-			}
-		}
-		return s[1:]
-	})
-}
-
-func split(text string) (values []string) {
-	for _, m := range element.FindAllStringSubmatch(valueEscape.ReplaceAllStringFunc(text, unescape)+" ,", -1) {
-		values = append(values, strings.TrimSpace(listEscape.ReplaceAllString(m[1], "$1")))
+func (r *listReader) include(from, name string, optional bool) error {
+	name = strings.TrimPrefix(name, "file:")
+	if !filepath.IsAbs(name) {
+		name = filepath.Join(filepath.Dir(from), name)
 	}
-	return values
+	r.includes++
+	if r.includes > maxIncludes {
+		return fmt.Errorf("more than %d files are included", maxIncludes)
+	}
+	switch err := r.read(name); {
+	case !errors.Is(err, os.ErrNotExist):
+		return err
+	case !optional:
+		return fmt.Errorf("%s includes %s, which does not exist", from, name)
+	}
+	return nil
 }
 
+// expand replaces ${name} and ${name:-default}, and turns $${name} into the text ${name} (commons-text, StringSubstitutor).
 func (r *listReader) expand(text string) string {
-	for range maxVariables {
-		var value string
-		found := variable.FindAllString(text, -1)
-		i := slices.IndexFunc(found, func(v string) (known bool) {
-			name := v[2 : len(v)-1]
-			if values := r.lists[name]; len(values) > 0 {
-				value = values[0]
-				return true
-			}
-			value, known = r.outside(name)
-			return known
-		})
-		if i < 0 {
-			break
+	var expanded strings.Builder
+	r.expandInto(&expanded, text, 0)
+	return expanded.String()
+}
+
+func (r *listReader) expandInto(to *strings.Builder, text string, depth int) {
+	end := strings.LastIndexByte(text, '}') + 1 // no variable begins after that
+	text, tail := text[:end], text[end:]
+	for start := to.Len(); ; {
+		before, rest, found := strings.Cut(text, "${")
+		to.WriteString(before)
+		if !found {
+			to.WriteString(tail)
+			return
 		}
-		text = strings.Replace(text, found[i], value, 1)
+		if strings.HasSuffix(to.String()[start:], "$") { // also one that the variable before has left
+			text = text[len(before)+1:]
+			continue
+		}
+		var variable string
+		variable, text, _ = strings.Cut(rest, "}")
+		value, known := r.valueOf(variable)
+		if !known {
+			to.WriteString("${" + variable + "}")
+		} else if r.budget.spend(value, depth) {
+			r.expandInto(to, value, depth+1)
+		}
 	}
-	return text
+}
+
+func (r *listReader) valueOf(variable string) (value string, known bool) {
+	name, fallback, hasFallback := strings.Cut(variable, ":-")
+	if strings.Contains(name, "${") {
+		name, hasFallback = variable, false
+	}
+	if value, known := r.outside(name); known {
+		return value, true
+	}
+	if values := r.lists[name]; len(values) > 0 {
+		return values[0], true
+	}
+	return fallback, hasFallback
 }

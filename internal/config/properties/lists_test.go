@@ -24,12 +24,12 @@ func readLists(t *testing.T, first, second string) (properties.Lists, error) {
 
 // TestReadLists: lists, escapes, variables and included files are those of commons-configuration.
 func TestReadLists(t *testing.T) {
-	got, err := readLists(t, "a=1, 2\\,3\nInclude=second\nincludeOptional=none\nb=\\d\\\\d\\\n  \\u00e4\nc=${unset}${a}${env:HOME}${d}\ne\nf=${f}", "a=4\nd=${a}")
+	got, err := readLists(t, "a=1, 2\\,3\nInclude=second\nincludeOptional=none\nb=\\d\\\\d\\\n  \\u00e4\nc=${unset}${a}${env:HOME}${d}\ne\nf=$${f}", "a=4\nd=${a}")
 	want := properties.Lists{"a": {"1", "2,3", "4"}, "b": {`\d\dä`}, "c": {"${unset}1home1"}, "d": {"1"}, "e": {""}, "f": {"${f}"}}
 	if err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("got %q, %v", got, err)
 	}
-	for _, second := range []string{"include=first", "include=none", "include=."} {
+	for _, second := range []string{"include=first", "include=none", "include=.", "a=${a}", `a=\unknown`} {
 		if _, err := readLists(t, "include=second", second); err == nil || errors.Is(err, fs.ErrNotExist) {
 			t.Errorf("%s: %v", second, err)
 		}

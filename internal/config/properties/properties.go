@@ -4,7 +4,6 @@ package properties
 import (
 	"fmt"
 	"os"
-	"regexp"
 	"strings"
 
 	"gojn/storage/smallfile"
@@ -38,18 +37,50 @@ func readText(path string) ([]byte, error) {
 	return os.ReadFile(path)
 }
 
-var variable = regexp.MustCompile(`\$\{[^}]*\}`)
+// Expander replaces the variables in Properties as log4j does (OptionConverter.findAndSubst).
+type Expander struct {
+	Properties
+	// System has the system properties, which a variable finds first. They are not keys of the file.
+	System map[string]string
 
-// Expanded returns a value with each ${key} replaced, by nothing if the key is not set (log4j's OptionConverter.findAndSubst). Keys may
-// refer to each other in a circle.
-func (p Properties) Expanded(key string) string {
-	text := p[key]
-	for range 20 {
-		at := variable.FindStringIndex(text)
-		if at == nil {
-			break
-		}
-		text = text[:at[0]] + p[text[at[0]+2:at[1]-1]] + text[at[1]:]
+	budget budget
+}
+
+// Err reports that a limit was passed. From then on all values are empty.
+func (e *Expander) Err() error { return e.budget.err }
+
+// Value returns the value of a key with each ${name} replaced, by nothing if the name is not set. It is not trimmed. If a closing brace is
+// missing, the value stays as it is.
+func (e *Expander) Value(key string) string {
+	var text strings.Builder
+	closed := e.expand(&text, e.Properties[key], 0)
+	switch {
+	case e.Err() != nil:
+		return ""
+	case !closed:
+		return e.Properties[key]
 	}
-	return strings.TrimSpace(text)
+	return text.String()
+}
+
+func (e *Expander) expand(to *strings.Builder, text string, depth int) (closed bool) {
+	if !e.budget.spend(text, depth) {
+		return false
+	}
+	for {
+		before, rest, found := strings.Cut(text, "${")
+		to.WriteString(before)
+		if !found {
+			return true
+		}
+		name, after, found := strings.Cut(rest, "}")
+		value, set := e.System[name]
+		if !set {
+			value = e.Properties[name]
+		}
+		if !found || !e.expand(to, value, depth+1) {
+			return false
+		}
+		text = after
+	}
 }

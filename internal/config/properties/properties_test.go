@@ -6,10 +6,14 @@ import (
 	"gojn/internal/config/properties"
 )
 
-// TestExpanded: variables are replaced within each other, and a circle ends.
-func TestExpanded(t *testing.T) {
-	p := properties.Properties{"a": "${b}/${unset}c", "b": "${d}", "d": "x", "circle": "${circle}${circle}"}
-	if got := p.Expanded("a"); got != "x/c" || p.Expanded("circle") == "" {
-		t.Errorf("got %q", got)
+// TestExpander: variables are replaced within each other, system properties come first, nothing is trimmed, and a circle is an error.
+func TestExpander(t *testing.T) {
+	e := properties.Expander{Properties: properties.Properties{"a": "${b}/${unset}c\n", "b": "${d}", "d": "y", "circle": "${circle}${circle}"},
+		System: map[string]string{"d": "x"}}
+	if a, d := e.Value("a"), e.Value("d"); a != "x/c\n" || d != "y" || e.Err() != nil {
+		t.Errorf("got %q and %q, %v", a, d, e.Err())
+	}
+	if got := e.Value("circle"); got != "" || e.Err() == nil {
+		t.Errorf("a circle: %q, %v", got, e.Err())
 	}
 }

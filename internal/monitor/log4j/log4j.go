@@ -1,4 +1,4 @@
-// Package log4j reads what log4j.properties says of the root logger's log (Java org.apache.log4j.PropertyConfigurator), and finds what
+// Package log4j reads what log4j.properties says of the node's log (Java org.apache.log4j.PropertyConfigurator), and finds what
 // the node ignores of it.
 package log4j
 
@@ -7,9 +7,9 @@ import (
 	"fmt"
 	"log/slog"
 	"maps"
-	"math"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -20,9 +20,17 @@ import (
 	"gojn/internal/config/value"
 )
 
+// These limits keep a large file from taking much time or memory.
+const (
+	maxAppenders = 16 // each has a queue
+	maxWarnings  = 50
+	maxPattern   = 1 << 10 // bytes; each line is built by it
+)
+
 // file is a log4j.properties, with the system properties as variables.
 type file struct {
-	properties.Properties
+	properties.Expander
+	keys     []string // sorted
 	path     string
 	warnings []string
 }
@@ -51,17 +59,23 @@ func open(o hadoopconf.Options, m hadoopconf.Monitoring) (*file, error) {
 }
 
 func newFile(path string, p properties.Properties, o hadoopconf.Options, m hadoopconf.Monitoring) *file {
-	maps.Copy(p, m.LogVariables)
-	maps.Copy(p, o.System)
-	return &file{Properties: p, path: path}
+	system := map[string]string{}
+	maps.Copy(system, m.LogVariables)
+	maps.Copy(system, o.System)
+	return &file{Expander: properties.Expander{Properties: p, System: system}, keys: slices.Sorted(maps.Keys(p)), path: path}
 }
+
+// trimmed returns a value that log4j trims, which are all but patterns.
+func (f *file) trimmed(key string) string { return value.Trim(f.Value(key)) }
 
 func (f *file) warnf(format string, args ...any) {
-	f.warnings = append(f.warnings, f.path+": "+missing.Appenders.Sprintf(format, args...))
+	if len(f.warnings) < maxWarnings {
+		f.warnings = append(f.warnings, fmt.Sprintf("%s: %.2000s", f.path, missing.Appenders.Sprintf(format, args...)))
+	}
 }
 
-// Config returns the log that log4j.properties describes. ok is false unless the site asks for that, and the root logger has an appender
-// that gojn can be; Warnings then says why.
+// Config returns the log that log4j.properties describes. ok is false unless the site asks for that, and the file can be read; Warnings then
+// says why.
 func Config(o hadoopconf.Options, m hadoopconf.Monitoring) (c logging.Config, ok bool) {
 	if !m.AsInJava {
 		return c, false
@@ -70,63 +84,85 @@ func Config(o hadoopconf.Options, m hadoopconf.Monitoring) (c logging.Config, ok
 	if err != nil {
 		return c, false
 	}
-	c, appender := f.config()
-	c.Format = cmp.Or(m.LogFormat, c.Format)
-	return c, appender != ""
+	c, _ = f.config(m.LogFormat)
+	return c, f.Err() == nil
 }
 
-// The classes of the appenders that are built.
-const (
-	console     = "org.apache.log4j.ConsoleAppender"
-	plainFile   = "org.apache.log4j.FileAppender"
-	rollingFile = "org.apache.log4j.RollingFileAppender"
-	dailyFile   = "org.apache.log4j.DailyRollingFileAppender"
-)
+// ownLogger matches the keys of the loggers that get lines of a JournalNode, except the root logger. Its group is the name.
+var ownLogger = regexp.MustCompile(`^log4j\.(?:logger|category)\.(` +
+	`org(?:\.apache(?:\.hadoop(?:\.hdfs)?)?)?|` + regexp.QuoteMeta(requestLogger) + `|` +
+	`(?:SecurityLogger|org\.apache\.hadoop\.(?:hdfs\.qjournal|ipc|http|security))(?:\..*)?)$`)
 
-// logger returns the level and the appenders of the logger that a key describes.
-func (f *file) logger(key string) (level string, appenders []string) {
-	parts := strings.Split(f.Expanded(key), ",")
-	for i := range parts {
-		parts[i] = strings.TrimSpace(parts[i])
+// requestLogger is that of Jetty's access log, for which gojn has no lines.
+const requestLogger = "http.requests.journal"
+
+// logger is what a key says of a logger. The name of the root logger is "".
+type logger struct {
+	key, name, level string
+	appenders        []string
+}
+
+// loggers returns the root logger, and then the others of a JournalNode.
+func (f *file) loggers() []logger {
+	read := func(key, name string) logger {
+		level, list, _ := strings.Cut(f.Value(key), ",")
+		return logger{key, name, value.Trim(level), splitNames(list)}
 	}
-	return parts[0], parts[1:]
-}
-
-func (f *file) class(appender string) string { return f.Expanded("log4j.appender." + appender) }
-
-// config returns the log of the root logger's first file, or else of its console, and the name of that appender; "" if there is none.
-func (f *file) config() (c logging.Config, appender string) {
 	root := "log4j.rootLogger"
 	if _, set := f.Properties[root]; !set {
 		root = "log4j.rootCategory"
 	}
-	level, appenders := f.logger(root)
-	i := slices.IndexFunc(appenders, func(name string) bool {
-		return slices.Contains([]string{plainFile, rollingFile, dailyFile}, f.class(name)) && f.options(name)["file"] != ""
-	})
-	if i < 0 {
-		i = slices.IndexFunc(appenders, func(name string) bool { return f.class(name) == console })
-	}
-	if i < 0 {
-		return c, ""
-	}
-	c = f.appender(appenders[i])
-	c.Level, _ = f.level(root, level)
-	if threshold, ok := f.level("log4j.threshold", f.Expanded("log4j.threshold")); ok && (c.Threshold == nil || threshold > c.Threshold.Level()) {
-		c.Threshold = threshold
-	}
-	for _, key := range slices.Sorted(maps.Keys(f.Properties)) {
-		if m := ownLogger.FindStringSubmatch(key); m != nil && m[1] != "" {
-			text, _ := f.logger(key)
-			if level, ok := f.level(key, text); ok {
-				if c.Levels == nil {
-					c.Levels = map[string]slog.Level{}
-				}
-				c.Levels[m[1]] = level
-			}
+	all := []logger{read(root, "")}
+	for _, key := range f.keys {
+		if m := ownLogger.FindStringSubmatch(key); m != nil {
+			all = append(all, read(key, m[1]))
 		}
 	}
-	return c, appenders[i]
+	return all
+}
+
+// splitNames returns the names in a list, each once, and just enough of them to show that there are too many.
+func splitNames(list string) (names []string) {
+	for name := range strings.SplitSeq(list, ",") {
+		name = value.Trim(name)
+		if name != "" && len(names) <= maxAppenders && !slices.Contains(names, name) {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// config returns the log and the names of its appenders. If the root logger has none that gojn can be, it gets the console, whose name is
+// "". format, unless it is "", replaces the layouts.
+func (f *file) config(format logging.Format) (c logging.Config, names []string) {
+	var appenders []logging.Appender
+	c.Levels = map[string]slog.Level{}
+	for _, l := range f.loggers() {
+		if level, ok := f.level(l.key, l.level); l.name == "" {
+			c.Level = level
+		} else if ok {
+			c.Levels[l.name] = level
+		}
+		written := false
+		for _, name := range l.appenders {
+			if !slices.Contains(names, name) && l.name != requestLogger && len(names) < maxAppenders && f.isUsable(name) {
+				names, appenders = append(names, name), append(appenders, f.appender(name, format))
+			}
+			if i := slices.Index(names, name); i >= 0 {
+				appenders[i].Loggers, written = append(appenders[i].Loggers, l.name), true
+			}
+		}
+		if len(names) == 0 {
+			f.warnf("the root logger has no console or file appender that is supported: the log goes to standard error")
+			names, appenders = []string{""}, []logging.Appender{{Format: format}}
+		}
+		// Without an appender of its own, a logger's lines stay in the main log.
+		if written && strings.EqualFold(f.trimmed("log4j.additivity."+l.name), "false") {
+			c.NotAdditive = append(c.NotAdditive, l.name)
+		}
+	}
+	c.Appender, c.More = appenders[0], appenders[1:]
+	return c, names
 }
 
 // level reads the level that a key has; ok is false if it names none.
@@ -139,69 +175,4 @@ func (f *file) level(key, text string) (level slog.Level, ok bool) {
 		f.warnf("%s has the level %s, which is ignored: %v", key, text, err)
 	}
 	return level, err == nil
-}
-
-// options returns those of an appender, with their names in lower case.
-func (f *file) options(appender string) map[string]string {
-	options := map[string]string{}
-	for _, key := range slices.Sorted(maps.Keys(f.Properties)) {
-		if name, ok := strings.CutPrefix(key, "log4j.appender."+appender+"."); ok {
-			options[strings.ToLower(name)] = f.Expanded(key)
-		}
-	}
-	return options
-}
-
-// harmless are options, or options with values, that are obeyed or make no difference.
-var harmless = []string{"file", "maxfilesize", "maxbackupindex", "datepattern", "target", "threshold", "layout", "layout.conversionpattern",
-	"immediateflush", "bufferedio", "buffersize", "follow", "append=true", "encoding=utf-8", "encoding=utf8"}
-
-// appender returns the log of an appender, with log4j's defaults.
-func (f *file) appender(name string) logging.Config {
-	options := f.options(name)
-	c := logging.Config{Format: logging.Hadoop, Pattern: cmp.Or(options["layout.conversionpattern"], "%m%n")}
-	if layout := options["layout"]; layout != "org.apache.log4j.PatternLayout" {
-		f.warnf("the layout '%s' of the appender %s is not built: lines have Hadoop's usual pattern; set org.apache.log4j.PatternLayout, or "+
-			"gojn.log.format to json", layout, name)
-		c.Pattern = logging.HadoopPattern
-	}
-	for _, unbuilt := range logging.Unbuilt(c.Pattern, "") {
-		f.warnf("%s in the pattern of the appender %s is not built, and is left out", unbuilt, name)
-	}
-	if threshold, ok := f.level("the appender "+name, options["threshold"]); ok {
-		c.Threshold = threshold
-	}
-	for _, option := range slices.Sorted(maps.Keys(options)) {
-		if !slices.Contains(harmless, option) && !slices.Contains(harmless, option+"="+strings.ToLower(options[option])) {
-			f.warnf("the option %s of the appender %s is not built, and is ignored", option, name)
-		}
-	}
-	if f.class(name) == console {
-		c.Stdout = !strings.EqualFold(options["target"], "System.err")
-	} else {
-		c.File = f.logFile(name, options)
-	}
-	return c
-}
-
-func (f *file) logFile(appender string, options map[string]string) logging.File {
-	file := logging.File{Path: filepath.Clean(options["file"]), MaxSize: math.MaxInt64}
-	switch f.class(appender) {
-	case dailyFile:
-		file.Daily, file.DatePattern = true, options["datepattern"]
-		if unbuilt := logging.Unbuilt("", file.DatePattern); len(unbuilt) > 0 {
-			f.warnf("%s in the DatePattern of the appender %s is not built: there is a file for each day", unbuilt[0], appender)
-			file.DatePattern = ""
-		}
-	case rollingFile:
-		var errSize, errBackups error
-		file.MaxSize, errSize = value.Positive(value.FileSize).Parse(cmp.Or(options["maxfilesize"], "10MB"))
-		file.MaxBackups, errBackups = value.ParseInt(cmp.Or(options["maxbackupindex"], "1"))
-		if err := cmp.Or(errSize, errBackups); err != nil {
-			f.warnings = append(f.warnings, fmt.Sprintf("%s: MaxFileSize or MaxBackupIndex of the appender %s cannot be read (%v): "+
-				"20 files of 256MB are kept", f.path, appender, err))
-			file.MaxSize, file.MaxBackups = 256<<20, 20
-		}
-	}
-	return file
 }

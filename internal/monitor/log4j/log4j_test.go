@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
 
 	"gojn/internal/base/logging"
 	"gojn/internal/config/hadoopconf"
@@ -68,36 +69,51 @@ func site(t *testing.T, text, defines string) (hadoopconf.Options, hadoopconf.Mo
 	return o, m
 }
 
-// TestConfig: the log is that of the root logger's first file or else of its console, with log4j's defaults and Hadoop's variables.
+// TestConfig: each logger has its consoles and files, with log4j's defaults and Hadoop's variables.
 func TestConfig(t *testing.T) {
-	const own = "log4j.appender.F=org.apache.log4j.RollingFileAppender\nlog4j.appender.F.file=/a//b.log\nlog4j.appender.F.layout=org.apache.log4j.PatternLayout\n"
-	usual := func(file logging.File) logging.Config {
-		return logging.Config{Format: logging.Hadoop, Pattern: logging.HadoopPattern, File: file, Threshold: slog.Level(math.MinInt32),
-			Levels: map[string]slog.Level{"SecurityLogger": slog.LevelInfo}}
+	const own = "log4j.appender.F=org.apache.log4j.RollingFileAppender\nlog4j.appender.F.file=/a//b.log \nlog4j.appender.F.layout=org.apache.log4j.PatternLayout\n"
+	root, all := []string{""}, slog.Level(math.MinInt32)
+	inFile := func(file logging.File) logging.Appender {
+		return logging.Appender{Format: logging.Hadoop, Pattern: logging.HadoopPattern, File: file, Threshold: all, Loggers: root}
 	}
-	asJSON := usual(logging.File{Path: "/logs/jn.log", MaxSize: 256 << 20, MaxBackups: 20})
+	stock := func(appenders ...logging.Appender) logging.Config {
+		return logging.Config{Appender: appenders[0], More: appenders[1:], Levels: map[string]slog.Level{"SecurityLogger": slog.LevelInfo}}
+	}
+	console := logging.Appender{Format: logging.Hadoop, Pattern: "%d{ISO8601} %p %c{2}: %m%n", Threshold: all, Loggers: root}
+	asJSON := inFile(logging.File{Path: "/logs/jn.log", MaxSize: 256 << 20, MaxBackups: 20})
 	asJSON.Format = logging.JSON
+	ownFile := logging.File{Path: "/a/b.log", MaxSize: 10 << 20, MaxBackups: 1}
+	audited := stock(console, logging.Appender{Format: logging.Hadoop, Pattern: "%m\n", File: ownFile, Threshold: all, Loggers: []string{"SecurityLogger"}})
+	audited.NotAdditive = []string{"SecurityLogger"}
+	const xml, alone = "log4j.appender.RFA.layout=org.apache.log4j.xml.XMLLayout", "log4j.additivity.SecurityLogger=false\n"
 	for _, c := range []struct {
 		text, defines string
 		want          logging.Config
 	}{
-		{likeStock + "hadoop.log.maxfilesize=1KB", scripts + "hadoop.log.maxbackupindex=3", usual(logging.File{Path: "/logs/jn.log", MaxSize: 1 << 10, MaxBackups: 3})},
-		{likeStock, scripts + "hadoop.root.logger=INFO,console,DRFA", usual(logging.File{Path: "/logs/jn.log", Daily: true, DatePattern: ".yyyy-MM-dd", MaxSize: math.MaxInt64})},
-		{likeStock, scripts + "gojn.log.format=json", asJSON},
-		{own + "log4j.rootCategory=warn, K, F\nlog4j.appender.F.Threshold=DEBUG\nlog4j.threshold=TRACE\nlog4j.logger.org.apache.hadoop.ipc=DEBUG\nlog4j.logger.org=INHERITED", "",
-			logging.Config{Format: logging.Hadoop, Pattern: "%m%n", File: logging.File{Path: "/a/b.log", MaxSize: 10 << 20, MaxBackups: 1}, Level: slog.LevelWarn,
-				Threshold: slog.LevelDebug, Levels: map[string]slog.Level{"org.apache.hadoop.ipc": slog.LevelDebug}}},
-		{"log4j.rootLogger=INFO,out\nlog4j.appender.out=org.apache.log4j.ConsoleAppender", "", logging.Config{Format: logging.Hadoop, Pattern: logging.HadoopPattern, Stdout: true}},
+		{likeStock + "hadoop.log.maxfilesize=1KB", scripts + "hadoop.log.maxbackupindex=3", stock(inFile(logging.File{Path: "/logs/jn.log", MaxSize: 1 << 10, MaxBackups: 3}))},
+		{likeStock, scripts + "hadoop.root.logger=INFO,console,DRFA",
+			stock(console, inFile(logging.File{Path: "/logs/jn.log", Daily: true, DatePattern: ".yyyy-MM-dd", MaxSize: math.MaxInt64}))},
+		{likeStock, scripts + "gojn.log.format=json", stock(asJSON)},
+		{likeStock + xml, scripts + "hadoop.root.logger=INFO,RFA,console", stock(console)},
+		{likeStock + xml, scripts, stock(logging.Appender{})},
+		{likeStock + alone + own + `log4j.appender.F.layout.ConversionPattern=%m\n`, "hadoop.security.logger=INFO,F", audited},
+		{likeStock + alone, "", stock(console)},
+		{own + "log4j.rootCategory=${level}, K, F\nlog4j.appender.F.Threshold=DEBUG\nlog4j.threshold=TRACE\nlog4j.logger.org.apache.hadoop.ipc=DEBUG\nlog4j.logger.org=INHERITED",
+			"level=warn", logging.Config{Appender: logging.Appender{Format: logging.Hadoop, Pattern: "%m%n", File: ownFile, Threshold: slog.LevelDebug, Loggers: root},
+				Level: slog.LevelWarn, Levels: map[string]slog.Level{"org.apache.hadoop.ipc": slog.LevelDebug}}},
+		{"log4j.rootLogger=INFO,out\nlog4j.appender.out=org.apache.log4j.ConsoleAppender", "",
+			logging.Config{Appender: logging.Appender{Format: logging.Hadoop, Pattern: logging.HadoopPattern, Stdout: true, Loggers: root}}},
+		{"log4j.rootLogger=WARN,K\nlog4j.appender.K=a.Kafka", scripts, logging.Config{Level: slog.LevelWarn}},
 	} {
 		got, ok := log4j.Config(site(t, c.text, obey+c.defines))
-		if diff := cmp.Diff(c.want, got); !ok || diff != "" {
+		if diff := cmp.Diff(c.want, got, cmpopts.EquateEmpty()); !ok || diff != "" {
 			t.Errorf("%s: %t, -want +got\n%s", c.defines, ok, diff)
 		}
 		if _, ok := log4j.Config(site(t, c.text, c.defines)); ok {
 			t.Errorf("%s: the file is obeyed without the key", c.defines)
 		}
 	}
-	for _, text := range []string{"", "log4j.rootLogger=INFO,K\nlog4j.appender.K=a.Kafka"} {
+	for _, text := range []string{"", "log4j.rootLogger=${log4j.rootLogger}"} {
 		if _, ok := log4j.Config(site(t, text, obey)); ok {
 			t.Errorf("%q is obeyed", text)
 		}
@@ -129,9 +145,12 @@ func TestWarnings(t *testing.T) {
 		{"appenders in the key", "", "hadoop.root.logger=INFO,RFA,console,SYSLOG", []string{"appender console", "appender SYSLOG"}},
 		{"the key has its own warning", likeStock, "hadoop.root.logger=INFO,SYSLOG", nil},
 		{"appenders in the file", likeStock + "log4j.rootLogger=${hadoop.root.logger},K\nlog4j.appender.K=a.Kafka\n" +
-			"log4j.logger.org.apache.hadoop.hdfs.qjournal=INFO,K,Q", scripts + "hadoop.security.logger=INFO,DRFAS", []string{"appender DRFAS", "appender K (a.Kafka)", "appender Q"}},
+			"log4j.logger.org.apache.hadoop.hdfs.qjournal=INFO,K,Q", scripts + "hadoop.security.logger=INFO,DRFAS", []string{"appender K (a.Kafka)", "appender DRFAS", "appender Q"}},
 		{"XML", likeStock, obey + "log4j.configuration=file:DIR/other.xml", []string{"other.xml is in XML"}},
-		{"a circle", "a=${a}${a}\nlog4j.rootLogger=${a}", "", nil},
+		{"a circle", "a=${a}${a}\nlog4j.rootLogger=${a}", "", []string{"in a circle"}},
+		{"a circle that is not used", likeStock + "a=${a}", obey + scripts, nil},
+		{"an audit file that is not described", likeStock, obey + scripts + "hadoop.security.logger=INFO,RFAS", []string{"appender RFAS gets no lines"}},
+		{"a file in XML", likeStock + rfa + "layout=org.apache.log4j.xml.XMLLayout", obey + scripts, []string{"goes to standard error", "XMLLayout is not supported"}},
 	} {
 		got := log4j.Warnings(site(t, c.text, c.defines))
 		for i := range max(len(got), len(c.want)) {

@@ -1,12 +1,12 @@
 package log4j
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
 	"log/slog"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -15,11 +15,6 @@ import (
 	"gojn/internal/config/hadoopconf"
 	"gojn/internal/config/properties"
 )
-
-// ownLogger matches the keys of the loggers that get lines of a JournalNode. Its group is the name, except for the root logger.
-var ownLogger = regexp.MustCompile(`^log4j\.(?:rootLogger|rootCategory|(?:logger|category)\.(` +
-	`org(?:\.apache(?:\.hadoop(?:\.hdfs)?)?)?|http\.requests\.journal|` +
-	`(?:SecurityLogger|org\.apache\.hadoop\.(?:hdfs\.qjournal|ipc|http|security))(?:\..*)?))$`)
 
 // byKeys describes the log that the node has without log4j.properties, by the keys hadoop.root.logger and hadoop.log.*.
 var byKeys = properties.Properties{
@@ -38,46 +33,64 @@ var byKeys = properties.Properties{
 
 // Warnings returns one for each thing in log4j.properties that the node ignores. Hadoop's own file gives none for a log in a file.
 func Warnings(o hadoopconf.Options, m hadoopconf.Monitoring) []string {
-	own := newFile("hadoop.root.logger", maps.Clone(byKeys), o, m)
+	own := newFile("hadoop.root.logger", byKeys, o, m)
+	// RFAS is where the scripts of Hadoop 2 send the SecurityLogger of each daemon. Its lines are in the main log.
+	withoutFile := []string{m.Appender, "RFAS"}
 	f, err := open(o, m)
 	if errors.Is(err, fs.ErrNotExist) {
-		if own.warnOfAppenders(m.Appender, m); m.AsInJava {
+		own.warnOfAppenders(withoutFile, m)
+		if m.AsInJava {
 			return append(own.warnings, hadoopconf.MonitoringKey+" is set, and there is no log4j.properties in the configuration directory")
 		}
 		return own.warnings
 	} else if err != nil {
-		return []string{fmt.Sprintf("log4j's file is not obeyed, and its appenders get no lines (%v): set hadoop.root.logger and gojn.log.format", err)}
+		return notObeyed(err)
 	}
-	c, appender := f.config()
-	switch {
-	case !m.AsInJava:
+	c, used := f.config("")
+	if err := f.Err(); err != nil {
+		return notObeyed(fmt.Errorf("%s: %w", f.path, err))
+	}
+	if !m.AsInJava {
 		f.warnings = nil // they are about a log that is not written
-		if ignored := differences(c, own, m); appender != "" && len(ignored) > 0 {
+		if ignored := f.differences(c, used, own, m); len(ignored) > 0 {
 			f.warnf("the log does not have its %s: set %s=true if something reads that log", strings.Join(ignored, ", "), hadoopconf.MonitoringKey)
 		}
-		appender = m.Appender
-	case appender == "":
-		f.warnf("the root logger has no console or file appender that is built: the log follows hadoop.root.logger")
-		appender = m.Appender
+		used = withoutFile
 	}
-	f.warnOfAppenders(appender, m)
+	f.warnOfAppenders(used, m)
 	return f.warnings
 }
 
-// differences names what a log has, and that of own has not.
-func differences(c logging.Config, own *file, m hadoopconf.Monitoring) (ignored []string) {
-	usual, _ := own.config()
-	if m.LogFormat == "" && (c.Pattern != logging.HadoopPattern || usual.File.Path == "") {
-		ignored = append(ignored, "layout "+c.Pattern)
+func notObeyed(err error) []string {
+	return []string{fmt.Sprintf("log4j's file is not obeyed, and its appenders get no lines (%v): set hadoop.root.logger and gojn.log.format", err)}
+}
+
+// mainAppender returns the root logger's first file, or else its console, with its index.
+func mainAppender(c logging.Config) (logging.Appender, int) {
+	all := c.Appenders()
+	i := max(0, slices.IndexFunc(all, func(a logging.Appender) bool { return a.OfRoot() && a.File.Path != "" }))
+	return all[i], i
+}
+
+// differences names what the file's main log has, and that of own has not. names are those of c's appenders.
+func (f *file) differences(c logging.Config, names []string, own *file, m hadoopconf.Monitoring) (ignored []string) {
+	main, i := mainAppender(c)
+	if names[i] == "" {
+		return nil
+	}
+	usual, _ := own.config("")
+	usual.Appender, _ = mainAppender(usual)
+	if m.LogFormat == "" && (main.Pattern != logging.HadoopPattern || usual.File.Path == "") {
+		ignored = append(ignored, "layout "+cmp.Or(f.option(names[i], "layout.conversionPattern"), f.option(names[i], "layout")))
 	}
 	differs := func(level slog.Level) bool { return level != usual.Level }
 	// Hadoop's scripts always give the SecurityLogger a level.
 	maps.DeleteFunc(c.Levels, func(name string, level slog.Level) bool { return name == "SecurityLogger" && level == slog.LevelInfo })
-	if differs(c.Level) || slices.ContainsFunc(slices.Collect(maps.Values(c.Levels)), differs) || c.Threshold != nil && c.Threshold.Level() > usual.Level {
+	if differs(c.Level) || slices.ContainsFunc(slices.Collect(maps.Values(c.Levels)), differs) || main.Threshold != nil && main.Threshold.Level() > usual.Level {
 		ignored = append(ignored, "levels")
 	}
 	now := time.Now()
-	if a, b := c.File, usual.File; a.Path != "" && a.Path != b.Path {
+	if a, b := main.File, usual.File; a.Path != "" && a.Path != b.Path {
 		ignored = append(ignored, "file "+a.Path)
 	} else if a.Path != "" && (a.Daily != b.Daily || a.MaxSize != b.MaxSize || a.MaxBackups != b.MaxBackups || a.Suffix(now) != b.Suffix(now)) {
 		ignored = append(ignored, "rotation")
@@ -85,29 +98,34 @@ func differences(c logging.Config, own *file, m hadoopconf.Monitoring) (ignored 
 	return ignored
 }
 
-// warnOfAppenders warns of the appenders of the node's loggers, except the one that the node's log stands for.
-func (f *file) warnOfAppenders(used string, m hadoopconf.Monitoring) {
+// warnOfAppenders warns of the appenders of the node's loggers, except those that the node's log stands for.
+func (f *file) warnOfAppenders(used []string, m hadoopconf.Monitoring) {
 	if m.Appender == "" && !m.AsInJava { // the key has a warning of its own
-		f.Properties["hadoop.root.logger"] = ""
+		f.System["hadoop.root.logger"] = ""
 	}
-	// RFAS is where the scripts of Hadoop 2 send the SecurityLogger of each daemon.
-	seen := []string{"", used, "NullAppender", "EventCounter", "RFAS"}
-	for _, key := range slices.Sorted(maps.Keys(f.Properties)) {
-		if !ownLogger.MatchString(key) {
-			continue
-		}
-		_, appenders := f.logger(key)
-		for _, name := range appenders {
-			class := f.class(name)
-			kind := class[strings.LastIndex(class, ".")+1:]
-			if slices.Contains(seen, name) || kind == "NullAppender" || kind == "EventCounter" || class == console && used == "console" {
+	seen := map[string]bool{"NullAppender": true, "EventCounter": true}
+	for _, l := range f.loggers() {
+		for _, name := range l.appenders {
+			if seen[name] || slices.Contains(used, name) {
 				continue
 			}
-			if seen = append(seen, name); class != "" {
+			seen[name] = true
+			class, layout := f.class(name), f.option(name, "layout")
+			if class != "" {
 				name += " (" + class + ")"
 			}
-			f.warnf("the appender %s gets no lines: gojn has one log, on the console or in a file; let journald, rsyslog or a log shipper "+
-				"pass it on", name)
+			switch {
+			case strings.HasSuffix(class, ".NullAppender"), strings.HasSuffix(class, ".EventCounter"):
+			case class == console && slices.Contains(used, "console"):
+			case markupLayout.MatchString(layout):
+				f.warnf("the appender %s gets no lines: its layout %s is not supported, and plain text would corrupt the file", name, layout)
+			case m.AsInJava:
+				f.warnf("the appender %s gets no lines: gojn writes only to the console and to files, and has no access log; let journald, "+
+					"rsyslog or a log shipper pass the log on", name)
+			default:
+				f.warnf("the appender %s gets no lines: gojn has one log, on the console or in a file; let journald, rsyslog or a log shipper "+
+					"pass it on", name)
+			}
 		}
 	}
 }

@@ -14,6 +14,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"gojn/internal/base/missing"
@@ -26,12 +27,16 @@ const sinkPackage = "org.apache.hadoop.metrics2.sink."
 // Read returns the sinks that get metrics, and a warning for each other sink. No sink gets any unless on is set. Read opens no sink.
 func Read(o hadoopconf.Options, on bool) (sinks []*Sink, warnings []string) {
 	path, lists, err := readFirst(o)
-	if err != nil {
+	maps.DeleteFunc(lists, func(key string, _ []string) bool {
+		return !strings.HasPrefix(key, "journalnode.") && !strings.HasPrefix(key, "*.")
+	})
+	root := &config{lists: lists, prefix: "journalnode"}
+	if err := cmp.Or(err, root.checkSize()); err != nil {
 		return nil, []string{fmt.Sprintf("cannot read %s, so its sinks get no metrics: %v", path, err)}
 	}
-	root := &config{lists: lists, prefix: "journalnode"}
 	all := root.subset("sink").instances()
 	timer := timerMillis(all)
+	ofSources := sync.OnceValue(func() selection { return newSelection(root) })
 	for _, name := range slices.Sorted(maps.Keys(all)) {
 		c := all[name]
 		class := c.text("class", "")
@@ -49,7 +54,10 @@ func Read(o hadoopconf.Options, on bool) (sinks []*Sink, warnings []string) {
 			warnings = append(warnings, problem+"set "+hadoopconf.MonitoringKey+" to true")
 			continue
 		}
-		s := &Sink{name: name, output: newOutput(c), period: c.period(timer), selection: newSelection(root, c)}
+		s := &Sink{name: name, output: newOutput(c), period: c.period(timer), selection: ofSources().forSink(c)}
+		if class == sinkPackage+"FileSink" {
+			s.File = c.text("filename", "")
+		}
 		if err := cmp.Or(c.err, root.err); err != nil {
 			warnings = append(warnings, problem+err.Error())
 		} else {
@@ -59,6 +67,34 @@ func Read(o hadoopconf.Options, on bool) (sinks []*Sink, warnings []string) {
 	return sinks, warnings
 }
 
+// A value with * counts for each sink and each source, so that a file could multiply its filters.
+const (
+	maxInstances = 64 // of sinks, and of sources
+	maxOwnText   = 64 << 10
+	// maxPatterns limits the bytes of all compiled patterns, each of which counts for patternCost more.
+	maxPatterns, patternCost = 128 << 10, 100
+)
+
+func (c *config) checkSize() error {
+	size := 0
+	for key, values := range c.lists {
+		size += len(key) + len(strings.Join(values, ","))
+	}
+	if size > maxOwnText || len(c.subset("sink").instances()) > maxInstances || len(c.subset("source").instances()) > maxInstances {
+		return fmt.Errorf("it has more than %d KiB of settings for the JournalNode, or more than %d sinks or sources", maxOwnText>>10, maxInstances)
+	}
+	return nil
+}
+
+// mayCompile counts a pattern of a filter.
+func (c *config) mayCompile(pattern string) bool {
+	for c.parent != nil {
+		c = c.parent
+	}
+	c.compiled += len(pattern) + patternCost
+	return c.compiled <= maxPatterns
+}
+
 // readFirst reads the first of the two files that exists (MetricsConfig.loadFirst).
 func readFirst(o hadoopconf.Options) (path string, lists properties.Lists, err error) {
 	if o.ConfDir == "" {
@@ -66,7 +102,7 @@ func readFirst(o hadoopconf.Options) (path string, lists properties.Lists, err e
 	}
 	for _, name := range []string{"hadoop-metrics2-journalnode.properties", "hadoop-metrics2.properties"} {
 		path = filepath.Join(o.ConfDir, name)
-		lists, err = properties.ReadLists(path, o.Variable)
+		lists, err = properties.ReadLists(path, o.Variables())
 		if !errors.Is(err, fs.ErrNotExist) {
 			return path, lists, err
 		}
@@ -80,8 +116,9 @@ type config struct {
 	parent *config
 	prefix string
 	// err is the first wrong value. A sink keeps its own; the root keeps those of the sources, which concern all sinks.
-	err    error
-	isSink bool
+	err      error
+	isSink   bool
+	compiled int // of the root; see maxPatterns
 }
 
 func (c *config) subset(prefix string) *config {

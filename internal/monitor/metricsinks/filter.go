@@ -29,13 +29,18 @@ func newWithin(c *config) within {
 	return within{newFilter(c.subset("record.filter")), newFilter(c.subset("metric.filter"))}
 }
 
-func newSelection(root, sink *config) selection {
+// newSelection reads what holds for all sinks.
+func newSelection(root *config) selection {
 	sources := root.subset("source")
-	s := selection{system: newFilter(root.subset("*.source.filter")), source: newFilter(sink.subset("source.filter")),
-		bySource: map[string]within{"": newWithin(sources)}, own: newWithin(sink), context: sink.list("context")}
+	s := selection{system: newFilter(root.subset("*.source.filter")), bySource: map[string]within{"": newWithin(sources)}}
 	for name, c := range sources.instances() {
 		s.bySource[name] = newWithin(c)
 	}
+	return s
+}
+
+func (s selection) forSink(sink *config) selection {
+	s.source, s.own, s.context = newFilter(sink.subset("source.filter")), newWithin(sink), sink.list("context")
 	return s
 }
 
@@ -96,6 +101,10 @@ func newFilter(c *config) (f filter) {
 		return f
 	}
 	compile := func(key, pattern string) *regexp2.Regexp {
+		if !c.mayCompile(pattern) {
+			c.fail(key, errors.New("the filters have too many patterns"))
+			return nil
+		}
 		expression := pattern
 		if class == filterPackage+"GlobFilter" {
 			expression = fromGlob(pattern)
@@ -113,10 +122,14 @@ func newFilter(c *config) (f filter) {
 		}
 		key += ".tags"
 		for _, text := range c.list(key) {
-			if m := tagPattern.FindStringSubmatch(text); m != nil {
-				tags[m[1]] = compile(key, m[2])
-			} else {
+			m := tagPattern.FindStringSubmatch(text)
+			if m == nil {
 				c.fail(key, errors.New("write TAG:PATTERN"))
+				break
+			}
+			tags[m[1]] = compile(key, m[2])
+			if tags[m[1]] == nil {
+				break
 			}
 		}
 		return names, tags

@@ -23,6 +23,9 @@ const (
 
 // Sink is one sink of the file.
 type Sink struct {
+	// File is where a FileSink writes; "" for any other sink, and for standard output.
+	File string
+
 	name      string
 	period    time.Duration
 	selection selection

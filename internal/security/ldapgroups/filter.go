@@ -26,6 +26,9 @@ func format(pattern string, arguments []string) (string, error) {
 	if !strings.HasPrefix(pattern, "(") {
 		pattern = "(" + pattern + ")"
 	}
+	if err := checkSize(pattern, arguments); err != nil {
+		return "", err
+	}
 	var filter strings.Builder
 	structure := func(text string) { filter.WriteString(strings.Join(strings.Fields(text), "")) }
 	end := 0
@@ -49,6 +52,27 @@ func format(pattern string, arguments []string) (string, error) {
 	return filter.String(), nil
 }
 
+// checkSize refuses a filter that would take much memory: arguments may come from the server, and the encoder copies a value once for each
+// operator around it.
+func checkSize(pattern string, arguments []string) error {
+	const maxDepth = 32
+	size := len(pattern) + strings.Count(pattern, "{")*len(strings.Join(arguments, ""))
+	depth, deepest := 0, 0
+	for _, r := range special.ReplaceAllString(pattern, "") {
+		switch r {
+		case '(':
+			depth++
+		case ')':
+			depth = max(0, depth-1)
+		}
+		deepest = max(deepest, depth)
+	}
+	if size > maxAnswers || deepest > maxDepth {
+		return fmt.Errorf("the filter %.100s is longer than %d MiB, or nested more than %d deep", pattern, maxAnswers>>20, maxDepth)
+	}
+	return nil
+}
+
 // fill replaces the placeholders and the old escapes in the value of a comparison.
 func fill(value string, arguments []string) (filled string, err error) {
 	filled = special.ReplaceAllStringFunc(value, func(text string) string {
@@ -58,8 +82,8 @@ func fill(value string, arguments []string) (filled string, err error) {
 		case text[0] == '\\':
 			return ldap.EscapeFilter(text[1:])
 		}
-		n, tooLarge := strconv.Atoi(text[1 : len(text)-1])
-		if tooLarge != nil || n >= len(arguments) {
+		n, errNumber := strconv.Atoi(text[1 : len(text)-1])
+		if errNumber != nil || n >= len(arguments) {
 			err = fmt.Errorf("has no value for %s", text)
 			return ""
 		}

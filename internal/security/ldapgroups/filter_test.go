@@ -1,6 +1,7 @@
 package ldapgroups
 
 import (
+	"strings"
 	"testing"
 
 	ber "github.com/go-asn1-ber/asn1-ber"
@@ -44,6 +45,19 @@ func FuzzName(f *testing.F) {
 		packet, err := ldap.CompileFilter(filter)
 		if err != nil || packet.Tag != ber.Tag(ldap.FilterEqualityMatch) || packet.Children[1].Value != name {
 			t.Errorf("%q gives %s: %v", name, filter, err)
+		}
+	})
+}
+
+// FuzzFilter: no filter of a site makes the node panic, or grows without bounds.
+func FuzzFilter(f *testing.F) {
+	f.Add(`(& (uid={0}) (!(cn=\*{1})) )`, "a*")
+	f.Add("(a="+strings.Repeat("{0}", 3000)+")", strings.Repeat("*", 3000))
+	f.Add(strings.Repeat("(!", 100)+"(a=b)"+strings.Repeat(")", 100), "")
+	f.Fuzz(func(t *testing.T, pattern, argument string) {
+		filter, _ := format(pattern, []string{argument, "b"})
+		if len(filter) > 3*maxAnswers || strings.Contains(filter, strings.Repeat("(!", 40)) {
+			t.Errorf("the filter has %d bytes: %.100s", len(filter), filter)
 		}
 	})
 }

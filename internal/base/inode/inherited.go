@@ -1,0 +1,21 @@
+package inode
+
+import (
+	"fmt"
+
+	"golang.org/x/sys/unix"
+)
+
+// Inherited describes what a new file takes from a directory of the operating system: its group, its default ACL and its SELinux label. The
+// result is only for comparing, and is never "".
+func Inherited(dir string) string {
+	var stat unix.Stat_t
+	err := unix.Stat(dir, &stat)
+	text := fmt.Sprint(stat.Gid, stat.Mode&unix.S_ISGID, err)
+	for _, name := range []string{"system.posix_acl_default", "system.nfs4_acl", "security.selinux"} {
+		var value [4 << 10]byte
+		n, err := unix.Getxattr(dir, name, value[:])
+		text += fmt.Sprint(value[:max(n, 0)], err)
+	}
+	return text
+}

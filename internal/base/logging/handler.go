@@ -1,0 +1,75 @@
+package logging
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"slices"
+)
+
+// handler is a logger in log4j's sense: it has a name, and gives what the level of that name allows to the appenders of that name.
+type handler struct {
+	log     *Log
+	level   *slog.LevelVar
+	outputs []output // for all appenders, since the attributes stay when the name changes
+}
+
+type output struct {
+	appender *Appender
+	format   slog.Handler
+	reached  bool // by the handler's name
+}
+
+func (o output) takes(level slog.Level) bool {
+	return o.reached && (o.appender.Threshold == nil || level >= o.appender.Threshold.Level())
+}
+
+// Named returns the logger of a name, with the attributes of log. One that does not come from this package stays as it is.
+func Named(log *slog.Logger, name string) *slog.Logger {
+	if h, ok := log.Handler().(*handler); ok {
+		return slog.New(h.named(name))
+	}
+	return log
+}
+
+func (h *handler) named(name string) *handler {
+	named := h.with(func(o *output) {
+		o.reached = h.log.config.reaches(name, *o.appender)
+		if l, ok := o.format.(*layout); ok {
+			o.format = l.named(name)
+		}
+	})
+	named.level = h.log.levels.of(name)
+	return named
+}
+
+// with returns a copy in which each output is changed.
+func (h *handler) with(change func(*output)) *handler {
+	outputs := slices.Clone(h.outputs)
+	for i := range outputs {
+		change(&outputs[i])
+	}
+	return &handler{h.log, h.level, outputs}
+}
+
+func (h *handler) Enabled(_ context.Context, level slog.Level) bool {
+	return level >= h.level.Level() && slices.ContainsFunc(h.outputs, func(o output) bool { return o.takes(level) })
+}
+
+func (h *handler) Handle(ctx context.Context, r slog.Record) (err error) {
+	h.log.count(r.Level)
+	for _, o := range h.outputs {
+		if o.takes(r.Level) {
+			err = errors.Join(err, o.format.Handle(ctx, r))
+		}
+	}
+	return err
+}
+
+func (h *handler) WithAttrs(attrs []slog.Attr) slog.Handler {
+	return h.with(func(o *output) { o.format = o.format.WithAttrs(attrs) })
+}
+
+func (h *handler) WithGroup(name string) slog.Handler {
+	return h.with(func(o *output) { o.format = o.format.WithGroup(name) })
+}

@@ -1,0 +1,101 @@
+package properties
+
+import (
+	"cmp"
+	"fmt"
+	"iter"
+	"regexp"
+	"strconv"
+	"strings"
+	"unicode/utf16"
+
+	"gojn/internal/config/value"
+)
+
+// The syntax of commons-configuration (PropertiesConfiguration.PropertiesReader) differs from that of java.util.Properties: lines are
+// trimmed at both ends, comments may stand between continued lines, and a value keeps the backslash of an unknown escape, as in \d.
+// Hadoop reads the file in the JVM's default charset, which is taken to be UTF-8.
+
+// propertyLines yields each property with the lines that continue it. One that continues past the end of the file is dropped.
+func propertyLines(data []byte) iter.Seq[string] {
+	return func(yield func(string) bool) {
+		var joined strings.Builder
+		for line := range strings.FieldsFuncSeq(string(data), func(r rune) bool { return r == '\n' || r == '\r' }) {
+			line = value.Trim(line)
+			backslashes := len(line) - len(strings.TrimRight(line, `\`))
+			switch {
+			case line == "" || line[0] == '#' || line[0] == '!':
+			case backslashes%2 == 1:
+				joined.WriteString(line[:len(line)-1])
+			case !yield(joined.String() + line):
+				return
+			default:
+				joined.Reset()
+			}
+		}
+	}
+}
+
+// keyAndSeparator ends at the first unescaped =, : or white space.
+var keyAndSeparator = regexp.MustCompile(`^((?:[^\s\v\\=:]|\\.)*)[\s\v]*[=:]?`)
+
+func parseLine(line string) (key, text string, err error) {
+	m := keyAndSeparator.FindStringSubmatch(line)
+	key, errKey := unescape(value.Trim(m[1]), func(rune) bool { return true })
+	text, errText := unescape(value.Trim(line[len(m[0]):]), func(r rune) bool { return strings.ContainsRune(`:#=!\'"`, r) })
+	return key, text, cmp.Or(errKey, errText)
+}
+
+var controlEscapes = map[rune]rune{'b': '\b', 'f': '\f', 'n': '\n', 'r': '\r', 't': '\t'}
+
+// unescape replaces Java's escapes. Before any other character the backslash stays, unless isQuoted says that it only quotes it.
+func unescape(text string, isQuoted func(rune) bool) (string, error) {
+	const unicodeLength = len(`\u0000`)
+	var units []uint16
+	for rest := []rune(text); len(rest) > 0; {
+		r, length := rest[0], 1
+		switch {
+		case r != '\\' || len(rest) == 1 && !isQuoted(' '): // a key may end with a quoted space, which was trimmed
+		case len(rest) == 1, rest[1] == 'u' && len(rest) < unicodeLength: // Java drops it
+			return string(utf16.Decode(units)), nil
+		case rest[1] == 'u':
+			unit, err := strconv.ParseUint(string(rest[2:unicodeLength]), 16, 16)
+			if err != nil {
+				return "", fmt.Errorf("%s is not a Unicode escape", string(rest[:unicodeLength]))
+			}
+			r, length = rune(unit), unicodeLength
+		case controlEscapes[rest[1]] != 0:
+			r, length = controlEscapes[rest[1]], 2
+		case isQuoted(rest[1]):
+			r, length = rest[1], 2
+		}
+		if utf16.IsSurrogate(r) { // half of a pair of escapes
+			units = append(units, uint16(r))
+		} else {
+			units = utf16.AppendRune(units, r)
+		}
+		rest = rest[length:]
+	}
+	return string(utf16.Decode(units)), nil
+}
+
+// elements splits a value at its commas, where a backslash again quotes a comma or a backslash (DefaultListDelimiterHandler).
+func elements(text string) iter.Seq[string] {
+	return func(yield func(string) bool) {
+		var element []byte
+		for i := 0; i < len(text); i++ {
+			if text[i] == ',' {
+				if !yield(value.Trim(string(element))) {
+					return
+				}
+				element = element[:0]
+				continue
+			}
+			if strings.HasPrefix(text[i:], `\,`) || strings.HasPrefix(text[i:], `\\`) {
+				i++
+			}
+			element = append(element, text[i])
+		}
+		yield(value.Trim(string(element)))
+	}
+}

@@ -1,0 +1,132 @@
+package log4j
+
+import (
+	"cmp"
+	"math"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"gojn/internal/base/logging"
+	"gojn/internal/config/value"
+)
+
+// The classes of the appenders that are supported.
+const (
+	console     = "org.apache.log4j.ConsoleAppender"
+	plainFile   = "org.apache.log4j.FileAppender"
+	rollingFile = "org.apache.log4j.RollingFileAppender"
+	dailyFile   = "org.apache.log4j.DailyRollingFileAppender"
+)
+
+const appenderPrefix = "log4j.appender."
+
+func (f *file) class(appender string) string { return f.trimmed(appenderPrefix + appender) }
+
+// optionKey returns the key of an appender's option, such as layout.conversionPattern. log4j lets its last part begin with either case.
+func (f *file) optionKey(appender, option string) string {
+	key := appenderPrefix + appender + "." + option
+	if _, set := f.Properties[key]; set {
+		return key
+	}
+	return withLastInitial(key, strings.ToUpper)
+}
+
+func withLastInitial(key string, convert func(string) string) string {
+	at := strings.LastIndexByte(key, '.') + 1
+	end := min(at+1, len(key))
+	return key[:at] + convert(key[at:end]) + key[end:]
+}
+
+func (f *file) option(appender, option string) string {
+	return f.trimmed(f.optionKey(appender, option))
+}
+
+// markupLayout matches the layouts whose files one line of plain text would make unreadable.
+var markupLayout = regexp.MustCompile(`(?i)xml|html`)
+
+// isUsable reports whether gojn can take the place of an appender.
+func (f *file) isUsable(appender string) bool {
+	switch f.class(appender) {
+	case console:
+		return true
+	case plainFile, rollingFile, dailyFile:
+		return f.option(appender, "file") != "" && !markupLayout.MatchString(f.option(appender, "layout"))
+	}
+	return false
+}
+
+// appender reads a usable appender, with log4j's defaults.
+func (f *file) appender(name string, format logging.Format) logging.Appender {
+	a := logging.Appender{Format: cmp.Or(format, logging.Hadoop), Pattern: f.pattern(name)}
+	for _, key := range []string{"log4j.threshold", f.optionKey(name, "threshold")} {
+		if threshold, ok := f.level(key, f.trimmed(key)); ok && (a.Threshold == nil || threshold > a.Threshold.Level()) {
+			a.Threshold = threshold
+		}
+	}
+	f.warnOfOptions(name)
+	if f.class(name) == console {
+		a.Stdout = !strings.EqualFold(f.option(name, "target"), "System.err")
+	} else {
+		a.File = f.logFile(name)
+	}
+	return a
+}
+
+func (f *file) pattern(appender string) string {
+	pattern := cmp.Or(f.Value(f.optionKey(appender, "layout.conversionPattern")), "%m%n")
+	if layout := f.option(appender, "layout"); layout != "org.apache.log4j.PatternLayout" {
+		f.warnf("the layout '%s' of the appender %s is not built: lines have Hadoop's usual pattern; set org.apache.log4j.PatternLayout, or "+
+			"gojn.log.format to json", layout, appender)
+		return logging.HadoopPattern
+	}
+	if len(pattern) > maxPattern {
+		f.warnf("the pattern of the appender %s is longer than %d bytes: lines have Hadoop's usual pattern", appender, maxPattern)
+		return logging.HadoopPattern
+	}
+	for _, unbuilt := range logging.Unbuilt(pattern, "") {
+		f.warnf("%s in the pattern of the appender %s is not built, and is left out", unbuilt, appender)
+	}
+	return pattern
+}
+
+// harmless are options, or options with values, that are obeyed or make no difference.
+var harmless = []string{"file", "maxFileSize", "maxBackupIndex", "datePattern", "target", "threshold", "layout", "layout.conversionPattern",
+	"immediateFlush", "bufferedIO", "bufferSize", "follow", "append=true", "encoding=utf-8", "encoding=utf8"}
+
+func (f *file) warnOfOptions(appender string) {
+	prefix := appenderPrefix + appender + "."
+	for _, key := range f.keys {
+		option, ok := strings.CutPrefix(key, prefix)
+		if !ok {
+			continue
+		}
+		option = withLastInitial(option, strings.ToLower)
+		if !slices.Contains(harmless, option) && !slices.Contains(harmless, option+"="+strings.ToLower(f.trimmed(key))) {
+			f.warnf("the option %s of the appender %s is not built, and is ignored", option, appender)
+		}
+	}
+}
+
+func (f *file) logFile(appender string) logging.File {
+	file := logging.File{Path: filepath.Clean(f.option(appender, "file")), MaxSize: math.MaxInt64}
+	switch f.class(appender) {
+	case dailyFile:
+		pattern := f.Value(f.optionKey(appender, "datePattern"))
+		file.Daily, file.DatePattern = true, pattern[:min(len(pattern), maxPattern)] // no file's name is as long
+		if unbuilt := logging.Unbuilt("", file.DatePattern); len(unbuilt) > 0 {
+			f.warnf("%s in the DatePattern of the appender %s is not built: there is a file for each day", unbuilt[0], appender)
+			file.DatePattern = ""
+		}
+	case rollingFile:
+		var errSize, errBackups error
+		file.MaxSize, errSize = value.Positive(value.FileSize).Parse(cmp.Or(f.option(appender, "maxFileSize"), "10MB"))
+		file.MaxBackups, errBackups = value.ParseInt(cmp.Or(f.option(appender, "maxBackupIndex"), "1"))
+		if err := cmp.Or(errSize, errBackups); err != nil {
+			f.warnf("MaxFileSize or MaxBackupIndex of the appender %s cannot be read (%v): 20 files of 256MB are kept", appender, err)
+			file.MaxSize, file.MaxBackups = 256<<20, 20
+		}
+	}
+	return file
+}
