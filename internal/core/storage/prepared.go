@@ -5,7 +5,9 @@ import (
 	"errors"
 	"io/fs"
 	"os"
+	"path"
 
+	"gojn/internal/base/inode"
 	"gojn/internal/base/longlock"
 	"gojn/storage/smallfile"
 	"gojn/storage/vfs"
@@ -25,21 +27,23 @@ const preparedDirName = "gojn.next"
 type preparedFile struct {
 	fs        vfs.FS
 	dir, path string
+	current   string // the directory that the file is for
 
-	mu      longlock.Mutex // guards the file and the fields below
-	content []byte         // what this process has written and synced; nil if the file is not ready
-	info    fs.FileInfo    // the file's metadata after that sync
-	used    bool           // the directory may exist
-	ended   bool
+	mu        longlock.Mutex // guards the file and the fields below
+	content   []byte         // what this process has written and synced; nil if the file is not ready
+	info      fs.FileInfo    // the file's metadata after that sync
+	inherited string         // inode.Inherited of current/ when the file was created; "" in a simulated file system
+	used      bool           // the directory may exist
+	ended     bool
 }
 
 func (v View) preparedFile(name string) *preparedFile {
-	return &preparedFile{fs: v.fs, dir: v.Path(preparedDirName), path: v.Path(preparedDirName) + "/" + name}
+	return &preparedFile{fs: v.fs, dir: v.Path(preparedDirName), path: v.Path(preparedDirName) + "/" + name, current: v.CurrentDir()}
 }
 
 // has reports whether the file is ready with that content, and has not been touched since. mu is held.
 func (p *preparedFile) has(content []byte) bool {
-	if !bytes.Equal(p.content, content) {
+	if !bytes.Equal(p.content, content) || p.inherited != "" && p.inherited != inode.Inherited(p.current) {
 		return false
 	}
 	now, err := p.fs.Stat(p.path)
@@ -65,11 +69,7 @@ func (p *preparedFile) write() (err error) {
 	if err := p.fs.Mkdir(p.dir, 0o700); err != nil && !errors.Is(err, fs.ErrExist) {
 		return err
 	}
-	// After a power cut, a leftover file here may be a second link to a file that has become a segment. So it is removed, never truncated.
-	if err := unlessMissing(p.fs.Remove(p.path)); err != nil {
-		return err
-	}
-	f, err := p.fs.OpenFile(p.path, os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o666)
+	f, err := p.create()
 	if err != nil {
 		return err
 	}
@@ -82,6 +82,36 @@ func (p *preparedFile) write() (err error) {
 	}
 	p.info, err = f.Stat()
 	return err
+}
+
+// create makes the file as if in current/. If that has a setgid bit or a default ACL of its own, the file is really created there, and moved
+// out at once: a process cannot give a file every group that it can inherit.
+func (p *preparedFile) create() (vfs.File, error) {
+	f, err := p.createAt(p.path)
+	if err != nil || f.OS() == nil {
+		return f, err
+	}
+	p.inherited = inode.Inherited(p.current)
+	if p.inherited == inode.Inherited(p.dir) {
+		return f, nil
+	}
+	_ = f.Close() // nothing was written
+	inCurrent := p.current + "/" + preparedDirName + "." + path.Base(p.path)
+	if f, err = p.createAt(inCurrent); err != nil {
+		return nil, err
+	}
+	if err := p.fs.Rename(inCurrent, p.path); err != nil {
+		return nil, errors.Join(err, f.Close(), p.fs.Remove(inCurrent))
+	}
+	return f, nil
+}
+
+func (p *preparedFile) createAt(name string) (vfs.File, error) {
+	// After a power cut, a leftover file here may be a second link to a file that has become a segment. So it is removed, never truncated.
+	if err := unlessMissing(p.fs.Remove(name)); err != nil {
+		return nil, err
+	}
+	return p.fs.OpenFile(name, os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o666)
 }
 
 // moveTo renames the file if it is ready with that content, and reports whether it did. The caller syncs the directory of path.
