@@ -163,3 +163,23 @@ func TestSecure_CheckVersion(t *testing.T) {
 		c.want(1, "journalnode check -D dfs.journalnode.http-address="+java.HTTP, "failed +version "+java.RPC+".*of cluster CID-other")
 	}, releases(t)...)
 }
+
+// TestCheck_EditsCache: check names the size that the Java node has logged for its cache, and is content once gojn has that.
+func TestCheck_EditsCache(t *testing.T) {
+	if control() {
+		t.Skip("Java's node has no such command")
+	}
+	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+		j := must(site.JournalNode("jn1", hadoop.Java, "", hadoop.Properties{"dfs.ha.tail-edits.in-progress": "true"}))(t)
+		j.Heap = "400m"
+		check(t, j.Start(ctx))
+		dialJournal(t, ctx, j).must("format", wire.Message{}.Bytes(1, wire.JournalID(hadoop.JournalID)).Bytes(2, namespace.Message()))
+		size := regexp.MustCompile(`capacity of bytes: (\d+)`).FindStringSubmatch(j.FullLog())[1]
+		defines := []string{"-Dgojn.compat.release=" + site.Install.Release.Version}
+		if option := "-Ddfs.journalnode.edit-cache-size.bytes=" + size; size != "1048576" { // the default before 3.4
+			wantCheck(t, ctx, j, defines, "warning +java: .*"+option+"$")
+			defines = append(defines, option)
+		}
+		wantCheck(t, ctx, j, defines, "ok +java")
+	}, releases(t)...)
+}

@@ -34,7 +34,11 @@ func TestLimits_Outages(t *testing.T) {
 		kdc := site.relayKDC()
 		p := newPair(t, site.ctx, site.Site, hadoop.ClusterOptions{AutomaticFailover: true,
 			NameNodes: hadoop.Properties{"ipc.client.connection.maxidletime": "200"}})
-		under := must(site.StartNscd(site.ctx, ""))(t)
+		hosts := ""
+		if control() { // nscd has not kept its answers for the whole outage, and Java's nodes then refuse the NameNodes
+			hosts = "127.0.0.1 localhost\n"
+		}
+		under := must(site.StartNscd(site.ctx, hosts))(t)
 		for _, j := range p.Journals {
 			j.Under = under
 		}
@@ -53,7 +57,7 @@ func TestLimits_Outages(t *testing.T) {
 			for _, delay := range []time.Duration{4 * time.Second, silence, 0} {
 				began, asked := time.Now(), server.Asked()
 				server.Delay(delay)
-				if !control() { // Java's node asks nscd, and does not start without a KDC
+				if !control() { // Java's node does not ask DNS here, and does not start without a KDC
 					if server.unreliable == kdc { // only a node that starts has to log in
 						check(t, p.Journals[2].Stop())
 						check(t, p.Journals[2].Start(p.ctx))

@@ -188,7 +188,7 @@ func (m *machine) variables() map[string]string {
 		admin, keytabs = m.Realm.Superuser, m.Realm.Keytab("jn")+" "+m.Realm.Keytab("HTTP")
 	}
 	return map[string]string{
-		"ADMIN": "hdfs", "ADMIN_KEYTAB": admin, "KEYTABS": keytabs,
+		"HADOOP_USER_NAME": superuser(m.t), "ADMIN": "hdfs", "ADMIN_KEYTAB": admin, "KEYTABS": keytabs,
 		"HADOOP_CONF_DIR": m.node.ConfDir(), "NS": hadoop.JournalID, "NODES": strings.Join(nodes, " "),
 		"NODE": m.node.RPC, "JN_DIR": m.node.Edits,
 		"JN_USER": superuser(m.t), "JN_GROUP": group(m.t), "FROM": strings.Join(from, " "),
@@ -216,7 +216,7 @@ func (m *machine) try(blocks ...string) (string, error) {
 	m.t.Helper()
 	commands := ""
 	for _, name := range blocks {
-		commands += m.book.block(name)
+		commands += m.book.block(name) + "test $? = 0\n" // the shell does not end for a failure before &&
 	}
 	return m.shell(commands)
 }

@@ -204,7 +204,7 @@ func (o *operator) follow() {
 			for _, machine := range o.machines(block[1]) {
 				for line := range strings.Lines(block[2]) {
 					command, _, _ := strings.Cut(line, "  # ")
-					o.enter(machine, strings.TrimSpace(command))
+					o.enter(machine, strings.TrimSuffix(strings.TrimSpace(command), " &&"))
 				}
 			}
 		}

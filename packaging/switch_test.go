@@ -1,6 +1,7 @@
 package packaging_test
 
 import (
+	"encoding/json"
 	"fmt"
 	"maps"
 	"os"
@@ -11,6 +12,7 @@ import (
 	"testing"
 
 	"gojn/internal/addition"
+	"gojn/internal/admin"
 	st "gojn/internal/core/storage/storagetest"
 	"gojn/storage/reserve"
 	"gojn/storage/vfs"
@@ -19,7 +21,7 @@ import (
 // inSwitch calls a function of gojn-switch, and returns what it prints.
 func inSwitch(t *testing.T, function string, args ...string) string {
 	t.Helper()
-	functions, _, ok := strings.Cut(read(t, "systemd/gojn-switch"), "\ncase $* in\n")
+	functions, _, ok := strings.Cut(read(t, "systemd/gojn-switch"), "\ncase ${1:-} in\n")
 	if !ok {
 		t.Fatal("the end of the functions in gojn-switch was not found")
 	}
@@ -159,5 +161,18 @@ func TestSwitchObjectsInDoubt(t *testing.T) {
 		if said := inSwitch(t, "objections", edits); !strings.Contains(said, "the vote is unknown") {
 			t.Errorf("the objection to %q is %q", edits, said)
 		}
+	}
+}
+
+// TestSwitchReadsNeeds: gojn-switch finds the journals that are known to need the node, and takes no other no for one.
+func TestSwitchReadsNeeds(t *testing.T) {
+	answer, err := json.MarshalIndent(map[string]any{"safe": false, "journals": []admin.Restart{
+		{Journal: "a", Reason: `not known: "needed": true`}, {Journal: "b", Needed: true, Reason: "jn2 is out", Nodes: []string{"jn1"}}, {Journal: "c", Safe: true},
+	}}, "", "  ")
+	st.Must(t, err)
+	dir := t.TempDir()
+	files{"lines": "a note\n" + string(answer)}.write(t, dir)
+	if got := inSwitch(t, "needs_in", dir+"/lines"); got != "b: jn2 is out\n" {
+		t.Errorf("got %q", got)
 	}
 }

@@ -33,8 +33,7 @@ start_cluster() {
   inside systemctl enable --now $unit
   for n in 1 2 3; do await "Java's node $n is up" "*Hadoop IPC port*" in_net curl -s --noproxy '*' -m 10 127.0.0.$n:8485; done
   # The JournalNodes alone have the edits.
-  configure /etc/hadoop/nn dfs.namenode.edits.dir "$journal" dfs.namenode.name.dir /data/name dfs.namenode.http-address 127.0.0.1:9870 \
-    dfs.permissions.superusergroup root
+  configure /etc/hadoop/nn dfs.namenode.edits.dir "$journal" dfs.namenode.name.dir /data/name dfs.namenode.http-address 127.0.0.1:9870
   inside runuser -u hdfs -- env HADOOP_CONF_DIR=/etc/hadoop/nn hdfs namenode -format -force >"$scratch/format" 2>&1 ||
     { tail -n 20 "$scratch/format" && exit 1; }
   daemon nn namenode
@@ -66,7 +65,18 @@ counts() {
 runbook() {
   local commands
   commands=$(block "$1" operations)
-  inside env HADOOP_CONF_DIR=/etc/hadoop/conf NODE=127.0.0.1 bash -euxc "$commands" </dev/null
+  inside bash -euxc "$(block variables operations)"$'\nNODE=127.0.0.1\n'"$commands" </dev/null
+}
+
+# refuses <direction>: right after a restart of the second node, the switch leaves this one running.
+refuses() {
+  local before
+  before=$(running_pid && service_files)
+  inside systemctl restart jn2
+  await "the second node is back" "*Hadoop IPC port*" in_net curl -s --noproxy '*' -m 10 127.0.0.2:8485
+  expect "check warns of it" "*warning  peer 127.0.0.2:8485/ns1: the active NameNode cannot count on it*" inside gojn-switch check
+  expect "$1 refuses" "*127.0.0.2:8485*an active NameNode needs this node*code 1" inside sh -c "gojn-switch $1 2>&1; echo code \$?"
+  expect "and has changed nothing" "$before" echo "$(running_pid && service_files)"
 }
 
 command -v curl >/dev/null || lacking "there is no curl"
@@ -90,9 +100,11 @@ before=$(service_files) java=$(pid) name_node=$(inside systemctl show -P MainPID
 expect "there and back are seven commands" 7 grep -vc '^sha256sum' <(block deb && block replace operations && block back operations)
 steps deb /mnt/dist
 expect "the package leaves Java's node alone" "active running $java" running_pid
+refuses to-gojn
 runbook replace
 expect "gojn runs" journalnode program
 counts gojn
+refuses to-java
 runbook back
 expect "Java's node runs" java program
 expect "with the files that it had" "$before" service_files
@@ -103,8 +115,12 @@ rm "$scratch/writing"
 wait $writer
 expect "no write of $(acknowledged) has failed" "" cat "$scratch/failed"
 expect "the NameNode has run all the while" "$name_node" inside systemctl show -P MainPID nn
+refuses 'to-gojn --no-check' # also while no client writes
+expect "--accept-outage switches all the same" "*gojn runs*" inside gojn-switch to-gojn --accept-outage
 inside systemctl kill -s KILL nn
 await "the NameNode is killed" not-found inside systemctl show -P LoadState nn
+expect "without a NameNode nothing is refused" "*Java's node runs*" inside gojn-switch to-java
+await "Java's node is up" "*Hadoop IPC port*" in_net curl -s --noproxy '*' -m 10 127.0.0.1:8485
 inside systemctl stop jn3
 daemon nn namenode
 await "and reads the edits from this node and one other" "*FileStatuses*" listing

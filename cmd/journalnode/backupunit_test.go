@@ -28,9 +28,7 @@ func TestBackupUnit(t *testing.T) {
 	if _, err := exec.LookPath("systemd-analyze"); err != nil {
 		t.Skip(err) // TestUnitFile fails where nothing may be skipped
 	}
-	name := filepath.Join(t.TempDir(), "gojn-backup.service")
-	nodetest.WriteFile(t, name, strings.ReplaceAll(string(text), "=/usr/bin/journalnode ", "="+executable+" "))
-	if out, err := exec.Command("systemd-analyze", "verify", "--man=no", name).CombinedOutput(); err != nil || len(out) > 0 {
+	if out, err := analyze(t, "gojn-backup.service", strings.ReplaceAll(string(text), "=/usr/bin/journalnode ", "="+executable+" ")); err != nil || out != "" {
 		t.Errorf("%v\n%s", err, out)
 	}
 }

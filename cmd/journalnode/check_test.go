@@ -117,6 +117,23 @@ func TestCheck_Machine(t *testing.T) {
 	wantCheck(t, checkOf(keys), "failed +directory .*root may do what the service may not")
 	nodetest.Must(t, os.Chown(dir+"/edits/ns1/current/edits_inprogress_0000000000000000001", 0, 0))
 	asNobody("failed +journal ns1: .*edits_inprogress_0*1: permission denied; .*chown")
+	own := nodetest.FreePort(t)
+	keys["dfs.journalnode.rpc-address"], keys["dfs.namenode.shared.edits.dir"] = own, "qjournal://"+own+"/ns1"
+	nodetest.Must(t, os.Chmod(dir+"/edits/ns1/current", 0))
+	asNobody("failed +journal ns1: (?s:.*)^warning +peer .*VERSION: permission denied")
+
+	// Only this nameservice's directory is named, and Hadoop's default is closed to the user.
+	closedTmp := `mount -t tmpfs none /tmp && mkdir -m 700 /tmp/hadoop && exec setpriv --reuid 65534 --regid 65534 --clear-groups /proc/self/fd/3 "$@"`
+	binary, err := os.Open(dir + "/journalnode")
+	nodetest.Must(t, err)
+	defer binary.Close()
+	beside := func(more ...string) *exec.Cmd {
+		site := nodetest.With(nodetest.Loopback(dir), "dfs.nameservices", "ns1", "dfs.journalnode.edits.dir.ns1", "/tmp/ns1")
+		delete(site, "dfs.journalnode.edits.dir")
+		cmd := exec.Command("unshare", append([]string{"--mount", "sh", "-c", closedTmp}, checkOf(nodetest.With(site, more...)).Args...)...)
+		cmd.ExtraFiles = []*os.File{binary}
+		return cmd
+	}
 
 	small := func(words ...string) *exec.Cmd {
 		return exec.Command("unshare", append([]string{"--mount", "sh", "-c", `mount -t tmpfs -o size=2m none "$0" && exec "$@"`, dir + "/edits"}, words...)...)
@@ -127,6 +144,16 @@ func TestCheck_Machine(t *testing.T) {
 	wantCheck(t, small(checkOf(keys).Args...), "failed +directory .*only 2.0 MiB is free")
 	wantCheck(t, exec.Command("unshare", append([]string{"--mount", "sh", "-c", `mount -t tmpfs none "$0" && exec "$@"`, dir + "/edits"},
 		checkOf(keys).Args...)...), "warning +directory .*tmpfs")
+	wantCheck(t, beside(), "warning +configuration: the journals may be in /tmp/hadoop")
+	wantCheck(t, beside("dfs.journalnode.edits.dir", "/tmp/hadoop/dfs/journalnode/"), "failed +configuration: the journals may be in /tmp/hadoop")
+
+	usr := t.TempDir()
+	readOnly := func(more ...string) *exec.Cmd {
+		return exec.Command("unshare", append([]string{"--mount", "sh", "-c", `mount -t tmpfs -o ro none "$0" && exec "$@"`, usr},
+			checkOf(nodetest.With(nodetest.Loopback(t.TempDir()), more...)).Args...)...)
+	}
+	wantCheck(t, readOnly("dfs.journalnode.edits.dir", usr+"/edits"), "failed +directory .*"+usr+" is mounted read-only.*ReadWritePaths="+usr+"/edits ")
+	wantCheck(t, readOnly("hadoop.root.logger", "INFO,RFA", "hadoop.log.dir", usr+"/logs"), "warning +monitoring: the log file .*ReadWritePaths="+usr+"/logs ")
 }
 
 // TestCheck_Syncs: a file system that cannot lock or sync fails the check.

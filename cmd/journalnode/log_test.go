@@ -122,3 +122,10 @@ func TestLogDiskHangs(t *testing.T) {
 		t.Errorf("exit code %d", code)
 	}
 }
+
+// TestLogFileThatCannotBeWritten: if log4j.properties has only such a file, the console gets the log.
+func TestLogFileThatCannotBeWritten(t *testing.T) {
+	conf := nodetest.ConfDir(t, nodetest.With(nodetest.Loopback(t.TempDir()), "gojn.compat.monitoring", "true", "gojn.log.format", "text"))
+	nodetest.WriteFile(t, conf+"/log4j.properties", "log4j.rootLogger=INFO,F\nlog4j.appender.F=org.apache.log4j.FileAppender\nlog4j.appender.F.File="+conf)
+	launch(t, nil, "--config", conf).up()
+}

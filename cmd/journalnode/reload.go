@@ -1,9 +1,11 @@
 package main
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"strings"
 	"syscall"
@@ -11,6 +13,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"gojn/internal/admin"
 	"gojn/internal/daemon"
 )
 
@@ -36,19 +39,37 @@ func reload(t *tool) error {
 	ctx, cancel := context.WithTimeoutCause(t.ctx, t.Duration("timeout"), fmt.Errorf("no answer within %v: see the node's log", t.Duration("timeout")))
 	defer cancel()
 	err := daemon.Reload(ctx, pid)
-	if refused, ok := errors.AsType[daemon.Refused](err); ok {
-		t.notef("not reloaded: %s", refused)
-		return errNo
-	}
-	// After an upgrade the node may still be an earlier version. SIGHUP would end another program.
-	if name, _ := os.ReadFile(fmt.Sprintf("/proc/%d/comm", pid)); errors.Is(err, daemon.ErrNoSocket) && strings.TrimSpace(string(name)) == "journalnode" {
+	if errors.Is(err, daemon.ErrNoSocket) && isNode(pid) && predatesSocket(pid) {
 		if err = syscall.Kill(pid, syscall.SIGHUP); err == nil {
 			t.linef("the node is an earlier version, and got SIGHUP: its log has the result")
 		}
 		return err
 	}
+	for errors.Is(err, daemon.ErrNoSocket) && isNode(pid) { // it is still starting
+		if err = admin.Sleep(ctx, 20*time.Millisecond); err == nil {
+			err = daemon.Reload(ctx, pid)
+		}
+	}
+	if refused, ok := errors.AsType[daemon.Refused](err); ok {
+		t.notef("not reloaded: %s", refused)
+		return errNo
+	}
 	if err == nil {
 		t.linef("access lists and key stores are up to date")
 	}
 	return err
+}
+
+// isNode reports whether a process runs this program, in any version.
+func isNode(pid int) bool {
+	name, _ := os.ReadFile(fmt.Sprintf("/proc/%d/comm", pid))
+	_, err := os.Stat(fmt.Sprintf("/proc/%d/exe", pid)) // a process that has ended keeps its name until its parent notices
+	return strings.TrimSpace(string(name)) == "journalnode" && !errors.Is(err, fs.ErrNotExist)
+}
+
+// predatesSocket reports whether a node is known to be one of the first two releases, which may still run after an upgrade. No other node
+// gets SIGHUP, because that ends a node on a terminal.
+func predatesSocket(pid int) bool {
+	program, err := os.ReadFile(fmt.Sprintf("/proc/%d/exe", pid))
+	return err == nil && !bytes.Contains(program, []byte(daemon.SocketPrefix))
 }

@@ -8,9 +8,9 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 
 	"gojn/hadooprpc"
-	"gojn/internal/daemon"
 	"gojn/internal/testing/nodetest"
 	"gojn/jnserver"
 )
@@ -36,8 +36,6 @@ func TestReload(t *testing.T) {
 		}
 	}
 	pid := p.cmd.Process.Pid
-	// The node opens its socket after it has logged that it is up.
-	nodetest.Poll(t, "the node takes requests", func() bool { return daemon.Reload(t.Context(), pid) == nil })
 	policy(map[string]string{nodetest.QJournalACL: "nn"})
 	reload(exec.Command(executable, "reload"), pid, 0, "up to date", "nn")
 	policy(map[string]string{nodetest.QJournalACL: "hdfs", "security.qjournal.service.protocol.hosts": "10.0.0.0/99"})
@@ -51,5 +49,16 @@ func TestReload(t *testing.T) {
 		defer func() { _ = program.Close() }()
 		other.ExtraFiles, other.SysProcAttr = []*os.File{program}, &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: 65534, Gid: 65534}}
 		reload(other, pid, 1, "only root and the node's own user", "nn")
+	}
+}
+
+// TestReloadDuringStartup: the command waits for a node that has no socket yet, and sends it no signal.
+func TestReloadDuringStartup(t *testing.T) {
+	p := launch(t, nil, "--config", nodetest.ConfDir(t, nodetest.Loopback(t.TempDir())))
+	nodetest.Must(t, p.cmd.Process.Signal(syscall.SIGSTOP))
+	defer time.AfterFunc(500*time.Millisecond, func() { _ = p.cmd.Process.Signal(syscall.SIGCONT) }).Stop()
+	out, err := exec.Command(executable, "reload", "--pid", fmt.Sprint(p.cmd.Process.Pid)).CombinedOutput()
+	if err != nil || !strings.Contains(string(out), "up to date") {
+		t.Errorf("%v: %s", err, out)
 	}
 }

@@ -53,11 +53,7 @@ func safeToRestart(t *tool) error {
 	}
 	deadline, roller := time.Now().Add(t.Duration("max-wait")), cluster.NewRoller(t.notef)
 	for noted := (time.Time{}); ; {
-		journals, err := cluster.Status(t.ctx)
-		if err != nil {
-			return err
-		}
-		list, err := decideRestart(t, cluster, journals)
+		journals, list, err := cluster.DecideRestart(t.ctx, func(all []admin.Status) ([]admin.Restart, error) { return decideRestart(t, cluster, all) })
 		if err != nil {
 			return err
 		}

@@ -73,7 +73,7 @@ func printCauses(t *tool, s admin.Status) {
 		if i == 0 || step.On != s.Next[i-1].On {
 			t.linef("  next%s:", cellIf(step.On != "", ", on "+step.On))
 		}
-		t.linef("      %s%s", step.Command, cellIf(step.Note != "", "  # "+step.Note))
+		t.linef("      %s%s%s", step.Command, cellIf(admin.GatesNext(s.Next, i), " &&"), cellIf(step.Note != "", "  # "+step.Note))
 	}
 	for _, note := range s.Notes {
 		t.linef("  %s", note)

@@ -26,9 +26,20 @@ func verifyUnit(t *testing.T, edits ...string) (output string, err error) {
 		}
 		unit = strings.Replace(unit, edits[i], edits[i+1], 1)
 	}
-	name := filepath.Join(t.TempDir(), filepath.Base(unitFile))
-	nodetest.WriteFile(t, name, unit)
-	out, err := exec.Command("systemd-analyze", "verify", "--man=no", name).CombinedOutput()
+	return analyze(t, filepath.Base(unitFile), unit)
+}
+
+// analyze has systemd verify a unit. It sees none of the machine's units, whose faults it would report too, nor their drop-ins and masks.
+func analyze(t *testing.T, name, unit string) (output string, err error) {
+	t.Helper()
+	dir := t.TempDir()
+	nodetest.WriteFile(t, filepath.Join(dir, name), unit)
+	for _, required := range []string{"sysinit.target", "basic.target"} {
+		nodetest.WriteFile(t, filepath.Join(dir, required), "[Unit]\n")
+	}
+	cmd := exec.Command("systemd-analyze", "verify", "--man=no", filepath.Join(dir, name))
+	cmd.Env = []string{"SYSTEMD_UNIT_PATH=" + dir, "TMPDIR=" + t.TempDir()}
+	out, err := cmd.CombinedOutput()
 	return string(out), err
 }
 
@@ -40,6 +51,9 @@ func TestUnitFile(t *testing.T) {
 		}
 		t.Skip(err)
 	}
+	others := t.TempDir() // as if the machine had a unit with a fault
+	nodetest.WriteFile(t, filepath.Join(others, "network-online.target"), "[Unit]\nNoSuchKey=1\n")
+	t.Setenv("SYSTEMD_UNIT_PATH", others+":")
 	if output, err := verifyUnit(t); err != nil || output != "" {
 		t.Errorf("%v\n%s", err, output)
 	}

@@ -53,6 +53,7 @@ type Cluster struct {
 	options Options
 	named   []peers.Journal // by the configuration
 	noted   []string
+	unheard map[peers.Peer]bool // by the last search for all journals
 	peers   *peers.Peers
 	tls     *ssl.NodeClient
 	logins

@@ -284,7 +284,7 @@ func (c *Cluster) askHTTP(ctx context.Context, n *Node, jid string) error {
 		n.Namespace.ClusterID = info.ClusterIDs[0]
 	}
 	if n.Kind != Java {
-		switch health, status, err := client.Health(ctx); {
+		switch health, status, err := healthOf(ctx, client); {
 		case err == nil:
 			err = n.takeHealth(ctx, client, health, jid)
 			if n.Overlap != nil { // its manifest leaves out a segment in progress that begins inside a finalized one
@@ -308,7 +308,7 @@ func (c *Cluster) askHTTP(ctx context.Context, n *Node, jid string) error {
 
 func (n *Node) takeHealth(ctx context.Context, client nodeclient.Client, health servlet.Health, jid string) error {
 	n.Kind, n.Release, n.Writing = Gojn, health.Release, WritingNo
-	n.degraded = slices.DeleteFunc(health.AllFaults(), func(f fault.Fault) bool { return f.Kind == fault.Overlap }) // it is of one journal
+	n.degraded = slices.DeleteFunc(slices.Clone(health.AllFaults()), func(f fault.Fault) bool { return f.Kind == fault.Overlap }) // it is of one journal
 	if i := slices.IndexFunc(health.Journals, func(j servlet.JournalHealth) bool { return j.JournalID == jid }); i >= 0 {
 		n.Health = &health.Journals[i]
 		n.Votes, n.Overlap = n.Formatted && n.Health.VoteError == "", cmp.Or(n.Health.Overlap, n.Overlap)

@@ -31,6 +31,11 @@ func (c *Cluster) Look(ctx context.Context, j peers.Journal) (Quorum, error) {
 }
 
 func (c *Cluster) look(ctx context.Context, j peers.Journal) (Quorum, error) {
+	return c.lookAt(ctx, j, func(peers.Peer) bool { return true })
+}
+
+// lookAt asks only some nodes. The others count as silent.
+func (c *Cluster) lookAt(ctx context.Context, j peers.Journal, asks func(peers.Peer) bool) (Quorum, error) {
 	all, err := c.peers.All(ctx, j)
 	if err != nil {
 		return Quorum{}, err
@@ -38,6 +43,10 @@ func (c *Cluster) look(ctx context.Context, j peers.Journal) (Quorum, error) {
 	q := Quorum{Journal: j, Nodes: make([]Node, len(all))}
 	var asking errgroup.Group
 	for i, peer := range all {
+		if !asks(peer) {
+			q.Nodes[i] = Node{Peer: peer, Address: peer.String(), Writing: WritingUnknown, Error: "was not asked"}
+			continue
+		}
 		asking.Go(func() (err error) {
 			q.Nodes[i], err = c.ask(ctx, peer, j)
 			return err

@@ -19,6 +19,8 @@ type Restart struct {
 	Journal string `json:"jid"`
 	Safe    bool   `json:"safe"`
 	Reason  string `json:"reason"`
+	// Needed: the answer is no because an active NameNode is known to need the nodes, and not because something is unknown.
+	Needed bool `json:"needed,omitempty"`
 	// Nodes are those that would be stopped; none: any one.
 	Nodes []string `json:"nodes,omitempty"`
 	// Faults are, by their addresses, why the writer cannot count on nodes that would stay.
@@ -55,6 +57,43 @@ func (c *Cluster) SafeToRestartSelf(ctx context.Context, journals []Status) ([]R
 		}
 	}
 	return list, err
+}
+
+// DecideRestart looks at the journals and applies decide, which is one of the two functions above. A yes also needs the search for unnamed
+// journals to have heard each node that stays and counts, as any of them may be the only one that knows of another writer.
+func (c *Cluster) DecideRestart(ctx context.Context, decide func([]Status) ([]Restart, error)) ([]Status, []Restart, error) {
+	for again := false; ; again = true {
+		journals, err := c.Status(ctx)
+		if err != nil {
+			return nil, nil, err
+		}
+		list, err := decide(journals)
+		if err != nil || !list[0].Safe {
+			return journals, list, err
+		}
+		unheard := c.unheardAmong(journals)
+		if len(unheard) > 0 && !again {
+			c.findJournals(ctx, c.options.Timeout, c.options.Timeout)
+			continue
+		}
+		unheard = slices.DeleteFunc(unheard, func(node string) bool {
+			return slices.ContainsFunc(list, func(r Restart) bool { return slices.Contains(r.Nodes, node) })
+		})
+		if len(unheard) > 0 {
+			list[0].Safe, list[0].Reason = false, "the journals of "+strings.Join(unheard, ", ")+" could not be listed, and one that the site "+
+				"files do not name may lose its quorum; raise --timeout, or name all journals with --journal"
+		}
+		return journals, list, nil
+	}
+}
+
+// unheardAmong returns the nodes that answer, but have not told the last search which journals they have.
+func (c *Cluster) unheardAmong(journals []Status) (nodes []string) {
+	for _, s := range journals {
+		nodes = append(nodes, addresses(s.those(func(n NodeStatus) bool { return c.unheard[n.Peer] && n.Error == "" && n.Formatted }))...)
+	}
+	slices.Sort(nodes)
+	return slices.Compact(nodes)
 }
 
 // removed reports whether the name server denies the names of all nodes, as when their Services in Kubernetes are deleted with
@@ -120,7 +159,7 @@ func (s Status) restart(going, others []NodeStatus) Restart {
 	case r.Safe && len(only) > 0:
 		r.Safe, r.Reason = false, "no NameNode could start or take over that has not read txids "+ListRanges(only)+": no other node has them"
 	case r.Safe && cost != "":
-		r.Safe, r.Reason = false, cost
+		r.Safe, r.Needed, r.Reason = false, len(going) > 0 && !idle, cost
 	case r.Safe && idle:
 		r.Reason = "no NameNode is writing"
 	case r.Safe:
@@ -132,6 +171,7 @@ func (s Status) restart(going, others []NodeStatus) Restart {
 	default:
 		r.Reason = "the active NameNode would stop at its next edit or roll: it could use only " + keeps
 	}
+	r.Needed = r.Needed || !r.Safe && s.knownToNeed(going, others)
 	if !r.Safe && len(out) > 0 {
 		r.Reason += "; " + strings.Join(out, "; ")
 	}

@@ -97,7 +97,19 @@ func (s Status) those(is func(NodeStatus) bool) []NodeStatus {
 }
 
 // Status looks at all journals. Those with a problem come first.
-func (c *Cluster) Status(ctx context.Context) ([]Status, error) { return c.ofAll(ctx, c.StatusOf) }
+func (c *Cluster) Status(ctx context.Context) ([]Status, error) {
+	var shared sharedHealth
+	return c.ofAll(ctx, func(ctx context.Context, j peers.Journal) (Status, error) {
+		first := true // a second look is there to see what has changed
+		s, _, err := c.statusBy(ctx, j, func(ctx context.Context, j peers.Journal) (Quorum, error) {
+			if first {
+				ctx, first = shared.in(ctx), false
+			}
+			return c.lookForTwins(ctx, j)
+		})
+		return s, err
+	})
+}
 
 // Diagnose is Status for those who are alarmed by it: it waits for a failover or a purge that may be under way, up to the timeout.
 // It also compares all of each node's VERSION, and asks for the directories that the next steps need.

@@ -14,6 +14,12 @@ import (
 // if another node has failed since the steps were printed.
 const whenSafe = "journalnode safe-to-restart --wait --roll --self && "
 
+// GatesNext reports whether the step after steps[i] may run only if that has succeeded. So it is from a stop that safe-to-restart can
+// refuse up to the node's start: lines that are pasted together must not change the files of a node that still runs.
+func GatesNext(steps []Step, i int) bool {
+	return slices.ContainsFunc(steps[max(0, i-1):i+1], func(s Step) bool { return s.Command == whenSafe+"systemctl stop "+fault.Unit })
+}
+
 // remedy is remedyIn for a remedy that names no directory.
 func (v sight) remedy(r fault.Remedy, nodes []string) []Step {
 	return v.remedyIn(func(string) fault.Remedy { return r }, nodes)

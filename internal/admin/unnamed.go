@@ -34,12 +34,17 @@ type sighting struct {
 // FindJournals adds to Journals those that the nodes have and the site files do not name: if they are being written, or have the name
 // of a nameservice whose journal is not known, or are asked for. They stay there. It must not run beside other calls.
 func (c *Cluster) FindJournals(ctx context.Context) {
+	c.findJournals(ctx, c.options.Timeout/2, stragglerWait) // nodes that hang must leave time for the look that follows
+}
+
+// findJournals waits for a majority of the nodes up to limit, and after that for the others up to stragglers.
+func (c *Cluster) findJournals(ctx context.Context, limit, stragglers time.Duration) {
 	wanted := c.options.Journals
 	if len(wanted) > 0 && !slices.ContainsFunc(wanted, func(jid string) bool { return !hasJournal(c.Journals, jid) }) {
 		return
 	}
-	if inRoll := c.takeSightings(ctx); inRoll && Sleep(ctx, lookPause) == nil {
-		c.takeSightings(ctx)
+	if inRoll := c.takeSightings(ctx, limit, stragglers); inRoll && Sleep(ctx, lookPause) == nil {
+		c.takeSightings(ctx, limit, stragglers)
 	}
 }
 
@@ -48,12 +53,12 @@ func hasJournal(list []peers.Journal, jid string) bool {
 }
 
 // takeSightings asks the nodes once. inRoll is whether a journal was left out that may only be between two segments.
-func (c *Cluster) takeSightings(ctx context.Context) (inRoll bool) {
+func (c *Cluster) takeSightings(ctx context.Context, limit, stragglers time.Duration) (inRoll bool) {
 	nodes := map[peers.Journal][]peers.Peer{}
 	for _, j := range c.named {
 		nodes[j], _ = c.peers.All(ctx, j) // a look has the error
 	}
-	seen := c.sightings(ctx, nodes)
+	seen := c.sightings(ctx, nodes, limit, stragglers)
 	for _, jid := range slices.Sorted(maps.Keys(seen)) {
 		wanted := slices.Contains(c.options.Journals, jid)
 		if hasJournal(c.Journals, jid) || len(c.options.Journals) > 0 && !wanted {
@@ -109,9 +114,11 @@ func (c *Cluster) note(format string, args ...any) {
 	}
 }
 
-// sightings asks each node once, by the ids of journals. Nodes that hang cost half of the timeout at most: the look comes after this.
-func (c *Cluster) sightings(ctx context.Context, nodes map[peers.Journal][]peers.Peer) map[string]map[peers.Peer]sighting {
-	ctx, cancel := context.WithTimeout(ctx, c.options.Timeout/2)
+// sightings asks each node once, by the ids of journals.
+func (c *Cluster) sightings(
+	ctx context.Context, nodes map[peers.Journal][]peers.Peer, limit, stragglers time.Duration,
+) map[string]map[peers.Peer]sighting {
+	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	type answer struct {
 		peer     peers.Peer
@@ -134,9 +141,11 @@ func (c *Cluster) sightings(ctx context.Context, nodes map[peers.Journal][]peers
 	seen, heard := map[string]map[peers.Peer]sighting{}, map[peers.Peer]sighting{}
 	tooFew := func(j peers.Journal) bool { return reporting(nodes[j], heard) < quorum.Majority(len(nodes[j])) }
 	var enough *time.Timer
+	c.unheard = map[peers.Peer]bool{}
 	for range by {
 		a := <-answers
 		if a.err != nil {
+			c.unheard[a.peer] = len(c.options.Journals) == 0
 			continue
 		}
 		heard[a.peer] = sighting{}
@@ -147,14 +156,13 @@ func (c *Cluster) sightings(ctx context.Context, nodes map[peers.Journal][]peers
 			seen[jid][a.peer] = s
 		}
 		if enough == nil && !slices.ContainsFunc(c.named, tooFew) {
-			enough = time.AfterFunc(stragglerWait, cancel)
+			enough = time.AfterFunc(stragglers, cancel)
 		}
 	}
 	if enough != nil {
 		enough.Stop()
 	} else if errors.Is(ctx.Err(), context.DeadlineExceeded) {
-		c.note("too few nodes have said within %v which journals they have: one that the site files do not name may be left out",
-			c.options.Timeout/2)
+		c.note("too few nodes have said within %v which journals they have: one that the site files do not name may be left out", limit)
 	}
 	return seen
 }
@@ -171,6 +179,7 @@ func (c *Cluster) webOf(ctx context.Context, peer peers.Peer, j peers.Journal) (
 
 // journalBean is of the bean that a node has for each journal that it has open.
 type journalBean struct {
+	Name                 string
 	BatchesWritten       int64
 	LastJournalTimestamp *int64 // not in 2.7
 }
@@ -191,33 +200,41 @@ func (c *Cluster) journalsAt(ctx context.Context, peer peers.Peer, named peers.J
 	}
 	found := map[string]sighting{}
 	for jid, j := range journals {
-		if j.Formatted != "true" || hasJournal(c.named, jid) || hasJournal(c.Journals, jid) || strings.ContainsAny(jid, `/,:="*?`) {
-			continue
+		if j.Formatted == "true" && !hasJournal(c.named, jid) && !hasJournal(c.Journals, jid) && !strings.ContainsAny(jid, `/,:="*?`) {
+			found[jid] = sighting{}
 		}
-		var bean journalBean
-		if _, err := client.Bean(ctx, "Journal-"+jid, &bean); err != nil {
-			return nil, err
-		}
-		var s sighting
-		if bean.BatchesWritten > 0 { // since its start, so it has the journal open
-			s.lately = bean.LastJournalTimestamp == nil || time.Since(time.UnixMilli(*bean.LastJournalTimestamp)) < abandonedAfter
-			s.open = c.mayBeOpen(ctx, client, peer, jid)
-		}
-		found[jid] = s
 	}
-	return found, ctx.Err()
+	if len(found) == 0 {
+		return nil, nil
+	}
+	return found, c.addWriters(ctx, client, peer, found)
 }
 
-// mayBeOpen is false if the node says that it has no writer's segment open.
-func (c *Cluster) mayBeOpen(ctx context.Context, client nodeclient.Client, peer peers.Peer, jid string) bool {
-	if health, _, err := client.Health(ctx); err == nil {
-		return slices.ContainsFunc(health.Journals, func(j servlet.JournalHealth) bool { return j.JournalID == jid && j.Writing })
+// addWriters fills in the sightings of a node. It fetches each page once, whose size grows with the number of journals.
+func (c *Cluster) addWriters(ctx context.Context, client nodeclient.Client, peer peers.Peer, found map[string]sighting) error {
+	var beans []journalBean
+	if err := client.Beans(ctx, "Journal-*", &beans); err != nil {
+		return err
 	}
-	if !c.mayCall() {
-		return true
+	health, _, errHealth := client.Health(ctx) // Java's node has none
+	mayBeOpen := func(jid string) bool {
+		if errHealth == nil {
+			return slices.ContainsFunc(health.Journals, func(j servlet.JournalHealth) bool { return j.JournalID == jid && j.Writing })
+		}
+		if !c.mayCall() {
+			return true
+		}
+		r, err := c.peers.Report(ctx, peer, peers.Journal{ID: jid}, 0)
+		return err != nil || r.InProgress > 0
 	}
-	r, err := c.peers.Report(ctx, peer, peers.Journal{ID: jid}, 0)
-	return err != nil || r.InProgress > 0
+	for _, bean := range beans {
+		_, jid, _ := strings.Cut(bean.Name, "name=Journal-")
+		if _, unnamed := found[jid]; unnamed && bean.BatchesWritten > 0 { // since its start, so it has the journal open
+			lately := bean.LastJournalTimestamp == nil || time.Since(time.UnixMilli(*bean.LastJournalTimestamp)) < abandonedAfter
+			found[jid] = sighting{open: mayBeOpen(jid), lately: lately}
+		}
+	}
+	return ctx.Err()
 }
 
 // mayAsk refuses a Java node that does not have the journal open. A call without the nameservice would open it in
@@ -230,7 +247,7 @@ func (c *Cluster) mayAsk(ctx context.Context, peer peers.Peer, named peers.Journ
 	if open, err := client.Bean(ctx, "Journal-"+jid, &journalBean{}); open || err != nil {
 		return err
 	}
-	if _, _, err := client.Health(ctx); err == nil { // gojn finds a journal in any of its directories
+	if _, _, err := healthOf(ctx, client); err == nil { // gojn finds a journal in any of its directories
 		return nil
 	}
 	return errors.New("it has not opened the journal since its start, and is not asked without the nameservice")

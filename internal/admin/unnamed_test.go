@@ -41,8 +41,8 @@ func TestFindJournals_Java(t *testing.T) {
 			"RpcActivityForPort" + port: `{}`,
 			"JournalNodeInfo": fmt.Sprintf(`{"JournalsStatus":%q}`,
 				`{"busy":{"Formatted":"true"},"left":{"Formatted":"true"},"shut":{"Formatted":"true"},"typo":{"Formatted":"false"}}`),
-			"Journal-busy": fmt.Sprintf(`{"BatchesWritten":1,"LastJournalTimestamp":%d}`, time.Now().UnixMilli()),
-			"Journal-left": `{"BatchesWritten":1,"LastJournalTimestamp":1}`,
+			"Journal-*": fmt.Sprintf(`{"name":"Hadoop:service=JournalNode,name=Journal-busy","BatchesWritten":1,"LastJournalTimestamp":%d},`+
+				`{"name":"Hadoop:service=JournalNode,name=Journal-left","BatchesWritten":1,"LastJournalTimestamp":1}`, time.Now().UnixMilli()),
 		}
 		s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			_, name, _ := strings.Cut(r.URL.Query().Get("qry"), "name=")

@@ -35,6 +35,21 @@ func (t *Target) checkNew(from Source) error {
 	return why
 }
 
+// outerTarget returns another target if this one is the directory of one of its journals, or is in such a directory; "" if there is none.
+func (t *Target) outerTarget() string {
+	for _, dir := range []string{t.root, path.Dir(t.root)} {
+		outer := &Target{store: t.store, root: path.Dir(dir)}
+		c, err := outer.chain(path.Base(dir))
+		if err != nil || len(c.numbers) == 0 {
+			continue
+		}
+		if _, err := c.entry(c.numbers[len(c.numbers)-1]); err == nil { // any directory may have numbers for names
+			return outer.root
+		}
+	}
+	return ""
+}
+
 // amongNodeFiles refuses a local target if the entries would be in or below a directory of a JournalNode or a NameNode.
 func amongNodeFiles(root string, from Source) error {
 	const instead = "TARGET is where the backup is written, so name a directory of its own, on another disk"

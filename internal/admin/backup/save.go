@@ -110,6 +110,9 @@ func (s *saver) run(ctx context.Context, t *Target, progress func(done, total in
 	} else if err != nil {
 		return err
 	}
+	if outer := t.outerTarget(); outer != "" {
+		s.notef("warning: %s is inside the backup in %s, and gets a second one: TARGET is the directory above the journal's, so name %[2]s", t.root, outer)
+	}
 	if s.head == nil {
 		if err := t.checkNew(s.Source); err != nil {
 			return err

@@ -16,6 +16,7 @@ import (
 
 	"gojn/internal/admin"
 	"gojn/internal/admin/fsck"
+	"gojn/internal/base/mounts"
 	"gojn/internal/base/shell"
 	"gojn/internal/cluster/peers"
 	"gojn/internal/core/storage"
@@ -36,7 +37,11 @@ func (c *checker) directory(ctx context.Context, s *subject, dir string) {
 	for _, err := c.fsys.Stat(at); errors.Is(err, fs.ErrNotExist) && filepath.IsAbs(at); _, err = c.fsys.Stat(at) {
 		at = filepath.Dir(at)
 	}
-	if s.failedf(storage.CheckBaseDir(c.fsys, at), "; name a directory that this user may create and write, or run the check as the service's user") {
+	if err := storage.CheckBaseDir(c.fsys, at); err != nil {
+		if cause, ok := errors.AsType[unix.Errno](err); ok { // Hadoop's message does not have it
+			err = fmt.Errorf("%w (%w)", err, cause)
+		}
+		s.failedf(err, "; %s", mounts.Remedy(err, dir, "name a directory that this user may create and write, or run the check as the service's user"))
 		return
 	}
 	if at != dir {
@@ -117,7 +122,8 @@ func tryDisk(fsys vfs.FS, dir string) (took time.Duration, err error) {
 }
 
 func checkJournal(ctx context.Context, s *subject, root string) {
-	if s.failedf(checkRights(root), "; all files must belong to the service's user: chown -R USER %s", shell.Quote(root+"/")) {
+	if err := checkRights(root); err != nil {
+		s.failedf(err, "; %s", mounts.Remedy(err, root, "run the check as the service's user, to whom all files must belong: chown -R USER "+shell.Quote(root+"/")))
 		return
 	}
 	if _, err := os.Stat(filepath.Join(root, "previous")); err == nil {

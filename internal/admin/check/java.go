@@ -65,6 +65,7 @@ func (c *checker) java(ctx context.Context, s *subject) {
 	c.compareDirs(s, r, c.compareRelease(s, r.site))
 	c.compareKeys(s, r.site, c.compareAddresses(ctx, s, r))
 	c.compareOptionsWithKeys(s, r)
+	c.compareCache(s, r)
 	if len(s.findings()) == 0 {
 		s.okf("Hadoop %s runs here with pid %d, and gojn would have its rules, user, directories, addresses and keys", r.site.release, r.process.PID)
 	}
@@ -292,6 +293,7 @@ func (c *checker) compareKeys(s *subject, site *javaSite, addressesNamed bool) {
 			s.addf(Warning, "Java's node hides its value of %s, so that was not compared: make sure that it has started with gojn's", key)
 		case a == b, slices.Contains(guards, key) && strings.EqualFold(a, b):
 		case directoryKey.MatchString(key) && strings.Contains(key, "edits.dir") && !strings.HasSuffix(key, ".perm"):
+		case strings.HasPrefix(key, keyCacheSize): // compareCache has them
 		case addressKey.MatchString(key) && addressesNamed:
 		case slices.Contains(guards, key):
 			s.addf(Failed, "gojn would have another %s than Java's node, and would admit other callers: set it as that node has it", key)

@@ -28,6 +28,7 @@ func (c *checker) monitoring(ctx context.Context, s *subject) {
 			s.okf("port %d is served as by jmx_exporter, with the rules of %s", e.Port, e.File)
 		}
 	})
+	c.tryOutputs(s)
 	switch {
 	case r.gojn:
 	case !r.java():
@@ -76,6 +77,9 @@ func (c *checker) javaProperties(s *subject, r *running) (ports []int) {
 			s.addf(Warning, "Java's node logs to the appender %s, and gojn would not: if something reads that log, give gojn the same "+
 				"-Dhadoop.root.logger, -Dhadoop.log.dir and -Dhadoop.log.file, as Hadoop's scripts do", m.Appender)
 		}
+	}
+	if m.AsInJava {
+		c.compareOutputs(s, r, o)
 	}
 	for _, w := range unmonitored.Warnings(o, m) {
 		s.addf(Warning, "%s", w)

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"gojn/internal/config/hadoopconf"
 	"gojn/internal/daemon/listen"
 	"gojn/internal/testing/nodetest"
 )
@@ -46,5 +47,31 @@ func TestMonitoring(t *testing.T) {
 		if got := slices.DeleteFunc(all, func(f Finding) bool { return f.Subject != "monitoring" }); len(got) != len(c.want) {
 			t.Errorf("%v, want %q", got, c.want)
 		}
+	}
+}
+
+// TestOutputs: a log or a sink's file that would move or cannot be written is a warning, until the options that it names are given.
+func TestOutputs(t *testing.T) {
+	m, logs := newMachine(t), t.TempDir()
+	m.java(100, m.conf, []int{rpcPort}, "-Dhadoop.log.dir="+logs, "-Dhadoop.log.file=jn.log")
+	nodetest.WriteFile(t, m.conf+"/log4j.properties", "hadoop.log.dir=.\nlog4j.rootLogger=INFO,F\nlog4j.appender.F=org.apache.log4j.FileAppender\n"+
+		"log4j.appender.F.layout=org.apache.log4j.PatternLayout\nlog4j.appender.F.File=${hadoop.log.dir}/${hadoop.log.file}")
+	o := m.options()
+	want := func(text string) {
+		t.Helper()
+		got := slices.DeleteFunc(runWith(t.Context(), o, m.proc), func(f Finding) bool { return f.Subject != "monitoring" })
+		if len(got) != 1 || !strings.Contains(got[0].Text, text) {
+			t.Errorf("%v, want %q", got, text)
+		}
+	}
+	t.Chdir(t.TempDir())
+	o.Conf.Env = func(string) (string, bool) { return "", false }
+	o.Conf.Defines = []hadoopconf.KV{{Key: hadoopconf.MonitoringKey, Value: "true"}}
+	want("give gojn -Dhadoop.log.dir=" + logs + " -Dhadoop.log.file=jn.log")
+	o.Conf.Defines = append(o.Conf.Defines, hadoopconf.KV{Key: "hadoop.log.dir", Value: logs}, hadoopconf.KV{Key: "hadoop.log.file", Value: "jn.log"})
+	want("nothing ends")
+	for name, text := range map[string]string{logs + "/missing/m.out": "m.out cannot be written", logs: "is a directory", "m.out": "writes metrics to /m.out"} {
+		nodetest.WriteFile(t, m.conf+"/hadoop-metrics2.properties", "*.class=org.apache.hadoop.metrics2.sink.FileSink\njournalnode.sink.f.filename="+name)
+		want(text)
 	}
 }

@@ -10,11 +10,13 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/dustin/go-humanize"
 
 	"gojn/hadooprpc"
+	"gojn/internal/admin"
 	"gojn/internal/base/javaerr"
 	"gojn/internal/cluster/peers"
 	"gojn/internal/daemon/listen"
@@ -116,10 +118,11 @@ func (c *checker) peers(ctx context.Context, s *subject, others *peers.Peers, fe
 		for i, twin := range others.Twins(ctx, all, func(int) string { return "" }) {
 			s.add(Failed, fault.ListedTwice.Errorf("%s is the same node as %s", all[i], twin).WithRemedy(""))
 		}
+		leftOut := sync.OnceValue(func() map[peers.Peer]fault.Fault { return c.leftOut(ctx, j, list.Peers) })
 		for _, peer := range all {
 			c.start(fmt.Sprintf("peer %s/%s", peer, j.ID), func(s *subject) {
 				if slices.Contains(list.Peers, peer) {
-					c.peer(ctx, s, others, fetcher, peer, j)
+					c.peer(ctx, s, others, fetcher, peer, j, leftOut)
 				} else {
 					c.predecessor(ctx, s, others, peer, j)
 				}
@@ -130,7 +133,12 @@ func (c *checker) peers(ctx context.Context, s *subject, others *peers.Peers, fe
 
 // predecessor looks at the node that runs at this one's address, if there is one: its journal must be the one that was checked.
 func (c *checker) predecessor(ctx context.Context, s *subject, others *peers.Peers, self peers.Peer, j peers.Journal) {
-	if c.ownVersion(j).NamespaceID != 0 {
+	own, err := c.ownVersion(j)
+	if err != nil {
+		s.unexaminedf("%v", err)
+		return
+	}
+	if own.NamespaceID != 0 {
 		return
 	}
 	has := false
@@ -153,7 +161,27 @@ func (c *checker) predecessor(ctx context.Context, s *subject, others *peers.Pee
 	}
 }
 
-func (c *checker) peer(ctx context.Context, s *subject, others *peers.Peers, fetcher *servlet.Fetcher, peer peers.Peer, j peers.Journal) {
+// leftOut returns the peers that do not receive the active NameNode's edits; none if that cannot be found out.
+func (c *checker) leftOut(ctx context.Context, j peers.Journal, among []peers.Peer) map[peers.Peer]fault.Fault {
+	cluster, err := admin.Open(ctx, admin.Options{Conf: c.Conf, Journals: []string{j.ID}, Timeout: patience / 3})
+	if err != nil {
+		return nil
+	}
+	return cluster.LeftOut(ctx, j, among)
+}
+
+func (c *checker) peer(
+	ctx context.Context, s *subject, others *peers.Peers, fetcher *servlet.Fetcher, peer peers.Peer, j peers.Journal,
+	leftOut func() map[peers.Peer]fault.Fault,
+) {
+	warnIfLeftOut := func() bool {
+		f, out := leftOut()[peer]
+		if out {
+			s.add(Warning, fault.Fault{Kind: f.Kind, Text: "the active NameNode cannot count on it (" + f.Text + "), and may abort if this node " +
+				"is stopped: first run journalnode safe-to-restart --wait --roll"})
+		}
+		return out
+	}
 	state, err := others.JournalState(ctx, peer, j)
 	remote, _ := errors.AsType[*hadooprpc.RemoteError](err)
 	switch {
@@ -163,6 +191,7 @@ func (c *checker) peer(ctx context.Context, s *subject, others *peers.Peers, fet
 	case remote != nil && c.settings.Security.Kerberos && (remote.Class == hadooprpc.ClassNoSuchProtocol || strings.HasPrefix(remote.Message, "Unknown protocol")):
 		s.unexaminedf("a secure Java node of 2.x answers only NameNodes, so no download was tried: nothing is repaired from it until it is replaced too")
 		c.startVersion(ctx, nil, "", peer, j)
+		warnIfLeftOut()
 		return
 	case remote != nil:
 		s.failedf(err, "; it must admit this node's user or principal: see its hadoop-policy.xml")
@@ -172,7 +201,7 @@ func (c *checker) peer(ctx context.Context, s *subject, others *peers.Peers, fet
 	}
 	c.startVersion(ctx, others, state.URL, peer, j)
 	what, err := download(ctx, others, fetcher, peer, j, state.URL)
-	if !s.failedf(err, "; a failover may need that: correct its HTTP port, the certificate or the ticket") {
+	if !s.failedf(err, "; a failover may need that: correct its HTTP port, the certificate or the ticket") && !warnIfLeftOut() {
 		s.okf("it answers by RPC, and %s", what)
 	}
 }

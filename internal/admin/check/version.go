@@ -5,10 +5,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"net"
 	"path/filepath"
 	"slices"
 	"strconv"
+	"syscall"
 
 	"gojn/internal/admin"
 	"gojn/internal/cluster/nodeclient"
@@ -17,26 +19,37 @@ import (
 	"gojn/internal/core/storage"
 	"gojn/internal/daemon/listen"
 	"gojn/internal/fault"
+	"gojn/storage/smallfile"
 )
 
 // ownVersion is the zero value if no edits directory has the journal. A NameNode need not name its nameservice, so any of them may count.
-func (c *checker) ownVersion(j peers.Journal) storage.StorageInfo {
+// The error is why one of them may have it all the same.
+func (c *checker) ownVersion(j peers.Journal) (_ storage.StorageInfo, unreadable error) {
 	dirs := c.settings.UsedDirs()
 	if likely := c.settings.DirFor(j.Nameservice); slices.Contains(dirs, likely) {
 		dirs = slices.Insert(dirs, 0, likely)
 	}
 	for _, dir := range dirs {
 		if info := storage.ViewOf(c.fsys, filepath.Join(dir, j.ID)).Examine().Info; info.NamespaceID != 0 {
-			return info
+			return info, nil
+		}
+		_, err := smallfile.Read(c.fsys, filepath.Join(dir, j.ID, storage.CurrentName, storage.VersionName))
+		if err != nil && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, syscall.ENOTDIR) {
+			unreadable = fmt.Errorf("this node's journal cannot be read (%w): run the check as the service's user", err)
 		}
 	}
-	return storage.StorageInfo{}
+	return storage.StorageInfo{}, unreadable
 }
 
 // startVersion holds this node's VERSION against a peer's. rpc is nil and base is "" for a peer that cannot be called.
 func (c *checker) startVersion(ctx context.Context, rpc *peers.Peers, base string, peer peers.Peer, j peers.Journal) {
 	c.start(fmt.Sprintf("version %s/%s", peer, j.ID), func(s *subject) {
-		own := quorum.Whole(c.ownVersion(j))
+		info, err := c.ownVersion(j)
+		if err != nil {
+			s.unexaminedf("%v", err)
+			return
+		}
+		own := quorum.Whole(info)
 		if own.NamespaceID == 0 {
 			s.unexaminedf("this node has no VERSION to compare: run the check again when it has the journal")
 			return

@@ -22,6 +22,7 @@ const maxPage = 16 << 20
 type Pages struct {
 	PID        int    // in the node's own container
 	Release    string // of Hadoop; "" if it is not known
+	MaxHeap    int64  // bytes; 0 if it is not known
 	Options    []string
 	Properties map[string]string
 	ClassPath  []string
@@ -71,6 +72,12 @@ func ReadPages(ctx context.Context, client nodeclient.Client) (*Pages, error) {
 	}
 	jvm := runtime.Beans[0]
 	p := &Pages{Options: jvm.InputArguments, Properties: map[string]string{}, Conf: map[string]Value{}}
+	var memory struct {
+		Beans []struct{ HeapMemoryUsage struct{ Max int64 } }
+	}
+	if get(ctx, client, "/jmx?qry=java.lang:type=Memory", &memory) == nil && len(memory.Beans) == 1 {
+		p.MaxHeap = max(memory.Beans[0].HeapMemoryUsage.Max, 0)
+	}
 	pid, _, _ := strings.Cut(jvm.Name, "@")
 	p.PID, _ = strconv.Atoi(pid) // 0 with a JVM that names itself otherwise
 	for _, property := range jvm.SystemProperties {

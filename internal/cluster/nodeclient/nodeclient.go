@@ -73,6 +73,14 @@ func (c Client) Bean(ctx context.Context, name string, bean any) (found bool, er
 	return err == nil && len(answer.Beans) == 1, err
 }
 
+// Beans decodes into a slice the beans whose names match a pattern such as Journal-*.
+func (c Client) Beans(ctx context.Context, pattern string, beans any) error {
+	var answer struct{ Beans json.RawMessage }
+	query := url.Values{"qry": {"Hadoop:service=JournalNode,name=" + pattern}}.Encode()
+	_, err := c.getJSON(ctx, "/jmx?"+query, &answer, func() bool { return json.Unmarshal(answer.Beans, beans) == nil })
+	return err
+}
+
 // Segments gets /segments, which only gojn has.
 func (c Client) Segments(ctx context.Context, jid string) (servlet.Segments, error) {
 	var answer servlet.Segments

@@ -1,0 +1,53 @@
+package check
+
+import (
+	"math"
+	"strconv"
+	"strings"
+
+	"github.com/dustin/go-humanize"
+
+	"gojn/internal/admin/fsck"
+	"gojn/internal/config/value"
+	"gojn/internal/daemon"
+)
+
+const keyCacheSize = "dfs.journalnode.edit-cache-size."
+
+// compareCache warns if gojn's one cache of edits is smaller than those of Java's node together. In a mixed quorum a standby that lags
+// is then left with Java's caches, which may have an edit that a recovery has dropped.
+func (c *checker) compareCache(s *subject, r *running) {
+	if !c.settings.Cache.Enabled {
+		return
+	}
+	var journals int64
+	for _, dir := range c.settings.UsedDirs() {
+		roots, _ := fsck.Roots(dir, nil) // there may be none
+		journals += int64(len(roots))
+	}
+	journals = max(journals, 1)
+	each, known := r.cacheBytes()
+	switch own := daemon.CacheBytes(c.settings.Cache); {
+	case !known && c.settings.Cache.Bytes == 0:
+		s.addf(Warning, "the size of the edits cache of Java's node is not known: its log has the capacity; give gojn -D%sbytes= with %d times that",
+			keyCacheSize, journals)
+	case own < journals*each:
+		s.addf(Warning, "Java's node has an edits cache of %s for each journal, and gojn would have %s for all, with which a standby can "+
+			"abort in a mixed quorum: give gojn -D%sbytes=%d", humanize.IBytes(uint64(each)), humanize.IBytes(uint64(own)), keyCacheSize, journals*each)
+	}
+}
+
+// cacheBytes is the capacity of each cache of Java's node (JournaledEditsCache).
+func (r *running) cacheBytes() (bytes int64, known bool) {
+	if bytes, err := value.ParseLong(r.site.keys[keyCacheSize+"bytes"].Text); err == nil {
+		return bytes, true
+	}
+	if r.pages == nil {
+		return 0, false
+	}
+	fraction, err := strconv.ParseFloat(strings.TrimRight(r.site.keys[keyCacheSize+"fraction"].Text, "fFdD"), 32)
+	if err != nil { // a release with a cache has a default for one of the keys
+		return 0, true
+	}
+	return min(int64(float32(r.pages.MaxHeap)*float32(fraction)), math.MaxInt32), r.pages.MaxHeap > 0
+}

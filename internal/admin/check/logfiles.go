@@ -1,0 +1,100 @@
+package check
+
+import (
+	"cmp"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"gojn/internal/admin/javanode"
+	"gojn/internal/base/logging"
+	"gojn/internal/base/mounts"
+	"gojn/internal/config/hadoopconf"
+	"gojn/internal/monitor/log4j"
+	"gojn/internal/monitor/metricsinks"
+)
+
+// outputs are the files that a node writes for its monitoring, with absolute paths.
+type outputs struct{ logs, sinks []string }
+
+// outputsOf finds those of a process that runs in dir, and has the log byKeys unless it obeys log4j.properties.
+func outputsOf(o hadoopconf.Options, m hadoopconf.Monitoring, byKeys logging.Config, dir string) (files outputs) {
+	add := func(list *[]string, path string) {
+		if filepath.IsAbs(path) {
+			*list = append(*list, path)
+		} else if path != "" {
+			*list = append(*list, filepath.Join(dir, path))
+		}
+	}
+	log, obeyed := log4j.Config(o, m)
+	if !obeyed {
+		log = byKeys
+	}
+	for _, a := range log.Appenders() {
+		add(&files.logs, a.File.Path)
+	}
+	sinks, _ := metricsinks.Read(o, m.AsInJava) // other lines have the warnings
+	for _, sink := range sinks {
+		add(&files.sinks, sink.File)
+	}
+	return files
+}
+
+func (c *checker) ownOutputs() outputs {
+	dir, _ := os.Getwd() // without it paths stay relative
+	return outputsOf(c.Conf, c.settings.Monitoring, c.settings.Log.Config, dir)
+}
+
+// tryOutputs warns of the files that gojn could not write. A log makes its directory, and a sink does not.
+func (c *checker) tryOutputs(s *subject) {
+	try := func(what, path string, errDir error) {
+		if err := cmp.Or(logging.File{Path: path}.CheckWritable(), errDir); err != nil {
+			s.addf(Warning, "the %s %s cannot be written (%v): %s", what, path, err,
+				mounts.Remedy(err, filepath.Dir(path), "create its directory, and let the service's user write there"))
+		}
+	}
+	own := c.ownOutputs()
+	for _, path := range own.logs {
+		try("log file", path, nil)
+	}
+	for _, path := range own.sinks {
+		_, err := os.Stat(filepath.Dir(path))
+		try("sink's file", path, err)
+	}
+}
+
+// logOptions are those by which Hadoop's scripts place the logs.
+var logOptions = []string{keyRootLogger, "hadoop.security.logger", "hadoop.log.dir", "hadoop.log.file", "hadoop.id.str", "log4j.configuration"}
+
+// compareOutputs warns of the files that only Java's node writes. o has that node's directory and system properties.
+func (c *checker) compareOutputs(s *subject, r *running, o hadoopconf.Options) {
+	ofJVM := maps.Clone(c.settings.Monitoring.LogVariables) // for a node whose pages do not tell them
+	maps.DeleteFunc(ofJVM, func(name, _ string) bool { return strings.HasPrefix(name, "hadoop.") })
+	dir := o.System["user.dir"]
+	if r.process != nil {
+		dir = cmp.Or(dir, r.process.Dir)
+	}
+	theirs, own := outputsOf(o, hadoopconf.Monitoring{AsInJava: true, LogVariables: ofJVM}, logging.Config{}, dir), c.ownOutputs()
+
+	var options []string
+	for _, name := range logOptions {
+		if value := o.System[name]; value != "" && value != c.settings.Monitoring.LogVariables[name] {
+			options = append(options, "-D"+name+"="+value)
+		}
+	}
+	logRemedy := "use absolute paths in log4j.properties, and give gojn the -D options that its variables need"
+	if len(options) > 0 {
+		logRemedy = "give gojn " + strings.Join(options, " ") + ", under systemd in JOURNALNODE_ARGS"
+	}
+	compare := func(what string, theirs, own []string, remedy string) {
+		for _, path := range theirs {
+			if !slices.ContainsFunc(own, func(other string) bool { return javanode.SameFile(path, other) }) {
+				s.addf(Warning, "Java's node writes %s to %s, and gojn would write to %s: %s", what, path, cmp.Or(strings.Join(own, " and "), "no file"), remedy)
+			}
+		}
+	}
+	compare("a log", theirs.logs, own.logs, logRemedy)
+	compare("metrics", theirs.sinks, own.sinks, "use an absolute path in hadoop-metrics2.properties")
+}

@@ -1,0 +1,42 @@
+package packaging_test
+
+import (
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	st "gojn/internal/core/storage/storagetest"
+)
+
+// commandBlocks are fenced as sh, or indented.
+var commandBlocks = regexp.MustCompile("(?s:```sh\n(.*?)```)|\n\n((?:    +[^$ ].*\n)+)")
+
+// noPrograms replaces every program by a function that only says that it ran. safe-to-restart says no.
+const noPrograms = `command_not_found_handle() { echo "$*" >&3; echo word; [[ $* != *safe-to-restart* ]]; }; exec 3>&1 >&2; NODES='a b'
+`
+
+// TestPastedBlocksStopAtNo: in a shell that goes on after errors, no block of the manual runs a command after safe-to-restart has said no.
+func TestPastedBlocksStopAtNo(t *testing.T) {
+	pages, err := filepath.Glob("../docs/*.md")
+	st.Must(t, err)
+	blocks := 0
+	for _, page := range append(pages, "../README.md") {
+		for _, m := range commandBlocks.FindAllStringSubmatch(read(t, page), -1) {
+			if !strings.Contains(m[0], "safe-to-restart") {
+				continue
+			}
+			blocks++
+			shell := exec.Command("bash", "-c", noPrograms+m[1]+m[2])
+			shell.Dir, shell.Env = t.TempDir(), []string{"PATH=" + t.TempDir()}
+			out, _ := shell.Output()
+			if _, after, asked := strings.Cut(string(out), "safe-to-restart"); !asked || strings.Count(after, "\n") != 1 {
+				t.Errorf("%s runs\n%s", page, out)
+			}
+		}
+	}
+	if blocks < 10 {
+		t.Errorf("only %d blocks were found", blocks)
+	}
+}
