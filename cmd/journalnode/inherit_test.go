@@ -30,7 +30,7 @@ func TestFilesInheritFromCurrent(t *testing.T) {
 		nodetest.Must(t, err)
 		acl := make([]byte, 100)
 		_, _ = unix.Getxattr(name, "system.posix_acl_access", acl) // there may be none
-		return fmt.Sprint(info.Mode(), info.Sys().(*syscall.Stat_t).Gid, bytes.TrimRight(acl, "\x00")), info
+		return fmt.Sprintf("%v %d %x", info.Mode(), info.Sys().(*syscall.Stat_t).Gid, bytes.TrimRight(acl, "\x00")), info
 	}
 	txid := uint64(1)
 	roll := func() (wasPrepared bool) {

@@ -15,7 +15,7 @@ func Inherited(dir string) string {
 	for _, name := range []string{"system.posix_acl_default", "system.nfs4_acl", "security.selinux"} {
 		var value [4 << 10]byte
 		n, err := unix.Getxattr(dir, name, value[:])
-		text += fmt.Sprint(value[:max(n, 0)], err)
+		text += fmt.Sprintf(" %x %v", value[:max(n, 0)], err)
 	}
 	return text
 }

@@ -37,11 +37,11 @@ func LocalAddress(ctx context.Context, host string, to netip.Addr) (netip.Addr, 
 // others see it (SecurityUtil.login with InetSocketAddress.getHostName). If DNS does not answer, it returns the error together with the
 // name that Java would go on with.
 func OwnName(ctx context.Context, host string) (string, error) {
-	address, err := netip.ParseAddr(host)
+	address, _ := netip.ParseAddr(host)
 	switch {
-	case host != "" && err != nil:
+	case host != "" && !address.IsValid():
 		return host, nil
-	case err == nil && !address.IsUnspecified():
+	case address.IsValid() && !address.IsUnspecified():
 		return dns.Shared.NameOf(ctx, address, nil)
 	}
 	own, err := os.Hostname()
