@@ -100,7 +100,12 @@ var knownHarmless = func() map[string]string {
 	const download = "sync writeDurably < Dir.rewriteInPlace < Dir.CompleteAccept < "
 	const ofCopy = "it is for the copy that a format keeps, which the model does not have; formatcopy has TestExchangeCut"
 	const format = " < Dir.format < Dir.formatAs < Dir.FormatBy < Journal.Format"
+	const oldContents = "a new file of the model never shows old disk contents; compat-tests/power has TestPowerCuts_FirstCommittedTxID"
+	const create = "sync smallfile.writeSynced < smallfile.ReplaceUnsynced < smallfile.BestEffortLong.create < smallfile.BestEffortLong.Set < "
 	return map[string]string{
+		"sync preparedFile.write < preparedFile.prepare < Dir.PrepareCommitted < Journal.prepare": oldContents,
+		create + "Dir.SetCommitted < Journal.begin":                                               oldContents,
+
 		"sync smallfile.writeSynced < smallfile.ReplaceUnsynced < smallfile.Replace < Copies.prepareCopy < Copies.Keep" + format: ofCopy,
 		"syncdir Copies.move < Copies.exchange < Copies.Keep" + format:                                                           ofCopy,
 		"syncdir Copies.move < Copies.finishExchange < Copies.exchange < Copies.Keep" + format:                                   ofCopy,

@@ -43,7 +43,7 @@ func newCounted(t *testing.T) *counted {
 	c.env.Reserve, c.env.Background = reserve.DefaultSize, func(task func()) { c.tasks = append(c.tasks, task) }
 	c.Journal = openJournal(t, c.env)
 	must(t, c.Format(formatRequest()))
-	c.want(6, c.newEpoch()) // two each for the promise and the reserve, one for each prepared file
+	c.want(7, c.newEpoch()) // two each for the promise and the reserve, one for each prepared file
 	c.start(2, 1, layout)
 	return c
 }
@@ -105,6 +105,7 @@ func TestSyncsOfEachCall(t *testing.T) {
 		c.want(2, c.FinalizeLogSegment(c.w.Info(), first, first))
 	}
 	c.want(2, c.FinalizeLogSegment(c.w.Info(), 1, 1))
+	c.w.Committed = 1 // the journal's first committed txid needs a new file too
 	c.start(1, 2, layout)
 
 	c.want(3, c.newEpoch())
@@ -206,6 +207,8 @@ func TestPreparedSegmentIsRoom(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := newCounted(t)
+			c.w.Committed = 1 // takes the other prepared file
+			c.want(0, c.Heartbeat(c.w.Info()))
 			used, inodes := c.mem.Used()
 			c.mem.SetSpace(used+tc.bytes, inodes+tc.inodes, syscall.ENOSPC)
 			c.Inspect(journal.Trial{}, func() {})

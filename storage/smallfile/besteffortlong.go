@@ -22,6 +22,7 @@ type BestEffortLong struct {
 	Missing int64 // the value of a missing or empty file; Get does not create it, as Java does
 
 	file   vfs.File // nil until the file was found or created
+	synced bool     // nothing was written since this process has created the file
 	value  int64
 	cached bool // value is what the file holds
 }
@@ -50,8 +51,8 @@ func (f *BestEffortLong) Get() (int64, error) {
 	return value, nil
 }
 
-// Set writes the value with one pwrite. A power cut leaves the old or the new value, since the eight bytes lie in one sector,
-// and of a new file perhaps zeros.
+// Set writes the value with one pwrite. A power cut leaves the old or the new value, since the eight bytes lie in one sector. The
+// first value costs a sync, unless the file system has a file with Missing prepared; the directory is not synced.
 func (f *BestEffortLong) Set(value int64) error {
 	old, err := f.Get()
 	if err != nil {
@@ -63,28 +64,50 @@ func (f *BestEffortLong) Set(value int64) error {
 	if old == value && (f.file != nil || value == f.Missing) {
 		return nil
 	}
-	if f.file == nil {
-		if f.file, err = f.FS.OpenFile(f.Path, os.O_RDWR|os.O_CREATE, 0o666); err != nil {
-			f.file = nil
-			return err
-		}
+	write := f.write
+	if old == f.Missing { // the file may be missing or empty
+		write = f.create
 	}
 	f.cached = false
-	if err := f.write(value); err != nil {
+	if err := write(value); err != nil {
 		return err
 	}
 	f.value, f.cached = value, true
 	return nil
 }
 
+// create gives the name to a file that is synced already. Otherwise the file's length could reach the disk before its bytes, and after a
+// power cut it would show what the block held before, as on ext4 with data=writeback.
+func (f *BestEffortLong) create(value int64) error {
+	if err := f.Close(); err != nil {
+		return err
+	}
+	p, ok := f.FS.(preparer)
+	prepared := ok && p.MovePrepared(f.Path, longBytes(f.Missing))
+	if !prepared {
+		if err := ReplaceUnsynced(f.FS, f.Path, longBytes(value)); err != nil {
+			return err
+		}
+	}
+	file, err := f.FS.OpenFile(f.Path, os.O_RDWR, 0)
+	if err != nil {
+		return err
+	}
+	f.file, f.synced = file, true
+	if prepared {
+		return f.write(value)
+	}
+	return nil
+}
+
 // Persist makes the value durable. It writes it again first: after a failed sync the kernel may take the data for written.
 func (f *BestEffortLong) Persist() error {
-	if f.file == nil {
+	if f.file == nil || f.synced {
 		return nil
 	}
 	for {
 		var err error
-		if f.cached {
+		if f.cached && f.value != f.Missing { // an empty file must not grow in place
 			err = f.write(f.value)
 		}
 		if err == nil {
@@ -98,6 +121,7 @@ func (f *BestEffortLong) Persist() error {
 
 // write empties the file after a partial write: the bytes of two numbers could make one that is greater than both.
 func (f *BestEffortLong) write(value int64) error {
+	f.synced = false
 	for {
 		n, err := f.file.WriteAt(longBytes(value), 0)
 		if err != nil && n > 0 {
@@ -112,7 +136,7 @@ func (f *BestEffortLong) write(value int64) error {
 
 // Close closes the file. The next use opens Path again.
 func (f *BestEffortLong) Close() error {
-	f.cached = false
+	f.cached, f.synced = false, false
 	if f.file == nil {
 		return nil
 	}

@@ -8,7 +8,7 @@ import (
 	"gojn/storage/vfs"
 )
 
-// TestBestEffortLong: each new value is one write of eight bytes without a sync, and reading does not create the file.
+// TestBestEffortLong: the file is synced before it gets its name. Each later value is one write without a sync. Reading creates nothing.
 func TestBestEffortLong(t *testing.T) {
 	fsys, trace := traced(t)
 	f := BestEffortLong{FS: fsys, Path: "/r/committed-txid", Missing: -12345}
@@ -25,7 +25,7 @@ func TestBestEffortLong(t *testing.T) {
 		}
 	}
 	w := "writeat /r/committed-txid"
-	if got := trace(); got != w+"; "+w+"; "+w {
+	if got := trace(); got != w+".tmp; sync /r/committed-txid.tmp; rename /r/committed-txid.tmp; "+w+"; "+w {
 		t.Errorf("got %s", got)
 	}
 	data, err := Read(fsys, f.Path)

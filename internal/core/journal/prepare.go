@@ -39,5 +39,8 @@ func (j *Journal) prepare(layout int32) {
 	if fence.promised != fence.writer {
 		j.dir.PrepareWriterEpoch(fence.promised)
 	}
+	if !fence.committedKnown {
+		j.dir.PrepareCommitted()
+	}
 	j.dir.PrepareSegment(layout)
 }

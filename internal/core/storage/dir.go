@@ -114,7 +114,7 @@ type Dir struct {
 	urgent        bool       // the next segment is needed for a NameNode to become active, see Room
 	rewriting     *Rewrite   // the Rewrite under way, or nil
 
-	nextSegment, nextWriter *preparedFile // see prepared.go
+	nextSegment, nextWriter, nextCommitted *preparedFile // see prepared.go
 }
 
 // Open opens the journal at o.Root for this process alone. It checks that the root is usable, takes in_use.lock, completes or undoes a
@@ -126,7 +126,7 @@ type Dir struct {
 // reports that the directory is already locked.
 func Open(o Options) (*Dir, error) {
 	d := &Dir{Files: Files{ViewOf(o.FS, o.Root), o.Altered}, data: o.FS, o: o}
-	d.nextSegment, d.nextWriter = d.preparedFile("segment"), d.preparedFile("epoch")
+	d.nextSegment, d.nextWriter, d.nextCommitted = d.preparedFile("segment"), d.preparedFile("epoch"), d.preparedFile("committed")
 	if d.add = (Additions{none{o.FS}, none{}, nothingPutIn{}}); o.Add != nil {
 		d.add = o.Add(Access{&d.View, d})
 	}

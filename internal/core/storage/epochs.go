@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"encoding/binary"
 	"errors"
 	"io/fs"
 	"strings"
@@ -148,6 +149,9 @@ func (d *Dir) SetCommitted(t TxID) error {
 	return d.committed.Set(int64(t))
 }
 
+// committedBytes is the content of committed-txid.
+func committedBytes(t TxID) []byte { return binary.BigEndian.AppendUint64(nil, uint64(t)) }
+
 // epochFiles is the content of a directory's last-promised-epoch, last-writer-epoch and committed-txid.
 type epochFiles struct {
 	promised, writer int64
@@ -158,7 +162,7 @@ type epochFiles struct {
 func (d *Dir) resetNumbers() {
 	d.promised = smallfile.PersistentLong{FS: d.fs, Path: d.CurrentDir() + "/" + PromisedName}
 	d.writer = smallfile.PersistentLong{FS: withPrepared{d.fs, d.nextWriter}, Path: d.CurrentDir() + "/" + WriterName}
-	d.committed = smallfile.BestEffortLong{FS: d.fs, Path: d.CurrentDir() + "/" + CommittedName, Missing: int64(InvalidTxID)}
+	d.committed = smallfile.BestEffortLong{FS: withPrepared{d.fs, d.nextCommitted}, Path: d.CurrentDir() + "/" + CommittedName, Missing: int64(InvalidTxID)}
 }
 
 func readEpochFiles(fsys vfs.FS, dir string) (e epochFiles, err error) {
@@ -275,7 +279,7 @@ func (d *Dir) completeEpochs() error {
 		return d.raisePromise(from, d.CurrentDir())
 	}
 	if committed {
-		err = smallfile.WriteBestEffortLong(d.fs, d.CurrentDir()+"/"+CommittedName, old.committed)
+		err = smallfile.ReplaceUnsynced(d.fs, d.CurrentDir()+"/"+CommittedName, committedBytes(TxID(old.committed)))
 	}
 	if err == nil && writer {
 		_, err = smallfile.Replace(d.fs, d.CurrentDir()+"/"+WriterName, smallfile.FormatLong(old.writer))

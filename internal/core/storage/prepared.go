@@ -16,13 +16,13 @@ import (
 // A NameNode gives startLogSegment 20 seconds. The call needs up to two new files, last-writer-epoch and the segment, and each file needs a
 // sync of its content and then a sync of the directory. So the contents are written and synced beforehand, outside current/, and the call
 // only renames the files, in the usual order. A prepared file has no effect until it is renamed. If no file was prepared, the call creates
-// the file itself.
+// the file itself. A journal's first committed txid may come with that call too, and needs a third file.
 
 // preparedDirName is the directory of the prepared files, beside current/. Only the node's user may enter it, because anyone who opened the
 // prepared segment could later read the edits through that descriptor.
 const preparedDirName = "gojn.next"
 
-// preparedFile is the prepared segment or the prepared last-writer-epoch. Its methods may be called from any goroutine. Only prepare and
+// preparedFile is the prepared segment, last-writer-epoch or committed-txid. Its methods may be called from any goroutine. Only prepare and
 // end wait for mu; moveTo and free give up if mu is held.
 type preparedFile struct {
 	fs        vfs.FS
@@ -160,12 +160,18 @@ func (d *Dir) PrepareSegment(layout int32) { d.nextSegment.prepare(firstBlock(la
 // PrepareWriterEpoch prepares the file for SetWriterEpoch(e), which then needs one sync less. It may be called from any goroutine.
 func (d *Dir) PrepareWriterEpoch(e Epoch) { d.nextWriter.prepare(smallfile.FormatLong(int64(e))) }
 
+// PrepareCommitted prepares the file for a journal's first SetCommitted, which then needs no sync. It may be called from any goroutine.
+func (d *Dir) PrepareCommitted() { d.nextCommitted.prepare(committedBytes(InvalidTxID)) }
+
 // FreePrepared removes one prepared file to make room on a full disk, and reports whether it did. It may be called from any goroutine.
-func (d *Dir) FreePrepared() bool { return d.nextSegment.free() || d.nextWriter.free() }
+func (d *Dir) FreePrepared() bool {
+	return d.nextSegment.free() || d.nextWriter.free() || d.nextCommitted.free()
+}
 
 // closePrepared leaves no prepared file behind for the next process.
 func (d *Dir) closePrepared() {
-	if segment, writer := d.nextSegment.end(), d.nextWriter.end(); (segment || writer) && d.lock != nil {
+	segment, writer, committed := d.nextSegment.end(), d.nextWriter.end(), d.nextCommitted.end()
+	if (segment || writer || committed) && d.lock != nil {
 		d.removePrepared()
 	}
 }
