@@ -3,6 +3,7 @@ package main
 import (
 	"fmt"
 	"io"
+	"log/slog"
 	"net"
 	"net/url"
 	"os"
@@ -12,6 +13,7 @@ import (
 
 	"gojn/internal/admin/check"
 	"gojn/internal/daemon"
+	"gojn/storage/vfs"
 )
 
 func runCommand() *cli.Command {
@@ -44,6 +46,10 @@ func run(c *cli.Context) error {
 		return err
 	}
 	o := nodeOptions(args)
+	o.CheckFileSystem = func(fsys vfs.FS, dir string, log *slog.Logger) {
+		check.FileSystem(fsys, dir, log)
+		go check.MountOptions(dir, log) // startup must not wait for a sync
+	}
 	if c.Bool("print-client-config") {
 		o.Started = func(rpc net.Addr, webURL string) { printClientConfig(c.App.Writer, rpc, webURL) }
 	}

@@ -50,6 +50,7 @@ func (c *checker) directory(ctx context.Context, s *subject, dir string) {
 		return
 	}
 	c.CheckFileSystem(c.fsys, at, s.log())
+	c.start(s.name, func(s *subject) { MountOptions(at, s.log()) }) // beside the sync below, as both may be slow
 	journals := c.journals(ctx, dir)
 	info, err := c.fsys.Statfs(at)
 	free := humanize.IBytes(info.FreeBytes)

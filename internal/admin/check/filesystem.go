@@ -3,6 +3,7 @@ package check
 import (
 	"log/slog"
 
+	"gojn/internal/base/mounts"
 	"gojn/storage/vfs"
 )
 
@@ -38,7 +39,15 @@ func FileSystem(fsys vfs.FS, dir string, log *slog.Logger) {
 	if err != nil {
 		log.Warn("cannot tell the file system of the edits directory", "dir", dir, "error", err)
 	} else if why, known := cautions[info.Kind]; known {
-		log.Warn("the edits directory is on a file system that may lose acknowledged edits in a power cut", "dir", dir,
-			"filesystem", info.Kind, "why", why)
+		log.Warn(mayLoseEdits, "dir", dir, "filesystem", info.Kind, "why", why)
 	}
 }
+
+// MountOptions warns of the options of a file system in the same way. It may wait for a sync.
+func MountOptions(dir string, log *slog.Logger) {
+	for _, why := range mounts.Ext4Risks(dir) {
+		log.Warn(mayLoseEdits, "dir", dir, "filesystem", "ext4", "why", why)
+	}
+}
+
+const mayLoseEdits = "the edits directory is on a file system that may lose acknowledged edits in a power cut"
