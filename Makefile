@@ -278,6 +278,11 @@ $(LONG_HADOOP): hadoop-tools
 	$(if $(filter long-claims,$@),go test ./crash-tests -v -run '^(TestJavaSyncsLoseWhatWasPromised|TestPowerCutAtEachOperation)$$')
 	@./scripts/long-compat.sh $(@:long-%=%) '$(TESTS)' -timeout $$((90 * $(ROUNDS)))m -parallel $(SIDE_BY_SIDE) -count $(ROUNDS)
 
+# With its own mount namespace, a run that is killed leaves no mount behind.
+long-power: hadoop-tools ## power cuts of real nodes on ext4, XFS and btrfs, also of the arm64 binary; Java's node must fail them
+	./scripts/setup-server.sh disks
+	COMPAT_LONG=1 unshare --mount go test ./compat-tests/power -v -timeout 30m -count 1 -parallel 6
+
 long-judge: hadoop-tools ## 300 histories under Hadoop's client, on Java's nodes and on mixes with gojn
 	COMPAT=required COMPAT_LONG=1 go test ./compat-tests/judge -v -timeout 45m -count 1 -run '^TestHistories$$'
 

@@ -60,7 +60,7 @@ func TestRulesDocument(t *testing.T) {
 	b.WriteString(rulesIntro)
 	for _, part := range []struct{ title, dir string }{
 		{"Against real Hadoop", "."}, {"In containers", "docker"}, {"Earlier versions of gojn", "earlier"},
-		{"Power cuts and broken disks", "../crash-tests"},
+		{"Power cuts and broken disks", "../crash-tests"}, {"Power cuts on real file systems", "power"},
 		{"A whole quorum", "../sim-tests"},
 	} {
 		fmt.Fprintf(&b, "\n## %s\n\n| rule | test | CI | make long | part |\n| --- | --- | --- | --- | --- |\n", part.title)
@@ -119,7 +119,8 @@ func partOf(dir, test string) (string, error) {
 	if test == "TestHistories" {
 		return "sim", nil
 	}
-	if part, ok := map[string]string{"docker": "docker", "earlier": "other", "../crash-tests": "go", "../sim-tests": "nights"}[dir]; ok {
+	parts := map[string]string{"docker": "docker", "power": "power", "earlier": "other", "../crash-tests": "go", "../sim-tests": "nights"}
+	if part, ok := parts[dir]; ok {
 		return part, nil
 	}
 	out, err := exec.Command("../scripts/long-compat.sh", "--part-of", test).Output()
@@ -152,8 +153,11 @@ func calls(f *ast.FuncDecl, name string) bool {
 
 // runsOn returns the releases on which a test runs in CI and with make long.
 func runsOn(dir, test string) (ci, long string) {
-	if dir == "docker" {
+	switch dir {
+	case "docker":
 		return "–", "all"
+	case "power":
+		return "–", "yes"
 	}
 	if columns, ok := withoutRow[test]; ok {
 		return columns[0], columns[1]

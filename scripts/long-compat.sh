@@ -52,7 +52,7 @@ else
 fi
 if [ "$part" = other ]; then
   # The directories below, except those that have their own parts. One at a time: of several, go test prints nothing before the end.
-  packages=$(go list ./compat-tests/... | grep -vE '/compat-tests(/docker|/judge(/.*)?)?$')
+  packages=$(go list ./compat-tests/... | grep -vE '/compat-tests(/docker|/power|/judge(/.*)?)?$')
   for package in $packages; do go test "$package" -v -run "$regexp" "${@:3}" || code=1; done
 fi
 exit $code

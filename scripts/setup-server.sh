@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# scripts/setup-server.sh slapd|samba|carbon|nscd installs a server of Debian's that tests start by themselves. None of its services starts, now or at
+# scripts/setup-server.sh slapd|samba|carbon|nscd|disks installs programs of Debian's that tests start by themselves. None of their services starts, now or at
 # the next boot. It does nothing where the packages are there.
 set -euo pipefail
 
@@ -11,12 +11,13 @@ case ${1:-} in
   slapd) packages=(slapd) units=(slapd) ;;
   carbon) packages=(graphite-carbon) units=(carbon-cache) ;;
   nscd) packages=(nscd) units=(nscd) ;;
+  disks) packages=(e2fsprogs xfsprogs btrfs-progs qemu-user-static) ;;
   samba)
     packages=(samba samba-ad-dc samba-ad-provision ldb-tools)
     installed samba || units+=(smbd nmbd samba-ad-dc)
     installed winbind || units+=(winbind)
     ;;
-  *) echo "usage: $0 slapd|samba|carbon|nscd" >&2 && exit 2 ;;
+  *) echo "usage: $0 slapd|samba|carbon|nscd|disks" >&2 && exit 2 ;;
 esac
 for package in "${packages[@]}"; do
   installed "$package" || missing+=("$package")

@@ -2,6 +2,7 @@ package slowdisk
 
 import (
 	"encoding/binary"
+	"encoding/gob"
 	"errors"
 	"fmt"
 	"os"
@@ -11,10 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-const (
-	deviceSize   = 2 << 30 // Only the pages that were written take memory.
-	largestWrite = 1 << 20
-)
+const largestWrite = 1 << 20
 
 // These numbers, and the offsets below, are those of version 7.31 of the protocol in linux/fuse.h.
 const (
@@ -41,20 +39,28 @@ var native = binary.NativeEndian
 
 // device is a FUSE file system whose root is a file. It does one request at a time.
 type device struct {
-	fuse  int
-	image []byte
-	speed atomic.Pointer[Speed]
-	owed  time.Duration // for transfers that were too short to sleep for
+	fuse      int
+	image     []byte       // Only the pages that were written take memory.
+	recording *gob.Encoder // nil: none
+	speed     atomic.Pointer[Speed]
+	owed      time.Duration // for transfers that were too short to sleep for
 }
 
 // newDevice creates the file and mounts a device on it.
-func newDevice(file string) (d *device, err error) {
+func newDevice(file string, l Layout) (d *device, err error) {
 	d = new(device)
 	d.speed.Store(new(Speed))
 	if err := os.WriteFile(file, nil, 0o600); err != nil {
 		return nil, err
 	}
-	if d.image, err = unix.Mmap(-1, 0, deviceSize, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_PRIVATE|unix.MAP_ANON|unix.MAP_NORESERVE); err != nil {
+	if l.Recording != "" {
+		to, err := os.Create(l.Recording) // It is closed with the process.
+		if err != nil {
+			return nil, err
+		}
+		d.recording = gob.NewEncoder(to)
+	}
+	if d.image, err = unix.Mmap(-1, 0, int(l.Size), unix.PROT_READ|unix.PROT_WRITE, unix.MAP_PRIVATE|unix.MAP_ANON|unix.MAP_NORESERVE); err != nil {
 		return nil, fmt.Errorf("map the device's memory: %w", err)
 	}
 	if d.fuse, err = unix.Open("/dev/fuse", unix.O_RDWR|unix.O_CLOEXEC, 0); err != nil {
@@ -106,7 +112,7 @@ func (d *device) answer(op uint32, request []byte) ([]byte, unix.Errno) {
 		out := make([]byte, 104)
 		native.PutUint64(out[validSeconds:], 3600)
 		native.PutUint64(out[inode:], 1)
-		native.PutUint64(out[size:], deviceSize)
+		native.PutUint64(out[size:], uint64(len(d.image)))
 		copy(out[modeAndLinks:], words(unix.S_IFREG|0o600, 1))
 		return out, 0
 	case opOpen: // fuse_open_out
@@ -114,10 +120,14 @@ func (d *device) answer(op uint32, request []byte) ([]byte, unix.Errno) {
 	case opRead:
 		return d.transfer(request), 0
 	case opWrite: // fuse_write_out
-		return words(uint32(copy(d.transfer(request), request[writeInSize:])), 0), 0
+		data := request[writeInSize:]
+		if errno := d.record(event{Offset: int64(native.Uint64(request[8:])), Data: data}); errno != 0 {
+			return nil, errno
+		}
+		return words(uint32(copy(d.transfer(request), data)), 0), 0
 	case opFsync:
 		time.Sleep(d.speed.Load().Flush)
-		return nil, 0
+		return nil, d.record(event{})
 	case opStatfs: // fuse_statfs_out
 		return make([]byte, 80), 0
 	case opRelease, opFlush:
@@ -138,7 +148,8 @@ func (d *device) transfer(request []byte) []byte {
 		time.Sleep(d.owed)
 		d.owed -= time.Since(began)
 	}
-	return d.image[min(offset, deviceSize):min(offset+size, deviceSize)]
+	end := uint64(len(d.image))
+	return d.image[min(offset, end):min(offset+size, end)]
 }
 
 func words(values ...uint32) (out []byte) {

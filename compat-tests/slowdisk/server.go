@@ -22,11 +22,11 @@ const (
 
 // ServeIfAsked serves a disk and ends the process, if [Mount] has started this process. Otherwise it does nothing.
 func ServeIfAsked() {
-	if len(os.Args) != 3 || os.Args[1] != serverFlag {
+	if len(os.Args) != 4 || os.Args[1] != serverFlag {
 		return
 	}
 	signal.Ignore(unix.SIGPIPE) // The owner may die before it reads a confirmation.
-	if err := serve(os.Args[2]); err != nil {
+	if err := serve(os.Args[2], os.Args[3]); err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)
 	}
@@ -34,23 +34,26 @@ func ServeIfAsked() {
 }
 
 // serve keeps a disk mounted until the standard input ends. Whatever waits for the device is left to other programs.
-func serve(dir string) error {
+func serve(dir, layout string) error {
+	var l Layout
+	if err := json.Unmarshal([]byte(layout), &l); err != nil {
+		return err
+	}
 	scratch, err := os.MkdirTemp("", "gojn-slowdisk-")
 	if err != nil {
 		return err
 	}
 	defer func() { _ = os.RemoveAll(scratch) }() // It holds one empty file.
 	file := filepath.Join(scratch, "device")
-	d, err := newDevice(file)
+	d, err := newDevice(file, l)
 	if err != nil {
 		return err
 	}
 	ended := make(chan error, 1)
 	go func() { ended <- d.serve() }()
-	// Without lazy initialization, the kernel does not write tables of inodes beside the test.
-	err = run("mkfs.ext4", "-q", "-F", "-b", "4096", "-N", "8192", "-E", "nodiscard,lazy_itable_init=0,lazy_journal_init=1", file)
+	err = run(l.Mkfs[0], append(l.Mkfs[1:], file)...)
 	if err == nil {
-		err = run("mount", "-t", "ext4", "-o", "loop", file, dir)
+		err = run("mount", "-o", "loop,"+l.MountOptions, file, dir)
 	}
 	// From here on only the loop device holds the file, and only the file system holds the loop device.
 	detached := unix.Unmount(file, unix.MNT_DETACH)

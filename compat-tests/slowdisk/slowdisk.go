@@ -1,5 +1,6 @@
-// Package slowdisk mounts ext4 on a device whose speed a test sets. The device is a loop device over a file that FUSE serves from
+// Package slowdisk mounts a file system on a device whose speed a test sets. The device is a loop device over a file that FUSE serves from
 // memory, so each sync costs the flushes that the real file system makes for it, and waits behind other writes as on a real disk.
+// The device can also record its writes and flushes, from which a test builds the disk as a power cut would have left it.
 //
 // The server is a second process of the same program. A process that served its own disk could not be killed while one of its threads
 // waits for that disk, and nobody would unmount the disk after a crash.
@@ -26,7 +27,7 @@ type Speed struct {
 	BytesPerSecond int64         // of reads and writes together
 }
 
-// Disk is a mounted file system of 2 GiB. It ends with Close, or with the process that mounted it.
+// Disk is a mounted file system. It ends with Close, or with the process that mounted it.
 type Disk struct {
 	Dir string
 
@@ -36,16 +37,32 @@ type Disk struct {
 	complaint bytes.Buffer
 }
 
+// Layout says how a disk is made.
+type Layout struct {
+	Size         int64
+	Mkfs         []string // the command, without the device
+	MountOptions string
+	Recording    string // the file for [ReadRecording]; "" for none
+}
+
+// Ext4 returns the command that makes an ext4 without lazy initialization, so that the kernel does not write tables of inodes beside the test.
+func Ext4(more ...string) []string {
+	return append([]string{"mkfs.ext4", "-q", "-F", "-b", "4096", "-N", "8192", "-E", "nodiscard,lazy_itable_init=0,lazy_journal_init=1"}, more...)
+}
+
+// Mount is [Layout.Mount] for an ext4 of 2 GiB.
+func Mount(dir string) (*Disk, error) { return Layout{Size: 2 << 30, Mkfs: Ext4()}.Mount(dir) }
+
 // Mount mounts a new disk, at full speed, on an empty directory. The program must call [ServeIfAsked] when it starts.
 // If a program is not installed, the error is [exec.ErrNotFound].
-func Mount(dir string) (*Disk, error) {
-	if err := available(); err != nil {
+func (l Layout) Mount(dir string) (*Disk, error) {
+	layout, err := json.Marshal(l)
+	if err := errors.Join(err, available(l.Mkfs[0])); err != nil {
 		return nil, err
 	}
-	d := &Disk{Dir: dir, server: exec.Command("/proc/self/exe", serverFlag, dir)}
+	d := &Disk{Dir: dir, server: exec.Command("/proc/self/exe", serverFlag, dir, string(layout))}
 	d.server.Stderr = &d.complaint
 	d.server.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // The server must outlive a Ctrl-C, to unmount.
-	var err error
 	if d.speeds, err = d.server.StdinPipe(); err != nil {
 		return nil, err
 	}
@@ -61,7 +78,7 @@ func Mount(dir string) (*Disk, error) {
 	return d, nil
 }
 
-func available() error {
+func available(mkfs string) error {
 	if os.Geteuid() != 0 {
 		return ErrUnsupported
 	}
@@ -72,7 +89,7 @@ func available() error {
 		}
 		_ = file.Close() // Nothing was written.
 	}
-	_, err := exec.LookPath("mkfs.ext4")
+	_, err := exec.LookPath(mkfs)
 	return err
 }
 

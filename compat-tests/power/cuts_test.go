@@ -1,0 +1,132 @@
+package power
+
+import (
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"sort"
+	"strings"
+	"testing"
+
+	"gojn/compat-tests/hadoop"
+	"gojn/compat-tests/slowdisk"
+	"gojn/internal/testing/nodetest"
+)
+
+type fileSystem struct {
+	slowdisk.Layout
+	name string
+	fsck bool // e2fsck -p runs before the mount, as at boot
+}
+
+// needed skips a test for what the machine lacks, or fails it under COMPAT=required.
+func needed(t *testing.T, err error) {
+	t.Helper()
+	if !hadoop.Required() && (errors.Is(err, slowdisk.ErrUnsupported) || errors.Is(err, exec.ErrNotFound) || errors.Is(err, hadoop.ErrNoRuntime)) {
+		t.Skip(err)
+	}
+	nodetest.Must(t, err)
+}
+
+// onDisks runs the nodes on new disks while use runs, and returns the layouts with the disks' recordings.
+func (c *cluster) onDisks(fs fileSystem, use func()) (layouts []slowdisk.Layout) {
+	for _, node := range c.all {
+		fs.Recording = filepath.Join(c.t.TempDir(), "recording")
+		disk, err := fs.Mount(c.mountPoint(node))
+		needed(c.t, err)
+		defer func() { nodetest.Must(c.t, disk.Close()) }()
+		layouts = append(layouts, fs.Layout)
+	}
+	defer c.kill(c.all...)
+	nodetest.Must(c.t, c.start(c.all...))
+	use()
+	return layouts
+}
+
+// outcome counts the cuts of a trial.
+type outcome struct {
+	cuts, faulty int
+	byKind       map[string]int
+	examples     []string
+}
+
+// trial plays a scenario, and judges a random choice of its cuts: two at each flush of any disk and at the end, but at most some number.
+// One of the two keeps none of the writes since the last flush, and the other a random part.
+func trial(t *testing.T, p program, fs fileSystem, play scenario, most int) outcome {
+	c := newCluster(t, p, play.nodes)
+	h := &history{cluster: c, reach: c.all, state: state{kept: 1, edits: make([][]byte, 1)}}
+	for range c.all {
+		h.owed = append(h.owed, owed{segments: map[int64]segment{}})
+	}
+	var moments []slowdisk.Moment
+	var disks []*slowdisk.Recording
+	for _, layout := range c.onDisks(fs, func() {
+		play.play(h)
+		moments = append(moments, slowdisk.Now())
+		h.begin("")
+	}) {
+		disk, err := slowdisk.ReadRecording(layout)
+		nodetest.Must(t, err)
+		disks, moments = append(disks, disk), append(moments, disk.Flushes()...)
+	}
+	stateAt := func(at slowdisk.Moment) (s state) {
+		if i := sort.Search(len(h.past), func(i int) bool { return h.past[i].from > at }); i > 0 {
+			s = h.past[i-1]
+		}
+		return s
+	}
+	moments = slices.DeleteFunc(moments, func(at slowdisk.Moment) bool { return stateAt(at).during == "" })
+
+	result, during := outcome{byKind: map[string]int{}}, map[string]int{}
+	for _, cut := range rand.Perm(2 * len(moments))[:min(most, 2*len(moments))] {
+		at, part := moments[cut/2], float64(cut%2)*rand.Float64()
+		s := stateAt(at)
+		found := c.afterCut(fs, disks, at, part, s)
+		result.cuts, result.faulty = result.cuts+1, result.faulty+min(len(found), 1)
+		during[s.during]++
+		for kind, err := range found {
+			result.byKind[kind]++
+			if result.byKind[kind] <= 2 {
+				result.examples = append(result.examples, fmt.Sprintf("during %s, with %.0f%% of the last writes: %s: %v\n%s", s.during, 100*part,
+					kind, err, c.nodes[len(c.nodes)-1].Tail(8)))
+			}
+		}
+	}
+	t.Logf("%d of %d cuts have a fault %v; the cuts were during %v", result.faulty, result.cuts, result.byKind, during)
+	return result
+}
+
+func (c *cluster) afterCut(fs fileSystem, disks []*slowdisk.Recording, at slowdisk.Moment, part float64, s state) faults {
+	dir, err := os.MkdirTemp("/dev/shm", "gojn-power-") // on a disk, the first sync would write the whole image
+	nodetest.Must(c.t, err)
+	defer func() { nodetest.Must(c.t, os.RemoveAll(dir)) }()
+	for node, disk := range disks {
+		image := filepath.Join(dir, fmt.Sprint(node))
+		nodetest.Must(c.t, disk.Cut(at, func() bool { return rand.Float64() < part }, image))
+		if fs.fsck {
+			_, err = run("sh", "-c", `e2fsck -p "$0" || [ $? = 1 ]`, image) // 1: it has corrected something
+		}
+		if err == nil {
+			_, err = run("mount", "-o", "loop,"+fs.MountOptions, image, c.mountPoint(node))
+		}
+		if err != nil {
+			return faults{"file system": err}
+		}
+		defer func() {
+			_, err := run("umount", c.mountPoint(node))
+			nodetest.Must(c.t, err)
+		}()
+	}
+	return c.judge(s)
+}
+
+func (o outcome) wantNoFault(t *testing.T) {
+	t.Helper()
+	if o.faulty > 0 || o.cuts < 10 {
+		t.Errorf("%d of %d cuts have a fault:\n%s", o.faulty, o.cuts, strings.Join(o.examples, "\n"))
+	}
+}

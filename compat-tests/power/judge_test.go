@@ -1,0 +1,152 @@
+package power
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+
+	"gojn/compat-tests/wire"
+	"gojn/internal/testing/frame"
+)
+
+// faults are those of one cut, by their kinds.
+type faults map[string]error
+
+// The kinds.
+const (
+	lostPromise  = "promise or writer's epoch"
+	lostBatch    = "batch"
+	lostFinalize = "finalize"
+	lostAccept   = "accepted recovery"
+	wrongVote    = "vote"
+	unusable     = "does not go on"
+)
+
+func (f faults) add(kind string, node int, err error) {
+	if err != nil && f[kind] == nil {
+		f[kind] = fmt.Errorf("node %d: %w", node, err)
+	}
+}
+
+func atLeast(what string, got, want int64) error {
+	if got < want {
+		return fmt.Errorf("%s is %d, and %d was acknowledged", what, got, want)
+	}
+	return nil
+}
+
+// judge starts the nodes after a cut, and asks them through the protocol for all that they owe.
+func (c *cluster) judge(s state) faults {
+	defer c.kill(c.all...)
+	err := c.start(c.all...)
+	if err == nil && s.repeat != nil {
+		err = s.repeat()
+	}
+	if err != nil {
+		return faults{unusable: err}
+	}
+	const epoch = 1000
+	f := faults{}
+	for node, n := range s.owed {
+		answer, err := c.call(node, "getJournalState", id())
+		if err != nil {
+			return faults{unusable: err}
+		}
+		f.add(lostPromise, node, atLeast("the promised epoch", field(answer, 1), n.promised))
+		if answer, err = c.call(node, "getJournalCTime", id()); err != nil || field(answer, 1) != s.cTime {
+			f.add(unusable, node, cmp.Or(err, errors.New("an upgrade or a rollback was undone")))
+		}
+	}
+	var voters []int
+	for node, n := range s.owed {
+		_, err := c.call(node, "newEpoch", id().Bytes(2, namespace(s.cTime).Message()).Int(3, epoch))
+		switch {
+		case err == nil && n.withheld:
+			f.add(wrongVote, node, errors.New("it votes although it cannot know what it has promised"))
+		case err == nil:
+			voters = append(voters, node)
+		case n.writer > 0: // otherwise its first segment may still have to give it the vote
+			f.add(wrongVote, node, err)
+		}
+	}
+	for node, n := range s.owed {
+		for first := range n.segments {
+			if slices.Contains(voters, node) {
+				c.judgeRecovery(f, node, n, first, epoch)
+			}
+		}
+		c.judgeSegments(f, node, s)
+	}
+	if len(f) == 0 {
+		f.add(unusable, 0, c.goesOn(s))
+	}
+	return f
+}
+
+func (c *cluster) judgeRecovery(f faults, node int, n owed, first, epoch int64) {
+	answer, err := c.call(node, "prepareRecovery", c.info(epoch, -1).Int(2, first))
+	has, _ := wire.Parse([]byte(answer.Text(1)))
+	if err != nil {
+		f.add(unusable, node, err)
+		return
+	}
+	f.add(lostPromise, node, atLeast("the writer's epoch", field(answer, 3), n.writer))
+	f.add(lostBatch, node, atLeast("the last txid", field(has, 2), n.segments[first].last))
+	if inProgress := field(has, 3) != 0; inProgress {
+		f.add(lostAccept, node, atLeast("the epoch of the recovery", field(answer, 2), n.segments[first].acceptedIn))
+	}
+}
+
+func (c *cluster) judgeSegments(f faults, node int, s state) {
+	listed, err := c.writer(0).Manifest(c.t.Context(), node)
+	f.add(unusable, node, err)
+	for first, seg := range s.owed[node].segments {
+		if seg.finalized && !slices.Contains(listed, [2]int64{first, seg.last}) {
+			f.add(lostFinalize, node, fmt.Errorf("%d-%d is not among %v", first, seg.last, listed))
+		}
+		f.add(lostBatch, node, c.sends(node, first, s.edits[first:seg.last+1]))
+	}
+}
+
+// goesOn lets a NameNode take over and write a segment. Then each node must come to have the whole log, and be healthy.
+func (c *cluster) goesOn(s state) error {
+	ctx, w := c.t.Context(), c.writer(s.cTime)
+	recovered, err := w.Recover(ctx)
+	if err != nil {
+		return err
+	}
+	if recovered.Last < s.committed || s.ends && recovered.Last > s.committed {
+		return fmt.Errorf("the log ends at txid %d, and not at %d", recovered.Last, s.committed)
+	}
+	next := recovered.Last + 1
+	edits := [][]byte{frame.Encode(wire.OpStartLogSegment, next, nil), frame.Encode(wire.OpEndLogSegment, next+1, nil)}
+	err = cmp.Or(w.Start(ctx, next), w.Write(ctx, next, edits...), w.Finalize(ctx, next+1))
+	for _, node := range c.all {
+		err = cmp.Or(err, c.sends(node, next, edits))
+	}
+	if err != nil || c.java != nil {
+		return err
+	}
+	return eventually(func() (err error) {
+		for _, node := range c.all {
+			errLog := c.hasLog(node, s)
+			_, errHealth := c.get(node, "/health")
+			err = errors.Join(err, errLog, errHealth)
+		}
+		return err
+	})
+}
+
+// hasLog checks that a node lists and sends all committed edits.
+func (c *cluster) hasLog(node int, s state) error {
+	listed, err := c.writer(0).Manifest(c.t.Context(), node)
+	next := s.kept
+	for _, r := range listed {
+		if r[0] == next && next <= s.committed {
+			next = min(r[1], s.committed) + 1
+			err = cmp.Or(err, c.sends(node, r[0], s.edits[r[0]:next]))
+		}
+	}
+	return cmp.Or(err, atLeast(fmt.Sprintf("on node %d the end of %v", node, listed), next-1, s.committed))
+}
