@@ -23,7 +23,7 @@ type owed struct {
 type segment struct {
 	last       int64
 	finalized  bool
-	acceptedIn int64
+	acceptedIn int64 // it counts for as long as the node has the segment in progress
 }
 
 // state is what must hold after a power cut, from some moment on.
@@ -131,7 +131,9 @@ func (h *history) failOver() {
 
 func (h *history) finalize() {
 	h.must(h.send("finalizeLogSegment", h.info(h.epoch, h.written).Int(2, h.first).Int(3, h.committed),
-		func(n *owed) { n.segments[h.first] = segment{last: h.committed, finalized: true} }))
+		func(n *owed) {
+			n.segments[h.first] = segment{last: h.committed, finalized: true, acceptedIn: n.segments[h.first].acceptedIn}
+		}))
 	h.first = 0
 }
 
