@@ -98,7 +98,7 @@ func rulesIn(dir string) ([]string, error) {
 				return nil, fmt.Errorf("%s: the comment of %s must begin with \"%s: \" and its rule in one sentence", name, f.Name.Name, f.Name.Name)
 			}
 			ci, long := runsOn(dir, f.Name.Name)
-			if calls(f, "inPlace") {
+			if calls(f, "inPlace") || calls(f, "inPlaceWithSubject") {
 				ci, long = "–", "3.4.2"
 			}
 			if calls(f, "onlyLong") {
