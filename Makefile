@@ -241,7 +241,7 @@ long: ## all parts that have not passed on this code, each on the last commit, i
 	@go run -C internal/tools ./long $(PARTS)
 
 release-check: ## the parts that find most: each claim of the README, and the clusters in containers (1 h)
-	@$(MAKE) long PARTS='claims newcomer figures docker'
+	@$(MAKE) long PARTS='claims power newcomer figures docker'
 
 soak: hadoop-tools ## a day: the fuzz targets for 5 minutes each, the compat tests five times, and under the race detector
 	$(MAKE) -k fuzz $(LONG_HADOOP) FUZZTIME=5m ROUNDS=5
