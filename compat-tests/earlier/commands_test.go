@@ -30,6 +30,8 @@ type correction struct {
 
 // corrections are all such lines. A result that was merely less useful does not belong here.
 var corrections = []correction{
+	{releases: "241f435", script: "status_putin", old: copyOver, new: "exec sh -c 'journalnode status; [ $? -le 2 ]'\n" + copyOver,
+		reason: "the script did not wait until the nodes had opened their journals"},
 	{"4046bf5", "scrub", "nodes logged 1 'a damaged segment was replaced'", "nodes logged 1 'a damaged segment was repaired'",
 		"it waits for the wording of a line in the log"},
 	{"4046bf5", "backup", "appears saved/ns1/0000000004.partial-*/fsimage*", "appears saved/ns1/image.partial-*/fsimage*",
@@ -222,3 +224,5 @@ stdout kept
 		t.Errorf("got\n%s", got)
 	}
 }
+
+const copyOver = "exec sh -c 'for i in 1 2 3; do cp new$i/$C/edits_inprogress_* new$i/$C/$FINAL new$i/$C/last-* new$i/$C/committed-txid jn$i/$C; done'"
