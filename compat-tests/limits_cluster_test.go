@@ -24,7 +24,7 @@ type unreliable interface {
 }
 
 // TestLimits_Outages: a secure pair with ZKFC goes on writing and failing over while DNS, LDAP and the KDC in turn are slow, silent and
-// back. The NameNodes connect anew for almost each batch. They have their names in /etc/hosts, and the JournalNodes have only DNS and nscd.
+// back. The NameNodes reconnect for almost every batch. They have their names in /etc/hosts, and the JournalNodes have only DNS and nscd.
 func TestLimits_Outages(t *testing.T) {
 	inPlaceWithSubject(t, "simple", func(site *place) {
 		needed(t, hadoop.FindNscd())

@@ -88,7 +88,7 @@ func TestPowerCuts_ARM64(t *testing.T) {
 	}
 }
 
-// TestPowerCuts_Java: under the same cuts the Java JournalNode loses promises, finalizes and accepted recoveries, but no batch.
+// TestPowerCuts_Java: under the same kind of cuts the Java JournalNode loses promises, finalizes and accepted recoveries, but no batch.
 func TestPowerCuts_Java(t *testing.T) {
 	long(t)
 	java, err := hadoop.Provision(t.Context(), hadoop.Hadoop342)

@@ -63,7 +63,7 @@ func newIdentity(s *hadoopconf.JournalNode, log *slog.Logger) (*identity, error)
 }
 
 // openKeytab reads a keytab, and returns the principal that a pattern with _HOST stands for at the host of a configured address. The
-// keytab must have its key, unless the pattern is "". For dns.Failed, the error tells whether another try may succeed.
+// keytab must have its key, unless the pattern is "". If the error satisfies dns.Failed, a retry may succeed.
 func (id *identity) openKeytab(at hadoopconf.Setting, pattern, host string) (keytab *kerberos.Keytab, principal string, err error) {
 	bad := func(reason, remedy string, err error) error {
 		return &hadoopconf.KeyError{Key: at.Key, Value: at.Value, Source: at.Source, Reason: reason, Remedy: remedy, Err: err}
