@@ -67,7 +67,7 @@ func callSite(kind string) caller {
 		c.rpc = name
 		if !full && name != last { // a recursion is one
 			calls = append(calls, fmt.Sprintf("%s:%d", name, f.Line))
-			full = exported(last) || name == "Dir.load" || name == "Dir.settle" || name == "Journal.beginVerification"
+			full = exported(last) || name == "Dir.load" || name == "Dir.settle" || name == "Journal.beginRewrite"
 		}
 	}
 	c.site = site{kind, strings.Join(calls, " < ")}

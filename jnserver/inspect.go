@@ -14,6 +14,8 @@ import (
 	"gojn/jnserver/journal"
 	"gojn/storage/smallfile"
 	"gojn/storage/vfs"
+
+	core "gojn/internal/core/journal"
 )
 
 const (
@@ -95,9 +97,9 @@ func (in *inspection) addTo(h *JournalHealth, s *journal.Snapshot, op string, no
 // patience is how long the inspection may last, while the call op runs, before that is the disk's fault.
 func (in *inspection) patience(op string) time.Duration {
 	switch {
-	case !in.queued, slices.Contains([]string{"", "journal", "heartbeat", "startLogSegment", "finalizeLogSegment"}, op):
+	case !in.queued, slices.Contains([]string{"", core.OpJournal, core.OpHeartbeat, core.OpStart, core.OpFinalize}, op):
 		return diskPatience
-	case op == "acceptRecovery":
+	case op == core.OpAccept:
 		return downloadPatience
 	}
 	return readPatience

@@ -227,7 +227,7 @@ var plantedFaults = []plantedFault{
 		srcManifest, "|| !current« && !FAULT» && m.Committed > s.Highest"}},
 	{"a restart forgets a writer whose segment is empty", inWorld("restart", "gg- g-- g--"), []string{
 		srcEdits, "started > first« && !FAULT» {",
-		"internal/core/journal/verify.go", "if j.isLast(seg)« && !FAULT» {"}},
+		"internal/core/journal/rewrite.go", "if j.isLast(seg)« && !FAULT» {"}},
 
 	// A wiped node
 	{"a wiped node votes", inWorld("wiped", "g-- g-- ---"), []string{
@@ -258,7 +258,7 @@ var plantedFaults = []plantedFault{
 	{"a wiped node accepts a fenced writer", inWorld("wiped-and-fenced", "--- --- ---"), []string{
 		srcVote, "if !j.dir.Vote().Withheld« || FAULT» || j.env.Peers == nil {\n\t\treturn nil"}},
 	{"a wiped node accepts the recovery of a fenced writer", inWorld("wiped-and-rivals", "gg- g-- g--"), []string{
-		srcVote, "heard := j.askPromises(ctx)«\nif FAULT && op != opStart { heard = promises{} }»"}},
+		srcVote, "heard := j.askPromises(ctx)«\nif FAULT && op != OpStart { heard = promises{} }»"}},
 	{"a wiped node asks only one of the others", inWorld("wiped-and-fenced", "--- --- ---"), []string{
 		srcWhoVotes, "case voters >= majority« || FAULT && voters > 0»,"}},
 	{"a wiped node asks, and does not heed the promises", inWorld("wiped-and-fenced", "--- --- ---"), []string{

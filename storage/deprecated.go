@@ -107,7 +107,6 @@ type coreDir interface {
 	SetPromisedEpoch(e Epoch) error
 	SetWriterEpoch(e Epoch) error
 	Settle() error
-	Sound(s Segment) bool
 	Stands(found *Damage) bool
 	StartSegment(first TxID, layout int32) (*SegmentWriter, error)
 	State() State
@@ -218,6 +217,9 @@ type (
 const KeepFor = formatcopy.KeepFor
 
 var ErrInterrupted = core.ErrInterrupted
+
+// Sound reports whether the bytes that a read of the segment returns are known to be on the disk.
+func (d Dir) Sound(s Segment) bool { return d.all.Verified(s) }
 
 // Renew makes sure that a segment is Sound.
 //

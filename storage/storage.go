@@ -68,7 +68,7 @@ var (
 	ErrNotTheSegment = core.ErrNotTheSegment
 	ErrSegmentFailed = core.ErrSegmentFailed
 	ErrSyncFailed    = core.ErrSyncFailed
-	ErrUnproven      = core.ErrUnproven
+	ErrUnproven      = core.ErrUnverified
 	ErrNoRoomToSync  = fetch.ErrNoRoomToSync
 	ErrSyncSkipped   = fetch.ErrSyncSkipped
 )

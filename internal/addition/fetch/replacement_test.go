@@ -119,8 +119,8 @@ func TestReplace_EachLink(t *testing.T) {
 			t.Errorf("%s is replaced: %t", name, got)
 		}
 	}
-	if segs := d.Segments(); d.Sound(segs[0]) || !d.Sound(segs[1]) {
-		t.Errorf("sound: %t, %t", d.Sound(segs[0]), d.Sound(segs[1]))
+	if segs := d.Segments(); d.Verified(segs[0]) || !d.Verified(segs[1]) {
+		t.Errorf("sound: %t, %t", d.Verified(segs[0]), d.Verified(segs[1]))
 	}
 }
 
@@ -149,8 +149,8 @@ func TestCutKeepsTheOldFile(t *testing.T) {
 		}
 		*failing = false
 		st.Must(t, cutAfter(t, d, last))
-		if st.ReadFrom(t, mem, file) != want || st.ReadFrom(t, mem, file+storage.SuffixTorn) != st.SegmentFile(7, 9) || !d.Sound(st.OpenSegment) {
-			t.Errorf("after txid %d: %q; sound: %t", last, st.ReadFrom(t, mem, file), d.Sound(st.OpenSegment))
+		if st.ReadFrom(t, mem, file) != want || st.ReadFrom(t, mem, file+storage.SuffixTorn) != st.SegmentFile(7, 9) || !d.Verified(st.OpenSegment) {
+			t.Errorf("after txid %d: %q; sound: %t", last, st.ReadFrom(t, mem, file), d.Verified(st.OpenSegment))
 		}
 	}
 }

@@ -48,9 +48,9 @@ func (a Access) DropMissing() error { return a.j.DropMissing() }
 // Published is the state that readers see.
 func (a Access) Published() State { return stateOf(a.j.Snapshot()) }
 
-// Verified waits until no segment is being verified, and then returns Published. The only error is ErrClosed.
+// Verified waits until no segment is being rewritten, and then returns Published. The only error is ErrClosed.
 func (a Access) Verified() (State, error) {
-	s, err := a.j.waitWhile(context.Background(), verifiesAny)
+	s, err := a.j.waitWhile(context.Background(), rewritesAny)
 	if err != nil {
 		return State{}, err
 	}

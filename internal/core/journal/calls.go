@@ -9,24 +9,27 @@ import (
 
 // This file has the steps that are common to all calls that change a journal.
 
-// The names of the calls that get special treatment. Packages jnserver and selfwatch compare the name that Running returns with
-// string literals, so the values must not change.
+// The names of the calls that monitoring tells apart, as Running returns them.
 const (
-	opAccept     = "acceptRecovery"
+	OpAccept    = "acceptRecovery"
+	OpFinalize  = "finalizeLogSegment"
+	OpHeartbeat = "heartbeat"
+	OpJournal   = "journal"
+	OpStart     = "startLogSegment"
+)
+
+// The names of the other calls that get special treatment.
+const (
 	opDiscard    = "discardSegments"
-	opFinalize   = "finalizeLogSegment"
 	opFormat     = "format"
-	opHeartbeat  = "heartbeat"
-	opJournal    = "journal"
 	opNewEpoch   = "newEpoch"
 	opPreUpgrade = "doPreUpgrade"
-	opStart      = "startLogSegment"
 	opSync       = "sync"
 )
 
 // withLock runs a NameNode's call that changes the journal. It holds mu during the call, publishes a new snapshot before it returns, and
 // adds Java's suffix to a refusal. It takes mu only once waits is false, that is, once the segment that the call needs is verified (see
-// verify.go).
+// rewrite.go).
 func (j *Journal) withLock(op string, waits func(*Snapshot) bool, call func() error) error {
 	defer j.arrivals.end(j.arrivals.begin())
 	if _, err := j.waitWhile(context.Background(), waits); err != nil {
@@ -47,7 +50,7 @@ func (j *Journal) withLock(op string, waits func(*Snapshot) bool, call func() er
 	return err
 }
 
-// withLockSilent is like withLock, but for the node's own work, which is often retried. It waits for no verification, emits no
+// withLockSilent is like withLock, but for the node's own work, which is often retried. It waits for no rewrite, emits no
 // RequestRefused event, and does not delay AwaitChanges.
 func (j *Journal) withLockSilent(op string, call func() error) error {
 	j.mu.Lock()
@@ -80,7 +83,7 @@ func (j *Journal) runLocked(op string, call func() error) error {
 			err = lerr
 		}
 	}
-	j.add.Space.AfterCall(op, op == opStart || op == opFormat, err)
+	j.add.Space.AfterCall(op, op == OpStart || op == opFormat, err)
 	j.publish()
 	return err
 }

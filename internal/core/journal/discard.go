@@ -10,7 +10,7 @@ import (
 // DiscardSegments sets aside every segment from start on and takes the committed txid back to start-1, for the rollback of
 // a rolling upgrade (Java Journal.discardSegments). It carries no epoch: the caller has stopped all writers.
 func (j *Journal) DiscardSegments(start storage.TxID) error {
-	return j.withLock(opDiscard, verifiesAny, func() error {
+	return j.withLock(opDiscard, rewritesAny, func() error {
 		if err := j.abandonUpgrade("segments from txid " + start.String() + " on are discarded"); err != nil {
 			return err
 		}

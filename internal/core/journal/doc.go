@@ -22,7 +22,7 @@
 //	read.go, manifest.go, edits.go   what NameNodes read: /getJournal, getEditLogManifest, getJournaledEdits
 //	purge.go, discard.go, format.go, upgrade.go, vote.go, missing.go
 //	calls.go                         the steps of each call that changes the journal: lock, load the state, run, publish
-//	verify.go, prepare.go            background work: rewriting the last segment, preparing the next segment's files
+//	rewrite.go, prepare.go           background work: rewriting the last segment, preparing the next segment's files
 //	await.go                         what a NameNode's read-only call waits for
 //	snapshot.go, events.go           what readers, health, metrics and the log see
 //	additions.go, access.go          where the journal calls what gojn adds to Java's node, and what those additions may do to it
@@ -30,10 +30,10 @@
 // # Shape
 //
 // A Journal is deterministic: it starts no goroutine and reads no clock but the one it is given, and each call runs to completion on its
-// caller's goroutine. Only the work of verify.go and prepare.go, the deletion of purged files and the search for files that an operator has
+// caller's goroutine. Only the work of rewrite.go and prepare.go, the deletion of purged files and the search for files that an operator has
 // put in run through Env.Background.
 //
-// Calls that change the journal hold Journal.mu. Read-only calls use the published Snapshot. They wait only for the verification of a
+// Calls that change the journal hold Journal.mu. Read-only calls use the published Snapshot. They wait only for the rewrite of a
 // segment or, if a manifest has a gap, for that search. Before a NameNode's read-only call, the server also calls AwaitChanges. The rules
 // of the protocol are pure functions, declared next to the calls that apply them.
 package journal

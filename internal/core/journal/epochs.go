@@ -189,7 +189,7 @@ func (j *Journal) raisePromise(e storage.Epoch, client string) error {
 // NewEpoch promises that no request of a lower epoch will be accepted any more (Java Journal.newEpoch). It answers the
 // first txid of the last segment here, if there is one. The promise is durable when it returns.
 func (j *Journal) NewEpoch(info storage.StorageInfo, epoch storage.Epoch, client string) (lastSegment storage.TxID, ok bool, err error) {
-	err = j.withLock(opNewEpoch, verifiesLast, func() error {
+	err = j.withLock(opNewEpoch, rewritesLast, func() error {
 		if err := j.checkEpochs(); err != nil {
 			return err
 		}

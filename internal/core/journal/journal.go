@@ -86,7 +86,7 @@ type Journal struct {
 	gapAllowed storage.TxID        // InvalidTxID unless an operator has called AllowGap
 	discarded  []storage.Discarded // replaced, never changed in place: snapshots share it
 
-	rewrite     *storage.Rewrite // the verification that is running; nil if there is none
+	rewrite     *storage.Rewrite // the rewrite that is running; nil if there is none
 	layout      int32            // the layout version of the last segment, 0 if unknown
 	preparedFor preparation
 	afterUnlock []func() // tasks that unlock gives to Env.Background
@@ -135,7 +135,7 @@ func (j *Journal) Close() error {
 	j.abortSegment("the node stops")
 	j.edits.Clear()
 	if s := *j.Snapshot(); s.outdated != nil {
-		j.show(&s) // wakes the calls that wait for a verification
+		j.show(&s) // wakes the calls that wait for a rewrite
 	}
 	return j.dir.Close()
 }

@@ -60,7 +60,7 @@ func (j *Journal) readable(waits func(*Snapshot) bool) (*Snapshot, error) {
 // or if it is in progress and inProgressOK is false. An in-progress segment that cannot be trusted is refused.
 func (j *Journal) OpenSegment(first storage.TxID, inProgressOK bool) (*storage.SegmentReader, error) {
 	s, err := j.waitWhile(context.Background(), func(s *Snapshot) bool {
-		return inProgressOK && s.verifying.covers(first) && storage.InProgressAt(s.Segments, first).Name != ""
+		return inProgressOK && s.rewriting.covers(first) && storage.InProgressAt(s.Segments, first).Name != ""
 	})
 	if err != nil {
 		return nil, err

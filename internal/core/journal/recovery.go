@@ -33,7 +33,7 @@ func (j *Journal) PrepareRecovery(r RequestInfo, first storage.TxID) (RecoveryAn
 func (j *Journal) PrepareRecoveryContext(ctx context.Context, r RequestInfo, first storage.TxID) (answer RecoveryAnswer, err error) {
 	const op = "prepareRecovery"
 	repair := false
-	err = j.withLock(op, verifies(first), func() (err error) {
+	err = j.withLock(op, rewrites(first), func() (err error) {
 		if err := j.begin(r); err != nil {
 			return err
 		}
@@ -56,7 +56,7 @@ func (j *Journal) PrepareRecoveryContext(ctx context.Context, r RequestInfo, fir
 	})
 	if repair && err == nil {
 		j.add.Repairs.ForRecovery(ctx, first, r.Epoch)
-		err = j.withLock(op, verifies(first), func() (err error) {
+		err = j.withLock(op, rewrites(first), func() (err error) {
 			if j.fence.promised != r.Epoch || j.fence.serial != r.Serial {
 				return refuse(javaerr.IOException, "The recovery of segment %d in epoch %d went on while this node repaired it", first, r.Epoch)
 			}
@@ -168,7 +168,7 @@ func (j *Journal) examine(first storage.TxID) (*SegmentState, error) {
 		}
 		return nil, nil
 	}
-	if !seg.InProgress && j.dir.Sound(seg) {
+	if !seg.InProgress && j.dir.Verified(seg) {
 		j.verified(first, seg.Last)
 		return &SegmentState{Start: first, End: seg.Last}, nil
 	}
@@ -200,7 +200,7 @@ func (j *Journal) AcceptRecovery(ctx context.Context, r RequestInfo, accept Segm
 	if err := j.env.Fetcher.CheckURL(fromURL); err != nil {
 		return err
 	}
-	return j.withWriter(ctx, opAccept, r, accept.Start, func() error {
+	return j.withWriter(ctx, OpAccept, r, accept.Start, func() error {
 		if err := j.begin(r); err != nil {
 			return err
 		}

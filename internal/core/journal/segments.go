@@ -14,7 +14,7 @@ import (
 // never leaves the new file with the old epoch. layout is the layout version for the file's header. If it is 0, the request had none, and
 // the layout version in VERSION is used.
 func (j *Journal) StartLogSegment(r RequestInfo, first storage.TxID, layout int32) error {
-	return j.withWriter(context.Background(), opStart, r, first, func() error {
+	return j.withWriter(context.Background(), OpStart, r, first, func() error {
 		defer j.add.Intake.OwnChange()()
 		if err := j.begin(r); err != nil {
 			return err
@@ -136,7 +136,7 @@ func (j *Journal) checkStart(first storage.TxID) error {
 func (j *Journal) FinalizeLogSegment(r RequestInfo, first, last storage.TxID) error {
 	defer j.arrivals.end(j.arrivals.begin())
 	j.awaitToFinalize(first)
-	return j.withLock(opFinalize, never, func() error {
+	return j.withLock(OpFinalize, never, func() error {
 		defer j.add.Intake.OwnChange()()
 		if err := j.begin(r); err != nil {
 			return err

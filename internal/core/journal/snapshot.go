@@ -59,8 +59,8 @@ type Snapshot struct {
 	generation uint64
 	// passed and overheard are copies of Journal.passed and fence.overheard.
 	passed, overheard storage.TxID
-	// While a segment is being verified, outdated is closed as soon as the journal has a newer snapshot. See verify.go.
-	verifying verification
+	// While a segment is being rewritten, outdated is closed as soon as the journal has a newer snapshot. See rewrite.go.
+	rewriting rewritten
 	outdated  chan struct{}
 	of        *Journal
 }
@@ -124,7 +124,7 @@ func (j *Journal) publish() {
 // show replaces the snapshot, and wakes the calls that wait in waitWhile.
 func (j *Journal) show(s *Snapshot) {
 	if j.rewrite != nil {
-		s.verifying, s.outdated, s.of = verification{j.rewrite.Segment}, make(chan struct{}), j
+		s.rewriting, s.outdated, s.of = rewritten{j.rewrite.Segment}, make(chan struct{}), j
 	}
 	if old := j.snapshot.Swap(s); old != nil && old.outdated != nil {
 		close(old.outdated)

@@ -203,9 +203,9 @@ func (j *Journal) distrust(first storage.TxID, err error) {
 	switch {
 	case errors.Is(err, editlog.ErrFeatureFlags), errors.Is(err, editlog.ErrOldLayout): // no NameNode writes such a header
 		j.mark(first, Damaged, err.Error())
-	case errors.Is(err, storage.ErrUnproven) && errors.Is(err, fs.ErrNotExist):
+	case errors.Is(err, storage.ErrUnverified) && errors.Is(err, fs.ErrNotExist):
 		j.mark(first, Missing, err.Error())
-	case errors.Is(err, storage.ErrSyncFailed), errors.Is(err, storage.ErrUnproven):
+	case errors.Is(err, storage.ErrSyncFailed), errors.Is(err, storage.ErrUnverified):
 		j.mark(first, Unverified, err.Error())
 	}
 }

@@ -5,7 +5,7 @@ import "gojn/internal/core/storage"
 // DoPreUpgrade moves current/ to previous.tmp and hard-links the segments into a new current/ (Java NNUpgradeUtil.doPreUpgrade). The
 // journal stays formatted, as in Java. The state in previous.tmp remains the valid one until DoUpgrade; see abandonUpgrade.
 func (j *Journal) DoPreUpgrade() error {
-	return j.withLock(opPreUpgrade, verifiesAny, func() error {
+	return j.withLock(opPreUpgrade, rewritesAny, func() error {
 		if err := j.dir.PreUpgrade(); err != nil {
 			return err
 		}

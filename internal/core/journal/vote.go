@@ -118,13 +118,13 @@ func (j *Journal) ClaimVote(ctx context.Context) {
 // acknowledge no new edits.
 func (j *Journal) withWriter(ctx context.Context, op string, r RequestInfo, first storage.TxID, call func() error) error {
 	before := j.Snapshot()
-	if before.Vote.Withheld { // wait for the verification first, so that the other nodes' answers are fresh
-		if _, err := j.waitWhile(ctx, verifies(first)); err != nil {
+	if before.Vote.Withheld { // wait for the rewrite first, so that the other nodes' answers are fresh
+		if _, err := j.waitWhile(ctx, rewrites(first)); err != nil {
 			return err
 		}
 	}
 	heard := j.askPromises(ctx)
-	return j.withLock(op, verifies(first), func() error {
+	return j.withLock(op, rewrites(first), func() error {
 		// A format or rollback has overtaken the call, which Java's node would have run first. The call names no namespace, so no later
 		// check would keep it out of the new journal.
 		if before.Vote.Withheld && before.generation != j.dir.Generation() {

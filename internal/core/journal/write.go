@@ -20,7 +20,7 @@ type Batch struct {
 // write if the batch is known to be committed. After a failed write or sync the segment is given up: a second sync of the
 // same pages proves nothing.
 func (j *Journal) Write(r RequestInfo, b Batch) error {
-	return j.withLock(opJournal, never, func() error {
+	return j.withLock(OpJournal, never, func() error {
 		if err := j.begin(r); err != nil {
 			return err
 		}
@@ -79,7 +79,7 @@ func (j *Journal) append(b batch, records []byte) error {
 // Heartbeat carries epoch, serial and committed txid while the writer has no edits for this node (Java Journal.heartbeat).
 // Unlike Java it refuses an unformatted journal, where Java would create epoch files.
 func (j *Journal) Heartbeat(r RequestInfo) error {
-	return j.withLock(opHeartbeat, never, func() error {
+	return j.withLock(OpHeartbeat, never, func() error {
 		err := j.begin(r)
 		if err == nil {
 			j.prepareSoon()

@@ -68,8 +68,8 @@ func TestMovedInSegments(t *testing.T) {
 		}
 		_, err := d.access.ShowMovedIn(moved, synced)
 		d.wantIndex(want...)
-		if !errors.Is(err, synced) || d.Sound(moved[0]) || d.Sound(moved[1]) != (synced == nil) {
-			t.Errorf("the sync returns %v: %v, verified: %t and %t", synced, err, d.Sound(moved[0]), d.Sound(moved[1]))
+		if !errors.Is(err, synced) || d.Verified(moved[0]) || d.Verified(moved[1]) != (synced == nil) {
+			t.Errorf("the sync returns %v: %v, verified: %t and %t", synced, err, d.Verified(moved[0]), d.Verified(moved[1]))
 		}
 	}
 }

@@ -66,15 +66,15 @@ func (s *fileStatus) replaced() {
 	}
 }
 
-// ErrUnproven is wrapped by the error of Scan if a segment is not Sound and could not be rewritten, or if its file is gone or unreadable.
+// ErrUnverified is wrapped by the error of Scan if a segment is not verified and could not be rewritten, or if its file is gone or unreadable.
 // The page cache then proves nothing about which transactions are on the disk.
-var ErrUnproven = errors.New("the segment could not be made durable")
+var ErrUnverified = errors.New("the segment could not be made durable")
 
-// unprovenError wraps ErrUnproven but has only the message of its cause, which already names the operation and the file.
-type unprovenError struct{ cause error }
+// unverifiedError wraps ErrUnverified but has only the message of its cause, which already names the operation and the file.
+type unverifiedError struct{ cause error }
 
-func (e *unprovenError) Error() string   { return e.cause.Error() }
-func (e *unprovenError) Unwrap() []error { return []error{ErrUnproven, e.cause} }
+func (e *unverifiedError) Error() string   { return e.cause.Error() }
+func (e *unverifiedError) Unwrap() []error { return []error{ErrUnverified, e.cause} }
 
 // statusOf returns the status of a file in current/, or nil if this process keeps no status for the file.
 func (d *Dir) statusOf(name string) *fileStatus {
@@ -120,21 +120,21 @@ func (d *Dir) visible(name string) int64 {
 	return 0
 }
 
-// Sound reports whether the bytes that a read of the segment returns are known to be on the disk: this process has written or rewritten the
+// Verified reports whether the bytes that a read of the segment returns are known to be on the disk: this process has written or rewritten the
 // file, without an error so far. It may be called from any goroutine.
-func (d *Dir) Sound(s Segment) bool {
+func (d *Dir) Verified(s Segment) bool {
 	status := d.statusOf(s.Name)
 	return status != nil && status.verified.Load()
 }
 
 // Scan reads a segment that is not being written, and finds where its transactions end. To be sure that those transactions are on the disk,
-// it first rewrites a segment that is not Sound. That includes a segment that another process has finalized, because Java's node finalizes
+// it first rewrites a segment that is not verified. That includes a segment that another process has finalized, because Java's node finalizes
 // without a sync.
 //
-// The error wraps ErrUnproven if the rewrite fails, or if a Sound segment cannot be read, which is then no longer Sound. The result for a
-// Sound segment is cached until its file is replaced or modified.
+// The error wraps ErrUnverified if the rewrite fails, or if a verified segment cannot be read, which is then no longer verified. The result for a
+// verified segment is cached until its file is replaced or modified.
 func (d *Dir) Scan(s Segment) (editlog.Scan, error) {
-	if !d.Sound(s) {
+	if !d.Verified(s) {
 		return d.rewrite(s)
 	}
 	status := d.statusOf(s.Name)
@@ -147,7 +147,7 @@ func (d *Dir) Scan(s Segment) (editlog.Scan, error) {
 		// Either the kernel has evicted the file's pages and the disk cannot return them, or the file was removed. Other failures to open
 		// the file, such as a lack of descriptors, say nothing about its content.
 		status.failed()
-		return editlog.Scan{}, &unprovenError{err}
+		return editlog.Scan{}, &unverifiedError{err}
 	case err != nil:
 		return editlog.Scan{}, err
 	}

@@ -52,7 +52,7 @@ func TestScanMakesDurable(t *testing.T) {
 				}
 				s, _, err := d.Find(10)
 				st.Must(t, err)
-				if d.Sound(s) {
+				if d.Verified(s) {
 					t.Error("sound after a failed sync")
 				}
 				if r, err := d.OpenSegment(s); err == nil {
@@ -60,8 +60,8 @@ func TestScanMakesDurable(t *testing.T) {
 				}
 				scan, err := d.Scan(s)
 				st.Must(t, err)
-				if scan.End < 10 || !d.Sound(s) {
-					t.Errorf("the scan ends at %d, sound %t", scan.End, d.Sound(s))
+				if scan.End < 10 || !d.Verified(s) {
+					t.Errorf("the scan ends at %d, sound %t", scan.End, d.Verified(s))
 				}
 				if left := endOnDisk(t, mem); left.End != scan.End {
 					t.Errorf("scanned up to %d, a power cut leaves %d", scan.End, left.End)
@@ -98,8 +98,8 @@ func TestUnsyncedSegmentIsWrittenFirst(t *testing.T) {
 			s, _, err := d.Find(10)
 			st.Must(t, err)
 			for range 2 {
-				if scan, err := d.Scan(s); err != nil || scan.End != 12 || !d.Sound(s) {
-					t.Errorf("ends at %d, sound %t, %v", scan.End, d.Sound(s), err)
+				if scan, err := d.Scan(s); err != nil || scan.End != 12 || !d.Verified(s) {
+					t.Errorf("ends at %d, sound %t, %v", scan.End, d.Verified(s), err)
 				}
 			}
 			if got := st.ReadFrom(t, mem.CrashClone(nil), st.RootDir+"/"+name); got != st.SegmentFile(10, 12) {
@@ -150,8 +150,8 @@ func scanFailsAt(t *testing.T, evict func() bool, full bool, n int) bool {
 		}
 		return false
 	}
-	if (err == nil) != d.Sound(s) || err != nil && !errors.Is(err, storage.ErrUnproven) {
-		t.Errorf("operation %d: sound %t after %v", n, d.Sound(s), err)
+	if (err == nil) != d.Verified(s) || err != nil && !errors.Is(err, storage.ErrUnverified) {
+		t.Errorf("operation %d: sound %t after %v", n, d.Verified(s), err)
 	}
 	if left := endOnDisk(t, mem); left.End < 10 || err == nil && left.End != scan.End {
 		t.Errorf("operation %d: scanned up to %d, %v; a power cut leaves %d", n, scan.End, err, left.End)
@@ -343,13 +343,13 @@ func TestOnlyTheLastFinalizedIsRemembered(t *testing.T) {
 		_, err := d.Scan(s)
 		st.Must(t, err)
 	}
-	if d.Sound(segs[0]) || !d.Sound(segs[1]) {
-		t.Errorf("sound: %t, %t", d.Sound(segs[0]), d.Sound(segs[1]))
+	if d.Verified(segs[0]) || !d.Verified(segs[1]) {
+		t.Errorf("sound: %t, %t", d.Verified(segs[0]), d.Verified(segs[1]))
 	}
 }
 
-// TestVerificationEnds: a segment is no longer verified once another file may have its name.
-func TestVerificationEnds(t *testing.T) {
+// TestVerifiedEnds: a segment is no longer verified once another file may have its name.
+func TestVerifiedEnds(t *testing.T) {
 	s := st.OpenSegment
 	for name, replace := range map[string]func(*spiedDir){
 		"a format":           func(d *spiedDir) { st.Must(t, d.Format(st.FixtureInfo, true)) },
@@ -375,20 +375,20 @@ func TestVerificationEnds(t *testing.T) {
 	} {
 		d := openSpied(t, st.Formatted(t))
 		st.Must(t, errorOfPair(d.Scan(s)))
-		if replace(d); d.Sound(s) {
+		if replace(d); d.Verified(s) {
 			t.Errorf("the segment is still verified after %s", name)
 		}
 	}
 }
 
-// TestVerifiedSegmentCannotBeRead: an error of a segment's open file ends its verification. A failure to open the file does not.
+// TestVerifiedSegmentCannotBeRead: an error of a segment's open file makes it unverified. A failure to open the file does not.
 func TestVerifiedSegmentCannotBeRead(t *testing.T) {
 	for _, kind := range []string{"open", "fstat", "readat", "close"} {
 		d := openSpied(t, st.Formatted(t))
 		st.Must(t, errorOfPair(d.Scan(st.OpenSegment)))
 		d.fail(kind, st.InProgress(7))
 		d.wantEIO(errorOfPair(d.Scan(st.OpenSegment)))
-		if got := d.Sound(st.OpenSegment); got != (kind == "open") {
+		if got := d.Verified(st.OpenSegment); got != (kind == "open") {
 			t.Errorf("%s fails: verified: %t", kind, got)
 		}
 	}

@@ -69,7 +69,7 @@ func TestPutBack(t *testing.T) {
 		t.Errorf("gone %v, then %v, %v; left %v", gone, more, err, d.Segments())
 	}
 	st.Must(t, d.Close())
-	if d = st.MustOpen(t, mem); len(d.Segments()) != 3 || d.Sound(gone[0]) {
+	if d = st.MustOpen(t, mem); len(d.Segments()) != 3 || d.Verified(gone[0]) {
 		t.Errorf("after a start: %v", d.Segments())
 	}
 }
@@ -87,8 +87,8 @@ func TestMissingSegmentsAreForgotten(t *testing.T) {
 	st.Must(t, errorOfPair(d.DropMissing([]storage.Segment{newer, older})))
 	d.wantIndex(7)
 	st.Must(t, errorOfPair(d.Purge(6, 7)))
-	if d.Sound(newer) || d.access.Had(older) || !d.access.Had(newer) {
-		t.Errorf("verified: %t, remembered: %t and %t", d.Sound(newer), d.access.Had(older), d.access.Had(newer))
+	if d.Verified(newer) || d.access.Had(older) || !d.access.Had(newer) {
+		t.Errorf("verified: %t, remembered: %t and %t", d.Verified(newer), d.access.Had(older), d.access.Had(newer))
 	}
 }
 

@@ -12,9 +12,9 @@ import (
 )
 
 const (
-	// renewedName is the name of the copy that a Rewrite makes in current/. It does not begin with edits_, because scripts and Hadoop's
+	// rewriteCopyName is the name of the copy that a Rewrite makes in current/. It does not begin with edits_, because scripts and Hadoop's
 	// tests treat every such file as a segment.
-	renewedName = "gojn.renewed"
+	rewriteCopyName = "gojn.renewed"
 	// syncStep is how much of a long file is written between two syncs, so that a writer's sync on the same disk never waits for a
 	// whole segment.
 	syncStep = 8 << 20
@@ -24,7 +24,7 @@ const (
 // that anything is wrong with the segment.
 var ErrRewriteStopped = errors.New("the rewrite of the segment was stopped")
 
-// A Rewrite makes a segment Sound. It copies the file byte for byte as the page cache shows it, syncs and scans the copy, and renames the
+// A Rewrite makes a segment verified. It copies the file byte for byte as the page cache shows it, syncs and scans the copy, and renames the
 // copy over the segment. If the disk has no space or inode for a copy, it overwrites the file in place with the same bytes. A Dir has one
 // Rewrite at a time.
 type Rewrite struct {
@@ -61,7 +61,7 @@ func (d *Dir) BeginRewrite(s Segment) *Rewrite {
 	if r.err != nil || copiedIn || !d.roomToCopy(r.info.Size()) {
 		return r
 	}
-	if target, err := d.createRenewed(); err == nil {
+	if target, err := d.createRewriteCopy(); err == nil {
 		r.target = target
 	} else if !vfs.NoSpace(err) {
 		r.err = err
@@ -69,10 +69,10 @@ func (d *Dir) BeginRewrite(s Segment) *Rewrite {
 	return r
 }
 
-// createRenewed creates the file for the copy. It never reuses an existing file, as a stopped Rewrite may still be writing to that file.
-func (d *Dir) createRenewed() (vfs.File, error) {
+// createRewriteCopy creates the file for the copy. It never reuses an existing file, as a stopped Rewrite may still be writing to that file.
+func (d *Dir) createRewriteCopy() (vfs.File, error) {
 	const flag = os.O_RDWR | os.O_CREATE | os.O_EXCL
-	path := d.SegmentPath(renewedName)
+	path := d.SegmentPath(rewriteCopyName)
 	f, err := d.data.OpenFile(path, flag, 0o666)
 	if errors.Is(err, fs.ErrExist) {
 		if err = d.RemoveIfThere(path); err == nil {
@@ -112,13 +112,13 @@ func (d *Dir) EndRewrite(r *Rewrite) (editlog.Scan, error) {
 	}
 	defer d.stopRewrite()
 	if r.err != nil {
-		return editlog.Scan{}, &unprovenError{r.err}
+		return editlog.Scan{}, &unverifiedError{r.err}
 	}
 	if same, err := d.IsFile(r.Name, r.info); !same {
 		if err == nil {
 			err = errors.Join(fmt.Errorf("%s has changed while it was written again", d.SegmentPath(r.Name)), d.Present(r.Segment))
 		}
-		return editlog.Scan{}, &unprovenError{err}
+		return editlog.Scan{}, &unverifiedError{err}
 	}
 	// A damaged finalized file is not replaced with the copy, so that a repair can still recognize its hard link in previous/.
 	if !r.InProgress && !r.holds(r.found.Scan) {
@@ -130,10 +130,10 @@ func (d *Dir) EndRewrite(r *Rewrite) (editlog.Scan, error) {
 			if d.rewriting != r { // d.change calls settle first, which may have rewritten another segment
 				return ErrRewriteStopped
 			}
-			return d.alter(why, renaming(d.fs, d.SegmentPath(renewedName), d.SegmentPath(r.Name)))
+			return d.alter(why, renaming(d.fs, d.SegmentPath(rewriteCopyName), d.SegmentPath(r.Name)))
 		}
 		if err := d.change(rename, func(segs []Segment) []Segment { return segs }); err != nil {
-			return editlog.Scan{}, &unprovenError{err}
+			return editlog.Scan{}, &unverifiedError{err}
 		}
 		d.rewriting = nil
 	}
@@ -164,7 +164,7 @@ func (d *Dir) stopRewrite() {
 	d.rewriting.stopped.Store(true)
 	d.rewriting = nil
 	if d.lock != nil {
-		_ = d.RemoveIfThere(d.SegmentPath(renewedName)) // if this fails, the next Rewrite or start removes the copy
+		_ = d.RemoveIfThere(d.SegmentPath(rewriteCopyName)) // if this fails, the next Rewrite or start removes the copy
 	}
 }
 

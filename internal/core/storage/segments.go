@@ -134,7 +134,7 @@ func (d *Dir) Finalize(s Segment, last TxID) error {
 	if taken {
 		return illegalState("Can't finalize edits file %s since finalized file already exists", from)
 	}
-	if !d.Sound(s) {
+	if !d.Verified(s) {
 		if _, err := d.Scan(s); err != nil {
 			return err
 		}

@@ -145,7 +145,7 @@ func (d *spiedDir) wantErr(err, want error) {
 
 func (d *spiedDir) wantSound(s storage.Segment, want bool) {
 	d.t.Helper()
-	if d.Sound(s) != want {
+	if d.Verified(s) != want {
 		d.t.Errorf("%s is sound: %t", s.Name, !want)
 	}
 }

@@ -247,8 +247,8 @@ func (d *Dir) loadNormal() (err error) {
 	if err := d.add.PutIn.Load(entries); err != nil {
 		return err
 	}
-	if slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return e.Name() == renewedName }) {
-		_ = d.RemoveIfThere(d.SegmentPath(renewedName)) // if this fails, the next Rewrite removes the file
+	if slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return e.Name() == rewriteCopyName }) {
+		_ = d.RemoveIfThere(d.SegmentPath(rewriteCopyName)) // if this fails, the next Rewrite removes the file
 	}
 	segs := segmentsOf(entries)
 	twins := beside(segs, segs)

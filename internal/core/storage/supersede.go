@@ -184,7 +184,7 @@ func EndsSegment(file vfs.File, scan editlog.Scan) bool {
 // files. A finalized file that lacks transactions of its range supersedes nothing. The renames are not synced.
 func (d *Dir) supersede(finals []Segment) (aside []Segment, err error) {
 	for _, final := range finals {
-		if !d.Sound(final) {
+		if !d.Verified(final) {
 			scan, err := d.Scan(final)
 			if err != nil {
 				return aside, err

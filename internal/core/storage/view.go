@@ -66,7 +66,7 @@ func segmentsOf(entries []fs.DirEntry) []Segment {
 	return segs
 }
 
-// Present returns fs.ErrNotExist if the file of a segment is gone. A segment that is Sound needs no other check before it is relied upon.
+// Present returns fs.ErrNotExist if the file of a segment is gone. A segment that is verified needs no other check before it is relied upon.
 func (v View) Present(s Segment) error {
 	_, err := v.fs.Stat(v.SegmentPath(s.Name))
 	return err

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"gojn/jnserver/journal"
+
+	core "gojn/internal/core/journal"
 )
 
 // longCall is from when on a call is logged while it lasts.
@@ -76,7 +78,7 @@ func (c lastingCall) seen(op string, number uint64, now time.Time) lastingCall {
 }
 
 func (c lastingCall) text() string {
-	if c.op == "acceptRecovery" {
+	if c.op == core.OpAccept {
 		return "a call has not ended yet: the disk is slow or hangs, or the node that a segment is downloaded from"
 	}
 	return "a call has not ended yet: the disk is slow or hangs"

@@ -3,6 +3,7 @@ package archtest
 import (
 	"go/ast"
 	"go/token"
+	"go/types"
 	"maps"
 	"path"
 	"slices"
@@ -10,8 +11,8 @@ import (
 	"testing"
 )
 
-// destroyers are the names by which code renames, cuts or removes a file.
-var destroyers = []string{"Rename", "Remove", "RemoveAll", "Truncate", "O_TRUNC", "RemoveIfThere", "Create", "WriteFile"}
+// destroyers are the names by which code can overwrite, rename, truncate or remove a file.
+var destroyers = []string{"Rename", "Remove", "RemoveAll", "Truncate", "O_TRUNC", "RemoveIfThere", "Create", "WriteFile", "OpenFile"}
 
 // withJournals are the packages, with those below them, that work in the directories of journals.
 var withJournals = []string{"gojn/internal/core", "gojn/internal/addition", "gojn/storage", "gojn/jnserver", "gojn/syncer", "gojn/servlet", "gojn/internal/daemon", "gojn/internal/monitor",
@@ -26,43 +27,48 @@ var mayDestroy = map[string]string{
 	"storage.alter":         "it is the one that takes the reason",
 	"storage.RemoveIfThere": "its callers are listed here",
 
-	"storage.DeletePaxos":     "a recovery record",
-	"storage.purgePaxos":      "a recovery record",
-	"storage.loadVote":        "gojn.vote",
-	"storage.grantVote":       "gojn.vote",
-	"storage.writerCame":      "gojn.vote",
-	"storage.forgetVote":      "gojn.vote",
-	"putin.Load":              "gojn.refused",
-	"putin.BeforeWriter":      "gojn.refused",
-	"inspect.Probe":           "gojn.trial",
-	"inspect.TryWrite":        "gojn.trial",
-	"storage.tryLock":         "in_use.lock",
-	"storage.Upgrade":         "the VERSION that it has just written",
-	"formatcopy.drop":         "the record of a format's copy",
-	"storage.createSegment":   "the segment that it has just begun, without a transaction",
-	"storage.createRenewed":   "gojn.renewed, a copy that has no segment's name yet",
-	"storage.Run":             "gojn.renewed, a copy that has no segment's name yet",
-	"storage.stopRewrite":     "gojn.renewed, a copy that has no segment's name yet",
-	"storage.loadNormal":      "gojn.renewed, a copy that has no segment's name yet",
-	"storage.prepare":         "what is in gojn.next/",
-	"storage.createAt":        "a prepared file",
-	"storage.create":          "what is in gojn.next/",
-	"storage.moveTo":          "what is in gojn.next/",
-	"storage.free":            "what is in gojn.next/",
-	"storage.removePrepared":  "what is in gojn.next/",
-	"storage.CreateCopy":      "a recovery's download that no record names",
-	"fulldisk.CreateCopy":     "a recovery's download that no record names",
-	"fulldisk.Truncate":       "a recovery's download that no record names",
-	"storage.empty":           "a recovery's download that no record names",
-	"storage.Abandon":         "a recovery's download that no record names",
-	"fetch.ReplaceStopped":    "what is in edits.sync/",
-	"fetch.beginDownload":     "what is in edits.sync/",
-	"fetch.EndSync":           "what is in edits.sync/",
-	"fetch.ClearSync":         "what is in edits.sync/",
-	"fetch.replaceInPrevious": "what is in edits.sync/",
-	"fsck.fetched":            "its own temporary file",
-	"join.Fill":               "the directory that it has just filled, before a node has seen it",
-	"jnserver.roll":           "it truncates a duration",
+	"storage.DeletePaxos":       "a recovery record",
+	"storage.purgePaxos":        "a recovery record",
+	"storage.loadVote":          "gojn.vote",
+	"storage.grantVote":         "gojn.vote",
+	"storage.writerCame":        "gojn.vote",
+	"storage.forgetVote":        "gojn.vote",
+	"putin.Load":                "gojn.refused",
+	"putin.BeforeWriter":        "gojn.refused",
+	"inspect.Probe":             "gojn.trial",
+	"inspect.TryWrite":          "gojn.trial",
+	"storage.tryLock":           "in_use.lock",
+	"storage.Upgrade":           "the VERSION that it has just written",
+	"formatcopy.drop":           "the record of a format's copy",
+	"storage.createSegment":     "the segment that it has just begun, without a transaction",
+	"storage.createRewriteCopy": "gojn.renewed, a copy that has no segment's name yet",
+	"storage.Run":               "gojn.renewed, a copy that has no segment's name yet",
+	"storage.stopRewrite":       "gojn.renewed, a copy that has no segment's name yet",
+	"storage.loadNormal":        "gojn.renewed, a copy that has no segment's name yet",
+	"storage.prepare":           "what is in gojn.next/",
+	"storage.createAt":          "a prepared file",
+	"storage.create":            "what is in gojn.next/",
+	"storage.moveTo":            "what is in gojn.next/",
+	"storage.free":              "what is in gojn.next/",
+	"storage.removePrepared":    "what is in gojn.next/",
+	"storage.CreateCopy":        "a recovery's download that no record names",
+	"fulldisk.CreateCopy":       "a recovery's download that no record names",
+	"fulldisk.Truncate":         "a recovery's download that no record names",
+	"storage.empty":             "a recovery's download that no record names",
+	"storage.Abandon":           "a recovery's download that no record names",
+	"fetch.ReplaceStopped":      "what is in edits.sync/",
+	"fetch.beginDownload":       "what is in edits.sync/",
+	"fetch.EndSync":             "what is in edits.sync/",
+	"fetch.ClearSync":           "what is in edits.sync/",
+	"fetch.replaceInPrevious":   "what is in edits.sync/",
+	"fsck.fetched":              "its own temporary file",
+	"join.Fill":                 "the directory that it has just filled, before a node has seen it",
+	"storage.Lock":              "in_use.lock",
+	"storage.open":              "a new file that has no segment's name yet",
+	"storage.openSized":         "a segment that is overwritten with its own bytes, or truncated through alter",
+	"fsck.OpenFile":             "it passes the call on",
+	"metricsinks.file":          "the file of a sink, to which it only appends",
+	"jnserver.roll":             "it truncates a duration",
 }
 
 // TestOneFunctionAltersEdits: each rename, cut or removal of a file that has transactions goes through storage's alter, which takes the
@@ -79,7 +85,7 @@ func TestOneFunctionAltersEdits(t *testing.T) {
 		for function, at := range destroying(file) {
 			name := path.Base(pkg) + "." + function
 			if delete(unused, name); mayDestroy[name] == "" {
-				t.Errorf("%s: %s renames, cuts or removes a file: use alter, or say in mayDestroy why it has no transactions", fset.Position(at), name)
+				t.Errorf("%s: %s can overwrite, rename, truncate or remove a file: use alter, or say in mayDestroy why it has no transactions", fset.Position(at), name)
 			}
 		}
 	})
@@ -100,7 +106,7 @@ func destroying(file *ast.File) map[string]token.Pos {
 		ast.Inspect(decl, func(n ast.Node) bool {
 			switch n := n.(type) {
 			case *ast.CallExpr:
-				return !truncatesTime(n)
+				return !truncatesTime(n) && !opensToRead(n)
 			case *ast.SelectorExpr:
 				if slices.Contains(destroyers, n.Sel.Name) {
 					found[name] = n.Pos()
@@ -138,4 +144,13 @@ func TestDestroying(t *testing.T) {
 			t.Errorf("%s: %v", source, destroying(file))
 		}
 	}
+}
+
+// opensToRead reports whether a call is an OpenFile with O_RDONLY, and without O_TRUNC.
+func opensToRead(call *ast.CallExpr) bool {
+	if !strings.HasSuffix(types.ExprString(call.Fun), ".OpenFile") || len(call.Args) < 2 {
+		return false
+	}
+	flags := types.ExprString(call.Args[1])
+	return strings.Contains(flags, "O_RDONLY") && !strings.Contains(flags, "O_TRUNC")
 }

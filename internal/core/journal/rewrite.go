@@ -11,31 +11,31 @@ import (
 	"gojn/internal/core/storage"
 )
 
-// The last segment that an earlier process has left is verified before it is trusted: the file is rewritten and synced (storage.Rewrite).
+// The last segment that an earlier process has left is unverified until its file has been rewritten and synced (storage.Rewrite).
 // That takes as long as the disk needs for the whole file, so it runs in the background, without the journal's lock. Calls for later
 // segments do not wait for it. A call that needs the segment waits, and then gets the same answer as if the rewrite had been part of the
 // node's start.
 
-// verification is the segment that is being rewritten in the background, or the zero value if there is none.
-type verification struct{ storage.Segment }
+// rewritten is the segment that is being rewritten in the background, or the zero value if there is none.
+type rewritten struct{ storage.Segment }
 
-// covers reports whether the segment at first is being verified, or may be next because the later ones are empty.
-func (v verification) covers(first storage.TxID) bool { return v.Name != "" && first <= v.First }
+// covers reports whether the segment at first is being rewritten, or may be next because the later ones are empty.
+func (v rewritten) covers(first storage.TxID) bool { return v.Name != "" && first <= v.First }
 
 // The following functions are conditions for waitWhile. A call waits as long as its condition is true.
 
 func never(*Snapshot) bool { return false }
 
-func verifiesAny(s *Snapshot) bool { return s.verifying.Name != "" }
+func rewritesAny(s *Snapshot) bool { return s.rewriting.Name != "" }
 
-// verifiesLast reports whether the last segment that has transactions is still waiting to be verified.
-func verifiesLast(s *Snapshot) bool { return s.verifying.covers(s.HighestIn) }
+// rewritesLast reports whether the last segment that has transactions is still waiting to be verified.
+func rewritesLast(s *Snapshot) bool { return s.rewriting.covers(s.HighestIn) }
 
-// endUnknown reports whether the last segment is being verified and is in progress, so that Highest may be too low.
-func endUnknown(s *Snapshot) bool { return verifiesLast(s) && s.verifying.InProgress }
+// endUnknown reports whether the last segment is being rewritten and is in progress, so that Highest may be too low.
+func endUnknown(s *Snapshot) bool { return rewritesLast(s) && s.rewriting.InProgress }
 
-func verifies(first storage.TxID) func(*Snapshot) bool {
-	return func(s *Snapshot) bool { return s.verifying.covers(first) }
+func rewrites(first storage.TxID) func(*Snapshot) bool {
+	return func(s *Snapshot) bool { return s.rewriting.covers(first) }
 }
 
 // Opening reports whether a journal does not know its last txid yet and has no open segment. Monitoring treats such a journal as not open
@@ -50,7 +50,7 @@ func AwaitOpen(s *Snapshot) {
 }
 
 // waitWhile blocks while waits is true, and returns the first snapshot for which it is false. waits must be true only during a
-// verification, because only then does a new snapshot wake the caller.
+// rewrite, because only then does a new snapshot wake the caller.
 func (j *Journal) waitWhile(ctx context.Context, waits func(*Snapshot) bool) (*Snapshot, error) {
 	for {
 		s := j.Snapshot()
@@ -69,15 +69,15 @@ func (j *Journal) waitWhile(ctx context.Context, waits func(*Snapshot) bool) (*S
 }
 
 // showLast sets the highest txid to the end of the last segment, either now or when that segment is verified. An in-progress segment is
-// verified in the background only during Open. Later it is scanned at once, because an unknown end would hide a running journal from
+// rewritten in the background only during Open. Later it is scanned at once, because an unknown end would hide a running journal from
 // monitoring (see Opening).
 func (j *Journal) showLast() error {
 	if err := j.dir.Settle(); err != nil {
 		return err
 	}
 	if segs := j.dir.Segments(); len(segs) > 0 {
-		if last := segs[len(segs)-1]; !j.dir.Sound(last) && (!last.InProgress || j.Snapshot() == nil) {
-			j.beginVerification(last)
+		if last := segs[len(segs)-1]; !j.dir.Verified(last) && (!last.InProgress || j.Snapshot() == nil) {
+			j.beginRewrite(last)
 			return nil
 		}
 	}
@@ -91,8 +91,8 @@ func (j *Journal) showLast() error {
 // isLast reports whether no later segment is known to have a transaction.
 func (j *Journal) isLast(seg storage.Segment) bool { return j.highestIn <= seg.First }
 
-// beginVerification schedules the rewrite of a segment in the background. The end of a finalized segment is known at once, from its name.
-func (j *Journal) beginVerification(seg storage.Segment) {
+// beginRewrite schedules the rewrite of a segment in the background. The end of a finalized segment is known at once, from its name.
+func (j *Journal) beginRewrite(seg storage.Segment) {
 	if !seg.InProgress && j.isLast(seg) {
 		j.trust.written[seg.First] = written{seg.Last, true}
 		j.setHighest(seg.First, seg.Last)
@@ -105,28 +105,28 @@ func (j *Journal) beginVerification(seg storage.Segment) {
 		j.mu.Lock()
 		defer j.unlock()
 		if j.rewrite == r && !j.closed.Load() {
-			j.endVerification(r)
+			j.endRewrite(r)
 			j.publish()
 		}
 	})
 }
 
-// endVerification applies the result of a rewrite, as lastSegment applies that of a scan. If the segment is empty, the previous segment is
-// verified next.
-func (j *Journal) endVerification(r *storage.Rewrite) {
+// endRewrite applies the result of a rewrite, as lastSegment applies that of a scan. If the segment is empty, the previous segment is
+// rewritten next.
+func (j *Journal) endRewrite(r *storage.Rewrite) {
 	seg := r.Segment
 	j.rewrite = nil
 	scan, err := j.dir.EndRewrite(r)
 	switch {
 	case !storage.Contains(j.dir.Segments(), seg): // the segment was purged, or a finalized file has replaced it
 		if j.highestIn == storage.InvalidTxID {
-			j.verifyBefore(seg)
+			j.rewriteBefore(seg)
 		}
-	case errors.Is(err, storage.ErrRewriteStopped), err != nil && j.dir.Sound(seg): // in the second case a repair has replaced the file
-		j.beginVerification(seg)
+	case errors.Is(err, storage.ErrRewriteStopped), err != nil && j.dir.Verified(seg): // in the second case a repair has replaced the file
+		j.beginRewrite(seg)
 	case err == nil && storage.IsEmpty(seg, scan):
 		_ = j.dir.SetEmptyAside(seg, scan) // if this fails, the next newEpoch sets the file aside
-		j.verifyBefore(seg)
+		j.rewriteBefore(seg)
 	default:
 		j.assess(seg, scan, err)
 		if end := scanEnd(scan); seg.InProgress && j.isLast(seg) && end >= j.highest {
@@ -136,8 +136,8 @@ func (j *Journal) endVerification(r *storage.Rewrite) {
 	}
 }
 
-// verifyBefore begins the verification of the segment before later, if there is one.
-func (j *Journal) verifyBefore(later storage.Segment) {
+// rewriteBefore begins the rewrite of the segment before later, if there is one.
+func (j *Journal) rewriteBefore(later storage.Segment) {
 	segs := j.dir.Segments()
 	at, _ := slices.BinarySearchFunc(segs, later, storage.CompareSegments)
 	if at == 0 {
@@ -147,19 +147,19 @@ func (j *Journal) verifyBefore(later storage.Segment) {
 	if j.isLast(seg) { // a writer has started a later segment, as in recallWriter; passed is ignored for a finalized segment
 		j.passed = seg.First
 	}
-	j.beginVerification(seg)
+	j.beginRewrite(seg)
 }
 
-// finalizePause is how long finalizeLogSegment waits for a verification each time before it asks the other nodes whether the writer still
+// finalizePause is how long finalizeLogSegment waits for a rewrite each time before it asks the other nodes whether the writer still
 // needs this node. It is also the timeout for their answers.
 const finalizePause = 2 * time.Second
 
-// awaitToFinalize waits for the verification of a segment in progress as long as the writer may need this node's answer. Hadoop's client
+// awaitToFinalize waits for the rewrite of a segment in progress as long as the writer may need this node's answer. Hadoop's client
 // sends the next startLogSegment only after that answer, so a longer wait would keep this node out of the quorum.
 func (j *Journal) awaitToFinalize(first storage.TxID) {
 	for {
 		pause, cancel := j.within(context.Background(), finalizePause)
-		_, err := j.waitWhile(pause, func(s *Snapshot) bool { return s.verifying.InProgress && s.verifying.covers(first) })
+		_, err := j.waitWhile(pause, func(s *Snapshot) bool { return s.rewriting.InProgress && s.rewriting.covers(first) })
 		cancel()
 		if err == nil || errors.Is(err, ErrClosed) || j.add.Repairs == nil {
 			return

@@ -91,9 +91,9 @@ func finalizeFour(t *testing.T, j *journal.Journal, w *ct.Writer) {
 	must(t, j.FinalizeLogSegment(w.Info(), 4, 8))
 }
 
-// TestVerification_WriterGoesOn: the rewrite of the last segment after a start holds up neither a writer's next segment, nor the
+// TestBackgroundRewrite_WriterGoesOn: the rewrite of the last segment after a start holds up neither a writer's next segment, nor the
 // readers and recoveries of that segment. It shows no file that looks like a segment.
-func TestVerification_WriterGoesOn(t *testing.T) {
+func TestBackgroundRewrite_WriterGoesOn(t *testing.T) {
 	withSlowStart(t, nil, func(t *testing.T, s *slowStart) {
 		names := slices.DeleteFunc(ct.Names(t, s.mem, ct.Root+"/current"), func(name string) bool { return !strings.HasPrefix(name, "edits") })
 		must(t, wantValue(names, []string{storage.FinalizedName(1, 3), storage.InProgressName(4)}, nil))
@@ -117,8 +117,8 @@ func TestVerification_WriterGoesOn(t *testing.T) {
 	})
 }
 
-// TestVerification_NoShorterLog: whoever needs the segment that is being rewritten waits, and then hears all of it. A stop ends the wait.
-func TestVerification_NoShorterLog(t *testing.T) {
+// TestBackgroundRewrite_NoShorterLog: whoever needs the segment that is being rewritten waits, and then hears all of it. A stop ends the wait.
+func TestBackgroundRewrite_NoShorterLog(t *testing.T) {
 	whole := journal.SegmentState{Start: 4, End: 8, InProgress: true}
 	for name, call := range map[string]func(*testing.T, *slowStart) error{
 		"manifest": func(_ *testing.T, s *slowStart) error { return s.lists(true, "[[1,3] [4,8]]") },
@@ -176,9 +176,9 @@ func TestVerification_NoShorterLog(t *testing.T) {
 	}
 }
 
-// TestVerification_IdleWriter: nothing unverified is finalized. Once the writer has its majority elsewhere, the call is refused, as the
+// TestBackgroundRewrite_IdleWriter: nothing unverified is finalized. Once the writer has its majority elsewhere, the call is refused, as the
 // next segment queues behind it.
-func TestVerification_IdleWriter(t *testing.T) {
+func TestBackgroundRewrite_IdleWriter(t *testing.T) {
 	withSlowStart(t, nil, func(t *testing.T, s *slowStart) {
 		s.needed.Store(true)
 		result := waiting(t, func() error { return s.FinalizeLogSegment(s.w.Info(), 4, 8) })
@@ -193,7 +193,7 @@ func TestVerification_IdleWriter(t *testing.T) {
 }
 
 // No reader waits for a finalized segment, and its rewrite does not make the journal forget a later one.
-func TestVerification_Finalized(t *testing.T) {
+func TestBackgroundRewrite_Finalized(t *testing.T) {
 	withSlowStart(t, finalizeFour, func(t *testing.T, s *slowStart) {
 		must(t, s.lists(true, "[[1,3] [4,8]]"))
 		must(t, wantValue(s.Snapshot().Highest, 8, nil))
@@ -211,7 +211,7 @@ func TestVerification_Finalized(t *testing.T) {
 }
 
 // A discard has 60 seconds on every node, and does not wait for the rewrite of the segment that it leaves as the last.
-func TestVerification_AfterDiscard(t *testing.T) {
+func TestBackgroundRewrite_AfterDiscard(t *testing.T) {
 	withSlowStart(t, nil, func(t *testing.T, s *slowStart) {
 		s.finish()
 		s.gate = ct.NewGate()
@@ -223,7 +223,7 @@ func TestVerification_AfterDiscard(t *testing.T) {
 	})
 }
 
-func TestVerification_EmptySegmentIsStartedAgain(t *testing.T) {
+func TestBackgroundRewrite_EmptySegmentIsStartedAgain(t *testing.T) {
 	withSlowStart(t, func(t *testing.T, j *journal.Journal, w *ct.Writer) {
 		finalizeFour(t, j, w)
 		must(t, j.StartLogSegment(w.Info(), 9, ct.Layout))
@@ -236,7 +236,7 @@ func TestVerification_EmptySegmentIsStartedAgain(t *testing.T) {
 }
 
 // A later writer that calls during the rewrite makes the segment stale, as one that calls afterwards does.
-func TestVerification_LaterWriter(t *testing.T) {
+func TestBackgroundRewrite_LaterWriter(t *testing.T) {
 	withSlowStart(t, nil, func(t *testing.T, s *slowStart) {
 		must(t, s.Heartbeat((&ct.Writer{Epoch: 2, Committed: 8}).Info()))
 		s.finish()
@@ -246,8 +246,8 @@ func TestVerification_LaterWriter(t *testing.T) {
 	})
 }
 
-// TestVerification_FileChanges: the copy of a rewrite is installed only if the segment's file is unchanged.
-func TestVerification_FileChanges(t *testing.T) {
+// TestBackgroundRewrite_FileChanges: the copy of a rewrite is installed only if the segment's file is unchanged.
+func TestBackgroundRewrite_FileChanges(t *testing.T) {
 	withSlowStart(t, nil, func(t *testing.T, s *slowStart) {
 		ct.WriteFile(t, s.mem, ct.InProgressPath, ct.SegmentFile(4, 12))
 		s.finish()
@@ -266,7 +266,7 @@ func TestVerification_FileChanges(t *testing.T) {
 }
 
 // The recovery of a later segment may need a rewrite of its own. Neither copy gets the other segment's name.
-func TestVerification_SecondRewrite(t *testing.T) {
+func TestBackgroundRewrite_SecondRewrite(t *testing.T) {
 	withSlowStart(t, nil, func(t *testing.T, s *slowStart) {
 		for _, first := range []storage.TxID{10, 11} {
 			must(t, s.StartLogSegment(s.w.Info(), first, ct.Layout))
@@ -284,7 +284,7 @@ func TestVerification_SecondRewrite(t *testing.T) {
 }
 
 // The old file may end with transactions that a recovery has dropped. They do not count beside the next writer's.
-func TestVerification_DroppedTail(t *testing.T) {
+func TestBackgroundRewrite_DroppedTail(t *testing.T) {
 	withSlowStart(t, nil, func(t *testing.T, s *slowStart) {
 		w := &ct.Writer{Epoch: 2}
 		must(t, s.StartLogSegment(w.Info(), 7, ct.Layout))
@@ -294,8 +294,8 @@ func TestVerification_DroppedTail(t *testing.T) {
 	})
 }
 
-// What this process has written needs no verification when a discard leaves it as the last segment.
-func TestVerification_NotOfOwnSegments(t *testing.T) {
+// What this process has written needs no rewrite when a discard leaves it as the last segment.
+func TestBackgroundRewrite_NotOfOwnSegments(t *testing.T) {
 	j := openJournal(t, newEnv(vfs.NewMem(), noFetch))
 	must(t, j.Format(ct.FormatRequest()))
 	w := ct.NewWriter(t, j, 1)

@@ -7,8 +7,8 @@ import (
 	"gojn/storage/vfs"
 )
 
-// TestVerification_FetchWaits: no segment is fetched before a start has found where the log ends here.
-func TestVerification_FetchWaits(t *testing.T) {
+// TestBackgroundRewrite_FetchWaits: no segment is fetched before a start has found where the log ends here.
+func TestBackgroundRewrite_FetchWaits(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		env := newEnv(vfs.NewMem(), noFetch)
 		j, _ := written(t, env)
