@@ -42,7 +42,7 @@ CONCURRENT   := ./hadooprpc/... ./jnserver ./jnserver/editscache ./servlet ./syn
   $(addprefix ./internal/monitor/,metricsinks nodemetrics peerwatch rpcmetrics selfwatch) \
   $(addprefix ./internal/security/,access authorize kerberos ssl)
 # And the tests of a journal that do; the others there take minutes under the race detector.
-CONCURRENT_JOURNAL := Unanswered|OwnFiles|HangingDisk|Sync_WriterGoesOn|PurgeIsAnsweredFirst|NodesRepairEachOther|TestRunning|TestVerification
+CONCURRENT_JOURNAL := Unanswered|OwnFiles|HangingDisk|Sync_WriterGoesOn|PurgeIsAnsweredFirst|NodesRepairEachOther|TestRunning|TestBackgroundRewrite
 # These skip themselves under the race detector, as they measure memory or have one goroutine.
 NOT_RACED    := TestAnnouncedMemory TestRepairAndPowerCut TestNightOnAFullDisk TestNightEnds TestDamagedSegments TestEachDamagedByte \
   TestRepairTable TestEachDamagedByteOfAFile
@@ -327,6 +327,9 @@ long-mutants-storage: ## mutants of the rules of its directory
 
 long-mutants-other: ## mutants of the rules between nodes, of the additions, of fsck and of the pruning of backups
 	go run -C internal/tools ./mutants -only '^internal/(cluster|addition|admin)/' $(MUTANTS)
+
+long-mutants-security: ## mutants of the code that admits callers: ACLs, principals, groups and LDAP
+	go run -C internal/tools ./mutants -only '^internal/security/' $(MUTANTS)
 
 long-fuzz: fuzz ## each fuzz target for 30 seconds
 

@@ -1,5 +1,5 @@
-// Command mutants shows that the tests notice small changes of the rules. A mutant has one other operator or, in the core, lacks one
-// statement. It must make a test fail, or be listed in equivalent.txt with the reason why none does.
+// Command mutants shows that the tests notice small changes of the rules. A mutant has one other operator or, in the core and
+// in the code that admits callers, lacks one statement. It must make a test fail, or be listed in equivalent.txt with a reason.
 //
 //	go run -C internal/tools ./mutants
 //

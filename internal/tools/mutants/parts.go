@@ -27,12 +27,14 @@ const (
 	fetch, putin         = "internal/addition/fetch", "internal/addition/putin"
 	formatcopy, fulldisk = "internal/addition/formatcopy", "internal/addition/fulldisk"
 	stopped              = "internal/addition/stopped"
+	authorize, access    = "internal/security/authorize", "internal/security/access"
+	ldapgroups           = "internal/security/ldapgroups"
 	// additions and whole have the tests of a directory and of a journal with all additions.
 	additions, whole = "internal/addition", "jnserver/journal"
 )
 
 // Each file below roots has mutants unless exempt.txt names it, so that a new file or package cannot be forgotten.
-var roots = []string{"internal/core", additions, quorum, copyset, fsck, backup}
+var roots = []string{"internal/core", additions, quorum, copyset, fsck, backup, authorize, access, ldapgroups}
 
 var parts = []part{
 	{dir: journal, testedIn: []string{journal, whole}, statements: true},
@@ -47,6 +49,9 @@ var parts = []part{
 	{dir: copyset, testedIn: []string{whole}},
 	{dir: fsck, testedIn: []string{fsck}},
 	{dir: backup, testedIn: []string{backup}},
+	{dir: authorize, testedIn: []string{authorize, access}, statements: true},
+	{dir: access, testedIn: []string{access, "internal/daemon"}, statements: true},
+	{dir: ldapgroups, testedIn: []string{ldapgroups, access}, statements: true},
 }
 
 // findAll returns all mutants, and the names in the list of equivalent ones.
