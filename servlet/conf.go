@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"gojn/internal/base/compat"
 	"gojn/internal/config/redact"
 )
 
@@ -22,7 +23,7 @@ func (h *handler) configuration(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	asJSON, name := strings.Contains(r.Header.Get("Accept"), "json"), p["name"]
-	if h.conf.Release == Hadoop27 {
+	if compat.Hadoop2Servlets.In(h.conf.Release) {
 		format, given := p["format"]
 		if given && format != "json" && format != "xml" {
 			h.sendError(w, r, http.StatusBadRequest, "Bad format: "+format)
@@ -42,7 +43,7 @@ func (h *handler) configuration(w http.ResponseWriter, r *http.Request) {
 		h.sendText(w, http.StatusOK, "application/json; charset=utf-8", confJSON(props, hidden, name != ""))
 		return
 	}
-	h.sendText(w, http.StatusOK, "text/xml; charset=utf-8", confXML(props, hidden, h.conf.Release != Hadoop27))
+	h.sendText(w, http.StatusOK, "text/xml; charset=utf-8", confXML(props, hidden, !compat.Hadoop2Servlets.In(h.conf.Release)))
 }
 
 func only(props []Property, name string) []Property {

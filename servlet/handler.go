@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"gojn/internal/base/compat"
 	"gojn/internal/base/logging"
 	"gojn/internal/base/loglimit"
 )
@@ -120,7 +121,7 @@ func (h *handler) extendDeadline(w http.ResponseWriter) {
 // HttpServer2.setHeaders a configured header replaces a default, but not what a page sets.
 func (h *handler) setCommonHeaders(w http.ResponseWriter) {
 	header := w.Header()
-	if h.conf.Release != Hadoop27 {
+	if compat.SecurityHeaders.In(h.conf.Release) {
 		header.Set("X-Content-Type-Options", "nosniff")
 		header.Set("X-XSS-Protection", "1; mode=block")
 		if h.conf.FrameOptions != "" {

@@ -3,6 +3,7 @@ package servlet
 import (
 	"net/http"
 
+	"gojn/internal/base/compat"
 	"gojn/internal/base/jmx"
 )
 
@@ -26,7 +27,7 @@ func (h *handler) jmx(w http.ResponseWriter, r *http.Request) {
 		h.conf.Logger.Debug("jmx query refused", "from", r.RemoteAddr, "err", err)
 	}
 	contentType := "application/json; charset=utf8"
-	if h.conf.Release == Hadoop27 {
+	if compat.Hadoop2Servlets.In(h.conf.Release) {
 		contentType = "application/json; charset=utf-8"
 	}
 	w.Header().Set("Access-Control-Allow-Methods", "GET")

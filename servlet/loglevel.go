@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"net/http"
 	"strings"
+
+	"gojn/internal/base/compat"
 )
 
 // LogLevels reads and sets the levels of loggers, by Hadoop's names.
@@ -54,7 +56,7 @@ func (h *handler) logLevel(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	words := levelWords34
-	if h.conf.Release == Hadoop27 {
+	if compat.Hadoop2Servlets.In(h.conf.Release) {
 		words = levelWords27
 	}
 	var b strings.Builder

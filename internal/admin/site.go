@@ -86,7 +86,7 @@ func (c *Cluster) ConfiguredNameNodes(j peers.Journal) ([]NameNode, error) {
 	if !c.Settings.HTTPPolicy.HTTP() {
 		protocol, port, portIn27 = "https", "9871", "50470"
 	}
-	if c.Settings.Release == compat.Hadoop27 {
+	if compat.OldNameNodePorts.In(c.Settings.Release) {
 		port = portIn27
 	}
 	var all []NameNode

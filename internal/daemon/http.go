@@ -20,7 +20,7 @@ import (
 // fixed.
 func clientPatience(s *hadoopconf.JournalNode) time.Duration {
 	least := time.Minute
-	if s.Release == compat.Hadoop27 {
+	if compat.Jetty6.In(s.Release) {
 		least = 200 * time.Second
 	}
 	return max(least, hadoopconf.OrForever(s.HTTP.IdleTimeout))

@@ -3,9 +3,9 @@ package backup
 import (
 	"fmt"
 	"path"
-	"strings"
 	"time"
 
+	"gojn/internal/base/compat"
 	"gojn/internal/base/shell"
 )
 
@@ -40,7 +40,7 @@ func (s script) steps() (list []Step) {
 	}
 	first, fs, back := fmt.Sprintf("%s (%s)", s.ID, s.Host), shell.Quote("hdfs://"+s.Nameservice), s.use != JournalKept
 	leave := "forceExit" // leave is refused if there are blocks from after the point
-	if strings.HasPrefix(s.Release, "2.7.") {
+	if !compat.SafeModeForceExit.In(compat.VersionOf(s.Release)) {
 		leave = "leave"
 	}
 	add(s.use == JournalUnknown, journalNodes, "make sure that it has no journal", s.findJournal()+
@@ -72,7 +72,7 @@ func (s script) steps() (list []Step) {
 }
 
 func (s script) daemon(what string) string {
-	if strings.HasPrefix(s.Release, "2.") {
+	if !compat.DaemonOption.In(compat.VersionOf(s.Release)) {
 		return "hadoop-daemon.sh " + what
 	}
 	return "hdfs --daemon " + what

@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"gojn/internal/admin/javanode"
+	"gojn/internal/base/compat"
 	"gojn/internal/config/hadoopconf"
 )
 
@@ -80,9 +81,10 @@ var (
 // withSettings reads the directories and addresses alone, so that a value which gojn refuses does not hide them.
 func (site *javaSite) withSettings() (*javaSite, error) {
 	o := hadoopconf.Options{Environ: []string{}}
+	oneDirectory := !compat.NameserviceEditsDirs.In(compat.VersionOf(site.release))
 	for key, value := range site.keys {
-		if strings.HasPrefix(site.release, "2.") && strings.HasPrefix(key, "dfs.journalnode.edits.dir.") {
-			continue // 2.x has one directory for all nameservices
+		if oneDirectory && strings.HasPrefix(key, "dfs.journalnode.edits.dir.") {
+			continue
 		}
 		if directoryKey.MatchString(key) || addressKey.MatchString(key) {
 			o.Defines = append(o.Defines, hadoopconf.KV{Key: key, Value: value.Text})

@@ -144,7 +144,7 @@ func (r *reader) services() []Service {
 		return s
 	}
 	services := []Service{service("QJournalProtocol", qjournalLists, nameNodePrincipal)}
-	if r.release != compat.Hadoop27 || r.secure { // with Kerberos gojn's nodes ask each other only by this protocol
+	if compat.InterQJournalProtocol.In(r.release) || r.secure { // with Kerberos gojn's nodes ask each other only by this protocol
 		services = append([]Service{service("InterQJournalProtocol", interQJournalLists, journalNodePrincipal)}, services...)
 	} else if nameNode != "" {
 		// SecurityUtil.getKerberosInfo of 2.7 also reads it without Kerberos, and then no user has that name.

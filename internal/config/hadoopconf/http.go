@@ -75,7 +75,7 @@ func (r *reader) httpServer() HTTPServer {
 		Headers:              r.headers(),
 		FrameOptions:         xFrameValue.read(r),
 		JMXNaNFilter:         nanFilter.read(r),
-		Metrics:              httpMetrics.read(r) && r.release != compat.Hadoop27,
+		Metrics:              httpMetrics.read(r) && !compat.Jetty6.In(r.release),
 		Prometheus:           prometheus.read(r),
 		MetricsSession:       metricsSession.read(r),
 	}

@@ -120,7 +120,7 @@ func (r *reader) httpsServer(policy HTTPPolicy) HTTPSServer {
 // nodes already do.
 func (r *reader) httpsClient(policy HTTPPolicy) HTTPSClient {
 	c := HTTPSClient{HostnameVerifier: hostnameVerifier.read(r), MaxVersion: tls.VersionTLS13}
-	if r.release == compat.Hadoop27 {
+	if compat.Jetty6.In(r.release) {
 		c.MaxVersion = tls.VersionTLS12
 	}
 	f, err := r.sslFile(clientResource)

@@ -82,7 +82,7 @@ func Keys() []Key {
 
 // DefaultOf returns the default by the rules of a release.
 func (k Key) DefaultOf(r compat.Release) string {
-	if k.ByRelease && r == compat.Hadoop27 {
+	if k.ByRelease && compat.Hadoop2Keys.In(r) {
 		return k.Default27
 	}
 	return k.Default
@@ -91,7 +91,7 @@ func (k Key) DefaultOf(r compat.Release) string {
 // inDefaultFile reports whether a release states the default in a file, so that /conf lists it, and site files that are read before
 // that file cannot change it.
 func (k Key) inDefaultFile(r compat.Release) bool {
-	return k.File != "" && k.Default != "" && (r != compat.Hadoop27 || k.In27 == SameIn27)
+	return k.File != "" && k.Default != "" && (!compat.Hadoop2Keys.In(r) || k.In27 == SameIn27)
 }
 
 var placeholder = regexp.MustCompile(`<[a-z-]+>`)

@@ -43,8 +43,8 @@ type Options struct {
 	// ReadFile reads a whole file; nil: from disk, up to 16 MiB. Its errors satisfy fs.ErrNotExist for a missing file.
 	ReadFile func(name string) ([]byte, error)
 
-	policy  string        // a file of ConfDir that is read after Files
-	version hadoopVersion // that gojn.compat.release names
+	policy  string         // a file of ConfDir that is read after Files
+	version compat.Version // that gojn.compat.release names
 }
 
 // Load reads all files, in the order of Hadoop's Configuration and HdfsConfiguration. The error is a *sitexml.Error or a *KeyError.
@@ -69,7 +69,7 @@ func Load(o Options) (*Configuration, error) {
 	if o.version = compatRelease.read(r); len(r.errs) > 0 {
 		return c, errors.Join(r.errs...)
 	}
-	return o.load(o.version.release()) // it decides which defaults there are
+	return o.load(o.version.Release()) // it decides which defaults there are
 }
 
 func (o Options) load(release compat.Release) (*Configuration, error) {

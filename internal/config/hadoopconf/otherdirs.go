@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"gojn/internal/base/compat"
 	"gojn/internal/config/value"
 )
 
@@ -18,8 +19,7 @@ type OtherDir struct {
 	ByDefault bool
 }
 
-// otherDirs returns the directories of the releases that gojn.compat.release does not rule out. Releases differ in two ways: from 2.9
-// on the default of hdfs-default.xml replaces a directory in core-site.xml, and from 3.0.3 on a nameservice can have its own.
+// otherDirs returns the directories of the releases that gojn.compat.release does not rule out.
 //
 // Naming such a release does not always lead to its directory: nodes have their journals where earlier versions of gojn put them, and
 // must not move to a copy that may be stale.
@@ -30,17 +30,19 @@ func (r *reader) otherDirs(j *JournalNode) []OtherDir {
 		before29, since29 = value.Trim(text), editsDir.Default
 	}
 	dirs := []OtherDir{{Dir: before29, Releases: "2.7 or 2.8"}, {Dir: since29, Releases: "2.9 to 3.0.2"}}
-	switch v := r.options.version; {
-	case v.within(hadoopVersion{2, 9, 0}, hadoopVersion{2, 10, latest}), v.within(hadoopVersion{3, 0, 0}, hadoopVersion{3, 0, 2}):
+	switch v := r.Version(); {
+	case v == compat.Version{}:
+		if before29 == since29 {
+			dirs = []OtherDir{{Dir: before29, Releases: "2.7 to 3.0.2"}}
+		}
+	case compat.NameserviceEditsDirs.In(v):
+		return nil
+	case compat.EditsDirInDefaults.In(v):
 		dirs = dirs[1:]
 		dirs[0].Named = true
-	case v[0] == 2:
+	default:
 		dirs = dirs[:1]
 		dirs[0].Named = true
-	case v[0] == 3:
-		return nil
-	case before29 == since29:
-		dirs = []OtherDir{{Dir: before29, Releases: "2.7 to 3.0.2"}}
 	}
 	own := append(slices.Collect(maps.Values(j.EditsDirByNameservice)), j.EditsDir)
 	var others []OtherDir

@@ -47,7 +47,7 @@ func (k typedKey[T]) read(r *reader) T {
 	if err == nil {
 		return v
 	}
-	later := k.ReadLater || r.release == compat.Hadoop27 && k.In27 == NotIn27
+	later := k.ReadLater || compat.Hadoop2Keys.In(r.release) && k.In27 == NotIn27
 	if useDefault := value.DefaultError(""); later || errors.As(err, &useDefault) {
 		r.warnDefault(k.Key, err.Error(), k.Remedy)
 	} else {

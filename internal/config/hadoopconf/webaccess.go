@@ -94,7 +94,7 @@ func (r *reader) webAuthentication() WebAuthentication {
 	}
 	principals, keytabs := []typedKey[string]{httpPrincipal, spnegoPrincipal, webPrincipal}, []typedKey[string]{httpKeytab, webKeytab, journalNodeKeytab}
 	filtered := true // by hadoop.http.authentication.type
-	if r.release != compat.Hadoop34 {
+	if !compat.CommonAuthFilter.In(r.release) {
 		principals, keytabs = principals[1:], keytabs[1:]
 		initializers, _, _ := r.Trimmed(filterInitializers) // warnUnsupported has the error
 		filtered = strings.Contains(initializers, "AuthenticationFilterInitializer")
@@ -160,7 +160,7 @@ func (r *reader) handlerOfNegotiate() string {
 // otherHandler refuses a handler that is not supported. Before 3.3 it guards only pages that NameNodes do not need, so Kerberos
 // takes its place.
 func (r *reader) otherHandler(k Key, reason, remedy string) string {
-	if r.release != compat.Hadoop34 {
+	if !compat.CommonAuthFilter.In(r.release) {
 		r.warn(k, missing.HTTPSchemes.Sprintf("%s: all pages need a Kerberos ticket", reason))
 		return kerberosHandler
 	}

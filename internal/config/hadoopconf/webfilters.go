@@ -24,7 +24,7 @@ const (
 func (r *reader) webWithoutKerberos() (w WebAuthentication) {
 	list, _, _ := r.Trimmed(filterInitializers) // warnUnsupported has the error
 	filters := value.ParseStrings(list)
-	if r.release == compat.Hadoop34 {
+	if compat.CommonAuthFilter.In(r.release) {
 		filters = append(filters, hdfsFilter) // DFSUtil.httpServerTemplateForNNAndJN
 	}
 	for _, filter := range filters {

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"gojn/internal/base/compat"
 	"gojn/internal/base/jmx"
 	"gojn/internal/base/loglimit"
 	"gojn/internal/config/hadoopconf"
@@ -33,13 +34,19 @@ type Sink struct {
 	writer    io.WriteCloser // nil: not open
 }
 
-// laterTags are the tags that Hadoop has only from 3.x on, with that x. Graphite's names contain the tags.
-var laterTags = map[string]int{"serverName": 2, "JournalId": 4}
+// laterTags are the tags that only later releases have. Graphite's names contain the tags.
+var laterTags = map[string]compat.Trait{"serverName": compat.ServerNameTag, "JournalId": compat.JournalIDTag}
+
+// lacksTag reports whether the release that conf names sends its sinks no tag of that name.
+func lacksTag(conf *hadoopconf.Configuration, name string) bool {
+	trait, later := laterTags[name]
+	return later && !trait.In(conf.Version())
+}
 
 // SameNames reports whether sinks get the same names by the releases that two configurations name.
 func SameNames(a, b *hadoopconf.Configuration) bool {
-	for _, minor := range laterTags {
-		if a.Before3(minor) != b.Before3(minor) {
+	for name := range laterTags {
+		if lacksTag(a, name) != lacksTag(b, name) {
 			return false
 		}
 	}
@@ -67,7 +74,7 @@ func (s *Sink) Run(ctx context.Context, beans func() []jmx.Bean, conf *hadoopcon
 		var texts []string
 		now := time.Now()
 		for _, r := range jmx.Records(beans()) {
-			r.Tags = slices.DeleteFunc(r.Tags, func(t jmx.Tag) bool { return laterTags[t.Name] > 0 && conf.Before3(laterTags[t.Name]) })
+			r.Tags = slices.DeleteFunc(r.Tags, func(t jmx.Tag) bool { return lacksTag(conf, t.Name) })
 			if s.selection.apply(&r) {
 				texts = append(texts, s.output.format(&r, now)...)
 			}

@@ -38,7 +38,7 @@ func (m *Metrics) Beans(g Gauges, now time.Time) []jmx.Bean {
 	if length := now.Sub(m.since); length >= minInterval {
 		m.since = now
 		m.perSecond = int64(float64(m.all.calls.Load()-m.all.interval.calls) / length.Seconds())
-		keep := m.conf.Release == compat.Hadoop27
+		keep := compat.Hadoop2RPCMetrics.In(m.conf.Release)
 		m.all.endInterval(keep)
 		m.answers.endInterval(keep)
 		for _, rates := range []map[string]*rate{m.methods, classes} {
@@ -61,7 +61,7 @@ func (m *Metrics) activity(g Gauges) jmx.Bean {
 	port := strconv.Itoa(g.Port)
 	calls, means := m.all.calls.Load(), m.all.interval
 	tags := []jmx.Attr{{Name: "tag.port", Value: port}}
-	if m.conf.Release != compat.Hadoop27 {
+	if !compat.Hadoop2RPCMetrics.In(m.conf.Release) {
 		tags = append(tags, jmx.Attr{Name: "tag.serverName", Value: "QJournalProtocolService"})
 	}
 	tags = append(tags, []jmx.Attr{
@@ -85,7 +85,7 @@ func (m *Metrics) activity(g Gauges) jmx.Bean {
 	queue, processing := jmx.Ops("RpcQueueTime", calls, means.queue), jmx.Ops("RpcProcessingTime", calls, means.processing)
 	slow := jmx.Attr{Name: "RpcSlowCalls", Value: counter(&m.slow)}
 	backoff := jmx.Attr{Name: "RpcClientBackoff", Value: counter(&m.backoffs)}
-	if m.conf.Release == compat.Hadoop27 {
+	if compat.Hadoop2RPCMetrics.In(m.conf.Release) {
 		return bean("RpcActivityForPort", port, tags, []jmx.Attr{received, sent}, queue, processing, outcomes,
 			[]jmx.Attr{slow, backoff}, gauges)
 	}
@@ -105,7 +105,7 @@ func (m *Metrics) detailed(g Gauges, classes map[string]*rate) jmx.Bean {
 	show := func(name string, r *rate, failed bool) {
 		calls := r.calls.Load()
 		name = strings.ToUpper(name[:1]) + name[1:]
-		if m.conf.Release == compat.Hadoop27 {
+		if compat.Hadoop2RPCMetrics.In(m.conf.Release) {
 			if calls > 0 {
 				plain = append(plain, jmx.Ops(name, calls, r.interval.processing)...)
 			}

@@ -33,7 +33,7 @@ func newHTTPAccess(s *hadoopconf.JournalNode, id *identity, rpc *rpcAccess, log 
 		return nil, err
 	}
 	cookies := &httpauth.Cookies{Secret: secret, Validity: web.Validity, Domain: web.CookieDomain, Persistent: web.PersistentCookie,
-		Old: s.Release == compat.Hadoop27}
+		Old: compat.SHA1Cookies.In(s.Release)}
 	byName := &httpauth.Filter{Kind: httpauth.Simple, Anonymous: web.Anonymous, Cookies: cookies}
 	if id == nil {
 		if a.staticUser = web.StaticUser; web.ByName {
@@ -56,7 +56,7 @@ func newHTTPAccess(s *hadoopconf.JournalNode, id *identity, rpc *rpcAccess, log 
 	switch {
 	case web.Kerberos:
 		a.users = a.tickets
-	case s.Release != compat.Hadoop27:
+	case compat.UserNameParameter.In(s.Release):
 		a.users = a.byName
 	}
 	return a, nil

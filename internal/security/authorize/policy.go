@@ -72,7 +72,7 @@ func (p *Policy) Check(ctx context.Context, c Caller) error {
 		missing != nil && r.blocked.HasGroups() {
 		cause := ": denied by configured ACL"
 		switch {
-		case p.release == compat.Hadoop27:
+		case compat.Hadoop2Denials.In(p.release):
 			cause = ", expected client Kerberos principal is " + cmp.Or(client, "null")
 		case client != "":
 			cause = ": this service is only accessible by " + client // Java says so also if a list was the reason

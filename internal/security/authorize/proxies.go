@@ -59,7 +59,7 @@ func (p *Proxies) Check(ctx context.Context, c Caller) error {
 		text = fmt.Sprintf("User: %s is not allowed to impersonate %s", c.RealUser, c.User)
 	case !allowed.hosts.Includes(c.Address):
 		slash := "/" // 3.x prints a java.net.InetAddress
-		if p.release == compat.Hadoop27 {
+		if compat.Hadoop2Denials.In(p.release) {
 			slash = ""
 		}
 		text = fmt.Sprintf("Unauthorized connection for super-user: %s from IP %s%s", c.RealUser, slash, c.Address)

@@ -1,0 +1,22 @@
+package check
+
+import (
+	"testing"
+
+	"gojn/internal/admin/javanode"
+)
+
+// TestJavaSite_DirectoryOfANameservice: the Java JournalNode ignores the directory of a nameservice before 3.0.3.
+func TestJavaSite_DirectoryOfANameservice(t *testing.T) {
+	conf := map[string]javanode.Value{"dfs.nameservices": {Text: "ns1"}, "dfs.journalnode.edits.dir": {Text: "/all"},
+		"dfs.journalnode.edits.dir.ns1": {Text: "/own"}}
+	for release, want := range map[string]bool{"2.10.2": false, "3.0.0": false, "3.0.2": false, "3.0.3": true, "3.4.2": true, "": true} {
+		site, err := siteOfPages(&javanode.Pages{Release: release, Conf: conf})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if dirs := site.settings.EditsDirByNameservice; (dirs["ns1"] == "/own") != want {
+			t.Errorf("%q has the directories %v", release, dirs)
+		}
+	}
+}
