@@ -3,6 +3,7 @@ package storage
 import (
 	"errors"
 	"io/fs"
+	"os"
 	"slices"
 	"strings"
 
@@ -167,7 +168,7 @@ func (d *Dir) OpenSegment(s Segment) (*SegmentReader, error) {
 func (d *Dir) openSegment(s Segment) (_ *SegmentReader, err error) {
 	// Check before opening too: Scan may replace a hidden file with a verified copy after the old file was opened here.
 	hidden := s.InProgress && d.visible(s.Name) == 0
-	f, err := d.fs.OpenFile(d.SegmentPath(s.Name), 0, 0)
+	f, err := d.fs.OpenFile(d.SegmentPath(s.Name), os.O_RDONLY, 0)
 	if err != nil {
 		return nil, err
 	}
