@@ -215,7 +215,7 @@ func (x *targets) tryOurs(row target, place, dir, saved string) (note string, er
 	return fmt.Sprintf("%s, that of 0cdd994 %d", note, code), err
 }
 
-var blamesBackup = regexp.MustCompile(`damage|restore nothing|nothing can be`)
+var blamesBackup = regexp.MustCompile(`corrupt|restore nothing|nothing can be`)
 
 // cannotRead wants a failure, and no word against the backup.
 func (x *targets) cannotRead(user, place string) (err error) {

@@ -72,7 +72,7 @@ func TestCheck_BesideJava(t *testing.T) {
 
 		if long() { // it takes the seconds for which check waits for the pages
 			check(t, j.Pause(ctx))
-			wantCheck(t, ctx, j, sameRelease, "warning +java: the pages of Java's node cannot be read", "warning +monitoring: -agentlib:jdwp")
+			wantCheck(t, ctx, j, sameRelease, "warning +java: the HTTP endpoints of the Java JournalNode cannot be read", "warning +monitoring: -agentlib:jdwp")
 			j.Resume()
 		}
 
@@ -81,9 +81,9 @@ func TestCheck_BesideJava(t *testing.T) {
 		check(t, os.CopyFS(stale, os.DirFS(j.Edits)))
 		check(t, j.Configure(hadoop.Properties{"dfs.journalnode.edits.dir": stale, "dfs.cluster.administrators": secret}))
 		wantCheck(t, ctx, j, sameRelease, "failed +java: .*set dfs.journalnode.edits.dir to "+j.Edits+"$",
-			"warning +java: .*other values .* for dfs.cluster.administrators:", "!.*"+secret)
+			"warning +java: .*different values .* for dfs.cluster.administrators:", "!.*"+secret)
 		check(t, j.Configure(hadoop.Properties{"dfs.journalnode.rpc-address": nodetest.FreePort(t)}))
-		wantCheck(t, ctx, j, sameRelease, "failed +java: gojn would serve RPC on .*, and Java's node listens on .*"+j.RPC)
+		wantCheck(t, ctx, j, sameRelease, "failed +java: gojn would serve RPC on .*, and the Java JournalNode listens on .*"+j.RPC)
 		if after := namesBelow(t, j.Edits); after != before || strings.Contains(j.FullLog(), "Debugger failed to attach") {
 			t.Errorf("the node was disturbed:\n%s\n%s", after, j.Tail(10))
 		}
@@ -95,13 +95,13 @@ func TestCheck_BesideJava(t *testing.T) {
 			nodetest.WriteFile(t, filepath.Join(j.ConfDir(), "hdfs-site.xml"), siteText(addresses...))
 			nodetest.WriteFile(t, filepath.Join(j.ConfDir(), "core-site.xml"), siteText("dfs.journalnode.edits.dir", j.Edits))
 			check(t, j.Start(ctx))
-			wantCheck(t, ctx, j, nil, "failed +java: Java's node has its edits in "+j.Edits+", .*: set gojn.compat.release=2.7.7$")
+			wantCheck(t, ctx, j, nil, "failed +java: the Java JournalNode has its edits in "+j.Edits+", .*: set gojn.compat.release=2.7.7$")
 			wantCheck(t, ctx, j, sameRelease, "ok +java")
 
 			check(t, j.Stop())
 			check(t, j.Configure(hadoop.Properties{"dfs.nameservices": "ns1", "dfs.journalnode.edits.dir.ns1": stale}))
 			check(t, j.Start(ctx))
-			wantCheck(t, ctx, j, nil, "failed +java: Java's node has its edits in "+j.Edits+", and gojn would have them in "+stale)
+			wantCheck(t, ctx, j, nil, "failed +java: the Java JournalNode has its edits in "+j.Edits+", and gojn would have them in "+stale)
 		}
 
 		j.Kill()
@@ -125,7 +125,7 @@ func TestCheck_Version(t *testing.T) {
 		first, last := c.nodes[0], c.nodes[2]
 		same := "ok +version " + first.RPC
 		if site.Install.Release.Version == hadoop.Hadoop277.Version {
-			same = "warning +version " + first.RPC + ".*does not tell its layoutVersion"
+			same = "warning +version " + first.RPC + ".*does not report its layoutVersion"
 		}
 		wantCheck(t, ctx, last, nil, same)
 		restartWith := func(key, value string) {

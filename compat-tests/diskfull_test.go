@@ -194,7 +194,7 @@ func (n *fullNode) refusesEdits() {
 	said := h.Journals["ns1"].SpaceError
 	if h.code != http.StatusServiceUnavailable || h.Journals["ns2"].Status != "ok" ||
 		!strings.Contains(said, "no space left on device") ||
-		!strings.Contains(said, "make room on the file system of "+n.j.Edits) {
+		!strings.Contains(said, "free up space on the file system of "+n.j.Edits) {
 		n.t.Errorf("health of %s: %+v", n.j.Name, h)
 	}
 	out, err := exec.Command(journalnode(n.t), "health", "--url", "http://"+n.j.HTTP).CombinedOutput()

@@ -82,7 +82,7 @@ func TestFsck_WayBack(t *testing.T) {
 			check(t, errors.Join(os.RemoveAll(j.Edits), os.CopyFS(j.Edits, os.DirFS(filepath.Join(snapshots, j.Name)))))
 		}
 		c.start(c.all()...)
-		c.fsck(nodeC, 1, `went back.*\n.*START NO NAMENODE`)
+		c.fsck(nodeC, 1, `was reverted.*\n.*DO NOT START A NAMENODE`)
 		c.repair(nodeA, 0, "keep this node out of failovers", "--went-back")
 		c.repair(nodeB, 0, "start a NameNode", "--went-back")
 		c.goesOnWithAll()

@@ -162,7 +162,7 @@ func TestGroups_LDAP(t *testing.T) {
 			"ssl.keystore", g.store("trust.jks"), "ssl.keystore.password", "storepass")) // with only certificates, as many sites have it
 		g.want(true, "hdfs", "ann", "ANN", oddUser)
 		g.want(false, "bob", "nobody", "a*", "*", "ann)(uid=*", `\61nn`, "{0}")
-		g.wantCheck(`(?m)^ok +access: LDAP answers`)
+		g.wantCheck(`(?m)^ok +access: an LDAP user search succeeds`)
 		check(t, server.Stop())
 		g.want(true, "hdfs", "ann")
 		g.wantCheck(`(?m)^warning +access: groups cannot be looked up .*connection refused`)

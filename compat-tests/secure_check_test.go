@@ -28,9 +28,9 @@ func TestSecure_Check(t *testing.T) {
 				}
 			}
 		}
-		want("ok +kerberos: jn/jn1.* logs in", "ok +kerberos: its keytab opens a ticket", "ok +kerberos: .*HTTP/jn1", "ok +journal",
+		want("ok +kerberos: jn/jn1.* logs in", "ok +kerberos: its keytab decrypts a ticket", "ok +kerberos: .*HTTP/jn1", "ok +journal",
 			"ok +peer jn2.*has sent .* of txids 1-1", "ok +peer jn3.*has sent .* of txids 1-1", "ok +java: Hadoop 3.4.2 runs here",
-			"ok +version jn2", "ok +version jn3", "ok +monitoring: nothing ends")
+			"ok +version jn2", "ok +version jn3", "ok +monitoring: no unsupported monitoring is in use")
 		p.write(2, java)
 
 		p.kadmin("cpw", "-randkey", "HTTP/"+peer.host)
@@ -53,6 +53,6 @@ func TestSecure_CheckClosedPages(t *testing.T) {
 		p.start(java)
 		krb5 := []string{"-Djava.security.krb5.conf=" + p.Realm.Config}
 		wantCheck(p.t, p.ctx, java.JournalNode, krb5, "warning +monitoring: .*port 8004 stays closed", "!ok +monitoring",
-			"warning +java: the pages of Java's node cannot be read .*403", "!ok +java")
+			"warning +java: the HTTP endpoints of the Java JournalNode cannot be read .*403", "!ok +java")
 	})
 }

@@ -61,8 +61,8 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: 'Cluster {{ $labels.cluster }}: too few JournalNodes take the edits of {{ or $labels.journal "any journal" }}'
-          description: 'Only {{ $value }} JournalNodes take edits, which is less than a majority: the active NameNode stops at its next edit, or has already stopped.'
+          summary: 'Cluster {{ $labels.cluster }}: too few JournalNodes accept the edits of {{ or $labels.journal "any journal" }}'
+          description: 'Only {{ $value }} JournalNodes accept edits, which is less than a majority: the active NameNode will abort at its next edit, or has already aborted.'
           runbook: docs/monitoring.md#journalquorumlost
       - alert: JournalNodesGone
         # For a cluster that is removed on purpose, silence this for a week, or add {cluster!="NAME"} before [7d].
@@ -82,8 +82,8 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: 'Cluster {{ $labels.cluster }}: one more fault stops the NameNode of {{ $labels.journal }}'
-          description: 'Only {{ $value }} JournalNodes take edits, the smallest majority.'
+          summary: 'Cluster {{ $labels.cluster }}: one more failure will abort the NameNode of {{ $labels.journal }}'
+          description: 'Only {{ $value }} JournalNodes accept edits, the smallest majority.'
           runbook: docs/monitoring.md#journalwithoutsparenode
 
       - alert: JournalNodesUnknown
@@ -93,7 +93,7 @@ groups:
           severity: warning
         annotations:
           summary: 'Cluster {{ $labels.cluster }}: the state of some JournalNodes of {{ $labels.journal }} is not known'
-          description: '{{ $value }} JournalNodes are no targets of Prometheus. If the NameNode leaves them out, nobody may be woken.'
+          description: '{{ $value }} JournalNodes are not scraped by Prometheus. If the NameNode stops writing to them, no alert may fire.'
           runbook: docs/monitoring.md#journalnodesunknown
       - alert: JournalNodeDown
         expr: up{job="journalnode"} == 0
@@ -141,7 +141,7 @@ groups:
           severity: warning
         annotations:
           summary: 'The disk of JournalNode {{ $labels.instance }} is slow'
-          description: 'One of a hundred syncs takes {{ $value | humanizeDuration }} or longer.'
+          description: 'The slowest 1% of syncs take {{ $value | humanizeDuration }} or longer.'
           runbook: docs/monitoring.md#journaldiskslow
       - alert: JournalDiskFullSoon
         expr: gojn_disk_full_soon == 1
@@ -190,8 +190,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: 'The certificate or the Kerberos ticket of JournalNode {{ $labels.instance }} ends'
-          description: '{{ if $labels.use }}Its {{ $labels.use }} certificate ends in {{ $value | humanizeDuration }}.{{ else }}It has not got a new ticket from the KDC.{{ end }}'
+          summary: 'The certificate or the Kerberos ticket of JournalNode {{ $labels.instance }} is expiring'
+          description: '{{ if $labels.use }}Its {{ $labels.use }} certificate expires in {{ $value | humanizeDuration }}.{{ else }}It has not got a new ticket from the KDC.{{ end }}'
           runbook: docs/monitoring.md#journalnodecredentialsend
       - alert: JournalNodeLoginFails
         expr: gojn_login_failing == 1
@@ -200,7 +200,7 @@ groups:
           severity: warning
         annotations:
           summary: 'JournalNode {{ $labels.instance }} cannot log in to Kerberos'
-          description: 'It serves the NameNodes, but cannot ask other nodes, as a failover may need. /health has the reason.'
+          description: 'It serves the NameNodes, but cannot call other nodes, which a failover may need. /health has the reason.'
           runbook: docs/monitoring.md#journalnodeloginfails
       - alert: JournalDownloadsFail
         expr: gojn_downloads_failing > 0
@@ -209,7 +209,7 @@ groups:
           severity: warning
         annotations:
           summary: 'JournalNode {{ $labels.instance }} cannot download segments'
-          description: '{{ $value }} other nodes are up and send it no segments, as a failover may need. /health has the reason.'
+          description: '{{ $value }} other nodes are up, but downloads from them fail, and a failover may need those. /health has the reason.'
           runbook: docs/monitoring.md#journaldownloadsfail
       # From the file of journalnode backup --metrics-file, which stays when the process is gone. The second part is for when its machine is.
       - alert: JournalBackupOld

@@ -74,7 +74,7 @@ refuses() {
   before=$(running_pid && service_files)
   inside systemctl restart jn2
   await "the second node is back" "*Hadoop IPC port*" in_net curl -s --noproxy '*' -m 10 127.0.0.2:8485
-  expect "check warns of it" "*warning  peer 127.0.0.2:8485/ns1: the active NameNode cannot count on it*" inside gojn-switch check
+  expect "check warns of it" "*warning  peer 127.0.0.2:8485/ns1: the active NameNode cannot rely on it*" inside gojn-switch check
   expect "$1 refuses" "*127.0.0.2:8485*an active NameNode needs this node*code 1" inside sh -c "gojn-switch $1 2>&1; echo code \$?"
   expect "and has changed nothing" "$before" echo "$(running_pid && service_files)"
 }
@@ -119,7 +119,7 @@ refuses 'to-gojn --no-check' # also while no client writes
 expect "--accept-outage switches all the same" "*gojn runs*" inside gojn-switch to-gojn --accept-outage
 inside systemctl kill -s KILL nn
 await "the NameNode is killed" not-found inside systemctl show -P LoadState nn
-expect "without a NameNode nothing is refused" "*Java's node runs*" inside gojn-switch to-java
+expect "without a NameNode nothing is refused" "*the Java JournalNode runs*" inside gojn-switch to-java
 await "Java's node is up" "*Hadoop IPC port*" in_net curl -s --noproxy '*' -m 10 127.0.0.1:8485
 inside systemctl stop jn3
 daemon nn namenode

@@ -266,7 +266,7 @@ withheld_vote() {
   site_xml dfs.nameservices ns1,ns2 dfs.journalnode.edits.dir /data/1/journal/below disk /data/1 dfs.journalnode.edits.dir.ns2 '${disk}/journal/of-ns2'
   wiped_journal $current
   echo 'JOURNALNODE_ARGS=-D dfs.journalnode.rpc-address=127.0.0.1:eight' | inside tee /etc/default/$unit >/dev/null
-  expect "undoing a failed switch only warns" "*gojn does not start*can lose acknowledged edits*Java's node runs*code 1" switch to-gojn --no-check
+  expect "undoing a failed switch only warns" "*gojn does not start*can lose acknowledged edits*the Java JournalNode runs*code 1" switch to-gojn --no-check
   is_javas "and goes back"
   inside rm /etc/default/$unit
 
@@ -279,7 +279,7 @@ withheld_vote() {
   site_xml dfs.nameservices ns1,ns2 dfs.journalnode.edits.dir /data/1/journal/below dfs.journalnode.edits.dir.ns2 $edits
   expect "the site files name them if gojn cannot run" "*$edits/ns2 does not vote*code 1" switch to-java
   inside chmod +x /usr/local/bin/journalnode
-  expect "the refusal has an override" "*does not vote*Java's node runs*code 0" switch to-java --accept-loss
+  expect "the refusal has an override" "*does not vote*the Java JournalNode runs*code 0" switch to-java --accept-loss
   is_javas "which goes back"
 
   inside gojn-switch to-gojn --no-check

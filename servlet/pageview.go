@@ -171,7 +171,7 @@ func nodeFacts(p Page, now time.Time) []fact {
 		facts = append(facts, fact{Name: "Disk free", Value: humanize.IBytes(least.FreeBytes), Note: "of " + humanize.IBytes(least.TotalBytes), Alarm: p.DiskFullSoon})
 	}
 	if at := p.CertificateEnds; !at.IsZero() {
-		facts = append(facts, fact{Name: "Certificate ends", Value: at.UTC().Format(time.DateOnly), Note: "in " + duration(at.Sub(now)),
+		facts = append(facts, fact{Name: "Certificate expires", Value: at.UTC().Format(time.DateOnly), Note: "in " + duration(at.Sub(now)),
 			Alarm: p.CertificateSoon || at.Before(now)})
 		if at.Before(now) {
 			facts[len(facts)-1].Note = "it has expired"

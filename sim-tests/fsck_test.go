@@ -451,12 +451,12 @@ func (r *repairs) checkVoteBack(n *node, before, after storage.Contents) {
 // fsckPaths are what a repair does and refuses, by its words.
 var fsckPaths = []struct{ name, words string }{
 	{"a node counts as wiped", "keep this node out of failovers"},
-	{"segments are taken", "take txids"},
-	{"holes are filled", "fill the holes"},
+	{"segments are taken", "copy txids"},
+	{"holes are filled", "repair the corrupt regions"},
 	{"the last segment is finalized", "finalize "},
 	{"no vote, as the node has only joined", "this node does not vote, and too few nodes"},
 	{"no vote, as a node is silent", "may have more edits"},
-	{"no vote, as copies contradict each other", "contradicts that of"},
+	{"no vote, as copies contradict each other", "conflicts with that of"},
 	{"no vote, as committed txids are gone", "are committed, and no node has them"},
 	{"no vote, as damage may hide edits", "its vote, but no source has what"},
 	{"no vote, as a segment is missing", "while it lacks a segment"},

@@ -17,15 +17,15 @@ func allowGapCommand() *cli.Command {
 		Usage: "let a NameNode that is ahead of the journal become active, at the risk of losing edits",
 		UsageText: `journalnode allow-gap [--config DIR] [-D key=value]... [-conf FILE]... JOURNAL TXID
 
-A node refuses a NameNode that seems to have applied edits which a recovery or a rollback has dropped: "Can't start a log segment at txid
-TXID: the log ends at ...". Use this command only if that NameNode is right, as after the JournalNodes were restored from a snapshot. If
-the NameNode has missed a rollback, ALL EDITS SINCE THE ROLLBACK ARE LOST.
+A JournalNode rejects a NameNode that appears to have applied edits that were discarded by a recovery or a rollback: "Can't start a log
+segment at txid TXID: the log ends at ...". Use this command only if that NameNode's namespace is the correct one, for example after the
+JournalNodes were restored from a snapshot. If the NameNode has missed a rollback, ALL EDITS SINCE THE ROLLBACK ARE LOST.
 
-Run the command on each node's machine or in its container, as the node's user, while the node runs. Then make the NameNode active, and
-follow 'journalnode status': the NameNode must save its namespace, because no other NameNode can read past the gap.
+Run the command on each JournalNode host or in its container, as the JournalNode user, while the node is running. Then make the NameNode
+active, and follow 'journalnode status': the NameNode must save its namespace, because no other NameNode can read past the gap.
 
-The permission is for this txid only. It ends when a NameNode starts a segment, or when the node stops. The exit code is 0 if the node has
-the permission, and 2 if not.`,
+The permission is for this txid only. It expires when a NameNode starts a segment, or when the node stops. The exit code is 0 if the node
+has the permission, and 2 if not.`,
 		Args:   true,
 		Flags:  configFlags(),
 		Action: toolAction(2, allowGap),
@@ -34,7 +34,7 @@ the permission, and 2 if not.`,
 
 func allowGap(t *tool) error {
 	if len(t.words) < 2 {
-		return errors.New("the journal's name and a txid are needed; see 'journalnode allow-gap --help'")
+		return errors.New("a journal name and a txid are required; see 'journalnode allow-gap --help'")
 	}
 	first, err := strconv.ParseInt(t.words[1], 10, 64)
 	if err != nil || first < 1 {

@@ -21,24 +21,24 @@ import (
 func allowVoteCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "allow-vote",
-		Usage: "let a wiped node take part in failovers again, at the risk of losing edits",
+		Usage: "let a JournalNode that has lost its data take part in failovers again, at the risk of losing edits",
 		UsageText: `journalnode allow-vote [--config DIR] [-D key=value]... [-conf FILE]... [--accept-loss]
    --reason TEXT JOURNAL
 
-A node whose directory is new or was emptied does not know what it has promised and acknowledged, so it does not vote: it takes no part in
-failovers. /health shows this as voteError. This command lets the node vote. Run it on the node's machine or in its container, as the
-node's user. The node may be running.
+A JournalNode whose storage directory is new or was wiped has lost its last promised epoch and the edits that it acknowledged, so it does
+not vote: it takes no part in failovers. /health shows this as voteError. This command lets the node vote. Run it on the JournalNode host
+or in its container, as the JournalNode user. The node may be running.
 
 Usually the node votes again as soon as a NameNode starts a log segment on it. You need the command only if too few nodes vote to form a
-majority, for example after growing from one node to three, and only on as many nodes as the majority lacks.
+majority, for example after growing from one node to three, and only on as many nodes as it takes to reach a majority.
 
-The command asks the other nodes of dfs.namenode.shared.edits.dir. It refuses if a NameNode could then become active without acknowledged
-edits, or if it cannot rule that out.`,
+The command queries the other JournalNodes in dfs.namenode.shared.edits.dir. It refuses if a NameNode could then become active without
+acknowledged edits, or if it cannot rule that out.`,
 		Args: true,
 		Flags: append(configFlags(),
 			&cli.BoolFlag{Name: "accept-loss",
-				Usage: "allow the vote although other nodes are lost for good: EDITS THAT ONLY THEY HAVE ARE LOST"},
-			&cli.StringFlag{Name: "reason", Usage: "record `TEXT` as the reason; the node logs it at each start until a NameNode has started a segment"}),
+				Usage: "allow the vote although other nodes are permanently lost: EDITS THAT ONLY THEY HAVE ARE LOST"},
+			&cli.StringFlag{Name: "reason", Usage: "record `TEXT` as the reason; the node logs it at each startup until a NameNode has started a segment"}),
 		Action: allowVote,
 	}
 }
@@ -61,7 +61,7 @@ func grantVote(c *cli.Context) (string, error) {
 	case err != nil:
 		return "", err
 	case len(args.words) == 0 || reason == "":
-		return "", errors.New("--reason TEXT and the journal's name are needed; see 'journalnode allow-vote --help'")
+		return "", errors.New("--reason TEXT and a journal name are required; see 'journalnode allow-vote --help'")
 	case len(args.words) > 1:
 		return "", unknownArgument(c.Command, args.words[1])
 	}

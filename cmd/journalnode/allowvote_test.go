@@ -58,7 +58,7 @@ func TestAllowVote(t *testing.T) {
 	stopped(t, p)
 
 	code, output := allowVoteOf(t, "--config", conf, "--accept-loss=false", "--reason=the cluster is new", "ns1")
-	if code != 1 || !strings.Contains(output, "cannot find out what the other nodes know") || !strings.Contains(output, "set dfs.namenode.shared.edits.dir") ||
+	if code != 1 || !strings.Contains(output, "cannot get the state of the other nodes") || !strings.Contains(output, "set dfs.namenode.shared.edits.dir") ||
 		!strings.Contains(output, "--accept-loss") {
 		t.Fatalf("without a list of the nodes: code %d, %q", code, output)
 	}
@@ -90,7 +90,7 @@ func TestAllowVoteRefuses(t *testing.T) {
 	}{
 		{[]string{"--config", conf, "ns1"}, "--reason TEXT"},
 		{[]string{"--config", conf, "--reason"}, "--reason needs a value"},
-		{[]string{"--config", conf, "--reason", "x"}, "the journal's name are needed"},
+		{[]string{"--config", conf, "--reason", "x"}, "a journal name are required"},
 		{[]string{"--config", conf, "--reason", "x", "ns1"}, "there is no journal ns1"},
 		{[]string{"--config", conf, "--reason", "x", "empty"}, "is not formatted"},
 		{[]string{"--config", conf, "--reason", "x", "../ns1"}, "bad journal id"},

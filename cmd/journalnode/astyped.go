@@ -31,7 +31,7 @@ func flagValue(f cli.DocGenerationFlag, text string) (string, error) {
 		return strconv.Itoa(n), nil
 	case *cli.BoolFlag:
 		if _, err := strconv.ParseBool(text); err != nil {
-			return "", errors.New("it needs no value, or true or false")
+			return "", errors.New("it takes either no value, true or false")
 		}
 	}
 	if pathFlag.MatchString(f.GetUsage()) {

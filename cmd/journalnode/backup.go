@@ -20,19 +20,19 @@ import (
 func backupCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "backup",
-		Usage: "back up the edits and the NameNodes' images",
+		Usage: "back up the edit log and the NameNodes' fsimages",
 		UsageText: `journalnode backup [--every DURATION] [--keep PERIOD] [--name-dir DIR]... [--journal NAME]...
    [--json] [--config DIR] TARGET
 journalnode backup --list [--journal NAME]... [--json] TARGET
 
-TARGET is a directory, or hdfs://NAMESERVICE/PATH in another cluster. Each run adds what the backup lacks. The exit code is 0 if every
-edit that was acknowledged before the run can be restored, 1 if not or if the command refuses, and 2 after an error. With --every the
-command keeps running after errors, and ends only if it refuses.`,
+TARGET is a directory, or hdfs://NAMESERVICE/PATH in another cluster. Backups are incremental. The exit code is 0 if every edit that was
+acknowledged before the run can be restored, 1 if not or if the command refuses, and 2 after an error. With --every the command keeps
+running after errors, and exits only if it refuses.`,
 		Args: true,
 		Flags: clusterFlags(append(keeperFlags(), targetConfigFlag(),
 			&cli.DurationFlag{Name: "every", DefaultText: "once", Usage: "keep running, and save the new edits every `DURATION`"},
 			&cli.StringSliceFlag{Name: "name-dir", KeepSpace: true, DefaultText: "dfs.namenode.name.dir",
-				Usage: "in the first backup, also save the older images in the NameNode directory `DIR`"})...),
+				Usage: "in the first backup, also save the older fsimages in the NameNode directory `DIR`"})...),
 		Action: toolAction(1, saveJournals),
 	}
 }
@@ -44,7 +44,7 @@ func targetConfigFlag() cli.Flag {
 // targetConf checks the arguments that name a backup's place.
 func targetConf(t *tool) (hadoopconf.Options, error) {
 	if len(t.words) == 0 || t.words[0] == "" {
-		return t.conf, errors.New("name the TARGET: a directory or hdfs://NAMESERVICE/PATH")
+		return t.conf, errors.New("specify the TARGET: a directory or hdfs://NAMESERVICE/PATH")
 	}
 	dir := t.String("target-config")
 	if dir == "" {
@@ -101,7 +101,7 @@ func saveJournals(t *tool) error {
 		case slices.ContainsFunc(results, func(r savedJournal) bool { return r.Refused }):
 			return errNo
 		case b.every == 0 && slices.ContainsFunc(results, func(r savedJournal) bool { return r.Error != "" }):
-			return errors.New("not all is saved")
+			return errors.New("the backup is incomplete")
 		case b.every == 0:
 			return answer(ok)
 		}
@@ -216,7 +216,7 @@ func errorText(err error) string {
 }
 
 func printSaved(t *tool, results []savedJournal) {
-	rows := [][]any{{"JOURNAL", "NEW SEGMENTS", "NEW IMAGES", "SIZE", "IMAGE", "LAST TXID", "HASH", "TIME"}}
+	rows := [][]any{{"JOURNAL", "NEW SEGMENTS", "NEW FSIMAGES", "SIZE", "FSIMAGE", "LAST TXID", "HASH", "TIME"}}
 	for _, r := range results {
 		for _, line := range slices.Concat([]string{r.Error}, r.Problems, r.Notes) {
 			if line != "" {

@@ -18,7 +18,8 @@ import (
 func keeperFlags() []cli.Flag {
 	return []cli.Flag{
 		&cli.BoolFlag{Name: "list", Usage: "save nothing; show what can be restored, without reading the data"},
-		&cli.StringFlag{Name: "keep", DefaultText: "all", Usage: "keep what a restore to any time in the last `PERIOD` (such as 30d or 12h) needs, and remove the rest"},
+		&cli.StringFlag{Name: "keep", DefaultText: "all", Usage: "retain enough to restore any point in the last `PERIOD` (such as 30d or " +
+			"12h), and remove the rest"},
 		&cli.StringFlag{Name: "metrics-file", Usage: "write the backup's age to `FILE`, for the textfile collector of node_exporter"},
 	}
 }
@@ -88,7 +89,7 @@ func (k *keeper) prune(journal string) (notes []string, err error) {
 	defer target.Close()
 	pruned, err := target.Prune(k.ctx, journal, k.keep, time.Now())
 	for _, problem := range pruned.Problems {
-		notes = append(notes, "--keep has found damage: "+problem)
+		notes = append(notes, "--keep has found corruption: "+problem)
 	}
 	if pruned.Entries > 0 {
 		notes = append(notes, fmt.Sprintf("removed %d entries; the backup now begins at txid %d", pruned.Entries, pruned.Image))

@@ -14,7 +14,7 @@ import (
 func listBackup(t *tool, conf hadoopconf.Options) error {
 	for _, flag := range []string{"every", "keep", "metrics-file", "name-dir"} {
 		if t.IsSet(flag) {
-			return fmt.Errorf("--list saves and removes nothing: leave out --%s", flag)
+			return fmt.Errorf("--list is read-only, and cannot be combined with --%s", flag)
 		}
 	}
 	target, err := backup.Open(t.ctx, t.words[0], conf)
@@ -38,7 +38,7 @@ func listBackup(t *tool, conf hadoopconf.Options) error {
 		all, ok = append(all, l), ok && len(l.Problems) == 0
 	}
 	return cmp.Or(t.report(map[string]any{"ok": ok, "journals": all}, func() {
-		rows := [][]any{{"JOURNAL", "FROM TXID", "TO TXID", "IMAGE", "IMAGE SAVED", "LATEST OPERATION"}}
+		rows := [][]any{{"JOURNAL", "FROM TXID", "TO TXID", "FSIMAGE", "FSIMAGE SAVED", "LATEST OPERATION"}}
 		for _, l := range all {
 			for _, problem := range l.Problems {
 				t.linef("%s: %s", l.Journal, problem)

@@ -44,7 +44,7 @@ func benchDir(t *tool) (string, error) {
 		return filepath.Abs(t.words[0])
 	}
 	if t.conf.ConfDir == "" && len(t.conf.Files)+len(t.conf.Defines) == 0 {
-		return "", errors.New("name a directory on the disk, or that of the site files with --config")
+		return "", errors.New("specify a directory on the disk, or the configuration directory with --config")
 	}
 	conf, err := hadoopconf.Load(t.conf)
 	if err != nil {
@@ -56,7 +56,7 @@ func benchDir(t *tool) (string, error) {
 	}
 	dir, ok := s.StartDir()
 	if !ok && len(s.EditsDirByNameservice) > 0 {
-		return "", errors.New("the nameservices have edits directories of their own: name one")
+		return "", errors.New("each nameservice has its own edits directory: specify one")
 	}
 	return filepath.Abs(cmp.Or(dir, s.EditsDir))
 }
@@ -88,7 +88,7 @@ func benchDisk(t *tool) error {
 			rows = append(rows, []any{r.Clients, humanize.IBytes(uint64(r.Bytes)), r.Syncs, ms(r.P50), ms(r.P99), ms(r.Max), r.Changes})
 		}
 		t.table(rows)
-		t.linef("With such disks a NameNode needs at least %s for a mkdir, rename or delete, and one client makes at most %d a second.",
+		t.linef("With such disks a NameNode needs at least %s for a mkdir, rename or delete, and a single client can do at most %d per second.",
 			ms(runs[0].P50), runs[0].Changes)
 		t.linef("Clients share syncs. CHANGES/S is the disk's limit; the network and the NameNode add their own time.")
 	}), answer(v.OK))

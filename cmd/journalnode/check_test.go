@@ -111,10 +111,10 @@ func TestCheck_Machine(t *testing.T) {
 		cmd.Path, cmd.SysProcAttr = dir+"/journalnode", &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: nobody, Gid: nobody}}
 		wantCheck(t, cmd, line)
 	}
-	asNobody("failed +directory .*run the check as the service's user")
+	asNobody("failed +directory .*run the check as the service user")
 	nodetest.Must(t, filepath.WalkDir(dir+"/edits", func(path string, _ os.DirEntry, _ error) error { return os.Chown(path, nobody, nobody) }))
 	asNobody("ok +journal ns1")
-	wantCheck(t, checkOf(keys), "failed +directory .*root may do what the service may not")
+	wantCheck(t, checkOf(keys), "failed +directory .*root may have permissions that the service lacks")
 	nodetest.Must(t, os.Chown(dir+"/edits/ns1/current/edits_inprogress_0000000000000000001", 0, 0))
 	asNobody("failed +journal ns1: .*edits_inprogress_0*1: permission denied; .*chown")
 	own := nodetest.FreePort(t)

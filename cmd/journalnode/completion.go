@@ -11,7 +11,7 @@ import (
 func completionCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "completion",
-		Usage:     "print a script that lets a shell complete commands and flags",
+		Usage:     "print a shell completion script",
 		UsageText: "journalnode completion bash|zsh|fish",
 		Args:      true,
 		Action:    toolAction(1, printCompletion),
@@ -40,7 +40,7 @@ func printCompletion(t *tool) (err error) {
 	case "fish":
 		script, err = t.App.ToFishCompletion()
 	default:
-		err = errors.New("name the shell: bash, zsh or fish")
+		err = errors.New("specify the shell: bash, zsh or fish")
 	}
 	if err == nil {
 		_, err = fmt.Fprint(t.App.Writer, script)

@@ -24,7 +24,7 @@ import (
 func editsCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "edits",
-		Usage:     "list, check, print, count, compare or copy the transactions in segments",
+		Usage:     "list, verify, print, count, compare or copy the transactions in edit logs",
 		UsageText: "journalnode edits ls|verify|dump|stats|diff|cut [SOURCE]..." + editsSourceHelp,
 		Subcommands: []*cli.Command{editsLsCommand(), editsVerifyCommand(), editsDumpCommand(), editsStatsCommand(),
 			editsDiffCommand(), editsCutCommand()},
@@ -84,7 +84,7 @@ func filterFlags(more ...cli.Flag) []cli.Flag {
 }
 
 func layoutFlag() cli.Flag {
-	return &cli.IntFlag{Name: "layout", DefaultText: "none", Usage: "assume the layout `VERSION`, such as -67, for a segment whose header is damaged"}
+	return &cli.IntFlag{Name: "layout", DefaultText: "none", Usage: "assume the layout `VERSION`, such as -67, for a segment whose header is corrupt"}
 }
 
 // limits reads --from and --to.
@@ -105,12 +105,12 @@ func limits(t *tool, timesToo bool) (within storage.Range, f edits.Filter, err e
 		case err == nil && n >= 1:
 			*limit.id = storage.TxID(n)
 		case !timesToo:
-			return within, f, fmt.Errorf("--%s %s: a txid is a number from 1 on", limit.name, text)
+			return within, f, fmt.Errorf("--%s %s: a txid must be a positive number", limit.name, text)
 		case isTime && at.Unix() > 0:
 			*limit.time = at
 		default:
-			return within, f, fmt.Errorf("--%s %s: a txid is a number from 1 on, and a time has its zone, as 2026-03-01T14:05:00Z or "+
-				"2026-03-01T15:05+01:00", limit.name, text)
+			return within, f, fmt.Errorf("--%s %s: a txid must be a positive number, and a time must include its zone, as in "+
+				"2026-03-01T14:05:00Z or 2026-03-01T15:05+01:00", limit.name, text)
 		}
 	}
 	if within.First > within.Last {
@@ -154,7 +154,7 @@ func noteUnmatched(t *tool, paths []editops.Subtree) {
 	}
 }
 
-const noPatterns = "the path is taken as it is typed and not as a pattern, and a directory chooses all below it"
+const noPatterns = "the path is matched literally and not as a glob, and a directory matches everything under it"
 
 // operationsOf has words of hdfs dfs and of the audit log that are not like the names of their operations.
 var operationsOf = map[string]string{"rm": "delete", "mv": "rename,rename_old", "create": "add", "put": "add", "chmod": "set_permissions",
@@ -171,7 +171,7 @@ func unknownOperation(name string) error {
 	if meant := cmp.Or(operationsOf[typed], mostSimilar(typed, names)); meant != "" {
 		return fmt.Errorf("--op %s: no such operation; did you mean %q?", name, meant)
 	}
-	return fmt.Errorf("--op %s: no such operation; \"edits stats\" lists those of a log", name)
+	return fmt.Errorf("--op %s: no such operation; \"edits stats\" lists the operations in a log", name)
 }
 
 // findLogs returns the logs that --journal chooses at the paths, or in the configured directories: at least one.
@@ -200,8 +200,8 @@ func findLogs(t *tool, paths ...string) (logs []edits.Log, err error) {
 		logs = append(logs, found...)
 	}
 	if len(logs) == 0 {
-		return nil, fmt.Errorf("no journal in %s (dfs.journalnode.edits.dir); name a path, %s for the running nodes, or the site files "+
-			"with --config", strings.Join(paths, ", "), quorumWord)
+		return nil, fmt.Errorf("no journal in %s (dfs.journalnode.edits.dir); specify a path, %s for the running nodes, or the site "+
+			"files with --config", strings.Join(paths, ", "), quorumWord)
 	}
 	wanted := t.StringSlice("journal")
 	for _, jid := range wanted {

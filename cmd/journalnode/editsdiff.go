@@ -20,8 +20,8 @@ func editsDiffCommand() *cli.Command {
 		UsageText: `journalnode edits diff [--from TXID] [--to TXID] [--journal NAME]... [--json] A B
 
 A and B are sources as for "edits ls", or running nodes of dfs.namenode.shared.edits.dir, given as host, host:port or URL. If one of them
-is a node or the quorum, only finalized segments are compared. The exit code is 0 if A and B have the same transactions and no damage or
-gap, and otherwise 1.`,
+is a node or the quorum, only finalized segments are compared. The exit code is 0 if A and B have the same transactions and no corruption
+or gap, and otherwise 1.`,
 		Args:   true,
 		Flags:  editsFlags(txidFlags()...),
 		Action: editsAction(2, diffEdits),
@@ -30,7 +30,7 @@ gap, and otherwise 1.`,
 
 func diffEdits(t *tool) error {
 	if len(t.words) != 2 {
-		return errors.New("name two files, directories or nodes")
+		return errors.New("specify two files, directories or nodes")
 	}
 	within, _, err := limits(t, false)
 	if err != nil {
@@ -74,10 +74,10 @@ func diffSide(t *tool, name string) (logs []edits.Log, isNode bool, err error) {
 	}
 	cluster, err := t.cluster()
 	if err != nil {
-		return nil, true, fmt.Errorf("%s is no file or directory, and the nodes are not known: %w", name, err)
+		return nil, true, fmt.Errorf("%s is not a file or directory, and the JournalNodes are not known: %w", name, err)
 	}
 	if logs, err = edits.OnNode(t.ctx, cluster, strings.TrimSuffix(name, "/")); err == nil && len(logs) == 0 {
-		err = fmt.Errorf("%s is no file or directory, no node of dfs.namenode.shared.edits.dir, and no URL that one of them reports", name)
+		err = fmt.Errorf("%s is not a file, a directory, a node in dfs.namenode.shared.edits.dir, or the URL of such a node", name)
 	}
 	slices.SortFunc(logs, func(a, b edits.Log) int { return cmp.Compare(a.Journal, b.Journal) })
 	return logs, true, err
@@ -98,6 +98,6 @@ func printEditsComparison(t *tool, r edits.Comparison) {
 		t.linef("no transactions to compare")
 	}
 	if r.Unlisted > 0 {
-		t.linef("and %d more transactions that are not the same", r.Unlisted)
+		t.linef("and %d more transactions that differ", r.Unlisted)
 	}
 }

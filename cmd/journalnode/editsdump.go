@@ -20,10 +20,10 @@ func editsDumpCommand() *cli.Command {
 		UsageText: `journalnode edits dump [--format text|json|xml] [--op NAME]... [--path SUBTREE]...
    [--from TXID|TIME] [--to TXID|TIME] [--journal NAME] [--follow | SOURCE...]
 
-The text format has a line for each operation: txid, time, opcode, path and the other fields. The command skips damaged places and names
-them on standard error, and the exit code is then 1. Several sources are read as one log, in the order of their txids.
+The text format has a line for each operation: txid, time, opcode, path and the other fields. The command skips corrupt regions and
+reports them on standard error, and the exit code is then 1. Several sources are read as one log, in the order of their txids.
 
---follow prints each edit of the running nodes as soon as no recovery can drop it. It begins with the next edit, or at --from.` + editsSourceHelp,
+--follow prints each edit of the running nodes as soon as it is committed. It begins with the next edit, or at --from.` + editsSourceHelp,
 		Args: true,
 		Flags: editsFlags(filterFlags(
 			&cli.BoolFlag{Name: "follow", Usage: "print new edits of the running nodes until Ctrl-C or --to"},
@@ -61,7 +61,7 @@ func dumpEdits(t *tool) error {
 
 func followedLog(t *tool) (edits.Log, error) {
 	if len(t.words) > 1 || len(t.words) == 1 && t.words[0] != quorumWord {
-		return edits.Log{}, errors.New("--follow reads the running nodes and takes no other source: a recovery may drop what one node's file has")
+		return edits.Log{}, errors.New("--follow reads from the running nodes and takes no other source: one node's file may contain uncommitted edits")
 	}
 	cluster, err := t.cluster()
 	if err != nil {
@@ -84,13 +84,13 @@ func followedLog(t *tool) (edits.Log, error) {
 func dumpFormat(t *tool) (editops.Format, error) {
 	switch name, oev := t.String("format"), t.String("oev"); {
 	case t.Bool("json") && t.IsSet("format") && name != "json":
-		return 0, fmt.Errorf("--json contradicts --format %s", name)
+		return 0, fmt.Errorf("--json conflicts with --format %s", name)
 	case name == "xml" && oev == "2":
 		return editops.XML2, nil
 	case name == "xml" && oev == "3":
 		return editops.XML3, nil
 	case oev != "":
-		return 0, errors.New("--oev is 2 or 3, and needs --format xml")
+		return 0, errors.New("--oev must be 2 or 3, and requires --format xml")
 	case name == "xml":
 		return edits.XML, nil
 	case name == "json" || t.Bool("json"):

@@ -33,7 +33,7 @@ func editsVerifyCommand() *cli.Command {
 		Usage: "check the checksum and the order of every transaction",
 		UsageText: `journalnode edits verify [--journal NAME]... [--json] [SOURCE]...
 
-The command names each damaged place, and the transactions that can be saved. The exit code is 1 if something is wrong.` + editsSourceHelp,
+The command reports each corrupt region, and the transactions that can be salvaged. The exit code is 1 if something is wrong.` + editsSourceHelp,
 		Args:   true,
 		Flags:  editsFlags(),
 		Action: editsAction(-1, func(t *tool) error { return listEdits(t, edits.Verify, printEditsVerdict) }),
@@ -89,7 +89,7 @@ func printEditsVerdict(t *tool, l edits.Listing) {
 	printEditsProblems(l.Findings, "  ", t.linef)
 	for _, s := range l.Segments {
 		if slices.ContainsFunc(l.Problems, func(p edits.Problem) bool { return p.File == s.File && p.Offset != nil && !p.Harmless }) {
-			t.linef("  %s: can be saved: %s", s.File, cmp.Or(admin.ListRanges(s.Ranges), "nothing"))
+			t.linef("  %s: can be salvaged: %s", s.File, cmp.Or(admin.ListRanges(s.Ranges), "nothing"))
 		}
 	}
 }

@@ -32,7 +32,7 @@ the output says so.` + editsSourceHelp,
 
 func countEdits(t *tool) error {
 	if t.Int("depth") < 1 || t.Int("top") < 1 {
-		return errors.New("--depth and --top are numbers from 1 on")
+		return errors.New("--depth and --top must be positive numbers")
 	}
 	s, err := selectEdits(t, true)
 	if err != nil {
@@ -70,7 +70,7 @@ func printEditsStats(t *tool, r edits.Statistics) {
 	}
 	ranking := func(head string, ranking edits.Ranking) {
 		if table(head, ranking.Top); ranking.Error > 0 {
-			t.linef("approximate: there are too many to keep, and each may have up to %d operations more", ranking.Error)
+			t.linef("approximate: there are too many to track, and each count may be too low by up to %d operations", ranking.Error)
 		}
 	}
 	table("OPERATION", r.ByOperation)

@@ -27,23 +27,24 @@ func fsckCommand() *cli.Command {
 journalnode fsck [--repair [--dry-run] [--from PATH]... [--went-back]
    [--accept-loss [--history-of NODE]]] [--journal NAME]... DIRECTORY
 
-The command reads each finalized segment from each node, and checks ranges, checksums and epochs. It names each faulty node and the
+The command reads each finalized segment from each node, and checks ranges, checksums and epochs. It reports each faulty node and the
 command to run next. With DIRECTORY, which is an edits directory or one journal's directory, it checks the files there instead. The node
 may be running during a check.
 
-Without DIRECTORY, --repair waits until the running gojn nodes have replaced their damaged or missing segments. With DIRECTORY, the
-command itself repairs the segments and all other files of a gojn or Java node. Stop that node first, and leave the other nodes running.
-The command prints its plan and keeps the old files.
+Without DIRECTORY, --repair waits until the running gojn nodes have replaced their corrupt or missing segments. With DIRECTORY, the
+command itself repairs the segments and all other files of a gojn or Java JournalNode. Stop that node first, and leave the other nodes
+running. The command prints its plan and keeps the old files.
 
-The exit code is 0 if nothing is wrong or all was repaired, 1 if a fault remains, and 2 after an error.`,
+The exit code is 0 if nothing is wrong or everything was repaired, 1 if a fault remains, and 2 after an error.`,
 		Args: true,
 		Flags: clusterFlags(&cli.BoolFlag{Name: "repair", Usage: "repair the faults that the check finds"},
 			&cli.BoolFlag{Name: "dry-run", Usage: "print the plan of the repair, and change nothing"},
 			&cli.StringSliceFlag{Name: "from", KeepSpace: true,
 				Usage: "also take segments from `PATH`: a NameNode's directory, a file in it, or a backup"},
-			&cli.BoolFlag{Name: "went-back", Usage: "treat the directory as an old copy, as from a snapshot: keep the node out of failovers until a NameNode writes to it again"},
-			&cli.BoolFlag{Name: "accept-loss", Usage: "repair even if some edits are in no copy that can be reached: EDITS MAY BE LOST"},
-			&cli.StringFlag{Name: "history-of", Usage: "if the nodes have two histories, keep that of `NODE` and give up the edits that contradict it"},
+			&cli.BoolFlag{Name: "went-back", Usage: "the directory was restored from a snapshot or a copy: keep the node out of failovers " +
+				"until a NameNode writes to it again"},
+			&cli.BoolFlag{Name: "accept-loss", Usage: "repair even if some edits are in no reachable copy: EDITS MAY BE LOST"},
+			&cli.StringFlag{Name: "history-of", Usage: "if the nodes' edit logs have diverged, keep that of `NODE` and discard the conflicting edits"},
 			targetConfigFlag(), preferBackupFlag(), maxWaitFlag(3*time.Minute)),
 		Action: toolAction(1, checkJournals),
 	}
@@ -56,7 +57,7 @@ func checkJournals(t *tool) error {
 		}
 	}
 	if t.IsSet("history-of") && !t.Bool("accept-loss") {
-		return errors.New("--history-of gives up edits that were acknowledged: it needs --accept-loss")
+		return errors.New("--history-of discards acknowledged edits, and requires --accept-loss")
 	}
 	check := checkNodes
 	if len(t.words) > 0 {
@@ -94,7 +95,7 @@ func checkDirectory(t *tool) ([]fsck.Report, error) {
 		return nil, err
 	}
 	if len(roots) > 1 && (t.Bool("accept-loss") || t.Bool("went-back") || t.IsSet("from")) {
-		return nil, fmt.Errorf("%s has %d journals: name one with --journal", t.words[0], len(roots))
+		return nil, fmt.Errorf("%s has %d journals: select one with --journal", t.words[0], len(roots))
 	}
 	if err := checkConfigured(t, roots); err != nil {
 		return nil, err
@@ -102,7 +103,7 @@ func checkDirectory(t *tool) ([]fsck.Report, error) {
 	cluster, err := t.cluster()
 	if err != nil { // a directory can be checked, and much be repaired, without the other nodes
 		if cluster = nil; t.Bool("repair") {
-			t.notef("No other node is asked: %v", err)
+			t.notef("The other nodes are not queried: %v", err)
 		}
 	}
 	repair := fsck.Repair{Cluster: cluster, DryRun: t.Bool("dry-run"), AcceptLoss: t.Bool("accept-loss"), WentBack: t.Bool("went-back"),
@@ -222,7 +223,7 @@ func printFindings(t *tool, reports []fsck.Report) {
 		if !r.OK() {
 			verdict = "faults found"
 		}
-		t.linef("%s: %s; %s, %s", r.Journal, verdict, english.Plural(r.Copies, "whole segment file", ""), humanize.IBytes(uint64(r.Bytes)))
+		t.linef("%s: %s; %s, %s", r.Journal, verdict, english.Plural(r.Copies, "intact segment file", ""), humanize.IBytes(uint64(r.Bytes)))
 		if r.Kept != "" {
 			t.linef("The old files are in %s.", r.Kept)
 		}

@@ -39,11 +39,11 @@ does not answer, or if an argument is wrong. A container's health check can run 
 
 The node is asked at dfs.journalnode.http-address, or with HTTPS_ONLY at dfs.journalnode.https-address. The node's certificate is not
 checked, because the node is on this machine. With dfs.client.https.need-auth the command presents a certificate: that of
-ssl.client.keystore.location if hadoop.ssl.require.client.cert is true, and otherwise the node's own, which the node's trust store must
+ssl.client.keystore.location if hadoop.ssl.require.client.cert is true, and otherwise the node's own, which the node's truststore must
 then accept from clients.
 
 With --url the command asks the given nodes instead. It prints a line for each node, and all must be healthy. The certificate of an https
-URL is checked as ssl-client.xml says.`,
+URL is verified with the settings in ssl-client.xml.`,
 		Flags: append(configFlags(),
 			&cli.BoolFlag{Name: "in-quorum",
 				Usage: "ask for /in-quorum instead, for rolling restarts: the exit code is 0 if the node is in the quorum, and 1 if not or if that is unknown"},
@@ -150,7 +150,7 @@ func askHealth(ctx context.Context, node nodeclient.Client, onlyJournals bool) (
 	case !ok:
 		text = fmt.Sprintf("%s (%d %s): %s", h.Status, status, http.StatusText(status), joinReasons(faultsOf(h).Texts()))
 	case !h.Ready:
-		return "", nil, errors.New("not ready: it takes no calls")
+		return "", nil, errors.New("not ready: it is not accepting RPC calls")
 	case len(h.Journals) == 1:
 		text = "1 journal in order"
 	default:
@@ -166,13 +166,13 @@ func askHealth(ctx context.Context, node nodeclient.Client, onlyJournals bool) (
 		}
 	}
 	if len(notWriting) > 0 {
-		text += "; not in the active NameNode's segment: " + joinReasons(notWriting)
+		text += "; not receiving the active NameNode's edits: " + joinReasons(notWriting)
 	}
 	if faults := faultsOf(unused).Texts(); len(faults) > 0 {
 		text += "; faults of journals that no NameNode uses: " + joinReasons(faults)
 	}
 	if len(h.Asked) > 0 {
-		text += "; clients asked for journals that are not this node's: " + joinReasons(h.Asked)
+		text += "; clients requested journals that this node does not have: " + joinReasons(h.Asked)
 	}
 	if !ok {
 		err = errors.New(text)
@@ -297,7 +297,7 @@ func configuredURL(settings *hadoopconf.JournalNode) (string, error) {
 		scheme, address = "https", settings.HTTPS.Listen()
 	}
 	if address.Port == 0 {
-		return "", fmt.Errorf("dfs.journalnode.%s-address has port 0, which stands for any port; name the node's with --url", scheme)
+		return "", fmt.Errorf("dfs.journalnode.%s-address has port 0, so the port is not known; specify it with --url", scheme)
 	}
 	// Where there is IPv4, a node that listens on all addresses of IPv6 also has 127.0.0.1, see net.Listen.
 	if ip, err := netip.ParseAddr(address.Host); address.Host == "" || err == nil && ip.IsUnspecified() {

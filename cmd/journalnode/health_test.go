@@ -52,7 +52,7 @@ func TestHealthCheckOfANode(t *testing.T) {
 				{nil, []string{"-conf", filepath.Join(conf, "hdfs-site.xml"), "--timeout=30s"}},
 				{[]string{"HADOOP_CONF_DIR=/not/there", "http_proxy=http://127.0.0.1:1"}, nodetest.Defines(keys)},
 			} {
-				if code, line := healthOf(t, way.env, way.args...); code != 0 || !strings.HasPrefix(line, "healthy: 1 journal in order; not in the active NameNode's segment: ns1: ") {
+				if code, line := healthOf(t, way.env, way.args...); code != 0 || !strings.HasPrefix(line, "healthy: 1 journal in order; not receiving the active NameNode's edits: ns1: ") {
 					t.Errorf("%v %v: code %d, %q", way.env, way.args, code, line)
 				}
 			}
@@ -84,10 +84,10 @@ func TestHealthCheckAnswers(t *testing.T) {
 			1, "unhealthy: degraded (503 Service Unavailable): a: no VERSION; b: edits_1-2: bad checksum; c: the disk is full"},
 		{"outside the active NameNode's segment", answers(200, `{"status":"ok","ready":true,"journals":[{"jid":"a","writing":true,"writerError":""},
 			{"jid":"b","writing":false,"notWriting":"until the next roll","writerError":""}],"asked":["x","y"]}`), 0,
-			"healthy: 2 journals in order; not in the active NameNode's segment: b: until the next roll; clients asked for journals that are not this node's: x; y"},
+			"healthy: 2 journals in order; not receiving the active NameNode's edits: b: until the next roll; clients requested journals that this node does not have: x; y"},
 		{"a writer was refused", answers(503, `{"status":"degraded","ready":true,"journals":[{"jid":"b","notWriting":"refused"},
 			{"jid":"a","writerError":"not writable"}]}`), 1,
-			"unhealthy: degraded (503 Service Unavailable): a: not writable; not in the active NameNode's segment: b: refused"},
+			"unhealthy: degraded (503 Service Unavailable): a: not writable; not receiving the active NameNode's edits: b: refused"},
 		{"names that a terminal obeys", answers(503, `{"status":"degraded","ready":true,"journals":[{"jid":"a\u202eb\u009b31m\u001b[2J\u2028\u200bc",
 			"openError":"x\ty"}]}`), 1, `): a\u202eb\u009b31m\x1b[2J \u200bc: x y`},
 		{"other fields", answers(200, `{"more":[[{"a":[1,{}]}],null],"status":"ok","ready":true,"journals":[{"jid":"a","sync":{"x":[2]}}]}`),
@@ -231,7 +231,7 @@ func TestHealthCheckInQuorum(t *testing.T) {
 		{answers(503, `{"inQuorum":false,"reason":"a: not known yet","journals":[]}`), 1, "not in quorum: a: not known yet"},
 		{answers(200, `{"inQuorum":false,"reason":"odd"}`), 1, "not in quorum: odd"},
 		{answers(503, `{"inQuorum":true,"reason":"odd"}`), 1, "not in quorum: odd"},
-		{answers(404, "<html>Not Found"), 1, "does not know /in-quorum (404 Not Found): it runs an older gojn, or Java's JournalNode"},
+		{answers(404, "<html>Not Found"), 1, "does not have /in-quorum (404 Not Found): it runs an older gojn, or the Java JournalNode"},
 		{answers(200, `{"status":"ok","ready":true}`), 1, "which is not a JournalNode's answer"},
 		{answers(503, `no backend`), 1, "which is not a JournalNode's answer"},
 	} {

@@ -17,18 +17,18 @@ import (
 func joinCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "join",
-		Usage: "bring this machine's new, replaced or emptied node into the quorum",
+		Usage: "add this host's new, replaced or wiped JournalNode to the quorum",
 		UsageText: `journalnode join [--dry-run] [--roll | --no-wait] [--journal NAME]... [--json] [--config DIR]
 
-Run the command on the node's machine as the node's user, before or after the node has started. It formats each journal like those of the
-other nodes, fetches their segments, and waits until a NameNode has started a segment on this node. Only then does the node take part in
-failovers. --roll asks the active NameNode for that segment, which needs an HDFS superuser. The command deletes nothing, and you can run
-it again after Ctrl-C.
+Run the command on the JournalNode host as the JournalNode user, before or after the node has started. It formats each journal like those
+of the other nodes, downloads their edit log segments, and waits until a NameNode has started a segment on this node. Only then does the
+node take part in failovers. --roll makes the active NameNode roll its edit log for that purpose, which requires an HDFS superuser. The
+command deletes nothing, and you can run it again after Ctrl-C.
 
 The exit code is 0 if the node has joined the quorum, 1 if not, and 2 after an error. With --dry-run or --no-wait it is 0 if nothing was
 refused.`,
 		Flags: clusterFlags(&cli.BoolFlag{Name: "dry-run", Usage: "print what would be done, and change nothing"},
-			&cli.BoolFlag{Name: "no-wait", Usage: "end as soon as the segments are fetched; use this for a node that the NameNodes do not know yet"},
+			&cli.BoolFlag{Name: "no-wait", Usage: "exit as soon as the segments are downloaded; use this for a node that the NameNodes do not know yet"},
 			rollFlag(), maxWaitFlag(10*time.Minute)),
 		Action: toolAction(0, joinQuorum),
 	}
@@ -36,7 +36,7 @@ refused.`,
 
 func joinQuorum(t *tool) error {
 	if t.Bool("roll") && t.Bool("no-wait") {
-		return errors.New("give either --roll or --no-wait")
+		return errors.New("--roll and --no-wait cannot be combined")
 	}
 	cluster, err := t.localCluster()
 	if err != nil {

@@ -54,7 +54,7 @@ func execute(args []string, stdout, stderr io.Writer) int {
 func newApp(stdout, stderr io.Writer) *cli.App {
 	app := &cli.App{
 		Name:                      "journalnode",
-		Usage:                     "a JournalNode for HDFS",
+		Usage:                     "a JournalNode for HDFS high availability with the Quorum Journal Manager (QJM)",
 		UsageText:                 "journalnode [run] [--config DIR] [-D key=value]... [-conf FILE]...",
 		Commands:                  commands(),
 		EnableBashCompletion:      true,

@@ -20,7 +20,7 @@ import (
 func reloadCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "reload",
-		Usage: "make the running node read its access lists and key stores again",
+		Usage: "reload the ACLs and keystores of the running node",
 		UsageText: `journalnode reload [--pid PID] [--timeout DURATION]
 
 The command does what SIGHUP does, and waits for the result. Run it as root or as the node's user, or use systemctl reload. The exit code
@@ -34,14 +34,14 @@ is 0 if the node has applied all changes, 1 if it keeps an old setting, and 2 if
 func reload(t *tool) error {
 	pid := t.Int("pid")
 	if pid <= 0 {
-		return errors.New("name the node's process with --pid")
+		return errors.New("specify the node's process with --pid")
 	}
 	ctx, cancel := context.WithTimeoutCause(t.ctx, t.Duration("timeout"), fmt.Errorf("no answer within %v: see the node's log", t.Duration("timeout")))
 	defer cancel()
 	err := daemon.Reload(ctx, pid)
 	if errors.Is(err, daemon.ErrNoSocket) && isNode(pid) && predatesSocket(pid) {
 		if err = syscall.Kill(pid, syscall.SIGHUP); err == nil {
-			t.linef("the node is an earlier version, and got SIGHUP: its log has the result")
+			t.linef("the node runs an earlier version, and was sent SIGHUP: see its log for the result")
 		}
 		return err
 	}
@@ -55,7 +55,7 @@ func reload(t *tool) error {
 		return errNo
 	}
 	if err == nil {
-		t.linef("access lists and key stores are up to date")
+		t.linef("ACLs and keystores are up to date")
 	}
 	return err
 }

@@ -16,14 +16,14 @@ import (
 func restoreCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "restore",
-		Usage: "make a NameNode's directory from a backup, or verify the backup",
+		Usage: "create a NameNode storage directory from a backup, or verify the backup",
 		UsageText: `journalnode restore --to TXID|TIME|latest [--dry-run] [--yes] [--journal NAME] [--json] TARGET DIR
 journalnode restore --dry-run [--journal NAME]... [--json] TARGET
 
 The first form writes the new NameNode directory DIR from the backup TARGET, and prints the Hadoop commands to run next. It does not
 change the cluster. With --to latest those commands keep a journal that continues the backup; otherwise they move the journal aside.
 
-The second form reads the whole backup and lists what can be restored. The exit code is 1 if the backup has damage or a gap or if the
+The second form reads the whole backup and lists what can be restored. The exit code is 1 if the backup is corrupt or has a gap or if the
 command refuses, and 2 after an error.`,
 		Args: true,
 		Flags: clusterFlags(
@@ -100,7 +100,7 @@ func liveJournal(t *tool, name string) backup.Live {
 }
 
 func writeRestore(t *tool, plan *backup.Plan) error {
-	t.notef("%s: %v at txid %d, from the image at txid %d; segments: %d", plan.Journal, plan.Namespace, plan.TxID, plan.Image, plan.Segments)
+	t.notef("%s: %v at txid %d, from the fsimage at txid %d; segments: %d", plan.Journal, plan.Namespace, plan.TxID, plan.Image, plan.Segments)
 	for _, warning := range plan.Warnings {
 		t.notef("Warning: %s", warning)
 	}
@@ -120,12 +120,12 @@ func writeRestore(t *tool, plan *backup.Plan) error {
 		case backup.JournalKept:
 			t.linef("# The journal continues the backup. These commands keep it, and the NameNodes read it to its end.")
 		case backup.JournalUnknown:
-			t.linef("# The JournalNodes could not be asked. These commands lead to txid %d, and only if the nodes have no journal.", plan.TxID)
+			t.linef("# The JournalNodes could not be queried. These commands restore to txid %d, and work only if the nodes have no journal.", plan.TxID)
 		default:
-			t.linef("# These commands take it to txid %d, and move aside what they replace.", plan.TxID)
+			t.linef("# These commands restore it to txid %d, and move aside what they replace.", plan.TxID)
 		}
 		t.linef("# Run them in bash as the HDFS user, on a secure cluster after kinit. Stop at the first that fails; each may be repeated.")
-		t.linef("# Where a service runs a daemon, as with gojn's package, stop and start that: systemctl stop hadoop-hdfs-journalnode.")
+		t.linef("# If a daemon runs as a service, as with gojn's package, use the service manager: systemctl stop hadoop-hdfs-journalnode.")
 		for _, step := range plan.Steps {
 			t.linef("")
 			t.linef("# On %s: %s.", step.Where, step.What)
@@ -166,7 +166,7 @@ func verifyBackup(t *tool, target *backup.Target, journals []string) error {
 		all, ok = append(all, c), ok && len(c.Problems) == 0
 	}
 	return cmp.Or(t.report(map[string]any{"ok": ok, "journals": all}, func() {
-		rows := [][]any{{"JOURNAL", "FROM TXID", "TO TXID", "FIRST IMAGE SAVED", "LATEST OPERATION"}}
+		rows := [][]any{{"JOURNAL", "FROM TXID", "TO TXID", "FIRST FSIMAGE SAVED", "LATEST OPERATION"}}
 		for _, c := range all {
 			for _, problem := range c.Problems {
 				t.linef("%s: %s", c.Journal, problem)

@@ -22,9 +22,9 @@ func runCommand() *cli.Command {
 		Usage: "run the JournalNode in the foreground (the default)",
 		UsageText: `journalnode [run] [--config DIR] [-D key=value]... [-conf FILE]...
 
-A command line that was written for Java's node also works: Hadoop's generic options (-fs, -libjars ...), JVM options (-Xmx1g ...) and
-the class name are accepted. -Xmx sets a soft memory limit. 'start' and '-format' have no effect, and give a warning.
-With any other argument the node does not start.`,
+A command line that was written for the Java JournalNode also works: Hadoop's generic options (-fs, -libjars ...), JVM options (-Xmx1g
+...) and the class name are accepted. -Xmx sets a soft memory limit. 'start' and '-format' have no effect, and log a warning. With any
+other argument, startup fails.`,
 		Flags: append(configFlags(), &cli.BoolFlag{Name: "print-client-config",
 			Usage: "once the node has started, print the lines that the NameNodes' hdfs-site.xml needs"}),
 		Action: run,

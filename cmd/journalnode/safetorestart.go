@@ -15,7 +15,7 @@ import (
 func safeToRestartCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "safe-to-restart",
-		Usage: "say whether the NameNodes keep their quorum while a node restarts",
+		Usage: "check whether the NameNodes keep their quorum while a JournalNode restarts",
 		UsageText: `journalnode safe-to-restart [--wait [--roll]] [--journal NAME]... [--json] [--config DIR]
    [NODE | --self]
 
@@ -23,10 +23,10 @@ NODE is a host or host:port of dfs.namenode.shared.edits.dir. The answer is yes 
 edits are a majority. Without NODE, all nodes must receive the edits. If the command cannot tell, the answer is no. The exit code is 0 for
 yes, 1 for no, and 2 for a wrong argument.
 
-A restarted node receives no edits until the NameNode starts its next log segment. --roll asks the active NameNode for a new segment,
-provided that a majority of the nodes can take the segment. --roll needs an HDFS superuser.`,
+A restarted node receives no edits until the NameNode starts its next log segment. --roll makes the active NameNode roll its edit log,
+provided that a majority of the nodes can accept the new segment. --roll requires an HDFS superuser.`,
 		Args: true,
-		Flags: clusterFlags(&cli.BoolFlag{Name: "wait", Usage: "ask again until the answer is yes"}, rollFlag(), maxWaitFlag(10*time.Minute),
+		Flags: clusterFlags(&cli.BoolFlag{Name: "wait", Usage: "retry until the answer is yes"}, rollFlag(), maxWaitFlag(10*time.Minute),
 			&cli.BoolFlag{Name: "self", Usage: "ask about the node at this machine's dfs.journalnode.rpc-address"}),
 		Action: toolAction(1, safeToRestart),
 	}
@@ -42,7 +42,7 @@ func rollFlag() cli.Flag {
 
 func safeToRestart(t *tool) error {
 	if t.Bool("self") && len(t.words) > 0 {
-		return errors.New("give either --self or a node")
+		return errors.New("specify either --self or a node")
 	}
 	if t.Bool("roll") && !t.Bool("wait") {
 		return errors.New("--roll needs --wait")

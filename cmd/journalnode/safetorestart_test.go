@@ -76,7 +76,7 @@ func TestSafeToRestart_UnnamedJournals(t *testing.T) {
 		}
 	}
 	nodes[0].health.Store(0)
-	want(fmt.Sprintf("no: ns%d: the active NameNode would stop", journals))
+	want(fmt.Sprintf("no: ns%d: the active NameNode would abort", journals))
 	if fetches := nodes[0].health.Load(); fetches > 4 {
 		t.Errorf("/health was fetched %d times", fetches)
 	}

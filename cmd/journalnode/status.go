@@ -15,11 +15,12 @@ import (
 func statusCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "status",
-		Usage: "show what is wrong, what to type next, and the state of all JournalNodes",
+		Usage: "show the state of all JournalNodes, what is wrong, and the commands to run next",
 		UsageText: `journalnode status [--journal NAME]... [--json] [--config DIR]
 
-Begin here when HDFS is in trouble. The command asks all nodes of dfs.namenode.shared.edits.dir, gojn's and Java's, and the NameNodes that
-the site files name. The exit code is 0 if nothing is wrong, 1 if something is wrong, and 2 if the command cannot tell which nodes to ask.`,
+Begin here when HDFS is in trouble. The command queries all JournalNodes in dfs.namenode.shared.edits.dir, both gojn and Java, and the
+configured NameNodes. The exit code is 0 if nothing is wrong, 1 if something is wrong, and 2 if the command cannot tell which nodes to
+query.`,
 		Flags:  clusterFlags(),
 		Action: toolAction(0, status),
 	}
@@ -86,7 +87,7 @@ func nodeCount(s admin.Status) string {
 	if s.Idle {
 		text = fmt.Sprintf("no NameNode is writing; %d of %d nodes are ready", good, len(s.Nodes))
 	} else if good < in {
-		text += fmt.Sprintf(", but only %d can take its next write, roll and failover", good)
+		text += fmt.Sprintf(", but only %d can handle its next write, roll and failover", good)
 	}
 	switch {
 	case good < s.Majority:

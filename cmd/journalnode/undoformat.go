@@ -16,20 +16,20 @@ import (
 func undoFormatCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "undo-format",
-		Usage: "bring back the journal that a format has replaced",
+		Usage: "restore the journal that a format has replaced",
 		UsageText: `journalnode undo-format [--dry-run] [--accept-loss] [--copy ID] [--journal NAME]... [--json]
    [--config DIR]
 
-After a format, a node keeps a copy of the old journal for a week, or until the space is needed. To bring that journal back, stop all
-NameNodes. Then, on one node after the other: stop the node, run this command on its machine as the node's user, and start the node. The
-command says on which nodes it must still be run, and what the NameNodes need.
+After a format, a node keeps a copy of the old journal for a week, or until the space is needed. To restore that journal, stop all
+NameNodes. Then, on one node at a time: stop the node, run this command on its machine as the node's user, and start the node. The command
+says on which nodes it must still be run, and what the NameNodes need.
 
 The command refuses unless a majority of the nodes has the old journal or a copy. It keeps the journal that it replaces, and lowers no
 promised epoch. A node without a copy then takes no part in failovers until a NameNode writes to it again. The exit code is 0 if this node
 is done, 1 if the command refuses, and 2 after an error.`,
 		Flags: clusterFlags(&cli.BoolFlag{Name: "dry-run", Usage: "print what would be done, and change nothing; the node may be running"},
-			&cli.BoolFlag{Name: "accept-loss", Usage: "undo the format even if edits were written after it: THOSE EDITS ARE TAKEN OUT OF THE JOURNAL"},
-			&cli.StringFlag{Name: "copy", Usage: "after several formats, bring back the copy `ID`, not the copy with the most edits"}),
+			&cli.BoolFlag{Name: "accept-loss", Usage: "undo the format even if edits were written after it: THOSE EDITS ARE REMOVED FROM THE JOURNAL"},
+			&cli.StringFlag{Name: "copy", Usage: "after several formats, restore the copy `ID`, not the copy with the most edits"}),
 		Action: toolAction(0, undoFormat),
 	}
 }
@@ -60,7 +60,7 @@ func undoFormat(t *tool) error {
 func printUndo(t *tool, r undo.Result, dryRun bool) {
 	line := func(format string, args ...any) { t.linef("%s: %s", r.Journal, fmt.Sprintf(format, args...)) }
 	if r.Replaced != nil {
-		line("to bring back: %s", replacedJournal(*r.Replaced))
+		line("to restore: %s", replacedJournal(*r.Replaced))
 	}
 	for _, other := range r.Others {
 		line("or with --copy %s: %s", other.Copy, replacedJournal(other))
@@ -82,7 +82,7 @@ func printUndo(t *tool, r undo.Result, dryRun bool) {
 	case r.Refused != "":
 		line("refused: %s", r.Refused)
 	case r.Replaced == nil:
-		line("no node that answers has a copy of a journal that a format has replaced")
+		line("no reachable node has a copy of a journal from before a format")
 	case r.Undo == nil:
 		line("nothing to do on %s", r.Node)
 	case dryRun:

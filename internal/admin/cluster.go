@@ -87,7 +87,7 @@ func Open(ctx context.Context, o Options) (*Cluster, error) {
 // chooseJournals refuses to take some journals for all: badKeys may hide one.
 func chooseJournals(configured []peers.Journal, badKeys error, wanted []string) ([]peers.Journal, error) {
 	if len(configured) == 0 && badKeys == nil {
-		return nil, errors.New("dfs.namenode.shared.edits.dir is not set: name the directory of the site files with --config or HADOOP_CONF_DIR")
+		return nil, errors.New("dfs.namenode.shared.edits.dir is not set: specify the configuration directory with --config or HADOOP_CONF_DIR")
 	}
 	if len(wanted) == 0 || len(configured) == 0 {
 		return configured, badKeys

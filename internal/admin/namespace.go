@@ -74,7 +74,7 @@ func (c *Cluster) Namespace(ctx context.Context, n Node, j peers.Journal) (Names
 	return Namespace{}, err
 }
 
-var errLostLetters = errors.New("its refusal has lost letters of the cluster's id")
+var errLostLetters = errors.New("its error message has lost non-ASCII characters of the cluster ID")
 
 // namespaceByRefusal is for nodes before 3.5.0, and for those that cannot be called. They name a journal's namespace when /getJournal
 // refuses a client with another one (GetJournalEditServlet.checkStorageInfoOrSendError), which they log as a warning.

@@ -91,7 +91,8 @@ type Node struct {
 }
 
 // ErrNotListed is why a formatted node that answers is not Listed.
-var ErrNotListed = errors.New("it lists its segments only by RPC, which on a secure cluster needs a JournalNode's keytab and, of Java's nodes, 3.x")
+var ErrNotListed = errors.New("it lists its segments only by RPC, which on a secure cluster needs a JournalNode's keytab and, for a Java " +
+	"JournalNode, Hadoop 3")
 
 // Standing is what the node counts for in an election.
 func (n Node) Standing() quorum.Standing {
@@ -133,9 +134,9 @@ func (n Node) faults() (list fault.List) {
 	case n.sameAs != "":
 		add(fault.ListedTwice, "is the same node as "+n.sameAs)
 	case n.refused:
-		add(fault.NotRunning, "does not run, as nothing listens there ("+n.Error+")")
+		add(fault.NotRunning, "is not running: nothing is listening on its port ("+n.Error+")")
 	case n.twoOpen:
-		add(fault.AwaitsRoll, "cannot list its segment in progress beside one from before its restart, until the next roll")
+		add(fault.AwaitsRoll, "cannot list its in-progress segment until the next roll, because it has another one from before its restart")
 	case n.broken && (n.Health == nil || n.Health.OpenError == ""):
 		add(fault.OfReadText(n.Error), "cannot read its journal: "+javaerr.Plain(n.Error))
 	case n.Error != "" && !n.broken:
@@ -363,5 +364,5 @@ func (c *Cluster) findHTTP(ctx context.Context, n Node) (nodeclient.Client, erro
 	if errors.As(failed, &request) {
 		failed = request.Err // without the long URL
 	}
-	return nodeclient.Client{}, cmp.Or(failed, fmt.Errorf("another node answers at %s: name this one's with --url", strings.Join(urls, ", ")))
+	return nodeclient.Client{}, cmp.Or(failed, fmt.Errorf("another node answers at %s: specify this node's address with --url", strings.Join(urls, ", ")))
 }

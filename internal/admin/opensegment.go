@@ -22,7 +22,7 @@ import (
 )
 
 // ErrOtherHistory is for nodes that no longer have what was read from them.
-var ErrOtherHistory = errors.New("the nodes now have other transactions than were read from them")
+var ErrOtherHistory = errors.New("the nodes now have transactions that differ from those read earlier")
 
 // OpenSegment reads a segment in progress as far as no recovery can drop it (quorum.Settled), and goes on where it has stopped.
 type OpenSegment struct {
@@ -141,7 +141,7 @@ func (o *OpenSegment) Read(ctx context.Context, q Quorum, w io.Writer) error {
 }
 
 // errOtherFile is ErrOtherHistory on one node, which may only be damaged.
-var errOtherFile = errors.New("its file does not go on from what was read before")
+var errOtherFile = errors.New("its file does not continue what was read before")
 
 func (o *OpenSegment) failure(q Quorum, errs []error) error {
 	if len(slices.DeleteFunc(slices.Clone(errs), func(err error) bool { return !errors.Is(err, errOtherFile) })) >= q.Majority() {

@@ -143,7 +143,7 @@ func (n NameNode) usable(running []NodeStatus) int {
 }
 
 func (n NameNode) describeList() string {
-	return fmt.Sprintf("NameNode %s runs with another list of JournalNodes than the site files have, %v", n.Name(), n.own.addresses)
+	return fmt.Sprintf("NameNode %s is running with a different list of JournalNodes from the site files, %v", n.Name(), n.own.addresses)
 }
 
 // costsOwnMajority says which NameNode loses the majority of its own list if only the others stay, "" if none does. If no node is named
@@ -166,7 +166,7 @@ func (v sight) otherLists(s Status) (causes []cause) {
 	found := s.withOtherLists()
 	for _, n := range slices.Concat(inState(found, NameNodeStandby, NameNodeObserver), inState(found, NameNodeActive)) {
 		next := []Step{{v.hostOf(n), "hdfs getconf -confKey dfs.namenode.shared.edits.dir",
-			"it must be the same on all machines. If you are adding, removing or moving nodes, go on as operations.md says"}}
+			"it must be the same on all machines. If you are adding, removing or moving nodes, continue with the steps in operations.md"}}
 		if n.State != NameNodeActive {
 			next = append(next, Step{v.hostOf(n), "systemctl restart " + nameNodeUnit, "when its site files have the right list"})
 		}

@@ -53,7 +53,7 @@ func (c *Cluster) SafeToRestartSelf(ctx context.Context, journals []Status) ([]R
 	})
 	if removed(journals) {
 		for i := range list {
-			list[i].Safe, list[i].Reason = true, "no node's name exists any more"
+			list[i].Safe, list[i].Reason = true, "none of the nodes' host names exists any more"
 		}
 	}
 	return list, err
@@ -157,7 +157,7 @@ func (s Status) restart(going, others []NodeStatus) Restart {
 	case s.Idle && len(s.those(func(n NodeStatus) bool { return n.InQuorum && n.Formatted })) == 0: // a hook would wait in vain
 		r.Safe, r.Reason = true, "no NameNode is writing, and no node is ready for a NameNode"
 	case r.Safe && len(only) > 0:
-		r.Safe, r.Reason = false, "no NameNode could start or take over that has not read txids "+ListRanges(only)+": no other node has them"
+		r.Safe, r.Reason = false, "a NameNode could not start or become active unless it has already read txids "+ListRanges(only)+": no other node has them"
 	case r.Safe && cost != "":
 		r.Safe, r.Needed, r.Reason = false, len(going) > 0 && !idle, cost
 	case r.Safe && idle:
@@ -165,11 +165,11 @@ func (s Status) restart(going, others []NodeStatus) Restart {
 	case r.Safe:
 		r.Reason = "the active NameNode keeps " + keeps
 	case left >= s.Majority:
-		r.Reason = "no node was named, so all nodes must be in the quorum"
+		r.Reason = "no node was specified, so all nodes must be in the quorum"
 	case idle:
 		r.Reason = "no NameNode could become active: it could use only " + keeps
 	default:
-		r.Reason = "the active NameNode would stop at its next edit or roll: it could use only " + keeps
+		r.Reason = "the active NameNode would abort at its next edit or roll: it could use only " + keeps
 	}
 	r.Needed = r.Needed || !r.Safe && s.knownToNeed(going, others)
 	if !r.Safe && len(out) > 0 {

@@ -56,7 +56,7 @@ func TestSafeToRestart_Evidence(t *testing.T) {
 		q.Nodes[2].Health = &c.health
 		s := judge(q, q)
 		list, _ := SafeToRestart([]Status{s}, "jn1")
-		const would = "the active NameNode would stop at its next edit or roll: it could use only 1 of 3 nodes, and needs 2; jn3:8485: "
+		const would = "the active NameNode would abort at its next edit or roll: it could use only 1 of 3 nodes, and needs 2; jn3:8485: "
 		if list[0].Safe != c.safe || s.InQuorum() != 3-oneIf(c.health.SpaceError+c.health.DiskError != "") || !c.safe && !strings.HasPrefix(list[0].Reason, would) {
 			t.Errorf("%+v: %+v", c.health, list)
 		}

@@ -73,7 +73,7 @@ func (c *Cluster) ConfiguredNameNodes(j peers.Journal) ([]NameNode, error) {
 	case len(ids) > 0 && j.Nameservice == "" && !slices.ContainsFunc(ids, func(id string) bool {
 		return namesJournal(s.Get("dfs.namenode.shared.edits.dir", ns, id), j.ID)
 	}): // as one that only the nodes know
-		return nil, cmp.Or(s.Err, fmt.Errorf("the NameNodes of %s write another journal than %s", ns, j.ID))
+		return nil, cmp.Or(s.Err, fmt.Errorf("the NameNodes of %s write to a journal other than %s", ns, j.ID))
 	case len(ids) > 0:
 	case namesJournal(s.Get("dfs.namenode.edits.dir", ns), j.ID):
 		ids = []string{""} // a NameNode without HA refuses a shared directory, and names the quorum among its own

@@ -87,7 +87,7 @@ func (s Status) MayRoll() error {
 	case s.Idle:
 		return fmt.Errorf("no NameNode has a segment open on %d nodes", s.Majority)
 	case s.Dependable() < s.Majority:
-		return fmt.Errorf("a roll would stop the NameNode: it can use only %d of %d nodes, and needs %d", s.Dependable(), len(s.Nodes), s.Majority)
+		return fmt.Errorf("a roll would abort the NameNode: it can use only %d of %d nodes, and needs %d", s.Dependable(), len(s.Nodes), s.Majority)
 	}
 	return nil
 }

@@ -66,7 +66,7 @@ func (v sight) explain(s *Status, loss quorum.Loss) {
 func (v sight) listedTwice(s Status) cause {
 	for _, n := range s.Nodes {
 		if f, found := n.Faults.Find(fault.ListedTwice); found {
-			return cause{fmt.Sprintf("%s and %s lead to one node, which refuses one of a NameNode's two calls", n.sameAs, n.Address),
+			return cause{fmt.Sprintf("%s and %s resolve to the same node, which rejects one of a NameNode's two calls", n.sameAs, n.Address),
 				v.remedyIn(f.Remedy, nil)}
 		}
 	}
@@ -93,10 +93,10 @@ func (v sight) formatted(s *Status) cause {
 	case s.Replaced == nil:
 		return cause{}
 	case v.writtenSinceFormat() && v.otherCluster().text == "":
-		s.Notes = append(s.Notes, s.Replaced.String()+"; 'journalnode undo-format' can bring them back")
+		s.Notes = append(s.Notes, s.Replaced.String()+"; 'journalnode undo-format' can restore them")
 		return cause{}
 	case plan.Copy != "":
-		text = "the journal was formatted more than once: the steps bring back the copy " + plan.Copy + ", and 'journalnode undo-format --dry-run' " +
+		text = "the journal was formatted more than once: the steps restore the copy " + plan.Copy + ", and 'journalnode undo-format --dry-run' " +
 			"lists the others"
 	default:
 		text = s.Replaced.String()
@@ -131,12 +131,12 @@ func (v sight) otherCluster() cause {
 		if own == "" || n.ClusterID == "" || n.ClusterID == own {
 			continue
 		}
-		text, on := fmt.Sprintf("NameNode %s is of cluster %s, and the journal of cluster %s", n.Name(), n.ClusterID, own), v.hostOf(n)
+		text, on := fmt.Sprintf("NameNode %s belongs to cluster %s, and the journal to cluster %s", n.Name(), n.ClusterID, own), v.hostOf(n)
 		if slices.ContainsFunc(v.nameNodes, func(o NameNode) bool { return o.ClusterID == own }) && n.State != NameNodeActive {
 			return cause{text, rebuild(on, "if it is meant to be a NameNode of this journal", "")}
 		}
 		return cause{text, []Step{{on, "hdfs getconf -confKey dfs.namenode.shared.edits.dir",
-			"does it name these nodes? If so, one side was formatted or has a wrong directory: format nothing"}}}
+			"does it list these nodes? If so, one side was formatted or has the wrong directory: do not format anything"}}}
 	}
 	return cause{}
 }
@@ -145,26 +145,27 @@ func (v sight) lost(l quorum.Loss) cause {
 	if l.Nodes == nil {
 		return cause{}
 	}
-	nodes, holders := list(l.Nodes), "no node that answers has them"
+	nodes, holders := list(l.Nodes), "no reachable node has them"
 	if len(l.Holders) > 0 {
 		holders = list(l.Holders) + " " + english.PluralWord(len(l.Holders), "has", "have") + " them"
 	}
-	const warning = "Start no NameNode: they are a majority, and it could go on without acknowledged edits"
+	const warning = "Do not start a NameNode: they are a majority, and it could continue without acknowledged edits"
 	repair := v.remedyIn(fault.Fault{Kind: fault.WentBack}.Remedy, l.Nodes)
 	if len(l.Holders) == 0 {
 		repair = v.repairFromNameNode(l.Nodes)
 	}
 	if v.working != nil && !v.working.Idle { // what it has written is in no other copy
-		repair = []Step{{Command: "journalnode fsck", Note: "a NameNode is writing to these nodes: stop none of them before you know which history is right"}}
+		repair = []Step{{Command: "journalnode fsck", Note: "a NameNode is writing to these nodes: do not stop any of them until you know " +
+			"which edit log is correct"}}
 	}
 	switch {
 	case l.Overwritten:
-		return cause{fmt.Sprintf("there are two histories: txids up to %d were committed and %s, but a later NameNode is at txid %d on %s",
+		return cause{fmt.Sprintf("the edit logs have diverged: txids up to %d were committed and %s, but a later NameNode is at txid %d on %s",
 			l.Committed, holders, l.Last, nodes), []Step{{Command: "journalnode fsck", Note: "stop all NameNodes first, unless you have rolled back"}}}
 	case l.Last >= l.Committed:
-		return cause{fmt.Sprintf("%s have forgotten an election, as if they went back to a snapshot. %s", nodes, warning), repair}
+		return cause{fmt.Sprintf("%s have lost a promised epoch, as if they were reverted to a snapshot. %s", nodes, warning), repair}
 	case l.Forgot:
-		return cause{fmt.Sprintf("%s went back, as to a snapshot: they lack the committed txids %d-%d; %s. %s", nodes, l.Last+1, l.Committed,
+		return cause{fmt.Sprintf("%s were reverted, perhaps to a snapshot: they lack the committed txids %d-%d; %s. %s", nodes, l.Last+1, l.Committed,
 			holders, warning), repair}
 	}
 	return cause{fmt.Sprintf("%s have lost edits: they end at txid %d and know that those up to %d are committed; %s. %s", nodes, l.Last,
@@ -192,16 +193,16 @@ func (v sight) doomed(s *Status) cause {
 		return cause{}
 	}
 	s.passing = true // it may have only just been told to become active
-	return cause{fmt.Sprintf("NameNode %s is active, but %d of %d nodes no longer have its segment open: its next edit or roll stops it. "+
-		"No edit is lost", active[0].Name(), closed, len(v.now.Nodes)), []Step{{On: v.hostOf(active[0]), Command: "systemctl restart " + nameNodeUnit}}}
+	return cause{fmt.Sprintf("NameNode %s is active, but %d of %d nodes no longer have its segment open: it will abort at its next edit or "+
+		"roll. No edit is lost", active[0].Name(), closed, len(v.now.Nodes)), []Step{{On: v.hostOf(active[0]), Command: "systemctl restart " + nameNodeUnit}}}
 }
 
 // purged is a NameNode that needs edits from before the oldest: a standby that says so, or one that asked for them and does not run.
 func (v sight) purged(s Status) cause {
 	found := func(who, host string, from storage.TxID) cause {
 		return cause{fmt.Sprintf("%s needs the edits from txid %d on, but those before %d are purged (\"gap in the edit log\")", who, from, s.OldestTxID),
-			rebuild(host, "", "it gets the image of the other NameNode, which must run. Never -format or -recover. "+
-				"If no NameNode has those edits, they are lost: restore a backup")}
+			rebuild(host, "", "it downloads the fsimage of the other NameNode, which must be running. Never use -format or -recover. If no "+
+				"NameNode has those edits, they are lost: restore a backup")}
 	}
 	for _, n := range inState(v.nameNodes, NameNodeStandby, NameNodeObserver) {
 		if n.Error == "" && n.LastTxID+1 < s.OldestTxID && v.first.First() == s.OldestTxID &&
@@ -240,7 +241,7 @@ func (v sight) noActive(s *Status) cause {
 	standbys, starting := inState(v.nameNodes, NameNodeStandby), inState(v.nameNodes, NameNodeStarting)
 	switch {
 	case !s.Idle && !v.changed():
-		return cause{"no NameNode of the site files is active, and a NameNode that they do not name may be writing",
+		return cause{"no configured NameNode is active, and a NameNode that is not in the site files may be writing",
 			[]Step{{Command: "hdfs haadmin -getAllServiceState", Note: "are these the site files of the NameNodes?"}}}
 	case len(standbys) > 0:
 		s.passing = true
@@ -251,7 +252,7 @@ func (v sight) noActive(s *Status) cause {
 	}
 	down := inState(v.nameNodes, NameNodeDown)
 	if len(down) == len(v.nameNodes) {
-		return cause{"no NameNode runs", v.startNameNodes(down)}
+		return cause{"no NameNode is running", v.startNameNodes(down)}
 	}
 	return cause{"no NameNode is active", v.startNameNodes(down)}
 }
@@ -273,7 +274,7 @@ func (v sight) deposed(s *Status) cause {
 	if len(active) > 1 {
 		text = fmt.Sprintf("NameNodes %s and %s are both active", active[0].Name(), active[1].Name())
 	}
-	return cause{text + ": only the later one can write, and the other serves old data until it tries",
+	return cause{text + ": only the later one can write, and the other serves stale data until it tries to write",
 		[]Step{{v.hostOf(active[0]), "systemctl restart " + nameNodeUnit, "No edit is lost"}}}
 }
 
@@ -286,7 +287,7 @@ func (v sight) noStandby() cause {
 		}) {
 			next = slices.Insert(next, 0, bootstrap(next[0].On, "if the format that was undone has replaced its directory too")...)
 		}
-		return cause{"no standby NameNode runs: nothing can take over, rolls the edits or makes checkpoints", next}
+		return cause{"no standby NameNode is running: there is no failover, and nothing rolls the edit log or creates checkpoints", next}
 	}
 	return cause{}
 }

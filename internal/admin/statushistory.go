@@ -71,12 +71,12 @@ func (v sight) notes(h History) []string {
 		past = append(past, "last purge "+v.ago(h.LastPurge))
 	}
 	if v.mostSay(func(h *servlet.JournalHealth) bool { return h.PurgeOverdue }) {
-		past = append(past, "NOTHING HAS BEEN PURGED FOR DAYS: does the standby make checkpoints?")
+		past = append(past, "NOTHING HAS BEEN PURGED FOR DAYS: is the standby creating checkpoints?")
 	}
 	add(past)
 	if all := v.discarded(); len(all) > 0 && v.isRecent(all[0]) {
 		add([]string{fmt.Sprintf("a rollback has discarded txids %s, the last of them written %s", all[0].Range, v.ago(all[0].Written)),
-			"each NameNode but the one that rolled back must have been bootstrapped since"})
+			"every NameNode except the one that rolled back must have been bootstrapped since"})
 	}
 	return notes
 }

@@ -154,11 +154,11 @@ func (n *NodeStatus) compare(namespace Namespace, loss quorum.Loss) {
 	switch {
 	case n.Error != "", halfUndone:
 	case n.Namespace.differs(namespace):
-		add(fault.OtherCluster, "has the VERSION of %s, and the journal is that of %s: it takes part in no failover", n.Namespace, namespace)
+		add(fault.OtherCluster, "has the VERSION of %s, and the journal is that of %s: it cannot take part in a failover", n.Namespace, namespace)
 	case slices.Contains(loss.Nodes, n.Address) && n.Last < loss.Committed:
 		add(fault.WentBack, "ends at txid %d", n.Last)
 	case slices.Contains(loss.Nodes, n.Address):
-		add(fault.WentBack, "knows no promise after epoch %d", n.Promised)
+		add(fault.WentBack, "has last promised epoch %d", n.Promised)
 	}
 	if len(n.Gaps) > 0 {
 		add(fault.LacksSegments, "lacks txids %s", ListRanges(n.Gaps))

@@ -85,12 +85,12 @@ func (v sight) overlap(s Status) cause {
 	o, node := *v.now.Nodes[i].Overlap, []string{v.now.Nodes[i].Address}
 	older, overwritten := o.Ranges()
 	if v.now.Count(func(n Node) bool { return n.Has(older) && n.continuesAfter(older.Last) }) >= s.Majority {
-		return cause{fmt.Sprintf("on %s, %s. Most nodes have gone on without the second file", node[0], o), v.remedyIn(moveAside(o.Newer), node)}
+		return cause{fmt.Sprintf("on %s, %s. Most nodes have continued without the second file", node[0], o), v.remedyIn(moveAside(o.Newer), node)}
 	}
-	text := fmt.Sprintf("%s. The steps give up txids %s of the first file", o, overwritten)
+	text := fmt.Sprintf("%s. The steps discard txids %s of the first file", o, overwritten)
 	next := v.remedyIn(func(dir string) fault.Remedy {
 		return fault.Remedy{Command: fmt.Sprintf("journalnode edits dump --from %d %s", overwritten.First, inCurrent(dir, o.Older)),
-			Note: "shows the edits that are given up: clients must repeat them"}
+			Note: "shows the edits that are discarded: clients must repeat those operations"}
 	}, node)
 	holders := addresses(s.those(func(n NodeStatus) bool { return n.Has(older) || n.Overlap != nil && n.Overlap.Older == o.Older }))
 	switch {
@@ -193,7 +193,7 @@ func (v sight) ahead(s Status) cause {
 	loss, on := v.loss(n), v.hostOf(n)
 	text := fmt.Sprintf("NameNode %s has applied txid %d, and the journal ends at txid %d", n.Name(), n.LastTxID, loss.Last)
 	if d, discarded := storage.DiscardOf(v.discarded(), n.LastTxID); discarded && s.hasWriter() && !v.suspectsNodes(s, n) {
-		return cause{fmt.Sprintf("%s: it has edits that a rollback has discarded (txids %s), and must not take over", text, d.Range),
+		return cause{fmt.Sprintf("%s: it has edits that a rollback has discarded (txids %s), and must not become active", text, d.Range),
 			rebuild(on, "", "")}
 	}
 	text += ". Either it has edits that a rollback or a recovery has dropped, or "
@@ -203,5 +203,5 @@ func (v sight) ahead(s Status) cause {
 	}
 	return cause{text + "the JournalNodes were restored from a snapshot, and it may have the only copy of those edits",
 		append(saveNamespace(n.Address), rebuild(on, "only after a rollback; otherwise see \"A standby is ahead\" in troubleshooting.md",
-			"the other NameNode must run")...)}
+			"the other NameNode must be running")...)}
 }

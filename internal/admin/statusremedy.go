@@ -42,7 +42,8 @@ func (v sight) remedyIn(in func(dir string) fault.Remedy, nodes []string) []Step
 		return first
 	}
 	v.working = nil
-	return append([]Step{{"each NameNode", "systemctl stop " + nameNodeUnit, "HDFS is down for this repair: the active NameNode can spare no node"}},
+	return append([]Step{{"each NameNode", "systemctl stop " + nameNodeUnit, "this repair needs HDFS downtime: the active NameNode cannot " +
+		"lose another node"}},
 		v.stepsOn(in, nodes)...)
 }
 
@@ -87,14 +88,14 @@ func (v sight) stepsOnNode(in func(dir string) fault.Remedy, node string) []Step
 	if v.dirs[node] == "" {
 		r = in(path.Join(unknownEditsDir, v.now.Journal.ID))
 		if strings.Contains(r.Command+r.Note, unknownEditsDir) {
-			r.Note = strings.TrimPrefix(r.Note+". "+unknownEditsDir+": the node's dfs.journalnode.edits.dir, which it has not told", ". ")
+			r.Note = strings.TrimPrefix(r.Note+". "+unknownEditsDir+": the node's dfs.journalnode.edits.dir, which it has not reported", ". ")
 		}
 	}
 	steps := []Step{{Command: r.Command, Note: r.Note}}
 	if r.Stopped {
 		start := Step{Command: "systemctl start " + fault.Unit}
 		if v.now.Count(func(n Node) bool { return n.Kind == Java }) > 0 {
-			start.Note = "a directory that is now marked as wiped needs gojn: Java's node would vote at once"
+			start.Note = "a directory that is now marked as wiped needs gojn: the Java JournalNode would vote at once"
 		}
 		steps = []Step{{Command: "systemctl stop " + fault.Unit}, steps[0], start}
 	}

@@ -104,7 +104,7 @@ func (v sight) hostOf(n NameNode) string {
 
 // repairFromNameNode is the repair of nodes for edits that no node may have.
 func (v sight) repairFromNameNode(nodes []string) []Step {
-	return v.remedyIn(repairFrom(". If that lacks those edits too, --accept-loss gives up what clients did in them"), nodes)
+	return v.remedyIn(repairFrom(". If that lacks those edits too, --accept-loss discards the changes in them"), nodes)
 }
 
 func repairFrom(otherwise string) func(dir string) fault.Remedy {
@@ -146,8 +146,8 @@ func (v sight) stepsForJoin(s Status, nodes []string) []Step {
 		return v.stepsForNodes(s, formatted)
 	}
 	return v.remedyIn(func(dir string) fault.Remedy {
-		return fault.Remedy{Command: "df " + shell.Quote(path.Dir(dir)), Note: "mount the disks. Only if the journal is new or lost for good: " +
-			"hdfs namenode -initializeSharedEdits -force, on the NameNode that was active last; edits that it does not have are lost"}
+		return fault.Remedy{Command: "df " + shell.Quote(path.Dir(dir)), Note: "mount the disks. Only if the journal is new or permanently " +
+			"lost: hdfs namenode -initializeSharedEdits -force, on the NameNode that was active last; edits that it does not have are lost"}
 	}, nodes)
 }
 
@@ -175,9 +175,9 @@ func (v sight) stepsForVote(s Status) []Step {
 		command += "--accept-loss "
 	}
 	last := slices.MaxFunc(v.now.Nodes, func(a, b Node) int { return cmp.Compare(a.Last, b.Last) }).Last
-	return v.remedy(fault.Remedy{Command: command + shell.Quote(s.Journal), Stopped: earlier, Note: fmt.Sprintf("as the node's user. Any edits "+
-		"after txid %d are lost then, unless an image has them: what clients did in them is gone. To keep them, instead bring the old "+
-		"directories back, or run 'hdfs namenode -initializeSharedEdits -force' on the NameNode that was active last", last)},
+	return v.remedy(fault.Remedy{Command: command + shell.Quote(s.Journal), Stopped: earlier, Note: fmt.Sprintf("as the node's user. Any "+
+		"edits after txid %d are lost then, unless an fsimage has them: the changes in them are gone. To keep them, instead restore the old "+
+		"directories, or run 'hdfs namenode -initializeSharedEdits -force' on the NameNode that was active last", last)},
 		[]string{n.Address})
 }
 
@@ -195,7 +195,7 @@ func (v sight) stepsForUndo(p quorum.Undoing) (steps []Step) {
 	}
 	if !p.Back {
 		v.working = nil
-		steps = []Step{{On: "each NameNode", Command: "systemctl stop " + nameNodeUnit, Note: "if that was a mistake; else start a NameNode"}}
+		steps = []Step{{On: "each NameNode", Command: "systemctl stop " + nameNodeUnit, Note: "if that was a mistake; otherwise start a NameNode"}}
 	}
 	undo := fault.Fault{Kind: fault.HalfUndone}.Remedy("") // it names no directory
 	if p.Copy != "" {
@@ -206,7 +206,7 @@ func (v sight) stepsForUndo(p quorum.Undoing) (steps []Step) {
 		return append(steps, Step{"the NameNode that was active last", "hdfs namenode -initializeSharedEdits -force",
 			"too few nodes have a copy, as 'journalnode undo-format --dry-run' shows; edits that this NameNode does not have are lost"})
 	case p.GivesUp:
-		undo.Command, undo.Note = undo.Command+" --accept-loss", undo.Note+"; what clients have done since the format is lost then"
+		undo.Command, undo.Note = undo.Command+" --accept-loss", undo.Note+"; all changes since the format are then lost"
 	}
 	for _, nodes := range [][]string{first, last} {
 		if len(nodes) > 0 {
@@ -217,7 +217,7 @@ func (v sight) stepsForUndo(p quorum.Undoing) (steps []Step) {
 }
 
 // RestartBackup is the last step of the undo of a format.
-var RestartBackup = Step{"the machine of 'backup --every', if there is one", "systemctl restart gojn-backup", "it has ended at the format"}
+var RestartBackup = Step{"the machine of 'backup --every', if there is one", "systemctl restart gojn-backup", "it exited because of the format"}
 
 // roll has no step if the NameNode cannot: one that becomes active starts a segment too.
 func (v sight) roll(s Status) []Step {
@@ -229,7 +229,7 @@ func (v sight) roll(s Status) []Step {
 	case len(active) > 0:
 		return []Step{{v.hostOf(active[0]), "systemctl restart " + nameNodeUnit, "the NameNode has no majority for a roll. No edit is lost"}}
 	}
-	return []Step{{"a NameNode", "systemctl restart " + nameNodeUnit, "one that becomes active takes all nodes in. No edit is lost"}}
+	return []Step{{"a NameNode", "systemctl restart " + nameNodeUnit, "a NameNode that becomes active writes to all nodes again. No edit is lost"}}
 }
 
 // fileSystem is the option of dfsadmin that names the journal's nameservice, which need not be that of fs.defaultFS.
@@ -259,5 +259,5 @@ func (v sight) startNameNodes(all []NameNode) []Step {
 	for _, n := range all {
 		hosts = append(hosts, v.hostOf(n))
 	}
-	return []Step{{list(hosts), "systemctl start " + nameNodeUnit, "if it stops again, look its error up in troubleshooting.md"}}
+	return []Step{{list(hosts), "systemctl start " + nameNodeUnit, "if it aborts again, look up its error in troubleshooting.md"}}
 }

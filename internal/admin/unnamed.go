@@ -76,8 +76,7 @@ func (c *Cluster) takeSightings(ctx context.Context, limit, stragglers time.Dura
 				return reporting(nodes[a], seen[jid]) - reporting(nodes[b], seen[jid])
 			}))
 		case open:
-			c.note("journal %s is left out: the site files do not name it, and it has had no edit for an hour. If it is in use, "+
-				"name it with --journal", jid)
+			c.note("journal %s is skipped: it is not in the site files, and has had no edit for an hour. If it is in use, select it with --journal", jid)
 		case lately:
 			inRoll = true
 		}
@@ -103,7 +102,7 @@ func (c *Cluster) assume(jid string, isNameservice bool, like peers.Journal) {
 		c.peers.Assume(jid, like, func(ctx context.Context, peer peers.Peer) error { return c.mayAsk(ctx, peer, like, jid) })
 	}
 	c.Journals = append(c.Journals, j)
-	c.note("journal %s is taken to have the nodes of %s: dfs.namenode.shared.edits.dir.<nameservice> does not name it", jid, like.ID)
+	c.note("journal %s is assumed to have the nodes of %s: dfs.namenode.shared.edits.dir.<nameservice> does not name it", jid, like.ID)
 }
 
 // note says a thing once.
@@ -162,7 +161,7 @@ func (c *Cluster) sightings(
 	if enough != nil {
 		enough.Stop()
 	} else if errors.Is(ctx.Err(), context.DeadlineExceeded) {
-		c.note("too few nodes have said within %v which journals they have: one that the site files do not name may be left out", limit)
+		c.note("too few nodes have listed their journals within %v: a journal that is not in the site files may be missed", limit)
 	}
 	return seen
 }
@@ -250,5 +249,5 @@ func (c *Cluster) mayAsk(ctx context.Context, peer peers.Peer, named peers.Journ
 	if _, _, err := healthOf(ctx, client); err == nil { // gojn finds a journal in any of its directories
 		return nil
 	}
-	return errors.New("it has not opened the journal since its start, and is not asked without the nameservice")
+	return errors.New("it has not opened the journal since startup, and cannot be queried without the nameservice")
 }

@@ -59,7 +59,7 @@ func TestFindJournals_Java(t *testing.T) {
 			Value: "qjournal://" + rpc1 + ";" + rpc2 + ";" + nodetest.Listen(t).Addr().String() + "/named"}}}}
 	c, err := Open(t.Context(), o)
 	nodetest.Must(t, err)
-	if got := fmt.Sprint(c.Journals); got != "[{named } {busy }]" || len(notes) != 2 || !strings.Contains(notes[1], "journal left is left out") {
+	if got := fmt.Sprint(c.Journals); got != "[{named } {busy }]" || len(notes) != 2 || !strings.Contains(notes[1], "journal left is skipped") {
 		t.Errorf("%s, %q", got, notes)
 	}
 

@@ -16,8 +16,8 @@ import (
 )
 
 // DriftRemedy follows what quorum.Version.Drift has found.
-const DriftRemedy = "that is usual during an upgrade of HDFS and stops no write; finalize the upgrade or roll it back, or else find out which " +
-	"node has missed one"
+const DriftRemedy = "that is normal during an HDFS upgrade and does not block writes; finalize the upgrade or roll it back, or else find " +
+	"out which node has missed one"
 
 // AskVersion asks a node that has the journal for its VERSION. rpc is nil if the node cannot be called. Java's nodes before 3.4 may not
 // tell their layout version, and tell cTime only by RPC. With an error, the result has what is known all the same.
@@ -52,7 +52,7 @@ func AskVersion(ctx context.Context, rpc *peers.Peers, web nodeclient.Client, pe
 	case len(told) == 1:
 		return quorum.Whole(told[0]), nil
 	case rpc == nil:
-		return v, errors.New("it tells its cTime only by RPC")
+		return v, errors.New("it reports its cTime only by RPC")
 	}
 	v.CTime, err = rpc.CTime(ctx, peer, j)
 	v.HasCTime = err == nil
@@ -147,7 +147,7 @@ func (v sight) divided() cause {
 			o := v.now.Nodes[i]
 			return cause{fmt.Sprintf("%s has the VERSION of %s, and %s that of %s", n.Address, n.Namespace, o.Address, o.Namespace),
 				[]Step{{"a NameNode", "cat NAME_DIR/current/VERSION",
-					"NAME_DIR: its dfs.namenode.name.dir. Nodes with another namespace have a wrong directory: format nothing"}}}
+					"NAME_DIR: its dfs.namenode.name.dir. Nodes with a different namespace have the wrong directory: do not format anything"}}}
 		}
 	}
 	return cause{}

@@ -46,7 +46,7 @@ func TestHTTPS_PEM(t *testing.T) {
 		change []string
 		want   []string
 	}{
-		"JKS under pem":    {[]string{"ssl.server.keystore.location", nodetest.StorePath(t, "rsa.jks")}, []string{"it is a JKS key store", "set its type to jks", "ssl.server.keystore.type"}},
+		"JKS under pem":    {[]string{"ssl.server.keystore.location", nodetest.StorePath(t, "rsa.jks")}, []string{"it is a JKS keystore", "set its type to jks", "ssl.server.keystore.type"}},
 		"PEM under jks":    {[]string{"ssl.server.truststore.type", "jks"}, []string{"ssl.server.truststore.location", "it is a PEM file", "set its type to pem"}},
 		"an encrypted key": {[]string{"ssl.server.keystore.keylocation", nodetest.StorePath(t, "encrypted.pem")}, []string{"is encrypted", "openssl pkey", "ssl.server.keystore.keylocation"}},
 		"no key":           {[]string{"ssl.server.keystore.keylocation", ""}, []string{"there must be one private key", "ssl.server.keystore.keylocation"}},

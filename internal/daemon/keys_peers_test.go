@@ -46,7 +46,7 @@ func effectSharedEdits(t *testing.T) {
 		{"a name of any number", []string{key, uri("gone.invalid", "j1"), many, "true"}, "it is not known how many JournalNodes there are"},
 		{"any number", []string{key, j1, many, "true", impl, "org.apache.hadoop.net.DNSDomainNameResolver"},
 			"of 4 JournalNodes at least 3 others"}, // who is not found behind the name, this node, is one more
-		{"another resolver", []string{key, j1, many, "true", impl, "com.acme.Resolver"}, "com.acme.Resolver is not built"},
+		{"another resolver", []string{key, j1, many, "true", impl, "com.acme.Resolver"}, "com.acme.Resolver is not supported"},
 		{"a resolver that is not asked", []string{key, j1, impl, "com.acme.Resolver"}, yes},
 	} {
 		t.Run(c.name, func(t *testing.T) {

@@ -59,7 +59,7 @@ func (d *Daemon) reload(why string, files *siteFiles, log *slog.Logger) (failed 
 	}
 	if err := read.Err; err != nil {
 		log.Error(why+": the configuration cannot be used: key stores and access lists stay as they were", "error", err)
-		return fmt.Errorf("key stores and access lists stay as they were: %w", err)
+		return fmt.Errorf("keystores and ACLs stay as they were: %w", err)
 	}
 	var done []string
 	for _, part := range []struct {

@@ -40,18 +40,18 @@ var (
 	repair   = Remedy{Command: "journalnode fsck --repair {dir}", Stopped: true}
 	join     = Remedy{Command: "journalnode join --no-wait", Note: "as the node's user, if the disk of {edits} is mounted"}
 	fetch    = Remedy{Command: "journalnode fsck --repair"}
-	makeRoom = Remedy{Command: "df -h {edits}; df -i {edits}", Note: "make room on the file system of {edits}, but not among the edits"}
-	check    = Remedy{Command: "journalnode check", Note: "as the node's user; then correct what it names, and roll the edits"}
+	makeRoom = Remedy{Command: "df -h {edits}; df -i {edits}", Note: "free up space on the file system of {edits}, but do not delete edits"}
+	check    = Remedy{Command: "journalnode check", Note: "as the node's user; then fix what it reports, and roll the edits"}
 )
 
 // table has the kinds in the order in which an operator puts them right. A kind has no remedy here if that depends on the other nodes:
 // package admin chooses it then.
 var table = []row{
-	{NotRunning, Out, "does not run", Remedy{Command: "systemctl start " + Unit, Note: "if it does not start, 'journalnode check' has the reason"}},
+	{NotRunning, Out, "does not run", Remedy{Command: "systemctl start " + Unit, Note: "if it does not start, 'journalnode check' shows the reason"}},
 	{Silent, Out, "does not answer", Remedy{Command: "systemctl status " + Unit, Note: "is the machine up, and can its ports be reached?"}},
 	{ListedTwice, Out, "is listed twice", Remedy{Command: "hdfs getconf -confKey dfs.namenode.shared.edits.dir",
-		Note: "each node must be in that list once: correct the list on all machines, or the addresses of its names"}},
-	{DiskFails, Out, "its disk fails", Remedy{Command: "dmesg | tail", Note: "thaw, mount or replace the disk of {edits}; a restart does not help"}},
+		Note: "each node must be in that list once: correct the list on all machines, or the DNS records of its hosts"}},
+	{DiskFails, Out, "its disk fails", Remedy{Command: "dmesg | tail", Note: "unfreeze, mount or replace the disk of {edits}; a restart does not help"}},
 	{DiskFull, Out, "disk space", makeRoom},
 	{HalfUndone, Unfit, "a format is half undone", Remedy{Command: "journalnode undo-format", Note: "as the node's user", Stopped: true}},
 	{WentBack, Doubtful, "went back", repair},

@@ -99,7 +99,7 @@ func Grant(s *hadoopconf.JournalNode, r Request, log *slog.Logger) (result strin
 	}
 	others, atRisk, refusal := askOthers(s, jid, r.Dial)
 	if refusal != nil && !r.AcceptLoss {
-		return "", fmt.Errorf("%w. If the other nodes are gone for good: --accept-loss", refusal)
+		return "", fmt.Errorf("%w. If the other nodes are permanently lost: --accept-loss", refusal)
 	}
 	p := journal.Permission{Note: r.Note, Promised: others.Highest()}
 	if refusal != nil {
@@ -122,7 +122,7 @@ func tellNode(r Request, p journal.Permission) error {
 	if !errors.Is(err, daemon.ErrNoSocket) {
 		return err
 	}
-	return fmt.Errorf("%s is locked by a process that takes no such request from here: run the command in the node's container, or stop the node",
+	return fmt.Errorf("%s is locked by a process that cannot be reached from here: run the command in the node's container, or stop the node",
 		r.Root)
 }
 
@@ -132,8 +132,8 @@ func Gap(root string, first storage.TxID) error {
 	if !errors.Is(err, daemon.ErrNoSocket) {
 		return err
 	}
-	return fmt.Errorf("no node that takes this request has %s open: start the node, and run the command on its machine or in its container. "+
-		"The Java JournalNode and gojn up to 1.1.0 accept any gap", root)
+	return fmt.Errorf("no node that supports this request has %s open: start the node, and run the command on its machine or in its "+
+		"container. The Java JournalNode and gojn up to 1.1.0 accept any gap", root)
 }
 
 // askOwner calls ask for the process that has written its id into in_use.lock. The error is daemon.ErrNoSocket if there is none.
@@ -194,7 +194,7 @@ func askOthers(s *hadoopconf.JournalNode, jid string, dial outgoing.Dial) (voter
 		if errors.As(err, &known) {
 			err = fmt.Errorf("%w; %s", err, known.Remedy())
 		}
-		return quorum.Others{}, nil, fmt.Errorf("cannot find out what the other nodes know: %w", err)
+		return quorum.Others{}, nil, fmt.Errorf("cannot get the state of the other nodes: %w", err)
 	}
 	help, remedy := voters.Help(jid)
 	if help == quorum.AllowVote {

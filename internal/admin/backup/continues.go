@@ -41,7 +41,7 @@ func (p *Plan) askJournal(ctx context.Context, c *catalog, from Source) (use Jou
 		return JournalReplaced, fmt.Sprintf("The journal does not continue the backup, and the steps move it aside: %v.", why), nil
 	}
 	refuse := func(format string, args ...any) (JournalUse, string, error) {
-		return "", "", refusef("the journal may have edits after txid %d, but %s. To give those edits up, use --to %[1]d",
+		return "", "", refusef("the journal may have edits after txid %d, but %s. To discard those edits, use --to %[1]d",
 			p.TxID, fmt.Sprintf(format, args...))
 	}
 	empty := seen.Count(func(n admin.Node) bool {
@@ -55,7 +55,7 @@ func (p *Plan) askJournal(ctx context.Context, c *catalog, from Source) (use Jou
 	case err != nil:
 		return JournalUnknown, p.unknownJournal(whyUnread(seen, err)), nil
 	case !s.majorityAnswers():
-		return refuse("no majority of the nodes answers with edits: start the others, or repair them (journalnode status)")
+		return refuse("fewer than a majority of the nodes respond and have edits: start the others, or repair them (journalnode status)")
 	}
 
 	end, gap := s.followFrom(ctx, p.Image+1, p.entries[1:])
@@ -70,22 +70,22 @@ func (p *Plan) askJournal(ctx context.Context, c *catalog, from Source) (use Jou
 	case err != nil:
 		return refuse("it cannot be compared with the backup: %v", err)
 	case !s.majorityAnswers():
-		return refuse("no majority of the nodes sends its edits: %v", s.result.Notes)
+		return refuse("its edits cannot be read from a majority of the nodes: %v", s.result.Notes)
 	case end < p.TxID && s.quorum.Count(func(n admin.Node) bool { return !n.Listed && n.Last == 0 }) == 0:
 		return replace(fmt.Errorf("it ends at txid %d", end))
 	case gap > 0:
-		return refuse("no node has txid %d, and a NameNode needs all after the image at txid %d: put the segments back (journalnode fsck)",
+		return refuse("no node has txid %d, and a NameNode needs all edits after the fsimage at txid %d: restore the segments (journalnode fsck)",
 			gap, p.Image)
 	}
 	if !proved {
-		warning = "The journal has the backup's namespace and follows it, but too little of both can be compared to rule out another history."
+		warning = "The journal has the backup's namespace and follows it, but the two overlap too little to rule out that they have diverged."
 	}
 	return JournalKept, warning, nil
 }
 
 func (p *Plan) unknownJournal(why error) string {
-	return fmt.Sprintf("The JournalNodes cannot be asked for edits after txid %d: %v. The steps work only if they have no journal. "+
-		"If they have, start them and restore again; to give those edits up, use --to %[1]d.", p.TxID, why)
+	return fmt.Sprintf("The JournalNodes cannot be queried for edits after txid %d: %v. The steps work only if they have no journal. If "+
+		"they have one, start them and restore again; to discard those edits, use --to %[1]d.", p.TxID, why)
 }
 
 func whyUnread(q admin.Quorum, err error) error {

@@ -144,7 +144,7 @@ func findMount(s *admin.Site, name, dir string) (link, rest string, err error) {
 		switch {
 		case !inTable || !mounted && !strings.HasPrefix(kind, "linkRegex."):
 		case kind != "link.":
-			return "", "", refusef("%s is not supported: name the place as hdfs://NAMESERVICE/PATH", p.Key)
+			return "", "", refusef("%s is not supported: specify the target as hdfs://NAMESERVICE/PATH", p.Key)
 		case len(below) < len(rest): // the longest mount point
 			link, rest = s.Get(p.Key), below
 		}

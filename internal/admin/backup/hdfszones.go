@@ -31,7 +31,7 @@ func (s *session) keyServers(suite uint64) (urls []string, err error) {
 	case m == nil:
 		return nil, refusef("an encryption zone needs kms:// in hadoop.security.key.provider.path, and %q is not supported", s.keyProvider)
 	case suite != aesCTR:
-		return nil, refusef("an encryption zone with another cipher than AES/CTR/NoPadding is not supported")
+		return nil, refusef("an encryption zone with a cipher other than AES/CTR/NoPadding is not supported")
 	}
 	for host := range strings.SplitSeq(m[2], ";") {
 		urls = append(urls, m[1]+"://"+host+m[3]+strings.TrimSuffix(m[4], "/"))
@@ -80,7 +80,7 @@ func (s *session) decryptKey(kms string, info []byte) ([]byte, error) {
 		RemoteException struct{ Message string }
 	}
 	if json.Unmarshal(body, &answer) != nil || status != http.StatusOK {
-		return nil, fmt.Errorf("KMS %s gives no key: %d %s", kms, status, firstLine(cmp.Or(answer.RemoteException.Message, http.StatusText(status))))
+		return nil, fmt.Errorf("KMS %s returned no key: %d %s", kms, status, firstLine(cmp.Or(answer.RemoteException.Message, http.StatusText(status))))
 	}
 	return base64.RawURLEncoding.DecodeString(strings.TrimRight(answer.Material, "="))
 }

@@ -70,7 +70,7 @@ func (s *saver) compare(ctx context.Context, e *entry) error {
 		sum := newSummer(ctx)
 		_, err := io.Copy(sum, c)
 		if err == nil && sum.hex() != e.SHA256 {
-			return diverged("%s has other transactions in segment %v than are saved", n.Address, e.Range)
+			return diverged("%s has transactions in segment %v that differ from the saved ones", n.Address, e.Range)
 		}
 		return err
 	})

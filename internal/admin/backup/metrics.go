@@ -43,7 +43,7 @@ func OpenMetricsFile(name, target string) (m *MetricsFile, err error) {
 	if err != nil && !missing(err) {
 		return nil, err
 	} else if len(text) > 0 && !strings.HasPrefix(string(text), "# HELP "+metricName) {
-		return nil, fmt.Errorf("%s has other content: name a file of its own", name)
+		return nil, fmt.Errorf("%s has other content: use a separate file", name)
 	}
 	for line := range strings.Lines(string(text)) {
 		if series, value, found := strings.Cut(line, m.target+" "); found {

@@ -60,7 +60,7 @@ func (s *saver) findNameDirs() (dirs []*nameDir) {
 		case err == nil:
 			dirs = append(dirs, d)
 		case len(s.NameDirs) > 0 || !missing(err):
-			s.leftOut("no older images are taken from %s: %v", name, err)
+			s.leftOut("no older fsimages are taken from %s: %v", name, err)
 		}
 	}
 	return dirs
@@ -127,7 +127,7 @@ func (d *nameDir) copyImage(txid storage.TxID, w io.Writer) error {
 	defer f.Close()
 	sum := md5.New()
 	if _, err = io.Copy(io.MultiWriter(w, sum), f); err == nil && fmt.Sprintf("%x", sum.Sum(nil)) != want {
-		err = fmt.Errorf("%s does not have the digest of its .md5 file", f.Name())
+		err = fmt.Errorf("%s does not match its .md5 file", f.Name())
 	}
 	return err
 }
@@ -187,7 +187,7 @@ func (s *saver) planOlder(ctx context.Context, dirs []*nameDir, segments []stora
 	for _, d := range dirs {
 		proven := s.provenUpTo(ctx, d)
 		if proven < 0 && len(d.images) > 0 {
-			s.leftOut("no older images are taken from %s: it shares no image or segment with the cluster, and may be of another history", d.path)
+			s.leftOut("no older fsimages are taken from %s: it shares no fsimage or segment with the cluster, and may have diverged from it", d.path)
 		}
 		for _, txid := range d.images {
 			if txid <= proven {
@@ -218,7 +218,7 @@ func (s *saver) planOlder(ctx context.Context, dirs []*nameDir, segments []stora
 			more, at, s.local[l.Range] = append(more, l.Range), l.First, l.dir
 		}
 		if at > txid+1 {
-			s.leftOut("the image at txid %d is left out: neither the JournalNodes nor the name directories have a whole segment that ends at txid %d",
+			s.leftOut("the fsimage at txid %d is skipped: neither the JournalNodes nor the name directories have an intact segment that ends at txid %d",
 				txid, at-1)
 			break
 		}

@@ -36,21 +36,21 @@ func TestNameDir(t *testing.T) {
 				w.nodes[i].unlisted = true
 			}
 		}, "ok", "[0-12]"},
-		"missing":           {func(w *world, dir string) { w.nameDirs[0] += "/none" }, "no older images are taken", "[9-12]"},
+		"missing":           {func(w *world, dir string) { w.nameDirs[0] += "/none" }, "no older fsimages are taken", "[9-12]"},
 		"upgraded since":    {func(_ *world, dir string) { write(dir+"/VERSION", version+"cTime=1\n") }, "no older", "[9-12]"},
 		"a damaged image":   {func(_ *world, dir string) { write(image(dir, 0), "x") }, "saving fsimage_0000000000000000000", "[3-12]"},
-		"a damaged segment": {func(_ *world, dir string) { write(dir+second, "x") }, "the image at txid 3 is left out", "[9-12]"},
+		"a damaged segment": {func(_ *world, dir string) { write(dir+second, "x") }, "the fsimage at txid 3 is skipped", "[9-12]"},
 		"a segment without its last batch": {func(_ *world, dir string) {
 			remove(dir + second)
 			write(dir+"/"+txids(4, 5).Segment().Name, string(segment(4, ".2")))
-		}, "the image at txid 3 is left out", "[9-12]"},
+		}, "the fsimage at txid 3 is skipped", "[9-12]"},
 		"proved by a segment": {func(_ *world, dir string) { remove(image(dir, 9)) }, "ok", "[0-12]"},
 		"another history": {func(_ *world, dir string) {
 			remove(image(dir, 9))
 			write(image(dir, 6), "other")
 			write(image(dir, 6)+".md5", fmt.Sprintf("%x *fsimage\n", md5.Sum([]byte("other"))))
 			write(dir+"/"+txids(7, 9).Segment().Name, string(segment(7, ".8.")))
-		}, "no older images are taken", "[9-12]"},
+		}, "no older fsimages are taken", "[9-12]"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(t).set(9, "___ ___ .3. .4.")

@@ -34,13 +34,13 @@ type nameNode struct {
 func configuredNameNodes(c *admin.Cluster, j peers.Journal) ([]*nameNode, error) {
 	configured, err := c.ConfiguredNameNodes(j)
 	if err != nil {
-		return nil, refusef("%w; the images come from the NameNodes", err)
+		return nil, refusef("%w; the fsimages come from the NameNodes", err)
 	}
 	s := &admin.Site{Conf: c.Conf}
 	var all []*nameNode
 	for _, n := range configured {
 		if n.ID == "" {
-			return nil, refusef("dfs.ha.namenodes is not set: a backup is of NameNodes with HA")
+			return nil, refusef("dfs.ha.namenodes is not set: backup requires NameNodes with HA")
 		}
 		all = append(all, &nameNode{cluster: c, rpc: n.Address, url: n.URL, Origin: Origin{Nameservice: n.Nameservice, ID: n.ID, Host: n.Host(),
 			AutomaticFailover: strings.EqualFold(s.Get("dfs.ha.automatic-failover.enabled", n.Nameservice), "true")}})

@@ -43,7 +43,7 @@ func (s *saver) readEnd(ctx context.Context, t *Target) (err error) {
 		return cmp.Or(failed, err, errors.New("it has no segment"))
 	}
 	if err != nil { // no restore crosses it
-		s.notef("the backup is damaged: %v", err)
+		s.notef("the backup is corrupt: %v", err)
 		s.image, s.lost = nil, segments[len(segments)-1].First-1
 	}
 	for _, e := range segments {
@@ -64,7 +64,7 @@ func (s *saver) readTail(ctx context.Context) (err error) {
 		return err
 	}
 	if s.tail, err = s.chain.newestTail(s.segment.Last); isDamage(err) {
-		s.notef("the backup is damaged: %v", err)
+		s.notef("the backup is corrupt: %v", err)
 		return nil
 	}
 	if s.tail != nil && s.tail.Previous == s.segment.hash {
@@ -83,7 +83,7 @@ func (s *saver) isThere(ctx context.Context, e *entry) (bool, error) {
 	case ctx.Err() != nil || err != nil && !isDamage(err):
 		return false, cmp.Or(context.Cause(ctx), err)
 	case err != nil:
-		s.notef("the backup is damaged: %v", err)
+		s.notef("the backup is corrupt: %v", err)
 		return false, nil
 	}
 	if s.sound == nil {

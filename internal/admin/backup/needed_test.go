@@ -23,18 +23,18 @@ func TestNeededFiles(t *testing.T) {
 		image     int64
 		log, want string
 	}{
-		"not needed":                      {first, 3, log, "ok"},
-		"the image":                       {image, 3, log, "ok"},
-		"the image, and the next is far":  {image, 11, log, damaged},
-		"a segment":                       {third, 3, log, "ok"},
-		"a segment before the image's":    {second, 3, log, "ok"},
-		"a purged segment":                {second, 3, "___ ___ .3. .4+", damaged},
-		"the same, with a later image":    {second, 6, "___ ___ .3. .4+", "ok"},
-		"the tail":                        {tail, 3, log, "ok"},
-		"the tail's entry":                {path.Dir(tail) + "/entry.json", 3, log, "ok"},
-		"the same, and the nodes' is cut": {path.Dir(tail) + "/entry.json", 3, ".1. .2. .3. .+", "the tail up to txid 11 is damaged"},
-		"the image's entry":               {path.Dir(image) + "/entry.json", 3, log, damaged},
-		"the same, with a later one":      {path.Dir(image) + "/entry.json", 6, log, "ok"},
+		"not needed":                       {first, 3, log, "ok"},
+		"the fsimage":                      {image, 3, log, "ok"},
+		"the fsimage, and the next is far": {image, 11, log, damaged},
+		"a segment":                        {third, 3, log, "ok"},
+		"a segment before the image's":     {second, 3, log, "ok"},
+		"a purged segment":                 {second, 3, "___ ___ .3. .4+", damaged},
+		"the same, with a later image":     {second, 6, "___ ___ .3. .4+", "ok"},
+		"the tail":                         {tail, 3, log, "ok"},
+		"the tail's entry":                 {path.Dir(tail) + "/entry.json", 3, log, "ok"},
+		"the same, and the nodes' is cut":  {path.Dir(tail) + "/entry.json", 3, ".1. .2. .3. .+", "the saved in-progress segment up to txid 11 is corrupt"},
+		"the image's entry":                {path.Dir(image) + "/entry.json", 3, log, damaged},
+		"the same, with a later one":       {path.Dir(image) + "/entry.json", 6, log, "ok"},
 	} {
 		for how, cut := range map[string]bool{"gone": false, "cut": true} {
 			t.Run(name+" is "+how, func(t *testing.T) {

@@ -52,7 +52,7 @@ func (t *Target) outerTarget() string {
 
 // amongNodeFiles refuses a local target if the entries would be in or below a directory of a JournalNode or a NameNode.
 func amongNodeFiles(root string, from Source) error {
-	const instead = "TARGET is where the backup is written, so name a directory of its own, on another disk"
+	const instead = "TARGET is where the backup is written, so specify a dedicated directory, on another disk"
 	entries := followLinks(filepath.Join(root, from.Journal.ID))
 	if edits := from.Cluster.Settings.DirFor(from.Journal.Nameservice); followLinks(filepath.Join(edits, from.Journal.ID)) == entries {
 		return refusef("%s is the directory of a journal: %s", entries, instead) // even before it is formatted
@@ -101,8 +101,8 @@ func mountedElsewhere(s *admin.Site, host, dir string) error {
 	}
 	u := &url.URL{Scheme: "hdfs", Host: host, Path: dir}
 	if s.Get("fs.viewfs.mounttable.path") != "" {
-		return refusef("fs.hdfs.impl is %s with fs.viewfs.mounttable.path, which is not supported: "+
-			"name the place behind the mount table, and with --target-config site files that have no fs.hdfs.impl", class)
+		return refusef("fs.hdfs.impl is %s with fs.viewfs.mounttable.path, which is not supported: specify the target of the mount point, "+
+			"and use --target-config with site files that have no fs.hdfs.impl", class)
 	}
 	table := u.Hostname()
 	if strings.EqualFold(s.Get("fs.viewfs.ignore.port.in.mount.table.name"), "false") {
@@ -117,6 +117,6 @@ func mountedElsewhere(s *admin.Site, host, dir string) error {
 		path.Join("/", to.Path, rest) == dir {
 		return nil
 	}
-	return refusef("fs.hdfs.impl is %s, whose mount table leads %s to %s: name the place behind the link, or write viewfs:// for hdfs://",
+	return refusef("fs.hdfs.impl is %s, whose mount table maps %s to %s: specify the target of the link, or use viewfs:// instead of hdfs://",
 		class, u, strings.TrimSuffix(strings.TrimSuffix(link, "/")+path.Join("/", rest), "/"))
 }

@@ -51,7 +51,7 @@ func TestNoNewBackupAmongANodesFiles(t *testing.T) {
 func TestMountedElsewhere(t *testing.T) {
 	const table, overload = "fs.viewfs.mounttable.", "org.apache.hadoop.fs.viewfs.ViewFileSystemOverloadScheme"
 	for _, c := range []struct{ class, host, dir, want string }{
-		{overload, "far", "/a/p", "leads hdfs://far/a/p to hdfs://other/b/p:"},
+		{overload, "far", "/a/p", "maps hdfs://far/a/p to hdfs://other/b/p:"},
 		{"org.apache.hadoop.hdfs.ViewDistributedFileSystem", "far:8020", "/a", "to hdfs://other/b:"},
 		{overload, "far", "/s3/p", "to s3a://b/p:"},
 		{overload, "far", "/n/p", "linkNfly"},

@@ -32,7 +32,7 @@ func (s *saver) segmentAt(ctx context.Context, n admin.Node, first storage.TxID)
 
 // drop leaves a node out for the rest of this backup.
 func (s *saver) drop(n *admin.Node, why error) {
-	s.notef("%s is left out: %v", n.Address, why)
+	s.notef("%s is skipped: %v", n.Address, why)
 	*n = admin.Node{Address: n.Address, Error: why.Error()}
 }
 
@@ -56,7 +56,7 @@ func (s *saver) checkNodes(ctx context.Context) (err error) {
 	}
 	switch readable := s.quorum.Count(func(n admin.Node) bool { return n.Formatted }); {
 	case foreign >= s.quorum.Majority():
-		return refusef("the JournalNodes have another namespace than %v", s.identity.Namespace)
+		return refusef("the JournalNodes have a different namespace from %v", s.identity.Namespace)
 	case readable == 0:
 		return errors.New("no JournalNode can be read")
 	}
@@ -106,7 +106,7 @@ func (s *saver) majorityAnswers() bool {
 }
 
 // errNoCopy is for a segment that the nodes have lost. One that they fail to send may come next time.
-var errNoCopy = errors.New("no node has an undamaged copy")
+var errNoCopy = errors.New("no node has an intact copy")
 
 // copies calls use with at most limit good copies of a segment. It is an error if there is none.
 func (s *saver) copies(ctx context.Context, r storage.Range, limit int, use func(admin.Node, *admin.Copy) error) error {

@@ -60,19 +60,19 @@ var (
 
 // checkDirName refuses what is a valid name of a directory but hardly meant as one: its user would believe in a backup elsewhere.
 func checkDirName(name string) error {
-	const accepted = "name a directory or hdfs://NAMESERVICE/PATH"
+	const accepted = "specify a directory or hdfs://NAMESERVICE/PATH"
 	var why string
 	switch first, _, _ := strings.Cut(name, "/"); {
 	case scheme.MatchString(name):
 		return refusef("%s is not supported: %s", scheme.FindString(name), accepted)
 	case strings.Contains(first, ":") && !dated.MatchString(first), strings.HasPrefix(name, `\\`):
-		why = "looks like a place on another machine, which is not supported: mount it, and " + accepted
+		why = "looks like a remote path, which is not supported: mount it, and " + accepted
 	case strings.HasPrefix(name, "~"), strings.HasPrefix(name, "$"):
-		why = "was not expanded by a shell: write the whole path"
+		why = "was not expanded by a shell: use the full path"
 	case name == "-":
-		why = "is no target, as a backup is no stream: " + accepted
+		why = "is not a valid target, because a backup cannot be streamed: " + accepted
 	case slices.Contains(commandWords, strings.ToLower(name)) && !holdsBackup(name):
-		why = "is no command here: journalnode backup TARGET saves, backup --list TARGET lists, restore --dry-run TARGET verifies"
+		why = "is not a subcommand: journalnode backup TARGET saves, backup --list TARGET lists, restore --dry-run TARGET verifies"
 	default:
 		return nil
 	}
@@ -111,6 +111,6 @@ func (c *chain) checkEnd(end entry) error {
 			return err
 		}
 	}
-	return unreadable{fmt.Errorf("%s no longer has the entry %d that was saved there: it was unmounted, removed or replaced. "+
-		"Bring it back, or start the command again for a new backup", c.dir, end.Number)}
+	return unreadable{fmt.Errorf("%s no longer has the entry %d that was saved there: it was unmounted, removed or replaced. Restore it, "+
+		"or start the command again for a new backup", c.dir, end.Number)}
 }

@@ -77,7 +77,7 @@ func (c *catalog) notLatest(why string) error {
 	var instead string
 	if spans := c.spans(); len(spans) > 0 {
 		last := slices.MaxFunc(spans, func(a, b Span) int { return cmp.Compare(a.Last, b.Last) }).Last
-		instead = fmt.Sprintf(": to do without the later ones, use --to %d", last)
+		instead = fmt.Sprintf(": to restore without the later ones, use --to %d", last)
 	}
 	return refusef("%s%s; %s", why, instead, c.offer())
 }
@@ -98,19 +98,19 @@ func (c *catalog) txidAt(ctx context.Context, at time.Time) (storage.TxID, []str
 		case b.known < 0 && b.later > 0 && len(b.between) == 0:
 			return 0, nil, refusef("%s is before the backup or in a gap; %s; %s", text, c.offer(), olderImages)
 		case b.later == 0 && len(b.between) == 0:
-			return 0, nil, refusef("the backup has no operation after %s, and so may lack some before: save more, or use --to %d, its end",
+			return 0, nil, refusef("the backup has no operation after %s, so earlier ones may be missing too: run another backup, or use --to %d, its end",
 				text, c.last())
 		case b.later == 0 || b.undecoded || b.known < 0:
 			offer := c.offer()
 			if c.needed(b.first-1) == nil {
 				offer += "; " + olderImages
 			}
-			return 0, nil, refusef("these operations have no time, and may be before or after %s: %s; name the last txid to keep: %s; %s",
+			return 0, nil, refusef("these operations have no timestamp, and may be before or after %s: %s; specify the last txid to keep: %s; %s",
 				text, b.list(), b.choices(), offer)
 		case !slices.ContainsFunc(run, func(e *entry) bool { return !e.isImage() && e.First <= b.known+1 }): // only an image is known
 			return 0, nil, refusef("the operations after txid %d are missing, and may be before %s; %s", b.known, text, c.offer())
 		case len(b.between) > 0:
-			return b.known, []string{fmt.Sprintf("These operations have no time, and are left out: %s. To keep some, name a txid up to %d.",
+			return b.known, []string{fmt.Sprintf("These operations have no timestamp, and are left out: %s. To keep some, specify a txid up to %d.",
 				b.list(), b.later-1)}, nil
 		}
 		return b.known, nil, nil

@@ -51,11 +51,11 @@ func (w *world) wantPlan(to, prefix, part string) {
 // TestPoints_WithoutTime: where a time does not decide, the txids to choose from are named, and never latest.
 func TestPoints_WithoutTime(t *testing.T) {
 	for _, tt := range []struct{ log, prefix, part string }{
-		{".1. .c. ..", "refused", "5 OP_SET_PERMISSIONS; name the last txid to keep: from --to 4, before them, to --to 5"},
+		{".1. .c. ..", "refused", "5 OP_SET_PERMISSIONS; specify the last txid to keep: from --to 4, before them, to --to 5"},
 		{".c. .c.", "refused", "from --to 1, before them, to --to 5"},
 		{".1cccccccccccc.", "refused", "12 OP_SET_PERMISSIONS and 2 more up to txid 14"},
-		{".1. ..", "refused", "save more, or use --to 5"},
-		{".1c. .5.", "2 replaced", "left out: 3 OP_SET_PERMISSIONS. To keep some, name a txid up to 5"},
+		{".1. ..", "refused", "run another backup, or use --to 5"},
+		{".1c. .5.", "2 replaced", "left out: 3 OP_SET_PERMISSIONS. To keep some, specify a txid up to 5"},
 		{".1x5.", "refused", "3 OP_UNKNOWN_200"},
 		{".1. .x. .5.", "refused", "from --to 4, before them, to --to 5"},
 		{".x1. .5x.", "3 replaced", ""},
@@ -70,8 +70,8 @@ func TestPoints_WithoutTime(t *testing.T) {
 func TestPoints_BeforeFirstImage(t *testing.T) {
 	w := newWorld(t)
 	w.set(6, ".1. .2. .5.").wantSave("ok")
-	w.wantPlan("5", "refused: txid 5 is before the backup's first image", "--name-dir")
-	w.wantPlan("1970-01-01T00:00:01Z", "refused: txid 2 is before the backup's first image", "--name-dir")
+	w.wantPlan("5", "refused: txid 5 is before the backup's first fsimage", "--name-dir")
+	w.wantPlan("1970-01-01T00:00:01Z", "refused: txid 2 is before the backup's first fsimage", "--name-dir")
 }
 
 // TestPoints_LatestIsHidden: latest is refused if an entry that cannot be read may have later transactions.

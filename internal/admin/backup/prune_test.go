@@ -97,7 +97,7 @@ func TestPrune(t *testing.T) {
 		{"a gap that goes", "1-3@0 0@0 7-9@1 9@1 10-12@40", 40, "", "[9-12] []"},
 		{"a gap that stays", "1-3@0 0@0 4-6@1 6@1 10-12@2 12@20 13-15@40", 40, "", "[6-6 12-15] [gap: txids 7-11"},
 		{"an older image that was saved later", "1-3@0 4-6@0 7-9@0 9@0 2@1 10-12@40", 40, "", "[9-12] []"},
-		{"an image just before its stretch", "1-3@0 0@0 7-9@1 6@1 10-12@40", 40, "", "[6-12] []"},
+		{"an fsimage just before its stretch", "1-3@0 0@0 7-9@1 6@1 10-12@40", 40, "", "[6-12] []"},
 		{"a young image after old segments", "1-3@0 0@0 4-6@1 6@1 7-9@2 9@20 10-12@40", 40, "", "[6-12] []"},
 		{"a day without operations", "1-3@0 0@0 4-6@10 6@10 7-9@39", 40, "", "[6-9] []"},
 		{"the clock jumps ahead", threeImages + " 16-18@9000/45 18@9000", 9000, "", "[6-18] []"},

@@ -43,7 +43,7 @@ func (t *Target) Plan(ctx context.Context, journal string, to Point, dir string,
 		return nil, err
 	}
 	if _, err := os.Lstat(dir); !missing(err) {
-		return nil, cmp.Or(err, refusef("%s exists: name a new directory", dir))
+		return nil, cmp.Or(err, refusef("%s exists: specify a new directory", dir))
 	}
 	c, err := t.catalogUntil(ctx, journal, true, nil)
 	if err != nil {
@@ -99,18 +99,18 @@ func (c *catalog) origin(image *entry) Origin {
 	return *image.Origin
 }
 
-const olderImages = "backup --name-dir DIR, at the first backup, also saves the older images that a NameNode still has"
+const olderImages = "backup --name-dir DIR, at the first backup, also saves the older fsimages that a NameNode still has"
 
 // lacks is the refusal of a transaction that cannot be restored.
 func (c *catalog) lacks(txid storage.TxID, to Point) error {
 	spans := c.spans()
 	switch damaged := len(c.problems) > 0; {
 	case to.latest && len(spans) > 0:
-		return c.notLatest(fmt.Sprintf("the backup has no image with all transactions up to its last, txid %d", txid))
+		return c.notLatest(fmt.Sprintf("the backup has no fsimage with all transactions up to its last, txid %d", txid))
 	case !damaged && len(spans) > 0 && !slices.ContainsFunc(spans, func(s Span) bool { return s.First <= txid }):
-		return refusef("txid %d is before the backup's first image, and edits cannot be undone; %s; %s", txid, c.offer(), olderImages)
+		return refusef("txid %d is before the backup's first fsimage, and edits cannot be undone; %s; %s", txid, c.offer(), olderImages)
 	}
-	return refusef("the backup has no image at or below txid %d with all transactions up to it; %s", txid, c.offer())
+	return refusef("the backup has no fsimage at or below txid %d with all transactions up to it; %s", txid, c.offer())
 }
 
 // unlessSkipped returns a refusal only if all files could be read. Otherwise the backup may well have the point, and the restore has
@@ -155,14 +155,14 @@ func (c *catalog) offer() string {
 func (p *Plan) warnings(c *catalog) []string {
 	list := []string{}
 	if p.Use != JournalKept {
-		list = append(list, "Blocks that were already deleted do not come back: their files will have missing blocks.",
+		list = append(list, "Blocks that were already deleted cannot be recovered: their files will have missing blocks.",
 			fmt.Sprintf("DataNodes will delete the blocks written after txid %d. All later changes are lost, in the whole namespace.", p.TxID))
 	}
 	if slices.ContainsFunc(p.entries, func(e *entry) bool { return e.Layout != p.entries[0].Layout }) {
-		list = append(list, "Image and edits have different layout versions, as during a rolling upgrade: the NameNode may refuse them.")
+		list = append(list, "The fsimage and the edits have different layout versions, as during a rolling upgrade: the NameNode may refuse them.")
 	}
 	for _, problem := range c.problems {
-		list = append(list, "The backup is damaged elsewhere: "+problem)
+		list = append(list, "The backup is corrupt elsewhere: "+problem)
 	}
 	for _, err := range c.skipped {
 		list = append(list, fmt.Sprintf("A file that this restore does not need cannot be read: %v", err))

@@ -106,7 +106,7 @@ func (s *saver) problemf(format string, args ...any) {
 
 func (s *saver) run(ctx context.Context, t *Target, progress func(done, total int)) error {
 	if err := s.readEnd(ctx, t); isDamage(err) {
-		return fmt.Errorf("reading the backup's end: %w; if it is damaged, continue with a new target", err)
+		return fmt.Errorf("reading the backup's end: %w; if it is corrupt, continue with a new target", err)
 	} else if err != nil {
 		return err
 	}
@@ -151,17 +151,17 @@ func (s *saver) run(ctx context.Context, t *Target, progress func(done, total in
 	case s.loading != nil:
 		s.problemf(imagePending)
 	case s.lost > 0 || len(s.damaged) > 0:
-		s.problemf("txid %d cannot be restored: the backup is damaged, and needs the image of the next checkpoint", s.end().Last)
+		s.problemf("txid %d cannot be restored: the backup is corrupt, and needs the fsimage of the next checkpoint", s.end().Last)
 	case err == nil:
-		s.problemf("txids %d-%d have no image yet: it comes after the next checkpoint and roll", s.segment.Stretch, s.segment.Last)
+		s.problemf("txids %d-%d have no fsimage yet: it comes after the next checkpoint and roll", s.segment.Stretch, s.segment.Last)
 	}
 	switch last := s.end().Last; {
 	case !known && len(s.result.Problems) == 0:
-		s.problemf("too few JournalNodes vote and are undamaged to show that txid %d is the last: run journalnode status", last)
+		s.problemf("too few JournalNodes vote and are intact to show that txid %d is the last: run journalnode status", last)
 	case last < s.tailLast:
-		s.problemf("the tail up to txid %d is damaged, and the nodes do not show as much", s.tailLast)
+		s.problemf("the saved in-progress segment up to txid %d is corrupt, and the nodes do not have all of it", s.tailLast)
 	case last < due:
-		s.problemf("txids %d-%d are not saved: %v; hdfs dfsadmin -rollEdits would end their segment", last+1, due, cmp.Or(behind, errUnsettled))
+		s.problemf("txids %d-%d are not saved: %v; hdfs dfsadmin -rollEdits would finalize their segment", last+1, due, cmp.Or(behind, errUnsettled))
 	case known && s.tailGood && s.quorum.Count(func(n admin.Node) bool { return n.Last >= last }) == 0 && !s.wroteTail:
 		s.problemf("the journal ends before txid %d, which is saved: if the cluster was restored, continue with a new target", last)
 	case known && s.image != nil:
@@ -170,9 +170,9 @@ func (s *saver) run(ctx context.Context, t *Target, progress func(done, total in
 	return err
 }
 
-const imagePending = "nothing can be restored until the image is saved"
+const imagePending = "nothing can be restored until the fsimage is saved"
 
-var errUnsettled = errors.New("no majority of the nodes shows them as one NameNode's, continuing the backup")
+var errUnsettled = errors.New("a majority of the nodes does not confirm that one NameNode wrote them and that they continue the backup")
 
 // end is the last of the segments and the tail.
 func (s *saver) end() *entry {
@@ -236,7 +236,7 @@ func (s *saver) saveSegments(ctx context.Context, continues bool, progress func(
 	if s.head == nil {
 		dirs = s.findNameDirs()
 	} else if len(s.NameDirs) > 0 && !s.told {
-		s.notef("--name-dir counts only for a first backup: older images need a new target")
+		s.notef("--name-dir applies only to a first backup: older fsimages need a new target")
 	}
 	s.told = true
 	segments, err := s.newSegments(ctx, dirs)
@@ -283,7 +283,7 @@ func (s *saver) checkNameNodes(ctx context.Context, t *Target) error {
 		return err
 	}
 	if slices.ContainsFunc(all, func(n *nameNode) bool { return slices.Contains(t.nameNodes, n.rpc) }) {
-		s.notef("the target is in the namespace that it saves, and is lost with it")
+		s.notef("the target is in the namespace that is being backed up, and would be lost with it")
 	}
 	errs := make([]error, len(all))
 	var asking sync.WaitGroup
@@ -298,12 +298,12 @@ func (s *saver) checkNameNodes(ctx context.Context, t *Target) error {
 	asking.Wait()
 	for i, n := range all {
 		if err := errs[i]; err != nil {
-			s.notef("NameNode %s is left out: %v", n.ID, err)
+			s.notef("NameNode %s is skipped: %v", n.ID, err)
 			continue
 		}
 		switch s.identity = cmp.Or(s.identity, n.identity); {
 		case n.identity.BlockPoolID != s.identity.BlockPoolID || n.identity.Namespace != s.identity.Namespace:
-			return refusef("NameNode %s has another namespace than %v with block pool %s; %s",
+			return refusef("NameNode %s has a different namespace from %v with block pool %s; %s",
 				n.ID, s.identity.Namespace, s.identity.BlockPoolID, useNewTarget)
 		case n.identity.CTime != s.identity.CTime:
 			return refusef("NameNode %s has cTime %d, not %d: the cluster was upgraded or rolled back; %s",
@@ -313,7 +313,7 @@ func (s *saver) checkNameNodes(ctx context.Context, t *Target) error {
 	}
 	slices.SortStableFunc(s.nameNodes, func(a, b *nameNode) int { return cmp.Compare(b.image, a.image) })
 	if len(s.nameNodes) == 0 && s.head == nil {
-		return errors.New("no NameNode can be read, and the first backup needs an image")
+		return errors.New("no NameNode can be read, and the first backup needs an fsimage")
 	} else if len(s.nameNodes) == 0 {
 		s.problemf("no NameNode can be read: only segments are saved")
 	}
@@ -348,7 +348,7 @@ func (s *saver) newSegments(ctx context.Context, dirs []*nameDir) ([]storage.Ran
 	}
 	if s.quorum.Count(func(n admin.Node) bool { return n.Listed || n.Segment >= next || hasFrom(n, next) }) == 0 &&
 		s.quorum.Count(func(n admin.Node) bool { return n.Last >= next }) >= s.quorum.Majority() {
-		s.problemf("no segment from txid %d on was found: Java's nodes list theirs only for a user who can read a JournalNode's keytab", next)
+		s.problemf("no segment from txid %d on was found: Java JournalNodes list theirs only for a user who can read a JournalNode's keytab", next)
 	}
 	return segments, nil
 }
@@ -386,7 +386,7 @@ func (s *saver) saveSegment(ctx context.Context, r storage.Range, continues bool
 		case r.First != s.segment.Last+1:
 			gap = fmt.Sprintf("txids %d-%d were purged or lost before they were saved", s.segment.Last+1, r.First-1)
 		case !follows || !continues:
-			gap = fmt.Sprintf("the nodes no longer have what would show that txid %d continues the saved history", r.First)
+			gap = fmt.Sprintf("the nodes no longer have the edits needed to verify that txid %d continues the backup", r.First)
 		default:
 			e.Stretch = s.segment.Stretch
 		}
@@ -398,7 +398,7 @@ func (s *saver) saveSegment(ctx context.Context, r storage.Range, continues bool
 		}
 		if s.takeSegment(e); gap != "" {
 			s.image, s.lost, s.damaged = nil, 0, nil
-			s.problemf("gap: %s; no restore crosses it", gap)
+			s.problemf("gap: %s; a restore cannot cross it", gap)
 		}
 		return nil
 	}

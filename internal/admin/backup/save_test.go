@@ -34,10 +34,10 @@ func TestSave(t *testing.T) {
 		"no NameNode":          {func(w *world) { clear(w.nameNodes[:]) }, "no NameNode can be read", "[0-9]"},
 		"one image damaged":    {func(w *world) { w.set(6, ".1. .2.").nameNodes[0].Damaged = true }, "ok", "[0-6]"},
 		"only image damaged":   {func(w *world) { w.nameNodes[1].TxID, w.nameNodes[1].Damaged = 6, true }, "failed: saving fsimage", "[0-9]"},
-		"formatted again":      {func(w *world) { w.nameNodes[0].BlockPoolID = "BP-2" }, "refused: NameNode a has another namespace", "[0-3]"},
+		"formatted again":      {func(w *world) { w.nameNodes[0].BlockPoolID = "BP-2" }, "refused: NameNode a has a different namespace", "[0-3]"},
 		"upgraded":             {func(w *world) { w.nameNodes[1].TxID, w.nameNodes[1].CTime = 3, 1 }, "refused: NameNode b has cTime 1", "[0-3]"},
 		"one foreign node":     {func(w *world) { w.nodes[0].foreign, w.nodes[0].segments[txids(1, 3)] = true, segment(1, "xxx") }, "ok", "[0-9]"},
-		"foreign nodes":        {func(w *world) { w.nodes[0].foreign, w.nodes[1].foreign = true, true }, "refused: the JournalNodes have another", "[0-3]"},
+		"foreign nodes":        {func(w *world) { w.nodes[0].foreign, w.nodes[1].foreign = true, true }, "refused: the JournalNodes have a different", "[0-3]"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(t)
@@ -53,7 +53,7 @@ func TestFirstSave(t *testing.T) {
 	w := newWorld(t)
 	w.wantSave("failed: no NameNode can be read")
 	w.set(0, "").wantSave("no finalized segment")
-	w.set(7, "___ .1.").wantSave("txids 4-6 have no image yet")
+	w.set(7, "___ .1.").wantSave("txids 4-6 have no fsimage yet")
 	w.set(7, "___ .1. ...").wantSave("ok")
 	w.wantSpans("[7-9]")
 }
@@ -105,7 +105,7 @@ func TestAfterAFirstSaveWithoutARoll(t *testing.T) {
 		"another segment":      {func(w *world) { w.set(0, ".2. .+") }, "refused: segment 1-3 does not begin with", "[0-2]"},
 		"a checkpoint":         {func(w *world) { w.set(3, ".1. .+") }, "ok", "[0-4]"},
 		"purged":               {func(w *world) { w.set(4, "____ .2. .+") }, "gap: txids 3-4", "[0-2 4-8]"},
-		"the image is gone": {func(w *world) {
+		"the fsimage is gone": {func(w *world) {
 			nodetest.Must(w.T, w.removeAll("/saved/ns1/0000000001/fsimage_0000000000000000000.zst"))
 			w.wantSave("ok")
 			w.set(0, ".12+")

@@ -75,7 +75,7 @@ func (s *saver) saveImages(ctx context.Context, continues bool) error {
 		select {
 		case <-s.loading.done:
 		case <-late:
-			s.notef("the image at txid %d is being saved", s.loading.txid)
+			s.notef("the fsimage at txid %d is being saved", s.loading.txid)
 			return nil
 		case <-ctx.Done():
 			return context.Cause(ctx)

@@ -65,7 +65,7 @@ func TestRestoreSkipsWhatCannotBeRead(t *testing.T) {
 				continue
 			}
 			warnings := strings.Join(p.Warnings, "\n")
-			if got := fmt.Sprint(p.TxID, " from ", p.Image); got != c.want || strings.Contains(warnings, "damaged") ||
+			if got := fmt.Sprint(p.TxID, " from ", p.Image); got != c.want || strings.Contains(warnings, "corrupt") ||
 				strings.Contains(warnings, errno.Error()) != (tries > 0) {
 				t.Errorf("%v: %s; %s", c, got, warnings)
 			}

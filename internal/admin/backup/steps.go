@@ -46,7 +46,7 @@ func (s script) steps() (list []Step) {
 	add(s.use == JournalUnknown, journalNodes, "make sure that it has no journal", s.findJournal()+
 		`; test ! -e "$dir/current/VERSION" || { echo "$dir has a journal: start the JournalNodes and restore again"; false; }`)
 	add(back, dataNodes, "stop it", s.daemon("stop datanode"))
-	add(s.AutomaticFailover, "each NameNode with a failover controller", "stop the controller", s.daemon("stop zkfc"))
+	add(s.AutomaticFailover, "each NameNode with a failover controller", "stop the ZKFC", s.daemon("stop zkfc"))
 	add(true, "each NameNode", "stop it", s.daemon("stop namenode"))
 	// A node that starts while another still has the old journal may copy that (dfs.journalnode.enable.sync.format).
 	add(s.use == JournalUnknown, journalNodes, "stop it", s.daemon("stop journalnode"))
@@ -54,18 +54,18 @@ func (s script) steps() (list []Step) {
 	add(back, journalNodes, "start it, once that is done on all", s.daemon("start journalnode"))
 	what := "move its directories aside and install the new one, which must be on this machine"
 	if back {
-		what += "; then fill the journal"
+		what += "; then initialize the shared edits"
 	}
 	add(true, first, what, s.install()...)
-	add(true, "each other NameNode", "once "+s.ID+" has started, move its directories aside and copy the image",
+	add(true, "each other NameNode", "once "+s.ID+" has started, move its directories aside and copy the fsimage",
 		s.bootstrap()+" && "+s.daemon("start namenode"))
-	add(s.AutomaticFailover, "each NameNode with a failover controller", "start the controller", s.daemon("start zkfc"))
+	add(s.AutomaticFailover, "each NameNode with a failover controller", "start the ZKFC", s.daemon("start zkfc"))
 	// An observer refuses, and the image may be an observer's.
-	add(!s.AutomaticFailover, first, "make the first NameNode active that is no observer",
+	add(!s.AutomaticFailover, first, "transition the first NameNode that is not an observer to active",
 		fmt.Sprintf(`for id in $(hdfs getconf -confKey %s | tr , ' '); do hdfs haadmin -ns %s -transitionToActive "$id" && break; done`,
 			shell.Quote("dfs.ha.namenodes."+s.Nameservice), shell.Quote(s.Nameservice)))
 	add(back, dataNodes, "start it; from here on newer blocks may be deleted", s.daemon("start datanode"))
-	add(back, first, "when all DataNodes have reported, end safe mode and list the files that lack blocks",
+	add(back, first, "when all DataNodes have reported, leave safe mode and list the files with missing blocks",
 		fmt.Sprintf("hdfs dfsadmin -fs %s -safemode %s", fs, leave), "hdfs fsck "+fs+"/")
 	add(!back, first, "when all DataNodes have reported, check the files", "hdfs fsck "+fs+"/")
 	return list

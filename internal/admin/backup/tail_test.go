@@ -99,7 +99,7 @@ func TestTailOfAnotherHistory(t *testing.T) {
 	w := newWorld(t)
 	w.keepRunning()
 	w.set(0, ".1. .+").wantSave("ok")
-	w.set(0, ".2. .3+").wantSave("refused: jn0 has other transactions in segment 1-3")
+	w.set(0, ".2. .3+").wantSave("refused: jn0 has transactions in segment 1-3")
 	w.wantSpans("[0-4]")
 }
 

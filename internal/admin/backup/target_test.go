@@ -67,7 +67,7 @@ func TestAFailureToReadIsNoDamage(t *testing.T) {
 			return slices.DeleteFunc(p.Warnings, func(text string) bool { return strings.Contains(text, "does not need") }), nil
 		},
 		"backup": func() ([]string, error) {
-			if got := w.save(); strings.Contains(got, "damage") {
+			if got := w.save(); strings.Contains(got, "corrupt") {
 				return nil, errors.New(got)
 			}
 			return append(w.saved.Notes, w.saved.Problems...), nil

@@ -34,7 +34,7 @@ func (s *saver) learnVersion(ctx context.Context, n *nameNode) error {
 	// The refusal loses letters that are not ASCII, and with Jetty 6 nothing shows that it has.
 	clusterID, _ := n.attribute(ctx, "ClusterId")
 	if clusterID == "" && httperr.Garbled(m[4]) {
-		return fmt.Errorf("%s/jmx has no ClusterId, and %q may have lost letters", n.url, m[4])
+		return fmt.Errorf("%s/jmx has no ClusterId, and %q may have lost non-ASCII characters", n.url, m[4])
 	}
 	n.setVersion(storage.StorageInfo{LayoutVersion: int32(layout), NamespaceID: int32(id), CTime: cTime, ClusterID: cmp.Or(clusterID, m[4])})
 	return errors.Join(err1, err2, err3)
@@ -87,5 +87,5 @@ func (s *saver) guessVersion(ctx context.Context, n *nameNode) error {
 			}
 		}
 	}
-	return cmp.Or(failed, fmt.Errorf("%s/imagetransfer does not name its VERSION, and accepts none that a JournalNode shows in /jmx", n.url))
+	return cmp.Or(failed, fmt.Errorf("%s/imagetransfer does not report its VERSION, and accepts none that a JournalNode shows in /jmx", n.url))
 }

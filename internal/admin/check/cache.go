@@ -29,11 +29,12 @@ func (c *checker) compareCache(s *subject, r *running) {
 	each, known := r.cacheBytes()
 	switch own := daemon.CacheBytes(c.settings.Cache); {
 	case !known && c.settings.Cache.Bytes == 0:
-		s.addf(Warning, "the size of the edits cache of Java's node is not known: its log has the capacity; give gojn -D%sbytes= with %d times that",
+		s.addf(Warning, "the edits cache size of the Java JournalNode is not known: find the capacity in its log, and start gojn with "+
+			"-D%sbytes= set to %d times that",
 			keyCacheSize, journals)
 	case own < journals*each:
-		s.addf(Warning, "Java's node has an edits cache of %s for each journal, and gojn would have %s for all, with which a standby can "+
-			"abort in a mixed quorum: give gojn -D%sbytes=%d", humanize.IBytes(uint64(each)), humanize.IBytes(uint64(own)), keyCacheSize, journals*each)
+		s.addf(Warning, "the Java JournalNode has an edits cache of %s for each journal, and gojn would have %s for all journals, which can "+
+			"make a standby abort in a mixed quorum: start gojn with -D%sbytes=%d", humanize.IBytes(uint64(each)), humanize.IBytes(uint64(own)), keyCacheSize, journals*each)
 	}
 }
 

@@ -195,12 +195,12 @@ func (c *checker) findings() (all []Finding) {
 		list := slices.Clone(s.list)
 		if !s.done {
 			list = append(list, Finding{Subject: s.name, Verdict: Failed,
-				Text: fmt.Sprintf("no answer within %v: look for a disk or a name server that hangs", limit)})
+				Text: fmt.Sprintf("no answer within %v: look for a hung disk or DNS server", limit)})
 		}
 		s.mu.Unlock()
 		for _, f := range list {
 			if s.unnamed && f.Verdict == Failed {
-				f.Verdict, f.Text = Warning, "the configuration does not name it; if a NameNode uses it: "+f.Text
+				f.Verdict, f.Text = Warning, "it is not in the configuration; if a NameNode uses it: "+f.Text
 			}
 			all = append(all, f)
 		}
@@ -231,7 +231,7 @@ func (c *checker) configuration(ctx context.Context, s *subject) {
 		s.addf(Warning, "nothing else was checked: correct this, and run the check again")
 		return
 	}
-	s.okf("it can be read; the rules are those of Hadoop %s (gojn.compat.release)", c.settings.Release)
+	s.okf("it is valid; gojn behaves like Hadoop %s (gojn.compat.release)", c.settings.Release)
 	c.start("configuration", func(s *subject) {
 		warnings, err := daemon.CheckEditsDirs(c.settings, c.fsys)
 		s.failedf(err, "")
@@ -250,10 +250,11 @@ func (c *checker) access(ctx context.Context, s *subject) {
 	settings := *c.settings // New adds the realm
 	rules, err := access.New(&settings, s.log())
 	if s.failedf(err, "") {
-		s.addf(Warning, "Java's node, addresses, tickets, certificates, peers and monitoring were not checked: correct this, and run the check again")
+		s.addf(Warning, "the Java JournalNode, addresses, tickets, certificates, peers and monitoring were not checked: correct this, and "+
+			"run the check again")
 		return
 	}
-	s.okf("the access lists can be read")
+	s.okf("the ACLs are valid")
 	c.tls, c.credentials = ssl.NewNodeClient(settings.HTTPSClient, slog.New(slog.DiscardHandler)), rules.Credentials()
 	others := c.credentials.Peers(peers.Config{SharedEdits: settings.SharedEdits, Listen: peers.ListenAddress(ctx, settings.RPC.Listen()),
 		Process: peers.NewProcess(), Logger: s.log()})
@@ -286,16 +287,16 @@ func (c *checker) web(ctx context.Context, base string) (nodeclient.Client, erro
 // checkLDAP searches for a user, as a connection would. The directory need not have that user.
 func checkLDAP(ctx context.Context, s *subject, conf hadoopconf.LDAP) {
 	if _, err := ldapgroups.New(conf, s.log()).Groups(ctx, "hdfs"); err != nil {
-		s.addf(Warning, "groups cannot be looked up (%v), and a user whom only a group would admit is refused: check the server and the keys "+
-			"hadoop.security.group.mapping.ldap.*", err)
+		s.addf(Warning, "groups cannot be looked up (%v), and a user who is authorized only through a group is denied: check the server and "+
+			"the keys hadoop.security.group.mapping.ldap.*", err)
 		return
 	}
-	s.okf("LDAP answers a search for a user")
+	s.okf("an LDAP user search succeeds")
 }
 
 func checkTickets(ctx context.Context, s *subject, rules *access.Rules, others *peers.Peers) {
 	if !rules.Login().Kerberos {
-		s.okf("it is off")
+		s.okf("it is disabled")
 		return
 	}
 	for _, t := range rules.TryTickets(ctx, others.Dialed) {

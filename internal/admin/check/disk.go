@@ -41,12 +41,13 @@ func (c *checker) directory(ctx context.Context, s *subject, dir string) {
 		if cause, ok := errors.AsType[unix.Errno](err); ok { // Hadoop's message does not have it
 			err = fmt.Errorf("%w (%w)", err, cause)
 		}
-		s.failedf(err, "; %s", mounts.Remedy(err, dir, "name a directory that this user may create and write, or run the check as the service's user"))
+		s.failedf(err, "; %s", mounts.Remedy(err, dir, "use a directory that this user can create and write to, or run the check as the service user"))
 		return
 	}
 	if at != dir {
-		s.addf(Warning, "it does not exist, and a start would make it: unless this is a new node, correct dfs.journalnode.edits.dir or mount the disk")
-	} else if os.Geteuid() == 0 && s.failedf(admin.CheckOwner(c.fsys, dir), "; root may do what the service may not") {
+		s.addf(Warning, "it does not exist, and would be created at startup: unless this is a new node, correct dfs.journalnode.edits.dir "+
+			"or mount the disk")
+	} else if os.Geteuid() == 0 && s.failedf(admin.CheckOwner(c.fsys, dir), "; root may have permissions that the service lacks") {
 		return
 	}
 	c.CheckFileSystem(c.fsys, at, s.log())
@@ -60,7 +61,7 @@ func (c *checker) directory(ctx context.Context, s *subject, dir string) {
 	case info.FreeBytes < uint64(max(journals, 1))*uint64(reserve.DefaultSize.Promises+reserve.DefaultSize.Segment+editlog.PreallocateSize):
 		s.add(Failed, fault.DiskFull.Errorf("only %s is free, too little for a segment and the reserve of each journal", free).WithRemedy(dir+"/journal"))
 	case selfwatch.LowOnSpace(info):
-		s.addf(Warning, "only %s and %d inodes are free: make room", free, info.FreeInodes)
+		s.addf(Warning, "only %s and %d inodes are free: free up space", free, info.FreeInodes)
 	}
 	took, err := tryDisk(daemon.WarnWithoutDirSync(c.fsys, s.log()), at)
 	if s.failedf(err, "; the edits need a local file system with locks and syncs, such as ext4 or XFS") {
@@ -69,7 +70,7 @@ func (c *checker) directory(ctx context.Context, s *subject, dir string) {
 	if took > eventlog.SlowSync {
 		s.addf(Warning, "a sync took %v: measure the disk with journalnode bench disk", took.Round(time.Millisecond))
 	}
-	s.okf("%s with %s free; a lock holds, and a sync took %v", info.Kind, free, took.Round(10*time.Microsecond))
+	s.okf("%s with %s free; file locking works, and a sync took %v", info.Kind, free, took.Round(10*time.Microsecond))
 }
 
 // journals starts the checks of the journals in an edits directory, and returns how many of them a start would open.
@@ -110,7 +111,7 @@ func tryDisk(fsys vfs.FS, dir string) (took time.Duration, err error) {
 		err = errors.Join(second.Lock(), second.Close())
 	}
 	if !errors.Is(err, vfs.ErrLocked) {
-		return 0, errors.Join(errors.New("a lock does not keep a second node out"), err)
+		return 0, errors.Join(errors.New("file locking does not keep a second node out"), err)
 	}
 	if _, err := f.WriteAt(make([]byte, 4096), 0); err != nil {
 		return 0, err
@@ -124,11 +125,12 @@ func tryDisk(fsys vfs.FS, dir string) (took time.Duration, err error) {
 
 func checkJournal(ctx context.Context, s *subject, root string) {
 	if err := checkRights(root); err != nil {
-		s.failedf(err, "; %s", mounts.Remedy(err, root, "run the check as the service's user, to whom all files must belong: chown -R USER "+shell.Quote(root+"/")))
+		s.failedf(err, "; %s", mounts.Remedy(err, root, "run the check as the service user, to whom all files must "+
+			"belong: chown -R USER "+shell.Quote(root+"/")))
 		return
 	}
 	if _, err := os.Stat(filepath.Join(root, "previous")); err == nil {
-		s.addf(Warning, "an upgrade of HDFS is not finalized: finalize it or roll it back first, so that only one thing changes")
+		s.addf(Warning, "an HDFS upgrade is not finalized: finalize it or roll it back first, so that only one thing changes")
 	}
 	reading, cancel := context.WithTimeout(ctx, readingTime)
 	defer cancel()
@@ -141,9 +143,9 @@ func checkJournal(ctx context.Context, s *subject, root string) {
 		}
 	}
 	if report.Copies < segments && (reading.Err() != nil || len(report.Findings) == 0) {
-		s.unexaminedf("only %d of %d segments were read, the newest first: journalnode fsck %s reads all", report.Copies, segments, shell.Quote(root))
+		s.unexaminedf("only %d of %d segments were read, the newest first: journalnode fsck %s reads them all", report.Copies, segments, shell.Quote(root))
 	}
-	s.okf("its state is in order, and %d of %d segments were read whole", report.Copies, segments)
+	s.okf("its metadata is valid, and %d of %d segments were verified", report.Copies, segments)
 }
 
 // checkRights asks without opening a file: the node that runs has a lock on one.

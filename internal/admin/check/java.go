@@ -26,14 +26,14 @@ import (
 )
 
 // giveGojn is the remedy for an option or a variable that only Java's node has.
-const giveGojn = "give it to gojn too, as Hadoop's scripts do"
+const giveGojn = "pass it to gojn too, as Hadoop's scripts do"
 
 // java has a line for each thing that gojn would do otherwise than the Java node that it would replace. Of that node's options,
 // variables and keys the lines have only directories, addresses and names: any other value may be a secret.
 func (c *checker) java(ctx context.Context, s *subject) {
 	r := c.replaced()
 	if r.gojn {
-		s.okf("gojn runs here already")
+		s.okf("gojn is already running here")
 		return
 	}
 	if !r.java() {
@@ -41,16 +41,16 @@ func (c *checker) java(ctx context.Context, s *subject) {
 		return
 	}
 	if r.process != nil && r.process.Hidden != nil {
-		s.addf(Warning, "the environment, the open journals and the other ports of Java's node were not examined (%v): run the check "+
-			"with that node's user and group", r.process.Hidden)
+		s.addf(Warning, "the environment, the open journals and the other ports of the Java JournalNode were not examined (%v): run the "+
+			"check with that node's user and group", r.process.Hidden)
 	} else if r.process == nil {
-		s.addf(Warning, "the process of Java's node cannot be seen, so its environment, open journals and other ports were not examined: "+
-			"run the check as that node's user, outside a container")
+		s.addf(Warning, "the process of the Java JournalNode cannot be seen, so its environment, open journals and other ports were not "+
+			"examined: run the check as that node's user, outside a container")
 	}
 	c.compareUser(s, r)
 	c.compareJVM(s, r)
 	if r.site == nil {
-		s.addf(Warning, "the configuration of Java's node was not compared, as %v: compare its /conf with gojn's site files", r.noSite)
+		s.addf(Warning, "the configuration of the Java JournalNode was not compared, as %v: compare its /conf with gojn's site files", r.noSite)
 		c.compareOpenJournals(s, r)
 		return
 	}
@@ -59,15 +59,15 @@ func (c *checker) java(ctx context.Context, s *subject) {
 		if r.site.confDir == "" {
 			source = "gojn's site files"
 		}
-		s.addf(Warning, "the pages of Java's node cannot be read (%v), so its command line and %s stand in for its configuration: "+
-			"make sure that it has started with those", cmp.Or(r.noPages, errNoWebPort), source)
+		s.addf(Warning, "the HTTP endpoints of the Java JournalNode cannot be read (%v), so its command line and %s are used as its "+
+			"configuration: make sure that it was started with those", cmp.Or(r.noPages, errNoWebPort), source)
 	}
 	c.compareDirs(s, r, c.compareRelease(s, r.site))
 	c.compareKeys(s, r.site, c.compareAddresses(ctx, s, r))
 	c.compareOptionsWithKeys(s, r)
 	c.compareCache(s, r)
 	if len(s.findings()) == 0 {
-		s.okf("Hadoop %s runs here with pid %d, and gojn would have its rules, user, directories, addresses and keys", r.site.release, r.process.PID)
+		s.okf("Hadoop %s runs here with pid %d, and gojn would use the same release, user, directories, addresses and settings", r.site.release, r.process.PID)
 	}
 }
 
@@ -80,20 +80,21 @@ func (c *checker) noJava(s *subject, r *running) {
 		s.addf(Warning, "%s, and cannot be examined (%v), so %s: if it is a JournalNode, run the check as its user and with its "+
 			"configuration; otherwise stop it", r.sign, cmp.Or(r.noPages, errNoWebPort), what)
 	case r.noListeners != nil:
-		s.addf(Warning, "the search for Java's node has failed (%v), so %s: compare hadoop-env.sh and its /conf with gojn's settings", r.noListeners, what)
+		s.addf(Warning, "the search for the Java JournalNode has failed (%v), so %s: compare hadoop-env.sh and its /conf with "+
+			"gojn's settings", r.noListeners, what)
 	case c.proc.Hides():
-		s.addf(Warning, "no node of Java was found, but /proc does not show all processes, so %s: if gojn is to replace one, run the check "+
-			"as its user while it runs", what)
+		s.addf(Warning, "no Java JournalNode was found, but /proc does not show all processes, so %s: if gojn is to replace one, run the "+
+			"check as its user while it runs", what)
 	case len(r.strangers) == 0:
-		s.addf(Warning, "no node of Java runs here, so %s: if gojn is to replace one, run the check while it runs", what)
+		s.addf(Warning, "no Java JournalNode is running here, so %s: if gojn is to replace one, run the check while it runs", what)
 	}
 	for _, p := range r.strangers {
 		dir := ""
 		if conf := javanode.ConfDir(p.ClassPath()); conf != "" {
 			dir = " and the site files in " + conf
 		}
-		s.addf(Warning, "Java's node with pid %d%s was not compared, as nothing shows that it has this node's ports or directory: if gojn "+
-			"is to replace it, run the check with its user, site files and arguments", p.PID, dir)
+		s.addf(Warning, "the Java JournalNode with pid %d%s was not compared, as nothing shows that it has this node's ports or directory: "+
+			"if gojn is to replace it, run the check with its user, site files and arguments", p.PID, dir)
 	}
 }
 
@@ -111,13 +112,13 @@ func (c *checker) compareUser(s *subject, r *running) {
 			theirs = u.Username
 		}
 	}
-	s.addf(Warning, "Java's node runs as the user %s, and this check as %s: run the check and gojn as %s", theirs, own, theirs)
+	s.addf(Warning, "the Java JournalNode runs as the user %s, and this check as %s: run the check and gojn as %s", theirs, own, theirs)
 }
 
 // compareRelease returns the settings that gojn would have by the rules of Java's release, nil if it has those rules.
 func (c *checker) compareRelease(s *subject, site *javaSite) *hadoopconf.JournalNode {
 	if site.release == "" {
-		s.addf(Warning, "the release of Java's node is not known: set %s to what 'hadoop version' prints", keyRelease)
+		s.addf(Warning, "the release of the Java JournalNode is not known: set %s to what 'hadoop version' prints", keyRelease)
 		return nil
 	}
 	var theirs *hadoopconf.JournalNode
@@ -127,9 +128,9 @@ func (c *checker) compareRelease(s *subject, site *javaSite) *hadoopconf.Journal
 	}
 	switch {
 	case err != nil:
-		s.addf(Warning, "Java's node is Hadoop %s, and by its rules the configuration cannot be read: %v", site.release, err)
+		s.addf(Warning, "the Java JournalNode is Hadoop %s, and the configuration is not valid for that release: %v", site.release, err)
 	case theirs.Release != c.settings.Release, !sameValues(conf, c.conf), c.settings.Monitoring.AsInJava && !metricsinks.SameNames(conf, c.conf):
-		s.addf(Warning, "Java's node is Hadoop %s, and gojn would follow the rules or defaults of another release: set %s=%s", site.release,
+		s.addf(Warning, "the Java JournalNode is Hadoop %s, and gojn would use the behaviour or defaults of another release: set %s=%s", site.release,
 			keyRelease, site.release)
 		return theirs
 	}
@@ -161,7 +162,7 @@ func (c *checker) compareDirs(s *subject, r *running, byRelease *hadoopconf.Jour
 		if byRelease != nil && javanode.SameFile(byRelease.DirFor(nameservice), their) {
 			remedy = fmt.Sprintf("set %s=%s", keyRelease, r.site.release)
 		}
-		s.addf(Failed, "Java's node has its edits in %s, and gojn would have them in %s: %s", their, own, remedy)
+		s.addf(Failed, "the Java JournalNode has its edits in %s, and gojn would have them in %s: %s", their, own, remedy)
 		differ = true
 	}
 	if !differ {
@@ -191,7 +192,7 @@ func (c *checker) compareOpenJournals(s *subject, r *running) {
 		if !slices.ContainsFunc(append(c.settings.UsedDirs(), c.settings.EditsDir), func(dir string) bool {
 			return javanode.SameFile(filepath.Join(dir, filepath.Base(root)), root) || linksTo(dir, root)
 		}) {
-			s.addf(Failed, "Java's node has the journal %s open, which is in none of gojn's edits directories: set dfs.journalnode.edits.dir to %s",
+			s.addf(Failed, "the Java JournalNode has the journal %s open, which is in none of gojn's edits directories: set dfs.journalnode.edits.dir to %s",
 				root, filepath.Dir(root))
 		}
 	}
@@ -220,7 +221,8 @@ func (r *running) listens(ctx context.Context) (all []netip.AddrPort) {
 func (c *checker) compareAddresses(ctx context.Context, s *subject, r *running) bool {
 	theirs, before := r.listens(ctx), len(s.findings())
 	if len(theirs) == 0 {
-		s.addf(Warning, "Java's node has no port in this network, so no address was compared: run the check again when it has started")
+		s.addf(Warning, "the Java JournalNode has no open port in this network namespace, so no address was compared: run the check again "+
+			"when it has started")
 		return false
 	}
 	for _, p := range listen.Ports(c.settings) {
@@ -231,10 +233,10 @@ func (c *checker) compareAddresses(ctx context.Context, s *subject, r *running) 
 		switch i := slices.IndexFunc(theirs, func(a netip.AddrPort) bool { return overlap(a, own) }); {
 		case !own.IsValid(): // the system chooses the port, or the line of the addresses has failed
 		case i < 0:
-			s.addf(verdict, "gojn would serve %s on %s, and Java's node listens on %s: set %s-address as that node has it",
+			s.addf(verdict, "gojn would serve %s on %s, and the Java JournalNode listens on %s: set %s-address to the same value",
 				strings.ToUpper(p.Server), own, joinAddresses(theirs), key)
 		case own.Addr() != theirs[i].Addr(): // one is a wildcard; :: also takes IPv6, and 0.0.0.0 does not
-			s.addf(Warning, "gojn would serve %s on %s, and Java's node does on %s: set %s-bind-host to %s", strings.ToUpper(p.Server), own,
+			s.addf(Warning, "gojn would serve %s on %s, and the Java JournalNode does on %s: set %s-bind-host to %s", strings.ToUpper(p.Server), own,
 				theirs[i], key, theirs[i].Addr())
 		}
 	}
@@ -270,7 +272,8 @@ func (c *checker) compareOptionsWithKeys(s *subject, r *running) {
 	properties := javanode.Properties(r.options())
 	for _, key := range slices.Sorted(maps.Keys(properties)) {
 		if fallback, obeyed := c.siteKey(key); obeyed && properties[key] != cmp.Or(r.site.keys[key].Text, fallback) {
-			s.addf(Warning, "Java's node has the JVM option -D%s and does not take it as a key, but gojn would: remove it from hadoop-env.sh", key)
+			s.addf(Warning, "the Java JournalNode has the JVM option -D%s and does not treat it as a Hadoop setting, but gojn would: remove it "+
+				"from hadoop-env.sh", key)
 		}
 	}
 }
@@ -290,23 +293,24 @@ func (c *checker) compareKeys(s *subject, site *javaSite, addressesNamed bool) {
 		}
 		switch a, b := cmp.Or(own.Text, fallback), cmp.Or(their.Text, fallback); {
 		case their.Hidden:
-			s.addf(Warning, "Java's node hides its value of %s, so that was not compared: make sure that it has started with gojn's", key)
+			s.addf(Warning, "the Java JournalNode hides its value of %s, so that was not compared: make sure that it was started with the same "+
+				"value as gojn has", key)
 		case a == b, slices.Contains(guards, key) && strings.EqualFold(a, b):
 		case directoryKey.MatchString(key) && strings.Contains(key, "edits.dir") && !strings.HasSuffix(key, ".perm"):
 		case strings.HasPrefix(key, keyCacheSize): // compareCache has them
 		case addressKey.MatchString(key) && addressesNamed:
 		case slices.Contains(guards, key):
-			s.addf(Failed, "gojn would have another %s than Java's node, and would admit other callers: set it as that node has it", key)
+			s.addf(Failed, "gojn would have a different %s from the Java JournalNode, and would authorize different clients: set it to the same value", key)
 		default:
 			differ = append(differ, key)
 		}
 	}
 	if len(differ) > 0 {
-		s.addf(Warning, "gojn would have other values than Java's node for %s: unless that is meant, set them as on that node's command "+
-			"line or in its /conf", strings.Join(differ, ", "))
+		s.addf(Warning, "gojn would have different values from the Java JournalNode for %s: unless that is intended, set them as on that "+
+			"node's command line or in its /conf", strings.Join(differ, ", "))
 	}
 	if site.confDir != "" && !javanode.SameFile(site.confDir, c.Conf.ConfDir) {
-		s.addf(Warning, "Java's node reads its site files, access lists and TLS settings in %s, and gojn would not: set HADOOP_CONF_DIR to it",
+		s.addf(Warning, "the Java JournalNode reads its site files, ACLs and TLS settings in %s, and gojn would not: set HADOOP_CONF_DIR to it",
 			site.confDir)
 	}
 }
@@ -320,12 +324,12 @@ func (c *checker) compareJVM(s *subject, r *running) {
 			own = cmp.Or(c.Conf.System[name], "hadoop-policy.xml")
 		}
 		if theirs[name] != "" && theirs[name] != own {
-			s.addf(Warning, "only Java's node has this -D%s: %s", name, giveGojn)
+			s.addf(Warning, "only the Java JournalNode has this -D%s: %s", name, giveGojn)
 		}
 	}
 	const password = "HADOOP_CREDSTORE_PASSWORD"
 	if p := r.process; p != nil && p.Environment[password] != "" && p.Environment[password] != os.Getenv(password) {
-		s.addf(Warning, "only Java's node has this %s in its environment: %s", password, giveGojn)
+		s.addf(Warning, "only the Java JournalNode has this %s in its environment: %s", password, giveGojn)
 	}
 	if !c.settings.Security.Kerberos {
 		return
@@ -335,6 +339,6 @@ func (c *checker) compareJVM(s *subject, r *running) {
 		their = filepath.Join(r.process.Dir, their)
 	}
 	if !javanode.SameFile(their, own) {
-		s.addf(Warning, "Java's node reads %s, and gojn would read %s: set KRB5_CONFIG=%s", their, own, their)
+		s.addf(Warning, "the Java JournalNode reads %s, and gojn would read %s: set KRB5_CONFIG=%s", their, own, their)
 	}
 }

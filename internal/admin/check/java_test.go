@@ -90,13 +90,13 @@ func TestJava(t *testing.T) {
 		prepare func(*machine)
 		lines   []string // with ! before those that must be missing
 	}{
-		"none":        {func(*machine) {}, []string{"warning java: no node of Java runs here", "warning monitoring: .*not examined", "!ok monitoring"}},
+		"none":        {func(*machine) {}, []string{"warning java: no Java JournalNode is running here", "warning monitoring: .*not examined", "!ok monitoring"}},
 		"hidden proc": {func(m *machine) { m.write("1/comm", "") }, []string{"warning java: .*/proc does not show all", "!ok java"}},
 		"no sockets": {func(m *machine) { nodetest.Must(m.t, os.Remove(m.path("self/net/tcp"))) },
 			[]string{"warning java: the search .* has failed", "warning addresses: .*port 8485 is free", "!ok addresses"}},
 		"unknown program": {func(m *machine) { m.listen(rpcPort) },
 			[]string{"warning java: a program listens on 127.0.0.1:8485", "warning addresses: it is not known which", "!ok addresses"}},
-		"no pages": {func(m *machine) { m.java(100, m.conf, own) }, []string{"warning java: the pages .* cannot be read", "!ok java", "!failed"}},
+		"no pages": {func(m *machine) { m.java(100, m.conf, own) }, []string{"warning java: the HTTP endpoints .* cannot be read", "!ok java", "!failed"}},
 		"hidden process": {func(m *machine) {
 			m.java(100, m.conf, own, "-Dcom.sun.management.jmxremote.port=8004")
 			nodetest.Must(m.t, os.Remove(m.path("100/environ")))
@@ -116,7 +116,7 @@ func TestJava(t *testing.T) {
 			m.link(100, "fd/3", "/before/ns1/in_use.lock")
 		}, []string{"failed java: .*journal /before/ns1 open"}},
 		"port": {func(m *machine) { m.java(100, m.conf, []int{9485}, "-- -D dfs.journalnode.rpc-address=127.0.0.1:9485") },
-			[]string{"failed java: gojn would serve RPC on 127.0.0.1:8485, and Java's node listens on 127.0.0.1:9485"}},
+			[]string{"failed java: gojn would serve RPC on 127.0.0.1:8485, and the Java JournalNode listens on 127.0.0.1:9485"}},
 		"wildcard": {func(m *machine) {
 			m.java(100, m.conf, own)
 			m.write("self/net/tcp", strings.Replace(m.sockets, fmt.Sprintf("%08X:", loopback), "00000000:", 1))
@@ -124,11 +124,11 @@ func TestJava(t *testing.T) {
 		"port taken": {func(m *machine) {
 			m.java(100, m.conf, own)
 			m.listen(webPort)
-		}, []string{"failed addresses: another program .* 127.0.0.1:8480"}},
+		}, []string{"failed addresses: a program .* 127.0.0.1:8480"}},
 		"guard": {func(m *machine) {
 			m.java(100, m.conf, own, "-- -D hadoop.security.authorization=true -D dfs.cluster.administrators=SECRET")
 		},
-			[]string{"failed java: .*hadoop.security.authorization", "warning java: .*other values .* dfs.cluster.administrators"}},
+			[]string{"failed java: .*hadoop.security.authorization", "warning java: .*different values .* dfs.cluster.administrators"}},
 		"options": {func(m *machine) {
 			m.java(100, m.conf, []int{rpcPort, 9404, 5005}, "-javaagent:/apm.jar=key=SECRET -javaagent:/jmx_prometheus_javaagent-1.0.1.jar=9404:/r.yaml",
 				"-Djavax.net.ssl.keyStorePassword=SECRET -Ddfs.journalnode.edits.dir=/SECRET -Dhadoop.root.logger=INFO,RFA -Dhadoop.log.dir=/log")

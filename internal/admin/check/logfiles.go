@@ -52,7 +52,7 @@ func (c *checker) tryOutputs(s *subject) {
 	try := func(what, path string, errDir error) {
 		if err := cmp.Or(logging.File{Path: path}.CheckWritable(), errDir); err != nil {
 			s.addf(Warning, "the %s %s cannot be written (%v): %s", what, path, err,
-				mounts.Remedy(err, filepath.Dir(path), "create its directory, and let the service's user write there"))
+				mounts.Remedy(err, filepath.Dir(path), "create its directory, and let the service user write there"))
 		}
 	}
 	own := c.ownOutputs()
@@ -84,14 +84,14 @@ func (c *checker) compareOutputs(s *subject, r *running, o hadoopconf.Options) {
 			options = append(options, "-D"+name+"="+value)
 		}
 	}
-	logRemedy := "use absolute paths in log4j.properties, and give gojn the -D options that its variables need"
+	logRemedy := "use absolute paths in log4j.properties, and start gojn with the -D options that its variables need"
 	if len(options) > 0 {
-		logRemedy = "give gojn " + strings.Join(options, " ") + ", under systemd in JOURNALNODE_ARGS"
+		logRemedy = "start gojn with " + strings.Join(options, " ") + ", under systemd in JOURNALNODE_ARGS"
 	}
 	compare := func(what string, theirs, own []string, remedy string) {
 		for _, path := range theirs {
 			if !slices.ContainsFunc(own, func(other string) bool { return javanode.SameFile(path, other) }) {
-				s.addf(Warning, "Java's node writes %s to %s, and gojn would write to %s: %s", what, path, cmp.Or(strings.Join(own, " and "), "no file"), remedy)
+				s.addf(Warning, "the Java JournalNode writes %s to %s, and gojn would write to %s: %s", what, path, cmp.Or(strings.Join(own, " and "), "no file"), remedy)
 			}
 		}
 	}

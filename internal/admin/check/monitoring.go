@@ -25,20 +25,21 @@ func (c *checker) monitoring(ctx context.Context, s *subject) {
 		before := len(s.findings())
 		r.examinePort(ctx, s, Warning, hadoopconf.SocketAddress{Host: e.Host, Port: e.Port})
 		if served = append(served, e.Port); len(s.findings()) == before {
-			s.okf("port %d is served as by jmx_exporter, with the rules of %s", e.Port, e.File)
+			s.okf("port %d is served in place of jmx_exporter, with the rules of %s", e.Port, e.File)
 		}
 	})
 	c.tryOutputs(s)
 	switch {
 	case r.gojn:
 	case !r.java():
-		s.unexaminedf("the agents, JMX options and ports of a Java node were not examined: if gojn is to replace one, look for them in hadoop-env.sh")
+		s.unexaminedf("the agents, JMX options and ports of a Java JournalNode were not examined: if gojn is to replace one, look for them " +
+			"in hadoop-env.sh")
 	default:
 		named := slices.Concat(served, c.javaAgents(s, r.options(), served), c.javaProperties(s, r))
 		c.javaPorts(s, r, named)
 	}
 	if len(s.findings()) == 0 {
-		s.okf("nothing ends")
+		s.okf("no unsupported monitoring is in use")
 	}
 }
 
@@ -53,8 +54,8 @@ func (c *checker) javaAgents(s *subject, options []string, served []int) (ports 
 		switch a, err := jmxexporter.ParseAgent(argument); {
 		case isExporter && err == nil:
 			if ports = append(ports, a.Port); !slices.Contains(served, a.Port) && !slices.Contains(c.Agents, option) {
-				s.addf(Warning, "Java's node serves jmx_exporter on port %d, and gojn would not: set gojn.jmx.exporter=%s, or give gojn the same "+
-					"-javaagent, as Hadoop's scripts do", a.Port, argument)
+				s.addf(Warning, "the Java JournalNode serves jmx_exporter on port %d, and gojn would not: set gojn.jmx.exporter=%s, or start "+
+					"gojn with the same -javaagent, as Hadoop's scripts do", a.Port, argument)
 			}
 		case unmonitored.AgentOption.MatchString(option):
 			s.addf(Warning, "%s", unmonitored.Agent(option))
@@ -74,8 +75,8 @@ func (c *checker) javaProperties(s *subject, r *running) (ports []int) {
 			m = with.Monitoring
 		}
 		if m.Appender != c.settings.Monitoring.Appender && m.Appender != "" {
-			s.addf(Warning, "Java's node logs to the appender %s, and gojn would not: if something reads that log, give gojn the same "+
-				"-Dhadoop.root.logger, -Dhadoop.log.dir and -Dhadoop.log.file, as Hadoop's scripts do", m.Appender)
+			s.addf(Warning, "the Java JournalNode logs to the appender %s, and gojn would not: if something reads that log, start gojn with "+
+				"the same -Dhadoop.root.logger, -Dhadoop.log.dir and -Dhadoop.log.file, as Hadoop's scripts do", m.Appender)
 		}
 	}
 	if m.AsInJava {
@@ -97,7 +98,7 @@ const keyRootLogger = "hadoop.root.logger"
 // javaPorts warns of the ports of Java's node that no other line has named.
 func (c *checker) javaPorts(s *subject, r *running, named []int) {
 	if r.process == nil || r.process.Hidden != nil || r.noListeners != nil {
-		s.unexaminedf("the other ports of Java's node were not examined: list them as root with ss -ltnp")
+		s.unexaminedf("the other ports of the Java JournalNode were not examined: list them as root with ss -ltnp")
 		return
 	}
 	ports := listen.Ports(c.settings)
@@ -109,6 +110,7 @@ func (c *checker) javaPorts(s *subject, r *running, named []int) {
 	}
 	rest := slices.DeleteFunc(slices.Clone(r.process.Listens), func(a netip.AddrPort) bool { return slices.Contains(named, int(a.Port())) })
 	if len(rest) > 0 {
-		s.addf(Warning, "Java's node also listens on %s, as JMX and agents do, and gojn would not: make sure that nothing needs that", joinAddresses(rest))
+		s.addf(Warning, "the Java JournalNode also listens on %s, perhaps for JMX or an agent, and gojn would not: make sure that "+
+			"nothing needs that", joinAddresses(rest))
 	}
 }

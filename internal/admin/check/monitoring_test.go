@@ -24,7 +24,7 @@ func TestMonitoring(t *testing.T) {
 		sinks  string
 		want   []string
 	}{
-		{nil, "", []string{"ok nothing ends"}},
+		{nil, "", []string{"ok no unsupported monitoring is in use"}},
 		{[]string{agent + rulesFile("rules: []")}, "", []string{"ok port"}},
 		{[]string{agent + rulesFile("rules: ["), "-agentlib:jdwp"}, "journalnode.sink.g.class=G",
 			[]string{"warning the sink g", "warning -agentlib:jdwp", "warning " + listen.ExporterClosed}},
@@ -67,9 +67,9 @@ func TestOutputs(t *testing.T) {
 	t.Chdir(t.TempDir())
 	o.Conf.Env = func(string) (string, bool) { return "", false }
 	o.Conf.Defines = []hadoopconf.KV{{Key: hadoopconf.MonitoringKey, Value: "true"}}
-	want("give gojn -Dhadoop.log.dir=" + logs + " -Dhadoop.log.file=jn.log")
+	want("start gojn with -Dhadoop.log.dir=" + logs + " -Dhadoop.log.file=jn.log")
 	o.Conf.Defines = append(o.Conf.Defines, hadoopconf.KV{Key: "hadoop.log.dir", Value: logs}, hadoopconf.KV{Key: "hadoop.log.file", Value: "jn.log"})
-	want("nothing ends")
+	want("no unsupported monitoring is in use")
 	for name, text := range map[string]string{logs + "/missing/m.out": "m.out cannot be written", logs: "is a directory", "m.out": "writes metrics to /m.out"} {
 		nodetest.WriteFile(t, m.conf+"/hadoop-metrics2.properties", "*.class=org.apache.hadoop.metrics2.sink.FileSink\njournalnode.sink.f.filename="+name)
 		want(text)

@@ -40,11 +40,11 @@ func (c *checker) addresses(ctx context.Context, s *subject, others *peers.Peers
 	names := listen.OwnNames(ctx, c.settings, others)
 	if hosts, certain := others.Dialed(ctx); len(hosts) > 0 && !certain {
 		s.addf(Warning, "none of %s is this machine with the port %d: correct dfs.namenode.shared.edits.dir or dfs.journalnode.rpc-address, "+
-			"unless addresses are translated", strings.Join(hosts, ", "), c.settings.RPC.Address.Port)
+			"unless you use NAT", strings.Join(hosts, ", "), c.settings.RPC.Address.Port)
 	}
 	for _, name := range names {
 		if _, err := net.DefaultResolver.LookupNetIP(ctx, "ip", name); err != nil {
-			s.unexaminedf("the node's name has no address here (%v): make sure that the NameNodes reach it by that name", err)
+			s.unexaminedf("the node's host name does not resolve here (%v): make sure that the NameNodes can reach it by that name", err)
 		}
 	}
 	s.failedf(listen.Unreachable(ctx, ports, names, net.DefaultResolver), "")
@@ -72,11 +72,11 @@ func (c *checker) certificates(ctx context.Context, s *subject, others *peers.Pe
 			err = handshake(ctx, config, server.Config())
 		}
 		if err != nil {
-			s.addf(verdict, "a gojn node with this ssl-client.xml could not download from this one: %v; correct the certificate or the trust store", err)
+			s.addf(verdict, "a gojn node with this ssl-client.xml could not download from this one: %v; correct the certificate or the truststore", err)
 			return
 		}
 	}
-	s.okf("the node's own is trusted and valid until %s", server.NotAfter().Format(time.DateOnly))
+	s.okf("the node's certificate is trusted and valid until %s", server.NotAfter().Format(time.DateOnly))
 }
 
 func handshake(ctx context.Context, client, server *tls.Config) error {
@@ -106,7 +106,7 @@ func (c *checker) peers(ctx context.Context, s *subject, others *peers.Peers, fe
 		s.addf(Warning, "%v", err)
 	}
 	if len(journals) == 0 {
-		s.addf(Warning, "dfs.namenode.shared.edits.dir names none: set it as on the NameNodes, or nothing is repaired or fetched here")
+		s.addf(Warning, "dfs.namenode.shared.edits.dir lists no JournalNodes: set it as on the NameNodes, or this node cannot repair or sync segments")
 	}
 	for _, j := range journals {
 		list, err := others.Of(ctx, j)
@@ -154,10 +154,10 @@ func (c *checker) predecessor(ctx context.Context, s *subject, others *peers.Pee
 		has = err == nil
 	}
 	if has {
-		s.addf(Failed, "the node that runs here has this journal, and no edits directory has it: give the check that node's "+
+		s.addf(Failed, "the node that runs here has this journal, and no edits directory has it: run the check with that node's "+
 			"dfs.journalnode.edits.dir, which may be on its command line")
 	} else {
-		s.addf(Warning, "this node does not have the journal: run journalnode join after its start, unless the cluster is new")
+		s.addf(Warning, "this node does not have the journal: run journalnode join after starting it, unless the cluster is new")
 	}
 }
 
@@ -177,7 +177,7 @@ func (c *checker) peer(
 	warnIfLeftOut := func() bool {
 		f, out := leftOut()[peer]
 		if out {
-			s.add(Warning, fault.Fault{Kind: f.Kind, Text: "the active NameNode cannot count on it (" + f.Text + "), and may abort if this node " +
+			s.add(Warning, fault.Fault{Kind: f.Kind, Text: "the active NameNode cannot rely on it (" + f.Text + "), and may abort if this node " +
 				"is stopped: first run journalnode safe-to-restart --wait --roll"})
 		}
 		return out
@@ -189,12 +189,13 @@ func (c *checker) peer(
 		s.addf(Warning, "it does not have the journal: run journalnode join there, unless the cluster is new")
 		return
 	case remote != nil && c.settings.Security.Kerberos && (remote.Class == hadooprpc.ClassNoSuchProtocol || strings.HasPrefix(remote.Message, "Unknown protocol")):
-		s.unexaminedf("a secure Java node of 2.x answers only NameNodes, so no download was tried: nothing is repaired from it until it is replaced too")
+		s.unexaminedf("a secure Java JournalNode of 2.x accepts only NameNodes, so no download was tried: it cannot be a source for repairs " +
+			"until it is replaced too")
 		c.startVersion(ctx, nil, "", peer, j)
 		warnIfLeftOut()
 		return
 	case remote != nil:
-		s.failedf(err, "; it must admit this node's user or principal: see its hadoop-policy.xml")
+		s.failedf(err, "; it must authorize this node's user or principal: see its hadoop-policy.xml")
 		return
 	case s.failedf(err, "; start it, or let this machine reach it: while it is down, this node must not be stopped"):
 		return
@@ -202,7 +203,7 @@ func (c *checker) peer(
 	c.startVersion(ctx, others, state.URL, peer, j)
 	what, err := download(ctx, others, fetcher, peer, j, state.URL)
 	if !s.failedf(err, "; a failover may need that: correct its HTTP port, the certificate or the ticket") && !warnIfLeftOut() {
-		s.okf("it answers by RPC, and %s", what)
+		s.okf("it responds to RPC, and %s", what)
 	}
 }
 

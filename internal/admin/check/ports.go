@@ -61,7 +61,7 @@ func (r *running) examinePort(ctx context.Context, s *subject, v Verdict, a hado
 		case p == nil || p.Hidden != nil:
 			s.unexaminedf("it is not known which program listens on %s: make sure with ss -ltnp that it is the node that gojn replaces", l.Address)
 		case !slices.Contains(p.Listens, l.Address):
-			s.addf(v, "another program than Java's node listens on %s: stop it, or set another port", l.Address)
+			s.addf(v, "a program other than the Java JournalNode listens on %s: stop it, or set another port", l.Address)
 		}
 	}
 }

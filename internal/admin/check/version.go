@@ -35,7 +35,7 @@ func (c *checker) ownVersion(j peers.Journal) (_ storage.StorageInfo, unreadable
 		}
 		_, err := smallfile.Read(c.fsys, filepath.Join(dir, j.ID, storage.CurrentName, storage.VersionName))
 		if err != nil && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, syscall.ENOTDIR) {
-			unreadable = fmt.Errorf("this node's journal cannot be read (%w): run the check as the service's user", err)
+			unreadable = fmt.Errorf("this node's journal cannot be read (%w): run the check as the service user", err)
 		}
 	}
 	return storage.StorageInfo{}, unreadable
@@ -93,11 +93,11 @@ func compareVersions(s *subject, own, theirs quorum.Version, err error) {
 	}
 	switch {
 	case theirs.NamespaceID == 0:
-		s.unexaminedf("that node does not tell its VERSION (%v): %s", cmp.Or(err, errNoVersion), byHand)
+		s.unexaminedf("that node does not report its VERSION (%v): %s", cmp.Or(err, errNoVersion), byHand)
 	case err != nil:
-		s.unexaminedf("namespace and cluster agree, but that node does not tell its cTime and layoutVersion (%v): %s", err, byHand)
+		s.unexaminedf("namespace and cluster match, but that node does not report its cTime and layoutVersion (%v): %s", err, byHand)
 	case theirs.LayoutVersion == 0:
-		s.unexaminedf("namespace and cluster agree, but that node's release does not tell its layoutVersion: %s", byHand)
+		s.unexaminedf("namespace and cluster match, but that node's release does not report its layoutVersion: %s", byHand)
 	case own.Drift(theirs) == "":
 		s.okf("both nodes have the same VERSION")
 	}

@@ -23,13 +23,15 @@ func Judge(runs []Run, caution string) Verdict {
 	case caution != "":
 		return Verdict{false, "unsafe", caution}
 	case longest > time.Second: // Journal.WARN_SYNC_MILLIS_THRESHOLD
-		return Verdict{false, "too slow", "a sync took over a second, and a NameNode ends itself when its quorum takes 20; give the edits a disk of their own" + failoverKeys}
+		return Verdict{false, "too slow", "a sync took over a second, and a NameNode aborts when its quorum takes 20 seconds; use a " +
+			"dedicated disk for the edits" + failoverKeys}
 	case small.P50 > 20*time.Millisecond || small.P99 > 100*time.Millisecond:
-		return Verdict{false, "too slow", "small syncs take over 20 ms, or one in a hundred over 100 ms; use an SSD, or a disk without other work" + failoverKeys}
+		return Verdict{false, "too slow", "small syncs take over 20 ms, or over 100 ms at the 99th percentile; use an SSD, or " +
+			"a dedicated disk" + failoverKeys}
 	case small.P50 > 2*time.Millisecond || small.P99 > 10*time.Millisecond:
-		return Verdict{true, "usable", "small syncs take over 2 ms, or one in a hundred over 10 ms; jobs with many small files will notice"}
+		return Verdict{true, "usable", "small syncs take over 2 ms, or over 10 ms at the 99th percentile; jobs with many small files will notice"}
 	case small.P50 < 20*time.Microsecond:
 		return Verdict{true, "good", "but few devices sync that fast: make sure that no cache ignores syncs"}
 	}
-	return Verdict{true, "good", "small syncs take at most 2 ms, and 99 of 100 at most 10 ms"}
+	return Verdict{true, "good", "small syncs take at most 2 ms, and at most 10 ms at the 99th percentile"}
 }

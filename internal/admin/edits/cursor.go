@@ -207,7 +207,7 @@ func (c *cursor) checkEnd(damage *editlog.DamageError) {
 	s, last := c.segment, c.expect-1
 	p := Problem{Offset: new(c.reader.Offset())}
 	if s.Last > 0 && last != s.Last {
-		p.Reason = fmt.Sprintf("it ends after txid %d, by its name after %d", last, s.Last)
+		p.Reason = fmt.Sprintf("it ends after txid %d, but its name says %d", last, s.Last)
 		if last < s.Last {
 			p.Missing = &storage.Range{First: last + 1, Last: s.Last}
 		}
@@ -237,8 +237,8 @@ func (c *cursor) layout(fallback int32) (int32, error) {
 		return layout, nil
 	}
 	if fallback == 0 {
-		return 0, fmt.Errorf("the header of %s is damaged; name its layout version with --layout, as \"edits ls\" shows it "+
-			"for the segments next to it", c.segment.Name)
+		return 0, fmt.Errorf("the header of %s is corrupt; specify its layout version with --layout, as \"edits ls\" shows it for the "+
+			"segments next to it", c.segment.Name)
 	}
 	return fallback, nil
 }

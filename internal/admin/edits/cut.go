@@ -54,7 +54,7 @@ func Cut(ctx context.Context, s Selection, output string) (Piece, error) {
 		return Piece{}, err
 	}
 	if named, ok := storage.ParseSegmentName(name); ok && (named.First != p.First || !named.InProgress && named.Last != p.Last) {
-		return Piece{}, refusef("the name %s does not fit the transactions %s", name, p.Range)
+		return Piece{}, refusef("the name %s does not match the transactions %s", name, p.Range)
 	}
 	p.File = filepath.Join(dir, cmp.Or(name, p.Segment().Name))
 	if err := cmp.Or(tmp.Sync(), ctx.Err()); err != nil {

@@ -136,7 +136,7 @@ func (c *scan) choose(it *item) error {
 	}
 	if chosen && len(c.s.Paths) > 0 {
 		if chosen = slices.ContainsFunc(c.s.Paths, c.op.Touches); err != nil {
-			c.reportUndecoded(it, err, "; --path leaves all such out", true)
+			c.reportUndecoded(it, err, "; --path skips all such operations", true)
 		}
 		if chosen {
 			c.Unmatched = slices.DeleteFunc(c.Unmatched, c.op.Confirms)
@@ -192,7 +192,7 @@ func (c *scan) release() error {
 func (c *scan) settle(next side) (err error) {
 	if c.untimed.First != 0 && (next != c.side || c.heldBytes > maxHeld) {
 		c.add(Problem{File: c.segment.Name, Harmless: true,
-			Reason: fmt.Sprintf("the operations chosen from txids %s have no time and may lie outside --from and --to", c.untimed)})
+			Reason: fmt.Sprintf("the operations selected from txids %s have no timestamp and may lie outside --from and --to", c.untimed)})
 		err = c.release()
 	}
 	c.side, c.untimed, c.held, c.heldBytes = next, storage.Range{}, c.held[:0], 0

@@ -66,9 +66,9 @@ func chosen(t *testing.T, f Filter, ops ...string) string {
 		words = append(words, strings.Fields(line[:min(len(line), 20)])[0])
 	}
 	for _, p := range found.Problems {
-		if _, rest, ok := strings.Cut(p.Reason, "chosen from txids "); ok {
+		if _, rest, ok := strings.Cut(p.Reason, "selected from txids "); ok {
 			words = append(words, "?"+strings.Fields(rest)[0])
-		} else if strings.Contains(p.Reason, "--path leaves") {
+		} else if strings.Contains(p.Reason, "--path skips") {
 			words = append(words, "unmatched")
 		}
 	}

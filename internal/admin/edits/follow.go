@@ -73,7 +73,7 @@ func (f *follower) await(c *cursor) error {
 		}
 		why := ""
 		if !f.majorityLists() {
-			why = "no majority of the nodes answers: " + f.silent()
+			why = "a majority of the nodes is not reachable: " + f.silent()
 		} else if err != nil {
 			why = err.Error()
 		}

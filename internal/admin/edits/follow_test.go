@@ -141,7 +141,7 @@ func TestFollow(t *testing.T) {
 	// The reader loses the majority, and misses two rolls.
 	f.down.Store(f.addresses[1], true)
 	f.down.Store(f.addresses[2], true)
-	f.notes.Await(t, f.ended, 1, "waiting for txid 6: no majority")
+	f.notes.Await(t, f.ended, 1, "waiting for txid 6: a majority of the nodes is not reachable")
 	f.write("12", 5, 6, 2)
 	f.roll("12", 5, 6)
 	f.write("12", 7, 7, 2)
@@ -174,7 +174,7 @@ func TestFollowReportsAGap(t *testing.T) {
 	for _, address := range f.addresses {
 		f.down.Store(address, true)
 	}
-	f.notes.Await(t, f.ended, 1, "no majority")
+	f.notes.Await(t, f.ended, 1, "a majority of the nodes is not reachable")
 	f.write("012", 1, 2, 1)
 	f.roll("012", 1, 2)
 	f.write("012", 3, 3, 1)

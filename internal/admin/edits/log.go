@@ -125,10 +125,10 @@ func OnNode(ctx context.Context, c *admin.Cluster, name string) ([]Log, error) {
 		n := nodes[0]
 		switch {
 		case len(nodes) > 1:
-			return nil, fmt.Errorf("%s has several nodes; name one, such as %s", name, n.Address)
+			return nil, fmt.Errorf("%s has several nodes; specify one, such as %s", name, n.Address)
 		case !n.Listed:
 			return nil, fmt.Errorf("%s does not list the segments of %s: %s", name, j.ID,
-				cmp.Or(n.Error, "it is not formatted, or a Java node that was asked without a JournalNode's keytab"))
+				cmp.Or(n.Error, "it is not formatted, or a Java JournalNode that was asked without a JournalNode's keytab"))
 		}
 		l := Log{Journal: j.ID, Place: n.Address + "/" + j.ID, distant: true}
 		for _, r := range n.Segments {

@@ -65,7 +65,7 @@ func openRunning(ctx context.Context, c *admin.Cluster, j peers.Journal, last st
 			l.problems = append(l.problems, Problem{File: l.Place, Reason: readErr.Error()})
 		} else if r.done < acknowledged {
 			l.problems = append(l.problems, Problem{File: l.Place, Harmless: true,
-				Reason: fmt.Sprintf("txids %d-%d are left out: a recovery might still drop them", r.done+1, acknowledged)})
+				Reason: fmt.Sprintf("txids %d-%d are left out: they are not known to be committed", r.done+1, acknowledged)})
 		}
 		return r, l, ctx.Err()
 	}
@@ -193,7 +193,7 @@ func (r *running) open(ctx context.Context, s storage.Segment) (*file, error) {
 		}
 		failures = append(failures, fmt.Sprintf("%s: %v", n.Address, err))
 		if _, bad := errors.AsType[*storage.BadCopyError](err); bad {
-			notes = append(notes, Problem{Harmless: true, Reason: "another node's copy is taken for that of " + failures[len(failures)-1]})
+			notes = append(notes, Problem{Harmless: true, Reason: "another node's copy is used instead of that of " + failures[len(failures)-1]})
 		}
 	}
 	return nil, fmt.Errorf("%w: %s", errUnreadable, cmp.Or(strings.Join(failures, "; "), "no node has it any more"))

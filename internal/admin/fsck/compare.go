@@ -56,7 +56,7 @@ func checkEpochs(r *Report, q admin.Quorum, n admin.Node) {
 			repairWith("", onNode)
 	case majorityBelow(n.Writer): // checkLoss names those
 	case majorityBelow(n.Promised) && n.Writer > 0: // else a repair has given it the vote, and no NameNode runs
-		r.addf(n.Address, State, storage.Range{}, "last-promised-epoch %d is above that of a majority: it takes no edits before a failover",
+		r.addf(n.Address, State, storage.Range{}, "last-promised-epoch %d is above that of a majority: it accepts no edits until the next failover",
 			n.Promised).Next = "'journalnode status'"
 	}
 }
@@ -82,7 +82,7 @@ func checkRanges(r *Report, q admin.Quorum, n admin.Node, end storage.TxID) {
 	for _, unlisted := range (storage.Range{First: q.First(), Last: end}).Without(n.Segments) {
 		for _, gap := range unlisted.Without(damaged) {
 			if lost := gap.Without(all); len(lost) > 0 {
-				r.addf(n.Address, Missing, gap, "no node that answers has txids %s", admin.ListRanges(lost)).Next = withoutCopy(onNode)
+				r.addf(n.Address, Missing, gap, "no reachable node has txids %s", admin.ListRanges(lost)).Next = withoutCopy(onNode)
 			} else {
 				r.addf(n.Address, Missing, gap, onlyOthers).Next = byRunningNode
 			}
@@ -124,7 +124,7 @@ func checkHistories(r *Report, nodes []admin.Node) (from storage.TxID) {
 			}
 		}
 		if others != nil {
-			r.addf(n.Address, Disputed, at, "from here on it has another history than %s", and(others)).Next = chooseHistory(onNode)
+			r.addf(n.Address, Disputed, at, "from here on its edit log has diverged from that of %s", and(others)).Next = chooseHistory(onNode)
 		}
 	}
 	return from
@@ -144,7 +144,7 @@ func checkVersions(r *Report, have map[string]admin.Namespace) (right []string) 
 	nodes := slices.Sorted(maps.Keys(have))
 	right = slices.DeleteFunc(slices.Clone(nodes), func(node string) bool { return 2*len(unlike(have, node)) >= len(nodes) })
 	for _, node := range nodes {
-		const reason = "its VERSION has another namespace than that of %s"
+		const reason = "its VERSION has a different namespace from that of %s"
 		if len(right) == 0 {
 			r.addf(node, Disputed, storage.Range{}, reason, and(unlike(have, node))).Next = repairWith("--from NAME_DIR", onNode)
 		} else if !slices.Contains(right, node) {

@@ -72,7 +72,7 @@ func (c copies) compare(first storage.TxID) *compared {
 	all := &compared{}
 	all.Set = copyset.New(first, func(a, b string, why error) {
 		if errors.Is(why, editlog.ErrDiffers) {
-			why = fmt.Errorf("the copy of %s contradicts that of %s: %w", b, a, why)
+			why = fmt.Errorf("the copy of %s conflicts with that of %s: %w", b, a, why)
 		}
 		all.dispute = cmp.Or(all.dispute, why)
 	})

@@ -178,7 +178,7 @@ func notDamage(err error) bool {
 }
 
 func readAgain(root string) string {
-	return "remove the cause, or be the node's user, and run " + commandOn("fsck", root)
+	return "fix the cause, or switch to the node's user, and run " + commandOn("fsck", root)
 }
 
 // checkNamesTwice allows for a running node that changes files between two reads.
@@ -258,7 +258,7 @@ func (d *directory) judge(v *view) Report {
 		r.addf(d.root, Lost, storage.Range{}, "%s", why).Next = repairWith("", d.root)
 	}
 	if v.foreign(d) {
-		r.addf(d.root, Differs, storage.Range{}, "its VERSION has %s, most nodes have another", admin.NamespaceOf(d.Info)).Next = repairWith("", d.root)
+		r.addf(d.root, Differs, storage.Range{}, "its VERSION has %s, which differs from most nodes", admin.NamespaceOf(d.Info)).Next = repairWith("", d.root)
 		return r
 	}
 	lacks, holders := storage.Range{First: d.last + 1, Last: d.Committed}, v.holders(d.Committed)
@@ -271,10 +271,10 @@ func (d *directory) judge(v *view) Report {
 		r.addf(d.root, Unchecked, lacks, "they are committed and not here, and it is not known whether other nodes have them: %v",
 			v.unknown).Next = "'journalnode fsck' with the site files"
 	case len(holders) == 0:
-		r.addf(d.root, Lost, lacks, "they are committed, and no node that answers has them").Next = withoutEnd(d.root)
+		r.addf(d.root, Lost, lacks, "they are committed, and no reachable node has them").Next = withoutEnd(d.root)
 	default:
 		r.addf(d.root, Lost, lacks, "they are committed, and of the nodes that answer they are only on %s", and(holders)).Next =
-			"start no NameNode; start the nodes that are down; then " + repairWith("", d.root)
+			"do not start a NameNode; start the nodes that are down; then " + repairWith("", d.root)
 	}
 	return r
 }

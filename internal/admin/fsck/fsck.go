@@ -117,12 +117,12 @@ func withoutEnd(dir string) string {
 
 // chooseHistory is the next step for nodes that contradict each other.
 func chooseHistory(dir string) string {
-	return "start no NameNode, and compare with 'journalnode edits diff NODE NODE': most nodes may be wrong. Then stop all nodes whose " +
-		"history you give up, and run " + commandOn("fsck --repair --accept-loss --history-of NODE", dir) + " for each"
+	return "do not start a NameNode, and compare with 'journalnode edits diff NODE NODE': most nodes may be wrong. Then stop all nodes " +
+		"whose edit log you want to discard, and run " + commandOn("fsck --repair --accept-loss --history-of NODE", dir) + " for each"
 }
 
 // afterOverlap is the next step for two segments of one node that share txids. No repair can choose between them.
-const afterOverlap = "'journalnode status', with all nodes running: its steps show the edits that are given up, and move one file aside"
+const afterOverlap = "'journalnode status', with all nodes running: its steps show the edits that are discarded, and move one file aside"
 
 func (r *Report) addOverlap(where string, o *storage.Overlap) {
 	_, overwritten := o.Ranges()

@@ -26,7 +26,7 @@ func checkLoss(r *Report, size int, first, now []admin.Node) []string {
 		switch {
 		case before.Committed > reach && allKnown: // no NameNode starts with this node, however many others know of it
 			r.addf(n.Address, Lost, storage.Range{First: n.Last + 1, Last: before.Committed},
-				"they are committed, and no node that answers has them").Next = withoutEnd(onNode)
+				"they are committed, and no reachable node has them").Next = withoutEnd(onNode)
 		case slices.Contains(loss.Nodes, n.Address) && loss.Committed <= reach:
 			txids, reason := describeLoss(loss, n.Address, n.Last)
 			r.addf(n.Address, Lost, txids, "%s", reason).Next = afterLoss(loss, onNode)
@@ -49,13 +49,13 @@ func describeLoss(loss quorum.Loss, node string, last storage.TxID) (txids stora
 	}
 	reason = fmt.Sprintf("it%s has lost committed edits", others)
 	if loss.Forgot {
-		reason = fmt.Sprintf("it%s went back to an earlier state, as to a snapshot", others)
+		reason = fmt.Sprintf("it%s was reverted to an earlier state, such as a snapshot", others)
 	}
 	if loss.Overwritten {
 		reason += ", and a NameNode has written on it since"
 	}
 	if len(loss.Holders) == 0 {
-		return txids, reason + "; no node that answers has the edits"
+		return txids, reason + "; no reachable node has the edits"
 	}
 	return txids, reason + "; the edits are on " + and(loss.Holders)
 }
@@ -68,7 +68,7 @@ func afterLoss(loss quorum.Loss, dir string) string {
 	case loss.Overwritten:
 		return chooseHistory(dir)
 	}
-	return "START NO NAMENODE, it may go on without them; " + repairWith("--went-back", dir)
+	return "DO NOT START A NAMENODE, it may continue without them; " + repairWith("--went-back", dir)
 }
 
 // checkVotes reports the nodes that do not vote, if no NameNode can start without one of them.

@@ -113,14 +113,14 @@ func (c *nodeCheck) advise(q admin.Quorum, r Report, waited bool) {
 		switch f := &r.Findings[i]; {
 		case f.Next != byRunningNode:
 		case f.Repairable() && !c.hasSource(q, f.Range):
-			f.Reason, f.Next = f.Reason+"; no node has a whole copy", withoutCopy(onNode)
+			f.Reason, f.Next = f.Reason+"; no node has an intact copy", withoutCopy(onNode)
 		case waited || !f.Repairable():
 			f.Next = repairWith("", onNode)
 		}
 	}
 }
 
-const askAgain = "remove the cause, and run 'journalnode fsck'"
+const askAgain = "fix the cause, and run 'journalnode fsck'"
 
 // only returns those of nodes that are among the others too.
 func only(nodes, others []admin.Node) []admin.Node {

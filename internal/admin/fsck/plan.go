@@ -76,7 +76,7 @@ func (p *plan) make(ctx context.Context) {
 	decision := p.decide()
 	p.planEpochs(decision)
 	if version != nil { // after the vote is gone, which another cluster's directory must not use here
-		p.addf(func(m *stopped.Dir) error { return m.SetVersion(*version) }, "write VERSION with %s: the edits are this journal's", *version)
+		p.addf(func(m *stopped.Dir) error { return m.SetVersion(*version) }, "write VERSION with %s: the edits belong to this journal", *version)
 	}
 	p.planCommitted(decision)
 	for _, s := range slices.Backward(wrong) { // the first one shows that there is more to do
@@ -97,7 +97,7 @@ func (p *plan) findSources() bool {
 	}
 	for _, source := range p.From {
 		if theirs, ours := admin.NamespaceOf(source.Info()), admin.NamespaceOf(p.d.Info); theirs != ours {
-			p.stopf("name a NameNode of this journal with --from, or the journal with --journal", "%s has %s, the journal %s", source, theirs, ours)
+			p.stopf("specify a NameNode directory of this journal with --from, or the journal with --journal", "%s has %s, the journal %s", source, theirs, ours)
 		}
 	}
 	return !p.stopped
@@ -118,7 +118,8 @@ func (p *plan) decide() quorum.RepairPlan {
 func (p *plan) planEpochs(decision quorum.RepairPlan) {
 	if decision.Wipe != "" {
 		p.addf(func(m *stopped.Dir) error { return m.Wipe(decision.Forgot, decision.Promise) },
-			"%s: keep this node out of failovers until a NameNode writes to it again. Its edits stay; last-writer-epoch and recovery records go", decision.Wipe)
+			"%s: keep this node out of failovers until a NameNode writes to it again. Its edits are kept; last-writer-epoch and the recovery "+
+				"records are removed", decision.Wipe)
 	}
 	for _, r := range p.d.Records {
 		if r.Err != nil && decision.Wipe == "" {
@@ -126,7 +127,8 @@ func (p *plan) planEpochs(decision quorum.RepairPlan) {
 		}
 	}
 	if decision.Promise > p.d.Promised {
-		p.addf(func(m *stopped.Dir) error { return m.SetPromise(decision.Promise) }, "promise epoch %d, the highest that is known", decision.Promise)
+		p.addf(func(m *stopped.Dir) error { return m.SetPromise(decision.Promise) }, "set last-promised-epoch to %d, the "+
+			"highest known epoch", decision.Promise)
 	}
 }
 
@@ -151,7 +153,7 @@ func (p *plan) committed() storage.TxID {
 // planVote gives the vote back, or says what will.
 func (p *plan) planVote(decision quorum.RepairPlan) {
 	const checkAgain, needed = "start the node, and run 'journalnode fsck'", "no NameNode can start without its vote, but %v"
-	p.next = []string{"start gojn on this directory, not Java's node, which would vote at once"}
+	p.next = []string{"start gojn on this directory, not the Java JournalNode, which would vote at once"}
 	switch root := p.d.root; decision.Vote {
 	case quorum.StillVotes:
 		if p.next = nil; len(p.steps) > 0 {
@@ -169,7 +171,7 @@ func (p *plan) planVote(decision quorum.RepairPlan) {
 		p.next = nil
 		p.refusef(storage.Range{}, remedy, "this node does not vote, and too few nodes vote to form a majority")
 	case quorum.Unheard:
-		p.refusef(storage.Range{}, "start this node; then start or repair that one, and run 'journalnode fsck'. If it is lost for good, "+
+		p.refusef(storage.Range{}, "start this node; then start or repair that one, and run 'journalnode fsck'. If it is permanently lost, "+
 			repairWith("--accept-loss", root), needed, decision.Why)
 	case quorum.Disputed:
 		p.refusef(storage.Range{}, chooseHistory(root), "%v", decision.Why)
@@ -179,7 +181,7 @@ func (p *plan) planVote(decision quorum.RepairPlan) {
 		p.planEnd(decision)
 		p.addf(func(m *stopped.Dir) error {
 			if !p.voteReturns() {
-				p.refusef(storage.Range{}, "remove the cause, and run the command again", "this node does not vote while it lacks a segment")
+				p.refusef(storage.Range{}, "fix the cause, and run the command again", "this node does not vote while it lacks a segment")
 				return nil
 			}
 			if p.next = []string{checkAgain}; p.known.MayVote()+1 >= p.v.majority() {
@@ -189,7 +191,7 @@ func (p *plan) planVote(decision quorum.RepairPlan) {
 				return err
 			}
 			return m.GrantVote(time.Now().UTC().Format(time.RFC3339) + " journalnode fsck --repair")
-		}, "promise epoch %d and let this node vote again: it has all edits, and too few other nodes vote to form a majority", decision.Fence)
+		}, "set last-promised-epoch to %d and let this node vote again: it has all edits, and too few other nodes vote to form a majority", decision.Fence)
 	}
 }
 

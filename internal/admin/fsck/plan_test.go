@@ -295,17 +295,17 @@ func TestPlan_Finalized(t *testing.T) {
 
 		"pieces of two":       {own: "1-5", others: "6-10!7, 6-10!9", acceptLoss: true, want: "1-5 6-10"},
 		"damaged everywhere":  {own: "1-5 6-10!7", others: "6-10!7, 6-10!7", saysNot: "refused"},
-		"only a damaged copy": {own: "1-5", others: "6-10!7, 6-10!7", says: "no source has a whole copy"},
+		"only a damaged copy": {own: "1-5", others: "6-10!7, 6-10!7", says: "no source has an intact copy"},
 		"which is accepted":   {own: "1-5", others: "6-10!7, 6-10!7", acceptLoss: true, want: "1-5 6-10!7"},
 		"no copy is sent":     {own: "1-5", others: "6-10?, 6-10?", acceptLoss: true, says: "refused: b: "},
-		"other edits here":    {own: "1-5 6-10!7~9", others: "6-10, 6-10", says: "contradicts"},
+		"other edits here":    {own: "1-5 6-10!7~9", others: "6-10, 6-10", says: "conflicts with"},
 		"which are given up":  {own: "1-5 6-10!7~9", others: "6-10, 6-10", acceptLoss: true, want: "1-5 6-10"},
-		"but not for a hole":  {own: "1-5 6-10!7~9", others: "6-10!8, 6-10!8", acceptLoss: true, says: "contradicts"},
+		"but not for a hole":  {own: "1-5 6-10!7~9", others: "6-10!8, 6-10!8", acceptLoss: true, says: "conflicts with"},
 
 		"a NameNode's, before a node's open one": {own: "1-5", others: "1-5 11+11, 1-5 11+11", from: "6-10", want: "1-5 6-10"},
 		"a NameNode's, and no other":             {own: "c=5", others: ",", from: "1-5.", want: "wiped 1-5. c=5"},
 		"a NameNode's older ones":                {own: "6-10", others: "6-10, 6-10", from: "3-5, picked 1-2", want: "1-2 6-10"},
-		"a NameNode's that overlaps":             {own: "6-10", others: "6-10, 6-10", from: "1-6", says: "is not taken"},
+		"a NameNode's that overlaps":             {own: "6-10", others: "6-10, 6-10", from: "1-6", says: "is not used"},
 		"a NameNode's before one that is short":  {own: "1-5 11+15", others: "1-5, 1-5", from: "6-10 11-12", want: "1-5 6-10 11+15"},
 	})
 }
@@ -323,7 +323,7 @@ func TestPlan_CutShort(t *testing.T) {
 		"a gap would stay":       {own: "1-5 6-8 11+15", others: "1-5, 1-5", from: "6-9", says: "it overlaps"},
 		"no segment follows":     {own: "1-5 6-9", others: "1-5, 1-5", from: "6-10.", says: "it overlaps"},
 		"a segment is between":   {own: short, others: short + "," + short, from: "6-10 10-10", want: short + " 10-10", says: "it overlaps"},
-		"a damaged one":          {own: short, others: short + "," + short, from: "6-10!7", acceptLoss: true, says: "no source has a whole copy"},
+		"a damaged one":          {own: short, others: short + "," + short, from: "6-10!7", acceptLoss: true, says: "no source has an intact copy"},
 		"other edits":            {own: short, others: "1-5, 1-5", from: "6-10~8", acceptLoss: true, says: "does not complete"},
 		"than those of a node":   {own: "1-5 11+15", others: short + ", 1-5", from: "6-10~8", says: "does not complete"},
 		"which are not sent":     {own: "1-5 11+15", others: "1-5 6-9?, 1-5", from: "6-10", says: "refused: b: "},
@@ -355,7 +355,7 @@ func TestPlan_Tail(t *testing.T) {
 		"none that can be read": {own: noWriter + "1-5 6+6!6", others: "wiped, wiped", acceptLoss: true, want: "back 1-5"},
 		"a hole":                {own: noWriter + "1-5 6+10!8", others: "wiped, wiped", want: "wiped 1-5 6+10!8", says: "no source has what"},
 		"a hole, accepted": {own: noWriter + "1-5 6+10!8", others: "wiped, wiped", acceptLoss: true, want: "back 1-5 6-10!8",
-			says: "with all that any copy has, and GIVE UP the rest"},
+			says: "with all transactions found in any copy, and GIVE UP the rest"},
 		"a NameNode has more":       {own: noWriter + "1-5 6+8", others: "wiped, wiped", from: "6+10", want: "back 1-5 6-8"},
 		"only a NameNode has it":    {own: noWriter + "1-5", others: "wiped, wiped", from: "6+10", acceptLoss: true, want: "back 1-5 6-10"},
 		"after an older open one":   {own: noWriter + "1-5 6+14", others: "6-10 11+12, wiped", want: "back 1-5 6-10 11-12"},
@@ -381,8 +381,8 @@ func TestPlan_History(t *testing.T) {
 		"all of it":             {own: "1-5~3", others: all + "," + all, historyOf: "host-c", want: "wiped 1-5 6-10"},
 		"the open segment":      {own: "1-5 6-10 11+15~13", others: all + "," + all, historyOf: "b", want: "wiped 1-5 6-10"},
 		"nothing is that late":  {own: "1-5 c=5", others: "1-5 6-10? 8-12?, down", historyOf: "b", want: "wiped 1-5 c=5"},
-		"no such node":          {own: "1-5~3", others: all + "," + all, historyOf: "x", says: "x is no other node"},
-		"the others differ too": {own: "1-5~3", others: all + "," + all + ", 6-10~8", historyOf: "b", says: "b and d have different histories from txid 6"},
+		"no such node":          {own: "1-5~3", others: all + "," + all, historyOf: "x", says: "x is not another reachable node"},
+		"the others differ too": {own: "1-5~3", others: all + "," + all + ", 6-10~8", historyOf: "b", says: "b and d have diverged from txid 6"},
 	})
 }
 
@@ -404,6 +404,6 @@ func TestPlan_Version(t *testing.T) {
 		"nobody by RPC":               {own: lost, others: "noRPC 1-5, down", says: "is not known: b: "},
 		"the others disagree":         {own: lost, others: "ns=5, 1-5", says: "the other nodes have different ones"},
 		"nothing in common":           {own: lost, others: "6-10, 6-10", says: "no finalized segment has an operation in common"},
-		"other edits":                 {own: lost, others: "1-5~2, 1-5~2", says: "contradicts"},
+		"other edits":                 {own: lost, others: "1-5~2, 1-5~2", says: "conflicts with"},
 	})
 }

@@ -19,7 +19,7 @@ func (p *plan) findWrongHistory(ctx context.Context) (wrong []storage.Segment) {
 		return nil
 	}
 	if p.HistoryOf != "" && !slices.ContainsFunc(v.others, p.chosen) {
-		p.stopf("name it as 'journalnode status' does, and start it", "%s is no other node of this journal that answers", p.HistoryOf)
+		p.stopf("specify it as 'journalnode status' shows it, and start it", "%s is not another reachable node of this journal", p.HistoryOf)
 		return nil
 	}
 	for i, a := range v.others {
@@ -30,7 +30,7 @@ func (p *plan) findWrongHistory(ctx context.Context) (wrong []storage.Segment) {
 				at, found = rangeOf(differs), err != nil
 			}
 			if found { // a node without a vote would fetch from both
-				p.stopf(chooseHistory(d.root), "%s and %s have different histories from txid %d on", a.Address, b.Address, at.First)
+				p.stopf(chooseHistory(d.root), "the edit logs of %s and %s have diverged from txid %d on", a.Address, b.Address, at.First)
 				return nil
 			}
 		}
@@ -49,7 +49,7 @@ func (p *plan) findWrongHistory(ctx context.Context) (wrong []storage.Segment) {
 		keep = len(d.Segments)
 	}
 	d.Segments, wrong = d.Segments[:keep], d.Segments[keep:]
-	p.known.Foreign, p.known.Dropped = "its history is given up", len(wrong) > 0
+	p.known.Foreign, p.known.Dropped = "its edit log is discarded", len(wrong) > 0
 	p.tail.close()
 	p.findDecided(ctx)
 	p.findTail(ctx)

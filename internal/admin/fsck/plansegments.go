@@ -53,7 +53,7 @@ func (p *plan) findDecided(ctx context.Context) {
 			return short
 		})
 		if why := checkPutIn(ctx, from[r][0], beside, p.committed()); why != nil {
-			p.rejected.addf(from[r][0].String(), Refused, r, "%s is not taken: %v", from[r][0].segment.Name, why)
+			p.rejected.addf(from[r][0].String(), Refused, r, "%s is not used: %v", from[r][0].segment.Name, why)
 			continue
 		}
 		p.decided[r], known = from[r], with
@@ -122,7 +122,7 @@ func (p *plan) planSegments(all bool) {
 	}
 	if len(wanted) > 0 {
 		slices.Sort(sources)
-		text := fmt.Sprintf("take txids %s from %s", admin.ListRanges(wanted), strings.Join(slices.Compact(sources), " or "))
+		text := fmt.Sprintf("copy txids %s from %s", admin.ListRanges(wanted), strings.Join(slices.Compact(sources), " or "))
 		p.steps = append(p.steps, step{text, func(ctx context.Context, m *stopped.Dir) error {
 			defer p.Progress(len(wanted), len(wanted))
 			for i, r := range wanted {
@@ -157,18 +157,18 @@ func (p *plan) fetch(ctx context.Context, m *stopped.Dir, r storage.Range, here 
 	write := c.whole(r.Last)
 	switch mismatch := checkCompletes(ctx, all, p.short[r]); {
 	case mismatch != nil:
-		p.refusef(r, "name the NameNode that wrote the next segment with --from; or "+chooseHistory(p.d.root), "%v", mismatch)
+		p.refusef(r, "specify the NameNode that wrote the next segment with --from; or "+chooseHistory(p.d.root), "%v", mismatch)
 	case c.dispute != nil:
-		p.refusef(r, commandOn("edits diff NODE", p.d.root)+"; if the damaged file is wrong, "+repairWith("--accept-loss", p.d.root),
+		p.refusef(r, commandOn("edits diff NODE", p.d.root)+"; if the corrupt file is wrong, "+repairWith("--accept-loss", p.d.root),
 			"%v", c.dispute)
 	case write == nil && len(here) > 0:
 		return nil
 	case write == nil && p.AcceptLoss && len(all) > 0 && len(p.short[r]) == 0:
 		return p.install(m, r.Segment(), all.furthest().asItIs)
 	case len(all) == 0:
-		p.refusef(r, "remove the cause, and run the command again", "%v", errors.Join(errs...))
+		p.refusef(r, "fix the cause, and run the command again", "%v", errors.Join(errs...))
 	case write == nil:
-		p.refusef(r, repairWith("--from NAME_DIR", p.d.root)+"; with --accept-loss a damaged copy is taken", "no source has a whole copy")
+		p.refusef(r, repairWith("--from NAME_DIR", p.d.root)+"; with --accept-loss a corrupt copy is used", "no source has an intact copy")
 	case len(here) > 0:
 		return p.install(m, here[0].segment, write)
 	default:
@@ -275,9 +275,9 @@ func (p *plan) planTail() {
 		return
 	}
 	if write := p.filledTail(); write != nil {
-		p.addf(func(m *stopped.Dir) error { return m.Install(open, write) }, "fill the holes of %s from other copies", open.Name)
+		p.addf(func(m *stopped.Dir) error { return m.Install(open, write) }, "repair the corrupt regions of %s from other copies", open.Name)
 	} else if !p.AcceptLoss {
-		p.refusef(storage.Range{}, "start all nodes and a NameNode, which cuts off a torn batch; or "+repairWith("--from NAME_DIR", p.d.root)+
+		p.refusef(storage.Range{}, "start all nodes and a NameNode, which truncates a partly written batch; or "+repairWith("--from NAME_DIR", p.d.root)+
 			"; if that does not help, add --accept-loss on each node", "no source has what %s has lost", open.Name)
 	}
 }
@@ -292,7 +292,7 @@ func (p *plan) planEnd(decision quorum.RepairPlan) {
 		return
 	}
 	s, write := storage.Range{First: first, Last: decision.End}.Segment(), p.tailCompared.whole(decision.End)
-	text := fmt.Sprintf("finalize %s with all that any copy has", s.Name)
+	text := fmt.Sprintf("finalize %s with all transactions found in any copy", s.Name)
 	if decision.Why != nil {
 		text += fmt.Sprintf(", and GIVE UP the rest: %v", decision.Why)
 	}

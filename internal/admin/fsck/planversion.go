@@ -38,11 +38,11 @@ func (p *plan) findVersion(ctx context.Context) (_ *storage.StorageInfo, ok bool
 		}
 		return &info, true
 	case p.AcceptLoss:
-		p.addf((*stopped.Dir).MoveAside, "MOVE ASIDE all files: nothing proves that they are this journal's")
+		p.addf((*stopped.Dir).MoveAside, "MOVE ASIDE all files: nothing proves that they belong to this journal")
 		p.next = []string{"run 'journalnode join' as the node's user, and start the node"}
 	default:
 		p.stopf("mount the right disk; or move its files aside: "+repairWith("--accept-loss", d.root),
-			"nothing proves that the directory is this journal's: %v", err)
+			"nothing proves that the directory belongs to this journal: %v", err)
 	}
 	return nil, false
 }

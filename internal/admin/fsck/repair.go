@@ -61,7 +61,7 @@ func (o Repair) Directory(ctx context.Context, root string) (_ Report, err error
 			return Report{}, err
 		}
 		if err := s.do(ctx, m); err != nil {
-			return Report{}, fmt.Errorf("%s: %w; remove the cause, and run the command again", s.text, err)
+			return Report{}, fmt.Errorf("%s: %w; fix the cause, and run the command again", s.text, err)
 		}
 	}
 	r, err := checkDirectory(ctx, o.FS, o.Cluster, root, o.Progress)

@@ -187,7 +187,7 @@ func TestRepair_From(t *testing.T) {
 	} {
 		root := newJournal(t, map[string]string{segmentOpen: remove, "committed-txid": "\x00\x00\x00\x00\x00\x00\x00" + c.committed})
 		r, err := newRepair(t, newJournal(t, map[string]string{segmentOpen: remove, c.name: c.content})).Directory(t.Context(), root)
-		if err != nil || gone(vfs.OS(), root+"/current/"+c.name) == c.taken || !c.taken && !strings.Contains(fmt.Sprint(r), c.name+" is not taken") {
+		if err != nil || gone(vfs.OS(), root+"/current/"+c.name) == c.taken || !c.taken && !strings.Contains(fmt.Sprint(r), c.name+" is not used") {
 			t.Errorf("%s, committed %d: %v %+v", c.name, c.committed[0], err, r)
 		}
 	}

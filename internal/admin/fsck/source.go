@@ -50,7 +50,7 @@ func OpenPath(path string) (Source, error) {
 		f.dir = filepath.Join(path, "current")
 	}
 	if f.info, err = storage.ReadNameNodeVersion(f.fs, f.dir); errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("%s has no VERSION, which says whose edits these are: copy the NameNode's with them", f.dir)
+		return nil, fmt.Errorf("%s has no VERSION, which identifies the namespace of these edits: copy the NameNode's VERSION with them", f.dir)
 	} else if err != nil {
 		return nil, err
 	}
@@ -129,7 +129,7 @@ func fetched(fsys vfs.FS, fill func(io.Writer) error) (vfs.File, int64, error) {
 	name := filepath.Join(os.TempDir(), "journalnode"+rand.Text())
 	file, err := fsys.OpenFile(name, os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
-		return nil, 0, fmt.Errorf("no place for a segment, set TMPDIR: %v", err) //nolint:errorlint // it must not seem that the node has none
+		return nil, 0, fmt.Errorf("cannot create a temporary file for a segment, set TMPDIR: %v", err) //nolint:errorlint // it must not seem that the node has none
 	}
 	w := io.NewOffsetWriter(file, 0)
 	if err = fsys.Remove(name); err == nil {

@@ -81,7 +81,7 @@ func (proc Proc) readPrivate(p *Process, listeners []Listener) error {
 		return err
 	}
 	if !SameFile(proc.path(p.PID, "root"), "/") {
-		return errors.New("it runs in another container, whose paths are not this one's")
+		return errors.New("it runs in another container, which has different paths")
 	}
 	files, err := os.ReadDir(proc.path(p.PID, "fd"))
 	if err == nil {

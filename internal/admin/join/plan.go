@@ -65,8 +65,8 @@ func Plans(ctx context.Context, c *admin.Cluster) ([]*Plan, error) {
 		plans = append(plans, p)
 	}
 	if len(plans) == 0 {
-		return nil, fmt.Errorf("dfs.namenode.shared.edits.dir does not name this node, %s: run the command on the node's machine, with the new "+
-			"list; or name the node as the list does, with -D dfs.journalnode.rpc-address=HOST:PORT", c.Settings.RPC.Address)
+		return nil, fmt.Errorf("dfs.namenode.shared.edits.dir does not list this node, %s: run the command on the node's machine, with the "+
+			"new list; or specify the node as it is listed, with -D dfs.journalnode.rpc-address=HOST:PORT", c.Settings.RPC.Address)
 	}
 	return plans, nil
 }
@@ -92,7 +92,7 @@ func (p *Plan) decide(ctx context.Context) error {
 	case !p.Format && admin.NamespaceOf(here.Info) != p.Namespace:
 		return fmt.Errorf("%s has %s, the other nodes %s: correct the configuration, or move it away", p.Dir, admin.NamespaceOf(here.Info), p.Namespace)
 	case p.self.Kind == admin.Java && p.self.Standing() != quorum.Informed:
-		return errors.New("this node is Java's, which would vote before it has the last edits: run gojn here until the node has joined the quorum")
+		return errors.New("this is a Java JournalNode, which would vote before it has the last edits: run gojn here until the node has joined the quorum")
 	case p.Format && p.self.Reachable && (err == nil || p.self.Formatted):
 		return fmt.Errorf("the running node has the emptied directory %s open: stop the node first", p.Dir)
 	}
@@ -113,7 +113,7 @@ func checkOthers(others []admin.Node, q admin.Quorum) error {
 	for _, n := range others {
 		switch {
 		case n.Error != "":
-			unknown = fmt.Errorf("%s may be the only node with some edits, and cannot be asked (%s): start it first, also if it is new", n.Address, n.Error)
+			unknown = fmt.Errorf("%s may be the only node with some edits, and cannot be reached (%s): start it first, even if it is new", n.Address, n.Error)
 		case n.Formatted && !n.Listed:
 			unknown = fmt.Errorf("%s: %w", n.Address, admin.ErrNotListed)
 		default:
@@ -127,7 +127,7 @@ func checkOthers(others []admin.Node, q admin.Quorum) error {
 		return errors.New("no NameNode has written to any other node: their disks may not be mounted. In a new cluster run 'hdfs namenode -initializeSharedEdits'")
 	}
 	if a, b, found := admin.Overlap(q.Segments()); found {
-		return fmt.Errorf("the nodes contradict each other, with segments %s and %s: run 'journalnode fsck'", a, b)
+		return fmt.Errorf("the nodes disagree, with segments %s and %s: run 'journalnode fsck'", a, b)
 	}
 	return nil
 }
@@ -144,7 +144,7 @@ func (p *Plan) findNamespace(ctx context.Context, others []admin.Node) error {
 		case err != nil:
 			return fmt.Errorf("the namespace of %s is not known: %w", n.Address, err)
 		case from != "" && (admin.NamespaceOf(info) != p.Namespace || info.CTime != p.info.CTime):
-			return fmt.Errorf("the nodes contradict each other: %s has %s, %s has %s", from, p.info, n.Address, info)
+			return fmt.Errorf("the nodes disagree: %s has %s, %s has %s", from, p.info, n.Address, info)
 		}
 		from, p.info, p.Namespace = n.Address, info, admin.NamespaceOf(info)
 	}
@@ -162,7 +162,7 @@ func checkDir(fsys vfs.FS, dir string) error {
 	edits := filepath.Dir(dir)
 	switch err := admin.CheckOwner(fsys, edits); {
 	case errors.Is(err, os.ErrNotExist):
-		return fmt.Errorf("%s does not exist: mount its disk and make it for the node's user, or start the node, which makes it", edits)
+		return fmt.Errorf("%s does not exist: mount its disk and create it for the node's user, or start the node, which creates it", edits)
 	case os.Geteuid() == 0:
 		return err
 	}

@@ -33,7 +33,7 @@ func (u *undoing) decide(ctx context.Context) {
 			}
 		}
 		if u.Nodes = nil; u.Copy != "" {
-			u.Refused = "no node that answers has the copy " + u.Copy
+			u.Refused = "no reachable node has the copy " + u.Copy
 		}
 		return
 	}
@@ -61,8 +61,8 @@ func (u *undoing) refusal(ctx context.Context) string {
 	}
 	switch {
 	case u.plan.GivesUp && !u.AcceptLoss:
-		return fmt.Sprintf("edits were written after the format, on %s. With --accept-loss they are taken out of the journal and kept in "+
-			"a copy: what clients have done since the format is then gone from HDFS", u.those(quorum.WroteSince))
+		return fmt.Sprintf("edits were written after the format, on %s. With --accept-loss they are removed from the journal and kept in a "+
+			"copy: all changes since the format are then gone from HDFS", u.those(quorum.WroteSince))
 	case !u.plan.Back && !u.plan.Votes(u.self):
 		parts := []quorum.Part{quorum.HasCopy}
 		if u.plan.GivesUp {
@@ -70,7 +70,7 @@ func (u *undoing) refusal(ctx context.Context) string {
 		}
 		return "this node will be marked as wiped, so it comes last: first run the command on " + u.those(parts...)
 	case u.running && !u.DryRun:
-		return "this node runs: stop it (" + stopNode + "), and run the command again"
+		return "this node is running: stop it (" + stopNode + "), and run the command again"
 	}
 	return ""
 }
@@ -84,9 +84,9 @@ func (u *undoing) noMajority() string {
 	case slices.Contains(u.plan.Parts, quorum.HasTwins):
 		text = "two journals with this namespace and last-writer-epoch were replaced, and the nodes could mix them up"
 	case slices.Contains(u.plan.Parts, quorum.WroteOn):
-		text += ". The NameNode that was active has written on after the format, so only its own directory has all edits"
+		text += ". The NameNode that was active continued to write after the format, so only its own directory has all edits"
 	}
-	return text + ". Stop the NameNode that was active last, and fill the journal from its directory: hdfs namenode -initializeSharedEdits -force"
+	return text + ". Stop the NameNode that was active last, and initialize the journal from its directory: hdfs namenode -initializeSharedEdits -force"
 }
 
 // runningNameNodes are those that must be stopped. None must if a majority has the journal: this node then comes back as after any
@@ -129,7 +129,7 @@ func (u *undoing) next() (steps []string) {
 	if u.Undo != nil && !u.DryRun {
 		steps = append(steps, "start this node ("+startNode+")")
 		if u.Undo.Wiped {
-			steps[0] += "; if it is Java's, only after a NameNode has become active"
+			steps[0] += "; if it is a Java JournalNode, only after a NameNode has become active"
 		}
 	}
 	command := "journalnode undo-format"
@@ -150,8 +150,8 @@ func (u *undoing) next() (steps []string) {
 		case u.plan.Votes(i):
 			steps = append(steps, step)
 		case n.java:
-			last = append(last, fmt.Sprintf("on %s: stop Java's node, run '%s', and start the node only after a NameNode has become active: "+
-				"it would vote without the edits", n.Address, command))
+			last = append(last, fmt.Sprintf("on %s: stop the Java JournalNode, run '%s', and start the node only after a NameNode has become "+
+				"active: it would vote without the edits", n.Address, command))
 		case n.Part == quorum.IsSilent:
 			last = append(last, fmt.Sprintf("on %s, unless it is done: run '%s' before the node is started again", n.Address, command))
 		default:

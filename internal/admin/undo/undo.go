@@ -80,8 +80,8 @@ func Run(ctx context.Context, c *admin.Cluster, o Options) (results []Result, er
 		}
 	}
 	if len(results) == 0 {
-		return nil, fmt.Errorf("dfs.namenode.shared.edits.dir does not name this node, %s: run the command on a node's machine; or name the "+
-			"node as the list does, with -D dfs.journalnode.rpc-address=HOST:PORT", c.Settings.RPC.Address)
+		return nil, fmt.Errorf("dfs.namenode.shared.edits.dir does not list this node, %s: run the command on a node's machine; or specify "+
+			"the node as it is listed, with -D dfs.journalnode.rpc-address=HOST:PORT", c.Settings.RPC.Address)
 	}
 	return results, nil
 }

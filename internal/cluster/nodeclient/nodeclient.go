@@ -43,7 +43,7 @@ func (c Client) InQuorum(ctx context.Context) (servlet.InQuorum, error) {
 	var answer servlet.InQuorum
 	status, err := c.getJSON(ctx, "/in-quorum", &answer, func() bool { return answer.Reason != "" })
 	if status == http.StatusNotFound {
-		return answer, fmt.Errorf("not known: %s does not know /in-quorum (404 Not Found): it runs an older gojn, or Java's JournalNode", c.URL)
+		return answer, fmt.Errorf("not known: %s does not have /in-quorum (404 Not Found): it runs an older gojn, or the Java JournalNode", c.URL)
 	}
 	answer.InQuorum = answer.InQuorum && status == http.StatusOK
 	return answer, err

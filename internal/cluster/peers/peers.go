@@ -207,7 +207,7 @@ func (p *Peers) quorum(j Journal) (nodeList, error) {
 // checkResolver refuses names that only another Java class could resolve.
 func (p *Peers) checkResolver() error {
 	if s := p.cfg.SharedEdits; s.ResolveNames && s.Resolver != "" && s.Resolver != hadoopconf.DNSResolver {
-		return fmt.Errorf("dfs.namenode.edits.qjournals.resolver.impl: %s is not built, only %s is", s.Resolver, hadoopconf.DNSResolver)
+		return fmt.Errorf("dfs.namenode.edits.qjournals.resolver.impl: %s is not supported, only %s is", s.Resolver, hadoopconf.DNSResolver)
 	}
 	return nil
 }

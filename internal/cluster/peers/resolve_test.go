@@ -153,7 +153,7 @@ func TestOneNameForAll(t *testing.T) {
 		{"all;again", "", "10.0.0.2 10.0.0.3 10.0.0.4", 4},
 		{"all;10.0.0.7", "", "10.0.0.2 10.0.0.3 10.0.0.7", 4},
 		{"all;gone", "", "10.0.0.2 10.0.0.3 gone", 4},
-		{"all", "com.acme.Resolver", "com.acme.Resolver is not built", 0},
+		{"all", "com.acme.Resolver", "com.acme.Resolver is not supported", 0},
 	} {
 		p := client(t, Config{SharedEdits: hadoopconf.SharedEdits{Base: scheme + c.uri + "/ns1", ResolveNames: true, Resolver: c.resolver},
 			Resolver: names, Listen: listening("10.0.0.1:8485")})

@@ -146,7 +146,7 @@ func TestJournals(t *testing.T) {
 			NameNodes:    map[string][]string{"ns2": {"nn1", "nn2"}, "ns4": {"nn1"}},
 			Nameservices: []string{"ns1", "ns2", "ns3", "ns4"}},
 			want: []Journal{{"j", "ns1"}, {"k", "ns2"}}, errors: 1},
-		{name: "a resolver that is not built", conf: hadoopconf.SharedEdits{Base: "qjournal://a/j", ResolveNames: true, Resolver: "com.acme.R"},
+		{name: "a resolver that is not supported", conf: hadoopconf.SharedEdits{Base: "qjournal://a/j", ResolveNames: true, Resolver: "com.acme.R"},
 			want: []Journal{{ID: "j"}}, errors: 1},
 	} {
 		got, errs := client(t, Config{SharedEdits: c.conf}).Journals()

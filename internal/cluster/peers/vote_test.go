@@ -166,7 +166,7 @@ func TestVoteNeedsToKnowWho(t *testing.T) {
 		{hadoopconf.SharedEdits{Base: uriOf("other", nodes...)}, "names the nodes of journal other"},
 		{hadoopconf.SharedEdits{BySuffix: map[string]string{"ns1": uriOf("other", nodes...)}}, "no key names"},
 		{hadoopconf.SharedEdits{Base: scheme + "all:1;gone/ns1", ResolveNames: true}, "gone does not resolve"},
-		{hadoopconf.SharedEdits{Base: uriOf("ns1", nodes...), ResolveNames: true, Resolver: "com.acme.R"}, "com.acme.R is not built"},
+		{hadoopconf.SharedEdits{Base: uriOf("ns1", nodes...), ResolveNames: true, Resolver: "com.acme.R"}, "com.acme.R is not supported"},
 		{hadoopconf.SharedEdits{Base: "file:///x"}, "is no qjournal://"},
 	} {
 		_, err := votingClient(t, Config{SharedEdits: c.conf, Resolver: names}).NothingPromised(ctx, "ns1")

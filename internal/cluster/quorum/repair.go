@@ -33,11 +33,11 @@ func (f Files) Contradiction() error {
 		return nil //nolint:nilerr // that is reported by itself
 	}
 	if f.Writer > f.Promised {
-		return fmt.Errorf("last-promised-epoch has %d but last-writer-epoch has %d: one of them is damaged", f.Promised, f.Writer)
+		return fmt.Errorf("last-promised-epoch has %d but last-writer-epoch has %d: one of them is corrupt", f.Promised, f.Writer)
 	}
 	for _, r := range f.Records {
 		if r.AcceptedIn > f.Promised {
-			return fmt.Errorf("last-promised-epoch has %d but paxos/%d was accepted in epoch %d: one of them is damaged", f.Promised, r.Start, r.AcceptedIn)
+			return fmt.Errorf("last-promised-epoch has %d but paxos/%d was accepted in epoch %d: one of them is corrupt", f.Promised, r.Start, r.AcceptedIn)
 		}
 	}
 	return nil
@@ -49,7 +49,7 @@ func (f Files) Gone() string {
 	accepted := slices.ContainsFunc(f.Records, func(r storage.RecordFile) bool { return r.Start == open.First })
 	switch {
 	case !f.HasPromise && (len(f.Segments) > 0 || f.Committed > 0):
-		return "last-promised-epoch is missing: gojn does not vote without it, and Java's node would as if it had promised nothing"
+		return "last-promised-epoch is missing: gojn does not vote without it, and the Java JournalNode would as if it had promised nothing"
 	case writing && !accepted && f.Writer == 0 && f.WriterErr == nil && !f.Marked:
 		return "last-writer-epoch is missing, although a NameNode has started " + open.Name
 	case f.Writer > 0 && len(f.Segments) == 0 && !f.Aside:
@@ -168,13 +168,13 @@ func (s Stopped) distrust() string {
 	case s.Foreign != "":
 		return s.Foreign
 	case s.PromisedErr != nil:
-		return "last-promised-epoch is damaged"
+		return "last-promised-epoch is corrupt"
 	case s.WriterErr != nil:
-		return "last-writer-epoch is damaged"
+		return "last-writer-epoch is corrupt"
 	case s.Contradiction() != nil:
 		return "the node's epochs contradict each other"
 	case slices.ContainsFunc(s.Records, func(r storage.RecordFile) bool { return r.Err != nil && !s.FinalizedAt(r.Start) }):
-		return "a recovery record is damaged"
+		return "a recovery record is corrupt"
 	case s.Gone() != "":
 		return "files are gone"
 	case s.Withheld:
@@ -185,7 +185,7 @@ func (s Stopped) distrust() string {
 	case s.AcceptLoss && s.Committed > s.end():
 		return "it has lost edits"
 	case s.AcceptLoss && s.Unfilled:
-		return open.Name + " is damaged"
+		return open.Name + " is corrupt"
 	}
 	return ""
 }

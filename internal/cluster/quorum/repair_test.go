@@ -97,7 +97,7 @@ func stoppedOf(t *testing.T, words string) Stopped {
 // TestPlanRepair_Wiped: a stopped node whose epochs, recovery records or acknowledged edits are in doubt counts as wiped, and promises the
 // highest epoch that is known. No promise falls, and a committed txid only on an operator's order or if it cannot be used.
 func TestPlanRepair_Wiped(t *testing.T) {
-	const promise, writer, gone = "last-promised-epoch is damaged", "last-writer-epoch is damaged", "files are gone"
+	const promise, writer, gone = "last-promised-epoch is corrupt", "last-writer-epoch is corrupt", "files are gone"
 	const contradict = "the node's epochs contradict each other"
 	for words, want := range map[string]string{ // why it is wiped, whether a repair has taken its vote, and its promise
 		"":                                 " false 4",
@@ -120,7 +120,7 @@ func TestPlanRepair_Wiped(t *testing.T) {
 		"writer=5 alone":                   contradict + " true 4",
 		"writer=5 others=vw":               contradict + " true 5",
 		"accepted=5":                       contradict + " true 4",
-		"badRecord=11":                     "a recovery record is damaged true 4",
+		"badRecord=11":                     "a recovery record is corrupt true 4",
 		"badRecord=1":                      " false 4",
 
 		"noPromise alone": contradict + " true 3",
@@ -143,7 +143,7 @@ func TestPlanRepair_Wiped(t *testing.T) {
 		"joined wentBack theirs=9": " false 9",
 		"repaired=2 lost":          " true 4",
 		"unfilled":                 " false 4",
-		"unfilled acceptLoss":      "open is damaged true 4",
+		"unfilled acceptLoss":      "open is corrupt true 4",
 
 		"badCommitted":                          " false 4, committed 10",
 		"badCommitted writer=0 segments=0":      " false 4, committed 0",

@@ -55,7 +55,7 @@ func TestOwnPassword(t *testing.T) {
 		"a file that is missing":  {"", "gone", "/s.jceks", "is the default, none, since there is no file gone"},
 		"a file that is closed":   {"", "secret", "/s.jceks", "the file with its password cannot be read: permission denied"},
 		"nothing":                 {"", "", "/s.jceks", "is the default, none"},
-		"no store":                {"credpass", "", "/garbage", "not a JCEKS key store"},
+		"no store":                {"credpass", "", "/garbage", "not a JCEKS keystore"},
 		"a store that is closed":  {"credpass", "", "/secret.jceks", "its file cannot be read: permission denied"},
 	} {
 		p, err := New([]string{"jceks://file" + c.provider}, Environment{ReadFile: read, ConfDir: "/conf", PasswordFile: c.file,

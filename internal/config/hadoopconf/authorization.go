@@ -9,22 +9,22 @@ import (
 	"gojn/internal/config/value"
 )
 
-var authorization = &section{title: "Who may use the RPC port"}
+var authorization = &section{title: "RPC authorization"}
 
 var (
 	authorizationEnabled = newKey(authorization, Key{Name: "hadoop.security.authorization", Default: "false", File: CoreDefault,
-		Doc: "`true`: the lists below restrict who may open a connection. They are also read from hadoop-policy.xml in the configuration directory " +
-			"(or the file that `HADOOP_POLICYFILE` names)."}, value.Boolean)
+		Doc: "`true` enables service-level authorization with the ACLs below. They are also read from hadoop-policy.xml in the configuration " +
+			"directory (or the file that `HADOOP_POLICYFILE` names)."}, value.Boolean)
 
 	defaultLists = newServiceKeys("security.service.authorization.default", "*", SameIn27,
-		"Who may open a connection for a protocol that has no such list: `user1,user2 group1,group2`, `*` for all, a blank for none.")
+		"The ACL for a protocol that has none of its own: `user1,user2 group1,group2`, `*` for everyone, or a space for nobody.")
 	qjournalLists = newServiceKeys("security.qjournal.service.protocol", "", SameIn27,
-		"The same for QJournalProtocol: the users of NameNodes and JournalNodes.")
+		"The ACL for QJournalProtocol, which NameNodes and JournalNodes use.")
 	interQJournalLists = newServiceKeys("security.interqjournal.service.protocol", "", NotIn27,
-		"The same for InterQJournalProtocol: the users of JournalNodes.")
+		"The ACL for InterQJournalProtocol, which JournalNodes use.")
 
 	proxyUser = newKey(authorization, Key{Name: "hadoop.proxyuser.<user>.*",
-		Doc: "`hosts`, `users`, `groups`: from where and for whom this user may act. NameNodes do not need it."}, value.Text)
+		Doc: "`hosts`, `users`, `groups`: whom this user may impersonate, and from where. NameNodes do not need it."}, value.Text)
 )
 
 // serviceKeys are the lists of a protocol.
@@ -36,9 +36,9 @@ func newServiceKeys(prefix, everybody string, in27 In27, doc string) serviceKeys
 	}
 	return serviceKeys{
 		add(".acl", everybody, doc),
-		add(".acl.blocked", "", "Who may not, even if the list above has them."),
-		add(".hosts", everybody, "From which machines: addresses, IPv4 ranges like 10.0.0.0/8, host names, or `*`."),
-		add(".hosts.blocked", "", "From which not."),
+		add(".acl.blocked", "", "Users and groups that are denied, even if the ACL allows them."),
+		add(".hosts", everybody, "The allowed hosts: addresses, IPv4 ranges like 10.0.0.0/8, host names, or `*`."),
+		add(".hosts.blocked", "", "The denied hosts."),
 	}
 }
 

@@ -20,12 +20,12 @@ var (
 	editsDirOf = newKey(journals, Key{Name: "dfs.journalnode.edits.dir.<nameservice>", In27: NotIn27,
 		Doc: "Directory of one nameservice's journals."}, value.Text)
 	editsDirPerm = newKey(journals, Key{Name: "dfs.journalnode.edits.dir.perm", Default: "700", File: HDFSDefault, In27: NotIn27,
-		ByRelease: true, ReadLater: true, Doc: "Mode of a journal's directory `current` when it is formatted. Without a value the umask decides."},
+		ByRelease: true, ReadLater: true, Doc: "Permissions of a newly formatted journal's `current` directory. If unset, the umask applies."},
 		value.New(parseMode, "set octal digits like 700 or clauses like u=rwx,g=rx,o="))
 	allNameservices = newKey(journals, Key{Name: "dfs.nameservices", File: HDFSDefault,
-		Doc: "The nameservices. If there is one, its own edits directory is checked and created at the start."}, value.List)
+		Doc: "The nameservices. If there is one, its own edits directory is checked and created at startup."}, value.List)
 	internalNameservices = newKey(journals, Key{Name: "dfs.internal.nameservices", File: HDFSDefault,
-		Doc: "Replaces `dfs.nameservices` if it names any."}, value.List)
+		Doc: "Overrides `dfs.nameservices`."}, value.List)
 	noEditLogChannelFlush = newKey(journals, Key{Name: "dfs.namenode.edits.noeditlogchannelflush", Default: "false", File: HDFSDefault,
 		Doc: "`true`: segments are opened for synchronous writes instead of being flushed."}, value.Boolean)
 	_ = newKey(journals, Key{Name: "hadoop.tmp.dir", Default: "/tmp/hadoop-${user.name}", File: CoreDefault,

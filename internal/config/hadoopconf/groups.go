@@ -11,30 +11,30 @@ import (
 	"gojn/internal/config/value"
 )
 
-var groupKeys = &section{title: "The groups of users", intro: "Groups are looked up only for a list that names a group."}
+var groupKeys = &section{title: "Group mapping", intro: "Groups are resolved only for an ACL that names a group."}
 
 var (
 	groupMapping = newKey(groupKeys, Key{Name: "hadoop.security.group.mapping", Default: unixGroups, File: CoreDefault,
-		Doc: "Where groups come from, as a class of `org.apache.hadoop.security`: the system (JniBasedUnixGroupsMappingWithFallback, " +
-			"JniBasedUnixGroupsMapping, ShellBasedUnixGroupsMapping), a directory (LdapGroupsMapping, RuleBasedLdapGroupsMapping), several " +
-			"providers (CompositeGroupsMapping) or nowhere (NullGroupsMapping). [Other classes](security.md#groups) give no groups."}, value.Text)
+		Doc: "The source of groups, as a class in `org.apache.hadoop.security`: the system (JniBasedUnixGroupsMappingWithFallback, " +
+			"JniBasedUnixGroupsMapping, ShellBasedUnixGroupsMapping), LDAP (LdapGroupsMapping, RuleBasedLdapGroupsMapping), several providers " +
+			"(CompositeGroupsMapping) or none (NullGroupsMapping). [Other classes](security.md#groups) are not supported."}, value.Text)
 	groupProviders = newKey(groupKeys, Key{Name: "hadoop.security.group.mapping.providers", In27: CodeIn27,
-		Doc: "The names of the providers of CompositeGroupsMapping, separated by commas without blanks."}, untrimmedList)
+		Doc: "The providers of CompositeGroupsMapping, separated by commas without spaces."}, untrimmedList)
 	groupsCombined = newKey(groupKeys, Key{Name: "hadoop.security.group.mapping.providers.combined", Default: "true", File: CoreDefault, In27: CodeIn27,
 		Doc: "`false`: a user has only the groups of the first provider that knows any."}, value.Boolean)
 	groupProvider = newKey(groupKeys, Key{Name: "hadoop.security.group.mapping.provider.<name>",
-		Doc: "The class of a provider. A key that continues with `.ldap.url` or the like replaces that key of LDAP for this provider."}, value.Text)
+		Doc: "The class of a provider. Add a suffix such as `.ldap.url` to override that LDAP key for this provider."}, value.Text)
 	groupsCache = newKey(groupKeys, Key{Name: "hadoop.security.groups.cache.secs", Default: "300", File: CoreDefault,
-		Doc: "Seconds after which a user's groups are looked up again. If that fails they are used ten times as long."}, value.Positive(value.Duration(time.Second)))
+		Doc: "Seconds for which a user's groups are cached. While lookups fail, they are cached ten times as long."}, value.Positive(value.Duration(time.Second)))
 	backgroundReload = newKey(groupKeys, Key{Name: "hadoop.security.groups.cache.background.reload", Default: "false", File: CoreDefault,
-		Doc: "`true`: a connection does not wait for that look-up, but uses the cached groups."}, value.Boolean)
+		Doc: "`true`: expired entries are refreshed in the background."}, value.Boolean)
 	negativeCache = newKey(groupKeys, Key{Name: "hadoop.security.groups.negative-cache.secs", Default: "30", File: CoreDefault,
-		Doc: "Seconds after which a user without groups is looked up again, and a failed look-up is repeated. 0 or less: each time."}, value.Duration(time.Second))
+		Doc: "Seconds for which an empty result or a failed lookup is cached. 0 or less: not cached."}, value.Duration(time.Second))
 	groupTimeout = newKey(groupKeys, Key{Name: "hadoop.security.groups.shell.command.timeout", Default: "0s", File: CoreDefault, In27: NotIn27,
-		ReadLater: true, Doc: "How long the command `id` may take, as in `10s`. 0: until the look-up ends, after five minutes."},
+		ReadLater: true, Doc: "Timeout of the `id` command, such as `10s`. 0: five minutes."},
 		value.New(parseTime, "set a time like 10s"))
 	staticGroups = newKey(groupKeys, Key{Name: "hadoop.user.group.static.mapping.overrides", Default: "dr.who=;", File: CoreDefault,
-		Doc: "Groups of users that are not looked up: `user=group1,group2;user2=`."},
+		Doc: "Static groups, which override lookups: `user=group1,group2;user2=`."},
 		value.New(parseStaticGroups, "set user=group1,group2 and separate users by ;"))
 )
 

@@ -16,25 +16,25 @@ var httpsPort = &section{title: "HTTPS"}
 
 var (
 	httpPolicy = newKey(httpsPort, Key{Name: "dfs.http.policy", Default: "HTTP_ONLY", File: HDFSDefault,
-		Doc: "`HTTP_ONLY`, `HTTPS_ONLY` or `HTTP_AND_HTTPS`. NameNodes get the HTTPS port with `HTTPS_ONLY`, else the HTTP port."},
+		Doc: "`HTTP_ONLY`, `HTTPS_ONLY` or `HTTP_AND_HTTPS`. NameNodes use HTTPS only with `HTTPS_ONLY`."},
 		value.WithMessage(value.OneOf(string(HTTPOnly), string(HTTPSOnly), string(HTTPAndHTTPS)), "Unrecognized value '%s' for dfs.http.policy"))
 	httpsAddress = newKey(httpsPort, Key{Name: "dfs.journalnode.https-address", Default: "0.0.0.0:8481", File: HDFSDefault,
 		Doc: "Address of the HTTPS port. It must be valid, port included, even if HTTPS is off."}, value.Address(value.NoDefaultPort))
 	httpsBindHost = newKey(httpsPort, Key{Name: "dfs.journalnode.https-bind-host", File: HDFSDefault, In27: NotIn27,
-		Doc: "Host to listen on, if it is another one."}, value.BindHost)
+		Doc: "The bind address, if it differs."}, value.BindHost)
 	serverResource = newKey(httpsPort, Key{Name: "dfs.https.server.keystore.resource", Default: "ssl-server.xml", File: HDFSDefault,
-		Doc: "File of the configuration directory with the keys `ssl.server.*`."}, value.Text)
+		Doc: "The file in the configuration directory that has the `ssl.server.*` keys."}, value.Text)
 	needClientAuth = newKey(httpsPort, Key{Name: "dfs.client.https.need-auth", Default: "false", File: HDFSDefault,
-		Doc: "`true`: clients need a certificate that the trust store trusts."}, value.Boolean)
+		Doc: "`true`: clients must present a trusted certificate."}, value.Boolean)
 	tlsProtocols = newKey(httpsPort, Key{Name: "hadoop.ssl.enabled.protocols", Default: "TLSv1.2", File: CoreDefault, ReadLater: true,
-		Doc: "Versions of TLS. `TLSv1.2` alone means TLSv1.2 and TLSv1.3, as in Jetty. Older versions are never served."},
+		Doc: "TLS versions. `TLSv1.2` alone means TLSv1.2 and TLSv1.3, as in Jetty. Older versions are not supported."},
 		value.New(parseProtocols, "set TLSv1.2, TLSv1.3 or both"))
 	clientResource = newKey(httpsPort, Key{Name: "hadoop.ssl.client.conf", Default: "ssl-client.xml", File: CoreDefault,
-		Doc: "File of the configuration directory with the keys `ssl.client.*`. Without the file they are read from the site files."}, value.Text)
+		Doc: "The file in the configuration directory that has the `ssl.client.*` keys. If it is missing, they are read from the site files."}, value.Text)
 	requireClientCert = newKey(httpsPort, Key{Name: "hadoop.ssl.require.client.cert", Default: "false", File: CoreDefault,
-		Doc: "`true`: this node shows the certificate of `ssl.client.keystore.location` to nodes that ask for one."}, value.Boolean)
+		Doc: "`true`: this node presents the certificate of `ssl.client.keystore.location` to nodes that ask for one."}, value.Boolean)
 	hostnameVerifier = newKey(httpsPort, Key{Name: "hadoop.ssl.hostname.verifier", Default: "DEFAULT", File: CoreDefault, ReadLater: true,
-		Doc: "How the host in another node's certificate is compared: `DEFAULT`, `DEFAULT_AND_LOCALHOST`, `STRICT`, `STRICT_IE6` or `ALLOW_ALL`."},
+		Doc: "How the host name in another node's certificate is verified: `DEFAULT`, `DEFAULT_AND_LOCALHOST`, `STRICT`, `STRICT_IE6` or `ALLOW_ALL`."},
 		value.OneOf("DEFAULT", "DEFAULT_AND_LOCALHOST", "STRICT", "STRICT_IE6", "ALLOW_ALL"))
 )
 

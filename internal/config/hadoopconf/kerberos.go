@@ -16,41 +16,43 @@ var secureCluster = &section{title: "Kerberos"}
 
 var (
 	authentication = newKey(secureCluster, Key{Name: "hadoop.security.authentication", Default: "simple", File: CoreDefault,
-		Doc: "`kerberos`: clients need a ticket. `simple`: the node believes the user name that they send. `-D` cannot switch off what a site file " +
-			"switches on."},
+		Doc: "`kerberos`: clients need a ticket. `simple`: the node trusts the user name that they send. `-D` cannot disable Kerberos if a " +
+			"site file enables it."},
 		value.WithMessage(value.OneOf("simple", "kerberos"), "Invalid attribute value for hadoop.security.authentication of %s"))
 	journalNodePrincipal = newKey(secureCluster, Key{Name: "dfs.journalnode.kerberos.principal", File: HDFSDefault,
 		Doc: "This node's principal, as in `jn/_HOST@EXAMPLE.COM`. `_HOST` is the host of `dfs.journalnode.rpc-address`. Required with Kerberos."}, value.Text)
 	journalNodeKeytab = newKey(secureCluster, Key{Name: "dfs.journalnode.keytab.file", File: HDFSDefault,
 		Doc: "Keytab with the key of this principal. Required with Kerberos."}, value.Text)
 	rpcProtection = newKey(secureCluster, Key{Name: "hadoop.rpc.protection", Default: "authentication", File: CoreDefault,
-		Doc: "Protection of RPC messages: `authentication` (none), `integrity` (signed) or `privacy` (encrypted). From a list the client chooses."},
+		Doc: "Protection of RPC messages: `authentication` (none), `integrity` (signed) or `privacy` (encrypted). With a list, the client chooses."},
 		protectionLevels)
 	saslResolver = newKey(secureCluster, Key{Name: "hadoop.security.saslproperties.resolver.class",
-		Doc: "`" + defaultResolver + "`, which changes nothing, or `" + portResolver + "`, which reads the next two keys. Other classes are refused."}, value.Text)
+		Doc: "`" + defaultResolver + "`, which changes nothing, or `" + portResolver + "`, which reads the next two keys. Other classes " +
+			"are not supported."}, value.Text)
 	resolverPorts = newKey(secureCluster, Key{Name: "ingress.port.sasl.configured.ports",
-		Doc: "Ports with a protection of their own, separated by commas."}, value.Text)
+		Doc: "Ports that have their own protection level, separated by commas."}, value.Text)
 	portProtection = newKey(secureCluster, Key{Name: "ingress.port.sasl.prop.<port>", Default: "privacy",
-		Doc: "What the RPC port offers in place of `hadoop.rpc.protection`, if it is one of these ports."}, protectionLevels)
+		Doc: "Overrides `hadoop.rpc.protection` if the RPC port is one of these ports."}, protectionLevels)
 	nameNodePrincipal = newKey(secureCluster, Key{Name: "dfs.namenode.kerberos.principal",
 		Doc: "The NameNodes' principal, as in `nn/_HOST@EXAMPLE.COM`. It may fetch edits. With `hadoop.security.authorization` no other principal " +
 			"may write journals."}, value.Text)
 	nameNodePrincipalOf = newKey(secureCluster, Key{Name: "dfs.namenode.kerberos.principal.<nameservice>.<namenode>",
 		Doc: "The same for one NameNode, or without `.<namenode>` for one nameservice, but only to fetch edits."}, value.Text)
 	nameNodeAddress = newKey(secureCluster, Key{Name: "dfs.namenode.rpc-address",
-		Doc: "Its host replaces `_HOST` in the principal of a NameNode that fetches edits. Without it that of `fs.defaultFS` does."}, value.Text)
+		Doc: "Its host replaces `_HOST` in the principal of a NameNode that fetches edits. The default is the host of `fs.defaultFS`."}, value.Text)
 	nameNodeAddressOf = newKey(secureCluster, Key{Name: "dfs.namenode.rpc-address.<nameservice>.<namenode>",
 		Doc: "The same for one NameNode, or without `.<namenode>` for a nameservice that has only one."}, value.Text)
 	defaultFS = newKey(secureCluster, Key{Name: "fs.defaultFS", Default: "file:///", File: CoreDefault,
 		Doc: "See `dfs.namenode.rpc-address`."}, value.Text)
 	fixedRealm = newKey(secureCluster, Key{Name: "java.security.krb5.realm",
-		Doc: "The default realm, in place of that of krb5.conf. A property of the JVM, given with `-D`; it counts only with the next one."}, value.Text)
+		Doc: "Overrides the default realm of krb5.conf. It is a JVM property, set with `-D`, and requires the next one."}, value.Text)
 	fixedKDCs   = newKey(secureCluster, Key{Name: "java.security.krb5.kdc", Doc: "The hosts of its KDCs, separated by colons."}, value.Text)
 	authToLocal = newKey(secureCluster, Key{Name: "hadoop.security.auth_to_local",
-		Doc: "Rules that turn principals into user names. Without rules `nn/host@REALM` is the user `nn` if REALM is the default realm of krb5.conf."}, value.Text)
+		Doc: "Rules that map principals to user names. Without rules `nn/host@REALM` is the user `nn` if REALM is the default " +
+			"realm of krb5.conf."}, value.Text)
 	authToLocalMechanism = newKey(secureCluster, Key{Name: "hadoop.security.auth_to_local.mechanism", Default: "hadoop", File: CoreDefault,
 		In27: NotIn27, Default27: "mit", ByRelease: true,
-		Doc: "A principal that no rule turns into a simple name is refused (`hadoop`) or is the user name itself (`mit`)."}, value.OneOf("hadoop", "mit"))
+		Doc: "A principal that no rule maps to a simple name is rejected (`hadoop`) or used as the user name (`mit`)."}, value.OneOf("hadoop", "mit"))
 )
 
 // Security is the configuration of Kerberos. Without Kerberos it only says who the administrators of the HTTP port are.

@@ -15,7 +15,7 @@ import (
 
 const ldapPrefix = "hadoop.security.group.mapping.ldap"
 
-var ldapKeys = &section{title: "Groups from LDAP", intro: "These keys, and the files that they name, are read only if a list names a group."}
+var ldapKeys = &section{title: "Groups from LDAP", intro: "These keys, and the files that they name, are read only if an ACL names a group."}
 
 // ldapKey declares a key whose name continues ldapPrefix.
 func ldapKey[T any](k Key, f value.Format[T]) typedKey[T] {
@@ -27,27 +27,27 @@ var (
 	ldapURL = ldapKey(Key{Name: ".url",
 		Doc: "The servers, as in `ldap://dc1.example.com,ldaps://dc2.example.com:3269`. A URL must name its host. Required."}, value.Text)
 	ldapSSL = ldapKey(Key{Name: ".ssl", Default: "false", File: CoreDefault,
-		Doc: "`true`: every URL is LDAPS, with the following stores."}, value.Boolean)
+		Doc: "`true`: every URL uses LDAPS, with the following stores."}, value.Boolean)
 	ldapStore = ldapKey(Key{Name: ".ssl.<store>",
-		Doc: "`truststore` has the certificates that the servers' are checked against. Without it the JVM option `-Djavax.net.ssl.trustStore` " +
-			"counts, or else the system's authorities. `keystore` may have a key for servers that ask for one."}, value.Text)
+		Doc: "`truststore` has the CA certificates for the LDAP servers. The default is the JVM option `-Djavax.net.ssl.trustStore`, or else " +
+			"the system's CA certificates. `keystore` may have a client certificate."}, value.Text)
 	ldapStorePassword = ldapKey(Key{Name: ".ssl.<store>.password",
 		Doc: "The store's password. The same key with `.file` names a file that has it."}, value.Verbatim)
 
-	ldapBindUser = ldapKey(Key{Name: ".bind.user", Doc: "The user who searches. Without one the search is anonymous."}, value.Verbatim)
+	ldapBindUser = ldapKey(Key{Name: ".bind.user", Doc: "The bind user. If unset, the bind is anonymous."}, value.Verbatim)
 	ldapPassword = ldapKey(Key{Name: ".bind.password",
 		Doc: "This user's password. The providers in `hadoop.security.credential.provider.path` are searched for this key first."}, value.Verbatim)
 	ldapPasswordAlias = ldapKey(Key{Name: ".bind.password.alias", In27: NotIn27,
-		Doc: "Another name under which a credential provider has the password."}, value.Text)
+		Doc: "The password's alias in a credential provider."}, value.Text)
 	ldapPasswordFile = ldapKey(Key{Name: ".bind.password.file", Doc: "A file with the password, which is read if no other key gives one."}, value.Text)
 	ldapBindUsers    = ldapKey(Key{Name: ".bind.users", In27: NotIn27,
-		Doc: "Names for several such users, who are tried in turn while a server refuses them."}, untrimmedList)
+		Doc: "Aliases of several bind users, which are tried in turn when authentication fails."}, untrimmedList)
 	_ = ldapKey(Key{Name: ".bind.users.<name>.bind.*", In27: NotIn27,
 		Doc: "`user`, `password`, `password.alias` and `password.file` of each of these users."}, value.Verbatim)
 
-	ldapBase       = ldapKey(Key{Name: ".base", Doc: "The entry below which users and groups are searched."}, value.Text)
-	ldapUserBase   = ldapKey(Key{Name: ".userbase", In27: NotIn27, Doc: "The same for users alone."}, value.Text)
-	ldapGroupBase  = ldapKey(Key{Name: ".groupbase", In27: NotIn27, Doc: "The same for groups alone."}, value.Text)
+	ldapBase       = ldapKey(Key{Name: ".base", Doc: "The search base for users and groups."}, value.Text)
+	ldapUserBase   = ldapKey(Key{Name: ".userbase", In27: NotIn27, Doc: "The search base for users only."}, value.Text)
+	ldapGroupBase  = ldapKey(Key{Name: ".groupbase", In27: NotIn27, Doc: "The search base for groups only."}, value.Text)
 	ldapUserFilter = ldapKey(Key{Name: ".search.filter.user", Default: "(&(objectClass=user)(sAMAccountName={0}))", File: CoreDefault,
 		Doc: "The filter that finds a user, with `{0}` for the name."}, value.Text)
 	ldapGroupFilter = ldapKey(Key{Name: ".search.filter.group", Default: "(objectClass=group)", File: CoreDefault,
@@ -62,26 +62,26 @@ var (
 	ldapGroupName = ldapKey(Key{Name: ".search.attr.group.name", Default: "cn", File: CoreDefault,
 		Doc: "The attribute that has a group's name."}, value.Text)
 	ldapLevels = ldapKey(Key{Name: ".search.group.hierarchy.levels", Default: "0", File: CoreDefault, In27: NotIn27,
-		Doc: "How many levels of groups that contain a user's groups count too. POSIX groups do not nest."}, value.Integer)
+		Doc: "How many levels of nested groups are resolved. POSIX groups do not nest."}, value.Integer)
 	ldapUID = ldapKey(Key{Name: ".posix.attr.uid.name", Default: "uidNumber", File: CoreDefault,
-		Doc: "The attribute of a user whose value a POSIX group lists."}, value.Text)
+		Doc: "The user attribute by which a POSIX group lists its members."}, value.Text)
 	ldapGID = ldapKey(Key{Name: ".posix.attr.gid.name", Default: "gidNumber", File: CoreDefault,
-		Doc: "The attribute that a user shares with the primary POSIX group."}, value.Text)
+		Doc: "The attribute that has the ID of the primary POSIX group."}, value.Text)
 	ldapConversion = ldapKey(Key{Name: ".conversion.rule", Default: "none", File: CoreDefault, In27: NotIn27,
 		Doc: "`to_upper` or `to_lower`: RuleBasedLdapGroupsMapping changes the case of the groups' names."}, value.Text)
 
 	ldapConnectTimeout = ldapKey(Key{Name: ".connection.timeout.ms", Default: "60000", File: CoreDefault, ReadLater: true,
-		Doc: "Milliseconds to wait for a connection, for TLS and for the bind. 0 or less: until the look-up ends, after five minutes."}, value.Milliseconds)
+		Doc: "Timeout in milliseconds for the connection, the TLS handshake and the bind. 0 or less: five minutes."}, value.Milliseconds)
 	ldapReadTimeout = ldapKey(Key{Name: ".read.timeout.ms", Default: "60000", File: CoreDefault, ReadLater: true,
-		Doc: "The same for each answer to a search."}, value.Milliseconds)
+		Doc: "The same for each search response."}, value.Milliseconds)
 	ldapSearchTimeout = ldapKey(Key{Name: ".directory.search.timeout", Default: "10000", File: CoreDefault,
-		Doc: "Milliseconds that the server may search. 0: no limit."}, value.Milliseconds)
+		Doc: "Server-side time limit of a search, in milliseconds. 0: none."}, value.Milliseconds)
 	ldapAttempts = ldapKey(Key{Name: ".num.attempts", Default: "3", File: CoreDefault, In27: NotIn27,
-		Doc: "How often a look-up is tried, on all servers together. Each server gets one attempt before any gets a second."}, value.Positive(value.Integer))
+		Doc: "Total number of attempts for a lookup. Each server gets one attempt before any gets a second."}, value.Positive(value.Integer))
 	ldapServerAttempts = ldapKey(Key{Name: ".num.attempts.before.failover", Default: "3", File: CoreDefault, In27: NotIn27,
 		Doc: "Once all servers have failed, each gets this many attempts, its first included, before the next is asked again."}, value.Integer)
 	ldapFactory = ldapKey(Key{Name: ".ctx.factory.class", Default: "com.sun.jndi.ldap.LdapCtxFactory", In27: NotIn27, Status: Refused,
-		Doc: "Another class is treated like [a group mapping that gojn does not have](security.md#groups)."}, value.Text)
+		Doc: "Any other class is treated as [an unsupported group mapping](security.md#groups)."}, value.Text)
 )
 
 // LDAP is a directory that has the groups of users (Java LdapGroupsMapping).

@@ -19,21 +19,21 @@ var logKeys = &section{title: "Log", intro: "Hadoop's scripts pass the keys `had
 var (
 	logFormat = newKey(logKeys, Key{Name: "gojn.log.format",
 		Doc: "`text`: `time= level= msg=` and details. `json`: an object on each line. `hadoop`: the layout of Hadoop's log4j.properties. " +
-			"Without a value `hadoop` in a file, else `text`."}, value.OneOf(string(logging.Text), string(logging.JSON), string(logging.Hadoop)))
+			"The default is `hadoop` for a file, and otherwise `text`."}, value.OneOf(string(logging.Text), string(logging.JSON), string(logging.Hadoop)))
 	rootLogger = newKey(logKeys, Key{Name: "hadoop.root.logger", Default: "INFO,console", ReadLater: true,
-		Doc: "Level and place of the log. `console`: standard error. `RFA`: a file that is rotated by size. `DRFA`: a file for each day."},
+		Doc: "Log level and appender. `console`: standard error. `RFA`: a file that is rotated by size. `DRFA`: a file that is rotated daily."},
 		value.New(parseRootLogger, "set a level and console, RFA or DRFA, as in INFO,RFA"))
 	logDir = newKey(logKeys, Key{Name: "hadoop.log.dir",
-		Doc: "Directory of the log file. Without a value `HADOOP_LOG_DIR`, else `HADOOP_HOME`/logs."}, value.Text)
+		Doc: "Directory of the log file. The default is `HADOOP_LOG_DIR`, or else `HADOOP_HOME`/logs."}, value.Text)
 	logFile = newKey(logKeys, Key{Name: "hadoop.log.file",
-		Doc: "Name of the log file. Without a value hadoop-USER-journalnode-HOST.log, as Hadoop's scripts name it."}, value.Text)
+		Doc: "Name of the log file. The default is hadoop-USER-journalnode-HOST.log."}, value.Text)
 	logFileSize = newKey(logKeys, Key{Name: "hadoop.log.maxfilesize", Default: "256MB", ReadLater: true,
-		Doc: "`RFA`: size from which on the file is renamed to FILE.1, in bytes or with KB, MB or GB."},
+		Doc: "`RFA`: the size at which the file is rotated, in bytes or with KB, MB or GB."},
 		value.Positive(value.FileSize))
 	logBackups = newKey(logKeys, Key{Name: "hadoop.log.maxbackupindex", Default: "20", ReadLater: true,
-		Doc: "`RFA`: how many renamed files are kept."}, value.Integer)
+		Doc: "`RFA`: how many rotated files are kept."}, value.Integer)
 	logsServed = newKey(logKeys, Key{Name: "hadoop.http.logs.enabled", Default: "true", File: CoreDefault, In27: NotIn27,
-		Doc: "If the log goes to a file, `/logs` shows its directory. With `hadoop.security.authorization` only to administrators."}, value.Boolean)
+		Doc: "`/logs` serves the log directory. With `hadoop.security.authorization`, only administrators have access."}, value.Boolean)
 	logAliases = newKey(logKeys, Key{Name: "hadoop.jetty.logs.serve.aliases", Default: "true", File: CoreDefault,
 		Doc: "`/logs` follows symbolic links to files in the same directory."}, value.Boolean)
 )

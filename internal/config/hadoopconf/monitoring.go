@@ -18,7 +18,8 @@ var (
 		Doc: "`[HOST:]PORT:RULES`: serve that port [as jmx_exporter's agent does](monitoring.md#in-place-of-jmx_exporter) with the file RULES. " +
 			"It takes the place of that agent's `-javaagent` option."}, value.Text)
 	jmxExporterVersion = newKey(monitoringKeys, Key{Name: "gojn.jmx.exporter.version",
-		Doc: "The agent's version, such as 0.20.0: 0.x and 1.x have different names. Without a value that of the jar in `-javaagent`, else 1.x."},
+		Doc: "The agent's version, such as 0.20.0, because 0.x and 1.x name metrics differently. The default is the version of the " +
+			"`-javaagent` jar, or else 1.x."},
 		value.Text)
 )
 

@@ -8,9 +8,9 @@ import (
 
 var (
 	scrubBandwidth = newKey(journals, Key{Name: "gojn.scrub.bandwidthPerSec", Default: "1048576", In27: NotIn27,
-		Doc: "How fast the node reads its finalized segments to find damage, in bytes a second. 0 or less: it does not."}, value.BytesPerSecond)
+		Doc: "Rate at which finalized segments are scanned for corruption, in bytes per second. 0 or less: disabled."}, value.BytesPerSecond)
 	scrubInterval = newKey(journals, Key{Name: "gojn.scrub.interval", Default: "86400000", In27: NotIn27,
-		Doc: "Milliseconds between two such scrubs. The first begins at most ten minutes after the start."}, value.Positive(value.Milliseconds))
+		Doc: "Interval between scans, in milliseconds. The first begins within ten minutes of startup."}, value.Positive(value.Milliseconds))
 )
 
 // Scrub is how the node looks for damage in segments that no client reads.

@@ -12,50 +12,49 @@ import (
 	"gojn/internal/config/value"
 )
 
-var sslFiles = &section{title: "Keys of ssl-server.xml and ssl-client.xml", intro: "`dfs.https.server.keystore.resource` and `hadoop.ssl.client.conf` " +
-	"name these files. Each is read by itself: the site files do not count for its keys. An error in ssl-client.xml ends the start only if " +
-	"`dfs.http.policy` has HTTPS; otherwise it draws a warning."}
+var sslFiles = &section{title: "Keys of ssl-server.xml and ssl-client.xml", intro: "`dfs.https.server.keystore.resource` and " +
+	"`hadoop.ssl.client.conf` name these files. The site files do not override their keys. An error in ssl-client.xml makes startup fail " +
+	"if `dfs.http.policy` enables HTTPS, and otherwise logs a warning."}
 
 // The keys of the files that dfs.https.server.keystore.resource and hadoop.ssl.client.conf name.
 var (
 	_ = newKey(sslFiles, Key{Name: "ssl.server.keystore.location",
-		Doc: "Key store, or PEM file, with this node's certificate and key. Required."}, value.Text)
+		Doc: "Keystore, or PEM file, with this node's certificate and key. Required."}, value.Text)
 	_ = newKey(sslFiles, Key{Name: "ssl.server.truststore.location",
-		Doc: "Key store, or PEM file, with the certificates that clients' certificates are checked against. Without it the node's own store is used."}, value.Text)
+		Doc: "Truststore or PEM file for verifying clients. The default is the node's keystore."}, value.Text)
 	_ = newKey(sslFiles, Key{Name: "ssl.client.keystore.location",
-		Doc: "Key store, or PEM file, for nodes that ask for a certificate. Only read with `hadoop.ssl.require.client.cert`."}, value.Text)
+		Doc: "Keystore or PEM file with the client certificate. It is read only with `hadoop.ssl.require.client.cert`."}, value.Text)
 	_ = newKey(sslFiles, Key{Name: "ssl.client.truststore.location",
-		Doc: "Key store, or PEM file, with the certificates that other nodes' certificates are checked against. Without it the system's " +
-			"authorities are used."}, value.Text)
+		Doc: "Truststore or PEM file for verifying other nodes. The default is the system's CA certificates."}, value.Text)
 
 	storeLocation = typedKey[string]{Key{Name: "ssl.<store>.location"}, value.Text}
 	storeType     = newKey(sslFiles, Key{Name: "ssl.<store>.type", Default: "jks",
-		Doc: "For each of these four: `jks`, `jceks` or `pkcs12`, where the file decides which of them it is; or `pem`, which Java does not have. " +
-			"Others, such as `bcfks`, are refused."}, value.Text)
+		Doc: "For each of these four: `jks`, `jceks` or `pkcs12`, which are detected from the file; or `pem`, which only gojn supports. " +
+			"Others, such as `bcfks`, are not supported."}, value.Text)
 	storePassword = newKey(sslFiles, Key{Name: "ssl.<store>.password",
-		Doc: "Its password. A key store of type jks or jceks needs one; other stores only if they were made with one."}, value.Verbatim)
-	storeKeyPassword = newKey(sslFiles, Key{Name: "ssl.<store>.keypassword", Doc: "The password of the key, if it has another one."}, value.Verbatim)
+		Doc: "Its password. A keystore of type jks or jceks needs one; other stores only if they were made with one."}, value.Verbatim)
+	storeKeyPassword = newKey(sslFiles, Key{Name: "ssl.<store>.keypassword", Doc: "The key's password, if it differs."}, value.Verbatim)
 	storeKeyLocation = newKey(sslFiles, Key{Name: "ssl.<store>.keylocation",
-		Doc: "The file with the private key of a PEM file, not encrypted. Without it the key is in the same file. Java does not have this key."}, value.Text)
+		Doc: "The unencrypted private key, if it is not in the certificate's PEM file. Only gojn has this setting."}, value.Text)
 
 	reloadInterval = newKey(sslFiles, Key{Name: "ssl.<side>.stores.reload.interval", Default: "10000",
-		Doc: "For `server` and `client`: milliseconds after which a connection checks whether the stores' files have changed. 0 or less: never."},
+		Doc: "For `server` and `client`: how often the stores are checked for changes, in milliseconds. 0 or less: never."},
 		value.Milliseconds)
 	trustReloadInterval = newKey(sslFiles, Key{Name: "ssl.client.truststore.reload.interval",
-		Doc: "The same for the client's trust store alone."}, value.Milliseconds)
+		Doc: "The same for the client's truststore alone."}, value.Milliseconds)
 
 	includeCiphers = newKey(sslFiles, Key{Name: "ssl.server.include.cipher.list",
-		Doc: "The only cipher suites to serve: names or patterns. Those that Go does not have are ignored."}, ciphers)
-	excludeCiphers = newKey(sslFiles, Key{Name: "ssl.server.exclude.cipher.list", Doc: "Cipher suites not to serve."}, ciphers)
+		Doc: "The enabled cipher suites, as names or patterns. Those that Go does not support are ignored."}, ciphers)
+	excludeCiphers = newKey(sslFiles, Key{Name: "ssl.server.exclude.cipher.list", Doc: "The disabled cipher suites."}, ciphers)
 
 	providerPath = newKey(sslFiles, Key{Name: "hadoop.security.credential.provider.path",
-		Doc: "Stores made by `hadoop credential create`: `jceks://file/PATH` or `localjceks://file/PATH`. Passwords are looked up there first, by " +
-			"the names of their keys. Other kinds are refused."}, value.List)
+		Doc: "Credential providers made by `hadoop credential create`: `jceks://file/PATH` or `localjceks://file/PATH`. Passwords are looked " +
+			"up there first, by the names of their keys. Other kinds are not supported."}, value.List)
 	clearTextFallback = newKey(sslFiles, Key{Name: "hadoop.security.credential.clear-text-fallback", Default: "true",
 		Doc: "`false`: passwords in these files are ignored."}, value.Boolean)
 	providerPasswordFile = newKey(sslFiles, Key{Name: "hadoop.security.credstore.java-keystore-provider.password-file",
 		Doc: "File with the password of these stores, in the configuration directory or by its path. The environment variable " +
-			"`HADOOP_CREDSTORE_PASSWORD` replaces it. Without either it is `none`."}, value.Text)
+			"`HADOOP_CREDSTORE_PASSWORD` overrides it. The default password is `none`."}, value.Text)
 )
 
 // ciphers is a list of patterns, each of a whole name; nil if it is empty.

@@ -9,8 +9,8 @@ import (
 )
 
 // unsupportedKeys are obeyed by Java's JournalNode.
-var unsupportedKeys = &section{title: "Keys that are ignored with a warning", intro: "Java's JournalNode obeys these keys. A warning says so if " +
-	"they are set to another value than the default.", keys: withStatus(Warned, []Key{
+var unsupportedKeys = &section{title: "Keys that are ignored with a warning", intro: "The Java JournalNode uses these keys. gojn logs a " +
+	"warning if one is set to a value other than the default.", keys: withStatus(Warned, []Key{
 	{Name: "hadoop.http.filter.initializers", Default: "org.apache.hadoop.http.lib.StaticUserWebFilter", File: CoreDefault,
 		Doc: "Java filters are not run: there are no cross-origin headers and, without Kerberos, no HTTP authentication except for the administrators' pages."},
 	{Name: "hadoop.http.cross-origin.enabled", Default: "false", File: CoreDefault, Doc: "Cross-origin headers are not sent."},
@@ -52,15 +52,15 @@ var unsupportedKeys = &section{title: "Keys that are ignored with a warning", in
 // unusedKeys make no difference to what gojn does.
 var unusedKeys = &section{title: "Keys without effect", keys: withStatus(Unused, []Key{
 	{Name: "io.file.buffer.size", Default: "4096", File: CoreDefault, Doc: "The kernel sends segments."},
-	{Name: "hadoop.http.max.response.header.size", Default: "65536", In27: NotIn27, Doc: "No header of an answer is nearly as long."},
-	{Name: "hadoop.http.authentication.*", Doc: "For other ways to authenticate."},
+	{Name: "hadoop.http.max.response.header.size", Default: "65536", In27: NotIn27, Doc: "Response headers are always far smaller."},
+	{Name: "hadoop.http.authentication.*", Doc: "For other authentication methods."},
 	{Name: "hadoop.http.cross-origin.*", Doc: "For cross-origin headers."},
 	{Name: "hadoop.ssl.server.conf", Default: "ssl-server.xml", File: CoreDefault,
 		Doc: "A JournalNode reads `dfs.https.server.keystore.resource`."},
 	{Name: "hadoop.ssl.enabled", Doc: "`dfs.http.policy` replaces it."},
 	{Name: "ipc.server.tcpnodelay", Default: "true", File: CoreDefault, In27: CodeIn27, Doc: "TCP_NODELAY is always set."},
 	{Name: "ipc.client.connect.timeout", Default: "20000", File: CoreDefault,
-		Doc: "Calls to other JournalNodes have limits of their own: 30 s, for votes 3 s, for the sources of a recovery 5 s."},
+		Doc: "Calls to other JournalNodes have fixed timeouts: 30 s, 3 s for epochs, and 5 s for the sources of a recovery."},
 	{Name: "ipc.client.connect.max.retries", Default: "10", File: CoreDefault, Doc: "See `ipc.client.connect.timeout`."},
 	{Name: "ipc.client.rpc-timeout.ms", Default: "120000", File: CoreDefault, Doc: "See `ipc.client.connect.timeout`."},
 	{Name: "ipc.client.fallback-to-simple-auth-allowed", Default: "false", File: CoreDefault,
@@ -69,13 +69,13 @@ var unusedKeys = &section{title: "Keys without effect", keys: withStatus(Unused,
 		Doc: "Calls to other JournalNodes use TCP directly."},
 	{Name: "dfs.secondary.namenode.kerberos.principal", Doc: "A SecondaryNameNode fetches edits from its NameNode."},
 	{Name: "hadoop.kerberos.*", Doc: "The node renews its ticket by itself."},
-	{Name: "hadoop.security.group.mapping.*", Doc: "For group mappings that gojn does not have."},
+	{Name: "hadoop.security.group.mapping.*", Doc: "For unsupported group mappings."},
 	{Name: "hadoop.security.groups.cache.*", Doc: "Groups are looked up when a connection needs them."},
 	{Name: "hadoop.security.dns.*", Doc: "`_HOST` is the host of `dfs.journalnode.rpc-address`."},
 	{Name: "hadoop.security.token.service.use_ip", Default: "true", File: CoreDefault, In27: CodeIn27,
 		Doc: "For delegation tokens, which JournalNodes do not accept."},
-	{Name: "hadoop.security.credential.*", Doc: "In the site files these keys count only for the passwords of LDAP."},
-	{Name: "security.<protocol>.acl", Doc: "For protocols that a JournalNode does not speak."},
+	{Name: "hadoop.security.credential.*", Doc: "In the site files, these keys apply only to LDAP passwords."},
+	{Name: "security.<protocol>.acl", Doc: "For protocols that a JournalNode does not serve."},
 	{Name: "dfs.namenode.servicerpc-address*", Doc: "For NameNodes and DataNodes."},
 	{Name: "dfs.nameservice.id", Doc: "For NameNodes."},
 	{Name: "dfs.qjournal.*", Doc: "Timeouts and queues of NameNodes."},

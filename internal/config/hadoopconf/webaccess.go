@@ -12,13 +12,13 @@ import (
 	"gojn/internal/config/value"
 )
 
-var webAccess = &section{title: "Who may use the HTTP port, with Kerberos"}
+var webAccess = &section{title: "HTTP authentication"}
 
 var (
 	webType = newKey(webAccess, Key{Name: "hadoop.http.authentication.type", Default: "simple", File: CoreDefault,
-		Doc: "`kerberos`: all pages need a ticket, except those for probes. Knox's `JWTRedirectAuthenticationHandler` is treated as `kerberos`. " +
-			"`multi-scheme`: see the next two keys. `simple`: the node believes the `user.name` in the URL. Before release 3.3 it needs `AuthenticationFilterInitializer` in " +
-			"`hadoop.http.filter.initializers`."}, value.Text)
+		Doc: "`kerberos`: all endpoints except the probes require a ticket. Knox's `JWTRedirectAuthenticationHandler` is treated as " +
+			"`kerberos`. `multi-scheme`: see the next two keys. `simple`: the node trusts the `user.name` in the URL. Before release 3.3 it " +
+			"needs `AuthenticationFilterInitializer` in `hadoop.http.filter.initializers`."}, value.Text)
 	webSchemes = newKey(webAccess, Key{Name: "hadoop.http.authentication.multi-scheme-auth-handler.schemes",
 		Doc: "With `multi-scheme`: the schemes, separated by commas. `Negotiate` must be one of them; the others are not offered."}, value.Text)
 	negotiateHandler = newKey(webAccess, Key{Name: "hadoop.http.authentication.multi-scheme-auth-handler.schemes.negotiate.handler",
@@ -27,7 +27,8 @@ var (
 		Doc: "With `simple`: requests without `user.name` are served."}, value.Boolean)
 	editsTicket = newKey(webAccess, Key{Name: "gojn.getjournal.needs-ticket", Default: "auto", In27: NotIn27,
 		Doc: "Whether `/getJournal` needs a ticket with `simple`. `auto`: if NameNodes [can get one](security.md#the-http-port), and always " +
-			"before release 3.3. `true`: always. `false`: never, so that anyone who adds `user.name=hdfs` to the URL gets the edits, as from Java's 3.3."},
+			"before release 3.3. `true`: always. `false`: never, so that anyone who adds `user.name=hdfs` to the URL gets the edits, as with " +
+			"the Java JournalNode since 3.3."},
 		value.OneOf(string(TicketAuto), string(TicketAlways), string(TicketNever)))
 	httpPrincipal = newKey(webAccess, Key{Name: "hadoop.http.authentication.kerberos.principal", Default: "HTTP/_HOST@LOCALHOST", File: CoreDefault,
 		Doc: "The principal of the HTTP port, as in `HTTP/_HOST@EXAMPLE.COM`, or `*` for all HTTP principals of the keytab. The default is not used."}, value.Text)
@@ -39,18 +40,19 @@ var (
 	webKeytab = newKey(webAccess, Key{Name: "dfs.web.authentication.kerberos.keytab",
 		Doc: "The same, if the key above is not set or the release is before 3.3. Without it `dfs.journalnode.keytab.file` is used."}, value.Text)
 	secretFile = newKey(webAccess, Key{Name: "hadoop.http.authentication.signature.secret.file", Default: "${user.home}/hadoop-http-auth-signature-secret",
-		File: CoreDefault, Doc: "File with the secret that signs cookies, for services that accept each other's. The default is not used: the node " +
-			"makes a new secret at each start."}, value.Text)
+		File: CoreDefault, Doc: "File with the secret that signs cookies, for services that share them. If unset, the node generates a " +
+			"secret at each startup."}, value.Text)
 	cookieValidity = newKey(webAccess, Key{Name: "hadoop.http.authentication.token.validity", Default: "36000", File: CoreDefault,
 		Doc: "Seconds for which a cookie is valid."}, value.Duration(time.Second))
 	cookieDomain = newKey(webAccess, Key{Name: "hadoop.http.authentication.cookie.domain", File: CoreDefault,
-		Doc: "Domain to whose hosts browsers send the cookie. Without it only to this one."}, value.Text)
+		Doc: "The cookie's domain. If unset, the cookie is valid only for this host."}, value.Text)
 	cookiePersistent = newKey(webAccess, Key{Name: "hadoop.http.authentication.cookie.persistent", Default: "false", In27: NotIn27,
 		Doc: "`true`: browsers keep the cookie after they are closed."}, value.Boolean)
 	requiresAdmin = newKey(webAccess, Key{Name: "hadoop.security.instrumentation.requires.admin", Default: "false", File: CoreDefault,
 		Doc: "`true`: only administrators see `/jmx`, `/prom`, `/metrics`, `/segments`, `/conf` and `/stacks`. Needs `hadoop.security.authorization`."}, value.Boolean)
 	administrators = newKey(webAccess, Key{Name: "dfs.cluster.administrators", File: HDFSDefault,
-		Doc: "The administrators, who alone see `/logs` and `/logLevel` if there is authorization: `user1,user2 group1,group2`, or `*` for all."}, value.Verbatim)
+		Doc: "The admin ACL, which guards `/logs` and `/logLevel` if authorization is enabled: `user1,user2 group1,group2`, or " +
+			"`*` for everyone."}, value.Verbatim)
 	staticUser = newKey(webAccess, Key{Name: "hadoop.http.staticuser.user", Default: "dr.who", File: CoreDefault,
 		Doc: "Without Kerberos and before release 3.3: the user of a request [without a name](security.md#the-http-port)."}, value.Verbatim)
 	oldStaticUser = newKey(webAccess, Key{Name: "dfs.web.ugi", Doc: "Its part before the first comma replaces the key above."}, value.Verbatim)

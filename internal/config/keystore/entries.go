@@ -47,7 +47,7 @@ const (
 // checkDigest checks the password of a JKS or JCEKS file that has at least a digest.
 func checkDigest(data []byte, password string) error {
 	if body := data[:len(data)-sha1.Size]; !bytes.Equal(digest(password, body), data[len(body):]) {
-		return fmt.Errorf("%w, or the store is damaged", ErrPassword)
+		return fmt.Errorf("%w, or the store is corrupt", ErrPassword)
 	}
 	return nil
 }
@@ -55,12 +55,12 @@ func checkDigest(data []byte, password string) error {
 // readEntries returns the entries of a JKS or JCEKS file. They point into it.
 func readEntries(data []byte) ([]entry, error) {
 	if len(data) < 12+sha1.Size {
-		return nil, errors.New("damaged key store: too short")
+		return nil, errors.New("corrupt keystore: too short")
 	}
 	f := &frame{rest: data[:len(data)-sha1.Size]}
 	magic, version, count := f.uint32(), f.uint32(), f.uint32()
 	if version != 1 && version != 2 {
-		return nil, fmt.Errorf("a Java key store of version %d, which is not known", version)
+		return nil, fmt.Errorf("a Java keystore of version %d, which is not known", version)
 	}
 	var entries []entry
 	for ; count > 0 && !f.short; count-- {
@@ -81,12 +81,12 @@ func readEntries(data []byte) ([]entry, error) {
 				return nil, err
 			}
 		default:
-			return nil, fmt.Errorf("damaged key store: an entry of kind %d", tag)
+			return nil, fmt.Errorf("corrupt keystore: an entry of kind %d", tag)
 		}
 		entries = append(entries, e)
 	}
 	if f.short || len(f.rest) > 0 {
-		return nil, errors.New("damaged key store: its lengths do not add up")
+		return nil, errors.New("corrupt keystore: its lengths do not add up")
 	}
 	return entries, nil
 }

@@ -55,7 +55,7 @@ const (
 // primitives are the sizes of Java's types by their letters.
 var primitives = map[byte]uint32{'B': 1, 'C': 2, 'D': 8, 'F': 4, 'I': 4, 'J': 8, 'S': 2, 'Z': 1}
 
-var errStream = errors.New("damaged key store: a secret key that is no Java object")
+var errStream = errors.New("corrupt keystore: a secret key that is no Java object")
 
 // objectReader reads the parts of Java's serialization that keys use: objects of plain fields, strings, byte arrays and enums. Its
 // results point into the input.

@@ -27,7 +27,7 @@ func Secret(data []byte, password, alias string) (secret string, found bool, err
 		return "", false, fmt.Errorf("larger than %d bytes", MaxSize)
 	}
 	if len(data) < 4+sha1.Size || binary.BigEndian.Uint32(data) != jceksMagic {
-		return "", false, wrongType(data, "a JCEKS key store")
+		return "", false, wrongType(data, "a JCEKS keystore")
 	}
 	if err := checkDigest(data, password); err != nil {
 		return "", false, err
@@ -49,7 +49,7 @@ const sealedBy = "PBEWithMD5AndTripleDES"
 // unseal decrypts a secret key (JDK com.sun.crypto.provider.KeyProtector.unseal).
 func unseal(sealed *javaObject, password string) ([]byte, error) {
 	if by, _ := sealed.fields["sealAlg"].(string); by != sealedBy {
-		return nil, missing.StoreAlgorithm.Errorf("it is sealed by '%s', which is not supported; %s is", by, sealedBy)
+		return nil, missing.StoreAlgorithm.Errorf("it is encrypted with '%s', which is not supported; %s is", by, sealedBy)
 	}
 	plain, err := decryptJCEKS(sealed.bytes("encryptedContent"), sealed.bytes("encodedParams"), password)
 	if errors.Is(err, ErrPassword) {
@@ -78,7 +78,7 @@ func decryptJCEKS(data, parameters []byte, password string) ([]byte, error) {
 		Iterations int
 	}
 	if rest, err := asn1.Unmarshal(parameters, &params); err != nil || len(rest) > 0 || len(params.Salt) != 8 || params.Iterations < 1 {
-		return nil, errors.New("damaged parameters of its password")
+		return nil, errors.New("corrupt parameters of its password")
 	}
 	if params.Iterations > maxIterations {
 		return nil, missing.StoreAlgorithm.Errorf("its password is hashed more than %d times, which is not supported", maxIterations)
@@ -90,7 +90,7 @@ func decryptJCEKS(data, parameters []byte, password string) ([]byte, error) {
 // com.sun.crypto.provider.PBES1Core).
 func decryptPBE(data []byte, password string, salt [8]byte, iterations int) ([]byte, error) {
 	if len(data) == 0 || len(data)%des.BlockSize != 0 {
-		return nil, errors.New("damaged: not whole blocks")
+		return nil, errors.New("corrupt: not whole blocks")
 	}
 	if [4]byte(salt[:4]) == [4]byte(salt[4:]) { // otherwise both halves would give the same
 		salt[0], salt[1], salt[2], salt[3] = salt[3], salt[2], salt[1], salt[0]

@@ -25,7 +25,7 @@ func TestSecret(t *testing.T) {
 		{"keytool.jceks", "credpass", "jn", "", ""}, // a key
 		{"keytool.jceks", "credpass", "ca", "", ""},
 		{"keytool.jceks", "credpass", "odd", "", "the secret 'odd' cannot be read: wrong password of the entry"},
-		{"rsa.jks", "storepass", "jn", "", "it is a JKS key store, not a JCEKS"},
+		{"rsa.jks", "storepass", "jn", "", "it is a JKS keystore, not a JCEKS"},
 		{"chain.pem", "storepass", "jn", "", "it is a PEM file"},
 	} {
 		got, found, err := Secret(file(t, c.name), c.password, c.alias)
@@ -49,7 +49,7 @@ func TestSecretDamaged(t *testing.T) {
 	for name, c := range map[string]struct{ old, changed, want string }{
 		"negative":           {"\x02\x02\x27\x10", "\x02\x02\xa7\x10", "parameters"},
 		"salt":               {"\x30\x0e\x04\x08", "\x30\x0e\x04\x07", "parameters"},
-		"another algorithm":  {"t\x00\x16PBEWithMD5AndTripleDESt\x00\x16PBEWithMD5AndTripleDES", "t\x00\x16PBEWithMD5AndTripleDESt\x00\x16PBEWithMD5AndTripleDEX", "sealed by 'PBEWithMD5AndTripleDEX'"},
+		"another algorithm":  {"t\x00\x16PBEWithMD5AndTripleDESt\x00\x16PBEWithMD5AndTripleDES", "t\x00\x16PBEWithMD5AndTripleDESt\x00\x16PBEWithMD5AndTripleDEX", "encrypted with 'PBEWithMD5AndTripleDEX'"},
 		"no stream":          {"\xac\xed\x00\x05", "\xac\xed\x00\x06", "no Java object"},
 		"a loop of classes":  {"xr\x00\x19javax.crypto.SealedObject", "xq\x00\x7e\x00\x00\x00x.crypto.SealedObject", "no Java object"},
 		"a long array":       {"\x00\x00\x00\x10\x30\x0e", "\x7f\xff\xff\xff\x30\x0e", "no Java object"},

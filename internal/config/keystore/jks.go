@@ -42,7 +42,7 @@ func readJKSKeys(data []byte, password, keyPassword string) ([]tls.Certificate, 
 		}
 		der, err := recoverKey(e.key, keyPassword)
 		if errors.Is(err, ErrPassword) {
-			err = fmt.Errorf("%w of the key, or the store is damaged", err)
+			err = fmt.Errorf("%w of the key, or the store is corrupt", err)
 		}
 		if err != nil {
 			return nil, fmt.Errorf("the key '%s' cannot be read: %w", e.alias, err)
@@ -73,7 +73,7 @@ func recoverKey(protected []byte, password string) ([]byte, error) {
 		Data      []byte
 	}
 	if _, err := asn1.Unmarshal(protected, &info); err != nil {
-		return nil, errors.New("it is damaged")
+		return nil, errors.New("it is corrupt")
 	}
 	switch by := info.Algorithm.Algorithm; {
 	case by.Equal(jksProtection):
@@ -95,7 +95,7 @@ func recoverKey(protected []byte, password string) ([]byte, error) {
 // the block before it (JDK sun.security.provider.KeyProtector).
 func decryptJKS(data []byte, password string) ([]byte, error) {
 	if len(data) < 2*sha1.Size {
-		return nil, errors.New("it is damaged")
+		return nil, errors.New("it is corrupt")
 	}
 	chars, end := javaChars(password), len(data)-sha1.Size
 	stream, plain := [sha1.Size]byte(data), bytes.Clone(data[sha1.Size:end])

@@ -32,7 +32,7 @@ var ErrNoKey = errors.New("there is no private key in it")
 type TypeError struct{ Type string }
 
 func (e *TypeError) Error() string {
-	return fmt.Sprintf("key stores of type '%s' are not read; jks, jceks, pkcs12 and pem are", e.Type)
+	return fmt.Sprintf("keystores of type '%s' are not read; jks, jceks, pkcs12 and pem are", e.Type)
 }
 
 // Remedy says how to convert the store in a file.
@@ -109,14 +109,14 @@ func isJKS(data []byte) (bool, error) {
 	case "pkcs12":
 		return false, nil
 	}
-	return false, wrongType(data, "a JKS, JCEKS or PKCS12 key store")
+	return false, wrongType(data, "a JKS, JCEKS or PKCS12 keystore")
 }
 
 // withoutPanic turns a panic of a library over a damaged file into an error.
 func withoutPanic[T any](read func() ([]T, error)) (list []T, err error) {
 	defer func() {
 		if p := recover(); p != nil {
-			list, err = nil, fmt.Errorf("damaged key store: %v", p)
+			list, err = nil, fmt.Errorf("corrupt keystore: %v", p)
 		}
 	}()
 	return read()
@@ -125,12 +125,12 @@ func withoutPanic[T any](read func() ([]T, error)) (list []T, err error) {
 // parseKey drops the error of a parser, which may have bytes of the key in it.
 func parseKey[K any](key K, err error) (crypto.PrivateKey, error) {
 	if err != nil {
-		return nil, missing.KeyAlgorithm.Errorf("it is damaged, or of a kind that TLS does not use; RSA, ECDSA and Ed25519 are read")
+		return nil, missing.KeyAlgorithm.Errorf("it is corrupt, or of a kind that TLS does not use; RSA, ECDSA and Ed25519 are read")
 	}
 	return key, nil
 }
 
-// parseCertificate ends the parser's error where it begins to quote the file.
+// parseCertificate expires the parser's error where it begins to quote the file.
 func parseCertificate(der []byte) (*x509.Certificate, error) {
 	cert, err := x509.ParseCertificate(der)
 	if err != nil {
@@ -200,9 +200,9 @@ func describe(data []byte) (what, kind string) {
 	case len(data) == 0:
 		return "an empty file", ""
 	case magic == jksMagic:
-		return "a JKS key store", "jks"
+		return "a JKS keystore", "jks"
 	case magic == jceksMagic:
-		return "a JCEKS key store", "jceks"
+		return "a JCEKS keystore", "jceks"
 	case bytes.Contains(data, []byte(pemBegin)):
 		return "a PEM file", "pem"
 	case data[0] != asn1Sequence:
@@ -211,7 +211,7 @@ func describe(data []byte) (what, kind string) {
 	if _, err := x509.ParseCertificate(data); err == nil {
 		return "a certificate in DER", ""
 	}
-	return "a PKCS12 key store", "pkcs12"
+	return "a PKCS12 keystore", "pkcs12"
 }
 
 // wrongType is the error for a file of another type than it should have.

@@ -117,7 +117,7 @@ func pemBlocks(data []byte) ([]*pem.Block, error) {
 		blocks = append(blocks, block)
 	}
 	if len(blocks) == 0 || len(blocks) < begun {
-		return nil, fmt.Errorf("damaged PEM file: of %d parts only %d can be read", begun, len(blocks))
+		return nil, fmt.Errorf("corrupt PEM file: of %d parts only %d can be read", begun, len(blocks))
 	}
 	return blocks, nil
 }

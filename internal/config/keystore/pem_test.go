@@ -80,8 +80,8 @@ func TestPEMKey(t *testing.T) {
 		"a damaged key":        {leaf, part("PRIVATE KEY", []byte("x")), "the private key cannot be read"},
 		"a damaged chain":      {join(leaf, part("CERTIFICATE", []byte("x")), pkcs8), nil, "the certificate that is part 2 of the file"},
 		"a torn certificate":   {join(pkcs8, leaf, ca[:len(ca)/2]), nil, "of 3 parts only 2 can be read"},
-		"JKS":                  {file(t, "rsa.jks"), nil, "it is a JKS key store, not a PEM file: set its type to jks"},
-		"PKCS12":               {file(t, "rsa.p12"), nil, "it is a PKCS12 key store, not a PEM file: set its type to pkcs12"},
+		"JKS":                  {file(t, "rsa.jks"), nil, "it is a JKS keystore, not a PEM file: set its type to jks"},
+		"PKCS12":               {file(t, "rsa.p12"), nil, "it is a PKCS12 keystore, not a PEM file: set its type to pkcs12"},
 		"DER":                  {fromStore[0].Certificate[0], nil, "it is a certificate in DER, not a PEM file"},
 		"DER as key":           {leaf, fromStore[0].Certificate[0], "the private key's file: it is a certificate in DER"},
 		"an empty file":        {nil, nil, "it is an empty file"},
@@ -107,7 +107,7 @@ func TestPEMTrusted(t *testing.T) {
 		{append(bytes.Clone(bad), file(t, "trust.pem")...), 1, 1, ""},
 		{bad, 0, 0, "part 1 of the file"},
 		{file(t, "encrypted.pem"), 0, 0, "only: ENCRYPTED PRIVATE KEY"},
-		{file(t, "trust.jks"), 0, 0, "it is a JKS key store"},
+		{file(t, "trust.jks"), 0, 0, "it is a JKS keystore"},
 	} {
 		list, unread, err := ReadPEMTrusted(c.data)
 		if len(list) != c.names || len(unread) != c.unread || (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) {

@@ -28,7 +28,7 @@ const (
 )
 
 // errPKCS12 says no more: errors of ASN.1 have bytes of the file.
-var errPKCS12 = errors.New("a PKCS12 store that cannot be read: it is damaged or cut short")
+var errPKCS12 = errors.New("a PKCS12 store that cannot be read: it is corrupt or truncated")
 
 type contentInfo struct {
 	Type    asn1.ObjectIdentifier

@@ -77,8 +77,8 @@ func (f *file) appender(name string, format logging.Format) logging.Appender {
 func (f *file) pattern(appender string) string {
 	pattern := cmp.Or(f.Value(f.optionKey(appender, "layout.conversionPattern")), "%m%n")
 	if layout := f.option(appender, "layout"); layout != "org.apache.log4j.PatternLayout" {
-		f.warnf("the layout '%s' of the appender %s is not built: lines have Hadoop's usual pattern; set org.apache.log4j.PatternLayout, or "+
-			"gojn.log.format to json", layout, appender)
+		f.warnf("the layout '%s' of the appender %s is not supported: lines have Hadoop's usual pattern; set org.apache.log4j.PatternLayout, "+
+			"or gojn.log.format to json", layout, appender)
 		return logging.HadoopPattern
 	}
 	if len(pattern) > maxPattern {
@@ -86,7 +86,7 @@ func (f *file) pattern(appender string) string {
 		return logging.HadoopPattern
 	}
 	for _, unbuilt := range logging.Unbuilt(pattern, "") {
-		f.warnf("%s in the pattern of the appender %s is not built, and is left out", unbuilt, appender)
+		f.warnf("%s in the pattern of the appender %s is not supported, and is left out", unbuilt, appender)
 	}
 	return pattern
 }
@@ -104,7 +104,7 @@ func (f *file) warnOfOptions(appender string) {
 		}
 		option = withLastInitial(option, strings.ToLower)
 		if !slices.Contains(harmless, option) && !slices.Contains(harmless, option+"="+strings.ToLower(f.trimmed(key))) {
-			f.warnf("the option %s of the appender %s is not built, and is ignored", option, appender)
+			f.warnf("the option %s of the appender %s is not supported, and is ignored", option, appender)
 		}
 	}
 }
@@ -116,7 +116,7 @@ func (f *file) logFile(appender string) logging.File {
 		pattern := f.Value(f.optionKey(appender, "datePattern"))
 		file.Daily, file.DatePattern = true, pattern[:min(len(pattern), maxPattern)] // no file's name is as long
 		if unbuilt := logging.Unbuilt("", file.DatePattern); len(unbuilt) > 0 {
-			f.warnf("%s in the DatePattern of the appender %s is not built: there is a file for each day", unbuilt[0], appender)
+			f.warnf("%s in the DatePattern of the appender %s is not supported: there is a file for each day", unbuilt[0], appender)
 			file.DatePattern = ""
 		}
 	case rollingFile:

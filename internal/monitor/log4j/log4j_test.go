@@ -137,7 +137,7 @@ func TestWarnings(t *testing.T) {
 		{"a pattern", likeStock + rfa + "layout.ConversionPattern=%Y %m%n", scripts, []string{"its layout %Y %m%n: set"}},
 		{"a level and a size", likeStock + "log4j.logger.org.apache.hadoop.ipc=WARN\nhadoop.log.maxfilesize=1GB", scripts, []string{"its levels, rotation: set"}},
 		{"a file", likeStock + rfa + "File=/other.log", scripts, []string{"its file /other.log: set"}},
-		{"what is not built", likeStock + rfa + "layout.ConversionPattern=%Y %m%n" + rfa + "Append=false" + rfa + "Encoding=UTF-8" + rfa + "MaxFileSize=big" +
+		{"what is not supported", likeStock + rfa + "layout.ConversionPattern=%Y %m%n" + rfa + "Append=false" + rfa + "Encoding=UTF-8" + rfa + "MaxFileSize=big" +
 			"\nlog4j.logger.org=LOUD", obey + scripts, []string{"%Y in the pattern", "option append", "cannot be read", "level LOUD"}},
 		{"another layout", likeStock + rfa + "layout=a.JSON", obey + scripts, []string{"layout 'a.JSON'"}},
 		{"weeks", likeStock + "log4j.appender.DRFA.DatePattern=.yyyy-ww", obey + scripts + "hadoop.root.logger=INFO,DRFA", []string{"field ww in the DatePattern"}},

@@ -17,7 +17,7 @@ func counter[T any](name, help string, value func(*T) float64, labels ...string)
 }
 
 var nodeMetrics = []metric[State]{
-	gauge("gojn_ready", "1 if the node takes calls.", func(s *State) float64 { return is(s.Ready) }),
+	gauge("gojn_ready", "1 if the node accepts RPC calls.", func(s *State) float64 { return is(s.Ready) }),
 	gauge("gojn_in_quorum", "1 if this JournalNode is in the quorum, as /in-quorum answers.",
 		func(s *State) float64 { return is(s.InQuorum) }),
 	gauge("gojn_rpc_connections", "Open RPC connections.", func(s *State) float64 { return float64(s.RPC.Connections) }),
@@ -33,7 +33,7 @@ var nodeMetrics = []metric[State]{
 		func(s *State) float64 { return float64(s.EditsCacheSize) }),
 	certificateEnd("server", func(s *State) float64 { return at(s.ServerCertificateEnd) }),
 	certificateEnd("client", func(s *State) float64 { return at(s.ClientCertificateEnd) }),
-	gauge("gojn_ticket_end_timestamp_seconds", "When the Kerberos ticket ends with which the node asks others, as Unix time.",
+	gauge("gojn_ticket_end_timestamp_seconds", "When the node's own Kerberos ticket expires, as Unix time.",
 		func(s *State) float64 { return at(s.TicketEnd) }),
 	gauge("gojn_login_failing", "1 if the KDC refuses the node's login, or none answers and the node has no ticket; only with Kerberos.",
 		func(s *State) float64 {
@@ -48,7 +48,7 @@ var nodeMetrics = []metric[State]{
 
 // certificateEnd is for a certificate of this node: that of the HTTPS port, or the one that it shows other nodes.
 func certificateEnd(use string, value func(*State) float64) metric[State] {
-	return metric[State]{prometheus.NewDesc("gojn_certificate_end_timestamp_seconds", "When this node's certificate ends.", nil,
+	return metric[State]{prometheus.NewDesc("gojn_certificate_end_timestamp_seconds", "When this node's certificate expires.", nil,
 		prometheus.Labels{"use": use}), prometheus.GaugeValue, value}
 }
 
@@ -99,7 +99,7 @@ func committed(value func(*journal.Snapshot) float64) func(*Journal) float64 {
 }
 
 var journalMetrics = []metric[Journal]{
-	gauge("gojn_journal_healthy", "1 if the journal is in order, as /health answers.", func(j *Journal) float64 { return is(j.Healthy) }, "journal"),
+	gauge("gojn_journal_healthy", "1 if /health reports the journal as healthy.", func(j *Journal) float64 { return is(j.Healthy) }, "journal"),
 	gauge("gojn_journal_in_quorum", "1 if the journal receives the active NameNode's edits, or if no NameNode is writing.",
 		func(j *Journal) float64 { return is(j.InQuorum) }, "journal"),
 	gauge("gojn_journal_writing", "1 if the active NameNode's log segment is open here.", func(j *Journal) float64 { return is(j.Writing) }, "journal"),
@@ -123,7 +123,7 @@ var journalMetrics = []metric[Journal]{
 		func(j *Journal) float64 { return is(j.PurgeOverdue) }, "journal"),
 	gauge("gojn_journal_asked_for_purged", "NameNodes that need edits which are purged.",
 		func(j *Journal) float64 { return float64(j.AskedForPurged) }, "journal"),
-	gauge("gojn_journal_votes", "1 if the node takes part in elections and recoveries.",
+	gauge("gojn_journal_votes", "1 if the node takes part in failovers and recoveries.",
 		ofSnapshot(func(s *journal.Snapshot) float64 { return is(s.Votes()) }), "journal"),
 	gauge("gojn_journal_last_written_txid", "The last transaction that is durable here.",
 		ofEnd(ofSnapshot(func(s *journal.Snapshot) float64 { return float64(s.Highest) })), "journal"),
@@ -137,7 +137,7 @@ var journalMetrics = []metric[Journal]{
 		epoch(func(s *journal.Snapshot) float64 { return float64(s.Writer) }), "journal"),
 	gauge("gojn_journal_reserve_bytes", "Space that the journal keeps for a full disk.",
 		ofSnapshot(func(s *journal.Snapshot) float64 { return float64(s.Space.Reserve.Left) }), "journal"),
-	gauge("gojn_journal_running_call_seconds", "How long the call has lasted that changes the journal now; 0 if there is none.",
+	gauge("gojn_journal_running_call_seconds", "Duration of the call that is changing the journal; 0 if there is none.",
 		func(j *Journal) float64 { return j.Running.Seconds() }, "journal"),
 	counter("gojn_journal_fetched_segments_total", "Segments that were fetched from other nodes.",
 		func(j *Journal) float64 { return float64(j.Fetched) }, "journal"),

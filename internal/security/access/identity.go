@@ -181,7 +181,7 @@ func (id *identity) reload(s *hadoopconf.JournalNode) error {
 	rules, err := principals.ParseRules(text.Value, principals.Mechanism(s.Security.Mechanism), id.conf.DefaultRealm())
 	if err != nil {
 		return &hadoopconf.KeyError{Key: text.Key, Value: text.Value, Source: text.Source, Reason: err.Error(),
-			Remedy: "rules are DEFAULT or RULE:[n:format](expression)s/from/to/, separated by blanks", Err: err}
+			Remedy: "rules are DEFAULT or RULE:[n:format](expression)s/from/to/, separated by spaces", Err: err}
 	}
 	id.rules.Store(rules)
 	return nil

@@ -25,7 +25,7 @@ func (r *Rules) TryTickets(ctx context.Context, dialed func(context.Context) ([]
 	if err == nil {
 		_, _, err = id.rpcAcceptor().Accept(i.Token)
 	}
-	list = append(list, Tried{What: "its keytab opens a ticket for it", Err: err, Remedy: "NameNodes would be refused: install the current keytab"})
+	list = append(list, Tried{What: "its keytab decrypts a ticket for it", Err: err, Remedy: "NameNodes would be refused: install the current keytab"})
 	if r.http.tickets == nil {
 		return list // New has logged why
 	}
@@ -40,7 +40,7 @@ func (r *Rules) TryTickets(ctx context.Context, dialed func(context.Context) ([]
 		return append(list, web)
 	}
 	for _, host := range hosts {
-		web.What, web.Err = fmt.Sprintf("%s opens a ticket for HTTP/%s", own.keytab.Path(), host), own.try(ctx, host)
+		web.What, web.Err = fmt.Sprintf("%s decrypts a ticket for HTTP/%s", own.keytab.Path(), host), own.try(ctx, host)
 		list = append(list, web)
 	}
 	if web.Optional && web.Err == nil {

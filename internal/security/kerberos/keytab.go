@@ -100,7 +100,7 @@ func loadKeytab(path string) (keys keyring, err error) {
 		at := len(b) - len(file.rest)
 		k, whole := nextKey(file)
 		if !whole {
-			return nil, fmt.Errorf("the keytab %s is damaged or cut short, in the entry at offset %d", path, at)
+			return nil, fmt.Errorf("the keytab %s is corrupt or truncated, in the entry at offset %d", path, at)
 		}
 		if k.principal != "" {
 			keys = append(keys, k)

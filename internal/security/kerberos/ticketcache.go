@@ -128,9 +128,9 @@ func parseCache(b []byte) (tgt *ticket, err error) {
 	case tgt != nil:
 		return tgt, nil
 	case f.short:
-		return nil, errors.New("it is damaged or cut short")
+		return nil, errors.New("it is corrupt or truncated")
 	}
-	return nil, errors.New("it has none that gets others")
+	return nil, errors.New("it has no ticket-granting ticket")
 }
 
 // clientLogin takes the keytab's first principal, as MIT does, but not the HTTP/ one that Hadoop's keytabs often have too.

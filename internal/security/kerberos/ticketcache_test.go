@@ -27,7 +27,7 @@ func TestLoginFromCache(t *testing.T) {
 		{"DIR:" + dir, "KCM:", ""},
 		{"DIR::" + dir + "/tkt7", "", ""},
 		{dir + "/none", dir + "/tkt7", "no ticket in " + dir + "/none"},
-		{dir + "/short", "", "it is damaged or cut short"},
+		{dir + "/short", "", "it is corrupt or truncated"},
 		{"", "KEYRING:persistent:%{uid}", "KRB5CCNAME=FILE:" + standard + " kinit"},
 		{"KCM:", dir + "/tkt7", "KRB5CCNAME=FILE:" + standard + " kinit"},
 	} {
