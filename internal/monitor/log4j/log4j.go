@@ -35,19 +35,27 @@ type file struct {
 	warnings []string
 }
 
-// open finds the file as log4j does on the class path. The error satisfies fs.ErrNotExist if there is none.
-func open(o hadoopconf.Options, m hadoopconf.Monitoring) (*file, error) {
+// locate returns the path of the file that log4j would look for, with the configuration directory as the class path, or "" without one.
+func locate(o hadoopconf.Options) string {
 	name := o.System["log4j.configuration"]
-	path, absolute := strings.CutPrefix(name, "file:")
-	if !absolute && o.ConfDir == "" {
-		return nil, os.ErrNotExist
-	} else if !absolute {
-		if _, err := os.Stat(filepath.Join(o.ConfDir, "log4j.xml")); err == nil {
-			name = cmp.Or(name, "log4j.xml")
-		}
-		path = filepath.Join(o.ConfDir, cmp.Or(name, "log4j.properties"))
+	if path, isURL := strings.CutPrefix(name, "file:"); isURL {
+		return filepath.Clean(path)
 	}
-	path = filepath.Clean(path)
+	if o.ConfDir == "" {
+		return ""
+	}
+	if _, err := os.Stat(filepath.Join(o.ConfDir, "log4j.xml")); err == nil {
+		name = cmp.Or(name, "log4j.xml")
+	}
+	return filepath.Join(o.ConfDir, cmp.Or(name, "log4j.properties"))
+}
+
+// open reads log4j's file. The error satisfies fs.ErrNotExist if there is none.
+func open(o hadoopconf.Options, m hadoopconf.Monitoring) (*file, error) {
+	path := locate(o)
+	if path == "" {
+		return nil, os.ErrNotExist
+	}
 	p, err := properties.ReadFile(path)
 	if err == nil && strings.HasSuffix(path, ".xml") {
 		err = missing.Appenders.Errorf("%s is in XML, and only properties are read", path)
@@ -132,7 +140,7 @@ func splitNames(list string) (names []string) {
 	return names
 }
 
-// config returns the log and the names of its appenders. If the root logger has none that gojn can be, it gets the console, whose name is
+// config returns the log and the names of its appenders. If the root logger has no supported appender, it gets the console, whose name is
 // "". format, unless it is "", replaces the layouts.
 func (f *file) config(format logging.Format) (c logging.Config, names []string) {
 	var appenders []logging.Appender
@@ -146,10 +154,12 @@ func (f *file) config(format logging.Format) (c logging.Config, names []string) 
 		written := false
 		for _, name := range l.appenders {
 			if !slices.Contains(names, name) && l.name != requestLogger && len(names) < maxAppenders && f.isUsable(name) {
-				names, appenders = append(names, name), append(appenders, f.appender(name, format))
+				names = append(names, name)
+				appenders = append(appenders, f.appender(name, format))
 			}
 			if i := slices.Index(names, name); i >= 0 {
-				appenders[i].Loggers, written = append(appenders[i].Loggers, l.name), true
+				appenders[i].Loggers = append(appenders[i].Loggers, l.name)
+				written = true
 			}
 		}
 		if len(names) == 0 {

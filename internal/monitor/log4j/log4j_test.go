@@ -161,3 +161,11 @@ func TestWarnings(t *testing.T) {
 		}
 	}
 }
+
+func TestSystemPropertiesOverrideTheFile(t *testing.T) {
+	o, m := site(t, "level=INFO\nlog4j.rootLogger=${level}", obey)
+	o.System["level"] = "ERROR"
+	if c, _ := log4j.Config(o, m); c.Level != slog.LevelError {
+		t.Errorf("the level is %v", c.Level)
+	}
+}

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io/fs"
 	"log/slog"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -31,7 +30,7 @@ var byKeys = properties.Properties{
 	"log4j.appender.DRFA.File":          "${hadoop.log.dir}/${hadoop.log.file}",
 }
 
-// Warnings returns one for each thing in log4j.properties that the node ignores. Hadoop's own file gives none for a log in a file.
+// Warnings returns a warning for each setting in log4j.properties that the node ignores. Hadoop's own file gives none for a log in a file.
 func Warnings(o hadoopconf.Options, m hadoopconf.Monitoring) []string {
 	own := newFile("hadoop.root.logger", byKeys, o, m)
 	// RFAS is where the scripts of Hadoop 2 send the SecurityLogger of each daemon. Its lines are in the main log.
@@ -72,7 +71,7 @@ func mainAppender(c logging.Config) (logging.Appender, int) {
 	return all[i], i
 }
 
-// differences names what the file's main log has, and that of own has not. names are those of c's appenders.
+// differences lists the settings in which the file's main log differs from the log that own describes. names are the names of c's appenders.
 func (f *file) differences(c logging.Config, names []string, own *file, m hadoopconf.Monitoring) (ignored []string) {
 	main, i := mainAppender(c)
 	if names[i] == "" {
@@ -83,19 +82,33 @@ func (f *file) differences(c logging.Config, names []string, own *file, m hadoop
 	if m.LogFormat == "" && (main.Pattern != logging.HadoopPattern || usual.File.Path == "") {
 		ignored = append(ignored, "layout "+cmp.Or(f.option(names[i], "layout.conversionPattern"), f.option(names[i], "layout")))
 	}
-	differs := func(level slog.Level) bool { return level != usual.Level }
-	// Hadoop's scripts always give the SecurityLogger a level.
-	maps.DeleteFunc(c.Levels, func(name string, level slog.Level) bool { return name == "SecurityLogger" && level == slog.LevelInfo })
-	if differs(c.Level) || slices.ContainsFunc(slices.Collect(maps.Values(c.Levels)), differs) || main.Threshold != nil && main.Threshold.Level() > usual.Level {
+	if hasOtherLevels(c, main, usual.Level) {
 		ignored = append(ignored, "levels")
 	}
-	now := time.Now()
-	if a, b := main.File, usual.File; a.Path != "" && a.Path != b.Path {
-		ignored = append(ignored, "file "+a.Path)
-	} else if a.Path != "" && (a.Daily != b.Daily || a.MaxSize != b.MaxSize || a.MaxBackups != b.MaxBackups || a.Suffix(now) != b.Suffix(now)) {
+	switch {
+	case main.File.Path == "":
+	case main.File.Path != usual.File.Path:
+		ignored = append(ignored, "file "+main.File.Path)
+	case !sameRotation(main.File, usual.File):
 		ignored = append(ignored, "rotation")
 	}
 	return ignored
+}
+
+// hasOtherLevels reports whether a logger or the main appender of c selects other lines than the usual level does.
+func hasOtherLevels(c logging.Config, main logging.Appender, usual slog.Level) bool {
+	for name, level := range c.Levels {
+		setByScripts := name == "SecurityLogger" && level == slog.LevelInfo
+		if level != usual && !setByScripts {
+			return true
+		}
+	}
+	return c.Level != usual || main.Threshold != nil && main.Threshold.Level() > usual
+}
+
+func sameRotation(a, b logging.File) bool {
+	now := time.Now()
+	return a.Daily == b.Daily && a.MaxSize == b.MaxSize && a.MaxBackups == b.MaxBackups && a.Suffix(now) == b.Suffix(now)
 }
 
 // warnOfAppenders warns of the appenders of the node's loggers, except those that the node's log stands for.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"io"
 	"net"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -142,4 +143,15 @@ func TestRun(t *testing.T) {
 			t.Errorf("the log has\n%sand the collector\n%.300s", log.Text(), got.Text())
 		}
 	})
+}
+
+func TestFileIsAppendedTo(t *testing.T) {
+	name := filepath.Join(t.TempDir(), "metrics")
+	nodetest.WriteFile(t, name, "before\n")
+	s := one(t, "FileSink", "S.filename="+name)
+	defer s.close()
+	nodetest.Must(t, s.send(t.Context(), []string{"after\n"}))
+	if text, err := os.ReadFile(name); string(text) != "before\nafter\n" {
+		t.Errorf("the file has %q, %v", text, err)
+	}
 }

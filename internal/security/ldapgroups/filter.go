@@ -16,8 +16,9 @@ import (
 var (
 	// comparison is a part of a filter such as uid={0}, from its first character to the closing parenthesis.
 	comparison = regexp.MustCompile(`(?s)[^\s()&|!](?:\\.|[^\\()])*`)
+	hexEscape  = regexp.MustCompile(`\\[[:xdigit:]]{2}`)
 	// special is an escape or a placeholder in a comparison.
-	special = regexp.MustCompile(`(?s)\\[[:xdigit:]]{2}|\\.|\{\d+\}`)
+	special = regexp.MustCompile(hexEscape.String() + `|(?s)\\.|\{\d+\}`)
 )
 
 // format returns a filter in the form of RFC 4515, with arguments as the values for {0}, {1} and so on; with nil arguments these stay as
@@ -36,7 +37,8 @@ func format(pattern string, arguments []string) (string, error) {
 		structure(pattern[end:at[0]])
 		end = at[1]
 		attribute, value, ok := strings.Cut(pattern[at[0]:end], "=")
-		if !ok || strings.Contains(attribute, "{") || !strings.HasSuffix(filter.String(), "(") || !strings.HasPrefix(pattern[end:], ")") {
+		inParentheses := strings.HasSuffix(filter.String(), "(") && strings.HasPrefix(pattern[end:], ")")
+		if !ok || !inParentheses || strings.Contains(attribute, "{") {
 			return "", fmt.Errorf("the filter %s has the part '%s', which is not of the form (attribute=value)", pattern, pattern[at[0]:end])
 		}
 		value, err := fill(value, arguments)
@@ -77,10 +79,12 @@ func checkSize(pattern string, arguments []string) error {
 func fill(value string, arguments []string) (filled string, err error) {
 	filled = special.ReplaceAllStringFunc(value, func(text string) string {
 		switch {
-		case text[0] == '\\' && len(text) == 3 && text[1] < 0x80, text[0] == '{' && arguments == nil:
+		case hexEscape.MatchString(text):
 			return text
-		case text[0] == '\\':
+		case text[0] == '\\': // an escape of LDAPv2
 			return ldap.EscapeFilter(text[1:])
+		case arguments == nil:
+			return text
 		}
 		n, errNumber := strconv.Atoi(text[1 : len(text)-1])
 		if errNumber != nil || n >= len(arguments) {

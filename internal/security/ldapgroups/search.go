@@ -81,13 +81,16 @@ func (s search) listed(user *ldap.Entry) (groups []string) {
 func (s search) groupFilter(user *ldap.Entry) (filter string, arguments []string, err error) {
 	filter, attributes := s.groupPattern()
 	for _, name := range attributes {
-		argument := user.DN
-		if !strings.EqualFold(name, userDN) {
-			if argument, err = attribute(user, name); err != nil && len(s.FilterArguments) > 0 {
-				return "", nil, javaMaySucceed{err} // Java's node fails in another way here, and refuses the user
-			} else if err != nil {
-				return "", nil, err
-			}
+		if strings.EqualFold(name, userDN) {
+			arguments = append(arguments, user.DN)
+			continue
+		}
+		argument, err := attribute(user, name)
+		if err != nil && len(s.FilterArguments) > 0 {
+			err = javaMaySucceed{err} // Java's node fails in another way here, and refuses the user
+		}
+		if err != nil {
+			return "", nil, err
 		}
 		arguments = append(arguments, argument)
 	}
