@@ -1,6 +1,9 @@
 package storage_test
 
 import (
+	"os"
+	"slices"
+	"strings"
 	"syscall"
 	"testing"
 
@@ -64,4 +67,48 @@ func TestPreparingAgain(t *testing.T) {
 	st.Must(t, d.Close())
 	d.PrepareWriterEpoch(8)
 	st.WantTop(t, d.disk.Mem, "current", "in_use.lock")
+}
+
+// TestPreparedFilesInherit: a prepared file is created in current/ only if it inherits something there, and again if that has changed.
+func TestPreparedFilesInherit(t *testing.T) {
+	root := t.TempDir() + "/ns1"
+	inCurrent, prepared := root+"/current/gojn.next.epoch", root+"/gojn.next/epoch"
+	var seen []string
+	failing := ""
+	o := st.OsOptions(root)
+	o.FS = vfs.Inject(o.FS, func(op vfs.Op) error {
+		where := map[string]string{inCurrent: "current", prepared: "next"}[op.Path]
+		if where != "" && slices.Contains([]string{"open", "close", "rename", "sync"}, op.Kind) {
+			seen = append(seen, op.Kind+" "+where)
+		}
+		if op.Path == inCurrent && op.Kind == failing {
+			return syscall.EIO
+		}
+		return nil
+	})
+	d, err := storage.Open(o)
+	st.Must(t, err)
+	defer d.Close()
+	st.Must(t, d.Format(st.FixtureInfo, false))
+
+	const moved = "open next, close next, open current"
+	for _, step := range []struct {
+		setgid        os.FileMode
+		failing, want string
+	}{
+		{0, "", "open next, sync next, close next"},
+		{0, "", ""},
+		{os.ModeSetgid, "open", moved},
+		{os.ModeSetgid, "rename", moved + ", rename current, close current"},
+		{os.ModeSetgid, "", moved + ", rename current, sync current, close current"},
+		{os.ModeSetgid, "", ""},
+	} {
+		st.Must(t, os.Chmod(root+"/current", 0o700|step.setgid))
+		seen, failing = nil, step.failing
+		d.PrepareWriterEpoch(5)
+		_, err := os.Stat(prepared)
+		if got := strings.Join(seen, ", "); got != step.want || (err == nil) != (failing == "") {
+			t.Errorf("%+v: %s; %v", step, got, err)
+		}
+	}
 }
