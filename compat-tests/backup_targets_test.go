@@ -65,7 +65,7 @@ func newTargets(t *testing.T, ctx context.Context, site *hadoop.Site) *targets {
 		"dfs.cluster.administrators": "hdfs", "dfs.ha.log-roll.period": "3600", "dfs.namenode.state.context.enabled": "true"}})
 	nn1 := x.NameNodes[0]
 	check(t, x.StartJournals(ctx))
-	must(nn1.Run(ctx, "-format", "-nonInteractive", "-clusterId", hadoop.ClusterID))(t)
+	check(t, nn1.Format(ctx))
 	check(t, x.StartNameNodes(ctx))
 	x.java = x.driver("targets")
 	x.tool(x.conf(x.Properties()), "hdfs.tools.DFSHAAdmin -transitionToActive --forceactive nn1")

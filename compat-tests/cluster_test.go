@@ -102,7 +102,7 @@ func (p *pair) startStandby() {
 func (p *pair) startByHand() {
 	p.t.Helper()
 	check(p.t, p.StartJournals(p.ctx))
-	must(p.NameNodes[0].Run(p.ctx, "-format", "-nonInteractive", "-clusterId", hadoop.ClusterID))(p.t)
+	check(p.t, p.NameNodes[0].Format(p.ctx))
 	p.activateAndJoin()
 }
 
@@ -110,7 +110,7 @@ func (p *pair) startByHand() {
 func (p *pair) startByController() {
 	p.t.Helper()
 	check(p.t, p.StartJournals(p.ctx))
-	must(p.NameNodes[0].Run(p.ctx, "-format", "-nonInteractive", "-clusterId", hadoop.ClusterID))(p.t)
+	check(p.t, p.NameNodes[0].Format(p.ctx))
 	check(p.t, p.StartZooKeeper(p.ctx))
 	check(p.t, p.FormatZK(p.ctx))
 	check(p.t, p.NameNodes[0].Start(p.ctx))
@@ -259,4 +259,12 @@ func (p *pair) rollAndFollow() int64 {
 	must(p.DFSAdmin(p.ctx, "-rollEdits"))(p.t)
 	check(p.t, standby.WaitTxID(p.ctx, last, time.Minute))
 	return last
+}
+
+// requirePaths ends the test if a NameNode lacks paths whose creation was acknowledged.
+func requirePaths(t *testing.T, ctx context.Context, n *hadoop.NameNode, acknowledged []string) {
+	t.Helper()
+	if lost := must(n.Missing(ctx, acknowledged...))(t); len(lost) > 0 {
+		t.Fatalf("%s lacks %d of %d acknowledged paths, first %s", n.ID, len(lost), len(acknowledged), lost[0])
+	}
 }

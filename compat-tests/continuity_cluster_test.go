@@ -129,7 +129,7 @@ func (m *misledPair) dieInRoll() int64 {
 	writer, first := m.writer, must(m.writer.LastTxID())(m.t)+2
 	m.filters[nodeA].loseAfter("startLogSegment", "journal", "getJournaledEdits")
 	m.filters[nodeB].loseAfter("startLogSegment", "journal", "getJournaledEdits", "getEditLogManifest")
-	if _, err := m.call(writer, "rollEdits", nil); err == nil {
+	if err := writer.RollEdits(m.ctx); err == nil {
 		m.t.Fatal("the roll has succeeded")
 	}
 	m.endsItself(writer)
@@ -147,7 +147,7 @@ func (o *operator) awaitStandby() {
 // rollForStandby lets a standby that reads only finalized segments catch up.
 func (o *operator) rollForStandby() {
 	o.t.Helper()
-	must(o.call(o.writer, "rollEdits", nil))(o.t)
+	check(o.t, o.writer.RollEdits(o.ctx))
 	check(o.t, o.standby().WaitTxID(o.ctx, must(o.writer.LastTxID())(o.t)-1, time.Minute))
 }
 
@@ -183,10 +183,9 @@ func (o *operator) requireSays(code int, command string, parts ...string) {
 
 func (o *operator) saveNamespace(n *hadoop.NameNode) {
 	o.t.Helper()
-	const leave, enter = 1, 2
-	must(o.call(n, "setSafeMode", wire.Message{}.Int(1, enter)))(o.t)
-	must(o.call(n, "saveNamespace", nil))(o.t)
-	must(o.call(n, "setSafeMode", wire.Message{}.Int(1, leave)))(o.t)
+	check(o.t, n.SetSafeMode(o.ctx, true))
+	must(n.Call(o.ctx, "saveNamespace", nil))(o.t)
+	check(o.t, n.SetSafeMode(o.ctx, false))
 }
 
 // overrideAndActivate makes the standby active although it is ahead of the journal, as the manual says.

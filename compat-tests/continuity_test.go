@@ -8,7 +8,6 @@ import (
 	"testing"
 
 	"gojn/compat-tests/hadoop"
-	"gojn/compat-tests/wire"
 )
 
 // continuitySections are the outputs of status in docs/troubleshooting.md that the tests of this file compare.
@@ -146,7 +145,7 @@ func overlapOnJava(t *testing.T, ctx context.Context, site *hadoop.Site) (m *mis
 	m.lose()
 	last := len(m.acknowledged) - 1
 	lost, m.acknowledged = m.acknowledged[last], m.acknowledged[:last]
-	if len(must(m.call(m.writer, "getFileInfo", wire.Message{}.String(1, lost)))(t)) > 0 {
+	if len(must(m.writer.Missing(m.ctx, lost))(t)) == 0 {
 		t.Fatal("Java's nodes have kept the edit")
 	}
 	finalized := must(filepath.Glob(filepath.Join(m.Journals[0].Current(hadoop.JournalID), "edits_0*")))(t)

@@ -141,7 +141,7 @@ const pushed = 9 << 18
 // push makes directories with names so long that the edits need a new block, each below its own parent.
 func (p *pair) push() error {
 	p.t.Helper()
-	conn := must(wire.Dial(p.ctx, p.active().RPC, "org.apache.hadoop.hdfs.protocol.ClientProtocol", superuser(p.t)))(p.t)
+	conn := must(p.active().Connect(p.ctx))(p.t)
 	defer conn.Close()
 	for i, size := 0, 0; size < pushed; i++ {
 		path := fmt.Sprintf("/push%d", time.Now().UnixNano())
@@ -151,22 +151,6 @@ func (p *pair) push() error {
 		}
 		permission := wire.Message{}.Int(1, 0o755)
 		if _, err := conn.Call("mkdirs", wire.Message{}.String(1, path).Bytes(2, permission).Bool(3, true)); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// mkdirs makes directories through one NameNode.
-func (p *pair) mkdirs(n *hadoop.NameNode, paths ...string) error {
-	p.t.Helper()
-	conn, err := wire.Dial(p.ctx, n.RPC, "org.apache.hadoop.hdfs.protocol.ClientProtocol", superuser(p.t))
-	if err != nil {
-		return err
-	}
-	defer conn.Close()
-	for _, path := range paths {
-		if _, err := conn.Call("mkdirs", wire.Message{}.String(1, path).Bytes(2, wire.Message{}.Int(1, 0o755)).Bool(3, true)); err != nil {
 			return err
 		}
 	}
@@ -365,7 +349,7 @@ func (p *pair) bothFull(nodes []*fullNode) {
 	}
 	check(p.t, err)
 	check(p.t, next.WaitState(p.ctx, "active"))
-	check(p.t, p.mkdirs(next, "/on-full-disks")) // a segment on the reserve has room for a few
+	check(p.t, next.Mkdirs(p.ctx, "/on-full-disks")) // a segment on the reserve has room for a few
 	acknowledged := must(next.LastTxID())(p.t)
 	check(p.t, dead.Start(p.ctx))
 

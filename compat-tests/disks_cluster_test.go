@@ -9,8 +9,6 @@ import (
 	"time"
 
 	"gojn/compat-tests/hadoop"
-	"gojn/compat-tests/wire"
-	"gojn/compat-tests/workload"
 )
 
 // maxIdle is how long the NameNode keeps an unused connection, instead of 10 seconds. A call on a connection from before a node's
@@ -51,7 +49,7 @@ func (d *diskCluster) place(j *hadoop.JournalNode, disk string) {
 func (d *diskCluster) begin() {
 	d.t.Helper()
 	check(d.t, d.StartJournals(d.ctx))
-	must(d.nameNode.Run(d.ctx, "-format", "-nonInteractive", "-clusterId", hadoop.ClusterID))(d.t)
+	check(d.t, d.nameNode.Format(d.ctx))
 	check(d.t, d.nameNode.Start(d.ctx))
 	d.step("the first activation", d.activate)
 	check(d.t, d.write())
@@ -71,31 +69,14 @@ func (d *diskCluster) step(what string, do func() error) {
 	d.t.Logf("%s took %.1f s", what, time.Since(began).Seconds())
 }
 
-// call calls the NameNode, and waits so long that only the NameNode's own deadlines decide.
-func (d *diskCluster) call(protocol, method string, request wire.Message) error {
-	conn, err := wire.Dial(d.ctx, d.nameNode.RPC, "org.apache.hadoop."+protocol, superuser(d.t))
-	if err != nil {
-		return err
-	}
-	defer conn.Close()
-	conn.Timeout = 5 * time.Minute
-	_, err = conn.Call(method, request)
-	return err
-}
+func (d *diskCluster) activate() error { return d.nameNode.TransitionTo(d.ctx, "Active") }
 
-func (d *diskCluster) activate() error { return d.transition("transitionToActive") }
-
-func (d *diskCluster) transition(method string) error {
-	const requestByUser = 0
-	return d.call("ha.HAServiceProtocol", method, wire.Message{}.Bytes(1, wire.Message{}.Int(1, requestByUser)))
-}
-
-func (d *diskCluster) rollEdits() error { return d.call(clientProtocol, "rollEdits", nil) }
+func (d *diskCluster) rollEdits() error { return d.nameNode.RollEdits(d.ctx) }
 
 // write makes one edit.
 func (d *diskCluster) write() error {
 	dir := fmt.Sprintf("/d%d", len(d.acknowledged))
-	if err := d.mkdirs(d.nameNode, dir); err != nil {
+	if err := d.nameNode.Mkdirs(d.ctx, dir); err != nil {
 		return err
 	}
 	d.acknowledged = append(d.acknowledged, dir)
@@ -111,11 +92,7 @@ func (d *diskCluster) restartNameNode() error {
 // requireAcknowledged checks that the NameNode has each edit that write has made.
 func (d *diskCluster) requireAcknowledged() {
 	d.t.Helper()
-	client := must(workload.Connect(d.nameNode.RPC))(d.t)
-	defer client.Close()
-	for _, dir := range d.acknowledged {
-		must(client.Stat(dir))(d.t)
-	}
+	requirePaths(d.t, d.ctx, d.nameNode, d.acknowledged)
 }
 
 // takeOver makes the standby active, and checks that it has all edits and can write.

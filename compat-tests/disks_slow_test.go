@@ -40,7 +40,7 @@ func slowFlushes(t *testing.T, ctx context.Context, site *hadoop.Site) {
 	d.takeOver()
 	d.step("the roll", d.rollEdits)
 	d.step("an edit after the roll", d.write)
-	d.step("stepping down", func() error { return d.transition("transitionToStandby") })
+	d.step("stepping down", func() error { return d.nameNode.TransitionTo(d.ctx, "Standby") })
 	d.takeOver() // the last segment is finalized
 }
 
@@ -222,7 +222,10 @@ func (d *diskCluster) writeBallast(size int64) error {
 	for written := int64(0); written < size; written += atOnce * valueBytes {
 		var calls errgroup.Group
 		for range atOnce {
-			calls.Go(func() error { return d.call(clientProtocol, "setXAttr", request) })
+			calls.Go(func() error {
+				_, err := d.nameNode.Call(d.ctx, "setXAttr", request)
+				return err
+			})
 		}
 		if err := calls.Wait(); err != nil {
 			return err

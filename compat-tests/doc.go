@@ -1,9 +1,9 @@
-// Package compat runs real Hadoop processes against our JournalNode; it has no code except its tests. docs/internals/rules.md lists what
+// Package compat runs real Hadoop processes against our JournalNode; it has no code except its tests. rules.md lists what
 // each test shows, and on which releases. The files, without _test.go:
 //
 //	about                                                  files
-//	what runs in CI and what in make long                  releases; rules writes docs/internals/rules.md
-//	what tests share                                       main, cluster, nothinglost, purging, consumers, journalclient, smalldisk
+//	what runs in CI and what in make long                  releases; rules writes rules.md
+//	what tests share                                       main, cluster, journalset, nothinglost, purging, consumers, journalclient, smalldisk
 //	a pair of NameNodes: failovers, kills, more nodes      ha_*, mixed (with Java's nodes); lostwrites is the control
 //	one cluster for an hour                                life*
 //	two pairs on the same nodes                            ha_nameservices

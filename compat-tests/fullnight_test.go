@@ -27,7 +27,7 @@ func fullNight(t *testing.T, ctx context.Context, site *hadoop.Site) {
 	}
 	nn := p.NameNodes[0]
 	check(t, p.StartJournals(ctx))
-	must(nn.Run(ctx, "-format", "-nonInteractive", "-clusterId", hadoop.ClusterID))(t)
+	check(t, nn.Format(ctx))
 	admin := func(args ...string) error {
 		_, err := p.DFSAdmin(ctx, append([]string{"-fs", "hdfs://" + nn.RPC}, args...)...)
 		return err
@@ -51,7 +51,7 @@ func fullNight(t *testing.T, ctx context.Context, site *hadoop.Site) {
 	// write makes some 120 KiB of edits.
 	write := func() error {
 		path := fmt.Sprintf("/%d", time.Now().UnixNano()) + strings.Repeat("/"+strings.Repeat("x", 250), 30)
-		if err := p.mkdirs(nn, path); err != nil {
+		if err := nn.Mkdirs(p.ctx, path); err != nil {
 			return err
 		}
 		acknowledged = must(nn.LastTxID())(t)

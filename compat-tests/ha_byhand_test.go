@@ -23,7 +23,7 @@ func TestHA_ByHand(t *testing.T) { onReleases(t, byHand, releases(t)...) }
 func byHand(t *testing.T, ctx context.Context, site *hadoop.Site) {
 	p := newPair(t, ctx, site, hadoop.ClusterOptions{})
 	p.requireFormatRefused()
-	must(p.NameNodes[0].Run(ctx, "-format", "-nonInteractive", "-clusterId", hadoop.ClusterID))(t)
+	check(t, p.NameNodes[0].Format(ctx))
 	p.activateAndJoin()
 
 	idle := p.residentBytes()

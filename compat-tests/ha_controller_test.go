@@ -47,7 +47,7 @@ func (p *pair) writeWithoutHA(n int64) {
 	p.t.Helper()
 	single := p.NameNodes[0]
 	check(p.t, p.ConfigureSingle())
-	must(single.Run(p.ctx, "-format", "-nonInteractive", "-clusterId", hadoop.ClusterID))(p.t)
+	check(p.t, single.Format(p.ctx))
 	check(p.t, single.Start(p.ctx))
 	check(p.t, p.StartDataNode(p.ctx, single))
 	p.startLoad(time.Millisecond, single.RPC)

@@ -8,7 +8,6 @@ import (
 
 	"gojn/compat-tests/hadoop"
 	"gojn/compat-tests/oracle"
-	"gojn/compat-tests/wire"
 )
 
 // TestHA_JournalsKilled: one killed JournalNode of three stops no operation and loses no acknowledged edit. Each is killed in turn under
@@ -124,7 +123,7 @@ func (p *pair) active() *hadoop.NameNode {
 // roll lets the active NameNode begin a new segment, without the JVM that dfsadmin costs.
 func (p *pair) roll() {
 	p.t.Helper()
-	conn := must(wire.Dial(p.ctx, p.active().RPC, "org.apache.hadoop.hdfs.protocol.ClientProtocol", superuser(p.t)))(p.t)
+	conn := must(p.active().Connect(p.ctx))(p.t)
 	defer conn.Close()
 	must(conn.Call("rollEdits", nil))(p.t)
 }

@@ -82,7 +82,7 @@ func newGrowth(t *testing.T, ctx context.Context, site *hadoop.Site, book *runbo
 	for _, j := range p.Journals[:before] {
 		check(t, j.Start(ctx))
 	}
-	must(p.NameNodes[0].Run(ctx, "-format", "-nonInteractive", "-clusterId", hadoop.ClusterID))(t)
+	check(t, p.NameNodes[0].Format(ctx))
 	p.activateAndJoin()
 	p.startLoad(unhurried, p.Addresses()...)
 	p.moreDone(100)

@@ -24,7 +24,7 @@ func twoNameservices(t *testing.T, ctx context.Context, site *hadoop.Site) {
 	}
 	check(t, pairs[0].StartJournals(ctx))
 	for _, p := range pairs {
-		must(p.NameNodes[0].Run(ctx, "-format", "-nonInteractive", "-clusterId", hadoop.ClusterID))(t)
+		check(t, p.NameNodes[0].Format(ctx))
 		p.activateAndJoin()
 	}
 	for _, p := range pairs {

@@ -49,7 +49,7 @@ func newRolling(t *testing.T, ctx context.Context, site *hadoop.Site, listed, no
 	for _, j := range p.Journals[:listed] {
 		check(t, j.Start(ctx))
 	}
-	must(p.NameNodes[0].Run(ctx, "-format", "-nonInteractive", "-clusterId", hadoop.ClusterID))(t)
+	check(t, p.NameNodes[0].Format(ctx))
 	p.activateAndJoin()
 	p.startLoad(unhurried, p.Addresses()...)
 	p.moreDone(50)

@@ -51,7 +51,7 @@ func TestHA_UpgradeKills(t *testing.T) {
 		k.victim.Use(faultyBinary(t, site, "kill-before="+k.plan))
 		check(t, k.StartJournals(ctx))
 		nn1 := k.NameNodes[0]
-		must(nn1.Run(ctx, "-format", "-nonInteractive", "-clusterId", hadoop.ClusterID))(t)
+		check(t, nn1.Format(ctx))
 		k.begin(nn1)
 		k.write("first")
 		k.stop()

@@ -57,7 +57,7 @@ func upgradeLife(u *upgradePair, before, after *hadoop.Installation) {
 		check(t, j.Configure(sameRelease(after)))
 	}
 	check(t, u.StartJournals(ctx))
-	must(nn1.Run(ctx, "-format", "-nonInteractive", "-clusterId", hadoop.ClusterID))(t)
+	check(t, nn1.Format(ctx))
 	u.same("format", false)
 	u.begin(nn1)
 	u.write("old")

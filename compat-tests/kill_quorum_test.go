@@ -5,7 +5,6 @@ import (
 	"embed"
 	"errors"
 	"fmt"
-	"io/fs"
 	"maps"
 	"math/rand/v2"
 	"path/filepath"
@@ -79,13 +78,13 @@ func newTrio(t *testing.T, release hadoop.Release) *trio {
 	}
 	check(t, err)
 	site := killSite(t, install, func() []*victim { return q.nodes })
-	var addresses []string
+	set := journalSet{t: t, ctx: q.ctx}
 	for i := range 3 {
 		v := newVictim(t, site, fmt.Sprintf("node%d", i+1), journalnode(t))
 		v.launch()
 		q.nodes = append(q.nodes, v)
 		q.seen = append(q.seen, newNodeFacts())
-		addresses = append(addresses, v.RPC)
+		set.nodes = append(set.nodes, v.JournalNode)
 	}
 	for _, v := range q.nodes {
 		check(t, v.dial(q.ctx, hadoop.JournalID).Close())
@@ -93,12 +92,7 @@ func newTrio(t *testing.T, release hadoop.Release) *trio {
 	history := filepath.Join(site.Dir, "history")
 	q.l = must(newWriterRecord(history))(t)
 	t.Cleanup(func() { check(t, q.l.file.Close()) })
-	sources := must(fs.Sub(loadSources, "java"))(t)
-	q.java = must(site.Driver(q.ctx, "load", "org.apache.hadoop.hdfs.server.namenode.QuorumLoad", sources,
-		site.Install.QuickJVM("192m"),
-		hadoop.Properties{"ipc.client.connect.max.retries": "1", "ipc.client.connect.retry.interval": "20"},
-		fmt.Sprintf("qjournal://%s/%s", strings.Join(addresses, ";"), hadoop.JournalID), history))(t)
-	q.do("format")
+	q.java = set.startQuorumLoad(site, history)
 	return q
 }
 

@@ -103,7 +103,7 @@ func startLife(t *testing.T, ctx context.Context, site *hadoop.Site) *life {
 	}
 	check(t, p.StartJournals(ctx))
 	check(t, p.StartZooKeeper(ctx))
-	must(p.NameNodes[0].Run(ctx, "-format", "-nonInteractive", "-clusterId", hadoop.ClusterID))(t)
+	check(t, p.NameNodes[0].Format(ctx))
 	check(t, p.FormatZK(ctx))
 	for _, n := range p.AllNameNodes()[1:] {
 		check(t, os.CopyFS(n.Directory(), os.DirFS(p.NameNodes[0].Directory())))

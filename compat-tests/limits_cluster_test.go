@@ -114,7 +114,7 @@ func TestLimits_PeersOfHadoop2(t *testing.T) {
 		p := newPair(t, ctx, site, hadoop.ClusterOptions{Journals: []hadoop.Kind{subject(), subject(), hadoop.Java}})
 		p.introduce(eagerSync.With(hadoop.Properties{"hadoop.security.authorization": "true", "gojn.compat.release": site.Install.Release.Version}))
 		check(t, p.StartJournals(ctx))
-		must(p.NameNodes[0].Run(ctx, "-format", "-nonInteractive", "-clusterId", hadoop.ClusterID))(t)
+		check(t, p.NameNodes[0].Format(ctx))
 		time.Sleep(25 * time.Second) // Java's metrics are up to ten seconds old
 		for _, j := range p.Journals {
 			_, port, _ := strings.Cut(j.RPC, ":")

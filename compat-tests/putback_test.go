@@ -20,12 +20,12 @@ func filePutBack(t *testing.T, ctx context.Context, site *hadoop.Site) {
 	p := newPair(t, ctx, site, hadoop.ClusterOptions{})
 	writer, next := p.NameNodes[0], p.NameNodes[1]
 	check(t, p.StartJournals(ctx))
-	must(writer.Run(ctx, "-format", "-nonInteractive", "-clusterId", hadoop.ClusterID))(t)
+	check(t, writer.Format(ctx))
 	check(t, writer.Start(ctx))
 	must(p.HAAdmin(ctx, "-transitionToActive", "--forceactive", writer.ID))(t)
 	must(next.Run(ctx, "-bootstrapStandby", "-nonInteractive"))(t)
 	for i := range 3 {
-		check(t, p.mkdirs(writer, fmt.Sprint("/d", i)))
+		check(t, writer.Mkdirs(p.ctx, fmt.Sprint("/d", i)))
 		must(p.DFSAdmin(ctx, "-fs", "hdfs://"+writer.RPC, "-rollEdits"))(t)
 	}
 	acknowledged := must(writer.LastTxID())(t)

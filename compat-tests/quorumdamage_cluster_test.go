@@ -2,10 +2,8 @@ package compat_test
 
 import (
 	"bytes"
-	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"net"
 	"os"
 	"slices"
@@ -16,7 +14,6 @@ import (
 
 	"gojn/compat-tests/hadoop"
 	"gojn/compat-tests/wire"
-	"gojn/compat-tests/workload"
 )
 
 // damagedCluster is a pair of NameNodes without a DataNode. One writes and is killed. The next has never run, so it has no edits of its
@@ -64,7 +61,7 @@ func (h nameNodeHistory) start(t *testing.T, release hadoop.Release, kinds []had
 	t.Helper()
 	c := h.configure(t, release, kinds)
 	c.start(c.all()...)
-	must(c.writer.Run(c.ctx, "-format", "-nonInteractive", "-clusterId", hadoop.ClusterID))(t)
+	check(t, c.writer.Format(c.ctx))
 	check(t, os.CopyFS(c.next.Directory(), os.DirFS(c.writer.Directory())))
 	check(t, c.startActive(c.writer))
 	return c
@@ -102,23 +99,9 @@ func (h nameNodeHistory) configure(t *testing.T, release hadoop.Release, kinds [
 // java reports whether this is the control.
 func (c *damagedCluster) java() bool { return c.nodes[nodeA].Kind == hadoop.Java }
 
-// call makes one call to a NameNode, which saves the JVM of an admin command.
-func (c *damagedCluster) call(n *hadoop.NameNode, protocol, method string, request wire.Message) ([]byte, error) {
-	conn, err := wire.Dial(c.ctx, n.RPC, "org.apache.hadoop."+protocol, superuser(c.t))
-	if err != nil {
-		return nil, err
-	}
-	defer conn.Close()
-	return conn.Call(method, request)
-}
-
-const clientProtocol = "hdfs.protocol.ClientProtocol"
-
 // transition makes a NameNode "Active" or "Standby".
 func (c *damagedCluster) transition(n *hadoop.NameNode, state string) error {
-	const byUser = 0 // HARequestSource
-	_, err := c.call(n, "ha.HAServiceProtocol", "transitionTo"+state, wire.Message{}.Bytes(1, wire.Message{}.Int(1, byUser)))
-	if err != nil {
+	if err := n.TransitionTo(c.ctx, state); err != nil {
 		return fmt.Errorf("%s does not become %s: %w; %s", n.ID, strings.ToLower(state), err, lastError(n.Process))
 	}
 	return nil
@@ -149,11 +132,9 @@ func (c *damagedCluster) startActive(n *hadoop.NameNode) error {
 // mkdirs makes so many directories, each with a batch of its own, and returns the last txid.
 func (c *damagedCluster) mkdirs(count int) int64 {
 	c.t.Helper()
-	client := must(workload.Connect(c.writer.RPC))(c.t)
-	defer client.Close()
 	for range count {
 		dir := fmt.Sprintf("/directory-%040d", len(c.made))
-		check(c.t, client.Mkdir(dir, 0o755))
+		check(c.t, c.writer.Mkdirs(c.ctx, dir))
 		c.made = append(c.made, dir)
 	}
 	return must(c.writer.LastTxID())(c.t)
@@ -162,20 +143,18 @@ func (c *damagedCluster) mkdirs(count int) int64 {
 // oneBatch makes ten directories with one call: a batch of more than two pages. It returns the last txid.
 func (c *damagedCluster) oneBatch() int64 {
 	c.t.Helper()
-	client := must(workload.Connect(c.writer.RPC))(c.t)
-	defer client.Close()
 	dir := ""
 	for range 10 {
 		dir += "/" + strings.Repeat("d", 200)
 		c.made = append(c.made, dir)
 	}
-	check(c.t, client.MkdirAll(dir, 0o755))
+	check(c.t, c.writer.Mkdirs(c.ctx, dir))
 	return must(c.writer.LastTxID())(c.t)
 }
 
 func (c *damagedCluster) roll() {
 	c.t.Helper()
-	must(c.call(c.writer, clientProtocol, "rollEdits", nil))(c.t)
+	check(c.t, c.writer.RollEdits(c.ctx))
 }
 
 // finalized waits until all nodes have finalized a segment.
@@ -230,20 +209,10 @@ func (c *damagedCluster) killAll() {
 // nextHas checks that the next NameNode has so many of the acknowledged directories, and that it can write.
 func (c *damagedCluster) nextHas(want int) {
 	c.t.Helper()
-	client := must(workload.Connect(c.next.RPC))(c.t)
-	defer client.Close()
-	found := 0
-	for _, dir := range c.made {
-		if _, err := client.Stat(dir); err == nil {
-			found++
-		} else if !errors.Is(err, fs.ErrNotExist) {
-			c.t.Fatal(err)
-		}
-	}
-	if found != want {
+	if found := len(c.made) - len(must(c.next.Missing(c.ctx, c.made...))(c.t)); found != want {
 		c.t.Fatalf("%s has %d of %d directories, want %d", c.next.ID, found, len(c.made), want)
 	}
-	check(c.t, client.Mkdir("/afterwards", 0o755))
+	check(c.t, c.next.Mkdirs(c.ctx, "/afterwards"))
 }
 
 // loseCall puts a relay between the NameNodes that start from now on and one node, which drops the connection in place of each call of

@@ -210,7 +210,7 @@ func TestQuorumDamage_NameNodeLargeOperation(t *testing.T) {
 		name := wire.Message{}.Int(1, userNamespace).String(2, "large")
 		c.mkdirs(1)
 		request := wire.Message{}.String(1, c.made[0]).Bytes(2, slices.Clone(name).Bytes(3, value)).Int(3, create)
-		must(c.call(c.writer, clientProtocol, "setXAttr", request))(t)
+		must(c.writer.Call(c.ctx, "setXAttr", request))(t)
 		last := c.mkdirs(1) + 1
 		c.roll()
 		c.finalized(1, last)
@@ -221,7 +221,7 @@ func TestQuorumDamage_NameNodeLargeOperation(t *testing.T) {
 		}
 		check(t, c.startActive(c.next))
 		c.nextHas(len(c.made))
-		answer := must(c.call(c.next, clientProtocol, "getXAttrs", wire.Message{}.String(1, c.made[0]).Bytes(2, name)))(t)
+		answer := must(c.next.Call(c.ctx, "getXAttrs", wire.Message{}.String(1, c.made[0]).Bytes(2, name)))(t)
 		if !bytes.Contains(answer, value) {
 			t.Errorf("%s answers with %d bytes that lack the value", c.next.ID, len(answer))
 		}

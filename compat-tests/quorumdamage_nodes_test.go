@@ -2,13 +2,11 @@ package compat_test
 
 import (
 	"bytes"
-	"context"
+	"cmp"
 	"errors"
 	"fmt"
-	"io"
 	"net/http"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -20,58 +18,12 @@ import (
 	"gojn/internal/testing/frame"
 )
 
-// The three nodes of a history.
-const (
-	nodeA = iota
-	nodeB
-	nodeC
-)
-
 const (
 	// pageSize is what a power cut keeps or loses as a whole.
 	pageSize = 4096
 	// repairPatience bounds the wait for what a node does in the background. It is below the default time between two rounds of sync.
 	repairPatience = 30 * time.Second
 )
-
-// journalSet is the nodes of one journal, with the means to damage their files.
-type journalSet struct {
-	t     *testing.T
-	ctx   context.Context
-	nodes []*hadoop.JournalNode
-}
-
-func (s journalSet) start(nodes ...int) {
-	s.t.Helper()
-	for _, n := range nodes {
-		check(s.t, s.nodes[n].Launch())
-	}
-	for _, n := range nodes {
-		check(s.t, s.nodes[n].WaitServing(s.ctx))
-	}
-}
-
-func (s journalSet) kill(nodes ...int) {
-	for _, n := range nodes {
-		s.nodes[n].Kill()
-	}
-}
-
-// all returns the numbers of the nodes.
-func (s journalSet) all() []int { return []int{nodeA, nodeB, nodeC}[:len(s.nodes)] }
-
-// file is the path of a name in a node's current/.
-func (s journalSet) file(node int, name string) string {
-	return filepath.Join(s.nodes[node].Current(hadoop.JournalID), name)
-}
-
-func (s journalSet) openFile(node int, first int64) string {
-	return s.file(node, fmt.Sprintf("edits_inprogress_%019d", first))
-}
-
-func (s journalSet) finalFile(node int, first, last int64) string {
-	return s.file(node, fmt.Sprintf("edits_%019d-%019d", first, last))
-}
 
 // change edits a whole segment in place, as a disk does, and returns the new content. edit gets the old one and where the frame
 // of txid begins and ends.
@@ -125,58 +77,6 @@ func (s journalSet) cutPower(path string, txid int64, state batchState) []byte {
 	})
 }
 
-// get asks a node's HTTP port.
-func (s journalSet) get(node int, path string) (code int, body []byte, err error) {
-	req, err := http.NewRequestWithContext(s.ctx, http.MethodGet, "http://"+s.nodes[node].HTTP+path, nil)
-	if err != nil {
-		return 0, nil, err
-	}
-	resp, err := http.DefaultClient.Do(req)
-	if err != nil {
-		return 0, nil, err
-	}
-	defer resp.Body.Close()
-	body, err = io.ReadAll(resp.Body)
-	return resp.StatusCode, body, err
-}
-
-// health returns an error unless /health answers with the code.
-func (s journalSet) health(node, want int) error {
-	code, body, err := s.get(node, "/health")
-	if err == nil && code != want {
-		return fmt.Errorf("/health of %s is %d, want %d: %s", s.nodes[node].Name, code, want, bytes.Join(bytes.Fields(body), []byte(" ")))
-	}
-	return err
-}
-
-// written waits until the nodes have the txid on their disks: a NameNode waits only for a majority.
-func (s journalSet) written(txid int64, nodes ...int) {
-	s.t.Helper()
-	for _, n := range nodes {
-		s.eventually(func() error {
-			segments, err := oracle.ReadJournal(s.nodes[n].Current(hadoop.JournalID))
-			if err == nil && (len(segments) == 0 || segments[len(segments)-1].Last < txid) {
-				return fmt.Errorf("%s lacks txid %d", s.nodes[n].Name, txid)
-			}
-			return err
-		})
-	}
-}
-
-// eventually waits until done returns nil.
-func (s journalSet) eventually(done func() error) {
-	s.t.Helper()
-	for end := time.Now().Add(repairPatience); ; time.Sleep(50 * time.Millisecond) {
-		err := done()
-		if err == nil {
-			return
-		}
-		if time.Now().After(end) || s.ctx.Err() != nil {
-			s.t.Fatalf("after %v: %v", repairPatience, err)
-		}
-	}
-}
-
 // bareQuorum is our nodes without any JVM: writers in Go stand in for NameNodes.
 type bareQuorum struct {
 	journalSet
@@ -217,33 +117,14 @@ func newBareQuorumIn(t *testing.T, keys hadoop.Properties, dirs ...string) *bare
 // startBareQuorum does so on a site, with nodes of one kind.
 func startBareQuorum(t *testing.T, site *hadoop.Site, kind hadoop.Kind, keys hadoop.Properties, dirs ...string) *bareQuorum {
 	t.Helper()
-	q := &bareQuorum{journalSet: journalSet{t: t, ctx: deadline(t)}, frames: make(map[int64][]byte)}
-	for i, dir := range dirs {
-		j := must(site.JournalNode(string(rune('A'+i)), kind, journalnode(t), nil))(t)
-		if dir != "" {
-			j.Edits = dir
-		}
-		q.nodes = append(q.nodes, j)
+	kinds := slices.Repeat([]hadoop.Kind{kind}, len(dirs))
+	q := &bareQuorum{journalSet: newJournalSet(t, deadline(t), site, "", kinds...), frames: make(map[int64][]byte)}
+	for i, j := range q.nodes {
+		j.Edits = cmp.Or(dirs[i], j.Edits)
 	}
-	for _, j := range q.nodes {
-		check(t, j.Configure(keys.With(sharedEditsAt(q.addresses()...))))
-	}
-	q.start(q.all()...)
+	q.startWith(keys.With(sharedEditsAt(q.addresses()...)))
 	check(t, q.writer().Format(q.ctx))
 	return q
-}
-
-// sharedEditsAt is the key that names the nodes of the journal.
-func sharedEditsAt(addresses ...string) hadoop.Properties {
-	return hadoop.Properties{"dfs.namenode.shared.edits.dir": "qjournal://" + strings.Join(addresses, ";") + "/" + hadoop.JournalID}
-}
-
-func (s journalSet) addresses() []string {
-	var all []string
-	for _, j := range s.nodes {
-		all = append(all, j.RPC)
-	}
-	return all
 }
 
 // writer returns a new writer that reaches these nodes and hears them in this order; without any, all.

@@ -79,6 +79,7 @@ var releaseTable = func() map[string]in {
 		"TestLostWritesAreFound":          {nil, every},
 		"TestFigures_TenJournals":         {nil, only34},
 		"TestWiped_NodeDoesNotVote":       {nil, every},
+		"TestPurgeAfterRestart":           {nil, only34},
 		"TestWiped_JavaLosesEdits":        {nil, every},
 		"TestWiped_SyncFormat":            {nil, only35},
 		"TestWiped_FreshCluster":          {nil, every},

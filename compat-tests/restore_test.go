@@ -143,7 +143,7 @@ func TestRestore_Steps(t *testing.T) {
 func (p *pair) startTogether() {
 	p.t.Helper()
 	check(p.t, p.StartJournals(p.ctx))
-	must(p.NameNodes[0].Run(p.ctx, "-format", "-nonInteractive", "-clusterId", hadoop.ClusterID))(p.t)
+	check(p.t, p.NameNodes[0].Format(p.ctx))
 	check(p.t, p.StartNameNodes(p.ctx))
 	must(p.HAAdmin(p.ctx, "-transitionToActive", "--forceactive", "nn1"))(p.t)
 }
@@ -203,7 +203,7 @@ func TestRestore_SecureObserver(t *testing.T) {
 			"<property><name>dfs.namenode.observer.enabled</name><value>true</value></property></configuration>", 1)), 0o644))
 		check(t, p.StartJournals(ctx))
 		check(t, p.StartZooKeeper(ctx))
-		must(p.NameNodes[0].Run(ctx, "-format", "-nonInteractive", "-clusterId", hadoop.ClusterID))(t)
+		check(t, p.NameNodes[0].Format(ctx))
 		check(t, p.FormatZK(ctx))
 		check(t, p.StartNameNodes(ctx))
 		check(t, p.StartController(0))

@@ -22,9 +22,9 @@ import (
 //go:generate go test -run ^TestRulesDocument$ -update .
 //go:generate go test -C ../internal/tools ./long -run ^TestRecordIsCurrent$ -update
 
-var update = flag.Bool("update", false, "write docs/internals/rules.md")
+var update = flag.Bool("update", false, "write rules.md")
 
-const rulesFile = "../docs/internals/rules.md"
+const rulesFile = "rules.md"
 
 const rulesIntro = `# What the tests guarantee
 
@@ -32,8 +32,8 @@ const rulesIntro = `# What the tests guarantee
 
 Each row is the first sentence of a test's comment. The tests against real Hadoop run on some releases in CI and on more with ` +
 	"`make long`" + `.
-For those, "all" stands for 2.7.7, 3.4.2 and 3.5.0. [Evidence](evidence.md) has the last result of each part.
-[Testing](testing.md#what-runs-where) says which samples CI takes, and what happens to a test that cannot run.
+For those, "all" stands for 2.7.7, 3.4.2 and 3.5.0. [Evidence](../docs/internals/evidence.md) has the last result of each part.
+[Testing](../docs/internals/testing.md#what-runs-where) says which samples CI takes, and what happens to a test that cannot run.
 `
 
 // withoutRow are the tests that choose releases by themselves: what runs in CI, and with make long.
@@ -54,7 +54,7 @@ var withoutRow = map[string][2]string{
 	"TestReleases_OwnJars":         {"–", "2.7 to 3.5"},
 }
 
-// TestRulesDocument: docs/internals/rules.md lists the rule of every compatibility and crash test.
+// TestRulesDocument: rules.md lists the rule of every compatibility and crash test.
 func TestRulesDocument(t *testing.T) {
 	var b strings.Builder
 	b.WriteString(rulesIntro)

@@ -61,7 +61,7 @@ func fillThousand(t *testing.T, ctx context.Context, site *hadoop.Site, round in
 	_, err := conn.Call("isFormatted", wire.Message{}.Bytes(1, wire.JournalID(hadoop.JournalID)))
 	check(t, err)
 	check(t, conn.Close())
-	s := &syncTrio{t: t, ctx: ctx, site: site, nodes: []*hadoop.JournalNode{source, target}}
+	s := &syncTrio{journalSet: journalSet{t, ctx, []*hadoop.JournalNode{source, target}}, site: site}
 	s.until(name, func() string {
 		if n := len(s.finalized(target)); n < thousand {
 			return fmt.Sprintf("%d segments\n%s", n, target.Tail(10))

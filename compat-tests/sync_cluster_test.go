@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"fmt"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
@@ -18,10 +17,8 @@ import (
 
 // syncTrio is three JournalNodes that know each other, and Hadoop's own writer. The last node is the one that lacks segments.
 type syncTrio struct {
-	t      *testing.T
-	ctx    context.Context
+	journalSet
 	site   *hadoop.Site
-	nodes  []*hadoop.JournalNode
 	writer *hadoop.Interactive
 	extra  hadoop.Properties // of every node
 	wrote  int
@@ -30,30 +27,11 @@ type syncTrio struct {
 // newSyncTrio starts the nodes and formats the journal. more is for every node, and is changed by configure.
 func newSyncTrio(t *testing.T, ctx context.Context, site *hadoop.Site, more hadoop.Properties, kinds ...hadoop.Kind) *syncTrio {
 	t.Helper()
-	s := &syncTrio{t: t, ctx: ctx, site: site}
-	var addresses []string
-	for i, kind := range kinds {
-		n := must(site.JournalNode(fmt.Sprintf("jn%d-%s", i+1, kind), kind, journalnode(t), nil))(t)
-		s.nodes = append(s.nodes, n)
-		addresses = append(addresses, n.RPC)
-	}
-	uri := fmt.Sprintf("qjournal://%s/%s", strings.Join(addresses, ";"), hadoop.JournalID)
-	s.extra = hadoop.Properties{
-		"dfs.namenode.shared.edits.dir": uri, "dfs.journalnode.enable.sync": "true", "dfs.journalnode.sync.interval": "1000",
-	}.With(more)
-	for _, n := range s.nodes {
-		check(t, n.Configure(s.extra))
-		check(t, n.Launch())
-	}
-	for _, n := range s.nodes {
-		check(t, n.WaitServing(ctx))
-	}
-	sources := must(fs.Sub(loadSources, "java"))(t)
-	s.writer = must(site.Driver(ctx, "writer", "org.apache.hadoop.hdfs.server.namenode.QuorumLoad", sources,
-		site.Install.QuickJVM("192m"),
-		hadoop.Properties{"ipc.client.connect.max.retries": "1", "ipc.client.connect.retry.interval": "20"},
-		uri, filepath.Join(site.Dir, "history")))(t)
-	s.do("format")
+	s := &syncTrio{journalSet: newJournalSet(t, ctx, site, "jn", kinds...), site: site}
+	syncOften := hadoop.Properties{"dfs.journalnode.enable.sync": "true", "dfs.journalnode.sync.interval": "1000"}
+	s.extra = sharedEditsAt(s.addresses()...).With(syncOften, more)
+	s.startWith(s.extra)
+	s.writer = s.startQuorumLoad(site, filepath.Join(site.Dir, "history"))
 	s.do("open w1 1")
 	return s
 }

@@ -66,7 +66,7 @@ func (c *tailing) start() {
 	c.t.Helper()
 	check(c.t, c.StartJournals(c.ctx))
 	first := c.NameNodes[0]
-	must(first.Run(c.ctx, "-format", "-nonInteractive", "-clusterId", hadoop.ClusterID))(c.t)
+	check(c.t, first.Format(c.ctx))
 	check(c.t, c.StartNameNodes(c.ctx))
 	must(c.HAAdmin(c.ctx, "-transitionToActive", "--forceactive", first.ID))(c.t)
 	var observer error

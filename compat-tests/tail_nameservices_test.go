@@ -39,7 +39,7 @@ func besideBusyNameservice(t *testing.T, ctx context.Context, site *hadoop.Site,
 	activate := func(cluster *hadoop.Cluster) *damagedCluster {
 		c := &damagedCluster{journalSet: journalSet{t: t, ctx: ctx, nodes: cluster.Journals},
 			cluster: cluster, writer: cluster.NameNodes[0], next: cluster.NameNodes[1]}
-		must(c.writer.Run(ctx, "-format", "-nonInteractive", "-clusterId", hadoop.ClusterID))(t)
+		check(t, c.writer.Format(ctx))
 		check(t, os.CopyFS(c.next.Directory(), os.DirFS(c.writer.Directory())))
 		check(t, c.startActive(c.writer))
 		return c

@@ -17,7 +17,6 @@ import (
 	"github.com/dustin/go-humanize/english"
 
 	"gojn/compat-tests/hadoop"
-	"gojn/compat-tests/wire"
 )
 
 // operator has a pair without DataNodes, and knows only status and docs/troubleshooting.md.
@@ -70,7 +69,7 @@ func (o *operator) begin(nameNodes hadoop.Properties) {
 	check(t, p.WriteHDFS(o.bin))
 	check(t, os.Symlink(journalnode(t), filepath.Join(o.bin, "journalnode")))
 	check(t, p.StartJournals(ctx))
-	must(o.writer.Run(ctx, "-format", "-nonInteractive", "-clusterId", hadoop.ClusterID))(t)
+	check(t, o.writer.Format(ctx))
 	check(t, p.StartNameNodes(ctx))
 	must(p.HAAdmin(ctx, "-transitionToActive", "--forceactive", o.writer.ID))(t)
 }
@@ -87,7 +86,7 @@ func (o *operator) standby() *hadoop.NameNode {
 func (o *operator) write(count int) error {
 	for range count {
 		path := fmt.Sprint("/d", time.Now().UnixNano())
-		if err := o.mkdirs(o.writer, path); err != nil {
+		if err := o.writer.Mkdirs(o.ctx, path); err != nil {
 			return err
 		}
 		o.acknowledged = append(o.acknowledged, path)
@@ -95,20 +94,11 @@ func (o *operator) write(count int) error {
 	return nil
 }
 
-func (o *operator) call(n *hadoop.NameNode, method string, request wire.Message) ([]byte, error) {
-	conn, err := wire.Dial(o.ctx, n.RPC, "org.apache.hadoop.hdfs.protocol.ClientProtocol", superuser(o.t))
-	if err != nil {
-		return nil, err
-	}
-	defer conn.Close()
-	return conn.Call(method, request)
-}
-
 // work writes two segments, of which the second stays open.
 func (o *operator) work() {
 	o.t.Helper()
 	check(o.t, o.write(10))
-	must(o.call(o.writer, "rollEdits", nil))(o.t)
+	check(o.t, o.writer.RollEdits(o.ctx))
 	check(o.t, o.write(10))
 }
 
@@ -120,11 +110,7 @@ func (o *operator) awaitAll() {
 
 func (o *operator) requireAllEdits() {
 	o.t.Helper()
-	for _, path := range o.acknowledged {
-		if len(must(o.call(o.writer, "getFileInfo", wire.Message{}.String(1, path)))(o.t)) == 0 {
-			o.t.Fatalf("%s was acknowledged, and %s does not have it", path, o.writer.ID)
-		}
-	}
+	requirePaths(o.t, o.ctx, o.writer, o.acknowledged)
 	o.t.Logf("%s has all %d acknowledged edits", o.writer.ID, len(o.acknowledged))
 }
 

@@ -13,7 +13,6 @@ import (
 
 	"gojn/compat-tests/hadoop"
 	"gojn/compat-tests/oracle"
-	"gojn/compat-tests/wire"
 )
 
 // night is a section of docs/troubleshooting.md. harm brings it about, and returns the NameNode that has logged the error, if any has.
@@ -46,7 +45,7 @@ var nights = []night{
 			d.fill()
 		}
 		o.byHand = func() { full[0].makeRoom(); full = full[1:] }
-		for i := 0; o.mkdirs(o.writer, fmt.Sprint("/large", i)+strings.Repeat("/"+strings.Repeat("x", 250), 30)) == nil; i++ { // 120 KiB
+		for i := 0; o.writer.Mkdirs(o.ctx, fmt.Sprint("/large", i)+strings.Repeat("/"+strings.Repeat("x", 250), 30)) == nil; i++ { // 120 KiB
 			if i == 100 {
 				o.t.Fatal("the segment grows without room")
 			}
@@ -108,9 +107,9 @@ var nights = []night{
 		late.Kill()
 		for range 2 { // two images are kept, with the edits after the older one
 			o.work()
-			must(o.call(o.writer, "setSafeMode", wire.Message{}.Int(1, 2)))(o.t)
+			check(o.t, o.writer.SetSafeMode(o.ctx, true))
 			must(o.DFSAdmin(o.ctx, "-fs", "hdfs://"+o.writer.RPC, "-saveNamespace"))(o.t)
-			must(o.call(o.writer, "setSafeMode", wire.Message{}.Int(1, 1)))(o.t)
+			check(o.t, o.writer.SetSafeMode(o.ctx, false))
 		}
 		if late.Start(o.ctx) == nil {
 			o.t.Fatal("it starts without the purged edits")

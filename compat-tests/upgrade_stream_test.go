@@ -132,9 +132,7 @@ func (q *upgradeQuorum) abandon(release hadoop.Release) {
 
 // upgradeQuorum is three nodes of one kind and the driver that writes to them.
 type upgradeQuorum struct {
-	t      *testing.T
-	ctx    context.Context
-	nodes  []*hadoop.JournalNode
+	journalSet
 	writer *hadoop.Interactive
 	jid    string
 }
@@ -143,12 +141,8 @@ func newUpgradeQuorum(
 	t *testing.T, ctx context.Context, site *hadoop.Site, name string, kind hadoop.Kind,
 ) *upgradeQuorum {
 	t.Helper()
-	q := &upgradeQuorum{t: t, ctx: ctx}
-	for i := range 3 {
-		node := must(site.JournalNode(fmt.Sprintf("%s-%d", name, i+1), kind, journalnode(t), sameRelease(site.Install)))(t)
-		check(t, node.Start(ctx))
-		q.nodes = append(q.nodes, node)
-	}
+	q := &upgradeQuorum{journalSet: newJournalSet(t, ctx, site, name+"-", kind, kind, kind)}
+	q.startWith(sameRelease(site.Install))
 	q.writer = must(site.JournalWriter(ctx, name, q.nodes))(t)
 	return q
 }

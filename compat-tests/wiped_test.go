@@ -213,7 +213,7 @@ func freshCluster(t *testing.T, ctx context.Context, site *hadoop.Site) {
 func (p *pair) formatEmpty() {
 	p.t.Helper()
 	check(p.t, p.StartJournals(p.ctx))
-	must(p.NameNodes[0].Run(p.ctx, "-format", "-nonInteractive", "-clusterId", hadoop.ClusterID))(p.t)
+	check(p.t, p.NameNodes[0].Format(p.ctx))
 	for _, j := range p.Journals {
 		check(p.t, j.Stop())
 		p.copyVersion(j, p.keepVersion(j))

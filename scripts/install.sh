@@ -34,10 +34,9 @@ done
 for file in LICENSE docs/*.png docs/internals/*.svg; do
   put 644 "share/doc/gojn/$file" <"$file"
 done
-# rules.md is an index of the tests, and of no use without them. Links to files that are not installed become text.
+# Links to files that are not installed become text.
 for file in {README,CHANGELOG,CONTRIBUTING,SECURITY}.md docs/*.md docs/internals/*.md; do
-  [ "$file" != docs/internals/rules.md ] || continue
-  sed -E -e 's,\[([^][]*)\]\(([a-z./]*/)?rules\.md[^)]*\),\1 (docs/internals/rules.md in the source),g' \
+  sed -E -e 's,\[([^][]*)\]\((\.\./)*([a-z]+-tests/[^)#]*)[^)]*\),\1 (\3 in the source),g' \
     -e 's,\[([^][]*)\]\(\.\./packaging/[^)]*\),\1,g' \
     -e 's,\]\(\.\./monitoring([/)]),](../../../gojn/monitoring\1,g' "$file" | put 644 "share/doc/gojn/$file"
 done

@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"gojn/compat-tests/hadoop"
+	"gojn/internal/testing/nodetest"
 )
 
 var recording = flag.Bool("record", false, "run each release's scripts against its own binary, and write testdata/fields-COMMIT.txt")
@@ -48,7 +49,7 @@ func TestCommands(t *testing.T) {
 	today := os.Getenv("GOJN_JOURNALNODE")
 	if today == "" {
 		today = filepath.Join(t.TempDir(), "journalnode")
-		check(t, hadoop.BuildJournalNode(t.Context(), today))
+		nodetest.Must(t, hadoop.BuildJournalNode(t.Context(), today))
 	}
 	for i, commit := range scripted {
 		if i > 0 && os.Getenv("COMPAT_LONG") == "" {
@@ -75,13 +76,13 @@ func recordFields(t *testing.T, name string, fields map[string]bool) {
 	if before, err := os.ReadFile(name); err == nil {
 		maps.DeleteFunc(fields, func(field string, _ bool) bool { return !slices.Contains(strings.Split(string(before), "\n"), field) })
 	}
-	check(t, os.WriteFile(name, []byte(strings.Join(slices.Sorted(maps.Keys(fields)), "\n")+"\n"), 0o644))
+	nodetest.Must(t, os.WriteFile(name, []byte(strings.Join(slices.Sorted(maps.Keys(fields)), "\n")+"\n"), 0o644))
 }
 
 func read(t *testing.T, name string) string {
 	t.Helper()
 	text, err := os.ReadFile(name)
-	check(t, err)
+	nodetest.Must(t, err)
 	return string(text)
 }
 
@@ -94,7 +95,7 @@ func runScripts(t *testing.T, commit, binary string, corrections []correction) m
 	checkHistory(t, hadoop.UnpackEarlier(t.Context(), commit, tree))
 	dir := filepath.Join(tree, "cmd", "journalnode")
 	rewrite := func(name string, change func(string) string) {
-		check(t, os.WriteFile(name, []byte(change(read(t, name))), 0o644))
+		nodetest.Must(t, os.WriteFile(name, []byte(change(read(t, name))), 0o644))
 	}
 	rewrite(filepath.Join(dir, "main_test.go"), func(text string) string {
 		if len(builds.FindAllString(text, -1)) != 1 {
@@ -164,7 +165,7 @@ func withoutWording(script, prefix string) string {
 func fieldsIn(t *testing.T, dir string) map[string]bool {
 	fields := map[string]bool{}
 	entries, err := os.ReadDir(dir)
-	check(t, err)
+	nodetest.Must(t, err)
 	for _, e := range entries {
 		for values := json.NewDecoder(strings.NewReader(read(t, filepath.Join(dir, e.Name())))); values.More(); {
 			var value any

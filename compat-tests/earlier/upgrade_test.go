@@ -13,6 +13,7 @@ import (
 
 	"gojn/compat-tests/hadoop"
 	"gojn/compat-tests/wire"
+	"gojn/internal/testing/nodetest"
 )
 
 // versions are the first release, and main as it stood at each later milestone.
@@ -22,7 +23,7 @@ var versions = []string{"36cef15", "01e5d33", "ac85e2b", "2e918cf", "5a716ba", "
 // withheld votes, and a writer goes on there.
 func TestUpgradeAndBack(t *testing.T) {
 	today := filepath.Join(t.TempDir(), "journalnode")
-	check(t, hadoop.BuildJournalNode(t.Context(), today))
+	nodetest.Must(t, hadoop.BuildJournalNode(t.Context(), today))
 	for i, commit := range versions {
 		if i > 0 && os.Getenv("COMPAT_LONG") == "" {
 			break
@@ -42,7 +43,7 @@ func refusesKerberos(t *testing.T, command string) {
 	const key = "hadoop.security.authentication"
 	n, err := start(command, t.TempDir(), "-D"+key+"=kerberos")
 	if err == nil {
-		check(t, n.kill())
+		nodetest.Must(t, n.kill())
 	}
 	if !strings.Contains(fmt.Sprint(err), key) {
 		t.Errorf("no refusal that names %s: %v", key, err)
@@ -53,22 +54,22 @@ func refusesKerberos(t *testing.T, command string) {
 func handOver(t *testing.T, from, to string) {
 	edits := filepath.Join(t.TempDir(), "edits")
 	journals, err := write(t.Context(), from, edits)
-	check(t, err)
-	check(t, halfway(edits))
+	nodetest.Must(t, err)
+	nodetest.Must(t, halfway(edits))
 	formatted := os.DirFS(filepath.Join(edits, "formatted"))
-	check(t, os.CopyFS(filepath.Join(edits, ".joining", "new"), formatted)) // as a killed join leaves it
-	check(t, os.CopyFS(filepath.Join(edits, "wiped"), formatted))
-	check(t, os.WriteFile(filepath.Join(edits, "wiped", "gojn.vote"), []byte("withheld\n"), 0o644))
+	nodetest.Must(t, os.CopyFS(filepath.Join(edits, ".joining", "new"), formatted)) // as a killed join leaves it
+	nodetest.Must(t, os.CopyFS(filepath.Join(edits, "wiped"), formatted))
+	nodetest.Must(t, os.WriteFile(filepath.Join(edits, "wiped", "gojn.vote"), []byte("withheld\n"), 0o644))
 	takeOver(t, to, edits, journals)
 	takeOver(t, from, edits, journals)
 }
 
 func takeOver(t *testing.T, command, edits string, journals map[string]*journal) {
 	n, err := start(command, edits)
-	check(t, err)
-	defer func() { check(t, n.kill()) }()
+	nodetest.Must(t, err)
+	defer func() { nodetest.Must(t, n.kill()) }()
 	wiped, err := dial(t.Context(), n, "wiped", "")
-	check(t, err)
+	nodetest.Must(t, err)
 	defer wiped.c.Close()
 	if wiped.newEpoch(); !strings.Contains(fmt.Sprint(wiped.err), "does not know what it has promised") {
 		t.Errorf("newEpoch on a wiped journal: %v", wiped.err)
@@ -76,7 +77,7 @@ func takeOver(t *testing.T, command, edits string, journals map[string]*journal)
 	for jid, j := range journals {
 		t.Run(jid, func(t *testing.T) {
 			j.n, j.c = n, wiped.c
-			check(t, j.check())
+			nodetest.Must(t, j.check())
 			j.newEpoch()
 			last := recoverLast(t, j)
 			for _, s := range j.Segments {
@@ -84,7 +85,7 @@ func takeOver(t *testing.T, command, edits string, journals map[string]*journal)
 			}
 			j.start(last + 1)
 			j.write(last+1, last+1, last+4)
-			check(t, j.err)
+			nodetest.Must(t, j.err)
 		})
 	}
 }
@@ -96,10 +97,10 @@ func recoverLast(t *testing.T, j *journal) int64 {
 	}
 	s := j.Segments[len(j.Segments)-1]
 	answer, err := wire.Parse(j.call("prepareRecovery", j.info().Int(2, s.First)))
-	check(t, j.err)
-	check(t, err)
+	nodetest.Must(t, j.err)
+	nodetest.Must(t, err)
 	state, err := wire.Parse([]byte(answer.Text(1)))
-	check(t, err)
+	nodetest.Must(t, err)
 	end, _ := state.Int(2)
 	_, accepted := answer.Int(2)
 	if writer, _ := answer.Int(3); end != s.Last || writer != j.Writer || accepted != (len(j.Paxos) > 0) {
@@ -114,10 +115,10 @@ func recoverLast(t *testing.T, j *journal) int64 {
 
 func wantSegment(t *testing.T, j *journal, first int64) {
 	response, err := http.Get(fmt.Sprintf("http://%s/getJournal?jid=%s&segmentTxId=%d", j.n.http, j.jid, first))
-	check(t, err)
+	nodetest.Must(t, err)
 	defer response.Body.Close()
 	data, err := io.ReadAll(response.Body)
-	check(t, err)
+	nodetest.Must(t, err)
 	const header = 8
 	if len(data) < header || !bytes.HasPrefix(data[header:], j.records[first]) {
 		t.Errorf("segment %d: %s, %d bytes that are not the acknowledged ones", first, response.Status, len(data))
@@ -137,12 +138,5 @@ func checkHistory(t *testing.T, err error) {
 	if errors.Is(err, hadoop.ErrNoHistory) && (!hadoop.Required() || os.Getenv("COMPAT_LONG") != "1") {
 		t.Skip(err)
 	}
-	check(t, err)
-}
-
-func check(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
+	nodetest.Must(t, err)
 }

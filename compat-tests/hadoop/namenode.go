@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"os/user"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -69,16 +68,7 @@ func (n *NameNode) Start(ctx context.Context, args ...string) error {
 // answersCalls reports whether the NameNode does not refuse every call because it has not started, which haadmin does not
 // try again. Its port and its beans are there before (NameNodeRpcServer.checkNNStartup).
 func (n *NameNode) answersCalls(ctx context.Context) error {
-	me, err := user.Current()
-	if err != nil {
-		return err
-	}
-	conn, err := wire.Dial(ctx, n.RPC, "org.apache.hadoop.ha.HAServiceProtocol", me.Username)
-	if err != nil {
-		return err
-	}
-	defer conn.Close()
-	_, err = conn.Call("getServiceStatus", nil)
+	_, err := n.call(ctx, haProtocol, "getServiceStatus", nil)
 	var refused *wire.RemoteError
 	if errors.As(err, &refused) && refused.Class != "org.apache.hadoop.ipc.RetriableException" {
 		return nil // an answer too, for example of one without HA
@@ -89,6 +79,12 @@ func (n *NameNode) answersCalls(ctx context.Context) error {
 // Run runs the NameNode class with arguments, for example -format, and waits for its end.
 func (n *NameNode) Run(ctx context.Context, args ...string) (string, error) {
 	return n.site.run(ctx, n.ID+args[0], javaCommand{conf: n.conf, heap: "320m", class: nameNodeClass, args: args})
+}
+
+// Format formats the NameNode and its JournalNodes with ClusterID.
+func (n *NameNode) Format(ctx context.Context) error {
+	_, err := n.Run(ctx, "-format", "-nonInteractive", "-clusterId", ClusterID)
+	return err
 }
 
 // State returns "active", "standby" or what else its JMX says.

@@ -7,6 +7,7 @@ import (
 
 	"gojn/compat-tests/wire"
 	"gojn/internal/testing/frame"
+	"gojn/internal/testing/nodetest"
 	"gojn/sim-tests/history"
 )
 
@@ -32,8 +33,8 @@ func newBusyJournal(q *quorum) *busyJournal {
 		Journal: busyID, Nodes: q.addresses(), Reach: inOrder,
 		Namespace: wire.Namespace{LayoutVersion: -63, NamespaceID: 4711, ClusterID: "CID-judge", SoftwareVersion: q.release},
 	}}
-	check(q.t, j.writer.Format(q.t.Context()))
-	check(q.t, j.segment(q.t.Context(), 1))
+	nodetest.Must(q.t, j.writer.Format(q.t.Context()))
+	nodetest.Must(q.t, j.segment(q.t.Context(), 1))
 	return j
 }
 

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"gojn/compat-tests/wire"
+	"gojn/internal/testing/nodetest"
 	"gojn/sim-tests/history"
 )
 
@@ -23,7 +24,7 @@ type file struct {
 // copyOf reads a node's directory in the order of the names.
 func (s *side) copyOf(node int) (files []file) {
 	root := os.DirFS(s.nodes[node].Edits)
-	check(s.t, fs.WalkDir(root, ".", func(name string, entry fs.DirEntry, err error) error {
+	nodetest.Must(s.t, fs.WalkDir(root, ".", func(name string, entry fs.DirEntry, err error) error {
 		var content []byte
 		if err == nil && !entry.IsDir() {
 			content, err = fs.ReadFile(root, name)
@@ -41,9 +42,9 @@ func (s *side) copyOf(node int) (files []file) {
 func (s *side) put(node int, files ...file) {
 	for _, f := range files {
 		if path := filepath.Join(s.nodes[node].Edits, f.name); f.dir {
-			check(s.t, os.MkdirAll(path, 0o755))
+			nodetest.Must(s.t, os.MkdirAll(path, 0o755))
 		} else {
-			check(s.t, os.WriteFile(path, f.content, 0o644))
+			nodetest.Must(s.t, os.WriteFile(path, f.content, 0o644))
 		}
 	}
 }
@@ -100,10 +101,10 @@ func (s *side) copyIn(step history.Step) {
 func (s *side) empty(node int) {
 	s.forget(node)
 	paths, err := filepath.Glob(filepath.Join(s.nodes[node].Edits, journalID, "*"))
-	check(s.t, err)
+	nodetest.Must(s.t, err)
 	for _, path := range paths {
 		if os.RemoveAll(path) != nil { // the node has just made a file there
-			check(s.t, os.RemoveAll(path))
+			nodetest.Must(s.t, os.RemoveAll(path))
 		}
 	}
 }

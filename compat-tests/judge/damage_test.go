@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strconv"
 
+	"gojn/internal/testing/nodetest"
 	"gojn/sim-tests/history"
 )
 
@@ -40,7 +41,7 @@ func (s *side) segments(node int) (all []segment) {
 	dir := s.nodes[node].Current(journalID)
 	entries, err := os.ReadDir(dir)
 	if !errors.Is(err, fs.ErrNotExist) {
-		check(s.t, err)
+		nodetest.Must(s.t, err)
 	}
 	for _, entry := range entries {
 		match := segmentName.FindStringSubmatch(entry.Name())
@@ -51,9 +52,9 @@ func (s *side) segments(node int) (all []segment) {
 		if errors.Is(err, fs.ErrNotExist) { // the node is at work
 			continue
 		}
-		check(s.t, err)
+		nodetest.Must(s.t, err)
 		first, err := strconv.ParseInt(match[1]+match[2], 10, 64)
-		check(s.t, err)
+		nodetest.Must(s.t, err)
 		if frames := history.Frames(content); len(frames) > 0 {
 			all = append(all, segment{entry.Name(), first, match[2] != "", content, frames})
 		}
@@ -148,7 +149,7 @@ func damage(step history.Step, sides ...*side) bool {
 		path := filepath.Join(s.nodes[step.Node].Current(journalID), file.name)
 		if step.Kind == history.LostFile {
 			s.wounded(step.Node, file, segment{})
-			check(s.t, os.RemoveAll(path))
+			nodetest.Must(s.t, os.RemoveAll(path))
 			continue
 		}
 		spoiled := slices.Clone(file.content)
@@ -162,9 +163,9 @@ func damage(step history.Step, sides ...*side) bool {
 		if errors.Is(err, fs.ErrNotExist) { // a purge has come to it
 			continue
 		}
-		check(s.t, err)
+		nodetest.Must(s.t, err)
 		_, err = f.WriteAt(spoiled[min(at, len(spoiled)):min(at+len(wrong), len(spoiled))], int64(at))
-		check(s.t, errors.Join(err, f.Close()))
+		nodetest.Must(s.t, errors.Join(err, f.Close()))
 	}
 	return true
 }

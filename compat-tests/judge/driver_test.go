@@ -10,6 +10,7 @@ import (
 	"testing/fstest"
 
 	"gojn/compat-tests/hadoop"
+	"gojn/internal/testing/nodetest"
 	"gojn/sim-tests/history"
 )
 
@@ -138,10 +139,10 @@ type driver struct {
 func startDriver(t *testing.T, site *hadoop.Site, name string) driver {
 	sources := fstest.MapFS{}
 	files, err := fs.ReadDir(driverSources, "java")
-	check(t, err)
+	nodetest.Must(t, err)
 	for _, file := range files {
 		text, err := driverSources.ReadFile("java/" + file.Name())
-		check(t, err)
+		nodetest.Must(t, err)
 		if strings.HasPrefix(site.Install.Release.Version, "2.") { // its Guava has the original package
 			text = []byte(strings.ReplaceAll(string(text), "org.apache.hadoop.thirdparty.", ""))
 		}
@@ -150,15 +151,15 @@ func startDriver(t *testing.T, site *hadoop.Site, name string) driver {
 	jvm, err := site.Driver(t.Context(), name, "org.apache.hadoop.hdfs.qjournal.client.Driver", sources,
 		append(site.Install.QuickJVM("1g"), "-Dhttp.keepAlive=false"),
 		hadoop.Properties{"ipc.client.connect.max.retries": "0"})
-	check(t, err)
+	nodetest.Must(t, err)
 	return driver{t, jvm}
 }
 
 func (d driver) do(r request) (answer report) {
 	line, err := json.Marshal(r)
-	check(d.t, err)
+	nodetest.Must(d.t, err)
 	text, err := d.jvm.Do(d.t.Context(), string(line))
-	check(d.t, err)
-	check(d.t, json.Unmarshal([]byte(text), &answer))
+	nodetest.Must(d.t, err)
+	nodetest.Must(d.t, json.Unmarshal([]byte(text), &answer))
 	return answer
 }

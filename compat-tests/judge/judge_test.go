@@ -175,10 +175,3 @@ func harms(s history.Step) bool {
 		history.Wipe, history.Empty, history.CopyIn, history.Revert, history.WrongBit, history.WrongPlace, history.LostWrite, history.LostFile,
 	}, s.Kind)
 }
-
-func check(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}

@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"gojn/compat-tests/hadoop"
+	"gojn/internal/testing/nodetest"
 )
 
 // build is what runs as a node.
@@ -89,9 +90,9 @@ func newCourt(t *testing.T, release hadoop.Release, bin binaries) court {
 	if errors.Is(err, hadoop.ErrNoRuntime) && !hadoop.Required() {
 		t.Skip(err)
 	}
-	check(t, err)
+	nodetest.Must(t, err)
 	install, err = install.WithArchive(t.Context())
-	check(t, err)
+	nodetest.Must(t, err)
 
 	keep := os.Getenv("COMPAT_KEEP")
 	parent := keep
@@ -101,14 +102,14 @@ func newCourt(t *testing.T, release hadoop.Release, bin binaries) court {
 		parent = "/dev/shm"
 	}
 	dir, err := os.MkdirTemp(parent, "gojn-judge-")
-	check(t, err)
+	nodetest.Must(t, err)
 	dir, err = filepath.EvalSymlinks(dir) // as the kernel names open files
-	check(t, err)
+	nodetest.Must(t, err)
 	if keep == "" {
-		t.Cleanup(func() { check(t, os.RemoveAll(dir)) })
+		t.Cleanup(func() { nodetest.Must(t, os.RemoveAll(dir)) })
 	}
 	site, err := hadoop.NewSite(dir, install)
-	check(t, err)
+	nodetest.Must(t, err)
 	t.Cleanup(func() {
 		if site.Close(); t.Failed() {
 			t.Log(hadoop.KeepLogs(t.Name(), dir))

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"gojn/compat-tests/hadoop"
+	"gojn/internal/testing/nodetest"
 	"gojn/sim-tests/history"
 )
 
@@ -77,7 +78,7 @@ func exact(h history.History) history.History {
 // buildModel returns the function that asks the simulation what comes of a history.
 func buildModel(t *testing.T) func(history.History) []history.Outcome {
 	root, err := hadoop.RepositoryRoot()
-	check(t, err)
+	nodetest.Must(t, err)
 	dir := t.TempDir()
 	binary := filepath.Join(dir, "simulation")
 	if out, err := exec.CommandContext(t.Context(), "go", "test", "-C", root, "-c", "-o", binary, "./sim-tests").CombinedOutput(); err != nil {
@@ -85,9 +86,9 @@ func buildModel(t *testing.T) func(history.History) []history.Outcome {
 	}
 	return func(h history.History) (outcomes []history.Outcome) {
 		input, err := json.Marshal(h)
-		check(t, err)
+		nodetest.Must(t, err)
 		output, err := os.Create(filepath.Join(dir, "outcomes"))
-		check(t, err)
+		nodetest.Must(t, err)
 		defer output.Close()
 		cmd := exec.CommandContext(t.Context(), binary, "-test.run", "^TestHistories$", "-sim.replay")
 		cmd.Dir, cmd.Stdin, cmd.ExtraFiles = filepath.Join(root, "sim-tests"), bytes.NewReader(input), []*os.File{output}
@@ -95,8 +96,8 @@ func buildModel(t *testing.T) func(history.History) []history.Outcome {
 			t.Fatalf("%v: %s", err, out)
 		}
 		text, err := os.ReadFile(output.Name())
-		check(t, err)
-		check(t, json.Unmarshal(text, &outcomes))
+		nodetest.Must(t, err)
+		nodetest.Must(t, json.Unmarshal(text, &outcomes))
 		return outcomes
 	}
 }

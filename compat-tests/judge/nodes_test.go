@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"gojn/compat-tests/hadoop"
+	"gojn/internal/testing/nodetest"
 	"gojn/sim-tests/history"
 )
 
@@ -64,7 +65,7 @@ func newQuorum(t *testing.T, site *hadoop.Site, name string, bin binaries, d *di
 		for i := range c.nodes {
 			var err error
 			c.nodes[i], err = site.JournalNode(fmt.Sprintf("%s-%s%d", name, history.Host(i), set), hadoop.Ours, "", nil)
-			check(t, err)
+			nodetest.Must(t, err)
 		}
 	}
 	return q
@@ -132,24 +133,24 @@ func (q *quorum) launch(i int, list []string) {
 		return
 	}
 	binary, err := q.binaries[q.mix[i]]()
-	check(q.t, err)
+	nodetest.Must(q.t, err)
 	node.Use(binary)
-	check(q.t, node.Configure(q.conf.With(conf)))
-	check(q.t, node.Launch())
+	nodetest.Must(q.t, node.Configure(q.conf.With(conf)))
+	nodetest.Must(q.t, node.Launch())
 	for range 100 { // WaitServing alone pauses for longer than a start takes
 		if conn, err := net.Dial("tcp", node.RPC); err == nil {
-			check(q.t, conn.Close())
+			nodetest.Must(q.t, conn.Close())
 			break
 		}
 		time.Sleep(3 * time.Millisecond)
 	}
-	check(q.t, node.WaitServing(q.t.Context()))
+	nodetest.Must(q.t, node.WaitServing(q.t.Context()))
 }
 
 // stop is SIGTERM, which Java's node does not handle. A node whose disk hangs or is dead is killed.
 func (q *quorum) stop(i int) {
 	if q.mix[i] != javas && q.up[i] && !q.faults[i].mute() {
-		check(q.t, q.nodes[i].Stop())
+		nodetest.Must(q.t, q.nodes[i].Stop())
 	}
 	q.kill(i)
 }
@@ -171,7 +172,7 @@ func (q *quorum) kill(i int) {
 		q.do(request{Action: "kill", Node: i})
 		// A journal that could not be opened keeps its lock as long as the JVM lives.
 		for _, id := range []string{journalID, busyID} {
-			check(q.t, os.RemoveAll(filepath.Join(node.Edits, id, "in_use.lock")))
+			nodetest.Must(q.t, os.RemoveAll(filepath.Join(node.Edits, id, "in_use.lock")))
 		}
 	}
 	q.setDisk(i, disk{})
@@ -197,7 +198,7 @@ func (q *quorum) setDisk(i int, state disk) bool {
 
 func (q *quorum) wipe(i int) {
 	q.kill(i)
-	check(q.t, os.RemoveAll(q.nodes[i].Edits))
+	nodetest.Must(q.t, os.RemoveAll(q.nodes[i].Edits))
 }
 
 // ended returns the log of a node of ours that has ended by itself, "" if none has.

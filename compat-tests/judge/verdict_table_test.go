@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"gojn/compat-tests/hadoop"
+	"gojn/internal/testing/nodetest"
 )
 
 func TestVerdicts(t *testing.T) {
@@ -168,9 +169,9 @@ func TestLedgerFindsLosses(t *testing.T) {
 
 func TestExcusesAreListed(t *testing.T) {
 	root, err := hadoop.RepositoryRoot()
-	check(t, err)
+	nodetest.Must(t, err)
 	page, err := os.ReadFile(filepath.Join(root, "docs", "internals", "differences.md"))
-	check(t, err)
+	nodetest.Must(t, err)
 	_, section, _ := strings.Cut(string(page), "\n## Refusals that prevent a loss\n")
 	section, _, _ = strings.Cut(section, "\n## ")
 	_, rows, _ := strings.Cut(section, "--- |\n")

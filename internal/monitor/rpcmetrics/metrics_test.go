@@ -16,16 +16,10 @@ import (
 	"gojn/internal/base/compat"
 	"gojn/internal/base/jmx"
 	"gojn/internal/monitor/rpcmetrics"
+	"gojn/internal/testing/nodetest"
 )
 
 var began = time.Date(2026, 11, 22, 12, 0, 0, 0, time.UTC)
-
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
 
 // read is a bean's attributes in their order, with the numbers as they were written.
 type read struct {
@@ -36,19 +30,19 @@ type read struct {
 func parse(t *testing.T, text []byte) map[string]*read {
 	t.Helper()
 	var doc struct{ Beans []json.RawMessage }
-	must(t, json.Unmarshal(text, &doc))
+	nodetest.Must(t, json.Unmarshal(text, &doc))
 	beans := map[string]*read{}
 	for _, raw := range doc.Beans {
 		b := &read{values: map[string]any{}}
 		dec := json.NewDecoder(strings.NewReader(string(raw)))
 		dec.UseNumber()
 		_, err := dec.Token()
-		must(t, err)
+		nodetest.Must(t, err)
 		for dec.More() {
 			name, err := dec.Token()
-			must(t, err)
+			nodetest.Must(t, err)
 			value, err := dec.Token()
-			must(t, err)
+			nodetest.Must(t, err)
 			b.names = append(b.names, name.(string))
 			b.values[name.(string)] = value
 		}
@@ -60,7 +54,7 @@ func parse(t *testing.T, text []byte) map[string]*read {
 func show(t *testing.T, m *rpcmetrics.Metrics, g rpcmetrics.Gauges, now time.Time) (activity, detailed *read) {
 	t.Helper()
 	text, err := jmx.Query(m.Beans(g, now), "", false, jmx.Options{})
-	must(t, err)
+	nodetest.Must(t, err)
 	beans := parse(t, text)
 	const prefix = "Hadoop:service=JournalNode,name=Rpc"
 	activity = beans[fmt.Sprintf("%sActivityForPort%d", prefix, g.Port)]
@@ -96,7 +90,7 @@ func TestBeansLikeJava(t *testing.T) {
 	for release, port := range map[string]int{"2.7.7": 21100, "3.4.2": 21110, "3.5.0": 21120} {
 		t.Run(release, func(t *testing.T) {
 			text, err := os.ReadFile("testdata/rpc-beans-" + release + ".json")
-			must(t, err)
+			nodetest.Must(t, err)
 			java := parse(t, text)
 			captured := java[fmt.Sprintf("Hadoop:service=JournalNode,name=RpcDetailedActivityForPort%d", port)]
 			conf := rpcmetrics.Config{HostName: "vm", Started: began}
@@ -110,7 +104,7 @@ func TestBeansLikeJava(t *testing.T) {
 					continue
 				}
 				n, err := captured.values[name+"NumOps"].(json.Number).Int64()
-				must(t, err)
+				nodetest.Must(t, err)
 				calls[name] = n
 				if !strings.HasSuffix(name, "Exception") {
 					conf.Methods = append(conf.Methods, strings.ToLower(name[:1])+name[1:])
@@ -267,7 +261,7 @@ func TestMadeUpNames(t *testing.T) {
 	}
 	text := a.values["tag.NumOpenConnectionsPerUser"].(string)
 	var shown map[string]int
-	must(t, json.Unmarshal([]byte(text), &shown))
+	nodetest.Must(t, json.Unmarshal([]byte(text), &shown))
 	if len(shown) != 200 || shown["often"] != 1000 || shown[strings.Repeat("é", 128)+"..."] != 999 {
 		t.Errorf("%d users in %d bytes: %.200s", len(shown), len(text), text)
 	}

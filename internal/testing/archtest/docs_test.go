@@ -22,7 +22,7 @@ func read(t *testing.T, name string) string {
 }
 
 func pages(t *testing.T) (names []string) {
-	for _, pattern := range []string{"*.md", "docs/*.md", "docs/*/*.md"} {
+	for _, pattern := range []string{"*.md", "docs/*.md", "docs/*/*.md", "*-tests/*.md"} {
 		found, _ := filepath.Glob(root + pattern) // the patterns are good
 		if len(found) == 0 {
 			t.Fatal("no", pattern)

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"gojn/internal/testing/faultfs"
+	"gojn/internal/testing/nodetest"
 	"gojn/storage/vfs"
 	"gojn/storage/vfs/vfstest"
 )
@@ -25,16 +26,16 @@ func TestForgetLosesTheLastWrites(t *testing.T) {
 	path := t.TempDir() + "/log"
 	fsys := faultfs.Forget(vfs.OS(), 3)
 	file, err := fsys.OpenFile(path, os.O_RDWR|os.O_CREATE|vfs.ODSync, 0o644)
-	check(t, err)
+	nodetest.Must(t, err)
 	for i, piece := range []string{"aa", "bb", "cc", "dd", "ee"} {
 		_, err := file.WriteAt([]byte(piece), int64(2*i))
-		check(t, err)
-		check(t, file.SyncData())
-		check(t, file.Sync())
+		nodetest.Must(t, err)
+		nodetest.Must(t, file.SyncData())
+		nodetest.Must(t, file.Sync())
 	}
 	left(t, path, "aabb")
 	reader, err := fsys.OpenFile(path, os.O_RDONLY, 0)
-	check(t, err)
+	nodetest.Must(t, err)
 	seen := make([]byte, 10)
 	if n, err := reader.ReadAt(seen, 0); n != 10 || string(seen) != "aabbccddee" {
 		t.Errorf("through the file system: %q, %v", seen[:n], err)
@@ -42,18 +43,18 @@ func TestForgetLosesTheLastWrites(t *testing.T) {
 	if info, err := fsys.Stat(path); err != nil || info.Size() != 10 {
 		t.Errorf("size: %v, %v", info, err)
 	}
-	check(t, reader.Close())
+	nodetest.Must(t, reader.Close())
 	left(t, path, "aabb") // closing a reader makes nothing durable
 	if fsys.Remove(path+".missing") == nil {
 		t.Error("a missing file was removed")
 	}
 	left(t, path, "aabb")
-	check(t, fsys.Rename(path, path+"2"))
+	nodetest.Must(t, fsys.Rename(path, path+"2"))
 	left(t, path+"2", "aabbccddee")
 	_, err = file.WriteAt([]byte("ff"), 10)
-	check(t, err)
+	nodetest.Must(t, err)
 	left(t, path+"2", "aabbccddee")
-	check(t, file.Close())
+	nodetest.Must(t, file.Close())
 	left(t, path+"2", "aabbccddeeff")
 }
 
@@ -62,26 +63,26 @@ func TestKillBefore(t *testing.T) {
 	dir := t.TempDir()
 	file, dead := dir+"/plan", 0
 	fsys, _, err := faultfs.New(vfs.OS(), "kill-before="+file, func() { dead++ })
-	check(t, err)
+	nodetest.Must(t, err)
 	step := func(want int, what string) {
 		t.Helper()
-		check(t, fsys.Mkdir(dir+"/a", 0o755))
-		check(t, fsys.Rename(dir+"/a", dir+"/b"))
-		check(t, fsys.Remove(dir+"/b"))
+		nodetest.Must(t, fsys.Mkdir(dir+"/a", 0o755))
+		nodetest.Must(t, fsys.Rename(dir+"/a", dir+"/b"))
+		nodetest.Must(t, fsys.Remove(dir+"/b"))
 		if dead != want {
 			t.Errorf("%s: died %d times, want %d", what, dead, want)
 		}
 	}
 	step(0, "no file")
-	check(t, os.WriteFile(file, []byte("rename /a"), 0o644))
+	nodetest.Must(t, os.WriteFile(file, []byte("rename /a"), 0o644))
 	step(0, "a rename to another name")
-	check(t, os.WriteFile(file, []byte("rename /b"), 0o644))
+	nodetest.Must(t, os.WriteFile(file, []byte("rename /b"), 0o644))
 	step(1, "the rename")
 	step(1, "only once")
-	check(t, os.WriteFile(file, []byte("remove /b; mkdir /a"), 0o644))
+	nodetest.Must(t, os.WriteFile(file, []byte("remove /b; mkdir /a"), 0o644))
 	step(1, "the first of two")
 	step(2, "both")
-	check(t, os.Remove(file))
+	nodetest.Must(t, os.Remove(file))
 	step(2, "the file removed")
 }
 
@@ -116,12 +117,5 @@ func left(t *testing.T, path, want string) {
 	t.Helper()
 	if got, err := os.ReadFile(path); err != nil || string(got) != want {
 		t.Errorf("%s holds %q (%v), want %q", path, got, err, want)
-	}
-}
-
-func check(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
 	}
 }

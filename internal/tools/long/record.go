@@ -98,7 +98,8 @@ const intro = `# Evidence
 <!-- Written by make long. -->
 
 This page has the last result of each part of the [long tests](testing.md#the-long-tests). A part in which a test was skipped is
-incomplete. [Rules](rules.md) says which test is in which part. The minutes are those of the clock, also if parts ran at the same time.
+incomplete. [The index of the tests](../../compat-tests/rules.md) says which test is in which part, and
+[Testing](testing.md#the-simulation) explains nights, worlds and rivals. The minutes are wall-clock time, and several parts often ran at once.
 
 `
 

@@ -1,0 +1,161 @@
+package compat_test
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"io"
+	"io/fs"
+	"net/http"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"gojn/compat-tests/hadoop"
+	"gojn/compat-tests/oracle"
+)
+
+// The three nodes of a history.
+const (
+	nodeA = iota
+	nodeB
+	nodeC
+)
+
+// journalSet is the nodes of one journal. The fixtures with several JournalNodes are built on it.
+type journalSet struct {
+	t     *testing.T
+	ctx   context.Context
+	nodes []*hadoop.JournalNode
+}
+
+// newJournalSet makes a node of each kind, and starts none. Their names begin with prefix.
+func newJournalSet(t *testing.T, ctx context.Context, site *hadoop.Site, prefix string, kinds ...hadoop.Kind) journalSet {
+	t.Helper()
+	s := journalSet{t: t, ctx: ctx}
+	for i, kind := range kinds {
+		s.nodes = append(s.nodes, must(site.JournalNode(prefix+string(rune('A'+i)), kind, journalnode(t), nil))(t))
+	}
+	return s
+}
+
+// startWith configures all nodes, and starts them.
+func (s journalSet) startWith(keys hadoop.Properties) {
+	s.t.Helper()
+	for _, j := range s.nodes {
+		check(s.t, j.Configure(keys))
+	}
+	s.start(s.all()...)
+}
+
+func (s journalSet) start(nodes ...int) {
+	s.t.Helper()
+	for _, n := range nodes {
+		check(s.t, s.nodes[n].Launch())
+	}
+	for _, n := range nodes {
+		check(s.t, s.nodes[n].WaitServing(s.ctx))
+	}
+}
+
+func (s journalSet) kill(nodes ...int) {
+	for _, n := range nodes {
+		s.nodes[n].Kill()
+	}
+}
+
+// all returns the numbers of the nodes.
+func (s journalSet) all() []int { return []int{nodeA, nodeB, nodeC}[:len(s.nodes)] }
+
+func (s journalSet) addresses() []string {
+	var all []string
+	for _, j := range s.nodes {
+		all = append(all, j.RPC)
+	}
+	return all
+}
+
+// file is the path of a name in a node's current/.
+func (s journalSet) file(node int, name string) string {
+	return filepath.Join(s.nodes[node].Current(hadoop.JournalID), name)
+}
+
+func (s journalSet) openFile(node int, first int64) string {
+	return s.file(node, fmt.Sprintf("edits_inprogress_%019d", first))
+}
+
+func (s journalSet) finalFile(node int, first, last int64) string {
+	return s.file(node, fmt.Sprintf("edits_%019d-%019d", first, last))
+}
+
+// get asks a node's HTTP port.
+func (s journalSet) get(node int, path string) (code int, body []byte, err error) {
+	req, err := http.NewRequestWithContext(s.ctx, http.MethodGet, "http://"+s.nodes[node].HTTP+path, nil)
+	if err != nil {
+		return 0, nil, err
+	}
+	resp, err := http.DefaultClient.Do(req)
+	if err != nil {
+		return 0, nil, err
+	}
+	defer resp.Body.Close()
+	body, err = io.ReadAll(resp.Body)
+	return resp.StatusCode, body, err
+}
+
+// health returns an error unless /health answers with the code.
+func (s journalSet) health(node, want int) error {
+	code, body, err := s.get(node, "/health")
+	if err == nil && code != want {
+		return fmt.Errorf("/health of %s is %d, want %d: %s", s.nodes[node].Name, code, want, bytes.Join(bytes.Fields(body), []byte(" ")))
+	}
+	return err
+}
+
+// written waits until the nodes have the txid on their disks: a NameNode waits only for a majority.
+func (s journalSet) written(txid int64, nodes ...int) {
+	s.t.Helper()
+	for _, n := range nodes {
+		s.eventually(func() error {
+			segments, err := oracle.ReadJournal(s.nodes[n].Current(hadoop.JournalID))
+			if err == nil && (len(segments) == 0 || segments[len(segments)-1].Last < txid) {
+				return fmt.Errorf("%s lacks txid %d", s.nodes[n].Name, txid)
+			}
+			return err
+		})
+	}
+}
+
+// eventually waits until done returns nil.
+func (s journalSet) eventually(done func() error) {
+	s.t.Helper()
+	for end := time.Now().Add(repairPatience); ; time.Sleep(50 * time.Millisecond) {
+		err := done()
+		if err == nil {
+			return
+		}
+		if time.Now().After(end) || s.ctx.Err() != nil {
+			s.t.Fatalf("after %v: %v", repairPatience, err)
+		}
+	}
+}
+
+// sharedEditsAt is the key that names the nodes of the journal.
+func sharedEditsAt(addresses ...string) hadoop.Properties {
+	return hadoop.Properties{"dfs.namenode.shared.edits.dir": journalURI(addresses)}
+}
+
+func journalURI(addresses []string) string {
+	return "qjournal://" + strings.Join(addresses, ";") + "/" + hadoop.JournalID
+}
+
+// startQuorumLoad starts the JVM in which Hadoop's own writers run, and has it format the journal. They record their calls in history.
+func (s journalSet) startQuorumLoad(site *hadoop.Site, history string) *hadoop.Interactive {
+	s.t.Helper()
+	quick := hadoop.Properties{"ipc.client.connect.max.retries": "1", "ipc.client.connect.retry.interval": "20"}
+	load := must(site.Driver(s.ctx, "load", "org.apache.hadoop.hdfs.server.namenode.QuorumLoad", must(fs.Sub(loadSources, "java"))(s.t),
+		site.Install.QuickJVM("192m"), quick, journalURI(s.addresses()), history))(s.t)
+	must(load.Do(s.ctx, "format"))(s.t)
+	return load
+}

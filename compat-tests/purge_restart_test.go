@@ -1,0 +1,52 @@
+package compat_test
+
+import (
+	"bytes"
+	"fmt"
+	"os"
+	"testing"
+
+	"gojn/compat-tests/hadoop"
+	"gojn/internal/testing/nodetest"
+)
+
+// TestPurgeAfterRestart: a purge keeps the open segment of a node that was restarted within it. The Java JournalNode no longer knows that
+// the segment is the current one, and renames it to .stale (FileJournalManager.isStaleInProgressLog). The next NameNode then becomes active
+// without its edits. No disk fails here: the nodes of a quiet cluster are restarted in turn, and the standby uploads a checkpoint.
+func TestPurgeAfterRestart(t *testing.T) {
+	keys := hadoop.Properties{
+		"dfs.namenode.checkpoint.period":        "1",
+		"dfs.namenode.num.extra.edits.retained": "0", // otherwise purges begin only after a million edits
+		"ipc.client.connection.maxidletime":     fmt.Sprint(maxIdle.Milliseconds()),
+	}
+	nameNodeHistory{control: &hadoop.Hadoop342, keys: keys, run: func(t *testing.T, c *damagedCluster) {
+		const finalized, open = 5, 10
+		first := c.mkdirs(finalized) + 2
+		c.roll()
+		c.written(c.mkdirs(open), c.all()...)
+		for _, n := range c.all() {
+			check(t, c.nodes[n].Stop())
+			c.start(n)
+		}
+
+		check(t, c.next.Start(c.ctx))
+		for _, n := range c.all() {
+			nodetest.Poll(t, "the checkpoint leads to a purge", func() bool {
+				if c.java() {
+					_, err := os.Stat(c.openFile(n, first) + ".stale")
+					return err == nil
+				}
+				_, health, _ := c.get(n, "/health") // after an error it is asked again
+				return bytes.Contains(health, []byte(`"lastPurge"`))
+			})
+		}
+
+		c.writer.Kill()
+		check(t, c.transition(c.next, "Active"))
+		if c.java() {
+			c.nextHas(finalized)
+		} else {
+			c.nextHas(finalized + open)
+		}
+	}}.on(t, releases(t))
+}
