@@ -173,7 +173,7 @@ generate: ## write the generated files again: protobuf messages, tables and page
 	go generate ./...
 
 verify-generate: ## fail if make generate changes a file
-	@sums() { find */ -type f \( -name '*.pb.go' -o -path 'docs/*' \) -exec cksum {} + | sort -k 3; }; \
+	@sums() { find */ -type f \( -name '*.pb.go' -o -name rules.md -o -path 'docs/*' \) -exec cksum {} + | sort -k 3; }; \
 	  before=$$(sums); go generate ./...; \
 	  changed=$$(diff <(echo "$$before") <(sums)) || { echo "make generate changes files:"; echo "$$changed"; exit 1; }
 
