@@ -34,7 +34,7 @@ func TestHA_FewerNodes(t *testing.T) {
 	}
 }
 
-// TestHA_MovedNode: the commands of "Move a node to another name" in docs/operations.md put a fourth node in the place of the third,
+// TestHA_MovedNode: the commands of "Move a node to another host name" in docs/operations.md put a fourth node in the place of the third,
 // under load.
 func TestHA_MovedNode(t *testing.T) {
 	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {

@@ -1,5 +1,5 @@
 // Package simtests runs seeded histories on whole JournalNodes in one process: the product's own code from the ports down, on disks
-// and a network in memory, under the clock of testing/synctest. docs/internals/testing.md has what it checks and how to use it.
+// and a network in memory, under the clock of testing/synctest. sim-tests/README.md has what it checks and how to use it.
 //
 //	history/           the histories, as data: what a seed makes, in words, and shrunk
 //	main, report       seeds shared among processes; what was reached, and failures

@@ -31,7 +31,7 @@ func (t *table) writeTo(b *strings.Builder) {
 func (r report) server() table {
 	t := table{
 		title: "The server itself",
-		text:  "Times in µs. Each cell has gojn / Java, and the limit in brackets.",
+		text:  "Times in µs. Each cell has gojn / Java, and the baseline in brackets.",
 		heads: []string{"", "median", "99th percentile", "calls a second"},
 	}
 	for _, row := range r.rows {

@@ -13,9 +13,9 @@ const (
 	emptied         excuse = "an emptied node is not formatted"
 	cannotAsk       excuse = "a wiped node cannot ask who is fenced"
 	fencedElsewhere excuse = "a wiped node refuses a fenced writer"
-	damagedCopy     excuse = "a node abstains with a damaged copy"
+	damagedCopy     excuse = "a node abstains with a corrupt copy"
 	unknownEnd      excuse = "a node abstains with an overwritten end"
-	damagedDownload excuse = "a node refuses a damaged download"
+	damagedDownload excuse = "a node refuses a corrupt download"
 	wrongTxID       excuse = "a segment does not continue the log"
 )
 

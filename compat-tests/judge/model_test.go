@@ -103,7 +103,7 @@ func buildModel(t *testing.T) func(history.History) []history.Outcome {
 }
 
 // compareWithModel returns the history up to the first step in which the client differs from the model, "" if it does in none. It stops
-// where the model ends a NameNode that no node can save, see docs/internals/testing.md.
+// where the model ends a NameNode that no node can save, see sim-tests/README.md.
 func compareWithModel(q *quorum, h history.History, model []history.Outcome, total figures) string {
 	s := newSide(q, h.Site, allOurs)
 	defer q.end()

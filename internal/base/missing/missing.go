@@ -1,5 +1,5 @@
 // Package missing lists what Java's JournalNode has and gojn lacks. The code that refuses or warns of such a thing makes its message with
-// the entry, and "What is missing" in docs/compatibility.md is written from the entries.
+// the entry, and "What is not supported" in docs/compatibility.md is written from the entries.
 package missing
 
 import "fmt"
@@ -9,7 +9,7 @@ import "fmt"
 // Feature is something that gojn lacks. Its text is an item of the manual.
 type Feature string
 
-// gojn does not start with any of these:
+// Startup fails with any of these:
 const (
 	SASLResolver Feature = "on a secure cluster, a `hadoop.security.saslproperties.resolver.class` other than the default one and `IngressPortBasedResolver`"
 	HTTPHandler  Feature = "on a secure cluster from 3.3 on, a `hadoop.http.authentication.type` other than `simple`, `kerberos`, Knox's handler, " +
@@ -32,7 +32,7 @@ const (
 	Argument     Feature = "an [unknown argument](commands.md#run), or `@FILE` among the JVM options"
 )
 
-// gojn starts without these, and says so when it meets one:
+// gojn starts, but reports these as unsupported:
 const (
 	GroupMapping Feature = "a group mapping that gojn cannot use, provided that no ACL blocks groups. A user who is authorized only " +
 		"through a group is denied"

@@ -52,7 +52,7 @@ func entries(t *testing.T) (names []string, lists string) {
 	return names, lists
 }
 
-// TestDocument: "What is missing" lists the features of this package.
+// TestDocument: "What is not supported" lists the features of this package.
 func TestDocument(t *testing.T) {
 	const path, begin, end = root + "docs/compatibility.md", "<!-- BEGIN MISSING: written by `go generate ./internal/base/missing` -->\n", "\n<!-- END MISSING -->\n"
 	page := read(t, path)
