@@ -80,7 +80,6 @@ var releaseTable = func() map[string]in {
 		"TestFigures_TenJournals":         {nil, only34},
 		"TestWiped_NodeDoesNotVote":       {nil, every},
 		"TestPurgeAfterRestart":           {nil, only34},
-		"TestPurgeAfterRestart_AllNodes":  {nil, only34},
 		"TestWiped_JavaLosesEdits":        {nil, every},
 		"TestWiped_SyncFormat":            {nil, only35},
 		"TestWiped_FreshCluster":          {nil, every},

@@ -10,7 +10,7 @@ part_of() {
   case $1 in
     TestWiped_JavaLosesEdits | TestWiped_NodeDoesNotVote | TestQuorumDamage_NameNodeAfterWrongBit | TestQuorumDamage_DisksFilledByRolls | \
       TestTroubleshooting | TestReadme | TestHA_ByHand | TestHA_RollingReplacement | TestSwap_InPlace | \
-      TestContinuity_LastBatchUnread | TestPurgeAfterRestart*) echo claims ;;
+      TestContinuity_LastBatchUnread | TestPurgeAfterRestart) echo claims ;;
     TestRealLife) echo life ;;
     TestLimits_*) echo limits ;;
     TestDisks_*) echo disks ;;

@@ -150,7 +150,7 @@ func TestTicketNeed(t *testing.T) {
 		{"no key for the name", []string{"localhost"}, true, nil, true},
 		{"no key for one of its names", append(own, "localhost"), true, nil, true},
 		{"one of the names is the node's", append(own, "localhost"), false, nil, false},
-		{"no ACL", nil, false, nil, false},
+		{"no list", nil, false, nil, false},
 	} {
 		answer = step.answer
 		if n.decide(t.Context(), step.dialed, step.certain); n.isOpen(t.Context()) != step.open {
