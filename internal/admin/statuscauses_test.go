@@ -110,7 +110,7 @@ func causeCases() map[string]causeCase {
 		"nodes first": {pair(down, down), changes{on("23", func(n *Node) { *n = Node{Peer: n.Peer, Address: n.Address, Error: "x", refused: true} })},
 			"is not running", "jn2 and jn3 systemctl start hadoop-hdfs-journalnode"},
 		"all restarted": {pair(active, standby), changes{on("123", func(n *Node) { n.Writing = WritingNo })},
-			"its next edit or roll", "host1 systemctl restart hadoop-hdfs-namenode"},
+			"abort at its next edit or roll", "host1 systemctl restart hadoop-hdfs-namenode"},
 		"one restarted":     {pair(active, standby), changes{on("3", func(n *Node) { n.Writing = WritingNo })}, "no segment open", "dfsadmin -fs hdfs://ns1 -rollEdits"},
 		"frozen":            {pair(active, standby), changes{on("23", func(n *Node) { n.Last-- }), health("23", servlet.JournalHealth{DiskError: "/jn hangs"})}, "/jn hangs", "jn2 and jn3 dmesg"},
 		"full":              {pair(active, standby), changes{health("2", servlet.JournalHealth{SpaceError: "is full"})}, "is full", "jn2 df -h /jn"},

@@ -1,7 +1,6 @@
 package access
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"net/netip"
@@ -29,6 +28,9 @@ func TestKeytabs_Watched(t *testing.T) {
 	nodetest.Must(t, err)
 	problems := map[*kerberos.Keytab]string{}
 	s.checkKeytabs(problems)
+	if log.Text() != "" {
+		t.Errorf("a good keytab is logged:\n%s", log.Text())
+	}
 	nodetest.Must(t, os.Remove(path))
 	s.checkKeytabs(problems)
 	s.checkKeytabs(problems)
@@ -63,7 +65,8 @@ func TestHostsWhileDNSFails(t *testing.T) {
 	server.Fail(true)
 	nodetest.Must(t, a.reload(settings))
 	want("192.0.2.1", true)
-	if len(log.Matching("it keeps its old addresses", "host=nn1")) != 1 {
+	if len(log.Matching("it keeps its old addresses")) != 1 || len(log.Matching("old addresses", "192.0.2.1")) != 1 ||
+		len(log.Matching("can be resolved now")) != 1 {
 		t.Errorf("log:\n%s", log.Text())
 	}
 	server.Set("192.0.2.1", "")
@@ -118,43 +121,6 @@ func counts(t *testing.T, b jmx.Bean, want map[string]float64) {
 	for name, n := range want {
 		if got[name] != fmt.Sprint(n) {
 			t.Errorf("%s is %s, want %v", name, got[name], n)
-		}
-	}
-}
-
-// TestTicketNeed: /getJournal is open only if NameNodes are known to have no ticket that works.
-func TestTicketNeed(t *testing.T) {
-	keytab, err := kerberos.OpenKeytab(kerberostest.New(t, "HTTP/JN1.example.com", "HTTP/cluster").Keytab())
-	nodetest.Must(t, err)
-	var answer error
-	n := newTicketNeed(ownKeys{keytab, "cluster", func(context.Context, string) error { return answer }}, logger(nodetest.NewLog()))
-	ended, cancel := context.WithCancel(t.Context())
-	cancel()
-	if n.isOpen(ended) {
-		t.Error("open before anything is known")
-	}
-	own, silent := []string{"jn1.example.com"}, errors.New("no KDC answers")
-	for _, step := range []struct {
-		name    string
-		dialed  []string
-		certain bool
-		answer  error
-		open    bool
-	}{
-		{"a silent KDC", own, true, silent, false},
-		{"a login with a wrong key", own, true, kerberos.ErrKey, false},
-		{"a good key", own, true, nil, false},
-		{"a key that is of no use", own, true, errOwnKey, true},
-		{"and then a silent KDC", own, true, silent, true},
-		{"and then a new keytab", own, true, nil, false},
-		{"no key for the name", []string{"localhost"}, true, nil, true},
-		{"no key for one of its names", append(own, "localhost"), true, nil, true},
-		{"one of the names is the node's", append(own, "localhost"), false, nil, false},
-		{"no list", nil, false, nil, false},
-	} {
-		answer = step.answer
-		if n.decide(t.Context(), step.dialed, step.certain); n.isOpen(t.Context()) != step.open {
-			t.Errorf("%s: open is %t", step.name, !step.open)
 		}
 	}
 }

@@ -31,7 +31,8 @@ type identity struct {
 	rules     atomic.Pointer[principals.Rules]
 	log       *slog.Logger
 
-	keytabs []*kerberos.Keytab // all that are in use
+	keytabs      []*kerberos.Keytab // all that are in use
+	loginFailure string             // what the log has last said; only watch uses it
 }
 
 // newIdentity reads the keytab. An error is whatever would make the node refuse all clients.
@@ -106,19 +107,25 @@ const watchInterval = 5 * time.Second
 
 // watch keeps the node logged in, and logs what would fail later: a login, and a keytab that cannot be read any more.
 func (id *identity) watch(ctx context.Context) {
-	problems, failure := map[*kerberos.Keytab]string{}, ""
+	problems := map[*kerberos.Keytab]string{}
 	every(ctx, watchInterval, nil, func() {
 		id.checkKeytabs(problems)
-		switch now := errorText(id.login.Renew(ctx)); {
-		case now == failure || ctx.Err() != nil:
-		case now != "":
-			id.log.Error("the node cannot log in: without a ticket it cannot ask other nodes, which a recovery may need", "error", now)
-			failure = now
-		default:
-			id.log.Info("the node has logged in again")
-			failure = now
+		if err := id.login.Renew(ctx); ctx.Err() == nil {
+			id.reportLogin(errorText(err))
 		}
 	})
+}
+
+// reportLogin logs why a login has failed, or "" for a success, unless the login before had the same result.
+func (id *identity) reportLogin(failure string) {
+	switch failure {
+	case id.loginFailure:
+	case "":
+		id.log.Info("the node has logged in again")
+	default:
+		id.log.Error("the node cannot log in: without a ticket it cannot ask other nodes, which a recovery may need", "error", failure)
+	}
+	id.loginFailure = failure
 }
 
 func errorText(err error) string {

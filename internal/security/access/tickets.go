@@ -69,7 +69,7 @@ func signatureSecret(path string, log *slog.Logger) ([]byte, error) {
 		if err == nil && len(secret) == 0 {
 			err = missing.EmptyCookieSecret.Errorf("%s, hadoop.http.authentication.signature.secret.file, is empty: every client could sign a cookie", path)
 		}
-		if err == nil || !errors.Is(err, os.ErrNotExist) {
+		if !errors.Is(err, os.ErrNotExist) {
 			return secret, err
 		}
 		log.Warn("hadoop.http.authentication.signature.secret.file does not exist: cookies of other services are not accepted", "file", path)
@@ -107,8 +107,19 @@ func (a *httpAccess) acceptTickets(s *hadoopconf.JournalNode, id *identity, cook
 	if web.Knox {
 		a.tickets.Kind = httpauth.AltKerberos
 	}
-	a.own = ownKeys{keytab, s.RPC.Address.Host, func(ctx context.Context, host string) error {
-		i, err := id.login.Negotiate(ctx, host)
+	a.own = ownKeys{keytab, s.RPC.Address.Host, keyTrial(acceptor, id.login.Negotiate)}
+	if !required {
+		a.need = newTicketNeed(a.own, a.log)
+	}
+	return nil
+}
+
+// keyTrial returns a function that gets a ticket for HTTP/host and accepts it. Its error wraps errOwnKey if the keytab lacks the KDC's key.
+func keyTrial(
+	acceptor *kerberos.Acceptor, negotiate func(ctx context.Context, host string) (*kerberos.Initiation, error),
+) func(ctx context.Context, host string) error {
+	return func(ctx context.Context, host string) error {
+		i, err := negotiate(ctx, host)
 		if err != nil {
 			return err
 		}
@@ -116,11 +127,7 @@ func (a *httpAccess) acceptTickets(s *hadoopconf.JournalNode, id *identity, cook
 			return fmt.Errorf("%w: %w", errOwnKey, err)
 		}
 		return err
-	}}
-	if !required {
-		a.need = newTicketNeed(a.own, a.log)
 	}
-	return nil
 }
 
 // ticketUser returns what accepts a client's ticket and returns its user.

@@ -238,3 +238,48 @@ func TestGroupsCrowd(t *testing.T) {
 		}
 	})
 }
+
+// TestGroupsExpireWithTheOldestSource: cached groups are used no longer than any source that has contributed to them allows.
+func TestGroupsExpireWithTheOldestSource(t *testing.T) {
+	conf := hadoopconf.GroupMapping{Sources: make([]hadoopconf.GroupSource, 2), Combined: true, CacheTime: cacheTime}
+	soon, later := time.Now().Add(time.Hour), time.Now().Add(2*time.Hour)
+	for want, first := range map[time.Time][]string{soon: {"one"}, later: nil} {
+		known := membership{bySource: []finding{{first, soon}, {[]string{"two"}, later}}, expires: soon}
+		if got := known.refreshed(conf, func(int) ([]string, error) { return nil, errBroken }); !got.expires.Equal(want) {
+			t.Errorf("with %q from the first source, the groups expire in %v", first, time.Until(got.expires))
+		}
+	}
+}
+
+// TestGroupsReportFailures: a source that fails is reported, but not for an unknown user, nor when the node stops.
+func TestGroupsReportFailures(t *testing.T) {
+	for err, want := range map[error]int{nil: 0, errDown: 1, outage{errUnknownUser}: 0} {
+		withCache(t, nil, func(c *cache) {
+			reported := 0
+			c.failed, c.first.err = func(string, error) { reported++ }, err
+			_, _ = c.Of(c.t.Context(), "ann")
+			c.first.takes = time.Minute
+			c.consult("bob")
+			synctest.Wait()
+			c.Close()
+			if reported != want {
+				t.Errorf("%v is reported %d times", err, reported)
+			}
+		})
+	}
+}
+
+// TestGroupsOfUnknownUsers: users without groups stay cached until there are maxUsers of them.
+func TestGroupsOfUnknownUsers(t *testing.T) {
+	withCache(t, nil, func(c *cache) {
+		c.first.groups = ""
+		for i := range maxUsers - 2 {
+			c.mapping.users[fmt.Sprint(i)] = membership{}
+		}
+		c.want(0, "ann", 1, "")
+		c.want(0, "bob", 1, "")
+		c.want(0, "ann", 0, "")
+		c.want(0, "cat", 1, "")
+		c.want(0, "ann", 1, "")
+	})
+}

@@ -51,6 +51,8 @@ func TestOtherSystems(t *testing.T) {
 		"only the first group": {`printf 'staff\000'; echo "id: failed to get groups for user 'ann'" >&2; exit 1`, nil, "failed to get groups"},
 		"environment":          {`printf '%s\000' "$NSS_WRAPPER_GROUP"`, []string{"/groups"}, ""},
 		"torn":                 {`case $1 in -Gnz) printf 'staff\000'; exit 1;; -Gz) exit 1;; esac`, nil, "1 names of groups, and 0 numbers"},
+		"locale":               {`printf '%s\000' "$LC_ALL"`, []string{"C"}, ""},
+		"no numbers":           {`case $1 in -Gnz) printf 'staff\000'; exit 1;; *) exit 2;; esac`, nil, "exit status 2"},
 		"killed":               {`kill -9 $$`, nil, "signal: killed"},
 		"half":                 {`printf 'staff\000'; kill -9 $$`, nil, "signal: killed"},
 		"failing":              {`exit 2`, nil, "exit status 2"},
@@ -62,6 +64,7 @@ func TestOtherSystems(t *testing.T) {
 				t.Fatal(err)
 			}
 			t.Setenv("PATH", dir)
+			t.Setenv("LC_ALL", "POSIX")
 			t.Setenv("NSS_WRAPPER_GROUP", "/groups")
 			look, byFiles := authorize.SystemGroups()
 			got, err := look(t.Context(), "ann")

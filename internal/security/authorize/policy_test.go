@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"net/netip"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -154,5 +155,28 @@ func TestPolicyLog(t *testing.T) {
 		if !errors.As(err, &denied) || denied.Log != want {
 			t.Errorf("%v: %+v, want %s", release, denied, want)
 		}
+	}
+}
+
+// TestPolicyWithoutDNS: only the host in the caller's own principal is worth caching, and the log names each look-up that has failed.
+func TestPolicyWithoutDNS(t *testing.T) {
+	s := service(" staff", "", "*", "")
+	s.Client = "nn/_HOST@EXAMPLE.COM"
+	down := errors.New("down")
+	p, err := authorize.NewPolicy(hadoopconf.Authorization{Services: []hadoopconf.Service{s}}, authorize.Directory{
+		Groups: func(context.Context, string) ([]string, error) { return nil, down },
+		NameOf: func(_ context.Context, _ netip.Addr, expected func(string) bool) (string, error) {
+			if !expected("nn1") || expected("other") {
+				t.Error("the wrong host is expected")
+			}
+			return "nn1", down
+		}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	err = p.Check(t.Context(), authorize.Caller{User: "nn/nn1@EXAMPLE.COM", ShortUser: "nn", Protocol: protocol})
+	denied, ok := errors.AsType[*authorize.Denied](err)
+	if !ok || !regexp.MustCompile(`^Authorization failed .*groups are not known.*DNS does not answer`).MatchString(denied.Log) {
+		t.Errorf("%#v", err)
 	}
 }

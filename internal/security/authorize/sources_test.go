@@ -3,8 +3,10 @@ package authorize
 import (
 	"context"
 	"errors"
+	"fmt"
 	"log/slog"
 	"net"
+	"strings"
 	"testing"
 	"time"
 
@@ -57,5 +59,20 @@ func TestDirectoryDown(t *testing.T) {
 	sources, _ := Sources(hadoopconf.GroupMapping{Sources: []hadoopconf.GroupSource{{LDAP: directory}}}, slog.New(slog.DiscardHandler))
 	if got, err := sources[0](t.Context(), "hdfs"); got != nil || !errors.As(err, &outage{}) {
 		t.Errorf("got %q, %v", got, err)
+	}
+}
+
+// TestSources: each source gets its own kind of look-up, and a directory that cannot work is logged at once.
+func TestSources(t *testing.T) {
+	t.Setenv("PATH", t.TempDir())
+	t.Setenv("NSS_WRAPPER_GROUP", "/groups")
+	var log strings.Builder
+	conf := hadoopconf.GroupMapping{Sources: []hadoopconf.GroupSource{{LDAP: &hadoopconf.LDAP{}}, {}}}
+	sources, byFiles := Sources(conf, slog.New(slog.NewTextHandler(&log, nil)))
+	if len(sources) != 2 || !byFiles || !strings.Contains(log.String(), "LDAP cannot be asked") {
+		t.Fatalf("%d sources, by files: %t, log: %s", len(sources), byFiles, &log)
+	}
+	if _, err := sources[1](t.Context(), "ann"); !strings.Contains(fmt.Sprint(err), "nss_wrapper") {
+		t.Errorf("the system's source: %v", err)
 	}
 }

@@ -1,6 +1,15 @@
 package authorize
 
-import "testing"
+import (
+	"context"
+	"errors"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"testing"
+	"time"
+)
 
 // TestOtherSource: without id, the files are believed only if they are all that there is.
 func TestOtherSource(t *testing.T) {
@@ -15,5 +24,42 @@ func TestOtherSource(t *testing.T) {
 	}
 	if groups, err := fileGroups(t.Context(), "no-such-user"); err != nil || groups != nil {
 		t.Errorf("an unknown user: %q, %v", groups, err)
+	}
+}
+
+func TestFileGroups(t *testing.T) {
+	if groups, err := fileGroups(t.Context(), "root"); err != nil || !slices.Contains(groups, "root") {
+		t.Errorf("root: %q, %v", groups, err)
+	}
+}
+
+func fakeID(t *testing.T, script string) Lookup {
+	t.Helper()
+	path := filepath.Join(t.TempDir(), "id")
+	if err := os.WriteFile(path, []byte("#!/bin/sh\n"+script+"\n"), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	return idGroups(path)
+}
+
+// TestNumericUser: a name of digits has groups only if a user has that name, and not just that id.
+func TestNumericUser(t *testing.T) {
+	look := fakeID(t, `case $1 in -un) echo 4711;; *) printf 'staff\000';; esac`)
+	for name, want := range map[string][]string{"4711": {"staff"}, "1000": nil} {
+		if got, err := look(t.Context(), name); err != nil || !slices.Equal(got, want) {
+			t.Errorf("%s: %q, %v", name, got, err)
+		}
+	}
+}
+
+// TestIDThatHangs: the error has the cause, which decides whether a blocked user gets in. A child that keeps id's output open is not awaited.
+func TestIDThatHangs(t *testing.T) {
+	ctx, cancel := context.WithTimeoutCause(t.Context(), time.Millisecond, errDown)
+	defer cancel()
+	if _, err := fakeID(t, "exec sleep 60")(ctx, "ann"); !errors.Is(err, errDown) {
+		t.Errorf("after the timeout: %v", err)
+	}
+	if _, err := fakeID(t, "for i in $(seq 100); do echo; sleep 0.2; done &")(t.Context(), "ann"); !errors.Is(err, exec.ErrWaitDelay) {
+		t.Errorf("with a child: %v", err)
 	}
 }

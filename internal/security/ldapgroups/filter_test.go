@@ -24,6 +24,8 @@ func TestFormat(t *testing.T) {
 		"(uid={0}":                              "",
 		"(uid)":                                 "",
 		"(&a=b(c=d))":                           "",
+		"(a=b(c=d))":                            "",
+		"(!a=b)":                                "",
 		"(a=b)(c=d)":                            "",
 	} {
 		if got, err := format(pattern, []string{"a*"}); got != want || (err != nil) != (want == "") {
@@ -60,4 +62,22 @@ func FuzzFilter(f *testing.F) {
 			t.Errorf("the filter has %d bytes: %.100s", len(filter), filter)
 		}
 	})
+}
+
+// TestFilterLimits: the limits are on length and nesting, not on the number of parts.
+func TestFilterLimits(t *testing.T) {
+	for i, c := range []struct {
+		pattern, argument string
+		allowed           bool
+	}{
+		{strings.Repeat("(", 32), "", true},
+		{strings.Repeat("(", 33), "", false},
+		{strings.Repeat("(a=b)", 100), "", true},
+		{"{0}", strings.Repeat("x", maxAnswers-3), true},
+		{"{0}", strings.Repeat("x", maxAnswers-2), false},
+	} {
+		if err := checkSize(c.pattern, []string{c.argument}); (err == nil) != c.allowed {
+			t.Errorf("case %d: %v", i, err)
+		}
+	}
 }

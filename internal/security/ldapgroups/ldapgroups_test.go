@@ -4,9 +4,11 @@ import (
 	"bytes"
 	"context"
 	"crypto/tls"
+	"fmt"
 	"io"
 	"log/slog"
 	"net"
+	"runtime/debug"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -32,6 +34,7 @@ type server struct {
 	entries map[string][]entry
 	code    int // of each search
 	binds   atomic.Int32
+	last    atomic.Pointer[ber.Packet] // the last search
 }
 
 var people = map[string][]entry{
@@ -81,6 +84,7 @@ func (s *server) serve(conn net.Conn) {
 			answer(result(ldap.ApplicationBindResponse, code))
 			continue
 		}
+		s.last.Store(op)
 		filter, _ := ldap.DecompileFilter(op.Children[6])
 		for _, e := range s.entries[filter] {
 			attributes := sequence()
@@ -338,6 +342,68 @@ func TestTLS(t *testing.T) {
 	if open(conf).Check() == nil {
 		t.Error("the check passes without the trust store")
 	}
+}
+
+// TestSearchRequest: a search is below the URL's DN, asks only for the configured attributes, and has its time limit in whole seconds.
+func TestSearchRequest(t *testing.T) {
+	s := &server{entries: people}
+	conf := settings(listen(t, s.serve))
+	conf.Servers[0].Root, conf.GroupBase = "dc=example", "ou=groups"
+	for _, conf.SearchTimeout = range []time.Duration{2001 * time.Millisecond, 3 * time.Second} {
+		wantGroups(t, t.Context(), open(conf), "One")
+		fields := s.last.Load().Children
+		got := []any{fields[0].Value, fields[4].Value}
+		for _, attribute := range fields[7].Children {
+			got = append(got, attribute.Value)
+		}
+		if fmt.Sprint(got) != "[ou=groups,dc=example 3 cn uidNumber gidNumber]" {
+			t.Errorf("with %v: %v", conf.SearchTimeout, got)
+		}
+	}
+}
+
+// TestServerAfterRefusedBind: a server gets the next attempt too only if it has refused a user, and there is another user.
+func TestServerAfterRefusedBind(t *testing.T) {
+	wrong, right := hadoopconf.LDAPUser{Name: "cn=locked", Password: "wrong"}, settings().Users[0]
+	for _, c := range []struct {
+		users    []hadoopconf.LDAPUser
+		onSecond int32
+	}{{[]hadoopconf.LDAPUser{wrong, right}, 0}, {[]hadoopconf.LDAPUser{wrong}, 1}} {
+		var first, second server
+		conf := settings(listen(t, first.serve), listen(t, second.serve))
+		conf.Users = c.users
+		_, _ = open(conf).Groups(t.Context(), "ann")
+		if got := second.binds.Load(); got != c.onSecond {
+			t.Errorf("with %d users the second server gets %d binds", len(c.users), got)
+		}
+	}
+}
+
+// TestCancelledLookup: a look-up that is cancelled names its server, and uses up no attempts on the others.
+func TestCancelledLookup(t *testing.T) {
+	conf := settings(listen(t, (&server{entries: people}).serve), listen(t, new(server).serve))
+	conf.Attempts = 1
+	d := open(conf)
+	ended, cancel := context.WithCancel(t.Context())
+	cancel()
+	if _, err := d.Groups(ended, "ann"); !strings.Contains(fmt.Sprint(err), "the LDAP server "+conf.Servers[0].Address) {
+		t.Errorf("got %v", err)
+	}
+	wantGroups(t, t.Context(), d, "One")
+}
+
+// TestFailedHandshakeCloses: a connection whose handshake fails is not left open.
+func TestFailedHandshakeCloses(t *testing.T) {
+	defer debug.SetGCPercent(debug.SetGCPercent(-1)) // the garbage collector would close it
+	closed := make(chan struct{})
+	conf := settings(listen(t, func(conn net.Conn) {
+		_, _ = io.WriteString(conn, "this is not TLS")
+		hang(conn)
+		close(closed)
+	}))
+	conf.Servers[0].TLS, conf.Attempts = true, 1
+	wantError(t, t.Context(), conf, "", false)
+	<-closed
 }
 
 // FuzzAnswers: no answer of a server makes a look-up panic or hang.

@@ -84,7 +84,7 @@ func mutantsOf(p part, path, text string) ([]*mutant, error) {
 	var mutants []*mutant
 	ast.PreorderStack(syntax, nil, func(n ast.Node, parents []ast.Node) bool {
 		found, statement := file.replaced(n), innermostStatement(n, parents)
-		if p.statements && n == statement {
+		if p.removes(n) && n == statement {
 			found = append(found, file.removed(n, parents)...)
 		}
 		for _, m := range found {
@@ -105,6 +105,15 @@ func mutantsOf(p part, path, text string) ([]*mutant, error) {
 		}
 	}
 	return mutants, nil
+}
+
+// removes reports whether the part has mutants that lack such a statement.
+func (p part) removes(n ast.Node) bool {
+	switch n.(type) {
+	case *ast.ExprStmt, *ast.DeferStmt:
+		return p.statements && !p.keepsCalls
+	}
+	return p.statements
 }
 
 // innermostStatement returns n or its closest parent that stands in a list of statements, or nil if there is none.

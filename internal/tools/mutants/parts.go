@@ -18,6 +18,8 @@ type part struct {
 	testedIn []string
 	// statements adds the mutants that lack a statement.
 	statements bool
+	// keepsCalls exempts the statements that are only a call, for a package in which most of those write the log or free something.
+	keepsCalls bool
 }
 
 const (
@@ -49,9 +51,9 @@ var parts = []part{
 	{dir: copyset, testedIn: []string{whole}},
 	{dir: fsck, testedIn: []string{fsck}},
 	{dir: backup, testedIn: []string{backup}},
-	{dir: authorize, testedIn: []string{authorize, access}, statements: true},
-	{dir: access, testedIn: []string{access, "internal/daemon"}, statements: true},
-	{dir: ldapgroups, testedIn: []string{ldapgroups, access}, statements: true},
+	{dir: authorize, testedIn: []string{authorize, access}, statements: true, keepsCalls: true},
+	{dir: access, testedIn: []string{access, "internal/daemon"}, statements: true, keepsCalls: true},
+	{dir: ldapgroups, testedIn: []string{ldapgroups, access}, statements: true, keepsCalls: true},
 }
 
 // findAll returns all mutants, and the names in the list of equivalent ones.

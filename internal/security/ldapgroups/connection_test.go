@@ -1,0 +1,36 @@
+package ldapgroups
+
+import (
+	"crypto/x509"
+	"testing"
+
+	ber "github.com/go-asn1-ber/asn1-ber"
+)
+
+// TestCheckHostName: only a certificate without DNS names is left to the check of its common name, and never for an address.
+func TestCheckHostName(t *testing.T) {
+	for _, c := range []struct {
+		host   string
+		names  []string
+		passes bool
+	}{{"dc1", nil, true}, {"dc1", []string{"dc1"}, true}, {"dc1", []string{"dc2"}, false}, {"192.0.2.1", nil, false}} {
+		if err := checkHostName(c.host, &x509.Certificate{DNSNames: c.names}); (err == nil) != c.passes {
+			t.Errorf("%+v: %v", c, err)
+		}
+	}
+}
+
+func TestAnswerLimits(t *testing.T) {
+	var c limitedConn
+	c.read.Store(maxAnswers)
+	if c.exhausted() {
+		t.Error("answers of the greatest length are refused")
+	}
+	var nested []byte
+	for range 20 {
+		nested = append([]byte{0x30, byte(len(nested))}, nested...)
+	}
+	if _, err := ber.DecodePacketErr(nested); err == nil {
+		t.Error("20 levels are decoded")
+	}
+}

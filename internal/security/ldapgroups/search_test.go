@@ -1,0 +1,30 @@
+package ldapgroups
+
+import (
+	"errors"
+	"testing"
+
+	"github.com/go-ldap/ldap/v3"
+
+	"gojn/internal/config/hadoopconf"
+)
+
+// TestFailedGroupSearch: a search for groups that fails is an error, and not a user without groups.
+func TestFailedGroupSearch(t *testing.T) {
+	busy := errors.New("busy")
+	conf := &hadoopconf.LDAP{UserBase: "users", UserFilter: hadoopconf.Setting{Value: "(uid={0})"}, MemberOf: "memberOf", Member: "member",
+		GroupFilter: hadoopconf.Setting{Value: "(objectClass=posixGroup)"}, GID: "gidNumber"}
+	s := search{conf, func(base, _ string, _ []string) ([]*ldap.Entry, error) {
+		if base != "users" {
+			return nil, busy
+		}
+		return []*ldap.Entry{ldap.NewEntry("uid=ann", map[string][]string{"memberOf": {""}})}, nil
+	}}
+	if _, err := s.groups("ann"); !errors.Is(err, busy) {
+		t.Errorf("got %v", err)
+	}
+	conf.UserFilter.Value = "(objectClass=posixAccount)"
+	if _, err := s.groups("ann"); errors.Is(err, busy) || !FailsInJavaToo(err) {
+		t.Errorf("a POSIX account without a primary group: %v", err)
+	}
+}
