@@ -68,7 +68,7 @@ func TestFullDisk(t *testing.T) {
 		err := j.Write(w.Info(), big)
 		wantError(t, err, javaerr.IOException, short.Error())
 		wantSpace(t, j, "the disk is full: journal was refused: ", "edits_inprogress_0000000000000000004: "+short.Error(),
-			"make room on the file system of "+path.Dir(journalRoot))
+			"free up space on the file system of "+path.Dir(journalRoot))
 		if s := j.Snapshot(); s.Highest != 10 || len(s.Bad) > 0 || s.Space.Free.FreeBytes != 0 {
 			t.Errorf("%+v", s)
 		}
