@@ -104,6 +104,10 @@ func rollServer(ts *testscript.TestScript, beans nodetest.NameNodeBeans) *hadoop
 
 func listenAt(ts *testscript.TestScript, address string) net.Listener {
 	l, err := net.Listen("tcp", address)
+	// A child that another script has just forked holds the closed listener until its exec.
+	for end := time.Now().Add(5 * time.Second); err != nil && time.Now().Before(end); time.Sleep(10 * time.Millisecond) {
+		l, err = net.Listen("tcp", address)
+	}
 	ts.Check(err)
 	return l
 }

@@ -33,6 +33,8 @@ type correction struct {
 var corrections = []correction{
 	{releases: "241f435", script: "status_putin", old: copyOver, new: "exec sh -c 'journalnode status; [ $? -le 2 ]'\n" + copyOver,
 		reason: "the script did not wait until the nodes had opened their journals"},
+	{"241f435", "edits_snapshots", `grep " at txid $txid, from the image" plan`, `grep " at txid $txid, from the fsimage" plan`,
+		"it looks for the wording of a note"},
 	{"4046bf5", "scrub", "nodes logged 1 'a damaged segment was replaced'", "nodes logged 1 'a damaged segment was repaired'",
 		"it waits for the wording of a line in the log"},
 	{"4046bf5", "backup", "appears saved/ns1/0000000004.partial-*/fsimage*", "appears saved/ns1/image.partial-*/fsimage*",
@@ -89,6 +91,24 @@ func read(t *testing.T, name string) string {
 // builds is the line with which a release's tests compile their binary.
 var builds = regexp.MustCompile(`exec\.Command\("go", "build", .*"-o", executable, "\."\)`)
 
+// patientListener is for the releases' stand-ins for NameNodes, which listen again on a port that they have just closed. A child that
+// another script has just forked may still hold it.
+const patientListener = `package main
+
+import (
+	"net"
+	"time"
+)
+
+func listenPatiently(address string) (net.Listener, error) {
+	l, err := net.Listen("tcp", address)
+	for end := time.Now().Add(5 * time.Second); err != nil && time.Now().Before(end); time.Sleep(10 * time.Millisecond) {
+		l, err = net.Listen("tcp", address)
+	}
+	return l, err
+}
+`
+
 // runScripts runs a release's own TestScripts with another binary, and returns the fields of the JSON that this has printed.
 func runScripts(t *testing.T, commit, binary string, corrections []correction) map[string]bool {
 	tree, printed := t.TempDir(), t.TempDir()
@@ -103,6 +123,11 @@ func runScripts(t *testing.T, commit, binary string, corrections []correction) m
 		}
 		return builds.ReplaceAllLiteralString(text, `exec.Command("cp", os.Getenv("GOJN_JOURNALNODE"), executable)`)
 	})
+	standIns := filepath.Join(dir, "scriptnamenodes_test.go")
+	if _, err := os.Stat(standIns); err == nil {
+		rewrite(standIns, strings.NewReplacer(`net.Listen("tcp", address)`, "listenPatiently(address)").Replace)
+		nodetest.Must(t, os.WriteFile(filepath.Join(dir, "patient_test.go"), []byte(patientListener), 0o644))
+	}
 	for _, c := range corrections {
 		if strings.Contains(c.releases, commit) {
 			rewrite(filepath.Join(dir, "testdata", "script", c.script+".txtar"), func(text string) string {
