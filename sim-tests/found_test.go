@@ -27,6 +27,8 @@ func TestFoundBugs(t *testing.T) {
 	three := Site{Nodes: 3, ScrubEvery: 10 * time.Second, StaysDown: -1}
 	tailing, syncing := three, three
 	tailing.Tailing, syncing.SyncEvery = true, 10*time.Second
+	catchingUp := tailing
+	catchingUp.CatchUpInProgress = true
 	for name, h := range map[string]History{
 		"a standby read the last batch of a node that had missed the election and then heard the writer": {Site: tailing, Steps: []Step{
 			by(0, Activate), by(2, Tail), by(0, Write, lost(nodeA, First), lost(nodeB, First)),
@@ -73,6 +75,10 @@ func TestFoundBugs(t *testing.T) {
 		"a standby that had read a first transaction from one node took over after it with the others": {Site: tailing, Steps: []Step{
 			by(0, Activate), by(0, Roll, lost(nodeA, Begin), lost(nodeB, Begin)),
 			by(1, Tail, Mishap{Node: nodeA, Call: JournaledEdits}, Mishap{Node: nodeB, Call: JournaledEdits}), by(1, Activate, lost(nodeC, First)),
+		}},
+		"a node that had missed only the finalization of a recovery withheld the last batch from a standby": {Site: catchingUp, Steps: []Step{
+			by(0, Activate, lost(nodeA, First)), by(0, Write), by(1, Tail), by(0, Write),
+			by(1, Activate, Mishap{Node: nodeB, Call: Finalize}, Mishap{Node: nodeA, Call: Reads}, Mishap{Node: nodeC, Call: Reads}), by(1, Tail),
 		}},
 		"a node that had promised more than the writer's epoch fetched nothing": {Site: syncing, Steps: []Step{
 			by(0, Activate), by(0, Roll, lost(nodeC, First)), by(0, Write),

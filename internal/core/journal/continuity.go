@@ -17,6 +17,8 @@ type recoveredEnd struct {
 	end storage.TxID
 	// chosen means that the writer has named this end. Otherwise the node has inferred it, and may have missed a later call.
 	chosen bool
+	// accepted means that acceptRecovery has succeeded, so that this node has the chosen copy.
+	accepted bool
 }
 
 var notRecovered = recoveredEnd{end: storage.InvalidTxID}

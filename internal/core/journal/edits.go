@@ -79,7 +79,7 @@ func (j *Journal) keepEdits(b batch, records []byte) {
 // noteWriter is called before the journal stores a writer's committed txid or starts its segment. Either shows that the writer has finished
 // its recovery. If an earlier writer's segment is still in progress here, this node has missed that recovery, which may have dropped the
 // last batch and given its txids to other edits. From then on the cache does not serve that batch, and a NameNode's manifest does not list
-// that segment.
+// that segment. The batch stays in the cache if this node has accepted the recovery, and has missed only the finalization.
 //
 // A higher promised epoch alone does not show a missed recovery. Between newEpoch and the recovery, every node has the earlier writer's
 // segment in progress, and Java's nodes serve it.
@@ -93,7 +93,9 @@ func (j *Journal) noteWriter(epoch storage.Epoch) {
 	}
 	if seg, ok := j.Snapshot().segmentAt(last, true); ok && seg.InProgress {
 		j.passed = seg.First
-		j.edits.DropFrom(max(j.fence.committedTxID()+1, seg.First))
+		if j.recovered != (recoveredEnd{end: j.highest, chosen: true, accepted: true}) {
+			j.edits.DropFrom(max(j.fence.committedTxID()+1, seg.First))
+		}
 	}
 }
 

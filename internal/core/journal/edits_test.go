@@ -240,6 +240,36 @@ func TestStaleBatchIsWithheld(t *testing.T) {
 	wantNoEdits(t, j, 8, javaerr.CacheMiss, "Newest txn ID available in the cache is 6")
 }
 
+// TestAcceptedBatchIsServed: a node that has accepted a writer's recovery, and has missed only its finalization, goes on serving the last
+// batch. It does not if the acceptance has failed, or if a later writer has recovered the segment again.
+func TestAcceptedBatchIsServed(t *testing.T) {
+	for name, tt := range map[string]struct {
+		recordFails bool
+		writer      storage.Epoch
+		last        storage.TxID
+	}{
+		"accepted":                  {false, 2, 8},
+		"the acceptance has failed": {true, 2, 6},
+		"a later writer":            {false, 3, 6},
+	} {
+		t.Run(name, func(t *testing.T) {
+			mem := vfs.NewMem()
+			j, _ := written(t, withEdits(newEnv(mem, noFetch), 1<<20))
+			w := newWriter(t, j, 2)
+			if tt.recordFails {
+				must(t, mem.RemoveAll(currentDir+"paxos"))
+				writeTo(t, mem, currentDir+"paxos", nil)
+			}
+			err := j.AcceptRecovery(t.Context(), w.Info(), journal.SegmentState{Start: 4, End: 8, InProgress: true}, "x")
+			if (err != nil) != tt.recordFails {
+				t.Fatalf("acceptRecovery: %v", err)
+			}
+			must(t, j.Heartbeat(committing(journal.RequestInfo{Epoch: tt.writer, Serial: 100}, 9)))
+			wantEdits(t, j, 5, 100, tt.last)
+		})
+	}
+}
+
 // TestStaleSegment: the manifest has the committed txid as Java's has it. A segment in progress is stale only if a writer has gone on
 // without it, not after a mere promise or restart.
 func TestStaleSegment(t *testing.T) {

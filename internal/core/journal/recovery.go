@@ -240,6 +240,7 @@ func (j *Journal) AcceptRecovery(ctx context.Context, r RequestInfo, accept Segm
 		if plan.download {
 			j.replaced(record)
 		}
+		j.noteRecovery(r, recoveredEnd{end: accept.End, chosen: true, accepted: true})
 		j.emit(RecoveryAccepted{State: accept, Epoch: r.Epoch, Downloaded: plan.download, From: from})
 		return nil
 	})
