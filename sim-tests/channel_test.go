@@ -148,6 +148,10 @@ func (n *node) served(p *process, req proto.Message) {
 	switch r := req.(type) { // Java's node would go on serving what these calls take away
 	case *pb.AcceptRecoveryRequestProto:
 		p.cachedTo = min(p.cachedTo, int64(r.GetStateToAccept().GetEndTxId()))
+	case *pb.StartLogSegmentRequestProto: // a node that has missed the recovery cannot tell that the others refuse this txid
+		if int64(r.GetTxid()) <= p.cachedTo {
+			p.cachedFrom, p.cachedTo = 0, 0
+		}
 	case *pb.DoRollbackRequestProto, *pb.DiscardSegmentsRequestProto, *pb.FormatRequestProto:
 		p.cachedFrom, p.cachedTo = 0, 0
 	}
