@@ -6,8 +6,10 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"math"
 	"os"
 	"strings"
+	"sync"
 	"syscall"
 	"time"
 
@@ -38,14 +40,12 @@ func reload(t *tool) error {
 	}
 	ctx, cancel := context.WithTimeoutCause(t.ctx, t.Duration("timeout"), fmt.Errorf("no answer within %v: see the node's log", t.Duration("timeout")))
 	defer cancel()
+	began, patience := time.Now(), sync.OnceValue(func() time.Duration { return timeUntilSignal(pid) })
 	err := daemon.Reload(ctx, pid)
-	if errors.Is(err, daemon.ErrNoSocket) && isNode(pid) && predatesSocket(pid) {
-		if err = syscall.Kill(pid, syscall.SIGHUP); err == nil {
-			t.linef("the node runs an earlier version, and was sent SIGHUP: see its log for the result")
+	for errors.Is(err, daemon.ErrNoSocket) && isNode(pid) { // it is still starting, or has no socket
+		if time.Since(began) >= patience() {
+			return reloadBySignal(t, pid)
 		}
-		return err
-	}
-	for errors.Is(err, daemon.ErrNoSocket) && isNode(pid) { // it is still starting
 		if err = admin.Sleep(ctx, 20*time.Millisecond); err == nil {
 			err = daemon.Reload(ctx, pid)
 		}
@@ -67,9 +67,33 @@ func isNode(pid int) bool {
 	return strings.TrimSpace(string(name)) == "journalnode" && !errors.Is(err, fs.ErrNotExist)
 }
 
-// predatesSocket reports whether a node is known to be one of the first two releases, which may still run after an upgrade. No other node
-// gets SIGHUP, because that ends a node on a terminal.
-func predatesSocket(pid int) bool {
+// timeUntilSignal returns how long to wait for a node's socket before the node gets SIGHUP instead. The first two releases have no socket,
+// and may still run after an upgrade. Later ones should not get the signal, because it ends a node on a terminal or in its first moments.
+func timeUntilSignal(pid int) time.Duration {
 	program, err := os.ReadFile(fmt.Sprintf("/proc/%d/exe", pid))
-	return err == nil && !bytes.Contains(program, []byte(daemon.SocketPrefix))
+	switch {
+	case err == nil && !bytes.Contains(program, []byte(daemon.SocketPrefix)):
+		return 0
+	case errors.Is(err, fs.ErrPermission) && lacksTerminal(pid):
+		// Linux hides the program of a process with another primary group, and the second release's unit had one.
+		return 2 * time.Second
+	default:
+		return math.MaxInt64
+	}
+}
+
+// lacksTerminal reports whether a process is known to have no controlling terminal.
+func lacksTerminal(pid int) bool {
+	const terminalField = 4 // after the name: state, parent, process group, session, terminal
+	stat, _ := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
+	fields := strings.Fields(string(stat[bytes.LastIndexByte(stat, ')')+1:]))
+	return len(fields) > terminalField && fields[terminalField] == "0"
+}
+
+func reloadBySignal(t *tool, pid int) error {
+	if err := syscall.Kill(pid, syscall.SIGHUP); err != nil {
+		return fmt.Errorf("sending SIGHUP to process %d: %w", pid, err)
+	}
+	t.linef("the node seems to run an earlier version, and was sent SIGHUP: see its log for the result")
+	return nil
 }

@@ -62,3 +62,53 @@ func TestReloadDuringStartup(t *testing.T) {
 		t.Errorf("%v: %s", err, out)
 	}
 }
+
+// TestReloadOfEarlierRelease: a node without a socket gets SIGHUP, also if its program cannot be read, as after an upgrade that changes
+// the unit's group. Such a node might be a new one that is starting, so on a terminal it gets none.
+func TestReloadOfEarlierRelease(t *testing.T) {
+	for name, tt := range map[string]struct {
+		mode               os.FileMode
+		terminal, signaled bool
+	}{
+		"readable":                 {mode: 0o755, signaled: true},
+		"unreadable":               {mode: 0o111, signaled: true},
+		"unreadable on a terminal": {mode: 0o111, terminal: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			dir := t.TempDir()
+			nodetest.Must(t, os.Chmod(filepath.Dir(dir), 0o755)) // for the other user
+			// Another process writes the programs: a child that this one forks meanwhile would keep them busy.
+			install := func(from, name string, mode os.FileMode) string {
+				to := filepath.Join(dir, name)
+				nodetest.Must(t, exec.Command("install", "-m", fmt.Sprintf("%o", mode), from, to).Run())
+				return to
+			}
+			var user *syscall.Credential // root could read any program
+			if os.Geteuid() == 0 {
+				user = &syscall.Credential{Uid: 65534, Gid: 65534}
+			}
+			node := exec.Command(install("/bin/sh", "journalnode", tt.mode), "-c",
+				`trap 'exit 7' HUP; echo trapped >&2; while :; do sleep 0.05; done`)
+			node.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
+			if tt.terminal {
+				terminal(t, node)
+			}
+			node.SysProcAttr.Credential = user
+			p := launchBy(t, nil, node)
+			p.log.Await(t, p.done, 1, "trapped")
+
+			timeout, want := "3s", "no answer within"
+			if tt.signaled {
+				timeout, want = "1m", "was sent SIGHUP"
+			}
+			reload := exec.Command(install(executable, "new", 0o755), "reload", "--pid", fmt.Sprint(node.Process.Pid), "--timeout", timeout)
+			reload.SysProcAttr = &syscall.SysProcAttr{Credential: user}
+			if out, err := reload.CombinedOutput(); (err == nil) != tt.signaled || !strings.Contains(string(out), want) {
+				t.Fatalf("%v, want %q: %s", err, want, out)
+			}
+			if tt.signaled && p.exit() != 7 {
+				t.Errorf("the node ended with %v, not by its trap of SIGHUP", node.ProcessState)
+			}
+		})
+	}
+}
