@@ -19,7 +19,7 @@ var unsupportedKeys = &section{title: "Keys that are ignored with a warning", in
 	{Name: "hadoop.http.selector.count", Default: "-1", In27: NotIn27, Doc: "There are no selector threads."},
 	{Name: "hadoop.http.temp.dir", In27: NotIn27, Doc: "No web application is unpacked."},
 	{Name: "hadoop.ssl.keystores.factory.class", Default: "org.apache.hadoop.security.ssl.FileBasedKeyStoresFactory", File: CoreDefault,
-		Doc: "Key stores are read from files."},
+		Doc: "Keystores are read from files."},
 	{Name: "hadoop.http.sni.host.check.enabled", Default: "false", File: CoreDefault, In27: NotIn27,
 		Doc: "The Host header is not compared with the certificate."},
 	{Name: "ipc.server.reuseaddr", Default: "true", File: CoreDefault, In27: NotIn27, Doc: "The listener always reuses addresses."},
