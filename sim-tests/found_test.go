@@ -80,6 +80,12 @@ func TestFoundBugs(t *testing.T) {
 			by(0, Activate, lost(nodeA, First)), by(0, Write), by(1, Tail), by(0, Write),
 			by(1, Activate, Mishap{Node: nodeB, Call: Finalize}, Mishap{Node: nodeA, Call: Reads}, Mishap{Node: nodeC, Call: Reads}), by(1, Tail),
 		}},
+		"--follow waited for the empty segment of a start that only one node had accepted": {Site: catchingUp, Steps: []Step{
+			{Kind: Follow}, by(0, Activate), by(0, Roll, lost(nodeA, Begin), lost(nodeB, Begin)),
+			by(2, Tail, Mishap{Node: nodeA, Call: JournaledEdits}, Mishap{Node: nodeB, Call: JournaledEdits}),
+			by(2, Activate, Mishap{Node: nodeC, Call: PrepareRecovery}, Mishap{Node: nodeC, Call: AcceptRecovery}, Mishap{Node: nodeC, Call: Finalize}),
+			by(1, Activate, lost(nodeC, First)), {Kind: Sleep, For: 3 * time.Second}, by(0, Tail), by(0, Tail), by(0, Tail), by(0, Tail),
+		}},
 		"a node that had promised more than the writer's epoch fetched nothing": {Site: syncing, Steps: []Step{
 			by(0, Activate), by(0, Roll, lost(nodeC, First)), by(0, Write),
 			by(1, Activate, lost(nodeA, NewEpoch), lost(nodeB, NewEpoch)), by(1, Activate, lost(nodeA, NewEpoch), lost(nodeB, NewEpoch)),

@@ -39,20 +39,6 @@ type OpenSegment struct {
 	lastFrame []byte // is read again, and shows that the file is still the same
 }
 
-// LookAgain asks the nodes that have answered. The others are not waited for a second time.
-func (c *Cluster) LookAgain(ctx context.Context, q Quorum) (Quorum, error) {
-	q.Nodes = slices.Clone(q.Nodes)
-	errs := make([]error, len(q.Nodes))
-	var asking sync.WaitGroup
-	for i, n := range q.Nodes {
-		if n.Error == "" {
-			asking.Go(func() { q.Nodes[i], errs[i] = c.ask(ctx, n.Peer, q.Journal) })
-		}
-	}
-	asking.Wait()
-	return q, cmp.Or(cmp.Or(errs...), context.Cause(ctx))
-}
-
 // HidesEnd reports whether the node may have had transactions after Last: a gojn node does not list a segment that is damaged.
 func (n Node) HidesEnd() bool { return n.afterHealth > n.Last || n.damagedAtEnd() }
 

@@ -149,3 +149,28 @@ func TestOpenSegmentThatDiffers(t *testing.T) {
 		t.Errorf("after a format: %v", err)
 	}
 }
+
+// TestLookAgain: a command that asks again distrusts what its first look would: a start that only one node has accepted, and a node whose
+// segments overlap.
+func TestLookAgain(t *testing.T) {
+	f := follow(t)
+	q, err := f.Cluster.Look(t.Context(), f.Cluster.Journals[0])
+	nodetest.Must(t, err)
+
+	f.write(2, 2, 9, 0, 1)
+	f.nodes[0].NewEpoch()
+	nodetest.Must(t, f.nodes[0].StartSegment(4))
+	q, err = f.Cluster.LookAgain(t.Context(), q)
+	if err != nil || q.Committed() > 1 {
+		t.Errorf("txid %d counts as committed because of one node's empty segment: %v", q.Committed(), err)
+	}
+
+	nodetest.Must(t, f.nodes[1].StartSegment(3))
+	nodetest.Must(t, f.nodes[1].Journal(3, 3, 2, 9))
+	nodetest.Must(t, f.nodes[1].Finalize(3, 4))
+	nodetest.Must(t, f.nodes[1].Finalize(1, 3))
+	q, err = f.Cluster.LookAgain(t.Context(), q)
+	if n := q.Nodes[1]; err != nil || n.Overlap == nil || n.Error == "" {
+		t.Errorf("the node with the overlap %v has the error %q: %v", n.Overlap, n.Error, err)
+	}
+}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"sync"
 
 	"golang.org/x/sync/errgroup"
 
@@ -22,12 +23,32 @@ type Quorum struct {
 // with an Overlap has an Error, so that no command takes edits from it.
 func (c *Cluster) Look(ctx context.Context, j peers.Journal) (Quorum, error) {
 	q, err := c.look(ctx, j)
+	q.failOverlapping()
+	return q, err
+}
+
+// LookAgain is Look for the nodes that have answered. The others are not waited for a second time.
+func (c *Cluster) LookAgain(ctx context.Context, q Quorum) (Quorum, error) {
+	q.Nodes = slices.Clone(q.Nodes)
+	errs := make([]error, len(q.Nodes))
+	var asking sync.WaitGroup
+	for i, n := range q.Nodes {
+		if n.Error == "" {
+			asking.Go(func() { q.Nodes[i], errs[i] = c.ask(ctx, n.Peer, q.Journal) })
+		}
+	}
+	asking.Wait()
+	q.ignoreRefusedStarts()
+	q.failOverlapping()
+	return q, cmp.Or(cmp.Or(errs...), context.Cause(ctx))
+}
+
+func (q Quorum) failOverlapping() {
 	for i, n := range q.Nodes {
 		if n.Overlap != nil {
 			q.Nodes[i].Error = n.Overlap.String()
 		}
 	}
-	return q, err
 }
 
 func (c *Cluster) look(ctx context.Context, j peers.Journal) (Quorum, error) {
