@@ -127,8 +127,8 @@ func unreadable(err error, root string) error {
 // removed are finalized segments whose files were removed under this process.
 type removed []storage.Segment
 
-// add takes those that have vanished, of which left have not or are back. It leaves out the oldest segments if later finalized ones
-// have stayed: that is a purge by hand, to make room.
+// add records the segments that have vanished. The segments in left have stayed or are back. It leaves out the oldest segments if later
+// finalized ones have stayed: that is a purge by hand, to make room.
 func (r *removed) add(vanished, left []storage.Segment) {
 	stayed := len(left) > 0 && !left[0].InProgress && !slices.Contains(vanished, left[0])
 	for _, s := range vanished {

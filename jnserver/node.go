@@ -56,7 +56,7 @@ type Node struct {
 	closed   bool
 	journals map[string]*journal.Journal
 	opening  map[string]*opening
-	// nameservices are those that calls have named last, by the id of the journal.
+	// nameservices maps a journal's id to the nameservice that its calls have named last.
 	nameservices map[string]string
 	formats      map[string]int      // formats under way: their journals are not forgotten
 	failed       map[string]error    // journals that could not be opened, with the last reason

@@ -35,7 +35,7 @@ type reader struct {
 	purged time.Time    // when it did, if that was purged; else zero
 }
 
-// readers are those of one journal, the latest last.
+// readers lists the readers of one journal, the latest last.
 type readers []reader
 
 // asked notes a request for the edits from a txid on, and reports whether it is one for purged edits that the client needs.

@@ -9,13 +9,13 @@ import (
 type Vote uint64
 
 const (
-	// VoteUnknown is that of a node which does not say: a Java node, which always votes, or an older gojn.
+	// VoteUnknown is the state of a node which does not say: a Java node, which always votes, or an older gojn.
 	VoteUnknown Vote = iota
-	// VoteWithheld is that of a node which does not know what it has promised, and takes no part.
+	// VoteWithheld is the state of a node which does not know what it has promised, and takes no part.
 	VoteWithheld
-	// VoteBlank is that of a node which votes and on which no writer has ever started a segment.
+	// VoteBlank is the state of a node which votes and on which no writer has ever started a segment.
 	VoteBlank
-	// VoteInformed is that of a node which votes and on which a writer has started a segment.
+	// VoteInformed is the state of a node which votes and on which a writer has started a segment.
 	VoteInformed
 )
 

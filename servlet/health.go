@@ -20,7 +20,7 @@ type Health struct {
 	// Ready: the node has started, takes calls and is not stopping.
 	Ready    bool            `json:"ready"`
 	Journals []JournalHealth `json:"journals"`
-	// Release is that of Hadoop whose rules the node follows (gojn.compat.release).
+	// Release is the Hadoop release whose rules the node follows (gojn.compat.release).
 	Release string `json:"release,omitempty"`
 	// Asked are the ids of journals that clients have asked for and that are not on this node. They do not make it degraded.
 	Asked []string `json:"asked,omitempty"`
@@ -200,13 +200,13 @@ func (j JournalHealth) Summary() string {
 // OK reports whether the journal is in order.
 func (j JournalHealth) OK() bool { return len(j.AllFaults()) == 0 }
 
-// FailedDownloads are those from nodes that are up.
+// FailedDownloads returns the trial downloads that have failed from nodes that are up.
 func (h Health) FailedDownloads() []Download {
 	return slices.DeleteFunc(slices.Clone(h.Downloads), func(d Download) bool { return d.Error == "" || !d.Reachable })
 }
 
-// AllFaults are those that make no journal degraded. The node serves its writers all the same, and a restart does not help. It may fail a
-// standby, or a recovery that needs another node's segment.
+// AllFaults returns the node's faults that make no journal degraded. The node serves its writers all the same, and a restart does not help.
+// It may fail a standby, or a recovery that needs another node's segment.
 func (h Health) AllFaults() (list fault.List) {
 	for _, j := range h.Journals {
 		if j.Overlap != nil && !j.Unused {

@@ -19,7 +19,7 @@ type JournalInQuorum struct {
 	JournalID string `json:"jid"`
 	InQuorum  bool   `json:"inQuorum"`
 	Reason    string `json:"reason"`
-	// Kind is that of the fault that keeps the node out; "" if it is in, or if nothing is known yet.
+	// Kind is the kind of the fault that keeps the node out; "" if it is in, or if nothing is known yet.
 	Kind fault.Kind `json:"kind,omitempty"`
 }
 

@@ -16,7 +16,7 @@ type LogLevels interface {
 	SetLevel(logger, level, client string) error
 }
 
-// levelWords are those of the lines that `hadoop daemonlog` prints, which differ by release. Scripts read them.
+// levelWords are the words in the lines that `hadoop daemonlog` prints, which differ by release. Scripts read them.
 type levelWords struct{ submitted, effective, bad, class string }
 
 var (

@@ -9,7 +9,7 @@ type Page struct {
 	Started  time.Time
 	Health   Health
 	InQuorum InQuorum
-	// Journals are those that are open, by id.
+	// Journals are the open journals, by id.
 	Journals map[string]PageJournal
 	// DiskFullSoon: the log has announced that a disk of the edits will be full soon.
 	DiskFullSoon bool
@@ -17,7 +17,7 @@ type Page struct {
 	CertificateEnds time.Time
 	// CertificateSoon: the log warns that it does soon.
 	CertificateSoon bool
-	// Warnings are those of the configuration.
+	// Warnings are the warnings about the configuration.
 	Warnings []string
 }
 

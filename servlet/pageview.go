@@ -186,7 +186,7 @@ func nodeFacts(p Page, now time.Time) []fact {
 	return facts
 }
 
-// journalFacts are those of a journal that is open.
+// journalFacts returns the facts that the page shows of an open journal.
 func journalFacts(j PageJournal, now time.Time) []fact {
 	facts := []fact{
 		{Name: "Last txid", Value: txid(j.LastTxID)},

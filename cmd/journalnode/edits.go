@@ -72,7 +72,7 @@ func txidFlags(more ...cli.Flag) []cli.Flag {
 	}, more...)
 }
 
-// filterFlags are those of a command that can also choose operations by their content.
+// filterFlags returns the flags of a command that can also choose operations by their content.
 func filterFlags(more ...cli.Flag) []cli.Flag {
 	return append([]cli.Flag{
 		&cli.StringFlag{Name: "from", Usage: "begin at `TXID|TIME`; a time must include its zone, as in 2026-03-01T14:05Z"},

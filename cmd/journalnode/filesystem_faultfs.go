@@ -17,7 +17,7 @@ const buildNote = ", TEST BUILD with faultfs: it loses edits on purpose"
 // faultPlan is the plan for [faultfs.New]; the linker may set another.
 var faultPlan = "forget=64"
 
-// fileSystem returns one that loses edits, and logs that.
+// fileSystem returns a file system that loses edits, and logs that.
 func fileSystem(log *slog.Logger) (vfs.FS, error) {
 	kill := func() {
 		_ = syscall.Kill(os.Getpid(), syscall.SIGKILL) // cannot fail

@@ -20,7 +20,7 @@ func configFlags() []cli.Flag {
 	}
 }
 
-// arguments are those of a command, except the flags that only it has: the cli.Context has their values.
+// arguments is a command's parsed command line. The values of flags that only this command has are in the cli.Context.
 type arguments struct {
 	conf     hadoopconf.Options
 	words    []string // that are not flags, for a command with Args

@@ -64,7 +64,7 @@ type nodeHealth struct {
 	URL  string `json:"url,omitempty"`
 	OK   bool   `json:"ok"`
 	Text string `json:"text"`
-	// Faults are those of the node and its journals; with --in-quorum those that keep it out.
+	// Faults are the faults of the node and its journals. With --in-quorum they are only the faults that keep it out.
 	Faults fault.List `json:"faults,omitempty"`
 }
 

@@ -31,7 +31,7 @@ other argument, startup fails.`,
 	}
 }
 
-// nodeOptions are those of a node with these arguments. It applies what they say of the whole process.
+// nodeOptions returns the options of a node with these arguments. It also applies the settings that affect the whole process.
 func nodeOptions(args arguments) daemon.Options {
 	warnings := slices.Concat(args.warnings, useJavaTimeZone(args.conf.System), limitMemory(args.maxHeap, args.conf), useJavaKrb5Conf(args.conf.System))
 	return daemon.Options{Conf: args.conf, Warnings: warnings, Agents: args.agents, OpenFileSystem: fileSystem,

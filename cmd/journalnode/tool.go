@@ -112,7 +112,7 @@ func journalFlag() cli.Flag {
 	return &cli.StringSliceFlag{Name: "journal", Usage: "work only on the journal `NAME`, not on all journals"}
 }
 
-// clusterFlags are those of a command that calls tool.cluster, after its own.
+// clusterFlags returns a command's own flags, followed by the flags that tool.cluster reads.
 func clusterFlags(own ...cli.Flag) []cli.Flag {
 	return slices.Concat(own, []cli.Flag{journalFlag(), jsonFlag(),
 		&cli.DurationFlag{Name: "timeout", Value: 10 * time.Second, Usage: "wait at most `DURATION` for a node's answer"},

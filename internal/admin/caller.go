@@ -24,7 +24,8 @@ import (
 	"gojn/internal/security/ssl"
 )
 
-// clientProtocol is that of hdfs dfs and dfsadmin. NamenodeProtocol has a roll too, but service authorization keeps it for NameNodes.
+// clientProtocol is the protocol of hdfs dfs and dfsadmin. NamenodeProtocol has a roll too, but service authorization keeps it for
+// NameNodes.
 const clientProtocol = "org.apache.hadoop.hdfs.protocol.ClientProtocol"
 
 // Caller is the user that Hadoop's client would be for NameNodes. Several goroutines may use it at once.

@@ -33,7 +33,7 @@ type Options struct {
 	// Unnamed: Open calls FindJournals. Note, if not nil, gets what that assumes and leaves out.
 	Unnamed bool
 	Note    func(string)
-	// URLs are those of nodes that cannot be asked by RPC and do not serve HTTP on the configured port.
+	// URLs are the HTTP addresses of nodes that cannot be asked by RPC and do not serve HTTP on the configured port.
 	URLs []string
 	// Timeout limits each node's answers by RPC, and again those by HTTP.
 	Timeout time.Duration
@@ -46,7 +46,7 @@ type Options struct {
 type Cluster struct {
 	Conf     *hadoopconf.Configuration
 	Settings *hadoopconf.JournalNode
-	// Journals are those that Options chose, at least one.
+	// Journals are the journals that Options chose. There is at least one.
 	Journals []peers.Journal
 	FS       vfs.FS
 

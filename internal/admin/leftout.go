@@ -22,7 +22,7 @@ func (s Status) knownToNeed(going, others []NodeStatus) bool {
 	return s.hasWriter() && mayWork && staying < s.Majority && slices.ContainsFunc(going, NodeStatus.mayBeUsed)
 }
 
-// LeftOut returns those of some nodes on which a writer cannot count, with the reasons. It asks no other node, and unlike Status it does
+// LeftOut returns the nodes in among on which a writer cannot count, with the reasons. It asks no other node, and unlike Status it does
 // not wait for the metrics of Java's nodes. So it may name one that has received edits for only a few seconds.
 func (c *Cluster) LeftOut(ctx context.Context, j peers.Journal, among []peers.Peer) map[peers.Peer]fault.Fault {
 	asks := func(peer peers.Peer) bool { return slices.Contains(among, peer) }

@@ -34,7 +34,7 @@ const (
 	NameNodeUnknown  NameNodeState = "unknown"  // no answer in time, no such host, no permission
 )
 
-// NameNode is one of the site files.
+// NameNode is a NameNode that the site files name.
 type NameNode struct {
 	ID          string `json:"id"` // "" without HA
 	Nameservice string `json:"nameservice"`
@@ -61,7 +61,7 @@ type NameNode struct {
 // Name is the ID, or without HA the address.
 func (n NameNode) Name() string { return cmp.Or(n.ID, n.Address) }
 
-// Host is that of Address.
+// Host returns the host part of Address.
 func (n NameNode) Host() string {
 	host, _, _ := net.SplitHostPort(n.Address)
 	return host

@@ -122,7 +122,7 @@ func (c *Cluster) ShownVersion(ctx context.Context, n Node, jid string) (_ stora
 	return firstAccepted(ctx, client, jid, shownVersions(ctx, client))
 }
 
-// shownVersions returns those of all journals of a node, which does not say whose each is.
+// shownVersions returns the VERSION of each journal of a node. The node does not say which belongs to which journal.
 func shownVersions(ctx context.Context, client nodeclient.Client) (all []storage.StorageInfo) {
 	var bean struct{ StorageInfos []string }
 	_, _ = client.Bean(ctx, "JournalNodeInfo", &bean) // without it there are none

@@ -35,7 +35,7 @@ const (
 // Writing is whether a node's process has a writer's segment open.
 type Writing string
 
-// WritingUnknown is that of a node which does not answer, and of a Java node that has written nothing since its start and may have
+// WritingUnknown is the state of a node which does not answer, and of a Java node that has written nothing since its start and may have
 // a segment in progress: its counters are up to ten seconds old.
 const (
 	WritingYes     Writing = "yes"
@@ -55,7 +55,7 @@ type Node struct {
 	Kind    Kind   `json:"kind,omitempty"`
 	Release string `json:"release,omitempty"` // of Hadoop; older Java nodes do not report it
 	Version string `json:"version,omitempty"`
-	// Namespace is that of its VERSION. Only Diagnose asks Java's nodes for more than the cluster.
+	// Namespace comes from the journal's VERSION. Only Diagnose asks Java's nodes for more than the cluster.
 	Namespace Namespace `json:"namespace,omitzero"`
 
 	Formatted bool          `json:"formatted"`
@@ -72,7 +72,7 @@ type Node struct {
 	Listed   bool            `json:"listed"`
 	// Overlap keeps a node from being Listed.
 	Overlap *storage.Overlap `json:"-"`
-	// Health is that of a gojn node.
+	// Health is what a gojn node's /health says of the journal.
 	Health *servlet.JournalHealth `json:"health,omitempty"`
 
 	version    quorum.Version
@@ -124,7 +124,7 @@ func (n Node) unformatted() bool {
 	return n.Error == "" && !n.Formatted && (n.Health == nil || n.Health.OpenError == "")
 }
 
-// faults are those that the node's own answers show, or their lack.
+// faults returns the faults that the node's own answers show, or the lack of an answer.
 func (n Node) faults() (list fault.List) {
 	if n.Health != nil {
 		list = slices.Clone(n.Health.AllFaults())

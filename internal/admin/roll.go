@@ -30,7 +30,7 @@ type rolling struct {
 	said  string
 }
 
-// NewRoller returns one that tells notef of each roll, and once of each reason for none.
+// NewRoller returns a Roller that reports each roll to notef, and each reason for not rolling once.
 func (c *Cluster) NewRoller(notef func(format string, args ...any)) *Roller {
 	return &Roller{notef: notef, now: time.Now, journals: map[string]*rolling{},
 		call: func(ctx context.Context, jid string) (string, storage.TxID, error) {

@@ -21,7 +21,7 @@ type Restart struct {
 	Reason  string `json:"reason"`
 	// Needed: the answer is no because an active NameNode is known to need the nodes, and not because something is unknown.
 	Needed bool `json:"needed,omitempty"`
-	// Nodes are those that would be stopped; none: any one.
+	// Nodes are the nodes that would be stopped. If there are none, the question is about any one node.
 	Nodes []string `json:"nodes,omitempty"`
 	// Faults are, by their addresses, why the writer cannot count on nodes that would stay.
 	Faults map[string]fault.Fault `json:"faults,omitempty"`

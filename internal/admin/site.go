@@ -32,7 +32,7 @@ func (s *Site) Get(key ...string) string {
 	return ""
 }
 
-// NameNodeIDs returns those of a nameservice with HA.
+// NameNodeIDs returns the ids of the NameNodes of a nameservice with HA.
 func (s *Site) NameNodeIDs(nameservice string) []string {
 	return strings.Fields(strings.ReplaceAll(s.Get("dfs.ha.namenodes."+nameservice), ",", " "))
 }
@@ -55,7 +55,7 @@ func address(text, host, port string) string {
 // RPCAddress returns host:port for a NameNode's address in the site files.
 func RPCAddress(text string) string { return address(text, "", "8020") }
 
-// ConfiguredNameNodes returns those that write a journal, with what the site files say of them. An error says why they name none.
+// ConfiguredNameNodes returns the NameNodes that write a journal, with what the site files say of them. An error says why they name none.
 func (c *Cluster) ConfiguredNameNodes(j peers.Journal) ([]NameNode, error) {
 	s := &Site{Conf: c.Conf}
 	ns := cmp.Or(j.Nameservice, s.Get("dfs.nameservice.id"))

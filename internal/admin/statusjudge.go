@@ -109,7 +109,8 @@ func (n NameNode) isAt(client string) bool {
 	return err == nil && (ip.Unmap() == n.IP || ip.IsLoopback() && n.IP.IsLoopback())
 }
 
-// namespace is that of more than half of the nodes that name theirs; else that of a node which the NameNodes agree with, or zero.
+// namespace returns the namespace of more than half of the nodes that name theirs. Otherwise it returns a node's namespace with which the
+// NameNodes agree, or zero.
 func (v sight) namespace() Namespace {
 	var agreed Namespace
 	known := v.now.Count(func(n Node) bool { return n.Namespace.ClusterID != "" })

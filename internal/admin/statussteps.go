@@ -81,7 +81,7 @@ func addresses(nodes []NodeStatus) (list []string) {
 	return list
 }
 
-// hosts are those of the nodes, or their addresses if the nodes share machines.
+// hosts returns the host names of the nodes, or their addresses if the nodes share machines.
 func (v sight) hosts(addresses []string) (hosts []string) {
 	for _, n := range v.now.Nodes {
 		switch {

@@ -214,7 +214,7 @@ type doubt struct {
 	missing bool
 }
 
-// doubts returns those that another release's directory raises about the journals ids, or about all if there is no id.
+// doubts returns the doubts that another release's directory raises about the journals ids, or about all if there is no id.
 func (v *survey) doubts(other hadoopconf.OtherDir, ids []string) (doubts []doubt) {
 	dir := filepath.Clean(other.Dir)
 	there := v.listings[dir]

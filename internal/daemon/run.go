@@ -37,7 +37,7 @@ type Options struct {
 	// Padding and Reserve are those of storage.Options; zero: what a node in production has.
 	Padding int
 	Reserve reserve.Size
-	// GrowAhead is that of journal.Env; nil: by the node's place in the list, which may be left to chance.
+	// GrowAhead is passed to journal.Env. If it is nil, the node's place in the list decides, which may be left to chance.
 	GrowAhead func(jid string) float64
 
 	Version string // such as 1.2

@@ -15,7 +15,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// signals are those that the process handles:
+// signals has the channels of the signals that the process handles:
 //
 //	SIGTERM, SIGINT  stop the node
 //	SIGHUP           reads the configuration again; from a terminal that is closed it stops the node

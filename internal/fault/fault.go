@@ -81,7 +81,7 @@ func (k Kind) Errorf(format string, args ...any) Fault {
 	return Fault{Kind: k, Text: err.Error(), cause: err}
 }
 
-// Remedy is that of the table for the journal in dir; it has no Command if the table has none.
+// Remedy returns the table's remedy for the journal in dir; it has no Command if the table has none.
 func (f Fault) Remedy(dir string) Remedy {
 	_, r := f.Kind.row()
 	fill := strings.NewReplacer("{dir}", shell.Quote(dir), "{edits}", shell.Quote(path.Dir(dir)), "{file}", shell.Quote(path.Join(dir, "current", f.File)))
@@ -140,7 +140,7 @@ func (l List) Find(kinds ...Kind) (Fault, bool) {
 	return Fault{}, false
 }
 
-// Texts are those of the faults.
+// Texts returns the text of each fault.
 func (l List) Texts() []string {
 	texts := []string{}
 	for _, f := range l {

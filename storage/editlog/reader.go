@@ -43,7 +43,7 @@ func NewReader(file io.ReaderAt, size int64) (*Reader, error) {
 	return r, nil
 }
 
-// LayoutVersion returns that of the header, 0 if the header is damaged.
+// LayoutVersion returns the layout version in the header, or 0 if the header is damaged.
 func (r *Reader) LayoutVersion() int32 { return r.run.LayoutVersion }
 
 // Offset returns where the next frame is expected.

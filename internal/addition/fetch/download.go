@@ -29,7 +29,7 @@ const syncRoomStep = 8 << 20
 // ErrNoRoomToSync is wrapped by the error of a download that would leave too little space.
 var ErrNoRoomToSync = errors.New("too little space is left to fetch segments from other nodes")
 
-// Downloads are those of one journal. They belong to the goroutine that uses its directory.
+// Downloads manages the downloads of one journal. It belongs to the goroutine that uses the journal's directory.
 type Downloads struct {
 	d       storage.Access
 	room    storage.Room

@@ -34,8 +34,8 @@ type Dropped struct {
 
 const forSpace = "its space is needed"
 
-// Copies are those of one journal. It is storage.Copies. Kept, Free and Tidy may be called from any goroutine, beside all that the
-// directory is used for.
+// Copies manages the copies that formats have kept of one journal. It implements storage.Copies. Kept, Free and Tidy may be called from any
+// goroutine, beside all that the directory is used for.
 type Copies struct {
 	d    storage.Access
 	kept atomic.Pointer[[]Record]

@@ -27,7 +27,7 @@ const (
 
 // Record describes a copy.
 type Record struct {
-	// Name is that of the copy's directory.
+	// Name is the name of the copy's directory.
 	Name string `json:"name"`
 	storage.Origin
 	At    time.Time       `json:"at"`

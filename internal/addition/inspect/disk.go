@@ -89,7 +89,7 @@ func (d *Disk) CheckSmallFiles() error {
 	return nil
 }
 
-// fileStamps are those of VERSION and the epochs' files.
+// fileStamps are the stamps of VERSION and the epochs' files.
 type fileStamps [3]inode.Stamp
 
 // stampSmallFiles spares a node with many journals from reading these files every second. settled is false if one is missing, or is so

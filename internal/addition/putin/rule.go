@@ -78,7 +78,7 @@ type Decided struct {
 	Rejected []Rejection
 	// Waiting need Check, or more time.
 	Waiting []*Newcomer
-	// Left are those of Waiting that have stopped changing and do not count, each once.
+	// Left are the files of Waiting that have stopped changing and do not count, each once.
 	Left []Rejection
 }
 

@@ -71,7 +71,7 @@ func (e *entry) isImage() bool { return e.Origin != nil }
 // leads reports whether a tail may follow the entry: it is a segment, or the image with which a chain begins that had none.
 func (e *entry) leads() bool { return !e.isImage() || e.Number == 1 }
 
-// name is that of the file in a NameNode's directory.
+// name returns the name that the file has in a NameNode's directory.
 func (e *entry) name() string {
 	if e.isImage() {
 		return fmt.Sprintf("fsimage_%019d", e.Last)

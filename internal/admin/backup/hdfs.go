@@ -94,7 +94,7 @@ func findInHDFS(ctx context.Context, s *admin.Site, name string) (p hdfsPlace, e
 	return p, err
 }
 
-// nameNodesOf returns those of a nameservice, or else the one with that address. Routers count as NameNodes.
+// nameNodesOf returns the NameNodes of a nameservice, or else the one with that address. Routers count as NameNodes.
 func nameNodesOf(ctx context.Context, s *admin.Site, ns string) (all []admin.NameNode, err error) {
 	ids := s.NameNodeIDs(ns)
 	if len(ids) == 0 {

@@ -30,7 +30,7 @@ type nameNode struct {
 	image    storage.TxID // the newest
 }
 
-// configuredNameNodes returns those that write a journal.
+// configuredNameNodes returns the NameNodes that write a journal.
 func configuredNameNodes(c *admin.Cluster, j peers.Journal) ([]*nameNode, error) {
 	configured, err := c.ConfiguredNameNodes(j)
 	if err != nil {

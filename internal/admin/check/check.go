@@ -44,7 +44,7 @@ type Finding struct {
 	Subject string  `json:"subject"`
 	Verdict Verdict `json:"status"`
 	Text    string  `json:"text"`
-	// Kind is that of the fault which a running node or status would report, if there is one.
+	// Kind is the kind of the fault which a running node or status would report, if there is one.
 	Kind fault.Kind `json:"kind,omitempty"`
 }
 
@@ -138,7 +138,7 @@ type checker struct {
 	running  sync.WaitGroup
 }
 
-// subjectOrder is that of the lines.
+// subjectOrder is the order in which the lines are printed.
 var subjectOrder = []string{"configuration", "java", "directory", "journal", "addresses", "access", "kerberos", "certificates", "peers", "peer",
 	"version", "monitoring"}
 

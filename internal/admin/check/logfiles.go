@@ -65,7 +65,7 @@ func (c *checker) tryOutputs(s *subject) {
 	}
 }
 
-// logOptions are those by which Hadoop's scripts place the logs.
+// logOptions are the JVM options by which Hadoop's scripts place the logs.
 var logOptions = []string{keyRootLogger, "hadoop.security.logger", "hadoop.log.dir", "hadoop.log.file", "hadoop.id.str", "log4j.configuration"}
 
 // compareOutputs warns of the files that only Java's node writes. o has that node's directory and system properties.

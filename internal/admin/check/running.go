@@ -49,7 +49,7 @@ type running struct {
 
 func (r *running) java() bool { return r.process != nil || r.pages != nil }
 
-// options are those of the JVM of Java's node.
+// options returns the JVM options of the Java JournalNode.
 func (r *running) options() []string {
 	if r.pages != nil {
 		return r.pages.Options
@@ -177,7 +177,7 @@ func (r *running) owner(all []*javanode.Process, rpc netip.AddrPort) *javanode.P
 	return all[0]
 }
 
-// peerAddresses are those of the other nodes, if the lists name this one too.
+// peerAddresses returns the addresses of the other nodes, if the lists name this one too.
 func (c *checker) peerAddresses(ctx context.Context, others *peers.Peers) (addresses []netip.AddrPort) {
 	if _, listed := others.Dialed(ctx); !listed {
 		return nil

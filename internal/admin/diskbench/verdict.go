@@ -9,7 +9,7 @@ type Verdict struct {
 	Reason string `json:"reason"`
 }
 
-// failoverKeys are those with which a failover still works at three seconds a flush; see TestDisks_SlowFlushesByController.
+// failoverKeys names the timeouts with which a failover still works at three seconds a flush; see TestDisks_SlowFlushesByController.
 const failoverKeys = ". Until then, failovers need longer timeouts in core-site.xml of the NameNodes: ha.health-monitor.rpc-timeout.ms=180000, " +
 	"ha.failover-controller.new-active.rpc-timeout.ms=180000 and ha.failover-controller.graceful-fence.rpc-timeout.ms=30000"
 

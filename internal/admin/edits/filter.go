@@ -70,7 +70,7 @@ type scan struct {
 	to        consumer
 	op        editops.Op
 	undecoded [256]bool // the opcodes that are reported
-	// lastLayout is that of the last segment with a header.
+	// lastLayout is the layout version of the last segment with a header.
 	lastLayout int32
 
 	side      side          // of the last operation with a time

@@ -26,7 +26,7 @@ type held struct {
 	unfit error
 }
 
-// copies are those of one segment. Their owner closes them.
+// copies are the copies of one segment. Their owner closes them.
 type copies []*held
 
 func (o offer) hold(ctx context.Context) (*held, error) {

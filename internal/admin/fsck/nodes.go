@@ -122,7 +122,7 @@ func (c *nodeCheck) advise(q admin.Quorum, r Report, waited bool) {
 
 const askAgain = "fix the cause, and run 'journalnode fsck'"
 
-// only returns those of nodes that are among the others too.
+// only returns the nodes that are also in others.
 func only(nodes, others []admin.Node) []admin.Node {
 	return slices.DeleteFunc(slices.Clone(nodes), func(n admin.Node) bool {
 		return !slices.ContainsFunc(others, func(o admin.Node) bool { return o.Address == n.Address })

@@ -28,7 +28,7 @@ type view struct {
 	first, others []admin.Node
 	// neighbors are all other nodes. The rest of them have the reason as their Error.
 	neighbors []quorum.Neighbor
-	// namespaces are those of all other nodes that list segments.
+	// namespaces has the namespace of each other node that lists segments.
 	namespaces map[string]admin.Namespace
 	all        [2][]admin.Node
 }

@@ -20,7 +20,7 @@ type Listener struct {
 	inode   string
 }
 
-// Listeners returns those of all processes that share this one's network.
+// Listeners returns the listening sockets of all processes that share this one's network.
 func (proc Proc) Listeners() ([]Listener, error) {
 	v4, err := readListeners(filepath.Join(string(proc), "self/net/tcp"))
 	v6, err6 := readListeners(filepath.Join(string(proc), "self/net/tcp6"))

@@ -30,7 +30,7 @@ type Pages struct {
 	Conf       map[string]Value
 }
 
-// Value is that of a key, with its variables replaced.
+// Value is the value of a key, with its variables replaced.
 type Value struct {
 	Text    string
 	Default bool // of Hadoop's own files

@@ -22,7 +22,7 @@ type Proc string
 // Process is a JVM that runs a JournalNode. Options, Arguments and Environment may hold secrets.
 type Process struct {
 	PID, UID int
-	// Options are those of the JVM, also those from its environment, and Arguments what follows the class.
+	// Options are the JVM's options, including those from its environment. Arguments are the words after the class.
 	Options, Arguments []string
 
 	// Hidden is why the rest is not known: only a process of the same user and group, or root, may read it.

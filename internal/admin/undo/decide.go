@@ -89,8 +89,8 @@ func (u *undoing) noMajority() string {
 	return text + ". Stop the NameNode that was active last, and initialize the journal from its directory: hdfs namenode -initializeSharedEdits -force"
 }
 
-// runningNameNodes are those that must be stopped. None must if a majority has the journal: this node then comes back as after any
-// long stop.
+// runningNameNodes returns the NameNodes that must be stopped. None must if a majority has the journal: this node then comes back as after
+// any long stop.
 func (u *undoing) runningNameNodes(ctx context.Context) (running []string) {
 	if u.plan.Back {
 		return nil

@@ -97,7 +97,7 @@ func (r readings) threading() Bean {
 	return b
 }
 
-// collectorName is that of Java's collector that works as Go's does. Exporters look for it.
+// collectorName is the name of Java's collector that works as Go's does. Exporters look for it.
 const collectorName = "ConcurrentMarkSweep"
 
 // collector shows cycles, and as their time the pauses.

@@ -85,7 +85,8 @@ func expand(written []node) (nodes []node, unknown []string) {
 	return nodes, unknown
 }
 
-// ownAddresses are those at which this node is known to be reached. everywhere is its port if it listens on all addresses, else 0.
+// ownAddresses returns the addresses at which this node is known to be reached. everywhere is its port if it listens on all addresses, else
+// 0.
 func (p *Peers) ownAddresses() (own map[netip.AddrPort]bool, everywhere int) {
 	p.mu.Lock()
 	own = maps.Clone(p.own)
@@ -132,7 +133,7 @@ func (p *Peers) addOwnAddress(peer Peer, at netip.Addr) {
 	}
 }
 
-// Addresses returns those of a node, none if its name does not resolve.
+// Addresses returns the addresses of a node, or none if its name does not resolve.
 func (p *Peers) Addresses(ctx context.Context, peer Peer) (all []netip.AddrPort) {
 	addrs, _ := p.resolve(ctx, peer.Host)
 	for _, a := range addrs {

@@ -53,8 +53,8 @@ func (p *Peers) quorumOf(j Journal) (nodeList, error) {
 	return nodeList{}, errors.Join(append([]error{err}, p.keyErrors...)...)
 }
 
-// allQuorums are those that the keys name, and what is wrong with the keys. The key without suffix comes first, unless each listed
-// nameservice has its own.
+// allQuorums returns the lists of nodes that the keys name, and what is wrong with the keys. The key without suffix comes first, unless
+// each listed nameservice has its own.
 func allQuorums(s hadoopconf.SharedEdits) (list []nodeList, errs []error) {
 	// A suffix with a dot is a NameNode's, of a nameservice that is listed or has NameNodes; else it has no meaning, as in Java.
 	names := slices.Concat(s.Nameservices, slices.Collect(maps.Keys(s.NameNodes)))

@@ -26,7 +26,7 @@ type Holder struct {
 type Origin struct {
 	// Writer is the epoch of the last writer that started a segment there.
 	Writer storage.Epoch
-	// AcceptedIn is that of the last recovery that it accepted for this one, up to AcceptedEnd; 0 if none.
+	// AcceptedIn is the epoch of the last recovery that the node accepted for this segment, up to AcceptedEnd; 0 if none.
 	AcceptedIn  storage.Epoch
 	AcceptedEnd storage.TxID
 }
@@ -66,7 +66,7 @@ type Copies struct {
 	Committed storage.TxID
 	// Nodes is the number of all nodes, 0 if that is not known.
 	Nodes int
-	// All are those of the nodes that have answered, each node once. The first is this node's.
+	// All are the copies of the nodes that have answered, each node once. The first is this node's.
 	All []Copy
 	// Compare compares the contents of two of them.
 	Compare func(i, j int) Likeness

@@ -17,7 +17,7 @@ type Node struct {
 	Denies bool
 	// Unformatted: it has answered so, which may be the Error.
 	Unformatted bool
-	// Faults are those that it has answered with.
+	// Faults are the faults that the node has reported.
 	Faults   fault.List
 	Standing Standing
 	// Java: it does not say whether it votes or has had a writer, so Standing is a guess from Promised.

@@ -196,7 +196,7 @@ func (n Keeper) partWithoutCopy(r Replaced, namesake bool) Part {
 
 // UndoPlan is what is needed to bring a journal back.
 type UndoPlan struct {
-	// Parts are those of the nodes, in their order.
+	// Parts has the part of each node, in the order of the nodes.
 	Parts []Part
 	// Back: a majority has the journal already, so that a NameNode may be writing it.
 	Back bool

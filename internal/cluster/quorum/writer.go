@@ -47,7 +47,7 @@ type Writer struct {
 	None bool
 	// Formatted: a node has the journal, so it is no new cluster.
 	Formatted bool
-	// Epoch is that of the newest writer that a node names, Last how far it had come at the first look.
+	// Epoch is the epoch of the newest writer that a node names. Last is how far that writer had come at the first look.
 	Epoch storage.Epoch
 	Last  storage.TxID
 	// Promised is the highest epoch that a majority had promised at the first look. No writer before it can write.

@@ -55,7 +55,7 @@ type Configuration struct {
 	coreEditsDir *Property
 }
 
-// Warnings returns those of Load. They may contain secrets, which ReadJournalNode removes.
+// Warnings returns the warnings of Load. They may contain secrets, which ReadJournalNode removes.
 func (c *Configuration) Warnings() []Warning { return slices.Clone(c.warnings) }
 
 // Property returns a property as it was set; ok is false if it is not set.

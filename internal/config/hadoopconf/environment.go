@@ -12,7 +12,7 @@ import (
 //	HDFS-SITE.XML_dfs.journalnode.rpc-address    apache/hadoop: the file's name in any case, then the key
 //	HDFS_CONF_dfs_journalnode_rpc___address      bde2020, uhopper: only characters that a shell allows in a name
 
-// confPrefixes are those of the second style, by file.
+// confPrefixes maps each file to the prefix of its variables in the second style.
 var confPrefixes = map[string]string{"core-site.xml": "CORE_CONF_", "hdfs-site.xml": "HDFS_CONF_"}
 
 var underscores = strings.NewReplacer("___", "-", "__", "_", "_", ".")

@@ -159,7 +159,7 @@ func (r *reader) principal(key typedKey[string]) Setting {
 	return s
 }
 
-// nameNodes returns those of all nameservices (DFSUtil.getAllNnPrincipals).
+// nameNodes returns the NameNodes of all nameservices (DFSUtil.getAllNnPrincipals).
 func (r *reader) nameNodes() []NameNode {
 	var nodes []NameNode
 	for _, nameservice := range allNameservices.read(r) {

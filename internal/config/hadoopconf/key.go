@@ -67,7 +67,7 @@ type section struct {
 	keys  []Key
 }
 
-// sections are those of the site files, in the order of docs/configuration.md.
+// sections are the groups of keys in the site files, in the order of docs/configuration.md.
 var sections = []*section{journals, copies, rpcPort, httpPort, httpsPort, secureCluster, webAccess, authorization, groupKeys,
 	ldapKeys, logKeys, monitoringKeys, unsupportedKeys, unusedKeys}
 

@@ -1,6 +1,6 @@
 package hadoopconf
 
-// Contents are those of files, by their names.
+// Contents maps the names of files to their contents.
 type Contents map[string][]byte
 
 // Reading is a node's configuration with the files that it was read from.

@@ -176,7 +176,7 @@ func (r *objectReader) object() (any, error) {
 	return o, r.fields(o, c)
 }
 
-// fields reads those of the superclass first.
+// fields reads an object's fields, beginning with the fields of its superclass.
 func (r *objectReader) fields(o *javaObject, c *javaClass) error {
 	if c == nil {
 		return nil

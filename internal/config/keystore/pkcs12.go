@@ -45,7 +45,7 @@ type bag struct {
 	} `asn1:"set,optional"`
 }
 
-// attribute returns one as it is encoded, "" if the bag lacks it.
+// attribute returns the encoded value of an attribute, or "" if the bag lacks it.
 func (b bag) attribute(oid string) string {
 	for _, a := range b.Attributes {
 		if a.Type.String() == oid {

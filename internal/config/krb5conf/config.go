@@ -63,7 +63,7 @@ func Load(path string, o Options) (*Config, error) {
 	return c, nil
 }
 
-// comment is one after a value. The JDK takes it for a part of the value, and then finds no such realm.
+// comment matches a comment after a value. The JDK takes it for a part of the value, and then finds no such realm.
 var comment = regexp.MustCompile(`\s+[#;].*`)
 
 func (c *Config) setting(key string) string {

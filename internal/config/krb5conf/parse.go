@@ -49,7 +49,7 @@ func (s *section) words(path ...string) []string {
 	return strings.FieldsFunc(strings.Join(s.all(path...), " "), func(r rune) bool { return r == ',' || strings.ContainsRune(" \t\v\f", r) })
 }
 
-// line is one that is neither empty nor a comment. Errors name its place and never its text: the file may be a keytab.
+// line is a line of the file that is neither empty nor a comment. Errors name its place and never its text: the file may be a keytab.
 type line struct{ text, place string }
 
 func (l line) errorf(what string) error { return fmt.Errorf("%s: %s", l.place, what) }

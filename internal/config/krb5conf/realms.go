@@ -76,7 +76,7 @@ type Transport struct {
 	UDPLimit int
 }
 
-// Transport returns that of a realm. Its own values count before those of libdefaults.
+// Transport returns how to reach a realm's KDCs. The realm's own values override those of libdefaults.
 func (c *Config) Transport(realm string) Transport {
 	number := func(key string, unset int) int {
 		for _, path := range [][]string{{"realms", realm, key}, {"libdefaults", key}} {

@@ -111,7 +111,7 @@ func (p *parser) entityText(text []byte) (_ []byte, err error) {
 	}), err
 }
 
-// character returns that of a reference such as &#65; or &#x41;. An invalid one becomes a byte that the parser refuses.
+// character decodes a character reference such as &#65; or &#x41;. An invalid one becomes a byte that the parser refuses.
 func character(digits string) []byte {
 	base := 10
 	if hex, ok := strings.CutPrefix(digits, "x"); ok {

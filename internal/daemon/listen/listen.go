@@ -23,7 +23,7 @@ const (
 	rpcInUse    = bindProblem + "Address already in use"
 )
 
-// Port is one that a node listens on.
+// Port is a port that a node listens on.
 type Port struct {
 	Server  string // the middle of its keys: rpc, http or https; "" for that of an exporter
 	Address hadoopconf.SocketAddress
@@ -54,7 +54,7 @@ func HTTPS(s *hadoopconf.JournalNode) Port {
 	return newPort("https", s.HTTPS.Listen(), s.HTTPS.BindHost, s.HTTP.SocketBacklog)
 }
 
-// Ports are those of the three that are served.
+// Ports returns the ports for RPC, HTTP and HTTPS, as far as the node serves them.
 func Ports(s *hadoopconf.JournalNode) []Port {
 	ports := []Port{RPC(s)}
 	if s.HTTPPolicy.HTTP() {

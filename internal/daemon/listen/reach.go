@@ -15,7 +15,7 @@ import (
 	"gojn/internal/config/hadoopconf"
 )
 
-// OwnNames are those by which others know this node: of the lists of nodes, else of its address, else of this machine.
+// OwnNames returns the names by which others know this node: from the lists of nodes, else from its address, else the host name.
 func OwnNames(ctx context.Context, s *hadoopconf.JournalNode, others *peers.Peers) []string {
 	if hosts, certain := others.Dialed(ctx); certain {
 		return hosts
@@ -60,7 +60,7 @@ func WarnIfUnreachable(ctx context.Context, s *hadoopconf.JournalNode, others *p
 	}
 }
 
-// HostName is that of this machine.
+// HostName returns the name of this machine.
 func HostName() string {
 	name, err := os.Hostname()
 	if err != nil {

@@ -65,7 +65,7 @@ func Identify(jar string) (version string, is bool) {
 	return "", is
 }
 
-// manifest is that of a jar, "" if it cannot be read.
+// manifest returns the manifest of a jar, or "" if it cannot be read.
 func manifest(jar string) string {
 	if _, err := statFile(jar); err != nil {
 		return ""

@@ -127,7 +127,7 @@ type login struct {
 	known atomic.Pointer[[sha256.Size]byte]
 }
 
-// algorithms are those of passwordHash. Those with a default number of iterations are PBKDF2.
+// algorithms are the hash algorithms that passwordHash may use. Those with a default number of iterations are PBKDF2.
 var algorithms = map[string]struct {
 	hash       func() hash.Hash
 	iterations int

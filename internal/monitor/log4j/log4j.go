@@ -101,7 +101,7 @@ var ownLogger = regexp.MustCompile(`^log4j\.(?:logger|category)\.(` +
 	`org(?:\.apache(?:\.hadoop(?:\.hdfs)?)?)?|` + regexp.QuoteMeta(requestLogger) + `|` +
 	`(?:SecurityLogger|org\.apache\.hadoop\.(?:hdfs\.qjournal|ipc|http|security))(?:\..*)?)$`)
 
-// requestLogger is that of Jetty's access log, for which gojn has no lines.
+// requestLogger is the logger of Jetty's access log, for which gojn has no lines.
 const requestLogger = "http.requests.journal"
 
 // logger is what a key says of a logger. The name of the root logger is "".

@@ -140,7 +140,7 @@ func (c *config) fail(key string, err error) {
 	c.err = cmp.Or(c.err, err)
 }
 
-// keys are those that the file has below the prefix itself. Defaults with * do not count.
+// keys returns the keys that the file has below the prefix itself. Defaults with * do not count.
 func (c *config) keys() (keys []string) {
 	prefix := c.path() + "."
 	for key := range c.lists {

@@ -121,7 +121,7 @@ func (f *findings) inQuorum(l local) (yes bool, _ fault.Kind, reason string) {
 	return yes, why.Kind, reason
 }
 
-// Health is that of this node's journals with what the other nodes add to it. It leaves out the journals that are only on other
+// Health returns the health of this node's journals, with what the other nodes add to it. It leaves out the journals that are only on other
 // nodes, although the configuration of this one names them.
 func (w *Watch) Health() (list []jnserver.JournalHealth) {
 	for _, l := range w.journals() {

@@ -62,7 +62,7 @@ func (w *Watch) Run(ctx context.Context) {
 	loops.Wait()
 }
 
-// Disks returns those of the edits directories that have been asked for their space.
+// Disks returns the disks of the edits directories that have been asked for their space.
 func (w *Watch) Disks() []nodemetrics.Disk { return w.disks.metrics() }
 
 // CallLasts is how long the call has been seen that changes a journal, 0 if there is none.

@@ -13,7 +13,7 @@ import (
 	"gojn/internal/monitor/metricsinks"
 )
 
-// Warnings returns one for each thing that ends. Hadoop's own files and scripts give none.
+// Warnings returns a warning for each monitoring setting that gojn ignores. Hadoop's own files and scripts cause none.
 func Warnings(o hadoopconf.Options, m hadoopconf.Monitoring) []string {
 	var remote []string
 	if port := o.System["com.sun.management.jmxremote.port"]; port != "" {

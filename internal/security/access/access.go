@@ -70,7 +70,7 @@ func (r *Rules) Reload(s *hadoopconf.JournalNode) error { return r.rpc.reload(s)
 // Credentials are what the node shows to other nodes; nil without Kerberos.
 func (r *Rules) Credentials() *outgoing.Credentials { return r.identity.credentials() }
 
-// Credentials are those of a node that is not running.
+// Credentials returns the credentials of a node that is not running.
 func Credentials(s *hadoopconf.JournalNode) (*outgoing.Credentials, error) {
 	id, err := newIdentity(s, slog.New(slog.DiscardHandler))
 	return id.credentials(), err

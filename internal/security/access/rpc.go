@@ -46,7 +46,7 @@ func newRPCAccess(s *hadoopconf.JournalNode, id *identity, log *slog.Logger) (*r
 // mayUseHTTP reports whether the HTTP port may be used from an address.
 func (a *rpcAccess) mayUseHTTP(from netip.Addr) bool { return a.lists.Load().http.Includes(from) }
 
-// groupsOf returns those groups of a user that can be found.
+// groupsOf returns a user's groups, as far as they can be found.
 func (a *rpcAccess) groupsOf(ctx context.Context, user string) []string {
 	groups, _ := a.groups.Of(ctx, user) // Groups logs errors
 	return groups

@@ -23,7 +23,7 @@ const (
 	nameWait = 15 * time.Second
 )
 
-// ownKeys are those of the HTTP port.
+// ownKeys has the Kerberos keys of the HTTP port.
 type ownKeys struct {
 	keytab  *kerberos.Keytab
 	ownHost string // of the RPC address; it gives the node's name where no list of nodes has one

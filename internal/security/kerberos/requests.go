@@ -21,7 +21,7 @@ import (
 	"gojn/internal/config/krb5conf"
 )
 
-// ticket is one with what its client knows of it. It does not change.
+// ticket is a Kerberos ticket with what its client knows of it. It does not change.
 type ticket struct {
 	client, service name
 	sealed          messages.Ticket

@@ -7,7 +7,8 @@ import (
 	"slices"
 )
 
-// weakSignatures are those that Go does not verify. A JVM takes SHA-1 from a site's own authority, so a site may not know that it has one.
+// weakSignatures are the signature algorithms that Go does not verify. A JVM takes SHA-1 from a site's own authority, so a site may not
+// know that it has one.
 var weakSignatures = []x509.SignatureAlgorithm{x509.MD5WithRSA, x509.SHA1WithRSA, x509.DSAWithSHA1, x509.ECDSAWithSHA1}
 
 // warnOfWeakSignature warns about the certificates of a key's chain that other gojn nodes refuse. Nobody verifies the signature of one
