@@ -229,6 +229,9 @@ func (c *tailing) agree() {
 	c.t.Logf("%d NameNodes show the same %d paths at txid %d", len(dumps), strings.Count(dumps[active], "\n"), last)
 }
 
+// dumpPatience bounds the listing of a namespace, which makes a call for each path. The slower a scenario runs, the more its clients write.
+const dumpPatience = 10 * time.Minute
+
 // dump is a NameNode's namespace, one path per line.
 func (c *tailing) dump(n *hadoop.NameNode) string {
 	c.t.Helper()
@@ -238,7 +241,8 @@ func (c *tailing) dump(n *hadoop.NameNode) string {
 		address = ""
 	}
 	var paths, elsewhere int
-	_, err := fmt.Sscan(c.do("dump %s%s", file, address), &paths, &elsewhere)
+	answer := must(c.clients.DoWithin(c.ctx, dumpPatience, "dump "+file+address))(c.t)
+	_, err := fmt.Sscan(answer, &paths, &elsewhere)
 	check(c.t, err)
 	if paths == 0 || n == c.Observer && elsewhere > 0 {
 		c.t.Errorf("%s shows %d paths; %d lists are not the observer's: this shows nothing", n.ID, paths, elsewhere)

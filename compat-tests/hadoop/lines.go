@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"strings"
+	"time"
 )
 
 // maxLine is the longest answer of a driver.
@@ -34,7 +35,12 @@ func newLineReader(r io.Reader) *lineReader {
 
 // Do sends one command and returns its answer, without the leading "ok". An answer that starts otherwise is an error.
 func (i *Interactive) Do(ctx context.Context, command string) (string, error) {
-	ctx, cancel := context.WithTimeout(ctx, commandTimeout)
+	return i.DoWithin(ctx, commandTimeout, command)
+}
+
+// DoWithin is Do for a command that may need longer than an admin command.
+func (i *Interactive) DoWithin(ctx context.Context, timeout time.Duration, command string) (string, error) {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	if _, err := io.WriteString(i.in, command+"\n"); err != nil {
 		return "", fmt.Errorf("%s: %s: %w\n%s", i.Name, command, err, i.Tail(30))
