@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -65,13 +66,15 @@ func (c *tailing) standsStill(node *hadoop.JournalNode) {
 	c.catchesUp(node)
 }
 
-// catchesUp stops the clients until a node has all batches that the active NameNode has queued for it. The NameNode sends them one by
+// catchesUp stops the clients until the nodes have all batches that the active NameNode has queued. The NameNode sends them one by
 // one, which can take longer than its deadline on a busy machine, so it cannot spare another node until then.
-func (c *tailing) catchesUp(node *hadoop.JournalNode) {
+func (c *tailing) catchesUp(nodes ...*hadoop.JournalNode) {
 	c.t.Helper()
 	c.stopLoad()
 	last := must(c.active().LastTxID())(c.t)
-	c.eventually(node.Name+" catches up", func() bool { return c.metrics(node).LastWrittenTxID >= last })
+	for _, node := range nodes {
+		c.eventually(node.Name+" catches up", func() bool { return c.metrics(node).LastWrittenTxID >= last })
+	}
 	c.startLoad(gentle, c.Addresses()...)
 	c.follow(settle)
 }
@@ -181,21 +184,17 @@ func (c *tailing) cacheTooSmall() {
 		c.t.Errorf("%s has missed %d bytes and fell back to HTTP %d times; its log has %d cache misses", standby.ID,
 			bulk*bulkName, fallbacks, missed)
 	}
-	// One node may have answered before the standby was stopped in the middle of asking; the other two then refuse.
-	c.eventually("most nodes count cache misses", func() bool {
-		missed := 0
-		for _, j := range c.Journals {
-			if c.metrics(j).CacheMisses > misses[j] {
-				missed++
-			}
-		}
-		return missed > len(c.Journals)/2
+	// The standby may be stopped in the middle of asking. If a node that was a moment behind has refused by then, one cache miss is enough
+	// for the fallback.
+	c.eventually("a node counts a cache miss", func() bool {
+		return slices.ContainsFunc(c.Journals, func(j *hadoop.JournalNode) bool { return c.metrics(j).CacheMisses > misses[j] })
 	})
 	for _, j := range c.Journals {
 		before := c.metrics(j).CacheMisses
 		c.refuses(j, 1, cacheMiss)
 		c.eventually(j.Name+" counts its cache misses", func() bool { return c.metrics(j).CacheMisses > before })
 	}
+	c.catchesUp(c.Journals...) // a node that still works through the bulk has nothing new for the standby
 	p := c.begin("back in the cache")
 	c.follow(60)
 	c.follow(60)
