@@ -84,7 +84,8 @@ func TestFoundBugs(t *testing.T) {
 			{Kind: Follow}, by(0, Activate), by(0, Roll, lost(nodeA, Begin), lost(nodeB, Begin)),
 			by(2, Tail, Mishap{Node: nodeA, Call: JournaledEdits}, Mishap{Node: nodeB, Call: JournaledEdits}),
 			by(2, Activate, Mishap{Node: nodeC, Call: PrepareRecovery}, Mishap{Node: nodeC, Call: AcceptRecovery}, Mishap{Node: nodeC, Call: Finalize}),
-			by(1, Activate, lost(nodeC, First)), {Kind: Sleep, For: 3 * time.Second}, by(0, Tail), by(0, Tail), by(0, Tail), by(0, Tail),
+			by(1, Activate, lost(nodeC, First)), {Kind: Sleep, For: 3 * time.Second},
+			by(0, Tail), by(0, Tail), by(0, Tail), by(0, Tail), // --follow is awaited only before some steps, chosen at random
 		}},
 		"a node that had promised more than the writer's epoch fetched nothing": {Site: syncing, Steps: []Step{
 			by(0, Activate), by(0, Roll, lost(nodeC, First)), by(0, Write),
