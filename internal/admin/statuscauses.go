@@ -198,15 +198,20 @@ func (v sight) doomed(s *Status) cause {
 }
 
 // purged is a NameNode that needs edits from before the oldest: a standby that says so, or one that asked for them and does not run.
+// A node that still has those edits helps only if its copy is whole.
 func (v sight) purged(s Status) cause {
 	found := func(who, host string, from storage.TxID) cause {
-		return cause{fmt.Sprintf("%s needs the edits from txid %d on, but those before %d are purged (\"gap in the edit log\")", who, from, s.OldestTxID),
+		needed, gone := storage.Range{First: from, Last: s.OldestTxID - 1}, "purged"
+		if !slices.Equal(needed.Without(v.now.Segments()), needed.Without(v.wholeSegments())) {
+			gone = "purged or corrupt"
+		}
+		return cause{fmt.Sprintf("%s needs the edits from txid %d on, but those before %d are %s (\"gap in the edit log\")", who, from, s.OldestTxID, gone),
 			rebuild(host, "", "it downloads the fsimage of the other NameNode, which must be running. Never use -format or -recover. If no "+
 				"NameNode has those edits, they are lost: restore a backup")}
 	}
 	for _, n := range inState(v.nameNodes, NameNodeStandby, NameNodeObserver) {
 		if n.Error == "" && n.LastTxID+1 < s.OldestTxID && v.first.First() == s.OldestTxID &&
-			len(storage.Range{First: n.LastTxID + 1, Last: s.OldestTxID - 1}.Without(v.now.Segments())) > 0 {
+			len(storage.Range{First: n.LastTxID + 1, Last: s.OldestTxID - 1}.Without(v.wholeSegments())) > 0 {
 			return found("NameNode "+n.Name(), v.hostOf(n), n.LastTxID+1)
 		}
 	}

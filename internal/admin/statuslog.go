@@ -28,9 +28,14 @@ func (v sight) holes() []storage.Range {
 	for _, n := range v.first.Nodes { // by the second look a majority has finalized what is before
 		end = max(end, n.Segment-1)
 	}
-	return storage.Range{First: v.now.First(), Last: end}.Without(slices.DeleteFunc(all, func(r storage.Range) bool {
+	return storage.Range{First: v.now.First(), Last: end}.Without(v.wholeSegments())
+}
+
+// wholeSegments are the finalized segments that some node has without known damage.
+func (v sight) wholeSegments() []storage.Range {
+	return slices.DeleteFunc(v.now.Segments(), func(r storage.Range) bool {
 		return v.now.Count(func(n Node) bool { return n.Has(r) && !n.hasDamaged(r) }) == 0
-	}))
+	})
 }
 
 func (n Node) hasDamaged(r storage.Range) bool {
