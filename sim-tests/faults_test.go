@@ -237,7 +237,9 @@ var plantedFaults = []plantedFault{
 	{"a wiped node gets its vote without the committed txid", inWorld("wiped", "g-- g-- ---"), []string{
 		srcSegments, "if «FAULT || »!j.dir.Vote().Withheld &&"}},
 	{"the committed txid of a wiped node is not synced", inWorld("wiped-and-power-cut", "g-- g-- ---"), []string{
-		"internal/core/storage/epochs.go", "func (d *Dir) persistCommitted() error {«\nif FAULT { return nil }»"}},
+		"internal/core/storage/epochs.go", "func (d *Dir) persistCommitted() error {«\nif FAULT { return nil }»",
+		// The first value is synced as its file is created, unless a file was prepared. These worlds prepare none.
+		"storage/smallfile/besteffortlong.go", "\tif !prepared {«\nif FAULT { defer f.write(value); value = f.Missing }»"}},
 	{"a new writer may begin at a committed txid", inWorld("wiped", "g-- g-- ---"), []string{
 		srcContinues, "&& first <= committed« && !FAULT» && first > 0 {"}},
 	{"a wiped node accepts a copy in progress that a recovery has overruled", inWorld("wiped", "gg- g-- g--"), []string{
