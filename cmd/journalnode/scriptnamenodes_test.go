@@ -85,6 +85,8 @@ func rollServer(ts *testscript.TestScript, beans nodetest.NameNodeBeans) *hadoop
 		case beans.SafeMode:
 			return nil, javaerr.New("org.apache.hadoop.hdfs.server.namenode.SafeModeException", "Log not rolled")
 		}
+		s.mu.Lock()
+		defer s.mu.Unlock()
 		first, last := s.first, s.last
 		s.first, s.last = last+1, last+1
 		for _, n := range s.nodes { // a node that fails is left out

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"strings"
+	"sync"
 	"syscall"
 	"testing"
 
@@ -25,7 +26,9 @@ import (
 //	nodes poll NODES             ask for the journal until it is formatted, as a standby does
 //	nodes logged NODES TEXT      wait for a line of the log
 type scriptNodes struct {
-	t           *testing.T
+	t *testing.T
+
+	mu          sync.Mutex // a NameNode's roll runs beside the script
 	nodes       []*scriptNode
 	first, last uint64 // of the writer's segment
 }
@@ -39,6 +42,8 @@ type scriptNode struct {
 
 func nodesCommand(ts *testscript.TestScript, _ bool, args []string) {
 	s := ts.Value("nodes").(*scriptNodes)
+	s.mu.Lock()
+	defer s.mu.Unlock()
 	if args[0] == "new" {
 		s.configure(ts, number(ts, args[1]), args[2:])
 		return

@@ -9,6 +9,8 @@ import (
 
 func reformat(ts *testscript.TestScript, _ bool, args []string) {
 	s, namespace := ts.Value("nodes").(*scriptNodes), nodetest.Namespace()
+	s.mu.Lock()
+	defer s.mu.Unlock()
 	namespace.StorageInfo.NamespceID = new(uint32(number(ts, args[1])))
 	for _, digit := range args[0] {
 		n := s.nodes[digit-'1']
