@@ -1,3 +1,7 @@
+//go:build !race
+
+// Under the race detector sync.Pool drops what it is given at random, so regexp allocates many times what it does in the node.
+
 package unmonitored_test
 
 import (
