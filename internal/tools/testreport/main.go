@@ -90,14 +90,23 @@ func (r *reporter) take(e event) {
 		} else if len(lines) > 0 {
 			fmt.Fprint(r.out, lines[len(lines)-1]) // ok, with the time
 		}
-		delete(r.printed, e.test)
+		r.drop(e.test)
 	case "skip":
 		if e.Test != "" { // a package without tests is no skipped test
 			why := reason(lines)
 			r.skipped[why] = append(r.skipped[why], e.Test)
 		}
-		delete(r.printed, e.test)
+		r.drop(e.test)
 	}
+}
+
+// drop forgets the output of a test that has not failed. The race detector's report is printed all the same: go test gives it to the
+// parallel test that printed last, which need not be one that the race makes fail.
+func (r *reporter) drop(t test) {
+	if slices.Contains(r.printed[t], "WARNING: DATA RACE\n") {
+		r.print(t)
+	}
+	delete(r.printed, t)
 }
 
 func (r *reporter) print(t test) {

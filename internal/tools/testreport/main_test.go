@@ -42,3 +42,17 @@ FAILED TestBad: wrong
 		t.Errorf("error %v, got:\n%s\nwant:\n%s", err, &got, want)
 	}
 }
+
+// TestReport_DataRace: go test gives the race detector's report to the parallel test that printed last, which may pass.
+func TestReport_DataRace(t *testing.T) {
+	for _, end := range []string{"pass", "skip"} {
+		in := `{"Action":"output","Package":"a","Test":"TestOther","Output":"WARNING: DATA RACE\n"}
+{"Action":"output","Package":"a","Test":"TestOther","Output":"  a_test.go:7\n"}
+{"Action":"` + end + `","Package":"a","Test":"TestOther"}
+`
+		var got strings.Builder
+		if err := report(strings.NewReader(in), &got); err != nil || !strings.HasPrefix(got.String(), "WARNING: DATA RACE\n  a_test.go:7\n") {
+			t.Errorf("after %s: error %v, got:\n%s", end, err, &got)
+		}
+	}
+}
