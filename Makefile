@@ -11,7 +11,8 @@ GOLANGCI     := github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.15.0
 GOVULNCHECK  := golang.org/x/vuln/cmd/govulncheck@v1.8.0
 export NFPM  := github.com/goreleaser/nfpm/v2/cmd/nfpm@v2.48.0
 RELEASED     := 36cef15aa5ebcc9ba526a5d238b209373d85395b 4046bf5d9802e8c05c119afd55f54b30796edcd2 0cdd994329e9b2850daee52a73ff2902f5578c2b \
-                86cd5cc6ca57f0da193ae06f5720638a5445ee0a 241f435f238436fe6b9f2beffd6d8bc0849d9b73# their exported APIs must go on compiling
+                86cd5cc6ca57f0da193ae06f5720638a5445ee0a 241f435f238436fe6b9f2beffd6d8bc0849d9b73 \
+                1adbee414f2c09ba8cf6342e08d8072b2c32054e# their exported APIs must go on compiling
 FUZZTIME     ?= 30s
 ROUNDS       ?= 1
 CRASH        ?= .

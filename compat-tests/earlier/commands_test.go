@@ -20,7 +20,7 @@ import (
 var recording = flag.Bool("record", false, "run each release's scripts against its own binary, and write testdata/fields-COMMIT.txt")
 
 // scripted are the releases that have scripts in cmd/journalnode/testdata/script, the latest first. The first release has none.
-var scripted = []string{"241f435", "86cd5cc", "0cdd994", "4046bf5"}
+var scripted = []string{"1adbee4", "241f435", "86cd5cc", "0cdd994", "4046bf5"}
 
 // correction is a line of a release's script that expects a wrong result or one that is not promised, and what stands in its place.
 type correction struct {

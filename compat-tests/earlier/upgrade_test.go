@@ -17,7 +17,7 @@ import (
 )
 
 // versions are the first release, and main as it stood at each later milestone.
-var versions = []string{"36cef15", "01e5d33", "ac85e2b", "2e918cf", "5a716ba", "a2374a4", "4046bf5", "0cdd994", "86cd5cc", "241f435"}
+var versions = []string{"36cef15", "01e5d33", "ac85e2b", "2e918cf", "5a716ba", "a2374a4", "4046bf5", "0cdd994", "86cd5cc", "241f435", "1adbee4"}
 
 // TestUpgradeAndBack: this version and an earlier one take over each other's directories after a kill -9, with all edits, promises and
 // withheld votes, and a writer goes on there.

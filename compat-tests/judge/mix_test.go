@@ -23,7 +23,7 @@ const (
 	javas  build = "Java"
 	todays build = "gojn"
 	// lastRelease is built from the repository's history.
-	lastRelease build = "241f435"
+	lastRelease build = "1adbee4"
 )
 
 // mix is the nodes of one side.
