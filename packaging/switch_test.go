@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"gojn/internal/addition"
-	"gojn/internal/admin"
+	"gojn/internal/admin/diagnose"
 	st "gojn/internal/core/storage/storagetest"
 	"gojn/storage/reserve"
 	"gojn/storage/vfs"
@@ -166,7 +166,7 @@ func TestSwitchObjectsInDoubt(t *testing.T) {
 
 // TestSwitchReadsNeeds: gojn-switch finds the journals that are known to need the node, and takes no other no for one.
 func TestSwitchReadsNeeds(t *testing.T) {
-	answer, err := json.MarshalIndent(map[string]any{"safe": false, "journals": []admin.Restart{
+	answer, err := json.MarshalIndent(map[string]any{"safe": false, "journals": []diagnose.Restart{
 		{Journal: "a", Reason: `not known: "needed": true`}, {Journal: "b", Needed: true, Reason: "jn2 is out", Nodes: []string{"jn1"}}, {Journal: "c", Safe: true},
 	}}, "", "  ")
 	st.Must(t, err)

@@ -17,7 +17,10 @@ import (
 
 	"gojn/internal/admin"
 	"gojn/internal/admin/allowvote"
+	"gojn/internal/admin/diagnose"
 	"gojn/internal/admin/fsck"
+	"gojn/internal/admin/remedy"
+	"gojn/internal/admin/status"
 	"gojn/internal/admin/undo"
 	"gojn/internal/config/hadoopconf"
 	"gojn/internal/core/storage"
@@ -35,7 +38,7 @@ var errTold = errors.New("the operator is told of lost edits")
 
 // followNext types the steps of status until the active NameNode can count on each node, and then writes and rolls.
 func (o *night) followNext() string {
-	var s admin.Status
+	var s status.Status
 	for round := 0; round < 8+2*o.size && !o.failed(); round++ {
 		var err error
 		if s, err = o.status(true); err != nil {
@@ -105,7 +108,7 @@ func (o *night) firstLost() int64 {
 var hostInText = regexp.MustCompile(`10\.0\.0\.(\d+)`)
 
 // typeAll does the steps for the same machines on one of them after the other.
-func (o *night) typeAll(steps []admin.Step) error {
+func (o *night) typeAll(steps []remedy.Step) error {
 	for len(steps) > 0 {
 		count := 1
 		for count < len(steps) && steps[count].On == steps[0].On {
@@ -129,7 +132,7 @@ func (o *night) typeAll(steps []admin.Step) error {
 	return nil
 }
 
-func (o *night) typeOn(host int, step admin.Step) error {
+func (o *night) typeOn(host int, step remedy.Step) error {
 	if gate, rest, found := strings.Cut(step.Command, " && "); found && strings.HasPrefix(gate, "journalnode safe-to-restart") {
 		if err := o.awaitSafe(o.nodes[host]); err != nil {
 			return err
@@ -147,7 +150,7 @@ func (o *night) typeOn(host int, step admin.Step) error {
 		return errTold
 	case host < history.MaxNodes:
 		return o.typeOnNode(o.nodes[host], step)
-	case step == admin.RestartBackup, is("cp -a OWN_DIR"), strings.Contains(step.Command, " -safemode "),
+	case step == remedy.RestartBackup, is("cp -a OWN_DIR"), strings.Contains(step.Command, " -safemode "),
 		is("hdfs namenode -bootstrapStandby"): // each start here is from the newest image
 	case is("systemctl") && last == "hadoop-hdfs-namenode":
 		for id, n := range o.nameNodes {
@@ -190,7 +193,7 @@ func (o *night) awaitSafe(n *node) error {
 		if err != nil {
 			return err
 		}
-		answers, err := admin.SafeToRestart([]admin.Status{s}, address(n.host(), rpcPort).String())
+		answers, err := diagnose.SafeToRestart([]diagnose.Diagnosis{s.Diagnosis}, address(n.host(), rpcPort).String())
 		if err != nil || answers[0].Safe {
 			return err
 		}
@@ -210,7 +213,7 @@ func (o *night) isNeeded(n *node) bool {
 	return !slices.ContainsFunc(a.channels, func(c *channel) bool { return well[c.node.id] == nil && c.isUsed() && c.node.running() != nil })
 }
 
-func (o *night) typeOnNode(n *node, step admin.Step) error {
+func (o *night) typeOnNode(n *node, step remedy.Step) error {
 	is := func(prefix string) bool { return strings.HasPrefix(step.Command, prefix) }
 	mem, acceptLoss := n.disk.content(), strings.Contains(step.Command, "--accept-loss")
 	switch words := strings.Fields(step.Command); {
@@ -304,7 +307,7 @@ func (o *night) giveUpAndVote(n *node, note string, acceptLoss bool) error {
 }
 
 // status is the command, with site files that name the NameNodes or without.
-func (o *night) status(nameNodes bool) (admin.Status, error) {
+func (o *night) status(nameNodes bool) (status.Status, error) {
 	conf := o.conf(operatorHost)
 	if o.endWeb(); nameNodes {
 		define := func(key, value string) { conf.Defines = append(conf.Defines, hadoopconf.KV{Key: key, Value: value}) }
@@ -324,11 +327,11 @@ func (o *night) status(nameNodes bool) (admin.Status, error) {
 	}
 	c, err := admin.Open(o.ctx, admin.Options{Conf: conf, Timeout: 3 * time.Second, Dial: o.operator.dial})
 	if err != nil {
-		return admin.Status{}, err
+		return status.Status{}, err
 	}
-	all, err := c.Diagnose(o.ctx)
+	all, err := status.Report(o.ctx, c)
 	if err != nil {
-		return admin.Status{}, err
+		return status.Status{}, err
 	}
 	return all[0], nil
 }

@@ -15,6 +15,8 @@ import (
 	"time"
 
 	"gojn/internal/admin"
+	"gojn/internal/admin/diagnose"
+	"gojn/internal/admin/status"
 	"gojn/internal/fault"
 	"gojn/servlet"
 	"gojn/sim-tests/history"
@@ -197,7 +199,7 @@ func (o *night) checkAgreement() {
 		return
 	}
 	for id, n := range o.nodes[:o.size] {
-		seen := s.Nodes[slices.IndexFunc(s.Nodes, func(n admin.NodeStatus) bool { return n.Address == address(id, rpcPort).String() })]
+		seen := s.Nodes[slices.IndexFunc(s.Nodes, func(n diagnose.Node) bool { return n.Address == address(id, rpcPort).String() })]
 		h := o.health(n)
 		if h == nil || seen.Health == nil {
 			continue // it does not run, or has no journal to say where its pages are
@@ -235,11 +237,11 @@ func (o *night) checkAgreement() {
 var behind = regexp.MustCompile(`is behind, at txid \d+ of (\d+)`)
 
 // remembersMore reports whether a node knows that it lacks a transaction which no node shows any more. status cannot know that.
-func remembersMore(reason string, s admin.Status) bool {
+func remembersMore(reason string, s status.Status) bool {
 	found := behind.FindStringSubmatch(reason)
 	if found == nil {
 		return false
 	}
 	last, _ := strconv.ParseInt(found[1], 10, 64)
-	return !slices.ContainsFunc(s.Nodes, func(n admin.NodeStatus) bool { return int64(n.Last) >= last })
+	return !slices.ContainsFunc(s.Nodes, func(n diagnose.Node) bool { return int64(n.Last) >= last })
 }

@@ -3,7 +3,8 @@ package simtests
 import (
 	"time"
 
-	"gojn/internal/admin"
+	"gojn/internal/admin/diagnose"
+	"gojn/internal/admin/status"
 	"gojn/sim-tests/history"
 )
 
@@ -78,11 +79,11 @@ func (w *world) safeToRestart(n *node) bool {
 	if err != nil {
 		return false
 	}
-	status, err := c.Status(w.ctx)
+	journals, err := status.DiagnoseAll(w.ctx, c)
 	if err != nil {
 		return false
 	}
-	answers, err := admin.SafeToRestart(status, address(n.id, rpcPort).String())
+	answers, err := diagnose.SafeToRestart(journals, address(n.id, rpcPort).String())
 	w.trace("  safe-to-restart: %v %v", answers, err)
 	return err == nil && answers[0].Safe
 }

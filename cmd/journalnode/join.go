@@ -12,6 +12,7 @@ import (
 
 	"gojn/internal/admin"
 	"gojn/internal/admin/join"
+	"gojn/internal/admin/status"
 )
 
 func joinCommand() *cli.Command {
@@ -68,9 +69,9 @@ func carryOut(t *tool, cluster *admin.Cluster, plans []*join.Plan) error {
 	if !t.Bool("no-wait") {
 		deadline = time.Now().Add(t.Duration("max-wait"))
 	}
-	var roller *admin.Roller
+	var roller *status.Roller
 	if t.Bool("roll") {
-		roller = cluster.NewRoller(t.notef)
+		roller = status.NewRoller(cluster, t.notef)
 	}
 	for _, p := range plans {
 		if err := p.Wait(t.ctx, deadline, roller, func(next string) { t.notef("%s: waiting: %s", p.Journal, next) }); err != nil {

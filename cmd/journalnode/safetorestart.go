@@ -10,6 +10,8 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"gojn/internal/admin"
+	"gojn/internal/admin/diagnose"
+	"gojn/internal/admin/status"
 )
 
 func safeToRestartCommand() *cli.Command {
@@ -51,9 +53,9 @@ func safeToRestart(t *tool) error {
 	if err != nil {
 		return err
 	}
-	deadline, roller := time.Now().Add(t.Duration("max-wait")), cluster.NewRoller(t.notef)
+	deadline, roller := time.Now().Add(t.Duration("max-wait")), status.NewRoller(cluster, t.notef)
 	for noted := (time.Time{}); ; {
-		journals, list, err := cluster.DecideRestart(t.ctx, func(all []admin.Status) ([]admin.Restart, error) { return decideRestart(t, cluster, all) })
+		journals, list, err := status.DecideRestart(t.ctx, cluster, func(all []diagnose.Diagnosis) ([]diagnose.Restart, error) { return decideRestart(t, cluster, all) })
 		if err != nil {
 			return err
 		}
@@ -61,7 +63,7 @@ func safeToRestart(t *tool) error {
 		if worst.Safe || !t.Bool("wait") || time.Now().After(deadline) {
 			return cmp.Or(t.report(map[string]any{"safe": worst.Safe, "journals": list}, func() { printRestart(t, list) }), answer(worst.Safe))
 		}
-		if t.Bool("roll") && roller.Roll(t.ctx, sayingNo(journals, list), func(admin.NodeStatus) bool { return true }) {
+		if t.Bool("roll") && roller.Roll(t.ctx, sayingNo(journals, list), func(diagnose.Node) bool { return true }) {
 			continue
 		}
 		if time.Since(noted) > 30*time.Second {
@@ -75,21 +77,21 @@ func safeToRestart(t *tool) error {
 }
 
 // sayingNo returns the journals whose answer is no.
-func sayingNo(journals []admin.Status, list []admin.Restart) []admin.Status {
-	return slices.DeleteFunc(journals, func(s admin.Status) bool {
-		return !slices.ContainsFunc(list, func(r admin.Restart) bool { return r.Journal == s.Journal && !r.Safe })
+func sayingNo(journals []diagnose.Diagnosis, list []diagnose.Restart) []diagnose.Diagnosis {
+	return slices.DeleteFunc(journals, func(s diagnose.Diagnosis) bool {
+		return !slices.ContainsFunc(list, func(r diagnose.Restart) bool { return r.Journal == s.Journal && !r.Safe })
 	})
 }
 
-func decideRestart(t *tool, cluster *admin.Cluster, journals []admin.Status) ([]admin.Restart, error) {
+func decideRestart(t *tool, cluster *admin.Cluster, journals []diagnose.Diagnosis) ([]diagnose.Restart, error) {
 	if t.Bool("self") {
-		return cluster.SafeToRestartSelf(t.ctx, journals)
+		return status.SafeToRestartSelf(t.ctx, cluster, journals)
 	}
-	return admin.SafeToRestart(journals, strings.Join(t.words, ""))
+	return diagnose.SafeToRestart(journals, strings.Join(t.words, ""))
 }
 
 // printRestart prints the journals that decide the answer.
-func printRestart(t *tool, list []admin.Restart) {
+func printRestart(t *tool, list []diagnose.Restart) {
 	for _, r := range list {
 		if list[0].Safe {
 			t.linef("yes: %s: %s; %s may be restarted", r.Journal, r.Reason, cmp.Or(strings.Join(r.Nodes, " and "), "any one node"))

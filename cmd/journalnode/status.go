@@ -10,6 +10,9 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"gojn/internal/admin"
+	"gojn/internal/admin/diagnose"
+	"gojn/internal/admin/remedy"
+	"gojn/internal/admin/status"
 )
 
 func statusCommand() *cli.Command {
@@ -22,16 +25,16 @@ Begin here when HDFS is in trouble. The command queries all JournalNodes in dfs.
 configured NameNodes. The exit code is 0 if nothing is wrong, 1 if something is wrong, and 2 if the command cannot tell which nodes to
 query.`,
 		Flags:  clusterFlags(),
-		Action: toolAction(0, status),
+		Action: toolAction(0, showStatus),
 	}
 }
 
-func status(t *tool) error {
+func showStatus(t *tool) error {
 	cluster, err := t.cluster()
 	if err != nil {
 		return err
 	}
-	journals, err := cluster.Diagnose(t.ctx)
+	journals, err := status.Report(t.ctx, cluster)
 	if err != nil {
 		return err
 	}
@@ -39,7 +42,7 @@ func status(t *tool) error {
 	return cmp.Or(t.report(map[string]any{"ok": ok, "journals": journals}, func() { printStatus(t, journals) }), answer(ok))
 }
 
-func printStatus(t *tool, journals []admin.Status) {
+func printStatus(t *tool, journals []status.Status) {
 	rows := [][]any{{"JOURNAL", "NODE", "HEALTH", "EPOCH", "SEGMENT", "LAST TXID", "LAG", "GAPS", "DISK FREE", "RELEASE", "VERSION"}}
 	for _, s := range journals {
 		printCauses(t, s)
@@ -59,7 +62,7 @@ func printStatus(t *tool, journals []admin.Status) {
 }
 
 // printCauses prints the causes first. The count of nodes is the headline only where there is none, as it may sound well.
-func printCauses(t *tool, s admin.Status) {
+func printCauses(t *tool, s status.Status) {
 	lines := append(slices.Clone(s.Causes), nodeCount(s))
 	t.linef("%s: %s", s.Journal, lines[0])
 	for _, line := range lines[1:] {
@@ -74,14 +77,14 @@ func printCauses(t *tool, s admin.Status) {
 		if i == 0 || step.On != s.Next[i-1].On {
 			t.linef("  next%s:", cellIf(step.On != "", ", on "+step.On))
 		}
-		t.linef("      %s%s%s", step.Command, cellIf(admin.GatesNext(s.Next, i), " &&"), cellIf(step.Note != "", "  # "+step.Note))
+		t.linef("      %s%s%s", step.Command, cellIf(remedy.GatesNext(s.Next, i), " &&"), cellIf(step.Note != "", "  # "+step.Note))
 	}
 	for _, note := range s.Notes {
 		t.linef("  %s", note)
 	}
 }
 
-func nodeCount(s admin.Status) string {
+func nodeCount(s status.Status) string {
 	in, good := s.InQuorum(), s.Dependable()
 	text := fmt.Sprintf("%d of %d nodes receive the active NameNode's edits", in, len(s.Nodes))
 	if s.Idle {
@@ -98,7 +101,7 @@ func nodeCount(s admin.Status) string {
 	return text
 }
 
-func healthWord(n admin.NodeStatus) string {
+func healthWord(n diagnose.Node) string {
 	switch {
 	case !n.Reachable:
 		return "unreachable"

@@ -104,6 +104,9 @@ func chooseJournals(configured []peers.Journal, badKeys error, wanted []string) 
 	return slices.DeleteFunc(configured, func(j peers.Journal) bool { return !slices.Contains(wanted, j.ID) }), nil
 }
 
+// Timeout returns the time that a node has for each response.
+func (c *Cluster) Timeout() time.Duration { return c.options.Timeout }
+
 // mayCall reports whether nodes can be asked by RPC.
 func (c *Cluster) mayCall() bool { return !c.Settings.Security.Kerberos || c.node != nil }
 

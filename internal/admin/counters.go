@@ -37,4 +37,4 @@ func (q Quorum) CommonNamespace() (common Namespace) {
 }
 
 // Foreign reports whether the node is known to have another namespace.
-func (n Node) Foreign(namespace Namespace) bool { return n.Namespace.differs(namespace) }
+func (n Node) Foreign(namespace Namespace) bool { return n.Namespace.Differs(namespace) }

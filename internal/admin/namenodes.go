@@ -10,6 +10,7 @@ import (
 	"net"
 	"net/http"
 	"net/netip"
+	"slices"
 	"sync"
 	"syscall"
 	"time"
@@ -55,7 +56,8 @@ type NameNode struct {
 
 	Error string `json:"error,omitempty"`
 
-	own *ownList // nil unless a Status has found that it runs with other JournalNodes
+	// OwnList is nil unless PollNameNodes has found that the NameNode runs with a different list of JournalNodes.
+	OwnList *OwnList `json:"-"`
 }
 
 // Name is the ID, or without HA the address.
@@ -196,4 +198,15 @@ func (c *Cluster) nameNodePage(ctx context.Context, base, page string) (body []b
 	defer resp.Body.Close()
 	body, err = io.ReadAll(io.LimitReader(resp.Body, 4<<20))
 	return body, resp.StatusCode, err
+}
+
+// IsAt reports whether a client's address is the NameNode's.
+func (n NameNode) IsAt(client string) bool {
+	ip, err := netip.ParseAddr(client)
+	return err == nil && (ip.Unmap() == n.IP || ip.IsLoopback() && n.IP.IsLoopback())
+}
+
+// InState returns the NameNodes that are in one of the states.
+func InState(all []NameNode, states ...NameNodeState) []NameNode {
+	return slices.DeleteFunc(slices.Clone(all), func(n NameNode) bool { return !slices.Contains(states, n.State) })
 }

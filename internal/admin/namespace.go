@@ -31,8 +31,8 @@ func (n Namespace) String() string {
 	return fmt.Sprintf("namespace %d of cluster %s", n.ID, n.ClusterID)
 }
 
-// differs compares what is known of both.
-func (n Namespace) differs(o Namespace) bool { return n.version().Foreign(o.version()) }
+// Differs reports whether the two namespaces differ in a field that is known for both.
+func (n Namespace) Differs(o Namespace) bool { return n.version().Foreign(o.version()) }
 
 func (n Namespace) version() quorum.Version {
 	return quorum.Version{StorageInfo: storage.StorageInfo{NamespaceID: n.ID, ClusterID: n.ClusterID}}

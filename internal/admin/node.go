@@ -55,7 +55,7 @@ type Node struct {
 	Kind    Kind   `json:"kind,omitempty"`
 	Release string `json:"release,omitempty"` // of Hadoop; older Java nodes do not report it
 	Version string `json:"version,omitempty"`
-	// Namespace comes from the journal's VERSION. Only Diagnose asks Java's nodes for more than the cluster.
+	// Namespace comes from the journal's VERSION. Only a VersionPoller asks Java's nodes for more than the cluster.
 	Namespace Namespace `json:"namespace,omitzero"`
 
 	Formatted bool          `json:"formatted"`
@@ -75,16 +75,24 @@ type Node struct {
 	// Health is what a gojn node's /health says of the journal.
 	Health *servlet.JournalHealth `json:"health,omitempty"`
 
-	version    quorum.Version
-	versionErr error      // why Diagnose has not got all of version
-	degraded   fault.List // of a gojn node, besides its journals
-	process    string     // see peers.Report
-	sameAs     string     // an earlier address of the list that leads to the same node
-	noSuchHost bool       // the name server has answered that its name does not exist
-	refused    bool       // its machine has answered that nothing listens on the port
-	broken     bool       // it has answered that it cannot open the journal
-	// twoOpen: Java's node cannot list its segment in progress while the one that a restart has left is right before. A roll ends that.
-	twoOpen bool
+	// Storage is the known part of the journal's VERSION file. StorageError explains why a VersionPoller could not get the rest.
+	Storage      quorum.Version `json:"-"`
+	StorageError string         `json:"-"`
+	// NodeFaults are the faults of a gojn node that belong to none of its journals.
+	NodeFaults fault.List `json:"-"`
+	// SameAs is an earlier address in the list of JournalNodes that leads to the same node.
+	SameAs string `json:"-"`
+	// NoSuchHost is set if DNS has reported that the node's host name does not exist.
+	NoSuchHost bool `json:"-"`
+	// ConnectionRefused is set if the node's host is up, but nothing listens on the port.
+	ConnectionRefused bool `json:"-"`
+	// Broken is set if the node has reported that it cannot open the journal.
+	Broken bool `json:"-"`
+	// TwoInProgress is set if a Java node cannot list its in-progress segment, because a restart has left another one just before it.
+	// The next roll resolves that.
+	TwoInProgress bool `json:"-"`
+
+	process string // see peers.Report
 	// afterHealth is how far a gojn node's log went once it had sent its health. That shows a segment which the manifest has left out
 	// as damaged, and which was repaired before the health could name it.
 	afterHealth storage.TxID
@@ -131,15 +139,15 @@ func (n Node) faults() (list fault.List) {
 	}
 	add := func(kind fault.Kind, text string) { list = list.With(kind, errors.New(text)) }
 	switch {
-	case n.sameAs != "":
-		add(fault.ListedTwice, "is the same node as "+n.sameAs)
-	case n.refused:
+	case n.SameAs != "":
+		add(fault.ListedTwice, "is the same node as "+n.SameAs)
+	case n.ConnectionRefused:
 		add(fault.NotRunning, "is not running: nothing is listening on its port ("+n.Error+")")
-	case n.twoOpen:
+	case n.TwoInProgress:
 		add(fault.AwaitsRoll, "cannot list its in-progress segment until the next roll, because it has another one from before its restart")
-	case n.broken && (n.Health == nil || n.Health.OpenError == ""):
+	case n.Broken && (n.Health == nil || n.Health.OpenError == ""):
 		add(fault.OfReadText(n.Error), "cannot read its journal: "+javaerr.Plain(n.Error))
-	case n.Error != "" && !n.broken:
+	case n.Error != "" && !n.Broken:
 		add(fault.Silent, n.Error)
 	case n.unformatted():
 		add(fault.Unformatted, quorum.NotFormatted.Text)
@@ -150,7 +158,7 @@ func (n Node) faults() (list fault.List) {
 	if i := slices.IndexFunc(list, func(f fault.Fault) bool { return f.Text == n.damagedOpenSegment() }); i >= 0 && list[i].Kind == fault.Damaged {
 		list[i].Kind = fault.OpenDamaged // an earlier gojn does not say so
 	}
-	return append(list, n.degraded...)
+	return append(list, n.NodeFaults...)
 }
 
 // Keeper is the node as the rules for the undo of a format take it.
@@ -189,14 +197,14 @@ func (c *Cluster) ask(ctx context.Context, peer peers.Peer, j peers.Journal) (No
 		case rpcErr == nil:
 			if n.takeReport(r); n.Kind == Gojn {
 				info, _ := c.peers.StorageInfo(ctx, peer, j) // else /jmx may name the cluster
-				n.Namespace, n.version = NamespaceOf(info), quorum.Whole(info)
+				n.Namespace, n.Storage = NamespaceOf(info), quorum.Whole(info)
 			}
 		case !answered || remote.Class != hadooprpc.ClassAuthorization:
 			n.Error = strings.TrimPrefix(strings.TrimPrefix(rpcErr.Error(), "JournalNode "+n.Address+": "), "getJournalState: ")
 			lookup, failed := errors.AsType[*net.DNSError](rpcErr)
-			n.noSuchHost, n.refused = failed && lookup.IsNotFound, errors.Is(rpcErr, syscall.ECONNREFUSED)
-			n.twoOpen = answered && r.Java && strings.Contains(n.Error, "Invalid log manifest")
-			if n.broken = answered && !r.Formatted && (remote.Class == string(javaerr.IOException) || strings.HasPrefix(remote.Class, "java.lang.")); n.broken {
+			n.NoSuchHost, n.ConnectionRefused = failed && lookup.IsNotFound, errors.Is(rpcErr, syscall.ECONNREFUSED)
+			n.TwoInProgress = answered && r.Java && strings.Contains(n.Error, "Invalid log manifest")
+			if n.Broken = answered && !r.Formatted && (remote.Class == string(javaerr.IOException) || strings.HasPrefix(remote.Class, "java.lang.")); n.Broken {
 				n.Health = c.healthOfBroken(ctx, n, j.ID)
 			}
 			return n, nil
@@ -214,7 +222,7 @@ func (c *Cluster) ask(ctx context.Context, peer peers.Peer, j peers.Journal) (No
 	case errors.Is(err, c.noTicket):
 		return n, err
 	case n.Formatted || !n.Listed: // one that is not formatted does not say where it serves HTTP, and has little to add there
-		n.Error, n.refused = errors.Join(err, rpcErr).Error(), !n.Reachable && errors.Is(err, syscall.ECONNREFUSED)
+		n.Error, n.ConnectionRefused = errors.Join(err, rpcErr).Error(), !n.Reachable && errors.Is(err, syscall.ECONNREFUSED)
 	}
 	return n, nil
 }
@@ -309,7 +317,7 @@ func (c *Cluster) askHTTP(ctx context.Context, n *Node, jid string) error {
 
 func (n *Node) takeHealth(ctx context.Context, client nodeclient.Client, health servlet.Health, jid string) error {
 	n.Kind, n.Release, n.Writing = Gojn, health.Release, WritingNo
-	n.degraded = slices.DeleteFunc(slices.Clone(health.AllFaults()), func(f fault.Fault) bool { return f.Kind == fault.Overlap }) // it is of one journal
+	n.NodeFaults = slices.DeleteFunc(slices.Clone(health.AllFaults()), func(f fault.Fault) bool { return f.Kind == fault.Overlap }) // it is of one journal
 	if i := slices.IndexFunc(health.Journals, func(j servlet.JournalHealth) bool { return j.JournalID == jid }); i >= 0 {
 		n.Health = &health.Journals[i]
 		n.Votes, n.Overlap = n.Formatted && n.Health.VoteError == "", cmp.Or(n.Health.Overlap, n.Overlap)
@@ -365,4 +373,36 @@ func (c *Cluster) findHTTP(ctx context.Context, n Node) (nodeclient.Client, erro
 		failed = request.Err // without the long URL
 	}
 	return nodeclient.Client{}, cmp.Or(failed, fmt.Errorf("another node answers at %s: specify this node's address with --url", strings.Join(urls, ", ")))
+}
+
+// Is reports whether name is the node's host:port or its host. One of the two may lack the domain, as jn1 for jn1.example.com.
+func (n Node) Is(name string) bool {
+	host, port, err := net.SplitHostPort(name)
+	if err != nil {
+		host, port = name, strconv.Itoa(n.Peer.Port)
+	}
+	within := func(short, long string) bool {
+		return net.ParseIP(long) == nil && strings.HasPrefix(strings.ToLower(long)+".", strings.ToLower(strings.TrimSuffix(short, "."))+".")
+	}
+	return n.IsExactly(name) || host != "" && port == strconv.Itoa(n.Peer.Port) && (within(host, n.Peer.Host) || within(n.Peer.Host, host))
+}
+
+// IsExactly is like Is, but does not allow the domain to be left out.
+func (n Node) IsExactly(name string) bool {
+	return strings.EqualFold(name, n.Address) || strings.EqualFold(name, n.Peer.Host)
+}
+
+// EndUnknown reports whether a node may have more than it says: without a list its counters are up to ten seconds old, and it does not list
+// a damaged segment in progress.
+func (n Node) EndUnknown() bool { return !n.Listed || n.damagedOpenSegment() != "" }
+
+// damagedOpenSegment is what is wrong with the node's last segment if that is in progress. An older one stops no write or roll.
+func (n Node) damagedOpenSegment() string {
+	for _, d := range cmp.Or(n.Health, &servlet.JournalHealth{}).DamagedSegments {
+		s, ok := storage.ParseSegmentName(d.Name)
+		if ok && s.InProgress && s.First >= n.Segment && (len(n.Segments) == 0 || s.First > n.Segments[len(n.Segments)-1].Last) {
+			return d.Name + ": " + d.Reason
+		}
+	}
+	return ""
 }

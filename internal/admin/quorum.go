@@ -52,11 +52,11 @@ func (q Quorum) failOverlapping() {
 }
 
 func (c *Cluster) look(ctx context.Context, j peers.Journal) (Quorum, error) {
-	return c.lookAt(ctx, j, func(peers.Peer) bool { return true })
+	return c.PollSome(ctx, j, func(peers.Peer) bool { return true })
 }
 
-// lookAt asks only some nodes. The others count as silent.
-func (c *Cluster) lookAt(ctx context.Context, j peers.Journal, asks func(peers.Peer) bool) (Quorum, error) {
+// PollSome queries only the nodes for which asks returns true, and reports the others as unresponsive.
+func (c *Cluster) PollSome(ctx context.Context, j peers.Journal, asks func(peers.Peer) bool) (Quorum, error) {
 	all, err := c.peers.All(ctx, j)
 	if err != nil {
 		return Quorum{}, err
@@ -88,15 +88,16 @@ func (q Quorum) ignoreRefusedStarts() {
 	}
 }
 
-// lookForTwins is look that also finds the nodes which the list has twice, under two names.
-func (c *Cluster) lookForTwins(ctx context.Context, j peers.Journal) (Quorum, error) {
+// Poll queries all nodes of a journal, and detects nodes that are listed twice under different names. Unlike Look, it does not treat an
+// Overlap as an error.
+func (c *Cluster) Poll(ctx context.Context, j peers.Journal) (Quorum, error) {
 	q, err := c.look(ctx, j)
 	var all []peers.Peer
 	for _, n := range q.Nodes {
 		all = append(all, n.Peer)
 	}
 	for i, twin := range c.peers.Twins(ctx, all, func(i int) string { return q.Nodes[i].process }) {
-		q.Nodes[i].sameAs = twin.String()
+		q.Nodes[i].SameAs = twin.String()
 	}
 	return q, err
 }

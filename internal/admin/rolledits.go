@@ -18,9 +18,9 @@ import (
 
 const rollByHand = "or run 'hdfs dfsadmin -rollEdits'"
 
-// rollEdits makes the call of hdfs dfsadmin -rollEdits. All NameNodes get it at once: only the active one obeys, and so neither
+// RollEdits makes the call of hdfs dfsadmin -rollEdits. All NameNodes get it at once: only the active one obeys, and so neither
 // a closed web port nor a standby that hangs is in the way.
-func (c *Cluster) rollEdits(ctx context.Context, j peers.Journal) (by string, segment storage.TxID, err error) {
+func (c *Cluster) RollEdits(ctx context.Context, j peers.Journal) (by string, segment storage.TxID, err error) {
 	all, err := c.ConfiguredNameNodes(j)
 	if err != nil {
 		return "", 0, fmt.Errorf("the NameNodes are not known: %w; use their site files with --config, %s", err, rollByHand)

@@ -5,12 +5,13 @@ import (
 	"sync"
 
 	"gojn/internal/cluster/nodeclient"
+	"gojn/internal/cluster/peers"
 	"gojn/servlet"
 )
 
-// sharedHealth has each node's /health for one look at all journals. That page has all journals, so a fetch for each would take the square
+// SharedHealth has each node's /health for one look at all journals. That page has all journals, so a fetch for each would take the square
 // of their number.
-type sharedHealth struct{ byURL sync.Map }
+type SharedHealth struct{ byURL sync.Map }
 
 type sharedHealthKey struct{}
 
@@ -21,14 +22,21 @@ type fetchedHealth struct {
 	err    error
 }
 
-// in returns a context whose looks use s.
-func (s *sharedHealth) in(ctx context.Context) context.Context {
-	return context.WithValue(ctx, sharedHealthKey{}, s)
+// ForFirstPoll returns a Poller whose first poll uses the shared responses. Later polls do not, because they must show what has changed.
+func (s *SharedHealth) ForFirstPoll(poll Poller) Poller {
+	first := true
+	return func(ctx context.Context, j peers.Journal) (Quorum, error) {
+		if first {
+			ctx = context.WithValue(ctx, sharedHealthKey{}, s)
+			first = false
+		}
+		return poll(ctx, j)
+	}
 }
 
-// healthOf is client.Health, or its earlier result if ctx has a sharedHealth.
+// healthOf is client.Health, or its earlier result if ctx has a SharedHealth.
 func healthOf(ctx context.Context, client nodeclient.Client) (health servlet.Health, status int, err error) {
-	shared, ok := ctx.Value(sharedHealthKey{}).(*sharedHealth)
+	shared, ok := ctx.Value(sharedHealthKey{}).(*SharedHealth)
 	if !ok {
 		return client.Health(ctx)
 	}

@@ -37,13 +37,21 @@ func (c *Cluster) FindJournals(ctx context.Context) {
 	c.findJournals(ctx, c.options.Timeout/2, stragglerWait) // nodes that hang must leave time for the look that follows
 }
 
+// FindJournalsOnAllNodes is like FindJournals, but waits the full timeout for every node.
+func (c *Cluster) FindJournalsOnAllNodes(ctx context.Context) {
+	c.findJournals(ctx, c.options.Timeout, c.options.Timeout)
+}
+
+// MissedBySearch reports whether a node failed to list its journals in the last search for all journals.
+func (c *Cluster) MissedBySearch(node peers.Peer) bool { return c.unheard[node] }
+
 // findJournals waits for a majority of the nodes up to limit, and after that for the others up to stragglers.
 func (c *Cluster) findJournals(ctx context.Context, limit, stragglers time.Duration) {
 	wanted := c.options.Journals
 	if len(wanted) > 0 && !slices.ContainsFunc(wanted, func(jid string) bool { return !hasJournal(c.Journals, jid) }) {
 		return
 	}
-	if inRoll := c.takeSightings(ctx, limit, stragglers); inRoll && Sleep(ctx, lookPause) == nil {
+	if inRoll := c.takeSightings(ctx, limit, stragglers); inRoll && Sleep(ctx, PollInterval) == nil {
 		c.takeSightings(ctx, limit, stragglers)
 	}
 }

@@ -74,30 +74,34 @@ func parseStorageInfo(text string) (info storage.StorageInfo, ok bool) {
 		id != 0 && errors.Join(errID, errLayout, errTime) == nil
 }
 
-// lookAtVersions returns a lookForTwins that also asks for each VERSION. As that question can leave a warning in the log of Java's node,
+// VersionPoller returns a Poller that calls Poll and also asks for each VERSION. As that question can leave a warning in the log of Java's node,
 // a node is asked again only when its promise has changed, as it does by a format or an upgrade.
-func (c *Cluster) lookAtVersions() func(context.Context, peers.Journal) (Quorum, error) {
+func (c *Cluster) VersionPoller() Poller {
 	var last []Node
 	return func(ctx context.Context, j peers.Journal) (Quorum, error) {
-		q, err := c.lookForTwins(ctx, j)
+		q, err := c.Poll(ctx, j)
 		if err != nil {
 			return q, err
 		}
 		var asking sync.WaitGroup
 		for i := range q.Nodes {
 			n := &q.Nodes[i]
-			if !n.Formatted || n.Error != "" || n.version.HasCTime {
+			if !n.Formatted || n.Error != "" || n.Storage.HasCTime {
 				continue
 			}
 			asking.Go(func() {
-				k := slices.IndexFunc(last, func(o Node) bool { return o.Peer == n.Peer && o.Promised == n.Promised && o.version.NamespaceID != 0 })
+				k := slices.IndexFunc(last, func(o Node) bool { return o.Peer == n.Peer && o.Promised == n.Promised && o.Storage.NamespaceID != 0 })
 				if k >= 0 {
-					n.version, n.versionErr = last[k].version, last[k].versionErr
+					n.Storage, n.StorageError = last[k].Storage, last[k].StorageError
 				} else {
-					n.version, n.versionErr = c.versionOf(ctx, *n, j)
+					var err error
+					n.Storage, err = c.versionOf(ctx, *n, j)
+					if err != nil {
+						n.StorageError = err.Error()
+					}
 				}
-				if n.version.NamespaceID != 0 {
-					n.Namespace = NamespaceOf(n.version.StorageInfo)
+				if n.Storage.NamespaceID != 0 {
+					n.Namespace = NamespaceOf(n.Storage.StorageInfo)
 				}
 			})
 		}
@@ -119,36 +123,4 @@ func (c *Cluster) versionOf(ctx context.Context, n Node, j peers.Journal) (quoru
 		return quorum.Version{}, err
 	}
 	return AskVersion(ctx, rpc, web, n.Peer, j)
-}
-
-// versionNotes name each node whose VERSION is not known, and the first two nodes that differ in what an upgrade changes.
-func (v sight) versionNotes() (notes []string) {
-	found := false
-	for i, n := range v.now.Nodes {
-		if n.versionErr != nil {
-			notes = append(notes, fmt.Sprintf("not all of the VERSION of %s could be compared: %v", n.Address, n.versionErr))
-		}
-		for _, o := range v.now.Nodes[:i] {
-			if drift := n.version.Drift(o.version); drift != "" && !found {
-				notes, found = append(notes, fmt.Sprintf("the VERSION of %s has %s as on %s: %s", n.Address, drift, o.Address, DriftRemedy)), true
-			}
-		}
-	}
-	return notes
-}
-
-// divided is a journal whose nodes have different namespaces, of which none counts as the journal's.
-func (v sight) divided() cause {
-	if v.namespace().ClusterID != "" {
-		return cause{}
-	}
-	for _, n := range v.now.Nodes {
-		if i := slices.IndexFunc(v.now.Nodes, func(o Node) bool { return o.Foreign(n.Namespace) }); i >= 0 {
-			o := v.now.Nodes[i]
-			return cause{fmt.Sprintf("%s has the VERSION of %s, and %s that of %s", n.Address, n.Namespace, o.Address, o.Namespace),
-				[]Step{{"a NameNode", "cat NAME_DIR/current/VERSION",
-					"NAME_DIR: its dfs.namenode.name.dir. Nodes with a different namespace have the wrong directory: do not format anything"}}}
-		}
-	}
-	return cause{}
 }

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
-	"strings"
 	"testing"
 
 	"gojn/internal/cluster/nodeclient"
@@ -45,16 +44,5 @@ func TestAskVersion(t *testing.T) {
 		if node.Close(); got != c.want || (err == nil) != c.want.HasCTime || refusals != c.refusals {
 			t.Errorf("%s: %+v, %v, %d refusals", c.infos, got, err, refusals)
 		}
-	}
-}
-
-// TestDivided: nodes with different namespaces are a fault even if none has a majority.
-func TestDivided(t *testing.T) {
-	v := sight{now: Quorum{Nodes: []Node{{Address: "a", Namespace: Namespace{1, "A"}}, {Address: "b", Namespace: Namespace{2, "A"}}, {Address: "c"}}}}
-	if got := v.divided().text; !strings.Contains(got, "a has the VERSION of namespace 1") {
-		t.Errorf("divided: %q", got)
-	}
-	if v.now.Nodes[2].Namespace = (Namespace{1, "A"}); v.divided().text != "" {
-		t.Errorf("with a majority: %q", v.divided().text)
 	}
 }

@@ -17,6 +17,7 @@ import (
 
 	"gojn/hadooprpc"
 	"gojn/internal/admin"
+	"gojn/internal/admin/status"
 	"gojn/internal/base/javaerr"
 	"gojn/internal/cluster/peers"
 	"gojn/internal/daemon/listen"
@@ -167,7 +168,7 @@ func (c *checker) leftOut(ctx context.Context, j peers.Journal, among []peers.Pe
 	if err != nil {
 		return nil
 	}
-	return cluster.LeftOut(ctx, j, among)
+	return status.LeftOut(ctx, cluster, j, among)
 }
 
 func (c *checker) peer(

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"gojn/internal/admin"
+	"gojn/internal/admin/remedy"
 	"gojn/internal/base/javaerr"
 	"gojn/internal/base/shell"
 	"gojn/internal/core/storage"
@@ -107,7 +107,7 @@ func repairWith(flags, dir string) string {
 
 // withoutCopy is the next step for transactions that no node has.
 func withoutCopy(dir string) string {
-	return repairWith("--from NAME_DIR", dir) + "; " + admin.IfNoCopy
+	return repairWith("--from NAME_DIR", dir) + "; " + remedy.IfNoCopy
 }
 
 // withoutEnd is withoutCopy for the newest transactions.

@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"gojn/internal/admin"
+	"gojn/internal/admin/diagnose"
+	"gojn/internal/admin/status"
 	"gojn/storage/vfs"
 )
 
@@ -53,9 +55,9 @@ func (p *Plan) fill(ctx context.Context, local *admin.Local, progress admin.Prog
 			return err
 		}
 	}
-	status, err := local.Fetch(ctx, p.quorum, progress, log)
-	p.Fetched = status.Synced
-	if left := status.Missing + status.Disputed; err == nil && left > 0 {
+	d, err := local.Fetch(ctx, p.quorum, progress, log)
+	p.Fetched = d.Synced
+	if left := d.Missing + d.Disputed; err == nil && left > 0 {
 		err = fmt.Errorf("no node sent a good copy of %d of the segments: run 'journalnode fsck', and this command again", left)
 	}
 	return err
@@ -63,16 +65,16 @@ func (p *Plan) fill(ctx context.Context, local *admin.Local, progress admin.Prog
 
 // Wait looks at the nodes until this one counts and has fetched what was written meanwhile, or until the deadline; at least once.
 // changed is called with each new Next. roller may be nil.
-func (p *Plan) Wait(ctx context.Context, deadline time.Time, roller *admin.Roller, changed func(next string)) error {
+func (p *Plan) Wait(ctx context.Context, deadline time.Time, roller *status.Roller, changed func(next string)) error {
 	for before := ""; ; before = p.Next {
-		status, err := p.cluster.StatusOf(ctx, p.quorum.Journal)
+		d, err := status.Diagnose(ctx, p.cluster, p.quorum.Journal)
 		if err != nil {
 			return err
 		}
-		if done := p.update(status); done || time.Now().After(deadline) {
+		if done := p.update(d); done || time.Now().After(deadline) {
 			return nil
 		}
-		if roller != nil && roller.Roll(ctx, []admin.Status{status}, func(n admin.NodeStatus) bool { return n.Peer == p.self.Peer }) {
+		if roller != nil && roller.Roll(ctx, []diagnose.Diagnosis{d}, func(n diagnose.Node) bool { return n.Peer == p.self.Peer }) {
 			p.Next = before // not said
 			continue
 		}
@@ -86,10 +88,10 @@ func (p *Plan) Wait(ctx context.Context, deadline time.Time, roller *admin.Rolle
 }
 
 // update reports whether there is nothing more to wait for.
-func (p *Plan) update(status admin.Status) bool {
-	var self admin.NodeStatus
+func (p *Plan) update(d diagnose.Diagnosis) bool {
+	var self diagnose.Node
 	var all []admin.Node
-	for _, n := range status.Nodes {
+	for _, n := range d.Nodes {
 		if all = append(all, n.Node); n.Peer == p.self.Peer {
 			self = n
 		}

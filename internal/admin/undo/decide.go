@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"gojn/internal/admin"
+	"gojn/internal/admin/remedy"
 	"gojn/internal/base/shell"
 	"gojn/internal/cluster/quorum"
 	"gojn/internal/fault"
@@ -160,5 +161,5 @@ func (u *undoing) next() (steps []string) {
 	}
 	return append(append(steps, last...), "then start a NameNode whose own directory was not formatted, and let it become active; on one that "+
 		"was formatted, or has run with the new journal, copy its directories and run 'hdfs namenode -bootstrapStandby -force' before it starts",
-		fmt.Sprintf("last, on %s: '%s', as %s", admin.RestartBackup.On, admin.RestartBackup.Command, admin.RestartBackup.Note))
+		fmt.Sprintf("last, on %s: '%s', as %s", remedy.RestartBackup.On, remedy.RestartBackup.Command, remedy.RestartBackup.Note))
 }

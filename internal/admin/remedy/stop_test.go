@@ -1,4 +1,4 @@
-package admin
+package remedy
 
 import (
 	"fmt"
@@ -8,6 +8,9 @@ import (
 	"strings"
 	"testing"
 
+	"gojn/internal/admin"
+	"gojn/internal/admin/admintest"
+	"gojn/internal/admin/diagnose"
 	"gojn/internal/fault"
 	"gojn/servlet"
 )
@@ -16,7 +19,7 @@ import (
 // leave a working NameNode its majority, and copy a NameNode's directories before they replace them.
 func TestStepsDoNoHarm(t *testing.T) {
 	cases := causeCases()
-	source, err := os.ReadFile("../fault/kinds.go")
+	source, err := os.ReadFile("../../fault/kinds.go")
 	kinds := regexp.MustCompile(`Kind = "(\w+)"`).FindAllSubmatch(source, -1)
 	if err != nil || len(kinds) == 0 {
 		t.Fatal("no kinds of faults:", err)
@@ -25,20 +28,22 @@ func TestStepsDoNoHarm(t *testing.T) {
 		for count := 1; count <= 3; count++ {
 			cases[fmt.Sprintf("%s on %d nodes", kind[1], count)] = causeCase{changes: []func(*sight){func(v *sight) {
 				for i := range count {
-					v.now.Nodes[i].Health = &servlet.JournalHealth{Faults: fault.List{fault.Kind(kind[1]).Errorf("x")}}
+					v.Now.Nodes[i].Health = &servlet.JournalHealth{Faults: fault.List{fault.Kind(kind[1]).Errorf("x")}}
 				}
 			}}}
 		}
 	}
 	for name, c := range cases {
-		for third, change := range map[string]func(*Node){
-			"well":      func(*Node) {},
-			"down":      func(n *Node) { *n = Node{Peer: n.Peer, Address: n.Address, Error: "x", refused: true} },
-			"restarted": func(n *Node) { n.Writing = WritingNo },
+		for third, change := range map[string]func(*admin.Node){
+			"well": func(*admin.Node) {},
+			"down": func(n *admin.Node) {
+				*n = admin.Node{Peer: n.Peer, Address: n.Address, Error: "x", ConnectionRefused: true}
+			},
+			"restarted": func(n *admin.Node) { n.Writing = admin.WritingNo },
 		} {
-			for _, c.nameNodes = range [][]NameNode{pair(NameNodeActive, NameNodeStandby), pair(NameNodeUnknown, NameNodeUnknown)} {
+			for _, c.nameNodes = range [][]admin.NameNode{admintest.Pair(admin.NameNodeActive, admin.NameNodeStandby), admintest.Pair(admin.NameNodeUnknown, admin.NameNodeUnknown)} {
 				v := c.sight()
-				change(&v.now.Nodes[2])
+				change(&v.Now.Nodes[2])
 				if s := v.judge(); harmOf(s) != "" {
 					t.Errorf("%s, jn3 is %s: %s: %v", name, third, harmOf(s), s.Next)
 				}
@@ -48,8 +53,8 @@ func TestStepsDoNoHarm(t *testing.T) {
 }
 
 // harmOf follows the steps. A node that is restarted receives edits again after a roll.
-func harmOf(s Status) string {
-	receiving, restarted := addresses(s.those(func(n NodeStatus) bool { return n.InQuorum })), []string(nil)
+func harmOf(s status) string {
+	receiving, restarted := diagnose.Addresses(s.Select(func(n diagnose.Node) bool { return n.InQuorum })), []string(nil)
 	works := !s.Idle && len(receiving) >= s.Majority
 	for i, step := range s.Next {
 		has := func(text string) bool { return strings.Contains(step.Command, text) }

@@ -1,4 +1,4 @@
-package admin
+package remedy
 
 import (
 	"cmp"
@@ -6,6 +6,8 @@ import (
 	"path"
 	"slices"
 
+	"gojn/internal/admin"
+	"gojn/internal/admin/diagnose"
 	"gojn/internal/base/shell"
 	"gojn/internal/cluster/quorum"
 	"gojn/internal/fault"
@@ -25,9 +27,9 @@ type Step struct {
 }
 
 // stepsForNodes puts right the first kind of fault that some of the nodes have, and that does not end when a NameNode starts.
-func (v sight) stepsForNodes(s Status, among []NodeStatus) []Step {
-	faulty := slices.DeleteFunc(slices.Clone(among), func(n NodeStatus) bool { return len(n.Faults) == 0 })
-	slices.SortStableFunc(faulty, func(a, b NodeStatus) int { return fault.Compare(a.worst(), b.worst()) })
+func (v planner) stepsForNodes(s diagnose.Diagnosis, among []diagnose.Node) []Step {
+	faulty := slices.DeleteFunc(slices.Clone(among), func(n diagnose.Node) bool { return len(n.Faults) == 0 })
+	slices.SortStableFunc(faulty, func(a, b diagnose.Node) int { return fault.Compare(a.Worst(), b.Worst()) })
 	for _, n := range faulty {
 		if steps := v.stepsFor(s, n); len(steps) > 0 {
 			return steps
@@ -37,21 +39,21 @@ func (v sight) stepsForNodes(s Status, among []NodeStatus) []Step {
 }
 
 // stepsForUndependable is stepsForNodes for the nodes that a NameNode cannot count on.
-func (v sight) stepsForUndependable(s Status) []Step {
-	return v.stepsForNodes(s, s.those(func(n NodeStatus) bool { return !n.Dependable }))
+func (v planner) stepsForUndependable(s diagnose.Diagnosis) []Step {
+	return v.stepsForNodes(s, s.Select(func(n diagnose.Node) bool { return !n.Dependable }))
 }
 
 // stepsFor puts a node's first fault right, on all nodes that have it: as the table of faults says, unless that depends on other nodes.
-func (v sight) stepsFor(s Status, first NodeStatus) []Step {
-	f := first.worst()
-	nodes := addresses(s.those(func(n NodeStatus) bool { return n.worst().Kind == f.Kind }))
+func (v planner) stepsFor(s diagnose.Diagnosis, first diagnose.Node) []Step {
+	f := first.Worst()
+	nodes := diagnose.Addresses(s.Select(func(n diagnose.Node) bool { return n.Worst().Kind == f.Kind }))
 	switch f.Kind {
 	case fault.Unformatted, fault.Emptied:
 		return v.stepsForJoin(s, nodes)
 	case fault.FileWaits, fault.FileRejected, fault.EpochPutIn, fault.UnderRepair, fault.Wiped:
 		// The files that were put in are made to count only if there is no other way: one of them may end before the last edit.
-		switch help := s.helpFor(first); {
-		case help == quorum.RollEdits && s.MayRoll() == nil && !first.InQuorum && !s.waitsForRoll(first): // it has learned too high a promise
+		switch help := s.HelpFor(first); {
+		case help == quorum.RollEdits && s.MayRoll() == nil && !first.InQuorum && !s.WaitsForRoll(first): // it has learned too high a promise
 			return v.failover(s)
 		case help == quorum.RollEdits:
 			return v.roll(s)
@@ -74,19 +76,12 @@ func (v sight) stepsFor(s Status, first NodeStatus) []Step {
 	return v.remedyIn(f.Remedy, nodes)
 }
 
-func addresses(nodes []NodeStatus) (list []string) {
-	for _, n := range nodes {
-		list = append(list, n.Address)
-	}
-	return list
-}
-
 // hosts returns the host names of the nodes, or their addresses if the nodes share machines.
-func (v sight) hosts(addresses []string) (hosts []string) {
-	for _, n := range v.now.Nodes {
+func (v planner) hosts(addresses []string) (hosts []string) {
+	for _, n := range v.Polls.Now.Nodes {
 		switch {
 		case !slices.Contains(addresses, n.Address):
-		case v.now.Count(func(o Node) bool { return o.Peer.Host == n.Peer.Host }) > 1:
+		case v.Polls.Now.Count(func(o admin.Node) bool { return o.Peer.Host == n.Peer.Host }) > 1:
 			hosts = append(hosts, n.Address)
 		default:
 			hosts = append(hosts, n.Peer.Host)
@@ -95,15 +90,15 @@ func (v sight) hosts(addresses []string) (hosts []string) {
 	return hosts
 }
 
-func (v sight) hostOf(n NameNode) string {
-	if slices.ContainsFunc(v.nameNodes, func(o NameNode) bool { return o.Address != n.Address && o.Host() == n.Host() }) {
+func (v planner) hostOf(n admin.NameNode) string {
+	if slices.ContainsFunc(v.NameNodes, func(o admin.NameNode) bool { return o.Address != n.Address && o.Host() == n.Host() }) {
 		return n.Address
 	}
 	return n.Host()
 }
 
 // repairFromNameNode is the repair of nodes for edits that no node may have.
-func (v sight) repairFromNameNode(nodes []string) []Step {
+func (v planner) repairFromNameNode(nodes []string) []Step {
 	return v.remedyIn(repairFrom(". If that lacks those edits too, --accept-loss discards the changes in them"), nodes)
 }
 
@@ -133,10 +128,12 @@ func saveNamespace(address string) []Step {
 }
 
 // stepsForJoin formats nodes like the others, which join does only by those that have had a writer.
-func (v sight) stepsForJoin(s Status, nodes []string) []Step {
-	switch formatted := s.those(func(n NodeStatus) bool { return n.Formatted && n.worst().Kind != fault.Emptied }); {
-	case v.now.Count(func(n Node) bool { return n.Standing() == quorum.Informed }) > 0:
-		locked := v.now.Count(func(n Node) bool { return slices.Contains(nodes, n.Address) && n.Health != nil && n.Health.Locked }) > 0
+func (v planner) stepsForJoin(s diagnose.Diagnosis, nodes []string) []Step {
+	switch formatted := s.Select(func(n diagnose.Node) bool { return n.Formatted && n.Worst().Kind != fault.Emptied }); {
+	case v.Polls.Now.Count(func(n admin.Node) bool { return n.Standing() == quorum.Informed }) > 0:
+		locked := v.Polls.Now.Count(func(n admin.Node) bool {
+			return slices.Contains(nodes, n.Address) && n.Health != nil && n.Health.Locked
+		}) > 0
 		return v.remedyIn(func(dir string) fault.Remedy {
 			join := quorum.NotFormatted.Remedy(dir)
 			join.Stopped = locked
@@ -151,30 +148,21 @@ func (v sight) stepsForJoin(s Status, nodes []string) []Step {
 	}, nodes)
 }
 
-// helpFor is what helps a node that does not vote.
-func (s Status) helpFor(n NodeStatus) quorum.Help {
-	var others []quorum.Standing
-	for _, o := range s.those(func(o NodeStatus) bool { return o.Address != n.Address }) {
-		others = append(others, o.Standing())
-	}
-	return quorum.HelpFor(others)
-}
-
 // stepsForVote lets one node vote of those that no roll can help: the one with the most edits, which each majority must then have.
-func (v sight) stepsForVote(s Status) []Step {
-	n := slices.MaxFunc(s.those(func(n NodeStatus) bool { return n.worst().Kind == fault.Wiped }), func(a, b NodeStatus) int {
+func (v planner) stepsForVote(s diagnose.Diagnosis) []Step {
+	n := slices.MaxFunc(s.Select(func(n diagnose.Node) bool { return n.Worst().Kind == fault.Wiped }), func(a, b diagnose.Node) int {
 		return cmp.Compare(a.Last, b.Last)
 	})
 	// One with a segment in progress has lost only its epochs. An earlier gojn does not say whether it was repaired, and must be stopped.
 	earlier := len(n.Health.Faults) == 0
-	if n.Segment > 0 || earlier && v.now.Count(func(o Node) bool { return !o.Votes && o.Segment > 0 }) > 0 {
+	if n.Segment > 0 || earlier && v.Polls.Now.Count(func(o admin.Node) bool { return !o.Votes && o.Segment > 0 }) > 0 {
 		return v.remedyIn(fault.Fault{Kind: fault.UnderRepair}.Remedy, []string{n.Address})
 	}
 	command := "journalnode allow-vote --reason 'lost disks' "
-	if s.helpFor(n) != quorum.AllowVote {
+	if s.HelpFor(n) != quorum.AllowVote {
 		command += "--accept-loss "
 	}
-	last := slices.MaxFunc(v.now.Nodes, func(a, b Node) int { return cmp.Compare(a.Last, b.Last) }).Last
+	last := slices.MaxFunc(v.Polls.Now.Nodes, func(a, b admin.Node) int { return cmp.Compare(a.Last, b.Last) }).Last
 	return v.remedy(fault.Remedy{Command: command + shell.Quote(s.Journal), Stopped: earlier, Note: fmt.Sprintf("as the node's user. Any "+
 		"edits after txid %d are lost then, unless an fsimage has them: the changes in them are gone. To keep them, instead restore the old "+
 		"directories, or run 'hdfs namenode -initializeSharedEdits -force' on the NameNode that was active last", last)},
@@ -182,10 +170,10 @@ func (v sight) stepsForVote(s Status) []Step {
 }
 
 // stepsForUndo undoes a format on the nodes that are left, those that come back with their votes first.
-func (v sight) stepsForUndo(p quorum.Undoing) (steps []Step) {
+func (v planner) stepsForUndo(p quorum.Undoing) (steps []Step) {
 	var first, last []string
 	for i, part := range p.Parts {
-		switch address := v.now.Nodes[i].Address; {
+		switch address := v.Polls.Now.Nodes[i].Address; {
 		case part.Done():
 		case p.Votes(i):
 			first = append(first, address)
@@ -220,11 +208,11 @@ func (v sight) stepsForUndo(p quorum.Undoing) (steps []Step) {
 var RestartBackup = Step{"the machine of 'backup --every', if there is one", "systemctl restart gojn-backup", "it exited because of the format"}
 
 // roll has no step if the NameNode cannot: one that becomes active starts a segment too.
-func (v sight) roll(s Status) []Step {
-	switch active := inState(v.nameNodes, NameNodeActive); {
+func (v planner) roll(s diagnose.Diagnosis) []Step {
+	switch active := admin.InState(v.NameNodes, admin.NameNodeActive); {
 	case s.MayRoll() == nil:
 		return []Step{{Command: "hdfs dfsadmin" + v.fileSystem() + " -rollEdits"}}
-	case noneActive(v.nameNodes):
+	case v.NoneActive():
 		return nil
 	case len(active) > 0:
 		return []Step{{v.hostOf(active[0]), "systemctl restart " + nameNodeUnit, "the NameNode has no majority for a roll. No edit is lost"}}
@@ -233,18 +221,18 @@ func (v sight) roll(s Status) []Step {
 }
 
 // fileSystem is the option of dfsadmin that names the journal's nameservice, which need not be that of fs.defaultFS.
-func (v sight) fileSystem() string {
-	if len(v.nameNodes) == 0 || v.nameNodes[0].ID == "" {
+func (v planner) fileSystem() string {
+	if len(v.NameNodes) == 0 || v.NameNodes[0].ID == "" {
 		return ""
 	}
-	return " -fs hdfs://" + v.nameNodes[0].Nameservice
+	return " -fs hdfs://" + v.NameNodes[0].Nameservice
 }
 
-func (v sight) failover(s Status) []Step {
+func (v planner) failover(s diagnose.Diagnosis) []Step {
 	const note = "a roll does not help"
-	active, standbys := inState(v.nameNodes, NameNodeActive), inState(v.nameNodes, NameNodeStandby)
+	active, standbys := admin.InState(v.NameNodes, admin.NameNodeActive), admin.InState(v.NameNodes, admin.NameNodeStandby)
 	switch {
-	case len(inState(s.withOtherLists(), NameNodeStandby)) > 0: // it may have no majority, so its own steps come first
+	case len(admin.InState(s.WithOtherLists(), admin.NameNodeStandby)) > 0: // it may have no majority, so its own steps come first
 		return nil
 	case len(active) == 0:
 		return []Step{{Command: "hdfs haadmin -failover ACTIVE STANDBY", Note: note}}
@@ -254,7 +242,7 @@ func (v sight) failover(s Status) []Step {
 	return []Step{{Command: "hdfs haadmin -ns " + active[0].Nameservice + " -failover " + active[0].ID + " " + standbys[0].ID, Note: note}}
 }
 
-func (v sight) startNameNodes(all []NameNode) []Step {
+func (v planner) startNameNodes(all []admin.NameNode) []Step {
 	var hosts []string
 	for _, n := range all {
 		hosts = append(hosts, v.hostOf(n))

@@ -1,11 +1,13 @@
-package admin
+package diagnose
 
 import (
 	"strings"
 	"testing"
 
-	"gojn/internal/cluster/peers"
+	"gojn/internal/admin"
+	"gojn/internal/admin/admintest"
 	"gojn/internal/core/storage"
+	"gojn/internal/fault"
 	"gojn/servlet"
 )
 
@@ -22,19 +24,19 @@ func TestSafeToRestart(t *testing.T) {
 		{"i", "", true}, {"iiw", "jn1", true}, {"ii-", "jn1", false}, {"i--", "jn1", false},
 		{"uuu", "jn1", true}, {"iuu", "jn1", false}, {"u--", "jn1", false},
 	} {
-		q := working(len(c.nodes))
+		q := admintest.Working(len(c.nodes))
 		for i, state := range c.nodes {
 			switch n := &q.Nodes[i]; state {
 			case 'i':
-				n.Writing = WritingNo
+				n.Writing = admin.WritingNo
 			case 'u':
-				n.Writing, n.Formatted = WritingNo, false
+				n.Writing, n.Formatted = admin.WritingNo, false
 			case '-':
-				*n = Node{Peer: n.Peer, Address: n.Address, Error: "down", Writing: WritingUnknown}
+				*n = admin.Node{Peer: n.Peer, Address: n.Address, Error: "down", Writing: admin.WritingUnknown}
 			}
 		}
-		fine := judge(working(5), working(5)) // another journal cannot make it safe
-		if list, err := SafeToRestart([]Status{fine, judge(q, q)}, c.name); err != nil || list[0].Safe != c.safe {
+		fine := judge(admintest.Working(5), admintest.Working(5)) // another journal cannot make it safe
+		if list, err := SafeToRestart([]Diagnosis{fine, judge(q, q)}, c.name); err != nil || list[0].Safe != c.safe {
 			t.Errorf("%q of %s: %+v, %v", c.name, c.nodes, list, err)
 		}
 	}
@@ -52,44 +54,29 @@ func TestSafeToRestart_Evidence(t *testing.T) {
 		{servlet.JournalHealth{WriterError: "other cluster"}, false}, {servlet.JournalHealth{DamagedSegments: open}, false},
 		{servlet.JournalHealth{DamagedSegments: old}, true},
 	} {
-		q := working(3)
+		q := admintest.Working(3)
 		q.Nodes[2].Health = &c.health
 		s := judge(q, q)
-		list, _ := SafeToRestart([]Status{s}, "jn1")
+		list, _ := SafeToRestart([]Diagnosis{s}, "jn1")
 		const would = "the active NameNode would abort at its next edit or roll: it could use only 1 of 3 nodes, and needs 2; jn3:8485: "
-		if list[0].Safe != c.safe || s.InQuorum() != 3-oneIf(c.health.SpaceError+c.health.DiskError != "") || !c.safe && !strings.HasPrefix(list[0].Reason, would) {
+		if list[0].Safe != c.safe || (s.InQuorum() == 2) != (c.health.SpaceError+c.health.DiskError != "") || !c.safe && !strings.HasPrefix(list[0].Reason, would) {
 			t.Errorf("%+v: %+v", c.health, list)
 		}
-		if q.Nodes[1].Writing = WritingNo; (judge(q, q).MayRoll() == nil) != c.safe {
+		if q.Nodes[1].Writing = admin.WritingNo; (judge(q, q).MayRoll() == nil) != c.safe {
 			t.Errorf("%+v: a roll: %v", c.health, judge(q, q).MayRoll())
 		}
 	}
-	q := working(3)
+	q := admintest.Working(3)
 	q.Nodes[1].Segments, q.Nodes[2].Segments = nil, q.Nodes[2].Segments[:1]
-	if list, _ := SafeToRestart([]Status{judge(q, q)}, "jn1"); list[0].Safe || !strings.Contains(list[0].Reason, "txids 6-10: no other node") {
+	if list, _ := SafeToRestart([]Diagnosis{judge(q, q)}, "jn1"); list[0].Safe || !strings.Contains(list[0].Reason, "txids 6-10: no other node") {
 		t.Errorf("the only node with a segment: %+v", list)
 	}
 }
 
 func TestJavaNodeWithTwoOpenSegments(t *testing.T) {
-	q := working(3)
-	q.Nodes[2] = Node{Peer: q.Nodes[2].Peer, Address: q.Nodes[2].Address, Reachable: true, Error: "Invalid log manifest", twoOpen: true}
-	if s := judge(q, q); s.Dependable() != 2 || !s.waitsForRoll(s.Nodes[0]) || !strings.HasSuffix(s.Next[0].Command, "-rollEdits") {
+	q := admintest.Working(3)
+	q.Nodes[2] = admin.Node{Peer: q.Nodes[2].Peer, Address: q.Nodes[2].Address, Reachable: true, Error: "Invalid log manifest", TwoInProgress: true}
+	if s := judge(q, q); s.Dependable() != 2 || !s.WaitsForRoll(s.Nodes[0]) || s.Nodes[0].Worst().Kind != fault.AwaitsRoll {
 		t.Errorf("%+v", s)
-	}
-}
-
-func TestNodeIs(t *testing.T) {
-	for host, names := range map[string]map[string]bool{
-		"jn1.example.com": {"jn1": true, "JN1:8485": true, "jn1.example": true, "jn1.example.com.": true, "jn": false, "jn1:1": false, "": false},
-		"jn1":             {"jn1.example.com": true, "jn10.example.com": false},
-		"10.0.0.1":        {"10.0.0.1": true, "10": false, "10.0.0.1:8485": true},
-	} {
-		peer := peers.Peer{Host: host, Port: 8485}
-		for name, want := range names {
-			if (Node{Peer: peer, Address: peer.String()}).Is(name) != want {
-				t.Errorf("%q is %s: want %t", name, host, want)
-			}
-		}
 	}
 }

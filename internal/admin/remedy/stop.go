@@ -1,10 +1,12 @@
-package admin
+package remedy
 
 import (
 	"path"
 	"slices"
 	"strings"
 
+	"gojn/internal/admin"
+	"gojn/internal/admin/diagnose"
 	"gojn/internal/fault"
 )
 
@@ -21,17 +23,17 @@ func GatesNext(steps []Step, i int) bool {
 }
 
 // remedy is remedyIn for a remedy that names no directory.
-func (v sight) remedy(r fault.Remedy, nodes []string) []Step {
+func (v planner) remedy(r fault.Remedy, nodes []string) []Step {
 	return v.remedyIn(func(string) fault.Remedy { return r }, nodes)
 }
 
 // remedyIn is the steps of a remedy on some nodes. It leaves out the nodes that a working NameNode cannot spare. If that leaves none, the
 // steps put the other nodes right first. If nothing can, as with a single node, they stop the NameNodes.
-func (v sight) remedyIn(in func(dir string) fault.Remedy, nodes []string) []Step {
+func (v planner) remedyIn(in func(dir string) fault.Remedy, nodes []string) []Step {
 	if v.working == nil || len(nodes) == 0 || !stopsNode(in("")) {
 		return v.stepsOn(in, nodes)
 	}
-	if spare := slices.DeleteFunc(slices.Clone(nodes), v.working.needs); len(spare) > 0 {
+	if spare := slices.DeleteFunc(slices.Clone(nodes), v.needs); len(spare) > 0 {
 		return v.stepsOn(in, spare)
 	}
 	if v.makingSpare {
@@ -49,21 +51,18 @@ func (v sight) remedyIn(in func(dir string) fault.Remedy, nodes []string) []Step
 
 func stopsNode(r fault.Remedy) bool { return r.Stopped || r.Command == "systemctl restart "+fault.Unit }
 
-// mayBeUsed also counts a node that only seems to be behind, as when another node has a wrong committed txid.
-func (n NodeStatus) mayBeUsed() bool { return n.InQuorum || n.Writing == WritingYes }
-
 // uses reports whether the writer's edits may go to the node at this address.
-func (s Status) uses(address string) bool {
-	return slices.ContainsFunc(s.Nodes, func(n NodeStatus) bool { return n.Address == address && n.mayBeUsed() })
+func (v planner) uses(address string) bool {
+	return slices.ContainsFunc(v.Nodes, func(n diagnose.Node) bool { return n.Address == address && n.MayBeUsed() })
 }
 
 // needs reports whether the writer uses the node, and cannot count on a majority without it.
-func (s Status) needs(address string) bool {
-	return s.uses(address) && len(s.those(func(n NodeStatus) bool { return n.Address != address && n.Dependable })) < s.Majority
+func (v planner) needs(address string) bool {
+	return v.uses(address) && len(v.Select(func(n diagnose.Node) bool { return n.Address != address && n.Dependable })) < v.Majority
 }
 
 // stepsOn joins the nodes whose steps are the same. Those that are stopped for a remedy ask the others, so they take turns.
-func (v sight) stepsOn(in func(dir string) fault.Remedy, nodes []string) (steps []Step) {
+func (v planner) stepsOn(in func(dir string) fault.Remedy, nodes []string) (steps []Step) {
 	if len(nodes) == 0 {
 		return v.stepsOnNode(in, "")
 	}
@@ -83,10 +82,10 @@ func (v sight) stepsOn(in func(dir string) fault.Remedy, nodes []string) (steps 
 }
 
 // stepsOnNode has the journal's directory of that node, which need not be the same on all.
-func (v sight) stepsOnNode(in func(dir string) fault.Remedy, node string) []Step {
+func (v planner) stepsOnNode(in func(dir string) fault.Remedy, node string) []Step {
 	r := in(v.dirs[node])
 	if v.dirs[node] == "" {
-		r = in(path.Join(unknownEditsDir, v.now.Journal.ID))
+		r = in(path.Join(unknownEditsDir, v.Polls.Now.Journal.ID))
 		if strings.Contains(r.Command+r.Note, unknownEditsDir) {
 			r.Note = strings.TrimPrefix(r.Note+". "+unknownEditsDir+": the node's dfs.journalnode.edits.dir, which it has not reported", ". ")
 		}
@@ -94,12 +93,12 @@ func (v sight) stepsOnNode(in func(dir string) fault.Remedy, node string) []Step
 	steps := []Step{{Command: r.Command, Note: r.Note}}
 	if r.Stopped {
 		start := Step{Command: "systemctl start " + fault.Unit}
-		if v.now.Count(func(n Node) bool { return n.Kind == Java }) > 0 {
+		if v.Polls.Now.Count(func(n admin.Node) bool { return n.Kind == admin.Java }) > 0 {
 			start.Note = "a directory that is now marked as wiped needs gojn: the Java JournalNode would vote at once"
 		}
 		steps = []Step{{Command: "systemctl stop " + fault.Unit}, steps[0], start}
 	}
-	if stopsNode(r) && v.working != nil && v.working.uses(node) {
+	if stopsNode(r) && v.working != nil && v.uses(node) {
 		steps[0].Command = whenSafe + steps[0].Command
 	}
 	return steps

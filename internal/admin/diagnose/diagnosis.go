@@ -1,0 +1,152 @@
+package diagnose
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/dustin/go-humanize/english"
+
+	"gojn/internal/admin"
+	"gojn/internal/cluster/quorum"
+	"gojn/servlet"
+)
+
+// A Diagnosis describes a journal's JournalNodes and NameNodes, and what is wrong with them.
+type Diagnosis struct {
+	Journal string `json:"jid"`
+	// Idle is set if no NameNode is writing: most nodes have no segment open, or no NameNode is active.
+	Idle     bool `json:"idle"`
+	Majority int  `json:"majority"`
+	// Causes describe the faults of the journal as a whole, the worst first.
+	Causes []string `json:"causes"`
+	// Notes describe facts that are not faults.
+	Notes     []string         `json:"notes"`
+	Nodes     []Node           `json:"nodes"` // the worst first
+	NameNodes []admin.NameNode `json:"nameNodes"`
+	History
+
+	// Findings are the results of the rules, in the order in which an operator should resolve them.
+	Findings []Finding `json:"-"`
+	// Transient is set if a failover that is in progress could explain the findings.
+	Transient bool `json:"-"`
+	// Polls are the responses from which the diagnosis was made.
+	Polls admin.Polls `json:"-"`
+}
+
+// Journal diagnoses one journal. It applies the rule of /in-quorum to each node, and then the table of rules to the whole journal.
+func Journal(s admin.Snapshot) Diagnosis {
+	d := Diagnosis{
+		Journal:   s.Now.Journal.ID,
+		Majority:  s.Now.Majority(),
+		Causes:    []string{},
+		NameNodes: append([]admin.NameNode{}, s.NameNodes...),
+		History:   latestHistory(s.Now),
+		Polls:     s.Polls,
+	}
+	writer := quorum.FindWriter(len(s.Now.Nodes), s.First.Answers(), s.Now.Answers())
+	writer.None = writer.None || d.writerIsGone()
+	d.Idle = writer.None
+	d.Nodes = d.compareNodes(writer)
+	d.Findings = applyRules(d)
+	d.Notes = d.notes(s.At)
+	d.Transient = d.writerStateChanged()
+	for _, f := range d.Findings {
+		if f.Text != "" {
+			d.Causes = append(d.Causes, f.Text)
+		}
+		d.Transient = d.Transient || f.transient
+	}
+	return d
+}
+
+// OK reports whether nothing is wrong.
+func (d Diagnosis) OK() bool { return len(d.Causes) == 0 && d.Count(Node.hasFault) == 0 }
+
+// Select returns the nodes for which match returns true.
+func (d Diagnosis) Select(match func(Node) bool) []Node {
+	return slices.DeleteFunc(slices.Clone(d.Nodes), func(n Node) bool { return !match(n) })
+}
+
+// Count returns the number of nodes for which match returns true.
+func (d Diagnosis) Count(match func(Node) bool) int { return len(d.Select(match)) }
+
+// InQuorum returns the number of nodes that are in the quorum.
+func (d Diagnosis) InQuorum() int { return d.Count(func(n Node) bool { return n.InQuorum }) }
+
+// Dependable returns the number of nodes that can handle the next write, roll and failover.
+func (d Diagnosis) Dependable() int { return d.Count(func(n Node) bool { return n.Dependable }) }
+
+// NameNodesIn returns the NameNodes that are in one of the states.
+func (d Diagnosis) NameNodesIn(states ...admin.NameNodeState) []admin.NameNode {
+	return admin.InState(d.NameNodes, states...)
+}
+
+// NoneActive reports whether NameNodes are configured, and each of them is known not to be active.
+func (d Diagnosis) NoneActive() bool {
+	return len(d.NameNodes) > 0 && len(d.NameNodesIn(admin.NameNodeActive, admin.NameNodeUnknown)) == 0
+}
+
+// HasWriter reports whether a NameNode needs a majority of the nodes. That includes an active NameNode that has no segment open, as
+// happens while it saves its namespace.
+func (d Diagnosis) HasWriter() bool { return !d.Idle || len(d.NameNodesIn(admin.NameNodeActive)) > 0 }
+
+// HasWorkingWriter reports whether a NameNode is active and may still have its majority.
+func (d Diagnosis) HasWorkingWriter() bool {
+	return d.HasWriter() && d.Count(Node.MayBeUsed) >= d.Majority
+}
+
+// MayRoll returns an error if the edits must not be rolled. A NameNode aborts unless a majority finalizes its segment and starts the next.
+func (d Diagnosis) MayRoll() error {
+	switch {
+	case d.Idle:
+		return fmt.Errorf("no NameNode has a segment open on %d nodes", d.Majority)
+	case d.Dependable() < d.Majority:
+		return fmt.Errorf("a roll would abort the NameNode: it can use only %d of %d nodes, and needs %d",
+			d.Dependable(), len(d.Nodes), d.Majority)
+	}
+	return nil
+}
+
+// writerStateChanged reports whether any node's promised epoch, writer epoch or writing state differs between the two polls.
+func (d Diagnosis) writerStateChanged() bool {
+	return !slices.EqualFunc(d.Polls.First.Nodes, d.Polls.Now.Nodes, func(a, b admin.Node) bool {
+		return a.Promised == b.Promised && a.Writer == b.Writer && a.Writing == b.Writing
+	})
+}
+
+// writerIsGone reports whether the nodes' open segment belongs to a NameNode that is no longer active. The site files may be outdated,
+// so the nodes must confirm it: none has received an edit between the polls, and the last call came from a configured NameNode.
+func (d Diagnosis) writerIsGone() bool {
+	if !d.NoneActive() || d.writerStateChanged() {
+		return false
+	}
+	for i, n := range d.Polls.Now.Nodes {
+		if n.Writing != admin.WritingNo && n.Last > d.Polls.First.Nodes[i].Last {
+			return false
+		}
+	}
+	if d.LastCall == nil {
+		return true
+	}
+	return slices.ContainsFunc(d.NameNodes, func(n admin.NameNode) bool { return n.IsAt(d.LastCall.Client) })
+}
+
+// MostReport reports whether match returns true for more than half of the nodes that have sent their health.
+func (d Diagnosis) MostReport(match func(*servlet.JournalHealth) bool) bool {
+	reporting := d.Count(func(n Node) bool { return n.Health != nil })
+	matching := d.Count(func(n Node) bool { return n.Health != nil && match(n.Health) })
+	return 2*matching > reporting
+}
+
+// falseFirst is a comparison function that sorts false before true.
+func falseFirst(a, b bool) int {
+	switch {
+	case a == b:
+		return 0
+	case a:
+		return 1
+	}
+	return -1
+}
+
+func joinNames(names []string) string { return english.WordSeries(names, "and") }

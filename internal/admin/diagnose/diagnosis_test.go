@@ -1,0 +1,110 @@
+package diagnose
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"gojn/internal/admin"
+	"gojn/internal/admin/admintest"
+	"gojn/internal/core/storage"
+	"gojn/servlet"
+)
+
+func judge(first, now admin.Quorum, nameNodes ...admin.NameNode) Diagnosis {
+	return Journal(admintest.Snapshot(first, now, nameNodes...))
+}
+
+// TestJudge: a node is in the quorum if it has all edits of the newest writer and its segment open.
+func TestJudge(t *testing.T) {
+	for _, c := range []struct {
+		change   func(*admin.Node)
+		inQuorum int
+		problem  string
+	}{
+		{func(n *admin.Node) { n.Last = 14 }, 2, "is behind, at txid 14 of 15"},
+		{func(n *admin.Node) { n.Writing = admin.WritingUnknown }, 2, "has written nothing"},
+		{func(n *admin.Node) { n.Writer, n.Last = 1, 99 }, 2, "an earlier NameNode"},
+		{func(n *admin.Node) { n.Promised = 3 }, 2, "refuses the NameNode of epoch 2"},
+		{func(n *admin.Node) { n.Error = "/jmx hangs" }, 2, "/jmx hangs"},
+		{func(n *admin.Node) { n.Writing, n.Health = admin.WritingNo, &servlet.JournalHealth{VoteError: "wiped"} }, 2, "wiped"},
+		{func(n *admin.Node) { n.Health = &servlet.JournalHealth{SpaceError: "no space is kept"} }, 3, "no space is kept"},
+		{func(n *admin.Node) { n.Health = &servlet.JournalHealth{SpaceError: "the disk is full"} }, 2, "the disk is full"},
+		{func(n *admin.Node) { n.Segments = nil }, 3, "lacks txids 1-10"},
+	} {
+		q := admintest.Working(3)
+		c.change(&q.Nodes[2])
+		s := judge(q, q)
+		if n := s.Nodes[0]; s.InQuorum() != c.inQuorum || !n.Is("jn3") || len(n.Problems) != 1 || !strings.Contains(n.Problems[0], c.problem) {
+			t.Errorf("%d in the quorum, first %s with %q; want %d, %q", s.InQuorum(), n.Address, n.Problems, c.inQuorum, c.problem)
+		}
+	}
+}
+
+// TestJudge_TwoLooks: a busy writer makes no node lag, and the moment between two segments is not the end of the writer.
+func TestJudge_TwoLooks(t *testing.T) {
+	later, rolling := admintest.Working(3), admintest.Working(3)
+	later.Nodes[0].Last = 500
+	if s := judge(admintest.Working(3), later); !s.OK() {
+		t.Errorf("under load: %+v", s)
+	}
+	late := admintest.Working(3)
+	late.Nodes[0].Writer, late.Nodes[0].Last = 1, 500
+	if s := judge(late, later); s.InQuorum() != 1 {
+		t.Errorf("behind a node whose metrics were old: %+v", s)
+	}
+	rolling.Nodes[0].Writing, rolling.Nodes[1].Writing = admin.WritingNo, admin.WritingNo
+	if judge(later, rolling).Idle || judge(rolling, later).Idle || !judge(rolling, rolling).Idle {
+		t.Error("no NameNode is writing only if both looks find none")
+	}
+}
+
+// TestWriterIsGone: an open segment is no writer's if no NameNode is active and no node speaks against that.
+func TestWriterIsGone(t *testing.T) {
+	restarted, busy := admintest.Working(3), admintest.Working(3)
+	restarted.Nodes[0].Writing = admin.WritingNo
+	busy.Nodes[0].Writing, busy.Nodes[1].Last = admin.WritingNo, 16
+	for name, c := range map[string]struct {
+		status Diagnosis
+		gone   bool
+	}{
+		"down":          {judge(restarted, restarted, admintest.Pair(admin.NameNodeDown, admin.NameNodeStandby)...), true},
+		"idle":          {judge(restarted, restarted, admintest.Pair(admin.NameNodeActive, admin.NameNodeDown)...), false},
+		"not known":     {judge(restarted, restarted, admintest.Pair(admin.NameNodeUnknown, admin.NameNodeDown)...), false},
+		"not named":     {judge(restarted, restarted), false},
+		"one writes on": {judge(restarted, busy, admintest.Pair(admin.NameNodeDown, admin.NameNodeDown)...), false},
+	} {
+		list, err := SafeToRestart([]Diagnosis{c.status}, "jn2")
+		if err != nil || c.status.Idle != c.gone || list[0].Safe != c.gone {
+			t.Errorf("%s: idle %t, %+v, %v", name, c.status.Idle, list, err)
+		}
+	}
+}
+
+func TestRecentDiscardIsMentioned(t *testing.T) {
+	for _, c := range []struct {
+		last      storage.TxID
+		days      int
+		mentioned bool
+	}{{14, 6, true}, {14, 8, false}, {15, 8, true}} {
+		v := admintest.Snapshot(admintest.Working(3), admintest.Working(3))
+		v.Now.Nodes[0].Health = &servlet.JournalHealth{
+			Discarded: []storage.Discarded{{Range: storage.Range{First: 11, Last: c.last}, Written: v.At.AddDate(0, 0, -c.days)}},
+		}
+		if notes := fmt.Sprint(Journal(v).Notes); strings.Contains(notes, "a rollback has discarded txids 11-") != c.mentioned {
+			t.Errorf("%+v: %s", c, notes)
+		}
+	}
+}
+
+// TestDivided: nodes with different namespaces are a fault even if none has a majority.
+func TestDivided(t *testing.T) {
+	q := admin.Quorum{Nodes: []admin.Node{{Address: "a", Namespace: admin.Namespace{ID: 1, ClusterID: "A"}}, {Address: "b", Namespace: admin.Namespace{ID: 2, ClusterID: "A"}}, {Address: "c"}}}
+	if got := fmt.Sprint(judge(q, q).Causes); !strings.Contains(got, "a has the VERSION of namespace 1") {
+		t.Errorf("divided: %s", got)
+	}
+	q.Nodes[2].Namespace = q.Nodes[0].Namespace
+	if got := judge(q, q).Causes; len(got) > 0 {
+		t.Errorf("with a majority: %q", got)
+	}
+}

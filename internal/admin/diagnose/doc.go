@@ -1,0 +1,11 @@
+// Package diagnose determines what is wrong with a journal from a snapshot of its JournalNodes and NameNodes. It performs no I/O and
+// gives no advice; package remedy turns its findings into steps.
+//
+// The files, in reading order:
+//
+//   - diagnosis.go has the result and the entry point, Journal.
+//   - nodes.go compares each node with the others.
+//   - rules.go has the ordered table of rules. The rules themselves are in format.go, editlog.go, namenodes.go and ownlist.go.
+//   - notes.go reports facts that are not faults.
+//   - restart.go decides whether a node may be stopped.
+package diagnose

@@ -1,0 +1,272 @@
+package diagnose
+
+import (
+	"fmt"
+	"net"
+	"slices"
+
+	"github.com/dustin/go-humanize/english"
+
+	"gojn/internal/admin"
+	"gojn/internal/cluster/quorum"
+	"gojn/internal/core/storage"
+	"gojn/servlet"
+)
+
+// This file has the rules for an edit log that is incomplete or not continuous.
+
+// findStraySegment finds an overlapping segment that a majority of the nodes has continued without.
+func findStraySegment(d Diagnosis) []Finding {
+	node, found := d.firstWithOverlap()
+	if !found {
+		return nil
+	}
+	older, _ := node.Overlap.Ranges()
+	if d.Count(func(n Node) bool { return n.Has(older) && n.hasSegmentAt(older.Last+1) }) < d.Majority {
+		return nil
+	}
+	f := Finding{Overlap: *node.Overlap, Nodes: d.nodesAt(node.Address)}
+	return f.describe("on %s, %s. Most nodes have continued without the second file", node.Address, node.Overlap)
+}
+
+// findOverlap finds two segments that share txids. The edit log continues with the newer one, so the finding lists the nodes that have
+// the older one.
+func findOverlap(d Diagnosis) []Finding {
+	node, found := d.firstWithOverlap()
+	if !found {
+		return nil
+	}
+	overlap := *node.Overlap
+	older, overwritten := overlap.Ranges()
+	holders := d.Select(func(n Node) bool { return n.Has(older) || (n.Overlap != nil && n.Overlap.Older == overlap.Older) })
+	return Finding{Overlap: overlap, Nodes: holders}.describe("%s. The steps discard txids %s of the first file", overlap, overwritten)
+}
+
+func (d Diagnosis) firstWithOverlap() (admin.Node, bool) {
+	for _, n := range d.Polls.Now.Nodes {
+		if n.Overlap != nil {
+			return n, true
+		}
+	}
+	return admin.Node{}, false
+}
+
+func (n Node) hasSegmentAt(first storage.TxID) bool {
+	return n.Segment == first || slices.ContainsFunc(n.Segments, func(r storage.Range) bool { return r.First == first })
+}
+
+func (d Diagnosis) nodesAt(addresses ...string) []Node {
+	var nodes []Node
+	for _, address := range addresses {
+		nodes = append(nodes, d.Select(func(n Node) bool { return n.Address == address })...)
+	}
+	return nodes
+}
+
+func findLostEdits(d Diagnosis) []Finding {
+	loss := d.loss()
+	if loss.Nodes == nil {
+		return nil
+	}
+	return []Finding{{Text: describeLoss(loss), Loss: loss, Nodes: d.nodesAt(loss.Nodes...)}}
+}
+
+// loss determines whether a majority lacks committed edits or promised epochs. The edits that the given standbys have applied count as
+// committed. It ignores nodes of another namespace, and nodes that were just formatted, whose committed txid comes from the old writer.
+func (d Diagnosis) loss(standbys ...admin.NameNode) quorum.Loss {
+	namespace := d.namespace()
+	relevant := func(q admin.Quorum) []quorum.Node {
+		var answers []quorum.Node
+		for _, n := range q.Nodes {
+			justFormatted := n.Health != nil && n.Health.Replaced != nil && n.Writer == 0
+			if !n.Foreign(namespace) && !n.EndUnknown() && !justFormatted {
+				answers = append(answers, n.Answer())
+			}
+		}
+		return answers
+	}
+	witnesses := relevant(d.Polls.First)
+	for _, n := range standbys {
+		witnesses = append(witnesses, quorum.Node{Committed: n.LastTxID})
+	}
+	return quorum.WentBack(len(d.Polls.Now.Nodes), witnesses, relevant(d.Polls.Now))
+}
+
+func describeLoss(l quorum.Loss) string {
+	const warning = "Do not start a NameNode: they are a majority, and it could continue without acknowledged edits"
+	nodes := joinNames(l.Nodes)
+	holders := "no reachable node has them"
+	if len(l.Holders) > 0 {
+		holders = joinNames(l.Holders) + " " + english.PluralWord(len(l.Holders), "has", "have") + " them"
+	}
+	switch {
+	case l.Overwritten:
+		return fmt.Sprintf("the edit logs have diverged: txids up to %d were committed and %s, but a later NameNode is at txid %d on %s",
+			l.Committed, holders, l.Last, nodes)
+	case l.Last >= l.Committed:
+		return fmt.Sprintf("%s have lost a promised epoch, as if they were reverted to a snapshot. %s", nodes, warning)
+	case l.Forgot:
+		return fmt.Sprintf("%s were reverted, perhaps to a snapshot: they lack the committed txids %d-%d; %s. %s",
+			nodes, l.Last+1, l.Committed, holders, warning)
+	}
+	return fmt.Sprintf("%s have lost edits: they end at txid %d and know that those up to %d are committed; %s. %s",
+		nodes, l.Last, l.Committed, holders, warning)
+}
+
+// findScarceSegment finds a segment that a majority lacks while no NameNode is active. A NameNode that starts reads from the first
+// majority that responds, and so may not see the segment.
+func findScarceSegment(d Diagnosis) []Finding {
+	if !d.NoneActive() || !d.Idle {
+		return nil
+	}
+	for _, segment := range d.Polls.Now.Segments() {
+		lacking := d.Select(func(n Node) bool { return n.lacks(segment) })
+		if len(lacking) >= d.Majority {
+			return Finding{Nodes: lacking}.describe(
+				"most nodes lack txids %s: a NameNode that has not read them may find a gap in the edit log", segment)
+		}
+	}
+	return nil
+}
+
+// lacks reports whether the whole segment lies in the node's gaps.
+func (n Node) lacks(segment storage.Range) bool { return len(segment.Without(n.Gaps)) == 0 }
+
+// findHoleWithoutImage finds holes that no known fsimage covers. Their edits may exist only in the active NameNode's memory.
+func findHoleWithoutImage(d Diagnosis) []Finding {
+	if d.hasImageAfterHoles() {
+		return nil
+	}
+	return findHole(d)
+}
+
+// findHoleBeforeImage finds holes that stop only some NameNodes, because another one has a later fsimage.
+func findHoleBeforeImage(d Diagnosis) []Finding {
+	if !d.hasImageAfterHoles() {
+		return nil
+	}
+	return findHole(d)
+}
+
+func findHole(d Diagnosis) []Finding {
+	holes := slices.DeleteFunc(d.holes(), d.inAllImages)
+	if len(holes) == 0 {
+		return nil
+	}
+	last := holes[len(holes)-1]
+	text := "no node has txids " + admin.ListRanges(holes) + ": a NameNode that has not read them finds a gap in the edit log"
+	active := d.NameNodesIn(admin.NameNodeActive)
+	switch {
+	case len(active) != 1 || d.MayRoll() != nil:
+		text += ", but one with a later fsimage can start"
+	case active[0].CheckpointTxID < last.Last:
+		text += saveFirst
+	}
+	return []Finding{{Text: text, Range: last}}
+}
+
+const saveFirst = ". Do not restart the active NameNode before it has saved its namespace"
+
+// holes returns the ranges within the edit log of which no node has an intact copy. It returns nil unless all nodes list their segments.
+func (d Diagnosis) holes() []storage.Range {
+	now := d.Polls.Now
+	segments := now.Segments()
+	if len(segments) == 0 || now.Count(func(n admin.Node) bool { return !n.Listed }) > 0 {
+		return nil
+	}
+	end := segments[len(segments)-1].Last
+	// By the second poll, a majority has finalized everything before a segment that was open at the first.
+	for _, n := range d.Polls.First.Nodes {
+		end = max(end, n.Segment-1)
+	}
+	return storage.Range{First: now.First(), Last: end}.Without(d.intactSegments())
+}
+
+// harmlessHoles returns the holes that no NameNode will have to read.
+func (d Diagnosis) harmlessHoles() []storage.Range {
+	return slices.DeleteFunc(d.holes(), func(r storage.Range) bool { return !d.inAllImages(r) })
+}
+
+// intactSegments returns the finalized segments of which some node has a copy that is not known to be corrupt.
+func (d Diagnosis) intactSegments() []storage.Range {
+	return slices.DeleteFunc(d.Polls.Now.Segments(), func(r storage.Range) bool {
+		return d.Polls.Now.Count(func(n admin.Node) bool { return n.Has(r) && !isCorruptOn(n, r) }) == 0
+	})
+}
+
+func isCorruptOn(n admin.Node, segment storage.Range) bool {
+	return n.Health != nil && slices.ContainsFunc(n.Health.DamagedSegments, func(s servlet.DamagedSegment) bool {
+		return s.Name == storage.FinalizedName(segment.First, segment.Last)
+	})
+}
+
+// inAllImages reports whether every NameNode is known to have an fsimage that includes the txids.
+func (d Diagnosis) inAllImages(r storage.Range) bool {
+	return len(d.NameNodes) > 0 && !slices.ContainsFunc(d.NameNodes, func(n admin.NameNode) bool { return n.CheckpointTxID < r.Last })
+}
+
+// hasImageAfterHoles reports whether there are holes, and some NameNode has an fsimage that includes all of them.
+func (d Diagnosis) hasImageAfterHoles() bool {
+	holes := d.holes()
+	if len(holes) == 0 {
+		return false
+	}
+	end := holes[len(holes)-1].Last
+	return slices.ContainsFunc(d.NameNodes, func(n admin.NameNode) bool { return n.CheckpointTxID >= end })
+}
+
+// findPurged finds a NameNode that needs edits from before the oldest segment. That is either a standby that reports such a txid, or a
+// NameNode that has requested those edits and is not running now. An older segment on a single node helps only if it is intact.
+func findPurged(d Diagnosis) []Finding {
+	for _, n := range d.NameNodesIn(admin.NameNodeStandby, admin.NameNodeObserver) {
+		needed := storage.Range{First: n.LastTxID + 1, Last: d.OldestTxID - 1}
+		purging := d.Polls.First.First() != d.OldestTxID
+		if n.Error == "" && !purging && len(needed.Without(d.intactSegments())) > 0 {
+			return d.describePurged(n, "NameNode "+n.Name(), needed)
+		}
+	}
+	absent := d.NameNodesIn(admin.NameNodeDown, admin.NameNodeStarting, admin.NameNodeUnknown)
+	if len(absent) == 0 && len(d.NameNodes) > 0 {
+		return nil
+	}
+	request, found := d.requestForPurged()
+	if !found {
+		return nil
+	}
+	needed := storage.Range{First: storage.TxID(request.From), Last: d.OldestTxID - 1}
+	for _, n := range absent {
+		if n.IsAt(request.Client) {
+			return d.describePurged(n, "NameNode "+n.Name(), needed)
+		}
+	}
+	unnamed := admin.NameNode{Address: net.JoinHostPort(request.Client, "0"), State: admin.NameNodeUnknown}
+	return d.describePurged(unnamed, "the NameNode at "+request.Client, needed)
+}
+
+// requestForPurged returns a request for purged edits from a client that most nodes report.
+func (d Diagnosis) requestForPurged() (servlet.PurgedRequest, bool) {
+	for _, n := range d.Polls.Now.Nodes {
+		if n.Health == nil {
+			continue
+		}
+		for _, request := range n.Health.AskedForPurged {
+			reportsClient := func(h *servlet.JournalHealth) bool {
+				return slices.ContainsFunc(h.AskedForPurged, func(r servlet.PurgedRequest) bool { return r.Client == request.Client })
+			}
+			if storage.TxID(request.From) < d.OldestTxID && d.MostReport(reportsClient) {
+				return request, true
+			}
+		}
+	}
+	return servlet.PurgedRequest{}, false
+}
+
+func (d Diagnosis) describePurged(n admin.NameNode, name string, needed storage.Range) []Finding {
+	reason := "purged"
+	if !slices.Equal(needed.Without(d.Polls.Now.Segments()), needed.Without(d.intactSegments())) {
+		reason = "purged or corrupt"
+	}
+	text := fmt.Sprintf(`%s needs the edits from txid %d on, but those before %d are %s ("gap in the edit log")`,
+		name, needed.First, needed.Last+1, reason)
+	return []Finding{{Text: text, NameNode: n, Range: needed}}
+}

@@ -1,0 +1,120 @@
+package diagnose
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/dustin/go-humanize/english"
+
+	"gojn/internal/addition/formatcopy"
+	"gojn/internal/admin"
+	"gojn/internal/cluster/quorum"
+	"gojn/internal/fault"
+)
+
+// This file has the rules for formats, wiped directories and conflicting namespaces.
+
+// findFormat finds a format that may be a mistake, or an undo that has not reached all nodes.
+func findFormat(d Diagnosis) []Finding {
+	plan := d.likelyUndo()
+	f := Finding{Undo: plan}
+	switch {
+	case len(plan.Left) > 0 && d.Count(Node.HasUndoneFormat) == 0:
+		return f.describe("a format has reached only %s", joinNames(plan.Left))
+	case len(plan.Left) > 0:
+		verb := english.PluralWord(len(plan.Left), "is", "are")
+		return f.describe("the format is undone on %s; %s %s left", joinNames(plan.Done), joinNames(plan.Left), verb)
+	case d.Replaced == nil, d.formatWasAccepted():
+		return nil
+	case plan.Copy != "":
+		return f.describe("the journal was formatted more than once: the steps restore the copy %s, and "+
+			"'journalnode undo-format --dry-run' lists the others", plan.Copy)
+	}
+	return f.describe("%s", d.Replaced)
+}
+
+func (d Diagnosis) likelyUndo() quorum.Undoing {
+	var keepers []quorum.Keeper
+	for _, n := range d.Polls.Now.Nodes {
+		keepers = append(keepers, n.Keeper())
+	}
+	return quorum.PlanLikelyUndo(keepers)
+}
+
+// HasUndoneFormat reports whether the node still has the record of an undone format.
+func (n Node) HasUndoneFormat() bool {
+	return slices.ContainsFunc(n.Keeper().Kept, func(r formatcopy.Record) bool { return r.Undo != nil })
+}
+
+// formatWasAccepted reports whether a NameNode has written since the last format, and no NameNode of the old cluster is running.
+//
+// A node with a retained copy and a writer does not prove that while a majority is still empty. Such a node has missed the format, and
+// its copy is from an earlier one.
+func (d Diagnosis) formatWasAccepted() bool {
+	hasCopy := func(n Node) bool { return n.Health != nil && n.Health.Replaced != nil }
+	written := d.Count(func(n Node) bool { return hasCopy(n) && n.Writer > 0 })
+	empty := d.Count(func(n Node) bool { return hasCopy(n) && n.Standing() == quorum.Blank && n.Last == 0 })
+	return written > 0 && empty < d.Majority && findForeignNameNode(d) == nil
+}
+
+// findAllWiped finds the loss of every directory to which a NameNode has written. The nodes may have fetched the finalized segments
+// from each other.
+func findAllWiped(d Diagnosis) []Finding {
+	wiped := d.Count(func(n Node) bool { return n.Worst().Kind == fault.Wiped && n.Segment == 0 })
+	blank := d.Count(func(n Node) bool { return n.Standing() == quorum.Blank })
+	if wiped == 0 || wiped+blank < len(d.Nodes) || blank >= d.Majority {
+		return nil
+	}
+	return Finding{}.describe("too few nodes vote, and none has had an active NameNode: the directories are new, or all were lost")
+}
+
+func findForeignNameNode(d Diagnosis) []Finding {
+	cluster := d.namespace().ClusterID
+	for _, n := range d.NameNodes {
+		if cluster != "" && n.ClusterID != "" && n.ClusterID != cluster {
+			return Finding{NameNode: n}.describe("NameNode %s belongs to cluster %s, and the journal to cluster %s",
+				n.Name(), n.ClusterID, cluster)
+		}
+	}
+	return nil
+}
+
+// findDivided finds nodes with different namespaces, if none of those namespaces can be identified as the journal's.
+func findDivided(d Diagnosis) []Finding {
+	if d.namespace().ClusterID != "" {
+		return nil
+	}
+	for _, a := range d.Polls.Now.Nodes {
+		for _, b := range d.Polls.Now.Nodes {
+			if b.Foreign(a.Namespace) {
+				return Finding{}.describe("%s has the VERSION of %s, and %s that of %s", a.Address, a.Namespace, b.Address, b.Namespace)
+			}
+		}
+	}
+	return nil
+}
+
+// namespace returns the namespace of more than half of the nodes that report one. Without such a majority it returns a node's namespace
+// that matches a NameNode's cluster ID, or else the zero value.
+func (d Diagnosis) namespace() admin.Namespace {
+	nodes := d.Polls.Now
+	reports := func(n admin.Node) bool { return n.Namespace.ClusterID != "" }
+	var agreed admin.Namespace
+	for _, n := range nodes.Nodes {
+		if !reports(n) {
+			continue
+		}
+		agreeing := nodes.Count(func(other admin.Node) bool { return reports(other) && !other.Foreign(n.Namespace) })
+		matchesNameNode := slices.ContainsFunc(d.NameNodes, func(nn admin.NameNode) bool { return nn.ClusterID == n.Namespace.ClusterID })
+		switch {
+		case 2*agreeing > nodes.Count(reports):
+			agreed = admin.Namespace{ID: cmp.Or(n.Namespace.ID, agreed.ID), ClusterID: n.Namespace.ClusterID}
+		case agreed.ClusterID == "" && matchesNameNode:
+			agreed = n.Namespace
+		}
+	}
+	return agreed
+}
+
+// ClusterID returns the journal's cluster ID, or "" if it is not known.
+func (d Diagnosis) ClusterID() string { return d.namespace().ClusterID }

@@ -1,0 +1,160 @@
+package diagnose
+
+import (
+	"cmp"
+	"slices"
+
+	"gojn/internal/admin"
+	"gojn/internal/core/storage"
+	"gojn/servlet"
+)
+
+// This file has the rules for the states of the NameNodes.
+
+const aheadFormat = "NameNode %s has applied txid %d, and the journal ends at txid %d"
+
+// findMissedRollback finds a standby that has applied edits which a rollback has discarded. The discarded range alone does not prove
+// that, because the nodes may have been restored from a snapshot taken after the rollback. There must also be a writer behind the standby.
+func findMissedRollback(d Diagnosis) []Finding {
+	n, isAhead := d.standbyAhead()
+	if !isAhead || !d.HasWriter() || d.suspectsNodes(n) {
+		return nil
+	}
+	discarded, found := storage.DiscardOf(d.discarded(), n.LastTxID)
+	if !found {
+		return nil
+	}
+	return Finding{NameNode: n}.describe(aheadFormat+": it has edits that a rollback has discarded (txids %s), and must not become active",
+		n.Name(), n.LastTxID, d.loss(n).Last, discarded.Range)
+}
+
+// findStandbyAhead finds a standby that has applied more edits than the journal has. Either of the two may be wrong.
+func findStandbyAhead(d Diagnosis) []Finding {
+	n, isAhead := d.standbyAhead()
+	if !isAhead {
+		return nil
+	}
+	loss := d.loss(n)
+	f := Finding{NameNode: n}
+	alternative := "the JournalNodes were restored from a snapshot, and it may have the only copy of those edits"
+	if d.suspectsNodes(n) {
+		f.Loss = loss
+		f.Nodes = d.nodesAt(loss.Nodes...)
+		alternative = describeLoss(loss) + `. See "A standby is ahead" in troubleshooting.md`
+	}
+	return f.describe(aheadFormat+". Either it has edits that a rollback or a recovery has dropped, or %s",
+		n.Name(), n.LastTxID, loss.Last, alternative)
+}
+
+// standbyAhead returns the standby or observer that is furthest ahead of a majority of the nodes.
+func (d Diagnosis) standbyAhead() (furthest admin.NameNode, found bool) {
+	now := d.Polls.Now
+	if now.Count(func(n admin.Node) bool { return n.Last > 0 && n.Writer > 0 }) == 0 {
+		return furthest, false // The journal may have been created for an existing fsimage.
+	}
+	for _, n := range d.NameNodesIn(admin.NameNodeStandby, admin.NameNodeObserver) {
+		// A standby reads a segment's first transaction even if only one node has it. A restart drops that transaction again, unless the
+		// standby has saved it in an fsimage.
+		atSegmentStart := now.Count(func(node admin.Node) bool { return node.Segment == n.LastTxID }) > 0
+		if atSegmentStart && n.CheckpointTxID < n.LastTxID {
+			continue
+		}
+		if n.ClusterID == d.namespace().ClusterID && n.LastTxID > furthest.LastTxID && d.loss(n).Nodes != nil {
+			furthest = n
+			found = true
+		}
+	}
+	return furthest, found
+}
+
+// suspectsNodes reports whether the nodes, rather than the standby that is ahead of them, are probably at fault. They are never suspected
+// while a writer is behind the standby.
+func (d Diagnosis) suspectsNodes(standby admin.NameNode) bool {
+	if !d.HasWriter() {
+		_, discarded := storage.DiscardOf(d.discarded(), standby.LastTxID)
+		return !discarded
+	}
+	return slices.ContainsFunc(d.NameNodesIn(admin.NameNodeActive), func(n admin.NameNode) bool { return n.LastTxID >= standby.LastTxID })
+}
+
+// discarded returns the ranges that rollbacks have discarded on any node, the highest first.
+func (d Diagnosis) discarded() []storage.Discarded {
+	var all []storage.Discarded
+	for _, n := range d.Polls.Now.Nodes {
+		if n.Health != nil {
+			all = append(all, n.Health.Discarded...)
+		}
+	}
+	slices.SortFunc(all, func(a, b storage.Discarded) int {
+		return cmp.Or(cmp.Compare(b.Last, a.Last), cmp.Compare(a.First, b.First))
+	})
+	return all
+}
+
+// findDeposed finds a NameNode that still considers itself active although another one has taken over. The finding is transient, because
+// the NameNodes respond at different moments.
+func findDeposed(d Diagnosis) []Finding {
+	const effect = ": only the later one can write, and the other serves stale data until it tries to write"
+	active := d.NameNodesIn(admin.NameNodeActive)
+	if len(active) == 0 {
+		return nil
+	}
+	slices.SortStableFunc(active, d.CompareRecency)
+	f := Finding{NameNode: active[0], transient: true}
+	switch {
+	case len(active) > 1:
+		return f.describe("NameNodes %s and %s are both active"+effect, active[0].Name(), active[1].Name())
+	case !d.wroteLast(active[0]) && slices.ContainsFunc(d.NameNodes, d.wroteLast):
+		return f.describe("NameNode %s is active, but another one has written since"+effect, active[0].Name())
+	}
+	return nil
+}
+
+// CompareRecency orders NameNodes by the evidence that they have written last: first by the nodes' last call, and then by their txids.
+func (d Diagnosis) CompareRecency(a, b admin.NameNode) int {
+	return cmp.Or(falseFirst(d.wroteLast(a), d.wroteLast(b)), cmp.Compare(a.LastTxID, b.LastTxID))
+}
+
+func (d Diagnosis) wroteLast(n admin.NameNode) bool {
+	return d.MostReport(func(h *servlet.JournalHealth) bool { return h.LastCall != nil && n.IsAt(h.LastCall.Client) })
+}
+
+// findSegmentClosed finds an active NameNode whose segment too many nodes have closed, after a restart or an error. No segment is open
+// while a NameNode saves its namespace either, but then the last one is finalized. The finding is transient, because the NameNode may
+// have only just been told to become active.
+func findSegmentClosed(d Diagnosis) []Finding {
+	active := d.NameNodesIn(admin.NameNodeActive)
+	closed := d.Count(func(n Node) bool { return n.Writing == admin.WritingNo && n.Segment > 0 && n.Promised == n.Writer })
+	if len(active) == 0 || len(d.Nodes)-closed >= d.Majority {
+		return nil
+	}
+	f := Finding{NameNode: active[0], transient: true}
+	return f.describe("NameNode %s is active, but %d of %d nodes no longer have its segment open: it will abort at its next edit or roll. "+
+		"No edit is lost", active[0].Name(), closed, len(d.Nodes))
+}
+
+func findUnknownWriter(d Diagnosis) []Finding {
+	if !d.NoneActive() || d.Idle || d.writerStateChanged() {
+		return nil
+	}
+	return Finding{}.describe("no configured NameNode is active, and a NameNode that is not in the site files may be writing")
+}
+
+func findNoActive(d Diagnosis) []Finding {
+	switch {
+	case !d.NoneActive(), findUnknownWriter(d) != nil:
+		return nil
+	case len(d.NameNodesIn(admin.NameNodeDown)) == len(d.NameNodes):
+		return Finding{}.describe("no NameNode is running")
+	}
+	hasStandby := len(d.NameNodesIn(admin.NameNodeStandby)) > 0
+	return Finding{transient: hasStandby}.describe("no NameNode is active")
+}
+
+func findNoStandby(d Diagnosis) []Finding {
+	mayBeStandby := d.NameNodesIn(admin.NameNodeStandby, admin.NameNodeStarting, admin.NameNodeUnknown)
+	if len(d.NameNodesIn(admin.NameNodeActive)) != 1 || len(d.NameNodesIn(admin.NameNodeDown)) == 0 || len(mayBeStandby) > 0 {
+		return nil
+	}
+	return Finding{}.describe("no standby NameNode is running: there is no failover, and nothing rolls the edit log or creates checkpoints")
+}

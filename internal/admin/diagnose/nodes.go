@@ -1,0 +1,178 @@
+package diagnose
+
+import (
+	"cmp"
+	"slices"
+
+	"gojn/internal/admin"
+	"gojn/internal/cluster/quorum"
+	"gojn/internal/core/storage"
+	"gojn/internal/fault"
+)
+
+// A Node is a JournalNode's response, compared with those of the other nodes.
+type Node struct {
+	admin.Node
+	// InQuorum is set if the node receives the writer's edits or, without a writer, could vote for one. Otherwise Problems[0] is the reason.
+	InQuorum bool `json:"inQuorum"`
+	// Dependable is set if the node is in the quorum and can handle the next write, roll and failover. Otherwise Problems[0] is the reason.
+	Dependable bool            `json:"dependable"`
+	Lag        int64           `json:"lag"`
+	Gaps       []storage.Range `json:"gaps"`
+	// Problems are the texts of Faults.
+	Problems []string   `json:"problems"`
+	Faults   fault.List `json:"faults"`
+}
+
+// Worst returns the fault that should be fixed first, or the zero value if the node has none.
+func (n Node) Worst() fault.Fault {
+	f, _ := n.Faults.First(fault.Minor)
+	return f
+}
+
+// HasKind reports whether the node has a fault of one of the kinds.
+func (n Node) HasKind(kinds ...fault.Kind) bool {
+	_, found := n.Faults.Find(kinds...)
+	return found
+}
+
+func (n Node) hasFault() bool { return len(n.Faults) > 0 }
+
+// MayBeUsed reports whether the writer may be sending edits to the node. That includes a node that only seems to be behind, as when
+// another node reports a wrong committed txid.
+func (n Node) MayBeUsed() bool { return n.InQuorum || n.Writing == admin.WritingYes }
+
+// Addresses returns the RPC addresses of the nodes.
+func Addresses(nodes []Node) []string {
+	var addresses []string
+	for _, n := range nodes {
+		addresses = append(addresses, n.Address)
+	}
+	return addresses
+}
+
+// compareNodes determines the faults of each node, and sorts the worst nodes first.
+func (d Diagnosis) compareNodes(writer quorum.Writer) []Node {
+	namespace := d.namespace()
+	harmless := d.harmlessHoles()
+	loss := d.loss()
+	standby, isAhead := d.standbyAhead()
+	if isAhead && loss.Nodes == nil && d.suspectsNodes(standby) {
+		loss = d.loss(standby)
+	}
+	var nodes []Node
+	for _, response := range d.Polls.Now.Nodes {
+		n := Node{Node: response, Gaps: []storage.Range{}, Faults: fault.List{}}
+		for _, gap := range d.Polls.Now.Gaps(response) {
+			n.Gaps = append(n.Gaps, gap.Without(harmless)...)
+		}
+		if n.Formatted {
+			n.Lag = max(int64(writer.Last-n.Last), 0)
+		}
+		n.addReportedFaults(writer, namespace)
+		n.addRelativeFaults(namespace, loss)
+		n.setVerdict(writer)
+		nodes = append(nodes, n)
+	}
+	slices.SortStableFunc(nodes, func(a, b Node) int {
+		return cmp.Or(falseFirst(a.InQuorum, b.InQuorum), falseFirst(a.Dependable, b.Dependable), falseFirst(!a.hasFault(), !b.hasFault()))
+	})
+	return nodes
+}
+
+// addReportedFaults adds the faults that the node's own response shows, unless they are outdated.
+func (n *Node) addReportedFaults(writer quorum.Writer, namespace admin.Namespace) {
+	for _, f := range n.Answer().Faults {
+		switch {
+		case f.Kind == fault.PromisedMore && writer.None:
+			// The fault refers to a writer that is gone.
+		case f.Kind == fault.OtherCluster && namespace.ClusterID != "":
+			// addRelativeFaults decides this from newer responses.
+		default:
+			n.Faults = append(n.Faults, f)
+		}
+	}
+}
+
+// addRelativeFaults adds the faults that only a comparison with the other nodes shows.
+func (n *Node) addRelativeFaults(namespace admin.Namespace, loss quorum.Loss) {
+	add := func(kind fault.Kind, format string, args ...any) {
+		n.Faults = n.Faults.With(kind, kind.Errorf(format, args...))
+	}
+	switch {
+	case n.Error != "", n.HasKind(fault.HalfUndone):
+	case n.Foreign(namespace):
+		add(fault.OtherCluster, "has the VERSION of %s, and the journal is that of %s: it cannot take part in a failover",
+			n.Namespace, namespace)
+	case slices.Contains(loss.Nodes, n.Address) && n.Last < loss.Committed:
+		add(fault.WentBack, "ends at txid %d", n.Last)
+	case slices.Contains(loss.Nodes, n.Address):
+		add(fault.WentBack, "has last promised epoch %d", n.Promised)
+	}
+	if len(n.Gaps) > 0 {
+		add(fault.LacksSegments, "lacks txids %s", admin.ListRanges(n.Gaps))
+	}
+}
+
+// setVerdict sets InQuorum, Dependable and Problems. If the node is out of the quorum and no fault explains that, it adds the reason.
+func (n *Node) setVerdict(writer quorum.Writer) {
+	verdict, reason := writer.InQuorum(n.Answer())
+	n.InQuorum = verdict == quorum.Yes
+	_, explained := n.Faults.First(fault.Doubtful)
+	if !n.InQuorum && !explained {
+		n.Faults = n.Faults.With(reason.Kind, reason)
+	}
+	_, doubtful := n.Faults.First(fault.Doubtful)
+	n.Dependable = !doubtful
+	n.Problems = n.Faults.Texts()
+}
+
+// HelpFor returns what can restore the vote of a node that does not vote.
+func (d Diagnosis) HelpFor(n Node) quorum.Help {
+	var others []quorum.Standing
+	for _, other := range d.Nodes {
+		if other.Address != n.Address {
+			others = append(others, other.Standing())
+		}
+	}
+	return quorum.HelpFor(others)
+}
+
+// WaitsForRoll reports whether a node is out of the quorum and would probably accept the writer's next segment. It ignores a refusal in
+// the node's health, because the node reports that until one of the writer's calls succeeds.
+func (d Diagnosis) WaitsForRoll(n Node) bool {
+	if n.TwoInProgress {
+		return !d.Idle
+	}
+	refuses := n.HasKind(fault.DiskFails, fault.Unreadable, fault.NoAccess, fault.PromisedMore, fault.ListedTwice)
+	if n.InQuorum || d.Idle || n.Error != "" || !n.Formatted || refuses {
+		return false
+	}
+	acceptsEpoch := slices.ContainsFunc(d.Nodes, func(other Node) bool { return other.InQuorum && other.Promised >= n.Promised })
+	return d.InQuorum() == 0 || acceptsEpoch
+}
+
+func findListedTwice(d Diagnosis) []Finding {
+	for _, n := range d.Nodes {
+		if n.HasKind(fault.ListedTwice) {
+			return Finding{}.describe("%s and %s resolve to the same node, which rejects one of a NameNode's two calls", n.SameAs, n.Address)
+		}
+	}
+	return nil
+}
+
+func findUndependableNodes(d Diagnosis) []Finding {
+	return nodeFindings(d.Select(func(n Node) bool { return !n.Dependable }))
+}
+
+func findDegradedNodes(d Diagnosis) []Finding {
+	return nodeFindings(d.Select(func(n Node) bool { return n.Dependable && n.hasFault() }))
+}
+
+// nodeFindings returns a finding without a text, because each node lists its own problems.
+func nodeFindings(nodes []Node) []Finding {
+	if len(nodes) == 0 {
+		return nil
+	}
+	return []Finding{{Nodes: nodes}}
+}

@@ -1,0 +1,161 @@
+package diagnose
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/dustin/go-humanize"
+
+	"gojn/internal/admin"
+	"gojn/internal/core/storage"
+	"gojn/servlet"
+)
+
+// History lists the latest events of a journal. Only gojn nodes report the times, and only for events since their start.
+type History struct {
+	// OldestTxID is the first txid of the finalized segments, or 0 if there are none.
+	OldestTxID storage.TxID        `json:"oldestTxId"`
+	LastPurge  time.Time           `json:"lastPurge,omitzero"`
+	LastCall   *servlet.WriterCall `json:"lastCall,omitempty"`
+	// Replaced describes a format, for as long as a node retains the journal that it has replaced.
+	Replaced *servlet.Format `json:"replaced,omitempty"`
+}
+
+func latestHistory(q admin.Quorum) History {
+	latest := History{OldestTxID: q.First()}
+	for _, n := range q.Nodes {
+		h := n.Health
+		if h == nil {
+			continue
+		}
+		if h.LastPurge.After(latest.LastPurge) {
+			latest.LastPurge = h.LastPurge
+		}
+		if h.LastCall != nil && (latest.LastCall == nil || h.LastCall.At.After(latest.LastCall.At)) {
+			latest.LastCall = h.LastCall
+		}
+		if h.Replaced != nil && (latest.Replaced == nil || h.Replaced.At.After(latest.Replaced.At)) {
+			latest.Replaced = h.Replaced
+		}
+	}
+	return latest
+}
+
+func (d Diagnosis) notes(now time.Time) []string {
+	notes := []string{d.nameNodesNote(), d.lastCallNote(now), d.checkpointNote(now), d.rollbackNote(now)}
+	notes = append(notes, d.versionNotes()...)
+	notes = append(notes, d.formatNote(), d.holesNote())
+	return slices.DeleteFunc(notes, func(note string) bool { return note == "" })
+}
+
+func (d Diagnosis) nameNodesNote() string {
+	var states []string
+	for _, n := range d.NameNodes {
+		states = append(states, describeState(n))
+	}
+	return strings.Join(states, "; ")
+}
+
+func describeState(n admin.NameNode) string {
+	if n.State == admin.NameNodeUnknown {
+		return fmt.Sprintf("the state of NameNode %s is not known (%s)", n.Name(), n.Error)
+	}
+	text := fmt.Sprintf("NameNode %s is %s", n.Name(), n.State)
+	if n.SafeMode {
+		text += " in safe mode"
+	}
+	if n.LastTxID > 0 {
+		text += fmt.Sprintf(" at txid %d", n.LastTxID)
+	}
+	return text
+}
+
+func (d Diagnosis) lastCallNote(now time.Time) string {
+	if d.LastCall == nil {
+		return ""
+	}
+	return fmt.Sprintf("the active NameNode's last call came from %s %s", d.LastCall.Client, ago(d.LastCall.At, now))
+}
+
+func (d Diagnosis) checkpointNote(now time.Time) string {
+	var checkpoint time.Time
+	for _, n := range d.NameNodes {
+		if n.LastCheckpoint.After(checkpoint) {
+			checkpoint = n.LastCheckpoint
+		}
+	}
+	var parts []string
+	if d.OldestTxID > 0 {
+		parts = append(parts, fmt.Sprintf("the edits begin at txid %d", d.OldestTxID))
+	}
+	if !checkpoint.IsZero() {
+		parts = append(parts, "last checkpoint "+ago(checkpoint, now))
+	}
+	if !d.LastPurge.IsZero() {
+		parts = append(parts, "last purge "+ago(d.LastPurge, now))
+	}
+	if d.MostReport(func(h *servlet.JournalHealth) bool { return h.PurgeOverdue }) {
+		parts = append(parts, "NOTHING HAS BEEN PURGED FOR DAYS: is the standby creating checkpoints?")
+	}
+	return strings.Join(parts, "; ")
+}
+
+// rollbackNote mentions a rollback until its discarded edits are a week old and the edit log has passed their txids.
+func (d Diagnosis) rollbackNote(now time.Time) string {
+	all := d.discarded()
+	if len(all) == 0 {
+		return ""
+	}
+	latest := all[0]
+	passed := slices.ContainsFunc(d.Nodes, func(n Node) bool { return n.Last > latest.Last })
+	if passed && now.Sub(latest.Written) >= 7*24*time.Hour {
+		return ""
+	}
+	return fmt.Sprintf("a rollback has discarded txids %s, the last of them written %s; every NameNode except the one that rolled back "+
+		"must have been bootstrapped since", latest.Range, ago(latest.Written, now))
+}
+
+// versionNotes names each node whose VERSION is not fully known, and the first two nodes that differ in a field that an upgrade changes.
+func (d Diagnosis) versionNotes() []string {
+	var notes []string
+	driftFound := false
+	for i, n := range d.Polls.Now.Nodes {
+		if n.StorageError != "" {
+			notes = append(notes, fmt.Sprintf("not all of the VERSION of %s could be compared: %s", n.Address, n.StorageError))
+		}
+		for _, other := range d.Polls.Now.Nodes[:i] {
+			drift := n.Storage.Drift(other.Storage)
+			if drift != "" && !driftFound {
+				notes = append(notes, fmt.Sprintf("the VERSION of %s has %s as on %s: %s", n.Address, drift, other.Address, admin.DriftRemedy))
+				driftFound = true
+			}
+		}
+	}
+	return notes
+}
+
+// formatNote mentions a format that is no longer a fault.
+func (d Diagnosis) formatNote() string {
+	if d.Replaced == nil || findFormat(d) != nil {
+		return ""
+	}
+	return d.Replaced.String() + "; 'journalnode undo-format' can restore them"
+}
+
+func (d Diagnosis) holesNote() string {
+	holes := d.harmlessHoles()
+	if len(holes) == 0 {
+		return ""
+	}
+	return "no node has txids " + admin.ListRanges(holes) + ", but each NameNode has a later fsimage"
+}
+
+// ago describes a time relative to now. The time comes from another machine, whose clock may be ahead.
+func ago(t, now time.Time) string {
+	if now.Sub(t) < time.Second {
+		return "just now"
+	}
+	return humanize.RelTime(t, now, "ago", "")
+}

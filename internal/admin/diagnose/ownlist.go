@@ -1,0 +1,74 @@
+package diagnose
+
+import (
+	"fmt"
+	"slices"
+
+	"gojn/internal/admin"
+	"gojn/internal/cluster/quorum"
+	"gojn/internal/fault"
+)
+
+// findOtherLists returns a finding for each NameNode that runs with a different list of JournalNodes. The active NameNode comes last.
+func findOtherLists(d Diagnosis) []Finding {
+	all := d.WithOtherLists()
+	standbys := admin.InState(all, admin.NameNodeStandby, admin.NameNodeObserver)
+	var findings []Finding
+	for _, n := range slices.Concat(standbys, admin.InState(all, admin.NameNodeActive)) {
+		text := fmt.Sprintf("%s: it can use %d of those, and needs %d", describeList(n), countUsableNodes(n, d.Nodes), ownMajority(n))
+		findings = append(findings, Finding{Text: text, NameNode: n})
+	}
+	return findings
+}
+
+// WithOtherLists returns the NameNodes whose list of JournalNodes differs from the site files. It ignores a list with which the active
+// NameNode reaches all nodes, because that list only has other addresses for them.
+func (d Diagnosis) WithOtherLists() []admin.NameNode {
+	found := slices.DeleteFunc(slices.Clone(d.NameNodes), func(n admin.NameNode) bool { return n.OwnList == nil })
+	for _, active := range admin.InState(found, admin.NameNodeActive) {
+		list := active.OwnList
+		reached := d.Count(func(n Node) bool { return (n.InQuorum && !d.Idle) || slices.Contains(list.Shared, n.Peer) })
+		if reached == len(d.Nodes) && len(list.Addresses) == len(d.Nodes) {
+			found = slices.DeleteFunc(found, func(n admin.NameNode) bool { return slices.Equal(n.OwnList.Addresses, list.Addresses) })
+		}
+	}
+	return found
+}
+
+// countUsableNodes returns how many nodes of its own list a NameNode can use if, of the nodes in the site files, only the given ones run.
+func countUsableNodes(n admin.NameNode, running []Node) int {
+	count := n.OwnList.OthersUp
+	for _, node := range running {
+		if !slices.Contains(n.OwnList.Shared, node.Peer) {
+			continue
+		}
+		// A failover starts a new segment, so a standby can also use a node that is waiting for the next roll.
+		usableAfterFailover := n.State != admin.NameNodeActive && node.Worst().Kind == fault.AwaitsRoll
+		if node.Dependable || usableAfterFailover {
+			count++
+		}
+	}
+	return count
+}
+
+func ownMajority(n admin.NameNode) int { return quorum.Majority(len(n.OwnList.Addresses)) }
+
+func describeList(n admin.NameNode) string {
+	return fmt.Sprintf("NameNode %s is running with a different list of JournalNodes from the site files, %v", n.Name(), n.OwnList.Addresses)
+}
+
+// lostOwnMajority describes a NameNode that would lose the majority of its own list without the stopping nodes, or returns "". If stopping
+// is empty, any one node may stop.
+func (d Diagnosis) lostOwnMajority(stopping, staying []Node) string {
+	for _, n := range d.WithOtherLists() {
+		before := countUsableNodes(n, d.Nodes)
+		after := countUsableNodes(n, staying)
+		if len(stopping) == 0 {
+			after = max(before-1, n.OwnList.OthersUp)
+		}
+		if before >= ownMajority(n) && after < ownMajority(n) {
+			return fmt.Sprintf("%s: it could use only %d of those, and needs %d", describeList(n), after, ownMajority(n))
+		}
+	}
+	return ""
+}

@@ -1,0 +1,152 @@
+package diagnose
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"gojn/internal/admin"
+	"gojn/internal/cluster/peers"
+	"gojn/internal/cluster/quorum"
+	"gojn/internal/core/storage"
+	"gojn/internal/fault"
+)
+
+// A Restart is one journal's verdict on whether some nodes may be restarted.
+type Restart struct {
+	Journal string `json:"jid"`
+	Safe    bool   `json:"safe"`
+	Reason  string `json:"reason"`
+	// Needed is set if the restart is unsafe because an active NameNode is known to need the nodes, and not because a fact is missing.
+	Needed bool `json:"needed,omitempty"`
+	// Nodes are the nodes that would be stopped. If there are none, the verdict is about any one node.
+	Nodes []string `json:"nodes,omitempty"`
+	// Faults maps the address of each remaining node that is not dependable to its worst fault.
+	Faults map[string]fault.Fault `json:"faults,omitempty"`
+}
+
+// SafeToRestart returns the verdict of each journal that has the named node, the unsafe ones first. The name is host:port, or a host for
+// all nodes on it. An empty name stands for any one node, and requires all nodes to be in the quorum.
+func SafeToRestart(journals []Diagnosis, name string) ([]Restart, error) {
+	exactly := func(n Node) bool { return n.IsExactly(name) }
+	if slices.ContainsFunc(journals, func(d Diagnosis) bool { return slices.ContainsFunc(d.Nodes, exactly) }) {
+		return SafeWithout(journals, name, exactly)
+	}
+	return SafeWithout(journals, name, func(n Node) bool { return n.Is(name) })
+}
+
+// SafeWithout is like SafeToRestart for the nodes for which stops returns true. If no journal has such a node, the error mentions name.
+func SafeWithout(journals []Diagnosis, name string, stops func(Node) bool) ([]Restart, error) {
+	var verdicts []Restart
+	var known []string
+	for _, d := range journals {
+		if name == "" || slices.ContainsFunc(d.Nodes, stops) {
+			verdicts = append(verdicts, d.Restart(stops))
+		}
+		known = append(known, Addresses(d.Nodes)...)
+	}
+	if len(verdicts) == 0 {
+		slices.Sort(known)
+		return nil, fmt.Errorf("%s is not one of the nodes: %s", name, strings.Join(slices.Compact(known), ", "))
+	}
+	slices.SortStableFunc(verdicts, func(a, b Restart) int { return falseFirst(a.Safe, b.Safe) })
+	return verdicts, nil
+}
+
+// Restart decides whether the nodes for which stops returns true may be restarted. If there are none, it decides for any one node.
+func (d Diagnosis) Restart(stops func(Node) bool) Restart {
+	stopping := d.Select(stops)
+	staying := slices.DeleteFunc(slices.Clone(d.Nodes), stops)
+	r := Restart{Journal: d.Journal, Nodes: Addresses(stopping), Faults: map[string]fault.Fault{}}
+	var problems []string
+	var dependable []bool
+	for _, n := range staying {
+		dependable = append(dependable, n.Dependable)
+		if !n.Dependable {
+			problems = append(problems, n.Address+": "+n.Problems[0])
+			r.Faults[n.Address] = n.Worst()
+		}
+	}
+	remaining := len(staying) - len(problems)
+	if len(stopping) == 0 {
+		remaining = max(remaining-1, 0)
+	}
+	count := fmt.Sprintf("%d of %d nodes, and needs %d", remaining, len(d.Nodes), d.Majority)
+	keepsQuorum := quorum.MayStop(len(d.Nodes), dependable, !d.HasWriter())
+	onlyCopies := segmentsOnlyOn(stopping, staying)
+	lostMajority := d.lostOwnMajority(stopping, staying)
+	switch {
+	case d.Idle && d.Count(func(n Node) bool { return n.InQuorum && n.Formatted }) == 0: // A hook would wait in vain.
+		r.Safe = true
+		r.Reason = "no NameNode is writing, and no node is ready for a NameNode"
+	case keepsQuorum && len(onlyCopies) > 0:
+		r.Reason = "a NameNode could not start or become active unless it has already read txids " + admin.ListRanges(onlyCopies) +
+			": no other node has them"
+	case keepsQuorum && lostMajority != "":
+		r.Needed = len(stopping) > 0 && d.HasWriter()
+		r.Reason = lostMajority
+	case keepsQuorum && !d.HasWriter():
+		r.Safe = true
+		r.Reason = "no NameNode is writing"
+	case keepsQuorum:
+		r.Safe = true
+		r.Reason = "the active NameNode keeps " + count
+	case remaining >= d.Majority:
+		r.Reason = "no node was specified, so all nodes must be in the quorum"
+	case !d.HasWriter():
+		r.Reason = "no NameNode could become active: it could use only " + count
+	default:
+		r.Reason = "the active NameNode would abort at its next edit or roll: it could use only " + count
+	}
+	if !r.Safe {
+		r.Needed = r.Needed || d.knownToNeed(stopping, staying)
+		r.Reason = strings.Join(append([]string{r.Reason}, problems...), "; ")
+	}
+	return r
+}
+
+// segmentsOnlyOn returns the segments of the stopping nodes that every staying node which responds is known to lack.
+func segmentsOnlyOn(stopping, staying []Node) []storage.Range {
+	responding := slices.DeleteFunc(slices.Clone(staying), func(n Node) bool { return n.Error != "" })
+	if len(responding) == 0 {
+		return nil
+	}
+	var segments []storage.Range
+	for _, n := range stopping {
+		for _, segment := range n.Segments {
+			if !slices.ContainsFunc(responding, func(other Node) bool { return !other.lacks(segment) }) {
+				segments = append(segments, segment)
+			}
+		}
+	}
+	return segments
+}
+
+// knownOut reports whether the node or its host has shown that the writer cannot depend on it. A node that merely does not respond to this
+// command may still respond to the NameNode.
+func (n Node) knownOut() bool {
+	return !n.Dependable && (n.Error == "" || n.ConnectionRefused || n.TwoInProgress || n.Broken)
+}
+
+// knownToNeed reports whether a writer is working now, and would lose its majority without the stopping nodes.
+func (d Diagnosis) knownToNeed(stopping, staying []Node) bool {
+	remaining := len(slices.DeleteFunc(slices.Clone(staying), Node.knownOut))
+	mayWork := d.Count(func(n Node) bool { return n.MayBeUsed() || !n.knownOut() }) >= d.Majority
+	return d.HasWriter() && mayWork && remaining < d.Majority && slices.ContainsFunc(stopping, Node.MayBeUsed)
+}
+
+// LeftOut returns the worst fault of each node on which the current writer is known to be unable to depend. It omits a Java node that
+// seems to be behind only by its metrics, which may be ten seconds old.
+func (d Diagnosis) LeftOut() map[peers.Peer]fault.Fault {
+	if !d.HasWriter() || d.Count(func(n Node) bool { return n.Writing == admin.WritingYes }) == 0 {
+		return nil
+	}
+	faults := map[peers.Peer]fault.Fault{}
+	for _, n := range d.Select(Node.knownOut) {
+		onlyByMetrics := n.Kind == admin.Java && !n.Listed && n.Writing == admin.WritingYes
+		if !onlyByMetrics {
+			faults[n.Peer] = n.Worst()
+		}
+	}
+	return faults
+}

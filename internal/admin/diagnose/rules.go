@@ -1,0 +1,126 @@
+package diagnose
+
+import (
+	"fmt"
+	"slices"
+
+	"gojn/internal/admin"
+	"gojn/internal/cluster/quorum"
+	"gojn/internal/core/storage"
+	"gojn/internal/fault"
+)
+
+// A Cause is the name of a rule, and of the fault that the rule finds.
+type Cause string
+
+// The causes. The comments name the fields of Finding that are set.
+const (
+	ListedTwice       Cause = "a node is listed twice"
+	Formatted         Cause = "the journal was formatted"             // Undo
+	ForeignNameNode   Cause = "a NameNode belongs to another cluster" // NameNode
+	AllWiped          Cause = "all nodes were wiped"
+	StraySegment      Cause = "a minority has an overlapping segment"  // Nodes, Overlap
+	Overlap           Cause = "two segments of the edit log overlap"   // Nodes, Overlap
+	LostEdits         Cause = "a majority has lost edits or epochs"    // Nodes, Loss
+	MissedRollback    Cause = "a standby has missed a rollback"        // NameNode
+	StandbyAhead      Cause = "a standby is ahead of the journal"      // NameNode; Nodes and Loss if the nodes are suspected
+	Hole              Cause = "no node has some txids"                 // Range, which is the last hole
+	Deposed           Cause = "a deposed NameNode is still active"     // NameNode
+	UndependableNodes Cause = "a NameNode cannot depend on some nodes" // Nodes
+	Divided           Cause = "the nodes have different namespaces"
+	SegmentClosed     Cause = "the active NameNode's segment is closed" // NameNode
+	Purged            Cause = "a NameNode needs purged edits"           // NameNode, Range
+	OtherList         Cause = "a NameNode has another list of nodes"    // NameNode
+	ScarceSegment     Cause = "most nodes lack a segment"               // Nodes
+	UnknownWriter     Cause = "an unknown NameNode is writing"
+	NoActive          Cause = "no NameNode is active"
+	NoStandby         Cause = "no standby is running"
+	DegradedNodes     Cause = "some nodes have minor faults" // Nodes
+)
+
+// A Finding is a fault that a rule has found, with the facts that its remedy needs.
+type Finding struct {
+	Cause Cause
+	// Text describes the fault. It is empty for the faults of single nodes.
+	Text string
+
+	Nodes    []Node
+	NameNode admin.NameNode
+	Range    storage.Range
+	Overlap  storage.Overlap
+	Loss     quorum.Loss
+	Undo     quorum.Undoing
+
+	transient bool // see Diagnosis.Transient
+}
+
+// describe sets the finding's text, and returns the finding as the result of a rule.
+func (f Finding) describe(format string, args ...any) []Finding {
+	f.Text = fmt.Sprintf(format, args...)
+	return []Finding{f}
+}
+
+type rule struct {
+	cause Cause
+	find  func(Diagnosis) []Finding
+	// unless, if not nil, disables the rule when it returns true.
+	unless func(Diagnosis) bool
+	// severe is set if a finding ends the diagnosis. All other faults may follow from it, and their remedies could do harm.
+	severe bool
+}
+
+// rules lists the rules in the order in which an operator should resolve their findings. The nodes are repaired before a NameNode is
+// started, except for faults that stop no NameNode.
+var rules = []rule{
+	{cause: ListedTwice, find: findListedTwice, severe: true},
+	{cause: Formatted, find: findFormat, severe: true},
+	{cause: ForeignNameNode, find: findForeignNameNode, severe: true},
+	{cause: AllWiped, find: findAllWiped, severe: true},
+	{cause: StraySegment, find: findStraySegment, severe: true},
+	{cause: Overlap, find: findOverlap, severe: true},
+	{cause: LostEdits, find: findLostEdits, unless: awaitsCopiedFiles, severe: true},
+	{cause: MissedRollback, find: findMissedRollback, unless: awaitsCopiedFiles, severe: true},
+	{cause: StandbyAhead, find: findStandbyAhead, unless: awaitsCopiedFiles, severe: true},
+	{cause: Hole, find: findHoleWithoutImage, unless: awaitsCopiedFiles, severe: true},
+
+	{cause: Deposed, find: findDeposed},
+	{cause: UndependableNodes, find: findUndependableNodes},
+	{cause: Divided, find: findDivided},
+	{cause: SegmentClosed, find: findSegmentClosed},
+	{cause: Purged, find: findPurged},
+	{cause: OtherList, find: findOtherLists},
+	{cause: ScarceSegment, find: findScarceSegment, unless: lacksMajority},
+	{cause: UnknownWriter, find: findUnknownWriter, unless: lacksMajority},
+	{cause: NoActive, find: findNoActive, unless: lacksMajority},
+	{cause: Hole, find: findHoleBeforeImage, unless: lacksMajority},
+	{cause: NoStandby, find: findNoStandby, unless: lacksMajority},
+	{cause: DegradedNodes, find: findDegradedNodes},
+}
+
+func applyRules(d Diagnosis) []Finding {
+	var findings []Finding
+	for _, r := range rules {
+		if r.unless != nil && r.unless(d) {
+			continue
+		}
+		for _, f := range r.find(d) {
+			f.Cause = r.cause
+			findings = append(findings, f)
+			if r.severe {
+				return findings
+			}
+		}
+	}
+	return findings
+}
+
+// awaitsCopiedFiles reports whether no NameNode can become active until a node adopts files that were copied into its directory. Those
+// files may contain the edits that seem lost.
+func awaitsCopiedFiles(d Diagnosis) bool {
+	return slices.ContainsFunc(d.Nodes, func(n Node) bool {
+		return n.HasKind(fault.FileWaits, fault.FileRejected, fault.EpochPutIn) && d.HelpFor(n) != quorum.RollEdits
+	})
+}
+
+// lacksMajority reports whether too few nodes are dependable, which by itself explains why no NameNode is active.
+func lacksMajority(d Diagnosis) bool { return d.Dependable() < d.Majority }

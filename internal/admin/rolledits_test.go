@@ -1,0 +1,51 @@
+package admin
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"strings"
+	"testing"
+	"time"
+
+	"gojn/hadooprpc"
+	"gojn/internal/testing/nodetest"
+)
+
+func TestWhyNotRolled(t *testing.T) {
+	remote := func(class, text string) error {
+		return &hadooprpc.RemoteError{Class: "org.apache.hadoop." + class, Message: text + "\n\tat a.B.c()"}
+	}
+	standby := remote("ipc.StandbyException", "JOURNAL is not supported")
+	for want, err := range map[string]error{
+		"a: not active; b: not active; see":          standby,
+		"a: not active; b: closed; see":              errors.New("closed"),
+		"b: NameNode still not started; see":         remote("ipc.RetriableException", "NameNode still not started"),
+		"b refuses eve: denied; run this command as": remote("security.AccessControlException", "denied."),
+		"security.client.protocol.acl":               remote("security.authorize.AuthorizationException", "not authorized"),
+		"NameNode b is in safe mode":                 remote("hdfs.server.namenode.SafeModeException", "Log not rolled"),
+		"b is in safe mode":                          remote("ipc.RetriableException", "a.SafeModeException: Log not rolled"),
+	} {
+		if got := openSite(t).whyNotRolled([]NameNode{{ID: "a"}, {ID: "b"}}, []error{standby, err}, "eve"); !strings.Contains(got.Error(), want) {
+			t.Errorf("%v, want %s", got, want)
+		}
+	}
+}
+
+func TestRollEdits_NoAnswer(t *testing.T) {
+	t.Setenv("HADOOP_USER_NAME", "hdfs")
+	c := openSite(t)
+	if _, _, err := c.RollEdits(t.Context(), c.Journals[0]); !strings.Contains(fmt.Sprint(err), "the NameNodes are not known") {
+		t.Error(err)
+	}
+	c = openSite(t, "dfs.namenode.rpc-address", nodetest.FreePort(t))
+	c.options.Timeout = time.Millisecond
+	c.options.Dial = func(context.Context, string, string) (net.Conn, error) {
+		conn, _ := net.Pipe() // nobody reads
+		return conn, nil
+	}
+	if _, _, err := c.RollEdits(t.Context(), c.Journals[0]); !strings.Contains(fmt.Sprint(err), "a: no answer within 1ms; b: no answer") {
+		t.Error(err)
+	}
+}

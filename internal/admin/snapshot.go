@@ -1,0 +1,29 @@
+package admin
+
+import (
+	"context"
+	"time"
+
+	"gojn/internal/cluster/peers"
+)
+
+// PollInterval is the time between two polls of the nodes. It is longer than a roll, during which no segment is open, and longer than a
+// healthy node lags behind the others.
+const PollInterval = time.Second
+
+// Polls are two polls of a journal's nodes. They are the same if there has been only one.
+type Polls struct {
+	First, Now Quorum
+}
+
+// A Snapshot contains all facts from which a journal is diagnosed.
+type Snapshot struct {
+	Polls
+	// NameNodes were queried before the second poll.
+	NameNodes []NameNode
+	// At is the time of the first poll.
+	At time.Time
+}
+
+// A Poller queries all nodes of a journal once.
+type Poller func(context.Context, peers.Journal) (Quorum, error)

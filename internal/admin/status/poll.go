@@ -1,0 +1,134 @@
+package status
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"gojn/internal/admin"
+	"gojn/internal/admin/diagnose"
+	"gojn/internal/cluster/peers"
+	"gojn/internal/fault"
+)
+
+const (
+	// metricsAge is how old the values in a Java node's /jmx may be.
+	metricsAge = 11 * time.Second
+	// maxConcurrentJournals limits how many journals are polled at the same time.
+	maxConcurrentJournals = 16
+)
+
+// Diagnose polls the nodes and NameNodes of a journal. Nodes respond at different moments, so a node that seems to be behind is polled
+// again, and must then have reached what the others had at first. A cause, or the lack of a writer, also needs a second poll.
+func Diagnose(ctx context.Context, c *admin.Cluster, j peers.Journal) (diagnose.Diagnosis, error) {
+	return diagnoseWith(ctx, c, j, c.Poll)
+}
+
+// DiagnoseAll is like Diagnose for all journals. The faulty ones come first.
+func DiagnoseAll(ctx context.Context, c *admin.Cluster) ([]diagnose.Diagnosis, error) {
+	var health admin.SharedHealth
+	return diagnoseEach(c.Journals, func(j peers.Journal) (diagnose.Diagnosis, error) {
+		return diagnoseWith(ctx, c, j, health.ForFirstPoll(c.Poll))
+	})
+}
+
+// diagnoseEach calls diagnoseOne for the journals concurrently, and returns the faulty journals first.
+func diagnoseEach(journals []peers.Journal, diagnoseOne func(peers.Journal) (diagnose.Diagnosis, error)) ([]diagnose.Diagnosis, error) {
+	all := make([]diagnose.Diagnosis, len(journals))
+	var group errgroup.Group
+	group.SetLimit(maxConcurrentJournals)
+	for i, j := range journals {
+		group.Go(func() (err error) {
+			all[i], err = diagnoseOne(j)
+			return err
+		})
+	}
+	if err := group.Wait(); err != nil {
+		return nil, err
+	}
+	faulty := slices.DeleteFunc(slices.Clone(all), diagnose.Diagnosis.OK)
+	healthy := slices.DeleteFunc(all, func(d diagnose.Diagnosis) bool { return !d.OK() })
+	return append(faulty, healthy...), nil
+}
+
+func diagnoseWith(ctx context.Context, c *admin.Cluster, j peers.Journal, poll admin.Poller) (diagnose.Diagnosis, error) {
+	nameNodes := make(chan []admin.NameNode, 1)
+	go func() { nameNodes <- c.PollNameNodes(ctx, j) }()
+	first, err := poll(ctx, j)
+	snapshot := admin.Snapshot{Polls: admin.Polls{First: first, Now: first}, NameNodes: <-nameNodes, At: time.Now()}
+	if err != nil {
+		return diagnose.Diagnosis{}, err
+	}
+	d := diagnose.Journal(snapshot)
+	unconfirmed := d.Idle || len(d.Causes) > 0
+	for unconfirmed || mayCatchUp(d, time.Since(snapshot.At)) {
+		if err := admin.Sleep(ctx, admin.PollInterval); err != nil {
+			return d, err
+		}
+		if d.NoneActive() { // The permission to restart a node may rest on this fact.
+			snapshot.NameNodes = c.PollNameNodes(ctx, j)
+		}
+		snapshot.Now, err = poll(ctx, j)
+		if err != nil {
+			return d, err
+		}
+		d = diagnose.Journal(snapshot)
+		unconfirmed = false
+	}
+	return d, nil
+}
+
+// mayCatchUp reports whether it is too early to conclude that some node is out of the quorum.
+func mayCatchUp(d diagnose.Diagnosis, waited time.Duration) bool {
+	return slices.ContainsFunc(d.Nodes, func(n diagnose.Node) bool {
+		timeout := admin.PollInterval
+		if n.Kind == admin.Java && (!n.Listed || n.Lag == 0) { // Only its metrics suggest that it is out.
+			timeout = metricsAge
+		}
+		return !n.InQuorum && n.Error == "" && n.Votes && waited < timeout
+	})
+}
+
+// diagnoseSettled repeats the diagnosis while a failover may be in progress, and once if a purge may be.
+func diagnoseSettled(ctx context.Context, c *admin.Cluster, j peers.Journal) (diagnose.Diagnosis, error) {
+	poll := c.VersionPoller()
+	began := time.Now()
+	for attempt := 1; ; attempt++ {
+		d, err := diagnoseWith(ctx, c, j, poll)
+		if err != nil {
+			return d, err
+		}
+		mayResolve := d.Transient || (attempt == 1 && mayBePurging(d))
+		if d.OK() || !mayResolve || time.Since(began) > c.Timeout() {
+			return d, nil
+		}
+		if err := admin.Sleep(ctx, admin.PollInterval/2); err != nil {
+			return d, err
+		}
+	}
+}
+
+// mayBePurging reports whether a node lacks the oldest segments, which the other nodes may be about to delete too.
+func mayBePurging(d diagnose.Diagnosis) bool {
+	return slices.ContainsFunc(d.Nodes, func(n diagnose.Node) bool { return len(n.Gaps) > 0 && n.Gaps[0].First == d.OldestTxID })
+}
+
+// LeftOut returns the faults of those given nodes on which the writer cannot depend. It queries no other node, and unlike Diagnose it
+// does not wait for the metrics of Java nodes. So it may report a node that has been receiving edits for only a few seconds.
+func LeftOut(ctx context.Context, c *admin.Cluster, j peers.Journal, among []peers.Peer) map[peers.Peer]fault.Fault {
+	selected := func(peer peers.Peer) bool { return slices.Contains(among, peer) }
+	first, err := c.PollSome(ctx, j, selected)
+	snapshot := admin.Snapshot{Polls: admin.Polls{First: first, Now: first}, At: time.Now()}
+	if err != nil || len(diagnose.Journal(snapshot).LeftOut()) == 0 {
+		return nil
+	}
+	snapshot.NameNodes = c.AskNameNodes(ctx, j)
+	if admin.Sleep(ctx, admin.PollInterval) == nil {
+		if second, err := c.PollSome(ctx, j, selected); err == nil {
+			snapshot.Now = second
+		}
+	}
+	return diagnose.Journal(snapshot).LeftOut()
+}

@@ -1,0 +1,84 @@
+package status
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"gojn/internal/admin"
+	"gojn/internal/admin/diagnose"
+)
+
+// SafeToRestartSelf is like diagnose.SafeToRestart for this machine's node.
+func SafeToRestartSelf(ctx context.Context, c *admin.Cluster, journals []diagnose.Diagnosis) ([]diagnose.Restart, error) {
+	var local []admin.Node
+	for _, d := range journals {
+		self, err := c.Self(ctx, d.Polls.Now)
+		if err != nil {
+			return nil, err
+		}
+		local = append(local, self...)
+	}
+	name := fmt.Sprintf("this node, %s,", c.Settings.RPC.Address)
+	verdicts, err := diagnose.SafeWithout(journals, name, func(n diagnose.Node) bool {
+		return slices.ContainsFunc(local, func(self admin.Node) bool { return self.Peer == n.Peer })
+	})
+	if allHostsRemoved(journals) {
+		for i := range verdicts {
+			verdicts[i].Safe = true
+			verdicts[i].Reason = "none of the nodes' host names exists any more"
+		}
+	}
+	return verdicts, err
+}
+
+// allHostsRemoved reports whether DNS denies the names of all nodes, as when their Kubernetes Services are deleted together with the pods.
+// There is then no quorum left to wait for.
+func allHostsRemoved(journals []diagnose.Diagnosis) bool {
+	return !slices.ContainsFunc(journals, func(d diagnose.Diagnosis) bool {
+		return slices.ContainsFunc(d.Nodes, func(n diagnose.Node) bool { return !n.NoSuchHost })
+	})
+}
+
+// DecideRestart diagnoses all journals and passes them to decide, which returns the unsafe verdicts first. A restart is safe only if each
+// remaining node has also listed its journals, because any of them may be the only one that knows of another writer.
+func DecideRestart(
+	ctx context.Context, c *admin.Cluster, decide func([]diagnose.Diagnosis) ([]diagnose.Restart, error),
+) ([]diagnose.Diagnosis, []diagnose.Restart, error) {
+	for attempt := 1; ; attempt++ {
+		journals, err := DiagnoseAll(ctx, c)
+		if err != nil {
+			return nil, nil, err
+		}
+		verdicts, err := decide(journals)
+		if err != nil || !verdicts[0].Safe {
+			return journals, verdicts, err
+		}
+		unlisted := unlistedNodes(c, journals)
+		if len(unlisted) > 0 && attempt == 1 {
+			c.FindJournalsOnAllNodes(ctx)
+			continue
+		}
+		unlisted = slices.DeleteFunc(unlisted, func(node string) bool {
+			return slices.ContainsFunc(verdicts, func(r diagnose.Restart) bool { return slices.Contains(r.Nodes, node) })
+		})
+		if len(unlisted) > 0 {
+			verdicts[0].Safe = false
+			verdicts[0].Reason = "the journals of " + strings.Join(unlisted, ", ") + " could not be listed, and one that the site " +
+				"files do not name may lose its quorum; raise --timeout, or name all journals with --journal"
+		}
+		return journals, verdicts, nil
+	}
+}
+
+// unlistedNodes returns the addresses of the nodes that respond now, but did not list their journals in the last search.
+func unlistedNodes(c *admin.Cluster, journals []diagnose.Diagnosis) []string {
+	var addresses []string
+	for _, d := range journals {
+		missed := d.Select(func(n diagnose.Node) bool { return c.MissedBySearch(n.Peer) && n.Error == "" && n.Formatted })
+		addresses = append(addresses, diagnose.Addresses(missed)...)
+	}
+	slices.Sort(addresses)
+	return slices.Compact(addresses)
+}

@@ -1,0 +1,84 @@
+package status
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"gojn/internal/admin"
+	"gojn/internal/admin/diagnose"
+	"gojn/internal/cluster/peers"
+	"gojn/internal/core/storage"
+)
+
+// The pause after a request to roll doubles each time, because no roll helps a node that the NameNode cannot reach or does not know.
+const (
+	minRollPause = 4 * time.Second
+	maxRollPause = time.Minute
+)
+
+// A Roller asks NameNodes to roll their edits for nodes that wait for the next segment. It is not safe for concurrent use.
+type Roller struct {
+	notef     func(format string, args ...any)
+	now       func() time.Time
+	rollEdits func(context.Context, peers.Journal) (nameNode string, segment storage.TxID, err error)
+	journals  map[string]*rollState
+}
+
+type rollState struct {
+	pause     time.Duration
+	notBefore time.Time
+	lastNote  string
+}
+
+// NewRoller returns a Roller that reports each roll to notef, and each reason for not rolling once.
+func NewRoller(c *admin.Cluster, notef func(format string, args ...any)) *Roller {
+	return &Roller{notef: notef, now: time.Now, rollEdits: c.RollEdits, journals: map[string]*rollState{}}
+}
+
+// Roll requests a roll of each journal in which a wanted node waits for one, provided that the NameNode will survive it. The diagnoses
+// must be fresh, so the requests are concurrent. Roll reports whether any journal was rolled.
+func (r *Roller) Roll(ctx context.Context, journals []diagnose.Diagnosis, wanted func(diagnose.Node) bool) bool {
+	notes := make([]string, len(journals))
+	rolled := make([]bool, len(journals))
+	var wg sync.WaitGroup
+	for i, d := range journals {
+		if r.journals[d.Journal] == nil {
+			r.journals[d.Journal] = new(rollState)
+		}
+		state := r.journals[d.Journal]
+		wg.Go(func() { notes[i], rolled[i] = r.rollOne(ctx, d, state, wanted) })
+	}
+	wg.Wait()
+	for i, d := range journals {
+		state := r.journals[d.Journal]
+		if notes[i] != "" && notes[i] != state.lastNote && ctx.Err() == nil {
+			state.lastNote = notes[i]
+			r.notef("%s: %s", d.Journal, notes[i])
+		}
+	}
+	return slices.Contains(rolled, true)
+}
+
+func (r *Roller) rollOne(
+	ctx context.Context, d diagnose.Diagnosis, state *rollState, wanted func(diagnose.Node) bool,
+) (note string, rolled bool) {
+	waiting := d.Select(func(n diagnose.Node) bool { return wanted(n) && d.WaitsForRoll(n) })
+	if len(waiting) == 0 || r.now().Before(state.notBefore) {
+		return "", false
+	}
+	if err := d.MayRoll(); err != nil {
+		return "not rolled: " + err.Error(), false
+	}
+	nameNode, segment, err := r.rollEdits(ctx, d.Polls.Now.Journal)
+	state.pause = min(max(2*state.pause, minRollPause), maxRollPause)
+	state.notBefore = r.now().Add(state.pause)
+	if err != nil {
+		return "not rolled: " + err.Error(), false
+	}
+	nodes := strings.Join(diagnose.Addresses(waiting), ", ")
+	return fmt.Sprintf("NameNode %s has rolled the edits for %s: the new segment begins at txid %d", nameNode, nodes, segment), true
+}
