@@ -51,7 +51,7 @@ NOT_RACED    := TestAnnouncedMemory TestRepairAndPowerCut TestNightOnAFullDisk T
 ELSEWHERE    := ^$$
 
 # The parts of `make long` that scripts/long-compat.sh runs.
-LONG_HADOOP  := $(addprefix long-,claims ha mixed minority upgrade swap secure tail tail-mixed damage disks outage continuity limits backup other life)
+LONG_HADOOP  := $(addprefix long-,claims ha mixed minority upgrade swap secure tail tail-mixed damage disks outage advice continuity limits backup other life)
 
 .PHONY: help build run demo clean install package docker-image docker-prepare docker-up docker-down
 .PHONY: test test-unit test-race test-race-short crash sim sim-faults fuzz crash-long
@@ -267,6 +267,7 @@ long-tail-mixed: ## the same on quorums of gojn nodes and Java's
 long-damage: ## damaged files, lost disks, recoveries, missing segments, kills
 long-disks: ## slow and failed disks under a NameNode's default deadlines
 long-outage: ## outages of HDFS, from which status and fsck lead back
+long-advice: ## outages in which the obvious step does harm, with the output of status pasted into a shell
 long-limits: ## DNS, LDAP and the KDC that are slow or silent; many and slow HTTP readers
 long-continuity: ## NameNodes that take over at a wrong txid, and the overlaps and gaps that Java's nodes leave
 long-backup: ## backups and restores
@@ -326,7 +327,7 @@ long-mutants-journal: ## mutants of a journal's rules: each fails a test or is l
 long-mutants-storage: ## mutants of the rules of its directory
 	go run -C internal/tools ./mutants -only '^internal/core/storage/' $(MUTANTS)
 
-long-mutants-other: ## mutants of the rules between nodes, of the additions, of fsck and of the pruning of backups
+long-mutants-other: ## mutants of the rules between nodes, of the additions, of status, of fsck and of the pruning of backups
 	go run -C internal/tools ./mutants -only '^internal/(cluster|addition|admin)/' $(MUTANTS)
 
 long-mutants-security: ## mutants of the code that admits callers: ACLs, principals, groups and LDAP

@@ -106,7 +106,7 @@ func TestCommands_JavaNodes(t *testing.T) {
 		c.want(0, "journalnode edits diff "+first.RPC+" "+last.RPC, "1-10: same")
 
 		c.damage(last)
-		c.want(1, "journalnode fsck --repair", last.RPC+" +damaged +1-5", "Next: stop the node")
+		c.want(1, "journalnode fsck --repair", last.RPC+" +damaged +1-5", "Next: .* stop the node")
 		c.want(2, "journalnode fsck --repair "+last.Edits, "a node has .* open")
 		check(t, last.Stop())
 		c.want(0, "journalnode fsck --repair "+last.Edits, "repaired +1-5")

@@ -3,7 +3,6 @@ package compat_test
 import (
 	"context"
 	"fmt"
-	"os"
 	"path/filepath"
 	"testing"
 
@@ -123,10 +122,7 @@ func TestContinuity_StandbyAhead(t *testing.T) {
 		check(t, o.write(5))
 		o.rollForStandby()
 		o.writer.Kill()
-		o.whileStopped(o.Journals, func(current string) {
-			check(t, os.RemoveAll(current))
-			check(t, os.Rename(filepath.Dir(filepath.Dir(current))+".snapshot", current))
-		})
+		o.revertToSnapshot(o.Journals)
 		o.requireAsOnPage("ahead")
 		o.saveNamespace(o.standby())
 		last := must(o.standby().LastTxID())(t)
@@ -157,7 +153,7 @@ func overlapOnJava(t *testing.T, ctx context.Context, site *hadoop.Site) (m *mis
 }
 
 // TestContinuity_Overlap: health, status and fsck name the overlapping segments that Java's nodes have left, the probes and
-// safe-to-restart are unaffected, and the steps of status end the overlap beside the active NameNode.
+// safe-to-restart are unaffected, and the manual's steps end the overlap beside the active NameNode.
 func TestContinuity_Overlap(t *testing.T) {
 	onOurs(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		const warning = "Do not restart the active NameNode"
@@ -179,7 +175,7 @@ func TestContinuity_Overlap(t *testing.T) {
 	})
 }
 
-// TestContinuity_OverlapWithoutActive: if no NameNode runs any more, the steps of status cut the older segment short, and lose no other edit.
+// TestContinuity_OverlapWithoutActive: if no NameNode runs any more, the manual's steps cut the older segment short, and lose no other edit.
 func TestContinuity_OverlapWithoutActive(t *testing.T) {
 	onOurs(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		m, lost, _ := overlapOnJava(t, ctx, site)
@@ -191,7 +187,7 @@ func TestContinuity_OverlapWithoutActive(t *testing.T) {
 	})
 }
 
-// TestContinuity_Gap: for the gap that Java's nodes have let a NameNode leave, status and fsck both name -saveNamespace, and both NameNodes
+// TestContinuity_Gap: for the gap that Java's nodes have let a NameNode leave, status and fsck both warn of a restart, and both NameNodes
 // start after the steps of status.
 func TestContinuity_Gap(t *testing.T) {
 	onOurs(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
@@ -200,7 +196,7 @@ func TestContinuity_Gap(t *testing.T) {
 		m.activate(m.standby())
 		m.switchToOurs()
 		for _, command := range []string{"status", "fsck"} {
-			m.requireSays(1, command, fmt.Sprintf("has txids %d-%d", skipped, skipped), "--from NAME_DIR", "-saveNamespace")
+			m.requireSays(1, command, fmt.Sprintf("has txids %d-%d", skipped, skipped), "not restart")
 		}
 		m.requireAsOnPage("gap")
 		m.followBesideWriter()

@@ -114,7 +114,7 @@ func TestFsck_WayBack(t *testing.T) {
 			check(t, os.Remove(c.finalFile(n, first, last)))
 		}
 		c.start(c.all()...)
-		c.fsck(nodeC, 1, "--from NAME_DIR", "--repair")
+		c.fsck(nodeC, 1, "See troubleshooting.md#", "--repair")
 		for _, n := range c.all() {
 			c.repair(n, 0, "", "--from", "file://"+c.writer.Directory())
 		}
@@ -129,8 +129,8 @@ func TestFsck_WayBack(t *testing.T) {
 		}
 		c.start(c.all()...)
 		c.repair(nodeA, 1, "keep this node out of failovers", "--accept-loss")
-		c.repair(nodeB, 1, "namenode -recover", "--accept-loss")
-		c.repair(nodeC, 1, "namenode -recover", "--accept-loss")
+		c.repair(nodeB, 1, "#segments-are-missing", "--accept-loss")
+		c.repair(nodeC, 1, "#segments-are-missing", "--accept-loss")
 		must(c.next.Recover(c.ctx))(t)
 		check(t, c.startActive(c.next))
 		c.nextHas(len(c.made) - 1)

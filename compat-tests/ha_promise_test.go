@@ -73,7 +73,7 @@ func promisedAmongJava(t *testing.T, ctx context.Context, site *hadoop.Site) {
 	p.moreDone(20)
 	j, spared := p.Journals[2], p.Journals[0]
 	p.promiseMore(j, 1000)
-	p.awaitQuorum(j, false, "stop other nodes until 2 are left with this one")
+	p.awaitQuorum(j, false, "among the first to answer")
 	p.stopLoad()
 
 	args := []string{"status", "--timeout", "1m", "-Ddfs.namenode.shared.edits.dir=qjournal://" + spared.RPC + ";" + p.Journals[1].RPC + "/other",

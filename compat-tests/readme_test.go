@@ -33,8 +33,7 @@ func TestReadme(t *testing.T) {
 		check(t, p.Journals[2].Stop())
 		check(t, p.Journals[2].Start(ctx))
 		o := &operator{pair: p, bin: t.TempDir()}
-		check(t, p.WriteHDFS(o.bin))
-		check(t, os.Symlink(journalnode(t), filepath.Join(o.bin, "journalnode")))
+		o.installCommands()
 		time.Sleep(2 * time.Second) // for a lag
 		p.stopLoad()
 

@@ -20,7 +20,7 @@ func TestStatus_NodesOwnDirectory(t *testing.T) {
 			check(t, n.Start(ctx))
 			out, _ := exec.CommandContext(ctx, journalnode(t), "status", "--timeout=1m", "--config", n.ConfDir(), // it is not formatted
 				"-Ddfs.journalnode.edits.dir=/not/the/nodes", "-Ddfs.namenode.shared.edits.dir="+sharedEdits([]*hadoop.JournalNode{n})).CombinedOutput()
-			if !strings.Contains(string(out), " df "+n.Edits+" ") || strings.Contains(string(out), " df /not/") {
+			if !strings.Contains(string(out), " df "+n.Edits+"\n") || strings.Contains(string(out), " df /not/") {
 				t.Errorf("%v has its edits in %s:\n%s", kind, n.Edits, out)
 			}
 			n.Kill()

@@ -1,7 +1,6 @@
 package compat_test
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -17,6 +16,7 @@ import (
 	"github.com/dustin/go-humanize/english"
 
 	"gojn/compat-tests/hadoop"
+	"gojn/internal/admin/remedy"
 )
 
 // operator has a pair without DataNodes, and knows only status and docs/troubleshooting.md.
@@ -30,6 +30,12 @@ type operator struct {
 	shown        string           // what the typed commands have printed
 	// byHand is what no command can say: it thaws a disk or makes room.
 	byHand func()
+	// asked lists the sections of the questions that status has asked.
+	asked []string
+	// neighbor is another nameservice on the same nodes, or nil.
+	neighbor *operator
+	// forgetful leaves the placeholders in the printed steps unfilled.
+	forgetful bool
 }
 
 // unstartedOperator has a pair that is configured, and of which nothing runs yet.
@@ -61,17 +67,20 @@ func newOperator(t *testing.T, ctx context.Context, site *hadoop.Site) *operator
 
 // begin starts all, and makes the writer active. Only the NameNodes get the properties.
 func (o *operator) begin(nameNodes hadoop.Properties) {
+	o.startStandbys(nameNodes)
+	o.activate(o.writer)
+}
+
+func (o *operator) startStandbys(nameNodes hadoop.Properties) {
 	p, t, ctx := o.pair, o.t, o.ctx
 	for _, j := range p.Journals {
 		check(t, j.Configure(p.Properties()))
 	}
 	check(t, p.Reconfigure(nameNodes))
-	check(t, p.WriteHDFS(o.bin))
-	check(t, os.Symlink(journalnode(t), filepath.Join(o.bin, "journalnode")))
+	o.installCommands()
 	check(t, p.StartJournals(ctx))
 	check(t, o.writer.Format(ctx))
 	check(t, p.StartNameNodes(ctx))
-	must(p.HAAdmin(ctx, "-transitionToActive", "--forceactive", o.writer.ID))(t)
 }
 
 func troubleshootingPage(t *testing.T) string {
@@ -117,7 +126,7 @@ func (o *operator) requireAllEdits() {
 // status is typed on the first JournalNode's machine.
 func (o *operator) status() (text string, ok bool) {
 	o.t.Helper()
-	args := []string{"status", "--timeout=5s"}
+	args := []string{"status", "--timeout=5s", "--journal", o.JournalID()}
 	for _, j := range o.Journals { // in a real cluster all serve HTTP on the configured port
 		args = append(args, "--url", "http://"+j.HTTP)
 	}
@@ -172,30 +181,50 @@ func joinSteps(status string) string {
 
 var nextSteps = regexp.MustCompile(`(?m)^  next(?:, on (.*))?:\n((?:      .*\n)+)`)
 
-// follow types what status says until that finds nothing wrong.
+// follow pastes the steps of status and answers its questions, until status finds nothing wrong.
 func (o *operator) follow() {
 	o.t.Helper()
-	for range 10 { // the longest way has seven steps
+	for range 12 {
 		text, ok := o.status()
 		if ok {
 			o.writer, _ = o.roles()
 			return
 		}
-		o.t.Log("\n" + o.asInManual(text))
-		blocks := nextSteps.FindAllStringSubmatch(text, -1)
-		if len(blocks) == 0 {
-			o.t.Fatal("status has no next step")
-		}
-		for _, block := range blocks {
-			for _, machine := range o.machines(block[1]) {
-				for line := range strings.Lines(block[2]) {
-					command, _, _ := strings.Cut(line, "  # ")
-					o.enter(machine, strings.TrimSuffix(strings.TrimSpace(command), " &&"))
-				}
-			}
+		o.pasteSteps(text)
+		if question := questionLine.FindStringSubmatch(text); question != nil {
+			o.answer(remedy.Section(question[2]), question[1], text)
+		} else if !nextSteps.MatchString(text) {
+			o.t.Fatal("status has neither a step nor a question")
 		}
 	}
 	o.t.Fatal("status goes on and on")
+}
+
+var (
+	questionLine = regexp.MustCompile(`(?m)^  decide: (.*) See (\S+)$`)
+	// needsDecision matches the commands that only the manual may recommend.
+	needsDecision = regexp.MustCompile(`-initializeSharedEdits -force|namenode -recover|--accept-loss`)
+)
+
+// pasteSteps pastes each group of steps in the output of status into a shell on each of its machines.
+func (o *operator) pasteSteps(status string) {
+	o.t.Helper()
+	o.t.Log("\n" + o.asInManual(status))
+	if command := needsDecision.FindString(status); command != "" {
+		o.t.Errorf("status recommends %s", command)
+	}
+	for _, block := range nextSteps.FindAllStringSubmatch(status, -1) {
+		for _, machine := range o.machines(block[1]) {
+			steps := block[2]
+			if n := o.nameNodeAt(machine); n != nil && !o.forgetful {
+				steps = strings.ReplaceAll(steps, "OWN_DIR", n.Directory())
+			}
+			o.paste(machine, steps)
+			if strings.Contains(steps, "dmesg") || strings.Contains(steps, "df -h") {
+				o.byHand()
+			}
+		}
+	}
 }
 
 // machines are the addresses of the JournalNodes and NameNodes that status has named.
@@ -214,56 +243,6 @@ func (o *operator) machines(on string) (all []string) {
 		return []string{o.Journals[0].RPC}
 	}
 	return all
-}
-
-// enter types a command on a machine.
-func (o *operator) enter(machine, command string) {
-	o.t.Helper()
-	var node *hadoop.JournalNode
-	var name *hadoop.NameNode
-	var conf string
-	if i := slices.IndexFunc(o.Journals, func(j *hadoop.JournalNode) bool { return j.RPC == machine }); i >= 0 {
-		node, conf = o.Journals[i], o.Journals[i].ConfDir()
-	} else {
-		name = o.NameNodes[slices.IndexFunc(o.NameNodes[:], func(n *hadoop.NameNode) bool { return n.RPC == machine })]
-		conf = filepath.Join(o.Dir, name.ID, "conf")
-		command = strings.ReplaceAll(command, "OWN_DIR", name.Directory())
-	}
-	if gate, rest, found := strings.Cut(command, " && systemctl "); found {
-		if text, code := o.run(node, strings.Fields(gate)[1:]...); code != 0 {
-			o.t.Fatalf("%s: %s", gate, text)
-		}
-		command = "systemctl " + rest
-	}
-	switch command {
-	case "systemctl stop " + runbookService:
-		check(o.t, node.Stop())
-	case "systemctl start " + runbookService:
-		check(o.t, node.Start(o.ctx))
-	case "systemctl stop " + nameNodeService:
-		stopIfRunning(name)
-	case "systemctl start " + nameNodeService, "systemctl restart " + nameNodeService:
-		stopIfRunning(name)
-		if err := name.Start(o.ctx); err != nil { // status has the next step
-			o.t.Logf("%s does not start: %s", name.ID, lastErrors(name))
-		}
-	case "systemctl restart gojn-backup": // none runs here
-	case "dmesg | tail":
-		o.byHand()
-	case "systemctl status " + runbookService:
-		o.t.Fatal("status takes a node that answers for a silent one")
-	default:
-		shell := must(o.Shell("typed", o.Dir, strings.ReplaceAll(command, "NAME_DIR", o.writer.Directory()), "PATH="+o.bin+":"+os.Getenv("PATH"),
-			"HADOOP_CONF_DIR="+conf, "TMPDIR="+o.t.TempDir(), "NS="+hadoop.JournalID, "JN_DIR="+cmp.Or(node, o.Journals[0]).Edits))(o.t)
-		output, err := shell.Result(o.ctx)
-		o.shown += output
-		if o.t.Logf("%.2000s", output); err != nil && !strings.HasPrefix(command, "journalnode ") { // ours say what is left to do
-			o.t.Fatal(err)
-		}
-		if strings.HasPrefix(command, "df ") {
-			o.byHand()
-		}
-	}
 }
 
 func stopIfRunning(n *hadoop.NameNode) {

@@ -223,9 +223,16 @@ func (o *operator) live(n night) {
 		o.t.Errorf("the page and the log of %s must have %q:\n%s", failed.ID, n.logged, lastErrors(failed))
 	}
 	o.requireAsOnPage(n.name)
-	o.enter(o.Journals[0].RPC, runbookBlock.FindStringSubmatch(o.page)[2])
+	if output := o.paste(o.Journals[0].RPC, o.commandsOnPage("copy")+" && echo copied-$?"); !strings.Contains(output, "copied-0") {
+		o.t.Error("the journal was not copied")
+	}
+	o.asked = nil
 	o.follow()
 	o.requireAllEdits()
+	ordinary := !slices.Contains([]string{"format", "disks-lost", "edits-lost", "snapshots", "damaged", "hole"}, n.name)
+	if ordinary && len(o.asked) > 0 {
+		o.t.Errorf("status has asked about %q", o.asked)
+	}
 }
 
 // requireAsOnPage waits a little, as a node finds some faults seconds after its start.
@@ -285,6 +292,7 @@ func TestTroubleshooting_AllSections(t *testing.T) {
 		lived = append(lived, n.name)
 	}
 	lived = append(lived, continuitySections...)
+	lived = append(lived, "refused") // TestAdvice_RefusedStart
 	slices.Sort(shown)
 	slices.Sort(lived)
 	if !slices.Equal(shown, lived) {

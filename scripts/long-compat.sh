@@ -19,6 +19,7 @@ part_of() {
     *Upgrade*) echo upgrade ;;
     TestHA_MoreNodes* | TestHA_FewerNodes | TestHA_MovedNode | *RollingReplacement | TestSwap_*) echo swap ;;
     *Secure* | TestHTTPS_*) echo secure ;;
+    TestAdvice_*) echo advice ;;
     TestContinuity_*) echo continuity ;;
     TestTroubleshooting* | TestStatus_* | TestFsck_* | TestHA_Promised* | TestHA_GapInEditLog) echo outage ;;
     TestBackup_* | TestRestore_*) echo backup ;;

@@ -36,7 +36,7 @@ const (
 // errTold ends a night at a step that needs a NameNode's directory, or the operator's decision to do without edits.
 var errTold = errors.New("the operator is told of lost edits")
 
-// followNext types the steps of status until the active NameNode can count on each node, and then writes and rolls.
+// followNext types the steps of status and answers its questions until the active NameNode can count on each node, and then writes and rolls.
 func (o *night) followNext() string {
 	var s status.Status
 	for round := 0; round < 8+2*o.size && !o.failed(); round++ {
@@ -44,7 +44,7 @@ func (o *night) followNext() string {
 		if s, err = o.status(true); err != nil {
 			o.fail(ruleNextWorks, "status: %v", err)
 		}
-		o.trace("  status: %q, next %v", s.Causes, s.Next)
+		o.trace("  status: %q, next %v", s.Causes, s.Lines())
 		for _, n := range s.Nodes {
 			o.trace("    %s: %v", n.Address, n.Faults)
 		}
@@ -55,18 +55,22 @@ func (o *night) followNext() string {
 				return done
 			}
 		}
-		if err := o.typeAll(s.Next); errors.Is(err, errTold) {
+		err = o.typeAll(s.Next)
+		if err == nil && s.Question != nil {
+			err = o.answer(s)
+		}
+		if errors.Is(err, errTold) {
 			if o.count("night: ends with lost edits"); !o.mayHaveLostEdits() {
-				o.fail(ruleTold, "%q, next %v", s.Causes, s.Next)
+				o.fail(ruleTold, "%q, next %v", s.Causes, s.Lines())
 			}
 			return err.Error()
 		} else if err != nil {
-			o.fail(ruleNextWorks, "%v: %q, next %v", err, s.Causes, s.Next)
+			o.fail(ruleNextWorks, "%v: %q, next %v", err, s.Causes, s.Lines())
 		}
 		time.Sleep(settleTime)
 	}
 	if !o.failed() {
-		o.fail(ruleNextEnds, "%q, %q, next %v", s.Causes, s.Nodes[0].Problems, s.Next)
+		o.fail(ruleNextEnds, "%q, %q, next %v", s.Causes, s.Nodes[0].Problems, s.Lines())
 	}
 	return "not active"
 }
@@ -107,6 +111,16 @@ func (o *night) firstLost() int64 {
 
 var hostInText = regexp.MustCompile(`10\.0\.0\.(\d+)`)
 
+// hostsIn returns the hosts that a text names, or else the operator's own.
+func hostsIn(text string) []int {
+	hosts := []int{operatorHost}
+	for i, found := range hostInText.FindAllStringSubmatch(text, -1) {
+		number, _ := strconv.Atoi(found[1])
+		hosts = append(hosts[:i], number-1)
+	}
+	return hosts
+}
+
 // typeAll does the steps for the same machines on one of them after the other.
 func (o *night) typeAll(steps []remedy.Step) error {
 	for len(steps) > 0 {
@@ -114,12 +128,7 @@ func (o *night) typeAll(steps []remedy.Step) error {
 		for count < len(steps) && steps[count].On == steps[0].On {
 			count++
 		}
-		hosts := []int{operatorHost}
-		for i, found := range hostInText.FindAllStringSubmatch(steps[0].On, -1) {
-			number, _ := strconv.Atoi(found[1])
-			hosts = append(hosts[:i], number-1)
-		}
-		for _, host := range hosts {
+		for _, host := range hostsIn(steps[0].On) {
 			for _, step := range steps[:count] {
 				o.trace(" the operator types on %s: %s", history.Host(host), step.Command)
 				if err := o.typeOn(host, step); err != nil {
@@ -144,17 +153,17 @@ func (o *night) typeOn(host int, step remedy.Step) error {
 	is := func(prefix string) bool { return strings.HasPrefix(step.Command, prefix) }
 	last := words[len(words)-1]
 	switch {
-	case strings.Contains(step.Command, "NAME_DIR") && o.mayHaveLostEdits(), // else the repair must do without that directory
-		is("hdfs namenode -bootstrapStandby") && strings.Contains(step.Note, "lost") && o.firstLost() > 0,
-		is("hdfs namenode -initializeSharedEdits"), is("df /"):
-		return errTold
+	case is("ls "), is("df /"), is("test -e"): // They change nothing, and all nodes here run gojn.
+	case strings.Contains(step.Command, "-saveNamespace"):
+		return o.saveNamespace(o.nameNodes[hostsIn(step.Command)[0]-history.MaxNodes])
 	case host < history.MaxNodes:
 		return o.typeOnNode(o.nodes[host], step)
 	case step == remedy.RestartBackup, is("cp -a OWN_DIR"), strings.Contains(step.Command, " -safemode "),
 		is("hdfs namenode -bootstrapStandby"): // each start here is from the newest image
 	case is("systemctl") && last == "hadoop-hdfs-namenode":
 		for id, n := range o.nameNodes {
-			if host == operatorHost || host == history.MaxNodes+id {
+			running := n.active() != nil || o.standby[id]
+			if (host == operatorHost || host == history.MaxNodes+id) && (words[1] != "start" || !running) {
 				n.die()
 				n.applied, o.standby[id] = 0, words[1] != "stop"
 			}
@@ -183,6 +192,19 @@ func (o *night) typeOn(host int, step remedy.Step) error {
 	default:
 		return errors.New("the operator cannot do that")
 	}
+	return nil
+}
+
+// saveNamespace writes the fsimage that all NameNodes here share.
+func (o *night) saveNamespace(n *nameNode) error {
+	if n.active() == nil {
+		o.ledger.takeImage(n.applied)
+		return nil
+	}
+	if outcome := o.by(n.id, history.Roll); outcome != done {
+		return errors.New(outcome)
+	}
+	o.ledger.takeImage(n.active().segment - 1)
 	return nil
 }
 
@@ -248,8 +270,6 @@ func (o *night) typeOnNode(n *node, step remedy.Step) error {
 			return errors.New(refusal)
 		}
 		return err
-	case is("journalnode allow-vote"):
-		return o.giveUpAndVote(n, step.Note, acceptLoss)
 	case is("journalnode undo-format"):
 		c, err := o.command(n)
 		if err = errors.Join(err, mem.MkdirAll(editsDir, 0o700)); err != nil {
@@ -271,11 +291,11 @@ func (o *night) typeOnNode(n *node, step remedy.Step) error {
 	return nil
 }
 
-var toldLoss = regexp.MustCompile(`after txid (\d+) are lost`)
+var toldLoss = regexp.MustCompile(`end at txid (\d+), and later edits`)
 
-// giveUpAndVote takes from the ledger what the step says is lost, which must be so. The nodes here have no socket, so it stops the node.
-func (o *night) giveUpAndVote(n *node, note string, acceptLoss bool) error {
-	found := toldLoss.FindStringSubmatch(note)
+// giveUpAndVote takes from the ledger what the question says may be lost, which must be so. The nodes here have no socket, so it stops the node.
+func (o *night) giveUpAndVote(n *node, question string, acceptLoss bool) error {
+	found := toldLoss.FindStringSubmatch(question)
 	if found == nil {
 		return errors.New("it does not say what is lost")
 	}
@@ -343,7 +363,8 @@ func (o *night) serveState(n *nameNode, state string) {
 	_, _ = p.listen("tcp", address(p.host, 8020).String()) // the addresses are valid
 	l, _ := p.listen("tcp", address(p.host, imagePort).String())
 	bean := map[string]any{"State": state, "FSState": "Operational", "ClusterId": "CID", "LastCheckpointTime": 0,
-		"JournalTransactionInfo": fmt.Sprintf(`{"LastAppliedOrWrittenTxId":"%d"}`, max(n.applied, o.ledger.imageTxID()))}
+		"JournalTransactionInfo": fmt.Sprintf(`{"LastAppliedOrWrittenTxId":"%d","MostRecentCheckpointTxId":"%d"}`,
+			max(n.applied, o.ledger.imageTxID()), o.ledger.imageTxID())}
 	server := &http.Server{ReadHeaderTimeout: time.Minute, Handler: http.HandlerFunc(func(out http.ResponseWriter, _ *http.Request) {
 		_ = json.NewEncoder(out).Encode(map[string][]any{"beans": {bean}})
 	})}

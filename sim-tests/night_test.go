@@ -32,8 +32,9 @@ const firstNight = 1_000_000_000
 
 var nights = flag.Int("sim.nights", 120, "how many seeds TestNights runs")
 
-// TestNights: after a history and more harm, all reports of a node agree, and an operator who only types what status says gets an active
-// NameNode or is told which edits are lost. No command refuses, and a healthy cluster is never red, also in a failover.
+// TestNights: after a history and more harm, all reports of a node agree, and an operator who types what status says, and answers its
+// questions as the manual says, gets an active NameNode or is told which edits are lost. No command refuses, and
+// a healthy cluster is never red, also in a failover.
 func TestNights(t *testing.T) {
 	self, err := os.Executable()
 	if err != nil {

@@ -11,7 +11,6 @@ import (
 
 	"gojn/internal/admin"
 	"gojn/internal/admin/diagnose"
-	"gojn/internal/admin/remedy"
 	"gojn/internal/admin/status"
 )
 
@@ -73,14 +72,8 @@ func printCauses(t *tool, s status.Status) {
 			t.linef("  %s: %s", n.Address, joinReasons(n.Problems))
 		}
 	}
-	for i, step := range s.Next {
-		if i == 0 || step.On != s.Next[i-1].On {
-			t.linef("  next%s:", cellIf(step.On != "", ", on "+step.On))
-		}
-		t.linef("      %s%s%s", step.Command, cellIf(remedy.GatesNext(s.Next, i), " &&"), cellIf(step.Note != "", "  # "+step.Note))
-	}
-	for _, note := range s.Notes {
-		t.linef("  %s", note)
+	for _, line := range append(s.Lines(), s.Notes...) {
+		t.linef("  %s", line)
 	}
 }
 

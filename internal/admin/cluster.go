@@ -12,6 +12,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
+	"net/netip"
 	"net/url"
 	"slices"
 	"strings"
@@ -106,6 +107,11 @@ func chooseJournals(configured []peers.Journal, badKeys error, wanted []string) 
 
 // Timeout returns the time that a node has for each response.
 func (c *Cluster) Timeout() time.Duration { return c.options.Timeout }
+
+// Resolve returns the IP addresses of a node, or none if its name cannot be resolved.
+func (c *Cluster) Resolve(ctx context.Context, node peers.Peer) []netip.AddrPort {
+	return c.peers.Addresses(ctx, node)
+}
 
 // mayCall reports whether nodes can be asked by RPC.
 func (c *Cluster) mayCall() bool { return !c.Settings.Security.Kerberos || c.node != nil }

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"gojn/internal/cluster/peers"
+	"gojn/internal/cluster/quorum"
 	"gojn/internal/core/storage"
 )
 
@@ -44,6 +45,8 @@ type NameNode struct {
 	// IP is the address that took or refused the connection to Address.
 	IP    netip.Addr    `json:"ip,omitzero"`
 	State NameNodeState `json:"state"`
+	// AutomaticFailover is set if the site files leave the choice of the active NameNode to the ZKFCs.
+	AutomaticFailover bool `json:"-"`
 	// Listens: its RPC port has taken a connection.
 	Listens bool `json:"-"`
 
@@ -62,6 +65,18 @@ type NameNode struct {
 
 // Name is the ID, or without HA the address.
 func (n NameNode) Name() string { return cmp.Or(n.ID, n.Address) }
+
+// IsRunning reports whether the NameNode's process is known to be running.
+func (n NameNode) IsRunning() bool {
+	return n.Listens || (n.State != NameNodeDown && n.State != NameNodeUnknown)
+}
+
+// HasReported reports whether the NameNode's safe mode, txids and cluster are known. A busy NameNode may report only its state.
+func (n NameNode) HasReported() bool { return n.hasLoaded() && n.Error == "" }
+
+func (n NameNode) hasLoaded() bool {
+	return n.State == NameNodeActive || n.State == NameNodeStandby || n.State == NameNodeObserver
+}
 
 // Host returns the host part of Address.
 func (n NameNode) Host() string {
@@ -166,6 +181,36 @@ func (c *Cluster) askProgress(ctx context.Context, n *NameNode) error {
 	return cmp.Or(errs[:]...)
 }
 
+// InRollingUpgrade reports whether the NameNodes' nameservice is in a rolling upgrade, or Unknown if they do not respond. It relies on the
+// standbys only if no NameNode is active, because a standby that has missed a rollback still reports the upgrade.
+func (c *Cluster) InRollingUpgrade(ctx context.Context, all []NameNode) quorum.Verdict {
+	if active := InState(all, NameNodeActive); len(active) > 0 {
+		all = active
+	}
+	ctx, cancel := c.forNameNodes(ctx)
+	defer cancel()
+	verdict := quorum.Unknown
+	for _, n := range all {
+		if !n.hasLoaded() {
+			continue
+		}
+		var upgrade struct{ StartTime, FinalizeTime int64 }
+		// Without an upgrade the attribute is null, which Hadoop's servlet reports as a missing attribute.
+		err := c.NameNodeAttribute(ctx, n.URL, "NameNodeInfo", "RollingUpgradeStatus", &upgrade)
+		switch {
+		case err != nil && !errors.Is(err, errNoAttribute):
+			return quorum.Unknown
+		case upgrade.StartTime > 0 && upgrade.FinalizeTime == 0:
+			return quorum.Yes
+		}
+		verdict = quorum.No
+	}
+	return verdict
+}
+
+// errNoAttribute is wrapped by the error for a response that lacks the requested attribute.
+var errNoAttribute = errors.New("has no attribute")
+
 // errNoBean is the answer of a NameNode that starts: its web server runs before the namespace is loaded.
 var errNoBean = errors.New("the NameNode has not loaded its namespace yet")
 
@@ -183,7 +228,7 @@ func (c *Cluster) NameNodeAttribute(ctx context.Context, base, bean, name string
 	case json.Unmarshal(answer.Beans[0][name], value) == nil:
 		return nil
 	}
-	return fmt.Errorf("%s/jmx has no %s (status %d)", base, name, status)
+	return fmt.Errorf("%s/jmx %w %s (status %d)", base, errNoAttribute, name, status)
 }
 
 func (c *Cluster) nameNodePage(ctx context.Context, base, page string) (body []byte, status int, err error) {

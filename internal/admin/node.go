@@ -86,6 +86,8 @@ type Node struct {
 	NoSuchHost bool `json:"-"`
 	// ConnectionRefused is set if the node's host is up, but nothing listens on the port.
 	ConnectionRefused bool `json:"-"`
+	// Forbidden is set if the node's HTTP port denies access to this user or host.
+	Forbidden bool `json:"-"`
 	// Broken is set if the node has reported that it cannot open the journal.
 	Broken bool `json:"-"`
 	// TwoInProgress is set if a Java node cannot list its in-progress segment, because a restart has left another one just before it.
@@ -93,6 +95,8 @@ type Node struct {
 	TwoInProgress bool `json:"-"`
 
 	process string // see peers.Report
+	// brokenGojn is set if the error of a Broken node shows that it runs gojn.
+	brokenGojn bool
 	// afterHealth is how far a gojn node's log went once it had sent its health. That shows a segment which the manifest has left out
 	// as damaged, and which was repaired before the health could name it.
 	afterHealth storage.TxID
@@ -175,6 +179,12 @@ func (n Node) Keeper() quorum.Keeper {
 	return quorum.Keeper{Name: n.Address, Now: s, Kept: h.Kept}
 }
 
+// IsGojn reports whether the node is known to run gojn. Unlike Kind, it also works for a node that cannot open the journal.
+func (n Node) IsGojn() bool { return n.Kind == Gojn || n.Health != nil || n.brokenGojn }
+
+// SameProcess reports whether both responses are known to come from the same gojn process.
+func (n Node) SameProcess(other Node) bool { return n.process != "" && n.process == other.process }
+
 // Has reports whether the node lists that very segment.
 func (n Node) Has(segment storage.Range) bool {
 	_, found := slices.BinarySearchFunc(n.Segments, segment, storage.CompareRanges)
@@ -206,6 +216,7 @@ func (c *Cluster) ask(ctx context.Context, peer peers.Peer, j peers.Journal) (No
 			n.TwoInProgress = answered && r.Java && strings.Contains(n.Error, "Invalid log manifest")
 			if n.Broken = answered && !r.Formatted && (remote.Class == string(javaerr.IOException) || strings.HasPrefix(remote.Class, "java.lang.")); n.Broken {
 				n.Health = c.healthOfBroken(ctx, n, j.ID)
+				n.brokenGojn = peers.ThrownByGojn(rpcErr)
 			}
 			return n, nil
 		}
@@ -223,6 +234,7 @@ func (c *Cluster) ask(ctx context.Context, peer peers.Peer, j peers.Journal) (No
 		return n, err
 	case n.Formatted || !n.Listed: // one that is not formatted does not say where it serves HTTP, and has little to add there
 		n.Error, n.ConnectionRefused = errors.Join(err, rpcErr).Error(), !n.Reachable && errors.Is(err, syscall.ECONNREFUSED)
+		n.Forbidden = errors.Is(err, nodeclient.ErrForbidden)
 	}
 	return n, nil
 }

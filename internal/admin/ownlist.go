@@ -27,7 +27,7 @@ func (c *Cluster) PollNameNodes(ctx context.Context, j peers.Journal) []NameNode
 	defer cancel()
 	var asking sync.WaitGroup
 	for i, n := range all {
-		if n.State == NameNodeActive || n.State == NameNodeStandby || n.State == NameNodeObserver {
+		if n.hasLoaded() {
 			asking.Go(func() { all[i].OwnList = c.askOwnList(ctx, j, n) })
 		}
 	}

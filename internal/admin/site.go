@@ -100,6 +100,7 @@ func (c *Cluster) ConfiguredNameNodes(j peers.Journal) ([]NameNode, error) {
 			return nil, cmp.Or(s.Err, fmt.Errorf("%s names no host", strings.TrimRight("dfs.namenode.rpc-address."+ns+"."+id, ".")))
 		}
 		n.URL = protocol + "://" + address(s.Get("dfs.namenode."+protocol+"-address", ns, id), n.Host(), port)
+		n.AutomaticFailover = id != "" && strings.EqualFold(s.Get("dfs.ha.automatic-failover.enabled", ns, id), "true")
 		all = append(all, n)
 	}
 	return all, s.Err

@@ -42,6 +42,24 @@ func (c *Cluster) FindJournalsOnAllNodes(ctx context.Context) {
 	c.findJournals(ctx, c.options.Timeout, c.options.Timeout)
 }
 
+// WithAllJournals returns a Cluster that is not limited by Options.Journals. The error reports invalid keys, which may hide a journal.
+func (c *Cluster) WithAllJournals(ctx context.Context) (*Cluster, error) {
+	all := *c
+	all.Journals = slices.Clone(c.Journals)
+	all.options.Journals = nil
+	all.options.Note = nil
+	for _, j := range c.named {
+		if !hasJournal(all.Journals, j.ID) {
+			all.Journals = append(all.Journals, j)
+		}
+	}
+	if len(c.options.Journals) > 0 {
+		all.FindJournals(ctx)
+	}
+	_, errs := c.peers.Journals()
+	return &all, errors.Join(errs...)
+}
+
 // MissedBySearch reports whether a node failed to list its journals in the last search for all journals.
 func (c *Cluster) MissedBySearch(node peers.Peer) bool { return c.unheard[node] }
 

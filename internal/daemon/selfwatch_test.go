@@ -14,6 +14,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"gojn/internal/core/storage"
+	"gojn/internal/fault"
 	"gojn/internal/testing/nodetest"
 	pb "gojn/qjournalpb"
 	"gojn/storage/vfs"
@@ -69,7 +70,7 @@ func TestTruth_FilesChanged(t *testing.T) {
 		{open, "-", open + ": its file was removed"},
 		{open, "another", "replaced"},
 		{"VERSION", "", "is empty"},
-		{"last-promised-epoch", "-", "last-promised-epoch is gone; stop the node and run 'journalnode fsck --repair "},
+		{"last-promised-epoch", "-", "last-promised-epoch is gone; " + fault.StopSafely + " and run 'journalnode fsck --repair "},
 		{"last-promised-epoch", "1001\n", "has 1001"},
 		{"last-writer-epoch", "", "last-writer-epoch is empty"},
 	} {

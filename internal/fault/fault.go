@@ -33,7 +33,8 @@ const (
 	Out
 )
 
-// Remedy is a command for the node's machine. In the table {dir} is the journal's directory, {edits} the one above, {file} Fault.File.
+// Remedy is a command for the node's machine. In the table {dir} is the journal's directory, {journal} its name, {edits} its
+// parent, and {file} the path of Fault.File.
 type Remedy struct {
 	Command, Note string
 	// Stopped is set if the node must be stopped before the command, and started after it.
@@ -84,15 +85,18 @@ func (k Kind) Errorf(format string, args ...any) Fault {
 // Remedy returns the table's remedy for the journal in dir; it has no Command if the table has none.
 func (f Fault) Remedy(dir string) Remedy {
 	_, r := f.Kind.row()
-	fill := strings.NewReplacer("{dir}", shell.Quote(dir), "{edits}", shell.Quote(path.Dir(dir)), "{file}", shell.Quote(path.Join(dir, "current", f.File)))
+	fill := strings.NewReplacer("{dir}", shell.Quote(dir), "{edits}", shell.Quote(path.Dir(dir)),
+		"{journal}", shell.Quote(path.Base(dir)), "{file}", shell.Quote(path.Join(dir, "current", f.File)))
 	return Remedy{fill.Replace(r.remedy.Command), fill.Replace(r.remedy.Note), r.remedy.Stopped}
 }
 
 // WithRemedy ends the text with the remedy for the journal in dir, for those who see only this node.
 func (f Fault) WithRemedy(dir string) Fault {
 	switch r := f.Remedy(dir); {
+	case f.Kind == FileRejected || f.Kind == EpochPutIn: // These are released exception texts.
+		f.Text += "; stop the node and run " + shell.Cite(r.Command) + " " + r.Note
 	case r.Stopped:
-		f.Text += strings.TrimSuffix("; stop the node and run "+shell.Cite(r.Command)+" "+r.Note, " ")
+		f.Text += strings.TrimSuffix("; "+StopSafely+" and run "+shell.Cite(r.Command)+" "+r.Note, " ")
 	case r.Command == check.Command:
 		f.Text += "; run " + shell.Cite(r.Command) + " " + r.Note
 	default:

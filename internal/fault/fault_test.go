@@ -44,7 +44,7 @@ func TestRemedy(t *testing.T) {
 	if got := (Fault{Kind: FileRejected, File: "$(x)"}).Remedy(dir).Command; got != "mv '/disk 1/ns/current/$(x)'.rejected '/disk 1/ns/current/$(x)'" {
 		t.Error(got)
 	}
-	if got := Unreadable.Errorf("it is empty").WithRemedy(dir).Text; got != `it is empty; stop the node and run "journalnode fsck --repair '/disk 1/ns'"` {
+	if got := Unreadable.Errorf("it is empty").WithRemedy(dir).Text; got != "it is empty; "+StopSafely+` and run "journalnode fsck --repair '/disk 1/ns'"` {
 		t.Error(got)
 	}
 }

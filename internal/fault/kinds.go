@@ -35,6 +35,15 @@ const (
 // Unit is the service of a JournalNode in Hadoop's packages and in ours.
 const Unit = "hadoop-hdfs-journalnode"
 
+const (
+	// SafeToStop is the command that waits until all journals can spare the local node.
+	SafeToStop = "journalnode safe-to-restart --wait --roll --self"
+	// StopNodeSection is the section of the manual that explains what to do if that command refuses.
+	StopNodeSection = "troubleshooting.md#stop-a-node"
+	// StopSafely is how a remedy that does not know the node's other journals asks for the node to be stopped.
+	StopSafely = "wait for a yes from '" + SafeToStop + "' (" + StopNodeSection + "); stop the node"
+)
+
 // The remedies that several kinds share.
 var (
 	repair   = Remedy{Command: "journalnode fsck --repair {dir}", Stopped: true}
@@ -45,7 +54,7 @@ var (
 )
 
 // table has the kinds in the order in which an operator puts them right. A kind has no remedy here if that depends on the other nodes:
-// package admin chooses it then.
+// package remedy chooses it then.
 var table = []row{
 	{NotRunning, Out, "does not run", Remedy{Command: "systemctl start " + Unit, Note: "if it does not start, 'journalnode check' shows the reason"}},
 	{Silent, Out, "does not answer", Remedy{Command: "systemctl status " + Unit, Note: "is the machine up, and can its ports be reached?"}},
@@ -53,10 +62,10 @@ var table = []row{
 		Note: "each node must be in that list once: correct the list on all machines, or the DNS records of its hosts"}},
 	{DiskFails, Out, "its disk fails", Remedy{Command: "dmesg | tail", Note: "unfreeze, mount or replace the disk of {edits}; a restart does not help"}},
 	{DiskFull, Out, "disk space", makeRoom},
-	{HalfUndone, Unfit, "a format is half undone", Remedy{Command: "journalnode undo-format", Note: "as the node's user", Stopped: true}},
+	{HalfUndone, Unfit, "a format is half undone", Remedy{Command: "journalnode undo-format --journal {journal}", Note: "as the node's user", Stopped: true}},
 	{WentBack, Doubtful, "went back", repair},
 	{FileWaits, Unfit, "does not vote",
-		Remedy{Command: "systemctl restart " + Unit, Note: "restart this node if the file is to be used, or remove the file"}},
+		Remedy{Note: "restart this node if the file is to be used, or remove the file"}},
 	{FileRejected, Unfit, "does not vote", Remedy{Command: "mv {file}.rejected {file}", Stopped: true,
 		Note: "if that file came with the epochs; otherwise move it out of the directory"}},
 	{EpochPutIn, Unfit, "does not vote", Remedy{Command: "cp {dir}/current/gojn.refused {dir}/current/last-writer-epoch", Stopped: true,

@@ -24,6 +24,7 @@ import (
 	"gojn/internal/config/hadoopconf"
 	"gojn/internal/core/storage"
 	"gojn/internal/daemon"
+	"gojn/internal/fault"
 	"gojn/internal/security/access"
 	"gojn/internal/security/outgoing"
 	"gojn/internal/security/ssl"
@@ -94,8 +95,8 @@ func Grant(s *hadoopconf.JournalNode, r Request, log *slog.Logger) (result strin
 	case !c.Withheld:
 		return "nothing to do: the journal in " + r.Root + " votes", nil
 	case writing && !r.AcceptLoss && !slices.ContainsFunc(c.Records, func(f storage.RecordFile) bool { return f.Start == newest.First && f.Err == nil }):
-		return "", fmt.Errorf("%s has no last-writer-epoch, so a recovery would prefer any other node's copy, however short. Instead, stop the "+
-			"node and run %s", newest.Name, shell.Cite("journalnode fsck --repair "+shell.Quote(r.Root)))
+		return "", fmt.Errorf("%s has no last-writer-epoch, so a recovery would prefer any other node's copy, however short. Instead, %s, "+
+			"and run %s", newest.Name, fault.StopSafely, shell.Cite("journalnode fsck --repair "+shell.Quote(r.Root)))
 	}
 	others, atRisk, refusal := askOthers(s, jid, r.Dial)
 	if refusal != nil && !r.AcceptLoss {
@@ -122,8 +123,8 @@ func tellNode(r Request, p journal.Permission) error {
 	if !errors.Is(err, daemon.ErrNoSocket) {
 		return err
 	}
-	return fmt.Errorf("%s is locked by a process that cannot be reached from here: run the command in the node's container, or stop the node",
-		r.Root)
+	return fmt.Errorf("%s is locked by a process that cannot be reached from here: run the command in the node's container, or %s",
+		r.Root, fault.StopSafely)
 }
 
 // Gap tells the running node that a new writer of the journal in root may begin at first.

@@ -62,6 +62,11 @@ func Journal(s admin.Snapshot) Diagnosis {
 // OK reports whether nothing is wrong.
 func (d Diagnosis) OK() bool { return len(d.Causes) == 0 && d.Count(Node.hasFault) == 0 }
 
+// Has reports whether a finding has one of the causes.
+func (d Diagnosis) Has(causes ...Cause) bool {
+	return slices.ContainsFunc(d.Findings, func(f Finding) bool { return slices.Contains(causes, f.Cause) })
+}
+
 // Select returns the nodes for which match returns true.
 func (d Diagnosis) Select(match func(Node) bool) []Node {
 	return slices.DeleteFunc(slices.Clone(d.Nodes), func(n Node) bool { return !match(n) })
@@ -90,9 +95,11 @@ func (d Diagnosis) NoneActive() bool {
 // happens while it saves its namespace.
 func (d Diagnosis) HasWriter() bool { return !d.Idle || len(d.NameNodesIn(admin.NameNodeActive)) > 0 }
 
-// HasWorkingWriter reports whether a NameNode is active and may still have its majority.
+// HasWorkingWriter reports whether a NameNode may be active and still have its majority. In case of doubt it returns true: a NameNode
+// that runs but does not report its state may be saving its namespace, and it may reach a node that this command cannot reach.
 func (d Diagnosis) HasWorkingWriter() bool {
-	return d.HasWriter() && d.Count(Node.MayBeUsed) >= d.Majority
+	mayBeActive := d.HasWriter() || slices.ContainsFunc(d.NameNodesIn(admin.NameNodeUnknown), admin.NameNode.IsRunning)
+	return mayBeActive && d.Count(Node.MayServeWriter) >= d.Majority
 }
 
 // MayRoll returns an error if the edits must not be rolled. A NameNode aborts unless a majority finalizes its segment and starts the next.
@@ -131,8 +138,8 @@ func (d Diagnosis) writerIsGone() bool {
 	return slices.ContainsFunc(d.NameNodes, func(n admin.NameNode) bool { return n.IsAt(d.LastCall.Client) })
 }
 
-// MostReport reports whether match returns true for more than half of the nodes that have sent their health.
-func (d Diagnosis) MostReport(match func(*servlet.JournalHealth) bool) bool {
+// mostReport reports whether match returns true for more than half of the nodes that have sent their health.
+func (d Diagnosis) mostReport(match func(*servlet.JournalHealth) bool) bool {
 	reporting := d.Count(func(n Node) bool { return n.Health != nil })
 	matching := d.Count(func(n Node) bool { return n.Health != nil && match(n.Health) })
 	return 2*matching > reporting

@@ -68,11 +68,11 @@ func TestWriterIsGone(t *testing.T) {
 		status Diagnosis
 		gone   bool
 	}{
-		"down":          {judge(restarted, restarted, admintest.Pair(admin.NameNodeDown, admin.NameNodeStandby)...), true},
-		"idle":          {judge(restarted, restarted, admintest.Pair(admin.NameNodeActive, admin.NameNodeDown)...), false},
-		"not known":     {judge(restarted, restarted, admintest.Pair(admin.NameNodeUnknown, admin.NameNodeDown)...), false},
+		"down":          {judge(restarted, restarted, admintest.NameNodes("ns1", admin.NameNodeDown, admin.NameNodeStandby)...), true},
+		"idle":          {judge(restarted, restarted, admintest.NameNodes("ns1", admin.NameNodeActive, admin.NameNodeDown)...), false},
+		"not known":     {judge(restarted, restarted, admintest.NameNodes("ns1", admin.NameNodeUnknown, admin.NameNodeDown)...), false},
 		"not named":     {judge(restarted, restarted), false},
-		"one writes on": {judge(restarted, busy, admintest.Pair(admin.NameNodeDown, admin.NameNodeDown)...), false},
+		"one writes on": {judge(restarted, busy, admintest.NameNodes("ns1", admin.NameNodeDown, admin.NameNodeDown)...), false},
 	} {
 		list, err := SafeToRestart([]Diagnosis{c.status}, "jn2")
 		if err != nil || c.status.Idle != c.gone || list[0].Safe != c.gone {
@@ -86,7 +86,7 @@ func TestRecentDiscardIsMentioned(t *testing.T) {
 		last      storage.TxID
 		days      int
 		mentioned bool
-	}{{14, 6, true}, {14, 8, false}, {15, 8, true}} {
+	}{{14, 6, true}, {14, 7, false}, {15, 8, true}} {
 		v := admintest.Snapshot(admintest.Working(3), admintest.Working(3))
 		v.Now.Nodes[0].Health = &servlet.JournalHealth{
 			Discarded: []storage.Discarded{{Range: storage.Range{First: 11, Last: c.last}, Written: v.At.AddDate(0, 0, -c.days)}},

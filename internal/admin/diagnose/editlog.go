@@ -25,7 +25,7 @@ func findStraySegment(d Diagnosis) []Finding {
 	if d.Count(func(n Node) bool { return n.Has(older) && n.hasSegmentAt(older.Last+1) }) < d.Majority {
 		return nil
 	}
-	f := Finding{Overlap: *node.Overlap, Nodes: d.nodesAt(node.Address)}
+	f := Finding{Overlap: *node.Overlap, Nodes: d.NodesAt(node.Address)}
 	return f.describe("on %s, %s. Most nodes have continued without the second file", node.Address, node.Overlap)
 }
 
@@ -37,9 +37,9 @@ func findOverlap(d Diagnosis) []Finding {
 		return nil
 	}
 	overlap := *node.Overlap
-	older, overwritten := overlap.Ranges()
+	older, _ := overlap.Ranges()
 	holders := d.Select(func(n Node) bool { return n.Has(older) || (n.Overlap != nil && n.Overlap.Older == overlap.Older) })
-	return Finding{Overlap: overlap, Nodes: holders}.describe("%s. The steps discard txids %s of the first file", overlap, overwritten)
+	return Finding{Overlap: overlap, Nodes: holders}.describe("%s", overlap)
 }
 
 func (d Diagnosis) firstWithOverlap() (admin.Node, bool) {
@@ -55,20 +55,12 @@ func (n Node) hasSegmentAt(first storage.TxID) bool {
 	return n.Segment == first || slices.ContainsFunc(n.Segments, func(r storage.Range) bool { return r.First == first })
 }
 
-func (d Diagnosis) nodesAt(addresses ...string) []Node {
-	var nodes []Node
-	for _, address := range addresses {
-		nodes = append(nodes, d.Select(func(n Node) bool { return n.Address == address })...)
-	}
-	return nodes
-}
-
 func findLostEdits(d Diagnosis) []Finding {
 	loss := d.loss()
 	if loss.Nodes == nil {
 		return nil
 	}
-	return []Finding{{Text: describeLoss(loss), Loss: loss, Nodes: d.nodesAt(loss.Nodes...)}}
+	return []Finding{{Text: describeLoss(loss), Loss: loss, Nodes: d.NodesAt(loss.Nodes...)}}
 }
 
 // loss determines whether a majority lacks committed edits or promised epochs. The edits that the given standbys have applied count as
@@ -157,7 +149,7 @@ func findHole(d Diagnosis) []Finding {
 	text := "no node has txids " + admin.ListRanges(holes) + ": a NameNode that has not read them finds a gap in the edit log"
 	active := d.NameNodesIn(admin.NameNodeActive)
 	switch {
-	case len(active) != 1 || d.MayRoll() != nil:
+	case len(active) == 0:
 		text += ", but one with a later fsimage can start"
 	case active[0].CheckpointTxID < last.Last:
 		text += saveFirst
@@ -170,16 +162,26 @@ const saveFirst = ". Do not restart the active NameNode before it has saved its 
 // holes returns the ranges within the edit log of which no node has an intact copy. It returns nil unless all nodes list their segments.
 func (d Diagnosis) holes() []storage.Range {
 	now := d.Polls.Now
-	segments := now.Segments()
-	if len(segments) == 0 || now.Count(func(n admin.Node) bool { return !n.Listed }) > 0 {
+	if now.First() == 0 || now.Count(func(n admin.Node) bool { return !n.Listed }) > 0 {
 		return nil
 	}
-	end := segments[len(segments)-1].Last
+	return d.missingFrom(now.First())
+}
+
+// HasAllEditsAfter reports whether the nodes that list their segments have an intact copy of each finalized edit after txid.
+func (d Diagnosis) HasAllEditsAfter(txid storage.TxID) bool { return len(d.missingFrom(txid+1)) == 0 }
+
+// missingFrom returns the finalized txids from first on of which no node lists an intact copy.
+func (d Diagnosis) missingFrom(first storage.TxID) []storage.Range {
+	var end storage.TxID
+	if segments := d.Polls.Now.Segments(); len(segments) > 0 {
+		end = segments[len(segments)-1].Last
+	}
 	// By the second poll, a majority has finalized everything before a segment that was open at the first.
 	for _, n := range d.Polls.First.Nodes {
 		end = max(end, n.Segment-1)
 	}
-	return storage.Range{First: now.First(), Last: end}.Without(d.intactSegments())
+	return storage.Range{First: first, Last: end}.Without(d.intactSegments())
 }
 
 // harmlessHoles returns the holes that no NameNode will have to read.
@@ -218,9 +220,10 @@ func (d Diagnosis) hasImageAfterHoles() bool {
 // findPurged finds a NameNode that needs edits from before the oldest segment. That is either a standby that reports such a txid, or a
 // NameNode that has requested those edits and is not running now. An older segment on a single node helps only if it is intact.
 func findPurged(d Diagnosis) []Finding {
+	start := logStart(d.Polls.Now)
 	for _, n := range d.NameNodesIn(admin.NameNodeStandby, admin.NameNodeObserver) {
-		needed := storage.Range{First: n.LastTxID + 1, Last: d.OldestTxID - 1}
-		purging := d.Polls.First.First() != d.OldestTxID
+		needed := storage.Range{First: n.LastTxID + 1, Last: start - 1}
+		purging := logStart(d.Polls.First) != start
 		if n.Error == "" && !purging && len(needed.Without(d.intactSegments())) > 0 {
 			return d.describePurged(n, "NameNode "+n.Name(), needed)
 		}
@@ -233,7 +236,7 @@ func findPurged(d Diagnosis) []Finding {
 	if !found {
 		return nil
 	}
-	needed := storage.Range{First: storage.TxID(request.From), Last: d.OldestTxID - 1}
+	needed := storage.Range{First: storage.TxID(request.From), Last: start - 1}
 	for _, n := range absent {
 		if n.IsAt(request.Client) {
 			return d.describePurged(n, "NameNode "+n.Name(), needed)
@@ -241,6 +244,20 @@ func findPurged(d Diagnosis) []Finding {
 	}
 	unnamed := admin.NameNode{Address: net.JoinHostPort(request.Client, "0"), State: admin.NameNodeUnknown}
 	return d.describePurged(unnamed, "the NameNode at "+request.Client, needed)
+}
+
+// logStart returns the first txid of the edit log, or 0 if it is not known. If a majority lists only an in-progress segment, and no node has
+// a finalized one, the log starts with that segment.
+func logStart(q admin.Quorum) storage.TxID {
+	if first := q.First(); first > 0 {
+		return first
+	}
+	for _, n := range q.Nodes {
+		if q.Count(func(other admin.Node) bool { return other.Listed && other.Segment == n.Segment }) >= q.Majority() {
+			return n.Segment
+		}
+	}
+	return 0
 }
 
 // requestForPurged returns a request for purged edits from a client that most nodes report.
@@ -253,7 +270,7 @@ func (d Diagnosis) requestForPurged() (servlet.PurgedRequest, bool) {
 			reportsClient := func(h *servlet.JournalHealth) bool {
 				return slices.ContainsFunc(h.AskedForPurged, func(r servlet.PurgedRequest) bool { return r.Client == request.Client })
 			}
-			if storage.TxID(request.From) < d.OldestTxID && d.MostReport(reportsClient) {
+			if storage.TxID(request.From) < logStart(d.Polls.Now) && d.mostReport(reportsClient) {
 				return request, true
 			}
 		}
@@ -268,5 +285,9 @@ func (d Diagnosis) describePurged(n admin.NameNode, name string, needed storage.
 	}
 	text := fmt.Sprintf(`%s needs the edits from txid %d on, but those before %d are %s ("gap in the edit log")`,
 		name, needed.First, needed.Last+1, reason)
+	unsaved := func(active admin.NameNode) bool { return active.CheckpointTxID < needed.Last }
+	if slices.ContainsFunc(d.NameNodesIn(admin.NameNodeActive), unsaved) {
+		text += saveFirst
+	}
 	return []Finding{{Text: text, NameNode: n, Range: needed}}
 }

@@ -27,7 +27,7 @@ func findFormat(d Diagnosis) []Finding {
 	case d.Replaced == nil, d.formatWasAccepted():
 		return nil
 	case plan.Copy != "":
-		return f.describe("the journal was formatted more than once: the steps restore the copy %s, and "+
+		return f.describe("the journal was formatted more than once: the most likely copy to restore is %s, and "+
 			"'journalnode undo-format --dry-run' lists the others", plan.Copy)
 	}
 	return f.describe("%s", d.Replaced)
@@ -115,6 +115,3 @@ func (d Diagnosis) namespace() admin.Namespace {
 	}
 	return agreed
 }
-
-// ClusterID returns the journal's cluster ID, or "" if it is not known.
-func (d Diagnosis) ClusterID() string { return d.namespace().ClusterID }

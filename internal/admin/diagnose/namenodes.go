@@ -39,8 +39,8 @@ func findStandbyAhead(d Diagnosis) []Finding {
 	alternative := "the JournalNodes were restored from a snapshot, and it may have the only copy of those edits"
 	if d.suspectsNodes(n) {
 		f.Loss = loss
-		f.Nodes = d.nodesAt(loss.Nodes...)
-		alternative = describeLoss(loss) + `. See "A standby is ahead" in troubleshooting.md`
+		f.Nodes = d.NodesAt(loss.Nodes...)
+		alternative = describeLoss(loss)
 	}
 	return f.describe(aheadFormat+". Either it has edits that a rollback or a recovery has dropped, or %s",
 		n.Name(), n.LastTxID, loss.Last, alternative)
@@ -116,7 +116,7 @@ func (d Diagnosis) CompareRecency(a, b admin.NameNode) int {
 }
 
 func (d Diagnosis) wroteLast(n admin.NameNode) bool {
-	return d.MostReport(func(h *servlet.JournalHealth) bool { return h.LastCall != nil && n.IsAt(h.LastCall.Client) })
+	return d.mostReport(func(h *servlet.JournalHealth) bool { return h.LastCall != nil && n.IsAt(h.LastCall.Client) })
 }
 
 // findSegmentClosed finds an active NameNode whose segment too many nodes have closed, after a restart or an error. No segment is open

@@ -38,9 +38,9 @@ func (n Node) HasKind(kinds ...fault.Kind) bool {
 
 func (n Node) hasFault() bool { return len(n.Faults) > 0 }
 
-// MayBeUsed reports whether the writer may be sending edits to the node. That includes a node that only seems to be behind, as when
+// mayBeUsed reports whether the writer may be sending edits to the node. That includes a node that only seems to be behind, as when
 // another node reports a wrong committed txid.
-func (n Node) MayBeUsed() bool { return n.InQuorum || n.Writing == admin.WritingYes }
+func (n Node) mayBeUsed() bool { return n.InQuorum || n.Writing == admin.WritingYes }
 
 // Addresses returns the RPC addresses of the nodes.
 func Addresses(nodes []Node) []string {
@@ -175,4 +175,13 @@ func nodeFindings(nodes []Node) []Finding {
 		return nil
 	}
 	return []Finding{{Nodes: nodes}}
+}
+
+// NodesAt returns the nodes with the given addresses.
+func (d Diagnosis) NodesAt(addresses ...string) []Node {
+	var nodes []Node
+	for _, address := range addresses {
+		nodes = append(nodes, d.Select(func(n Node) bool { return n.Address == address })...)
+	}
+	return nodes
 }

@@ -96,7 +96,7 @@ func (d Diagnosis) checkpointNote(now time.Time) string {
 	if !d.LastPurge.IsZero() {
 		parts = append(parts, "last purge "+ago(d.LastPurge, now))
 	}
-	if d.MostReport(func(h *servlet.JournalHealth) bool { return h.PurgeOverdue }) {
+	if d.mostReport(func(h *servlet.JournalHealth) bool { return h.PurgeOverdue }) {
 		parts = append(parts, "NOTHING HAS BEEN PURGED FOR DAYS: is the standby creating checkpoints?")
 	}
 	return strings.Join(parts, "; ")
@@ -141,7 +141,7 @@ func (d Diagnosis) formatNote() string {
 	if d.Replaced == nil || findFormat(d) != nil {
 		return ""
 	}
-	return d.Replaced.String() + "; 'journalnode undo-format' can restore them"
+	return d.Replaced.String() + "; 'journalnode undo-format --dry-run' shows whether they can be restored"
 }
 
 func (d Diagnosis) holesNote() string {

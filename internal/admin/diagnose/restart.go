@@ -128,11 +128,14 @@ func (n Node) knownOut() bool {
 	return !n.Dependable && (n.Error == "" || n.ConnectionRefused || n.TwoInProgress || n.Broken)
 }
 
+// MayServeWriter is like mayBeUsed, but also includes a node whose state is not known.
+func (n Node) MayServeWriter() bool { return n.mayBeUsed() || !n.knownOut() }
+
 // knownToNeed reports whether a writer is working now, and would lose its majority without the stopping nodes.
 func (d Diagnosis) knownToNeed(stopping, staying []Node) bool {
 	remaining := len(slices.DeleteFunc(slices.Clone(staying), Node.knownOut))
-	mayWork := d.Count(func(n Node) bool { return n.MayBeUsed() || !n.knownOut() }) >= d.Majority
-	return d.HasWriter() && mayWork && remaining < d.Majority && slices.ContainsFunc(stopping, Node.MayBeUsed)
+	mayWork := d.Count(Node.MayServeWriter) >= d.Majority
+	return d.HasWriter() && mayWork && remaining < d.Majority && slices.ContainsFunc(stopping, Node.mayBeUsed)
 }
 
 // LeftOut returns the worst fault of each node on which the current writer is known to be unable to depend. It omits a Java node that

@@ -32,6 +32,8 @@ const (
 	Purged            Cause = "a NameNode needs purged edits"           // NameNode, Range
 	OtherList         Cause = "a NameNode has another list of nodes"    // NameNode
 	ScarceSegment     Cause = "most nodes lack a segment"               // Nodes
+	RefusedGap        Cause = "a NameNode was refused for a gap"
+	RefusedAgain      Cause = "a NameNode keeps missing edits"
 	UnknownWriter     Cause = "an unknown NameNode is writing"
 	NoActive          Cause = "no NameNode is active"
 	NoStandby         Cause = "no standby is running"
@@ -87,9 +89,11 @@ var rules = []rule{
 	{cause: UndependableNodes, find: findUndependableNodes},
 	{cause: Divided, find: findDivided},
 	{cause: SegmentClosed, find: findSegmentClosed},
+	{cause: RefusedGap, find: findRefusedGap, unless: Diagnosis.HasWriter},
 	{cause: Purged, find: findPurged},
 	{cause: OtherList, find: findOtherLists},
 	{cause: ScarceSegment, find: findScarceSegment, unless: lacksMajority},
+	{cause: RefusedAgain, find: findRefusedAgain, unless: Diagnosis.HasWriter},
 	{cause: UnknownWriter, find: findUnknownWriter, unless: lacksMajority},
 	{cause: NoActive, find: findNoActive, unless: lacksMajority},
 	{cause: Hole, find: findHoleBeforeImage, unless: lacksMajority},

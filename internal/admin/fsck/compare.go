@@ -7,19 +7,27 @@ import (
 
 	"gojn/internal/admin"
 	"gojn/internal/core/storage"
+	"gojn/internal/fault"
 )
 
 const (
 	byRunningNode = "'journalnode fsck --repair'"
+	askStatus     = "'journalnode status'"
 	onlyOthers    = "only other nodes have them"
 )
 
-// afterError is the next step for a node whose state is not known.
+// afterError is the next step for a node whose state is not known. It is a repair only if the node has reported a corrupt file.
 func afterError(n admin.Node) string {
-	if !n.Reachable {
+	_, corrupt := n.Answer().Faults.Find(fault.Unreadable)
+	switch {
+	case n.Forbidden:
+		return "the node may be healthy: run 'journalnode fsck' as a user and on a host with permission to read its /jmx"
+	case !n.Reachable:
 		return "start the node, and run 'journalnode fsck'"
+	case corrupt:
+		return repairWith("", onNode)
 	}
-	return repairWith("", onNode)
+	return askStatus
 }
 
 // checkStates compares the epochs, and returns the nodes whose segments can be read. One without a list is asked for the others'.
@@ -57,7 +65,7 @@ func checkEpochs(r *Report, q admin.Quorum, n admin.Node) {
 	case majorityBelow(n.Writer): // checkLoss names those
 	case majorityBelow(n.Promised) && n.Writer > 0: // else a repair has given it the vote, and no NameNode runs
 		r.addf(n.Address, State, storage.Range{}, "last-promised-epoch %d is above that of a majority: it accepts no edits until the next failover",
-			n.Promised).Next = "'journalnode status'"
+			n.Promised).Next = askStatus
 	}
 }
 
@@ -82,7 +90,7 @@ func checkRanges(r *Report, q admin.Quorum, n admin.Node, end storage.TxID) {
 	for _, unlisted := range (storage.Range{First: q.First(), Last: end}).Without(n.Segments) {
 		for _, gap := range unlisted.Without(damaged) {
 			if lost := gap.Without(all); len(lost) > 0 {
-				r.addf(n.Address, Missing, gap, "no reachable node has txids %s", admin.ListRanges(lost)).Next = withoutCopy(onNode)
+				r.addf(n.Address, Missing, gap, "no reachable node has txids %s", admin.ListRanges(lost)).Next = withoutCopy
 			} else {
 				r.addf(n.Address, Missing, gap, onlyOthers).Next = byRunningNode
 			}
@@ -124,7 +132,7 @@ func checkHistories(r *Report, nodes []admin.Node) (from storage.TxID) {
 			}
 		}
 		if others != nil {
-			r.addf(n.Address, Disputed, at, "from here on its edit log has diverged from that of %s", and(others)).Next = chooseHistory(onNode)
+			r.addf(n.Address, Disputed, at, "from here on its edit log has diverged from that of %s", and(others)).Next = chooseHistory
 		}
 	}
 	return from
@@ -134,7 +142,7 @@ func checkHistories(r *Report, nodes []admin.Node) (from storage.TxID) {
 func checkCopies(r *Report, segment storage.Range, have map[string]content) {
 	for _, node := range slices.Sorted(maps.Keys(have)) {
 		if others := unlike(have, node); len(others) > 0 {
-			r.addf(node, Disputed, segment, "its transactions differ from those of %s", and(others)).Next = chooseHistory(onNode)
+			r.addf(node, Disputed, segment, "its transactions differ from those of %s", and(others)).Next = chooseHistory
 		}
 	}
 }
@@ -146,7 +154,7 @@ func checkVersions(r *Report, have map[string]admin.Namespace) (right []string) 
 	for _, node := range nodes {
 		const reason = "its VERSION has a different namespace from that of %s"
 		if len(right) == 0 {
-			r.addf(node, Disputed, storage.Range{}, reason, and(unlike(have, node))).Next = repairWith("--from NAME_DIR", onNode)
+			r.addf(node, Disputed, storage.Range{}, reason, and(unlike(have, node))).Next = chooseNamespace
 		} else if !slices.Contains(right, node) {
 			r.addf(node, Differs, storage.Range{}, reason, and(right)).Next = repairWith("", onNode)
 		}

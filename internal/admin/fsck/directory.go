@@ -271,7 +271,7 @@ func (d *directory) judge(v *view) Report {
 		r.addf(d.root, Unchecked, lacks, "they are committed and not here, and it is not known whether other nodes have them: %v",
 			v.unknown).Next = "'journalnode fsck' with the site files"
 	case len(holders) == 0:
-		r.addf(d.root, Lost, lacks, "they are committed, and no reachable node has them").Next = withoutEnd(d.root)
+		r.addf(d.root, Lost, lacks, "they are committed, and no reachable node has them").Next = withoutEnd
 	default:
 		r.addf(d.root, Lost, lacks, "they are committed, and of the nodes that answer they are only on %s", and(holders)).Next =
 			"do not start a NameNode; start the nodes that are down; then " + repairWith("", d.root)

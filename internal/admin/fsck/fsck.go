@@ -11,6 +11,7 @@ import (
 	"gojn/internal/base/javaerr"
 	"gojn/internal/base/shell"
 	"gojn/internal/core/storage"
+	"gojn/internal/fault"
 )
 
 // Report is the result for one journal.
@@ -96,33 +97,32 @@ func commandOn(words, dir string) string {
 	return shell.Cite("journalnode " + strings.TrimSpace(words) + " " + shell.Quote(dir))
 }
 
-// repairWith is the next step for a directory.
+// repairWith is the next step for a directory whose node may be running.
 func repairWith(flags, dir string) string {
-	command := commandOn("fsck --repair "+flags, dir)
+	text := fault.StopSafely + " and run " + commandOn("fsck --repair "+flags, dir)
 	if dir == onNode {
-		return "stop the node and run " + command + " on its machine"
+		text += " on its machine"
 	}
-	return "with the node stopped, " + command
+	return text
 }
 
-// withoutCopy is the next step for transactions that no node has.
-func withoutCopy(dir string) string {
-	return repairWith("--from NAME_DIR", dir) + "; " + remedy.IfNoCopy
-}
-
-// withoutEnd is withoutCopy for the newest transactions.
-func withoutEnd(dir string) string {
-	return "start the nodes that are down; or " + repairWith("--from NAME_DIR", dir) + "; add --accept-loss if that does not help"
-}
-
-// chooseHistory is the next step for nodes that contradict each other.
-func chooseHistory(dir string) string {
-	return "do not start a NameNode, and compare with 'journalnode edits diff NODE NODE': most nodes may be wrong. Then stop all nodes " +
-		"whose edit log you want to discard, and run " + commandOn("fsck --repair --accept-loss --history-of NODE", dir) + " for each"
-}
+// The next steps where only the operator can decide. The manual has the commands.
+const (
+	// withoutCopy is for transactions that no node has.
+	withoutCopy = "do not restart an active NameNode. Does a NameNode's directory or a backup have these edits? See " +
+		string(remedy.MissingSegments)
+	// withoutEnd is like withoutCopy for the newest transactions.
+	withoutEnd = "start the nodes that are down. If none of them has these edits: which NameNode was active last, and does its " +
+		"directory have them? See " + string(remedy.LastEdits)
+	// chooseHistory is for nodes that contradict each other.
+	chooseHistory = "do not start a NameNode, and compare with 'journalnode edits diff NODE NODE': most nodes may be wrong. Which edit " +
+		"log is correct? See " + string(remedy.Diverged)
+	// chooseNamespace is for nodes with different namespaces, of which none has a majority.
+	chooseNamespace = "which namespace is in the NameNodes' VERSION files? See " + string(remedy.OtherCluster)
+)
 
 // afterOverlap is the next step for two segments of one node that share txids. No repair can choose between them.
-const afterOverlap = "'journalnode status', with all nodes running: its steps show the edits that are discarded, and move one file aside"
+const afterOverlap = "'journalnode status', with all nodes running: it shows which edits conflict"
 
 func (r *Report) addOverlap(where string, o *storage.Overlap) {
 	_, overwritten := o.Ranges()

@@ -26,7 +26,7 @@ func checkLoss(r *Report, size int, first, now []admin.Node) []string {
 		switch {
 		case before.Committed > reach && allKnown: // no NameNode starts with this node, however many others know of it
 			r.addf(n.Address, Lost, storage.Range{First: n.Last + 1, Last: before.Committed},
-				"they are committed, and no reachable node has them").Next = withoutEnd(onNode)
+				"they are committed, and no reachable node has them").Next = withoutEnd
 		case slices.Contains(loss.Nodes, n.Address) && loss.Committed <= reach:
 			txids, reason := describeLoss(loss, n.Address, n.Last)
 			r.addf(n.Address, Lost, txids, "%s", reason).Next = afterLoss(loss, onNode)
@@ -64,9 +64,9 @@ func describeLoss(loss quorum.Loss, node string, last storage.TxID) (txids stora
 func afterLoss(loss quorum.Loss, dir string) string {
 	switch {
 	case len(loss.Holders) == 0:
-		return withoutEnd(dir)
+		return withoutEnd
 	case loss.Overwritten:
-		return chooseHistory(dir)
+		return chooseHistory
 	}
 	return "DO NOT START A NAMENODE, it may continue without them; " + repairWith("--went-back", dir)
 }
@@ -79,7 +79,7 @@ func checkVotes(r *Report, q admin.Quorum) {
 	}
 	for _, n := range q.Nodes {
 		if abstains(n) {
-			r.addf(n.Address, State, storage.Range{}, "the node is marked as wiped and does not vote, and too few nodes vote to form a majority").Next = repairWith("", onNode)
+			r.addf(n.Address, State, storage.Range{}, "the node is marked as wiped and does not vote, and too few nodes vote to form a majority").Next = askStatus
 		}
 	}
 }

@@ -9,8 +9,8 @@ import (
 	"gojn/internal/admin"
 )
 
-// repairOnNode matches what commandOn makes of a repair of onNode. A repair by --history-of is for other nodes too, and is not matched.
-var repairOnNode = regexp.MustCompile(`'journalnode (fsck --repair(?: --from NAME_DIR| --went-back| --accept-loss)*) ` + onNode + `'`)
+// repairOnNode matches what commandOn makes of a repair of onNode.
+var repairOnNode = regexp.MustCompile(`'journalnode (fsck --repair(?: --went-back)?) ` + onNode + `'`)
 
 // nameDirs replaces onNode in the next steps by the directory that the finding's node reports, if it reports one.
 func (c *nodeCheck) nameDirs(ctx context.Context, q admin.Quorum, r Report) {

@@ -113,7 +113,7 @@ func (c *nodeCheck) advise(q admin.Quorum, r Report, waited bool) {
 		switch f := &r.Findings[i]; {
 		case f.Next != byRunningNode:
 		case f.Repairable() && !c.hasSource(q, f.Range):
-			f.Reason, f.Next = f.Reason+"; no node has an intact copy", withoutCopy(onNode)
+			f.Reason, f.Next = f.Reason+"; no node has an intact copy", withoutCopy
 		case waited || !f.Repairable():
 			f.Next = repairWith("", onNode)
 		}

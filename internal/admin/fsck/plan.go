@@ -154,7 +154,7 @@ func (p *plan) committed() storage.TxID {
 func (p *plan) planVote(decision quorum.RepairPlan) {
 	const checkAgain, needed = "start the node, and run 'journalnode fsck'", "no NameNode can start without its vote, but %v"
 	p.next = []string{"start gojn on this directory, not the Java JournalNode, which would vote at once"}
-	switch root := p.d.root; decision.Vote {
+	switch decision.Vote {
 	case quorum.StillVotes:
 		if p.next = nil; len(p.steps) > 0 {
 			p.next = []string{checkAgain}
@@ -172,11 +172,11 @@ func (p *plan) planVote(decision quorum.RepairPlan) {
 		p.refusef(storage.Range{}, remedy, "this node does not vote, and too few nodes vote to form a majority")
 	case quorum.Unheard:
 		p.refusef(storage.Range{}, "start this node; then start or repair that one, and run 'journalnode fsck'. If it is permanently lost, "+
-			repairWith("--accept-loss", root), needed, decision.Why)
+			"--accept-loss gives up the edits that only it has", needed, decision.Why)
 	case quorum.Disputed:
-		p.refusef(storage.Range{}, chooseHistory(root), "%v", decision.Why)
+		p.refusef(storage.Range{}, chooseHistory, "%v", decision.Why)
 	case quorum.EndUnknown:
-		p.refusef(storage.Range{}, withoutEnd(root), needed, decision.Why)
+		p.refusef(storage.Range{}, withoutEnd, needed, decision.Why)
 	default:
 		p.planEnd(decision)
 		p.addf(func(m *stopped.Dir) error {

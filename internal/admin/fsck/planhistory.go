@@ -30,7 +30,7 @@ func (p *plan) findWrongHistory(ctx context.Context) (wrong []storage.Segment) {
 				at, found = rangeOf(differs), err != nil
 			}
 			if found { // a node without a vote would fetch from both
-				p.stopf(chooseHistory(d.root), "the edit logs of %s and %s have diverged from txid %d on", a.Address, b.Address, at.First)
+				p.stopf(chooseHistory, "the edit logs of %s and %s have diverged from txid %d on", a.Address, b.Address, at.First)
 				return nil
 			}
 		}
@@ -40,7 +40,7 @@ func (p *plan) findWrongHistory(ctx context.Context) (wrong []storage.Segment) {
 	case from == 0:
 		return nil
 	case p.HistoryOf == "":
-		p.stopf(chooseHistory(d.root), "from txid %d on it has another history than %s", from, other)
+		p.stopf(chooseHistory, "from txid %d on it has another history than %s", from, other)
 		return nil
 	}
 	// No earlier segment reaches that txid: the contradiction would begin with it.

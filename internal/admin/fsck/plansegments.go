@@ -13,6 +13,7 @@ import (
 	"gojn/internal/addition/putin"
 	"gojn/internal/addition/stopped"
 	"gojn/internal/admin"
+	"gojn/internal/admin/remedy"
 	"gojn/internal/cluster/quorum"
 	"gojn/internal/core/storage"
 	"gojn/storage/editlog"
@@ -157,9 +158,9 @@ func (p *plan) fetch(ctx context.Context, m *stopped.Dir, r storage.Range, here 
 	write := c.whole(r.Last)
 	switch mismatch := checkCompletes(ctx, all, p.short[r]); {
 	case mismatch != nil:
-		p.refusef(r, "specify the NameNode that wrote the next segment with --from; or "+chooseHistory(p.d.root), "%v", mismatch)
+		p.refusef(r, "specify the NameNode that wrote the next segment with --from; or "+chooseHistory, "%v", mismatch)
 	case c.dispute != nil:
-		p.refusef(r, commandOn("edits diff NODE", p.d.root)+"; if the corrupt file is wrong, "+repairWith("--accept-loss", p.d.root),
+		p.refusef(r, commandOn("edits diff NODE", p.d.root)+"; if the corrupt file is wrong, --accept-loss replaces it",
 			"%v", c.dispute)
 	case write == nil && len(here) > 0:
 		return nil
@@ -168,7 +169,7 @@ func (p *plan) fetch(ctx context.Context, m *stopped.Dir, r storage.Range, here 
 	case len(all) == 0:
 		p.refusef(r, "fix the cause, and run the command again", "%v", errors.Join(errs...))
 	case write == nil:
-		p.refusef(r, repairWith("--from NAME_DIR", p.d.root)+"; with --accept-loss a corrupt copy is used", "no source has an intact copy")
+		p.refusef(r, "add --from with a NameNode's directory; with --accept-loss a corrupt copy is used", "no source has an intact copy")
 	case len(here) > 0:
 		return p.install(m, here[0].segment, write)
 	default:
@@ -277,8 +278,8 @@ func (p *plan) planTail() {
 	if write := p.filledTail(); write != nil {
 		p.addf(func(m *stopped.Dir) error { return m.Install(open, write) }, "repair the corrupt regions of %s from other copies", open.Name)
 	} else if !p.AcceptLoss {
-		p.refusef(storage.Range{}, "start all nodes and a NameNode, which truncates a partly written batch; or "+repairWith("--from NAME_DIR", p.d.root)+
-			"; if that does not help, add --accept-loss on each node", "no source has what %s has lost", open.Name)
+		p.refusef(storage.Range{}, "start all nodes and a NameNode, which truncates a partly written batch. If that does not help, see "+
+			string(remedy.LastEdits), "no source has what %s has lost", open.Name)
 	}
 }
 

@@ -24,7 +24,7 @@ func (p *plan) findVersion(ctx context.Context) (_ *storage.StorageInfo, ok bool
 	}
 	info, witnesses, err := p.journalVersion(ctx)
 	if err != nil {
-		p.stopf("start the other nodes; or "+repairWith("--from NAME_DIR", d.root), "this journal's VERSION is not known: %v", err)
+		p.stopf("start the other nodes; or add --from with a NameNode's directory", "this journal's VERSION is not known: %v", err)
 		return nil, false
 	}
 	_, telling, err := likeness(ctx, p.own(), witnesses...)
@@ -41,7 +41,7 @@ func (p *plan) findVersion(ctx context.Context) (_ *storage.StorageInfo, ok bool
 		p.addf((*stopped.Dir).MoveAside, "MOVE ASIDE all files: nothing proves that they belong to this journal")
 		p.next = []string{"run 'journalnode join' as the node's user, and start the node"}
 	default:
-		p.stopf("mount the right disk; or move its files aside: "+repairWith("--accept-loss", d.root),
+		p.stopf("mount the right disk; or add --accept-loss, which moves the files aside",
 			"nothing proves that the directory belongs to this journal: %v", err)
 	}
 	return nil, false

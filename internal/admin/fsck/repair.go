@@ -11,6 +11,7 @@ import (
 	"gojn/internal/addition/stopped"
 	"gojn/internal/admin"
 	"gojn/internal/core/storage"
+	"gojn/internal/fault"
 	"gojn/jnserver"
 	"gojn/storage/vfs"
 )
@@ -77,7 +78,7 @@ func (o Repair) lock(root string) (*stopped.Dir, error) {
 	}
 	m, err := stopped.Lock(fsys, root, jnserver.LockOwner(), time.Now())
 	if errors.Is(err, vfs.ErrLocked) {
-		return nil, fmt.Errorf("a node has %s open: stop it", root)
+		return nil, fmt.Errorf("a node has %s open: %s", root, fault.StopSafely)
 	}
 	return m, err
 }
@@ -96,7 +97,7 @@ func (p *plan) finish(r Report) Report {
 		case f.Problem == Damaged && f.Range == storage.Range{} && p.AcceptLoss:
 			f.Next = "start this node, and do the same on each other one"
 		case f.Repairable():
-			f.Reason, f.Next = f.Reason+"; no source has them", withoutCopy(p.d.root)
+			f.Reason, f.Next = f.Reason+"; no source has them", withoutCopy
 		}
 	}
 	r.Findings = append(r.Findings, p.refused.Findings...)

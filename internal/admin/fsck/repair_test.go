@@ -236,7 +236,7 @@ func TestRepair_Advice(t *testing.T) {
 		return Report{Findings: []Finding{{Range: storage.Range{First: first, Last: last}}}}
 	}
 	const same, onEach = "as before", "start this node, and do the same on each other one"
-	noCopy := withoutCopy("/j")
+	noCopy := withoutCopy
 	for name, c := range map[string]struct {
 		p     plan
 		found Finding

@@ -98,7 +98,7 @@ func (p *Plan) update(d diagnose.Diagnosis) bool {
 	}
 	switch p.Counts, p.Next = self.InQuorum, ""; {
 	case self.Reachable && self.Error != "":
-		p.Next = "repair this node: " + self.Error
+		p.Next = "run 'journalnode status', because the state of this node is not known: " + self.Error
 	case !p.Counts:
 		p.Next = next(self.Node, all, p.Journal)
 	case len(self.Gaps) == 0:

@@ -15,6 +15,7 @@ import (
 	"gojn/internal/cluster/quorum"
 	"gojn/internal/config/hadoopconf"
 	"gojn/internal/core/storage"
+	"gojn/internal/fault"
 	"gojn/storage/vfs"
 )
 
@@ -94,7 +95,7 @@ func (p *Plan) decide(ctx context.Context) error {
 	case p.self.Kind == admin.Java && p.self.Standing() != quorum.Informed:
 		return errors.New("this is a Java JournalNode, which would vote before it has the last edits: run gojn here until the node has joined the quorum")
 	case p.Format && p.self.Reachable && (err == nil || p.self.Formatted):
-		return fmt.Errorf("the running node has the emptied directory %s open: stop the node first", p.Dir)
+		return fmt.Errorf("the running node has the emptied directory %s open: first %s", p.Dir, fault.StopSafely)
 	}
 	local, committed := admin.Node{Segments: admin.Finalized(here.Segments)}, p.quorum.Committed()
 	for _, r := range p.quorum.Segments() {

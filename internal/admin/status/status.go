@@ -3,8 +3,15 @@
 package status
 
 import (
+	"cmp"
 	"context"
+	"fmt"
+	"net/netip"
+	"slices"
+	"strings"
 	"sync"
+
+	"golang.org/x/sync/errgroup"
 
 	"gojn/internal/admin"
 	"gojn/internal/admin/diagnose"
@@ -15,8 +22,7 @@ import (
 // Status is the diagnosis of a journal together with the advice for it.
 type Status struct {
 	diagnose.Diagnosis
-	// Next resolves the first cause, or else the faults of the worst nodes.
-	Next []remedy.Step `json:"next"`
+	remedy.Advice
 }
 
 // Report returns the status of all journals, the faulty ones first. To avoid false alarms, it waits up to the cluster's timeout for a
@@ -26,30 +32,94 @@ func Report(ctx context.Context, c *admin.Cluster) ([]Status, error) {
 	if err != nil {
 		return nil, err
 	}
-	var report []Status
-	for _, d := range journals {
-		next := remedy.Steps(d, nil)
-		if remedy.NeedsDirs(next) {
-			next = remedy.Steps(d, journalDirs(ctx, c, d))
-		}
-		report = append(report, Status{d, next})
+	var shared remedy.Facts
+	if !journals[0].OK() {
+		shared = examineAllJournals(ctx, c, journals)
 	}
+	report := make([]Status, len(journals))
+	var group errgroup.Group
+	group.SetLimit(maxConcurrentJournals)
+	for i, d := range journals {
+		group.Go(func() error {
+			report[i] = Status{d, advise(ctx, c, d, shared)}
+			return context.Cause(ctx)
+		})
+	}
+	if err := group.Wait(); err != nil {
+		return nil, err
+	}
+	postponeConflicts(report)
 	return report, nil
 }
 
-// journalDirs maps each node's address to the journal's directory there, which is "" if the node does not report it.
-func journalDirs(ctx context.Context, c *admin.Cluster, d diagnose.Diagnosis) map[string]string {
+// examineAllJournals returns facts whose Others are all journals of the nodes, including those that --journal has excluded.
+func examineAllJournals(ctx context.Context, c *admin.Cluster, known []diagnose.Diagnosis) remedy.Facts {
+	c, configErr := c.WithAllJournals(ctx)
+	if len(unlistedNodes(c, known)) > 0 {
+		c.FindJournalsOnAllNodes(ctx)
+	}
+	c.Journals = slices.DeleteFunc(c.Journals, func(j peers.Journal) bool {
+		return slices.ContainsFunc(known, func(d diagnose.Diagnosis) bool { return d.Journal == j.ID })
+	})
+	rest, pollErr := DiagnoseAll(ctx, c)
+	facts := remedy.Facts{Others: slices.Concat(known, rest)}
+	if err := cmp.Or(configErr, pollErr); err != nil {
+		facts.OthersError = fmt.Errorf("another journal could not be examined (%w)", err)
+	}
+	if unlisted := unlistedNodes(c, known); len(unlisted) > 0 {
+		facts.OthersError = fmt.Errorf("the journals of %s could not be listed", strings.Join(unlisted, ", "))
+	}
+	var reachable []diagnose.Node
+	for _, d := range facts.Others {
+		reachable = append(reachable, d.Select(func(n diagnose.Node) bool { return n.Reachable })...)
+	}
+	facts.Resolved = byAddress(reachable, func(n diagnose.Node) []netip.AddrPort { return c.Resolve(ctx, n.Peer) })
+	return facts
+}
+
+// advise adds the facts of one journal to the shared ones, and returns the advice.
+func advise(ctx context.Context, c *admin.Cluster, d diagnose.Diagnosis, facts remedy.Facts) remedy.Advice {
+	facts.Others = slices.DeleteFunc(slices.Clone(facts.Others), func(other diagnose.Diagnosis) bool { return other.Journal == d.Journal })
+	if len(d.Causes) > 0 { // The faults of single nodes never lead to stopping a NameNode.
+		facts.RollingUpgrade = c.InRollingUpgrade(ctx, d.NameNodes)
+	}
+	if advice := remedy.Advise(d, facts); !advice.NeedsDirs() {
+		return advice
+	}
+	facts.Dirs = byAddress(d.Nodes, func(n diagnose.Node) string { return c.JournalDir(ctx, n.Node, d.Polls.Now.Journal) })
+	return remedy.Advise(d, facts)
+}
+
+// postponeConflicts finds the first journal whose steps stop a node, and postpones the advice for all other faulty journals.
+func postponeConflicts(report []Status) {
+	first := slices.IndexFunc(report, func(s Status) bool { return s.StopsNode })
+	if first < 0 {
+		return
+	}
+	for i, s := range report {
+		if i != first && !s.OK() {
+			report[i].Advice = remedy.Postponed(s.Journal, report[first].Journal)
+		}
+	}
+}
+
+// byAddress calls query concurrently, once for each distinct address of the nodes.
+func byAddress[T any](nodes []diagnose.Node, query func(diagnose.Node) T) map[string]T {
+	distinct := map[string]diagnose.Node{}
+	for _, n := range nodes {
+		distinct[n.Address] = n
+	}
 	var mu sync.Mutex
 	var wg sync.WaitGroup
-	dirs := map[string]string{}
-	for _, n := range d.Nodes {
+	results := map[string]T{}
+	for address, n := range distinct {
 		wg.Go(func() {
-			dir := c.JournalDir(ctx, n.Node, d.Polls.Now.Journal)
+			result := query(n)
 			mu.Lock()
 			defer mu.Unlock()
-			dirs[n.Address] = dir
+			results[address] = result
 		})
 	}
 	wg.Wait()
-	return dirs
+	return results
 }

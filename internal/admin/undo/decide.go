@@ -13,10 +13,7 @@ import (
 	"gojn/internal/fault"
 )
 
-const (
-	stopNode  = "systemctl stop " + fault.Unit
-	startNode = "systemctl start " + fault.Unit
-)
+const startNode = "systemctl start " + fault.Unit
 
 // decide fills in the Result.
 func (u *undoing) decide(ctx context.Context) {
@@ -58,7 +55,7 @@ func (u *undoing) refusal(ctx context.Context) string {
 		return u.noMajority()
 	}
 	if running := u.runningNameNodes(ctx); len(running) > 0 {
-		return "stop all NameNodes first (hdfs --daemon stop namenode): " + strings.Join(running, ", ")
+		return "stop all NameNodes of " + u.Journal + " first: " + strings.Join(running, ", ")
 	}
 	switch {
 	case u.plan.GivesUp && !u.AcceptLoss:
@@ -71,7 +68,7 @@ func (u *undoing) refusal(ctx context.Context) string {
 		}
 		return "this node will be marked as wiped, so it comes last: first run the command on " + u.those(parts...)
 	case u.running && !u.DryRun:
-		return "this node is running: stop it (" + stopNode + "), and run the command again"
+		return "this node is running: " + fault.StopSafely + ", and run the command again"
 	}
 	return ""
 }
@@ -87,7 +84,7 @@ func (u *undoing) noMajority() string {
 	case slices.Contains(u.plan.Parts, quorum.WroteOn):
 		text += ". The NameNode that was active continued to write after the format, so only its own directory has all edits"
 	}
-	return text + ". Stop the NameNode that was active last, and initialize the journal from its directory: hdfs namenode -initializeSharedEdits -force"
+	return text + ". Which NameNode has all edits? See " + string(remedy.Reinitialize)
 }
 
 // runningNameNodes returns the NameNodes that must be stopped. None must if a majority has the journal: this node then comes back as after
@@ -140,26 +137,26 @@ func (u *undoing) next() (steps []string) {
 	if u.Copy != "" {
 		command += " --copy " + u.Copy
 	}
-	if u.plan.GivesUp {
+	if u.plan.GivesUp && u.AcceptLoss { // The operator has decided that.
 		command += " --accept-loss"
 	}
 	var last []string
 	for i, n := range u.Nodes {
-		step := fmt.Sprintf("on %s: stop the node, run '%s', start the node", n.Address, command)
+		step := fmt.Sprintf("on %s: %s, run '%s', start the node", n.Address, fault.StopSafely, command)
 		switch {
 		case i == u.self || n.Part.Done():
 		case u.plan.Votes(i):
 			steps = append(steps, step)
 		case n.java:
-			last = append(last, fmt.Sprintf("on %s: stop the Java JournalNode, run '%s', and start the node only after a NameNode has become "+
-				"active: it would vote without the edits", n.Address, command))
+			last = append(last, fmt.Sprintf("on %s: %s, run '%s', and start the Java JournalNode only after a NameNode has become "+
+				"active: it would vote without the edits", n.Address, fault.StopSafely, command))
 		case n.Part == quorum.IsSilent:
 			last = append(last, fmt.Sprintf("on %s, unless it is done: run '%s' before the node is started again", n.Address, command))
 		default:
 			last = append(last, step)
 		}
 	}
-	return append(append(steps, last...), "then start a NameNode whose own directory was not formatted, and let it become active; on one that "+
-		"was formatted, or has run with the new journal, copy its directories and run 'hdfs namenode -bootstrapStandby -force' before it starts",
+	return append(append(steps, last...), "then start a NameNode whose own directory was not formatted, and let it become active. Was another "+
+		"one formatted, or has it run with the new journal? See "+string(remedy.Bootstrap),
 		fmt.Sprintf("last, on %s: '%s', as %s", remedy.RestartBackup.On, remedy.RestartBackup.Command, remedy.RestartBackup.Note))
 }

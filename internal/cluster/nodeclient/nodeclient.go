@@ -20,6 +20,9 @@ import (
 // maxAnswer bounds what is read of an answer, in bytes.
 const maxAnswer = 16 << 20
 
+// ErrForbidden is wrapped by the error for an HTTP endpoint that denies access to this user or host.
+var ErrForbidden = errors.New("403 Forbidden")
+
 // Client asks one node. Each request has a connection of its own and follows no proxy and no redirect.
 type Client struct {
 	URL string      // such as http://jn1:8480
@@ -125,8 +128,8 @@ func (c Client) getJSON(ctx context.Context, page string, answer any, valid func
 		return 0, err
 	}
 	if resp.StatusCode == http.StatusForbidden {
-		return resp.StatusCode, fmt.Errorf("%s answers %s: this host must be in gojn.http.hosts, and the user may have to be in "+
-			"dfs.cluster.administrators; without Kerberos HADOOP_USER_NAME sets the user", c.URL+page, resp.Status)
+		return resp.StatusCode, fmt.Errorf("%s answers %w: this host must be in gojn.http.hosts, and the user may have to be in "+
+			"dfs.cluster.administrators; without Kerberos HADOOP_USER_NAME sets the user", c.URL+page, ErrForbidden)
 	}
 	if err := json.Unmarshal(body, answer); err != nil || !valid() {
 		return resp.StatusCode, fmt.Errorf("%s answers %s, which is not a JournalNode's answer: %.80q", c.URL+page, resp.Status, body)

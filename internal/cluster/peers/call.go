@@ -93,7 +93,7 @@ func (p *Peers) dial(ctx context.Context, peer Peer, addrs []netip.Addr) (net.Co
 }
 
 // withoutStack leaves Java's stack trace out of a peer's error, and all beyond 500 bytes.
-func withoutStack(e *hadooprpc.RemoteError) *hadooprpc.RemoteError {
+func withoutStack(e *hadooprpc.RemoteError) error {
 	const most = 500
 	clip := func(s string) string {
 		s, _, _ = strings.Cut(s, "\n")
@@ -102,8 +102,19 @@ func withoutStack(e *hadooprpc.RemoteError) *hadooprpc.RemoteError {
 		}
 		return strings.TrimSpace(s)
 	}
-	return &hadooprpc.RemoteError{Class: clip(e.Class), Message: clip(e.Message), Code: e.Code, Fatal: e.Fatal}
+	clipped := &hadooprpc.RemoteError{Class: clip(e.Class), Message: clip(e.Message), Code: e.Code, Fatal: e.Fatal}
+	if !e.Fatal && !strings.Contains(e.Message, "\n") {
+		return gojnError{clipped}
+	}
+	return clipped
 }
+
+type gojnError struct{ error }
+
+func (e gojnError) Unwrap() error { return e.error }
+
+// ThrownByGojn reports whether err wraps an exception without a stack trace. The methods of the Java JournalNode always send one.
+func ThrownByGojn(err error) bool { return errors.As(err, new(gojnError)) }
 
 // within limits a question by limit, the caller's ctx and Close.
 func (p *Peers) within(ctx context.Context, limit time.Duration) (context.Context, context.CancelFunc) {

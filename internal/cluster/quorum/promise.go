@@ -33,18 +33,19 @@ func PromisedTooMuch(promised storage.Epoch, o Others) (verdict Verdict, writer 
 	return Unknown, 0
 }
 
-// PromiseRemedy says what brings such a node back. One election does if every majority has a node that names the promise.
+// PromiseSection is the section of the manual that explains how to bring such a node back.
+const PromiseSection = "monitoring.md#promiseerror"
+
+// PromiseRemedy says whether one election brings such a node back, which it does if every majority has a node that names the promise. It
+// has no command, because a node cannot tell whether the NameNodes are ready for one.
 func PromiseRemedy(promised, writer storage.Epoch, o Others) string {
-	const failOver = "fail over (hdfs haadmin -failover), or restart the only NameNode"
 	text := fmt.Sprintf("has promised epoch %d and refuses the NameNode of epoch %d. No roll ends that", promised, writer)
 	switch naming := 1 + count(o.Answers, func(n Node) bool { return n.Names >= promised }); {
 	case !PassesOn(writer, promised):
-		return text + ". No NameNode has chosen that number, and the next one may take it over: stop this node, move the journal's " +
-			"directory away, and run 'journalnode join'"
+		return text + ". No NameNode has chosen that number, and the next one may take it over: see " + PromiseSection
 	case naming > o.Nodes-Majority(o.Nodes):
-		return text + ", one election does: " + failOver
+		return text + ", one election does: 'journalnode status' has the steps"
 	}
-	return text + fmt.Sprintf(". The other nodes do not pass the promise on, as Java's, so an election helps only if this node is among the "+
-		"first to answer: %s, until it does. For certain: stop the NameNodes, stop other nodes until %d are left with this one, "+
-		"let a NameNode become active, and start the rest", failOver, Majority(o.Nodes))
+	return text + ". The other nodes do not pass the promise on, as Java's, so an election helps only if this node is among the " +
+		"first to answer: see " + PromiseSection
 }

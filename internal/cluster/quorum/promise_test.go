@@ -60,10 +60,10 @@ func TestPromiseRemedy(t *testing.T) {
 		want     string
 	}{
 		{9, []Node{names, java}, "one election does"},
-		{9, []Node{java, java}, "until 2 are left"},
+		{9, []Node{java, java}, "among the first to answer"},
 		{9, []Node{names, names, java, java}, "one election does"},
-		{9, []Node{names, java, java, java}, "until 3 are left"},
-		{math.MaxInt64, []Node{java, java}, "journalnode join"},
+		{9, []Node{names, java, java, java}, "among the first to answer"},
+		{math.MaxInt64, []Node{java, java}, "No NameNode has chosen"},
 	} {
 		if got := PromiseRemedy(c.promised, 3, Others{Nodes: len(c.others) + 1, Answers: c.others}); !strings.Contains(got, c.want) {
 			t.Errorf("%+v: %s", c, got)

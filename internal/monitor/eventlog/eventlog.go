@@ -109,7 +109,8 @@ func Listener(log *slog.Logger) journal.Listener {
 		case journal.PurgedAsked:
 			refusals.Log(slog.LevelWarn, jid+" purged "+e.Client, "a NameNode asks for edits that are purged: if it reports a gap in the "+
 				"edit log, copy its directories and run 'hdfs namenode -bootstrapStandby' there",
-				"jid", jid, "client", e.Client, "from", e.From, "oldest", e.Oldest)
+				"jid", jid, "client", e.Client, "from", e.From, "oldest", e.Oldest,
+				"remedy", "first run 'journalnode status', which checks whether a bootstrap is safe")
 		case journal.Purged:
 			log.Info("purged", "keep_from", e.Min, "deleted", len(e.Result.Deleted), "set_aside", len(e.Result.Stale),
 				"failed", len(e.Result.Failed))

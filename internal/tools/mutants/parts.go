@@ -25,6 +25,7 @@ type part struct {
 const (
 	quorum, copyset      = "internal/cluster/quorum", "internal/cluster/copyset"
 	fsck, backup         = "internal/admin/fsck", "internal/admin/backup"
+	diagnose, remedy     = "internal/admin/diagnose", "internal/admin/remedy"
 	journal, storage     = "internal/core/journal", "internal/core/storage"
 	fetch, putin         = "internal/addition/fetch", "internal/addition/putin"
 	formatcopy, fulldisk = "internal/addition/formatcopy", "internal/addition/fulldisk"
@@ -36,7 +37,7 @@ const (
 )
 
 // Each file below roots has mutants unless exempt.txt names it, so that a new file or package cannot be forgotten.
-var roots = []string{"internal/core", additions, quorum, copyset, fsck, backup, authorize, access, ldapgroups}
+var roots = []string{"internal/core", additions, quorum, copyset, fsck, backup, diagnose, remedy, authorize, access, ldapgroups}
 
 var parts = []part{
 	{dir: journal, testedIn: []string{journal, whole}, statements: true},
@@ -50,6 +51,8 @@ var parts = []part{
 	{dir: quorum, testedIn: []string{quorum}},
 	{dir: copyset, testedIn: []string{whole}},
 	{dir: fsck, testedIn: []string{fsck}},
+	{dir: diagnose, testedIn: []string{diagnose, remedy}},
+	{dir: remedy, testedIn: []string{remedy}},
 	{dir: backup, testedIn: []string{backup}},
 	{dir: authorize, testedIn: []string{authorize, access}, statements: true, keepsCalls: true},
 	{dir: access, testedIn: []string{access, "internal/daemon"}, statements: true, keepsCalls: true},

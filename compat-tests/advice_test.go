@@ -1,0 +1,450 @@
+package compat_test
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"gojn/compat-tests/hadoop"
+	"gojn/internal/admin/remedy"
+)
+
+// withOperator runs a scenario on a pair whose first NameNode has written two segments.
+func withOperator(t *testing.T, properties hadoop.Properties, scenario func(*testing.T, context.Context, *operator)) {
+	t.Helper()
+	onOurs(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+		o := unstartedOperator(t, ctx, site, hadoop.ClusterOptions{NameNodes: keepEdits.With(properties)})
+		o.begin(nil)
+		o.work()
+		o.awaitAll()
+		scenario(t, ctx, o)
+	})
+}
+
+// sharedNodes starts three nodes whose site files have all keys of two nameservices, and formats both.
+func sharedNodes(t *testing.T, ctx context.Context, site *hadoop.Site) (ns1, ns2 *operator) {
+	options := hadoop.ClusterOptions{Journals: quorum(site), Binary: journalnode(t), NameNodes: hadoop.Properties{"dfs.ha.log-roll.period": "-1"}}
+	var all []*operator
+	for _, c := range must(site.Federation(options, nil, "ns1", "ns2"))(t) {
+		o := &operator{pair: &pair{Cluster: c, t: t, ctx: ctx}, page: troubleshootingPage(t), bin: t.TempDir(), writer: c.NameNodes[0]}
+		o.installCommands()
+		all = append(all, o)
+	}
+	ns1, ns2 = all[0], all[1]
+	ns2.neighbor = ns1
+	for _, j := range ns1.Journals {
+		check(t, j.Configure(ns2.Properties().With(ns1.Properties(), hadoop.Properties{"dfs.nameservices": "ns1,ns2"})))
+	}
+	check(t, ns1.StartJournals(ctx))
+	for _, o := range all {
+		check(t, o.writer.Format(ctx))
+	}
+	return ns1, ns2
+}
+
+func (o *operator) killNameNodes() {
+	for _, n := range o.NameNodes {
+		n.Kill()
+	}
+}
+
+func (o *operator) loseDisks(nodes ...*hadoop.JournalNode) {
+	o.whileStopped(nodes, func(current string) { check(o.t, os.RemoveAll(filepath.Dir(current))) })
+}
+
+// revertToSnapshot replaces each node's current/ with the copy that lies beside its edits directory.
+func (o *operator) revertToSnapshot(nodes []*hadoop.JournalNode) {
+	o.whileStopped(nodes, func(current string) {
+		check(o.t, os.RemoveAll(current))
+		check(o.t, os.Rename(filepath.Dir(filepath.Dir(current))+".snapshot", current))
+	})
+}
+
+func (o *operator) failOverAndWork() {
+	must(o.HAAdmin(o.ctx, "-failover", o.writer.ID, o.standby().ID))(o.t)
+	o.writer = o.standby()
+	o.work()
+}
+
+// deleteSegment deletes the finalized segment with this index on one node after the other, while the NameNode keeps its quorum.
+func (o *operator) deleteSegment(index int) {
+	for _, j := range o.Journals {
+		o.awaitAll()
+		o.whileStopped([]*hadoop.JournalNode{j}, func(current string) {
+			check(o.t, os.Remove(must(filepath.Glob(filepath.Join(current, "edits_0*")))(o.t)[index]))
+		})
+		check(o.t, o.writer.RollEdits(o.ctx))
+	}
+	o.awaitAll()
+}
+
+// pasteOnce runs status, requires its output to contain the text, and pastes the steps.
+func (o *operator) pasteOnce(text string) {
+	o.t.Helper()
+	output, _ := o.status()
+	if !strings.Contains(output, text) {
+		o.t.Errorf("status does not print %q", text)
+	}
+	o.pasteSteps(output)
+}
+
+// noSync keeps the nodes from fetching a deleted segment from each other.
+var noSync = hadoop.Properties{"dfs.journalnode.enable.sync": "false"}
+
+// TestAdvice_SharedNodes: undoing the format of one nameservice does not disturb the NameNode of another one on the same nodes.
+func TestAdvice_SharedNodes(t *testing.T) {
+	onOurs(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+		ns1, ns2 := sharedNodes(t, ctx, site)
+		for _, o := range []*operator{ns1, ns2} {
+			check(t, o.StartNameNodes(ctx))
+			o.activate(o.writer)
+			o.work()
+		}
+		check(t, ns2.standby().Stop())
+		must(ns2.standby().Run(ctx, "-format", "-force"))(t)
+		ns2.writerDies()
+		var writing sync.WaitGroup
+		var done atomic.Bool
+		writing.Go(func() {
+			for ; !done.Load(); time.Sleep(100 * time.Millisecond) {
+				if err := ns1.write(1); err != nil {
+					t.Errorf("the NameNode of ns1 has failed: %v", err)
+					return
+				}
+			}
+		})
+		defer writing.Wait()
+		defer done.Store(true)
+		ns2.follow()
+		ns2.requireAllEdits()
+	})
+}
+
+// TestAdvice_SharedNodesNoActive: with two nameservices, the steps activate a NameNode of the right one.
+func TestAdvice_SharedNodesNoActive(t *testing.T) {
+	onOurs(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+		_, ns2 := sharedNodes(t, ctx, site)
+		check(t, ns2.writer.Start(ctx))
+		ns2.pasteOnce("no NameNode is active")
+		check(t, ns2.write(1))
+	})
+}
+
+// TestAdvice_TwoDisksLost: if two nodes lose their disks after a failover, the advice keeps the journal of the third.
+func TestAdvice_TwoDisksLost(t *testing.T) {
+	withOperator(t, nil, func(_ *testing.T, _ context.Context, o *operator) {
+		o.failOverAndWork()
+		o.awaitAll()
+		o.killNameNodes()
+		o.loseDisks(o.Journals[1:]...)
+		o.follow()
+		o.requireBothHaveAll()
+	})
+}
+
+// TestAdvice_LastActive: if two nodes lose their disks while the third is down, the NameNode that was active last takes over with all edits.
+func TestAdvice_LastActive(t *testing.T) {
+	withOperator(t, nil, func(_ *testing.T, _ context.Context, o *operator) {
+		o.failOverAndWork()
+		o.awaitAll()
+		o.Journals[nodeA].Kill()
+		o.work()
+		o.killNameNodes()
+		o.loseDisks(o.Journals[1:]...)
+		o.follow()
+		o.requireBothHaveAll()
+	})
+}
+
+// TestAdvice_RevertedMajority: if two nodes are reverted to a snapshot while the third is down, the NameNode that was active last takes
+// over with all edits.
+func TestAdvice_RevertedMajority(t *testing.T) {
+	withOperator(t, nil, func(t *testing.T, _ context.Context, o *operator) {
+		for _, j := range o.Journals[1:] {
+			run(t, "cp", "-a", j.Current(hadoop.JournalID), j.Edits+".snapshot")
+		}
+		o.failOverAndWork()
+		o.awaitAll()
+		o.Journals[nodeA].Kill()
+		check(t, o.write(5))
+		o.killNameNodes()
+		o.revertToSnapshot(o.Journals[1:])
+		o.follow()
+		o.requireBothHaveAll()
+	})
+}
+
+// TestAdvice_MissedFailover: if the only node that keeps its disk has missed a failover, the advice ends with the edits of both NameNodes.
+func TestAdvice_MissedFailover(t *testing.T) {
+	withOperator(t, nil, func(t *testing.T, _ context.Context, o *operator) {
+		o.Journals[nodeA].Kill()
+		check(t, o.write(3))
+		o.failOverAndWork()
+		o.killNameNodes()
+		o.loseDisks(o.Journals[1:]...)
+		o.follow()
+		o.requireBothHaveAll()
+	})
+}
+
+// TestAdvice_RestartedSurvivor: if the only node that keeps its disk was restarted in the last segment, the advice ends with all edits.
+func TestAdvice_RestartedSurvivor(t *testing.T) {
+	withOperator(t, nil, func(t *testing.T, _ context.Context, o *operator) {
+		o.whileStopped(o.Journals[:1], func(string) {})
+		for range 3 { // A heartbeat tells the restarted node the committed txid, at most once a second.
+			check(t, o.write(3))
+			time.Sleep(1100 * time.Millisecond)
+		}
+		o.killNameNodes()
+		o.loseDisks(o.Journals[1:]...)
+		o.follow()
+		if !slices.Contains(o.asked, string(remedy.LastEdits)) {
+			t.Errorf("status has only asked about %q", o.asked)
+		}
+		o.requireBothHaveAll()
+	})
+}
+
+// TestAdvice_InitializeAgain: if all disks are lost after a failover, the manual's way to initialize the journal keeps all edits.
+func TestAdvice_InitializeAgain(t *testing.T) {
+	withOperator(t, nil, func(t *testing.T, _ context.Context, o *operator) {
+		o.failOverAndWork()
+		o.killNameNodes()
+		o.loseDisks(o.Journals...)
+		o.pasteOnce(string(remedy.Reinitialize))
+		last := o.lastActive()
+		copyOwnEdits(t, o.standby(), last)
+		o.paste(last.RPC, o.commandsOnPage("initialize"))
+		o.activateByPage(last)
+		o.follow()
+		o.requireBothHaveAll()
+	})
+}
+
+// TestAdvice_OnlyCopy: steps that are pasted with their placeholders unfilled do not erase a standby that has the only copy of some edits.
+func TestAdvice_OnlyCopy(t *testing.T) {
+	withOperator(t, nil, func(t *testing.T, ctx context.Context, o *operator) {
+		snapshots := []string{o.writer.Directory()}
+		for _, j := range o.Journals {
+			snapshots = append(snapshots, j.Edits)
+		}
+		for _, dir := range snapshots {
+			run(t, "cp", "-a", dir, dir+".snapshot")
+		}
+		o.work()
+		o.rollForStandby()
+		o.writer.Kill()
+		for _, j := range o.Journals {
+			j.Kill()
+		}
+		for _, dir := range snapshots {
+			check(t, os.RemoveAll(dir))
+			check(t, os.Rename(dir+".snapshot", dir))
+		}
+		check(t, o.StartJournals(ctx))
+		check(t, o.writer.Start(ctx))
+		o.activate(o.writer)
+
+		o.forgetful = true
+		o.pasteOnce("may have the only copy")
+		o.paste(o.standby().RPC, o.commandsOnPage("bootstrap"))
+		requirePaths(t, ctx, o.standby(), o.acknowledged)
+		o.forgetful = false
+		o.follow()
+		o.requireBothHaveAll()
+	})
+}
+
+// TestAdvice_DeletedSegments: if a standby needs deleted segments that are newer than the last fsimage, the active NameNode saves its
+// namespace before the bootstrap.
+func TestAdvice_DeletedSegments(t *testing.T) {
+	withOperator(t, noSync, func(t *testing.T, ctx context.Context, o *operator) {
+		o.standby().Kill()
+		o.work()
+		o.deleteSegment(0)
+		if o.standby().Start(ctx) == nil {
+			t.Fatal("the standby starts without the deleted edits")
+		}
+		o.pasteOnce("Do not restart the active NameNode")
+		o.forgetful = true
+		o.pasteOnce("-bootstrapStandby")
+		if images, _ := o.standby().Images(); !slices.Equal(images, []int64{0}) {
+			t.Fatalf("without a copy of its directory, the standby's fsimages have become %v", images)
+		}
+		o.forgetful = false
+		o.pasteOnce("-bootstrapStandby")
+		o.requireBothHaveAll()
+	})
+}
+
+// TestAdvice_SavingNamespace: a node that has just joined is no reason to restart a NameNode that is saving its namespace.
+func TestAdvice_SavingNamespace(t *testing.T) {
+	withOperator(t, nil, func(t *testing.T, ctx context.Context, o *operator) {
+		// The NameNode blocks when it opens this pipe, between the end of one segment and the start of the next.
+		name := fmt.Sprintf("fsimage.ckpt_%019d", must(o.writer.LastTxID())(t)+1)
+		run(t, "mkfifo", filepath.Join(o.writer.Directory(), "current", name))
+		o.loseDisks(o.Journals[nodeC])
+		o.pasteOnce("journalnode join")
+		check(t, o.writer.SetSafeMode(ctx, true))
+		process := o.writer.Process
+		var saving sync.WaitGroup
+		saving.Go(func() { _, _ = o.writer.Call(ctx, "saveNamespace", nil) }) // It fails when the test kills the NameNode.
+		defer saving.Wait()
+		defer process.Kill()
+		for end := time.Now().Add(time.Minute); !strings.Contains(process.FullLog(), "Finalizing edits file "+
+			filepath.Join(o.writer.Directory(), "current", "edits_inprogress_0000000000000000013")); time.Sleep(100 * time.Millisecond) {
+			if time.Now().After(end) {
+				t.Fatal("the NameNode does not end its segment")
+			}
+		}
+		o.pasteOnce("saving its namespace")
+		if !process.Running() {
+			t.Error("the steps have stopped the NameNode")
+		}
+	})
+}
+
+// TestAdvice_StartupSafeMode: the steps save the namespace of a NameNode that waits for its DataNodes, and leave it in safe mode.
+func TestAdvice_StartupSafeMode(t *testing.T) {
+	withOperator(t, noSync, func(t *testing.T, ctx context.Context, o *operator) {
+		o.work()
+		o.killNameNodes()
+		check(t, o.Reconfigure(hadoop.Properties{"dfs.namenode.safemode.min.datanodes": "1"}))
+		check(t, o.writer.Start(ctx))
+		o.whileStopped(o.Journals, func(current string) {
+			check(t, os.Remove(must(filepath.Glob(filepath.Join(current, "edits_0*")))(t)[1]))
+		})
+		o.activate(o.writer)
+		o.pasteOnce("-saveNamespace")
+		if images := must(o.writer.Images())(t); slices.Max(images) == 0 {
+			t.Error("the NameNode has not saved its namespace")
+		}
+		if mode := must(o.DFSAdmin(ctx, "-fs", "hdfs://"+o.writer.RPC, "-safemode", "get"))(t); !strings.Contains(mode, "is ON") {
+			t.Errorf("before any DataNode has reported: %s", mode)
+		}
+	})
+}
+
+// TestAdvice_RefusedStart: status shows why the nodes have refused a NameNode whose own edits are one txid ahead, and the manual's steps
+// make it active.
+func TestAdvice_RefusedStart(t *testing.T) {
+	withOperator(t, nil, func(t *testing.T, ctx context.Context, o *operator) {
+		check(t, o.writer.RollEdits(ctx))
+		o.awaitAll()
+		o.killNameNodes()
+		o.whileStopped(o.Journals, func(current string) {
+			check(t, os.Remove(must(filepath.Glob(filepath.Join(current, "edits_inprogress_*")))(t)[0]))
+		})
+		o.activateByPage(o.writer)
+		o.endsItself(o.writer)
+		o.requireAsOnPage("refused")
+		if t.Failed() {
+			return
+		}
+		o.follow()
+		o.requireBothHaveAll()
+	})
+}
+
+// TestAdvice_ReplacedPods: after a checkpoint, the manual's steps bring back a cluster whose nodes have kept only their VERSION files.
+func TestAdvice_ReplacedPods(t *testing.T) {
+	withOperator(t, nil, func(t *testing.T, _ context.Context, o *operator) {
+		o.saveNamespace(o.writer)
+		o.awaitAll()
+		o.stopNameNodes()
+		finalized := func(j *hadoop.JournalNode) int {
+			return len(must(filepath.Glob(j.Current(hadoop.JournalID) + "/edits_0*-*[0-9]"))(t))
+		}
+		for _, j := range o.Journals {
+			before := finalized(j)
+			o.whileStopped([]*hadoop.JournalNode{j}, func(current string) {
+				version := must(os.ReadFile(filepath.Join(current, "VERSION")))(t)
+				check(t, os.RemoveAll(filepath.Dir(current)))
+				check(t, os.MkdirAll(current, 0o755))
+				check(t, os.WriteFile(filepath.Join(current, "VERSION"), version, 0o644))
+			})
+			// The last pod may fetch nothing, because no other node votes.
+			for end := time.Now().Add(15 * time.Second); finalized(j) < before && time.Now().Before(end); {
+				time.Sleep(100 * time.Millisecond)
+			}
+		}
+		o.follow()
+		if !slices.Contains(o.asked, string(remedy.RefusedStart)) {
+			t.Errorf("status has only asked about %q", o.asked)
+		}
+		o.requireBothHaveAll()
+	})
+}
+
+// TestAdvice_Forbidden: if /jmx denies the caller, fsck and status report the missing permission, and stop no node.
+func TestAdvice_Forbidden(t *testing.T) {
+	withOperator(t, nil, func(t *testing.T, _ context.Context, o *operator) {
+		for _, j := range o.Journals {
+			check(t, j.Configure(o.Properties().With(hadoop.Properties{
+				"hadoop.security.authorization": "true", "hadoop.security.instrumentation.requires.admin": "true",
+				"dfs.cluster.administrators": superuser(t),
+			})))
+			j.Kill()
+			check(t, j.Launch())
+			check(t, j.WaitListening(o.ctx))
+			o.work()
+		}
+		for _, command := range []string{"fsck", "status"} {
+			output := o.paste(o.Journals[0].RPC, "HADOOP_USER_NAME=guest journalnode "+command)
+			if !strings.Contains(output, "403") || !strings.Contains(output, "permission") || strings.Contains(output, "--repair") {
+				t.Errorf("%s does not report the missing permission", command)
+			}
+			o.pasteSteps(output)
+		}
+		check(t, o.write(1))
+	})
+}
+
+// TestAdvice_RollingUpgrade: during a rolling upgrade, status leaves the restart of a NameNode to the operator.
+func TestAdvice_RollingUpgrade(t *testing.T) {
+	withOperator(t, hadoop.Properties{"dfs.namenode.checkpoint.check.period": "1"}, func(t *testing.T, _ context.Context, o *operator) {
+		(&rollingUpgrade{upgradePair: &upgradePair{pair: o.pair}}).prepare()
+		o.awaitAll()
+		o.whileStopped(o.Journals, func(string) {})
+		process := o.writer.Process
+		o.pasteOnce("a rolling upgrade may be in progress")
+		if !process.Running() {
+			t.Error("the steps have stopped the NameNode")
+		}
+	})
+}
+
+// TestAdvice_JavaStaysStopped: the steps do not start a Java JournalNode on a directory that the repair has marked as wiped.
+func TestAdvice_JavaStaysStopped(t *testing.T) {
+	onOurs(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+		o := unstartedOperator(t, ctx, site, hadoop.ClusterOptions{Journals: []hadoop.Kind{hadoop.Ours, hadoop.Ours, hadoop.Java}})
+		o.begin(nil)
+		o.work()
+		o.whileStopped(o.Journals[nodeC:], func(current string) { check(t, os.Truncate(filepath.Join(current, "last-promised-epoch"), 0)) })
+		o.pasteOnce("fsck --repair")
+		o.requireShown("keep this node out of failovers")
+		if o.Journals[nodeC].Running() {
+			t.Error("the Java JournalNode is running")
+		}
+		check(t, o.write(1))
+	})
+}
+
+// TestAdvice_AutomaticFailover: with automatic failover, the steps start a ZKFC.
+func TestAdvice_AutomaticFailover(t *testing.T) {
+	onOurs(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+		o := unstartedOperator(t, ctx, site, hadoop.ClusterOptions{AutomaticFailover: true})
+		o.startStandbys(nil)
+		check(t, o.StartZooKeeper(ctx))
+		check(t, o.FormatZK(ctx))
+		o.follow()
+		check(t, o.write(1))
+	})
+}

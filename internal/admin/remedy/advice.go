@@ -1,0 +1,132 @@
+// Package remedy turns the findings of package diagnose into advice for an operator. It performs no I/O.
+//
+// The advice follows five rules:
+//
+//  1. Each kind of destructive step has one constructor, which checks the step's precondition. The constructors are in stopnode.go and
+//     namenodes.go.
+//  2. If a fact is missing, or only a person can know it, the advice is a Question. The manual has the commands for each answer.
+//  3. A node is stopped only if every journal with a working writer can spare it.
+//  4. Nothing destructive runs after a failure or an unfilled placeholder. A destructive step that depends on another host's success is
+//     left to the next run of status.
+//  5. Repeating the advice ends in a working cluster or in a Question.
+//
+// causes.go chooses the advice for each cause, and nodes.go for the faults of single nodes.
+package remedy
+
+import (
+	"fmt"
+
+	"github.com/dustin/go-humanize/english"
+
+	"gojn/internal/admin/diagnose"
+	"gojn/internal/cluster/quorum"
+	"gojn/internal/fault"
+)
+
+// Advice is what an operator should do next about a journal. If it has a Question, none of its steps is destructive.
+type Advice struct {
+	Next     []Step    `json:"next"`
+	Question *Question `json:"question,omitempty"`
+	// StopsNode is set if the steps stop a JournalNode, and so affect all journals of that node.
+	StopsNode bool `json:"-"`
+}
+
+// A Step is a shell command.
+type Step struct {
+	// On names the hosts on which to run the command. It is empty if any host will do.
+	On      string `json:"on,omitempty"`
+	Command string `json:"command"`
+	Note    string `json:"note,omitempty"`
+	// Chained is set if the command may run only after the previous one has succeeded.
+	Chained bool `json:"-"`
+}
+
+// A Question is a decision that is left to the operator.
+type Question struct {
+	// Text states the facts and asks the question.
+	Text    string  `json:"text"`
+	Section Section `json:"manual"`
+}
+
+func (q Question) String() string { return q.Text + " See " + string(q.Section) }
+
+// A Section is a link to the part of the manual that explains how to decide a Question.
+type Section string
+
+// The sections.
+const (
+	StopNode        Section = fault.StopNodeSection
+	RestartNameNode Section = "troubleshooting.md#restart-a-namenode"
+	SaveNamespace   Section = "troubleshooting.md#save-the-namespace"
+	Bootstrap       Section = "troubleshooting.md#bootstrap-a-namenode"
+	Format          Section = "troubleshooting.md#after-a-format-from-the-wrong-host"
+	Reinitialize    Section = "troubleshooting.md#initialize-the-journal-again"
+	RefusedStart    Section = "troubleshooting.md#cant-start-a-log-segment-at-txid"
+	StandbyAhead    Section = "troubleshooting.md#a-standby-is-ahead"
+	Overlap         Section = "troubleshooting.md#invalid-log-manifest"
+	LostDisks       Section = "troubleshooting.md#most-disks-were-lost"
+	OtherCluster    Section = "troubleshooting.md#incompatible-namespaceid-incompatible-clusterid"
+	LastEdits       Section = "troubleshooting.md#no-node-has-the-last-edits"
+	MissingSegments Section = "troubleshooting.md#segments-are-missing"
+	OldList         Section = "troubleshooting.md#a-namenode-has-an-old-list-of-journalnodes"
+	Diverged        Section = "fsck.md#diverged-edit-logs"
+	CopiedFiles     Section = "monitoring.md#voteerror"
+	NotFetched      Section = "monitoring.md#journalsegmentsmissing"
+	HighPromise     Section = quorum.PromiseSection
+	StatusCommand   Section = "commands.md#status"
+)
+
+// Lines formats the advice for a terminal. The indented lines below each heading can be pasted into a shell together.
+func (a Advice) Lines() []string {
+	var lines []string
+	for i, step := range a.Next {
+		if i == 0 || step.On != a.Next[i-1].On {
+			lines = append(lines, heading(step.On))
+		}
+		line := "    " + step.Command
+		if i+1 < len(a.Next) && a.Next[i+1].Chained {
+			line += " &&"
+		}
+		if step.Note != "" {
+			line += "  # " + step.Note
+		}
+		lines = append(lines, line)
+	}
+	if a.Question != nil {
+		lines = append(lines, "decide: "+a.Question.String())
+	}
+	return lines
+}
+
+func heading(hosts string) string {
+	if hosts == "" {
+		return "next:"
+	}
+	return "next, on " + hosts + ":"
+}
+
+func (a Advice) isEmpty() bool { return len(a.Next) == 0 && a.Question == nil }
+
+// run returns the advice to run the steps on the hosts, each only if the previous one has succeeded.
+func run(hosts string, steps ...Step) Advice {
+	for i := range steps {
+		steps[i].On = hosts
+		steps[i].Chained = i > 0
+	}
+	return Advice{Next: steps}
+}
+
+// ask returns advice that consists of a question.
+func ask(section Section, format string, args ...any) Advice {
+	return Advice{}.thenAsk(section, format, args...)
+}
+
+// thenAsk adds a question to steps that are not destructive.
+func (a Advice) thenAsk(section Section, format string, args ...any) Advice {
+	a.Question = &Question{Text: fmt.Sprintf(format, args...), Section: section}
+	return a
+}
+
+func joinNames(names []string) string { return english.WordSeries(names, "and") }
+
+func nodeNames(nodes []diagnose.Node) string { return joinNames(diagnose.Addresses(nodes)) }

@@ -1,0 +1,67 @@
+package remedy
+
+import (
+	"encoding/json"
+	"errors"
+	"net/netip"
+	"os"
+	"strings"
+	"testing"
+
+	"gojn/internal/admin/admintest"
+	"gojn/internal/admin/diagnose"
+	"gojn/internal/cluster/quorum"
+	"gojn/internal/testing/nodetest"
+)
+
+// factsOf diagnoses a scenario. All facts are known unless an option says otherwise.
+func factsOf(s admintest.Scenario) (diagnose.Diagnosis, Facts) {
+	d := diagnose.Journal(s.Journals[0])
+	facts := Facts{Dirs: map[string]string{}, RollingUpgrade: quorum.No}
+	for _, n := range d.Nodes {
+		facts.Dirs[n.Address] = "/jn/ns1"
+	}
+	for _, other := range s.Journals[1:] {
+		facts.Others = append(facts.Others, diagnose.Journal(other))
+	}
+	for _, option := range s.Options {
+		switch option {
+		case "rolling-upgrade":
+			facts.RollingUpgrade = quorum.Yes
+		case "unlisted":
+			facts.OthersError = errors.New("the journals could not be listed")
+		case "other-dirs":
+			facts.Dirs = map[string]string{"jn1:8485": "/jn/ns1", "jn2:8485": "/disk 2/ns1"}
+		case "alias":
+			ip := []netip.AddrPort{netip.MustParseAddrPort("10.0.1.1:8485")}
+			facts.Resolved = map[string][]netip.AddrPort{"jn1:8485": ip, "alias:8485": ip}
+		}
+	}
+	return d, facts
+}
+
+func TestAdvice(t *testing.T) {
+	admintest.Compare(t, "testdata/advice.txtar", func(s admintest.Scenario) []string { return Advise(factsOf(s)).Lines() })
+}
+
+func TestAdviceAsJSON(t *testing.T) {
+	for scenario, want := range map[string]string{
+		"":                `{"next":[]}`,
+		"jn3 restarted":   `{"next":[{"command":"hdfs dfsadmin -fs hdfs://ns1 -rollEdits"}]}`,
+		"jn123 formatted": `{"next":[],"question":{"text":"Was the format a mistake?","manual":"` + string(Format) + `"}}`,
+	} {
+		if got, err := json.Marshal(Advise(factsOf(admintest.Parse(scenario)))); string(got) != want {
+			t.Errorf("%q: %s, %v", scenario, got, err)
+		}
+	}
+}
+
+func requireInManual(t *testing.T, section Section) {
+	t.Helper()
+	page, anchor, _ := strings.Cut(string(section), "#")
+	text, err := os.ReadFile("../../../docs/" + page)
+	nodetest.Must(t, err)
+	if !strings.Contains(strings.NewReplacer(" ", "-", "'", "", ",", "").Replace(strings.ToLower(string(text))), "#-"+anchor+"\n") {
+		t.Errorf("the manual has no section %s", section)
+	}
+}

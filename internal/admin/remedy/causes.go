@@ -1,0 +1,241 @@
+package remedy
+
+import (
+	"fmt"
+	"net/netip"
+	"slices"
+
+	"gojn/internal/admin"
+	"gojn/internal/admin/diagnose"
+	"gojn/internal/base/shell"
+	"gojn/internal/cluster/quorum"
+	"gojn/internal/core/storage"
+	"gojn/internal/fault"
+)
+
+// Facts are what the advice needs in addition to a journal's diagnosis.
+type Facts struct {
+	// Dirs maps a node's address to the journal's directory on that node. The steps have a placeholder for a directory that is missing.
+	Dirs map[string]string
+	// Others are the other journals that the nodes may serve. If some could not be examined, OthersError is the reason.
+	Others      []diagnose.Diagnosis
+	OthersError error
+	// Resolved maps a node's address to its IP addresses, because another journal may list the node under a different name.
+	Resolved map[string][]netip.AddrPort
+	// RollingUpgrade tells whether the nameservice is in a rolling upgrade.
+	RollingUpgrade quorum.Verdict
+}
+
+// An adviser builds the advice for one journal. Its methods return empty advice if a later finding has to be resolved first.
+type adviser struct {
+	diagnose.Diagnosis
+	Facts
+	// nested is set while the adviser looks for steps that would let a writer spare a node. It prevents an endless recursion.
+	nested bool
+}
+
+// Advise returns the advice for the first finding that can be resolved now. The advice is empty only if nothing is wrong.
+func Advise(d diagnose.Diagnosis, facts Facts) Advice {
+	a := adviser{Diagnosis: d, Facts: facts}
+	var advice Advice
+	for _, f := range d.Findings {
+		if advice.isEmpty() {
+			advice = a.forFinding(f)
+		}
+	}
+	if advice.isEmpty() && !d.OK() {
+		advice = ask(RestartNameNode, "No step is known to be safe. Which NameNode should be active, and what does its log report?")
+	}
+	if names := a.workingNeighbors(); advice.Question != nil && len(names) > 0 {
+		advice.Question.Text = fmt.Sprintf("The nodes also serve a working NameNode of %s. %s", joinNames(names), advice.Question.Text)
+	}
+	if advice.Next == nil {
+		advice.Next = []Step{} // JSON has an empty list.
+	}
+	return advice
+}
+
+// Postponed replaces a journal's steps while those of the journal first stop its nodes. Each list of steps was checked against the
+// present state, which the other list would change.
+func Postponed(journal, first string) Advice {
+	return run("", Step{Command: "journalnode status --journal " + shell.Quote(journal), Note: "after the steps for " + first})
+}
+
+var showNodeList = Step{Command: "hdfs getconf -confKey dfs.namenode.shared.edits.dir"}
+
+func (a adviser) forFinding(f diagnose.Finding) Advice {
+	switch f.Cause {
+	case diagnose.ListedTwice:
+		return anywhere(fault.Fault{Kind: fault.ListedTwice})
+	case diagnose.Formatted:
+		return a.forFormat(f.Undo)
+	case diagnose.ForeignNameNode:
+		return run(a.hostOf(f.NameNode), showNodeList).thenAsk(OtherCluster,
+			"Is NameNode %s meant to use this journal, and which of the two has the right namespace? Do not format anything.", f.NameNode.Name())
+	case diagnose.Divided:
+		return ask(OtherCluster, "Which namespace is in the NameNodes' VERSION files? Do not format anything.")
+	case diagnose.AllWiped:
+		return a.forWipedMajority()
+	case diagnose.StraySegment:
+		return a.onNodes(f.Nodes, moveAside(f.Overlap.Newer))
+	case diagnose.Overlap:
+		return a.forOverlap(f)
+	case diagnose.LostEdits:
+		return a.forLostEdits(f)
+	case diagnose.StandbyAhead:
+		return a.forStandbyAhead(f)
+	case diagnose.MissedRollback:
+		return a.bootstrap(f.NameNode)
+	case diagnose.Purged:
+		return a.forPurged(f)
+	case diagnose.Hole:
+		return a.forHole(f.Range)
+	case diagnose.Deposed, diagnose.SegmentClosed:
+		return a.restartNameNode(f.NameNode, "no edit is lost")
+	case diagnose.OtherList:
+		return a.forOtherList(f.NameNode)
+	case diagnose.ScarceSegment:
+		return a.onNodes(f.Nodes, repair)
+	case diagnose.RefusedGap:
+		return ask(RefusedStart, "Does that NameNode have the right namespace, or has it applied edits that were dropped?")
+	case diagnose.RefusedAgain:
+		return ask(RefusedStart, "Why can that NameNode not read the last edits?")
+	case diagnose.UnknownWriter:
+		return ask(StatusCommand, "Are these the current site files of the NameNodes?")
+	case diagnose.NoActive:
+		return a.activate()
+	case diagnose.NoStandby:
+		return a.forNoStandby()
+	}
+	return a.forNodes(f.Nodes)
+}
+
+// RestartBackup is the last step in undoing a format.
+var RestartBackup = Step{
+	On:      "the machine of 'backup --every', if there is one",
+	Command: "systemctl restart gojn-backup",
+	Note:    "it exited because of the format",
+}
+
+// forFormat has steps only if the operator's intention is known: the undo has begun, or a majority still has the old journal.
+func (a adviser) forFormat(plan quorum.Undoing) Advice {
+	var silent, voting, wiped []diagnose.Node
+	for i, part := range plan.Parts {
+		node := a.NodesAt(a.Polls.Now.Nodes[i].Address)
+		switch {
+		case part == quorum.IsSilent:
+			silent = append(silent, node...)
+		case part.Done():
+		case plan.Votes(i):
+			voting = append(voting, node...)
+		default:
+			wiped = append(wiped, node...)
+		}
+	}
+	switch {
+	case len(silent) > 0: // They may have a copy, or the journal.
+		return a.forNodes(silent)
+	case plan.Possible != quorum.Yes:
+		return ask(Reinitialize, "Too few nodes have a copy to undo the format. Was it a mistake, and which NameNode has all edits?")
+	case plan.GivesUp:
+		return ask(Format, "Was the format a mistake, and may all changes since the format be lost?")
+	case len(plan.Left) == 0:
+		return ask(Format, "Was the format a mistake?")
+	case !plan.Back && slices.ContainsFunc(a.NameNodes, admin.NameNode.IsRunning):
+		return ask(Format, "The undo cannot continue while a NameNode of %s is running. May all of them be stopped?", a.Journal)
+	}
+	undo := func(dir string) fault.Remedy {
+		r := fault.Fault{Kind: fault.HalfUndone}.Remedy(dir)
+		if plan.Copy != "" {
+			r.Command += " --copy " + plan.Copy
+		}
+		return r
+	}
+	if len(voting) > 0 && len(wiped) > 0 { // The nodes without a usable copy must wait until a majority has the journal.
+		return a.onNodes(voting, undo)
+	}
+	advice := a.onNodes(append(voting, wiped...), undo)
+	if advice.StopsNode {
+		advice.Next = append(advice.Next, RestartBackup)
+	}
+	return advice
+}
+
+// forOverlap only shows the conflicting edits. A standby may have saved them in an fsimage, which no response reveals.
+func (a adviser) forOverlap(f diagnose.Finding) Advice {
+	_, overwritten := f.Overlap.Ranges()
+	dump := func(dir string) fault.Remedy {
+		return fault.Remedy{Command: fmt.Sprintf("journalnode edits dump --from %d %s", overwritten.First, inCurrent(dir, f.Overlap.Older))}
+	}
+	return a.onNodes(f.Nodes[:1], dump).thenAsk(Overlap, "The first file is on %s. May its txids %s be discarded?",
+		nodeNames(f.Nodes), overwritten)
+}
+
+func (a adviser) forLostEdits(f diagnose.Finding) Advice {
+	writing := a.HasWorkingWriter() && !a.Idle // What it has written is in no other copy.
+	switch {
+	case f.Loss.Overwritten || writing:
+		return run("", Step{Command: "journalnode fsck"}).thenAsk(Diverged,
+			"A NameNode has written to %s since. Which edit log is correct? Do not stop a node until you know.", nodeNames(f.Nodes))
+	case len(f.Loss.Holders) > 0:
+		return a.onNodes(f.Nodes, repair)
+	}
+	// A node that is down may have the edits.
+	down := a.Select(func(n diagnose.Node) bool { return n.HasKind(fault.NotRunning) })
+	advice := a.forNodes(down)
+	advice.Question = askForLastEdits(f.Nodes).Question
+	return advice
+}
+
+func (a adviser) forStandbyAhead(f diagnose.Finding) Advice {
+	if len(f.Loss.Holders) > 0 {
+		return a.forLostEdits(f)
+	}
+	return ask(StandbyAhead, "Were the last edits of NameNode %s dropped on purpose? Do not stop it until you know.", f.NameNode.Name())
+}
+
+// forPurged bootstraps the NameNode that needs purged edits. If no NameNode is active, another one must become active first.
+func (a adviser) forPurged(f diagnose.Finding) Advice {
+	if !a.NoneActive() {
+		return a.bootstrap(f.NameNode)
+	}
+	advice := a.activate()
+	if advice.Question == nil && len(a.usableStandbys()) == 0 {
+		return advice.thenAsk(MissingSegments, "If no NameNode can become active: does a directory or a backup have txids %s?", f.Range)
+	}
+	return advice
+}
+
+// forHole first has each NameNode that has applied the missing edits save them, and then bootstraps those that cannot get past the hole.
+func (a adviser) forHole(hole storage.Range) Advice {
+	running := slices.Concat(a.NameNodesIn(admin.NameNodeActive), a.NameNodesIn(admin.NameNodeStandby, admin.NameNodeObserver))
+	for _, n := range running {
+		if n.LastTxID >= hole.Last && n.CheckpointTxID < hole.Last {
+			return a.saveNamespace(n)
+		}
+	}
+	for _, n := range running {
+		if n.LastTxID < hole.Last && !a.NoneActive() {
+			return a.bootstrap(n)
+		}
+	}
+	return ask(MissingSegments, "Does a NameNode's directory or a backup have txids %s, or a later fsimage?", hole)
+}
+
+func (a adviser) forOtherList(n admin.NameNode) Advice {
+	show := run(a.hostOf(n), showNodeList)
+	if n.State == admin.NameNodeActive { // How it must hand over depends on the change.
+		return show.thenAsk(OldList, "Are you adding, removing or moving nodes, or are the site files of one host outdated?")
+	}
+	advice := a.restartNameNode(n, "if its site files have the right list")
+	advice.Next = run(a.hostOf(n), append(show.Next, advice.Next...)...).Next
+	return advice
+}
+
+func (a adviser) forNoStandby() Advice {
+	start := a.startNameNodes()
+	if a.Count(diagnose.Node.HasUndoneFormat) > 0 {
+		return start.thenAsk(Bootstrap, "If it does not start: did the format that was undone replace its directory too?")
+	}
+	return start
+}

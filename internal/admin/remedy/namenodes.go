@@ -1,0 +1,247 @@
+package remedy
+
+import (
+	"fmt"
+	"slices"
+
+	"gojn/internal/admin"
+	"gojn/internal/admin/diagnose"
+	"gojn/internal/base/shell"
+	"gojn/internal/cluster/quorum"
+	"gojn/internal/fault"
+)
+
+// This file has the only constructors of steps that act on a NameNode.
+
+// The services of Hadoop's packages.
+const (
+	nameNodeUnit = "hadoop-hdfs-namenode"
+	zkfcUnit     = "hadoop-hdfs-zkfc"
+)
+
+// roll rolls the edits if the active NameNode will survive that. It has no advice if some NameNode is about to become active, because
+// that starts a segment too.
+func (a adviser) roll() Advice {
+	if a.NoneActive() || a.Has(diagnose.SegmentClosed) {
+		return Advice{}
+	}
+	if err := a.MayRoll(); err != nil {
+		return ask(RestartNameNode, "A node waits for the next segment, but %v. Is a NameNode saving its namespace or becoming active? "+
+			"If so, wait for it.", err)
+	}
+	if active, ok := a.onlyActive(); ok && active.SafeMode {
+		return ask(SaveNamespace, "A node waits for the next segment, and NameNode %s does not roll in safe mode. Why is it in safe mode?",
+			active.Name())
+	}
+	authority := a.Polls.Now.Journal.Nameservice
+	if len(a.NameNodes) > 0 {
+		authority = a.NameNodes[0].Nameservice
+		if a.NameNodes[0].ID == "" {
+			authority = a.NameNodes[0].Address
+		}
+	}
+	switch {
+	case authority != "":
+		return run("", Step{Command: dfsadmin(authority) + " -rollEdits"})
+	case len(a.Others) > 0: // fs.defaultFS may name another nameservice.
+		return ask(StatusCommand, "A node waits for a roll of the edits. Which nameservice writes to %s?", a.Journal)
+	}
+	return run("", Step{Command: "hdfs dfsadmin -rollEdits"})
+}
+
+// saveNamespace has one NameNode write an fsimage. It leaves safe mode only if it has entered it, because a NameNode may be in safe mode
+// to wait for its DataNodes.
+func (a adviser) saveNamespace(n admin.NameNode) Advice {
+	if !n.HasReported() {
+		return askWhyUnreported(n)
+	}
+	if err := a.MayRoll(); n.State == admin.NameNodeActive && err != nil { // Saving rolls the edits.
+		if first := a.forNodes(a.withWorst(fault.NotRunning)); !first.isEmpty() {
+			return first
+		}
+		return ask(SaveNamespace, "NameNode %s must save its namespace, but %v. Is it saving already? Do not restart it.", n.Name(), err)
+	}
+	command := dfsadmin(n.Address) // With the nameservice, dfsadmin would call all NameNodes.
+	if n.SafeMode {
+		return run("", Step{Command: command + " -saveNamespace"})
+	}
+	return run("",
+		Step{Command: command + " -safemode get | grep OFF"},
+		Step{Command: command + " -safemode enter"},
+		Step{Command: fmt.Sprintf("{ %s -saveNamespace; %[1]s -safemode leave; }", command)})
+}
+
+// restartNameNode restarts a NameNode that cannot write anyway, provided that it can load its namespace again.
+func (a adviser) restartNameNode(n admin.NameNode, note string) Advice {
+	supersedes := func(other admin.NameNode) bool { return a.CompareRecency(other, n) > 0 }
+	deposed := a.Has(diagnose.Deposed) && slices.ContainsFunc(a.NameNodes, supersedes)
+	switch {
+	case !n.HasReported():
+		return askWhyUnreported(n)
+	case n.State == admin.NameNodeActive && !deposed && !a.Has(diagnose.SegmentClosed):
+		return ask(RestartNameNode, "Which NameNode became active last? Only the other one may be restarted.")
+	case !a.HasAllEditsAfter(n.CheckpointTxID):
+		return ask(MissingSegments, "NameNode %s needs a restart, but the journal lacks edits after its fsimage at txid %d. "+
+			"Does a NameNode's directory or a backup have them?", n.Name(), n.CheckpointTxID)
+	case a.RollingUpgrade != quorum.No:
+		return ask(RestartNameNode, "NameNode %s needs a restart, but a rolling upgrade may be in progress. "+
+			"With which release and options must it start?", n.Name())
+	}
+	return run(a.hostOf(n), Step{Command: "systemctl restart " + nameNodeUnit, Note: note})
+}
+
+// bootstrap copies the directories of a standby, and replaces them with another NameNode's fsimage.
+//
+// The standby must be behind the active NameNode, or have missed a rollback. Hadoop formats the standby first, and only then checks that
+// the journal continues the fsimage of the first NameNode that responds. So every running NameNode must have such an fsimage.
+func (a adviser) bootstrap(target admin.NameNode) Advice {
+	for _, n := range append([]admin.NameNode{target}, a.NameNodes...) {
+		switch {
+		case n.State == admin.NameNodeStarting:
+			return waitForStart(n)
+		case n.State != admin.NameNodeDown && !n.HasReported():
+			return ask(Bootstrap, "The state of the NameNode on %s is not known. Does the active NameNode have all edits?", a.hostOf(n))
+		}
+	}
+	active, ok := a.onlyActive()
+	if !ok || (target.LastTxID >= active.LastTxID && !a.Has(diagnose.MissedRollback)) {
+		return ask(Bootstrap, "NameNode %s may have the only copy of some edits. Which NameNode has the right namespace?", target.Name())
+	}
+	sources := append([]admin.NameNode{active}, a.NameNodesIn(admin.NameNodeStandby, admin.NameNodeObserver)...)
+	for _, source := range sources {
+		switch {
+		case source.Address == target.Address:
+		case source.CheckpointTxID > active.LastTxID, !a.HasAllEditsAfter(source.LastTxID):
+			return ask(Bootstrap, "NameNode %s cannot follow the journal either, and must not serve its fsimage. May it be stopped?",
+				source.Name())
+		case !a.HasAllEditsAfter(source.CheckpointTxID):
+			return a.saveNamespace(source)
+		}
+	}
+	if a.RollingUpgrade != quorum.No {
+		return ask(Bootstrap, "NameNode %s needs a new fsimage, but a rolling upgrade may be in progress. "+
+			"May it lose its fsimage for a rollback?", target.Name())
+	}
+	return run(a.hostOf(target),
+		Step{Command: "ls OWN_DIR/current/VERSION", Note: "OWN_DIR: its dfs.namenode.name.dir; copy a separate dfs.namenode.edits.dir first"},
+		Step{Command: "systemctl stop " + nameNodeUnit},
+		Step{Command: "cp -a OWN_DIR OWN_DIR.$(date +%s)"},
+		Step{Command: "hdfs namenode -bootstrapStandby -force", Note: "as the NameNode's user"},
+		Step{Command: "systemctl start " + nameNodeUnit})
+}
+
+// failOver brings back a node that has promised a higher epoch than the writer's. That works if every majority contains a node that
+// reports the promise to the next NameNode, which the other nodes do only if they run gojn.
+func (a adviser) failOver(node diagnose.Node) Advice {
+	ready := a.Count(func(n diagnose.Node) bool {
+		return n.Dependable || n.Worst().Kind == fault.PromisedMore || n.Worst().Kind == fault.AwaitsRoll
+	})
+	standbyHasOtherList := len(admin.InState(a.WithOtherLists(), admin.NameNodeStandby)) > 0
+	if ready < a.Majority || standbyHasOtherList || a.NoneActive() || a.Has(diagnose.NoStandby) {
+		return Advice{}
+	}
+	unaware := a.Count(func(n diagnose.Node) bool {
+		passesOn := n.IsGojn() && quorum.PassesOn(n.Promised, node.Promised)
+		return n.Promised < node.Promised && !passesOn
+	})
+	if unaware >= a.Majority {
+		return ask(HighPromise, "A failover may not bring %s back, because the other nodes do not pass its epoch on. When may HDFS be down?",
+			node.Address)
+	}
+	active, _ := a.onlyActive()
+	standbys := slices.DeleteFunc(a.usableStandbys(), func(n admin.NameNode) bool { return n.SafeMode })
+	// A failover would also end a safe mode that the operator has entered.
+	if !active.HasReported() || active.SafeMode || len(standbys) == 0 {
+		return ask(HighPromise, "Only a failover or a restart of the active NameNode brings %s back, and the NameNodes are not known to "+
+			"be ready for a failover. When may that happen?", node.Address)
+	}
+	return run("", Step{Command: haadmin(active) + " -failover " + active.ID + " " + standbys[0].ID, Note: "a roll does not help"})
+}
+
+// activate makes a NameNode active while none is. Any NameNode that can read the journal will do, unless the journal may lack acknowledged
+// edits. It then starts no NameNode either, because a ZKFC could choose the wrong one.
+func (a adviser) activate() Advice {
+	standbys := a.usableStandbys()
+	starting := a.NameNodesIn(admin.NameNodeStarting)
+	switch {
+	case a.Dependable() < a.Majority, a.Has(diagnose.UnknownWriter, diagnose.RefusedGap, diagnose.RefusedAgain):
+		return Advice{}
+	case a.majorityMayHaveLostEdits() && len(a.NameNodes) > 1:
+		return ask(LostDisks, "Most nodes may have lost edits, so a NameNode's directory may have the only copy of the last ones. "+
+			"Which NameNode was active last?")
+	case len(standbys) > 0 && standbys[0].AutomaticFailover:
+		return run(a.hostOf(standbys[0]), Step{Command: "systemctl start " + zkfcUnit, Note: "if it is running, check its log and ZooKeeper"})
+	case len(standbys) > 0:
+		return run("", Step{Command: haadmin(standbys[0]) + " -transitionToActive --forceactive " + standbys[0].ID})
+	case len(starting) > 0:
+		return waitForStart(starting[0])
+	}
+	return a.startNameNodes()
+}
+
+// majorityMayHaveLostEdits reports whether the journal has been in use, and a majority of the nodes may have lost edits that they
+// had acknowledged. A node that is behind has normally just missed the last edits, but after a repair it may have been reverted instead.
+func (a adviser) majorityMayHaveLostEdits() bool {
+	used := slices.ContainsFunc(a.Nodes, func(n diagnose.Node) bool { return n.Promised > 0 || n.Last > 0 }) ||
+		slices.ContainsFunc(a.NameNodes, func(n admin.NameNode) bool { return n.LastTxID > 0 })
+	repaired := func(n diagnose.Node) bool { return n.HasKind(fault.UnderRepair) }
+	afterRepair := slices.ContainsFunc(a.Nodes, repaired)
+	end := slices.MaxFunc(a.Nodes, byLastTxID).Last
+	kept := a.Count(func(n diagnose.Node) bool {
+		mayBeReverted := afterRepair && n.Last < end
+		return (isInformed(n) || repaired(n)) && !mayBeReverted
+	})
+	return used && len(a.Nodes)-kept >= a.Majority
+}
+
+// usableStandbys returns the standbys that can read the rest of the journal, the one that has most likely written last first.
+func (a adviser) usableStandbys() []admin.NameNode {
+	standbys := slices.DeleteFunc(a.NameNodesIn(admin.NameNodeStandby), func(n admin.NameNode) bool {
+		return !n.HasReported() || !a.HasAllEditsAfter(n.LastTxID)
+	})
+	slices.SortStableFunc(standbys, func(x, y admin.NameNode) int { return a.CompareRecency(y, x) })
+	return standbys
+}
+
+// startNameNodes starts the NameNodes that are down.
+func (a adviser) startNameNodes() Advice {
+	var hosts []string
+	for _, n := range a.NameNodesIn(admin.NameNodeDown) {
+		hosts = append(hosts, a.hostOf(n))
+	}
+	if len(hosts) == 0 {
+		return Advice{}
+	}
+	return run(joinNames(hosts),
+		Step{Command: "systemctl start " + nameNodeUnit, Note: "if it aborts again, look up its error in troubleshooting.md"})
+}
+
+func waitForStart(n admin.NameNode) Advice {
+	return run("", Step{Command: "journalnode status", Note: "when " + n.Name() + " has loaded its namespace"})
+}
+
+func askWhyUnreported(n admin.NameNode) Advice {
+	return ask(RestartNameNode, "NameNode %s has not reported its whole state (%s). Is it busy? If so, wait for it.", n.Name(), n.Error)
+}
+
+func (a adviser) onlyActive() (admin.NameNode, bool) {
+	active := a.NameNodesIn(admin.NameNodeActive)
+	if len(active) != 1 {
+		return admin.NameNode{}, false
+	}
+	return active[0], true
+}
+
+// hostOf returns the NameNode's host name, or its address if it shares the host with another NameNode.
+func (a adviser) hostOf(n admin.NameNode) string {
+	if slices.ContainsFunc(a.NameNodes, func(other admin.NameNode) bool { return other.Address != n.Address && other.Host() == n.Host() }) {
+		return n.Address
+	}
+	return n.Host()
+}
+
+func dfsadmin(authority string) string {
+	return "hdfs dfsadmin -fs " + shell.Quote("hdfs://"+authority)
+}
+
+func haadmin(n admin.NameNode) string { return "hdfs haadmin -ns " + shell.Quote(n.Nameservice) }

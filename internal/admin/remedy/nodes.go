@@ -1,0 +1,176 @@
+package remedy
+
+import (
+	"cmp"
+	"path"
+	"slices"
+
+	"gojn/internal/admin"
+	"gojn/internal/admin/diagnose"
+	"gojn/internal/base/shell"
+	"gojn/internal/cluster/quorum"
+	"gojn/internal/core/storage"
+	"gojn/internal/fault"
+)
+
+// A nodeRemedy returns the command that fixes a fault in the journal directory dir.
+type nodeRemedy func(dir string) fault.Remedy
+
+// repair is fsck --repair, which itself refuses any change that could lose edits.
+var repair nodeRemedy = fault.Fault{Kind: fault.Unreadable}.Remedy
+
+// moveAside renames a segment so that the node ignores it.
+func moveAside(segment string) nodeRemedy {
+	return func(dir string) fault.Remedy {
+		return fault.Remedy{Command: "mv " + inCurrent(dir, segment) + " " + inCurrent(dir, segment+".overlap"), Stopped: true}
+	}
+}
+
+func inCurrent(dir, name string) string {
+	return shell.Quote(path.Join(dir, storage.CurrentName, name))
+}
+
+// anywhere returns the remedy of a fault that can be fixed from any host.
+func anywhere(f fault.Fault) Advice {
+	r := f.Remedy("")
+	return run("", Step{Command: r.Command, Note: r.Note})
+}
+
+// forNodes returns the advice for the most urgent fault of the given nodes that can be fixed now.
+func (a adviser) forNodes(nodes []diagnose.Node) Advice {
+	faulty := slices.DeleteFunc(slices.Clone(nodes), func(n diagnose.Node) bool { return len(n.Faults) == 0 })
+	slices.SortStableFunc(faulty, func(x, y diagnose.Node) int { return fault.Compare(x.Worst(), y.Worst()) })
+	for _, n := range faulty {
+		if advice := a.forNode(n); !advice.isEmpty() {
+			return advice
+		}
+	}
+	return Advice{}
+}
+
+// forNode fixes a node's worst fault on all nodes that have it. The remedy comes from the table of faults, unless it depends on other nodes.
+func (a adviser) forNode(n diagnose.Node) Advice {
+	if n.Forbidden {
+		return ask(StatusCommand, "%s denies this user or host access to its HTTP port, and may be healthy. Who has that permission?", n.Address)
+	}
+	worst := n.Worst()
+	affected := a.withWorst(worst.Kind)
+	switch worst.Kind {
+	case fault.Unformatted, fault.Emptied:
+		return a.forUnformatted(affected)
+	case fault.FileWaits, fault.FileRejected, fault.EpochPutIn, fault.UnderRepair, fault.Wiped:
+		return a.forNoVote(n)
+	case fault.PromisedMore:
+		return a.failOver(n)
+	case fault.OpenSegmentCut, fault.OpenDamaged:
+		if a.Dependable() < a.Majority { // Otherwise the next roll or recovery replaces the segment.
+			return askForLastEdits(affected)
+		}
+		return a.roll()
+	case fault.AwaitsRoll:
+		return a.roll()
+	case fault.LacksSegments:
+		if n.Health == nil || n.Health.Sync == nil { // Stopping the node for a repair would only leave the next gap.
+			return ask(NotFetched, "%s is not known to download the segments that it lacks. Is dfs.journalnode.enable.sync true there?", n.Address)
+		}
+		return anywhere(worst)
+	case fault.Damaged:
+		return anywhere(worst)
+	case fault.NotRunning:
+		return a.onNodes(affected, a.startNode)
+	case fault.Overlap: // It is resolved as a fault of the whole journal.
+		return Advice{}
+	}
+	return a.onNodes(affected, worst.Remedy)
+}
+
+func (a adviser) withWorst(kind fault.Kind) []diagnose.Node {
+	return a.Select(func(n diagnose.Node) bool { return n.Worst().Kind == kind })
+}
+
+// startNode is the remedy for a node that is down. Such a node does not reveal whether the steps of a repair have left it stopped.
+func (a adviser) startNode(dir string) fault.Remedy {
+	r := fault.Fault{Kind: fault.NotRunning}.Remedy(dir)
+	if a.Count(func(n diagnose.Node) bool { return n.Kind == admin.Java }) > 0 {
+		r.Note += ". If a repair has left it stopped, switch it to gojn first"
+	}
+	return r
+}
+
+// forUnformatted has the nodes join the others, which requires a node to which a NameNode has written.
+func (a adviser) forUnformatted(nodes []diagnose.Node) Advice {
+	if a.Count(isInformed) > 0 {
+		locked := slices.ContainsFunc(nodes, func(n diagnose.Node) bool { return n.Health != nil && n.Health.Locked })
+		return a.onNodes(nodes, func(dir string) fault.Remedy {
+			join := quorum.NotFormatted.Remedy(dir)
+			join.Stopped = locked
+			return join
+		})
+	}
+	formatted := a.Select(func(n diagnose.Node) bool { return n.Formatted && !n.HasKind(fault.Emptied, fault.Unformatted) })
+	if len(formatted) >= a.Majority {
+		return a.forNodes(formatted)
+	}
+	showDisk := func(dir string) fault.Remedy { return fault.Remedy{Command: "df " + shell.Quote(path.Dir(dir))} }
+	return a.onNodes(nodes, showDisk).thenAsk(Reinitialize, "Are the disks only unmounted, or is the journal new or permanently lost?")
+}
+
+func isInformed(n diagnose.Node) bool { return n.Standing() == quorum.Informed }
+
+// forNoVote restores a node's vote, by a new segment if the other nodes are a majority.
+func (a adviser) forNoVote(n diagnose.Node) Advice {
+	if a.HelpFor(n) == quorum.RollEdits {
+		if a.MayRoll() == nil && !n.InQuorum && !a.WaitsForRoll(n) { // It has learned too high an epoch from another node.
+			return a.failOver(n)
+		}
+		return a.roll()
+	}
+	switch n.Worst().Kind {
+	case fault.Wiped:
+		if nodes := a.lackingLastEdits(); len(nodes) > 0 {
+			return askForLastEdits(nodes)
+		}
+		return a.forWipedMajority()
+	case fault.UnderRepair:
+		return a.finishRepair(n)
+	}
+	return ask(CopiedFiles, "Do the files that were copied into the directory of %s belong together, and do they have the last edits?", n.Address)
+}
+
+// forWipedMajority is for wiped nodes without whose votes no NameNode can become active. The node with the most edits must vote first.
+func (a adviser) forWipedMajority() Advice {
+	best := slices.MaxFunc(a.withWorst(fault.Wiped), byLastTxID)
+	// A node with an in-progress segment has lost only its epochs. An early gojn reports a repaired node as wiped too.
+	isEarly := len(best.Health.Faults) == 0
+	someRepaired := a.Count(func(n diagnose.Node) bool { return !n.Votes && n.Segment > 0 }) > 0
+	if best.Segment > 0 || (isEarly && someRepaired) {
+		return a.finishRepair(best)
+	}
+	return ask(LostDisks, "No NameNode can become active until %s is allowed to vote. The nodes end at txid %d, and later edits may have "+
+		"been acknowledged. Are the old directories permanently lost, and which NameNode was active last?",
+		best.Address, slices.MaxFunc(a.Nodes, byLastTxID).Last)
+}
+
+func byLastTxID(x, y diagnose.Node) int { return cmp.Compare(x.Last, y.Last) }
+
+// finishRepair runs the repair that restores a node's vote. That repair refuses unless the nodes have the last edits.
+func (a adviser) finishRepair(n diagnose.Node) Advice {
+	if nodes := a.lackingLastEdits(); len(nodes) > 0 {
+		return askForLastEdits(nodes)
+	}
+	return a.onNodes([]diagnose.Node{n}, repair)
+}
+
+// lackingLastEdits returns the nodes that have a corrupt in-progress segment, or know of a committed txid that no node has.
+func (a adviser) lackingLastEdits() []diagnose.Node {
+	var end storage.TxID
+	for _, n := range a.Nodes {
+		end = max(end, n.Last, n.Segment-1)
+	}
+	return a.Select(func(n diagnose.Node) bool { return n.Committed > end || n.HasKind(fault.OpenDamaged) })
+}
+
+func askForLastEdits(nodes []diagnose.Node) Advice {
+	return ask(LastEdits, "The last edits are missing or corrupt on %s, and perhaps on every node. Which NameNode was active last, and "+
+		"does its directory have them?", nodeNames(nodes))
+}

@@ -1,0 +1,221 @@
+package remedy
+
+import (
+	"cmp"
+	"fmt"
+	"net/netip"
+	"path"
+	"slices"
+	"strings"
+
+	"gojn/internal/admin/diagnose"
+	"gojn/internal/base/shell"
+	"gojn/internal/core/storage"
+	"gojn/internal/fault"
+)
+
+// editsDirPlaceholder stands for the edits directory of a node that has not reported it.
+const editsDirPlaceholder = "EDITS_DIR"
+
+// NeedsDirs reports whether the steps have a placeholder that Facts.Dirs could fill.
+func (a Advice) NeedsDirs() bool {
+	return slices.ContainsFunc(a.Next, func(step Step) bool { return strings.Contains(step.Note, editsDirPlaceholder) })
+}
+
+// onNodes returns the steps that apply a remedy to the nodes.
+func (a adviser) onNodes(nodes []diagnose.Node, remedy nodeRemedy) Advice {
+	if remedy("").Stopped {
+		return a.whileStopped(nodes, remedy)
+	}
+	return Advice{Next: a.groupByHosts(nodes, "", func(n diagnose.Node) []Step {
+		r := remedy(a.dirOn(n))
+		return []Step{explainPlaceholder(Step{Command: r.Command, Note: r.Note})}
+	})}
+}
+
+// whileStopped is the only constructor of steps that stop a JournalNode. It omits the nodes that some working writer cannot spare. If
+// that leaves none, it repairs that writer's other nodes first or, failing that, asks for downtime.
+func (a adviser) whileStopped(nodes []diagnose.Node, remedy nodeRemedy) Advice {
+	if a.OthersError != nil {
+		return ask(StopNode, "The repair must stop %s, but %v. Can all nameservices spare that?", nodeNames(nodes), a.OthersError)
+	}
+	spare := slices.DeleteFunc(slices.Clone(nodes), func(n diagnose.Node) bool { return len(a.checkStop(n).neededBy) > 0 })
+	if len(spare) > 0 {
+		// A repair queries the other nodes, so the nodes take turns even without a writer.
+		steps := a.groupByHosts(spare, ", in turn", func(n diagnose.Node) []Step { return a.stopAndApply(n, remedy) })
+		return Advice{Next: steps, StopsNode: true}
+	}
+	if a.nested {
+		return Advice{}
+	}
+	var journals []string
+	for _, d := range a.checkStop(nodes[0]).neededBy {
+		if first := a.nestedFor(d).forNodes(d.Nodes); first.Question == nil && len(first.Next) > 0 {
+			return first
+		}
+		journals = append(journals, d.Journal)
+	}
+	return ask(StopNode, "The repair of %s needs downtime of %s, whose NameNode cannot spare that node. When may its NameNodes be stopped?",
+		nodes[0].Address, joinNames(journals))
+}
+
+// nestedFor returns an adviser for the nodes of d, which is this adviser's journal or one of the others.
+func (a adviser) nestedFor(d diagnose.Diagnosis) adviser {
+	facts := a.Facts
+	if d.Journal != a.Journal {
+		others := slices.DeleteFunc(a.allJournals(), func(other diagnose.Diagnosis) bool { return other.Journal == d.Journal })
+		facts = Facts{Others: others, Resolved: a.Resolved}
+	}
+	return adviser{Diagnosis: d, Facts: facts, nested: true}
+}
+
+func (a adviser) allJournals() []diagnose.Diagnosis {
+	return append([]diagnose.Diagnosis{a.Diagnosis}, a.Others...)
+}
+
+// A stopCheck classifies the journals of a node by the effect of stopping the node.
+type stopCheck struct {
+	// neededBy lists the journals whose writer cannot spare the node, and sparedBy those whose writer can.
+	neededBy []diagnose.Diagnosis
+	sparedBy []string
+	// someUnaffected is set if a journal has no working writer, or one that does not use the node. Such a journal may have faults for
+	// which safe-to-restart would refuse forever.
+	someUnaffected bool
+}
+
+func (a adviser) checkStop(node diagnose.Node) stopCheck {
+	isNode := func(n diagnose.Node) bool { return a.sameNode(node, n) }
+	var check stopCheck
+	for _, d := range a.allJournals() {
+		matches := d.Select(isNode)
+		// A node that does not respond for one journal may still be serving that journal's writer.
+		mayBeUsed := slices.ContainsFunc(matches, diagnose.Node.MayServeWriter)
+		switch {
+		case len(matches) == 0:
+		case d.HasWorkingWriter() && d.Restart(isNode).Safe:
+			check.sparedBy = append(check.sparedBy, d.Journal)
+		case d.HasWorkingWriter() && mayBeUsed:
+			check.neededBy = append(check.neededBy, d)
+		default:
+			check.someUnaffected = true
+		}
+	}
+	return check
+}
+
+// sameNode reports whether two entries in the lists of JournalNodes lead to the same process.
+func (a adviser) sameNode(x, y diagnose.Node) bool {
+	sharesIP := slices.ContainsFunc(a.Resolved[x.Address], func(ip netip.AddrPort) bool { return slices.Contains(a.Resolved[y.Address], ip) })
+	return x.Address == y.Address || sharesIP || x.SameProcess(y.Node)
+}
+
+// workingNeighbors returns the other journals that have a working writer and share a node with this journal.
+func (a adviser) workingNeighbors() []string {
+	isShared := func(n diagnose.Node) bool {
+		return slices.ContainsFunc(a.Nodes, func(own diagnose.Node) bool { return a.sameNode(own, n) })
+	}
+	var names []string
+	for _, d := range a.Others {
+		if d.HasWorkingWriter() && slices.ContainsFunc(d.Nodes, isShared) {
+			names = append(names, d.Journal)
+		}
+	}
+	return names
+}
+
+// stopCommand returns the command that stops the node. With a working writer it begins with safe-to-restart, which brings back the node
+// that was restarted before, and refuses if another node has failed since the steps were printed.
+func (c stopCheck) stopCommand() string {
+	const stop = "systemctl stop " + fault.Unit
+	if len(c.sparedBy) == 0 {
+		return stop
+	}
+	guard := fault.SafeToStop
+	if c.someUnaffected {
+		for _, journal := range c.sparedBy {
+			guard += " --journal " + shell.Quote(journal)
+		}
+	}
+	return guard + " && " + stop
+}
+
+// stopAndApply returns the steps that stop one node, apply the remedy and start the node.
+//
+// A gojn node is started even after a failure: it withholds its vote where necessary, and its other journals need it. Any other node may
+// be the Java JournalNode, which always votes. It is started only after a success that has not marked the directory as wiped.
+func (a adviser) stopAndApply(n diagnose.Node, remedy nodeRemedy) []Step {
+	dir := a.dirOn(n)
+	r := remedy(dir)
+	steps := []Step{{Command: a.checkStop(n).stopCommand()}, {Command: r.Command, Note: r.Note, Chained: true}}
+	if !n.IsGojn() {
+		votes := fmt.Sprintf("test -e %s && ! grep -s ^withheld %s",
+			inCurrent(dir, storage.PromisedName), shell.Quote(path.Join(dir, storage.VoteName)))
+		steps = append(steps, Step{Command: votes, Chained: true,
+			Note: "if the node stays stopped, it needs gojn: the Java JournalNode would vote at once"})
+	}
+	steps = append(steps, Step{Command: "systemctl start " + fault.Unit, Chained: !n.IsGojn()})
+	if slices.ContainsFunc(steps, hasPlaceholder) {
+		steps[0].Chained = true
+		steps = slices.Insert(steps, 0, explainPlaceholder(Step{Command: "ls -d " + editsDirPlaceholder}))
+	}
+	return steps
+}
+
+func (a adviser) dirOn(n diagnose.Node) string {
+	return cmp.Or(a.Dirs[n.Address], path.Join(editsDirPlaceholder, a.Journal))
+}
+
+func hasPlaceholder(step Step) bool {
+	return strings.Contains(step.Command+step.Note, editsDirPlaceholder)
+}
+
+func explainPlaceholder(step Step) Step {
+	const explanation = editsDirPlaceholder + ": the node's dfs.journalnode.edits.dir, which it has not reported"
+	if hasPlaceholder(step) {
+		step.Note = strings.TrimPrefix(step.Note+". "+explanation, ". ")
+	}
+	return step
+}
+
+// groupByHosts returns the steps of all nodes, in the order of the configuration. It merges the nodes whose steps are the same, and
+// appends suffix to a list of several hosts.
+func (a adviser) groupByHosts(nodes []diagnose.Node, suffix string, stepsOf func(diagnose.Node) []Step) []Step {
+	type group struct {
+		hosts []string
+		steps []Step
+	}
+	var groups []group
+	for _, configured := range a.Polls.Now.Nodes {
+		at := slices.IndexFunc(nodes, func(n diagnose.Node) bool { return n.Address == configured.Address })
+		if at < 0 {
+			continue
+		}
+		steps := stepsOf(nodes[at])
+		i := slices.IndexFunc(groups, func(g group) bool { return slices.Equal(g.steps, steps) })
+		if i < 0 {
+			i = len(groups)
+			groups = append(groups, group{steps: steps})
+		}
+		groups[i].hosts = append(groups[i].hosts, a.nodeHost(nodes[at]))
+	}
+	var all []Step
+	for _, g := range groups {
+		hosts := joinNames(g.hosts)
+		if len(g.hosts) > 1 {
+			hosts += suffix
+		}
+		for _, step := range g.steps {
+			step.On = hosts
+			all = append(all, step)
+		}
+	}
+	return all
+}
+
+// nodeHost returns the node's host name, or its address if it shares the host with another node.
+func (a adviser) nodeHost(n diagnose.Node) string {
+	if a.Count(func(other diagnose.Node) bool { return other.Peer.Host == n.Peer.Host }) > 1 {
+		return n.Address
+	}
+	return n.Peer.Host
+}

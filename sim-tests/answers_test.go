@@ -1,0 +1,101 @@
+package simtests
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"gojn/internal/admin"
+	"gojn/internal/admin/diagnose"
+	"gojn/internal/admin/remedy"
+	"gojn/internal/admin/status"
+	"gojn/internal/cluster/quorum"
+	"gojn/internal/fault"
+	"gojn/sim-tests/history"
+)
+
+// answer decides a question of status as its section of the manual says. The NameNodes here have no directories, so it returns errTold
+// where the manual needs one.
+func (o *night) answer(s status.Status) error {
+	question := s.Question.Text
+	o.trace(" the operator decides: %s", s.Question)
+	o.count("night: answers " + string(s.Question.Section))
+	switch s.Question.Section {
+	case remedy.StopNode:
+		return o.onNameNodes("stop")
+	case remedy.RestartNameNode, remedy.HighPromise:
+		if !s.HasWriter() {
+			return errors.New("no NameNode is active, so the section does not apply")
+		}
+		return o.onNameNodes("restart")
+	case remedy.RefusedStart, remedy.StandbyAhead: // A NameNode here forgets a dropped transaction when it restarts.
+		return o.restartAndActivate()
+	case remedy.Bootstrap: // Each start here is from the newest fsimage.
+		return o.onNameNodes("start")
+	case remedy.Format:
+		return o.undoOnOneNode(s)
+	case remedy.LostDisks:
+		if !strings.Contains(question, "allowed to vote") {
+			return o.restartAndActivate()
+		}
+		allLost := s.Count(func(n diagnose.Node) bool { return n.Standing() == quorum.Informed }) == 0
+		return errors.Join(o.onNameNodes("stop"), o.giveUpAndVote(o.nodes[hostsIn(question)[0]], question, allLost))
+	case remedy.LastEdits:
+		if o.mayHaveLostEdits() {
+			return errTold
+		}
+		return errors.Join(o.onNameNodes("stop"), o.withNodesStopped(question, "journalnode fsck --repair"))
+	case remedy.MissingSegments:
+		if o.firstLost() > 0 || len(s.NameNodesIn(admin.NameNodeDown)) == 0 {
+			return errTold
+		}
+		return o.onNameNodes("start")
+	case remedy.CopiedFiles:
+		node := s.NodesAt(address(hostsIn(question)[0], rpcPort).String())[0]
+		return o.withNodesStopped(question, node.Worst().Remedy(journalDir).Command)
+	case remedy.Reinitialize:
+		return errTold
+	}
+	return errors.New("the operator cannot answer that")
+}
+
+func (o *night) onNameNodes(verb string) error {
+	return o.typeOn(operatorHost, remedy.Step{Command: "systemctl " + verb + " hadoop-hdfs-namenode"})
+}
+
+func (o *night) restartAndActivate() error {
+	activate := fmt.Sprint("hdfs haadmin -transitionToActive nn", 1+o.random.IntN(history.NameNodes))
+	return errors.Join(o.onNameNodes("restart"), o.typeOn(operatorHost, remedy.Step{Command: activate}))
+}
+
+// withNodesStopped stops each node that the text names, runs the command unless it is empty, and starts the node.
+func (o *night) withNodesStopped(text, command string) error {
+	steps := []remedy.Step{{On: text, Command: "systemctl stop " + fault.Unit}}
+	if command != "" {
+		steps = append(steps, remedy.Step{On: text, Command: command})
+	}
+	return o.typeAll(append(steps, remedy.Step{On: text, Command: "systemctl start " + fault.Unit}))
+}
+
+// undoOnOneNode begins or continues the undo of a format, on a node with a copy if one is left.
+func (o *night) undoOnOneNode(s status.Status) error {
+	plan := s.Findings[0].Undo
+	command := "journalnode undo-format"
+	if plan.GivesUp {
+		command += " --accept-loss"
+	}
+	if plan.Copy != "" {
+		command += " --copy " + plan.Copy
+	}
+	chosen := slices.IndexFunc(plan.Parts, func(p quorum.Part) bool { return !p.Done() })
+	for i, part := range plan.Parts {
+		if !part.Done() && plan.Votes(i) {
+			chosen = i
+		}
+	}
+	if chosen < 0 {
+		return errors.New("no node has anything to undo")
+	}
+	return errors.Join(o.onNameNodes("stop"), o.withNodesStopped(s.Polls.Now.Nodes[chosen].Address, command))
+}
