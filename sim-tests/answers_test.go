@@ -36,6 +36,9 @@ func (o *night) answer(s status.Status) error {
 	case remedy.Format:
 		return o.undoOnOneNode(s)
 	case remedy.LostDisks:
+		if s.Has(diagnose.Purged) && o.firstLost() > 0 { // The NameNode reports a gap.
+			return errTold
+		}
 		if !strings.Contains(question, "allowed to vote") {
 			return o.restartAndActivate()
 		}
@@ -54,7 +57,9 @@ func (o *night) answer(s status.Status) error {
 	case remedy.CopiedFiles:
 		node := s.NodesAt(address(hostsIn(question)[0], rpcPort).String())[0]
 		return o.withNodesStopped(question, node.Worst().Remedy(journalDir).Command)
-	case remedy.Reinitialize:
+	case remedy.NotFetched: // The gaps are harmless.
+		return nil
+	case remedy.Reinitialize, remedy.SaveNamespace:
 		return errTold
 	}
 	return errors.New("the operator cannot answer that")

@@ -110,6 +110,13 @@ func findDeposed(d Diagnosis) []Finding {
 	return nil
 }
 
+// MayBeDeposed reports whether n considers itself active although another NameNode may have taken over. Unlike Has(Deposed), it also works
+// if a severe finding has ended the diagnosis.
+func (d Diagnosis) MayBeDeposed(n admin.NameNode) bool {
+	mayBeLater := func(other admin.NameNode) bool { return other.Address != n.Address && d.CompareRecency(other, n) >= 0 }
+	return n.State == admin.NameNodeActive && findDeposed(d) != nil && slices.ContainsFunc(d.NameNodes, mayBeLater)
+}
+
 // CompareRecency orders NameNodes by the evidence that they have written last: first by the nodes' last call, and then by their txids.
 func (d Diagnosis) CompareRecency(a, b admin.NameNode) int {
 	return cmp.Or(falseFirst(d.wroteLast(a), d.wroteLast(b)), cmp.Compare(a.LastTxID, b.LastTxID))

@@ -208,7 +208,9 @@ func (a adviser) forPurged(f diagnose.Finding) Advice {
 
 // forHole first has each NameNode that has applied the missing edits save them, and then bootstraps those that cannot get past the hole.
 func (a adviser) forHole(hole storage.Range) Advice {
-	running := slices.Concat(a.NameNodesIn(admin.NameNodeActive), a.NameNodesIn(admin.NameNodeStandby, admin.NameNodeObserver))
+	active := a.NameNodesIn(admin.NameNodeActive)
+	a.sortByRecency(active)
+	running := slices.Concat(active, a.NameNodesIn(admin.NameNodeStandby, admin.NameNodeObserver))
 	for _, n := range running {
 		if n.LastTxID >= hole.Last && n.CheckpointTxID < hole.Last {
 			return a.saveNamespace(n)

@@ -55,6 +55,9 @@ func (a adviser) saveNamespace(n admin.NameNode) Advice {
 	if !n.HasReported() {
 		return askWhyUnreported(n)
 	}
+	if a.MayBeDeposed(n) {
+		return ask(SaveNamespace, "NameNode %s must save its namespace, but would abort if another NameNode has taken over. Has one?", n.Name())
+	}
 	if err := a.MayRoll(); n.State == admin.NameNodeActive && err != nil { // Saving rolls the edits.
 		if first := a.forNodes(a.withWorst(fault.NotRunning)); !first.isEmpty() {
 			return first
@@ -71,7 +74,7 @@ func (a adviser) saveNamespace(n admin.NameNode) Advice {
 		Step{Command: fmt.Sprintf("{ %s -saveNamespace; %[1]s -safemode leave; }", command)})
 }
 
-// restartNameNode restarts a NameNode that cannot write anyway, provided that it can load its namespace again.
+// restartNameNode restarts a NameNode that cannot write anyway, provided that its memory is not the only copy of some edits.
 func (a adviser) restartNameNode(n admin.NameNode, note string) Advice {
 	supersedes := func(other admin.NameNode) bool { return a.CompareRecency(other, n) > 0 }
 	deposed := a.Has(diagnose.Deposed) && slices.ContainsFunc(a.NameNodes, supersedes)
@@ -80,7 +83,7 @@ func (a adviser) restartNameNode(n admin.NameNode, note string) Advice {
 		return askWhyUnreported(n)
 	case n.State == admin.NameNodeActive && !deposed && !a.Has(diagnose.SegmentClosed):
 		return ask(RestartNameNode, "Which NameNode became active last? Only the other one may be restarted.")
-	case !a.HasAllEditsAfter(n.CheckpointTxID):
+	case !a.HasAllEditsAfter(n.CheckpointTxID) && len(a.NameNodesIn(admin.NameNodeActive)) < 2: // A successor has its edits too.
 		return ask(MissingSegments, "NameNode %s needs a restart, but the journal lacks edits after its fsimage at txid %d. "+
 			"Does a NameNode's directory or a backup have them?", n.Name(), n.CheckpointTxID)
 	case a.RollingUpgrade != quorum.No:
@@ -194,13 +197,18 @@ func (a adviser) majorityMayHaveLostEdits() bool {
 	return used && len(a.Nodes)-kept >= a.Majority
 }
 
-// usableStandbys returns the standbys that can read the rest of the journal, the one that has most likely written last first.
+// usableStandbys returns the standbys that can read the rest of the journal, the best candidate for a takeover first.
 func (a adviser) usableStandbys() []admin.NameNode {
 	standbys := slices.DeleteFunc(a.NameNodesIn(admin.NameNodeStandby), func(n admin.NameNode) bool {
 		return !n.HasReported() || !a.HasAllEditsAfter(n.LastTxID)
 	})
-	slices.SortStableFunc(standbys, func(x, y admin.NameNode) int { return a.CompareRecency(y, x) })
+	a.sortByRecency(standbys)
 	return standbys
+}
+
+// sortByRecency moves the NameNode that has most likely written last to the front.
+func (a adviser) sortByRecency(all []admin.NameNode) {
+	slices.SortStableFunc(all, func(x, y admin.NameNode) int { return a.CompareRecency(y, x) })
 }
 
 // startNameNodes starts the NameNodes that are down.

@@ -133,9 +133,9 @@ func checkPreconditions(d diagnose.Diagnosis, facts Facts, advice Advice) string
 		for command, safe := range map[string]bool{
 			"-bootstrapStandby":       len(active) == 1 && !slices.ContainsFunc(d.NameNodes, badSource) && !d.Has(diagnose.StandbyAhead),
 			"stop " + nameNodeUnit:    noUpgrade && target.ID != "" && target.State != admin.NameNodeActive && target.State != admin.NameNodeUnknown,
-			"restart " + nameNodeUnit: noUpgrade && target.HasReported() && cannotWrite && d.HasAllEditsAfter(target.CheckpointTxID),
+			"restart " + nameNodeUnit: noUpgrade && target.HasReported() && cannotWrite && (len(active) > 1 || d.HasAllEditsAfter(target.CheckpointTxID)),
 			"-safemode":               target.HasReported() && !target.SafeMode,
-			"-saveNamespace":          target.State != admin.NameNodeActive || d.MayRoll() == nil,
+			"-saveNamespace":          target.State != admin.NameNodeActive || (d.MayRoll() == nil && !d.MayBeDeposed(target)),
 			"ns1 -rollEdits":          d.MayRoll() == nil,
 			"-transitionToActive":     usableStandby && d.NoneActive() && !target.AutomaticFailover,
 			"-failover":               usableStandby && !target.SafeMode,
