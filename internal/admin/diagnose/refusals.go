@@ -40,9 +40,9 @@ func (n Node) lastRefusedStart() servlet.Refusal {
 	if n.Health == nil {
 		return last
 	}
-	for _, r := range n.Health.Refused { // the oldest first
+	for _, r := range n.Health.Refused {
 		outdated := n.Health.LastCall != nil && n.Health.LastCall.At.After(r.Last)
-		if r.Call == "startLogSegment" && !outdated {
+		if r.Call == "startLogSegment" && !outdated && r.Last.After(last.Last) {
 			last = r
 		}
 	}
