@@ -28,7 +28,11 @@ func TestPastedBlocksStopAtNo(t *testing.T) {
 				continue
 			}
 			blocks++
-			shell := exec.Command("bash", "-c", noPrograms+m[1]+m[2])
+			commands := m[1] + m[2]
+			if strings.HasPrefix(commands, "with_node_stopped()") {
+				commands += "NS=ns1 with_node_stopped repair"
+			}
+			shell := exec.Command("bash", "-c", noPrograms+commands)
 			shell.Dir, shell.Env = t.TempDir(), []string{"PATH=" + t.TempDir()}
 			out, _ := shell.Output()
 			if _, after, asked := strings.Cut(string(out), "safe-to-restart"); !asked || strings.Count(after, "\n") != 1 {
