@@ -19,6 +19,11 @@ func Ext4Risks(dir string) (risks []string) {
 		text, _ := os.ReadFile(filepath.Join("/proc/fs/ext4", device, name))
 		return string(text)
 	}
+	return ext4Risks(device, read, func() { syncNamelessFile(dir) })
+}
+
+// ext4Risks is Ext4Risks for a device whose files in /proc are returned by read. It calls sync to cause a commit.
+func ext4Risks(device string, read func(name string) string, sync func()) (risks []string) {
 	options := read("options") // unlike /proc/mounts it also has the defaults, and those in the superblock
 	has := func(option string) bool { return slices.Contains(strings.Fields(options), option) }
 	if has("nobarrier") {
@@ -30,7 +35,7 @@ func Ext4Risks(dir string) (risks []string) {
 	}
 	// The feature is in the superblock, which only root may read. The kernel shows it only by counting syncs.
 	if counts := read("fc_info"); strings.Contains(options, "data=") && counts != "" && !fastCommits.MatchString(counts) {
-		syncNamelessFile(dir)
+		sync()
 	}
 	if fastCommits.MatchString(read("fc_info")) {
 		risks = append(risks, "with the feature fast_commit, e2fsck can discard the file system's journal at boot: unmount it, and run "+
@@ -39,7 +44,8 @@ func Ext4Risks(dir string) (risks []string) {
 	return risks
 }
 
-var fastCommits = regexp.MustCompile(`(?m)^[1-9]\d* (commits|ineligible)$`)
+// fastCommits ignores the count of ineligible commits, which Linux 5.10 raises even without the feature.
+var fastCommits = regexp.MustCompile(`(?m)^[1-9]\d* commits$`)
 
 // deviceOf returns the kernel's name of the block device that has a path, such as dm-3; "" if there is none.
 func deviceOf(path string) string {
@@ -55,7 +61,10 @@ func deviceOf(path string) string {
 // syncNamelessFile leaves nothing behind. Other checks report a directory that cannot be written.
 func syncNamelessFile(dir string) {
 	if f, err := os.OpenFile(dir, os.O_WRONLY|unix.O_TMPFILE, 0o600); err == nil {
-		_ = f.Sync()
+		for range 3 { // The first sync after a mount is a full commit.
+			_, _ = f.Write([]byte{0})
+			_ = f.Sync()
+		}
 		_ = f.Close()
 	}
 }
