@@ -1,5 +1,5 @@
 # The JournalNode alone: no shell, no libc. `make docker-image` makes rootfs.tar beside this file (scripts/docker-image.sh):
-# the static binary and links to it, /etc/passwd, /etc/hadoop/conf/hdfs-site.xml and the places for volumes. A tar, because it
+# the static binary and links to it, the licences, /etc/passwd, /etc/hadoop/conf/hdfs-site.xml and the places for volumes. A tar, because it
 # carries owners, modes and times alike for the classic builder and BuildKit, so that the same commit gives the same layer.
 FROM scratch
 ADD rootfs.tar /

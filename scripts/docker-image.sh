@@ -16,6 +16,8 @@ for name in usr/bin/journalnode usr/bin/hdfs opt/hadoop/bin/hdfs; do ln -s /jour
 ln -s /etc/hadoop/conf "$root/opt/hadoop/etc/hadoop" # an engine follows it when it mounts something there
 install -m 755 bin/journalnode "$root/journalnode"
 install -m 644 docker/hdfs-site.xml "$root/etc/hadoop/conf/hdfs-site.xml"
+install -D -m 644 LICENSE "$root/usr/share/doc/gojn/LICENSE"
+./scripts/licenses.sh >"$root/usr/share/doc/gojn/copyright"
 printf 'root:x:0:0:root:/:/\nhdfs:x:%d:%d:HDFS:/data:/\n' $uid $uid >"$root/etc/passwd"
 printf 'root:x:0:\nhadoop:x:%d:\n' $uid >"$root/etc/group"
 chmod 750 "$root/data" "$root"/hadoop/dfs/*

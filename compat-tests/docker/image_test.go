@@ -49,6 +49,15 @@ func TestImage(t *testing.T) {
 	}
 }
 
+// TestImageLicences: the image has the same licence texts as the packages.
+func TestImageLicences(t *testing.T) {
+	t.Parallel()
+	ctx, dir := deadline(t), t.TempDir()
+	c := lone(t, ctx, "licences", nil, nil)
+	must(docker(ctx, "cp", c.id+":/usr/share/doc/gojn/.", dir))(t)
+	must(run(ctx, "sh", "-c", `cmp ../../LICENSE "$0/LICENSE" && ../../scripts/licenses.sh | cmp - "$0/copyright"`, dir))(t)
+}
+
 // TestImageAlone: the image runs with nothing but a volume, and keeps its data over a stop and a start.
 func TestImageAlone(t *testing.T) {
 	t.Parallel()
