@@ -13,7 +13,6 @@ import (
 	"gojn/internal/base/logging"
 	"gojn/internal/base/osuser"
 	"gojn/internal/config/hadoopconf"
-	"gojn/internal/daemon"
 	"gojn/jnserver/journal"
 	"gojn/storage/vfs"
 )
@@ -79,7 +78,7 @@ func localJournal(c *cli.Context, conf hadoopconf.Options, jid string) (settings
 	if err := journal.CheckJournalID(jid); err != nil {
 		return nil, "", err
 	}
-	if settings, err = daemon.ReadSettings(conf); err != nil {
+	if settings, err = readClientSettings(conf); err != nil {
 		return nil, "", err
 	}
 	if err := checkEditsDirs(c.App.ErrWriter, settings, jid); err != nil {

@@ -15,7 +15,6 @@ import (
 
 	"gojn/internal/admin/edits"
 	"gojn/internal/admin/fsck"
-	"gojn/internal/config/hadoopconf"
 	"gojn/internal/core/storage"
 )
 
@@ -132,11 +131,7 @@ func checkDirectory(t *tool) ([]fsck.Report, error) {
 // checkConfigured is checkEditsDirs for those of the journals at roots that the node would use. Any other directory, such as that of
 // another release, is the operator's choice.
 func checkConfigured(t *tool, roots []string) error {
-	var s *hadoopconf.JournalNode
-	conf, err := hadoopconf.Load(t.conf)
-	if err == nil {
-		s, err = hadoopconf.ReadClient(conf)
-	}
+	s, err := readClientSettings(t.conf)
 	if err != nil || len(s.OtherDirs) == 0 {
 		return nil //nolint:nilerr // a directory can be checked without the site files
 	}

@@ -2,11 +2,13 @@ package main
 
 import (
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"io"
 	"log"
 	"log/slog"
+	"net"
 	"net/http"
 	"net/netip"
 	"net/url"
@@ -241,13 +243,13 @@ func printable(text string) string {
 // healthNodes are the nodes at the URLs, or the configured one. For plain HTTP to a URL no configuration is read.
 func healthNodes(urls []string, o hadoopconf.Options) ([]nodeclient.Client, error) {
 	if len(urls) == 0 {
-		settings, err := daemon.ReadSettings(o)
+		settings, err := readClientSettings(o)
 		if err != nil {
 			return nil, err
 		}
 		var own nodeclient.Client
 		if own.URL, err = configuredURL(settings); err == nil && strings.HasPrefix(own.URL, "https:") {
-			own.TLS, own.TLSHint, err = ssl.ForLocalNode(settings)
+			own.TLS, own.TLSHint, err = localTLS(settings, o)
 		}
 		return []nodeclient.Client{own}, err
 	}
@@ -261,7 +263,7 @@ func healthNodes(urls []string, o hadoopconf.Options) ([]nodeclient.Client, erro
 		node := nodeclient.Client{URL: base}
 		if u, err := url.Parse(base); err == nil && u.Scheme == "https" {
 			if client == nil {
-				settings, err := daemon.ReadSettings(o)
+				settings, err := readClientSettings(o)
 				if err != nil {
 					return nil, err
 				}
@@ -276,16 +278,30 @@ func healthNodes(urls []string, o hadoopconf.Options) ([]nodeclient.Client, erro
 	return nodes, nil
 }
 
-// checkURL returns the value of --url without a path.
+// localTLS is ssl.ForLocalNode. Only a client certificate makes it need ssl-client.xml, and only the node's own needs ssl-server.xml.
+func localTLS(settings *hadoopconf.JournalNode, o hadoopconf.Options) (config *tls.Config, hint string, err error) {
+	config, hint, err = ssl.ForLocalNode(settings)
+	if err != nil || (settings.HTTPS.NeedClientAuth && len(config.Certificates) == 0) {
+		_, fileErr := daemon.ReadSettings(o)
+		err = errors.Join(err, fileErr)
+	}
+	return config, hint, err
+}
+
+// checkURL returns the value of --url without a path. The default scheme is http.
 func checkURL(text string) (string, error) {
+	invalid := errors.New("must be http://host:port or https://host:port")
+	if _, _, err := net.SplitHostPort(text); err == nil && !strings.Contains(text, "://") {
+		text = "http://" + text
+	}
 	u, err := url.Parse(text)
 	if err != nil {
-		return "", err
+		return "", invalid
 	}
 	path := strings.TrimSuffix(u.Path, "/")
 	if u.Scheme != "http" && u.Scheme != "https" || u.Host == "" || u.User != nil || u.RawQuery != "" ||
 		(path != "" && path != "/health") {
-		return "", errors.New("must be http://host:port or https://host:port")
+		return "", invalid
 	}
 	return u.Scheme + "://" + u.Host, nil
 }

@@ -2,10 +2,12 @@ package main
 
 import (
 	"crypto/x509"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -300,11 +302,11 @@ func TestHealthCheckArguments(t *testing.T) {
 		{[]string{"--timeout=0s"}, "--timeout 0s: not a duration above 0"},
 		{[]string{"--timeout=-1s"}, "--timeout -1s: not a duration above 0"},
 		{[]string{"--url", ""}, "must be http://host:port"},
-		{[]string{"--url", "127.0.0.1:8480"}, "--url"},
+		{[]string{"--url", "127.0.0.1:x"}, "--url"},
 		{[]string{"--url", "ftp://127.0.0.1:8480"}, "must be http://host:port or https://host:port"},
 		{[]string{"--url", "http://127.0.0.1:8480/jmx"}, "must be http://host:port"},
 		{[]string{"--url", "http://127.0.0.1:8480/?x=1"}, "must be http://host:port"},
-		{[]string{"--url", "http://127.0.0.1:port/"}, "invalid port"},
+		{[]string{"--url", "http://127.0.0.1:port/"}, "must be http://host:port"},
 		{[]string{"--print-client-config"}, "is an option of run"},
 		{[]string{"now"}, `unknown argument "now"`},
 		{[]string{"--ulr", "http://127.0.0.1:1"}, `did you mean "--url"?`},
@@ -381,5 +383,37 @@ func TestHTTPS_Health(t *testing.T) {
 		if code, line := healthOf(t, nil, "--url", p.web); code != 1 || !strings.Contains(line, "is not trusted") {
 			t.Errorf("without a trust store: code %d, %q", code, line)
 		}
+	}
+}
+
+// TestHealthNeedsNoOtherFile: health works for a user who can read only the site files, unless it must present a certificate.
+func TestHealthNeedsNoOtherFile(t *testing.T) {
+	site := nodetest.SecureSite(t, "dfs.journalnode.https-address", nodetest.FreePort(t), "hadoop.security.authorization", "true")
+	conf := nodetest.SSLDir(t, site, nodetest.ServerKeys(t), nodetest.ClientKeys(t))
+	p := launch(t, nil, "--config", conf).up()
+	hide := func(name string) { // Not even root can read a link to itself.
+		file := filepath.Join(conf, name)
+		nodetest.Must(t, errors.Join(os.RemoveAll(file), os.Symlink(file, file)))
+	}
+	hide("ssl-server.xml")
+	hide("hadoop-policy.xml")
+	if code, line := healthOf(t, nil, "--config", conf, "--url", p.web); code != 0 {
+		t.Errorf("by its URL: %s", line)
+	}
+	hide("ssl-client.xml")
+	if code, line := healthOf(t, nil, "--config", conf); code != 0 {
+		t.Error(line)
+	}
+	code, line := healthOf(t, nil, "--config", conf, "-Ddfs.client.https.need-auth=true")
+	if code != 1 || !strings.Contains(line, "ssl-server.xml") || strings.Contains(line, "remove it") {
+		t.Errorf("without a certificate: %s", line)
+	}
+}
+
+func TestHealthAcceptsHostAndPort(t *testing.T) {
+	server := httptest.NewServer(answers(http.StatusOK, `{"status":"ok","ready":true}`))
+	defer server.Close()
+	if code, line := healthOf(t, nil, "--url", server.Listener.Addr().String()); code != 0 {
+		t.Error(line)
 	}
 }

@@ -219,3 +219,12 @@ func (t *tool) table(rows [][]any) {
 func (t *tool) warnings() *slog.Logger {
 	return slog.New(slog.NewTextHandler(t.App.ErrWriter, &slog.HandlerOptions{Level: slog.LevelWarn}))
 }
+
+// readClientSettings reads the site files. Unlike daemon.ReadSettings, it does not fail for a file that only a running node needs.
+func readClientSettings(o hadoopconf.Options) (*hadoopconf.JournalNode, error) {
+	conf, err := hadoopconf.Load(o)
+	if err != nil {
+		return nil, err
+	}
+	return hadoopconf.ReadClient(conf)
+}

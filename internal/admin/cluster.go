@@ -70,6 +70,9 @@ func Open(ctx context.Context, o Options) (*Cluster, error) {
 	if err != nil {
 		return nil, err
 	}
+	if !s.HTTPPolicy.HTTP() && s.HTTPSClient.Problem != "" {
+		return nil, errors.New(s.HTTPSClient.Problem)
+	}
 	c := &Cluster{Conf: conf, Settings: s, FS: cmp.Or(o.FS, vfs.OS()), options: o, logins: logIn(s),
 		tls: ssl.NewNodeClient(s.HTTPSClient, slog.New(slog.DiscardHandler))}
 	config := peers.Config{SharedEdits: s.SharedEdits, Timeout: o.Timeout, SourceTimeout: o.Timeout, Dial: o.Dial,

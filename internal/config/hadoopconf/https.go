@@ -82,7 +82,7 @@ type HTTPSClient struct {
 	MaxVersion uint16
 	// How often the files of the stores are checked for changes; 0: never.
 	TrustReloadInterval, KeyReloadInterval time.Duration
-	// Problem is why nothing can be fetched by HTTPS, if the policy is HTTPOnly; otherwise the node does not start.
+	// Problem is why nothing can be fetched by HTTPS. A node starts with one only if the policy is HTTPOnly.
 	Problem string
 }
 
@@ -139,11 +139,14 @@ func (r *reader) httpsClient(policy HTTPPolicy) HTTPSClient {
 		c.TrustReloadInterval = trustReloadInterval.read(&f.reader)
 	}
 	r.warnings = append(r.warnings, f.warnings...)
+	if len(f.errs) == 0 {
+		return c
+	}
+	f.redact()
+	c.Problem = oneLine(errors.Join(f.errs...).Error())
 	if policy.HTTPS() {
 		r.errs = append(r.errs, f.errs...)
-	} else if len(f.errs) > 0 {
-		f.redact()
-		c.Problem = oneLine(errors.Join(f.errs...).Error())
+	} else {
 		r.warnings = append(r.warnings, Warning{Text: "segments cannot be fetched by HTTPS: " + c.Problem})
 	}
 	return c

@@ -74,10 +74,15 @@ func ReadJournalNode(c *Configuration) (*JournalNode, []Warning, error) {
 }
 
 // ReadClient is ReadJournalNode for a command that asks the nodes from any machine. What only a node needs, such as ssl-server.xml
-// or the name of its keytab, may be missing or wrong there.
+// or the name of its keytab, may be missing or wrong there. An error in ssl-client.xml is left in HTTPSClient.Problem, because not every
+// command uses HTTPS.
 func ReadClient(c *Configuration) (*JournalNode, error) {
 	r := &reader{Configuration: c}
-	r.httpsClient(HTTPPolicy(httpPolicy.read(r)))
+	if HTTPPolicy(httpPolicy.read(r)).HTTPS() {
+		httpsAddress.read(r)
+		needClientAuth.read(r)
+	}
+	r.httpsClient(HTTPOnly) // With this policy, an error in ssl-client.xml is not fatal.
 	r.sharedEdits(r.nameservices())
 	r.httpServer()
 	if r.kerberos() {

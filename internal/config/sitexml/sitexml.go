@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"regexp"
 	"strings"
 )
@@ -44,7 +45,11 @@ func (e *Error) Error() string {
 	if e.Line > 0 {
 		where = fmt.Sprintf("%s, line %d", e.File, e.Line)
 	}
-	text := fmt.Sprintf("configuration file %s: %v; correct the file or remove it", where, e.Err)
+	remedy := "correct the file or remove it"
+	if _, unreadable := errors.AsType[*fs.PathError](e.Err); unreadable {
+		remedy = "check that it exists, and that this user may read it"
+	}
+	text := fmt.Sprintf("configuration file %s: %v; %s", where, e.Err, remedy)
 	return strings.NewReplacer("\n", " ", "\r", " ").Replace(text)
 }
 
