@@ -52,6 +52,14 @@ groups:
         expr: |
           (cluster:journalnodes:count - on (cluster) group_right () cluster_journal:out_journalnodes:max) > cluster_journal:receiving_journalnodes:sum
           or cluster_journal:receiving_journalnodes:sum
+      # The majority of each journal that is not stray. One or two targets that do not know their quorum may be a part of a larger one.
+      - record: cluster_journal:majority:count
+        expr: |
+          floor((
+            max by (cluster, journal) (gojn_journal_configured_nodes)
+            or group by (cluster, journal) (gojn_journal_writing) * on (cluster) group_left () (cluster:journalnodes:count > 2)
+          ) / 2) + 1
+          unless cluster_journal:stray:bool == 1
 
       - alert: JournalQuorumLost
         expr: |
@@ -85,7 +93,38 @@ groups:
           summary: 'Cluster {{ $labels.cluster }}: one more failure will abort the NameNode of {{ $labels.journal }}'
           description: 'Only {{ $value }} JournalNodes accept edits, the smallest majority.'
           runbook: docs/monitoring.md#journalwithoutsparenode
+      - alert: JournalHasNoWriter
+        # A format resets the writer's epoch, so its earlier values count too.
+        expr: |
+          count by (cluster, journal) (gojn_journal_writing == 0) >= cluster_journal:majority:count
+          and max by (cluster, journal) (max_over_time(gojn_journal_writer_epoch[1d])) > 0
+        for: 10m
+        labels:
+          severity: critical
+        annotations:
+          summary: 'Cluster {{ $labels.cluster }}: no NameNode is writing to {{ $labels.journal }}'
+          description: '{{ $value }} JournalNodes have had no log segment open for ten minutes. Run "journalnode status" before you start a NameNode.'
+          runbook: docs/monitoring.md#journalhasnowriter
 
+      - alert: JournalHasGap
+        # A rolling restart may leave a gap on every node, but never the same gap on a majority.
+        expr: max by (cluster, journal) (count by (cluster, journal, first) (gojn_journal_gap_transactions)) >= cluster_journal:majority:count
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'Cluster {{ $labels.cluster }}: the edit log of {{ $labels.journal }} has a gap'
+          description: '{{ $value }} JournalNodes lack the same edits. Run "journalnode status" before you restart a NameNode.'
+          runbook: docs/monitoring.md#journalhasgap
+      - alert: JournalPurgedEditsNeeded
+        expr: count by (cluster, journal) (gojn_journal_asked_for_purged > 0) >= cluster_journal:majority:count
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'Cluster {{ $labels.cluster }}: a NameNode needs purged edits of {{ $labels.journal }}'
+          description: 'It has asked {{ $value }} JournalNodes for them, and cannot become active without them. Run "journalnode status".'
+          runbook: docs/monitoring.md#journalpurgededitsneeded
       - alert: JournalNodesUnknown
         expr: cluster_journal:usable_journalnodes:sum - cluster_journal:receiving_journalnodes:sum > 0
         for: 1h

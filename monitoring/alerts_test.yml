@@ -457,3 +457,33 @@ tests:
           - {labels: '{alertname="JournalQuorumLost", cluster="lost", journal="ns2"}', value: 1}
           - {labels: '{alertname="JournalQuorumLost", cluster="java", journal="ns2"}', value: 1}
           - {labels: '{alertname="JournalQuorumLost", cluster="unseen", journal="ns2"}', value: 1}
+
+  - name: a slow failover is no outage, and neither is a lone target that does not know its quorum
+    interval: 1m
+    input_series:
+      - series: 'up{job="journalnode", cluster="c", instance="a"}'
+        values: '1x40'
+      - series: 'up{job="journalnode", cluster="c", instance="b"}'
+        values: '1x40'
+      - series: 'up{job="journalnode", cluster="c", instance="c"}'
+        values: '1x40'
+      - series: 'gojn_journal_writing{job="journalnode", cluster="c", instance="a", journal="ns1"}'
+        values: '1x4 0x7 1x6 0x20'
+      - series: 'gojn_journal_writing{job="journalnode", cluster="c", instance="b", journal="ns1"}'
+        values: '1x4 0x7 1x6 0x20'
+      - series: 'gojn_journal_writer_epoch{job="journalnode", cluster="c", instance="a", journal="ns1"}'
+        values: '2x40'
+      - series: 'up{job="journalnode", cluster="mixed", instance="x"}'
+        values: '1x40'
+      - series: 'gojn_journal_writing{job="journalnode", cluster="mixed", instance="x", journal="ns1"}'
+        values: '0x40'
+      - series: 'gojn_journal_writer_epoch{job="journalnode", cluster="mixed", instance="x", journal="ns1"}'
+        values: '2x40'
+    promql_expr_test:
+      - expr: 'count_over_time(ALERTS{alertstate="firing"}[29m])'
+        eval_time: 29m
+      - expr: 'group by (alertname, cluster, severity) (ALERTS{alertstate="firing"})'
+        eval_time: 30m
+        exp_samples:
+          - labels: '{alertname="JournalHasNoWriter", cluster="c", severity="critical"}'
+            value: 1

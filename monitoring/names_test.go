@@ -12,7 +12,7 @@ import (
 )
 
 // TestNames: each metric that the rules and the documentation name is one of a working node, except what needs HTTPS, Kerberos,
-// other nodes, a purge or a backup.
+// other nodes, a purge, a gap or a backup.
 func TestNames(t *testing.T) {
 	n := startNode(t, t.TempDir())
 	var page string
@@ -25,7 +25,7 @@ func TestNames(t *testing.T) {
 			name = strings.TrimSuffix(name, "_bucket")
 			secure := name == "gojn_certificate_end_timestamp_seconds" || name == "gojn_ticket_end_timestamp_seconds" || name == "gojn_login_failing"
 			needsMore := slices.Contains([]string{"gojn_journal_configured_nodes", "gojn_journal_other_nodes_out", "gojn_journal_fault",
-				"gojn_journal_last_purge_timestamp_seconds"}, name)
+				"gojn_journal_last_purge_timestamp_seconds", "gojn_journal_gap_transactions"}, name)
 			if !secure && !needsMore && name != "gojn_backup_complete_timestamp_seconds" && !strings.Contains(page, "# HELP "+name+" ") {
 				t.Errorf("%s names %s, which a node does not have", file, name)
 			}

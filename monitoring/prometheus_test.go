@@ -27,7 +27,7 @@ type server struct {
 // startPrometheus runs the example of the configuration and the rules, with times that suit a test.
 func startPrometheus(t *testing.T, nodes ...*node) *server {
 	t.Helper()
-	program, dir, address := tool(t, "prometheus"), t.TempDir(), nodetest.FreePort(t)
+	program, dir, address := nodetest.PrometheusTool(t, "..", "prometheus"), t.TempDir(), nodetest.FreePort(t)
 	var targets []string
 	for _, n := range nodes {
 		targets = append(targets, "'"+strings.TrimPrefix(n.Web, "http://")+"'")
@@ -98,11 +98,11 @@ func (s *server) awaitAlert(name string, n *node) {
 // TestPrometheus: with a real Prometheus that scrapes a cluster, each query of the dashboard has an answer while all is well, no
 // alert fires, and the right ones do when a disk fills up, is slow or hangs, when a node gets no edits, and when one is down.
 func TestPrometheus(t *testing.T) {
-	_ = tool(t, "prometheus")
+	_ = nodetest.PrometheusTool(t, "..", "prometheus")
 	small := t.TempDir()
 	err := syscall.Mount("tmpfs", small, "tmpfs", 0, "size=32m")
 	if errors.Is(err, syscall.EPERM) {
-		missing(t, "only root can mount a small disk")
+		nodetest.Missing(t, "only root can mount a small disk")
 	}
 	nodetest.Must(t, err)
 	t.Cleanup(func() { _ = syscall.Unmount(small, syscall.MNT_DETACH) })

@@ -5,7 +5,6 @@ package monitoring
 import (
 	"os"
 	"os/exec"
-	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -13,33 +12,10 @@ import (
 	"gojn/internal/testing/nodetest"
 )
 
-// tool finds a program of Prometheus, which scripts/setup.sh puts into .cache.
-func tool(t *testing.T, name string) string {
-	t.Helper()
-	if path, err := exec.LookPath(name); err == nil {
-		return path
-	}
-	path, err := filepath.Abs("../.cache/prometheus/usr/bin/" + name)
-	nodetest.Must(t, err)
-	if _, err := os.Stat(path); err != nil {
-		missing(t, "there is no "+name+": scripts/setup.sh gets it")
-	}
-	return path
-}
-
-// missing skips a test that lacks something, or fails it if nothing may be skipped.
-func missing(t *testing.T, what string) {
-	t.Helper()
-	if os.Getenv("COMPAT") == "required" {
-		t.Fatal(what)
-	}
-	t.Skip(what)
-}
-
 // TestRules: Prometheus accepts the rules and the example of its configuration, and each alert fires when it should and not
 // in a rolling restart.
 func TestRules(t *testing.T) {
-	promtool := tool(t, "promtool")
+	promtool := nodetest.PrometheusTool(t, "..", "promtool")
 	for _, args := range []string{"check rules alerts.yml", "check config prometheus.yml", "test rules alerts_test.yml"} {
 		_ = read(t, args[strings.LastIndexByte(args, ' ')+1:]) // so that go test repeats the test when the file changes
 		if out, err := exec.Command(promtool, strings.Fields(args)...).CombinedOutput(); err != nil {

@@ -34,9 +34,13 @@ type scriptCommand = func(ts *testscript.TestScript, neg bool, args []string)
 func TestScripts(t *testing.T) {
 	scripts, err := filepath.Glob("testdata/script/*.txtar")
 	nodetest.Must(t, err)
+	testscript.RunT(scriptT{t}, scriptParams(t, scripts))
+}
+
+func scriptParams(t *testing.T, scripts []string) testscript.Params {
 	repo, err := filepath.Abs("../..")
 	nodetest.Must(t, err)
-	testscript.RunT(scriptT{t}, testscript.Params{
+	return testscript.Params{
 		Files: scripts,
 		Setup: func(env *testscript.Env) error {
 			env.Setenv("PATH", filepath.Dir(executable)+":"+env.Getenv("PATH"))
@@ -47,7 +51,7 @@ func TestScripts(t *testing.T) {
 		},
 		Cmds: map[string]scriptCommand{"exits": exits, "flip": flip, "forge": forge, "tree": tree, "nodes": nodesCommand, "reformat": reformat,
 			"namenode": nameNodeCommand, "namenodes": nameNodesCommand, "appears": appears, "fetch": fetchPage, "json": jsonCommand},
-	})
+	}
 }
 
 // scriptT gives a script's own *testing.T to the helpers that start nodes.

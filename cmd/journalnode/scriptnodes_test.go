@@ -7,10 +7,12 @@ import (
 	"sync"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"gojn/internal/testing/nodetest"
+	pb "gojn/qjournalpb"
 )
 
 // scriptNodes are the JournalNodes of a script, and a writer of their journal ns1. Nodes are named by digits, as in 13.
@@ -20,9 +22,13 @@ import (
 //	nodes format NODES           and promise epoch 1
 //	nodes roll NODES             finalize the segment where it is complete, and start one with a transaction
 //	nodes write NODES N          append N transactions of 27 bytes
+//	nodes stream NODES           keep appending for a minute, or until the nodes stop
 //	nodes finalize NODES
 //	nodes activate NODES         become the writer with those that vote, and print the last txid or why not
 //	nodes purge NODES TXID
+//	nodes discard NODES TXID     as the rollback of a rolling upgrade does
+//	nodes read NODES TXID        list the segments from there on, as a standby does
+//	nodes refuse NODES TXID      start a new writer's first segment there, which must fail
 //	nodes poll NODES             ask for the journal until it is formatted, as a standby does
 //	nodes logged NODES TEXT      wait for a line of the log
 type scriptNodes struct {
@@ -31,6 +37,8 @@ type scriptNodes struct {
 	mu          sync.Mutex // a NameNode's roll runs beside the script
 	nodes       []*scriptNode
 	first, last uint64 // of the writer's segment
+
+	scraped map[string]string // see TestAlerts
 }
 
 type scriptNode struct {
@@ -85,8 +93,24 @@ func nodesCommand(ts *testscript.TestScript, _ bool, args []string) {
 			s.last = last + uint64(count)
 			n.has = s.last
 			ts.Check(n.writer.JournalCommitted(first, last+1, count, 10))
+		case "stream":
+			go func() {
+				for txid := last + 1; txid < last+600 && n.writer.Journal(first, txid, 1, 10) == nil; txid++ {
+					time.Sleep(100 * time.Millisecond)
+				}
+			}()
 		case "purge":
 			ts.Check(n.writer.Purge(uint64(number(ts, args[2]))))
+		case "discard":
+			ts.Check(n.writer.Discard(uint64(number(ts, args[2]))))
+			s.last = uint64(number(ts, args[2])) - 1
+		case "read":
+			request := &pb.GetEditLogManifestRequestProto{Jid: n.writer.ID(), SinceTxId: new(uint64(number(ts, args[2])))}
+			ts.Check(nodetest.Dial(s.t, n.rpc, "ns1").Call("getEditLogManifest", request, new(pb.GetEditLogManifestResponseProto)))
+		case "refuse":
+			if n.writer.StartSegment(uint64(number(ts, args[2]))) == nil {
+				ts.Fatalf("the node has accepted the segment")
+			}
 		case "poll":
 			reader := nodetest.Dial(s.t, n.rpc, "ns1")
 			go func() {

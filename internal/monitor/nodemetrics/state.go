@@ -8,6 +8,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"gojn/hadooprpc"
+	"gojn/internal/core/storage"
 	"gojn/internal/fault"
 	"gojn/jnserver/journal"
 )
@@ -92,6 +93,9 @@ func (c collector) Collect(out chan<- prometheus.Metric) {
 		for _, f := range slices.CompactFunc(slices.Clone(j.Faults), func(a, b fault.Fault) bool { return a.Kind == b.Kind }) {
 			out <- prometheus.MustNewConstMetric(faultDesc, prometheus.GaugeValue, 1, label(j.ID), string(f.Kind))
 		}
+		for _, gap := range newestGaps(j.Snapshot) {
+			out <- prometheus.MustNewConstMetric(gapDesc, prometheus.GaugeValue, float64(gap.Last-gap.First+1), label(j.ID), gap.First.String())
+		}
 		for state, n := range segments(&j) {
 			out <- prometheus.MustNewConstMetric(segmentsDesc, prometheus.GaugeValue, float64(n), label(j.ID), state)
 		}
@@ -157,4 +161,26 @@ func segments(j *Journal) map[string]int {
 		}
 	}
 	return n
+}
+
+// maxGaps limits the number of series of a journal's gaps.
+const maxGaps = 32
+
+// newestGaps returns the ranges between a journal's oldest and newest segments that no finalized segment covers.
+func newestGaps(s *journal.Snapshot) []storage.Range {
+	if s == nil || len(s.Segments) == 0 {
+		return nil
+	}
+	var gaps []storage.Range
+	next := s.Segments[0].First
+	for i, segment := range s.Segments {
+		if segment.InProgress && i < len(s.Segments)-1 { // The node has missed the end of this segment.
+			continue
+		}
+		if segment.First > next {
+			gaps = append(gaps, storage.Range{First: next, Last: segment.First - 1})
+		}
+		next = max(next, segment.First, segment.Last+1)
+	}
+	return gaps[max(len(gaps)-maxGaps, 0):]
 }

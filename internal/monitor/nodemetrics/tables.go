@@ -147,6 +147,10 @@ var journalMetrics = []metric[Journal]{
 
 var faultDesc = prometheus.NewDesc("gojn_journal_fault", "1 for each kind of fault that /health reports of the journal.", []string{"journal", "kind"}, nil)
 
+var gapDesc = prometheus.NewDesc("gojn_journal_gap_transactions",
+	"Number of transactions in each of the newest gaps between this node's log segments, by the gap's first txid.",
+	[]string{"journal", "first"}, nil)
+
 var segmentsDesc = prometheus.NewDesc("gojn_journal_segments",
 	"Log segments: finalized, in_progress, damaged; and what only other nodes have: missing, waiting until committed, disputed.",
 	[]string{"journal", "state"}, nil)
