@@ -7,7 +7,10 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"testing"
+	"time"
 
 	"gojn/compat-tests/hadoop"
 )
@@ -143,5 +146,46 @@ func TestSecure_Commands(t *testing.T) {
 			return
 		}
 		c.replaceLast()
+	}, releases(t)...)
+}
+
+// TestSecure_RestrictedJMX: if only administrators may read /jmx of Java's nodes, check says so, and the segments alone show that a
+// restarted peer makes this node needed.
+func TestSecure_RestrictedJMX(t *testing.T) {
+	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+		secure(t, ctx, site, hadoop.SecureRealm{Protection: "privacy", Web: "kerberos"})
+		c := newConsole(t, ctx, site, hadoop.Java, hadoop.Java, hadoop.Java)
+		restart := func(j *hadoop.JournalNode) {
+			j.Kill()
+			check(t, j.Launch())
+			check(t, j.WaitListening(ctx))
+		}
+		for _, j := range c.nodes {
+			check(t, j.Configure(hadoop.Properties{
+				"dfs.namenode.shared.edits.dir": sharedEdits(c.nodes), "hadoop.security.authorization": "true",
+				"hadoop.security.instrumentation.requires.admin": "true", "dfs.cluster.administrators": "nobody",
+			}))
+			restart(j)
+			c.write("finalize", "start", "write 2")
+			c.want(1, "journalnode safe-to-restart --timeout 1m") // It waits until the node has opened the journal.
+			c.write("finalize", "start", "write 2")
+		}
+		var writing sync.WaitGroup
+		var done atomic.Bool
+		writing.Go(func() {
+			for ; !done.Load(); time.Sleep(50 * time.Millisecond) {
+				if _, err := c.writer.Do(ctx, "write 1"); err != nil {
+					t.Error(err)
+					return
+				}
+			}
+		})
+		defer writing.Wait()
+		defer done.Store(true)
+		const ask = "KRB5CCNAME=none journalnode safe-to-restart --self --timeout 1m"
+		c.want(1, ask, `no: ns1: .*403.*\n$`)
+		restart(c.nodes[0])
+		c.want(1, ask, c.nodes[0].RPC+": its segments show", "(?m)^needed: ")
+		c.want(0, "KRB5CCNAME=none "+journalnode(t)+" check || true", "warning +peer "+c.nodes[0].RPC+"/ns1: could not examine")
 	}, releases(t)...)
 }

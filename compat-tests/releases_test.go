@@ -56,6 +56,7 @@ var releaseTable = func() map[string]in {
 		"TestHA_MovedNode":                {nil, only34},
 		"TestHA_OperatorsDay":             {nil, every},
 		"TestCommands_JavaNodes":          {nil, every},
+		"TestSecure_RestrictedJMX":        {nil, only34},
 		"TestSecure_Commands":             {nil, every},
 		"TestLog4j":                       {only34, every},
 		"TestLog4j_Appenders":             {only34, every},

@@ -1,18 +1,17 @@
 package packaging_test
 
 import (
-	"encoding/json"
 	"fmt"
 	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
 
 	"gojn/internal/addition"
-	"gojn/internal/admin/diagnose"
 	st "gojn/internal/core/storage/storagetest"
 	"gojn/storage/reserve"
 	"gojn/storage/vfs"
@@ -164,15 +163,19 @@ func TestSwitchObjectsInDoubt(t *testing.T) {
 	}
 }
 
-// TestSwitchReadsNeeds: gojn-switch finds the journals that are known to need the node, and takes no other no for one.
-func TestSwitchReadsNeeds(t *testing.T) {
-	answer, err := json.MarshalIndent(map[string]any{"safe": false, "journals": []diagnose.Restart{
-		{Journal: "a", Reason: `not known: "needed": true`}, {Journal: "b", Needed: true, Reason: "jn2 is out", Nodes: []string{"jn1"}}, {Journal: "c", Safe: true},
-	}}, "", "  ")
-	st.Must(t, err)
-	dir := t.TempDir()
-	files{"lines": "a note\n" + string(answer)}.write(t, dir)
-	if got := inSwitch(t, "needs_in", dir+"/lines"); got != "b: jn2 is out\n" {
-		t.Errorf("got %q", got)
+// TestSwitchRefusesIfNeeded: gojn-switch refuses if safe-to-restart says that the node is needed. After any other failure it prints the
+// reason, and continues.
+func TestSwitchRefusesIfNeeded(t *testing.T) {
+	for answer, want := range map[string]string{
+		"echo yes: a": `^continued\n$`,
+		"echo no: a: jn2 is out; echo needed: a; false": `(?s)jn2 is out.*nothing was changed.*refused\n$`,
+		"echo no: a: a ticket is needed: 403; false":    `(?s)403.*cannot tell.*continued\n$`,
+		"false": `(?s)could not run.*cannot tell.*continued\n$`,
+	} {
+		got := inSwitch(t, "eval", "accept_outage=false; running() { true; }; start_check() { false; }; ask_safe_to_restart() { "+answer+
+			"; }; (refuse_if_needed) && echo continued || echo refused")
+		if !regexp.MustCompile(want).MatchString(got) {
+			t.Errorf("%s: %q", answer, got)
+		}
 	}
 }

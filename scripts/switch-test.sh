@@ -68,15 +68,41 @@ runbook() {
   inside bash -euxc "$(block variables operations)"$'\nNODE=127.0.0.1\n'"$commands" </dev/null
 }
 
+restart_second() {
+  inside systemctl restart jn2
+  await "the second node is back" "*Hadoop IPC port*" in_net curl -s --noproxy '*' -m 10 127.0.0.2:8485
+}
+
 # refuses <direction>: right after a restart of the second node, the switch leaves this one running.
 refuses() {
   local before
   before=$(running_pid && service_files)
-  inside systemctl restart jn2
-  await "the second node is back" "*Hadoop IPC port*" in_net curl -s --noproxy '*' -m 10 127.0.0.2:8485
+  restart_second
   expect "check warns of it" "*warning  peer 127.0.0.2:8485/ns1: the active NameNode cannot rely on it*" inside gojn-switch check
   expect "$1 refuses" "*127.0.0.2:8485*an active NameNode needs this node*code 1" inside sh -c "gojn-switch $1 2>&1; echo code \$?"
   expect "and has changed nothing" "$before" echo "$(running_pid && service_files)"
+}
+
+# refuses_beside_frozen_peer: the switch does not count on a peer that does not respond.
+refuses_beside_frozen_peer() {
+  inside systemctl kill -s STOP jn3
+  expect "to-java refuses beside a frozen peer" "*127.0.0.3:8485*an active NameNode needs this node*code 1" \
+    inside sh -c 'gojn-switch to-java 2>&1; echo code $?'
+  inside systemctl kill -s CONT jn3
+  await_quorum
+}
+await_quorum() { inside runuser -u hdfs -- journalnode safe-to-restart --config /etc/hadoop/conf --wait --roll; }
+
+# refuses_with_restricted_jmx: the segments of a restarted peer show the danger, although only administrators may read its /jmx.
+refuses_with_restricted_jmx() {
+  local site=/etc/hadoop/jn2/core-site.xml
+  inside cp $site $site.open
+  xml hadoop.security.authorization true hadoop.security.instrumentation.requires.admin true dfs.cluster.administrators nobody |
+    inside tee $site >/dev/null
+  restart_second
+  expect "check cannot examine the peer" "*warning  peer 127.0.0.2:8485/ns1: could not examine*403*" inside gojn-switch check
+  expect "to-gojn refuses" "*127.0.0.2:8485: its segments show*code 1" inside sh -c 'gojn-switch to-gojn 2>&1; echo code $?'
+  inside mv $site.open $site
 }
 
 command -v curl >/dev/null || lacking "there is no curl"
@@ -100,10 +126,12 @@ before=$(service_files) java=$(pid) name_node=$(inside systemctl show -P MainPID
 expect "there and back are seven commands" 7 grep -vc '^sha256sum' <(block deb && block replace operations && block back operations)
 steps deb /mnt/dist
 expect "the package leaves Java's node alone" "active running $java" running_pid
+refuses_with_restricted_jmx
 refuses to-gojn
 runbook replace
 expect "gojn runs" journalnode program
 counts gojn
+refuses_beside_frozen_peer
 refuses to-java
 runbook back
 expect "Java's node runs" java program

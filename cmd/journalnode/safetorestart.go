@@ -98,5 +98,8 @@ func printRestart(t *tool, list []diagnose.Restart) {
 		} else if !r.Safe {
 			t.linef("no: %s: %s", r.Journal, r.Reason)
 		}
+		if r.Needed { // gojn-switch looks for the first word.
+			t.notef("needed: an active NameNode of %s needs %s", r.Journal, strings.Join(r.Nodes, " and "))
+		}
 	}
 }

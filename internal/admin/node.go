@@ -182,6 +182,9 @@ func (n Node) Keeper() quorum.Keeper {
 // IsGojn reports whether the node is known to run gojn. Unlike Kind, it also works for a node that cannot open the journal.
 func (n Node) IsGojn() bool { return n.Kind == Gojn || n.Health != nil || n.brokenGojn }
 
+// OnlyByRPC reports whether the node has listed its segments, but its HTTP endpoints could not be read.
+func (n Node) OnlyByRPC() bool { return n.Listed && n.Error != "" }
+
 // SameProcess reports whether both responses are known to come from the same gojn process.
 func (n Node) SameProcess(other Node) bool { return n.process != "" && n.process == other.process }
 

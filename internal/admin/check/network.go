@@ -17,6 +17,7 @@ import (
 
 	"gojn/hadooprpc"
 	"gojn/internal/admin"
+	"gojn/internal/admin/diagnose"
 	"gojn/internal/admin/status"
 	"gojn/internal/base/javaerr"
 	"gojn/internal/cluster/peers"
@@ -119,11 +120,11 @@ func (c *checker) peers(ctx context.Context, s *subject, others *peers.Peers, fe
 		for i, twin := range others.Twins(ctx, all, func(int) string { return "" }) {
 			s.add(Failed, fault.ListedTwice.Errorf("%s is the same node as %s", all[i], twin).WithRemedy(""))
 		}
-		leftOut := sync.OnceValue(func() map[peers.Peer]fault.Fault { return c.leftOut(ctx, j, list.Peers) })
+		diagnosis := sync.OnceValues(func() (diagnose.Diagnosis, error) { return c.diagnosePeers(ctx, j, list.Peers) })
 		for _, peer := range all {
 			c.start(fmt.Sprintf("peer %s/%s", peer, j.ID), func(s *subject) {
 				if slices.Contains(list.Peers, peer) {
-					c.peer(ctx, s, others, fetcher, peer, j, leftOut)
+					c.peer(ctx, s, others, fetcher, peer, j, diagnosis)
 				} else {
 					c.predecessor(ctx, s, others, peer, j)
 				}
@@ -162,21 +163,30 @@ func (c *checker) predecessor(ctx context.Context, s *subject, others *peers.Pee
 	}
 }
 
-// leftOut returns the peers that do not receive the active NameNode's edits; none if that cannot be found out.
-func (c *checker) leftOut(ctx context.Context, j peers.Journal, among []peers.Peer) map[peers.Peer]fault.Fault {
+// diagnosePeers finds out which of the peers receive the active NameNode's edits.
+func (c *checker) diagnosePeers(ctx context.Context, j peers.Journal, among []peers.Peer) (diagnose.Diagnosis, error) {
 	cluster, err := admin.Open(ctx, admin.Options{Conf: c.Conf, Journals: []string{j.ID}, Timeout: patience / 3})
 	if err != nil {
-		return nil
+		return diagnose.Diagnosis{}, err
 	}
-	return status.LeftOut(ctx, cluster, j, among)
+	return status.DiagnoseSome(ctx, cluster, j, among)
 }
 
 func (c *checker) peer(
 	ctx context.Context, s *subject, others *peers.Peers, fetcher *servlet.Fetcher, peer peers.Peer, j peers.Journal,
-	leftOut func() map[peers.Peer]fault.Fault,
+	diagnosis func() (diagnose.Diagnosis, error),
 ) {
 	warnIfLeftOut := func() bool {
-		f, out := leftOut()[peer]
+		d, err := diagnosis()
+		if f, found := d.Unexamined()[peer]; found {
+			err = f
+		}
+		if err != nil {
+			s.unexaminedf("could not examine whether it receives edits (%v): before you stop this node, run journalnode safe-to-restart "+
+				"--wait --roll as an HDFS superuser", err)
+			return true
+		}
+		f, out := d.LeftOut()[peer]
 		if out {
 			s.add(Warning, fault.Fault{Kind: f.Kind, Text: "the active NameNode cannot rely on it (" + f.Text + "), and may abort if this node " +
 				"is stopped: first run journalnode safe-to-restart --wait --roll"})

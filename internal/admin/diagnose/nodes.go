@@ -22,6 +22,11 @@ type Node struct {
 	// Problems are the texts of Faults.
 	Problems []string   `json:"problems"`
 	Faults   fault.List `json:"faults"`
+
+	// outBySegments is set if the node has responded only by RPC, and is behind or had no segment open at both polls.
+	outBySegments bool
+	// growing is set if the node has received edits between the polls.
+	growing bool
 }
 
 // Worst returns the fault that should be fixed first, or the zero value if the node has none.
@@ -61,7 +66,7 @@ func (d Diagnosis) compareNodes(writer quorum.Writer) []Node {
 		loss = d.loss(standby)
 	}
 	var nodes []Node
-	for _, response := range d.Polls.Now.Nodes {
+	for i, response := range d.Polls.Now.Nodes {
 		n := Node{Node: response, Gaps: []storage.Range{}, Faults: fault.List{}}
 		for _, gap := range d.Polls.Now.Gaps(response) {
 			n.Gaps = append(n.Gaps, gap.Without(harmless)...)
@@ -69,6 +74,10 @@ func (d Diagnosis) compareNodes(writer quorum.Writer) []Node {
 		if n.Formatted {
 			n.Lag = max(int64(writer.Last-n.Last), 0)
 		}
+		first := d.Polls.First.Nodes[i]
+		closed := first.Writing == admin.WritingNo && n.Writing == admin.WritingNo
+		n.outBySegments = n.OnlyByRPC() && !d.Idle && (closed || n.Lag > 0)
+		n.growing = first.Listed && n.Last > first.Last
 		n.addReportedFaults(writer, namespace)
 		n.addRelativeFaults(namespace, loss)
 		n.setVerdict(writer)

@@ -63,7 +63,11 @@ func (d Diagnosis) Restart(stops func(Node) bool) Restart {
 	for _, n := range staying {
 		dependable = append(dependable, n.Dependable)
 		if !n.Dependable {
-			problems = append(problems, n.Address+": "+n.Problems[0])
+			problem := n.Problems[0]
+			if n.outBySegments {
+				problem = "its segments show that it receives no edits, and " + problem
+			}
+			problems = append(problems, n.Address+": "+problem)
 			r.Faults[n.Address] = n.Worst()
 		}
 	}
@@ -125,17 +129,35 @@ func segmentsOnlyOn(stopping, staying []Node) []storage.Range {
 // knownOut reports whether the node or its host has shown that the writer cannot depend on it. A node that merely does not respond to this
 // command may still respond to the NameNode.
 func (n Node) knownOut() bool {
-	return !n.Dependable && (n.Error == "" || n.ConnectionRefused || n.TwoInProgress || n.Broken)
+	return !n.Dependable && (n.Error == "" || n.ConnectionRefused || n.TwoInProgress || n.Broken || n.outBySegments)
 }
 
 // MayServeWriter is like mayBeUsed, but also includes a node whose state is not known.
 func (n Node) MayServeWriter() bool { return n.mayBeUsed() || !n.knownOut() }
 
-// knownToNeed reports whether a writer is working now, and would lose its majority without the stopping nodes.
+// knownToNeed reports whether a writer is working now, and would lose its majority without the stopping nodes. A staying node that cannot
+// be reached counts as down. One that responds but cannot be fully examined does not, unless its segments show that it is out.
 func (d Diagnosis) knownToNeed(stopping, staying []Node) bool {
-	remaining := len(slices.DeleteFunc(slices.Clone(staying), Node.knownOut))
+	isOut := func(n Node) bool { return n.knownOut() || (!n.Reachable && !n.Forbidden) }
+	remaining := len(slices.DeleteFunc(slices.Clone(staying), isOut))
 	mayWork := d.Count(Node.MayServeWriter) >= d.Majority
-	return d.HasWriter() && mayWork && remaining < d.Majority && slices.ContainsFunc(stopping, Node.mayBeUsed)
+	return d.HasWriter() && mayWork && remaining < d.Majority && slices.ContainsFunc(stopping, d.isUsed)
+}
+
+// isUsed reports whether there is evidence that a writer sends its edits to the node. Without its metrics, a Java node does not show
+// whether its in-progress segment is open. The segment then counts if it is up to date, and either grows or a NameNode is running.
+func (d Diagnosis) isUsed(n Node) bool {
+	upToDate := n.OnlyByRPC() && n.Writing == admin.WritingUnknown && !n.outBySegments
+	return n.mayBeUsed() || (upToDate && (n.growing || slices.ContainsFunc(d.NameNodes, admin.NameNode.IsRunning)))
+}
+
+// Unexamined returns the fault of each node that responds, but not fully enough to tell whether it receives the writer's edits.
+func (d Diagnosis) Unexamined() map[peers.Peer]fault.Fault {
+	faults := map[peers.Peer]fault.Fault{}
+	for _, n := range d.Select(func(n Node) bool { return n.Reachable && n.HasKind(fault.Silent) }) {
+		faults[n.Peer] = n.Worst()
+	}
+	return faults
 }
 
 // LeftOut returns the worst fault of each node on which the current writer is known to be unable to depend. It omits a Java node that

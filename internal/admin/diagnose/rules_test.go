@@ -50,6 +50,9 @@ func TestRestartVerdicts(t *testing.T) {
 		}
 		d := journals[0]
 		leftOut := d.Select(func(n Node) bool { _, out := d.LeftOut()[n.Peer]; return out })
+		if unexamined := d.Unexamined(); len(unexamined) > 0 {
+			lines = append(lines, fmt.Sprint("unexamined: ", unexamined))
+		}
 		return append(lines, fmt.Sprintf("left out: %v, waiting for a roll: %v", Addresses(leftOut), Addresses(d.Select(d.WaitsForRoll))))
 	})
 }

@@ -10,7 +10,6 @@ import (
 	"gojn/internal/admin"
 	"gojn/internal/admin/diagnose"
 	"gojn/internal/cluster/peers"
-	"gojn/internal/fault"
 )
 
 const (
@@ -62,7 +61,7 @@ func diagnoseWith(ctx context.Context, c *admin.Cluster, j peers.Journal, poll a
 		return diagnose.Diagnosis{}, err
 	}
 	d := diagnose.Journal(snapshot)
-	unconfirmed := d.Idle || len(d.Causes) > 0
+	unconfirmed := d.Idle || len(d.Causes) > 0 || first.Count(admin.Node.OnlyByRPC) > 0
 	for unconfirmed || mayCatchUp(d, time.Since(snapshot.At)) {
 		if err := admin.Sleep(ctx, admin.PollInterval); err != nil {
 			return d, err
@@ -115,14 +114,14 @@ func mayBePurging(d diagnose.Diagnosis) bool {
 	return slices.ContainsFunc(d.Nodes, func(n diagnose.Node) bool { return len(n.Gaps) > 0 && n.Gaps[0].First == d.OldestTxID })
 }
 
-// LeftOut returns the faults of those given nodes on which the writer cannot depend. It queries no other node, and unlike Diagnose it
-// does not wait for the metrics of Java nodes. So it may report a node that has been receiving edits for only a few seconds.
-func LeftOut(ctx context.Context, c *admin.Cluster, j peers.Journal, among []peers.Peer) map[peers.Peer]fault.Fault {
+// DiagnoseSome is like Diagnose, but queries only the given nodes, and does not wait for the metrics of Java nodes. So its LeftOut may
+// include a node that has been receiving edits for only a few seconds.
+func DiagnoseSome(ctx context.Context, c *admin.Cluster, j peers.Journal, among []peers.Peer) (diagnose.Diagnosis, error) {
 	selected := func(peer peers.Peer) bool { return slices.Contains(among, peer) }
 	first, err := c.PollSome(ctx, j, selected)
 	snapshot := admin.Snapshot{Polls: admin.Polls{First: first, Now: first}, At: time.Now()}
-	if err != nil || len(diagnose.Journal(snapshot).LeftOut()) == 0 {
-		return nil
+	if d := diagnose.Journal(snapshot); err != nil || len(d.LeftOut()) == 0 {
+		return d, err
 	}
 	snapshot.NameNodes = c.AskNameNodes(ctx, j)
 	if admin.Sleep(ctx, admin.PollInterval) == nil {
@@ -130,5 +129,5 @@ func LeftOut(ctx context.Context, c *admin.Cluster, j peers.Journal, among []pee
 			snapshot.Now = second
 		}
 	}
-	return diagnose.Journal(snapshot).LeftOut()
+	return diagnose.Journal(snapshot), nil
 }
