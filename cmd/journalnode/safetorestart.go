@@ -55,7 +55,9 @@ func safeToRestart(t *tool) error {
 	}
 	deadline, roller := time.Now().Add(t.Duration("max-wait")), status.NewRoller(cluster, t.notef)
 	for noted := (time.Time{}); ; {
-		journals, list, err := status.DecideRestart(t.ctx, cluster, func(all []diagnose.Diagnosis) ([]diagnose.Restart, error) { return decideRestart(t, cluster, all) })
+		journals, list, err := status.DecideRestart(t.ctx, cluster, func(all []diagnose.Diagnosis) ([]diagnose.Restart, error) {
+			return decideRestart(t, cluster, all)
+		})
 		if err != nil {
 			return err
 		}

@@ -1,5 +1,5 @@
-// Package admin looks at a journal's nodes, gojn's and Java's, from any machine with the site files. It and the packages below it
-// do the work of the commands for operators and return values; cmd/journalnode prints them.
+// Package admin queries a journal's JournalNodes, gojn's and Java's, and its NameNodes, from any machine with the site files. The packages
+// below it do the work of the commands for operators and return values; cmd/journalnode prints them.
 //
 // A node is asked by RPC for its segments and by HTTP for the rest. On a secure cluster RPC is for NameNodes and JournalNodes:
 // without a JournalNode's keytab all comes by HTTP, where Java's node has no list of its segments.

@@ -108,3 +108,9 @@ func TestDivided(t *testing.T) {
 		t.Errorf("with a majority: %q", got)
 	}
 }
+
+func TestNodeAppearsBetweenPolls(t *testing.T) {
+	if d := judge(admintest.Working(2), admintest.Working(3)); !d.OK() {
+		t.Errorf("%+v", d)
+	}
+}

@@ -66,7 +66,7 @@ func (d Diagnosis) compareNodes(writer quorum.Writer) []Node {
 		loss = d.loss(standby)
 	}
 	var nodes []Node
-	for i, response := range d.Polls.Now.Nodes {
+	for _, response := range d.Polls.Now.Nodes {
 		n := Node{Node: response, Gaps: []storage.Range{}, Faults: fault.List{}}
 		for _, gap := range d.Polls.Now.Gaps(response) {
 			n.Gaps = append(n.Gaps, gap.Without(harmless)...)
@@ -74,7 +74,7 @@ func (d Diagnosis) compareNodes(writer quorum.Writer) []Node {
 		if n.Formatted {
 			n.Lag = max(int64(writer.Last-n.Last), 0)
 		}
-		first := d.Polls.First.Nodes[i]
+		first := d.firstResponse(n.Address)
 		closed := first.Writing == admin.WritingNo && n.Writing == admin.WritingNo
 		n.outBySegments = n.OnlyByRPC() && !d.Idle && (closed || n.Lag > 0)
 		n.growing = first.Listed && n.Last > first.Last
@@ -87,6 +87,16 @@ func (d Diagnosis) compareNodes(writer quorum.Writer) []Node {
 		return cmp.Or(falseFirst(a.InQuorum, b.InQuorum), falseFirst(a.Dependable, b.Dependable), falseFirst(!a.hasFault(), !b.hasFault()))
 	})
 	return nodes
+}
+
+// firstResponse returns a node's response to the first poll, or the zero value if DNS has added the node since.
+func (d Diagnosis) firstResponse(address string) admin.Node {
+	for _, n := range d.Polls.First.Nodes {
+		if n.Address == address {
+			return n
+		}
+	}
+	return admin.Node{}
 }
 
 // addReportedFaults adds the faults that the node's own response shows, unless they are outdated.

@@ -46,8 +46,10 @@ func Advise(d diagnose.Diagnosis, facts Facts) Advice {
 	if advice.isEmpty() && !d.OK() {
 		advice = ask(RestartNameNode, "No step is known to be safe. Which NameNode should be active, and what does its log report?")
 	}
-	if names := a.workingNeighbors(); advice.Question != nil && len(names) > 0 {
-		advice.Question.Text = fmt.Sprintf("The nodes also serve a working NameNode of %s. %s", joinNames(names), advice.Question.Text)
+	if q := advice.Question; q != nil {
+		if names := a.workingNeighbors(); len(names) > 0 {
+			q.Text = fmt.Sprintf("The nodes also serve a working NameNode of %s. %s", joinNames(names), q.Text)
+		}
 	}
 	if advice.Next == nil {
 		advice.Next = []Step{} // JSON has an empty list.

@@ -71,7 +71,8 @@ func (a adviser) forNode(n diagnose.Node) Advice {
 		return a.roll()
 	case fault.LacksSegments:
 		if n.Health == nil || n.Health.Sync == nil { // Stopping the node for a repair would only leave the next gap.
-			return ask(NotFetched, "%s is not known to download the segments that it lacks. Is dfs.journalnode.enable.sync true there?", n.Address)
+			return ask(NotFetched, "%s is not known to download the segments that it lacks. Is dfs.journalnode.enable.sync true there?",
+				n.Address)
 		}
 		return anywhere(worst)
 	case fault.Damaged:
