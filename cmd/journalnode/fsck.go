@@ -16,6 +16,7 @@ import (
 	"gojn/internal/admin/edits"
 	"gojn/internal/admin/fsck"
 	"gojn/internal/core/storage"
+	"gojn/internal/fault"
 )
 
 func fsckCommand() *cli.Command {
@@ -211,6 +212,9 @@ func printFindings(t *tool, reports []fsck.Report) {
 	}
 	if len(rows) > 1 {
 		t.table(rows)
+		if len(t.words) > 0 && !t.Bool("repair") {
+			t.linef("Before a repair, %s.", fault.StopSafely)
+		}
 		t.linef("")
 	}
 	for _, r := range reports {

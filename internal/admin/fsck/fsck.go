@@ -97,13 +97,13 @@ func commandOn(words, dir string) string {
 	return shell.Cite("journalnode " + strings.TrimSpace(words) + " " + shell.Quote(dir))
 }
 
-// repairWith is the next step for a directory whose node may be running.
+// repairWith is the next step for a directory. For a local one, the command explains once how to stop the node.
 func repairWith(flags, dir string) string {
-	text := fault.StopSafely + " and run " + commandOn("fsck --repair "+flags, dir)
+	command := commandOn("fsck --repair "+flags, dir)
 	if dir == onNode {
-		text += " on its machine"
+		return fault.StopSafely + " and run " + command + " on its machine"
 	}
-	return text
+	return "with the node stopped, " + command
 }
 
 // The next steps where only the operator can decide. The manual has the commands.

@@ -55,9 +55,9 @@ func (p *Plan) fill(ctx context.Context, local *admin.Local, progress admin.Prog
 			return err
 		}
 	}
-	d, err := local.Fetch(ctx, p.quorum, progress, log)
-	p.Fetched = d.Synced
-	if left := d.Missing + d.Disputed; err == nil && left > 0 {
+	result, err := local.Fetch(ctx, p.quorum, progress, log)
+	p.Fetched = result.Synced
+	if left := result.Missing + result.Disputed; err == nil && left > 0 {
 		err = fmt.Errorf("no node sent a good copy of %d of the segments: run 'journalnode fsck', and this command again", left)
 	}
 	return err
