@@ -22,7 +22,7 @@ type Facts struct {
 	OthersError error
 	// Resolved maps a node's address to its IP addresses, because another journal may list the node under a different name.
 	Resolved map[string][]netip.AddrPort
-	// RollingUpgrade tells whether the nameservice is in a rolling upgrade.
+	// RollingUpgrade indicates whether the nameservice is in a rolling upgrade.
 	RollingUpgrade quorum.Verdict
 }
 
