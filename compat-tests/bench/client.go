@@ -56,6 +56,12 @@ func (c client) measure(ctx context.Context, format string, args ...any) (timing
 	return t, nil
 }
 
+// write times a workload, with one writer for each channel.
+func (c client) write(ctx context.Context, load workload, channels ...string) (timing, error) {
+	return c.measure(ctx, "journal %d %d %d %t %s",
+		load.size, load.calls, load.interval.Nanoseconds(), load.withRoll, strings.Join(channels, " "))
+}
+
 // parseTiming parses a list of durations in nanoseconds: the total, followed by one for each call.
 func parseTiming(text string) (timing, error) {
 	var all []time.Duration

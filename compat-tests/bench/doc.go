@@ -7,6 +7,7 @@
 //   - native.go, paced.go and secure.go write with the native client, a Go client with negligible overhead
 //     (caller.go). standby.go adds a reader that tails the edits.
 //   - client.go makes calls through Hadoop's own client, some of them on the files from fixture.go.
+//   - workload.go defines the writes that both clients time on one node.
 //   - namenode.go times file operations on real NameNodes.
 //   - processes.go measures startup time and memory.
 //   - idle.go measures idle nodes, whose connections are counted by connections.go.

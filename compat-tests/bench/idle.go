@@ -87,8 +87,8 @@ func writeAndDisconnect(ctx context.Context, quorum nodes, jids []string) error 
 		if err != nil {
 			return err
 		}
-		_, errFinalized := q.pace(small, 3, 0)
-		_, errOpen := q.pace(small, 3, 0)
+		errFinalized := q.writeSegment(small, 3)
+		errOpen := q.writeSegment(small, 3)
 		// The Java JournalNode looks up a journal's peers only once a call names the nameservice.
 		errNamed := q.all(func(i int) error {
 			_, _, err := q.nodes[i].call("isFormatted", wire.Message{}.Bytes(1, wire.JournalID(jid)).String(2, jid))

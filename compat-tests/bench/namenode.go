@@ -109,7 +109,7 @@ func (s *side) runFileWorkload(ctx context.Context, clients, calls int) (t timin
 			return t, err
 		}
 	}
-	return timeConcurrently(clients, calls, func(i int) (time.Duration, error) { return operators[i].next() })
+	return timeConcurrently(clients, calls, func(i, _ int) (time.Duration, error) { return operators[i].next() })
 }
 
 // A fileClient performs file operations on a NameNode, within one directory.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -25,23 +26,22 @@ const nativeWriters = 32
 // negligible, so they measure the server. The minimal server shows the best that any JournalNode could do on the
 // machine.
 func nativeScenarios(s scale) []scenario {
+	oneWriter := []workload{
+		{journals: 1, size: small, calls: max(s.calls/2, p99Calls)},
+		{journals: 1, size: 4 << 10, calls: max(s.calls/2, p99Calls)},
+		{journals: 1, size: 64 << 10, calls: max(s.calls/4, p99Calls)},
+		{journals: 1, size: 512 << 10, calls: max(s.calls/8, p99Calls)},
+	}
 	var list []scenario
-	for _, n := range []struct{ size, writers, calls int }{
-		{small, 1, s.calls / 2}, {4 << 10, 1, s.calls / 2}, {64 << 10, 1, s.calls / 4}, {512 << 10, 1, s.calls / 8},
-		{small, 8, s.calls / 4}, {small, nativeWriters, s.calls / 10},
-	} {
-		who := "one writer"
-		if n.writers > 1 {
-			who = fmt.Sprintf("%d journals at once", n.writers)
-		}
+	for _, load := range slices.Concat(oneWriter, manyJournals(8, s.calls/4), manyJournals(nativeWriters, s.calls/10)) {
 		list = append(list, scenario{
-			name: nativePrefix + bytesText(int64(n.size)) + ", " + who, group: nativeClient, withBaseline: true,
-			concurrency: n.writers, rounds: s.rounds, warmupRounds: 2,
+			name: nativePrefix + bytesText(int64(load.size)) + ", " + load.writersText(), group: nativeClient, withBaseline: true,
+			concurrency: load.journals, rounds: s.rounds, warmupRounds: 2,
 			round: func(ctx context.Context, b *bench, on *side) (values, error) {
 				if err := b.openWriters(ctx, on); err != nil {
 					return nil, err
 				}
-				t, err := writeBatches(on.writers[:n.writers], n.size, max(n.calls, p99Calls))
+				t, err := writeBatches(on.writers, load)
 				if err != nil {
 					return nil, err
 				}
@@ -77,36 +77,52 @@ func (b *bench) openWriters(ctx context.Context, on *side) (err error) {
 	return nil
 }
 
-// writeBatches starts a new segment in each journal, then times concurrent writes of batches of size bytes.
-func writeBatches(writers []*journalWriter, size, calls int) (timing, error) {
-	batches := make([][]byte, len(writers))
-	for i, w := range writers {
-		if err := w.roll(); err != nil {
+// writeBatches starts a new segment in each of the workload's journals, waits for the work that follows a roll, and then
+// times the workload.
+func writeBatches(writers []*journalWriter, load workload) (timing, error) {
+	batches := make([][]byte, load.journals)
+	jitter := make([]*rand.Rand, load.journals)
+	for i := range load.journals {
+		batches[i] = make([]byte, load.size)
+		jitter[i] = rand.New(rand.NewPCG(uint64(i), 0)) // All sides get the same schedule.
+		if _, err := writers[i].rollAndWrite(batches[i]); err != nil {
 			return timing{}, err
 		}
-		batches[i] = make([]byte, size)
 	}
-	return timeConcurrently(len(writers), calls, func(i int) (time.Duration, error) { return writers[i].write(batches[i]) })
+	time.Sleep(pauseAfterRoll)
+	began := time.Now()
+	return timeConcurrently(load.journals, load.calls, func(i, call int) (time.Duration, error) {
+		if load.interval > 0 {
+			due := time.Duration((float64(call) + jitter[i].Float64()) * float64(load.interval))
+			time.Sleep(due - time.Since(began))
+		}
+		if load.withRoll && call == 0 {
+			return writers[i].rollAndWrite(batches[i])
+		}
+		return writers[i].write(batches[i])
+	})
 }
 
-// timeConcurrently runs n clients concurrently until one of them fails or has made the given number of calls. Stopping
-// them together ensures that the calls are timed under full load.
-func timeConcurrently(n, calls int, call func(client int) (time.Duration, error)) (timing, error) {
+// timeConcurrently runs n clients concurrently until one of them fails or they have made n*calls calls in total. Sharing
+// the total ensures that every side does the same work, and that all of it is timed under full load. The number passed
+// to call counts that client's calls from 0.
+func timeConcurrently(n, calls int, call func(client, number int) (time.Duration, error)) (timing, error) {
 	var (
-		took  = make([][]time.Duration, n)
-		errs  = make([]error, n)
-		done  atomic.Bool
-		begin = make(chan struct{})
-		all   sync.WaitGroup
+		took      = make([][]time.Duration, n)
+		errs      = make([]error, n)
+		remaining atomic.Int64
+		begin     = make(chan struct{})
+		all       sync.WaitGroup
 	)
+	remaining.Store(int64(n) * int64(calls))
 	for i := range n {
 		all.Go(func() {
-			defer done.Store(true)
 			<-begin
-			for len(took[i]) < calls && !done.Load() {
-				d, err := call(i)
+			for remaining.Add(-1) >= 0 {
+				d, err := call(i, len(took[i]))
 				if err != nil {
 					errs[i] = err
+					remaining.Store(0)
 					return
 				}
 				took[i] = append(took[i], d)
@@ -190,6 +206,16 @@ func (w *journalWriter) roll() error {
 	w.segment = w.next
 	_, _, err := w.call("startLogSegment", w.info().Int(2, w.segment).Sint(3, layoutVersion))
 	return err
+}
+
+// rollAndWrite rolls and writes the new segment's first batch, as a NameNode does. It returns the total duration.
+func (w *journalWriter) rollAndWrite(batch []byte) (time.Duration, error) {
+	from := time.Now()
+	if err := w.roll(); err != nil {
+		return 0, err
+	}
+	_, err := w.write(batch)
+	return time.Since(from), err
 }
 
 // write turns batch, in place, into a single operation with the next txid and sends it. It returns the call's duration.

@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"slices"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"gojn/compat-tests/wire"
@@ -112,15 +113,15 @@ func TestMinimalServerWritesBeforeResponding(t *testing.T) {
 	}
 }
 
-// TestTimeConcurrently: the calls of all clients are recorded, and all clients stop when one finishes or fails.
+// TestTimeConcurrently: the calls of all clients are recorded, and all clients stop when one fails.
 func TestTimeConcurrently(t *testing.T) {
 	const n, calls = 3, 50
-	got, err := timeConcurrently(n, calls, func(client int) (time.Duration, error) { return time.Duration(client), nil })
-	if err != nil || len(got.Calls) < calls || len(got.Calls) > n*calls {
+	got, err := timeConcurrently(n, calls, func(client, _ int) (time.Duration, error) { return time.Duration(client), nil })
+	if err != nil || len(got.Calls) != n*calls {
 		t.Errorf("%d calls, %v", len(got.Calls), err)
 	}
 	broken := errors.New("broken")
-	_, err = timeConcurrently(n, math.MaxInt, func(client int) (time.Duration, error) {
+	_, err = timeConcurrently(n, math.MaxInt32, func(client, _ int) (time.Duration, error) {
 		if client == 1 {
 			return 0, broken
 		}
@@ -153,5 +154,59 @@ func TestQuorumWriter(t *testing.T) {
 	close(late)
 	if err := q.all(func(int) error { return nil }); !errors.Is(err, broken) || !slices.Equal(got, []int{0, 1, 2, 3, 4}) {
 		t.Errorf("the late node has had %v; %v", got, err)
+	}
+}
+
+// fakeNodeWriter returns a writer whose node needs 50 ms to start a segment and 1 ms for a batch. Like gojn, the node
+// is busy after a segment's first batch, so the batches of the next 10 ms take 10 ms.
+func fakeNodeWriter(t *testing.T) *journalWriter {
+	conn, server := net.Pipe()
+	t.Cleanup(func() { _ = conn.Close() })
+	go func() {
+		var busyUntil time.Time
+		request := make([]byte, 1<<10)
+		for {
+			n, err := server.Read(request)
+			switch {
+			case err != nil:
+				return
+			case bytes.Contains(request[:n], []byte("finalizeLogSegment")):
+			case bytes.Contains(request[:n], []byte("startLogSegment")):
+				time.Sleep(50 * time.Millisecond)
+				busyUntil = time.Time{}
+			case busyUntil.IsZero():
+				time.Sleep(time.Millisecond)
+				busyUntil = time.Now().Add(10 * time.Millisecond)
+			default:
+				time.Sleep(max(time.Until(busyUntil), time.Millisecond))
+			}
+			_, _ = server.Write(minimalResponse)
+		}
+	}()
+	return &journalWriter{caller: &caller{conn: conn, in: bufio.NewReader(conn)}, next: 1}
+}
+
+// TestWriteBatches: a round times either both a roll and the work that follows it, or neither. At a fixed rate, the
+// time between batches is not part of their latency.
+func TestWriteBatches(t *testing.T) {
+	const ms = time.Millisecond
+	for name, c := range map[string]struct {
+		load             workload
+		want             []time.Duration
+		minWall, maxWall time.Duration
+	}{
+		"steady":     {workload{}, []time.Duration{ms, ms, ms}, 3 * ms, 3 * ms},
+		"roll":       {workload{withRoll: true}, []time.Duration{51 * ms, 10 * ms, ms}, 62 * ms, 62 * ms},
+		"fixed rate": {workload{interval: 100 * ms}, []time.Duration{ms, ms, ms}, 200 * ms, 301 * ms},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			c.load.journals = 1
+			c.load.size = small
+			c.load.calls = len(c.want)
+			got, err := writeBatches([]*journalWriter{fakeNodeWriter(t)}, c.load)
+			if err != nil || !slices.Equal(got.Calls, c.want) || got.Wall < c.minWall || got.Wall > c.maxWall {
+				t.Errorf("%s: calls of %v within %v, want %v; %v", name, got.Calls, got.Wall, c.want, err)
+			}
+		})
 	}
 }

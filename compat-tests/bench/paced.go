@@ -35,13 +35,16 @@ func pacedScenarios(s scale) []scenario {
 				if err := b.openQuorum(ctx, on); err != nil {
 					return nil, err
 				}
+				if err := on.writer.rollAndPause(); err != nil {
+					return nil, err
+				}
 				calls := int(s.paced.Seconds() * float64(n.rate))
 				if n.beside != "" {
 					calls /= 3                                      // the writer falls behind its pace
 					stop := saveImages(b.disks[:2], s.segmentBytes) // a cluster has two NameNodes
 					defer func() { err = errors.Join(err, stop()) }()
 				}
-				t, err := on.writer.pace(n.size, max(calls, p99Calls), time.Second/time.Duration(n.rate))
+				t, err := on.writer.write(n.size, max(calls, p99Calls), time.Second/time.Duration(n.rate))
 				if err != nil {
 					return nil, err
 				}
@@ -92,8 +95,8 @@ func (b *bench) startQuorum(ctx context.Context, kind hadoop.Kind, quorum nodes)
 	if err != nil {
 		return nil, err
 	}
-	_, errSmall := q.pace(4<<10, 3*b.scale.calls, 0)
-	_, errLarge := q.pace(64<<10, b.scale.calls/10, 0)
+	errSmall := q.writeSegment(4<<10, 3*b.scale.calls)
+	errLarge := q.writeSegment(64<<10, b.scale.calls/10)
 	return q, errors.Join(errSmall, errLarge)
 }
 
@@ -158,14 +161,23 @@ func (q *quorumWriter) majority(call func(node int) error) (time.Duration, error
 
 func (q *quorumWriter) roll(node int) error { return q.nodes[node].roll() }
 
-// pace writes batches to a new segment, one in each interval, and waits until all nodes have them.
-func (q *quorumWriter) pace(size, calls int, interval time.Duration) (timing, error) {
+// writeSegment starts a new segment and writes batches to it at full speed.
+func (q *quorumWriter) writeSegment(size, calls int) error {
 	if err := q.all(q.roll); err != nil {
-		return timing{}, err
+		return err
 	}
-	return q.write(size, calls, interval)
+	_, err := q.write(size, calls, 0)
+	return err
 }
 
+// rollAndPause starts a new segment with one batch, and waits for the work that follows a roll.
+func (q *quorumWriter) rollAndPause() error {
+	err := q.writeSegment(small, 1)
+	time.Sleep(pauseAfterRoll)
+	return err
+}
+
+// write times batches, one in each interval, and waits until all nodes have them.
 func (q *quorumWriter) write(size, calls int, interval time.Duration) (t timing, err error) {
 	batches := make([][]byte, len(q.nodes))
 	for i := range batches {

@@ -97,7 +97,8 @@ func memoryScenario(s scale) scenario {
 	return scenario{
 		name: "memory after the load", concurrency: loadWriters, rounds: max(s.processRounds/2, 1),
 		round: func(ctx context.Context, b *bench, on *side) (values, error) {
-			if _, err := timeJournalCalls(loadBytes, batches, journalNames(loadWriters)...)(ctx, b, on); err != nil {
+			load := workload{journals: loadWriters, size: loadBytes, calls: batches}
+			if _, err := timeJournalCalls(load, journalNames(loadWriters))(ctx, b, on); err != nil {
 				return nil, err
 			}
 			after, err := memoryOf(on.main.PID())

@@ -142,14 +142,19 @@ func TestFailures_SlowDisk(t *testing.T) {
 	}
 }
 
-// TestFailures_ManyJournals: with 32 journals only the 99th percentile may be longer than Java's.
+// TestFailures_ManyJournals: with many journals, the check allows no result that is worse than Java's.
 func TestFailures_ManyJournals(t *testing.T) {
-	all := scenarios(quick)
-	for q, fails := range map[quantity]bool{p99: false, p50: true, cpu: true, perCall: true} {
-		r := singleValueRow("", q, 140, 100)
-		r.scenario = all[slices.IndexFunc(all, func(s scenario) bool { return strings.HasPrefix(s.name, "32 journals at once") })]
-		if failed := failures(r); (failed != nil) != fails {
-			t.Errorf("%v: the check fails for %q", q, failed)
+	many := slices.DeleteFunc(scenarios(quick), func(s scenario) bool { return !strings.Contains(s.name, " journals ") })
+	if len(many) != 12 {
+		t.Errorf("%d scenarios, want three workloads for each client with 8 and 32 journals", len(many))
+	}
+	for _, s := range many {
+		for _, q := range []quantity{p50, p99, cpu, perCall} {
+			r := singleValueRow("", q, 110, 100)
+			r.scenario = s
+			if failures(r) == nil {
+				t.Errorf("%s: the check allows 1.1 times Java's %s", s.name, q)
+			}
 		}
 	}
 }

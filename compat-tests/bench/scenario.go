@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"gojn/compat-tests/hadoop"
@@ -80,8 +79,11 @@ func scenarios(s scale) []scenario {
 		running("heartbeat", func(ctx context.Context, b *bench, on *side) (timing, error) {
 			return b.client.measure(ctx, "heartbeat %s %d", on.channel("latency"), s.calls)
 		}))
-	for _, j := range []struct{ size, calls int }{{small, s.calls}, {64 << 10, s.calls / 4}} {
-		list = append(list, running("journal "+bytesText(int64(j.size)), timeJournalCalls(j.size, j.calls, "latency")))
+	writing := func(name string, load workload, jids ...string) scenario {
+		return scenario{name: name, concurrency: load.journals, rounds: s.rounds, warmupRounds: 2, round: timeJournalCalls(load, jids)}
+	}
+	for _, load := range []workload{{journals: 1, size: small, calls: s.calls}, {journals: 1, size: 64 << 10, calls: s.calls / 4}} {
+		list = append(list, writing("journal "+bytesText(int64(load.size)), load, "latency"))
 	}
 	list = append(list, scenario{
 		name: "quorum of three, 150 B", concurrency: 1, rounds: s.rounds, warmupRounds: 2,
@@ -92,11 +94,9 @@ func scenarios(s scale) []scenario {
 		},
 	})
 	for _, n := range s.journals {
-		row := running(fmt.Sprintf("%d journals at once, 150 B", n), timeJournalCalls(small, s.calls*2/n, journalNames(n)...))
-		if row.concurrency = n; n > 8 {
-			row.allowedRatio = map[quantity]float64{p99: 1.5} // with more writers than CPUs, Java's 99th percentile is shorter
+		for _, load := range manyJournals(n, s.calls*2/n) {
+			list = append(list, writing(load.writersText()+", 150 B", load, journalNames(n)...))
 		}
-		list = append(list, row)
 	}
 	list = append(list, running("/getJournal "+bytesText(s.segmentBytes),
 		func(ctx context.Context, b *bench, on *side) (timing, error) {
@@ -112,18 +112,19 @@ func scenarios(s scale) []scenario {
 		nameNodeScenarios(s), slowDiskScenarios(s))
 }
 
-// timeJournalCalls returns a function that starts a new segment in each journal and times the given number of batches
-// of size bytes.
-func timeJournalCalls(size, calls int, jids ...string) func(context.Context, *bench, *side) (timing, error) {
-	return func(ctx context.Context, b *bench, on *side) (timing, error) {
-		names := make([]string, len(jids))
+// timeJournalCalls returns a round function that does what writeBatches does, but through Hadoop's client. It also
+// measures the node's CPU time during the timed calls.
+func timeJournalCalls(load workload, jids []string) func(context.Context, *bench, *side) (values, error) {
+	return func(ctx context.Context, b *bench, on *side) (values, error) {
+		channels := make([]string, len(jids))
 		for i, jid := range jids {
-			names[i] = on.channel(jid)
-			if _, err := b.client.measure(ctx, "roll %s 0", names[i]); err != nil {
-				return timing{}, err
+			channels[i] = on.channel(jid)
+			if _, err := b.client.write(ctx, workload{size: small, calls: 1, withRoll: true}, channels[i]); err != nil {
+				return nil, err
 			}
 		}
-		return b.client.measure(ctx, "journal %d %d %s", size, calls, strings.Join(names, " "))
+		time.Sleep(pauseAfterRoll)
+		return withCPU(nodes{on.main}, func() (timing, error) { return b.client.write(ctx, load, channels...) })
 	}
 }
 

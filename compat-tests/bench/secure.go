@@ -30,7 +30,7 @@ func secureScenarios(s scale) []scenario {
 				if err != nil {
 					return nil, err
 				}
-				t, err := writeBatches([]*journalWriter{w}, small, max(s.calls/2, p99Calls))
+				t, err := writeBatches([]*journalWriter{w}, workload{journals: 1, size: small, calls: max(s.calls/2, p99Calls)})
 				return t.values(0), err
 			},
 		})

@@ -45,7 +45,7 @@ func standbyScenario(s scale) scenario {
 
 // paceWithStandby writes batches to a new segment while the standby reads them.
 func (q *quorumWriter) paceWithStandby(ctx context.Context, reader *standby, calls int) (values, error) {
-	if err := q.all(q.roll); err != nil {
+	if err := q.rollAndPause(); err != nil {
 		return nil, err
 	}
 	ctx, cancel := context.WithCancel(ctx)

@@ -36,8 +36,8 @@ type countedCall struct {
 var countedCallKinds = []countedCall{
 	{"newEpoch", "epoch %[1]s %[2]d", 1},
 	{"a roll and one batch", "roll %[1]s %[2]d", 2},
-	{"a batch of 150 B", "journal 150 %[2]d %[1]s", 1},
-	{"a batch of 512 KiB", "journal 524288 %[2]d %[1]s", 1},
+	{"a batch of 150 B", "journal 150 %[2]d 0 false %[1]s", 1},
+	{"a batch of 512 KiB", "journal 524288 %[2]d 0 false %[1]s", 1},
 }
 
 const countedCalls = 50

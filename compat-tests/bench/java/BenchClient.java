@@ -13,10 +13,12 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.SplittableRandom;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.locks.LockSupport;
 import java.util.zip.CRC32;
 import org.apache.hadoop.fs.CommonConfigurationKeysPublic;
 import org.apache.hadoop.fs.permission.FsPermission;
@@ -122,6 +124,42 @@ public class BenchClient {
     }
   }
 
+  /** The calls of one writer. See workload.go. */
+  private static final class Workload {
+    final int bytes;
+    final int calls;
+    final long intervalNanos;
+    final boolean withRoll;
+
+    Workload(int bytes, int calls, long intervalNanos, boolean withRoll) {
+      this.bytes = bytes;
+      this.calls = calls;
+      this.intervalNanos = intervalNanos;
+      this.withRoll = withRoll;
+    }
+
+    /** Makes the calls and returns their durations. The seed determines the schedule. */
+    long[] run(Channel writer, long seed) throws IOException {
+      byte[] frame = new byte[bytes];
+      long[] samples = new long[calls];
+      SplittableRandom jitter = new SplittableRandom(seed);
+      long began = System.nanoTime();
+      for (int i = 0; i < calls; i++) {
+        long due = began + (long) ((i + jitter.nextDouble()) * intervalNanos);
+        while (due - System.nanoTime() > 0) {
+          LockSupport.parkNanos(due - System.nanoTime());
+        }
+        long from = System.nanoTime();
+        if (withRoll && i == 0) {
+          writer.roll();
+        }
+        writer.journal(frame);
+        samples[i] = System.nanoTime() - from;
+      }
+      return samples;
+    }
+  }
+
   private final Map<String, Channel> channels = new HashMap<>();
   private final Map<String, Quorum> quorums = new HashMap<>();
   private final HdfsConfiguration conf = new HdfsConfiguration();
@@ -159,8 +197,9 @@ public class BenchClient {
         return rolls(channel(c[1]), integer(c[2]));
       case "heartbeat": // heartbeat CHANNEL N
         return heartbeats(channel(c[1]), integer(c[2]));
-      case "journal": // journal BYTES N CHANNEL...
-        return journals(integer(c[1]), integer(c[2]), c);
+      case "journal": // journal BYTES N INTERVAL_NANOS WITH_ROLL CHANNEL...
+        return journals(new Workload(integer(c[1]), integer(c[2]), Long.parseLong(c[3]), Boolean.parseBoolean(c[4])),
+            List.of(c).subList(5, c.length));
       case "manifest": // manifest CHANNEL SEGMENTS N
         return manifests(channel(c[1]), integer(c[2]), integer(c[3]));
       case "download": // download N URL
@@ -243,24 +282,17 @@ public class BenchClient {
     return timed(n, () -> channel.node.heartbeat(channel.info()));
   }
 
-  /** Writes n batches, each one operation of the given size, to all of the channels concurrently. */
-  private String journals(int bytes, int n, String[] c) throws Exception {
-    List<Channel> writers = new ArrayList<>();
-    for (int i = 3; i < c.length; i++) {
-      writers.add(channel(c[i]));
-    }
-    if (writers.size() == 1) {
-      byte[] frame = new byte[bytes];
-      return timed(n, () -> writers.get(0).journal(frame));
-    }
-    ExecutorService threads = Executors.newFixedThreadPool(writers.size());
+  /** Runs the workload on all of the named channels concurrently. */
+  private String journals(Workload load, List<String> names) throws Exception {
+    ExecutorService threads = Executors.newFixedThreadPool(names.size());
     CountDownLatch begin = new CountDownLatch(1);
     List<Future<long[]>> running = new ArrayList<>();
-    for (Channel writer : writers) {
-      byte[] frame = new byte[bytes];
+    for (String name : names) {
+      Channel writer = channel(name);
+      long seed = running.size();
       running.add(threads.submit(() -> {
         begin.await();
-        return measure(n, () -> writer.journal(frame));
+        return load.run(writer, seed);
       }));
     }
     long from = System.nanoTime();
