@@ -58,7 +58,7 @@ LONG_HADOOP  := $(addprefix long-,claims ha mixed minority upgrade swap secure t
 .PHONY: compat hadoop-tools kill-long hadoop-suites
 .PHONY: docker-test systemd-test package-test switch-test kubernetes-test fresh-machine-test
 .PHONY: fmt vet shellcheck lint api vuln generate verify-generate picture tidy-check bench bench-java
-.PHONY: long release-check soak $(shell grep -oE '^long-[a-z0-9.-]+' $(MAKEFILE_LIST))
+.PHONY: long evidence release-check soak $(shell grep -oE '^long-[a-z0-9.-]+' $(MAKEFILE_LIST))
 
 help:
 	@echo 'Times are for two cores with warm caches.'
@@ -237,9 +237,12 @@ bench-java: ## compare with the Java JournalNode, and update docs/internals/perf
 
 ##@ Long tests, which do not fit in CI (root)
 
-long: ## run the parts that have not passed on the last commit, and update docs/internals/evidence.md (hours; PARTS='ha tail')
+long: ## run the parts that have not passed or are stale, and keep the results in .cache/long (hours; PARTS='ha tail')
 	./scripts/setup.sh
 	@go run -C internal/tools ./long $(PARTS)
+
+evidence: ## move the results of make long into docs/internals/evidence.md, and mark the stale ones
+	@go run -C internal/tools ./long -evidence
 
 release-check: ## run the parts that find the most bugs: the README's claims and the container clusters (1 h)
 	@$(MAKE) long PARTS='claims power newcomer figures docker'

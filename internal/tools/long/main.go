@@ -1,10 +1,12 @@
-// Command long runs parts of the long tests and writes their results into docs/internals/evidence.md.
+// Command long runs parts of the long tests and keeps their results in .cache/long. With -evidence, it instead moves
+// those results into docs/internals/evidence.md.
 //
 //	go run -C internal/tools ./long [PART...]
+//	go run -C internal/tools ./long -evidence
 //
 // A part is a Makefile target whose name begins with long-, and its ## comment is its description. With no arguments,
-// the command runs all parts. It skips parts that have already passed on the same code. Parts whose last run passed go
-// last, so that an interrupted run resumes where it stopped, even after a fix has been committed.
+// the command runs all parts. It skips a part that has passed, unless a later change can affect it (see stale.go). Parts
+// whose last run passed go last, so that an interrupted run resumes where it stopped, even after a fix has been committed.
 //
 // Each part runs in a fresh clone of the commit that is HEAD when the part starts. Editing the repository therefore
 // does not affect a running part, and uncommitted changes are not tested.
@@ -13,6 +15,7 @@ package main
 import (
 	"context"
 	"errors"
+	"flag"
 	"fmt"
 	"io"
 	"os"
@@ -23,8 +26,16 @@ import (
 )
 
 func main() {
+	evidence := flag.Bool("evidence", false, "write the results into "+recordFile+", and run nothing")
+	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
-	err := run(ctx, repository("../.."), os.Args[1:], os.Stdout)
+	repo := repository("../..")
+	var err error
+	if *evidence {
+		err = repo.writeEvidence()
+	} else {
+		err = run(ctx, repo, flag.Args(), os.Stdout)
+	}
 	stop()
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "long:", err)
@@ -32,7 +43,7 @@ func main() {
 	}
 }
 
-// run runs and records the named parts, except those that have already passed on the code at HEAD. It returns an error
+// run runs and records the named parts, except those that have passed and are not stale. It returns an error
 // if any part does not pass.
 func run(ctx context.Context, repo repository, names []string, out io.Writer) error {
 	all, err := repo.parts()
@@ -43,13 +54,13 @@ func run(ctx context.Context, repo repository, names []string, out io.Writer) er
 	if err != nil {
 		return err
 	}
-	known, err := repo.updateRecord(nil)
+	known, err := repo.addResults(nil)
 	if err != nil {
 		return err
 	}
 	for _, name := range passedLast(chosen, known) {
-		if last := known[name]; last.outcome == passed && repo.sameCode(last.commit) {
-			fmt.Fprintf(out, "=== %s has passed on the same code\n", name)
+		if last := known[name]; last.outcome == passed && !repo.isStale(name, last.commit) {
+			fmt.Fprintf(out, "=== %s has passed, and no later change affects it\n", name)
 			continue
 		}
 		fmt.Fprintf(out, "=== %s\n", name)
@@ -57,7 +68,7 @@ func run(ctx context.Context, repo repository, names []string, out io.Writer) er
 		if err != nil {
 			return fmt.Errorf("%s is not recorded: %w", name, err)
 		}
-		if known, err = repo.updateRecord(results{name: r}); err != nil {
+		if known, err = repo.addResults(results{name: r}); err != nil {
 			return err
 		}
 	}

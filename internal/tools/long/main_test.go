@@ -40,6 +40,9 @@ func newProject(t *testing.T, script string) project {
 }
 
 func (p project) write(name, text string) {
+	if err := os.MkdirAll(filepath.Dir(p.path(name)), 0o755); err != nil {
+		p.t.Fatal(err)
+	}
 	if err := os.WriteFile(p.path(name), []byte(text), 0o644); err != nil {
 		p.t.Fatal(err)
 	}
@@ -67,8 +70,12 @@ func (p project) checkRun(want string, succeeds bool, names ...string) {
 	}
 }
 
+// checkRecord writes evidence.md and checks that it matches the patterns.
 func (p project) checkRecord(patterns ...string) {
 	p.t.Helper()
+	if err := p.writeEvidence(); err != nil {
+		p.t.Fatal(err)
+	}
 	text, err := os.ReadFile(p.path(recordFile))
 	for _, pattern := range patterns {
 		if !regexp.MustCompile(pattern).Match(text) {
@@ -91,6 +98,42 @@ func TestResumesAfterFix(t *testing.T) {
 	p.checkRun("fixed good last", true)
 	p.checkRecord(`3 of 3 parts`, `\| last .*\n$`)
 	p.checkRun("", true)
+}
+
+// TestResultsWaitInCache: a run changes no tracked file. Its results count both before and after they are moved into
+// evidence.md, which marks those that a later commit has made stale.
+func TestResultsWaitInCache(t *testing.T) {
+	p := newProject(t, "true")
+	p.checkRun("good fixed last", true)
+	if changes, err := p.git("status", "--porcelain"); changes != "" || err != nil {
+		t.Errorf("the run has changed %q; %v", changes, err)
+	}
+	p.checkRun("", true)
+	p.write("script", ":")
+	p.commit()
+	p.checkRun("good", true, "good")
+	p.checkRecord(`1 of 3 parts`, `\| good .* passed \|`, `\| last .* passed \(stale\) \|`)
+	if err := os.RemoveAll(p.path(logDir)); err != nil {
+		t.Fatal(err)
+	}
+	p.checkRun("fixed last", true)
+}
+
+func TestSecondPartWithNameNodesIsRefused(t *testing.T) {
+	p := newProject(t, "true")
+	p.write("Makefile", makefile+"long-sim: ## has no NameNodes\n\t@echo ran sim\n")
+	p.commit()
+	p.checkRun("good", true, "good")
+	lock, err := p.lockNameNodes()
+	if err != nil {
+		t.Fatal(err)
+	}
+	p.checkRun("sim", false, "sim", "last")
+	p.checkRecord(`\| last .* not run`)
+	if err := lock.Close(); err != nil {
+		t.Fatal(err)
+	}
+	p.checkRun("last", true, "last")
 }
 
 func TestFailureOutputIsRetained(t *testing.T) {
@@ -148,7 +191,11 @@ var update = flag.Bool("update", false, "write the record again, with the parts 
 func TestRecordIsCurrent(t *testing.T) {
 	repo := repository("../../..")
 	if *update {
-		if _, err := repo.updateRecord(nil); err != nil {
+		recorded, err := repo.readResults(recordFile)
+		if err == nil {
+			err = repo.writeResults(recordFile, recorded)
+		}
+		if err != nil {
 			t.Fatal(err)
 		}
 	}

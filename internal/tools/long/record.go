@@ -12,7 +12,12 @@ import (
 	"syscall"
 )
 
-const recordFile = "docs/internals/evidence.md"
+const (
+	recordFile = "docs/internals/evidence.md"
+	// pendingFile contains the results that are not in recordFile yet, in the same format.
+	pendingFile = logDir + "/pending.md"
+	staleMark   = " (stale)"
+)
 
 // A part is a long-* target of the Makefile. Its name omits the "long-" prefix.
 type part struct{ name, description string }
@@ -30,6 +35,7 @@ type result struct {
 	outcome      outcome
 	commit, date string
 	minutes      int
+	stale        bool     // a change that can affect the part was committed before the page was written
 	remarks      []string // the tests that failed or were skipped
 }
 
@@ -38,7 +44,7 @@ type results map[string]result
 
 var (
 	targetLine = regexp.MustCompile(`(?m)^long-([\w.-]+):.*## (.+)$`)
-	resultLine = regexp.MustCompile(`(?m)^\| ([\w.-]+) \|.*\| (\w+) \| ([0-9a-f]+) \| ([\d-]+) \| (\d+) \|$`)
+	resultLine = regexp.MustCompile(`(?m)^\| ([\w.-]+) \|.*\| (\w+)( \(stale\))? \| ([0-9a-f]+) \| ([\d-]+) \| (\d+) \|$`)
 	remarkLine = regexp.MustCompile("(?m)^- ([\\w.-]+): `(.+)`$")
 )
 
@@ -51,39 +57,80 @@ func (repo repository) parts() ([]part, error) {
 	return all, err
 }
 
-// updateRecord merges newer into evidence.md and returns all recorded results. It locks the repository's directory, because
-// other runs may update the file concurrently.
-func (repo repository) updateRecord(newer results) (results, error) {
-	lock, err := os.Open(repo.path("."))
+// withResults calls use with the pending results, and with the latest result of every part. It locks logDir meanwhile,
+// because other runs may add results concurrently.
+func (repo repository) withResults(use func(pending, latest results) error) error {
+	if err := os.MkdirAll(repo.path(logDir), 0o755); err != nil {
+		return err
+	}
+	lock, err := os.Open(repo.path(logDir))
 	if err != nil {
-		return nil, err
+		return err
 	}
 	defer lock.Close()
 	if err := syscall.Flock(int(lock.Fd()), syscall.LOCK_EX); err != nil {
-		return nil, err
+		return err
 	}
-	parts, err := repo.parts()
-	if err != nil {
-		return nil, err
+	latest, errRecord := repo.readResults(recordFile)
+	pending, errPending := repo.readResults(pendingFile)
+	if err := errors.Join(errRecord, errPending); err != nil {
+		return err
 	}
-	name := repo.path(recordFile)
-	text, err := os.ReadFile(name)
+	maps.Copy(latest, pending)
+	return use(pending, latest)
+}
+
+// addResults adds newer to the pending results, and returns the latest result of every part.
+func (repo repository) addResults(newer results) (all results, err error) {
+	err = repo.withResults(func(pending, latest results) error {
+		maps.Copy(pending, newer)
+		maps.Copy(latest, newer)
+		all = latest
+		return repo.writeResults(pendingFile, pending)
+	})
+	return all, err
+}
+
+// writeEvidence moves the pending results into evidence.md, and marks the results that are stale at HEAD.
+func (repo repository) writeEvidence() error {
+	return repo.withResults(func(_, latest results) error {
+		for name, r := range latest {
+			r.stale = repo.isStale(name, r.commit)
+			latest[name] = r
+		}
+		if err := repo.writeResults(recordFile, latest); err != nil {
+			return err
+		}
+		return repo.writeResults(pendingFile, nil)
+	})
+}
+
+// readResults returns the results in the file, which need not exist.
+func (repo repository) readResults(file string) (results, error) {
+	text, err := os.ReadFile(repo.path(file))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}
-	all := parseRecord(string(text))
-	maps.Copy(all, newer)
-	if err := os.WriteFile(name+".new", []byte(formatRecord(parts, all)), 0o644); err != nil {
-		return nil, err
+	return parseRecord(string(text)), nil
+}
+
+func (repo repository) writeResults(file string, all results) error {
+	parts, err := repo.parts()
+	if err != nil {
+		return err
 	}
-	return all, os.Rename(name+".new", name)
+	name := repo.path(file)
+	if err := os.WriteFile(name+".new", []byte(formatRecord(parts, all)), 0o644); err != nil {
+		return err
+	}
+	return os.Rename(name+".new", name)
 }
 
 func parseRecord(text string) results {
 	all := results{}
 	for _, m := range resultLine.FindAllStringSubmatch(text, -1) {
-		minutes, _ := strconv.Atoi(m[5]) // resultLine matches only digits here
-		all[m[1]] = result{outcome: outcome(m[2]), commit: m[3], date: m[4], minutes: minutes}
+		minutes, _ := strconv.Atoi(m[6]) // resultLine matches only digits here
+		all[m[1]] = result{outcome: outcome(m[2]), stale: m[3] != "", commit: m[4], date: m[5], minutes: minutes}
 	}
 	for _, m := range remarkLine.FindAllStringSubmatch(text, -1) {
 		if r, ok := all[m[1]]; ok {
@@ -96,11 +143,12 @@ func parseRecord(text string) results {
 
 const intro = `# Evidence
 
-<!-- Written by make long. -->
+<!-- Written by make evidence. -->
 
 This page has the last result of each part of the [long tests](testing.md#the-long-tests). A part in which a test was skipped is
-incomplete. [The index of the tests](../../compat-tests/rules.md) says which test is in which part, and
-[Testing](testing.md#the-simulation) explains nights, worlds and rivals. The minutes are wall-clock time, and several parts often ran at once.
+incomplete. A result is stale if a change that can affect the part was committed after the run and before this page.
+[The index of the tests](../../compat-tests/rules.md) says which test is in which part. The minutes are wall-clock time, and several parts
+often ran at once.
 
 `
 
@@ -114,15 +162,19 @@ func formatRecord(parts []part, all results) string {
 			fmt.Fprintf(&rows, "| %s | %s | not run | | | |\n", p.name, p.description)
 			continue
 		}
-		fmt.Fprintf(&rows, "| %s | %s | %s | %s | %s | %d |\n", p.name, p.description, r.outcome, r.commit, r.date, r.minutes)
+		verdict := string(r.outcome)
+		if r.stale {
+			verdict += staleMark
+		}
+		fmt.Fprintf(&rows, "| %s | %s | %s | %s | %s | %d |\n", p.name, p.description, verdict, r.commit, r.date, r.minutes)
 		for _, remark := range r.remarks {
 			fmt.Fprintf(&remarks, "- %s: `%s`\n", p.name, remark)
 		}
-		if r.outcome == passed {
+		if r.outcome == passed && !r.stale {
 			good++
 		}
 	}
-	text := fmt.Sprintf("%s**%d of %d parts have passed.**\n\n| part | what it runs | result | commit | date | minutes |\n"+
+	text := fmt.Sprintf("%s**%d of %d parts have passed and are not stale.**\n\n| part | what it runs | result | commit | date | minutes |\n"+
 		"| --- | --- | --- | --- | --- | ---: |\n%s", intro, good, len(parts), &rows)
 	if remarks.Len() > 0 {
 		text += "\n## Tests that failed or were skipped\n\n" + remarks.String()

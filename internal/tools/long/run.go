@@ -36,16 +36,36 @@ func (repo repository) git(args ...string) (string, error) {
 	return strings.TrimSpace(string(out)), nil
 }
 
-// sameCode reports whether HEAD and commit are identical apart from evidence.md. The manual is compared too, because
-// tests run its commands.
-func (repo repository) sameCode(commit string) bool {
-	_, err := repo.git("diff", "--quiet", commit, "HEAD", "--", ".", ":!"+recordFile)
-	return err == nil
+// withoutNameNodes matches the parts that start no NameNode. A new part is assumed to start one.
+const withoutNameNodes = unitParts + "|" + simParts + `|systemd|packages-.*|power|judge|model`
+
+// lockNameNodes returns a locked file, or an error if another part with NameNodes is running. NameNodes that compete
+// for the CPUs miss their deadlines, even with Java JournalNodes.
+func (repo repository) lockNameNodes() (*os.File, error) {
+	lock, err := os.Create(repo.path(logDir + "/namenodes.lock"))
+	if err != nil {
+		return nil, err
+	}
+	err = syscall.Flock(int(lock.Fd()), syscall.LOCK_EX|syscall.LOCK_NB)
+	if errors.Is(err, syscall.EWOULDBLOCK) {
+		err = errors.New("another part with NameNodes is running; try again when it has ended")
+	}
+	if err != nil {
+		return nil, errors.Join(err, lock.Close())
+	}
+	return lock, nil
 }
 
 // runPart runs the named part in a fresh clone. Failing tests are reported in the result. An error means that the result
 // must not be recorded, for example because the run was interrupted.
 func (repo repository) runPart(ctx context.Context, name string, out io.Writer) (r result, err error) {
+	if !matches(withoutNameNodes, name) {
+		lock, err := repo.lockNameNodes()
+		if err != nil {
+			return r, err
+		}
+		defer lock.Close()
+	}
 	dir, err := os.MkdirTemp("", "gojn-long-")
 	if err != nil {
 		return r, err
@@ -113,7 +133,7 @@ func (repo repository) cloneInto(dir string) (string, error) {
 		return "", err
 	}
 	// Make the clone world-readable, because some tests run as other users.
-	if err := errors.Join(os.Chmod(dir, 0o755), os.MkdirAll(repo.path(logDir), 0o755), os.Symlink(cache, dir+"/.cache")); err != nil {
+	if err := errors.Join(os.Chmod(dir, 0o755), os.Symlink(cache, dir+"/.cache")); err != nil {
 		return "", err
 	}
 	return repository(dir).git("rev-parse", "--short=8", "HEAD")

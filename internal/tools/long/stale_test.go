@@ -1,0 +1,47 @@
+package main
+
+import (
+	"strings"
+	"testing"
+)
+
+// TestIsStale: a commit makes only those parts stale that can depend on the change.
+func TestIsStale(t *testing.T) {
+	const (
+		parts = "claims ha go sim packages-12 kubernetes"
+		page  = "# Title\n\nA tpyo.\n\n    make run\n\n<!-- run: stop -->\n```sh\nkill\n```\n\nAnother tpyo.\n\n```\ndone\n```\n"
+	)
+	p := newProject(t, "")
+	for _, c := range []struct{ file, word, want string }{
+		{"docs/log.md", "kill", ""},
+		{"CHANGELOG.md", "Title", ""},
+		{"README.md", "tpyo", ""},
+		{"README.md", "make", "claims"},
+		{"docs/operations.md", "tpyo", ""},
+		{"docs/operations.md", "kill", "claims ha packages-12 kubernetes"},
+		{"docs/install.md", "stop", "packages-12"},
+		{"VERSION", "tpyo", "packages-12 kubernetes"},
+		{"compat-tests/ha_test.go", "tpyo", "claims ha"},
+		{"sim-tests/world_test.go", "tpyo", "sim"},
+		{"syncer/syncer_test.go", "tpyo", "go"},
+		{"syncer/syncer.go", "tpyo", parts},
+		{"unknown/file", "tpyo", parts},
+	} {
+		p.write(c.file, page)
+		p.commit()
+		p.write(c.file, strings.ReplaceAll(page, c.word, "changed"))
+		p.commit()
+		var stale []string
+		for part := range strings.FieldsSeq(parts) {
+			if p.isStale(part, "HEAD^") {
+				stale = append(stale, part)
+			}
+		}
+		if got := strings.Join(stale, " "); got != c.want {
+			t.Errorf("changing %q in %s makes %q stale, want %q", c.word, c.file, got, c.want)
+		}
+	}
+	if !p.isStale("go", "0123abcd") {
+		t.Error("the result of an unknown commit is not stale")
+	}
+}
