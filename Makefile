@@ -10,9 +10,6 @@ LDFLAGS      := -s -w -X main.version=$(VERSION) -X main.revision=$(shell ./scri
 GOLANGCI     := github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.15.0
 GOVULNCHECK  := golang.org/x/vuln/cmd/govulncheck@v1.8.0
 export NFPM  := github.com/goreleaser/nfpm/v2/cmd/nfpm@v2.48.0
-RELEASED     := 36cef15aa5ebcc9ba526a5d238b209373d85395b 4046bf5d9802e8c05c119afd55f54b30796edcd2 0cdd994329e9b2850daee52a73ff2902f5578c2b \
-                86cd5cc6ca57f0da193ae06f5720638a5445ee0a 241f435f238436fe6b9f2beffd6d8bc0849d9b73 \
-                1adbee414f2c09ba8cf6342e08d8072b2c32054e# releases whose exported API must remain compatible
 FUZZTIME     ?= 30s
 ROUNDS       ?= 1
 CRASH        ?= .
@@ -165,7 +162,7 @@ lint: shellcheck ## run shellcheck and the pinned golangci-lint (2 min)
 	go run $(GOLANGCI) run --build-tags faultfs ./cmd/journalnode
 
 api: ## fail if the exported API is incompatible with a release, or has a new name (20 s)
-	@./scripts/api.sh $(RELEASED)
+	@releases=$$(./scripts/releases.sh); ./scripts/api.sh $$releases
 
 vuln: ## run the pinned govulncheck; skipped if its database is unreachable (1 min)
 	@for module in $(MODULES); do ./scripts/vuln.sh $(GOVULNCHECK) $$module; done

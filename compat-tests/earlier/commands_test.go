@@ -19,10 +19,6 @@ import (
 
 var recording = flag.Bool("record", false, "run each release's scripts against its own binary, and write testdata/fields-COMMIT.txt")
 
-// scripted lists the releases that have scripts in cmd/journalnode/testdata/script, newest first. The first release has
-// no scripts.
-var scripted = []string{"1adbee4", "241f435", "86cd5cc", "0cdd994", "4046bf5"}
-
 // A correction replaces a line of a released script that expects an incorrect result, or one that is not guaranteed.
 type correction struct {
 	releases, script string
@@ -54,7 +50,9 @@ func TestCommands(t *testing.T) {
 		today = filepath.Join(t.TempDir(), "journalnode")
 		nodetest.Must(t, hadoop.BuildJournalNode(t.Context(), today))
 	}
-	for i, commit := range scripted {
+	released, err := hadoop.ReleasedCommits(t.Context())
+	nodetest.Must(t, err)
+	for i, commit := range released[:len(released)-1] { // The first release has no scripts.
 		if i > 0 && os.Getenv("COMPAT_LONG") == "" {
 			break
 		}

@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -16,15 +17,18 @@ import (
 	"gojn/internal/testing/nodetest"
 )
 
-// versions lists the commits of the first release and of each later milestone.
-var versions = []string{"36cef15", "01e5d33", "ac85e2b", "2e918cf", "5a716ba", "a2374a4", "4046bf5", "0cdd994", "86cd5cc", "241f435", "1adbee4"}
+// milestones lists the versions between the first two releases that are tested too.
+var milestones = []string{"01e5d33", "ac85e2b", "2e918cf", "5a716ba", "a2374a4"}
 
 // TestUpgradeAndBack: the current version and an earlier one take over each other's directories after a kill -9,
 // preserve all edits, promises and withheld votes, and accept new writes.
 func TestUpgradeAndBack(t *testing.T) {
 	today := filepath.Join(t.TempDir(), "journalnode")
 	nodetest.Must(t, hadoop.BuildJournalNode(t.Context(), today))
-	for i, commit := range versions {
+	released, err := hadoop.ReleasedCommits(t.Context())
+	nodetest.Must(t, err)
+	slices.Reverse(released) // CI tests only the first release.
+	for i, commit := range slices.Concat(released, milestones) {
 		if i > 0 && os.Getenv("COMPAT_LONG") == "" {
 			break
 		}

@@ -13,6 +13,26 @@ import (
 // ErrNoHistory is returned by BuildEarlier and UnpackEarlier in a tarball or a shallow clone.
 var ErrNoHistory = errors.New("earlier versions are built from the history, which this tree lacks: use a full clone, or git fetch --unshallow")
 
+// ReleasedCommits returns the abbreviated commits of the gojn releases that the changelog lists, newest first.
+func ReleasedCommits(ctx context.Context) ([]string, error) {
+	root, err := RepositoryRoot()
+	if err != nil {
+		return nil, err
+	}
+	var stderr strings.Builder
+	list := exec.CommandContext(ctx, filepath.Join(root, "scripts", "releases.sh"))
+	list.Stderr = &stderr
+	output, err := list.Output()
+	if err != nil {
+		return nil, fmt.Errorf("list the releases: %w: %s", err, &stderr)
+	}
+	var commits []string
+	for commit := range strings.FieldsSeq(string(output)) {
+		commits = append(commits, commit[:7])
+	}
+	return commits, nil
+}
+
 // BuildEarlier compiles ./cmd/journalnode as it was at a commit, to the absolute path out.
 func BuildEarlier(ctx context.Context, commit, out string) error {
 	dir, err := os.MkdirTemp("", "gojn-"+commit+"-")

@@ -23,7 +23,7 @@ const (
 	javaBuild    build = "Java"
 	currentBuild build = "gojn"
 	// lastRelease is built from the repository's history.
-	lastRelease build = "1adbee4"
+	lastRelease build = "the last release"
 )
 
 // A mix holds the build of each node on one side.
@@ -77,8 +77,12 @@ func newBinaries(t *testing.T) binaries {
 			return path, hadoop.BuildJournalNode(t.Context(), path)
 		}),
 		lastRelease: sync.OnceValues(func() (string, error) {
-			path := filepath.Join(dir, string(lastRelease))
-			return path, hadoop.BuildEarlier(t.Context(), string(lastRelease), path)
+			released, err := hadoop.ReleasedCommits(t.Context())
+			if err != nil {
+				return "", err
+			}
+			path := filepath.Join(dir, released[0])
+			return path, hadoop.BuildEarlier(t.Context(), released[0], path)
 		}),
 	}
 }
