@@ -34,11 +34,12 @@ TEST          = go test -json -trimpath -vet=off -timeout 60m
 # go test prints "ok" even if a package's tests were skipped. This filter lists the skipped tests and the reasons.
 REPORT        = go run -C internal/tools ./testreport
 UNIT          = $$(go list ./... | grep -v -e /compat-tests -e /crash-tests -e /sim-tests)
-# The packages whose tests exercise concurrent code.
-CONCURRENT   := ./hadooprpc/... ./jnserver ./jnserver/editscache ./servlet ./syncer \
-  ./internal/daemon $(addprefix ./internal/base/,logging loglimit longlock taskrunner) $(addprefix ./internal/cluster/,nodeclient peers) \
-  $(addprefix ./internal/monitor/,metricsinks nodemetrics peerwatch rpcmetrics selfwatch) \
-  $(addprefix ./internal/security/,access authorize kerberos ssl)
+# test-race-short omits these packages. Their tests either use one goroutine, or take too long under the race detector.
+SEQUENTIAL   := internal/config/.* internal/testing/.* internal/admin/(diagnose|editops|remedy) internal/base/unsupported \
+  internal/cluster/quorum internal/monitor/jvmonly packaging.* qjournalpb storage.*
+SLOW_TO_RACE := cmd/journalnode internal/admin/(backup|edits|fsck) internal/core/.* internal/extension.* internal/security \
+  jnserver/journal monitoring
+CONCURRENT    = $$(printf '%s\n' $(UNIT) | grep -Evx $(foreach package,$(SEQUENTIAL) $(SLOW_TO_RACE),-e 'gojn/$(package)'))
 # The journal tests that exercise concurrent code. The other journal tests take minutes under the race detector.
 CONCURRENT_JOURNAL := Unanswered|OwnFiles|HangingDisk|Sync_DoesNotBlockWriter|PurgeIsAnsweredFirst|NodesRepairEachOther|TestRunning|TestBackgroundRewrite
 # These tests skip themselves under the race detector, because they measure memory or use only one goroutine.
