@@ -218,7 +218,7 @@ func TestLimits_LDAPChanges(t *testing.T) {
 		g.start("the certificate expires", "ann staff", keys, ldaps)
 		g.wantAdmitted(false, "cat") // opens a connection without caching ann or bob
 		if time.Now().After(expiry) {
-			t.Skip("the certificate expired before the nodes had started")
+			t.Fatal("the certificate expired before the nodes had started")
 		}
 		time.Sleep(time.Until(expiry) + time.Second)
 		wantGroupsApply()
