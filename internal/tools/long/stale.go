@@ -18,7 +18,7 @@ const (
 type scope struct {
 	files   string // a regular expression for the whole path
 	affects func(part string) bool
-	// ignoreProse is set for pages of which the long tests use only the headings and code blocks.
+	// ignoreProse is set for pages of which the long tests use only the headings and the code.
 	ignoreProse bool
 }
 
@@ -74,8 +74,8 @@ func (repo repository) isStale(part, commit string) bool {
 	return false
 }
 
-// notProse matches a page's fenced and indented code, its headings, and the comments that name code blocks.
-var notProse = regexp.MustCompile("(?m)^ *```(?s:.*?)^ *```|^(    |#| *<!--).*")
+// notProse matches a page's fenced, indented and inline code, its headings, and the comments that name code blocks.
+var notProse = regexp.MustCompile("(?m)^ *```(?s:.*?)^ *```|^(    |#| *<!--).*|`[^`]+`")
 
 func (repo repository) onlyProseChanged(page, commit string) bool {
 	before, errBefore := repo.git("show", commit+":"+page)

@@ -9,7 +9,7 @@ import (
 func TestIsStale(t *testing.T) {
 	const (
 		parts = "claims ha go sim packages-12 kubernetes"
-		page  = "# Title\n\nA tpyo.\n\n    make run\n\n<!-- run: stop -->\n```sh\nkill\n```\n\nAnother tpyo.\n\n```\ndone\n```\n"
+		page  = "# Title\n\nA tpyo.\n\n    make run\n\n<!-- run: stop -->\n```sh\nkill\n```\n\nAnother tpyo, and a `message`.\n\n```\ndone\n```\n"
 	)
 	p := newProject(t, "")
 	for _, c := range []struct{ file, word, want string }{
@@ -19,6 +19,7 @@ func TestIsStale(t *testing.T) {
 		{"README.md", "make", "claims"},
 		{"docs/operations.md", "tpyo", ""},
 		{"docs/operations.md", "kill", "claims ha packages-12 kubernetes"},
+		{"docs/troubleshooting.md", "message", "claims ha packages-12 kubernetes"},
 		{"docs/install.md", "stop", "packages-12"},
 		{"VERSION", "tpyo", "packages-12 kubernetes"},
 		{"compat-tests/ha_test.go", "tpyo", "claims ha"},
