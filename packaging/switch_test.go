@@ -201,3 +201,19 @@ func TestSwitchStopsWithoutShadowDropIn(t *testing.T) {
 		t.Errorf("got %q, want an error about the directory and exit code 1", out)
 	}
 }
+
+// TestUninstallFailsIfJavaStaysEnabled: uninstall fails if the Java JournalNode must not start but cannot be disabled.
+func TestUninstallFailsIfJavaStaysEnabled(t *testing.T) {
+	script := "switch_marker=" + filepath.Join(t.TempDir(), "missing") + "\n"
+	for _, name := range strings.Fields(`effective_unit runs_this_binary stop_service list_enable_links has_java_service
+		service_edits_dirs service_uses_gojn save_unit_if_edited remove_units reload_systemd`) {
+		script += name + "() { true; }\n"
+	}
+	for _, name := range []string{"was_switched_from_java", "java_may_vote", "disable_java"} {
+		script += name + "() { false; }\n"
+	}
+	got := callSwitchFunc(t, "eval", script+"(uninstall) || echo exit code $?")
+	if !strings.Contains(got, "cannot be disabled") || !strings.Contains(got, "exit code 1") {
+		t.Errorf("uninstall prints %q", got)
+	}
+}

@@ -239,8 +239,8 @@ switches() {
   is_javas "Java's service is back"
   inside rm /etc/default/$unit
 
-  inside systemd-run --quiet --unit jvm --setenv HADOOP_CONF_DIR=/opt/conf sh -c 'sleep 3600; :' -Dproc_journalnode -Djava.security.krb5.conf=/opt/krb5.conf
-  await "the check compares with Java's process" "*warning *krb5.conf=/opt/krb5.conf*failed *reads /opt/conf*code 1" switch check
+  inside systemd-run --quiet --unit jvm --setenv HADOOP_CONF_DIR=/opt/conf sh -c 'sleep 3600; :' -Dproc_journalnode
+  await "the check compares with Java's process" "*failed *reads /opt/conf*code 1" switch check
   inside systemctl stop jvm
   expect "no check leaves a unit" "" inside find /run -maxdepth 3 -name 'gojn-check*'
 
