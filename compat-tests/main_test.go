@@ -14,6 +14,7 @@ import (
 
 	"gojn/compat-tests/hadoop"
 	"gojn/compat-tests/slowdisk"
+	"gojn/internal/testing/errtest"
 )
 
 // binary returns the path of the gojn binary, which is built once for all tests unless GOJN_JOURNALNODE names one. The
@@ -139,19 +140,6 @@ func superuser(t *testing.T) string {
 	return must(user.Current())(t).Username
 }
 
-// check calls t.Fatal if err is not nil.
-func check(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
+var check = errtest.Must
 
-// must returns a function that returns value, or calls t.Fatal if err is not nil. Use it as must(f())(t).
-func must[T any](value T, err error) func(t *testing.T) T {
-	return func(t *testing.T) T {
-		t.Helper()
-		check(t, err)
-		return value
-	}
-}
+func must[T any](value T, err error) func(testing.TB) T { return errtest.Value(value, err) }

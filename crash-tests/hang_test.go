@@ -11,6 +11,7 @@ import (
 
 	"gojn/hadooprpc"
 	"gojn/internal/core/storage"
+	"gojn/internal/testing/errtest"
 	pb "gojn/qjournalpb"
 	"gojn/storage/vfs"
 )
@@ -255,9 +256,4 @@ func waitFor(t testing.TB, what string, ok func() bool) {
 	}
 }
 
-func must(t testing.TB, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
+var must = errtest.Must

@@ -11,6 +11,8 @@ import (
 	"os"
 	"testing"
 	"time"
+
+	"gojn/internal/testing/errtest"
 )
 
 // TestMain makes the HDFS clients connect as the user that runs the NameNodes in the containers.
@@ -66,19 +68,6 @@ func eventually(t *testing.T, ctx context.Context, what string, look func() erro
 	}
 }
 
-// check stops the test if err is not nil.
-func check(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
+var check = errtest.Must
 
-// must returns a function that returns value, or stops the test if err is not nil.
-func must[T any](value T, err error) func(t *testing.T) T {
-	return func(t *testing.T) T {
-		t.Helper()
-		check(t, err)
-		return value
-	}
-}
+func must[T any](value T, err error) func(testing.TB) T { return errtest.Value(value, err) }

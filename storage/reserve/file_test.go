@@ -11,6 +11,7 @@ import (
 	"syscall"
 	"testing"
 
+	"gojn/internal/testing/errtest"
 	"gojn/storage/vfs"
 )
 
@@ -28,12 +29,7 @@ func newFile(fsys vfs.FS) *File {
 	return &File{FS: fsys, Path: "/jn/" + FileName, Size: smallSize, Locked: func() bool { return true }}
 }
 
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
+var must = errtest.Must
 
 func writeReserve(t *testing.T, mem *vfs.Mem, data []byte) {
 	t.Helper()

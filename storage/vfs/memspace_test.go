@@ -7,6 +7,7 @@ import (
 	"syscall"
 	"testing"
 
+	"gojn/internal/testing/errtest"
 	"gojn/storage/vfs"
 )
 
@@ -57,9 +58,4 @@ func TestMemSpaceLimits(t *testing.T) {
 	check(t, err)
 }
 
-func check(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
+var check = errtest.Must

@@ -13,17 +13,13 @@ import (
 	"github.com/jcmturner/gokrb5/v8/types"
 
 	"gojn/internal/config/krb5conf"
+	"gojn/internal/testing/errtest"
 )
 
 var aesTypes = []int32{etypeID.AES128_CTS_HMAC_SHA1_96, etypeID.AES256_CTS_HMAC_SHA1_96, etypeID.AES128_CTS_HMAC_SHA256_128,
 	etypeID.AES256_CTS_HMAC_SHA384_192}
 
-func must(t testing.TB, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
+var must = errtest.Must
 
 // TestReplayCacheEvictsExpired: expired entries are evicted from the replay cache.
 func TestReplayCacheEvictsExpired(t *testing.T) {

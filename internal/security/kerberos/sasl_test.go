@@ -22,6 +22,7 @@ import (
 	"gojn/hadooprpc/rpctest"
 	"gojn/internal/security/kerberos"
 	"gojn/internal/security/kerberos/kerberostest"
+	"gojn/internal/testing/errtest"
 )
 
 // A recording is a recorded connection from Hadoop's client to a JournalNode; see testdata/README.md.
@@ -68,12 +69,7 @@ func readRecording(t *testing.T, path string) (k recording) {
 	return k
 }
 
-func must(t testing.TB, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
+var must = errtest.Must
 
 // TestRecordedClients: recorded NameNode connections complete the SASL negotiation and deliver each call intact, at
 // every protection level.

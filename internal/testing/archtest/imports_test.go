@@ -37,7 +37,8 @@ var layers = [][]string{
 	{"storage/smallfile"},
 	{"storage/editlog", "storage/vfs"},
 	{"internal/fault"},
-	{"qjournalpb", "internal/base", "internal/testing/certtest", "internal/testing/dnstest", "internal/testing/frame", "internal/testing/recovery"},
+	{"qjournalpb", "internal/base", "internal/testing/certtest", "internal/testing/dnstest", "internal/testing/errtest",
+		"internal/testing/frame", "internal/testing/recovery"},
 }
 
 // layerOf returns the innermost directory in layers that contains pkg, and the index of its layer. The index is -1 if

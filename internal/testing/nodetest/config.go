@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"gojn/internal/testing/errtest"
 	"gojn/internal/testing/ports"
 )
 
@@ -97,10 +98,5 @@ func Listen(t *testing.T) net.Listener {
 	return l
 }
 
-// Must fails the test if there is an error.
-func Must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
+// Must ends the test if its error is not nil.
+var Must = errtest.Must

@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"gojn/compat-tests/hadoop"
+	"gojn/internal/testing/errtest"
 	"gojn/internal/testing/nodetest"
 )
 
@@ -112,13 +113,7 @@ func skipOrFail(t *testing.T, err error) {
 	t.Skip(err)
 }
 
-func must[T any](value T, err error) func(*testing.T) T {
-	return func(t *testing.T) T {
-		t.Helper()
-		check(t, err)
-		return value
-	}
-}
+func must[T any](value T, err error) func(testing.TB) T { return errtest.Value(value, err) }
 
 // output runs a command and returns its standard output. If the command fails, the error includes all of its output.
 func output(argv ...string) (string, error) {

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"gojn/internal/core/storage"
+	"gojn/internal/testing/errtest"
 	"gojn/internal/testing/frame"
 	"gojn/storage/vfs"
 )
@@ -80,13 +81,8 @@ func FailingAt(mem *vfs.Mem, kind, base string) (fsys vfs.FS, failing *bool) {
 	}), failing
 }
 
-// Must fails the test immediately if err is not nil.
-func Must(t testing.TB, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
+// Must ends the test if its error is not nil.
+var Must = errtest.Must
 
 // SegmentNames returns the file names of the segments in d's index.
 func SegmentNames(d *storage.Dir) []string {
