@@ -13,6 +13,9 @@ const (
 	// offeredRate is the total number of batches per second in a workload with a fixed rate. Both sides can sustain
 	// about twice as many on two CPUs.
 	offeredRate = 2000
+	// callsWithRoll is the number of calls per journal in a workload with a roll. The rolls must be more than 1% of
+	// the calls, or the 99th percentile would include the work that follows a roll but not the roll itself.
+	callsWithRoll = 50
 )
 
 // A workload describes the calls that are timed in one round on one node. The native client and Hadoop's client run
@@ -32,7 +35,7 @@ func manyJournals(n, calls int) []workload {
 	return []workload{
 		{journals: n, size: small, calls: calls},
 		{journals: n, size: small, calls: calls, interval: time.Duration(n) * time.Second / offeredRate},
-		{journals: n, size: small, calls: calls, withRoll: true},
+		{journals: n, size: small, calls: callsWithRoll, withRoll: true},
 	}
 }
 
