@@ -13,7 +13,7 @@ as_user() {
 
 # readme <command> checks that the README contains the command, and runs it.
 readme() {
-  grep -qE "^    $1( +#.*)?\$" README.md || { echo "README.md has no command \"$1\""; return 1; }
+  grep -qE "^    $1( +#.*)?\$|\`$1\`" README.md || { echo "README.md has no command \"$1\""; return 1; }
   as_user "$1"
 }
 
