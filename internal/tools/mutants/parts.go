@@ -26,6 +26,7 @@ type part struct {
 const (
 	quorum, copyset      = "internal/cluster/quorum", "internal/cluster/copyset"
 	fsck, backup         = "internal/admin/fsck", "internal/admin/backup"
+	admin, status        = "internal/admin", "internal/admin/status"
 	diagnose, remedy     = "internal/admin/diagnose", "internal/admin/remedy"
 	journal, storage     = "internal/core/journal", "internal/core/storage"
 	fetch, adopt         = "internal/extension/fetch", "internal/extension/adopt"
@@ -53,6 +54,7 @@ var parts = []part{
 	{dir: quorum, testedIn: []string{quorum}},
 	{dir: copyset, testedIn: []string{repair, whole}},
 	{dir: fsck, testedIn: []string{fsck}},
+	{dir: admin, testedIn: []string{admin, status, diagnose, remedy}},
 	{dir: diagnose, testedIn: []string{diagnose, remedy}},
 	{dir: remedy, testedIn: []string{remedy}},
 	{dir: backup, testedIn: []string{backup}},
@@ -96,7 +98,11 @@ func filesToMutate() (files []string, err error) {
 	if err != nil {
 		return nil, err
 	}
-	for _, root := range roots {
+	adminFiles, err := filepath.Glob(admin + "/*.go") // Only some of its subdirectories are roots.
+	if err != nil {
+		return nil, err
+	}
+	for _, root := range slices.Concat(roots, adminFiles) {
 		err := filepath.WalkDir(root, func(name string, e fs.DirEntry, err error) error {
 			switch {
 			case err != nil:
