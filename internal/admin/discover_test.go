@@ -2,17 +2,22 @@ package admin
 
 import (
 	"fmt"
+	"maps"
 	"net"
 	"net/http"
 	"net/http/httptest"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"gojn/internal/cluster/peers"
 	"gojn/internal/config/hadoopconf"
+	"gojn/internal/testing/errtest"
 	"gojn/internal/testing/nodetest"
+	"gojn/servlet"
 )
 
 // TestFindJournals_Java: an unconfigured journal on a Java JournalNode is added if it is being written, and reported as
@@ -99,5 +104,166 @@ func TestQueryHTTP_ClosedJournal(t *testing.T) {
 	n := Node{URL: s.URL}
 	if err := c.queryHTTP(t.Context(), &n, "ns2"); err != nil || n.Promised != 5 || n.Writer != 4 || !n.Listed {
 		t.Errorf("%+v, %v", n, err)
+	}
+}
+
+// nodeWithNS2 returns a node that is writing the unconfigured journal ns2, whose last edit has the given age.
+func nodeWithNS2(age time.Duration) *fakeNode {
+	bean := object{"name": "name=Journal-ns2", "BatchesWritten": 1, "LastJournalTimestamp": time.Now().Add(-age).UnixMilli()}
+	return &fakeNode{journals: formatted("ns1", "ns2"), beans: map[string][]object{"Journal-*": {bean}},
+		health: servlet.JournalHealth{JournalID: "ns2", Writing: true}}
+}
+
+func recordNotes(c *Cluster) *[]string {
+	var notes []string
+	c.options.Note = func(text string) { notes = append(notes, text) }
+	return &notes
+}
+
+// TestSearchAddsJournalsInUse: an unconfigured journal is added if it is being written, is selected, or is named after
+// a nameservice. A repeated search does not repeat its notes.
+func TestSearchAddsJournalsInUse(t *testing.T) {
+	for name, test := range map[string]struct {
+		age            time.Duration
+		closed         bool
+		keys, selected []string
+		added          bool
+		notes          int
+	}{
+		"being written":       {age: time.Hour - time.Second, added: true, notes: 1},
+		"abandoned":           {age: time.Hour, notes: 1},
+		"no open segment":     {closed: true},
+		"selected":            {closed: true, selected: []string{"ns2"}, added: true, notes: 1},
+		"another is selected": {selected: []string{"ns3"}},
+		"a nameservice":       {closed: true, keys: []string{"dfs.nameservices", "ns1,ns2"}, added: true, notes: 1},
+	} {
+		runWithFakeClock(t, name, func(t *testing.T) {
+			n := nodeWithNS2(test.age)
+			n.health.Writing = !test.closed
+			c := fakeCluster{nodes: []*fakeNode{n}, noRPC: true, keys: test.keys}.open(t)
+			c.options.Journals = test.selected
+			notes := recordNotes(c)
+			for range 2 {
+				c.FindJournals(t.Context())
+				if hasJournal(c.Journals, "ns2") != test.added || len(*notes) != test.notes {
+					t.Errorf("%v, %q", c.Journals, *notes)
+				}
+			}
+		})
+	}
+}
+
+// TestSearchOutlastsRoll: a journal is found even if it is between two segments when the search starts.
+func TestSearchOutlastsRoll(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := nodeWithNS2(0)
+		rollEnds := time.Now().Add(PollInterval / 2)
+		n.endpoints = map[string]http.Handler{"/health": http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			_, _ = fmt.Fprintf(w, `{"status":"ok","journals":[{"jid":"ns2","writing":%t}]}`, time.Now().After(rollEnds))
+		})}
+		c := fakeCluster{nodes: []*fakeNode{n}, noRPC: true}.open(t)
+		c.FindJournals(t.Context())
+		if !hasJournal(c.Journals, "ns2") {
+			t.Error(c.Journals)
+		}
+	})
+}
+
+// TestSearchWaitsForMajority: a search waits up to half the timeout for a majority, then briefly for the other nodes,
+// and records the nodes that it has missed.
+func TestSearchWaitsForMajority(t *testing.T) {
+	for name, test := range map[string]struct {
+		nodes  []*fakeNode
+		missed []int
+		warns  bool
+	}{
+		"one is a little late": {nodes: []*fakeNode{{}, {}, {delay: 50 * time.Millisecond}}},
+		"two are slow":         {nodes: []*fakeNode{{}, {delay: time.Second}, {delay: time.Second}}},
+		"one is slow":          {nodes: []*fakeNode{{}, {}, {delay: time.Second}}, missed: []int{3}},
+		"two are down":         {nodes: []*fakeNode{{down: true}, {down: true}, {}}, missed: []int{1, 2}},
+		"two hang":             {nodes: []*fakeNode{{}, {delay: time.Hour}, {delay: time.Hour}}, missed: []int{2, 3}, warns: true},
+	} {
+		runWithFakeClock(t, name, func(t *testing.T) {
+			c := fakeCluster{nodes: test.nodes, noRPC: true}.open(t)
+			notes := recordNotes(c)
+			start := time.Now()
+			c.FindJournals(t.Context())
+			missed := slices.DeleteFunc([]int{1, 2, 3}, func(i int) bool { return !c.MissedBySearch(jn(i)) })
+			if !slices.Equal(missed, test.missed) || (len(*notes) > 0) != test.warns || time.Since(start) > c.Timeout()/2 {
+				t.Errorf("missed %v after %v: %q", missed, time.Since(start), *notes)
+			}
+		})
+	}
+}
+
+// TestSearchAssumesMatchingNodes: a discovered journal gets the nodes of the configured journal on which it was found.
+func TestSearchAssumesMatchingNodes(t *testing.T) {
+	for i := range 2 {
+		runWithFakeClock(t, jn(i+1).Host, func(t *testing.T) {
+			nodes := []*fakeNode{{}, {}}
+			nodes[i] = nodeWithNS2(0)
+			c := fakeCluster{nodes: nodes, noRPC: true, keys: []string{"dfs.nameservices", "ns1,ns3",
+				"dfs.namenode.shared.edits.dir.ns1", "qjournal://jn1:8485/ns1",
+				"dfs.namenode.shared.edits.dir.ns3", "qjournal://jn2:8485/ns3"}}.open(t)
+			c.FindJournals(t.Context())
+			got, err := c.peers.All(t.Context(), peers.Journal{ID: "ns2"})
+			if err != nil || !slices.Equal(got, []peers.Peer{jn(i + 1)}) {
+				t.Errorf("%v, %v", got, err)
+			}
+		})
+	}
+}
+
+// TestWithAllJournals: the nodes are searched again only if a selection has limited the first search.
+func TestWithAllJournals(t *testing.T) {
+	for _, selected := range [][]string{nil, {"ns1"}} {
+		runWithFakeClock(t, fmt.Sprint(selected), func(t *testing.T) {
+			n := nodeWithNS2(0)
+			c := fakeCluster{nodes: []*fakeNode{n}, noRPC: true}.open(t)
+			n.journals = formatted("ns1", "ns2", "idle") // each search requests /health for the idle journal
+			c.options.Journals = selected
+			c.FindJournals(t.Context())
+			all := errtest.Value(c.WithAllJournals(t.Context()))(t)
+			if searches := n.healthRequests.Load(); !hasJournal(all.Journals, "ns2") || searches != 1 {
+				t.Errorf("%v after %d searches", all.Journals, searches)
+			}
+		})
+	}
+}
+
+// TestUndiscoveredJournals: only formatted, unknown journals with valid names are candidates. On a Java JournalNode, a
+// candidate is open if it has received edits since startup and has an in-progress segment.
+func TestUndiscoveredJournals(t *testing.T) {
+	for name, test := range map[string]struct {
+		batches    int
+		inProgress bool
+		want       journalActivity
+	}{
+		"being written":          {1, true, journalActivity{open: true, recentEdit: true}},
+		"finalized":              {1, false, journalActivity{recentEdit: true}},
+		"no edits since startup": {0, true, journalActivity{}},
+	} {
+		n := &fakeNode{java: true, inProgress: test.inProgress,
+			journals: `{"typo":{"Formatted":"false"},` + strings.TrimPrefix(formatted("ns1", "ns2", "found", "a*"), "{"),
+			beans:    map[string][]object{"Journal-*": {{"name": "name=Journal-ns2", "BatchesWritten": test.batches}}}}
+		c := fakeCluster{nodes: []*fakeNode{n}}.open(t)
+		c.Journals = append(c.Journals, peers.Journal{ID: "found"})
+		got, err := c.undiscoveredJournals(t.Context(), jn(1), ns1)
+		if err != nil || !maps.Equal(got, map[string]journalActivity{"ns2": test.want}) {
+			t.Errorf("%s: %+v, %v", name, got, err)
+		}
+	}
+}
+
+// TestCheckSafeToQuery: a Java JournalNode may be queried only for a journal that it has opened, and gojn for any.
+func TestCheckSafeToQuery(t *testing.T) {
+	for _, test := range []struct {
+		java      bool
+		jid, want string
+	}{{true, "ns1", ""}, {true, "ns2", "has not opened"}, {false, "ns2", ""}} {
+		c := fakeCluster{nodes: []*fakeNode{{java: test.java}}}.open(t)
+		if err := c.checkSafeToQuery(t.Context(), jn(1), ns1, test.jid); !errorMatches(err, test.want) {
+			t.Errorf("%+v: %v", test, err)
+		}
 	}
 }

@@ -1,9 +1,12 @@
 package admin
 
 import (
+	"fmt"
+	"net/http"
 	"testing"
 
 	"gojn/internal/admin/javanode"
+	"gojn/internal/base/javaerr"
 	"gojn/internal/cluster/peers"
 )
 
@@ -46,6 +49,40 @@ func TestDirInError(t *testing.T) {
 	} {
 		if got := dirInError(Node{Error: text}, "ns1"); got != want {
 			t.Errorf("%s: %q", text, got)
+		}
+	}
+}
+
+// TestJournalDir: a journal's directory comes from the node's bean, its error, or its running configuration.
+func TestJournalDir(t *testing.T) {
+	conf := map[string]http.Handler{"/conf": respond(http.StatusOK,
+		`{"properties":[{"key":"dfs.journalnode.edits.dir","value":"/all"},{"key":"dfs.journalnode.edits.dir.ns1","value":"/own"}]}`)}
+	for name, test := range map[string]struct {
+		node      *fakeNode
+		jid, want string
+	}{
+		"bean":                {&fakeNode{beans: map[string][]object{"JournalNodeWriter-ns1": {{"Directory": "/d/ns1"}}}}, "ns1", "/d/ns1"},
+		"error":               {&fakeNode{stateErr: javaerr.New(javaerr.IOException, "open /d/ns1/current/VERSION")}, "ns1", "/d/ns1"},
+		"configuration":       {&fakeNode{java: true, endpoints: conf}, "ns1", "/own/ns1"},
+		"unknown nameservice": {&fakeNode{java: true, endpoints: conf}, "ns2", ""},
+		"no configuration":    {&fakeNode{java: true}, "ns1", ""},
+	} {
+		c, n := pollFake(t, test.node)
+		if got := c.JournalDir(t.Context(), n, peers.Journal{ID: test.jid}); got != test.want {
+			t.Errorf("%s: %q, want %q", name, got, test.want)
+		}
+	}
+}
+
+// TestDirInConf_ManyNameservices: the keys of other nameservices do not hide the journal's own key, in any order.
+func TestDirInConf_ManyNameservices(t *testing.T) {
+	pages := &javanode.HTTPInfo{Conf: map[string]javanode.Value{}}
+	for i := range 20 {
+		pages.Conf[fmt.Sprint("dfs.journalnode.edits.dir.ns", i)] = javanode.Value{Text: fmt.Sprint("/disk", i)}
+	}
+	for i := range 20 {
+		if got := dirInConf(pages, Gojn, peers.Journal{ID: "j", Nameservice: fmt.Sprint("ns", i)}); got != fmt.Sprintf("/disk%d/j", i) {
+			t.Errorf("ns%d: %q", i, got)
 		}
 	}
 }

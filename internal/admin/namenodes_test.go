@@ -3,11 +3,14 @@ package admin
 import (
 	"context"
 	"fmt"
+	"net/http"
 	"net/http/httptest"
+	"net/netip"
 	"strings"
 	"testing"
 	"time"
 
+	"gojn/internal/cluster/quorum"
 	"gojn/internal/testing/nodetest"
 )
 
@@ -49,5 +52,81 @@ func TestAskNameNodes(t *testing.T) {
 	}
 	if c := openSite(t); len(c.QueryNameNodes(t.Context(), c.Journals[0])) > 0 {
 		t.Error("NameNodes without addresses were asked")
+	}
+}
+
+// TestNameNodeIsRunning: an open RPC port proves that a NameNode runs. An unreported checkpoint has no time.
+func TestNameNodeIsRunning(t *testing.T) {
+	for name, web := range map[string]http.Handler{
+		"down":                 nil,
+		"forbidden":            nodetest.NameNodeBeans{State: "forbidden"},
+		"without a checkpoint": nodetest.NameNodeBeans{State: "active"},
+	} {
+		runWithFakeClock(t, name, func(t *testing.T) {
+			n := fakeCluster{nameNode: web}.open(t).QueryNameNodes(t.Context(), ns1)[0]
+			if n.IsRunning() != (web != nil) || !n.LastCheckpoint.IsZero() {
+				t.Errorf("%+v", n)
+			}
+		})
+	}
+}
+
+// TestInRollingUpgrade: an upgrade is in progress if it has started and is not finalized. The standbys decide only if
+// no NameNode is active.
+func TestInRollingUpgrade(t *testing.T) {
+	web := http.NewServeMux()
+	web.Handle("/started/", respond(http.StatusOK, `{"beans":[{"RollingUpgradeStatus":{"startTime":1,"finalizeTime":0}}]}`))
+	web.Handle("/finalized/", respond(http.StatusOK, `{"beans":[{"RollingUpgradeStatus":{"startTime":1,"finalizeTime":2}}]}`))
+	web.Handle("/none/", http.NotFoundHandler())
+	web.Handle("/hangs/", nodetest.NameNodeBeans{State: "hangs"})
+	for nameNodes, want := range map[string]quorum.Verdict{
+		"active:started":               quorum.Yes,
+		"active:finalized":             quorum.No,
+		"active:hangs":                 quorum.Unknown,
+		"standby:started active:none":  quorum.No,
+		"standby:none standby:started": quorum.Yes,
+		"down:none standby:started":    quorum.Yes,
+		"down:none":                    quorum.Unknown,
+	} {
+		runWithFakeClock(t, nameNodes, func(t *testing.T) {
+			var all []NameNode
+			for text := range strings.FieldsSeq(nameNodes) {
+				state, upgrade, _ := strings.Cut(text, ":")
+				all = append(all, NameNode{State: NameNodeState(state), URL: "http://nn1:9870/" + upgrade})
+			}
+			c := fakeCluster{nameNode: web}.open(t)
+			if got := c.InRollingUpgrade(t.Context(), all); got != want {
+				t.Errorf("%v, want %v", got, want)
+			}
+		})
+	}
+}
+
+// TestOtherServerIsNoStartingNameNode: only an empty list of beans means that a NameNode is starting.
+func TestOtherServerIsNoStartingNameNode(t *testing.T) {
+	for body, want := range map[string]NameNodeState{`{"beans":[]}`: NameNodeStarting, `{}`: NameNodeUnknown, `<html>`: NameNodeUnknown} {
+		runWithFakeClock(t, body, func(t *testing.T) {
+			c := fakeCluster{nameNode: respond(http.StatusOK, body)}.open(t)
+			if n := c.QueryNameNodes(t.Context(), ns1)[0]; n.State != want {
+				t.Errorf("%+v, want %s", n, want)
+			}
+		})
+	}
+}
+
+// TestNameNodeIsAt: different addresses match only if both are loopback addresses.
+func TestNameNodeIsAt(t *testing.T) {
+	for _, test := range []struct {
+		ip, client string
+		want       bool
+	}{
+		{"10.0.0.1", "10.0.0.1", true},
+		{"127.0.0.1", "::1", true},
+		{"10.0.0.1", "127.0.0.1", false},
+		{"127.0.0.1", "10.0.0.1", false},
+	} {
+		if got := (NameNode{IP: netip.MustParseAddr(test.ip)}).IsAt(test.client); got != test.want {
+			t.Errorf("%+v: %t", test, got)
+		}
 	}
 }

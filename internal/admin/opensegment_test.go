@@ -2,10 +2,16 @@ package admin_test
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
+	"fmt"
+	"io"
 	"log/slog"
 	"net"
+	"net/http"
+	"net/http/httptest"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -14,7 +20,9 @@ import (
 	"gojn/internal/config/hadoopconf"
 	"gojn/internal/core/storage"
 	"gojn/internal/daemon"
+	"gojn/internal/testing/errtest"
 	"gojn/internal/testing/nodetest"
+	"gojn/servlet"
 	"gojn/storage/editlog"
 	"gojn/storage/vfs"
 )
@@ -173,5 +181,98 @@ func TestRepeatedPollDistrustsNodes(t *testing.T) {
 	q, err = f.Cluster.PollAgain(t.Context(), q)
 	if n := q.Nodes[1]; err != nil || n.Overlap == nil || n.Error == "" {
 		t.Errorf("the node with the overlap %v has the error %q: %v", n.Overlap, n.Error, err)
+	}
+}
+
+// TestCorruptSegmentMayHideEdits: a corrupt segment may hide edits only if it is at the end of the node's log.
+func TestCorruptSegmentMayHideEdits(t *testing.T) {
+	for _, test := range []struct {
+		open    storage.TxID
+		damaged string
+		want    bool
+	}{
+		{0, storage.FinalizedName(11, 15), true},
+		{0, storage.FinalizedName(6, 10), false},
+		{6, storage.InProgressName(6), true},
+		{6, storage.InProgressName(1), false},
+	} {
+		health := &servlet.JournalHealth{DamagedSegments: []servlet.DamagedSegment{{Name: test.damaged}}}
+		if got := (admin.Node{Segment: test.open, Last: 10, Health: health}).MayHaveUnlistedEdits(); got != test.want {
+			t.Errorf("%+v: %t", test, got)
+		}
+	}
+}
+
+// A servedCopy is a node's response to a request for its in-progress segment.
+type servedCopy struct {
+	status int
+	file   []byte
+}
+
+func copyOf(frames ...[]byte) servedCopy {
+	return servedCopy{http.StatusOK, append(editlog.AppendHeader(nil, nodetest.LayoutVersion), slices.Concat(frames...)...)}
+}
+
+func (c servedCopy) ServeHTTP(w http.ResponseWriter, _ *http.Request) {
+	if c.status == http.StatusOK {
+		w.Header().Set("X-Image-Edits-Name", storage.InProgressName(1))
+	}
+	w.WriteHeader(c.status)
+	_, _ = w.Write(c.file)
+}
+
+// readCopies makes o read from nodes that report the txid last and serve the given copies.
+func readCopies(t *testing.T, o *admin.OpenSegment, w io.Writer, last storage.TxID, copies ...servedCopy) error {
+	var q admin.Quorum
+	for _, c := range copies {
+		server := httptest.NewServer(c)
+		t.Cleanup(server.Close)
+		q.Nodes = append(q.Nodes, admin.Node{URL: server.URL, Formatted: true, Votes: true, Promised: 1, Writer: 1, Segment: 1, Last: last})
+	}
+	o.Again = func(context.Context, admin.Quorum) (admin.Quorum, error) { return q, nil }
+	return o.Read(t.Context(), q, w)
+}
+
+// TestOpenSegmentWithUnequalCopies: a reader returns exactly what a majority serves. If it cannot advance, it reports
+// the nodes' failures, but neither an empty nor an absent segment.
+func TestOpenSegmentWithUnequalCopies(t *testing.T) {
+	dir := nodetest.ConfDir(t, map[string]string{"dfs.namenode.shared.edits.dir": "qjournal://" + nodetest.FreePort(t) + "/ns1"})
+	c := errtest.Value(admin.Open(t.Context(), admin.Options{Conf: hadoopconf.Options{ConfDir: dir}, Timeout: nodetest.Timeout}))(t)
+	upTo := func(last int) servedCopy { return copyOf(nodetest.Frames(1, last, 0)) }
+	two, other := upTo(2), copyOf(nodetest.Frames(1, 5, 9))
+	gap := copyOf(nodetest.Frames(1, 2, 0), nodetest.Frames(4, 2, 0))
+	block := copyOf(nodetest.Frames(1, 1, 64<<10-len(upTo(1).file)))
+	absent, fails := servedCopy{status: http.StatusNotFound}, servedCopy{status: http.StatusInternalServerError}
+	for name, test := range map[string]struct {
+		resumes  bool // txids 1 and 2 have been read before
+		reported storage.TxID
+		copies   []servedCopy
+		want     servedCopy
+		err      string
+	}{
+		"empty":                  {false, 5, []servedCopy{upTo(0), upTo(0), upTo(0)}, servedCopy{}, ""},
+		"exactly 64 KiB":         {false, 1, []servedCopy{block, block, block}, block, ""},
+		"one lags and one leads": {true, 5, []servedCopy{upTo(3), upTo(5), upTo(4)}, upTo(4), ""},
+		"nothing to download":    {true, 2, []servedCopy{fails, fails, fails}, two, ""},
+		"absent":                 {true, 5, []servedCopy{absent, absent, absent}, two, ""},
+		"failure":                {true, 5, []servedCopy{two, two, fails}, two, "returned 500"},
+		"a txid is skipped":      {true, 5, []servedCopy{gap, two, two}, two, "out of order"},
+		"one was replaced":       {true, 5, []servedCopy{other, two, two}, two, "does not continue"},
+		"two were replaced":      {true, 5, []servedCopy{other, other, two}, two, admin.ErrOtherHistory.Error()},
+	} {
+		t.Run(name, func(t *testing.T) {
+			o := &admin.OpenSegment{Cluster: c, First: 1}
+			var got bytes.Buffer
+			if test.resumes {
+				errtest.Must(t, readCopies(t, o, &got, 2, two, two, two))
+				if !o.Continues(bytes.NewReader(upTo(5).file)) || o.Continues(bytes.NewReader(other.file)) {
+					t.Error("Continues does not recognize the history that was read")
+				}
+			}
+			err := readCopies(t, o, &got, test.reported, test.copies...)
+			if !strings.Contains(fmt.Sprint(err), cmp.Or(test.err, "<nil>")) || !bytes.Equal(got.Bytes(), test.want.file) {
+				t.Errorf("%d bytes, want %d; %v", got.Len(), len(test.want.file), err)
+			}
+		})
 	}
 }

@@ -2,7 +2,11 @@ package admin
 
 import (
 	"fmt"
+	"net/http"
+	"strings"
 	"testing"
+
+	"gojn/internal/testing/nodetest"
 )
 
 func TestParseJournalStatus(t *testing.T) {
@@ -18,5 +22,43 @@ func TestParseJournalStatus(t *testing.T) {
 		if got := fmt.Sprint(parseJournalStatus(status)); got != want {
 			t.Errorf("%s: %s, want %s", status, got, want)
 		}
+	}
+}
+
+// TestNameNodeWithOwnList: a NameNode has its own list only if it uses other JournalNodes than the configured ones, not
+// if it merely knows them by other addresses.
+func TestNameNodeWithOwnList(t *testing.T) {
+	for name, test := range map[string]struct {
+		uses       []int // the numbers of the nodes whose IP addresses the NameNode reports
+		conf, want string
+	}{
+		"same nodes":           {[]int{3, 1, 2}, "qjournal://jn1;jn2;jn3/ns1", ""},
+		"fewer nodes":          {[]int{1, 2}, "qjournal://jn1;jn2/ns1", "[jn1:8485 jn2:8485] and 0 up"},
+		"more nodes":           {[]int{1, 2, 3, 4, 5}, "qjournal://jn1;jn2;jn3;jn4;jn5/ns1", "[jn1:8485 jn2:8485 jn3:8485] and 1 up"},
+		"another running node": {[]int{1, 2, 4}, "qjournal://jn1;jn2;jn4/ns1", "[jn1:8485 jn2:8485] and 1 up"},
+		"another stopped node": {[]int{1, 2, 5}, "qjournal://jn1;jn2;jn5/ns1", "[jn1:8485 jn2:8485] and 0 up"},
+		"another network":      {[]int{7, 8, 9}, "qjournal://a;b;c/ns1", ""},
+		"a name has moved":     {[]int{1, 2, 9}, "qjournal://jn1;jn2;jn3/ns1", ""},
+		"an alias has moved":   {[]int{1, 2, 9}, "qjournal://jn1;jn2;alias-jn3/ns1", ""},
+		"moved, with two keys": {[]int{1, 2, 9}, "qjournal://a;b;c/ns1 qjournal://jn1;jn2;jn3/ns1", ""},
+	} {
+		runWithFakeClock(t, name, func(t *testing.T) {
+			var addresses []string
+			for _, i := range test.uses {
+				addresses = append(addresses, fmt.Sprintf("127.0.0.%d:8485", i))
+			}
+			web := http.NewServeMux()
+			web.Handle("/jmx", nodetest.NameNodeBeans{State: "active", JournalNodes: strings.Join(addresses, ";")})
+			web.Handle("/conf", respond(http.StatusOK, test.conf))
+			c := fakeCluster{nodes: []*fakeNode{{}, {}, {}, {}, {down: true}}, noRPC: true, nameNode: web,
+				keys: []string{"dfs.namenode.shared.edits.dir.ns1", "qjournal://jn1;jn2;jn3/ns1"}}.open(t)
+			got := ""
+			if own := c.PollNameNodes(t.Context(), ns1)[0].OwnList; own != nil {
+				got = fmt.Sprintf("%v and %d up", own.Shared, own.OthersUp)
+			}
+			if got != test.want {
+				t.Errorf("%q, want %q", got, test.want)
+			}
+		})
 	}
 }

@@ -3,7 +3,9 @@ package admin
 import (
 	"testing"
 
+	"gojn/internal/cluster/peers"
 	"gojn/internal/core/storage"
+	"gojn/internal/testing/errtest"
 )
 
 // TestCommitted: if no node reports a committed txid, a segment counts as committed once another segment follows it or
@@ -24,5 +26,33 @@ func TestEmptySegmentOfMinorityIsIgnored(t *testing.T) {
 	q.ignoreRefusedStarts()
 	if q.Nodes[0].Segment != 11 || q.Nodes[2].Segment != 0 {
 		t.Errorf("%+v", q.Nodes)
+	}
+}
+
+// TestSegmentWithOneEditIsNotIgnored: a segment is not empty if it has one edit, even on a minority of the nodes.
+func TestSegmentWithOneEditIsNotIgnored(t *testing.T) {
+	q := Quorum{Nodes: []Node{{Writer: 3, Last: 11, Segment: 11}, {Writer: 2, Last: 10}, {Writer: 2, Last: 10}}}
+	q.ignoreRefusedStarts()
+	if q.Nodes[0].Segment != 11 {
+		t.Errorf("%+v", q.Nodes[0])
+	}
+}
+
+// TestPollSome: an excluded node is reported as unresponsive, and the nodes after it are still queried.
+func TestPollSome(t *testing.T) {
+	c := fakeCluster{nodes: []*fakeNode{{}, {}}}.open(t)
+	q := errtest.Value(c.PollSome(t.Context(), ns1, func(p peers.Peer) bool { return p == jn(2) }))(t)
+	if q.Nodes[0].Error == "" || q.Nodes[1].Last != 10 {
+		t.Errorf("%+v", q.Nodes)
+	}
+}
+
+// TestSelf: the node that dfs.journalnode.rpc-address names is the local one, even if its IP address is not local.
+func TestSelf(t *testing.T) {
+	c := fakeCluster{nodes: []*fakeNode{{}, {}, {}}, noRPC: true}.open(t)
+	c.Settings.RPC.Address.Host = "jn2"
+	got, err := c.Self(t.Context(), errtest.Value(c.Poll(t.Context(), ns1))(t))
+	if err != nil || len(got) != 1 || got[0].Peer != jn(2) {
+		t.Errorf("%+v, %v", got, err)
 	}
 }

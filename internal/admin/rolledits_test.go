@@ -49,3 +49,16 @@ func TestRollEdits_NoResponse(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+// TestRollEdits_NamesTheCause: a failed roll reports the connection's error, unless the command was interrupted.
+func TestRollEdits_NamesTheCause(t *testing.T) {
+	t.Setenv("HADOOP_USER_NAME", "hdfs")
+	c := fakeCluster{}.open(t)
+	interrupted, cancel := context.WithCancelCause(t.Context())
+	cancel(errors.New("interrupted"))
+	for want, ctx := range map[string]context.Context{"a: connection refused": t.Context(), "a: interrupted": interrupted} {
+		if _, _, err := c.RollEdits(ctx, ns1); !errorMatches(err, want) {
+			t.Errorf("%v, want %s", err, want)
+		}
+	}
+}

@@ -7,6 +7,7 @@ import (
 
 	"gojn/internal/cluster/peers"
 	"gojn/internal/config/hadoopconf"
+	"gojn/internal/testing/errtest"
 	"gojn/internal/testing/nodetest"
 )
 
@@ -54,6 +55,28 @@ func TestConfiguredNameNodes_OtherJournal(t *testing.T) {
 		c := openSite(t, strings.Fields("dfs.namenode.rpc-address h:1 "+keys)...)
 		if all, err := c.ConfiguredNameNodes(peers.Journal{ID: "other"}); err == nil {
 			t.Errorf("%s: %v", keys, all)
+		}
+	}
+}
+
+// TestConfiguredNameNodes_Precedence: dfs.nameservice.id selects the nameservice, a NameNode's own address overrides
+// fs.defaultFS, and automatic failover requires HA.
+func TestConfiguredNameNodes_Precedence(t *testing.T) {
+	const (
+		single    = "dfs.ha.namenodes.ns1 , dfs.namenode.edits.dir qjournal://127.0.0.1/ns1 "
+		automatic = "dfs.ha.automatic-failover.enabled true"
+	)
+	for keys, want := range map[string]string{
+		"": "ns1 h:1 false",
+		"dfs.nameservices ns1,x dfs.nameservice.id x dfs.ha.namenodes.x a": "x h:1 false",
+		single + "fs.defaultFS hdfs://other":                               "ns1 h:1 false",
+		automatic:                                                          "ns1 h:1 true",
+		single + automatic:                                                 "ns1 h:1 false",
+	} {
+		c := openSite(t, strings.Fields("dfs.namenode.rpc-address h:1 "+keys)...)
+		n := errtest.Value(c.ConfiguredNameNodes(ns1))(t)[0]
+		if got := fmt.Sprintf("%s %s %t", n.Nameservice, n.Address, n.AutomaticFailover); got != want {
+			t.Errorf("%s: %s, want %s", keys, got, want)
 		}
 	}
 }

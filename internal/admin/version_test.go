@@ -10,6 +10,7 @@ import (
 	"gojn/internal/cluster/peers"
 	"gojn/internal/cluster/quorum"
 	"gojn/internal/core/storage"
+	"gojn/internal/testing/errtest"
 )
 
 // TestAskVersion: the journal's own VERSION is picked from those in a Java JournalNode's JMX bean. If the bean lacks
@@ -44,6 +45,45 @@ func TestAskVersion(t *testing.T) {
 		got, err := QueryVersion(t.Context(), nil, nodeclient.Client{URL: node.URL}, peers.Peer{}, peers.Journal{ID: "ns1"})
 		if node.Close(); got != c.want || (err == nil) != c.want.HasCTime || refusals != c.refusals {
 			t.Errorf("%s: %+v, %v, %d refusals", c.infos, got, err, refusals)
+		}
+	}
+}
+
+// TestParseStorageInfo: a published VERSION is valid only if it is complete and belongs to a formatted journal.
+func TestParseStorageInfo(t *testing.T) {
+	for text, want := range map[string]bool{
+		"{LayoutVersion=-66, ClusterId=CID-1, NamespaceId=7, CreationTime=5}": true,
+		"{LayoutVersion=-66, ClusterId=CID-1, NamespaceId=7}":                 false,
+		"{LayoutVersion=0, ClusterId=, NamespaceId=0, CreationTime=0}":        false,
+	} {
+		if _, ok := parseStorageInfo(text); ok != want {
+			t.Errorf("%s: %t", text, ok)
+		}
+	}
+}
+
+// TestVersionPoller: each formatted Java JournalNode is probed for its own VERSION once per promised epoch. A failed
+// probe is reported and repeated.
+func TestVersionPoller(t *testing.T) {
+	nodes := []*fakeNode{
+		{java: true},
+		{java: true, stateErr: errNotFormatted},
+		{java: true, version: storage.StorageInfo{NamespaceID: 8, ClusterID: "CID-2"}},
+		{java: true, refusal: "Forbidden"},
+	}
+	namespaces := []Namespace{{7, "CID-1"}, {}, {8, "CID-2"}, {0, "CID-1"}}
+	poll := fakeCluster{nodes: nodes}.open(t).VersionPoller()
+	for round, test := range []struct {
+		promised uint64  // by the first node
+		probes   []int64 // of each node so far
+	}{{0, []int64{1, 0, 1, 1}}, {0, []int64{1, 0, 1, 2}}, {1, []int64{2, 0, 1, 3}}} {
+		nodes[0].promised.Store(test.promised)
+		for i, n := range errtest.Value(poll(t.Context(), ns1))(t).Nodes {
+			known, denied := namespaces[i].ID != 0, nodes[i].refusal != ""
+			probes := nodes[i].refusals.Load()
+			if n.Namespace != namespaces[i] || n.Storage.HasCTime != known || (n.StorageError != "") != denied || probes != test.probes[i] {
+				t.Errorf("poll %d: %+v after %d probes", round+1, n, probes)
+			}
 		}
 	}
 }

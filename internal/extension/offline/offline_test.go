@@ -140,3 +140,12 @@ func TestRemovalsKeepTheFile(t *testing.T) {
 		}
 	}
 }
+
+// TestWipeRemovesAllRecords: Wipe removes every recovery record, not only the first.
+func TestWipeRemovesAllRecords(t *testing.T) {
+	disk := st.Formatted(t).Put("current/paxos/7", "record").Put("current/paxos/9", "record")
+	st.Must(t, offline.WithoutLock(storage.FilesOf(disk.Mem, st.RootDir), st.FixedNow()).Wipe(true, 3))
+	if left, err := storage.ViewOf(disk.Mem, st.RootDir).ListRecords(); err != nil || len(left) > 0 {
+		t.Errorf("the records %v are left: %v", left, err)
+	}
+}
