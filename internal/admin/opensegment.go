@@ -220,10 +220,13 @@ func (o *OpenSegment) verifyDownload(file *os.File, size int64) (*Copy, error) {
 		return nil, errFileMismatch
 	}
 	scan, err := editlog.ScanSegment(file, size)
-	if err == nil && scan.HasTxns() && (scan.First != max(o.First, o.Last) || scan.Skip != 0) {
-		err = errors.New("its transactions are out of order")
+	if err != nil {
+		return nil, err
 	}
-	return &Copy{SectionReader: io.NewSectionReader(file, 0, scan.EndOffset), Scan: scan, file: file}, err
+	if scan.HasTxns() && (scan.First != max(o.First, o.Last) || scan.Skip != 0) {
+		return nil, errors.New("its transactions are out of order")
+	}
+	return &Copy{SectionReader: io.NewSectionReader(file, 0, scan.EndOffset), Scan: scan, file: file}, nil
 }
 
 // countIdentical returns the number of copies in others that are identical to c up to and including transaction last.
