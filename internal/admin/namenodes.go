@@ -235,8 +235,11 @@ func (c *Cluster) NameNodeAttribute(ctx context.Context, base, bean, name string
 		return err
 	}
 	errMissing := fmt.Errorf("%s/jmx %w %s (status %d)", base, errNoAttribute, name, status)
-	if status != http.StatusOK {
+	if status == http.StatusNotFound {
 		return errMissing
+	}
+	if status != http.StatusOK { // A refusal or a failure does not show that the attribute is missing.
+		return fmt.Errorf("%s/jmx did not return the attribute %s (status %d)", base, name, status)
 	}
 	var response struct{ Beans []map[string]json.RawMessage }
 	if err := json.Unmarshal(body, &response); err != nil || response.Beans == nil {

@@ -78,10 +78,14 @@ func TestInRollingUpgrade(t *testing.T) {
 	web.Handle("/started/", respond(http.StatusOK, `{"beans":[{"RollingUpgradeStatus":{"startTime":1,"finalizeTime":0}}]}`))
 	web.Handle("/finalized/", respond(http.StatusOK, `{"beans":[{"RollingUpgradeStatus":{"startTime":1,"finalizeTime":2}}]}`))
 	web.Handle("/none/", http.NotFoundHandler())
+	web.Handle("/forbidden/", respond(http.StatusForbidden, ""))
+	web.Handle("/fails/", respond(http.StatusInternalServerError, ""))
 	web.Handle("/hangs/", nodetest.NameNodeBeans{State: "hangs"})
 	for nameNodes, want := range map[string]quorum.Verdict{
 		"active:started":               quorum.Yes,
 		"active:finalized":             quorum.No,
+		"active:forbidden":             quorum.Unknown,
+		"active:fails":                 quorum.Unknown,
 		"active:hangs":                 quorum.Unknown,
 		"standby:started active:none":  quorum.No,
 		"standby:none standby:started": quorum.Yes,

@@ -102,8 +102,8 @@ func parseJournalStatus(status string) (addresses []netip.AddrPort) {
 }
 
 // confMayListAll reports whether the NameNode's running configuration lists all of the nodes. It also returns true if
-// the configuration cannot be fetched. Comparing IP addresses is not enough: when a host name moves to a new address,
-// as when a pod is replaced, the NameNode follows it but keeps reporting the old address.
+// the NameNode does not respond, but not if it refuses the request. Comparing IP addresses is not enough: when a host
+// name moves to a new address, as when a pod is replaced, the NameNode follows it but keeps reporting the old address.
 func (c *Cluster) confMayListAll(ctx context.Context, j peers.Journal, n NameNode, nodes []peers.Peer) bool {
 	conf, _, err := c.getFromNameNode(ctx, n.URL, "/conf")
 	if err != nil {
