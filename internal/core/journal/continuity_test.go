@@ -152,6 +152,7 @@ func TestWhereASegmentMayBegin(t *testing.T) {
 		"until it is committed":   {then(allowed, "start 15", "committed 15", "heartbeat", "elect"), map[storage.TxID]string{15: "is committed"}},
 		"until a discard":         {then(allowed, "discard 9", "elect", "finalize 3 8"), map[storage.TxID]string{15: replaced}},
 		"until a format":          {then(allowed, formatted...), map[storage.TxID]string{15: replaced}},
+		"until a bare format":     {then(allowed, "format 20", "elect", "finalize 3 8"), map[storage.TxID]string{15: replaced}},
 		"until a restart":         {then(allowed, "restart"), map[storage.TxID]string{15: replaced}},
 		"an allowed gap":          {then(recovered, "allow 10", "elect", "finalize 3 8"), map[storage.TxID]string{8: final, 9: "", 10: ""}},
 		"allowed in a rollback":   {then(afterRollback, "allow 15"), map[storage.TxID]string{14: discarded, 15: "", 16: discarded}},
