@@ -121,8 +121,9 @@ test-unit: ## run the unit tests in full (3 min)
 test-race: ## run the unit tests under the race detector (7 min; needs a C compiler)
 	CGO_ENABLED=1 $(TEST) -race -skip '^($(subst $() ,|,$(NOT_RACED)))$$|$(ELSEWHERE)' $(UNIT) | $(REPORT)
 
+# The daemon's tests take the longest, so they start first.
 test-race-short: ## run only the concurrency tests under the race detector (3 min; needs a C compiler)
-	CGO_ENABLED=1 $(TEST) -race -short -p 3 $(CONCURRENT) | $(REPORT)
+	CGO_ENABLED=1 $(TEST) -race -short -p 3 gojn/internal/daemon $(CONCURRENT) | $(REPORT)
 	CGO_ENABLED=1 $(TEST) -race -run '$(CONCURRENT_JOURNAL)' ./jnserver/journal ./internal/core/journal ./internal/extension/repair | $(REPORT)
 
 crash: ## run all crash tests: power cuts, failing and hanging disks, omitted syncs (5 min; CRASH=regexp)
