@@ -14,14 +14,14 @@ func TestServerOrder(t *testing.T) {
 	got := ""
 	for o.attemptsLeft > 0 {
 		if o.attemptsLeft == 5 {
-			o.repeat(0)
+			o.repeat(2)
 		}
 		if o.hasUntried() {
 			got += "+"
 		}
 		got += fmt.Sprint(o.next(), " ")
 	}
-	if want := "+1 +2 +0 1 1 +0 1 2 2 2 "; got != want {
+	if want := "+1 +2 +0 1 1 +2 1 2 2 2 "; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }

@@ -28,3 +28,14 @@ func TestFailedGroupSearch(t *testing.T) {
 		t.Errorf("a POSIX account without a primary group: %v", err)
 	}
 }
+
+// TestMemberOfWithoutGroupName: memberOf is not used if the first component of any DN is not just the group's name.
+func TestMemberOfWithoutGroupName(t *testing.T) {
+	s := search{LDAP: &hadoopconf.LDAP{MemberOf: "memberOf", GroupName: "cn"}}
+	for dn, want := range map[string]int{"cn=admins,dc=a": 2, "ou=admins,dc=a": 0, "cn=admins+ou=b,dc=a": 0} {
+		user := ldap.NewEntry("uid=ann", map[string][]string{"memberOf": {"cn=staff,dc=a", dn}})
+		if got := s.memberOfGroups(user); len(got) != want {
+			t.Errorf("with %s the groups are %q, want %d of them", dn, got, want)
+		}
+	}
+}
