@@ -4,6 +4,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 )
 
 // These patterns match the names of groups of parts.
@@ -20,6 +21,8 @@ type scope struct {
 	affects func(part string) bool
 	// ignoreProse is set for pages of which the long tests use only the headings and the code.
 	ignoreProse bool
+	// ignoreUnreachable is set for the package compat-tests, whose tests are divided among many parts.
+	ignoreUnreachable bool
 }
 
 // scopes lists the files that affect only some parts. The first match applies, and a file without a match affects all
@@ -34,11 +37,16 @@ var scopes = []scope{
 	{files: `docs/.*|.*\.md`, affects: only(noParts)},
 	{files: `VERSION`, affects: only(`packages-.*|newcomer|docker|kubernetes`)},
 	{files: `compat-tests/bench/.*`, affects: only(`figures|other`)},
-	{files: `compat-tests/.*_test\.go`, affects: allExcept(unitParts, simParts, `systemd|packages-.*|suites-.*|figures|kubernetes`)},
+	{files: `compat-tests/docker/.*`, affects: only(`docker`)},
+	{files: `compat-tests/power/.*_test\.go`, affects: only(`power`)},
+	{files: `compat-tests/judge/.*_test\.go`, affects: only(`judge|model`)},
+	{files: `compat-tests/.*/.*_test\.go`, affects: only(`other`)},
+	{files: `compat-tests/.*_test\.go`, affects: allExcept(unitParts, simParts), ignoreUnreachable: true},
 	{files: `compat-tests/.*`, affects: allExcept(unitParts, simParts, `systemd|packages-.*`)},
 	{files: `sim-tests/.*`, affects: only(simParts, `judge|model`)},
 	{files: `crash-tests/.*`, affects: only(`go|claims`)},
-	{files: `internal/tools/(long|mutants)/.*|.*_test\.go`, affects: only(unitParts)},
+	{files: `\.ci/.*|\.golangci\.yml|internal/tools/long/.*`, affects: only(noParts)}, // CI tests these in full.
+	{files: `internal/tools/mutants/.*|.*_test\.go`, affects: only(unitParts)},
 }
 
 func matches(pattern, text string) bool {
@@ -59,15 +67,17 @@ func (repo repository) isStale(part, commit string) bool {
 	if err != nil {
 		return true
 	}
+	sameCompatTests := sync.OnceValue(func() bool { return repo.sameCompatTests(part, commit) })
 	for file := range strings.FieldsFuncSeq(changed, func(r rune) bool { return r == 0 }) {
 		i := slices.IndexFunc(scopes, func(s scope) bool { return matches(s.files, file) })
 		if i < 0 {
 			return true
 		}
-		if !scopes[i].affects(part) {
-			continue
-		}
-		if !scopes[i].ignoreProse || !repo.onlyProseChanged(file, commit) {
+		switch s := scopes[i]; {
+		case !s.affects(part):
+		case s.ignoreProse && repo.onlyProseChanged(file, commit):
+		case s.ignoreUnreachable && sameCompatTests():
+		default:
 			return true
 		}
 	}

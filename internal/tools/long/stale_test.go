@@ -22,27 +22,34 @@ func TestIsStale(t *testing.T) {
 		{"docs/troubleshooting.md", "message", "claims ha packages-12 kubernetes"},
 		{"docs/install.md", "stop", "packages-12"},
 		{"VERSION", "tpyo", "packages-12 kubernetes"},
-		{"compat-tests/ha_test.go", "tpyo", "claims ha"},
+		{"compat-tests/hadoop/site.go", "tpyo", "claims ha kubernetes"},
+		{"compat-tests/judge/mix_test.go", "tpyo", ""},
 		{"sim-tests/world_test.go", "tpyo", "sim"},
 		{"syncer/syncer_test.go", "tpyo", "go"},
 		{"syncer/syncer.go", "tpyo", parts},
 		{"unknown/file", "tpyo", parts},
 	} {
-		p.write(c.file, page)
-		p.commit()
-		p.write(c.file, strings.ReplaceAll(page, c.word, "changed"))
-		p.commit()
-		var stale []string
-		for part := range strings.FieldsSeq(parts) {
-			if p.isStale(part, "HEAD^") {
-				stale = append(stale, part)
-			}
-		}
-		if got := strings.Join(stale, " "); got != c.want {
+		if got := p.staleAfterChange(parts, c.file, page, c.word); got != c.want {
 			t.Errorf("changing %q in %s makes %q stale, want %q", c.word, c.file, got, c.want)
 		}
 	}
 	if !p.isStale("go", "0123abcd") {
 		t.Error("the result of an unknown commit is not stale")
 	}
+}
+
+// staleAfterChange commits file with text, and again with word replaced. It returns the parts that the second commit
+// has made stale.
+func (p project) staleAfterChange(parts, file, text, word string) string {
+	p.write(file, text)
+	p.commit()
+	p.write(file, strings.ReplaceAll(text, word, "changed"))
+	p.commit()
+	var stale []string
+	for part := range strings.FieldsSeq(parts) {
+		if p.isStale(part, "HEAD^") {
+			stale = append(stale, part)
+		}
+	}
+	return strings.Join(stale, " ")
 }
