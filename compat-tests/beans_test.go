@@ -34,6 +34,8 @@ func TestBeans_ChangeLikeJava(t *testing.T) {
 			admitRoot(t, j)
 			check(t, j.Start(ctx))
 			moves[i].read(t, ctx, j)
+			// Count from 0, because the node may not yet have seen the end of the connection with which Start probed it.
+			delete(moves[i], "RpcActivityForPort NumOpenConnections")
 		}
 		for _, j := range nodes {
 			exerciseNode(t, ctx, j, site.Install.Release.Version != hadoop.Hadoop277.Version)
