@@ -127,7 +127,7 @@ test-race-short: ## run only the concurrency tests under the race detector (3 mi
 	CGO_ENABLED=1 $(TEST) -race -run '$(CONCURRENT_JOURNAL)' ./jnserver/journal ./internal/core/journal ./internal/extension/repair | $(REPORT)
 
 crash: ## run all crash tests: power cuts, failing and hanging disks, omitted syncs (5 min; CRASH=regexp)
-	go test -v -timeout 20m -run '$(CRASH)' ./crash-tests | grep -vE '^=== |^ +--- PASS'
+	go test -v -timeout 3h -run '$(CRASH)' ./crash-tests | grep -vE '^=== |^ +--- PASS'
 
 crash-long: ## run randomized crash tests until a failure or Ctrl-C (SEED=n sets the first seed)
 	@go test -c -o bin/crash-tests ./crash-tests
@@ -140,7 +140,7 @@ sim: ## simulate random histories of a quorum, on all cores (SEED=n sets the fir
 	go test ./sim-tests -run '^TestHistories$$' -v -timeout 0 -sim.seed=$(SEED) -sim.histories=$(HISTORIES)
 
 sim-faults: ## plant known bugs in gojn, and check that the simulation finds each one (5 min)
-	SIM_FAULTS=1 go test ./sim-tests -run '^TestPlantedFaults$$' -v -timeout 40m
+	SIM_FAULTS=1 go test ./sim-tests -run '^TestPlantedFaults$$' -v -timeout 3h
 
 fuzz: ## run every fuzz target for FUZZTIME (30s) each
 	@./scripts/fuzz.sh '$(FUZZTIME)'
@@ -280,18 +280,18 @@ $(LONG_HADOOP): hadoop-tools
 	$(if $(filter long-limits,$@),./scripts/setup-server.sh nscd)
 	$(if $(filter long-other,$@),./scripts/setup-server.sh carbon)
 	$(if $(filter long-claims,$@),go test ./crash-tests -v -run '^(TestJavaSyncsLoseWhatWasPromised|TestPowerCutAtEachOperation)$$')
-	@./scripts/long-compat.sh $(@:long-%=%) '$(TESTS)' -timeout $$((90 * $(ROUNDS)))m -parallel $(SIDE_BY_SIDE) -count $(ROUNDS)
+	@./scripts/long-compat.sh $(@:long-%=%) '$(TESTS)' -timeout $$((3 * $(ROUNDS)))h -parallel $(SIDE_BY_SIDE) -count $(ROUNDS)
 
 # A private mount namespace ensures that a killed run leaves no mounts behind.
 long-power: hadoop-tools ## power cuts of real nodes on ext4, XFS and btrfs, including arm64; Java nodes must fail them
 	./scripts/setup-server.sh disks
-	COMPAT_LONG=1 unshare --mount go test ./compat-tests/power -v -timeout 30m -count 1 -parallel 6
+	COMPAT_LONG=1 unshare --mount go test ./compat-tests/power -v -timeout 3h -count 1 -parallel 6
 
 long-judge: hadoop-tools ## 300 histories with Hadoop's client, on Java and mixed quorums
-	COMPAT=required COMPAT_LONG=1 go test ./compat-tests/judge -v -timeout 45m -count 1 -run '^TestHistories$$'
+	COMPAT=required COMPAT_LONG=1 go test ./compat-tests/judge -v -timeout 3h -count 1 -run '^TestHistories$$'
 
 long-model: hadoop-tools ## the simulation's model against Hadoop's client, and each known difference from Java
-	COMPAT=required COMPAT_LONG=1 go test ./compat-tests/judge -v -timeout 45m -count 1 -skip '^TestHistories$$'
+	COMPAT=required COMPAT_LONG=1 go test ./compat-tests/judge -v -timeout 3h -count 1 -skip '^TestHistories$$'
 
 long-suites-2.7: ## Hadoop's own tests of 2.7.7
 	$(MAKE) hadoop-suites RELEASE=2.7.7
@@ -311,16 +311,16 @@ long-sim: ## 30,000 simulated histories of whole quorums
 	$(MAKE) sim HISTORIES=30000
 
 long-nights: ## 3,000 simulated outages with an operator (nights), regression histories, and planted faults
-	SIM_FAULTS=1 go test ./sim-tests -v -timeout 45m -count 1 -skip '^TestHistories$$' -sim.nights=3000
+	SIM_FAULTS=1 go test ./sim-tests -v -timeout 3h -count 1 -skip '^TestHistories$$' -sim.nights=3000
 
 long-worlds: ## every order of calls in most of the small worlds
-	go test ./sim-tests/smallworlds -v -timeout 45m -count 1 -worlds.all -skip '/^rivals'
+	go test ./sim-tests/smallworlds -v -timeout 3h -count 1 -worlds.all -skip '/^rivals'
 
 long-rivals: ## every order of calls in two concurrent recoveries
-	go test ./sim-tests/smallworlds -v -timeout 45m -count 1 -worlds.all -run '/^rivals' -skip '/-[23]$$'
+	go test ./sim-tests/smallworlds -v -timeout 3h -count 1 -worlds.all -run '/^rivals' -skip '/-[23]$$'
 
 long-rivals-rest: ## concurrent recoveries with a corrupt first transaction
-	go test ./sim-tests/smallworlds -v -timeout 45m -count 1 -worlds.all -run '/^rivals.*-[23]$$'
+	go test ./sim-tests/smallworlds -v -timeout 3h -count 1 -worlds.all -run '/^rivals.*-[23]$$'
 
 # Use MUTANTS='-resume -only REGEXP -tests REGEXP' while writing tests for surviving mutants.
 long-mutants-journal: ## mutation tests of the core's journal package

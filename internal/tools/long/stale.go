@@ -19,8 +19,8 @@ const (
 type scope struct {
 	files   string // a regular expression for the whole path
 	affects func(part string) bool
-	// ignoreProse is set for pages of which the long tests use only the headings and the code.
-	ignoreProse bool
+	// relevant, if set, extracts the pieces of a file that matter. Changes to the rest affect no part.
+	relevant func(text string) []string
 	// ignoreUnreachable is set for the package compat-tests, whose tests are divided among many parts.
 	ignoreUnreachable bool
 }
@@ -28,13 +28,14 @@ type scope struct {
 // scopes lists the files that affect only some parts. The first match applies, and a file without a match affects all
 // parts. Unit tests that read a page do not count, because CI runs them on every commit.
 var scopes = []scope{
-	{files: `README\.md`, affects: only(`claims|newcomer`), ignoreProse: true},
-	{files: `docs/(operations|troubleshooting)\.md`, affects: allExcept(unitParts, simParts), ignoreProse: true},
-	{files: `docs/(install|hadoop-scripts)\.md`, affects: only(installParts), ignoreProse: true},
-	{files: `docs/containers\.md`, affects: only(`docker`), ignoreProse: true},
+	{files: `README\.md`, affects: only(`claims|newcomer`), relevant: withoutProse},
+	{files: `docs/(operations|troubleshooting)\.md`, affects: allExcept(unitParts, simParts), relevant: withoutProse},
+	{files: `docs/(install|hadoop-scripts)\.md`, affects: only(installParts), relevant: withoutProse},
+	{files: `docs/containers\.md`, affects: only(`docker`), relevant: withoutProse},
 	{files: `docs/security\.md`, affects: only(`secure`)},
 	{files: `docs/kubernetes\.md|packaging/helm/.*`, affects: only(`kubernetes`)},
 	{files: `docs/.*|.*\.md`, affects: only(noParts)},
+	{files: `Makefile`, affects: allExcept(noParts), relevant: withoutTimeouts},
 	{files: `VERSION`, affects: only(`packages-.*|newcomer|docker|kubernetes`)},
 	{files: `compat-tests/bench/.*`, affects: only(`figures|other`)},
 	{files: `compat-tests/docker/.*`, affects: only(`docker`)},
@@ -75,7 +76,7 @@ func (repo repository) isStale(part, commit string) bool {
 		}
 		switch s := scopes[i]; {
 		case !s.affects(part):
-		case s.ignoreProse && repo.onlyProseChanged(file, commit):
+		case s.relevant != nil && repo.samePieces(file, commit, s.relevant):
 		case s.ignoreUnreachable && sameCompatTests():
 		default:
 			return true
@@ -87,11 +88,19 @@ func (repo repository) isStale(part, commit string) bool {
 // notProse matches a page's fenced, indented and inline code, its headings, and the comments that name code blocks.
 var notProse = regexp.MustCompile("(?m)^ *```(?s:.*?)^ *```|^(    |#| *<!--).*|`[^`]+`")
 
-func (repo repository) onlyProseChanged(page, commit string) bool {
-	before, errBefore := repo.git("show", commit+":"+page)
-	after, errAfter := repo.git("show", "HEAD:"+page)
+func withoutProse(page string) []string { return notProse.FindAllString(page, -1) }
+
+// testTimeout matches the -timeout flag of go test, with a duration or a shell expression. It only ends a run that hangs,
+// so its value says nothing about a run that has passed.
+var testTimeout = regexp.MustCompile(` -timeout (\d+|\$\$\(\(.*?\)\))[mh]`)
+
+func withoutTimeouts(makefile string) []string { return testTimeout.Split(makefile, -1) }
+
+func (repo repository) samePieces(file, commit string, extract func(string) []string) bool {
+	before, errBefore := repo.git("show", commit+":"+file)
+	after, errAfter := repo.git("show", "HEAD:"+file)
 	if errBefore != nil || errAfter != nil {
 		return false
 	}
-	return slices.Equal(notProse.FindAllString(before, -1), notProse.FindAllString(after, -1))
+	return slices.Equal(extract(before), extract(after))
 }

@@ -38,6 +38,24 @@ func TestIsStale(t *testing.T) {
 	}
 }
 
+// TestIsStale_Makefile: a change to the Makefile makes a part stale, unless it only changes timeouts.
+func TestIsStale_Makefile(t *testing.T) {
+	p := newProject(t, "")
+	for recipe, want := range map[string]bool{
+		"go test -timeout 3h -count 2":                   false,
+		"go test -timeout $$((3 * $(ROUNDS)))h -count 2": false,
+		"go test -timeout 3h -count 1":                   true,
+	} {
+		p.write("Makefile", "go test -timeout 20m -count 2")
+		p.commit()
+		p.write("Makefile", recipe)
+		p.commit()
+		if got := p.isStale("go", "HEAD^"); got != want {
+			t.Errorf("after a change to %q, isStale = %v, want %v", recipe, got, want)
+		}
+	}
+}
+
 // staleAfterChange commits file with text, and again with word replaced. It returns the parts that the second commit
 // has made stale.
 func (p project) staleAfterChange(parts, file, text, word string) string {
