@@ -336,3 +336,24 @@ func TestSegmentAfterAPurge(t *testing.T) {
 		st.Write(t, d.Dir, 10, 10)
 	}
 }
+
+// TestPurgeSyncsBeforeRemovingTheNewestSegment: the removal of older segments is durable before the newest finalized one is removed, so
+// that a power cut cannot leave an older segment as the end of the log. Other purges sync only once.
+func TestPurgeSyncsBeforeRemovingTheNewestSegment(t *testing.T) {
+	const sync = "syncdir current"
+	remove := func(first, last storage.TxID) string { return "remove " + st.Finalized(first, last) }
+	for keep, want := range map[storage.TxID][]string{
+		7:  {remove(1, 3), remove(4, 6), sync},
+		10: {remove(1, 3), remove(4, 6), sync, remove(7, 9), sync},
+	} {
+		d := openSpied(t, st.Formatted(t).Remove(st.InProgress(7)).Put(st.Finalized(7, 9), st.SegmentFile(7, 9)))
+		purge, err := d.BeginPurge(keep, storage.InvalidTxID)
+		st.Must(t, err)
+		d.ops = nil
+		purge.RemoveFiles()
+		got := slices.DeleteFunc(d.ops, func(op string) bool { return op != sync && !strings.HasPrefix(op, "remove ") })
+		if !slices.Equal(got, want) {
+			t.Errorf("a purge below txid %d did %q, want %q", keep, got, want)
+		}
+	}
+}
