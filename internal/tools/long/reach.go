@@ -22,7 +22,7 @@ type declaration struct {
 }
 
 // sameCompatTests reports whether the part's tests in the package compat-tests, and all declarations of that package
-// that they can reach, are the same in commit and HEAD. It returns false if it cannot tell.
+// that they can reach, are the same in commit and HEAD. It does not compare imports, and returns false after an error.
 func (repo repository) sameCompatTests(part, commit string) bool {
 	before, errBefore := repo.compatSources(part, commit)
 	after, errAfter := repo.compatSources(part, "HEAD")

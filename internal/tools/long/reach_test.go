@@ -36,3 +36,14 @@ func (*reader) String() string { return "standby" }
 		}
 	}
 }
+
+// TestIsStale_CompatSubpackages: a changed test in a subpackage of compat-tests makes the parts stale that run it.
+func TestIsStale_CompatSubpackages(t *testing.T) {
+	p := newProject(t, "")
+	for dir, want := range map[string]string{"docker": "docker", "power": "power", "judge": "judge model", "earlier": "other"} {
+		got := p.staleAfterChange("ha docker power judge model other", "compat-tests/"+dir+"/a_test.go", "tpyo", "tpyo")
+		if got != want {
+			t.Errorf("a change in %s makes %q stale, want %q", dir, got, want)
+		}
+	}
+}

@@ -23,7 +23,6 @@ func TestIsStale(t *testing.T) {
 		{"docs/install.md", "stop", "packages-12"},
 		{"VERSION", "tpyo", "packages-12 kubernetes"},
 		{"compat-tests/hadoop/site.go", "tpyo", "claims ha kubernetes"},
-		{"compat-tests/judge/mix_test.go", "tpyo", ""},
 		{"sim-tests/world_test.go", "tpyo", "sim"},
 		{"syncer/syncer_test.go", "tpyo", "go"},
 		{"syncer/syncer.go", "tpyo", parts},
