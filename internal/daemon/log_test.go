@@ -14,7 +14,7 @@ import (
 // TestLongClientStringsAreTruncated: long strings in a request do not produce long log lines or long error responses.
 func TestLongClientStringsAreTruncated(t *testing.T) {
 	const jid = "ns1"
-	long := strings.Repeat("x", 16<<20)
+	long := strings.Repeat("x", 256<<10)
 	n := startNodeOn(t, vfs.OS(), nodetest.Loopback(t.TempDir()))
 	c := nodetest.Dial(t, n.addr(), jid)
 	nodetest.Must(t, c.Format())
@@ -35,6 +35,9 @@ func TestLongClientStringsAreTruncated(t *testing.T) {
 		} else if err != nil && len(err.Error()) > 64<<10 {
 			t.Errorf("%s: an answer of %d bytes", name, len(err.Error()))
 		}
+	}
+	if journals := len(n.node.Health()); journals != 1 {
+		t.Errorf("the node monitors %d journals after the failed format, want 1", journals)
 	}
 	n.shutdown()
 	if len(n.log.Matching("msg=audit", "bytes more)")) == 0 || len(n.log.Matching("request refused", "bytes more)")) == 0 {
