@@ -20,7 +20,11 @@ func TestEdits_Follow(t *testing.T) {
 		t.Skip("needs our commands")
 	}
 	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
-		p := newPair(t, ctx, site, hadoop.ClusterOptions{Journals: []hadoop.Kind{hadoop.Java, hadoop.Ours, hadoop.Ours}})
+		p := newPair(t, ctx, site, hadoop.ClusterOptions{
+			Journals: []hadoop.Kind{hadoop.Java, hadoop.Ours, hadoop.Ours},
+			// The client of Hadoop 3.4 asks a random NameNode first, and the standby may not have the new directory yet.
+			NameNodes: hadoop.Properties{"dfs.ha.allow.stale.reads": "false"},
+		})
 		p.startManualHA()
 		out := filepath.Join(p.Dir, "followed")
 		follower := must(p.Shell("follow", p.Dir, "exec "+journalnode(t)+" edits dump --follow --from 1 >"+out,
