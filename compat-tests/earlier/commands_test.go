@@ -28,7 +28,7 @@ type correction struct {
 
 // corrections lists all changes to released scripts. Do not add one for a result that was merely less useful.
 var corrections = []correction{
-	{releases: "241f435", script: "status_putin", old: copyOver, new: "exec sh -c 'journalnode status; [ $? -le 2 ]'\n" + copyOver,
+	{releases: "241f435 86cd5cc", script: "status_putin", old: copyOver, new: "exec sh -c 'journalnode status; [ $? -le 2 ]'\n" + copyOver,
 		reason: "the script did not wait until the nodes had opened their journals"},
 	{"241f435", "edits_snapshots", `grep " at txid $txid, from the image" plan`, `grep " at txid $txid, from the fsimage" plan`,
 		"it looks for the wording of a note"},
