@@ -16,16 +16,18 @@ import (
 )
 
 var (
-	lifeSpan = flag.Duration("life.span", time.Hour, "for how long TestRealLife runs; all its events need five minutes")
+	lifeSpan = flag.Duration("life.span", time.Hour, "for how long TestRealLife runs; its events and a purge need ten minutes")
 	lifeSeed = flag.Uint64("life.seed", 1, "the order, the victims and the lengths of its faults")
 )
 
 // soakKeys configures all processes so that rolls, checkpoints, and purges happen automatically every few seconds or
-// minutes.
+// minutes. The observer can be down for two checkpoints in a row. With the default of two retained fsimages, the active
+// NameNode would then purge edits that the observer needs to start.
 var soakKeys = tailKeys.With(hadoop.Properties{
 	"dfs.ha.log-roll.period":                "10",
 	"dfs.namenode.checkpoint.txns":          "5000",
 	"dfs.namenode.checkpoint.check.period":  "5",
+	"dfs.namenode.num.checkpoints.retained": "3",
 	"dfs.namenode.num.extra.edits.retained": "5000",
 	"dfs.namenode.accesstime.precision":     "0", // Otherwise the final check would write edits.
 	"dfs.journalnode.sync.interval":         "15000",
