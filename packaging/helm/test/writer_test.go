@@ -51,7 +51,6 @@ func (c *cluster) startWriter() *writer {
 	for address := range strings.SplitSeq(strings.Split(uri, "/")[2], ";") {
 		nodes = append(nodes, &hadoop.JournalNode{RPC: address})
 	}
-	keys["ipc.client.connection.maxidletime"] = "500" // keeps writer.idle fast
 	files := map[string]string{}
 	if c.site.Realm != nil {
 		keys = nodetest.With(keys, "hadoop.security.authentication", "kerberos", "hadoop.rpc.protection", "privacy")
