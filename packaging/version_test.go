@@ -31,6 +31,18 @@ func TestVersionsAgree(t *testing.T) {
 	}
 }
 
+// TestToolchainsAgree: all modules name the same toolchain. Without that line, an older Go would download the first
+// release of the required version, which lacks all security fixes.
+func TestToolchainsAgree(t *testing.T) {
+	line := regexp.MustCompile(`(?m)^toolchain go\S+$`)
+	want := line.FindString(read(t, "../go.mod"))
+	for _, name := range []string{"../go.mod", "../internal/tools/go.mod", "helm/test/go.mod"} {
+		if got := line.FindString(read(t, name)); got == "" || got != want {
+			t.Errorf("%s has the toolchain line %q, and the main module %q", name, got, want)
+		}
+	}
+}
+
 // TestVersionScript: version.sh prints the same version in a clone, a shallow clone and an archive of a commit. Only a
 // release commit has no suffix.
 func TestVersionScript(t *testing.T) {

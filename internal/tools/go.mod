@@ -4,10 +4,12 @@ module gojn/internal/tools
 
 go 1.26.0
 
+toolchain go1.26.8
+
 require (
 	github.com/bufbuild/protocompile v0.14.1
-	github.com/chromedp/cdproto v0.161.4
-	github.com/chromedp/chromedp v0.24.8
+	github.com/chromedp/cdproto v0.162.7
+	github.com/chromedp/chromedp v0.25.0
 	google.golang.org/protobuf v1.36.12
 )
 

@@ -2,17 +2,19 @@ module gojn/packaging/helm/test
 
 go 1.26.0
 
+toolchain go1.26.8
+
 replace gojn => ../../..
 
 require (
-	github.com/prometheus-operator/prometheus-operator/pkg/apis/monitoring v0.95.2
+	github.com/prometheus-operator/prometheus-operator/pkg/apis/monitoring v0.96.0
 	gojn v0.0.0
 	golang.org/x/net v0.65.0
-	k8s.io/api v0.37.2
-	k8s.io/apimachinery v0.37.2
-	sigs.k8s.io/json v0.0.0-20250730193827-2d320260d730
+	k8s.io/api v0.37.3
+	k8s.io/apimachinery v0.37.3
+	sigs.k8s.io/json v0.0.0-20260909141634-11ed52e25bc5
 	sigs.k8s.io/yaml v1.6.0
-	software.sslmate.com/src/go-pkcs12 v0.7.4
+	software.sslmate.com/src/go-pkcs12 v0.8.0
 )
 
 require (
