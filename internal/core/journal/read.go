@@ -84,8 +84,8 @@ func (j *Journal) OpenSegment(first storage.TxID, inProgressOK bool) (*storage.S
 
 // segmentAt returns the segment that begins at first. It prefers a finalized segment to one in progress.
 func (s *Snapshot) segmentAt(first storage.TxID, inProgressOK bool) (match storage.Segment, ok bool) {
-	for _, seg := range s.Segments {
-		if seg.First == first && (!seg.InProgress || inProgressOK && !ok) {
+	for _, seg := range storage.SegmentsAt(s.Segments, first) {
+		if !seg.InProgress || inProgressOK && !ok {
 			match, ok = seg, true
 		}
 	}

@@ -74,6 +74,17 @@ func TestMovedInSegments(t *testing.T) {
 	}
 }
 
+// TestMovedInSegmentCopiesIndexOnce: if another call has already added a fetched segment to the index, the index is not copied again.
+func TestMovedInSegmentCopiesIndexOnce(t *testing.T) {
+	d := openSpied(t, st.Formatted(t))
+	st.Must(t, errors.Join(d.moveIn(10, 12), d.Settle()))
+	before := d.Segments()
+	st.Must(t, errorOfPair(d.access.ShowMovedIn([]storage.Segment{finalizedFrom(10, 12)}, nil)))
+	if &d.Segments()[0] != &before[0] {
+		t.Error("the index was copied")
+	}
+}
+
 // TestMoveInDespiteAnError: a fetched segment joins the index if its rename reports an error but has taken effect, as it can on NFS.
 func TestMoveInDespiteAnError(t *testing.T) {
 	d := openSpied(t, st.Formatted(t))

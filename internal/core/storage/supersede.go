@@ -217,6 +217,9 @@ func (d *Dir) supersede(finals []Segment) (aside []Segment, err error) {
 // showArrived moves the segments of d.arrived into the index; their names must be durable by now. It returns the in-progress segments that
 // they have superseded.
 func (d *Dir) showArrived() (aside []Segment, err error) {
+	if len(d.arrived) == 0 { // avoid a copy of the index
+		return nil, nil
+	}
 	twins := beside(d.arrived, d.Segments())
 	d.publish(With(d.Segments(), Without(d.arrived, twins)...))
 	d.arrived = nil
