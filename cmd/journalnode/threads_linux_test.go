@@ -99,3 +99,14 @@ func TestStartsNearThreadLimit(t *testing.T) {
 		t.Errorf("the warning is missing:\n%s", p.log.Text())
 	}
 }
+
+// TestSpareThreadsFitInAPod: on a machine with 96 CPUs a node stays below 100 threads, a limit that it could not see
+// from inside a pod.
+func TestSpareThreadsFitInAPod(t *testing.T) {
+	p := launchWithThreadLimit(t, 8192, 96)
+	threads, err := os.ReadDir(fmt.Sprintf("/proc/%d/task", p.cmd.Process.Pid))
+	nodetest.Must(t, err)
+	if len(threads) >= 100 {
+		t.Errorf("the node has %d threads", len(threads))
+	}
+}

@@ -13,9 +13,12 @@ import (
 )
 
 const (
-	// syscallThreads is the number of threads reserved for blocking system calls, in addition to GOMAXPROCS threads for
+	// syscallThreads is the number of threads reserved for blocking system calls, in addition to one per CPU for
 	// running Go code.
 	syscallThreads = 32
+	// maxCPUThreads caps the threads reserved for running Go code. A container cannot see the limit of its pod, which
+	// may be as low as 100 on a machine with as many CPUs.
+	maxCPUThreads = 32
 	// minRoom is the number of additional threads that every limit must allow, or else no threads are reserved.
 	minRoom = 64
 	// roomPerThread restricts the reserve to a quarter of the threads still allowed, because other processes may be
@@ -26,7 +29,7 @@ const (
 // Reserve starts spare threads. If a limit leaves too little room, it starts none and returns an error that names the
 // limit.
 func Reserve() error {
-	wanted := syscallThreads + runtime.GOMAXPROCS(0)
+	wanted := syscallThreads + min(runtime.GOMAXPROCS(0), maxCPUThreads)
 	tightest := tightestLimit(os.DirFS("/"), os.Getuid(), wanted*roomPerThread)
 	if tightest.room < minRoom {
 		return fmt.Errorf("%s may allow only %d more threads", tightest.name, max(tightest.room, 0))
