@@ -41,6 +41,7 @@ type Directory struct {
 	tlsClient *ssl.NodeClient
 	session   *Session
 	log       *loglimit.Logger
+	binds     bindGuard
 }
 
 // New returns a Directory without reading key stores or opening connections. The caller must close the session.
@@ -129,7 +130,7 @@ func (d *Directory) runAttempt(ctx context.Context, server int, user string) att
 // user.
 func (d *Directory) queryServer(ctx context.Context, server hadoopconf.LDAPServer, user string) ([]string, error) {
 	bindUser := d.session.bindUserIndex.Load()
-	c, err := d.connect(ctx, server, d.conf.BindUsers[bindUser])
+	c, err := d.connectUnlessRefused(ctx, server, d.conf.BindUsers[bindUser])
 	if isRefusedBind(err) {
 		d.session.bindUserIndex.CompareAndSwap(bindUser, (bindUser+1)%int64(len(d.conf.BindUsers)))
 	}
@@ -151,11 +152,16 @@ func (d *Directory) fallBack(ctx context.Context, server hadoopconf.LDAPServer, 
 	if ctx.Err() != nil || isUnreachable(connectErr) {
 		return nil, connectErr
 	}
-	c := d.session.borrow(server)
+	c := d.session.borrow()
 	if c == nil {
 		return nil, connectErr
 	}
 	defer c.release()
+	// A connection to another server is used only if it has kept this server from being tried. If it is dead, the
+	// lookup finds that out, and the next attempt binds again.
+	if c.server != server && !errors.As(connectErr, &earlierRefusal{}) {
+		return nil, connectErr
+	}
 	groups, err := c.groups(ctx, &d.conf, user)
 	if err != nil {
 		return nil, fmt.Errorf("%w; on the previous connection: %w", connectErr, err)

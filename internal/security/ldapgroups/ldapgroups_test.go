@@ -35,6 +35,7 @@ type server struct {
 	entries map[string][]entry
 	code    int // result code of every search
 	binds   atomic.Int32
+	locked  atomic.Bool                // every bind is refused
 	last    atomic.Pointer[ber.Packet] // the last search
 }
 
@@ -79,7 +80,7 @@ func (s *server) serve(conn net.Conn) {
 		if op.Tag == ldap.ApplicationBindRequest {
 			s.binds.Add(1)
 			code := ldap.LDAPResultInvalidCredentials
-			if op.Children[2].Data.String() == "right" {
+			if op.Children[2].Data.String() == "right" && !s.locked.Load() {
 				code = 0
 			}
 			answer(result(ldap.ApplicationBindResponse, code))

@@ -3,8 +3,6 @@ package ldapgroups
 import (
 	"sync"
 	"sync/atomic"
-
-	"gojn/internal/config/hadoopconf"
 )
 
 // A Session holds the part of a Directory's state that survives a configuration reload.
@@ -53,11 +51,18 @@ func (s *Session) releaseFallback() {
 	}
 }
 
-// borrow returns the fallback connection if it leads to server, and otherwise nil. The caller must release it.
-func (s *Session) borrow(server hadoopconf.LDAPServer) *connection {
+// hasOpenFallback reports whether there is a fallback connection that is not known to be broken.
+func (s *Session) hasOpenFallback() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.fallback == nil || s.fallback.server != server {
+	return s.fallback != nil && !s.fallback.ldap.IsClosing()
+}
+
+// borrow returns the fallback connection, or nil if there is none. The caller must release it.
+func (s *Session) borrow() *connection {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.fallback == nil {
 		return nil
 	}
 	return s.fallback.retain()

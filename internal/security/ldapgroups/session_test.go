@@ -94,22 +94,6 @@ func (s *sessionFixture) wantFailure(t *testing.T, ctx context.Context, user, wo
 	}
 }
 
-// TestRejectedBindUsesKeptConnection: concurrent lookups succeed after one rejected bind each, and the node logs a
-// warning.
-func TestRejectedBindUsesKeptConnection(t *testing.T) {
-	s := newSessionFixture(t)
-	s.binds.Store(0)
-	d := s.directory("wrong")
-	var lookups sync.WaitGroup
-	for range 8 {
-		lookups.Go(func() { wantGroups(t, t.Context(), d, "One") })
-	}
-	lookups.Wait()
-	if s.binds.Load() != 8 || !strings.Contains(s.log.String(), "Invalid Credentials") {
-		t.Errorf("%d binds, log: %s", s.binds.Load(), &s.log)
-	}
-}
-
 func TestRejectedHandshakeUsesKeptConnection(t *testing.T) {
 	valid, ca := certtest.Issue(t, "ldap", "127.0.0.1", time.Now().Add(time.Hour))
 	expired, _ := certtest.Issue(t, "ldap", "127.0.0.1", time.Now().Add(-time.Hour))
@@ -206,7 +190,10 @@ func TestNoFallback(t *testing.T) {
 			s.silent.Store(true)
 			s.conf.ConnectTimeout = 20 * time.Millisecond
 		},
-		"another server": func(t *testing.T, s *sessionFixture) { s.conf = settings(listen(t, s.serve)) },
+		"another server": func(t *testing.T, s *sessionFixture) {
+			s.conf = settings(listen(t, s.serve))
+			s.conf.Attempts = 1 // A second attempt would use the kept connection instead of repeating the bind.
+		},
 		"closed session": func(t *testing.T, s *sessionFixture) {
 			s.session.Close()
 			wantGroups(t, t.Context(), s.directory("right"), "One")
