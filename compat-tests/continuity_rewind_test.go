@@ -29,19 +29,26 @@ func (o *operator) resumeWriting(args ...string) {
 	check(o.t, o.write(5))
 }
 
+// rolledBackUpgrade returns a cluster whose NameNodes are stopped just after -rollback. The standby's fsimage has
+// discarded edits.
+func rolledBackUpgrade(t *testing.T, ctx context.Context, site *hadoop.Site) *operator {
+	o := unstartedOperator(t, ctx, site, hadoop.ClusterOptions{NameNodes: keepEdits})
+	o.begin(nil)
+	o.writeAcrossRoll()
+	o.stopNameNodes()
+	check(t, o.writer.Start(ctx, "-upgrade"))
+	check(t, o.writer.WaitState(ctx, "active"))
+	(&upgradePair{pair: o.pair}).rebootstrap(o.standby())
+	o.checkpointDoomedEdits()
+	must(o.writer.Rollback(ctx))(t)
+	return o
+}
+
 // TestContinuity_MissedUpgradeRollback: a standby that has missed -rollback does not become active, and the steps of
 // status preserve the edits since the rollback.
 func TestContinuity_MissedUpgradeRollback(t *testing.T) {
 	onGojnOnly(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
-		o := unstartedOperator(t, ctx, site, hadoop.ClusterOptions{NameNodes: keepEdits})
-		o.begin(nil)
-		o.writeAcrossRoll()
-		o.stopNameNodes()
-		check(t, o.writer.Start(ctx, "-upgrade"))
-		check(t, o.writer.WaitState(ctx, "active"))
-		(&upgradePair{pair: o.pair}).rebootstrap(o.standby())
-		o.checkpointDoomedEdits()
-		must(o.writer.Rollback(ctx))(t)
+		o := rolledBackUpgrade(t, ctx, site)
 		o.resumeWriting()
 		o.writer.Kill()
 
@@ -132,4 +139,101 @@ func TestContinuity_OneLocalEditAhead(t *testing.T) {
 			t.Error("the NameNode was not ahead of the journal")
 		}
 	}, releases(t)...)
+}
+
+// TestContinuity_InitializedOnTheWrongNameNode: after -initializeSharedEdits -force on the NameNode that is behind, the
+// one that was active last can still take over with all edits.
+func TestContinuity_InitializedOnTheWrongNameNode(t *testing.T) {
+	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+		o := unstartedOperator(t, ctx, site, hadoop.ClusterOptions{NameNodes: keepEdits})
+		o.begin(nil)
+		o.writeAcrossRoll()
+		o.failOverAndWork()
+		check(t, o.write(10))
+		o.stopNameNodes()
+		must(o.standby().Run(ctx, "-initializeSharedEdits", "-force"))(t)
+		o.requireWarning("decide: A format has replaced this namespace's edits")
+		check(t, o.writer.Start(ctx))
+		o.activate(o.writer)
+		o.requireAllEdits()
+		check(t, o.write(1))
+		o.requireWarning("no node has txids")
+	}, releases(t)...)
+}
+
+// requireWarning checks that status fails with an output that contains all parts. A control run has no such command.
+func (o *operator) requireWarning(parts ...string) {
+	o.t.Helper()
+	if !isControlRun() {
+		o.requireOutput(1, "status", parts...)
+	}
+}
+
+// upgradeWithoutHA upgrades the stopped writer without its JournalNodes, which keep their cTime. It then writes edits
+// only to the writer's own directory, and stops the writer.
+func (o *operator) upgradeWithoutHA() {
+	o.t.Helper()
+	check(o.t, o.ConfigureSingle())
+	check(o.t, o.writer.Start(o.ctx, "-upgrade"))
+	must(o.writer.Call(o.ctx, "finalizeUpgrade", nil))(o.t)
+	check(o.t, o.write(30))
+	o.saveNamespace(o.writer)
+	stopIfRunning(o.writer)
+}
+
+// TestContinuity_UpgradedWithoutHA: a NameNode that was upgraded and has run without HA takes over with all edits when
+// HA is enabled again without an initialization.
+func TestContinuity_UpgradedWithoutHA(t *testing.T) {
+	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+		o := unstartedOperator(t, ctx, site, hadoop.ClusterOptions{NameNodes: keepEdits})
+		o.begin(nil)
+		o.writeAcrossRoll()
+		o.stopNameNodes()
+		o.upgradeWithoutHA()
+		check(t, o.ConfigureHA())
+		o.resumeWriting()
+		o.requireAllEdits()
+		o.requireWarning("no node has txids")
+	}, releases(t)...)
+}
+
+// TestContinuity_OptionalQuorum: a NameNode without HA that was once upgraded writes to its optional quorum again after
+// that has missed some edits.
+func TestContinuity_OptionalQuorum(t *testing.T) {
+	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+		o := unstartedOperator(t, ctx, site, hadoop.ClusterOptions{})
+		withQuorum := hadoop.Properties{"dfs.namenode.edits.dir": o.writer.Directory() + "," + o.Properties()["dfs.namenode.shared.edits.dir"]}
+		check(t, o.ConfigureSingle(withQuorum))
+		check(t, o.StartJournals(ctx))
+		check(t, o.writer.Format(ctx))
+		check(t, o.writer.Start(ctx))
+		check(t, o.write(5))
+		stopIfRunning(o.writer)
+		o.upgradeWithoutHA()
+		check(t, o.ConfigureSingle(withQuorum))
+		check(t, o.writer.Start(ctx))
+		o.writeAcrossRoll()
+		o.awaitAll()
+		o.requireAllEdits()
+	}, releases(t)...)
+}
+
+// TestContinuity_UnrefusedStandbyIsReported: status warns about a standby that has missed -rollback in the cases in
+// which the nodes would accept it: before any NameNode has written, after they have restarted, and after a repeated
+// initialization.
+func TestContinuity_UnrefusedStandbyIsReported(t *testing.T) {
+	onGojnOnly(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+		const ahead = "NameNode nn2 has applied txid"
+		o := rolledBackUpgrade(t, ctx, site)
+		check(t, o.standby().Start(ctx))
+		o.requireWarning(ahead, "decide:")
+		o.whileStopped(o.Journals, func(string) {})
+		o.resumeWriting()
+		o.requireWarning(ahead, "decide:")
+		stopIfRunning(o.writer)
+		for range 2 {
+			must(o.writer.Run(ctx, "-initializeSharedEdits", "-force"))(t)
+		}
+		o.requireWarning(ahead, "decide:")
+	})
 }

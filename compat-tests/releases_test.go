@@ -141,6 +141,16 @@ var releaseTable = func() map[string]releaseSets {
 		"TestContinuity_Gap":                     {nil, only34},
 		"TestStatus_OldList":                     {nil, both34},
 
+		"TestContinuity_InitializedOnTheWrongNameNode": {nil, both34},
+		"TestContinuity_UpgradedWithoutHA":             {nil, both34},
+		"TestContinuity_OptionalQuorum":                {nil, both34},
+		"TestContinuity_UnrefusedStandbyIsReported":    {nil, only34},
+
+		"TestHA_StartSparesDeposedNameNode": {nil, every},
+		"TestHA_StartWithMissingSegments":   {nil, only34},
+		"TestHA_StartWithOverlap":           {nil, only34},
+		"TestHA_StartWhileListChanges":      {nil, only34},
+
 		"TestCareful_DirectoryCopiedIn":     {only34, both34},
 		"TestCareful_ColdCopy":              {nil, both34},
 		"TestCareful_HungPromise":           {nil, both34},

@@ -55,7 +55,9 @@ func (o *operator) paste(machine, text string, variables ...string) string {
 // installCommands provides hdfs, journalnode and systemctl for paste.
 func (o *operator) installCommands() {
 	check(o.t, o.WriteHDFS(o.bin))
-	check(o.t, os.Symlink(journalnode(o.t), filepath.Join(o.bin, "journalnode")))
+	if !isControlRun() {
+		check(o.t, os.Symlink(journalnode(o.t), filepath.Join(o.bin, "journalnode")))
+	}
 	check(o.t, os.WriteFile(filepath.Join(o.bin, "systemctl"), []byte(systemctlScript), 0o755))
 }
 

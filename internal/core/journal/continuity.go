@@ -25,6 +25,15 @@ type recoveredEnd struct {
 
 var notRecovered = recoveredEnd{end: storage.InvalidTxID}
 
+// An undoneUpgrade records that this process has rolled an upgrade back. It is kept only in memory, until the next upgrade or format.
+type undoneUpgrade struct {
+	cTime    int64         // the journal's cTime before the rollback
+	promised storage.Epoch // the promised epoch at the rollback; any later writer has a higher one
+}
+
+// initializationEpoch is the epoch with which -initializeSharedEdits copies a NameNode's edits into the journal that it has formatted.
+const initializationEpoch storage.Epoch = 1
+
 // checkContinues refuses a segment that would replace edits or skip txids.
 func (j *Journal) checkContinues(r RequestInfo, first storage.TxID) error {
 	const lacksEdits = ". The NameNode lacks edits, and would overwrite them. Start it again, so that it reads them"
@@ -74,6 +83,9 @@ func overwritten(segs []storage.Segment, first storage.TxID, newWriter bool) (fo
 
 // checkGap refuses a new writer that has applied transactions which a recovery, a rollback or a format has dropped. It accepts any other
 // gap: after the nodes were restored from a snapshot, the NameNode that is ahead has the only copy of the edits.
+//
+// A rollback or a format counts only if this node has seen it, and a NameNode has written since. Otherwise a refusal would protect no
+// edit, and ZKFC would activate the NameNode that is behind.
 func (j *Journal) checkGap(first storage.TxID) error {
 	end := j.recovered.end
 	if j.recovered == notRecovered || first <= end+1 || first == j.gapAllowed {
@@ -83,12 +95,13 @@ func (j *Journal) checkGap(first storage.TxID) error {
 		ahead    = cannotStart + "the log ends at txid %d, and "
 		override = ". If the JournalNodes have lost edits that the NameNode has, see 'journalnode allow-gap --help'"
 	)
-	if d, ok := storage.DiscardOf(j.discarded, first-1); ok {
+	if d, ok := storage.DiscardOf(j.discarded, first-1); ok && end >= d.First {
 		return refuse(javaerr.IllegalState, ahead+"the NameNode has applied txid %d, which a rollback has discarded (txids %s). "+
 			"Copy its directories, and run 'hdfs namenode -bootstrapStandby' on it"+override, first, end, first-1, d.Range)
 	}
 	info := j.dir.Info()
-	if replaced := j.add.ReplacedUpTo(info.Namespace()); first-1 <= replaced {
+	replaced := j.add.ReplacedUpTo(info.Namespace())
+	if first-1 <= replaced && j.fence.writer > initializationEpoch {
 		return refuse(javaerr.IllegalState, ahead+"the NameNode has applied txid %d, which a format has replaced (txids up to %d). "+
 			"Either the NameNode is outdated, or the format was a mistake: see 'journalnode undo-format --help'"+override,
 			first, end, first-1, replaced)
@@ -100,8 +113,9 @@ func (j *Journal) checkGap(first storage.TxID) error {
 		return refuse(javaerr.IllegalState, ahead+"the NameNode has applied txid %d, which its recovery has not found. Start it again"+
 			override, first, end, first-1)
 	}
-	// An upgrade without HA leaves the journal's cTime behind for good, and such a NameNode may well be one transaction ahead.
-	if j.electedCTime > info.CTime && !skipsOne {
+	// A later cTime alone proves nothing, because an upgrade without HA leaves the journal's cTime behind for good.
+	missedRollback := j.electedCTime > info.CTime && j.electedCTime == j.undone.cTime
+	if missedRollback && j.fence.writer > j.undone.promised && !skipsOne {
 		return refuse(javaerr.IllegalState, ahead+"the NameNode has applied txid %d with a later cTime than the journal's (%d, not %d). "+
 			"Either it has missed the rollback of an upgrade, or the JournalNodes have missed the upgrade or were restored from a snapshot"+
 			override, first, end, first-1, j.electedCTime, info.CTime)

@@ -42,15 +42,24 @@ func (o *takeover) do(step string) {
 	switch what {
 	case "elect":
 		o.w = coretest.NewWriter(o.t, j, w.Epoch+1)
-	case "elect-upgraded":
+	case "upgrade": // to a cTime that is later by first
 		info := coretest.Info
-		info.CTime++
+		info.CTime += int64(first)
+		must(o.t, errors.Join(j.DoPreUpgrade(), j.DoUpgrade(info)))
+	case "stray-upgrade":
+		coretest.WantError(o.t, j.DoUpgrade(coretest.Info), javaerr.IllegalState, "")
+	case "rollback":
+		must(o.t, j.DoRollback())
+	case "elect-upgraded": // with a cTime that is later by first
+		info := coretest.Info
+		info.CTime += int64(first)
 		o.w = &writer{Epoch: w.Epoch + 1}
 		_, _, err := j.NewEpoch(info, o.w.Epoch, "")
 		must(o.t, err)
 	case "format": // which retains a copy of the txids up to first
 		must(o.t, j.Format(journal.FormatRequest{Info: coretest.Info, Force: new(true)}))
 		o.replaced = first
+		o.w = &writer{}
 	case "elect-elsewhere":
 		o.w = &writer{Epoch: w.Epoch + 1}
 	case "committed":
@@ -89,8 +98,8 @@ func (o *takeover) do(step string) {
 }
 
 // TestWhereASegmentMayBegin: a node refuses a segment that would overwrite finalized edits, and a new writer that has applied what its
-// recovery, a rollback or a format has dropped. It accepts any other gap, and a writer that it merely lags behind. A refusal changes no
-// file.
+// recovery has dropped. The same holds for a rollback or a format that the node has seen, once a NameNode has written again. It accepts any
+// other gap, and a writer that it merely lags behind. A refusal changes no file.
 func TestWhereASegmentMayBegin(t *testing.T) {
 	const final, skips, discarded = "is finalized", "its recovery has not found", "a rollback has discarded"
 	const replaced, upgraded = "a format has replaced", "a later cTime"
@@ -99,8 +108,12 @@ func TestWhereASegmentMayBegin(t *testing.T) {
 	open := steps{"elect", "write 3 8"}
 	recovered := then(open, "elect", "prepare 3", "accept-finalized 3 8", "finalize 3 8")
 	inProgress := then(open, "elect", "prepare 3", "accept 3 8", "finalize 3 8")
-	lateCTime := then(open, "elect-upgraded", "accept 3 8", "finalize 3 8")
-	formatted := then(steps{"format 20"}, inProgress...)
+	undone := steps{"elect", "write 1 2", "finalize 1 2", "upgrade 2", "rollback"}
+	writtenSince := then(undone, open...)
+	byUpgraded := steps{"elect-upgraded 2", "accept 3 8", "finalize 3 8"}
+	lateCTime := then(writtenSince, byUpgraded...)
+	initialized := then(steps{"format 20"}, inProgress...)
+	formatted := then(steps{"format 20", "elect"}, inProgress...)
 	allowed := then(formatted, "allow 15")
 	rolledBack := then(recovered, "write 9 14", "finalize 9 14", "write 15 20", "discard 9")
 	afterRollback := then(rolledBack, "elect", "write 9 10", "elect", "finalize 9 10")
@@ -142,17 +155,33 @@ func TestWhereASegmentMayBegin(t *testing.T) {
 		"a node that lags then": {then(rolledBack, "elect"), map[storage.TxID]string{15: ""}},
 
 		"a later cTime":         {lateCTime, map[storage.TxID]string{9: "", 10: "", 11: "txid 10 with " + upgraded, 100: upgraded}},
-		"and a finalized copy":  {then(recovered, "elect-upgraded", "finalize 3 8"), map[storage.TxID]string{10: skips, 11: upgraded}},
+		"and a finalized copy":  {then(lateCTime, "elect-upgraded 2", "finalize 3 8"), map[storage.TxID]string{10: skips, 11: upgraded}},
 		"and the next NameNode": {then(lateCTime, "elect-elsewhere", "finalize 3 8"), map[storage.TxID]string{11: ""}},
 		"after a format":        {formatted, map[storage.TxID]string{9: "", 10: replaced, 21: "txid 20, which " + replaced, 22: ""}},
 		"its first writer":      {steps{"format 20", "elect"}, map[storage.TxID]string{3: "", 21: ""}},
+
+		"no writer since the format":   {initialized, map[storage.TxID]string{8: final, 11: "", 21: ""}},
+		"only elections since":         {then(initialized, "elect", "finalize 3 8", "restart"), map[storage.TxID]string{10: skips, 21: ""}},
+		"a repeated initialization":    {then(formatted, initialized...), map[storage.TxID]string{21: ""}},
+		"no writer since the discard":  {then(rolledBack, "elect", "finalize 3 8"), map[storage.TxID]string{10: skips, 11: "", 21: ""}},
+		"one txid since the discard":   {then(rolledBack, "elect", "write 9 9", "elect", "finalize 9 9"), map[storage.TxID]string{21: discarded}},
+		"no writer since the rollback": {then(undone, "elect", "elect-upgraded 2", "finalize 1 2"), map[storage.TxID]string{11: ""}},
+		"an upgrade without HA":        {then(open, byUpgraded...), map[storage.TxID]string{11: ""}},
+		"even after a rollback":        {then(writtenSince, "elect-upgraded 3", "finalize 3 8"), map[storage.TxID]string{11: ""}},
+		"nothing to roll back":         {slices.Concat(steps{"rollback"}, open, byUpgraded), map[storage.TxID]string{11: ""}},
+		"a repeated rollback":          {then(then(writtenSince, "rollback"), byUpgraded...), map[storage.TxID]string{11: upgraded}},
+		"a restart since the rollback": {then(then(writtenSince, "restart"), byUpgraded...), map[storage.TxID]string{11: ""}},
+		"an upgrade since":             {then(then(writtenSince, "upgrade 1"), byUpgraded...), map[storage.TxID]string{11: ""}},
+		"a failed upgrade since":       {then(then(writtenSince, "stray-upgrade"), byUpgraded...), map[storage.TxID]string{11: upgraded}},
+		"a format since":               {slices.Concat(undone, steps{"format 0", "elect"}, open, byUpgraded), map[storage.TxID]string{11: ""}},
+		"an upgrade to the same cTime": {then(steps{"upgrade 0", "rollback"}, inProgress...), map[storage.TxID]string{11: ""}},
 
 		"allowed with that cTime": {then(lateCTime, "allow 15"), map[storage.TxID]string{15: ""}},
 		"allowed repeatedly":      {then(allowed, "start 15", "elect", "start 15", "elect", "finalize 3 8"), map[storage.TxID]string{15: ""}},
 		"until it is committed":   {then(allowed, "start 15", "committed 15", "heartbeat", "elect"), map[storage.TxID]string{15: "is committed"}},
 		"until a discard":         {then(allowed, "discard 9", "elect", "finalize 3 8"), map[storage.TxID]string{15: replaced}},
 		"until a format":          {then(allowed, formatted...), map[storage.TxID]string{15: replaced}},
-		"until a bare format":     {then(allowed, "format 20", "elect", "finalize 3 8"), map[storage.TxID]string{15: replaced}},
+		"until a bare format":     {then(allowed, "format 20", "elect", "finalize 3 13"), map[storage.TxID]string{15: skips}},
 		"until a restart":         {then(allowed, "restart"), map[storage.TxID]string{15: replaced}},
 		"an allowed gap":          {then(recovered, "allow 10", "elect", "finalize 3 8"), map[storage.TxID]string{8: final, 9: "", 10: ""}},
 		"allowed in a rollback":   {then(afterRollback, "allow 15"), map[storage.TxID]string{14: discarded, 15: "", 16: discarded}},

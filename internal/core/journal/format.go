@@ -82,6 +82,7 @@ func (j *Journal) replacing(reason string, change func() error) error {
 		return err
 	}
 	j.abortSegment(reason)
+	j.undone = undoneUpgrade{}
 	return j.reloadAfter(err)
 }
 

@@ -84,6 +84,7 @@ type Journal struct {
 	// These decide where a new writer may begin; see continuity.go.
 	recovered    recoveredEnd
 	electedCTime int64               // the cTime in the newEpoch of the promised epoch, 0 if unknown
+	undone       undoneUpgrade       // zero if there is none; unlike the other fields, it survives a reload
 	gapAllowed   storage.TxID        // InvalidTxID unless an operator has called AllowGap
 	discarded    []storage.Discarded // replaced, never changed in place: snapshots share it
 

@@ -30,6 +30,9 @@ func (j *Journal) abandonUpgrade(reason string) error {
 func (j *Journal) DoUpgrade(info storage.StorageInfo) error {
 	return j.withLock("doUpgrade", never, func() error {
 		err := j.dir.Upgrade(info)
+		if err == nil {
+			j.undone = undoneUpgrade{}
+		}
 		// Unlike reload, readFence keeps the IPC serial number: an upgrade does not end the epoch.
 		j.readFence()
 		return err
@@ -44,10 +47,16 @@ func (j *Journal) DoFinalize() error {
 // DoRollback brings previous/ back (Java Journal.doRollback). It is fine if there is none.
 func (j *Journal) DoRollback() error {
 	return j.withLock("doRollback", never, func() error {
-		return j.replacing("rollback", func() error {
-			_, err := j.dir.Rollback()
+		upgrade := undoneUpgrade{cTime: j.dir.Info().CTime, promised: j.fence.promised}
+		restored := false
+		err := j.replacing("rollback", func() (err error) {
+			restored, err = j.dir.Rollback()
 			return err
 		})
+		if restored {
+			j.undone = upgrade
+		}
+		return err
 	})
 }
 
