@@ -21,7 +21,7 @@ import (
 // writer in scriptNodes starts a new segment on all running JournalNodes. The script commands are:
 //
 //	namenodes new N    after "nodes new", configure nn1 ... without starting them; $NN1 ... are their RPC addresses
-//	namenodes ID STATE [safemode] [txid=N] [checkpoint=N] [age=DURATION] [cluster=ID] [list=NODE;...] [names=NODE;...]
+//	namenodes ID STATE [safemode] [txid=N] [segment=N] [checkpoint=N] [age=DURATION] [cluster=ID] [list=NODE;...] [names=NODE;...]
 //
 // STATE is a state of nodetest.NameNodeBeans, "down", or "noweb" for an active NameNode with only its RPC port open.
 // The age option sets the age of the last checkpoint.
@@ -45,6 +45,8 @@ func nameNodesCommand(ts *testscript.TestScript, _ bool, args []string) {
 			beans.SafeMode = true
 		case "txid":
 			beans.TxID = int64(mustAtoi(ts, value))
+		case "segment":
+			beans.Segment = int64(mustAtoi(ts, value))
 		case "checkpoint":
 			beans.Checkpoint = int64(mustAtoi(ts, value))
 		case "age":

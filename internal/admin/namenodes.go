@@ -63,6 +63,9 @@ type NameNode struct {
 
 	// OwnList is nil unless PollNameNodes has found that the NameNode runs with a different list of JournalNodes.
 	OwnList *OwnList `json:"-"`
+	// Segment is the first txid of the segment that the NameNode has open on the JournalNodes, according to itself. It is
+	// set by PollNameNodes, and is 0 if there is no such segment or if it is unknown.
+	Segment storage.TxID `json:"-"`
 }
 
 // Name returns the NameNode's ID, or its address if HA is not configured.

@@ -10,6 +10,7 @@ import (
 	"sync"
 
 	"gojn/internal/cluster/peers"
+	"gojn/internal/core/storage"
 )
 
 // An OwnList describes the JournalNodes that a running NameNode uses, when they differ from those now configured in
@@ -22,30 +23,33 @@ type OwnList struct {
 	OthersUp int
 }
 
-// PollNameNodes is like QueryNameNodes, but also sets OwnList for each NameNode that is found to use a list of
-// JournalNodes other than the configured one.
+// PollNameNodes is like QueryNameNodes, but also sets OwnList and Segment.
 func (c *Cluster) PollNameNodes(ctx context.Context, j peers.Journal) []NameNode {
 	all := c.QueryNameNodes(ctx, j)
 	ctx, cancel := c.withNameNodeTimeout(ctx)
 	defer cancel()
 	var wg sync.WaitGroup
 	for i, n := range all {
-		if n.hasLoaded() {
-			wg.Go(func() { all[i].OwnList = c.queryJournalNodeList(ctx, j, n) })
+		if !n.hasLoaded() {
+			continue
 		}
+		wg.Go(func() {
+			var status string
+			if err := c.NameNodeAttribute(ctx, n.URL, "NameNodeInfo", "NameJournalStatus", &status); err != nil {
+				return
+			}
+			all[i].Segment = parseOpenSegment(status)
+			all[i].OwnList = c.compareLists(ctx, j, n, parseJournalStatus(status))
+		})
 	}
 	wg.Wait()
 	return all
 }
 
-// queryJournalNodeList queries NameNode n for the JournalNodes that it uses. It returns nil if they match the
-// configured list, or if the lists cannot be compared.
-func (c *Cluster) queryJournalNodeList(ctx context.Context, j peers.Journal, n NameNode) *OwnList {
-	var status string
-	if err := c.NameNodeAttribute(ctx, n.URL, "NameNodeInfo", "NameJournalStatus", &status); err != nil {
-		return nil
-	}
-	own := &OwnList{Addresses: parseJournalStatus(status)}
+// compareLists compares the JournalNodes that NameNode n uses with the configured list. It returns nil if they match, or
+// if the lists cannot be compared.
+func (c *Cluster) compareLists(ctx context.Context, j peers.Journal, n NameNode, used []netip.AddrPort) *OwnList {
+	own := &OwnList{Addresses: used}
 	nodes, _ := c.peers.All(ctx, j) // polling the JournalNodes reports the same error
 	others := slices.Clone(own.Addresses)
 	for _, node := range nodes {
@@ -77,6 +81,19 @@ func (c *Cluster) queryJournalNodeList(ctx context.Context, j peers.Journal, n N
 		}
 	}
 	return own
+}
+
+var qjmOpenSegment = regexp.MustCompile(`Writing segment beginning at txid (\d{1,18})\.`)
+
+// parseOpenSegment returns the first txid of the open segment in a NameJournalStatus attribute, or 0 if there is none
+// (Java QuorumOutputStream.generateReport).
+func parseOpenSegment(status string) storage.TxID {
+	match := qjmOpenSegment.FindStringSubmatch(status)
+	if match == nil {
+		return 0
+	}
+	first, _ := strconv.ParseInt(match[1], 10, 64) // 18 digits cannot overflow
+	return storage.TxID(first)
 }
 
 var qjmAddressList = regexp.MustCompile(`QJM to \[([^\]]*)\]`)

@@ -11,43 +11,24 @@ import (
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
 	"gojn/hadooprpc"
-	"gojn/internal/cluster/peers"
 	"gojn/internal/core/storage"
 	"gojn/internal/security/outgoing"
 )
 
-const manualRollAdvice = "or run 'hdfs dfsadmin -rollEdits'"
-
-// RollEdits rolls the edit log, like hdfs dfsadmin -rollEdits, and returns the name of the NameNode that did so and the
-// first txid of the new segment. It calls all NameNodes concurrently, since only the active NameNode obeys. That way,
-// neither a closed HTTP port nor a hung standby prevents the roll.
-func (c *Cluster) RollEdits(ctx context.Context, j peers.Journal) (by string, segment storage.TxID, err error) {
-	all, err := c.ConfiguredNameNodes(j)
-	if err != nil {
-		return "", 0, fmt.Errorf("the NameNodes are not known: %w; use their site files with --config, %s", err, manualRollAdvice)
-	}
+// RollEdits makes NameNode n roll its edit log, like hdfs dfsadmin -rollEdits, and returns the first txid of the new
+// segment. The NameNode aborts if it has lost its majority or was deposed, so the caller must rule that out.
+func (c *Cluster) RollEdits(ctx context.Context, n NameNode) (storage.TxID, error) {
 	caller, err := c.caller()
 	if err != nil {
-		return "", 0, err
+		return 0, err
 	}
 	ctx, cancel := context.WithTimeoutCause(ctx, c.options.Timeout, fmt.Errorf("no answer within %v", c.options.Timeout))
 	defer cancel()
-	segments := make([]storage.TxID, len(all))
-	errs := make([]error, len(all))
-	done := make(chan int, len(all))
-	for i, n := range all {
-		go func() {
-			segments[i], errs[i] = c.callRollEdits(ctx, n, caller)
-			done <- i
-		}()
+	segment, err := c.callRollEdits(ctx, n, caller)
+	if err != nil {
+		return 0, c.explainRollFailure(n, err, caller.User)
 	}
-	for range all {
-		i := <-done
-		if errs[i] == nil {
-			return all[i].Name(), segments[i], nil
-		}
-	}
-	return "", 0, c.explainRollFailure(all, errs, caller.User)
+	return segment, nil
 }
 
 // caller returns a Caller for the current user. On a secure cluster, it falls back to the local JournalNode's identity
@@ -92,28 +73,23 @@ func (c *Cluster) callRollEdits(ctx context.Context, n NameNode, caller *Caller)
 	return storage.TxID(segment.GetValue()), err
 }
 
-// explainRollFailure returns an error that explains a failed roll and what to do about it. If a NameNode refused for a
-// reason with a known remedy, the error reports only that refusal. Otherwise it lists every NameNode's error.
-func (c *Cluster) explainRollFailure(all []NameNode, errs []error, user string) error {
-	var answers []string
-	for i, n := range all {
-		text := errs[i].Error()
-		if remote, ok := errors.AsType[*hadooprpc.RemoteError](errs[i]); ok {
-			text, _, _ = strings.Cut(remote.Message, "\n") // drop the stack trace
-			text = fmt.Sprintf("%.300s", strings.TrimRight(text, ". "))
-			class := remote.Class[strings.LastIndex(remote.Class, ".")+1:]
-			switch {
-			case class == "AuthorizationException":
-				return fmt.Errorf("NameNode %s refuses %s: %s; security.client.protocol.acl must include the user", n.Name(), user, text)
-			case class == "AccessControlException" && !remote.Fatal:
-				return fmt.Errorf("NameNode %s refuses %s: %s; %s", n.Name(), user, text, c.superuserAdvice())
-			case class == "SafeModeException", strings.Contains(text, "SafeModeException"): // may be wrapped in a RetriableException
-				return fmt.Errorf("NameNode %s is in safe mode, where it does not roll: see 'hdfs dfsadmin -safemode get'", n.Name())
-			case class == "StandbyException", class == "ObserverRetryOnActiveException":
-				text = "not active"
-			}
+// explainRollFailure returns an error that explains a failed roll and what to do about it.
+func (c *Cluster) explainRollFailure(n NameNode, err error, user string) error {
+	text := err.Error()
+	if remote, ok := errors.AsType[*hadooprpc.RemoteError](err); ok {
+		text, _, _ = strings.Cut(remote.Message, "\n") // drop the stack trace
+		text = fmt.Sprintf("%.300s", strings.TrimRight(text, ". "))
+		class := remote.Class[strings.LastIndex(remote.Class, ".")+1:]
+		switch {
+		case class == "AuthorizationException":
+			return fmt.Errorf("NameNode %s refuses %s: %s; security.client.protocol.acl must include the user", n.Name(), user, text)
+		case class == "AccessControlException" && !remote.Fatal:
+			return fmt.Errorf("NameNode %s refuses %s: %s; %s", n.Name(), user, text, c.superuserAdvice())
+		case class == "SafeModeException", strings.Contains(text, "SafeModeException"): // may be wrapped in a RetriableException
+			return fmt.Errorf("NameNode %s is in safe mode, where it does not roll: see 'hdfs dfsadmin -safemode get'", n.Name())
+		case class == "StandbyException", class == "ObserverRetryOnActiveException":
+			text = "not active"
 		}
-		answers = append(answers, n.Name()+": "+text)
 	}
-	return fmt.Errorf("%s; see 'hdfs haadmin -getServiceState', %s", strings.Join(answers, "; "), manualRollAdvice)
+	return fmt.Errorf("NameNode %s: %s; see 'journalnode status'", n.Name(), text)
 }

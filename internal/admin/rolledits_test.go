@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"gojn/hadooprpc"
-	"gojn/internal/testing/nodetest"
 )
 
 func TestExplainRollFailure(t *testing.T) {
@@ -19,15 +18,15 @@ func TestExplainRollFailure(t *testing.T) {
 	}
 	standby := remote("ipc.StandbyException", "JOURNAL is not supported")
 	for want, err := range map[string]error{
-		"a: not active; b: not active; see":          standby,
-		"a: not active; b: closed; see":              errors.New("closed"),
+		"b: not active; see":                         standby,
+		"b: closed; see":                             errors.New("closed"),
 		"b: NameNode still not started; see":         remote("ipc.RetriableException", "NameNode still not started"),
 		"b refuses eve: denied; run this command as": remote("security.AccessControlException", "denied."),
 		"security.client.protocol.acl":               remote("security.authorize.AuthorizationException", "not authorized"),
 		"NameNode b is in safe mode":                 remote("hdfs.server.namenode.SafeModeException", "Log not rolled"),
 		"b is in safe mode":                          remote("ipc.RetriableException", "a.SafeModeException: Log not rolled"),
 	} {
-		if got := openSite(t).explainRollFailure([]NameNode{{ID: "a"}, {ID: "b"}}, []error{standby, err}, "eve"); !strings.Contains(got.Error(), want) {
+		if got := openSite(t).explainRollFailure(NameNode{ID: "b"}, err, "eve"); !strings.Contains(got.Error(), want) {
 			t.Errorf("%v, want %s", got, want)
 		}
 	}
@@ -36,16 +35,12 @@ func TestExplainRollFailure(t *testing.T) {
 func TestRollEdits_NoResponse(t *testing.T) {
 	t.Setenv("HADOOP_USER_NAME", "hdfs")
 	c := openSite(t)
-	if _, _, err := c.RollEdits(t.Context(), c.Journals[0]); !strings.Contains(fmt.Sprint(err), "the NameNodes are not known") {
-		t.Error(err)
-	}
-	c = openSite(t, "dfs.namenode.rpc-address", nodetest.FreePort(t))
 	c.options.Timeout = time.Millisecond
 	c.options.Dial = func(context.Context, string, string) (net.Conn, error) {
 		conn, _ := net.Pipe() // nobody reads
 		return conn, nil
 	}
-	if _, _, err := c.RollEdits(t.Context(), c.Journals[0]); !strings.Contains(fmt.Sprint(err), "a: no answer within 1ms; b: no answer") {
+	if _, err := c.RollEdits(t.Context(), NameNode{ID: "a"}); !strings.Contains(fmt.Sprint(err), "a: no answer within 1ms") {
 		t.Error(err)
 	}
 }
@@ -57,7 +52,7 @@ func TestRollEdits_NamesTheCause(t *testing.T) {
 	interrupted, cancel := context.WithCancelCause(t.Context())
 	cancel(errors.New("interrupted"))
 	for want, ctx := range map[string]context.Context{"a: connection refused": t.Context(), "a: interrupted": interrupted} {
-		if _, _, err := c.RollEdits(ctx, ns1); !errorMatches(err, want) {
+		if _, err := c.RollEdits(ctx, NameNode{ID: "a", Address: "a:8020"}); !errorMatches(err, want) {
 			t.Errorf("%v, want %s", err, want)
 		}
 	}

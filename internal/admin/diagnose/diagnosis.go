@@ -1,7 +1,6 @@
 package diagnose
 
 import (
-	"fmt"
 	"slices"
 
 	"github.com/dustin/go-humanize/english"
@@ -101,19 +100,6 @@ func (d Diagnosis) HasWriter() bool { return !d.Idle || len(d.NameNodesIn(admin.
 func (d Diagnosis) HasWorkingWriter() bool {
 	mayBeActive := d.HasWriter() || slices.ContainsFunc(d.NameNodesIn(admin.NameNodeUnknown), admin.NameNode.IsRunning)
 	return mayBeActive && d.Count(Node.MayServeWriter) >= d.Majority
-}
-
-// CheckRoll returns an error if the edits must not be rolled. A NameNode aborts unless a majority finalizes its
-// segment and starts the next.
-func (d Diagnosis) CheckRoll() error {
-	switch {
-	case d.Idle:
-		return fmt.Errorf("no NameNode has a segment open on %d nodes", d.Majority)
-	case d.Dependable() < d.Majority:
-		return fmt.Errorf("a roll would abort the NameNode: it can use only %d of %d nodes, and needs %d",
-			d.Dependable(), len(d.Nodes), d.Majority)
-	}
-	return nil
 }
 
 // writerStateChanged reports whether any node's promised epoch, writer epoch or writing state differs between the two polls.

@@ -8,5 +8,5 @@
 //   - rules.go has the ordered table of rules. The rules themselves are in format.go, editlog.go, namenodes.go, nodes.go,
 //     refusals.go and ownlist.go.
 //   - notes.go reports facts that are not faults.
-//   - restart.go decides whether a node may be stopped.
+//   - restart.go decides whether a node may be stopped, and roll.go whether a NameNode may roll.
 package diagnose

@@ -10,7 +10,6 @@ import (
 
 	"gojn/internal/admin"
 	"gojn/internal/admin/diagnose"
-	"gojn/internal/cluster/peers"
 	"gojn/internal/core/storage"
 )
 
@@ -25,7 +24,7 @@ const (
 type Roller struct {
 	notef     func(format string, args ...any)
 	now       func() time.Time
-	rollEdits func(context.Context, peers.Journal) (nameNode string, segment storage.TxID, err error)
+	rollEdits func(context.Context, diagnose.Diagnosis) (nameNode string, segment storage.TxID, err error)
 	journals  map[string]*rollState
 }
 
@@ -38,7 +37,24 @@ type rollState struct {
 // NewRoller returns a Roller that reports each roll, and each reason for not rolling, to notef. It does not send the
 // same message twice in a row for a journal.
 func NewRoller(c *admin.Cluster, notef func(format string, args ...any)) *Roller {
-	return &Roller{notef: notef, now: time.Now, rollEdits: c.RollEdits, journals: map[string]*rollState{}}
+	rollEdits := func(ctx context.Context, d diagnose.Diagnosis) (string, storage.TxID, error) {
+		return rollWriter(ctx, c, d)
+	}
+	return &Roller{notef: notef, now: time.Now, rollEdits: rollEdits, journals: map[string]*rollState{}}
+}
+
+// rollWriter asks the journal's writer, and no other NameNode, to roll its edit log.
+func rollWriter(ctx context.Context, c *admin.Cluster, d diagnose.Diagnosis) (nameNode string, segment storage.TxID, err error) {
+	if _, err := c.ConfiguredNameNodes(d.Polls.Now.Journal); err != nil {
+		return "", 0, fmt.Errorf("the NameNodes are not known: %w; use their site files with --config, "+
+			"or run 'hdfs dfsadmin -rollEdits'", err)
+	}
+	writer, err := d.ConfirmedWriter()
+	if err != nil {
+		return "", 0, err
+	}
+	segment, err = c.RollEdits(ctx, writer)
+	return writer.Name(), segment, err
 }
 
 // Roll requests a roll of each journal in which a node selected by wanted is waiting for one, provided that the
@@ -76,7 +92,7 @@ func (r *Roller) rollOne(
 	if err := d.CheckRoll(); err != nil {
 		return "not rolled: " + err.Error(), false
 	}
-	nameNode, segment, err := r.rollEdits(ctx, d.Polls.Now.Journal)
+	nameNode, segment, err := r.rollEdits(ctx, d)
 	state.pause = min(max(2*state.pause, minRollPause), maxRollPause)
 	state.notBefore = r.now().Add(state.pause)
 	if err != nil {

@@ -10,7 +10,6 @@ import (
 	"gojn/internal/admin"
 	"gojn/internal/admin/admintest"
 	"gojn/internal/admin/diagnose"
-	"gojn/internal/cluster/peers"
 	"gojn/internal/core/storage"
 	"gojn/servlet"
 )
@@ -28,7 +27,7 @@ func newRollerForTest() *rollerForTest {
 	r := new(rollerForTest)
 	r.Roller = NewRoller(nil, func(format string, args ...any) { r.notes = append(r.notes, fmt.Sprintf(format, args...)) })
 	r.now = func() time.Time { return r.clock }
-	r.rollEdits = func(context.Context, peers.Journal) (string, storage.TxID, error) {
+	r.rollEdits = func(context.Context, diagnose.Diagnosis) (string, storage.TxID, error) {
 		r.calls++
 		return "nn1", storage.TxID(r.calls), r.fail
 	}

@@ -15,6 +15,7 @@ type NameNodeBeans struct {
 	State            string
 	SafeMode         bool
 	TxID, Checkpoint int64
+	Segment          int64 // the first txid of the open segment, if not 0
 	CheckpointTime   time.Time
 	ClusterID        string
 	// JournalNodes and Names are semicolon-separated JournalNode addresses, reported in NameJournalStatus and in /conf
@@ -24,11 +25,15 @@ type NameNodeBeans struct {
 
 func (n NameNodeBeans) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	attribute := strings.TrimPrefix(r.FormValue("get"), "Hadoop:service=NameNode,name=")
+	stream := "open for read"
+	if n.Segment > 0 {
+		stream = fmt.Sprintf("Writing segment beginning at txid %d. ", n.Segment)
+	}
 	value, known := map[string]any{
 		"NameNodeStatus::State":            n.State,
 		"FSNamesystemState::FSState":       map[bool]string{true: "safeMode", false: "Operational"}[n.SafeMode],
 		"FSNamesystem::LastCheckpointTime": max(n.CheckpointTime.UnixMilli(), 0),
-		"NameNodeInfo::NameJournalStatus":  `[{"manager":"QJM to [` + strings.ReplaceAll(n.JournalNodes, ";", ", ") + `]"}]`,
+		"NameNodeInfo::NameJournalStatus":  `[{"manager":"QJM to [` + strings.ReplaceAll(n.JournalNodes, ";", ", ") + `]","stream":"` + stream + `"}]`,
 		"NameNodeInfo::ClusterId":          n.ClusterID,
 		"NameNodeInfo::JournalTransactionInfo": fmt.Sprintf(`{"LastAppliedOrWrittenTxId":"%d","MostRecentCheckpointTxId":"%d"}`,
 			n.TxID, n.Checkpoint),

@@ -1,0 +1,85 @@
+package diagnose
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"gojn/internal/admin"
+)
+
+// This file decides whether the edit log may be rolled, and by which NameNode.
+
+// CheckRoll returns an error if the edits must not be rolled. A NameNode aborts unless a majority finalizes its
+// segment and starts the next.
+func (d Diagnosis) CheckRoll() error {
+	switch {
+	case d.Idle:
+		return fmt.Errorf("no NameNode has a segment open on %d nodes", d.Majority)
+	case d.Dependable() < d.Majority:
+		return fmt.Errorf("a roll would abort the NameNode: it can use only %d of %d nodes, and needs %d",
+			d.Dependable(), len(d.Nodes), d.Majority)
+	}
+	// While nodes are being removed, the NameNode needs a larger majority than the site files imply. A node that is only
+	// in its own list does not count, because nothing shows that the node receives edits.
+	for _, n := range admin.InState(d.WithOtherLists(), admin.NameNodeActive) {
+		if d.Dependable() < ownMajority(n) {
+			return fmt.Errorf("%s: it needs %d of those for a roll, and only %d are known to receive its edits",
+				describeList(n), ownMajority(n), d.Dependable())
+		}
+	}
+	return nil
+}
+
+// ConfirmedWriter returns the NameNode whose segment the dependable nodes have open. No other NameNode may be asked to
+// roll: a deposed one would abort, and may have the only copy of some edits in memory. It is not enough to be the only
+// NameNode that reports itself as active, because its successor may have died or may be unreachable.
+func (d Diagnosis) ConfirmedWriter() (admin.NameNode, error) {
+	var bySegment, byAddress []admin.NameNode
+	var doubts []string
+	for _, n := range d.NameNodesIn(admin.NameNodeActive, admin.NameNodeUnknown) {
+		hasItsSegment := func(node Node) bool { return node.Dependable && d.hasSegmentOf(node, n) }
+		doubt := n.Name() + " may have been deposed"
+		switch {
+		case d.MayBeDeposed(n):
+		case n.Segment == 0:
+			doubt = n.Name() + " has not reported an open segment at " + n.URL + "/jmx"
+			if d.receivesOnlyFrom(n) {
+				byAddress = append(byAddress, n)
+			}
+		case d.Count(hasItsSegment) >= d.Majority:
+			bySegment = append(bySegment, n)
+		}
+		doubts = append(doubts, doubt)
+	}
+	switch {
+	case len(bySegment) == 1:
+		return bySegment[0], nil
+	case len(bySegment) == 0 && len(byAddress) == 1:
+		return byAddress[0], nil
+	case len(doubts) == 0:
+		return admin.NameNode{}, errors.New("no NameNode in the site files is active")
+	}
+	return admin.NameNode{}, fmt.Errorf("cannot tell which NameNode is writing, and a roll would abort a deposed one: %s; "+
+		"see 'journalnode status'", strings.Join(doubts, "; "))
+}
+
+// hasSegmentOf reports whether a node's open segment is the one that NameNode n reports.
+func (d Diagnosis) hasSegmentOf(node Node, n admin.NameNode) bool {
+	if node.Segment > 0 {
+		return node.Segment == n.Segment
+	}
+	// On a secure cluster a Java JournalNode may reveal only its last txid. The NameNodes were queried during the first
+	// poll, and a busy one has written more since.
+	first := d.firstResponse(node.Address)
+	return first.Promised == node.Promised && first.Last <= n.LastTxID && n.Segment <= node.Last
+}
+
+// receivesOnlyFrom reports whether the last call of a writer came from the address of NameNode n on all dependable gojn
+// nodes, of which there must be at least one. The Java JournalNode does not report its writer's address.
+func (d Diagnosis) receivesOnlyFrom(n admin.NameNode) bool {
+	witnesses := d.Select(func(node Node) bool { return node.Dependable && node.Health != nil && node.Health.LastCall != nil })
+	disagrees := func(node Node) bool { return !n.IsAt(node.Health.LastCall.Client) }
+	return len(witnesses) > 0 && !slices.ContainsFunc(witnesses, disagrees)
+}
