@@ -54,7 +54,7 @@ LONG_HADOOP  := $(addprefix long-,claims ha mixed minority upgrade swap secure t
 .PHONY: help build run demo clean install package docker-image docker-prepare docker-up docker-down
 .PHONY: test test-unit test-race test-race-short crash sim sim-faults fuzz crash-long
 .PHONY: compat hadoop-tools kill-long hadoop-suites
-.PHONY: docker-test systemd-test package-test switch-test kubernetes-test fresh-machine-test
+.PHONY: docker-test systemd-test restart-test package-test switch-test kubernetes-test fresh-machine-test
 .PHONY: fmt vet shellcheck lint api vuln generate verify-generate picture tidy-check bench bench-java
 .PHONY: long evidence release-check soak $(shell grep -oE '^long-[a-z0-9.-]+' $(MAKEFILE_LIST))
 
@@ -214,6 +214,9 @@ docker-test: ## test the image and a container cluster with Hadoop RELEASE; star
 systemd-test: ## test the unit and gojn-switch in a booted Debian (4 min; root; DEBIAN='bullseye bookworm trixie')
 	./scripts/systemd-test.sh $(DEBIAN)
 
+restart-test: hadoop-tools ## restart the nodes with plain systemctl while a NameNode writes (5 min; root, JDK 17, Maven, a KDC; DEBIAN=)
+	./scripts/restart-test.sh $(DEBIAN)
+
 package-test: ## install, upgrade and remove the last commit's packages in a booted Debian (17 min; root; DEBIAN=, ARCHES=)
 	ARCHES='$(ARCHES)' ./scripts/package-test.sh $(DEBIAN)
 
@@ -337,8 +340,8 @@ long-mutants-security: ## mutation tests of access control: ACLs, principals, gr
 
 long-fuzz: fuzz ## each fuzz target for 30 seconds
 
-long-newcomer: ## the README's commands on a fresh Debian, the demo, and gojn-switch during writes
-	$(MAKE) -k fresh-machine-test demo switch-test DEBIAN=trixie
+long-newcomer: ## the README's commands on a fresh Debian, the demo, and gojn-switch and restarts during writes
+	$(MAKE) -k fresh-machine-test demo switch-test restart-test DEBIAN='bullseye trixie'
 
 long-figures: ## the README's benchmarks, in which gojn must match or beat Java
 	$(MAKE) bench-java BENCH_ONLY='^one node, 150 B, one writer|^memory after|^start to first|^NameNode, 1 client'

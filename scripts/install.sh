@@ -22,7 +22,7 @@ put() {
 
 put 755 bin/journalnode <"$binary"
 for unit in hadoop-hdfs-journalnode.service gojn-backup.service; do
-  sed "s|=/usr/bin/journalnode |=$prefix/bin/journalnode |" packaging/systemd/$unit | put 644 share/gojn/$unit
+  sed "s|/usr/bin/journalnode |$prefix/bin/journalnode |" packaging/systemd/$unit | put 644 share/gojn/$unit
 done
 sed "s|^prefix=/usr\$|prefix=$prefix|" packaging/systemd/gojn-switch | put 755 bin/gojn-switch
 bin/journalnode man | gzip -9n | put 644 share/man/man8/journalnode.8.gz

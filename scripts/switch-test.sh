@@ -133,6 +133,7 @@ refuses_with_restricted_jmx
 refuses to-gojn
 runbook replace
 expect "gojn runs" journalnode program
+await "its unit has rolled the edits" "*has rolled the edits for 127.0.0.1:8485*" log
 counts gojn
 refuses_beside_frozen_peer
 refuses to-java

@@ -117,6 +117,46 @@ restarts() {
   inside systemctl stop "$unit"
 }
 
+# starts_despite_roll checks that the node runs whatever becomes of ExecStartPost. The other nodes are down, so that
+# command cannot succeed.
+starts_despite_roll() {
+  local before
+  inside cp /etc/hadoop/conf/hdfs-site.xml /root/good.xml
+  site_xml dfs.journalnode.edits.dir /data/1/journal dfs.namenode.shared.edits.dir 'qjournal://127.0.0.1:8485;127.0.0.1:1;127.0.0.1:2/ns1'
+  drop_in /etc watchdog.conf WatchdogSec=5
+  restart_machine
+  expect "it starts at boot while the other nodes are down" "active running 0" restarted
+  await "and logs why it has waited" "*no: ns1: *127.0.0.1:1: is not running*" log
+
+  begin_roll
+  before=$(pid)
+  expect "the node serves in the meantime" "HTTP/1.? 200*" ask 8480 /livez
+  inside sh -c "kill -STOP $(roll_pid)"
+  await "it keeps running if the command hangs" "active running $before" running_pid
+  await "which is killed" "" roll_pid
+
+  begin_roll
+  inside systemctl stop $unit
+  expect "it can be stopped in the meantime" "inactive success 143" state_result
+  begin_roll
+  inside systemctl kill --kill-who=main -s KILL $unit
+  await "it is restarted if it crashes in the meantime" "active running 1" restarted
+
+  inside mv /usr/bin/timeout /root/
+  expect "it starts if the command cannot be run" journalnode start_anew
+  inside mv /root/timeout /usr/bin/
+  inside systemctl stop $unit
+  inside mv /root/good.xml /etc/hadoop/conf/hdfs-site.xml
+  drop_in /etc watchdog.conf
+}
+roll_pid() { inside pidof -o "$(pid)" journalnode; }
+begin_roll() {
+  inside systemctl stop $unit
+  inside systemctl start --no-block $unit
+  await "ExecStartPost begins" "activating start-post" sysd_state
+  await "and runs the command" "+([0-9])" roll_pid
+}
+
 # refuses checks that a bad configuration fails the service with an explanation, and that systemd does not restart it.
 refuses() {
   inside systemctl reset-failed "$unit" || true
@@ -497,6 +537,7 @@ for release in "${@:-bookworm}"; do
     as_219
     waits_for_journals
     restarts
+    starts_despite_roll
     refuses
     hardened
     secure

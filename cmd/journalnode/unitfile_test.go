@@ -4,6 +4,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -20,7 +21,7 @@ func verifyUnit(t *testing.T, edits ...string) (output string, err error) {
 	t.Helper()
 	text, err := os.ReadFile(unitFile)
 	nodetest.Must(t, err)
-	unit := strings.ReplaceAll(string(text), "=/usr/bin/journalnode ", "="+executable+" ")
+	unit := strings.ReplaceAll(string(text), "/usr/bin/journalnode ", executable+" ")
 	for i := 0; i < len(edits); i += 2 {
 		if strings.Count(unit, edits[i]) != 1 {
 			t.Fatalf("%q is not once in the unit file", edits[i])
@@ -92,11 +93,26 @@ func TestUnitFileMatchesProgram(t *testing.T) {
 	}
 }
 
+// TestUnitFileRollsAfterStart: the binary accepts the arguments of ExecStartPost, whose failure systemd would ignore.
+func TestUnitFileRollsAfterStart(t *testing.T) {
+	text, err := os.ReadFile(unitFile)
+	nodetest.Must(t, err)
+	line := regexp.MustCompile(`(?m)^ExecStartPost=-/usr/bin/timeout -s KILL 30 /usr/bin/journalnode (.*--roll --max-wait 15s.*)$`).FindSubmatch(text)
+	if line == nil {
+		t.Fatal("no ExecStartPost rolls with both time limits")
+	}
+	args := strings.NewReplacer("${HADOOP_CONF_DIR}", t.TempDir(), "$JOURNALNODE_ARGS", "-Xmx1g -Dkey=value").Replace(string(line[1]))
+	output, err := exec.Command(executable, strings.Fields(args)...).CombinedOutput()
+	if !strings.Contains(string(output), "dfs.namenode.shared.edits.dir is not set") {
+		t.Errorf("%v: %s", err, output)
+	}
+}
+
 // TestUnitFileOnSystemd219: every setting in the unit file is either supported by systemd 219 or safe for it to ignore.
 // TestSandbox covers the system call filter.
 func TestUnitFileOnSystemd219(t *testing.T) {
 	known := strings.Fields(`Description Documentation Wants After Type NotifyAccess User SupplementaryGroups Environment EnvironmentFile
-		ExecStart ExecReload SuccessExitStatus Restart RestartPreventExitStatus RestartSec TimeoutStopSec TimeoutStartSec LimitNOFILE
+		ExecStart ExecStartPost ExecReload SuccessExitStatus Restart RestartPreventExitStatus RestartSec TimeoutStopSec TimeoutStartSec LimitNOFILE
 		LimitNPROC OOMScoreAdjust NoNewPrivileges CapabilityBoundingSet SystemCallFilter WantedBy`)
 	since := map[string]int{ // the systemd version that introduced each setting, by line prefix
 		"PrivateDevices=yes": 209, "SystemCallArchitectures=native": 209, "SystemCallErrorNumber=E": 209, "RestrictAddressFamilies=AF_": 211,
@@ -116,7 +132,7 @@ lines:
 		if !ok || strings.HasPrefix(key, "#") {
 			continue
 		}
-		if strings.HasPrefix(key, "Exec") && !strings.HasPrefix(value, "/") || key == "Type" && value != "notify" {
+		if strings.HasPrefix(key, "Exec") && !strings.HasPrefix(strings.TrimPrefix(value, "-"), "/") || key == "Type" && value != "notify" {
 			t.Errorf("219 may not know this value: %s", line)
 		}
 		for start, version := range since {
