@@ -40,7 +40,7 @@ func (d Diagnosis) ConfirmedWriter() (admin.NameNode, error) {
 	var doubts []string
 	for _, n := range d.NameNodesIn(admin.NameNodeActive, admin.NameNodeUnknown) {
 		hasItsSegment := func(node Node) bool { return node.Dependable && d.hasSegmentOf(node, n) }
-		doubt := n.Name() + " may have been deposed"
+		doubt := n.Name() + " may have been deposed, or has just rolled"
 		switch {
 		case d.MayBeDeposed(n):
 		case n.Segment == 0:
