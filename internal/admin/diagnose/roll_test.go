@@ -1,6 +1,7 @@
 package diagnose
 
 import (
+	"strings"
 	"testing"
 
 	"gojn/internal/admin/admintest"
@@ -41,6 +42,19 @@ func TestConfirmedWriter(t *testing.T) {
 		d := Journal(admintest.Parse("jn1 restarted; " + c.scenario).Journals[0])
 		if got, err := d.ConfirmedWriter(); got.ID != c.want || (err == nil) != (c.want != "") {
 			t.Errorf("%s: got %q, %v; want %q", name, got.ID, err, c.want)
+		}
+	}
+}
+
+func TestUnconfirmedWriterIsExplained(t *testing.T) {
+	for scenario, want := range map[string]string{
+		"namenodes standby down": "no NameNode in the site files is active",
+		"namenodes unknown down": "nn1 has not reported an open segment",
+		"nn1 Segment=6":          "nn1 may have been deposed",
+	} {
+		_, err := Journal(admintest.Parse(scenario).Journals[0]).ConfirmedWriter()
+		if err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: %v", scenario, err)
 		}
 	}
 }
