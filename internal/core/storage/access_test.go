@@ -85,6 +85,15 @@ func TestMovedInSegmentCopiesIndexOnce(t *testing.T) {
 	}
 }
 
+// TestMovedInSegmentNeedsNoSecondSync: the caller's sync is enough for a fetched segment that supersedes nothing.
+func TestMovedInSegmentNeedsNoSecondSync(t *testing.T) {
+	d := openSpied(t, st.Formatted(t))
+	st.Must(t, d.moveIn(10, 12))
+	d.fail("syncdir", "current")
+	st.Must(t, errorOfPair(d.access.ShowMovedIn([]storage.Segment{finalizedFrom(10, 12)}, nil)))
+	d.wantIndex(1, 4, 7, 10)
+}
+
 // TestMoveInDespiteAnError: a fetched segment joins the index if its rename reports an error but has taken effect, as it can on NFS.
 func TestMoveInDespiteAnError(t *testing.T) {
 	d := openSpied(t, st.Formatted(t))
