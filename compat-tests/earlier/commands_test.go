@@ -26,8 +26,13 @@ type correction struct {
 	reason           string
 }
 
+const rollRefused = "grep '^ns1: not rolled: NameNode %s refuses alice: Superuser privilege is required; " +
+	"run this command as an HDFS superuser' notes"
+
 // corrections lists all changes to released scripts. Do not add one for a result that was merely less useful.
 var corrections = []correction{
+	{releases: "bfb2a44 1adbee4 241f435 86cd5cc 0cdd994", script: "roll", old: fmt.Sprintf(rollRefused, "nn1"), new: fmt.Sprintf(rollRefused, "nn2"),
+		reason: "the note named the standby, because --roll called every NameNode, which aborts a deposed one"},
 	{releases: "241f435 86cd5cc", script: "status_putin", old: copyOver, new: "exec sh -c 'journalnode status; [ $? -le 2 ]'\n" + copyOver,
 		reason: "the script did not wait until the nodes had opened their journals"},
 	{"241f435", "edits_snapshots", `grep " at txid $txid, from the image" plan`, `grep " at txid $txid, from the fsimage" plan`,
