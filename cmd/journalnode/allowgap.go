@@ -21,7 +21,7 @@ A JournalNode rejects a NameNode that appears to have applied edits that were di
 a log segment at txid TXID: the log ends at ...". Use this command only if that NameNode's namespace is the correct one, for example after
 the JournalNodes were restored from a snapshot. If the NameNode has missed a rollback or a format, ALL EDITS SINCE THEN ARE LOST.
 
-Run the command on each JournalNode host or in its container, as the JournalNode user, while the node is running. Then make the NameNode
+Run the command on each JournalNode host or in its container, as root or its user, while the node is running. Then make the NameNode
 active, and follow 'journalnode status': the NameNode must save its namespace, because no other NameNode can read past the gap.
 
 The permission is for this txid only, and survives failed attempts to become active. It expires when the txid is committed, when a segment
@@ -40,7 +40,7 @@ func allowGap(t *tool) error {
 	if err != nil || first < 1 {
 		return fmt.Errorf("%q is not a txid", t.positional[1])
 	}
-	_, root, err := localJournal(t.Context, t.conf, t.positional[0])
+	_, root, err := ownLocalJournal(t.Context, t.conf, t.positional[0])
 	if err != nil {
 		return err
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"gojn/internal/admin/allowvote"
+	"gojn/internal/admin/owner"
 	"gojn/internal/base/logging"
 	"gojn/internal/base/osuser"
 	"gojn/internal/config/hadoopconf"
@@ -26,7 +27,7 @@ func allowVoteCommand() *cli.Command {
 
 A JournalNode whose storage directory is new or was wiped has lost its last promised epoch and the edits that it acknowledged, so it does
 not vote: it takes no part in failovers. /health shows this as voteError. This command lets the node vote. Run it on the JournalNode host
-or in its container, as the JournalNode user. The node may be running.
+or in its container, as root or as the JournalNode user. The node may be running.
 
 Usually the node votes again as soon as a NameNode starts a log segment on it. You need the command only if too few nodes vote to form a
 majority, for example after growing from one node to three, and only on as many nodes as it takes to reach a majority.
@@ -67,17 +68,18 @@ func grantVote(c *cli.Context) (string, error) {
 	case len(args.positional) > 1:
 		return "", unknownArgument(c.Command, args.positional[1])
 	}
-	settings, root, err := localJournal(c, args.conf, args.positional[0])
+	note := fmt.Sprintf("%s %s: %s", time.Now().UTC().Format(time.RFC3339), currentUser(), reason)
+	settings, root, err := ownLocalJournal(c, args.conf, args.positional[0])
 	if err != nil {
 		return "", err
 	}
-	note := fmt.Sprintf("%s %s: %s", time.Now().UTC().Format(time.RFC3339), currentUser(), reason)
 	request := allowvote.Request{FS: vfs.OS(), Root: root, Note: note, AcceptLoss: c.Bool("accept-loss")}
 	return allowvote.Grant(settings, request, logging.NewLogger(c.App.ErrWriter))
 }
 
-// localJournal returns the settings of the local JournalNode and the directory in which it stores journal jid.
-func localJournal(c *cli.Context, conf hadoopconf.Options, jid string) (settings *hadoopconf.JournalNode, root string, err error) {
+// ownLocalJournal returns the settings of the local JournalNode and the directory in which it stores journal jid. It
+// makes root act as the owner of that directory, and fails for any user other than these two.
+func ownLocalJournal(c *cli.Context, conf hadoopconf.Options, jid string) (settings *hadoopconf.JournalNode, root string, err error) {
 	if err := journal.CheckJournalID(jid); err != nil {
 		return nil, "", err
 	}
@@ -87,8 +89,13 @@ func localJournal(c *cli.Context, conf hadoopconf.Options, jid string) (settings
 	if err := checkEditsDirs(c.App.ErrWriter, settings, jid); err != nil {
 		return nil, "", err
 	}
-	root, err = allowvote.Root(settings, jid)
-	return settings, root, err
+	if root, err = allowvote.Root(settings, jid); err != nil {
+		return nil, "", err
+	}
+	if err := owner.Become(root); err != nil {
+		return nil, "", err
+	}
+	return settings, root, owner.Check(vfs.OS(), root)
 }
 
 // currentUser identifies who runs the command, in the form user@host. Under sudo it includes the invoking user.

@@ -14,8 +14,10 @@ func checkCommand() *cli.Command {
 		Usage: "check whether gojn would work on this machine, without disturbing a running node",
 		UsageText: `journalnode check [--json] [--config DIR] [-D key=value]... [-conf FILE]...
 
-Run the command as the service user, with the options and the environment that the node would start with. JVM options are accepted too. If
-the Java JournalNode is running on this host, the command reports what gojn would do differently. It does not affect a running node, and
+Run the command with the options and the environment that the node would start with. JVM options are accepted too. Run it as the service
+user, or as root, for whom it acts as the owner of the edits directory.
+
+If the Java JournalNode is running on this host, the command reports what gojn would do differently. It does not affect a running node, and
 takes neither its ports nor its lock. Anything that it cannot check is reported as a warning. It finishes within 15 seconds. The exit code
 is 1 if a check has failed, and otherwise 0.`,
 		Flags:  append([]cli.Flag{jsonFlag()}, configFlags()...),

@@ -118,7 +118,7 @@ func TestCheck_PermissionsAndMounts(t *testing.T) {
 	asNobody("failed +directory .*run the check as the service user")
 	nodetest.Must(t, filepath.WalkDir(dir+"/edits", func(path string, _ os.DirEntry, _ error) error { return os.Chown(path, nobody, nobody) }))
 	asNobody("ok +journal ns1")
-	wantCheck(t, newCheckCmd(keys), "failed +directory .*root may have permissions that the service lacks")
+	wantCheck(t, newCheckCmd(keys), "ok +configuration: the check runs as user id 65534")
 	nodetest.Must(t, os.Chown(dir+"/edits/ns1/current/edits_inprogress_0000000000000000001", 0, 0))
 	asNobody("failed +journal ns1: .*edits_inprogress_0*1: permission denied; .*chown")
 	own := nodetest.FreePort(t)

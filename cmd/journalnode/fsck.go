@@ -14,8 +14,10 @@ import (
 
 	"gojn/internal/admin/edits"
 	"gojn/internal/admin/fsck"
+	"gojn/internal/admin/owner"
 	"gojn/internal/core/storage"
 	"gojn/internal/fault"
+	"gojn/storage/vfs"
 )
 
 func fsckCommand() *cli.Command {
@@ -124,6 +126,11 @@ func checkDirectory(t *tool) ([]fsck.Report, error) {
 		}
 		repair.From = append(repair.From, source)
 	}
+	if t.Bool("repair") && !repair.DryRun {
+		if repair.FS, err = becomeOwnerOfAll(roots); err != nil {
+			return nil, err
+		}
+	}
 	reports := make([]fsck.Report, len(roots))
 	for i, root := range roots {
 		if t.Bool("repair") {
@@ -136,6 +143,19 @@ func checkDirectory(t *tool) ([]fsck.Report, error) {
 		}
 	}
 	return reports, nil
+}
+
+// becomeOwnerOfAll makes root act as the owner of the journals, and returns the file system in which to repair them. It
+// fails unless the process then owns all of them.
+func becomeOwnerOfAll(roots []string) (vfs.FS, error) {
+	fsys, err := owner.BecomeWithin(roots...)
+	for i := 0; err == nil && i < len(roots); i++ {
+		err = owner.Check(fsys, roots[i])
+	}
+	if err != nil && len(roots) > 1 {
+		err = fmt.Errorf("%w; repair one journal at a time, with --journal", err)
+	}
+	return fsys, err
 }
 
 // checkConfiguredRoots calls checkEditsDirs for the journals in roots that are in one of the node's configured edits
@@ -186,6 +206,7 @@ func openRepairSource(t *tool, path, root string) (fsck.Source, error) {
 	for _, problem := range saved[0].Problems() {
 		t.notef("%s: %s", saved[0].location, problem)
 	}
+	saved[0].KeepReadable()
 	return fsck.NewBackupSource(saved[0].location, saved[0]), nil
 }
 

@@ -3,6 +3,7 @@ package main
 import (
 	"errors"
 	"fmt"
+	"path/filepath"
 	"slices"
 	"time"
 
@@ -11,6 +12,7 @@ import (
 
 	"gojn/internal/admin"
 	"gojn/internal/admin/join"
+	"gojn/internal/admin/owner"
 	"gojn/internal/admin/status"
 )
 
@@ -20,7 +22,7 @@ func joinCommand() *cli.Command {
 		Usage: "add this host's new, replaced or wiped JournalNode to the quorum",
 		UsageText: `journalnode join [--dry-run] [--roll | --no-wait] [--journal NAME]... [--json] [--config DIR]
 
-Run the command on the JournalNode host as the JournalNode user, before or after the node has started. It formats each journal like those
+Run the command on the JournalNode host, as root or its user, before or after the node has started. It formats each journal like those
 of the other nodes, downloads their edit log segments, and waits until a NameNode has started a segment on this node. Only then does the
 node take part in failovers. --roll makes the active NameNode roll its edit log for that purpose, which requires an HDFS superuser. The
 command deletes nothing, and you can run it again after Ctrl-C.
@@ -43,13 +45,20 @@ func joinQuorum(t *tool) error {
 	if err != nil {
 		return err
 	}
+	if err := t.becomeOwner(cluster); err != nil {
+		return err
+	}
 	plans, err := join.Plans(t.ctx, cluster)
 	if err != nil {
 		return err
 	}
 	ok := !slices.ContainsFunc(plans, func(p *join.Plan) bool { return p.Refused != "" })
 	dryRun := !ok || t.Bool("dry-run")
-	if !dryRun {
+	if dryRun {
+		for _, p := range plans {
+			warnIfRootOwns(t, p)
+		}
+	} else {
 		if err := executeJoinPlans(t, cluster, plans); err != nil {
 			return err
 		}
@@ -62,7 +71,9 @@ func joinQuorum(t *tool) error {
 func executeJoinPlans(t *tool, cluster *admin.Cluster, plans []*join.Plan) error {
 	for _, p := range plans {
 		t.notef("%s: to do: %s", p.Journal, describeJoinPlan(p))
-		if err := p.Fill(t.ctx, t.progress(p.Journal+": segments"), t.warningLogger()); err != nil {
+		err := p.Fill(t.ctx, t.progress(p.Journal+": segments"), t.warningLogger())
+		warnIfRootOwns(t, p) // Only now can the fix cover the journal's directory.
+		if err != nil {
 			return fmt.Errorf("%s: %w", p.Journal, err)
 		}
 		if p.Format {
@@ -83,6 +94,12 @@ func executeJoinPlans(t *tool, cluster *admin.Cluster, plans []*join.Plan) error
 		}
 	}
 	return nil
+}
+
+func warnIfRootOwns(t *tool, p *join.Plan) {
+	if warning := owner.RootWarning(filepath.Dir(p.Dir), p.Dir); warning != "" {
+		t.notef("%s: warning: %s", p.Journal, warning)
+	}
 }
 
 func describeJoinPlan(p *join.Plan) string {

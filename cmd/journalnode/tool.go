@@ -10,6 +10,7 @@ import (
 	"log/slog"
 	"os"
 	"os/signal"
+	"path/filepath"
 	"slices"
 	"strings"
 	"syscall"
@@ -19,6 +20,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"gojn/internal/admin"
+	"gojn/internal/admin/owner"
 	"gojn/internal/base/javaerr"
 	"gojn/internal/config/hadoopconf"
 	"gojn/internal/daemon"
@@ -157,6 +159,21 @@ func (t *tool) localCluster() (*admin.Cluster, error) {
 		ids = append(ids, j.ID)
 	}
 	return c, checkEditsDirs(t.App.ErrWriter, c.Settings, ids...)
+}
+
+// becomeOwner makes root act as the owner of the local journals. For a journal that does not exist yet, that is the owner
+// of its edits directory.
+func (t *tool) becomeOwner(c *admin.Cluster) error {
+	dirs, err := c.LocalDirs(t.ctx)
+	if err != nil {
+		return err
+	}
+	for i, dir := range dirs {
+		if _, err := os.Stat(dir); errors.Is(err, os.ErrNotExist) {
+			dirs[i] = filepath.Dir(dir)
+		}
+	}
+	return owner.Become(dirs...)
 }
 
 // checkEditsDirs returns an error if one of the given journals appears to be stored where a different Hadoop release

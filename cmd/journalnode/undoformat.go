@@ -21,7 +21,7 @@ func undoFormatCommand() *cli.Command {
    [--config DIR]
 
 After a format, a node keeps a copy of the old journal for a week, or until the space is needed. To restore that journal, stop all
-NameNodes. Then, on one node at a time: stop the node, run this command on its machine as the node's user, and start the node. The command
+NameNodes. Then, on one node at a time: stop the node, run this command on its machine as root or its user, and start the node. The command
 says on which nodes it must still be run, and what the NameNodes need.
 
 The command refuses unless a majority of the nodes has the old journal or a copy. It keeps the journal that it replaces, and lowers no
@@ -46,6 +46,11 @@ func undoFormat(t *tool) error {
 	}
 	o := undo.Options{DryRun: t.Bool("dry-run"), AcceptLoss: t.Bool("accept-loss"), Copy: t.String("copy"),
 		JournalsSelected: t.IsSet("journal"), By: storage.Origin{User: currentUser()}}
+	if !o.DryRun {
+		if err := t.becomeOwner(cluster); err != nil {
+			return err
+		}
+	}
 	results, err := undo.Run(t.ctx, cluster, o)
 	if len(results) == 0 {
 		return err

@@ -9,6 +9,7 @@ import (
 	"net"
 	"net/netip"
 	"net/url"
+	"os"
 	"slices"
 	"strings"
 	"time"
@@ -74,6 +75,9 @@ func Open(ctx context.Context, o Options) (*Cluster, error) {
 	}
 	c := &Cluster{Conf: conf, Settings: s, FS: cmp.Or(o.FS, vfs.OS()), options: o, logins: logIn(s),
 		tls: ssl.NewNodeClient(s.HTTPSClient, slog.New(slog.DiscardHandler))}
+	if os.Geteuid() == 0 && s.HTTPPolicy.HTTPS() {
+		_ = c.tls.Check() // Read the keystores before the command gives up root's rights. Their first use reports any error.
+	}
 	config := peers.Config{SharedEdits: s.SharedEdits, Timeout: o.Timeout, StateTimeout: o.Timeout, Dial: o.Dial,
 		Listen: peers.ListenAddress(ctx, s.RPC.Listen())}
 	c.node.Secure(&config)

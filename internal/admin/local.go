@@ -3,12 +3,9 @@ package admin
 import (
 	"context"
 	"errors"
-	"fmt"
 	"log/slog"
-	"os"
 	"path/filepath"
 	"slices"
-	"syscall"
 	"time"
 
 	"gojn/internal/cluster/peers"
@@ -16,7 +13,6 @@ import (
 	"gojn/internal/core/storage"
 	"gojn/jnserver"
 	"gojn/jnserver/journal"
-	"gojn/storage/vfs"
 	"gojn/syncer"
 )
 
@@ -33,17 +29,33 @@ type Local struct {
 	log     *slog.Logger // set by Fetch
 }
 
-// CheckOwner returns an error unless the current user owns dir. The node might be unable to open files that another
-// user creates there.
-func CheckOwner(fsys vfs.FS, dir string) error {
-	info, err := fsys.Stat(dir)
-	if err != nil {
-		return err
+// LocalDirs returns the local directories of the selected journals whose list of nodes includes the local node. The
+// directories need not exist.
+func (c *Cluster) LocalDirs(ctx context.Context) ([]string, error) {
+	var dirs []string
+	for _, j := range c.Journals {
+		listed, err := c.peers.All(ctx, j)
+		if err != nil {
+			return nil, err
+		}
+		q := Quorum{Journal: j}
+		for _, peer := range listed {
+			q.Nodes = append(q.Nodes, Node{Peer: peer})
+		}
+		selves, err := c.Self(ctx, q)
+		if err != nil {
+			return nil, err
+		}
+		if len(selves) > 0 {
+			dirs = append(dirs, c.LocalDir(j))
+		}
 	}
-	if stat, ok := info.Sys().(*syscall.Stat_t); ok && int(stat.Uid) != os.Geteuid() {
-		return fmt.Errorf("%s belongs to user id %d: run the command as that user", dir, stat.Uid)
-	}
-	return nil
+	return dirs, nil
+}
+
+// LocalDir returns the directory in which the local node would store journal j.
+func (c *Cluster) LocalDir(j peers.Journal) string {
+	return filepath.Join(c.Settings.DirFor(j.Nameservice), j.ID)
 }
 
 // OpenLocal opens the journal in root, an absolute path that need not exist. The error wraps vfs.ErrLocked if another

@@ -2,15 +2,11 @@ package admin
 
 import (
 	"fmt"
-	"io/fs"
 	"log/slog"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
-	"syscall"
 	"testing"
-	"testing/fstest"
 	"testing/synctest"
 	"time"
 
@@ -18,27 +14,7 @@ import (
 	"gojn/internal/core/storage"
 	"gojn/internal/testing/errtest"
 	"gojn/jnserver/journal"
-	"gojn/storage/vfs"
 )
-
-// An ownedFS reports that every file belongs to one user.
-type ownedFS struct {
-	vfs.FS
-	uid int
-}
-
-func (o ownedFS) Stat(name string) (fs.FileInfo, error) {
-	return fstest.MapFS{name: {Sys: &syscall.Stat_t{Uid: uint32(o.uid)}}}.Stat(name)
-}
-
-// TestCheckOwner: only the owner of a directory may change the journal in it.
-func TestCheckOwner(t *testing.T) {
-	for uid, want := range map[int]string{os.Geteuid(): "", os.Geteuid() + 1: "run the command as that user"} {
-		if err := CheckOwner(ownedFS{uid: uid}, "edits"); !errorMatches(err, want) {
-			t.Errorf("user %d: %v", uid, err)
-		}
-	}
-}
 
 // TestLocalWarnsOfAlteredFiles: a change to a file with edits is logged unless it is routine.
 func TestLocalWarnsOfAlteredFiles(t *testing.T) {

@@ -22,6 +22,7 @@ import (
 	"time"
 
 	"gojn/internal/admin"
+	"gojn/internal/admin/remedy"
 	"gojn/internal/base/shell"
 	"gojn/internal/cluster/nodeclient"
 	"gojn/internal/cluster/peers"
@@ -53,7 +54,7 @@ type Request struct {
 }
 
 // Root returns the directory of journal jid. It fails unless exactly one configured edits directory contains the
-// journal, and the current user owns the journal's directory.
+// journal.
 func Root(settings *hadoopconf.JournalNode, jid string) (string, error) {
 	bases := []string{settings.EditsDir}
 	for _, dir := range settings.EditsDirByNameservice {
@@ -79,7 +80,7 @@ func Root(settings *hadoopconf.JournalNode, jid string) (string, error) {
 	default:
 		return "", fmt.Errorf("there are several journals %s: %s; choose with -D dfs.journalnode.edits.dir", jid, strings.Join(found, ", "))
 	}
-	return found[0], admin.CheckOwner(vfs.OS(), found[0])
+	return found[0], nil
 }
 
 // Grant lets a journal vote, and returns a message for the operator. If a running node has the journal open, Grant asks
@@ -113,7 +114,7 @@ func Grant(s *hadoopconf.JournalNode, r Request, log *slog.Logger) (result strin
 	}
 	others, atRisk, refusal := checkSafeToVote(s, jid, r.Dial)
 	if refusal != nil && !r.AcceptLoss {
-		return "", fmt.Errorf("%w. If the other nodes are permanently lost: --accept-loss", refusal)
+		return "", fmt.Errorf("%w. If the other nodes are permanently lost: --accept-loss (see %s)", refusal, remedy.LostDisks)
 	}
 	p := journal.Permission{Note: r.Note, Promised: others.Highest()}
 	if refusal != nil {
@@ -223,7 +224,7 @@ func checkSafeToVote(s *hadoopconf.JournalNode, jid string, dial outgoing.Dial) 
 		}
 		return quorum.Others{}, nil, fmt.Errorf("cannot get the state of the other nodes: %w", err)
 	}
-	help, remedy := voters.VoteRemedy(jid)
+	help, instead := voters.VoteRemedy(jid)
 	if help == quorum.AllowVote {
 		return voters, nil, nil
 	}
@@ -235,5 +236,5 @@ func checkSafeToVote(s *hadoopconf.JournalNode, jid string, dial outgoing.Dial) 
 		}
 	}
 	return voters, atRisk, fmt.Errorf("with the vote of this node a NameNode could become active without acknowledged edits, "+
-		"which are then lost (%s). Instead, %s", strings.Join(answers, "; "), remedy)
+		"which are then lost (%s). Instead, %s", strings.Join(answers, "; "), instead)
 }

@@ -5,9 +5,11 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"path"
 	"slices"
 	"time"
 
+	"gojn/internal/admin/owner"
 	"gojn/internal/core/storage"
 )
 
@@ -56,6 +58,26 @@ func (r *Edits) Segments() []storage.Segment { return r.segments }
 
 // Problems describes the entries that are missing or corrupt.
 func (r *Edits) Problems() []string { return r.catalog.problems }
+
+// KeepReadable opens the segments of a local backup, so that Unpack still works after the process has given up root's
+// rights.
+func (r *Edits) KeepReadable() {
+	c := r.catalog
+	local, isLocal := c.store.(localStore)
+	if !isLocal {
+		return
+	}
+	var names []string
+	for _, s := range r.segments {
+		e := r.entries[s]
+		dir := c.entryDir(e.Number)
+		if e.isTail() {
+			dir = c.tailDir(e.Last)
+		}
+		names = append(names, path.Join(dir, e.fileName()+".zst"))
+	}
+	c.store = localStore{owner.KeepFiles(local.fs, names)}
+}
 
 // Unpack writes the content of segment s to w. The hash is checked at the end, so the output is valid only if Unpack
 // returns nil.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net/url"
+	"os"
 	"slices"
 	"strings"
 	"sync"
@@ -214,7 +215,8 @@ func (c *checker) findings() (all []Finding) {
 	return all
 }
 
-// load reads the configuration and opens the file system. It records any warnings in s.
+// load reads the configuration, makes root act as the owner of the edits, and opens the file system.
+// It records any warnings in s.
 func (c *checker) load(s *subject) (err error) {
 	c.conf, err = hadoopconf.Load(c.Conf)
 	if err != nil {
@@ -227,6 +229,14 @@ func (c *checker) load(s *subject) (err error) {
 	}
 	if err != nil {
 		return err
+	}
+	user := os.Geteuid()
+	if err := c.becomeOwner(); err != nil {
+		return err
+	}
+	if os.Geteuid() != user { // The new user may be unable to read the site files, and ${user.name} has changed.
+		s.addf(OK, "the check runs as user id %d, who owns the edits", os.Geteuid())
+		return c.load(s)
 	}
 	c.fsys, err = c.OpenFileSystem(s.logger())
 	return err

@@ -8,14 +8,15 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/dustin/go-humanize"
 	"golang.org/x/sys/unix"
 
-	"gojn/internal/admin"
 	"gojn/internal/admin/fsck"
+	"gojn/internal/admin/owner"
 	"gojn/internal/base/mounts"
 	"gojn/internal/base/shell"
 	"gojn/internal/cluster/peers"
@@ -32,9 +33,34 @@ import (
 // segmentReadTimeout limits the time spent verifying a journal's segments. The newest segments are read first.
 const segmentReadTimeout = 3 * time.Second
 
+// becomeOwner makes root act as the owner of the edits directories and of the configured journals in them, because root
+// has permissions that the service lacks.
+func (c *checker) becomeOwner() error {
+	dirs := c.settings.UsedDirs()
+	for _, j := range c.configuredJournals() {
+		dirs = append(dirs, filepath.Join(c.settings.DirFor(j.Nameservice), j.ID))
+	}
+	unusable := func(dir string) bool { // checkDirectory reports the reason.
+		_, err := os.Stat(dir)
+		return err != nil
+	}
+	return owner.Become(slices.DeleteFunc(dirs, unusable)...)
+}
+
+func (c *checker) configuredJournals() []peers.Journal {
+	others := peers.New(peers.Config{SharedEdits: c.settings.SharedEdits})
+	defer others.Close()
+	configured, _ := others.Journals() // The "peers" check reports these errors.
+	return configured
+}
+
 // checkDirectory checks the permissions, file system and free space of an edits directory, and starts the checks of its
 // journals.
 func (c *checker) checkDirectory(ctx context.Context, s *subject, dir string) {
+	roots, _ := fsck.Roots(dir, nil) // The directory may have no journals yet.
+	if warning := owner.RootWarning(dir, roots...); warning != "" {
+		s.addf(Warning, "%s", warning)
+	}
 	existing := dir // dir, or its nearest existing ancestor
 	for {
 		_, err := c.fsys.Stat(existing)
@@ -54,16 +80,14 @@ func (c *checker) checkDirectory(ctx context.Context, s *subject, dir string) {
 	if existing != dir {
 		s.addf(Warning, "it does not exist, and would be created at startup: "+
 			"unless this is a new node, correct dfs.journalnode.edits.dir or mount the disk")
-	} else if os.Geteuid() == 0 {
-		if err := admin.CheckOwner(c.fsys, dir); err != nil {
-			s.addf(Failed, "%v; root may have permissions that the service lacks", err)
-			return
+		if os.Geteuid() == 0 {
+			s.addf(Warning, "root may have permissions that the service lacks: create the directory for the service user, and check again")
 		}
 	}
 	c.CheckFileSystem(c.fsys, existing, s.logger())
 	// Check the mount options concurrently with probeDisk, because both may wait for a slow sync.
 	c.start(s.name, func(s *subject) { MountOptions(existing, s.logger()) })
-	journals := c.startJournalChecks(ctx, dir)
+	journals := c.startJournalChecks(ctx, dir, roots)
 	info, err := c.fsys.Statfs(existing)
 	if err != nil {
 		s.addf(Failed, "%v", err)
@@ -91,10 +115,8 @@ func (c *checker) checkDirectory(ctx context.Context, s *subject, dir string) {
 
 // startJournalChecks starts a check for each journal in dir. It returns the number of journals that the node would open
 // at startup.
-func (c *checker) startJournalChecks(ctx context.Context, dir string) (opened int) {
-	others := peers.New(peers.Config{SharedEdits: c.settings.SharedEdits})
-	defer others.Close()
-	configured, _ := others.Journals() // the "peers" check reports these errors
+func (c *checker) startJournalChecks(ctx context.Context, dir string, roots []string) (opened int) {
+	configured := c.configuredJournals()
 	for _, j := range configured {
 		err := storage.CheckNodeType(c.fsys, filepath.Join(dir, j.ID))
 		if err != nil && c.settings.DirFor(j.Nameservice) == dir {
@@ -103,7 +125,6 @@ func (c *checker) startJournalChecks(ctx context.Context, dir string) (opened in
 			})
 		}
 	}
-	roots, _ := fsck.Roots(dir, nil) // the directory may have no journals yet
 	for _, root := range roots {
 		s := &subject{name: "journal " + filepath.Base(root), unconfigured: daemon.IsUnconfiguredJournal(configured, filepath.Base(root))}
 		if !s.unconfigured {
@@ -145,8 +166,7 @@ func probeDisk(fsys vfs.FS, dir string) (took time.Duration, err error) {
 
 func checkJournal(ctx context.Context, s *subject, root string) {
 	if err := checkPermissions(root); err != nil {
-		s.addf(Failed, "%v; %s", err, mounts.Remedy(err, root, "run the check as the service user, to whom all files must "+
-			"belong: chown -R USER "+shell.Quote(root+"/")))
+		s.addf(Failed, "%v; %s", err, mounts.Remedy(err, root, ownershipRemedy(root)))
 		return
 	}
 	if _, err := os.Stat(filepath.Join(root, "previous")); err == nil {
@@ -168,6 +188,16 @@ func checkJournal(ctx context.Context, s *subject, root string) {
 			report.Copies, segments, shell.Quote(root))
 	}
 	s.okf("its metadata is valid, and %d of %d segments were verified", report.Copies, segments)
+}
+
+// ownershipRemedy returns the fix for files in root that the current user cannot use. The command is complete only if that
+// user owns root, and so is probably the service's.
+func ownershipRemedy(root string) string {
+	if owner.Check(vfs.OS(), root) != nil {
+		return "run the check as the service user, to whom all files must belong: chown -R USER " + shell.Quote(root+"/")
+	}
+	command := fmt.Sprintf("chown -R %d %s", os.Geteuid(), shell.Quote(root+"/"))
+	return "all files must belong to the service user, and permit that user's access: run " + shell.Cite(command) + " as root"
 }
 
 // checkPermissions verifies that the current user has the permissions that a node needs on everything under root. It

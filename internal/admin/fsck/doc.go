@@ -27,5 +27,4 @@
 //	source.go        the sources of segments: directories, nodes and backups
 //	copies.go        comparing and merging copies of a segment
 //	cutshort.go      segments that were finalized too short
-//	owner.go         file ownership when running as root
 package fsck

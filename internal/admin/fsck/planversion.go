@@ -46,7 +46,7 @@ func (p *plan) findVersion(ctx context.Context) (_ *storage.StorageInfo, ok bool
 		return &info, true
 	case p.AcceptLoss:
 		p.addf((*offline.Dir).MoveAside, "MOVE ASIDE all files: nothing proves that they belong to this journal")
-		p.next = []string{"run 'journalnode join' as the node's user, and start the node"}
+		p.next = []string{"run 'journalnode join', and start the node"}
 	default:
 		p.cancelf("mount the right disk; or add --accept-loss, which moves the files aside",
 			"nothing proves that the directory belongs to this journal: %v", err)

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"gojn/internal/admin"
+	"gojn/internal/admin/owner"
 	"gojn/internal/core/storage"
 	"gojn/internal/extension/offline"
 	"gojn/internal/fault"
@@ -81,11 +82,10 @@ func (o Repair) Directory(ctx context.Context, root string) (_ Report, err error
 }
 
 func (o Repair) lock(root string) (*offline.Dir, error) {
-	fsys, err := asOwner(o.FS, root)
-	if err != nil {
+	if err := owner.Check(o.FS, root); err != nil {
 		return nil, err
 	}
-	m, err := offline.Lock(fsys, root, jnserver.LockOwner(), time.Now())
+	m, err := offline.Lock(o.FS, root, jnserver.LockOwner(), time.Now())
 	if errors.Is(err, vfs.ErrLocked) {
 		return nil, fmt.Errorf("a node has %s open: %s", root, fault.StopSafely)
 	}

@@ -3,12 +3,10 @@ package fsck
 import (
 	"errors"
 	"fmt"
-	"io/fs"
 	"maps"
 	"os"
 	"path/filepath"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
@@ -153,25 +151,6 @@ func TestRepair_DuringUpgrade(t *testing.T) {
 			t.Errorf("previous/%s has %d bytes, want %d", name, len(second), len(want))
 		}
 	}
-}
-
-// TestRepair_AsRoot: files created by a repair run as root belong to the owner of the directory.
-func TestRepair_AsRoot(t *testing.T) {
-	if os.Geteuid() != 0 {
-		t.Skip("needs root")
-	}
-	const owner = 4711
-	root := newJournal(t, map[string]string{"last-promised-epoch": "", "committed-txid": "1", "VERSION": remove, segmentB: remove})
-	nodetest.Must(t, filepath.Walk(root, func(name string, _ fs.FileInfo, _ error) error { return os.Chown(name, owner, owner) }))
-	if r, err := newRepair(t, newJournal(t, nil)).Directory(t.Context(), root); err != nil || !r.OK() {
-		t.Fatal(r, err)
-	}
-	nodetest.Must(t, filepath.Walk(root, func(name string, info fs.FileInfo, err error) error {
-		if stat := info.Sys().(*syscall.Stat_t); stat.Uid != owner || stat.Gid != owner {
-			t.Errorf("%s belongs to %d:%d", name, stat.Uid, stat.Gid)
-		}
-		return err
-	}))
 }
 
 // TestRepair_FromNameNode: like a file copied in manually, a NameNode's segment is used only if its end is certain.

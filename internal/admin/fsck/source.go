@@ -12,6 +12,7 @@ import (
 	"slices"
 
 	"gojn/internal/admin"
+	"gojn/internal/admin/owner"
 	"gojn/internal/cluster/peers"
 	"gojn/internal/core/storage"
 	"gojn/storage/vfs"
@@ -38,7 +39,7 @@ type dirSource struct {
 }
 
 // OpenPath returns a Source for path, which may be a NameNode's directory, its current/ subdirectory, or a single
-// segment file in there.
+// segment file in there. The segments remain readable after the process has given up root's rights.
 func OpenPath(path string) (Source, error) {
 	info, err := os.Stat(path)
 	if err != nil {
@@ -69,6 +70,11 @@ func OpenPath(path string) (Source, error) {
 		err = fmt.Errorf("%s does not have a segment's name, such as %s", path, storage.FinalizedName(1, 2))
 	}
 	sortSegments(f.segments)
+	var names []string
+	for _, s := range f.segments {
+		names = append(names, filepath.Join(f.dir, s.Name))
+	}
+	f.fs = owner.KeepFiles(f.fs, names)
 	return f, err
 }
 

@@ -16,6 +16,7 @@ import (
 	"slices"
 
 	"gojn/internal/admin"
+	"gojn/internal/admin/owner"
 	"gojn/internal/cluster/quorum"
 	"gojn/internal/config/hadoopconf"
 	"gojn/internal/core/storage"
@@ -65,7 +66,7 @@ func Plans(ctx context.Context, c *admin.Cluster) ([]*Plan, error) {
 			return nil, fmt.Errorf("%s and %s are both this node: correct dfs.namenode.shared.edits.dir",
 				selves[0].Address, selves[1].Address)
 		}
-		p := &Plan{Journal: j.ID, Node: selves[0].Address, Dir: filepath.Join(c.Settings.DirFor(j.Nameservice), j.ID),
+		p := &Plan{Journal: j.ID, Node: selves[0].Address, Dir: c.LocalDir(j),
 			cluster: c, quorum: q, self: selves[0]}
 		if err := p.decide(ctx); err != nil {
 			p.Refused = err.Error()
@@ -140,7 +141,7 @@ func checkOthers(others []admin.Node, q admin.Quorum) error {
 			return unknown
 		}
 		return errors.New("no NameNode has written to any other node: their disks may not be mounted. " +
-			"In a new cluster run 'hdfs namenode -initializeSharedEdits'")
+			"In a new cluster run 'hdfs namenode -initializeSharedEdits' as the NameNode's user")
 	}
 	if a, b, found := admin.Overlap(q.Segments()); found {
 		return fmt.Errorf("the nodes disagree, with segments %s and %s: run 'journalnode fsck'", a, b)
@@ -176,11 +177,11 @@ func checkDir(fsys vfs.FS, dir string) error {
 	if err := hadoopconf.CheckJournalDir(dir); err != nil {
 		return err
 	}
-	if err := admin.CheckOwner(fsys, dir); !errors.Is(err, os.ErrNotExist) {
+	if err := owner.Check(fsys, dir); !errors.Is(err, os.ErrNotExist) {
 		return err
 	}
 	edits := filepath.Dir(dir)
-	err := admin.CheckOwner(fsys, edits)
+	err := owner.Check(fsys, edits)
 	switch {
 	case errors.Is(err, os.ErrNotExist):
 		return fmt.Errorf("%s does not exist: mount its disk and create it for the node's user, or start the node, which creates it", edits)

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"gojn/internal/admin"
+	"gojn/internal/admin/owner"
 	"gojn/internal/cluster/peers"
 	"gojn/internal/cluster/quorum"
 	"gojn/internal/core/storage"
@@ -125,7 +126,7 @@ func (u *journalUndo) run(ctx context.Context) (listed bool, err error) {
 	u.Result = Result{
 		Journal: u.journal.ID,
 		Node:    selves[0].Address,
-		Dir:     filepath.Join(c.Settings.DirFor(u.journal.Nameservice), u.journal.ID),
+		Dir:     c.LocalDir(u.journal),
 	}
 	u.self = slices.IndexFunc(q.Nodes, func(n admin.Node) bool { return n.Peer == selves[0].Peer })
 	u.running = selves[0].Reachable
@@ -165,9 +166,9 @@ func (u *journalUndo) run(ctx context.Context) (listed bool, err error) {
 // open opens and locks the journal's directory. It fails if another user owns the directory, since the node could not
 // open the new files. It also fails if the edits directory is missing, since its disk may not be mounted.
 func (u *journalUndo) open() (*extension.Dir, error) {
-	err := admin.CheckOwner(u.cluster.FS, u.Dir)
+	err := owner.Check(u.cluster.FS, u.Dir)
 	if errors.Is(err, fs.ErrNotExist) {
-		err = admin.CheckOwner(u.cluster.FS, filepath.Dir(u.Dir))
+		err = owner.Check(u.cluster.FS, filepath.Dir(u.Dir))
 	}
 	if err != nil {
 		return nil, err

@@ -17,8 +17,37 @@ import (
 // A User is an operating system account. Home is empty if the home directory is unknown.
 type User struct{ Name, Home string }
 
-// Current returns the current user, as a JVM would report it in user.name and user.home. The result is cached.
-var Current = sync.OnceValues(func() (User, error) { return lookUp(os.Getuid()) })
+// Current returns the current user, as a JVM would report it in user.name and user.home. The result is cached until the
+// process gives up root's rights.
+func Current() (User, error) {
+	if os.Getuid() == 0 {
+		return asRoot()
+	}
+	return asOtherUser()
+}
+
+var (
+	asRoot      = sync.OnceValues(func() (User, error) { return lookUp(0) })
+	asOtherUser = sync.OnceValues(func() (User, error) { return lookUp(os.Getuid()) })
+)
+
+// Groups returns the IDs of a user's groups, the primary group first. It returns nil if the user has no account.
+func Groups(uid int) []int {
+	var ids []string
+	if name, _, found := strings.Cut(commandOutput("getent", "passwd", strconv.Itoa(uid)), ":"); found {
+		ids = strings.Fields(commandOutput("id", "-G", "--", name))
+	} else if local, err := user.LookupId(strconv.Itoa(uid)); err == nil { // A container may have no getent.
+		others, _ := local.GroupIds() // It may have no /etc/group either.
+		ids = append([]string{local.Gid}, others...)
+	}
+	var groups []int
+	for _, id := range ids {
+		if gid, err := strconv.Atoi(id); err == nil {
+			groups = append(groups, gid)
+		}
+	}
+	return groups
+}
 
 func lookUp(uid int) (User, error) {
 	id := strconv.Itoa(uid)

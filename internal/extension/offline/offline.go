@@ -7,6 +7,8 @@ import (
 	"errors"
 	"io"
 	"io/fs"
+	"math"
+	"os"
 	"path"
 	"strings"
 	"time"
@@ -90,10 +92,29 @@ func (r *Dir) backUp(name string) error {
 		return err
 	}
 	backup := r.backupDir + "/" + strings.ReplaceAll(name, "/", "-")
-	if err := r.files.FS().Link(file, backup); err != nil && !errors.Is(err, fs.ErrExist) {
+	err := r.files.FS().Link(file, backup)
+	if errors.Is(err, fs.ErrPermission) { // Linux refuses to link another user's file, such as one that root has copied in.
+		err = copyFile(r.files.FS(), file, backup)
+	}
+	if err != nil && !errors.Is(err, fs.ErrExist) {
 		return err
 	}
 	return r.files.FS().SyncDir(r.backupDir)
+}
+
+// copyFile copies a file to a new name, and syncs the copy.
+func copyFile(fsys vfs.FS, from, to string) error {
+	source, err := fsys.OpenFile(from, os.O_RDONLY, 0)
+	if err != nil {
+		return err
+	}
+	defer source.Close()
+	target, err := fsys.OpenFile(to, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o666)
+	if err != nil {
+		return err
+	}
+	_, err = io.Copy(io.NewOffsetWriter(target, 0), io.NewSectionReader(source, 0, math.MaxInt64))
+	return errors.Join(err, target.Sync(), target.Close())
 }
 
 func (r *Dir) remove(name string) error {

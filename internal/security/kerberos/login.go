@@ -35,7 +35,8 @@ type Login struct {
 
 	principal principalName
 	keytab    *Keytab
-	cachePath string // path of a ticket cache to use instead of keytab; see LoginFromCache
+	cachePath string  // path of a ticket cache to use instead of keytab; see LoginFromCache
+	cachedTGT *ticket // what that cache held when the Login was created
 	kdcs      *kdcClient
 	loginSem  chan struct{} // semaphore that serializes logins
 
@@ -130,7 +131,7 @@ func (l *Login) Renew(ctx context.Context) error {
 // ticket-granting ticket that the KDC has just refused.
 func (l *Login) getTGT(ctx context.Context, rejected *ticket) (*ticket, error) {
 	if l.cachePath != "" {
-		return readCache(l.cachePath)
+		return l.rereadCache()
 	}
 	select {
 	case l.loginSem <- struct{}{}:

@@ -42,6 +42,7 @@ func LoginFromCache(getenv func(string) string, conf *krb5conf.Config) (*Login, 
 	case err == nil:
 		l := newLogin(tgt.client, conf)
 		l.cachePath = cmp.Or(path, defaultPath)
+		l.cachedTGT = tgt
 		return l, nil
 	case !isFile:
 		kind, _, _ := strings.Cut(named, ":")
@@ -49,6 +50,16 @@ func LoginFromCache(getenv func(string) string, conf *krb5conf.Config) (*Login, 
 			"ticket caches of type %s cannot be read; get a ticket into a file with: KRB5CCNAME=FILE:%s kinit", kind, defaultPath)
 	}
 	return nil, err
+}
+
+// rereadCache returns the ticket-granting ticket that is now in the cache. A process that has given up root's rights may
+// no longer read root's cache, and keeps using the ticket that it has read before.
+func (l *Login) rereadCache() (*ticket, error) {
+	tgt, err := readCache(l.cachePath)
+	if errors.Is(err, os.ErrPermission) && l.cachedTGT.validFor(0) {
+		return l.cachedTGT, nil
+	}
+	return tgt, err
 }
 
 // expandCacheName expands parameters such as %{uid} in a cache name from krb5.conf.

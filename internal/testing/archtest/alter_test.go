@@ -69,7 +69,7 @@ var mayDestroy = map[string]string{
 	"storage.Lock":              "in_use.lock",
 	"storage.open":              "a new file that has no segment's name yet",
 	"storage.openSized":         "a segment that is overwritten with its own bytes, or truncated through alter",
-	"fsck.OpenFile":             "it passes the call on",
+	"offline.copyFile":          "a new file in gojn.kept/",
 	"metricsinks.newFileOutput": "the file of a sink, to which it only appends",
 	"jnserver.roll":             "it truncates a duration",
 }
