@@ -16,7 +16,8 @@ func restoreCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "restore",
 		Usage: "create a NameNode storage directory from a backup, or verify the backup",
-		UsageText: `journalnode restore --to TXID|TIME|latest [--dry-run] [--yes] [--journal NAME] [--json] TARGET DIR
+		UsageText: `journalnode restore --to TXID|TIME|latest [--systemd DAEMONS] [--dry-run] [--yes] [--journal NAME] [--json]
+   TARGET DIR
 journalnode restore --dry-run [--journal NAME]... [--json] TARGET
 
 The first form writes the new NameNode directory DIR from the backup TARGET, and prints the Hadoop commands to run next. It does not
@@ -28,6 +29,8 @@ command refuses, and 2 after an error.`,
 		Flags: clusterFlags(
 			&cli.StringFlag{Name: "to",
 				Usage: "restore up to and including `POINT`: a txid, a time such as 2026-03-01T14:05:00Z, or latest"},
+			&cli.StringFlag{Name: "systemd",
+				Usage: "print systemctl, not Hadoop's scripts, for `DAEMONS`: all, or some of journalnode,namenode,zkfc,datanode"},
 			&cli.BoolFlag{Name: "dry-run", Usage: "verify the backup, and write nothing"},
 			&cli.BoolFlag{Name: "yes", Usage: "restore without asking for confirmation"},
 			targetConfigFlag(),
@@ -50,6 +53,10 @@ func restore(t *tool) error {
 	conf, err := targetConf(t)
 	if err != nil {
 		return err
+	}
+	underSystemd, err := backup.ParseDaemons(t.String("systemd"))
+	if err != nil {
+		return fmt.Errorf("--systemd: %w", err)
 	}
 	var to backup.Point
 	verify := t.Bool("dry-run") && !t.IsSet("to") && len(t.positional) == 1
@@ -79,6 +86,7 @@ func restore(t *tool) error {
 	if err != nil {
 		return err
 	}
+	plan.UseSystemd(underSystemd)
 	return writeRestore(t, plan)
 }
 
@@ -102,6 +110,13 @@ func liveJournal(t *tool, name string) backup.LiveJournalFunc {
 func writeRestore(t *tool, plan *backup.Plan) error {
 	t.notef("%s: %v at txid %d, from the fsimage at txid %d; segments: %d",
 		plan.Journal, plan.Namespace, plan.TxID, plan.Image, plan.Segments)
+	if plan.Use == backup.JournalKept {
+		t.notef("Last operation from the backup: %s", plan.LastKept)
+		t.notef("No operation is dropped: the journal has the later ones.")
+	} else {
+		t.notef("Last operation kept:     %s", plan.LastKept)
+		t.notef("First operation dropped: %s", plan.FirstDropped)
+	}
 	for _, warning := range plan.Warnings {
 		t.notef("Warning: %s", warning)
 	}
@@ -127,22 +142,30 @@ func writeRestore(t *tool, plan *backup.Plan) error {
 		default:
 			t.linef("# These commands restore it to txid %d, and move aside what they replace.", plan.TxID)
 		}
-		t.linef("# Run them in bash as the HDFS user, on a secure cluster after kinit. " +
-			"Stop at the first that fails; each may be repeated.")
-		t.linef("# If a daemon runs as a service, as with gojn's package, use the service manager: " +
-			"systemctl stop hadoop-hdfs-journalnode.")
-		for _, step := range plan.Steps {
-			t.linef("")
-			t.linef("# On %s: %s.", step.Where, step.What)
-			for _, command := range step.Commands {
-				t.linef("%s", command)
-			}
-		}
-		if plan.Use != backup.JournalKept {
-			t.linef("")
-			t.linef("# Then continue the backup with a new target.")
-		}
+		printRestoreSteps(t, plan)
 	})
+}
+
+func printRestoreSteps(t *tool, plan *backup.Plan) {
+	printGroup := func(heading, commands string) {
+		t.linef("")
+		t.linef("# %s.", heading)
+		for line := range strings.Lines(commands) {
+			t.linef("%s", strings.TrimSuffix(line, "\n"))
+		}
+	}
+	t.linef("# Run them in bash as root, with HADOOP_CONF_DIR and HADOOP_USER_NAME exported, on a secure cluster after kinit.")
+	t.linef("# Stop at the first that fails; each may be repeated.")
+	if !t.IsSet("systemd") {
+		t.linef("# They use Hadoop's scripts, so the daemons' user may run them too. If systemd runs a daemon, restore with --systemd.")
+	}
+	printGroup("First paste these functions into each shell that you use. That changes nothing", plan.Functions())
+	for _, step := range plan.Steps {
+		printGroup("On "+step.Where+": "+step.What, step.Text)
+	}
+	if plan.Use != backup.JournalKept {
+		printGroup("Then continue the backup with a new target", "")
+	}
 }
 
 func confirmRestore(t *tool, dir string) bool {

@@ -95,6 +95,10 @@ func (c *Cluster) Namespace(ctx context.Context, n Node, j peers.Journal) (Names
 	return Namespace{}, err
 }
 
+// WhoMayReadEdits explains a refusal of /getJournal (GetJournalEditServlet.isValidRequestor).
+const WhoMayReadEdits = "on a secure cluster only the HDFS superuser may read edits. That is the user to whom " +
+	"hadoop.security.auth_to_local maps dfs.journalnode.kerberos.principal, usually hdfs, and not any member of the superuser group"
+
 var errGarbledClusterID = errors.New("its error message has lost non-ASCII characters of the cluster ID")
 
 // probeNamespace learns a journal's namespace by requesting /getJournal with a deliberately wrong one. The node
@@ -122,8 +126,8 @@ func probeNamespace(ctx context.Context, client nodeclient.Client, jid string) (
 		}
 	}
 	if m == nil {
-		return Namespace{}, fmt.Errorf("%s/getJournal returned %d %s: on a secure cluster only the HDFS superuser may read edits",
-			client.URL, resp.StatusCode, http.StatusText(resp.StatusCode))
+		return Namespace{}, fmt.Errorf("%s/getJournal returned %d %s: %s",
+			client.URL, resp.StatusCode, http.StatusText(resp.StatusCode), WhoMayReadEdits)
 	}
 	id, err := strconv.ParseInt(m[1], 10, 32)
 	namespace := Namespace{int32(id), m[2]}

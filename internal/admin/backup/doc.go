@@ -49,9 +49,11 @@
 //	segments.go     access to saved segments for other commands
 //	operations.go   iterating over the operations in a segment
 //	point.go        resolving a restore point to a txid
+//	boundary.go     the operations on either side of that txid
 //	restore.go      planning a restore and writing the directory
 //	livejournal.go  deciding whether a restore keeps the live journal
 //	steps.go        the commands that the operator runs after a restore
+//	functions.go    the bash functions of those commands, from functions.sh
 //
 // Targets and errors:
 //

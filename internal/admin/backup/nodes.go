@@ -26,7 +26,7 @@ func (s *saver) segmentAt(ctx context.Context, n admin.Node, first storage.TxID)
 		if other, err := s.Cluster.Namespace(ctx, n, s.Journal); err == nil && other != s.identity.Namespace {
 			return "", refusef("it has %v, not %v", other, s.identity.Namespace)
 		}
-		err = errors.New("/getJournal is forbidden: on a secure cluster only the HDFS superuser may read edits")
+		err = errors.New("/getJournal is forbidden: " + admin.WhoMayReadEdits)
 	}
 	return "", cmp.Or(err, fmt.Errorf("/getJournal answers %d %.200s", p.status, p.message))
 }

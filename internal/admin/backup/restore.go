@@ -31,7 +31,11 @@ type Plan struct {
 	Use      JournalUse   `json:"journalUse"`
 	Warnings []string     `json:"warnings"`
 	Steps    []Step       `json:"steps"`
+	// LastKept and FirstDropped describe the backup's operations on either side of TxID, or say why there is none.
+	LastKept     string `json:"lastKept"`
+	FirstDropped string `json:"firstDropped"`
 
+	script  restoreScript
 	chain   *chain
 	entries []*entry // the image, then the segments
 }
@@ -102,6 +106,8 @@ func (t *Target) Plan(
 	}
 	s.use = p.Use
 	p.Warnings = append(p.warnings(c), p.Warnings...)
+	p.describeBoundary(ctx, c, to)
+	p.script = s
 	p.Steps = s.steps()
 	return p, context.Cause(ctx)
 }

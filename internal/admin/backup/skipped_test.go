@@ -66,7 +66,7 @@ func TestRestoreSkipsWhatCannotBeRead(t *testing.T) {
 			}
 			warnings := strings.Join(p.Warnings, "\n")
 			if got := fmt.Sprint(p.TxID, " from ", p.Image); got != c.want || strings.Contains(warnings, "corrupt") ||
-				strings.Contains(warnings, errno.Error()) != (tries > 0) {
+				strings.Contains(warnings+p.FirstDropped, errno.Error()) != (tries > 0) {
 				t.Errorf("%v: %s; %s", c, got, warnings)
 			}
 			nodetest.Must(t, p.Write(t.Context(), noProgress))

@@ -2,23 +2,54 @@ package backup
 
 import (
 	"fmt"
-	"path"
+	"slices"
+	"strings"
 	"time"
 
 	"gojn/internal/base/compat"
 	"gojn/internal/base/shell"
 )
 
-// A Step is a group of bash commands that the operator runs as the HDFS user after a restore. No command depends on a
-// variable set by another. Each is safe to run after an earlier one has failed, because a terminal runs every line that
-// is pasted into it.
+// A Step is a group of bash commands that the operator runs after a restore, as root or as the daemon's user. Each command
+// is safe to run after an earlier one has failed, because a terminal runs every line that is pasted into it.
 type Step struct {
-	Where    string   `json:"where"`
-	What     string   `json:"what"`
+	Where string `json:"where"`
+	What  string `json:"what"`
+	// Commands are for scripts. Each is one line, and depends on no variable or function of another.
 	Commands []string `json:"commands"`
+	// Text has the same commands for a person, without the functions that [Plan.Functions] returns.
+	Text string `json:"-"`
 }
 
-// A restoreScript generates the steps that the operator performs after a restore.
+// A Daemon is the name of an HDFS daemon in Hadoop's scripts and in its systemd unit.
+type Daemon string
+
+const (
+	journalNodeDaemon Daemon = "journalnode"
+	nameNodeDaemon    Daemon = "namenode"
+	zkfcDaemon        Daemon = "zkfc"
+	dataNodeDaemon    Daemon = "datanode"
+)
+
+// ParseDaemons parses "all" or a comma-separated list of daemons, which may be empty.
+func ParseDaemons(text string) ([]Daemon, error) {
+	all := []Daemon{journalNodeDaemon, nameNodeDaemon, zkfcDaemon, dataNodeDaemon}
+	if strings.EqualFold(text, "all") {
+		return all, nil
+	}
+	var list []Daemon
+	for name := range strings.FieldsSeq(strings.ReplaceAll(text, ",", " ")) {
+		daemon := Daemon(strings.ToLower(name))
+		if !slices.Contains(all, daemon) {
+			return nil, fmt.Errorf("%q is not a daemon: specify all, or some of journalnode,namenode,zkfc,datanode", name)
+		}
+		list = append(list, daemon)
+	}
+	return list, nil
+}
+
+// A restoreScript generates the steps that the operator performs after a restore. They call the functions in
+// functions.sh.
 type restoreScript struct {
 	Origin
 	journal     string
@@ -26,17 +57,24 @@ type restoreScript struct {
 	restoredDir string
 	use         JournalUse
 	now         time.Time
+	systemd     []Daemon // Hadoop's scripts start and stop the other daemons
 }
 
-// steps returns the steps that bring up the cluster from the restored directory. They delete no files.
+// UseSystemd makes the plan's steps start and stop the given daemons with systemctl, instead of Hadoop's scripts.
+func (p *Plan) UseSystemd(daemons []Daemon) {
+	p.script.systemd = daemons
+	p.Steps = p.script.steps()
+}
+
+// steps returns the steps that bring up the cluster from the restored directory. They delete none of the cluster's files.
 //
 // Unless the journal is kept, the DataNodes must be restarted, because they ignore a NameNode that claims to be active
 // with a lower txid than the previous active one (BPOfferService.updateActorStatesFromHeartbeat).
 func (s restoreScript) steps() (list []Step) {
-	const journalNodes, dataNodes = "each JournalNode", "each DataNode"
+	const journalNodes, dataNodes, controllers = "each JournalNode", "each DataNode", "each NameNode with a failover controller"
 	add := func(when bool, where, what string, commands ...string) {
 		if when {
-			list = append(list, Step{where, what, commands})
+			list = append(list, newStep(where, what, commands))
 		}
 	}
 	first := fmt.Sprintf("%s (%s)", s.ID, s.Host)
@@ -46,41 +84,95 @@ func (s restoreScript) steps() (list []Step) {
 	if !compat.SafeModeForceExit.In(compat.VersionOf(s.Release)) {
 		leave = "leave"
 	}
-	add(s.use == JournalUnknown, journalNodes, "make sure that it has no journal", s.findJournalCommand()+
-		`; test ! -e "$dir/current/VERSION" || { echo "$dir has a journal: start the JournalNodes and restore again"; false; }`)
-	add(rewinds, dataNodes, "stop it", s.daemonCommand("stop datanode"))
-	add(s.AutomaticFailover, "each NameNode with a failover controller", "stop the ZKFC", s.daemonCommand("stop zkfc"))
-	add(true, "each NameNode", "stop it", s.daemonCommand("stop namenode"))
+	add(s.use == JournalUnknown, journalNodes, "make sure that it has no journal", chained(s.choose(journalNodeDaemon),
+		`{ test ! -e "${dirs[0]}/current/VERSION" || fail "${dirs[0]} has a journal: start the JournalNodes and restore again"; }`))
+	add(rewinds, dataNodes, "stop it", s.stop(dataNodeDaemon))
+	add(s.AutomaticFailover, controllers, "stop the ZKFC", s.controlOnly("stop", zkfcDaemon))
+	add(true, "each NameNode", "stop it", s.stop(nameNodeDaemon))
 	// Stop all JournalNodes before starting any. Otherwise a restarted node could copy the old journal from another
 	// node (dfs.journalnode.enable.sync.format).
-	add(s.use == JournalUnknown, journalNodes, "stop it", s.daemonCommand("stop journalnode"))
+	add(s.use == JournalUnknown, journalNodes, "stop it", s.stop(journalNodeDaemon))
+	// The step also moves previous/, because the Java JournalNode cannot open a journal that has previous/ but no current/.
 	add(s.use == JournalReplaced, journalNodes, "stop it, and move the journal aside",
-		s.daemonCommand("stop journalnode"), s.moveJournalCommand())
-	add(rewinds, journalNodes, "start it, once that is done on all", s.daemonCommand("start journalnode"))
+		chained(s.stop(journalNodeDaemon), call("move_journal_once", s.movedAsideName())))
+	add(rewinds, journalNodes, "start it, once that is done on all", s.controlOnly("start", journalNodeDaemon))
 	what := "move its directories aside and install the new one, which must be on this machine"
 	if rewinds {
 		what += "; then initialize the shared edits"
 	}
-	add(true, first, what, s.installCommands()...)
-	add(true, "each other NameNode", "once "+s.ID+" has started, move its directories aside and copy the fsimage",
-		s.bootstrapCommand()+" && "+s.daemonCommand("start namenode"))
-	add(s.AutomaticFailover, "each NameNode with a failover controller", "start the ZKFC", s.daemonCommand("start zkfc"))
-	// Try each NameNode in turn: the image may have come from an observer, which refuses to become active.
-	add(!s.AutomaticFailover, first, "transition the first NameNode that is not an observer to active",
-		fmt.Sprintf(`for id in $(hdfs getconf -confKey %s | tr , ' '); do hdfs haadmin -ns %s -transitionToActive "$id" && break; done`,
-			shell.Quote("dfs.ha.namenodes."+s.Nameservice), shell.Quote(s.Nameservice)))
-	add(rewinds, dataNodes, "start it; from here on newer blocks may be deleted", s.daemonCommand("start datanode"))
+	add(true, first, what, s.install())
+	add(true, "each other NameNode", "once "+s.ID+" has started, move its directories aside and copy the fsimage", s.bootstrap())
+	add(s.AutomaticFailover, controllers, "once all NameNodes have started, start the ZKFC", s.controlOnly("start", zkfcDaemon))
+	// Each NameNode is tried in turn: the image may have come from an observer, which refuses to become active.
+	add(!s.AutomaticFailover, first, "wait for the NameNodes, and transition the first that is not an observer to active",
+		chained(call("await_namenodes", s.Nameservice), call("activate_one", s.Nameservice)))
+	// With this key, no NameNode can serve a listing until the DataNodes have reported.
+	add(rewinds, first, "CHECK THAT THE FILES THAT YOU NEED EXIST. If not, start no DataNode, and restore to an earlier point",
+		`test "$(conf dfs.ha.nn.not-become-active-in-safemode)" = true || hdfs dfs -ls `+fs+"/")
+	add(rewinds, dataNodes, "start it; from here on it may delete the blocks of all files that were not restored",
+		s.controlOnly("start", dataNodeDaemon))
 	add(rewinds, first, "when all DataNodes have reported, leave safe mode and list the files with missing blocks",
 		fmt.Sprintf("hdfs dfsadmin -fs %s -safemode %s", fs, leave), "hdfs fsck "+fs+"/")
 	add(!rewinds, first, "when all DataNodes have reported, check the files", "hdfs fsck "+fs+"/")
 	return list
 }
 
-func (s restoreScript) daemonCommand(what string) string {
-	if !compat.DaemonOption.In(compat.VersionOf(s.Release)) {
-		return "hadoop-daemon.sh " + what
+func newStep(where, what string, commands []string) Step {
+	step := Step{Where: where, What: what, Text: strings.Join(commands, "\n")}
+	for _, command := range commands {
+		step.Commands = append(step.Commands, standalone(command))
 	}
-	return "hdfs --daemon " + what
+	return step
+}
+
+// chained returns a command that runs the given commands until one fails.
+func chained(commands ...string) string { return strings.Join(commands, " &&\n  ") }
+
+func call(function string, args ...string) string {
+	for _, arg := range args {
+		function += " " + shell.Quote(arg)
+	}
+	return function
+}
+
+// choose returns a command that looks up a daemon's directories and user, as configured on the machine that runs it.
+//
+// A NameNode's keys are resolved as in NameNode.initializeGenericKeys. If dfs.ha.namenode.id is not set, the machine runs
+// only one NameNode, and it is safe to try every ID. A ZKFC runs as its NameNode's user.
+func (s restoreScript) choose(d Daemon) string {
+	switch d {
+	case journalNodeDaemon:
+		return call("use_journal", s.Nameservice, s.journal, s.editsDir)
+	case dataNodeDaemon:
+		return "use_datanode"
+	default:
+		return call("use_namenode", s.Nameservice)
+	}
+}
+
+// control returns a command that starts or stops the daemon that was chosen last.
+func (s restoreScript) control(verb string, d Daemon) string {
+	switch {
+	case slices.Contains(s.systemd, d):
+		return fmt.Sprintf("systemctl %s hadoop-hdfs-%s", verb, d)
+	case compat.DaemonOption.In(compat.VersionOf(s.Release)):
+		return fmt.Sprintf("as_daemon hdfs --daemon %s %s", verb, d)
+	}
+	return fmt.Sprintf("as_daemon hadoop-daemon.sh %s %s", verb, d)
+}
+
+// controlOnly is like control, for a step that does nothing else with the daemon.
+func (s restoreScript) controlOnly(verb string, d Daemon) string {
+	if slices.Contains(s.systemd, d) {
+		return s.control(verb, d)
+	}
+	return chained(s.choose(d), s.control(verb, d))
+}
+
+// stop returns a command that chooses and stops a daemon, and checks that it has exited. Both Hadoop's scripts and
+// systemctl succeed without effect if the other one has started the daemon.
+func (s restoreScript) stop(d Daemon) string {
+	return chained(s.choose(d), s.control("stop", d), "require_stopped")
 }
 
 // movedAsideName returns the name that current/ is renamed to. The old data stays inside its storage directory, because
@@ -89,63 +181,24 @@ func (s restoreScript) movedAsideName() string {
 	return "before-restore-" + s.now.UTC().Format("20060102-150405")
 }
 
-// findJournalCommand returns a command that sets $dir to the journal's directory, as configured on the machine that
-// runs it.
-func (s restoreScript) findJournalCommand() string {
-	const key = "dfs.journalnode.edits.dir"
-	return fmt.Sprintf("dir=$({ hdfs getconf -confKey %s || hdfs getconf -confKey %s || printf %%s %s; } 2>/dev/null)/%s",
-		shell.Quote(key+"."+s.Nameservice), key, shell.Quote(s.editsDir), shell.Quote(s.journal))
-}
-
-// moveJournalCommand returns a command that moves the journal aside. Running it again has no effect, even if there was
-// no journal to move the first time. It also moves previous/, because the Java JournalNode cannot open a journal that
-// has previous/ but no current/.
-func (s restoreScript) moveJournalCommand() string {
-	aside := `"$dir/` + s.movedAsideName() + `"`
-	return s.findJournalCommand() + fmt.Sprintf(`; test -e %[1]s || { mkdir -p "$dir/current" && `+
-		`{ test ! -e "$dir/previous" || mv -T "$dir/previous" %[1]s.previous; } && mv -T "$dir/current" %[1]s; }`, aside)
-}
-
-// installCommands returns the commands that install the restored directory and start the NameNode. They are safe to run
-// twice. They omit -force, so that -initializeSharedEdits refuses to overwrite a journal that was not moved aside.
-func (s restoreScript) installCommands() (commands []string) {
-	from := shell.Quote(path.Join(s.restoredDir, "current"))
-	home := s.restoredDir
-	var ready string
-	for _, dir := range s.Dirs {
-		if path.Clean(dir) == s.restoredDir {
-			continue
-		}
-		current := shell.Quote(path.Join(dir, "current"))
-		aside := shell.Quote(path.Join(dir, s.movedAsideName()))
-		commands = append(commands,
-			fmt.Sprintf("test -e %s || { test -d %s && mkdir -p %s && mv -T %[3]s %[1]s; }", aside, from, current),
-			fmt.Sprintf("test -e %s || { cp -rT %s %[1]s.new && sync && mv -T %[1]s.new %[1]s; }", current, from))
-		ready += fmt.Sprintf("test -e %s && test -e %s && ", aside, current)
-		home = dir
+// install returns a command that installs the restored directory and starts the NameNode. It is safe to run twice. It
+// omits -force, so that -initializeSharedEdits refuses to overwrite a journal that was not moved aside.
+func (s restoreScript) install() string {
+	commands := []string{call("use_dirs", s.Dirs...)}
+	if len(s.Dirs) == 0 {
+		commands[0] = s.choose(nameNodeDaemon)
 	}
+	commands = append(commands, call("install_once", s.restoredDir, s.movedAsideName()))
 	if s.use != JournalKept {
-		filled := shell.Quote(path.Join(home, s.movedAsideName()+".journal-filled"))
-		commands = append(commands, fmt.Sprintf(
-			"test -e %s || { %shdfs namenode -initializeSharedEdits -nonInteractive && touch %[1]s; }", filled, ready))
-		ready = "test -e " + filled + " && "
+		commands = append(commands, call("initialize_once", s.movedAsideName()))
 	}
-	return append(commands, ready+s.daemonCommand("start namenode"))
+	commands = append(commands, s.control("start", nameNodeDaemon), call("await_namenodes", s.Nameservice, s.ID))
+	return chained(commands...)
 }
 
-// bootstrapCommand returns a command that stops a NameNode, moves aside the directories that -bootstrapStandby would
-// format, and runs -bootstrapStandby. If repeated, it moves them aside again under a new name.
-//
-// The backup records only the directories of the NameNode that the image came from, so the command looks up the local
-// NameNode's in the configuration, as NameNode.initializeGenericKeys does. If dfs.ha.namenode.id is not set, the
-// machine runs only one NameNode, and it is safe to try every ID.
-func (s restoreScript) bootstrapCommand() string {
-	return s.daemonCommand("stop namenode") + `; (ns=` + shell.Quote(s.Nameservice) + `; ` +
-		`conf() { for key; do hdfs getconf -confKey "$key" 2>/dev/null && return; done; }; ` +
-		`dirs=$(for id in $(conf dfs.ha.namenode.id "dfs.ha.namenodes.$ns" | tr , ' '); do ` +
-		`for k in dfs.namenode.{name,edits}.dir; do conf "$k.$ns.$id" "$k.$ns" $k || exit; done; done) && test -n "$dirs" && ` +
-		`tr , '\n' <<<"$dirs" | while read -r dir; do ` +
-		`[[ $dir != file:* ]] || dir=$(printf %b "$(sed 's/^file://; s/%/\\x/g' <<<"$dir")"); ` +
-		`test ! -e "$dir/current" || mv -T "$dir/current" "$(mktemp -d "$dir/` + s.movedAsideName() + `.XXX")" || exit; done) && ` +
-		`hdfs namenode -bootstrapStandby -force`
+// bootstrap returns a command that stops a NameNode, moves aside the directories that -bootstrapStandby would format,
+// bootstraps the NameNode and starts it. If repeated, it moves them aside again under a new name.
+func (s restoreScript) bootstrap() string {
+	return chained(s.stop(nameNodeDaemon), call("move_name_dirs", s.movedAsideName()),
+		"as_daemon hdfs namenode -bootstrapStandby -force", s.control("start", nameNodeDaemon))
 }

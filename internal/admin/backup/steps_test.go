@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -23,6 +24,7 @@ func TestSteps(t *testing.T) {
 		{restoreScript{Origin: Origin{Dirs: []string{"/new/"}}, restoredDir: "/new"}, "-initializeSharedEdits", "/new/current"},
 		{restoreScript{use: JournalKept}, "-bootstrapStandby", "Journal"},
 		{restoreScript{use: JournalKept}, "start namenode", "-initializeSharedEdits"},
+		{restoreScript{systemd: []Daemon{nameNodeDaemon}}, "systemctl start hadoop-hdfs-namenode", "stop namenode"},
 		{restoreScript{use: JournalUnknown}, "has a journal", "$dir/previous"},
 	} {
 		if got := fmt.Sprint(tt.script.steps()); !strings.Contains(got, tt.want) || strings.Contains(got, tt.not) {
@@ -38,7 +40,7 @@ hdfs() {
 	case "$*" in
 	"getconf -confKey dfs.ha.namenodes.ns1") echo a,b ;;
 	"getconf -confKey dfs.namenode.name.dir.ns1.b") echo "$B_URI, $ROOT/b2" ;;
-	"getconf -confKey dfs.namenode."*.dir) echo file:///nowhere ;;
+	"getconf -confKey dfs.namenode."*.dir | *datanode.data.dir) echo file:///nowhere ;;
 	getconf*) false ;;
 	*-initializeSharedEdits*) test ! -e "$ROOT/jn/ns1/current" && mkdir "$ROOT/jn/ns1/current" && echo filled >"$ROOT/jn/ns1/current/VERSION" ;;
 	*-bootstrapStandby*) for d in "$ROOT"/b{,2}; do rm -rf "$d/current"; mkdir -p "$d/current"; echo copied >"$d/current/VERSION"; done ;;
@@ -97,6 +99,57 @@ func TestSteps_DestroyNothing(t *testing.T) {
 		}))
 		if old != len(tt.old) || has("jn/ns1/current") != tt.journal || has("a/current") != "new" || has("b/current") != "copied" {
 			t.Errorf("%q: %d of %d old files are left; the journal is %q", tt.name, old, len(tt.old), has("jn/ns1/current"))
+		}
+	}
+}
+
+// TestSteps_Lines: the lines for a person fit on a screen, and each command for a script is one line.
+func TestSteps_Lines(t *testing.T) {
+	p := &Plan{script: restoreScript{Origin: Origin{Nameservice: "ns1"}, use: JournalReplaced}}
+	p.UseSystemd(nil)
+	text := p.Functions()
+	for _, step := range p.Steps {
+		text += step.Text + "\n"
+		if strings.Contains(strings.Join(step.Commands, ""), "\n") {
+			t.Errorf("several lines: %q", step.Commands)
+		}
+	}
+	for line := range strings.Lines(text) {
+		if len(line) > 140 {
+			t.Errorf("too long: %s", line)
+		}
+	}
+}
+
+// TestFunctions_AsRoot: the functions choose the daemon's user, leave no file to root, and say why they fail.
+func TestFunctions_AsRoot(t *testing.T) {
+	if os.Geteuid() != 0 {
+		t.Skip("only root can act as another user")
+	}
+	const setup = `PATH=$PATH:/usr/sbin; HADOOP_USER_NAME=daemon; sync() { :; }
+		chmod 755 ..; mkdir -p {owned,roots,restored}/current new; touch {owned,roots,restored}/current/VERSION
+		chown -R nobody owned; chmod 700 restored
+		hdfs() { case $3 in *.dir) echo "[SSD]file://$PWD/missing, [DISK]$PWD/owned" ;; *) echo 0.0.0.0:$port ;; esac; }
+	`
+	for commands, want := range map[string]string{
+		"use_dirs missing owned; as_daemon id -un":  "nobody",
+		"use_dirs roots; as_daemon id -un":          "root",
+		"use_dirs new; as_daemon id -un":            "daemon",
+		"port=9866; use_datanode; as_daemon id -un": "nobody",
+		"port=1004; use_datanode; as_daemon id -un": "root",
+
+		"use_dirs owned; install_once restored old && find owned -user root && echo owned/*/*": "owned/current/VERSION owned/old/VERSION",
+		"use_dirs restored; install_once restored old && stat -c %U restored/current/VERSION":  "daemon",
+		"use_dirs owned; install_once elsewhere old || ls owned":                               "cannot read elsewhere: .*\ncurrent",
+		"use_dirs new; install_once restored old":                                              "mkdir: .*Permission denied",
+
+		"use_dirs owned; exec 3>owned/in_use.lock; require_stopped && echo stale":                                       "stale",
+		"use_dirs owned; exec 3< <(flock owned/in_use.lock yes 2>&-); read -u 3; install_once restored old || ls owned": "a running daemon .*\ncurrent\nin_use.lock",
+	} {
+		bash := exec.CommandContext(t.Context(), "bash", "-c", setup+standalone(commands))
+		bash.Dir = t.TempDir()
+		if out, _ := bash.CombinedOutput(); !regexp.MustCompile("^" + want + "\n$").Match(out) {
+			t.Errorf("%s: %s", commands, out)
 		}
 	}
 }
