@@ -37,6 +37,7 @@ func TestHealthReportsFullOrFrozenFileSystem(t *testing.T) {
 			defer func() { _ = f.Close() }() // if the test ends early
 			// A node that finds the disk full removes its prepared files, so their space must be filled too.
 			nodetest.Poll(t, "the journal has a problem", func() bool {
+				found := len(n.journalHealth().Problems()) > 0
 				var err error
 				for block := make([]byte, 256<<10); err == nil; { // XFS refuses a long write while it has room for short ones
 					_, err = f.Write(block)
@@ -44,7 +45,7 @@ func TestHealthReportsFullOrFrozenFileSystem(t *testing.T) {
 				if !vfs.NoSpace(err) {
 					t.Fatal(err)
 				}
-				return len(n.journalHealth().Problems()) > 0
+				return found
 			})
 			nodetest.Must(t, f.Close())
 			t.Logf("%+v", n.journalHealth().Space)
