@@ -63,7 +63,8 @@ type JournalHealth struct {
 	// AskedForPurged lists the requests of NameNodes that need edits older than OldestTxID.
 	AskedForPurged []PurgedRequest
 
-	root string // the journal's directory, "" if it is not known yet
+	root   string // the journal's directory, "" if it is not known yet
+	denied error  // non-nil if the node may not read a finalized segment
 }
 
 // Health returns the health of the node's journals, sorted by ID. It covers journals that are open, that failed to
@@ -128,6 +129,7 @@ func (h JournalHealth) faults(j *journal.Journal) (list fault.List) {
 	list = list.With(fault.Unreadable, h.OpenError)
 	list = list.With(fault.RefusedWriter, h.WriterError)
 	list = list.With(fault.Wiped, h.VoteError)
+	list = list.With(fault.SegmentDenied, h.denied)
 	for _, b := range h.Bad {
 		kind := fault.Damaged
 		segs := j.Snapshot().Segments

@@ -33,7 +33,7 @@ type Health struct {
 	Faults fault.List `json:"faults,omitempty"`
 }
 
-// JournalHealth is the state of one journal. A journal with any fault is degraded.
+// JournalHealth is the state of one journal. See [JournalHealth.OK] for when it is degraded.
 type JournalHealth struct {
 	JournalID string `json:"jid"`
 	// Status is "ok" or "degraded". The handler sets it.
@@ -217,8 +217,11 @@ func (j JournalHealth) Summary() string {
 	return strings.Join(slices.Compact(words), ", ")
 }
 
-// OK reports whether the journal is healthy.
-func (j JournalHealth) OK() bool { return len(j.AllFaults()) == 0 }
+// OK reports whether the journal is healthy. Like an overlap, a segment that the node may not read affects only the
+// node's status.
+func (j JournalHealth) OK() bool {
+	return !slices.ContainsFunc(j.AllFaults(), func(f fault.Fault) bool { return f.Kind != fault.SegmentDenied })
+}
 
 // FailedDownloads returns the trial downloads that failed even though the other node is reachable.
 func (h Health) FailedDownloads() []Download {
@@ -232,6 +235,9 @@ func (h Health) AllFaults() (list fault.List) {
 	for _, j := range h.Journals {
 		if j.Overlap != nil && !j.Unused {
 			list = append(list, fault.Overlap.Errorf("%s: %s; 'journalnode status' has the steps", j.JournalID, j.Overlap))
+		}
+		if denied, found := j.Faults.Find(fault.SegmentDenied); found && !j.Unused {
+			list = append(list, denied)
 		}
 	}
 	if h.LoginError != "" {

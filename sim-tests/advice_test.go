@@ -152,6 +152,9 @@ func (o *night) executeOn(host int, step remedy.Step) error {
 		}
 		step.Command = rest
 	}
+	if _, command, asOwner := strings.Cut(step.Command, "'runuser -u %u --') "); asOwner { // Simulated disks have no owners.
+		step.Command = command
+	}
 	words := strings.Fields(step.Command)
 	o.count("night: types " + strings.Join(slices.DeleteFunc(slices.Clone(words), regexp.MustCompile(`\d|'`).MatchString), " "))
 	is := func(prefix string) bool { return strings.HasPrefix(step.Command, prefix) }

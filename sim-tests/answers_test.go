@@ -32,6 +32,9 @@ func (o *night) answerQuestion(s status.Status) error {
 	case remedy.RefusedStart, remedy.StandbyAhead: // A restart makes the NameNode forget a dropped transaction.
 		return o.restartAndActivate()
 	case remedy.Bootstrap, remedy.AfterInitialize: // A simulated NameNode always starts from the newest fsimage.
+		if strings.Contains(question, "active last") {
+			return o.restartAndActivate()
+		}
 		return o.controlNameNodes("start")
 	case remedy.Format:
 		return o.undoOnOneNode(s)
@@ -42,7 +45,7 @@ func (o *night) answerQuestion(s status.Status) error {
 		if !strings.Contains(question, "allowed to vote") {
 			return o.restartAndActivate()
 		}
-		allLost := s.Count(func(n diagnose.Node) bool { return n.VotingState() == quorum.VotesWithEdits }) == 0
+		allLost := strings.Contains(question, "do you accept the loss")
 		return errors.Join(o.controlNameNodes("stop"), o.acceptLossAndAllowVote(o.nodes[hostsIn(question)[0]], question, allLost))
 	case remedy.LastEdits:
 		if o.mayHaveLostEdits() {

@@ -205,8 +205,10 @@ func queryHealth(ctx context.Context, node nodeclient.Client, onlyJournals bool)
 func faultsOf(h servlet.Health) (list fault.List) {
 	for _, j := range h.Journals {
 		for _, f := range j.AllFaults() {
-			f.Text = j.JournalID + ": " + f.Text
-			list = append(list, f)
+			if f.Kind != fault.SegmentDenied { // It is among the node's faults too.
+				f.Text = j.JournalID + ": " + f.Text
+				list = append(list, f)
+			}
 		}
 	}
 	return append(list, h.AllFaults()...)

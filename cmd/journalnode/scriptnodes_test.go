@@ -3,6 +3,8 @@ package main
 import (
 	"fmt"
 	"os"
+	"os/exec"
+	"path/filepath"
 	"strings"
 	"sync"
 	"syscall"
@@ -19,6 +21,7 @@ import (
 // commands below, NODES has one digit per node, so 13 means nodes 1 and 3.
 //
 //	nodes new N [KEY VALUE]...   configure N nodes: conf1/, jn1/, $JN1, $URL1 ...; HADOOP_CONF_DIR is conf1
+//	nodes user NODES UID         give the edits directories to a user, who then runs the nodes; skip the script without root
 //	nodes start|stop|pause|resume NODES
 //	nodes format NODES           format the journal and call newEpoch
 //	nodes roll NODES             finalize the segment on nodes that have all of it, and start the next with one transaction
@@ -45,6 +48,7 @@ type scriptNodes struct {
 type scriptNode struct {
 	*process
 	conf     string
+	user     *syscall.Credential // nil for the current user
 	writer   *nodetest.Client
 	lastTxID uint64 // last txid of the node's open segment, or 0 if no segment is open
 }
@@ -64,8 +68,12 @@ func nodesCommand(ts *testscript.TestScript, _ bool, args []string) {
 	first, last := s.first, s.last
 	for _, digit := range args[1] {
 		switch n := s.nodes[digit-'1']; args[0] {
+		case "user":
+			n.user = s.prepareUser(ts, "jn"+string(digit), args[2])
 		case "start":
-			n.process, n.lastTxID = launch(s.t, nil, "--config", n.conf).awaitReady(), 0
+			cmd := exec.Command(executable, "--config", n.conf)
+			cmd.SysProcAttr = &syscall.SysProcAttr{Credential: n.user}
+			n.process, n.lastTxID = launchCmd(s.t, nil, cmd).awaitReady(), 0
 			n.writer = nodetest.Dial(s.t, n.rpc, "ns1")
 			n.writer.Epoch = 1
 			p := n.process
@@ -127,6 +135,20 @@ func nodesCommand(ts *testscript.TestScript, _ bool, args []string) {
 			ts.Fatalf("nodes %s?", args[0])
 		}
 	}
+}
+
+// prepareUser gives a directory to a user, and lets that user reach it.
+func (s *scriptNodes) prepareUser(ts *testscript.TestScript, dir, uid string) *syscall.Credential {
+	if os.Geteuid() != 0 {
+		s.t.Skip("only root can act as another user")
+	}
+	for _, child := range []string{executable, ts.Getenv("WORK"), s.t.TempDir()} {
+		ts.Check(os.Chmod(filepath.Dir(child), 0o755))
+	}
+	ts.Check(os.MkdirAll(ts.MkAbs(dir), 0o755))
+	ts.Check(ts.Exec("chown", "-R", uid+":"+uid, dir))
+	id := uint32(mustAtoi(ts, uid))
+	return &syscall.Credential{Uid: id, Gid: id}
 }
 
 func (s *scriptNodes) configure(ts *testscript.TestScript, count int, more []string) {

@@ -48,6 +48,10 @@ type NameNode struct {
 	State NameNodeState `json:"state"`
 	// AutomaticFailover is set if the site files leave the choice of the active NameNode to the ZKFCs.
 	AutomaticFailover bool `json:"-"`
+	// ZKFCAddress is the RPC address of its ZKFC, if AutomaticFailover is set. PollNameNodes sets ZKFCDown if that port
+	// refuses connections.
+	ZKFCAddress string `json:"-"`
+	ZKFCDown    bool   `json:"-"`
 	// Listens is set if the RPC port accepted a connection.
 	Listens bool `json:"-"`
 
@@ -162,6 +166,15 @@ func (c *Cluster) probePort(ctx context.Context, address string) (netip.Addr, er
 	}
 	tcp, _ := remote.(*net.TCPAddr)
 	return tcp.AddrPort().Addr().Unmap(), err
+}
+
+// refusesConnections reports whether nothing listens at address. A refusal arrives at once, so it does not wait long for a
+// port that a firewall hides.
+func (c *Cluster) refusesConnections(ctx context.Context, address string) bool {
+	ctx, cancel := context.WithTimeout(ctx, 300*time.Millisecond)
+	defer cancel()
+	_, err := c.probePort(ctx, address)
+	return errors.Is(err, syscall.ECONNREFUSED)
 }
 
 // queryNameNodeDetails fills in the NameNode's safe mode, txids, cluster ID and checkpoint time. It fetches the

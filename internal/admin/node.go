@@ -383,7 +383,9 @@ func (n *Node) applyHealth(ctx context.Context, client nodeclient.Client, health
 	n.Release = health.Release
 	n.Writing = WritingNo
 	// An overlap concerns a single journal, so it is not a fault of the whole node.
-	n.NodeFaults = slices.DeleteFunc(slices.Clone(health.AllFaults()), func(f fault.Fault) bool { return f.Kind == fault.Overlap })
+	n.NodeFaults = slices.DeleteFunc(slices.Clone(health.AllFaults()), func(f fault.Fault) bool {
+		return f.Kind == fault.Overlap || f.Kind == fault.SegmentDenied // These belong to one journal.
+	})
 	if i := slices.IndexFunc(health.Journals, func(j servlet.JournalHealth) bool { return j.JournalID == jid }); i >= 0 {
 		n.Health = &health.Journals[i]
 		n.Votes = n.Formatted && n.Health.VoteError == ""

@@ -33,6 +33,9 @@ func (c *Cluster) PollNameNodes(ctx context.Context, j peers.Journal) []NameNode
 		if !n.hasLoaded() {
 			continue
 		}
+		if n.AutomaticFailover && n.State != NameNodeObserver {
+			wg.Go(func() { all[i].ZKFCDown = c.refusesConnections(ctx, n.ZKFCAddress) })
+		}
 		wg.Go(func() {
 			var status string
 			if err := c.NameNodeAttribute(ctx, n.URL, "NameNodeInfo", "NameJournalStatus", &status); err != nil {

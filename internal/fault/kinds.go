@@ -26,6 +26,7 @@ const (
 	NoReserve          Kind = "noReserve"
 	AwaitsRoll         Kind = "awaitsRoll"
 	Overlap            Kind = "overlappingSegments"
+	SegmentDenied      Kind = "segmentDenied" // the node may not read a finalized segment
 	Damaged            Kind = "damagedSegment"
 	LacksSegments      Kind = "lacksSegments"
 	NoTicket           Kind = "noTicket"
@@ -48,11 +49,11 @@ const (
 // These remedies are shared by several kinds.
 var (
 	repairOffline = Remedy{Command: "journalnode fsck --repair {dir}", Stopped: true}
-	joinCluster   = Remedy{Command: "journalnode join --no-wait", Note: "as the node's user, if the disk of {edits} is mounted"}
+	joinCluster   = Remedy{Command: "journalnode join --no-wait", Note: "if the disk of {edits} is mounted"}
 	repairOnline  = Remedy{Command: "journalnode fsck --repair"}
 	makeRoom      = Remedy{Command: "df -h {edits}; df -i {edits}",
 		Note: "free up space on the file system of {edits}, but do not delete edits"}
-	runCheck = Remedy{Command: "journalnode check", Note: "as the node's user; then fix what it reports, and roll the edits"}
+	runCheck = Remedy{Command: "journalnode check", Note: "as root or the node's user; then fix what it reports, and roll the edits"}
 )
 
 // kindTable lists the kinds in the order in which an operator should fix them. If a remedy depends on the other nodes,
@@ -67,8 +68,7 @@ var kindTable = []kindInfo{
 	{DiskFails, Out, "its disk fails", Remedy{Command: "dmesg | tail",
 		Note: "unfreeze, mount or replace the disk of {edits}; a restart does not help"}},
 	{DiskFull, Out, "disk space", makeRoom},
-	{HalfUndone, Unfit, "a format is half undone", Remedy{Command: "journalnode undo-format --journal {journal}",
-		Note: "as the node's user", Stopped: true}},
+	{HalfUndone, Unfit, "a format is half undone", Remedy{Command: "journalnode undo-format --journal {journal}", Stopped: true}},
 	{WentBack, Doubtful, "went back", repairOffline},
 	{FileWaits, Unfit, "does not vote",
 		Remedy{Note: "restart this node if the file is to be used, or remove the file"}},
@@ -91,6 +91,7 @@ var kindTable = []kindInfo{
 	{NoReserve, Doubtful, "disk space", makeRoom},
 	{AwaitsRoll, Doubtful, "waits for a roll", Remedy{}},
 	{Overlap, Minor, "overlapping segments", Remedy{}},
+	{SegmentDenied, Minor, "unreadable segment", Remedy{Command: runCheck.Command, Note: "then run the fix that it prints"}},
 	{Damaged, Minor, "damaged segment", repairOnline},
 	{LacksSegments, Minor, "lacks segments", repairOnline},
 	{NoTicket, Minor, "no Kerberos ticket", runCheck},

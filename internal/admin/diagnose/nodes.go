@@ -188,6 +188,12 @@ func findUndependableNodes(d Diagnosis) []Finding {
 	return nodeFindings(d.Select(func(n Node) bool { return !n.Dependable }))
 }
 
+// findDeniedSegments finds the nodes that list a segment which they may not read. Unlike other minor faults, that can keep a
+// NameNode from starting.
+func findDeniedSegments(d Diagnosis) []Finding {
+	return nodeFindings(d.Select(func(n Node) bool { return n.HasFaultKind(fault.SegmentDenied) }))
+}
+
 func findDegradedNodes(d Diagnosis) []Finding {
 	return nodeFindings(d.Select(func(n Node) bool { return n.Dependable && n.hasFault() }))
 }

@@ -45,7 +45,7 @@ func latestHistory(q admin.Quorum) History {
 }
 
 func (d Diagnosis) notes(now time.Time) []string {
-	notes := []string{d.nameNodesNote(), d.lastCallNote(now), d.checkpointNote(now), d.rollbackNote(now)}
+	notes := []string{d.nameNodesNote(), d.zkfcNote(), d.lastCallNote(now), d.checkpointNote(now), d.rollbackNote(now)}
 	notes = append(notes, d.versionNotes()...)
 	notes = append(notes, d.formatNote(), d.holesNote())
 	return slices.DeleteFunc(notes, func(note string) bool { return note == "" })
@@ -57,6 +57,25 @@ func (d Diagnosis) nameNodesNote() string {
 		states = append(states, describeState(n))
 	}
 	return strings.Join(states, "; ")
+}
+
+// zkfcNote mentions the ZKFCs that seem to be stopped. That is no fault, because a firewall can refuse connections too. During
+// a repair they are stopped on purpose, and could activate an outdated NameNode.
+func (d Diagnosis) zkfcNote() string {
+	var names []string
+	for _, n := range d.NameNodes {
+		if n.ZKFCDown {
+			names = append(names, n.Name())
+		}
+	}
+	if len(names) == 0 {
+		return ""
+	}
+	note := "the ZKFC of " + joinNames(names) + " refuses connections"
+	if len(d.Findings) == 0 {
+		note += ", so THERE MAY BE NO AUTOMATIC FAILOVER: see troubleshooting.md#stop-and-start-the-zkfcs"
+	}
+	return note
 }
 
 func describeState(n admin.NameNode) string {

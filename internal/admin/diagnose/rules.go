@@ -27,6 +27,7 @@ const (
 	Hole              Cause = "no node has some txids"                 // Range, which is the last hole
 	Deposed           Cause = "a deposed NameNode is still active"     // NameNode
 	UndependableNodes Cause = "a NameNode cannot depend on some nodes" // Nodes
+	DeniedSegments    Cause = "some nodes may not read a segment"      // Nodes
 	NamespaceConflict Cause = "the nodes have different namespaces"
 	SegmentClosed     Cause = "the active NameNode's segment is closed" // NameNode
 	Purged            Cause = "a NameNode needs purged edits"           // NameNode, Range
@@ -88,6 +89,7 @@ var rules = []rule{
 
 	{cause: Deposed, find: findDeposed},
 	{cause: UndependableNodes, find: findUndependableNodes},
+	{cause: DeniedSegments, find: findDeniedSegments},
 	{cause: NamespaceConflict, find: findNamespaceConflict},
 	{cause: SegmentClosed, find: findSegmentClosed},
 	{cause: RefusedGap, find: findRefusedGap, unless: Diagnosis.HasWriter},

@@ -117,6 +117,12 @@ func run(hosts string, steps ...Step) Advice {
 	return Advice{Next: steps}
 }
 
+// asOwner returns a command that runs as the owner of dir, which must be quoted already. It does not call runuser, which
+// works only for root, if the directory belongs to root or to the current user.
+func asOwner(dir, command string) string {
+	return "$(find " + dir + "/ -prune ! -user 0 ! -user $(id -u) -printf 'runuser -u %u --') " + command
+}
+
 // ask returns advice that consists of a question.
 func ask(section Section, format string, args ...any) Advice {
 	return Advice{}.thenAsk(section, format, args...)

@@ -100,6 +100,8 @@ func (a adviser) forFinding(f diagnose.Finding) Advice {
 		return a.restartNameNode(f.NameNode, "no edit is lost")
 	case diagnose.OtherList:
 		return a.forOtherList(f.NameNode)
+	case diagnose.DeniedSegments:
+		return a.onNodes(f.Nodes, fault.Fault{Kind: fault.SegmentDenied}.Remedy)
 	case diagnose.ScarceSegment:
 		return a.onNodes(f.Nodes, repair)
 	case diagnose.RefusedGap:
@@ -199,7 +201,8 @@ func (a adviser) forStandbyAhead(f diagnose.Finding) Advice {
 	if len(f.Loss.Holders) > 0 {
 		return a.forLostEdits(f)
 	}
-	return ask(StandbyAhead, "Were the last edits of NameNode %s dropped on purpose? Do not stop it until you know.", f.NameNode.Name())
+	return ask(StandbyAhead, "Were the last edits of NameNode %s dropped on purpose? Do not stop it until you know. "+
+		"If not, does the directory of another NameNode have even later edits?", f.NameNode.Name())
 }
 
 // forPurged advises bootstrapping the NameNode that needs purged edits. If no NameNode is active, another one must

@@ -135,8 +135,8 @@ func (a adviser) bootstrap(target admin.NameNode) Advice {
 		Step{Command: "ls OWN_DIR/current/VERSION",
 			Note: "OWN_DIR: its dfs.namenode.name.dir; copy a separate dfs.namenode.edits.dir first"},
 		Step{Command: "systemctl stop " + nameNodeUnit},
-		Step{Command: "cp -a OWN_DIR OWN_DIR.$(date +%s)"},
-		Step{Command: "hdfs namenode -bootstrapStandby -force", Note: "as the NameNode's user"},
+		Step{Command: "cp -a OWN_DIR/. OWN_DIR.$(date +%s)"},
+		Step{Command: asOwner("OWN_DIR", "hdfs namenode -bootstrapStandby -force"), Note: "as the owner"},
 		Step{Command: "systemctl start " + nameNodeUnit})
 }
 
@@ -167,7 +167,11 @@ func (a adviser) failOver(node diagnose.Node) Advice {
 		return ask(HighPromise, "Only a failover or a restart of the active NameNode brings %s back, and the NameNodes are not known to "+
 			"be ready for a failover. When may that happen?", node.Address)
 	}
-	return run("", Step{Command: haadmin(active) + " -failover " + active.ID + " " + standbys[0].ID, Note: "a roll does not help"})
+	note := "a roll does not help"
+	if active.AutomaticFailover {
+		note += ". First start the ZKFCs, if you have stopped them"
+	}
+	return run("", Step{Command: haadmin(active) + " -failover " + shell.Quote(active.ID) + " " + shell.Quote(standbys[0].ID), Note: note})
 }
 
 // activate returns the advice for making a NameNode active when none is. Normally, any NameNode that can read the
@@ -182,11 +186,15 @@ func (a adviser) activate() Advice {
 	case a.majorityMayHaveLostEdits() && len(a.NameNodes) > 1:
 		return ask(LostDisks, "Most nodes may have lost edits, so a NameNode's directory may have the only copy of the last ones. "+
 			"Which NameNode was active last?")
+	case len(standbys) > 0 && len(a.NameNodes) > 1 && a.ReplacedUpTo() > slices.MaxFunc(a.Nodes, byLastTxID).Last:
+		// A standby reads its own directory's edits only when it takes over, so its txid does not show that it has them.
+		return ask(AfterInitialize, "A format has replaced this namespace's edits up to txid %d, and the journal now ends before that. "+
+			"Were those edits dropped on purpose, and which NameNode was active last?", a.ReplacedUpTo())
 	case len(standbys) > 0 && standbys[0].AutomaticFailover:
-		return run(a.hostOf(standbys[0]),
-			Step{Command: "systemctl start " + zkfcUnit, Note: "if it is running, check its log and ZooKeeper"})
+		return run(a.hostOf(standbys[0]), Step{Command: "systemctl start " + zkfcUnit,
+			Note: "if it is running, check its log and ZooKeeper. Start the other ZKFCs when status exits with 0"})
 	case len(standbys) > 0:
-		return run("", Step{Command: haadmin(standbys[0]) + " -transitionToActive --forceactive " + standbys[0].ID})
+		return run("", Step{Command: haadmin(standbys[0]) + " -transitionToActive --forceactive " + shell.Quote(standbys[0].ID)})
 	case len(starting) > 0:
 		return waitForStart(starting[0])
 	}

@@ -22,7 +22,8 @@ var repair nodeRemedy = fault.Fault{Kind: fault.Unreadable}.Remedy
 // moveAside returns a remedy that renames a segment so that the node ignores it.
 func moveAside(segment string) nodeRemedy {
 	return func(dir string) fault.Remedy {
-		return fault.Remedy{Command: "mv " + inCurrent(dir, segment) + " " + inCurrent(dir, segment+".overlap"), Stopped: true}
+		move := "mv " + inCurrent(dir, segment) + " " + inCurrent(dir, segment+".overlap")
+		return fault.Remedy{Command: asOwner(shell.Quote(dir), move), Stopped: true}
 	}
 }
 
@@ -70,7 +71,7 @@ func (a adviser) forNode(n diagnose.Node) Advice {
 		}
 		return a.roll()
 	case fault.AwaitsRoll:
-		return a.roll()
+		return a.rollFor(n)
 	case fault.LacksSegments:
 		if n.Health == nil || n.Health.Sync == nil { // An offline repair would not help: stopping the node creates a new gap.
 			return ask(NotFetched, "%s is not known to download the segments that it lacks. Is dfs.journalnode.enable.sync true there?",
@@ -85,6 +86,19 @@ func (a adviser) forNode(n diagnose.Node) Advice {
 		return Advice{}
 	}
 	return a.onNodes(affected, worst.Remedy)
+}
+
+// rollFor advises a roll that brings n into the quorum. The advice is empty if the active NameNode runs with a list that
+// lacks n, unless that list may merely have another address for n.
+func (a adviser) rollFor(n diagnose.Node) Advice {
+	for _, active := range admin.InState(a.WithOtherLists(), admin.NameNodeActive) {
+		list := active.OwnList
+		mayBeAlias := len(list.Addresses) == len(a.Nodes) && list.OthersUp > 0
+		if !slices.Contains(list.Shared, n.Peer) && !mayBeAlias {
+			return Advice{}
+		}
+	}
+	return a.roll()
 }
 
 func (a adviser) nodesWithWorstFault(kind fault.Kind) []diagnose.Node {
@@ -129,7 +143,7 @@ func (a adviser) forNoVote(n diagnose.Node) Advice {
 		if a.CheckRoll() == nil && !n.InQuorum && !a.WaitsForRoll(n) { // It has learned too high an epoch from another node.
 			return a.failOver(n)
 		}
-		return a.roll()
+		return a.rollFor(n)
 	}
 	switch n.WorstFault().Kind {
 	case fault.Wiped:
@@ -155,9 +169,13 @@ func (a adviser) forWipedMajority() Advice {
 	if best.Segment > 0 || (isEarly && someRepaired) {
 		return a.finishRepair(best)
 	}
+	acceptLoss := ""
+	if a.VoteRemedyFor(best) == quorum.FindEdits { // allow-vote refuses without --accept-loss.
+		acceptLoss = " No node that votes has any edits: do you accept the loss of later edits that no NameNode has?"
+	}
 	return ask(LostDisks, "No NameNode can become active until %s is allowed to vote. The nodes end at txid %d, and later edits may have "+
-		"been acknowledged. Are the old directories permanently lost, and which NameNode was active last?",
-		best.Address, slices.MaxFunc(a.Nodes, byLastTxID).Last)
+		"been acknowledged. Are the old directories permanently lost, and which NameNode was active last?%s",
+		best.Address, slices.MaxFunc(a.Nodes, byLastTxID).Last, acceptLoss)
 }
 
 func byLastTxID(x, y diagnose.Node) int { return cmp.Compare(x.Last, y.Last) }

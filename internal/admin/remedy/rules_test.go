@@ -14,6 +14,7 @@ import (
 	"gojn/internal/admin"
 	"gojn/internal/admin/admintest"
 	"gojn/internal/admin/diagnose"
+	"gojn/internal/base/shell"
 	"gojn/internal/cluster/quorum"
 	"gojn/internal/fault"
 	"gojn/internal/testing/nodetest"
@@ -120,7 +121,7 @@ func checkPreconditions(d diagnose.Diagnosis, facts Facts, advice Advice) string
 		has := func(text string) bool { return strings.Contains(step.Command, text) }
 		var target admin.NameNode
 		for _, n := range d.NameNodes {
-			if step.On == n.Host() || step.On == n.Address || has(n.Address) || strings.HasSuffix(step.Command, " "+n.ID) {
+			if step.On == n.Host() || step.On == n.Address || has(n.Address) || strings.HasSuffix(step.Command, " "+shell.Quote(n.ID)) {
 				target = n
 			}
 		}
@@ -206,6 +207,7 @@ func checkHosts(d diagnose.Diagnosis, advice Advice) string {
 // stubs replace the programs in the steps. Each prints its arguments, and fails if it is call number $FAIL or has a placeholder.
 const stubs = `exec 3>&1
 stub() { calls=$((calls+1)); echo "$*" >&3; [[ $calls != "$FAIL" && $* != *_DIR* ]] || { echo FAILED >&3; return 1; }; }
+find() { :; }
 for name in systemctl journalnode hdfs ls cp mv df dmesg test; do eval "$name() { stub $name \"\$@\" && echo OFF; }"; done
 `
 

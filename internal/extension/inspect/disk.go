@@ -2,10 +2,11 @@
 // on its in-memory state, so without these checks it would notice a bad disk or file only when an RPC fails, as the
 // Java JournalNode does.
 //
-//	disk.go     checks the disk and the metadata files
-//	journal.go  combines those checks for a running journal
-//	closed.go   reads the state of a journal that is not open
-//	scrub.go    verifies finalized segments
+//	disk.go         checks the disk and the metadata files
+//	permissions.go  finds segments that the node may not read
+//	journal.go      combines those checks for a running journal
+//	closed.go       reads the state of a journal that is not open
+//	scrub.go        verifies finalized segments
 //
 // Further tests are in jnserver, jnserver/journal, and internal/monitor/selfwatch.
 package inspect

@@ -20,6 +20,8 @@ type Findings struct {
 	// Newest describes the newest segment if its file no longer matches the state in memory. Otherwise its Name is
 	// empty.
 	Newest journal.BadSegment
+	// Denied is non-nil if the node lacks the permission to read a finalized segment.
+	Denied error
 	// Surplus is the time since which the journal has held more edits than NameNodes retain by default. It is zero if
 	// the journal is within that limit.
 	Surplus time.Time
@@ -37,14 +39,15 @@ type Trial struct {
 
 // Inspector inspects one running journal.
 type Inspector struct {
-	journal journal.Access
-	disk    *Disk
-	space   *fulldisk.Watch
+	journal     journal.Access
+	disk        *Disk
+	space       *fulldisk.Watch
+	permissions permissionScan
 }
 
 // New returns an Inspector for the journal.
 func New(j journal.Access, disk *Disk, space *fulldisk.Watch) *Inspector {
-	return &Inspector{j, disk, space}
+	return &Inspector{journal: j, disk: disk, space: space}
 }
 
 // Inspect checks for problems that would cause the next write, roll, or recovery to fail, and updates Snapshot.Space.
@@ -61,6 +64,7 @@ func (in *Inspector) Inspect(trial Trial, answered func()) (f Findings) {
 		f.Surplus, _ = in.disk.Modified(seg) // the segment may just have been purged
 	}
 	answered()
+	f.Denied = in.permissions.next(in.disk, in.journal.Published().Segments)
 	in.journal.Hold(func() {
 		if in.journal.Closed() {
 			f = Findings{}

@@ -52,8 +52,8 @@ func (r *Reporter) Metrics() nodemetrics.State {
 		if isClosed {
 			snapshots[h.JournalID] = &c.Snapshot
 		}
-		// Overlapping segments make the journal unhealthy here but not in /health, because an alert, unlike a failed
-		// health check, does not restart the node.
+		// Overlapping and unreadable segments make the journal unhealthy here but not in /health, because an alert, unlike
+		// a failed health check, does not restart the node.
 		if h.Overlap != nil {
 			h.Faults = h.Faults.With(fault.Overlap, fault.Overlap.Errorf("%s", h.Overlap))
 		}
@@ -63,7 +63,7 @@ func (r *Reporter) Metrics() nodemetrics.State {
 		sync := syncStatuses[h.JournalID]
 		s.Journals = append(s.Journals, nodemetrics.Journal{
 			ID:                  h.JournalID,
-			Healthy:             h.OK(),
+			Healthy:             len(h.AllFaults()) == 0,
 			Writing:             h.Writing,
 			Faults:              h.Faults,
 			UnavailablePeers:    r.Peers.UnavailablePeers(h.JournalID),
