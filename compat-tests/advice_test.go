@@ -19,23 +19,25 @@ import (
 // withOperator runs a scenario on a pair whose first NameNode has written two segments.
 func withOperator(t *testing.T, properties hadoop.Properties, scenario func(*testing.T, context.Context, *operator)) {
 	t.Helper()
-	onGojnOnly(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
-		o := unstartedOperator(t, ctx, site, hadoop.ClusterOptions{NameNodes: keepEdits.With(properties)})
-		o.begin(nil)
-		o.writeAcrossRoll()
-		o.awaitAll()
-		scenario(t, ctx, o)
+	onRecoverySites(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+		scenario(t, ctx, workingOperator(t, ctx, site, properties))
 	})
+}
+
+func workingOperator(t *testing.T, ctx context.Context, site *hadoop.Site, properties hadoop.Properties) *operator {
+	o := unstartedOperator(t, ctx, site, hadoop.ClusterOptions{NameNodes: keepEdits.With(properties)})
+	o.begin(nil)
+	o.writeAcrossRoll()
+	o.awaitAll()
+	return o
 }
 
 // sharedNodes starts three JournalNodes that are configured for two nameservices, and formats both nameservices.
 func sharedNodes(t *testing.T, ctx context.Context, site *hadoop.Site) (ns1, ns2 *operator) {
 	options := hadoop.ClusterOptions{Journals: journalKinds(site), Binary: journalnode(t), NameNodes: hadoop.Properties{"dfs.ha.log-roll.period": "-1"}}
 	var all []*operator
-	for _, c := range must(site.Federation(options, nil, "ns1", "ns2"))(t) {
-		o := &operator{pair: &pair{Cluster: c, t: t, ctx: ctx}, page: troubleshootingPage(t), bin: t.TempDir(), writer: c.NameNodes[0]}
-		o.installCommands()
-		all = append(all, o)
+	for _, c := range must(site.Federation(prepareSite(t, site, options), nil, "ns1", "ns2"))(t) {
+		all = append(all, operatorOf(&pair{Cluster: c, t: t, ctx: ctx}))
 	}
 	ns1, ns2 = all[0], all[1]
 	ns2.neighbor = ns1
@@ -59,7 +61,13 @@ func (o *operator) loseDisks(nodes ...*hadoop.JournalNode) {
 	o.whileStopped(nodes, func(current string) { check(o.t, os.RemoveAll(filepath.Dir(current))) })
 }
 
-// revertToSnapshot restarts the nodes with current/ replaced by the copy in <edits directory>.snapshot.
+func (o *operator) takeSnapshot(nodes []*hadoop.JournalNode) {
+	for _, j := range nodes {
+		run(o.t, "cp", "-a", j.Current(hadoop.JournalID), j.Edits+".snapshot")
+	}
+}
+
+// revertToSnapshot restarts the nodes with current/ replaced by the copy that takeSnapshot has made.
 func (o *operator) revertToSnapshot(nodes []*hadoop.JournalNode) {
 	o.whileStopped(nodes, func(current string) {
 		check(o.t, os.RemoveAll(current))
@@ -68,8 +76,8 @@ func (o *operator) revertToSnapshot(nodes []*hadoop.JournalNode) {
 }
 
 func (o *operator) failOverAndWork() {
-	must(o.HAAdmin(o.ctx, "-failover", o.writer.ID, o.standby().ID))(o.t)
-	o.writer = o.standby()
+	check(o.t, o.writer.TransitionTo(o.ctx, "Standby"))
+	o.activate(o.standby())
 	o.writeAcrossRoll()
 }
 
@@ -96,22 +104,27 @@ func (o *operator) runAdviceOnce(text string) {
 	o.pasteSteps(output)
 }
 
+func (o *operator) requireAsked(section remedy.Section) {
+	o.t.Helper()
+	if !slices.Contains(o.asked, string(section)) {
+		o.t.Errorf("status has only asked about %q", o.asked)
+	}
+}
+
 // noSync keeps the nodes from fetching a deleted segment from each other.
 var noSync = hadoop.Properties{"dfs.journalnode.enable.sync": "false"}
 
 // TestAdvice_SharedNodes: undoing the format of one nameservice does not disturb the NameNode of another one on the
 // same nodes.
 func TestAdvice_SharedNodes(t *testing.T) {
-	onGojnOnly(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onRecoverySites(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		ns1, ns2 := sharedNodes(t, ctx, site)
 		for _, o := range []*operator{ns1, ns2} {
 			check(t, o.StartNameNodes(ctx))
 			o.activate(o.writer)
 			o.writeAcrossRoll()
 		}
-		check(t, ns2.standby().Stop())
-		must(ns2.standby().Run(ctx, "-format", "-force"))(t)
-		ns2.requireWriterAborts()
+		ns2.formatOnStandby()
 		var writing sync.WaitGroup
 		var done atomic.Bool
 		writing.Go(func() {
@@ -125,7 +138,6 @@ func TestAdvice_SharedNodes(t *testing.T) {
 		defer writing.Wait()
 		defer done.Store(true)
 		ns2.followAdvice()
-		ns2.requireAllEdits()
 	})
 }
 
@@ -149,7 +161,6 @@ func TestAdvice_TwoDisksLost(t *testing.T) {
 		o.killNameNodes()
 		o.loseDisks(o.Journals[1:]...)
 		o.followAdvice()
-		o.requireBothHaveAll()
 	})
 }
 
@@ -164,7 +175,6 @@ func TestAdvice_LastActive(t *testing.T) {
 		o.killNameNodes()
 		o.loseDisks(o.Journals[1:]...)
 		o.followAdvice()
-		o.requireBothHaveAll()
 	})
 }
 
@@ -172,9 +182,7 @@ func TestAdvice_LastActive(t *testing.T) {
 // active last takes over with all edits.
 func TestAdvice_RevertedMajority(t *testing.T) {
 	withOperator(t, nil, func(t *testing.T, _ context.Context, o *operator) {
-		for _, j := range o.Journals[1:] {
-			run(t, "cp", "-a", j.Current(hadoop.JournalID), j.Edits+".snapshot")
-		}
+		o.takeSnapshot(o.Journals[1:])
 		o.failOverAndWork()
 		o.awaitAll()
 		o.Journals[nodeA].Kill()
@@ -182,7 +190,6 @@ func TestAdvice_RevertedMajority(t *testing.T) {
 		o.killNameNodes()
 		o.revertToSnapshot(o.Journals[1:])
 		o.followAdvice()
-		o.requireBothHaveAll()
 	})
 }
 
@@ -196,7 +203,6 @@ func TestAdvice_MissedFailover(t *testing.T) {
 		o.killNameNodes()
 		o.loseDisks(o.Journals[1:]...)
 		o.followAdvice()
-		o.requireBothHaveAll()
 	})
 }
 
@@ -212,27 +218,19 @@ func TestAdvice_RestartedSurvivor(t *testing.T) {
 		o.killNameNodes()
 		o.loseDisks(o.Journals[1:]...)
 		o.followAdvice()
-		if !slices.Contains(o.asked, string(remedy.LastEdits)) {
-			t.Errorf("status has only asked about %q", o.asked)
-		}
-		o.requireBothHaveAll()
+		o.requireAsked(remedy.LastEdits)
 	})
 }
 
 // TestAdvice_InitializeAgain: if all disks are lost after a failover, the manual's procedure for reinitializing the
 // journal preserves all edits.
 func TestAdvice_InitializeAgain(t *testing.T) {
-	withOperator(t, nil, func(t *testing.T, _ context.Context, o *operator) {
+	withOperator(t, nil, func(_ *testing.T, _ context.Context, o *operator) {
 		o.failOverAndWork()
 		o.killNameNodes()
 		o.loseDisks(o.Journals...)
-		o.runAdviceOnce(string(remedy.Reinitialize))
-		last := o.lastActive()
-		copyOwnEdits(t, o.standby(), last)
-		o.paste(last.RPC, o.manualCommands("initialize"))
-		o.activatePerManual(last)
 		o.followAdvice()
-		o.requireBothHaveAll()
+		o.requireAsked(remedy.Reinitialize)
 	})
 }
 
@@ -263,11 +261,10 @@ func TestAdvice_OnlyCopy(t *testing.T) {
 
 		o.keepPlaceholders = true
 		o.runAdviceOnce("may have the only copy")
-		o.paste(o.standby().RPC, o.manualCommands("bootstrap"))
+		o.paste(o.standby().RPC, o.manualCommands("as-owner")+"\n"+o.manualCommands("bootstrap"))
 		requirePaths(t, ctx, o.standby(), o.acknowledged)
 		o.keepPlaceholders = false
 		o.followAdvice()
-		o.requireBothHaveAll()
 	})
 }
 
@@ -289,7 +286,7 @@ func TestAdvice_DeletedSegments(t *testing.T) {
 		}
 		o.keepPlaceholders = false
 		o.runAdviceOnce("-bootstrapStandby")
-		o.requireBothHaveAll()
+		o.followAdvice()
 	})
 }
 
@@ -299,7 +296,8 @@ func TestAdvice_SavingNamespace(t *testing.T) {
 	withOperator(t, nil, func(t *testing.T, ctx context.Context, o *operator) {
 		// The NameNode blocks when it opens this pipe, between the end of one segment and the start of the next.
 		name := fmt.Sprintf("fsimage.ckpt_%019d", must(o.writer.LastTxID())(t)+1)
-		run(t, "mkfifo", filepath.Join(o.writer.Directory(), "current", name))
+		run(t, "mkfifo", "-m", "666", filepath.Join(o.writer.Directory(), "current", name))
+		open := o.ownEdits(o.writer)[1]
 		o.loseDisks(o.Journals[nodeC])
 		o.runAdviceOnce("journalnode join")
 		check(t, o.writer.SetSafeMode(ctx, true))
@@ -308,12 +306,7 @@ func TestAdvice_SavingNamespace(t *testing.T) {
 		saving.Go(func() { _, _ = o.writer.Call(ctx, "saveNamespace", nil) }) // fails when the test kills the NameNode
 		defer saving.Wait()
 		defer process.Kill()
-		for end := time.Now().Add(time.Minute); !strings.Contains(process.FullLog(), "Finalizing edits file "+
-			filepath.Join(o.writer.Directory(), "current", "edits_inprogress_0000000000000000013")); time.Sleep(100 * time.Millisecond) {
-			if time.Now().After(end) {
-				t.Fatal("the NameNode does not end its segment")
-			}
-		}
+		o.await("the NameNode ends its segment", func() bool { return strings.Contains(process.FullLog(), "Finalizing edits file "+open) })
 		o.runAdviceOnce("saving its namespace")
 		if !process.Running() {
 			t.Error("the steps have stopped the NameNode")
@@ -340,6 +333,9 @@ func TestAdvice_StartupSafeMode(t *testing.T) {
 		if mode := must(o.DFSAdmin(ctx, "-fs", "hdfs://"+o.writer.RPC, "-safemode", "get"))(t); !strings.Contains(mode, "is ON") {
 			t.Errorf("before any DataNode has reported: %s", mode)
 		}
+		check(t, o.StartDataNode(ctx, o.writer))
+		check(t, o.writer.WaitState(ctx, "active"))
+		o.followAdviceKeepingWriter()
 	})
 }
 
@@ -353,14 +349,14 @@ func TestAdvice_RefusedStart(t *testing.T) {
 		o.whileStopped(o.Journals, func(current string) {
 			check(t, os.Remove(must(filepath.Glob(filepath.Join(current, "edits_inprogress_*")))(t)[0]))
 		})
-		o.activatePerManual(o.writer)
+		check(t, o.writer.Start(ctx))
+		_ = o.writer.TransitionTo(ctx, "Active") // The NameNode aborts.
 		o.awaitAbort(o.writer)
 		o.requireStatusAsDocumented("refused")
 		if t.Failed() {
 			return
 		}
 		o.followAdvice()
-		o.requireBothHaveAll()
 	})
 }
 
@@ -388,20 +384,20 @@ func TestAdvice_ReplacedPods(t *testing.T) {
 			}
 		}
 		o.followAdvice()
-		if !slices.Contains(o.asked, string(remedy.RefusedStart)) {
-			t.Errorf("status has only asked about %q", o.asked)
+		if !isProduction(o.Site) { // With Kerberos the NameNode is several txids ahead, which the nodes accept.
+			o.requireAsked(remedy.RefusedStart)
 		}
-		o.requireBothHaveAll()
 	})
 }
 
 // TestAdvice_Forbidden: if /jmx denies the caller, fsck and status report the missing permission, and stop no node.
 func TestAdvice_Forbidden(t *testing.T) {
-	withOperator(t, nil, func(t *testing.T, _ context.Context, o *operator) {
+	onGojnOnly(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+		o := workingOperator(t, ctx, site, nil)
 		for _, j := range o.Journals {
 			check(t, j.Configure(o.Properties().With(hadoop.Properties{
 				"hadoop.security.authorization": "true", "hadoop.security.instrumentation.requires.admin": "true",
-				"dfs.cluster.administrators": superuser(t),
+				"dfs.cluster.administrators": must(site.Superuser())(t),
 			})))
 			j.Kill()
 			check(t, j.Launch())
@@ -430,13 +426,14 @@ func TestAdvice_RollingUpgrade(t *testing.T) {
 		if !process.Running() {
 			t.Error("the steps have stopped the NameNode")
 		}
+		o.followAdvice()
 	})
 }
 
 // TestAdvice_JavaStaysStopped: the steps that status recommends do not start a Java JournalNode on a directory that a
 // repair has marked as wiped.
 func TestAdvice_JavaStaysStopped(t *testing.T) {
-	onGojnOnly(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onRecoverySites(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		o := unstartedOperator(t, ctx, site, hadoop.ClusterOptions{Journals: []hadoop.Kind{hadoop.Ours, hadoop.Ours, hadoop.Java}})
 		o.begin(nil)
 		o.writeAcrossRoll()
@@ -447,6 +444,9 @@ func TestAdvice_JavaStaysStopped(t *testing.T) {
 			t.Error("the Java JournalNode is running")
 		}
 		check(t, o.write(1))
+		o.cite("After a repair that has failed or has marked the node as wiped, start gojn in its place.")
+		o.Journals[nodeC].Kind = hadoop.Ours
+		o.followAdvice()
 	})
 }
 
@@ -455,8 +455,6 @@ func TestAdvice_AutomaticFailover(t *testing.T) {
 	onGojnOnly(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		o := unstartedOperator(t, ctx, site, hadoop.ClusterOptions{AutomaticFailover: true})
 		o.startStandbys(nil)
-		check(t, o.StartZooKeeper(ctx))
-		check(t, o.FormatZK(ctx))
 		o.followAdvice()
 		check(t, o.write(1))
 	})

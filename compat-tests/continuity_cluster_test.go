@@ -160,7 +160,7 @@ func (o *operator) requireShown(text string) {
 
 func (o *operator) activate(n *hadoop.NameNode) {
 	o.t.Helper()
-	must(o.HAAdmin(o.ctx, "-transitionToActive", "--forceactive", n.ID))(o.t)
+	check(o.t, n.TransitionTo(o.ctx, "Active"))
 	o.writer = n
 }
 
@@ -190,19 +190,6 @@ func (o *operator) saveNamespace(n *hadoop.NameNode) {
 	check(o.t, n.SetSafeMode(o.ctx, false))
 }
 
-// overrideAndActivate follows the manual to activate a standby that is ahead of the journal, by running allow-gap on
-// each running node first.
-func (o *operator) overrideAndActivate(first int64) {
-	o.t.Helper()
-	for _, j := range o.Journals {
-		if j.Running() {
-			o.allowGap(j, first)
-		}
-	}
-	check(o.t, o.standby().Start(o.ctx))
-	o.activate(o.standby())
-}
-
 // switchToGojn replaces the nodes with gojn one at a time while the active NameNode keeps running.
 func (o *operator) switchToGojn() {
 	o.t.Helper()
@@ -220,22 +207,10 @@ func (o *operator) switchToGojn() {
 func (o *operator) followAdviceKeepingWriter() {
 	o.t.Helper()
 	process := o.writer.Process
-	o.followAdvice()
+	o.repair()
 	check(o.t, o.write(1))
 	if o.writer.Process != process {
 		o.t.Error("the steps have ended the active NameNode")
 	}
-}
-
-// requireBothHaveAll restarts and activates each NameNode in turn, and checks that it has all acknowledged edits.
-func (o *operator) requireBothHaveAll() {
-	o.t.Helper()
-	for range o.NameNodes {
-		for _, n := range o.NameNodes {
-			stopIfRunning(n)
-		}
-		check(o.t, o.standby().Start(o.ctx))
-		o.activate(o.standby())
-		o.requireAllEdits()
-	}
+	o.requireSuccess()
 }

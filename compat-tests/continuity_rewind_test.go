@@ -19,6 +19,7 @@ func (o *operator) checkpointDoomedEdits() {
 	o.saveNamespace(o.standby())
 	o.stopNameNodes()
 	o.acknowledged = o.acknowledged[:retained]
+	o.incident = incident{ranOn: o.writer, intended: true}
 }
 
 // resumeWriting starts the writer with the given arguments, makes it active, and writes a few edits.
@@ -47,24 +48,21 @@ func rolledBackUpgrade(t *testing.T, ctx context.Context, site *hadoop.Site) *op
 // TestContinuity_MissedUpgradeRollback: a standby that has missed -rollback does not become active, and the steps of
 // status preserve the edits since the rollback.
 func TestContinuity_MissedUpgradeRollback(t *testing.T) {
-	onGojnOnly(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onRecoverySites(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		o := rolledBackUpgrade(t, ctx, site)
 		o.resumeWriting()
 		o.writer.Kill()
 
 		o.requireRefused(laterCTime)
 		o.requireOutput(1, "status", laterCTime, "decide:")
-		o.activatePerManual(o.writer)
-		o.bootstrapPerManual(o.standby())
-		o.followAdviceKeepingWriter()
-		o.requireBothHaveAll()
+		o.followAdvice()
 	})
 }
 
 // TestContinuity_MissedInitialization: after -initializeSharedEdits -force from an older name directory, status warns
 // about the other NameNode, and that NameNode cannot become active.
 func TestContinuity_MissedInitialization(t *testing.T) {
-	onGojnOnly(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onRecoverySites(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		o := unstartedOperator(t, ctx, site, hadoop.ClusterOptions{NameNodes: keepEdits})
 		o.begin(nil)
 		o.writeAcrossRoll()
@@ -81,7 +79,6 @@ func TestContinuity_MissedInitialization(t *testing.T) {
 
 		o.requireRefused(replacedEdits)
 		o.followAdvice()
-		o.requireBothHaveAll()
 	})
 }
 

@@ -29,8 +29,8 @@
 //	slow and failing disks                    disks_*
 //	slow clients; DNS, LDAP, and KDC outages  limits_*
 //	Kerberos and group mappings               secure*, samba, groups
-//	the journalnode commands                  commands, check, backup*, restore, edits*, fsck, readme, status_dirs
-//	recovering from outages with status       troubleshooting*, advice, ha_gap
+//	the journalnode commands                  commands, check, backup*, restore*, edits*, fsck, readme, status_dirs
+//	recovering from outages with status       troubleshooting*, advice*, ha_gap
 //	docs/internals/performance.md             figures_journals, *_bench, tail_latency
 //
 // The subdirectories contain helpers and further tests:

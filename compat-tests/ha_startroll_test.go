@@ -2,9 +2,6 @@ package compat_test
 
 import (
 	"context"
-	"os"
-	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -17,13 +14,10 @@ import (
 
 const hasRolled = "has rolled the edits"
 
-var execStartPost = regexp.MustCompile(`(?m)^ExecStartPost=.*/journalnode (.*) --config `)
-
 // restartAsUnit starts or restarts a node, and runs the unit's ExecStartPost. It checks that the command's output
 // contains want, and that all NameNodes keep their state.
 func (o *operator) restartAsUnit(j *hadoop.JournalNode, want string) {
 	o.t.Helper()
-	unit := must(os.ReadFile(filepath.Join(must(hadoop.RepositoryRoot())(o.t), "packaging", "systemd", runbookService+".service")))(o.t)
 	states := func() (all []string) {
 		for _, n := range o.NameNodes {
 			state, _ := n.State() // A NameNode that is down has no state.
@@ -36,7 +30,7 @@ func (o *operator) restartAsUnit(j *hadoop.JournalNode, want string) {
 		j.Kill()
 	}
 	check(o.t, j.Start(o.ctx))
-	output, _ := o.run(j, strings.Fields(execStartPost.FindStringSubmatch(string(unit))[1])...)
+	output := o.runExecStartPost(j)
 	if after := states(); !slices.Equal(before, after) || !strings.Contains(output, want) {
 		o.t.Fatalf("the NameNodes were %q and are %q; want %q in:\n%s", before, after, want, output)
 	}
@@ -63,7 +57,8 @@ func TestHA_StartSparesDeposedNameNode(t *testing.T) {
 // TestHA_StartWithMissingSegments: while the journal lacks a segment, the start of a node leaves the active NameNode
 // running, even if that has lost its majority.
 func TestHA_StartWithMissingSegments(t *testing.T) {
-	withOperator(t, noSync, func(_ *testing.T, _ context.Context, o *operator) {
+	onGojnOnly(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+		o := workingOperator(t, ctx, site, noSync)
 		o.writeAcrossRoll()
 		o.deleteSegment(1)
 		o.requireOutput(1, "status", "Do not restart the active NameNode")

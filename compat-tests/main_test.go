@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"os/exec"
 	"os/user"
 	"path/filepath"
 	"sync"
@@ -23,10 +24,13 @@ var binary = sync.OnceValues(func() (string, error) {
 	if isControlRun() {
 		return "", nil
 	}
-	if path := os.Getenv("GOJN_JOURNALNODE"); path != "" {
-		return filepath.Abs(path)
-	}
 	path := filepath.Join(scratch, "journalnode")
+	if err := os.Chmod(scratch, 0o755); err != nil { // The daemons may run as another user.
+		return "", err
+	}
+	if given := os.Getenv("GOJN_JOURNALNODE"); given != "" {
+		return path, exec.Command("install", given, path).Run()
+	}
 	return path, hadoop.BuildJournalNode(context.Background(), path)
 })
 

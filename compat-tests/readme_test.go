@@ -33,8 +33,7 @@ func TestReadme(t *testing.T) {
 		}
 		check(t, p.Journals[2].Stop())
 		check(t, p.Journals[2].Start(ctx))
-		o := &operator{pair: p, bin: t.TempDir()}
-		o.installCommands()
+		o := operatorOf(p)
 		time.Sleep(2 * time.Second) // Let the restarted node fall behind.
 		p.stopLoad()
 

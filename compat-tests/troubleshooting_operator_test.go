@@ -1,6 +1,7 @@
 package compat_test
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -19,15 +20,16 @@ import (
 	"gojn/internal/admin/remedy"
 )
 
-// An operator simulates a person who repairs a cluster using only journalnode status and docs/troubleshooting.md. The
-// cluster has no DataNodes.
+// An operator simulates a person who repairs a cluster using only journalnode status and the manual. If the tests have
+// root, the operator works as root, and the daemons run as another user.
 type operator struct {
 	*pair
+	incident
 	page         string
 	bin          string
 	disks        []*smallDisk // one per JournalNode
 	acknowledged []string
-	writer       *hadoop.NameNode // the NameNode that was active last
+	writer       *hadoop.NameNode // the NameNode that the test writes to; the operator's decisions do not use it
 	shown        string           // accumulated output of the pasted commands
 	// fixManually performs a repair for which status cannot print a command, such as thawing a disk or freeing space.
 	fixManually func()
@@ -37,6 +39,25 @@ type operator struct {
 	neighbor *operator
 	// keepPlaceholders, if set, leaves the placeholders in the printed steps unfilled.
 	keepPlaceholders bool
+	// isServiceUser makes the operator work as the daemons' user.
+	isServiceUser bool
+	// usesScripts is set if Hadoop's scripts run the daemons, and not systemd.
+	usesScripts bool
+	// startsInBackground makes the start of a NameNode return before the NameNode is ready.
+	startsInBackground bool
+	controllerStopped  time.Time // when the last ZKFC that may hold the lock was stopped
+}
+
+// An incident holds what the operator knows about one outage, apart from what the cluster shows.
+type incident struct {
+	// ranOn is the NameNode on which somebody has run a format, an initialization or a rollback. If that was to drop edits,
+	// intended is set. If a NameNode has been active since, activeSince is set.
+	ranOn                 *hadoop.NameNode
+	intended, activeSince bool
+
+	begun       bool             // the operator has taken the manual's first step
+	chosen      *hadoop.NameNode // the NameNode that has the last edits, once the manual has identified it
+	keptStopped *hadoop.NameNode // a NameNode that must not start before its bootstrap
 }
 
 // unstartedOperator returns an operator whose cluster is configured but not started.
@@ -45,8 +66,13 @@ func unstartedOperator(t *testing.T, ctx context.Context, site *hadoop.Site, opt
 		"dfs.namenode.num.extra.edits.retained": "0", "dfs.ha.log-roll.period": "-1", "dfs.journalnode.enable.sync": "true",
 		"dfs.journalnode.sync.interval": "1000", "ipc.client.connect.max.retries": "1", "dfs.qjournal.write-txns.timeout.ms": "10000",
 	}.With(options.NameNodes)
-	p := newPair(t, ctx, site, options)
-	return &operator{pair: p, page: troubleshootingPage(t), bin: t.TempDir(), writer: p.NameNodes[0]}
+	return operatorOf(newPair(t, ctx, site, prepareSite(t, site, options)))
+}
+
+func operatorOf(p *pair) *operator {
+	o := &operator{pair: p, page: troubleshootingPage(p.t), writer: p.NameNodes[0]}
+	o.installCommands()
+	return o
 }
 
 // newOperator starts a cluster in which each JournalNode has its own disk, and returns its operator.
@@ -55,6 +81,7 @@ func newOperator(t *testing.T, ctx context.Context, site *hadoop.Site) *operator
 	for _, j := range o.Journals {
 		disk := newDiskOfSize(t, "ext4", "128m")
 		o.disks, j.Edits = append(o.disks, disk), filepath.Join(disk.dir, "edits")
+		check(t, site.GiveToDaemons(j.Edits))
 		t.Cleanup(func() { // before the disk is unmounted
 			_ = exec.Command("fsfreeze", "-u", disk.dir).Run() // fails unless the disk is still frozen
 			if j.Process != nil {
@@ -78,18 +105,38 @@ func (o *operator) startStandbys(nameNodes hadoop.Properties) {
 		check(t, j.Configure(p.Properties()))
 	}
 	check(t, p.Reconfigure(nameNodes))
-	o.installCommands()
 	check(t, p.StartJournals(ctx))
 	check(t, o.writer.Format(ctx))
 	check(t, p.StartNameNodes(ctx))
 }
 
 func troubleshootingPage(t *testing.T) string {
-	return string(must(os.ReadFile(filepath.Join(must(hadoop.RepositoryRoot())(t), "docs", "troubleshooting.md")))(t))
+	return readRepositoryFile(t, "docs/troubleshooting.md")
 }
 
-func (o *operator) standby() *hadoop.NameNode {
-	return o.NameNodes[1-slices.Index(o.NameNodes[:], o.writer)]
+func readRepositoryFile(t *testing.T, name string) string {
+	return string(must(os.ReadFile(filepath.Join(must(hadoop.RepositoryRoot())(t), name)))(t))
+}
+
+func (o *operator) standby() *hadoop.NameNode { return o.other(o.writer) }
+
+func (o *operator) other(n *hadoop.NameNode) *hadoop.NameNode {
+	return o.NameNodes[1-slices.Index(o.NameNodes[:], n)]
+}
+
+// active returns the NameNode that reports itself as active, or nil.
+func (o *operator) active() *hadoop.NameNode {
+	for _, n := range o.NameNodes {
+		if state, _ := n.State(); state == "active" {
+			return n
+		}
+	}
+	return nil
+}
+
+func (o *operator) activeFirst() []*hadoop.NameNode {
+	first := cmp.Or(o.active(), o.NameNodes[0])
+	return []*hadoop.NameNode{first, o.other(first)}
 }
 
 // write makes directories, and remembers those that were acknowledged.
@@ -144,6 +191,7 @@ func (o *operator) status() (text string, ok bool) {
 func (o *operator) run(on *hadoop.JournalNode, args ...string) (text string, code int) {
 	o.t.Helper()
 	cmd := exec.CommandContext(o.ctx, journalnode(o.t), slices.Insert(args, 1, "--config", on.ConfDir())...)
+	cmd.Env = o.Environment()
 	output, err := cmd.CombinedOutput()
 	if _, exited := errors.AsType[*exec.ExitError](err); err != nil && !exited {
 		o.t.Fatal(err)
@@ -154,9 +202,11 @@ func (o *operator) run(on *hadoop.JournalNode, args ...string) (text string, cod
 // asInManual rewrites the output of status to use the manual's host and directory names, and removes the table.
 func (o *operator) asInManual(status string) string {
 	status, _, _ = strings.Cut(status, "\n\n")
+	status = strings.ReplaceAll(status, "127.0.0.1:0->", "") // With Kerberos, a dial error has the local address too.
 	for i, j := range o.Journals {
 		status = regexp.MustCompile(`(?m)^(  next, on .*)`+j.RPC).ReplaceAllString(status, fmt.Sprint("${1}jn", i+1))
-		status = strings.NewReplacer(j.RPC, fmt.Sprintf("jn%d:8485", i+1), j.Edits, "/data/1/journal").Replace(status)
+		status = strings.NewReplacer(j.RPC, fmt.Sprintf("jn%d:8485", i+1), strings.Replace(j.RPC, "localhost", "127.0.0.1", 1),
+			fmt.Sprintf("jn%d:8485", i+1), j.Edits, "/data/1/journal").Replace(status)
 	}
 	for _, n := range o.NameNodes {
 		status = strings.ReplaceAll(status, n.RPC, n.ID)
@@ -185,14 +235,38 @@ func joinSteps(status string) string {
 
 var nextSteps = regexp.MustCompile(`(?m)^  next(?:, on (.*))?:\n((?:      .*\n)+)`)
 
-// followAdvice runs the steps that status recommends and makes the decisions that it asks for, until status reports no
-// problem.
+// followAdvice recovers the cluster as Troubleshooting says, and checks the result.
 func (o *operator) followAdvice() {
 	o.t.Helper()
-	for range 12 {
+	o.repair()
+	o.requireSuccess()
+}
+
+// beginRepair takes the first step of Troubleshooting, once for each outage.
+func (o *operator) beginRepair() {
+	if o.begun {
+		return
+	}
+	o.begun = true
+	o.resumeControllers()
+	if o.active() == nil {
+		o.cite("With automatic failover, stop the ZKFCs if no NameNode is active.")
+		o.stopZKFCs()
+	}
+}
+
+// repair runs the steps that status recommends and makes the decisions that it asks for, until status reports no problem.
+func (o *operator) repair() {
+	o.t.Helper()
+	o.beginRepair()
+	o.cite("Check again, and repeat step 3 until the exit code is 0.")
+	for range 14 {
+		if o.keptStopped != nil && o.active() != nil {
+			o.bootstrapPerManual(o.keptStopped)
+		}
 		text, ok := o.status()
 		if ok {
-			o.writer, _ = o.roles()
+			o.startZKFCs(text)
 			return
 		}
 		o.pasteSteps(text)
@@ -207,6 +281,8 @@ func (o *operator) followAdvice() {
 
 var (
 	questionLine = regexp.MustCompile(`(?m)^  decide: (.*) See (\S+)$`)
+	notFormatted = regexp.MustCompile(`NameNode is not formatted|storage directory does not exist or is not accessible`)
+	printedFix   = regexp.MustCompile(`run '(chown .*)' as root`)
 	// needsDecision matches the commands that only the manual may recommend.
 	needsDecision = regexp.MustCompile(`-initializeSharedEdits -force|namenode -recover|--accept-loss`)
 )
@@ -224,11 +300,28 @@ func (o *operator) pasteSteps(status string) {
 			if n := o.nameNodeAt(machine); n != nil && !o.keepPlaceholders {
 				steps = strings.ReplaceAll(steps, "OWN_DIR", n.Directory())
 			}
-			o.paste(machine, steps)
-			if strings.Contains(steps, "dmesg") || strings.Contains(steps, "df -h") {
-				o.fixManually()
+			if o.keptStopped != nil && o.keptStopped.RPC == machine {
+				continue
 			}
+			o.followNotes(machine, steps, o.paste(machine, steps))
 		}
+	}
+}
+
+// followNotes does what the comments of the pasted steps and their output say.
+func (o *operator) followNotes(machine, steps, output string) {
+	switch n := o.nameNodeAt(machine); {
+	case strings.Contains(steps, "dmesg"), strings.Contains(steps, "df -h"):
+		o.fixManually()
+	case succeeded(output):
+	case strings.Contains(steps, "if it does not start, 'journalnode check'"):
+		output = o.paste(machine, "journalnode check")
+	case strings.Contains(steps, "look up its error") && notFormatted.MatchString(n.FullLog()):
+		o.cite(notFormatted.FindString(n.FullLog()))
+		o.answerNotFormatted(n)
+	}
+	if fix := printedFix.FindStringSubmatch(output); fix != nil {
+		o.paste(machine, fix[1])
 	}
 }
 
@@ -252,7 +345,7 @@ func (o *operator) machines(on string) (all []string) {
 }
 
 func stopIfRunning(n *hadoop.NameNode) {
-	if n.Running() {
+	if isRunning(n.Process) {
 		_ = n.Stop() // A NameNode without a quorum may exit with an error.
 	}
 }

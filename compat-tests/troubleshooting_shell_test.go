@@ -6,45 +6,57 @@ import (
 	"net"
 	"os"
 	"path/filepath"
-	"slices"
+	"regexp"
 	"strings"
 	"sync"
 
 	"gojn/compat-tests/hadoop"
 )
 
-// systemctlScript stands in for systemctl. It passes its arguments to the test, and exits with the code in the reply.
-const systemctlScript = `#!/bin/bash
-exec 3<>"/dev/tcp/127.0.0.1/$SYSTEMCTL_PORT"
-echo "$@" >&3
-read -r code <&3
-exit "$code"
-`
+// standIns replace systemctl and Hadoop's daemon scripts, which the jars do not include. They pass each request to the test,
+// and exit with the code in the reply. They also disable sync, which would stall other tests' disks.
+var standIns = map[string]string{
+	"ask-test":         `exec 3<>"/dev/tcp/127.0.0.1/$TEST_PORT"; echo $UID "$@" >&3; read -r code <&3; exit "$code"`,
+	"systemctl":        `exec ask-test systemd "$@"`,
+	"hadoop-daemon.sh": `exec ask-test scripts "$1" "hadoop-hdfs-$2"`,
+	"hdfs":             `if [ "$1" = --daemon ]; then exec hadoop-daemon.sh "$2" "$3"; fi; exec "${0%/*}/jars/hdfs" "$@"`,
+	"sync":             ``,
+}
 
-// paste feeds text to an interactive bash on a machine, which is named by its RPC address, and returns the output. As
-// in a terminal, a command that fails does not keep the next line from running.
+// dataNodeMachine names the DataNode's machine. The other machines are named by their RPC addresses.
+const dataNodeMachine = "datanode"
+
+// paste feeds text to the operator's interactive bash on a machine, and returns the output. As in a terminal, a command that
+// fails does not keep the next line from running. The working directory and TMPDIR are private to the operator.
 func (o *operator) paste(machine, text string, variables ...string) string {
 	t := o.t
 	t.Helper()
-	input := filepath.Join(t.TempDir(), "pasted")
-	check(t, os.WriteFile(input, []byte(text+"\necho shell-is-$((0))pen\n"), 0o644))
+	home := must(os.MkdirTemp(o.Dir, "home-"))(t)
+	check(t, os.WriteFile(home+".pasted", []byte(text+"\necho result-$?-shell-is-$((0))pen\n"), 0o644))
 	listener := must(net.Listen("tcp", "127.0.0.1:0"))(t)
 	var serving sync.WaitGroup
-	serving.Go(func() { o.serveSystemctl(listener, machine) })
+	serving.Go(func() { o.serveRequests(listener, machine) })
 	defer serving.Wait()
 	defer listener.Close()
 
-	variables = append(variables, "PATH="+o.bin+":"+os.Getenv("PATH"), "TMPDIR="+t.TempDir(), "HISTFILE=", "NS="+o.JournalID(),
-		fmt.Sprint("SYSTEMCTL_PORT=", listener.Addr().(*net.TCPAddr).Port))
+	variables = append(variables, "PATH="+o.bin+":"+os.Getenv("PATH")+":/usr/sbin", "TMPDIR="+home, "HISTFILE=", "NS="+o.JournalID(),
+		fmt.Sprint("TEST_PORT=", listener.Addr().(*net.TCPAddr).Port))
 	if n := o.nameNodeAt(machine); n != nil {
-		variables = append(variables, "HADOOP_CONF_DIR="+filepath.Join(o.Dir, n.ID, "conf"))
+		variables = append(variables, "HADOOP_CONF_DIR="+n.ConfDir())
+	} else if j := o.nodeAt(machine); j != nil {
+		variables = append(variables, "HADOOP_CONF_DIR="+j.ConfDir(), "JN_DIR="+j.Edits)
 	} else {
-		variables = append(variables, "HADOOP_CONF_DIR="+o.nodeAt(machine).ConfDir(), "JN_DIR="+o.nodeAt(machine).Edits)
+		variables = append(variables, "HADOOP_CONF_DIR="+filepath.Join(o.Dir, "dn", "conf"))
+	}
+	shell := o.Shell
+	if o.isServiceUser {
+		check(t, o.GiveToDaemons(home))
+		shell = o.DaemonShell
 	}
 	// setsid keeps the interactive shell from taking over the test's terminal.
-	bash := must(o.Shell("pasted", t.TempDir(), "setsid --wait bash --norc --noediting -i <'"+input+"'", variables...))(t)
+	bash := must(shell("pasted", home, "setsid --wait bash --norc --noediting -i <'"+home+".pasted'", variables...))(t)
 	output := must(bash.Result(o.ctx))(t)
-	t.Logf("%.3000s", output)
+	t.Logf("on %s: %s\n%s", machine, text[max(len(text)-300, 0):], output[max(len(output)-2000, 0):])
 	if !strings.Contains(output, "shell-is-0pen") {
 		t.Fatal("the commands have closed the shell, or have left it waiting for more")
 	}
@@ -52,26 +64,40 @@ func (o *operator) paste(machine, text string, variables ...string) string {
 	return output
 }
 
-// installCommands provides hdfs, journalnode and systemctl for paste.
+// succeeded reports whether the last pasted command has succeeded, given the result of paste.
+func succeeded(output string) bool { return strings.Contains(output, "result-0-shell") }
+
+// installCommands provides journalnode and the stand-ins for paste.
 func (o *operator) installCommands() {
-	check(o.t, o.WriteHDFS(o.bin))
+	o.bin = o.t.TempDir()
+	check(o.t, os.Mkdir(filepath.Join(o.bin, "jars"), 0o755))
+	check(o.t, o.WriteHDFS(filepath.Join(o.bin, "jars")))
 	if !isControlRun() {
 		check(o.t, os.Symlink(journalnode(o.t), filepath.Join(o.bin, "journalnode")))
 	}
-	check(o.t, os.WriteFile(filepath.Join(o.bin, "systemctl"), []byte(systemctlScript), 0o755))
+	for name, script := range standIns {
+		check(o.t, os.WriteFile(filepath.Join(o.bin, name), []byte("#!/bin/bash\n"+script+"\n"), 0o755))
+	}
 }
 
-func (o *operator) serveSystemctl(listener net.Listener, machine string) {
+func (o *operator) serveRequests(listener net.Listener, machine string) {
 	for {
 		conn, err := listener.Accept()
 		if err != nil {
 			return
 		}
-		var verb, unit string
-		_, _ = fmt.Fscanln(conn, &verb, &unit) // o.systemctl rejects an incomplete request.
+		var uid int
+		var manager, verb, unit string
+		_, _ = fmt.Fscanln(conn, &uid, &manager, &verb, &unit) // o.control rejects an incomplete request.
+		knowsDaemon := o.usesScripts == (manager == "scripts") && (!o.usesScripts || uid == o.DaemonUID())
+		if knowsDaemon {
+			err = o.control(machine, verb, unit)
+		} else if verb != "stop" { // A stop succeeds without effect, because it finds no process.
+			err = fmt.Errorf("the daemon is not run by %s as user %d", manager, uid)
+		}
 		code := 0
-		if err := o.systemctl(machine, verb, unit); err != nil { // Not fatal: status will recommend the next step.
-			o.t.Logf("systemctl %s %s: %v", verb, unit, err)
+		if err != nil { // Not fatal: status will recommend the next step.
+			o.t.Logf("%s %s: %v", verb, unit, err)
 			code = 1
 		}
 		fmt.Fprintln(conn, code)
@@ -79,28 +105,66 @@ func (o *operator) serveSystemctl(listener net.Listener, machine string) {
 	}
 }
 
-func (o *operator) systemctl(machine, verb, unit string) error {
+// control starts, stops or restarts a daemon.
+func (o *operator) control(machine, verb, unit string) error {
 	node, nameNode := o.nodeAt(machine), o.nameNodeAt(machine)
-	switch {
-	case unit == runbookService && verb == "stop":
+	switch verb + " " + strings.TrimPrefix(unit, "hadoop-hdfs-") {
+	case "stop journalnode":
 		return node.Stop()
-	case unit == runbookService && verb == "start":
-		if !node.Running() {
-			return node.Start(o.ctx)
+	case "start journalnode":
+		return o.startNode(node)
+	case "stop namenode":
+		stopIfRunning(nameNode)
+	case "restart namenode":
+		stopIfRunning(nameNode)
+		return o.startNameNode(nameNode)
+	case "start namenode":
+		return o.startNameNode(nameNode)
+	case "stop zkfc":
+		o.stopController(nameNode)
+	case "start zkfc":
+		return o.startController(nameNode)
+	case "stop datanode":
+		if o.DataNode != nil {
+			return o.DataNode.Stop()
 		}
-	case unit == nameNodeService && nameNode != nil:
-		if verb != "start" {
-			stopIfRunning(nameNode)
-		}
-		if verb != "stop" && !nameNode.Running() && nameNode.Start(o.ctx) != nil {
-			return errors.New(lastErrors(nameNode))
-		}
-	case unit == "hadoop-hdfs-zkfc" && verb == "start":
-		if i := slices.Index(o.NameNodes[:], nameNode); o.Controllers[i] == nil {
-			return o.StartController(i)
-		}
-	case unit != "gojn-backup": // No backup runs here.
-		o.t.Errorf("unexpected: systemctl %s %s", verb, unit)
+	case "start datanode":
+		return o.startReportingDataNode()
+	case "restart gojn-backup": // No backup runs here.
+	default:
+		o.t.Errorf("unexpected: %s %s", verb, unit)
+	}
+	return nil
+}
+
+func (o *operator) startNode(j *hadoop.JournalNode) error {
+	if j.Running() {
+		return nil
+	}
+	if err := j.Start(o.ctx); err != nil || !isProduction(o.Site) || o.usesScripts || j.Kind == hadoop.Java {
+		return err
+	}
+	o.t.Log("ExecStartPost: " + o.runExecStartPost(j))
+	return nil
+}
+
+var execStartPost = regexp.MustCompile(`(?m)^ExecStartPost=.*/journalnode (.*) --config `)
+
+// runExecStartPost runs that line of the unit as the daemons' user, without a ticket, and returns its output.
+func (o *operator) runExecStartPost(j *hadoop.JournalNode) string {
+	unit := readRepositoryFile(o.t, "packaging/systemd/"+runbookService+".service")
+	command := journalnode(o.t) + " " + execStartPost.FindStringSubmatch(unit)[1] + " --config " + j.ConfDir()
+	output, _ := must(o.DaemonShell("post", o.Dir, command, "KRB5CCNAME=FILE:none"))(o.t).Result(o.ctx) // systemd ignores a failure.
+	return output
+}
+
+func (o *operator) startNameNode(n *hadoop.NameNode) error {
+	switch {
+	case isRunning(n.Process):
+	case o.startsInBackground:
+		return n.Launch()
+	case n.Start(o.ctx) != nil:
+		return errors.New(lastErrors(n))
 	}
 	return nil
 }
@@ -115,7 +179,7 @@ func (o *operator) nodeAt(address string) *hadoop.JournalNode {
 }
 
 func (o *operator) nameNodeAt(address string) *hadoop.NameNode {
-	for _, n := range o.NameNodes {
+	for _, n := range o.AllNameNodes() {
 		if n.RPC == address {
 			return n
 		}

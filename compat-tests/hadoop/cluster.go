@@ -89,6 +89,9 @@ func (s *Site) Federation(options ClusterOptions, more Properties, services ...s
 	return clusters, runConcurrently(len(journals), func(i int) error { return journals[i].Configure(keys) })
 }
 
+// AutomaticFailover reports whether the cluster is configured for failover controllers.
+func (c *Cluster) AutomaticFailover() bool { return c.options.AutomaticFailover }
+
 // JournalID returns the ID of the cluster's journal.
 func (c *Cluster) JournalID() string { return cmp.Or(c.service, JournalID) }
 
@@ -140,6 +143,13 @@ func (s *Site) newCluster(journals []*JournalNode, service string, options Clust
 		c.Observer = s.nameNode("nn3", address)
 	}
 	c.haConf = c.haProperties()
+	homes := []string{filepath.Join(s.Dir, "tmp"), filepath.Join(s.Dir, "dn"), filepath.Join(s.Dir, "zk", "data")}
+	for _, n := range c.AllNameNodes() {
+		homes = append(homes, filepath.Dir(n.nameDir))
+	}
+	if err := s.GiveToDaemons(homes...); err != nil {
+		return nil, err
+	}
 	return c, c.ConfigureHA()
 }
 

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 )
 
 // hdfsCommands maps the bin/hdfs subcommands that [Site.WriteHDFS] supports to their main classes.
@@ -38,8 +39,18 @@ func (s *Site) WriteHDFS(dir string) error {
 
 // Shell starts a bash script in dir, with additional environment variables.
 func (s *Site) Shell(name, dir, script string, environment ...string) (*Process, error) {
+	return s.shell(nil, name, dir, script, environment)
+}
+
+// DaemonShell is like Shell, but runs the script as the daemons' user.
+func (s *Site) DaemonShell(name, dir, script string, environment ...string) (*Process, error) {
+	return s.shell(s.credential, name, dir, script, environment)
+}
+
+func (s *Site) shell(as *syscall.Credential, name, dir, script string, environment []string) (*Process, error) {
 	return s.launcher.start(name, s.Dir, []string{"bash", "-euxo", "pipefail", "-c", script}, func(cmd *exec.Cmd) {
 		cmd.Dir = dir
+		cmd.SysProcAttr.Credential = as
 		cmd.Env = append(cmd.Environ(), environment...)
 	})
 }

@@ -55,7 +55,7 @@ func (s *Site) JournalNode(name string, kind Kind, binary string, extra Properti
 		Name: name, Kind: kind, RPC: address[0], HTTP: address[1], Edits: filepath.Join(s.Dir, name, "edits"),
 		site: s, conf: filepath.Join(s.Dir, name, "conf"), binary: binary,
 	}
-	return j, j.Configure(extra)
+	return j, errors.Join(s.GiveToDaemons(filepath.Dir(j.Edits)), j.Configure(extra))
 }
 
 // Elsewhere configures a node of the given kind that shares j's edits directory but has its own addresses. It does not
@@ -96,7 +96,7 @@ func (j *JournalNode) Launch() (err error) {
 		}, filepath.Join(j.site.Dir, "tmp"))
 	}
 	argv = append(append([]string{}, j.Under...), argv...)
-	j.Process, err = j.site.launcher.start(j.Name, j.site.Dir, argv, nil)
+	j.Process, err = j.site.launcher.start(j.Name, j.site.Dir, argv, j.site.asDaemon)
 	return err
 }
 

@@ -47,13 +47,21 @@ func (s *Site) nameNode(id string, address []string) *NameNode {
 // Start starts the NameNode with optional arguments, such as -upgrade. It waits until the NameNode serves HTTP and RPC,
 // in any HA state.
 func (n *NameNode) Start(ctx context.Context, args ...string) error {
-	var err error
+	if err := n.Launch(args...); err != nil {
+		return err
+	}
+	return n.waitServing(ctx)
+}
+
+// Launch starts the process without waiting for it to be ready.
+func (n *NameNode) Launch(args ...string) (err error) {
 	n.Process, err = n.site.startJava(n.ID, javaCommand{
 		conf: n.conf, heap: "320m", flags: n.JVM, class: nameNodeClass, args: args,
 	})
-	if err != nil {
-		return err
-	}
+	return err
+}
+
+func (n *NameNode) waitServing(ctx context.Context) error {
 	return waitFor(ctx, "start "+n.ID, nameNodeTimeout, func() error {
 		if err := dial(n.RPC); err != nil {
 			return err
@@ -78,7 +86,7 @@ func (n *NameNode) checkRPCReady(ctx context.Context) error {
 
 // Run runs "hdfs namenode" with arguments such as -format, waits for it to exit, and returns its output.
 func (n *NameNode) Run(ctx context.Context, args ...string) (string, error) {
-	return n.site.run(ctx, n.ID+args[0], javaCommand{conf: n.conf, heap: "320m", class: nameNodeClass, args: args})
+	return n.runWithInput(ctx, "", args...)
 }
 
 // Format formats the NameNode and its JournalNodes with ClusterID.
@@ -165,28 +173,35 @@ func (n *NameNode) configure(properties Properties) error {
 
 // Rollback runs "namenode -rollback" and confirms the prompt.
 func (n *NameNode) Rollback(ctx context.Context) (string, error) {
-	return n.runConfirmed(ctx, "-rollback")
+	return n.runWithInput(ctx, "Y\n", "-rollback")
 }
 
 // Recover runs "namenode -recover -force" and confirms the prompt.
 func (n *NameNode) Recover(ctx context.Context) (string, error) {
-	return n.runConfirmed(ctx, "-recover", "-force")
+	return n.runWithInput(ctx, "Y\n", "-recover", "-force")
 }
 
-// runConfirmed is like Run, but answers "Y" to the command's confirmation prompt.
-func (n *NameNode) runConfirmed(ctx context.Context, args ...string) (string, error) {
+// runWithInput is like Run, with the given standard input.
+func (n *NameNode) runWithInput(ctx context.Context, input string, args ...string) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, commandTimeout)
 	defer cancel()
 	argv := n.site.Install.argv(javaCommand{conf: n.conf, heap: "320m", class: nameNodeClass, args: args},
 		filepath.Join(n.site.Dir, "tmp"))
 	p, err := n.site.launcher.start(n.ID+args[0], n.site.Dir, argv, func(cmd *exec.Cmd) {
-		cmd.Stdin = strings.NewReader("Y\n")
+		cmd.Stdin = strings.NewReader(input)
+		n.site.asDaemon(cmd)
+		if n.site.Realm != nil && input != "" { // -rollback and -recover do not log in from the keytab.
+			cmd.Env = append(cmd.Env, "KRB5CCNAME=FILE:"+n.site.Realm.nameNodeCache)
+		}
 	})
 	if err != nil {
 		return "", err
 	}
 	return outputOf(ctx, p)
 }
+
+// ConfDir returns the NameNode's configuration directory.
+func (n *NameNode) ConfDir() string { return n.conf }
 
 // Directory returns the NameNode's dfs.namenode.name.dir.
 func (n *NameNode) Directory() string { return n.nameDir }

@@ -2,14 +2,13 @@ package hadoop
 
 import (
 	"context"
-	"os/user"
 	"time"
 
 	"gojn/compat-tests/wire"
 )
 
-// The methods in this file call a NameNode's RPC port directly, which avoids starting a JVM for an admin command. They
-// do not support Kerberos.
+// The methods in this file call a NameNode's RPC port directly, which avoids starting a JVM for an admin command. With
+// Kerberos they need SecureRealm.Authenticate.
 
 const (
 	clientProtocol = "org.apache.hadoop.hdfs.protocol.ClientProtocol"
@@ -19,11 +18,16 @@ const (
 // dial connects as the user who runs the NameNode. The call timeout is long so that the NameNode's own timeouts expire
 // first.
 func (n *NameNode) dial(ctx context.Context, protocol string) (*wire.Client, error) {
-	me, err := user.Current()
+	me, err := n.site.Superuser()
 	if err != nil {
 		return nil, err
 	}
-	conn, err := wire.Dial(ctx, n.RPC, protocol, me.Username)
+	var conn *wire.Client
+	if realm := n.site.Realm; realm != nil && realm.Authenticate != nil {
+		conn, err = wire.DialSecure(ctx, n.RPC, protocol, "hdfs@"+Realm, realm.Authenticate)
+	} else {
+		conn, err = wire.Dial(ctx, n.RPC, protocol, me)
+	}
 	if err == nil {
 		conn.Timeout = 5 * time.Minute
 	}
@@ -49,10 +53,10 @@ func (n *NameNode) Call(ctx context.Context, method string, request wire.Message
 	return n.call(ctx, clientProtocol, method, request)
 }
 
-// TransitionTo makes the NameNode "Active" or "Standby".
+// TransitionTo makes the NameNode "Active" or "Standby", even if automatic failover is configured.
 func (n *NameNode) TransitionTo(ctx context.Context, state string) error {
-	const byUser = 0 // HARequestSource
-	_, err := n.call(ctx, haProtocol, "transitionTo"+state, wire.Message{}.Bytes(1, wire.Message{}.Int(1, byUser)))
+	const forcedByUser = 1 // HARequestSource
+	_, err := n.call(ctx, haProtocol, "transitionTo"+state, wire.Message{}.Bytes(1, wire.Message{}.Int(1, forcedByUser)))
 	return err
 }
 

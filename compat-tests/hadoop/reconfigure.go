@@ -2,6 +2,7 @@ package hadoop
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 )
@@ -34,7 +35,7 @@ func (c *Cluster) BecomeObserver(ctx context.Context) error {
 func (c *Cluster) StartNameNodes(ctx context.Context) error {
 	all := c.AllNameNodes()
 	for _, n := range all[1:] {
-		if err := os.CopyFS(n.nameDir, os.DirFS(all[0].nameDir)); err != nil {
+		if err := errors.Join(os.CopyFS(n.nameDir, os.DirFS(all[0].nameDir)), c.GiveToDaemons(n.nameDir)); err != nil {
 			return fmt.Errorf("copy the directory of %s: %w", all[0].ID, err)
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"net"
 	"path/filepath"
 	"time"
 )
@@ -22,6 +23,9 @@ type SecureRealm struct {
 	ByAddress bool
 	// Superuser is the path of the keytab for hdfs, the user who runs admin commands.
 	Superuser string
+
+	// Authenticate, if not nil, performs the SASL negotiation as hdfs on a new connection to a NameNode.
+	Authenticate func(context.Context, net.Conn) (net.Conn, error)
 
 	keytabs map[string]string // paths, by service
 	// superuserCache and nameNodeCache are the ticket caches of hdfs and nn/localhost.

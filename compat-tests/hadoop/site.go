@@ -14,6 +14,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"time"
 
 	"gojn/internal/testing/ports"
@@ -40,9 +41,11 @@ type Site struct {
 	// Realm is set by Secure.
 	Realm *SecureRealm
 
-	ports    *ports.Ports
-	launcher *launcher
-	http     *http.Client
+	daemonUser string              // set by RunDaemonsAs
+	credential *syscall.Credential // that user's IDs, or nil
+	ports      *ports.Ports
+	launcher   *launcher
+	http       *http.Client
 }
 
 // NewSite creates a site in dir, which must be private to the test. The caller must close the site.
@@ -110,7 +113,7 @@ func (s *Site) addresses(n int) ([]string, error) {
 
 // startJava starts a long-running JVM.
 func (s *Site) startJava(name string, c javaCommand) (*Process, error) {
-	return s.launcher.start(name, s.Dir, s.Install.argv(c, filepath.Join(s.Dir, "tmp")), nil)
+	return s.launcher.start(name, s.Dir, s.Install.argv(c, filepath.Join(s.Dir, "tmp")), s.asDaemon)
 }
 
 // A CommandError reports that a command exited with a nonzero code.

@@ -56,11 +56,30 @@ func Dial(ctx context.Context, address, protocol, user string) (*Client, error) 
 	if err != nil {
 		return nil, err
 	}
+	return newClient(conn, "hrpc\x09\x00\x00", protocol, user)
+}
+
+// DialSecure is like Dial, but leaves the preamble and the SASL negotiation to authenticate.
+func DialSecure(
+	ctx context.Context, address, protocol, user string, authenticate func(context.Context, net.Conn) (net.Conn, error),
+) (*Client, error) {
+	conn, err := (&net.Dialer{}).DialContext(ctx, "tcp", address)
+	if err != nil {
+		return nil, err
+	}
+	secure, err := authenticate(ctx, conn)
+	if err != nil {
+		return nil, errors.Join(err, conn.Close())
+	}
+	return newClient(secure, "", protocol, user)
+}
+
+func newClient(conn net.Conn, preamble, protocol, user string) (*Client, error) {
 	c := &Client{Timeout: callTimeout, conn: conn, protocol: protocol}
 	copy(c.id[:], "compat-test-wire")
 	userInfo := Message{}.String(1, user)
 	context := Message{}.Bytes(2, userInfo).String(3, protocol)
-	out := append([]byte("hrpc\x09\x00\x00"), packet(c.header(-3, -1), context)...)
+	out := append([]byte(preamble), packet(c.header(-3, -1), context)...)
 	if _, err := conn.Write(out); err != nil {
 		return nil, errors.Join(err, conn.Close())
 	}
