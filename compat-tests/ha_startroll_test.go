@@ -60,6 +60,7 @@ func TestHA_StartWithMissingSegments(t *testing.T) {
 	onGojnOnly(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		o := workingOperator(t, ctx, site, noSync)
 		o.writeAcrossRoll()
+		o.rollForStandby() // A standby that has not read the segment would abort.
 		o.deleteSegment(1)
 		o.requireOutput(1, "status", "Do not restart the active NameNode")
 		o.restartAsUnit(o.Journals[nodeA], hasRolled)

@@ -155,6 +155,7 @@ func TestRestore_AllDisksLost(t *testing.T) {
 		check(t, o.write(1))
 		o.backUp("")
 		for _, reachable := range []bool{true, false} {
+			o.acknowledged = o.acknowledged[:1] // The backup has no later edits.
 			o.loseNameDirs()
 			o.loseDisks(o.Journals...)
 			for _, j := range o.Journals {

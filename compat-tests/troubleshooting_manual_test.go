@@ -114,8 +114,8 @@ func (o *operator) bootstrapPerManual(n *hadoop.NameNode) {
 		return
 	}
 	output := o.onNameNode(n, o.manualCommands("bootstrap"))
-	if !succeeded(output) && strings.Contains(output, "Permission denied") {
-		o.cite("If the directory is empty or the permission is denied, see NameNode is not formatted.")
+	if !succeeded(output) && regexp.MustCompile("Permission denied|Cannot remove current").MatchString(output) {
+		o.cite("If the directory is empty, or its files cannot be read or removed, see NameNode is not formatted.")
 		o.onNameNode(n, o.manualCommands("give-back")+"\n"+o.manualCommands("bootstrap"))
 	}
 }

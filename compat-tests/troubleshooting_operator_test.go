@@ -281,7 +281,7 @@ func (o *operator) repair() {
 
 var (
 	questionLine = regexp.MustCompile(`(?m)^  decide: (.*) See (\S+)$`)
-	notFormatted = regexp.MustCompile(`NameNode is not formatted|storage directory does not exist or is not accessible`)
+	notFormatted = regexp.MustCompile(`NameNode is not formatted|storage directory does not exist or is not accessible|VERSION \(Permission denied\)`)
 	printedFix   = regexp.MustCompile(`run '(chown .*)' as root`)
 	// needsDecision matches the commands that only the manual may recommend.
 	needsDecision = regexp.MustCompile(`-initializeSharedEdits -force|namenode -recover|--accept-loss`)

@@ -77,6 +77,9 @@ func (a adviser) forNode(n diagnose.Node) Advice {
 			return ask(NotFetched, "%s is not known to download the segments that it lacks. Is dfs.journalnode.enable.sync true there?",
 				n.Address)
 		}
+		if n.Health.Sync.WaitingSegments > 0 { // Only the next edit tells the node that they are committed, and HDFS may be idle.
+			return run("", append(a.roll().Next, onAnyHost(worst).Next...)...)
+		}
 		return onAnyHost(worst)
 	case fault.Damaged:
 		return onAnyHost(worst)
