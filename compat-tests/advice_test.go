@@ -286,6 +286,7 @@ func TestAdvice_DeletedSegments(t *testing.T) {
 		}
 		o.keepPlaceholders = false
 		o.runAdviceOnce("-bootstrapStandby")
+		o.requireOwners()
 		o.followAdvice()
 	})
 }

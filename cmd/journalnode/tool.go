@@ -168,12 +168,15 @@ func (t *tool) becomeOwner(c *admin.Cluster) error {
 	if err != nil {
 		return err
 	}
-	for i, dir := range dirs {
-		if _, err := os.Stat(dir); errors.Is(err, os.ErrNotExist) {
-			dirs[i] = filepath.Dir(dir)
+	var existing []string // The command itself refuses a missing edits directory.
+	for _, dir := range dirs {
+		if _, err := os.Stat(dir); err == nil {
+			existing = append(existing, dir)
+		} else if _, err := os.Stat(filepath.Dir(dir)); err == nil {
+			existing = append(existing, filepath.Dir(dir))
 		}
 	}
-	return owner.Become(dirs...)
+	return owner.Become(existing...)
 }
 
 // checkEditsDirs returns an error if one of the given journals appears to be stored where a different Hadoop release

@@ -1,4 +1,4 @@
-# shellcheck shell=bash disable=SC2016
+# shellcheck shell=bash disable=SC2016 # the inner shell expands $0
 # These are the functions that the steps of a restore use. Blank lines separate them, and each may call only earlier ones.
 # functions.go joins the lines of a function for JSON, so comments may appear only above a function.
 

@@ -15,9 +15,11 @@ const noGroup = 65534
 
 // Become makes the whole process the user who owns the directories, with that user's groups, and gives up root's
 // rights for good. It does nothing unless the process runs as root and another user owns one of the directories.
-// Directories that do not exist are ignored. The command must not continue after an error.
+// A missing directory is an error, so that its owner cannot keep the process root by moving it away for a moment. The
+// command must not continue after an error.
 //
-// The caller must first read whatever only root may read: the site files, the ticket cache, and see [KeepFiles].
+// The caller must first read whatever only root may read: the site files, the ticket cache, and other input
+// (see [KeepFiles]).
 func Become(dirs ...string) error {
 	if os.Geteuid() != rootUID {
 		return nil

@@ -10,7 +10,6 @@ package owner
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"io/fs"
 	"os"
@@ -38,13 +37,11 @@ func ownedBy(path string, info fs.FileInfo) owned {
 	return owned{path, int(stat.Uid), int(stat.Gid)}
 }
 
-// ownerOfAll returns the user other than root who owns some of the directories, or else root. It ignores directories
-// that do not exist.
+// ownerOfAll returns the user other than root who owns some of the directories, or else root.
 func ownerOfAll(dirs []string) (found owned, err error) {
 	for _, dir := range dirs {
 		o, err := ownerOf(dir)
 		switch {
-		case errors.Is(err, fs.ErrNotExist):
 		case err != nil:
 			return found, err
 		case found.uid == rootUID:

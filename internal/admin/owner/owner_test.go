@@ -45,7 +45,7 @@ func TestOwnerOfAll(t *testing.T) {
 		link 0 indirect a/to-root; link 0 loop loop`
 	errtest.Must(t, exec.Command("sh", "-ec", setup).Run())
 	for dirs, want := range map[string]string{
-		"root": "0 <nil>", "missing": "0 <nil>", "root missing a root": "11 <nil>", "root-to-a/ns1": "11 <nil>", "a/own": "11 <nil>",
+		"root": "0 <nil>", "missing": "no such file", "root a root": "11 <nil>", "root-to-a/ns1": "11 <nil>", "a/own": "11 <nil>",
 		"a b": "correct the owners", "loop": "too many levels",
 		"a/to-root": "symbolic link", "a/to-b": "symbolic link", "b/to-a/ns1": "symbolic link", "indirect": "symbolic link",
 	} {
