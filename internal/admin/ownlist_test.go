@@ -62,3 +62,25 @@ func TestNameNodeWithOwnList(t *testing.T) {
 		})
 	}
 }
+
+// TestZKFCDown: a ZKFC is down only if its NameNode needs one, and its configured port refuses connections.
+func TestZKFCDown(t *testing.T) {
+	const automatic, openPort = "dfs.ha.automatic-failover.enabled true ", "dfs.ha.zkfc.port.ns1.a 8020 "
+	for _, test := range []struct {
+		state, keys string
+		want        bool
+	}{
+		{"standby", "", false},
+		{"standby", automatic, true},
+		{"observer", automatic, false},
+		{"active", automatic + openPort, false},
+		{"active", automatic + openPort + "dfs.namenode.servicerpc-address other:8021", true},
+	} {
+		runWithFakeClock(t, test.state, func(t *testing.T) {
+			c := fakeCluster{noRPC: true, nameNode: nodetest.NameNodeBeans{State: test.state}, keys: strings.Fields(test.keys)}.open(t)
+			if n := c.PollNameNodes(t.Context(), ns1)[0]; n.ZKFCDown != test.want {
+				t.Errorf("%s: %+v", test.keys, n)
+			}
+		})
+	}
+}

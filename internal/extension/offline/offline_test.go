@@ -13,6 +13,7 @@ import (
 	"gojn/internal/extension/dirtest"
 	"gojn/internal/extension/fetch"
 	"gojn/internal/extension/offline"
+	"gojn/storage/smallfile"
 	"gojn/storage/vfs"
 )
 
@@ -147,5 +148,22 @@ func TestWipeRemovesAllRecords(t *testing.T) {
 	st.Must(t, offline.WithoutLock(storage.FilesOf(disk.Mem, st.RootDir), st.FixedNow()).Wipe(true, 3))
 	if left, err := storage.ViewOf(disk.Mem, st.RootDir).ListRecords(); err != nil || len(left) > 0 {
 		t.Errorf("the records %v are left: %v", left, err)
+	}
+}
+
+// TestFileOfAnotherUserIsCopied: a repair keeps a copy of a file that it may not link, and that copy survives a power failure.
+func TestFileOfAnotherUserIsCopied(t *testing.T) {
+	segment := storage.Range{First: 4, Last: 6}.Segment()
+	mem := st.Formatted(t).Put("current/"+segment.Name, "corrupt").DurableCopy()
+	r, err := offline.Lock(vfs.Inject(mem, func(op vfs.Op) error {
+		if op.Kind == "link" {
+			return syscall.EPERM
+		}
+		return nil
+	}), st.RootDir, "a test", st.FixedNow())
+	st.Must(t, err)
+	st.Must(t, errors.Join(r.RemoveSegment(segment), r.Close()))
+	if kept, err := smallfile.Read(mem.CrashClone(nil), r.Kept()+"/"+segment.Name); string(kept) != "corrupt" {
+		t.Errorf("%q, %v", kept, err)
 	}
 }
