@@ -90,8 +90,8 @@ func (n *Node) Inspect(j *journal.Journal, start func(task func())) (done <-chan
 // journal is idle.
 func (in *inspection) addTo(h *JournalHealth, s *journal.Snapshot, op string, now time.Time) {
 	h.Newest = in.Newest
-	if in.Denied != nil {
-		h.denied = fault.SegmentDenied.Errorf("a segment cannot be served: %w; correct its owner or mode", in.Denied)
+	if err := inspect.Denied(in.Findings); err != nil {
+		h.denied = fault.SegmentDenied.Errorf("a segment cannot be served: %w; correct its owner or mode", err)
 	}
 	elapsed := now.Sub(in.began)
 	if in.running != nil && elapsed >= in.hangTimeout(op) {

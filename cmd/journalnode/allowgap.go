@@ -21,8 +21,8 @@ A JournalNode rejects a NameNode that appears to have applied edits that were di
 a log segment at txid TXID: the log ends at ...". Use this command only if that NameNode's namespace is the correct one, for example after
 the JournalNodes were restored from a snapshot. If the NameNode has missed a rollback or a format, ALL EDITS SINCE THEN ARE LOST.
 
-Run the command on each JournalNode host or in its container, as root or its user, while the node is running. Then make the NameNode
-active, and follow 'journalnode status': the NameNode must save its namespace, because no other NameNode can read past the gap.
+Run the command on each JournalNode host or in its container, as root or the node's user, while the node is running. Then make the
+NameNode active, and follow 'journalnode status': it must save its namespace, because no other NameNode can read past the gap.
 
 The permission is for this txid only, and survives failed attempts to become active. It expires when the txid is committed, when a segment
 starts at another txid, at a rollback or format, and when the node stops. The exit code is 0 if the node has the permission, and 2 if not.`,

@@ -22,7 +22,7 @@ func joinCommand() *cli.Command {
 		Usage: "add this host's new, replaced or wiped JournalNode to the quorum",
 		UsageText: `journalnode join [--dry-run] [--roll | --no-wait] [--journal NAME]... [--json] [--config DIR]
 
-Run the command on the JournalNode host, as root or its user, before or after the node has started. It formats each journal like those
+Run the command on the node's host, as root or the node's user, before or after the node has started. It formats each journal like those
 of the other nodes, downloads their edit log segments, and waits until a NameNode has started a segment on this node. Only then does the
 node take part in failovers. --roll makes the active NameNode roll its edit log for that purpose, which requires an HDFS superuser. The
 command deletes nothing, and you can run it again after Ctrl-C.

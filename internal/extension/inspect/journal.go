@@ -20,14 +20,18 @@ type Findings struct {
 	// Newest describes the newest segment if its file no longer matches the state in memory. Otherwise its Name is
 	// empty.
 	Newest journal.BadSegment
-	// Denied is non-nil if the node lacks the permission to read a finalized segment.
-	Denied error
 	// Surplus is the time since which the journal has held more edits than NameNodes retain by default. It is zero if
 	// the journal is within that limit.
 	Surplus time.Time
 	// Tried reports whether a test write was attempted, and Writable whether it succeeded.
 	Tried, Writable bool
+
+	denied error
 }
+
+// Denied returns an error if the node lacks the permission to read a finalized segment. It is not a field of Findings,
+// because a public package has an alias of that type.
+func Denied(f Findings) error { return f.denied }
 
 // A Trial controls whether Inspect may write a test file to find out if a disk has recovered from an error.
 type Trial struct {
@@ -64,7 +68,7 @@ func (in *Inspector) Inspect(trial Trial, answered func()) (f Findings) {
 		f.Surplus, _ = in.disk.Modified(seg) // the segment may just have been purged
 	}
 	answered()
-	f.Denied = in.permissions.next(in.disk, in.journal.Published().Segments)
+	f.denied = in.permissions.next(in.disk, in.journal.Published().Segments)
 	in.journal.Hold(func() {
 		if in.journal.Closed() {
 			f = Findings{}
