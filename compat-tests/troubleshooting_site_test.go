@@ -133,10 +133,12 @@ func (o *operator) requireSuccess() {
 	o.t.Helper()
 	o.writer, _ = o.roles()
 	check(o.t, o.write(2))
-	text, ok := o.status()
-	for end := time.Now().Add(15 * time.Second); !ok && time.Now().Before(end); time.Sleep(time.Second) {
-		text, ok = o.status() // A Java JournalNode downloads a missing segment only after the next edit.
-	}
+	var text string
+	var ok bool
+	o.await("status exits with 0", func() bool { // A Java JournalNode downloads a missing segment only after the next edit.
+		text, ok = o.status()
+		return ok
+	})
 	if !ok || strings.Contains(text, "ZKFC") {
 		o.t.Fatalf("after the procedure:\n%s", text)
 	}

@@ -17,6 +17,7 @@
 // These files query JournalNodes:
 //
 //	node.go          the state of one node
+//	querynode.go     the RPC and HTTP queries for that state
 //	quorum.go        polls of all nodes of a journal
 //	snapshot.go      the input for diagnosing a journal
 //	sharedhealth.go  a cache of /health responses
