@@ -160,6 +160,10 @@ var releaseTable = func() map[string]releaseSets {
 		"TestContinuity_Overlap":                 {nil, only34},
 		"TestContinuity_OverlapWithoutActive":    {nil, only34},
 		"TestContinuity_Gap":                     {nil, only34},
+		"TestStatus_DeadActive":                  {only34, every},
+		"TestStatus_StandbyCannotRead":           {nil, every},
+		"TestStatus_NoFalseAlarm":                {nil, every},
+		"TestStatus_NewCluster":                  {nil, both34},
 		"TestStatus_OldList":                     {nil, both34},
 
 		"TestContinuity_InitializedOnTheWrongNameNode": {nil, both34},

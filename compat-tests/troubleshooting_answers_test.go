@@ -64,6 +64,9 @@ func (o *operator) answer(section remedy.Section, question, status string) {
 		o.answerStandbyAhead(o.nameNodeIn(question), o.numberIn(status, `has applied txid (\d+)`))
 	case remedy.Overlap:
 		o.answerOverlap(question, regexp.MustCompile(`edits_\d+-\d+`).FindString(status))
+	case remedy.CannotRead:
+		o.cite("The standby then catches up without a restart.")
+		time.Sleep(2 * time.Second)
 	case remedy.Diverged:
 		o.answerDiverged(o.machines(question))
 	default:

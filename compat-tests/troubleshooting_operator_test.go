@@ -174,9 +174,9 @@ func (o *operator) requireAllEdits() {
 
 // status runs journalnode status with the first JournalNode's configuration. It returns the output and whether the
 // command succeeded.
-func (o *operator) status() (text string, ok bool) {
+func (o *operator) status(flags ...string) (text string, ok bool) {
 	o.t.Helper()
-	args := []string{"status", "--timeout=5s", "--journal", o.JournalID()}
+	args := append([]string{"status", "--timeout=5s", "--journal", o.JournalID()}, flags...)
 	for _, j := range o.Journals { // in a real cluster all serve HTTP on the configured port
 		args = append(args, "--url", "http://"+j.HTTP)
 	}

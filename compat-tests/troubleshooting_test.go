@@ -291,7 +291,8 @@ func TestTroubleshooting_AllSections(t *testing.T) {
 		lived = append(lived, n.name)
 	}
 	lived = append(lived, continuitySections...)
-	lived = append(lived, "refused") // TestAdvice_RefusedStart
+	lived = append(lived, "refused")                    // TestAdvice_RefusedStart
+	lived = append(lived, "dead-active", "cannot-read") // TestStatus_DeadActive, TestStatus_StandbyCannotRead
 	slices.Sort(shown)
 	slices.Sort(lived)
 	if !slices.Equal(shown, lived) {

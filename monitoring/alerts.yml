@@ -97,10 +97,10 @@ groups:
           description: 'Only {{ $value }} JournalNodes accept edits, which is a bare majority.'
           runbook: docs/monitoring.md#journalwithoutsparenode
       - alert: JournalHasNoWriter
-        # A format resets the writer's epoch, so its earlier values count too.
+        # Only a journal that was written within the last day counts, so that a copy such as ns1.bak pages nobody.
         expr: |
           count by (cluster, journal) (gojn_journal_writing == 0) >= cluster_journal:majority:count
-          and max by (cluster, journal) (max_over_time(gojn_journal_writer_epoch[1d])) > 0
+          and max by (cluster, journal) (max_over_time(gojn_journal_writing[1d])) > 0
         for: 10m
         labels:
           severity: critical

@@ -471,14 +471,10 @@ tests:
         values: '1x4 0x7 1x6 0x20'
       - series: 'gojn_journal_writing{job="journalnode", cluster="c", instance="b", journal="ns1"}'
         values: '1x4 0x7 1x6 0x20'
-      - series: 'gojn_journal_writer_epoch{job="journalnode", cluster="c", instance="a", journal="ns1"}'
-        values: '2x40'
       - series: 'up{job="journalnode", cluster="mixed", instance="x"}'
         values: '1x40'
       - series: 'gojn_journal_writing{job="journalnode", cluster="mixed", instance="x", journal="ns1"}'
-        values: '0x40'
-      - series: 'gojn_journal_writer_epoch{job="journalnode", cluster="mixed", instance="x", journal="ns1"}'
-        values: '2x40'
+        values: '1 0x39'
     promql_expr_test:
       - expr: 'count_over_time(ALERTS{alertstate="firing"}[29m])'
         eval_time: 29m

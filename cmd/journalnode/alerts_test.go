@@ -126,9 +126,9 @@ func requireAlerts(ts *testscript.TestScript, promtool string, alerts []string) 
 	for deadline := time.Now().Add(45 * time.Second); ; time.Sleep(time.Second) {
 		var series []object
 		for name, value := range scrapeNodes(ts) {
-			series = append(series, object{"series": name, "values": cmp.Or(before[name], value) + strings.Repeat(" "+value, 15)})
+			series = append(series, object{"series": name, "values": cmp.Or(before[name], value) + strings.Repeat(" "+value, 16)})
 		}
-		query := object{"expr": `group by (alertname) (ALERTS{alertstate="firing"})`, "eval_time": "15m", "exp_samples": expected}
+		query := object{"expr": `group by (alertname) (ALERTS{alertstate="firing"})`, "eval_time": "16m", "exp_samples": expected}
 		test, err := json.Marshal(object{
 			"rule_files": []string{ts.Getenv("REPO") + "/monitoring/alerts.yml"},
 			"tests":      []object{{"interval": "1m", "input_series": series, "promql_expr_test": []object{query}}},

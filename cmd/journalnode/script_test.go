@@ -21,8 +21,8 @@ import (
 
 type scriptCommand = func(ts *testscript.TestScript, neg bool, args []string)
 
-// TestScripts runs the scripts in testdata/script, with $REPO set to the root of the repository. In addition to
-// testscript's built-in commands, a script may use:
+// TestScripts runs the scripts in testdata/script, with $REPO set to the root of the repository, and $CLOSED to an
+// address at which nothing listens. In addition to testscript's built-in commands, a script may use:
 //
 //	exits CODE COMMAND...   run COMMAND and expect the exit code CODE
 //	flip FILE OFFSET        invert a byte
@@ -47,6 +47,7 @@ func scriptParams(t *testing.T, scripts []string) testscript.Params {
 	return testscript.Params{
 		Files: scripts,
 		Setup: func(env *testscript.Env) error {
+			env.Setenv("CLOSED", nodetest.FreePort(t))
 			env.Setenv("PATH", filepath.Dir(executable)+":"+env.Getenv("PATH"))
 			env.Setenv("REPO", repo)
 			env.Values["nodes"] = &scriptNodes{t: env.T().(scriptT).T}

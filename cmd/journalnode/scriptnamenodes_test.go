@@ -21,10 +21,11 @@ import (
 // writer in scriptNodes starts a new segment on all running JournalNodes. The script commands are:
 //
 //	namenodes new N    after "nodes new", configure nn1 ... without starting them; $NN1 ... are their RPC addresses
-//	namenodes ID STATE [safemode] [txid=N] [segment=N] [checkpoint=N] [age=DURATION] [cluster=ID] [list=NODE;...] [names=NODE;...]
+//	namenodes ID STATE [safemode] [stalled] [txid=N] [segment=N] [checkpoint=N] [age=DURATION] [cluster=ID]
+//	    [list=NODE;...] [names=NODE;...]
 //
 // STATE is a state of nodetest.NameNodeBeans, "down", or "noweb" for an active NameNode with only its RPC port open.
-// The age option sets the age of the last checkpoint.
+// The age option sets the age of the last checkpoint. A stalled standby has periods of 0, and has applied nothing for an hour.
 type scriptNameNodes map[string]*scriptNameNode
 
 type scriptNameNode struct {
@@ -43,6 +44,9 @@ func nameNodesCommand(ts *testscript.TestScript, _ bool, args []string) {
 		switch key, value, _ := strings.Cut(arg, "="); key {
 		case "safemode":
 			beans.SafeMode = true
+		case "stalled":
+			beans.SinceLoad = time.Hour
+			beans.Conf = map[string]string{"dfs.ha.log-roll.period": "0", "dfs.ha.tail-edits.period": "0"}
 		case "txid":
 			beans.TxID = int64(mustAtoi(ts, value))
 		case "segment":

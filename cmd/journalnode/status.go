@@ -108,6 +108,9 @@ func quorumSummary(s status.Status) string {
 	inQuorum := s.InQuorum()
 	dependable := s.Dependable()
 	text := fmt.Sprintf("%d of %d nodes receive the active NameNode's edits", inQuorum, len(s.Nodes))
+	if !s.SeesActive() {
+		text = fmt.Sprintf("no NameNode is seen to be active; %d of %d nodes have the last writer's edits", inQuorum, len(s.Nodes))
+	}
 	if s.Idle {
 		text = fmt.Sprintf("no NameNode is writing; %d of %d nodes are ready", dependable, len(s.Nodes))
 	} else if dependable < inQuorum {

@@ -54,6 +54,8 @@ type NameNode struct {
 	ZKFCDown    bool   `json:"-"`
 	// Listens is set if the RPC port accepted a connection.
 	Listens bool `json:"-"`
+	// Unreachable is set if its state is unknown because its machine or process does not respond at all.
+	Unreachable bool `json:"-"`
 
 	// The following fields are set only for an active, standby or observer NameNode. If a query fails, its fields
 	// remain zero and Error gives the reason.
@@ -70,6 +72,8 @@ type NameNode struct {
 	// Segment is the first txid of the segment that the NameNode has open on the JournalNodes, according to itself. It is
 	// set by PollNameNodes, and is 0 if there is no such segment or if it is unknown.
 	Segment storage.TxID `json:"-"`
+	// Tailer is set by PollNameNodes for a standby.
+	Tailer Tailer `json:"-"`
 }
 
 // Name returns the NameNode's ID, or its address if HA is not configured.
@@ -119,6 +123,7 @@ func (c *Cluster) queryNameNode(ctx context.Context, n *NameNode) {
 	wg.Go(func() { n.IP, rpcErr = c.probePort(ctx, n.Address) })
 	var state NameNodeState
 	err := c.NameNodeAttribute(ctx, n.URL, "NameNodeStatus", "State", &state)
+	timedOut := ctx.Err() != nil
 	switch {
 	case errors.Is(err, errNoBean), err == nil && (state == "" || state == "initializing"):
 		n.State = NameNodeStarting
@@ -140,7 +145,11 @@ func (c *Cluster) queryNameNode(ctx context.Context, n *NameNode) {
 		n.State = NameNodeDown
 		err = rpcErr
 	case rpcErr == nil:
+		n.Unreachable = timedOut // The kernel accepts connections for a frozen process too.
 		err = fmt.Errorf("its RPC port is open, but: %w", err)
+	default:
+		op, isNetworkError := errors.AsType[*net.OpError](err)
+		n.Unreachable = timedOut || (isNetworkError && op.Op == "dial")
 	}
 	n.Error = err.Error()
 }
@@ -246,10 +255,11 @@ var errNoBean = errors.New("the NameNode has not loaded its namespace yet")
 // NameNodeAttribute fetches one attribute from /jmx on the NameNode at base, and decodes it into value. Fetching the
 // whole bean could list every DataNode and take the namespace lock.
 func (c *Cluster) NameNodeAttribute(ctx context.Context, base, bean, name string, value any) error {
-	body, status, err := c.getFromNameNode(ctx, base, "/jmx?get=Hadoop:service=NameNode,name="+bean+"::"+name)
+	page, err := c.getFromNameNode(ctx, base, "/jmx?get=Hadoop:service=NameNode,name="+bean+"::"+name)
 	if err != nil {
 		return err
 	}
+	status := page.status
 	errMissing := fmt.Errorf("%s/jmx %w %s (status %d)", base, errNoAttribute, name, status)
 	if status == http.StatusNotFound {
 		return errMissing
@@ -258,7 +268,7 @@ func (c *Cluster) NameNodeAttribute(ctx context.Context, base, bean, name string
 		return fmt.Errorf("%s/jmx did not return the attribute %s (status %d)", base, name, status)
 	}
 	var response struct{ Beans []map[string]json.RawMessage }
-	if err := json.Unmarshal(body, &response); err != nil || response.Beans == nil {
+	if err := json.Unmarshal(page.body, &response); err != nil || response.Beans == nil {
 		return errMissing
 	}
 	if len(response.Beans) == 0 {
@@ -270,18 +280,27 @@ func (c *Cluster) NameNodeAttribute(ctx context.Context, base, bean, name string
 	return nil
 }
 
-func (c *Cluster) getFromNameNode(ctx context.Context, base, page string) (body []byte, status int, err error) {
+type webPage struct {
+	status int
+	date   time.Time // on the server's clock
+	body   []byte
+}
+
+func (c *Cluster) getFromNameNode(ctx context.Context, base, path string) (webPage, error) {
+	var page webPage
 	client, err := c.HTTP(ctx, base)
 	if err != nil {
-		return nil, 0, err
+		return page, err
 	}
-	resp, err := client.Get(ctx, page)
+	client.ServerTime = &page.date
+	resp, err := client.Get(ctx, path)
 	if err != nil {
-		return nil, 0, err
+		return page, err
 	}
 	defer resp.Body.Close()
-	body, err = io.ReadAll(io.LimitReader(resp.Body, 4<<20))
-	return body, resp.StatusCode, err
+	page.status = resp.StatusCode
+	page.body, err = io.ReadAll(io.LimitReader(resp.Body, 4<<20))
+	return page, err
 }
 
 // IsAt reports whether client is the NameNode's IP address. All loopback addresses are considered equal.

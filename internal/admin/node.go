@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"gojn/internal/base/javaerr"
 	"gojn/internal/cluster/peers"
@@ -72,6 +73,8 @@ type Node struct {
 	Overlap *storage.Overlap `json:"-"`
 	// Health is the journal's entry in a gojn node's /health response.
 	Health *servlet.JournalHealth `json:"health,omitempty"`
+	// Clock is the time of the HTTP response on the node's own clock, or zero if it is unknown.
+	Clock time.Time `json:"-"`
 
 	// Storage is the known part of the journal's VERSION file. StorageError explains why a VersionPoller could not get
 	// the rest.
@@ -105,6 +108,9 @@ type Node struct {
 // ErrNotListed explains why the segments of a formatted, reachable node could not be listed.
 var ErrNotListed = errors.New("it lists its segments only by RPC, which on a secure cluster needs a JournalNode's keytab and, for a Java " +
 	"JournalNode, Hadoop 3")
+
+// Since returns the age of a time that the node has reported, or 0 if the age is unknown.
+func (n Node) Since(t time.Time) time.Duration { return elapsed(t, n.Clock) }
 
 // VotingState returns the node's voting state, which determines its role in a failover.
 func (n Node) VotingState() quorum.VotingState {
@@ -179,6 +185,20 @@ func (n Node) NodeJournals() quorum.NodeJournals {
 		s.Last = max(s.Last, n.Segments[count-1].Last)
 	}
 	return quorum.NodeJournals{Name: n.Address, Now: s, Kept: h.Kept}
+}
+
+// withUnreadableEpochs returns the node as Broken if its /jmx has -1 for an epoch. An RPC would have failed, and the node's
+// other numbers mean nothing.
+func (n Node) withUnreadableEpochs() Node {
+	if n.Error != "" || !n.Formatted || (n.Promised >= 0 && n.Writer >= 0) {
+		return n
+	}
+	reason := "its last-promised-epoch or last-writer-epoch file is empty or unreadable"
+	if n.Health != nil {
+		reason = cmp.Or(n.Health.OpenError, reason)
+	}
+	return Node{Peer: n.Peer, Address: n.Address, URL: n.URL, Reachable: true, Kind: n.Kind, Release: n.Release, Version: n.Version,
+		Writing: WritingUnknown, Health: n.Health, Broken: true, Error: reason}
 }
 
 // IsGojn reports whether the node is known to run gojn. Unlike Kind, it also works for a node that cannot open the

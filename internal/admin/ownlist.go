@@ -23,7 +23,7 @@ type OwnList struct {
 	OthersUp int
 }
 
-// PollNameNodes is like QueryNameNodes, but also sets OwnList and Segment.
+// PollNameNodes is like QueryNameNodes, but also sets ZKFCDown, OwnList, Segment and Tailer.
 func (c *Cluster) PollNameNodes(ctx context.Context, j peers.Journal) []NameNode {
 	all := c.QueryNameNodes(ctx, j)
 	ctx, cancel := c.withNameNodeTimeout(ctx)
@@ -35,6 +35,9 @@ func (c *Cluster) PollNameNodes(ctx context.Context, j peers.Journal) []NameNode
 		}
 		if n.AutomaticFailover && n.State != NameNodeObserver {
 			wg.Go(func() { all[i].ZKFCDown = c.refusesConnections(ctx, n.ZKFCAddress) })
+		}
+		if n.State == NameNodeStandby {
+			wg.Go(func() { all[i].Tailer = c.queryTailer(ctx, n) })
 		}
 		wg.Go(func() {
 			var status string
@@ -125,11 +128,11 @@ func parseJournalStatus(status string) (addresses []netip.AddrPort) {
 // the NameNode does not respond, but not if it refuses the request. Comparing IP addresses is not enough: when a host
 // name moves to a new address, as when a pod is replaced, the NameNode follows it but keeps reporting the old address.
 func (c *Cluster) confMayListAll(ctx context.Context, j peers.Journal, n NameNode, nodes []peers.Peer) bool {
-	conf, _, err := c.getFromNameNode(ctx, n.URL, "/conf")
+	conf, err := c.getFromNameNode(ctx, n.URL, "/conf")
 	if err != nil {
 		return true
 	}
-	uris := regexp.MustCompile(`qjournal://[^/<"]*/`+regexp.QuoteMeta(j.ID)+`\b`).FindAllString(string(conf), -1)
+	uris := regexp.MustCompile(`qjournal://[^/<"]*/`+regexp.QuoteMeta(j.ID)+`\b`).FindAllString(string(conf.body), -1)
 	return slices.ContainsFunc(uris, func(uri string) bool {
 		named := peers.NodesOf(uri)
 		return !slices.ContainsFunc(nodes, func(node peers.Peer) bool { return !c.isAmong(ctx, node, named) })

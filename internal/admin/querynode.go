@@ -126,6 +126,7 @@ func (c *Cluster) queryHTTP(ctx context.Context, n *Node, jid string) error {
 	if err != nil {
 		return err
 	}
+	client.ServerTime = &n.Clock
 	n.URL = client.URL
 	n.Reachable = true
 	var info struct {

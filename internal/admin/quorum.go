@@ -91,13 +91,14 @@ func (q Quorum) ignoreRefusedStarts() {
 	}
 }
 
-// Poll queries all nodes of a journal, and detects nodes that are listed twice under different names. It does not treat
-// overlapping segments as an error.
+// Poll queries all nodes of a journal, and detects nodes that are listed twice under different names. Unlike
+// PollForReading, it treats unreadable epochs as an error, but not overlapping segments.
 func (c *Cluster) Poll(ctx context.Context, j peers.Journal) (Quorum, error) {
 	q, err := c.pollAll(ctx, j)
 	var all []peers.Peer
-	for _, n := range q.Nodes {
+	for i, n := range q.Nodes {
 		all = append(all, n.Peer)
+		q.Nodes[i] = n.withUnreadableEpochs()
 	}
 	for i, twin := range c.peers.FindDuplicates(ctx, all, func(i int) string { return q.Nodes[i].processID }) {
 		q.Nodes[i].SameAs = twin.String()

@@ -27,7 +27,7 @@ type Scenario struct {
 // now is the time of all snapshots.
 var now = time.Date(2026, 1, 31, 12, 0, 0, 0, time.UTC)
 
-// shorthands are words that stand for several assignments to a node.
+// shorthands are words that stand for several assignments to a node or a NameNode.
 var shorthands = map[string]string{
 	"empty":       "Segments= Segment=0 Last=0 Writer=0 Writing=no",
 	"unformatted": "empty Formatted=false Votes=false Promised=0 Namespace=",
@@ -39,6 +39,10 @@ var shorthands = map[string]string{
 	"reverted":    "Segments=1-5 Segment=6 Last=7 Writing=no",
 	"wiped":       "finalized Writer=0 Votes=false fault=wiped",
 	"repaired":    "Writer=0 Writing=no Votes=false fault=underRepair",
+	"quiet":       "Clock=0s Health.LastCall.At=7m Health.LastCall.Client=10.0.0.1 Health.WritingSince=7m",
+	"unreachable": "State=unknown Unreachable=true Error=timeout LastTxID=0 ClusterID=",
+	"stalled":     "Tailer.Limit=380s Tailer.SinceLoad=7m Tailer.SinceCheckpoint=7m Tailer.AsksForRolls=true",
+	"stuck":       "stalled LastTxID=5 CheckpointTxID=5",
 	"overlapping": "Listed=false Segments= Overlap.Older=edits_1-5 Overlap.Newer=edits_5-10",
 	"replaced":    "Health.Replaced.User=ann Health.Replaced.Client=10.0.0.9 Health.Replaced.ClusterID=CID-1 Health.Replaced.At=1h",
 	"formatted": "empty replaced Promised=0 Namespace.ID=8 Namespace.ClusterID=CID-2 Health.Kept.0.Holds.NamespaceID=7 " +
@@ -172,6 +176,8 @@ func set(v reflect.Value, text string) {
 		*target = text
 	case *time.Time:
 		*target = now.Add(-must(time.ParseDuration(text)))
+	case *time.Duration:
+		*target = must(time.ParseDuration(text))
 	case *storage.Range:
 		must(fmt.Sscanf(text, "%d-%d", &target.First, &target.Last))
 	case *peers.Peer:

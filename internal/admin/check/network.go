@@ -130,6 +130,9 @@ func (c *checker) checkPeers(ctx context.Context, s *subject, others *peers.Peer
 			s.addf(Warning, "%v", err)
 			continue
 		}
+		if c.belongsElsewhere(ctx, others, j) {
+			continue
+		}
 		for i, twin := range others.FindDuplicates(ctx, all, func(int) string { return "" }) {
 			s.add(Failed, fault.ListedTwice.Errorf("%s is the same node as %s", all[i], twin).WithRemedy(""))
 		}
@@ -144,6 +147,15 @@ func (c *checker) checkPeers(ctx context.Context, s *subject, others *peers.Peer
 			})
 		}
 	}
+}
+
+// belongsElsewhere reports whether j is a journal of other nodes, whose faults do not concern this node.
+func (c *checker) belongsElsewhere(ctx context.Context, others *peers.Peers, j peers.Journal) bool {
+	if !others.ListedOnlyElsewhere(ctx, j.ID) {
+		return false
+	}
+	own, err := c.localVersion(j)
+	return err == nil && own.NamespaceID == 0
 }
 
 // checkJournalExists checks that j exists in a local edits directory. A missing journal is normally a warning. It is a

@@ -2,6 +2,7 @@ package diagnose
 
 import (
 	"slices"
+	"time"
 
 	"github.com/dustin/go-humanize/english"
 
@@ -89,6 +90,16 @@ func (d Diagnosis) NameNodesIn(states ...admin.NameNodeState) []admin.NameNode {
 // NoneActive reports whether NameNodes are configured, and each of them is known not to be active.
 func (d Diagnosis) NoneActive() bool {
 	return len(d.NameNodes) > 0 && len(d.NameNodesIn(admin.NameNodeActive, admin.NameNodeUnknown)) == 0
+}
+
+// SeesActive reports whether a NameNode says that it is active or, if the site files name none, whether one has just called a
+// node. An open segment is not enough, because that of a dead NameNode stays open.
+func (d Diagnosis) SeesActive() bool {
+	if len(d.NameNodes) > 0 {
+		return len(d.NameNodesIn(admin.NameNodeActive)) > 0
+	}
+	silence, known := d.sinceLastCall()
+	return known && silence < 20*time.Second
 }
 
 // HasWriter reports whether there is a writer, a NameNode that currently depends on a majority of the nodes. That

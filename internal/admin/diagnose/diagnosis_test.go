@@ -114,3 +114,17 @@ func TestNodeAppearsBetweenPolls(t *testing.T) {
 		t.Errorf("%+v", d)
 	}
 }
+
+func TestSeesActive(t *testing.T) {
+	for scenario, want := range map[string]bool{
+		"jn123 quiet": true,
+		"nn1 unreachable; jn123 quiet Health.LastCall.At=1s": false,
+		"namenodes; jn123 quiet Health.LastCall.At=1s":       true,
+		"namenodes; jn123 quiet Health.LastCall.At=20s":      false,
+		"namenodes": false,
+	} {
+		if got := Journal(admintest.Parse(scenario).Journals[0]).SeesActive(); got != want {
+			t.Errorf("%s: %t", scenario, got)
+		}
+	}
+}

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"gojn/internal/admin"
+	"gojn/internal/cluster/quorum"
 	"gojn/internal/core/storage"
 	"gojn/servlet"
 )
@@ -137,13 +138,20 @@ func (d Diagnosis) wroteLast(n admin.NameNode) bool {
 }
 
 // findSegmentClosed finds an active NameNode that has lost its majority because nodes have closed its segment, after a
-// restart or an error. Only nodes that still have an in-progress file count. This excludes a NameNode that is saving
-// its namespace, which finalizes its segment first. The finding is marked as transient, because the NameNode may have
-// only just been told to become active.
+// restart or an error. A node counts only if it still has an in-progress file, or never had that segment. This excludes a
+// NameNode that is saving its namespace, which finalizes its segment first. The finding is marked as transient, because the
+// NameNode may have only just been told to become active.
 func findSegmentClosed(d Diagnosis) []Finding {
 	active := d.NameNodesIn(admin.NameNodeActive)
-	closed := d.Count(func(n Node) bool { return n.Writing == admin.WritingNo && n.Segment > 0 && n.Promised == n.Writer })
-	if len(active) == 0 || len(d.Nodes)-closed >= d.Majority {
+	if len(active) == 0 {
+		return nil
+	}
+	closed := d.Count(func(n Node) bool {
+		interrupted := n.Segment > 0 && n.Promised == n.Writer
+		missedStart := n.VotingState() == quorum.VotesWithEdits && n.Last < active[0].Segment
+		return n.Writing == admin.WritingNo && (interrupted || missedStart)
+	})
+	if len(d.Nodes)-closed >= d.Majority {
 		return nil
 	}
 	f := Finding{NameNode: active[0], transient: true}

@@ -45,7 +45,8 @@ func latestHistory(q admin.Quorum) History {
 }
 
 func (d Diagnosis) notes(now time.Time) []string {
-	notes := []string{d.nameNodesNote(), d.zkfcNote(), d.lastCallNote(now), d.checkpointNote(now), d.rollbackNote(now)}
+	notes := append([]string{d.nameNodesNote(), d.zkfcNote()}, d.stuckStandbyNotes()...)
+	notes = append(notes, d.lastCallNote(now), d.checkpointNote(now), d.rollbackNote(now))
 	notes = append(notes, d.versionNotes()...)
 	notes = append(notes, d.formatNote(), d.holesNote())
 	return slices.DeleteFunc(notes, func(note string) bool { return note == "" })

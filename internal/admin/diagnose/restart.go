@@ -82,6 +82,7 @@ func (d Diagnosis) CheckRestart(stops func(Node) bool) Restart {
 	keepsQuorum := quorum.MayStop(len(d.Nodes), dependable, !d.HasWriter())
 	onlyCopies := segmentsOnlyOn(stopping, staying)
 	lostMajority := d.lostOwnMajority(stopping, staying)
+	closed := findSegmentClosed(d)
 	switch {
 	case d.Idle && d.Count(func(n Node) bool { return n.InQuorum && n.Formatted }) == 0: // There is no quorum to protect or wait for.
 		r.Safe = true
@@ -92,6 +93,9 @@ func (d Diagnosis) CheckRestart(stops func(Node) bool) Restart {
 	case keepsQuorum && lostMajority != "":
 		r.Needed = len(stopping) > 0 && d.HasWriter()
 		r.Reason = lostMajority
+	case keepsQuorum && closed != nil:
+		r.Safe = len(stopping) > 0 // No node can save that NameNode, so a pre-stop hook has nothing to wait for.
+		r.Reason = closed[0].Text
 	case keepsQuorum && !d.HasWriter():
 		r.Safe = true
 		r.Reason = "no NameNode is writing"

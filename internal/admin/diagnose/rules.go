@@ -19,13 +19,14 @@ const (
 	Formatted         Cause = "the journal was formatted"             // Undo
 	ForeignNameNode   Cause = "a NameNode belongs to another cluster" // NameNode
 	AllWiped          Cause = "all nodes were wiped"
-	StraySegment      Cause = "a minority has an overlapping segment"  // Nodes, Overlap
-	Overlap           Cause = "two segments of the edit log overlap"   // Nodes, Overlap
-	LostEdits         Cause = "a majority has lost edits or epochs"    // Nodes, Loss
-	MissedRollback    Cause = "a standby has missed a rollback"        // NameNode
-	StandbyAhead      Cause = "a standby is ahead of the journal"      // NameNode; Nodes and Loss if the nodes are suspected
-	Hole              Cause = "no node has some txids"                 // Range, which is the last hole
-	Deposed           Cause = "a deposed NameNode is still active"     // NameNode
+	StraySegment      Cause = "a minority has an overlapping segment" // Nodes, Overlap
+	Overlap           Cause = "two segments of the edit log overlap"  // Nodes, Overlap
+	LostEdits         Cause = "a majority has lost edits or epochs"   // Nodes, Loss
+	MissedRollback    Cause = "a standby has missed a rollback"       // NameNode
+	StandbyAhead      Cause = "a standby is ahead of the journal"     // NameNode; Nodes and Loss if the nodes are suspected
+	Hole              Cause = "no node has some txids"                // Range, which is the last hole
+	Deposed           Cause = "a deposed NameNode is still active"    // NameNode
+	DeadActive        Cause = "the active NameNode seems dead"
 	UndependableNodes Cause = "a NameNode cannot depend on some nodes" // Nodes
 	DeniedSegments    Cause = "some nodes may not read a segment"      // Nodes
 	NamespaceConflict Cause = "the nodes have different namespaces"
@@ -37,6 +38,7 @@ const (
 	RefusedAgain      Cause = "a NameNode keeps missing edits"
 	UnknownWriter     Cause = "an unknown NameNode is writing"
 	NoActive          Cause = "no NameNode is active"
+	StandbyCannotRead Cause = "a standby cannot read" // NameNode
 	NoStandby         Cause = "no standby is running"
 	DegradedNodes     Cause = "some nodes have minor faults" // Nodes
 )
@@ -88,6 +90,7 @@ var rules = []rule{
 	{cause: Hole, find: findHoleWithoutImage, unless: awaitsCopiedFiles, severe: true},
 
 	{cause: Deposed, find: findDeposed},
+	{cause: DeadActive, find: findDeadActive, unless: lacksMajority}, // A JournalNode has often died with the same machine.
 	{cause: UndependableNodes, find: findUndependableNodes},
 	{cause: DeniedSegments, find: findDeniedSegments},
 	{cause: NamespaceConflict, find: findNamespaceConflict},
@@ -100,6 +103,7 @@ var rules = []rule{
 	{cause: UnknownWriter, find: findUnknownWriter, unless: lacksMajority},
 	{cause: NoActive, find: findNoActive, unless: lacksMajority},
 	{cause: Hole, find: findHoleBeforeImage, unless: lacksMajority},
+	{cause: StandbyCannotRead, find: findStandbyCannotRead, unless: lacksMajority},
 	{cause: NoStandby, find: findNoStandby, unless: lacksMajority},
 	{cause: DegradedNodes, find: findDegradedNodes},
 }

@@ -70,6 +70,8 @@ const (
 	LastEdits       Section = "troubleshooting.md#no-node-has-the-last-edits"
 	MissingSegments Section = "troubleshooting.md#segments-are-missing"
 	OldList         Section = "troubleshooting.md#a-namenode-has-an-old-list-of-journalnodes"
+	DeadActive      Section = "troubleshooting.md#the-active-namenode-seems-dead"
+	CannotRead      Section = "troubleshooting.md#a-standby-cannot-read"
 	Diverged        Section = "fsck.md#diverged-edit-logs"
 	CopiedFiles     Section = "monitoring.md#voteerror"
 	NotFetched      Section = "monitoring.md#journalsegmentsmissing"

@@ -110,6 +110,10 @@ func (a adviser) forFinding(f diagnose.Finding) Advice {
 		return ask(RefusedStart, "Why can that NameNode not read the last edits?")
 	case diagnose.UnknownWriter:
 		return ask(StatusCommand, "Are these the current site files of the NameNodes?")
+	case diagnose.DeadActive: // A NameNode that is in safe mode and hidden by a firewall looks the same, so no step is safe.
+		return ask(DeadActive, "Is the machine of each unreachable NameNode switched off? Do not force a failover until you know.")
+	case diagnose.StandbyCannotRead:
+		return askWhyStuck(f.NameNode)
 	case diagnose.NoActive:
 		return a.activate()
 	case diagnose.NoStandby:

@@ -23,7 +23,7 @@ const (
 // NameNode is active or the active one needs a restart, because the next NameNode to become active starts a new segment
 // anyway.
 func (a adviser) roll() Advice {
-	if a.NoneActive() || a.Has(diagnose.SegmentClosed) {
+	if a.NoneActive() || a.Has(diagnose.SegmentClosed, diagnose.RefusedGap, diagnose.RefusedAgain) {
 		return Advice{}
 	}
 	if err := a.CheckRoll(); err != nil {
@@ -162,6 +162,9 @@ func (a adviser) failOver(node diagnose.Node) Advice {
 	}
 	active, _ := a.onlyActive()
 	standbys := slices.DeleteFunc(a.usableStandbys(), func(n admin.NameNode) bool { return n.SafeMode })
+	if stuck := a.StuckStandbys(); len(standbys) == 0 && len(stuck) > 0 {
+		return askWhyStuck(stuck[0])
+	}
 	// A failover would also end a safe mode that the operator has entered.
 	if !active.HasReported() || active.SafeMode || len(standbys) == 0 {
 		return ask(HighPromise, "Only a failover or a restart of the active NameNode brings %s back, and the NameNodes are not known to "+
@@ -180,6 +183,7 @@ func (a adviser) failOver(node diagnose.Node) Advice {
 func (a adviser) activate() Advice {
 	standbys := a.usableStandbys()
 	starting := a.NameNodesIn(admin.NameNodeStarting)
+	stuck := a.StuckStandbys()
 	switch {
 	case a.Dependable() < a.Majority, a.Has(diagnose.UnknownWriter, diagnose.RefusedGap, diagnose.RefusedAgain):
 		return Advice{}
@@ -197,6 +201,8 @@ func (a adviser) activate() Advice {
 		return run("", Step{Command: haadmin(standbys[0]) + " -transitionToActive --forceactive " + shell.Quote(standbys[0].ID)})
 	case len(starting) > 0:
 		return waitForStart(starting[0])
+	case len(stuck) > 0 && len(a.NameNodesIn(admin.NameNodeDown)) == 0:
+		return askWhyStuck(stuck[0])
 	}
 	return a.startNameNodes()
 }
@@ -205,8 +211,6 @@ func (a adviser) activate() Advice {
 // that they had acknowledged. A node that is behind has normally never received the last edits. But if any node is
 // under repair, a node that is behind may instead have been reverted to an older state.
 func (a adviser) majorityMayHaveLostEdits() bool {
-	used := slices.ContainsFunc(a.Nodes, func(n diagnose.Node) bool { return n.Promised > 0 || n.Last > 0 }) ||
-		slices.ContainsFunc(a.NameNodes, func(n admin.NameNode) bool { return n.LastTxID > 0 })
 	repaired := func(n diagnose.Node) bool { return n.HasFaultKind(fault.UnderRepair) }
 	afterRepair := slices.ContainsFunc(a.Nodes, repaired)
 	end := slices.MaxFunc(a.Nodes, byLastTxID).Last
@@ -214,13 +218,21 @@ func (a adviser) majorityMayHaveLostEdits() bool {
 		mayBeReverted := afterRepair && n.Last < end
 		return (votesWithEdits(n) || repaired(n)) && !mayBeReverted
 	})
-	return used && len(a.Nodes)-kept >= a.Majority
+	return a.wasUsed() && len(a.Nodes)-kept >= a.Majority
+}
+
+// wasUsed reports whether anything shows that a NameNode has been active. Epoch 1 shows that only if a node was wiped,
+// because -initializeSharedEdits obtains that epoch too.
+func (a adviser) wasUsed() bool {
+	someWiped := slices.ContainsFunc(a.Nodes, func(n diagnose.Node) bool { return n.VotingState() == quorum.Abstains })
+	showsUse := func(n diagnose.Node) bool { return n.Last > 0 || n.Promised > 1 || (n.Promised > 0 && someWiped) }
+	return slices.ContainsFunc(a.Nodes, showsUse) || slices.ContainsFunc(a.NameNodes, func(n admin.NameNode) bool { return n.LastTxID > 0 })
 }
 
 // usableStandbys returns the standbys that can read the rest of the journal, the best candidate for a takeover first.
 func (a adviser) usableStandbys() []admin.NameNode {
 	standbys := slices.DeleteFunc(a.NameNodesIn(admin.NameNodeStandby), func(n admin.NameNode) bool {
-		return !n.HasReported() || !a.HasAllEditsAfter(n.LastTxID)
+		return !n.HasReported() || !a.HasAllEditsAfter(n.LastTxID) || slices.Contains(a.StuckStandbys(), n)
 	})
 	a.sortByRecency(standbys)
 	return standbys
@@ -251,6 +263,11 @@ func (a adviser) startNameNodes() Advice {
 
 func waitForStart(n admin.NameNode) Advice {
 	return run("", Step{Command: "journalnode status", Note: "when " + n.Name() + " has loaded its namespace"})
+}
+
+func askWhyStuck(n admin.NameNode) Advice {
+	return ask(CannotRead, "Can the host of NameNode %s reach the JournalNodes' HTTP ports, and what does its log report? "+
+		"Do not fail over to it.", n.Name())
 }
 
 func askWhyUnreported(n admin.NameNode) Advice {

@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	// metricsAge is how old the values in a Java node's /jmx may be.
+	// metricsAge is how old the metrics in a Hadoop daemon's /jmx may be.
 	metricsAge = 11 * time.Second
 	// maxConcurrentJournals limits how many journals are polled at the same time.
 	maxConcurrentJournals = 16
@@ -93,19 +93,28 @@ func mayCatchUp(d diagnose.Diagnosis, waited time.Duration) bool {
 
 // diagnoseSettled diagnoses a journal, and retries until the cluster's timeout while a failover in progress could
 // explain the faults. If a purge in progress could explain them, it retries once.
+//
+// A standby that has just finished a long checkpoint seems unable to read until its metrics are refreshed, so that finding
+// must last longer than they do.
 func diagnoseSettled(ctx context.Context, c *admin.Cluster, j peers.Journal) (diagnose.Diagnosis, error) {
 	poll := c.VersionPoller()
 	began := time.Now()
+	metricsAreFresh := false
 	for attempt := 1; ; attempt++ {
 		d, err := diagnoseWith(ctx, c, j, poll)
 		if err != nil {
 			return d, err
 		}
+		pause := admin.PollInterval / 2
 		mayResolve := d.Transient || (attempt == 1 && mayBePurging(d))
-		if d.OK() || !mayResolve || time.Since(began) > c.Timeout() {
+		switch {
+		case d.Has(diagnose.StandbyCannotRead) && !metricsAreFresh:
+			pause = metricsAge - admin.PollInterval // The second poll has taken the rest of that time.
+			metricsAreFresh = true
+		case d.OK() || !mayResolve || time.Since(began) > c.Timeout():
 			return d, nil
 		}
-		if err := admin.Sleep(ctx, admin.PollInterval/2); err != nil {
+		if err := admin.Sleep(ctx, pause); err != nil {
 			return d, err
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"net/http"
 	"net/url"
 	"syscall"
+	"time"
 
 	"gojn/internal/core/storage"
 	"gojn/servlet"
@@ -33,6 +34,8 @@ type Client struct {
 	Identify func(*http.Request) error
 	// Dial opens connections. If it is nil, a net.Dialer is used.
 	Dial func(ctx context.Context, network, address string) (net.Conn, error)
+	// ServerTime, if not nil, receives the Date header of each response. The client must then not be used concurrently.
+	ServerTime *time.Time
 }
 
 // Health fetches /health. A degraded node responds with status 503, which is not treated as an error.
@@ -114,6 +117,9 @@ func (c Client) Get(ctx context.Context, path string) (*http.Response, error) {
 	resp, err := client.Do(req)
 	if err != nil {
 		return nil, c.withHint(err)
+	}
+	if c.ServerTime != nil {
+		*c.ServerTime, _ = http.ParseTime(resp.Header.Get("Date")) // The zero time stands for a missing header.
 	}
 	if identifyErr != nil && (resp.StatusCode == http.StatusUnauthorized || resp.StatusCode == http.StatusForbidden) {
 		_ = resp.Body.Close()

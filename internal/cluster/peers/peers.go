@@ -8,6 +8,7 @@ import (
 	"net/netip"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
 
 	"gojn/internal/config/hadoopconf"
@@ -115,6 +116,31 @@ func (p *Peers) OwnHosts(ctx context.Context) (hosts []string, certain bool) {
 	}
 	slices.Sort(hosts)
 	return slices.Compact(hosts), certain
+}
+
+// ListedOnlyElsewhere reports whether this node has found itself in some list of nodes, but neither its address nor its name
+// there is in a list of journal jid. Those lists may still have an alias that it has not recognized, so the result may affect
+// what the node reports, but never a vote.
+func (p *Peers) ListedOnlyElsewhere(ctx context.Context, jid string) bool {
+	var members, others []Peer
+	for _, q := range p.nodeLists {
+		if q.journalID == jid {
+			members = append(members, q.nodes...)
+		}
+	}
+	isMember := func(a Peer) bool {
+		return slices.ContainsFunc(members, func(b Peer) bool { return a.Port == b.Port && strings.EqualFold(a.Host, b.Host) })
+	}
+	for _, q := range p.nodeLists {
+		others = append(others, slices.DeleteFunc(slices.Clone(q.nodes), isMember)...)
+	}
+	return len(members) > 0 && p.isAmong(ctx, others) && !p.isAmong(ctx, members)
+}
+
+// isAmong reports whether one of the names resolves to this node.
+func (p *Peers) isAmong(ctx context.Context, names []Peer) bool {
+	nodes, _ := p.resolveAll(ctx, names)
+	return slices.ContainsFunc(nodes, func(n node) bool { return n.self })
 }
 
 // Journals returns the distinct journals in the configuration, and any errors in its keys. Each ID is the path of a

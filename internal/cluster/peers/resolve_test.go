@@ -168,3 +168,20 @@ func TestNameExpandsToSeveralNodes(t *testing.T) {
 		t.Errorf("%+v, %v", list, err)
 	}
 }
+
+func TestListedOnlyElsewhere(t *testing.T) {
+	names := newFakeResolver("jn1", "10.0.0.1", "alias", "10.0.0.1", "jn2", "10.0.0.2", "jn4", "10.0.0.4")
+	for _, c := range []struct {
+		ns1, ns2 string
+		want     bool
+	}{
+		{"jn1;jn2", "jn4;gone", true}, {"jn1;jn2", "jn2;jn1:8486", true},
+		{"jn1;jn2", "jn4;JN1", false}, {"jn1;jn2", "jn4;alias", false}, {"gone;jn2", "jn4", false},
+	} {
+		lists := hadoopconf.SharedEdits{BySuffix: map[string]string{"ns1": scheme + c.ns1 + "/ns1", "ns2": scheme + c.ns2 + "/ns2"}}
+		p := newTestPeers(t, Config{SharedEdits: lists, Listen: listening("10.0.0.1:8485"), Resolver: names})
+		if p.ListedOnlyElsewhere(t.Context(), "ns2") != c.want || p.ListedOnlyElsewhere(t.Context(), "unlisted") {
+			t.Errorf("%+v", c)
+		}
+	}
+}

@@ -35,6 +35,11 @@ func (w *Watch) checkDownloads(ctx context.Context, _ time.Duration) time.Durati
 // new connection, and reports whether every reachable peer responded correctly.
 func (w *Watch) TryDownloads(ctx context.Context) bool {
 	journals, _ := w.cfg.Peers.Journals() // The syncer logs configuration errors.
+	for _, l := range w.localJournals() {
+		if w.belongsElsewhere(l) {
+			journals = slices.DeleteFunc(journals, func(j peers.Journal) bool { return j.ID == l.id })
+		}
+	}
 	results := map[peers.Peer]servlet.Download{}
 	ok := true
 	for _, j := range journals {

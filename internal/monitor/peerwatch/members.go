@@ -23,6 +23,9 @@ type membership struct {
 	// nodes is the highest node count seen since startup. The current count may be too low, because a DNS name that
 	// covers all nodes may stop listing those that are down.
 	nodes int
+	// listedElsewhere is the result of [peers.Peers.ListedOnlyElsewhere]. Unlike a poll, it needs no response from the
+	// journal's nodes.
+	listedElsewhere bool
 	// namespaceErr describes how the local namespace differs from that of the majority. It is nil if no mismatch is
 	// known.
 	namespaceErr error
@@ -40,7 +43,11 @@ func (w *Watch) checkMembership(ctx context.Context, last time.Duration) time.Du
 	configured, _ := w.cfg.Peers.Journals() // The syncer logs configuration errors.
 	for _, c := range configured {
 		if list, err := w.cfg.Peers.Of(ctx, c); err == nil {
-			w.updateEntry(c.ID, func(j *cacheEntry) { j.nodes = max(j.nodes, list.Nodes) })
+			elsewhere := w.cfg.Peers.ListedOnlyElsewhere(ctx, c.ID)
+			w.updateEntry(c.ID, func(j *cacheEntry) {
+				j.nodes = max(j.nodes, list.Nodes)
+				j.listedElsewhere = elsewhere
+			})
 		}
 	}
 	if last == 0 {
@@ -115,6 +122,12 @@ func namespaceMismatchFault(s *journal.Snapshot, kept []formatcopy.Record, their
 	return fault.OtherCluster.Errorf("this node can never vote: %s is of namespace %d of cluster %s, and most nodes have namespace %d "+
 		"of cluster %s; correct this node's edits directory, or do as 'journalnode status' says",
 		s.Root, s.Info.NamespaceID, s.Info.ClusterID, theirs.NamespaceID, theirs.ClusterID)
+}
+
+// belongsElsewhere reports whether l is a journal of other nodes, which this node's configuration merely names.
+func (w *Watch) belongsElsewhere(l localJournal) bool {
+	j := w.cached(l.id)
+	return !l.health.Formatted && (j.listedElsewhere || j.hostedElsewhere())
 }
 
 // NodeCount returns the number of JournalNodes configured for the journal, or 0 if the number is unknown.

@@ -37,7 +37,7 @@ func (w *Watch) InQuorum() (list []Journal) {
 			f.writer.None = false
 		}
 		_, unfit := l.health.Faults.First(fault.Unfit)
-		if f.hostedElsewhere() && !unfit {
+		if w.belongsElsewhere(l) && !unfit {
 			continue
 		}
 		yes, kind, reason := f.inQuorum(l)
@@ -154,7 +154,7 @@ func (w *Watch) Health() (list []jnserver.JournalHealth) {
 	for _, l := range w.localJournals() {
 		h := l.health
 		j := w.cached(l.id)
-		if j.hostedElsewhere() && !h.Formatted && len(h.Faults) == 0 {
+		if w.belongsElsewhere(l) && len(h.Faults) == 0 {
 			continue
 		}
 		r := j.currentConflict(h)

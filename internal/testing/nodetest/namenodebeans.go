@@ -21,6 +21,9 @@ type NameNodeBeans struct {
 	// JournalNodes and Names are semicolon-separated JournalNode addresses, reported in NameJournalStatus and in /conf
 	// respectively.
 	JournalNodes, Names string
+	// SinceLoad is reported as MillisSinceLastLoadedEdits. Conf, if not nil, replaces Names in /conf.
+	SinceLoad time.Duration
+	Conf      map[string]string
 }
 
 func (n NameNodeBeans) ServeHTTP(w http.ResponseWriter, r *http.Request) {
@@ -29,12 +32,14 @@ func (n NameNodeBeans) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if n.Segment > 0 {
 		stream = fmt.Sprintf("Writing segment beginning at txid %d. ", n.Segment)
 	}
+	journalStatus := `[{"manager":"QJM to [` + strings.ReplaceAll(n.JournalNodes, ";", ", ") + `]","stream":"` + stream + `"}]`
 	value, known := map[string]any{
-		"NameNodeStatus::State":            n.State,
-		"FSNamesystemState::FSState":       map[bool]string{true: "safeMode", false: "Operational"}[n.SafeMode],
-		"FSNamesystem::LastCheckpointTime": max(n.CheckpointTime.UnixMilli(), 0),
-		"NameNodeInfo::NameJournalStatus":  `[{"manager":"QJM to [` + strings.ReplaceAll(n.JournalNodes, ";", ", ") + `]","stream":"` + stream + `"}]`,
-		"NameNodeInfo::ClusterId":          n.ClusterID,
+		"NameNodeStatus::State":                    n.State,
+		"FSNamesystemState::FSState":               map[bool]string{true: "safeMode", false: "Operational"}[n.SafeMode],
+		"FSNamesystem::LastCheckpointTime":         max(n.CheckpointTime.UnixMilli(), 0),
+		"NameNodeInfo::NameJournalStatus":          journalStatus,
+		"FSNamesystem::MillisSinceLastLoadedEdits": n.SinceLoad.Milliseconds(),
+		"NameNodeInfo::ClusterId":                  n.ClusterID,
 		"NameNodeInfo::JournalTransactionInfo": fmt.Sprintf(`{"LastAppliedOrWrittenTxId":"%d","MostRecentCheckpointTxId":"%d"}`,
 			n.TxID, n.Checkpoint),
 	}[attribute]
@@ -46,6 +51,8 @@ func (n NameNodeBeans) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		w.WriteHeader(http.StatusForbidden)
 	case n.State == "starting":
 		fmt.Fprint(w, `{"beans": []}`)
+	case r.URL.Path == "/conf" && n.Conf != nil:
+		fmt.Fprint(w, SiteXML(n.Conf))
 	case r.URL.Path == "/conf" && n.Names != "":
 		fmt.Fprintf(w, "<value>qjournal://%s/ns1</value>", n.Names)
 	case !known:

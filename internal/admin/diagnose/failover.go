@@ -1,0 +1,122 @@
+package diagnose
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/dustin/go-humanize/english"
+
+	"gojn/internal/admin"
+)
+
+// This file has the rules for a failover that does not happen, or that would fail. Both rest on a stalled standby. Each age
+// is measured on the clock of the machine that reports it, so the clocks need not agree.
+
+// manyUnreadSegments is more segments than the active NameNode finalizes while a healthy standby sleeps.
+const manyUnreadSegments = 10
+
+// findDeadActive finds a NameNode that cannot be reached and has stopped writing. Even an idle NameNode writes whenever a
+// standby asks for a roll. It does not in safe mode, which dfsadmin enters on all NameNodes at once.
+func findDeadActive(d Diagnosis) []Finding {
+	var names []string
+	for _, n := range d.NameNodesIn(admin.NameNodeActive, admin.NameNodeUnknown) {
+		if !n.Unreachable {
+			return nil
+		}
+		names = append(names, n.Name())
+	}
+	sameTxID := func(a, b admin.Node) bool { return a.Last == b.Last }
+	if len(names) == 0 || d.writerStateChanged() || !slices.EqualFunc(d.Polls.First.Nodes, d.Polls.Now.Nodes, sameTxID) {
+		return nil
+	}
+	silence, _ := d.sinceLastCall()
+	for _, standby := range d.NameNodes {
+		if isStalled(standby) && !standby.SafeMode && standby.Tailer.AsksForRolls && silence > standby.Tailer.Limit {
+			return Finding{}.describe("the active NameNode seems dead, and no standby has taken over: %s cannot be reached, and nothing "+
+				"has been written for %v although NameNode %s asks for rolls", joinNames(names), silence.Round(time.Second), standby.Name())
+		}
+	}
+	return nil
+}
+
+// sinceLastCall returns the time since a writer last called a node, or 0 if that is unknown. It ignores the nodes that are
+// behind, which the writer may be unable to reach.
+func (d Diagnosis) sinceLastCall() (_ time.Duration, known bool) {
+	var ages []time.Duration
+	for _, n := range d.Nodes {
+		if n.Health != nil && n.Health.LastCall != nil && n.Lag == 0 {
+			ages = append(ages, n.Since(n.Health.LastCall.At))
+		}
+	}
+	if len(ages) == 0 {
+		return 0, false
+	}
+	return slices.Min(ages), true
+}
+
+// findStandbyCannotRead finds the standbys that do not read finalized segments. A healthy standby reads none while it saves a
+// checkpoint, which may take very long. But it begins no checkpoint unless it has applied an edit since the last one.
+func findStandbyCannotRead(d Diagnosis) []Finding {
+	if findDeadActive(d) != nil { // A standby also reads nothing while it waits for that NameNode to roll.
+		return nil
+	}
+	var findings []Finding
+	for _, n := range d.StuckStandbys() {
+		t := n.Tailer
+		mayBeSaving := n.LastTxID != n.CheckpointTxID || t.SinceCheckpoint <= t.Limit || t.SavesLegacyImage
+		// The open segment must follow an unread one. Its age is then the least time for which that one has been readable.
+		hasOldSegment := func(node Node) bool {
+			return node.Health != nil && node.Segment > n.LastTxID+1 && node.Since(node.Health.WritingSince) > t.Limit
+		}
+		hadTime := slices.ContainsFunc(d.Nodes, hasOldSegment) || (t.AsksForRolls && d.unreadSegments(n) >= manyUnreadSegments)
+		if hadTime && !mayBeSaving {
+			findings = append(findings, Finding{NameNode: n}.describe(
+				"NameNode %s cannot read the edit log, and may abort in a failover: it %s", n.Name(), d.describeStall(n))...)
+		}
+	}
+	return findings
+}
+
+// StuckStandbys returns the stalled standbys that have finalized segments to read. They may be unable to take over. It omits
+// those that need edits which the journal lacks, because other rules report them.
+func (d Diagnosis) StuckStandbys() []admin.NameNode {
+	return slices.DeleteFunc(slices.Clone(d.NameNodes), func(n admin.NameNode) bool {
+		return !isStalled(n) || d.unreadSegments(n) == 0 || !d.HasAllEditsAfter(n.LastTxID)
+	})
+}
+
+func isStalled(n admin.NameNode) bool {
+	return n.State == admin.NameNodeStandby && n.HasReported() && n.Tailer.IsStalled()
+}
+
+func (d Diagnosis) unreadSegments(n admin.NameNode) int {
+	count := 0
+	for _, segment := range d.Polls.Now.Segments() {
+		if segment.Last > n.LastTxID {
+			count++
+		}
+	}
+	return count
+}
+
+func (d Diagnosis) describeStall(n admin.NameNode) string {
+	return fmt.Sprintf("has applied no edits for %v, and has not read %s",
+		n.Tailer.SinceLoad.Round(time.Second), english.Plural(d.unreadSegments(n), "finalized segment", ""))
+}
+
+// stuckStandbyNotes mentions each stuck standby until there is enough evidence for a finding.
+func (d Diagnosis) stuckStandbyNotes() []string {
+	advice := "It may be saving a checkpoint, but do not fail over to it yet"
+	if d.Has(DeadActive) {
+		advice = "It may only be waiting for a roll, but check its log before you make it active"
+	}
+	var notes []string
+	for _, n := range d.StuckStandbys() {
+		if !slices.ContainsFunc(d.Findings, func(f Finding) bool { return f.Cause == StandbyCannotRead && f.NameNode == n }) {
+			notes = append(notes, fmt.Sprintf("NameNode %s %s. %s: see troubleshooting.md#a-standby-cannot-read",
+				n.Name(), d.describeStall(n), advice))
+		}
+	}
+	return notes
+}

@@ -1,0 +1,104 @@
+package admin
+
+import (
+	"context"
+	"encoding/xml"
+	"net/http"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// tailerMargin allows for the time that a roll and a read take, and for the ten seconds for which Hadoop caches metrics.
+const tailerMargin = 20 * time.Second
+
+// A Tailer describes how a standby NameNode follows the edit log (Java EditLogTailer). The durations are measured on the
+// NameNode's own clock, and are 0 if unknown.
+type Tailer struct {
+	// SinceLoad is the time since the standby last applied an edit, or since it became a standby.
+	SinceLoad       time.Duration
+	SinceCheckpoint time.Duration
+	// Limit is twice the time that the standby's settings allow for a roll and a read, plus a margin.
+	Limit        time.Duration
+	AsksForRolls bool
+	// SavesLegacyImage is set if the standby writes a second image after each checkpoint. It reads no edits during that time.
+	SavesLegacyImage bool
+}
+
+// IsStalled reports whether the standby has applied nothing for longer than its settings explain. That alone is no fault: it
+// may be saving a checkpoint, or have nothing to read.
+func (t Tailer) IsStalled() bool { return t.SinceLoad > t.Limit }
+
+// queryTailer returns the state of a standby's tailer. To save a request, it returns the zero value if the standby has just
+// applied an edit.
+func (c *Cluster) queryTailer(ctx context.Context, n NameNode) Tailer {
+	var millis int64
+	err := c.NameNodeAttribute(ctx, n.URL, "FSNamesystem", "MillisSinceLastLoadedEdits", &millis)
+	if err != nil || millis <= tailerMargin.Milliseconds() {
+		return Tailer{}
+	}
+	conf, err := c.getFromNameNode(ctx, n.URL, "/conf")
+	if err != nil || conf.status != http.StatusOK {
+		return Tailer{}
+	}
+	t, ok := parseTailerSettings(conf.body)
+	if !ok {
+		return Tailer{}
+	}
+	t.SinceLoad = time.Duration(millis) * time.Millisecond
+	t.SinceCheckpoint = elapsed(n.LastCheckpoint, conf.date)
+	return t
+}
+
+// elapsed returns the time between two readings of one clock, or 0 if either is unknown.
+func elapsed(from, to time.Time) time.Duration {
+	if from.IsZero() || to.IsZero() {
+		return 0
+	}
+	return to.Sub(from)
+}
+
+// parseTailerSettings extracts the tailer's settings from a NameNode's /conf.
+func parseTailerSettings(page []byte) (_ Tailer, ok bool) {
+	var conf struct {
+		Properties []struct {
+			Name  string `xml:"name"`
+			Value string `xml:"value"`
+		} `xml:"property"`
+	}
+	if err := xml.Unmarshal(page, &conf); err != nil {
+		return Tailer{}, false
+	}
+	const backoffKey = "dfs.ha.tail-edits.period.backoff-max"
+	values := map[string]string{backoffKey: "0"} // Early releases have no backoff.
+	for _, p := range conf.Properties {
+		values[p.Name] = strings.TrimSpace(p.Value)
+	}
+	roll, rollOK := parsePeriod(values["dfs.ha.log-roll.period"])
+	tail, tailOK := parsePeriod(values["dfs.ha.tail-edits.period"])
+	backoff, backoffOK := parsePeriod(values[backoffKey])
+	return Tailer{
+		Limit:            2*(max(roll, 0)+max(tail, backoff, 0)) + tailerMargin,
+		AsksForRolls:     roll >= 0,
+		SavesLegacyImage: values["dfs.namenode.legacy-oiv-image.dir"] != "",
+	}, rollOK && tailOK && backoffOK
+}
+
+var periodUnits = map[string]time.Duration{
+	"ns": time.Nanosecond, "us": time.Microsecond, "ms": time.Millisecond, "s": time.Second, "": time.Second,
+	"m": time.Minute, "h": time.Hour, "d": 24 * time.Hour,
+}
+
+// parsePeriod parses a time whose default unit is seconds (Java Configuration.getTimeDuration). It rejects more than a year,
+// so that sums cannot overflow.
+func parsePeriod(text string) (_ time.Duration, ok bool) {
+	const year = 365 * 24 * time.Hour
+	text = strings.ToLower(text)
+	digits := strings.TrimRight(text, "numshd")
+	unit, known := periodUnits[text[len(digits):]]
+	count, err := strconv.ParseInt(digits, 10, 64)
+	if err != nil || !known || count > int64(year/unit) {
+		return 0, false
+	}
+	return time.Duration(max(count, -1)) * unit, true
+}
