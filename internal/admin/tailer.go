@@ -3,7 +3,6 @@ package admin
 import (
 	"context"
 	"encoding/xml"
-	"net/http"
 	"strconv"
 	"strings"
 	"time"
@@ -38,7 +37,7 @@ func (c *Cluster) queryTailer(ctx context.Context, n NameNode) Tailer {
 		return Tailer{}
 	}
 	conf, err := c.getFromNameNode(ctx, n.URL, "/conf")
-	if err != nil || conf.status != http.StatusOK {
+	if err != nil {
 		return Tailer{}
 	}
 	t, ok := parseTailerSettings(conf.body)

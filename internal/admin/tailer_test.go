@@ -25,6 +25,7 @@ func TestTailerSettings(t *testing.T) {
 		{periods("0", "0ms", backoff, "10s"), Tailer{Limit: 40 * time.Second, AsksForRolls: true}},
 		{periods("-9999999d", "500ms"), Tailer{Limit: 21 * time.Second}},
 		{periods("-1", "1d", "dfs.namenode.legacy-oiv-image.dir", "/oiv"), Tailer{Limit: 48*time.Hour + 20*time.Second, SavesLegacyImage: true}},
+		{periods("365d", "0"), Tailer{Limit: 730*24*time.Hour + 20*time.Second, AsksForRolls: true}},
 		{conf: periods("${roll}", "60")},
 		{conf: periods("120", "")},
 		{conf: periods("120", "60", backoff, "1sm")},
@@ -41,14 +42,18 @@ func TestTailerSettings(t *testing.T) {
 func TestQueryTailer(t *testing.T) {
 	clock := time.Now().Add(-24 * time.Hour).Truncate(time.Second).UTC()
 	for _, test := range []struct {
-		conf map[string]string
-		want Tailer
+		conf       map[string]string
+		sinceLoad  time.Duration
+		checkpoint time.Time
+		want       Tailer
 	}{
-		{periods("-1", "5"), Tailer{SinceLoad: time.Hour, SinceCheckpoint: time.Minute, Limit: 30 * time.Second}},
-		{conf: periods("-1", "soon")},
-		{conf: nil},
+		{periods("-1", "5"), time.Hour, clock.Add(-time.Minute), Tailer{SinceLoad: time.Hour, SinceCheckpoint: time.Minute, Limit: 30 * time.Second}},
+		{periods("-1", "5"), time.Hour, time.Time{}, Tailer{SinceLoad: time.Hour, Limit: 30 * time.Second}},
+		{conf: periods("-1", "5"), sinceLoad: tailerMargin},
+		{conf: periods("-1", "soon"), sinceLoad: time.Hour},
+		{conf: nil, sinceLoad: time.Hour},
 	} {
-		beans := nodetest.NameNodeBeans{State: "standby", CheckpointTime: clock.Add(-time.Minute), SinceLoad: time.Hour, Conf: test.conf}
+		beans := nodetest.NameNodeBeans{State: "standby", CheckpointTime: test.checkpoint, SinceLoad: test.sinceLoad, Conf: test.conf}
 		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			w.Header().Set("Date", clock.Format(http.TimeFormat))
 			beans.ServeHTTP(w, r)

@@ -90,6 +90,9 @@ func describeState(n admin.NameNode) string {
 	if n.LastTxID > 0 {
 		text += fmt.Sprintf(" at txid %d", n.LastTxID)
 	}
+	if n.State == admin.NameNodeStandby && !n.HasReported() { // Hadoop 2.7 reports no metrics while a download hangs.
+		text += fmt.Sprintf(", but whether it reads the edit log is not known (%s)", n.Error)
+	}
 	return text
 }
 

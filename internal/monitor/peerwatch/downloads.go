@@ -36,7 +36,7 @@ func (w *Watch) checkDownloads(ctx context.Context, _ time.Duration) time.Durati
 func (w *Watch) TryDownloads(ctx context.Context) bool {
 	journals, _ := w.cfg.Peers.Journals() // The syncer logs configuration errors.
 	for _, l := range w.localJournals() {
-		if w.belongsElsewhere(l) {
+		if !l.health.Formatted && w.cached(l.id).listedElsewhere {
 			journals = slices.DeleteFunc(journals, func(j peers.Journal) bool { return j.ID == l.id })
 		}
 	}
