@@ -13,7 +13,7 @@ import (
 	"github.com/colinmarc/hdfs/v2"
 
 	"gojn/compat-tests/hadoop"
-	"gojn/compat-tests/workload"
+	"gojn/compat-tests/internal/workload"
 )
 
 // flipReplicas flips one bit in the middle of each block file under dir. A second call restores the files.

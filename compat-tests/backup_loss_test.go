@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"gojn/compat-tests/hadoop"
-	"gojn/compat-tests/workload"
+	"gojn/compat-tests/internal/workload"
 )
 
 // TestBackup_AllIsLost: after all NameNodes and JournalNodes lose their disks, a backup made with --every 10s restores

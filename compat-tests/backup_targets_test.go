@@ -17,7 +17,7 @@ import (
 	"time"
 
 	"gojn/compat-tests/hadoop"
-	"gojn/compat-tests/workload"
+	"gojn/compat-tests/internal/workload"
 	"gojn/internal/testing/nodetest"
 )
 

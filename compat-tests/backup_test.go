@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"gojn/compat-tests/hadoop"
-	"gojn/compat-tests/workload"
+	"gojn/compat-tests/internal/workload"
 )
 
 // keepDeletedBlocks delays the deletion of blocks, to simulate an operator who stops the DataNodes in time.

@@ -18,7 +18,7 @@ import (
 	"time"
 
 	"gojn/compat-tests/hadoop"
-	"gojn/compat-tests/wire"
+	"gojn/compat-tests/internal/wire"
 )
 
 // TestBeans_ChangeLikeJava: after the same calls, each attribute of Hadoop's beans in /jmx that changes on a Java

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"gojn/compat-tests/hadoop"
-	"gojn/compat-tests/wire"
+	"gojn/compat-tests/internal/wire"
 )
 
 // runBareOnBothKinds runs a scenario without NameNodes in parallel subtests: once on gojn nodes, and once on Java

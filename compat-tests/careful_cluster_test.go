@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"gojn/compat-tests/hadoop"
-	"gojn/compat-tests/wire"
-	"gojn/compat-tests/workload"
+	"gojn/compat-tests/internal/wire"
+	"gojn/compat-tests/internal/workload"
 )
 
 // eagerSync makes a node check for missing segments every second.

@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"gojn/compat-tests/hadoop"
-	"gojn/compat-tests/wire"
+	"gojn/compat-tests/internal/wire"
 )
 
 // TestCareful_DirectoryCopiedIn: a node keeps its in-progress segment when its old directory is copied to its new disk

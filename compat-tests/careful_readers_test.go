@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"gojn/compat-tests/hadoop"
-	"gojn/compat-tests/oracle"
-	"gojn/compat-tests/wire"
-	"gojn/compat-tests/workload"
+	"gojn/compat-tests/internal/oracle"
+	"gojn/compat-tests/internal/wire"
+	"gojn/compat-tests/internal/workload"
 )
 
 // slowNodeDelay is a response delay long enough that the other two nodes respond first, even on a busy machine.

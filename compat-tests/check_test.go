@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"gojn/compat-tests/hadoop"
-	"gojn/compat-tests/wire"
+	"gojn/compat-tests/internal/wire"
 	"gojn/internal/testing/nodetest"
 )
 

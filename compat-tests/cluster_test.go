@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"gojn/compat-tests/hadoop"
-	"gojn/compat-tests/oracle"
-	"gojn/compat-tests/wire"
-	"gojn/compat-tests/workload"
+	"gojn/compat-tests/internal/oracle"
+	"gojn/compat-tests/internal/wire"
+	"gojn/compat-tests/internal/workload"
 	"gojn/internal/security/kerberos"
 	"gojn/internal/testing/nodetest"
 )

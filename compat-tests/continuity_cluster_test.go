@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"gojn/compat-tests/hadoop"
-	"gojn/compat-tests/wire"
+	"gojn/compat-tests/internal/wire"
 )
 
 // A callFilter is a proxy between the NameNodes and a JournalNode's RPC port that drops selected calls.

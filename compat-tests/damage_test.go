@@ -13,7 +13,7 @@ import (
 	"testing"
 
 	"gojn/compat-tests/hadoop"
-	"gojn/compat-tests/wire"
+	"gojn/compat-tests/internal/wire"
 )
 
 // A damageCase describes damage to one file of a journal written by a Java JournalNode, and the responses that the next

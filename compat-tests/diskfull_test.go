@@ -17,8 +17,8 @@ import (
 	"time"
 
 	"gojn/compat-tests/hadoop"
-	"gojn/compat-tests/oracle"
-	"gojn/compat-tests/wire"
+	"gojn/compat-tests/internal/oracle"
+	"gojn/compat-tests/internal/wire"
 )
 
 // TestHA_DiskFull: a node with a full disk rejects edits, but still promises epochs, and rejoins the quorum once space

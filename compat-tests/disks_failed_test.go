@@ -13,7 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"gojn/compat-tests/hadoop"
-	"gojn/compat-tests/wire"
+	"gojn/compat-tests/internal/wire"
 	"gojn/storage/vfs/vfstest"
 )
 

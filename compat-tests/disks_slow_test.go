@@ -19,8 +19,8 @@ import (
 	"golang.org/x/sys/unix"
 
 	"gojn/compat-tests/hadoop"
-	"gojn/compat-tests/slowdisk"
-	"gojn/compat-tests/wire"
+	"gojn/compat-tests/internal/slowdisk"
+	"gojn/compat-tests/internal/wire"
 	"gojn/internal/testing/frame"
 	"gojn/internal/testing/nodetest"
 )

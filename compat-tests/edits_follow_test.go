@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"gojn/compat-tests/hadoop"
-	"gojn/compat-tests/workload"
+	"gojn/compat-tests/internal/workload"
 )
 
 // TestEdits_Follow: "edits dump --follow" prints exactly the cluster's final log across rolls, a killed NameNode, a

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"gojn/compat-tests/hadoop"
-	"gojn/compat-tests/wire"
+	"gojn/compat-tests/internal/wire"
 )
 
 // TestRPC_EditsCache: getJournaledEdits responds as in Java on cache hits, on cache misses, and with the cache

@@ -14,8 +14,8 @@ import (
 	"time"
 
 	"gojn/compat-tests/hadoop"
-	"gojn/compat-tests/wire"
-	"gojn/compat-tests/workload"
+	"gojn/compat-tests/internal/wire"
+	"gojn/compat-tests/internal/workload"
 )
 
 // lateRoot is the directory for operations that a fenced NameNode must reject. As in a load, the objects are three

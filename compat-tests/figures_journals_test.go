@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"gojn/compat-tests/hadoop"
-	"gojn/compat-tests/wire"
+	"gojn/compat-tests/internal/wire"
 )
 
 // TestFigures_TenJournals: logs the memory use of gojn and the Java JournalNode with ten journals, without enforcing a

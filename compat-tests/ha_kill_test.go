@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"gojn/compat-tests/hadoop"
-	"gojn/compat-tests/oracle"
+	"gojn/compat-tests/internal/oracle"
 )
 
 // TestHA_JournalsKilled: killing one of three JournalNodes fails no operation and loses no acknowledged edit. Each node

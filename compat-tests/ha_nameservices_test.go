@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"gojn/compat-tests/hadoop"
-	"gojn/compat-tests/oracle"
+	"gojn/compat-tests/internal/oracle"
 )
 
 // TestHA_TwoNameservices: two pairs of NameNodes share three JournalNodes, and each fails over without losing an edit

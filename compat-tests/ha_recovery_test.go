@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"gojn/compat-tests/hadoop"
-	"gojn/compat-tests/oracle"
+	"gojn/compat-tests/internal/oracle"
 )
 
 // TestHA_Recovery: a JournalNode that lacks edits of the open segment downloads them before the NameNode becomes

@@ -11,8 +11,8 @@ import (
 	"testing"
 
 	"gojn/compat-tests/hadoop"
-	"gojn/compat-tests/oracle"
-	"gojn/compat-tests/wire"
+	"gojn/compat-tests/internal/oracle"
+	"gojn/compat-tests/internal/wire"
 )
 
 // killPoints lists the file operations before which the third node is killed, in the syntax of faultfs.KillBefore. All

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"gojn/compat-tests/hadoop"
-	"gojn/compat-tests/oracle"
+	"gojn/compat-tests/internal/oracle"
 )
 
 // TestHA_RollingUpgrade: finalizing a rolling upgrade of the NameNodes loses no acknowledged edit, and rolling it back

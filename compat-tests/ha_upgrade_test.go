@@ -13,8 +13,8 @@ import (
 	"github.com/colinmarc/hdfs/v2"
 
 	"gojn/compat-tests/hadoop"
-	"gojn/compat-tests/oracle"
-	"gojn/compat-tests/workload"
+	"gojn/compat-tests/internal/oracle"
+	"gojn/compat-tests/internal/workload"
 )
 
 // TestHA_Upgrade: -upgrade, -rollback, and -finalizeUpgrade leave the same directories on gojn as on the Java

@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"gojn/compat-tests/hadoop"
-	"gojn/compat-tests/wire"
+	"gojn/compat-tests/internal/wire"
 )
 
 // transferHeaders lists the headers of a successful response that NameNodes, peers, or operators read. Responses have a

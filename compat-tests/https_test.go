@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"gojn/compat-tests/hadoop"
-	"gojn/compat-tests/oracle"
+	"gojn/compat-tests/internal/oracle"
 	"gojn/internal/config/keystore"
 )
 

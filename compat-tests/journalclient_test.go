@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"gojn/compat-tests/hadoop"
-	"gojn/compat-tests/wire"
+	"gojn/compat-tests/internal/wire"
 )
 
 // journalClient calls one JournalNode as the writer of epoch 1.

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"gojn/compat-tests/hadoop"
-	"gojn/compat-tests/oracle"
+	"gojn/compat-tests/internal/oracle"
 )
 
 // These are the indexes of the three JournalNodes, which the tests call A, B, and C.

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"gojn/compat-tests/hadoop"
-	"gojn/compat-tests/wire"
+	"gojn/compat-tests/internal/wire"
 )
 
 // span is the first and the last txid of a segment.

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"gojn/compat-tests/hadoop"
-	"gojn/compat-tests/oracle"
+	"gojn/compat-tests/internal/oracle"
 )
 
 // runNegativeControls lowers promises and removes a transaction on stopped nodes, to verify that the checks detect such

@@ -13,7 +13,7 @@ import (
 	"strings"
 	"testing"
 
-	"gojn/compat-tests/oracle"
+	"gojn/compat-tests/internal/oracle"
 )
 
 // A writerRecord parses the history file of the writers in [TestKill_Quorum] (see QuorumLoad.java), which survives all

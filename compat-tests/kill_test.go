@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"gojn/compat-tests/hadoop"
-	"gojn/compat-tests/wire"
+	"gojn/compat-tests/internal/wire"
 )
 
 // The kill tests repeatedly send SIGKILL to real JournalNode processes at random moments, and compare their files and

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"gojn/compat-tests/hadoop"
-	"gojn/compat-tests/wire"
+	"gojn/compat-tests/internal/wire"
 	"gojn/internal/security/kerberos"
 	"gojn/internal/testing/dnstest"
 )

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"gojn/compat-tests/hadoop"
-	"gojn/compat-tests/wire"
+	"gojn/compat-tests/internal/wire"
 )
 
 // siteLog4j is a customized log4j.properties. Its variables come from JAVA_TOOL_OPTIONS for the Java JournalNode, and

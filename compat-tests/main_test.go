@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"gojn/compat-tests/hadoop"
-	"gojn/compat-tests/slowdisk"
+	"gojn/compat-tests/internal/slowdisk"
 	"gojn/internal/testing/errtest"
 )
 

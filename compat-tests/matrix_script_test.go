@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"gojn/compat-tests/hadoop"
-	"gojn/compat-tests/wire"
+	"gojn/compat-tests/internal/wire"
 )
 
 // step is one call of the error matrix.

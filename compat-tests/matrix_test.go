@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"gojn/compat-tests/hadoop"
-	"gojn/compat-tests/wire"
+	"gojn/compat-tests/internal/wire"
 )
 
 // TestRPC_ErrorMatrix: valid and invalid calls get the same responses, exception classes, and messages as from the Java

@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"gojn/compat-tests/hadoop"
-	"gojn/compat-tests/oracle"
-	"gojn/compat-tests/workload"
+	"gojn/compat-tests/internal/oracle"
+	"gojn/compat-tests/internal/workload"
 )
 
 // maxShown bounds how many problems of one check are printed.

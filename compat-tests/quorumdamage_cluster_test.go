@@ -13,7 +13,7 @@ import (
 	"testing"
 
 	"gojn/compat-tests/hadoop"
-	"gojn/compat-tests/wire"
+	"gojn/compat-tests/internal/wire"
 )
 
 // A damagedCluster has two NameNodes and no DataNode. The NameNode writer writes edits and is then killed. The NameNode

@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"gojn/compat-tests/hadoop"
-	"gojn/compat-tests/wire"
+	"gojn/compat-tests/internal/wire"
 )
 
 // oneGojnTwoJava is a quorum in which A, the node that the tests damage, runs gojn, and B and C run Java.

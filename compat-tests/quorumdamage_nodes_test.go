@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"gojn/compat-tests/hadoop"
-	"gojn/compat-tests/oracle"
-	"gojn/compat-tests/wire"
+	"gojn/compat-tests/internal/oracle"
+	"gojn/compat-tests/internal/wire"
 	"gojn/internal/testing/frame"
 )
 

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"gojn/compat-tests/hadoop"
-	"gojn/compat-tests/wire"
+	"gojn/compat-tests/internal/wire"
 )
 
 // withAndWithoutSync runs a test with the defaults of Hadoop 3.4 and with those of 2.7, where

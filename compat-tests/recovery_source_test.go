@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"gojn/compat-tests/hadoop"
-	"gojn/compat-tests/wire"
+	"gojn/compat-tests/internal/wire"
 )
 
 // TestRecovery_OtherSource: if the source of a recovery is unreachable, the node downloads the segment from a peer that

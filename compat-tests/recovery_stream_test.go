@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"gojn/compat-tests/hadoop"
-	"gojn/compat-tests/oracle"
+	"gojn/compat-tests/internal/oracle"
 )
 
 // A stream consists of Hadoop's QuorumJournalManager and the three JournalNodes that it writes to, usually through

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"gojn/compat-tests/hadoop"
-	"gojn/compat-tests/oracle"
+	"gojn/compat-tests/internal/oracle"
 )
 
 // TestRecovery_Downloads: a node downloads the edits that it lacks during a recovery, and an interrupted download

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"gojn/compat-tests/hadoop"
-	"gojn/compat-tests/wire"
+	"gojn/compat-tests/internal/wire"
 )
 
 // TestReserve_JavaIgnoresIt: a Java JournalNode can use a directory created by gojn and leaves gojn.reserve untouched.

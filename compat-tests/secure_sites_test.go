@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"gojn/compat-tests/hadoop"
-	"gojn/compat-tests/wire"
-	"gojn/compat-tests/workload"
+	"gojn/compat-tests/internal/wire"
+	"gojn/compat-tests/internal/workload"
 )
 
 // TestSecure_SharedPrincipals: a NameNode can read edits from nodes that share the principals jn/CLUSTER and

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"gojn/compat-tests/hadoop"
-	"gojn/compat-tests/oracle"
+	"gojn/compat-tests/internal/oracle"
 )
 
 // TestStream_SameBytes: three gojn nodes and three Java JournalNodes store the same bytes for the same stream of edits.

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"gojn/compat-tests/hadoop"
-	"gojn/compat-tests/oracle"
+	"gojn/compat-tests/internal/oracle"
 )
 
 // compare compares the responses and the directory tree for one state with those of the reference run, model.

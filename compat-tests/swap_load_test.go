@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"gojn/compat-tests/hadoop"
-	"gojn/compat-tests/wire"
+	"gojn/compat-tests/internal/wire"
 )
 
 // loadedTxns is how many transactions must be acknowledged before a node is killed.

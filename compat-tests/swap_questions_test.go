@@ -12,7 +12,7 @@ import (
 	"regexp"
 	"strings"
 
-	"gojn/compat-tests/wire"
+	"gojn/compat-tests/internal/wire"
 )
 
 // A queryResult is a node's response to one labeled query.

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"gojn/compat-tests/hadoop"
-	"gojn/compat-tests/wire"
+	"gojn/compat-tests/internal/wire"
 )
 
 // A swapState is a state in which the node that created a journal (the maker) hands it to another node (the taker). The

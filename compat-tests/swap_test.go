@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"gojn/compat-tests/hadoop"
-	"gojn/compat-tests/oracle"
-	"gojn/compat-tests/wire"
+	"gojn/compat-tests/internal/oracle"
+	"gojn/compat-tests/internal/wire"
 )
 
 // TestSwap_InPlace: a directory in any state can pass from a Java JournalNode to gojn and back, with the same results

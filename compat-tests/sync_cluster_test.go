@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"gojn/compat-tests/hadoop"
-	"gojn/compat-tests/oracle"
+	"gojn/compat-tests/internal/oracle"
 )
 
 // A syncCluster consists of JournalNodes that are configured as peers, and Hadoop's own writer. The last node is the

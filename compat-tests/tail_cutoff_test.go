@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"gojn/compat-tests/hadoop"
-	"gojn/compat-tests/workload"
+	"gojn/compat-tests/internal/workload"
 )
 
 // TestTail_DroppedTransaction: a standby or observer never applies a transaction that a recovery drops. Only one node

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"gojn/compat-tests/hadoop"
-	"gojn/compat-tests/workload"
+	"gojn/compat-tests/internal/workload"
 )
 
 // TestTail_WithBusyNameservice: the standby of an idle nameservice receives its last edit even after another

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"gojn/compat-tests/hadoop"
-	"gojn/compat-tests/wire"
-	"gojn/compat-tests/workload"
+	"gojn/compat-tests/internal/wire"
+	"gojn/compat-tests/internal/workload"
 )
 
 const (

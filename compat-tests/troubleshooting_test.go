@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"gojn/compat-tests/hadoop"
-	"gojn/compat-tests/oracle"
+	"gojn/compat-tests/internal/oracle"
 )
 
 // An outage is a failure that a section of docs/troubleshooting.md describes. The harm function causes it, and returns

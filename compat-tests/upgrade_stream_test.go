@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"gojn/compat-tests/hadoop"
-	"gojn/compat-tests/oracle"
-	"gojn/compat-tests/wire"
+	"gojn/compat-tests/internal/oracle"
+	"gojn/compat-tests/internal/wire"
 )
 
 // upgradeCases holds scripts that Hadoop's QuorumJournalManager runs against three gojn nodes and three Java

@@ -11,7 +11,7 @@ import (
 
 	"google.golang.org/protobuf/encoding/protowire"
 
-	"gojn/compat-tests/wire"
+	"gojn/compat-tests/internal/wire"
 )
 
 // A caller is a Hadoop RPC client with negligible overhead. It encodes requests and decodes responses outside the timed

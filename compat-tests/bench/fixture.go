@@ -10,7 +10,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"gojn/compat-tests/wire"
+	"gojn/compat-tests/internal/wire"
 )
 
 // A fixture is a set of segment files that both sides share through hard links, so that they read the same disk blocks

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"gojn/compat-tests/hadoop"
-	"gojn/compat-tests/wire"
+	"gojn/compat-tests/internal/wire"
 )
 
 // idleJournals is the number of journals on each idle node. Each belongs to a nameservice of the same name.

@@ -18,7 +18,7 @@ import (
 	"time"
 
 	"gojn/compat-tests/hadoop"
-	"gojn/compat-tests/slowdisk"
+	"gojn/compat-tests/internal/slowdisk"
 )
 
 // javaFlags holds the JVM flags for the Java JournalNodes and the NameNodes. It sets a typical heap size; Hadoop's

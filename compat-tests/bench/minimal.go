@@ -14,7 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"gojn/compat-tests/hadoop"
-	"gojn/compat-tests/wire"
+	"gojn/compat-tests/internal/wire"
 )
 
 // baselineKind identifies the side that runs the minimal server.

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"gojn/compat-tests/hadoop"
-	"gojn/compat-tests/wire"
+	"gojn/compat-tests/internal/wire"
 )
 
 // nameNodePrefix is the name prefix of the scenarios that use NameNodes.

@@ -12,7 +12,7 @@ import (
 
 	"google.golang.org/protobuf/encoding/protowire"
 
-	"gojn/compat-tests/wire"
+	"gojn/compat-tests/internal/wire"
 	"gojn/internal/testing/frame"
 )
 

@@ -15,7 +15,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"gojn/compat-tests/wire"
+	"gojn/compat-tests/internal/wire"
 )
 
 // TestAppendFrame: a frame matches the bytes that a real client sent, whether the request is passed whole or in parts.

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"gojn/compat-tests/hadoop"
-	"gojn/compat-tests/wire"
+	"gojn/compat-tests/internal/wire"
 )
 
 // idleAfter is how long a node is left idle before its memory usage is read.

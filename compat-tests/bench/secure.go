@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 
 	"gojn/compat-tests/hadoop"
-	"gojn/compat-tests/wire"
+	"gojn/compat-tests/internal/wire"
 	"gojn/hadooprpc"
 	"gojn/internal/config/krb5conf"
 	"gojn/internal/security/kerberos"

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"gojn/compat-tests/hadoop"
-	"gojn/compat-tests/slowdisk"
-	"gojn/compat-tests/wire"
+	"gojn/compat-tests/internal/slowdisk"
+	"gojn/compat-tests/internal/wire"
 )
 
 const (

@@ -11,7 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"gojn/compat-tests/wire"
+	"gojn/compat-tests/internal/wire"
 )
 
 const (

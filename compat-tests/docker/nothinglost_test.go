@@ -6,8 +6,8 @@ import (
 	"os"
 	"slices"
 
-	"gojn/compat-tests/oracle"
-	"gojn/compat-tests/workload"
+	"gojn/compat-tests/internal/oracle"
+	"gojn/compat-tests/internal/workload"
 )
 
 // checkNothingLost checks that both NameNodes reflect every acknowledged operation. It then stops the NameNodes and the

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strconv"
 
-	"gojn/compat-tests/wire"
+	"gojn/compat-tests/internal/wire"
 )
 
 // namespace is the namespace with which every journal is formatted.

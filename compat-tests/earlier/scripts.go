@@ -10,7 +10,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"gojn/compat-tests/wire"
+	"gojn/compat-tests/internal/wire"
 )
 
 // scripts lists the journals to create, each with the calls that bring it into its final state.

@@ -14,7 +14,7 @@ import (
 	"strings"
 	"time"
 
-	"gojn/compat-tests/wire"
+	"gojn/compat-tests/internal/wire"
 )
 
 const nameNodeClass = "org.apache.hadoop.hdfs.server.namenode.NameNode"

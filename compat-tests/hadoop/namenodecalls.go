@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"gojn/compat-tests/wire"
+	"gojn/compat-tests/internal/wire"
 )
 
 // The methods in this file call a NameNode's RPC port directly, which avoids starting a JVM for an admin command. With

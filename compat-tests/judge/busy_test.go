@@ -5,7 +5,7 @@ import (
 	"slices"
 	"sync"
 
-	"gojn/compat-tests/wire"
+	"gojn/compat-tests/internal/wire"
 	"gojn/internal/testing/frame"
 	"gojn/internal/testing/nodetest"
 	"gojn/sim-tests/history"

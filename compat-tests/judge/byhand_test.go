@@ -9,7 +9,7 @@ import (
 	"slices"
 	"time"
 
-	"gojn/compat-tests/wire"
+	"gojn/compat-tests/internal/wire"
 	"gojn/internal/testing/nodetest"
 	"gojn/sim-tests/history"
 )

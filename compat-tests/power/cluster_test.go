@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"gojn/compat-tests/hadoop"
-	"gojn/compat-tests/wire"
+	"gojn/compat-tests/internal/wire"
 	"gojn/internal/testing/nodetest"
 )
 

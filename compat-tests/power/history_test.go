@@ -7,8 +7,8 @@ import (
 	"slices"
 	"sync"
 
-	"gojn/compat-tests/slowdisk"
-	"gojn/compat-tests/wire"
+	"gojn/compat-tests/internal/slowdisk"
+	"gojn/compat-tests/internal/wire"
 	"gojn/internal/testing/frame"
 	"gojn/internal/testing/nodetest"
 )

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"slices"
 
-	"gojn/compat-tests/wire"
+	"gojn/compat-tests/internal/wire"
 	"gojn/internal/testing/frame"
 )
 

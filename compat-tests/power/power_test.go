@@ -13,7 +13,7 @@ import (
 	"testing"
 
 	"gojn/compat-tests/hadoop"
-	"gojn/compat-tests/slowdisk"
+	"gojn/compat-tests/internal/slowdisk"
 	"gojn/internal/testing/nodetest"
 )
 

@@ -58,11 +58,11 @@ func layerOf(pkg string) (dir string, layer int) {
 // allowedImports lists, for some packages, everything that they may import from this module. The packages under
 // compat-tests verify gojn, so they must share no code with it.
 var allowedImports = map[string][]string{
-	"gojn/compat-tests/oracle":     {"gojn/internal/testing/frame"},
-	"gojn/compat-tests/wire":       {"gojn/internal/testing/frame", "gojn/internal/testing/recovery"},
-	"gojn/hadooprpc":               {"gojn/hadooprpc/rpcpb", "gojn/internal/base/loglimit"},
-	"gojn/internal/cluster/quorum": {"gojn/internal/core/storage", "gojn/internal/extension/formatcopy", "gojn/internal/fault", "gojn/internal/base/shell"},
-	"gojn/storage/editlog":         {},
+	"gojn/compat-tests/internal/oracle": {"gojn/internal/testing/frame"},
+	"gojn/compat-tests/internal/wire":   {"gojn/internal/testing/frame", "gojn/internal/testing/recovery"},
+	"gojn/hadooprpc":                    {"gojn/hadooprpc/rpcpb", "gojn/internal/base/loglimit"},
+	"gojn/internal/cluster/quorum":      {"gojn/internal/core/storage", "gojn/internal/extension/formatcopy", "gojn/internal/fault", "gojn/internal/base/shell"},
+	"gojn/storage/editlog":              {},
 }
 
 // forbiddenImports lists the imports that each package must avoid because its caller injects that functionality.

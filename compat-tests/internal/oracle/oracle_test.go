@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"gojn/compat-tests/oracle"
+	"gojn/compat-tests/internal/oracle"
 	"gojn/internal/testing/frame"
 )
 

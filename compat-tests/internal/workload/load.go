@@ -13,7 +13,7 @@ import (
 
 	"github.com/colinmarc/hdfs/v2"
 
-	"gojn/compat-tests/oracle"
+	"gojn/compat-tests/internal/oracle"
 	"gojn/internal/security/kerberos"
 )
 

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"gojn/compat-tests/oracle"
+	"gojn/compat-tests/internal/oracle"
 )
 
 // TestReadTree: a tree contains everything except the details that vary between runs.

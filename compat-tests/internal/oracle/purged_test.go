@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"testing"
 
-	"gojn/compat-tests/oracle"
+	"gojn/compat-tests/internal/oracle"
 )
 
 // mkdirRecords returns OP_MKDIR records for the txids from first to last. The map overrides the paths of individual

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"gojn/compat-tests/wire"
+	"gojn/compat-tests/internal/wire"
 )
 
 // send writes the response, half-closes conn, and waits for the client to close. Errors surface on the client side.
