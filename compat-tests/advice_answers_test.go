@@ -42,7 +42,7 @@ func (o *operator) initializeOnStandby() {
 // TestAdvice_AllNodesReverted: if all nodes are reverted to a snapshot, the NameNode that was active last takes over
 // with the edits that the standby lacks.
 func TestAdvice_AllNodesReverted(t *testing.T) {
-	withOperator(t, nil, func(_ *testing.T, _ context.Context, o *operator) {
+	withOperator(t, releases{CI: "3.4.2", Long: "2.7.7 3.4.2"}, nil, func(_ *testing.T, _ context.Context, o *operator) {
 		o.revertAllNodes()
 		o.followAdvice()
 		o.requireAsked(remedy.StandbyAhead)
@@ -52,7 +52,7 @@ func TestAdvice_AllNodesReverted(t *testing.T) {
 // TestAdvice_AllNodesRevertedUnseen: if all nodes are reverted while no NameNode runs, the manual's steps preserve all
 // edits.
 func TestAdvice_AllNodesRevertedUnseen(t *testing.T) {
-	withOperator(t, nil, func(_ *testing.T, _ context.Context, o *operator) {
+	withOperator(t, releases{Long: "3.4.2"}, nil, func(_ *testing.T, _ context.Context, o *operator) {
 		o.revertAllNodes()
 		o.stopNameNodes()
 		o.beginRepair()
@@ -64,7 +64,7 @@ func TestAdvice_AllNodesRevertedUnseen(t *testing.T) {
 
 // TestAdvice_OneNodeReverted: the manual's steps bring back a single node that was reverted to a snapshot.
 func TestAdvice_OneNodeReverted(t *testing.T) {
-	withOperator(t, nil, func(_ *testing.T, _ context.Context, o *operator) {
+	withOperator(t, releases{Long: "3.4.2"}, nil, func(_ *testing.T, _ context.Context, o *operator) {
 		o.takeSnapshot(o.Journals[nodeC:])
 		o.failOverAndWork()
 		o.revertToSnapshot(o.Journals[nodeC:])
@@ -79,7 +79,7 @@ func TestAdvice_OneNodeReverted(t *testing.T) {
 // TestAdvice_Diverged: if a NameNode has written to two reverted nodes, the manual's steps bring back the edit log of
 // the third.
 func TestAdvice_Diverged(t *testing.T) {
-	withOperator(t, nil, func(t *testing.T, ctx context.Context, o *operator) {
+	withOperator(t, releases{Long: "3.4.2"}, nil, func(t *testing.T, ctx context.Context, o *operator) {
 		o.takeSnapshot(o.Journals[1:])
 		o.writeAcrossRoll()
 		o.awaitAll()
@@ -95,7 +95,7 @@ func TestAdvice_Diverged(t *testing.T) {
 
 // TestAdvice_StandbyHasDiscardedEdits: a standby that is ahead because it has missed -rollback is bootstrapped.
 func TestAdvice_StandbyHasDiscardedEdits(t *testing.T) {
-	onRecoverySites(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onRecoverySites(t, releases{Long: "3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		o := rolledBackUpgrade(t, ctx, site)
 		check(t, o.standby().Start(ctx))
 		o.followAdvice()
@@ -105,7 +105,7 @@ func TestAdvice_StandbyHasDiscardedEdits(t *testing.T) {
 
 // TestAdvice_IntendedFormat: after an intended format, the manual's steps start both NameNodes with the new namespace.
 func TestAdvice_IntendedFormat(t *testing.T) {
-	withOperator(t, nil, func(_ *testing.T, _ context.Context, o *operator) {
+	withOperator(t, releases{Long: "3.4.2"}, nil, func(_ *testing.T, _ context.Context, o *operator) {
 		o.formatOnStandby()
 		o.intended = true
 		o.acknowledged = nil
@@ -115,7 +115,7 @@ func TestAdvice_IntendedFormat(t *testing.T) {
 
 // TestAdvice_FormatWithLaterEdits: the manual's steps undo a format after which a NameNode has written.
 func TestAdvice_FormatWithLaterEdits(t *testing.T) {
-	withOperator(t, nil, func(_ *testing.T, _ context.Context, o *operator) {
+	withOperator(t, releases{Long: "3.4.2"}, nil, func(_ *testing.T, _ context.Context, o *operator) {
 		o.stopNameNodes()
 		o.ranOn = o.standby()
 		must(o.ranOn.Run(o.ctx, "-format", "-force"))(o.t)
@@ -129,7 +129,7 @@ func TestAdvice_FormatWithLaterEdits(t *testing.T) {
 // TestAdvice_InitializedFromBehind: after an initialization on the NameNode that is behind, status asks before it
 // activates one of two standbys, and no edit is lost.
 func TestAdvice_InitializedFromBehind(t *testing.T) {
-	withOperator(t, nil, func(t *testing.T, ctx context.Context, o *operator) {
+	withOperator(t, releases{Long: "3.4.2"}, nil, func(t *testing.T, ctx context.Context, o *operator) {
 		o.initializeOnStandby()
 		for _, n := range o.NameNodes {
 			check(t, n.Start(ctx))
@@ -142,7 +142,7 @@ func TestAdvice_InitializedFromBehind(t *testing.T) {
 // TestAdvice_InitializedFromLastActive: after a needless initialization on the NameNode that has all edits, both
 // NameNodes are started.
 func TestAdvice_InitializedFromLastActive(t *testing.T) {
-	withOperator(t, nil, func(t *testing.T, ctx context.Context, o *operator) {
+	withOperator(t, releases{Long: "3.4.2"}, nil, func(t *testing.T, ctx context.Context, o *operator) {
 		o.stopNameNodes()
 		o.ranOn = o.writer
 		must(o.ranOn.Run(ctx, "-initializeSharedEdits", "-force"))(t)
@@ -153,7 +153,7 @@ func TestAdvice_InitializedFromLastActive(t *testing.T) {
 // TestAdvice_InitializationUndone: the manual's steps undo an initialization after which the NameNode that was behind
 // has written.
 func TestAdvice_InitializationUndone(t *testing.T) {
-	withOperator(t, nil, func(_ *testing.T, _ context.Context, o *operator) {
+	withOperator(t, releases{Long: "3.4.2"}, nil, func(_ *testing.T, _ context.Context, o *operator) {
 		o.initializeOnStandby()
 		o.writeDoomedEdit(o.ranOn)
 		o.followAdvice()
@@ -163,7 +163,7 @@ func TestAdvice_InitializationUndone(t *testing.T) {
 
 // TestAdvice_ForeignNameNode: a NameNode whose directory belongs to another cluster is bootstrapped.
 func TestAdvice_ForeignNameNode(t *testing.T) {
-	withOperator(t, nil, func(t *testing.T, ctx context.Context, o *operator) {
+	withOperator(t, releases{Long: "3.4.2"}, nil, func(t *testing.T, ctx context.Context, o *operator) {
 		o.ranOn = o.standby()
 		o.ranOn.Kill()
 		run(t, "sed", "-i", "s/^clusterID=.*/clusterID=other/", filepath.Join(o.ranOn.Directory(), "current", "VERSION"))
@@ -177,7 +177,7 @@ func TestAdvice_ForeignNameNode(t *testing.T) {
 // TestAdvice_LastActiveLostToo: if two nodes and the active NameNode lose their disks, the standby takes over with the
 // edits that it has read.
 func TestAdvice_LastActiveLostToo(t *testing.T) {
-	withOperator(t, nil, func(t *testing.T, _ context.Context, o *operator) {
+	withOperator(t, releases{Long: "3.4.2"}, nil, func(t *testing.T, _ context.Context, o *operator) {
 		o.Journals[nodeA].Kill()
 		check(t, o.write(5))
 		o.rollForStandby()
@@ -190,7 +190,7 @@ func TestAdvice_LastActiveLostToo(t *testing.T) {
 
 // TestAdvice_NoCopy: if no copy of a segment exists, the manual's steps lose only the edits in that segment.
 func TestAdvice_NoCopy(t *testing.T) {
-	withOperator(t, nil, func(t *testing.T, ctx context.Context, o *operator) {
+	withOperator(t, releases{Long: "3.4.2"}, nil, func(t *testing.T, ctx context.Context, o *operator) {
 		check(t, o.writer.RollEdits(ctx))
 		o.acknowledged = o.acknowledged[:10]
 		o.writeAcrossRoll()
@@ -205,7 +205,7 @@ func TestAdvice_NoCopy(t *testing.T) {
 
 // TestAdvice_RepairNeedsDowntime: status asks for downtime before it repairs one of two nodes.
 func TestAdvice_RepairNeedsDowntime(t *testing.T) {
-	onRecoverySites(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onRecoverySites(t, releases{Long: "3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		o := unstartedOperator(t, ctx, site, hadoop.ClusterOptions{Journals: []hadoop.Kind{hadoop.Ours, hadoop.Ours}})
 		o.begin(nil)
 		o.writeAcrossRoll()
@@ -219,7 +219,7 @@ func TestAdvice_RepairNeedsDowntime(t *testing.T) {
 // TestAdvice_ForgottenSafeMode: if a node waits for a roll while the operator has left the NameNode in safe mode,
 // status asks why.
 func TestAdvice_ForgottenSafeMode(t *testing.T) {
-	withOperator(t, nil, func(t *testing.T, ctx context.Context, o *operator) {
+	withOperator(t, releases{Long: "3.4.2"}, nil, func(t *testing.T, ctx context.Context, o *operator) {
 		check(t, o.writer.SetSafeMode(ctx, true))
 		o.whileStopped(o.Journals[nodeC:], func(string) {})
 		o.followAdviceKeepingWriter()
@@ -229,7 +229,7 @@ func TestAdvice_ForgottenSafeMode(t *testing.T) {
 
 // TestAdvice_ActiveHasOldList: an active NameNode with an old list of JournalNodes is restarted only after a failover.
 func TestAdvice_ActiveHasOldList(t *testing.T) {
-	withOperator(t, nil, func(t *testing.T, _ context.Context, o *operator) {
+	withOperator(t, releases{Long: "3.4.2"}, nil, func(t *testing.T, _ context.Context, o *operator) {
 		o.writer.Kill()
 		check(t, o.ListJournals(2))
 		o.resumeWriting()
@@ -242,7 +242,7 @@ func TestAdvice_ActiveHasOldList(t *testing.T) {
 // TestAdvice_HighPromiseAmongJava: the manual's steps bring back a node whose high epoch the Java JournalNodes do not pass
 // on.
 func TestAdvice_HighPromiseAmongJava(t *testing.T) {
-	onRecoverySites(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onRecoverySites(t, releases{Long: "3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		site.Journals = []hadoop.Kind{hadoop.Ours, hadoop.Java, hadoop.Java}
 		o := workingOperator(t, ctx, site, nil)
 		o.whileStopped(o.Journals[:1], func(current string) {

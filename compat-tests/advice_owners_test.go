@@ -12,7 +12,7 @@ import (
 // directory back from root to the daemons' user.
 func TestAdvice_RootOwnsFiles(t *testing.T) {
 	needRoot(t)
-	withOperator(t, nil, func(t *testing.T, ctx context.Context, o *operator) {
+	withOperator(t, releases{Long: "3.4.2"}, nil, func(t *testing.T, ctx context.Context, o *operator) {
 		o.Journals[nodeC].Kill()
 		check(t, os.RemoveAll(o.Journals[nodeC].Edits))
 		check(t, os.Mkdir(o.Journals[nodeC].Edits, 0o755))
@@ -33,7 +33,7 @@ func TestAdvice_RootOwnsFiles(t *testing.T) {
 // that has refused.
 func TestAdvice_FormatAsRoot(t *testing.T) {
 	needRoot(t)
-	withOperator(t, nil, func(t *testing.T, _ context.Context, o *operator) {
+	withOperator(t, releases{Long: "2.7.7 3.4.2"}, nil, func(t *testing.T, _ context.Context, o *operator) {
 		o.ranOn = o.standby()
 		o.ranOn.Kill()
 		o.onNameNode(o.ranOn, "hdfs namenode -format -force")
@@ -48,7 +48,7 @@ func TestAdvice_FormatAsRoot(t *testing.T) {
 // TestAdvice_AsServiceUser: the steps of status and of the manual also work for the daemons' user, if that user may
 // start and stop them.
 func TestAdvice_AsServiceUser(t *testing.T) {
-	onGojnOnly(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onGojnOnly(t, releases{Long: "3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		o := workingOperator(t, ctx, site, noSync)
 		o.isServiceUser = true
 		o.formatOnStandby()

@@ -17,9 +17,9 @@ import (
 )
 
 // withOperator runs a scenario on a pair whose first NameNode has written two segments.
-func withOperator(t *testing.T, properties hadoop.Properties, scenario func(*testing.T, context.Context, *operator)) {
+func withOperator(t *testing.T, on releases, properties hadoop.Properties, scenario func(*testing.T, context.Context, *operator)) {
 	t.Helper()
-	onRecoverySites(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onRecoverySites(t, on, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		scenario(t, ctx, workingOperator(t, ctx, site, properties))
 	})
 }
@@ -117,7 +117,7 @@ var noSync = hadoop.Properties{"dfs.journalnode.enable.sync": "false"}
 // TestAdvice_SharedNodes: undoing the format of one nameservice does not disturb the NameNode of another one on the
 // same nodes.
 func TestAdvice_SharedNodes(t *testing.T) {
-	onRecoverySites(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onRecoverySites(t, releases{Long: "3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		ns1, ns2 := sharedNodes(t, ctx, site)
 		for _, o := range []*operator{ns1, ns2} {
 			check(t, o.StartNameNodes(ctx))
@@ -144,7 +144,7 @@ func TestAdvice_SharedNodes(t *testing.T) {
 // TestAdvice_SharedNodesNoActive: with two nameservices, the steps that status recommends activate a NameNode of the
 // correct nameservice.
 func TestAdvice_SharedNodesNoActive(t *testing.T) {
-	onGojnOnly(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onGojnOnly(t, releases{CI: "3.4.2", Long: "3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		_, ns2 := sharedNodes(t, ctx, site)
 		check(t, ns2.writer.Start(ctx))
 		ns2.runAdviceOnce("no NameNode is active")
@@ -155,7 +155,7 @@ func TestAdvice_SharedNodesNoActive(t *testing.T) {
 // TestAdvice_TwoDisksLost: if two nodes lose their disks after a failover, following the advice of status preserves the
 // third node's journal.
 func TestAdvice_TwoDisksLost(t *testing.T) {
-	withOperator(t, nil, func(_ *testing.T, _ context.Context, o *operator) {
+	withOperator(t, releases{Long: "3.4.2"}, nil, func(_ *testing.T, _ context.Context, o *operator) {
 		o.failOverAndWork()
 		o.awaitAll()
 		o.killNameNodes()
@@ -167,7 +167,7 @@ func TestAdvice_TwoDisksLost(t *testing.T) {
 // TestAdvice_LastActive: if two nodes lose their disks while the third is down, the NameNode that was active last takes
 // over with all edits.
 func TestAdvice_LastActive(t *testing.T) {
-	withOperator(t, nil, func(_ *testing.T, _ context.Context, o *operator) {
+	withOperator(t, releases{Long: "2.7.7 3.4.2"}, nil, func(_ *testing.T, _ context.Context, o *operator) {
 		o.failOverAndWork()
 		o.awaitAll()
 		o.Journals[nodeA].Kill()
@@ -181,7 +181,7 @@ func TestAdvice_LastActive(t *testing.T) {
 // TestAdvice_RevertedMajority: if two nodes are reverted to a snapshot while the third is down, the NameNode that was
 // active last takes over with all edits.
 func TestAdvice_RevertedMajority(t *testing.T) {
-	withOperator(t, nil, func(t *testing.T, _ context.Context, o *operator) {
+	withOperator(t, releases{Long: "3.4.2"}, nil, func(t *testing.T, _ context.Context, o *operator) {
 		o.takeSnapshot(o.Journals[1:])
 		o.failOverAndWork()
 		o.awaitAll()
@@ -196,7 +196,7 @@ func TestAdvice_RevertedMajority(t *testing.T) {
 // TestAdvice_MissedFailover: if the only node that keeps its disk has missed a failover, following the advice of status
 // recovers the edits of both NameNodes.
 func TestAdvice_MissedFailover(t *testing.T) {
-	withOperator(t, nil, func(t *testing.T, _ context.Context, o *operator) {
+	withOperator(t, releases{Long: "2.7.7 3.4.2"}, nil, func(t *testing.T, _ context.Context, o *operator) {
 		o.Journals[nodeA].Kill()
 		check(t, o.write(3))
 		o.failOverAndWork()
@@ -209,7 +209,7 @@ func TestAdvice_MissedFailover(t *testing.T) {
 // TestAdvice_RestartedSurvivor: if the only node that keeps its disk was restarted during the last segment, following
 // the advice of status recovers all edits.
 func TestAdvice_RestartedSurvivor(t *testing.T) {
-	withOperator(t, nil, func(t *testing.T, _ context.Context, o *operator) {
+	withOperator(t, releases{Long: "3.4.2"}, nil, func(t *testing.T, _ context.Context, o *operator) {
 		o.whileStopped(o.Journals[:1], func(string) {})
 		for range 3 { // A heartbeat tells the restarted node the committed txid, at most once a second.
 			check(t, o.write(3))
@@ -225,7 +225,7 @@ func TestAdvice_RestartedSurvivor(t *testing.T) {
 // TestAdvice_InitializeAgain: if all disks are lost after a failover, the manual's procedure for reinitializing the
 // journal preserves all edits.
 func TestAdvice_InitializeAgain(t *testing.T) {
-	withOperator(t, nil, func(_ *testing.T, _ context.Context, o *operator) {
+	withOperator(t, releases{Long: "3.4.2"}, nil, func(_ *testing.T, _ context.Context, o *operator) {
 		o.failOverAndWork()
 		o.killNameNodes()
 		o.loseDisks(o.Journals...)
@@ -237,7 +237,7 @@ func TestAdvice_InitializeAgain(t *testing.T) {
 // TestAdvice_OnlyCopy: steps that are pasted with their placeholders unfilled do not erase a standby that has the only
 // copy of some edits.
 func TestAdvice_OnlyCopy(t *testing.T) {
-	withOperator(t, nil, func(t *testing.T, ctx context.Context, o *operator) {
+	withOperator(t, releases{Long: "3.4.2"}, nil, func(t *testing.T, ctx context.Context, o *operator) {
 		snapshots := []string{o.writer.Directory()}
 		for _, j := range o.Journals {
 			snapshots = append(snapshots, j.Edits)
@@ -271,7 +271,7 @@ func TestAdvice_OnlyCopy(t *testing.T) {
 // TestAdvice_DeletedSegments: if a standby needs deleted segments that are newer than the last fsimage, the active
 // NameNode saves its namespace before the bootstrap.
 func TestAdvice_DeletedSegments(t *testing.T) {
-	withOperator(t, noSync, func(t *testing.T, ctx context.Context, o *operator) {
+	withOperator(t, releases{Long: "2.7.7 3.4.2"}, noSync, func(t *testing.T, ctx context.Context, o *operator) {
 		o.standby().Kill()
 		o.writeAcrossRoll()
 		o.deleteSegment(0)
@@ -294,7 +294,7 @@ func TestAdvice_DeletedSegments(t *testing.T) {
 // TestAdvice_SavingNamespace: status does not recommend restarting a NameNode that is saving its namespace just after a
 // node has joined.
 func TestAdvice_SavingNamespace(t *testing.T) {
-	withOperator(t, nil, func(t *testing.T, ctx context.Context, o *operator) {
+	withOperator(t, releases{Long: "2.7.7 3.4.2"}, nil, func(t *testing.T, ctx context.Context, o *operator) {
 		// The NameNode blocks when it opens this pipe, between the end of one segment and the start of the next.
 		name := fmt.Sprintf("fsimage.ckpt_%019d", must(o.writer.LastTxID())(t)+1)
 		run(t, "mkfifo", "-m", "666", filepath.Join(o.writer.Directory(), "current", name))
@@ -318,7 +318,7 @@ func TestAdvice_SavingNamespace(t *testing.T) {
 // TestAdvice_StartupSafeMode: the steps that status recommends save the namespace of a NameNode that is waiting for its
 // DataNodes, and leave it in safe mode.
 func TestAdvice_StartupSafeMode(t *testing.T) {
-	withOperator(t, noSync, func(t *testing.T, ctx context.Context, o *operator) {
+	withOperator(t, releases{Long: "2.7.7 3.4.2"}, noSync, func(t *testing.T, ctx context.Context, o *operator) {
 		o.writeAcrossRoll()
 		o.killNameNodes()
 		check(t, o.Reconfigure(hadoop.Properties{"dfs.namenode.safemode.min.datanodes": "1"}))
@@ -343,7 +343,7 @@ func TestAdvice_StartupSafeMode(t *testing.T) {
 // TestAdvice_RefusedStart: status shows why the nodes have refused a NameNode whose own edits are one txid ahead, and
 // the manual's steps make it active.
 func TestAdvice_RefusedStart(t *testing.T) {
-	withOperator(t, nil, func(t *testing.T, ctx context.Context, o *operator) {
+	withOperator(t, releases{Long: "3.4.2"}, nil, func(t *testing.T, ctx context.Context, o *operator) {
 		check(t, o.writer.RollEdits(ctx))
 		o.awaitAll()
 		o.killNameNodes()
@@ -364,7 +364,7 @@ func TestAdvice_RefusedStart(t *testing.T) {
 // TestAdvice_ReplacedPods: after a checkpoint, the manual's steps bring back a cluster whose nodes have kept only their
 // VERSION files.
 func TestAdvice_ReplacedPods(t *testing.T) {
-	withOperator(t, nil, func(t *testing.T, _ context.Context, o *operator) {
+	withOperator(t, releases{Long: "2.7.7 3.4.2"}, nil, func(t *testing.T, _ context.Context, o *operator) {
 		o.saveNamespace(o.writer)
 		o.awaitAll()
 		o.stopNameNodes()
@@ -393,7 +393,7 @@ func TestAdvice_ReplacedPods(t *testing.T) {
 
 // TestAdvice_Forbidden: if /jmx denies the caller, fsck and status report the missing permission, and stop no node.
 func TestAdvice_Forbidden(t *testing.T) {
-	onGojnOnly(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onGojnOnly(t, releases{Long: "3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		o := workingOperator(t, ctx, site, nil)
 		for _, j := range o.Journals {
 			check(t, j.Configure(o.Properties().With(hadoop.Properties{
@@ -418,7 +418,7 @@ func TestAdvice_Forbidden(t *testing.T) {
 
 // TestAdvice_RollingUpgrade: during a rolling upgrade, status leaves the restart of a NameNode to the operator.
 func TestAdvice_RollingUpgrade(t *testing.T) {
-	withOperator(t, hadoop.Properties{"dfs.namenode.checkpoint.check.period": "1"}, func(t *testing.T, _ context.Context, o *operator) {
+	withOperator(t, releases{Long: "2.7.7 3.4.2"}, hadoop.Properties{"dfs.namenode.checkpoint.check.period": "1"}, func(t *testing.T, _ context.Context, o *operator) {
 		(&rollingUpgrade{upgradePair: &upgradePair{pair: o.pair}}).prepare()
 		o.awaitAll()
 		o.whileStopped(o.Journals, func(string) {})
@@ -434,7 +434,7 @@ func TestAdvice_RollingUpgrade(t *testing.T) {
 // TestAdvice_JavaStaysStopped: the steps that status recommends do not start a Java JournalNode on a directory that a
 // repair has marked as wiped.
 func TestAdvice_JavaStaysStopped(t *testing.T) {
-	onRecoverySites(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onRecoverySites(t, releases{Long: "2.7.7 3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		o := unstartedOperator(t, ctx, site, hadoop.ClusterOptions{Journals: []hadoop.Kind{hadoop.Ours, hadoop.Ours, hadoop.Java}})
 		o.begin(nil)
 		o.writeAcrossRoll()
@@ -453,7 +453,7 @@ func TestAdvice_JavaStaysStopped(t *testing.T) {
 
 // TestAdvice_AutomaticFailover: with automatic failover, the steps that status recommends start a ZKFC.
 func TestAdvice_AutomaticFailover(t *testing.T) {
-	onGojnOnly(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onGojnOnly(t, releases{Long: "3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		o := unstartedOperator(t, ctx, site, hadoop.ClusterOptions{AutomaticFailover: true})
 		o.startStandbys(nil)
 		o.followAdvice()

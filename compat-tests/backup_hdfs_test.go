@@ -54,7 +54,7 @@ func TestBackup_FaultsOfHDFS(t *testing.T) {
 	if isControlRun() {
 		t.Skip("needs our commands")
 	}
-	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onReleases(t, releases{Long: "3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		p := newPair(t, ctx, site, hadoop.ClusterOptions{Journals: []hadoop.Kind{hadoop.Ours, hadoop.Ours, hadoop.Ours},
 			NameNodes: hadoop.Properties{"dfs.replication": "2", "dfs.ha.allow.stale.reads": "false", "dfs.ha.log-roll.period": "3600"}})
 		p.startManualHA()
@@ -103,5 +103,5 @@ func TestBackup_FaultsOfHDFS(t *testing.T) {
 		if _, err := client.Stat("/backups/saved/ns1/0000000001"); !os.IsNotExist(err) {
 			t.Errorf("the first entry after --keep: %v", err)
 		}
-	}, releases(t)...)
+	})
 }

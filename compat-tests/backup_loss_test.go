@@ -16,16 +16,20 @@ import (
 // TestBackup_AllIsLost: after all NameNodes and JournalNodes lose their disks, a backup made with --every 10s restores
 // every edit acknowledged more than 20 seconds earlier. The loss happens under load, after a failover, and with no roll
 // since then.
-func TestBackup_AllIsLost(t *testing.T) { testLossOfAllDisks(t, hadoop.Ours) }
+func TestBackup_AllIsLost(t *testing.T) {
+	testLossOfAllDisks(t, releases{Long: "3.4.2"}, hadoop.Ours)
+}
 
 // TestBackup_AllIsLostWithJava: a backup of Java JournalNodes also restores a cluster that has lost all its disks.
-func TestBackup_AllIsLostWithJava(t *testing.T) { testLossOfAllDisks(t, hadoop.Java) }
+func TestBackup_AllIsLostWithJava(t *testing.T) {
+	testLossOfAllDisks(t, releases{Long: "2.7.7 3.4.2"}, hadoop.Java)
+}
 
-func testLossOfAllDisks(t *testing.T, kind hadoop.Kind) {
+func testLossOfAllDisks(t *testing.T, on releases, kind hadoop.Kind) {
 	if isControlRun() {
 		t.Skip("needs our commands")
 	}
-	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onReleases(t, on, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		p := newPair(t, ctx, site, hadoop.ClusterOptions{Journals: []hadoop.Kind{kind, kind, kind},
 			NameNodes: hadoop.Properties{"dfs.ha.log-roll.period": "3600"}})
 		p.startWithoutDataNode()
@@ -91,5 +95,5 @@ func testLossOfAllDisks(t *testing.T, kind hadoop.Kind) {
 		if behind > 20*time.Second || lost.Sub(acknowledged[len(acknowledged)-1]) > 10*time.Second {
 			t.Error("edits are lost, or the load has stopped early")
 		}
-	}, releases(t)...)
+	})
 }

@@ -20,7 +20,7 @@ import (
 // TestBackup_BusyTarget: backup and restore retry when the target's NameNode closes the connection because its call
 // queue is full.
 func TestBackup_BusyTarget(t *testing.T) {
-	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onReleases(t, releases{Long: "3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		x := newTargets(t, ctx, site)
 		address := nodetest.FreePort(t)
 		_, port, _ := strings.Cut(address, ":")
@@ -59,14 +59,14 @@ func TestBackup_BusyTarget(t *testing.T) {
 				t.Errorf("%s: %s", command, result)
 			}
 		}
-	}, releases(t)...)
+	})
 }
 
 // TestBackup_MountedTarget: if fs.hdfs.impl gives hdfs:// a mount table, backup refuses to create a backup that a mount
 // point would hide from Hadoop's client. The error suggests the path that Hadoop's client would use. An existing backup
 // under the mount point can be continued.
 func TestBackup_MountedTarget(t *testing.T) {
-	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onReleases(t, releases{Long: "3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		x := newTargets(t, ctx, site)
 		x.startCluster(x.java, 1, nil)
 		const table = "fs.viewfs.mounttable.localhost."
@@ -92,7 +92,7 @@ func TestBackup_MountedTarget(t *testing.T) {
 		x.tool(x.conf(x.Properties()), "hdfs.tools.DFSAdmin -rollEdits")
 		want(0, `"segments": 1`, x.backup(ours)+" --json", conf, "hdfs://localhost:{rpc}/mount/old")
 		want(0, "", ours+" restore --dry-run", conf, "hdfs://localhost:{rpc}/mount/old")
-	}, releases(t)...)
+	})
 }
 
 // withoutErrorTexts starts a proxy for address and returns the proxy's address. Its error responses have no body and,
@@ -119,7 +119,7 @@ func TestBackup_RefusalsWithoutText(t *testing.T) {
 	if isControlRun() {
 		t.Skip("needs our commands")
 	}
-	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onReleases(t, releases{Long: "2.7.7 3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		kind := hadoop.Java
 		if site.Install.Release.Version == hadoop.Hadoop277.Version { // Java 2.7 nodes escape such an ID and then reject it.
 			kind = hadoop.Ours
@@ -138,5 +138,5 @@ func TestBackup_RefusalsWithoutText(t *testing.T) {
 				`, p.urls(), flag, i)
 		}
 		t.Log(p.runScript(nn1, script+"journalnode fsck "+p.urls()))
-	}, releases(t)...)
+	})
 }

@@ -249,7 +249,7 @@ func privilegedAddress() string {
 // by gojn's third release can be restored. The cases cover each level of data transfer and RPC protection, each way to
 // name a NameNode, erasure coding, and encryption zones. An inaccessible backup is not reported as corrupt.
 func TestBackup_SecureTargets(t *testing.T) {
-	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onReleases(t, releases{Long: "3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		enableKerberos(t, ctx, site, hadoop.SecureRealm{Protection: "privacy", Web: "kerberos"})
 		x := newTargets(t, ctx, site)
 		type keys = hadoop.Properties
@@ -318,14 +318,14 @@ func TestBackup_SecureTargets(t *testing.T) {
 		const fallback = "ipc.client.fallback-to-simple-auth-allowed"
 		x.compare(targetCase{name: "a cluster without Kerberos", client: client.With(keys{fallback: "true"})})
 		x.compare(targetCase{name: "the same, not allowed", client: client, fails: fallback})
-	}, releases(t)...)
+	})
 }
 
 // TestBackup_Targets: without Kerberos, backup and restore support each way in which site files can name a destination
 // for Hadoop's client. WebHDFS and encryption zones without a KMS are refused. A backup to a write-only destination
 // fails, and an inaccessible backup is not reported as corrupt.
 func TestBackup_Targets(t *testing.T) {
-	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onReleases(t, releases{Long: "2.7.7 3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		x := newTargets(t, ctx, site)
 		type keys = hadoop.Properties
 		since3 := site.Install.Release.Version != hadoop.Hadoop277.Version
@@ -398,7 +398,7 @@ func TestBackup_Targets(t *testing.T) {
 		x.compare(targetCase{name: "a zone without a KMS", url: "hdfs://localhost:{rpc}/zone/ours/", refused: "needs kms://"})
 		x.tool(conf, "fs.FsShell -rm -r /zone/ours/*-java")
 		x.tool(conf, "fs.FsShell -rmdir /zone/ours") // fails if gojn has written anything there
-	}, releases(t)...)
+	})
 }
 
 // withExtraJars calls start with the jars of the router and the KMS added to the installation.

@@ -35,7 +35,7 @@ func TestBackup_UndoDelete(t *testing.T) {
 	if isControlRun() {
 		t.Skip("needs our commands")
 	}
-	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onReleases(t, releases{Long: "2.7.7 3.5.0"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		p := newPair(t, ctx, site, hadoop.ClusterOptions{Journals: []hadoop.Kind{hadoop.Java, hadoop.Ours, hadoop.Ours},
 			NameNodes: keepDeletedBlocks.With(hadoop.Properties{"dfs.namenode.checkpoint.txns": "6", "dfs.namenode.checkpoint.check.period": "1",
 				"dfs.ha.tail-edits.in-progress": "true"})})
@@ -65,7 +65,7 @@ func TestBackup_UndoDelete(t *testing.T) {
 		check(t, client.Mkdir("/after", 0o755)) // fails if the directory still exists
 		p.rollAndAwaitStandby()
 		t.Log(p.runScript(nn1, `(journalnode backup saved || test $? = 1) | grep 'was restored or rolled back'`))
-	}, releases(t)...)
+	})
 }
 
 // TestBackup_SecureToHDFS: the superuser's ticket suffices to back up Java and gojn nodes to a secure nameservice whose
@@ -75,7 +75,7 @@ func TestBackup_SecureToHDFS(t *testing.T) {
 	if isControlRun() {
 		t.Skip("needs our commands")
 	}
-	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onReleases(t, releases{Long: "3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		enableKerberos(t, ctx, site, hadoop.SecureRealm{Protection: "privacy", Web: "kerberos"})
 		p := newPair(t, ctx, site, hadoop.ClusterOptions{Journals: []hadoop.Kind{hadoop.Java, hadoop.Ours, hadoop.Ours},
 			NameNodes: hadoop.Properties{"dfs.cluster.administrators": "hdfs", "dfs.ha.allow.stale.reads": "false"}})
@@ -95,5 +95,5 @@ func TestBackup_SecureToHDFS(t *testing.T) {
 			diff <(sort restored/current/VERSION) <(grep -v '^#' nn1/name/current/VERSION | sort)
 			(KRB5CCNAME=FILE:none journalnode backup $all local || test $? = 2) | grep 'run kinit'`
 		t.Log(p.runScript(p.NameNodes[0], script))
-	}, releases(t)...)
+	})
 }

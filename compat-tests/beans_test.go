@@ -24,7 +24,7 @@ import (
 // TestBeans_ChangeLikeJava: after the same calls, each attribute of Hadoop's beans in /jmx that changes on a Java
 // JournalNode changes comparably on gojn. The attributes that known monitoring tools read are present.
 func TestBeans_ChangeLikeJava(t *testing.T) {
-	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onReleases(t, releases{Long: "all"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		keys := hadoop.Properties{"hadoop.security.authorization": "true", "dfs.ha.tail-edits.in-progress": "true"}
 		ours := must(site.JournalNode("beans-ours", kindUnderTest(), journalnode(t), keys.With(sameRelease(site.Install))))(t)
 		java := must(site.JournalNode("beans-java", hadoop.Java, "", keys))(t)
@@ -66,7 +66,7 @@ func TestBeans_ChangeLikeJava(t *testing.T) {
 		if !isControlRun() { // No single Java release has all the attributes that these tools read.
 			checkConsumers(t, ctx, ours, java)
 		}
-	}, releases(t)...)
+	})
 }
 
 // admitRoot restricts RPC access to the group root, so that the node has to look up groups.

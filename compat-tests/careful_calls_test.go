@@ -14,12 +14,12 @@ import (
 
 // runBareOnBothKinds runs a scenario without NameNodes in parallel subtests: once on gojn nodes, and once on Java
 // JournalNodes of each of the test's releases.
-func runBareOnBothKinds(t *testing.T, keys hadoop.Properties, history func(t *testing.T, q *bareQuorum)) {
+func runBareOnBothKinds(t *testing.T, on releases, keys hadoop.Properties, history func(t *testing.T, q *bareQuorum)) {
 	t.Helper()
 	t.Parallel()
-	on := releases(t)
+	java := on.For(t)
 	parallelCase(t, "ours", func(t *testing.T) { history(t, newBareQuorum(t, keys)) })
-	for _, release := range on {
+	for _, release := range java {
 		parallelCase(t, release.Version+" Java", func(t *testing.T) {
 			history(t, startBareQuorum(t, newSite(t, testContext(t), release), hadoop.Java, keys, "", "", ""))
 		})
@@ -40,7 +40,7 @@ func (q *bareQuorum) writerLimitedTo(w *wire.Writer, nodes ...int) *wire.Writer 
 // TestCareful_HAEnabledAgain: when HA is enabled again with two new nodes and one that was emptied while running, a
 // writer becomes active even if the format reaches the old node last. Java JournalNodes behave the same.
 func TestCareful_HAEnabledAgain(t *testing.T) {
-	runBareOnBothKinds(t, nil, func(t *testing.T, q *bareQuorum) {
+	runBareOnBothKinds(t, releases{Long: "3.4.2"}, nil, func(t *testing.T, q *bareQuorum) {
 		check(t, q.writeSegment(q.takeOver(0), 1, 10))
 		q.kill(nodeB, nodeC)
 		check(t, errors.Join(os.RemoveAll(q.nodes[nodeB].Edits), os.RemoveAll(q.nodes[nodeC].Edits)))
@@ -75,7 +75,7 @@ func TestCareful_HAEnabledAgain(t *testing.T) {
 // TestCareful_GapBelowOldPurge: after a rolling upgrade is rolled back to a txid below an earlier purge, a node still
 // fetches missing segments in that range, as the Java JournalNode does.
 func TestCareful_GapBelowOldPurge(t *testing.T) {
-	runBareOnBothKinds(t, eagerSync, func(t *testing.T, q *bareQuorum) {
+	runBareOnBothKinds(t, releases{Long: "3.4.2"}, eagerSync, func(t *testing.T, q *bareQuorum) {
 		w := q.threeSegments()
 		check(t, w.Purge(q.ctx, 21))
 		for _, n := range q.all() {

@@ -14,21 +14,21 @@ var eagerSync = hadoop.Properties{"dfs.journalnode.enable.sync": "true", "dfs.jo
 
 // runOnBothKinds runs the scenario in parallel subtests for each of the test's releases: on three gojn nodes, on each
 // of the mixed quorums, and, in a long run, on three Java JournalNodes. A control run uses only the Java nodes.
-func (h nameNodeScenario) runOnBothKinds(t *testing.T, mixes ...[]hadoop.Kind) {
+func (h nameNodeScenario) runOnBothKinds(t *testing.T, on releases, mixes ...[]hadoop.Kind) {
 	t.Helper()
 	t.Parallel()
-	for _, release := range releases(t) {
-		on := func(name string, kinds []hadoop.Kind) {
+	for _, release := range on.For(t) {
+		runWith := func(name string, kinds []hadoop.Kind) {
 			parallelCase(t, release.Version+" "+name, func(t *testing.T) { h.run(t, h.start(t, release, kinds)) })
 		}
 		if !isControlRun() {
-			on("ours", slices.Repeat([]hadoop.Kind{hadoop.Ours}, 3))
+			runWith("ours", slices.Repeat([]hadoop.Kind{hadoop.Ours}, 3))
 			for _, kinds := range mixes {
-				on("mixed", kinds)
+				runWith("mixed", kinds)
 			}
 		}
 		if isLongRun() || isControlRun() {
-			on("Java", slices.Repeat([]hadoop.Kind{hadoop.Java}, 3))
+			runWith("Java", slices.Repeat([]hadoop.Kind{hadoop.Java}, 3))
 		}
 	}
 }

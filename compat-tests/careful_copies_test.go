@@ -18,6 +18,7 @@ import (
 // while it runs, as the Java JournalNode does. A and B acknowledge an edit while C is down, and then B is lost. After A
 // restarts, a NameNode recovers the edit from A.
 func TestCareful_DirectoryCopiedIn(t *testing.T) {
+	on := releases{CI: "3.4.2", Long: "2.7.7 3.4.2"}
 	nameNodeScenario{run: func(t *testing.T, c *damagedCluster) {
 		c.awaitWritten(c.mkdirs(5), nodeC)
 		c.kill(nodeC)
@@ -38,7 +39,7 @@ func TestCareful_DirectoryCopiedIn(t *testing.T) {
 		}
 		check(t, c.startActive(c.next))
 		c.requireNextHasDirs(len(c.ackedDirs))
-	}}.runOnBothKinds(t)
+	}}.runOnBothKinds(t, on)
 }
 
 // copyIn copies a directory, in lexical order, into the edits directory of a running node. After each file it requests
@@ -74,6 +75,7 @@ func (s journalSet) segmentFiles(node int) map[string]string {
 // segments, so the clone's NameNode becomes active with only its own edits. Java JournalNodes of 2.7 fetch nothing
 // either. Those of 3.4 store the original's segment next to their own, and then no NameNode can become active.
 func TestCareful_ColdCopy(t *testing.T) {
+	on := releases{Long: "2.7.7 3.4.2"}
 	h := nameNodeScenario{keys: eagerSync}
 	h.run = func(t *testing.T, origin *damagedCluster) {
 		shared := origin.mkdirs(3)
@@ -127,7 +129,7 @@ func TestCareful_ColdCopy(t *testing.T) {
 		check(t, c.startActive(c.next))
 		c.checkDirs(c.next, c.ackedDirs, foreign...)
 	}
-	h.runOnBothKinds(t)
+	h.runOnBothKinds(t, on)
 }
 
 // coldCopy clones the directories of a stopped cluster into a cluster with new addresses. The clone's NameNodes use the

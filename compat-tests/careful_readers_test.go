@@ -80,6 +80,7 @@ func (c *damagedCluster) writeToCOnly() int64 {
 // that the recovery has dropped. The NameNode becomes active with the other two nodes, as it does with Java
 // JournalNodes. Only C has the batch, and B responds slowly.
 func TestCareful_HungPromise(t *testing.T) {
+	on := releases{Long: "2.7.7 3.4.2"}
 	nameNodeScenario{prepare: addProxyForBAndDiskForC, run: func(t *testing.T, c *damagedCluster) {
 		c.mkdirs(6)
 		c.writeToCOnly()
@@ -91,13 +92,14 @@ func TestCareful_HungPromise(t *testing.T) {
 		check(t, c.transition(c.next, "Active"))
 		c.mkdir(c.next, "/afterwards")
 		c.checkDirs(c.next, c.ackedDirs, droppedDir)
-	}}.runOnBothKinds(t)
+	}}.runOnBothKinds(t, on)
 }
 
 // TestCareful_TailDuringHungWrite: a node whose disk hangs in a write does not tell a standby that there are no new
 // edits. As with Java JournalNodes, the standby tails the other two nodes, even across a roll, and takes over in a
 // graceful failover. C hangs, and B responds slowly.
 func TestCareful_TailDuringHungWrite(t *testing.T) {
+	on := releases{Long: "2.10.2 3.4.2"}
 	nameNodeScenario{keys: calmTailing, prepare: addProxyForBAndDiskForC, run: func(t *testing.T, c *damagedCluster) {
 		check(t, c.next.Start(c.ctx))
 		last := c.mkdirs(3)
@@ -119,13 +121,14 @@ func TestCareful_TailDuringHungWrite(t *testing.T) {
 		if open := must(oracle.ReadSegment(c.inProgressPath(nodeC, 1)))(t); open.Last != last {
 			t.Errorf("C has gone on from txid %d to %d: this shows nothing", last, open.Last)
 		}
-	}}.runOnBothKinds(t)
+	}}.runOnBothKinds(t, on)
 }
 
 // TestCareful_TailBesideDroppedEdit: a starting standby follows the new writer and never applies an edit that a
 // recovery has dropped but one node still stores. The test runs on gojn, on Java, and on one gojn node with two Java
 // nodes. Only C received the edit, and C was down during the failover. Segment sync is off, and B responds slowly.
 func TestCareful_TailBesideDroppedEdit(t *testing.T) {
+	on := releases{Long: "3.4.2"}
 	keys := calmTailing.With(hadoop.Properties{"dfs.journalnode.enable.sync": "false"})
 	nameNodeScenario{keys: keys, prepare: addProxyForB, run: func(t *testing.T, c *damagedCluster) {
 		c.mkdirs(5)
@@ -160,7 +163,7 @@ func TestCareful_TailBesideDroppedEdit(t *testing.T) {
 		if standby.Running() {
 			c.checkDirs(standby, c.ackedDirs, droppedDir)
 		}
-	}}.runOnBothKinds(t, oneGojnTwoJava)
+	}}.runOnBothKinds(t, on, oneGojnTwoJava)
 }
 
 // committed returns the committed txid in a node's manifest of finalized segments.

@@ -50,7 +50,7 @@ func TestCheck_ComparesWithRunningJava(t *testing.T) {
 	if isControlRun() {
 		t.Skip("Java's node has no such command")
 	}
-	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onReleases(t, releases{CI: "3.4.2", Long: "all"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		const secret = "do-not-print"
 		release, debugger := site.Install.Release.Version, nodetest.FreePort(t)
 		j := must(site.JournalNode("jn1", hadoop.Java, "", hadoop.Properties{"site.token": secret}))(t)
@@ -108,7 +108,7 @@ func TestCheck_ComparesWithRunningJava(t *testing.T) {
 		j.Kill()
 		wantCheck(t, ctx, j, sameRelease, fmt.Sprintf("warning +java: .*pid %d .*was not compared", neighbour.PID()), "!ok +java",
 			"!ok +monitoring", "!.*timezone")
-	}, releases(t)...)
+	})
 }
 
 // setVersion sets one property in a node's VERSION file.
@@ -122,7 +122,7 @@ func setVersion(t *testing.T, j *hadoop.JournalNode, key, value string) {
 // TestCheck_Version: check and status fail if a node's namespace differs from that of its Java peers, and warn if its
 // cTime differs.
 func TestCheck_Version(t *testing.T) {
-	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onReleases(t, releases{Long: "all"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		c := newConsole(t, ctx, site, hadoop.Java, hadoop.Java, hadoop.Java)
 		first, last := c.nodes[0], c.nodes[2]
 		same := "ok +version " + first.RPC
@@ -150,13 +150,13 @@ func TestCheck_Version(t *testing.T) {
 		if err == nil || !strings.Contains(err.Error(), "Incompatible namespaceID") {
 			t.Errorf("Java's node with that VERSION, in an election: %v", err)
 		}
-	}, releases(t)...)
+	})
 }
 
 // TestSecure_CheckVersion: on a secure cluster, check fails for a VERSION file from another cluster, even though a
 // Hadoop 2 peer rejects its RPCs.
 func TestSecure_CheckVersion(t *testing.T) {
-	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onReleases(t, releases{Long: "2.7.7 3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		enableKerberos(t, ctx, site, hadoop.SecureRealm{Protection: "privacy", Web: "kerberos"})
 		c := newConsole(t, ctx, site, hadoop.Java, hadoop.Ours, hadoop.Ours)
 		java, last := c.nodes[0], c.nodes[2]
@@ -164,7 +164,7 @@ func TestSecure_CheckVersion(t *testing.T) {
 		setVersion(t, last, "clusterID", "CID-other")
 		// In a real cluster all nodes have the configured HTTP port.
 		c.want(1, "journalnode check -D dfs.journalnode.http-address="+java.HTTP, "failed +version "+java.RPC+".*of cluster CID-other")
-	}, releases(t)...)
+	})
 }
 
 // TestCheck_EditsCache: check recommends the cache size that the Java JournalNode has logged, and passes once gojn is
@@ -173,7 +173,7 @@ func TestCheck_EditsCache(t *testing.T) {
 	if isControlRun() {
 		t.Skip("Java's node has no such command")
 	}
-	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onReleases(t, releases{Long: "3.3.6 3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		j := must(site.JournalNode("jn1", hadoop.Java, "", hadoop.Properties{"dfs.ha.tail-edits.in-progress": "true"}))(t)
 		j.Heap = "400m"
 		check(t, j.Start(ctx))
@@ -185,5 +185,5 @@ func TestCheck_EditsCache(t *testing.T) {
 			defines = append(defines, option)
 		}
 		wantCheck(t, ctx, j, defines, "ok +java")
-	}, releases(t)...)
+	})
 }

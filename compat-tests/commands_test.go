@@ -104,7 +104,7 @@ func (c *console) replaceLast() {
 // Java node that was restarted while the writer was idle must not count toward the quorum, although it has every
 // transaction and an in-progress segment.
 func TestCommands_JavaNodes(t *testing.T) {
-	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onReleases(t, releases{Long: "all"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		c := newConsole(t, ctx, site, hadoop.Java, hadoop.Java, hadoop.Java)
 		first, last := c.nodes[0], c.nodes[2]
 		c.want(0, "journalnode status", "3 of 3 nodes receive", first.RPC+` +ok +1 +11 +12 +0 +0 .* java`)
@@ -123,13 +123,13 @@ func TestCommands_JavaNodes(t *testing.T) {
 
 		c.replaceLast()
 		c.want(0, "journalnode fsck", "in order; 9 intact")
-	}, releases(t)...)
+	})
 }
 
 // TestSecure_Commands: on a secure cluster an operator's ticket is enough to see and check all nodes, and a node joins
 // with its keytab.
 func TestSecure_Commands(t *testing.T) {
-	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onReleases(t, releases{Long: "all"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		enableKerberos(t, ctx, site, hadoop.SecureRealm{Protection: "privacy", Web: "kerberos"})
 		c := newConsole(t, ctx, site, hadoop.Java, hadoop.Ours, hadoop.Ours)
 		const noKeytab, noTicket = " -D dfs.journalnode.keytab.file=none", "KRB5CCNAME=none "
@@ -150,13 +150,13 @@ func TestSecure_Commands(t *testing.T) {
 			return
 		}
 		c.replaceLast()
-	}, releases(t)...)
+	})
 }
 
 // TestSecure_RestrictedJMX: if only administrators may read /jmx of the Java peers, check warns about it, and
 // safe-to-restart detects a restarted peer from its segments alone.
 func TestSecure_RestrictedJMX(t *testing.T) {
-	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onReleases(t, releases{Long: "3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		enableKerberos(t, ctx, site, hadoop.SecureRealm{Protection: "privacy", Web: "kerberos"})
 		c := newConsole(t, ctx, site, hadoop.Java, hadoop.Java, hadoop.Java)
 		restart := func(j *hadoop.JournalNode) {
@@ -191,5 +191,5 @@ func TestSecure_RestrictedJMX(t *testing.T) {
 		restart(c.nodes[0])
 		c.want(1, ask, c.nodes[0].RPC+": its segments show", "(?m)^needed: ")
 		c.want(0, "KRB5CCNAME=none "+journalnode(t)+" check || true", "warning +peer "+c.nodes[0].RPC+"/ns1: could not examine")
-	}, releases(t)...)
+	})
 }

@@ -48,7 +48,7 @@ func rolledBackUpgrade(t *testing.T, ctx context.Context, site *hadoop.Site) *op
 // TestContinuity_MissedUpgradeRollback: a standby that has missed -rollback does not become active, and the steps of
 // status preserve the edits since the rollback.
 func TestContinuity_MissedUpgradeRollback(t *testing.T) {
-	onRecoverySites(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onRecoverySites(t, releases{Long: "2.7.7 3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		o := rolledBackUpgrade(t, ctx, site)
 		o.resumeWriting()
 		o.writer.Kill()
@@ -62,7 +62,7 @@ func TestContinuity_MissedUpgradeRollback(t *testing.T) {
 // TestContinuity_MissedInitialization: after -initializeSharedEdits -force from an older name directory, status warns
 // about the other NameNode, and that NameNode cannot become active.
 func TestContinuity_MissedInitialization(t *testing.T) {
-	onRecoverySites(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onRecoverySites(t, releases{Long: "2.7.7 3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		o := unstartedOperator(t, ctx, site, hadoop.ClusterOptions{NameNodes: keepEdits})
 		o.begin(nil)
 		o.writeAcrossRoll()
@@ -85,7 +85,7 @@ func TestContinuity_MissedInitialization(t *testing.T) {
 // TestContinuity_AllowGapHostByHost: a NameNode's failed attempt to become active does not consume the permission that
 // allow-gap has given a node.
 func TestContinuity_AllowGapHostByHost(t *testing.T) {
-	onGojnOnly(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onGojnOnly(t, releases{Long: "3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		m := newFilteredPair(t, ctx, site, hadoop.Ours)
 		first := m.abortDuringRoll() + 1
 		m.saveNamespace(m.standby())
@@ -108,7 +108,7 @@ func (o *operator) allowGap(j *hadoop.JournalNode, first int64) {
 // TestContinuity_OneLocalEditAhead: a NameNode without HA starts again after it has written its last edit only to its
 // own directory.
 func TestContinuity_OneLocalEditAhead(t *testing.T) {
-	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onReleases(t, releases{Long: "2.7.7 3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		o := unstartedOperator(t, ctx, site, hadoop.ClusterOptions{})
 		quorum := o.Properties()["dfs.namenode.shared.edits.dir"]
 		check(t, o.ConfigureSingle(hadoop.Properties{
@@ -135,13 +135,13 @@ func TestContinuity_OneLocalEditAhead(t *testing.T) {
 		if missing := must(o.writer.Missing(ctx, "/local"))(t); len(missing) > 0 {
 			t.Error("the NameNode was not ahead of the journal")
 		}
-	}, releases(t)...)
+	})
 }
 
 // TestContinuity_InitializedOnTheWrongNameNode: after -initializeSharedEdits -force on the NameNode that is behind, the
 // one that was active last can still take over with all edits.
 func TestContinuity_InitializedOnTheWrongNameNode(t *testing.T) {
-	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onReleases(t, releases{Long: "2.7.7 3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		o := unstartedOperator(t, ctx, site, hadoop.ClusterOptions{NameNodes: keepEdits})
 		o.begin(nil)
 		o.writeAcrossRoll()
@@ -155,7 +155,7 @@ func TestContinuity_InitializedOnTheWrongNameNode(t *testing.T) {
 		o.requireAllEdits()
 		check(t, o.write(1))
 		o.requireWarning("no node has txids")
-	}, releases(t)...)
+	})
 }
 
 // requireWarning checks that status fails with an output that contains all parts. A control run has no such command.
@@ -181,7 +181,7 @@ func (o *operator) upgradeWithoutHA() {
 // TestContinuity_UpgradedWithoutHA: a NameNode that was upgraded and has run without HA takes over with all edits when
 // HA is enabled again without an initialization.
 func TestContinuity_UpgradedWithoutHA(t *testing.T) {
-	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onReleases(t, releases{Long: "2.7.7 3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		o := unstartedOperator(t, ctx, site, hadoop.ClusterOptions{NameNodes: keepEdits})
 		o.begin(nil)
 		o.writeAcrossRoll()
@@ -191,13 +191,13 @@ func TestContinuity_UpgradedWithoutHA(t *testing.T) {
 		o.resumeWriting()
 		o.requireAllEdits()
 		o.requireWarning("no node has txids")
-	}, releases(t)...)
+	})
 }
 
 // TestContinuity_OptionalQuorum: a NameNode without HA that was once upgraded writes to its optional quorum again after
 // that has missed some edits.
 func TestContinuity_OptionalQuorum(t *testing.T) {
-	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onReleases(t, releases{Long: "2.7.7 3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		o := unstartedOperator(t, ctx, site, hadoop.ClusterOptions{})
 		withQuorum := hadoop.Properties{"dfs.namenode.edits.dir": o.writer.Directory() + "," + o.Properties()["dfs.namenode.shared.edits.dir"]}
 		check(t, o.ConfigureSingle(withQuorum))
@@ -212,14 +212,14 @@ func TestContinuity_OptionalQuorum(t *testing.T) {
 		o.writeAcrossRoll()
 		o.awaitAll()
 		o.requireAllEdits()
-	}, releases(t)...)
+	})
 }
 
 // TestContinuity_UnrefusedStandbyIsReported: status warns about a standby that has missed -rollback in the cases in
 // which the nodes would accept it: before any NameNode has written, after they have restarted, and after a repeated
 // initialization.
 func TestContinuity_UnrefusedStandbyIsReported(t *testing.T) {
-	onGojnOnly(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onGojnOnly(t, releases{Long: "3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		const ahead = "NameNode nn2 has applied txid"
 		o := rolledBackUpgrade(t, ctx, site)
 		check(t, o.standby().Start(ctx))

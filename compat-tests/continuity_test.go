@@ -23,18 +23,18 @@ const (
 
 // onGojnOnly runs a scenario that needs gojn's commands, and skips it in a control run. The tests that start on Java
 // JournalNodes serve as the controls.
-func onGojnOnly(t *testing.T, s scenario) {
+func onGojnOnly(t *testing.T, on releases, s scenario) {
 	t.Helper()
 	if isControlRun() {
 		t.Skip("Java's node has no such commands")
 	}
-	onReleases(t, s, releases(t)...)
+	onReleases(t, on, s)
 }
 
 // TestContinuity_LastBatchUnread: a standby whose reads time out in a failover does not become active without the last
 // batch, and has every edit after a restart.
 func TestContinuity_LastBatchUnread(t *testing.T) {
-	onRecoverySites(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onRecoverySites(t, releases{CI: "3.4.2", Long: "3.4.2 3.5.0"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		m := newFilteredPair(t, ctx, site, hadoop.Ours)
 		m.hideLastBatch()
 		m.requireRefused(lacksEdits)
@@ -46,7 +46,7 @@ func TestContinuity_LastBatchUnread(t *testing.T) {
 // TestContinuity_FirstTransactionDropped: a standby that has applied a segment's first transaction, which its recovery
 // then drops, cannot leave a gap in the journal. Both NameNodes can start afterwards.
 func TestContinuity_FirstTransactionDropped(t *testing.T) {
-	onRecoverySites(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onRecoverySites(t, releases{Long: "3.4.2 3.5.0"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		m := newFilteredPair(t, ctx, site, hadoop.Ours)
 		m.abortDuringRoll()
 		m.requireRefused(notRecovered)
@@ -57,7 +57,7 @@ func TestContinuity_FirstTransactionDropped(t *testing.T) {
 // TestContinuity_ImageAfterTheEnd: a NameNode whose fsimage includes a transaction that the recovery dropped becomes
 // active after allow-gap, and the advice of status restores the other NameNode.
 func TestContinuity_ImageAfterTheEnd(t *testing.T) {
-	onRecoverySites(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onRecoverySites(t, releases{Long: "3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		m := newFilteredPair(t, ctx, site, hadoop.Ours)
 		m.abortDuringRoll()
 		m.saveNamespace(m.standby())
@@ -86,7 +86,7 @@ func rolledBackPair(t *testing.T, ctx context.Context, site *hadoop.Site) *opera
 // TestContinuity_MissedRollback: a standby with discarded edits does not become active, and the steps of status keep
 // the edits since the rollback.
 func TestContinuity_MissedRollback(t *testing.T) {
-	onRecoverySites(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onRecoverySites(t, releases{Long: "2.7.7 3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		o := rolledBackPair(t, ctx, site)
 		o.writer.Kill()
 		o.requireRefused(discardedEdits)
@@ -98,7 +98,7 @@ func TestContinuity_MissedRollback(t *testing.T) {
 // NameNode running. When the nodes are then reverted to a snapshot, status names both possible causes, and allow-gap
 // preserves the standby's edits.
 func TestContinuity_StandbyAhead(t *testing.T) {
-	onRecoverySites(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onRecoverySites(t, releases{Long: "2.7.7 3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		o := rolledBackPair(t, ctx, site)
 		o.requireStatusAsDocumented("rolled-back")
 		o.followAdviceKeepingWriter()
@@ -141,7 +141,7 @@ func overlapOnJava(t *testing.T, ctx context.Context, site *hadoop.Site) (m *fil
 // TestContinuity_Overlap: health, status, and fsck report overlapping segments left by Java JournalNodes, and the
 // manual's steps remove the overlap while the active NameNode runs. The probes and safe-to-restart are unaffected.
 func TestContinuity_Overlap(t *testing.T) {
-	onRecoverySites(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onRecoverySites(t, releases{Long: "3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		const warning = "Do not restart the active NameNode"
 		m, lost, older := overlapOnJava(t, ctx, site)
 		m.requireOutput(1, "status", older, warning)
@@ -163,7 +163,7 @@ func TestContinuity_Overlap(t *testing.T) {
 // TestContinuity_OverlapWithoutActive: if no NameNode is active, the manual's steps truncate the older of two
 // overlapping segments and lose no further edits.
 func TestContinuity_OverlapWithoutActive(t *testing.T) {
-	onRecoverySites(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onRecoverySites(t, releases{Long: "3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		m, lost, _ := overlapOnJava(t, ctx, site)
 		m.switchToGojn()
 		m.writer.Kill()
@@ -175,7 +175,7 @@ func TestContinuity_OverlapWithoutActive(t *testing.T) {
 // TestContinuity_Gap: if Java JournalNodes have allowed a gap in the txids, status and fsck warn against a restart, and
 // both NameNodes can start after the recommended steps.
 func TestContinuity_Gap(t *testing.T) {
-	onRecoverySites(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onRecoverySites(t, releases{Long: "3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		m := newFilteredPair(t, ctx, site, hadoop.Java)
 		skipped := m.abortDuringRoll()
 		m.activate(m.standby())
@@ -191,7 +191,7 @@ func TestContinuity_Gap(t *testing.T) {
 // TestStatus_OldList: status reports a standby that runs with an old list of JournalNodes, and safe-to-restart refuses
 // only the nodes that this standby needs.
 func TestStatus_OldList(t *testing.T) {
-	onRecoverySites(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onRecoverySites(t, releases{Long: "2.7.7 3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		o := unstartedOperator(t, ctx, site, hadoop.ClusterOptions{})
 		o.begin(nil)
 		a, b, c := o.Journals[nodeA].RPC, o.Journals[nodeB].RPC, o.Journals[nodeC].RPC

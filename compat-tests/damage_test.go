@@ -51,7 +51,7 @@ func frameAt(txid int) int { return 8 + mkdirLen*(txid-9) }
 // for the listed differences. Each case is a separate journal, which a writer of epoch 14 tries to recover on both
 // implementations.
 func TestDamage_HandledLikeJava(t *testing.T) {
-	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onReleases(t, releases{CI: "3.4.2", Long: "all"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		java := must(site.JournalNode("damage-java", hadoop.Java, "", nil))(t)
 		check(t, java.Start(ctx))
 		w := &damageWriter{t: t, conn: dialJournal(t, ctx, java).conn}
@@ -85,7 +85,7 @@ func TestDamage_HandledLikeJava(t *testing.T) {
 			}
 			check(t, node.Stop())
 		}
-	}, releases(t)...)
+	})
 }
 
 // createDamaged copies the base journal to root, damages it, and returns the file names in current/.

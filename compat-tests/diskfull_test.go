@@ -25,7 +25,9 @@ import (
 // is freed. The disks of two of the three nodes are filled, first one at a time under load and then together, and
 // failovers still succeed. With CONTROL=java, the test shows that a Java JournalNode may fail to promise, and that two
 // full nodes prevent a failover.
-func TestHA_DiskFull(t *testing.T) { onReleases(t, diskFull, releases(t)...) }
+func TestHA_DiskFull(t *testing.T) {
+	onReleases(t, releases{Long: "all"}, diskFull)
+}
 
 func diskFull(t *testing.T, ctx context.Context, site *hadoop.Site) {
 	disks := []*smallDisk{newSmallDisk(t, "ext4"), newSmallDisk(t, "tmpfs")}

@@ -20,7 +20,9 @@ import (
 // TestDisks_ShutDown: a NameNode starts and becomes active even if, of the first two nodes to respond, one lacks a
 // segment and the other's XFS has shut down. If the failed node listed the segment, the NameNode would try to read it
 // only from there.
-func TestDisks_ShutDown(t *testing.T) { onReleases(t, diskShutsDown, releases(t)...) }
+func TestDisks_ShutDown(t *testing.T) {
+	onReleases(t, releases{Long: "3.4.2"}, diskShutsDown)
+}
 
 func diskShutsDown(t *testing.T, ctx context.Context, site *hadoop.Site) {
 	d := newDiskCluster(t, ctx, site)
@@ -39,7 +41,9 @@ func diskShutsDown(t *testing.T, ctx context.Context, site *hadoop.Site) {
 
 // TestDisks_ReadOnly: a node whose ext4 has become read-only after an error continues to list and serve its segments,
 // so a NameNode can load edits that no other running node has.
-func TestDisks_ReadOnly(t *testing.T) { onReleases(t, diskBecomesReadOnly, releases(t)...) }
+func TestDisks_ReadOnly(t *testing.T) {
+	onReleases(t, releases{Long: "3.4.2"}, diskBecomesReadOnly)
+}
 
 func diskBecomesReadOnly(t *testing.T, ctx context.Context, site *hadoop.Site) {
 	d := newDiskCluster(t, ctx, site)

@@ -27,7 +27,9 @@ import (
 
 // TestDisks_SlowFlushes: a NameNode takes over, writes and rolls while each flush of the device takes 3 seconds on two
 // nodes of three.
-func TestDisks_SlowFlushes(t *testing.T) { onReleases(t, slowFlushes, releases(t)...) }
+func TestDisks_SlowFlushes(t *testing.T) {
+	onReleases(t, releases{Long: "3.4.2"}, slowFlushes)
+}
 
 func slowFlushes(t *testing.T, ctx context.Context, site *hadoop.Site) {
 	d := newDiskCluster(t, ctx, site)
@@ -49,7 +51,7 @@ func slowFlushes(t *testing.T, ctx context.Context, site *hadoop.Site) {
 // fences no NameNode at 1.2 seconds per flush, and ZKFC replaces a dead NameNode on its first attempt at 3 seconds per
 // flush.
 func TestDisks_SlowFlushesByController(t *testing.T) {
-	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onReleases(t, releases{Long: "3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		fenced := filepath.Join(site.Dir, "fenced")
 		d := &diskCluster{pair: newPair(t, ctx, site, hadoop.ClusterOptions{AutomaticFailover: true, NameNodes: hadoop.Properties{
 			"ha.health-monitor.rpc-timeout.ms": "180000", "ha.failover-controller.new-active.rpc-timeout.ms": "180000",
@@ -91,13 +93,13 @@ func TestDisks_SlowFlushesByController(t *testing.T) {
 		if log := d.Controllers[0].LogSince(before); strings.Count(log, "Trying to make") != 1 || strings.Contains(log, "SERVICE_NOT_RESPONDING") {
 			t.Errorf("ZKFC has run into a timeout:\n%s", log)
 		}
-	}, releases(t)...)
+	})
 }
 
 // TestDisks_RestartUnderBusyWriter: a node on a slow disk that restarts with a 256 MB open segment while the NameNode
 // writes can sustain the quorum 5 seconds after the next roll. No stray edits file appears.
 func TestDisks_RestartUnderBusyWriter(t *testing.T) {
-	onReleases(t, restartWithLargeSegment(func(d *diskCluster, restart func()) {
+	onReleases(t, releases{Long: "3.4.2"}, restartWithLargeSegment(func(d *diskCluster, restart func()) {
 		ctx, stop := context.WithCancel(d.ctx)
 		var writer errgroup.Group
 		writer.Go(func() error { return d.keepWriting(ctx) })
@@ -107,25 +109,25 @@ func TestDisks_RestartUnderBusyWriter(t *testing.T) {
 		}()
 		restart()
 		d.step("the roll", d.rollEdits)
-	}), releases(t)...)
+	}))
 }
 
 // TestDisks_RestartUnderIdleWriter: a node on a slow disk that restarts with a large open segment can sustain the
 // quorum even if the NameNode is idle until the roll. The node's first call is then the batch that ends the segment.
 // The node rejects that batch, so the NameNode does not ask it to finalize.
 func TestDisks_RestartUnderIdleWriter(t *testing.T) {
-	onReleases(t, restartWithLargeSegment(func(d *diskCluster, restart func()) {
+	onReleases(t, releases{Long: "3.4.2"}, restartWithLargeSegment(func(d *diskCluster, restart func()) {
 		time.Sleep(4 * maxIdle)
 		restart()
 		d.step("the roll", d.rollEdits)
-	}), releases(t)...)
+	}))
 }
 
 // TestDisks_RestartBeforeFinalize: a node on a slow disk can sustain the quorum even if it restarts just before it must
 // finalize a 256 MB segment. In that case startLogSegment queues behind finalizeLogSegment. The other nodes are paused
 // to hold the roll at that point.
 func TestDisks_RestartBeforeFinalize(t *testing.T) {
-	onReleases(t, restartWithLargeSegment(func(d *diskCluster, restart func()) {
+	onReleases(t, releases{Long: "3.4.2"}, restartWithLargeSegment(func(d *diskCluster, restart func()) {
 		t := d.t
 		last := must(d.nameNode.LastTxID())(t) + 1
 		check(t, errors.Join(d.b.Pause(d.ctx), d.c.Pause(d.ctx)))
@@ -149,7 +151,7 @@ func TestDisks_RestartBeforeFinalize(t *testing.T) {
 				}
 			})
 		}
-	}), releases(t)...)
+	}))
 }
 
 const largeSegmentBytes = 256_000_000

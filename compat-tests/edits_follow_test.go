@@ -19,7 +19,7 @@ func TestEdits_Follow(t *testing.T) {
 	if isControlRun() {
 		t.Skip("needs our commands")
 	}
-	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onReleases(t, releases{Long: "2.7.7 3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		p := newPair(t, ctx, site, hadoop.ClusterOptions{
 			Journals: []hadoop.Kind{hadoop.Java, hadoop.Ours, hadoop.Ours},
 			// The client of Hadoop 3.4 asks a random NameNode first, and the standby may not have the new directory yet.
@@ -64,5 +64,5 @@ func TestEdits_Follow(t *testing.T) {
 		if t.Log(found); strings.Count(found, "\n") != 1 || !strings.Contains(found, "/.Trash/Current/gone ") {
 			t.Error("the move to the trash was not found")
 		}
-	}, releases(t)...)
+	})
 }

@@ -26,7 +26,7 @@ const recordedEdits = "../internal/admin/editops/testdata"
 // TestEdits_XMLAsViewer: "edits dump --format xml" prints the bytes that "hdfs oev" prints, for every opcode, layout
 // and character.
 func TestEdits_XMLAsViewer(t *testing.T) {
-	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onReleases(t, releases{CI: "3.4.2", Long: "all"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		pattern := "layout-6?"
 		if major(site.Install.Release) == "2" {
 			pattern = "layout-63"
@@ -47,13 +47,13 @@ func TestEdits_XMLAsViewer(t *testing.T) {
 			}
 			sameXML(t, site.Install.Release, file, must(os.ReadFile(views[i]))(t))
 		}
-	}, releases(t)...)
+	})
 }
 
 // TestEdits_EveryOpcode: "edits dump" agrees with "hdfs oev" on a segment in which a NameNode has just logged every
 // kind of operation.
 func TestEdits_EveryOpcode(t *testing.T) {
-	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onReleases(t, releases{Long: "all"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		site.Install = must(withTestClasses(ctx, site.Install.Release))(t)
 		logEveryOpcode(t, ctx, site)
 		files := must(filepath.Glob(filepath.Join(site.Dir, "layout-6?")))(t)
@@ -66,7 +66,7 @@ func TestEdits_EveryOpcode(t *testing.T) {
 			}
 			sameXML(t, site.Install.Release, files[i], must(os.ReadFile(view))(t))
 		}
-	}, releases(t)...)
+	})
 }
 
 func withTestClasses(ctx context.Context, release hadoop.Release) (*hadoop.Installation, error) {

@@ -12,7 +12,7 @@ import (
 // TestRPC_EditsCache: getJournaledEdits responds as in Java on cache hits, on cache misses, and with the cache
 // disabled. Both nodes have a cache that holds thirteen operations.
 func TestRPC_EditsCache(t *testing.T) {
-	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onReleases(t, releases{CI: "3.4.2", Long: "3.4.2 3.5.0"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		small := hadoop.Properties{
 			"dfs.ha.tail-edits.in-progress": "true", "dfs.journalnode.edit-cache-size.bytes": fmt.Sprint(smallEditsCache),
 		}
@@ -23,7 +23,7 @@ func TestRPC_EditsCache(t *testing.T) {
 		check(t, java.Configure(nil))
 		got, want := runMatrix(t, ctx, ours, cacheOffMatrix), runMatrix(t, ctx, java, cacheOffMatrix)
 		compareMatrix(t, site, got, want, nil)
-	}, releases(t)...)
+	})
 }
 
 // smallEditsCache is a cache size that holds thirteen of the test's 74-byte operations.

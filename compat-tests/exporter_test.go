@@ -95,7 +95,7 @@ var (
 // jmx_exporter series that does not need a JVM, with the same type and labels. It requires the same password over TLS,
 // and check warns about the sinks that the Java JournalNode writes to.
 func TestExporter_MatchesJavaAgent(t *testing.T) {
-	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onReleases(t, releases{Long: "2.7.7 3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		// Version 1.0.1 interprets keyLength as bytes, with a default of 128.
 		slow := must(pbkdf2.Key(sha256.New, "secret", []byte("pepper"), 1000, 128))(t)
 		for _, c := range []struct{ version, server string }{
@@ -131,7 +131,7 @@ func TestExporter_MatchesJavaAgent(t *testing.T) {
 				p.compareSinks(t, ctx)
 			})
 		}
-	}, releases(t)...)
+	})
 }
 
 // exporterKeys creates a key store with the alias jn and returns its path.

@@ -14,7 +14,7 @@ import (
 // a 1 GiB heap, as from Hadoop's scripts on a small machine. Its cache defaults to half the heap per journal, so both
 // nodes get a cache size of 32 MiB, which gojn shares among all journals.
 func TestFigures_TenJournals(t *testing.T) {
-	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onReleases(t, releases{Long: "3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		for _, kind := range []hadoop.Kind{hadoop.Ours, hadoop.Java} {
 			node := must(site.JournalNode("ten-"+string(kind), kind, journalnode(t), hadoop.Properties{
 				"dfs.ha.tail-edits.in-progress":         "true",
@@ -33,7 +33,7 @@ func TestFigures_TenJournals(t *testing.T) {
 			check(t, conn.Close())
 			check(t, node.Stop())
 		}
-	}, releases(t)...)
+	})
 }
 
 // writeAndRead writes the same batches to each journal in turn, reads each batch back, and returns the node's peak

@@ -8,7 +8,6 @@ import (
 	"regexp"
 	"testing"
 
-	"gojn/compat-tests/hadoop"
 	"gojn/compat-tests/internal/workload"
 )
 
@@ -50,7 +49,7 @@ func (c *damagedCluster) takeOverWithAllEdits() {
 // segment, reverts to a snapshot, or loses its epochs, or after all nodes lose a segment. If a transaction is
 // unreadable on all nodes, namenode -recover loses only that transaction.
 func TestFsck_RepairsQuorum(t *testing.T) {
-	onlyLong(t)
+	on := releases{Long: "3.4.2"}
 	nameNodeScenario{run: func(t *testing.T, c *damagedCluster) {
 		first := c.mkdirs(56) + 2
 		c.roll()
@@ -135,5 +134,5 @@ func TestFsck_RepairsQuorum(t *testing.T) {
 		must(c.next.Recover(c.ctx))(t)
 		check(t, c.startActive(c.next))
 		c.requireNextHasDirs(len(c.ackedDirs) - 1)
-	}}.runOn(t, []hadoop.Release{hadoop.Hadoop342})
+	}}.runOn(t, on)
 }

@@ -17,7 +17,7 @@ import (
 // filled, and saveNamespace frees space. Two small disks fill up at different times. The third node has space, so it
 // stores batches that the others rejected.
 func TestHA_RepeatedTakeoversOnFullDisks(t *testing.T) {
-	onReleases(t, takeoversOnFullDisks, releases(t)...)
+	onReleases(t, releases{Long: "3.4.2"}, takeoversOnFullDisks)
 }
 
 func takeoversOnFullDisks(t *testing.T, ctx context.Context, site *hadoop.Site) {

@@ -156,7 +156,7 @@ func (g *groupSite) wantCheck(line string) {
 // TestGroups_LDAP: with groups from slapd over LDAPS, gojn admits the same users as the Java JournalNode, and escapes
 // user names in search filters.
 func TestGroups_LDAP(t *testing.T) {
-	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onReleases(t, releases{CI: "3.4.2", Long: "all"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		g := newGroupSite(t, ctx, site)
 		server, keys := g.slapd()
 		g.start("LDAPS", "hdfs admins", keys, ldapKeys("url", "ldaps://"+server.TLSAddress, "ssl", "true",
@@ -168,13 +168,13 @@ func TestGroups_LDAP(t *testing.T) {
 		check(t, server.Stop())
 		g.wantAdmitted(true, "hdfs", "ann")
 		g.wantCheck(`(?m)^warning +access: groups cannot be looked up .*connection refused`)
-	}, releases(t)...)
+	})
 }
 
 // TestGroups_Searches: POSIX groups, memberOf, nesting, and custom search bases and filters yield the same groups as in
 // Java.
 func TestGroups_Searches(t *testing.T) {
-	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onReleases(t, releases{Long: "3.4.2 3.5.0"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		g := newGroupSite(t, ctx, site)
 		server, keys := g.slapd()
 		posix := ldapKeys("search.filter.user", "(&(objectClass=posixAccount)(uid={0}))", "search.filter.group", "(objectClass=posixGroup)",
@@ -210,13 +210,13 @@ func TestGroups_Searches(t *testing.T) {
 			g.wantAdmitted(true, strings.Fields(c.admitted)...)
 			g.wantAdmitted(false, strings.Fields(c.refused)...)
 		}
-	}, releases(t)...)
+	})
 }
 
 // TestGroups_Servers: bind passwords, multiple bind users and servers, and an LDAP server that is down or hangs are
 // handled as in Java.
 func TestGroups_Servers(t *testing.T) {
-	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onReleases(t, releases{Long: "3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		g := newGroupSite(t, ctx, site)
 		server, keys := g.slapd()
 		hanging, connections := g.listenUnresponsive()
@@ -257,13 +257,13 @@ func TestGroups_Servers(t *testing.T) {
 		g.start("a blocked group while LDAP is down", "hdfs staff", keys, ldapKeys("url", down), hadoop.Properties{keyBlocked: " admins"})
 		g.wantAdmitted(true, "hdfs")
 		g.wantAdmitted(false, "bob")
-	}, releases(t)...)
+	})
 }
 
 // TestGroups_Providers: CompositeGroupsMapping yields the same groups as in Java. With an unsupported mapping, gojn
 // admits clients by user name only.
 func TestGroups_Providers(t *testing.T) {
-	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onReleases(t, releases{Long: "3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		g := newGroupSite(t, ctx, site)
 		server, keys := g.slapd()
 		me := superuser(t)
@@ -296,7 +296,7 @@ func TestGroups_Providers(t *testing.T) {
 		if ours.WaitServing(ctx) == nil || !strings.Contains(ours.FullLog(), "a group is named in "+keyBlocked) {
 			t.Errorf("with netgroups and a blocked group:\n%s", ours.Tail(9))
 		}
-	}, releases(t)...)
+	})
 }
 
 // activeDirectory is an LDIF file in which ann belongs to admins, admins and bob belong to staff, and cat belongs to no
@@ -327,11 +327,11 @@ member: CN=bob,CN=Users,DC=example,DC=com
 
 // TestSecure_SambaGroups: with Hadoop's default filters, gojn and the Java JournalNode get the same groups from Samba.
 func TestSecure_SambaGroups(t *testing.T) {
-	onlyLong(t)
+	release := releases{Long: "3.4.2"}.One(t)
 	t.Parallel()
 	skipIfMissing(t, hadoop.FindSamba())
 	ctx := testContext(t)
-	site := newSite(t, ctx, hadoop.Hadoop342) // Download first: the isolated namespaces have no outside network.
+	site := newSite(t, ctx, release) // Download first: the isolated namespaces have no outside network.
 	if !hadoop.Isolated() {
 		passIsolated(t, ctx, site)
 		return
@@ -360,7 +360,7 @@ func TestSecure_SambaGroups(t *testing.T) {
 // TestSecure_AmbariGroups: with Ambari's ACLs and groups from LDAP, gojn and the Java JournalNode admit the NameNode
 // and restrict /jmx to the administrators' group.
 func TestSecure_AmbariGroups(t *testing.T) {
-	runIsolated(t, "kerberos", func(p *isolatedSite) {
+	runIsolated(t, releases{Long: "3.4.2"}, "kerberos", func(p *isolatedSite) {
 		_, keys := (&groupSite{Site: p.Site, t: t, ctx: p.ctx}).slapd()
 		nodes := p.startBothKinds(keys.With(hadoop.Properties{"hadoop.security.authorization": "true", "dfs.cluster.administrators": " admins",
 			"hadoop.proxyuser.HTTP.groups": "staff", "hadoop.proxyuser.HTTP.hosts": "*", "hadoop.security.instrumentation.requires.admin": "true"}))

@@ -20,7 +20,9 @@ const (
 // TestHA_ByHand: a NameNode pair with three JournalNodes fails over manually without losing an edit. Formatting
 // succeeds only when all three nodes are up. Four clients write through several rolls, two kills of the active
 // NameNode, and two graceful failovers.
-func TestHA_ByHand(t *testing.T) { onReleases(t, manualFailover, releases(t)...) }
+func TestHA_ByHand(t *testing.T) {
+	onReleases(t, releases{CI: "2.7.7", Long: "all 2.10.2 3.1.4 3.3.6 3.4.3"}, manualFailover)
+}
 
 func manualFailover(t *testing.T, ctx context.Context, site *hadoop.Site) {
 	p := newPair(t, ctx, site, hadoop.ClusterOptions{})

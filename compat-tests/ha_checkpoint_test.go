@@ -11,7 +11,9 @@ import (
 // TestHA_Checkpoints: every JournalNode purges the edits that a checkpoint has made obsolete, along with files left by
 // kills and interrupted recoveries. A restarted or newly bootstrapped NameNode loads an fsimage and reads the remaining
 // edits from the nodes.
-func TestHA_Checkpoints(t *testing.T) { onReleases(t, checkpoints, releases(t)...) }
+func TestHA_Checkpoints(t *testing.T) {
+	onReleases(t, releases{Long: "all"}, checkpoints)
+}
 
 func checkpoints(t *testing.T, ctx context.Context, site *hadoop.Site) {
 	nameNodes := hadoop.Properties{

@@ -11,7 +11,9 @@ import (
 // TestHA_AutomaticFailover: the ZooKeeper failover controllers replace a killed active NameNode without losing an edit.
 // The cluster is first converted to HA with -initializeSharedEdits. At the end, one JournalNode is killed under load
 // and rejoins.
-func TestHA_AutomaticFailover(t *testing.T) { onReleases(t, automaticFailover, releases(t)...) }
+func TestHA_AutomaticFailover(t *testing.T) {
+	onReleases(t, releases{CI: "3.4.2", Long: "all"}, automaticFailover)
+}
 
 func automaticFailover(t *testing.T, ctx context.Context, site *hadoop.Site) {
 	p := newPair(t, ctx, site, hadoop.ClusterOptions{AutomaticFailover: true})

@@ -16,7 +16,7 @@ func TestHA_OperatorsDay(t *testing.T) {
 	if isControlRun() {
 		t.Skip("Java's node has no such commands")
 	}
-	onReleases(t, operatorsDay, releases(t)...)
+	onReleases(t, releases{Long: "all"}, operatorsDay)
 }
 
 func operatorsDay(t *testing.T, ctx context.Context, site *hadoop.Site) {

@@ -14,7 +14,9 @@ import (
 // TestHA_GapInEditLog: the nodes report a NameNode that requests purged edits only if its fsimage is too old, and only
 // until it is bootstrapped. When checkpoints purge by segment count, healthy NameNodes routinely request purged edits,
 // and that must not degrade a node.
-func TestHA_GapInEditLog(t *testing.T) { onReleases(t, gapInEditLog, releases(t)...) }
+func TestHA_GapInEditLog(t *testing.T) {
+	onReleases(t, releases{Long: "3.4.2"}, gapInEditLog)
+}
 
 func gapInEditLog(t *testing.T, ctx context.Context, site *hadoop.Site) {
 	u := newPurgeCluster(newPair(t, ctx, site, hadoop.ClusterOptions{NameNodes: hadoop.Properties{

@@ -13,7 +13,9 @@ import (
 
 // TestHA_InQuorum: /in-quorum of a restarted node succeeds only once the node accepts the NameNode's edits again. The
 // three nodes, one of which runs Java, are restarted in turn while the NameNode is idle.
-func TestHA_InQuorum(t *testing.T) { onReleases(t, inQuorum, releases(t)...) }
+func TestHA_InQuorum(t *testing.T) {
+	onReleases(t, releases{Long: "all"}, inQuorum)
+}
 
 func inQuorum(t *testing.T, ctx context.Context, site *hadoop.Site) {
 	if isControlRun() {

@@ -12,7 +12,9 @@ import (
 
 // TestHA_JournalsKilled: killing one of three JournalNodes fails no operation and loses no acknowledged edit. Each node
 // is killed in turn under load and rejoins at the next segment.
-func TestHA_JournalsKilled(t *testing.T) { onReleases(t, journalsKilled, releases(t)...) }
+func TestHA_JournalsKilled(t *testing.T) {
+	onReleases(t, releases{Long: "all"}, journalsKilled)
+}
 
 func journalsKilled(t *testing.T, ctx context.Context, site *hadoop.Site) {
 	p := newPair(t, ctx, site, hadoop.ClusterOptions{})

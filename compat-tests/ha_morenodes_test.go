@@ -17,7 +17,7 @@ func TestHA_MoreNodes(t *testing.T) {
 	if isControlRun() {
 		t.Skip("Java's nodes vote whatever they know")
 	}
-	onReleases(t, oneToThree, releases(t)...)
+	onReleases(t, releases{Long: "all"}, oneToThree)
 }
 
 func oneToThree(t *testing.T, ctx context.Context, site *hadoop.Site) {
@@ -121,10 +121,14 @@ func (g *grownCluster) awaitRefusedVote(j *hadoop.JournalNode) bool {
 }
 
 // TestHA_MoreNodesTwoToThree: two nodes become three without allow-vote, which is refused.
-func TestHA_MoreNodesTwoToThree(t *testing.T) { onReleases(t, withoutAllowVote(2, 3), releases(t)...) }
+func TestHA_MoreNodesTwoToThree(t *testing.T) {
+	onReleases(t, releases{Long: "3.4.2"}, withoutAllowVote(2, 3))
+}
 
 // TestHA_MoreNodesThreeToFive: three nodes become five without allow-vote, which is refused.
-func TestHA_MoreNodesThreeToFive(t *testing.T) { onReleases(t, withoutAllowVote(3, 5), releases(t)...) }
+func TestHA_MoreNodesThreeToFive(t *testing.T) {
+	onReleases(t, releases{Long: "3.4.2"}, withoutAllowVote(3, 5))
+}
 
 func withoutAllowVote(before, after int) scenario {
 	return func(t *testing.T, ctx context.Context, site *hadoop.Site) {
@@ -160,7 +164,7 @@ func TestHA_MoreNodesBothVote(t *testing.T) {
 	if isControlRun() {
 		t.Skip("Java's nodes vote whatever they know")
 	}
-	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onReleases(t, releases{Long: "3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		g := newGrownCluster(t, ctx, site, readRunbook(t), 1, 3)
 		g.added[0].run("one-vote")
 		third := g.Journals[2]
@@ -176,7 +180,7 @@ func TestHA_MoreNodesBothVote(t *testing.T) {
 		check(t, g.Journals[0].Pause(ctx))
 		g.active.run("take-over")
 		g.mustHaveLost(g.NameNodes[1])
-	}, releases(t)...)
+	})
 }
 
 // TestHA_MoreNodesOldList: acknowledged edits are lost if a NameNode keeps running with the old list of nodes. The
@@ -186,7 +190,7 @@ func TestHA_MoreNodesOldList(t *testing.T) {
 	if isControlRun() {
 		t.Skip("it is about the NameNodes")
 	}
-	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onReleases(t, releases{Long: "3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		g := newGrownCluster(t, ctx, site, readRunbook(t), 1, 3)
 		g.added[0].run("one-vote")
 		g.standby.run("new-list")
@@ -201,7 +205,7 @@ func TestHA_MoreNodesOldList(t *testing.T) {
 		old.Resume()
 		must(g.HAAdmin(ctx, "-transitionToActive", "--forceactive", first.ID))(t)
 		g.mustHaveLost(first)
-	}, releases(t)...)
+	})
 }
 
 // mustHaveLost waits until n is active and checks that it lacks some acknowledged operations.

@@ -14,7 +14,9 @@ import (
 // TestHA_TwoNameservices: two pairs of NameNodes share three JournalNodes, and each fails over without losing an edit
 // or disturbing the other. The nodes know each other only from dfs.namenode.shared.edits.dir.<nameservice>, and one
 // that was down fetches what it has missed of both journals.
-func TestHA_TwoNameservices(t *testing.T) { onReleases(t, twoNameservices, releases(t)...) }
+func TestHA_TwoNameservices(t *testing.T) {
+	onReleases(t, releases{Long: "3.4.2"}, twoNameservices)
+}
 
 func twoNameservices(t *testing.T, ctx context.Context, site *hadoop.Site) {
 	options := hadoop.ClusterOptions{Journals: journalKinds(site), Binary: journalnode(t)}

@@ -12,11 +12,11 @@ import (
 // TestHA_FewerNodes: the commands under "Remove nodes" in docs/operations.md shrink five JournalNodes to three, and
 // three to one, under load. Some of the remaining nodes have missed a segment and are not writing the open one.
 func TestHA_FewerNodes(t *testing.T) {
-	on := releases(t)
+	on := releases{Long: "3.4.2"}
 	for _, nodes := range [][2]int{{5, 3}, {3, 1}} {
 		before, after := nodes[0], nodes[1]
 		t.Run(fmt.Sprint(before, "to", after), func(t *testing.T) {
-			onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+			onReleases(t, on, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 				r := newRunbookCluster(t, ctx, site, before, before)
 				spare := before / 2
 				r.leaveOut(r.Journals[:spare])
@@ -29,7 +29,7 @@ func TestHA_FewerNodes(t *testing.T) {
 					j.Kill()
 				}
 				r.finish()
-			}, on...)
+			})
 		})
 	}
 }
@@ -37,7 +37,7 @@ func TestHA_FewerNodes(t *testing.T) {
 // TestHA_MovedNode: the commands under "Move a node to another host name" in docs/operations.md replace the third node
 // with a fourth under load.
 func TestHA_MovedNode(t *testing.T) {
-	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onReleases(t, releases{Long: "3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		r := newRunbookCluster(t, ctx, site, 3, 4)
 		r.leaveOut(r.Journals[:1])
 		r.retire(r.machines[2:3])
@@ -50,7 +50,7 @@ func TestHA_MovedNode(t *testing.T) {
 		r.handOver()
 		r.machines[0].run("all-segments")
 		r.finish()
-	}, releases(t)...)
+	})
 }
 
 // leaveOut keeps the nodes down across a roll, so that they lack a finalized segment and are excluded from the open

@@ -15,7 +15,9 @@ import (
 
 // TestHA_PromisedEpochTooHigh: a node whose promised epoch exceeds the writer's reports that, and rejoins after one
 // failover even if it is the last to respond to the new writer. One of its peers is a Java JournalNode.
-func TestHA_PromisedEpochTooHigh(t *testing.T) { onReleases(t, promisedEpochTooHigh, releases(t)...) }
+func TestHA_PromisedEpochTooHigh(t *testing.T) {
+	onReleases(t, releases{Long: "3.4.2"}, promisedEpochTooHigh)
+}
 
 func promisedEpochTooHigh(t *testing.T, ctx context.Context, site *hadoop.Site) {
 	if isControlRun() {
@@ -62,7 +64,7 @@ func (p *pair) raisePromisedEpoch(j *hadoop.JournalNode, more int) {
 // steps that it recommends. Meanwhile, status discovers the journal from those peers, although its configuration names
 // a different journal.
 func TestHA_PromisedEpochTooHighWithJavaPeers(t *testing.T) {
-	onReleases(t, promisedAmongJava, releases(t)...)
+	onReleases(t, releases{Long: "3.4.2"}, promisedAmongJava)
 }
 
 func promisedAmongJava(t *testing.T, ctx context.Context, site *hadoop.Site) {

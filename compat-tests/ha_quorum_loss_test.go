@@ -13,7 +13,9 @@ import (
 
 // TestHA_QuorumLost: a NameNode that loses its quorum aborts, and the next NameNode recovers every acknowledged edit.
 // Two JournalNodes are killed under load, and then the third. One of the first two has never seen the last segment.
-func TestHA_QuorumLost(t *testing.T) { onReleases(t, quorumLost, releases(t)...) }
+func TestHA_QuorumLost(t *testing.T) {
+	onReleases(t, releases{Long: "all"}, quorumLost)
+}
 
 func quorumLost(t *testing.T, ctx context.Context, site *hadoop.Site) {
 	p := newPair(t, ctx, site, hadoop.ClusterOptions{})

@@ -12,7 +12,9 @@ import (
 
 // TestHA_Recovery: a JournalNode that lacks edits of the open segment downloads them before the NameNode becomes
 // active. In the first case the node was down while clients wrote; in the second it has also lost the segment file.
-func TestHA_Recovery(t *testing.T) { onReleases(t, recoveredSegments, releases(t)...) }
+func TestHA_Recovery(t *testing.T) {
+	onReleases(t, releases{Long: "all"}, recoveredSegments)
+}
 
 func recoveredSegments(t *testing.T, ctx context.Context, site *hadoop.Site) {
 	p := newPair(t, ctx, site, hadoop.ClusterOptions{NameNodes: hadoop.Properties{

@@ -19,18 +19,20 @@ var noRolls = hadoop.Properties{"dfs.ha.log-roll.period": "-1", "dfs.journalnode
 // TestHA_Roll: with --roll, the commands in docs/operations.md restart three nodes in seconds and replace a disk under
 // load, even if no standby rolls the edit log. No operation fails. A refused roll is explained, and no roll is
 // requested that would abort the NameNode.
-func TestHA_Roll(t *testing.T) { onReleases(t, rollOnRequest, releases(t)...) }
+func TestHA_Roll(t *testing.T) {
+	onReleases(t, releases{Long: "all"}, rollOnRequest)
+}
 
 // TestSecure_Roll: --roll works with Kerberos at each level of hadoop.rpc.protection, using either the user's ticket or
 // the node's keytab.
 func TestSecure_Roll(t *testing.T) {
-	on := releases(t)
+	on := releases{Long: "3.4.2"}
 	for _, protection := range []string{"authentication", "integrity", "privacy"} {
 		t.Run(protection, func(t *testing.T) {
-			onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+			onReleases(t, on, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 				enableKerberos(t, ctx, site, hadoop.SecureRealm{Protection: protection, Web: "kerberos"})
 				rollOnRequest(t, ctx, site)
-			}, on...)
+			})
 		})
 	}
 }

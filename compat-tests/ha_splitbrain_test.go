@@ -15,7 +15,9 @@ const fenceTimeoutMillis = "2000"
 // active NameNode is paused with SIGSTOP under load and resumes after a failover. In the second, the standby is forced
 // active while the active NameNode is idle. In the third, two standbys are activated concurrently. The loser's
 // acknowledged edits survive, and its rejected operations never appear.
-func TestHA_SplitBrain(t *testing.T) { onReleases(t, splitBrain, releases(t)...) }
+func TestHA_SplitBrain(t *testing.T) {
+	onReleases(t, releases{Long: "all"}, splitBrain)
+}
 
 func splitBrain(t *testing.T, ctx context.Context, site *hadoop.Site) {
 	p := newPair(t, ctx, site, hadoop.ClusterOptions{NameNodes: hadoop.Properties{
@@ -43,7 +45,7 @@ func splitBrain(t *testing.T, ctx context.Context, site *hadoop.Site) {
 // TestHA_SplitBrainByController: a failover controller takes over from a frozen machine. The active NameNode and its
 // controller are paused under load.
 func TestHA_SplitBrainByController(t *testing.T) {
-	onReleases(t, splitBrainByController, releases(t)...)
+	onReleases(t, releases{Long: "all"}, splitBrainByController)
 }
 
 func splitBrainByController(t *testing.T, ctx context.Context, site *hadoop.Site) {

@@ -39,7 +39,7 @@ func (o *operator) restartAsUnit(j *hadoop.JournalNode, want string) {
 // TestHA_StartSparesDeposedNameNode: the start of a node does not abort a deposed NameNode, whether its successor is
 // active or has died. The other nodes are Java's, which do not report their writer.
 func TestHA_StartSparesDeposedNameNode(t *testing.T) {
-	onGojnOnly(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onGojnOnly(t, releases{Long: "all"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		o := unstartedOperator(t, ctx, site, hadoop.ClusterOptions{Journals: []hadoop.Kind{hadoop.Ours, hadoop.Java, hadoop.Java}})
 		o.begin(nil)
 		o.writeAcrossRoll()
@@ -57,7 +57,7 @@ func TestHA_StartSparesDeposedNameNode(t *testing.T) {
 // TestHA_StartWithMissingSegments: while the journal lacks a segment, the start of a node leaves the active NameNode
 // running, even if that has lost its majority.
 func TestHA_StartWithMissingSegments(t *testing.T) {
-	onGojnOnly(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onGojnOnly(t, releases{Long: "3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		o := workingOperator(t, ctx, site, noSync)
 		o.writeAcrossRoll()
 		o.rollForStandby() // A standby that has not read the segment would abort.
@@ -73,7 +73,7 @@ func TestHA_StartWithMissingSegments(t *testing.T) {
 
 // TestHA_StartWithOverlap: while two segments overlap, the active NameNode survives a restart of each node.
 func TestHA_StartWithOverlap(t *testing.T) {
-	onGojnOnly(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onGojnOnly(t, releases{Long: "3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		m, _, _ := overlapOnJava(t, ctx, site)
 		for _, j := range m.Journals {
 			j.Kind = hadoop.Ours
@@ -86,7 +86,7 @@ func TestHA_StartWithOverlap(t *testing.T) {
 // TestHA_StartWhileListChanges: while nodes are added, moved or removed, the start of a node does not abort a NameNode
 // that still has the old list.
 func TestHA_StartWhileListChanges(t *testing.T) {
-	onGojnOnly(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onGojnOnly(t, releases{Long: "3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		o := unstartedOperator(t, ctx, site, hadoop.ClusterOptions{Journals: slices.Repeat([]hadoop.Kind{hadoop.Ours}, 7)})
 		all := o.Journals
 		list := func(nodes ...*hadoop.JournalNode) {

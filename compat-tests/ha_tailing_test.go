@@ -12,7 +12,9 @@ import (
 // TestHA_InProgressTailing: a standby tails the open segment over HTTP if the nodes have no edits cache. Like Java
 // JournalNodes without dfs.ha.tail-edits.in-progress, the nodes reject getJournaledEdits. In a mixed quorum, the Java
 // nodes do have a cache.
-func TestHA_InProgressTailing(t *testing.T) { onReleases(t, inProgressTailing, releases(t)...) }
+func TestHA_InProgressTailing(t *testing.T) {
+	onReleases(t, releases{Long: "3.4.2 3.5.0"}, inProgressTailing)
+}
 
 func inProgressTailing(t *testing.T, ctx context.Context, site *hadoop.Site) {
 	p := newPair(t, ctx, site, hadoop.ClusterOptions{NameNodes: hadoop.Properties{

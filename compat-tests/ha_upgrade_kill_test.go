@@ -38,7 +38,7 @@ func TestHA_UpgradeKills(t *testing.T) {
 	if isControlRun() {
 		t.Skip("Java's nodes cannot be killed between two operations on files; their recovery is compared with ours here")
 	}
-	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onReleases(t, releases{Long: "all"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		p := newPair(t, ctx, site, hadoop.ClusterOptions{})
 		k := &upgradeKills{
 			upgradePair: &upgradePair{pair: p, want: make(map[string]bool)}, plan: filepath.Join(site.Dir, "kill-before"),
@@ -63,7 +63,7 @@ func TestHA_UpgradeKills(t *testing.T) {
 		k.forEachKillPoint("before-rollback", k.beforeRollback)
 		k.forEachKillPoint("before-upgrade", k.beforeUpgrade)
 		k.compareWithJava()
-	}, releases(t)...)
+	})
 }
 
 // upgradeKills is a cluster in which one node, the victim, kills itself at the point named in a plan file.

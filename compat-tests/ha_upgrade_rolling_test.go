@@ -16,16 +16,16 @@ import (
 // loses none from before the upgrade. The JournalNodes run throughout. The DataNode stays on the old release, because
 // it does not use them.
 func TestHA_RollingUpgrade(t *testing.T) {
-	onlyLong(t)
+	oldAndNew := releases{Long: "2.10.2 3.4.2"}.For(t)
 	t.Parallel()
 	for name, end := range map[string]func(*rollingUpgrade){"rollback": (*rollingUpgrade).rollBack, "finalize": (*rollingUpgrade).finalize} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			ctx := testContext(t)
-			site := newSite(t, ctx, hadoop.Hadoop342)
+			site := newSite(t, ctx, oldAndNew[1])
 			u := &rollingUpgrade{
 				upgradePair: &upgradePair{pair: newPair(t, ctx, site, hadoop.ClusterOptions{}), want: make(map[string]bool)},
-				before:      must(must(hadoop.Provision(ctx, hadoop.Hadoop2102))(t).WithArchive(ctx))(t), after: site.Install,
+				before:      must(must(hadoop.Provision(ctx, oldAndNew[0]))(t).WithArchive(ctx))(t), after: site.Install,
 			}
 			u.UseRelease(u.before)
 			u.startManualHA()

@@ -21,9 +21,9 @@ import (
 // JournalNode. Real NameNodes run the procedure with two gojn nodes and one Java node. From 2.7.7 to 3.x, the layout
 // version changes from -63 to -67.
 func TestHA_Upgrade(t *testing.T) {
-	onlyLong(t)
+	all := releases{Long: "all"}.For(t)
 	t.Parallel()
-	for _, way := range upgradePaths() {
+	for _, way := range upgradePaths(all) {
 		t.Run(way[0].Version+"-"+way[1].Version, func(t *testing.T) {
 			t.Parallel()
 			runUpgradeCycle(newUpgrade(t, way, kindUnderTest(), kindUnderTest(), hadoop.Java))
@@ -264,4 +264,16 @@ func (u *upgradePair) awaitTreesMatchJava(what string, kept bool) {
 	}
 	tree := must(oracle.ReadTree(filepath.Join(model.Edits, hadoop.JournalID)))(u.t)
 	u.t.Logf("%s: the three trees are the same, %d names", what, len(tree))
+}
+
+// upgradePaths returns the pairs of old and new releases for TestHA_Upgrade and TestHA_MixedUpgrade. The layout version
+// does not change within a release or from 3.4.2 to 3.5.0.
+func upgradePaths(all []hadoop.Release) [][2]hadoop.Release {
+	var ways [][2]hadoop.Release
+	for i, before := range all {
+		for _, after := range all[i:] {
+			ways = append(ways, [2]hadoop.Release{before, after})
+		}
+	}
+	return ways
 }

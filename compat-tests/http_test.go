@@ -24,7 +24,7 @@ var transferHeaders = []string{
 // TestHTTP_GetJournal: /getJournal responds to valid and invalid requests with the same status, headers, and body as in
 // Java. gojn is configured to imitate the release under test.
 func TestHTTP_GetJournal(t *testing.T) {
-	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onReleases(t, releases{CI: "2.7.7 3.4.2", Long: "all"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		version := site.Install.Release.Version
 		ours := must(site.JournalNode("http-ours", kindUnderTest(), journalnode(t), sameRelease(site.Install)))(t)
 		java := must(site.JournalNode("http-java", hadoop.Java, "", nil))(t)
@@ -53,7 +53,7 @@ func TestHTTP_GetJournal(t *testing.T) {
 		if served == 0 {
 			t.Error("no request was served")
 		}
-	}, releases(t)...)
+	})
 }
 
 // intendedHTTPDifferences lists the responses that deliberately differ from Java's. The key is the release and the

@@ -16,7 +16,9 @@ import (
 
 // TestHTTPS_Quorum: gojn and Java JournalNodes exchange segments when they serve only HTTPS and require client
 // certificates. With two gojn nodes and one Java node, recoveries download in both directions, and gojn fills a gap.
-func TestHTTPS_Quorum(t *testing.T) { onReleases(t, quorumOverTLS, releases(t)...) }
+func TestHTTPS_Quorum(t *testing.T) {
+	onReleases(t, releases{Long: "all"}, quorumOverTLS)
+}
 
 func quorumOverTLS(t *testing.T, ctx context.Context, site *hadoop.Site) {
 	stores := filepath.Join(must(hadoop.RepositoryRoot())(t), "internal", "config", "keystore", "testdata")

@@ -17,7 +17,7 @@ import (
 // Java JournalNode: while running, after a failed second start, and after exiting. The other JDK tools do not disturb
 // gojn. The test uses the tools in PATH, and those of the JDK 8 in GOJN_JDK8_HOME if that is set.
 func TestJps_ListsAsJava(t *testing.T) {
-	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onReleases(t, releases{Long: "2.7.7 3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		jdks := []string{""}
 		if home := os.Getenv("GOJN_JDK8_HOME"); home != "" {
 			jdks = append(jdks, filepath.Join(home, "bin"))
@@ -87,5 +87,5 @@ func TestJps_ListsAsJava(t *testing.T) {
 			wantListed("hidden", "")
 			check(t, n.Stop())
 		}
-	}, releases(t)...)
+	})
 }

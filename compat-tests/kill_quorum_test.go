@@ -25,8 +25,9 @@ var loadSources embed.FS
 // recoveries, downloads, purges, and startup. After each round, the directories, promises, and manifests are compared
 // with the writers' history. Each new writer reads back all transactions since the previous takeover.
 func TestKill_Quorum(t *testing.T) {
+	on := releases{Long: "all"}
 	t.Parallel()
-	for _, release := range releases(t) {
+	for _, release := range on.For(t) {
 		t.Run(release.Version, func(t *testing.T) {
 			t.Parallel()
 			logRerunCommand(t)

@@ -53,7 +53,7 @@ func TestRealLife(t *testing.T) {
 	if isControlRun() {
 		t.Skip("it goes from Java's nodes to ours")
 	}
-	onReleases(t, realLife, releases(t)...)
+	onReleases(t, releases{Long: "3.4.2"}, realLife)
 }
 
 func realLife(t *testing.T, ctx context.Context, site *hadoop.Site) {

@@ -27,7 +27,7 @@ type unreliable interface {
 // slow down, stop responding, and recover. The NameNodes reconnect for almost every batch. They resolve names from
 // /etc/hosts, whereas the JournalNodes have only DNS and nscd.
 func TestLimits_Outages(t *testing.T) {
-	runIsolatedOnAnyKind(t, "simple", func(site *isolatedSite) {
+	runIsolatedOnAnyKind(t, releases{Long: "3.4.2"}, "simple", func(site *isolatedSite) {
 		skipIfMissing(t, hadoop.FindNscd())
 		names := site.nameServers()
 		names.Set("127.0.0.1", "localhost")
@@ -114,7 +114,7 @@ func (p *isolatedSite) failOver(c *pair) {
 // TestLimits_PeersOfHadoop2: gojn's queries do not keep raising RpcAuthorizationFailures on Hadoop 2 peers that use
 // service authorization.
 func TestLimits_PeersOfHadoop2(t *testing.T) {
-	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onReleases(t, releases{Long: "2.7.7 2.10.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		p := newPair(t, ctx, site, hadoop.ClusterOptions{Journals: []hadoop.Kind{kindUnderTest(), kindUnderTest(), hadoop.Java}})
 		p.configurePeers(eagerSync.With(hadoop.Properties{"hadoop.security.authorization": "true", "gojn.compat.release": site.Install.Release.Version}))
 		check(t, p.StartJournals(ctx))
@@ -128,13 +128,13 @@ func TestLimits_PeersOfHadoop2(t *testing.T) {
 				t.Error("that is too many")
 			}
 		}
-	}, releases(t)...)
+	})
 }
 
 // TestLimits_CheckNamesTheKDC: if only gojn requires a ticket for /getJournal, check points out the dependency on the
 // KDC and names the property that controls it.
 func TestLimits_CheckNamesTheKDC(t *testing.T) {
-	runIsolated(t, "simple", func(p *isolatedSite) {
+	runIsolated(t, releases{Long: "3.4.2"}, "simple", func(p *isolatedSite) {
 		n := p.node(1, hadoop.Ours, nil)
 		for web, want := range map[string]bool{"simple": true, "kerberos": false} {
 			p.configure(n, hadoop.Properties{"hadoop.http.authentication.type": web})

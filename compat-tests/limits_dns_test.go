@@ -78,7 +78,7 @@ func (p *isolatedSite) admitsNameNodeInTime(nodes []*isolatedNode) {
 // TestLimits_FirstNameServerSilent: while the first DNS server is unresponsive, a NameNode's first connection is
 // admitted in time, even if its host is the fifth in an ACL.
 func TestLimits_FirstNameServerSilent(t *testing.T) {
-	runIsolated(t, "simple", func(p *isolatedSite) {
+	runIsolated(t, releases{Long: "3.4.2"}, "simple", func(p *isolatedSite) {
 		servers := p.nameServers()
 		p.nameNodeInDNS(servers)
 		var hosts string
@@ -97,7 +97,7 @@ func TestLimits_FirstNameServerSilent(t *testing.T) {
 // Java JournalNode does with nscd. The cached host name applies only to its own principal, and only until DNS gives a
 // different response.
 func TestLimits_DNSDown(t *testing.T) {
-	runIsolated(t, "simple", func(p *isolatedSite) {
+	runIsolated(t, releases{Long: "3.4.2"}, "simple", func(p *isolatedSite) {
 		skipIfMissing(t, hadoop.FindNscd())
 		servers := p.nameServers()
 		p.nameNodeInDNS(servers)
@@ -132,7 +132,7 @@ func TestLimits_DNSDown(t *testing.T) {
 // TestLimits_ShortHostName: a node resolves its fully qualified name even if the first DNS server is unresponsive. If
 // both servers are, gojn waits for DNS to recover.
 func TestLimits_ShortHostName(t *testing.T) {
-	runIsolated(t, "simple", func(p *isolatedSite) {
+	runIsolated(t, releases{Long: "3.4.2"}, "simple", func(p *isolatedSite) {
 		servers := p.nameServers()
 		servers.Set("192.0.2.1", "jn1.example.com")
 		check(t, syscall.Sethostname([]byte("jn1")))

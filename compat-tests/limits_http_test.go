@@ -45,7 +45,7 @@ func beginDownload(t *testing.T, n *hadoop.JournalNode, pause time.Duration, coo
 
 // TestLimits_ManyDownloads: a NameNode starts and takes over while each node has 100 downloads whose readers pause.
 func TestLimits_ManyDownloads(t *testing.T) {
-	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onReleases(t, releases{Long: "3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		d := newDiskCluster(t, ctx, site)
 		d.configurePeers(hadoop.Properties{"hadoop.http.idle_timeout.ms": "300000"})
 		d.begin()
@@ -63,13 +63,13 @@ func TestLimits_ManyDownloads(t *testing.T) {
 		}
 		d.step("the NameNode's start", d.restartNameNode)
 		d.takeOver()
-	}, releases(t)...)
+	})
 }
 
 // TestLimits_SlowReaders: both implementations serve a client that sends its request late, a large header if Hadoop's
 // property allows it, and, for Hadoop 2, a reader that pauses for a long time.
 func TestLimits_SlowReaders(t *testing.T) {
-	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onReleases(t, releases{Long: "2.7.7 3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		type reader struct {
 			before, within time.Duration
 			cookie         int
@@ -103,5 +103,5 @@ func TestLimits_SlowReaders(t *testing.T) {
 				})
 			}
 		}
-	}, releases(t)...)
+	})
 }

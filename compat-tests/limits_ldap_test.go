@@ -95,7 +95,7 @@ func editDirectory(t *testing.T, server *hadoop.Slapd) *goldap.Conn {
 // TestLimits_CachedGroups: with background.reload, users are admitted or blocked immediately by their cached groups
 // while LDAP hangs.
 func TestLimits_CachedGroups(t *testing.T) {
-	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onReleases(t, releases{CI: "3.4.2", Long: "all"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		g := newGroupSite(t, ctx, site)
 		server, keys := g.slapd()
 		front := newRelay(t, server.Address)
@@ -107,12 +107,12 @@ func TestLimits_CachedGroups(t *testing.T) {
 		time.Sleep(6 * time.Second)
 		g.wantInTime(true, "bob")
 		g.wantInTime(false, "ann")
-	}, releases(t)...)
+	})
 }
 
 // TestLimits_LDAPTimeouts: LDAP timeouts that let the Java JournalNode admit a NameNode in time do the same for gojn.
 func TestLimits_LDAPTimeouts(t *testing.T) {
-	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onReleases(t, releases{Long: "3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		g := newGroupSite(t, ctx, site)
 		_, keys := g.slapd()
 		silent := func() string { l, _ := g.listenUnresponsive(); return "ldap://" + l.Addr().String() }
@@ -124,13 +124,13 @@ func TestLimits_LDAPTimeouts(t *testing.T) {
 			g.start(name, "hdfs", keys, more, hadoop.Properties{keyBlocked: " admins"})
 			g.wantInTime(true, "hdfs")
 		}
-	}, releases(t)...)
+	})
 }
 
 // TestLimits_LDAPUnusable: a blocked group does not lock out a NameNode when the LDAP server's certificate has expired
 // or its host name no longer resolves.
 func TestLimits_LDAPUnusable(t *testing.T) {
-	runIsolated(t, "simple", func(p *isolatedSite) {
+	runIsolated(t, releases{Long: "3.4.2"}, "simple", func(p *isolatedSite) {
 		servers := p.nameServers()
 		p.Realm = nil // the clients have no tickets
 		g := newGroupSite(t, p.ctx, p.Site)
@@ -160,7 +160,7 @@ func TestLimits_LDAPUnusable(t *testing.T) {
 
 // TestLimits_DeletedUser: a user who was deleted in LDAP is refused after the cache time.
 func TestLimits_DeletedUser(t *testing.T) {
-	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onReleases(t, releases{Long: "3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		g := newGroupSite(t, ctx, site)
 		server, keys := g.slapd()
 		g.start("LDAP answers", " staff", keys, hadoop.Properties{keyGroupsCache + ".secs": "3"})
@@ -169,20 +169,20 @@ func TestLimits_DeletedUser(t *testing.T) {
 		time.Sleep(4 * time.Second)
 		g.isAdmitted(g.nodes[1], "bob") // Java still admits the connection that triggers the refresh.
 		g.wantAdmitted(false, "bob")
-	}, releases(t)...)
+	})
 }
 
 // TestLimits_URLWithBase: commas in the base DN of an LDAP URL are not treated as list separators. The test compares
 // with Hadoop 2.7, which parses the property as 3.1.1 does.
 func TestLimits_URLWithBase(t *testing.T) {
-	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onReleases(t, releases{Long: "2.7.7"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		g := newGroupSite(t, ctx, site)
 		server, keys := g.slapd()
 		g.start("a DN in the URL", " staff", keys, ldapKeys("url", "ldap://"+server.Address+"/dc=example,dc=com", "base", ""),
 			hadoop.Properties{"gojn.compat.release": "3.1.1"})
 		g.wantAdmitted(true, "bob")
 		g.wantAdmitted(false, "ann")
-	}, releases(t)...)
+	})
 }
 
 // moveKeys shifts the properties in the gojn node's site files down by inserting a comment, and reloads the node.
@@ -200,7 +200,7 @@ func (g *groupSite) moveKeys() {
 // TestLimits_LDAPChanges: group ACLs still apply after the LDAP certificate expires, the bind password changes, or the
 // LDAP properties move within the site files.
 func TestLimits_LDAPChanges(t *testing.T) {
-	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onReleases(t, releases{Long: "3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		g := newGroupSite(t, ctx, site)
 		expiry := time.Now().Add(time.Minute)
 		certificate, ca := certtest.Issue(t, "ldap", "127.0.0.1", expiry)
@@ -232,5 +232,5 @@ func TestLimits_LDAPChanges(t *testing.T) {
 		wantGroupsApply()
 		check(t, server.Stop())
 		wantGroupsApply()
-	}, releases(t)...)
+	})
 }

@@ -30,7 +30,7 @@ var shipperPattern = regexp.MustCompile(`^\d{4}-\d\d-\d\d \d\d:\d\d:\d\d,\d{3} -
 // TestLog4j: with the same log4j.properties, gojn and the Java JournalNode write and rotate the same file, with the
 // same levels and layout.
 func TestLog4j(t *testing.T) {
-	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onReleases(t, releases{CI: "3.4.2", Long: "all"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		start := func(name string, kind hadoop.Kind, keys hadoop.Properties) (*hadoop.JournalNode, string) {
 			logs := filepath.Join(site.Dir, name+"-logs")
 			j := must(site.JournalNode(name, kind, journalnode(t), keys.With(hadoop.Properties{"hadoop.log.dir": logs})))(t)
@@ -66,7 +66,7 @@ func TestLog4j(t *testing.T) {
 				t.Errorf("without the key the file is obeyed, or there is no warning:\n%s", j.Tail(20))
 			}
 		}
-	}, releases(t)...)
+	})
 }
 
 // severalAppenders configures console and file appenders as Kubernetes operators do, plus an XML file and an audit
@@ -92,7 +92,7 @@ log4j.appender.RFAS.layout=org.apache.log4j.PatternLayout
 // TestLog4j_Appenders: gojn and the Java JournalNode write to the console, the log file, and the audit file, and
 // neither writes plain text to the XML file.
 func TestLog4j_Appenders(t *testing.T) {
-	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onReleases(t, releases{CI: "3.4.2", Long: "all"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		g := newGroupSite(t, ctx, site)
 		for _, n := range g.nodes {
 			dir := t.TempDir()
@@ -114,5 +114,5 @@ func TestLog4j_Appenders(t *testing.T) {
 				}
 			}
 		}
-	}, releases(t)...)
+	})
 }

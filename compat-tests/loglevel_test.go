@@ -13,7 +13,7 @@ import (
 
 // TestLogLevel: `hadoop daemonlog` gets and sets gojn's log levels with the same output as for the Java JournalNode.
 func TestLogLevel(t *testing.T) {
-	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onReleases(t, releases{Long: "all"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		ours := must(site.JournalNode("level-ours", kindUnderTest(), journalnode(t), sameRelease(site.Install)))(t)
 		java := must(site.JournalNode("level-java", hadoop.Java, "", nil))(t)
 		for _, j := range []*hadoop.JournalNode{ours, java} {
@@ -34,7 +34,7 @@ func TestLogLevel(t *testing.T) {
 		if text := ours.Tail(1000); !isControlRun() && !strings.Contains(text, "to=DEBUG client=127.0.0.1:") {
 			t.Errorf("the change was not logged:\n%s", text)
 		}
-	}, releases(t)...)
+	})
 }
 
 // daemonLog runs hadoop daemonlog and returns the lines of the response, without gojn's additional explanation of an

@@ -16,7 +16,7 @@ func TestLostWritesAreFound(t *testing.T) {
 	if isControlRun() {
 		t.Skip("Java's JournalNode has no build that loses writes")
 	}
-	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onReleases(t, releases{Long: "all"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		p := newPair(t, ctx, site, hadoop.ClusterOptions{NameNodes: hadoop.Properties{
 			"dfs.ha.log-roll.period": "-1", // A roll would flush the edits that the node is meant to lose.
 		}})
@@ -45,7 +45,7 @@ func TestLostWritesAreFound(t *testing.T) {
 		var edits findings
 		p.examineEdits(&edits, last)
 		edits.mustHaveLost(t, "the directories were read")
-	}, releases(t)...)
+	})
 }
 
 // stopsWithoutLoss stops j gracefully and checks that its directory contains all edits that it acknowledged. This holds

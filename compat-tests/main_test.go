@@ -65,16 +65,16 @@ func kindUnderTest() hadoop.Kind {
 	return hadoop.Ours
 }
 
-// onReleases runs scenario as one subtest per release. The subtests run in parallel with each other and with other
+// onReleases runs a scenario as one subtest per release. The subtests run in parallel with each other and with other
 // tests.
-func onReleases(t *testing.T, scenario scenario, releases ...hadoop.Release) {
+func onReleases(t *testing.T, on releases, run scenario) {
 	t.Helper()
 	t.Parallel()
-	for _, release := range releases {
+	for _, release := range on.For(t) {
 		t.Run(release.Version, func(t *testing.T) {
 			t.Parallel()
 			ctx := testContext(t)
-			scenario(t, ctx, newSite(t, ctx, release))
+			run(t, ctx, newSite(t, ctx, release))
 		})
 	}
 }

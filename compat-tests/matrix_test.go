@@ -16,12 +16,12 @@ import (
 // JournalNode. Deliberate differences are listed with their reasons, and a listed difference that does not occur also
 // fails the test.
 func TestRPC_ErrorMatrix(t *testing.T) {
-	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onReleases(t, releases{CI: "3.4.2", Long: "3.4.2 3.5.0"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		cache := hadoop.Properties{"dfs.ha.tail-edits.in-progress": "true"}
 		ours := must(site.JournalNode("matrix-ours", kindUnderTest(), journalnode(t), cache))(t)
 		java := must(site.JournalNode("matrix-java", hadoop.Java, "", cache))(t)
 		compareMatrix(t, site, runMatrix(t, ctx, ours, errorMatrix), runMatrix(t, ctx, java, errorMatrix), intendedRPCDifferences)
-	}, releases(t)...)
+	})
 }
 
 // compareMatrix checks that gojn's results, got, equal Java's results, want, except for the deliberate differences.

@@ -44,8 +44,8 @@ type mixedScenario struct {
 // mixedScenarios returns the scenarios to run on mixed quorums. It omits TestHA_Upgrade, whose quorum is already mixed,
 // and TestHA_UpgradeKills, which requires equal directories after each rollback, when Java JournalNodes forget their
 // promises.
-func mixedScenarios() []mixedScenario {
-	every, since3 := hadoop.Releases(), []hadoop.Release{hadoop.Hadoop342, hadoop.Hadoop350}
+func mixedScenarios(every []hadoop.Release) []mixedScenario {
+	since3 := slices.DeleteFunc(slices.Clone(every), func(r hadoop.Release) bool { return strings.HasPrefix(r.Version, "2.") })
 	return []mixedScenario{
 		{"SameBytes", sameBytes, mixes(), every},
 		{"ByHand", manualFailover, mixes(), every},
@@ -63,16 +63,15 @@ func mixedScenarios() []mixedScenario {
 
 // TestHA_MixedQuorum: two gojn nodes and one Java JournalNode behave like a uniform quorum. The scenarios come from
 // other tests.
-func TestHA_MixedQuorum(t *testing.T) { runMixed(t, "2+1") }
+func TestHA_MixedQuorum(t *testing.T) { runMixed(t, releases{Long: "all"}, "2+1") }
 
 // TestHA_MixedMinority: one gojn node and two Java JournalNodes behave like a uniform quorum.
-func TestHA_MixedMinority(t *testing.T) { runMixed(t, "1+2") }
+func TestHA_MixedMinority(t *testing.T) { runMixed(t, releases{Long: "all"}, "1+2") }
 
 // runMixed runs each scenario on the mixed quorum with the given name.
-func runMixed(t *testing.T, name string) {
-	onlyLong(t)
+func runMixed(t *testing.T, on releases, name string) {
 	t.Parallel()
-	for _, s := range mixedScenarios() {
+	for _, s := range mixedScenarios(on.For(t)) {
 		m := s.mixes[slices.IndexFunc(s.mixes, func(m mix) bool { return m.name == name })]
 		for _, release := range s.releases {
 			t.Run(strings.Join([]string{s.name, m.name, release.Version}, "/"), func(t *testing.T) {
@@ -89,9 +88,9 @@ func runMixed(t *testing.T, name string) {
 // TestHA_MixedUpgrade: an upgrade succeeds with one gojn node and two Java JournalNodes. The steps are those of
 // TestHA_Upgrade.
 func TestHA_MixedUpgrade(t *testing.T) {
-	onlyLong(t)
+	all := releases{Long: "all"}.For(t)
 	t.Parallel()
-	for _, way := range upgradePaths() {
+	for _, way := range upgradePaths(all) {
 		t.Run(way[0].Version+"-"+way[1].Version, func(t *testing.T) {
 			t.Parallel()
 			runUpgradeCycle(newUpgrade(t, way, kindUnderTest(), hadoop.Java, hadoop.Java))
@@ -131,12 +130,12 @@ func sameBytes(t *testing.T, ctx context.Context, site *hadoop.Site) {
 // TestTail_MixedQuorum: tailing the open segment works with a mix of gojn and Java JournalNodes. In the Nodes scenario,
 // the first node lags, the second is slow, and the third is paused. Each runs gojn in one quorum and Java in the other.
 func TestTail_MixedQuorum(t *testing.T) {
-	onlyLong(t)
+	on := releases{Long: "3.4.2 3.5.0"}
 	t.Parallel()
 	scenarios := map[string]scenario{"Observer": tailObserver, "Nodes": tailNodes, "CutOff": tailCutOff}
 	for name, run := range scenarios {
 		for _, m := range mixes() {
-			for _, release := range releases(t) {
+			for _, release := range on.For(t) {
 				t.Run(strings.Join([]string{name, m.name, release.Version}, "/"), func(t *testing.T) {
 					t.Parallel()
 					ctx := testContext(t)

@@ -16,7 +16,7 @@ import (
 // TestProm_MatchesJava: after the same calls, gojn's /prom contains each metric of the Java JournalNode, with the same
 // type and labels.
 func TestProm_MatchesJava(t *testing.T) {
-	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onReleases(t, releases{CI: "3.4.2", Long: "3.4.2 3.5.0"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		keys := hadoop.Properties{"hadoop.prometheus.endpoint.enabled": "true", "dfs.ha.tail-edits.in-progress": "true"}
 		ours := must(site.JournalNode("prom-ours", kindUnderTest(), journalnode(t), keys))(t)
 		java := must(site.JournalNode("prom-java", hadoop.Java, "", keys))(t)
@@ -36,7 +36,7 @@ func TestProm_MatchesJava(t *testing.T) {
 				t.Errorf("ours %v\nJava %v", our, java)
 			}
 		}
-	}, releases(t)...)
+	})
 }
 
 // scrapeProm fetches /prom and parses it as Prometheus does.

@@ -80,7 +80,7 @@ func withoutEmpties(lists properties.Lists) properties.Lists {
 
 // TestProperties: generated files have the same keys and values for gojn as for log4j and for Hadoop's metrics system.
 func TestProperties(t *testing.T) {
-	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onReleases(t, releases{CI: "3.4.2", Long: "all"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		java := must(site.Driver(ctx, "reader", "org.apache.hadoop.metrics2.impl.ReadProperties", os.DirFS("java/properties"),
 			append(site.Install.QuickJVM("128m"), "-Dsite=one", "-Dfile.encoding=UTF-8"), nil))(t)
 		readers := map[string]func(string) properties.Lists{"log4j": readAsLog4j, "metrics": readAsMetrics}
@@ -108,5 +108,5 @@ func TestProperties(t *testing.T) {
 				t.Errorf("%s: only %d files were accepted", name, accepted)
 			}
 		}
-	}, releases(t)...)
+	})
 }

@@ -16,6 +16,7 @@ import (
 // so the next NameNode misses committed edits and aborts. No disk fails here: the nodes of a quiet cluster are
 // restarted in turn, and the standby uploads a checkpoint.
 func TestPurgeAfterRestart(t *testing.T) {
+	on := releases{Long: "3.4.2"}
 	keys := hadoop.Properties{
 		"dfs.namenode.checkpoint.period":        "1",
 		"dfs.namenode.num.extra.edits.retained": "0", // otherwise purges begin only after a million edits
@@ -50,5 +51,5 @@ func TestPurgeAfterRestart(t *testing.T) {
 		} else if !strings.Contains(fmt.Sprint(err), "Decided to synchronize log") {
 			t.Errorf("the takeover ends with %v", err)
 		}
-	}}.runOn(t, releases(t))
+	}}.runOn(t, on)
 }

@@ -13,7 +13,7 @@ import (
 // TestHA_LostSegmentCopiedBack: a finalized segment that all nodes have lost can be copied back from the NameNode that
 // wrote it while the nodes run. The other NameNode, which needs the segment, can then become active immediately.
 func TestHA_LostSegmentCopiedBack(t *testing.T) {
-	onReleases(t, filePutBack, releases(t)...)
+	onReleases(t, releases{Long: "3.4.2"}, filePutBack)
 }
 
 func filePutBack(t *testing.T, ctx context.Context, site *hadoop.Site) {

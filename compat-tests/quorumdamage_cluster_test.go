@@ -40,13 +40,13 @@ type nameNodeScenario struct {
 
 // runOn runs the scenario on each release in a parallel subtest. Long runs and control runs also cover Java
 // JournalNodes of the release h.control.
-func (h nameNodeScenario) runOn(t *testing.T, releases []hadoop.Release) {
+func (h nameNodeScenario) runOn(t *testing.T, on releases) {
 	t.Helper()
 	t.Parallel()
 	if h.kinds == nil {
 		h.kinds = []hadoop.Kind{hadoop.Ours, hadoop.Ours, hadoop.Ours}
 	}
-	for _, release := range releases {
+	for _, release := range on.For(t) {
 		if !isControlRun() {
 			parallelCase(t, release.Version, func(t *testing.T) { h.run(t, h.start(t, release, h.kinds)) })
 		}

@@ -47,6 +47,7 @@ func (c *damagedCluster) nextTakesOver(last int64) {
 // TestQuorumDamage_NameNodeAfterWrongBit: a NameNode recovers a batch that nodes A and B acknowledged, even if A has a
 // flipped bit before the batch and only A and C respond to the recovery. Java JournalNodes lose nothing either.
 func TestQuorumDamage_NameNodeAfterWrongBit(t *testing.T) {
+	on := releases{Long: "all"}
 	nameNodeScenario{control: &hadoop.Hadoop342, run: func(_ *testing.T, c *damagedCluster) {
 		last := c.flipBitOnA(5)
 		c.start(c.all()...)
@@ -59,14 +60,14 @@ func TestQuorumDamage_NameNodeAfterWrongBit(t *testing.T) {
 			return nil
 		})
 		c.requireNextHasDirs(len(c.ackedDirs))
-	}}.runOn(t, releases(t))
+	}}.runOn(t, on)
 }
 
 // TestQuorumDamage_NameNodeAfterWrongBitWithJavaPeers: with one node down, a flipped bit in the open segment is
 // repaired from a Java JournalNode, and a NameNode becomes active with all edits.
 func TestQuorumDamage_NameNodeAfterWrongBitWithJavaPeers(t *testing.T) {
 	t.Parallel()
-	on := releases(t)
+	on := releases{Long: "all"}
 	for name, txid := range map[string]int64{"before the batch": 5, "in the batch": 15} {
 		t.Run(name, func(t *testing.T) {
 			nameNodeScenario{kinds: oneGojnTwoJava, run: func(t *testing.T, c *damagedCluster) {
@@ -90,6 +91,7 @@ func (c *damagedCluster) sameAsB(first, last int64) {
 // has a flipped bit in its last finalized segment, as with Java JournalNodes. An earlier failover stopped after its
 // recovery, so a repair that waits for a writer cannot happen first by chance.
 func TestQuorumDamage_NameNodeAfterWrongBitInFinalized(t *testing.T) {
+	on := releases{Long: "all"}
 	nameNodeScenario{control: &hadoop.Hadoop342, run: func(t *testing.T, c *damagedCluster) {
 		last := c.mkdirs(18) + 1
 		check(t, c.transition(c.writer, "Standby"))
@@ -104,7 +106,7 @@ func TestQuorumDamage_NameNodeAfterWrongBitInFinalized(t *testing.T) {
 		if !c.isAllJava() {
 			c.sameAsB(1, last)
 		}
-	}}.runOn(t, releases(t))
+	}}.runOn(t, on)
 }
 
 // afterPowerCut returns a scenario in which a power failure leaves the last batch in the given state on each node, and
@@ -135,43 +137,49 @@ func afterPowerCut(states [3]batchState, up ...int) func(t *testing.T, c *damage
 // TestQuorumDamage_NameNodeAfterTornBatch: a NameNode recovers a batch that is partly written on one node and intact on
 // another while the third is down, as with Java JournalNodes.
 func TestQuorumDamage_NameNodeAfterTornBatch(t *testing.T) {
+	on := releases{Long: "all"}
 	nameNodeScenario{
 		control: &hadoop.Hadoop342, run: afterPowerCut([3]batchState{batchTorn, batchWhole, batchWhole}, nodeA, nodeB),
-	}.runOn(t, releases(t))
+	}.runOn(t, on)
 }
 
 // TestQuorumDamage_NameNodeAfterTornBatchWithJavaPeers: with one node down, a partly written batch is repaired from a
 // Java JournalNode, and a NameNode becomes active with that batch.
 func TestQuorumDamage_NameNodeAfterTornBatchWithJavaPeers(t *testing.T) {
+	on := releases{Long: "all"}
 	nameNodeScenario{
 		kinds: oneGojnTwoJava, run: afterPowerCut([3]batchState{batchTorn, batchWhole, batchWhole}, nodeA, nodeB),
-	}.runOn(t, releases(t))
+	}.runOn(t, on)
 }
 
 // TestQuorumDamage_NameNodeAfterBatchTornTwice: a NameNode recovers a batch that is partly written on two nodes and
 // intact on the third.
 func TestQuorumDamage_NameNodeAfterBatchTornTwice(t *testing.T) {
+	on := releases{Long: "3.4.2"}
 	nameNodeScenario{
 		control: &hadoop.Hadoop342, run: afterPowerCut([3]batchState{batchTorn, batchTorn, batchWhole}, nodeA, nodeB, nodeC),
-	}.runOn(t, releases(t))
+	}.runOn(t, on)
 }
 
 // TestQuorumDamage_NameNodeAfterBatchTornOnAll: if the last batch is only partly written on every node, a NameNode
 // becomes active without it.
 func TestQuorumDamage_NameNodeAfterBatchTornOnAll(t *testing.T) {
-	nameNodeScenario{run: afterPowerCut([3]batchState{batchTorn, batchTorn, batchTorn}, nodeA, nodeB, nodeC)}.runOn(t, releases(t))
+	on := releases{Long: "3.4.2"}
+	nameNodeScenario{run: afterPowerCut([3]batchState{batchTorn, batchTorn, batchTorn}, nodeA, nodeB, nodeC)}.runOn(t, on)
 }
 
 // TestQuorumDamage_NameNodeRecover: if a transaction in a finalized segment has a flipped bit on every node, namenode
 // -recover loses only that transaction, as with Java JournalNodes.
 func TestQuorumDamage_NameNodeRecover(t *testing.T) {
-	nameNodeScenario{control: &hadoop.Hadoop342, run: recoverByForce}.runOn(t, releases(t))
+	on := releases{Long: "2.7.7 3.4.2"}
+	nameNodeScenario{control: &hadoop.Hadoop342, run: recoverByForce}.runOn(t, on)
 }
 
 // TestQuorumDamage_NameNodeRecoverOneNode: if a transaction in a finalized segment of the only node has a flipped bit,
 // namenode -recover loses only that transaction, as with the Java JournalNode.
 func TestQuorumDamage_NameNodeRecoverOneNode(t *testing.T) {
-	nameNodeScenario{kinds: []hadoop.Kind{hadoop.Ours}, control: &hadoop.Hadoop342, run: recoverByForce}.runOn(t, releases(t))
+	on := releases{Long: "3.4.2"}
+	nameNodeScenario{kinds: []hadoop.Kind{hadoop.Ours}, control: &hadoop.Hadoop342, run: recoverByForce}.runOn(t, on)
 }
 
 // recoverByForce writes three segments of 100 directories each, corrupts one transaction of the second on every node,
@@ -205,6 +213,7 @@ func recoverByForce(t *testing.T, c *damagedCluster) {
 // TestQuorumDamage_NameNodeLargeOperation: with dfs.namenode.max.op.size raised, a NameNode takes over after a 53 MB
 // operation and a roll, as with Java JournalNodes. The gojn nodes have scrubbed the segment by then.
 func TestQuorumDamage_NameNodeLargeOperation(t *testing.T) {
+	on := releases{Long: "2.7.7"}
 	keys := hadoop.Properties{
 		"dfs.namenode.max.op.size": "62914560", "dfs.namenode.fs-limits.max-xattr-size": "0", // no limit, in 2.7
 		"gojn.scrub.interval": "1000", "gojn.scrub.bandwidthPerSec": "1073741824",
@@ -230,13 +239,14 @@ func TestQuorumDamage_NameNodeLargeOperation(t *testing.T) {
 		if !bytes.Contains(answer, value) {
 			t.Errorf("%s answers with %d bytes that lack the value", c.next.ID, len(answer))
 		}
-	}}.runOn(t, releases(t))
+	}}.runOn(t, on)
 }
 
 // TestQuorumDamage_NameNodeAfterManualRepair: if a transaction in the open segment is corrupt on every node, no
 // NameNode becomes active, and a manual repair loses only that transaction. The repair puts a finalized copy on each
 // node and runs namenode -recover.
 func TestQuorumDamage_NameNodeAfterManualRepair(t *testing.T) {
+	on := releases{Long: "2.7.7 3.4.2"}
 	nameNodeScenario{run: func(t *testing.T, c *damagedCluster) {
 		last := c.mkdirs(19)
 		c.awaitWritten(last, c.all()...)
@@ -259,5 +269,5 @@ func TestQuorumDamage_NameNodeAfterManualRepair(t *testing.T) {
 		must(c.next.Recover(c.ctx))(t)
 		check(t, c.startActive(c.next))
 		c.requireNextHasDirs(18)
-	}}.runOn(t, releases(t))
+	}}.runOn(t, on)
 }

@@ -19,7 +19,7 @@ var picture = flag.String("readme.picture", "", "write a picture of a node's pag
 // TestReadme: after one of three nodes restarts, status prints the output shown in the README, and the recommended
 // steps fix the problem.
 func TestReadme(t *testing.T) {
-	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onReleases(t, releases{Long: "3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		p := newPair(t, ctx, site, hadoop.ClusterOptions{Journals: []hadoop.Kind{hadoop.Ours, hadoop.Java, hadoop.Ours},
 			NameNodes: hadoop.Properties{"dfs.ha.log-roll.period": "-1"}})
 		for _, j := range p.Journals {
@@ -49,7 +49,7 @@ func TestReadme(t *testing.T) {
 		}
 		o.writer, _ = o.roles()
 		o.followAdvice()
-	}, releases(t)...)
+	})
 }
 
 // variableFigures matches the parts of the status output that vary between runs.

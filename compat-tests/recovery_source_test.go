@@ -19,7 +19,7 @@ func TestRecovery_OtherSource(t *testing.T) {
 	if isControlRun() {
 		t.Skip("Java's node tries no other source")
 	}
-	onReleases(t, otherSource, releases(t)...)
+	onReleases(t, releases{Long: "all"}, otherSource)
 }
 
 func otherSource(t *testing.T, ctx context.Context, site *hadoop.Site) {

@@ -19,7 +19,9 @@ import (
 // changes nothing. Hadoop's QuorumJournalManager recovers segments that are incomplete on the third node. A proxy in
 // front of each node counts, truncates, or stalls its HTTP responses. In all but one case the second node is down, so
 // the recovery needs the third.
-func TestRecovery_Downloads(t *testing.T) { onReleases(t, downloads, releases(t)...) }
+func TestRecovery_Downloads(t *testing.T) {
+	onReleases(t, releases{Long: "all"}, downloads)
+}
 
 func downloads(t *testing.T, ctx context.Context, site *hadoop.Site) {
 	s := newStream(t, ctx, site)

@@ -5,10 +5,10 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/xml"
+	goversion "go/version"
 	"io/fs"
 	"path"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 
@@ -17,10 +17,6 @@ import (
 	"gojn/internal/config/hadoopconf"
 	"gojn/internal/testing/nodetest"
 )
-
-// jarVersions lists, oldest first, the last release of each minor line and the earlier releases that differ from it in
-// ways that matter to gojn.
-var jarVersions = []string{"2.7.5", "2.7.7", "2.8.5", "2.9.2", "2.10.2", "3.0.2", "3.0.3", "3.1.1", "3.1.4", "3.2.4", "3.3.0", "3.3.6", "3.4.3", "3.5.0"}
 
 // releaseJars holds the contents of a release's Hadoop jars.
 type releaseJars struct {
@@ -61,16 +57,18 @@ func (j releaseJars) has(class, text string) bool {
 	return bytes.Contains(j.classes[class], []byte(text))
 }
 
-// since reports whether the release is at least version, which must be in jarVersions.
+// since reports whether the release is at least version.
 func (j releaseJars) since(version string) bool {
-	return slices.Index(jarVersions, j.version) >= slices.Index(jarVersions, version)
+	return goversion.Compare("go"+j.version, "go"+version) >= 0
 }
 
 // TestReleases_OwnJars: the differences between Hadoop releases that the manual and the code assume match the jars of
 // each release.
 func TestReleases_OwnJars(t *testing.T) {
+	// These are the last release of each minor line, and the earlier releases that differ from it in ways that matter to gojn.
+	on := releases{Long: "2.7.5 2.7.7 2.8.5 2.9.2 2.10.2 3.0.2 3.0.3 3.1.1 3.1.4 3.2.4 3.3.0 3.3.6 3.4.3 3.5.0"}
 	onlyLong(t)
-	for _, version := range jarVersions {
+	for version := range strings.FieldsSeq(on.Long) {
 		t.Run(version, func(t *testing.T) {
 			j := readJars(t, version)
 			j.checkManual(t)

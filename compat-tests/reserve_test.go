@@ -14,7 +14,7 @@ import (
 // TestReserve_JavaIgnoresIt: a Java JournalNode can use a directory created by gojn and leaves gojn.reserve untouched.
 // The Java node writes, upgrades, finalizes, rolls back, and formats, and then gojn takes over again.
 func TestReserve_JavaIgnoresIt(t *testing.T) {
-	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onReleases(t, releases{Long: "all"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		ours := must(site.JournalNode("jn", kindUnderTest(), journalnode(t), nil))(t)
 		check(t, ours.Start(ctx))
 		id := wire.Message{}.Bytes(1, wire.JournalID("ns1"))
@@ -76,7 +76,7 @@ func TestReserve_JavaIgnoresIt(t *testing.T) {
 		if now := must(os.ReadFile(path))(t); !isControlRun() && !bytes.Equal(now, reserve) {
 			t.Error("the reserve was made again")
 		}
-	}, releases(t)...)
+	})
 }
 
 func withCTime(n wire.Namespace, ctime int64) wire.Namespace {

@@ -54,7 +54,7 @@ func (o *operator) requireSecondMkdirUndone() {
 // TestRestore_Steps: on each release, the printed steps restore a mixed quorum to an earlier state, and move each old
 // journal and name directory aside.
 func TestRestore_Steps(t *testing.T) {
-	onRecoverySites(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onRecoverySites(t, releases{Long: "all 2.10.2 3.1.4 3.3.6 3.4.3 3.2.4"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		o := restoringOperator(t, ctx, site)
 		printed := o.restore("saved", o.backUpTwoMkdirs(""))
 		o.requireSecondMkdirUndone()
@@ -69,7 +69,7 @@ func TestRestore_Steps(t *testing.T) {
 // TestRestore_WrongManager: if systemd runs the daemons, the steps for Hadoop's scripts move nothing and say why. Where the
 // scripts run them, the daemons' user can run each command of the JSON in its own shell.
 func TestRestore_WrongManager(t *testing.T) {
-	onGojnOnly(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onGojnOnly(t, releases{Long: "3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		o := restoringOperator(t, ctx, site)
 		check(t, o.startReportingDataNode())
 		txid := o.backUpTwoMkdirs("")
@@ -102,7 +102,7 @@ func TestRestore_WrongManager(t *testing.T) {
 
 // TestRestore_BeforeDelete: restore warns if it is given the txid of a delete, and the manual's steps bring the file back.
 func TestRestore_BeforeDelete(t *testing.T) {
-	onRecoverySites(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onRecoverySites(t, releases{Long: "3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		o := restoringOperator(t, ctx, site)
 		check(t, o.startReportingDataNode())
 		o.runScript(o.writer, "seq 300000 >file; hdfs dfs -put file /rescued")
@@ -133,7 +133,7 @@ func (o *operator) loseNameDirs() {
 // TestRestore_KeepsJournal: after all NameNodes lose their disks, a restore to the latest transaction recovers an edit
 // that exists only in the JournalNodes' open segment.
 func TestRestore_KeepsJournal(t *testing.T) {
-	onRecoverySites(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onRecoverySites(t, releases{Long: "2.7.7 3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		o := restoringOperator(t, ctx, site)
 		check(t, o.write(1))
 		o.backUp("")
@@ -150,7 +150,7 @@ func TestRestore_KeepsJournal(t *testing.T) {
 // TestRestore_AllDisksLost: the printed steps initialize the journal from the backup, whether the empty nodes are running
 // or not.
 func TestRestore_AllDisksLost(t *testing.T) {
-	onRecoverySites(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onRecoverySites(t, releases{Long: "3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		o := restoringOperator(t, ctx, site)
 		check(t, o.write(1))
 		o.backUp("")
@@ -174,7 +174,7 @@ func TestRestore_AllDisksLost(t *testing.T) {
 // TestRestore_SecureObserver: the restore steps work with Kerberos, failover controllers and Hadoop's scripts, using the
 // fsimage of a NameNode that starts as an observer.
 func TestRestore_SecureObserver(t *testing.T) {
-	onGojnOnly(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onGojnOnly(t, releases{Long: "3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		enableKerberos(t, ctx, site, hadoop.SecureRealm{Protection: "authentication", Web: "kerberos"})
 		o := unstartedOperator(t, ctx, site, hadoop.ClusterOptions{Journals: mixedJournals, Observer: true})
 		o.usesScripts = true

@@ -20,7 +20,7 @@ func TestHA_RollingReplacement(t *testing.T) {
 	if isControlRun() {
 		t.Skip("it replaces Java's nodes by ours; there is nothing to control")
 	}
-	onReleases(t, rollingReplacement, releases(t)...)
+	onReleases(t, releases{Long: "all"}, rollingReplacement)
 }
 
 // TestSecure_RollingReplacement: the commands in docs/operations.md replace the nodes of a cluster with Kerberos. The
@@ -29,10 +29,10 @@ func TestSecure_RollingReplacement(t *testing.T) {
 	if isControlRun() {
 		t.Skip("it replaces Java's nodes by ours; there is nothing to control")
 	}
-	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onReleases(t, releases{Long: "all"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		enableKerberos(t, ctx, site, hadoop.SecureRealm{Protection: "privacy", Web: "kerberos"})
 		rollingReplacement(t, ctx, site)
-	}, releases(t)...)
+	})
 }
 
 func rollingReplacement(t *testing.T, ctx context.Context, site *hadoop.Site) {

@@ -1,22 +1,21 @@
 package compat_test
 
 import (
+	"cmp"
 	"errors"
 	"flag"
 	"fmt"
 	"go/ast"
 	"go/doc"
 	"go/parser"
+	"go/printer"
 	"go/token"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
-
-	"gojn/compat-tests/hadoop"
 )
 
 //go:generate go test -run ^TestRulesDocument$ -update .
@@ -35,25 +34,6 @@ Each row is the first sentence of a test's comment. The tests against real Hadoo
 For those, "all" stands for 2.7.7, 3.4.2 and 3.5.0. [Evidence](../docs/internals/evidence.md) has the last result of each part.
 [Testing](../docs/internals/testing.md#what-runs-where) says which samples CI takes, and what happens to a test that cannot run.
 `
-
-// withoutRow lists the tests that choose their own releases instead of using releaseTable. The values are the "CI" and
-// "make long" columns of rules.md.
-var withoutRow = map[string][2]string{
-	"TestHA_MixedQuorum":           {"–", "all"},
-	"TestHA_MixedMinority":         {"–", "all"},
-	"TestHA_MixedUpgrade":          {"–", "all"},
-	"TestHA_Upgrade":               {"–", "all"},
-	"TestHA_RollingUpgrade":        {"–", "2.10.2 to 3.4.2"},
-	"TestSecure_Quorum":            {"3.4.2", versions(hadoop.AllReleases())},
-	"TestSecure_Downloads":         {"–", "all"},
-	"TestCommands":                 {"the last release", "all"},
-	"TestUpgradeAndBack":           {"the first release", "all"},
-	"TestSecure_Samba":             {"–", "3.4.2"},
-	"TestCareful_ShorterCopyInGap": {"–", "yes"},
-	"TestPlantedFaults":            {"–", "yes"},
-	"TestSecure_Manual":            {"3.4.2", "3.4.2"},
-	"TestReleases_OwnJars":         {"–", "2.7 to 3.5"},
-}
 
 // TestRulesDocument: rules.md lists the rule of every compatibility and crash test.
 func TestRulesDocument(t *testing.T) {
@@ -98,13 +78,7 @@ func rulesIn(dir string) ([]string, error) {
 			if !found {
 				return nil, fmt.Errorf("%s: the comment of %s must begin with \"%s: \" and its rule in one sentence", name, f.Name.Name, f.Name.Name)
 			}
-			ci, long := runsOn(dir, f.Name.Name)
-			if mentions(f, "runIsolated") || mentions(f, "runIsolatedOnAnyKind") {
-				ci, long = "–", "3.4.2"
-			}
-			if mentions(f, "onlyLong") {
-				ci = "–"
-			}
+			ci, long := runsOn(dir, f)
 			part, err := partOf(dir, f.Name.Name)
 			if err != nil {
 				return nil, err
@@ -136,51 +110,21 @@ func partOf(dir, test string) (string, error) {
 	return part, nil
 }
 
-// documentedInCI reports whether rules.md lists the test as running in CI.
-func documentedInCI(t *testing.T) bool {
-	t.Helper()
-	_, row, found := strings.Cut(string(must(os.ReadFile(rulesFile))(t)), "| `"+t.Name()+"` | ")
-	return found && !strings.HasPrefix(row, "–")
-}
-
-// mentions reports whether f contains an identifier with the given name.
-func mentions(f *ast.FuncDecl, name string) bool {
-	for n := range ast.Preorder(f) {
-		if id, ok := n.(*ast.Ident); ok && id.Name == name {
-			return true
-		}
-	}
-	return false
-}
-
 // runsOn returns the releases on which a test runs in CI and with make long.
-func runsOn(dir, test string) (ci, long string) {
-	switch dir {
-	case "docker":
+func runsOn(dir string, test *ast.FuncDecl) (ci, long string) {
+	switch {
+	case dir == "docker":
 		return "–", "all"
-	case "power":
+	case dir == "power", test.Name.Name == "TestPlantedFaults":
 		return "–", "yes"
 	}
-	if columns, ok := withoutRow[test]; ok {
-		return columns[0], columns[1]
+	var body strings.Builder
+	_ = printer.Fprint(&body, token.NewFileSet(), test.Body) // A strings.Builder does not fail.
+	if m := regexp.MustCompile(`releases\{(?:CI: "(.*?)", )?Long: "(.*?)"\}`).FindStringSubmatch(body.String()); m != nil {
+		return strings.ReplaceAll(cmp.Or(m[1], "–"), " ", ", "), strings.ReplaceAll(m[2], " ", ", ")
 	}
-	row, ok := releaseTable[test]
-	if !ok {
-		return "yes", "yes"
+	if strings.Contains(body.String(), "onlyLong(t)") {
+		return "–", "yes"
 	}
-	return versions(row.ci), versions(row.long)
-}
-
-func versions(releases []hadoop.Release) string {
-	var all []string
-	for _, r := range releases {
-		all = append(all, r.Version)
-	}
-	switch {
-	case len(all) == 0:
-		return "–"
-	case slices.EqualFunc(all, hadoop.Releases(), func(version string, r hadoop.Release) bool { return version == r.Version }):
-		return "all"
-	}
-	return strings.Join(all, ", ")
+	return "yes", "yes"
 }

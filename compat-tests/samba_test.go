@@ -56,7 +56,7 @@ admin_server = dc.example.com
 // TestSecure_Samba: with Samba as domain controller, on AES and on RC4, a pair of NameNodes fails over, a node
 // downloads what it has missed, and no acknowledged edit is lost.
 func TestSecure_Samba(t *testing.T) {
-	onlyLong(t)
+	release := releases{Long: "3.4.2"}.One(t)
 	t.Parallel()
 	const rc4, aes = "rc4-hmac", "aes256-cts"
 	for _, c := range []struct {
@@ -79,7 +79,7 @@ func TestSecure_Samba(t *testing.T) {
 				t.Skip(err)
 			}
 			ctx := testContext(t)
-			site := newSite(t, ctx, hadoop.Hadoop342) // Download first: the isolated namespaces have no outside network.
+			site := newSite(t, ctx, release) // Download first: the isolated namespaces have no outside network.
 			if !hadoop.Isolated() {
 				passIsolated(t, ctx, site)
 				return

@@ -12,7 +12,7 @@ import (
 // TestSecure_Check: journalnode check passes without disturbing a running secure Java JournalNode, and fails for each
 // stale Kerberos key.
 func TestSecure_Check(t *testing.T) {
-	runIsolated(t, "kerberos", func(p *isolatedSite) {
+	runIsolated(t, releases{Long: "3.4.2"}, "kerberos", func(p *isolatedSite) {
 		java, peer, ours := p.node(1, hadoop.Java, quorumOf(3)), p.node(2, hadoop.Java, quorumOf(3)), p.node(3, hadoop.Ours, quorumOf(3))
 		p.start(java, peer, ours)
 		p.format(java, peer, ours)
@@ -46,7 +46,7 @@ func TestSecure_Check(t *testing.T) {
 // TestSecure_CheckWithRestrictedHTTP: if the Java JournalNode restricts its HTTP endpoints to administrators, check
 // warns about that and finds the JMX port by inspecting the process.
 func TestSecure_CheckWithRestrictedHTTP(t *testing.T) {
-	runIsolated(t, "kerberos", func(p *isolatedSite) { // Isolation is needed because JMX listens on all addresses.
+	runIsolated(t, releases{Long: "3.4.2"}, "kerberos", func(p *isolatedSite) { // Isolation is needed because JMX listens on all addresses.
 		java := p.node(1, hadoop.Java, hadoop.Properties{"hadoop.security.authorization": "true",
 			"hadoop.security.instrumentation.requires.admin": "true", "dfs.cluster.administrators": "nobody", "hadoop.security.auth_to_local": "DEFAULT"})
 		java.JVM = append(p.Install.QuickJVM("128m"), "-Dcom.sun.management.jmxremote.port=8004",

@@ -22,9 +22,10 @@ var (
 // TestSecure_Manual: the example in docs/security.md starts a node that serves its NameNode, and the messages that the
 // page lists really occur.
 func TestSecure_Manual(t *testing.T) {
+	release := releases{CI: "3.4.2", Long: "3.4.2"}.One(t)
 	t.Parallel()
 	ctx := testContext(t)
-	site := newSite(t, ctx, hadoop.Hadoop342)
+	site := newSite(t, ctx, release)
 	enableKerberos(t, ctx, site, hadoop.SecureRealm{})
 	text := string(must(os.ReadFile(filepath.Join(must(hadoop.RepositoryRoot())(t), "docs", "security.md")))(t))
 	files := manualFile.FindAllStringSubmatch(text, -1)

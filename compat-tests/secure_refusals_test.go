@@ -29,7 +29,7 @@ const (
 // TestSecure_Refusals: a secure gojn node rejects the same clients as the Java JournalNode, with the same messages.
 // Unlike Hadoop 2.7, gojn offers InterQJournalProtocol, and only to JournalNodes.
 func TestSecure_Refusals(t *testing.T) {
-	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onReleases(t, releases{CI: "3.4.2", Long: "all"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		enableKerberos(t, ctx, site, hadoop.SecureRealm{Protection: "integrity", Web: "kerberos"})
 		nodes := map[hadoop.Kind]*hadoop.JournalNode{}
 		for _, kind := range []hadoop.Kind{kindUnderTest(), hadoop.Java} {
@@ -103,7 +103,7 @@ func TestSecure_Refusals(t *testing.T) {
 			}
 		}
 		checkCountedClients(t, ctx, nodes[kindUnderTest()], nodes[hadoop.Java], user, oursAlone)
-	}, releases(t)...)
+	})
 }
 
 // probeRPC connects and makes a read-only call. It returns the class and first line of a remote exception, the text of

@@ -12,7 +12,7 @@ import (
 // JournalNode of the same release does. Since 3.3, Java serves edits to any client that supplies a user name. gojn does
 // not, provided that NameNodes can obtain a ticket for it.
 func TestSecure_SimpleWeb(t *testing.T) {
-	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onReleases(t, releases{Long: "2.10.2 3.1.4 3.2.4 3.3.6"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		enableKerberos(t, ctx, site, hadoop.SecureRealm{Protection: "authentication", Web: "simple"})
 		const edits = "/getJournal?jid=x&segmentTxId=1&user.name=hdfs"
 		shared, keytab := "HTTP/cluster@"+hadoop.Realm, must(site.Realm.KDC.Keytab(ctx, "cluster.keytab", "HTTP/cluster"))(t)
@@ -57,5 +57,5 @@ func TestSecure_SimpleWeb(t *testing.T) {
 				}
 			}
 		}
-	}, releases(t)...)
+	})
 }

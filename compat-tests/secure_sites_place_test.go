@@ -42,21 +42,21 @@ type isolatedSite struct {
 
 // runIsolated reruns the test in private network, UTS, PID, and mount namespaces, and calls scenario there. It skips
 // the test in a control run.
-func runIsolated(t *testing.T, web string, scenario func(p *isolatedSite)) {
+func runIsolated(t *testing.T, on releases, web string, scenario func(p *isolatedSite)) {
 	t.Helper()
 	if isControlRun() {
 		t.Skip("it has Java's node beside ours")
 	}
-	runIsolatedOnAnyKind(t, web, scenario)
+	runIsolatedOnAnyKind(t, on, web, scenario)
 }
 
 // runIsolatedOnAnyKind is like runIsolated, but also runs in a control run, where Java replaces gojn.
-func runIsolatedOnAnyKind(t *testing.T, web string, scenario func(p *isolatedSite)) {
+func runIsolatedOnAnyKind(t *testing.T, on releases, web string, scenario func(p *isolatedSite)) {
 	t.Helper()
-	onlyLong(t)
+	release := on.One(t)
 	t.Parallel()
 	ctx := testContext(t)
-	site := newSite(t, ctx, hadoop.Hadoop342) // The parent does this too, because only it can download the release.
+	site := newSite(t, ctx, release) // The parent does this too, because only it can download the release.
 	if os.Getenv(insideVariable) == "" {
 		skipIfMissing(t, hadoop.FindKDCTools())
 		runInNamespaces(t, ctx)

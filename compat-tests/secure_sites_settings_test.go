@@ -22,7 +22,7 @@ import (
 // as the Java JournalNode. gojn can also call peers of both kinds on a port that requires more than
 // hadoop.rpc.protection.
 func TestSecure_SaslResolvers(t *testing.T) {
-	runIsolated(t, "simple", func(p *isolatedSite) {
+	runIsolated(t, releases{Long: "3.4.2"}, "simple", func(p *isolatedSite) {
 		const class, ports, own = "hadoop.security.saslproperties.resolver.class", "ingress.port.sasl.configured.ports", "ingress.port.sasl.prop.8485"
 		const byPort = hadoopSecurity + "IngressPortBasedResolver"
 		nodes := []*isolatedNode{p.node(1, hadoop.Ours, nil), p.node(2, hadoop.Java, nil)}
@@ -61,7 +61,7 @@ func TestSecure_SaslResolvers(t *testing.T) {
 // TestSecure_MultiScheme: with multi-scheme authentication, gojn and the Java JournalNode accept Kerberos tickets and
 // each other's cookies, and download from each other. gojn offers only Negotiate, and does not start without it.
 func TestSecure_MultiScheme(t *testing.T) {
-	runIsolated(t, "multi-scheme", func(p *isolatedSite) {
+	runIsolated(t, releases{Long: "3.4.2"}, "multi-scheme", func(p *isolatedSite) {
 		const schemes = "hadoop.http.authentication.multi-scheme-auth-handler.schemes"
 		settings := hadoop.Properties{
 			schemes: "Basic, negotiate", schemes + ".negotiate.handler": "kerberos", schemes + ".basic.handler": "ldap",
@@ -99,7 +99,7 @@ func TestSecure_MultiScheme(t *testing.T) {
 // TestSecure_JCEKS: with JCEKS key and trust stores, gojn serves the same clients as the Java JournalNode. With a BCFKS
 // store gojn does not start, and the command in its error message creates a store that both can use.
 func TestSecure_JCEKS(t *testing.T) {
-	runIsolated(t, "simple", func(p *isolatedSite) {
+	runIsolated(t, releases{Long: "3.4.2"}, "simple", func(p *isolatedSite) {
 		nodes := []*isolatedNode{p.node(1, hadoop.Ours, nil), p.node(2, hadoop.Java, nil)}
 		configure := func(n *isolatedNode, store, kind, keyPassword string) {
 			p.configureHTTPS(n, hadoop.Properties{"dfs.client.https.need-auth": "true"},
@@ -137,7 +137,7 @@ func TestSecure_JCEKS(t *testing.T) {
 // TestSecure_Entities: an ACL that the site files include as an XML entity admits the same users as in Java. gojn picks
 // up changes to the included file.
 func TestSecure_Entities(t *testing.T) {
-	runIsolated(t, "simple", func(p *isolatedSite) {
+	runIsolated(t, releases{Long: "3.4.2"}, "simple", func(p *isolatedSite) {
 		nodes := []*isolatedNode{p.node(1, hadoop.Ours, aclOnlyKeys), p.node(2, hadoop.Java, aclOnlyKeys)}
 		admit := func(user string) {
 			p.file("list.ent", "<property><name>security.qjournal.service.protocol.acl</name><value>"+user+"</value></property>")
@@ -162,8 +162,7 @@ func TestSecure_Entities(t *testing.T) {
 // requests as in Java, based on user.name and the static user. The probes stay open, and status works for an
 // administrator.
 func TestSecure_AdministratorsWithoutKerberos(t *testing.T) {
-	onlyLong(t)
-	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onReleases(t, releases{Long: "2.7.7 3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		const filters, static = "hadoop.http.filter.initializers", "hadoop.http.staticuser.user"
 		const ofStatic, ofURL = "org.apache.hadoop.http.lib.StaticUserWebFilter", hadoopSecurity + "AuthenticationFilterInitializer"
 		secret := filepath.Join(site.Dir, "secret") // The filter of 2.7 does not start without a secret.
@@ -206,7 +205,7 @@ func TestSecure_AdministratorsWithoutKerberos(t *testing.T) {
 			ours.Kill()
 			java.Kill()
 		}
-	}, hadoop.Hadoop277, hadoop.Hadoop342)
+	})
 }
 
 // wantStatusAs runs journalnode status as user, and checks that it can access the node's HTTP endpoints if and only if

@@ -22,7 +22,7 @@ var unreachableLDAP = hadoop.Properties{"hadoop.security.group.mapping.ldap.url"
 // TestSecure_GroupMappings: if no ACL names a group, gojn starts with an LDAP or composite group mapping and admits the
 // same users as the Java JournalNode.
 func TestSecure_GroupMappings(t *testing.T) {
-	runIsolated(t, "kerberos", func(p *isolatedSite) {
+	runIsolated(t, releases{Long: "3.4.2"}, "kerberos", func(p *isolatedSite) {
 		nodes := []*isolatedNode{p.node(1, hadoop.Ours, nil), p.node(2, hadoop.Java, nil)}
 		alice, bob, carol := p.user("alice"), p.user("bob"), p.user("carol")
 		for _, class := range []string{"LdapGroupsMapping", "CompositeGroupsMapping"} {
@@ -49,7 +49,7 @@ func TestSecure_GroupMappings(t *testing.T) {
 // TestSecure_Knox: with Knox's handler, gojn and the Java JournalNode use Kerberos for clients other than browsers,
 // accept each other's cookies, and download from each other.
 func TestSecure_Knox(t *testing.T) {
-	runIsolated(t, hadoopSecurity+"authentication.server.JWTRedirectAuthenticationHandler", func(p *isolatedSite) {
+	runIsolated(t, releases{Long: "3.4.2"}, hadoopSecurity+"authentication.server.JWTRedirectAuthenticationHandler", func(p *isolatedSite) {
 		signer := must(keystore.ReadKeys(must(os.ReadFile(p.keyStorePath("chain.jks")))(t), "storepass", ""))(t)[0]
 		nodes := p.startBothKinds(hadoop.Properties{
 			"hadoop.http.filter.initializers":                        hadoopSecurity + "AuthenticationFilterInitializer",
@@ -84,7 +84,7 @@ func TestSecure_Knox(t *testing.T) {
 // TestSecure_KeyStores: gojn serves HTTPS with the same PKCS12 stores and to the same clients as the Java JournalNode.
 // Where Java starts but fails every handshake, gojn serves if it can read the store, and otherwise does not start.
 func TestSecure_KeyStores(t *testing.T) {
-	runIsolated(t, "simple", func(p *isolatedSite) {
+	runIsolated(t, releases{Long: "3.4.2"}, "simple", func(p *isolatedSite) {
 		nodes := []*isolatedNode{p.node(1, hadoop.Ours, nil), p.node(2, hadoop.Java, nil)}
 		keysOf := func(store string) []tls.Certificate {
 			return must(keystore.ReadKeys(must(os.ReadFile(p.keyStorePath(store)))(t), "storepass", ""))(t)

@@ -16,7 +16,7 @@ import (
 // TestSecure_SharedPrincipals: a NameNode can read edits from nodes that share the principals jn/CLUSTER and
 // HTTP/CLUSTER, as in Stackable's deployments. No HTTP principal exists for the host names that the NameNode dials.
 func TestSecure_SharedPrincipals(t *testing.T) {
-	runIsolated(t, "simple", func(p *isolatedSite) {
+	runIsolated(t, releases{Long: "3.4.2"}, "simple", func(p *isolatedSite) {
 		const rpc, web = "jn/hdfs.example.com", "HTTP/hdfs.example.com"
 		keytab := must(p.Realm.KDC.Keytab(p.ctx, "shared.keytab", rpc, web))(t)
 		all := quorumOf(3).With(hadoop.Properties{"dfs.journalnode.kerberos.principal": rpc + "@" + hadoop.Realm,
@@ -62,7 +62,7 @@ func TestSecure_SharedPrincipals(t *testing.T) {
 // ticket until the KDC shows that the key is stale. An unresponsive KDC or a refused login does not lift the
 // requirement.
 func TestSecure_TicketNeeded(t *testing.T) {
-	runIsolated(t, "simple", func(p *isolatedSite) {
+	runIsolated(t, releases{Long: "3.4.2"}, "simple", func(p *isolatedSite) {
 		nodes := p.startBothKinds(nil)
 		ours, java := nodes[0], nodes[1]
 		p.format(nodes...)
@@ -146,7 +146,7 @@ func (p *isolatedSite) wantHealth(n *isolatedNode, metric, cause string) {
 // TestSecure_RefusedLogin: a login that the KDC refuses is logged and degrades /health until the keytab is replaced,
 // but the probes still succeed. The Java JournalNode fails to start.
 func TestSecure_RefusedLogin(t *testing.T) {
-	runIsolated(t, "kerberos", func(p *isolatedSite) {
+	runIsolated(t, releases{Long: "3.4.2"}, "kerberos", func(p *isolatedSite) {
 		ours, java := p.node(1, hadoop.Ours, nil), p.node(2, hadoop.Java, nil)
 		p.kadmin("cpw", "-randkey", ours.principal)
 		p.kadmin("cpw", "-randkey", java.principal)
@@ -168,7 +168,7 @@ func TestSecure_RefusedLogin(t *testing.T) {
 // TestSecure_FailingDownloads: a peer that responds to RPCs but has a certificate signed with SHA-1 is logged and
 // degrades /health until the certificate is replaced. The probes still succeed.
 func TestSecure_FailingDownloads(t *testing.T) {
-	runIsolated(t, "kerberos", func(p *isolatedSite) {
+	runIsolated(t, releases{Long: "3.4.2"}, "kerberos", func(p *isolatedSite) {
 		ours, java, peer := p.node(1, hadoop.Ours, nil), p.node(2, hadoop.Java, nil), p.node(3, hadoop.Ours, nil)
 		serve := func(n *isolatedNode, store string) {
 			p.configureHTTPS(n, quorumOf(3), "keystore.location", p.keyStorePath(store), "keystore.password", "storepass")
@@ -198,7 +198,7 @@ func TestSecure_FailingDownloads(t *testing.T) {
 // TestSecure_RegeneratedKey: the first download after a peer's HTTP key is regenerated succeeds, even though the peer's
 // keytab no longer contains the old key.
 func TestSecure_RegeneratedKey(t *testing.T) {
-	runIsolated(t, "kerberos", func(p *isolatedSite) {
+	runIsolated(t, releases{Long: "3.4.2"}, "kerberos", func(p *isolatedSite) {
 		nodes := p.startBothKinds(nil)
 		p.format(nodes...)
 		txid := int64(0)
@@ -219,7 +219,7 @@ func TestSecure_RegeneratedKey(t *testing.T) {
 // TestSecure_TwoAddresses: on a host with several addresses, gojn connects from the address of its principal's host, as
 // the Java JournalNode does. Its peers reject connections from any other address.
 func TestSecure_TwoAddresses(t *testing.T) {
-	runIsolated(t, "kerberos", func(p *isolatedSite) {
+	runIsolated(t, releases{Long: "3.4.2"}, "kerberos", func(p *isolatedSite) {
 		settings := quorumOf(3).With(hadoop.Properties{"dfs.journalnode.enable.sync": "true", "dfs.journalnode.sync.interval": "500"})
 		ours, java, peer := p.node(1, hadoop.Ours, settings), p.node(2, hadoop.Java, settings), p.node(3, hadoop.Ours, settings)
 		p.start(java)

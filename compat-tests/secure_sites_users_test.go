@@ -18,12 +18,13 @@ var aclOnlyKeys = hadoop.Properties{"dfs.namenode.kerberos.principal": "", "hado
 // TestSecure_NSSWrapper: users and groups that only NSS knows are resolved as in Java, both in ACLs and for
 // ${user.name}.
 func TestSecure_NSSWrapper(t *testing.T) {
-	onlyLong(t)
+	on := releases{Long: "3.4.2"}
+	onlyLong(t) // CI need not have nss_wrapper.
 	const preload = "LD_PRELOAD=libnss_wrapper.so"
 	if out, err := exec.Command("env", preload, "true").CombinedOutput(); err != nil || len(out) > 0 {
 		skipIfMissing(t, fmt.Errorf("no nss_wrapper, which Debian has in libnss-wrapper: %s", out))
 	}
-	runIsolated(t, "kerberos", func(p *isolatedSite) {
+	runIsolated(t, on, "kerberos", func(p *isolatedSite) {
 		passwd := p.file("passwd", "stackable:x:54321:54321::"+p.Dir+":/bin/sh\nalice:x:6001:100::/:/bin/sh\nbob:x:6002:100::/:/bin/sh\n"+
 			"4711:x:6003:100::/:/bin/sh\n4712:x:6004:100::/:/bin/sh\ndave:x:6005:101::/:/bin/sh\nerin:x:6006:999::/:/bin/sh\n")
 		group := p.file("group", "stackable:x:54321:\nstaff:x:100:\nbanned:x:101:alice,4711,erin\n")
@@ -65,7 +66,7 @@ func TestSecure_NSSWrapper(t *testing.T) {
 // TestSecure_UserNames: principals with spaces, and rules with lookahead and \p{Alnum}, map to the same user names as
 // in Java. This holds for RPC, for HTTP with a ticket, and for the cookies of either node.
 func TestSecure_UserNames(t *testing.T) {
-	runIsolated(t, "kerberos", func(p *isolatedSite) {
+	runIsolated(t, releases{Long: "3.4.2"}, "kerberos", func(p *isolatedSite) {
 		nodes := p.startBothKinds(aclOnlyKeys.With(hadoop.Properties{
 			"hadoop.security.auth_to_local": `RULE:[2:$1](nn|jn)s/.*/hdfs/
 				RULE:[1:$1](J\p{Alnum}+ \p{Alnum}+)s/ (?=\p{Alnum})/_/g/L

@@ -30,31 +30,36 @@ func (s secureConfig) name() string {
 	return strings.Join([]string{s.release.Version, s.protection, strings.Join(kinds, "-")}, "/")
 }
 
-// secureConfigs returns all configurations in a long run, and otherwise the one that CI has time for.
-func secureConfigs() []secureConfig {
+// secureConfigs returns the configurations to test. A long run tries every protection level on the main releases.
+func secureConfigs(on []hadoop.Release) []secureConfig {
 	o, j := kindUnderTest(), hadoop.Java
 	ours, mixed := []hadoop.Kind{o, o, o}, []hadoop.Kind{j, o, o}
-	if !isLongRun() {
-		return []secureConfig{{hadoop.Hadoop342, "privacy", "kerberos", mixed}}
-	}
 	var all []secureConfig
-	for _, release := range hadoop.Releases() {
-		for _, protection := range []string{"authentication", "integrity", "privacy"} {
-			all = append(all, secureConfig{release, protection, "simple", ours}, secureConfig{release, protection, "kerberos", mixed})
+	for _, release := range on {
+		switch {
+		case !isLongRun(), release.Version == "3.4.3":
+			all = append(all, secureConfig{release, "privacy", "kerberos", mixed})
+		case release.Version == "2.10.2":
+			all = append(all, secureConfig{release, "privacy", "simple", ours})
+		case release.Version == "3.1.4":
+			all = append(all, secureConfig{release, "authentication", "simple", mixed})
+		case release.Version == "3.3.6":
+			all = append(all, secureConfig{release, "integrity", "kerberos", mixed})
+		default:
+			for _, protection := range []string{"authentication", "integrity", "privacy"} {
+				all = append(all, secureConfig{release, protection, "simple", ours}, secureConfig{release, protection, "kerberos", mixed})
+			}
 		}
 	}
-	return append(all,
-		secureConfig{hadoop.Hadoop2102, "privacy", "simple", ours},
-		secureConfig{hadoop.Hadoop314, "authentication", "simple", mixed},
-		secureConfig{hadoop.Hadoop336, "integrity", "kerberos", mixed},
-		secureConfig{hadoop.Hadoop343, "privacy", "kerberos", mixed})
+	return all
 }
 
 // TestSecure_Quorum: a pair of NameNodes with Kerberos fails over without losing an acknowledged edit. CI tests one
 // protection level and quorum, and COMPAT_LONG=1 tests all.
 func TestSecure_Quorum(t *testing.T) {
+	on := releases{CI: "3.4.2", Long: "all 2.10.2 3.1.4 3.3.6 3.4.3"}
 	t.Parallel()
-	for _, c := range secureConfigs() {
+	for _, c := range secureConfigs(on.For(t)) {
 		t.Run(c.name(), func(t *testing.T) {
 			t.Parallel()
 			ctx := testContext(t)
@@ -76,9 +81,9 @@ func TestSecure_Quorum(t *testing.T) {
 }
 
 // TestSecure_ByAddress: NameNodes that name the JournalNodes by IP address can read their edits, also where /getJournal
-// needs a ticket.
+// needs a ticket. Hadoop 2.7 requests tickets for the IP addresses, even with Java JournalNodes.
 func TestSecure_ByAddress(t *testing.T) {
-	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onReleases(t, releases{Long: "3.4.2 3.5.0"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		enableKerberos(t, ctx, site, hadoop.SecureRealm{Protection: "authentication", Web: "simple", ByAddress: true})
 		p := newPair(t, ctx, site, hadoop.ClusterOptions{})
 		p.startManualHA()
@@ -96,12 +101,13 @@ func TestSecure_ByAddress(t *testing.T) {
 				t.Errorf("%s counts no login: %v", j.Name, ugi)
 			}
 		}
-	}, releases(t)...)
+	})
 }
 
 // TestSecure_Downloads: secure nodes of both kinds fetch segments from each other, for recoveries and for gaps.
 func TestSecure_Downloads(t *testing.T) {
-	onlyLong(t)
+	all := releases{Long: "2.7.7 3.4.2 3.5.0"}.For(t)
+	v27, v34, v35 := all[0], all[1], all[2]
 	t.Parallel()
 	o, j := kindUnderTest(), hadoop.Java
 	for _, c := range []struct {
@@ -111,12 +117,12 @@ func TestSecure_Downloads(t *testing.T) {
 		scenario scenario
 		journals []hadoop.Kind
 	}{
-		{"recovery, ours from Java", hadoop.Hadoop277, hadoop.SecureRealm{Protection: "authentication"}, downloads, []hadoop.Kind{j, o, o}},
-		{"recovery, Java from ours", hadoop.Hadoop342, hadoop.SecureRealm{Protection: "integrity", Web: "kerberos"}, downloads, []hadoop.Kind{o, o, j}},
-		{"recovery, ours from Java", hadoop.Hadoop350, hadoop.SecureRealm{Protection: "privacy", Web: "simple"}, downloads, []hadoop.Kind{j, o, o}},
-		{"gaps, ours from Java", hadoop.Hadoop342, hadoop.SecureRealm{Protection: "privacy", Web: "simple"}, gapScenario(j, j, o), nil},
-		{"gaps, Java from ours", hadoop.Hadoop350, hadoop.SecureRealm{Protection: "integrity", Web: "kerberos"}, gapScenario(o, o, j), nil},
-		{"gaps, ours from ours", hadoop.Hadoop342, hadoop.SecureRealm{Protection: "privacy", Web: "kerberos"}, gapScenario(o, o, o), nil},
+		{"recovery, ours from Java", v27, hadoop.SecureRealm{Protection: "authentication"}, downloads, []hadoop.Kind{j, o, o}},
+		{"recovery, Java from ours", v34, hadoop.SecureRealm{Protection: "integrity", Web: "kerberos"}, downloads, []hadoop.Kind{o, o, j}},
+		{"recovery, ours from Java", v35, hadoop.SecureRealm{Protection: "privacy", Web: "simple"}, downloads, []hadoop.Kind{j, o, o}},
+		{"gaps, ours from Java", v34, hadoop.SecureRealm{Protection: "privacy", Web: "simple"}, gapScenario(j, j, o), nil},
+		{"gaps, Java from ours", v35, hadoop.SecureRealm{Protection: "integrity", Web: "kerberos"}, gapScenario(o, o, j), nil},
+		{"gaps, ours from ours", v34, hadoop.SecureRealm{Protection: "privacy", Web: "kerberos"}, gapScenario(o, o, o), nil},
 	} {
 		t.Run(c.name+"/"+c.release.Version, func(t *testing.T) {
 			t.Parallel()
@@ -160,7 +166,7 @@ const ticketLife = 75 * time.Second
 // TestSecure_TicketsExpire: a cluster keeps working, without a restart, when all tickets expire and all services get
 // new keys.
 func TestSecure_TicketsExpire(t *testing.T) {
-	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onReleases(t, releases{Long: "all"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		enableKerberos(t, ctx, site, hadoop.SecureRealm{Protection: "privacy", Web: "kerberos"})
 		services := []string{"jn", "HTTP", "nn"}
 		check(t, site.Realm.LimitTickets(ctx, ticketLife, services...))
@@ -179,7 +185,7 @@ func TestSecure_TicketsExpire(t *testing.T) {
 		p.awaitOps(50)
 		p.stopLoad()
 		p.checkNothingLost()
-	}, releases(t)...)
+	})
 }
 
 // enableKerberos enables Kerberos for the site's clusters. It skips the test if the KDC tools are missing, unless

@@ -93,7 +93,7 @@ var (
 // TestSinks_MatchJava: given the same configuration and calls, gojn sends the same metric names as the Java JournalNode
 // to Graphite, StatsD, and files, and applies the same filters.
 func TestSinks_MatchJava(t *testing.T) {
-	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onReleases(t, releases{Long: "2.7.7 3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		_, err := exec.LookPath("carbon-cache")
 		if err != nil {
 			err = fmt.Errorf("%w: scripts/setup-server.sh carbon installs it", err)
@@ -113,7 +113,7 @@ func TestSinks_MatchJava(t *testing.T) {
 			t.Errorf("%d differences:\n%s", len(problems), strings.Join(problems[:min(len(problems), 100)], "\n"))
 		}
 		t.Logf("%d names have come from Java's node", len(want))
-	}, releases(t)...)
+	})
 }
 
 func sinkDifferences(ours, java map[string]bool, release hadoop.Release) (problems []string) {

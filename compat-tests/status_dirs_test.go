@@ -13,8 +13,7 @@ import (
 // TestStatus_NodesOwnDirectory: the advice of status names the edits directory that a Java or gojn node reports,
 // regardless of the local site files.
 func TestStatus_NodesOwnDirectory(t *testing.T) {
-	onlyLong(t)
-	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onReleases(t, releases{Long: "2.7.7 3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		for i, kind := range []hadoop.Kind{hadoop.Java, kindUnderTest()} {
 			n := must(site.JournalNode(fmt.Sprint("jn", i), kind, journalnode(t), sameRelease(site.Install)))(t)
 			check(t, n.Start(ctx))
@@ -25,5 +24,5 @@ func TestStatus_NodesOwnDirectory(t *testing.T) {
 			}
 			n.Kill()
 		}
-	}, hadoop.Hadoop277, hadoop.Hadoop342)
+	})
 }

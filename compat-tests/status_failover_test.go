@@ -31,7 +31,7 @@ const stallLimit = 26 * time.Second
 func TestStatus_DeadActive(t *testing.T) {
 	_, sshPort, _ := net.SplitHostPort(nodetest.FreePort(t))
 	properties := quickStandby.With(hadoop.Properties{fencingMethods: "sshfence(hdfs:" + sshPort + ")", hadoop.GracefulFenceTimeout: "3000"})
-	withOperator(t, properties, func(t *testing.T, ctx context.Context, o *operator) {
+	withOperator(t, releases{CI: "3.4.2", Long: "all"}, properties, func(t *testing.T, ctx context.Context, o *operator) {
 		o.resumeControllers()
 		o.rollForStandby()
 		dead := o.writer
@@ -59,7 +59,7 @@ const fencingMethods = "dfs.ha.fencing.methods"
 
 // TestStatus_StandbyCannotRead: a firewall keeps the standby from the nodes' HTTP port.
 func TestStatus_StandbyCannotRead(t *testing.T) {
-	onRecoverySites(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onRecoverySites(t, releases{Long: "all"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		o := unstartedOperator(t, ctx, site, hadoop.ClusterOptions{NameNodes: keepEdits.With(quickStandby)})
 		blocked := o.filterDownloads(o.standby())
 		o.begin(nil)
@@ -99,7 +99,7 @@ func (o *operator) filterDownloads(n *hadoop.NameNode) *atomic.Bool {
 // TestStatus_NoFalseAlarm: a healthy cluster stays green when it is quiet for longer than the limit of a stalled standby, even
 // if the caller cannot reach the active NameNode.
 func TestStatus_NoFalseAlarm(t *testing.T) {
-	onGojnOnly(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onGojnOnly(t, releases{Long: "all"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		const beyondLimit = stallLimit + 12*time.Second // The NameNode caches its metrics.
 		hasObserver := site.Install.Release.Version != hadoop.Hadoop277.Version
 		o := unstartedOperator(t, ctx, site, hadoop.ClusterOptions{NameNodes: keepEdits.With(quickStandby), Observer: hasObserver})
@@ -153,7 +153,7 @@ func TestStatus_NoFalseAlarm(t *testing.T) {
 
 // TestStatus_NewCluster: many guides initialize the shared edits right after the format.
 func TestStatus_NewCluster(t *testing.T) {
-	onGojnOnly(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onGojnOnly(t, releases{Long: "2.7.7 3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		o := unstartedOperator(t, ctx, site, hadoop.ClusterOptions{})
 		for _, j := range o.Journals {
 			check(t, j.Configure(o.Properties()))

@@ -14,7 +14,7 @@ import (
 // Hadoop's QuorumJournalManager writes the stream. A node dies in the middle of one segment, and a writer dies before
 // finalizing another.
 func TestStream_SameBytes(t *testing.T) {
-	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onReleases(t, releases{Long: "all"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		tested := writeStream(t, ctx, site, "tested", kindUnderTest())
 		model := writeStream(t, ctx, site, "model", hadoop.Java)
 		for i := range tested {
@@ -31,7 +31,7 @@ func TestStream_SameBytes(t *testing.T) {
 		if _, problems := oracle.CheckSame(less, model[0]); len(problems) == 0 {
 			t.Error("control: a missing transaction was not seen")
 		}
-	}, releases(t)...)
+	})
 }
 
 // streamEnd is the last transaction of the stream.

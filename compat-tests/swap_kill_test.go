@@ -15,7 +15,7 @@ import (
 func TestSwap_KilledUnderLoad(t *testing.T) {
 	const kills = 20
 	state := swapState{name: "busy", why: "a busy writer", load: true}
-	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onReleases(t, releases{Long: "all"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		j := &swapJournal{ctx: ctx, jid: state.name, ns: state.namespace(site.Install.Release)}
 		w := &swapRun{
 			swap: swap{t: t, ctx: ctx, site: site, states: []swapState{state}},
@@ -43,5 +43,5 @@ func TestSwap_KilledUnderLoad(t *testing.T) {
 		node.Kill()
 		report(t, "after all kills", j.missing(filepath.Join(w.edits, state.name, "current")))
 		t.Logf("%d kills, %d transactions acknowledged", kills, j.last)
-	}, releases(t)...)
+	})
 }

@@ -27,7 +27,7 @@ var namespace = wire.Namespace{
 // JournalNode and gojn share one edits directory, and each has opened one journal first. When the lock holder is
 // killed, the other node takes over.
 func TestSwap_Locked(t *testing.T) {
-	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onReleases(t, releases{Long: "all"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		l := &lockTester{t: t, ctx: ctx}
 		java := must(site.JournalNode("java", hadoop.Java, "", nil))(t)
 		ours := must(java.Elsewhere(kindUnderTest(), journalnode(t)))(t)
@@ -55,7 +55,7 @@ func TestSwap_Locked(t *testing.T) {
 		for _, j := range []*swapJournal{ofJava, ofOurs} {
 			report(t, j.jid, j.missing(java.Current(j.jid)))
 		}
-	}, releases(t)...)
+	})
 }
 
 // A lockTester provides the steps for testing which node may use a journal.

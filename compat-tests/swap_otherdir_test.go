@@ -20,7 +20,7 @@ import (
 // refuses to start empty and check fails. Both name the remedy, after which gojn serves the journal.
 func TestSwap_OtherDirectory(t *testing.T) {
 	const key = "dfs.journalnode.edits.dir"
-	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onReleases(t, releases{Long: "2.7.7"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		for _, name := range []string{"core-site", "nameservice"} {
 			t.Run(name, func(t *testing.T) {
 				j := must(site.JournalNode(name, hadoop.Java, journalnode(t), nil))(t)
@@ -69,7 +69,7 @@ func TestSwap_OtherDirectory(t *testing.T) {
 				report(t, "our node", journal.missing(j.Current("ns1")))
 			})
 		}
-	}, releases(t)...)
+	})
 }
 
 // withOwnDefaultDir returns a command prefix that runs a process with dir mounted on /tmp/hadoop, which contains the

@@ -23,7 +23,7 @@ import (
 // responses and directory trees must match the all-Java run, except for the listed differences, and no acknowledged
 // transaction may be missing.
 func TestSwap_InPlace(t *testing.T) {
-	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onReleases(t, releases{CI: "2.7.7", Long: "all 2.10.2 3.1.4 3.3.6 3.4.3"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		s := &swap{t: t, ctx: ctx, site: site, states: swapStates(site.Install.Release)}
 		java := s.build("java-made", hadoop.Java)
 		ours := s.build("ours-made", kindUnderTest())
@@ -46,7 +46,7 @@ func TestSwap_InPlace(t *testing.T) {
 				w.compare(state, model)
 			}
 		}
-	}, releases(t)...)
+	})
 }
 
 // concurrentJournals is the number of journals processed concurrently. The work mostly waits for the disk.

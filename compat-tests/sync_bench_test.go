@@ -22,7 +22,7 @@ const (
 // TestSync_ThousandSegments: logs how long a node takes to fill a gap of 1,000 segments, and fails only if they do not
 // arrive intact. Each implementation fetches from each implementation.
 func TestSync_ThousandSegments(t *testing.T) {
-	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onReleases(t, releases{Long: "3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		ways := [][2]hadoop.Kind{
 			{hadoop.Java, hadoop.Java}, {hadoop.Java, hadoop.Ours}, {hadoop.Ours, hadoop.Java}, {hadoop.Ours, hadoop.Ours},
 		}
@@ -37,7 +37,7 @@ func TestSync_ThousandSegments(t *testing.T) {
 			slices.Sort(all)
 			t.Logf("%s fills %d segments from %s: median %v of %v", way[0], gapSegments, way[1], all[len(all)/2].Round(time.Millisecond), all)
 		}
-	}, releases(t)...)
+	})
 }
 
 // timeGapFill has one node fetch all segments from another, and returns the time between writing the first segment and

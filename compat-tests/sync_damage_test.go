@@ -20,7 +20,7 @@ import (
 // intact operation after the damage differs from the peers' copies, the segment is left unchanged and reported until it
 // is moved away. With CONTROL=java, the node keeps serving the corrupt segments.
 func TestSync_DamagedSegments(t *testing.T) {
-	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onReleases(t, releases{Long: "all"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		s := newSyncCluster(t, ctx, site, sameRelease(site.Install), hadoop.Java, hadoop.Java, kindUnderTest())
 		hurt := s.laggingNode()
 		s.write(5, true)
@@ -86,7 +86,7 @@ func TestSync_DamagedSegments(t *testing.T) {
 		s.halt()
 		s.do("close w1")
 		s.sameEdits(all, s.nodes[1], hurt)
-	}, releases(t)...)
+	})
 }
 
 // replaceLast replaces the last operation of a segment with a different one that has a valid checksum.

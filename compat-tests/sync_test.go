@@ -16,7 +16,7 @@ import (
 // nodes, which have no syncer. After a kill, gojn does not fetch the same segments again, and it rejects corrupt
 // copies.
 func TestSync_GojnFromJava(t *testing.T) {
-	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onReleases(t, releases{Long: "all"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		s := newSyncCluster(t, ctx, site, sameRelease(site.Install), hadoop.Java, hadoop.Java, kindUnderTest())
 		behind := s.laggingNode()
 		s.write(3, false)
@@ -58,7 +58,7 @@ func TestSync_GojnFromJava(t *testing.T) {
 		if !isControlRun() && !strings.Contains(firstLife+behind.FullLog(), "another node's copy of a segment is bad") {
 			t.Error("no bad copy was met")
 		}
-	}, releases(t)...)
+	})
 }
 
 // eightOfBothParities picks eight segments, of which at least two start at an odd txid and two at an even one. gojn's
@@ -86,7 +86,7 @@ func eightOfBothParities(t *testing.T, names []string) []string {
 
 // TestSync_JavaFromGojn: a Java JournalNode fills its gaps from gojn nodes.
 func TestSync_JavaFromGojn(t *testing.T) {
-	onReleases(t, gapScenario(kindUnderTest(), kindUnderTest(), hadoop.Java), releases(t)...)
+	onReleases(t, releases{Long: "3.4.2 3.5.0"}, gapScenario(kindUnderTest(), kindUnderTest(), hadoop.Java))
 }
 
 // gapScenario returns a scenario in which the last of three nodes misses segments and fetches them from its peers.
@@ -115,7 +115,7 @@ func gapScenario(kinds ...hadoop.Kind) scenario {
 // peers, fills its gaps, and reports that in its metrics. TestWiped_SyncFormat covers its role in failovers, and the
 // tests of jnserver/journal cover purges.
 func TestSync_GojnFromGojn(t *testing.T) {
-	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onReleases(t, releases{Long: "3.5.0"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		s := newSyncCluster(t, ctx, site, hadoop.Properties{"dfs.journalnode.enable.sync.format": "true"}, kindUnderTest(), kindUnderTest(), kindUnderTest())
 		behind := s.laggingNode()
 		s.write(3, false)
@@ -143,5 +143,5 @@ func TestSync_GojnFromGojn(t *testing.T) {
 		filled := s.awaitGapsFilled(behind)
 		s.halt()
 		s.sameEdits(filled, s.nodes[0], behind)
-	}, releases(t)...)
+	})
 }

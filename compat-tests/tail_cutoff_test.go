@@ -12,7 +12,7 @@ import (
 // TestTail_DroppedTransaction: a standby or observer never applies a transaction that a recovery drops. Only one node
 // receives and caches the transaction, while both NameNodes keep requesting it.
 func TestTail_DroppedTransaction(t *testing.T) {
-	onReleases(t, tailCutOff, releases(t)...)
+	onReleases(t, releases{Long: "3.4.2 3.5.0"}, tailCutOff)
 }
 
 func tailCutOff(t *testing.T, ctx context.Context, site *hadoop.Site) {

@@ -25,11 +25,12 @@ const (
 // TestTail_Latency: logs how long an acknowledged write takes to become visible on the standby and the observer,
 // without enforcing a limit. A gojn cluster and a Java cluster of the same release are measured in turn.
 func TestTail_Latency(t *testing.T) {
+	on := releases{Long: "3.4.2"}
 	if isControlRun() {
 		t.Skip("it runs on our nodes and Java's by itself")
 	}
 	// Do not run in parallel, because other tests would distort the measurement.
-	for _, release := range releases(t) {
+	for _, release := range on.For(t) {
 		for _, backoff := range latencyBackoffs {
 			t.Run(release.Version+"/"+backoff, func(t *testing.T) { tailLatency(t, testContext(t), release, backoff) })
 		}

@@ -16,8 +16,9 @@ import (
 // nameservice has overflowed the cache, as with Java JournalNodes. No node knows that the edit is committed, and the
 // cache has its default size.
 func TestTail_WithBusyNameservice(t *testing.T) {
+	on := releases{Long: "3.4.2"}
 	t.Parallel()
-	for _, release := range releases(t) {
+	for _, release := range on.For(t) {
 		on := func(name string, kind hadoop.Kind) {
 			parallelCase(t, release.Version+" "+name, func(t *testing.T) {
 				ctx := testContext(t)

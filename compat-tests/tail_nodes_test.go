@@ -34,7 +34,9 @@ const (
 // TestTail_Nodes: a standby tails the open segment without HTTP even if a node is paused, lagging, or slow. A lagging
 // node must not respond that there are no new edits (HDFS-16659, HDFS-16771). Finally, the standby is paused until its
 // unread edits have left the caches. It reads those over HTTP and then returns to RPC.
-func TestTail_Nodes(t *testing.T) { onReleases(t, tailNodes, releases(t)...) }
+func TestTail_Nodes(t *testing.T) {
+	onReleases(t, releases{Long: "3.4.2 3.5.0"}, tailNodes)
+}
 
 func tailNodes(t *testing.T, ctx context.Context, site *hadoop.Site) {
 	cache := hadoop.Properties{"dfs.journalnode.edit-cache-size.bytes": fmt.Sprint(smallCache)}

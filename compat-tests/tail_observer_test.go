@@ -18,7 +18,9 @@ const (
 // TestTail_Observer: a read through an observer sees every write that was acknowledged before it. Clients write through
 // the active under load, and nothing is read over HTTP. Then the active is killed: nothing acknowledged is lost, and
 // observer, standby and the new active have the same namespace.
-func TestTail_Observer(t *testing.T) { onReleases(t, tailObserver, releases(t)...) }
+func TestTail_Observer(t *testing.T) {
+	onReleases(t, releases{Long: "3.4.2 3.5.0"}, tailObserver)
+}
 
 func tailObserver(t *testing.T, ctx context.Context, site *hadoop.Site) {
 	c := newTailCluster(t, ctx, site, true, nil)

@@ -24,9 +24,9 @@ const serviceUser = "nobody"
 
 // onRecoverySites runs a scenario on each of the test's releases. A long run adds a production site, which has Hadoop
 // 3.4.2, Kerberos, ZKFCs and the unit's ExecStartPost. The other sites leave that roll out, so that it hides no missing step.
-func onRecoverySites(t *testing.T, s scenario) {
+func onRecoverySites(t *testing.T, on releases, s scenario) {
 	t.Helper()
-	onGojnOnly(t, s)
+	onGojnOnly(t, on, s)
 	if !isLongRun() {
 		return
 	}

@@ -209,7 +209,7 @@ var (
 // TestTroubleshooting: for each outage in docs/troubleshooting.md, the NameNode's log and status match the page, and
 // following the advice of status recovers every acknowledged edit.
 func TestTroubleshooting(t *testing.T) {
-	onRecoverySites(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onRecoverySites(t, releases{Long: "2.7.7 3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		o := newOperator(t, ctx, site)
 		for _, n := range outages {
 			down := false // Stop after a fatal failure, because each outage needs a healthy cluster.
@@ -266,7 +266,7 @@ func (o *operator) requireStatusAsDocumented(name string) {
 // TestTroubleshooting_LastNodeLagged: if two nodes lose their disks while the third is behind, the commands of status
 // bring the last edits from the NameNode that wrote them to all nodes and to the standby.
 func TestTroubleshooting_LastNodeLagged(t *testing.T) {
-	onRecoverySites(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onRecoverySites(t, releases{Long: "2.7.7 3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		o := newOperator(t, ctx, site)
 		o.writeAcrossRoll()
 		o.awaitAll()
@@ -303,7 +303,7 @@ func TestTroubleshooting_AllSections(t *testing.T) {
 // TestStatus_StaysGreen: status finds nothing wrong with a cluster that is idle or busy, through rolls, checkpoints,
 // purges and failovers.
 func TestStatus_StaysGreen(t *testing.T) {
-	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onReleases(t, releases{Long: "2.7.7 3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		p := newPair(t, ctx, site, hadoop.ClusterOptions{NameNodes: hadoop.Properties{
 			"dfs.namenode.checkpoint.txns": "300", "dfs.namenode.checkpoint.check.period": "1", "dfs.namenode.num.extra.edits.retained": "0",
 			"dfs.ha.log-roll.period": "2",
@@ -348,5 +348,5 @@ func TestStatus_StaysGreen(t *testing.T) {
 		if t.Logf("%d looks; the last:\n%s", looks, text); strings.Contains(text, "the edits begin at txid 1;") {
 			t.Error("nothing was purged")
 		}
-	}, releases(t)...)
+	})
 }

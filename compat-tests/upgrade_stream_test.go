@@ -64,7 +64,7 @@ const (
 
 // TestUpgrade_SameTrees: each upgrade-related RPC leaves the same directory tree on gojn as on the Java JournalNode.
 func TestUpgrade_SameTrees(t *testing.T) {
-	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onReleases(t, releases{Long: "all"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		tested := newUpgradeQuorum(t, ctx, site, "tested", kindUnderTest())
 		model := newUpgradeQuorum(t, ctx, site, "model", hadoop.Java)
 		for _, c := range upgradeCases {
@@ -93,7 +93,7 @@ func TestUpgrade_SameTrees(t *testing.T) {
 			tested.checkAbandonedUpgrade(site.Install.Release)
 			model.checkAbandonedUpgrade(site.Install.Release)
 		}
-	}, releases(t)...)
+	})
 }
 
 // checkAbandonedUpgrade starts a new writer between doPreUpgrade and doUpgrade, as when the upgrading NameNode dies and

@@ -19,7 +19,9 @@ const wipedMessage = "does not know what it has promised"
 // segment on it. Nodes 1 and 3 acknowledge edits while node 2 is down. Node 1 is emptied and given the VERSION file of
 // node 3, as operators commonly do, and node 3 goes down. No NameNode may become active with nodes 1 and 2. Once node 3
 // is back, a NameNode recovers every acknowledged edit.
-func TestWiped_NodeDoesNotVote(t *testing.T) { onReleases(t, wipedNode, releases(t)...) }
+func TestWiped_NodeDoesNotVote(t *testing.T) {
+	onReleases(t, releases{Long: "all"}, wipedNode)
+}
 
 func wipedNode(t *testing.T, ctx context.Context, site *hadoop.Site) {
 	w := newWipedCluster(t, ctx, site, hadoop.Properties{})
@@ -32,7 +34,7 @@ func wipedNode(t *testing.T, ctx context.Context, site *hadoop.Site) {
 
 // TestWiped_JavaLosesEdits: Java JournalNodes lose acknowledged edits in the scenario of TestWiped_NodeDoesNotVote.
 func TestWiped_JavaLosesEdits(t *testing.T) {
-	onReleases(t, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	onReleases(t, releases{Long: "all"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		site.Journals = []hadoop.Kind{hadoop.Java, hadoop.Java, hadoop.Java}
 		w := newWipedCluster(t, ctx, site, nil)
 		w.loseNode(func() { w.copyVersion(w.wiped, w.third) })
@@ -46,7 +48,7 @@ func TestWiped_JavaLosesEdits(t *testing.T) {
 			t.Error("nothing was lost: this scenario shows nothing")
 		}
 		t.Logf("%d acknowledged operations are missing", v.lost)
-	}, releases(t)...)
+	})
 }
 
 // A wipedCluster is a cluster in which two JournalNodes acknowledge edits that the remaining node misses, and one of
@@ -166,7 +168,9 @@ func (w *wipedCluster) restartAndVerify() {
 
 // TestWiped_SyncFormat: a node that formats itself from a peer (dfs.journalnode.enable.sync.format) takes no part in
 // failovers at first. The peer is the lagging node, a 3.5.0 Java JournalNode that has only an open segment.
-func TestWiped_SyncFormat(t *testing.T) { onReleases(t, selfFormatted, releases(t)...) }
+func TestWiped_SyncFormat(t *testing.T) {
+	onReleases(t, releases{Long: "3.5.0"}, selfFormatted)
+}
 
 func selfFormatted(t *testing.T, ctx context.Context, site *hadoop.Site) {
 	if site.Journals == nil {
@@ -194,7 +198,9 @@ func selfFormatted(t *testing.T, ctx context.Context, site *hadoop.Site) {
 
 // TestWiped_FreshCluster: the first NameNode becomes active with three new nodes that have no promised epoch. That is
 // the state after formatting by hand or with Java JournalNodes.
-func TestWiped_FreshCluster(t *testing.T) { onReleases(t, freshCluster, releases(t)...) }
+func TestWiped_FreshCluster(t *testing.T) {
+	onReleases(t, releases{Long: "all"}, freshCluster)
+}
 
 func freshCluster(t *testing.T, ctx context.Context, site *hadoop.Site) {
 	p := newPair(t, ctx, site, hadoop.ClusterOptions{})
@@ -236,7 +242,9 @@ func (p *pair) snapshotNode(j *hadoop.JournalNode) *hadoop.JournalNode {
 
 // TestWiped_TwoNewNodesNeedThird: two of three new nodes cannot make a NameNode active, because the third may have made
 // a promise. They need the third node, or an operator who runs allow-vote.
-func TestWiped_TwoNewNodesNeedThird(t *testing.T) { onReleases(t, aloneAfterWipe, releases(t)...) }
+func TestWiped_TwoNewNodesNeedThird(t *testing.T) {
+	onReleases(t, releases{Long: "all"}, aloneAfterWipe)
+}
 
 func aloneAfterWipe(t *testing.T, ctx context.Context, site *hadoop.Site) {
 	if isControlRun() {
