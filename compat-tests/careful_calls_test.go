@@ -51,7 +51,7 @@ func TestCareful_HAEnabledAgain(t *testing.T) {
 
 		// gojn may take a second to notice the deletion, which is less than a NameNode needs to start. The Java
 		// JournalNode never notices, and no peer queries it.
-		q.eventually(func() error {
+		q.await(func() error {
 			answer, err := q.callNode(nodeA, "getJournalState", wire.Message{}.Bytes(1, wire.JournalID(hadoop.JournalID)))
 			if _, refused := errors.AsType[*wire.RemoteError](err); refused || q.nodes[nodeA].Kind == hadoop.Java {
 				return nil
@@ -79,7 +79,7 @@ func TestCareful_GapBelowOldPurge(t *testing.T) {
 		w := q.threeSegments()
 		check(t, w.Purge(q.ctx, 21))
 		for _, n := range q.all() {
-			q.eventually(func() error { // gojn deletes the files after it responds.
+			q.await(func() error { // gojn deletes the files after it responds.
 				if _, err := os.Stat(q.finalizedPath(n, 11, 20)); !errors.Is(err, fs.ErrNotExist) {
 					return fmt.Errorf("%s has not purged", q.nodes[n].Name)
 				}
@@ -96,7 +96,7 @@ func TestCareful_GapBelowOldPurge(t *testing.T) {
 		check(t, q.writeSegment(w, 11, 15))
 		w.Reach = q.all()
 		check(t, q.writeOpenSegment(w, 16, 18))
-		q.eventually(func() error { return q.checkServes(nodeC, 11, q.content(11, 15)) })
+		q.await(func() error { return q.checkServes(nodeC, 11, q.content(11, 15)) })
 	})
 }
 
@@ -121,7 +121,7 @@ func TestCareful_ShorterCopyInGap(t *testing.T) {
 	check(t, os.WriteFile(q.finalizedPath(nodeA, 1, 19), q.content(1, 19), 0o644))
 	must(w.Manifest(q.ctx, nodeA))(t) // A manifest request makes the node rescan its files.
 	q.start(nodeB, nodeC)
-	q.eventually(func() error { return q.checkServes(nodeA, 1, q.content(1, 20)) })
+	q.await(func() error { return q.checkServes(nodeA, 1, q.content(1, 20)) })
 
 	check(t, q.nodes[nodeA].Stop())
 	q.start(nodeA)

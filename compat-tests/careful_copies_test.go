@@ -168,7 +168,7 @@ var lastRound = regexp.MustCompile(`"lastRound":\s*"[^"]+"`)
 func (s journalSet) awaitSyncRounds(node, count int) {
 	s.t.Helper()
 	seen := make(map[string]bool)
-	s.eventually(func() error {
+	s.await(func() error {
 		_, body, err := s.get(node, "/health")
 		if at := lastRound.Find(body); at != nil {
 			seen[string(at)] = true

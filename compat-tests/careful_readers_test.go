@@ -136,14 +136,14 @@ func TestCareful_TailBesideDroppedEdit(t *testing.T) {
 		c.kill(nodeC)
 		c.start(nodeA, nodeB)
 		check(t, c.startActive(c.next))
-		c.eventually(func() error { // Otherwise a retried call would start the new segment on C.
+		c.await(func() error { // Otherwise a retried call would start the new segment on C.
 			if !strings.Contains(c.next.FullLog(), c.nodes[nodeC].RPC+" failed to write txns") {
 				return errors.New("the new writer has not given up on C")
 			}
 			return nil
 		})
 		c.start(nodeC)
-		c.eventually(func() error { // C learns of the new writer from a heartbeat, which only a write triggers.
+		c.await(func() error { // C learns of the new writer from a heartbeat, which only a write triggers.
 			c.mkdir(c.next, fmt.Sprint("/next", len(c.ackedDirs)))
 			if committed := c.committed(nodeC); committed <= dropped {
 				return fmt.Errorf("C knows txid %d to be committed", committed)

@@ -12,6 +12,7 @@ import (
 
 	"gojn/compat-tests/hadoop"
 	"gojn/compat-tests/internal/oracle"
+	"gojn/compat-tests/internal/poll"
 	"gojn/compat-tests/internal/wire"
 	"gojn/compat-tests/internal/workload"
 	"gojn/internal/security/kerberos"
@@ -35,8 +36,9 @@ type pair struct {
 	load    *workload.Load
 	login   *kerberos.Login // the clients' credentials on a secure cluster
 
-	recovered int   // number of open segments that failovers have recovered
-	purged    int64 // txid below which the JournalNodes were asked to purge, or 0
+	ackedAtFailover int   // number of acknowledged operations when the last failover completed
+	recovered       int   // number of open segments that failovers have recovered
+	purged          int64 // txid below which the JournalNodes were asked to purge, or 0
 }
 
 // newPair configures a cluster without starting it.
@@ -77,11 +79,8 @@ func (p *pair) startLoad(pause time.Duration, addresses ...string) {
 func (p *pair) awaitOps(n int64) {
 	p.t.Helper()
 	target := p.load.Done() + n
-	for end := time.Now().Add(2 * time.Minute); p.load.Done() < target; {
-		if time.Now().After(end) || p.ctx.Err() != nil {
-			p.t.Fatalf("the clients have done %d operations, waiting for %d", p.load.Done(), target)
-		}
-		time.Sleep(20 * time.Millisecond)
+	if !poll.Until(p.ctx, 2*time.Minute, 20*time.Millisecond, func() bool { return p.load.Done() >= target }) {
+		p.t.Fatalf("the clients have done %d operations, waiting for %d", p.load.Done(), target)
 	}
 }
 

@@ -18,6 +18,7 @@ import (
 
 	"gojn/compat-tests/hadoop"
 	"gojn/compat-tests/internal/oracle"
+	"gojn/compat-tests/internal/poll"
 	"gojn/compat-tests/internal/wire"
 )
 
@@ -160,13 +161,11 @@ func (p *pair) writeLargeEdits() error {
 	return nil
 }
 
-// until polls done until it returns true, and fails the test after a minute.
-func (n *fullNode) until(what string, done func() bool) {
+// await polls done until it returns true, and fails the test after a minute.
+func (n *fullNode) await(what string, done func() bool) {
 	n.t.Helper()
-	for end := time.Now().Add(time.Minute); !done(); time.Sleep(50 * time.Millisecond) {
-		if time.Now().After(end) || n.ctx.Err() != nil {
-			n.t.Fatalf("%s: not %s; its health: %+v", n.j.Name, what, n.health())
-		}
+	if !poll.Until(n.ctx, time.Minute, 50*time.Millisecond, done) {
+		n.t.Fatalf("%s: not %s; its health: %+v", n.j.Name, what, n.health())
 	}
 }
 
@@ -174,7 +173,7 @@ func (n *fullNode) until(what string, done func() bool) {
 // the full disk while /livez and /readyz still succeed.
 func (n *fullNode) requireRejectsEdits() {
 	n.t.Helper()
-	n.until("refusing edits", func() bool { return strings.Contains(strings.ToLower(n.j.FullLog()), "no space left on device") })
+	n.await("refusing edits", func() bool { return strings.Contains(strings.ToLower(n.j.FullLog()), "no space left on device") })
 	if isControlRun() {
 		return
 	}
@@ -273,7 +272,7 @@ func (n *fullNode) epoch(name string) int64 {
 func (n *fullNode) awaitHigherPromise(before int64) {
 	n.t.Helper()
 	if !isControlRun() {
-		n.until(fmt.Sprintf("promising more than epoch %d", before), func() bool { return n.epoch("last-promised-epoch") > before })
+		n.await(fmt.Sprintf("promising more than epoch %d", before), func() bool { return n.epoch("last-promised-epoch") > before })
 	}
 	n.t.Logf("%s: promised %d, before %d", n.j.Name, n.epoch("last-promised-epoch"), before)
 }
@@ -303,7 +302,7 @@ func (n *fullNode) requireRejoinsAtRoll() {
 	until := must(n.active().LastTxID())(n.t)
 	n.roll()
 	first := int64(0)
-	n.until(fmt.Sprintf("holding all behind %d up to %d", behind, until), func() bool {
+	n.await(fmt.Sprintf("holding all behind %d up to %d", behind, until), func() bool {
 		segments, err := oracle.ReadJournal(n.j.Current("ns1"))
 		if err != nil { // A segment was finalized during the read.
 			return false
@@ -339,7 +338,7 @@ func (p *pair) checkTwoDisksFull(nodes []*fullNode) {
 	last := must(dead.LastTxID())(p.t)
 	for _, j := range p.Journals {
 		n := &fullNode{pair: p, j: j}
-		n.until(fmt.Sprintf("at txid %d", last), func() bool { return must(j.Metrics("ns1"))(p.t).LastWrittenTxID == last })
+		n.await(fmt.Sprintf("at txid %d", last), func() bool { return must(j.Metrics("ns1"))(p.t).LastWrittenTxID == last })
 	}
 	before := make([]int64, len(nodes))
 	for i, n := range nodes {

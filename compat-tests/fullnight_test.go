@@ -104,7 +104,7 @@ func takeoversOnFullDisks(t *testing.T, ctx context.Context, site *hadoop.Site) 
 	}
 	check(t, roll())
 	for _, n := range nodes {
-		n.until("healthy", func() bool { return n.health().code == http.StatusOK })
+		n.await("healthy", func() bool { return n.health().code == http.StatusOK })
 	}
 	t.Logf("in the end the reserves have %d bytes", reserves())
 }

@@ -33,7 +33,7 @@ func twoNameservices(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		p.startLoad(longPause, p.Addresses()...)
 	}
 	for i, p := range pairs {
-		other := &runbookCluster{pair: pairs[1-i]}
+		other := pairs[1-i]
 		other.markFailoverDone()
 		other.requireUndisturbed(p.JournalID()+" fails over", func() {
 			p.killActive(func(dead, next *hadoop.NameNode) { must(p.HAAdmin(ctx, "-failover", dead.ID, next.ID))(t) })

@@ -88,7 +88,7 @@ func quorumOverTLS(t *testing.T, ctx context.Context, site *hadoop.Site) {
 	s.write(10)
 	s.do("finalize")
 	s.segment()
-	s.until("the segment is back", func() error {
+	s.await("the segment is back", func() error {
 		got, err := os.ReadFile(gone)
 		if err == nil && string(got) != string(want) {
 			t.Fatal("the segment has other bytes")

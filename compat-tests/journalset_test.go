@@ -14,6 +14,7 @@ import (
 
 	"gojn/compat-tests/hadoop"
 	"gojn/compat-tests/internal/oracle"
+	"gojn/compat-tests/internal/poll"
 )
 
 // These are the indexes of the three JournalNodes, which the tests call A, B, and C.
@@ -117,7 +118,7 @@ func (s journalSet) health(node, want int) error {
 func (s journalSet) awaitWritten(txid int64, nodes ...int) {
 	s.t.Helper()
 	for _, n := range nodes {
-		s.eventually(func() error {
+		s.await(func() error {
 			segments, err := oracle.ReadJournal(s.nodes[n].Current(hadoop.JournalID))
 			if err == nil && (len(segments) == 0 || segments[len(segments)-1].Last < txid) {
 				return fmt.Errorf("%s lacks txid %d", s.nodes[n].Name, txid)
@@ -127,17 +128,11 @@ func (s journalSet) awaitWritten(txid int64, nodes ...int) {
 	}
 }
 
-// eventually waits until done returns nil.
-func (s journalSet) eventually(done func() error) {
+// await waits until done returns nil.
+func (s journalSet) await(done func() error) {
 	s.t.Helper()
-	for end := time.Now().Add(repairTimeout); ; time.Sleep(50 * time.Millisecond) {
-		err := done()
-		if err == nil {
-			return
-		}
-		if time.Now().After(end) || s.ctx.Err() != nil {
-			s.t.Fatalf("after %v: %v", repairTimeout, err)
-		}
+	if err := poll.UntilNil(s.ctx, repairTimeout, 50*time.Millisecond, done); err != nil {
+		s.t.Fatalf("after %v: %v", repairTimeout, err)
 	}
 }
 

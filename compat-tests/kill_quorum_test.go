@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"gojn/compat-tests/hadoop"
+	"gojn/compat-tests/internal/poll"
 )
 
 //go:embed java/QuorumLoad.java
@@ -108,18 +109,16 @@ func (q *killCluster) update() {
 	check(q.t, q.record.update())
 }
 
-// until keeps reading the writers' history until ready returns true.
-func (q *killCluster) until(what string, ready func() bool) {
+// await keeps reading the writers' history until ready returns true.
+func (q *killCluster) await(what string, ready func() bool) {
 	q.t.Helper()
-	for end := time.Now().Add(time.Minute); ; time.Sleep(500 * time.Microsecond) {
+	done := func() bool {
 		q.update()
-		if ready() {
-			return
-		}
-		if time.Now().After(end) || q.ctx.Err() != nil {
-			q.t.Fatalf("%s: %s: writer %s is %s; nodes %+v\n%s", q.roundName, what, q.writer, q.do("state %s", q.writer), q.record.nodes,
-				q.java.Tail(30))
-		}
+		return ready()
+	}
+	if !poll.Until(q.ctx, time.Minute, 500*time.Microsecond, done) {
+		q.t.Fatalf("%s: %s: writer %s is %s; nodes %+v\n%s", q.roundName, what, q.writer, q.do("state %s", q.writer), q.record.nodes,
+			q.java.Tail(30))
 	}
 }
 
@@ -176,7 +175,7 @@ func (q *killCluster) afterEvent(event string) {
 	q.t.Helper()
 	q.update()
 	before := q.record.counts[event]
-	q.until(event, func() bool { return q.record.counts[event] > before || q.record.failed[q.writer] != "" })
+	q.await(event, func() bool { return q.record.counts[event] > before || q.record.failed[q.writer] != "" })
 	time.Sleep(randomDelay(q.random, 3*time.Millisecond))
 }
 
@@ -279,7 +278,7 @@ func (q *killCluster) awaitInSync() {
 	q.t.Helper()
 	q.update()
 	from := q.record.last
-	q.until("all nodes in sync", func() bool {
+	q.await("all nodes in sync", func() bool {
 		for _, v := range q.nodes {
 			if n := q.record.nodes[v.RPC]; n.outOfSync || n.acked <= from {
 				return false
@@ -300,5 +299,5 @@ func (q *killCluster) requireWriterRunning() {
 // awaitWriterFailure waits until the writer has failed.
 func (q *killCluster) awaitWriterFailure() {
 	q.t.Helper()
-	q.until("the writer ends without a quorum", func() bool { return q.record.failed[q.writer] != "" })
+	q.await("the writer ends without a quorum", func() bool { return q.record.failed[q.writer] != "" })
 }

@@ -217,7 +217,7 @@ func (l *soakCluster) awaitHealthy() {
 	}
 	l.awaitOps(20)
 	since := must(l.active().LastTxID())(l.t)
-	l.eventually("all JournalNodes write a new segment", func() bool {
+	l.await("all JournalNodes write a new segment", func() bool {
 		for _, p := range processes {
 			if !p.Running() {
 				l.t.Fatalf("%s has ended\n%s", p.Name, p.Tail(40))

@@ -63,7 +63,7 @@ func TestLimits_Outages(t *testing.T) {
 						check(t, p.Journals[2].Stop())
 						check(t, p.Journals[2].Start(p.ctx))
 					}
-					site.until(server.name+" is asked", func() bool { return server.QueryCount() > asked })
+					site.await(server.name+" is asked", func() bool { return server.QueryCount() > asked })
 				}
 				site.failOver(p)
 				for delay == unresponsiveDelay && time.Since(began) < 2*writeTimeout {

@@ -125,7 +125,7 @@ func TestLimits_DNSDown(t *testing.T) {
 		p.checkAdmission([]*isolatedNode{ours}, other, true)
 		p.checkAdmission([]*isolatedNode{ours}, p.nameNode, false)
 		servers.Set(nameNodeAddress, "")
-		p.until("an address without a name is refused", func() bool { return !p.isAdmitted(ours, other) })
+		p.await("an address without a name is refused", func() bool { return !p.isAdmitted(ours, other) })
 	})
 }
 

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"gojn/compat-tests/hadoop"
+	"gojn/compat-tests/internal/poll"
 )
 
 // A segmentRange is the txid range in the name of an edits file.
@@ -155,10 +156,8 @@ func (u *purgeCluster) awaitPurgedTo(txid int64) {
 // await polls the directories until done returns true.
 func (u *purgeCluster) await(what string, done func([]dirListing) bool) {
 	u.t.Helper()
-	for end := time.Now().Add(2 * time.Minute); !done(u.scanDirs()); time.Sleep(50 * time.Millisecond) {
-		if time.Now().After(end) || u.ctx.Err() != nil {
-			u.t.Fatalf("waiting until %s, %d is the oldest txid", what, u.oldest())
-		}
+	if !poll.Until(u.ctx, 2*time.Minute, 50*time.Millisecond, func() bool { return done(u.scanDirs()) }) {
+		u.t.Fatalf("waiting until %s, %d is the oldest txid", what, u.oldest())
 	}
 }
 

@@ -163,7 +163,7 @@ func (c *damagedCluster) roll() {
 func (c *damagedCluster) awaitFinalized(first, last int64) {
 	c.t.Helper()
 	for _, n := range c.all() {
-		c.eventually(func() error {
+		c.await(func() error {
 			_, err := os.Stat(c.finalizedPath(n, first, last))
 			return err
 		})
@@ -179,7 +179,7 @@ func (c *damagedCluster) awaitScrub() {
 		before = append(before, scrubs(j))
 	}
 	for i, j := range c.nodes {
-		c.eventually(func() error {
+		c.await(func() error {
 			if scrubs(j) < before[i]+2 { // The first scrub may have started before this call.
 				return fmt.Errorf("%s does not scrub", j.Name)
 			}

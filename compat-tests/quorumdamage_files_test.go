@@ -64,7 +64,7 @@ func TestQuorumDamage_NoGoodCopyOfFinalizedSegment(t *testing.T) {
 			}
 			sent() // Simulate a NameNode's failed start, whose reads reveal the damage to the nodes.
 			for _, n := range holders {
-				q.eventually(func() error { return q.health(n, http.StatusServiceUnavailable) })
+				q.await(func() error { return q.health(n, http.StatusServiceUnavailable) })
 			}
 			sent()
 			check(t, q.writeSegment(q.takeOver(30), 31, 40))
@@ -83,7 +83,7 @@ func TestQuorumDamage_NoGoodCopyOfFinalizedSegment(t *testing.T) {
 			check(t, os.WriteFile(q.finalizedPath(nodeA, first, last), q.content(first, last), 0o644))
 			q.start(nodeA)
 			for _, n := range holders {
-				q.eventually(func() error {
+				q.await(func() error {
 					return errors.Join(q.checkServes(n, first, q.content(first, last)), q.health(n, http.StatusOK))
 				})
 			}
@@ -126,7 +126,7 @@ func TestQuorumDamage_ShorterSegmentCopiedIn(t *testing.T) {
 		t.Errorf("A lists %v", listed)
 	}
 	for _, n := range q.all() {
-		q.eventually(func() error { return checkSegmentFile(q.finalizedPath(n, 1, 19)+".rejected", q.content(1, 19)) })
+		q.await(func() error { return checkSegmentFile(q.finalizedPath(n, 1, 19)+".rejected", q.content(1, 19)) })
 	}
 	q.kill(q.all()...)
 	q.start(q.all()...)
@@ -197,7 +197,7 @@ func TestQuorumDamage_DisksFilledByRolls(t *testing.T) {
 	keep := first - perSegment
 	check(t, w.Purge(q.ctx, keep))
 	for _, n := range q.all() { // The files are deleted after the response, oldest first.
-		q.eventually(func() error {
+		q.await(func() error {
 			if _, err := os.Stat(q.finalizedPath(n, keep-perSegment, keep-1)); err == nil {
 				return fmt.Errorf("%s has not purged", q.nodes[n].Name)
 			}
@@ -263,8 +263,8 @@ func TestQuorumDamage_TransactionCutOut(t *testing.T) {
 			path := q.finalizedPath(nodeA, 11, 20)
 			q.editSegment(path, 15, slices.Delete[[]byte])
 			tt.find(q)
-			q.eventually(func() error { return checkSegmentFile(path, q.content(11, 20)) })
-			q.eventually(func() error { return q.checkServes(nodeA, 11, q.content(11, 20)) })
+			q.await(func() error { return checkSegmentFile(path, q.content(11, 20)) })
+			q.await(func() error { return q.checkServes(nodeA, 11, q.content(11, 20)) })
 		})
 	}
 }

@@ -53,7 +53,7 @@ func TestQuorumDamage_NameNodeAfterWrongBit(t *testing.T) {
 		c.start(c.all()...)
 		dropped := c.dropMethod(nodeB, "prepareRecovery")
 		c.nextTakesOver(last)
-		c.eventually(func() error { // B may be asked after the others have answered
+		c.await(func() error { // B may be asked after the others have answered
 			if dropped.Load() == 0 {
 				return errors.New("B may have answered the recovery: this shows nothing")
 			}
@@ -202,7 +202,7 @@ func recoverByForce(t *testing.T, c *damagedCluster) {
 	}
 	if !c.isAllJava() { // a node may take a second to check what it has sent
 		for _, n := range c.all() {
-			c.eventually(func() error { return c.health(n, http.StatusServiceUnavailable) })
+			c.await(func() error { return c.health(n, http.StatusServiceUnavailable) })
 		}
 	}
 	must(c.next.Recover(c.ctx))(t)

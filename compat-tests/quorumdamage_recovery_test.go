@@ -118,8 +118,8 @@ func TestQuorumDamage_WrongBitInLastFinalizedSegment(t *testing.T) {
 		damage(q)
 		q.start(nodeB)
 		q.start(nodeA)
-		q.eventually(func() error { return checkSegmentFile(q.finalizedPath(nodeA, 21, 30), q.content(21, 30)) })
-		q.eventually(func() error { return q.health(nodeA, http.StatusOK) })
+		q.await(func() error { return checkSegmentFile(q.finalizedPath(nodeA, 21, 30), q.content(21, 30)) })
+		q.await(func() error { return q.health(nodeA, http.StatusOK) })
 	})
 }
 
@@ -255,7 +255,7 @@ func TestQuorumDamage_FencedWriterAtWipedNode(t *testing.T) {
 	w := q.takeOver(20, nodeB, nodeC, nodeA) // From A and B, the writer would learn too low an epoch and have to retry.
 	q.requireContinues(w, 11, 20, nodeB, nodeC)
 	last := int64(25)
-	q.eventually(func() error { // A rejoins at a roll, once it has reached both peers.
+	q.await(func() error { // A rejoins at a roll, once it has reached both peers.
 		last += 5
 		check(t, q.writeSegment(w, last-4, last))
 		return q.checkServes(nodeA, last-4, q.content(last-4, last))

@@ -13,6 +13,7 @@ import (
 
 	"gojn/compat-tests/hadoop"
 	"gojn/compat-tests/internal/oracle"
+	"gojn/compat-tests/internal/poll"
 )
 
 // TestRecovery_Downloads: a node downloads the edits that it lacks during a recovery, and an interrupted download
@@ -137,7 +138,7 @@ func (r *recoveryCase) killedInDownload() {
 		_, err := r.writer.Do(r.ctx, "open")
 		opened <- err
 	}()
-	r.until("the download has begun", func() error {
+	r.await("the download has begun", func() error {
 		if found := r.downloads(r.nodes[2]); len(found) == 1 {
 			if info, err := os.Stat(found[0]); err != nil || info.Size() > 0 {
 				return err
@@ -284,16 +285,10 @@ func (r *recoveryCase) hasRecord() bool {
 	return err == nil
 }
 
-// until waits until ready returns nil.
-func (s *stream) until(what string, ready func() error) {
+// await waits until ready returns nil.
+func (s *stream) await(what string, ready func() error) {
 	s.t.Helper()
-	for end := time.Now().Add(time.Minute); ; time.Sleep(10 * time.Millisecond) {
-		err := ready()
-		if err == nil {
-			return
-		}
-		if time.Now().After(end) || s.ctx.Err() != nil {
-			s.t.Fatalf("%s: %v", what, err)
-		}
+	if err := poll.UntilNil(s.ctx, time.Minute, 10*time.Millisecond, ready); err != nil {
+		s.t.Fatalf("%s: %v", what, err)
 	}
 }

@@ -81,37 +81,36 @@ const longPause = 60 * time.Millisecond
 // A runbookCluster is a cluster with a simulated machine for each JournalNode.
 type runbookCluster struct {
 	*pair
-	machines        []*machine
-	ackedAtFailover int // number of acknowledged operations when the last failover completed
+	machines []*machine
 }
 
 // markFailoverDone excludes the operations started so far from later checks for failures. An operation that started
 // during a failover may fail much later, while it waits for block replication. Waiting for more operations than there
 // are clients ensures that one of them started after this call.
-func (r *runbookCluster) markFailoverDone() {
-	r.t.Helper()
-	r.awaitOps(clients + 1)
-	r.ackedAtFailover, _ = r.history.Counts()
+func (p *pair) markFailoverDone() {
+	p.t.Helper()
+	p.awaitOps(clients + 1)
+	p.ackedAtFailover, _ = p.history.Counts()
 }
 
 // requireUndisturbed calls do, and checks that the same NameNode process is still active, that the clients make
 // progress, and that no operation started since the last failover has failed.
-func (r *runbookCluster) requireUndisturbed(what string, do func()) {
-	r.t.Helper()
-	active, _ := r.roles()
+func (p *pair) requireUndisturbed(what string, do func()) {
+	p.t.Helper()
+	active, _ := p.roles()
 	process := active.Process
-	acknowledged, _ := r.history.Counts()
+	acknowledged, _ := p.history.Counts()
 	do()
-	r.awaitOps(50)
-	if now, _ := r.roles(); now != active || now.Process != process {
-		r.t.Errorf("%s: %s is active, %s was", what, now.ID, active.ID)
+	p.awaitOps(50)
+	if now, _ := p.roles(); now != active || now.Process != process {
+		p.t.Errorf("%s: %s is active, %s was", what, now.ID, active.ID)
 	}
-	after, _ := r.history.Counts()
-	failed := r.history.UnknownSince(r.ackedAtFailover)
+	after, _ := p.history.Counts()
+	failed := p.history.UnknownSince(p.ackedAtFailover)
 	if failed > 0 {
-		r.t.Errorf("%s: %d operations failed", what, failed)
+		p.t.Errorf("%s: %d operations failed", what, failed)
 	}
-	r.t.Logf("%s: %d operations acknowledged meanwhile, %d failed since the last failover", what, after-acknowledged, failed)
+	p.t.Logf("%s: %d operations acknowledged meanwhile, %d failed since the last failover", what, after-acknowledged, failed)
 }
 
 // replace replaces the Java JournalNode on m with gojn, and calls meanwhile while neither is running.

@@ -20,6 +20,7 @@ import (
 	"google.golang.org/protobuf/types/known/emptypb"
 
 	"gojn/compat-tests/hadoop"
+	"gojn/compat-tests/internal/poll"
 	"gojn/compat-tests/internal/wire"
 	"gojn/hadooprpc"
 	"gojn/internal/security/kerberos"
@@ -209,25 +210,23 @@ func (p *isolatedSite) launch(n *isolatedNode) {
 // n is running.
 func (p *isolatedSite) awaitStartup(n *isolatedNode) bool {
 	p.t.Helper()
-	p.until(n.Name+" listens or ends", func() bool {
+	p.await(n.Name+" listens or ends", func() bool {
 		conn, err := net.Dial("tcp", n.RPC)
 		return err == nil && conn.Close() == nil || !n.Running()
 	})
 	return n.Running()
 }
 
-func (p *isolatedSite) until(what string, done func() bool) {
+func (p *isolatedSite) await(what string, done func() bool) {
 	p.t.Helper()
-	for end := time.Now().Add(3 * time.Minute); !done(); time.Sleep(100 * time.Millisecond) {
-		if time.Now().After(end) || p.ctx.Err() != nil {
-			p.t.Fatalf("waited in vain: %s", what)
-		}
+	if !poll.Until(p.ctx, 3*time.Minute, 100*time.Millisecond, done) {
+		p.t.Fatalf("timed out waiting until %s", what)
 	}
 }
 
 func (p *isolatedSite) awaitLog(n *isolatedNode, text string) {
 	p.t.Helper()
-	p.until(n.Name+" logs "+text, func() bool { return strings.Contains(n.FullLog(), text) })
+	p.await(n.Name+" logs "+text, func() bool { return strings.Contains(n.FullLog(), text) })
 }
 
 // call makes one call on a new connection.
@@ -287,7 +286,7 @@ func (p *isolatedSite) format(nodes ...*isolatedNode) {
 		check(p.t, p.call(n, p.nameNode, qJournal, "format", journal()))
 	}
 	for _, n := range nodes {
-		p.until(n.Name+" votes", func() bool { return p.call(n, p.nameNode, qJournal, "newEpoch", journal().Int(3, 1)) == nil })
+		p.await(n.Name+" votes", func() bool { return p.call(n, p.nameNode, qJournal, "newEpoch", journal().Int(3, 1)) == nil })
 	}
 }
 

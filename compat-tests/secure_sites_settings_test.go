@@ -54,7 +54,7 @@ func TestSecure_SaslResolvers(t *testing.T) {
 		p.start(peer)
 		p.level = kerberos.Privacy
 		p.format(nodes[0], nodes[1], peer)
-		p.until("both peers have answered our node", func() bool { return peerDownloadProblem(t, nodes[0].JournalNode, 2) == "" })
+		p.await("both peers have answered our node", func() bool { return peerDownloadProblem(t, nodes[0].JournalNode, 2) == "" })
 	})
 }
 

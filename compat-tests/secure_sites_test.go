@@ -53,7 +53,7 @@ func TestSecure_SharedPrincipals(t *testing.T) {
 		client = must(workload.ConnectAs(clientLogin(t, p.Site), nn.RPC))(t)
 		defer client.Close()
 		must(client.Stat("/kept"))(t)
-		p.until("a node has tried to download", func() bool { return strings.Contains(p.get(nodes[0], "/health", nil).text, `"reachable": true`) })
+		p.await("a node has tried to download", func() bool { return strings.Contains(p.get(nodes[0], "/health", nil).text, `"reachable": true`) })
 		p.wantHTTPStatus(http.StatusOK, nodes[0], "/health", nil)
 	})
 }
@@ -111,7 +111,7 @@ func TestSecure_TicketNeeded(t *testing.T) {
 
 		t.Log("--- the keytab is replaced")
 		p.regenerate("HTTP/" + ours.host)
-		p.until("a ticket is needed again", func() bool { return p.get(ours, byName, nil).status == http.StatusUnauthorized })
+		p.await("a ticket is needed again", func() bool { return p.get(ours, byName, nil).status == http.StatusUnauthorized })
 		p.wantHTTPStatus(http.StatusOK, ours, segmentURLPath(1), p.nameNode)
 	})
 }
@@ -124,7 +124,7 @@ func (p *isolatedSite) wantHealth(n *isolatedNode, metric, cause string) {
 	if cause != "" {
 		status, code, value = http.StatusServiceUnavailable, 1, " 1\n"
 	}
-	p.until("/health changes", func() bool { return p.get(n, "/health", nil).status == status })
+	p.await("/health changes", func() bool { return p.get(n, "/health", nil).status == status })
 	for path, want := range map[string]string{"/health": cause, "/metrics": "\n" + metric + value} {
 		if got := p.get(n, path, nil); !strings.Contains(got.text, want) {
 			p.t.Errorf("%s lacks %q:\n%s", path, want, got.text)
@@ -233,7 +233,7 @@ func TestSecure_TwoAddresses(t *testing.T) {
 			}
 		}
 		// By default, the kernel would use the destination of a local connection as its source address.
-		p.until("both peers have admitted our node", func() bool { return peerDownloadProblem(t, ours.JournalNode, 2) == "" })
+		p.await("both peers have admitted our node", func() bool { return peerDownloadProblem(t, ours.JournalNode, 2) == "" })
 		p.awaitLog(ours, "Authorization successful for "+java.principal+"@")
 	})
 }

@@ -63,7 +63,7 @@ func timeGapFill(t *testing.T, ctx context.Context, site *hadoop.Site, round int
 	check(t, err)
 	check(t, conn.Close())
 	s := &syncCluster{journalSet: journalSet{t, ctx, []*hadoop.JournalNode{source, target}}, site: site}
-	s.until(name, func() string {
+	s.await(name, func() string {
 		if n := len(s.finalized(target)); n < gapSegments {
 			return fmt.Sprintf("%d segments\n%s", n, target.Tail(10))
 		}

@@ -13,6 +13,7 @@ import (
 
 	"gojn/compat-tests/hadoop"
 	"gojn/compat-tests/internal/oracle"
+	"gojn/compat-tests/internal/poll"
 )
 
 // A syncCluster consists of JournalNodes that are configured as peers, and Hadoop's own writer. The last node is the
@@ -51,7 +52,7 @@ func (s *syncCluster) write(n int, keep bool) {
 	s.wrote++
 	target := len(s.finalized(s.nodes[0])) + n
 	s.do("run w1 %d 2", s.wrote)
-	s.until("segments are written", func() string {
+	s.await("segments are written", func() string {
 		if state := s.do("state w1"); state != "running" {
 			s.t.Fatalf("the writer is %s\n%s", state, s.writer.Tail(30))
 		}
@@ -72,17 +73,11 @@ func (s *syncCluster) halt() {
 	}
 }
 
-// until polls missing until it returns the empty string.
-func (s *syncCluster) until(what string, missing func() string) {
+// await polls missing until it returns the empty string.
+func (s *syncCluster) await(what string, missing func() string) {
 	s.t.Helper()
-	for end := time.Now().Add(90 * time.Second); ; time.Sleep(20 * time.Millisecond) {
-		left := missing()
-		if left == "" {
-			return
-		}
-		if time.Now().After(end) || s.ctx.Err() != nil {
-			s.t.Fatalf("%s: %s", what, left)
-		}
+	if !poll.Until(s.ctx, 90*time.Second, 20*time.Millisecond, func() bool { return missing() == "" }) {
+		s.t.Fatalf("%s: %s", what, missing())
 	}
 }
 
@@ -105,7 +100,7 @@ func (s *syncCluster) finalized(n *hadoop.JournalNode) []string {
 func (s *syncCluster) awaitGapsFilled(n *hadoop.JournalNode) []string {
 	s.t.Helper()
 	want := s.finalized(s.nodes[0])
-	s.until(n.Name+" fills its gaps", func() string {
+	s.await(n.Name+" fills its gaps", func() string {
 		have := s.finalized(n)
 		for _, name := range want {
 			if !slices.Contains(have, name) {

@@ -66,12 +66,12 @@ func TestSync_DamagedSegments(t *testing.T) {
 			}
 		}
 		s.write(2, true)
-		s.until("the damaged segment is replaced", logged("a damaged segment was repaired", plain))
+		s.await("the damaged segment is replaced", logged("a damaged segment was repaired", plain))
 		if unchanged(plain) {
 			t.Error("it is as it was")
 		}
-		s.until("the other one is disputed", logged("a damaged segment cannot be repaired", disputed, "is another operation there"))
-		s.until("health reports it", func() string {
+		s.await("the other one is disputed", logged("a damaged segment cannot be repaired", disputed, "is another operation there"))
+		s.await("health reports it", func() string {
 			_, health := s.get(hurt, "/health")
 			if !strings.Contains(string(health), `"disputedSegments": 1`) || strings.Contains(string(health), plain) {
 				return string(health)

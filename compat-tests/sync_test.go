@@ -29,7 +29,7 @@ func TestSync_GojnFromJava(t *testing.T) {
 		check(t, behind.Configure(s.extra.With(hadoop.Properties{"dfs.edit.log.transfer.bandwidthPerSec": "10000"})))
 		check(t, behind.Launch())
 		s.write(2, true) // tells the node the committed txid
-		s.until("some segments have come", func() string {
+		s.await("some segments have come", func() string {
 			if len(s.finalized(behind)) < len(here)+4 {
 				return behind.Tail(20)
 			}
@@ -105,7 +105,7 @@ func gapScenario(kinds ...hadoop.Kind) scenario {
 		s.sameEdits(filled, s.nodes[0], behind)
 		for _, node := range s.nodes {
 			if site.Realm != nil && node.Kind == hadoop.Ours {
-				s.until("it has tried the others", func() string { return peerDownloadProblem(t, node, len(kinds)-1) })
+				s.await("it has tried the others", func() string { return peerDownloadProblem(t, node, len(kinds)-1) })
 			}
 		}
 	}
@@ -128,7 +128,7 @@ func TestSync_GojnFromGojn(t *testing.T) {
 		// A segment is counted only after its directory is synced, slightly after the file appears. Some segments may
 		// come from the writer, whose queued calls reach the node after its restart. Those from before the kill must
 		// have been fetched.
-		s.until("the metrics tell what is not from the writer", func() string {
+		s.await("the metrics tell what is not from the writer", func() string {
 			synced := must(behind.Metrics(hadoop.JournalID))(t).EditLogsSynced
 			have, written := int64(len(s.finalized(behind))), int64(strings.Count(behind.FullLog(), "log segment finalized"))
 			if isControlRun() { // Java does not log the segments that it finalizes in this form.

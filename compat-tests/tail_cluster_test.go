@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"gojn/compat-tests/hadoop"
+	"gojn/compat-tests/internal/poll"
 )
 
 //go:embed java/ObserverClient.java
@@ -109,13 +110,11 @@ func (c *tailCluster) counts(answer string) (n clientCounts) {
 	return n
 }
 
-// eventually polls until the condition holds.
-func (c *tailCluster) eventually(what string, holds func() bool) {
+// await polls until the condition holds.
+func (c *tailCluster) await(what string, holds func() bool) {
 	c.t.Helper()
-	for end := time.Now().Add(time.Minute); !holds(); time.Sleep(50 * time.Millisecond) {
-		if time.Now().After(end) || c.ctx.Err() != nil {
-			c.t.Fatalf("waited in vain: %s", what)
-		}
+	if !poll.Until(c.ctx, time.Minute, 50*time.Millisecond, holds) {
+		c.t.Fatalf("timed out waiting until %s", what)
 	}
 }
 
@@ -188,7 +187,7 @@ func (p *phase) end(nodes ...*hadoop.JournalNode) {
 		}
 	}
 	for _, j := range nodes {
-		c.eventually(p.what+": "+j.Name+" answers transactions by RPC", func() bool { // Java's metrics lag
+		c.await(p.what+": "+j.Name+" answers transactions by RPC", func() bool { // Java's metrics lag
 			return c.metrics(j).TxnsServedViaRPC > p.served[j]
 		})
 	}

@@ -50,7 +50,7 @@ func tailCutOff(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		asked[j] = c.metrics(j).EmptyResponses
 	}
 	for j, before := range asked {
-		c.eventually("the followers ask "+j.Name, func() bool { return c.metrics(j).EmptyResponses >= before+20 })
+		c.await("the followers ask "+j.Name, func() bool { return c.metrics(j).EmptyResponses >= before+20 })
 	}
 	for _, n := range []*hadoop.NameNode{next, c.Observer} {
 		if now := must(n.LastTxID())(t); now != last {

@@ -37,7 +37,7 @@ func tailFullDisk(t *testing.T, ctx context.Context, site *hadoop.Site) {
 			break
 		}
 	}
-	c.eventually(full.Name+" refuses edits", refused)
+	c.await(full.Name+" refuses edits", refused)
 	p := c.beginPhase(full.Name + " is full")
 	c.awaitFollowers(60)
 	p.end(c.others(full)...)

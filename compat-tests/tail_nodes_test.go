@@ -78,7 +78,7 @@ func (c *tailCluster) awaitCatchUp(nodes ...*hadoop.JournalNode) {
 	c.stopLoad()
 	last := must(c.active().LastTxID())(c.t)
 	for _, node := range nodes {
-		c.eventually(node.Name+" catches up", func() bool { return c.metrics(node).LastWrittenTxID >= last })
+		c.await(node.Name+" catches up", func() bool { return c.metrics(node).LastWrittenTxID >= last })
 	}
 	c.startLoad(gentlePause, c.Addresses()...)
 	c.awaitFollowers(settleOps)
@@ -107,7 +107,7 @@ func (c *tailCluster) checkLaggingNode(node *hadoop.JournalNode, slow *hadoop.Fr
 	c.awaitFollowers(30)
 	last := must(c.active().LastTxID())(c.t)
 	c.requireException(node, last, newerTxnID)
-	c.eventually("the standby asks the node that is behind", func() bool {
+	c.await("the standby asks the node that is behind", func() bool {
 		return c.metrics(node).EmptyResponses >= asked+5 // One of these requests was the test's own.
 	})
 	c.awaitFollowers(30)
@@ -194,13 +194,13 @@ func (c *tailCluster) cacheTooSmall() {
 	}
 	// The standby may be paused in the middle of a request. If a slightly lagging node has already rejected that
 	// request, one cache miss is enough to cause the fallback.
-	c.eventually("a node counts a cache miss", func() bool {
+	c.await("a node counts a cache miss", func() bool {
 		return slices.ContainsFunc(c.Journals, func(j *hadoop.JournalNode) bool { return c.metrics(j).CacheMisses > misses[j] })
 	})
 	for _, j := range c.Journals {
 		before := c.metrics(j).CacheMisses
 		c.requireException(j, 1, cacheMiss)
-		c.eventually(j.Name+" counts its cache misses", func() bool { return c.metrics(j).CacheMisses > before })
+		c.await(j.Name+" counts its cache misses", func() bool { return c.metrics(j).CacheMisses > before })
 	}
 	c.awaitCatchUp(c.Journals...) // A node that is still writing the burst has no new edits for the standby.
 	p := c.beginPhase("back in the cache")

@@ -61,7 +61,7 @@ const takeovers = 6
 // awaitServingNodes waits until at least n nodes have served transactions by RPC, and returns those nodes.
 func (c *tailCluster) awaitServingNodes(n int) (nodes []*hadoop.JournalNode) {
 	c.t.Helper()
-	c.eventually("JournalNodes answer transactions by RPC", func() bool {
+	c.await("JournalNodes answer transactions by RPC", func() bool {
 		nodes = nil
 		for _, j := range c.Journals {
 			if c.metrics(j).TxnsServedViaRPC > 0 {
@@ -80,7 +80,7 @@ func (c *tailCluster) readThroughObserver() {
 	from := len(c.Observer.FullLog())
 	before := c.counts(c.do("counts"))
 	for observed := before.observed; observed < before.observed+observedReads; {
-		c.eventually("the observer answers reads", func() bool { // The timeout restarts on progress, for busy machines.
+		c.await("the observer answers reads", func() bool { // The timeout restarts on progress, for busy machines.
 			now := c.counts(c.do("counts")).observed
 			more := now > observed
 			observed = now

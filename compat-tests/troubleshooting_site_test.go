@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"gojn/compat-tests/hadoop"
+	"gojn/compat-tests/internal/poll"
 	"gojn/hadooprpc"
 	"gojn/internal/security/kerberos"
 )
@@ -118,11 +119,8 @@ func isRunning(p *hadoop.Process) bool { return p != nil && p.Running() }
 // await polls until done returns true, and otherwise fails the test. Any goroutine may call it.
 func (o *operator) await(what string, done func() bool) {
 	o.t.Helper()
-	for end := time.Now().Add(2 * time.Minute); !done(); time.Sleep(200 * time.Millisecond) {
-		if time.Now().After(end) || o.ctx.Err() != nil {
-			o.t.Errorf("timed out waiting until %s", what)
-			return
-		}
+	if !poll.Until(o.ctx, 2*time.Minute, 200*time.Millisecond, done) {
+		o.t.Errorf("timed out waiting until %s", what)
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"gojn/compat-tests/internal/poll"
 	"gojn/internal/testing/errtest"
 )
 
@@ -53,18 +54,8 @@ func testContext(t *testing.T) context.Context {
 // eventually polls the given function until it returns nil, and fails the test on a timeout.
 func eventually(t *testing.T, ctx context.Context, what string, look func() error) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(ctx, waitTimeout)
-	defer cancel()
-	for {
-		err := look()
-		if err == nil {
-			return
-		}
-		select {
-		case <-ctx.Done():
-			t.Fatalf("%s: %v", what, fmt.Errorf("%w: %w", ctx.Err(), err))
-		case <-time.After(100 * time.Millisecond):
-		}
+	if err := poll.UntilNil(ctx, waitTimeout, 100*time.Millisecond, look); err != nil {
+		t.Fatalf("timed out waiting for %s: %v", what, err)
 	}
 }
 

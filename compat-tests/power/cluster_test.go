@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"gojn/compat-tests/hadoop"
+	"gojn/compat-tests/internal/poll"
 	"gojn/compat-tests/internal/wire"
 	"gojn/internal/testing/nodetest"
 )
@@ -158,9 +159,5 @@ func (c *cluster) checkSegment(node int, first int64, edits [][]byte) error {
 }
 
 func eventually(try func() error) error {
-	for end := time.Now().Add(nodetest.Timeout); ; time.Sleep(50 * time.Millisecond) {
-		if err := try(); err == nil || time.Now().After(end) {
-			return err
-		}
-	}
+	return poll.UntilNil(context.Background(), nodetest.Timeout, 50*time.Millisecond, try)
 }
