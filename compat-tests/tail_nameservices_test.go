@@ -19,16 +19,16 @@ func TestTail_WithBusyNameservice(t *testing.T) {
 	on := releases{Long: "3.4.2"}
 	t.Parallel()
 	for _, release := range on.For(t) {
-		on := func(name string, kind hadoop.Kind) {
+		runWith := func(name string, kind hadoop.Kind) {
 			parallelCase(t, release.Version+" "+name, func(t *testing.T) {
 				ctx := testContext(t)
 				tailWithBusyNameservice(t, ctx, newSite(t, ctx, release), kind)
 			})
 		}
 		if !isControlRun() {
-			on("ours", hadoop.Ours)
+			runWith("ours", hadoop.Ours)
 		}
-		on("Java", hadoop.Java)
+		runWith("Java", hadoop.Java)
 	}
 }
 
@@ -38,27 +38,27 @@ func tailWithBusyNameservice(t *testing.T, ctx context.Context, site *hadoop.Sit
 		NameNodes: calmTailing.With(hadoop.Properties{"dfs.namenode.fs-limits.max-xattr-size": "32768"})}
 	clusters := must(site.Federation(options, cacheKeys(nil), "quiet", "busy"))(t)
 	check(t, clusters[0].StartJournals(ctx))
-	activate := func(cluster *hadoop.Cluster) *damagedCluster {
-		c := &damagedCluster{journalSet: journalSet{t: t, ctx: ctx, nodes: cluster.Journals},
-			cluster: cluster, writer: cluster.NameNodes[0], next: cluster.NameNodes[1]}
-		check(t, c.writer.Format(ctx))
-		check(t, os.CopyFS(c.next.Directory(), os.DirFS(c.writer.Directory())))
-		check(t, c.startActive(c.writer))
-		return c
+	for _, c := range clusters {
+		writer := c.NameNodes[0]
+		check(t, writer.Format(ctx))
+		check(t, os.CopyFS(c.NameNodes[1].Directory(), os.DirFS(writer.Directory())))
+		check(t, writer.Start(ctx))
+		check(t, writer.TransitionTo(ctx, "Active"))
 	}
-	quiet, busy := activate(clusters[0]), activate(clusters[1])
-	last := quiet.mkdir(quiet.writer, "/only")
+	quiet, standby, busy := clusters[0].NameNodes[0], clusters[0].NameNodes[1], clusters[1].NameNodes[0]
+	check(t, quiet.Mkdirs(ctx, "/only"))
+	last := must(quiet.LastTxID())(t)
 
-	client := must(workload.Connect(busy.writer.RPC))(t)
+	client := must(workload.Connect(busy.RPC))(t)
 	defer client.Close()
 	for i := range busyBytes / editBytes {
 		check(t, client.SetXAttr("/", "user.noise", fmt.Sprint(i, strings.Repeat("x", editBytes))))
 	}
 
-	check(t, quiet.next.Start(ctx))
-	check(t, quiet.next.WaitTxID(ctx, last, tailTimeout))
-	quiet.checkDirs(quiet.next, quiet.ackedDirs)
-	if now := must(quiet.writer.LastTxID())(t); now != last {
+	check(t, standby.Start(ctx))
+	check(t, standby.WaitTxID(ctx, last, tailTimeout))
+	requirePaths(t, ctx, standby, []string{"/only"})
+	if now := must(quiet.LastTxID())(t); now != last {
 		t.Errorf("the quiet nameservice has gone on from txid %d to %d: this shows nothing", last, now)
 	}
 }
