@@ -419,7 +419,7 @@ func TestAdvice_Forbidden(t *testing.T) {
 // TestAdvice_RollingUpgrade: during a rolling upgrade, status leaves the restart of a NameNode to the operator.
 func TestAdvice_RollingUpgrade(t *testing.T) {
 	withOperator(t, releases{Long: "2.7.7 3.4.2"}, hadoop.Properties{"dfs.namenode.checkpoint.check.period": "1"}, func(t *testing.T, _ context.Context, o *operator) {
-		(&rollingUpgrade{upgradePair: &upgradePair{pair: o.pair}}).prepare()
+		o.prepareRollingUpgrade()
 		o.awaitAll()
 		o.whileStopped(o.Journals, func(string) {})
 		process := o.writer.Process

@@ -39,7 +39,7 @@ func rolledBackUpgrade(t *testing.T, ctx context.Context, site *hadoop.Site) *op
 	o.stopNameNodes()
 	check(t, o.writer.Start(ctx, "-upgrade"))
 	check(t, o.writer.WaitState(ctx, "active"))
-	(&upgradePair{pair: o.pair}).rebootstrap(o.standby())
+	o.rebootstrap(o.standby())
 	o.checkpointDoomedEdits()
 	must(o.writer.Rollback(ctx))(t)
 	return o

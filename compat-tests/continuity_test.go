@@ -76,7 +76,7 @@ func rolledBackPair(t *testing.T, ctx context.Context, site *hadoop.Site) *opera
 	})})
 	o.begin(nil)
 	o.writeAcrossRoll()
-	(&rollingUpgrade{upgradePair: &upgradePair{pair: o.pair}}).prepare()
+	o.prepareRollingUpgrade()
 	o.checkpointDoomedEdits()
 	o.resumeWriting("-rollingUpgrade", "rollback")
 	check(t, o.standby().Start(ctx))

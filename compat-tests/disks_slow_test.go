@@ -164,7 +164,7 @@ func restartWithLargeSegment(restartAndRoll func(d *diskCluster, restart func())
 		disk := d.onSlowDisk(d.a)
 		d.configurePeers(nil)
 		d.begin()
-		d.step("filling the segment", d.fillSegment)
+		d.step("filling the segment", func() error { return d.fillSegment() })
 		forbidStrayEdits(t, d.a.Current(d.JournalID()))
 
 		restartAndRoll(d, func() {

@@ -45,16 +45,16 @@ type rollingUpgrade struct {
 	before, after *hadoop.Installation
 }
 
-// prepare prepares the rolling upgrade and waits until the rollback fsimage exists.
-func (u *rollingUpgrade) prepare() {
-	u.t.Helper()
-	said := must(u.DFSAdmin(u.ctx, "-rollingUpgrade", "prepare"))(u.t)
+// prepareRollingUpgrade prepares a rolling upgrade and waits until the rollback fsimage exists.
+func (p *pair) prepareRollingUpgrade() {
+	p.t.Helper()
+	said := must(p.DFSAdmin(p.ctx, "-rollingUpgrade", "prepare"))(p.t)
 	for end := time.Now().Add(2 * time.Minute); !strings.Contains(said, "Proceed with rolling upgrade"); {
 		if time.Now().After(end) {
-			u.t.Fatalf("no image for a rollback: %s", said)
+			p.t.Fatalf("no image for a rollback: %s", said)
 		}
 		time.Sleep(time.Second)
-		said = must(u.DFSAdmin(u.ctx, "-rollingUpgrade", "query"))(u.t)
+		said = must(p.DFSAdmin(p.ctx, "-rollingUpgrade", "query"))(p.t)
 	}
 }
 
@@ -84,7 +84,7 @@ func (u *rollingUpgrade) restart(standby *hadoop.NameNode, args ...string) {
 // finalize performs and finalizes the upgrade under load. Segments get the new layout version only after finalization.
 func (u *rollingUpgrade) finalize() {
 	u.t.Helper()
-	u.prepare()
+	u.prepareRollingUpgrade()
 	u.replaceBoth(func(string) { u.awaitOps(50) })
 	u.requireLayout(u.before.Release.Layout)
 	must(u.DFSAdmin(u.ctx, "-rollingUpgrade", "finalize"))(u.t)
@@ -102,7 +102,7 @@ func (u *rollingUpgrade) rollBack() {
 	u.want[strings.TrimPrefix(u.roots[0], "/")] = true
 	u.write("kept")
 	kept := maps.Clone(u.want)
-	u.prepare()
+	u.prepareRollingUpgrade()
 	u.replaceBoth(u.write)
 	u.stop()
 

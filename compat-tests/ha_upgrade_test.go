@@ -133,12 +133,12 @@ func (u *upgradePair) upgrade(n *hadoop.NameNode) {
 
 // rebootstrap bootstraps n from the active NameNode and starts it, as Hadoop requires after an upgrade. It deletes the
 // directory of n first, because a rollback leaves previous/ there, which would block the next upgrade.
-func (u *upgradePair) rebootstrap(n *hadoop.NameNode) {
-	u.t.Helper()
-	check(u.t, os.RemoveAll(n.Directory()))
-	must(n.Run(u.ctx, "-bootstrapStandby", "-force"))(u.t)
-	check(u.t, n.Start(u.ctx))
-	check(u.t, n.WaitState(u.ctx, "standby"))
+func (p *pair) rebootstrap(n *hadoop.NameNode) {
+	p.t.Helper()
+	check(p.t, os.RemoveAll(n.Directory()))
+	must(n.Run(p.ctx, "-bootstrapStandby", "-force"))(p.t)
+	check(p.t, n.Start(p.ctx))
+	check(p.t, n.WaitState(p.ctx, "standby"))
 }
 
 // write creates ten directories through the active NameNode, and checks that the root contains exactly the expected
