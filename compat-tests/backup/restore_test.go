@@ -1,0 +1,206 @@
+package backup
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"gojn/compat-tests/hadoop"
+	"gojn/compat-tests/internal/hacluster"
+	"gojn/compat-tests/internal/harness"
+	"gojn/compat-tests/internal/operator"
+	"gojn/internal/admin/backup"
+)
+
+var mixedJournals = []hadoop.Kind{hadoop.Java, hadoop.Ours, hadoop.Ours}
+
+// restoringOperator starts a mixed quorum. On a production site systemd runs the daemons, and otherwise Hadoop's scripts do.
+func restoringOperator(t *testing.T, ctx context.Context, site *hadoop.Site) *operator.Operator {
+	o := operator.Unstarted(t, ctx, site, hadoop.ClusterOptions{Journals: mixedJournals,
+		NameNodes: hadoop.Properties{"dfs.client.failover.random.order": "false"}}) // The standby would serve stale reads.
+	o.UsesScripts = !operator.IsProduction(site)
+	o.Begin(nil)
+	o.ResumeControllers()
+	return o
+}
+
+// backUp rolls the edit log, and saves the namespace in the site's directory "saved".
+func backUp(o *operator.Operator, flags string) {
+	o.T.Helper()
+	check(o.T, o.Active().RollEdits(o.Ctx))
+	o.RunScript(o.NameNodes[0], "journalnode backup saved"+o.URLFlags()+flags)
+}
+
+// backUpTwoMkdirs creates two directories and saves them. It returns the txid of the first.
+func backUpTwoMkdirs(o *operator.Operator, flags string) string {
+	o.T.Helper()
+	check(o.T, o.Write(1))
+	txid := must(o.Writer.LastTxID())(o.T)
+	check(o.T, o.Writer.Mkdirs(o.Ctx, "/undone"))
+	backUp(o, flags)
+	return fmt.Sprint(txid)
+}
+
+// requireSecondMkdirUndone checks the namespace after a restore, and that the old files were moved aside.
+func requireSecondMkdirUndone(o *operator.Operator) {
+	o.T.Helper()
+	o.RunScript(o.NameNodes[0], `hdfs dfs -mkdir /undone
+		for dir in jn?/edits/ns1; do grep -q /undone $dir/before-restore-*/edits_*; done
+		for dir in nn?/name; do ls $dir/before-restore-*/VERSION; done`)
+	o.Acknowledged = append(o.Acknowledged, "/undone")
+}
+
+// TestRestore_Steps: on each release, the printed steps restore a mixed quorum to an earlier state, and move each old
+// journal and name directory aside.
+func TestRestore_Steps(t *testing.T) {
+	operator.OnSites(t, harness.Releases{Long: "all 2.10.2 3.1.4 3.3.6 3.4.3 3.2.4"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+		o := restoringOperator(t, ctx, site)
+		printed := o.Restore("saved", backUpTwoMkdirs(o, ""))
+		requireSecondMkdirUndone(o)
+		if site.Install.Release.Version == hadoop.Hadoop342.Version {
+			o.Cite("It is safe to repeat a command.")
+			o.FollowRestore(operator.ParseRestoreSteps(printed))
+		}
+		o.RequireSuccess()
+	})
+}
+
+// TestRestore_WrongManager: if systemd runs the daemons, the steps for Hadoop's scripts move nothing and say why. Where the
+// scripts run them, the daemons' user can run each command of the JSON in its own shell.
+func TestRestore_WrongManager(t *testing.T) {
+	harness.RunOnGojn(t, harness.Releases{Long: "3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+		o := restoringOperator(t, ctx, site)
+		check(t, o.StartReportingDataNode())
+		txid := backUpTwoMkdirs(o, "")
+		check(t, o.GiveToDaemons(filepath.Join(o.Dir, "saved")))
+		o.IsServiceUser = true
+		var result struct{ Restore struct{ Steps []backup.Step } }
+		check(t, json.Unmarshal([]byte(o.RunRestore("saved", "--json --to "+txid)), &result))
+		steps := result.Restore.Steps
+
+		o.UsesScripts = false
+		for _, step := range steps {
+			if !strings.Contains(step.What, "stop it") && !strings.Contains(step.What, "aside") {
+				continue
+			}
+			output := o.Paste(o.MachinesOfStep(step, steps)[0], strings.Join(step.Commands, "\n"))
+			if operator.Succeeded(output) || !strings.Contains(output, "a running daemon has locked "+o.Dir) {
+				t.Errorf("on %s: %s: the running daemon is not reported", step.Where, step.What)
+			}
+		}
+		if moved := o.RunScript(o.NameNodes[0], "find jn? nn? -name 'before-restore-*'"); moved != "" {
+			t.Fatalf("moved under running daemons:\n%s", moved)
+		}
+
+		o.UsesScripts = true
+		o.FollowRestore(steps)
+		requireSecondMkdirUndone(o)
+		o.RequireSuccess()
+	})
+}
+
+// TestRestore_BeforeDelete: restore warns if it is given the txid of a delete, and the manual's steps bring the file back.
+func TestRestore_BeforeDelete(t *testing.T) {
+	operator.OnSites(t, harness.Releases{Long: "3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+		o := restoringOperator(t, ctx, site)
+		check(t, o.StartReportingDataNode())
+		o.RunScript(o.Writer, "seq 300000 >file; hdfs dfs -put file /rescued")
+		check(t, o.DataNode.Stop()) // An operator must be faster than the DataNode, which the test cannot guarantee.
+		o.RunScript(o.Writer, "hdfs dfs -rm -skipTrash /rescued")
+		backUp(o, "")
+		o.Cite("journalnode edits dump --op delete")
+		txid := o.NumberIn(o.RunScript(o.Writer, "journalnode edits dump --op delete saved"), `^(\d+)`)
+		o.RunRestore("saved", fmt.Sprint("--dry-run --to ", txid))
+		o.RequireShown(fmt.Sprintf("To undo it too, use --to %d.", txid-1))
+
+		o.Cite("Restore to the txid before the delete")
+		o.Restore("saved", fmt.Sprint(txid-1))
+		o.RequireShown(fmt.Sprintf("First operation dropped: %d ", txid))
+		o.RequireShown("hdfs://ns1/rescued")
+		o.RequireSuccess()
+		o.RunScript(o.Writer, "hdfs dfs -get /rescued back; cmp file back")
+	})
+}
+
+func loseNameDirs(o *operator.Operator) {
+	o.KillNameNodes()
+	for _, n := range o.NameNodes {
+		check(o.T, os.RemoveAll(n.Directory()))
+	}
+}
+
+// TestRestore_KeepsJournal: after all NameNodes lose their disks, a restore to the latest transaction recovers an edit
+// that exists only in the JournalNodes' open segment.
+func TestRestore_KeepsJournal(t *testing.T) {
+	operator.OnSites(t, harness.Releases{Long: "2.7.7 3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+		o := restoringOperator(t, ctx, site)
+		check(t, o.Write(1))
+		backUp(o, "")
+		check(t, o.Write(1))
+		loseNameDirs(o)
+		if printed := o.Restore("saved", "latest"); strings.Contains(printed, "each JournalNode") {
+			t.Error("a step is for the JournalNodes")
+		}
+		o.RequireSuccess()
+		backUp(o, "")
+	})
+}
+
+// TestRestore_AllDisksLost: the printed steps initialize the journal from the backup, whether the empty nodes are running
+// or not.
+func TestRestore_AllDisksLost(t *testing.T) {
+	operator.OnSites(t, harness.Releases{Long: "3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+		o := restoringOperator(t, ctx, site)
+		check(t, o.Write(1))
+		backUp(o, "")
+		for _, reachable := range []bool{true, false} {
+			o.Acknowledged = o.Acknowledged[:1] // The backup has no later edits.
+			loseNameDirs(o)
+			o.LoseDisks(o.Journals...)
+			for _, j := range o.Journals {
+				if !reachable {
+					j.Kill()
+				}
+			}
+			if printed := o.Restore("saved", "latest"); strings.Contains(printed, "could not be queried") == reachable {
+				t.Errorf("the nodes are reachable: %t, but:\n%s", reachable, printed)
+			}
+			o.RequireSuccess()
+		}
+	})
+}
+
+// TestRestore_SecureObserver: the restore steps work with Kerberos, failover controllers and Hadoop's scripts, using the
+// fsimage of a NameNode that starts as an observer.
+func TestRestore_SecureObserver(t *testing.T) {
+	harness.RunOnGojn(t, harness.Releases{Long: "3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+		harness.EnableKerberos(t, ctx, site, hadoop.SecureRealm{Protection: "authentication", Web: "kerberos"})
+		o := operator.Unstarted(t, ctx, site, hadoop.ClusterOptions{Journals: mixedJournals, Observer: true})
+		o.UsesScripts = true
+		o.Begin(nil)
+		o.Observer.Kill()
+		harness.Exec(t, "sed", "-i", "s|</configuration>|<property><name>dfs.namenode.observer.enabled</name><value>true</value></property>&|",
+			filepath.Join(o.Observer.ConfDir(), "hdfs-site.xml"))
+		check(t, o.Observer.Start(ctx))
+		o.ResumeControllers()
+		if printed := o.Restore("saved", backUpTwoMkdirs(o, " -D dfs.ha.namenodes.ns1=nn3")); !strings.Contains(printed, "# On nn3 (") {
+			t.Error("the image is not the observer's")
+		}
+		requireSecondMkdirUndone(o)
+		check(t, o.Observer.WaitState(ctx, "observer"))
+		o.RequireSuccess()
+	})
+}
+
+// startWithoutDataNode formats the cluster, starts both NameNodes together to save time, and activates nn1.
+func startWithoutDataNode(p *hacluster.Pair) {
+	p.T.Helper()
+	check(p.T, p.StartJournals(p.Ctx))
+	check(p.T, p.NameNodes[0].Format(p.Ctx))
+	check(p.T, p.StartNameNodes(p.Ctx))
+	must(p.HAAdmin(p.Ctx, "-transitionToActive", "--forceactive", "nn1"))(p.T)
+}

@@ -1,0 +1,160 @@
+package corruption
+
+import (
+	"errors"
+	"fmt"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"gojn/compat-tests/hadoop"
+	"gojn/compat-tests/internal/hacluster"
+	"gojn/compat-tests/internal/harness"
+	"gojn/compat-tests/internal/nodeset"
+	"gojn/compat-tests/internal/oracle"
+	"gojn/compat-tests/internal/smalldisk"
+	"gojn/compat-tests/internal/wire"
+	"gojn/compat-tests/internal/workload"
+)
+
+// slowNodeDelay is a response delay long enough that the other two nodes respond first, even on a busy machine.
+const slowNodeDelay = 300 * time.Millisecond
+
+// droppedDir is the directory created by a transaction that reaches only one node.
+const droppedDir = "/dropped"
+
+// addProxyForB routes all calls to node B through a proxy that can delay the responses.
+func addProxyForB(c *damagedCluster) {
+	c.T.Helper()
+	c.front = must(c.Nodes[nodeset.NodeB].Front())(c.T)
+	c.T.Cleanup(func() { check(c.T, c.front.Close()) })
+}
+
+// addProxyForBAndDiskForC puts node B behind a proxy and gives node C its own file system, which can be frozen.
+func addProxyForBAndDiskForC(c *damagedCluster) {
+	c.T.Helper()
+	addProxyForB(c)
+	c.disk = smalldisk.New(c.T, "ext4")
+	c.Nodes[nodeset.NodeC].Edits = filepath.Join(c.disk.Dir, "edits")
+}
+
+// writeToCOnly makes the writer send the transaction that creates droppedDir, and returns its txid. It kills A, B,
+// and the writer after C has stored the transaction and before A and B have read it.
+func (c *damagedCluster) writeToCOnly() int64 {
+	c.T.Helper()
+	last := must(c.writer.LastTxID())(c.T)
+	c.AwaitWritten(last, c.All()...)
+	client := must(workload.Connect(c.writer.RPC))(c.T)
+	defer client.Close()
+	check(c.T, c.Nodes[nodeset.NodeA].Pause(c.Ctx))
+	check(c.T, c.Nodes[nodeset.NodeB].Pause(c.Ctx))
+	answer := make(chan error, 1)
+	go func() { answer <- client.Mkdir(droppedDir, 0o755) }()
+	c.AwaitWritten(last+1, nodeset.NodeC)
+	c.writer.Kill()
+	c.Kill(nodeset.NodeA, nodeset.NodeB)
+	if <-answer == nil {
+		c.T.Fatal("a transaction of one node was acknowledged: this shows nothing")
+	}
+	return last + 1
+}
+
+// TestCareful_HungPromise: a node whose disk hangs while it stores a promise does not offer the new NameNode a batch
+// that the recovery has dropped. The NameNode becomes active with the other two nodes, as it does with Java
+// JournalNodes. Only C has the batch, and B responds slowly.
+func TestCareful_HungPromise(t *testing.T) {
+	on := harness.Releases{Long: "2.7.7 3.4.2"}
+	nameNodeScenario{prepare: addProxyForBAndDiskForC, run: func(t *testing.T, c *damagedCluster) {
+		c.mkdirs(6)
+		c.writeToCOnly()
+		c.Start(nodeset.NodeA, nodeset.NodeB)
+		c.disk.Freeze()
+		check(t, c.next.Start(c.Ctx))
+		check(t, c.next.WaitState(c.Ctx, "standby"))
+		c.front.Delay(slowNodeDelay)
+		check(t, c.transition(c.next, "Active"))
+		c.mkdir(c.next, "/afterwards")
+		c.checkDirs(c.next, c.ackedDirs, droppedDir)
+	}}.runOnBothKinds(t, on)
+}
+
+// TestCareful_TailDuringHungWrite: a node whose disk hangs in a write does not tell a standby that there are no new
+// edits. As with Java JournalNodes, the standby tails the other two nodes, even across a roll, and takes over in a
+// graceful failover. C hangs, and B responds slowly.
+func TestCareful_TailDuringHungWrite(t *testing.T) {
+	on := harness.Releases{Long: "2.10.2 3.4.2"}
+	nameNodeScenario{keys: hacluster.CalmTailing, prepare: addProxyForBAndDiskForC, run: func(t *testing.T, c *damagedCluster) {
+		check(t, c.next.Start(c.Ctx))
+		last := c.mkdirs(3)
+		c.AwaitWritten(last, c.All()...)
+		check(t, c.next.WaitTxID(c.Ctx, last, hacluster.TailTimeout))
+
+		c.front.Delay(slowNodeDelay)
+		c.disk.Freeze()
+		if err := c.next.WaitTxID(c.Ctx, c.mkdirs(2), hacluster.TailTimeout); err != nil {
+			t.Errorf("in the open segment: %v", err)
+		}
+		c.roll()
+		if err := c.next.WaitTxID(c.Ctx, c.mkdirs(2), hacluster.TailTimeout); err != nil {
+			t.Errorf("after a roll: %v", err)
+		}
+		check(t, c.transition(c.writer, "Standby"))
+		check(t, c.transition(c.next, "Active"))
+		c.requireNextHasDirs(len(c.ackedDirs))
+		if open := must(oracle.ReadSegment(c.InProgressPath(nodeset.NodeC, 1)))(t); open.Last != last {
+			t.Errorf("C has gone on from txid %d to %d: this shows nothing", last, open.Last)
+		}
+	}}.runOnBothKinds(t, on)
+}
+
+// TestCareful_TailBesideDroppedEdit: a starting standby follows the new writer and never applies an edit that a
+// recovery has dropped but one node still stores. The test runs on gojn, on Java, and on one gojn node with two Java
+// nodes. Only C received the edit, and C was down during the failover. Segment sync is off, and B responds slowly.
+func TestCareful_TailBesideDroppedEdit(t *testing.T) {
+	on := harness.Releases{Long: "3.4.2"}
+	keys := hacluster.CalmTailing.With(hadoop.Properties{"dfs.journalnode.enable.sync": "false"})
+	nameNodeScenario{keys: keys, prepare: addProxyForB, run: func(t *testing.T, c *damagedCluster) {
+		c.mkdirs(5)
+		dropped := c.writeToCOnly()
+		c.Kill(nodeset.NodeC)
+		c.Start(nodeset.NodeA, nodeset.NodeB)
+		check(t, c.startActive(c.next))
+		c.Await(func() error { // Otherwise a retried call would start the new segment on C.
+			if !strings.Contains(c.next.FullLog(), c.Nodes[nodeset.NodeC].RPC+" failed to write txns") {
+				return errors.New("the new writer has not given up on C")
+			}
+			return nil
+		})
+		c.Start(nodeset.NodeC)
+		c.Await(func() error { // C learns of the new writer from a heartbeat, which only a write triggers.
+			c.mkdir(c.next, fmt.Sprint("/next", len(c.ackedDirs)))
+			if committed := c.committed(nodeset.NodeC); committed <= dropped {
+				return fmt.Errorf("C knows txid %d to be committed", committed)
+			}
+			return nil
+		})
+
+		c.front.Delay(slowNodeDelay)
+		standby := c.writer
+		err := standby.Start(c.Ctx)
+		if err == nil {
+			err = standby.WaitTxID(c.Ctx, c.mkdir(c.next, "/last"), hacluster.TailTimeout)
+		}
+		if err != nil {
+			t.Errorf("%s does not follow: %v; %s", standby.ID, err, lastError(standby.Process))
+		}
+		if standby.Running() {
+			c.checkDirs(standby, c.ackedDirs, droppedDir)
+		}
+	}}.runOnBothKinds(t, on, oneGojnTwoJava)
+}
+
+// committed returns the committed txid in a node's manifest of finalized segments.
+func (c *damagedCluster) committed(node int) int64 {
+	c.T.Helper()
+	request := wire.Message{}.Bytes(1, wire.JournalID(hadoop.JournalID)).Int(2, 1)
+	answer := must(wire.Parse(must(callNode(c.Set, node, "getEditLogManifest", request))(c.T)))(c.T)
+	txid, _ := must(wire.Parse([]byte(answer.Text(1))))(c.T).Int(2)
+	return txid
+}

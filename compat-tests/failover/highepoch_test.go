@@ -1,0 +1,107 @@
+package failover
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"testing"
+
+	"gojn/compat-tests/hadoop"
+	"gojn/compat-tests/internal/hacluster"
+	"gojn/compat-tests/internal/harness"
+)
+
+// TestHA_PromisedEpochTooHigh: a node whose promised epoch exceeds the writer's reports that, and rejoins after one
+// failover even if it is the last to respond to the new writer. One of its peers is a Java JournalNode.
+func TestHA_PromisedEpochTooHigh(t *testing.T) {
+	harness.Run(t, harness.Releases{Long: "3.4.2"}, promisedEpochTooHigh)
+}
+
+func promisedEpochTooHigh(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	if harness.IsControlRun() {
+		t.Skip("Java's JournalNode passes no promise on")
+	}
+	p := hacluster.NewPair(t, ctx, site, hadoop.ClusterOptions{Journals: []hadoop.Kind{hadoop.Ours, hadoop.Java, hadoop.Ours}})
+	p.ConfigurePeers(nil)
+	p.StartManualHA()
+	p.StartLoad(hacluster.GentlePause, p.Addresses()...)
+	j := p.Journals[2]
+	for round, more := range []int{1000, 1, 1000, 2} {
+		p.AwaitOps(20)
+		raisePromisedEpoch(p, j, more)
+		p.AwaitQuorum(j, false, "No roll ends that, one election does")
+
+		active, standby := p.Roles()
+		unheard := round%2 == 0 // In these rounds the node cannot respond in time.
+		if unheard {
+			check(t, j.Stop())
+		}
+		must(p.HAAdmin(ctx, "-failover", active.ID, standby.ID))(t)
+		check(t, standby.WaitState(ctx, "active"))
+		if unheard {
+			check(t, j.Start(ctx))
+			p.Roll()
+		}
+		p.AwaitQuorum(j, true, "is open here")
+	}
+	p.StopLoad()
+	p.CheckNothingLost()
+}
+
+func raisePromisedEpoch(p *hacluster.Pair, j *hadoop.JournalNode, more int) {
+	p.T.Helper()
+	file := filepath.Join(j.Current(hadoop.JournalID), "last-promised-epoch")
+	check(p.T, j.Stop())
+	promised := must(strconv.Atoi(strings.TrimSpace(string(must(os.ReadFile(file))(p.T)))))(p.T)
+	check(p.T, os.WriteFile(file, fmt.Appendln(nil, promised+more), 0o644))
+	check(p.T, j.Start(p.Ctx))
+	p.Roll()
+}
+
+// TestHA_PromisedEpochTooHighWithJavaPeers: a node with too high a promised epoch and two Java peers rejoins after the
+// steps that it recommends. Meanwhile, status discovers the journal from those peers, although its configuration names
+// a different journal.
+func TestHA_PromisedEpochTooHighWithJavaPeers(t *testing.T) {
+	harness.Run(t, harness.Releases{Long: "3.4.2"}, promisedAmongJava)
+}
+
+func promisedAmongJava(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	if harness.IsControlRun() {
+		t.Skip("Java's JournalNode has no /in-quorum")
+	}
+	p := hacluster.NewPair(t, ctx, site, hadoop.ClusterOptions{Journals: []hadoop.Kind{hadoop.Java, hadoop.Java, hadoop.Ours}})
+	p.ConfigurePeers(nil)
+	p.StartManualHA()
+	p.StartLoad(hacluster.GentlePause, p.Addresses()...)
+	p.AwaitOps(20)
+	j, spared := p.Journals[2], p.Journals[0]
+	raisePromisedEpoch(p, j, 1000)
+	p.AwaitQuorum(j, false, "among the first to answer")
+	p.StopLoad()
+
+	args := []string{"status", "--timeout", "1m", "-Ddfs.namenode.shared.edits.dir=qjournal://" + spared.RPC + ";" + p.Journals[1].RPC + "/other",
+		"--url", "http://" + spared.HTTP, "--url", "http://" + p.Journals[1].HTTP}
+	if out, _ := exec.CommandContext(ctx, harness.Binary(t), args...).CombinedOutput(); !strings.Contains(string(out), hadoop.JournalID+": 2 of 2 nodes") {
+		t.Errorf("%s", out)
+	}
+
+	for _, n := range p.NameNodes {
+		check(t, n.Stop())
+	}
+	check(t, spared.Stop())
+	for _, n := range p.NameNodes {
+		check(t, n.Start(ctx))
+	}
+	must(p.HAAdmin(ctx, "-transitionToActive", p.NameNodes[0].ID))(t)
+	p.AwaitQuorum(j, true, "is open here")
+	check(t, spared.Start(ctx))
+	p.Roll()
+	p.StartLoad(hacluster.GentlePause, p.Addresses()...)
+	p.AwaitOps(20)
+	p.StopLoad()
+	p.CheckNothingLost()
+}

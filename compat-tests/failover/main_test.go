@@ -1,0 +1,15 @@
+// Package failover tests HA pairs through failovers, split brain and checkpoints, also on quorums that mix gojn and Java.
+package failover
+
+import (
+	"testing"
+
+	"gojn/compat-tests/internal/harness"
+	"gojn/internal/testing/errtest"
+)
+
+func TestMain(m *testing.M) { harness.Main(m) }
+
+var check = errtest.Must
+
+func must[T any](value T, err error) func(testing.TB) T { return errtest.Value(value, err) }

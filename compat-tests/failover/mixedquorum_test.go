@@ -1,0 +1,103 @@
+package failover
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"testing"
+
+	"gojn/compat-tests/hadoop"
+	"gojn/compat-tests/internal/hacluster"
+	"gojn/compat-tests/internal/harness"
+	"gojn/compat-tests/internal/oracle"
+	"gojn/compat-tests/internal/scenarios"
+)
+
+// streamMixes returns the mixed quorums for scenarios in which the third node downloads from the first.
+func streamMixes() []hacluster.Mix {
+	return []hacluster.Mix{
+		{Name: "1+2", Journals: []hadoop.Kind{harness.KindUnderTest(), hadoop.Java, hadoop.Java}},
+		{Name: "2+1", Journals: []hadoop.Kind{hadoop.Java, harness.KindUnderTest(), harness.KindUnderTest()}},
+	}
+}
+
+// mixedScenario is a scenario that other tests run on three nodes of one kind.
+type mixedScenario struct {
+	name     string
+	run      harness.Scenario
+	mixes    []hacluster.Mix
+	releases []hadoop.Release
+}
+
+// mixedScenarios returns the scenarios to run on mixed quorums. It omits TestHA_Upgrade, whose quorum is already mixed,
+// and TestHA_UpgradeKills, which requires equal directories after each rollback, when Java JournalNodes forget their
+// promises.
+func mixedScenarios(every []hadoop.Release) []mixedScenario {
+	since3 := slices.DeleteFunc(slices.Clone(every), func(r hadoop.Release) bool { return strings.HasPrefix(r.Version, "2.") })
+	return []mixedScenario{
+		{"SameBytes", sameBytes, hacluster.Mixes(), every},
+		{"ByHand", manualFailover, hacluster.Mixes(), every},
+		{"ByController", automaticFailover, hacluster.Mixes(), every},
+		{"JournalsKilled", journalsKilled, hacluster.Mixes(), every},
+		{"QuorumLost", quorumLost, hacluster.Mixes(), every},
+		{"Recovery", recoveredSegments, hacluster.Mixes(), every},
+		{"Downloads", scenarios.Downloads, streamMixes(), every},
+		{"SplitBrain", splitBrain, hacluster.Mixes(), every},
+		{"SplitBrainByController", splitBrainByController, hacluster.Mixes(), every},
+		{"Checkpoints", checkpoints, hacluster.Mixes(), every},
+		{"InProgressTailing", scenarios.InProgressTailing, hacluster.Mixes(), since3},
+	}
+}
+
+// TestHA_MixedQuorum: two gojn nodes and one Java JournalNode behave like a uniform quorum. The scenarios come from
+// other tests.
+func TestHA_MixedQuorum(t *testing.T) { runMixed(t, harness.Releases{Long: "all"}, "2+1") }
+
+// TestHA_MixedMinority: one gojn node and two Java JournalNodes behave like a uniform quorum.
+func TestHA_MixedMinority(t *testing.T) { runMixed(t, harness.Releases{Long: "all"}, "1+2") }
+
+// runMixed runs each scenario on the mixed quorum with the given name.
+func runMixed(t *testing.T, on harness.Releases, name string) {
+	t.Parallel()
+	for _, s := range mixedScenarios(on.For(t)) {
+		m := s.mixes[slices.IndexFunc(s.mixes, func(m hacluster.Mix) bool { return m.Name == name })]
+		for _, release := range s.releases {
+			t.Run(strings.Join([]string{s.name, m.Name, release.Version}, "/"), func(t *testing.T) {
+				t.Parallel()
+				ctx := harness.Context(t)
+				site := harness.NewSite(t, ctx, release)
+				site.Journals = m.Journals
+				s.run(t, ctx, site)
+			})
+		}
+	}
+}
+
+// sameBytes checks that the nodes of a mixed quorum store byte-identical segments, even after a recovery. A node that
+// lagged when the writer died may lack the segment before the recovered one, but no later segment.
+func sameBytes(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	p := hacluster.NewPair(t, ctx, site, hadoop.ClusterOptions{})
+	p.StartManualHA()
+	p.StartLoad(hacluster.GentlePause, p.Addresses()...)
+	p.AwaitOps(300)
+	recovered := p.KillActive(func(dead, next *hadoop.NameNode) {
+		must(p.HAAdmin(ctx, "-failover", dead.ID, next.ID))(t)
+	})
+	p.StopLoad()
+	p.CheckNothingLost()
+
+	copies, left := oracle.WithoutStraggler(p.Directories(), recovered)
+	if left > 0 {
+		t.Logf("a node was still behind in the segment %d when the writer died", left)
+	}
+	for i, other := range copies[1:] {
+		transactions, problems := oracle.CheckSame(copies[0], other)
+		harness.Report(t, "directories", problems)
+		t.Logf("%s (%s) and %s (%s): %d transactions in %d segments are the same", copies[0].Node, p.Journals[0].Kind,
+			other.Node, p.Journals[i+1].Kind, transactions, len(other.Segments))
+	}
+	after := slices.IndexFunc(copies[0].Segments, func(s oracle.Segment) bool { return s.First > recovered && !s.InProgress })
+	if recovered > 0 && (after < 1 || copies[0].Segments[after-1].First != recovered) {
+		t.Errorf("the recovered segment %d and a finalized one behind it are not both there: this shows nothing", recovered)
+	}
+}

@@ -1,0 +1,368 @@
+package operator
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os/exec"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/dustin/go-humanize/english"
+
+	"gojn/compat-tests/hadoop"
+	"gojn/compat-tests/internal/hacluster"
+	"gojn/compat-tests/internal/harness"
+	"gojn/compat-tests/internal/nodeset"
+	"gojn/compat-tests/internal/smalldisk"
+	"gojn/internal/admin/remedy"
+)
+
+// An Operator simulates a person who repairs a cluster using only journalnode status and the manual. If the tests have
+// root, the operator works as root, and the daemons run as another user.
+type Operator struct {
+	*hacluster.Pair
+	incident
+	Page         string
+	bin          string
+	Disks        []*smalldisk.Disk // one per JournalNode
+	Acknowledged []string
+	Writer       *hadoop.NameNode // the NameNode that the test writes to; the operator's decisions do not use it
+	shown        string           // accumulated output of the pasted commands
+	// FixManually performs a repair for which status cannot print a command, such as thawing a disk or freeing space.
+	FixManually func()
+	// Asked lists the manual's section for each decision that status has left to the operator.
+	Asked []string
+	// Neighbor is another nameservice on the same nodes, or nil.
+	Neighbor *Operator
+	// KeepPlaceholders, if set, leaves the placeholders in the printed steps unfilled.
+	KeepPlaceholders bool
+	// IsServiceUser makes the operator work as the daemons' user.
+	IsServiceUser bool
+	// UsesScripts is set if Hadoop's scripts run the daemons, and not systemd.
+	UsesScripts bool
+	// startsInBackground makes the start of a NameNode return before the NameNode is ready.
+	startsInBackground bool
+	controllerStopped  time.Time // when the last ZKFC that may hold the lock was stopped
+}
+
+// An incident holds what the operator knows about one outage, apart from what the cluster shows.
+type incident struct {
+	// RanOn is the NameNode on which somebody has run a format, an initialization or a rollback. If that was to drop edits,
+	// intended is set. If a NameNode has been active since, ActiveSince is set.
+	RanOn                 *hadoop.NameNode
+	Intended, ActiveSince bool
+
+	begun       bool             // the operator has taken the manual's first step
+	chosen      *hadoop.NameNode // the NameNode that has the last edits, once the manual has identified it
+	keptStopped *hadoop.NameNode // a NameNode that must not start before its bootstrap
+}
+
+// Unstarted returns an operator whose cluster is configured but not started.
+func Unstarted(t *testing.T, ctx context.Context, site *hadoop.Site, options hadoop.ClusterOptions) *Operator {
+	options.NameNodes = hadoop.Properties{
+		"dfs.namenode.num.extra.edits.retained": "0", "dfs.ha.log-roll.period": "-1", "dfs.journalnode.enable.sync": "true",
+		"dfs.journalnode.sync.interval": "1000", "ipc.client.connect.max.retries": "1", "dfs.qjournal.write-txns.timeout.ms": "10000",
+	}.With(options.NameNodes)
+	return Of(hacluster.NewPair(t, ctx, site, PrepareSite(t, site, options)))
+}
+
+func Of(p *hacluster.Pair) *Operator {
+	o := &Operator{Pair: p, Page: TroubleshootingPage(p.T), Writer: p.NameNodes[0]}
+	o.installCommands()
+	return o
+}
+
+// Begin formats and starts the cluster and activates the writer. The properties apply only to the NameNodes.
+func (o *Operator) Begin(nameNodes hadoop.Properties) {
+	o.StartStandbys(nameNodes)
+	o.Activate(o.Writer)
+}
+
+func (o *Operator) StartStandbys(nameNodes hadoop.Properties) {
+	p, t, ctx := o.Pair, o.T, o.Ctx
+	for _, j := range p.Journals {
+		check(t, j.Configure(p.Properties()))
+	}
+	check(t, p.Reconfigure(nameNodes))
+	check(t, p.StartJournals(ctx))
+	check(t, o.Writer.Format(ctx))
+	check(t, p.StartNameNodes(ctx))
+}
+
+func TroubleshootingPage(t *testing.T) string {
+	return harness.ReadRepositoryFile(t, "docs/troubleshooting.md")
+}
+
+func (o *Operator) Standby() *hadoop.NameNode { return o.Other(o.Writer) }
+
+func (o *Operator) Other(n *hadoop.NameNode) *hadoop.NameNode {
+	return o.NameNodes[1-slices.Index(o.NameNodes[:], n)]
+}
+
+// Active returns the NameNode that reports itself as active, or nil.
+func (o *Operator) Active() *hadoop.NameNode {
+	for _, n := range o.NameNodes {
+		if state, _ := n.State(); state == "active" {
+			return n
+		}
+	}
+	return nil
+}
+
+func (o *Operator) activeFirst() []*hadoop.NameNode {
+	first := cmp.Or(o.Active(), o.NameNodes[0])
+	return []*hadoop.NameNode{first, o.Other(first)}
+}
+
+// Write makes directories, and remembers those that were acknowledged.
+func (o *Operator) Write(count int) error {
+	for range count {
+		path := fmt.Sprint("/d", time.Now().UnixNano())
+		if err := o.Writer.Mkdirs(o.Ctx, path); err != nil {
+			return err
+		}
+		o.Acknowledged = append(o.Acknowledged, path)
+	}
+	return nil
+}
+
+// WriteAcrossRoll writes ten edits, rolls the edit log, and writes ten more.
+func (o *Operator) WriteAcrossRoll() {
+	o.T.Helper()
+	check(o.T, o.Write(10))
+	check(o.T, o.Writer.RollEdits(o.Ctx))
+	check(o.T, o.Write(10))
+}
+
+// AwaitAll waits until all three nodes have the last edit. The NameNode waits for only two, and the effect of a fault
+// depends on whether a node lags.
+func (o *Operator) AwaitAll() {
+	o.T.Helper()
+	nodeset.Set{T: o.T, Ctx: o.Ctx, Nodes: o.Journals}.AwaitWritten(must(o.Writer.LastTxID())(o.T), nodeset.NodeA, nodeset.NodeB, nodeset.NodeC)
+}
+
+func (o *Operator) RequireAllEdits() {
+	o.T.Helper()
+	hacluster.RequirePaths(o.T, o.Ctx, o.Writer, o.Acknowledged)
+	o.T.Logf("%s has all %d acknowledged edits", o.Writer.ID, len(o.Acknowledged))
+}
+
+// Status runs journalnode status with the first JournalNode's configuration. It returns the output and whether the
+// command succeeded.
+func (o *Operator) Status(flags ...string) (text string, ok bool) {
+	o.T.Helper()
+	args := append([]string{"status", "--timeout=5s", "--journal", o.JournalID()}, flags...)
+	for _, j := range o.Journals { // in a real cluster all serve HTTP on the configured port
+		args = append(args, "--url", "http://"+j.HTTP)
+	}
+	text, code := o.Run(o.Journals[0], args...)
+	if code != 0 && code != 1 {
+		o.T.Fatalf("status ends with %d:\n%s", code, text)
+	}
+	return text, code == 0
+}
+
+// Run runs a journalnode command with the given node's configuration.
+func (o *Operator) Run(on *hadoop.JournalNode, args ...string) (text string, code int) {
+	o.T.Helper()
+	cmd := exec.CommandContext(o.Ctx, harness.Binary(o.T), slices.Insert(args, 1, "--config", on.ConfDir())...)
+	cmd.Env = o.Environment()
+	output, err := cmd.CombinedOutput()
+	if _, exited := errors.AsType[*exec.ExitError](err); err != nil && !exited {
+		o.T.Fatal(err)
+	}
+	return string(output), cmd.ProcessState.ExitCode()
+}
+
+// asInManual rewrites the output of status to use the manual's host and directory names, and removes the table.
+func (o *Operator) asInManual(status string) string {
+	status, _, _ = strings.Cut(status, "\n\n")
+	status = strings.ReplaceAll(status, "127.0.0.1:0->", "") // With Kerberos, a dial error has the local address too.
+	for i, j := range o.Journals {
+		status = regexp.MustCompile(`(?m)^(  next, on .*)`+j.RPC).ReplaceAllString(status, fmt.Sprint("${1}jn", i+1))
+		status = strings.NewReplacer(j.RPC, fmt.Sprintf("jn%d:8485", i+1), strings.Replace(j.RPC, "localhost", "127.0.0.1", 1),
+			fmt.Sprintf("jn%d:8485", i+1), j.Edits, "/data/1/journal").Replace(status)
+	}
+	for _, n := range o.NameNodes {
+		status = strings.ReplaceAll(status, n.RPC, n.ID)
+	}
+	return joinSteps(status + "\n")
+}
+
+// joinSteps joins the steps that are the same on several nodes, as status does where the nodes have their edits at the
+// same path.
+func joinSteps(status string) string {
+	for blocks := NextSteps.FindAllStringSubmatch(status, -1); len(blocks) > 0; {
+		steps, old, on := blocks[0][2], "", []string{}
+		for ; len(blocks) > 0 && blocks[0][2] == steps; blocks = blocks[1:] {
+			old, on = old+blocks[0][0], append(on, blocks[0][1])
+		}
+		machines := english.WordSeries(on, "and")
+		if strings.Contains(steps, "systemctl stop") {
+			machines += ", in turn"
+		}
+		if len(on) > 1 {
+			status = strings.Replace(status, old, "  next, on "+machines+":\n"+steps, 1)
+		}
+	}
+	return strings.TrimSuffix(status, "\n")
+}
+
+var NextSteps = regexp.MustCompile(`(?m)^  next(?:, on (.*))?:\n((?:      .*\n)+)`)
+
+// FollowAdvice recovers the cluster as Troubleshooting says, and checks the result.
+func (o *Operator) FollowAdvice() {
+	o.T.Helper()
+	o.Repair()
+	o.RequireSuccess()
+}
+
+// BeginRepair takes the first step of Troubleshooting, once for each outage.
+func (o *Operator) BeginRepair() {
+	if o.begun {
+		return
+	}
+	o.begun = true
+	o.ResumeControllers()
+	if o.Active() == nil {
+		o.Cite("With automatic failover, stop the ZKFCs if no NameNode is active.")
+		o.StopZKFCs()
+	}
+}
+
+// Repair runs the steps that status recommends and makes the decisions that it asks for, until status reports no problem.
+func (o *Operator) Repair() {
+	o.T.Helper()
+	o.BeginRepair()
+	o.Cite("Check again, and repeat step 3 until the exit code is 0.")
+	for range 14 {
+		if o.keptStopped != nil && o.Active() != nil {
+			o.bootstrapPerManual(o.keptStopped)
+		}
+		text, ok := o.Status()
+		if ok {
+			o.startZKFCs(text)
+			return
+		}
+		o.PasteSteps(text)
+		if question := QuestionLine.FindStringSubmatch(text); question != nil {
+			o.Answer(remedy.Section(question[2]), question[1], text)
+		} else if !NextSteps.MatchString(text) {
+			o.T.Fatal("status has neither a step nor a question")
+		}
+	}
+	o.T.Fatal("status goes on and on")
+}
+
+var (
+	QuestionLine = regexp.MustCompile(`(?m)^  decide: (.*) See (\S+)$`)
+	notFormatted = regexp.MustCompile(`NameNode is not formatted|storage directory does not exist or is not accessible|VERSION \(Permission denied\)`)
+	printedFix   = regexp.MustCompile(`run '(chown .*)' as root`)
+	// needsDecision matches the commands that only the manual may recommend.
+	needsDecision = regexp.MustCompile(`-initializeSharedEdits -force|namenode -recover|--accept-loss`)
+)
+
+// PasteSteps pastes each group of steps in the output of status into a shell on each of its machines.
+func (o *Operator) PasteSteps(status string) {
+	o.T.Helper()
+	o.T.Log("\n" + o.asInManual(status))
+	if command := needsDecision.FindString(status); command != "" {
+		o.T.Errorf("status recommends %s", command)
+	}
+	for _, block := range NextSteps.FindAllStringSubmatch(status, -1) {
+		for _, machine := range o.machines(block[1]) {
+			steps := block[2]
+			if n := o.nameNodeAt(machine); n != nil && !o.KeepPlaceholders {
+				steps = strings.ReplaceAll(steps, "OWN_DIR", n.Directory())
+			}
+			if o.keptStopped != nil && o.keptStopped.RPC == machine {
+				continue
+			}
+			o.followNotes(machine, steps, o.Paste(machine, steps))
+		}
+	}
+}
+
+// followNotes does what the comments of the pasted steps and their output say.
+func (o *Operator) followNotes(machine, steps, output string) {
+	switch n := o.nameNodeAt(machine); {
+	case strings.Contains(steps, "dmesg"), strings.Contains(steps, "df -h"):
+		o.FixManually()
+	case Succeeded(output):
+	case strings.Contains(steps, "if it does not start, 'journalnode check'"):
+		output = o.Paste(machine, "journalnode check")
+	case strings.Contains(steps, "look up its error") && notFormatted.MatchString(n.FullLog()):
+		o.Cite(notFormatted.FindString(n.FullLog()))
+		o.answerNotFormatted(n)
+	}
+	if fix := printedFix.FindStringSubmatch(output); fix != nil {
+		o.Paste(machine, fix[1])
+	}
+}
+
+// machines returns the addresses of the JournalNodes and NameNodes that the text names, or the first JournalNode's
+// address if it names none.
+func (o *Operator) machines(on string) (all []string) {
+	for _, j := range o.Journals {
+		if strings.Contains(on, j.RPC) {
+			all = append(all, j.RPC)
+		}
+	}
+	for _, n := range o.NameNodes {
+		if strings.Contains(on, n.RPC) || on == "each NameNode" {
+			all = append(all, n.RPC)
+		}
+	}
+	if len(all) == 0 {
+		return []string{o.Journals[0].RPC}
+	}
+	return all
+}
+
+func StopIfRunning(n *hadoop.NameNode) {
+	if harness.IsRunning(n.Process) {
+		_ = n.Stop() // A NameNode without a quorum may exit with an error.
+	}
+}
+
+var errorLine = regexp.MustCompile(`(?m)^.*(?:FATAL|ERROR|Exception: ).*$`)
+
+func LastErrors(n *hadoop.NameNode) string {
+	lines := errorLine.FindAllString(n.FullLog(), -1)
+	return strings.Join(lines[max(len(lines)-4, 0):], "\n")
+}
+
+func (o *Operator) RequireShown(text string) {
+	o.T.Helper()
+	if !strings.Contains(o.shown, text) {
+		o.T.Errorf("no command has shown %s", text)
+	}
+}
+
+// RequireOutput runs a journalnode command with the first node's configuration, and checks the exit code and that the
+// output contains all parts.
+func (o *Operator) RequireOutput(code int, command string, parts ...string) {
+	o.T.Helper()
+	text, got := o.Run(o.Journals[0], strings.Fields(command)...)
+	if got != code || slices.ContainsFunc(parts, func(part string) bool { return !strings.Contains(text, part) }) {
+		o.T.Errorf("%s ends with %d, want %d and %q:\n%s", command, got, code, parts, text)
+	}
+}
+
+// FollowAdviceKeepingWriter follows the advice of status, and checks that the active NameNode was neither stopped nor
+// restarted.
+func (o *Operator) FollowAdviceKeepingWriter() {
+	o.T.Helper()
+	process := o.Writer.Process
+	o.Repair()
+	check(o.T, o.Write(1))
+	if o.Writer.Process != process {
+		o.T.Error("the steps have ended the active NameNode")
+	}
+	o.RequireSuccess()
+}

@@ -1,0 +1,12 @@
+// Package smalldisk mounts small file systems that a test can fill or freeze.
+package smalldisk
+
+import (
+	"testing"
+
+	"gojn/internal/testing/errtest"
+)
+
+var check = errtest.Must
+
+func must[T any](value T, err error) func(testing.TB) T { return errtest.Value(value, err) }

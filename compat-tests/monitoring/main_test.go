@@ -1,0 +1,15 @@
+// Package monitoring compares gojn's metrics and logs with the Java JournalNode's, and tests /in-quorum.
+package monitoring
+
+import (
+	"testing"
+
+	"gojn/compat-tests/internal/harness"
+	"gojn/internal/testing/errtest"
+)
+
+func TestMain(m *testing.M) { harness.Main(m) }
+
+var check = errtest.Must
+
+func must[T any](value T, err error) func(testing.TB) T { return errtest.Value(value, err) }

@@ -1,0 +1,164 @@
+package security
+
+import (
+	"context"
+	"strings"
+	"testing"
+	"time"
+
+	"gojn/compat-tests/hadoop"
+	"gojn/compat-tests/internal/hacluster"
+	"gojn/compat-tests/internal/harness"
+	"gojn/compat-tests/internal/nodeset"
+	"gojn/compat-tests/internal/scenarios"
+)
+
+// A secureConfig describes a secure cluster to test.
+type secureConfig struct {
+	release    hadoop.Release
+	protection string
+	web        string // hadoop.http.authentication.type of the JournalNodes
+	journals   []hadoop.Kind
+}
+
+func (s secureConfig) name() string {
+	kinds := make([]string, len(s.journals))
+	for i, kind := range s.journals {
+		kinds[i] = string(kind)
+	}
+	return strings.Join([]string{s.release.Version, s.protection, strings.Join(kinds, "-")}, "/")
+}
+
+// secureConfigs returns the configurations to test. A long run tries every protection level on the main releases.
+func secureConfigs(on []hadoop.Release) []secureConfig {
+	o, j := harness.KindUnderTest(), hadoop.Java
+	ours, mixed := []hadoop.Kind{o, o, o}, []hadoop.Kind{j, o, o}
+	var all []secureConfig
+	for _, release := range on {
+		switch {
+		case !harness.IsLongRun(), release.Version == "3.4.3":
+			all = append(all, secureConfig{release, "privacy", "kerberos", mixed})
+		case release.Version == "2.10.2":
+			all = append(all, secureConfig{release, "privacy", "simple", ours})
+		case release.Version == "3.1.4":
+			all = append(all, secureConfig{release, "authentication", "simple", mixed})
+		case release.Version == "3.3.6":
+			all = append(all, secureConfig{release, "integrity", "kerberos", mixed})
+		default:
+			for _, protection := range []string{"authentication", "integrity", "privacy"} {
+				all = append(all, secureConfig{release, protection, "simple", ours}, secureConfig{release, protection, "kerberos", mixed})
+			}
+		}
+	}
+	return all
+}
+
+// TestSecure_Quorum: a pair of NameNodes with Kerberos fails over without losing an acknowledged edit. CI tests one
+// protection level and quorum, and COMPAT_LONG=1 tests all.
+func TestSecure_Quorum(t *testing.T) {
+	on := harness.Releases{CI: "3.4.2", Long: "all 2.10.2 3.1.4 3.3.6 3.4.3"}
+	t.Parallel()
+	for _, c := range secureConfigs(on.For(t)) {
+		t.Run(c.name(), func(t *testing.T) {
+			t.Parallel()
+			ctx := harness.Context(t)
+			site := harness.NewSite(t, ctx, c.release)
+			site.Journals = c.journals
+			harness.EnableKerberos(t, ctx, site, hadoop.SecureRealm{Protection: c.protection, Web: c.web})
+			p := hacluster.NewPair(t, ctx, site, hadoop.ClusterOptions{})
+			p.StartManualHA()
+			p.StartLoad(hacluster.GentlePause, p.Addresses()...)
+			p.AwaitOps(200)
+			must(p.DFSAdmin(ctx, "-rollEdits"))(t)
+			p.AwaitOps(100)
+			p.KillActive(func(dead, next *hadoop.NameNode) { must(p.HAAdmin(ctx, "-failover", dead.ID, next.ID))(t) })
+			p.AwaitOps(100)
+			p.StopLoad()
+			p.CheckNothingLost()
+		})
+	}
+}
+
+// TestSecure_ByAddress: NameNodes that name the JournalNodes by IP address can read their edits, also where /getJournal
+// needs a ticket. Hadoop 2.7 requests tickets for the IP addresses, even with Java JournalNodes.
+func TestSecure_ByAddress(t *testing.T) {
+	harness.Run(t, harness.Releases{Long: "3.4.2 3.5.0"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+		harness.EnableKerberos(t, ctx, site, hadoop.SecureRealm{Protection: "authentication", Web: "simple", ByAddress: true})
+		p := hacluster.NewPair(t, ctx, site, hadoop.ClusterOptions{})
+		p.StartManualHA()
+		var names []string // The client needs the NameNodes' host names to obtain tickets.
+		for _, address := range p.Addresses() {
+			names = append(names, strings.Replace(address, "127.0.0.1", "localhost", 1))
+		}
+		p.StartLoad(hacluster.GentlePause, names...)
+		p.AwaitOps(100)
+		p.StopLoad()
+		p.RollAndAwaitStandby()
+		for _, j := range p.Journals {
+			t.Log(j.Tail(12))
+			if ugi := nodeset.BeansNamed(t, ctx, j, "Hadoop:service=JournalNode,name=UgiMetrics"); ugi[0]["LoginSuccessNumOps"] == 0.0 {
+				t.Errorf("%s counts no login: %v", j.Name, ugi)
+			}
+		}
+	})
+}
+
+// TestSecure_Downloads: secure nodes of both kinds fetch segments from each other, for recoveries and for gaps.
+func TestSecure_Downloads(t *testing.T) {
+	all := harness.Releases{Long: "2.7.7 3.4.2 3.5.0"}.For(t)
+	v27, v34, v35 := all[0], all[1], all[2]
+	t.Parallel()
+	o, j := harness.KindUnderTest(), hadoop.Java
+	for _, c := range []struct {
+		name     string
+		release  hadoop.Release
+		realm    hadoop.SecureRealm
+		scenario harness.Scenario
+		journals []hadoop.Kind
+	}{
+		{"recovery, ours from Java", v27, hadoop.SecureRealm{Protection: "authentication"}, scenarios.Downloads, []hadoop.Kind{j, o, o}},
+		{"recovery, Java from ours", v34, hadoop.SecureRealm{Protection: "integrity", Web: "kerberos"}, scenarios.Downloads, []hadoop.Kind{o, o, j}},
+		{"recovery, ours from Java", v35, hadoop.SecureRealm{Protection: "privacy", Web: "simple"}, scenarios.Downloads, []hadoop.Kind{j, o, o}},
+		{"gaps, ours from Java", v34, hadoop.SecureRealm{Protection: "privacy", Web: "simple"}, scenarios.Gaps(j, j, o), nil},
+		{"gaps, Java from ours", v35, hadoop.SecureRealm{Protection: "integrity", Web: "kerberos"}, scenarios.Gaps(o, o, j), nil},
+		{"gaps, ours from ours", v34, hadoop.SecureRealm{Protection: "privacy", Web: "kerberos"}, scenarios.Gaps(o, o, o), nil},
+	} {
+		t.Run(c.name+"/"+c.release.Version, func(t *testing.T) {
+			t.Parallel()
+			ctx := harness.Context(t)
+			site := harness.NewSite(t, ctx, c.release)
+			site.Journals = c.journals
+			harness.EnableKerberos(t, ctx, site, c.realm)
+			c.scenario(t, ctx, site)
+		})
+	}
+}
+
+// ticketLife is a ticket lifetime that is short enough for a test, but longer than Hadoop's minimum interval between
+// logins.
+const ticketLife = 75 * time.Second
+
+// TestSecure_TicketsExpire: a cluster keeps working, without a restart, when all tickets expire and all services get
+// new keys.
+func TestSecure_TicketsExpire(t *testing.T) {
+	harness.Run(t, harness.Releases{Long: "all"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+		harness.EnableKerberos(t, ctx, site, hadoop.SecureRealm{Protection: "privacy", Web: "kerberos"})
+		services := []string{"jn", "HTTP", "nn"}
+		check(t, site.Realm.LimitTickets(ctx, ticketLife, services...))
+		p := hacluster.NewPair(t, ctx, site, hadoop.ClusterOptions{})
+		p.StartManualHA()
+		p.StartLoad(hacluster.GentlePause, p.Addresses()...)
+		p.AwaitOps(50)
+		for _, service := range services {
+			check(t, site.Realm.Rotate(ctx, service))
+		}
+		p.AwaitOps(50)
+		time.Sleep(ticketLife + 10*time.Second)
+		p.AwaitOps(50)
+		p.RollAndAwaitStandby() // the standby fetches with a ticket for the new key
+		p.KillActive(func(dead, next *hadoop.NameNode) { must(p.HAAdmin(ctx, "-failover", dead.ID, next.ID))(t) })
+		p.AwaitOps(50)
+		p.StopLoad()
+		p.CheckNothingLost()
+	})
+}

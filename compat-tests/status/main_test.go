@@ -1,0 +1,15 @@
+// Package status tests the findings of journalnode status, and its advice where the obvious step would do harm.
+package status
+
+import (
+	"testing"
+
+	"gojn/compat-tests/internal/harness"
+	"gojn/internal/testing/errtest"
+)
+
+func TestMain(m *testing.M) { harness.Main(m) }
+
+var check = errtest.Must
+
+func must[T any](value T, err error) func(testing.TB) T { return errtest.Value(value, err) }

@@ -1,0 +1,30 @@
+package tailing
+
+import (
+	"strings"
+	"testing"
+
+	"gojn/compat-tests/internal/hacluster"
+	"gojn/compat-tests/internal/harness"
+)
+
+// TestTail_MixedQuorum: tailing the open segment works with a mix of gojn and Java JournalNodes. In the Nodes scenario,
+// the first node lags, the second is slow, and the third is paused. Each runs gojn in one quorum and Java in the other.
+func TestTail_MixedQuorum(t *testing.T) {
+	on := harness.Releases{Long: "3.4.2 3.5.0"}
+	t.Parallel()
+	scenarios := map[string]harness.Scenario{"Observer": tailObserver, "Nodes": tailNodes, "CutOff": tailCutOff}
+	for name, run := range scenarios {
+		for _, m := range hacluster.Mixes() {
+			for _, release := range on.For(t) {
+				t.Run(strings.Join([]string{name, m.Name, release.Version}, "/"), func(t *testing.T) {
+					t.Parallel()
+					ctx := harness.Context(t)
+					site := harness.NewSite(t, ctx, release)
+					site.Journals = m.Journals
+					run(t, ctx, site)
+				})
+			}
+		}
+	}
+}
