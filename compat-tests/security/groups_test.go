@@ -90,11 +90,11 @@ func TestGroups_Servers(t *testing.T) {
 			t.Error("LDAP was asked")
 		}
 		provider := "localjceks://file" + filepath.Join(site.Dir, "ldap.jceks")
-		check(t, site.StoreCredential(ctx, provider, ldapsite.KeyLDAP+".bind.password", ldapsite.LdapPassword))
-		check(t, site.StoreCredential(ctx, provider, "other", ldapsite.LdapPassword))
+		check(t, site.StoreCredential(ctx, provider, ldapsite.KeyLDAP+".bind.password", ldapsite.Password))
+		check(t, site.StoreCredential(ctx, provider, "other", ldapsite.Password))
 		stored := hadoop.Properties{"hadoop.security.credential.provider.path": provider}
 		for name, more := range map[string]hadoop.Properties{
-			"a password in clear text": ldapsite.Keys("bind.password", ldapsite.LdapPassword, "bind.password.file", "/nowhere"),
+			"a password in clear text": ldapsite.Keys("bind.password", ldapsite.Password, "bind.password.file", "/nowhere"),
 			"a stored password":        stored.With(ldapsite.Keys("bind.password", "wrong", "bind.password.file", "/nowhere")),
 			"two users": stored.With(ldapsite.Keys("bind.users", "a,b", "bind.users.a.bind.user", "cn=gone,dc=example,dc=com", "bind.users.a.bind.password", "x",
 				"bind.users.b.bind.user", "cn=reader,dc=example,dc=com", "bind.users.b.bind.password.alias", "other")),

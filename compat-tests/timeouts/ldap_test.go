@@ -93,7 +93,7 @@ func editDirectory(t *testing.T, server *hadoop.Slapd) *goldap.Conn {
 	t.Helper()
 	conn := must(goldap.DialURL("ldap://" + server.Address))(t)
 	t.Cleanup(func() { _ = conn.Close() })
-	check(t, conn.Bind("cn=reader,dc=example,dc=com", ldapsite.LdapPassword))
+	check(t, conn.Bind("cn=reader,dc=example,dc=com", ldapsite.Password))
 	return conn
 }
 
@@ -230,7 +230,7 @@ func TestLimits_LDAPChanges(t *testing.T) {
 
 		g.Start("the password changes", "ann staff", keys)
 		g.WantAdmitted(false, "cat")
-		must(editDirectory(t, server).PasswordModify(goldap.NewPasswordModifyRequest("", ldapsite.LdapPassword, "changed")))(t)
+		must(editDirectory(t, server).PasswordModify(goldap.NewPasswordModifyRequest("", ldapsite.Password, "changed")))(t)
 		wantGroupsApply()
 
 		g.Start("LDAP is down", "ann staff", keys, ldapsite.Keys("bind.password", "changed"))

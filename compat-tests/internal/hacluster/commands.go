@@ -91,6 +91,7 @@ func (p *Pair) inQuorum(j *hadoop.JournalNode) quorumAnswer {
 	return answer
 }
 
+// StartReportingDataNode starts the DataNode unless it runs, and waits for its block report to each NameNode.
 func (p *Pair) StartReportingDataNode() error {
 	if harness.IsRunning(p.DataNode) {
 		return nil
@@ -104,6 +105,7 @@ func (p *Pair) StartReportingDataNode() error {
 	return p.Ctx.Err()
 }
 
+// URLFlags returns the --url flags that tell a command where the nodes serve HTTP.
 func (p *Pair) URLFlags() (flags string) {
 	for _, j := range p.Journals {
 		flags += " --url http://" + j.HTTP

@@ -27,6 +27,7 @@ type DeadlineCluster struct {
 	Acknowledged []string // directories whose creation was acknowledged
 }
 
+// NewDeadlineCluster configures a cluster without starting it.
 func NewDeadlineCluster(t *testing.T, ctx context.Context, site *hadoop.Site) *DeadlineCluster {
 	t.Helper()
 	p := NewPair(t, ctx, site, hadoop.ClusterOptions{NameNodes: hadoop.Properties{
@@ -76,6 +77,7 @@ func (d *DeadlineCluster) Step(what string, do func() error) {
 
 func (d *DeadlineCluster) activate() error { return d.NameNode.TransitionTo(d.Ctx, "Active") }
 
+// RollEdits makes the NameNode start a new segment.
 func (d *DeadlineCluster) RollEdits() error { return d.NameNode.RollEdits(d.Ctx) }
 
 // Write makes one edit.
@@ -132,6 +134,7 @@ func (d *DeadlineCluster) WriteBallast(size int64) error {
 	return d.Write()
 }
 
+// FirstSegment returns the path of the node's in-progress segment that starts at txid 1.
 func (d *DeadlineCluster) FirstSegment(j *hadoop.JournalNode) string {
 	return filepath.Join(j.Current(d.JournalID()), fmt.Sprintf("edits_inprogress_%019d", 1))
 }

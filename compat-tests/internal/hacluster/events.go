@@ -69,6 +69,7 @@ func (p *Pair) AwaitSegmentAfter(j *hadoop.JournalNode, behind int64) {
 	}
 }
 
+// Active returns the active NameNode, and fails the test if there is none.
 func (p *Pair) Active() *hadoop.NameNode {
 	p.T.Helper()
 	active, _ := p.Roles()

@@ -84,6 +84,7 @@ func (p *Pair) AwaitOps(n int64) {
 	}
 }
 
+// StopLoad stops the clients that StartLoad has started.
 func (p *Pair) StopLoad() {
 	p.T.Helper()
 	check(p.T, p.Load.Stop())

@@ -73,10 +73,11 @@ func (c *TailCluster) Do(format string, args ...any) string {
 	return must(c.Clients.Do(c.Ctx, fmt.Sprintf(format, args...)))(c.T)
 }
 
-// clientCounts counts the operations of the observer's clients by outcome.
-type clientCounts struct{ writes, Unknown, Reads, Observed, Failed, wrong int }
+// ClientCounts counts the operations of the observer's clients by outcome.
+type ClientCounts struct{ writes, Unknown, Reads, Observed, Failed, wrong int }
 
-func (c *TailCluster) Counts(answer string) (n clientCounts) {
+// Counts parses the counters that the Java clients have printed.
+func (c *TailCluster) Counts(answer string) (n ClientCounts) {
 	c.T.Helper()
 	_, err := fmt.Sscan(answer, &n.writes, &n.Unknown, &n.Reads, &n.Observed, &n.Failed, &n.wrong)
 	check(c.T, err)

@@ -39,6 +39,7 @@ type Scenario func(t *testing.T, ctx context.Context, site *hadoop.Site)
 // scratch is a temporary directory for files that all tests share.
 var scratch string
 
+// Main runs the tests of a topic. Call it from TestMain.
 func Main(m *testing.M) {
 	slowdisk.ServeIfAsked()
 	var err error

@@ -37,6 +37,7 @@ func Login(t *testing.T, site *hadoop.Site, principal, path string) *kerberos.Lo
 	return kerberos.NewLogin(principal+"@"+hadoop.Realm, must(kerberos.OpenKeytab(path))(t), must(krb5conf.Load(site.Realm.Config, krb5conf.Options{}))(t))
 }
 
+// HadoopSecurity is the prefix of Hadoop's security classes.
 const HadoopSecurity = "org.apache.hadoop.security."
 
 // SSLFiles returns the contents of ssl-server.xml and ssl-client.xml by file name. The server's stores are JKS, and the

@@ -52,6 +52,7 @@ func FaultyBinary(t *testing.T, site *hadoop.Site, plan string) string {
 	return path
 }
 
+// FirstLine describes an error, without the stack trace of a remote exception.
 func FirstLine(err error) string {
 	var remote *hadooprpc.RemoteError
 	if errors.As(err, &remote) {
@@ -71,6 +72,7 @@ func Sleep(t *testing.T, ctx context.Context, d time.Duration) {
 	}
 }
 
+// Exec runs a program, and fails the test if the program fails.
 func Exec(t *testing.T, name string, args ...string) {
 	t.Helper()
 	if out, err := exec.Command(name, args...).CombinedOutput(); err != nil {
@@ -98,6 +100,7 @@ func SkipIfMissing(t *testing.T, lack error) {
 	check(t, lack)
 }
 
+// ReadRepositoryFile returns a file's text, given its path from the top of the repository.
 func ReadRepositoryFile(t *testing.T, name string) string {
 	return string(must(os.ReadFile(filepath.Join(must(hadoop.RepositoryRoot())(t), name)))(t))
 }
@@ -114,4 +117,5 @@ func WrapperScript(t *testing.T, nodes []*hadoop.JournalNode) []byte {
 		urls, Binary(t))
 }
 
+// IsRunning reports whether p was started and has not exited.
 func IsRunning(p *hadoop.Process) bool { return p != nil && p.Running() }

@@ -103,6 +103,7 @@ func runInNamespaces(t *testing.T, ctx context.Context) {
 	}
 }
 
+// File writes a file into the site's directory, and returns its path.
 func (p *Site) File(name, text string) string {
 	p.T.Helper()
 	path := filepath.Join(p.Dir, name)
@@ -110,11 +111,13 @@ func (p *Site) File(name, text string) string {
 	return path
 }
 
+// Kadmin runs a kadmin command in the site's realm.
 func (p *Site) Kadmin(words ...string) {
 	p.T.Helper()
 	check(p.T, p.Realm.Admin(p.Ctx, words...))
 }
 
+// KeytabOf returns the path of the keytab that AddPrincipal writes.
 func (p *Site) KeytabOf(principal string) string {
 	return filepath.Join(p.Realm.Dir, strings.ReplaceAll(principal, "/", "-")+".keytab")
 }
@@ -135,6 +138,7 @@ func (p *Site) Regenerate(principal string) {
 	check(p.T, os.Rename(path+".new", path))
 }
 
+// User creates a principal and logs it in.
 func (p *Site) User(principal string) *kerberos.Login {
 	p.T.Helper()
 	return harness.Login(p.T, p.Site, principal, p.AddPrincipal(principal))
@@ -161,6 +165,7 @@ func (p *Site) Node(n int, kind hadoop.Kind, extra hadoop.Properties) *Node {
 	return node
 }
 
+// Configure writes a node's site files, with the keytabs of its host.
 func (p *Site) Configure(n *Node, extra hadoop.Properties) {
 	p.T.Helper()
 	web := p.KeytabOf("HTTP/" + n.Host)
@@ -191,6 +196,7 @@ func (p *Site) Start(nodes ...*Node) {
 	}
 }
 
+// Launch starts or restarts a node without waiting for it.
 func (p *Site) Launch(n *Node) {
 	p.T.Helper()
 	if n.Process != nil {
@@ -210,6 +216,7 @@ func (p *Site) AwaitStartup(n *Node) bool {
 	return n.Running()
 }
 
+// Await fails the test unless done returns true within three minutes.
 func (p *Site) Await(what string, done func() bool) {
 	p.T.Helper()
 	if !poll.Until(p.Ctx, 3*time.Minute, 100*time.Millisecond, done) {
@@ -217,6 +224,7 @@ func (p *Site) Await(what string, done func() bool) {
 	}
 }
 
+// AwaitLog waits until the node has logged the text.
 func (p *Site) AwaitLog(n *Node, text string) {
 	p.T.Helper()
 	p.Await(n.Name+" logs "+text, func() bool { return strings.Contains(n.FullLog(), text) })
@@ -264,6 +272,7 @@ func (p *Site) CheckAdmission(nodes []*Node, who *kerberos.Login, want bool) {
 	}
 }
 
+// Info returns the RequestInfo for the next call of the writer of epoch 1.
 func (n *Node) Info() wire.Message {
 	n.serial++
 	return wire.Message{}.Bytes(1, wire.RequestInfo(hadoop.JournalID, 1, n.serial, -1))
@@ -293,6 +302,7 @@ func (p *Site) Write(txid int64, nodes ...*Node) {
 	}
 }
 
+// SegmentURLPath returns the path and query for downloading the segment that starts at txid.
 func SegmentURLPath(txid int64) string {
 	return fmt.Sprintf("/getJournal?jid=%s&segmentTxId=%d", hadoop.JournalID, txid)
 }
@@ -345,6 +355,7 @@ func (p *Site) WantHTTPStatus(status int, n *Node, path string, who *kerberos.Lo
 	return got
 }
 
+// KeyStorePath returns the path of one of the repository's test key stores.
 func (p *Site) KeyStorePath(name string) string {
 	return filepath.Join(must(hadoop.RepositoryRoot())(p.T), "internal", "config", "keystore", "testdata", name)
 }

@@ -17,14 +17,15 @@ import (
 	"gojn/compat-tests/internal/wire"
 )
 
+// These are configuration keys, and a password and a user of directory.ldif.
 const (
 	KeyMapping = "hadoop.security.group.mapping"
 	KeyLDAP    = KeyMapping + ".ldap"
 	keyAllowed = "security.qjournal.service.protocol.acl"
 	KeyBlocked = keyAllowed + ".blocked"
 
-	LdapPassword = "only-for-tests"
-	OddUser      = "dö, (x)*"
+	Password = "only-for-tests"
+	OddUser  = "dö, (x)*"
 )
 
 // A Site runs a gojn node and a Java JournalNode without Kerberos, so that a client can claim any user name.
@@ -35,6 +36,7 @@ type Site struct {
 	Nodes []*hadoop.JournalNode
 }
 
+// New configures a node of the kind under test and a Java JournalNode, without starting them.
 func New(t *testing.T, ctx context.Context, site *hadoop.Site) *Site {
 	g := &Site{Site: site, T: t, Ctx: ctx}
 	for _, kind := range []hadoop.Kind{harness.KindUnderTest(), hadoop.Java} {
@@ -45,10 +47,12 @@ func New(t *testing.T, ctx context.Context, site *hadoop.Site) *Site {
 	return g
 }
 
+// KeyStorePath returns the path of one of the repository's test key stores.
 func (g *Site) KeyStorePath(name string) string {
 	return filepath.Join(must(hadoop.RepositoryRoot())(g.T), "internal", "config", "keystore", "testdata", name)
 }
 
+// File writes a file into the site's directory, and returns its path.
 func (g *Site) File(name, text string) string {
 	path := filepath.Join(g.Dir, name)
 	check(g.T, os.WriteFile(path, []byte(text), 0o600))
@@ -68,7 +72,7 @@ func (g *Site) SlapdWith(pem string) (*hadoop.Slapd, hadoop.Properties) {
 	server := must(g.StartSlapd(g.Ctx, harness.ReadRepositoryFile(g.T, "compat-tests/internal/ldapsite/directory.ldif"), pem))(g.T)
 	return server, hadoop.Properties{KeyMapping: harness.HadoopSecurity + "LdapGroupsMapping"}.With(Keys(
 		"url", "ldap://"+server.Address, "base", "dc=example,dc=com",
-		"bind.user", "cn=reader,dc=example,dc=com", "bind.password.file", g.File("password", LdapPassword+"\n"),
+		"bind.user", "cn=reader,dc=example,dc=com", "bind.password.file", g.File("password", Password+"\n"),
 		"search.filter.user", "(&(objectClass=account)(uid={0}))", "search.filter.group", "(objectClass=groupOfNames)"))
 }
 
@@ -112,6 +116,7 @@ func (g *Site) Start(what, allowed string, keys ...hadoop.Properties) {
 	}
 }
 
+// Launch starts or restarts a node with the ACL allowed, without waiting for it.
 func (g *Site) Launch(n *hadoop.JournalNode, allowed string, keys ...hadoop.Properties) {
 	g.T.Helper()
 	if n.Process != nil {
@@ -121,6 +126,7 @@ func (g *Site) Launch(n *hadoop.JournalNode, allowed string, keys ...hadoop.Prop
 	check(g.T, n.Launch())
 }
 
+// IsAdmitted reports whether the node lets the user call QJournalProtocol.
 func (g *Site) IsAdmitted(n *hadoop.JournalNode, user string) bool {
 	g.T.Helper()
 	client := must(wire.Dial(g.Ctx, n.RPC, wire.QJournalProtocol, user))(g.T)

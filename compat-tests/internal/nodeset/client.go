@@ -18,6 +18,7 @@ type Client struct {
 	Serial int64
 }
 
+// Dial connects to a node as the user hdfs, until the end of the test.
 func Dial(t *testing.T, ctx context.Context, j *hadoop.JournalNode) *Client {
 	t.Helper()
 	conn := must(wire.Dial(ctx, j.RPC, wire.QJournalProtocol, "hdfs"))(t)
@@ -25,10 +26,12 @@ func Dial(t *testing.T, ctx context.Context, j *hadoop.JournalNode) *Client {
 	return &Client{t: t, Conn: conn}
 }
 
+// Call sends a request and returns the response.
 func (c *Client) Call(method string, request wire.Message) ([]byte, error) {
 	return c.Conn.Call(method, request)
 }
 
+// Must is like Call, but fails the test on an error.
 func (c *Client) Must(method string, request wire.Message) []byte {
 	c.t.Helper()
 	return must(c.Call(method, request))(c.t)
@@ -40,6 +43,7 @@ func (c *Client) Info() wire.Message {
 	return wire.RequestInfo("ns1", 1, c.Serial, -1)
 }
 
+// Start starts a segment at txid.
 func (c *Client) Start(txid int64) {
 	c.t.Helper()
 	c.Must("startLogSegment", wire.Message{}.Bytes(1, c.Info()).Int(2, txid).Sint(3, int64(Namespace.LayoutVersion)))
@@ -101,6 +105,7 @@ var NestedFields = map[string]map[int]string{
 	"segmentState": {1: "startTxId", 2: "endTxId", 3: "isInProgress"},
 }
 
+// These are the protocols of a JournalNode.
 const (
 	QJournal      = "org.apache.hadoop.hdfs.qjournal.protocol.QJournalProtocol"
 	InterQJournal = "org.apache.hadoop.hdfs.qjournal.protocol.InterQJournalProtocol"

@@ -24,6 +24,7 @@ func MustGetBody(t *testing.T, ctx context.Context, j *hadoop.JournalNode, path 
 	return string(body)
 }
 
+// BeansNamed returns the beans in the node's /jmx that match name.
 func BeansNamed(t *testing.T, ctx context.Context, j *hadoop.JournalNode, name string) []map[string]any {
 	t.Helper()
 	var page struct{ Beans []map[string]any }

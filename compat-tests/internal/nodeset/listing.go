@@ -41,6 +41,7 @@ type DirListing struct {
 	Others []string
 }
 
+// ReadDirectory lists the node's journal directory.
 func ReadDirectory(t *testing.T, j *hadoop.JournalNode) DirListing {
 	t.Helper()
 	d := DirListing{Edits: make(map[SegmentRange]int64)}

@@ -54,6 +54,7 @@ func (s Set) StartWith(keys hadoop.Properties) {
 	s.Start(s.All()...)
 }
 
+// Start starts the nodes, and waits until they serve.
 func (s Set) Start(nodes ...int) {
 	s.T.Helper()
 	for _, n := range nodes {
@@ -64,6 +65,7 @@ func (s Set) Start(nodes ...int) {
 	}
 }
 
+// Kill kills the nodes with SIGKILL.
 func (s Set) Kill(nodes ...int) {
 	for _, n := range nodes {
 		s.Nodes[n].Kill()
@@ -73,6 +75,7 @@ func (s Set) Kill(nodes ...int) {
 // All returns the indexes of all nodes.
 func (s Set) All() []int { return []int{NodeA, NodeB, NodeC}[:len(s.Nodes)] }
 
+// Addresses returns the RPC addresses of all nodes.
 func (s Set) Addresses() []string {
 	var all []string
 	for _, j := range s.Nodes {
@@ -86,10 +89,12 @@ func (s Set) File(node int, name string) string {
 	return filepath.Join(s.Nodes[node].Current(hadoop.JournalID), name)
 }
 
+// InProgressPath returns the path of a node's in-progress segment.
 func (s Set) InProgressPath(node int, first int64) string {
 	return s.File(node, fmt.Sprintf("edits_inprogress_%019d", first))
 }
 
+// FinalizedPath returns the path of a node's finalized segment.
 func (s Set) FinalizedPath(node int, first, last int64) string {
 	return s.File(node, fmt.Sprintf("edits_%019d-%019d", first, last))
 }
@@ -217,6 +222,7 @@ const (
 // WipedMessage is part of the message that gojn logs for a journal that has lost its promised epoch.
 const WipedMessage = "does not know what it has promised"
 
+// SharedEditsProperty returns dfs.namenode.shared.edits.dir with the given RPC addresses.
 func SharedEditsProperty(addresses ...string) hadoop.Properties {
 	return hadoop.Properties{"dfs.namenode.shared.edits.dir": "qjournal://" + strings.Join(addresses, ";") + "/" + hadoop.JournalID}
 }

@@ -166,6 +166,7 @@ func SameSegment(what string, got, want []byte) error {
 	return fmt.Errorf("%s has %d bytes, want %d; they differ from byte %d on", what, len(got), len(want), at)
 }
 
+// Unpadded returns a segment's bytes without the preallocated space at its end.
 func Unpadded(data []byte) []byte {
 	for len(data) > 0 && data[len(data)-1] == 0xff {
 		data = data[:len(data)-1]

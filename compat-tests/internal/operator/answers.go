@@ -94,6 +94,7 @@ func (o *Operator) answerHighPromise(node *hadoop.JournalNode) {
 	o.ActivatePerManual(o.NameNodes[0])
 }
 
+// AnswerFormat follows the manual after a format. If discardsEdits is set, an undo drops the edits written since.
 func (o *Operator) AnswerFormat(discardsEdits bool) {
 	o.Cite("Stop the ZKFCs and all NameNodes of this nameservice.")
 	o.StopZKFCs()

@@ -76,15 +76,16 @@ func (f *callFilter) dropCallsAfter(method string, methods ...string) {
 	}))
 }
 
-// A filteredPair is a cluster whose RPCs to the JournalNodes can be dropped. Its standby tails the in-progress segment,
+// A FilteredPair is a cluster whose RPCs to the JournalNodes can be dropped. Its standby tails the in-progress segment,
 // so a test can leave the standby behind or ahead of the journal.
-type filteredPair struct {
+type FilteredPair struct {
 	*Operator
 	filters []*callFilter
 }
 
-func NewFilteredPair(t *testing.T, ctx context.Context, site *hadoop.Site, kind hadoop.Kind) *filteredPair {
-	m := &filteredPair{Operator: Unstarted(t, ctx, site, hadoop.ClusterOptions{
+// NewFilteredPair starts a cluster with three JournalNodes of the given kind.
+func NewFilteredPair(t *testing.T, ctx context.Context, site *hadoop.Site, kind hadoop.Kind) *FilteredPair {
+	m := &FilteredPair{Operator: Unstarted(t, ctx, site, hadoop.ClusterOptions{
 		Journals: []hadoop.Kind{kind, kind, kind},
 		NameNodes: KeepEdits.With(hadoop.Properties{
 			"dfs.ha.tail-edits.in-progress": "true", "dfs.qjournal.select-input-streams.timeout.ms": "3000",
@@ -102,14 +103,14 @@ func NewFilteredPair(t *testing.T, ctx context.Context, site *hadoop.Site, kind 
 	return m
 }
 
-func (m *filteredPair) DropCallsOnAll(methods ...string) {
+func (m *FilteredPair) DropCallsOnAll(methods ...string) {
 	for _, f := range m.filters {
 		f.dropCalls(methods...)
 	}
 }
 
 // HideLastBatch makes the standby's reads time out, writes one more edit, and kills the active NameNode.
-func (m *filteredPair) HideLastBatch() {
+func (m *FilteredPair) HideLastBatch() {
 	m.DropCallsOnAll("getEditLogManifest", "getJournaledEdits")
 	time.Sleep(time.Second) // Let a read in flight finish.
 	check(m.T, m.Write(1))
@@ -118,7 +119,7 @@ func (m *filteredPair) HideLastBatch() {
 
 // AbortDuringRoll makes the active NameNode abort when only C has the first transaction of the next segment. It waits
 // until the standby has read that transaction over HTTP, kills C, and returns the txid.
-func (m *filteredPair) AbortDuringRoll() int64 {
+func (m *FilteredPair) AbortDuringRoll() int64 {
 	writer, first := m.Writer, must(m.Writer.LastTxID())(m.T)+2
 	m.filters[nodeset.NodeA].dropCallsAfter("startLogSegment", "journal", "getJournaledEdits")
 	m.filters[nodeset.NodeB].dropCallsAfter("startLogSegment", "journal", "getJournaledEdits", "getEditLogManifest")

@@ -67,6 +67,7 @@ func (o *Operator) OnNameNode(n *hadoop.NameNode, commands string, variables ...
 	return o.Paste(n.RPC, o.ManualCommands("as-owner")+"\n"+commands, variables...)
 }
 
+// StopZKFCs stops the ZKFCs, if there are any, in the manual's order.
 func (o *Operator) StopZKFCs() {
 	if !o.AutomaticFailover() {
 		return
@@ -92,12 +93,14 @@ func (o *Operator) startZKFCs(status string) {
 	}
 }
 
+// StopNameNodes stops the NameNodes that are running.
 func (o *Operator) StopNameNodes() {
 	for _, n := range o.NameNodes {
 		StopIfRunning(n)
 	}
 }
 
+// ActivatePerManual makes n active with the manual's commands.
 func (o *Operator) ActivatePerManual(n *hadoop.NameNode) {
 	if !o.AutomaticFailover() {
 		o.OnNameNode(n, o.ManualCommands("activate"))
@@ -151,6 +154,7 @@ func (o *Operator) copyEditsPerManual(n *hadoop.NameNode) {
 	}
 }
 
+// LastActive finds the NameNode that was active last, as the manual says.
 func (o *Operator) LastActive() *hadoop.NameNode {
 	o.Cite("That NameNode has the edits_ file with the highest txid in its current/.")
 	newest := func(n *hadoop.NameNode) (txid int64) {
@@ -167,6 +171,7 @@ func (o *Operator) hasEditsAfter(n *hadoop.NameNode, txid int64) bool {
 	return strings.Contains(o.OnNameNode(n, o.ManualCommands("later-edits"), fmt.Sprint("TXID=", txid)), " OP_")
 }
 
+// OwnEdits returns the paths of the segments in a NameNode's own directory.
 func (o *Operator) OwnEdits(n *hadoop.NameNode) []string {
 	return must(filepath.Glob(filepath.Join(n.Directory(), "current", "edits_*")))(o.T)
 }
@@ -181,6 +186,7 @@ func (o *Operator) nameNodeIn(text string) *hadoop.NameNode {
 	return o.NameNodes[o.NumberIn(text, `NameNode nn(\d)`)-1]
 }
 
+// NumberIn returns the number that the first group of a regular expression matches in text.
 func (o *Operator) NumberIn(text, expression string) int64 {
 	o.T.Helper()
 	match := regexp.MustCompile(expression).FindStringSubmatch(text)
@@ -198,11 +204,14 @@ const (
 )
 
 var (
-	RunbookBlock    = regexp.MustCompile("(?ms)^<!-- run: ([a-z-]+) -->\n```sh\n(.*?)^```$")
+	// RunbookBlock matches a shell block of the manual, and captures its name and commands.
+	RunbookBlock = regexp.MustCompile("(?ms)^<!-- run: ([a-z-]+) -->\n```sh\n(.*?)^```$")
+	// RunbookVariable matches the assignment of a shell variable, and captures its name.
 	RunbookVariable = regexp.MustCompile(`(?m)^(?:export )?([A-Z_]+)=`)
 )
 
 var (
+	// PageOutput matches a sample of status in the manual, and captures its name and text.
 	PageOutput = regexp.MustCompile("(?ms)^<!-- status: ([a-z-]+) -->\n```\n(.*?)^```$")
 	// variableParts matches the parts of the output that vary between runs.
 	variableParts = regexp.MustCompile(`CID-\S+|\S+ at \S+ formatted|[\d.]+`)

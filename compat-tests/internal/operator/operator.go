@@ -71,6 +71,7 @@ func Unstarted(t *testing.T, ctx context.Context, site *hadoop.Site, options had
 	return Of(hacluster.NewPair(t, ctx, site, PrepareSite(t, site, options)))
 }
 
+// Of returns an operator for an existing cluster.
 func Of(p *hacluster.Pair) *Operator {
 	o := &Operator{Pair: p, Page: TroubleshootingPage(p.T), Writer: p.NameNodes[0]}
 	o.installCommands()
@@ -83,6 +84,7 @@ func (o *Operator) Begin(nameNodes hadoop.Properties) {
 	o.Activate(o.Writer)
 }
 
+// StartStandbys is like Begin, but activates no NameNode.
 func (o *Operator) StartStandbys(nameNodes hadoop.Properties) {
 	p, t, ctx := o.Pair, o.T, o.Ctx
 	for _, j := range p.Journals {
@@ -94,12 +96,15 @@ func (o *Operator) StartStandbys(nameNodes hadoop.Properties) {
 	check(t, p.StartNameNodes(ctx))
 }
 
+// TroubleshootingPage returns the text of docs/troubleshooting.md.
 func TroubleshootingPage(t *testing.T) string {
 	return harness.ReadRepositoryFile(t, "docs/troubleshooting.md")
 }
 
+// Standby returns the NameNode that is not the writer.
 func (o *Operator) Standby() *hadoop.NameNode { return o.Other(o.Writer) }
 
+// Other returns the other NameNode of the pair.
 func (o *Operator) Other(n *hadoop.NameNode) *hadoop.NameNode {
 	return o.NameNodes[1-slices.Index(o.NameNodes[:], n)]
 }
@@ -146,6 +151,7 @@ func (o *Operator) AwaitAll() {
 	nodeset.Set{T: o.T, Ctx: o.Ctx, Nodes: o.Journals}.AwaitWritten(must(o.Writer.LastTxID())(o.T), nodeset.NodeA, nodeset.NodeB, nodeset.NodeC)
 }
 
+// RequireAllEdits checks that the writer has every acknowledged edit.
 func (o *Operator) RequireAllEdits() {
 	o.T.Helper()
 	hacluster.RequirePaths(o.T, o.Ctx, o.Writer, o.Acknowledged)
@@ -213,6 +219,7 @@ func joinSteps(status string) string {
 	return strings.TrimSuffix(status, "\n")
 }
 
+// NextSteps matches a group of steps in the output of status, and captures its hosts and commands.
 var NextSteps = regexp.MustCompile(`(?m)^  next(?:, on (.*))?:\n((?:      .*\n)+)`)
 
 // FollowAdvice recovers the cluster as Troubleshooting says, and checks the result.
@@ -260,6 +267,7 @@ func (o *Operator) Repair() {
 }
 
 var (
+	// QuestionLine matches a question in the output of status, and captures its text and its section of the manual.
 	QuestionLine = regexp.MustCompile(`(?m)^  decide: (.*) See (\S+)$`)
 	notFormatted = regexp.MustCompile(`NameNode is not formatted|storage directory does not exist or is not accessible|VERSION \(Permission denied\)`)
 	printedFix   = regexp.MustCompile(`run '(chown .*)' as root`)
@@ -324,6 +332,7 @@ func (o *Operator) machines(on string) (all []string) {
 	return all
 }
 
+// StopIfRunning stops a NameNode, unless it has exited or was never started.
 func StopIfRunning(n *hadoop.NameNode) {
 	if harness.IsRunning(n.Process) {
 		_ = n.Stop() // A NameNode without a quorum may exit with an error.
@@ -332,11 +341,13 @@ func StopIfRunning(n *hadoop.NameNode) {
 
 var errorLine = regexp.MustCompile(`(?m)^.*(?:FATAL|ERROR|Exception: ).*$`)
 
+// LastErrors returns the last errors in a NameNode's log.
 func LastErrors(n *hadoop.NameNode) string {
 	lines := errorLine.FindAllString(n.FullLog(), -1)
 	return strings.Join(lines[max(len(lines)-4, 0):], "\n")
 }
 
+// RequireShown checks that one of the pasted commands has printed the text.
 func (o *Operator) RequireShown(text string) {
 	o.T.Helper()
 	if !strings.Contains(o.shown, text) {

@@ -14,16 +14,19 @@ import (
 	"gojn/internal/admin/remedy"
 )
 
+// KillNameNodes kills both NameNodes with SIGKILL.
 func (o *Operator) KillNameNodes() {
 	for _, n := range o.NameNodes {
 		n.Kill()
 	}
 }
 
+// LoseDisks restarts the nodes without their journal.
 func (o *Operator) LoseDisks(nodes ...*hadoop.JournalNode) {
 	o.WhileStopped(nodes, func(current string) { check(o.T, os.RemoveAll(filepath.Dir(current))) })
 }
 
+// TakeSnapshot copies the nodes' journal for RevertToSnapshot.
 func (o *Operator) TakeSnapshot(nodes []*hadoop.JournalNode) {
 	for _, j := range nodes {
 		harness.Exec(o.T, "cp", "-a", j.Current(hadoop.JournalID), j.Edits+".snapshot")
@@ -38,6 +41,7 @@ func (o *Operator) RevertToSnapshot(nodes []*hadoop.JournalNode) {
 	})
 }
 
+// FailOverAndWork makes the standby the writer, and writes edits to it.
 func (o *Operator) FailOverAndWork() {
 	check(o.T, o.Writer.TransitionTo(o.Ctx, "Standby"))
 	o.Activate(o.Standby())
@@ -67,6 +71,7 @@ func (o *Operator) RunAdviceOnce(text string) {
 	o.PasteSteps(output)
 }
 
+// RequireAsked checks that status has referred the operator to the section.
 func (o *Operator) RequireAsked(section remedy.Section) {
 	o.T.Helper()
 	if !slices.Contains(o.Asked, string(section)) {
@@ -82,6 +87,7 @@ func (o *Operator) FormatOnStandby() {
 	o.RequireWriterAborts()
 }
 
+// RequireWriterAborts checks that the writer aborts at its next edits, and returns it.
 func (o *Operator) RequireWriterAborts() *hadoop.NameNode {
 	o.T.Helper()
 	if o.Write(3) == nil {
@@ -91,6 +97,7 @@ func (o *Operator) RequireWriterAborts() *hadoop.NameNode {
 	return o.Writer
 }
 
+// RequireFailoverFails checks that the standby cannot become active. It kills and returns the standby.
 func (o *Operator) RequireFailoverFails() *hadoop.NameNode {
 	o.T.Helper()
 	n := o.Standby()
@@ -103,6 +110,7 @@ func (o *Operator) RequireFailoverFails() *hadoop.NameNode {
 	return n
 }
 
+// WhileStopped kills the nodes, calls change with the current/ directory of each, and starts them again.
 func (o *Operator) WhileStopped(nodes []*hadoop.JournalNode, change func(current string)) {
 	o.T.Helper()
 	for _, j := range nodes {
@@ -126,7 +134,7 @@ const (
 
 // OverlapOnJava makes Java JournalNodes lose an edit by accepting overlapping segments. It returns the path that the
 // lost edit created and the file name of the older segment.
-func OverlapOnJava(t *testing.T, ctx context.Context, site *hadoop.Site) (m *filteredPair, lost, older string) {
+func OverlapOnJava(t *testing.T, ctx context.Context, site *hadoop.Site) (m *FilteredPair, lost, older string) {
 	m = NewFilteredPair(t, ctx, site, hadoop.Java)
 	m.HideLastBatch()
 	m.Activate(m.Standby())
@@ -192,12 +200,14 @@ func (o *Operator) RollForStandby() {
 	check(o.T, o.Standby().WaitTxID(o.Ctx, must(o.Writer.LastTxID())(o.T)-1, time.Minute))
 }
 
+// Activate makes n the writer directly, without the manual or a ZKFC.
 func (o *Operator) Activate(n *hadoop.NameNode) {
 	o.T.Helper()
 	check(o.T, n.TransitionTo(o.Ctx, "Active"))
 	o.Writer = n
 }
 
+// SaveNamespace makes n write an fsimage directly, without the manual.
 func (o *Operator) SaveNamespace(n *hadoop.NameNode) {
 	o.T.Helper()
 	check(o.T, n.SetSafeMode(o.Ctx, true))

@@ -93,6 +93,7 @@ func (o *Operator) FollowRestore(steps []backup.Step) {
 	check(o.T, standby.WaitState(o.Ctx, "standby"))
 }
 
+// MachinesOfStep returns the machines on which a step of a restore must run.
 func (o *Operator) MachinesOfStep(step backup.Step, all []backup.Step) (machines []string) {
 	switch step.Where {
 	case "each DataNode":

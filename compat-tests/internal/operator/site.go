@@ -42,6 +42,7 @@ func OnSites(t *testing.T, on harness.Releases, s harness.Scenario) {
 	})
 }
 
+// IsProduction reports whether this is the site with Kerberos and ZKFCs that OnSites adds.
 func IsProduction(site *hadoop.Site) bool { return site.Realm != nil }
 
 // PrepareSite separates the daemons' user from the operator, and returns the options with those that the site needs.
@@ -100,6 +101,7 @@ func (o *Operator) startController(n *hadoop.NameNode) error {
 	return nil
 }
 
+// StopController kills a NameNode's ZKFC, if that is running.
 func (o *Operator) StopController(n *hadoop.NameNode) {
 	if zkfc := o.Controllers[slices.Index(o.AllNameNodes(), n)]; harness.IsRunning(zkfc) {
 		zkfc.Kill()
@@ -152,6 +154,7 @@ func (o *Operator) RequireSuccess() {
 	o.incident = incident{}
 }
 
+// RequireOwners checks that the daemons' user owns all files in their directories.
 func (o *Operator) RequireOwners() {
 	o.T.Helper()
 	var dirs []string
@@ -179,6 +182,7 @@ func Run(t *testing.T, on harness.Releases, properties hadoop.Properties, scenar
 	})
 }
 
+// Working returns the operator of a running cluster that has a finalized and an open segment.
 func Working(t *testing.T, ctx context.Context, site *hadoop.Site, properties hadoop.Properties) *Operator {
 	o := Unstarted(t, ctx, site, hadoop.ClusterOptions{NameNodes: KeepEdits.With(properties)})
 	o.Begin(nil)

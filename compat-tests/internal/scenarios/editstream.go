@@ -43,6 +43,7 @@ func newStream(t *testing.T, ctx context.Context, site *hadoop.Site) *Stream {
 	return s
 }
 
+// Do sends commands to the Java writer, and fails the test if one fails.
 func (s *Stream) Do(commands ...string) {
 	s.T.Helper()
 	for _, command := range commands {
@@ -62,6 +63,7 @@ func (s *Stream) mustFail(command string) {
 	}
 }
 
+// Write writes n transactions.
 func (s *Stream) Write(n int) {
 	s.T.Helper()
 	s.Do(fmt.Sprintf("write %d", n))

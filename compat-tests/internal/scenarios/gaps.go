@@ -62,8 +62,10 @@ func NewSyncCluster(t *testing.T, ctx context.Context, site *hadoop.Site, more h
 	return s
 }
 
+// LaggingNode returns the node that misses segments.
 func (s *SyncCluster) LaggingNode() *hadoop.JournalNode { return s.Nodes[len(s.Nodes)-1] }
 
+// Do sends a command to the Java writer, and returns its response.
 func (s *SyncCluster) Do(format string, args ...any) string {
 	s.T.Helper()
 	return must(s.writer.Do(s.Ctx, fmt.Sprintf(format, args...)))(s.T)
@@ -90,6 +92,7 @@ func (s *SyncCluster) Write(n int, keep bool) {
 	}
 }
 
+// Halt stops the writer.
 func (s *SyncCluster) Halt() {
 	s.T.Helper()
 	if state := s.Do("halt w1"); state != "halted" {

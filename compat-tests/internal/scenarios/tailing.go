@@ -10,6 +10,7 @@ import (
 	"gojn/compat-tests/internal/hacluster"
 )
 
+// InProgressTailing checks that a standby tails the open segment over HTTP if the nodes have no edits cache.
 func InProgressTailing(t *testing.T, ctx context.Context, site *hadoop.Site) {
 	p := hacluster.NewPair(t, ctx, site, hadoop.ClusterOptions{NameNodes: hadoop.Properties{
 		"dfs.ha.tail-edits.in-progress":        "true",

@@ -31,6 +31,7 @@ func New(t *testing.T, kind string) *Disk {
 	return NewOfSize(t, kind, smallDiskSize)
 }
 
+// NewOfSize mounts a tmpfs or ext4 of a size such as 128m. It skips the test without root.
 func NewOfSize(t *testing.T, kind, size string) *Disk {
 	t.Helper()
 	if os.Geteuid() != 0 {
