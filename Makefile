@@ -178,7 +178,7 @@ verify-generate: ## fail if make generate changes a file
 	  changed=$$(diff <(echo "$$before") <(sums)) || { echo "make generate changes files:"; echo "$$changed"; exit 1; }
 
 picture: hadoop-tools ## update the README's screenshot of the web UI (5 min; JDK 17, Maven, Chromium)
-	COMPAT=required COMPAT_LONG=1 go test ./compat-tests -run '^TestReadme$$' -count 1 -readme.picture '$(CURDIR)/docs/page.png'
+	COMPAT=required COMPAT_LONG=1 go test ./compat-tests -run '^TestStatus_AsInReadme$$' -count 1 -readme.picture '$(CURDIR)/docs/page.png'
 
 tidy-check: ## fail if go.mod is not tidy
 	go mod tidy -diff

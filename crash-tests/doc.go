@@ -19,7 +19,7 @@
 //   - powercut_test.go, fault_test.go and hang_test.go inject a power cut, an error or a hang at each disk operation.
 //   - history_test.go runs random sequences of calls and crashes.
 //   - eachsync_test.go skips each sync in turn to show that it is needed.
-//   - anyorder_test.go tries every subset of the unsynced changes of a purge, a discard and a rollback.
-//   - intake_test.go covers segment files that an operator adds manually.
+//   - removals_test.go tries every subset of the unsynced changes of a purge, a discard and a rollback.
+//   - addedsegments_test.go covers segment files that an operator adds manually.
 //   - javasyncs_test.go shows that the simulation detects what the Java JournalNode can lose.
 package crashtests

@@ -8,20 +8,20 @@ cd "$(dirname "$0")/.."
 # so each test is in exactly one part. Add any new part to LONG_HADOOP in the Makefile.
 part_of() {
   case $1 in
-    TestWiped_JavaLosesEdits | TestWiped_NodeDoesNotVote | TestQuorumDamage_NameNodeAfterWrongBit | TestQuorumDamage_DisksFilledByRolls | \
-      TestTroubleshooting | TestReadme | TestHA_ByHand | TestHA_RollingReplacement | TestSwap_InPlace | \
+    TestWiped_JavaLosesEdits | TestWiped_NodeDoesNotVote | TestCorruption_NameNodeAfterFlippedBit | TestCorruption_DisksFilledByRolls | \
+      TestTroubleshooting | TestStatus_AsInReadme | TestManualFailover | TestRollingReplacement | TestSwap_InPlace | \
       TestContinuity_LastBatchUnread | TestPurgeAfterRestart) echo claims ;;
-    TestRealLife) echo life ;;
+    TestEndurance) echo life ;;
     TestLimits_*) echo limits ;;
     TestDisks_*) echo disks ;;
-    TestHA_MixedQuorum) echo mixed ;;
-    TestHA_MixedMinority) echo minority ;;
+    TestMixedQuorum_GojnMajority) echo mixed ;;
+    TestMixedQuorum_JavaMajority) echo minority ;;
     *Upgrade*) echo upgrade ;;
-    TestHA_MoreNodes* | TestHA_FewerNodes | TestHA_MovedNode | *RollingReplacement | TestSwap_*) echo swap ;;
+    TestAddNodes_OneToThree* | TestRemoveNodes | TestMoveNode | *RollingReplacement | TestSwap_*) echo swap ;;
     *Secure* | TestHTTPS_*) echo secure ;;
     TestAdvice_*) echo advice ;;
     TestContinuity_*) echo continuity ;;
-    TestTroubleshooting* | TestStatus_* | TestFsck_* | TestHA_Promised* | TestHA_GapInEditLog) echo outage ;;
+    TestTroubleshooting* | TestStatus_* | TestFsck_* | TestHA_Promised* | TestRequestForPurgedEdits) echo outage ;;
     TestBackup_* | TestRestore_*) echo backup ;;
     TestTail_MixedQuorum) echo tail-mixed ;;
     *Tail*) echo tail ;;

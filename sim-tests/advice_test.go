@@ -33,12 +33,12 @@ const (
 	ruleNoFalseLoss    = "status speaks of lost edits only if some may be"
 )
 
-// errLossReported ends a night when the remedy requires a NameNode's directory or the operator's decision to give up edits.
+// errLossReported ends an outage when the remedy requires a NameNode's directory or the operator's decision to give up edits.
 var errLossReported = errors.New("the operator is told of lost edits")
 
 // followAdvice runs the commands that status recommends and answers its questions until the active NameNode can rely on
 // every node. It then confirms the recovery with a write and a roll.
-func (o *night) followAdvice() string {
+func (o *outage) followAdvice() string {
 	var s status.Status
 	for round := 0; round < 8+2*o.size && !o.failed(); round++ {
 		var err error
@@ -52,7 +52,7 @@ func (o *night) followAdvice() string {
 		if a := o.newestWriter(); len(s.Causes) == 0 && s.Dependable() == o.size && a != nil {
 			if o.finishOn(a.nameNode.id, history.Write) == done && o.finishOn(a.nameNode.id, history.Roll) == done {
 				o.checkFiles()
-				o.count("night: ends with an active NameNode")
+				o.count("outage: ends with an active NameNode")
 				return done
 			}
 		}
@@ -61,7 +61,7 @@ func (o *night) followAdvice() string {
 			err = o.answerQuestion(s)
 		}
 		if errors.Is(err, errLossReported) {
-			if o.count("night: ends with lost edits"); !o.mayHaveLostEdits() {
+			if o.count("outage: ends with lost edits"); !o.mayHaveLostEdits() {
 				o.fail(ruleNoFalseLoss, "%q, next %v", s.Causes, s.Lines())
 			}
 			return err.Error()
@@ -77,7 +77,7 @@ func (o *night) followAdvice() string {
 }
 
 // mayHaveLostEdits reports whether some transaction has no intact copy, or the nodes cannot rule that out.
-func (o *night) mayHaveLostEdits() bool {
+func (o *outage) mayHaveLostEdits() bool {
 	return o.firstLost() > 0 || o.hasSegmentGap() || !o.undamaged() ||
 		!slices.ContainsFunc(o.nodes[:o.size], func(n *node) bool { return n.contents().Writer > 0 })
 }
@@ -85,7 +85,7 @@ func (o *night) mayHaveLostEdits() bool {
 // hasSegmentGap reports whether there is a gap between segments that no node has a finalized copy for. The status
 // command cannot know that no NameNode needs the missing edits. An in-progress copy does not fill a gap, because its
 // node missed the recovery, which may have chosen other edits.
-func (o *night) hasSegmentGap() bool {
+func (o *outage) hasSegmentGap() bool {
 	ends := map[storage.TxID]bool{}
 	var firsts []storage.TxID
 	for _, n := range o.nodes[:o.size] {
@@ -98,7 +98,7 @@ func (o *night) hasSegmentGap() bool {
 
 // firstLost returns the first decided txid after the fsimage that has no intact copy on any node, or 0 if there is
 // none.
-func (o *night) firstLost() int64 {
+func (o *outage) firstLost() int64 {
 	log, good := o.ledger.before(math.MaxInt64), map[int64][][]byte{}
 	for _, n := range o.nodes[:o.size] {
 		for txid, frames := range n.goodFrames() {
@@ -126,7 +126,7 @@ func hostsIn(text string) []int {
 }
 
 // executeAll executes the steps. Consecutive steps for the same set of hosts run as a group, on one host at a time.
-func (o *night) executeAll(steps []remedy.Step) error {
+func (o *outage) executeAll(steps []remedy.Step) error {
 	for len(steps) > 0 {
 		count := 1
 		for count < len(steps) && steps[count].On == steps[0].On {
@@ -145,7 +145,7 @@ func (o *night) executeAll(steps []remedy.Step) error {
 	return nil
 }
 
-func (o *night) executeOn(host int, step remedy.Step) error {
+func (o *outage) executeOn(host int, step remedy.Step) error {
 	if gate, rest, found := strings.Cut(step.Command, " && "); found && strings.HasPrefix(gate, "journalnode safe-to-restart") {
 		if err := o.awaitSafe(o.nodes[host]); err != nil {
 			return err
@@ -156,7 +156,7 @@ func (o *night) executeOn(host int, step remedy.Step) error {
 		step.Command = command
 	}
 	words := strings.Fields(step.Command)
-	o.count("night: types " + strings.Join(slices.DeleteFunc(slices.Clone(words), regexp.MustCompile(`\d|'`).MatchString), " "))
+	o.count("outage: types " + strings.Join(slices.DeleteFunc(slices.Clone(words), regexp.MustCompile(`\d|'`).MatchString), " "))
 	is := func(prefix string) bool { return strings.HasPrefix(step.Command, prefix) }
 	last := words[len(words)-1]
 	switch {
@@ -203,7 +203,7 @@ func (o *night) executeOn(host int, step remedy.Step) error {
 }
 
 // saveNamespace writes the fsimage, which all simulated NameNodes share.
-func (o *night) saveNamespace(n *nameNode) error {
+func (o *outage) saveNamespace(n *nameNode) error {
 	if n.active() == nil {
 		o.ledger.takeImage(n.applied)
 		return nil
@@ -216,7 +216,7 @@ func (o *night) saveNamespace(n *nameNode) error {
 }
 
 // awaitSafe simulates safe-to-restart --wait --roll for n, rolling the log at most once.
-func (o *night) awaitSafe(n *node) error {
+func (o *outage) awaitSafe(n *node) error {
 	for rolled := false; ; rolled = true {
 		s, err := o.status(true)
 		if err != nil {
@@ -234,7 +234,7 @@ func (o *night) awaitSafe(n *node) error {
 }
 
 // isNeededForQuorum reports whether stopping n would cost the active NameNode its majority.
-func (o *night) isNeededForQuorum(n *node) bool {
+func (o *outage) isNeededForQuorum(n *node) bool {
 	a, healthy := o.newestWriter(), o.healthyNodes(history.Step{})
 	if a == nil || o.servingNodes(a, &healthy) != history.Majority(o.size) || healthy[n.id] == nil {
 		return false
@@ -244,7 +244,7 @@ func (o *night) isNeededForQuorum(n *node) bool {
 	})
 }
 
-func (o *night) executeOnNode(n *node, step remedy.Step) error {
+func (o *outage) executeOnNode(n *node, step remedy.Step) error {
 	is := func(prefix string) bool { return strings.HasPrefix(step.Command, prefix) }
 	mem, acceptLoss := n.disk.content(), strings.Contains(step.Command, "--accept-loss")
 	switch words := strings.Fields(step.Command); {
@@ -305,7 +305,7 @@ var reportedLoss = regexp.MustCompile(`end at txid (\d+), and later edits`)
 
 // acceptLossAndAllowVote checks that the edits that the question describes as lost really are lost, removes them from
 // the ledger, and runs allow-vote on n. It stops the node for the command because simulated nodes have no local socket.
-func (o *night) acceptLossAndAllowVote(n *node, question string, acceptLoss bool) error {
+func (o *outage) acceptLossAndAllowVote(n *node, question string, acceptLoss bool) error {
 	found := reportedLoss.FindStringSubmatch(question)
 	if found == nil {
 		return errors.New("it does not say what is lost")
@@ -322,7 +322,7 @@ func (o *night) acceptLossAndAllowVote(n *node, question string, acceptLoss bool
 		o.killNameNodes()
 		o.ledger.replace(o.ledger.before(last + 1))
 		o.standby = [history.NameNodes]bool{}
-		o.count("night: edits are given up")
+		o.count("outage: edits are given up")
 	}
 	if acceptLoss { // All nodes may have forgotten the earlier epochs.
 		clear(o.ledger.writers)
@@ -340,7 +340,7 @@ func (o *night) acceptLossAndAllowVote(n *node, question string, acceptLoss bool
 
 // status runs the status command. If nameNodes is set, the command's configuration lists the NameNodes, so that it
 // queries them too.
-func (o *night) status(nameNodes bool) (status.Status, error) {
+func (o *outage) status(nameNodes bool) (status.Status, error) {
 	conf := o.conf(operatorHost)
 	if o.stopWebServers(); nameNodes {
 		define := func(key, value string) { conf.Defines = append(conf.Defines, hadoopconf.KV{Key: key, Value: value}) }
@@ -370,7 +370,7 @@ func (o *night) status(nameNodes bool) (status.Status, error) {
 }
 
 // serveState opens a NameNode's ports and serves the parts of /jmx that status queries.
-func (o *night) serveState(n *nameNode, state string) {
+func (o *outage) serveState(n *nameNode, state string) {
 	p := &process{net: o.net, host: history.MaxNodes + n.id}
 	o.webProcesses = append(o.webProcesses, p)
 	_, _ = p.listen("tcp", address(p.host, 8020).String()) // the addresses are valid
@@ -385,7 +385,7 @@ func (o *night) serveState(n *nameNode, state string) {
 	o.tasks.Go(func() { _ = server.Serve(l) })
 }
 
-func (o *night) stopWebServers() {
+func (o *outage) stopWebServers() {
 	for i, p := range o.webProcesses {
 		p.kill()
 		_ = o.servers[i].Close()

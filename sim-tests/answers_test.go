@@ -17,10 +17,10 @@ import (
 
 // answerQuestion acts on the question that status asks, following the section of the manual that the question refers
 // to. It returns errLossReported if the procedure needs a NameNode's directory, which the simulated NameNodes lack.
-func (o *night) answerQuestion(s status.Status) error {
+func (o *outage) answerQuestion(s status.Status) error {
 	question := s.Question.Text
 	o.trace(" the operator decides: %s", s.Question)
-	o.count("night: answers " + string(s.Question.Section))
+	o.count("outage: answers " + string(s.Question.Section))
 	switch s.Question.Section {
 	case remedy.StopNode:
 		return o.controlNameNodes("stop")
@@ -68,17 +68,17 @@ func (o *night) answerQuestion(s status.Status) error {
 	return errors.New("the operator cannot answer that")
 }
 
-func (o *night) controlNameNodes(verb string) error {
+func (o *outage) controlNameNodes(verb string) error {
 	return o.executeOn(operatorHost, remedy.Step{Command: "systemctl " + verb + " hadoop-hdfs-namenode"})
 }
 
-func (o *night) restartAndActivate() error {
+func (o *outage) restartAndActivate() error {
 	activate := fmt.Sprint("hdfs haadmin -transitionToActive nn", 1+o.random.IntN(history.NameNodes))
 	return errors.Join(o.controlNameNodes("restart"), o.executeOn(operatorHost, remedy.Step{Command: activate}))
 }
 
 // withNodesStopped stops each node that the text names, runs the command unless it is empty, and starts the node.
-func (o *night) withNodesStopped(text, command string) error {
+func (o *outage) withNodesStopped(text, command string) error {
 	steps := []remedy.Step{{On: text, Command: "systemctl stop " + fault.Unit}}
 	if command != "" {
 		steps = append(steps, remedy.Step{On: text, Command: command})
@@ -87,7 +87,7 @@ func (o *night) withNodesStopped(text, command string) error {
 }
 
 // undoOnOneNode runs undo-format on one node that still needs it, preferring a node that can vote after the undo.
-func (o *night) undoOnOneNode(s status.Status) error {
+func (o *outage) undoOnOneNode(s status.Status) error {
 	plan := s.Findings[0].Undo
 	command := "journalnode undo-format"
 	if plan.DiscardsEdits {

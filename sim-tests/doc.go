@@ -14,18 +14,17 @@
 //	operator, undo     documented procedures: upgrades, formats, undo-format, joining and adding nodes
 //	mistakes           operator mistakes, and removing nodes
 //	fsck               fsck --repair
-//	tool, backup,      the commands that read the open segment
+//	commands, backup,  the commands that read the open segment
 //	follower
 //	ledger             safety checks
 //	progress           liveness checks during faults
-//	settle             liveness checks after the faults stop
-//	probe              the accuracy of /in-quorum and safe-to-restart
-//	night, advice,     an on-call operator who follows the advice of the status command
+//	afterfaults        liveness checks after the faults stop
+//	inquorum           the accuracy of /in-quorum and safe-to-restart
+//	outage, advice,    an on-call operator who follows the advice of the status command
 //	answers
-//	found,             regression histories for bugs that the simulation has found
-//	followerfound
-//	planted, faults    deliberate bugs that the simulation must detect
-//	sequel             scripted scenarios for rules that random histories do not exercise
+//	regressions*       histories for bugs that the simulation has found
+//	planted*           deliberate bugs that the simulation must detect
+//	scripted           fixed scenarios for rules that random histories do not exercise
 //	replay             running histories on behalf of compat-tests/judge
 //	smallworlds/       an exhaustive search of short histories
 package simtests

@@ -76,7 +76,7 @@ func TestHistories(t *testing.T) {
 		return *keepGoing && failures < 50
 	})
 	t.Log(total.text(time.Since(began)))
-	if !t.Failed() && *only == "" && *firstSeed < firstNight {
+	if !t.Failed() && *only == "" && *firstSeed < firstOutageSeed {
 		total.checkReached(t)
 	}
 }

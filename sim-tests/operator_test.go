@@ -82,10 +82,10 @@ func (w *world) administer(s history.Step) string {
 	w.replaced++
 	n, p := w.nameNodes[s.NameNode], w.newPlan(s)
 	n.writer, n.applied = n.newWriter(), 0 // A new process has not read any edits.
-	rivals := w.activations
+	activations := w.activations
 	outcome := w.launchStep(n, n.writer, func(a *writer) error {
 		if s.Kind == history.Upgrade {
-			return a.activate(p, func() error { return w.upgrade(a, p, rivals) })
+			return a.activate(p, func() error { return w.upgrade(a, p, activations) })
 		}
 		defer a.end()
 		switch s.Kind {
@@ -137,7 +137,7 @@ func (w *world) finishAdministration() bool {
 	return w.unfinished == nil
 }
 
-func (w *world) upgrade(a *writer, p *plan, rivals int) error {
+func (w *world) upgrade(a *writer, p *plan, activations int) error {
 	if err := callAll(a, p, history.PreUpgrade, &pb.DoPreUpgradeRequestProto{Jid: journalID}, &pb.DoPreUpgradeResponseProto{}); err != nil {
 		return err
 	}
@@ -147,7 +147,7 @@ func (w *world) upgrade(a *writer, p *plan, rivals int) error {
 	log := w.ledger.before(math.MaxInt64)
 	err := callAll(a, p, history.DoUpgrade, &pb.DoUpgradeRequestProto{Jid: journalID, SInfo: w.namespace().GetStorageInfo()},
 		&pb.DoUpgradeResponseProto{})
-	if w.beforeUpgrade = &log; w.activations != rivals || a.nameNode.isHeld() {
+	if w.beforeUpgrade = &log; w.activations != activations || a.nameNode.isHeld() {
 		w.beforeUpgrade = nil
 	}
 	return err

@@ -27,22 +27,22 @@ const (
 	ruleNeverRed = "a healthy cluster is never red"
 )
 
-// firstNight is the lowest seed whose history ends with badNight instead of settle.
-const firstNight = 1_000_000_000
+// firstOutageSeed is the lowest seed whose history ends with runOutage instead of settle.
+const firstOutageSeed = 1_000_000_000
 
-var nights = flag.Int("sim.nights", 120, "how many seeds TestNights runs")
+var outages = flag.Int("sim.outages", 120, "how many seeds TestOutagesWithOperator runs")
 
-// TestNights: after a history and further faults, all reports about a node agree. An operator who runs the commands
+// TestOutagesWithOperator: after a history and further faults, all reports about a node agree. An operator who runs the commands
 // that status recommends, and answers its questions according to the manual, either gets an active NameNode or learns
 // which edits are lost. No recommended command refuses to run, and a healthy cluster never raises an alarm, even during
 // a failover.
-func TestNights(t *testing.T) {
+func TestOutagesWithOperator(t *testing.T) {
 	self, err := os.Executable()
 	if err != nil {
 		t.Fatal(err)
 	}
 	began, total := time.Now(), newReport()
-	runSeeds(t.Context(), self, firstNight+*firstSeed, *nights, func(f seedResult) bool {
+	runSeeds(t.Context(), self, firstOutageSeed+*firstSeed, *outages, func(f seedResult) bool {
 		if total.add(f); f.Rule != "" {
 			t.Errorf("-run TestHistories -sim.trace -sim.seed=%d: %s: %s", f.Seed, f.Rule, f.Why)
 		}
@@ -50,15 +50,15 @@ func TestNights(t *testing.T) {
 	})
 	t.Log(total.text(time.Since(began)))
 	for _, h := range incidents {
-		if total.counts["night: "+h.name] == 0 && !t.Failed() && *nights >= 100 {
+		if total.counts["outage: "+h.name] == 0 && !t.Failed() && *outages >= 100 {
 			t.Errorf("never reached: %s", h.name)
 		}
 	}
 }
 
-// A night simulates an on-call operator who must restore the cluster at the end of a history without knowing what has
+// An outage simulates an on-call operator who must restore the cluster at the end of a history without knowing what has
 // happened.
-type night struct {
+type outage struct {
 	*repairOperator
 	// standby marks the NameNodes that are running but not active.
 	standby      [history.NameNodes]bool
@@ -66,30 +66,30 @@ type night struct {
 	servers      []*http.Server
 }
 
-// incidents lists the incidents that a night inflicts on a healthy cluster. They go beyond the faults of a history:
+// incidents lists the incidents that an outage inflicts on a healthy cluster. They go beyond the faults of a history:
 // some need an operator, and some lose edits.
 var incidents = []struct {
 	name string
-	do   func(*night, *node)
+	do   func(*outage, *node)
 }{
-	{"a node is killed", func(_ *night, n *node) { n.crash(history.Kill) }},
-	{"a disk is full", func(_ *night, n *node) { n.disk.fill(1) }},
-	{"a disk hangs", func(_ *night, n *node) { n.disk.withLock(func() { n.disk.hangs = true }) }},
-	{"a disk is lost", func(_ *night, n *node) { n.loseDisk(); n.start() }},
-	{"a directory is emptied", func(o *night, n *node) { o.emptyJournalDir(n) }},
-	{"a small file is damaged", func(o *night, n *node) {
+	{"a node is killed", func(_ *outage, n *node) { n.crash(history.Kill) }},
+	{"a disk is full", func(_ *outage, n *node) { n.disk.fill(1) }},
+	{"a disk hangs", func(_ *outage, n *node) { n.disk.withLock(func() { n.disk.hangs = true }) }},
+	{"a disk is lost", func(_ *outage, n *node) { n.loseDisk(); n.start() }},
+	{"a directory is emptied", func(o *outage, n *node) { o.emptyJournalDir(n) }},
+	{"a small file is damaged", func(o *outage, n *node) {
 		n.crash(history.Stop)
 		o.corruptMetadata(n, o.promiseIsRecoverable(n))
 		n.start()
 	}},
-	{"a promise is too high", func(_ *night, n *node) {
+	{"a promise is too high", func(_ *outage, n *node) {
 		if n.crash(history.Stop); n.retainsState() {
 			n.put("last-promised-epoch", fmt.Appendln(nil, n.promised()+1000))
 		}
 		n.start()
 	}},
-	{"a node is left behind", func(o *night, n *node) { o.leaveBehind(n) }},
-	{"all disks are replaced in turn", func(o *night, _ *node) {
+	{"a node is left behind", func(o *outage, n *node) { o.leaveBehind(n) }},
+	{"all disks are replaced in turn", func(o *outage, _ *node) {
 		for _, n := range o.nodes[:o.size] {
 			version := n.disk.read("VERSION") // dfs.journalnode.enable.sync.format would fetch this from a peer.
 			if n.loseDisk(); o.joinByCommand(n) != nil && version != nil && n.disk.content().MkdirAll(currentDir+"paxos", 0o700) == nil {
@@ -99,7 +99,7 @@ var incidents = []struct {
 			time.Sleep(25 * time.Second)
 		}
 	}},
-	{"a format by mistake", func(o *night, _ *node) {
+	{"a format by mistake", func(o *outage, _ *node) {
 		wrong := o.namespace()
 		wrong.StorageInfo.NamespceID = new(1000 + o.random.Uint32N(1<<30))
 		o.formatSome(wrong, o.random)
@@ -108,10 +108,10 @@ var incidents = []struct {
 	}},
 }
 
-// badNight runs the operator's recovery at the end of a history and returns its outcome. About half of the seeds start
+// runOutage runs the operator's recovery at the end of a history and returns its outcome. About half of the seeds start
 // from the state that the history left. The others let the cluster recover and then inflict new incidents.
-func (w *world) badNight(seed uint64) string {
-	o := &night{repairOperator: &repairOperator{world: w, random: rand.New(rand.NewPCG(seed, 3)), reverted: map[*node]bool{}}}
+func (w *world) runOutage(seed uint64) string {
+	o := &outage{repairOperator: &repairOperator{world: w, random: rand.New(rand.NewPCG(seed, 3)), reverted: map[*node]bool{}}}
 	defer o.stopWebServers()
 	if seed%2 == 0 || w.unfinished != nil || w.oneMissedRollback() {
 		if outcome := w.settle(); outcome != done || !o.allHealthy() {
@@ -121,8 +121,8 @@ func (w *world) badNight(seed uint64) string {
 		for i := range 1 + o.random.IntN(3) {
 			h := incidents[o.random.IntN(len(incidents)-min(i, 1))] // A format is never combined with other incidents.
 			n := w.nodes[o.random.IntN(w.size)]
-			w.trace("the night: %s: %s", h.name, history.Host(n.id))
-			w.count("night: " + h.name)
+			w.trace("the outage: %s: %s", h.name, history.Host(n.id))
+			w.count("outage: " + h.name)
 			if n.disk.faults().full { // The incident might need to write to the disk.
 				continue
 			}
@@ -156,7 +156,7 @@ func (w *world) finishOn(nameNode int, kind history.Kind) string {
 	return w.finish(s)
 }
 
-func (o *night) allHealthy() bool {
+func (o *outage) allHealthy() bool {
 	time.Sleep(settleTime)
 	s, err := o.status(false)
 	return err == nil && s.Dependable() == o.size && len(o.corruptions) == 0
@@ -164,7 +164,7 @@ func (o *night) allHealthy() bool {
 
 // checkInQuorumDuringFailover fails over from a NameNode that has died or stepped down, and checks that /in-quorum
 // succeeds on every node throughout.
-func (o *night) checkInQuorumDuringFailover() {
+func (o *outage) checkInQuorumDuringFailover() {
 	over := make(chan struct{})
 	ended := make(chan struct{}, o.size)
 	for id := range o.size {
@@ -193,13 +193,13 @@ func (o *night) checkInQuorumDuringFailover() {
 		<-ended
 	}
 	if outcome == done {
-		o.count("night: a failover is watched")
+		o.count("outage: a failover is watched")
 	}
 }
 
 // checkAgreement checks that each node's /health, /in-quorum, metrics and web page agree with the status command. It
 // runs status without access to the NameNodes, so that status knows no more than the nodes do.
-func (o *night) checkAgreement() {
+func (o *outage) checkAgreement() {
 	s, err := o.status(false)
 	if err != nil {
 		o.fail(ruleAgree, "status: %v", err)
@@ -238,7 +238,7 @@ func (o *night) checkAgreement() {
 			if !inStatus && f.Kind != fault.PromisedMore || !strings.Contains(string(metrics), fmt.Sprintf("kind=%q} 1", f.Kind)) {
 				o.fail(ruleAgree, "%s has the fault %s, which status (%v) or the metrics lack", history.Host(id), f.Kind, seen.Faults)
 			}
-			o.count("night: the reports agree on " + string(f.Kind))
+			o.count("outage: the reports agree on " + string(f.Kind))
 		}
 	}
 }

@@ -55,18 +55,18 @@ var plantedFaults = []plantedFault{
 	{"a promise is not recorded", inWorld("started-again", "g-- --- ---"), []string{
 		srcEpochs, "if err := j.dir.SetPromisedEpoch(«func(e storage.Epoch) storage.Epoch {" +
 			"if FAULT { return max(j.fence.writer, 1) }; return e }(»e«)»); err != nil {"}},
-	{"only newEpoch raises the promise", inWorld("rivals", "g~g g-- g--"), []string{
+	{"only newEpoch raises the promise", inWorld("two-recoveries", "g~g g-- g--"), []string{
 		srcEpochs, "\tif a.raisePromise« && !FAULT» {"}},
 	{"a batch is not synced", inWorld("power-cut", "gg- g-- g--"), []string{
 		srcWrite, "return b.last() > committed« && !FAULT» }"}},
 	{"a recovery does not hear the writer's epoch", inWorld("two-histories", "ggg --- ---"), []string{
 		srcRecovery, "«if FAULT { answer.LastWriter = 0 }\n»\tif !accepted || state != nil && !state.InProgress {"}},
-	{"a recovery does not hear what was accepted", inWorld("rivals", "gg- g-- g--"), []string{
+	{"a recovery does not hear what was accepted", inWorld("two-recoveries", "gg- g-- g--"), []string{
 		srcRecovery, "if !accepted« || FAULT» || state != nil && !state.InProgress {"}},
-	{"a recovery keeps a longer copy", inWorld("rivals", "gg- g-- g--"), []string{
+	{"a recovery keeps a longer copy", inWorld("two-recoveries", "gg- g-- g--"), []string{
 		srcRecovery, "if «FAULT && current.End > accept.End || »current.End == accept.End &&",
 		srcSegments, "if got := scanEnd(scan); got != end« && !(FAULT && got > end)» {"}},
-	{"a segment is finalized at another end than its own", inWorld("rivals", "gg- g-- g--"), []string{
+	{"a segment is finalized at another end than its own", inWorld("two-recoveries", "gg- g-- g--"), []string{
 		srcSegments, "if got := scanEnd(scan); got != end« && !FAULT» {"}},
 	{"the download of a recovery is not synced", inWorld("power-cut", "gg- g-- g--"), []string{
 		"internal/core/storage/draft.go", "w.err = «func() error { if FAULT && w.fs == nil { return nil }; return »w.file.Sync()« }()»\n"}},
@@ -92,11 +92,11 @@ var plantedFaults = []plantedFault{
 	{"a file whose sync has failed is not written again", inWorld("failed-sync", "gg- g-- g--"), []string{
 		"internal/core/storage/durable.go", "func (s *fileStatus) syncFailed() {«\nif FAULT { s.visible.Store(math.MaxInt64); return }»",
 		"internal/core/storage/durable.go", "\tif s != nil« && !FAULT» {\n\t\ts.verified.Store(false)"}},
-	{"a wrong bit ends a segment in progress", inWorld("rivals", "g?- gg- g--"), []string{
+	{"a wrong bit ends a segment in progress", inWorld("two-recoveries", "g?- gg- g--"), []string{
 		srcTrust, "scan.Covers(seg.First); {\n\tcase why != nil« && !FAULT»:"}},
-	{"a last frame with a wrong checksum looks unwritten", inWorld("rivals", "gg? ggg g--"), []string{
+	{"a last frame with a wrong checksum looks unwritten", inWorld("two-recoveries", "gg? ggg g--"), []string{
 		srcTrust, "scan.Garbled = scan.Garbled« && !FAULT» && !j.knowsEnd"}},
-	{"a hole with a good frame after it looks unwritten", inWorld("rivals", "g~g ggg g--"), []string{
+	{"a hole with a good frame after it looks unwritten", inWorld("two-recoveries", "g~g ggg g--"), []string{
 		"storage/editlog/scan.go", "func (s Scan) Covers(first TxID) error {«\nif FAULT && !s.Garbled { return nil }»"}},
 	{"a file may end before what the node has acknowledged", inWorld("lost-end", "gg- gg- g--"), []string{
 		srcTrust, "return known« && !FAULT» && had.last > end"}},
@@ -105,9 +105,9 @@ var plantedFaults = []plantedFault{
 	{"a removed file was never there", inWorld("lost-end", "gg- gg- g--"), []string{
 		srcTrust, "func (j *Journal) mark(first storage.TxID, trust Trust, reason string) {«\nif FAULT && trust == Missing { j.trust.forget(first); " +
 			"_ = j.dir.SetAside(storage.Segment{First: first, InProgress: true, Name: storage.InProgressName(first)}, storage.SuffixEmpty); return }»"}},
-	{"a damaged segment in progress is sent", inWorld("rivals", "g?g ggg g--"), []string{
+	{"a damaged segment in progress is sent", inWorld("two-recoveries", "g?g ggg g--"), []string{
 		"internal/core/journal/read.go", "if reason, bad := s.notOffered(first); bad« && !FAULT» {"}},
-	{"a damaged segment in progress is listed", inWorld("rivals", "g?g ggg g--"), []string{
+	{"a damaged segment in progress is listed", inWorld("two-recoveries", "g?g ggg g--"), []string{
 		srcManifest, "if _, bad := s.notOffered(newest.First); !bad« || FAULT» {"}},
 	{"the scrub finds nothing", bySeed(172), []string{
 		"internal/extension/inspect/scrub.go", "pace); damage != nil« && !FAULT» {"}},
@@ -115,9 +115,9 @@ var plantedFaults = []plantedFault{
 		"internal/core/journal/read.go", "if err == nil && !match.InProgress« && !FAULT» {"}},
 
 	// Who counts in a recovery
-	{"a segment that could not be repaired counts in a recovery", inWorld("rivals", "g?- gg- g--"), []string{
+	{"a segment that could not be repaired counts in a recovery", inWorld("two-recoveries", "g?- gg- g--"), []string{
 		srcRecovery, "if !isBad« || FAULT && state != nil» {\n\t\treturn state, err"}},
-	{"a damaged finalized segment is hidden", inWorld("rivals", "g?g. ggg g--"), []string{
+	{"a damaged finalized segment is hidden", inWorld("two-recoveries", "g?g. ggg g--"), []string{
 		srcTrust, "bad.offered = «!FAULT && »trust != Missing &&"}},
 	{"a damaged download is installed", inWorld("damage", "ggg gg- gg-"), []string{
 		srcDownload, "why := scan.Holds(accept.Start, accept.End)«\nif FAULT { return nil }»\n\tif why != nil && j.add",
@@ -126,7 +126,7 @@ var plantedFaults = []plantedFault{
 		srcDownload, "if why != nil« && !FAULT» && j.add.Repairs != nil"}},
 
 	// Repair
-	{"a segment in progress is not repaired", inWorld("rivals", "g?g ggg g--"), []string{
+	{"a segment in progress is not repaired", inWorld("two-recoveries", "g?g ggg g--"), []string{
 		srcRepair, "r.segment == nil« || FAULT && r.segment.InProgress» {"}},
 	{"a repair is installed over what a recovery has put there meanwhile", inWorld("pause", "g!g gg- g--"), []string{
 		srcRepair, "if «FAULT {\n} else if »!p.journal.IsUntrusted(first) ||",
@@ -169,7 +169,7 @@ var plantedFaults = []plantedFault{
 		srcCut, "restarted := «FAULT && i > 0 && c.writerEpoch(own) > 0 || »c.writerEpoch(own) > 0 &&"}},
 	{"the old file is not kept", inWorld("overwritten", "gg! gg- gg-"), []string{
 		"internal/extension/fetch/replacement.go", "if suffix == \"\"« || FAULT» {"}},
-	{"a batch that is torn on all nodes is not cut", inWorld("rivals", "g~g g~g g--"), []string{
+	{"a batch that is torn on all nodes is not cut", inWorld("two-recoveries", "g~g g~g g--"), []string{
 		srcCut, "«if FAULT { return Cut{Verdict: No} }\n»\treturn Cut{Verdict: Yes, Torn: true,"}},
 	{"a torn batch is cut without a recovery", inWorld("overwritten", "g~g g-- g--"), []string{
 		srcCut, "case epoch == 0« && !FAULT»:",
@@ -184,7 +184,7 @@ var plantedFaults = []plantedFault{
 		srcCut, "return n.Had >= next« && !FAULT» }"}},
 	{"a torn batch is cut although a node can read it", inWorld("java", "g~g gg- g--"), []string{
 		srcCut, "return n.Content != nil« && !FAULT» && n.Content.Has(next) }"}},
-	{"damage is cut as a torn batch", inWorld("rivals", "g?- g?- g--"), []string{
+	{"damage is cut as a torn batch", inWorld("two-recoveries", "g?- g?- g--"), []string{
 		srcCut, "return n.Complete« && !FAULT» && !torn(n) }"}},
 	{"a torn batch is cut beside a wiped node", inWorld("wiped", "ggg g~g g--"), []string{
 		srcCut, "return !n.Votes« && !FAULT» }"}},
@@ -194,9 +194,9 @@ var plantedFaults = []plantedFault{
 		srcCut, "return !n.Complete« && !FAULT» }",
 		srcCut, "return n.Origin == nil« && !FAULT» &&",
 		srcCut, "return n.Had >= next« && !FAULT» }"}},
-	{"a torn batch is cut while a node is silent", inWorld("rivals", "g~g ggg g--"), []string{
+	{"a torn batch is cut while a node is silent", inWorld("two-recoveries", "g~g ggg g--"), []string{
 		srcCut, "if c.Nodes == 0 || len(c.All) < c.Nodes« && !FAULT» {"}},
-	{"a torn batch is cut before all nodes have promised", inWorld("rivals", "g~g g-- g--"), []string{
+	{"a torn batch is cut before all nodes have promised", inWorld("two-recoveries", "g~g g-- g--"), []string{
 		srcCut, "return n.Promised < epoch« && !FAULT» }"}},
 
 	// Segments of other nodes
@@ -261,7 +261,7 @@ var plantedFaults = []plantedFault{
 	// Which writer it accepts
 	{"a wiped node accepts a fenced writer", inWorld("wiped-and-fenced", "--- --- ---"), []string{
 		srcVote, "if !j.dir.Vote().Withheld« || FAULT» || j.env.Peers == nil {\n\t\treturn nil"}},
-	{"a wiped node accepts the recovery of a fenced writer", inWorld("wiped-and-rivals", "gg- g-- g--"), []string{
+	{"a wiped node accepts the recovery of a fenced writer", inWorld("wiped-and-two-recoveries", "gg- g-- g--"), []string{
 		srcVote, "heard := j.askPromises(ctx)«\nif FAULT && op != OpStart { heard = promises{} }»"}},
 	{"a wiped node asks only one of the others", inWorld("wiped-and-fenced", "--- --- ---"), []string{
 		srcWhoVotes, "case voters >= majority« || FAULT && voters > 0»,"}},

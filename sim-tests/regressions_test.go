@@ -22,9 +22,9 @@ func lostFrom(node int, from Call) Mishap {
 	return Mishap{Node: node, Call: from, Fate: Lost, Onward: true}
 }
 
-// TestFoundBugs: histories that once exposed bugs still pass. They are written out so that they do not depend on the
+// TestRegressionHistories: histories that once exposed bugs still pass. They are written out so that they do not depend on the
 // generator.
-func TestFoundBugs(t *testing.T) {
+func TestRegressionHistories(t *testing.T) {
 	three := Site{Nodes: 3, ScrubEvery: 10 * time.Second, StaysDown: -1}
 	tailing, syncing := three, three
 	tailing.Tailing, syncing.SyncEvery = true, 10*time.Second

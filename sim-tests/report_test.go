@@ -37,7 +37,7 @@ func (r *report) text(took time.Duration) string {
 	return strings.Join(lines, "\n")
 }
 
-// checkReached fails the test if a large run never exercised some kind of step, mishap, delay, repair or sequel. The
+// checkReached fails the test if a large run never exercised some kind of step, mishap, delay, repair or script. The
 // seeds would then be passing for the wrong reason.
 func (r *report) checkReached(t *testing.T) {
 	t.Helper()
@@ -57,8 +57,8 @@ func (r *report) checkReached(t *testing.T) {
 		for _, path := range repairPaths {
 			all = append(all, "repair: "+path.name)
 		}
-		for _, s := range sequels {
-			all = append(all, "sequel: "+s.name)
+		for _, s := range scripts {
+			all = append(all, "script: "+s.name)
 		}
 	}
 	for _, what := range all {

@@ -13,118 +13,118 @@ import (
 	"gojn/sim-tests/history"
 )
 
-// The rules that only sequels check.
+// The rules that only scripts check.
 const (
 	ruleCannotAsk = "a wiped node accepts a writer if it can never hear of a promise"
 	ruleAllowVote = "allow-vote gives the vote to a node that each majority needs, with the highest promise"
 	ruleServed    = "a node knows of the damage in a segment that it has sent"
 )
 
-// A sequel is a scripted scenario that runs after a history has ended with three healthy nodes. Sequels cover cases
+// A script is a fixed scenario that runs after a history has ended with three healthy nodes. Scripts cover cases
 // that need more coincidences than random histories produce. The seed determines the preceding history, the
-// configuration, and which nodes play the roles a, b and c. A sequel may leave the cluster unavailable.
-type sequel struct {
+// configuration, and which nodes play the roles a, b and c. A script may leave the cluster unavailable.
+type script struct {
 	*world
 	a, b, c *node
 }
 
-var sequels = []struct {
+var scripts = []struct {
 	name string
-	play func(sequel)
+	play func(script)
 }{
-	{"a node of a clone misses a segment", func(s sequel) { s.divergeFromOrigin(history.StartSegment) }},
-	{"a node of a clone has only a segment's first transaction, and one of the origin is silent", func(s sequel) {
+	{"a node of a clone misses a segment", func(s script) { s.divergeFromOrigin(history.StartSegment) }},
+	{"a node of a clone has only a segment's first transaction, and one of the origin is silent", func(s script) {
 		if s.divergeFromOrigin(history.Journal) {
 			s.origin.nodes[s.b.id].crash(history.Kill)
 			time.Sleep(10 * time.Second)
 		}
 	}},
-	{"a node of a clone has a damaged segment", func(s sequel) {
+	{"a node of a clone has a damaged segment", func(s script) {
 		if s.divergeFromOrigin("") && s.flipBit(s.a, 1) {
 			s.download(s.a, 1)
 		}
 	}},
-	{"a damaged segment is sent", sequel.serveCorruptSegment},
+	{"a damaged segment is sent", script.serveCorruptSegment},
 
-	{"allow-vote while the last copy is down", func(s sequel) { s.allowVoteWithOneCopyLeft(true) }},
-	{"allow-vote before the last copy goes down", func(s sequel) { s.allowVoteWithOneCopyLeft(false) }},
-	{"allow-vote after fsck has taken the vote", sequel.allowVoteAfterRepair},
-	{"allow-vote beside the only node that remembers", sequel.allowVoteInOutage},
+	{"allow-vote while the last copy is down", func(s script) { s.allowVoteWithOneCopyLeft(true) }},
+	{"allow-vote before the last copy goes down", func(s script) { s.allowVoteWithOneCopyLeft(false) }},
+	{"allow-vote after fsck has taken the vote", script.allowVoteAfterRepair},
+	{"allow-vote beside the only node that remembers", script.allowVoteInOutage},
 
-	{"a fenced writer, and the node that knows it is down", func(s sequel) { s.fencedWriter(nil, func() { s.c.crash(history.Kill) }) }},
+	{"a fenced writer, and the node that knows it is down", func(s script) { s.fencedWriter(nil, func() { s.c.crash(history.Kill) }) }},
 	{"a fenced writer, and the node that knows it is wiped too",
-		func(s sequel) { s.fencedWriter(nil, func() { s.replaceDisk(s.c, nil) }) }},
-	{"a fenced writer, and the node that knows it is not formatted", func(s sequel) {
+		func(s script) { s.fencedWriter(nil, func() { s.replaceDisk(s.c, nil) }) }},
+	{"a fenced writer, and the node that knows it is not formatted", func(s script) {
 		s.fencedWriter(nil, func() {
 			s.c.loseDisk()
 			s.c.start()
 		})
 	}},
-	{"a fenced writer, and a wiped node that is not on its list", func(s sequel) { s.fencedWriter([]int{s.b.id, s.c.id}, func() {}) }},
-	{"a wiped node has no list", func(s sequel) { s.wipeWithUnusableList([]int{}) }},
-	{"a wiped node has a list of other nodes", func(s sequel) {
+	{"a fenced writer, and a wiped node that is not on its list", func(s script) { s.fencedWriter([]int{s.b.id, s.c.id}, func() {}) }},
+	{"a wiped node has no list", func(s script) { s.wipeWithUnusableList([]int{}) }},
+	{"a wiped node has a list of other nodes", func(s script) {
 		s.nodes[3].start()
 		s.nodes[4].start()
 		s.wipeWithUnusableList([]int{3, 4})
 	}},
 
-	{"a later directory with a newer segment is copied in", sequel.copyInNewerSegment},
-	{"a later directory with another writer's epoch is copied in", sequel.copyInEpochs},
+	{"a later directory with a newer segment is copied in", script.copyInNewerSegment},
+	{"a later directory with another writer's epoch is copied in", script.copyInEpochs},
 
-	{"a follower meets a copy with other bytes", sequel.followConflictingCopy},
-	{"a follower's segment is written again", func(s sequel) { s.followRewritten(history.Write) }},
-	{"a follower's segment is written again and finalized", func(s sequel) { s.followRewritten(history.Roll) }},
-	{"a follower downloads between two writers", sequel.followBetweenWriters},
+	{"a follower meets a copy with other bytes", script.followConflictingCopy},
+	{"a follower's segment is written again", func(s script) { s.followRewritten(history.Write) }},
+	{"a follower's segment is written again and finalized", func(s script) { s.followRewritten(history.Roll) }},
+	{"a follower downloads between two writers", script.followBetweenWriters},
 
-	{"fsck meets damage in each copy of the last batch", sequel.repairCorruptLastBatch},
-	{"a fenced writer, and a wiped node that is not on its list, of which a node is down", func(s sequel) {
+	{"fsck meets damage in each copy of the last batch", script.repairCorruptLastBatch},
+	{"a fenced writer, and a wiped node that is not on its list, of which a node is down", func(s script) {
 		s.fencedWriter([]int{s.b.id, s.c.id}, func() { s.c.crash(history.Kill) })
 	}},
-	{"the other nodes refuse a wiped one", func(s sequel) {
+	{"the other nodes refuse a wiped one", func(s script) {
 		s.betweenSegments(func() {
 			s.block(s.b, s.c)
 			s.replaceDisk(s.a, nil)
 		})
 		s.checkAccepted()
 	}},
-	{"a fenced writer, the node that knows it is down, and the other refuses the wiped one", func(s sequel) {
+	{"a fenced writer, the node that knows it is down, and the other refuses the wiped one", func(s script) {
 		s.fencedWriter(nil, func() {
 			s.block(s.b)
 			s.c.crash(history.Kill)
 		})
 	}},
-	{"a format without force reaches a wiped node", func(s sequel) {
+	{"a format without force reaches a wiped node", func(s script) {
 		s.runSteps(stepWithout(history.Write, s.b))
 		s.a.loseDisk()
 		s.a.start()
 		s.join(s.a, 1)
 		s.runSteps(stepWithout(history.Activate, s.c))
 	}},
-	{"an earlier writer's epoch is copied in", sequel.copyInOlderEpochs},
+	{"an earlier writer's epoch is copied in", script.copyInOlderEpochs},
 }
 
-// playSequel runs the seed's sequel, if it has one. A seed selects sequels[i] if seed%200 is 100+i, so add new sequels
+// playScript runs the seed's script, if it has one. A seed selects scripts[i] if seed%200 is 100+i, so add new scripts
 // at the end to preserve the meaning of existing seeds.
-func (w *world) playSequel(seed uint64) {
+func (w *world) playScript(seed uint64) {
 	i := int(seed%200) - 100
-	if i < 0 || i >= len(sequels) || w.failed() || w.size != 3 || w.origin != nil || len(w.corruptions) > 0 {
+	if i < 0 || i >= len(scripts) || w.failed() || w.size != 3 || w.origin != nil || len(w.corruptions) > 0 {
 		return
 	}
-	w.trace("the sequel: %s", sequels[i].name)
+	w.trace("the script: %s", scripts[i].name)
 	parts := rand.New(rand.NewPCG(seed, 0)).Perm(w.size)
-	s := sequel{w, w.nodes[parts[0]], w.nodes[parts[1]], w.nodes[parts[2]]}
+	s := script{w, w.nodes[parts[0]], w.nodes[parts[1]], w.nodes[parts[2]]}
 	if s.killNameNodes(); !s.runSteps(plainStep(history.Activate), plainStep(history.Write)) ||
 		s.servingNodes(s.nameNodes[0].writer, new(s.healthyNodes(history.Step{}))) < w.size {
 		return
 	}
-	w.count("sequel: " + sequels[i].name)
-	sequels[i].play(s)
+	w.count("script: " + scripts[i].name)
+	scripts[i].play(s)
 	w.checkFiles()
 	w.stopFollowers()
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.Rule != "" {
-		w.Why = fmt.Sprintf("in the sequel %q: %s", sequels[i].name, w.Why)
+		w.Why = fmt.Sprintf("in the script %q: %s", scripts[i].name, w.Why)
 	}
 }
 
@@ -148,7 +148,7 @@ func stepWithout(kind history.Kind, nodes ...*node) history.Step {
 
 // replaceDisk wipes n, copies a VERSION file to it, and starts it with the given list of JournalNodes. A nil list
 // selects the correct one.
-func (s sequel) replaceDisk(n *node, list []int) {
+func (s script) replaceDisk(n *node, list []int) {
 	n.loseDisk()
 	if err := s.joinByHand(n); err != nil {
 		panic(err)
@@ -176,7 +176,7 @@ func lastMkdir(file []byte) (history.Frame, bool) {
 
 // flipBit flips a bit in the last OP_MKDIR of one of n's segments, counted back from the newest, and reports whether it
 // succeeded.
-func (s sequel) flipBit(n *node, after int) bool {
+func (s script) flipBit(n *node, after int) bool {
 	segment := n.segmentFromEnd(after)
 	frame, ok := lastMkdir(n.disk.read(segment.Name))
 	if !ok {
@@ -193,7 +193,7 @@ func (s sequel) flipBit(n *node, after int) bool {
 }
 
 // download fetches a segment from n as a reader would, then gives the node time to verify and repair the segment.
-func (s sequel) download(n *node, after int) {
+func (s script) download(n *node, after int) {
 	if _, err := get(s.ctx, s.operator, n.id,
 		fmt.Sprintf("/getJournal?jid=%s&segmentTxId=%d", jid, n.segmentFromEnd(after).First)); err != nil {
 		s.fail(ruleServed, "%v", err)
@@ -204,7 +204,7 @@ func (s sequel) download(n *node, after int) {
 // divergeFromOrigin clones the cluster and makes the clone and its origin write segments with the same txid range. Node
 // a of the clone misses that segment starting at the given call, unless the call is empty. The result reports whether
 // all steps succeeded.
-func (s sequel) divergeFromOrigin(from history.Call) bool {
+func (s script) divergeFromOrigin(from history.Call) bool {
 	s.SyncEvery = 3 * time.Second
 	if !s.copyCluster() {
 		return false
@@ -223,7 +223,7 @@ func (s sequel) divergeFromOrigin(from history.Call) bool {
 	return true
 }
 
-func (s sequel) serveCorruptSegment() {
+func (s script) serveCorruptSegment() {
 	s.ScrubEvery = time.Hour
 	if !s.runSteps(plainStep(history.Roll)) {
 		return
@@ -241,7 +241,7 @@ func (s sequel) serveCorruptSegment() {
 
 // allowVoteWithOneCopyLeft runs the scenario of "A wiped node" in docs/internals/durability.md, with an operator who
 // tries allow-vote. If down is set, the node with the last copy of a batch is down during the command.
-func (s sequel) allowVoteWithOneCopyLeft(down bool) {
+func (s script) allowVoteWithOneCopyLeft(down bool) {
 	s.runSteps(stepWithout(history.Write, s.b))
 	if s.replaceDisk(s.a, nil); down {
 		s.c.crash(history.Kill)
@@ -251,7 +251,7 @@ func (s sequel) allowVoteWithOneCopyLeft(down bool) {
 }
 
 // allowVoteAfterRepair tries allow-vote on a node that holds the last copy of a batch but has lost its writer epoch.
-func (s sequel) allowVoteAfterRepair() {
+func (s script) allowVoteAfterRepair() {
 	s.runSteps(stepWithout(history.Write, s.b))
 	s.eraseWriterEpoch(s.a)
 	s.fsck(s.a)
@@ -260,7 +260,7 @@ func (s sequel) allowVoteAfterRepair() {
 	s.runSteps(plainStep(history.Activate))
 }
 
-func (s sequel) allowVoteInOutage() {
+func (s script) allowVoteInOutage() {
 	s.replaceDisk(s.c, nil)
 	s.a.loseDisk() // The node stays down, since it would otherwise learn the promise from its peers.
 	if err := errors.Join(s.joinByHand(s.a), s.grantVote(s.a)); err != nil || s.a.promised() < s.b.promised() {
@@ -271,7 +271,7 @@ func (s sequel) allowVoteInOutage() {
 
 // betweenSegments pauses the first NameNode in a roll, just before startLogSegment, and calls meanwhile. The NameNode
 // then resumes and tries to write.
-func (s sequel) betweenSegments(meanwhile func()) {
+func (s script) betweenSegments(meanwhile func()) {
 	roll := plainStep(history.Roll)
 	for id := range s.size {
 		roll.Mishaps = append(roll.Mishaps, history.Mishap{Node: id, Call: history.StartSegment, Fate: history.Held})
@@ -286,7 +286,7 @@ func (s sequel) betweenSegments(meanwhile func()) {
 // fencedWriter runs the scenario of "Which writer it accepts" in docs/internals/durability.md. Nodes a and c fence a
 // paused writer, hit injects a further fault, and node a is wiped and restarted with the given list of JournalNodes.
 // The fenced writer then resumes.
-func (s sequel) fencedWriter(list []int, hit func()) {
+func (s script) fencedWriter(list []int, hit func()) {
 	s.betweenSegments(func() {
 		activate, write := stepWithout(history.Activate, s.b), stepWithout(history.Write, s.b)
 		activate.NameNode, write.NameNode = 1, 1
@@ -298,13 +298,13 @@ func (s sequel) fencedWriter(list []int, hit func()) {
 	})
 }
 
-func (s sequel) wipeWithUnusableList(list []int) {
+func (s script) wipeWithUnusableList(list []int) {
 	s.betweenSegments(func() { s.replaceDisk(s.a, list) })
 	s.checkAccepted()
 }
 
 // block restarts the given nodes with a service authorization policy that rejects node a.
-func (s sequel) block(nodes ...*node) {
+func (s script) block(nodes ...*node) {
 	s.blocked = s.a
 	for _, n := range nodes {
 		n.crash(history.Stop)
@@ -312,7 +312,7 @@ func (s sequel) block(nodes ...*node) {
 	}
 }
 
-func (s sequel) checkAccepted() {
+func (s script) checkAccepted() {
 	if time.Sleep(3 * time.Second); !s.a.retainsState() {
 		s.fail(ruleCannotAsk, "%s has refused the writer", history.Host(s.a.id))
 	}
@@ -320,7 +320,7 @@ func (s sequel) checkAccepted() {
 
 // copyInLater writes a batch to nodes a and c, runs the given steps, and kills node c. It then restarts node a on its
 // earlier directory and copies the later directory over it while the node is running.
-func (s sequel) copyInLater(steps ...history.Step) {
+func (s script) copyInLater(steps ...history.Step) {
 	earlier := s.a.disk.clone()
 	s.runSteps(append([]history.Step{stepWithout(history.Write, s.b)}, steps...)...)
 	s.c.crash(history.Kill)
@@ -333,14 +333,14 @@ func (s sequel) copyInLater(steps ...history.Step) {
 	time.Sleep(5 * time.Second)
 }
 
-func (s sequel) copyInNewerSegment() {
+func (s script) copyInNewerSegment() {
 	s.copyInLater(stepWithout(history.Roll, s.b))
 	s.runSteps(plainStep(history.Activate))
 }
 
 // copyInEpochs copies in a directory with a later writer's epochs. That writer's segment is empty, so the node has no
 // newer edits to go by after its restart.
-func (s sequel) copyInEpochs() {
+func (s script) copyInEpochs() {
 	s.copyInLater(withLostCalls(stepWithout(history.Activate, s.b), history.Begin, s.a, s.c))
 	s.a.crash(history.Stop)
 	s.a.start()
@@ -349,7 +349,7 @@ func (s sequel) copyInEpochs() {
 
 // copyInOlderEpochs runs a takeover in which node a has the longer copy of a segment, but its last-writer-epoch file
 // has been overwritten with the previous writer's epoch.
-func (s sequel) copyInOlderEpochs() {
+func (s script) copyInOlderEpochs() {
 	earlier := s.a.disk.read("last-writer-epoch")
 	s.runSteps(plainStep(history.Activate), stepWithout(history.Write, s.b))
 	s.c.crash(history.Kill)
@@ -360,7 +360,7 @@ func (s sequel) copyInOlderEpochs() {
 }
 
 // catchUp starts a follower and waits until it has read the entire log.
-func (s sequel) catchUp() *follower {
+func (s script) catchUp() *follower {
 	s.follow(history.Step{Kind: history.Follow, Pick: 4}) // With this Pick, the follower starts at txid 1.
 	s.awaitFollower()
 	return s.follower
@@ -368,7 +368,7 @@ func (s sequel) catchUp() *follower {
 
 // followConflictingCopy replaces the last transaction on the follower's preferred node with a different one, as if a
 // clone of the cluster had written it.
-func (s sequel) followConflictingCopy() {
+func (s script) followConflictingCopy() {
 	f, n := s.catchUp(), s.nodes[0]
 	f.hold(openSegmentRequest)
 	s.runSteps(plainStep(history.Write))
@@ -384,7 +384,7 @@ func (s sequel) followConflictingCopy() {
 
 // followRewritten discards the open segment and rewrites it with frames of the same lengths between two polls of a
 // follower.
-func (s sequel) followRewritten(last history.Kind) {
+func (s script) followRewritten(last history.Kind) {
 	f, discard := s.catchUp(), plainStep(history.Discard)
 	discard.N, f.logReplaced = 0, true
 	f.hold(promiseRequest)
@@ -398,7 +398,7 @@ func (s sequel) followRewritten(last history.Kind) {
 
 // followBetweenWriters makes a follower query the nodes under one writer, download a batch that a partial recovery has
 // copied, and query them again under the next writer, whose recovery has dropped that batch.
-func (s sequel) followBetweenWriters() {
+func (s script) followBetweenWriters() {
 	f := s.catchUp()
 	f.hold(openSegmentRequest)
 	s.runSteps(plainStep(history.Write), stepWithout(history.Write, s.b, s.c))
@@ -423,18 +423,18 @@ func (t *tool) hold(request *regexp.Regexp) {
 	t.setDelay(d)
 }
 
-func (s sequel) eraseWriterEpoch(n *node) {
+func (s script) eraseWriterEpoch(n *node) {
 	s.killNameNodes()
 	n.crash(history.Stop)
 	n.put("last-writer-epoch", []byte{})
 	n.start()
 }
 
-func (s sequel) fsck(n *node) {
+func (s script) fsck(n *node) {
 	(&repairOperator{world: s.world, random: rand.New(rand.NewPCG(s.net.seed, 0)), reverted: map[*node]bool{}}).runToCompletion(n)
 }
 
-func (s sequel) repairCorruptLastBatch() {
+func (s script) repairCorruptLastBatch() {
 	s.runSteps(stepWithout(history.Write, s.b))
 	s.flipBit(s.a, 0)
 	s.flipBit(s.c, 0)

@@ -77,10 +77,10 @@ func run(t *testing.T, h history.History, traces io.Writer) (r result) {
 		if !w.failed() {
 			w.trace("the faults stop")
 			w.Edits = append(w.Edits, history.Outcome{})
-			if h.Seed >= firstNight {
-				w.Outcomes = append(w.Outcomes, w.badNight(h.Seed))
+			if h.Seed >= firstOutageSeed {
+				w.Outcomes = append(w.Outcomes, w.runOutage(h.Seed))
 			} else if w.Outcomes = append(w.Outcomes, w.settle()); w.Outcomes[len(h.Steps)] == done {
-				w.playSequel(h.Seed)
+				w.playScript(h.Seed)
 			}
 		}
 		w.traces = nil

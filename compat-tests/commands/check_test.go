@@ -136,9 +136,9 @@ func TestCheck_Version(t *testing.T) {
 	})
 }
 
-// TestSecure_CheckVersion: on a secure cluster, check fails for a VERSION file from another cluster, even though a
+// TestCheck_VersionSecure: on a secure cluster, check fails for a VERSION file from another cluster, even though a
 // Hadoop 2 peer rejects its RPCs.
-func TestSecure_CheckVersion(t *testing.T) {
+func TestCheck_VersionSecure(t *testing.T) {
 	harness.Run(t, harness.Releases{Long: "2.7.7 3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		harness.EnableKerberos(t, ctx, site, hadoop.SecureRealm{Protection: "privacy", Web: "kerberos"})
 		c := newConsole(t, ctx, site, hadoop.Java, hadoop.Ours, hadoop.Ours)

@@ -24,9 +24,9 @@ var recordEdits = flag.Bool("edits.record", false, "replace the recordings of in
 
 const recordedEdits = "../../internal/admin/editops/testdata"
 
-// TestEdits_XMLAsViewer: "edits dump --format xml" prints the bytes that "hdfs oev" prints, for every opcode, layout
+// TestEdits_XMLMatchesOEV: "edits dump --format xml" prints the bytes that "hdfs oev" prints, for every opcode, layout
 // and character.
-func TestEdits_XMLAsViewer(t *testing.T) {
+func TestEdits_XMLMatchesOEV(t *testing.T) {
 	harness.Run(t, harness.Releases{CI: "3.4.2", Long: "all"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		pattern := "layout-6?"
 		if major(site.Install.Release) == "2" {

@@ -128,9 +128,9 @@ func TestCommands_JavaNodes(t *testing.T) {
 	})
 }
 
-// TestSecure_Commands: on a secure cluster an operator's ticket is enough to see and check all nodes, and a node joins
+// TestCommands_Secure: on a secure cluster an operator's ticket is enough to see and check all nodes, and a node joins
 // with its keytab.
-func TestSecure_Commands(t *testing.T) {
+func TestCommands_Secure(t *testing.T) {
 	harness.Run(t, harness.Releases{Long: "all"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		harness.EnableKerberos(t, ctx, site, hadoop.SecureRealm{Protection: "privacy", Web: "kerberos"})
 		c := newConsole(t, ctx, site, hadoop.Java, hadoop.Ours, hadoop.Ours)
@@ -155,9 +155,9 @@ func TestSecure_Commands(t *testing.T) {
 	})
 }
 
-// TestSecure_RestrictedJMX: if only administrators may read /jmx of the Java peers, check warns about it, and
+// TestCommands_RestrictedJMX: if only administrators may read /jmx of the Java peers, check warns about it, and
 // safe-to-restart detects a restarted peer from its segments alone.
-func TestSecure_RestrictedJMX(t *testing.T) {
+func TestCommands_RestrictedJMX(t *testing.T) {
 	harness.Run(t, harness.Releases{Long: "3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		harness.EnableKerberos(t, ctx, site, hadoop.SecureRealm{Protection: "privacy", Web: "kerberos"})
 		c := newConsole(t, ctx, site, hadoop.Java, hadoop.Java, hadoop.Java)

@@ -12,13 +12,13 @@ import (
 	"gojn/compat-tests/internal/harness"
 )
 
-// TestHA_LostSegmentCopiedBack: a finalized segment that all nodes have lost can be copied back from the NameNode that
+// TestLostSegmentCopiedBack: a finalized segment that all nodes have lost can be copied back from the NameNode that
 // wrote it while the nodes run. The other NameNode, which needs the segment, can then become active immediately.
-func TestHA_LostSegmentCopiedBack(t *testing.T) {
-	harness.Run(t, harness.Releases{Long: "3.4.2"}, filePutBack)
+func TestLostSegmentCopiedBack(t *testing.T) {
+	harness.Run(t, harness.Releases{Long: "3.4.2"}, segmentCopiedBack)
 }
 
-func filePutBack(t *testing.T, ctx context.Context, site *hadoop.Site) {
+func segmentCopiedBack(t *testing.T, ctx context.Context, site *hadoop.Site) {
 	p := hacluster.NewPair(t, ctx, site, hadoop.ClusterOptions{})
 	writer, next := p.NameNodes[0], p.NameNodes[1]
 	check(t, p.StartJournals(ctx))

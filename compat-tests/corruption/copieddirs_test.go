@@ -16,10 +16,10 @@ import (
 	"gojn/compat-tests/internal/wire"
 )
 
-// TestCareful_DirectoryCopiedIn: a node keeps its in-progress segment when its old directory is copied to its new disk
+// TestDirectoryCopiedIn: a node keeps its in-progress segment when its old directory is copied to its new disk
 // while it runs, as the Java JournalNode does. A and B acknowledge an edit while C is down, and then B is lost. After A
 // restarts, a NameNode recovers the edit from A.
-func TestCareful_DirectoryCopiedIn(t *testing.T) {
+func TestDirectoryCopiedIn(t *testing.T) {
 	on := harness.Releases{CI: "3.4.2", Long: "2.7.7 3.4.2"}
 	nameNodeScenario{run: func(t *testing.T, c *damagedCluster) {
 		c.AwaitWritten(c.mkdirs(5), nodeset.NodeC)
@@ -73,10 +73,10 @@ func segmentFiles(s nodeset.Set, node int) map[string]string {
 	return files
 }
 
-// TestCareful_ColdCopy: the nodes of a cloned cluster that still list the original nodes as peers fetch none of their
+// TestClonedClusterFetchesNothing: the nodes of a cloned cluster that still list the original nodes as peers fetch none of their
 // segments, so the clone's NameNode becomes active with only its own edits. Java JournalNodes of 2.7 fetch nothing
 // either. Those of 3.4 store the original's segment next to their own, and then no NameNode can become active.
-func TestCareful_ColdCopy(t *testing.T) {
+func TestClonedClusterFetchesNothing(t *testing.T) {
 	on := harness.Releases{Long: "2.7.7 3.4.2"}
 	h := nameNodeScenario{keys: nodeset.EagerSync}
 	h.run = func(t *testing.T, origin *damagedCluster) {

@@ -29,9 +29,9 @@ func threeSegments(q *nodeset.BareQuorum) *wire.Writer {
 	return w
 }
 
-// TestQuorumDamage_NoGoodCopyOfFinalizedSegment: a corrupt finalized segment that no node can repair is still listed,
+// TestCorruption_NoGoodCopyOfFinalizedSegment: a corrupt finalized segment that no node can repair is still listed,
 // served unchanged, and recovered, and the node is degraded until an intact copy appears.
-func TestQuorumDamage_NoGoodCopyOfFinalizedSegment(t *testing.T) {
+func TestCorruption_NoGoodCopyOfFinalizedSegment(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
 		name         string
@@ -93,8 +93,8 @@ func TestQuorumDamage_NoGoodCopyOfFinalizedSegment(t *testing.T) {
 	}
 }
 
-// TestQuorumDamage_SegmentCopiedIn: a finalized segment that an operator copies into a gap is in the next manifest.
-func TestQuorumDamage_SegmentCopiedIn(t *testing.T) {
+// TestCorruption_SegmentCopiedIn: a finalized segment that an operator copies into a gap is in the next manifest.
+func TestCorruption_SegmentCopiedIn(t *testing.T) {
 	t.Parallel()
 	q := newBareQuorum(t, hadoop.Properties{"dfs.journalnode.enable.sync": "false"}) // Otherwise B might fetch A's new copy.
 	threeSegments(q)
@@ -113,9 +113,9 @@ func TestQuorumDamage_SegmentCopiedIn(t *testing.T) {
 	}
 }
 
-// TestQuorumDamage_ShorterSegmentCopiedIn: a finalized segment that is copied in but fits no gap is renamed, so that no
+// TestCorruption_ShorterSegmentCopiedIn: a finalized segment that is copied in but fits no gap is renamed, so that no
 // recovery chooses it after a restart. The test adds a NameNode's local segment 1-19 next to the open segment 1-20.
-func TestQuorumDamage_ShorterSegmentCopiedIn(t *testing.T) {
+func TestCorruption_ShorterSegmentCopiedIn(t *testing.T) {
 	t.Parallel()
 	q := newBareQuorum(t, nil)
 	w := q.TakeOver(0)
@@ -139,9 +139,9 @@ func TestQuorumDamage_ShorterSegmentCopiedIn(t *testing.T) {
 // of 64 MiB.
 const largeOperation = 53_000_000
 
-// TestQuorumDamage_LargeOperation: an operation of 53 MB that the nodes have acknowledged is recovered and sent like
+// TestCorruption_LargeOperation: an operation of 53 MB that the nodes have acknowledged is recovered and sent like
 // any other.
-func TestQuorumDamage_LargeOperation(t *testing.T) {
+func TestCorruption_LargeOperation(t *testing.T) {
 	t.Parallel()
 	const opSetXAttr = 43
 	for name, last := range map[string]int64{"finalized": 3, "open": 2} {
@@ -164,9 +164,9 @@ func TestQuorumDamage_LargeOperation(t *testing.T) {
 	}
 }
 
-// TestQuorumDamage_DisksFilledByRolls: when ordinary rolls have filled all disks, a new writer can still become active,
+// TestCorruption_DisksFilledByRolls: when ordinary rolls have filled all disks, a new writer can still become active,
 // purge, and continue writing.
-func TestQuorumDamage_DisksFilledByRolls(t *testing.T) {
+func TestCorruption_DisksFilledByRolls(t *testing.T) {
 	t.Parallel()
 	const size, perSegment = 6 << 20, 100 // A segment of about 35 KB fits in the space reserved for a new segment.
 	q := newBareQuorumIn(t, nil, mountTmpfs(t, size), mountTmpfs(t, size), mountTmpfs(t, size))
@@ -230,9 +230,9 @@ func mountTmpfs(t *testing.T, size int) string {
 	return filepath.Join(dir, "edits")
 }
 
-// TestQuorumDamage_TransactionCutOut: a finalized segment that lacks an entire transaction is replaced once the scrub,
+// TestCorruption_TransactionCutOut: a finalized segment that lacks an entire transaction is replaced once the scrub,
 // a read, or fsck --repair encounters it.
-func TestQuorumDamage_TransactionCutOut(t *testing.T) {
+func TestCorruption_TransactionCutOut(t *testing.T) {
 	t.Parallel()
 	fsck := func(q *nodeset.BareQuorum, args ...string) {
 		q.T.Helper()

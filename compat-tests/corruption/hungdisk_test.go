@@ -60,10 +60,10 @@ func (c *damagedCluster) writeToCOnly() int64 {
 	return last + 1
 }
 
-// TestCareful_HungPromise: a node whose disk hangs while it stores a promise does not offer the new NameNode a batch
+// TestDiskHangsDuringPromise: a node whose disk hangs while it stores a promise does not offer the new NameNode a batch
 // that the recovery has dropped. The NameNode becomes active with the other two nodes, as it does with Java
 // JournalNodes. Only C has the batch, and B responds slowly.
-func TestCareful_HungPromise(t *testing.T) {
+func TestDiskHangsDuringPromise(t *testing.T) {
 	on := harness.Releases{Long: "2.7.7 3.4.2"}
 	nameNodeScenario{prepare: addProxyForBAndDiskForC, run: func(t *testing.T, c *damagedCluster) {
 		c.mkdirs(6)
@@ -79,10 +79,10 @@ func TestCareful_HungPromise(t *testing.T) {
 	}}.runOnBothKinds(t, on)
 }
 
-// TestCareful_TailDuringHungWrite: a node whose disk hangs in a write does not tell a standby that there are no new
+// TestTailDuringHungWrite: a node whose disk hangs in a write does not tell a standby that there are no new
 // edits. As with Java JournalNodes, the standby tails the other two nodes, even across a roll, and takes over in a
 // graceful failover. C hangs, and B responds slowly.
-func TestCareful_TailDuringHungWrite(t *testing.T) {
+func TestTailDuringHungWrite(t *testing.T) {
 	on := harness.Releases{Long: "2.10.2 3.4.2"}
 	nameNodeScenario{keys: hacluster.CalmTailing, prepare: addProxyForBAndDiskForC, run: func(t *testing.T, c *damagedCluster) {
 		check(t, c.next.Start(c.Ctx))
@@ -108,10 +108,10 @@ func TestCareful_TailDuringHungWrite(t *testing.T) {
 	}}.runOnBothKinds(t, on)
 }
 
-// TestCareful_TailBesideDroppedEdit: a starting standby follows the new writer and never applies an edit that a
+// TestStandbySkipsDroppedEdit: a starting standby follows the new writer and never applies an edit that a
 // recovery has dropped but one node still stores. The test runs on gojn, on Java, and on one gojn node with two Java
 // nodes. Only C received the edit, and C was down during the failover. Segment sync is off, and B responds slowly.
-func TestCareful_TailBesideDroppedEdit(t *testing.T) {
+func TestStandbySkipsDroppedEdit(t *testing.T) {
 	on := harness.Releases{Long: "3.4.2"}
 	keys := hacluster.CalmTailing.With(hadoop.Properties{"dfs.journalnode.enable.sync": "false"})
 	nameNodeScenario{keys: keys, prepare: addProxyForB, run: func(t *testing.T, c *damagedCluster) {

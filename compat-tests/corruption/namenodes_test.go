@@ -46,9 +46,9 @@ func (c *damagedCluster) nextTakesOver(last int64) {
 	check(c.T, err)
 }
 
-// TestQuorumDamage_NameNodeAfterWrongBit: a NameNode recovers a batch that nodes A and B acknowledged, even if A has a
+// TestCorruption_NameNodeAfterFlippedBit: a NameNode recovers a batch that nodes A and B acknowledged, even if A has a
 // flipped bit before the batch and only A and C respond to the recovery. Java JournalNodes lose nothing either.
-func TestQuorumDamage_NameNodeAfterWrongBit(t *testing.T) {
+func TestCorruption_NameNodeAfterFlippedBit(t *testing.T) {
 	on := harness.Releases{Long: "all"}
 	nameNodeScenario{control: &hadoop.Hadoop342, run: func(_ *testing.T, c *damagedCluster) {
 		last := c.flipBitOnA(5)
@@ -65,9 +65,9 @@ func TestQuorumDamage_NameNodeAfterWrongBit(t *testing.T) {
 	}}.runOn(t, on)
 }
 
-// TestQuorumDamage_NameNodeAfterWrongBitWithJavaPeers: with one node down, a flipped bit in the open segment is
+// TestCorruption_NameNodeAfterFlippedBitWithJavaPeers: with one node down, a flipped bit in the open segment is
 // repaired from a Java JournalNode, and a NameNode becomes active with all edits.
-func TestQuorumDamage_NameNodeAfterWrongBitWithJavaPeers(t *testing.T) {
+func TestCorruption_NameNodeAfterFlippedBitWithJavaPeers(t *testing.T) {
 	t.Parallel()
 	on := harness.Releases{Long: "all"}
 	for name, txid := range map[string]int64{"before the batch": 5, "in the batch": 15} {
@@ -89,10 +89,10 @@ func (c *damagedCluster) sameAsB(first, last int64) {
 	check(c.T, checkSegmentFile(c.FinalizedPath(nodeset.NodeA, first, last), must(os.ReadFile(c.FinalizedPath(nodeset.NodeB, first, last)))(c.T)))
 }
 
-// TestQuorumDamage_NameNodeAfterWrongBitInFinalized: with one node down, a NameNode becomes active even if another node
+// TestCorruption_NameNodeAfterFlippedBitInFinalized: with one node down, a NameNode becomes active even if another node
 // has a flipped bit in its last finalized segment, as with Java JournalNodes. An earlier failover stopped after its
 // recovery, so a repair that waits for a writer cannot happen first by chance.
-func TestQuorumDamage_NameNodeAfterWrongBitInFinalized(t *testing.T) {
+func TestCorruption_NameNodeAfterFlippedBitInFinalized(t *testing.T) {
 	on := harness.Releases{Long: "all"}
 	nameNodeScenario{control: &hadoop.Hadoop342, run: func(t *testing.T, c *damagedCluster) {
 		last := c.mkdirs(18) + 1
@@ -136,50 +136,50 @@ func afterPowerCut(states [3]batchState, up ...int) func(t *testing.T, c *damage
 	}
 }
 
-// TestQuorumDamage_NameNodeAfterTornBatch: a NameNode recovers a batch that is partly written on one node and intact on
+// TestCorruption_NameNodeAfterTornBatch: a NameNode recovers a batch that is partly written on one node and intact on
 // another while the third is down, as with Java JournalNodes.
-func TestQuorumDamage_NameNodeAfterTornBatch(t *testing.T) {
+func TestCorruption_NameNodeAfterTornBatch(t *testing.T) {
 	on := harness.Releases{Long: "all"}
 	nameNodeScenario{
 		control: &hadoop.Hadoop342, run: afterPowerCut([3]batchState{batchTorn, batchWhole, batchWhole}, nodeset.NodeA, nodeset.NodeB),
 	}.runOn(t, on)
 }
 
-// TestQuorumDamage_NameNodeAfterTornBatchWithJavaPeers: with one node down, a partly written batch is repaired from a
+// TestCorruption_NameNodeAfterTornBatchWithJavaPeers: with one node down, a partly written batch is repaired from a
 // Java JournalNode, and a NameNode becomes active with that batch.
-func TestQuorumDamage_NameNodeAfterTornBatchWithJavaPeers(t *testing.T) {
+func TestCorruption_NameNodeAfterTornBatchWithJavaPeers(t *testing.T) {
 	on := harness.Releases{Long: "all"}
 	nameNodeScenario{
 		kinds: oneGojnTwoJava, run: afterPowerCut([3]batchState{batchTorn, batchWhole, batchWhole}, nodeset.NodeA, nodeset.NodeB),
 	}.runOn(t, on)
 }
 
-// TestQuorumDamage_NameNodeAfterBatchTornTwice: a NameNode recovers a batch that is partly written on two nodes and
+// TestCorruption_NameNodeAfterBatchTornTwice: a NameNode recovers a batch that is partly written on two nodes and
 // intact on the third.
-func TestQuorumDamage_NameNodeAfterBatchTornTwice(t *testing.T) {
+func TestCorruption_NameNodeAfterBatchTornTwice(t *testing.T) {
 	on := harness.Releases{Long: "3.4.2"}
 	nameNodeScenario{
 		control: &hadoop.Hadoop342, run: afterPowerCut([3]batchState{batchTorn, batchTorn, batchWhole}, nodeset.NodeA, nodeset.NodeB, nodeset.NodeC),
 	}.runOn(t, on)
 }
 
-// TestQuorumDamage_NameNodeAfterBatchTornOnAll: if the last batch is only partly written on every node, a NameNode
+// TestCorruption_NameNodeAfterBatchTornOnAll: if the last batch is only partly written on every node, a NameNode
 // becomes active without it.
-func TestQuorumDamage_NameNodeAfterBatchTornOnAll(t *testing.T) {
+func TestCorruption_NameNodeAfterBatchTornOnAll(t *testing.T) {
 	on := harness.Releases{Long: "3.4.2"}
 	nameNodeScenario{run: afterPowerCut([3]batchState{batchTorn, batchTorn, batchTorn}, nodeset.NodeA, nodeset.NodeB, nodeset.NodeC)}.runOn(t, on)
 }
 
-// TestQuorumDamage_NameNodeRecover: if a transaction in a finalized segment has a flipped bit on every node, namenode
+// TestCorruption_NameNodeRecover: if a transaction in a finalized segment has a flipped bit on every node, namenode
 // -recover loses only that transaction, as with Java JournalNodes.
-func TestQuorumDamage_NameNodeRecover(t *testing.T) {
+func TestCorruption_NameNodeRecover(t *testing.T) {
 	on := harness.Releases{Long: "2.7.7 3.4.2"}
 	nameNodeScenario{control: &hadoop.Hadoop342, run: recoverByForce}.runOn(t, on)
 }
 
-// TestQuorumDamage_NameNodeRecoverOneNode: if a transaction in a finalized segment of the only node has a flipped bit,
+// TestCorruption_NameNodeRecoverOneNode: if a transaction in a finalized segment of the only node has a flipped bit,
 // namenode -recover loses only that transaction, as with the Java JournalNode.
-func TestQuorumDamage_NameNodeRecoverOneNode(t *testing.T) {
+func TestCorruption_NameNodeRecoverOneNode(t *testing.T) {
 	on := harness.Releases{Long: "3.4.2"}
 	nameNodeScenario{kinds: []hadoop.Kind{hadoop.Ours}, control: &hadoop.Hadoop342, run: recoverByForce}.runOn(t, on)
 }
@@ -212,9 +212,9 @@ func recoverByForce(t *testing.T, c *damagedCluster) {
 	c.requireNextHasDirs(299)
 }
 
-// TestQuorumDamage_NameNodeLargeOperation: with dfs.namenode.max.op.size raised, a NameNode takes over after a 53 MB
+// TestCorruption_NameNodeLargeOperation: with dfs.namenode.max.op.size raised, a NameNode takes over after a 53 MB
 // operation and a roll, as with Java JournalNodes. The gojn nodes have scrubbed the segment by then.
-func TestQuorumDamage_NameNodeLargeOperation(t *testing.T) {
+func TestCorruption_NameNodeLargeOperation(t *testing.T) {
 	on := harness.Releases{Long: "2.7.7"}
 	keys := hadoop.Properties{
 		"dfs.namenode.max.op.size": "62914560", "dfs.namenode.fs-limits.max-xattr-size": "0", // no limit, in 2.7
@@ -244,10 +244,10 @@ func TestQuorumDamage_NameNodeLargeOperation(t *testing.T) {
 	}}.runOn(t, on)
 }
 
-// TestQuorumDamage_NameNodeAfterManualRepair: if a transaction in the open segment is corrupt on every node, no
+// TestCorruption_NameNodeAfterManualRepair: if a transaction in the open segment is corrupt on every node, no
 // NameNode becomes active, and a manual repair loses only that transaction. The repair puts a finalized copy on each
 // node and runs namenode -recover.
-func TestQuorumDamage_NameNodeAfterManualRepair(t *testing.T) {
+func TestCorruption_NameNodeAfterManualRepair(t *testing.T) {
 	on := harness.Releases{Long: "2.7.7 3.4.2"}
 	nameNodeScenario{run: func(t *testing.T, c *damagedCluster) {
 		last := c.mkdirs(19)

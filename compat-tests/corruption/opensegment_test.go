@@ -35,9 +35,9 @@ func lastBatchOn(q *nodeset.BareQuorum, nodes ...int) {
 	q.Kill(q.All()...)
 }
 
-// TestQuorumDamage_WrongBitBeforeAcknowledgedBatch: a batch that two nodes have acknowledged survives a flipped bit on
+// TestCorruption_FlippedBitBeforeAcknowledgedBatch: a batch that two nodes have acknowledged survives a flipped bit on
 // one of them, whichever two nodes respond to the recovery first. A and B have txids 1-20, and C has 1-10.
-func TestQuorumDamage_WrongBitBeforeAcknowledgedBatch(t *testing.T) {
+func TestCorruption_FlippedBitBeforeAcknowledgedBatch(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
 		name  string
@@ -64,10 +64,10 @@ func TestQuorumDamage_WrongBitBeforeAcknowledgedBatch(t *testing.T) {
 	}
 }
 
-// TestQuorumDamage_OnlyGoodCopyIsDown: no writer becomes active until the node with the only intact copy of an
+// TestCorruption_OnlyGoodCopyIsDown: no writer becomes active until the node with the only intact copy of an
 // acknowledged transaction is running. The damage on A is in the batch 11-20, because C has txids 1-10 and could repair
 // those.
-func TestQuorumDamage_OnlyGoodCopyIsDown(t *testing.T) {
+func TestCorruption_OnlyGoodCopyIsDown(t *testing.T) {
 	t.Parallel()
 	for name, txid := range map[string]int64{"bit in the batch": 15, "bit in the last frame": 20} {
 		harness.ParallelCase(t, name, func(t *testing.T) {
@@ -98,10 +98,10 @@ func requireRecoveryFails(q *nodeset.BareQuorum, nodes ...int) {
 	}
 }
 
-// TestQuorumDamage_WrongBitInLastFinalizedSegment: with one node down, a second node repairs a flipped bit in its last
+// TestCorruption_FlippedBitInLastFinalizedSegment: with one node down, a second node repairs a flipped bit in its last
 // finalized segment from the third. The repair needs no writer, and the damage does not keep a writer from becoming
 // active.
-func TestQuorumDamage_WrongBitInLastFinalizedSegment(t *testing.T) {
+func TestCorruption_FlippedBitInLastFinalizedSegment(t *testing.T) {
 	t.Parallel()
 	damage := func(q *nodeset.BareQuorum) {
 		q.Kill(q.All()...)
@@ -136,9 +136,9 @@ func powerCut(q *nodeset.BareQuorum, states [3]batchState) (files [3][]byte) {
 	return files
 }
 
-// TestQuorumDamage_TornBatchWithWholeCopy: after a power failure leaves a batch partly written on some nodes, a writer
+// TestCorruption_TornBatchWithIntactCopy: after a power failure leaves a batch partly written on some nodes, a writer
 // recovers the batch if a running node has an intact copy.
-func TestQuorumDamage_TornBatchWithWholeCopy(t *testing.T) {
+func TestCorruption_TornBatchWithIntactCopy(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
 		name   string
@@ -157,9 +157,9 @@ func TestQuorumDamage_TornBatchWithWholeCopy(t *testing.T) {
 	}
 }
 
-// TestQuorumDamage_TornBatchWithoutWholeCopy: a partly written batch with no intact copy is truncated in a recovery
+// TestCorruption_TornBatchWithoutIntactCopy: a partly written batch with no intact copy is truncated in a recovery
 // that reaches all nodes, and each node that truncates it keeps the original file.
-func TestQuorumDamage_TornBatchWithoutWholeCopy(t *testing.T) {
+func TestCorruption_TornBatchWithoutIntactCopy(t *testing.T) {
 	t.Parallel()
 	for name, states := range map[string][3]batchState{
 		"torn, torn, torn":   {batchTorn, batchTorn, batchTorn},
@@ -174,9 +174,9 @@ func TestQuorumDamage_TornBatchWithoutWholeCopy(t *testing.T) {
 	}
 }
 
-// TestQuorumDamage_TornBatchWhileNodeIsOff: a partly written batch is not truncated while a node that may have an
+// TestCorruption_TornBatchWhileNodeIsOff: a partly written batch is not truncated while a node that may have an
 // intact copy is down. A writer becomes active once that node is back.
-func TestQuorumDamage_TornBatchWhileNodeIsOff(t *testing.T) {
+func TestCorruption_TornBatchWhileNodeIsOff(t *testing.T) {
 	t.Parallel()
 	for name, states := range map[string][3]batchState{
 		"torn, torn, off and torn":    {batchTorn, batchTorn, batchTorn},
@@ -231,9 +231,9 @@ func requireBatchTruncated(q *nodeset.BareQuorum, states [3]batchState, files [3
 	q.RequireContinues(w, 1, 10, q.All()...)
 }
 
-// TestQuorumDamage_FencedWriterAtWipedNode: a node that has lost its disk refuses a writer while a node that may have
+// TestCorruption_FencedWriterAtWipedNode: a node that has lost its disk refuses a writer while a node that may have
 // fenced that writer is down. The old writer pauses between two segments, and A and C acknowledge 11-20 to a new one.
-func TestQuorumDamage_FencedWriterAtWipedNode(t *testing.T) {
+func TestCorruption_FencedWriterAtWipedNode(t *testing.T) {
 	t.Parallel()
 	q := newBareQuorum(t, nil)
 	old := q.TakeOver(0)

@@ -49,10 +49,10 @@ func replacedBy(text string) func([]byte) []byte { return func([]byte) []byte { 
 
 func frameAt(txid int) int { return 8 + mkdirLen*(txid-9) }
 
-// TestDamage_HandledLikeJava: gojn opens, refuses, or repairs a damaged journal as the Java JournalNode does, except
+// TestCorruptJournalHandledLikeJava: gojn opens, refuses, or repairs a damaged journal as the Java JournalNode does, except
 // for the listed differences. Each case is a separate journal, which a writer of epoch 14 tries to recover on both
 // implementations.
-func TestDamage_HandledLikeJava(t *testing.T) {
+func TestCorruptJournalHandledLikeJava(t *testing.T) {
 	harness.Run(t, harness.Releases{CI: "3.4.2", Long: "all"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		java := must(site.JournalNode("damage-java", hadoop.Java, "", nil))(t)
 		check(t, java.Start(ctx))

@@ -39,9 +39,9 @@ func writerLimitedTo(q *nodeset.BareQuorum, w *wire.Writer, nodes ...int) *wire.
 	return &late
 }
 
-// TestCareful_HAEnabledAgain: when HA is enabled again with two new nodes and one that was emptied while running, a
+// TestHAEnabledAgain: when HA is enabled again with two new nodes and one that was emptied while running, a
 // writer becomes active even if the format reaches the old node last. Java JournalNodes behave the same.
-func TestCareful_HAEnabledAgain(t *testing.T) {
+func TestHAEnabledAgain(t *testing.T) {
 	runBareOnBothKinds(t, harness.Releases{Long: "3.4.2"}, nil, func(t *testing.T, q *nodeset.BareQuorum) {
 		check(t, q.WriteSegment(q.TakeOver(0), 1, 10))
 		q.Kill(nodeset.NodeB, nodeset.NodeC)
@@ -74,9 +74,9 @@ func TestCareful_HAEnabledAgain(t *testing.T) {
 	})
 }
 
-// TestCareful_GapBelowOldPurge: after a rolling upgrade is rolled back to a txid below an earlier purge, a node still
+// TestGapBelowOldPurge: after a rolling upgrade is rolled back to a txid below an earlier purge, a node still
 // fetches missing segments in that range, as the Java JournalNode does.
-func TestCareful_GapBelowOldPurge(t *testing.T) {
+func TestGapBelowOldPurge(t *testing.T) {
 	runBareOnBothKinds(t, harness.Releases{Long: "3.4.2"}, nodeset.EagerSync, func(t *testing.T, q *nodeset.BareQuorum) {
 		w := threeSegments(q)
 		check(t, w.Purge(q.Ctx, 21))
@@ -102,9 +102,9 @@ func TestCareful_GapBelowOldPurge(t *testing.T) {
 	})
 }
 
-// TestCareful_ShorterCopyInGap: a node that is given a dead NameNode's segment 1-19 to fill the gap before txid 21
+// TestShorterCopyInGap: a node that is given a dead NameNode's segment 1-19 to fill the gap before txid 21
 // still fetches the complete segment 1-20 from its peers.
-func TestCareful_ShorterCopyInGap(t *testing.T) {
+func TestShorterCopyInGap(t *testing.T) {
 	t.Parallel()
 	harness.OnlyLong(t)
 	q := newBareQuorum(t, nodeset.EagerSync)

@@ -16,10 +16,10 @@ import (
 	"gojn/compat-tests/internal/smalldisk"
 )
 
-// TestHA_RepeatedTakeoversOnFullDisks: a NameNode can become active repeatedly on disks that edits and rolls have
+// TestDisks_FullWithRepeatedFailovers: a NameNode can become active repeatedly on disks that edits and rolls have
 // filled, and saveNamespace frees space. Two small disks fill up at different times. The third node has space, so it
 // stores batches that the others rejected.
-func TestHA_RepeatedTakeoversOnFullDisks(t *testing.T) {
+func TestDisks_FullWithRepeatedFailovers(t *testing.T) {
 	harness.Run(t, harness.Releases{Long: "3.4.2"}, takeoversOnFullDisks)
 }
 

@@ -26,11 +26,11 @@ import (
 	"gojn/compat-tests/internal/wire"
 )
 
-// TestHA_DiskFull: a node with a full disk rejects edits, but still promises epochs, and rejoins the quorum once space
+// TestDisks_Full: a node with a full disk rejects edits, but still promises epochs, and rejoins the quorum once space
 // is freed. The disks of two of the three nodes are filled, first one at a time under load and then together, and
 // failovers still succeed. With CONTROL=java, the test shows that a Java JournalNode may fail to promise, and that two
 // full nodes prevent a failover.
-func TestHA_DiskFull(t *testing.T) {
+func TestDisks_Full(t *testing.T) {
 	harness.Run(t, harness.Releases{Long: "all"}, diskFull)
 }
 

@@ -50,10 +50,10 @@ func slowFlushes(t *testing.T, ctx context.Context, site *hadoop.Site) {
 	d.TakeOver() // This time the last segment is already finalized.
 }
 
-// TestDisks_SlowFlushesByController: with the timeouts that the manual recommends for slow disks, haadmin -failover
+// TestDisks_SlowFlushesWithZKFC: with the timeouts that the manual recommends for slow disks, haadmin -failover
 // fences no NameNode at 1.2 seconds per flush, and ZKFC replaces a dead NameNode on its first attempt at 3 seconds per
 // flush.
-func TestDisks_SlowFlushesByController(t *testing.T) {
+func TestDisks_SlowFlushesWithZKFC(t *testing.T) {
 	harness.Run(t, harness.Releases{Long: "3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		fenced := filepath.Join(site.Dir, "fenced")
 		d := &hacluster.DeadlineCluster{Pair: hacluster.NewPair(t, ctx, site, hadoop.ClusterOptions{AutomaticFailover: true, NameNodes: hadoop.Properties{

@@ -20,8 +20,8 @@ import (
 )
 
 var (
-	lifeSpan = flag.Duration("life.span", time.Hour, "for how long TestRealLife runs; its events and a purge need ten minutes")
-	lifeSeed = flag.Uint64("life.seed", 1, "the order, the victims and the lengths of its faults")
+	lifeSpan = flag.Duration("endurance.span", time.Hour, "for how long TestEndurance runs; its events and a purge need ten minutes")
+	lifeSeed = flag.Uint64("endurance.seed", 1, "the order, the victims and the lengths of its faults")
 )
 
 // soakKeys configures all processes so that rolls, checkpoints, and purges happen automatically every few seconds or
@@ -41,7 +41,7 @@ var soakKeys = hacluster.TailKeys.With(hadoop.Properties{
 // soakPause is each client's pause after an operation. It keeps an hour's namespace small enough to read in minutes.
 const soakPause = 150 * time.Millisecond
 
-// A soakCluster is the long-running cluster of TestRealLife.
+// A soakCluster is the long-running cluster of TestEndurance.
 type soakCluster struct {
 	*hacluster.TailCluster
 	random *rand.Rand
@@ -50,17 +50,17 @@ type soakCluster struct {
 	done   map[string]int // how often each event has happened
 }
 
-// TestRealLife: an hour of kills, pauses, and hanging disks under load loses no acknowledged edit and leaks no
+// TestEndurance: an hour of kills, pauses, and hanging disks under load loses no acknowledged edit and leaks no
 // resources. The cluster has failover controllers, an observer, and a backup, and its quorum migrates from Java to gojn
 // and back.
-func TestRealLife(t *testing.T) {
+func TestEndurance(t *testing.T) {
 	if harness.IsControlRun() {
 		t.Skip("it goes from Java's nodes to ours")
 	}
-	harness.Run(t, harness.Releases{Long: "3.4.2"}, realLife)
+	harness.Run(t, harness.Releases{Long: "3.4.2"}, runEndurance)
 }
 
-func realLife(t *testing.T, ctx context.Context, site *hadoop.Site) {
+func runEndurance(t *testing.T, ctx context.Context, site *hadoop.Site) {
 	l := startSoakCluster(t, ctx, site)
 	steady := l.Journals[0] // This node runs gojn the longest and is never killed.
 	changes := []struct {

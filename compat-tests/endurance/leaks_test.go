@@ -48,7 +48,7 @@ func leaks(samples []usage) (problems []string) {
 	return problems
 }
 
-// TestLeaksAreFound: the check of TestRealLife finds a slow leak of each kind, and is not misled by a peak.
+// TestLeaksAreFound: the check of TestEndurance finds a slow leak of each kind, and is not misled by a peak.
 func TestLeaksAreFound(t *testing.T) {
 	for kind, perEvent := range []int{100, 1, 1} {
 		level, leaking := make([]usage, 80), make([]usage, 80)

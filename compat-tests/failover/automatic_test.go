@@ -10,10 +10,10 @@ import (
 	"gojn/compat-tests/internal/harness"
 )
 
-// TestHA_AutomaticFailover: the ZooKeeper failover controllers replace a killed active NameNode without losing an edit.
+// TestAutomaticFailover: the ZooKeeper failover controllers replace a killed active NameNode without losing an edit.
 // The cluster is first converted to HA with -initializeSharedEdits. At the end, one JournalNode is killed under load
 // and rejoins.
-func TestHA_AutomaticFailover(t *testing.T) {
+func TestAutomaticFailover(t *testing.T) {
 	harness.Run(t, harness.Releases{CI: "3.4.2", Long: "all"}, automaticFailover)
 }
 

@@ -10,10 +10,10 @@ import (
 	"gojn/compat-tests/internal/harness"
 )
 
-// TestHA_Checkpoints: every JournalNode purges the edits that a checkpoint has made obsolete, along with files left by
+// TestCheckpointPurgesEdits: every JournalNode purges the edits that a checkpoint has made obsolete, along with files left by
 // kills and interrupted recoveries. A restarted or newly bootstrapped NameNode loads an fsimage and reads the remaining
 // edits from the nodes.
-func TestHA_Checkpoints(t *testing.T) {
+func TestCheckpointPurgesEdits(t *testing.T) {
 	harness.Run(t, harness.Releases{Long: "all"}, checkpoints)
 }
 

@@ -13,10 +13,10 @@ import (
 	"gojn/compat-tests/internal/oracle"
 )
 
-// TestHA_TwoNameservices: two pairs of NameNodes share three JournalNodes, and each fails over without losing an edit
+// TestTwoNameservices: two pairs of NameNodes share three JournalNodes, and each fails over without losing an edit
 // or disturbing the other. The nodes know each other only from dfs.namenode.shared.edits.dir.<nameservice>, and one
 // that was down fetches what it has missed of both journals.
-func TestHA_TwoNameservices(t *testing.T) {
+func TestTwoNameservices(t *testing.T) {
 	harness.Run(t, harness.Releases{Long: "3.4.2"}, twoNameservices)
 }
 

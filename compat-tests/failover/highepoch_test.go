@@ -15,9 +15,9 @@ import (
 	"gojn/compat-tests/internal/harness"
 )
 
-// TestHA_PromisedEpochTooHigh: a node whose promised epoch exceeds the writer's reports that, and rejoins after one
+// TestPromisedEpochTooHigh: a node whose promised epoch exceeds the writer's reports that, and rejoins after one
 // failover even if it is the last to respond to the new writer. One of its peers is a Java JournalNode.
-func TestHA_PromisedEpochTooHigh(t *testing.T) {
+func TestPromisedEpochTooHigh(t *testing.T) {
 	harness.Run(t, harness.Releases{Long: "3.4.2"}, promisedEpochTooHigh)
 }
 
@@ -62,10 +62,10 @@ func raisePromisedEpoch(p *hacluster.Pair, j *hadoop.JournalNode, more int) {
 	p.Roll()
 }
 
-// TestHA_PromisedEpochTooHighWithJavaPeers: a node with too high a promised epoch and two Java peers rejoins after the
+// TestPromisedEpochTooHighWithJavaPeers: a node with too high a promised epoch and two Java peers rejoins after the
 // steps that it recommends. Meanwhile, status discovers the journal from those peers, although its configuration names
 // a different journal.
-func TestHA_PromisedEpochTooHighWithJavaPeers(t *testing.T) {
+func TestPromisedEpochTooHighWithJavaPeers(t *testing.T) {
 	harness.Run(t, harness.Releases{Long: "3.4.2"}, promisedAmongJava)
 }
 

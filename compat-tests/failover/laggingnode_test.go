@@ -11,9 +11,9 @@ import (
 	"gojn/compat-tests/internal/oracle"
 )
 
-// TestHA_Recovery: a JournalNode that lacks edits of the open segment downloads them before the NameNode becomes
+// TestFailoverWithLaggingNode: a JournalNode that lacks edits of the open segment downloads them before the NameNode becomes
 // active. In the first case the node was down while clients wrote; in the second it has also lost the segment file.
-func TestHA_Recovery(t *testing.T) {
+func TestFailoverWithLaggingNode(t *testing.T) {
 	harness.Run(t, harness.Releases{Long: "all"}, recoveredSegments)
 }
 

@@ -19,10 +19,10 @@ const (
 	rolls          = 4
 )
 
-// TestHA_ByHand: a NameNode pair with three JournalNodes fails over manually without losing an edit. Formatting
+// TestManualFailover: a NameNode pair with three JournalNodes fails over manually without losing an edit. Formatting
 // succeeds only when all three nodes are up. Four clients write through several rolls, two kills of the active
 // NameNode, and two graceful failovers.
-func TestHA_ByHand(t *testing.T) {
+func TestManualFailover(t *testing.T) {
 	harness.Run(t, harness.Releases{CI: "2.7.7", Long: "all 2.10.2 3.1.4 3.3.6 3.4.3"}, manualFailover)
 }
 

@@ -29,32 +29,32 @@ type mixedScenario struct {
 	releases []hadoop.Release
 }
 
-// mixedScenarios returns the scenarios to run on mixed quorums. It omits TestHA_Upgrade, whose quorum is already mixed,
-// and TestHA_UpgradeKills, which requires equal directories after each rollback, when Java JournalNodes forget their
+// mixedScenarios returns the scenarios to run on mixed quorums. It omits TestUpgrade_RollbackAndFinalize, whose quorum is already mixed,
+// and TestUpgrade_NodeKilled, which requires equal directories after each rollback, when Java JournalNodes forget their
 // promises.
 func mixedScenarios(every []hadoop.Release) []mixedScenario {
 	since3 := slices.DeleteFunc(slices.Clone(every), func(r hadoop.Release) bool { return strings.HasPrefix(r.Version, "2.") })
 	return []mixedScenario{
 		{"SameBytes", sameBytes, hacluster.Mixes(), every},
-		{"ByHand", manualFailover, hacluster.Mixes(), every},
-		{"ByController", automaticFailover, hacluster.Mixes(), every},
+		{"ManualFailover", manualFailover, hacluster.Mixes(), every},
+		{"AutomaticFailover", automaticFailover, hacluster.Mixes(), every},
 		{"JournalsKilled", journalsKilled, hacluster.Mixes(), every},
 		{"QuorumLost", quorumLost, hacluster.Mixes(), every},
 		{"Recovery", recoveredSegments, hacluster.Mixes(), every},
 		{"Downloads", scenarios.Downloads, streamMixes(), every},
 		{"SplitBrain", splitBrain, hacluster.Mixes(), every},
-		{"SplitBrainByController", splitBrainByController, hacluster.Mixes(), every},
+		{"SplitBrainWithZKFC", splitBrainWithZKFC, hacluster.Mixes(), every},
 		{"Checkpoints", checkpoints, hacluster.Mixes(), every},
 		{"InProgressTailing", scenarios.InProgressTailing, hacluster.Mixes(), since3},
 	}
 }
 
-// TestHA_MixedQuorum: two gojn nodes and one Java JournalNode behave like a uniform quorum. The scenarios come from
+// TestMixedQuorum_GojnMajority: two gojn nodes and one Java JournalNode behave like a uniform quorum. The scenarios come from
 // other tests.
-func TestHA_MixedQuorum(t *testing.T) { runMixed(t, harness.Releases{Long: "all"}, "2+1") }
+func TestMixedQuorum_GojnMajority(t *testing.T) { runMixed(t, harness.Releases{Long: "all"}, "2+1") }
 
-// TestHA_MixedMinority: one gojn node and two Java JournalNodes behave like a uniform quorum.
-func TestHA_MixedMinority(t *testing.T) { runMixed(t, harness.Releases{Long: "all"}, "1+2") }
+// TestMixedQuorum_JavaMajority: one gojn node and two Java JournalNodes behave like a uniform quorum.
+func TestMixedQuorum_JavaMajority(t *testing.T) { runMixed(t, harness.Releases{Long: "all"}, "1+2") }
 
 // runMixed runs each scenario on the mixed quorum with the given name.
 func runMixed(t *testing.T, on harness.Releases, name string) {

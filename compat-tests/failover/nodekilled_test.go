@@ -11,9 +11,9 @@ import (
 	"gojn/compat-tests/internal/harness"
 )
 
-// TestHA_JournalsKilled: killing one of three JournalNodes fails no operation and loses no acknowledged edit. Each node
+// TestOneNodeKilled: killing one of three JournalNodes fails no operation and loses no acknowledged edit. Each node
 // is killed in turn under load and rejoins at the next segment.
-func TestHA_JournalsKilled(t *testing.T) {
+func TestOneNodeKilled(t *testing.T) {
 	harness.Run(t, harness.Releases{Long: "all"}, journalsKilled)
 }
 

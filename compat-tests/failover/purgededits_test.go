@@ -13,10 +13,10 @@ import (
 	"gojn/servlet"
 )
 
-// TestHA_GapInEditLog: the nodes report a NameNode that requests purged edits only if its fsimage is too old, and only
+// TestRequestForPurgedEdits: the nodes report a NameNode that requests purged edits only if its fsimage is too old, and only
 // until it is bootstrapped. When checkpoints purge by segment count, healthy NameNodes routinely request purged edits,
 // and that must not degrade a node.
-func TestHA_GapInEditLog(t *testing.T) {
+func TestRequestForPurgedEdits(t *testing.T) {
 	harness.Run(t, harness.Releases{Long: "3.4.2"}, gapInEditLog)
 }
 

@@ -10,9 +10,9 @@ import (
 	"gojn/compat-tests/internal/harness"
 )
 
-// TestHA_QuorumLost: a NameNode that loses its quorum aborts, and the next NameNode recovers every acknowledged edit.
+// TestQuorumLost: a NameNode that loses its quorum aborts, and the next NameNode recovers every acknowledged edit.
 // Two JournalNodes are killed under load, and then the third. One of the first two has never seen the last segment.
-func TestHA_QuorumLost(t *testing.T) {
+func TestQuorumLost(t *testing.T) {
 	harness.Run(t, harness.Releases{Long: "all"}, quorumLost)
 }
 

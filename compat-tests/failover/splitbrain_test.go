@@ -13,11 +13,11 @@ import (
 // fenceTimeoutMillis is how many milliseconds a failover waits for a frozen active NameNode to step down.
 const fenceTimeoutMillis = "2000"
 
-// TestHA_SplitBrain: if both NameNodes consider themselves active, one aborts at its next write. In the first case, the
+// TestSplitBrain: if both NameNodes consider themselves active, one aborts at its next write. In the first case, the
 // active NameNode is paused with SIGSTOP under load and resumes after a failover. In the second, the standby is forced
 // active while the active NameNode is idle. In the third, two standbys are activated concurrently. The loser's
 // acknowledged edits survive, and its rejected operations never appear.
-func TestHA_SplitBrain(t *testing.T) {
+func TestSplitBrain(t *testing.T) {
 	harness.Run(t, harness.Releases{Long: "all"}, splitBrain)
 }
 
@@ -44,13 +44,13 @@ func splitBrain(t *testing.T, ctx context.Context, site *hadoop.Site) {
 	f.checkLate()
 }
 
-// TestHA_SplitBrainByController: a failover controller takes over from a frozen machine. The active NameNode and its
+// TestSplitBrainWithZKFC: a failover controller takes over from a frozen machine. The active NameNode and its
 // controller are paused under load.
-func TestHA_SplitBrainByController(t *testing.T) {
-	harness.Run(t, harness.Releases{Long: "all"}, splitBrainByController)
+func TestSplitBrainWithZKFC(t *testing.T) {
+	harness.Run(t, harness.Releases{Long: "all"}, splitBrainWithZKFC)
 }
 
-func splitBrainByController(t *testing.T, ctx context.Context, site *hadoop.Site) {
+func splitBrainWithZKFC(t *testing.T, ctx context.Context, site *hadoop.Site) {
 	p := hacluster.NewPair(t, ctx, site, hadoop.ClusterOptions{
 		AutomaticFailover: true, NameNodes: hadoop.Properties{hadoop.GracefulFenceTimeout: fenceTimeoutMillis},
 	})

@@ -14,10 +14,10 @@ import (
 	"gojn/compat-tests/internal/operator"
 )
 
-// TestHA_MoreNodes: the commands under "More nodes" in docs/operations.md grow one JournalNode to three under load. The
+// TestAddNodes_OneToThree: the commands under "More nodes" in docs/operations.md grow one JournalNode to three under load. The
 // old node stalls during the failover, and the new active NameNode must wait for it, because no other node has the last
 // edits. The former active NameNode then restarts with the new list and takes over without the old node.
-func TestHA_MoreNodes(t *testing.T) {
+func TestAddNodes_OneToThree(t *testing.T) {
 	if harness.IsControlRun() {
 		t.Skip("Java's nodes vote whatever they know")
 	}
@@ -124,13 +124,13 @@ func (g *grownCluster) awaitRefusedVote(j *hadoop.JournalNode) bool {
 	return false
 }
 
-// TestHA_MoreNodesTwoToThree: two nodes become three without allow-vote, which is refused.
-func TestHA_MoreNodesTwoToThree(t *testing.T) {
+// TestAddNodes_TwoToThree: two nodes become three without allow-vote, which is refused.
+func TestAddNodes_TwoToThree(t *testing.T) {
 	harness.Run(t, harness.Releases{Long: "3.4.2"}, withoutAllowVote(2, 3))
 }
 
-// TestHA_MoreNodesThreeToFive: three nodes become five without allow-vote, which is refused.
-func TestHA_MoreNodesThreeToFive(t *testing.T) {
+// TestAddNodes_ThreeToFive: three nodes become five without allow-vote, which is refused.
+func TestAddNodes_ThreeToFive(t *testing.T) {
 	harness.Run(t, harness.Releases{Long: "3.4.2"}, withoutAllowVote(3, 5))
 }
 
@@ -162,9 +162,9 @@ func withoutAllowVote(before, after int) harness.Scenario {
 	}
 }
 
-// TestHA_MoreNodesBothVote: a NameNode loses acknowledged edits if allow-vote is forced on both new nodes. That is why
+// TestAddNodes_BothVote: a NameNode loses acknowledged edits if allow-vote is forced on both new nodes. That is why
 // the procedure runs it on only one.
-func TestHA_MoreNodesBothVote(t *testing.T) {
+func TestAddNodes_BothVote(t *testing.T) {
 	if harness.IsControlRun() {
 		t.Skip("Java's nodes vote whatever they know")
 	}
@@ -187,10 +187,10 @@ func TestHA_MoreNodesBothVote(t *testing.T) {
 	})
 }
 
-// TestHA_MoreNodesOldList: acknowledged edits are lost if a NameNode keeps running with the old list of nodes. The
+// TestAddNodes_OldList: acknowledged edits are lost if a NameNode keeps running with the old list of nodes. The
 // first NameNode becomes standby instead of being stopped. The second writes while the old node stalls, and then dies.
 // The first then becomes active again using only the old node.
-func TestHA_MoreNodesOldList(t *testing.T) {
+func TestAddNodes_OldList(t *testing.T) {
 	if harness.IsControlRun() {
 		t.Skip("it is about the NameNodes")
 	}

@@ -10,9 +10,9 @@ import (
 	"gojn/compat-tests/internal/harness"
 )
 
-// TestHA_FewerNodes: the commands under "Remove nodes" in docs/operations.md shrink five JournalNodes to three, and
+// TestRemoveNodes: the commands under "Remove nodes" in docs/operations.md shrink five JournalNodes to three, and
 // three to one, under load. Some of the remaining nodes have missed a segment and are not writing the open one.
-func TestHA_FewerNodes(t *testing.T) {
+func TestRemoveNodes(t *testing.T) {
 	on := harness.Releases{Long: "3.4.2"}
 	for _, nodes := range [][2]int{{5, 3}, {3, 1}} {
 		before, after := nodes[0], nodes[1]
@@ -35,9 +35,9 @@ func TestHA_FewerNodes(t *testing.T) {
 	}
 }
 
-// TestHA_MovedNode: the commands under "Move a node to another host name" in docs/operations.md replace the third node
+// TestMoveNode: the commands under "Move a node to another host name" in docs/operations.md replace the third node
 // with a fourth under load.
-func TestHA_MovedNode(t *testing.T) {
+func TestMoveNode(t *testing.T) {
 	harness.Run(t, harness.Releases{Long: "3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		r := newRunbookCluster(t, ctx, site, 3, 4)
 		r.leaveOut(r.Journals[:1])

@@ -14,20 +14,20 @@ import (
 	"gojn/compat-tests/internal/nodeset"
 )
 
-// TestHA_RollingReplacement: the commands in docs/operations.md replace three Java JournalNodes with gojn, and switch
+// TestRollingReplacement: the commands in docs/operations.md replace three Java JournalNodes with gojn, and switch
 // back, under load. The active NameNode is killed while the second node is down. A gojn node then loses its disk and is
 // rebuilt. A graceful failover happens during the switch back. Apart from these failovers, the writer stays the same
 // and no operation fails.
-func TestHA_RollingReplacement(t *testing.T) {
+func TestRollingReplacement(t *testing.T) {
 	if harness.IsControlRun() {
 		t.Skip("it replaces Java's nodes by ours; there is nothing to control")
 	}
 	harness.Run(t, harness.Releases{Long: "all"}, rollingReplacement)
 }
 
-// TestSecure_RollingReplacement: the commands in docs/operations.md replace the nodes of a cluster with Kerberos. The
-// steps are those of TestHA_RollingReplacement, with Kerberos authentication for HTTP as well.
-func TestSecure_RollingReplacement(t *testing.T) {
+// TestRollingReplacement_Secure: the commands in docs/operations.md replace the nodes of a cluster with Kerberos. The
+// steps are those of TestRollingReplacement, with Kerberos authentication for HTTP as well.
+func TestRollingReplacement_Secure(t *testing.T) {
 	if harness.IsControlRun() {
 		t.Skip("it replaces Java's nodes by ours; there is nothing to control")
 	}
@@ -74,7 +74,7 @@ func rollingReplacement(t *testing.T, ctx context.Context, site *hadoop.Site) {
 	p.StopLoad()
 	p.CheckNothingLost()
 	moveDisk := []string{"new-disk", "copy-edits", "moved-edits"} // covered by the movedisk script in cmd/journalnode
-	book.requireAllRun(slices.Concat(addNodeBlocks, removeNodeBlocks, operatorsDayBlocks, secureBlocks, moveDisk)...)
+	book.requireAllRun(slices.Concat(addNodeBlocks, removeNodeBlocks, sequenceBlocks, secureBlocks, moveDisk)...)
 }
 
 // A runbookCluster is a cluster with a simulated machine for each JournalNode.

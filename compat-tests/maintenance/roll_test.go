@@ -19,16 +19,16 @@ import (
 // noRolls disables the standby's automatic rolls and makes the nodes sync segments every second.
 var noRolls = hadoop.Properties{"dfs.ha.log-roll.period": "-1", "dfs.journalnode.sync.interval": "1000", "dfs.journalnode.enable.sync": "true"}
 
-// TestHA_Roll: with --roll, the commands in docs/operations.md restart three nodes in seconds and replace a disk under
+// TestRollOnRequest: with --roll, the commands in docs/operations.md restart three nodes in seconds and replace a disk under
 // load, even if no standby rolls the edit log. No operation fails. A refused roll is explained, and no roll is
 // requested that would abort the NameNode.
-func TestHA_Roll(t *testing.T) {
+func TestRollOnRequest(t *testing.T) {
 	harness.Run(t, harness.Releases{Long: "all"}, rollOnRequest)
 }
 
-// TestSecure_Roll: --roll works with Kerberos at each level of hadoop.rpc.protection, using either the user's ticket or
+// TestRollOnRequest_Secure: --roll works with Kerberos at each level of hadoop.rpc.protection, using either the user's ticket or
 // the node's keytab.
-func TestSecure_Roll(t *testing.T) {
+func TestRollOnRequest_Secure(t *testing.T) {
 	on := harness.Releases{Long: "3.4.2"}
 	for _, protection := range []string{"authentication", "integrity", "privacy"} {
 		t.Run(protection, func(t *testing.T) {

@@ -39,9 +39,9 @@ func restartAsUnit(o *operator.Operator, j *hadoop.JournalNode, want string) {
 	}
 }
 
-// TestHA_StartSparesDeposedNameNode: the start of a node does not abort a deposed NameNode, whether its successor is
+// TestRollAfterStart_SparesDeposedNameNode: the start of a node does not abort a deposed NameNode, whether its successor is
 // active or has died. The other nodes are Java's, which do not report their writer.
-func TestHA_StartSparesDeposedNameNode(t *testing.T) {
+func TestRollAfterStart_SparesDeposedNameNode(t *testing.T) {
 	harness.RunOnGojn(t, harness.Releases{Long: "all"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		o := operator.Unstarted(t, ctx, site, hadoop.ClusterOptions{Journals: []hadoop.Kind{hadoop.Ours, hadoop.Java, hadoop.Java}})
 		o.Begin(nil)
@@ -57,9 +57,9 @@ func TestHA_StartSparesDeposedNameNode(t *testing.T) {
 	})
 }
 
-// TestHA_StartWithMissingSegments: while the journal lacks a segment, the start of a node leaves the active NameNode
+// TestRollAfterStart_WithMissingSegments: while the journal lacks a segment, the start of a node leaves the active NameNode
 // running, even if that has lost its majority.
-func TestHA_StartWithMissingSegments(t *testing.T) {
+func TestRollAfterStart_WithMissingSegments(t *testing.T) {
 	harness.RunOnGojn(t, harness.Releases{Long: "3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		o := operator.Working(t, ctx, site, operator.NoSync)
 		o.WriteAcrossRoll()
@@ -74,8 +74,8 @@ func TestHA_StartWithMissingSegments(t *testing.T) {
 	})
 }
 
-// TestHA_StartWithOverlap: while two segments overlap, the active NameNode survives a restart of each node.
-func TestHA_StartWithOverlap(t *testing.T) {
+// TestRollAfterStart_WithOverlap: while two segments overlap, the active NameNode survives a restart of each node.
+func TestRollAfterStart_WithOverlap(t *testing.T) {
 	harness.RunOnGojn(t, harness.Releases{Long: "3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		m, _, _ := operator.OverlapOnJava(t, ctx, site)
 		for _, j := range m.Journals {
@@ -86,9 +86,9 @@ func TestHA_StartWithOverlap(t *testing.T) {
 	})
 }
 
-// TestHA_StartWhileListChanges: while nodes are added, moved or removed, the start of a node does not abort a NameNode
+// TestRollAfterStart_WhileListChanges: while nodes are added, moved or removed, the start of a node does not abort a NameNode
 // that still has the old list.
-func TestHA_StartWhileListChanges(t *testing.T) {
+func TestRollAfterStart_WhileListChanges(t *testing.T) {
 	harness.RunOnGojn(t, harness.Releases{Long: "3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		o := operator.Unstarted(t, ctx, site, hadoop.ClusterOptions{Journals: slices.Repeat([]hadoop.Kind{hadoop.Ours}, 7)})
 		all := o.Journals

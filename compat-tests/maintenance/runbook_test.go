@@ -23,13 +23,13 @@ import (
 // secureBlocks names the runbook blocks that apply only to secure clusters.
 var secureBlocks = []string{"login"}
 
-// operatorsDayBlocks names the runbook blocks that TestHA_OperatorsDay runs and TestHA_RollingReplacement does not.
-var operatorsDayBlocks = []string{"restart", "join"}
+// sequenceBlocks names the runbook blocks that TestProceduresInSequence runs and TestRollingReplacement does not.
+var sequenceBlocks = []string{"restart", "join"}
 
-// addNodeBlocks names the runbook blocks that TestHA_MoreNodes runs.
+// addNodeBlocks names the runbook blocks that TestAddNodes_OneToThree runs.
 var addNodeBlocks = []string{"new-node", "one-vote", "new-list", "old-list-ends", "take-over", "grown"}
 
-// removeNodeBlocks names the additional runbook blocks that TestHA_FewerNodes and TestHA_MovedNode run.
+// removeNodeBlocks names the additional runbook blocks that TestRemoveNodes and TestMoveNode run.
 var removeNodeBlocks = []string{"all-segments", "retire", "last-edits", "hand-over", "new-name"}
 
 // A runbook holds the shell blocks of docs/operations.md, keyed by the name in the comment above each block.

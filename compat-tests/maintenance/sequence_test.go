@@ -13,16 +13,16 @@ import (
 	"gojn/compat-tests/internal/operator"
 )
 
-// TestHA_OperatorsDay: using gojn's and Hadoop's commands, an operator restarts all nodes, replaces a dead node, grows
+// TestProceduresInSequence: using gojn's and Hadoop's commands, an operator restarts all nodes, replaces a dead node, grows
 // the quorum to five under load, and finds and undoes a client's deletion. No other acknowledged operation is lost.
-func TestHA_OperatorsDay(t *testing.T) {
+func TestProceduresInSequence(t *testing.T) {
 	if harness.IsControlRun() {
 		t.Skip("Java's node has no such commands")
 	}
-	harness.Run(t, harness.Releases{Long: "all"}, operatorsDay)
+	harness.Run(t, harness.Releases{Long: "all"}, proceduresInSequence)
 }
 
-func operatorsDay(t *testing.T, ctx context.Context, site *hadoop.Site) {
+func proceduresInSequence(t *testing.T, ctx context.Context, site *hadoop.Site) {
 	book := readRunbook(t)
 	p := hacluster.NewPair(t, ctx, site, hadoop.ClusterOptions{
 		Journals:  []hadoop.Kind{hadoop.Java, hadoop.Ours, hadoop.Ours, hadoop.Ours, hadoop.Ours},

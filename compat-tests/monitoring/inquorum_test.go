@@ -10,9 +10,9 @@ import (
 	"gojn/compat-tests/internal/harness"
 )
 
-// TestHA_InQuorum: /in-quorum of a restarted node succeeds only once the node accepts the NameNode's edits again. The
+// TestInQuorumAfterRestart: /in-quorum of a restarted node succeeds only once the node accepts the NameNode's edits again. The
 // three nodes, one of which runs Java, are restarted in turn while the NameNode is idle.
-func TestHA_InQuorum(t *testing.T) {
+func TestInQuorumAfterRestart(t *testing.T) {
 	harness.Run(t, harness.Releases{Long: "all"}, inQuorum)
 }
 

@@ -11,11 +11,11 @@ import (
 	"gojn/compat-tests/internal/wire"
 )
 
-// TestFigures_TenJournals: logs the memory use of gojn and the Java JournalNode with ten journals, without enforcing a
+// TestMemoryWithTenJournals: logs the memory use of gojn and the Java JournalNode with ten journals, without enforcing a
 // limit. Each journal receives more edits than the cache holds, and all are read back with getJournaledEdits. Java gets
 // a 1 GiB heap, as from Hadoop's scripts on a small machine. Its cache defaults to half the heap per journal, so both
 // nodes get a cache size of 32 MiB, which gojn shares among all journals.
-func TestFigures_TenJournals(t *testing.T) {
+func TestMemoryWithTenJournals(t *testing.T) {
 	harness.Run(t, harness.Releases{Long: "3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		for _, kind := range []hadoop.Kind{hadoop.Ours, hadoop.Java} {
 			node := must(site.JournalNode("ten-"+string(kind), kind, harness.Binary(t), hadoop.Properties{

@@ -79,8 +79,8 @@ func withoutEmpties(lists properties.Lists) properties.Lists {
 	return lists
 }
 
-// TestProperties: generated files have the same keys and values for gojn as for log4j and for Hadoop's metrics system.
-func TestProperties(t *testing.T) {
+// TestPropertiesFilesReadLikeJava: generated files have the same keys and values for gojn as for log4j and for Hadoop's metrics system.
+func TestPropertiesFilesReadLikeJava(t *testing.T) {
 	harness.Run(t, harness.Releases{CI: "3.4.2", Long: "all"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		java := must(site.Driver(ctx, "reader", "org.apache.hadoop.metrics2.impl.ReadProperties", os.DirFS("java/properties"),
 			append(site.Install.QuickJVM("128m"), "-Dsite=one", "-Dfile.encoding=UTF-8"), nil))(t)

@@ -11,10 +11,10 @@ import (
 	"gojn/compat-tests/internal/oracle"
 )
 
-// TestStream_SameBytes: three gojn nodes and three Java JournalNodes store the same bytes for the same stream of edits.
+// TestSegmentsMatchJava: three gojn nodes and three Java JournalNodes store the same bytes for the same stream of edits.
 // Hadoop's QuorumJournalManager writes the stream. A node dies in the middle of one segment, and a writer dies before
 // finalizing another.
-func TestStream_SameBytes(t *testing.T) {
+func TestSegmentsMatchJava(t *testing.T) {
 	harness.Run(t, harness.Releases{Long: "all"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		tested := writeStream(t, ctx, site, "tested", harness.KindUnderTest())
 		model := writeStream(t, ctx, site, "model", hadoop.Java)

@@ -53,9 +53,9 @@ func secureConfigs(on []hadoop.Release) []secureConfig {
 	return all
 }
 
-// TestSecure_Quorum: a pair of NameNodes with Kerberos fails over without losing an acknowledged edit. CI tests one
+// TestSecure_Failover: a pair of NameNodes with Kerberos fails over without losing an acknowledged edit. CI tests one
 // protection level and quorum, and COMPAT_LONG=1 tests all.
-func TestSecure_Quorum(t *testing.T) {
+func TestSecure_Failover(t *testing.T) {
 	on := harness.Releases{CI: "3.4.2", Long: "all 2.10.2 3.1.4 3.3.6 3.4.3"}
 	t.Parallel()
 	for _, c := range secureConfigs(on.For(t)) {

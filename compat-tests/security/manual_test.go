@@ -21,9 +21,9 @@ var (
 	untestableMessages = regexp.MustCompile("clock|permission denied|no KDC of|permitted_enctypes")
 )
 
-// TestSecure_Manual: the example in docs/security.md starts a node that serves its NameNode, and the messages that the
+// TestSecure_ExampleInManual: the example in docs/security.md starts a node that serves its NameNode, and the messages that the
 // page lists really occur.
-func TestSecure_Manual(t *testing.T) {
+func TestSecure_ExampleInManual(t *testing.T) {
 	release := harness.Releases{CI: "3.4.2", Long: "3.4.2"}.One(t)
 	t.Parallel()
 	ctx := harness.Context(t)

@@ -19,9 +19,9 @@ import (
 
 var picture = flag.String("readme.picture", "", "write a picture of a node's page into this file")
 
-// TestReadme: after one of three nodes restarts, status prints the output shown in the README, and the recommended
+// TestStatus_AsInReadme: after one of three nodes restarts, status prints the output shown in the README, and the recommended
 // steps fix the problem.
-func TestReadme(t *testing.T) {
+func TestStatus_AsInReadme(t *testing.T) {
 	harness.Run(t, harness.Releases{Long: "3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		p := hacluster.NewPair(t, ctx, site, hadoop.ClusterOptions{Journals: []hadoop.Kind{hadoop.Ours, hadoop.Java, hadoop.Ours},
 			NameNodes: hadoop.Properties{"dfs.ha.log-roll.period": "-1"}})

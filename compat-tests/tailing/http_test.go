@@ -7,9 +7,9 @@ import (
 	"gojn/compat-tests/internal/scenarios"
 )
 
-// TestHA_InProgressTailing: a standby tails the open segment over HTTP if the nodes have no edits cache. Like Java
+// TestTail_OverHTTP: a standby tails the open segment over HTTP if the nodes have no edits cache. Like Java
 // JournalNodes without dfs.ha.tail-edits.in-progress, the nodes reject getJournaledEdits. In a mixed quorum, the Java
 // nodes do have a cache.
-func TestHA_InProgressTailing(t *testing.T) {
+func TestTail_OverHTTP(t *testing.T) {
 	harness.Run(t, harness.Releases{Long: "3.4.2 3.5.0"}, scenarios.InProgressTailing)
 }

@@ -78,9 +78,9 @@ func admitsNameNodeInTime(p *isolated.Site, nodes []*isolated.Node) {
 	}
 }
 
-// TestLimits_FirstNameServerSilent: while the first DNS server is unresponsive, a NameNode's first connection is
+// TestTimeouts_FirstNameServerSilent: while the first DNS server is unresponsive, a NameNode's first connection is
 // admitted in time, even if its host is the fifth in an ACL.
-func TestLimits_FirstNameServerSilent(t *testing.T) {
+func TestTimeouts_FirstNameServerSilent(t *testing.T) {
 	isolated.Run(t, harness.Releases{Long: "3.4.2"}, "simple", func(p *isolated.Site) {
 		servers := startNameServers(p)
 		nameNodeInDNS(p, servers)
@@ -96,10 +96,10 @@ func TestLimits_FirstNameServerSilent(t *testing.T) {
 	})
 }
 
-// TestLimits_DNSDown: while DNS is down, gojn admits a known NameNode and downloads segments for a recovery, as the
+// TestTimeouts_DNSDown: while DNS is down, gojn admits a known NameNode and downloads segments for a recovery, as the
 // Java JournalNode does with nscd. The cached host name applies only to its own principal, and only until DNS gives a
 // different response.
-func TestLimits_DNSDown(t *testing.T) {
+func TestTimeouts_DNSDown(t *testing.T) {
 	isolated.Run(t, harness.Releases{Long: "3.4.2"}, "simple", func(p *isolated.Site) {
 		harness.SkipIfMissing(t, hadoop.FindNscd())
 		servers := startNameServers(p)
@@ -132,9 +132,9 @@ func TestLimits_DNSDown(t *testing.T) {
 	})
 }
 
-// TestLimits_ShortHostName: a node resolves its fully qualified name even if the first DNS server is unresponsive. If
+// TestTimeouts_ShortHostName: a node resolves its fully qualified name even if the first DNS server is unresponsive. If
 // both servers are, gojn waits for DNS to recover.
-func TestLimits_ShortHostName(t *testing.T) {
+func TestTimeouts_ShortHostName(t *testing.T) {
 	isolated.Run(t, harness.Releases{Long: "3.4.2"}, "simple", func(p *isolated.Site) {
 		servers := startNameServers(p)
 		servers.Set("192.0.2.1", "jn1.example.com")

@@ -47,8 +47,8 @@ func beginDownload(t *testing.T, n *hadoop.JournalNode, pause time.Duration, coo
 	return resp.Body, nil
 }
 
-// TestLimits_ManyDownloads: a NameNode starts and takes over while each node has 100 downloads whose readers pause.
-func TestLimits_ManyDownloads(t *testing.T) {
+// TestTimeouts_ManyDownloads: a NameNode starts and takes over while each node has 100 downloads whose readers pause.
+func TestTimeouts_ManyDownloads(t *testing.T) {
 	harness.Run(t, harness.Releases{Long: "3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		d := hacluster.NewDeadlineCluster(t, ctx, site)
 		d.ConfigurePeers(hadoop.Properties{"hadoop.http.idle_timeout.ms": "300000"})
@@ -70,9 +70,9 @@ func TestLimits_ManyDownloads(t *testing.T) {
 	})
 }
 
-// TestLimits_SlowReaders: both implementations serve a client that sends its request late, a large header if Hadoop's
+// TestTimeouts_SlowReaders: both implementations serve a client that sends its request late, a large header if Hadoop's
 // property allows it, and, for Hadoop 2, a reader that pauses for a long time.
-func TestLimits_SlowReaders(t *testing.T) {
+func TestTimeouts_SlowReaders(t *testing.T) {
 	harness.Run(t, harness.Releases{Long: "2.7.7 3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		type reader struct {
 			before, within time.Duration

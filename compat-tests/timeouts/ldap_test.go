@@ -97,9 +97,9 @@ func editDirectory(t *testing.T, server *hadoop.Slapd) *goldap.Conn {
 	return conn
 }
 
-// TestLimits_CachedGroups: with background.reload, users are admitted or blocked immediately by their cached groups
+// TestTimeouts_CachedGroups: with background.reload, users are admitted or blocked immediately by their cached groups
 // while LDAP hangs.
-func TestLimits_CachedGroups(t *testing.T) {
+func TestTimeouts_CachedGroups(t *testing.T) {
 	harness.Run(t, harness.Releases{CI: "3.4.2", Long: "all"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		g := ldapsite.New(t, ctx, site)
 		server, keys := g.Slapd()
@@ -115,8 +115,8 @@ func TestLimits_CachedGroups(t *testing.T) {
 	})
 }
 
-// TestLimits_LDAPTimeouts: LDAP timeouts that let the Java JournalNode admit a NameNode in time do the same for gojn.
-func TestLimits_LDAPTimeouts(t *testing.T) {
+// TestTimeouts_LDAPTimeouts: LDAP timeouts that let the Java JournalNode admit a NameNode in time do the same for gojn.
+func TestTimeouts_LDAPTimeouts(t *testing.T) {
 	harness.Run(t, harness.Releases{Long: "3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		g := ldapsite.New(t, ctx, site)
 		_, keys := g.Slapd()
@@ -132,9 +132,9 @@ func TestLimits_LDAPTimeouts(t *testing.T) {
 	})
 }
 
-// TestLimits_LDAPUnusable: a blocked group does not lock out a NameNode when the LDAP server's certificate has expired
+// TestTimeouts_LDAPUnusable: a blocked group does not lock out a NameNode when the LDAP server's certificate has expired
 // or its host name no longer resolves.
-func TestLimits_LDAPUnusable(t *testing.T) {
+func TestTimeouts_LDAPUnusable(t *testing.T) {
 	isolated.Run(t, harness.Releases{Long: "3.4.2"}, "simple", func(p *isolated.Site) {
 		servers := startNameServers(p)
 		p.Realm = nil // the clients have no tickets
@@ -163,8 +163,8 @@ func TestLimits_LDAPUnusable(t *testing.T) {
 	})
 }
 
-// TestLimits_DeletedUser: a user who was deleted in LDAP is refused after the cache time.
-func TestLimits_DeletedUser(t *testing.T) {
+// TestTimeouts_DeletedUser: a user who was deleted in LDAP is refused after the cache time.
+func TestTimeouts_DeletedUser(t *testing.T) {
 	harness.Run(t, harness.Releases{Long: "3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		g := ldapsite.New(t, ctx, site)
 		server, keys := g.Slapd()
@@ -177,9 +177,9 @@ func TestLimits_DeletedUser(t *testing.T) {
 	})
 }
 
-// TestLimits_URLWithBase: commas in the base DN of an LDAP URL are not treated as list separators. The test compares
+// TestTimeouts_URLWithBase: commas in the base DN of an LDAP URL are not treated as list separators. The test compares
 // with Hadoop 2.7, which parses the property as 3.1.1 does.
-func TestLimits_URLWithBase(t *testing.T) {
+func TestTimeouts_URLWithBase(t *testing.T) {
 	harness.Run(t, harness.Releases{Long: "2.7.7"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		g := ldapsite.New(t, ctx, site)
 		server, keys := g.Slapd()
@@ -202,9 +202,9 @@ func moveKeys(g *ldapsite.Site) {
 	harness.Exec(g.T, harness.Binary(g.T), "reload", "--pid", strconv.Itoa(g.Nodes[0].PID()))
 }
 
-// TestLimits_LDAPChanges: group ACLs still apply after the LDAP certificate expires, the bind password changes, or the
+// TestTimeouts_LDAPChanges: group ACLs still apply after the LDAP certificate expires, the bind password changes, or the
 // LDAP properties move within the site files.
-func TestLimits_LDAPChanges(t *testing.T) {
+func TestTimeouts_LDAPChanges(t *testing.T) {
 	harness.Run(t, harness.Releases{Long: "3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		g := ldapsite.New(t, ctx, site)
 		expiry := time.Now().Add(time.Minute)

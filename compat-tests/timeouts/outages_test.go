@@ -28,10 +28,10 @@ type unreliable interface {
 	QueryCount() int
 }
 
-// TestLimits_Outages: a secure cluster with ZKFC continues to write and fail over while DNS, LDAP, and the KDC in turn
+// TestTimeouts_DNSAndLDAPAndKDCDown: a secure cluster with ZKFC continues to write and fail over while DNS, LDAP, and the KDC in turn
 // slow down, stop responding, and recover. The NameNodes reconnect for almost every batch. They resolve names from
 // /etc/hosts, whereas the JournalNodes have only DNS and nscd.
-func TestLimits_Outages(t *testing.T) {
+func TestTimeouts_DNSAndLDAPAndKDCDown(t *testing.T) {
 	isolated.RunOnAnyKind(t, harness.Releases{Long: "3.4.2"}, "simple", func(site *isolated.Site) {
 		harness.SkipIfMissing(t, hadoop.FindNscd())
 		names := startNameServers(site)
@@ -116,9 +116,9 @@ func failOver(p *isolated.Site, c *hacluster.Pair) {
 	check(p.T, active.WaitState(p.Ctx, "standby"))
 }
 
-// TestLimits_PeersOfHadoop2: gojn's queries do not keep raising RpcAuthorizationFailures on Hadoop 2 peers that use
+// TestTimeouts_PeersOfHadoop2: gojn's queries do not keep raising RpcAuthorizationFailures on Hadoop 2 peers that use
 // service authorization.
-func TestLimits_PeersOfHadoop2(t *testing.T) {
+func TestTimeouts_PeersOfHadoop2(t *testing.T) {
 	harness.Run(t, harness.Releases{Long: "2.7.7 2.10.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		p := hacluster.NewPair(t, ctx, site, hadoop.ClusterOptions{Journals: []hadoop.Kind{harness.KindUnderTest(), harness.KindUnderTest(), hadoop.Java}})
 		p.ConfigurePeers(nodeset.EagerSync.With(hadoop.Properties{"hadoop.security.authorization": "true", "gojn.compat.release": site.Install.Release.Version}))
@@ -136,9 +136,9 @@ func TestLimits_PeersOfHadoop2(t *testing.T) {
 	})
 }
 
-// TestLimits_CheckNamesTheKDC: if only gojn requires a ticket for /getJournal, check points out the dependency on the
+// TestTimeouts_CheckNamesTheKDC: if only gojn requires a ticket for /getJournal, check points out the dependency on the
 // KDC and names the property that controls it.
-func TestLimits_CheckNamesTheKDC(t *testing.T) {
+func TestTimeouts_CheckNamesTheKDC(t *testing.T) {
 	isolated.Run(t, harness.Releases{Long: "3.4.2"}, "simple", func(p *isolated.Site) {
 		n := p.Node(1, hadoop.Ours, nil)
 		for web, want := range map[string]bool{"simple": true, "kerberos": false} {

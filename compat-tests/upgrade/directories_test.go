@@ -62,8 +62,8 @@ const (
 	upgraded = base + `preupgrade; upgrade 1600000000000; same; `
 )
 
-// TestUpgrade_SameTrees: each upgrade-related RPC leaves the same directory tree on gojn as on the Java JournalNode.
-func TestUpgrade_SameTrees(t *testing.T) {
+// TestUpgrade_DirectoriesMatchJava: each upgrade-related RPC leaves the same directory tree on gojn as on the Java JournalNode.
+func TestUpgrade_DirectoriesMatchJava(t *testing.T) {
 	harness.Run(t, harness.Releases{Long: "all"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		tested := newUpgradeQuorum(t, ctx, site, "tested", harness.KindUnderTest())
 		model := newUpgradeQuorum(t, ctx, site, "model", hadoop.Java)

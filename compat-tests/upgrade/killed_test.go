@@ -33,10 +33,10 @@ var killPoints = map[string][]string{
 	"finalize":    {"rename /finalized.tmp", "removeall /finalized.tmp"},
 }
 
-// TestHA_UpgradeKills: a node that is killed at any step of an upgrade, rollback, or finalization recovers its
+// TestUpgrade_NodeKilled: a node that is killed at any step of an upgrade, rollback, or finalization recovers its
 // directory as the Java JournalNode does. A real NameNode issues the command, which fails because all nodes must
 // respond. The operator continues with the usual commands, and no acknowledged edit is missing afterwards.
-func TestHA_UpgradeKills(t *testing.T) {
+func TestUpgrade_NodeKilled(t *testing.T) {
 	if harness.IsControlRun() {
 		t.Skip("Java's nodes cannot be killed between two operations on files; their recovery is compared with ours here")
 	}

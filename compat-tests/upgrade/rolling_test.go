@@ -13,10 +13,10 @@ import (
 	"gojn/compat-tests/internal/oracle"
 )
 
-// TestHA_RollingUpgrade: finalizing a rolling upgrade of the NameNodes loses no acknowledged edit, and rolling it back
+// TestUpgrade_Rolling: finalizing a rolling upgrade of the NameNodes loses no acknowledged edit, and rolling it back
 // loses none from before the upgrade. The JournalNodes run throughout. The DataNode stays on the old release, because
 // it does not use them.
-func TestHA_RollingUpgrade(t *testing.T) {
+func TestUpgrade_Rolling(t *testing.T) {
 	oldAndNew := harness.Releases{Long: "2.10.2 3.4.2"}.For(t)
 	t.Parallel()
 	for name, end := range map[string]func(*rollingUpgrade){"rollback": (*rollingUpgrade).rollBack, "finalize": (*rollingUpgrade).finalize} {

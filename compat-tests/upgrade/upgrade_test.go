@@ -19,10 +19,10 @@ import (
 	"gojn/compat-tests/internal/workload"
 )
 
-// TestHA_Upgrade: -upgrade, -rollback, and -finalizeUpgrade leave the same directories on gojn as on the Java
+// TestUpgrade_RollbackAndFinalize: -upgrade, -rollback, and -finalizeUpgrade leave the same directories on gojn as on the Java
 // JournalNode. Real NameNodes run the procedure with two gojn nodes and one Java node. From 2.7.7 to 3.x, the layout
 // version changes from -63 to -67.
-func TestHA_Upgrade(t *testing.T) {
+func TestUpgrade_RollbackAndFinalize(t *testing.T) {
 	all := harness.Releases{Long: "all"}.For(t)
 	t.Parallel()
 	for _, way := range upgradePaths(all) {
@@ -258,7 +258,7 @@ func (u *upgradePair) awaitTreesMatchJava(what string, kept bool) {
 	u.T.Logf("%s: the three trees are the same, %d names", what, len(tree))
 }
 
-// upgradePaths returns the pairs of old and new releases for TestHA_Upgrade and TestHA_MixedUpgrade. The layout version
+// upgradePaths returns the pairs of old and new releases for TestUpgrade_RollbackAndFinalize and TestUpgrade_JavaMajority. The layout version
 // does not change within a release or from 3.4.2 to 3.5.0.
 func upgradePaths(all []hadoop.Release) [][2]hadoop.Release {
 	var ways [][2]hadoop.Release
@@ -270,9 +270,9 @@ func upgradePaths(all []hadoop.Release) [][2]hadoop.Release {
 	return ways
 }
 
-// TestHA_MixedUpgrade: an upgrade succeeds with one gojn node and two Java JournalNodes. The steps are those of
-// TestHA_Upgrade.
-func TestHA_MixedUpgrade(t *testing.T) {
+// TestUpgrade_JavaMajority: an upgrade succeeds with one gojn node and two Java JournalNodes. The steps are those of
+// TestUpgrade_RollbackAndFinalize.
+func TestUpgrade_JavaMajority(t *testing.T) {
 	all := harness.Releases{Long: "all"}.For(t)
 	t.Parallel()
 	for _, way := range upgradePaths(all) {

@@ -1,4 +1,4 @@
-// Package smallworlds is a model checker for recovery. It tries every order in which the calls of two rival NameNodes
+// Package smallworlds is a model checker for recovery. It tries every order in which the calls of two competing NameNodes
 // and a former writer can reach three in-memory journals. The package contains only tests.
 //
 // The simulation in the parent directory samples long histories on complete JournalNodes. Here the histories are short

@@ -4,7 +4,7 @@ import "slices"
 
 // checkLiveness runs a further NameNode from situation s, with all nodes up and with each single node down. The
 // NameNode must become active on its first attempt wherever docs/internals/durability.md guarantees that. Elsewhere it
-// may fail, but must not violate a safety rule. It contacts the nodes in one fixed order, since the rivals cover the
+// may fail, but must not violate a safety rule. It contacts the nodes in one fixed order, since the candidates cover the
 // other orders.
 func (x *search) checkLiveness(s situation) {
 	s = situation{nodes: s.nodes, facts: facts{ledger: s.ledger}}

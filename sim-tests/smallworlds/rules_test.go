@@ -161,7 +161,7 @@ func offers(n *node, s *state) (o offer, broken string) {
 // file.
 func (x *search) checkReaders(s *situation, d delivery) {
 	node := s.nodes[d.at]
-	for from, n := range s.nameNodes[:rivals] {
+	for from, n := range s.nameNodes[:candidates] {
 		heard := int(d.from) == from && uint8(node.promised) == epochs[from] && s.waiting != d &&
 			(d.kind == start && node.writer == node.promised || d.kind > firstBatch && node.committed >= n.first)
 		for at := n.first; at > 0 && at < txidLimit && !n.misled; at++ {

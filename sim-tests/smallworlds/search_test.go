@@ -9,11 +9,11 @@ import (
 	"gojn/internal/testing/recovery"
 )
 
-// The indexes of the NameNodes. Two rivals compete to become active, the successor runs alone after them, and the
+// The indexes of the NameNodes. Two candidates compete to become active, the successor runs alone after them, and the
 // former writer wrote the initial segment.
 const (
-	rivals      = 2
-	successor   = rivals
+	candidates  = 2
+	successor   = candidates
 	former      = successor + 1
 	nobody      = former + 1 // marks events that no NameNode causes
 	formerEpoch = 1
@@ -187,7 +187,7 @@ func (x *search) expand(s situation) {
 		if node.locked || x.world.idleRepairs && s.waiting.kind != 0 && s.waiting.at == at {
 			continue
 		}
-		for from := range uint8(rivals) {
+		for from := range uint8(candidates) {
 			for k := s.links[at].arrived[from] + 1; k <= min(s.nameNodes[from].sent, x.world.lastCalls[from]); k++ {
 				if d := s.waiting; d.kind != k || d.at != at || d.from != from {
 					x.send(s, delivery{kind: k, at: at, from: from})
@@ -291,7 +291,7 @@ func (x *search) tryNodeEvents(s situation, at uint8) {
 func (x *search) askClone(s situation, at uint8, end txid, in input) {
 	clone, d := x.blank, delivery{kind: in.kind, at: at, from: nobody}
 	for _, in := range []input{{kind: start}, {kind: firstBatch, from: 1, to: end}, {kind: finalize, to: end}} {
-		in.epoch, in.segment = epochs[rivals-1], 1
+		in.epoch, in.segment = epochs[candidates-1], 1
 		clone = x.step(clone, in).to
 	}
 	for {
@@ -469,7 +469,7 @@ func (x *search) advance(s situation, d delivery) {
 	x.reach(s, d)
 }
 
-// mislead adds the situations in which a rival starts its segment at a wrong txid, as a real NameNode can. The rival
+// mislead adds the situations in which a candidate starts its segment at a wrong txid, as a real NameNode can. The candidate
 // starts one txid early if it could not read the last transaction. It starts one txid late if it read a segment's first
 // transaction from a node that took no part in the recovery.
 func (x *search) mislead(s situation, d delivery) {

@@ -22,8 +22,8 @@ type world struct {
 	rows []string
 	// sample lists the rows to explore when -worlds.all is not set.
 	sample []string
-	// lastCalls is the last call that each rival sends, or 0 if that rival does not run.
-	lastCalls [rivals]kind
+	// lastCalls is the last call that each candidate sends, or 0 if that candidate does not run.
+	lastCalls [candidates]kind
 	budget
 	settings
 	// idleRepairs also lets nodes repair segments in the background, outside a recovery. Only those repairs can then be
@@ -31,7 +31,7 @@ type world struct {
 	idleRepairs bool
 	// clone lets a node whose txid 2 is intact fetch or repair its segment from another cluster.
 	clone bool
-	// firstIsDone starts the search after the first rival has delivered all its calls to B and C. None of those calls
+	// firstIsDone starts the search after the first candidate has delivered all its calls to B and C. None of those calls
 	// ever reaches A.
 	firstIsDone bool
 }
@@ -39,13 +39,13 @@ type world struct {
 var worlds = []*world{
 	{
 		// Two complete recoveries compete on the rows of TestRepairTable, extended with torn batches.
-		name: "rivals", lastCalls: [2]kind{finalize, finalize},
+		name: "two-recoveries", lastCalls: [2]kind{finalize, finalize},
 		rows: table("g?~", false), sample: []string{"g~g g-- g--"},
 	},
-	{name: "rivals-first-damaged-1", lastCalls: [2]kind{finalize, finalize}, rows: firstDamaged[:len(firstDamaged)/2]},
-	{name: "rivals-first-damaged-2", lastCalls: [2]kind{finalize, finalize},
+	{name: "two-recoveries-first-damaged-1", lastCalls: [2]kind{finalize, finalize}, rows: firstDamaged[:len(firstDamaged)/2]},
+	{name: "two-recoveries-first-damaged-2", lastCalls: [2]kind{finalize, finalize},
 		rows: firstDamaged[len(firstDamaged)/2 : len(firstDamaged)*3/4]},
-	{name: "rivals-first-damaged-3", lastCalls: [2]kind{finalize, finalize}, rows: firstDamaged[len(firstDamaged)*3/4:]},
+	{name: "two-recoveries-first-damaged-3", lastCalls: [2]kind{finalize, finalize}, rows: firstDamaged[len(firstDamaged)*3/4:]},
 	{
 		// To repair a completely overwritten frame, a node must prove that a peer's copy has the same edits.
 		name: "overwritten", lastCalls: [2]kind{finalize}, idleRepairs: true,
@@ -61,7 +61,7 @@ var worlds = []*world{
 		rows: []string{"g~g g-- g--", "g~g g~g g--", "g~g ggg g--", "gg! gg- gg-", "g!g gg- g--", "gg! ggg. gg-"},
 	},
 	{
-		name: "pause-and-rival", lastCalls: [2]kind{prepare, accept}, budget: budget{pauses: 1},
+		name: "pause-and-second-recovery", lastCalls: [2]kind{prepare, accept}, budget: budget{pauses: 1},
 		rows: []string{"g~g g-- g--", "g!- gg- g--"},
 	},
 	{
@@ -73,7 +73,7 @@ var worlds = []*world{
 		rows: []string{"g-- --- ---", "gg- g-- g--"},
 	},
 	{
-		// One rival recovers the segment, and the other starts it again.
+		// One candidate recovers the segment, and the other starts it again.
 		name: "started-again", lastCalls: [2]kind{accept, secondBatch}, budget: budget{powerCuts: 1},
 		rows: []string{"g-- --- ---"},
 	},
@@ -111,7 +111,7 @@ var worlds = []*world{
 		rows: []string{"gg- g-- g--"}, sample: []string{"gg- g-- g--"},
 	},
 	{
-		// A rival starts one txid too early or too late, as in every world in which a rival reaches startLogSegment.
+		// A candidate starts one txid too early or too late, as in every world in which a candidate reaches startLogSegment.
 		name: "misled", lastCalls: [2]kind{start}, budget: budget{restarts: 1},
 		rows: []string{"g-- --- ---", "gg- gg- g--"}, sample: []string{"g-- --- ---", "gg- gg- g--"},
 	},
@@ -129,7 +129,7 @@ var worlds = []*world{
 		rows: []string{"gg- g-- g--", "g-- g-- ---", "g-- --- ---", "ggg g~g g--"},
 	},
 	{
-		name: "wiped-and-rivals", lastCalls: [2]kind{finalize, finalize}, budget: budget{wipes: 1},
+		name: "wiped-and-two-recoveries", lastCalls: [2]kind{finalize, finalize}, budget: budget{wipes: 1},
 		rows: []string{"gg- g-- g--"},
 	},
 	{
@@ -249,7 +249,7 @@ func (x *search) begin(row string) situation {
 	}
 	x.from = -1
 	x.checkFormerWriter(&s, delivery{from: former})
-	for i := range rivals {
+	for i := range candidates {
 		s.nameNodes[i].sent = newEpoch
 	}
 	if x.world.firstIsDone {
@@ -266,7 +266,7 @@ func (x *search) begin(row string) situation {
 	return s
 }
 
-// TestSmallWorlds: however the calls of two rival recoveries and a delayed batch are ordered or lost on their way to
+// TestSmallWorlds: however the calls of two concurrent recoveries and a delayed batch are ordered or lost on their way to
 // three nodes, no acknowledged edit is lost or changed, finalized copies agree, and a further recovery succeeds
 // wherever durability.md guarantees it.
 func TestSmallWorlds(t *testing.T) {

@@ -10,7 +10,7 @@ type Verdict struct {
 }
 
 // failoverTimeoutAdvice recommends timeouts that let a failover succeed even if every flush takes three seconds. See
-// TestDisks_SlowFlushesByController.
+// TestDisks_SlowFlushesWithZKFC.
 const failoverTimeoutAdvice = ". Until then, failovers need longer timeouts in core-site.xml of the NameNodes: " +
 	"ha.health-monitor.rpc-timeout.ms=180000, " +
 	"ha.failover-controller.new-active.rpc-timeout.ms=180000 and " +
