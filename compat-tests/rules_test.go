@@ -2,20 +2,20 @@ package compat_test
 
 import (
 	"cmp"
-	"errors"
 	"flag"
 	"fmt"
 	"go/ast"
 	"go/doc"
 	"go/parser"
-	"go/printer"
 	"go/token"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
+
+	"gojn/internal/testing/errtest"
 )
 
 //go:generate go test -run ^TestRulesDocument$ -update .
@@ -27,7 +27,7 @@ const rulesFile = "rules.md"
 
 const rulesIntro = `# What the tests guarantee
 
-<!-- Written by make generate from the comments of the tests and from releaseTable in compat-tests/releases_test.go. -->
+<!-- Written by make generate from the comments and the first lines of the tests. -->
 
 Each row is the first sentence of a test's comment. The tests against real Hadoop run on some releases in CI and on more with ` +
 	"`make long`" + `.
@@ -35,20 +35,37 @@ For those, "all" stands for 2.7.7, 3.4.2 and 3.5.0. [Evidence](../docs/internals
 [Testing](../docs/internals/testing.md#what-runs-where) says which samples CI takes, and what happens to a test that cannot run.
 `
 
-// TestRulesDocument: rules.md lists the rule of every compatibility and crash test.
+// exceptions has the columns "CI" and "make long" for the tests and directories that do not use package harness.
+var exceptions = map[string][2]string{
+	"TestCommands":       {"the last release", "all"},
+	"TestUpgradeAndBack": {"the first release", "all"},
+	"TestPlantedFaults":  {"–", "yes"},
+	"docker":             {"–", "all"},
+	"power":              {"–", "yes"},
+}
+
+// TestRulesDocument: rules.md lists the rule of every compatibility and crash test, and make long runs every topic.
 func TestRulesDocument(t *testing.T) {
 	var b strings.Builder
 	b.WriteString(rulesIntro)
-	for _, part := range []struct{ title, dir string }{
-		{"Against real Hadoop", "."}, {"In containers", "docker"}, {"Earlier versions of gojn", "earlier"},
-		{"Power cuts and broken disks", "../crash-tests"}, {"Power cuts on real file systems", "power"},
-		{"A whole quorum", "../sim-tests"},
-	} {
-		fmt.Fprintf(&b, "\n## %s\n\n| rule | test | CI | make long | part |\n| --- | --- | --- | --- | --- |\n", part.title)
-		for _, row := range must(rulesIn(part.dir))(t) {
-			b.WriteString(row)
+	section := func(dir, parts string) {
+		fmt.Fprintf(&b, "\n## %s\n\nRun by `make %s`.\n\n| rule | test | CI | make long |\n| --- | --- | --- | --- |\n", filepath.Base(dir), parts)
+		for _, file := range must(filepath.Glob(dir + "/*_test.go"))(t) {
+			b.WriteString(rulesIn(t, file))
 		}
 	}
+	makefile := string(must(os.ReadFile("../Makefile"))(t))
+	for _, entry := range must(os.ReadDir("."))(t) {
+		switch dir := entry.Name(); {
+		case !entry.IsDir(), slices.Contains(strings.Fields("internal hadoop bench demo fetch suites jdk judge"), dir):
+		case strings.Contains(makefile, "\nlong-"+dir+":"):
+			section(dir, "long-"+dir)
+		default:
+			t.Errorf("the Makefile has no target long-%s", dir)
+		}
+	}
+	section("../crash-tests", "long-go")
+	section("../sim-tests", "long-sim long-outages")
 	if *update {
 		check(t, os.WriteFile(rulesFile, []byte(b.String()), 0o644))
 	}
@@ -57,74 +74,42 @@ func TestRulesDocument(t *testing.T) {
 	}
 }
 
-// rulesIn returns a Markdown table row for each test in dir.
-func rulesIn(dir string) ([]string, error) {
-	names, err := filepath.Glob(filepath.Join(dir, "*_test.go"))
-	if err != nil {
-		return nil, err
-	}
-	var rows []string
-	for _, name := range names {
-		file, err := parser.ParseFile(token.NewFileSet(), name, nil, parser.ParseComments|parser.SkipObjectResolution)
-		if err != nil {
-			return nil, err
+// rulesIn returns a Markdown table row for each test in a file.
+func rulesIn(t *testing.T, name string) (rows string) {
+	source := must(os.ReadFile(name))(t)
+	file := must(parser.ParseFile(token.NewFileSet(), name, source, parser.ParseComments|parser.SkipObjectResolution))(t)
+	for _, decl := range file.Decls {
+		f, ok := decl.(*ast.FuncDecl)
+		if !ok || !strings.HasPrefix(f.Name.Name, "Test") || f.Name.Name == "TestMain" {
+			continue
 		}
-		for _, decl := range file.Decls {
-			f, ok := decl.(*ast.FuncDecl)
-			if !ok || !strings.HasPrefix(f.Name.Name, "Test") || f.Name.Name == "TestMain" {
-				continue
-			}
-			rule, found := strings.CutPrefix(new(doc.Package).Synopsis(f.Doc.Text()), f.Name.Name+": ")
-			if !found {
-				return nil, fmt.Errorf("%s: the comment of %s must begin with \"%s: \" and its rule in one sentence", name, f.Name.Name, f.Name.Name)
-			}
-			ci, long := runsOn(dir, f)
-			part, err := partOf(dir, f.Name.Name)
-			if err != nil {
-				return nil, err
-			}
-			rows = append(rows, fmt.Sprintf("| %s | `%s` | %s | %s | %s |\n", strings.TrimSuffix(rule, "."), f.Name.Name, ci, long, part))
+		test := f.Name.Name
+		rule, found := strings.CutPrefix(new(doc.Package).Synopsis(f.Doc.Text()), test+": ")
+		if !found {
+			t.Errorf(`%s: the comment of %s must begin with "%[2]s: " and its rule in one sentence`, name, test)
 		}
+		body := string(source[f.Pos()-file.FileStart : f.End()-file.FileStart])
+		columns := cmp.Or(exceptions[test], exceptions[filepath.Dir(name)], runsOn(t, test, body))
+		rows += fmt.Sprintf("| %s | `%s` | %s | %s |\n", strings.TrimSuffix(rule, "."), test, columns[0], columns[1])
 	}
-	return rows, nil
+	return rows
 }
 
-// partOf returns the part of make long that runs a test.
-func partOf(dir, test string) (string, error) {
-	if test == "TestHistories" {
-		return "sim", nil
+var releasesInFirstLines = regexp.MustCompile(`\A(?:.*\n){0,5}.*harness\.Releases\{(?:CI: "(.*?)", )?Long: "(.*?)"\}`)
+
+// runsOn returns the releases on which a test runs in CI and with make long, given its source.
+func runsOn(t *testing.T, test, source string) [2]string {
+	switch m := releasesInFirstLines.FindStringSubmatch(source); {
+	case m != nil:
+		return [2]string{strings.ReplaceAll(cmp.Or(m[1], "–"), " ", ", "), strings.ReplaceAll(m[2], " ", ", ")}
+	case strings.Contains(source, "harness.Releases"):
+		t.Errorf(`%s must have harness.Releases{CI: "...", Long: "..."} on one of its first five lines`, test)
+	case strings.Contains(source, "harness.OnlyLong(t)"):
+		return [2]string{"–", "yes"}
 	}
-	parts := map[string]string{"docker": "docker", "power": "power", "earlier": "other", "../crash-tests": "go", "../sim-tests": "nights"}
-	if part, ok := parts[dir]; ok {
-		return part, nil
-	}
-	out, err := exec.Command("../scripts/long-compat.sh", "--part-of", test).Output()
-	if err != nil {
-		return "", err
-	}
-	part := strings.TrimSpace(string(out))
-	makefile, err := os.ReadFile("../Makefile")
-	if !regexp.MustCompile(`(?m)^LONG_HADOOP .*\b` + part + `\b`).Match(makefile) {
-		return "", errors.Join(err, fmt.Errorf("%s is in the part %s, which the Makefile's LONG_HADOOP lacks", test, part))
-	}
-	return part, nil
+	return [2]string{"yes", "yes"}
 }
 
-// runsOn returns the releases on which a test runs in CI and with make long.
-func runsOn(dir string, test *ast.FuncDecl) (ci, long string) {
-	switch {
-	case dir == "docker":
-		return "–", "all"
-	case dir == "power", test.Name.Name == "TestPlantedFaults":
-		return "–", "yes"
-	}
-	var body strings.Builder
-	_ = printer.Fprint(&body, token.NewFileSet(), test.Body) // A strings.Builder does not fail.
-	if m := regexp.MustCompile(`releases\{(?:CI: "(.*?)", )?Long: "(.*?)"\}`).FindStringSubmatch(body.String()); m != nil {
-		return strings.ReplaceAll(cmp.Or(m[1], "–"), " ", ", "), strings.ReplaceAll(m[2], " ", ", ")
-	}
-	if strings.Contains(body.String(), "onlyLong(t)") {
-		return "–", "yes"
-	}
-	return "yes", "yes"
-}
+var check = errtest.Must
+
+func must[T any](value T, err error) func(testing.TB) T { return errtest.Value(value, err) }

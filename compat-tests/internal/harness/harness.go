@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"flag"
 	"fmt"
 	"os"
 	"os/exec"
@@ -46,6 +47,10 @@ func Main(m *testing.M) {
 	if scratch, err = os.MkdirTemp("", "gojn-compat-"); err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)
+	}
+	flag.Parse()
+	if IsLongRun() && flag.Lookup("test.timeout").Value.String() == "10m0s" {
+		fmt.Fprintln(os.Stderr, "A whole topic may need more than the ten minutes that go test allows by default: add -timeout 3h.")
 	}
 	code := m.Run()
 	if err := os.RemoveAll(scratch); err != nil {
@@ -101,6 +106,7 @@ func NewSite(t *testing.T, ctx context.Context, release hadoop.Release) *hadoop.
 		t.Skip(err)
 	}
 	check(t, err)
+	awaitTurn()
 	if release.Version != hadoop.Hadoop324.Version { // Too few JVMs run 3.2.4 to justify a class archive.
 		install = must(install.WithArchive(ctx))(t)
 	}

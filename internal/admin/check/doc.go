@@ -18,5 +18,5 @@
 //   - monitoring.go and logfiles.go find monitoring that would stop working after the switch to gojn.
 //
 // The whole command is tested in cmd/journalnode/check_test.go, and against Java JournalNodes in
-// compat-tests/check_test.go.
+// compat-tests/commands/check_test.go.
 package check

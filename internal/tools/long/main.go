@@ -4,7 +4,7 @@
 //	go run -C internal/tools ./long [PART...]
 //	go run -C internal/tools ./long -evidence
 //
-// A part is a Makefile target whose name begins with long-, and its ## comment is its description. With no arguments,
+// A part is a Makefile target whose name begins with long-, and its ### comment is its description. With no arguments,
 // the command runs all parts. It skips a part that has passed, unless a later change can affect it (see stale.go). Parts
 // whose last run passed go last, so that an interrupted run resumes where it stopped, even after a fix has been committed.
 //

@@ -37,7 +37,7 @@ func (repo repository) git(args ...string) (string, error) {
 }
 
 // withoutNameNodes matches the parts that start no NameNode. A new part is assumed to start one.
-const withoutNameNodes = unitParts + "|" + simParts + `|systemd|packages-.*|power|judge|model`
+const withoutNameNodes = `go|mutants-.*|fuzz|sim|outages|worlds.*|systemd|packages-.*|power|judge|earlier|jdk`
 
 // lockNameNodes returns a locked file, or an error if another part with NameNodes is running. NameNodes that compete
 // for the CPUs miss their deadlines, even with Java JournalNodes.

@@ -4,15 +4,13 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"sync"
 )
 
 // These patterns match the names of groups of parts.
 const (
-	noParts      = ``
-	unitParts    = `go|mutants-.*|fuzz`
-	simParts     = `sim|nights|worlds|rivals.*`
-	installParts = `systemd|packages-.*|newcomer`
+	noParts       = ``
+	installParts  = `systemd|packages-.*|newcomer`
+	operatorParts = `troubleshooting|status|continuity|maintenance|backup`
 )
 
 // A scope limits the parts that a change to some files can affect.
@@ -21,68 +19,63 @@ type scope struct {
 	affects func(part string) bool
 	// relevant, if set, extracts the pieces of a file that matter. Changes to the rest affect no part.
 	relevant func(text string) []string
-	// ignoreUnreachable is set for the package compat-tests, whose tests are divided among many parts.
-	ignoreUnreachable bool
 }
 
 // scopes lists the files that affect only some parts. The first match applies, and a file without a match affects all
 // parts. Unit tests that read a page do not count, because CI runs them on every commit.
 var scopes = []scope{
-	{files: `README\.md`, affects: only(`claims|newcomer`), relevant: withoutProse},
-	{files: `docs/(operations|troubleshooting)\.md`, affects: allExcept(unitParts, simParts), relevant: withoutProse},
+	{files: `README\.md`, affects: only(`status|newcomer`), relevant: withoutProse},
+	{files: `docs/operations\.md`, affects: allExcept(`go`), relevant: withoutProse},
+	{files: `docs/(troubleshooting|fsck|restore|monitoring)\.md`, affects: only(operatorParts)}, // The tests quote their prose.
 	{files: `docs/(install|hadoop-scripts)\.md`, affects: only(installParts), relevant: withoutProse},
 	{files: `docs/containers\.md`, affects: only(`docker`), relevant: withoutProse},
-	{files: `docs/security\.md`, affects: only(`secure`)},
+	{files: `docs/security\.md`, affects: only(`security`)},
 	{files: `docs/kubernetes\.md|packaging/helm/.*`, affects: only(`kubernetes`)},
 	{files: `docs/.*|.*\.md`, affects: only(noParts)},
-	{files: `Makefile`, affects: allExcept(noParts), relevant: withoutTimeouts},
 	{files: `VERSION`, affects: only(`packages-.*|newcomer|docker|kubernetes`)},
-	{files: `compat-tests/bench/.*`, affects: only(`figures|other`)},
-	{files: `compat-tests/docker/.*`, affects: only(`docker`)},
-	{files: `compat-tests/power/.*_test\.go`, affects: only(`power`)},
-	{files: `compat-tests/judge/.*_test\.go`, affects: only(`judge|model`)},
-	{files: `compat-tests/.*/.*_test\.go`, affects: only(`other`)},
-	{files: `compat-tests/.*_test\.go`, affects: allExcept(unitParts, simParts), ignoreUnreachable: true},
-	{files: `compat-tests/.*`, affects: allExcept(unitParts, simParts, `systemd|packages-.*`)},
-	{files: `sim-tests/.*`, affects: only(simParts, `judge|model`)},
-	{files: `crash-tests/.*`, affects: only(`go|claims`)},
+	{files: `compat-tests/((internal|hadoop)/.*|[^/]*)_test\.go`, affects: only(`fixtures`)},
+	{files: `compat-tests/(internal|hadoop|fetch)/.*`, affects: allExcept(`go|systemd|packages-.*`)},
+	{files: `compat-tests/bench/.*`, affects: only(`fixtures|figures`)},
+	{files: `compat-tests/demo/.*`, affects: only(`fixtures|newcomer`)},
+	{files: `compat-tests/suites/.*`, affects: only(`fixtures|suites-.*`)},
+	{files: `compat-tests/.*`, affects: only(noParts)}, // A topic's directory affects only its own part.
+	{files: `sim-tests/.*`, affects: only(`judge`)},
 	{files: `\.ci/.*|\.golangci\.yml|internal/tools/long/.*`, affects: only(noParts)}, // CI tests these in full.
-	{files: `internal/tools/mutants/.*|.*_test\.go`, affects: only(unitParts)},
+	{files: `crash-tests/.*|internal/tools/mutants/.*|.*_test\.go`, affects: only(`go`)},
 }
 
 func matches(pattern, text string) bool {
 	return regexp.MustCompile(`^(?:` + pattern + `)$`).MatchString(text)
 }
 
-func only(patterns ...string) func(string) bool {
-	return func(part string) bool { return matches(strings.Join(patterns, "|"), part) }
+func only(pattern string) func(string) bool {
+	return func(part string) bool { return matches(pattern, part) }
 }
 
-func allExcept(patterns ...string) func(string) bool {
-	return func(part string) bool { return !only(patterns...)(part) }
+func allExcept(pattern string) func(string) bool {
+	return func(part string) bool { return !matches(pattern, part) }
 }
 
 // isStale reports whether a change between commit and HEAD can affect the named part. An unknown commit is stale.
 func (repo repository) isStale(part, commit string) bool {
-	changed, err := repo.git("diff", "--name-only", "--no-renames", "-z", commit, "HEAD", "--")
-	if err != nil {
+	changed, errDiff := repo.git("diff", "--name-only", "--no-renames", "-z", commit, "HEAD", "--")
+	inputs, errInputs := repo.goInputs(part)
+	if errDiff != nil || errInputs != nil {
 		return true
 	}
-	sameCompatTests := sync.OnceValue(func() bool { return repo.sameCompatTests(part, commit) })
-	for file := range strings.FieldsFuncSeq(changed, func(r rune) bool { return r == 0 }) {
+	return slices.ContainsFunc(strings.FieldsFunc(changed, func(r rune) bool { return r == 0 }), func(file string) bool {
 		i := slices.IndexFunc(scopes, func(s scope) bool { return matches(s.files, file) })
-		if i < 0 {
+		switch {
+		case file == "Makefile":
+			return !repo.samePieces(file, commit, withoutHelpAndTimeouts)
+		case inputs != nil:
+			return inputs(file)
+		case i < 0, strings.HasPrefix(file, "compat-tests/"+part+"/"):
 			return true
 		}
-		switch s := scopes[i]; {
-		case !s.affects(part):
-		case s.relevant != nil && repo.samePieces(file, commit, s.relevant):
-		case s.ignoreUnreachable && sameCompatTests():
-		default:
-			return true
-		}
-	}
-	return false
+		s := scopes[i]
+		return s.affects(part) && (s.relevant == nil || !repo.samePieces(file, commit, s.relevant))
+	})
 }
 
 // notProse matches a page's fenced, indented and inline code, its headings, and the comments that name code blocks.
@@ -90,11 +83,11 @@ var notProse = regexp.MustCompile("(?m)^ *```(?s:.*?)^ *```|^(    |#| *<!--).*|`
 
 func withoutProse(page string) []string { return notProse.FindAllString(page, -1) }
 
-// testTimeout matches the -timeout flag of go test, with a duration or a shell expression. It only ends a run that hangs,
-// so its value says nothing about a run that has passed.
-var testTimeout = regexp.MustCompile(` -timeout (\d+|\$\$\(\(.*?\)\))[mh]`)
+// helpOrTimeout matches a target's help text, and the -timeout flag of go test. That flag only ends a run that hangs, so its
+// value says nothing about a run that has passed.
+var helpOrTimeout = regexp.MustCompile(`##.*| -timeout (\d+|\$\$\(\(.*?\)\))[mh]`)
 
-func withoutTimeouts(makefile string) []string { return testTimeout.Split(makefile, -1) }
+func withoutHelpAndTimeouts(makefile string) []string { return helpOrTimeout.Split(makefile, -1) }
 
 func (repo repository) samePieces(file, commit string, extract func(string) []string) bool {
 	before, errBefore := repo.git("show", commit+":"+file)

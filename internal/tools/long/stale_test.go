@@ -8,7 +8,7 @@ import (
 // TestIsStale: a commit makes only those parts stale that can depend on the change.
 func TestIsStale(t *testing.T) {
 	const (
-		parts = "claims ha go sim packages-12 kubernetes"
+		parts = "status failover go packages-12 kubernetes"
 		page  = "# Title\n\nA tpyo.\n\n    make run\n\n<!-- run: stop -->\n```sh\nkill\n```\n\nAnother tpyo, and a `message`.\n\n```\ndone\n```\n"
 	)
 	p := newProject(t, "")
@@ -16,14 +16,15 @@ func TestIsStale(t *testing.T) {
 		{"docs/log.md", "kill", ""},
 		{"CHANGELOG.md", "Title", ""},
 		{"README.md", "tpyo", ""},
-		{"README.md", "make", "claims"},
+		{"README.md", "make", "status"},
 		{"docs/operations.md", "tpyo", ""},
-		{"docs/operations.md", "kill", "claims ha packages-12 kubernetes"},
-		{"docs/troubleshooting.md", "message", "claims ha packages-12 kubernetes"},
+		{"docs/operations.md", "kill", "status failover packages-12 kubernetes"},
+		{"docs/troubleshooting.md", "tpyo", "status"},
 		{"docs/install.md", "stop", "packages-12"},
 		{"VERSION", "tpyo", "packages-12 kubernetes"},
-		{"compat-tests/hadoop/site.go", "tpyo", "claims ha kubernetes"},
-		{"sim-tests/world_test.go", "tpyo", "sim"},
+		{"compat-tests/hadoop/site.go", "tpyo", "status failover kubernetes"},
+		{"compat-tests/failover/manual_test.go", "tpyo", "failover"},
+		{"sim-tests/world_test.go", "tpyo", ""},
 		{"syncer/syncer_test.go", "tpyo", "go"},
 		{"syncer/syncer.go", "tpyo", parts},
 		{"unknown/file", "tpyo", parts},
@@ -34,6 +35,32 @@ func TestIsStale(t *testing.T) {
 	}
 	if !p.isStale("go", "0123abcd") {
 		t.Error("the result of an unknown commit is not stale")
+	}
+}
+
+// TestIsStale_Imports: a part that runs only Go code is stale only after a change to what it imports or reads.
+func TestIsStale_Imports(t *testing.T) {
+	const parts = "sim worlds fuzz"
+	p := newProject(t, "")
+	files := []struct{ name, text, want string }{
+		{"go.mod", "module gojn\ngo 1.26", parts},
+		{"sim-tests/a_test.go", `package sim; import _ "gojn/servlet"`, "sim"},
+		{"sim-tests/smallworlds/a_test.go", `package worlds; import _ "gojn/core"`, "worlds"},
+		{"servlet/a.go", "package servlet; import (_ `embed`; _ `gojn/core`)\n//go:embed web/page\nvar page string", "sim"},
+		{"servlet/web/page", "", "sim"},
+		{"core/a.go", "package core", parts},
+		{"core/a_test.go", "package core; import `testing`\nfunc FuzzA(*testing.F) {}", "fuzz"},
+		{"core/testdata/input", "", "fuzz"},
+		{"cmd/help.go", "package main", ""},
+		{"scripts/package.sh", "", ""},
+	}
+	for _, f := range files {
+		p.write(f.name, f.text)
+	}
+	for _, f := range files {
+		if got := p.staleAfterChange(parts, f.name, f.text+" // tpyo\n", "tpyo"); got != f.want {
+			t.Errorf("changing %s makes %q stale, want %q", f.name, got, f.want)
+		}
 	}
 }
 
