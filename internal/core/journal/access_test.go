@@ -12,10 +12,11 @@ import (
 	"gojn/storage/vfs"
 )
 
-// TestRefreshSeesARepairedFile: a small file that an operator has repaired ends its fault without a call from a NameNode.
+// TestRefreshSeesARepairedFile: after an operator repairs a corrupt epoch or committed-txid file, Refresh clears the error without a call
+// from a NameNode.
 func TestRefreshSeesARepairedFile(t *testing.T) {
 	for _, name := range []string{"last-promised-epoch", "last-writer-epoch", "committed-txid"} {
-		mem, file := smallFileDisk(t), currentDir+"/"+name
+		mem, file := diskAfterAccept(t), currentDir+"/"+name
 		good := readFrom(t, mem, file)
 		writeTo(t, mem, file, []byte("bad"))
 		j := journal.AccessOf(openJournal(t, newEnv(mem, noFetch)))
@@ -31,8 +32,8 @@ func TestRefreshSeesARepairedFile(t *testing.T) {
 	}
 }
 
-// TestEndOfAnUntrustedSegment: a repair must reach the end that an earlier repair has reached. No repair begins while the recovery record
-// cannot be read.
+// TestEndOfAnUntrustedSegment: FindUntrusted requires a repair to reach the same txid as an earlier repair, and fails if the recovery
+// record cannot be read.
 func TestEndOfAnUntrustedSegment(t *testing.T) {
 	f := failingOn("open", "/paxos/4")
 	j, _ := written(t, newEnv(vfs.Inject(vfs.NewMem(), f.Hook), noFetch))
@@ -50,8 +51,9 @@ func TestEndOfAnUntrustedSegment(t *testing.T) {
 	})
 }
 
-// TestFailedRepairIsShown: the log and a new snapshot have the reason at once, and earlier snapshots do not change.
-func TestFailedRepairIsShown(t *testing.T) {
+// TestFailedRepairIsReported: the reason for a failed repair appears immediately in an event and in a new snapshot, and earlier snapshots
+// do not change.
+func TestFailedRepairIsReported(t *testing.T) {
 	env := newEnv(vfs.NewMem(), noFetch)
 	failed := coretest.RecordEvents[journal.RepairFailed](&env.Events)
 	j, _ := written(t, env)
@@ -66,8 +68,8 @@ func TestFailedRepairIsShown(t *testing.T) {
 	wantEvents(t, failed, journal.RepairFailed{Name: storage.FinalizedName(1, 3), Err: errDisk})
 }
 
-// TestRefreshSeesAnEmptiedDirectory: the journal stops reporting its old promise at once. The call fails if another process has taken
-// the directory.
+// TestRefreshSeesAnEmptiedDirectory: once Refresh finds the directory empty, the journal stops reporting its old promised epoch. The call
+// fails if another process has locked the directory.
 func TestRefreshSeesAnEmptiedDirectory(t *testing.T) {
 	for _, taken := range []bool{false, true} {
 		env := newEnv(vfs.NewMem(), noFetch)

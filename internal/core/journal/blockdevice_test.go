@@ -16,25 +16,25 @@ import (
 	"gojn/storage/vfs/vfstest"
 )
 
-// TestBlockDeviceThatRefusesWrites: what recoveries and readers get after a device refused writes is on the device, also where the page
-// cache shows more and a later fsync succeeds. It needs root and the mkfs commands.
+// TestBlockDeviceThatRefusesWrites: after a block device has failed writes, recoveries and readers get only edits that are on the device,
+// even if the page cache holds more and a later fsync succeeds. The test needs root and the mkfs commands.
 func TestBlockDeviceThatRefusesWrites(t *testing.T) {
 	for i, kind := range vfstest.FileSystems() {
 		if kind.Options == "data=journal" {
-			continue // edits go to the file system's journal first, so the blocks that must refuse are unknown
+			continue // edits go to the file system's journal first, so the test cannot tell which blocks to fail
 		}
 		for _, how := range []struct{ restart, synced bool }{{restart: true}, {}, {synced: true}, {restart: true, synced: true}} {
 			if how.synced != how.restart && i > 0 || raceEnabled && how.synced {
 				continue
 			}
 			t.Run(fmt.Sprintf("%s/restart=%t/O_DSYNC=%t", kind.Name, how.restart, how.synced), func(t *testing.T) {
-				deviceRefuses(t, vfstest.NewDisk(t, kind), kind, how.restart, how.synced)
+				checkFailedDeviceWrites(t, vfstest.NewDisk(t, kind), kind, how.restart, how.synced)
 			})
 		}
 	}
 }
 
-func deviceRefuses(t *testing.T, d *vfstest.Disk, kind vfstest.FileSystem, restart, synced bool) {
+func checkFailedDeviceWrites(t *testing.T, d *vfstest.Disk, kind vfstest.FileSystem, restart, synced bool) {
 	root := d.Dir + "/ns1"
 	env := newEnv(vfs.OS(), noFetch)
 	env.SyncedWrites = synced
@@ -44,8 +44,8 @@ func deviceRefuses(t *testing.T, d *vfstest.Disk, kind vfstest.FileSystem, resta
 	must(t, j.Format(formatRequest()))
 	w := newWriter(t, j, 1)
 	must(t, j.StartLogSegment(w.Info(), 1, layout))
-	// The second block begins with a batch of its own: the loop driver reports a write as good that failed in its
-	// middle, and this one must fail from its beginning.
+	// Fill the first block, so that the next batch starts on a block boundary and fails from its first byte. The loop driver reports
+	// success for a write that fails partway.
 	filling := frameOf(4, vfstest.Block-editlog.HeaderLen-3*frameLen)
 	must(t, j.Write(w.Info(), journal.Batch{Segment: 1, First: 1, Count: 4, Records: append(frames(1, 3), filling...)}))
 	file := root + "/current/" + storage.InProgressName(1)
@@ -55,13 +55,13 @@ func deviceRefuses(t *testing.T, d *vfstest.Disk, kind vfstest.FileSystem, resta
 		d.Refuse(d.BlocksOf(file, 1, blocks))
 	case kind.Options == "nodatacow":
 		d.Refuse(d.DataBlocks(editlog.OpInvalid))
-	default: // each write goes where nothing was before
+	default: // with copy-on-write, each write goes to unused blocks
 		d.Refuse(d.DataBlocks(0))
 	}
 	if err := j.Write(w.Info(), writes(1, 5, last)); err == nil {
 		t.Fatal("a batch was acknowledged that the device refused")
 	}
-	wantLyingCache(t, file, last)
+	wantCacheHidesFailedWrite(t, file, last)
 	d.Mend()
 	if restart {
 		must(t, j.Close())
@@ -96,14 +96,14 @@ func deviceRefuses(t *testing.T, d *vfstest.Disk, kind vfstest.FileSystem, resta
 	}
 }
 
-// wantLyingCache is the control: fsync succeeds and the cache shows all up to last.
-func wantLyingCache(t *testing.T, file string, last storage.TxID) {
+// wantCacheHidesFailedWrite checks the test's premise: fsync succeeds, and the page cache holds all edits up to last.
+func wantCacheHidesFailedWrite(t *testing.T, file string, last storage.TxID) {
 	t.Helper()
 	f, err := os.Open(file)
 	must(t, err)
 	defer func() { _ = f.Close() }()
 	err = f.Sync()
-	if err != nil { // the kernel has tried again by itself, and reports that once
+	if err != nil { // the kernel retried the writeback on its own, and reports that failure once
 		err = f.Sync()
 	}
 	if err != nil {
@@ -116,7 +116,7 @@ func wantLyingCache(t *testing.T, file string, last storage.TxID) {
 	}
 }
 
-// frameOf is a good frame of size bytes.
+// frameOf returns a valid edit log frame of size bytes.
 func frameOf(tx storage.TxID, size int) []byte {
 	return frame.Encode(3, tx, make([]byte, size-editlog.MinFrameLen))
 }

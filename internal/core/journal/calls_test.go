@@ -14,9 +14,9 @@ import (
 	"gojn/storage/vfs"
 )
 
-// TestAnyCallEndsAFault: after a change failed on a disk that could not be read either, the first call on the repaired disk makes the
-// journal serve what is there.
-func TestAnyCallEndsAFault(t *testing.T) {
+// TestHeartbeatReloadsStateAfterDiskFailure: if the disk fails completely during an upgrade, a rollback or a discard, the first call after
+// the disk recovers reloads the journal's state from it.
+func TestHeartbeatReloadsStateAfterDiskFailure(t *testing.T) {
 	upgraded := fixtureInfo
 	upgraded.CTime++
 	upgrade := func(j *journal.Journal) error { return j.DoUpgrade(upgraded) }
@@ -25,7 +25,7 @@ func TestAnyCallEndsAFault(t *testing.T) {
 		name   string
 		before []func(j *journal.Journal) error
 		call   func(j *journal.Journal) error
-		last   string // the end of the rename after which the disk fails
+		last   string // the disk fails after a rename to a path with this suffix
 		ctime  int64
 		logs   string
 	}{
@@ -67,10 +67,11 @@ func TestAnyCallEndsAFault(t *testing.T) {
 	}
 }
 
-// TestAnyCallListsAgain: a segment that got its final name just before the disk failed is listed after the next heartbeat.
-func TestAnyCallListsAgain(t *testing.T) {
+// TestHeartbeatRelistsSegmentsAfterDiskFailure: a segment that was renamed to its finalized name just before the disk failed appears in the
+// manifest after the next heartbeat.
+func TestHeartbeatRelistsSegmentsAfterDiskFailure(t *testing.T) {
 	mem := vfs.NewMem()
-	f := &failing{Armed: true, Match: func(vfs.Op) bool { return has(t, mem, finalizedPath) }}
+	f := &failing{Armed: true, Match: func(vfs.Op) bool { return exists(t, mem, finalizedPath) }}
 	j, w := written(t, newEnv(vfs.Inject(mem, f.Hook), noFetch))
 	wantCause(t, j.FinalizeLogSegment(w.Info(), 4, 8), syscall.EIO)
 	f.Armed = false
@@ -79,8 +80,8 @@ func TestAnyCallListsAgain(t *testing.T) {
 	must(t, wantValue(m.Logs, "[[1,3] [4,8]]", err))
 }
 
-// TestCallOutlastsARemovedLock: the call that finds in_use.lock removed takes the lock again, and then does its work.
-func TestCallOutlastsARemovedLock(t *testing.T) {
+// TestCallRecreatesRemovedLockFile: a call that finds in_use.lock removed locks the directory again and succeeds.
+func TestCallRecreatesRemovedLockFile(t *testing.T) {
 	mem := vfs.NewMem()
 	j, _ := written(t, newEnv(mem, noFetch))
 	must(t, mem.Remove(journalRoot+"/in_use.lock"))
@@ -88,11 +89,11 @@ func TestCallOutlastsARemovedLock(t *testing.T) {
 	wantPromised(t, j, 2)
 }
 
-// TestUnreadableDirectoryEndsTheSegment: a journal that cannot read its directory any more closes its segment, and tells the log and the
-// writer why.
-func TestUnreadableDirectoryEndsTheSegment(t *testing.T) {
+// TestUnreadableDirectoryAbortsOpenSegment: a journal that can no longer read its directory aborts its open segment, and reports the reason
+// in an event and to the writer.
+func TestUnreadableDirectoryAbortsOpenSegment(t *testing.T) {
 	mem := vfs.NewMem()
-	f := &failing{Armed: true, Match: func(vfs.Op) bool { return has(t, mem, journalRoot+"/previous.tmp") }}
+	f := &failing{Armed: true, Match: func(vfs.Op) bool { return exists(t, mem, journalRoot+"/previous.tmp") }}
 	env := newEnv(vfs.Inject(mem, f.Hook), noFetch)
 	aborted := coretest.RecordEvents[journal.SegmentAborted](&env.Events)
 	j, w := written(t, env)
@@ -103,8 +104,8 @@ func TestUnreadableDirectoryEndsTheSegment(t *testing.T) {
 	wantError(t, err, javaerr.IOException, "Invalid directory or I/O error")
 }
 
-// TestRefusedCallsLeaveTheWriterAlone: a call that is fenced, malformed or of another namespace is refused and reported. It changes no
-// file, and the writer goes on in its segment.
+// TestRefusedCallsLeaveTheWriterAlone: a call that is fenced, malformed or meant for another namespace is refused and reported. It changes
+// no file, and the current writer can continue its segment.
 func TestRefusedCallsLeaveTheWriterAlone(t *testing.T) {
 	env := newEnv(vfs.NewMem(), noFetch)
 	refused := coretest.RecordEvents[journal.RequestRefused](&env.Events)
@@ -130,8 +131,9 @@ func TestRefusedCallsLeaveTheWriterAlone(t *testing.T) {
 	must(t, j.Write(w.Info(), writes(4, 9, 9)))
 }
 
-// TestNoDecisionWithoutTheFile: a call that cannot look at a file that it needs fails with the disk's error, and changes nothing.
-func TestNoDecisionWithoutTheFile(t *testing.T) {
+// TestCallFailsIfRequiredFileIsUnreadable: a call that cannot stat, open or read a file that it needs returns the I/O error and changes
+// nothing.
+func TestCallFailsIfRequiredFileIsUnreadable(t *testing.T) {
 	f := &failing{}
 	j, _ := written(t, newEnv(vfs.Inject(vfs.NewMem(), f.Hook), fetchBytes(segmentFile(4, 9))))
 	w := newWriter(t, j, 2)

@@ -17,7 +17,7 @@ const (
 	assertE = javaerr.Assertion
 )
 
-// wantErr checks class and message (a part of it); "" means that there must be none.
+// wantErr checks that err has the given Java class and that its message contains part. An empty class means that err must be nil.
 func wantErr(t *testing.T, err error, class javaerr.Class, part string) {
 	t.Helper()
 	if class == "" {
@@ -41,7 +41,8 @@ func scanTo(first, end storage.TxID, tail editlog.Tail) editlog.Scan {
 	return editlog.Scan{Txns: int64(end - first + 1), First: first, End: end, Tail: tail}
 }
 
-// TestCheckAccept: an accepted state is checked against the segment here before the download, as in Java's Journal.acceptRecovery.
+// TestCheckAccept: acceptRecovery checks the proposed segment state against the local segment before it downloads anything, as in Java's
+// Journal.acceptRecovery.
 func TestCheckAccept(t *testing.T) {
 	wantErr(t, checkAcceptRange(SegmentState{Start: 4, End: 3, InProgress: true}), iae,
 		"bad recovery state for segment 4: startTxId: 4 endTxId: 3 isInProgress: true")
@@ -115,7 +116,7 @@ func TestCheckStartOver(t *testing.T) {
 			"last=0000000000000000008,inProgress=false,hasCorruptHeader=false) beginning at 4")
 }
 
-// TestCheckFinalize: a segment is finalized only at the end that it has, as in Java's Journal.finalizeLogSegment.
+// TestCheckFinalize: a segment can be finalized only at the last txid that it contains, as in Java's Journal.finalizeLogSegment.
 func TestCheckFinalize(t *testing.T) {
 	at := position{open: true, first: 1, next: 4}
 	wantErr(t, checkFinalizeOpen(at, 3), "", "")

@@ -13,8 +13,8 @@ import (
 	"gojn/storage/vfs"
 )
 
-// takeover is a journal and the NameNode that is about to start a segment on it.
-type takeover struct {
+// A failover holds a journal and the NameNode that is about to start a segment on it.
+type failover struct {
 	t        *testing.T
 	env      coretest.Env
 	j        *journal.Journal
@@ -22,8 +22,8 @@ type takeover struct {
 	replaced storage.TxID
 }
 
-func newTakeover(t *testing.T) *takeover {
-	o := &takeover{t: t, env: coretest.NewEnv(vfs.NewMem(), fetchBytes(nil)), w: &writer{}}
+func newFailover(t *testing.T) *failover {
+	o := &failover{t: t, env: coretest.NewEnv(vfs.NewMem(), fetchBytes(nil)), w: &writer{}}
 	o.env.Add = func(journal.Access) journal.Extensions {
 		return journal.Extensions{ReplacedUpTo: func(storage.Namespace) storage.TxID { return o.replaced }}
 	}
@@ -33,7 +33,7 @@ func newTakeover(t *testing.T) *takeover {
 }
 
 // do runs one step of a history, such as "write 1 3".
-func (o *takeover) do(step string) {
+func (o *failover) do(step string) {
 	o.t.Helper()
 	var what string
 	var first, last storage.TxID
@@ -42,7 +42,7 @@ func (o *takeover) do(step string) {
 	switch what {
 	case "elect":
 		o.w = coretest.NewWriter(o.t, j, w.Epoch+1)
-	case "upgrade": // to a cTime that is later by first
+	case "upgrade": // the argument is added to the cTime
 		info := coretest.Info
 		info.CTime += int64(first)
 		must(o.t, errors.Join(j.DoPreUpgrade(), j.DoUpgrade(info)))
@@ -50,13 +50,13 @@ func (o *takeover) do(step string) {
 		coretest.WantError(o.t, j.DoUpgrade(coretest.Info), javaerr.IllegalState, "")
 	case "rollback":
 		must(o.t, j.DoRollback())
-	case "elect-upgraded": // with a cTime that is later by first
+	case "elect-upgraded": // the argument is added to the NameNode's cTime
 		info := coretest.Info
 		info.CTime += int64(first)
 		o.w = &writer{Epoch: w.Epoch + 1}
 		_, _, err := j.NewEpoch(info, o.w.Epoch, "")
 		must(o.t, err)
-	case "format": // which retains a copy of the txids up to first
+	case "format": // the argument is the last txid of the journal that the format replaces
 		must(o.t, j.Format(journal.FormatRequest{Info: coretest.Info, Force: new(true)}))
 		o.replaced = first
 		o.w = &writer{}
@@ -97,9 +97,10 @@ func (o *takeover) do(step string) {
 	}
 }
 
-// TestWhereASegmentMayBegin: a node refuses a segment that would overwrite finalized edits, and a new writer that has applied what its
-// recovery has dropped. The same holds for a rollback or a format that the node has seen, once a NameNode has written again. It accepts any
-// other gap, and a writer that it merely lags behind. A refusal changes no file.
+// TestWhereASegmentMayBegin: startLogSegment refuses a segment that would overwrite finalized edits, and a new writer that has applied
+// edits which its own recovery dropped. It also refuses a new writer that has applied edits dropped by a rollback or a format, if this node
+// saw that operation and a NameNode has written since. Any other gap is accepted, including one caused by this node lagging. A refused call
+// changes no file.
 func TestWhereASegmentMayBegin(t *testing.T) {
 	const final, skips, discarded = "is finalized", "its recovery has not found", "a rollback has discarded"
 	const replaced, upgraded = "a format has replaced", "a later cTime"
@@ -119,7 +120,7 @@ func TestWhereASegmentMayBegin(t *testing.T) {
 	afterRollback := then(rolledBack, "elect", "write 9 10", "elect", "finalize 9 10")
 	for name, c := range map[string]struct {
 		history steps
-		starts  map[storage.TxID]string // a part of the refusal; "" if the segment is accepted
+		starts  map[storage.TxID]string // for each first txid, a substring of the expected error, or "" for success
 	}{
 		"after a recovery":         {recovered, map[storage.TxID]string{1: final, 4: final, 8: final, 9: "", 10: skips, 11: "", 100: ""}},
 		"and a restart":            {then(recovered, "restart"), map[storage.TxID]string{8: final, 9: "", 10: skips, 11: ""}},
@@ -189,7 +190,7 @@ func TestWhereASegmentMayBegin(t *testing.T) {
 	} {
 		for first, refusal := range c.starts {
 			t.Run(fmt.Sprint(name, " at ", first), func(t *testing.T) {
-				o := newTakeover(t)
+				o := newFailover(t)
 				for _, step := range c.history {
 					o.do(step)
 				}
@@ -209,7 +210,7 @@ func TestWhereASegmentMayBegin(t *testing.T) {
 }
 
 func TestAllowGapOverwritesNothing(t *testing.T) {
-	o := newTakeover(t)
+	o := newFailover(t)
 	for _, step := range []string{"elect", "write 1 8", "finalize 1 8"} {
 		o.do(step)
 	}
@@ -221,9 +222,10 @@ func TestAllowGapOverwritesNothing(t *testing.T) {
 	coretest.WantError(t, openJournal(t, coretest.NewEnv(vfs.NewMem(), fetchBytes(nil))).AllowGap(5), javaerr.JournalNotFormatted, "")
 }
 
-// TestRefusedStartHidesNoSegment: the empty file of a writer that the other nodes have refused does not hide the next writer's segment.
+// TestRefusedStartHidesNoSegment: if this node accepts a startLogSegment that the other nodes refuse, the empty file does not keep the next
+// writer's segment out of the manifest.
 func TestRefusedStartHidesNoSegment(t *testing.T) {
-	o := newTakeover(t)
+	o := newFailover(t)
 	for _, step := range []string{"elect", "write 1 8", "finalize 1 8", "elect-elsewhere", "start 10", "elect-elsewhere", "write 9 12"} {
 		o.do(step)
 	}
@@ -232,9 +234,9 @@ func TestRefusedStartHidesNoSegment(t *testing.T) {
 	}
 }
 
-// TestSetEmptyAside: only the empty segments within the range go, and never the open one.
+// TestSetEmptyAside: SetEmptyAside sets aside only the empty segments that start within the range, and never the open segment.
 func TestSetEmptyAside(t *testing.T) {
-	o := newTakeover(t)
+	o := newFailover(t)
 	for _, step := range []string{"elect", "start 1", "start 2", "write 3 4", "start 5", "start 6", "start 7"} {
 		o.do(step)
 	}

@@ -11,9 +11,9 @@ import (
 	"gojn/storage/vfs"
 )
 
-// TestDiscardShowsWhatIsLeft: a discard reports each file that it has set aside, and each fault. Also after a fault the highest and the
-// committed txid are not beyond what is left, and the call can be repeated.
-func TestDiscardShowsWhatIsLeft(t *testing.T) {
+// TestFailedDiscardLeavesConsistentState: a discardSegments that fails partway returns the I/O error and reports each file that it set
+// aside. The highest and committed txids do not exceed the remaining edits, and the call can be retried.
+func TestFailedDiscardLeavesConsistentState(t *testing.T) {
 	first := storage.FinalizedName(1, 3)
 	for name, c := range map[string]struct {
 		fault                     *failing
@@ -49,11 +49,12 @@ func TestDiscardAfterTheOpenSegment(t *testing.T) {
 	must(t, errors.Join(j.Write(w.Info(), writes(9, 9, 10)), j.FinalizeLogSegment(w.Info(), 9, 10)))
 }
 
-// TestDiscardAfterADamagedSegment: the log ends where the name of its last finalized segment says, whatever can be read of the file.
+// TestDiscardAfterADamagedSegment: if a discard leaves a truncated finalized segment as the last one, the highest txid comes from the
+// file's name, not from its contents.
 func TestDiscardAfterADamagedSegment(t *testing.T) {
 	mem := vfs.NewMem()
 	j, _ := written(t, newEnv(mem, noFetch))
-	cut(t, mem, currentDir+storage.FinalizedName(1, 3), 8+frameLen)
+	truncate(t, mem, currentDir+storage.FinalizedName(1, 3), 8+frameLen)
 	must(t, j.DiscardSegments(4))
 	must(t, wantValue(j.Snapshot().Highest, 3, nil))
 }

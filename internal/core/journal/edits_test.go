@@ -21,11 +21,11 @@ import (
 	"gojn/storage/vfs"
 )
 
-// TestJournaledEdits: what a NameNode gets for each since and each maximum, beside one segment and over two (Java
-// Journal.getJournaledEdits).
+// TestJournaledEdits: getJournaledEdits returns the right edits or error for each starting txid and maximum count, within one segment and
+// across two (Java Journal.getJournaledEdits).
 func TestJournaledEdits(t *testing.T) {
 	j, w := written(t, withEdits(newEnv(vfs.NewMem(), noFetch), 1<<20))
-	must(t, j.Heartbeat(committing(w.Info(), 8)))
+	must(t, j.Heartbeat(withCommitted(w.Info(), 8)))
 	for since := storage.TxID(1); since <= 8; since++ {
 		for most := int32(1); most < 12; most++ {
 			wantEdits(t, j, since, most, min(since+storage.TxID(most)-1, 8))
@@ -41,21 +41,21 @@ func TestJournaledEdits(t *testing.T) {
 	for _, most := range []int32{0, -1, -1 << 31} {
 		_, err := j.JournaledEdits(3, most)
 		wantError(t, err, javaerr.IOException, "at least one transaction")
-		_, err = j.JournaledEdits(0, most) // Java finds it out last
+		_, err = j.JournaledEdits(0, most) // Java checks the maximum last
 		wantError(t, err, javaerr.CacheMiss, "Cache started")
 	}
 	off, _ := written(t, newEnv(vfs.NewMem(), noFetch))
 	wantNoEdits(t, off, 100, javaerr.IOException, "The journal edits cache is not enabled, which is a requirement to fetch "+
 		"journaled edits via RPC. Please enable it via dfs.ha.tail-edits.in-progress")
-	// A node that knows of its lag does not answer that nothing is new: another one has 9.
+	// A node that knows it is lagging must not report that there are no new edits, because another node has txid 9.
 	w.Committed = 9
 	must(t, j.Heartbeat(w.Info()))
 	wantNoEdits(t, j, 9, javaerr.NewerTxnID, "Highest txn ID available in the journal is 8, but requested txns starting at 9.")
 	wantEdits(t, j, 8, 5, 8)
 }
 
-// TestFailedWriteIsNotTailed: a batch whose write or sync failed is never served; earlier ones are, and what is written in its place
-// (HDFS-17710).
+// TestFailedWriteIsNotTailed: getJournaledEdits never serves a batch whose write or sync failed, but does serve earlier batches and those
+// of the next segment (HDFS-17710).
 func TestFailedWriteIsNotTailed(t *testing.T) {
 	for _, kind := range []string{"writeat", "syncdata"} {
 		t.Run(kind, func(t *testing.T) {
@@ -105,8 +105,9 @@ func TestUnansweredIsNotTailed(t *testing.T) {
 	wantEdits(t, j, 4, 100, 12)
 }
 
-// TestEditsAfter: after each call that may take edits out of the log, only those that are still in it are served.
-func TestEditsAfter(t *testing.T) {
+// TestCacheServesOnlyEditsStillInLog: after each call that may remove edits from the log, getJournaledEdits serves only those that are
+// still part of it.
+func TestCacheServesOnlyEditsStillInLog(t *testing.T) {
 	accept := func(last storage.TxID) func(t *testing.T, j *journal.Journal, w *writer) {
 		return func(t *testing.T, j *journal.Journal, _ *writer) {
 			w := newWriter(t, j, 2)
@@ -124,7 +125,7 @@ func TestEditsAfter(t *testing.T) {
 	type change = func(t *testing.T, j *journal.Journal, w *writer)
 	for name, tc := range map[string]struct {
 		changes []change
-		last    storage.TxID // what is served from 1 on; 0: nothing
+		last    storage.TxID // the last txid served when reading from txid 1, or 0 if none is served
 	}{
 		"nothing":                    {nil, 8},
 		"a new epoch":                {[]change{func(t *testing.T, j *journal.Journal, _ *writer) { newWriter(t, j, 2) }}, 8},
@@ -199,10 +200,10 @@ func TestEditsAfter(t *testing.T) {
 	}
 }
 
-// TestFailoverCausesNoMiss: a node that takes part in a failover serves each edit at each moment of it, as Java's does: the last batch
-// before it is known to be committed, any part of that batch, and the next writer's first one. A NameNode takes a CacheMissException for
-// a dead node.
-func TestFailoverCausesNoMiss(t *testing.T) {
+// TestFailoverCausesNoCacheMiss: a node that takes part in a failover serves every edit at every step, as Java's node does. That includes
+// any part of the last batch before it is known to be committed, and the next writer's first batch. A NameNode treats a CacheMissException
+// like a dead node.
+func TestFailoverCausesNoCacheMiss(t *testing.T) {
 	j, _ := written(t, withEdits(newEnv(vfs.NewMem(), noFetch), 1<<20))
 	wantAll := func(last storage.TxID) {
 		t.Helper()
@@ -225,23 +226,23 @@ func TestFailoverCausesNoMiss(t *testing.T) {
 	wantAll(10)
 }
 
-func committing(r journal.RequestInfo, txid storage.TxID) journal.RequestInfo {
+func withCommitted(r journal.RequestInfo, txid storage.TxID) journal.RequestInfo {
 	r.Committed, r.HasCommitted = txid, true
 	return r
 }
 
-// TestStaleBatchIsWithheld: once a later writer has gone on without a node, the node serves nothing of the batch that it has not seen
-// committed, although that writer's committed txid covers it.
+// TestStaleBatchIsWithheld: a node that missed a later writer's recovery does not serve the old writer's uncommitted batch, even though the
+// later writer's committed txid covers it.
 func TestStaleBatchIsWithheld(t *testing.T) {
 	j, _ := written(t, withEdits(newEnv(vfs.NewMem(), noFetch), 1<<20))
-	must(t, j.Heartbeat(committing(journal.RequestInfo{Epoch: 2}, 8)))
+	must(t, j.Heartbeat(withCommitted(journal.RequestInfo{Epoch: 2}, 8)))
 	wantEdits(t, j, 5, 100, 6)
 	wantNoEdits(t, j, 7, javaerr.CacheMiss, "Newest txn ID available in the cache is 6")
 	wantNoEdits(t, j, 8, javaerr.CacheMiss, "Newest txn ID available in the cache is 6")
 }
 
-// TestAcceptedBatchIsServed: a node that has accepted a writer's recovery, and has missed only its finalization, goes on serving the last
-// batch. It does not if the acceptance has failed, or if a later writer has recovered the segment again.
+// TestAcceptedBatchIsServed: a node that accepted a recovery and missed only the finalizeLogSegment keeps serving the last batch, unless
+// acceptRecovery failed or a later writer has recovered the segment again.
 func TestAcceptedBatchIsServed(t *testing.T) {
 	for name, tt := range map[string]struct {
 		recordFails bool
@@ -264,14 +265,14 @@ func TestAcceptedBatchIsServed(t *testing.T) {
 			if (err != nil) != tt.recordFails {
 				t.Fatalf("acceptRecovery: %v", err)
 			}
-			must(t, j.Heartbeat(committing(journal.RequestInfo{Epoch: tt.writer, Serial: 100}, 9)))
+			must(t, j.Heartbeat(withCommitted(journal.RequestInfo{Epoch: tt.writer, Serial: 100}, 9)))
 			wantEdits(t, j, 5, 100, tt.last)
 		})
 	}
 }
 
-// TestStaleSegment: the manifest has the committed txid as Java's has it. A segment in progress is stale only if a writer has gone on
-// without it, not after a mere promise or restart.
+// TestStaleSegment: the manifest marks an in-progress segment as stale only if a writer has continued without it, not after a mere new
+// epoch or restart. The manifest's committed txid is the same as in Java.
 func TestStaleSegment(t *testing.T) {
 	beat := func(epoch storage.Epoch, committed storage.TxID) journal.RequestInfo {
 		return journal.RequestInfo{Epoch: epoch, Serial: 100, Committed: committed, HasCommitted: committed > 0}
@@ -291,7 +292,7 @@ func TestStaleSegment(t *testing.T) {
 		j, _ := written(t, newEnv(mem, noFetch))
 		must(t, j.Heartbeat(tt.call))
 		if tt.restart {
-			j = openJournal(t, newEnv(everything(mem), noFetch))
+			j = openJournal(t, newEnv(diskAfterKill(mem), noFetch))
 		}
 		m, err := j.EditLogManifest(4, true)
 		want := []journal.ManifestLog{{First: 4, Last: 8, InProgress: true, Stale: tt.stale}}
@@ -301,9 +302,9 @@ func TestStaleSegment(t *testing.T) {
 	}
 }
 
-// TestAnswerThatIsNotTheEnd: a NameNode takes a short answer for the end of the log. So a cache that ends before a later segment
-// answers a CacheMissException, and so does a node that was wiped or cannot open its journal in place of "nothing new".
-func TestAnswerThatIsNotTheEnd(t *testing.T) {
+// TestCacheMissIfLaterEditsMayExist: getJournaledEdits returns a CacheMissException if the cache ends before a later segment, or if the
+// node was wiped or cannot open its journal. A NameNode would mistake a short or empty response for the end of the log.
+func TestCacheMissIfLaterEditsMayExist(t *testing.T) {
 	j, _ := written(t, withEdits(newEnv(vfs.NewMem(), fetchBytes(segmentFile(20, 21))), 1<<20))
 	w := newWriter(t, j, 2)
 	must(t, j.AcceptRecovery(t.Context(), w.Info(), journal.SegmentState{Start: 20, End: 21, InProgress: true}, "x"))
@@ -320,17 +321,18 @@ func TestAnswerThatIsNotTheEnd(t *testing.T) {
 	} {
 		mem := vfs.NewMem()
 		written(t, newEnv(mem, noFetch))
-		mem = everything(mem)
+		mem = diskAfterKill(mem)
 		spoil(mem)
 		wantNoEdits(t, openJournal(t, withEdits(newEnv(mem, noFetch), 1<<20)), 1, javaerr.CacheMiss, "may have lost later ones")
 	}
 }
 
-// TestEditsAfterARestart: after a restart the cache is empty, and a segment whose end is not known is not the end of the log.
+// TestEditsAfterARestart: after a restart the cache is empty, and getJournaledEdits reports that there are no new edits only if it knows
+// where the last segment ends.
 func TestEditsAfterARestart(t *testing.T) {
 	mem := vfs.NewMem()
 	_, w := written(t, newEnv(mem, noFetch))
-	j := openJournal(t, withEdits(newEnv(everything(mem), noFetch), 1<<20))
+	j := openJournal(t, withEdits(newEnv(diskAfterKill(mem), noFetch), 1<<20))
 	wantNoEdits(t, j, 8, javaerr.CacheMiss, "Cache is empty")
 	if e, err := j.JournaledEdits(9, 5); err != nil || e.Parts != nil {
 		t.Errorf("%d transactions, %v", e.Count, err)
@@ -343,9 +345,9 @@ func TestEditsAfterARestart(t *testing.T) {
 	wantNoEdits(t, j, 9, javaerr.CacheMiss, "it is not known what edits_inprogress_0000000000000000009 holds after it")
 }
 
-// TestEditsAreTheLogs: in random histories of writers, failing disks and recoveries, getJournaledEdits serves byte for byte what
-// /getJournal does, and not more than the snapshot shows.
-func TestEditsAreTheLogs(t *testing.T) {
+// TestCachedEditsMatchSegmentFiles: in random sequences of writes, disk failures and recoveries, getJournaledEdits serves the same bytes as
+// /getJournal, and nothing beyond the snapshot's highest txid.
+func TestCachedEditsMatchSegmentFiles(t *testing.T) {
 	served := 0
 	for seed := range uint64(15 / coretest.Sampled) {
 		r := rand.New(rand.NewPCG(seed, 7))
@@ -388,13 +390,13 @@ func TestEditsAreTheLogs(t *testing.T) {
 			s := sides[r.IntN(2)]
 			fails = ""
 			switch dice := r.IntN(20); {
-			case s.w == nil || dice == 0: // another writer; of what is open here the committed part stays, or what it likes
+			case s.w == nil || dice == 0: // a new writer recovers the open segment to a random end near the last acknowledged txid
 				s.epoch++
 				s.w = newWriter(t, s.j, s.epoch)
 				if s.start > 0 {
 					end := s.next - 1 + storage.TxID(r.IntN(3)) - 1
 					end = max(end, s.start)
-					// The node may have more than was acknowledged, and then it takes a copy too.
+					// The node's file may hold unacknowledged edits, in which case it also downloads this copy.
 					copied = append(editlog.AppendHeader(nil, layout), batch(s, s.start, end)...)
 					state := journal.SegmentState{Start: s.start, End: end, InProgress: true}
 					if s.j.AcceptRecovery(t.Context(), s.w.Info(), state, "x") == nil && s.j.FinalizeLogSegment(s.w.Info(), s.start, end) == nil {
@@ -422,7 +424,7 @@ func TestEditsAreTheLogs(t *testing.T) {
 				err := s.j.Write(s.w.Info(), journal.Batch{Segment: s.start, First: s.next, Count: int64(last-s.next) + 1, Records: batch(s, s.next, last)})
 				fails = ""
 				if err != nil {
-					s.w = nil // the next one recovers
+					s.w = nil // the next writer recovers the segment
 					continue
 				}
 				s.next = last + 1
@@ -437,7 +439,8 @@ func TestEditsAreTheLogs(t *testing.T) {
 	}
 }
 
-// checkEdits compares what is served from some txid on with the segments. It returns the number of answers.
+// checkEdits compares the response of getJournaledEdits for a random txid with the segment files. It returns 1 if there was a response to
+// compare, and 0 otherwise.
 func checkEdits(t *testing.T, seed uint64, j *journal.Journal, r *rand.Rand) int {
 	t.Helper()
 	s := j.Snapshot()
@@ -477,17 +480,17 @@ func checkEdits(t *testing.T, seed uint64, j *journal.Journal, r *rand.Rand) int
 	return 1
 }
 
-// TestStaleSegmentAfterAnEmptyOne: a node that has got only a new writer's startLogSegment withholds the file before it after each
-// restart too, although that writer's epoch is then the last one here.
+// TestStaleSegmentAfterAnEmptyOne: if a node missed a new writer's recovery but received its startLogSegment, the previous in-progress
+// segment stays stale across restarts, even though last-writer-epoch already holds the new epoch.
 func TestStaleSegmentAfterAnEmptyOne(t *testing.T) {
 	mem := vfs.NewMem()
 	j, _ := written(t, newEnv(mem, noFetch))
 	w := newWriter(t, j, 2)
 	must(t, j.StartLogSegment(w.Info(), 7, layout))
 	for range 2 {
-		mem = everything(mem)
+		mem = diskAfterKill(mem)
 		j = openJournal(t, newEnv(mem, noFetch))
-		must(t, j.Heartbeat(committing(w.Info(), 8)))
+		must(t, j.Heartbeat(withCommitted(w.Info(), 8)))
 		if m, err := j.EditLogManifest(7, true); err != nil || len(m.Logs) != 1 || !m.Logs[0].Stale {
 			t.Errorf("the manifest is %#v, %v", m, err)
 		}

@@ -8,8 +8,8 @@ import (
 	"gojn/storage/vfs"
 )
 
-// TestFaults: a failed operation of the disk costs at most its call: the journal agrees with its files, keeps its promises through a
-// power cut, and serves the next writer. The crash tests do this with more faults and histories.
+// TestFaults: a failed disk operation fails at most the call that made it. The journal's state still matches its files, whatever it
+// acknowledged survives a power cut, and it serves the next writer. The crash tests cover more faults and call sequences.
 func TestFaults(t *testing.T) {
 	coretest.FailEachOperation(t, func(t *testing.T, fsys vfs.FS, fetcher journal.SegmentFetcher) coretest.Journal {
 		return openJournal(t, newEnv(fsys, fetcher))

@@ -2,7 +2,8 @@ package journal
 
 import "testing"
 
-// TestForceFormat: a format is forced if the request says so, or comes from a release before 2.9, which cannot say it (HDFS-11112).
+// TestForceFormat: a format is forced if the request sets the force flag, or comes from a release before 2.9, which has no such flag
+// (HDFS-11112).
 func TestForceFormat(t *testing.T) {
 	yes, no := true, false
 	for _, c := range []struct {

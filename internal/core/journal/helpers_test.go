@@ -35,41 +35,41 @@ type (
 )
 
 var (
-	change        = coretest.ModifyFile
-	checkReadable = coretest.CheckReadable
-	cut           = coretest.Truncate
-	errDisk       = coretest.ErrDisk
-	everything    = coretest.Everything
-	fetchBytes    = coretest.FetchBytes
-	fixtureInfo   = coretest.Info
-	flip          = coretest.Flip
-	formatRequest = coretest.FormatRequest
-	frameWith     = coretest.FrameWith
-	frames        = coretest.Frames
-	has           = coretest.Exists
-	must          = coretest.Must
-	names         = coretest.Names
-	newEnv        = coretest.NewEnv
-	newGate       = coretest.NewGate
-	newWriter     = coretest.NewWriter
-	noFetch       = coretest.NoFetch
-	openJournal   = coretest.Open
-	readFrom      = coretest.ReadFile
-	readSegment   = coretest.ReadSegment
-	segmentFile   = coretest.SegmentFile
-	smallFileDisk = coretest.DiskAfterAccept
-	upgradedInfo  = coretest.UpgradedInfo
-	wantAbstains  = coretest.WantAbstains
-	wantBad       = coretest.WantBad
-	wantEdits     = coretest.WantEdits
-	wantError     = coretest.WantError
-	wantNoEdits   = coretest.WantNoEdits
-	wantPrepared  = coretest.WantPrepared
-	wantWithheld  = coretest.WantWithheld
-	wipedJournal  = coretest.Wiped
-	writeTo       = coretest.WriteFile
-	writes        = coretest.Writes
-	written       = coretest.Written
+	change          = coretest.ModifyFile
+	checkReadable   = coretest.CheckReadable
+	truncate        = coretest.Truncate
+	errDisk         = coretest.ErrDisk
+	diskAfterKill   = coretest.Everything
+	fetchBytes      = coretest.FetchBytes
+	fixtureInfo     = coretest.Info
+	flip            = coretest.Flip
+	formatRequest   = coretest.FormatRequest
+	frameWith       = coretest.FrameWith
+	frames          = coretest.Frames
+	exists          = coretest.Exists
+	must            = coretest.Must
+	names           = coretest.Names
+	newEnv          = coretest.NewEnv
+	newGate         = coretest.NewGate
+	newWriter       = coretest.NewWriter
+	noFetch         = coretest.NoFetch
+	openJournal     = coretest.Open
+	readFrom        = coretest.ReadFile
+	readSegment     = coretest.ReadSegment
+	segmentFile     = coretest.SegmentFile
+	diskAfterAccept = coretest.DiskAfterAccept
+	upgradedInfo    = coretest.UpgradedInfo
+	wantAbstains    = coretest.WantAbstains
+	wantBad         = coretest.WantBad
+	wantEdits       = coretest.WantEdits
+	wantError       = coretest.WantError
+	wantNoEdits     = coretest.WantNoEdits
+	wantPrepared    = coretest.WantPrepared
+	wantWithheld    = coretest.WantWithheld
+	wipedJournal    = coretest.Wiped
+	writeTo         = coretest.WriteFile
+	writes          = coretest.Writes
+	written         = coretest.Written
 )
 
 var errFull = &fs.PathError{Op: "write", Path: "x", Err: syscall.ENOSPC}
@@ -79,7 +79,7 @@ func withEdits(env coretest.Env, capacity int64) coretest.Env {
 	return env
 }
 
-// failingOn fails the operations of one kind on the paths with that end, once it is armed.
+// failingOn returns a fault that, once armed, fails operations of the given kind on paths with the suffix end.
 func failingOn(kind, end string) *failing {
 	return &failing{Match: func(op vfs.Op) bool { return op.Kind == kind && strings.HasSuffix(op.Path, end) }}
 }

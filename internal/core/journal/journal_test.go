@@ -59,7 +59,7 @@ func TestClosedJournalRefuses(t *testing.T) {
 	must(t, j.Close()) // a second Close does nothing
 }
 
-// describe has all of a snapshot that is on disk.
+// describe formats the persistent part of the journal's snapshot for comparison.
 func describe(j *journal.Journal) string {
 	s := j.Snapshot()
 	var files []string
@@ -72,8 +72,8 @@ func describe(j *journal.Journal) string {
 	}, ", ")
 }
 
-// TestCheckJournalID: a journal id is refused that Java's QuorumJournalManager.checkJournalId refuses, or that names no directory of its
-// own.
+// TestCheckJournalID: a journal ID is refused if Java's QuorumJournalManager.checkJournalId refuses it, or if it is not a valid name for a
+// subdirectory.
 func TestCheckJournalID(t *testing.T) {
 	for _, id := range []string{"ns1", "a.b", "a b", "ü"} {
 		must(t, journal.CheckJournalID(id))
@@ -83,8 +83,8 @@ func TestCheckJournalID(t *testing.T) {
 	}
 }
 
-// TestEventsOfATakeover: each step is reported once, and nothing that has not happened.
-func TestEventsOfATakeover(t *testing.T) {
+// TestFailoverEvents: a failover emits one event for each step, and does not report the edits cache as lost.
+func TestFailoverEvents(t *testing.T) {
 	env := withEdits(newEnv(vfs.NewMem(), noFetch), 1<<20)
 	lost, aborted, prepared := coretest.RecordEvents[journal.EditsCacheLost](&env.Events), coretest.RecordEvents[journal.SegmentAborted](&env.Events),
 		coretest.RecordEvents[journal.RecoveryPrepared](&env.Events)
@@ -101,7 +101,8 @@ func TestEventsOfATakeover(t *testing.T) {
 	}
 }
 
-// TestLostLock: a node whose in_use.lock was removed changes nothing while another one has the directory, and goes on after that one.
+// TestLostLock: a node whose in_use.lock was removed changes nothing while another node has the directory locked. When that node closes it,
+// the first node resumes from the state on disk.
 func TestLostLock(t *testing.T) {
 	mem := vfs.NewMem()
 	j, w := written(t, newEnv(mem, noFetch))
@@ -126,20 +127,20 @@ func TestLostLock(t *testing.T) {
 	must(t, j.StartLogSegment(newWriter(t, j, storage.Epoch(8)).Info(), 9, layout))
 }
 
-// toldExtensions records what a journal tells its extensions when it is opened and closed.
-type toldExtensions struct {
+// recordingExtensions records the notifications that a journal sends its extensions when it is opened and closed.
+type recordingExtensions struct {
 	journal.Intake
 	told []string
 }
 
-func (a *toldExtensions) BeforeClose()                         { a.told = append(a.told, "close") }
-func (a *toldExtensions) AfterCall(op string, _ bool, _ error) { a.told = append(a.told, op) }
-func (*toldExtensions) Space() journal.Space                   { return journal.Space{} }
+func (a *recordingExtensions) BeforeClose()                         { a.told = append(a.told, "close") }
+func (a *recordingExtensions) AfterCall(op string, _ bool, _ error) { a.told = append(a.told, op) }
+func (*recordingExtensions) Space() journal.Space                   { return journal.Space{} }
 
-// TestOpenAndClose: a journal that cannot be loaded releases its directory, and is closed to its extensions. A journal that can be loaded
-// tells them of its start and its end. Neither leaves a file open.
+// TestOpenAndClose: a journal that fails to load unlocks its directory, and its extensions see it as closed. A journal that loads notifies
+// them when it is opened and closed. Neither leaks an open file.
 func TestOpenAndClose(t *testing.T) {
-	mem, f, files := smallFileDisk(t), failingOn("readdir", "/current"), 0
+	mem, f, files := diskAfterAccept(t), failingOn("readdir", "/current"), 0
 	env := newEnv(vfs.Inject(mem, func(op vfs.Op) error {
 		if op.Path == inProgressPath {
 			files += map[string]int{"open": 1, "close": -1}[op.Kind]
@@ -155,14 +156,15 @@ func TestOpenAndClose(t *testing.T) {
 		t.Errorf("%v, closed: %t", err, access.Closed())
 	}
 	f.Armed = false
-	add := &toldExtensions{}
+	add := &recordingExtensions{}
 	env.Add = func(journal.Access) journal.Extensions { return journal.Extensions{Intake: add, Space: add} }
 	must(t, openJournal(t, env).Close())
 	must(t, wantValue(add.told, "[open close]", nil))
 	must(t, wantValue(files, 0, nil))
 }
 
-// TestRollbackIsLikeARestart: after a rollback the journal remembers no purge, no write and no segment that it has opened.
+// TestRollbackIsLikeARestart: a rollback resets the purge threshold, the time of the last write, and the record of which segment was opened
+// last.
 func TestRollbackIsLikeARestart(t *testing.T) {
 	j, w := written(t, newEnv(vfs.NewMem(), noFetch))
 	must(t, errors.Join(j.DoPreUpgrade(), j.DoUpgrade(upgradedInfo), j.PurgeLogsOlderThan(w.Info(), 4), j.DoRollback()))

@@ -7,8 +7,8 @@ import (
 	"gojn/internal/core/storage"
 )
 
-// TestManifest: getEditLogManifest lists the finalized segments and the last one in progress up to what was answered, and fails if two
-// overlap (Java Journal.getEditLogManifest, FileJournalManager.getRemoteEditLogs).
+// TestManifest: getEditLogManifest lists the finalized segments and the acknowledged part of the last in-progress segment, and fails if two
+// finalized segments overlap (Java Journal.getEditLogManifest, FileJournalManager.getRemoteEditLogs).
 func TestManifest(t *testing.T) {
 	fin := func(a, b storage.TxID) storage.Segment { return storage.Segment{First: a, Last: b} }
 	open := func(a storage.TxID) storage.Segment {
@@ -66,7 +66,7 @@ func TestManifest(t *testing.T) {
 	}
 }
 
-// TestManifest_Stale: a segment in progress that ends below the committed txid is stale, unless its writer has it open here.
+// TestManifest_Stale: an in-progress segment that ends below the committed txid is stale, unless it is still open for writing.
 func TestManifest_Stale(t *testing.T) {
 	for writing, want := range map[storage.TxID]bool{4: false, 12: true} {
 		s := Snapshot{Segments: []storage.Segment{inProgress(4)}, Highest: 8, HighestIn: 4, Committed: 11, CommittedKnown: true,

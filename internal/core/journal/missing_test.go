@@ -14,8 +14,9 @@ import (
 	"gojn/storage/vfs"
 )
 
-// TestDropMissingInParts: the search for missing files lists the directory without the lock, and looks at 500 files in one hold of it.
-func TestDropMissingInParts(t *testing.T) {
+// TestDropMissingWorksInBatches: DropMissing lists the directory without holding the journal's lock, and checks at most 500 files each time
+// it takes the lock.
+func TestDropMissingWorksInBatches(t *testing.T) {
 	const segments, most = 1200, 500
 	mem := vfs.NewMem()
 	file := func(i int) string {
@@ -34,11 +35,11 @@ func TestDropMissingInParts(t *testing.T) {
 		case j == nil: // it is being opened
 		case op.Kind == "readdir":
 			listed++
-			must(t, j.Heartbeat(w.Info())) // which needs the lock
+			must(t, j.Heartbeat(w.Info())) // this would deadlock if DropMissing held the lock
 		case failing && strings.HasSuffix(op.Path, "/VERSION"):
 			failing = false
 			return errDisk
-		case op.Kind == "stat" && strings.HasSuffix(op.Path, "/in_use.lock"): // once for each hold
+		case op.Kind == "stat" && strings.HasSuffix(op.Path, "/in_use.lock"): // this happens each time the journal's lock is taken
 			looked = 0
 		case op.Kind == "stat" && strings.Contains(op.Path, "/edits_"):
 			looked++
@@ -71,8 +72,8 @@ func TestDropMissingInParts(t *testing.T) {
 	}
 }
 
-// TestCallFindsAMissingFile: a search that cannot list the directory fails. A call that misses a file reports that file as the search does,
-// and the segment cannot be started again.
+// TestCallFindsAMissingFile: a startLogSegment that finds the segment's file missing emits SegmentsVanished, as DropMissing does, and
+// refuses to start the segment again. DropMissing itself fails if it cannot list the directory.
 func TestCallFindsAMissingFile(t *testing.T) {
 	f := failingOn("readdir", "/current")
 	env := newEnv(vfs.Inject(vfs.NewMem(), f.Hook), noFetch)

@@ -9,8 +9,8 @@ import (
 	"gojn/storage/vfs"
 )
 
-// TestPreparedLayout: the next segment is prepared once for each segment, with the layout version of the last segment. That holds after a
-// rollback too. After a format the NameNode's version counts.
+// TestPreparedLayout: the file for the next segment is prepared once per segment, with the layout version of the last segment, even after a
+// rollback. After a format it gets the layout version of the format request.
 func TestPreparedLayout(t *testing.T) {
 	const older = layout + 1
 	env, tasks := newEnv(vfs.NewMem(), noFetch), 0

@@ -21,16 +21,16 @@ func TestPurgeAfterClose(t *testing.T) {
 	must(t, j.Close())
 	again := openJournal(t, newEnv(mem, noFetch))
 	remove()
-	if segments := again.Snapshot().Segments; len(segments) != 2 || !has(t, mem, journalRoot+"/current/"+storage.FinalizedName(1, 3)) {
+	if segments := again.Snapshot().Segments; len(segments) != 2 || !exists(t, mem, journalRoot+"/current/"+storage.FinalizedName(1, 3)) {
 		t.Errorf("the next process has %v, and the one before removes their files", segments)
 	}
 }
 
-// TestPurgeForgetsNothingElse: a purge ends that a node abstains only for the segments that it removes.
-func TestPurgeForgetsNothingElse(t *testing.T) {
+// TestPurgeForgetsDamageOnlyOfPurgedSegments: prepareRecovery of a truncated segment keeps failing until a purge removes that segment.
+func TestPurgeForgetsDamageOnlyOfPurgedSegments(t *testing.T) {
 	mem := vfs.NewMem()
 	j, _ := written(t, newEnv(mem, noFetch))
-	cut(t, mem, inProgressPath, 8)
+	truncate(t, mem, inProgressPath, 8)
 	w := newWriter(t, j, 2)
 	must(t, j.PurgeLogsOlderThan(w.Info(), 1))
 	_, err := j.PrepareRecovery(w.Info(), 4)
@@ -45,13 +45,13 @@ func TestPurgeForgetsNothingElse(t *testing.T) {
 	}
 }
 
-// TestPurgeOfAMissingSegment: a node abstains for a missing segment until a purge would have removed the file.
+// TestPurgeOfAMissingSegment: prepareRecovery of a missing segment fails until a purge would have removed its file anyway.
 func TestPurgeOfAMissingSegment(t *testing.T) {
 	for file, keeps := range map[string]storage.TxID{inProgressPath: 4, finalizedPath: 8} {
 		mem := vfs.NewMem()
 		j, w := written(t, newEnv(mem, noFetch))
 		if file == finalizedPath {
-			finalizeFour(t, j, w)
+			finalizeSegment4(t, j, w)
 		}
 		must(t, errors.Join(mem.Remove(file), j.DoPreUpgrade(), j.DoUpgrade(upgradedInfo))) // which lists the directory
 		must(t, j.PurgeLogsOlderThan(w.Info(), keeps))
@@ -60,11 +60,12 @@ func TestPurgeOfAMissingSegment(t *testing.T) {
 	}
 }
 
-// TestPurgeOfAnOldSegment: a file that cannot be removed is listed again. The damage of a purged file is forgotten.
+// TestPurgeOfAnOldSegment: a segment whose file a purge fails to delete returns to the segment list, and a corrupt segment is no longer
+// reported once it is purged.
 func TestPurgeOfAnOldSegment(t *testing.T) {
 	f := failingOn("remove", storage.FinalizedName(1, 3))
 	j, w := written(t, newEnv(vfs.Inject(vfs.NewMem(), f.Hook), noFetch))
-	finalizeFour(t, j, w)
+	finalizeSegment4(t, j, w)
 	f.Armed = true
 	must(t, j.PurgeLogsOlderThan(w.Info(), 4))
 	must(t, wantValue(len(j.Snapshot().Segments), 2, nil))

@@ -23,7 +23,8 @@ var (
 	walkSteps = flag.Int("walk.steps", 2000, "steps of each walk")
 )
 
-// TestRandomWalk: random calls, restarts and power cuts leave each answer and state as Java's rules say, which walkModel has.
+// TestRandomWalk: in a random sequence of calls, restarts and power cuts, every response and state matches walkModel, which implements
+// Java's rules.
 func TestRandomWalk(t *testing.T) {
 	seeds := []uint64{1, 2, 3}
 	steps := *walkSteps
@@ -62,7 +63,7 @@ type walk struct {
 	j         *journal.Journal
 	m         *walkModel
 	serial    int64
-	source    storage.TxID // where the copy that is offered ends
+	source    storage.TxID // the last txid of the copy that acceptRecovery downloads
 	trail     []string
 	good, bad map[string]int
 }
@@ -70,7 +71,8 @@ type walk struct {
 func newWalk(t *testing.T, seed uint64) *walk {
 	mem := vfs.NewMem()
 	must(t, mem.MkdirAll(editsDir, 0o755))
-	w := &walk{t: t, r: rand.New(rand.NewPCG(seed, 1)), mem: everything(mem), m: newWalkModel(), good: map[string]int{}, bad: map[string]int{}}
+	w := &walk{t: t, r: rand.New(rand.NewPCG(seed, 1)), mem: diskAfterKill(mem), m: newWalkModel(),
+		good: map[string]int{}, bad: map[string]int{}}
 	w.reopen()
 	must(t, w.j.Format(formatRequest()))
 	return w
@@ -89,7 +91,8 @@ func (w *walk) reopen() {
 	w.j = j
 }
 
-// info chooses epoch, serial and committed txid, mostly good ones, and returns the model's answer to them.
+// info returns a request with a random, usually valid, epoch, serial number and committed txid. It applies the request to the model, and
+// also returns the error class that the model expects.
 func (w *walk) info() (journal.RequestInfo, javaerr.Class) {
 	w.serial++
 	r := journal.RequestInfo{JournalID: "ns1", Epoch: w.m.promised, Serial: w.serial, Client: "10.0.0.1"}
@@ -104,7 +107,7 @@ func (w *walk) info() (journal.RequestInfo, javaerr.Class) {
 	if w.r.IntN(3) == 0 {
 		r.HasCommitted = true
 		r.Committed = max(max(w.m.committed, 0)+storage.TxID(w.r.IntN(8))-1, 0)
-		r.Committed = min(r.Committed, max(w.highest()+4, w.m.committed)) // at or above the next batch: it is lagging
+		r.Committed = min(r.Committed, max(w.highest()+4, w.m.committed)) // may cover the next batch, as on a lagging node
 	}
 	class := w.m.request(r.Epoch, r.Serial, r.Committed, r.HasCommitted)
 	w.note("  epoch %d serial %d committed %d %t", r.Epoch, r.Serial, r.Committed, r.HasCommitted)
@@ -124,8 +127,8 @@ func (w *walk) highest() storage.TxID {
 	return end
 }
 
-// some is the first txid of a segment, mostly one that is there.
-func (w *walk) some() storage.TxID {
+// randomFirst returns a random txid, usually the first txid of an existing segment.
+func (w *walk) randomFirst() storage.TxID {
 	list := w.m.firsts()
 	if len(list) == 0 || w.r.IntN(10) == 0 {
 		return 1 + storage.TxID(w.r.IntN(int(w.highest())+3))
@@ -133,8 +136,8 @@ func (w *walk) some() storage.TxID {
 	return list[max(len(list)-1-w.r.IntN(3), 0)]
 }
 
-// end is where that segment ends, or beside it.
-func (w *walk) end(first storage.TxID) storage.TxID {
+// randomEnd usually returns the last txid of the segment at first, and sometimes a nearby txid.
+func (w *walk) randomEnd(first storage.TxID) storage.TxID {
 	end := first + storage.TxID(w.r.IntN(4))
 	if s := w.m.segments[first]; s != nil {
 		end = s.end
@@ -148,7 +151,7 @@ func (w *walk) end(first storage.TxID) storage.TxID {
 var walkOps = []struct {
 	name   string
 	weight int
-	fails  bool // it has a way to fail
+	fails  bool // whether the operation can fail
 	do     func(w *walk) (want javaerr.Class, err error)
 }{
 	{"newEpoch", 4, true, func(w *walk) (javaerr.Class, error) {
@@ -186,7 +189,7 @@ var walkOps = []struct {
 		first := w.highest() + 1
 		switch w.r.IntN(8) {
 		case 0:
-			first = w.some()
+			first = w.randomFirst()
 		case 1:
 			first += storage.TxID(w.r.IntN(5))
 		}
@@ -199,8 +202,8 @@ var walkOps = []struct {
 		return want, w.j.StartLogSegment(r, first, layout)
 	}},
 	{"finalize", 12, true, func(w *walk) (javaerr.Class, error) {
-		first := w.some()
-		last := max(w.end(first), first)
+		first := w.randomFirst()
+		last := max(w.randomEnd(first), first)
 		w.note("finalize %d-%d", first, last)
 		r, want := w.info()
 		if want == "" {
@@ -209,7 +212,7 @@ var walkOps = []struct {
 		return want, w.j.FinalizeLogSegment(r, first, last)
 	}},
 	{"prepare", 8, true, func(w *walk) (javaerr.Class, error) {
-		first := w.some()
+		first := w.randomFirst()
 		w.note("prepare %d", first)
 		r, want := w.info()
 		var s *walkSegment
@@ -225,8 +228,8 @@ var walkOps = []struct {
 		return want, err
 	}},
 	{"accept", 8, true, func(w *walk) (javaerr.Class, error) {
-		first := w.some()
-		end := w.end(first)
+		first := w.randomFirst()
+		end := w.randomEnd(first)
 		inProgress := w.r.IntN(2) == 0
 		w.source = end
 		if w.r.IntN(6) == 0 {
@@ -250,7 +253,7 @@ var walkOps = []struct {
 		return want, w.j.PurgeLogsOlderThan(r, min)
 	}},
 	{"discard", 2, true, func(w *walk) (javaerr.Class, error) {
-		start := max(w.some()+storage.TxID(w.r.IntN(2)), 1)
+		start := max(w.randomFirst()+storage.TxID(w.r.IntN(2)), 1)
 		w.note("discard %d", start)
 		return w.m.discard(start), w.j.DiscardSegments(start)
 	}},
@@ -263,12 +266,12 @@ var walkOps = []struct {
 	}},
 	{"kill", 2, false, func(w *walk) (javaerr.Class, error) {
 		w.note("kill")
-		w.mem = everything(w.mem)
+		w.mem = diskAfterKill(w.mem)
 		w.reopen()
 		w.m.restart()
 		return "", nil
 	}},
-	// A power cut may take the committed txid and lagging batches along, nothing else.
+	// A power cut may lose only the committed txid and the batches that a lagging node did not sync.
 	{"power cut", 2, false, func(w *walk) (javaerr.Class, error) {
 		w.note("power cut")
 		w.mem = w.mem.CrashClone(func() bool { return w.r.IntN(2) == 0 })
@@ -279,7 +282,7 @@ var walkOps = []struct {
 	}},
 }
 
-// afterPowerCut takes over into the model what a power cut may have lost, after seeing that it may.
+// afterPowerCut checks that a power cut lost only unsynced data, and applies the loss to the model.
 func (w *walk) afterPowerCut() {
 	s := w.j.Snapshot()
 	if s.CommittedTxID() > w.m.committed {
@@ -354,7 +357,7 @@ func (w *walk) step() {
 // check compares the published state with the model, and the manifest with the files.
 func (w *walk) check() {
 	s, m := w.j.Snapshot(), w.m
-	unexplained := func(b journal.BadSegment) bool { // a purge may take the file of a recovery record away
+	unexplained := func(b journal.BadSegment) bool { // a purge may remove a segment but keep its recovery record
 		_, accepted := m.paxos[b.First]
 		return !accepted || m.segments[b.First] != nil
 	}
@@ -388,7 +391,8 @@ func (w *walk) check() {
 	w.checkManifest(manifest)
 }
 
-// checkManifest wants all finalized segments, nothing that is not there, and the open one if it follows them.
+// checkManifest checks that the manifest lists all finalized segments, the open segment if it follows them, and nothing that the model
+// lacks.
 func (w *walk) checkManifest(manifest journal.Manifest) {
 	listed := map[storage.TxID]bool{}
 	for _, log := range manifest.Logs {

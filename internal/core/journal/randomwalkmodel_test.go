@@ -8,18 +8,18 @@ import (
 	"gojn/internal/core/storage"
 )
 
-// walkModel has the answers of one journal by the rules of Java's Journal: no files, no faults, segments as ranges of txids. Each method
-// makes one call and returns the class of its error, "" for none.
+// walkModel predicts a journal's responses by the rules of Java's Journal. It has no files or faults, and represents segments as txid
+// ranges. A method that models a call returns the class of the expected error, or "" for success.
 type walkModel struct {
 	promised, writer storage.Epoch
 	serial           int64
 	committed        storage.TxID // InvalidTxID: unknown
 	segments         map[storage.TxID]*walkSegment
 	paxos            map[storage.TxID]walkRecord
-	open, next       storage.TxID // open 0: none
-	synced           storage.TxID // of the open segment
+	open, next       storage.TxID // the first and next txids of the open segment; open is 0 if there is none
+	synced           storage.TxID // the last synced txid of the open segment
 	lastOpened       storage.TxID
-	recovered        storage.TxID // the end that the promised epoch has named before its first segment
+	recovered        storage.TxID // the last txid that the new writer's recovery chose, until that writer starts a segment
 }
 
 type walkSegment struct {
@@ -131,14 +131,14 @@ func (m *walkModel) start(e storage.Epoch, first storage.TxID, hasCommitted bool
 	return ""
 }
 
-func (m *walkModel) recovers(end storage.TxID) {
+func (m *walkModel) noteRecovery(end storage.TxID) {
 	if m.promised != m.writer {
 		m.recovered = end
 	}
 }
 
 func (m *walkModel) finalize(first, last storage.TxID) javaerr.Class {
-	m.recovers(last)
+	m.noteRecovery(last)
 	validated := m.open == first
 	if validated {
 		m.open = 0
@@ -170,7 +170,8 @@ func (m *walkModel) inspect(first storage.TxID) *walkSegment {
 	return s
 }
 
-// prepare answers the segment, and the record if it counts; a record whose segment is gone keeps this node out.
+// prepare returns the segment and, unless it is finalized, its recovery record. It fails if there is a record whose segment is missing or
+// ends at another txid.
 func (m *walkModel) prepare(first storage.TxID) (s *walkSegment, r walkRecord, accepted bool, class javaerr.Class) {
 	m.open, m.recovered = 0, 0
 	s = m.inspect(first)
@@ -184,10 +185,10 @@ func (m *walkModel) prepare(first storage.TxID) (s *walkSegment, r walkRecord, a
 	return s, r, accepted, ""
 }
 
-// accept makes the segment first-end; source is where the copy ends that is downloaded.
+// accept models acceptRecovery of the txids first to end. The source argument is the last txid of the copy to download.
 func (m *walkModel) accept(e storage.Epoch, first, end storage.TxID, inProgress bool, source storage.TxID) javaerr.Class {
 	m.open = 0
-	m.recovers(end)
+	m.noteRecovery(end)
 	if end <= 0 || end < first {
 		return javaerr.IllegalArgument
 	}

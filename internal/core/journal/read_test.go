@@ -9,9 +9,9 @@ import (
 	"gojn/storage/vfs"
 )
 
-// TestReadersSeeWhatWasAnswered: /getJournal never sends more of an open segment than was answered, and so is durable here or known to be
-// committed (HDFS-17710).
-func TestReadersSeeWhatWasAnswered(t *testing.T) {
+// TestReadersSeeOnlyAcknowledgedEdits: /getJournal sends only the acknowledged part of an open segment, which is either durable on this
+// node or known to be committed (HDFS-17710).
+func TestReadersSeeOnlyAcknowledgedEdits(t *testing.T) {
 	for name, synced := range map[string]bool{"fdatasync": false, "O_DSYNC": true} {
 		t.Run(name, func(t *testing.T) {
 			var (
@@ -91,7 +91,7 @@ func TestReadersSeeWhatWasAnswered(t *testing.T) {
 
 // TestClosedJournalReadsNoEpoch: an unreadable epoch is not read again after Close, when another process may have the directory.
 func TestClosedJournalReadsNoEpoch(t *testing.T) {
-	mem := smallFileDisk(t)
+	mem := diskAfterAccept(t)
 	writeTo(t, mem, currentDir+storage.PromisedName, []byte("bad"))
 	j := openJournal(t, newEnv(mem, noFetch))
 	must(t, j.Close())

@@ -14,8 +14,8 @@ import (
 	"gojn/storage/vfs"
 )
 
-// TestAcceptOverUnreadableSegment: a recovery that would discard committed transactions is refused also where the damaged segment here
-// ends before them.
+// TestAcceptOverUnreadableSegment: acceptRecovery refuses to discard committed transactions, even if the local segment is corrupt and its
+// readable part ends before them.
 func TestAcceptOverUnreadableSegment(t *testing.T) {
 	for name, offset := range map[string]int64{"first frame": 8 + 13, "second frame": 8 + frameLen + 13} {
 		t.Run(name, func(t *testing.T) {
@@ -34,8 +34,8 @@ func TestAcceptOverUnreadableSegment(t *testing.T) {
 	}
 }
 
-// TestPrepareCompletesAccept: an accept whose last rename failed is an error, and the next prepareRecovery completes it: recoveries
-// and readers get the accepted copy, also if it is shorter, and only once it is durable.
+// TestPrepareCompletesAccept: if acceptRecovery fails at its last rename, the next prepareRecovery completes it. Recoveries and readers
+// then get the accepted copy, even if it is shorter, but only once it is durable.
 func TestPrepareCompletesAccept(t *testing.T) {
 	for name, last := range map[string]storage.TxID{"shorter": 7, "longer": 12} {
 		t.Run(name, func(t *testing.T) {
@@ -77,8 +77,9 @@ func accept(t *testing.T, j *journal.Journal, w *writer, first, last storage.TxI
 	return j.AcceptRecovery(t.Context(), w.Info(), journal.SegmentState{Start: first, End: last, InProgress: true}, "x")
 }
 
-// TestAcceptWithoutRecord: if the record cannot be written, nothing is accepted and no download is left.
-func TestAcceptWithoutRecord(t *testing.T) {
+// TestAcceptFailsIfRecordCannotBeWritten: if the recovery record cannot be written, acceptRecovery fails and leaves no downloaded file
+// behind.
+func TestAcceptFailsIfRecordCannotBeWritten(t *testing.T) {
 	mem := vfs.NewMem()
 	f := &failing{Match: func(op vfs.Op) bool { return op.Kind == "writeat" && strings.Contains(op.Path, "/paxos/") }}
 	j, _ := written(t, newEnv(vfs.Inject(mem, f.Hook), fetchBytes(segmentFile(4, 9))))
@@ -91,7 +92,7 @@ func TestAcceptWithoutRecord(t *testing.T) {
 	}
 }
 
-// TestAcceptOfAFinalizedRange: a range that is finalized here gets no recovery record, and loses an old one.
+// TestAcceptOfAFinalizedRange: acceptRecovery of an already finalized segment writes no recovery record, and deletes an old one.
 func TestAcceptOfAFinalizedRange(t *testing.T) {
 	mem := vfs.NewMem()
 	j, _ := written(t, newEnv(mem, noFetch))
@@ -106,7 +107,8 @@ func TestAcceptOfAFinalizedRange(t *testing.T) {
 	}
 }
 
-// TestAcceptAgain: a later recovery replaces what an earlier one has accepted. Once that is finalized, the record does not count.
+// TestAcceptAgain: a later recovery replaces what an earlier one accepted, and the recovery record is ignored once the segment is
+// finalized.
 func TestAcceptAgain(t *testing.T) {
 	mem := vfs.NewMem()
 	j, _ := written(t, newEnv(mem, fetchBytes(segmentFile(4, 9))))
@@ -150,8 +152,8 @@ func TestAcceptOfAnEarlierSegment(t *testing.T) {
 	}
 }
 
-// TestAcceptBeforeAStartedSegment: a copy in progress is refused only if the node lacks the segment, and a writer has the one after the
-// committed txid in progress here.
+// TestAcceptBeforeAStartedSegment: acceptRecovery refuses an in-progress copy only if the node lacks the segment, and a later segment was
+// started on this node right after the committed txid and is not finalized.
 func TestAcceptBeforeAStartedSegment(t *testing.T) {
 	for name, c := range map[string]struct {
 		committed, started      storage.TxID
@@ -182,10 +184,10 @@ func TestAcceptBeforeAStartedSegment(t *testing.T) {
 	}
 }
 
-// TestAcceptReplacesDamagedRecord: a record whose two parts contradict each other keeps the node out of the recovery until the next
-// accept, which replaces it.
+// TestAcceptReplacesDamagedRecord: if the binary and text parts of a recovery record disagree, prepareRecovery fails until acceptRecovery
+// replaces the record.
 func TestAcceptReplacesDamagedRecord(t *testing.T) {
-	mem := smallFileDisk(t)
+	mem := diskAfterAccept(t)
 	change(t, mem, journalRoot+"/current/paxos/4", func(b []byte) []byte {
 		return []byte(strings.Replace(string(b), "endTxId: 8", "endTxId: 9", 1))
 	})
@@ -199,23 +201,24 @@ func TestAcceptReplacesDamagedRecord(t *testing.T) {
 	wantPrepared(t, j, w, accept)
 }
 
-// pickyFetcher refuses an empty address.
-type pickyFetcher struct{ fetchFunc }
+// urlCheckingFetcher refuses an empty address.
+type urlCheckingFetcher struct{ fetchFunc }
 
-func (pickyFetcher) CheckURL(url string) error {
+func (urlCheckingFetcher) CheckURL(url string) error {
 	if url == "" {
 		return fs.ErrInvalid
 	}
 	return nil
 }
 
-// TestAcceptIsChecked: nothing is accepted from a malformed address, with a bad range, or over the record of a later epoch.
-func TestAcceptIsChecked(t *testing.T) {
+// TestAcceptRejectsInvalidRequests: acceptRecovery refuses a malformed URL, an invalid range, and an epoch lower than that of the existing
+// recovery record.
+func TestAcceptRejectsInvalidRequests(t *testing.T) {
 	mem := vfs.NewMem()
-	j, w := written(t, newEnv(mem, pickyFetcher{noFetch}))
+	j, w := written(t, newEnv(mem, urlCheckingFetcher{noFetch}))
 	wantCause(t, j.AcceptRecovery(t.Context(), w.Info(), journal.SegmentState{Start: 4, End: 8}, ""), fs.ErrInvalid)
 	wantError(t, accept(t, j, w, 4, 3), javaerr.IllegalArgument, "bad recovery state")
-	writeTo(t, mem, currentDir+"paxos/4", readFrom(t, smallFileDisk(t), currentDir+"paxos/4"))
+	writeTo(t, mem, currentDir+"paxos/4", readFrom(t, diskAfterAccept(t), currentDir+"paxos/4"))
 	wantError(t, accept(t, j, w, 4, 8), javaerr.Assertion, "out-of-order epochs")
 }
 
@@ -226,17 +229,18 @@ func TestAcceptBeforeAnEmptySegment(t *testing.T) {
 	must(t, wantValue(j.Snapshot().Highest, 12, nil))
 }
 
-// TestPrepareReadsNoSoundSegment: a takeover does not wait for the reading of a segment that this process has finalized.
-func TestPrepareReadsNoSoundSegment(t *testing.T) {
+// TestPrepareDoesNotRereadOwnFinalizedSegment: prepareRecovery does not delay a failover by reading a segment that this process has
+// finalized.
+func TestPrepareDoesNotRereadOwnFinalizedSegment(t *testing.T) {
 	f := failingOn("open", finalizedPath)
 	j, w := written(t, newEnv(vfs.Inject(vfs.NewMem(), f.Hook), noFetch))
-	finalizeFour(t, j, w)
+	finalizeSegment4(t, j, w)
 	f.Armed = true
 	must(t, prepareError(j, w, 4))
 }
 
-// TestPrepareOfAnEmptySegment: a node abstains, with the latest error, while it cannot read an empty segment. Then it sets the file aside,
-// and has no doubt left.
+// TestPrepareOfAnEmptySegment: prepareRecovery fails with the latest I/O error while it cannot read or rename an empty segment. Once the
+// disk works again, it sets the file aside and succeeds.
 func TestPrepareOfAnEmptySegment(t *testing.T) {
 	file := currentDir + storage.InProgressName(9)
 	f := &failing{}
@@ -249,7 +253,7 @@ func TestPrepareOfAnEmptySegment(t *testing.T) {
 	}
 	f.Armed = false
 	must(t, prepareError(j, w, 9))
-	if !has(t, env.FS, file+storage.SuffixEmpty) {
+	if !exists(t, env.FS, file+storage.SuffixEmpty) {
 		t.Error(names(t, env.FS, currentDir))
 	}
 }

@@ -24,10 +24,10 @@ func TestRecoveryFromAnotherSource(t *testing.T) {
 	refusing := errors.New("404")
 	for _, c := range []struct {
 		name    string
-		files   map[string][]byte // what each node sends; one that is missing refuses
-		sources []string          // that have the segment finalized
-		asked   []string          // in this order
-		from    string            // where it came from; "": the call fails
+		files   map[string][]byte // the file served at each URL; any other URL returns an error
+		sources []string          // the peers that have the finalized segment
+		asked   []string          // the expected requests, in order
+		from    string            // the expected source of the accepted copy, or "" if the call fails
 		err     string
 	}{
 		{"the named one has it", map[string][]byte{named: good}, []string{second}, []string{named}, named, ""},
@@ -83,8 +83,9 @@ func TestRecoveryFromAnotherSource(t *testing.T) {
 	}
 }
 
-// TestOtherSourcesAreBounded: only the named source may take any time, as in Java; the others have a minute, as long as the writer waits.
-func TestOtherSourcesAreBounded(t *testing.T) {
+// TestFallbackSourcesHaveTimeout: the download from the source that the writer names has no time limit, as in Java, but the fallback
+// sources share one minute, which is how long the writer waits.
+func TestFallbackSourcesHaveTimeout(t *testing.T) {
 	var asked []string
 	env := newEnv(vfs.NewMem(), fetchFunc(func(ctx context.Context, url string, _ io.Writer) (int64, error) {
 		asked = append(asked, url)
@@ -95,7 +96,7 @@ func TestOtherSourcesAreBounded(t *testing.T) {
 	env.Within = func(ctx context.Context, d time.Duration) (context.Context, context.CancelFunc) {
 		limit = d
 		ctx, cancel := context.WithCancel(ctx)
-		cancel() // the time is over at once
+		cancel() // the timeout expires immediately
 		return ctx, cancel
 	}
 	j := openJournal(t, env)

@@ -22,7 +22,7 @@ import (
 
 const renewedPath = ct.CurrentDir + "gojn.renewed"
 
-// slowStart is a journal that was restarted after Fill. The sync of its first rewrite stands still until finish.
+// slowStart is a journal that was restarted after coretest.Fill. Its startup rewrite blocks in a sync until finish is called.
 type slowStart struct {
 	*journal.Journal
 	journal.Repairs
@@ -34,7 +34,7 @@ type slowStart struct {
 
 func (s *slowStart) NeededToFinalize(context.Context, storage.TxID) bool { return s.needed.Load() }
 
-// withSlowStart runs a test on a clock of its own. before, which may be nil, makes the last calls of the earlier process.
+// withSlowStart runs test on a slowStart, with synctest's fake clock. If before is not nil, it runs just before the restart.
 func withSlowStart(t *testing.T, before func(*testing.T, *journal.Journal, *ct.Writer), test func(*testing.T, *slowStart)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
@@ -63,8 +63,8 @@ func (s *slowStart) finish() {
 	synctest.Wait()
 }
 
-// waiting begins a call, and checks that it has not returned a minute later.
-func waiting(t *testing.T, call func() error) <-chan error {
+// startBlockedCall runs call in a goroutine, checks that it is still blocked a minute later, and returns a channel for its result.
+func startBlockedCall(t *testing.T, call func() error) <-chan error {
 	t.Helper()
 	result := make(chan error, 1)
 	go func() { result <- call() }()
@@ -81,25 +81,25 @@ func wantValue(got, want any, err error) error {
 	return err
 }
 
-func (s *slowStart) lists(inProgress bool, want string) error {
+func (s *slowStart) checkManifest(inProgress bool, want string) error {
 	m, err := s.EditLogManifest(1, inProgress)
 	return wantValue(m.Logs, want, err)
 }
 
-func finalizeFour(t *testing.T, j *journal.Journal, w *ct.Writer) {
+func finalizeSegment4(t *testing.T, j *journal.Journal, w *ct.Writer) {
 	t.Helper()
 	must(t, j.FinalizeLogSegment(w.Info(), 4, 8))
 }
 
-// TestBackgroundRewrite_WriterGoesOn: the rewrite of the last segment after a start holds up neither a writer's next segment, nor the
-// readers and recoveries of that segment. It shows no file that looks like a segment.
+// TestBackgroundRewrite_WriterGoesOn: the rewrite of the last segment at startup does not block writing, reading or recovering the next
+// segment. Its temporary file is not named like a segment.
 func TestBackgroundRewrite_WriterGoesOn(t *testing.T) {
 	withSlowStart(t, nil, func(t *testing.T, s *slowStart) {
 		names := slices.DeleteFunc(ct.Names(t, s.mem, ct.Root+"/current"), func(name string) bool { return !strings.HasPrefix(name, "edits") })
 		must(t, wantValue(names, []string{storage.FinalizedName(1, 3), storage.InProgressName(4)}, nil))
-		must(t, s.lists(false, "[[1,3]]"))
-		opened := waiting(t, func() error { journal.AwaitOpen(s.Snapshot()); return nil })
-		reader := waiting(t, func() error { return s.lists(true, "[[1,3] [10,11]]") })
+		must(t, s.checkManifest(false, "[[1,3]]"))
+		opened := startBlockedCall(t, func() error { journal.AwaitOpen(s.Snapshot()); return nil })
+		reader := startBlockedCall(t, func() error { return s.checkManifest(true, "[[1,3] [10,11]]") })
 		must(t, s.Heartbeat(s.w.Info()))
 		must(t, s.StartLogSegment(s.w.Info(), 10, ct.Layout))
 		must(t, <-opened)
@@ -117,11 +117,12 @@ func TestBackgroundRewrite_WriterGoesOn(t *testing.T) {
 	})
 }
 
-// TestBackgroundRewrite_NoShorterLog: whoever needs the segment that is being rewritten waits, and then hears all of it. A stop ends the wait.
+// TestBackgroundRewrite_NoShorterLog: a call that needs the segment being rewritten blocks until the rewrite finishes, and then sees the
+// complete segment. If the journal is closed first, the call returns ErrClosed.
 func TestBackgroundRewrite_NoShorterLog(t *testing.T) {
 	whole := journal.SegmentState{Start: 4, End: 8, InProgress: true}
 	for name, call := range map[string]func(*testing.T, *slowStart) error{
-		"manifest": func(_ *testing.T, s *slowStart) error { return s.lists(true, "[[1,3] [4,8]]") },
+		"manifest": func(_ *testing.T, s *slowStart) error { return s.checkManifest(true, "[[1,3] [4,8]]") },
 		"getJournalState": func(_ *testing.T, s *slowStart) error {
 			_, err := s.LastPromisedEpoch()
 			return wantValue(s.Snapshot().Highest, 8, err)
@@ -159,12 +160,12 @@ func TestBackgroundRewrite_NoShorterLog(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			withSlowStart(t, nil, func(t *testing.T, s *slowStart) {
-				result := waiting(t, func() error { return call(t, s) })
+				result := startBlockedCall(t, func() error { return call(t, s) })
 				s.finish()
 				must(t, <-result)
 			})
 			withSlowStart(t, nil, func(t *testing.T, s *slowStart) {
-				result := waiting(t, func() error { return call(t, s) })
+				result := startBlockedCall(t, func() error { return call(t, s) })
 				must(t, s.Close())
 				if err := <-result; !errors.Is(err, journal.ErrClosed) || ct.Exists(t, s.mem, renewedPath) {
 					t.Errorf("after the stop: %v, and %v", err, ct.Names(t, s.mem, ct.Root+"/current"))
@@ -176,13 +177,13 @@ func TestBackgroundRewrite_NoShorterLog(t *testing.T) {
 	}
 }
 
-// TestBackgroundRewrite_IdleWriter: nothing unverified is finalized. Once the writer has its majority elsewhere, the call is refused, as the
-// next segment queues behind it.
+// TestBackgroundRewrite_IdleWriter: finalizeLogSegment waits for the rewrite only while the writer needs this node for a quorum. After that
+// the call is refused, because the writer's next startLogSegment is queued behind it.
 func TestBackgroundRewrite_IdleWriter(t *testing.T) {
 	withSlowStart(t, nil, func(t *testing.T, s *slowStart) {
 		s.needed.Store(true)
-		result := waiting(t, func() error { return s.FinalizeLogSegment(s.w.Info(), 4, 8) })
-		reader := waiting(t, func() error { return s.AwaitChanges(t.Context()) })
+		result := startBlockedCall(t, func() error { return s.FinalizeLogSegment(s.w.Info(), 4, 8) })
+		reader := startBlockedCall(t, func() error { return s.AwaitChanges(t.Context()) })
 		s.needed.Store(false)
 		must(t, <-reader)
 		ct.WantError(t, <-result, javaerr.JournalOutOfSync, "still being verified")
@@ -192,12 +193,13 @@ func TestBackgroundRewrite_IdleWriter(t *testing.T) {
 	})
 }
 
-// No reader waits for a finalized segment, and its rewrite does not make the journal forget a later one.
+// TestBackgroundRewrite_Finalized: readers do not wait for the rewrite of a finalized segment, and a later segment that is written in the
+// meantime needs no rewrite afterwards.
 func TestBackgroundRewrite_Finalized(t *testing.T) {
-	withSlowStart(t, finalizeFour, func(t *testing.T, s *slowStart) {
-		must(t, s.lists(true, "[[1,3] [4,8]]"))
+	withSlowStart(t, finalizeSegment4, func(t *testing.T, s *slowStart) {
+		must(t, s.checkManifest(true, "[[1,3] [4,8]]"))
 		must(t, wantValue(s.Snapshot().Highest, 8, nil))
-		finalizeFour(t, s.Journal, s.w)
+		finalizeSegment4(t, s.Journal, s.w)
 		must(t, s.StartLogSegment(s.w.Info(), 9, ct.Layout))
 		must(t, s.Write(s.w.Info(), writes(9, 9, 9)))
 		must(t, s.FinalizeLogSegment(s.w.Info(), 9, 9))
@@ -210,7 +212,8 @@ func TestBackgroundRewrite_Finalized(t *testing.T) {
 	})
 }
 
-// A discard has 60 seconds on every node, and does not wait for the rewrite of the segment that it leaves as the last.
+// TestBackgroundRewrite_AfterDiscard: discardSegments does not wait for the rewrite of the segment that becomes the last one, because every
+// node must respond within 60 seconds.
 func TestBackgroundRewrite_AfterDiscard(t *testing.T) {
 	withSlowStart(t, nil, func(t *testing.T, s *slowStart) {
 		s.finish()
@@ -225,10 +228,10 @@ func TestBackgroundRewrite_AfterDiscard(t *testing.T) {
 
 func TestBackgroundRewrite_EmptySegmentIsStartedAgain(t *testing.T) {
 	withSlowStart(t, func(t *testing.T, j *journal.Journal, w *ct.Writer) {
-		finalizeFour(t, j, w)
+		finalizeSegment4(t, j, w)
 		must(t, j.StartLogSegment(w.Info(), 9, ct.Layout))
 	}, func(t *testing.T, s *slowStart) {
-		result := waiting(t, func() error { return s.StartLogSegment(s.w.Info(), 9, ct.Layout) })
+		result := startBlockedCall(t, func() error { return s.StartLogSegment(s.w.Info(), 9, ct.Layout) })
 		s.finish()
 		must(t, <-result)
 		must(t, wantValue(s.Snapshot().Highest, 8, nil))
@@ -246,7 +249,7 @@ func TestBackgroundRewrite_LaterWriter(t *testing.T) {
 	})
 }
 
-// TestBackgroundRewrite_FileChanges: the copy of a rewrite is installed only if the segment's file is unchanged.
+// TestBackgroundRewrite_FileChanges: the rewritten copy replaces the segment's file only if that file has not changed in the meantime.
 func TestBackgroundRewrite_FileChanges(t *testing.T) {
 	withSlowStart(t, nil, func(t *testing.T, s *slowStart) {
 		ct.WriteFile(t, s.mem, ct.InProgressPath, ct.SegmentFile(4, 12))
@@ -265,7 +268,8 @@ func TestBackgroundRewrite_FileChanges(t *testing.T) {
 	})
 }
 
-// The recovery of a later segment may need a rewrite of its own. Neither copy gets the other segment's name.
+// TestBackgroundRewrite_SecondRewrite: if the recovery of a later segment starts a second rewrite while the first is running, each copy
+// replaces the right segment.
 func TestBackgroundRewrite_SecondRewrite(t *testing.T) {
 	withSlowStart(t, nil, func(t *testing.T, s *slowStart) {
 		for _, first := range []storage.TxID{10, 11} {
@@ -283,18 +287,19 @@ func TestBackgroundRewrite_SecondRewrite(t *testing.T) {
 	})
 }
 
-// The old file may end with transactions that a recovery has dropped. They do not count beside the next writer's.
+// TestBackgroundRewrite_DroppedTail: if the rewritten segment ends with transactions that a recovery has dropped, the manifest lists the
+// next writer's segment instead.
 func TestBackgroundRewrite_DroppedTail(t *testing.T) {
 	withSlowStart(t, nil, func(t *testing.T, s *slowStart) {
 		w := &ct.Writer{Epoch: 2}
 		must(t, s.StartLogSegment(w.Info(), 7, ct.Layout))
 		must(t, s.Write(w.Info(), writes(7, 7, 7)))
 		s.finish()
-		must(t, s.lists(true, "[[1,3] [7,7]]"))
+		must(t, s.checkManifest(true, "[[1,3] [7,7]]"))
 	})
 }
 
-// What this process has written needs no rewrite when a discard leaves it as the last segment.
+// TestBackgroundRewrite_NotOfOwnSegments: a segment that this process wrote needs no rewrite when a discard makes it the last segment.
 func TestBackgroundRewrite_NotOfOwnSegments(t *testing.T) {
 	j := openJournal(t, newEnv(vfs.NewMem(), noFetch))
 	must(t, j.Format(ct.FormatRequest()))

@@ -6,7 +6,7 @@ import (
 	"gojn/storage/vfs"
 )
 
-// TestRunning: while a disk hangs in a call, the journal shows which call it is, under the same number for as long as it lasts.
+// TestRunning: while a call hangs on the disk, Running returns the call's name and a number that stays the same until the call returns.
 func TestRunning(t *testing.T) {
 	hangs, healed := make(chan struct{}), make(chan struct{})
 	hanging := false

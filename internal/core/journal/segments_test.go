@@ -16,8 +16,8 @@ import (
 	"gojn/storage/vfs"
 )
 
-// TestStartOverIsEmpty: a segment of one transaction that is started again has no transaction until its first batch, also in the
-// manifest.
+// TestStartOverIsEmpty: starting a one-transaction segment again empties it, so the manifest and the highest txid no longer include that
+// transaction.
 func TestStartOverIsEmpty(t *testing.T) {
 	j, w := written(t, newEnv(vfs.NewMem(), noFetch))
 	must(t, j.StartLogSegment(w.Info(), 20, layout))
@@ -36,8 +36,8 @@ func TestStartOverIsEmpty(t *testing.T) {
 	want("in the next epoch")
 }
 
-// TestStartOverThatFails: a segment of one transaction whose new file cannot be made has no transaction left, and the next writer starts
-// it.
+// TestStartOverThatFails: if starting a one-transaction segment again fails while writing the new file, the old transaction is gone, and
+// the next writer can still start the segment.
 func TestStartOverThatFails(t *testing.T) {
 	began := false
 	f := &failing{Match: func(op vfs.Op) bool {
@@ -61,12 +61,12 @@ func TestStartOverThatFails(t *testing.T) {
 	wantPrepared(t, j, w, journal.SegmentState{Start: 4, End: 8, InProgress: true})
 }
 
-// TestRemovedRecordStaysAway: a recovery record that a killed startLogSegment had removed without a sync does not come back in a power
-// cut after the next process has written the segment.
-func TestRemovedRecordStaysAway(t *testing.T) {
+// TestDeletedRecoveryRecordStaysDeleted: if a node is killed after startLogSegment deletes a recovery record but before it syncs the
+// deletion, a power cut does not bring the record back once the next process has written the segment.
+func TestDeletedRecoveryRecordStaysDeleted(t *testing.T) {
 	mem := vfs.NewMem()
 	f := &failing{}
-	f.Match = func(op vfs.Op) bool { // from the sync of the removal on
+	f.Match = func(op vfs.Op) bool { // simulate a kill: the sync of paxos/ and all later operations fail
 		killed := op.Kind == "syncdir" && strings.HasSuffix(op.Path, "/paxos")
 		if killed {
 			f.Match = func(vfs.Op) bool { return true }
@@ -107,8 +107,8 @@ func TestFinalizeEmptyRange(t *testing.T) {
 	must(t, j.Write(w.Info(), writes(4, 4, 5)))
 }
 
-// TestFinalizeShortenedFile: an open segment whose file was shortened is not finalized: cutting off the padding would make the file as
-// long as it was, with zeros for what is lost.
+// TestFinalizeShortenedFile: an open segment whose file was truncated is not finalized, because trimming the padding would extend the file
+// to its expected length and fill the lost part with zeros.
 func TestFinalizeShortenedFile(t *testing.T) {
 	for _, size := range []int64{0, 3, editlog.HeaderLen, editlog.HeaderLen + frameLen/2, editlog.HeaderLen + 5*frameLen - 1} {
 		mem := vfs.NewMem()
@@ -123,22 +123,22 @@ func TestFinalizeShortenedFile(t *testing.T) {
 	}
 }
 
-// TestFinalizeLostTransactions: a segment that has lost acknowledged transactions since the last newEpoch is not finalized at the end that
-// is left.
+// TestFinalizeLostTransactions: a segment that has lost acknowledged transactions since the last newEpoch cannot be finalized, at either
+// its remaining or its original end.
 func TestFinalizeLostTransactions(t *testing.T) {
 	mem := vfs.NewMem()
 	j, _ := written(t, newEnv(mem, noFetch))
 	w := newWriter(t, j, 2)
-	cut(t, mem, inProgressPath, 8+3*frameLen)
+	truncate(t, mem, inProgressPath, 8+3*frameLen)
 	wantError(t, j.FinalizeLogSegment(w.Info(), 4, 6), javaerr.IOException, "acknowledged txid 8")
 	wantError(t, j.FinalizeLogSegment(w.Info(), 4, 8), javaerr.IOException, "which is damaged here")
-	if bad := j.Snapshot().Bad; len(bad) != 1 || !has(t, mem, inProgressPath) {
+	if bad := j.Snapshot().Bad; len(bad) != 1 || !exists(t, mem, inProgressPath) {
 		t.Errorf("bad segments %v, files %v", bad, names(t, mem, journalRoot+"/current"))
 	}
 }
 
-// TestStartAfterUnreadableEnd: while the end of the journal cannot be read no epoch is promised, and a segment that starts after that is
-// not taken for an empty one.
+// TestStartAfterUnreadableEnd: newEpoch fails while the journal cannot determine its last segment, and a segment that is started afterwards
+// is not mistaken for an empty one.
 func TestStartAfterUnreadableEnd(t *testing.T) {
 	mem := vfs.NewMem()
 	f := &failing{Match: func(op vfs.Op) bool { return op.Kind == "rename" && strings.HasSuffix(op.To, storage.SuffixEmpty) }}
@@ -155,17 +155,17 @@ func TestStartAfterUnreadableEnd(t *testing.T) {
 		t.Fatal("an epoch was promised although the journal's end is unknown")
 	}
 	f.Armed = false
-	w = &writer{Epoch: 2} // which has its majority elsewhere
+	w = &writer{Epoch: 2} // the other nodes elected this writer
 	must(t, j.StartLogSegment(w.Info(), 9, layout))
 	must(t, j.Write(w.Info(), writes(9, 9, 12)))
 	must(t, j.FinalizeLogSegment(w.Info(), 9, 12))
-	if !has(t, mem, journalRoot+"/current/"+storage.FinalizedName(9, 12)) {
+	if !exists(t, mem, journalRoot+"/current/"+storage.FinalizedName(9, 12)) {
 		t.Error("the segment is gone")
 	}
 }
 
-// TestWritersCallsAreChecked: the rules for starting, finalizing and writing are applied to what is on the disk.
-func TestWritersCallsAreChecked(t *testing.T) {
+// TestInvalidWriterCallsAreRefused: calls that start, write or finalize a segment are validated against the journal's state on disk.
+func TestInvalidWriterCallsAreRefused(t *testing.T) {
 	j, w := written(t, newEnv(vfs.NewMem(), noFetch))
 	wantError(t, j.Write(w.Info(), journal.Batch{Segment: 4, First: 9, Count: math.MaxInt64}), javaerr.IllegalArgument, "Bad number")
 	w.Epoch++
@@ -185,7 +185,7 @@ func TestSegmentZero(t *testing.T) {
 		j := openJournal(t, env)
 		must(t, j.Format(formatRequest()))
 		w := newWriter(t, j, 1)
-		must(t, j.Heartbeat(committing(w.Info(), 0)))
+		must(t, j.Heartbeat(withCommitted(w.Info(), 0)))
 		must(t, j.StartLogSegment(w.Info(), 0, given))
 		must(t, j.Write(w.Info(), writes(0, 0, 0)))
 		must(t, j.Close())
@@ -198,7 +198,8 @@ func TestSegmentZero(t *testing.T) {
 	}
 }
 
-// TestFinalizeAfterAStartOver: when the segment after it has been started over, the highest txid is that of the one that is finalized.
+// TestFinalizeAfterAStartOver: if the next segment was emptied by being started again, finalizing a segment makes it the one that holds the
+// highest txid.
 func TestFinalizeAfterAStartOver(t *testing.T) {
 	j, w := written(t, newEnv(vfs.NewMem(), noFetch))
 	must(t, j.StartLogSegment(w.Info(), 9, layout))
@@ -210,8 +211,9 @@ func TestFinalizeAfterAStartOver(t *testing.T) {
 	}
 }
 
-// TestFinalizeBetweenTheHalvesOfAnUpgrade: a finalized segment whose file is gone is not confirmed, although it stays in the list.
-func TestFinalizeBetweenTheHalvesOfAnUpgrade(t *testing.T) {
+// TestRefinalizeMissingSegmentDuringUpgrade: after doPreUpgrade, finalizing an already finalized segment fails if its file is gone, even
+// though it is still in the segment list.
+func TestRefinalizeMissingSegmentDuringUpgrade(t *testing.T) {
 	mem := vfs.NewMem()
 	j, w := written(t, newEnv(mem, noFetch))
 	must(t, j.DoPreUpgrade())
@@ -227,12 +229,13 @@ func TestFinalizeBetweenTheHalvesOfAnUpgrade(t *testing.T) {
 func TestStartOverLostTransactions(t *testing.T) {
 	mem := vfs.NewMem()
 	j, w := written(t, newEnv(mem, noFetch))
-	cut(t, mem, inProgressPath, 8+frameLen)
+	truncate(t, mem, inProgressPath, 8+frameLen)
 	wantError(t, j.StartLogSegment(w.Info(), 4, layout), javaerr.IllegalState, "acknowledged txid 8")
 }
 
-// TestWhatEndsTheOpenSegment: each call after which the writer must not append closes the open segment, and the log has the reason.
-func TestWhatEndsTheOpenSegment(t *testing.T) {
+// TestCallsThatAbortOpenSegment: each call after which the writer must not append aborts the open segment, and emits an event with the
+// reason.
+func TestCallsThatAbortOpenSegment(t *testing.T) {
 	var j *journal.Journal
 	var w *writer
 	for reason, call := range map[string]func() error{

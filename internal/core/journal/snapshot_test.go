@@ -17,12 +17,12 @@ func inProgress(first storage.TxID) storage.Segment {
 	return storage.Segment{First: first, Last: storage.InvalidTxID, InProgress: true}
 }
 
-// upTo is a snapshot whose last segment has the highest transaction.
+// upTo returns a snapshot of the given segments, the last of which contains txid highest.
 func upTo(highest storage.TxID, segments ...storage.Segment) *Snapshot {
 	return &Snapshot{Segments: segments, Highest: highest, HighestIn: segments[len(segments)-1].First}
 }
 
-// TestSnapshot_Bounds: the txids for which each question about the segments is answered with yes.
+// TestSnapshot_Bounds: finalized matches exactly the txids within finalized segments, and segmentAt only their first txids.
 func TestSnapshot_Bounds(t *testing.T) {
 	whole := upTo(9, finalized(2, 3), finalized(4, 6), inProgress(7))
 	finalizedAt := func(tx storage.TxID) bool { _, ok := whole.segmentAt(tx, false); return ok }
@@ -45,7 +45,8 @@ func TestSnapshot_Bounds(t *testing.T) {
 	}
 }
 
-// TestSnapshot_CheckEnd: the highest txid is the end of the log unless a later segment is in progress that this process does not write.
+// TestSnapshot_CheckEnd: the highest txid is the end of the log, unless there is a later in-progress segment that this process is not
+// writing.
 func TestSnapshot_CheckEnd(t *testing.T) {
 	for _, c := range []struct {
 		highest, writing storage.TxID
@@ -59,8 +60,8 @@ func TestSnapshot_CheckEnd(t *testing.T) {
 	}
 }
 
-// TestHighestFollowsItsSegment: what happens to the segment with the highest txid moves that txid, and so does a segment that
-// reaches it. An earlier segment does not.
+// TestHighestFollowsItsSegment: the highest txid and its segment are updated when that segment is truncated or removed, or when a repaired
+// segment reaches that txid. Changes to earlier segments do not affect them.
 func TestHighestFollowsItsSegment(t *testing.T) {
 	const none = storage.InvalidTxID
 	for name, c := range map[string]struct {
@@ -84,8 +85,9 @@ func TestHighestFollowsItsSegment(t *testing.T) {
 	}
 }
 
-// TestPassedSegmentIsWrittenAgain: a segment that a writer has left behind stays stale until its txids are written again.
-func TestPassedSegmentIsWrittenAgain(t *testing.T) {
+// TestSegmentStaysStaleUntilWrittenAgain: a segment that a writer has left behind stays stale until the log is written again from its first
+// txid or earlier.
+func TestSegmentStaysStaleUntilWrittenAgain(t *testing.T) {
 	for first, want := range map[storage.TxID]storage.TxID{1: storage.InvalidTxID, 4: storage.InvalidTxID, 5: 4} {
 		j := &Journal{passed: 4}
 		if j.writtenAgainFrom(first); j.passed != want {
@@ -94,8 +96,9 @@ func TestPassedSegmentIsWrittenAgain(t *testing.T) {
 	}
 }
 
-// TestFinalizedForgets: a finalized segment ends the doubt about itself, and about earlier finalized ones that are only unverified.
-func TestFinalizedForgets(t *testing.T) {
+// TestFinalizeClearsBadSegments: finalizing a segment removes it from the list of bad segments, along with earlier finalized segments that
+// are merely unverified.
+func TestFinalizeClearsBadSegments(t *testing.T) {
 	for _, c := range []struct {
 		BadSegment
 		stays bool

@@ -24,7 +24,7 @@ import (
 // to no reader, until it has another node's copy.
 func TestLostTransactions(t *testing.T) {
 	cutTo := func(size int64) func(vfs.FS, string) {
-		return func(mem vfs.FS, file string) { cut(t, mem, file, size) }
+		return func(mem vfs.FS, file string) { truncate(t, mem, file, size) }
 	}
 	remove := func(mem vfs.FS, file string) { must(t, mem.Remove(file)) }
 	for _, c := range []struct {
@@ -60,8 +60,9 @@ func TestLostTransactions(t *testing.T) {
 	}
 }
 
-// refusing is a disk that loses what segments sync while *refuse is set, and goes on to show it, as ext4 does.
-func refusing(mem *vfs.Mem, refuse *bool) vfs.FS {
+// withFailingSyncs wraps mem so that syncs of segment files fail while *refuse is set. As on ext4, the data never reaches the disk but can
+// still be read from the page cache.
+func withFailingSyncs(mem *vfs.Mem, refuse *bool) vfs.FS {
 	return vfs.Inject(mem, func(op vfs.Op) error {
 		if *refuse && (op.Kind == "sync" || op.Kind == "syncdata") && hasEdits(op.Path) {
 			return &vfs.Lost{Err: errDisk}
@@ -70,20 +71,20 @@ func refusing(mem *vfs.Mem, refuse *bool) vfs.FS {
 	})
 }
 
-// TestFailedSync: after a failed sync a node takes no part in the segment's recovery until its disk takes writes; then it answers what
-// is on the disk, also after a restart.
+// TestFailedSync: after a failed sync a node takes no part in the segment's recovery until its disk accepts writes again. It then reports
+// only edits that are durable, whether or not it was restarted.
 func TestFailedSync(t *testing.T) {
 	for _, restart := range []bool{false, true} {
 		t.Run(fmt.Sprintf("restart %t", restart), func(t *testing.T) {
 			mem, refuse := vfs.NewMem(), false
-			j, w := written(t, newEnv(refusing(mem, &refuse), noFetch))
+			j, w := written(t, newEnv(withFailingSyncs(mem, &refuse), noFetch))
 			refuse = true
 			if err := j.Write(w.Info(), writes(4, 9, 10)); err == nil {
 				t.Fatal("a batch was acknowledged that the disk refused")
 			}
 			if restart {
 				must(t, j.Close())
-				j = openJournal(t, newEnv(refusing(mem, &refuse), noFetch))
+				j = openJournal(t, newEnv(withFailingSyncs(mem, &refuse), noFetch))
 			}
 			w = wantAbstains(t, j, journal.Unverified)
 			refuse = false
@@ -98,10 +99,10 @@ func TestFailedSync(t *testing.T) {
 	}
 }
 
-// TestWriterGoesOnAfterFailedSync: a writer goes on at its next segment on a node whose sync has failed.
-func TestWriterGoesOnAfterFailedSync(t *testing.T) {
+// TestWriterContinuesAfterFailedSync: a node whose sync has failed accepts the writer's next segment.
+func TestWriterContinuesAfterFailedSync(t *testing.T) {
 	refuse := false
-	j, w := written(t, newEnv(refusing(vfs.NewMem(), &refuse), noFetch))
+	j, w := written(t, newEnv(withFailingSyncs(vfs.NewMem(), &refuse), noFetch))
 	refuse = true
 	if err := j.Write(w.Info(), writes(4, 9, 10)); err == nil {
 		t.Fatal("a batch was acknowledged that the disk refused")
@@ -112,12 +113,12 @@ func TestWriterGoesOnAfterFailedSync(t *testing.T) {
 	must(t, j.FinalizeLogSegment(w.Info(), 11, 12))
 }
 
-// TestLostUnsyncedBatch: a batch that was acknowledged without a sync, as it was committed, and lost by a later sync keeps the node
-// out of the recovery until it has a copy.
+// TestLostUnsyncedBatch: if a failed sync loses a batch that was acknowledged unsynced because it was already committed, prepareRecovery
+// fails until the node has downloaded a copy of the segment.
 func TestLostUnsyncedBatch(t *testing.T) {
 	mem, refuse := vfs.NewMem(), false
 	mem.SetEviction(func() bool { return true })
-	j, w := written(t, newEnv(refusing(mem, &refuse), fetchBytes(segmentFile(4, 10))))
+	j, w := written(t, newEnv(withFailingSyncs(mem, &refuse), fetchBytes(segmentFile(4, 10))))
 	w.Committed = 10
 	must(t, j.Write(w.Info(), writes(4, 9, 10)))
 	refuse = true
@@ -130,8 +131,8 @@ func TestLostUnsyncedBatch(t *testing.T) {
 	wantPrepared(t, j, w, accept)
 }
 
-// TestUnreadableFinalizedSegment: a finalized segment that cannot be read at the start goes to readers and recoveries, and is reported
-// until it is read or the writer has finalized the next one.
+// TestUnreadableFinalizedSegment: a finalized segment that cannot be read at startup is still offered to readers and recoveries. It is
+// reported as bad until it can be read or the writer finalizes the next segment.
 func TestUnreadableFinalizedSegment(t *testing.T) {
 	for _, recovery := range []bool{true, false} {
 		t.Run(fmt.Sprintf("recovery %t", recovery), func(t *testing.T) {
@@ -180,7 +181,7 @@ func TestUnreadableOpenSegment(t *testing.T) {
 	w := wantAbstains(t, j, journal.Unverified)
 	accept := journal.SegmentState{Start: 4, End: 8, InProgress: true}
 	must(t, j.AcceptRecovery(t.Context(), w.Info(), accept, "x"))
-	unreadable = false // the copy has other sectors
+	unreadable = false // the downloaded copy is stored in other sectors
 	wantPrepared(t, j, w, accept)
 }
 
@@ -201,8 +202,8 @@ func TestSegmentThatCannotBeOpened(t *testing.T) {
 	wantPrepared(t, j, newWriter(t, j, 3), journal.SegmentState{Start: 4, End: 8, InProgress: true})
 }
 
-// TestSegmentsOfAnotherProcess: what another process wrote without a sync, as Java finalizes, is on the disk before a recovery gets it,
-// and in progress it goes to readers only after that.
+// TestSegmentsOfAnotherProcess: a segment that another process left unsynced, as Java does when it finalizes, is made durable before
+// prepareRecovery reports it. An in-progress segment is not served to readers until then.
 func TestSegmentsOfAnotherProcess(t *testing.T) {
 	for name, other := range map[string]string{
 		"finalized": storage.FinalizedName(4, 8), "in progress": storage.InProgressName(4),
@@ -280,7 +281,8 @@ func TestMissingIsNotForgotten(t *testing.T) {
 	}
 }
 
-// TestMissingFoundByListing: a removed segment that is found when the directory is listed again after a fault is not forgotten either.
+// TestMissingFoundByListing: prepareRecovery also fails for a segment that is found missing when the directory is listed again after an I/O
+// error.
 func TestMissingFoundByListing(t *testing.T) {
 	mem := vfs.NewMem()
 	f := &failing{Match: func(op vfs.Op) bool { return op.Kind == "syncdir" }}
@@ -289,14 +291,15 @@ func TestMissingFoundByListing(t *testing.T) {
 	must(t, j.StartLogSegment(w.Info(), 9, layout))
 	must(t, j.Write(w.Info(), writes(9, 9, 9)))
 	f.Armed = true
-	must(t, j.PurgeLogsOlderThan(w.Info(), 4)) // answered before its sync, which fails
+	must(t, j.PurgeLogsOlderThan(w.Info(), 4)) // the purge succeeds, but its background sync fails
 	f.Armed = false
 	must(t, mem.Remove(finalizedPath))
 	_, err := j.PrepareRecovery(w.Info(), 4)
 	wantError(t, err, javaerr.IOException, "acknowledged txid 8")
 }
 
-// TestDamagedStaysDamaged: a damaged finalized segment needs no copy for a recovery. When its file is gone the node abstains.
+// TestDamagedStaysDamaged: a corrupt finalized segment is recovered without a download. If its file is then deleted, prepareRecovery fails,
+// and the segment is still reported as Damaged.
 func TestDamagedStaysDamaged(t *testing.T) {
 	mem := vfs.NewMem()
 	j, w := written(t, newEnv(mem, noFetch))
@@ -314,7 +317,8 @@ func TestDamagedStaysDamaged(t *testing.T) {
 	wantBad(t, j, finalizedPath, journal.Damaged)
 }
 
-// TestOpenSegmentIsRemoved: a newest segment that was removed is still the one to recover, although an earlier one is here.
+// TestOpenSegmentIsRemoved: if the file of the newest segment is deleted, newEpoch still reports that segment as the last one, not an
+// earlier segment that exists.
 func TestOpenSegmentIsRemoved(t *testing.T) {
 	mem := vfs.NewMem()
 	j, _ := written(t, newEnv(mem, noFetch))
@@ -327,7 +331,8 @@ func TestOpenSegmentIsRemoved(t *testing.T) {
 	wantBad(t, j, inProgressPath, journal.Missing)
 }
 
-// TestFileIsGoneWhenItIsOpened: a finalized segment that is still in the list, and has no file to read, is not offered.
+// TestFileIsGoneWhenItIsOpened: a finalized segment whose file disappears between listing and opening is marked Missing and left out of the
+// manifest.
 func TestFileIsGoneWhenItIsOpened(t *testing.T) {
 	mem := vfs.NewMem()
 	j, w := written(t, newEnv(mem, noFetch))
@@ -345,9 +350,9 @@ func TestFileIsGoneWhenItIsOpened(t *testing.T) {
 	}
 }
 
-// TestGarbageAtTheEnd: a last frame with a wrong checksum is damage, unless a recovery has ended the segment just before it. Readers
-// get no txid of a segment that is damaged from its start.
-func TestGarbageAtTheEnd(t *testing.T) {
+// TestBadChecksumInLastFrame: a bad checksum in the last frame makes a segment corrupt, unless an accepted recovery ends the segment just
+// before that frame. The highest txid does not become negative if the only frame is corrupt.
+func TestBadChecksumInLastFrame(t *testing.T) {
 	for name, c := range map[string]struct {
 		last, accepted storage.TxID
 		damaged        bool
@@ -381,7 +386,7 @@ func TestGarbageAtTheEnd(t *testing.T) {
 	}
 }
 
-// TestFinalizeVerifies: a segment whose sync has failed is finalized once it could be written again.
+// TestFinalizeVerifies: a segment whose sync has failed can be finalized once its file can be rewritten.
 func TestFinalizeVerifies(t *testing.T) {
 	f := &failing{Match: func(op vfs.Op) bool { return op.Kind == "syncdata" }}
 	j, w := written(t, newEnv(vfs.Inject(vfs.NewMem(), f.Hook), noFetch))
@@ -402,8 +407,9 @@ func TestBadSegmentWhy(t *testing.T) {
 	}
 }
 
-// TestDamageTakesNoMemory: a length in a damaged file does not make a recovery allocate that much.
-func TestDamageTakesNoMemory(t *testing.T) {
+// TestCorruptLengthCausesNoLargeAllocation: a huge length field in a corrupt segment does not make startup or recovery allocate that much
+// memory.
+func TestCorruptLengthCausesNoLargeAllocation(t *testing.T) {
 	mem := vfs.NewMem()
 	env := newEnv(mem, noFetch)
 	earlier, _ := written(t, env)
@@ -414,7 +420,7 @@ func TestDamageTakesNoMemory(t *testing.T) {
 	})
 	f, err := mem.OpenFile(inProgressPath, os.O_RDWR, 0)
 	must(t, err)
-	must(t, errors.Join(f.Truncate(60<<20), f.Close())) // a hole, so that the length is possible
+	must(t, errors.Join(f.Truncate(60<<20), f.Close())) // extend the file sparsely, so that the length fits within it
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
 	j := openJournal(t, env)
@@ -431,7 +437,8 @@ func TestDamageTakesNoMemory(t *testing.T) {
 // hasEdits reports whether a file is a segment, or the copy that a rewrite makes of one.
 func hasEdits(path string) bool { return strings.Contains(path, "edits_") || path == renewedPath }
 
-// TestLastSegmentIsRemembered: a node abstains if it loses the finalized segment that a start or a discard has found to be the last.
+// TestLastSegmentIsRemembered: prepareRecovery fails if the node loses the file of the finalized segment that was the last one at startup
+// or after a discard.
 func TestLastSegmentIsRemembered(t *testing.T) {
 	env := newEnv(vfs.NewMem(), noFetch)
 	j, w := written(t, env)
@@ -445,14 +452,14 @@ func TestLastSegmentIsRemembered(t *testing.T) {
 	wantError(t, prepareError(j, w, 4), javaerr.IOException, "acknowledged txid 8")
 }
 
-// TestMissingFileReturns: a finalized segment whose file is back in the list is trusted again, and the log says so. That also holds
-// if the directory has verified the file before the recovery asks for it.
+// TestMissingFileReturns: a missing finalized segment is trusted again when its file reappears, and an event reports that. This also holds
+// if storage.Dir has already verified the file before prepareRecovery.
 func TestMissingFileReturns(t *testing.T) {
 	for _, verified := range []bool{false, true} {
 		env := newEnv(vfs.NewMem(), noFetch)
 		trusted := coretest.RecordEvents[journal.SegmentTrusted](&env.Events)
 		j, w := written(t, env)
-		finalizeFour(t, j, w)
+		finalizeSegment4(t, j, w)
 		must(t, errors.Join(env.FS.Rename(finalizedPath, "/kept"), j.DoPreUpgrade())) // the next call lists the directory
 		wantError(t, prepareError(j, w, 4), javaerr.IOException, "is missing here")
 		must(t, errors.Join(env.FS.Rename("/kept", finalizedPath), j.DoPreUpgrade()))
@@ -466,9 +473,9 @@ func TestMissingFileReturns(t *testing.T) {
 	}
 }
 
-// TestGarbageAfterWhatWasAcknowledged: a frame with a wrong checksum is no damage if it follows the last frame that this process has
-// acknowledged, also in a segment that the writer has left.
-func TestGarbageAfterWhatWasAcknowledged(t *testing.T) {
+// TestBadChecksumAfterAcknowledgedEdits: a bad checksum does not make a segment corrupt if it comes after the last frame that this process
+// acknowledged, even if the writer has moved on to a later segment.
+func TestBadChecksumAfterAcknowledgedEdits(t *testing.T) {
 	mem := vfs.NewMem()
 	j, w := written(t, newEnv(mem, noFetch))
 	must(t, j.StartLogSegment(w.Info(), 10, layout))

@@ -12,20 +12,20 @@ import (
 	"gojn/storage/vfs"
 )
 
-// upgradeStep is one call of an upgrade, its end or its rollback, with what it needs before.
+// An upgradeStep is one call of an upgrade, its finalization or its rollback, with the setup that the call needs.
 type upgradeStep struct {
 	name    string
-	ends    storage.TxID // of the upgraded journal; the old one ends at 8
+	ends    storage.TxID // the last txid of the upgraded journal; the old journal ends at 8
 	prepare func(t *testing.T, j *journal.Journal, w *writer)
 	call    func(j *journal.Journal) error
-	// repeat is what a NameNode does when its command is given again, on a node that is upgraded or not.
+	// repeat makes the calls that a NameNode makes when the operator retries the command.
 	repeat func(t *testing.T, j *journal.Journal, isUpgraded bool)
 }
 
 var oldCTime = fixtureInfo.CTime
 
-// upgradedAndWritten is an upgraded journal with edits that a rollback takes away.
-func upgradedAndWritten(t *testing.T, j *journal.Journal, w *writer) {
+// upgradeAndWrite upgrades the journal and writes txids 9 to 12, which a rollback discards.
+func upgradeAndWrite(t *testing.T, j *journal.Journal, w *writer) {
 	t.Helper()
 	must(t, j.DoPreUpgrade())
 	must(t, j.DoUpgrade(upgradedInfo))
@@ -42,7 +42,7 @@ func rollBack(t *testing.T, j *journal.Journal) {
 	must(t, j.DoRollback())
 }
 
-// upgradeAgain is -upgrade given again; upgraded nodes have to be rolled back first.
+// upgradeAgain retries "namenode -upgrade". A node that is already upgraded must be rolled back first.
 func upgradeAgain(t *testing.T, j *journal.Journal, isUpgraded bool) {
 	t.Helper()
 	if isUpgraded {
@@ -63,21 +63,21 @@ var upgradeSteps = []upgradeStep{
 		call: func(j *journal.Journal) error { return j.DoUpgrade(upgradedInfo) }, repeat: upgradeAgain,
 	},
 	{
-		name: "canRollBack", ends: 12, prepare: upgradedAndWritten,
+		name: "canRollBack", ends: 12, prepare: upgradeAndWrite,
 		call:   func(j *journal.Journal) error { _, err := j.CanRollBack(layout); return err },
 		repeat: func(t *testing.T, j *journal.Journal, _ bool) { rollBack(t, j) },
 	},
 	{
-		name: "doRollback", ends: 12, prepare: upgradedAndWritten, call: (*journal.Journal).DoRollback,
+		name: "doRollback", ends: 12, prepare: upgradeAndWrite, call: (*journal.Journal).DoRollback,
 		repeat: func(t *testing.T, j *journal.Journal, isUpgraded bool) {
 			if isUpgraded {
 				rollBack(t, j)
 			}
-			must(t, j.DoRollback()) // to a node that has done it, it is done
+			must(t, j.DoRollback()) // repeating a completed rollback succeeds
 		},
 	},
 	{
-		name: "doFinalize", ends: 12, prepare: upgradedAndWritten, call: (*journal.Journal).DoFinalize,
+		name: "doFinalize", ends: 12, prepare: upgradeAndWrite, call: (*journal.Journal).DoFinalize,
 		repeat: func(t *testing.T, j *journal.Journal, _ bool) {
 			must(t, j.DoFinalize())
 			if can, err := j.CanRollBack(layout); can || err != nil {
@@ -87,15 +87,15 @@ var upgradeSteps = []upgradeStep{
 	},
 }
 
-// TestKilledInAnUpgrade: after a kill or a power cut in an upgrade, its rollback or its end the journal opens in the old state or the
-// new one, and the NameNode's command can be given again.
+// TestKilledInAnUpgrade: after a kill or a power cut during an upgrade, its rollback or its finalization, the journal opens in either the
+// old or the new state, and the NameNode's command can be retried.
 func TestKilledInAnUpgrade(t *testing.T) {
 	for _, step := range upgradeSteps {
 		t.Run(step.name, func(t *testing.T) {
 			mem := vfs.NewMem()
 			armed := false
 			var left []*vfs.Mem
-			snapshot := func() { left = append(left, everything(mem), mem.CrashClone(nil)) }
+			snapshot := func() { left = append(left, diskAfterKill(mem), mem.CrashClone(nil)) }
 			fsys := vfs.Inject(mem, func(vfs.Op) error {
 				if armed {
 					snapshot()
@@ -114,14 +114,14 @@ func TestKilledInAnUpgrade(t *testing.T) {
 				if i%2 == 1 {
 					how = "power cut"
 				}
-				t.Run(fmt.Sprintf("%s before operation %d", how, i/2+1), func(t *testing.T) { step.reopened(t, disk) })
+				t.Run(fmt.Sprintf("%s before operation %d", how, i/2+1), func(t *testing.T) { step.checkAfterRestart(t, disk) })
 			}
 		})
 	}
 }
 
-// reopened checks what the next process finds, gives the command again and lets a writer go on.
-func (s *upgradeStep) reopened(t *testing.T, disk *vfs.Mem) {
+// checkAfterRestart opens the journal on disk, checks its state, retries the command, and checks that a writer can continue.
+func (s *upgradeStep) checkAfterRestart(t *testing.T, disk *vfs.Mem) {
 	j := openJournal(t, newEnv(disk, noFetch))
 	now := j.Snapshot()
 	if !now.Formatted() || now.Promised != 1 || now.Writer != 1 {
@@ -153,7 +153,7 @@ func (s *upgradeStep) reopened(t *testing.T, disk *vfs.Mem) {
 	}
 }
 
-// TestRemovedDirectoryIsReported: the log has the removal of the directory from before an upgrade.
+// TestRemovedDirectoryIsReported: finalizing an upgrade emits an event for the removal of the pre-upgrade directory.
 func TestRemovedDirectoryIsReported(t *testing.T) {
 	env := newEnv(vfs.NewMem(), noFetch)
 	altered := coretest.RecordEvents[journal.FileAltered](&env.Events)
@@ -164,8 +164,8 @@ func TestRemovedDirectoryIsReported(t *testing.T) {
 	}
 }
 
-// TestWriterAbandonsAnUpgrade: a call that follows doPreUpgrade in place of doUpgrade undoes the upgrade first, or a restart would undo
-// the call. The log says so once.
+// TestWriterAbandonsAnUpgrade: a call that changes the journal between doPreUpgrade and doUpgrade first abandons the upgrade, because a
+// restart would otherwise undo the change. Exactly one event reports this.
 func TestWriterAbandonsAnUpgrade(t *testing.T) {
 	var j *journal.Journal
 	var w *writer
@@ -182,16 +182,16 @@ func TestWriterAbandonsAnUpgrade(t *testing.T) {
 		j, w = written(t, env)
 		must(t, errors.Join(j.DoPreUpgrade(), call()))
 		wantEvents(t, abandoned, journal.UpgradeAbandoned{Reason: reason})
-		if has(t, env.FS, journalRoot+"/previous.tmp") {
+		if exists(t, env.FS, journalRoot+"/previous.tmp") {
 			t.Errorf("%s, and the upgrade goes on", reason)
 		}
 	}
 }
 
-// TestUpgradeShowsWhatItCarries: after an upgrade the journal shows the epoch that it has carried over, even if it could not read that
-// epoch at its start.
-func TestUpgradeShowsWhatItCarries(t *testing.T) {
-	mem := smallFileDisk(t)
+// TestUpgradeReloadsPromisedEpoch: after an upgrade the journal reports the promised epoch that it copied to the new directory, even if
+// that epoch was unreadable at startup.
+func TestUpgradeReloadsPromisedEpoch(t *testing.T) {
+	mem := diskAfterAccept(t)
 	writeTo(t, mem, currentDir+storage.PromisedName, []byte("bad"))
 	j := openJournal(t, newEnv(mem, noFetch))
 	writeTo(t, mem, currentDir+storage.PromisedName, []byte("12\n"))
@@ -199,7 +199,8 @@ func TestUpgradeShowsWhatItCarries(t *testing.T) {
 	must(t, wantValue(j.Snapshot().Promised, 12, j.Snapshot().EpochErr))
 }
 
-// TestUpgradeOfARestoredDirectory: a journal that was empty at its start, and that doUpgrade finds restored, knows where its log ends.
+// TestUpgradeOfARestoredDirectory: if a directory was empty at startup and is restored before doUpgrade, the journal knows its highest txid
+// after the upgrade.
 func TestUpgradeOfARestoredDirectory(t *testing.T) {
 	mem := vfs.NewMem()
 	j, _ := written(t, newEnv(mem, noFetch))

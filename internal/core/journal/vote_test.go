@@ -25,8 +25,8 @@ func wantPromised(t *testing.T, j *journal.Journal, want storage.Epoch) {
 	}
 }
 
-// TestWipedNodeRefusesToVote: a node that was emptied answers everything but newEpoch and prepareRecovery, also after restarts, promises
-// and accepts, until a writer has started a segment on it.
+// TestWipedNodeRefusesToVote: a wiped node refuses to vote, that is, to serve newEpoch and prepareRecovery, until a writer starts a segment
+// on it. It serves all other calls, but restarts, higher epochs and accepted recoveries do not restore its vote.
 func TestWipedNodeRefusesToVote(t *testing.T) {
 	j, _, env := wipedJournal(t, nil)
 	wantWithheld(t, j, true)
@@ -42,7 +42,7 @@ func TestWipedNodeRefusesToVote(t *testing.T) {
 	env.Fetcher = fetchBytes(segmentFile(1, 4))
 	j = openJournal(t, env)
 	wantWithheld(t, j, true)
-	must(t, j.AcceptRecovery(t.Context(), w.Info(), journal.SegmentState{Start: 1, End: 4, InProgress: true}, "x")) // its majority is elsewhere
+	must(t, j.AcceptRecovery(t.Context(), w.Info(), journal.SegmentState{Start: 1, End: 4, InProgress: true}, "x")) // the others elected w
 	must(t, j.FinalizeLogSegment(w.Info(), 1, 4))
 	must(t, errors.Join(j.DoPreUpgrade(), j.DoUpgrade(j.Snapshot().Info), j.DoFinalize(), j.Close()))
 
@@ -72,8 +72,8 @@ func TestFormattedNodeVotes(t *testing.T) {
 	}
 }
 
-// TestPeersGiveTheVoteBack: a wiped node votes again if the others report that nothing was ever promised, unless something was promised
-// here meanwhile.
+// TestPeersGiveTheVoteBack: a wiped node votes again if its peers report that no epoch was ever promised, unless it has promised one itself
+// in the meantime.
 func TestPeersGiveTheVoteBack(t *testing.T) {
 	peers := &fakePeers{Promised: errors.New("jn2:8485 has promised epoch 3")}
 	j, _, _ := wipedJournal(t, peers)
@@ -87,7 +87,7 @@ func TestPeersGiveTheVoteBack(t *testing.T) {
 	j.ClaimVote(t.Context())
 	wantWithheld(t, j, true) // it has promised 4 itself
 
-	for _, other := range []storage.Epoch{0, 7} { // of five nodes one may have promised something that no other knows
+	for _, other := range []storage.Epoch{0, 7} { // in a five-node cluster, one node may have promised an epoch that no other knows
 		j, _, env := wipedJournal(t, &fakePeers{Highest: other})
 		j.ClaimVote(t.Context())
 		wantWithheld(t, j, false)
@@ -97,8 +97,8 @@ func TestPeersGiveTheVoteBack(t *testing.T) {
 	}
 }
 
-// TestLearnedPromise: what other nodes have promised is promised by a node that does not vote, if it is higher and a NameNode can get
-// there; it gives no vote back.
+// TestLearnedPromise: a non-voting node adopts its peers' promised epoch if that is higher than its own and at most storage.MaxLearned.
+// This does not restore its vote.
 func TestLearnedPromise(t *testing.T) {
 	peers := &fakePeers{Promised: errors.New("jn2:8485 has promised it")}
 	j, _, env := wipedJournal(t, peers)
@@ -120,10 +120,11 @@ func TestLearnedPromise(t *testing.T) {
 	}
 	must(t, j.StartLogSegment((&writer{Epoch: 8}).Info(), 1, layout))
 	must(t, j.LearnPromise(9))
-	wantPromised(t, j, 8) // it votes, and learns nothing
+	wantPromised(t, j, 8) // a voting node ignores LearnPromise
 }
 
-// TestVoteEvents: there is one event for each change of the vote, and one at each start for an operator's decision.
+// TestVoteEvents: the journal emits one event whenever its voting state changes, and one at each startup while it votes by an operator's
+// permission.
 func TestVoteEvents(t *testing.T) {
 	var seen []string
 	_, mem, env := wipedJournal(t, &fakePeers{})
@@ -142,7 +143,7 @@ func TestVoteEvents(t *testing.T) {
 		}
 		seen = nil
 	}
-	env.FS = everything(mem)
+	env.FS = diskAfterKill(mem)
 	j := openJournal(t, env)
 	want("open", "withheld")
 	_, _, _ = j.NewEpoch(j.Snapshot().Info, 1, "") // refused
@@ -153,7 +154,7 @@ func TestVoteEvents(t *testing.T) {
 	_ = openJournal(t, env)
 	want("open again")
 
-	env.FS = everything(mem)
+	env.FS = diskAfterKill(mem)
 	d, err := storage.Open(storage.Options{FS: env.FS, Root: journalRoot, LockOwner: "1@x", Now: env.Clock.Now})
 	must(t, err)
 	must(t, errors.Join(d.GrantVote("root@jn1"), d.Close()))
@@ -171,9 +172,9 @@ func TestVoteEvents(t *testing.T) {
 	want("after a writer came")
 }
 
-// TestWipedBesidePrevious: a current/ that was emptied beside the state before an upgrade is not taken for an upgrade that was cut off;
-// the promise in previous/ still counts.
-func TestWipedBesidePrevious(t *testing.T) {
+// TestWipedCurrentWithPreviousDirectory: a wiped current/ next to a previous/ is not mistaken for an interrupted upgrade, and the promised
+// epoch in previous/ still applies.
+func TestWipedCurrentWithPreviousDirectory(t *testing.T) {
 	mem := vfs.NewMem()
 	env := newEnv(mem, noFetch)
 	j, _ := written(t, env)
@@ -183,7 +184,7 @@ func TestWipedBesidePrevious(t *testing.T) {
 	must(t, j.Write(w.Info(), writes(9, 9, 12)))
 	must(t, j.Close())
 	for _, name := range names(t, mem, journalRoot+"/current") {
-		if name != "VERSION" { // which an operator brought back
+		if name != "VERSION" { // as if an operator had restored VERSION
 			must(t, mem.RemoveAll(journalRoot+"/current/"+name))
 		}
 	}
@@ -212,7 +213,8 @@ func TestRollbackToWiped(t *testing.T) {
 	wantPromised(t, j, 5)
 }
 
-// TestLearnedPromiseInAnUpgrade: a promise of other nodes does not undo an upgrade between its halves, and is taken over after it.
+// TestLearnedPromiseInAnUpgrade: a peer's promised epoch is adopted only after doUpgrade, so that it does not abandon an upgrade in
+// progress.
 func TestLearnedPromiseInAnUpgrade(t *testing.T) {
 	j, _, _ := wipedJournal(t, &fakePeers{Promised: errors.New("jn2:8485 has promised epoch 9"), Highest: 9})
 	must(t, j.DoPreUpgrade())
@@ -223,13 +225,14 @@ func TestLearnedPromiseInAnUpgrade(t *testing.T) {
 	wantWithheld(t, j, true)
 }
 
-// remedied is the other nodes' answer with what helps.
-type remedied struct{ error }
+// errorWithRemedy is an error from the peers that includes advice for the operator.
+type errorWithRemedy struct{ error }
 
-func (remedied) Remedy() string { return "start jn3" }
+func (errorWithRemedy) Remedy() string { return "start jn3" }
 
-// TestRefusalNamesWhatHelps: a refused newEpoch and the journal's health name the reason and what an operator can do about it.
-func TestRefusalNamesWhatHelps(t *testing.T) {
+// TestVoteErrorIncludesRemedy: the newEpoch error of a non-voting node gives the reason and what an operator can do about it, and
+// VoteRemedy returns the same advice.
+func TestVoteErrorIncludesRemedy(t *testing.T) {
 	silent := errors.New("jn3 is silent")
 	peers := &fakePeers{}
 	j, _, _ := wipedJournal(t, peers)
@@ -238,7 +241,7 @@ func TestRefusalNamesWhatHelps(t *testing.T) {
 		want   string
 	}{
 		{silent, "start the other nodes and roll the edits"},
-		{fmt.Errorf("asked: %w", remedied{silent}), "start jn3"},
+		{fmt.Errorf("asked: %w", errorWithRemedy{silent}), "start jn3"},
 	} {
 		peers.Promised = c.answer
 		j.ClaimVote(t.Context())
@@ -257,9 +260,9 @@ func TestRefusalNamesWhatHelps(t *testing.T) {
 	}
 }
 
-// TestWipedJournalAsksItself: the journal asks the other nodes itself, and without its lock, before it lets a writer in. With Peers
-// that cannot rule out a promise it accepts any writer that is not known to be fenced.
-func TestWipedJournalAsksItself(t *testing.T) {
+// TestWipedJournalQueriesPeersBeforeAcceptingWriter: a wiped journal queries its peers' promised epochs, without holding its lock, before
+// it accepts a writer. If its Peers do not implement PromisePeers, it accepts any writer that is not known to be fenced.
+func TestWipedJournalQueriesPeersBeforeAcceptingWriter(t *testing.T) {
 	peers := &fakePeers{Highest: 2, Unheard: errors.New("jn3 is silent")}
 	j, _, _ := wipedJournal(t, peers)
 	w := &writer{Epoch: 2}
@@ -277,9 +280,10 @@ func TestWipedJournalAsksItself(t *testing.T) {
 	must(t, j.StartLogSegment(w.Info(), 1, layout))
 }
 
-// TestVoteComesWithWhatIsCommitted: an empty segment does not count in a recovery. So a wiped node that gets its vote by one has on
-// its disk that all before it is committed, and starts no segment there.
-func TestVoteComesWithWhatIsCommitted(t *testing.T) {
+// TestRegainingVotePersistsCommittedTxID: a wiped node that regains its vote through startLogSegment durably records all earlier txids as
+// committed, and refuses to start a segment among them. The new segment alone is not enough, because a recovery ignores it while it is
+// empty.
+func TestRegainingVotePersistsCommittedTxID(t *testing.T) {
 	other, _ := written(t, newEnv(vfs.NewMem(), noFetch))
 	mem := vfs.NewMem()
 	j := openJournal(t, newEnv(mem, noFetch))
@@ -292,11 +296,12 @@ func TestVoteComesWithWhatIsCommitted(t *testing.T) {
 		t.Errorf("a recovery hears %+v, %v: want txid 8 as committed", answer, err)
 	}
 	wantError(t, j.StartLogSegment(w.Info(), 8, layout), javaerr.IllegalState, "txid 8 is committed")
-	must(t, j.StartLogSegment(committing(w.Info(), 20), 9, layout)) // a node that lags hears what is committed by now
+	must(t, j.StartLogSegment(withCommitted(w.Info(), 20), 9, layout)) // a lagging node may receive a later committed txid
 }
 
-// TestVoteDoesNotBringBackADroppedBatch: a wiped node that has got its vote by an empty segment accepts the one before only as a
-// finalized copy. One in progress may be that of a node that has missed a recovery, whose last batch reaches the committed txid.
+// TestVoteDoesNotBringBackADroppedBatch: a wiped node that regained its vote through a still empty segment accepts only a finalized copy of
+// the previous segment. An in-progress copy may come from a node that missed a recovery, and may reach the committed txid with a batch that
+// the recovery dropped.
 func TestVoteDoesNotBringBackADroppedBatch(t *testing.T) {
 	other, _ := written(t, newEnv(vfs.NewMem(), noFetch))
 	for _, end := range []storage.TxID{8, 20} {
@@ -315,8 +320,8 @@ func TestVoteDoesNotBringBackADroppedBatch(t *testing.T) {
 	}
 }
 
-// TestWhichPromisesAreLearned: in each way of hearing of a promise, a journal without a vote takes it over if it is higher than its own
-// and not absurd.
+// TestWhichPromisesAreLearned: however a non-voting journal learns of a peer's promised epoch, it adopts the epoch only if that is higher
+// than its own and at most storage.MaxLearned.
 func TestWhichPromisesAreLearned(t *testing.T) {
 	for name, hear := range map[string]func(*journal.Journal, storage.Epoch){
 		"asking": func(j *journal.Journal, _ storage.Epoch) { j.ClaimVote(t.Context()) },
@@ -342,8 +347,9 @@ func TestWhichPromisesAreLearned(t *testing.T) {
 	}
 }
 
-// TestClaimPromisesNoMore: asking for the vote promises nothing in a new cluster, and nothing once a writer has given the vote back.
-func TestClaimPromisesNoMore(t *testing.T) {
+// TestClaimVoteDoesNotRaiseEpochNeedlessly: ClaimVote does not raise the promised epoch in a new cluster, or if a writer restores the vote
+// while the peers are being queried.
+func TestClaimVoteDoesNotRaiseEpochNeedlessly(t *testing.T) {
 	peers := &fakePeers{}
 	j, _, env := wipedJournal(t, peers)
 	must(t, j.Close())
@@ -364,8 +370,8 @@ func TestClaimPromisesNoMore(t *testing.T) {
 	wantPromised(t, j, 3)
 }
 
-// TestAllowVote: an operator's permission gives the vote back with the others' promise, and lowers the committed txid only if it says so.
-// It changes nothing of a journal that votes.
+// TestAllowVote: AllowVote restores the vote, adopts the peers' promised epoch, and lowers the committed txid only if GiveUp is set. It has
+// no effect on a journal that already votes.
 func TestAllowVote(t *testing.T) {
 	for _, c := range []struct {
 		promised, wantPromised storage.Epoch
@@ -395,7 +401,8 @@ func TestAllowVote(t *testing.T) {
 	}
 }
 
-// TestFormatWhileAWriterIsChecked: a call that has waited for the other nodes does not reach a journal that was formatted meanwhile.
+// TestFormatWhileAWriterIsChecked: a writer's call is refused if the journal is formatted while the call waits for the peers' promised
+// epochs.
 func TestFormatWhileAWriterIsChecked(t *testing.T) {
 	peers := &fakePeers{}
 	j, _, _ := wipedJournal(t, peers)
@@ -409,8 +416,8 @@ func TestFormatWhileAWriterIsChecked(t *testing.T) {
 	wantPromised(t, j, 0)
 }
 
-// TestFirstSegmentOnAWipedNode: all before the segment that gives the vote back is recorded as committed, unless more is known or
-// nothing is before it.
+// TestFirstSegmentOnAWipedNode: the startLogSegment that restores the vote records the preceding txid as committed, unless the committed
+// txid is already higher or the segment starts at txid 1.
 func TestFirstSegmentOnAWipedNode(t *testing.T) {
 	for _, c := range []struct{ first, told, want storage.TxID }{{1, 0, storage.InvalidTxID}, {10, 0, 9}, {10, 10, 10}} {
 		j, _, _ := wipedJournal(t, &fakePeers{})
@@ -439,7 +446,7 @@ func TestWasEmptied(t *testing.T) {
 	}
 }
 
-// TestFormatOfAnEmptiedNode: a journal notices before a format that it was emptied while it ran, and does not vote after that format.
+// TestFormatOfAnEmptiedNode: a journal that was wiped while running detects this before a format, and does not vote after that format.
 func TestFormatOfAnEmptiedNode(t *testing.T) {
 	env := newEnv(vfs.NewMem(), noFetch)
 	env.Peers = &fakePeers{Highest: 1}
@@ -451,13 +458,13 @@ func TestFormatOfAnEmptiedNode(t *testing.T) {
 	wantWithheld(t, j, true)
 }
 
-// TestClaimThatFails: an absurd promise of another node or a failing disk leaves the vote withheld, and the journal names that reason. An
-// answer that changes nothing does not wait for the journal's lock.
-func TestClaimThatFails(t *testing.T) {
+// TestFailedClaimVoteReportsReason: if a peer reports an implausibly high epoch or the disk fails, ClaimVote does not restore the vote, and
+// the journal reports why. ClaimVote does not take the journal's lock if the peers' responses change nothing.
+func TestFailedClaimVoteReportsReason(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		peers, f := &fakePeers{Highest: storage.MaxLearned + 1}, failingOn("rename", "")
 		_, mem, env := wipedJournal(t, peers)
-		env.FS = vfs.Inject(everything(mem), f.Hook)
+		env.FS = vfs.Inject(diskAfterKill(mem), f.Hook)
 		j := openJournal(t, env)
 		journal.AccessOf(j).Hold(func() { j.ClaimVote(t.Context()) })
 		wantError(t, j.VoteError(), javaerr.IOException, "which no NameNode gets to")
@@ -467,8 +474,9 @@ func TestClaimThatFails(t *testing.T) {
 	})
 }
 
-// TestRepairedNodeSaysSo: a journal whose vote fsck has withdrawn does not claim that it was emptied. Its refusal ends with the remedy.
-func TestRepairedNodeSaysSo(t *testing.T) {
+// TestVoteErrorOfRepairedNode: if fsck has withdrawn the vote, VoteError reports that the journal was repaired rather than wiped, and ends
+// with the remedy.
+func TestVoteErrorOfRepairedNode(t *testing.T) {
 	j, mem, env := wipedJournal(t, nil)
 	must(t, errors.Join(j.LearnPromise(3), j.Close()))
 	writeTo(t, mem, journalRoot+"/"+storage.VoteName, []byte("withheld by fsck, at epoch 3\n"))
@@ -478,8 +486,9 @@ func TestRepairedNodeSaysSo(t *testing.T) {
 	}
 }
 
-// TestPromiseOfARefusedWriter: a journal without a vote promises the epoch of a writer that it cannot check. It refuses a fenced writer
-// also in the middle of an upgrade, and never replaces an unreadable promise with that of the other nodes, which may be lower.
+// TestPromiseOfARefusedWriter: a non-voting journal that refuses a writer because too few peers respond still promises that writer's epoch.
+// It refuses a fenced writer even during an upgrade, and never replaces an unreadable promised epoch with that of its peers, which may be
+// lower.
 func TestPromiseOfARefusedWriter(t *testing.T) {
 	peers := &fakePeers{Unheard: errors.New("jn3 is silent")}
 	j, mem, env := wipedJournal(t, peers)
@@ -501,9 +510,9 @@ func TestPromiseOfARefusedWriter(t *testing.T) {
 	wantError(t, j.StartLogSegment(journal.RequestInfo{Epoch: 2}, 1, layout), javaerr.IOException, "less than the last promised epoch 3")
 }
 
-// TestWriterIsCheckedAfterTheVerification: a journal without a vote refuses a writer that was fenced while its call waited for the rewrite
-// of a segment.
-func TestWriterIsCheckedAfterTheVerification(t *testing.T) {
+// TestWriterFencedDuringRewriteIsRefused: a non-voting journal refuses a writer that was fenced while its call waited for the rewrite of a
+// segment.
+func TestWriterFencedDuringRewriteIsRefused(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		peers := &fakePeers{}
 		j, mem, env := wipedJournal(t, peers)
@@ -512,14 +521,14 @@ func TestWriterIsCheckedAfterTheVerification(t *testing.T) {
 		var verify func()
 		env.Background = func(task func()) { verify = task }
 		j = openJournal(t, env)
-		result := waiting(t, func() error { return accept(t, j, &writer{Epoch: 3}, 4, 8) })
+		result := startBlockedCall(t, func() error { return accept(t, j, &writer{Epoch: 3}, 4, 8) })
 		peers.Highest = 4
 		verify()
 		wantError(t, <-result, javaerr.IOException, "less than the last promised epoch 4")
 	})
 }
 
-// TestRepairedNodeKeepsItsFault: a repaired journal is not reported as wiped after it has asked the other nodes for its vote.
+// TestRepairedNodeKeepsItsFault: a journal that fsck has repaired is still reported as UnderRepair, not as Wiped, after ClaimVote.
 func TestRepairedNodeKeepsItsFault(t *testing.T) {
 	j, mem, env := wipedJournal(t, &fakePeers{Promised: errors.New("jn2 has promised epoch 3")})
 	must(t, errors.Join(j.LearnPromise(3), j.Close()))
@@ -533,7 +542,7 @@ func TestRepairedNodeKeepsItsFault(t *testing.T) {
 	}
 }
 
-// TestVoteDuringAnUpgrade: allow-vote between doPreUpgrade and doUpgrade is refused, and the upgrade goes on.
+// TestVoteDuringAnUpgrade: allow-vote is refused between doPreUpgrade and doUpgrade, and the upgrade can still complete.
 func TestVoteDuringAnUpgrade(t *testing.T) {
 	j, _, _ := wipedJournal(t, nil)
 	p := journal.Permission{Note: "lost disks", Promised: 7}

@@ -7,7 +7,8 @@ import (
 	"gojn/internal/core/storage"
 )
 
-// TestCheckBatch: a batch must follow the last one of the open segment; one for another segment closes it (Java Journal.journal).
+// TestCheckBatch: a batch must directly follow the previous batch of the open segment, and a batch for another segment aborts the open one
+// (Java Journal.journal).
 func TestCheckBatch(t *testing.T) {
 	at := position{open: true, first: 10, next: 15}
 	for _, c := range []struct {
