@@ -11,11 +11,11 @@ import (
 	"gojn/servlet"
 )
 
-func judge(first, now admin.Quorum, nameNodes ...admin.NameNode) Diagnosis {
+func diagnose(first, now admin.Quorum, nameNodes ...admin.NameNode) Diagnosis {
 	return Journal(admintest.Snapshot(first, now, nameNodes...))
 }
 
-// TestJudge: a node is in the quorum if it has all edits of the newest writer and its segment open.
+// TestJudge: a node is in the quorum if it has all of the newest writer's edits and has that writer's segment in progress.
 func TestJudge(t *testing.T) {
 	for _, c := range []struct {
 		change   func(*admin.Node)
@@ -34,32 +34,34 @@ func TestJudge(t *testing.T) {
 	} {
 		q := admintest.Working(3)
 		c.change(&q.Nodes[2])
-		s := judge(q, q)
+		s := diagnose(q, q)
 		if n := s.Nodes[0]; s.InQuorum() != c.inQuorum || !n.Is("jn3") || len(n.Problems) != 1 || !strings.Contains(n.Problems[0], c.problem) {
 			t.Errorf("%d in the quorum, first %s with %q; want %d, %q", s.InQuorum(), n.Address, n.Problems, c.inQuorum, c.problem)
 		}
 	}
 }
 
-// TestJudge_TwoLooks: a busy writer makes no node lag, and the moment between two segments is not the end of the writer.
-func TestJudge_TwoLooks(t *testing.T) {
+// TestDiagnosisUsesBothPolls: edits that arrive between the two polls do not make a node appear to lag, and a poll during a roll does not
+// make the journal appear idle.
+func TestDiagnosisUsesBothPolls(t *testing.T) {
 	later, rolling := admintest.Working(3), admintest.Working(3)
 	later.Nodes[0].Last = 500
-	if s := judge(admintest.Working(3), later); !s.OK() {
+	if s := diagnose(admintest.Working(3), later); !s.OK() {
 		t.Errorf("under load: %+v", s)
 	}
 	late := admintest.Working(3)
 	late.Nodes[0].Writer, late.Nodes[0].Last = 1, 500
-	if s := judge(late, later); s.InQuorum() != 1 {
+	if s := diagnose(late, later); s.InQuorum() != 1 {
 		t.Errorf("behind a node whose metrics were old: %+v", s)
 	}
 	rolling.Nodes[0].Writing, rolling.Nodes[1].Writing = admin.WritingNo, admin.WritingNo
-	if judge(later, rolling).Idle || judge(rolling, later).Idle || !judge(rolling, rolling).Idle {
+	if diagnose(later, rolling).Idle || diagnose(rolling, later).Idle || !diagnose(rolling, rolling).Idle {
 		t.Error("no NameNode is writing only if both looks find none")
 	}
 }
 
-// TestWriterIsGone: an open segment is no writer's if no NameNode is active and no node speaks against that.
+// TestWriterIsGone: a journal is idle despite its in-progress segments if every NameNode is known to be down or standby and no node is
+// still receiving edits.
 func TestWriterIsGone(t *testing.T) {
 	restarted, busy := admintest.Working(3), admintest.Working(3)
 	restarted.Nodes[0].Writing = admin.WritingNo
@@ -68,11 +70,11 @@ func TestWriterIsGone(t *testing.T) {
 		status Diagnosis
 		gone   bool
 	}{
-		"down":          {judge(restarted, restarted, admintest.NameNodes("ns1", admin.NameNodeDown, admin.NameNodeStandby)...), true},
-		"idle":          {judge(restarted, restarted, admintest.NameNodes("ns1", admin.NameNodeActive, admin.NameNodeDown)...), false},
-		"not known":     {judge(restarted, restarted, admintest.NameNodes("ns1", admin.NameNodeUnknown, admin.NameNodeDown)...), false},
-		"not named":     {judge(restarted, restarted), false},
-		"one writes on": {judge(restarted, busy, admintest.NameNodes("ns1", admin.NameNodeDown, admin.NameNodeDown)...), false},
+		"down":          {diagnose(restarted, restarted, admintest.NameNodes("ns1", admin.NameNodeDown, admin.NameNodeStandby)...), true},
+		"idle":          {diagnose(restarted, restarted, admintest.NameNodes("ns1", admin.NameNodeActive, admin.NameNodeDown)...), false},
+		"not known":     {diagnose(restarted, restarted, admintest.NameNodes("ns1", admin.NameNodeUnknown, admin.NameNodeDown)...), false},
+		"not named":     {diagnose(restarted, restarted), false},
+		"one writes on": {diagnose(restarted, busy, admintest.NameNodes("ns1", admin.NameNodeDown, admin.NameNodeDown)...), false},
 	} {
 		list, err := SafeToRestart([]Diagnosis{c.status}, "jn2")
 		if err != nil || c.status.Idle != c.gone || list[0].Safe != c.gone {
@@ -97,20 +99,20 @@ func TestRecentDiscardIsMentioned(t *testing.T) {
 	}
 }
 
-// TestDivided: nodes with different namespaces are a fault even if none has a majority.
-func TestDivided(t *testing.T) {
+// TestNamespaceMismatchWithoutMajority: different namespaces on the nodes are reported as a cause if no namespace has a majority.
+func TestNamespaceMismatchWithoutMajority(t *testing.T) {
 	q := admin.Quorum{Nodes: []admin.Node{{Address: "a", Namespace: admin.Namespace{ID: 1, ClusterID: "A"}}, {Address: "b", Namespace: admin.Namespace{ID: 2, ClusterID: "A"}}, {Address: "c"}}}
-	if got := fmt.Sprint(judge(q, q).Causes); !strings.Contains(got, "a has the VERSION of namespace 1") {
+	if got := fmt.Sprint(diagnose(q, q).Causes); !strings.Contains(got, "a has the VERSION of namespace 1") {
 		t.Errorf("divided: %s", got)
 	}
 	q.Nodes[2].Namespace = q.Nodes[0].Namespace
-	if got := judge(q, q).Causes; len(got) > 0 {
+	if got := diagnose(q, q).Causes; len(got) > 0 {
 		t.Errorf("with a majority: %q", got)
 	}
 }
 
 func TestNodeAppearsBetweenPolls(t *testing.T) {
-	if d := judge(admintest.Working(2), admintest.Working(3)); !d.OK() {
+	if d := diagnose(admintest.Working(2), admintest.Working(3)); !d.OK() {
 		t.Errorf("%+v", d)
 	}
 }

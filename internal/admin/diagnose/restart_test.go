@@ -11,7 +11,8 @@ import (
 	"gojn/servlet"
 )
 
-// TestSafeToRestart: a writer must keep a majority; without a name every node must be in the quorum.
+// TestSafeToRestart: a node is safe to restart if the writer keeps a majority without it. If no node is named, every node must be in the
+// quorum.
 func TestSafeToRestart(t *testing.T) {
 	for _, c := range []struct {
 		nodes string // w: writes, i: has no segment open, u: is not formatted, -: does not answer
@@ -35,15 +36,16 @@ func TestSafeToRestart(t *testing.T) {
 				*n = admin.Node{Peer: n.Peer, Address: n.Address, Error: "down", Writing: admin.WritingUnknown}
 			}
 		}
-		fine := judge(admintest.Working(5), admintest.Working(5)) // another journal cannot make it safe
-		if list, err := SafeToRestart([]Diagnosis{fine, judge(q, q)}, c.name); err != nil || list[0].Safe != c.safe {
+		fine := diagnose(admintest.Working(5), admintest.Working(5)) // another journal cannot make it safe
+		if list, err := SafeToRestart([]Diagnosis{fine, diagnose(q, q)}, c.name); err != nil || list[0].Safe != c.safe {
 			t.Errorf("%q of %s: %+v, %v", c.name, c.nodes, list, err)
 		}
 	}
 }
 
-// TestSafeToRestart_Evidence: a node that has got the last edit does not count if it will fail at the next, and a no says what would happen.
-func TestSafeToRestart_Evidence(t *testing.T) {
+// TestSafeToRestartChecksOtherNodes: an up-to-date node does not count toward the majority if it will fail at the next edit or roll. A
+// refusal explains what the restart would cause.
+func TestSafeToRestartChecksOtherNodes(t *testing.T) {
 	open := []servlet.DamagedSegment{{Name: storage.InProgressName(11), Reason: "removed"}}
 	old := []servlet.DamagedSegment{{Name: storage.FinalizedName(1, 5)}, {Name: storage.InProgressName(6)}}
 	for _, c := range []struct {
@@ -56,27 +58,28 @@ func TestSafeToRestart_Evidence(t *testing.T) {
 	} {
 		q := admintest.Working(3)
 		q.Nodes[2].Health = &c.health
-		s := judge(q, q)
+		s := diagnose(q, q)
 		list, _ := SafeToRestart([]Diagnosis{s}, "jn1")
 		const would = "the active NameNode would abort at its next edit or roll: it could use only 1 of 3 nodes, and needs 2; jn3:8485: "
 		if list[0].Safe != c.safe || (s.InQuorum() == 2) != (c.health.SpaceError+c.health.DiskError != "") || !c.safe && !strings.HasPrefix(list[0].Reason, would) {
 			t.Errorf("%+v: %+v", c.health, list)
 		}
-		if q.Nodes[1].Writing = admin.WritingNo; (judge(q, q).CheckRoll() == nil) != c.safe {
-			t.Errorf("%+v: a roll: %v", c.health, judge(q, q).CheckRoll())
+		if q.Nodes[1].Writing = admin.WritingNo; (diagnose(q, q).CheckRoll() == nil) != c.safe {
+			t.Errorf("%+v: a roll: %v", c.health, diagnose(q, q).CheckRoll())
 		}
 	}
 	q := admintest.Working(3)
 	q.Nodes[1].Segments, q.Nodes[2].Segments = nil, q.Nodes[2].Segments[:1]
-	if list, _ := SafeToRestart([]Diagnosis{judge(q, q)}, "jn1"); list[0].Safe || !strings.Contains(list[0].Reason, "txids 6-10: no other node") {
+	if list, _ := SafeToRestart([]Diagnosis{diagnose(q, q)}, "jn1"); list[0].Safe ||
+		!strings.Contains(list[0].Reason, "txids 6-10: no other node") {
 		t.Errorf("the only node with a segment: %+v", list)
 	}
 }
 
-func TestJavaNodeWithTwoOpenSegments(t *testing.T) {
+func TestJavaNodeWithTwoInProgressSegments(t *testing.T) {
 	q := admintest.Working(3)
 	q.Nodes[2] = admin.Node{Peer: q.Nodes[2].Peer, Address: q.Nodes[2].Address, Reachable: true, Error: "Invalid log manifest", TwoInProgress: true}
-	if s := judge(q, q); s.Dependable() != 2 || !s.WaitsForRoll(s.Nodes[0]) || s.Nodes[0].WorstFault().Kind != fault.AwaitsRoll {
+	if s := diagnose(q, q); s.Dependable() != 2 || !s.WaitsForRoll(s.Nodes[0]) || s.Nodes[0].WorstFault().Kind != fault.AwaitsRoll {
 		t.Errorf("%+v", s)
 	}
 }

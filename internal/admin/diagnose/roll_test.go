@@ -59,8 +59,9 @@ func TestUnconfirmedWriterIsExplained(t *testing.T) {
 	}
 }
 
-// TestCheckRollWithAnotherList: a roll needs a majority of the list with which the active NameNode is running.
-func TestCheckRollWithAnotherList(t *testing.T) {
+// TestCheckRollUsesNameNodesJournalList: a roll needs a majority of the JournalNodes that the active NameNode is actually using, which may
+// differ from the nodes that were polled.
+func TestCheckRollUsesNameNodesJournalList(t *testing.T) {
 	const five = " OwnList.Addresses=1,2,3,4,5 OwnList.Shared=jn1,jn2,jn3 OwnList.OthersUp=2"
 	for scenario, safe := range map[string]bool{
 		"nn1" + five:                true,

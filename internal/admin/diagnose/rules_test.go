@@ -31,7 +31,7 @@ func TestNotes(t *testing.T) {
 	admintest.Compare(t, "testdata/notes.txtar", func(s admintest.Scenario) []string { return Journal(s.Journals[0]).Notes })
 }
 
-// The options of each scenario name the nodes to restart; "any" stands for no name.
+// The options of each scenario list the nodes to restart. The option "any" calls SafeToRestart without a node name.
 func TestRestartVerdicts(t *testing.T) {
 	admintest.Compare(t, "testdata/restarts.txtar", func(s admintest.Scenario) []string {
 		var journals []Diagnosis

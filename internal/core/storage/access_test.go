@@ -25,7 +25,7 @@ func TestAccessNoticesALostLock(t *testing.T) {
 	}
 }
 
-// TestAccessSyncs: what an extension has synced survives a power cut. The directory repeats a failed sync of the names.
+// TestAccessSyncs: a file that an extension has synced survives a power cut. The Dir retries a failed sync of current/.
 func TestAccessSyncs(t *testing.T) {
 	for name, sync := range map[string]func(*spiedDir) error{
 		"SyncCurrent":      func(d *spiedDir) error { return d.access.SyncCurrent() },
@@ -48,14 +48,14 @@ func TestAccessSyncs(t *testing.T) {
 	} {
 		d := openSpied(t, st.Formatted(t).Remove("current/committed-txid"))
 		st.Must(t, d.SetCommitted(9))
-		if err := sync(d); err != nil || !d.hasAfterCut("current/committed-txid") {
+		if err := sync(d); err != nil || !d.existsAfterPowerCut("current/committed-txid") {
 			t.Errorf("%s has not made a new name durable: %v", name, err)
 		}
 	}
 }
 
-// TestMovedInSegments: fetched segments join the index. Only the last segment is remembered as verified, and only if the sync has
-// succeeded. After a failed sync the index has the files that are there.
+// TestMovedInSegments: fetched segments are added to the index. Only the last one is marked as verified, and only if the sync succeeded.
+// After a failed sync, the index lists the files that actually exist.
 func TestMovedInSegments(t *testing.T) {
 	moved := []storage.Segment{finalizedFrom(10, 12), finalizedFrom(13, 15)}
 	for _, synced := range []error{nil, syscall.EIO} {
@@ -107,7 +107,7 @@ func TestMoveInDespiteAnError(t *testing.T) {
 	d.wantIndex(1, 4, 7, 10)
 }
 
-// TestAccessNotesADispute: the operator hears of a contradicting copy that an extension has found.
+// TestAccessNotesADispute: when an extension finds a copy that contradicts a local segment, Disputes reports the conflict.
 func TestAccessNotesADispute(t *testing.T) {
 	d := openSpied(t, st.Formatted(t).Put("copy", st.SegmentFile(7, 8)+st.OtherEdit(9)))
 	d.access.NoteDispute(errorOfPair(d.Compare(st.OpenSegment, finalizedFrom(7, 9), d.Path("copy"))), "on jn2")
@@ -116,7 +116,7 @@ func TestAccessNotesADispute(t *testing.T) {
 	}
 }
 
-// TestTakeRoot: before an exchange a missing root is created and locked, and an unfinished upgrade is undone.
+// TestTakeRoot: TakeRoot, which prepares for replacing current/, creates and locks a missing root and undoes an unfinished upgrade.
 func TestTakeRoot(t *testing.T) {
 	d := openSpied(t, st.NewDisk(t).Remove(""))
 	st.Must(t, errors.Join(d.access.TakeRoot(), d.access.CheckLocked()))

@@ -10,8 +10,8 @@ import (
 	st "gojn/internal/core/storage/storagetest"
 )
 
-// TestContentsOfFiles: a command gets the committed txid, each recovery record or its error, and the vote. A damaged promise is still a
-// promise, and gojn.vote applies only until a writer has come.
+// TestContentsOfFiles: Contents reports the committed txid, each recovery record or its error, and the voting state. A corrupt
+// last-promised-epoch still counts as a promise, and gojn.vote is ignored once there is a writer epoch.
 func TestContentsOfFiles(t *testing.T) {
 	d := openSpied(t, st.Formatted(t))
 	st.Must(t, d.SetPaxos(st.AcceptedRecord))
@@ -35,15 +35,15 @@ func TestContentsAside(t *testing.T) {
 	}
 }
 
-// TestJudgingADirectory: commands refuse a directory that is between two states, name each problem, and count a journal as voting only
-// if its VERSION and its epochs are in order.
-func TestJudgingADirectory(t *testing.T) {
+// TestViewDetectsDirectoryProblems: Contents rejects a directory in the middle of a format or upgrade, Examine lists the problems, and
+// Summarize reports that the journal votes only if its VERSION and epochs are valid.
+func TestViewDetectsDirectoryProblems(t *testing.T) {
 	says := func(err error, words string) bool {
 		return (err == nil) == (words == "") && strings.Contains(fmt.Sprint(err), words)
 	}
 	for name, c := range map[string]struct {
 		disk             *st.Disk
-		refusal, problem string // of Contents and of Examine
+		refusal, problem string // expected in the errors from Contents and Examine, respectively
 		votes            bool
 	}{
 		"in order":        {st.Formatted(t), "", "", true},
@@ -69,7 +69,7 @@ func TestJudgingADirectory(t *testing.T) {
 	}
 }
 
-// TestSummaryOfAFailingDisk: a disk's error does not pass for a journal without a promise.
+// TestSummaryOfAFailingDisk: Summarize returns a disk error instead of reporting that the journal has no promised epoch.
 func TestSummaryOfAFailingDisk(t *testing.T) {
 	d := openSpied(t, st.Formatted(t))
 	d.fail("readat", "current/last-promised-epoch")

@@ -11,7 +11,7 @@ import (
 	"gojn/storage/vfs"
 )
 
-// TestInspect_Unreadable: a file that cannot be read is damaged; one that cannot be opened says nothing.
+// TestInspect_Unreadable: Inspect reports a segment as damaged if reading it fails, but not if opening it fails.
 func TestInspect_Unreadable(t *testing.T) {
 	mem := st.Formatted(t).DurableCopy()
 	fail := ""

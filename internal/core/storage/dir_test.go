@@ -121,7 +121,7 @@ func TestWritesWhatJavaWrites(t *testing.T) {
 
 func head(s string) string { return s[:min(len(s), 300)] }
 
-// TestReadsVersionsOfMixedReleases: a VERSION that a client of another release formatted is read.
+// TestReadsVersionsOfMixedReleases: Open reads the VERSION of a JournalNode that was formatted by a client of another Hadoop release.
 func TestReadsVersionsOfMixedReleases(t *testing.T) {
 	for _, name := range []string{
 		"hadoop-2.7.7/VERSION-jn2.7.7-formatted-by-3.4.2-client",
@@ -249,9 +249,9 @@ func TestGeneration(t *testing.T) {
 	}
 }
 
-// TestGenerationOfARootThatCame: Generation changes when Format takes over a directory that was missing at Open, even if it
-// refuses to format it.
-func TestGenerationOfARootThatCame(t *testing.T) {
+// TestGenerationChangesWhenRootAppears: Generation changes when Format takes over a directory that was missing at Open, even if it refuses
+// to format it.
+func TestGenerationChangesWhenRootAppears(t *testing.T) {
 	mem := vfs.NewMem()
 	d := st.MustOpen(t, mem)
 	before := d.Generation()
@@ -266,9 +266,9 @@ func TestGenerationOfARootThatCame(t *testing.T) {
 	}
 }
 
-// TestOpenTakesStock: a start removes the files that an earlier process has prepared, and measures the reserve. A journal without a root
-// has promised nothing.
-func TestOpenTakesStock(t *testing.T) {
+// TestOpenRemovesPreparedFilesAndMeasuresReserve: Open removes the files that an earlier process prepared, and measures the reserved disk
+// space. A journal without a root directory has a promised epoch of 0.
+func TestOpenRemovesPreparedFilesAndMeasuresReserve(t *testing.T) {
 	d := openSpied(t, st.Formatted(t).Put("gojn.next/epoch", "6\n"))
 	st.WantRootEntries(t, d.disk.Mem, "current", "in_use.lock")
 	if d.added.measured != 1 {

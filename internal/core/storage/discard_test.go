@@ -13,8 +13,9 @@ import (
 	"gojn/storage/vfs"
 )
 
-// TestDiscardSyncsAnUnknownCommitted: a discard makes the committed txid durable, also if a partial write had emptied the file.
-func TestDiscardSyncsAnUnknownCommitted(t *testing.T) {
+// TestDiscardSyncsCommittedTxIDAfterTornWrite: a discard makes the committed txid durable, even if a torn write in an earlier attempt left
+// the file empty.
+func TestDiscardSyncsCommittedTxIDAfterTornWrite(t *testing.T) {
 	mem := st.Formatted(t).DurableCopy()
 	failing := false
 	d := st.MustOpen(t, vfs.Inject(mem, func(op vfs.Op) error {
@@ -111,8 +112,8 @@ func TestDiscard(t *testing.T) {
 	st.WantError(t, err, "java.io.IOException", "Invalid directory or I/O error occurred for dir: "+st.CurrentDir)
 }
 
-// TestDiscardRemovesEmptySegments: a segment that was set aside as empty goes with its txids. It would pass for one that a writer of the new
-// log has started.
+// TestDiscardRemovesEmptySegments: a discard removes the .empty files in the discarded range. They could otherwise be mistaken for segments
+// that a writer started after the discard.
 func TestDiscardRemovesEmptySegments(t *testing.T) {
 	name := func(first storage.TxID) string {
 		return "current/" + storage.InProgressName(first) + storage.SuffixEmpty
@@ -135,14 +136,14 @@ func TestDiscardReportsEachError(t *testing.T) {
 	failEachOp(t, func() *spiedDir { return openSpied(t, disk) }, discard, func(d *spiedDir, op vfs.Op, err error) {
 		d.wantEIO(err)
 		st.WantCommitted(t, d.Dir, 8)
-		if err := discard(d); err != nil || d.hasAfterCut(st.InProgress(10)) || d.hasAfterCut("current/paxos/10") {
+		if err := discard(d); err != nil || d.existsAfterPowerCut(st.InProgress(10)) || d.existsAfterPowerCut("current/paxos/10") {
 			t.Errorf("%v has failed, and the second attempt leaves a file: %v", op, err)
 		}
 	})
 }
 
-// TestDiscardOutsideTheIndex: a discard also covers segments that are being fetched or purged, and files that were put in. Those files
-// are durably gone before a segment of the index goes, so that a crash leaves no gap.
+// TestDiscardOutsideTheIndex: a discard also covers segments that are being fetched or purged, and manually added files. The manually added
+// files are durably discarded before any indexed segment, so that a crash leaves no gap.
 func TestDiscardOutsideTheIndex(t *testing.T) {
 	d := openSpied(t, st.Formatted(t))
 	st.Must(t, d.moveIn(10, 12))
@@ -151,7 +152,8 @@ func TestDiscardOutsideTheIndex(t *testing.T) {
 	d.disk.Put(st.Finalized(10, 11), "").Put(st.Finalized(13, 15), "")
 	st.Must(t, d.SyncCurrent())
 	d.hook = func(op vfs.Op) error {
-		if op.Path == d.Path(st.Finalized(10, 12)) && (d.hasAfterCut(st.Finalized(10, 11)) || d.hasAfterCut(st.Finalized(13, 15))) {
+		if op.Path == d.Path(st.Finalized(10, 12)) &&
+			(d.existsAfterPowerCut(st.Finalized(10, 11)) || d.existsAfterPowerCut(st.Finalized(13, 15))) {
 			return errors.New("a file that was put in is still on the disk")
 		}
 		return nil
@@ -159,7 +161,7 @@ func TestDiscardOutsideTheIndex(t *testing.T) {
 	st.Must(t, errorOfPair(d.Discard(10)))
 
 	st.Must(t, errors.Join(errorOfPair(d.BeginPurge(7, 7)), errorOfPair(d.Discard(5))))
-	if d.hasAfterCut(st.Finalized(4, 6)) {
+	if d.existsAfterPowerCut(st.Finalized(4, 6)) {
 		t.Error("a purged segment brings discarded transactions back")
 	}
 }

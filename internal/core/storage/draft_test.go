@@ -9,7 +9,7 @@ import (
 	st "gojn/internal/core/storage/storagetest"
 )
 
-// TestDraft: only a finished draft gets its name, and nothing is written to one after Finish or after an error.
+// TestDraft: a draft can be renamed into place only after Finish succeeds, and rejects writes after Finish or after an error.
 func TestDraft(t *testing.T) {
 	const from, to = st.RootDir + "/draft", st.RootDir + "/placed"
 	for _, fails := range []string{"", "writeat", "sync"} {
@@ -42,7 +42,7 @@ func TestDraft(t *testing.T) {
 	}
 }
 
-// TestDraftClosesItsFile: a draft that is finished or closed holds no file, and reports an error of closing it.
+// TestDraftClosesItsFile: Finish and Close both close the draft's file and return any error from closing it.
 func TestDraftClosesItsFile(t *testing.T) {
 	for _, end := range []func(*storage.Draft) error{(*storage.Draft).Finish, (*storage.Draft).Close} {
 		d := openSpied(t, st.NewDisk(t))

@@ -18,20 +18,20 @@ import (
 	"gojn/storage/vfs"
 )
 
-// evictions are what becomes of pages that a failed sync has lost.
+// evictions lists what the page cache may do with the pages that a failed sync did not write.
 var evictions = map[string]func() bool{
 	"kept in memory": nil,
 	"evicted":        func() bool { return true },
-	"some evicted":   everySecond(),
+	"some evicted":   everyOtherCall(),
 }
 
-func everySecond() func() bool {
+func everyOtherCall() func() bool {
 	n := 0
 	return func() bool { n++; return n%2 == 0 }
 }
 
-// endOnDisk is where a segment in progress at 10 would end after a power cut.
-func endOnDisk(t *testing.T, mem *vfs.Mem) editlog.Scan {
+// scanAfterPowerCut scans what a power cut would leave of the in-progress segment that starts at txid 10.
+func scanAfterPowerCut(t *testing.T, mem *vfs.Mem) editlog.Scan {
 	t.Helper()
 	data := []byte(st.ReadFrom(t, mem.CrashClone(nil), st.RootDir+"/"+st.InProgress(10)))
 	scan, err := editlog.ScanSegment(bytes.NewReader(data), int64(len(data)))
@@ -39,8 +39,8 @@ func endOnDisk(t *testing.T, mem *vfs.Mem) editlog.Scan {
 	return scan
 }
 
-// TestScanMakesDurable: after a failed sync, also of an earlier process, whatever Scan returns of the segment is on the disk, and readers
-// get that and no more.
+// TestScanMakesDurable: after a failed sync, even in an earlier process, every transaction that Scan reports is durable, and readers see
+// exactly those transactions.
 func TestScanMakesDurable(t *testing.T) {
 	for name, evict := range evictions {
 		for _, restart := range []bool{false, true} {
@@ -63,7 +63,7 @@ func TestScanMakesDurable(t *testing.T) {
 				if scan.End < 10 || !d.Verified(s) {
 					t.Errorf("the scan ends at %d, sound %t", scan.End, d.Verified(s))
 				}
-				if left := endOnDisk(t, mem); left.End != scan.End {
+				if left := scanAfterPowerCut(t, mem); left.End != scan.End {
 					t.Errorf("scanned up to %d, a power cut leaves %d", scan.End, left.End)
 				}
 				r, err := d.OpenSegment(s)
@@ -109,8 +109,8 @@ func TestUnsyncedSegmentIsWrittenFirst(t *testing.T) {
 	}
 }
 
-// TestScanFails: a Scan whose operation failed returns an error or what is on the disk, keeps what was synced before, and succeeds
-// the next time, also on a full disk, where the segment is written in place.
+// TestScanFails: if a file operation fails, Scan either returns an error or reports only durable transactions. Previously synced edits
+// survive and a retry succeeds, even on a full disk, where the segment is rewritten in place.
 func TestScanFails(t *testing.T) {
 	for name, evict := range evictions {
 		for _, full := range []bool{false, true} {
@@ -122,12 +122,12 @@ func TestScanFails(t *testing.T) {
 	}
 }
 
-// scanFailsAt reports whether there is an n-th operation.
+// scanFailsAt fails the n-th file operation of a Scan and checks the outcome. It returns false if the Scan has fewer than n operations.
 func scanFailsAt(t *testing.T, evict func() bool, full bool, n int) bool {
 	t.Helper()
 	mem, d, _ := st.LostSyncDir(t, evict)
 	st.Must(t, d.Close())
-	count, hit := n, false // from when it is 0 again
+	count, hit := n, false // Nothing fails until count is reset to 0.
 	d = st.MustOpen(t, vfs.Inject(mem, func(vfs.Op) error {
 		if count++; count != n {
 			return nil
@@ -153,20 +153,20 @@ func scanFailsAt(t *testing.T, evict func() bool, full bool, n int) bool {
 	if (err == nil) != d.Verified(s) || err != nil && !errors.Is(err, storage.ErrUnverified) {
 		t.Errorf("operation %d: sound %t after %v", n, d.Verified(s), err)
 	}
-	if left := endOnDisk(t, mem); left.End < 10 || err == nil && left.End != scan.End {
+	if left := scanAfterPowerCut(t, mem); left.End < 10 || err == nil && left.End != scan.End {
 		t.Errorf("operation %d: scanned up to %d, %v; a power cut leaves %d", n, scan.End, err, left.End)
 	}
 	count = n // none fails from now on
 	again, err := d.Scan(s)
 	st.Must(t, err)
-	if left := endOnDisk(t, mem); again.End < 10 || left.End != again.End {
+	if left := scanAfterPowerCut(t, mem); again.End < 10 || left.End != again.End {
 		t.Errorf("operation %d: the second try scans up to %d, a power cut leaves %d", n, again.End, left.End)
 	}
 	return true
 }
 
-// TestFoundDownloadIsDurable: the download of an accept that another process left takes the segment's place only if it is whole on the
-// disk, not in the page cache alone.
+// TestFoundDownloadIsDurable: a recovery download left by another process replaces the segment only if it is complete on disk, not just in
+// the page cache.
 func TestFoundDownloadIsDurable(t *testing.T) {
 	for name, evict := range evictions {
 		t.Run(name, func(t *testing.T) {
@@ -198,9 +198,9 @@ func TestFoundDownloadIsDurable(t *testing.T) {
 	}
 }
 
-// TestNewFileIsHidden: a reader that looked a segment up before it was started again gets nothing of the new file before that is
-// published.
-func TestNewFileIsHidden(t *testing.T) {
+// TestRestartedSegmentIsHiddenUntilPublished: if a segment is started again after a reader looked it up, the reader sees none of the new
+// edits until the writer calls Publish.
+func TestRestartedSegmentIsHiddenUntilPublished(t *testing.T) {
 	mem := st.Formatted(t).DurableCopy()
 	var d *storage.Dir
 	var old storage.Segment
@@ -248,9 +248,9 @@ func TestNewFileIsHidden(t *testing.T) {
 	}
 }
 
-// TestFileIsReadOnce: after a start the last segment is read once, until its file is changed or replaced. It needs a file system with
-// times of changes.
-func TestFileIsReadOnce(t *testing.T) {
+// TestLatestSegmentIsReadOnce: after startup, the latest segment is read only once unless its file is modified or replaced. The test uses
+// the real file system because it needs modification times.
+func TestLatestSegmentIsReadOnce(t *testing.T) {
 	for name, change := range map[string]func(t *testing.T, file string, info os.FileInfo){
 		"written to": func(t *testing.T, file string, info os.FileInfo) {
 			st.Must(t, os.WriteFile(file, []byte(st.SegmentFile(7, 8)+"\xff"), 0o644))
@@ -311,7 +311,8 @@ func TestFileIsReadOnce(t *testing.T) {
 	}
 }
 
-// TestCopyLeavesRoom: a segment of another process is copied if that leaves a twentieth of the disk, and else written over itself.
+// TestCopyLeavesRoom: Scan makes another process's segment durable by copying it if that leaves 5% of the disk free, and otherwise by
+// rewriting it in place.
 func TestCopyLeavesRoom(t *testing.T) {
 	const total = 20 << 20
 	enough := total/20 + uint64(len(st.SegmentFile(7, 9)))
@@ -335,7 +336,8 @@ func TestLongSegmentIsCopiedWhole(t *testing.T) {
 	}
 }
 
-// TestOnlyTheLastFinalizedIsRemembered: what is known of finalized files does not grow with each roll.
+// TestOnlyTheLastFinalizedIsRemembered: only the last finalized segment stays marked as verified, so memory use does not grow with each
+// roll.
 func TestOnlyTheLastFinalizedIsRemembered(t *testing.T) {
 	d := st.MustOpen(t, st.Formatted(t).DurableCopy())
 	segs := d.Segments()
@@ -348,8 +350,8 @@ func TestOnlyTheLastFinalizedIsRemembered(t *testing.T) {
 	}
 }
 
-// TestVerifiedEnds: a segment is no longer verified once another file may have its name.
-func TestVerifiedEnds(t *testing.T) {
+// TestReplacedSegmentIsNoLongerVerified: a segment stops being verified as soon as its file may have been replaced.
+func TestReplacedSegmentIsNoLongerVerified(t *testing.T) {
 	s := st.OpenSegment
 	for name, replace := range map[string]func(*spiedDir){
 		"a format":           func(d *spiedDir) { st.Must(t, d.Format(st.FixtureInfo, true)) },
@@ -381,7 +383,7 @@ func TestVerifiedEnds(t *testing.T) {
 	}
 }
 
-// TestVerifiedSegmentCannotBeRead: an error of a segment's open file makes it unverified. A failure to open the file does not.
+// TestVerifiedSegmentCannotBeRead: an I/O error on a segment's open file makes the segment unverified. A failure to open the file does not.
 func TestVerifiedSegmentCannotBeRead(t *testing.T) {
 	for _, kind := range []string{"open", "fstat", "readat", "close"} {
 		d := openSpied(t, st.Formatted(t))

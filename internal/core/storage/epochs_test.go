@@ -31,9 +31,9 @@ func TestUnreadableRecordStopsOnlyItsRecovery(t *testing.T) {
 	}
 }
 
-// TestOpenCopiesEpochsThatJavaDidNotComeTo: a start completes the copy of the epochs that Journal.doUpgrade makes last, so that
-// a crash of a Java node loses no promise.
-func TestOpenCopiesEpochsThatJavaDidNotComeTo(t *testing.T) {
+// TestOpenCopiesEpochsAfterInterruptedJavaUpgrade: Java's Journal.doUpgrade copies the epochs last. If it crashed before finishing, Open
+// copies them, so that no promise is lost.
+func TestOpenCopiesEpochsAfterInterruptedJavaUpgrade(t *testing.T) {
 	hint := func(n int64) string { return string(binary.BigEndian.AppendUint64(nil, uint64(n))) }
 	for _, before := range []string{"previous", "previous.tmp"} {
 		tests := []struct {
@@ -80,8 +80,8 @@ func TestOpenCopiesEpochsThatJavaDidNotComeTo(t *testing.T) {
 	}
 }
 
-// TestPromiseAfterFailedSync: a promise whose sync failed is durable when it is acknowledged later, also after an abandoned upgrade or a
-// failed rollback.
+// TestPromiseAfterFailedSync: if the sync of a promised epoch fails, a successful retry makes the epoch durable, even after an abandoned
+// upgrade or a failed rollback.
 func TestPromiseAfterFailedSync(t *testing.T) {
 	upgrade := func(d *storage.Dir) error { return errors.Join(d.PreUpgrade(), d.Upgrade(st.UpgradedInfo)) }
 	for _, c := range []struct {
@@ -120,7 +120,7 @@ func TestPromiseAfterFailedSync(t *testing.T) {
 	}
 }
 
-// epochsAfterOpen is what a start makes of the three small files.
+// epochsAfterOpen opens the journal and returns its promised epoch, writer epoch, committed txid and voting state as text, or "fails".
 func epochsAfterOpen(fsys vfs.FS) string {
 	d, err := storage.Open(st.Options(fsys))
 	if err != nil {
@@ -136,8 +136,8 @@ func epochsAfterOpen(fsys vfs.FS) string {
 	return fmt.Sprintf("%d %d %d, votes: %t", promised, writer, committed, !d.Vote().Withheld)
 }
 
-// TestOnlyMissingEpochsAreCopied: the start after an upgrade takes from previous/ only the files that are missing, never a promise that is
-// not there, and does not depend on previous/ otherwise.
+// TestOnlyMissingEpochsAreCopied: after an upgrade, Open copies from previous/ only the epoch and committed-txid files that current/ lacks.
+// It never invents a promised epoch, and does not otherwise depend on previous/.
 func TestOnlyMissingEpochsAreCopied(t *testing.T) {
 	const promise, writer, committed = "/last-promised-epoch", "/last-writer-epoch", "/committed-txid"
 	for name, c := range map[string]struct {
@@ -180,8 +180,8 @@ func TestOnlyMissingEpochsAreCopied(t *testing.T) {
 	}
 }
 
-// TestUnreadableEpochsAreNotGuessed: no promise is reported that cannot be compared with the other epochs, and no rollback drops a
-// promise that cannot be read.
+// TestUnreadableEpochsAreNotGuessed: PromisedEpoch fails if it cannot read the writer epoch or list the recovery records for comparison,
+// and a rollback fails if it cannot read the promised epoch.
 func TestUnreadableEpochsAreNotGuessed(t *testing.T) {
 	d := openSpied(t, st.Formatted(t).CopyDir("current", "previous"))
 	d.fail("readat", "current/last-writer-epoch")
@@ -192,7 +192,7 @@ func TestUnreadableEpochsAreNotGuessed(t *testing.T) {
 	d.wantEIO(st.Rollback(d.Dir))
 }
 
-// TestCopyOfEpochsFails: a start that cannot copy the epochs of an interrupted upgrade fails, and the next start copies them.
+// TestCopyOfEpochsFails: Open fails if it cannot copy the epochs of an interrupted upgrade, and the next Open copies them.
 func TestCopyOfEpochsFails(t *testing.T) {
 	disk := st.Formatted(t).CopyDir("current", "previous")
 	failEachOp(t, func() *spiedDir {
@@ -219,7 +219,8 @@ func TestCopyOfEpochsFails(t *testing.T) {
 	})
 }
 
-// TestNoVoteWithAnUnreadPromise: a promise that is put into a wiped journal gives no vote while the node still goes by its own promise.
+// TestNoVoteWithAnUnreadPromise: copying last-promised-epoch into a wiped journal does not restore the vote while the node is still using
+// its cached epoch.
 func TestNoVoteWithAnUnreadPromise(t *testing.T) {
 	d := openSpied(t, st.Formatted(t))
 	st.Wiped(t, d.disk.Mem, d.Dir)
@@ -229,7 +230,7 @@ func TestNoVoteWithAnUnreadPromise(t *testing.T) {
 	st.WantVote(t, "beside the file", d.Dir, storage.Vote{Withheld: true})
 }
 
-// TestWriteBack: an epoch that the node has read is written back over a lower epoch, and never over a higher epoch.
+// TestWriteBack: WriteBack restores the cached epoch if the file contains a lower one, but never overwrites a higher one.
 func TestWriteBack(t *testing.T) {
 	for name, own := range map[string]string{storage.PromisedName: "5\n", storage.WriterName: "4\n"} {
 		d := openSpied(t, st.Formatted(t))

@@ -7,5 +7,5 @@ var (
 
 func (w *SegmentWriter) SetSpare(spare func() bool) { w.spare = spare }
 
-// AccessOf returns what an extension gets of d.
+// AccessOf returns the Access through which an extension uses d.
 func AccessOf(d *Dir) Access { return Access{&d.View, d} }

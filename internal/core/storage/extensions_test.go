@@ -7,7 +7,7 @@ import (
 	st "gojn/internal/core/storage/storagetest"
 )
 
-// TestExtensionsRefuse: an extension's error stops a writer's epoch or a format before the journal changes.
+// TestExtensionsRefuse: an error from an extension stops SetWriterEpoch or Format before the journal changes.
 func TestExtensionsRefuse(t *testing.T) {
 	d := openSpied(t, st.Formatted(t))
 	d.added.keepErr, d.added.putIn.writerErr = syscall.EIO, syscall.EIO

@@ -81,8 +81,8 @@ func TestFormat(t *testing.T) {
 	})
 }
 
-// TestOpenCompletesAFormat: a start completes a format that ended between its two renames; in other cases formatted.tmp/ is
-// deleted and Java's rules apply.
+// TestOpenCompletesAFormat: Open completes a format that was interrupted between its two renames. In other cases, Java's rules apply, and a
+// successful Open deletes formatted.tmp/.
 func TestOpenCompletesAFormat(t *testing.T) {
 	other := storage.StorageInfo{LayoutVersion: -63, NamespaceID: 42, ClusterID: "c", CTime: 0}
 	fresh := st.NewDisk(t)
@@ -102,7 +102,7 @@ func TestOpenCompletesAFormat(t *testing.T) {
 	tests := []struct {
 		name  string
 		disk  func(d *st.Disk)
-		words string // of the refusal
+		words string // the expected error message, or "" if Open succeeds
 		state storage.State
 		info  storage.StorageInfo
 	}{
@@ -161,9 +161,9 @@ func TestOpenCompletesAFormat(t *testing.T) {
 	}
 }
 
-// TestOldFormatBesideAnUndoneUpgrade: an old formatted.tmp/ is not taken for the new state while an upgrade or rollback is
-// undone.
-func TestOldFormatBesideAnUndoneUpgrade(t *testing.T) {
+// TestUndoingUpgradeIgnoresLeftoverFormat: when Open undoes an upgrade or rollback, it does not mistake a leftover formatted.tmp/ for the
+// new journal.
+func TestUndoingUpgradeIgnoresLeftoverFormat(t *testing.T) {
 	for old, beside := range map[string]string{"previous.tmp": "current.tmp", "removed.tmp": "previous"} {
 		mem := st.NewDisk(t).RecoveredFixture("3.4.2").DurableCopy()
 		want := st.SegmentNames(st.MustOpen(t, st.DurableCopy(mem)))
@@ -180,8 +180,8 @@ func TestOldFormatBesideAnUndoneUpgrade(t *testing.T) {
 	}
 }
 
-// TestFormatLikePeerCut: a power cut in a format after a peer leaves a journal that is not formatted, or does not vote.
-func TestFormatLikePeerCut(t *testing.T) {
+// TestPowerCutDuringFormatLikePeer: a power cut during FormatLikePeer leaves a journal that is either unformatted or does not vote.
+func TestPowerCutDuringFormatLikePeer(t *testing.T) {
 	mem := st.NewDisk(t).DurableCopy()
 	var cuts []*vfs.Mem
 	d := st.MustOpen(t, vfs.Inject(mem, func(vfs.Op) error {
@@ -203,8 +203,8 @@ func TestFormatLikePeerCut(t *testing.T) {
 	}
 }
 
-// TestFormatLikePeerOfAnotherNode: a directory with edits, or with the state before an upgrade, is not formatted after a peer.
-func TestFormatLikePeerOfAnotherNode(t *testing.T) {
+// TestFormatLikePeerRejectsUsedDirectory: FormatLikePeer rejects a directory that contains edits or is in the middle of an upgrade.
+func TestFormatLikePeerRejectsUsedDirectory(t *testing.T) {
 	d := st.MustOpen(t, st.Formatted(t).DurableCopy())
 	if err := d.FormatLikePeer(st.FixtureInfo); err == nil {
 		t.Error("a directory with edits was formatted after a peer")
@@ -235,8 +235,8 @@ func TestFormatUndoesAPreUpgrade(t *testing.T) {
 	st.WantRootEntries(t, d.disk.Mem, "current", "in_use.lock")
 }
 
-// TestOnlyANewNodeFormatsItself: a node with the directories of an upgrade is not formatted like another node. When a new node is, the
-// log gives that as the reason.
+// TestOnlyANewNodeFormatsItself: FormatLikePeer rejects a node that has previous/ or previous.tmp/. When it formats a new node, the logged
+// reason says that the format follows another node.
 func TestOnlyANewNodeFormatsItself(t *testing.T) {
 	var log []storage.Alteration
 	d := openSpied(t, st.NewDisk(t), func(o *storage.Options) { o.Altered = func(a storage.Alteration) { log = append(log, a) } })

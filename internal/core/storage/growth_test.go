@@ -8,11 +8,11 @@ import (
 	st "gojn/internal/core/storage/storagetest"
 )
 
-// TestNodesGrowApart: nodes that get the same batches never grow their files for the same one, from the first step on. A segment begins
-// with 1 MiB, and the step follows the size of the batches, up to 1 MiB.
-func TestNodesGrowApart(t *testing.T) {
+// TestNodesPreallocateAtDifferentBatches: nodes that receive the same batches never extend their files for the same batch. A segment starts
+// at 1 MiB, and the step by which it grows increases with the batch size, up to 1 MiB.
+func TestNodesPreallocateAtDifferentBatches(t *testing.T) {
 	for _, c := range []struct{ batch, step int64 }{{4 << 10, 256 << 10}, {20_000, 512 << 10}, {64 << 10, 1 << 20}, {200_000, 1 << 20}} {
-		var all []int64 // the batches for which a node has grown
+		var all []int64 // the indexes of the batches that made any node extend its file
 		for _, ahead := range []float64{0, 1.0 / 3, 2.0 / 3} {
 			g, batch := st.StartGrowing(t, storage.Open, ahead, st.AmpleSpace), make([]byte, c.batch)
 			size, step := g.Size(), int64(0)
@@ -38,7 +38,8 @@ func TestNodesGrowApart(t *testing.T) {
 	}
 }
 
-// TestLargeBatchesDoNotGrowAhead: under batches that saturate a disk the file gets no padding that the next batch writes again.
+// TestLargeBatchesDoNotGrowAhead: when batches are large enough to saturate a disk, the file is not extended early with padding that the
+// next batch would overwrite.
 func TestLargeBatchesDoNotGrowAhead(t *testing.T) {
 	g, batch := st.StartGrowing(t, storage.Open, 2.0/3, st.AmpleSpace), make([]byte, 512<<10)
 	for i := range 24 {
@@ -49,9 +50,9 @@ func TestLargeBatchesDoNotGrowAhead(t *testing.T) {
 	}
 }
 
-// TestGrowthAtItsLimits: a step that holds sixteen batches is long enough, a fraction outside [0, 1) counts as 0, and a segment that began
-// on a full disk grows by the shortest step.
-func TestGrowthAtItsLimits(t *testing.T) {
+// TestPreallocationEdgeCases: the step stops doubling once it holds 16 batches, a GrowAhead fraction outside [0, 1) is treated as 0, and a
+// segment that was started on a full disk grows by the smallest step.
+func TestPreallocationEdgeCases(t *testing.T) {
 	steady := append([]int{128 << 10}, slices.Repeat([]int{16 << 10}, 56)...) // The average is 16 KiB from the first batch on.
 	for name, c := range map[string]struct {
 		ahead      float64

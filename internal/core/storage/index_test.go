@@ -23,7 +23,7 @@ func TestSegmentsAreSnapshots(t *testing.T) {
 	var taken []snapshot
 	take := func() { taken = append(taken, snapshot{d.Segments(), slices.Clone(d.Segments())}) }
 	take()
-	st.Write(t, d, 2, 2) // not at the end
+	st.Write(t, d, 2, 2) // This inserts a segment in the middle of the list.
 	take()
 	s, _, err := d.Find(2)
 	st.Must(t, err)
@@ -57,7 +57,7 @@ func TestSegmentsAreSnapshots(t *testing.T) {
 	}
 }
 
-// TestIndexIsNotListedAgain: a change of one segment does not read the directory.
+// TestIndexIsNotListedAgain: changing a single segment updates the index without listing the directory.
 func TestIndexIsNotListedAgain(t *testing.T) {
 	lists := 0
 	d := st.MustOpen(t, vfs.Inject(st.Formatted(t).DurableCopy(), func(op vfs.Op) error {
@@ -113,10 +113,10 @@ func TestOpenSegmentFollowsARename(t *testing.T) {
 	}
 }
 
-// TestReadersBesideAWriter: readers open the last segment while a writer rolls.
-func TestReadersBesideAWriter(t *testing.T) {
+// TestConcurrentReadersAndWriter: readers open the last segment while a writer rolls.
+func TestConcurrentReadersAndWriter(t *testing.T) {
 	d := st.MustOpen(t, st.Formatted(t).DurableCopy())
-	if _, _, _, err := d.LatestSegment(); err != nil { // one in progress is for readers once it was read from the medium
+	if _, _, _, err := d.LatestSegment(); err != nil { // Readers can open an in-progress segment only after it is verified.
 		t.Fatal(err)
 	}
 	done := make(chan struct{})
@@ -151,7 +151,7 @@ func TestReadersBesideAWriter(t *testing.T) {
 	readers.Wait()
 }
 
-// manySegments is a journal of 50,000 finalized segments, as frequent rolls leave it, in memory.
+// manySegments returns an in-memory journal with 50,000 finalized segments, such as frequent rolls produce.
 func manySegments(b *testing.B) *vfs.Mem {
 	disk := st.Formatted(b)
 	for first := storage.TxID(10); first <= 500_000; first += 10 {
@@ -182,8 +182,8 @@ func BenchmarkRollAmong50000Segments(b *testing.B) {
 	}
 }
 
-// TestIndexAfterAFailedSync: the index shows a rename whose sync has failed. No other change is made until a sync has succeeded, and
-// then the sync is not repeated again.
+// TestIndexAfterAFailedSync: the index reflects a rename even if the directory sync failed. Further changes fail until a retry of the sync
+// succeeds, after which the retries stop.
 func TestIndexAfterAFailedSync(t *testing.T) {
 	d := openSpied(t, st.Formatted(t))
 	st.Must(t, errorOfPair(d.Scan(st.OpenSegment)))
@@ -201,8 +201,8 @@ func TestIndexAfterAFailedSync(t *testing.T) {
 	st.Must(t, errors.Join(d.Settle(), d.Close(), d.Settle()))
 }
 
-// TestListingAfterAFailedChange: the new index has neither removed files nor files that were put in, and the node remembers which
-// finalized segments were its own. A fetched segment whose file is gone is forgotten.
+// TestListingAfterAFailedChange: the index that is rebuilt after a failed change omits both removed and manually added files. The Dir
+// remembers the finalized segments that were removed, but forgets a fetched segment whose file is gone.
 func TestListingAfterAFailedChange(t *testing.T) {
 	d := openSpied(t, st.Formatted(t))
 	d.disk.Remove(st.Finalized(4, 6)).Remove(st.InProgress(7)).Put(st.Finalized(20, 22), "")
@@ -220,8 +220,9 @@ func TestListingAfterAFailedChange(t *testing.T) {
 	}
 }
 
-// TestIndexOutlastsAFailedListing: the index stays as it is while current/ cannot be listed, may be another journal's, or is not locked.
-func TestIndexOutlastsAFailedListing(t *testing.T) {
+// TestIndexSurvivesAFailedListing: the index stays unchanged while current/ cannot be listed, VERSION cannot be read to confirm the
+// journal's identity, or the directory is not locked.
+func TestIndexSurvivesAFailedListing(t *testing.T) {
 	for kind, name := range map[string]string{"readdir": "current", "readat": "current/VERSION"} {
 		d := openSpied(t, st.Formatted(t))
 		d.fail(kind, name)
@@ -261,8 +262,9 @@ func TestOpenSegmentRefusals(t *testing.T) {
 	}
 }
 
-// TestFailedChangeOwnsNoName: after a rename that has failed, a file with the new name is an operator's, and must be checked before it is used.
-func TestFailedChangeOwnsNoName(t *testing.T) {
+// TestFailedRenameDoesNotClaimTarget: after a failed rename, a file with the target name is treated as manually added, so it must be
+// checked before it is used.
+func TestFailedRenameDoesNotClaimTarget(t *testing.T) {
 	d := spyOnFormatted(t)
 	st.Must(t, d.scanOpenSegment())
 	d.failPrefix("rename")

@@ -52,9 +52,9 @@ func TestLockText(t *testing.T) {
 	}
 }
 
-// TestLockOfAFileThatIsGone: if a Java node removes in_use.lock between our open and our lock, the lock is taken on the new
-// file.
-func TestLockOfAFileThatIsGone(t *testing.T) {
+// TestLockFileRemovedBeforeLocking: if a Java node removes in_use.lock after gojn opens it but before gojn locks it, gojn locks the new
+// file instead.
+func TestLockFileRemovedBeforeLocking(t *testing.T) {
 	for _, replace := range []bool{false, true} {
 		mem := st.NewDisk(t).DurableCopy()
 		times := 0
@@ -77,7 +77,7 @@ func TestLockOfAFileThatIsGone(t *testing.T) {
 	}
 }
 
-// TestLockThatIsAlwaysReplaced: the attempts to take the lock end.
+// TestLockThatIsAlwaysReplaced: Open gives up after 10 attempts if in_use.lock keeps being replaced.
 func TestLockThatIsAlwaysReplaced(t *testing.T) {
 	mem := st.NewDisk(t).DurableCopy()
 	fsys := vfs.Inject(mem, func(op vfs.Op) error {
@@ -90,9 +90,9 @@ func TestLockThatIsAlwaysReplaced(t *testing.T) {
 	st.WantError(t, err, javaerr.IOException, "Cannot lock storage "+st.RootDir+". in_use.lock was replaced 10 times")
 }
 
-// lostLock is a journal with promise 5 and segment 1-5 in progress, and another node that has opened its directory after
-// in_use.lock was removed.
-func lostLock(t *testing.T) (root string, d, other *storage.Dir) {
+// openWithLostLock returns a journal d with promised epoch 5 and txids 1-5 in an in-progress segment. Its in_use.lock has been removed, and
+// other has since opened the same directory.
+func openWithLostLock(t *testing.T) (root string, d, other *storage.Dir) {
 	t.Helper()
 	root = t.TempDir() + "/ns1"
 	o := st.OsOptions(root)
@@ -108,10 +108,10 @@ func lostLock(t *testing.T) (root string, d, other *storage.Dir) {
 	return root, d, other
 }
 
-// TestLostLockIsTakenWithWhatOthersDid: after in_use.lock was removed and another node promised a higher epoch, no lower one is
-// promised, and Reopen reads what that node wrote.
-func TestLostLockIsTakenWithWhatOthersDid(t *testing.T) {
-	root, d, other := lostLock(t)
+// TestReopenAfterLostLockSeesOtherNodesChanges: if in_use.lock was removed and another node promised a higher epoch, the first node cannot
+// promise a lower one, and Reopen loads what the other node wrote.
+func TestReopenAfterLostLockSeesOtherNodesChanges(t *testing.T) {
+	root, d, other := openWithLostLock(t)
 	st.Must(t, other.SetPromisedEpoch(7))
 	st.Must(t, other.Finalize(other.Segments()[0], 5))
 	st.Must(t, other.Close())
@@ -127,9 +127,9 @@ func TestLostLockIsTakenWithWhatOthersDid(t *testing.T) {
 	}
 }
 
-// TestNothingIsChangedAfterTheLockIsLost: once the lock is lost nothing is changed in the directory of the node that has it.
+// TestNothingIsChangedAfterTheLockIsLost: a Dir that has lost its lock to another node no longer modifies the directory.
 func TestNothingIsChangedAfterTheLockIsLost(t *testing.T) {
-	root, d, other := lostLock(t)
+	root, d, other := openWithLostLock(t)
 	segment := d.Segments()[0]
 	before := st.Tree(t, vfs.OS(), root)
 	if err := d.SetPromisedEpoch(6); !errors.Is(err, storage.ErrLostLock) {
@@ -155,7 +155,7 @@ func TestNothingIsChangedAfterTheLockIsLost(t *testing.T) {
 	st.Must(t, other.Close())
 }
 
-// TestUpgradeIsNotAbandonedAfterTheLockIsLost: once the lock is lost a new promise does not undo the first half of an upgrade.
+// TestUpgradeIsNotAbandonedAfterTheLockIsLost: once the lock is lost, AbandonUpgrade fails instead of undoing PreUpgrade.
 func TestUpgradeIsNotAbandonedAfterTheLockIsLost(t *testing.T) {
 	mem := st.Formatted(t).DurableCopy()
 	d := st.MustOpen(t, mem)
@@ -170,8 +170,8 @@ func TestUpgradeIsNotAbandonedAfterTheLockIsLost(t *testing.T) {
 	}
 }
 
-// TestNothingIsChangedWithoutTheLock: a Dir whose root was missing or unusable when it was opened changes nothing. What the
-// content of the disk refuses keeps Java's messages.
+// TestNothingIsChangedWithoutTheLock: a Dir whose root was missing or unusable at Open holds no lock and changes nothing. Calls that are
+// invalid for the state on disk anyway keep Java's error messages.
 func TestNothingIsChangedWithoutTheLock(t *testing.T) {
 	calls := map[string]func(d *storage.Dir) error{
 		"PreUpgrade":       (*storage.Dir).PreUpgrade,
@@ -196,7 +196,7 @@ func TestNothingIsChangedWithoutTheLock(t *testing.T) {
 	}
 	disks := map[string]struct {
 		make  func(d *st.Disk)
-		extra []string // calls that the content of the disk refuses anyway, or that have nothing to do there
+		extra []string // calls that fail or do nothing in this state, regardless of the lock
 	}{
 		"formatted": {func(*st.Disk) {}, []string{"Upgrade", "FinalizeUpgrade", "Rollback"}},
 		"between PreUpgrade and Upgrade": {func(d *st.Disk) { d.CopyDir("current", "previous.tmp").Remove("current/VERSION") },
@@ -204,7 +204,7 @@ func TestNothingIsChangedWithoutTheLock(t *testing.T) {
 		"upgraded":       {func(d *st.Disk) { d.CopyDir("current", "previous") }, []string{"PreUpgrade", "Upgrade"}},
 		"half finalized": {func(d *st.Disk) { d.CopyDir("current", "finalized.tmp") }, []string{"Upgrade", "Rollback"}},
 	}
-	opened := map[string]struct { // what fails when it is opened
+	opened := map[string]struct { // the operation that fails during Open, and its error
 		kind string
 		err  error
 	}{"missing": {"stat", fs.ErrNotExist}, "unusable": {"access", fs.ErrPermission}}
@@ -264,9 +264,9 @@ func TestNothingIsChangedAfterClose(t *testing.T) {
 	}
 }
 
-// TestOthersDirectoryIsLeftAlone: the directory of a NameNode or a DataNode is neither locked nor changed, in whatever step of an upgrade
-// or rollback it is, and also if it appears after the journal was opened.
-func TestOthersDirectoryIsLeftAlone(t *testing.T) { st.CoreRig.CheckRejectsForeignDirs(t) }
+// TestForeignDirectoryIsLeftAlone: a NameNode's or DataNode's directory is neither locked nor changed, at any stage of an upgrade or
+// rollback, even if it appears after the journal was opened.
+func TestForeignDirectoryIsLeftAlone(t *testing.T) { st.CoreRig.CheckRejectsForeignDirs(t) }
 
 // TestLostLockIsHeldByAnother: a node that cannot take its lost lock again says why, and leaves no file open.
 func TestLostLockIsHeldByAnother(t *testing.T) {

@@ -11,14 +11,14 @@ import (
 	st "gojn/internal/core/storage/storagetest"
 )
 
-// TestDropMissing: finalized segments whose files were removed leave the index, unless the directory is another one than was opened, as
-// under a volume that was mounted over it.
+// TestDropMissing: finalized segments whose files were removed are dropped from the index, unless the directory itself was replaced, for
+// example by a volume mounted over it.
 func TestDropMissing(t *testing.T) {
 	for _, c := range []struct {
 		name  string
 		cover func(*st.Disk)
-		left  string // in the index
-		words string // of the error
+		left  string // the first txids of the segments that remain in the index
+		words string // the expected error message, or "" for success
 	}{
 		{"removed", func(d *st.Disk) { d.Remove(st.Finalized(1, 3)).Remove(st.Finalized(4, 6)) }, "[7]", ""},
 		{"another root", func(d *st.Disk) { d.Remove("").Mkdir("current") }, "[1 4 7]", "in_use.lock of " + st.RootDir},
@@ -54,8 +54,9 @@ func TestDropMissing(t *testing.T) {
 	}
 }
 
-// TestPutBack: a removed segment whose file is put back counts again from the next start on, and is not taken for one that was verified.
-func TestPutBack(t *testing.T) {
+// TestRestoredSegmentIsIndexedAfterRestart: if the file of a dropped segment is restored, the segment returns to the index at the next
+// startup, as unverified.
+func TestRestoredSegmentIsIndexedAfterRestart(t *testing.T) {
 	mem := st.Formatted(t).DurableCopy()
 	d := st.MustOpen(t, mem)
 	files := st.DiskOn(t, mem)
@@ -74,8 +75,8 @@ func TestPutBack(t *testing.T) {
 	}
 }
 
-// TestMissingSegmentsAreForgotten: a failed listing makes no segment missing. Missing segments are dropped in any order and lose their
-// verification. The node remembers having had them until a purge covers them.
+// TestMissingSegmentsAreForgotten: Missing returns an error if it cannot list the directory. DropMissing accepts segments in any order and
+// marks them as unverified. The Dir remembers the dropped segments until a purge covers them.
 func TestMissingSegmentsAreForgotten(t *testing.T) {
 	d := openSpied(t, st.Formatted(t))
 	older, newer := finalizedFrom(1, 3), finalizedFrom(4, 6)

@@ -91,7 +91,7 @@ func TestParseOtherNames(t *testing.T) {
 	}
 }
 
-// FuzzNames: a name that was parsed and formatted again means the same, and no name is of two kinds.
+// FuzzNames: parsing and formatting a file name round-trip, and no name parses as two kinds of file.
 func FuzzNames(f *testing.F) {
 	for _, name := range []string{"edits_1-3", "edits_inprogress_0000000000000000016", "edits_inprogress_16.epoch=2",
 		"edits_inprogress_16.empty", "16", "edits_1-3.trash"} {

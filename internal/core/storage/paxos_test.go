@@ -13,7 +13,7 @@ import (
 	st "gojn/internal/core/storage/storagetest"
 )
 
-// FuzzPaxosRecord: what was read and written again reads the same.
+// FuzzPaxosRecord: any recovery record that parses is unchanged after being encoded and parsed again.
 func FuzzPaxosRecord(f *testing.F) {
 	real, err := os.ReadFile(st.Testdata(f, "hadoop-3.4.2/current/paxos/16"))
 	if err != nil {
@@ -40,7 +40,7 @@ func FuzzPaxosRecord(f *testing.F) {
 	})
 }
 
-// TestPaxosErrors: a bad recovery record is refused with the class of Java's Journal.getPersistedPaxosData.
+// TestPaxosErrors: a corrupt recovery record is rejected with the same exception class as in Java's Journal.getPersistedPaxosData.
 func TestPaxosErrors(t *testing.T) {
 	good, err := storage.AppendPaxos(nil, storage.PaxosRecord{Start: 16, End: 19, AcceptedIn: 2})
 	if err != nil {
@@ -122,7 +122,7 @@ func TestReturnedRecordIsDurable(t *testing.T) {
 	}
 }
 
-// TestRecordInNewPaxosDir: if the sync of a new paxos/ failed, the next record syncs it first.
+// TestRecordInNewPaxosDir: if the sync after creating paxos/ fails, the next SetPaxos retries it, so that the record survives a power cut.
 func TestRecordInNewPaxosDir(t *testing.T) {
 	mem := st.Formatted(t).Remove("current/paxos").DurableCopy()
 	fsys, failing := st.FailingAt(mem, "syncdir", "current")
@@ -138,8 +138,9 @@ func TestRecordInNewPaxosDir(t *testing.T) {
 	}
 }
 
-// TestPaxosCutShort: a record that ends in its length, or one byte before the end of its message, has Java's words for that.
-func TestPaxosCutShort(t *testing.T) {
+// TestTruncatedPaxosRecord: a record that is truncated inside its length prefix, or one byte before the end of its message, fails with
+// Java's error message.
+func TestTruncatedPaxosRecord(t *testing.T) {
 	whole, err := storage.AppendPaxos(nil, st.AcceptedRecord)
 	st.Must(t, err)
 	for _, data := range [][]byte{{0x80}, whole[:whole[0]]} {
@@ -148,7 +149,7 @@ func TestPaxosCutShort(t *testing.T) {
 	}
 }
 
-// TestListRecords: only a file with the very name of a record is one.
+// TestListRecords: ListRecords ignores directories and any file whose name is not exactly a txid without leading zeros.
 func TestListRecords(t *testing.T) {
 	mem := st.Formatted(t).Put("current/paxos/7", "").Put("current/paxos/08", "").Put("current/paxos/9.tmp", "").Mkdir("current/paxos/10").DurableCopy()
 	if got, err := storage.ViewOf(mem, st.RootDir).ListRecords(); err != nil || !slices.Equal(got, []storage.TxID{7}) {
@@ -156,7 +157,8 @@ func TestListRecords(t *testing.T) {
 	}
 }
 
-// TestReadAccepted: a record counts for other nodes only when its download has taken the segment's place.
+// TestReadAccepted: ReadAccepted, which serves other nodes, returns a recovery record only after the accepted download has replaced the
+// segment.
 func TestReadAccepted(t *testing.T) {
 	record := storage.PaxosRecord{Start: 16, End: 19, AcceptedIn: 2}
 	data, err := storage.AppendPaxos(nil, record)
@@ -172,8 +174,8 @@ func TestReadAccepted(t *testing.T) {
 	}
 }
 
-// TestRecordsOnAFailingDisk: a disk's error does not pass for a missing, damaged or removed recovery record. A paxos/ that is gone needs
-// no sync.
+// TestRecordsOnAFailingDisk: a disk error is not mistaken for a missing, corrupt or deleted recovery record. A failed sync of paxos/ no
+// longer matters once that directory is gone.
 func TestRecordsOnAFailingDisk(t *testing.T) {
 	d := openSpied(t, st.Formatted(t))
 	st.Must(t, d.SetPaxos(st.AcceptedRecord))

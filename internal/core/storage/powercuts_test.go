@@ -6,10 +6,10 @@ import (
 	st "gojn/internal/core/storage/storagetest"
 )
 
-// TestPowerCuts: a power cut before any operation of a change leaves the old state or the new one, and once the call has
-// returned the new one.
+// TestPowerCuts: a power cut at any point during a change leaves either the old or the new state. After the call returns, it always leaves
+// the new state.
 func TestPowerCuts(t *testing.T) { st.CoreRig.PowerCuts(t, st.CoreRig.Scenarios()) }
 
-// TestFailingOperations: after a change that failed at any operation the Dir has what the disk has, the old or the new state, and a
-// repeated call completes it.
+// TestFailingOperations: whichever file operation of a change fails, the Dir matches the disk, which is in either the old or the new state,
+// and a retry completes the change.
 func TestFailingOperations(t *testing.T) { st.CoreRig.FailingOperations(t, st.CoreRig.Scenarios()) }

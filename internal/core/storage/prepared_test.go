@@ -12,7 +12,7 @@ import (
 	"gojn/storage/vfs"
 )
 
-// TestPreparedFilesNeedTheLock: a directory that is closed may be another process's, so nothing is prepared or removed in it.
+// TestPreparedFilesNeedTheLock: a closed Dir neither prepares nor removes files, because another process may have locked the directory.
 func TestPreparedFilesNeedTheLock(t *testing.T) {
 	mem := st.Formatted(t).DurableCopy()
 	d := st.MustOpen(t, mem)
@@ -69,7 +69,8 @@ func TestPreparingAgain(t *testing.T) {
 	st.WantRootEntries(t, d.disk.Mem, "current", "in_use.lock")
 }
 
-// TestPreparedFilesInherit: a prepared file is created in current/ only if it inherits something there, and again if that has changed.
+// TestPreparedFilesInherit: a prepared file is created in current/ and then moved only if it would inherit different attributes there, such
+// as a setgid group. The file is recreated when those attributes change.
 func TestPreparedFilesInherit(t *testing.T) {
 	root := t.TempDir() + "/ns1"
 	inCurrent, prepared := root+"/current/gojn.next.epoch", root+"/gojn.next/epoch"

@@ -14,8 +14,8 @@ import (
 	"gojn/storage/vfs"
 )
 
-// purgeable is a current/ with one of everything that FileJournalManager.purgeLogsOlderThan decides about. Finalized: 1-3,
-// 4-6, 7-9; segment 10 is in progress. 40 is the last one, which Java renames and we keep.
+// purgeable returns a disk with every kind of file that FileJournalManager.purgeLogsOlderThan handles. Segments 1-3, 4-6 and 7-9 are
+// finalized, and 2, 10, 30 and 40 are in progress. Java renames the last of these to .stale, but gojn keeps it.
 func purgeable(t *testing.T) *st.Disk {
 	d := st.Formatted(t).Remove(st.InProgress(7)).Put(st.Finalized(7, 9), st.SegmentFile(7, 9)).Put(st.InProgress(10), st.SegmentFile(10, 10))
 	for _, first := range []storage.TxID{2, 5, 20} {
@@ -85,7 +85,7 @@ func TestPurgeRules(t *testing.T) {
 					t.Errorf("%s is still there", name)
 				}
 			}
-			// The index says what a fresh listing says, and all of it is durable.
+			// The index matches a fresh listing of the directory after a power cut.
 			if again := st.MustOpen(t, mem.CrashClone(nil)); !slices.Equal(st.SegmentNames(d), st.SegmentNames(again)) {
 				t.Errorf("index %v, disk %v", st.SegmentNames(d), st.SegmentNames(again))
 			}
@@ -93,8 +93,8 @@ func TestPurgeRules(t *testing.T) {
 	}
 }
 
-// TestPurgeGoesOnAfterAFailure: a purge reports what it cannot remove and goes on, as in Java.
-func TestPurgeGoesOnAfterAFailure(t *testing.T) {
+// TestPurgeContinuesAfterAFailure: a purge reports the files that it cannot remove and continues, as in Java.
+func TestPurgeContinuesAfterAFailure(t *testing.T) {
 	mem := purgeable(t).DurableCopy()
 	bad := []string{storage.FinalizedName(4, 6), storage.InProgressName(30), "4"}
 	armed := false
@@ -136,7 +136,7 @@ func TestWhilePurgedFilesAreRemoved(t *testing.T) {
 		{"nothing", func(*testing.T, *storage.Dir, *st.Disk) {}, seven},
 		{"the directory is listed", func(t *testing.T, d *storage.Dir, disk *st.Disk) {
 			disk.Mkdir("current/" + storage.InProgressName(7) + storage.SuffixTrash + "/x")
-			if d.SetAside(d.Segments()[0], storage.SuffixTrash) == nil { // after an error
+			if d.SetAside(d.Segments()[0], storage.SuffixTrash) == nil { // A failed change makes the Dir list current/ again.
 				t.Error("the rename did not fail")
 			}
 		}, seven},
@@ -181,7 +181,7 @@ func TestWhilePurgedFilesAreRemoved(t *testing.T) {
 		{"an upgrade", func(t *testing.T, d *storage.Dir, _ *st.Disk) {
 			st.Must(t, d.PreUpgrade())
 			st.Must(t, d.Upgrade(st.UpgradedInfo))
-		}, []string{storage.FinalizedName(1, 3), storage.FinalizedName(4, 6), storage.InProgressName(7)}}, // cut short
+		}, []string{storage.FinalizedName(1, 3), storage.FinalizedName(4, 6), storage.InProgressName(7)}}, // The purge was stopped.
 		{"an upgrade that is abandoned", func(t *testing.T, d *storage.Dir, _ *st.Disk) {
 			st.Must(t, d.PreUpgrade())
 			_, err := d.AbandonUpgrade()
@@ -197,7 +197,7 @@ func TestWhilePurgedFilesAreRemoved(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			restarted := c.want
-			if c.name == "a copy is accepted, and not yet in its place" { // the start has done that
+			if c.name == "a copy is accepted, and not yet in its place" { // Open completes the accepted recovery.
 				restarted = append(seven, storage.InProgressName(2))
 			}
 			st.CoreRig.WhilePurging(t, c.do, c.want, restarted)
@@ -205,9 +205,9 @@ func TestWhilePurgedFilesAreRemoved(t *testing.T) {
 	}
 }
 
-// TestPurgeCutShort: a purge removes the oldest files first, so that what is left has no hole, and nothing after Close, when another
-// process may have the directory.
-func TestPurgeCutShort(t *testing.T) {
+// TestInterruptedPurge: a purge removes the oldest files first, so that an interruption leaves no gap. It removes nothing after Close,
+// because another process may have locked the directory.
+func TestInterruptedPurge(t *testing.T) {
 	d := st.Formatted(t)
 	for first := storage.TxID(10); first < 20; first++ {
 		d.Put(st.Finalized(first, first), st.SegmentFile(first, first))
@@ -248,8 +248,9 @@ func TestPurgeCutShort(t *testing.T) {
 	}
 }
 
-// TestPurgeAtItsBound: a purge deletes no file that begins at the txid to keep. The names of the deleted files are no longer the node's.
-func TestPurgeAtItsBound(t *testing.T) {
+// TestPurgeBoundary: a purge does not delete a segment that starts at the minimum txid to keep. The Dir no longer owns the segments that
+// were deleted.
+func TestPurgeBoundary(t *testing.T) {
 	for _, name := range []string{st.InProgress(7), st.Finalized(7, 6)} {
 		d := openSpied(t, st.Formatted(t).Remove(st.InProgress(7)).Put(name, "").Put(st.InProgress(10), ""))
 		r, err := d.Purge(7, 10)
@@ -277,14 +278,15 @@ func TestPurgeAfterOneError(t *testing.T) {
 			return c.fault
 		}
 		r, err := d.Purge(4, 7)
-		if back := d.hasAfterCut(st.Finalized(1, 3)); !errors.Is(err, c.want) || len(r.Failed) != c.failed || back {
+		if back := d.existsAfterPowerCut(st.Finalized(1, 3)); !errors.Is(err, c.want) || len(r.Failed) != c.failed || back {
 			t.Errorf("%s fails: %+v, %v; the segment comes back: %t", c.kind, r, err, back)
 		}
 	}
 }
 
-// TestPurgeOfAsideFiles: a purge keeps a download that a recovery has accepted meanwhile, goes on, and reports a file that it cannot remove.
-func TestPurgeOfAsideFiles(t *testing.T) {
+// TestPurgeOfDownloadsAndSetAsideFiles: a purge skips a download that a recovery accepted after the purge began. It continues with the
+// other files and reports any that it cannot remove.
+func TestPurgeOfDownloadsAndSetAsideFiles(t *testing.T) {
 	download, stuck := "current/"+storage.DownloadName(1, 5), st.InProgress(4)+storage.SuffixEmpty
 	d := openSpied(t, st.Formatted(t).Put(download, "").Put(stuck, ""))
 	p, err := d.BeginPurge(7, 7)
@@ -296,7 +298,8 @@ func TestPurgeOfAsideFiles(t *testing.T) {
 	}
 }
 
-// TestPurgedFileIsInTheWay: no segment is written at a txid that a purged file still has. An older file that cannot be removed is no obstacle.
+// TestPurgedFileIsInTheWay: a segment cannot be started at a txid inside a purged file that could not be removed. Such a file does not
+// block later txids.
 func TestPurgedFileIsInTheWay(t *testing.T) {
 	d := openSpied(t, st.Formatted(t))
 	st.Must(t, errors.Join(errorOfPair(d.BeginPurge(4, 7)), errorOfPair(d.BeginPurge(7, 7))))
@@ -313,8 +316,8 @@ func TestStoppedPurgeIsForgotten(t *testing.T) {
 	d.wantIndex(1, 4, 7)
 }
 
-// TestSegmentAfterAPurge: the next segment can get the space of a purge that is under way. That segment may also use the reserve if the
-// purge came between two segments, as in saveNamespace.
+// TestSegmentAfterAPurge: a new segment can finish a pending purge to free space. It may also use the reserved space if the purge arrived
+// between two segments, as it does during saveNamespace.
 func TestSegmentAfterAPurge(t *testing.T) {
 	for name, c := range map[string]struct {
 		disk   *st.Disk
@@ -328,7 +331,7 @@ func TestSegmentAfterAPurge(t *testing.T) {
 		st.Must(t, errorOfPair(d.BeginPurge(4, 7)))
 		d.added.beforeSegment = func(urgent bool, finishPurges func() error) error {
 			err := finishPurges()
-			if left := d.hasAfterCut(st.Finalized(1, 3)); urgent != c.urgent || left {
+			if left := d.existsAfterPowerCut(st.Finalized(1, 3)); urgent != c.urgent || left {
 				t.Errorf("%s: urgent: %t, the purged file is on the disk: %t", name, urgent, left)
 			}
 			return err

@@ -15,17 +15,17 @@ import (
 
 const downloadPath = st.CurrentDir + "/edits_inprogress_0000000000000000007.epoch=5"
 
-// recovery is a download for the accept of segment 7.
+// recovery is a test fixture that holds the download of segment 7 during acceptRecovery.
 type recovery struct {
 	t    *testing.T
 	mem  *vfs.Mem
 	d    *storage.Dir
 	w    *storage.Download
-	read int    // operations
+	read int    // the number of read operations
 	fail string // the kind of operation that fails
 }
 
-// newRecovery writes content in pieces, where an earlier attempt has left a longer file.
+// newRecovery creates the download and writes content to it in small chunks, over a longer file left by an earlier attempt.
 func newRecovery(t *testing.T, content string) *recovery {
 	t.Helper()
 	r := &recovery{t: t, mem: st.Formatted(t).Put("current/"+storage.DownloadName(7, 5)+".part", st.SegmentFile(7, 20)).DurableCopy()}
@@ -53,7 +53,7 @@ func (r *recovery) scan() {
 	st.Must(r.t, err)
 }
 
-// finish does all that comes before the rename.
+// finish performs every step before Promote: it scans and finishes the download and writes the recovery record.
 func (r *recovery) finish() {
 	r.scan()
 	st.Must(r.t, r.w.Finish())
@@ -61,7 +61,7 @@ func (r *recovery) finish() {
 	r.read = 0
 }
 
-// want checks the segment, now and after a power cut.
+// want checks the content of in-progress segment 7, both now and after a power cut.
 func (r *recovery) want(segment string) {
 	r.t.Helper()
 	if s, ok, err := r.d.Find(7); err != nil || !ok || s != st.OpenSegment {
@@ -87,7 +87,7 @@ func TestPromote(t *testing.T) {
 		t.Errorf("twice: %v", err)
 	}
 	st.Must(t, r.w.Abandon())
-	r.fail = "syncdir" // the record goes only after a sync of the rename
+	r.fail = "syncdir" // The record may be deleted only after the rename is synced.
 	if err := r.d.DeletePaxos(7); err == nil {
 		t.Error("the record was removed without a sync")
 	}
@@ -95,7 +95,8 @@ func TestPromote(t *testing.T) {
 	r.want(st.SegmentFile(7, 8))
 }
 
-// TestCompleteAccept: an accept whose rename failed is completed later, once, if the download is what was accepted.
+// TestCompleteAccept: if Promote fails to rename a download, CompleteAccept renames it exactly once, provided that it matches the recovery
+// record.
 func TestCompleteAccept(t *testing.T) {
 	r := newRecovery(t, st.SegmentFile(7, 8))
 	r.finish()
@@ -172,7 +173,7 @@ func TestPromoteRefusals(t *testing.T) {
 	}
 }
 
-// TestAbandon: an abandoned download is removed unless its record may count, and cannot be used any further.
+// TestAbandon: an abandoned download can no longer be used, and is removed unless a recovery record of the same epoch exists.
 func TestAbandon(t *testing.T) {
 	for name, c := range map[string]struct {
 		prepare func(r *recovery)
@@ -209,7 +210,8 @@ func TestAbandon(t *testing.T) {
 	}
 }
 
-// TestDownloadAgain: a second download leaves a finished one alone until it is finished itself, and a failed write ends it.
+// TestDownloadAgain: an unfinished second download does not affect the finished first one. After a failed write, the second download can be
+// neither written to nor finished.
 func TestDownloadAgain(t *testing.T) {
 	r := newRecovery(t, st.SegmentFile(7, 8))
 	r.finish()
@@ -242,24 +244,25 @@ func (d *spiedDir) download(r storage.PaxosRecord) *storage.Download {
 	return w
 }
 
-// TestAcceptedCopyIsSound: an accepted copy needs no rewrite. After a failed rename the segment is not trusted, as either file may have
-// its name.
-func TestAcceptedCopyIsSound(t *testing.T) {
+// TestAcceptedCopyIsVerified: an accepted download is verified without a rewrite. After a failed rename the segment is unverified, because
+// its name may refer to either the old or the new file.
+func TestAcceptedCopyIsVerified(t *testing.T) {
 	d := spyOnFormatted(t)
 	st.Must(t, d.download(st.AcceptedRecord).Promote(st.AcceptedRecord))
-	d.wantSound(st.OpenSegment, true)
+	d.wantVerified(st.OpenSegment, true)
 	w := d.download(st.AcceptedRecord)
 	d.failPrefix("rename")
 	d.wantErr(w.Promote(st.AcceptedRecord), errSpied)
-	d.wantSound(st.OpenSegment, false)
+	d.wantVerified(st.OpenSegment, false)
 	d.hook = nil
 	_, err := d.CompleteAccept(st.AcceptedRecord)
 	st.Must(t, err)
-	d.wantSound(st.OpenSegment, true)
+	d.wantVerified(st.OpenSegment, true)
 }
 
-// TestAcceptedCopyGetsNoTwin: an accepted copy is not put beside a finalized file that was just fetched, or that a purge has yet to remove.
-func TestAcceptedCopyGetsNoTwin(t *testing.T) {
+// TestAcceptedCopyCreatesNoDuplicateSegment: an accepted download never ends up alongside a finalized file with the same first txid,
+// whether that file was just fetched or is waiting to be purged.
+func TestAcceptedCopyCreatesNoDuplicateSegment(t *testing.T) {
 	d := spyOnFormatted(t)
 	w, fetched := d.download(st.AcceptedRecord), d.fetch(7, 9)
 	st.WantError(t, w.Promote(st.AcceptedRecord), javaerr.IllegalState, "Segment 7 was finalized before")
@@ -269,7 +272,7 @@ func TestAcceptedCopyGetsNoTwin(t *testing.T) {
 	d.fetch(7, 9)
 	_, err := d.CompleteAccept(st.AcceptedRecord)
 	st.Must(t, err)
-	d.wantAt(7, fetched)
+	d.wantSegmentAt(7, fetched)
 
 	_, err = d.BeginPurge(7, 7)
 	old := storage.PaxosRecord{Start: 4, End: 5, InProgress: true, AcceptedIn: 5}
@@ -279,8 +282,9 @@ func TestAcceptedCopyGetsNoTwin(t *testing.T) {
 	}
 }
 
-// TestAbandonedDownloadIsOver: an abandoned download cannot be read, even if it is empty, and leaves a later finished download alone.
-func TestAbandonedDownloadIsOver(t *testing.T) {
+// TestAbandonedDownloadStaysClosed: an abandoned download cannot be read, even if it is empty. Abandoning it again does not remove a later,
+// finished download.
+func TestAbandonedDownloadStaysClosed(t *testing.T) {
 	d := spyOnFormatted(t)
 	w, err := d.CreateDownload(7, 5)
 	st.Must(t, err)

@@ -8,8 +8,8 @@ import (
 	st "gojn/internal/core/storage/storagetest"
 )
 
-// TestRewriteReplacesALeftCopy: a copy that could not be removed earlier does not keep the next rewrite from making its own.
-func TestRewriteReplacesALeftCopy(t *testing.T) {
+// TestRewriteReplacesLeftoverCopy: a temporary copy left by an earlier rewrite does not prevent the next rewrite from creating its own.
+func TestRewriteReplacesLeftoverCopy(t *testing.T) {
 	mem := st.Formatted(t).DurableCopy()
 	d := st.MustOpen(t, mem)
 	left, err := mem.OpenFile(d.SegmentPath("gojn.renewed"), os.O_RDWR|os.O_CREATE, 0o666)
@@ -27,16 +27,17 @@ func TestRewriteReplacesALeftCopy(t *testing.T) {
 	}
 }
 
-const rewritesCopy = "current/gojn.renewed"
+const rewriteTempFile = "current/gojn.renewed"
 
-// TestRewriteReportsEachFailure: a rewrite, by a copy or in place, returns each error of the disk, and leaves no copy and no open file.
+// TestRewriteReportsEachFailure: a rewrite, whether by copying or in place, returns every disk error and leaves no temporary copy or open
+// file.
 func TestRewriteReportsEachFailure(t *testing.T) {
 	for _, free := range []int64{st.AmpleSpace, 0} {
 		spiedCall{
 			before: func(d *spiedDir) error { st.LimitFreeSpace(d.disk.Mem, free, 100); return nil },
-			run:    (*spiedDir).scanOpenSegment, harmless: "statfs .|close current/edits.*|remove " + rewritesCopy,
+			run:    (*spiedDir).scanOpenSegment, harmless: "statfs .|close current/edits.*|remove " + rewriteTempFile,
 			after: func(d *spiedDir, failed string, err error) {
-				if d.wantSound(st.OpenSegment, err == nil); d.has(rewritesCopy) {
+				if d.wantVerified(st.OpenSegment, err == nil); d.has(rewriteTempFile) {
 					t.Errorf("%s has failed, and the copy stays", failed)
 				}
 			},
@@ -52,7 +53,7 @@ func TestRewriteRunsOutOfSpace(t *testing.T) {
 	defer r.Close()
 	st.LimitFreeSpace(d.disk.Mem, 4096, 100)
 	r.Run()
-	if n := len(d.disk.Read(rewritesCopy)); n > 0 {
+	if n := len(d.disk.Read(rewriteTempFile)); n > 0 {
 		t.Errorf("the copy keeps %d bytes", n)
 	}
 	if _, err := d.EndRewrite(r); err != nil || d.disk.Read(st.InProgress(7)) != st.SegmentFile(7, 500) {
@@ -67,7 +68,7 @@ func TestRewriteKeepsADamagedFile(t *testing.T) {
 	if _, err := d.Scan(d.Segments()[1]); err != nil || d.did("rename") {
 		t.Errorf("%v, after %q", err, d.ops)
 	}
-	d.wantSound(d.Segments()[1], false)
+	d.wantVerified(d.Segments()[1], false)
 }
 
 // TestLaterRewriteStopsTheEarlier: once another rewrite has begun, a rewrite writes and installs nothing, and does not disturb the other.

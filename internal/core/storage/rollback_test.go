@@ -11,7 +11,7 @@ import (
 	"gojn/storage/vfs"
 )
 
-// TestFormatAfterAFailedRollback: a format after a failed rollback first completes or undoes that.
+// TestFormatAfterAFailedRollback: Format first completes or undoes a rollback that failed halfway.
 func TestFormatAfterAFailedRollback(t *testing.T) {
 	mem := st.NewDisk(t).RecoveredFixture("3.4.2").CopyDir("current", "previous").DurableCopy()
 	armed, broken := true, false
@@ -40,8 +40,8 @@ func TestFormatAfterAFailedRollback(t *testing.T) {
 	st.WantRootEntries(t, mem, "current", "in_use.lock", "previous")
 }
 
-// TestRollbackRepeatedAfterKill: a rollback that is repeated after a kill keeps the promise through a power cut at any
-// operation.
+// TestRollbackRepeatedAfterKill: if a rollback is retried after the process was killed, the promised epoch survives a power cut at any
+// point.
 func TestRollbackRepeatedAfterKill(t *testing.T) {
 	mem := st.Formatted(t).DurableCopy()
 	kill, killed, cut := false, false, []*vfs.Mem(nil)
@@ -82,9 +82,8 @@ func TestRollbackRepeatedAfterKill(t *testing.T) {
 	}
 }
 
-// TestRollbackQuestionsReportEachFailure: canRollBack and getJournalCTime answer nothing from a VERSION that cannot be read or has no
-// layout version.
-func TestRollbackQuestionsReportEachFailure(t *testing.T) {
+// TestRollbackQueriesReportEachFailure: canRollBack and getJournalCTime fail if VERSION cannot be read or has no layout version.
+func TestRollbackQueriesReportEachFailure(t *testing.T) {
 	spiedCall{run: func(d *spiedDir) error { _, err := d.CanRollBack(-67); return err }}.failEach(t)
 	spiedCall{run: func(d *spiedDir) error { _, err := d.ReadCTime(); return err }}.failEach(t)
 	d := spyOnFormatted(t)
@@ -93,8 +92,8 @@ func TestRollbackQuestionsReportEachFailure(t *testing.T) {
 	st.WantError(t, err, javaerr.InconsistentFSState, "Directory "+st.RootDir+" is in an inconsistent state: file VERSION has layoutVersion")
 }
 
-// TestRollbackIsDurableBeforeItDeletes: a rollback deletes the newer state only when no power cut can bring that state back. It trusts no
-// file of the older state.
+// TestRollbackIsDurableBeforeItDeletes: a rollback deletes the upgraded state only after its renames are durable. The restored segments are
+// unverified.
 func TestRollbackIsDurableBeforeItDeletes(t *testing.T) {
 	d := spyOnFormatted(t)
 	st.Must(t, errors.Join(d.upgrade(), d.scanOpenSegment()))
@@ -105,7 +104,7 @@ func TestRollbackIsDurableBeforeItDeletes(t *testing.T) {
 		return nil
 	}
 	st.Must(t, d.rollBack())
-	d.wantSound(st.OpenSegment, false)
+	d.wantVerified(st.OpenSegment, false)
 }
 
 // TestRollbackToAStateWithoutIDs: a namespace ID of 0 and an empty cluster ID in previous/ fit any journal.

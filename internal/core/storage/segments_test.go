@@ -59,8 +59,8 @@ func TestFinalizeRefusesAnExistingTarget(t *testing.T) {
 	}
 }
 
-// TestStartSegmentReplacesAShortName: a segment with a name like edits_inprogress_7, which Java takes too, is set aside when that segment
-// is started again.
+// TestStartSegmentReplacesAShortName: a segment with an unpadded name such as edits_inprogress_7, which Java also accepts, is set aside
+// when that segment is started again.
 func TestStartSegmentReplacesAShortName(t *testing.T) {
 	mem := st.Formatted(t).Rename(st.InProgress(7), "current/edits_inprogress_7").DurableCopy()
 	d := st.MustOpen(t, mem)
@@ -75,7 +75,7 @@ func TestStartSegmentReplacesAShortName(t *testing.T) {
 	}
 }
 
-// TestLatestSegmentSeesAFetchedOne: a segment that was just moved in counts for the answer to newEpoch.
+// TestLatestSegmentSeesAFetchedOne: LatestSegment, which newEpoch uses, includes a segment that was just fetched from another node.
 func TestLatestSegmentSeesAFetchedOne(t *testing.T) {
 	d := spyOnFormatted(t)
 	fetched := d.fetch(10, 12)
@@ -84,8 +84,8 @@ func TestLatestSegmentSeesAFetchedOne(t *testing.T) {
 	}
 }
 
-// TestEmptySegmentOfAWipedNode: a wiped node sets an empty segment aside only after a promise, as an operator may be copying the file in.
-// A later file of that name is not trusted.
+// TestEmptySegmentOfAWipedNode: a wiped node sets an empty segment aside only after it has promised an epoch, because until then an
+// operator may still be copying the file. A later file with the same name is unverified.
 func TestEmptySegmentOfAWipedNode(t *testing.T) {
 	d := spyOnDisk(t, diskWithoutEpochs(t).Put(st.InProgress(7), st.SegmentFile(7, 6)))
 	for _, promised := range []bool{false, true} {
@@ -94,12 +94,12 @@ func TestEmptySegmentOfAWipedNode(t *testing.T) {
 		}
 		st.Must(t, d.SetPromisedEpoch(6))
 	}
-	d.wantSound(st.OpenSegment, false)
+	d.wantVerified(st.OpenSegment, false)
 }
 
-// TestFinalizeCutsOnlyPadding: on a nearly full disk, finalizing frees whole blocks of padding, and only under the directory's lock. It
-// does not read a segment that its writer has closed.
-func TestFinalizeCutsOnlyPadding(t *testing.T) {
+// TestFinalizeTruncatesOnlyPadding: on a nearly full disk, finalizing frees whole blocks of padding, and only under the directory's lock.
+// It does not read a segment that its writer has closed.
+func TestFinalizeTruncatesOnlyPadding(t *testing.T) {
 	padded := st.SegmentFile(7, 9) + strings.Repeat("\xff", 8192)
 	for name, c := range map[string]struct {
 		content     string
@@ -127,7 +127,8 @@ func TestFinalizeCutsOnlyPadding(t *testing.T) {
 	}
 }
 
-// TestFinalizeReportsEachFailure: finalizing ignores only a failure to cut the padding off. A later file with the old name is not trusted.
+// TestFinalizeReportsEachFailure: Finalize returns every disk error except those from truncating the padding. A later file with the
+// in-progress name is unverified.
 func TestFinalizeReportsEachFailure(t *testing.T) {
 	spiedCall{
 		before:   func(d *spiedDir) error { d.added.nearlyFull = true; return d.scanOpenSegment() },
@@ -135,15 +136,15 @@ func TestFinalizeReportsEachFailure(t *testing.T) {
 		harmless: "(open|fstat|close) " + st.InProgress(7),
 		after: func(d *spiedDir, _ string, err error) {
 			if err == nil {
-				d.wantSound(st.OpenSegment, false)
+				d.wantVerified(st.OpenSegment, false)
 			}
 		},
 	}.failEach(t)
 }
 
-// TestStartSegmentMustClearItsPlace: a segment is not started while an older file of that txid cannot be removed or set aside. A prepared
-// file does not silently replace the older file.
-func TestStartSegmentMustClearItsPlace(t *testing.T) {
+// TestStartSegmentFailsIfOldFileRemains: StartSegment fails if an older file with the same first txid cannot be removed or set aside. A
+// prepared file does not silently replace the older file.
+func TestStartSegmentFailsIfOldFileRemains(t *testing.T) {
 	for op, name := range map[string]string{"remove ": st.InProgress(7), "rename ": "current/edits_inprogress_7"} {
 		d := spyOnDisk(t, st.Formatted(t).Remove(st.InProgress(7)).Put(name, st.SegmentFile(7, 7)))
 		d.PrepareSegment(-67)

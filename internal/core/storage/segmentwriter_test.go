@@ -35,8 +35,8 @@ func createSegment(t testing.TB, fsys vfs.FS, dir string, first storage.TxID, sy
 // header is what each segment begins with.
 var header = st.SegmentFile(1, 0)
 
-// TestSegmentPreallocation: a segment grows before the write by steps of 0xFF until the batch fits, as by Java's
-// EditLogFileOutputStream.preallocate, and loses the rest when it is closed.
+// TestSegmentPreallocation: before a write, the file is padded with 0xFF in steps until the batch fits, as in Java's
+// EditLogFileOutputStream.preallocate. Close truncates the unused padding.
 func TestSegmentPreallocation(t *testing.T) {
 	const mib, step = 1 << 20, 256 << 10
 	m := emptyCurrent(t)
@@ -76,7 +76,7 @@ func (r *tracer) hook(op vfs.Op) error {
 	return r.fail(op.N, op.Kind)
 }
 
-// failAt fails the n-th operation, which may write a part first.
+// failAt fails the n-th operation. If that is a write, its first torn bytes still reach the file.
 func failAt(n, torn int) func(int, string) error {
 	return func(i int, _ string) error {
 		if i == n {
@@ -206,7 +206,7 @@ func TestSegmentFailsAtEachOperation(t *testing.T) {
 					t.Errorf("a power cut leaves %d bytes without what was acknowledged", len(left))
 				}
 				if kind == "fstat" || kind == "truncate" || kind == "sync" || kind == "close" {
-					return // of Close: the file is closed already
+					return // The failure was in Close, so the file is already closed.
 				}
 				before, did := st.ReadFrom(t, m, firstSegment), len(r.ops)
 				for _, err := range []error{w.Append([]byte("more")), w.Sync(), w.Close()} {
@@ -223,7 +223,7 @@ func TestSegmentFailsAtEachOperation(t *testing.T) {
 	}
 }
 
-// TestSegmentAbort: Abort keeps the padding, ends the writer, and reports a failed sync.
+// TestSegmentAbort: Abort keeps the padding, closes the writer, and reports a failed sync.
 func TestSegmentAbort(t *testing.T) {
 	m := emptyCurrent(t)
 	w := createSegment(t, m, st.CurrentDir, 1, false)
@@ -244,10 +244,10 @@ func TestSegmentAbort(t *testing.T) {
 	}
 }
 
-// TestFailedSegmentKeepsUnsyncedBatches: a batch that cannot be written takes nothing from those acknowledged before it without a sync:
-// Abort and Close make them durable. A failed sync is never repeated, and is an error of its own.
+// TestFailedSegmentKeepsUnsyncedBatches: after a failed write, Abort and Close still sync the earlier batches that were acknowledged
+// without a sync. A failed sync is never retried and is reported as ErrSyncFailed.
 func TestFailedSegmentKeepsUnsyncedBatches(t *testing.T) {
-	const created, next = 4, 6 // operations until the segment is made, and the one after the acknowledged batch
+	const created, next = 4, 6 // Operations 1-4 create the segment, and operation 6 follows the acknowledged batch.
 	for _, end := range []string{"Abort", "Close"} {
 		for _, c := range []struct {
 			name       string
@@ -333,7 +333,7 @@ func BenchmarkSegment(b *testing.B) {
 	}
 }
 
-// TestBatchThatFillsTheFile: a file that is just full grows only if it is to stay ahead of need, and can be closed.
+// TestBatchThatFillsTheFile: a batch that exactly fills the file extends it only if GrowAhead is positive. Close succeeds either way.
 func TestBatchThatFillsTheFile(t *testing.T) {
 	const size = 300 << 10
 	for ahead, want := range map[float64]int64{0: size, 0.001: 512 << 10} {
@@ -351,7 +351,7 @@ func TestBatchThatFillsTheFile(t *testing.T) {
 	}
 }
 
-// TestSegmentWithoutRoomToGrow: a batch that needs all the padding that is wanted fails after one attempt.
+// TestSegmentWithoutRoomToGrow: on a full disk, Append fails without a retry if the batch would not fit in a smaller preallocation.
 func TestSegmentWithoutRoomToGrow(t *testing.T) {
 	full, attempts := false, 0
 	w := createSegment(t, vfs.Inject(emptyCurrent(t), func(op vfs.Op) error {
@@ -367,8 +367,8 @@ func TestSegmentWithoutRoomToGrow(t *testing.T) {
 	}
 }
 
-// TestSegmentGrowsIntoSparedSpace: on a full disk a batch is written if something can be spared for it.
-func TestSegmentGrowsIntoSparedSpace(t *testing.T) {
+// TestSegmentGrowsIntoFreedSpace: on a full disk, Append succeeds if the spare callback can free some space.
+func TestSegmentGrowsIntoFreedSpace(t *testing.T) {
 	full := false
 	w := createSegment(t, vfs.Inject(emptyCurrent(t), func(op vfs.Op) error {
 		if full && op.Kind == "writeat" {
@@ -395,18 +395,18 @@ func TestClosedSegmentWriter(t *testing.T) {
 	}
 }
 
-// TestSegmentIsUnsoundAfterAFailure: after a failed write or close, a segment must be rewritten before the node reports it.
-func TestSegmentIsUnsoundAfterAFailure(t *testing.T) {
+// TestSegmentIsUnverifiedAfterAFailure: after a failed write or close, a segment must be rewritten before the node reports it.
+func TestSegmentIsUnverifiedAfterAFailure(t *testing.T) {
 	for _, op := range []string{"writeat", "close"} {
 		d := spyOnFormatted(t)
 		w := st.StartSegment(t, d.Dir, 7)
 		d.failPrefix(op)
 		d.wantErr(errors.Join(w.Append([]byte("batch")), w.Abort()), errSpied)
-		d.wantSound(st.OpenSegment, false)
+		d.wantVerified(st.OpenSegment, false)
 	}
 }
 
-// TestSegmentStopsGrowingAhead: a segment that has found no room to grow ahead does not try that again with each batch.
+// TestSegmentStopsGrowingAhead: once extending a segment early has failed for lack of space, later batches do not retry it.
 func TestSegmentStopsGrowingAhead(t *testing.T) {
 	d := spyOnFormatted(t)
 	w := st.StartSegment(t, d.Dir, 10)
@@ -419,12 +419,13 @@ func TestSegmentStopsGrowingAhead(t *testing.T) {
 	}
 }
 
-// TestSegmentThatCannotBeOpenedGoes: a prepared file that cannot be opened under the segment's name does not stay as a segment.
-func TestSegmentThatCannotBeOpenedGoes(t *testing.T) {
+// TestUnopenablePreparedSegmentIsRemoved: if a prepared file cannot be opened after it is renamed, StartSegment fails and leaves no segment
+// behind.
+func TestUnopenablePreparedSegmentIsRemoved(t *testing.T) {
 	d := spyOnFormatted(t)
 	d.PrepareSegment(-67)
 	d.failPrefix("open " + st.InProgress(10))
 	_, err := d.StartSegment(10, -67)
 	d.wantErr(err, errSpied)
-	d.wantAt(10, storage.Segment{})
+	d.wantSegmentAt(10, storage.Segment{})
 }

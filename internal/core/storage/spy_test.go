@@ -27,7 +27,7 @@ type spiedDir struct {
 	added   spiedExtensions
 	ops     []string           // Each operation is noted here as its opText.
 	hook    func(vfs.Op) error // It runs before each file operation, unless it is nil.
-	fault   error              // The operations that the helpers fail return this error.
+	fault   error              // Injected failures return this error.
 	files   int                // This many files are open.
 }
 
@@ -36,7 +36,7 @@ var errSpied = errors.New("the spied disk fails")
 // spyOnFormatted opens a Formatted disk.
 func spyOnFormatted(t *testing.T) *spiedDir { return spyOnDisk(t, st.Formatted(t)) }
 
-// spyOnDisk opens a directory whose segments grow ahead and whose fault is errSpied. It must have closed all files when the test ends.
+// spyOnDisk is like openSpied, but extends segments early and injects errSpied. It fails the test if any file is left open at the end.
 func spyOnDisk(t *testing.T, disk *st.Disk) *spiedDir {
 	t.Helper()
 	d := openSpied(t, disk, func(o *storage.Options) { o.GrowAhead = func() float64 { return 0.5 } })
@@ -50,7 +50,7 @@ func spyOnDisk(t *testing.T, disk *st.Disk) *spiedDir {
 	return d
 }
 
-// openSpied opens a directory with the given changes to its options. Its fault is EIO.
+// openSpied opens a copy of disk with the given changes to the options. Injected failures return EIO.
 func openSpied(t *testing.T, disk *st.Disk, change ...func(*storage.Options)) *spiedDir {
 	t.Helper()
 	d := &spiedDir{t: t, disk: st.DiskOn(t, disk.DurableCopy()), fault: syscall.EIO}
@@ -106,7 +106,7 @@ func (d *spiedDir) fail(kind, name string) {
 	d.failIf(func(op vfs.Op) bool { return op.Kind == kind && op.Path == d.disk.Path(name) })
 }
 
-// failPrefix makes the operations fail whose opText begins with prefix.
+// failPrefix fails every operation whose opText begins with prefix.
 func (d *spiedDir) failPrefix(prefix string) {
 	d.failIf(func(op vfs.Op) bool { return strings.HasPrefix(opText(op), prefix) })
 }
@@ -117,7 +117,7 @@ func (d *spiedDir) did(prefix string) bool {
 
 func (d *spiedDir) has(name string) bool { return st.Exists(d.t, d.disk.Mem, d.disk.Path(name)) }
 
-func (d *spiedDir) hasAfterCut(name string) bool {
+func (d *spiedDir) existsAfterPowerCut(name string) bool {
 	return st.Exists(d.t, d.disk.Mem.CrashClone(nil), d.disk.Path(name))
 }
 
@@ -143,15 +143,15 @@ func (d *spiedDir) wantErr(err, want error) {
 	}
 }
 
-func (d *spiedDir) wantSound(s storage.Segment, want bool) {
+func (d *spiedDir) wantVerified(s storage.Segment, want bool) {
 	d.t.Helper()
 	if d.Verified(s) != want {
 		d.t.Errorf("%s is sound: %t", s.Name, !want)
 	}
 }
 
-// wantAt checks the segment that begins at first. The zero value stands for no segment.
-func (d *spiedDir) wantAt(first storage.TxID, want storage.Segment) {
+// wantSegmentAt checks the segment that begins at first. The zero value stands for no segment.
+func (d *spiedDir) wantSegmentAt(first storage.TxID, want storage.Segment) {
 	d.t.Helper()
 	if s, _, err := d.Find(first); err != nil || s != want {
 		d.t.Errorf("found %v, %v; want %v", s, err, want)
@@ -167,7 +167,8 @@ func (d *spiedDir) moveIn(first, last storage.TxID) error {
 	return d.access.MoveIn(storage.OnCall("a test"), finalizedFrom(first, last), d.draft(d.FS(), "draft", first, last))
 }
 
-// fetch moves a segment in on proof, from a draft that the hook does not see being written. The segment is not in the index yet.
+// fetch simulates fetching a finalized segment from another node. Unlike moveIn, it bypasses the hook while writing the draft. The segment
+// is not in the index yet.
 func (d *spiedDir) fetch(first, last storage.TxID) storage.Segment {
 	d.t.Helper()
 	s := finalizedFrom(first, last)
@@ -183,7 +184,7 @@ func (d *spiedDir) draft(fsys vfs.FS, name string, first, last storage.TxID) *st
 	return w
 }
 
-// failChange makes a change fail, after which current/ is listed again.
+// failChange tries to set aside a nonexistent segment. The failure makes the Dir list current/ again.
 func (d *spiedDir) failChange() {
 	if d.SetAside(finalizedFrom(99, 99), storage.SuffixStale) == nil {
 		d.t.Fatal("a segment without a file was set aside")
@@ -219,7 +220,7 @@ func failEachOp(t *testing.T, open func() *spiedDir, run func(*spiedDir) error, 
 
 // spiedCall is a call that must return the error of each of its file operations.
 type spiedCall struct {
-	disk        *st.Disk // nil: Formatted
+	disk        *st.Disk // defaults to st.Formatted
 	before, run func(*spiedDir) error
 	harmless    string // a regular expression for the operations whose errors the call may ignore
 	after       func(d *spiedDir, failed string, err error)
@@ -265,7 +266,7 @@ func (s spiedFS) OpenFile(name string, flag int, perm fs.FileMode) (vfs.File, er
 	return f, err
 }
 
-// spiedExtensions is a Room and a Copies that keep no space and no copy.
+// spiedExtensions implements storage.Room and storage.Copies without reserving space or retaining old journals.
 type spiedExtensions struct {
 	FS                         vfs.FS
 	nearlyFull, spared, loaded bool

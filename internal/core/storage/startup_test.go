@@ -12,8 +12,8 @@ import (
 	"gojn/storage/vfs"
 )
 
-// TestStartupStates: the directories s01 to s27 are served or refused as real JournalNodes of 2.7.7 and 3.4.2 did, except where
-// java has their answer.
+// TestStartupStates: Open accepts or rejects the directory states s01 to s27 as real 2.7.7 and 3.4.2 JournalNodes did. Where gojn differs,
+// the java field describes what Java does.
 func TestStartupStates(t *testing.T) {
 	inconsistent := func(what string) string {
 		return "Directory " + st.RootDir + " is in an inconsistent state: " + what
@@ -23,7 +23,7 @@ func TestStartupStates(t *testing.T) {
 	tests := []struct {
 		name  string
 		disk  func(d *st.Disk)
-		class javaerr.Class // of the error that Open returns
+		class javaerr.Class // the exception class that Open returns, or "" for success
 		words string
 		check func(t *testing.T, d *storage.Dir, mem *vfs.Mem)
 		java  string
@@ -98,11 +98,11 @@ func TestStartupStates(t *testing.T) {
 				st.WantPromised(t, d, 3)
 			}},
 		{name: "s12 promised epoch abc", disk: func(d *st.Disk) { d.Put("current/last-promised-epoch", "abc\n") },
-			check: badEpoch(`java.lang.NumberFormatException: For input string: "abc"`)},
+			check: checkCorruptPromisedEpoch(`java.lang.NumberFormatException: For input string: "abc"`)},
 		{name: "s13 promised epoch empty", disk: func(d *st.Disk) { d.Put("current/last-promised-epoch", "") },
-			check: badEpoch(`java.lang.NumberFormatException: Cannot parse null string`)},
+			check: checkCorruptPromisedEpoch(`java.lang.NumberFormatException: Cannot parse null string`)},
 		{name: "s14 promised epoch with a blank", disk: func(d *st.Disk) { d.Put("current/last-promised-epoch", " 7\n") },
-			check: badEpoch(`java.lang.NumberFormatException: For input string: " 7"`)},
+			check: checkCorruptPromisedEpoch(`java.lang.NumberFormatException: For input string: " 7"`)},
 		{name: "s16 previous.tmp and removed.tmp", java: "Java leaks the lock",
 			disk:  func(d *st.Disk) { d.CopyDir("current", "previous.tmp").Mkdir("removed.tmp") },
 			class: javaerr.InconsistentFSState, words: inconsistent("too many temporary directories.")},
@@ -130,9 +130,9 @@ func TestStartupStates(t *testing.T) {
 					"/edits_0000000000000000001-0000000000000000003,first=0000000000000000001,last=0000000000000000003,"+
 					"inProgress=false,hasCorruptHeader=false)")
 		}},
-		{name: "s19 zero-length segment", disk: func(d *st.Disk) { d.Put(st.InProgress(99), "") }, check: emptySegment},
+		{name: "s19 zero-length segment", disk: func(d *st.Disk) { d.Put(st.InProgress(99), "") }, check: checkEmptySegmentSetAside},
 		{name: "s20 segment of 7 bytes", disk: func(d *st.Disk) { d.Put(st.InProgress(99), "\xff\xff\xff\xbd\x00\x00\x00") },
-			check: emptySegment},
+			check: checkEmptySegmentSetAside},
 		{name: "s21 layoutVersion -99", java: "Java reads an empty clusterID and refuses newEpoch and /getJournal",
 			disk: func(d *st.Disk) { d.Put("current/VERSION", strings.Replace(version(d), "-67", "-99", 1)) },
 			check: func(t *testing.T, d *storage.Dir, _ *vfs.Mem) {
@@ -210,9 +210,9 @@ func TestStartupStates(t *testing.T) {
 	}
 }
 
-// s15 is TestLockHeldByAnotherProcess.
+// State s15, a locked directory, is covered by TestLockHeldByAnotherProcess.
 
-func badEpoch(words string) func(*testing.T, *storage.Dir, *vfs.Mem) {
+func checkCorruptPromisedEpoch(words string) func(*testing.T, *storage.Dir, *vfs.Mem) {
 	return func(t *testing.T, d *storage.Dir, mem *vfs.Mem) {
 		if d.State() != storage.Normal {
 			t.Errorf("state %v", d.State())
@@ -235,7 +235,7 @@ func badEpoch(words string) func(*testing.T, *storage.Dir, *vfs.Mem) {
 	}
 }
 
-func emptySegment(t *testing.T, d *storage.Dir, mem *vfs.Mem) {
+func checkEmptySegmentSetAside(t *testing.T, d *storage.Dir, mem *vfs.Mem) {
 	s, scan, ok, err := d.LatestSegment()
 	if err != nil || !ok || s.Name != storage.FinalizedName(16, 19) || scan.End != 19 {
 		t.Errorf("latest %v %+v %v %v", s, scan, ok, err)
@@ -245,9 +245,9 @@ func emptySegment(t *testing.T, d *storage.Dir, mem *vfs.Mem) {
 	}
 }
 
-// TestOpenRefusesWhatIsBetweenStates: combinations of directories that StorageDirectory.analyzeStorage refuses are refused and
-// left unchanged.
-func TestOpenRefusesWhatIsBetweenStates(t *testing.T) {
+// TestOpenRejectsInconsistentStates: combinations of directories that StorageDirectory.analyzeStorage refuses are refused and left
+// unchanged.
+func TestOpenRejectsInconsistentStates(t *testing.T) {
 	tests := []struct {
 		name, words string
 		disk        func(d *st.Disk)
@@ -282,7 +282,7 @@ func TestOpenRefusesWhatIsBetweenStates(t *testing.T) {
 	}
 }
 
-// TestOpenRemovesLeftovers: directories that were about to be deleted are deleted by the next start.
+// TestOpenRemovesLeftovers: Open deletes the temporary directories that an earlier process was about to delete.
 func TestOpenRemovesLeftovers(t *testing.T) {
 	mem := st.NewDisk(t).RecoveredFixture("3.4.2").Put("current.tmp/VERSION", "x").Put("finalized.tmp.tmp/VERSION", "x").DurableCopy()
 	st.WantHealthy(t, st.MustOpen(t, mem), []string{"1-3", "4-8", "9-15", "16-19"}, 3, 18)
@@ -326,7 +326,7 @@ func TestOpenOfAnUnusableRoot(t *testing.T) {
 	st.WantRootEntries(t, mem, "current")
 }
 
-// TestOpenCompletesHalfDoneAccepts: a start renames the download of an accepted recovery if a crash came before that
+// TestOpenCompletesHalfDoneAccepts: if a crash interrupted acceptRecovery before it renamed the download, Open completes the rename
 // (HDFS-3955, Journal.completeHalfDoneAcceptRecovery).
 func TestOpenCompletesHalfDoneAccepts(t *testing.T) {
 	download := "current/" + storage.DownloadName(16, 2)
@@ -379,9 +379,9 @@ func TestOpenCompletesHalfDoneAccepts(t *testing.T) {
 	}
 }
 
-// TestPromiseLastsAfterJavaKilledInPreUpgrade: a promise of a Java node that was killed in doPreUpgrade, and had not synced it,
-// is durable when it is returned.
-func TestPromiseLastsAfterJavaKilledInPreUpgrade(t *testing.T) {
+// TestPromiseIsDurableAfterJavaKilledInPreUpgrade: if a Java node was killed in doPreUpgrade with an unsynced promised epoch, gojn makes
+// that epoch durable before returning it.
+func TestPromiseIsDurableAfterJavaKilledInPreUpgrade(t *testing.T) {
 	mem := st.Formatted(t).DurableCopy()
 	cur := st.RootDir + "/current"
 	st.WriteTo(t, mem, cur+"/last-promised-epoch.tmp", []byte("12\n"))
@@ -401,8 +401,8 @@ func TestPromiseLastsAfterJavaKilledInPreUpgrade(t *testing.T) {
 	}
 }
 
-// TestNoticeEmptied: a formatted journal was emptied if both VERSION and the promise are gone. It is noticed once, and again when
-// VERSION is back.
+// TestNoticeEmptied: a formatted journal counts as emptied if both VERSION and last-promised-epoch are gone. NoticeEmptied returns true
+// once when that happens, and again when VERSION reappears.
 func TestNoticeEmptied(t *testing.T) {
 	const versionFile = st.CurrentDir + "/VERSION"
 	want := func(what string, d *storage.Dir, noticed bool, state storage.State) {
@@ -450,10 +450,11 @@ func version(d *st.Disk) string {
 	return strings.Replace(d.Read("current/VERSION"), "-63", "-67", 1)
 }
 
-// leftoverRemovals are the operations whose errors a reading of the directory ignores.
+// leftoverRemovals matches the removals of temporary directories, whose errors the Dir ignores when it loads the journal.
 const leftoverRemovals = "removeall (formatted|current|finalized.tmp).tmp"
 
-// TestRereadingReportsEachFailure: a directory that cannot be read in full, here while an upgrade is undone, is not served in part.
+// TestRereadingReportsEachFailure: if reloading the directory fails, here during AbandonUpgrade, the error is returned and no partially
+// loaded state remains.
 func TestRereadingReportsEachFailure(t *testing.T) {
 	spiedCall{
 		before: func(d *spiedDir) error {
@@ -470,9 +471,9 @@ func TestRereadingReportsEachFailure(t *testing.T) {
 	}.failEach(t)
 }
 
-// TestStartThatCannotRecover: a start fails if an interrupted exchange cannot be completed, or if a temporary directory is still there
-// after the recovery.
-func TestStartThatCannotRecover(t *testing.T) {
+// TestOpenFailsIfDirectoryRecoveryFails: Open fails if it cannot complete an interrupted replacement of current/, or if a temporary
+// directory remains after the recovery.
+func TestOpenFailsIfDirectoryRecoveryFails(t *testing.T) {
 	d := spyOnFormatted(t)
 	st.Must(t, errors.Join(d.PreUpgrade(), d.Close()))
 	d.added.completeErr = errSpied
@@ -486,15 +487,15 @@ func TestStartThatCannotRecover(t *testing.T) {
 	st.WantError(t, d.start(), javaerr.InconsistentFSState, "Directory "+st.RootDir+" is in an inconsistent state: it is still between")
 }
 
-// TestStartRemovesARewritesCopy: the copy of an interrupted rewrite does not keep its space.
-func TestStartRemovesARewritesCopy(t *testing.T) {
-	if spyOnDisk(t, st.Formatted(t).Put(rewritesCopy, "half")).has(rewritesCopy) {
+// TestOpenRemovesRewriteTempFile: Open deletes the temporary copy left by an interrupted rewrite.
+func TestOpenRemovesRewriteTempFile(t *testing.T) {
+	if spyOnDisk(t, st.Formatted(t).Put(rewriteTempFile, "half")).has(rewriteTempFile) {
 		t.Error("the copy is still there")
 	}
 }
 
-// TestReopenOfAServedJournal: a journal without a problem is not read again.
-func TestReopenOfAServedJournal(t *testing.T) {
+// TestReopenOfHealthyJournalDoesNothing: a journal without a problem is not read again.
+func TestReopenOfHealthyJournalDoesNothing(t *testing.T) {
 	d := spyOnFormatted(t)
 	if d.Reopen(); len(d.ops) > 0 {
 		t.Errorf("it did %q", d.ops)
@@ -522,13 +523,13 @@ func TestJournalThatIsGoneIsForgotten(t *testing.T) {
 			return nil
 		}
 		st.Must(t, lose(d))
-		d.wantAt(1, storage.Segment{})
-		d.wantAt(10, storage.Segment{})
+		d.wantSegmentAt(1, storage.Segment{})
+		d.wantSegmentAt(10, storage.Segment{})
 	}
 }
 
-// TestSlowWorkEndsWithItsDirectory: a purge and a rewrite change nothing once current/ is replaced or its lock is lost.
-func TestSlowWorkEndsWithItsDirectory(t *testing.T) {
+// TestBackgroundWorkStopsWhenDirectoryIsLost: a purge and a rewrite change nothing once current/ is replaced or its lock is lost.
+func TestBackgroundWorkStopsWhenDirectoryIsLost(t *testing.T) {
 	for name, c := range map[string]struct{ before, leave func(*spiedDir) error }{
 		"doPreUpgrade":         {nil, (*spiedDir).PreUpgrade},
 		"doRollback":           {(*spiedDir).upgrade, (*spiedDir).rollBack},

@@ -16,7 +16,7 @@ import (
 	"gojn/storage/vfs"
 )
 
-// TestCutShort: a longer segment completes a finalized one only if it ends just before the next.
+// TestCutShort: a finalized segment is a truncated version of a longer range only if that range ends just before the next segment.
 func TestCutShort(t *testing.T) {
 	segs := []storage.Segment{{First: 1, Last: 5}, {First: 10, Last: 12}}
 	for last := storage.TxID(4); last <= 12; last++ {
@@ -26,14 +26,14 @@ func TestCutShort(t *testing.T) {
 	}
 }
 
-// TestFinalizedBesideInProgress: what a start makes of finalized files beside those in progress, each pair by itself. Segment 7-9 is in
-// progress, and 20-22 with a finalized file of the same edits.
-func TestFinalizedBesideInProgress(t *testing.T) {
+// TestOpenResolvesDuplicateSegments: Open resolves each pair of a finalized and an in-progress file with the same first txid independently.
+// Each case starts with txids 7-9 in progress, and with identical files of both kinds for txids 20-22.
+func TestOpenResolvesDuplicateSegments(t *testing.T) {
 	ended := st.SegmentFile(7, 7) + string(frame.Encode(23, 8, nil))
 	other := st.SegmentFile(7, 7) + st.OtherEdit(8)
 	for name, c := range map[string]struct {
 		change     func(*st.Disk)
-		unreadable bool   // the file in progress
+		unreadable bool   // whether reads of in-progress segment 7 fail
 		want       string // the segments from 7 on, and the number of disputes
 	}{
 		"shorter, before the next": {change: func(d *st.Disk) {
@@ -74,8 +74,9 @@ func TestFinalizedBesideInProgress(t *testing.T) {
 	}
 }
 
-// TestMendedBesideOneInProgress: a finalized file that was damaged beside one in progress, and is whole again, stays; the other is replaced.
-func TestMendedBesideOneInProgress(t *testing.T) {
+// TestRepairedSegmentSupersedesInProgress: once a corrupt finalized file is repaired, it supersedes the in-progress file with the same
+// first txid.
+func TestRepairedSegmentSupersedesInProgress(t *testing.T) {
 	mem := st.Formatted(t).DurableCopy()
 	files := st.DiskOn(t, mem)
 	whole := st.ReadFrom(t, mem, files.Path(st.Finalized(4, 6)))
@@ -92,7 +93,8 @@ func TestMendedBesideOneInProgress(t *testing.T) {
 	}
 }
 
-// TestEndsSegment: only the last transaction itself counts, not the bytes of an end within it, and not another operation without a body.
+// TestEndsSegment: a file ends with OP_END_LOG_SEGMENT only if its last bytes have both that opcode and the last txid, so neither similar
+// bytes inside a transaction nor another operation without a body matches.
 func TestEndsSegment(t *testing.T) {
 	const end, start = 23, 24
 	for name, c := range map[string]struct {
@@ -112,7 +114,8 @@ func TestEndsSegment(t *testing.T) {
 	}
 }
 
-// TestFailedSyncAfterSuperseding: the sync of a segment that was set aside is repeated before the next change, so that it cannot come back.
+// TestFailedSyncAfterSuperseding: if the directory sync fails after a superseded segment is set aside, it is retried before the next
+// change, so that a power cut cannot bring the segment back.
 func TestFailedSyncAfterSuperseding(t *testing.T) {
 	mem := st.Formatted(t).DurableCopy()
 	fsys, failing := st.FailingAt(mem, "syncdir", "current")
@@ -133,7 +136,8 @@ func TestFailedSyncAfterSuperseding(t *testing.T) {
 	}
 }
 
-// TestFailedSupersedingIsRepeated: if the recovery record or the segment in progress cannot be taken away, the next lookup does that.
+// TestFailedSupersedingIsRepeated: if deleting the recovery record or renaming the superseded in-progress segment fails, the next lookup
+// retries it.
 func TestFailedSupersedingIsRepeated(t *testing.T) {
 	for _, op := range []string{"remove current/paxos/7", "rename"} {
 		d := spyOnFormatted(t)
@@ -142,16 +146,16 @@ func TestFailedSupersedingIsRepeated(t *testing.T) {
 		d.failPrefix(op)
 		d.wantErr(d.Settle(), errSpied)
 		d.hook = nil
-		d.wantAt(7, fetched)
-		if d.wantSound(st.OpenSegment, false); d.has("current/paxos/7") {
+		d.wantSegmentAt(7, fetched)
+		if d.wantVerified(st.OpenSegment, false); d.has("current/paxos/7") {
 			t.Errorf("%s: the record stays", op)
 		}
 	}
 }
 
-// TestSupersedingAtAFailingStart: whichever operation of a start fails, one of two files with the same edits is served. A finalized file
-// that could not be rewritten is not taken for one that an operator has put in.
-func TestSupersedingAtAFailingStart(t *testing.T) {
+// TestSupersedingWithDiskErrorAtStartup: if Open succeeds despite a failed operation, it serves either the finalized or the in-progress
+// file of a segment. A finalized file that could not be rewritten is not mistaken for a manually added one.
+func TestSupersedingWithDiskErrorAtStartup(t *testing.T) {
 	ended, final := st.SegmentFile(7, 7)+string(frame.Encode(23, 8, nil)), storage.Range{First: 7, Last: 8}.Segment()
 	spiedCall{
 		before: func(d *spiedDir) error {
@@ -163,15 +167,16 @@ func TestSupersedingAtAFailingStart(t *testing.T) {
 			if err != nil || d.Problem() != nil {
 				return
 			}
-			if _, ok, err := d.Find(7); !ok || failed == "sync "+rewritesCopy && !d.access.Owns(final) {
+			if _, ok, err := d.Find(7); !ok || failed == "sync "+rewriteTempFile && !d.access.Owns(final) {
 				t.Errorf("%s has failed: found %t, %v", failed, ok, err)
 			}
 		},
 	}.failEach(t)
 }
 
-// TestCompareWithAnUnclearFile: a file that is damaged in too many places agrees with no other. That is a dispute only for the local file.
-func TestCompareWithAnUnclearFile(t *testing.T) {
+// TestCompareWithHeavilyCorruptFile: Compare returns ErrUnclear if either file is corrupt in too many places. The error is also ErrDisputed
+// only if the corrupt file is the local one.
+func TestCompareWithHeavilyCorruptFile(t *testing.T) {
 	final := storage.Range{First: 7, Last: 9}.Segment()
 	for name, disputed := range map[string]bool{st.InProgress(7): true, "fetched": false} {
 		d := spyOnFormatted(t)

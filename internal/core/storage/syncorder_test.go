@@ -9,7 +9,7 @@ import (
 	"gojn/internal/testing/frame"
 )
 
-// TestOrderOfSyncs: a file is synced before the rename that shows it, and its directory after.
+// TestOrderOfSyncs: a file is synced before it is renamed into place, and its directory is synced afterward.
 func TestOrderOfSyncs(t *testing.T) {
 	find := func(d *storage.Dir, first storage.TxID) storage.Segment {
 		s, _, _ := d.Find(first)
@@ -19,7 +19,7 @@ func TestOrderOfSyncs(t *testing.T) {
 	seg, fin, dl := st.InProgress(7), st.Finalized(7, 9), "current/"+storage.DownloadName(7, 5)
 	record := storage.PaxosRecord{Start: 7, End: 8, InProgress: true, AcceptedIn: 5}
 	next := st.InProgress(10)
-	copied := []string{ // what another process wrote is written once more
+	copied := []string{ // A segment written by another process is rewritten to make it durable.
 		"writeat current/gojn.renewed", "sync current/gojn.renewed", "rename current/gojn.renewed " + seg, "syncdir current"}
 	written := func(d *storage.Dir) *storage.SegmentWriter {
 		w, err := d.StartSegment(10, -67)

@@ -13,9 +13,9 @@ import (
 	"gojn/storage/vfs"
 )
 
-// TestUpgradeFamily: an upgrade keeps edits, epochs and the committed txid, can be rolled back without losing a promise, and
+// TestUpgradeRollbackAndFinalize: an upgrade keeps edits, epochs and the committed txid, can be rolled back without losing a promise, and
 // can be finalized.
-func TestUpgradeFamily(t *testing.T) {
+func TestUpgradeRollbackAndFinalize(t *testing.T) {
 	d := st.Formatted(t).Put("current/"+storage.InProgressName(2)+".trash", "trash").Put("current/edits.d/x", "").
 		Put("current/paxos/7", "")
 	mem := d.DurableCopy()
@@ -29,7 +29,7 @@ func TestUpgradeFamily(t *testing.T) {
 	if dir.State() != storage.Normal || dir.Info() != st.FixtureInfo {
 		t.Errorf("after preupgrade: %v %v", dir.State(), dir.Info())
 	}
-	// Hard links of all files named edits*, regular files only; no VERSION.
+	// The new current/ contains hard links to all regular files named edits*, and no VERSION.
 	var links []string
 	for name := range old {
 		if strings.HasPrefix(name, "edits") && !strings.Contains(name, "/") {
@@ -44,7 +44,7 @@ func TestUpgradeFamily(t *testing.T) {
 	}
 	st.WantError(t, dir.PreUpgrade(), javaerr.IllegalState,
 		"Previous.tmp directory must not exist for preupgrade.Consider restarting for recovery.")
-	// In between the old state counts, for a restart too.
+	// Between PreUpgrade and Upgrade, the old state still applies, even after a restart.
 	for _, x := range []*storage.Dir{dir, st.MustOpen(t, mem.CrashClone(nil))} {
 		st.WantPromised(t, x, 5)
 		st.WantCommitted(t, x, 8)
@@ -90,7 +90,7 @@ func TestUpgradeFamily(t *testing.T) {
 		if x.State() != storage.Normal || x.Info() != st.FixtureInfo || !slices.Equal(st.SegmentNames(x), segs) {
 			t.Errorf("after rollback: %v %v %v", x.State(), x.Info(), st.SegmentNames(x))
 		}
-		st.WantPromised(t, x, 9) // a promise does not go back
+		st.WantPromised(t, x, 9) // A rollback never lowers the promised epoch.
 		st.WantCommitted(t, x, 8)
 	}
 	if ok, err := dir.Rollback(); ok || err != nil {
@@ -164,7 +164,7 @@ func TestEpochsBeforeVersion(t *testing.T) {
 	}
 }
 
-// TestUpgradeRefusals: a refused call of an upgrade changes nothing.
+// TestUpgradeRefusals: a rejected upgrade or rollback call leaves the directory unchanged.
 func TestUpgradeRefusals(t *testing.T) {
 	tests := []struct {
 		name  string
@@ -224,8 +224,8 @@ func canRollBack(d *storage.Dir) error { _, err := d.CanRollBack(-67); return er
 
 func readCTime(d *storage.Dir) error { _, err := d.ReadCTime(); return err }
 
-// TestPromiseSurvivesACrashInTheUpgrade: a promise that a Java node made between doPreUpgrade and doUpgrade is kept when a
-// start brings the old state back.
+// TestPromiseSurvivesACrashInTheUpgrade: an epoch that a Java node promised between doPreUpgrade and doUpgrade survives when Open restores
+// the pre-upgrade state.
 func TestPromiseSurvivesACrashInTheUpgrade(t *testing.T) {
 	mem := st.Formatted(t).DurableCopy()
 	st.Must(t, st.MustOpen(t, mem).PreUpgrade())
@@ -267,8 +267,8 @@ func TestNewWriterAbandonsTheUpgrade(t *testing.T) {
 	}
 }
 
-// TestFinalizeUpgradeRepeated: previous/ is not emptied before its new name is durable, also if the call is repeated after a
-// failed sync.
+// TestFinalizeUpgradeRepeated: FinalizeUpgrade deletes nothing from previous/ until its rename to finalized.tmp/ is durable, even when
+// retried after a failed sync.
 func TestFinalizeUpgradeRepeated(t *testing.T) {
 	mem := st.Formatted(t).DurableCopy()
 	fsys, failing := st.FailingAt(mem, "syncdir", "ns1")
@@ -300,8 +300,8 @@ func TestFinalizeUpgradeRepeated(t *testing.T) {
 	}
 }
 
-// TestUpgradeFamilyWithoutARoot: for a missing journal the calls of an upgrade have Java's errors and create nothing.
-func TestUpgradeFamilyWithoutARoot(t *testing.T) {
+// TestUpgradeCallsWithoutARoot: on a missing journal, the upgrade and rollback calls return the same errors as Java and create nothing.
+func TestUpgradeCallsWithoutARoot(t *testing.T) {
 	mem := vfs.NewMem()
 	d := st.MustOpen(t, mem)
 	st.WantError(t, d.PreUpgrade(), javaerr.IllegalState, "Current directory must exist for preupgrade.")
@@ -336,8 +336,9 @@ func TestUpgradeStepsReportEachFailure(t *testing.T) {
 	spiedCall{before: (*spiedDir).upgrade, run: (*spiedDir).FinalizeUpgrade}.failEach(t)
 }
 
-// TestUpgradeKeepsALaterCommitted: a committed txid that arrives between doPreUpgrade and doUpgrade is kept, also by a repeated doUpgrade.
-func TestUpgradeKeepsALaterCommitted(t *testing.T) {
+// TestUpgradeKeepsNewerCommittedTxID: a committed txid that arrives between doPreUpgrade and doUpgrade is preserved, even if doUpgrade is
+// retried.
+func TestUpgradeKeepsNewerCommittedTxID(t *testing.T) {
 	spiedCall{
 		before:   func(d *spiedDir) error { return errors.Join(d.PreUpgrade(), d.SetCommitted(9)) },
 		run:      func(d *spiedDir) error { return d.Upgrade(st.UpgradedInfo) },
@@ -368,7 +369,8 @@ func TestStepsAfterAHalfDoneUpgrade(t *testing.T) {
 	}
 }
 
-// TestUpgradeAfterAFailedFinalize: doPreUpgrade removes a finalized.tmp/, which a start would refuse beside previous.tmp/.
+// TestUpgradeAfterAFailedFinalize: doPreUpgrade removes a leftover finalized.tmp/, because Open would reject a directory that contains both
+// it and previous.tmp/.
 func TestUpgradeAfterAFailedFinalize(t *testing.T) {
 	d := spyOnFormatted(t)
 	d.disk.CopyDir("current", "finalized.tmp")

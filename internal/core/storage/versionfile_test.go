@@ -33,7 +33,7 @@ func TestFormatVersion(t *testing.T) {
 	}
 }
 
-func versionOn(data string) vfs.FS {
+func fsWithVersion(data string) vfs.FS {
 	mem := vfs.NewMem()
 	_ = mem.MkdirAll("/r/current", 0o755)
 	_, _ = smallfile.Replace(mem, "/r/current/VERSION", []byte(data))
@@ -63,45 +63,46 @@ func TestReadVersionErrors(t *testing.T) {
 		{"bad escape", "clusterID=c", `clusterID=\u00`, javaerr.IllegalArgument, `Malformed \uxxxx encoding.`},
 	}
 	for _, tt := range tests {
-		_, err := readVersion(versionOn(strings.Replace(good, tt.from, tt.to, 1)), "/r", "/r/current")
+		_, err := readVersion(fsWithVersion(strings.Replace(good, tt.from, tt.to, 1)), "/r", "/r/current")
 		if err == nil || javaerr.ClassOf(err) != tt.class || !strings.HasPrefix(err.Error(), tt.words) {
 			t.Errorf("%s: %s %v, want %s %s", tt.name, javaerr.ClassOf(err), err, tt.class, tt.words)
 		}
 	}
-	if info, err := readVersion(versionOn(good), "/r", "/r/current"); err != nil || info.NamespaceID != 5 {
+	if info, err := readVersion(fsWithVersion(good), "/r", "/r/current"); err != nil || info.NamespaceID != 5 {
 		t.Errorf("the good one: %v %v", info, err)
 	}
-	// A comment as long as Java takes it hides nothing, and of a file that is too long no part counts.
+	// Fields after a long comment are still read. A file over the size limit is rejected rather than partly parsed.
 	for size, served := range map[int]bool{versionLimit - len(good) - 2: true, versionLimit - len(good) - 1: false} {
 		long := "#" + strings.Repeat("x", size) + "\n" + good
-		info, err := readVersion(versionOn(long), "/r", "/r/current")
+		info, err := readVersion(fsWithVersion(long), "/r", "/r/current")
 		if served != (err == nil && info.ClusterID == "c") || !served && javaerr.ClassOf(err) != javaerr.IOException {
 			t.Errorf("%d bytes: %v %v", len(long), info, err)
 		}
 	}
 }
 
-// FuzzVersion: what was read and written again reads the same.
+// FuzzVersion: any VERSION that parses yields the same values after being written and parsed again.
 func FuzzVersion(f *testing.F) {
 	f.Add([]byte("#Sat Nov 21 22:30:51 UTC 2026\nnamespaceID=1073741825\nstorageType=JOURNAL_NODE\ncTime=1500000000000\n" +
 		"clusterID=CID-11111111-2222-3333-4444-555555555555\nlayoutVersion=-67\n"))
 	f.Add([]byte("layoutVersion: -63\nclusterID = CID\\-x\\:y \\u20ac\nnamespaceID 5\ncTime=\\\n 7\rstorageType=JOURNAL_NODE"))
 	f.Add([]byte("layoutVersion=-1\nclusterID=\\ud83d x\\\\\\\n#y\nnamespaceID=5\ncTime=7\nstorageType=JOURNAL_NODE"))
 	f.Fuzz(func(t *testing.T, data []byte) {
-		info, err := readVersion(versionOn(string(data)), "/r", "/r/current")
+		info, err := readVersion(fsWithVersion(string(data)), "/r", "/r/current")
 		if err != nil {
 			return
 		}
-		again, err := readVersion(versionOn(string(FormatVersion(info, time.Unix(0, 0)))), "/r", "/r/current")
+		again, err := readVersion(fsWithVersion(string(FormatVersion(info, time.Unix(0, 0)))), "/r", "/r/current")
 		if err != nil || again != info {
 			t.Fatalf("read %+v, wrote, read %+v %v", info, again, err)
 		}
 	})
 }
 
-// TestJournalsVersionDecidesTheNodeType: a directory with a JournalNode's VERSION is a journal, even with a NameNode's file and no promise.
-func TestJournalsVersionDecidesTheNodeType(t *testing.T) {
-	fsys := versionOn("storageType=JOURNAL_NODE\n")
+// TestVersionFileDeterminesNodeType: a directory with a JournalNode's VERSION is a journal, even if it contains a NameNode's seen_txid and
+// no last-promised-epoch.
+func TestVersionFileDeterminesNodeType(t *testing.T) {
+	fsys := fsWithVersion("storageType=JOURNAL_NODE\n")
 	if err := errors.Join(fsys.Link("/r/current/VERSION", "/r/current/seen_txid"), CheckNodeType(fsys, "/r")); err != nil {
 		t.Error(err)
 	}

@@ -22,7 +22,7 @@ func TestViewReportsEachFailure(t *testing.T) {
 	}}.failEach(t)
 }
 
-// TestReadersNeedNoVersion: a directory is readable although its VERSION is missing or forbidden, but not without current/.
+// TestReadersNeedNoVersion: CheckReadable succeeds if VERSION is missing or access to it is denied, but fails if current/ is missing.
 func TestReadersNeedNoVersion(t *testing.T) {
 	for _, err := range []error{fs.ErrNotExist, fs.ErrPermission} {
 		st.Must(t, storage.ViewOf(vfs.Inject(st.Formatted(t).Mem, func(op vfs.Op) error {

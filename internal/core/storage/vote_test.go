@@ -9,8 +9,8 @@ import (
 	"gojn/storage/vfs"
 )
 
-// TestVoteLasts: a withheld, restored or granted vote is the same after a power cut.
-func TestVoteLasts(t *testing.T) {
+// TestVoteSurvivesPowerCut: a withheld, restored or granted vote is the same after a power cut.
+func TestVoteSurvivesPowerCut(t *testing.T) {
 	withheld, votes := storage.Vote{Withheld: true}, storage.Vote{}
 	want := map[string]storage.Vote{
 		"a promise of the wiped": withheld, "a writer comes to the wiped": votes,
@@ -31,8 +31,9 @@ func TestVoteLasts(t *testing.T) {
 	}
 }
 
-// TestVoteOfJavasDirectory: a directory with a promise votes, also without a writer's epoch; one without a promise does not.
-func TestVoteOfJavasDirectory(t *testing.T) {
+// TestVoteRequiresPromisedEpoch: a directory without gojn.vote, such as a Java node leaves, votes only if it has last-promised-epoch. It
+// does not need last-writer-epoch.
+func TestVoteRequiresPromisedEpoch(t *testing.T) {
 	mem := st.Formatted(t).DurableCopy()
 	st.Must(t, mem.Remove(st.CurrentDir+"/last-writer-epoch"))
 	st.WantVote(t, "promised", st.MustOpen(t, st.DurableCopy(mem)), storage.Vote{})
@@ -54,8 +55,8 @@ func TestVoteAfterJavaServed(t *testing.T) {
 	}
 }
 
-// TestVoteMarkCannotBeRead: a gojn.vote with unknown content withholds the vote.
-func TestVoteMarkCannotBeRead(t *testing.T) {
+// TestInvalidVoteFileWithholdsVote: a gojn.vote with unknown content withholds the vote.
+func TestInvalidVoteFileWithholdsVote(t *testing.T) {
 	for _, text := range []string{"", "granted", "yes\n", "\x00"} {
 		mem := st.Formatted(t).DurableCopy()
 		st.Must(t, mem.Remove(st.CurrentDir+"/last-writer-epoch"))
@@ -64,7 +65,7 @@ func TestVoteMarkCannotBeRead(t *testing.T) {
 	}
 }
 
-// TestGrantIsOneLine: a note of several lines is stored as one.
+// TestGrantIsOneLine: GrantVote stores a multi-line note as a single line.
 func TestGrantIsOneLine(t *testing.T) {
 	mem := st.Formatted(t).DurableCopy()
 	d := st.MustOpen(t, mem)
@@ -73,8 +74,8 @@ func TestGrantIsOneLine(t *testing.T) {
 	st.WantVote(t, "granted", st.MustOpen(t, mem.CrashClone(nil)), storage.Vote{Granted: "by root withheld"})
 }
 
-// TestPromisesWithoutAVote: the vote is marked as withheld once, a promise may be repeated, and it stays when the vote is granted. A
-// second grant changes nothing.
+// TestPromisesWithoutAVote: repeated promises on a wiped node write gojn.vote only once. Granting the vote preserves the promised epoch,
+// and a second grant changes nothing.
 func TestPromisesWithoutAVote(t *testing.T) {
 	mem, marked := st.Formatted(t).Remove("current/last-promised-epoch").Remove("current/last-writer-epoch").DurableCopy(), 0
 	d := st.MustOpen(t, vfs.Inject(mem, func(op vfs.Op) error {
@@ -92,15 +93,16 @@ func TestPromisesWithoutAVote(t *testing.T) {
 	st.WantPromised(t, d, 7)
 }
 
-// TestFormatRemovesTheMark: a NameNode's format gives the vote back also where it keeps no copy, which would take the mark along.
-func TestFormatRemovesTheMark(t *testing.T) {
+// TestFormatRemovesVoteFile: a format by a NameNode restores the vote even if there is no retained copy of the old journal to move
+// gojn.vote into.
+func TestFormatRemovesVoteFile(t *testing.T) {
 	d := st.MustOpen(t, st.NewDisk(t).Put("gojn.vote", "withheld\n").DurableCopy())
 	st.Must(t, d.Format(st.FixtureInfo, false))
 	st.WantVote(t, "after the format", d, storage.Vote{})
 }
 
-// TestNoticeVote: only a gojn.vote that withholds changes the vote, and only that of a formatted journal which is not between the halves of
-// an upgrade.
+// TestNoticeVote: a gojn.vote that appears while the node is running takes effect only if it withholds the vote, and only if the journal is
+// formatted and not between doPreUpgrade and doUpgrade.
 func TestNoticeVote(t *testing.T) {
 	const file = st.RootDir + "/gojn.vote"
 	for name, c := range map[string]struct {
@@ -123,8 +125,8 @@ func TestNoticeVote(t *testing.T) {
 	}
 }
 
-// TestPromiseIsBroughtBack: a journal that has lost only the file of its promise votes again when an operator puts that back.
-func TestPromiseIsBroughtBack(t *testing.T) {
+// TestRestoringPromisedEpochRestoresVote: a journal that has lost only last-promised-epoch votes again once an operator restores that file.
+func TestRestoringPromisedEpochRestoresVote(t *testing.T) {
 	const file = st.CurrentDir + "/last-promised-epoch"
 	mem := st.Formatted(t).DurableCopy()
 	promise := st.ReadFrom(t, mem, file)
@@ -137,7 +139,7 @@ func TestPromiseIsBroughtBack(t *testing.T) {
 	st.WantVote(t, "with the file", d, storage.Vote{})
 }
 
-// TestWhichWriterRestoresTheVote: epoch 0 is no writer's, and a writer restores the vote only once the committed txid is durable.
+// TestWhichWriterRestoresTheVote: SetWriterEpoch restores the vote only for an epoch above 0, and only once the committed txid is durable.
 func TestWhichWriterRestoresTheVote(t *testing.T) {
 	mem := st.Formatted(t).Remove("current/last-promised-epoch").Remove("current/last-writer-epoch").DurableCopy()
 	var broken error
@@ -196,8 +198,8 @@ func TestGrantOnAStoppedNode(t *testing.T) {
 	st.WantVote(t, "after the upgrade", d.Dir, storage.Vote{Granted: "by ann"})
 }
 
-// TestMarkOutlastsTheOldJournal: a format removes gojn.vote only when no power cut can bring the wiped journal back.
-func TestMarkOutlastsTheOldJournal(t *testing.T) {
+// TestVoteFileRemainsUntilFormatIsDurable: a format removes gojn.vote only when no power cut can bring the wiped journal back.
+func TestVoteFileRemainsUntilFormatIsDurable(t *testing.T) {
 	d := spyOnDisk(t, diskWithoutEpochs(t))
 	st.Must(t, d.SetPromisedEpoch(7))
 	d.hook = func(op vfs.Op) error {
