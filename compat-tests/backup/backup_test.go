@@ -23,8 +23,11 @@ func TestBackup_UndoDelete(t *testing.T) {
 	}
 	harness.Run(t, harness.Releases{Long: "2.7.7 3.5.0"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		p := hacluster.NewPair(t, ctx, site, hadoop.ClusterOptions{Journals: []hadoop.Kind{hadoop.Java, hadoop.Ours, hadoop.Ours},
-			NameNodes: hacluster.KeepDeletedBlocks.With(hadoop.Properties{"dfs.namenode.checkpoint.txns": "6", "dfs.namenode.checkpoint.check.period": "1",
-				"dfs.ha.tail-edits.in-progress": "true"})})
+			NameNodes: hacluster.KeepDeletedBlocks.With(hadoop.Properties{
+				"dfs.namenode.checkpoint.txns":         "6",
+				"dfs.namenode.checkpoint.check.period": "1",
+				"dfs.ha.tail-edits.in-progress":        "true",
+			})})
 		for _, j := range p.Journals { // Nodes that know their peers must not mistake the new format for a lost disk.
 			const shared = "dfs.namenode.shared.edits.dir"
 			check(t, j.Configure(hadoop.Properties{"dfs.ha.tail-edits.in-progress": "true", shared: p.Properties()[shared]}))

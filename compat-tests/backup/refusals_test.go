@@ -74,12 +74,17 @@ func TestBackup_MountedTarget(t *testing.T) {
 		const table = "fs.viewfs.mounttable.localhost."
 		plain, ours := x.conf(x.keys), harness.Binary(t)
 		x.tool(plain, "fs.FsShell -mkdir /real")
-		conf := x.conf(x.keys.With(hadoop.Properties{"fs.hdfs.impl": "org.apache.hadoop.fs.viewfs.ViewFileSystemOverloadScheme",
-			"fs.viewfs.overload.scheme.target.hdfs.impl": "org.apache.hadoop.hdfs.DistributedFileSystem", "fs.hdfs.impl.disable.cache": "true",
-			table + "link./mount": "hdfs://localhost:{rpc}/real", table + "linkFallback": "hdfs://localhost:{rpc}/"}))
+		conf := x.conf(x.keys.With(hadoop.Properties{
+			"fs.hdfs.impl": "org.apache.hadoop.fs.viewfs.ViewFileSystemOverloadScheme",
+			"fs.viewfs.overload.scheme.target.hdfs.impl": "org.apache.hadoop.hdfs.DistributedFileSystem",
+			"fs.hdfs.impl.disable.cache":                 "true",
+			table + "link./mount":                        "hdfs://localhost:{rpc}/real",
+			table + "linkFallback":                       "hdfs://localhost:{rpc}/",
+		}))
 		want := func(code int, text, command, conf, place string) {
 			t.Helper()
-			if got, out := x.run("", command+" --target-config "+conf+" "+x.withPorts(place)); got != code || !strings.Contains(out, x.withPorts(text)) {
+			got, out := x.run("", command+" --target-config "+conf+" "+x.withPorts(place))
+			if got != code || !strings.Contains(out, x.withPorts(text)) {
 				t.Errorf("%s %s exits %d: %s", command, place, got, out)
 			}
 		}

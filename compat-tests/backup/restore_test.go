@@ -57,7 +57,8 @@ func requireSecondMkdirUndone(o *operator.Operator) {
 // TestRestore_Steps: on each release, the printed steps restore a mixed quorum to an earlier state, and move each old
 // journal and name directory aside.
 func TestRestore_Steps(t *testing.T) {
-	operator.OnSites(t, harness.Releases{Long: "all 2.10.2 3.1.4 3.3.6 3.4.3 3.2.4"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+	on := harness.Releases{Long: "all 2.10.2 3.1.4 3.3.6 3.4.3 3.2.4"}
+	operator.OnSites(t, on, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		o := restoringOperator(t, ctx, site)
 		printed := o.Restore("saved", backUpTwoMkdirs(o, ""))
 		requireSecondMkdirUndone(o)
@@ -183,7 +184,8 @@ func TestRestore_SecureObserver(t *testing.T) {
 		o.UsesScripts = true
 		o.Begin(nil)
 		o.Observer.Kill()
-		harness.Exec(t, "sed", "-i", "s|</configuration>|<property><name>dfs.namenode.observer.enabled</name><value>true</value></property>&|",
+		harness.Exec(t, "sed", "-i",
+			"s|</configuration>|<property><name>dfs.namenode.observer.enabled</name><value>true</value></property>&|",
 			filepath.Join(o.Observer.ConfDir(), "hdfs-site.xml"))
 		check(t, o.Observer.Start(ctx))
 		o.ResumeControllers()

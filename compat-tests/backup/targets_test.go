@@ -78,14 +78,16 @@ func newTargets(t *testing.T, ctx context.Context, site *hadoop.Site) *targetTes
 	defer client.Close()
 	writeRandomXAttrs(t, client, "/")
 	x.tool(x.conf(x.Properties()), "hdfs.tools.DFSAdmin -rollEdits")
-	if code, out := x.run("", fmt.Sprintf("%s local; %s restore --yes --to 200 local wanted", x.backup(harness.Binary(t)), harness.Binary(t))); code != 0 {
+	script := fmt.Sprintf("%s local; %s restore --yes --to 200 local wanted", x.backup(harness.Binary(t)), harness.Binary(t))
+	if code, out := x.run("", script); code != 0 {
 		t.Fatal(out)
 	}
 	return x
 }
 
 func (x *targetTester) driver(name string) *hadoop.Interactive {
-	x.writeFiles(filepath.Join(x.Dir, name+"-conf"), x.sslFiles())                                            // Hadoop loads these from the class path.
+	// Hadoop loads these from the class path.
+	x.writeFiles(filepath.Join(x.Dir, name+"-conf"), x.sslFiles())
 	x.writeFiles(x.Dir, map[string]string{"hosts": "127.0.0.1 localhost " + must(os.Hostname())(x.T) + "\n"}) // avoids DNS queries
 	flags := append(x.Install.QuickJVM("700m"), "-Djdk.net.hosts.file="+filepath.Join(x.Dir, "hosts"))
 	return must(x.Driver(x.Ctx, name, "Targets", os.DirFS("java/targets"), flags, nil))(x.T)
@@ -121,11 +123,23 @@ func (x *targetTester) conf(keys hadoop.Properties) string {
 // NameNode's principal, because a JVM has only one login.
 func (x *targetTester) startCluster(driver *hadoop.Interactive, dataNodes int, keys hadoop.Properties) {
 	x.T.Helper()
-	base := hadoop.Properties{"hadoop.tmp.dir": x.T.TempDir(), "fs.defaultFS": "hdfs://localhost:0", "dfs.namenode.http-address": "localhost:0",
-		"dfs.datanode.address": "127.0.0.1:0", "dfs.datanode.http.address": "127.0.0.1:0", "dfs.datanode.ipc.address": "127.0.0.1:0",
-		"dfs.datanode.hostname": "localhost", "dfs.replication": fmt.Sprint(dataNodes), "dfs.blocksize": "1048576", "dfs.heartbeat.interval": "1",
-		"dfs.client.retry.window.base": "1", "dfs.client.block.write.retries": "0", "ipc.client.connect.max.retries": "0",
-		rpcKey: "authentication", "hadoop.security.authorization": "false"}
+	base := hadoop.Properties{
+		"hadoop.tmp.dir":                 x.T.TempDir(),
+		"fs.defaultFS":                   "hdfs://localhost:0",
+		"dfs.namenode.http-address":      "localhost:0",
+		"dfs.datanode.address":           "127.0.0.1:0",
+		"dfs.datanode.http.address":      "127.0.0.1:0",
+		"dfs.datanode.ipc.address":       "127.0.0.1:0",
+		"dfs.datanode.hostname":          "localhost",
+		"dfs.replication":                fmt.Sprint(dataNodes),
+		"dfs.blocksize":                  "1048576",
+		"dfs.heartbeat.interval":         "1",
+		"dfs.client.retry.window.base":   "1",
+		"dfs.client.block.write.retries": "0",
+		"ipc.client.connect.max.retries": "0",
+		rpcKey:                           "authentication",
+		"hadoop.security.authorization":  "false",
+	}
 	for key, value := range x.Properties() {
 		if regexp.MustCompile(`kerberos|keytab|security\.auth(entication|_to)|secure|access\.token`).MatchString(key) {
 			base[key] = value
@@ -150,7 +164,8 @@ func (x *targetTester) backup(binary string) string {
 // run runs a shell script with HADOOP_USER_NAME set to user, and returns its exit code and output. It is safe for
 // concurrent use.
 func (x *targetTester) run(user, script string) (code int, out string) {
-	shell, err := x.Shell("typed", x.Dir, "set +x; "+script, "HADOOP_CONF_DIR="+filepath.Join(x.Dir, "nn1", "conf"), "HADOOP_USER_NAME="+user)
+	shell, err := x.Shell("typed", x.Dir, "set +x; "+script, "HADOOP_CONF_DIR="+filepath.Join(x.Dir, "nn1", "conf"),
+		"HADOOP_USER_NAME="+user)
 	if err == nil {
 		code, err = shell.ExitCode(x.Ctx)
 	}
@@ -195,7 +210,8 @@ func (x *targetTester) tryOurs(row targetCase, place, dir, saved string) (note s
 	code, out := x.run(row.user, x.backup(ours)+place+dir)
 	note = fmt.Sprintf("backup exits %d", code)
 	switch {
-	case row.refused != "" && (code != 1 || !strings.Contains(out, row.refused)), row.fails != "" && (code != 2 || !strings.Contains(out, row.fails)),
+	case row.refused != "" && (code != 1 || !strings.Contains(out, row.refused)),
+		row.fails != "" && (code != 2 || !strings.Contains(out, row.fails)),
 		row.refused+row.fails == "" && code != 0:
 		err = errors.New(out)
 	}
@@ -205,7 +221,8 @@ func (x *targetTester) tryOurs(row targetCase, place, dir, saved string) (note s
 		return note + ": " + out, err
 	}
 	restore := func(dir string) error {
-		script := fmt.Sprintf("%s restore --dry-run%s%s; %[1]s restore --yes --to 200%[2]s%[3]s %[3]s; diff -r wanted %[3]s", ours, place, dir)
+		script := fmt.Sprintf("%s restore --dry-run%s%s; %[1]s restore --yes --to 200%[2]s%[3]s %[3]s; diff -r wanted %[3]s",
+			ours, place, dir)
 		if code, out := x.run(row.user, script); code != 0 {
 			return fmt.Errorf("the restore of %s exits %d: %s", dir, code, out)
 		}
@@ -268,12 +285,15 @@ func TestBackup_SecureTargets(t *testing.T) {
 			x.compare(targetCase{name: fmt.Sprint(server), earlier: true})
 		}
 		x.startCluster(x.java, 1, keys{encryptKey: "true"})
-		x.compare(targetCase{name: "encrypted, default cipher", earlier: true}, targetCase{name: "encrypted, unknown to the client", client: keys{encryptKey: ""}})
+		x.compare(targetCase{name: "encrypted, default cipher", earlier: true},
+			targetCase{name: "encrypted, unknown to the client", client: keys{encryptKey: ""}})
 
 		x.startCluster(x.java, 1, keys{transferKey: "privacy", rpcKey: "privacy"})
 		x.compare(targetCase{name: "privacy", earlier: true},
-			targetCase{name: "a list for the client", client: keys{transferKey: "authentication, privacy", rpcKey: "authentication,privacy"}},
-			targetCase{name: "the client asks for less", client: keys{transferKey: "authentication", rpcKey: "authentication"}, onlyOurs: true},
+			targetCase{name: "a list for the client",
+				client: keys{transferKey: "authentication, privacy", rpcKey: "authentication,privacy"}},
+			targetCase{name: "the client asks for less",
+				client: keys{transferKey: "authentication", rpcKey: "authentication"}, onlyOurs: true},
 			targetCase{name: "only the client encrypts", client: keys{encryptKey: "true"}})
 		x.compare(targetCase{name: "the client has no SASL", client: keys{transferKey: ""}, fails: transferKey})
 
@@ -311,7 +331,8 @@ func TestBackup_SecureTargets(t *testing.T) {
 			!strings.Contains(out, "is erasure-coded") || blamesBackup.MatchString(out) {
 			t.Errorf("a backup that Hadoop's client has erasure-coded: %d, %s", code, out)
 		}
-		x.compare(targetCase{name: "another pattern", client: anyHost.With(keys{principalKey + ".pattern": "hdfs/*"}), fails: "invalid Kerberos principal"},
+		x.compare(targetCase{name: "another pattern",
+			client: anyHost.With(keys{principalKey + ".pattern": "hdfs/*"}), fails: "invalid Kerberos principal"},
 			targetCase{name: "more protection of data than there is", client: keys{transferKey: "privacy"}, fails: "--target-config"},
 			targetCase{name: "more protection of calls than there is", client: keys{rpcKey: "privacy"}, fails: "--target-config"})
 
@@ -355,11 +376,13 @@ func TestBackup_Targets(t *testing.T) {
 			{name: "viewfs as fs.defaultFS", url: "viewfs:///a/b/", client: viewFS.With(keys{"fs.defaultFS": "viewfs://all"})}}
 		if since3 {
 			rows = slices.Concat(rows, []targetCase{
-				{name: "viewfs, linkFallback", url: "viewfs://all/mounted/", client: keys{mounts + "linkFallback": "hdfs://localhost:{rpc}/"}},
+				{name: "viewfs, linkFallback", url: "viewfs://all/mounted/",
+					client: keys{mounts + "linkFallback": "hdfs://localhost:{rpc}/"}},
 				{name: "webhdfs", url: "webhdfs://localhost:{http}/", refused: "webhdfs:// is not supported"},
-				{name: "one name for all NameNodes", url: "hdfs://far/", client: keys{"dfs.nameservices": "far", "dfs.ha.namenodes.far": "all",
-					"dfs.namenode.rpc-address.far.all": "localhost:{rpc}", "dfs.client.failover.proxy.provider.far": failoverClass,
-					"dfs.client.failover.resolve-needed.far": "true"}}})
+				{name: "one name for all NameNodes", url: "hdfs://far/",
+					client: keys{"dfs.nameservices": "far", "dfs.ha.namenodes.far": "all",
+						"dfs.namenode.rpc-address.far.all": "localhost:{rpc}", "dfs.client.failover.proxy.provider.far": failoverClass,
+						"dfs.client.failover.resolve-needed.far": "true"}}})
 		}
 		x.compare(rows...)
 		if l, err := net.Listen("tcp", "127.0.0.1:8020"); err == nil {
@@ -375,7 +398,9 @@ func TestBackup_Targets(t *testing.T) {
 		x.compare(targetCase{name: "DataNodes by name", client: byName})
 		check(t, front.Close())
 		const writeBlock = 80
-		forward(t, must(net.Listen("tcp", "127.0.0.2:"+x.ports[2]))(t), "127.0.0.1:"+x.ports[2], func(op byte) bool { return op == writeBlock })
+		forward(t, must(net.Listen("tcp", "127.0.0.2:"+x.ports[2]))(t), "127.0.0.1:"+x.ports[2], func(op byte) bool {
+			return op == writeBlock
+		})
 		x.compare(targetCase{name: "DataNodes that only take blocks", client: byName, fails: "cannot be read back"},
 			targetCase{name: "no permission", user: "bob", fails: "permission denied"})
 
@@ -390,7 +415,8 @@ func TestBackup_Targets(t *testing.T) {
 		}
 		x.startCluster(x.java, 1, keys{providerKey: x.startKMS(), "dfs.permissions.enabled": "false"})
 		x.checkEncryptionZone(128)
-		x.compare(targetCase{name: "no key for the user", url: "hdfs://localhost:{rpc}/zone/", user: "bob", fails: "not allowed to do 'DECRYPT_EEK'"})
+		x.compare(targetCase{name: "no key for the user", url: "hdfs://localhost:{rpc}/zone/",
+			user: "bob", fails: "not allowed to do 'DECRYPT_EEK'"})
 		if err := x.checkUnreadable("bob", " --target-config "+x.conf(x.keys)+" hdfs:///zone/put"); err != nil {
 			t.Error(err)
 		}
@@ -421,7 +447,8 @@ func (x *targetTester) startKMS() string {
 	address := nodetest.FreePort(x.T)
 	_, port, _ := net.SplitHostPort(address)
 	dir, scheme := x.T.TempDir(), "http"
-	site := []string{"hadoop.kms.http.host", "127.0.0.1", "hadoop.kms.http.port", port, "hadoop.kms.key.provider.uri", "jceks://file" + dir + "/keys"}
+	site := []string{"hadoop.kms.http.host", "127.0.0.1", "hadoop.kms.http.port", port,
+		"hadoop.kms.key.provider.uri", "jceks://file" + dir + "/keys"}
 	if x.Realm != nil {
 		const key = "hadoop.kms.authentication."
 		scheme, site = "https", append(site, "hadoop.kms.ssl.enabled", "true", key+"type", "kerberos",
@@ -429,7 +456,8 @@ func (x *targetTester) startKMS() string {
 	}
 	files := x.sslFiles()
 	files["kms-site.xml"], files["core-site.xml"] = harness.SiteText(site...), harness.SiteText()
-	files["kms-acls.xml"] = harness.SiteText("hadoop.kms.blacklist.DECRYPT_EEK", "bob", "default.key.acl.MANAGEMENT", "*", "default.key.acl.READ", "*",
+	files["kms-acls.xml"] = harness.SiteText("hadoop.kms.blacklist.DECRYPT_EEK", "bob",
+		"default.key.acl.MANAGEMENT", "*", "default.key.acl.READ", "*",
 		"default.key.acl.GENERATE_EEK", "*", "default.key.acl.DECRYPT_EEK", "*")
 	x.writeFiles(dir, files)
 	must(x.withExtraJars(func() *hadoop.Interactive { return x.driver("kms") }).Do(x.Ctx, "kms "+dir))(x.T)
@@ -453,11 +481,13 @@ func (x *targetTester) checkEncryptionZone(bits int) {
 	conf := x.conf(x.keys)
 	must(x.java.Do(x.Ctx, fmt.Sprint("zone ", conf, " /zone ", bits)))(x.T)
 	x.compare(targetCase{name: "an encryption zone", url: "hdfs://localhost:{rpc}/zone/"})
-	if _, err := x.java.Do(x.Ctx, fmt.Sprintf("tool %s org.apache.hadoop.fs.FsShell -get /zone/saved-%d fetched", conf, x.serial)); err != nil {
+	fetch := fmt.Sprintf("tool %s org.apache.hadoop.fs.FsShell -get /zone/saved-%d fetched", conf, x.serial)
+	if _, err := x.java.Do(x.Ctx, fetch); err != nil {
 		x.T.Error(err)
 	}
 	x.tool(conf, "fs.FsShell -put local /zone/put")
-	script := fmt.Sprintf("%s restore --dry-run fetched; %[1]s restore --dry-run --target-config %s hdfs:///zone/put", harness.Binary(x.T), conf)
+	script := fmt.Sprintf("%s restore --dry-run fetched; %[1]s restore --dry-run --target-config %s hdfs:///zone/put",
+		harness.Binary(x.T), conf)
 	if code, out := x.run("", script); code != 0 {
 		x.T.Errorf("copies by Hadoop's client: %s", out)
 	}
@@ -467,20 +497,33 @@ func (x *targetTester) checkEncryptionZone(bits int) {
 func (x *targetTester) checkRouter() {
 	driver := x.withExtraJars(func() *hadoop.Interactive { return x.driver("router") })
 	const key = "dfs.federation.router."
-	port := must(driver.Do(x.Ctx, "route "+x.conf(hadoop.Properties{"dfs.nameservices": "far", "dfs.namenode.rpc-address.far": "localhost:{rpc}",
-		"dfs.namenode.http-address.far": "localhost:{http}", key + "monitor.namenode": "far", key + "monitor.localnamenode.enable": "false",
-		key + "default.nameserviceId": "far", key + "rpc-address": "127.0.0.1:0", key + "rpc-bind-host": "127.0.0.1",
-		key + "http.enable": "false", key + "admin.enable": "false", key + "safemode.enable": "false",
-		key + "store.driver.class":          "org.apache.hadoop.hdfs.server.federation.store.driver.impl.StateStoreFileImpl",
-		key + "store.driver.file.directory": x.T.TempDir(), key + "cache.ttl": "500", key + "heartbeat.interval": "500"})))(x.T)
+	port := must(driver.Do(x.Ctx, "route "+x.conf(hadoop.Properties{
+		"dfs.nameservices":                   "far",
+		"dfs.namenode.rpc-address.far":       "localhost:{rpc}",
+		"dfs.namenode.http-address.far":      "localhost:{http}",
+		key + "monitor.namenode":             "far",
+		key + "monitor.localnamenode.enable": "false",
+		key + "default.nameserviceId":        "far",
+		key + "rpc-address":                  "127.0.0.1:0",
+		key + "rpc-bind-host":                "127.0.0.1",
+		key + "http.enable":                  "false",
+		key + "admin.enable":                 "false",
+		key + "safemode.enable":              "false",
+		key + "store.driver.class":           "org.apache.hadoop.hdfs.server.federation.store.driver.impl.StateStoreFileImpl",
+		key + "store.driver.file.directory":  x.T.TempDir(),
+		key + "cache.ttl":                    "500",
+		key + "heartbeat.interval":           "500",
+	})))(x.T)
 	for range 100 { // Wait until the router has discovered the NameNode.
-		if must(x.java.Do(x.Ctx, fmt.Sprintf("try %s hdfs://127.0.0.1:%s/routed %s", x.conf(x.keys), port, harness.Superuser(x.T))))(x.T) == "works" {
+		command := fmt.Sprintf("try %s hdfs://127.0.0.1:%s/routed %s", x.conf(x.keys), port, harness.Superuser(x.T))
+		if must(x.java.Do(x.Ctx, command))(x.T) == "works" {
 			break
 		}
 		time.Sleep(300 * time.Millisecond)
 	}
-	x.compare(targetCase{name: "a router", url: "hdfs://routers/", client: hadoop.Properties{"dfs.nameservices": "routers", "dfs.ha.namenodes.routers": "r",
-		"dfs.namenode.rpc-address.routers.r": "127.0.0.1:" + port, "dfs.client.failover.proxy.provider.routers": failoverClass}})
+	x.compare(targetCase{name: "a router", url: "hdfs://routers/",
+		client: hadoop.Properties{"dfs.nameservices": "routers", "dfs.ha.namenodes.routers": "r",
+			"dfs.namenode.rpc-address.routers.r": "127.0.0.1:" + port, "dfs.client.failover.proxy.provider.routers": failoverClass}})
 	check(x.T, driver.End())
 }
 

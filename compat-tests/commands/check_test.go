@@ -44,10 +44,12 @@ func TestCheck_ComparesWithRunningJava(t *testing.T) {
 		check(t, neighbour.Launch())
 		check(t, j.Start(ctx))
 		check(t, neighbour.WaitServing(ctx))
-		nodeset.Dial(t, ctx, j).Must("format", wire.Message{}.Bytes(1, wire.JournalID(hadoop.JournalID)).Bytes(2, nodeset.Namespace.Message()))
+		request := wire.Message{}.Bytes(1, wire.JournalID(hadoop.JournalID)).Bytes(2, nodeset.Namespace.Message())
+		nodeset.Dial(t, ctx, j).Must("format", request)
 		before, sameRelease := namesBelow(t, j.Edits), []string{"-Dgojn.compat.release=" + release}
 
-		nodeset.WantCheck(t, ctx, j, sameRelease, fmt.Sprintf("ok +java: Hadoop %s runs here with pid %d,", release, j.PID()), "ok +addresses",
+		nodeset.WantCheck(t, ctx, j, sameRelease,
+			fmt.Sprintf("ok +java: Hadoop %s runs here with pid %d,", release, j.PID()), "ok +addresses",
 			"warning +monitoring: -agentlib:jdwp has no effect", "warning +monitoring: .*also listens on "+debugger+",", "!ok +monitoring",
 			"!.*timezone", "!.*"+secret)
 		if release == hadoop.Hadoop277.Version {
@@ -56,7 +58,8 @@ func TestCheck_ComparesWithRunningJava(t *testing.T) {
 
 		if harness.IsLongRun() { // This case waits several seconds for HTTP requests to time out.
 			check(t, j.Pause(ctx))
-			nodeset.WantCheck(t, ctx, j, sameRelease, "warning +java: the HTTP endpoints of the Java JournalNode cannot be read", "warning +monitoring: -agentlib:jdwp")
+			nodeset.WantCheck(t, ctx, j, sameRelease,
+				"warning +java: the HTTP endpoints of the Java JournalNode cannot be read", "warning +monitoring: -agentlib:jdwp")
 			j.Resume()
 		}
 
@@ -79,13 +82,15 @@ func TestCheck_ComparesWithRunningJava(t *testing.T) {
 			nodetest.WriteFile(t, filepath.Join(j.ConfDir(), "hdfs-site.xml"), harness.SiteText(addresses...))
 			nodetest.WriteFile(t, filepath.Join(j.ConfDir(), "core-site.xml"), harness.SiteText("dfs.journalnode.edits.dir", j.Edits))
 			check(t, j.Start(ctx))
-			nodeset.WantCheck(t, ctx, j, nil, "failed +java: the Java JournalNode has its edits in "+j.Edits+", .*: set gojn.compat.release=2.7.7$")
+			nodeset.WantCheck(t, ctx, j, nil,
+				"failed +java: the Java JournalNode has its edits in "+j.Edits+", .*: set gojn.compat.release=2.7.7$")
 			nodeset.WantCheck(t, ctx, j, sameRelease, "ok +java")
 
 			check(t, j.Stop())
 			check(t, j.Configure(hadoop.Properties{"dfs.nameservices": "ns1", "dfs.journalnode.edits.dir.ns1": stale}))
 			check(t, j.Start(ctx))
-			nodeset.WantCheck(t, ctx, j, nil, "failed +java: the Java JournalNode has its edits in "+j.Edits+", and gojn would have them in "+stale)
+			nodeset.WantCheck(t, ctx, j, nil,
+				"failed +java: the Java JournalNode has its edits in "+j.Edits+", and gojn would have them in "+stale)
 		}
 
 		j.Kill()
@@ -160,7 +165,8 @@ func TestCheck_EditsCache(t *testing.T) {
 		j := must(site.JournalNode("jn1", hadoop.Java, "", hadoop.Properties{"dfs.ha.tail-edits.in-progress": "true"}))(t)
 		j.Heap = "400m"
 		check(t, j.Start(ctx))
-		nodeset.Dial(t, ctx, j).Must("format", wire.Message{}.Bytes(1, wire.JournalID(hadoop.JournalID)).Bytes(2, nodeset.Namespace.Message()))
+		request := wire.Message{}.Bytes(1, wire.JournalID(hadoop.JournalID)).Bytes(2, nodeset.Namespace.Message())
+		nodeset.Dial(t, ctx, j).Must("format", request)
 		size := regexp.MustCompile(`capacity of bytes: (\d+)`).FindStringSubmatch(j.FullLog())[1]
 		defines := []string{"-Dgojn.compat.release=" + site.Install.Release.Version}
 		if option := "-Ddfs.journalnode.edit-cache-size.bytes=" + size; size != "1048576" { // the default before 3.4

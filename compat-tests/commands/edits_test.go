@@ -132,7 +132,8 @@ func rareOperations() []byte {
 		"\x15\x01\x02\xff",                                                  // a master key without bytes
 		"\x07" + path + "\xff\xff",                                          // all bits of a mode
 		"\x03" + number + path + number + number + owner + noList + xattrs,
-		"\x00" + number + path + "\x00\x03" + number + number + number + noList + owner + noList + xattrs + path + path + "\x01\x07" + noCall,
+		"\x00" + number + path + "\x00\x03" + number + number + number + noList + owner +
+			noList + xattrs + path + path + "\x01\x07" + noCall,
 		"\x19" + path + "\x02" + number + "\x8e\x10\x00\x05" + number + "\x86\x0f\x00\xff" + noCall, // a smaller block after a larger
 	}
 	for _, s := range []string{"", " ", "\n", "\n\n a \n", " a  b ", "\r\n", "\t", strings.Repeat("long line ", 30)} {

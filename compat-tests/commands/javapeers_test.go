@@ -40,7 +40,8 @@ func newConsole(t *testing.T, ctx context.Context, site *hadoop.Site, kinds ...h
 		addresses = append(addresses, c.nodes[i].RPC)
 	}
 	for _, j := range c.nodes {
-		check(t, j.Configure(hadoop.Properties{"dfs.namenode.shared.edits.dir": "qjournal://" + strings.Join(addresses, ";") + "/" + hadoop.JournalID}))
+		uri := "qjournal://" + strings.Join(addresses, ";") + "/" + hadoop.JournalID
+		check(t, j.Configure(hadoop.Properties{"dfs.namenode.shared.edits.dir": uri}))
 		check(t, j.Start(ctx))
 	}
 	check(t, os.WriteFile(filepath.Join(site.Dir, "journalnode"), harness.WrapperScript(t, c.nodes), 0o755))
@@ -61,7 +62,8 @@ func (c *console) write(commands ...string) {
 // patterns.
 func (c *console) want(code int, line string, patterns ...string) {
 	c.t.Helper()
-	shell := must(c.site.Shell("console", c.site.Dir, line, "PATH="+c.site.Dir+":"+os.Getenv("PATH"), "HADOOP_CONF_DIR="+c.nodes[2].ConfDir()))(c.t)
+	shell := must(c.site.Shell("console", c.site.Dir, line, "PATH="+c.site.Dir+":"+os.Getenv("PATH"),
+		"HADOOP_CONF_DIR="+c.nodes[2].ConfDir()))(c.t)
 	got := must(shell.ExitCode(c.ctx))(c.t)
 	c.t.Log(shell.FullLog())
 	if got != code {
@@ -97,7 +99,8 @@ func (c *console) replaceLast() {
 	j.Kind = hadoop.Ours
 	check(c.t, j.Start(c.ctx))
 	c.want(0, "journalnode join --no-wait", "has not joined the quorum yet")
-	c.want(0, fmt.Sprintf("diff <(grep = %s/VERSION | sort) <(grep = %s/VERSION | sort)", c.nodes[0].Current(hadoop.JournalID), j.Current(hadoop.JournalID)))
+	c.want(0, fmt.Sprintf("diff <(grep = %s/VERSION | sort) <(grep = %s/VERSION | sort)",
+		c.nodes[0].Current(hadoop.JournalID), j.Current(hadoop.JournalID)))
 	c.write("finalize", "start", "write 2")
 	c.want(0, "journalnode join --max-wait 1m", "has joined the quorum")
 }

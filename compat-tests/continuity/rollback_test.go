@@ -166,7 +166,9 @@ func TestContinuity_UpgradedWithoutHA(t *testing.T) {
 func TestContinuity_OptionalQuorum(t *testing.T) {
 	harness.Run(t, harness.Releases{Long: "2.7.7 3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		o := operator.Unstarted(t, ctx, site, hadoop.ClusterOptions{})
-		withQuorum := hadoop.Properties{"dfs.namenode.edits.dir": o.Writer.Directory() + "," + o.Properties()["dfs.namenode.shared.edits.dir"]}
+		withQuorum := hadoop.Properties{
+			"dfs.namenode.edits.dir": o.Writer.Directory() + "," + o.Properties()["dfs.namenode.shared.edits.dir"],
+		}
 		check(t, o.ConfigureSingle(withQuorum))
 		check(t, o.StartJournals(ctx))
 		check(t, o.Writer.Format(ctx))

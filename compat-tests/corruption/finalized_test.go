@@ -236,7 +236,8 @@ func TestCorruption_TransactionCutOut(t *testing.T) {
 	t.Parallel()
 	fsck := func(q *nodeset.BareQuorum, args ...string) {
 		q.T.Helper()
-		args = append([]string{"fsck", "--config", q.Nodes[nodeset.NodeA].ConfDir(), "--repair", "--max-wait", nodeset.RepairTimeout.String()}, args...)
+		args = append([]string{"fsck", "--config", q.Nodes[nodeset.NodeA].ConfDir(), "--repair",
+			"--max-wait", nodeset.RepairTimeout.String()}, args...)
 		if out, err := exec.CommandContext(q.Ctx, harness.Binary(q.T), args...).CombinedOutput(); err != nil {
 			q.T.Fatalf("fsck --repair: %v: %s", err, out)
 		}

@@ -86,7 +86,8 @@ func TestCorruption_NameNodeAfterFlippedBitWithJavaPeers(t *testing.T) {
 // sameAsB checks that A and B have identical copies of a finalized segment.
 func (c *damagedCluster) sameAsB(first, last int64) {
 	c.T.Helper()
-	check(c.T, checkSegmentFile(c.FinalizedPath(nodeset.NodeA, first, last), must(os.ReadFile(c.FinalizedPath(nodeset.NodeB, first, last)))(c.T)))
+	onB := must(os.ReadFile(c.FinalizedPath(nodeset.NodeB, first, last)))(c.T)
+	check(c.T, checkSegmentFile(c.FinalizedPath(nodeset.NodeA, first, last), onB))
 }
 
 // TestCorruption_NameNodeAfterFlippedBitInFinalized: with one node down, a NameNode becomes active even if another node
@@ -159,7 +160,8 @@ func TestCorruption_NameNodeAfterTornBatchWithJavaPeers(t *testing.T) {
 func TestCorruption_NameNodeAfterBatchTornTwice(t *testing.T) {
 	on := harness.Releases{Long: "3.4.2"}
 	nameNodeScenario{
-		control: &hadoop.Hadoop342, run: afterPowerCut([3]batchState{batchTorn, batchTorn, batchWhole}, nodeset.NodeA, nodeset.NodeB, nodeset.NodeC),
+		control: &hadoop.Hadoop342,
+		run:     afterPowerCut([3]batchState{batchTorn, batchTorn, batchWhole}, nodeset.NodeA, nodeset.NodeB, nodeset.NodeC),
 	}.runOn(t, on)
 }
 
@@ -167,7 +169,8 @@ func TestCorruption_NameNodeAfterBatchTornTwice(t *testing.T) {
 // becomes active without it.
 func TestCorruption_NameNodeAfterBatchTornOnAll(t *testing.T) {
 	on := harness.Releases{Long: "3.4.2"}
-	nameNodeScenario{run: afterPowerCut([3]batchState{batchTorn, batchTorn, batchTorn}, nodeset.NodeA, nodeset.NodeB, nodeset.NodeC)}.runOn(t, on)
+	run := afterPowerCut([3]batchState{batchTorn, batchTorn, batchTorn}, nodeset.NodeA, nodeset.NodeB, nodeset.NodeC)
+	nameNodeScenario{run: run}.runOn(t, on)
 }
 
 // TestCorruption_NameNodeRecover: if a transaction in a finalized segment has a flipped bit on every node, namenode

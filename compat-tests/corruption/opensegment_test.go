@@ -254,7 +254,8 @@ func TestCorruption_FencedWriterAtWipedNode(t *testing.T) {
 	}
 
 	q.Start(nodeset.NodeC)
-	w := q.TakeOver(20, nodeset.NodeB, nodeset.NodeC, nodeset.NodeA) // From A and B, the writer would learn too low an epoch and have to retry.
+	// From A and B, the writer would learn too low an epoch and have to retry.
+	w := q.TakeOver(20, nodeset.NodeB, nodeset.NodeC, nodeset.NodeA)
 	q.RequireContinues(w, 11, 20, nodeset.NodeB, nodeset.NodeC)
 	last := int64(25)
 	q.Await(func() error { // A rejoins at a roll, once it has reached both peers.

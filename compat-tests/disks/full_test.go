@@ -90,7 +90,8 @@ func (n *fullNode) startOtherJournal() {
 	id := wire.JournalID("ns2")
 	n.other.Must("format", wire.Message{}.Bytes(1, id).Bytes(2, nodeset.Hadoop34Namespace.Message()))
 	n.other.Must("newEpoch", wire.Message{}.Bytes(1, id).Bytes(2, nodeset.Hadoop34Namespace.Message()).Int(3, 1))
-	n.other.Must("startLogSegment", wire.Message{}.Bytes(1, n.otherInfo()).Int(2, 1).Sint(3, int64(nodeset.Hadoop34Namespace.LayoutVersion)))
+	start := wire.Message{}.Bytes(1, n.otherInfo()).Int(2, 1).Sint(3, int64(nodeset.Hadoop34Namespace.LayoutVersion))
+	n.other.Must("startLogSegment", start)
 }
 
 func (n *fullNode) otherInfo() wire.Message {

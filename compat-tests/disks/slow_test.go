@@ -56,10 +56,11 @@ func slowFlushes(t *testing.T, ctx context.Context, site *hadoop.Site) {
 func TestDisks_SlowFlushesWithZKFC(t *testing.T) {
 	harness.Run(t, harness.Releases{Long: "3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		fenced := filepath.Join(site.Dir, "fenced")
-		d := &hacluster.DeadlineCluster{Pair: hacluster.NewPair(t, ctx, site, hadoop.ClusterOptions{AutomaticFailover: true, NameNodes: hadoop.Properties{
+		options := hadoop.ClusterOptions{AutomaticFailover: true, NameNodes: hadoop.Properties{
 			"ha.health-monitor.rpc-timeout.ms": "180000", "ha.failover-controller.new-active.rpc-timeout.ms": "180000",
 			hadoop.GracefulFenceTimeout: "30000", "dfs.ha.log-roll.period": "-1", "dfs.ha.fencing.methods": "shell(touch " + fenced + ")",
-		}})}
+		}}
+		d := &hacluster.DeadlineCluster{Pair: hacluster.NewPair(t, ctx, site, options)}
 		disks := []*slowdisk.Disk{onSlowDisk(d, d.Journals[0]), onSlowDisk(d, d.Journals[1])}
 		slowDown := func(flush time.Duration) {
 			for _, disk := range disks {
@@ -85,7 +86,8 @@ func TestDisks_SlowFlushesWithZKFC(t *testing.T) {
 		d.NameNode = d.NameNodes[0]
 		d.Step("the takeover", func() error {
 			for end := time.Now().Add(3 * time.Minute); time.Now().Before(end); time.Sleep(hacluster.GentlePause) {
-				if _, after, _ := strings.Cut(d.Controllers[0].LogSince(before), "Trying to make"); strings.Contains(after, "to active state") {
+				_, after, _ := strings.Cut(d.Controllers[0].LogSince(before), "Trying to make")
+				if strings.Contains(after, "to active state") {
 					return nil
 				}
 			}
@@ -93,7 +95,8 @@ func TestDisks_SlowFlushesWithZKFC(t *testing.T) {
 		})
 		d.RequireAcknowledged()
 		d.Step("an edit", d.Write)
-		if log := d.Controllers[0].LogSince(before); strings.Count(log, "Trying to make") != 1 || strings.Contains(log, "SERVICE_NOT_RESPONDING") {
+		log := d.Controllers[0].LogSince(before)
+		if strings.Count(log, "Trying to make") != 1 || strings.Contains(log, "SERVICE_NOT_RESPONDING") {
 			t.Errorf("ZKFC has run into a timeout:\n%s", log)
 		}
 	})

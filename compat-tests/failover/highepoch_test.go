@@ -83,9 +83,11 @@ func promisedAmongJava(t *testing.T, ctx context.Context, site *hadoop.Site) {
 	p.AwaitQuorum(j, false, "among the first to answer")
 	p.StopLoad()
 
-	args := []string{"status", "--timeout", "1m", "-Ddfs.namenode.shared.edits.dir=qjournal://" + spared.RPC + ";" + p.Journals[1].RPC + "/other",
+	args := []string{"status", "--timeout", "1m",
+		"-Ddfs.namenode.shared.edits.dir=qjournal://" + spared.RPC + ";" + p.Journals[1].RPC + "/other",
 		"--url", "http://" + spared.HTTP, "--url", "http://" + p.Journals[1].HTTP}
-	if out, _ := exec.CommandContext(ctx, harness.Binary(t), args...).CombinedOutput(); !strings.Contains(string(out), hadoop.JournalID+": 2 of 2 nodes") {
+	cmd := exec.CommandContext(ctx, harness.Binary(t), args...)
+	if out, _ := cmd.CombinedOutput(); !strings.Contains(string(out), hadoop.JournalID+": 2 of 2 nodes") {
 		t.Errorf("%s", out)
 	}
 

@@ -116,7 +116,8 @@ func addNodes(p *hacluster.Pair, book *runbook, before int) *grownCluster {
 func (g *grownCluster) awaitRefusedVote(j *hadoop.JournalNode) bool {
 	for end := time.Now().Add(time.Minute); time.Now().Before(end) && g.Ctx.Err() == nil; time.Sleep(50 * time.Millisecond) {
 		for line := range strings.Lines(j.FullLog()) {
-			if strings.Contains(line, "request refused") && strings.Contains(line, "op=newEpoch") && strings.Contains(line, nodeset.WipedMessage) {
+			if strings.Contains(line, "request refused") && strings.Contains(line, "op=newEpoch") &&
+				strings.Contains(line, nodeset.WipedMessage) {
 				return true
 			}
 		}

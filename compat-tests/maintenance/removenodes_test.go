@@ -45,7 +45,8 @@ func TestMoveNode(t *testing.T) {
 		r.relist([]*hadoop.JournalNode{r.Journals[0], r.Journals[1], r.Journals[3]})
 		r.machines[3].run("new-name")
 		// The number of nodes is the same with either list.
-		if _, err := r.machines[0].shell(`has_list "$STANDBY_WEB"`); err == nil || !strings.Contains(err.Error(), "has another list: qjournal") {
+		_, err := r.machines[0].shell(`has_list "$STANDBY_WEB"`)
+		if err == nil || !strings.Contains(err.Error(), "has another list: qjournal") {
 			t.Errorf("a NameNode with the old list: %v", err)
 		}
 		r.handOver()

@@ -17,7 +17,11 @@ import (
 )
 
 // noRolls disables the standby's automatic rolls and makes the nodes sync segments every second.
-var noRolls = hadoop.Properties{"dfs.ha.log-roll.period": "-1", "dfs.journalnode.sync.interval": "1000", "dfs.journalnode.enable.sync": "true"}
+var noRolls = hadoop.Properties{
+	"dfs.ha.log-roll.period":        "-1",
+	"dfs.journalnode.sync.interval": "1000",
+	"dfs.journalnode.enable.sync":   "true",
+}
 
 // TestRollOnRequest: with --roll, the commands in docs/operations.md restart three nodes in seconds and replace a disk under
 // load, even if no standby rolls the edit log. No operation fails. A refused roll is explained, and no roll is
@@ -48,7 +52,8 @@ func newRunbookCluster(t *testing.T, ctx context.Context, site *hadoop.Site, lis
 		t.Skip("it is about our commands and nodes")
 	}
 	book := readRunbook(t)
-	p := hacluster.NewPair(t, ctx, site, hadoop.ClusterOptions{Journals: slices.Repeat([]hadoop.Kind{hadoop.Ours}, nodes), NameNodes: noRolls})
+	kinds := slices.Repeat([]hadoop.Kind{hadoop.Ours}, nodes)
+	p := hacluster.NewPair(t, ctx, site, hadoop.ClusterOptions{Journals: kinds, NameNodes: noRolls})
 	check(t, p.ListJournals(listed))
 	r := &runbookCluster{Pair: p}
 	for _, j := range p.Journals {
@@ -136,7 +141,8 @@ func (r *runbookCluster) checkNameNodeStatus(m *machine) {
 	check(r.T, json.Unmarshal(text, &status))
 	for i, state := range []string{"active", "standby"} {
 		n := status.Journals[0].NameNodes[i]
-		if n.State != state || n.ClusterID != hadoop.ClusterID || n.Error != "" || !n.SafeMode || n.LastTxID == 0 || n.LastCheckpoint.IsZero() {
+		if n.State != state || n.ClusterID != hadoop.ClusterID || n.Error != "" || !n.SafeMode ||
+			n.LastTxID == 0 || n.LastCheckpoint.IsZero() {
 			r.T.Errorf("the %s NameNode: %+v", state, n)
 		}
 	}

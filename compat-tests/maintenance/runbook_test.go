@@ -148,7 +148,8 @@ func newMachineAt(p *hacluster.Pair, book *runbook, name string, node *hadoop.Jo
 	}
 	script := fmt.Sprintf("#!/bin/sh\n# Stands in for systemd's.\nexec curl -q -sSf -m 170 \"%s/$1/${2:-}\"\n", m.server.URL)
 	check(p.T, os.WriteFile(filepath.Join(m.tools, "systemctl"), []byte(script), 0o755))
-	const gojnSwitch = "#!/bin/sh -e\n[ $1 = to-java ] || journalnode check\n[ $1 = check ] || systemctl $1 " + operator.JournalNodeService + "\n"
+	const gojnSwitch = "#!/bin/sh -e\n[ $1 = to-java ] || journalnode check\n" +
+		"[ $1 = check ] || systemctl $1 " + operator.JournalNodeService + "\n"
 	check(p.T, os.WriteFile(filepath.Join(m.tools, "gojn-switch"), []byte(gojnSwitch), 0o755))
 	const ssh = "#!/bin/sh\n# Stands in for ssh HOST systemctl VERB UNIT.\nexec \"$2\" \"$3\" \"$4@$1\"\n"
 	check(p.T, os.WriteFile(filepath.Join(m.tools, "ssh"), []byte(ssh), 0o755))

@@ -25,8 +25,11 @@ func TestProceduresInSequence(t *testing.T) {
 func proceduresInSequence(t *testing.T, ctx context.Context, site *hadoop.Site) {
 	book := readRunbook(t)
 	p := hacluster.NewPair(t, ctx, site, hadoop.ClusterOptions{
-		Journals:  []hadoop.Kind{hadoop.Java, hadoop.Ours, hadoop.Ours, hadoop.Ours, hadoop.Ours},
-		NameNodes: hacluster.KeepDeletedBlocks.With(hadoop.Properties{"dfs.journalnode.sync.interval": "1000", "dfs.ha.log-roll.period": "10"}),
+		Journals: []hadoop.Kind{hadoop.Java, hadoop.Ours, hadoop.Ours, hadoop.Ours, hadoop.Ours},
+		NameNodes: hacluster.KeepDeletedBlocks.With(hadoop.Properties{
+			"dfs.journalnode.sync.interval": "1000",
+			"dfs.ha.log-roll.period":        "10",
+		}),
 	})
 	five := p.Journals
 	p.Journals = five[:3]

@@ -61,7 +61,8 @@ func TestReserve_JavaIgnoresIt(t *testing.T) {
 		check(t, java.Start(ctx)) // A restart makes the node analyze the whole directory again.
 		w = nodeset.Dial(t, ctx, java)
 		w.Must("newEpoch", id.Bytes(2, withCTime(nodeset.Namespace, nodeset.Namespace.CTime+1).Message()).Int(3, 3))
-		refused, err := w.Call("format", id.Bytes(2, nodeset.Namespace.Message()).Bool(4, true)) // 2.7 has no force flag and always formats.
+		// 2.7 has no force flag and always formats.
+		refused, err := w.Call("format", id.Bytes(2, nodeset.Namespace.Message()).Bool(4, true))
 		t.Logf("format: %q, %v", refused, err)
 		w.Must("newEpoch", id.Bytes(2, nodeset.Namespace.Message()).Int(3, 8)) // Java's format leaves no promise, which gojn needs.
 		check(t, java.Stop())

@@ -107,7 +107,8 @@ var monitoringScripts = map[string]func(t *testing.T, ctx context.Context, j *ha
 	},
 	// ryba searches the raw text, and so depends on Jackson's spacing.
 	"ryba's check": func(t *testing.T, ctx context.Context, j *hadoop.JournalNode) string {
-		return regexp.MustCompile(`"CurrentLagTxns" : \d+`).FindString(nodeset.MustGetBody(t, ctx, j, "/jmx?qry=Hadoop:service=JournalNode,name=Journal-ns1"))
+		body := nodeset.MustGetBody(t, ctx, j, "/jmx?qry=Hadoop:service=JournalNode,name=Journal-ns1")
+		return regexp.MustCompile(`"CurrentLagTxns" : \d+`).FindString(body)
 	},
 	// The web UI parses the JSON that is embedded in an attribute.
 	"the page of Java's node": func(t *testing.T, ctx context.Context, j *hadoop.JournalNode) string {

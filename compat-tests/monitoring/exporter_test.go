@@ -85,11 +85,13 @@ rules:
 
 var (
 	// jvmOnlySeries matches the series that only a JVM or a metrics sink can provide.
-	jvmOnlySeries = regexp.MustCompile(`^jvm_(buffer_pool|classes|compilation|memory_pool|threads_deadlocked)|state="UNKNOWN"|Memory_Verbose|(?i:_sink_own)`)
+	jvmOnlySeries = regexp.MustCompile(
+		`^jvm_(buffer_pool|classes|compilation|memory_pool|threads_deadlocked)|state="UNKNOWN"|Memory_Verbose|(?i:_sink_own)`)
 	// deterministicSeries matches the series whose values depend only on the calls.
 	deterministicSeries = regexp.MustCompile(`(?i)^jn[_:]|^hadoop_journalnode_(batches|txns|bytes|last_?(writ|promised)|current)`)
 	// processSpecificLabels matches the parts of names and labels that differ between two nodes.
-	processSpecificLabels = regexp.MustCompile(`(ForPort|HttpServer2-)\d+|(gc|runtime|vendor|version)="[^"]*"|name="(?:gojn|jmx_prometheus_javaagent)"`)
+	processSpecificLabels = regexp.MustCompile(
+		`(ForPort|HttpServer2-)\d+|(gc|runtime|vendor|version)="[^"]*"|name="(?:gojn|jmx_prometheus_javaagent)"`)
 )
 
 // TestExporter_MatchesJavaAgent: given the same -javaagent option, configuration, and calls, gojn exports each
@@ -101,7 +103,8 @@ func TestExporter_MatchesJavaAgent(t *testing.T) {
 		slow := must(pbkdf2.Key(sha256.New, "secret", []byte("pepper"), 1000, 128))(t)
 		for _, c := range []struct{ version, server string }{
 			{"0.15.0", ""},
-			{"0.20.0", fmt.Sprintf("httpServer: {authentication: {basic: {username: ann, algorithm: SHA-256, salt: pepper, passwordHash: '%x'}}}",
+			{"0.20.0", fmt.Sprintf(
+				"httpServer: {authentication: {basic: {username: ann, algorithm: SHA-256, salt: pepper, passwordHash: '%x'}}}",
 				sha256.Sum256([]byte("pepper:secret")))},
 			{"1.0.1", fmt.Sprintf("httpServer:\n  authentication: {basic: {username: ann, algorithm: PBKDF2WithHmacSHA256, salt: pepper, "+
 				"iterations: 1000, passwordHash: '%x'}}\n  ssl: {keyStore: {filename: %q, password: storepass}, certificate: {alias: jn}}",

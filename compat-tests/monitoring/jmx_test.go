@@ -27,7 +27,8 @@ import (
 func TestBeans_ChangeLikeJava(t *testing.T) {
 	harness.Run(t, harness.Releases{Long: "all"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		keys := hadoop.Properties{"hadoop.security.authorization": "true", "dfs.ha.tail-edits.in-progress": "true"}
-		ours := must(site.JournalNode("beans-ours", harness.KindUnderTest(), harness.Binary(t), keys.With(harness.SameRelease(site.Install))))(t)
+		ours := must(site.JournalNode("beans-ours", harness.KindUnderTest(), harness.Binary(t),
+			keys.With(harness.SameRelease(site.Install))))(t)
 		java := must(site.JournalNode("beans-java", hadoop.Java, "", keys))(t)
 		nodes := []*hadoop.JournalNode{ours, java}
 		moves := []attributeChanges{{}, {}}
@@ -73,7 +74,8 @@ func TestBeans_ChangeLikeJava(t *testing.T) {
 // admitRoot restricts RPC access to the group root, so that the node has to look up groups.
 func admitRoot(t *testing.T, j *hadoop.JournalNode) {
 	t.Helper()
-	const policy = "<configuration><property><name>security.qjournal.service.protocol.acl</name><value> root</value></property></configuration>"
+	const policy = "<configuration><property><name>security.qjournal.service.protocol.acl</name>" +
+		"<value> root</value></property></configuration>"
 	check(t, os.WriteFile(filepath.Join(j.ConfDir(), "hadoop-policy.xml"), []byte(policy), 0o644))
 }
 
@@ -168,7 +170,8 @@ func exerciseNode(t *testing.T, ctx context.Context, j *hadoop.JournalNode, hasC
 			t.Fatalf("%s: %s: %v", j.Name, call.Label, err)
 		}
 	}
-	storage := fmt.Sprintf("&storageInfo=%d:%d:%d:%s", nodeset.Hadoop34Namespace.LayoutVersion, nodeset.Hadoop34Namespace.NamespaceID, nodeset.Hadoop34Namespace.CTime, nodeset.Hadoop34Namespace.ClusterID)
+	ns := nodeset.Hadoop34Namespace
+	storage := fmt.Sprintf("&storageInfo=%d:%d:%d:%s", ns.LayoutVersion, ns.NamespaceID, ns.CTime, ns.ClusterID)
 	for _, path := range []string{"/conf", "/stacks", "/getJournal?jid=ns1&segmentTxId=1" + storage} {
 		nodeset.MustGetBody(t, ctx, j, path)
 	}

@@ -28,7 +28,8 @@ log4j.appender.SITE.layout.ConversionPattern=%d{ISO8601} - %-5p [%t:%C{1}@%L] (%
 `
 
 // shipperPattern parses the layout of siteLog4j as a log shipper would. Its groups capture the level and the logger.
-var shipperPattern = regexp.MustCompile(`^\d{4}-\d\d-\d\d \d\d:\d\d:\d\d,\d{3} - (INFO |WARN |ERROR) \[[^\]]+:[\w$]+@\d+\] \([\w. -]+:[a-zA-Z$_<][\w$>]*\) (\w+) - `)
+var shipperPattern = regexp.MustCompile(`^\d{4}-\d\d-\d\d \d\d:\d\d:\d\d,\d{3} - (INFO |WARN |ERROR) ` +
+	`\[[^\]]+:[\w$]+@\d+\] \([\w. -]+:[a-zA-Z$_<][\w$>]*\) (\w+) - `)
 
 // TestLog4j: with the same log4j.properties, gojn and the Java JournalNode write and rotate the same file, with the
 // same levels and layout.
@@ -52,7 +53,8 @@ func TestLog4j(t *testing.T) {
 			for _, name := range files {
 				for line := range strings.Lines(string(must(os.ReadFile(name))(t))) {
 					m := shipperPattern.FindStringSubmatch(line)
-					if m == nil && (kind == hadoop.Ours || strings.HasPrefix(line, "20")) || m != nil && m[1] == "INFO " && m[2] == "JournalNode" {
+					if m == nil && (kind == hadoop.Ours || strings.HasPrefix(line, "20")) ||
+						m != nil && m[1] == "INFO " && m[2] == "JournalNode" {
 						t.Errorf("%s has the line %q", kind, line)
 					} else if m != nil {
 						entries, stopped = entries+1, stopped || m[1] == "ERROR" && strings.Contains(line, " - RECEIVED SIGNAL 15: SIGTERM")
@@ -65,7 +67,8 @@ func TestLog4j(t *testing.T) {
 			}
 		}
 		if j, logs := start("log-without-key", hadoop.Ours, nil); !harness.IsControlRun() {
-			if _, err := os.Stat(logs); err == nil || !regexp.MustCompile(`level=WARN .*layout.*levels, file .*gojn.compat.monitoring=true`).MatchString(j.FullLog()) {
+			warning := regexp.MustCompile(`level=WARN .*layout.*levels, file .*gojn.compat.monitoring=true`)
+			if _, err := os.Stat(logs); err == nil || !warning.MatchString(j.FullLog()) {
 				t.Errorf("without the key the file is obeyed, or there is no warning:\n%s", j.Tail(20))
 			}
 		}
@@ -100,7 +103,8 @@ func TestLog4j_Appenders(t *testing.T) {
 		for _, n := range g.Nodes {
 			dir := t.TempDir()
 			check(t, n.Configure(hadoop.Properties{"gojn.compat.monitoring": "true", "hadoop.security.authorization": "true"}))
-			check(t, os.WriteFile(filepath.Join(n.ConfDir(), "log4j.properties"), []byte(strings.ReplaceAll(severalAppenders, "DIR", dir)), 0o644))
+			properties := strings.ReplaceAll(severalAppenders, "DIR", dir)
+			check(t, os.WriteFile(filepath.Join(n.ConfDir(), "log4j.properties"), []byte(properties), 0o644))
 			check(t, n.Start(ctx))
 			g.IsAdmitted(n, "ann")
 			check(t, n.Stop())

@@ -160,9 +160,11 @@ func startSinks(t *testing.T, ctx context.Context, site *hadoop.Site, name strin
 	check(t, os.MkdirAll(filepath.Join(c.dir, "out"), 0o700))
 	address := nodetest.FreePort(t)
 	_, port, _ := net.SplitHostPort(address)
-	nodetest.WriteFile(t, filepath.Join(c.dir, "carbon.conf"), strings.NewReplacer("= DIR", "= "+c.dir, "= PORT", "= "+port).Replace(carbonConf))
+	nodetest.WriteFile(t, filepath.Join(c.dir, "carbon.conf"),
+		strings.NewReplacer("= DIR", "= "+c.dir, "= PORT", "= "+port).Replace(carbonConf))
 	nodetest.WriteFile(t, filepath.Join(c.dir, "storage-schemas.conf"), "[all]\npattern = .*\nretentions = 1s:5m\n")
-	must(site.Shell("carbon-"+name, c.dir, `exec carbon-cache --config=carbon.conf --pidfile="$PWD/pid" --debug start`, "GRAPHITE_ROOT="+c.dir))(t)
+	must(site.Shell("carbon-"+name, c.dir, `exec carbon-cache --config=carbon.conf --pidfile="$PWD/pid" --debug start`,
+		"GRAPHITE_ROOT="+c.dir))(t)
 	nodetest.Poll(t, "carbon listens", func() bool { // Java abandons a sink that is unreachable at startup.
 		conn, err := net.Dial("tcp", address)
 		return err == nil && conn.Close() == nil
@@ -179,7 +181,8 @@ func startSinks(t *testing.T, ctx context.Context, site *hadoop.Site, name strin
 			fmt.Fprintf(c.statsd, "%s\n", buf[:n])
 		}
 	}()
-	keys := hadoop.Properties{"gojn.compat.monitoring": "true", "dfs.ha.tail-edits.in-progress": "true"}.With(harness.SameRelease(site.Install))
+	sameRelease := harness.SameRelease(site.Install)
+	keys := hadoop.Properties{"gojn.compat.monitoring": "true", "dfs.ha.tail-edits.in-progress": "true"}.With(sameRelease)
 	j := must(site.JournalNode("sinks-"+name, kind, harness.Binary(t), keys))(t)
 	nodetest.WriteFile(t, filepath.Join(j.ConfDir(), "hadoop-metrics2-journalnode.properties"), sinksFile)
 	nodetest.WriteFile(t, filepath.Join(j.ConfDir(), "places.properties"),

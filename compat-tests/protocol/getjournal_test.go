@@ -81,7 +81,8 @@ func writeForDownload(t *testing.T, ctx context.Context, j *hadoop.JournalNode) 
 
 // downloadQueries returns the valid and invalid query strings to test.
 func downloadQueries() []string {
-	storage := "&storageInfo=" + url.QueryEscape(fmt.Sprintf("%d:%d:%d:%s", nodeset.Hadoop34Namespace.LayoutVersion, nodeset.Hadoop34Namespace.NamespaceID,
+	storage := "&storageInfo=" + url.QueryEscape(fmt.Sprintf("%d:%d:%d:%s",
+		nodeset.Hadoop34Namespace.LayoutVersion, nodeset.Hadoop34Namespace.NamespaceID,
 		nodeset.Hadoop34Namespace.CTime, nodeset.Hadoop34Namespace.ClusterID))
 	return []string{
 		"jid=ns1&segmentTxId=1" + storage,

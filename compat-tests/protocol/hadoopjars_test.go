@@ -123,7 +123,9 @@ func (j releaseJars) checkSettings(t *testing.T) {
 		t.Errorf("/getJournal always needs a ticket: %t; gojn follows %s", always, s.Release)
 	}
 
-	wants := map[string]string{"dfs.image.transfer.bandwidthPerSec": j.defaults["dfs.image.transfer.bandwidthPerSec"], mechanismKey: "hadoop"}
+	wants := map[string]string{
+		"dfs.image.transfer.bandwidthPerSec": j.defaults["dfs.image.transfer.bandwidthPerSec"], mechanismKey: "hadoop",
+	}
 	if j.has("KerberosName", "No auth_to_local rules applied to {}") { // Other releases throw instead of logging this.
 		wants[mechanismKey] = "mit"
 	}
@@ -151,7 +153,8 @@ func (j releaseJars) checkIn27(t *testing.T) {
 			hadoopconf.NotIn27:  !inCode && !inFile,
 		}[k.In27]
 		if !right || k.ByRelease && inFile && value != k.Default27 {
-			t.Errorf("%s is declared with In27 %d; 2.7 has it in its code: %t, in a file of defaults: %t (%q)", k.Name, k.In27, inCode, inFile, value)
+			t.Errorf("%s is declared with In27 %d; 2.7 has it in its code: %t, in a file of defaults: %t (%q)",
+				k.Name, k.In27, inCode, inFile, value)
 		}
 	}
 }

@@ -98,7 +98,8 @@ func recovery(s *nodeset.Script, missing string) {
 
 func upgrade(s *nodeset.Script) {
 	canRollBack := func(label string, target int64) {
-		s.Add(label, "canRollBack", s.ID().Bytes(2, nodeset.Hadoop34Namespace.StorageInfo()).Bytes(3, nodeset.Hadoop34Namespace.StorageInfo()).Int(4, target))
+		storage := nodeset.Hadoop34Namespace.StorageInfo()
+		s.Add(label, "canRollBack", s.ID().Bytes(2, storage).Bytes(3, storage).Int(4, target))
 	}
 	canRollBack("canRollBack no previous", -67)
 	s.Add("doFinalize no previous", "doFinalize", s.ID())

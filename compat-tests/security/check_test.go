@@ -49,9 +49,14 @@ func TestSecure_Check(t *testing.T) {
 // TestSecure_CheckWithRestrictedHTTP: if the Java JournalNode restricts its HTTP endpoints to administrators, check
 // warns about that and finds the JMX port by inspecting the process.
 func TestSecure_CheckWithRestrictedHTTP(t *testing.T) {
-	isolated.Run(t, harness.Releases{Long: "3.4.2"}, "kerberos", func(p *isolated.Site) { // Isolation is needed because JMX listens on all addresses.
-		java := p.Node(1, hadoop.Java, hadoop.Properties{"hadoop.security.authorization": "true",
-			"hadoop.security.instrumentation.requires.admin": "true", "dfs.cluster.administrators": "nobody", "hadoop.security.auth_to_local": "DEFAULT"})
+	// Isolation is needed because JMX listens on all addresses.
+	isolated.Run(t, harness.Releases{Long: "3.4.2"}, "kerberos", func(p *isolated.Site) {
+		java := p.Node(1, hadoop.Java, hadoop.Properties{
+			"hadoop.security.authorization":                  "true",
+			"hadoop.security.instrumentation.requires.admin": "true",
+			"dfs.cluster.administrators":                     "nobody",
+			"hadoop.security.auth_to_local":                  "DEFAULT",
+		})
 		java.JVM = append(p.Install.QuickJVM("128m"), "-Dcom.sun.management.jmxremote.port=8004",
 			"-Dcom.sun.management.jmxremote.authenticate=false", "-Dcom.sun.management.jmxremote.ssl=false")
 		p.Start(java)

@@ -38,10 +38,11 @@ func TestGroups_Searches(t *testing.T) {
 	harness.Run(t, harness.Releases{Long: "3.4.2 3.5.0"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		g := ldapsite.New(t, ctx, site)
 		server, keys := g.Slapd()
-		posix := ldapsite.Keys("search.filter.user", "(&(objectClass=posixAccount)(uid={0}))", "search.filter.group", "(objectClass=posixGroup)",
-			"search.attr.member", "memberUid")
+		posix := ldapsite.Keys("search.filter.user", "(&(objectClass=posixAccount)(uid={0}))",
+			"search.filter.group", "(objectClass=posixGroup)", "search.attr.member", "memberUid")
 		rule := func(name string) hadoop.Properties {
-			return ldapsite.Keys("conversion.rule", name).With(hadoop.Properties{ldapsite.KeyMapping: harness.HadoopSecurity + "RuleBasedLdapGroupsMapping"})
+			mapping := hadoop.Properties{ldapsite.KeyMapping: harness.HadoopSecurity + "RuleBasedLdapGroupsMapping"}
+			return ldapsite.Keys("conversion.rule", name).With(mapping)
 		}
 		for _, c := range []struct {
 			name, allowed     string
@@ -53,19 +54,23 @@ func TestGroups_Searches(t *testing.T) {
 			{"nine levels", " everyone", ldapsite.Keys("search.group.hierarchy.levels", "9"), "cat bob ann", "nobody"},
 			{"memberOf, or else a search", " listed,everyone", ldapsite.Keys("search.attr.memberof", "memberof"), "ann cat", "bob"},
 			{"memberOf in place of a search", " admins,staff", ldapsite.Keys("search.attr.memberof", "memberOf"), "bob", "ann"},
-			{"nesting in place of memberOf", " listed,everyone", ldapsite.Keys("search.attr.memberof", "memberOf", "search.group.hierarchy.levels", "1"),
-				"bob cat", "ann"},
+			{"nesting in place of memberOf", " listed,everyone",
+				ldapsite.Keys("search.attr.memberof", "memberOf", "search.group.hierarchy.levels", "1"), "bob cat", "ann"},
 			{"POSIX by number", " wheel", posix, "ann cat", "bob"},
 			{"POSIX by name", " wheel", posix.With(ldapsite.Keys("posix.attr.uid.name", "uid")), "ann bob", "cat"},
-			{"a pattern", " wheel,admins", ldapsite.Keys("search.filter.group", "(|(memberUid={0})(member={1}))", "group.search.filter.pattern", "uid,userDN"),
+			{"a pattern", " wheel,admins",
+				ldapsite.Keys("search.filter.group", "(|(memberUid={0})(member={1}))", "group.search.filter.pattern", "uid,userDN"),
 				"ann bob", "cat"},
-			{"two bases below a URL's", " admins,elsewhere", ldapsite.Keys("url", "ldap://"+server.Address+"/dc=example%2Cdc=com", "userbase", "ou=people",
-				"groupbase", "ou=groups"), "ann", "cat"},
-			{"loose filters", " admins,staff", ldapsite.Keys("search.filter.user", "uid={0}", "search.filter.group", `(& (objectClass=groupOfNames) (!(cn=\staff)) )`),
+			{"two bases below a URL's", " admins,elsewhere",
+				ldapsite.Keys("url", "ldap://"+server.Address+"/dc=example%2Cdc=com", "userbase", "ou=people", "groupbase", "ou=groups"),
+				"ann", "cat"},
+			{"loose filters", " admins,staff",
+				ldapsite.Keys("search.filter.user", "uid={0}", "search.filter.group", `(& (objectClass=groupOfNames) (!(cn=\staff)) )`),
 				"ann", "bob"},
 			{"upper case", " ADMINS,staff", rule("to_upper"), "ann", "bob"},
 			{"a blocked group", "*", hadoop.Properties{ldapsite.KeyBlocked: " admins"}, "bob hdfs", "ann ANN"},
-			{"no groups", "hdfs admins", hadoop.Properties{ldapsite.KeyMapping: harness.HadoopSecurity + "NullGroupsMapping"}, "hdfs", "ann"},
+			{"no groups", "hdfs admins", hadoop.Properties{ldapsite.KeyMapping: harness.HadoopSecurity + "NullGroupsMapping"},
+				"hdfs", "ann"},
 		} {
 			g.Start(c.name, c.allowed, keys, c.keys)
 			g.WantAdmitted(true, strings.Fields(c.admitted)...)
@@ -96,7 +101,8 @@ func TestGroups_Servers(t *testing.T) {
 		for name, more := range map[string]hadoop.Properties{
 			"a password in clear text": ldapsite.Keys("bind.password", ldapsite.Password, "bind.password.file", "/nowhere"),
 			"a stored password":        stored.With(ldapsite.Keys("bind.password", "wrong", "bind.password.file", "/nowhere")),
-			"two users": stored.With(ldapsite.Keys("bind.users", "a,b", "bind.users.a.bind.user", "cn=gone,dc=example,dc=com", "bind.users.a.bind.password", "x",
+			"two users": stored.With(ldapsite.Keys("bind.users", "a,b",
+				"bind.users.a.bind.user", "cn=gone,dc=example,dc=com", "bind.users.a.bind.password", "x",
 				"bind.users.b.bind.user", "cn=reader,dc=example,dc=com", "bind.users.b.bind.password.alias", "other")),
 			"three servers": ldapsite.Keys("url", down+", "+silent+",ldap://"+server.Address, "num.attempts.before.failover", "1",
 				"connection.timeout.ms", "3000", "read.timeout.ms", "3000"),
@@ -106,16 +112,19 @@ func TestGroups_Servers(t *testing.T) {
 			g.WantAdmitted(false, "bob")
 		}
 		for name, more := range map[string]hadoop.Properties{
-			"a wrong password":  ldapsite.Keys("bind.password", "wrong"),
-			"anonymous":         ldapsite.Keys("bind.user", "", "bind.password.file", ""),
-			"another authority": ldapsite.Keys("url", "ldaps://"+server.TLSAddress, "ssl", "true", "ssl.truststore", g.KeyStorePath("rsa.jks")),
-			"LDAPS without its key, which ignores the trust store": ldapsite.Keys("url", "ldaps://"+server.TLSAddress, "ssl.truststore", g.KeyStorePath("trust.jks")),
+			"a wrong password": ldapsite.Keys("bind.password", "wrong"),
+			"anonymous":        ldapsite.Keys("bind.user", "", "bind.password.file", ""),
+			"another authority": ldapsite.Keys(
+				"url", "ldaps://"+server.TLSAddress, "ssl", "true", "ssl.truststore", g.KeyStorePath("rsa.jks")),
+			"LDAPS without its key, which ignores the trust store": ldapsite.Keys(
+				"url", "ldaps://"+server.TLSAddress, "ssl.truststore", g.KeyStorePath("trust.jks")),
 		} {
 			g.Start(name, "hdfs admins", keys, more)
 			g.WantAdmitted(true, "hdfs")
 			g.WantAdmitted(false, "ann")
 		}
-		g.Start("a blocked group while LDAP is down", "hdfs staff", keys, ldapsite.Keys("url", down), hadoop.Properties{ldapsite.KeyBlocked: " admins"})
+		g.Start("a blocked group while LDAP is down", "hdfs staff", keys, ldapsite.Keys("url", down),
+			hadoop.Properties{ldapsite.KeyBlocked: " admins"})
 		g.WantAdmitted(true, "hdfs")
 		g.WantAdmitted(false, "bob")
 	})
@@ -130,14 +139,21 @@ func TestGroups_Providers(t *testing.T) {
 		me := harness.Superuser(t)
 		mine := strings.TrimSpace(string(must(exec.CommandContext(ctx, "id", "-gn", me).Output())(t)))
 		const provider = ldapsite.KeyMapping + ".provider."
-		composite := keys.With(hadoop.Properties{ldapsite.KeyMapping: harness.HadoopSecurity + "CompositeGroupsMapping", ldapsite.KeyMapping + ".providers": "shell,names,posix,unset",
-			provider + "shell": harness.HadoopSecurity + "ShellBasedUnixGroupsMapping", provider + "names": harness.HadoopSecurity + "LdapGroupsMapping",
-			provider + "posix": harness.HadoopSecurity + "LdapGroupsMapping", provider + "posix.ldap.search.attr.member": "memberUid",
-			provider + "posix.ldap.search.filter.user": "(&(objectClass=posixAccount)(uid={0}))", provider + "posix.ldap.search.filter.group": "(objectClass=posixGroup)"})
+		composite := keys.With(hadoop.Properties{
+			ldapsite.KeyMapping:                         harness.HadoopSecurity + "CompositeGroupsMapping",
+			ldapsite.KeyMapping + ".providers":          "shell,names,posix,unset",
+			provider + "shell":                          harness.HadoopSecurity + "ShellBasedUnixGroupsMapping",
+			provider + "names":                          harness.HadoopSecurity + "LdapGroupsMapping",
+			provider + "posix":                          harness.HadoopSecurity + "LdapGroupsMapping",
+			provider + "posix.ldap.search.attr.member":  "memberUid",
+			provider + "posix.ldap.search.filter.user":  "(&(objectClass=posixAccount)(uid={0}))",
+			provider + "posix.ldap.search.filter.group": "(objectClass=posixGroup)",
+		})
 		g.Start("combined", " wheel,"+mine, composite)
 		g.WantAdmitted(true, me, "ann", "cat")
 		g.WantAdmitted(false, "bob")
-		g.Start("the first that knows groups", " wheel,staff,"+mine, composite, hadoop.Properties{ldapsite.KeyMapping + ".providers.combined": "false"})
+		g.Start("the first that knows groups", " wheel,staff,"+mine, composite,
+			hadoop.Properties{ldapsite.KeyMapping + ".providers.combined": "false"})
 		g.WantAdmitted(true, me, "bob")
 		g.WantAdmitted(false, "ann", "cat")
 		check(t, server.Stop())
@@ -223,8 +239,13 @@ func TestSecure_SambaGroups(t *testing.T) {
 func TestSecure_AmbariGroups(t *testing.T) {
 	isolated.Run(t, harness.Releases{Long: "3.4.2"}, "kerberos", func(p *isolated.Site) {
 		_, keys := (&ldapsite.Site{Site: p.Site, T: t, Ctx: p.Ctx}).Slapd()
-		nodes := p.StartBothKinds(keys.With(hadoop.Properties{"hadoop.security.authorization": "true", "dfs.cluster.administrators": " admins",
-			"hadoop.proxyuser.HTTP.groups": "staff", "hadoop.proxyuser.HTTP.hosts": "*", "hadoop.security.instrumentation.requires.admin": "true"}))
+		nodes := p.StartBothKinds(keys.With(hadoop.Properties{
+			"hadoop.security.authorization":                  "true",
+			"dfs.cluster.administrators":                     " admins",
+			"hadoop.proxyuser.HTTP.groups":                   "staff",
+			"hadoop.proxyuser.HTTP.hosts":                    "*",
+			"hadoop.security.instrumentation.requires.admin": "true",
+		}))
 		p.CheckAdmission(nodes, p.NameNode, true)
 		ann, bob := p.User("ann"), p.User("bob")
 		for _, n := range nodes {

@@ -117,8 +117,10 @@ func TestSecure_Downloads(t *testing.T) {
 		journals []hadoop.Kind
 	}{
 		{"recovery, ours from Java", v27, hadoop.SecureRealm{Protection: "authentication"}, scenarios.Downloads, []hadoop.Kind{j, o, o}},
-		{"recovery, Java from ours", v34, hadoop.SecureRealm{Protection: "integrity", Web: "kerberos"}, scenarios.Downloads, []hadoop.Kind{o, o, j}},
-		{"recovery, ours from Java", v35, hadoop.SecureRealm{Protection: "privacy", Web: "simple"}, scenarios.Downloads, []hadoop.Kind{j, o, o}},
+		{"recovery, Java from ours", v34, hadoop.SecureRealm{Protection: "integrity", Web: "kerberos"},
+			scenarios.Downloads, []hadoop.Kind{o, o, j}},
+		{"recovery, ours from Java", v35, hadoop.SecureRealm{Protection: "privacy", Web: "simple"},
+			scenarios.Downloads, []hadoop.Kind{j, o, o}},
 		{"gaps, ours from Java", v34, hadoop.SecureRealm{Protection: "privacy", Web: "simple"}, scenarios.Gaps(j, j, o), nil},
 		{"gaps, Java from ours", v35, hadoop.SecureRealm{Protection: "integrity", Web: "kerberos"}, scenarios.Gaps(o, o, j), nil},
 		{"gaps, ours from ours", v34, hadoop.SecureRealm{Protection: "privacy", Web: "kerberos"}, scenarios.Gaps(o, o, o), nil},

@@ -36,11 +36,13 @@ func TestSecure_ExampleInManual(t *testing.T) {
 		t.Helper()
 		for i, name := range []string{"core-site.xml", "hdfs-site.xml"} {
 			file := strings.NewReplacer(append(changes,
-				"/etc/security/keytabs/jn.service.keytab", site.Realm.Keytab("jn"), "/etc/security/keytabs/spnego.service.keytab", site.Realm.Keytab("HTTP"),
+				"/etc/security/keytabs/jn.service.keytab", site.Realm.Keytab("jn"),
+				"/etc/security/keytabs/spnego.service.keytab", site.Realm.Keytab("HTTP"),
 				"/data/1/journal", node.Edits)...).Replace(files[i][1])
 			if i == 1 {
-				file = strings.Replace(file, "</configuration>", "<property><name>dfs.journalnode.rpc-address</name><value>"+node.RPC+"</value></property>"+
-					"<property><name>dfs.journalnode.http-address</name><value>"+node.HTTP+"</value></property></configuration>", 1)
+				file = strings.Replace(file, "</configuration>",
+					"<property><name>dfs.journalnode.rpc-address</name><value>"+node.RPC+"</value></property>"+
+						"<property><name>dfs.journalnode.http-address</name><value>"+node.HTTP+"</value></property></configuration>", 1)
 			}
 			check(t, os.WriteFile(filepath.Join(node.ConfDir(), name), []byte(file), 0o644))
 		}
@@ -67,7 +69,8 @@ func TestSecure_ExampleInManual(t *testing.T) {
 	keytab("later.keytab", "jn/localhost")
 	said = append(said, nameNode())
 	check(t, node.Stop())
-	configure("jn/_HOST@", "jn/node1.example.com@", "/etc/security/keytabs/jn.service.keytab", keytab("node1.keytab", "jn/node1.example.com"))
+	configure("jn/_HOST@", "jn/node1.example.com@",
+		"/etc/security/keytabs/jn.service.keytab", keytab("node1.keytab", "jn/node1.example.com"))
 	check(t, node.Start(ctx))
 	said = append(said, nameNode())
 	check(t, node.Stop())
@@ -94,7 +97,9 @@ func TestSecure_ExampleInManual(t *testing.T) {
 		if untestableMessages.MatchString(m[1]) {
 			continue
 		}
-		message := strings.NewReplacer("jn1.example.com", "localhost", "nn1.example.com", "localhost", "nn9.example.com", "other.example.com").Replace(m[1])
+		testHosts := strings.NewReplacer("jn1.example.com", "localhost", "nn1.example.com", "localhost",
+			"nn9.example.com", "other.example.com")
+		message := testHosts.Replace(m[1])
 		if !regexp.MustCompile(strings.ReplaceAll(regexp.QuoteMeta(message), `\.\.\.`, ".*")).MatchString(all) {
 			t.Errorf("the manual has %q, which is in no log:\n%s", message, all)
 		}

@@ -28,8 +28,11 @@ func TestSecure_SharedPrincipals(t *testing.T) {
 		var nodes []*isolated.Node
 		for i, kind := range []hadoop.Kind{hadoop.Ours, hadoop.Ours, hadoop.Java} {
 			nodes = append(nodes, p.Node(i+1, kind, all.With(hadoop.Properties{
-				"dfs.journalnode.keytab.file": keytab, "dfs.web.authentication.kerberos.keytab": keytab, "hadoop.http.authentication.kerberos.keytab": "",
-				"dfs.web.authentication.kerberos.principal": web + "@" + hadoop.Realm, "hadoop.http.authentication.kerberos.principal": "",
+				"dfs.journalnode.keytab.file":                   keytab,
+				"dfs.web.authentication.kerberos.keytab":        keytab,
+				"hadoop.http.authentication.kerberos.keytab":    "",
+				"dfs.web.authentication.kerberos.principal":     web + "@" + hadoop.Realm,
+				"hadoop.http.authentication.kerberos.principal": "",
 			})))
 		}
 		p.Start(nodes...)
@@ -57,7 +60,9 @@ func TestSecure_SharedPrincipals(t *testing.T) {
 		client = must(workload.ConnectAs(harness.ClientLogin(t, p.Site), nn.RPC))(t)
 		defer client.Close()
 		must(client.Stat("/kept"))(t)
-		p.Await("a node has tried to download", func() bool { return strings.Contains(p.Get(nodes[0], "/health", nil).Text, `"reachable": true`) })
+		p.Await("a node has tried to download", func() bool {
+			return strings.Contains(p.Get(nodes[0], "/health", nil).Text, `"reachable": true`)
+		})
 		p.WantHTTPStatus(http.StatusOK, nodes[0], "/health", nil)
 	})
 }
@@ -87,7 +92,8 @@ func TestSecure_TicketNeeded(t *testing.T) {
 			}
 		}
 		t.Log("--- the KDC is silent")
-		conf := strings.Replace(string(must(os.ReadFile(p.Realm.Config))(t)), "[libdefaults]\n", "[libdefaults]\n kdc_timeout = 2000\n max_retries = 1\n", 1)
+		conf := strings.Replace(string(must(os.ReadFile(p.Realm.Config))(t)), "[libdefaults]\n",
+			"[libdefaults]\n kdc_timeout = 2000\n max_retries = 1\n", 1)
 		ours.Under = []string{"env", "-u", "JAVA_TOOL_OPTIONS", "KRB5_CONFIG=" + p.File("impatient.conf", conf)}
 		check(t, p.Realm.Process().Pause(p.Ctx))
 		staysClosed()
@@ -187,7 +193,8 @@ func TestSecure_FailingDownloads(t *testing.T) {
 		check(t, p.Download(java, peer, 1)) // The JDK rejects SHA-1 only for public CAs.
 		p.Write(1, ours)
 		for _, n := range []*isolated.Node{ours, java, peer} { // /in-quorum requires the writer's segment to be open.
-			check(t, p.Call(n, p.NameNode, nodeset.QJournal, "startLogSegment", n.Info().Int(2, 2).Sint(3, int64(nodeset.Namespace.LayoutVersion))))
+			start := n.Info().Int(2, 2).Sint(3, int64(nodeset.Namespace.LayoutVersion))
+			check(t, p.Call(n, p.NameNode, nodeset.QJournal, "startLogSegment", start))
 		}
 		p.AwaitLog(peer, "a certificate of this node has a weak signature")
 		p.AwaitLog(ours, "segments cannot be downloaded from another node")
@@ -231,7 +238,8 @@ func TestSecure_TwoAddresses(t *testing.T) {
 		p.Format(ours, java, peer)
 		own := harness.Login(t, p.Site, ours.Principal, p.KeytabOf(ours.Principal))
 		for _, n := range []*isolated.Node{java, peer} {
-			err := p.Call(n, own, nodeset.InterQJournal, "getEditLogManifestFromJournal", wire.Message{}.Bytes(1, wire.JournalID(hadoop.JournalID)).Int(2, 1))
+			request := wire.Message{}.Bytes(1, wire.JournalID(hadoop.JournalID)).Int(2, 1)
+			err := p.Call(n, own, nodeset.InterQJournal, "getEditLogManifestFromJournal", request)
 			if !strings.Contains(harness.FirstLine(err), "only accessible by jn/localhost@") {
 				t.Errorf("%s, from another address: %v", n.Name, err)
 			}

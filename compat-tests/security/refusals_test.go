@@ -34,9 +34,11 @@ func TestSecure_Refusals(t *testing.T) {
 		}
 		alice := must(site.Realm.KDC.Keytab(ctx, "alice.keytab", "alice"))(t)
 		elsewhere := must(site.Realm.KDC.Keytab(ctx, "nn2.keytab", "nn/other.example.com"))(t)
-		name, journal := harness.Login(t, site, "nn/localhost", site.Realm.Keytab("nn")), harness.Login(t, site, "jn/localhost", site.Realm.Keytab("jn"))
+		name := harness.Login(t, site, "nn/localhost", site.Realm.Keytab("nn"))
+		journal := harness.Login(t, site, "jn/localhost", site.Realm.Keytab("jn"))
 		user, other := harness.Login(t, site, "alice", alice), harness.Login(t, site, "nn/other.example.com", elsewhere)
-		oursAlone := site.Install.Release.Version == hadoop.Hadoop277.Version && !harness.IsControlRun() // Only gojn has InterQJournalProtocol.
+		// Only gojn has InterQJournalProtocol.
+		oursAlone := site.Install.Release.Version == hadoop.Hadoop277.Version && !harness.IsControlRun()
 		for _, c := range []struct {
 			name     string
 			who      *kerberos.Login // nil for a client without Kerberos

@@ -70,7 +70,8 @@ func TestSecure_Samba(t *testing.T) {
 		{"AES", hadoop.Domain{AES: true, System: memberConf, Hadoop: memberConf}, memberConf, []string{"17", "18", "19", "20"}},
 		// The clients' library does not support RC4 session keys, so the NameNodes also accept AES. The NameNodes
 		// request only RC4, and the JournalNodes permit nothing else.
-		{"RC4", hadoop.Domain{System: clouderaConf(rc4, rc4), Hadoop: clouderaConf(rc4, rc4+" "+aes)}, clouderaConf(aes, rc4+" "+aes), []string{"23"}},
+		{"RC4", hadoop.Domain{System: clouderaConf(rc4, rc4), Hadoop: clouderaConf(rc4, rc4+" "+aes)},
+			clouderaConf(aes, rc4+" "+aes), []string{"23"}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
@@ -119,7 +120,8 @@ func failOverInDomain(t *testing.T, ctx context.Context, site *hadoop.Site, clie
 	}})
 	path := filepath.Join(site.Dir, "clients-krb5.conf")
 	check(t, os.WriteFile(path, []byte(clientsConf), 0o644))
-	p.Login = kerberos.NewLogin("hdfs@"+hadoop.Realm, must(kerberos.OpenKeytab(site.Realm.Superuser))(t), must(krb5conf.Load(path, krb5conf.Options{}))(t))
+	p.Login = kerberos.NewLogin("hdfs@"+hadoop.Realm, must(kerberos.OpenKeytab(site.Realm.Superuser))(t),
+		must(krb5conf.Load(path, krb5conf.Options{}))(t))
 	for _, j := range p.Journals {
 		j.Under = []string{"env", "-u", "KRB5_CONFIG", "-u", "JAVA_TOOL_OPTIONS"} // Make the nodes read /etc/krb5.conf.
 	}
@@ -178,7 +180,8 @@ func passIsolated(t *testing.T, ctx context.Context, site *hadoop.Site) {
 	if at, ok := ctx.Deadline(); ok {
 		args = append(args, "-test.timeout="+time.Until(at).String())
 	}
-	out, err := hadoop.RunIsolated(ctx, []string{"GOJN_JOURNALNODE=" + harness.Binary(t), "TMPDIR=" + filepath.Join(site.Dir, "tmp")}, args...)
+	env := []string{"GOJN_JOURNALNODE=" + harness.Binary(t), "TMPDIR=" + filepath.Join(site.Dir, "tmp")}
+	out, err := hadoop.RunIsolated(ctx, env, args...)
 	t.Logf("\n%s", regexp.MustCompile(`(?m)^ *(===|--- PASS|PASS).*\n`).ReplaceAllString(out, ""))
 	if err != nil || !strings.Contains(out, "--- PASS: "+t.Name()) {
 		t.Fatalf("the test did not pass in its namespaces: %v", err)

@@ -26,7 +26,8 @@ import (
 // hadoop.rpc.protection.
 func TestSecure_SaslResolvers(t *testing.T) {
 	isolated.Run(t, harness.Releases{Long: "3.4.2"}, "simple", func(p *isolated.Site) {
-		const class, ports, own = "hadoop.security.saslproperties.resolver.class", "ingress.port.sasl.configured.ports", "ingress.port.sasl.prop.8485"
+		const class = "hadoop.security.saslproperties.resolver.class"
+		const ports, own = "ingress.port.sasl.configured.ports", "ingress.port.sasl.prop.8485"
 		const byPort = harness.HadoopSecurity + "IngressPortBasedResolver"
 		nodes := []*isolated.Node{p.Node(1, hadoop.Ours, nil), p.Node(2, hadoop.Java, nil)}
 		var settings hadoop.Properties
@@ -67,8 +68,11 @@ func TestSecure_MultiScheme(t *testing.T) {
 	isolated.Run(t, harness.Releases{Long: "3.4.2"}, "multi-scheme", func(p *isolated.Site) {
 		const schemes = "hadoop.http.authentication.multi-scheme-auth-handler.schemes"
 		settings := hadoop.Properties{
-			schemes: "Basic, negotiate", schemes + ".negotiate.handler": "kerberos", schemes + ".basic.handler": "ldap",
-			"hadoop.http.authentication.ldap.providerurl": "ldap://localhost:389", "hadoop.http.authentication.ldap.basedn": "dc=example,dc=com",
+			schemes:                        "Basic, negotiate",
+			schemes + ".negotiate.handler": "kerberos",
+			schemes + ".basic.handler":     "ldap",
+			"hadoop.http.authentication.ldap.providerurl":      "ldap://localhost:389",
+			"hadoop.http.authentication.ldap.basedn":           "dc=example,dc=com",
 			"hadoop.http.authentication.signature.secret.file": p.File("secret", "only for tests"),
 		}
 		nodes := p.StartBothKinds(settings)
@@ -170,9 +174,13 @@ func TestSecure_AdministratorsWithoutKerberos(t *testing.T) {
 		const ofStatic, ofURL = "org.apache.hadoop.http.lib.StaticUserWebFilter", harness.HadoopSecurity + "AuthenticationFilterInitializer"
 		secret := filepath.Join(site.Dir, "secret") // The filter of 2.7 does not start without a secret.
 		check(t, os.WriteFile(secret, []byte("only for tests"), 0o600))
-		closed := harness.SameRelease(site.Install).With(hadoop.Properties{"hadoop.security.authorization": "true", "dfs.cluster.administrators": "ann staff",
-			"hadoop.security.instrumentation.requires.admin": "true", "hadoop.user.group.static.mapping.overrides": "bob=staff;cat=;dr.who=",
-			"hadoop.http.authentication.signature.secret.file": secret})
+		closed := harness.SameRelease(site.Install).With(hadoop.Properties{
+			"hadoop.security.authorization":                    "true",
+			"dfs.cluster.administrators":                       "ann staff",
+			"hadoop.security.instrumentation.requires.admin":   "true",
+			"hadoop.user.group.static.mapping.overrides":       "bob=staff;cat=;dr.who=",
+			"hadoop.http.authentication.signature.secret.file": secret,
+		})
 		for i, keys := range []hadoop.Properties{
 			nil,
 			{static: "ann"},
@@ -218,7 +226,8 @@ func wantStatusAs(t *testing.T, ctx context.Context, user string, n *hadoop.Jour
 	check(t, os.MkdirAll(filepath.Join(n.Edits, hadoop.JournalID, "current"), 0o755))
 	version := "namespaceID=7\nclusterID=c\ncTime=0\nstorageType=JOURNAL_NODE\nlayoutVersion=-63\n"
 	check(t, os.WriteFile(filepath.Join(n.Edits, hadoop.JournalID, "current", "VERSION"), []byte(version), 0o644))
-	cmd := exec.CommandContext(ctx, harness.Binary(t), "status", "--config", n.ConfDir(), "-Ddfs.namenode.shared.edits.dir="+nodeset.SharedEdits([]*hadoop.JournalNode{n}))
+	cmd := exec.CommandContext(ctx, harness.Binary(t), "status", "--config", n.ConfDir(),
+		"-Ddfs.namenode.shared.edits.dir="+nodeset.SharedEdits([]*hadoop.JournalNode{n}))
 	cmd.Env = append(os.Environ(), "HADOOP_USER_NAME="+user)
 	out, _ := cmd.CombinedOutput() // The command fails because the quorum has no writer.
 	if !strings.Contains(string(out), "JOURNAL") || strings.Contains(string(out), "403 Forbidden") == reads {

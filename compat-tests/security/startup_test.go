@@ -17,7 +17,10 @@ import (
 )
 
 // unreachableLDAP configures an LDAP server that is not running.
-var unreachableLDAP = hadoop.Properties{"hadoop.security.group.mapping.ldap.url": "ldap://localhost:389", "hadoop.security.group.mapping.ldap.num.attempts": "1"}
+var unreachableLDAP = hadoop.Properties{
+	"hadoop.security.group.mapping.ldap.url":          "ldap://localhost:389",
+	"hadoop.security.group.mapping.ldap.num.attempts": "1",
+}
 
 // TestSecure_GroupMappings: if no ACL names a group, gojn starts with an LDAP or composite group mapping and admits the
 // same users as the Java JournalNode.
@@ -27,10 +30,17 @@ func TestSecure_GroupMappings(t *testing.T) {
 		alice, bob, carol := p.User("alice"), p.User("bob"), p.User("carol")
 		for _, class := range []string{"LdapGroupsMapping", "CompositeGroupsMapping"} {
 			const key = "hadoop.security.group.mapping"
-			settings := aclOnlyKeys.With(unreachableLDAP, hadoop.Properties{key: harness.HadoopSecurity + class, key + ".providers": "shell,ad",
-				key + ".provider.shell": harness.HadoopSecurity + "ShellBasedUnixGroupsMapping", key + ".provider.ad": harness.HadoopSecurity + "LdapGroupsMapping",
-				"security.qjournal.service.protocol.acl": "alice,bob", "security.qjournal.service.protocol.acl.blocked": "bob",
-				"dfs.cluster.administrators": "alice", "hadoop.proxyuser.hive.groups": "*", "hadoop.proxyuser.hive.hosts": "*"})
+			settings := aclOnlyKeys.With(unreachableLDAP, hadoop.Properties{
+				key:                                      harness.HadoopSecurity + class,
+				key + ".providers":                       "shell,ad",
+				key + ".provider.shell":                  harness.HadoopSecurity + "ShellBasedUnixGroupsMapping",
+				key + ".provider.ad":                     harness.HadoopSecurity + "LdapGroupsMapping",
+				"security.qjournal.service.protocol.acl": "alice,bob",
+				"security.qjournal.service.protocol.acl.blocked": "bob",
+				"dfs.cluster.administrators":                     "alice",
+				"hadoop.proxyuser.hive.groups":                   "*",
+				"hadoop.proxyuser.hive.hosts":                    "*",
+			})
 			for _, n := range nodes {
 				p.Configure(n, settings)
 			}
@@ -49,7 +59,8 @@ func TestSecure_GroupMappings(t *testing.T) {
 // TestSecure_Knox: with Knox's handler, gojn and the Java JournalNode use Kerberos for clients other than browsers,
 // accept each other's cookies, and download from each other.
 func TestSecure_Knox(t *testing.T) {
-	isolated.Run(t, harness.Releases{Long: "3.4.2"}, harness.HadoopSecurity+"authentication.server.JWTRedirectAuthenticationHandler", func(p *isolated.Site) {
+	handler := harness.HadoopSecurity + "authentication.server.JWTRedirectAuthenticationHandler"
+	isolated.Run(t, harness.Releases{Long: "3.4.2"}, handler, func(p *isolated.Site) {
 		signer := must(keystore.ReadKeys(must(os.ReadFile(p.KeyStorePath("chain.jks")))(t), "storepass", ""))(t)[0]
 		nodes := p.StartBothKinds(hadoop.Properties{
 			"hadoop.http.filter.initializers":                        harness.HadoopSecurity + "AuthenticationFilterInitializer",
@@ -97,7 +108,9 @@ func TestSecure_KeyStores(t *testing.T) {
 			}
 			var served []string
 			for _, client := range [][2]string{{"signed", "chain.jks"}, {"stranger", "ec.jks"}} {
-				p.TLS.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return &keysOf(client[1])[0], nil }
+				p.TLS.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
+					return &keysOf(client[1])[0], nil
+				}
 				if got := p.Get(n, "/jmx?qry=a:b=c", nil); got.Status == http.StatusOK {
 					served = append(served, client[0])
 				}
@@ -112,8 +125,10 @@ func TestSecure_KeyStores(t *testing.T) {
 			ours, java                  string
 		}{
 			{"two keys; authorities without a password", "two.p12", "trust-nomac.p12", "true", password, signed, signed},
-			{"key and authority in one", "trusting.p12", "trusting.p12", "true", append(password, "truststore.password", "storepass"), signed, signed},
-			{"only the key has a password; that of unused authorities is missing", "chain-nomac.p12", "trust.p12", "false", keyPassword, all, all},
+			{"key and authority in one", "trusting.p12", "trusting.p12", "true",
+				append(password, "truststore.password", "storepass"), signed, signed},
+			{"only the key has a password; that of unused authorities is missing",
+				"chain-nomac.p12", "trust.p12", "false", keyPassword, all, all},
 			{"the password of needed authorities is missing", "chain.p12", "trust.p12", "true", password, ends, nobody},
 			{"an empty password", "empty.p12", "", "false", []string{"keystore.password", ""}, all, nobody},
 			{"nothing encrypted, no password", "clear.p12", "", "false", nil, all, nobody},
@@ -127,7 +142,8 @@ func TestSecure_KeyStores(t *testing.T) {
 			for _, n := range nodes {
 				p.ConfigureHTTPS(n, hadoop.Properties{"dfs.client.https.need-auth": c.needAuth}, server...)
 				if c.trust == "trust.p12" { // Omit the password of the client's trust store too.
-					client := harness.SiteText("ssl.client.truststore.location", p.KeyStorePath(c.trust), "ssl.client.truststore.type", "pkcs12")
+					client := harness.SiteText("ssl.client.truststore.location", p.KeyStorePath(c.trust),
+						"ssl.client.truststore.type", "pkcs12")
 					check(t, os.WriteFile(filepath.Join(n.ConfDir(), "ssl-client.xml"), []byte(client), 0o644))
 				}
 				p.Launch(n)

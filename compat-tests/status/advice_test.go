@@ -22,7 +22,9 @@ import (
 
 // sharedNodes starts three JournalNodes that are configured for two nameservices, and formats both nameservices.
 func sharedNodes(t *testing.T, ctx context.Context, site *hadoop.Site) (ns1, ns2 *operator.Operator) {
-	options := hadoop.ClusterOptions{Journals: hacluster.JournalKinds(site), Binary: harness.Binary(t), NameNodes: hadoop.Properties{"dfs.ha.log-roll.period": "-1"}}
+	options := hadoop.ClusterOptions{
+		Journals: hacluster.JournalKinds(site), Binary: harness.Binary(t), NameNodes: hadoop.Properties{"dfs.ha.log-roll.period": "-1"},
+	}
 	var all []*operator.Operator
 	for _, c := range must(site.Federation(operator.PrepareSite(t, site, options), nil, "ns1", "ns2"))(t) {
 		all = append(all, operator.Of(&hacluster.Pair{Cluster: c, T: t, Ctx: ctx}))
@@ -343,7 +345,8 @@ func TestAdvice_Forbidden(t *testing.T) {
 
 // TestAdvice_RollingUpgrade: during a rolling upgrade, status leaves the restart of a NameNode to the operator.
 func TestAdvice_RollingUpgrade(t *testing.T) {
-	operator.Run(t, harness.Releases{Long: "2.7.7 3.4.2"}, hadoop.Properties{"dfs.namenode.checkpoint.check.period": "1"}, func(t *testing.T, _ context.Context, o *operator.Operator) {
+	checkOften := hadoop.Properties{"dfs.namenode.checkpoint.check.period": "1"}
+	operator.Run(t, harness.Releases{Long: "2.7.7 3.4.2"}, checkOften, func(t *testing.T, _ context.Context, o *operator.Operator) {
 		o.PrepareRollingUpgrade()
 		o.AwaitAll()
 		o.WhileStopped(o.Journals, func(string) {})
@@ -363,7 +366,9 @@ func TestAdvice_JavaStaysStopped(t *testing.T) {
 		o := operator.Unstarted(t, ctx, site, hadoop.ClusterOptions{Journals: []hadoop.Kind{hadoop.Ours, hadoop.Ours, hadoop.Java}})
 		o.Begin(nil)
 		o.WriteAcrossRoll()
-		o.WhileStopped(o.Journals[nodeset.NodeC:], func(current string) { check(t, os.Truncate(filepath.Join(current, "last-promised-epoch"), 0)) })
+		o.WhileStopped(o.Journals[nodeset.NodeC:], func(current string) {
+			check(t, os.Truncate(filepath.Join(current, "last-promised-epoch"), 0))
+		})
 		o.RunAdviceOnce("fsck --repair")
 		o.RequireShown("keep this node out of failovers")
 		if o.Journals[nodeset.NodeC].Running() {

@@ -19,8 +19,10 @@ func TestStatus_NodesOwnDirectory(t *testing.T) {
 		for i, kind := range []hadoop.Kind{hadoop.Java, harness.KindUnderTest()} {
 			n := must(site.JournalNode(fmt.Sprint("jn", i), kind, harness.Binary(t), harness.SameRelease(site.Install)))(t)
 			check(t, n.Start(ctx))
-			out, _ := exec.CommandContext(ctx, harness.Binary(t), "status", "--timeout=1m", "--config", n.ConfDir(), // fails: the node is unformatted
-				"-Ddfs.journalnode.edits.dir=/not/the/nodes", "-Ddfs.namenode.shared.edits.dir="+nodeset.SharedEdits([]*hadoop.JournalNode{n})).CombinedOutput()
+			// The command fails because the node is unformatted.
+			out, _ := exec.CommandContext(ctx, harness.Binary(t), "status", "--timeout=1m", "--config", n.ConfDir(),
+				"-Ddfs.journalnode.edits.dir=/not/the/nodes",
+				"-Ddfs.namenode.shared.edits.dir="+nodeset.SharedEdits([]*hadoop.JournalNode{n})).CombinedOutput()
 			if !strings.Contains(string(out), " df "+n.Edits+"\n") || strings.Contains(string(out), " df /not/") {
 				t.Errorf("%v has its edits in %s:\n%s", kind, n.Edits, out)
 			}

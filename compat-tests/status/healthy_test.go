@@ -18,8 +18,10 @@ import (
 func TestStatus_StaysGreen(t *testing.T) {
 	harness.Run(t, harness.Releases{Long: "2.7.7 3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		p := hacluster.NewPair(t, ctx, site, hadoop.ClusterOptions{NameNodes: hadoop.Properties{
-			"dfs.namenode.checkpoint.txns": "300", "dfs.namenode.checkpoint.check.period": "1", "dfs.namenode.num.extra.edits.retained": "0",
-			"dfs.ha.log-roll.period": "2",
+			"dfs.namenode.checkpoint.txns":          "300",
+			"dfs.namenode.checkpoint.check.period":  "1",
+			"dfs.namenode.num.extra.edits.retained": "0",
+			"dfs.ha.log-roll.period":                "2",
 		}})
 		for _, j := range p.Journals {
 			check(t, j.Configure(p.Properties()))
@@ -50,7 +52,8 @@ func TestStatus_StaysGreen(t *testing.T) {
 		during("busy", failovers)
 		during("up to a purge", func() error { // each failover may have cancelled a checkpoint
 			for end := time.Now().Add(2 * time.Minute); time.Now().Before(end); time.Sleep(time.Second) {
-				if oldest, _ := filepath.Glob(filepath.Join(p.Journals[0].Edits, hadoop.JournalID, "current", "edits_0000000000000000001-*")); len(oldest) == 0 {
+				pattern := filepath.Join(p.Journals[0].Edits, hadoop.JournalID, "current", "edits_0000000000000000001-*")
+				if oldest, _ := filepath.Glob(pattern); len(oldest) == 0 {
 					break
 				}
 			}

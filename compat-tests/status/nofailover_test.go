@@ -33,7 +33,10 @@ const stallLimit = 26 * time.Second
 // TestStatus_DeadActive: the active NameNode's machine stops responding, and sshfence cannot reach it.
 func TestStatus_DeadActive(t *testing.T) {
 	_, sshPort, _ := net.SplitHostPort(nodetest.FreePort(t))
-	properties := quickStandby.With(hadoop.Properties{fencingMethods: "sshfence(hdfs:" + sshPort + ")", hadoop.GracefulFenceTimeout: "3000"})
+	properties := quickStandby.With(hadoop.Properties{
+		fencingMethods:              "sshfence(hdfs:" + sshPort + ")",
+		hadoop.GracefulFenceTimeout: "3000",
+	})
 	operator.Run(t, harness.Releases{CI: "3.4.2", Long: "all"}, properties, func(t *testing.T, ctx context.Context, o *operator.Operator) {
 		o.ResumeControllers()
 		o.RollForStandby()
@@ -105,7 +108,8 @@ func TestStatus_NoFalseAlarm(t *testing.T) {
 	harness.RunOnGojn(t, harness.Releases{Long: "all"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		const beyondLimit = stallLimit + 12*time.Second // The NameNode caches its metrics.
 		hasObserver := site.Install.Release.Version != hadoop.Hadoop277.Version
-		o := operator.Unstarted(t, ctx, site, hadoop.ClusterOptions{NameNodes: operator.KeepEdits.With(quickStandby), Observer: hasObserver})
+		o := operator.Unstarted(t, ctx, site,
+			hadoop.ClusterOptions{NameNodes: operator.KeepEdits.With(quickStandby), Observer: hasObserver})
 		o.Begin(nil)
 		if hasObserver {
 			check(t, o.Observer.TransitionTo(ctx, "Observer"))
@@ -165,7 +169,8 @@ func TestStatus_NewCluster(t *testing.T) {
 		check(t, o.Writer.Format(ctx))
 		for range 2 {
 			must(o.Writer.Run(ctx, "-initializeSharedEdits", "-force"))(t)
-			if text, _ := o.Status(); !strings.Contains(text, "systemctl start "+operator.NameNodeService) || operator.QuestionLine.MatchString(text) {
+			text, _ := o.Status()
+			if !strings.Contains(text, "systemctl start "+operator.NameNodeService) || operator.QuestionLine.MatchString(text) {
 				t.Errorf("status does not start the NameNodes:\n%s", text)
 			}
 		}

@@ -96,7 +96,8 @@ func TestSync_JavaFromGojn(t *testing.T) {
 // tests of jnserver/journal cover purges.
 func TestSync_GojnFromGojn(t *testing.T) {
 	harness.Run(t, harness.Releases{Long: "3.5.0"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
-		s := scenarios.NewSyncCluster(t, ctx, site, hadoop.Properties{"dfs.journalnode.enable.sync.format": "true"}, harness.KindUnderTest(), harness.KindUnderTest(), harness.KindUnderTest())
+		s := scenarios.NewSyncCluster(t, ctx, site, hadoop.Properties{"dfs.journalnode.enable.sync.format": "true"},
+			harness.KindUnderTest(), harness.KindUnderTest(), harness.KindUnderTest())
 		behind := s.LaggingNode()
 		s.Write(3, false)
 		behind.Kill()

@@ -38,7 +38,8 @@ func TestSync_ThousandSegments(t *testing.T) {
 		for _, way := range ways {
 			all := took[way]
 			slices.Sort(all)
-			t.Logf("%s fills %d segments from %s: median %v of %v", way[0], gapSegments, way[1], all[len(all)/2].Round(time.Millisecond), all)
+			t.Logf("%s fills %d segments from %s: median %v of %v",
+				way[0], gapSegments, way[1], all[len(all)/2].Round(time.Millisecond), all)
 		}
 	})
 }

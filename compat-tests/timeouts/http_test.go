@@ -34,7 +34,8 @@ func beginDownload(t *testing.T, n *hadoop.JournalNode, pause time.Duration, coo
 	t.Cleanup(func() { _ = conn.Close() })
 	check(t, conn.SetDeadline(time.Now().Add(5*time.Minute)))
 	time.Sleep(pause)
-	if _, err := fmt.Fprintf(conn, "GET %s HTTP/1.1\r\nHost: jn\r\nCookie: a=%s\r\n\r\n", isolated.SegmentURLPath(1), strings.Repeat("x", cookie)); err != nil {
+	padding := strings.Repeat("x", cookie)
+	if _, err := fmt.Fprintf(conn, "GET %s HTTP/1.1\r\nHost: jn\r\nCookie: a=%s\r\n\r\n", isolated.SegmentURLPath(1), padding); err != nil {
 		return nil, err
 	}
 	resp, err := http.ReadResponse(bufio.NewReader(conn), nil) //nolint:bodyclose // the connection is closed

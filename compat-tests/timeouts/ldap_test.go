@@ -122,7 +122,8 @@ func TestTimeouts_LDAPTimeouts(t *testing.T) {
 		_, keys := g.Slapd()
 		silent := func() string { l, _ := g.ListenUnresponsive(); return "ldap://" + l.Addr().String() }
 		for name, more := range map[string]hadoop.Properties{
-			"two URLs":               ldapsite.Keys("url", silent()+","+silent(), "connection.timeout.ms", "4000", "read.timeout.ms", "4000"),
+			"two URLs": ldapsite.Keys("url", silent()+","+silent(),
+				"connection.timeout.ms", "4000", "read.timeout.ms", "4000"),
 			"only a connect timeout": ldapsite.Keys("url", silent(), "connection.timeout.ms", "2000"),
 			"LDAPS":                  ldapsite.Keys("url", silent(), "connection.timeout.ms", "2000", "ssl", "true"),
 		} {
@@ -141,10 +142,12 @@ func TestTimeouts_LDAPUnusable(t *testing.T) {
 		g := ldapsite.New(t, p.Ctx, p.Site)
 		expired, ca := certtest.Issue(t, "ldap", "127.0.0.1", time.Now().Add(-time.Hour))
 		trusted := filepath.Join(p.Dir, "trust.jks")
-		harness.Exec(t, "keytool", "-importcert", "-noprompt", "-file", ca, "-storetype", "jks", "-keystore", trusted, "-storepass", "storepass")
+		harness.Exec(t, "keytool", "-importcert", "-noprompt", "-file", ca,
+			"-storetype", "jks", "-keystore", trusted, "-storepass", "storepass")
 		server, keys := g.SlapdWith(expired)
 		keys = keys.With(hadoop.Properties{ldapsite.KeyBlocked: " admins", keyGroupsCache + ".secs": "3"})
-		g.Start("an expired certificate", "hdfs staff", keys, ldapsite.Keys("url", "ldaps://"+server.TLSAddress, "ssl", "true", "ssl.truststore", trusted))
+		g.Start("an expired certificate", "hdfs staff", keys,
+			ldapsite.Keys("url", "ldaps://"+server.TLSAddress, "ssl", "true", "ssl.truststore", trusted))
 		g.WantAdmitted(true, "hdfs")
 		g.WantAdmitted(false, "bob")
 
@@ -210,7 +213,8 @@ func TestTimeouts_LDAPChanges(t *testing.T) {
 		expiry := time.Now().Add(time.Minute)
 		certificate, ca := certtest.Issue(t, "ldap", "127.0.0.1", expiry)
 		trusted := filepath.Join(site.Dir, "trust.jks")
-		harness.Exec(t, "keytool", "-importcert", "-noprompt", "-file", ca, "-storetype", "jks", "-keystore", trusted, "-storepass", "storepass")
+		harness.Exec(t, "keytool", "-importcert", "-noprompt", "-file", ca,
+			"-storetype", "jks", "-keystore", trusted, "-storepass", "storepass")
 		server, keys := g.SlapdWith(certificate)
 		keys = keys.With(hadoop.Properties{ldapsite.KeyBlocked: " admins"})
 		wantGroupsApply := func() {

@@ -48,8 +48,12 @@ func TestTimeouts_DNSAndLDAPAndKDCDown(t *testing.T) {
 		for _, j := range p.Journals {
 			j.Under = under
 		}
-		p.ConfigurePeers(keys.With(hadoop.Properties{ldapsite.KeyBlocked: " admins", keyGroupsCache + ".secs": "15", keyGroupsCache + ".background.reload": "true",
-			"gojn.getjournal.needs-ticket": "false"})) // with the default, a failover depends on the KDC
+		p.ConfigurePeers(keys.With(hadoop.Properties{
+			ldapsite.KeyBlocked:                   " admins",
+			keyGroupsCache + ".secs":              "15",
+			keyGroupsCache + ".background.reload": "true",
+			"gojn.getjournal.needs-ticket":        "false", // With the default, a failover depends on the KDC.
+		}))
 		p.StartAutomaticHA()
 		check(t, p.StartDataNode(p.Ctx, p.NameNodes[:]...))
 		p.StartLoad(time.Second, p.Addresses()...)
@@ -74,7 +78,8 @@ func TestTimeouts_DNSAndLDAPAndKDCDown(t *testing.T) {
 				for delay == unresponsiveDelay && time.Since(began) < 2*writeTimeout {
 					failOver(site, p)
 				}
-				t.Logf("%s with a delay of %v: %d requests in %.0f s", server.name, delay, server.QueryCount()-asked, time.Since(began).Seconds())
+				t.Logf("%s with a delay of %v: %d requests in %.0f s",
+					server.name, delay, server.QueryCount()-asked, time.Since(began).Seconds())
 			}
 		}
 		p.StopLoad()
@@ -120,14 +125,19 @@ func failOver(p *isolated.Site, c *hacluster.Pair) {
 // service authorization.
 func TestTimeouts_PeersOfHadoop2(t *testing.T) {
 	harness.Run(t, harness.Releases{Long: "2.7.7 2.10.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
-		p := hacluster.NewPair(t, ctx, site, hadoop.ClusterOptions{Journals: []hadoop.Kind{harness.KindUnderTest(), harness.KindUnderTest(), hadoop.Java}})
-		p.ConfigurePeers(nodeset.EagerSync.With(hadoop.Properties{"hadoop.security.authorization": "true", "gojn.compat.release": site.Install.Release.Version}))
+		kinds := []hadoop.Kind{harness.KindUnderTest(), harness.KindUnderTest(), hadoop.Java}
+		p := hacluster.NewPair(t, ctx, site, hadoop.ClusterOptions{Journals: kinds})
+		p.ConfigurePeers(nodeset.EagerSync.With(hadoop.Properties{
+			"hadoop.security.authorization": "true",
+			"gojn.compat.release":           site.Install.Release.Version,
+		}))
 		check(t, p.StartJournals(ctx))
 		check(t, p.NameNodes[0].Format(ctx))
 		time.Sleep(25 * time.Second) // Java's metrics are up to ten seconds old
 		for _, j := range p.Journals {
 			_, port, _ := strings.Cut(j.RPC, ":")
-			failures := nodetest.Bean(t, "http://"+j.HTTP, "Hadoop:service=JournalNode,name=RpcActivityForPort"+port)["RpcAuthorizationFailures"]
+			bean := nodetest.Bean(t, "http://"+j.HTTP, "Hadoop:service=JournalNode,name=RpcActivityForPort"+port)
+			failures := bean["RpcAuthorizationFailures"]
 			t.Logf("%s has counted %v", j.Name, failures)
 			if must(strconv.Atoi(fmt.Sprint(failures)))(t) > 8 { // Each peer sends its first few queries concurrently.
 				t.Error("that is too many")

@@ -48,7 +48,8 @@ var outages = []outage{
 			d.Fill()
 		}
 		o.FixManually = func() { full[0].MakeRoom(); full = full[1:] }
-		for i := 0; o.Writer.Mkdirs(o.Ctx, fmt.Sprint("/large", i)+strings.Repeat("/"+strings.Repeat("x", 250), 30)) == nil; i++ { // 120 KiB
+		// Each call writes about 120 KiB of edits.
+		for i := 0; o.Writer.Mkdirs(o.Ctx, fmt.Sprint("/large", i)+strings.Repeat("/"+strings.Repeat("x", 250), 30)) == nil; i++ {
 			if i == 100 {
 				o.T.Fatal("the segment grows without room")
 			}

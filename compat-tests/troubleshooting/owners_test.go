@@ -24,7 +24,8 @@ func TestAdvice_RootOwnsFiles(t *testing.T) {
 		o.Repair()
 
 		o.Journals[nodeset.NodeA].Kill()
-		o.Paste(o.Journals[nodeset.NodeA].RPC, `journalnode edits cut --output . $JN_DIR/$NS/current/edits_*01-* && mv edits_* $JN_DIR/$NS/current`)
+		o.Paste(o.Journals[nodeset.NodeA].RPC,
+			`journalnode edits cut --output . $JN_DIR/$NS/current/edits_*01-* && mv edits_* $JN_DIR/$NS/current`)
 		check(t, o.Journals[nodeset.NodeA].Start(ctx))
 		o.RequireOutput(1, "status", "permission denied")
 		o.RequireOutput(0, "health --journals")

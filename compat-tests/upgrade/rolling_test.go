@@ -19,7 +19,8 @@ import (
 func TestUpgrade_Rolling(t *testing.T) {
 	oldAndNew := harness.Releases{Long: "2.10.2 3.4.2"}.For(t)
 	t.Parallel()
-	for name, end := range map[string]func(*rollingUpgrade){"rollback": (*rollingUpgrade).rollBack, "finalize": (*rollingUpgrade).finalize} {
+	endings := map[string]func(*rollingUpgrade){"rollback": (*rollingUpgrade).rollBack, "finalize": (*rollingUpgrade).finalize}
+	for name, end := range endings {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			ctx := harness.Context(t)

@@ -258,8 +258,8 @@ func (u *upgradePair) awaitTreesMatchJava(what string, kept bool) {
 	u.T.Logf("%s: the three trees are the same, %d names", what, len(tree))
 }
 
-// upgradePaths returns the pairs of old and new releases for TestUpgrade_RollbackAndFinalize and TestUpgrade_JavaMajority. The layout version
-// does not change within a release or from 3.4.2 to 3.5.0.
+// upgradePaths returns the pairs of old and new releases for TestUpgrade_RollbackAndFinalize and TestUpgrade_JavaMajority.
+// The layout version does not change within a release or from 3.4.2 to 3.5.0.
 func upgradePaths(all []hadoop.Release) [][2]hadoop.Release {
 	var ways [][2]hadoop.Release
 	for i, before := range all {

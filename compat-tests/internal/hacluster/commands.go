@@ -99,7 +99,8 @@ func (p *Pair) StartReportingDataNode() error {
 	if err := p.StartDataNode(p.Ctx, p.AllNameNodes()...); err != nil {
 		return err
 	}
-	for strings.Count(p.DataNode.FullLog(), "Successfully sent block report") < len(p.AllNameNodes()) && p.DataNode.Running() && p.Ctx.Err() == nil {
+	for strings.Count(p.DataNode.FullLog(), "Successfully sent block report") < len(p.AllNameNodes()) &&
+		p.DataNode.Running() && p.Ctx.Err() == nil {
 		time.Sleep(50 * time.Millisecond)
 	}
 	return p.Ctx.Err()

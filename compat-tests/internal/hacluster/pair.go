@@ -119,7 +119,9 @@ func (p *Pair) StartAutomaticHA() {
 	check(p.T, p.NameNodes[0].WaitState(p.Ctx, "active"))
 	p.StartStandby()
 	check(p.T, p.StartController(1))
-	nodetest.Poll(p.T, "the standby is in the election", func() bool { return strings.Contains(p.Controllers[1].FullLog(), "to standby state") })
+	nodetest.Poll(p.T, "the standby is in the election", func() bool {
+		return strings.Contains(p.Controllers[1].FullLog(), "to standby state")
+	})
 }
 
 // ActivateAndJoin starts the formatted nn1, makes it active, and adds nn2 and the DataNode.

@@ -296,8 +296,10 @@ func (p *Site) Format(nodes ...*Node) {
 func (p *Site) Write(txid int64, nodes ...*Node) {
 	p.T.Helper()
 	for _, n := range nodes {
-		check(p.T, p.Call(n, p.NameNode, nodeset.QJournal, "startLogSegment", n.Info().Int(2, txid).Sint(3, int64(nodeset.Namespace.LayoutVersion))))
-		check(p.T, p.Call(n, p.NameNode, nodeset.QJournal, "journal", n.Info().Int(2, txid).Int(3, 1).Bytes(4, wire.Mkdir(txid, "/a")).Int(5, txid)))
+		start := n.Info().Int(2, txid).Sint(3, int64(nodeset.Namespace.LayoutVersion))
+		check(p.T, p.Call(n, p.NameNode, nodeset.QJournal, "startLogSegment", start))
+		batch := n.Info().Int(2, txid).Int(3, 1).Bytes(4, wire.Mkdir(txid, "/a")).Int(5, txid)
+		check(p.T, p.Call(n, p.NameNode, nodeset.QJournal, "journal", batch))
 		check(p.T, p.Call(n, p.NameNode, nodeset.QJournal, "finalizeLogSegment", n.Info().Int(2, txid).Int(3, txid)))
 	}
 }
@@ -310,7 +312,8 @@ func SegmentURLPath(txid int64) string {
 // Download makes n fetch and finalize the single-transaction segment txid from another node, as in a recovery.
 func (p *Site) Download(n, from *Node, txid int64) error {
 	segment := wire.Message{}.Int(1, txid).Int(2, txid).Bool(3, false)
-	if err := p.Call(n, p.NameNode, nodeset.QJournal, "acceptRecovery", n.Info().Bytes(2, segment).String(3, from.url+SegmentURLPath(txid))); err != nil {
+	request := n.Info().Bytes(2, segment).String(3, from.url+SegmentURLPath(txid))
+	if err := p.Call(n, p.NameNode, nodeset.QJournal, "acceptRecovery", request); err != nil {
 		return err
 	}
 	return p.Call(n, p.NameNode, nodeset.QJournal, "finalizeLogSegment", n.Info().Int(2, txid).Int(3, txid))

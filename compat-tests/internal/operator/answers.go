@@ -334,7 +334,8 @@ func (o *Operator) answerDiverged(discarded []string) {
 	o.Cite("Stop the ZKFCs, the NameNodes, and all nodes whose edit log you want to discard.")
 	o.StopZKFCs()
 	o.StopNameNodes()
-	for _, command := range []string{"systemctl stop " + JournalNodeService, o.ManualCommands("history-of"), "systemctl start " + JournalNodeService} {
+	commands := []string{"systemctl stop " + JournalNodeService, o.ManualCommands("history-of"), "systemctl start " + JournalNodeService}
+	for _, command := range commands {
 		for _, node := range discarded {
 			o.Paste(node, command, "KEEP="+keep.RPC)
 		}

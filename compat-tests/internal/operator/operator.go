@@ -148,7 +148,8 @@ func (o *Operator) WriteAcrossRoll() {
 // depends on whether a node lags.
 func (o *Operator) AwaitAll() {
 	o.T.Helper()
-	nodeset.Set{T: o.T, Ctx: o.Ctx, Nodes: o.Journals}.AwaitWritten(must(o.Writer.LastTxID())(o.T), nodeset.NodeA, nodeset.NodeB, nodeset.NodeC)
+	nodes := nodeset.Set{T: o.T, Ctx: o.Ctx, Nodes: o.Journals}
+	nodes.AwaitWritten(must(o.Writer.LastTxID())(o.T), nodeset.NodeA, nodeset.NodeB, nodeset.NodeC)
 }
 
 // RequireAllEdits checks that the writer has every acknowledged edit.
@@ -269,8 +270,9 @@ func (o *Operator) Repair() {
 var (
 	// QuestionLine matches a question in the output of status, and captures its text and its section of the manual.
 	QuestionLine = regexp.MustCompile(`(?m)^  decide: (.*) See (\S+)$`)
-	notFormatted = regexp.MustCompile(`NameNode is not formatted|storage directory does not exist or is not accessible|VERSION \(Permission denied\)`)
-	printedFix   = regexp.MustCompile(`run '(chown .*)' as root`)
+	notFormatted = regexp.MustCompile(
+		`NameNode is not formatted|storage directory does not exist or is not accessible|VERSION \(Permission denied\)`)
+	printedFix = regexp.MustCompile(`run '(chown .*)' as root`)
 	// needsDecision matches the commands that only the manual may recommend.
 	needsDecision = regexp.MustCompile(`-initializeSharedEdits -force|namenode -recover|--accept-loss`)
 )

@@ -41,7 +41,8 @@ func (o *Operator) RunRestore(target, flags string) string {
 	o.T.Helper()
 	out := filepath.Join(o.T.TempDir(), "out")
 	check(o.T, o.GiveToDaemons(filepath.Dir(out)))
-	o.mustPaste(o.NameNodes[0].RPC, fmt.Sprintf(`journalnode restore --yes%s %s %s/%s "it's new" >%s`, o.URLFlags(), flags, o.Dir, target, out))
+	command := fmt.Sprintf(`journalnode restore --yes%s %s %s/%s "it's new" >%s`, o.URLFlags(), flags, o.Dir, target, out)
+	o.mustPaste(o.NameNodes[0].RPC, command)
 	return string(must(os.ReadFile(out))(o.T))
 }
 
