@@ -102,7 +102,7 @@ func compareFirst(t *testing.T, release hadoop.Release, dir string, views []stri
 	}
 }
 
-// siteOf is like NewSite, for an installation that starts too few JVMs to justify a class archive.
+// siteOf is like harness.NewSite, for an installation that starts too few JVMs to justify a class archive.
 func siteOf(t *testing.T, install *hadoop.Installation) *hadoop.Site {
 	site := must(hadoop.NewSite(harness.SiteDir(t), install))(t)
 	t.Cleanup(func() {

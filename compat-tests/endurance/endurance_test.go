@@ -21,7 +21,7 @@ import (
 
 var (
 	lifeSpan = flag.Duration("endurance.span", time.Hour, "for how long TestEndurance runs; its events and a purge need ten minutes")
-	lifeSeed = flag.Uint64("endurance.seed", 1, "the order, the victims and the lengths of its faults")
+	lifeSeed = flag.Uint64("endurance.seed", 1, "the order, the victims and the lengths of TestEndurance's faults")
 )
 
 // soakKeys configures all processes so that rolls, checkpoints, and purges happen automatically every few seconds or

@@ -144,8 +144,8 @@ func startTimes(victims ...*victim) string {
 func logRerunCommand(t *testing.T) {
 	t.Helper()
 	name := strings.ReplaceAll(t.Name(), "/", "$/^")
-	t.Logf("again: COMPAT_LONG=1 go test ./compat-tests -count=1 -run '^%s$' -kill.seed=%d -kill.rounds=%d", name, *killSeed,
-		*killRounds)
+	t.Logf("again: COMPAT_LONG=1 go test ./compat-tests/recovery -count=1 -run '^%s$' -kill.seed=%d -kill.rounds=%d",
+		name, *killSeed, *killRounds)
 }
 
 // roundRand returns the random source for one round, which is independent of earlier rounds.

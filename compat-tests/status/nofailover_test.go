@@ -30,7 +30,8 @@ var quickStandby = hadoop.Properties{
 
 const stallLimit = 26 * time.Second
 
-// TestStatus_DeadActive: the active NameNode's machine stops responding, and sshfence cannot reach it.
+// TestStatus_DeadActive: if the active NameNode's machine stops responding and sshfence cannot reach it, status refers to the manual,
+// whose steps activate the standby with all edits.
 func TestStatus_DeadActive(t *testing.T) {
 	_, sshPort, _ := net.SplitHostPort(nodetest.FreePort(t))
 	properties := quickStandby.With(hadoop.Properties{
@@ -63,7 +64,7 @@ func TestStatus_DeadActive(t *testing.T) {
 
 const fencingMethods = "dfs.ha.fencing.methods"
 
-// TestStatus_StandbyCannotRead: a firewall keeps the standby from the nodes' HTTP port.
+// TestStatus_StandbyCannotRead: status reports a standby that a firewall keeps from the nodes' HTTP port.
 func TestStatus_StandbyCannotRead(t *testing.T) {
 	operator.OnSites(t, harness.Releases{Long: "all"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		o := operator.Unstarted(t, ctx, site, hadoop.ClusterOptions{NameNodes: operator.KeepEdits.With(quickStandby)})
@@ -158,7 +159,8 @@ func TestStatus_NoFalseAlarm(t *testing.T) {
 	})
 }
 
-// TestStatus_NewCluster: many guides initialize the shared edits right after the format.
+// TestStatus_NewCluster: status recommends starting the NameNodes, and asks no question, if the shared edits were initialized right
+// after the format. Many guides give the commands in that order.
 func TestStatus_NewCluster(t *testing.T) {
 	harness.RunOnGojn(t, harness.Releases{Long: "2.7.7 3.4.2"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		o := operator.Unstarted(t, ctx, site, hadoop.ClusterOptions{})

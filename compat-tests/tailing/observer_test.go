@@ -68,7 +68,7 @@ func awaitServingNodes(c *hacluster.TailCluster, n int) (nodes []*hadoop.Journal
 	return nodes
 }
 
-// readThroughObserver waits until the observer has served ObservedReads more reads. It checks their results and
+// readThroughObserver waits until the observer has served hacluster.ObservedReads more reads. It checks their results and
 // confirms them in the observer's audit log.
 func readThroughObserver(c *hacluster.TailCluster) {
 	c.T.Helper()

@@ -250,5 +250,6 @@ func newOperator(t *testing.T, ctx context.Context, site *hadoop.Site) *operator
 	return o
 }
 
-// continuitySections names the sample outputs of status in docs/troubleshooting.md that the tests in this file verify.
+// continuitySections names the sample outputs of status in docs/troubleshooting.md that TestStatus_OldList and the tests of
+// package continuity verify.
 var continuitySections = []string{"rolled-back", "ahead", "overlap", "gap", "old-list"}

@@ -64,7 +64,7 @@ func (d *DeadlineCluster) Begin() {
 	}
 }
 
-// Step calls do and logs how long it took. If do fails, step fails the test and includes the NameNode's exit message.
+// Step calls do and logs how long it took. If do fails, Step fails the test and includes the NameNode's exit message.
 func (d *DeadlineCluster) Step(what string, do func() error) {
 	d.T.Helper()
 	began := time.Now()
@@ -96,7 +96,7 @@ func (d *DeadlineCluster) RestartNameNode() error {
 	return d.NameNode.Start(d.Ctx)
 }
 
-// RequireAcknowledged checks that the NameNode has each edit that write has made.
+// RequireAcknowledged checks that the NameNode has each edit that Write has made.
 func (d *DeadlineCluster) RequireAcknowledged() {
 	d.T.Helper()
 	RequirePaths(d.T, d.Ctx, d.NameNode, d.Acknowledged)

@@ -99,7 +99,7 @@ func (p *Pair) AwaitAbort(n *hadoop.NameNode) {
 	p.AwaitAbortFor(n, LostQuorum)
 }
 
-// A NameNode logs LostQuorum if a call to its journal fails. It logs overtaken if another NameNode has begun the next
+// A NameNode logs LostQuorum if a call to its journal fails. It logs Overtaken if another NameNode has begun the next
 // segment between this one's recovery and its first write (FSEditLog.openForWrite).
 const (
 	LostQuorum = "failed for required journal"

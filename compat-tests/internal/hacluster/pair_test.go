@@ -37,7 +37,7 @@ func TestOpenSegment(t *testing.T) {
 				check(t, os.WriteFile(name, []byte(text), 0o644))
 			}
 			if got := p.OpenSegment(); got != tt.want {
-				t.Errorf("openSegment: %d, want %d", got, tt.want)
+				t.Errorf("OpenSegment: %d, want %d", got, tt.want)
 			}
 		})
 	}

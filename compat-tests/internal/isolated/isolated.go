@@ -31,7 +31,7 @@ import (
 // insideVariable is the environment variable that marks the child process running inside the Linux namespaces.
 const insideVariable = "GOJN_TEST_IN_NAMESPACES"
 
-// An Site is a secure site in private Linux namespaces that simulates three hosts, jn1.example.com to
+// A Site is a secure site in private Linux namespaces that simulates three hosts, jn1.example.com to
 // jn3.example.com.
 type Site struct {
 	*hadoop.Site
@@ -144,7 +144,7 @@ func (p *Site) User(principal string) *kerberos.Login {
 	return harness.Login(p.T, p.Site, principal, p.AddPrincipal(principal))
 }
 
-// An Node is a JournalNode with its own host name.
+// A Node is a JournalNode with its own host name.
 type Node struct {
 	*hadoop.JournalNode
 	Host, Principal, url string
@@ -319,7 +319,7 @@ func (p *Site) Download(n, from *Node, txid int64) error {
 	return p.Call(n, p.NameNode, nodeset.QJournal, "finalizeLogSegment", n.Info().Int(2, txid).Int(3, txid))
 }
 
-// An httpResult is the result of an HTTP request. If there was no response, status is 0 and text contains the error.
+// An httpResult is the result of an HTTP request. If there was no response, Status is 0 and Text contains the error.
 type httpResult struct {
 	Status       int
 	Text, Cookie string
@@ -348,7 +348,7 @@ func (p *Site) Get(n *Node, path string, who *kerberos.Login, headers ...string)
 	return got
 }
 
-// WantHTTPStatus is like get, but also checks the status code.
+// WantHTTPStatus is like Get, but also checks the status code.
 func (p *Site) WantHTTPStatus(status int, n *Node, path string, who *kerberos.Login, headers ...string) httpResult {
 	p.T.Helper()
 	got := p.Get(n, path, who, headers...)

@@ -65,7 +65,7 @@ func (g *Site) Slapd() (*hadoop.Slapd, hadoop.Properties) {
 	return g.SlapdWith(g.KeyStorePath("chain.pem"))
 }
 
-// SlapdWith is like slapd, but takes the server's key and certificate from the given PEM file.
+// SlapdWith is like Slapd, but takes the server's key and certificate from the given PEM file.
 func (g *Site) SlapdWith(pem string) (*hadoop.Slapd, hadoop.Properties) {
 	g.T.Helper()
 	harness.SkipIfMissing(g.T, hadoop.FindSlapd())
@@ -116,7 +116,7 @@ func (g *Site) Start(what, allowed string, keys ...hadoop.Properties) {
 	}
 }
 
-// Launch starts or restarts a node with the ACL allowed, without waiting for it.
+// Launch starts or restarts a node with allowed as its ACL, without waiting for it.
 func (g *Site) Launch(n *hadoop.JournalNode, allowed string, keys ...hadoop.Properties) {
 	g.T.Helper()
 	if n.Process != nil {

@@ -11,14 +11,14 @@ import (
 	"gojn/internal/testing/frame"
 )
 
-// Client calls one JournalNode as the writer of epoch 1.
+// A Client calls one JournalNode as the writer of epoch 1.
 type Client struct {
 	t      *testing.T
 	Conn   *wire.Client
 	Serial int64
 }
 
-// Dial connects to a node as the user hdfs, until the end of the test.
+// Dial connects to a node as the user hdfs. The connection is closed at the end of the test.
 func Dial(t *testing.T, ctx context.Context, j *hadoop.JournalNode) *Client {
 	t.Helper()
 	conn := must(wire.Dial(ctx, j.RPC, wire.QJournalProtocol, "hdfs"))(t)

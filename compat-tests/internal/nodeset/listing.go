@@ -12,7 +12,7 @@ import (
 )
 
 // A SegmentRange is the txid range in the name of an edits file.
-type SegmentRange struct{ First, Last int64 } // last is 0 for an in-progress segment
+type SegmentRange struct{ First, Last int64 } // Last is 0 for an in-progress segment
 
 var (
 	finalizedEdits  = regexp.MustCompile(`^edits_(\d{19})-(\d{19})$`)

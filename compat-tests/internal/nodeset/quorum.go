@@ -22,7 +22,8 @@ type BareQuorum struct {
 	serial int              // makes each transaction differ from another writer's with the same txid
 }
 
-// StartBareQuorum is like newBareQuorumIn, but uses the given site and implementation.
+// StartBareQuorum starts and formats one node of the given kind for each edits directory, and configures the nodes as peers.
+// An empty string selects a directory within the site.
 func StartBareQuorum(t *testing.T, site *hadoop.Site, kind hadoop.Kind, keys hadoop.Properties, dirs ...string) *BareQuorum {
 	t.Helper()
 	kinds := slices.Repeat([]hadoop.Kind{kind}, len(dirs))

@@ -6,7 +6,7 @@ import (
 	"gojn/compat-tests/internal/wire"
 )
 
-// Step is one call of the error matrix.
+// A Step is one call of a Script.
 type Step struct {
 	Label    string
 	Method   string
@@ -36,7 +36,7 @@ func (s *Script) Info(epoch, committed int64) wire.Message {
 	return s.InfoSerial(epoch, s.Serial, committed)
 }
 
-// InfoSerial is like Info, with a given serial number and committed txid.
+// InfoSerial is like Info, but uses the given serial number.
 func (s *Script) InfoSerial(epoch, serial, committed int64) wire.Message {
 	return wire.Message{}.Bytes(1, wire.RequestInfo(s.JID, epoch, serial, committed))
 }

@@ -103,6 +103,7 @@ func NewFilteredPair(t *testing.T, ctx context.Context, site *hadoop.Site, kind 
 	return m
 }
 
+// DropCallsOnAll sets the methods whose calls are dropped on their way to any node. Without arguments, all calls pass again.
 func (m *FilteredPair) DropCallsOnAll(methods ...string) {
 	for _, f := range m.filters {
 		f.dropCalls(methods...)

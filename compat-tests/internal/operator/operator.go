@@ -53,7 +53,7 @@ type Operator struct {
 // An incident holds what the operator knows about one outage, apart from what the cluster shows.
 type incident struct {
 	// RanOn is the NameNode on which somebody has run a format, an initialization or a rollback. If that was to drop edits,
-	// intended is set. If a NameNode has been active since, ActiveSince is set.
+	// Intended is set. If a NameNode has been active since, ActiveSince is set.
 	RanOn                 *hadoop.NameNode
 	Intended, ActiveSince bool
 
@@ -223,14 +223,14 @@ func joinSteps(status string) string {
 // NextSteps matches a group of steps in the output of status, and captures its hosts and commands.
 var NextSteps = regexp.MustCompile(`(?m)^  next(?:, on (.*))?:\n((?:      .*\n)+)`)
 
-// FollowAdvice recovers the cluster as Troubleshooting says, and checks the result.
+// FollowAdvice recovers the cluster as docs/troubleshooting.md describes, and checks the result.
 func (o *Operator) FollowAdvice() {
 	o.T.Helper()
 	o.Repair()
 	o.RequireSuccess()
 }
 
-// BeginRepair takes the first step of Troubleshooting, once for each outage.
+// BeginRepair takes the first step of docs/troubleshooting.md, once for each outage.
 func (o *Operator) BeginRepair() {
 	if o.begun {
 		return

@@ -13,7 +13,7 @@ import (
 	"gojn/internal/admin/backup"
 )
 
-// RestoreTo is like operator.restore, for a cluster whose daemons run under Hadoop's scripts as the operator's own user.
+// RestoreTo is like [Operator.Restore], for a cluster whose daemons run under Hadoop's scripts as the operator's own user.
 func RestoreTo(p *hacluster.Pair, target, point string) {
 	p.T.Helper()
 	o := Of(p)
@@ -55,7 +55,7 @@ func (o *Operator) mustPaste(machine, commands string) string {
 	return output
 }
 
-// ParseRestoreSteps returns the steps in the text that restore prints, each command preceded by the functions.
+// ParseRestoreSteps returns the steps in the text that restore prints, with the printed shell functions prepended to each command.
 func ParseRestoreSteps(printed string) (steps []backup.Step) {
 	groups := strings.Split(printed, "\n# On ")
 	for _, group := range groups[1:] {

@@ -65,10 +65,10 @@ func (o *Operator) Paste(machine, text string, variables ...string) string {
 	return output
 }
 
-// Succeeded reports whether the last pasted command has succeeded, given the result of paste.
+// Succeeded reports whether the last pasted command has succeeded, given the result of Paste.
 func Succeeded(output string) bool { return strings.Contains(output, "result-0-shell") }
 
-// installCommands provides journalnode and the stand-ins for paste.
+// installCommands provides journalnode and the stand-ins for Paste.
 func (o *Operator) installCommands() {
 	o.bin = o.T.TempDir()
 	check(o.T, os.Mkdir(filepath.Join(o.bin, "jars"), 0o755))
@@ -151,7 +151,7 @@ func (o *Operator) startNode(j *hadoop.JournalNode) error {
 
 var execStartPost = regexp.MustCompile(`(?m)^ExecStartPost=.*/journalnode (.*) --config `)
 
-// RunExecStartPost runs that line of the unit as the daemons' user, without a ticket, and returns its output.
+// RunExecStartPost runs the systemd unit's ExecStartPost command as the daemons' user, without a ticket, and returns its output.
 func (o *Operator) RunExecStartPost(j *hadoop.JournalNode) string {
 	unit := harness.ReadRepositoryFile(o.T, "packaging/systemd/"+JournalNodeService+".service")
 	command := harness.Binary(o.T) + " " + execStartPost.FindStringSubmatch(unit)[1] + " --config " + j.ConfDir()

@@ -20,13 +20,15 @@ import (
 	"gojn/internal/security/kerberos"
 )
 
-// This file has the sites on which the procedures of Troubleshooting and Restore run, and the conditions of their success.
+// This file has the sites on which the procedures of docs/troubleshooting.md and docs/restore.md run, and the checks
+// of their results.
 
 // serviceUser runs the daemons if the tests have root. Every system has this account.
 const serviceUser = "nobody"
 
 // OnSites runs a scenario on each of the test's releases. A long run adds a production site, which has Hadoop
-// 3.4.2, Kerberos, ZKFCs and the unit's ExecStartPost. The other sites leave that roll out, so that it hides no missing step.
+// 3.4.2, Kerberos, ZKFCs and the unit's ExecStartPost. The other sites omit that command, because its roll of the edit log could
+// hide a missing step.
 func OnSites(t *testing.T, on harness.Releases, s harness.Scenario) {
 	t.Helper()
 	harness.RunOnGojn(t, on, s)
@@ -45,7 +47,7 @@ func OnSites(t *testing.T, on harness.Releases, s harness.Scenario) {
 // IsProduction reports whether this is the site with Kerberos and ZKFCs that OnSites adds.
 func IsProduction(site *hadoop.Site) bool { return site.Realm != nil }
 
-// PrepareSite separates the daemons' user from the operator, and returns the options with those that the site needs.
+// PrepareSite separates the daemons' user from the operator, and returns options extended by what the site needs.
 func PrepareSite(t *testing.T, site *hadoop.Site, options hadoop.ClusterOptions) hadoop.ClusterOptions {
 	if os.Geteuid() == 0 {
 		check(t, os.Chmod(filepath.Dir(t.TempDir()), 0o755))

@@ -15,7 +15,7 @@ import (
 	"gojn/compat-tests/internal/oracle"
 )
 
-// Downloads checks that a node downloads the edits that it lacks in a recovery, and that an interrupted download changes nothing.
+// Downloads checks that a recovery makes a node download the edits that it lacks, and that an interrupted download changes nothing.
 func Downloads(t *testing.T, ctx context.Context, site *hadoop.Site) {
 	s := newStream(t, ctx, site)
 	s.Do("format", "open")

@@ -18,7 +18,7 @@ import (
 	"gojn/compat-tests/internal/poll"
 )
 
-// Gaps returns a scenario in which the last of three nodes misses segments and fetches them from its peers.
+// Gaps returns a scenario in which the last of the given nodes misses segments and fetches them from its peers.
 func Gaps(kinds ...hadoop.Kind) harness.Scenario {
 	return func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		s := NewSyncCluster(t, ctx, site, nil, kinds...)
@@ -92,7 +92,7 @@ func (s *SyncCluster) Write(n int, keep bool) {
 	}
 }
 
-// Halt stops the writer.
+// Halt makes the writer stop writing, without closing it.
 func (s *SyncCluster) Halt() {
 	s.T.Helper()
 	if state := s.Do("halt w1"); state != "halted" {

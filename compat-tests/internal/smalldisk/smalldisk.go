@@ -18,7 +18,7 @@ import (
 // that mkfs.ext4 handles well.
 const smallDiskSize = "24m"
 
-// Disk is a mounted file system that a ballast file can fill.
+// A Disk is a mounted file system that a ballast file can fill.
 type Disk struct {
 	t   *testing.T
 	Dir string
@@ -31,7 +31,7 @@ func New(t *testing.T, kind string) *Disk {
 	return NewOfSize(t, kind, smallDiskSize)
 }
 
-// NewOfSize mounts a tmpfs or ext4 of a size such as 128m. It skips the test without root.
+// NewOfSize is like New, but takes a size such as "128m".
 func NewOfSize(t *testing.T, kind, size string) *Disk {
 	t.Helper()
 	if os.Geteuid() != 0 {
