@@ -19,8 +19,8 @@ import (
 	"gojn/internal/testing/frame"
 )
 
-// threeSegments writes and finalizes 1-10, 11-20 and 21-30.
-func threeSegments(q *nodeset.BareQuorum) *wire.Writer {
+// writeThreeSegments writes and finalizes 1-10, 11-20 and 21-30.
+func writeThreeSegments(q *nodeset.BareQuorum) *wire.Writer {
 	q.T.Helper()
 	w := q.TakeOver(0)
 	for first := int64(1); first < 30; first += 10 {
@@ -46,7 +46,7 @@ func TestCorruption_NoGoodCopyOfFinalizedSegment(t *testing.T) {
 	} {
 		harness.ParallelCase(t, tt.name, func(t *testing.T) {
 			q := newBareQuorumIn(t, hadoop.Properties{"dfs.journalnode.sync.interval": "1000"}, make([]string, tt.nodes)...)
-			threeSegments(q)
+			writeThreeSegments(q)
 			q.Kill(q.All()...)
 			first, last := tt.first, tt.first+9
 			holders, others := q.All()[:tt.holds], q.All()[tt.holds:]
@@ -97,7 +97,7 @@ func TestCorruption_NoGoodCopyOfFinalizedSegment(t *testing.T) {
 func TestCorruption_SegmentCopiedIn(t *testing.T) {
 	t.Parallel()
 	q := newBareQuorum(t, hadoop.Properties{"dfs.journalnode.enable.sync": "false"}) // Otherwise B might fetch A's new copy.
-	threeSegments(q)
+	writeThreeSegments(q)
 	q.Kill(q.All()...)
 	for _, n := range q.All() {
 		check(t, os.Remove(q.FinalizedPath(n, 11, 20)))
@@ -262,7 +262,7 @@ func TestCorruption_TransactionCutOut(t *testing.T) {
 	} {
 		harness.ParallelCase(t, tt.name, func(t *testing.T) {
 			q := newBareQuorum(t, tt.keys)
-			check(t, q.WriteOpenSegment(threeSegments(q), 31, 35))
+			check(t, q.WriteOpenSegment(writeThreeSegments(q), 31, 35))
 			path := q.FinalizedPath(nodeset.NodeA, 11, 20)
 			editSegment(q.Set, path, 15, slices.Delete[[]byte])
 			tt.find(q)

@@ -84,7 +84,7 @@ func TestDiskHangsDuringPromise(t *testing.T) {
 // graceful failover. C hangs, and B responds slowly.
 func TestTailDuringHungWrite(t *testing.T) {
 	on := harness.Releases{Long: "2.10.2 3.4.2"}
-	nameNodeScenario{keys: hacluster.CalmTailing, prepare: addProxyForBAndDiskForC, run: func(t *testing.T, c *damagedCluster) {
+	nameNodeScenario{keys: hacluster.ThrottledTailing, prepare: addProxyForBAndDiskForC, run: func(t *testing.T, c *damagedCluster) {
 		check(t, c.next.Start(c.Ctx))
 		last := c.mkdirs(3)
 		c.AwaitWritten(last, c.All()...)
@@ -113,7 +113,7 @@ func TestTailDuringHungWrite(t *testing.T) {
 // nodes. Only C received the edit, and C was down during the failover. Segment sync is off, and B responds slowly.
 func TestStandbySkipsDroppedEdit(t *testing.T) {
 	on := harness.Releases{Long: "3.4.2"}
-	keys := hacluster.CalmTailing.With(hadoop.Properties{"dfs.journalnode.enable.sync": "false"})
+	keys := hacluster.ThrottledTailing.With(hadoop.Properties{"dfs.journalnode.enable.sync": "false"})
 	nameNodeScenario{keys: keys, prepare: addProxyForB, run: func(t *testing.T, c *damagedCluster) {
 		c.mkdirs(5)
 		dropped := c.writeToCOnly()

@@ -24,9 +24,9 @@ func withAndWithoutSync(t *testing.T, name string, history func(t *testing.T, q 
 	}
 }
 
-// lastBatchOn writes txids 1-10 of an open segment to all nodes and the batch 11-20 to the given nodes, and then kills
+// writeLastBatchTo writes txids 1-10 of an open segment to all nodes and the batch 11-20 to the given nodes, and then kills
 // all nodes. No node knows that the batch is committed.
-func lastBatchOn(q *nodeset.BareQuorum, nodes ...int) {
+func writeLastBatchTo(q *nodeset.BareQuorum, nodes ...int) {
 	q.T.Helper()
 	w := q.TakeOver(0)
 	check(q.T, q.WriteOpenSegment(w, 1, 10))
@@ -54,7 +54,7 @@ func TestCorruption_FlippedBitBeforeAcknowledgedBatch(t *testing.T) {
 		{"B is damaged elsewhere", map[int]int64{nodeset.NodeA: 5, nodeset.NodeB: 15}, []int{nodeset.NodeA, nodeset.NodeC, nodeset.NodeB}},
 	} {
 		withAndWithoutSync(t, tt.name, func(t *testing.T, q *nodeset.BareQuorum) {
-			lastBatchOn(q, nodeset.NodeA, nodeset.NodeB)
+			writeLastBatchTo(q, nodeset.NodeA, nodeset.NodeB)
 			for node, txid := range tt.bits {
 				flipBit(q.Set, q.InProgressPath(node, 1), txid)
 			}
@@ -72,7 +72,7 @@ func TestCorruption_OnlyGoodCopyIsDown(t *testing.T) {
 	for name, txid := range map[string]int64{"bit in the batch": 15, "bit in the last frame": 20} {
 		harness.ParallelCase(t, name, func(t *testing.T) {
 			q := newBareQuorum(t, nil)
-			lastBatchOn(q, nodeset.NodeA, nodeset.NodeB)
+			writeLastBatchTo(q, nodeset.NodeA, nodeset.NodeB)
 			flipBit(q.Set, q.InProgressPath(nodeset.NodeA, 1), txid)
 			q.Start(nodeset.NodeA, nodeset.NodeC)
 			requireRecoveryFails(q, nodeset.NodeA, nodeset.NodeC)
@@ -108,14 +108,14 @@ func TestCorruption_FlippedBitInLastFinalizedSegment(t *testing.T) {
 		flipBit(q.Set, q.FinalizedPath(nodeset.NodeA, 21, 30), 25)
 	}
 	withAndWithoutSync(t, "a writer comes", func(t *testing.T, q *nodeset.BareQuorum) {
-		threeSegments(q)
+		writeThreeSegments(q)
 		damage(q)
 		q.Start(nodeset.NodeA) // A finds no peer at startup.
 		q.Start(nodeset.NodeB)
 		q.RequireContinues(q.TakeOver(30), 21, 30, nodeset.NodeA, nodeset.NodeB)
 	})
 	withAndWithoutSync(t, "no writer comes", func(_ *testing.T, q *nodeset.BareQuorum) {
-		threeSegments(q)
+		writeThreeSegments(q)
 		q.TakeOver(30) // This writer dies before it starts a segment.
 		damage(q)
 		q.Start(nodeset.NodeB)
@@ -125,11 +125,11 @@ func TestCorruption_FlippedBitInLastFinalizedSegment(t *testing.T) {
 	})
 }
 
-// powerCut writes the batch 11-20, kills the nodes, and leaves the batch in the given state on each. It returns the
+// cutPowerDuringBatch writes the batch 11-20, kills the nodes, and leaves the batch in the given state on each. It returns the
 // contents of their segment files.
-func powerCut(q *nodeset.BareQuorum, states [3]batchState) (files [3][]byte) {
+func cutPowerDuringBatch(q *nodeset.BareQuorum, states [3]batchState) (files [3][]byte) {
 	q.T.Helper()
-	lastBatchOn(q, q.All()...)
+	writeLastBatchTo(q, q.All()...)
 	for n, state := range states {
 		files[n] = cutPower(q.Set, q.InProgressPath(n, 1), 11, state)
 	}
@@ -150,7 +150,7 @@ func TestCorruption_TornBatchWithIntactCopy(t *testing.T) {
 	} {
 		harness.ParallelCase(t, tt.name, func(t *testing.T) {
 			q := newBareQuorum(t, nil)
-			powerCut(q, tt.states)
+			cutPowerDuringBatch(q, tt.states)
 			q.Start(tt.up...)
 			q.RequireContinues(q.TakeOver(20), 1, 20, tt.up...)
 		})
@@ -167,7 +167,7 @@ func TestCorruption_TornBatchWithoutIntactCopy(t *testing.T) {
 	} {
 		harness.ParallelCase(t, name, func(t *testing.T) {
 			q := newBareQuorum(t, nil)
-			files := powerCut(q, states)
+			files := cutPowerDuringBatch(q, states)
 			q.Start(q.All()...)
 			requireBatchTruncated(q, states, files)
 		})
@@ -186,7 +186,7 @@ func TestCorruption_TornBatchWhileNodeIsOff(t *testing.T) {
 	} {
 		harness.ParallelCase(t, name, func(t *testing.T) {
 			q := newBareQuorum(t, nil)
-			files := powerCut(q, states)
+			files := cutPowerDuringBatch(q, states)
 			q.Start(nodeset.NodeA, nodeset.NodeB)
 			requireRecoveryFails(q, nodeset.NodeA, nodeset.NodeB)
 			q.Start(nodeset.NodeC)

@@ -78,7 +78,7 @@ func TestHAEnabledAgain(t *testing.T) {
 // fetches missing segments in that range, as the Java JournalNode does.
 func TestGapBelowOldPurge(t *testing.T) {
 	runBareOnBothKinds(t, harness.Releases{Long: "3.4.2"}, nodeset.EagerSync, func(t *testing.T, q *nodeset.BareQuorum) {
-		w := threeSegments(q)
+		w := writeThreeSegments(q)
 		check(t, w.Purge(q.Ctx, 21))
 		for _, n := range q.All() {
 			q.Await(func() error { // gojn deletes the files after it responds.

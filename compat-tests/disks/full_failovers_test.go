@@ -26,8 +26,8 @@ func TestDisks_FullWithRepeatedFailovers(t *testing.T) {
 func takeoversOnFullDisks(t *testing.T, ctx context.Context, site *hadoop.Site) {
 	p := hacluster.NewPair(t, ctx, site, hadoop.ClusterOptions{NameNodes: hadoop.Properties{"dfs.namenode.num.extra.edits.retained": "0"}})
 	nodes := []*fullNode{
-		onDisk(p, p.Journals[0], smalldisk.NewOfSize(t, "tmpfs", "6m")),
-		onDisk(p, p.Journals[1], smalldisk.NewOfSize(t, "ext4", "12m")), // Half of this is file system overhead.
+		newFullNode(p, p.Journals[0], smalldisk.NewOfSize(t, "tmpfs", "6m")),
+		newFullNode(p, p.Journals[1], smalldisk.NewOfSize(t, "ext4", "12m")), // Half of this is file system overhead.
 	}
 	nn := p.NameNodes[0]
 	check(t, p.StartJournals(ctx))

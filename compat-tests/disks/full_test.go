@@ -40,7 +40,7 @@ func diskFull(t *testing.T, ctx context.Context, site *hadoop.Site) {
 	p := hacluster.NewPair(t, ctx, site, hadoop.ClusterOptions{NameNodes: hadoop.Properties{"dfs.ha.log-roll.period": "3600"}})
 	var nodes []*fullNode
 	for i, d := range disks {
-		nodes = append(nodes, onDisk(p, p.Journals[i], d))
+		nodes = append(nodes, newFullNode(p, p.Journals[i], d))
 	}
 	p.StartManualHA()
 	for _, n := range nodes {
@@ -63,8 +63,8 @@ type fullNode struct {
 	next  int64           // next txid of ns2
 }
 
-// onDisk configures j to store ns1 on d and ns2 in the site's directory.
-func onDisk(p *hacluster.Pair, j *hadoop.JournalNode, d *smalldisk.Disk) *fullNode {
+// newFullNode configures j to store ns1 on d and ns2 in the site's directory.
+func newFullNode(p *hacluster.Pair, j *hadoop.JournalNode, d *smalldisk.Disk) *fullNode {
 	p.T.Helper()
 	elsewhere := filepath.Join(p.Dir, j.Name, "other")
 	check(p.T, os.MkdirAll(filepath.Join(elsewhere, "ns2"), 0o755)) // For clients that send no nameservice, this directory decides.

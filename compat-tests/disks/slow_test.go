@@ -108,7 +108,7 @@ func TestDisks_RestartUnderBusyWriter(t *testing.T) {
 	harness.Run(t, harness.Releases{Long: "3.4.2"}, restartWithLargeSegment(func(d *hacluster.DeadlineCluster, restart func()) {
 		ctx, stop := context.WithCancel(d.Ctx)
 		var writer errgroup.Group
-		writer.Go(func() error { return keepWriting(d, ctx) })
+		writer.Go(func() error { return keepWriting(ctx, d) })
 		defer func() {
 			stop()
 			check(d.T, writer.Wait())
@@ -186,7 +186,7 @@ func restartWithLargeSegment(restartAndRoll func(d *hacluster.DeadlineCluster, r
 		// The disk needs about 25 seconds to read and rewrite the segment, and none of that work may stall the writer.
 		rewriting, cancel := context.WithTimeout(ctx, 25*time.Second)
 		defer cancel()
-		d.Step("writing on", func() error { return keepWriting(d, rewriting) })
+		d.Step("writing on", func() error { return keepWriting(rewriting, d) })
 
 		check(t, disk.SetSpeed(slowdisk.Speed{}))
 		d.Step("the NameNode's start", d.RestartNameNode)
@@ -210,7 +210,7 @@ func onSlowDisk(d *hacluster.DeadlineCluster, j *hadoop.JournalNode) *slowdisk.D
 }
 
 // keepWriting writes edits one at a time until ctx is done.
-func keepWriting(d *hacluster.DeadlineCluster, ctx context.Context) error {
+func keepWriting(ctx context.Context, d *hacluster.DeadlineCluster) error {
 	var slowest time.Duration
 	for {
 		began := time.Now()

@@ -20,8 +20,8 @@ import (
 )
 
 var (
-	lifeSpan = flag.Duration("endurance.span", time.Hour, "for how long TestEndurance runs; its events and a purge need ten minutes")
-	lifeSeed = flag.Uint64("endurance.seed", 1, "the order, the victims and the lengths of TestEndurance's faults")
+	enduranceSpan = flag.Duration("endurance.span", time.Hour, "for how long TestEndurance runs; its events and a purge need ten minutes")
+	enduranceSeed = flag.Uint64("endurance.seed", 1, "the order, the victims and the lengths of TestEndurance's faults")
 )
 
 // soakKeys configures all processes so that rolls, checkpoints, and purges happen automatically every few seconds or
@@ -71,8 +71,8 @@ func runEndurance(t *testing.T, ctx context.Context, site *hadoop.Site) {
 	var used []usage
 	var next []string
 	events := l.events()
-	for began := time.Now(); time.Since(began) < *lifeSpan || len(changes) > 0; {
-		if len(changes) > 0 && time.Since(began) >= *lifeSpan*changes[0].percent/100 {
+	for began := time.Now(); time.Since(began) < *enduranceSpan || len(changes) > 0; {
+		if len(changes) > 0 && time.Since(began) >= *enduranceSpan*changes[0].percent/100 {
 			l.replace(l.Journals[changes[0].node], changes[0].to)
 			changes = changes[1:]
 		} else {
@@ -103,7 +103,7 @@ func startSoakCluster(t *testing.T, ctx context.Context, site *hadoop.Site) *soa
 	p := hacluster.NewPair(t, ctx, site, hadoop.ClusterOptions{
 		Journals: []hadoop.Kind{hadoop.Java, hadoop.Java, hadoop.Java}, AutomaticFailover: true, Observer: true, NameNodes: soakKeys,
 	})
-	l := &soakCluster{TailCluster: &hacluster.TailCluster{Pair: p}, random: rand.New(rand.NewPCG(*lifeSeed, 0)), done: map[string]int{}}
+	l := &soakCluster{TailCluster: &hacluster.TailCluster{Pair: p}, random: rand.New(rand.NewPCG(*enduranceSeed, 0)), done: map[string]int{}}
 	for _, j := range p.Journals {
 		disk := smalldisk.NewOfSize(t, "ext4", "2g")
 		l.disks, j.Edits = append(l.disks, disk), filepath.Join(disk.Dir, "edits")

@@ -22,15 +22,15 @@ func recoveredSegments(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		"dfs.ha.log-roll.period": "-1", // the segment must not end while a node is down
 	}})
 	p.StartManualHA()
-	recoverWith(p, p.Journals[2], func(oracle.Segment) {})
-	recoverWith(p, p.Journals[0], func(s oracle.Segment) { check(t, os.Remove(s.Path)) })
+	recoverWithLaggingNode(p, p.Journals[2], func(oracle.Segment) {})
+	recoverWithLaggingNode(p, p.Journals[0], func(s oracle.Segment) { check(t, os.Remove(s.Path)) })
 	p.CheckNothingLost()
 }
 
-// recoverWith forces the node behind to download a segment during a recovery. It kills that node under load and calls
+// recoverWithLaggingNode forces the node behind to download a segment during a recovery. It kills that node under load and calls
 // harm on its last segment. It then kills the active NameNode and another JournalNode, restarts behind, and fails over.
 // Finally, it restarts the killed processes.
-func recoverWith(p *hacluster.Pair, behind *hadoop.JournalNode, harm func(last oracle.Segment)) {
+func recoverWithLaggingNode(p *hacluster.Pair, behind *hadoop.JournalNode, harm func(last oracle.Segment)) {
 	p.T.Helper()
 	source, third := p.Journals[1], p.Journals[2]
 	if behind == third {

@@ -31,20 +31,20 @@ func TestLostWritesAreFound(t *testing.T) {
 		p.AwaitOps(100)
 		var killed hacluster.Findings
 		examineKill(p, &killed, faulty)
-		mustHaveLost(&killed, t, "a JournalNode was killed")
+		mustHaveLost(t, &killed, "a JournalNode was killed")
 		p.Rejoin(faulty)
 		p.StopLoad()
 
 		var takeover hacluster.Findings
 		last := loseQuorum(p, &takeover)
-		mustHaveLost(&takeover, t, "the quorum was lost")
+		mustHaveLost(t, &takeover, "the quorum was lost")
 		for _, n := range p.NameNodes {
 			check(t, n.Stop())
 		}
 		stopsWithoutLoss(p, faulty)
 		var edits hacluster.Findings
 		p.ExamineEdits(&edits, last)
-		mustHaveLost(&edits, t, "the directories were read")
+		mustHaveLost(t, &edits, "the directories were read")
 	})
 }
 
@@ -61,7 +61,7 @@ func stopsWithoutLoss(p *hacluster.Pair, j *hadoop.JournalNode) {
 }
 
 // mustHaveLost fails the test unless acknowledged operations are missing. Other problems do not suffice.
-func mustHaveLost(v *hacluster.Findings, t *testing.T, when string) {
+func mustHaveLost(t *testing.T, v *hacluster.Findings, when string) {
 	t.Helper()
 	t.Logf("when %s: %d problems, %d missing, the first: %q", when, len(v.Problems), v.Lost,
 		v.Problems[:min(2, len(v.Problems))])

@@ -107,7 +107,7 @@ func swapLeftovers() []swapState {
 		name: "format-cut", why: "our format, cut off in the instant in which neither state is in its place",
 		build: twoSegmentsScript, edit: interruptFormat, refused: onlyGojnServes, // Java considers the journal unformatted.
 	}}
-	for _, life := range []swapState{
+	for _, without := range []swapState{
 		{name: "start", build: twoSegmentsScript},
 		{name: "format", build: twoSegmentsScript, work: "reformat; epoch; start; write 3; finalize; start; write 2; commit"},
 		{name: "purge", build: twoSegmentsScript, work: "recover; start; write 3; finalize; start; write 2; purge 6"},
@@ -120,9 +120,9 @@ func swapLeftovers() []swapState {
 			return os.Rename(root+"/previous", root+"/finalized.tmp")
 		}},
 	} {
-		with, edit := life, life.edit
-		life.name, life.why = "life-"+life.name, "to compare"
-		with.name, with.why, with.like = "leftovers-"+with.name, "with all that our node may leave", life.name
+		with, edit := without, without.edit
+		without.name, without.why = "life-"+without.name, "to compare"
+		with.name, with.why, with.like = "leftovers-"+with.name, "with all that our node may leave", without.name
 		with.edit = func(root string, j *swapJournal) error {
 			if edit != nil {
 				if err := edit(root, j); err != nil {
@@ -131,7 +131,7 @@ func swapLeftovers() []swapState {
 			}
 			return addLeftovers(root, j)
 		}
-		states = append(states, life, with)
+		states = append(states, without, with)
 	}
 	return states
 }

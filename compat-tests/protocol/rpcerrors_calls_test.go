@@ -13,19 +13,19 @@ import (
 // the same order.
 func errorMatrix(j *hadoop.JournalNode) []nodeset.Step {
 	first := &nodeset.Script{JID: "err1"}
-	unformatted(first)
-	writing(first)
-	recovery(first, "http://"+j.HTTP+"/nope")
-	upgrade(first)
-	cachedEdits(first)
+	addUnformattedCalls(first)
+	addWriteCalls(first)
+	addRecoveryCalls(first, "http://"+j.HTTP+"/nope")
+	addUpgradeCalls(first)
+	addCacheCalls(first)
 	second := &nodeset.Script{JID: "err2"}
-	edgeCases(second)
+	addEdgeCases(second)
 	third := &nodeset.Script{JID: "err3"}
-	garbage(third)
+	addGarbageWrites(third)
 	return slices.Concat(first.Steps, second.Steps, third.Steps, protocolErrors())
 }
 
-func unformatted(s *nodeset.Script) {
+func addUnformattedCalls(s *nodeset.Script) {
 	for _, bad := range []string{".x", "", "a/b"} {
 		s.Add(fmt.Sprintf("getJournalState jid %q", bad), "getJournalState", wire.Message{}.Bytes(1, wire.JournalID(bad)))
 	}
@@ -49,7 +49,7 @@ func unformatted(s *nodeset.Script) {
 	s.NewEpoch("newEpoch wrong cid", other, 5)
 }
 
-func writing(s *nodeset.Script) {
+func addWriteCalls(s *nodeset.Script) {
 	s.NewEpoch("newEpoch 5", nodeset.Hadoop34Namespace, 5)
 	s.NewEpoch("newEpoch 5 again", nodeset.Hadoop34Namespace, 5)
 	s.Journal("journal epoch 4", s.Info(4, -1), 1, 1, 1)
@@ -80,7 +80,7 @@ func writing(s *nodeset.Script) {
 	s.Journal("journal 4-5", s.Info(5, -1), 4, 4, 2)
 }
 
-func recovery(s *nodeset.Script, missing string) {
+func addRecoveryCalls(s *nodeset.Script, missing string) {
 	s.Prepare("prepareRecovery 4", s.Info(5, -1), 4)
 	s.Prepare("prepareRecovery 1 (finalized)", s.Info(5, -1), 1)
 	s.Prepare("prepareRecovery 99", s.Info(5, -1), 99)
@@ -96,7 +96,7 @@ func recovery(s *nodeset.Script, missing string) {
 	s.Add("getJournalState", "getJournalState", s.ID())
 }
 
-func upgrade(s *nodeset.Script) {
+func addUpgradeCalls(s *nodeset.Script) {
 	canRollBack := func(label string, target int64) {
 		storage := nodeset.Hadoop34Namespace.StorageInfo()
 		s.Add(label, "canRollBack", s.ID().Bytes(2, storage).Bytes(3, storage).Int(4, target))
@@ -115,8 +115,8 @@ func upgrade(s *nodeset.Script) {
 	s.Add("discardSegments 4", "discardSegments", s.ID().Int(2, 4))
 }
 
-// cachedEdits adds calls that reformat the journal, write txids 1 to 20, and read from the edits cache.
-func cachedEdits(s *nodeset.Script) {
+// addCacheCalls adds calls that reformat the journal, write txids 1 to 20, and read from the edits cache.
+func addCacheCalls(s *nodeset.Script) {
 	get := func(label string, since, most int64) {
 		s.Add(label, "getJournaledEdits", s.ID().Int(2, since).Int(3, most))
 	}
@@ -130,7 +130,7 @@ func cachedEdits(s *nodeset.Script) {
 	get("getJournaledEdits 0 max 8", 0, 8)
 }
 
-func edgeCases(s *nodeset.Script) {
+func addEdgeCases(s *nodeset.Script) {
 	s.Format("err2 format", nodeset.Hadoop34Namespace, false)
 	s.NewEpoch("err2 newEpoch 1", nodeset.Hadoop34Namespace, 1)
 	s.Start("err2 startLogSegment 1", s.Info(1, -1), 1)
@@ -163,8 +163,8 @@ func edgeCases(s *nodeset.Script) {
 	s.Add("err2 getJournalState", "getJournalState", s.ID())
 }
 
-// garbage adds calls that write records that are not valid transactions.
-func garbage(s *nodeset.Script) {
+// addGarbageWrites adds calls that write records that are not valid transactions.
+func addGarbageWrites(s *nodeset.Script) {
 	s.Format("err3 format", nodeset.Hadoop34Namespace, false)
 	s.NewEpoch("err3 newEpoch 1", nodeset.Hadoop34Namespace, 1)
 	s.Start("err3 startLogSegment 1", s.Info(1, -1), 1)

@@ -52,21 +52,21 @@ func otherSource(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		if node == java {
 			s.Finalize("finalize", s.Info(1, -1), first, last)
 		}
-		check(t, callAll(s, ctx, node))
+		check(t, callAll(ctx, s, node))
 	}
 
 	s := &nodeset.Script{JID: hadoop.JournalID}
 	url := fmt.Sprintf("http://%s/getJournal?jid=%s&segmentTxId=%d", nobody.HTTP, hadoop.JournalID, first)
 	s.NewEpoch("newEpoch", nodeset.Hadoop34Namespace, 2)
 	s.Prepare("prepareRecovery", s.Info(2, -1), first)
-	check(t, callAll(s, ctx, ours))
+	check(t, callAll(ctx, s, ours))
 	s.Accept("acceptRecovery", s.Info(2, -1), first, last-1, true, url)
-	if err := callAll(s, ctx, ours); err == nil || !strings.Contains(err.Error(), "java.net.ConnectException") {
+	if err := callAll(ctx, s, ours); err == nil || !strings.Contains(err.Error(), "java.net.ConnectException") {
 		t.Errorf("accept of a range that no node has finalized: %v", err)
 	}
 	s.Accept("acceptRecovery", s.Info(2, -1), first, last, false, url)
 	s.Finalize("finalize", s.Info(2, -1), first, last)
-	check(t, callAll(s, ctx, ours))
+	check(t, callAll(ctx, s, ours))
 
 	name := fmt.Sprintf("edits_%019d-%019d", first, last)
 	got := must(os.ReadFile(filepath.Join(ours.Current(hadoop.JournalID), name)))(t)
@@ -80,7 +80,7 @@ func otherSource(t *testing.T, ctx context.Context, site *hadoop.Site) {
 }
 
 // callAll sends the script's calls to node in order, stopping at the first error, and clears the script.
-func callAll(s *nodeset.Script, ctx context.Context, node *hadoop.JournalNode) error {
+func callAll(ctx context.Context, s *nodeset.Script, node *hadoop.JournalNode) error {
 	steps := s.Steps
 	s.Steps = nil
 	conn, err := wire.Dial(ctx, node.RPC, wire.QJournalProtocol, "hdfs")

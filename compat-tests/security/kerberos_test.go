@@ -136,9 +136,9 @@ func TestSecure_Downloads(t *testing.T) {
 	}
 }
 
-// ticketLife is a ticket lifetime that is short enough for a test, but longer than Hadoop's minimum interval between
+// ticketLifetime is a ticket lifetime that is short enough for a test, but longer than Hadoop's minimum interval between
 // logins.
-const ticketLife = 75 * time.Second
+const ticketLifetime = 75 * time.Second
 
 // TestSecure_TicketsExpire: a cluster keeps working, without a restart, when all tickets expire and all services get
 // new keys.
@@ -146,7 +146,7 @@ func TestSecure_TicketsExpire(t *testing.T) {
 	harness.Run(t, harness.Releases{Long: "all"}, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		harness.EnableKerberos(t, ctx, site, hadoop.SecureRealm{Protection: "privacy", Web: "kerberos"})
 		services := []string{"jn", "HTTP", "nn"}
-		check(t, site.Realm.LimitTickets(ctx, ticketLife, services...))
+		check(t, site.Realm.LimitTickets(ctx, ticketLifetime, services...))
 		p := hacluster.NewPair(t, ctx, site, hadoop.ClusterOptions{})
 		p.StartManualHA()
 		p.StartLoad(hacluster.GentlePause, p.Addresses()...)
@@ -155,7 +155,7 @@ func TestSecure_TicketsExpire(t *testing.T) {
 			check(t, site.Realm.Rotate(ctx, service))
 		}
 		p.AwaitOps(50)
-		time.Sleep(ticketLife + 10*time.Second)
+		time.Sleep(ticketLifetime + 10*time.Second)
 		p.AwaitOps(50)
 		p.RollAndAwaitStandby() // the standby fetches with a ticket for the new key
 		p.KillActive(func(dead, next *hadoop.NameNode) { must(p.HAAdmin(ctx, "-failover", dead.ID, next.ID))(t) })

@@ -30,13 +30,13 @@ func TestSync_DamagedSegments(t *testing.T) {
 		s.Halt() // The node still knows the committed txid.
 		plain, disputed := names[1], names[2]
 		s.Corrupt(hurt, names[1:3])
-		replaceLast(s, hurt, disputed)
+		replaceLastOperation(s, hurt, disputed)
 		files := make(map[string][]byte)
 		for _, name := range names[1:3] {
 			files[name] = must(os.ReadFile(filepath.Join(hurt.Current(hadoop.JournalID), name)))(t)
 			var first int64
 			must(fmt.Sscanf(name, "edits_%d-", &first))(t)
-			code, body := get(s, hurt, fmt.Sprintf("/getJournal?jid=%s&segmentTxId=%d", hadoop.JournalID, first))
+			code, body := httpGet(s, hurt, fmt.Sprintf("/getJournal?jid=%s&segmentTxId=%d", hadoop.JournalID, first))
 			if code != http.StatusOK || !bytes.Equal(body, files[name]) {
 				t.Fatalf("%s: %d, %d bytes", name, code, len(body))
 			}
@@ -74,7 +74,7 @@ func TestSync_DamagedSegments(t *testing.T) {
 		}
 		s.Await("the other one is disputed", logged("a damaged segment cannot be repaired", disputed, "is another operation there"))
 		s.Await("health reports it", func() string {
-			_, health := get(s, hurt, "/health")
+			_, health := httpGet(s, hurt, "/health")
 			if !strings.Contains(string(health), `"disputedSegments": 1`) || strings.Contains(string(health), plain) {
 				return string(health)
 			}
@@ -91,8 +91,8 @@ func TestSync_DamagedSegments(t *testing.T) {
 	})
 }
 
-// replaceLast replaces the last operation of a segment with a different one that has a valid checksum.
-func replaceLast(s *scenarios.SyncCluster, n *hadoop.JournalNode, name string) {
+// replaceLastOperation replaces the last operation of a segment with a different one that has a valid checksum.
+func replaceLastOperation(s *scenarios.SyncCluster, n *hadoop.JournalNode, name string) {
 	s.T.Helper()
 	for _, segment := range must(oracle.ReadJournal(s.Nodes[0].Current(hadoop.JournalID)))(s.T) {
 		if segment.Name != name {
@@ -112,7 +112,7 @@ func replaceLast(s *scenarios.SyncCluster, n *hadoop.JournalNode, name string) {
 	s.T.Fatalf("no segment %s", name)
 }
 
-func get(s *scenarios.SyncCluster, n *hadoop.JournalNode, path string) (code int, body []byte) {
+func httpGet(s *scenarios.SyncCluster, n *hadoop.JournalNode, path string) (code int, body []byte) {
 	s.T.Helper()
 	req := must(http.NewRequestWithContext(s.Ctx, http.MethodGet, "http://"+n.HTTP+path, nil))(s.T)
 	resp, err := http.DefaultClient.Do(req)

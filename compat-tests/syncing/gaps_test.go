@@ -38,7 +38,7 @@ func TestSync_GojnFromJava(t *testing.T) {
 			return ""
 		})
 		behind.Kill()
-		firstLife := behind.FullLog()
+		logBeforeKill := behind.FullLog()
 		killedWith := s.StatSegments(behind)
 		if len(killedWith) >= len(s.Finalized(s.Nodes[0])) {
 			t.Error("it was killed too late: nothing is missing")
@@ -57,7 +57,7 @@ func TestSync_GojnFromJava(t *testing.T) {
 			}
 		}
 		s.SameEdits(filled, s.Nodes[1], behind)
-		if !harness.IsControlRun() && !strings.Contains(firstLife+behind.FullLog(), "another node's copy of a segment is bad") {
+		if !harness.IsControlRun() && !strings.Contains(logBeforeKill+behind.FullLog(), "another node's copy of a segment is bad") {
 			t.Error("no bad copy was met")
 		}
 	})

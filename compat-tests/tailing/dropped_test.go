@@ -32,7 +32,7 @@ func tailCutOff(t *testing.T, ctx context.Context, site *hadoop.Site) {
 	}
 
 	alone := c.Journals[0]
-	for _, j := range others(c, alone) {
+	for _, j := range otherNodes(c, alone) {
 		j.Kill()
 	}
 	client := must(workload.Connect(active.RPC))(t)
@@ -47,7 +47,7 @@ func tailCutOff(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		t.Fatalf("%s answers %d transactions from %d on (%v): this shows nothing", alone.Name, count, last+1, err)
 	}
 	asked := make(map[*hadoop.JournalNode]int64)
-	for _, j := range others(c, alone) {
+	for _, j := range otherNodes(c, alone) {
 		check(t, j.Start(ctx))
 		asked[j] = c.Metrics(j).EmptyResponses
 	}
@@ -80,7 +80,7 @@ func tailCutOff(t *testing.T, ctx context.Context, site *hadoop.Site) {
 	for _, n := range c.AllNameNodes() {
 		mustNotShow(c, n, "/cut-off")
 	}
-	finish(c)
+	stopClientsAndVerify(c)
 }
 
 // mustNotShow fails the test if the NameNode has the path.

@@ -37,7 +37,7 @@ func TestTail_WithBusyNameservice(t *testing.T) {
 func tailWithBusyNameservice(t *testing.T, ctx context.Context, site *hadoop.Site, kind hadoop.Kind) {
 	const busyBytes, editBytes = 40 << 20, 32_000
 	options := hadoop.ClusterOptions{Journals: slices.Repeat([]hadoop.Kind{kind}, 3), Binary: harness.Binary(t),
-		NameNodes: hacluster.CalmTailing.With(hadoop.Properties{"dfs.namenode.fs-limits.max-xattr-size": "32768"})}
+		NameNodes: hacluster.ThrottledTailing.With(hadoop.Properties{"dfs.namenode.fs-limits.max-xattr-size": "32768"})}
 	clusters := must(site.Federation(options, cacheKeys(nil), "quiet", "busy"))(t)
 	check(t, clusters[0].StartJournals(ctx))
 	for _, c := range clusters {

@@ -21,7 +21,7 @@ const (
 func newTailCluster(t *testing.T, ctx context.Context, site *hadoop.Site, observer bool, nodes hadoop.Properties) *hacluster.TailCluster {
 	t.Helper()
 	p := hacluster.NewPair(t, ctx, site, hadoop.ClusterOptions{Observer: observer, NameNodes: hacluster.TailKeys.With(hadoop.Properties{
-		"dfs.namenode.fs-limits.max-component-length": "0", // allows the long names in cacheTooSmall
+		"dfs.namenode.fs-limits.max-component-length": "0", // allows the long names in checkCacheOverflow
 	})})
 	for _, j := range p.Journals {
 		check(t, j.Configure(cacheKeys(nodes)))
@@ -34,9 +34,9 @@ func cacheKeys(more hadoop.Properties) hadoop.Properties {
 	return hadoop.Properties{"dfs.ha.tail-edits.in-progress": "true"}.With(more)
 }
 
-// end checks that during the phase the edit log was not rolled, no NameNode fell back to HTTP or failed to parse a
+// endPhase checks that during the phase the edit log was not rolled, no NameNode fell back to HTTP or failed to parse a
 // response, and the given nodes served transactions by RPC.
-func end(p *hacluster.Phase, nodes ...*hadoop.JournalNode) {
+func endPhase(p *hacluster.Phase, nodes ...*hadoop.JournalNode) {
 	c := p.C
 	c.T.Helper()
 	if now := c.OpenSegment(); p.Open == 0 || now != p.Open {

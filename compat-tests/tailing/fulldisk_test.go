@@ -43,7 +43,7 @@ func tailFullDisk(t *testing.T, ctx context.Context, site *hadoop.Site) {
 	c.Await(full.Name+" refuses edits", refused)
 	p := c.BeginPhase(full.Name + " is full")
 	c.AwaitFollowers(60)
-	end(p, others(c, full)...)
+	endPhase(p, otherNodes(c, full)...)
 	last := c.NewestSegment(full).Last
 	count, err := journaledEdits(c, full, last, 1000)
 	t.Logf("%s ends at txid %d; asked for that and more it answers %d transactions (%v)", full.Name, last, count, err)

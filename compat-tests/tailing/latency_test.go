@@ -79,7 +79,7 @@ func tailLatency(t *testing.T, ctx context.Context, release hadoop.Release, back
 		pauseOtherClusters(c, nil)
 	}
 	for i, p := range phases {
-		end(p, clusters[i].Journals[0])
+		endPhase(p, clusters[i].Journals[0])
 	}
 	t.Logf("load of the machine: %s", must(os.ReadFile(filepath.Join("/proc", "loadavg")))(t))
 	for _, name := range slices.Sorted(maps.Keys(figures)) {

@@ -30,7 +30,7 @@ func tailObserver(t *testing.T, ctx context.Context, site *hadoop.Site) {
 	if n := c.Counts(c.Do("counts")); n.Failed > 0 || n.Unknown > 0 {
 		t.Errorf("%d reads and %d writes failed although nothing was killed", n.Failed, n.Unknown)
 	}
-	end(quiet, awaitServingNodes(c, 2)...)
+	endPhase(quiet, awaitServingNodes(c, 2)...)
 
 	for round := range takeovers {
 		if round%2 == 0 {
@@ -44,10 +44,10 @@ func tailObserver(t *testing.T, ctx context.Context, site *hadoop.Site) {
 		after := c.BeginPhase("after a takeover")
 		readThroughObserver(c)
 		c.AwaitFollowers(50)
-		end(after)
+		endPhase(after)
 	}
 	c.StopLoad()
-	finish(c)
+	stopClientsAndVerify(c)
 }
 
 // takeovers is the number of failovers. They alternate between a kill -9 and a graceful failover.
@@ -89,9 +89,9 @@ func readThroughObserver(c *hacluster.TailCluster) {
 	}
 }
 
-// finish stops the observer's clients, and checks that the observer shows every acknowledged write, that all NameNodes
+// stopClientsAndVerify stops the observer's clients, and checks that the observer shows every acknowledged write, that all NameNodes
 // agree, and that no edit is lost.
-func finish(c *hacluster.TailCluster) {
+func stopClientsAndVerify(c *hacluster.TailCluster) {
 	c.T.Helper()
 	before := c.Counts(c.Do("stop"))
 	c.RequireSameNamespaces()

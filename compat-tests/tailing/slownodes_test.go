@@ -54,7 +54,7 @@ func tailNodes(t *testing.T, ctx context.Context, site *hadoop.Site) {
 	checkPausedNode(c, third)
 	checkLaggingNode(c, lagging, slow)
 	checkRejoinedNode(c, lagging, third)
-	cacheTooSmall(c)
+	checkCacheOverflow(c)
 	c.StopLoad()
 	c.CheckNothingLost()
 }
@@ -68,7 +68,7 @@ func checkPausedNode(c *hacluster.TailCluster, node *hadoop.JournalNode) {
 	c.AwaitFollowers(60)
 	node.Resume()
 	c.AwaitFollowers(60)
-	end(p, others(c, node)...)
+	endPhase(p, otherNodes(c, node)...)
 	awaitCatchUp(c, node)
 }
 
@@ -86,8 +86,8 @@ func awaitCatchUp(c *hacluster.TailCluster, nodes ...*hadoop.JournalNode) {
 	c.AwaitFollowers(settleOps)
 }
 
-// others returns all JournalNodes except node.
-func others(c *hacluster.TailCluster, node *hadoop.JournalNode) (others []*hadoop.JournalNode) {
+// otherNodes returns all JournalNodes except node.
+func otherNodes(c *hacluster.TailCluster, node *hadoop.JournalNode) (others []*hadoop.JournalNode) {
 	for _, j := range c.Journals {
 		if j != node {
 			others = append(others, j)
@@ -114,7 +114,7 @@ func checkLaggingNode(c *hacluster.TailCluster, node *hadoop.JournalNode, slow *
 	})
 	c.AwaitFollowers(30)
 	slow.Delay(0)
-	end(p, others(c, node)...)
+	endPhase(p, otherNodes(c, node)...)
 }
 
 // These exceptions come from a node that lags, and from a node whose cache starts after the requested txid.
@@ -161,7 +161,7 @@ func checkRejoinedNode(c *hacluster.TailCluster, node, third *hadoop.JournalNode
 	c.AwaitFollowers(settleOps)
 	p := c.BeginPhase(third.Name + " is dead")
 	c.AwaitFollowers(60)
-	end(p, others(c, third)...)
+	endPhase(p, otherNodes(c, third)...)
 	check(c.T, third.Start(c.Ctx))
 	last = must(c.Active().LastTxID())(c.T)
 	c.Roll()
@@ -169,9 +169,9 @@ func checkRejoinedNode(c *hacluster.TailCluster, node, third *hadoop.JournalNode
 	c.AwaitFollowers(30)
 }
 
-// cacheTooSmall pauses the standby while the caches overflow, and checks that it catches up over HTTP and then returns
+// checkCacheOverflow pauses the standby while the caches overflow, and checks that it catches up over HTTP and then returns
 // to RPC.
-func cacheTooSmall(c *hacluster.TailCluster) {
+func checkCacheOverflow(c *hacluster.TailCluster) {
 	c.T.Helper()
 	active, standby := c.Roles()
 	misses := make(map[*hadoop.JournalNode]int64)
@@ -208,5 +208,5 @@ func cacheTooSmall(c *hacluster.TailCluster) {
 	p := c.BeginPhase("back in the cache")
 	c.AwaitFollowers(60)
 	c.AwaitFollowers(60)
-	end(p, c.Journals...)
+	endPhase(p, c.Journals...)
 }

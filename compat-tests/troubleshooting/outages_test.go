@@ -215,20 +215,20 @@ func TestTroubleshooting_LastNodeLagged(t *testing.T) {
 
 // TestTroubleshooting_AllSections: each sample output of status in docs/troubleshooting.md is verified by a test.
 func TestTroubleshooting_AllSections(t *testing.T) {
-	var shown, lived []string
+	var shown, verified []string
 	for _, m := range operator.PageOutput.FindAllStringSubmatch(operator.TroubleshootingPage(t), -1) {
 		shown = append(shown, m[1])
 	}
 	for _, n := range outages {
-		lived = append(lived, n.name)
+		verified = append(verified, n.name)
 	}
-	lived = append(lived, continuitySections...)
-	lived = append(lived, "refused")                    // TestAdvice_RefusedStart
-	lived = append(lived, "dead-active", "cannot-read") // TestStatus_DeadActive, TestStatus_StandbyCannotRead
+	verified = append(verified, samplesVerifiedElsewhere...)
+	verified = append(verified, "refused")                    // TestAdvice_RefusedStart
+	verified = append(verified, "dead-active", "cannot-read") // TestStatus_DeadActive, TestStatus_StandbyCannotRead
 	slices.Sort(shown)
-	slices.Sort(lived)
-	if !slices.Equal(shown, lived) {
-		t.Errorf("the page has %q, the test %q", shown, lived)
+	slices.Sort(verified)
+	if !slices.Equal(shown, verified) {
+		t.Errorf("the page has %q, the test %q", shown, verified)
 	}
 }
 
@@ -250,6 +250,6 @@ func newOperator(t *testing.T, ctx context.Context, site *hadoop.Site) *operator
 	return o
 }
 
-// continuitySections names the sample outputs of status in docs/troubleshooting.md that TestStatus_OldList and the tests of
+// samplesVerifiedElsewhere names the sample outputs of status in docs/troubleshooting.md that TestStatus_OldList and the tests of
 // package continuity verify.
-var continuitySections = []string{"rolled-back", "ahead", "overlap", "gap", "old-list"}
+var samplesVerifiedElsewhere = []string{"rolled-back", "ahead", "overlap", "gap", "old-list"}

@@ -233,5 +233,5 @@ func (c *TailCluster) CheckReads() {
 	}
 }
 
-// CalmTailing makes a standby tail the open segment, with a pause between requests to limit the load on the machine.
-var CalmTailing = TailKeys.With(hadoop.Properties{"dfs.ha.tail-edits.period": "100ms"})
+// ThrottledTailing makes a standby tail the open segment, with a pause between requests to limit the load on the machine.
+var ThrottledTailing = TailKeys.With(hadoop.Properties{"dfs.ha.tail-edits.period": "100ms"})

@@ -14,9 +14,9 @@ import (
 	"gojn/compat-tests/internal/harness"
 )
 
-// smallDiskSize is enough for a test's edits, gojn's reserved space, and file system overhead. It is the smallest size
+// defaultSize is enough for a test's edits, gojn's reserved space, and file system overhead. It is the smallest size
 // that mkfs.ext4 handles well.
-const smallDiskSize = "24m"
+const defaultSize = "24m"
 
 // A Disk is a mounted file system that a ballast file can fill.
 type Disk struct {
@@ -28,7 +28,7 @@ type Disk struct {
 // mounting is not possible.
 func New(t *testing.T, kind string) *Disk {
 	t.Helper()
-	return NewOfSize(t, kind, smallDiskSize)
+	return NewOfSize(t, kind, defaultSize)
 }
 
 // NewOfSize is like New, but takes a size such as "128m".
