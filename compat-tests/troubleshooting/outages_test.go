@@ -213,6 +213,10 @@ func TestTroubleshooting_LastNodeLagged(t *testing.T) {
 	})
 }
 
+// samplesVerifiedElsewhere names the sample outputs of status in docs/troubleshooting.md that TestStatus_OldList and the tests of
+// package continuity verify.
+var samplesVerifiedElsewhere = []string{"rolled-back", "ahead", "overlap", "gap", "old-list"}
+
 // TestTroubleshooting_AllSections: each sample output of status in docs/troubleshooting.md is verified by a test.
 func TestTroubleshooting_AllSections(t *testing.T) {
 	var shown, verified []string
@@ -249,7 +253,3 @@ func newOperator(t *testing.T, ctx context.Context, site *hadoop.Site) *operator
 	o.Begin(nil)
 	return o
 }
-
-// samplesVerifiedElsewhere names the sample outputs of status in docs/troubleshooting.md that TestStatus_OldList and the tests of
-// package continuity verify.
-var samplesVerifiedElsewhere = []string{"rolled-back", "ahead", "overlap", "gap", "old-list"}

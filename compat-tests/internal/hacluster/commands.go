@@ -13,20 +13,6 @@ import (
 	"gojn/compat-tests/internal/harness"
 )
 
-// PeerKeys returns the property from which JournalNodes learn their peers.
-func (p *Pair) PeerKeys() hadoop.Properties {
-	const key = "dfs.namenode.shared.edits.dir"
-	return hadoop.Properties{key: p.Properties()[key]}
-}
-
-// ConfigurePeers configures each JournalNode with the list of its peers and the extra properties.
-func (p *Pair) ConfigurePeers(extra hadoop.Properties) {
-	p.T.Helper()
-	for _, j := range p.Journals {
-		check(p.T, j.Configure(p.PeerKeys().With(extra)))
-	}
-}
-
 // AllowVote runs allow-vote --accept-loss for the stopped node j, so that it takes part in failovers regardless of its
 // peers' state.
 func (p *Pair) AllowVote(j *hadoop.JournalNode) {
@@ -37,9 +23,6 @@ func (p *Pair) AllowVote(j *hadoop.JournalNode) {
 		p.T.Fatalf("%v: %s", err, output)
 	}
 }
-
-// KeepDeletedBlocks delays the deletion of blocks, to simulate an operator who stops the DataNodes in time.
-var KeepDeletedBlocks = hadoop.Properties{"dfs.namenode.startup.delay.block.deletion.sec": "3600"}
 
 // RunScript runs a shell script in the site's directory and returns its standard output. The script has journalnode and
 // hdfs in its PATH and uses the site files of n.
@@ -53,6 +36,14 @@ func (p *Pair) RunScript(n *hadoop.NameNode, script string) string {
 		"PATH="+bin+":"+os.Getenv("PATH"), "HADOOP_CONF_DIR="+filepath.Join(p.Dir, n.ID, "conf")))(p.T)
 	must(shell.Result(p.Ctx))(p.T)
 	return string(must(os.ReadFile(out))(p.T))
+}
+
+// URLFlags returns the --url flags that tell a command where the nodes serve HTTP.
+func (p *Pair) URLFlags() (flags string) {
+	for _, j := range p.Journals {
+		flags += " --url http://" + j.HTTP
+	}
+	return flags
 }
 
 // AwaitQuorum waits until /in-quorum returns the wanted result and reason. If yes is false, any positive result fails
@@ -89,27 +80,4 @@ func (p *Pair) inQuorum(j *hadoop.JournalNode) quorumAnswer {
 		p.T.Errorf("%s: %+v", resp.Status, answer)
 	}
 	return answer
-}
-
-// StartReportingDataNode starts the DataNode unless it runs, and waits for its block report to each NameNode.
-func (p *Pair) StartReportingDataNode() error {
-	if harness.IsRunning(p.DataNode) {
-		return nil
-	}
-	if err := p.StartDataNode(p.Ctx, p.AllNameNodes()...); err != nil {
-		return err
-	}
-	for strings.Count(p.DataNode.FullLog(), "Successfully sent block report") < len(p.AllNameNodes()) &&
-		p.DataNode.Running() && p.Ctx.Err() == nil {
-		time.Sleep(50 * time.Millisecond)
-	}
-	return p.Ctx.Err()
-}
-
-// URLFlags returns the --url flags that tell a command where the nodes serve HTTP.
-func (p *Pair) URLFlags() (flags string) {
-	for _, j := range p.Journals {
-		flags += " --url http://" + j.HTTP
-	}
-	return flags
 }

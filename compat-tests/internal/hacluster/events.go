@@ -69,13 +69,6 @@ func (p *Pair) AwaitSegmentAfter(j *hadoop.JournalNode, behind int64) {
 	}
 }
 
-// Active returns the active NameNode, and fails the test if there is none.
-func (p *Pair) Active() *hadoop.NameNode {
-	p.T.Helper()
-	active, _ := p.Roles()
-	return active
-}
-
 // Roll rolls the edit log with a direct RPC, which avoids starting a JVM for dfsadmin.
 func (p *Pair) Roll() {
 	p.T.Helper()

@@ -26,6 +26,12 @@ const Clients = 4
 // small enough to be read in full afterwards.
 const GentlePause = 20 * time.Millisecond
 
+// LongPause is the clients' pause in tests that spend most of their time waiting.
+const LongPause = 60 * time.Millisecond
+
+// KeepDeletedBlocks delays the deletion of blocks, to simulate an operator who stops the DataNodes in time.
+var KeepDeletedBlocks = hadoop.Properties{"dfs.namenode.startup.delay.block.deletion.sec": "3600"}
+
 // A Pair is a cluster with an HA pair of NameNodes, together with the history of its clients' operations.
 type Pair struct {
 	*hadoop.Cluster
@@ -60,6 +66,20 @@ func JournalKinds(site *hadoop.Site) []hadoop.Kind {
 		return site.Journals
 	}
 	return []hadoop.Kind{harness.KindUnderTest(), harness.KindUnderTest(), harness.KindUnderTest()}
+}
+
+// PeerKeys returns the property from which JournalNodes learn their peers.
+func (p *Pair) PeerKeys() hadoop.Properties {
+	const key = "dfs.namenode.shared.edits.dir"
+	return hadoop.Properties{key: p.Properties()[key]}
+}
+
+// ConfigurePeers configures each JournalNode with the list of its peers and the extra properties.
+func (p *Pair) ConfigurePeers(extra hadoop.Properties) {
+	p.T.Helper()
+	for _, j := range p.Journals {
+		check(p.T, j.Configure(p.PeerKeys().With(extra)))
+	}
 }
 
 // StartLoad starts the clients in a new root directory. Each client sleeps for pause after every operation.
@@ -134,6 +154,21 @@ func (p *Pair) ActivateAndJoin() {
 	check(p.T, p.StartDataNode(p.Ctx, p.NameNodes[:]...))
 }
 
+// StartReportingDataNode starts the DataNode unless it runs, and waits for its block report to each NameNode.
+func (p *Pair) StartReportingDataNode() error {
+	if harness.IsRunning(p.DataNode) {
+		return nil
+	}
+	if err := p.StartDataNode(p.Ctx, p.AllNameNodes()...); err != nil {
+		return err
+	}
+	for strings.Count(p.DataNode.FullLog(), "Successfully sent block report") < len(p.AllNameNodes()) &&
+		p.DataNode.Running() && p.Ctx.Err() == nil {
+		time.Sleep(50 * time.Millisecond)
+	}
+	return p.Ctx.Err()
+}
+
 // Roles returns the active NameNode and the other one.
 func (p *Pair) Roles() (active, standby *hadoop.NameNode) {
 	p.T.Helper()
@@ -144,6 +179,13 @@ func (p *Pair) Roles() (active, standby *hadoop.NameNode) {
 	}
 	p.T.Fatal("no NameNode is active")
 	return nil, nil
+}
+
+// Active returns the active NameNode, and fails the test if there is none.
+func (p *Pair) Active() *hadoop.NameNode {
+	p.T.Helper()
+	active, _ := p.Roles()
+	return active
 }
 
 // OpenSegment returns the first txid of the in-progress segment that contains a transaction on at least two nodes. It
@@ -239,6 +281,3 @@ func RequirePaths(t *testing.T, ctx context.Context, n *hadoop.NameNode, acknowl
 		t.Fatalf("%s lacks %d of %d acknowledged paths, first %s", n.ID, len(lost), len(acknowledged), lost[0])
 	}
 }
-
-// LongPause is the clients' pause in tests that spend most of their time waiting.
-const LongPause = 60 * time.Millisecond

@@ -26,6 +26,16 @@ var TailKeys = hadoop.Properties{
 	"dfs.ha.log-roll.period":               "-1",
 }
 
+// ThrottledTailing makes a standby tail the open segment, with a pause between requests to limit the load on the machine.
+var ThrottledTailing = TailKeys.With(hadoop.Properties{"dfs.ha.tail-edits.period": "100ms"})
+
+const (
+	// ObservedReads is how many reads the observer must answer in a phase.
+	ObservedReads = 300
+	// ObserverClients is the number of concurrent clients that write and then read through the observer.
+	ObserverClients = 2
+)
+
 // TailTimeout is how long a tailing NameNode may take to catch up. It allows for a busy machine and is not a
 // performance target.
 const TailTimeout = 40 * time.Second
@@ -215,13 +225,6 @@ func FirstDifference(one, other string) string {
 	return ""
 }
 
-const (
-	// ObservedReads is how many reads the observer must answer in a phase.
-	ObservedReads = 300
-	// ObserverClients is the number of concurrent clients that write and then read through the observer.
-	ObserverClients = 2
-)
-
 // CheckReads fails the test if a read has not seen what was acknowledged before it.
 func (c *TailCluster) CheckReads() {
 	c.T.Helper()
@@ -232,6 +235,3 @@ func (c *TailCluster) CheckReads() {
 		c.T.Errorf("%d reads have not seen what was acknowledged before them: %s", n.wrong, c.Do("wrong"))
 	}
 }
-
-// ThrottledTailing makes a standby tail the open segment, with a pause between requests to limit the load on the machine.
-var ThrottledTailing = TailKeys.With(hadoop.Properties{"dfs.ha.tail-edits.period": "100ms"})

@@ -11,6 +11,24 @@ import (
 	"gojn/internal/testing/frame"
 )
 
+// These are the protocols of a JournalNode.
+const (
+	QJournal      = "org.apache.hadoop.hdfs.qjournal.protocol.QJournalProtocol"
+	InterQJournal = "org.apache.hadoop.hdfs.qjournal.protocol.InterQJournalProtocol"
+)
+
+// Namespace is the default namespace information of the test journals.
+var Namespace = wire.Namespace{
+	LayoutVersion: -63, NamespaceID: 1073741825, ClusterID: "CID-11111111-2222-3333-4444-555555555555",
+	CTime: 1500000000000, SoftwareVersion: "2.7.7",
+}
+
+// Hadoop34Namespace is the namespace information that a 3.4 NameNode sends.
+var Hadoop34Namespace = wire.Namespace{
+	LayoutVersion: -67, NamespaceID: Namespace.NamespaceID, ClusterID: Namespace.ClusterID, CTime: Namespace.CTime,
+	SoftwareVersion: "3.4.2",
+}
+
 // A Client calls one JournalNode as the writer of epoch 1.
 type Client struct {
 	t      *testing.T
@@ -59,12 +77,6 @@ func (c *Client) Write(first int64, n int, segment int64) {
 	c.Must("journal", wire.Message{}.Bytes(1, c.Info()).Int(2, first).Int(3, int64(n)).Bytes(4, records).Int(5, segment))
 }
 
-// Namespace is the default namespace information of the test journals.
-var Namespace = wire.Namespace{
-	LayoutVersion: -63, NamespaceID: 1073741825, ClusterID: "CID-11111111-2222-3333-4444-555555555555",
-	CTime: 1500000000000, SoftwareVersion: "2.7.7",
-}
-
 // Mkdirs returns n encoded mkdir transactions, starting at txid first. Unlike those of wire.Mkdir, their bodies can be
 // decoded. A 2.7 node decodes them for each manifest, and after a failure searches byte by byte for the next valid
 // transaction.
@@ -103,16 +115,4 @@ var NestedFields = map[string]map[int]string{
 	"manifest":     {1: "log", 2: "committedTxnId"},
 	"log":          {1: "startTxId", 2: "endTxId", 3: "isInProgress"},
 	"segmentState": {1: "startTxId", 2: "endTxId", 3: "isInProgress"},
-}
-
-// These are the protocols of a JournalNode.
-const (
-	QJournal      = "org.apache.hadoop.hdfs.qjournal.protocol.QJournalProtocol"
-	InterQJournal = "org.apache.hadoop.hdfs.qjournal.protocol.InterQJournalProtocol"
-)
-
-// Hadoop34Namespace is the namespace information that a 3.4 NameNode sends.
-var Hadoop34Namespace = wire.Namespace{
-	LayoutVersion: -67, NamespaceID: Namespace.NamespaceID, ClusterID: Namespace.ClusterID, CTime: Namespace.CTime,
-	SoftwareVersion: "3.4.2",
 }

@@ -28,6 +28,23 @@ const (
 	NodeC
 )
 
+const (
+	// PageSize is the unit in which a power failure keeps or loses data.
+	PageSize = 4096
+	// RepairTimeout limits the wait for a node's background work. It is shorter than the default sync interval.
+	RepairTimeout = 30 * time.Second
+)
+
+// MaxIdle is how long the NameNode keeps an unused connection, instead of 10 seconds. A call on a connection from
+// before a node's restart fails without reaching the node.
+const MaxIdle = 500 * time.Millisecond
+
+// WipedMessage is part of the message that gojn logs for a journal that has lost its promised epoch.
+const WipedMessage = "does not know what it has promised"
+
+// EagerSync makes a node check for missing segments every second.
+var EagerSync = hadoop.Properties{"dfs.journalnode.enable.sync": "true", "dfs.journalnode.sync.interval": "1000"}
+
 // A Set is the set of nodes that store one journal. Several fixtures embed it.
 type Set struct {
 	T     *testing.T
@@ -150,9 +167,26 @@ func SharedEditsAt(addresses ...string) hadoop.Properties {
 	return hadoop.Properties{"dfs.namenode.shared.edits.dir": journalURI(addresses)}
 }
 
+// SharedEditsProperty returns dfs.namenode.shared.edits.dir with the given RPC addresses.
+func SharedEditsProperty(addresses ...string) hadoop.Properties {
+	return hadoop.Properties{"dfs.namenode.shared.edits.dir": "qjournal://" + strings.Join(addresses, ";") + "/" + hadoop.JournalID}
+}
+
+// SharedEdits returns the qjournal URI that lists the given nodes.
+func SharedEdits(nodes []*hadoop.JournalNode) string {
+	var addresses []string
+	for _, node := range nodes {
+		addresses = append(addresses, node.RPC)
+	}
+	return "qjournal://" + strings.Join(addresses, ";") + "/" + hadoop.JournalID
+}
+
 func journalURI(addresses []string) string {
 	return "qjournal://" + strings.Join(addresses, ";") + "/" + hadoop.JournalID
 }
+
+//go:embed java/QuorumLoad.java
+var loadSources embed.FS
 
 // StartQuorumLoad starts a JVM that runs Hadoop's own writers, and formats the journal through it. The writers record
 // their calls in the file named history.
@@ -164,12 +198,6 @@ func (s Set) StartQuorumLoad(site *hadoop.Site, history string) *hadoop.Interact
 	must(load.Do(s.Ctx, "format"))(s.T)
 	return load
 }
-
-// EagerSync makes a node check for missing segments every second.
-var EagerSync = hadoop.Properties{"dfs.journalnode.enable.sync": "true", "dfs.journalnode.sync.interval": "1000"}
-
-//go:embed java/QuorumLoad.java
-var loadSources embed.FS
 
 // WaitWritten waits until the node's last segment ends at txid and is in progress or finalized, as specified.
 func WaitWritten(t *testing.T, ctx context.Context, node *hadoop.JournalNode, txid int64, inProgress bool) {
@@ -201,28 +229,4 @@ func AwaitDeletions(t *testing.T, ctx context.Context, node *hadoop.JournalNode,
 			}
 		}
 	}
-}
-
-// SharedEdits returns the qjournal URI that lists the given nodes.
-func SharedEdits(nodes []*hadoop.JournalNode) string {
-	var addresses []string
-	for _, node := range nodes {
-		addresses = append(addresses, node.RPC)
-	}
-	return "qjournal://" + strings.Join(addresses, ";") + "/" + hadoop.JournalID
-}
-
-const (
-	// PageSize is the unit in which a power failure keeps or loses data.
-	PageSize = 4096
-	// RepairTimeout limits the wait for a node's background work. It is shorter than the default sync interval.
-	RepairTimeout = 30 * time.Second
-)
-
-// WipedMessage is part of the message that gojn logs for a journal that has lost its promised epoch.
-const WipedMessage = "does not know what it has promised"
-
-// SharedEditsProperty returns dfs.namenode.shared.edits.dir with the given RPC addresses.
-func SharedEditsProperty(addresses ...string) hadoop.Properties {
-	return hadoop.Properties{"dfs.namenode.shared.edits.dir": "qjournal://" + strings.Join(addresses, ";") + "/" + hadoop.JournalID}
 }

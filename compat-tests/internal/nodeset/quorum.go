@@ -7,7 +7,6 @@ import (
 	"net/http"
 	"slices"
 	"testing"
-	"time"
 
 	"gojn/compat-tests/hadoop"
 	"gojn/compat-tests/internal/harness"
@@ -174,7 +173,3 @@ func Unpadded(data []byte) []byte {
 	}
 	return data
 }
-
-// MaxIdle is how long the NameNode keeps an unused connection, instead of 10 seconds. A call on a connection from
-// before a node's restart fails without reaching the node.
-const MaxIdle = 500 * time.Millisecond

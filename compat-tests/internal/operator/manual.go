@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"testing"
 	"time"
 
 	"gojn/compat-tests/hadoop"
@@ -15,6 +16,25 @@ import (
 )
 
 // This file has the operator's access to the manual, and the manual's common steps.
+
+// These are the systemd services in the runbook. gojn uses the same service name as the Java JournalNode in Hadoop's
+// packages.
+const (
+	JournalNodeService = "hadoop-hdfs-journalnode"
+	NameNodeService    = "hadoop-hdfs-namenode"
+)
+
+var (
+	// RunbookBlock matches a shell block of the manual, and captures its name and commands.
+	RunbookBlock = regexp.MustCompile("(?ms)^<!-- run: ([a-z-]+) -->\n```sh\n(.*?)^```$")
+	// RunbookVariable matches the assignment of a shell variable, and captures its name.
+	RunbookVariable = regexp.MustCompile(`(?m)^(?:export )?([A-Z_]+)=`)
+)
+
+// TroubleshootingPage returns the text of docs/troubleshooting.md.
+func TroubleshootingPage(t *testing.T) string {
+	return harness.ReadRepositoryFile(t, "docs/troubleshooting.md")
+}
 
 func (o *Operator) manual() string {
 	text := o.Page
@@ -195,20 +215,6 @@ func (o *Operator) NumberIn(text, expression string) int64 {
 	}
 	return must(strconv.ParseInt(match[1], 10, 64))(o.T)
 }
-
-// These are the systemd services in the runbook. gojn uses the same service name as the Java JournalNode in Hadoop's
-// packages.
-const (
-	JournalNodeService = "hadoop-hdfs-journalnode"
-	NameNodeService    = "hadoop-hdfs-namenode"
-)
-
-var (
-	// RunbookBlock matches a shell block of the manual, and captures its name and commands.
-	RunbookBlock = regexp.MustCompile("(?ms)^<!-- run: ([a-z-]+) -->\n```sh\n(.*?)^```$")
-	// RunbookVariable matches the assignment of a shell variable, and captures its name.
-	RunbookVariable = regexp.MustCompile(`(?m)^(?:export )?([A-Z_]+)=`)
-)
 
 var (
 	// PageOutput matches a sample of status in the manual, and captures its name and text.

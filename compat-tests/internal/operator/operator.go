@@ -71,6 +71,15 @@ func Unstarted(t *testing.T, ctx context.Context, site *hadoop.Site, options had
 	return Of(hacluster.NewPair(t, ctx, site, PrepareSite(t, site, options)))
 }
 
+// Working returns the operator of a running cluster that has a finalized and an open segment.
+func Working(t *testing.T, ctx context.Context, site *hadoop.Site, properties hadoop.Properties) *Operator {
+	o := Unstarted(t, ctx, site, hadoop.ClusterOptions{NameNodes: KeepEdits.With(properties)})
+	o.Begin(nil)
+	o.WriteAcrossRoll()
+	o.AwaitAll()
+	return o
+}
+
 // Of returns an operator for an existing cluster.
 func Of(p *hacluster.Pair) *Operator {
 	o := &Operator{Pair: p, Page: TroubleshootingPage(p.T), Writer: p.NameNodes[0]}
@@ -94,11 +103,6 @@ func (o *Operator) StartStandbys(nameNodes hadoop.Properties) {
 	check(t, p.StartJournals(ctx))
 	check(t, o.Writer.Format(ctx))
 	check(t, p.StartNameNodes(ctx))
-}
-
-// TroubleshootingPage returns the text of docs/troubleshooting.md.
-func TroubleshootingPage(t *testing.T) string {
-	return harness.ReadRepositoryFile(t, "docs/troubleshooting.md")
 }
 
 // Standby returns the NameNode that is not the writer.
@@ -150,6 +154,33 @@ func (o *Operator) AwaitAll() {
 	o.T.Helper()
 	nodes := nodeset.Set{T: o.T, Ctx: o.Ctx, Nodes: o.Journals}
 	nodes.AwaitWritten(must(o.Writer.LastTxID())(o.T), nodeset.NodeA, nodeset.NodeB, nodeset.NodeC)
+}
+
+func (o *Operator) awaitStandby() {
+	o.T.Helper()
+	check(o.T, o.Standby().WaitTxID(o.Ctx, must(o.Writer.LastTxID())(o.T), time.Minute))
+}
+
+// RollForStandby rolls the edit log and waits until a standby that reads only finalized segments has caught up.
+func (o *Operator) RollForStandby() {
+	o.T.Helper()
+	check(o.T, o.Writer.RollEdits(o.Ctx))
+	check(o.T, o.Standby().WaitTxID(o.Ctx, must(o.Writer.LastTxID())(o.T)-1, time.Minute))
+}
+
+// Activate makes n the writer directly, without the manual or a ZKFC.
+func (o *Operator) Activate(n *hadoop.NameNode) {
+	o.T.Helper()
+	check(o.T, n.TransitionTo(o.Ctx, "Active"))
+	o.Writer = n
+}
+
+// SaveNamespace makes n write an fsimage directly, without the manual.
+func (o *Operator) SaveNamespace(n *hadoop.NameNode) {
+	o.T.Helper()
+	check(o.T, n.SetSafeMode(o.Ctx, true))
+	must(n.Call(o.Ctx, "saveNamespace", nil))(o.T)
+	check(o.T, n.SetSafeMode(o.Ctx, false))
 }
 
 // RequireAllEdits checks that the writer has every acknowledged edit.
@@ -227,6 +258,19 @@ var NextSteps = regexp.MustCompile(`(?m)^  next(?:, on (.*))?:\n((?:      .*\n)+
 func (o *Operator) FollowAdvice() {
 	o.T.Helper()
 	o.Repair()
+	o.RequireSuccess()
+}
+
+// FollowAdviceKeepingWriter follows the advice of status, and checks that the active NameNode was neither stopped nor
+// restarted.
+func (o *Operator) FollowAdviceKeepingWriter() {
+	o.T.Helper()
+	process := o.Writer.Process
+	o.Repair()
+	check(o.T, o.Write(1))
+	if o.Writer.Process != process {
+		o.T.Error("the steps have ended the active NameNode")
+	}
 	o.RequireSuccess()
 }
 
@@ -365,17 +409,4 @@ func (o *Operator) RequireOutput(code int, command string, parts ...string) {
 	if got != code || slices.ContainsFunc(parts, func(part string) bool { return !strings.Contains(text, part) }) {
 		o.T.Errorf("%s ends with %d, want %d and %q:\n%s", command, got, code, parts, text)
 	}
-}
-
-// FollowAdviceKeepingWriter follows the advice of status, and checks that the active NameNode was neither stopped nor
-// restarted.
-func (o *Operator) FollowAdviceKeepingWriter() {
-	o.T.Helper()
-	process := o.Writer.Process
-	o.Repair()
-	check(o.T, o.Write(1))
-	if o.Writer.Process != process {
-		o.T.Error("the steps have ended the active NameNode")
-	}
-	o.RequireSuccess()
 }

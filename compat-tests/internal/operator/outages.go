@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"gojn/compat-tests/hadoop"
 	"gojn/compat-tests/internal/harness"
@@ -186,31 +185,4 @@ func RolledBackUpgrade(t *testing.T, ctx context.Context, site *hadoop.Site) *Op
 	o.CheckpointDoomedEdits()
 	must(o.Writer.Rollback(ctx))(t)
 	return o
-}
-
-func (o *Operator) awaitStandby() {
-	o.T.Helper()
-	check(o.T, o.Standby().WaitTxID(o.Ctx, must(o.Writer.LastTxID())(o.T), time.Minute))
-}
-
-// RollForStandby rolls the edit log and waits until a standby that reads only finalized segments has caught up.
-func (o *Operator) RollForStandby() {
-	o.T.Helper()
-	check(o.T, o.Writer.RollEdits(o.Ctx))
-	check(o.T, o.Standby().WaitTxID(o.Ctx, must(o.Writer.LastTxID())(o.T)-1, time.Minute))
-}
-
-// Activate makes n the writer directly, without the manual or a ZKFC.
-func (o *Operator) Activate(n *hadoop.NameNode) {
-	o.T.Helper()
-	check(o.T, n.TransitionTo(o.Ctx, "Active"))
-	o.Writer = n
-}
-
-// SaveNamespace makes n write an fsimage directly, without the manual.
-func (o *Operator) SaveNamespace(n *hadoop.NameNode) {
-	o.T.Helper()
-	check(o.T, n.SetSafeMode(o.Ctx, true))
-	must(n.Call(o.Ctx, "saveNamespace", nil))(o.T)
-	check(o.T, n.SetSafeMode(o.Ctx, false))
 }

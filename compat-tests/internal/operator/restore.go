@@ -13,14 +13,6 @@ import (
 	"gojn/internal/admin/backup"
 )
 
-// RestoreTo is like [Operator.Restore], for a cluster whose daemons run under Hadoop's scripts as the operator's own user.
-func RestoreTo(p *hacluster.Pair, target, point string) {
-	p.T.Helper()
-	o := Of(p)
-	o.UsesScripts = true
-	o.Restore(target, point)
-}
-
 // Restore runs journalnode restore, runs each printed step on the machines that it names, and returns the output. The
 // daemons may be running or dead, and their directories may be missing. Afterwards, one NameNode is active and the
 // other is standby.
@@ -34,6 +26,14 @@ func (o *Operator) Restore(target, point string) string {
 	printed := o.RunRestore(target, flags)
 	o.FollowRestore(ParseRestoreSteps(printed))
 	return printed
+}
+
+// RestoreTo is like [Operator.Restore], for a cluster whose daemons run under Hadoop's scripts as the operator's own user.
+func RestoreTo(p *hacluster.Pair, target, point string) {
+	p.T.Helper()
+	o := Of(p)
+	o.UsesScripts = true
+	o.Restore(target, point)
 }
 
 // RunRestore restores into the operator's private directory, and returns the command's standard output.

@@ -26,6 +26,12 @@ import (
 // serviceUser runs the daemons if the tests have root. Every system has this account.
 const serviceUser = "nobody"
 
+// NoSync keeps the nodes from fetching a deleted segment from each other.
+var NoSync = hadoop.Properties{"dfs.journalnode.enable.sync": "false"}
+
+// KeepEdits prevents checkpoints from purging the segments that a test has tampered with.
+var KeepEdits = hadoop.Properties{"dfs.namenode.num.extra.edits.retained": "1000000"}
+
 // OnSites runs a scenario on each of the test's releases. A long run adds a production site, which has Hadoop
 // 3.4.2, Kerberos, ZKFCs and the unit's ExecStartPost. The other sites omit that command, because its roll of the edit log could
 // hide a missing step.
@@ -41,6 +47,14 @@ func OnSites(t *testing.T, on harness.Releases, s harness.Scenario) {
 		site := harness.NewSite(t, ctx, hadoop.Hadoop342)
 		harness.EnableKerberos(t, ctx, site, hadoop.SecureRealm{Protection: "authentication", Web: "kerberos"})
 		s(t, ctx, site)
+	})
+}
+
+// Run runs a scenario on a pair whose first NameNode has written two segments.
+func Run(t *testing.T, on harness.Releases, properties hadoop.Properties, scenario func(*testing.T, context.Context, *Operator)) {
+	t.Helper()
+	OnSites(t, on, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
+		scenario(t, ctx, Working(t, ctx, site, properties))
 	})
 }
 
@@ -175,26 +189,3 @@ func (o *Operator) RequireOwners() {
 		}))
 	}
 }
-
-// Run runs a scenario on a pair whose first NameNode has written two segments.
-func Run(t *testing.T, on harness.Releases, properties hadoop.Properties, scenario func(*testing.T, context.Context, *Operator)) {
-	t.Helper()
-	OnSites(t, on, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
-		scenario(t, ctx, Working(t, ctx, site, properties))
-	})
-}
-
-// Working returns the operator of a running cluster that has a finalized and an open segment.
-func Working(t *testing.T, ctx context.Context, site *hadoop.Site, properties hadoop.Properties) *Operator {
-	o := Unstarted(t, ctx, site, hadoop.ClusterOptions{NameNodes: KeepEdits.With(properties)})
-	o.Begin(nil)
-	o.WriteAcrossRoll()
-	o.AwaitAll()
-	return o
-}
-
-// NoSync keeps the nodes from fetching a deleted segment from each other.
-var NoSync = hadoop.Properties{"dfs.journalnode.enable.sync": "false"}
-
-// KeepEdits prevents checkpoints from purging the segments that a test has tampered with.
-var KeepEdits = hadoop.Properties{"dfs.namenode.num.extra.edits.retained": "1000000"}
