@@ -103,7 +103,9 @@ func startSoakCluster(t *testing.T, ctx context.Context, site *hadoop.Site) *soa
 	p := hacluster.NewPair(t, ctx, site, hadoop.ClusterOptions{
 		Journals: []hadoop.Kind{hadoop.Java, hadoop.Java, hadoop.Java}, AutomaticFailover: true, Observer: true, NameNodes: soakKeys,
 	})
-	l := &soakCluster{TailCluster: &hacluster.TailCluster{Pair: p}, random: rand.New(rand.NewPCG(*enduranceSeed, 0)), done: map[string]int{}}
+	l := &soakCluster{
+		TailCluster: &hacluster.TailCluster{Pair: p}, random: rand.New(rand.NewPCG(*enduranceSeed, 0)), done: map[string]int{},
+	}
 	for _, j := range p.Journals {
 		disk := smalldisk.NewOfSize(t, "ext4", "2g")
 		l.disks, j.Edits = append(l.disks, disk), filepath.Join(disk.Dir, "edits")

@@ -115,7 +115,8 @@ func (w *wipedCluster) mustNotTakeOver() {
 	refused := false
 	for line := range strings.Lines(w.wiped.FullLog()) {
 		refused = refused ||
-			strings.Contains(line, "request refused") && strings.Contains(line, "op=newEpoch") && strings.Contains(line, nodeset.WipedMessage)
+			strings.Contains(line, "request refused") && strings.Contains(line, "op=newEpoch") &&
+				strings.Contains(line, nodeset.WipedMessage)
 	}
 	if !refused {
 		w.T.Errorf("%s has not refused a newEpoch for that reason: %s", w.wiped.Name, w.wiped.Tail(10))
