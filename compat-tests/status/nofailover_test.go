@@ -33,12 +33,13 @@ const stallLimit = 26 * time.Second
 // TestStatus_DeadActive: if the active NameNode's machine stops responding and sshfence cannot reach it, status refers to the manual,
 // whose steps activate the standby with all edits.
 func TestStatus_DeadActive(t *testing.T) {
+	on := harness.Releases{CI: "3.4.2", Long: "all"}
 	_, sshPort, _ := net.SplitHostPort(nodetest.FreePort(t))
 	properties := quickStandby.With(hadoop.Properties{
 		fencingMethods:              "sshfence(hdfs:" + sshPort + ")",
 		hadoop.GracefulFenceTimeout: "3000",
 	})
-	operator.Run(t, harness.Releases{CI: "3.4.2", Long: "all"}, properties, func(t *testing.T, ctx context.Context, o *operator.Operator) {
+	operator.Run(t, on, properties, func(t *testing.T, ctx context.Context, o *operator.Operator) {
 		o.ResumeControllers()
 		o.RollForStandby()
 		dead := o.Writer

@@ -19,9 +19,9 @@ func TestStatus_OldList(t *testing.T) {
 		a, b, c := o.Journals[nodeset.NodeA].RPC, o.Journals[nodeset.NodeB].RPC, o.Journals[nodeset.NodeC].RPC
 		retired := must(site.JournalNode("retired", hadoop.Ours, harness.Binary(t), nil))(t)
 		o.Standby().Kill()
-		check(t, o.Reconfigure(nodeset.SharedEditsProperty(a, b, retired.RPC)))
+		check(t, o.Reconfigure(nodeset.SharedEditsAt(a, b, retired.RPC)))
 		check(t, o.Standby().Start(ctx))
-		check(t, o.Reconfigure(nodeset.SharedEditsProperty(a, b, c)))
+		check(t, o.Reconfigure(nodeset.SharedEditsAt(a, b, c)))
 		o.WriteAcrossRoll()
 		o.AwaitAll()
 		o.RequireOutput(1, "safe-to-restart "+a, "NameNode nn2", "only 1 of those, and needs 2")

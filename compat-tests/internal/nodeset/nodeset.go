@@ -167,11 +167,6 @@ func SharedEditsAt(addresses ...string) hadoop.Properties {
 	return hadoop.Properties{"dfs.namenode.shared.edits.dir": journalURI(addresses)}
 }
 
-// SharedEditsProperty returns dfs.namenode.shared.edits.dir with the given RPC addresses.
-func SharedEditsProperty(addresses ...string) hadoop.Properties {
-	return hadoop.Properties{"dfs.namenode.shared.edits.dir": "qjournal://" + strings.Join(addresses, ";") + "/" + hadoop.JournalID}
-}
-
 // SharedEdits returns the qjournal URI that lists the given nodes.
 func SharedEdits(nodes []*hadoop.JournalNode) string {
 	var addresses []string

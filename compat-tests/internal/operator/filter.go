@@ -97,7 +97,7 @@ func NewFilteredPair(t *testing.T, ctx context.Context, site *hadoop.Site, kind 
 		m.filters = append(m.filters, newCallFilter(t, j.RPC))
 		addresses = append(addresses, m.filters[i].address)
 	}
-	m.Begin(nodeset.SharedEditsProperty(addresses...))
+	m.Begin(nodeset.SharedEditsAt(addresses...))
 	m.WriteAcrossRoll()
 	m.awaitStandby()
 	return m
