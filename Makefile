@@ -194,7 +194,8 @@ hadoop-tools:
 	@./scripts/hadoop-tools.sh
 
 compat: hadoop-tools build ## test failovers on 2.7.7 and 3.4.2, and compare gojn with the Java JournalNode (6 min)
-	COMPAT=required $(TEST) -count 1 -p 3 -parallel $(SIDE_BY_SIDE) ./compat-tests/... | $(REPORT)
+	COMPAT=required GOJN_JOURNALNODE="$${GOJN_JOURNALNODE:-$(CURDIR)/$(BIN)}" \
+	  $(TEST) -count 1 -p 4 -parallel $(SIDE_BY_SIDE) ./compat-tests/... | $(REPORT)
 
 kill-long: hadoop-tools build ### kill nodes under each release's QJM client until a failure or Ctrl-C (SEED=n sets the first seed)
 	@go test -c -o bin/kill-tests ./compat-tests/recovery

@@ -70,6 +70,7 @@ func TestCorruption_NameNodeAfterFlippedBit(t *testing.T) {
 func TestCorruption_NameNodeAfterFlippedBitWithJavaPeers(t *testing.T) {
 	t.Parallel()
 	on := harness.Releases{Long: "all"}
+	on.For(t) // Skip the whole test, and not each subtest.
 	for name, txid := range map[string]int64{"before the batch": 5, "in the batch": 15} {
 		t.Run(name, func(t *testing.T) {
 			nameNodeScenario{kinds: oneGojnTwoJava, run: func(t *testing.T, c *damagedCluster) {

@@ -14,6 +14,7 @@ import (
 // three to one, under load. Some of the remaining nodes have missed a segment and are not writing the open one.
 func TestRemoveNodes(t *testing.T) {
 	on := harness.Releases{Long: "3.4.2"}
+	on.For(t) // Skip the whole test, and not each subtest.
 	for _, nodes := range [][2]int{{5, 3}, {3, 1}} {
 		before, after := nodes[0], nodes[1]
 		t.Run(fmt.Sprint(before, "to", after), func(t *testing.T) {

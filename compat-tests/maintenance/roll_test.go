@@ -34,6 +34,7 @@ func TestRollOnRequest(t *testing.T) {
 // the node's keytab.
 func TestRollOnRequest_Secure(t *testing.T) {
 	on := harness.Releases{Long: "3.4.2"}
+	on.For(t) // Skip the whole test, and not each subtest.
 	for _, protection := range []string{"authentication", "integrity", "privacy"} {
 		t.Run(protection, func(t *testing.T) {
 			harness.Run(t, on, func(t *testing.T, ctx context.Context, site *hadoop.Site) {
