@@ -51,7 +51,9 @@ func dumpEdits(t *tool) error {
 			}
 		}
 	}
-	found, err := edits.Dump(t.ctx, t.App.Writer, s, format)
+	progress := t.showReadProgress(&s)
+	found, err := edits.Dump(t.ctx, progress, s, format)
+	progress.erase()
 	printEditsProblems(found, "", t.notef)
 	if err != nil {
 		return reportEditsRefusal(t, err)

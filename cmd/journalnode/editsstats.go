@@ -37,7 +37,9 @@ func countEdits(t *tool) error {
 	if err != nil {
 		return err
 	}
+	progress := t.showReadProgress(&s)
 	r, err := edits.Stats(t.ctx, s, t.Int("depth"), t.Int("top"))
+	progress.erase()
 	if err != nil {
 		return err
 	}
@@ -70,7 +72,7 @@ func printEditsStats(t *tool, r edits.Statistics) {
 	ranking := func(head string, ranking edits.Ranking) {
 		table(head, ranking.Top)
 		if ranking.MaxError > 0 {
-			t.linef("approximate: there are too many to track, and each count may be too low by up to %d operations", ranking.MaxError)
+			t.linef("approximate: there are too many names to track, and each count may be too low by up to %d operations", ranking.MaxError)
 		}
 	}
 	table("OPERATION", r.ByOperation)

@@ -78,7 +78,7 @@ func parseArguments(c *cli.Context) (a arguments, err error) {
 			generic = append(generic, arg)
 			if wantsValue {
 				if len(args) == 0 || strings.HasPrefix(args[0], "-") {
-					return a, usageError(arg + " needs a value. " + seeHelp)
+					return a, usageError(arg + " needs a value. " + seeHelp(c.Command))
 				}
 				generic = append(generic, args[0])
 				arg += args[0]
@@ -105,7 +105,7 @@ func parseArguments(c *cli.Context) (a arguments, err error) {
 		case len(args) > 0:
 			value, args = args[0], args[1:]
 		case name != "--config": // checkConfDir reports a missing value of --config
-			return a, usageError(name + " needs a value")
+			return a, usageError(name + " needs a value. " + seeHelp(c.Command))
 		}
 		plain, err := normalizeFlagValue(flag, value)
 		if err == nil {

@@ -3,6 +3,7 @@ package main
 import (
 	"encoding/json"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -155,7 +156,7 @@ func TestUnknownArguments(t *testing.T) {
 		{"--url http://127.0.0.1:1", `"--url": it is an option of 'journalnode health'`},
 		{"-format stop", `"stop": SIGTERM stops the running node`},
 		{"-format -clusterId", `unknown argument "-clusterId"`},
-		{"-xyz", `unknown argument "-xyz". See 'journalnode --help'`},
+		{"-xyz", `unknown argument "-xyz". See 'journalnode run --help'`},
 		{"DIR", "unknown argument"},
 		{"-database /data", `unknown argument "-database"`}, // must not be mistaken for the JVM option -da
 		{"-Xmx1g stop", `"stop"`},
@@ -257,6 +258,17 @@ func TestCompletion(t *testing.T) {
 		p := launch(t, nil, append(c.args, completionFlag)...)
 		if code := p.awaitExit(); code != 0 || !slices.Equal(p.stdout.Lines(), c.want) || len(p.log.Lines()) > 0 {
 			t.Errorf("%q: code %d, %q, want %q; stderr:\n%s", c.args, code, p.stdout.Lines(), c.want, p.log.Text())
+		}
+	}
+}
+
+func TestWrongFlagPointsToOwnHelp(t *testing.T) {
+	for _, command := range []string{"status", "health", "allow-vote", "edits dump", "bench disk"} {
+		for _, flag := range []string{"--xyz", "--confg", "--no-wait", "-D"} {
+			out, _ := exec.Command(executable, append(strings.Fields(command), flag)...).CombinedOutput()
+			if !strings.Contains(string(out), "See 'journalnode "+command+" --help'") {
+				t.Errorf("%s %s: %s", command, flag, out)
+			}
 		}
 	}
 }

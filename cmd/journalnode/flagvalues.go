@@ -32,7 +32,7 @@ func normalizeFlagValue(f cli.DocGenerationFlag, text string) (string, error) {
 		return strconv.Itoa(n), nil
 	case *cli.BoolFlag:
 		if _, err := strconv.ParseBool(text); err != nil {
-			return "", errors.New("it takes either no value, true or false")
+			return "", errors.New("the value must be true or false, or be left out")
 		}
 	}
 	if pathUsagePattern.MatchString(f.GetUsage()) {

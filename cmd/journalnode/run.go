@@ -12,6 +12,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"gojn/internal/admin/check"
+	"gojn/internal/base/shell"
 	"gojn/internal/daemon"
 	"gojn/internal/daemon/threads"
 	"gojn/storage/vfs"
@@ -94,13 +95,15 @@ func printClientConfig(w io.Writer, rpc net.Addr, webURL string) {
 		u.Host = net.JoinHostPort(host, u.Port())
 		webURL = u.String()
 	}
+	uri := "qjournal://" + net.JoinHostPort(host, port) + "/mycluster"
 	_, _ = fmt.Fprintf(w, `JournalNode is up. In the NameNodes' hdfs-site.xml (with the other JournalNodes, separated by ';'):
 
   <property>
     <name>dfs.namenode.shared.edits.dir</name>
-    <value>qjournal://%s/mycluster</value>
+    <value>%s</value>
   </property>
 
-Look at it: %s/
-`, net.JoinHostPort(host, port), webURL)
+Web UI: %s/
+Status: %s status -D dfs.namenode.shared.edits.dir=%s
+`, uri, webURL, shell.Quote(os.Args[0]), shell.Quote(uri))
 }

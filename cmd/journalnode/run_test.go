@@ -204,9 +204,9 @@ func filesIn(t *testing.T, dir string) []string {
 // TestPrintClientConfig: --print-client-config prints the port that the node listens on.
 func TestPrintClientConfig(t *testing.T) {
 	p := launch(t, nil, append([]string{"--print-client-config"}, nodetest.Defines(nodetest.Loopback(t.TempDir()))...)...).awaitReady()
-	p.stdout.Await(t, p.done, 1, "Look at it")
+	p.stdout.Await(t, p.done, 1, "Status: ")
 	for _, part := range []string{"<name>dfs.namenode.shared.edits.dir</name>", "<value>qjournal://" + p.rpc + "/mycluster</value>",
-		"Look at it: " + p.web + "/"} {
+		"Web UI: " + p.web + "/", executable + " status -D dfs.namenode.shared.edits.dir=qjournal://"} {
 		if !strings.Contains(p.stdout.Text(), part) {
 			t.Errorf("no %q in:\n%s", part, p.stdout.Text())
 		}

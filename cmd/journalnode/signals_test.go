@@ -30,20 +30,26 @@ const stopTimeout = 5 * time.Second
 // attachTerminal gives cmd a new pseudo-terminal as its controlling terminal, and returns a function that hangs it up.
 func attachTerminal(t *testing.T, cmd *exec.Cmd) (hangUp func()) {
 	t.Helper()
+	master, tty := openTerminal(t)
+	cmd.Stdin = tty
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true, Setctty: true}
+	return func() { nodetest.Must(t, master.Close()) }
+}
+
+func openTerminal(t *testing.T) (master, tty *os.File) {
+	t.Helper()
 	master, err := os.OpenFile("/dev/ptmx", os.O_RDWR|syscall.O_NOCTTY, 0)
 	nodetest.Must(t, err)
 	number, err := unix.IoctlGetInt(int(master.Fd()), unix.TIOCGPTN)
 	nodetest.Must(t, err)
 	nodetest.Must(t, unix.IoctlSetPointerInt(int(master.Fd()), unix.TIOCSPTLCK, 0))
-	tty, err := os.OpenFile(fmt.Sprintf("/dev/pts/%d", number), os.O_RDWR|syscall.O_NOCTTY, 0)
+	tty, err = os.OpenFile(fmt.Sprintf("/dev/pts/%d", number), os.O_RDWR|syscall.O_NOCTTY, 0)
 	nodetest.Must(t, err)
 	t.Cleanup(func() {
 		_ = tty.Close()
 		_ = master.Close()
 	})
-	cmd.Stdin = tty
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true, Setctty: true}
-	return func() { nodetest.Must(t, master.Close()) }
+	return master, tty
 }
 
 // TestSignals: a signal stops the node within five seconds with the exit code of a JVM, whatever connections are open.

@@ -14,7 +14,8 @@ import (
 // usageError returns an error that reports a mistake in the command line.
 func usageError(text string) error { return cli.Exit(text, exitStartFailed) }
 
-const seeHelp = "See 'journalnode --help'"
+// seeHelp refers to the help that lists a command's flags.
+func seeHelp(command *cli.Command) string { return "See '" + command.HelpName + " --help'" }
 
 // argumentAdvice maps unsupported arguments that operators are likely to try, mostly from other daemons and Hadoop's
 // scripts, to advice on what to do instead. Remove an entry if a command of that name is added.
@@ -46,7 +47,7 @@ func unknownArgument(command *cli.Command, arg string) error {
 		for _, sub := range withSubcommands([]*cli.Command{c}) {
 			if findFlag(sub, name) != nil {
 				words := slices.Compact([]string{c.Name, sub.Name})
-				return usageError(fmt.Sprintf("%s: it is an option of 'journalnode %s'", text, strings.Join(words, " ")))
+				return usageError(fmt.Sprintf("%s: it is an option of 'journalnode %s'. %s", text, strings.Join(words, " "), seeHelp(command)))
 			}
 		}
 	}
@@ -54,9 +55,9 @@ func unknownArgument(command *cli.Command, arg string) error {
 		return usageError(fmt.Sprintf("%s: it must come first, as in 'journalnode %s'", text, name))
 	}
 	if nearest := mostSimilar(name, slices.Concat(commandNames, flagNames)); nearest != "" {
-		return usageError(fmt.Sprintf("%s: did you mean %q? %s", text, nearest, seeHelp))
+		return usageError(fmt.Sprintf("%s: did you mean %q? %s", text, nearest, seeHelp(command)))
 	}
-	return usageError(text + ". " + seeHelp)
+	return usageError(text + ". " + seeHelp(command))
 }
 
 // mostSimilar returns the word that is most similar to typed, or "" if none reaches minSimilarity.

@@ -99,7 +99,7 @@ func needsSubcommand(c *cli.Context) error {
 	for _, sub := range c.Command.Subcommands {
 		names = append(names, sub.Name)
 	}
-	return reportFailure(c, "one of these must follow: "+strings.Join(names, ", "), exitFailed)
+	return reportFailure(c, "specify a subcommand: "+strings.Join(names, ", "), exitFailed)
 }
 
 // subcommandsHelp is the help template for commands with subcommands, which the default template would not list.

@@ -97,7 +97,7 @@ func printUndo(t *tool, r undo.Result, dryRun bool) {
 	case dryRun:
 		line("would undo the format in %s%s", r.Dir, vote)
 	default:
-		line("the format is undone in %s%s; what was there is kept in %s", r.Dir, vote, r.Kept)
+		line("the format is undone in %s%s; the replaced journal is kept in %s", r.Dir, vote, r.Kept)
 	}
 	for _, step := range r.Next {
 		line("next: %s", step)

@@ -23,7 +23,8 @@ type cursor struct {
 	within     storage.Range
 	err        error // error that stopped the iteration
 	done       bool
-	trustNames bool // take the txids of a finalized segment from its name instead of opening it
+	trustNames bool                    // take the txids of a finalized segment from its name instead of opening it
+	onSegment  func(number, total int) // see Selection.OnSegment
 
 	index          int          // index of the next segment to open
 	coveredThrough storage.TxID // last txid of the earlier segments, or 0 if there are none
@@ -119,6 +120,9 @@ func (c *cursor) openSegment() bool {
 			Reason:   fmt.Sprintf("it overlaps an earlier segment, which ends at txid %d", c.coveredThrough),
 			Harmless: s.InProgress || c.joined,
 		})
+	}
+	if c.onSegment != nil {
+		c.onSegment(c.index, len(c.segments))
 	}
 	var err error
 	c.file, err = c.open(c.ctx, s)

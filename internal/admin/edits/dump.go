@@ -26,6 +26,9 @@ type Selection struct {
 	// OnProblem, if non-nil, is called for each problem as it is found, and the Findings then list no problems. Cut ignores
 	// it.
 	OnProblem func(Problem)
+	// OnSegment, if non-nil, is called before a segment is opened, with its position in the log, counted from 1. All earlier
+	// output has been written by then. Cut ignores it.
+	OnSegment func(number, total int)
 }
 
 // Dump prints the selected transactions to w. For a transaction that cannot be decoded, it prints the length in place

@@ -85,6 +85,7 @@ func newScan(ctx context.Context, s Selection) *scan {
 	c := &scan{cursor: newCursor(ctx, s.Log, s.Within), selection: s, lastLayout: s.Layout}
 	c.Unmatched = slices.Clone(s.Paths)
 	c.onProblem = s.OnProblem
+	c.onSegment = s.OnSegment
 	if !s.From.IsZero() {
 		c.lastPosition = beforeRange
 	}
