@@ -78,7 +78,8 @@ func Root(settings *hadoopconf.JournalNode, jid string) (string, error) {
 		return "", fmt.Errorf("there is no journal %s below %s", jid, strings.Join(bases, ", "))
 	case 1:
 	default:
-		return "", fmt.Errorf("there are several journals %s: %s; choose with -D dfs.journalnode.edits.dir", jid, strings.Join(found, ", "))
+		return "", fmt.Errorf("journal %s exists in several directories: %s; choose one with -D dfs.journalnode.edits.dir",
+			jid, strings.Join(found, ", "))
 	}
 	return found[0], nil
 }
@@ -107,14 +108,14 @@ func Grant(s *hadoopconf.JournalNode, r Request, log *slog.Logger) (result strin
 	case err != nil || c.VersionErr != nil:
 		return "", fmt.Errorf("%s is not formatted: %w", r.Root, cmp.Or(err, c.VersionErr))
 	case !c.Withheld:
-		return "nothing to do: the journal in " + r.Root + " votes", nil
+		return "nothing to do: the journal in " + r.Root + " already votes", nil
 	case writing && !r.AcceptLoss && !hasRecoveryRecord:
 		return "", fmt.Errorf("%s has no last-writer-epoch, so a recovery would prefer any other node's copy, however short. Instead, %s, "+
 			"and run %s", newest.Name, fault.StopSafely, shell.Cite("journalnode fsck --repair "+shell.Quote(r.Root)))
 	}
 	others, atRisk, refusal := checkSafeToVote(s, jid, r.Dial)
 	if refusal != nil && !r.AcceptLoss {
-		return "", fmt.Errorf("%w. If the other nodes are permanently lost: --accept-loss (see %s)", refusal, remedy.LostDisks)
+		return "", fmt.Errorf("%w. If the other nodes are permanently lost, add --accept-loss (see %s)", refusal, remedy.LostDisks)
 	}
 	p := journal.Permission{Note: r.Note, Promised: others.Highest()}
 	if refusal != nil {
@@ -127,7 +128,7 @@ func Grant(s *hadoopconf.JournalNode, r Request, log *slog.Logger) (result strin
 			*p.GiveUp = max(*p.GiveUp, n.Last)
 		}
 	}
-	log.Warn("the journal is allowed to vote, although it does not know what it has promised", "dir", r.Root, "note", p.Note)
+	log.Warn("the journal is allowed to vote, although its last promised epoch is unknown", "dir", r.Root, "note", p.Note)
 	result = "the journal in " + r.Root + " votes from now on" + nextStep + lossWarning(refusal, atRisk)
 	return result, allow(p)
 }
@@ -235,6 +236,6 @@ func checkSafeToVote(s *hadoopconf.JournalNode, jid string, dial outgoing.Dial) 
 			atRisk = append(atRisk, n.Name)
 		}
 	}
-	return voters, atRisk, fmt.Errorf("with the vote of this node a NameNode could become active without acknowledged edits, "+
-		"which are then lost (%s). Instead, %s", strings.Join(answers, "; "), instead)
+	return voters, atRisk, fmt.Errorf("if this node votes, a NameNode could become active without some acknowledged edits, "+
+		"which would then be lost (%s). Instead, %s", strings.Join(answers, "; "), instead)
 }

@@ -74,7 +74,7 @@ func (c *chain) readEntry(number int) (*entry, error) {
 	e := new(entry)
 	err := c.read(path.Join(c.entryDir(number), entryFile), e.decode)
 	if err == nil && e.Number != number {
-		err = fmt.Errorf("it was saved as entry %d", e.Number)
+		err = fmt.Errorf("the file belongs to entry %d", e.Number)
 	}
 	if err != nil {
 		return nil, c.entryError(number, entryFile, err)
@@ -145,7 +145,7 @@ func (c *chain) append(ctx context.Context, head, e *entry, fill func(io.Writer)
 	})
 	if err != nil {
 		if other, _ := c.readEntry(e.Number); other != nil && other.hash != e.hash {
-			return refusef("another backup has just written entry %d of %s: run only one for a target", e.Number, c.dir)
+			return refusef("another backup has just written entry %d of %s: run only one backup per target", e.Number, c.dir)
 		}
 		return fmt.Errorf("saving %s: %w", e.fileName(), err)
 	}
@@ -176,7 +176,7 @@ func (c *chain) writeEntry(ctx context.Context, dir string, e *entry) error {
 	entryErr := c.read(path.Join(dir, entryFile), new(entry).decode)
 	dataErr := c.unpackFrom(ctx, dir, e, io.Discard)
 	if err := cmp.Or(entryErr, dataErr); err != nil {
-		return fmt.Errorf("it was written, but cannot be read back: %w", err)
+		return fmt.Errorf("the file was written, but cannot be read back: %w", err)
 	}
 	return nil
 }
@@ -232,7 +232,7 @@ func (c *chain) unpackFrom(ctx context.Context, dir string, e *entry, w io.Write
 		sum := newHashingWriter(ctx)
 		_, err = io.Copy(io.MultiWriter(sum, w), io.LimitReader(decoder, e.Size+1))
 		if err == nil && sum.hex() != e.SHA256 {
-			err = errors.New("its hash does not match")
+			err = errors.New("the file is corrupt: its hash does not match")
 		}
 		return err
 	})

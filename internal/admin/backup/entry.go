@@ -100,13 +100,13 @@ func (e *entry) decode(r io.Reader) error {
 	}
 	e.hash = fmt.Sprintf("%x", sha256.Sum256(sealed.Entry))
 	if e.hash != sealed.Hash {
-		return errors.New("its hash does not match")
+		return errors.New("the file is corrupt: its hash does not match")
 	}
 	if err := json.Unmarshal(sealed.Entry, e); err != nil {
 		return err
 	}
 	if e.Format != entryFormat {
-		return fmt.Errorf("it has format %d, which needs another version of journalnode", e.Format)
+		return fmt.Errorf("the file has backup format %d, which needs a different version of journalnode", e.Format)
 	}
 	return nil
 }

@@ -67,7 +67,7 @@ func openHDFS(ctx context.Context, name string, o hadoopconf.Options) (*Target, 
 func resolveHDFSTarget(ctx context.Context, s *admin.Site, name string) (p hdfsConfig, err error) {
 	u, err := url.Parse(name)
 	if err != nil || u.Path == "" || u.User != nil || u.RawQuery+u.Fragment != "" {
-		return p, refusef("write hdfs://NAMESERVICE/PATH or hdfs://HOST:PORT/PATH")
+		return p, refusef("invalid URL: write hdfs://NAMESERVICE/PATH or hdfs://HOST:PORT/PATH")
 	}
 	if fs, err := url.Parse(s.Get("fs.defaultFS")); err == nil && u.Host == "" && fs.Scheme == u.Scheme {
 		u.Host = fs.Host
@@ -92,7 +92,8 @@ func resolveHDFSTarget(ctx context.Context, s *admin.Site, name string) (p hdfsC
 	levels := strings.ToLower(s.Get("dfs.data.transfer.protection", ns))
 	p.protection = strings.Fields(strings.ReplaceAll(levels, ",", " "))
 	if i := slices.IndexFunc(p.protection, func(level string) bool { return qops[level] == "" }); i >= 0 {
-		return p, refusef("dfs.data.transfer.protection has %q: set authentication, integrity or privacy", p.protection[i])
+		return p, refusef("dfs.data.transfer.protection has the invalid value %q: use authentication, integrity or privacy",
+			p.protection[i])
 	}
 	p.keyProvider = cmp.Or(s.Get("hadoop.security.key.provider.path"), s.Get("dfs.encryption.key.provider.uri"))
 	p.nameNodes, err = nameNodesOf(ctx, s, ns)
@@ -175,7 +176,7 @@ func followMount(s *admin.Site, u *url.URL) (*url.URL, error) {
 	}
 	to, err := url.Parse(link)
 	if err != nil || to.Scheme != "hdfs" {
-		return nil, refusef("%s%s.* has no link from that path to hdfs://", mountTablePrefix, table)
+		return nil, refusef("the mount table %s%s.* has no link from this path to an hdfs:// URL", mountTablePrefix, table)
 	}
 	to.Path = path.Join("/", to.Path, rest)
 	return to, nil

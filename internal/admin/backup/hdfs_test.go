@@ -21,7 +21,7 @@ func TestResolveHDFSTarget(t *testing.T) {
 		"hdfs://single/p": "[s:4] /p", "hdfs://h:5/p": "[h:5] /p", "hdfs://h/p": "[h:8020] /p",
 		"viewfs://all/a/p": "[s:4] /b/p", "viewfs://all/a": "[s:4] /b", "viewfs://all/a/deep/p": "[x:2 y:3] /p", "viewfs:///p": "[h:8020] /rest/p",
 		"viewfs://all/ab": "no link", "viewfs://all/s3/p": "no link", "viewfs://all/n/p": "linkNfly", "viewfs://regex/p": "linkRegex",
-		"hdfs://ns1/p": "rpc-address.ns1.a is not set", "hdfs://odd/p": `has "secret"`, "hdfs://far": "write hdfs://",
+		"hdfs://ns1/p": "rpc-address.ns1.a is not set", "hdfs://odd/p": `invalid value "secret"`, "hdfs://far": "write hdfs://",
 	} {
 		p, err := resolveHDFSTarget(t.Context(), &admin.Site{Conf: c.Conf}, name)
 		var addresses []string

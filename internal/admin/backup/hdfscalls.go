@@ -118,7 +118,7 @@ func (c *nameNodeClient) callOnce(method string, in, out proto.Message) (err err
 	}
 	timedOut := !timer.Stop()
 	if timedOut && err != nil {
-		return fmt.Errorf("no answer within %v", c.timeout)
+		return fmt.Errorf("timed out after %v", c.timeout)
 	}
 	return err
 }

@@ -167,7 +167,7 @@ func (c *dataNodeConn) Read(p []byte) (n int, err error) {
 	}
 	if errors.Is(err, io.EOF) {
 		// The HDFS library would mistake EOF for the end of the block, and retry the same DataNode forever.
-		err = errors.New("the connection has ended")
+		err = errors.New("the connection was closed unexpectedly")
 	}
 	c.received = c.received || n > 0
 	if err != nil && !c.received && !errors.Is(err, os.ErrDeadlineExceeded) {
@@ -233,7 +233,7 @@ func (c *dataNodeConn) checkFrameLength() (int, error) {
 	}
 	size := binary.BigEndian.Uint32(head)
 	if size < 16 || size > 64<<20 {
-		return 0, fmt.Errorf("SASL: a frame of %d bytes", size)
+		return 0, fmt.Errorf("SASL: invalid frame length of %d bytes", size)
 	}
 	return 4 + int(size), nil
 }

@@ -96,7 +96,7 @@ func (p *hdfsStore) connect(ctx context.Context) (*hdfsSession, error) {
 				}
 			}
 			if !detach() {
-				err = errors.New("no answer")
+				err = errors.New("no response")
 			}
 			if err != nil {
 				s.close()

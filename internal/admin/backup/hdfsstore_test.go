@@ -242,8 +242,8 @@ func TestHDFSInspectsSASLMessages(t *testing.T) {
 		{"integrity privacy", challenge, `qop="auth-int,auth,auth-conf"`},
 		{"authentication", challenge + done + "\xff\xff\xff\xff", "\xff\xff\xff\xff"},
 		{"privacy", challenge + step("status:SUCCESS cipherOption{suite:AES_CTR_NOPADDING}") + "\xff\xff\xff\xff", "\xff\xff\xff\xff"},
-		{"privacy", challenge + done + "\xff\xff\xff\xff", "a frame of 4294967295 bytes"},
-		{"integrity", challenge + done + "\x00\x00\x00\x10sixteen bytes...\x00\x00\x00\x05short", "a frame of 5 bytes"},
+		{"privacy", challenge + done + "\xff\xff\xff\xff", "invalid frame length of 4294967295 bytes"},
+		{"integrity", challenge + done + "\x00\x00\x00\x10sixteen bytes...\x00\x00\x00\x05short", "invalid frame length of 5 bytes"},
 		{"privacy", challenge + step(`status:ERROR message:"the token has expired"`), "SASL: the token has expired"},
 		{"privacy", "", "dfs.data.transfer.protection"},
 	} {

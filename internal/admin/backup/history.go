@@ -11,7 +11,7 @@ import (
 	"gojn/internal/admin"
 )
 
-const newTargetAdvice = "this backup stays as it is; continue with a new target"
+const newTargetAdvice = "this backup cannot be extended, so continue with a new target"
 
 func divergedErrorf(format string, args ...any) error {
 	return refusef("%s: the cluster was restored or rolled back; %s", fmt.Sprintf(format, args...), newTargetAdvice)
@@ -29,7 +29,7 @@ func (s *saver) sameHistory(ctx context.Context) (known bool, err error) {
 		return max(n.Last, n.Segment) >= s.lastSegment.Last || n.MayHaveUnlistedEdits()
 	}
 	if s.majorityResponds() && s.quorum.Count(mayHaveIt) == 0 {
-		return false, divergedErrorf("the journal ends before txid %d, which is saved", s.lastSegment.Last)
+		return false, divergedErrorf("the journal ends before txid %d, which is already in the backup", s.lastSegment.Last)
 	}
 	image := s.lastImage
 	walkErr := s.chain.walkBack(s.lastSegment, func(e *entry) bool {
@@ -70,7 +70,7 @@ func (s *saver) compareSegment(ctx context.Context, e *entry) error {
 	for _, n := range s.quorum.Nodes {
 		if after, _ := searchSegments(n.Segments, e.Last+1); after > 0 {
 			if r := n.Segments[after-1]; r.Last >= e.First && r != e.Range {
-				return divergedErrorf("%s has segment %v where %v is saved", n.Address, r, e.Range)
+				return divergedErrorf("%s has segment %v, but the backup has segment %v", n.Address, r, e.Range)
 			}
 		}
 	}
@@ -78,7 +78,7 @@ func (s *saver) compareSegment(ctx context.Context, e *entry) error {
 		sum := newHashingWriter(ctx)
 		_, err := io.Copy(sum, c)
 		if err == nil && sum.hex() != e.SHA256 {
-			return divergedErrorf("%s has transactions in segment %v that differ from the saved ones", n.Address, e.Range)
+			return divergedErrorf("%s has transactions in segment %v that differ from those in the backup", n.Address, e.Range)
 		}
 		return err
 	})

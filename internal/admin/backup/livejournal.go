@@ -73,7 +73,7 @@ func (p *Plan) decideJournalUse(ctx context.Context, c *catalog, from Source) (u
 	case Refused(err):
 		why := strings.TrimSuffix(err.Error(), "; "+newTargetAdvice)
 		if p.anyNodeMatchesBackup(ctx, c, s) {
-			return refuse("the nodes differ, run journalnode fsck: %s", why)
+			return refuse("the nodes differ from each other (run journalnode fsck): %s", why)
 		}
 		return replace(errors.New(why))
 	case err != nil:
@@ -81,13 +81,13 @@ func (p *Plan) decideJournalUse(ctx context.Context, c *catalog, from Source) (u
 	case !s.majorityResponds():
 		return refuse("its edits cannot be read from a majority of the nodes: %v", s.result.Notes)
 	case end < p.TxID && s.quorum.Count(endUnknown) == 0:
-		return replace(fmt.Errorf("it ends at txid %d", end))
+		return replace(fmt.Errorf("the journal ends at txid %d", end))
 	case gap > 0:
 		return refuse("no node has txid %d, and a NameNode needs all edits after the fsimage at txid %d: "+
 			"restore the segments (journalnode fsck)", gap, p.Image)
 	}
 	if !proved {
-		warning = "The journal has the backup's namespace and follows it, " +
+		warning = "The journal has the backup's namespace and appears to continue the backup, " +
 			"but the two overlap too little to rule out that they have diverged."
 	}
 	return JournalKept, warning, nil
@@ -95,7 +95,7 @@ func (p *Plan) decideJournalUse(ctx context.Context, c *catalog, from Source) (u
 
 func (p *Plan) unknownJournalWarning(why error) string {
 	return fmt.Sprintf("The JournalNodes cannot be queried for edits after txid %d: %v. "+
-		"The steps work only if they have no journal. "+
+		"The steps work only if the JournalNodes have no journal. "+
 		"If they have one, start them and restore again; to discard those edits, use --to %[1]d.", p.TxID, why)
 }
 

@@ -36,7 +36,7 @@ func TestJournalUse(t *testing.T) {
 		{"another history", ".1. .7. .. .3.", nil, "8 replaced", "transactions in segment 4-6"},
 		{"another history on one", ".1. .2. .. .3.", func(w *fixture) { w.nodes[2].segments[txids(4, 6)] = encodeSegment(4, ".7.") }, "refused", "jn2"},
 		{"a different namespace", ".1. .2. ..", all(func(n *fakeNode) { n.foreign = true }), "8 replaced", "a different namespace"},
-		{"shorter", ".1. .2.", nil, "8 replaced", "it ends at txid 6"},
+		{"shorter", ".1. .2.", nil, "8 replaced", "the journal ends at txid 6"},
 		{"empty", "", nil, "8 replaced", "namespace.]"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
@@ -71,8 +71,8 @@ func TestJournalUse_Tail(t *testing.T) {
 		{".1. .234+", false, "6 kept", "[]"},
 		{".1. .234. .+", false, "6 kept", "[]"},
 		{".1. .234+", true, "6 kept", "too little"},
-		{".1. .274+", false, "6 replaced", "does not begin with"},
-		{".1. .2+", false, "6 replaced", "it ends at txid 5"},
+		{".1. .274+", false, "6 replaced", "differs from the backup"},
+		{".1. .2+", false, "6 replaced", "the journal ends at txid 5"},
 		{"", false, "6 replaced", ""},
 	} {
 		w := newFixture(t)

@@ -64,7 +64,7 @@ func (s *saver) findNameDirs() (dirs []*nameDir) {
 		case err == nil:
 			dirs = append(dirs, d)
 		case len(s.NameDirs) > 0 || !isNotExist(err):
-			s.reportSkipped("no older fsimages are taken from %s: %v", name, err)
+			s.reportSkipped("older fsimages are not backed up from %s: %v", name, err)
 		}
 	}
 	return dirs
@@ -204,7 +204,7 @@ func (s *saver) planOlderImages(ctx context.Context, dirs []*nameDir, segments [
 	for _, d := range dirs {
 		proven := s.sharedHistoryEnd(ctx, d)
 		if proven < 0 && len(d.images) > 0 {
-			s.reportSkipped("no older fsimages are taken from %s: "+
+			s.reportSkipped("older fsimages are not backed up from %s: "+
 				"it shares no fsimage or segment with the cluster, and may have diverged from it", d.path)
 		}
 		for _, txid := range d.images {

@@ -36,8 +36,8 @@ func TestFirstSaveCopiesOlderImages(t *testing.T) {
 				w.nodes[i].unlisted = true
 			}
 		}, "ok", "[0-12]"},
-		"missing":           {func(w *fixture, dir string) { w.nameDirs[0] += "/none" }, "no older fsimages are taken", "[9-12]"},
-		"upgraded since":    {func(_ *fixture, dir string) { write(dir+"/VERSION", version+"cTime=1\n") }, "no older", "[9-12]"},
+		"missing":           {func(w *fixture, dir string) { w.nameDirs[0] += "/none" }, "older fsimages are not backed up", "[9-12]"},
+		"upgraded since":    {func(_ *fixture, dir string) { write(dir+"/VERSION", version+"cTime=1\n") }, "older fsimages are not", "[9-12]"},
 		"a damaged image":   {func(_ *fixture, dir string) { write(image(dir, 0), "x") }, "saving fsimage_0000000000000000000", "[3-12]"},
 		"a damaged segment": {func(_ *fixture, dir string) { write(dir+second, "x") }, "the fsimage at txid 3 is skipped", "[9-12]"},
 		"a segment without its last batch": {func(_ *fixture, dir string) {
@@ -50,7 +50,7 @@ func TestFirstSaveCopiesOlderImages(t *testing.T) {
 			write(image(dir, 6), "other")
 			write(image(dir, 6)+".md5", fmt.Sprintf("%x *fsimage\n", md5.Sum([]byte("other"))))
 			write(dir+"/"+txids(7, 9).Segment().Name, string(encodeSegment(7, ".8.")))
-		}, "no older fsimages are taken", "[9-12]"},
+		}, "older fsimages are not backed up", "[9-12]"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newFixture(t).setCluster(9, "___ ___ .3. .4.")

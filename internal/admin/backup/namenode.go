@@ -34,7 +34,7 @@ type nameNode struct {
 func configuredNameNodes(c *admin.Cluster, j peers.Journal) ([]*nameNode, error) {
 	configured, err := c.ConfiguredNameNodes(j)
 	if err != nil {
-		return nil, refusef("%w; the fsimages come from the NameNodes", err)
+		return nil, refusef("%w; the backup needs the NameNodes' addresses to download fsimages", err)
 	}
 	s := &admin.Site{Conf: c.Conf}
 	var all []*nameNode
@@ -61,7 +61,7 @@ type httpResponse struct {
 }
 
 func httpGet(ctx context.Context, c *admin.Cluster, timeout time.Duration, base, path string) (httpResponse, error) {
-	ctx, cancel := context.WithTimeoutCause(ctx, timeout, fmt.Errorf("no answer within %v", timeout))
+	ctx, cancel := context.WithTimeoutCause(ctx, timeout, fmt.Errorf("timed out after %v", timeout))
 	defer cancel()
 	client, err := c.HTTP(ctx, base)
 	if err != nil {
@@ -79,11 +79,11 @@ func httpGet(ctx context.Context, c *admin.Cluster, timeout time.Duration, base,
 }
 
 func (n *nameNode) jmxAttribute(ctx context.Context, name string) (value string, err error) {
-	ctx, cancel := context.WithTimeoutCause(ctx, n.timeout, fmt.Errorf("no answer within %v", n.timeout))
+	ctx, cancel := context.WithTimeoutCause(ctx, n.timeout, fmt.Errorf("timed out after %v", n.timeout))
 	defer cancel()
 	err = n.cluster.NameNodeAttribute(ctx, n.url, "NameNodeInfo", name, &value)
 	if err == nil && value == "" {
-		err = fmt.Errorf("%s/jmx has no %s", n.url, name)
+		err = fmt.Errorf("%s/jmx has no attribute %s", n.url, name)
 	}
 	return value, err
 }

@@ -94,7 +94,7 @@ func describeStorageDir(dir string) string {
 	// VERSION may be corrupt or unreadable by this user, so look for other typical files.
 	for _, sign := range []string{"in_use.lock", "current/" + storage.PaxosDirName, "current/seen_txid"} {
 		if _, err := os.Lstat(filepath.Join(dir, sign)); err == nil {
-			return "a node of HDFS"
+			return "an HDFS daemon"
 		}
 	}
 	return ""

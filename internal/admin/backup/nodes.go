@@ -24,11 +24,11 @@ func (s *saver) segmentAt(ctx context.Context, n admin.Node, first storage.TxID)
 		return p.header.Get("X-Image-Edits-Name"), nil
 	case http.StatusForbidden:
 		if other, err := s.Cluster.Namespace(ctx, n, s.Journal); err == nil && other != s.identity.Namespace {
-			return "", refusef("it has %v, not %v", other, s.identity.Namespace)
+			return "", refusef("the node belongs to %v, but the backup expects %v", other, s.identity.Namespace)
 		}
 		err = errors.New("/getJournal is forbidden: " + admin.WhoMayReadEdits)
 	}
-	return "", cmp.Or(err, fmt.Errorf("/getJournal answers %d %.200s", p.status, p.message))
+	return "", cmp.Or(err, fmt.Errorf("/getJournal returned HTTP %d %.200s", p.status, p.message))
 }
 
 // excludeNode adds a note about JournalNode n and clears its state, so that the node is not used until the next poll.
@@ -57,9 +57,9 @@ func (s *saver) pollJournalNodes(ctx context.Context) (err error) {
 	}
 	switch readable := s.quorum.Count(func(n admin.Node) bool { return n.Formatted }); {
 	case foreign >= s.quorum.Majority():
-		return refusef("the JournalNodes have a different namespace from %v", s.identity.Namespace)
+		return refusef("the JournalNodes have a different namespace: the backup expects %v", s.identity.Namespace)
 	case readable == 0:
-		return errors.New("no JournalNode can be read")
+		return errors.New("cannot read edits from any JournalNode")
 	}
 	return nil
 }

@@ -80,7 +80,7 @@ func (o ownerPreservingFS) explainPermissionError(name string, err error) error 
 	for ; strings.HasPrefix(name+"/", o.root+"/"); name = filepath.Dir(name) {
 		if info, failed := os.Stat(name); failed == nil {
 			if owner := int(info.Sys().(*syscall.Stat_t).Uid); owner != o.uid {
-				return fmt.Errorf("%w: %s belongs to uid %d; run the command as that user, or as root: chown -R %d %s",
+				return fmt.Errorf("%w: %s belongs to uid %d; run the command as that user, or run this as root: chown -R %d %s",
 					err, name, owner, o.uid, shell.Quote(o.root+"/"))
 			}
 			break

@@ -90,7 +90,7 @@ func (c *catalog) refuseLatest(why string) error {
 	var instead string
 	if spans := c.spans(); len(spans) > 0 {
 		last := slices.MaxFunc(spans, func(a, b Span) int { return cmp.Compare(a.Last, b.Last) }).Last
-		instead = fmt.Sprintf(": to restore without the later ones, use --to %d", last)
+		instead = fmt.Sprintf(": to restore without the later transactions, use --to %d", last)
 	}
 	return refusef("%s%s; %s", why, instead, c.describeRestorable())
 }
@@ -117,8 +117,8 @@ func (c *catalog) txidAt(ctx context.Context, at time.Time) (storage.TxID, []str
 			return 0, nil, refusef("%s is before the backup or in a gap; %s; %s",
 				text, c.describeRestorable(), nameDirAdvice)
 		case b.firstAfter == 0 && len(b.examples) == 0:
-			return 0, nil, refusef("the backup has no operation after %s, so earlier ones may be missing too: "+
-				"run another backup, or use --to %d, its end", text, c.lastTxID())
+			return 0, nil, refusef("the backup has no operation after %s, so it may be incomplete up to that time: "+
+				"run another backup, or use --to %d, the backup's last txid", text, c.lastTxID())
 		case b.firstAfter == 0 || b.anyUndecodable || b.lastBefore < 0:
 			offer := c.describeRestorable()
 			if c.entriesToRestore(b.first-1) == nil {
@@ -128,7 +128,7 @@ func (c *catalog) txidAt(ctx context.Context, at time.Time) (storage.TxID, []str
 				"specify the last txid to keep: %s; %s", text, b.describe(), b.describeChoices(), offer)
 		case !slices.ContainsFunc(run, func(e *entry) bool { return !e.isImage() && e.First <= b.lastBefore+1 }):
 			// The txid comes from an image, and the segment after that image is missing.
-			return 0, nil, refusef("the operations after txid %d are missing, and may be before %s; %s",
+			return 0, nil, refusef("the operations after txid %d are missing, and some may be earlier than %s; %s",
 				b.lastBefore, text, c.describeRestorable())
 		case len(b.examples) > 0:
 			warning := fmt.Sprintf("These operations have no timestamp, and are left out: %s. "+
@@ -137,7 +137,7 @@ func (c *catalog) txidAt(ctx context.Context, at time.Time) (storage.TxID, []str
 		}
 		return b.lastBefore, nil, nil
 	}
-	return 0, nil, refusef("no entry can be read; %s", c.describeRestorable())
+	return 0, nil, refusef("no entry of the backup can be read; %s", c.describeRestorable())
 }
 
 // A timeBoundary is the position of a point in time within the edit log.
@@ -163,7 +163,7 @@ func (u untimedOps) describe() string {
 }
 
 func (u untimedOps) describeChoices() string {
-	return fmt.Sprintf("from --to %d, before them, to --to %d, with them", u.first-1, u.last)
+	return fmt.Sprintf("between --to %d (keeps none of them) and --to %d (keeps all)", u.first-1, u.last)
 }
 
 func (c *catalog) findBoundary(ctx context.Context, run []*entry, at time.Time) (timeBoundary, error) {

@@ -52,13 +52,13 @@ func (w *fixture) wantPlan(to, prefix, part string) {
 // to choose from, and never suggests "latest".
 func TestRestorePoints_OperationsWithoutTimestamp(t *testing.T) {
 	for _, tt := range []struct{ log, prefix, part string }{
-		{".1. .c. ..", "refused", "5 OP_SET_PERMISSIONS; specify the last txid to keep: from --to 4, before them, to --to 5"},
-		{".c. .c.", "refused", "from --to 1, before them, to --to 5"},
+		{".1. .c. ..", "refused", "5 OP_SET_PERMISSIONS; specify the last txid to keep: between --to 4 (keeps none of them) and --to 5"},
+		{".c. .c.", "refused", "between --to 1 (keeps none of them) and --to 5"},
 		{".1cccccccccccc.", "refused", "12 OP_SET_PERMISSIONS and 2 more up to txid 14"},
 		{".1. ..", "refused", "run another backup, or use --to 5"},
 		{".1c. .5.", "2 replaced", "left out: 3 OP_SET_PERMISSIONS. To keep some, specify a txid up to 5"},
 		{".1x5.", "refused", "3 OP_UNKNOWN_200"},
-		{".1. .x. .5.", "refused", "from --to 4, before them, to --to 5"},
+		{".1. .x. .5.", "refused", "between --to 4 (keeps none of them) and --to 5"},
 		{".x1. .5x.", "3 replaced", ""},
 		{".5.", "refused", "--name-dir"},
 	} {
@@ -83,7 +83,7 @@ func TestRestorePoints_LatestWithUnreadableEntry(t *testing.T) {
 		{"4/entry.json 5/entry.json", "refused", "use --to 6"},
 		{"4/entry.json", "refused", "use --to 6"}, // the next entry is an image with a lower txid
 		{"4/" + txids(7, 9).Segment().Name + ".zst", "refused", "use --to 6"},
-		{"1/entry.json 2/entry.json 3/entry.json 4/entry.json 5/entry.json", "refused", "it can restore nothing"},
+		{"1/entry.json 2/entry.json 3/entry.json 4/entry.json 5/entry.json", "refused", "the backup can restore nothing"},
 	} {
 		w := newFixture(t)
 		w.setCluster(0, ".1.").wantSave("ok")

@@ -59,12 +59,12 @@ func (c *chain) checkStart() error {
 	}
 	e, err := c.readEntry(c.start.number)
 	if err == nil && string(hash) != e.hash+"\n" {
-		err = fmt.Errorf("entry %d is not the one that %s names as the first", e.Number, name)
+		err = fmt.Errorf("the backup's first entry, %d, does not match the hash in %s", e.Number, name)
 	}
 	return err
 }
 
-var errPruned = errors.New("backup --keep has just removed it")
+var errPruned = errors.New("a concurrent backup --keep has just removed this entry")
 
 // entryError annotates err, an error from reading a file of the given entry. Apparent corruption is turned into an
 // accessError if the chain can no longer be listed, or if the entry has just been pruned.

@@ -53,7 +53,7 @@ func (s *saver) loadLatestEntries(ctx context.Context, t *Target) (err error) {
 	})
 	inaccessible := err != nil && !isDamage(err)
 	if checkErr != nil || s.lastSegment == nil || inaccessible {
-		return cmp.Or(checkErr, err, errors.New("it has no segment"))
+		return cmp.Or(checkErr, err, errors.New("the backup contains no segment"))
 	}
 	if err != nil { // no restore can cross the corrupt entry
 		s.notef("the backup is corrupt: %v", err)
@@ -143,7 +143,7 @@ func (s *saver) repairSegments(ctx context.Context) error {
 		case failed != nil:
 			return failed
 		case saved:
-			s.notef("%s is saved again", e.fileName())
+			s.notef("%s was repaired in the backup with a JournalNode's copy", e.fileName())
 		default:
 			s.lastImage = nil
 			s.minImageTxID = max(s.minImageTxID, e.Last)

@@ -128,19 +128,19 @@ func (c *catalog) origin(image *entry) Origin {
 	return *image.Origin
 }
 
-const nameDirAdvice = "backup --name-dir DIR, at the first backup, also saves the older fsimages that a NameNode still has"
+const nameDirAdvice = "if a NameNode still has older fsimages, save them to a new target with backup --name-dir DIR"
 
 // refuseTxID returns a refusal that explains why txid cannot be restored.
 func (c *catalog) refuseTxID(txid storage.TxID, to Point) error {
 	spans := c.spans()
 	switch damaged := len(c.problems) > 0; {
 	case to.latest && len(spans) > 0:
-		return c.refuseLatest(fmt.Sprintf("the backup has no fsimage with all transactions up to its last, txid %d", txid))
+		return c.refuseLatest(fmt.Sprintf("the backup has no fsimage followed by complete edits up to its last txid, %d", txid))
 	case !damaged && len(spans) > 0 && !slices.ContainsFunc(spans, func(s Span) bool { return s.First <= txid }):
 		return refusef("txid %d is before the backup's first fsimage, and edits cannot be undone; %s; %s",
 			txid, c.describeRestorable(), nameDirAdvice)
 	}
-	return refusef("the backup has no fsimage at or below txid %d with all transactions up to it; %s",
+	return refusef("the backup has no fsimage at or below txid %d followed by complete edits up to that txid; %s",
 		txid, c.describeRestorable())
 }
 
@@ -158,7 +158,7 @@ func (c *catalog) preferAccessError(err error) error {
 	if len(c.spans()) == 0 {
 		return err
 	}
-	return fmt.Errorf("%w; the rest of the backup is not known to reach that point: with --to TXID %s",
+	return fmt.Errorf("%w; the readable files may not reach the requested restore point: with --to TXID %s",
 		err, c.describeRestorable())
 }
 
@@ -183,7 +183,7 @@ func (c *catalog) describeRestorable() string {
 	for _, s := range c.spans() {
 		ranges = append(ranges, "txids "+s.String())
 	}
-	offer := "it can restore " + cmp.Or(strings.Join(ranges, ", "), "nothing")
+	offer := "the backup can restore " + cmp.Or(strings.Join(ranges, ", "), "nothing")
 	problems := c.problems[:min(len(c.problems), 5)]
 	return strings.Join(append([]string{offer}, problems...), "; ")
 }

@@ -114,13 +114,13 @@ func (s *saver) problemf(format string, args ...any) {
 
 func (s *saver) run(ctx context.Context, t *Target, progress func(done, total int)) error {
 	if err := s.loadLatestEntries(ctx, t); isDamage(err) {
-		return fmt.Errorf("reading the backup's end: %w; if it is corrupt, continue with a new target", err)
+		return fmt.Errorf("cannot read the backup's newest entries: %w; if the backup is corrupt, continue with a new target", err)
 	} else if err != nil {
 		return err
 	}
 	if outer := t.enclosingTarget(); outer != "" {
-		s.notef("warning: %s is inside the backup in %s, and gets a second one: "+
-			"TARGET is the directory above the journal's, so name %[2]s", t.root, outer)
+		s.notef("warning: %s is inside the backup in %s, so a second backup is written there: "+
+			"to continue the existing backup, specify %[2]s as TARGET", t.root, outer)
 	}
 	if s.head == nil {
 		if err := t.checkNewBackup(s.Source); err != nil {
@@ -132,7 +132,7 @@ func (s *saver) run(ctx context.Context, t *Target, progress func(done, total in
 		return err
 	}
 	if readable := s.quorum.Count(func(n admin.Node) bool { return n.Formatted }); readable < s.quorum.Majority() {
-		s.problemf("only %d of %d JournalNodes can be read: the others may have later segments",
+		s.problemf("edits can be read from only %d of %d JournalNodes: the others may have later segments",
 			readable, len(s.quorum.Nodes))
 	}
 	lastAcked, known, asOf, err := s.lastAcknowledged(ctx, asOf)
@@ -150,7 +150,7 @@ func (s *saver) run(ctx context.Context, t *Target, progress func(done, total in
 		s.problemf(imagePendingMessage)
 		return nil
 	case s.lastSegment == nil:
-		s.problemf("no finalized segment was found, and the backup cannot begin with an open one: " +
+		s.problemf("no finalized segment was found, and the backup cannot begin with an in-progress segment: " +
 			"when a NameNode is active, run hdfs dfsadmin -rollEdits")
 		return nil
 	}
@@ -164,14 +164,14 @@ func (s *saver) run(ctx context.Context, t *Target, progress func(done, total in
 		s.problemf("txid %d cannot be restored: the backup is corrupt, and needs the fsimage of the next checkpoint",
 			s.newestEdits().Last)
 	case err == nil:
-		s.problemf("txids %d-%d have no fsimage yet: it comes after the next checkpoint and roll",
+		s.problemf("txids %d-%d have no fsimage yet, and cannot be restored until a backup after the next checkpoint and roll",
 			s.lastSegment.ContiguousFrom, s.lastSegment.Last)
 	}
 	last := s.newestEdits().Last
 	aheadOfNodes := s.quorum.Count(func(n admin.Node) bool { return n.Last >= last }) == 0
 	switch {
 	case !known && len(s.result.Problems) == 0:
-		s.problemf("too few JournalNodes vote and are intact to show that txid %d is the last: run journalnode status",
+		s.problemf("too few JournalNodes are healthy to confirm that the journal ends at txid %d: run journalnode status",
 			last)
 	case last < s.tailLast:
 		s.problemf("the saved in-progress segment up to txid %d is corrupt, and the nodes do not have all of it",
@@ -180,7 +180,8 @@ func (s *saver) run(ctx context.Context, t *Target, progress func(done, total in
 		s.problemf("txids %d-%d are not saved: %v; hdfs dfsadmin -rollEdits would finalize their segment",
 			last+1, lastAcked, cmp.Or(readErr, errUnconfirmedEdits))
 	case known && s.tailValid && aheadOfNodes && !s.wroteTail:
-		s.problemf("the journal ends before txid %d, which is saved: if the cluster was restored, continue with a new target",
+		s.problemf("the journal ends before txid %d, which is already in the backup: "+
+			"if the cluster was restored, continue with a new target",
 			last)
 	case known && s.lastImage != nil:
 		s.result.UpTo = asOf.UTC()
@@ -191,7 +192,7 @@ func (s *saver) run(ctx context.Context, t *Target, progress func(done, total in
 const imagePendingMessage = "nothing can be restored until the fsimage is saved"
 
 var errUnconfirmedEdits = errors.New(
-	"a majority of the nodes does not confirm that one NameNode wrote them and that they continue the backup")
+	"too few JournalNodes confirm that these edits come from a single NameNode and continue the backup")
 
 // newestEdits returns the saved in-progress segment if it is valid, and otherwise s.lastSegment.
 func (s *saver) newestEdits() *entry {
@@ -347,7 +348,7 @@ func (s *saver) pollNameNodes(ctx context.Context, t *Target) error {
 		s.identity = cmp.Or(s.identity, n.identity)
 		switch {
 		case n.identity.BlockPoolID != s.identity.BlockPoolID || n.identity.Namespace != s.identity.Namespace:
-			return refusef("NameNode %s has a different namespace from %v with block pool %s; %s",
+			return refusef("NameNode %s has a different namespace: the backup expects %v with block pool %s; %s",
 				n.ID, s.identity.Namespace, s.identity.BlockPoolID, newTargetAdvice)
 		case n.identity.CTime != s.identity.CTime:
 			return refusef("NameNode %s has cTime %d, not %d: the cluster was upgraded or rolled back; %s",
@@ -358,9 +359,9 @@ func (s *saver) pollNameNodes(ctx context.Context, t *Target) error {
 	slices.SortStableFunc(s.nameNodes, func(a, b *nameNode) int { return cmp.Compare(b.imageTxID, a.imageTxID) })
 	if len(s.nameNodes) == 0 {
 		if s.head == nil {
-			return errors.New("no NameNode can be read, and the first backup needs an fsimage")
+			return errors.New("no NameNode can be queried, and the first backup needs an fsimage")
 		}
-		s.problemf("no NameNode can be read: only segments are saved")
+		s.problemf("no NameNode can be queried: only segments are saved")
 	}
 	return nil
 }
@@ -389,7 +390,7 @@ func (s *saver) newSegments(ctx context.Context, dirs []*nameDir) ([]storage.Ran
 	})
 	for _, r := range segments {
 		if r.First < next {
-			return nil, fmt.Errorf("the nodes have different segments with txid %d: run journalnode fsck", r.First)
+			return nil, fmt.Errorf("the JournalNodes have conflicting segments that contain txid %d: run journalnode fsck", r.First)
 		}
 		next = r.Last + 1
 	}
@@ -397,7 +398,7 @@ func (s *saver) newSegments(ctx context.Context, dirs []*nameDir) ([]storage.Ran
 	hasLaterEdits := func(n admin.Node) bool { return n.Last >= next }
 	if s.quorum.Count(laterSegmentsKnown) == 0 && s.quorum.Count(hasLaterEdits) >= s.quorum.Majority() {
 		s.problemf("no segment from txid %d on was found: "+
-			"Java JournalNodes list theirs only for a user who can read a JournalNode's keytab", next)
+			"Java JournalNodes list their segments only for a user who can read a JournalNode's keytab", next)
 	}
 	return segments, nil
 }
@@ -422,12 +423,12 @@ func (s *saver) saveSegment(ctx context.Context, r storage.Range, continues bool
 		follows := s.lastSegment == nil || r.First == s.lastSegment.Last+1
 		leavesGap := s.lastSegment != nil && (!follows || !continues)
 		if leavesGap && (!s.majorityResponds() || len(s.nameNodes) == 0) {
-			return fmt.Errorf("cannot continue after txid %d until a NameNode and a majority of the JournalNodes answer",
+			return fmt.Errorf("cannot continue after txid %d until a NameNode and a majority of the JournalNodes respond",
 				s.lastSegment.Last)
 		}
 		if !follows && s.tailValid {
 			if r.First <= s.tail.Last {
-				return divergedErrorf("the nodes have segment %v where txids %v are saved as one", r, s.tail.Range)
+				return divergedErrorf("the JournalNodes have segment %v, but the backup has txids %v in a single segment", r, s.tail.Range)
 			}
 			if err := s.appendTailAsSegment(ctx); err != nil {
 				return err

@@ -26,12 +26,12 @@ func TestSave(t *testing.T) {
 		"all damaged":          {func(w *fixture) { damage(w, 3) }, "failed: segment 4-6: no node has", "[0-3]"},
 		"damaged before image": {func(w *fixture) { damage(w.setCluster(6, ".1. .2. .3."), 3) }, "gap: txids 4-6", "[0-3 6-9]"},
 		"not committed":        {func(w *fixture) { w.nodes[0].segments[txids(10, 11)] = encodeSegment(10, "..") }, "ok", "[0-9]"},
-		"nodes contradict":     {func(w *fixture) { w.nodes[0].segments[txids(5, 6)] = encodeSegment(5, "..") }, "failed: the nodes have different", "[0-3]"},
+		"nodes contradict":     {func(w *fixture) { w.nodes[0].segments[txids(5, 6)] = encodeSegment(5, "..") }, "failed: the JournalNodes have conflicting", "[0-3]"},
 		"purged":               {func(w *fixture) { w.setCluster(7, "______ .3.") }, "gap: txids 4-6", "[0-3 7-9]"},
 		"purged, image ahead":  {func(w *fixture) { w.setCluster(10, "______ .3.") }, "gap: txids 4-6", "[0-3]"},
 		"one node left":        {func(w *fixture) { w.nodes[0].down, w.nodes[1].down = true, true }, "only 1 of 3", "[0-9]"},
 		"one left, with a gap": {func(w *fixture) { w.setCluster(6, ".1. ___ .3.").nodes[0].down, w.nodes[1].down = true, true }, "failed: cannot continue", "[0-3]"},
-		"no NameNode":          {func(w *fixture) { clear(w.nameNodes[:]) }, "no NameNode can be read", "[0-9]"},
+		"no NameNode":          {func(w *fixture) { clear(w.nameNodes[:]) }, "no NameNode can be queried", "[0-9]"},
 		"one image damaged":    {func(w *fixture) { w.setCluster(6, ".1. .2.").nameNodes[0].Damaged = true }, "ok", "[0-6]"},
 		"only image damaged":   {func(w *fixture) { w.nameNodes[1].TxID, w.nameNodes[1].Damaged = 6, true }, "failed: saving fsimage", "[0-9]"},
 		"formatted again":      {func(w *fixture) { w.nameNodes[0].BlockPoolID = "BP-2" }, "refused: NameNode a has a different namespace", "[0-3]"},
@@ -51,7 +51,7 @@ func TestSave(t *testing.T) {
 
 func TestFirstSave(t *testing.T) {
 	w := newFixture(t)
-	w.wantSave("failed: no NameNode can be read")
+	w.wantSave("failed: no NameNode can be queried")
 	w.setCluster(0, "").wantSave("no finalized segment")
 	w.setCluster(7, "___ .1.").wantSave("txids 4-6 have no fsimage yet")
 	w.setCluster(7, "___ .1. ...").wantSave("ok")
@@ -101,8 +101,8 @@ func TestAfterAFirstSaveWithoutARoll(t *testing.T) {
 		change      func(*fixture)
 		want, spans string
 	}{
-		"another open segment": {func(w *fixture) { w.setCluster(0, ".23+") }, "refused: the open segment does not begin with", "[0-2]"},
-		"another segment":      {func(w *fixture) { w.setCluster(0, ".2. .+") }, "refused: segment 1-3 does not begin with", "[0-2]"},
+		"another open segment": {func(w *fixture) { w.setCluster(0, ".23+") }, "refused: the in-progress segment on the JournalNodes differs", "[0-2]"},
+		"another segment":      {func(w *fixture) { w.setCluster(0, ".2. .+") }, "refused: segment 1-3 on the JournalNodes differs", "[0-2]"},
 		"a checkpoint":         {func(w *fixture) { w.setCluster(3, ".1. .+") }, "ok", "[0-4]"},
 		"purged":               {func(w *fixture) { w.setCluster(4, "____ .2. .+") }, "gap: txids 3-4", "[0-2 4-8]"},
 		"the fsimage is gone": {func(w *fixture) {

@@ -232,7 +232,7 @@ func (s *saver) finishTransfer(ctx context.Context, transfer *imageTransfer) err
 	}
 	if err != nil {
 		if other, _ := s.chain.readEntry(e.Number); other != nil && other.hash != e.hash {
-			return refusef("another backup has just written entry %d of %s: run only one for a target",
+			return refusef("another backup has just written entry %d of %s: run only one backup per target",
 				e.Number, s.chain.dir)
 		}
 		return fmt.Errorf("saving %s: %w", e.fileName(), err)

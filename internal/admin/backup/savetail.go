@@ -60,7 +60,7 @@ func (s *saver) saveTail(ctx context.Context, continues bool) error {
 		return nil
 	}
 	if s.tail != nil && s.tail.First == o.First {
-		if err := s.checkExtendsTail(ctx, o.content(), "the open segment"); err != nil {
+		if err := s.checkExtendsTail(ctx, o.content(), "the in-progress segment"); err != nil {
 			return err
 		}
 		if s.tail.Last == o.Last && s.tailValid {
@@ -108,7 +108,7 @@ func (s *saver) saveTail(ctx context.Context, continues bool) error {
 func (s *saver) checkExtendsTail(ctx context.Context, segment *io.SectionReader, name string) error {
 	same, err := s.tail.isPrefixOf(ctx, io.NewSectionReader(segment, 0, segment.Size()))
 	if err == nil && !same {
-		return divergedErrorf("%s does not begin with the saved txids %v", name, s.tail.Range)
+		return divergedErrorf("%s on the JournalNodes differs from the backup in txids %v", name, s.tail.Range)
 	}
 	return err
 }
@@ -117,7 +117,7 @@ func (s *saver) compareTail(ctx context.Context, e *entry) error {
 	checkPrefix := func(r io.Reader) error {
 		same, err := e.isPrefixOf(ctx, r)
 		if err == nil && !same {
-			return divergedErrorf("the nodes' segment %d does not begin with the saved txids %v", e.First, e.Range)
+			return divergedErrorf("the JournalNodes' segment starting at txid %d differs from the backup in txids %v", e.First, e.Range)
 		}
 		return err
 	}

@@ -95,8 +95,8 @@ func (s restoreScript) steps() (list []Step) {
 	// The step also moves previous/, because the Java JournalNode cannot open a journal that has previous/ but no current/.
 	add(s.use == JournalReplaced, journalNodes, "stop it, and move the journal aside",
 		chained(s.stop(journalNodeDaemon), call("move_journal_once", s.movedAsideName())))
-	add(rewinds, journalNodes, "start it, once that is done on all", s.controlOnly("start", journalNodeDaemon))
-	what := "move its directories aside and install the new one, which must be on this machine"
+	add(rewinds, journalNodes, "start it, once the previous step is done on all JournalNodes", s.controlOnly("start", journalNodeDaemon))
+	what := "move its directories aside and install the restored directory, which must be on this machine"
 	if rewinds {
 		what += "; then initialize the shared edits"
 	}

@@ -57,13 +57,13 @@ func (c *chain) newestTail(beyond storage.TxID) (e *entry, err error) {
 		case listErr != nil || last <= beyond:
 			return nil, listErr
 		case last == tried: // retry only if a concurrent backup has replaced the tail
-			return nil, fmt.Errorf("the tail up to txid %d: %s: %w", last, entryFile, err)
+			return nil, fmt.Errorf("the saved in-progress segment up to txid %d: %s: %w", last, entryFile, err)
 		}
 		e = new(entry)
 		tried = last
 		err = c.read(path.Join(c.tailDir(last), entryFile), e.decode)
 		if err == nil && (!e.isTail() || e.isImage() || e.Last != last) {
-			err = errors.New("it was saved as another entry")
+			err = errors.New("the file belongs to a different entry")
 		}
 		if err == nil {
 			return e, nil
@@ -81,7 +81,8 @@ func (c *chain) tailAfter(segment *entry) (*entry, error) {
 	if grown, err := c.entriesSinceListing(); err != nil || len(grown) > 0 {
 		return nil, err
 	}
-	return nil, fmt.Errorf("the tail with txids %v does not follow entry %d: %w", e.Range, segment.Number, errOrphanedTail)
+	return nil, fmt.Errorf("the saved in-progress segment with txids %v does not follow entry %d: %w",
+		e.Range, segment.Number, errOrphanedTail)
 }
 
 var errOrphanedTail = errors.New("entries are missing")
@@ -118,7 +119,7 @@ func (c *chain) unpackTail(ctx context.Context, e *entry, w io.Writer) error {
 			defer decoder.Close()
 			same, err := e.isPrefixOf(ctx, io.TeeReader(io.LimitReader(decoder, e.Size), w))
 			if err == nil && !same {
-				err = errors.New("its hash does not match")
+				err = errors.New("the file is corrupt: its hash does not match")
 			}
 			return err
 		})
@@ -135,7 +136,7 @@ func (c *chain) unpackTail(ctx context.Context, e *entry, w io.Writer) error {
 				err = findErr
 			}
 		}
-		return fmt.Errorf("the tail: %s: %w", e.fileName(), err)
+		return fmt.Errorf("the saved in-progress segment: %s: %w", e.fileName(), err)
 	}
 }
 
@@ -187,9 +188,9 @@ func (c *chain) writeTail(ctx context.Context, segment, e *entry, fill func(io.W
 	}
 	if err != nil {
 		if other, _ := c.newestTail(e.Last - 1); other != nil && other.hash != e.hash && other.First >= e.First {
-			return refusef("another backup has just written the tail of %s: run only one for a target", c.dir)
+			return refusef("another backup has just written the in-progress segment to %s: run only one backup per target", c.dir)
 		}
-		return fmt.Errorf("saving the open segment: %w", err)
+		return fmt.Errorf("saving the in-progress segment: %w", err)
 	}
 	return nil
 }

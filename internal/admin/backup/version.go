@@ -80,7 +80,7 @@ func (s *saver) guessVersion(ctx context.Context, n *nameNode) error {
 		return nil
 	}
 	if p, err := httpGet(ctx, n.cluster, n.timeout, n.url, imageURLPath(n.imageTxID)); p.status != http.StatusOK {
-		return cmp.Or(err, fmt.Errorf("%s/imagetransfer answers %d %.60q: "+
+		return cmp.Or(err, fmt.Errorf("%s/imagetransfer returned HTTP %d %.60q: "+
 			"on a secure cluster run kinit as one of dfs.cluster.administrators", n.url, p.status, p.message))
 	}
 	q, err := s.Poll()
@@ -104,6 +104,7 @@ func (s *saver) guessVersion(ctx context.Context, n *nameNode) error {
 	if failed != nil {
 		return failed
 	}
-	return fmt.Errorf("%s/imagetransfer does not report its VERSION, and accepts none that a JournalNode shows in /jmx",
+	return fmt.Errorf("cannot determine the NameNode's storage info (VERSION): %s/imagetransfer does not report it, "+
+		"and no matching one was found in the JournalNodes' /jmx",
 		n.url)
 }

@@ -52,7 +52,8 @@ func (b Bench) Measure(ctx context.Context) (runs []Run, err error) {
 		return nil, err
 	}
 	if info.FreeBytes < 2*maxFileSize {
-		return nil, fmt.Errorf("%s has less than %d MiB free, which a running node may need", b.Dir, 2*maxFileSize>>20)
+		return nil, fmt.Errorf("%s has less than %d MiB free: the benchmark could use up space that a running node needs",
+			b.Dir, 2*maxFileSize>>20)
 	}
 	clients := []int{1, 32, 512}
 	defer b.Progress(len(clients), len(clients))

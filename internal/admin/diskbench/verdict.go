@@ -35,7 +35,7 @@ func Judge(runs []Run, caution string) Verdict {
 			"use an SSD, or a dedicated disk" + failoverTimeoutAdvice}
 	case small.P50 > 2*time.Millisecond || small.P99 > 10*time.Millisecond:
 		return Verdict{true, "usable", "small syncs take over 2 ms, or over 10 ms at the 99th percentile; " +
-			"jobs with many small files will notice"}
+			"jobs with many small files will be slower"}
 	case small.P50 < 20*time.Microsecond:
 		return Verdict{true, "good", "but few devices sync that fast: make sure that no cache ignores syncs"}
 	}

@@ -31,7 +31,7 @@ func (d *decoder) fail(format string, args ...any) {
 
 func (d *decoder) readBytes(n int64) []byte {
 	if n < 0 || n > int64(len(d.rest)) {
-		d.fail("a field at byte %d needs %d bytes, %d are left", d.length-len(d.rest), n, len(d.rest))
+		d.fail("a field at byte %d needs %d bytes, but only %d are left", d.length-len(d.rest), n, len(d.rest))
 		return nil
 	}
 	b := d.rest[:n]
@@ -75,7 +75,7 @@ func (d *decoder) text() []byte { return d.readBytes(d.vlong()) }
 // Otherwise it records an error and returns 0.
 func (d *decoder) checkListLength(n int64) int64 {
 	if n < 0 || n > int64(len(d.rest)) {
-		d.fail("a list of %d elements in %d bytes", n, len(d.rest))
+		d.fail("invalid list length %d with %d bytes left", n, len(d.rest))
 		return 0
 	}
 	return n
@@ -85,7 +85,7 @@ func (d *decoder) checkListLength(n int64) int64 {
 func (d *decoder) optionCount() int64 {
 	n := d.checkListLength(d.int32())
 	if n > maxOptions {
-		d.fail("more than %d options", maxOptions)
+		d.fail("the operation has more than %d options", maxOptions)
 		return 0
 	}
 	return n

@@ -66,7 +66,7 @@ func (o *Op) Decode(layout int32, opcode byte, body []byte) error {
 		d.operation()
 	}
 	if len(d.rest) > 0 {
-		d.fail("%d bytes follow the last field that layout version %d has", len(d.rest), layout)
+		d.fail("%d unexpected bytes follow the last field of layout version %d", len(d.rest), layout)
 	}
 	if d.err != nil {
 		d.path = nil

@@ -28,7 +28,7 @@ func (d *decoder) rpcIDs() {
 	if len(client) == 0 {
 		hidden = Text
 	} else if len(client) != clientIDLen {
-		d.fail("a client id of %d bytes instead of %d", len(client), clientIDLen)
+		d.fail("the client ID has %d bytes instead of %d", len(client), clientIDLen)
 	}
 	d.add("RPC_CLIENTID", kindUUID, hidden).bytes = client
 	d.add("RPC_CALLID", kindNumber, hidden).number = d.int32()

@@ -79,7 +79,7 @@ func (c *cursor) nextSegment() bool {
 		}
 		isFirst := c.index == 1 && c.coveredThrough == 0
 		if isFirst && c.within.First != All.First && s.First > c.within.First {
-			c.report(Problem{Reason: fmt.Sprintf("the log only begins with txid %d", s.First), Harmless: true})
+			c.report(Problem{Reason: fmt.Sprintf("the log has no edits before txid %d", s.First), Harmless: true})
 		}
 		if c.coveredThrough > 0 && s.First-1 > c.coveredThrough {
 			gap := storage.Range{First: c.coveredThrough + 1, Last: s.First - 1}
@@ -117,7 +117,7 @@ func (c *cursor) openSegment() bool {
 	// Overlap is normal with Follow, which may have read part of the segment while it was in progress.
 	if c.coveredThrough > 0 && s.First <= c.coveredThrough && c.follower == nil {
 		c.report(Problem{
-			Reason:   fmt.Sprintf("it overlaps an earlier segment, which ends at txid %d", c.coveredThrough),
+			Reason:   fmt.Sprintf("this segment overlaps an earlier segment, which ends at txid %d", c.coveredThrough),
 			Harmless: s.InProgress || c.joined,
 		})
 	}
@@ -135,7 +135,7 @@ func (c *cursor) openSegment() bool {
 	if _, bad := errors.AsType[*storage.BadCopyError](err); bad || errors.Is(err, errUnreadable) {
 		c.report(Problem{Reason: err.Error(), Missing: &storage.Range{First: max(s.First, c.coveredThrough+1), Last: s.Last}})
 	} else if errors.Is(err, fs.ErrNotExist) && c.purged() {
-		c.report(Problem{Reason: "it was purged while the directory was read", Harmless: true})
+		c.report(Problem{Reason: "this segment was purged while the directory was being read", Harmless: true})
 	} else {
 		c.err = err
 	}
@@ -143,7 +143,7 @@ func (c *cursor) openSegment() bool {
 }
 
 // errUnreadable is wrapped by errors that affect only one segment, so that reading can continue with the next.
-var errUnreadable = errors.New("it cannot be read")
+var errUnreadable = errors.New("the segment cannot be read")
 
 // A cancelableReader is an io.ReaderAt that returns io.EOF once ctx is done. This interrupts an editlog.Reader, which
 // may search gigabytes of padding or corrupt data in a single call. The Reader would treat any other error as an
@@ -204,7 +204,7 @@ func (c *cursor) nextInSegment() bool {
 			damage = nil
 		}
 		if f.TxID > c.supersededAfter {
-			c.report(Problem{Reason: fmt.Sprintf("from txid %d on a later segment replaces it", f.TxID), Harmless: true})
+			c.report(Problem{Reason: fmt.Sprintf("a later segment replaces this one from txid %d on", f.TxID), Harmless: true})
 			return false
 		}
 		c.expectedTxID = f.TxID + 1
@@ -226,7 +226,7 @@ func (c *cursor) reportDiscontinuity(damage *editlog.DamageError, f editlog.Fram
 	}
 	p := Problem{
 		Offset: new(c.reader.Offset() - int64(f.Length)),
-		Reason: fmt.Sprintf("txid %d instead of %d", f.TxID, c.expectedTxID),
+		Reason: fmt.Sprintf("found txid %d instead of %d", f.TxID, c.expectedTxID),
 	}
 	if damage != nil {
 		p.Offset = &damage.Offset
@@ -245,7 +245,7 @@ func (c *cursor) checkEnd(damage *editlog.DamageError) {
 	last := c.expectedTxID - 1
 	p := Problem{Offset: new(c.reader.Offset())}
 	if s.Last > 0 && last != s.Last {
-		p.Reason = fmt.Sprintf("it ends after txid %d, but its name says %d", last, s.Last)
+		p.Reason = fmt.Sprintf("the segment ends at txid %d, but its file name says %d", last, s.Last)
 		if last < s.Last {
 			p.Missing = &storage.Range{First: last + 1, Last: s.Last}
 		}

@@ -68,7 +68,7 @@ func Cut(ctx context.Context, s Selection, output string) (CutResult, error) {
 	}
 	// Unlike a rename, a link never replaces a file.
 	if err := os.Link(tmp.Name(), p.File); errors.Is(err, fs.ErrExist) {
-		return CutResult{}, refusef("%s exists", p.File)
+		return CutResult{}, refusef("%s already exists", p.File)
 	} else if err != nil {
 		return CutResult{}, err
 	}
@@ -93,7 +93,7 @@ func copyRange(ctx context.Context, w io.Writer, s Selection) (p CutResult, err 
 		case layout != header:
 			return p, layoutChangeError(c.TxID, header, layout)
 		case c.TxID != p.Last+1:
-			return p, refusef("txid %d follows %d in %s", c.TxID, p.Last, c.segment.Name)
+			return p, refusef("the txids are not consecutive: txid %d follows %d in %s", c.TxID, p.Last, c.segment.Name)
 		}
 		p.Last = c.TxID
 		_, c.err = out.Write(c.bytes)
@@ -107,9 +107,9 @@ func copyRange(ctx context.Context, w io.Writer, s Selection) (p CutResult, err 
 		first := max(0, slices.IndexFunc(c.Problems, func(p Problem) bool { return !p.Harmless }))
 		return p, refusef("%s; \"edits verify\" shows the ranges that --from and --to can save", c.Problems[first])
 	case header == 0:
-		return p, refusef("%s has none of these transactions", s.Place)
+		return p, refusef("%s has none of the requested transactions", s.Place)
 	case missesStart || missesEnd:
-		return p, refusef("of these transactions %s has only %s", s.Place, p.Range)
+		return p, refusef("%s has only txids %s of the requested range", s.Place, p.Range)
 	}
 	p.Notes = c.Problems
 	return p, out.Flush()

@@ -65,7 +65,7 @@ func decompressIfNeeded(ctx context.Context, f *segmentFile) (*segmentFile, erro
 	}
 	plain.modified = f.modified
 	if source.err != nil {
-		plain.problems = []Problem{{Offset: new(plain.size), Reason: "it cannot be decompressed further: " + source.err.Error()}}
+		plain.problems = []Problem{{Offset: new(plain.size), Reason: "the rest of the file cannot be decompressed: " + source.err.Error()}}
 	}
 	return plain, nil
 }

@@ -134,14 +134,14 @@ func (f *follower) checkHistory(ctx context.Context) error {
 			overlaps := s.First <= o.Last && s.Last >= o.First
 			continues := s.First == o.First && s.Last >= o.Last
 			if overlaps && !continues && s.Last <= f.lastPoll.Committed() {
-				return fmt.Errorf("%w: txids %d-%d were in one segment, and now there is %s",
+				return fmt.Errorf("%w: txids %d-%d were in one segment, but the nodes now have segment %s",
 					admin.ErrOtherHistory, o.First, o.Last, s)
 			}
 		}
 	}
 	for _, s := range f.lastPoll.Segments() {
 		if s.First <= f.lastFinalized && f.lastFinalized < s.Last && s.Last <= f.lastPoll.Committed() {
-			return fmt.Errorf("%w: a segment ended with txid %d, and now there is %s",
+			return fmt.Errorf("%w: a segment ended with txid %d, but the nodes now have segment %s",
 				admin.ErrOtherHistory, f.lastFinalized, s)
 		}
 	}
@@ -161,7 +161,7 @@ func (f *follower) checkHistory(ctx context.Context) error {
 	}
 	q, err := f.cluster.PollAgain(ctx, f.lastPoll) // the last poll may predate the transactions already read
 	if err == nil && wentBack(q) {
-		err = fmt.Errorf("%w: they no longer lead to txid %d", admin.ErrOtherHistory, f.lastTxID)
+		err = fmt.Errorf("%w: their edit log no longer reaches txid %d", admin.ErrOtherHistory, f.lastTxID)
 	}
 	return err
 }

@@ -130,7 +130,7 @@ func OnNode(ctx context.Context, c *admin.Cluster, name string) ([]Log, error) {
 		n := nodes[0]
 		switch {
 		case len(nodes) > 1:
-			return nil, fmt.Errorf("%s has several nodes; specify one, such as %s", name, n.Address)
+			return nil, fmt.Errorf("%s matches several nodes; specify one, such as %s", name, n.Address)
 		case !n.Listed:
 			return nil, fmt.Errorf("%s does not list the segments of %s: %s", name, j.ID,
 				cmp.Or(n.Error, "it is not formatted, or it is a Java JournalNode that requires a JournalNode's keytab"))

@@ -46,7 +46,7 @@ func openQuorum(ctx context.Context, c *admin.Cluster, j peers.Journal, last sto
 		r.excludeOtherNamespaces()
 		l := Log{Journal: j.ID, Place: "quorum/" + j.ID, remote: true, open: r.open}
 		if r.countAvailable() == 0 {
-			return nil, l, fmt.Errorf("no node lists the segments of %s: %s", j.ID, r.describeUnavailable())
+			return nil, l, fmt.Errorf("cannot list the segments of %s on any node: %s", j.ID, r.describeUnavailable())
 		}
 		if !r.majorityAvailable() {
 			reason := fmt.Sprintf("only %d of %d nodes list their segments, and the others may have more: %s",
@@ -82,7 +82,7 @@ func (r *quorumReader) excludeOtherNamespaces() (foreign int) {
 	for i, n := range r.lastPoll.Nodes {
 		if n.HasOtherNamespace(r.namespace) {
 			r.lastPoll.Nodes[i] = admin.Node{Peer: n.Peer, Address: n.Address, Namespace: n.Namespace,
-				Error: "it has " + n.Namespace.String()}
+				Error: "the node belongs to " + n.Namespace.String()}
 			foreign++
 		}
 	}
@@ -212,7 +212,7 @@ func (r *quorumReader) open(ctx context.Context, s storage.Segment) (*segmentFil
 		failure := fmt.Sprintf("%s: %v", n.Address, err)
 		failures = append(failures, failure)
 		if _, bad := errors.AsType[*storage.BadCopyError](err); bad {
-			notes = append(notes, Problem{Harmless: true, Reason: "another node's copy is used instead of that of " + failure})
+			notes = append(notes, Problem{Harmless: true, Reason: "another node's copy is used because of a corrupt copy on " + failure})
 		}
 	}
 	return nil, fmt.Errorf("%w: %s", errUnreadable, cmp.Or(strings.Join(failures, "; "), "no node has it any more"))

@@ -13,7 +13,7 @@ import (
 const (
 	adviceOnlineRepair = "'journalnode fsck --repair'"
 	adviceRunStatus    = "'journalnode status'"
-	reasonOnlyOnPeers  = "only other nodes have them"
+	reasonOnlyOnPeers  = "these edits are only on other nodes"
 )
 
 // nodeErrorAdvice returns the advice for a node whose state is unknown. It suggests a repair only if the node has
@@ -45,9 +45,9 @@ func checkStates(r *Report, q admin.Quorum) (readable []admin.Node) {
 		case n.Health != nil && n.Health.OpenError != "":
 			r.addf(n.Address, Unchecked, storage.Range{}, "%s", n.Health.OpenError).Next = nodeErrorAdvice(n)
 		case !n.Formatted:
-			r.addf(n.Address, Unchecked, storage.Range{}, "not formatted").Next = "mount its disk; or 'journalnode join' on its machine"
+			r.addf(n.Address, Unchecked, storage.Range{}, "not formatted").Next = "mount its disk; or run 'journalnode join' on its machine"
 		case listed == 0:
-			r.addf(n.Address, Unchecked, storage.Range{}, "%v", admin.ErrNotListed).Next = "'journalnode fsck' as a node's user"
+			r.addf(n.Address, Unchecked, storage.Range{}, "%v", admin.ErrNotListed).Next = "run 'journalnode fsck' as a node's user"
 		default:
 			readable = append(readable, n)
 			checkEpochs(r, q, n)
@@ -71,7 +71,7 @@ func checkEpochs(r *Report, q admin.Quorum, n admin.Node) {
 		// A writer epoch of 0 is exempt. It means that a repair raised the promised epoch to restore the vote, and no
 		// NameNode has run since.
 		f := r.addf(n.Address, State, storage.Range{},
-			"last-promised-epoch %d is above that of a majority: it accepts no edits until the next failover", n.Promised)
+			"last-promised-epoch %d is higher than on most nodes: this node accepts no edits until the next failover", n.Promised)
 		f.Next = adviceRunStatus
 	}
 }
@@ -148,7 +148,8 @@ func checkHistories(r *Report, nodes []admin.Node) (from storage.TxID) {
 			}
 		}
 		if others != nil {
-			f := r.addf(n.Address, Disputed, at, "from here on its edit log has diverged from that of %s", joinWithAnd(others))
+			f := r.addf(n.Address, Disputed, at, "from this segment on, the node's edit log has diverged from that of %s",
+				joinWithAnd(others))
 			f.Next = adviceChooseHistory
 		}
 	}

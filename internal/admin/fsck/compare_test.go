@@ -15,7 +15,7 @@ func TestWhichNodeIsWrong(t *testing.T) {
 		"": func(n *admin.Node) { n.Promised, n.Writer = 1, 1 },
 		"c state 0-0 last-writer-epoch 3 is above": func(n *admin.Node) { n.Writer = 3 },
 		"c state 0-0 last-promised-epoch 3":        func(n *admin.Node) { n.Promised = 3 },
-		"c missing 6-10 only other nodes":          func(n *admin.Node) { n.Segments = n.Segments[:1] },
+		"c missing 6-10 these edits are only on":   func(n *admin.Node) { n.Segments = n.Segments[:1] },
 	} {
 		var q admin.Quorum
 		for _, name := range []string{"a", "b", "c"} {

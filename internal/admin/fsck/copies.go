@@ -75,7 +75,7 @@ func (c copies) compare(first storage.TxID) *comparison {
 	all := &comparison{}
 	all.Set = copyset.New(first, func(a, b string, why error) {
 		if errors.Is(why, editlog.ErrDiffers) {
-			why = fmt.Errorf("the copy of %s conflicts with that of %s: %w", b, a, why)
+			why = fmt.Errorf("the copy from %s conflicts with the copy from %s: %w", b, a, why)
 		}
 		all.conflict = cmp.Or(all.conflict, why)
 	})
@@ -99,7 +99,7 @@ func (c *comparison) mergeFrom(base int, last storage.TxID) (func(io.Writer) err
 	return func(w io.Writer) error {
 		done, err := m.To(w)
 		if err == nil && done != merged {
-			err = errors.New("a copy has changed while it was read")
+			err = errors.New("a copy of the segment changed while it was being read")
 		}
 		return err
 	}, merged.Last

@@ -63,7 +63,7 @@ func checkCanReplace(ctx context.Context, long copies, short []sourceFile) error
 	for _, s := range shorter {
 		for _, l := range long {
 			if _, err := s.Compare(l.Copy, s.segment.First); err != nil {
-				return fmt.Errorf("%s of %s does not complete %s of %s: %w", l.segment.Name, l, s.segment.Name, s, err)
+				return fmt.Errorf("%s from %s cannot replace the shorter %s from %s: %w", l.segment.Name, l, s.segment.Name, s, err)
 			}
 		}
 	}

@@ -241,7 +241,7 @@ func checkMetadata(fsys vfs.FS, root string) *directory {
 	if len(finalized) > 0 {
 		expected := storage.Range{First: finalized[0].First, Last: d.Segments[len(d.Segments)-1].First - 1}
 		for _, gap := range expected.Without(finalized) {
-			r.addf(root, Missing, gap, "no finalized segment has them").Next = repairAdvice("", root)
+			r.addf(root, Missing, gap, "no finalized segment contains these txids").Next = repairAdvice("", root)
 		}
 	}
 	return d
@@ -295,12 +295,13 @@ func (d *directory) fullReport(v *clusterView) Report {
 		// At worst, the directory is lagging.
 	case v.pollErr != nil:
 		f := r.addf(d.root, Unchecked, lacks,
-			"they are committed and not here, and it is not known whether other nodes have them: %v", v.pollErr)
-		f.Next = "'journalnode fsck' with the site files"
+			"these committed edits are missing here, and the other nodes cannot be queried for them: %v", v.pollErr)
+		f.Next = "run 'journalnode fsck' with the cluster's site files"
 	case len(holders) == 0:
-		r.addf(d.root, Lost, lacks, "they are committed, and no reachable node has them").Next = adviceLastEditsLost
+		r.addf(d.root, Lost, lacks, "these edits are committed, but no reachable node has them").Next = adviceLastEditsLost
 	default:
-		f := r.addf(d.root, Lost, lacks, "they are committed, and of the nodes that answer they are only on %s", joinWithAnd(holders))
+		f := r.addf(d.root, Lost, lacks, "they are committed, but among the reachable nodes these edits are only on %s",
+			joinWithAnd(holders))
 		f.Next = "do not start a NameNode; start the nodes that are down; then " + repairAdvice("", d.root)
 	}
 	return r

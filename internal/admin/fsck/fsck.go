@@ -124,7 +124,7 @@ const (
 		"directory have them? See " + string(remedy.LastEdits)
 	// adviceChooseHistory is the advice for nodes whose edit logs have diverged.
 	adviceChooseHistory = "do not start a NameNode, and compare with 'journalnode edits diff NODE NODE': " +
-		"most nodes may be wrong. Which edit log is correct? See " + string(remedy.Diverged)
+		"even the majority may be wrong. Which edit log is correct? See " + string(remedy.Diverged)
 	// adviceChooseNamespace is the advice for nodes with different namespaces, none of which has a majority.
 	adviceChooseNamespace = "which namespace is in the NameNodes' VERSION files? See " + string(remedy.OtherCluster)
 )

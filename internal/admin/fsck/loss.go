@@ -30,7 +30,7 @@ func checkLoss(r *Report, size int, first, now []admin.Node) []string {
 			// This node reports a committed txid that is beyond the end of every log. That fails any recovery in which
 			// the node takes part, even if no other node reports that txid.
 			r.addf(n.Address, Lost, storage.Range{First: n.Last + 1, Last: before.Committed},
-				"they are committed, and no reachable node has them").Next = adviceLastEditsLost
+				"these edits are committed, but no reachable node has them").Next = adviceLastEditsLost
 		case slices.Contains(loss.Nodes, n.Address) && loss.Committed <= highest:
 			txids, reason := describeLoss(loss, n.Address, n.Last)
 			r.addf(n.Address, Lost, txids, "%s", reason).Next = lossAdvice(loss, dirPlaceholder)
@@ -52,12 +52,12 @@ func describeLoss(loss quorum.Loss, node string, last storage.TxID) (txids stora
 	if last < loss.Committed {
 		txids = storage.Range{First: last + 1, Last: loss.Committed}
 	}
-	reason = fmt.Sprintf("it%s has lost committed edits", others)
+	reason = fmt.Sprintf("this node%s has lost committed edits", others)
 	if loss.Forgot {
-		reason = fmt.Sprintf("it%s was reverted to an earlier state, such as a snapshot", others)
+		reason = fmt.Sprintf("this node%s was reverted to an earlier state, such as a snapshot", others)
 	}
 	if loss.Overwritten {
-		reason += ", and a NameNode has written on it since"
+		reason += ", and a NameNode has written to it since"
 	}
 	if len(loss.Holders) == 0 {
 		return txids, reason + "; no reachable node has the edits"
@@ -74,7 +74,7 @@ func lossAdvice(loss quorum.Loss, dir string) string {
 	case loss.Overwritten:
 		return adviceChooseHistory
 	}
-	return "DO NOT START A NAMENODE, it may continue without them; " + repairAdvice("--went-back", dir)
+	return "DO NOT START A NAMENODE: it may become active without these edits; " + repairAdvice("--went-back", dir)
 }
 
 // checkVotes adds a finding for each non-voting node if the remaining nodes are too few for a NameNode to start.

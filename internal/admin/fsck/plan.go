@@ -112,7 +112,7 @@ func (p *plan) findSources() bool {
 	for _, source := range p.From {
 		if namespace := admin.NamespaceOf(source.Info()); namespace != local {
 			p.cancelf("specify a NameNode directory of this journal with --from, or the journal with --journal",
-				"%s has %s, the journal %s", source, namespace, local)
+				"%s has %s, but the journal has %s", source, namespace, local)
 		}
 	}
 	return !p.canceled
@@ -159,9 +159,9 @@ func (p *plan) planCommitted(decision quorum.RepairPlan) {
 	case decision.Committed == storage.InvalidTxID:
 		return
 	case decision.GivenUp == storage.Range{}:
-		p.addf(set, "write committed-txid with %d, the last txid before its newest segment", decision.Committed)
+		p.addf(set, "set committed-txid to %d, the last txid before the newest segment", decision.Committed)
 	default:
-		p.addf(set, "GIVE UP txids %s, which no source has: write committed-txid with %d", decision.GivenUp, decision.Committed)
+		p.addf(set, "GIVE UP txids %s, which no source has: set committed-txid to %d", decision.GivenUp, decision.Committed)
 	}
 	p.dir.Committed = decision.Committed
 }
@@ -175,8 +175,8 @@ func (p *plan) committed() storage.TxID {
 // operator must do next.
 func (p *plan) planVote(decision quorum.RepairPlan) {
 	const checkAgain = "start the node, and run 'journalnode fsck'"
-	const needed = "no NameNode can start without its vote, but %v"
-	p.next = []string{"start gojn on this directory, not the Java JournalNode, which would vote at once"}
+	const needed = "no NameNode can start without this node's vote, but %v"
+	p.next = []string{"start gojn on this directory, not the Java JournalNode, which would take part in failovers too early"}
 	switch decision.Vote {
 	case quorum.StillVotes:
 		p.next = nil
@@ -195,8 +195,8 @@ func (p *plan) planVote(decision quorum.RepairPlan) {
 		p.next = nil
 		p.refusef(storage.Range{}, remedy, "this node does not vote, and too few nodes vote to form a majority")
 	case quorum.PeerUnavailable:
-		p.refusef(storage.Range{}, "start this node; then start or repair that one, and run 'journalnode fsck'. "+
-			"If it is permanently lost, --accept-loss gives up the edits that only it has", needed, decision.Why)
+		p.refusef(storage.Range{}, "start this node; then start or repair the unavailable node, and run 'journalnode fsck'. "+
+			"If that node is permanently lost, --accept-loss gives up the edits that only it has", needed, decision.Why)
 	case quorum.Disputed:
 		p.refusef(storage.Range{}, adviceChooseHistory, "%v", decision.Why)
 	case quorum.EndUnknown:

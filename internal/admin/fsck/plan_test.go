@@ -338,8 +338,8 @@ func TestPlan_ReplacesShortSegment(t *testing.T) {
 		"no segment follows":     {own: "1-5 6-9", others: "1-5, 1-5", from: "6-10.", says: "it overlaps"},
 		"a segment is between":   {own: short, others: short + "," + short, from: "6-10 10-10", want: short + " 10-10", says: "it overlaps"},
 		"a damaged one":          {own: short, others: short + "," + short, from: "6-10!7", acceptLoss: true, says: "no source has an intact copy"},
-		"other edits":            {own: short, others: "1-5, 1-5", from: "6-10~8", acceptLoss: true, says: "does not complete"},
-		"than those of a node":   {own: "1-5 11+15", others: short + ", 1-5", from: "6-10~8", says: "does not complete"},
+		"other edits":            {own: short, others: "1-5, 1-5", from: "6-10~8", acceptLoss: true, says: "cannot replace the shorter"},
+		"than those of a node":   {own: "1-5 11+15", others: short + ", 1-5", from: "6-10~8", says: "cannot replace the shorter"},
 		"which are not sent":     {own: "1-5 11+15", others: "1-5 6-9?, 1-5", from: "6-10", says: "refused: b: "},
 		"a node's other edits":   {own: short, others: "1-5 6-10~8, 1-5", says: "from txid 6 on it has another history than b"},
 		"whose history is taken": {own: short, others: "1-5 6-10~8 c=10, 1-5", historyOf: "b", want: "wiped 1-5 6-10~8"},
@@ -352,11 +352,11 @@ func TestPlan_ReplacesShortSegment(t *testing.T) {
 func TestPlan_Tail(t *testing.T) {
 	runPlans(t, false, map[string]planCase{
 		"filled":                  {own: "1-5 6+10!8", others: "1-5 6+9, 1-5", acceptLoss: true, want: "1-5 6+10"},
-		"no copy":                 {own: "1-5 6+10!8", others: "1-5, 1-5", says: "no source has what"},
+		"no copy":                 {own: "1-5 6+10!8", others: "1-5, 1-5", says: "no usable copy has"},
 		"no copy, accepted":       {own: "1-5 6+10!8", others: "1-5, 1-5", acceptLoss: true, want: "wiped 1-5 6+10!8"},
-		"a copy that contradicts": {own: "1-5 6+10!8", others: "1-5 6+10, 1-5 6+10~9", says: "no source has what"},
-		"a later segment":         {own: "1-5 6+10!8", others: "1-5 11+12, 1-5", says: "no source has what"},
-		"which is not sent":       {own: "1-5 6+10!8", others: "1-5 11+12?, 1-5", says: "no source has what"},
+		"a copy that contradicts": {own: "1-5 6+10!8", others: "1-5 6+10, 1-5 6+10~9", says: "no usable copy has"},
+		"a later segment":         {own: "1-5 6+10!8", others: "1-5 11+12, 1-5", says: "no usable copy has"},
+		"which is not sent":       {own: "1-5 6+10!8", others: "1-5 11+12?, 1-5", says: "no usable copy has"},
 
 		"a damaged committed txid": {own: "bad=committed-txid 1-5 6+8", others: ",", want: "1-5 6+8 c=5", says: "the last txid before"},
 		"a damaged record":         {own: noWriter + "bad=paxos/1 1-5", others: "1-5, 1-5", want: "wiped 1-5", saysNot: "remove paxos"},
@@ -367,7 +367,7 @@ func TestPlan_Tail(t *testing.T) {
 		"one transaction":       {own: noWriter + "1-5 6+6", others: "wiped, wiped", want: "back 1-5 6-6", saysNot: "start a NameNode"},
 		"none":                  {own: noWriter + "1-5 6+5", others: "wiped, wiped", want: "back 1-5 6+5"},
 		"none that can be read": {own: noWriter + "1-5 6+6!6", others: "wiped, wiped", acceptLoss: true, want: "back 1-5"},
-		"a hole":                {own: noWriter + "1-5 6+10!8", others: "wiped, wiped", want: "wiped 1-5 6+10!8", says: "no source has what"},
+		"a hole":                {own: noWriter + "1-5 6+10!8", others: "wiped, wiped", want: "wiped 1-5 6+10!8", says: "no usable copy has"},
 		"a hole, accepted": {own: noWriter + "1-5 6+10!8", others: "wiped, wiped", acceptLoss: true, want: "back 1-5 6-10!8",
 			says: "with all transactions found in any copy, and GIVE UP the rest"},
 		"a NameNode has more":       {own: noWriter + "1-5 6+8", others: "wiped, wiped", from: "6+10", want: "back 1-5 6-8"},
@@ -396,7 +396,7 @@ func TestPlan_DivergedHistory(t *testing.T) {
 		"all of it":             {own: "1-5~3", others: all + "," + all, historyOf: "host-c", want: "wiped 1-5 6-10"},
 		"the open segment":      {own: "1-5 6-10 11+15~13", others: all + "," + all, historyOf: "b", want: "wiped 1-5 6-10"},
 		"nothing is that late":  {own: "1-5 c=5", others: "1-5 6-10? 8-12?, down", historyOf: "b", want: "wiped 1-5 c=5"},
-		"no such node":          {own: "1-5~3", others: all + "," + all, historyOf: "x", says: "x is not another reachable node"},
+		"no such node":          {own: "1-5~3", others: all + "," + all, historyOf: "x", says: "x is not among the other"},
 		"the others differ too": {own: "1-5~3", others: all + "," + all + ", 6-10~8", historyOf: "b", says: "b and d have diverged from txid 6"},
 	})
 }
@@ -416,7 +416,7 @@ func TestPlan_Version(t *testing.T) {
 		"not that of another":         {own: lost, others: "ns=5, down", from: "ctime=-1 1-5", want: "ctime=-1 1-5"},
 		"the NameNode's layout":       {own: lost, others: "1-5, 1-5", from: "layout=-64", want: "layout=-64 1-5"},
 		"nobody answers":              {own: lost, others: "down, down", says: "no other node responds"},
-		"nobody by RPC":               {own: lost, others: "noRPC 1-5, down", says: "is not known: b: "},
+		"nobody by RPC":               {own: lost, others: "noRPC 1-5, down", says: "VERSION of this journal: b: "},
 		"the others disagree":         {own: lost, others: "ns=5, 1-5", says: "the other nodes have different namespaces"},
 		"nothing in common":           {own: lost, others: "6-10, 6-10", says: "no finalized segment has an operation in common"},
 		"other edits":                 {own: lost, others: "1-5~2, 1-5~2", says: "conflicts with"},

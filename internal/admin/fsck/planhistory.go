@@ -20,8 +20,8 @@ func (p *plan) findDivergedSegments(ctx context.Context) (wrong []storage.Segmen
 		return nil
 	}
 	if p.HistoryOf != "" && !slices.ContainsFunc(v.others, p.isHistorySource) {
-		p.cancelf("specify it as 'journalnode status' shows it, and start it",
-			"%s is not another reachable node of this journal", p.HistoryOf)
+		p.cancelf("give --history-of the address of a running node, as 'journalnode status' shows it",
+			"%s is not among the other reachable nodes of this journal", p.HistoryOf)
 		return nil
 	}
 	for i, a := range v.others {
@@ -43,7 +43,7 @@ func (p *plan) findDivergedSegments(ctx context.Context) (wrong []storage.Segmen
 	case from == 0:
 		return nil
 	case p.HistoryOf == "":
-		p.cancelf(adviceChooseHistory, "from txid %d on it has another history than %s", from, other)
+		p.cancelf(adviceChooseHistory, "this node's edit log has diverged: from txid %d on it has another history than %s", from, other)
 		return nil
 	}
 	// Keep the segments that start before the conflict. None of them extends into it, or firstConflict would have
@@ -54,7 +54,7 @@ func (p *plan) findDivergedSegments(ctx context.Context) (wrong []storage.Segmen
 	}
 	wrong = d.Segments[keep:]
 	d.Segments = d.Segments[:keep]
-	p.facts.Foreign = "its edit log is discarded"
+	p.facts.Foreign = "this node's diverged edits are discarded"
 	p.facts.Dropped = len(wrong) > 0
 	p.tail.close()
 	p.findAvailable(ctx)

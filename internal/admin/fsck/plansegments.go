@@ -270,7 +270,7 @@ func (p *plan) findTail(ctx context.Context) {
 			if write, last := p.tailComparison.mergeFrom(i, storage.InvalidTxID); write != nil {
 				c.Last = last
 			} else {
-				c.Damage = fmt.Errorf("no source has what %s has lost: %w", h, h.scanErr)
+				c.Damage = fmt.Errorf("no usable copy has the edits that are corrupt in the copy from %s: %w", h, h.scanErr)
 			}
 		}
 		p.facts.Tail.Copies = append(p.facts.Tail.Copies, c)
@@ -305,7 +305,7 @@ func (p *plan) planTailRepair() {
 			"repair the corrupt regions of %s from other copies", open.Name)
 	} else if !p.AcceptLoss {
 		p.refusef(storage.Range{}, "start all nodes and a NameNode, which truncates a partly written batch. If that does not help, see "+
-			string(remedy.LastEdits), "no source has what %s has lost", open.Name)
+			string(remedy.LastEdits), "no usable copy has the edits that are corrupt in %s", open.Name)
 	}
 }
 

@@ -30,7 +30,8 @@ func (p *plan) findVersion(ctx context.Context) (_ *storage.StorageInfo, ok bool
 	}
 	info, witnesses, err := p.journalVersion(ctx)
 	if err != nil {
-		p.cancelf("start the other nodes; or add --from with a NameNode's directory", "this journal's VERSION is not known: %v", err)
+		p.cancelf("start the other nodes; or add --from with a NameNode's directory",
+			"cannot determine the correct VERSION of this journal: %v", err)
 		return nil, false
 	}
 	_, sharedHistory, err := compareSources(ctx, p.localSource(), witnesses...)
@@ -41,7 +42,7 @@ func (p *plan) findVersion(ctx context.Context) (_ *storage.StorageInfo, ok bool
 	case err == nil:
 		d.Info = info
 		if overruled { // the epochs may also have come from the other cluster
-			p.facts.Foreign = "it had another cluster's VERSION"
+			p.facts.Foreign = "this node had another cluster's VERSION"
 		}
 		return &info, true
 	case p.AcceptLoss:

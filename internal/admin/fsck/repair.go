@@ -87,7 +87,7 @@ func (o Repair) lock(root string) (*offline.Dir, error) {
 	}
 	m, err := offline.Lock(o.FS, root, jnserver.LockOwner(), time.Now())
 	if errors.Is(err, vfs.ErrLocked) {
-		return nil, fmt.Errorf("a node has %s open: %s", root, fault.StopSafely)
+		return nil, fmt.Errorf("a running node has %s open: %s", root, fault.StopSafely)
 	}
 	return m, err
 }
@@ -104,9 +104,9 @@ func (p *plan) finish(r Report) Report {
 		case slices.ContainsFunc(p.refused.Findings, func(refusal Finding) bool { return refusal.Range == f.Range || p.canceled }):
 			f.Next = ""
 		case f.Problem == Damaged && f.Range == storage.Range{} && p.AcceptLoss:
-			f.Next = "start this node, and do the same on each other one"
+			f.Next = "start this node, and run the same repair on each of the other nodes"
 		case f.Repairable():
-			f.Reason += "; no source has them"
+			f.Reason += "; no reachable node or --from path has an intact copy"
 			f.Next = adviceNoCopy
 		}
 	}

@@ -217,7 +217,7 @@ func TestRepair_Advice(t *testing.T) {
 	about := func(first, last storage.TxID) Report {
 		return Report{Findings: []Finding{{Range: storage.Range{First: first, Last: last}}}}
 	}
-	const same, onEach = "as before", "start this node, and do the same on each other one"
+	const same, onEach = "as before", "start this node, and run the same repair on each of the other nodes"
 	noCopy := adviceNoCopy
 	for name, c := range map[string]struct {
 		p     plan
@@ -248,7 +248,7 @@ func TestRepair_Advice(t *testing.T) {
 // TestUnrepairedFindingKeepsItsReason: if no source has the edits, the report still explains what is wrong with them.
 func TestUnrepairedFindingKeepsItsReason(t *testing.T) {
 	found := Finding{Problem: Damaged, Range: storage.Range{First: 6, Last: 10}, Reason: "bad checksum"}
-	if got := new(plan).finish(Report{Findings: []Finding{found}}).Findings[0]; got.Reason != "bad checksum; no source has them" {
+	if got := new(plan).finish(Report{Findings: []Finding{found}}).Findings[0]; got.Reason != "bad checksum; no reachable node or --from path has an intact copy" {
 		t.Errorf("%+v", got)
 	}
 }

@@ -115,7 +115,7 @@ func (v *clusterView) selectPeers(namespace admin.Namespace) {
 	for _, n := range v.polls[1] {
 		theirs, known := v.namespaces[n.Address]
 		if known && theirs != namespace {
-			n.Error = "it has " + theirs.String()
+			n.Error = "the node belongs to " + theirs.String()
 			n.Votes = false
 		}
 		v.neighbors = append(v.neighbors, quorum.Neighbor{Node: n.QuorumNode(), Down: !n.Reachable, Votes: n.Votes})

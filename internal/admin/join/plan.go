@@ -75,7 +75,7 @@ func Plans(ctx context.Context, c *admin.Cluster) ([]*Plan, error) {
 	}
 	if len(plans) == 0 {
 		return nil, fmt.Errorf("dfs.namenode.shared.edits.dir does not list this node, %s: "+
-			"run the command on the node's machine, with the new list; "+
+			"run the command on the node's machine, with site files that list the node; "+
 			"or specify the node as it is listed, with -D dfs.journalnode.rpc-address=HOST:PORT", c.Settings.RPC.Address)
 	}
 	return plans, nil
@@ -99,9 +99,9 @@ func (p *Plan) decide(ctx context.Context) error {
 	dirExists := err == nil
 	switch {
 	case len(here.Problems) > 0:
-		return fmt.Errorf("%w; it may have edits that no other node has: repair it, or move it away", here.Problems[0])
+		return fmt.Errorf("%w; the directory may have edits that no other node has: repair it, or move it away", here.Problems[0])
 	case !p.Format && admin.NamespaceOf(here.Info) != p.Namespace:
-		return fmt.Errorf("%s has %s, the other nodes %s: correct the configuration, or move it away",
+		return fmt.Errorf("%s has %s, but the other nodes have %s: correct the configuration, or move the directory away",
 			p.Dir, admin.NamespaceOf(here.Info), p.Namespace)
 	case p.self.Kind == admin.Java && p.self.VotingState() != quorum.VotesWithEdits:
 		return errors.New("this is a Java JournalNode, which would vote before it has the last edits: " +
@@ -144,7 +144,7 @@ func checkOthers(others []admin.Node, q admin.Quorum) error {
 			"In a new cluster run 'hdfs namenode -initializeSharedEdits' as the NameNode's user")
 	}
 	if a, b, found := admin.Overlap(q.Segments()); found {
-		return fmt.Errorf("the nodes disagree, with segments %s and %s: run 'journalnode fsck'", a, b)
+		return fmt.Errorf("the nodes disagree: segments %s and %s overlap: run 'journalnode fsck'", a, b)
 	}
 	return nil
 }
@@ -202,7 +202,7 @@ func nextStep(self admin.Node, all []admin.Node, jid string) string {
 	if help, remedy := others.VoteRemedy(jid); !self.Votes && help != quorum.RollEdits {
 		return remedy
 	}
-	text := "a NameNode that has this node in its list must start a segment (hdfs dfsadmin -rollEdits)"
+	text := "a NameNode that has this node in dfs.namenode.shared.edits.dir must start a segment (hdfs dfsadmin -rollEdits)"
 	if !self.Reachable {
 		text = "start this node; then " + text
 	}

@@ -70,7 +70,7 @@ func (u *journalUndo) refusal(ctx context.Context) string {
 		if u.plan.DiscardsEdits {
 			parts = append(parts, quorum.WrittenSinceFormat)
 		}
-		return "this node will be marked as wiped, so it comes last: first run the command on " + u.nodesInState(parts...)
+		return "this node will be marked as wiped, so it must be restored last: first run the command on " + u.nodesInState(parts...)
 	case u.running && !u.DryRun:
 		return "this node is running: " + fault.StopSafely + ", and run the command again"
 	}
@@ -78,13 +78,13 @@ func (u *journalUndo) refusal(ctx context.Context) string {
 }
 
 func (u *journalUndo) explainNoMajority() string {
-	text := fmt.Sprintf("acknowledged edits could be lost: %d of the %d nodes must have the journal, "+
-		"or a copy of it from when they could vote", quorum.Majority(len(u.Nodes)), len(u.Nodes))
+	text := fmt.Sprintf("acknowledged edits could be lost: %d of the %d nodes must have the old journal, "+
+		"or a copy of it made while they were not marked as wiped", quorum.Majority(len(u.Nodes)), len(u.Nodes))
 	switch {
 	case u.plan.Possible == quorum.Unknown:
 		return text + ". Start " + u.nodesInState(quorum.IsSilent) + ", and run the command again"
 	case slices.Contains(u.plan.States, quorum.HasAmbiguousCopies):
-		text = "two journals with this namespace and last-writer-epoch were replaced, and the nodes could mix them up"
+		text = "two journals with this namespace and last-writer-epoch were replaced, so their copies cannot be told apart"
 	case slices.Contains(u.plan.States, quorum.ContinuedAfterFormat):
 		text += ". The NameNode that was active continued to write after the format, so only its own directory has all edits"
 	}
@@ -100,7 +100,7 @@ func (u *journalUndo) runningNameNodes(ctx context.Context) (running []string) {
 	}
 	all := u.cluster.QueryNameNodes(ctx, u.journal)
 	if len(all) == 0 {
-		u.Notes = append(u.Notes, "the site files name no NameNodes, so it is not known that they are stopped")
+		u.Notes = append(u.Notes, "the site files name no NameNodes, so the command cannot verify that they are stopped")
 	}
 	for _, n := range all {
 		switch {
@@ -110,7 +110,7 @@ func (u *journalUndo) runningNameNodes(ctx context.Context) (running []string) {
 		case n.Listens:
 			running = append(running, n.Name()+" has its RPC port open")
 		default:
-			u.Notes = append(u.Notes, fmt.Sprintf("it is not known that NameNode %s is stopped: %s", n.Name(), n.Error))
+			u.Notes = append(u.Notes, fmt.Sprintf("cannot verify that NameNode %s is stopped: %s", n.Name(), n.Error))
 		}
 	}
 	return running
@@ -156,14 +156,15 @@ func (u *journalUndo) nextSteps() (steps []string) {
 			last = append(last, fmt.Sprintf("on %s: %s, run '%s', and start the Java JournalNode only after a NameNode has become "+
 				"active: it would vote without the edits", n.Address, fault.StopSafely, command))
 		case n.State == quorum.IsSilent:
-			last = append(last, fmt.Sprintf("on %s, unless it is done: run '%s' before the node is started again", n.Address, command))
+			last = append(last, fmt.Sprintf("on %s, unless already done there: run '%s' before the node is started again",
+				n.Address, command))
 		default:
 			last = append(last, step)
 		}
 	}
 	steps = append(steps, last...)
 	steps = append(steps, "then start a NameNode whose own directory was not formatted, and let it become active. "+
-		"Was another one formatted, or has it run with the new journal? See "+string(remedy.Bootstrap))
+		"Was another NameNode formatted, or has it run with the new journal? See "+string(remedy.Bootstrap))
 	restart := remedy.RestartBackup
 	return append(steps, fmt.Sprintf("last, on %s: '%s', as %s", restart.On, restart.Command, restart.Note))
 }
