@@ -24,6 +24,7 @@ func InHDFS(name string) bool {
 type hdfsConfig struct {
 	root        string
 	host        string // authority of the hdfs:// URL; empty for viewfs://
+	urlPrefix   string // hdfs://AUTHORITY, after following a mount table
 	nameNodes   []admin.NameNode
 	caller      *admin.Caller
 	byHostname  bool     // dfs.client.use.datanode.hostname
@@ -56,7 +57,7 @@ func openHDFS(ctx context.Context, name string, o hadoopconf.Options) (*Target, 
 		err = withMountHint(fmt.Errorf("%s: %w", name, err), checkMount(p.root))
 		return nil, errors.Join(err, s.close())
 	}
-	t := &Target{store: s, root: p.root, mountErr: checkMount(p.root)}
+	t := &Target{store: s, root: p.root, urlPrefix: p.urlPrefix, mountErr: checkMount(p.root)}
 	t.checkLocation = func(from Source) error { return cmp.Or(t.mountErr, checkMount(path.Join(p.root, from.Journal.ID))) }
 	for _, n := range p.nameNodes {
 		t.nameNodes = append(t.nameNodes, n.Address)
@@ -88,6 +89,7 @@ func resolveHDFSTarget(ctx context.Context, s *admin.Site, name string) (p hdfsC
 		ns = u.Hostname()
 	}
 	p.root = u.Path
+	p.urlPrefix = "hdfs://" + u.Host
 	p.byHostname = strings.EqualFold(s.Get("dfs.client.use.datanode.hostname", ns), "true")
 	levels := strings.ToLower(s.Get("dfs.data.transfer.protection", ns))
 	p.protection = strings.Fields(strings.ReplaceAll(levels, ",", " "))

@@ -42,6 +42,7 @@ type store interface {
 type Target struct {
 	store
 	root      string
+	urlPrefix string      // turns a path into a URL, if the target is in HDFS
 	nameNodes []string    // RPC addresses of the target's NameNodes, if it is in HDFS
 	heads     *knownHeads // shared with earlier and later opens of the target; may be nil
 	// checkLocation, if not nil, returns an error if the target is an unsuitable location for a new backup of the given
@@ -80,6 +81,10 @@ func (t *Target) journals(wanted []string) ([]string, error) {
 			found = append(found, name)
 		}
 	}
+	if len(found) == 0 && t.isJournalDir() {
+		return nil, fmt.Errorf("%s is one journal's subdirectory of a backup: specify the parent directory, %s",
+			t.urlPrefix+t.root, t.urlPrefix+path.Dir(t.root))
+	}
 	for _, name := range wanted {
 		if !slices.Contains(found, name) {
 			return nil, fmt.Errorf("%s has no backup of the journal %s", t.root, name)
@@ -89,6 +94,19 @@ func (t *Target) journals(wanted []string) ([]string, error) {
 		return nil, fmt.Errorf("%s has no backup", t.root)
 	}
 	return found, nil
+}
+
+// isJournalDir reports whether the target itself contains entries, as a journal's directory within a backup does. The
+// entries may be corrupt.
+func (t *Target) isJournalDir() bool {
+	c, err := t.openChain(".")
+	if err != nil {
+		return false
+	}
+	return slices.ContainsFunc(c.numbers, func(number int) bool {
+		_, err := c.size(path.Join(c.entryDir(number), entryFile))
+		return err == nil
+	})
 }
 
 // partialMarker marks the temporary name of an incomplete file or directory. It is followed by a random suffix.

@@ -9,6 +9,8 @@ import (
 	"syscall"
 	"testing"
 
+	"gojn/internal/config/hadoopconf"
+	"gojn/internal/testing/nodetest"
 	"gojn/storage/vfs"
 )
 
@@ -103,6 +105,36 @@ func TestFirstEntryIsReadBack(t *testing.T) {
 			if got := w.save(); !strings.HasPrefix(got, "failed") || !strings.Contains(got, "cannot be read back") {
 				t.Errorf("%s: %s", log, got)
 			}
+		}
+	}
+}
+
+// TestJournalDirSuggestsParent: if the target is a journal's directory within a backup, the error names the parent
+// directory, as a URL if it is in HDFS. Other directories get no such advice.
+func TestJournalDirSuggestsParent(t *testing.T) {
+	w := newFixture(t).setCluster(0, ".1. .2+")
+	w.wantSave("ok")
+	nodetest.Must(t, w.mkdirAll("/unrelated/0000000001"))
+	hdfs := "hdfs://" + fakeHDFS(t, nil)
+	conf := hadoopconf.Options{ConfDir: nodetest.ConfDir(t, map[string]string{"fs.viewfs.mounttable.all.link./a": hdfs + "/saved"})}
+	const advice = "specify the parent directory, "
+	for _, c := range []struct{ name, journal, want string }{
+		{"/saved/ns1", "", advice + "/saved"},
+		{"/saved/ns1/", "ns1", advice + "/saved"},
+		{hdfs + "/saved/ns1/", "", advice + hdfs + "/saved"},
+		{hdfs + "/saved/ns1", "ns1", advice + hdfs + "/saved"},
+		{"viewfs://all/a/ns1", "", advice + hdfs + "/saved"},
+		{"/saved", "ns2", "has no backup of the journal ns2"},
+		{"/saved/ns1/0000000001", "", "has no backup"},
+		{"/unrelated", "", "has no backup"},
+	} {
+		target, err := Open(t.Context(), c.name, conf)
+		nodetest.Must(t, err)
+		// The fake NameNode cannot list directories, so every target reads the fixture's files.
+		nodetest.Must(t, target.Close())
+		target.store = w.store
+		if _, err := target.Journals(strings.Fields(c.journal)); err == nil || !strings.HasSuffix(err.Error(), c.want) {
+			t.Errorf("%s, journal %q: %v; want %q", c.name, c.journal, err, c.want)
 		}
 	}
 }
