@@ -12,9 +12,10 @@ func TestSameHistory(t *testing.T) {
 		image            int64
 		log, want, spans string
 	}{
-		"same":                         {8, ".1. .2. .. .. .3.", "ok", "[3-13]"},
-		"shorter":                      {3, ".1. .2", "refused: the journal ends before txid 10", "[3-10]"},
-		"other boundaries":             {3, ".1. .2 .. .. .. ..", "refused: jn0 has segment 10-11 where 9-10", "[3-10]"},
+		"same":    {8, ".1. .2. .. .. .3.", "ok", "[3-13]"},
+		"shorter": {3, ".1. .2", "refused: the journal ends before txid 10", "[3-10]"},
+		"other boundaries": {3, ".1. .2 .. .. .. ..",
+			"refused: jn0 has segment 10-11, but the backup has segment 9-10", "[3-10]"},
 		"other transactions":           {3, ".1. .2. .. .x .3.", "refused: jn0 has transactions in segment 9-10", "[3-10]"},
 		"other ones before idle ones":  {3, ".1. .7. .. .. .3.", "refused: jn0 has transactions in segment 4-6", "[3-10]"},
 		"only an image of the other":   {10, ".1. .7. .. ..", "refused", "[3-10]"},

@@ -132,7 +132,7 @@ func (s *saver) run(ctx context.Context, t *Target, progress func(done, total in
 		return err
 	}
 	if readable := s.quorum.Count(func(n admin.Node) bool { return n.Formatted }); readable < s.quorum.Majority() {
-		s.problemf("edits can be read from only %d of %d JournalNodes: the others may have later segments",
+		s.problemf("only %d of %d JournalNodes can be read: the others may have later segments",
 			readable, len(s.quorum.Nodes))
 	}
 	lastAcked, known, asOf, err := s.lastAcknowledged(ctx, asOf)

@@ -26,7 +26,8 @@ func TestSave(t *testing.T) {
 		"all damaged":          {func(w *fixture) { damage(w, 3) }, "failed: segment 4-6: no node has", "[0-3]"},
 		"damaged before image": {func(w *fixture) { damage(w.setCluster(6, ".1. .2. .3."), 3) }, "gap: txids 4-6", "[0-3 6-9]"},
 		"not committed":        {func(w *fixture) { w.nodes[0].segments[txids(10, 11)] = encodeSegment(10, "..") }, "ok", "[0-9]"},
-		"nodes contradict":     {func(w *fixture) { w.nodes[0].segments[txids(5, 6)] = encodeSegment(5, "..") }, "failed: the JournalNodes have conflicting", "[0-3]"},
+		"nodes contradict": {func(w *fixture) { w.nodes[0].segments[txids(5, 6)] = encodeSegment(5, "..") },
+			"failed: the JournalNodes have conflicting", "[0-3]"},
 		"purged":               {func(w *fixture) { w.setCluster(7, "______ .3.") }, "gap: txids 4-6", "[0-3 7-9]"},
 		"purged, image ahead":  {func(w *fixture) { w.setCluster(10, "______ .3.") }, "gap: txids 4-6", "[0-3]"},
 		"one node left":        {func(w *fixture) { w.nodes[0].down, w.nodes[1].down = true, true }, "only 1 of 3", "[0-9]"},
@@ -101,10 +102,12 @@ func TestAfterAFirstSaveWithoutARoll(t *testing.T) {
 		change      func(*fixture)
 		want, spans string
 	}{
-		"another open segment": {func(w *fixture) { w.setCluster(0, ".23+") }, "refused: the in-progress segment on the JournalNodes differs", "[0-2]"},
-		"another segment":      {func(w *fixture) { w.setCluster(0, ".2. .+") }, "refused: segment 1-3 on the JournalNodes differs", "[0-2]"},
-		"a checkpoint":         {func(w *fixture) { w.setCluster(3, ".1. .+") }, "ok", "[0-4]"},
-		"purged":               {func(w *fixture) { w.setCluster(4, "____ .2. .+") }, "gap: txids 3-4", "[0-2 4-8]"},
+		"another open segment": {func(w *fixture) { w.setCluster(0, ".23+") },
+			"refused: the in-progress segment on the JournalNodes differs", "[0-2]"},
+		"another segment": {func(w *fixture) { w.setCluster(0, ".2. .+") },
+			"refused: segment 1-3 on the JournalNodes differs", "[0-2]"},
+		"a checkpoint": {func(w *fixture) { w.setCluster(3, ".1. .+") }, "ok", "[0-4]"},
+		"purged":       {func(w *fixture) { w.setCluster(4, "____ .2. .+") }, "gap: txids 3-4", "[0-2 4-8]"},
 		"the fsimage is gone": {func(w *fixture) {
 			nodetest.Must(w.T, w.removeAll("/saved/ns1/0000000001/fsimage_0000000000000000000.zst"))
 			w.wantSave("ok")

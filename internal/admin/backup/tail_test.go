@@ -49,7 +49,8 @@ func TestSaveInProgressSegment(t *testing.T) {
 		"finalized":        {func(w *fixture) { w.setCluster(0, ".1. .23") }, "ok", "[0-6]", ""},
 		"on one node only": {func(w *fixture) { w.nodes[0].open.Last, w.nodes[0].openContent = 7, encodeSegment(4, ".234") }, "ok", "[0-6]", "6"},
 		"one is down":      {func(w *fixture) { w.setCluster(0, ".1. .234+").nodes[0].down = true }, "ok", "[0-7]", "7"},
-		"no NameNode":      {func(w *fixture) { clear(w.setCluster(0, ".1. .234+").nameNodes[:]) }, "no NameNode can be queried", "[0-7]", "7"},
+		"no NameNode": {func(w *fixture) { clear(w.setCluster(0, ".1. .234+").nameNodes[:]) },
+			"no NameNode can be queried", "[0-7]", "7"},
 		"not listed": {func(w *fixture) {
 			for i := range w.setCluster(0, ".1. .23. .4+").nodes {
 				w.nodes[i].unlisted = true
@@ -57,9 +58,11 @@ func TestSaveInProgressSegment(t *testing.T) {
 		}, "ok", "[0-9]", "9"},
 		"an election has stopped": {func(w *fixture) { w.setCluster(0, ".1. .234+").nodes[0].fenced, w.nodes[1].fenced = true, true },
 			"txids 7-7 are not saved", "[0-6]", "6"},
-		"shorter":             {func(w *fixture) { w.setCluster(0, ".1. .2+") }, "the journal ends before txid 6", "[0-6]", "6"},
-		"another open one":    {func(w *fixture) { w.setCluster(0, ".1. .245+") }, "refused: the in-progress segment on the JournalNodes differs", "[0-6]", "6"},
-		"restored into it":    {func(w *fixture) { w.setCluster(0, ".1. .2 .5.") }, "refused: segment 4-5 on the JournalNodes differs", "[0-6]", "6"},
+		"shorter": {func(w *fixture) { w.setCluster(0, ".1. .2+") }, "the journal ends before txid 6", "[0-6]", "6"},
+		"another open one": {func(w *fixture) { w.setCluster(0, ".1. .245+") },
+			"refused: the in-progress segment on the JournalNodes differs", "[0-6]", "6"},
+		"restored into it": {func(w *fixture) { w.setCluster(0, ".1. .2 .5.") },
+			"refused: segment 4-5 on the JournalNodes differs", "[0-6]", "6"},
 		"its segment is gone": {func(w *fixture) { w.setCluster(8, "___ _____ .5. .+") }, "gap: txids 7-8", "[0-6 8-12]", "12"},
 	} {
 		for _, running := range []bool{false, true} {

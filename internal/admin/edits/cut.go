@@ -68,7 +68,7 @@ func Cut(ctx context.Context, s Selection, output string) (CutResult, error) {
 	}
 	// Unlike a rename, a link never replaces a file.
 	if err := os.Link(tmp.Name(), p.File); errors.Is(err, fs.ErrExist) {
-		return CutResult{}, refusef("%s already exists", p.File)
+		return CutResult{}, refusef("%s exists", p.File)
 	} else if err != nil {
 		return CutResult{}, err
 	}

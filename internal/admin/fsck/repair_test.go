@@ -248,7 +248,8 @@ func TestRepair_Advice(t *testing.T) {
 // TestUnrepairedFindingKeepsItsReason: if no source has the edits, the report still explains what is wrong with them.
 func TestUnrepairedFindingKeepsItsReason(t *testing.T) {
 	found := Finding{Problem: Damaged, Range: storage.Range{First: 6, Last: 10}, Reason: "bad checksum"}
-	if got := new(plan).finish(Report{Findings: []Finding{found}}).Findings[0]; got.Reason != "bad checksum; no reachable node or --from path has an intact copy" {
+	got := new(plan).finish(Report{Findings: []Finding{found}}).Findings[0]
+	if got.Reason != "bad checksum; no reachable node or --from path has an intact copy" {
 		t.Errorf("%+v", got)
 	}
 }
